@@ -1,6 +1,6 @@
 #!/usr/bin/perl
 #
-# lint.t - clang-tidy and shellcheck find nothing in what is new.
+# lint.t - clang-tidy, clang-format and shellcheck find nothing in new files.
 #
 #   make lint [FILES='src/lib/file.c ...']
 #
@@ -83,6 +83,17 @@ sub tidy
 	    "--header-filter=/($headers)\$", $path, '--', @flags);
 }
 
+my ($formatter) = grep { (run($source, $_, '--version'))[0] }
+    qw(clang-format-14 clang-format) or die "clang-format is not installed\n";
+
+sub formatted
+{
+	my ($path) = @_;
+
+	return run($source, $formatter, '--dry-run', '--Werror',
+	    "--style=file:$source/.clang-format", $path);
+}
+
 sub shellcheck
 {
 	my ($path) = @_;
@@ -108,8 +119,18 @@ finds(\&tidy, 'fault.c', "#define TWICE(x) x * 2\n" .
     "int f(void) { int *p = 0; return TWICE(*p); }\n",
     'bugprone-macro-parentheses', 'clang-analyzer-core.NullDereference')
     if grep { /\.c$/ } @files;
+finds(\&formatted, 'fault.c', "int f(void) { return 0; }\n", 'clang-format-violations');
 finds(\&shellcheck, 'fault', "#!/bin/sh\nls \$1\n", 'SC2086');
 
+# The format is that of version 14, which Debian 12 has.  Other versions break a
+# few lines differently, so their findings are shown but do not fail the test.
+my $other = output_of($formatter, '--version') !~ /version 14\./;
+for my $path (grep { /\.[ch]$/ } @files) {
+	local $TODO = $other ? 'this is not clang-format 14' : undef;
+	my ($good, $output) = formatted("$source/$path");
+
+	ok($good, "$path is formatted") or diag($output, 'Run "make format".');
+}
 for my $path (@files) {
 	my $tool = $path =~ /\.c$/ ? \&tidy : is_script($path) ? \&shellcheck :
 	    next;

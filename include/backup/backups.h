@@ -20,14 +20,14 @@ struct backups;
 
 /* Returns NULL if out of memory.  The arguments must outlive the result. */
 struct backups *backups_new(struct server *server,
-	    const struct node_asker *asker, const char *program);
-void	backups_turn(struct backups *backups);
+    const struct node_asker *asker, const char *program);
+void backups_turn(struct backups *backups);
 /*
  * Serves a connection from failover-backup on another node, as passed by
  * peers_hand_streams().  Returns NULL, or the reason for a refusal.
  */
 const char *backups_serve(void *arg, const char *node,
-	    const uint8_t key_hash[KEY_HASH_LEN], int fd);
+    const uint8_t key_hash[KEY_HASH_LEN], int fd);
 
 /*
  * Returns the cached result of `backup list`, and starts a new listing if the
@@ -35,7 +35,7 @@ const char *backups_serve(void *arg, const char *node,
  * first listing has finished, and otherwise
  * {"time","error","repositories":[{"windows","backups":COUNT,"error"}...]}.
  */
-json_t	*backups_restorable(struct backups *backups);
+json_t *backups_restorable(struct backups *backups);
 
 /* ---- running failover-backup ---- */
 
@@ -55,22 +55,21 @@ struct backup_process;
  * failure.  The process is freed after its done callback has returned.
  */
 struct backup_process *backup_process_start(struct backups *backups,
-	    const struct backup_request *request,
-	    const struct backup_process_callbacks *callbacks, void *arg, char *errmsg);
+    const struct backup_request *request,
+    const struct backup_process_callbacks *callbacks, void *arg, char *errmsg);
 /* Kills the process without calling any callback.  NULL is allowed. */
-void	backup_process_kill(struct backup_process *process);
+void backup_process_kill(struct backup_process *process);
 /*
  * Has a worker update the files that failover-backup reads in RUN_DIR/backup.
  * Returns false while the worker is busy; the main loop runs again when it has
  * finished.
  */
-bool	backups_files_follow(struct backups *backups);
+bool backups_files_follow(struct backups *backups);
 /*
  * Sets the first two arguments for running failover-backup.  Returns -1 and
  * sets errmsg if the files in RUN_DIR/backup are not written yet.
  */
-int	backups_prepare(struct backups *backups, const char *argv[2],
-	    char *errmsg);
+int backups_prepare(struct backups *backups, const char *argv[2], char *errmsg);
 
 /* ---- secrets ---- */
 
@@ -79,31 +78,31 @@ int	backups_prepare(struct backups *backups, const char *argv[2],
  * Sets errmsg and returns -1 if this node does not have the secret, or
  * -ETIMEDOUT if the disk does not respond.
  */
-int	backups_read_secret(const struct conf *conf, uint64_t mark,
-	    char secret[REPOSITORY_SECRET_MAX], char *errmsg);
+int backups_read_secret(const struct conf *conf, uint64_t mark,
+    char secret[REPOSITORY_SECRET_MAX], char *errmsg);
 /*
  * Has a worker store a secret.  done is called once, possibly before this
  * function returns; its error is NULL if the secret is on disk.
  */
 typedef void backups_kept_fn(void *arg, uint64_t mark, const char *error);
-void	backups_keep_secret(struct backups *backups, const char *secret,
-	    backups_kept_fn *done, void *arg);
+void backups_keep_secret(struct backups *backups, const char *secret,
+    backups_kept_fn *done, void *arg);
 /*
  * Returns the repositories with their secrets, for a request to
  * failover-backup.  Returns NULL and sets errmsg on failure.
  */
-json_t	*backups_repositories(const struct local *local, char *errmsg);
+json_t *backups_repositories(const struct local *local, char *errmsg);
 
 /* ---- results ---- */
 
 /* On the coordinator: proposes a log entry for a node's backup_report. */
-void	backups_propose_report(struct local *local, const json_t *report);
+void backups_propose_report(struct local *local, const json_t *report);
 /*
  * Records a pgBackRest warning as an event.  Returns false if the event is
  * suppressed because of recent warnings.
  */
-bool	backups_announce(struct backups *backups, const char *warning);
+bool backups_announce(struct backups *backups, const char *warning);
 /* Returns true if this node has a restored copy, even an incomplete one. */
-bool	backups_has_copy(const struct backups *backups);
+bool backups_has_copy(const struct backups *backups);
 
 #endif

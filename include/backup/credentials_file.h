@@ -16,7 +16,7 @@
  * its member "secrets" are pgBackRest option names.  The object also has
  * "profile", "region", "endpoint" and "role" if the file sets them.
  */
-json_t	*credentials_file_parse(const json_t *lines, const char *profile,
-	    char *errmsg);
+json_t *credentials_file_parse(const json_t *lines, const char *profile,
+    char *errmsg);
 
 #endif

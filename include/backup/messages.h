@@ -41,7 +41,7 @@ struct optional_flag {
 #define MESSAGE_FLAG		bool
 #define MESSAGE_JSON		json_t *
 #define MESSAGE_OPTIONAL_TEXT	const char *
-#define MESSAGE_OPTIONAL_NUMBER	struct optional_number
+#define MESSAGE_OPTIONAL_NUMBER struct optional_number
 #define MESSAGE_OPTIONAL_FLAG	struct optional_flag
 
 /*
@@ -77,6 +77,7 @@ struct optional_flag {
  *	weigh		list the logical slots, for an older failoverctl
  *	engine		run pgBackRest as the remote end of a connection
  */
+/* clang-format off */
 #define BACKUP_VERBS(X)                                                        \
 	X(BACKUP, "backup")                                                    \
 	X(CLOSE, "close")                                                      \
@@ -103,15 +104,20 @@ struct optional_flag {
 	X(TRY_START, "try-start")                                              \
 	X(WALK, "walk")                                                        \
 	X(WEIGH, "weigh")
+/* clang-format on */
 
 #define MESSAGE_VERB(name, text) VERB_##name,
-enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
+enum backup_verb {
+	VERB_UNKNOWN,
+	BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT
+};
 
 /*
  * A request to failover-backup.  The key "to" holds a recovery target (see
  * cli/point.h), except in "feed", where it holds an LSN.  "repositories" and
  * "spec" have the form of repository_spec_json(), with the secrets added.
  */
+/* clang-format off */
 #define BACKUP_REQUEST_FIELDS(X)                                               \
 	X(TEXT, verb_name, "verb", IF_SET)                                     \
 	X(NUMBER, number, "number", JOB_VERBS)                                 \
@@ -143,6 +149,7 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
 	X(JSON, settings, "settings", INIT_VERBS)                              \
 	X(FLAG, is_retry, "again", INIT_VERBS)                                 \
 	X(FLAG, dry_run, "dry_run", INIT_VERBS)
+/* clang-format on */
 
 /* ---- replies ---- */
 
@@ -151,6 +158,7 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
  * restorable time that is closest to a refused one.  Between nodes, objects
  * with only "progress" may come first.
  */
+/* clang-format off */
 #define BACKUP_REPLY_FIELDS(X)                                                 \
 	X(JSON, data, "data", IF_SET)                                          \
 	X(OPTIONAL_TEXT, error, "error", IF_SET)                               \
@@ -158,8 +166,10 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
 	X(NUMBER, nearest_us, "nearest_us", IF_SET)                            \
 	X(JSON, warnings, "warnings", IF_SET)                                  \
 	X(OPTIONAL_TEXT, progress, "progress", IF_SET)
+/* clang-format on */
 
 /* The data of "backup", "test", "walk", "make" and "feed". */
+/* clang-format off */
 #define BACKUP_RESULT_FIELDS(X)                                                \
 	X(OPTIONAL_FLAG, full, "full", IF_SET)                                 \
 	X(OPTIONAL_FLAG, needs_backup, "broken", IF_SET)                       \
@@ -167,11 +177,13 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
 	X(TEXT, fork, "fork", IF_SET)                                          \
 	X(TEXT, lsn, "lsn", IF_SET)                                            \
 	X(TEXT, text, "text", IF_SET)
+/* clang-format on */
 
 /*
  * The data of "facts", "prepare" and "probe".  server is a backup_server.  Only
  * "probe" fills in the members after it.
  */
+/* clang-format off */
 #define BACKUP_FACTS_FIELDS(X)                                                 \
 	X(TEXT, node, "node", IF_SET)                                          \
 	X(TEXT, version, "version", IF_SET)                                    \
@@ -180,19 +192,23 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
 	X(OPTIONAL_NUMBER, free_bytes, "free_bytes", IF_SET)                   \
 	X(OPTIONAL_NUMBER, database_bytes, "bytes", IF_SET)                    \
 	X(OPTIONAL_FLAG, archive_mode, "archives", IF_SET)
+/* clang-format on */
 
 /* How pgBackRest connects to a node's PostgreSQL. */
+/* clang-format off */
 #define BACKUP_SERVER_FIELDS(X)                                                \
 	X(TEXT, path, "path", IF_SET)                                          \
 	X(TEXT, socket_path, "socket-path", IF_SET)                            \
 	X(TEXT, port, "port", IF_SET)                                          \
 	X(TEXT, user, "user", IF_SET)                                          \
 	X(TEXT, database, "database", IF_SET)
+/* clang-format on */
 
 /*
  * The data of "look", which also has the keys of a backup_expiry.  nodes maps
  * names to backup_facts.  failoverctl adds "adopted" and "also".
  */
+/* clang-format off */
 #define BACKUP_PREVIEW_FIELDS(X)                                               \
 	X(JSON, nodes, "nodes", IF_SET)                                        \
 	X(FLAG, encrypted, "encrypted", ALWAYS)                                \
@@ -200,6 +216,7 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
 	X(TEXT, archive_command, "archive_command", IF_SET)                    \
 	X(JSON, adopted, "adopted", IF_SET)                                    \
 	X(JSON, also, "also", IF_SET)
+/* clang-format on */
 
 /*
  * What the next full backup deletes: the labels of backups, and a wal_expiry
@@ -207,38 +224,49 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
  * older releases do not send it.  warnings has sentences about a rule that
  * keeps too little or too much.
  */
+/* clang-format off */
 #define BACKUP_EXPIRY_FIELDS(X)                                                \
 	X(JSON, backups, "expiring", IF_SET)                                   \
 	X(JSON, wal, "expiring_wal", IF_SET)                                   \
 	X(OPTIONAL_TEXT, retention, "retention", IF_SET)                       \
 	X(JSON, warnings, "warnings", IF_SET)
+/* clang-format on */
 
 /* The archive ("15-1") keeps its WAL from before_backup on, or else none. */
+/* clang-format off */
 #define WAL_EXPIRY_FIELDS(X)                                                   \
 	X(TEXT, archive, "archive", IF_SET)                                    \
 	X(OPTIONAL_TEXT, before_backup, "before_backup", IF_SET)               \
 	X(TEXT, before_file, "before_file", IF_SET)
+/* clang-format on */
 
 /*
  * The data of "list", whose elements are repository_contents, and of "former",
  * whose elements have the form of repository_spec_json().
  */
+/* clang-format off */
 #define REPOSITORY_LIST_FIELDS(X)                                              \
 	X(JSON, repositories, "repositories", IF_SET)
+/* clang-format on */
 
 /* The backups and restorable periods of a repository, for display. */
+/* clang-format off */
 #define REPOSITORY_CONTENTS_FIELDS(X)                                          \
 	X(JSON, backups, "backups", IF_SET)                                    \
 	X(JSON, windows, "windows", IF_SET)                                    \
 	X(JSON, warnings, "warnings", IF_SET)                                  \
 	X(FLAG, estimated, "estimated", IF_SET)                                \
 	X(OPTIONAL_TEXT, error, "error", IF_SET)
+/* clang-format on */
 
 /* The data of "pages": the first corrupt file, or "". */
+/* clang-format off */
 #define PAGE_CHECK_FIELDS(X)                                                   \
 	X(TEXT, corrupt_file, "corrupt", IF_SET)
+/* clang-format on */
 
 /* The data of "find".  The commits are described in wal_drops.h. */
+/* clang-format off */
 #define DROP_SEARCH_FIELDS(X)                                                  \
 	X(JSON, commits, "commits", IF_SET)                                    \
 	X(NUMBER, more_commits, "more_commits", ALWAYS)                        \
@@ -246,6 +274,7 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
 	X(NUMBER, to_us, "to_us", ALWAYS)                                      \
 	X(FLAG, has_older, "has_older", ALWAYS)                                \
 	X(NUMBER, gaps, "gaps", ALWAYS)
+/* clang-format on */
 
 /*
  * The data of "plan", which also has the keys of a restore_location, and of a
@@ -254,6 +283,7 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
  * time of the last restored commit, or 0 if that is older than the backup.
  * missing_wal names the file at which a restore to the end has to stop early.
  */
+/* clang-format off */
 #define RESTORE_PLAN_FIELDS(X)                                                 \
 	X(TEXT, label, "label", IF_SET)                                        \
 	X(NUMBER, timeline, "timeline", ALWAYS)                                \
@@ -273,14 +303,18 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
 	X(NUMBER, major, "major", IF_SET)                                      \
 	X(NUMBER, system_identifier, "system_identifier", IF_SET)              \
 	X(NUMBER, archive_end, "archive_end", IF_SET)
+/* clang-format on */
 
 /* The data of "room": where a copy will be made. */
+/* clang-format off */
 #define RESTORE_LOCATION_FIELDS(X)                                             \
 	X(TEXT, node, "node", IF_SET)                                          \
 	X(TEXT, dir, "dir", IF_SET)                                            \
 	X(TEXT, socket, "socket", IF_SET)
+/* clang-format on */
 
 /* The data of "found". */
+/* clang-format off */
 #define RESTORE_SUMMARY_FIELDS(X)                                              \
 	X(JSON, notes, "notes", IF_SET)                                        \
 	X(TEXT, label, "label", IF_SET)                                        \
@@ -289,11 +323,13 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
 	X(JSON, witnesses, "witnesses", IF_SET)                                \
 	X(JSON, settings, "settings", IF_SET)                                  \
 	X(JSON, repositories, "repositories", IF_SET)
+/* clang-format on */
 
 /*
  * What an agent tells the coordinator with "backup-news": the result of a backup
  * job, a change of the restored copy, or an event.
  */
+/* clang-format off */
 #define BACKUP_REPORT_FIELDS(X)                                                \
 	X(NUMBER, job_change, "chore_change", IF_SET)                          \
 	X(OPTIONAL_NUMBER, number, "number", IF_SET)                           \
@@ -308,9 +344,11 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
 	X(TEXT, fork, "fork", IF_SET)                                          \
 	X(TEXT, text, "text", IF_SET)                                          \
 	X(TEXT, event, "event", IF_SET)
+/* clang-format on */
 
 /* ---- the structs and their functions ---- */
 
+/* clang-format off */
 #define BACKUP_REPLIES(X)                                                      \
 	X(backup_reply, BACKUP_REPLY_FIELDS)                                   \
 	X(backup_result, BACKUP_RESULT_FIELDS)                                 \
@@ -327,6 +365,7 @@ enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
 	X(restore_location, RESTORE_LOCATION_FIELDS)                           \
 	X(restore_summary, RESTORE_SUMMARY_FIELDS)                             \
 	X(backup_report, BACKUP_REPORT_FIELDS)
+/* clang-format on */
 
 #define MESSAGE_MEMBER(type, member, key, when) MESSAGE_##type member;
 
@@ -356,6 +395,6 @@ BACKUP_REPLIES(MESSAGE_FUNCTIONS)
 	    offsetof(struct name, member))
 
 /* failover-backup marks each line of progress on its stdout with this prefix. */
-#define BACKUP_PROGRESS_MARK	'+'
+#define BACKUP_PROGRESS_MARK '+'
 
 #endif

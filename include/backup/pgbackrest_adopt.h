@@ -9,8 +9,8 @@
 
 /* Selects the stanza and the repository to adopt.  Each member may be "". */
 struct pgbackrest_choice {
-	const char *stanza;	/* required if there are several stanzas */
-	const char *place;	/* location of the repository to prefer */
+	const char *stanza; /* required if there are several stanzas */
+	const char *place;  /* location of the repository to prefer */
 	/* location of a repository that the cluster already uses */
 	const char *taken;
 };
@@ -29,14 +29,14 @@ struct pgbackrest_choice {
  *			"translated" or "not kept"), "note", and "kept_as"
  *			(the name in spec, if there is one)
  */
-json_t	*pgbackrest_adopt(const struct pgbackrest_conf *conf,
-	    const struct pgbackrest_choice *choice, json_t *spec, char *errmsg);
+json_t *pgbackrest_adopt(const struct pgbackrest_conf *conf,
+    const struct pgbackrest_choice *choice, json_t *spec, char *errmsg);
 
 /*
  * Updates the adoption report for options that the command line has overridden,
  * that is, where the final spec differs from the adopted spec.
  */
-void	pgbackrest_adopt_override(json_t *report, const json_t *adopted,
-	    const json_t *final);
+void pgbackrest_adopt_override(json_t *report, const json_t *adopted,
+    const json_t *final);
 
 #endif

@@ -9,7 +9,7 @@
  * This environment variable overrides pgBackRest's configuration files, but not
  * its command line.
  */
-#define PGBACKREST_ASYNC_VARIABLE	"PGBACKREST_ARCHIVE_ASYNC"
+#define PGBACKREST_ASYNC_VARIABLE "PGBACKREST_ARCHIVE_ASYNC"
 
 /*
  * Turns off asynchronous archiving in a shell command.  If the command runs
@@ -17,6 +17,6 @@
  * rejects without --archive-async.  An assignment to PGBACKREST_ARCHIVE_ASYNC
  * is changed to "n".
  */
-void	pgbackrest_remove_async(char *command);
+void pgbackrest_remove_async(char *command);
 
 #endif

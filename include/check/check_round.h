@@ -21,31 +21,31 @@
  * of memory.  For the "often" parameter, see check_node().
  */
 typedef void check_round_fn(void *arg, json_t *nodes);
-void	check_round(struct checker *checker, bool often, check_round_fn *done,
-	    void *arg);
+void check_round(struct checker *checker, bool often, check_round_fn *done,
+    void *arg);
 /* Builds this node's answer to a check request.  The caller owns the result. */
-json_t	*check_answer(struct checker *checker, const struct check_facts *facts,
-	    int64_t received_us);
+json_t *check_answer(struct checker *checker, const struct check_facts *facts,
+    int64_t received_us);
 /* Counts an array of findings by level, and adds the numbers to counts. */
-void	check_count(const json_t *checks, int counts[CHECK_FAIL + 1]);
+void check_count(const json_t *checks, int counts[CHECK_FAIL + 1]);
 
 /* ---- check_watch.c: the coordinator's periodic checks ---- */
 
-void	check_watch_turn(struct checker *checker);
+void check_watch_turn(struct checker *checker);
 /* Stores the results of a finished round of checks until the next round. */
-void	check_watch_take(struct checker *checker, const json_t *nodes);
+void check_watch_take(struct checker *checker, const json_t *nodes);
 /*
  * Records what the members reported about replication slots that do not belong
  * to failoverd; see other_slots.h.
  */
-void	check_watch_slots(struct checker *checker, const json_t *primary,
-	    const json_t *left);
+void check_watch_slots(struct checker *checker, const json_t *primary,
+    const json_t *left);
 /*
  * Returns the orders for a member about slots that do not belong to failoverd,
  * or JSON null if this node is not the coordinator.  The caller owns the
  * result.
  */
-json_t	*check_watch_orders(const struct checker *checker, bool primary);
+json_t *check_watch_orders(const struct checker *checker, bool primary);
 /*
  * Returns the latest findings for a member, or NULL.  Only the coordinator has
  * any.

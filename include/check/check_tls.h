@@ -17,7 +17,7 @@ enum tls_purpose {
 	TLS_CHANGE,
 	/* like TLS_WATCH, and also detect this node's existing TLS setup */
 	TLS_ADOPTION,
-	TLS_CERTIFICATE	/* check only the file that will become ssl_cert_file */
+	TLS_CERTIFICATE /* check only the file that will become ssl_cert_file */
 };
 
 struct tls_verdict {
@@ -25,7 +25,7 @@ struct tls_verdict {
 	/* the problem is in this node's own TLS files */
 	bool own_files;
 	char text[ERRMSG_MAX];
-	json_t *in_use;		/* result of tls_in_use_describe(), or NULL */
+	json_t *in_use; /* result of tls_in_use_describe(), or NULL */
 };
 
 typedef void tls_verdict_fn(void *arg, const struct tls_verdict *verdict);
@@ -34,9 +34,9 @@ typedef void tls_verdict_fn(void *arg, const struct tls_verdict *verdict);
  * Starts a TLS check and calls done once, from the loop.  Returns -1 without
  * calling done if out of memory.
  */
-int	check_tls(struct server *server, const struct replication_tls *tls,
-	    enum tls_purpose purpose, const char *file, tls_verdict_fn *done,
-	    void *arg);
+int check_tls(struct server *server, const struct replication_tls *tls,
+    enum tls_purpose purpose, const char *file, tls_verdict_fn *done,
+    void *arg);
 /*
  * On the coordinator, returns the reason why a node failed its last TLS check.
  * Returns NULL if the node did not fail.

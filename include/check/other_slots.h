@@ -23,7 +23,7 @@ struct server;
 /* ---- on the coordinator ---- */
 
 struct other_slots {
-	uint64_t epoch;		/* epoch to which the lists below apply */
+	uint64_t epoch; /* epoch to which the lists below apply */
 	/* {name: LSN}: slots that exist on the primary */
 	json_t *existing;
 	/* {name: true}: slots that were dropped on the primary */
@@ -41,13 +41,13 @@ struct other_slots {
  * other members still have from an earlier primary.  "fresh" is true if the
  * primary was promoted recently.
  */
-void	other_slots_update(struct other_slots *slots, uint64_t epoch,
-	    const json_t *primary, const json_t *left, bool fresh);
+void other_slots_update(struct other_slots *slots, uint64_t epoch,
+    const json_t *primary, const json_t *left, bool fresh);
 /*
  * Returns the slot orders to send with the next check request to a member.  The
  * caller owns the result.
  */
-json_t	*other_slots_orders(const struct other_slots *slots, bool primary);
+json_t *other_slots_orders(const struct other_slots *slots, bool primary);
 
 /* ---- on every node ---- */
 
@@ -55,17 +55,17 @@ json_t	*other_slots_orders(const struct other_slots *slots, bool primary);
  * Returns true if a slot name is listed in record, which is the slot_record of
  * struct check_facts and has one name per line.
  */
-bool	other_slots_is_recorded(const char *record, const char *name);
+bool other_slots_is_recorded(const char *record, const char *name);
 /*
  * Returns the slots that this node reports to the coordinator, as {name: LSN}.
  * The caller owns the result.
  */
-json_t	*other_slots_answer(const struct check_facts *facts);
+json_t *other_slots_answer(const struct check_facts *facts);
 /*
  * Creates, advances and drops slot copies on this node as the coordinator
  * ordered.  orders may be NULL.
  */
-void	other_slots_follow(struct server *server,
-	    const struct check_facts *facts, const json_t *orders);
+void other_slots_follow(struct server *server, const struct check_facts *facts,
+    const json_t *orders);
 
 #endif

@@ -14,41 +14,41 @@
 
 #include "core/limits.h"
 
-#define XMIN_HOLDERS_MAX	(2 * MEMBERS_MAX)
+#define XMIN_HOLDERS_MAX (2 * MEMBERS_MAX)
 
 /*
  * How long a slot must be inactive before failoverd clears its xmin:
  * XMIN_MOVED_MS if the slot's standby now streams from another node, and
  * XMIN_AWAY_MS if the standby may only be restarting.
  */
-#define XMIN_MOVED_MS		3000
-#define XMIN_AWAY_MS		30000
+#define XMIN_MOVED_MS 3000
+#define XMIN_AWAY_MS  30000
 /*
  * How long a slot or walsender may hold back the same rows before failoverd
  * warns about it.
  */
-#define XMIN_INACTIVE_WARN_MS	60000
-#define XMIN_ACTIVE_WARN_MS	300000
+#define XMIN_INACTIVE_WARN_MS 60000
+#define XMIN_ACTIVE_WARN_MS   300000
 /* A healthy logical slot stays a few transactions behind on an idle server. */
-#define XMIN_CATALOG_SLACK	1000
+#define XMIN_CATALOG_SLACK 1000
 
 enum xmin_kind {
 	XMIN_PHYSICAL = 'p',
 	XMIN_LOGICAL = 'l',
-	XMIN_WALSENDER = 'w'	/* walsender of a standby without a slot */
+	XMIN_WALSENDER = 'w' /* walsender of a standby without a slot */
 };
 
 struct xmin_holder {
 	/* Values reported by PostgreSQL. */
-	char name[64];		/* slot name, or pid of the walsender */
+	char name[64]; /* slot name, or pid of the walsender */
 	enum xmin_kind kind;
 	bool active;
-	uint32_t xmin, catalog_xmin;	/* 0 = none */
-	uint32_t horizon;	/* ID of the oldest running transaction */
+	uint32_t xmin, catalog_xmin; /* 0 = none */
+	uint32_t horizon;	     /* ID of the oldest running transaction */
 
 	/* Set by the caller of xmin_holders_follow(). */
-	char member[NAME_MAX_LEN + 1];	/* member that uses the slot, or "" */
-	bool kept;		/* failoverd manages this slot */
+	char member[NAME_MAX_LEN + 1]; /* member that uses the slot, or "" */
+	bool kept;		       /* failoverd manages this slot */
 	/* the slot's standby should stream from this node */
 	bool awaited;
 
@@ -67,21 +67,21 @@ struct xmin_holders {
  * Adds a holder from text of the form "KIND ACTIVE XMIN CATALOG_XMIN HORIZON",
  * such as "p f 731 0 740".  Other text is ignored.
  */
-void	xmin_holders_add(struct xmin_holders *holders, const char *name,
-	    const char *text);
+void xmin_holders_add(struct xmin_holders *holders, const char *name,
+    const char *text);
 
 /*
  * Carries each holder's held_ms and inactive_ms forward from the previous
  * sample ("before"), which was taken elapsed_ms earlier.
  */
-void	xmin_holders_follow(struct xmin_holders *holders,
-	    const struct xmin_holders *before, int64_t elapsed_ms);
+void xmin_holders_follow(struct xmin_holders *holders,
+    const struct xmin_holders *before, int64_t elapsed_ms);
 
 /*
  * Returns true if the slot has been inactive long enough for its xmin and
  * catalog_xmin to be cleared.
  */
-bool	xmin_holder_is_stale(const struct xmin_holder *holder);
+bool xmin_holder_is_stale(const struct xmin_holder *holder);
 
 /*
  * Returns how many transactions the holder's xmin is behind the oldest running
@@ -94,6 +94,7 @@ uint32_t xmin_holder_age(const struct xmin_holder *holder);
  * for long.  Slots take precedence over hot standby feedback; after that, the
  * oldest xmin wins.
  */
-const struct xmin_holder *xmin_holders_worst(const struct xmin_holders *holders);
+const struct xmin_holder *xmin_holders_worst(const struct xmin_holders
+	*holders);
 
 #endif

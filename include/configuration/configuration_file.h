@@ -12,7 +12,7 @@
  * conf_text_normalize().  The caller frees the text.  Returns NULL with errmsg
  * set on failure.
  */
-char	*configuration_file_read(const char *path, char *errmsg);
+char *configuration_file_read(const char *path, char *errmsg);
 
 /*
  * Parses the file and returns an object with a key for each of its sections:
@@ -21,6 +21,6 @@ char	*configuration_file_read(const char *path, char *errmsg);
  *   "pg_hba.conf", "pg_ident.conf"	configuration_from_bytes() of the lines
  * On error, returns NULL with errmsg set; errmsg starts with the line number.
  */
-json_t	*configuration_file_parse(const char *text, char *errmsg);
+json_t *configuration_file_parse(const char *text, char *errmsg);
 
 #endif

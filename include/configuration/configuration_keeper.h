@@ -25,7 +25,7 @@ struct configuration_keeper {
 	pid_t postmaster;
 	/* the node's files must be checked again */
 	bool recheck;
-	uint32_t next_source;		/* index of the member to ask next */
+	uint32_t next_source; /* index of the member to ask next */
 	monotime_t failed_at, failing_since;
 	char error[TEXT_MAX_LEN + 1];
 };
@@ -34,18 +34,18 @@ struct configuration_keeper {
  * Called on every main loop iteration, before the node's current order is
  * carried out.
  */
-void	configuration_keeper_turn(struct configuration_keeper *keeper);
+void configuration_keeper_turn(struct configuration_keeper *keeper);
 /*
  * Asks the keeper to compare the node's files with the cluster-wide
  * configuration again.
  */
-void	configuration_keeper_recheck(struct configuration_keeper *keeper);
+void configuration_keeper_recheck(struct configuration_keeper *keeper);
 /*
  * Returns true once the keeper has finished updating the node's files or has
  * been failing for a while.  keeper->error is non-empty in the latter case.
  */
-bool	configuration_keeper_is_done(const struct configuration_keeper *keeper);
-void	configuration_keeper_fill_report(
-	    const struct configuration_keeper *keeper, struct report *report);
+bool configuration_keeper_is_done(const struct configuration_keeper *keeper);
+void configuration_keeper_fill_report(const struct configuration_keeper *keeper,
+    struct report *report);
 
 #endif

@@ -14,7 +14,7 @@
 /*
  * Suffix of the backup copy made when pg_hba.conf or pg_ident.conf is replaced.
  */
-#define CONFIGURATION_PREVIOUS	".previous"
+#define CONFIGURATION_PREVIOUS ".previous"
 
 /* ---- configuration_install.c ---- */
 
@@ -22,9 +22,9 @@ struct configuration_install {
 	struct configuration_id id;
 	const char *node;
 	uint32_t member_id;
-	bool starting;		/* PostgreSQL is about to be started */
+	bool starting; /* PostgreSQL is about to be started */
 	/* Results of configuration_install(). */
-	bool changed;		/* PostgreSQL must reload its configuration */
+	bool changed; /* PostgreSQL must reload its configuration */
 	/*
 	 * some settings that need a restart have new values with which
 	 * PostgreSQL has never started
@@ -37,8 +37,8 @@ struct configuration_install {
  * repeatedly.  Does nothing unless PostgreSQL is running or is about to be
  * started.
  */
-int	configuration_install(const struct postgres *pg,
-	    struct configuration_install *install, char *errmsg);
+int configuration_install(const struct postgres *pg,
+    struct configuration_install *install, char *errmsg);
 
 /* ---- configuration_node.c ---- */
 
@@ -54,15 +54,15 @@ int	configuration_install(const struct postgres *pg,
  *			any, and "digest" the rule_list_digest() of the file
  *			together with the files that it includes
  */
-json_t	*configuration_node_facts(const struct postgres *pg, bool with_rules,
-	    char *errmsg);
+json_t *configuration_node_facts(const struct postgres *pg, bool with_rules,
+    char *errmsg);
 
 /*
  * Has PostgreSQL validate the changes that the document would make on this
  * node.  Returns {file: digest} for each changed rule file; the digest also
  * covers the files that the rule file includes on this node.
  */
-json_t	*configuration_node_check(const struct postgres *pg, const char *node,
-	    const json_t *document, char *errmsg);
+json_t *configuration_node_check(const struct postgres *pg, const char *node,
+    const json_t *document, char *errmsg);
 
 #endif

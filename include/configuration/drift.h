@@ -21,18 +21,18 @@
 
 /* Query for the settings in the user's files.  $1 is the path of owned.conf. */
 extern const char drift_settings_sql[];
-#define DRIFT_SETTINGS_COLUMNS	7
+#define DRIFT_SETTINGS_COLUMNS 7
 /*
  * Builds the "settings" object of a summary from the rows of
  * drift_settings_sql.  Returns NULL if the files contain an error.  The caller
  * owns the result.
  */
-json_t	*drift_settings(int row_count, const char *const *rows);
+json_t *drift_settings(int row_count, const char *const *rows);
 /*
  * Adds {name: {"from", "to"}} to differences for each setting that the node
  * "other" would have to change to match the node "model".
  */
-void	drift_compare_settings(json_t *model, json_t *other, json_t *differences);
+void drift_compare_settings(json_t *model, json_t *other, json_t *differences);
 /*
  * Returns a setting's value for display, or "[secret]" if it may contain a
  * password.
@@ -45,21 +45,20 @@ const char *drift_shown_value(const char *name, const char *value);
  * Builds a summary's rule list from the text of pg_hba.conf or pg_ident.conf.
  * Returns NULL if the text cannot be parsed.  The caller owns the result.
  */
-json_t	*drift_rules(const char *text, bool ident);
+json_t *drift_rules(const char *text, bool ident);
 /* Compares two summaries.  The caller fills in epoch and predates_primary. */
-void	drift_compare(json_t *primary, json_t *standby,
-	    struct report_differences *found);
+void drift_compare(json_t *primary, json_t *standby,
+    struct report_differences *found);
 /*
  * These two functions write a warning to text: the first about differing rules
  * and settings, the second about missing files.  They return false if there is
  * nothing to warn about.  "standbys" names the "count" nodes that share the
  * differences.
  */
-bool	drift_describe(const struct report_differences *found,
-	    const char *primary, const char *standbys, unsigned count,
-	    char text[ERRMSG_MAX]);
-bool	drift_describe_missing(const struct report_differences *found,
-	    const char *standbys, char text[ERRMSG_MAX]);
+bool drift_describe(const struct report_differences *found, const char *primary,
+    const char *standbys, unsigned count, char text[ERRMSG_MAX]);
+bool drift_describe_missing(const struct report_differences *found,
+    const char *standbys, char text[ERRMSG_MAX]);
 
 /* ---- drift_host.c: functions that block ---- */
 
@@ -67,25 +66,25 @@ bool	drift_describe_missing(const struct report_differences *found,
  * Adds both rule lists and "edited_us" to a summary.  pg_hba.conf is left out
  * if it contains errors.
  */
-void	drift_add_files(const struct postgres *pg, bool hba_is_wrong,
-	    json_t *summary);
+void drift_add_files(const struct postgres *pg, bool hba_is_wrong,
+    json_t *summary);
 /*
  * Searches as many databases as possible in about one second for missing
  * extensions and libraries, starting with the least recently scanned.  Results
  * accumulate in "scanned", an object that the caller keeps between calls.
  * "first" is the database to connect to for listing the databases.
  */
-void	drift_scan_databases(const struct postgres *pg, const char *first,
-	    json_t *scanned);
+void drift_scan_databases(const struct postgres *pg, const char *first,
+    json_t *scanned);
 /*
  * Builds the "missing" object of a summary from the results of
  * drift_scan_databases().  The caller owns the result.
  */
-json_t	*drift_missing(json_t *scanned);
+json_t *drift_missing(json_t *scanned);
 /*
  * Returns true if the executable of process pid has been replaced since the
  * process started.
  */
-bool	drift_program_is_replaced(pid_t pid);
+bool drift_program_is_replaced(pid_t pid);
 
 #endif

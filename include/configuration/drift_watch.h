@@ -23,7 +23,7 @@ struct drift_watch {
 	uint64_t wanted, begun, summarized, ended;
 	bool scan_wanted;
 	monotime_t due, scanned_at;
-	json_t *scanned;		/* results of drift_scan_databases() */
+	json_t *scanned; /* results of drift_scan_databases() */
 	/* this node's summary as JSON text, or NULL */
 	char *summary;
 	/* postmaster whose executable was replaced, or 0 */
@@ -34,13 +34,13 @@ struct drift_watch {
 	uint64_t epoch, version;
 };
 
-void	drift_watch_turn(struct drift_watch *watch);
+void drift_watch_turn(struct drift_watch *watch);
 /*
  * Requests a new round of comparison that starts after this call, and returns
  * the round's number.
  */
 uint64_t drift_watch_ask(struct drift_watch *watch, bool scan);
-void	drift_watch_fill_report(const struct drift_watch *watch,
-	    struct report *report);
+void drift_watch_fill_report(const struct drift_watch *watch,
+    struct report *report);
 
 #endif

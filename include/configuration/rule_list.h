@@ -13,25 +13,26 @@
 #include "configuration/configuration.h"
 #include "postgres/hba_rules.h"
 
-#define RULE_LIST_HEAD	"# failoverd: all nodes share these rules; " \
+#define RULE_LIST_HEAD                                                         \
+	"# failoverd: all nodes share these rules; "                           \
 	"change them with failoverctl hba."
 
 /* Extracts the cluster-wide rules from the contents of a node's file. */
-char	*rule_list_shared(const char *file, char *errmsg);
+char *rule_list_shared(const char *file, char *errmsg);
 /*
  * Returns the contents of a node's file with the cluster-wide rules replaced by
  * "list".  A block of node-specific rules stays at the top or at the end of the
  * file if it was there; otherwise it goes before the next rule that is still in
  * the list.
  */
-char	*rule_list_merge(const char *list, const char *file, bool ident,
-	    char *errmsg);
+char *rule_list_merge(const char *list, const char *file, bool ident,
+    char *errmsg);
 /* A digest of the shared rules that ignores comments and spacing. */
-int	rule_list_digest(const char *text, bool ident,
-	    char hex[CONFIGURATION_HEX_SIZE], char *errmsg);
+int rule_list_digest(const char *text, bool ident,
+    char hex[CONFIGURATION_HEX_SIZE], char *errmsg);
 /* Returns the first entry in "rules" that is equivalent to "rule", or NULL. */
 const struct hba_rule *rule_list_find(const struct hba_rules *rules,
-	    const struct hba_rule *rule);
+    const struct hba_rule *rule);
 /*
  * Returns the start of the given line of text, counting from 1, or the end of
  * the text if it has fewer lines.

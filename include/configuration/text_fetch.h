@@ -18,12 +18,12 @@ typedef void text_fetch_fn(void *arg, char *text);
  * ownership of args.  Calls done exactly once, either later from the loop or
  * before returning.
  */
-void	text_fetch(const struct node_asker *asker, const char *node,
-	    const char *cmd, json_t *args, text_fetch_fn *done, void *arg);
+void text_fetch(const struct node_asker *asker, const char *node,
+    const char *cmd, json_t *args, text_fetch_fn *done, void *arg);
 /*
  * Builds the answer to one text_fetch() request for an ASCII text: {"piece",
  * "size", "digest"}.
  */
-json_t	*text_fetch_piece(const char *text, const json_t *args);
+json_t *text_fetch_piece(const char *text, const json_t *args);
 
 #endif

@@ -13,7 +13,7 @@
 
 /* Holds the extra parts of a report until the report's main frame arrives. */
 struct early_parts {
-	uint32_t member_id;		/* 0 = unused slot */
+	uint32_t member_id; /* 0 = unused slot */
 	struct report_more more;
 };
 
@@ -34,21 +34,21 @@ struct coordinator {
 	uint64_t seen_index;
 	/* last time this agent had applied its whole log and knew the leader */
 	monotime_t current_at;
-	struct early_parts early[MEMBERS_MAX];	/* kept across elections */
+	struct early_parts early[MEMBERS_MAX]; /* kept across elections */
 };
 
 /* Discards all received reports.  Called when the Raft term or role changes. */
-void	coordinator_reset(struct coordinator *coordinator);
+void coordinator_reset(struct coordinator *coordinator);
 /*
  * Records when a phase or a job step began.  Every agent calls this in every
  * iteration of the main loop.
  */
-void	coordinator_keep_time(struct coordinator *coordinator);
+void coordinator_keep_time(struct coordinator *coordinator);
 /*
  * Fills in the current input for decide().  The input points into the
  * coordinator's memory.
  */
-void	coordinator_input(const struct coordinator *coordinator,
-	    struct decide_input *input);
+void coordinator_input(const struct coordinator *coordinator,
+    struct decide_input *input);
 
 #endif

@@ -20,7 +20,7 @@
 #include "lib/conf.h"
 #include "net/peer.h"
 
-#define LOCAL_PASSWORD_MAX	64
+#define LOCAL_PASSWORD_MAX 64
 
 /*
  * The reason for requesting another main loop iteration, in order of urgency.
@@ -32,9 +32,9 @@ enum turn_cause {
 	 * next heartbeat, unless an operation is in progress.
 	 */
 	TURN_ROUTINE,
-	TURN_STEP,	/* iterate as soon as the loop is idle */
-	TURN_CHANGE,	/* also iterate frequently for a while */
-	TURN_REPORT,	/* also report to the coordinator at once */
+	TURN_STEP,   /* iterate as soon as the loop is idle */
+	TURN_CHANGE, /* also iterate frequently for a while */
+	TURN_REPORT, /* also report to the coordinator at once */
 };
 
 /* The state of the WAL comparison on one link; see wal_check.h. */
@@ -54,7 +54,7 @@ struct wal_link {
 	 * of the last one it answered
 	 */
 	uint64_t asked, answered;
-	struct wal_tail tail;		/* the peer's last WAL record */
+	struct wal_tail tail; /* the peer's last WAL record */
 	/* the peer has sent its last WAL record */
 	bool tail_known;
 	/* the peer was told not to follow this node */
@@ -77,7 +77,7 @@ struct wal_link {
 /* an established link to another agent */
 struct agent_link {
 	char node[NAME_MAX_LEN + 1];
-	uint32_t member_id;		/* member id from the peer's hello */
+	uint32_t member_id; /* member id from the peer's hello */
 	uint64_t agent_start;
 	uint8_t key_hash[KEY_HASH_LEN];
 	monotime_t up_since, welcomed;
@@ -90,7 +90,7 @@ struct agent_link {
 	monotime_t secrets_sent;
 	/* Liveness of the link; see link_ping.h. */
 	monotime_t last_frame;
-	monotime_t unanswered_since;	/* never = no ping is unanswered */
+	monotime_t unanswered_since; /* never = no ping is unanswered */
 	bool pinged, knows_pings;
 	struct wal_link wal;
 };
@@ -106,12 +106,12 @@ struct heard_store {
 
 struct local {
 	struct world *world;
-	uv_loop_t *loop;	/* event loop; NULL in the simulator */
+	uv_loop_t *loop; /* event loop; NULL in the simulator */
 	struct conf conf;
 	uint64_t start_ns;
 	/* Unix time shortly before the agent started */
 	int64_t start_us;
-	monotime_t now;			/* read once per main loop iteration */
+	monotime_t now; /* read once per main loop iteration */
 	bool stopping;
 	/* the agent was asked to stop; see shutdown.h */
 	bool leaving;
@@ -151,28 +151,28 @@ struct local {
  * Sets lost_state if the store is damaged.  Returns -1 with errmsg on failure.
  * Blocks, so it is called only at startup.
  */
-int	local_open_store(struct local *local,
-	    const struct raftio_callbacks *callbacks, void *arg, char *errmsg);
+int local_open_store(struct local *local,
+    const struct raftio_callbacks *callbacks, void *arg, char *errmsg);
 /*
  * Discards the identity of this node, as if its store were damaged.  The node
  * does not take part in the cluster until it has been given a new identity.
  * Returns -1 if out of memory; local->raftio is then NULL.
  */
-int	local_lose_state(struct local *local, char *errmsg);
+int local_lose_state(struct local *local, char *errmsg);
 
 /* Requests another main loop iteration.  There is no other way to get one. */
-void	local_ask_turn(struct local *local, enum turn_cause cause);
+void local_ask_turn(struct local *local, enum turn_cause cause);
 
 /* Reads the monotonic clock without updating local->now. */
 monotime_t local_clock(const struct local *local);
-int64_t	local_wall_us(const struct local *local);
+int64_t local_wall_us(const struct local *local);
 
 /*
  * Starts a task outside the main loop.  Returns false if the task could not be
  * started; done is then never called.
  */
-bool	local_begin(struct local *local, struct task *task, enum task_kind kind,
-	    int (*run)(struct task *), void (*done)(struct task *));
+bool local_begin(struct local *local, struct task *task, enum task_kind kind,
+    int (*run)(struct task *), void (*done)(struct task *));
 
 /* Return the member ids of this node and of the coordinator; 0 = none. */
 uint32_t local_self(const struct local *local);
@@ -183,24 +183,25 @@ uint32_t local_coordinator(const struct local *local);
  */
 const char *local_member_name(const struct local *local, uint32_t id);
 /* Sends a frame to a member.  Returns -1 if there is no link to the member. */
-int	local_send(struct local *local, uint32_t member_id, uint8_t type,
-	    const void *data, size_t len);
+int local_send(struct local *local, uint32_t member_id, uint8_t type,
+    const void *data, size_t len);
 /* Returns the end of WAL that a member last reported; 0 = unknown. */
-lsn_t	local_reported_wal(const struct local *local, uint32_t member_id);
+lsn_t local_reported_wal(const struct local *local, uint32_t member_id);
 /* Returns the highest store generation that a member reported; 0 = none. */
-uint64_t local_reported_generation(const struct local *local, uint32_t member_id);
+uint64_t local_reported_generation(const struct local *local,
+    uint32_t member_id);
 
 /*
  * Returns true once every other member is connected or has had time to connect.
  * By then, any member that knows that the cluster has continued without this
  * node has had a chance to report it.
  */
-bool	local_has_met_peers(const struct local *local);
+bool local_has_met_peers(const struct local *local);
 /*
  * Returns true until all entries that were in the local log at startup are
  * applied.  Until then, orders may be older than the promises and votes that
  * this node has already given.
  */
-bool	local_is_behind(const struct local *local);
+bool local_is_behind(const struct local *local);
 
 #endif

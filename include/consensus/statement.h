@@ -53,10 +53,10 @@ enum statement_kind {
 	SQL_SLOTS_COPIED,
 
 	/* Statements for the list of synchronous standbys. */
-	SQL_SHOW_LIST,		/* returns synchronous_standby_names */
+	SQL_SHOW_LIST, /* returns synchronous_standby_names */
 	/* finishes when the synchronous standbys have acknowledged a commit */
 	SQL_COMMIT,
-	SQL_COMMIT_WAITS,	/* returns a row while SQL_COMMIT is waiting */
+	SQL_COMMIT_WAITS, /* returns a row while SQL_COMMIT is waiting */
 	/*
 	 * $1 is NAMES.  Returns a row for each walsender, or a single row if
 	 * there is none: synchronous_standby_names, the local flush LSN,
@@ -72,7 +72,7 @@ enum statement_kind {
 	SQL_REFUSAL,
 
 	/* Statements for settings. */
-	SQL_RESET_SETTING,	/* runs ALTER SYSTEM RESET */
+	SQL_RESET_SETTING, /* runs ALTER SYSTEM RESET */
 	SQL_RELOAD,
 	/*
 	 * returns line number, error and file of each invalid pg_hba.conf line
@@ -85,7 +85,7 @@ enum statement_kind {
 	SQL_SETTINGS_TOO_LOW,
 
 	/* Statements for roles and replication slots. */
-	SQL_CHANGE_ROLE,	/* runs CREATE ROLE, ALTER ROLE or GRANT */
+	SQL_CHANGE_ROLE, /* runs CREATE ROLE, ALTER ROLE or GRANT */
 	/* returns whether the replication role may connect */
 	SQL_MAY_CONNECT,
 	/*
@@ -107,7 +107,7 @@ enum statement_kind {
  * only during the call.
  */
 typedef void statement_done_fn(void *arg, const char *error, int row_count,
-	    int column_count, const char *const *rows);
+    int column_count, const char *const *rows);
 
 struct statement {
 	enum statement_kind kind;

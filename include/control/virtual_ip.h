@@ -27,19 +27,19 @@
 /* The agent's state for the virtual IP; initially all zero. */
 struct virtual_ip {
 	struct report_virtual_ip report;
-	monotime_t heard;	/* time of the last request from failover-ip */
+	monotime_t heard; /* time of the last request from failover-ip */
 	/* current epoch if another node is its running primary, otherwise 0 */
 	uint64_t open_epoch;
-	monotime_t probed;	/* when the last probe of the address began */
+	monotime_t probed; /* when the last probe of the address began */
 	bool probing;
-	unsigned failures;	/* consecutive probes without an answer */
+	unsigned failures; /* consecutive probes without an answer */
 };
 
 /*
  * Adds the state of the virtual IP to a report, but only if failover-ip has
  * sent a request recently.
  */
-void	virtual_ip_fill_report(const struct virtual_ip *ip, monotime_t now,
-	    struct report *report);
+void virtual_ip_fill_report(const struct virtual_ip *ip, monotime_t now,
+    struct report *report);
 
 #endif

@@ -13,9 +13,9 @@
 #include "core/wal_file.h"
 
 enum archive_verdict {
-	ARCHIVE_PUSH,	/* run archive_command */
-	ARCHIVE_PASS,	/* skip the file and report success to PostgreSQL */
-	ARCHIVE_WAIT	/* report failure, so that PostgreSQL retries */
+	ARCHIVE_PUSH, /* run archive_command */
+	ARCHIVE_PASS, /* skip the file and report success to PostgreSQL */
+	ARCHIVE_WAIT  /* report failure, so that PostgreSQL retries */
 };
 
 struct archive_ask {
@@ -23,7 +23,7 @@ struct archive_ask {
 	struct wal_range file;
 	/* the node is read-write and has renewed its lease recently */
 	bool leads;
-	bool follows;		/* the node is a standby and is not sealed */
+	bool follows; /* the node is a standby and is not sealed */
 	/*
 	 * this node has pushed the file, but the cluster has not recorded that
 	 * yet
@@ -38,14 +38,14 @@ struct archive_ask {
  * must never be pushed would block all later files.
  */
 enum archive_verdict archive_judge(const struct state *state,
-	    const struct archive_ask *ask);
+    const struct archive_ask *ask);
 
 /*
  * A node keeps the WAL from kept to end for the archive.  Returns the LSN from
  * which the node should keep WAL now.  The result is later than kept only if
  * the disk would otherwise fill up and stop the database.
  */
-lsn_t	archive_keep_from(const struct space *wal, lsn_t kept, lsn_t end,
-	    uint32_t segment_bytes);
+lsn_t archive_keep_from(const struct space *wal, lsn_t kept, lsn_t end,
+    uint32_t segment_bytes);
 
 #endif

@@ -20,7 +20,11 @@
 struct state;
 
 /* Result of testing whether archive_command accepts the same file twice. */
-enum archive_trial { TRIAL_NOT_YET, TRIAL_PASSED, TRIAL_REFUSED };
+enum archive_trial {
+	TRIAL_NOT_YET,
+	TRIAL_PASSED,
+	TRIAL_REFUSED
+};
 
 /*
  * A range of files that were pushed.  An empty range reports only the position
@@ -34,10 +38,10 @@ struct archive_note {
 
 /* A node's report on archived files; also the body of CMD_ARCHIVED. */
 struct archive_notes {
-	uint32_t segment_bytes;	/* 0 = not known */
+	uint32_t segment_bytes; /* 0 = not known */
 	uint32_t count;
 	struct archive_note list[ARCHIVE_NOTES_MAX];
-	uint8_t trial;		/* enum archive_trial */
+	uint8_t trial; /* enum archive_trial */
 };
 
 struct archived_range {
@@ -59,10 +63,10 @@ struct archived {
 	lsn_t from;
 	uint32_t count;
 	struct archived_range ranges[ARCHIVED_MAX];
-	int64_t noted_us;	/* unix time of the last addition */
-	uint64_t lost_files;	/* total number of files declared lost */
-	uint32_t pusher_id;	/* member that pushes overdue files; 0 = none */
-	int64_t pusher_us;	/* unix time when pusher_id was set */
+	int64_t noted_us;    /* unix time of the last addition */
+	uint64_t lost_files; /* total number of files declared lost */
+	uint32_t pusher_id;  /* member that pushes overdue files; 0 = none */
+	int64_t pusher_us;   /* unix time when pusher_id was set */
 	/* enum archive_trial, for the current archive_command */
 	uint8_t trial;
 };
@@ -75,37 +79,35 @@ struct archive_gaps {
 		struct wal_range wal;
 		/* start of the range's timeline; 0 for the first timeline */
 		lsn_t begin;
-		bool exact;	/* false: begin is accurate only to a segment */
+		bool exact; /* false: begin is accurate only to a segment */
 	} list[ARCHIVE_GAPS_MAX];
 };
 
 /*
  * Returns true if archive_command is set and all members can track the archive.
  */
-bool	archived_is_kept(const struct state *state);
+bool archived_is_kept(const struct state *state);
 /* Returns a hash of archive_command, never 0. */
 uint64_t archived_command_mark(const struct state *state);
 /* Returns true if the whole range is already recorded as archived or lost. */
-bool	archived_knows(const struct archived *archived, struct wal_range wal);
-bool	archived_is_noted(const struct archive_notes *notes,
-	    struct wal_range file);
+bool archived_knows(const struct archived *archived, struct wal_range wal);
+bool archived_is_noted(const struct archive_notes *notes,
+    struct wal_range file);
 /*
  * Returns the start of the next segment that the primary's archiver will push,
  * or 0 if that is not known.
  */
-lsn_t	archived_due(const struct state *state);
+lsn_t archived_due(const struct state *state);
 
 /*
  * Lists the overdue files.  During a promotion the list is empty, as is the
  * list from archived_missing().
  */
-void	archived_overdue(const struct state *state,
-	    struct archive_gaps *lacks);
+void archived_overdue(const struct state *state, struct archive_gaps *lacks);
 /*
  * Lists all unarchived files, including those not yet due or not yet written.
  */
-void	archived_missing(const struct state *state,
-	    struct archive_gaps *lacks);
+void archived_missing(const struct state *state, struct archive_gaps *lacks);
 /* Returns a hash of the list of files, never 0. */
 uint64_t archived_mark(const struct archive_gaps *lacks);
 uint64_t archived_file_count(const struct archive_gaps *lacks);
@@ -114,11 +116,11 @@ uint64_t archived_file_count(const struct archive_gaps *lacks);
  * Returns true if the file is part of the WAL that leads to the current
  * primary.  Timelines older than the cluster are assumed to be part of it.
  */
-bool	archived_is_on_line(const struct state *state, struct wal_range file);
+bool archived_is_on_line(const struct state *state, struct wal_range file);
 /*
  * Returns true if the cluster is responsible for archiving the file, whether or
  * not the file has been archived yet.
  */
-bool	archived_is_tracked(const struct state *state, struct wal_range file);
+bool archived_is_tracked(const struct state *state, struct wal_range file);
 
 #endif

@@ -24,57 +24,56 @@ struct codec {
 
 typedef void codec_format_fn(struct codec *codec, void *value);
 
-void	codec_write(struct buf *buf, codec_format_fn *format,
-	    const void *value);
+void codec_write(struct buf *buf, codec_format_fn *format, const void *value);
 /*
  * Decodes all remaining bytes of the reader into a value of size bytes.
  * Returns 0 on success.  Clears the value and returns -1 if reading failed or
  * bytes are left over.
  */
-int	codec_read(struct reader *reader, codec_format_fn *format, void *value,
-	    size_t size);
+int codec_read(struct reader *reader, codec_format_fn *format, void *value,
+    size_t size);
 /*
  * Casts const away, so that a constant can be passed to a format for writing.
  */
-void	*codec_source(const void *value);
+void *codec_source(const void *value);
 
-void	codec_fail(struct codec *codec);
-bool	codec_has_failed(const struct codec *codec);
+void codec_fail(struct codec *codec);
+bool codec_has_failed(const struct codec *codec);
 /* Makes reading fail unless the condition holds.  Has no effect on writing. */
-void	codec_expect(struct codec *codec, bool condition);
+void codec_expect(struct codec *codec, bool condition);
 
 /* Encodes a version as one byte; reading fails on any other version. */
-void	codec_version(struct codec *codec, uint8_t version);
+void codec_version(struct codec *codec, uint8_t version);
 /*
  * Encodes an element count as a number of width bytes (1, 2 or 4).  A count
  * above max makes both reading and writing fail.  Returns the number of
  * elements to process, which is 0 after a failure.
  */
 uint32_t codec_count(struct codec *codec, uint32_t *count, size_t width,
-	    uint32_t max);
+    uint32_t max);
 uint32_t codec_count8(struct codec *codec, uint8_t *count, uint8_t max);
 /* Encodes a string; size is the size of its buffer, including the NUL. */
-void	codec_string(struct codec *codec, char *text, size_t size);
-void	codec_bytes(struct codec *codec, void *bytes, size_t len);
+void codec_string(struct codec *codec, char *text, size_t size);
+void codec_bytes(struct codec *codec, void *bytes, size_t len);
 /* After reading, *bytes points into the reader's memory. */
-void	codec_blob(struct codec *codec, const uint8_t **bytes, size_t *len);
+void codec_blob(struct codec *codec, const uint8_t **bytes, size_t *len);
 
 /* Most fields are numbers, so the functions that encode numbers are inline. */
-#define CODEC_NUMBER(name, type, wire, wire_type)			\
-	static inline void						\
-	codec_##name(struct codec *codec, type field[static 1])		\
-	{								\
-		if (codec->reader != NULL)				\
-			*field = (type)reader_get_##wire(codec->reader); \
-		else							\
-			buf_put_##wire(codec->buf, (wire_type)*field);	\
+#define CODEC_NUMBER(name, type, wire, wire_type)                              \
+	static inline void codec_##name(struct codec *codec,                   \
+	    type field[static 1])                                              \
+	{                                                                      \
+		if (codec->reader != NULL)                                     \
+			*field = (type)reader_get_##wire(codec->reader);       \
+		else                                                           \
+			buf_put_##wire(codec->buf, (wire_type)*field);         \
 	}
-CODEC_NUMBER(u8, uint8_t, u8, uint8_t)		/* codec_u8() */
-CODEC_NUMBER(u16, uint16_t, u16, uint16_t)	/* codec_u16() */
-CODEC_NUMBER(u32, uint32_t, u32, uint32_t)	/* codec_u32() */
-CODEC_NUMBER(u64, uint64_t, u64, uint64_t)	/* codec_u64() */
-CODEC_NUMBER(i32, int32_t, u32, uint32_t)	/* codec_i32() */
-CODEC_NUMBER(i64, int64_t, u64, uint64_t)	/* codec_i64() */
+CODEC_NUMBER(u8, uint8_t, u8, uint8_t)	   /* codec_u8() */
+CODEC_NUMBER(u16, uint16_t, u16, uint16_t) /* codec_u16() */
+CODEC_NUMBER(u32, uint32_t, u32, uint32_t) /* codec_u32() */
+CODEC_NUMBER(u64, uint64_t, u64, uint64_t) /* codec_u64() */
+CODEC_NUMBER(i32, int32_t, u32, uint32_t)  /* codec_i32() */
+CODEC_NUMBER(i64, int64_t, u64, uint64_t)  /* codec_i64() */
 #undef CODEC_NUMBER
 
 /*

@@ -26,6 +26,7 @@
 #include "core/state_watch.h"
 
 /* The types of replicated commands, with their names for the log. */
+/* clang-format off */
 #define COMMAND_LIST(X)							\
 	X(CMD_BOOTSTRAP, "bootstrap")					\
 	X(CMD_MEMBER_ADD, "add member")					\
@@ -66,6 +67,7 @@
 	X(CMD_SEEN, "seen while watching")				\
 	X(CMD_HANDOVER, "handover")					\
 	X(CMD_CONFIGURATION, "PostgreSQL configuration")
+/* clang-format on */
 
 enum command_type {
 	CMD_NONE,
@@ -76,7 +78,10 @@ enum command_type {
 };
 
 /* The marks that the coordinator can set on a member. */
-enum mark { MARK_DIRECT = 1, MARK_LAGGING };
+enum mark {
+	MARK_DIRECT = 1,
+	MARK_LAGGING
+};
 
 struct command {
 	uint8_t type;
@@ -86,7 +91,7 @@ struct command {
 	 * decision
 	 */
 	uint64_t based_on;
-	int64_t time_us;	/* unix time at the proposer, for events */
+	int64_t time_us; /* unix time at the proposer, for events */
 	/* text of the event that the command records */
 	char why[TEXT_MAX_LEN + 1];
 	union {
@@ -116,7 +121,7 @@ struct command {
 		/* CMD_MEMBER_REMOVE, CMD_PUSHER */
 		uint32_t member_id;
 		struct {
-			uint32_t member_id;	/* the member's previous id */
+			uint32_t member_id; /* the member's previous id */
 			/*
 			 * start time of the agent process that lost its state
 			 */
@@ -129,15 +134,15 @@ struct command {
 			char line[SETTING_LINE_MAX + 1];
 		} setting;
 		struct {
-			uint64_t epoch;		/* the new epoch */
-			uint8_t cause;		/* enum cause, see record.h */
+			uint64_t epoch; /* the new epoch */
+			uint8_t cause;	/* enum cause, see record.h */
 			uint32_t detect_ms;
 			char trace[512];
 		} seal;
 		struct {
 			uint64_t epoch;
 			uint32_t primary_id, primary_incarnation;
-			uint32_t timeline;	/* expected new timeline */
+			uint32_t timeline; /* expected new timeline */
 			bool lossy;
 			/*
 			 * Position of the promoted node.  The node has every
@@ -206,7 +211,7 @@ struct command {
 		} job_step;
 		int64_t paused_until_us;
 		struct {
-			uint64_t generation;	/* the new generation */
+			uint64_t generation; /* the new generation */
 			/* the only member that remains */
 			uint32_t survivor_id;
 		} generation;
@@ -216,23 +221,23 @@ struct command {
 			uint64_t generation;
 		} member_store;
 		struct {
-			uint64_t epoch;		/* epoch of the current seal */
+			uint64_t epoch; /* epoch of the current seal */
 			uint32_t target_id, source_id;
 			struct position position;
 		} fetch;
 		struct {
 			uint32_t id;
-			uint8_t tag;		/* enum tag, tags.h */
+			uint8_t tag; /* enum tag, tags.h */
 			int64_t value;
 		} tag;
 		struct {
-			uint8_t kind;		/* enum secret_kind */
-			uint8_t change;		/* enum secret_change */
+			uint8_t kind;	/* enum secret_kind */
+			uint8_t change; /* enum secret_change */
 			uint64_t mark;
 		} secret;
 		struct {
 			uint32_t id;
-			uint8_t change;		/* enum key_change */
+			uint8_t change; /* enum key_change */
 			/* hash of the key, for KEY_OFFER and KEY_TAKE */
 			uint8_t hash[32];
 		} key;
@@ -246,7 +251,7 @@ struct command {
 		struct invitation invitation;
 		struct {
 			uint32_t id;
-			uint8_t mark;		/* enum mark */
+			uint8_t mark; /* enum mark */
 			/*
 			 * enum direct for MARK_DIRECT; 0 or 1 for MARK_LAGGING
 			 */
@@ -271,12 +276,12 @@ struct command {
  * LEVEL_NEWEST (state.h).  The _at variants behave like a program of the given
  * level, for example in tests.
  */
-void	command_encode(const struct command *command, struct buf *buf);
-void	command_encode_at(const struct command *command, uint32_t level,
-	    struct buf *buf);
-int	command_decode(struct command *command, struct reader *reader);
-int	command_decode_at(struct command *command, uint32_t known,
-	    struct reader *reader);
+void command_encode(const struct command *command, struct buf *buf);
+void command_encode_at(const struct command *command, uint32_t level,
+    struct buf *buf);
+int command_decode(struct command *command, struct reader *reader);
+int command_decode_at(struct command *command, uint32_t known,
+    struct reader *reader);
 const char *command_name(unsigned type);
 
 #endif

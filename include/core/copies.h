@@ -15,19 +15,19 @@
  * Returns true if the standby keeps up with the primary of the current epoch,
  * so that every acknowledged commit is on its disk or about to arrive.
  */
-bool	copies_is_current(const struct state *state, const struct view *view,
-	    const struct member *member, monotime_t now);
+bool copies_is_current(const struct state *state, const struct view *view,
+    const struct member *member, monotime_t now);
 
 /*
  * Counts the data directories that could be started alone now with all
  * acknowledged commits.  Returns -1 if there is no reporting primary to compare
  * them with.
  */
-int	copies_count(const struct state *state, const struct view *view,
-	    monotime_t now);
+int copies_count(const struct state *state, const struct view *view,
+    monotime_t now);
 
 /* Buffer size for the reason why a rewind or a re-clone has to wait. */
-#define COPIES_TEXT_MAX	(2 * NAME_MAX_LEN + 96)
+#define COPIES_TEXT_MAX (2 * NAME_MAX_LEN + 96)
 
 /*
  * These return the reason why the member must not be rewound, or cloned over,
@@ -38,10 +38,9 @@ int	copies_count(const struct state *state, const struct view *view,
  * usable throughout.
  */
 const char *copies_hold_rewind(const struct state *state,
-	    const struct view *view, const struct member *member,
-	    monotime_t now, char text[COPIES_TEXT_MAX]);
-const char *copies_hold_copy(const struct state *state,
-	    const struct view *view, const struct member *member,
-	    monotime_t now, char text[COPIES_TEXT_MAX]);
+    const struct view *view, const struct member *member, monotime_t now,
+    char text[COPIES_TEXT_MAX]);
+const char *copies_hold_copy(const struct state *state, const struct view *view,
+    const struct member *member, monotime_t now, char text[COPIES_TEXT_MAX]);
 
 #endif

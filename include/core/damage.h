@@ -17,11 +17,11 @@
 /*
  * A finding must last this long, so that all other nodes check their files too.
  */
-#define DAMAGE_CERTAIN_MS	3000
+#define DAMAGE_CERTAIN_MS 3000
 
 struct damage_finding {
-	uint8_t kind;		/* enum damage_kind, never DAMAGE_SUSPECTED */
-	bool bars_sessions;	/* new sessions fail without the missing file */
+	uint8_t kind;	    /* enum damage_kind, never DAMAGE_SUSPECTED */
+	bool bars_sessions; /* new sessions fail without the missing file */
 	/* the file is expected only because the catalog lists it */
 	bool from_catalog;
 	char text[TEXT_MAX_LEN + 1];
@@ -36,7 +36,7 @@ struct damage_check {
 	struct damage_finding finding;
 };
 
-struct damage {			/* all zero: nothing is missing */
+struct damage { /* all zero: nothing is missing */
 	struct damage_finding certain, suspected;
 	monotime_t suspected_since;
 };
@@ -44,13 +44,13 @@ struct damage {			/* all zero: nothing is missing */
 /*
  * Records the result of a check.  Returns true if damage->certain has changed.
  */
-bool	damage_note(struct damage *damage, const struct damage_check *look,
-	    monotime_t now);
-void	damage_fill_report(const struct damage *damage,
-	    struct report_health *health);
+bool damage_note(struct damage *damage, const struct damage_check *look,
+    monotime_t now);
+void damage_fill_report(const struct damage *damage,
+    struct report_health *health);
 
 /* Returns true if files are certainly missing on the reporting node. */
-bool	damage_is_reported(const struct report *report);
+bool damage_is_reported(const struct report *report);
 
 /*
  * Returns true if PostgreSQL must stay stopped because of damage.  Recovery
@@ -59,6 +59,6 @@ bool	damage_is_reported(const struct report *report);
  * files is still started for a failover, which may need its WAL.  follows is
  * true if the node is to be a standby of another node.
  */
-bool	damage_prevents_start(const struct damage *damage, bool follows);
+bool damage_prevents_start(const struct damage *damage, bool follows);
 
 #endif

@@ -18,6 +18,7 @@
 /*
  * Columns: the duty's name, whether it is a "tried" duty, and its description.
  */
+/* clang-format off */
 #define DUTY_TABLE(X)							\
 	X(DUTY_NONE, false, "nothing more")				\
 	X(DUTY_DONE, false, "the order is carried out")			\
@@ -52,6 +53,7 @@
 	X(DUTY_EMPTY_ARCHIVE, true, "empty archive_command")		\
 	X(DUTY_REPAIR, true, "revert what ALTER SYSTEM has overridden")	\
 	X(DUTY_TAKE_HBA, true, "apply changes of pg_hba.conf")
+/* clang-format on */
 
 enum duty {
 #define X(name, tried, text) name,
@@ -60,23 +62,27 @@ enum duty {
 	DUTY_COUNT
 };
 
-enum duty_role { DUTY_OF_STANDBY, DUTY_OF_PRIMARY, DUTY_ROLE_COUNT };
+enum duty_role {
+	DUTY_OF_STANDBY,
+	DUTY_OF_PRIMARY,
+	DUTY_ROLE_COUNT
+};
 
 /* Settings written to the files take effect well within this time. */
-#define DUTY_TAKEN_MS		5000
+#define DUTY_TAKEN_MS 5000
 /* Time within which a standby is expected to have WAL of its new timeline. */
-#define DUTY_SETTLED_MS		10000
+#define DUTY_SETTLED_MS 10000
 /*
  * The longest that a switchover waits for logical slots to be synchronized.  A
  * slot that no consumer reads from never finishes synchronizing.
  */
-#define DUTY_COPIES_MS		10000
+#define DUTY_COPIES_MS 10000
 /*
  * The clients of a new primary wait for its first standby, and both need the
  * disk.  Other disk work is therefore put off until the first commit, but no
  * longer than this.
  */
-#define DUTY_FIRST_COMMIT_MS	1000
+#define DUTY_FIRST_COMMIT_MS 1000
 
 /*
  * Inputs of the duty tables.  A duty named beside a fact determines that fact.
@@ -84,11 +90,11 @@ enum duty_role { DUTY_OF_STANDBY, DUTY_OF_PRIMARY, DUTY_ROLE_COUNT };
 struct duty_facts {
 	/* facts about the order */
 	int64_t order_age_ms;
-	bool done, failed;	/* result of the order so far */
+	bool done, failed; /* result of the order so far */
 	/* a checkpoint is ordered ahead of a switchover */
 	bool checkpoint_ordered;
-	bool checkpoint_made;	/* the checkpoint for this order is complete */
-	bool checkpoint_broke;	/* the checkpoint for this order failed */
+	bool checkpoint_made;  /* the checkpoint for this order is complete */
+	bool checkpoint_broke; /* the checkpoint for this order failed */
 
 	/* facts about the configuration files and replication slots */
 	/*
@@ -98,13 +104,13 @@ struct duty_facts {
 	bool commands_changed;
 	/* the restart gate (gate.h) is closed; DUTY_WATCH_GATE may open it */
 	bool gate_closed;
-	bool gate_written;	/* pg_hba.conf keeps clients out */
-	bool slots_changed;	/* a slot is missing, or belongs to no member */
-	bool slots_behind;	/* it is time to advance the unused slots */
+	bool gate_written;  /* pg_hba.conf keeps clients out */
+	bool slots_changed; /* a slot is missing, or belongs to no member */
+	bool slots_behind;  /* it is time to advance the unused slots */
 
 	/* facts about a standby */
 	bool streaming;
-	bool paused;		/* WAL replay is paused */
+	bool paused; /* WAL replay is paused */
 	/* replay cannot continue without a restart; set by DUTY_WATCH_PAUSE */
 	bool halted;
 	/* the standby gets WAL from the archive; set by DUTY_WATCH_ARCHIVE */
@@ -113,12 +119,12 @@ struct duty_facts {
 	 * the standby connects but receives no WAL; set by DUTY_WATCH_PROGRESS
 	 */
 	bool stuck;
-	bool password_changed;	/* the passfile has an outdated password */
+	bool password_changed; /* the passfile has an outdated password */
 	/* synchronous_standby_names in a session differs from the files */
 	bool list_differs;
 	/* the configuration files are set up for a change of primary */
 	bool new_timeline;
-	int64_t written_age_ms;	/* time since the files were written */
+	int64_t written_age_ms; /* time since the files were written */
 	/* this PostgreSQL can synchronize logical slots */
 	bool copies_slots;
 
@@ -137,10 +143,10 @@ struct duty_facts {
 	bool password_agreed;
 	/* this agent promoted the server for the order's epoch */
 	bool promoted;
-	bool committed;		/* the epoch has seen its first commit */
+	bool committed; /* the epoch has seen its first commit */
 	/* a checkpoint has completed since the epoch was opened */
 	bool checkpointed;
-	bool checkpoint_resting;	/* a checkpoint has just failed */
+	bool checkpoint_resting; /* a checkpoint has just failed */
 };
 
 struct duty_row {
@@ -161,15 +167,15 @@ struct duty_row {
  * "tried".
  */
 const struct duty_row *duty_next(enum duty_role role,
-	    const struct duty_facts *facts, const struct duty_row *after);
+    const struct duty_facts *facts, const struct duty_row *after);
 
 /*
  * Copies the row's reason to text, replacing UPSTREAM with the upstream's name.
  */
-void	duty_why(const struct duty_row *row, const char *upstream, char *text,
-	    size_t size);
+void duty_why(const struct duty_row *row, const char *upstream, char *text,
+    size_t size);
 
-bool	duty_is_tried(enum duty duty);
+bool duty_is_tried(enum duty duty);
 const char *duty_name(enum duty duty);
 
 /* Returns a row for `failoverd -D rules`, or NULL past the end of the table. */

@@ -12,7 +12,7 @@
 #include "core/decide.h"
 
 struct hindrance {
-	bool passes;		/* the obstacle should go away soon, so retry */
+	bool passes; /* the obstacle should go away soon, so retry */
 	char text[TEXT_MAX_LEN + 1];
 	char hint[TEXT_MAX_LEN + 1];
 };
@@ -22,19 +22,19 @@ struct hindrance {
  * time.  With managers_end, assumes that other cluster managers have been
  * stopped.
  */
-bool	handover_may_take(const struct decide_input *input,
-	    const struct member *member, bool managers_end,
-	    struct command *command, struct hindrance *hindrance);
+bool handover_may_take(const struct decide_input *input,
+    const struct member *member, bool managers_end, struct command *command,
+    struct hindrance *hindrance);
 /*
  * Returns true if the member may be handed back.  force allows this even if its
  * former manager believes that another node is the primary.
  */
-bool	handover_may_give(const struct decide_input *input,
-	    const struct member *member, bool force, struct command *command,
-	    struct hindrance *hindrance);
+bool handover_may_give(const struct decide_input *input,
+    const struct member *member, bool force, struct command *command,
+    struct hindrance *hindrance);
 
 /* Returns true if the member has just reported that it runs read-write. */
-bool	handover_is_read_write(const struct decide_input *input,
-	    const struct member *member);
+bool handover_is_read_write(const struct decide_input *input,
+    const struct member *member);
 
 #endif

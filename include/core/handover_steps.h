@@ -16,11 +16,11 @@
 enum hand_step {
 	/* failoverd manages the server: use the table of step.h */
 	HAND_PASS,
-	HAND_OBSERVE,	/* the server is only observed: change nothing */
+	HAND_OBSERVE, /* the server is only observed: change nothing */
 	HAND_WAIT,
-	HAND_TAKE,	/* stop the server and take over its files */
-	HAND_KEEP,	/* the adoption is complete */
-	HAND_STOP,	/* stop the guarded server to hand it back */
+	HAND_TAKE, /* stop the server and take over its files */
+	HAND_KEEP, /* the adoption is complete */
+	HAND_STOP, /* stop the guarded server to hand it back */
 	/* restore the files and start the server without failoverd */
 	HAND_GIVE
 };
@@ -36,12 +36,12 @@ struct hand_facts {
 	 * to
 	 */
 	bool moving;
-	bool log_applied;	/* the agent has applied its log; see step.h */
+	bool log_applied; /* the agent has applied its log; see step.h */
 	bool guarded;
 	/* the node holds the lease of the order's epoch */
 	bool may_write;
-	bool failed;		/* the adoption cannot be completed */
-	bool at_rest;		/* the order has been carried out */
+	bool failed;  /* the adoption cannot be completed */
+	bool at_rest; /* the order has been carried out */
 };
 
 /*

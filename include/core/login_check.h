@@ -14,17 +14,17 @@
 #include "core/report.h"
 
 /* interval between rounds while logins succeed */
-#define LOGIN_ROUND_MS		20000
+#define LOGIN_ROUND_MS 20000
 /* refusals must last this long before the primary is replaced */
-#define LOGIN_LASTING_MS	10000
+#define LOGIN_LASTING_MS 10000
 /*
  * A resource shortage this soon after a promotion is blamed on the client load.
  */
-#define LOGIN_SETTLED_MS	120000
+#define LOGIN_SETTLED_MS 120000
 
 enum login_result {
 	LOGIN_ADMITTED,
-	LOGIN_BROKEN,		/* a file, library or locale is missing */
+	LOGIN_BROKEN, /* a file, library or locale is missing */
 	/* out of processes, memory or file descriptors */
 	LOGIN_SHORTAGE,
 	/*
@@ -43,7 +43,7 @@ enum login_result {
 enum login_result login_classify(const char *error, bool connected);
 
 struct login_round {
-	uint8_t role;		/* enum pg_role when the round began */
+	uint8_t role; /* enum pg_role when the round began */
 	/*
 	 * LSN flushed (on a primary) or replayed (on a standby) when the round
 	 * began
@@ -52,9 +52,9 @@ struct login_round {
 	unsigned count[LOGIN_RESULTS];
 };
 
-struct login_check {		/* all zero: nothing is known */
-	uint8_t answer;		/* enum client_answer, never CLIENTS_NO_SOCKET */
-	uint8_t role;		/* enum pg_role in the last round */
+struct login_check {	/* all zero: nothing is known */
+	uint8_t answer; /* enum client_answer, never CLIENTS_NO_SOCKET */
+	uint8_t role;	/* enum pg_role in the last round */
 	/*
 	 * start of the current refusals; never = no refusal in the last round
 	 */
@@ -64,19 +64,19 @@ struct login_check {		/* all zero: nothing is known */
 	/* the current refusals are blamed on the client load */
 	bool excused;
 	bool lasting, barred;
-	lsn_t refused_lsn, admitted_lsn;	/* see struct report_health */
+	lsn_t refused_lsn, admitted_lsn; /* see struct report_health */
 };
 
-void	login_note(struct login_check *check, const struct login_round *round,
-	    monotime_t now);
+void login_note(struct login_check *check, const struct login_round *round,
+    monotime_t now);
 /* Returns the time from the start of one round of logins to the next. */
-int64_t	login_pause_ms(const struct login_check *check);
+int64_t login_pause_ms(const struct login_check *check);
 /*
  * Called when the server has exited.  The last answer is kept for display, but
  * no longer counts as evidence.
  */
-void	login_forget(struct login_check *check);
-void	login_fill_report(const struct login_check *check,
-	    struct report_health *health);
+void login_forget(struct login_check *check);
+void login_fill_report(const struct login_check *check,
+    struct report_health *health);
 
 #endif

@@ -15,34 +15,34 @@
 #include "core/monotime.h"
 #include "core/settings.h"
 
-#define PACE_MINUTES	10	/* how long a gap is remembered */
+#define PACE_MINUTES 10 /* how long a gap is remembered */
 /* minimum time of measuring before a timeout is adapted */
-#define PACE_LEARN_MS	10000
+#define PACE_LEARN_MS 10000
 
-struct pace {			/* all zero: nothing is known */
-	monotime_t since;	/* time when the first gap was recorded */
-	uint64_t whom;		/* sender of the last heartbeat */
+struct pace {		  /* all zero: nothing is known */
+	monotime_t since; /* time when the first gap was recorded */
+	uint64_t whom;	  /* sender of the last heartbeat */
 	monotime_t heard;
-	monotime_t minute;	/* start of the current minute */
+	monotime_t minute; /* start of the current minute */
 	/* longest gap in each minute, the current minute first */
 	int64_t longest_ms[PACE_MINUTES];
 };
 
 /* Records a gap of gap_ms that ended with a sign of life. */
-void	pace_note(struct pace *pace, int64_t gap_ms, monotime_t now);
+void pace_note(struct pace *pace, int64_t gap_ms, monotime_t now);
 /*
  * Records a heartbeat.  whom identifies the sender; when it changes, as with a
  * new primary, the gap before the heartbeat is not counted.
  */
-void	pace_heartbeat(struct pace *pace, uint64_t whom, monotime_t now);
+void pace_heartbeat(struct pace *pace, uint64_t whom, monotime_t now);
 
 /* Returns how long a primary may be silent before it is suspected. */
-int64_t	pace_detect_ms(const struct pace *pace,
-	    const struct settings *settings, monotime_t now);
+int64_t pace_detect_ms(const struct pace *pace, const struct settings *settings,
+    monotime_t now);
 /*
  * Returns how long a running PostgreSQL may fail to answer before it is fenced.
  */
-int64_t	pace_hang_ms(const struct pace *pace,
-	    const struct settings *settings, monotime_t now);
+int64_t pace_hang_ms(const struct pace *pace, const struct settings *settings,
+    monotime_t now);
 
 #endif

@@ -21,33 +21,33 @@
  * every PostgreSQL is probed at about this interval in a cluster of any size.
  * Each probe costs the server a process.
  */
-#define REACH_CALM_MS	6000	/* while all nodes answer */
-#define REACH_PROBE_MS	2000	/* until every node has been probed once */
-#define REACH_DOUBT_MS	500	/* just after a node has failed to answer */
+#define REACH_CALM_MS  6000 /* while all nodes answer */
+#define REACH_PROBE_MS 2000 /* until every node has been probed once */
+#define REACH_DOUBT_MS 500  /* just after a node has failed to answer */
 /*
  * An answer expires after this time; in a large cluster other agents have newer
  * answers by then.
  */
-#define REACH_FADES_MS	40000
+#define REACH_FADES_MS 40000
 /* consecutive failed probes that make a node unreachable */
-#define REACH_FAILURES	2
+#define REACH_FAILURES 2
 
 /* ---- on each agent ---- */
 
 struct reach_probe {
-	uint32_t member_id;	/* the probed member; 0 = unused entry */
-	uint8_t reach;		/* enum reach, as reported */
-	uint8_t vain;		/* consecutive probes without an answer */
+	uint32_t member_id; /* the probed member; 0 = unused entry */
+	uint8_t reach;	    /* enum reach, as reported */
+	uint8_t vain;	    /* consecutive probes without an answer */
 	/*
 	 * other agents doubt that the member is reachable, so it is probed next
 	 */
 	bool suspect;
 	monotime_t vain_since;
-	monotime_t at;		/* time of the last probe */
+	monotime_t at; /* time of the last probe */
 };
 
 struct reach_log {
-	monotime_t answered;	/* last time that any node answered */
+	monotime_t answered; /* last time that any node answered */
 	struct reach_probe looks[MEMBERS_MAX];
 };
 
@@ -57,24 +57,24 @@ struct reach_log {
  * stopped.  Schedules that member next and returns its id, or returns 0.
  */
 uint32_t reach_suspect(struct reach_log *log, const struct state *state,
-	    const struct view *view, monotime_t now);
+    const struct view *view, monotime_t now);
 /* Returns the time from the last probe until the next probe is due. */
-int64_t	reach_pause_ms(const struct reach_log *log);
+int64_t reach_pause_ms(const struct reach_log *log);
 /*
  * Returns the member to probe next, or 0 if there is none.  A member that has
  * just failed to answer is probed again as soon as another member has answered.
  * Also forgets nodes that are no longer members.
  */
 uint32_t reach_next(struct reach_log *log, const struct state *state,
-	    uint32_t self);
+    uint32_t self);
 /*
  * Records the result of a probe (enum port_answer).  calm is true if there is a
  * primary and it reports.  Returns true if the agent's report changes.
  */
-bool	reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
-	    bool calm, monotime_t now);
-void	reach_fill_report(const struct reach_log *log, monotime_t now,
-	    struct report_more *more);
+bool reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
+    bool calm, monotime_t now);
+void reach_fill_report(const struct reach_log *log, monotime_t now,
+    struct report_more *more);
 
 /* ---- on the coordinator ---- */
 
@@ -83,19 +83,19 @@ void	reach_fill_report(const struct reach_log *log, monotime_t now,
  * only if the server refuses clients, or if no reporting agent gets an answer
  * from it while at least one of those that tried reaches other nodes.
  */
-bool	reach_is_given(const struct state *state, const struct view *view,
-	    uint32_t member_id, monotime_t now);
+bool reach_is_given(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now);
 /*
  * Like reach_is_given(), but considers only the port, which suffices for WAL.
  */
-bool	reach_port_answers(const struct state *state, const struct view *view,
-	    uint32_t member_id, monotime_t now);
+bool reach_port_answers(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now);
 /*
  * Like reach_is_given(), for planned operations.  A PostgreSQL that has just
  * started counts as reachable, because it may not have been probed since.
  */
-bool	reach_is_settled(const struct state *state, const struct view *view,
-	    uint32_t member_id, monotime_t now);
+bool reach_is_settled(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now);
 /*
  * Returns true if the port of a server that has been running for a while is
  * unreachable from everywhere.  At least two nodes must agree.  One is an agent
@@ -103,8 +103,8 @@ bool	reach_is_settled(const struct state *state, const struct view *view,
  * agent whose probes failed or, for the primary's port, a standby whose stream
  * has stopped.  No reporting agent may have an answer.
  */
-bool	reach_is_shut(const struct state *state, const struct view *view,
-	    uint32_t member_id, monotime_t now);
+bool reach_is_shut(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now);
 /*
  * Returns true if all streams from the primary have just stopped, although the
  * standbys are healthy and their agents are in contact with the primary's
@@ -112,15 +112,13 @@ bool	reach_is_shut(const struct state *state, const struct view *view,
  * should keep waiting for the standbys, because no standby could take over
  * commits that the primary acknowledged alone.
  */
-bool	reach_is_in_doubt(const struct state *state, const struct view *view,
-	    monotime_t now);
+bool reach_is_in_doubt(const struct state *state, const struct view *view,
+    monotime_t now);
 /* Returns true if an agent that cannot reach lost_id can reach member_id. */
-bool	reach_is_seen_instead(const struct state *state,
-	    const struct view *view, uint32_t lost_id, uint32_t member_id,
-	    monotime_t now);
+bool reach_is_seen_instead(const struct state *state, const struct view *view,
+    uint32_t lost_id, uint32_t member_id, monotime_t now);
 /* Returns the reason why clients cannot reach the member, or "" if they can. */
 const char *reach_problem(const struct state *state, const struct view *view,
-	    uint32_t member_id, monotime_t now,
-	    char text[TEXT_MAX_LEN + 1]);
+    uint32_t member_id, monotime_t now, char text[TEXT_MAX_LEN + 1]);
 
 #endif

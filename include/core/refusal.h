@@ -19,20 +19,20 @@
 struct refusal {
 	/* version of the list that is not yet in effect */
 	uint64_t version;
-	monotime_t since;	/* time since which the list has been pending */
+	monotime_t since; /* time since which the list has been pending */
 	monotime_t asked;
 	/* at the last check, the server rejected its configuration */
 	bool refused;
 	/* the transaction that has been waiting for a standby since `waits` */
 	uint64_t waiter;
 	monotime_t waits;
-	monotime_t tried;	/* time of the last workaround */
+	monotime_t tried; /* time of the last workaround */
 };
 
 /* The result of asking the server about its configuration. */
 struct refusal_answer {
-	bool refused;		/* the server rejects its configuration files */
-	bool shown;		/* the newly written list is in effect */
+	bool refused; /* the server rejects its configuration files */
+	bool shown;   /* the newly written list is in effect */
 	/*
 	 * identifies the transaction that has waited longest for a standby; 0 =
 	 * none is waiting
@@ -43,7 +43,7 @@ struct refusal_answer {
 };
 
 enum refusal_verdict {
-	REFUSAL_WAIT,		/* nothing is to be done */
+	REFUSAL_WAIT, /* nothing is to be done */
 	/*
 	 * the configuration files are valid again, and the server needs a
 	 * reload
@@ -60,9 +60,8 @@ enum refusal_verdict {
  * Called while the given version of the list is not in effect.  Returns true if
  * it is time to ask the server why.
  */
-bool	refusal_is_due(struct refusal *refusal, uint64_t version,
-	    monotime_t now);
+bool refusal_is_due(struct refusal *refusal, uint64_t version, monotime_t now);
 enum refusal_verdict refusal_judge(struct refusal *refusal,
-	    const struct refusal_answer *answer, monotime_t now);
+    const struct refusal_answer *answer, monotime_t now);
 
 #endif

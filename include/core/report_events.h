@@ -13,24 +13,26 @@
 #include "core/state.h"
 #include "core/view.h"
 
-#define REPORT_EVENTS_MAX	12	/* at least the number of rows in the table */
+/* at least the number of rows in the table */
+#define REPORT_EVENTS_MAX 12
 
 /* An event older than this is assumed to be about an earlier incident. */
-#define EVENT_REPEAT_US	60000000
+#define EVENT_REPEAT_US 60000000
 
 /*
  * Allowance for clock skew: an event may be dated this long before its cause.
  */
-#define EVENT_CLOCK_SKEW_US	1000000
+#define EVENT_CLOCK_SKEW_US 1000000
 
 struct report_events {
 	uint32_t count;
-	char texts[REPORT_EVENTS_MAX][TEXT_MAX_LEN + 1];	/* "NODE: what happened" */
+	/* "NODE: what happened" */
+	char texts[REPORT_EVENTS_MAX][TEXT_MAX_LEN + 1];
 };
 
 /* Collects the events for a report.  wall_us is the coordinator's unix time. */
-void	report_events_find(const struct state *state, const struct view *view,
-	    const struct report *report, int64_t wall_us, struct report_events *news);
+void report_events_find(const struct state *state, const struct view *view,
+    const struct report *report, int64_t wall_us, struct report_events *news);
 
 /*
  * Returns a row's description for `failoverd -D rules`, or NULL past the end.

@@ -24,7 +24,7 @@ struct repository_spec {
 	char options[OPTIONS_MAX_LEN + 1];
 	/* identifies the repository's key and credentials; 0 = none */
 	uint64_t secret;
-	uint32_t keep_days;	/* retention; 0 = set by the options */
+	uint32_t keep_days; /* retention; 0 = set by the options */
 	struct schedule full, incremental, test;
 	/* query that a restore test runs */
 	char query[QUERY_MAX_LEN + 1];
@@ -33,15 +33,15 @@ struct repository_spec {
 };
 
 enum location_kind {
-	LOCATION_MOUNTED,		/* /mnt/backups */
-	LOCATION_HOST,		/* w1:/srv/backups */
-	LOCATION_STORE		/* s3://bucket/path */
+	LOCATION_MOUNTED, /* /mnt/backups */
+	LOCATION_HOST,	  /* w1:/srv/backups */
+	LOCATION_STORE	  /* s3://bucket/path */
 };
 
 struct repository_location {
 	enum location_kind kind;
-	char type[8];			/* kind of store, such as "s3" */
-	char host[PLACE_MAX_LEN + 1];	/* host, or bucket of a store */
+	char type[8];		      /* kind of store, such as "s3" */
+	char host[PLACE_MAX_LEN + 1]; /* host, or bucket of a store */
 	char path[PLACE_MAX_LEN + 1];
 };
 
@@ -49,7 +49,7 @@ enum backup_job {
 	BACKUP_JOB_NONE,
 	BACKUP_JOB_FULL,
 	BACKUP_JOB_INCREMENTAL,
-	BACKUP_JOB_TEST,		/* a restore test */
+	BACKUP_JOB_TEST, /* a restore test */
 	/* verifies the repository, including all WAL since the last backup */
 	BACKUP_JOB_VERIFY,
 	BACKUP_JOB_COUNT
@@ -58,19 +58,19 @@ enum backup_job {
 /* A backup job that is running. */
 struct backup_job_run {
 	uint32_t id;
-	uint8_t backup_job;		/* kind of job; "none" if no job is running */
-	uint32_t runner_id;	/* member whose agent runs the job */
-	uint32_t source_id;	/* member whose data are copied */
+	uint8_t backup_job; /* kind of job; "none" if no job is running */
+	uint32_t runner_id; /* member whose agent runs the job */
+	uint32_t source_id; /* member whose data are copied */
 	uint64_t epoch;
-	int64_t begun_us;	/* unix time, like all times below */
+	int64_t begun_us; /* unix time, like all times below */
 };
 
 struct backup_job_outcome {
-	uint32_t good_id;	/* id of the last successful run */
-	int64_t good_us;	/* start of the last successful run */
+	uint32_t good_id; /* id of the last successful run */
+	int64_t good_us;  /* start of the last successful run */
 	uint32_t took_s;
-	int64_t ended_us;	/* end of the last run, successful or not */
-	uint32_t failures;	/* consecutive failures */
+	int64_t ended_us;  /* end of the last run, successful or not */
+	uint32_t failures; /* consecutive failures */
 	char text[OUTCOME_MAX_LEN + 1];
 };
 
@@ -105,8 +105,8 @@ enum backup_job_change {
 
 /* Body of the command that requests, starts or ends a backup job. */
 struct backup_job_update {
-	uint8_t number;		/* index of the repository */
-	uint8_t change;		/* enum backup_job_change */
+	uint8_t number; /* index of the repository */
+	uint8_t change; /* enum backup_job_change */
 	/*
 	 * the job; on completion, its kind is the kind of backup actually taken
 	 */
@@ -121,21 +121,21 @@ struct state;
 /*
  * Parses a repository location.  Returns 0, or -1 with errmsg if it is invalid.
  */
-int	repository_parse_location(const char *text, struct repository_location *place,
-	    char *errmsg);
-bool	repository_is_stanza(const char *name);
-bool	repository_is_set(const struct state *state, unsigned number);
+int repository_parse_location(const char *text,
+    struct repository_location *place, char *errmsg);
+bool repository_is_stanza(const char *name);
+bool repository_is_set(const struct state *state, unsigned number);
 /*
  * Returns the member that stores the repository on its disk, or NULL if the
  * repository is elsewhere or that member has left.
  */
 const struct member *repository_host(const struct state *state,
-	    unsigned number);
+    unsigned number);
 /*
  * Returns the start of the next segment to copy to the second repository, or 0
  * if that is not known yet.
  */
-lsn_t	repository_to_feed(const struct state *state, struct position fed);
+lsn_t repository_to_feed(const struct state *state, struct position fed);
 /* Returns the name of a kind of backup job in JSON, which must not change. */
 const char *backup_job_name(unsigned backup_job);
 /* Returns the name of a kind of backup job in messages: "restore test". */

@@ -14,6 +14,7 @@
 #include "core/limits.h"
 
 /* Columns: struct member, name, default, minimum, maximum, unit, help text. */
+/* clang-format off */
 #define SETTING_LIST(X)							\
 	X(heartbeat_ms, "heartbeat", 200, 20, 5000, "ms",		\
 	    "how often agents report and the primary renews its lease")	\
@@ -60,6 +61,7 @@
 	    "lag in bytes that raises an event; 0 turns it off")	\
 	X(lag_warn_ms, "lag_warn_time", 30000, 0, 86400000, "ms",	\
 	    "lag in time that raises an event; 0 turns it off")
+/* clang-format on */
 
 /*
  * Settings that hold the command of a backup tool; "" if unset.  Columns:
@@ -67,7 +69,8 @@
  * without a shell), help text.
  */
 /* all these settings together must fit into one log entry */
-#define SETTING_LINE_MAX	263
+#define SETTING_LINE_MAX 263
+/* clang-format off */
 #define SETTING_LINE_LIST(X)						\
 	X(archive_command, "archive_command", "pf",			\
 	    "archives each finished WAL file")				\
@@ -75,18 +78,23 @@
 	    "fetches WAL that a standby's upstream no longer has")	\
 	X(clone_command, "clone_command", NULL,				\
 	    "fills the data directory of a new standby from a backup")
+/* clang-format on */
 
 /*
  * TLS on PostgreSQL connections between members, from LEVEL_CONFIGURATION on.
  * Both settings are listed and changed as lines of text.
  */
-#define SETTING_SSLMODE		"replication_sslmode"
-#define SETTING_SSLROOTCERT	"replication_sslrootcert"
-enum sslmode { SSLMODE_PREFER, SSLMODE_REQUIRE, SSLMODE_VERIFY_CA,
-	SSLMODE_VERIFY_FULL };
+#define SETTING_SSLMODE	    "replication_sslmode"
+#define SETTING_SSLROOTCERT "replication_sslrootcert"
+enum sslmode {
+	SSLMODE_PREFER,
+	SSLMODE_REQUIRE,
+	SSLMODE_VERIFY_CA,
+	SSLMODE_VERIFY_FULL
+};
 struct replication_tls {
-	uint8_t mode;			/* enum sslmode */
-	char rootcert[SETTING_LINE_MAX];	/* "" = libpq's default */
+	uint8_t mode;			 /* enum sslmode */
+	char rootcert[SETTING_LINE_MAX]; /* "" = libpq's default */
 };
 
 struct settings {
@@ -99,20 +107,33 @@ struct settings {
 	struct replication_tls tls;
 };
 
-enum durability { DURABILITY_REQUIRED, DURABILITY_PREFERRED,
-	DURABILITY_ASYNC };
-enum reclone { RECLONE_AUTOMATIC, RECLONE_ASK };
-enum on_crash { ON_CRASH_AUTO, ON_CRASH_RESTART, ON_CRASH_FAILOVER };
-enum failover_wait { FAILOVER_WAIT_SEAL, FAILOVER_WAIT_LEASE };
+enum durability {
+	DURABILITY_REQUIRED,
+	DURABILITY_PREFERRED,
+	DURABILITY_ASYNC
+};
+enum reclone {
+	RECLONE_AUTOMATIC,
+	RECLONE_ASK
+};
+enum on_crash {
+	ON_CRASH_AUTO,
+	ON_CRASH_RESTART,
+	ON_CRASH_FAILOVER
+};
+enum failover_wait {
+	FAILOVER_WAIT_SEAL,
+	FAILOVER_WAIT_LEASE
+};
 
 /*
  * Parses the value of the named setting: "500ms", "1min", "preferred" or "3".
  */
-int	settings_parse(const char *name, const char *text, int64_t *value,
-	    char *errmsg);
-int	settings_set(struct settings *settings, const char *name,
-	    int64_t value, char *errmsg);
-void	settings_init(struct settings *settings);
+int settings_parse(const char *name, const char *text, int64_t *value,
+    char *errmsg);
+int settings_set(struct settings *settings, const char *name, int64_t value,
+    char *errmsg);
+void settings_init(struct settings *settings);
 /*
  * Describes a numeric setting.  settings_info() numbers these settings from 0
  * and returns false past the last one.
@@ -121,42 +142,41 @@ struct setting_info {
 	const char *name, *unit, *help;
 	int64_t def, min, max;
 };
-bool	settings_info(unsigned number, struct setting_info *info);
-int64_t	settings_value(const struct settings *settings, unsigned number);
+bool settings_info(unsigned number, struct setting_info *info);
+int64_t settings_value(const struct settings *settings, unsigned number);
 /*
  * settings_format() writes a value as settings_parse() reads it, e.g. "16MB".
  */
 #define SETTING_TEXT_MAX 32
 const char *settings_format(const char *name, int64_t value,
-	    char text[SETTING_TEXT_MAX]);
+    char text[SETTING_TEXT_MAX]);
 /*
  * Finds the next single change that leads from `now` towards `wanted` and keeps
  * the settings valid.  Returns 1 and sets *name and *value; returns 0 if both
  * are already equal, or -1 if no valid change exists.
  */
-int	settings_next_change(const struct settings *now,
-	    const struct settings *wanted, const char **name, int64_t *value);
+int settings_next_change(const struct settings *now,
+    const struct settings *wanted, const char **name, int64_t *value);
 /*
  * Applies the timeouts of a profile: "lan" (the defaults) or "cloud" (for
  * virtual machines that may freeze for seconds).  Returns -1 for an unknown
  * profile.
  */
-int	settings_set_profile(struct settings *settings, const char *name,
-	    char *errmsg);
+int settings_set_profile(struct settings *settings, const char *name,
+    char *errmsg);
 /*
  * Checks the ranges and the rules between the timeouts.  Returns -1 with errmsg
  * if a setting is invalid.
  */
-int	settings_check(const struct settings *settings, char *errmsg);
+int settings_check(const struct settings *settings, char *errmsg);
 const char *durability_name(int64_t durability);
 /*
  * Parses a value such as "2s", "16MB" or "7" for the unit "ms", "bytes" or "".
  * Returns -1 if the text is invalid.
  */
-int	settings_parse_unit(const char *unit, const char *text,
-	    int64_t *value);
+int settings_parse_unit(const char *unit, const char *text, int64_t *value);
 const char *settings_format_unit(const char *unit, int64_t value,
-	    char text[SETTING_TEXT_MAX]);
+    char text[SETTING_TEXT_MAX]);
 
 /*
  * Describes a text setting.  settings_line() numbers these settings from 0 and
@@ -165,22 +185,22 @@ const char *settings_format_unit(const char *unit, int64_t value,
 struct setting_line {
 	const char *name, *help, *value, *def;
 };
-bool	settings_line(const struct settings *settings, unsigned number,
-	    struct setting_line *line);
+bool settings_line(const struct settings *settings, unsigned number,
+    struct setting_line *line);
 /* Returns the value of a text setting, or NULL if none has that name. */
 const char *settings_line_named(const struct settings *settings,
-	    const char *name);
+    const char *name);
 /*
  * Sets a text setting; "" unsets it.  Returns -1 and changes nothing if the
  * value is invalid.
  */
-int	settings_set_line(struct settings *settings, const char *name,
-	    const char *value, char *errmsg);
+int settings_set_line(struct settings *settings, const char *name,
+    const char *value, char *errmsg);
 /* Validates all text settings.  Called by settings_check(). */
-int	settings_check_lines(const struct settings *settings, char *errmsg);
+int settings_check_lines(const struct settings *settings, char *errmsg);
 /* Sets a numeric or text setting from the text that the user typed. */
-int	settings_set_text(struct settings *settings, const char *name,
-	    const char *text, char *errmsg);
+int settings_set_text(struct settings *settings, const char *name,
+    const char *text, char *errmsg);
 
 /* ---- settings_tls.c ---- */
 const char *sslmode_name(unsigned mode);
@@ -188,14 +208,14 @@ const char *sslmode_name(unsigned mode);
  * These set one TLS setting; "" sets the default.  They return -1 and change
  * nothing if the value is invalid.
  */
-int	replication_tls_set_mode(struct replication_tls *tls, const char *text,
-	    char *errmsg);
-int	replication_tls_set_rootcert(struct replication_tls *tls,
-	    const char *path, char *errmsg);
+int replication_tls_set_mode(struct replication_tls *tls, const char *text,
+    char *errmsg);
+int replication_tls_set_rootcert(struct replication_tls *tls, const char *path,
+    char *errmsg);
 /* Returns true if either TLS setting differs from its default. */
-bool	replication_tls_is_set(const struct replication_tls *tls);
+bool replication_tls_is_set(const struct replication_tls *tls);
 /* Returns true if a connection that works now could fail with `wanted`. */
-bool	replication_tls_asks_more(const struct replication_tls *now,
-	    const struct replication_tls *wanted);
+bool replication_tls_asks_more(const struct replication_tls *now,
+    const struct replication_tls *wanted);
 
 #endif

@@ -16,12 +16,12 @@
  * Copies text, shortening it if necessary.  size includes the NUL and must be
  * at least 1.  No argument may overlap the buffer.
  */
-void	shorten_copy(char *buffer, size_t size, const char *text);
+void shorten_copy(char *buffer, size_t size, const char *text);
 /* Like shorten_copy(), but copies only the first line of the text. */
-void	shorten_line(char *buffer, size_t size, const char *text);
-void	shorten_format(char *buffer, size_t size, const char *format, ...)
-	    __attribute__((format(printf, 3, 4)));
-void	shorten_vformat(char *buffer, size_t size, const char *format, va_list ap)
-	    __attribute__((format(printf, 3, 0)));
+void shorten_line(char *buffer, size_t size, const char *text);
+void shorten_format(char *buffer, size_t size, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+void shorten_vformat(char *buffer, size_t size, const char *format, va_list ap)
+    __attribute__((format(printf, 3, 0)));
 
 #endif

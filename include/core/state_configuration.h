@@ -13,9 +13,9 @@
 
 #include "core/limits.h"
 
-#define CONFIGURATION_DIGEST_LEN	32	/* SHA-256 */
+#define CONFIGURATION_DIGEST_LEN 32 /* SHA-256 */
 /* events that one log entry can record */
-#define CONFIGURATION_EVENTS_MAX	7
+#define CONFIGURATION_EVENTS_MAX 7
 
 struct configuration_id {
 	/* incremented by each change; 0 = no cluster-wide configuration */
@@ -31,13 +31,13 @@ struct configuration_id {
 
 struct configuration_change {
 	struct configuration_id id;
-	uint32_t holder_count;	/* members that have stored the text */
+	uint32_t holder_count; /* members that have stored the text */
 	uint32_t holders[MEMBERS_MAX];
 	uint32_t event_count;
 	char events[CONFIGURATION_EVENTS_MAX][EVENT_TEXT_MAX + 1];
 };
 
-bool	configuration_id_equals(const struct configuration_id *a,
-	    const struct configuration_id *b);
+bool configuration_id_equals(const struct configuration_id *a,
+    const struct configuration_id *b);
 
 #endif

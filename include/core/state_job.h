@@ -12,36 +12,45 @@
 
 #include "core/limits.h"
 
-#define JOB_ARGS_MAX	1535
-#define JOB_TEXT_MAX	799
+#define JOB_ARGS_MAX 1535
+#define JOB_TEXT_MAX 799
 
-enum job_kind { JOB_CLONE = 1, JOB_SWITCHOVER, JOB_FAILOVER, JOB_RESTART };
-enum job_status { JOB_RUNNING = 1, JOB_DONE, JOB_FAILED };
+enum job_kind {
+	JOB_CLONE = 1,
+	JOB_SWITCHOVER,
+	JOB_FAILOVER,
+	JOB_RESTART
+};
+enum job_status {
+	JOB_RUNNING = 1,
+	JOB_DONE,
+	JOB_FAILED
+};
 
 /* Steps of jobs, in order. */
 enum job_step {
 	/* clone: a worker installs the agent on the new host */
 	JOB_STEP_SSH = 1,
-	JOB_STEP_JOIN,		/* the new node's agent connects */
-	JOB_STEP_COPY,		/* the new node takes a base backup */
+	JOB_STEP_JOIN, /* the new node's agent connects */
+	JOB_STEP_COPY, /* the new node takes a base backup */
 	/* the new node must start streaming within clone_timeout */
 	JOB_STEP_STREAM,
-	JOB_STEP_UNDO,		/* a failed clone is undone */
-	JOB_STEP_AT,		/* switchover: waits for its scheduled time */
+	JOB_STEP_UNDO, /* a failed clone is undone */
+	JOB_STEP_AT,   /* switchover: waits for its scheduled time */
 	/*
 	 * switchover: run checkpoints, and make the target a synchronous
 	 * standby
 	 */
 	JOB_STEP_PREPARE,
-	JOB_STEP_PAUSE,		/* connection poolers are paused */
-	JOB_STEP_STOP,		/* the primary stops while it holds its lease */
+	JOB_STEP_PAUSE, /* connection poolers are paused */
+	JOB_STEP_STOP,	/* the primary stops while it holds its lease */
 	/* from this step on, the job cannot be cancelled */
 	JOB_STEP_SEAL,
 	JOB_STEP_PROMOTE,
-	JOB_STEP_NEXT,		/* restart: choose the next node */
+	JOB_STEP_NEXT, /* restart: choose the next node */
 	/* the standby leaves the synchronous standbys */
 	JOB_STEP_LEAVE,
-	JOB_STEP_DOWN,		/* the standby stops */
+	JOB_STEP_DOWN, /* the standby stops */
 	/* the standby starts, streams and becomes synchronous again */
 	JOB_STEP_BACK,
 	/*
@@ -57,8 +66,13 @@ enum job_step {
  * alone: the coordinator starts such a job by itself for a standby that cannot
  * replay, and ends it when the standby replays again.
  */
-enum restart_primary { RESTART_NONE, RESTART_HAND_OVER, RESTART_IN_PLACE,
-	RESTART_IN_PLACE_FIRST, RESTART_STUCK };
+enum restart_primary {
+	RESTART_NONE,
+	RESTART_HAND_OVER,
+	RESTART_IN_PLACE,
+	RESTART_IN_PLACE_FIRST,
+	RESTART_STUCK
+};
 
 struct job {
 	uint32_t id;
@@ -68,12 +82,12 @@ struct job {
 	 * the target, 0 = the best candidate; restart: the node being restarted
 	 */
 	uint32_t member_id;
-	uint64_t epoch;		/* epoch in which the job started */
+	uint64_t epoch; /* epoch in which the job started */
 	bool accept_data_loss;
-	bool witness;		/* clone: the new node is a witness */
-	uint64_t step_index;	/* log index of the job's last step */
-	int64_t at_us;		/* scheduled start, unix time; 0 = at once */
-	uint8_t primary;	/* restart: enum restart_primary */
+	bool witness;	     /* clone: the new node is a witness */
+	uint64_t step_index; /* log index of the job's last step */
+	int64_t at_us;	     /* scheduled start, unix time; 0 = at once */
+	uint8_t primary;     /* restart: enum restart_primary */
 	/*
 	 * restart: proceed even if too few other standbys acknowledge, so that
 	 * commits wait; switchover: proceed even if clients cannot reach the
@@ -96,11 +110,11 @@ struct job {
 	 * line
 	 */
 	char text[JOB_TEXT_MAX + 1];
-	char args[JOB_ARGS_MAX + 1];	/* clone: the request, as JSON */
+	char args[JOB_ARGS_MAX + 1]; /* clone: the request, as JSON */
 };
 
 /* A clone job's args end with this text if the new member is only observed. */
-#define JOB_OBSERVES	"\"observe\":true}"
-bool	job_observes(const struct job *job);
+#define JOB_OBSERVES "\"observe\":true}"
+bool job_observes(const struct job *job);
 
 #endif

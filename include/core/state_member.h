@@ -16,15 +16,15 @@
  */
 enum member_slot {
 	SLOT_KEPT,
-	SLOT_DROPPED,		/* the member was absent for too long */
+	SLOT_DROPPED, /* the member was absent for too long */
 	/* the member is back but is not streaming yet */
 	SLOT_REMADE
 };
 
 enum member_phase {
-	MEMBER_JOINING = 1,	/* added, but its agent has not connected yet */
-	MEMBER_CLONING,		/* agent connected; data is being copied */
-	MEMBER_READY,		/* has streamed, or needs no data (witness) */
+	MEMBER_JOINING = 1, /* added, but its agent has not connected yet */
+	MEMBER_CLONING,	    /* agent connected; data is being copied */
+	MEMBER_READY,	    /* has streamed, or needs no data (witness) */
 	/*
 	 * observed: the member votes, but failoverd does not manage its
 	 * PostgreSQL
@@ -35,7 +35,7 @@ enum member_phase {
 /* Progress of a member's transition between MEMBER_WATCHED and MEMBER_READY. */
 enum handover {
 	HANDOVER_NONE,
-	HANDOVER_TAKE,		/* the member is observed and being adopted */
+	HANDOVER_TAKE, /* the member is observed and being adopted */
 	/* the member is to be handed back as soon as no commit depends on it */
 	HANDOVER_LEAVE,
 	/* the member is observed again and being handed back */
@@ -43,13 +43,13 @@ enum handover {
 };
 
 struct member {
-	uint32_t id;			/* member id; never reused */
+	uint32_t id; /* member id; never reused */
 	/* incarnation of the member's data directory */
 	uint32_t incarnation;
 	uint8_t phase;
 	/* the member votes in the current consensus configuration */
 	bool voter;
-	bool has_data;			/* false for a witness */
+	bool has_data; /* false for a witness */
 	/* tags set by the operator, see tags.h */
 	bool no_failover;
 	bool no_sync;
@@ -58,16 +58,16 @@ struct member {
 	uint32_t upstream_id;
 	uint32_t apply_delay_ms;
 	/* marks set by the coordinator */
-	uint8_t direct;			/* enum direct */
+	uint8_t direct; /* enum direct */
 	/* unix time when `direct` last changed */
 	int64_t direct_us;
 	bool lagging;
 	int64_t lagging_us;
 	char name[NAME_MAX_LEN + 1];
-	char address[ADDRESS_MAX_LEN + 1];	/* address of the agent */
+	char address[ADDRESS_MAX_LEN + 1]; /* address of the agent */
 	/* address of PostgreSQL; "" for a witness */
 	char pg_address[ADDRESS_MAX_LEN + 1];
-	uint8_t key_hash[32];		/* hash of the pinned public key */
+	uint8_t key_hash[32]; /* hash of the pinned public key */
 	/* index of the log entry that made the member ready */
 	uint64_t ready_index;
 	/*
@@ -95,7 +95,7 @@ struct member {
 	 * member was last synchronous
 	 */
 	uint32_t reclone_tries;
-	int64_t reclone_us;		/* unix time of the last re-clone */
+	int64_t reclone_us; /* unix time of the last re-clone */
 	/*
 	 * index of the log entry that ordered a new key; 0 = no new key is
 	 * ordered
@@ -103,7 +103,7 @@ struct member {
 	uint64_t key_ordered;
 	/* hash of a new key that is also accepted; all 0 = none */
 	uint8_t next_key[32];
-	uint8_t slot;			/* enum member_slot */
+	uint8_t slot; /* enum member_slot */
 	/*
 	 * unix time when the agent stopped reporting or the slot was recreated;
 	 * 0 = the member is present
@@ -111,18 +111,18 @@ struct member {
 	int64_t away_us;
 	/* unix time at which maintenance ends; 0 = not in maintenance */
 	int64_t maintenance_us;
-	uint8_t handover;		/* enum handover */
+	uint8_t handover; /* enum handover */
 	/* log index of the last handover step */
 	uint64_t handover_index;
 };
 
 /* Why a member with an upstream streams from the primary for now. */
 enum direct {
-	DIRECT_NOT,		/* the member streams from its upstream */
+	DIRECT_NOT, /* the member streams from its upstream */
 	/* the upstream is unhealthy, or a new epoch has started */
 	DIRECT_UPSTREAM,
-	DIRECT_NEEDED,		/* the member must acknowledge commits */
-	DIRECT_FAILED		/* streaming from the upstream failed */
+	DIRECT_NEEDED, /* the member must acknowledge commits */
+	DIRECT_FAILED  /* streaming from the upstream failed */
 };
 
 #endif

@@ -17,37 +17,37 @@
 #include "core/lsn.h"
 
 /* The args of the switchover job that stops the primary to accept a restore. */
-#define RESTORE_JOB	"restore"
+#define RESTORE_JOB "restore"
 
 enum restore_step {
 	RESTORE_NONE,
 	RESTORE_MAKING,
-	RESTORE_READY,		/* the copy is open for inspection */
+	RESTORE_READY, /* the copy is open for inspection */
 	/* the copy is accepted; this cannot be undone */
 	RESTORE_TAKEN
 };
 
 struct restore {
 	uint8_t step;
-	bool failed;		/* with RESTORE_NONE: the last restore failed */
+	bool failed; /* with RESTORE_NONE: the last restore failed */
 	uint32_t member_id;
 	uint32_t timeline;
 	/* timeline from which the copy branched; set from RESTORE_READY on */
 	uint32_t parent;
-	lsn_t fork;		/* LSN at which the copy branched */
+	lsn_t fork; /* LSN at which the copy branched */
 	/* id of the job for which the copy's server was stopped */
 	uint32_t closed_for;
 	/* The members from epoch to left_end are set from RESTORE_TAKEN on. */
 	uint64_t epoch;
 	int64_t taken_us;	/* unix time when the copy was accepted */
-	uint32_t left_timeline;	/* timeline of the previous database */
+	uint32_t left_timeline; /* timeline of the previous database */
 	/*
 	 * the previous database's commits are archived up to this LSN; 0 =
 	 * unknown, and its primary may still be running
 	 */
 	lsn_t left_end;
-	char plan[PLAN_MAX_LEN + 1];	/* JSON, for failover-backup */
-	char text[TEXT_MAX_LEN + 1];	/* progress message */
+	char plan[PLAN_MAX_LEN + 1]; /* JSON, for failover-backup */
+	char text[TEXT_MAX_LEN + 1]; /* progress message */
 };
 
 enum restore_change {
@@ -58,17 +58,17 @@ enum restore_change {
 	RESTORE_FAIL,
 	RESTORE_CLOSE,
 	RESTORE_CANCEL,
-	RESTORE_TAKE,		/* applies only if state.version is unchanged */
+	RESTORE_TAKE, /* applies only if state.version is unchanged */
 	RESTORE_END
 };
 
 /* Body of CMD_RESTORE. */
 struct restore_update {
-	uint8_t change;		/* enum restore_change */
+	uint8_t change; /* enum restore_change */
 	/* RESTORE_TAKE: time taken to stop the primary */
 	uint32_t stop_ms;
 	uint64_t lost_bytes;	/* RESTORE_TAKE: amount of WAL discarded */
-	struct restore restore;	/* only the fields that change are set */
+	struct restore restore; /* only the fields that change are set */
 };
 
 struct job;

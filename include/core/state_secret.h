@@ -16,11 +16,13 @@
  * its mark, a part of its hash, so that each member can report which version it
  * has.  Columns: symbol, name for `failoverctl rotate`, name in messages.
  */
+/* clang-format off */
 #define SECRET_LIST(X)							\
 	X(SECRET_PASSWORD, "replication-password",			\
 	    "replication password")					\
 	X(SECRET_SSH_KEY, "ssh-key", "SSH key")				\
 	X(SECRET_CA, "ca", "CA")
+/* clang-format on */
 
 enum secret_kind {
 #define X(symbol, name, text) symbol,
@@ -39,7 +41,7 @@ struct secret {
 	uint64_t next;
 	/* certificates of the previous CA are still in use and accepted */
 	bool fading;
-	uint64_t index;		/* log index of the last change */
+	uint64_t index; /* log index of the last change */
 };
 
 /*
@@ -51,11 +53,19 @@ struct invitation {
 	char name[NAME_MAX_LEN + 1];
 	uint8_t key_hash[32];
 	bool witness;
-	int64_t until_us;		/* expiry, unix time */
+	int64_t until_us; /* expiry, unix time */
 };
 
-enum secret_change { SECRET_OFFER = 1, SECRET_TAKE, SECRET_SETTLE };
-enum key_change { KEY_ORDER = 1, KEY_OFFER, KEY_TAKE };
+enum secret_change {
+	SECRET_OFFER = 1,
+	SECRET_TAKE,
+	SECRET_SETTLE
+};
+enum key_change {
+	KEY_ORDER = 1,
+	KEY_OFFER,
+	KEY_TAKE
+};
 
 /* These return a secret's name for `failoverctl rotate` and for messages. */
 const char *secret_name(unsigned kind);

@@ -16,7 +16,7 @@
 struct outage {
 	/* unix time of the primary's last sign of life */
 	int64_t begun_us;
-	uint8_t cause;		/* enum cause */
+	uint8_t cause; /* enum cause */
 	/* time until a primary was seen again, or MS_UNKNOWN */
 	uint32_t gone_ms;
 	/*
@@ -24,9 +24,9 @@ struct outage {
 	 * outage was not detected
 	 */
 	uint32_t detect_ms;
-	uint64_t risk_bytes;	/* WAL that such a failover would have risked */
+	uint64_t risk_bytes; /* WAL that such a failover would have risked */
 	char from[NAME_MAX_LEN + 1];
-	char to[NAME_MAX_LEN + 1];	/* the next primary; "" = none yet */
+	char to[NAME_MAX_LEN + 1]; /* the next primary; "" = none yet */
 	/* node that failoverd would have promoted; "" = none */
 	char would[NAME_MAX_LEN + 1];
 };
@@ -37,9 +37,9 @@ struct watch {
 	/* the entry of the epoch history that was only observed; 0 = none */
 	uint64_t epoch;
 	uint32_t count;
-	struct outage outages[OUTAGES_MAX];	/* oldest first */
-	bool failed;		/* the last handover failed */
-	char outcome[TEXT_MAX_LEN + 1];	/* result of the last handover */
+	struct outage outages[OUTAGES_MAX]; /* oldest first */
+	bool failed;			    /* the last handover failed */
+	char outcome[TEXT_MAX_LEN + 1];	    /* result of the last handover */
 };
 
 /* Body of CMD_SEEN. */
@@ -67,7 +67,7 @@ enum handover_change {
 
 struct handover_update {
 	uint32_t member_id;
-	uint8_t change;		/* enum handover_change */
+	uint8_t change; /* enum handover_change */
 	/* the primary's timeline, when the primary is adopted */
 	uint32_t timeline;
 };

@@ -18,13 +18,13 @@ struct time_of_day {
  * text.  Returns the length, or 0 if there is none.  The caller checks the
  * range: "25:61" is read as written.
  */
-size_t	time_of_day_read(const char *text, struct time_of_day *time);
+size_t time_of_day_read(const char *text, struct time_of_day *time);
 /* Reads a fraction of a second, ".25" or ",25".  Returns its length, or 0. */
-size_t	time_of_day_fraction(const char *text, int *microsecond);
+size_t time_of_day_fraction(const char *text, int *microsecond);
 
 /*
  * Returns 0 for "Sun" or "Sunday", up to 6 for Saturday, or -1 for other words.
  */
-int	weekday_read(const char *word, size_t len);
+int weekday_read(const char *word, size_t len);
 
 #endif

@@ -22,7 +22,7 @@ struct state;
  * The latest report of one member, and facts derived from its earlier reports.
  */
 struct hearing {
-	uint32_t member_id;	/* 0 = unused entry */
+	uint32_t member_id; /* 0 = unused entry */
 	monotime_t at;
 	/* time since which the member is fit to be a synchronous standby */
 	monotime_t healthy_since;
@@ -33,9 +33,9 @@ struct hearing {
 	 * flushing.
 	 */
 	monotime_t stalled_since;
-	lsn_t flushed;		/* flush LSN last seen by the primary */
-	lsn_t end;		/* end of WAL that the member reports */
-	monotime_t end_since;	/* time when `end` last changed */
+	lsn_t flushed;	      /* flush LSN last seen by the primary */
+	lsn_t end;	      /* end of WAL that the member reports */
+	monotime_t end_since; /* time when `end` last changed */
 	/*
 	 * Time when the standby lost its stream, if it has received no WAL
 	 * since; otherwise never.  A reconnection that brings no WAL does not
@@ -45,7 +45,7 @@ struct hearing {
 	/* Last time that replay advanced or had nothing left to replay. */
 	monotime_t replay_moved;
 	lsn_t replayed;
-	monotime_t advanced;	/* last time that the replay LSN increased */
+	monotime_t advanced; /* last time that the replay LSN increased */
 	/*
 	 * Time since which the member has held a lease under the same order
 	 * without a running PostgreSQL; never = PostgreSQL runs, or the member
@@ -78,15 +78,15 @@ struct hearing {
 
 /* The current step of a running job, and when this coordinator first saw it. */
 struct step_seen {
-	uint64_t index;		/* log index of the step; 0 = unused entry */
+	uint64_t index; /* log index of the step; 0 = unused entry */
 	monotime_t since;
 };
 
 struct view {
-	monotime_t since;	/* time when the view was last reset */
+	monotime_t since; /* time when the view was last reset */
 	/* time when the primary last checked its standbys */
 	monotime_t seen;
-	monotime_t judged;	/* time when that check was last reported */
+	monotime_t judged; /* time when that check was last reported */
 	/*
 	 * how long a primary may be silent before it is suspected (pace.h); 0 =
 	 * use the setting
@@ -96,19 +96,18 @@ struct view {
 	struct step_seen steps[JOBS_MAX];
 };
 
-void	view_reset(struct view *view, monotime_t now);
+void view_reset(struct view *view, monotime_t now);
 /* Drops the entries of nodes that are no longer members, to make room. */
-void	view_keep_members(struct view *view, const struct state *state);
-void	state_hear(struct view *view, const struct report *report,
-	    monotime_t now);
+void view_keep_members(struct view *view, const struct state *state);
+void state_hear(struct view *view, const struct report *report, monotime_t now);
 /* Stores the additional part of a report.  Returns true if it has changed. */
-bool	state_hear_more(struct view *view, uint32_t member_id,
-	    const struct report_more *more);
+bool state_hear_more(struct view *view, uint32_t member_id,
+    const struct report_more *more);
 /*
  * Records the time of new job steps.  Call this after applying each log entry.
  */
-void	view_see_steps(struct view *view, const struct state *state,
-	    monotime_t now);
+void view_see_steps(struct view *view, const struct state *state,
+    monotime_t now);
 /* Returns when this coordinator first saw the job's current step, or never. */
 monotime_t view_step_since(const struct view *view, const struct job *job);
 const struct hearing *view_of(const struct view *view, uint32_t member_id);

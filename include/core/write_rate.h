@@ -11,8 +11,8 @@
 #include "core/report.h"
 
 /* The rate is averaged over the last one to two periods of this length. */
-#define WRITE_RATE_PERIOD_MS	5000
-#define WRITE_RISK_MAX		112
+#define WRITE_RATE_PERIOD_MS 5000
+#define WRITE_RISK_MAX	     112
 
 struct write_sample {
 	monotime_t at;
@@ -26,20 +26,20 @@ struct write_rate {
 };
 
 /* Records a position that the primary has reported.  Ignores an unknown LSN. */
-void	write_rate_note(struct write_rate *rate, struct position position,
-	    monotime_t now);
+void write_rate_note(struct write_rate *rate, struct position position,
+    monotime_t now);
 /*
  * Returns the rate up to the last sample, or all 0 if that sample is not from
  * the given epoch.
  */
 struct report_writing write_rate_of(const struct write_rate *rate,
-	    uint64_t epoch);
+    uint64_t epoch);
 /*
  * Describes the WAL at risk if a node takes over that is behind_bytes (or
  * BYTES_UNKNOWN) behind the primary's last known position, for example "an
  * unknown amount of WAL (the primary was writing 35 kB/s)".  Returns text.
  */
 const char *write_rate_risk(uint64_t behind_bytes,
-	    struct report_writing writing, char text[WRITE_RISK_MAX]);
+    struct report_writing writing, char text[WRITE_RISK_MAX]);
 
 #endif

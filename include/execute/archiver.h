@@ -14,7 +14,7 @@
  * The slot that retains unarchived WAL on every data node.  No member's slot
  * can have this name.
  */
-#define ARCHIVE_SLOT	"failoverd__archive"
+#define ARCHIVE_SLOT "failoverd__archive"
 
 struct execute;
 
@@ -24,20 +24,20 @@ struct execute;
  * handles duplicates.
  */
 enum archive_verdict archiver_ask(struct execute *ex, const char *name,
-	    uint64_t bytes, bool *twice);
+    uint64_t bytes, bool *twice);
 /*
  * Records the result of archiving a file; error is "" on success.  trial is
  * TRIAL_NOT_YET unless the file was pushed twice.
  */
-void	archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
-	    const char *error, enum archive_trial trial);
+void archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
+    const char *error, enum archive_trial trial);
 
 /*
  * Returns the WAL files that this node knows to be overdue.  Sets *still_ms to
  * the time for which that set has not changed.
  */
 const struct archive_gaps *archiver_overdue(const struct execute *ex,
-	    int64_t *still_ms);
+    int64_t *still_ms);
 /*
  * Returns the error message from PostgreSQL's last run of archive_command, or
  * "" if the command succeeded.

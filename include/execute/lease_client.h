@@ -20,38 +20,38 @@ struct lease_client {
 	 */
 	struct lease_message early_request;
 	struct lease_holder holder;
-	monotime_t renewed;		/* when this node last sent a request */
-	monotime_t primary_heard;	/* when the primary's last request
-					 * arrived */
-	struct pace pace;		/* regularity of the primary's
-					 * requests */
-	struct write_rate write_rate;	/* derived from the LSNs in those
-					 * requests */
+	monotime_t renewed; /* when this node last sent a request */
+	/* when the primary's last request arrived */
+	monotime_t primary_heard;
+	/* regularity of the primary's requests */
+	struct pace pace;
+	/* derived from the LSNs in those requests */
+	struct write_rate write_rate;
 };
 
-void	fence_renew(struct lease_client *lease);
+void fence_renew(struct lease_client *lease);
 void fence_message(struct lease_client *lease, const struct lease_message *m);
 /*
  * Call this after applying a log entry.  It answers a lease request that
  * arrived before the entry for its epoch.
  */
-void	fence_applied(struct lease_client *lease);
+void fence_applied(struct lease_client *lease);
 /*
  * Writes the lease deadline to the guard's shared page, and starts a fast
  * shutdown once less than half of the lease is left.
  */
-void	fence_check(struct lease_client *lease);
+void fence_check(struct lease_client *lease);
 /*
  * Releases the lease of the epoch.  No process of its PostgreSQL may be left.
  */
-void	fence_release(struct lease_client *lease, uint64_t epoch);
-bool	fence_may_write(const struct lease_client *lease, uint64_t epoch);
+void fence_release(struct lease_client *lease, uint64_t epoch);
+bool fence_may_write(const struct lease_client *lease, uint64_t epoch);
 /*
  * Returns true if the local PostgreSQL is read-write and a majority has renewed
  * its lease within the "detect" time.  If not, the server stops archiving and
  * is not offered to clients, long before the lease expires.
  */
-bool	fence_is_fresh(const struct lease_client *lease);
+bool fence_is_fresh(const struct lease_client *lease);
 /* Returns how long before the lease deadline the guard starts to kill. */
 uint32_t fence_margin_ms(const struct lease_client *lease);
 

@@ -18,17 +18,20 @@
 #include "core/limits.h"
 #include "core/monotime.h"
 
-#define ORIGINS_MAX	256	/* maximum number of addresses */
-#define ORIGIN_LEN	45	/* maximum length of an address as text */
-#define ORIGIN_LINE_MAX	(NAME_MAX_LEN + ORIGIN_LEN + 16)
+#define ORIGINS_MAX	256 /* maximum number of addresses */
+#define ORIGIN_LEN	45  /* maximum length of an address as text */
+#define ORIGIN_LINE_MAX (NAME_MAX_LEN + ORIGIN_LEN + 16)
 
 /*
  * An address is removed only after other addresses of the same kind and node
  * have been confirmed for ORIGIN_KEPT_MS without it.  Nothing is therefore
  * removed while name resolution is failing.
  */
-#define ORIGIN_KEPT_MS	600000
-enum origin_kind { ORIGIN_NAME, ORIGIN_AGENT };
+#define ORIGIN_KEPT_MS 600000
+enum origin_kind {
+	ORIGIN_NAME,
+	ORIGIN_AGENT
+};
 struct origin {
 	char node[NAME_MAX_LEN + 1];
 	char number[ORIGIN_LEN + 1];
@@ -36,31 +39,29 @@ struct origin {
 	monotime_t seen;
 };
 struct origin_table {
-	uint64_t version;	/* callers increment this after each change */
+	uint64_t version; /* callers increment this after each change */
 	unsigned count;
 	struct origin origins[ORIGINS_MAX];
 };
 /* Returns true if the text is a numeric address and not a host name. */
-bool	origin_is_number(const char *text);
+bool origin_is_number(const char *text);
 /* Adds or confirms an address.  Returns true if the address is new. */
-bool	origin_note(struct origin_table *table, const char *node,
-	    const char *number, enum origin_kind kind, monotime_t now);
+bool origin_note(struct origin_table *table, const char *node,
+    const char *number, enum origin_kind kind, monotime_t now);
 /*
  * Removes the outdated addresses of this node and kind.  Returns true if any
  * were removed.
  */
-bool	origin_expire(struct origin_table *table, const char *node,
-	    enum origin_kind kind, monotime_t now);
+bool origin_expire(struct origin_table *table, const char *node,
+    enum origin_kind kind, monotime_t now);
 /*
  * Returns true if host is a name and the table has resolved addresses for the
  * node.  table may be NULL.
  */
-bool	origin_replaces(const struct origin_table *table, const char *node,
-	    const char *host);
+bool origin_replaces(const struct origin_table *table, const char *node,
+    const char *host);
 /* Formats one address per line, and omits the lines that do not fit. */
-void	origin_format(const struct origin_table *table, char *text,
-	    size_t size);
-void	origin_parse(struct origin_table *table, const char *text,
-	    monotime_t now);
+void origin_format(const struct origin_table *table, char *text, size_t size);
+void origin_parse(struct origin_table *table, const char *text, monotime_t now);
 
 #endif

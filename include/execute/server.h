@@ -25,12 +25,12 @@ struct lease_client;
 
 /* The state of hang detection for the local PostgreSQL; see hang_probe.c. */
 struct pulse {
-	struct hang hang;		/* applies to the postmaster below */
+	struct hang hang; /* applies to the postmaster below */
 	pid_t postmaster;
-	uint8_t door;			/* enum port_answer of the last
-					 * connection attempt */
+	/* enum port_answer of the last connection attempt */
+	uint8_t door;
 	bool asking;
-	unsigned way;			/* the next socket or address to try */
+	unsigned way; /* the next socket or address to try */
 	monotime_t asked;
 	int32_t asked_pid;
 };
@@ -41,8 +41,8 @@ struct pulse {
  */
 struct watched {
 	bool on;
-	bool known;			/* postmaster has been looked up */
-	pid_t postmaster;		/* 0 if PostgreSQL is not running */
+	bool known;	  /* postmaster has been looked up */
+	pid_t postmaster; /* 0 if PostgreSQL is not running */
 };
 
 /* The functions of execute.c that the server calls; execute_new() sets them. */
@@ -62,8 +62,8 @@ struct server {
 	struct lease_client *lease;
 	struct execute *execute;
 	const struct server_callbacks *callbacks;
-	const struct order *order;	/* the order being carried out */
-	const struct run_sync *sync;	/* state of synchronous_standby_names */
+	const struct order *order;   /* the order being carried out */
+	const struct run_sync *sync; /* state of synchronous_standby_names */
 	struct hooks *hooks;
 	struct disks disks;
 	struct origin_table origins;
@@ -76,63 +76,63 @@ struct server {
 	char archive_program[CONF_PATH_MAX];
 
 	struct postgres pg;
-	struct probe *probe;		/* NULL on a witness */
-	struct report looked;		/* result of the last probe */
-	bool look_is_news;		/* report the next probe result at
-					 * once */
-	struct {			/* cached member ID of an address */
+	struct probe *probe;  /* NULL on a witness */
+	struct report looked; /* result of the last probe */
+	/* report the next probe result at once */
+	bool look_is_news;
+	struct { /* cached member ID of an address */
 		char host[ADDRESS_MAX_LEN + 1], port[16];
 		uint32_t id;
-		uint64_t applied;	/* log index of the cached lookup */
+		uint64_t applied; /* log index of the cached lookup */
 	} upstream;
-	struct reach_log reach;		/* reachability of the other nodes */
-	char role_error[ERRMSG_MAX];	/* error from creating the roles, or
-					 * "" */
+	struct reach_log reach; /* reachability of the other nodes */
+	/* error from creating the roles, or "" */
+	char role_error[ERRMSG_MAX];
 
 	struct watched watched;
 	bool reading_control;
-	bool killing;			/* the guard died, so a worker is
-					 * killing PostgreSQL */
+	/* the guard died, so a worker is killing PostgreSQL */
+	bool killing;
 	struct guard_link guard;
-	bool guarded;			/* the agent is attached to a running
-					 * guard */
-	struct guard_page_guard status;	/* the guard's last status */
-	bool was_answering;		/* this postmaster has answered a
-					 * probe */
-	bool control_known;		/* control matches the stopped server */
-	uint32_t control_changes;	/* number of times control was
-					 * invalidated */
-	char control_error[ERRMSG_MAX];	/* error from reading pg_control, or
-					 * "" */
-	monotime_t control_read;	/* last attempt to read pg_control */
+	/* the agent is attached to a running guard */
+	bool guarded;
+	struct guard_page_guard status; /* the guard's last status */
+	/* this postmaster has answered a probe */
+	bool was_answering;
+	bool control_known; /* control matches the stopped server */
+	/* number of times control was invalidated */
+	uint32_t control_changes;
+	/* error from reading pg_control, or "" */
+	char control_error[ERRMSG_MAX];
+	monotime_t control_read; /* last attempt to read pg_control */
 	struct postgres_control control;
-	bool armed;			/* PostgreSQL was started or promoted
-					 * read-write */
+	/* PostgreSQL was started or promoted read-write */
+	bool armed;
 	uint64_t armed_epoch;
-	int32_t fenced_pid;		/* postmaster whose lease deadline is no
-					 * longer extended */
-	uint32_t kill_ms;		/* measured duration of a kill, or 0 */
+	/* postmaster whose lease deadline is no longer extended */
+	int32_t fenced_pid;
+	uint32_t kill_ms; /* measured duration of a kill, or 0 */
 	struct pulse pulse;
 	bool writing_kill_time;
 
 	/* How and when a read-write PostgreSQL stopped. */
-	bool died;			/* PostgreSQL exited without being told
-					 * to */
-	monotime_t ended_at;		/* time of the exit, or of the last sign
-					 * of life */
-	bool ended_hung;		/* PostgreSQL was killed as hung */
-	monotime_t gone_at;		/* when no process was left */
-	monotime_t stopping;		/* when the current fast shutdown
-					 * started */
-	monotime_t checkpointed;	/* when the shutdown checkpoint was
-					 * seen */
+	/* PostgreSQL exited without being told to */
+	bool died;
+	/* time of the exit, or of the last sign of life */
+	monotime_t ended_at;
+	bool ended_hung;    /* PostgreSQL was killed as hung */
+	monotime_t gone_at; /* when no process was left */
+	/* when the current fast shutdown started */
+	monotime_t stopping;
+	/* when the shutdown checkpoint was seen */
+	monotime_t checkpointed;
 	bool reading_stop;
-	uint64_t released_epoch;	/* epoch whose lease was last
-					 * released */
-	uint64_t released_index;	/* order index at that release */
+	/* epoch whose lease was last released */
+	uint64_t released_epoch;
+	uint64_t released_index; /* order index at that release */
 
-	bool has_virtual_ip;		/* failover-ip last reported the address
-					 * as assigned */
+	/* failover-ip last reported the address as assigned */
+	bool has_virtual_ip;
 	/*
 	 * Since when the start of a standby has been waiting for the virtual IP
 	 * address to be removed.
@@ -140,15 +140,15 @@ struct server {
 	monotime_t standby_due;
 
 	struct wal_check wal;
-	struct {			/* see configuration_keeper.h */
-		bool awaited;		/* the node may not have the
-					 * cluster-wide configuration yet */
-		monotime_t since;	/* when a start began to wait */
+	struct { /* see configuration_keeper.h */
+		/* the node may not have the cluster-wide configuration yet */
+		bool awaited;
+		monotime_t since; /* when a start began to wait */
 		/* Configuration problems at the last start. */
 		struct report_configuration start;
 	} configuration;
-	struct run_seal seal;		/* progress and result of a seal */
-	struct run_promote promote;	/* progress and result of a promotion */
+	struct run_seal seal;	    /* progress and result of a seal */
+	struct run_promote promote; /* progress and result of a promotion */
 };
 
 /* ---- server.c ---- */
@@ -156,51 +156,51 @@ struct server {
  * Creates a probe that connects through libpq; the simulator has its own.
  * Returns 0, or -1 with errmsg.
  */
-int	server_open_probe(struct server *server, char *errmsg);
+int server_open_probe(struct server *server, char *errmsg);
 /* Returns the PID of the guarded or observed postmaster, or 0 if none runs. */
-pid_t	server_postmaster(const struct server *server);
+pid_t server_postmaster(const struct server *server);
 /* Starts to probe PostgreSQL, unless a probe is already running. */
-void	server_look(struct server *server);
+void server_look(struct server *server);
 /* The probe_done_fn that handles a new probe result.  arg is the server. */
-void	server_looked(void *arg);
+void server_looked(void *arg);
 
 /* ---- guard_watch.c ---- */
 /* Attaches to a guard that is already running, if there is one. */
-void	guarded_find(struct server *server);
+void guarded_find(struct server *server);
 /*
  * Attaches to the guard and returns 0.  Otherwise sets errmsg, and returns 1 if
  * there is no guard or -1 on any other error.
  */
-int	guarded_attach(struct server *server, char *errmsg);
+int guarded_attach(struct server *server, char *errmsg);
 /*
  * Sends an enum guard_message_type to the guard.  Returns 0, or -1 with errmsg.
  */
-int	guarded_tell(struct server *server, unsigned type, char *errmsg);
-void	guarded_stop(struct server *server);	/* fast shutdown */
+int guarded_tell(struct server *server, unsigned type, char *errmsg);
+void guarded_stop(struct server *server); /* fast shutdown */
 /*
  * Must be called at every heartbeat.  Limits how long a fast shutdown waits for
  * standbys.
  */
-void	guarded_beat(struct server *server);
-void	guarded_kill(struct server *server, const char *why);
+void guarded_beat(struct server *server);
+void guarded_kill(struct server *server, const char *why);
 enum pg_state guarded_state(const struct server *server);
-bool	guarded_is_running(const struct server *server);
+bool guarded_is_running(const struct server *server);
 /* Loads the saved duration of a kill on this host when the agent starts. */
-void	guarded_recall_kill_time(struct server *server);
+void guarded_recall_kill_time(struct server *server);
 /* Reads a stopped server's pg_control in a worker, then wakes the main loop. */
-void	guarded_read_control(struct server *server);
+void guarded_read_control(struct server *server);
 /*
  * Invalidates the cached pg_control.  Must be called whenever anything other
  * than PostgreSQL has changed the data directory.
  */
-void	guarded_forget_control(struct server *server);
+void guarded_forget_control(struct server *server);
 
 /* ---- hang_probe.c ---- */
 /* Must be called at every heartbeat, after PostgreSQL has been probed. */
-void	pulse_beat(struct server *server);
+void pulse_beat(struct server *server);
 /*
  * Returns true if the local PostgreSQL hangs, and sets *elapsed_ms to how long.
  */
-bool	pulse_is_hung(const struct server *server, int64_t *elapsed_ms);
+bool pulse_is_hung(const struct server *server, int64_t *elapsed_ms);
 
 #endif

@@ -19,14 +19,14 @@
 #include "postgres/postgres.h"
 #include "postgres/probe_sql.h"
 
-#define WORK_PASSWORD_MAX	64
+#define WORK_PASSWORD_MAX 64
 
 /*
  * The run functions of all tasks that begin with a struct work, and of all that
  * begin with a struct work_look.
  */
-int	work_run(struct task *task);
-int	work_look(struct task *task);
+int work_run(struct task *task);
+int work_look(struct task *task);
 
 /* ---- tasks that run in a worker; each is a single allocation ---- */
 
@@ -39,9 +39,9 @@ struct work {
 	/* Only the main loop may use the remaining members. */
 	struct execute *ex;
 	void (*done)(struct work *work);
-	uint64_t run;		/* ex->run when the task was created */
-	bool outlasts_order;	/* call done even if the order has changed */
-	bool writes_files;	/* the task writes a struct files */
+	uint64_t run;	     /* ex->run when the task was created */
+	bool outlasts_order; /* call done even if the order has changed */
+	bool writes_files;   /* the task writes a struct files */
 };
 
 /*
@@ -70,7 +70,7 @@ struct go_back_work {
 	struct work work;
 	char config_file[CONF_PATH_MAX + 64];
 	/* Result of the task. */
-	bool needs_restart;	/* false if a reload was enough */
+	bool needs_restart; /* false if a reload was enough */
 };
 
 /* TASK_MAKE_VERIFIER computes a SCRAM verifier and wipes the password. */
@@ -79,8 +79,8 @@ struct verifier_work {
 	char password[WORK_PASSWORD_MAX];
 	uint64_t password_mark;
 	/* Result of the task. */
-	char sql[PROBE_SQL_ROLE_MAX];	/* sets the replication role's
-					 * password */
+	/* sets the replication role's password */
+	char sql[PROBE_SQL_ROLE_MAX];
 };
 
 /*
@@ -90,10 +90,10 @@ struct verifier_work {
 struct stray_work {
 	struct work work;
 	/* Results of TASK_FIND_STRAY. */
-	struct stray_facts facts;	/* only at_work and the members after
-					 * it */
-	struct procfs_entry process;	/* the postmaster, or else the oldest
-					 * process */
+	/* only at_work and the members after it */
+	struct stray_facts facts;
+	/* the postmaster, or else the oldest process */
+	struct procfs_entry process;
 };
 
 /* ---- quick checks that world->perform runs in the main loop ---- */
@@ -111,9 +111,9 @@ struct markers_look {
 	struct work_look look;
 	/* Results of the task. */
 	bool clone, rewind, adopt;
-	bool clone_half;	/* the clone is incomplete */
-	uint32_t cloned;	/* incarnation of the completed clone */
-	uint32_t restored;	/* timeline of the last restored copy */
+	bool clone_half;   /* the clone is incomplete */
+	uint32_t cloned;   /* incarnation of the completed clone */
+	uint32_t restored; /* timeline of the last restored copy */
 };
 
 /*
@@ -123,7 +123,7 @@ struct markers_look {
 struct gate_look {
 	struct work_look look;
 	/* Results of the task, which are set even if it fails. */
-	bool closed;		/* also true if the marker is unreadable */
+	bool closed; /* also true if the marker is unreadable */
 	bool portless;
 };
 
@@ -133,7 +133,7 @@ struct gate_look {
  */
 struct text_look {
 	struct work_look look;
-	char *text;		/* receives the result */
+	char *text; /* receives the result */
 	size_t size;
 };
 
@@ -147,7 +147,7 @@ struct postmaster_look {
 	/*
 	 * TASK_RELOAD needs only pid.  TASK_END_RECEIVERS returns this count.
 	 */
-	int receivers;		/* walreceivers found, or -1 if unknown */
+	int receivers; /* walreceivers found, or -1 if unknown */
 	/* Arguments and result of TASK_IS_UNSETTLED. */
 	bool restoring_counts, replaying_counts;
 	bool unsettled;

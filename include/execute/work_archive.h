@@ -13,10 +13,10 @@
  */
 struct unarchived_work {
 	struct work work;
-	uint64_t mark;			/* archived_mark() of the overdue
-					 * files */
+	/* archived_mark() of the overdue files */
+	uint64_t mark;
 	struct archive_gaps lacking;
-	bool crowded;			/* the agent's disk is nearly full */
+	bool crowded; /* the agent's disk is nearly full */
 	struct unarchived_search search;
 };
 

@@ -15,26 +15,26 @@
 struct clone_work {
 	struct work work;
 	uint64_t system_identifier;
-	unsigned major;			/* the cluster's PostgreSQL major
-					 * version */
+	/* the cluster's PostgreSQL major version */
+	unsigned major;
 	char password[WORK_PASSWORD_MAX];
 	char copy_program[CONF_PATH_MAX];
-	bool send_all;			/* do not reuse any local data */
-	bool again;			/* arguments for the reclone of an
-					 * existing member */
-	bool whole;			/* the marker is from a completed
-					 * clone */
-	bool aside;			/* the old data may be moved away */
+	bool send_all; /* do not reuse any local data */
+	/* arguments for the reclone of an existing member */
+	bool again;
+	/* the marker is from a completed clone */
+	bool whole;
+	bool aside; /* the old data may be moved away */
 	struct unarchived_keep keep;
 	/* Arguments for a job that clones a new node. */
 	uint32_t job_id;
-	bool replace;			/* existing data may be set aside */
+	bool replace; /* existing data may be set aside */
 	char args[JOB_ARGS_MAX + 1];
 	/* Results of the task. */
-	char suffix[64];		/* suffix of old data to restore on
-					 * failure */
-	bool delta;			/* much of the data may already be
-					 * here */
+	/* suffix of old data to restore on failure */
+	char suffix[64];
+	/* much of the data may already be here */
+	bool delta;
 	/*
 	 * Another directory whose data can be reused, or "".  If this is the
 	 * data directory itself, the copy goes to a staging area.
@@ -49,10 +49,10 @@ struct clone_work {
 struct finish_work {
 	struct work work;
 	struct files files;
-	struct conf conf;		/* for locating the configuration files
-					 * again */
+	/* for locating the configuration files again */
+	struct conf conf;
 	uint64_t system_identifier;
-	bool cloned;			/* mark the clone as complete */
+	bool cloned; /* mark the clone as complete */
 };
 
 /* TASK_ADOPT takes over an existing standby. */
@@ -65,11 +65,11 @@ struct adopt_work {
 /* TASK_END_CLONE and TASK_END_ADOPTION remove the clone or adoption marker. */
 struct end_work {
 	struct work work;
-	struct former_servers servers;	/* used only for an adoption */
-	bool keep;			/* if false, the clone or adoption is
-					 * undone */
-	unsigned major;			/* the cluster's PostgreSQL major
-					 * version */
+	struct former_servers servers; /* used only for an adoption */
+	/* if false, the clone or adoption is undone */
+	bool keep;
+	/* the cluster's PostgreSQL major version */
+	unsigned major;
 };
 
 /* TASK_PREPARE_REWIND saves the diverged WAL and writes the rewind marker. */
@@ -77,18 +77,18 @@ struct rewind_work {
 	struct work work;
 	uint32_t source_id;
 	char host[ADDRESS_MAX_LEN + 1], port[16];
-	uint32_t timeline;		/* timeline that the source must be
-					 * on */
+	/* timeline that the source must be on */
+	uint32_t timeline;
 	char password[WORK_PASSWORD_MAX];
 	char restore_command[SETTING_LINE_MAX + 1];
-	bool again;			/* the diverged WAL was already saved */
+	bool again; /* the diverged WAL was already saved */
 	struct postgres_divergence divergence;
 	struct unarchived_keep keep;
 	/* Results of the task.  If any is set, no marker was written. */
-	bool unasked;			/* the source did not answer */
-	bool early;			/* the source's pg_control has another
-					 * timeline */
-	char foreign[CONF_PATH_MAX];	/* a directory that prevents a rewind */
+	bool unasked; /* the source did not answer */
+	/* the source's pg_control has another timeline */
+	bool early;
+	char foreign[CONF_PATH_MAX]; /* a directory that prevents a rewind */
 };
 
 /*
@@ -97,11 +97,11 @@ struct rewind_work {
  */
 struct stage_work {
 	struct work work;
-	const bool *stop;		/* the main loop sets *stop to
-					 * interrupt */
-	bool whole;			/* results of the task */
-	bool changed;			/* an incomplete rewind has modified
-					 * data */
+	/* the main loop sets *stop to interrupt */
+	const bool *stop;
+	bool whole; /* results of the task */
+	/* an incomplete rewind has modified data */
+	bool changed;
 };
 
 /* TASK_TAKE_RESTORED replaces the data directory with the restored copy. */
@@ -116,10 +116,10 @@ enum spawn_kind {
 	SPAWN_BASEBACKUP,
 	/* failover-copy, which sends only differences. */
 	SPAWN_DELTA,
-	SPAWN_BACKUP,		/* clone_command */
+	SPAWN_BACKUP, /* clone_command */
 	SPAWN_VERIFY,
 	SPAWN_REWIND,
-	SPAWN_PUSH		/* archive_command, for an overdue file */
+	SPAWN_PUSH /* archive_command, for an overdue file */
 };
 
 /*
@@ -133,19 +133,19 @@ struct spawn {
 	uint32_t source_id;
 	/* Includes the source's host and port. */
 	const struct postgres_copy *copy;
-	bool staged;			/* write to a staging area; see
-					 * stage.h */
-	const char *like;		/* for SPAWN_DELTA; see
-					 * postgres_delta_child() */
-	bool every_byte;		/* SPAWN_VERIFY reads every byte */
-	bool restores;			/* SPAWN_REWIND may fetch archived
-					 * WAL */
-	const char *command;		/* for SPAWN_BACKUP and SPAWN_PUSH */
+	/* write to a staging area; see stage.h */
+	bool staged;
+	/* for SPAWN_DELTA; see postgres_delta_child() */
+	const char *like;
+	bool every_byte; /* SPAWN_VERIFY reads every byte */
+	/* SPAWN_REWIND may fetch archived WAL */
+	bool restores;
+	const char *command; /* for SPAWN_BACKUP and SPAWN_PUSH */
 	const struct backup_order *order;
-	const char *archive_program;	/* for SPAWN_PUSH */
+	const char *archive_program; /* for SPAWN_PUSH */
 	const char *wal_name;
 	bool wal_is_aside;
-	uint32_t timeout_ms;		/* 0 for no timeout */
+	uint32_t timeout_ms; /* 0 for no timeout */
 	child_line_fn *line;
 	child_done_fn *done;
 	void *arg;
@@ -155,6 +155,6 @@ struct spawn {
  * Starts the child process on a real host.  Returns the same as child_start().
  */
 struct child *work_spawn(uv_loop_t *loop, const struct spawn *spawn,
-	    char *errmsg);
+    char *errmsg);
 
 #endif

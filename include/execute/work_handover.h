@@ -11,8 +11,8 @@
 #include "takeover/former_slots.h"
 
 /* This file exists in STATE_DIR/markers while the server is only observed. */
-#define MARKER_WATCHED	"observed"
-#define WATCHED_TEXT	"this PostgreSQL is only observed\n"
+#define MARKER_WATCHED "observed"
+#define WATCHED_TEXT   "this PostgreSQL is only observed\n"
 
 /* TASK_READ_HANDOVER reads the markers that handover_steps.h describes. */
 struct handover_look {
@@ -25,8 +25,8 @@ struct handover_look {
 struct postmaster_work {
 	struct work work;
 	/* Results of the task. */
-	pid_t pid;		/* 0 if no postmaster is running */
-	bool crashed;		/* a stale postmaster.pid was left behind */
+	pid_t pid;    /* 0 if no postmaster is running */
+	bool crashed; /* a stale postmaster.pid was left behind */
 };
 
 /*
@@ -37,11 +37,11 @@ struct take_work {
 	struct work work;
 	struct state state;
 	struct files files;
-	uint32_t timeline;	/* a primary's expected timeline; 0 for a
-				 * standby */
+	/* a primary's expected timeline; 0 for a standby */
+	uint32_t timeline;
 	/* Result of the task. */
-	monotime_t stopped;	/* when the server was stopped; never if it was
-				 * not running */
+	/* when the server was stopped; never if it was not running */
+	monotime_t stopped;
 };
 
 /*
@@ -51,8 +51,8 @@ struct take_work {
 struct give_work {
 	struct work work;
 	struct former_servers servers;
-	bool leads;		/* only if true may the server start
-				 * read-write */
+	/* only if true may the server start read-write */
+	bool leads;
 };
 
 #endif

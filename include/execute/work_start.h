@@ -11,8 +11,8 @@
 #include "execute/work.h"
 #include "guard/guard.h"
 
-#define SYNC_TEXT_MAX		1024
-#define HBA_ADDRESSES_MAX	(MEMBERS_MAX + ORIGINS_MAX)
+#define SYNC_TEXT_MAX	  1024
+#define HBA_ADDRESSES_MAX (MEMBERS_MAX + ORIGINS_MAX)
 
 /* The addresses from which pg_hba.conf accepts the replication role. */
 struct hba_addresses {
@@ -26,16 +26,16 @@ struct hba_addresses {
  */
 struct files {
 	uint32_t self_id, self_incarnation, member_count, apply_delay_ms;
-	bool some_observed;		/* some members are not adopted yet */
+	bool some_observed; /* some members are not adopted yet */
 	char self_name[NAME_MAX_LEN + 1];
-	bool standby;			/* the server is being started as a
-					 * standby */
-	bool new_timeline;		/* the server may soon switch
-					 * timelines */
-	bool need_not_last;		/* owned.conf need not be synced to
-					 * disk */
+	/* the server is being started as a standby */
+	bool standby;
+	/* the server may soon switch timelines */
+	bool new_timeline;
+	/* owned.conf need not be synced to disk */
+	bool need_not_last;
 
-	uint32_t upstream_id;		/* 0 if there is no upstream */
+	uint32_t upstream_id; /* 0 if there is no upstream */
 	char host[ADDRESS_MAX_LEN + 1], port[16], slot[64];
 	char password[WORK_PASSWORD_MAX];
 	uint64_t password_mark;
@@ -43,8 +43,8 @@ struct files {
 	struct ssn ssn;
 	char sync_text[SYNC_TEXT_MAX], sync_slots[SYNC_TEXT_MAX];
 
-	bool archives;			/* failoverd manages archive_command */
-	bool archive_mode;		/* archive_mode must be enabled */
+	bool archives;	   /* failoverd manages archive_command */
+	bool archive_mode; /* archive_mode must be enabled */
 	char archive_command[SETTING_LINE_MAX + 1];
 	/*
 	 * The program that wraps archive_command, or "" to run the command
@@ -56,8 +56,8 @@ struct files {
 
 	/* The number of reload requests when this struct was filled. */
 	uint64_t reloads_asked;
-	bool hba_stands;		/* pg_hba.conf and the marker are up to
-					 * date */
+	/* pg_hba.conf and the marker are up to date */
+	bool hba_stands;
 	bool gated;
 	uint64_t hba_hash;
 	struct hba_addresses addresses;
@@ -77,34 +77,34 @@ struct promotion_work {
 	struct work work;
 	struct files files;
 	uint32_t timeline;
-	uint32_t expected;		/* the new timeline; 0 to create no
-					 * history files */
+	/* the new timeline; 0 to create no history files */
+	uint32_t expected;
 	lsn_t replayed;
 };
 
 /* TASK_START writes all files, then starts PostgreSQL under a guard. */
 struct start_work {
 	struct work work;
-	struct files files;		/* the task sets files.gated */
-	bool suspected;			/* check whether the data caused the
-					 * crashes */
-	uint32_t cut_timeline;		/* see postgres_cut_wal() */
-	lsn_t cut;			/* 0 if the WAL is not truncated */
-	struct gate_end gate_end;	/* how the previous server stopped */
-	uint32_t gate_timeline;		/* timeline of gate_end.fork */
+	struct files files; /* the task sets files.gated */
+	/* check whether the data caused the crashes */
+	bool suspected;
+	uint32_t cut_timeline;	  /* see postgres_cut_wal() */
+	lsn_t cut;		  /* 0 if the WAL is not truncated */
+	struct gate_end gate_end; /* how the previous server stopped */
+	uint32_t gate_timeline;	  /* timeline of gate_end.fork */
 	struct guard_page_agent page;
 	char guard_program[CONF_PATH_MAX], watchdog[CONF_PATH_MAX];
-	struct configuration_id configuration;	/* installed before the start */
+	struct configuration_id configuration; /* installed before the start */
 	/* Arguments that the task also updates. */
 	bool portless;
-	int64_t log_from;		/* log file offset at the server's
-					 * start */
+	/* log file offset at the server's start */
+	int64_t log_from;
 	/* Results of the task. */
-	bool blamed;			/* the data caused the crashes; nothing
-					 * was started */
-	char words[TEXT_MAX_LEN + 1];	/* PostgreSQL's last log message */
-	bool taken_back;		/* settings that override failoverd's
-					 * were removed */
+	/* the data caused the crashes; nothing was started */
+	bool blamed;
+	char words[TEXT_MAX_LEN + 1]; /* PostgreSQL's last log message */
+	/* settings that override failoverd's were removed */
+	bool taken_back;
 	/*
 	 * Why the server was started with its previous configuration, if it
 	 * was.
@@ -116,7 +116,7 @@ struct start_work {
  * Sets files.gated and portless according to gate.h.  waited and beyond are the
  * two members of gate_end that have to be read from disk.
  */
-void	work_judge_gate(struct start_work *start, bool waited, bool beyond);
+void work_judge_gate(struct start_work *start, bool waited, bool beyond);
 
 /*
  * TASK_TRY_HBA installs the user's pg_hba.conf for validation, and returns 1 if

@@ -14,7 +14,7 @@
  * the owner of the data directory, or else the calling user.  The agent never
  * runs as root, so if both are root, the result is (uid_t)-1 for "unknown".
  */
-uid_t	directories_user(const struct conf *conf);
+uid_t directories_user(const struct conf *conf);
 
 /*
  * Checks that an agent running as user can safely keep its state, sockets and
@@ -23,7 +23,7 @@ uid_t	directories_user(const struct conf *conf);
  * created with mode 0700.  Otherwise a missing directory is not an error,
  * because it is created when the agent is started.
  */
-int	directories_check(const struct conf *conf, uid_t user, bool make,
-	    char *errmsg);
+int directories_check(const struct conf *conf, uid_t user, bool make,
+    char *errmsg);
 
 #endif

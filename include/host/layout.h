@@ -18,21 +18,21 @@
 #include "lib/conf.h"
 
 /* Returns whether bin_dir contains an executable named "postgres". */
-bool	layout_has_server(const char *bin_dir);
+bool layout_has_server(const char *bin_dir);
 
 /*
  * Finds the bin directory of a PostgreSQL major version.  RHEL's own package is
  * not considered, because its programs are in PATH.
  */
-bool	layout_find_programs(const char *root, unsigned major,
-	    char bin_dir[CONF_PATH_MAX]);
+bool layout_find_programs(const char *root, unsigned major,
+    char bin_dir[CONF_PATH_MAX]);
 
 /*
  * Finds the default data directory of a major version, whether or not the
  * directory exists.  The paths of RHEL's own package contain no version, so
  * that package matches every version.
  */
-bool	layout_find_data(const char *root, unsigned major,
-	    char data_dir[CONF_PATH_MAX]);
+bool layout_find_data(const char *root, unsigned major,
+    char data_dir[CONF_PATH_MAX]);
 
 #endif

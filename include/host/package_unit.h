@@ -17,12 +17,13 @@
 
 #include "lib/conf.h"
 
-#define PACKAGE_UNIT_MAX	128
+#define PACKAGE_UNIT_MAX 128
 
 enum package_unit_state {
 	/* no such unit, or its data directory cannot be determined */
 	PACKAGE_UNIT_UNKNOWN,
-	PACKAGE_UNIT_OTHER_DATA,	/* the unit starts a different data directory */
+	/* the unit starts a different data directory */
+	PACKAGE_UNIT_OTHER_DATA,
 	/*
 	 * cannot be disabled: the drop-in is missing, or the agent may not
 	 * write the record
@@ -40,29 +41,29 @@ enum package_unit_state {
  * the unit is enabled in systemd.
  */
 enum package_unit_state package_unit_judge(const char *root, const char *unit,
-	    const char *data_dir);
+    const char *data_dir);
 
 /*
  * Iterates in alphabetical order over the units of data_dir that are in the
  * given state.  Pass "" in unit to start; each call stores the next name there.
  * After the last unit, returns false and sets unit to "".
  */
-bool	package_unit_next(const char *root, const char *data_dir,
-	    enum package_unit_state state, char unit[PACKAGE_UNIT_MAX]);
+bool package_unit_next(const char *root, const char *data_dir,
+    enum package_unit_state state, char unit[PACKAGE_UNIT_MAX]);
 
 /*
  * Disables a unit by writing its UNIT.disabled file.  Returns 0, or -1 with
  * errmsg set.
  */
-int	package_unit_disable(const char *root, const char *unit,
-	    const char *data_dir, char *errmsg);
+int package_unit_disable(const char *root, const char *unit,
+    const char *data_dir, char *errmsg);
 
 /*
  * Removes one UNIT.disabled file that names data_dir, even if the unit has
  * since been changed or removed.  Returns 1 and stores the name of the unit, 0
  * if no such file is left, or -1 with errmsg set.
  */
-int	package_unit_hand_back(const char *root, const char *data_dir,
-	    char unit[PACKAGE_UNIT_MAX], char *errmsg);
+int package_unit_hand_back(const char *root, const char *data_dir,
+    char unit[PACKAGE_UNIT_MAX], char *errmsg);
 
 #endif

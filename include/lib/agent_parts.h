@@ -55,7 +55,7 @@ struct control_parts {
 	struct checker *checker;
 	struct virtual_ip *virtual_ip;
 	struct backups *backups;
-	struct http *const *http;	/* *http is NULL while HTTP is off */
+	struct http *const *http; /* *http is NULL while HTTP is off */
 	struct curve_keeper *curves;
 	struct configuration_keeper *configuration;
 	struct drift_watch *drift;

@@ -13,13 +13,13 @@
 #include "core/limits.h"
 
 /* large enough for an authorized_keys line */
-#define FINDING_HINT_MAX	2560
-#define FINDINGS_TEXT_MAX	32768
+#define FINDING_HINT_MAX  2560
+#define FINDINGS_TEXT_MAX 32768
 
 struct finding {
-	const char *level;	/* "pass", "note", "warn" or "fail" */
+	const char *level; /* "pass", "note", "warn" or "fail" */
 	const char *text;
-	const char *hint;	/* may be NULL */
+	const char *hint; /* may be NULL */
 	/*
 	 * The finding formatted as "level: text.  hint" with a newline.  It is
 	 * "" for a passed check, which users need not read.
@@ -43,19 +43,19 @@ struct findings {
  * Adds a problem that blocks the operation.  hint is a sentence that names the
  * command to fix the problem, or NULL.
  */
-void	finding_fail(struct findings *findings, const char *hint,
-	    const char *format, ...) __attribute__((format(printf, 3, 4)));
+void finding_fail(struct findings *findings, const char *hint,
+    const char *format, ...) __attribute__((format(printf, 3, 4)));
 /*
  * Adds a problem that does not block the operation, but that the user should
  * know about beforehand.
  */
-void	finding_warn(struct findings *findings, const char *hint,
-	    const char *format, ...) __attribute__((format(printf, 3, 4)));
+void finding_warn(struct findings *findings, const char *hint,
+    const char *format, ...) __attribute__((format(printf, 3, 4)));
 /* Adds a note about an intended change. */
-void	finding_note(struct findings *findings, const char *format, ...)
-	    __attribute__((format(printf, 2, 3)));
+void finding_note(struct findings *findings, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 /* Adds a check that has passed. */
-void	finding_pass(struct findings *findings, const char *format, ...)
-	    __attribute__((format(printf, 2, 3)));
+void finding_pass(struct findings *findings, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 #endif

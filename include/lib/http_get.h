@@ -16,15 +16,15 @@
  * The strings error and body are borrowed.
  */
 typedef void http_get_fn(void *arg, const char *error, const char *body,
-	    size_t len);
+    size_t len);
 
 /*
  * Starts an asynchronous GET request.  done is called exactly once, from the
  * event loop, within timeout_ms.  Returns -1 without calling done if the
  * address is invalid or memory is exhausted.
  */
-int	http_get(uv_loop_t *loop, const char *address, const char *path,
-	    uint32_t timeout_ms, http_get_fn *done, void *arg);
+int http_get(uv_loop_t *loop, const char *address, const char *path,
+    uint32_t timeout_ms, http_get_fn *done, void *arg);
 
 /*
  * Sends a GET request and blocks until the server has closed the connection.
@@ -34,6 +34,6 @@ int	http_get(uv_loop_t *loop, const char *address, const char *path,
  * HTTP status is, or NULL if no HTTP response was received.
  */
 const char *http_get_blocking(const char *address, const char *path,
-	    int timeout_ms, char *response, size_t size);
+    int timeout_ms, char *response, size_t size);
 
 #endif

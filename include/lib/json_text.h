@@ -10,9 +10,9 @@
  * Converts text to a JSON string, which the caller owns.  If text is not valid
  * UTF-8, its non-ASCII bytes become question marks.
  */
-json_t	*control_text(const char *text);
+json_t *control_text(const char *text);
 /* Returns the lines of text as an array, which the caller owns. */
-json_t	*control_lines(const char *text);
+json_t *control_lines(const char *text);
 
 /*
  * These functions return a member of a JSON object.  They return "" or 0 if the
@@ -26,6 +26,6 @@ json_int_t json_number_of(const json_t *object, const char *key);
  * reference to value.  The caller frees the result.  Returns NULL if value is
  * NULL or memory is exhausted.
  */
-char	*json_line(json_t *value);
+char *json_line(json_t *value);
 
 #endif

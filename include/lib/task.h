@@ -14,13 +14,13 @@
 
 enum task_kind {
 	/* Tasks for the Raft store. */
-	TASK_LOAD_STORE,	/* struct store_load_task */
-	TASK_SAVE_STORE,	/* struct store_save_task */
+	TASK_LOAD_STORE, /* struct store_load_task */
+	TASK_SAVE_STORE, /* struct store_save_task */
 	/* struct store_save_task, without identity and body */
 	TASK_DISCARD_STORE,
 
 	/* Tasks for the PostgreSQL server and its guard. */
-	TASK_READ_CONTROL,	/* see server_tasks.h */
+	TASK_READ_CONTROL, /* see server_tasks.h */
 	TASK_KEEP_KILL_TIME,
 	TASK_RECALL_KILL_TIME,
 	TASK_LOAD_WAL_MEMORY,
@@ -79,9 +79,9 @@ enum task_kind {
 
 struct task {
 	enum task_kind kind;
-	int (*run)(struct task *task);	/* returns 0, or -1 with errmsg set */
+	int (*run)(struct task *task); /* returns 0, or -1 with errmsg set */
 	void (*done)(struct task *task);
-	int result;			/* return value of run */
+	int result; /* return value of run */
 	char errmsg[ERRMSG_MAX];
 	/* private to the world while the task runs */
 	void *handle;

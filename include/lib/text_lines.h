@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#define TEXT_LINES_MAX_BYTES	((size_t)1024 * 1024)
+#define TEXT_LINES_MAX_BYTES ((size_t)1024 * 1024)
 
 /*
  * Splits bytes into lines.  Returns an array of strings, which the caller owns,
@@ -16,24 +16,24 @@
  * with or without a byte order mark; a comment in another encoding becomes an
  * empty line.  path is used only in messages.
  */
-json_t	*text_lines_split(const char *path, const char *bytes, size_t len,
-	    char *errmsg);
+json_t *text_lines_split(const char *path, const char *bytes, size_t len,
+    char *errmsg);
 /* Like text_lines_split(), but reads the text from a file or a pipe. */
-json_t	*text_lines_read(const char *path, char *errmsg);
+json_t *text_lines_read(const char *path, char *errmsg);
 
 /*
  * Removes trailing whitespace in place, and returns a pointer to the first
  * non-blank character.
  */
-char	*text_lines_trim(char *text);
+char *text_lines_trim(char *text);
 /* Returns whether a trimmed line is empty or starts with "#" or ";". */
-bool	text_lines_is_comment(const char *line);
+bool text_lines_is_comment(const char *line);
 /*
  * Returns the offset of a trailing comment, which is the first "#" or ";" after
  * a blank.  Returns the length of the line if there is no comment.
  */
-size_t	text_lines_comment_offset(const char *line);
+size_t text_lines_comment_offset(const char *line);
 /* Writes the keys of an object as "a, b, c", for a message.  Returns text. */
-char	*text_lines_list_keys(json_t *object, char *text, size_t size);
+char *text_lines_list_keys(json_t *object, char *text, size_t size);
 
 #endif

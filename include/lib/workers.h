@@ -16,13 +16,14 @@
 #include <stdint.h>
 #include <uv.h>
 
-#define WORKERS_TRIALS	8
+#define WORKERS_TRIALS 8
 
 /*
  * The kinds of work.  Each entry has the kind, its maximum number of threads,
  * and the resource that a stuck call is waiting for.  A kind with one thread
  * runs its work in the order in which it was queued.
  */
+/* clang-format off */
 #define WORKERS_KINDS(X)						\
 	/* The Raft store, and nothing else. */				\
 	X(WORKERS_STORE,	1,	"the state directory")		\
@@ -44,9 +45,12 @@
 	X(WORKERS_NAMES,	16,	"name resolution")		\
 	/* Blocking connections to PostgreSQL and PgBouncer. */		\
 	X(WORKERS_NETWORK,	8,	"the network")
+/* clang-format on */
 
-#define X(kind, threads, resource)	kind,
-enum workers_kind { WORKERS_KINDS(X) WORKERS_KIND_COUNT };
+#define X(kind, threads, resource) kind,
+enum workers_kind {
+	WORKERS_KINDS(X) WORKERS_KIND_COUNT
+};
 #undef X
 
 /*
@@ -54,30 +58,30 @@ enum workers_kind { WORKERS_KINDS(X) WORKERS_KIND_COUNT };
  * the event loop.  Only the member "data" of the request is used.  Returns 0,
  * or a negative libuv error, in which case neither function is called.
  */
-int	workers_queue(uv_loop_t *loop, enum workers_kind kind, uv_work_t *request,
-	    uv_work_cb run, uv_after_work_cb done);
+int workers_queue(uv_loop_t *loop, enum workers_kind kind, uv_work_t *request,
+    uv_work_cb run, uv_after_work_cb done);
 
 /*
  * Like uv_getaddrinfo(), but uses a WORKERS_NAMES thread.  A numeric address
  * needs no thread, but done is still called from the event loop.  service may
  * be NULL.
  */
-int	workers_resolve(uv_loop_t *loop, uv_getaddrinfo_t *request,
-	    uv_getaddrinfo_cb done, const char *host, const char *service,
-	    const struct addrinfo *hints);
+int workers_resolve(uv_loop_t *loop, uv_getaddrinfo_t *request,
+    uv_getaddrinfo_cb done, const char *host, const char *service,
+    const struct addrinfo *hints);
 
 /*
  * Cancels a request made with workers_queue() or workers_resolve(); its done
  * callback then gets UV_ECANCELED.  Returns false if a thread has already
  * started the work.
  */
-bool	workers_cancel(const void *request);
+bool workers_cancel(const void *request);
 
 /*
  * Returns how long the oldest running call of this kind has been running, or 0
  * if no call is running.
  */
-int64_t	workers_busy_ms(enum workers_kind kind);
+int64_t workers_busy_ms(enum workers_kind kind);
 
 /*
  * Returns the resource that calls of this kind wait for, for use in messages.
@@ -89,6 +93,6 @@ const char *workers_resource(enum workers_kind kind);
  * most limit_ms in total, and does not wait for a call that has already been
  * running for limit_ms.  Returns true if all work is done.
  */
-bool	workers_drain(int64_t limit_ms);
+bool workers_drain(int64_t limit_ms);
 
 #endif

@@ -17,20 +17,20 @@ struct own_address {
  * Called on every heartbeat.  Asks the coordinator to record this node's
  * addresses if failoverd.conf differs from the replicated state.
  */
-void	address_turn(struct own_address *own);
+void address_turn(struct own_address *own);
 
 /*
  * Checks that the named member may use these addresses.  Returns the member, or
  * NULL with errmsg set.
  */
 const struct member *address_judge(const struct state *state, const char *node,
-	    const char *address, const char *pg_address, char *errmsg);
+    const char *address, const char *pg_address, char *errmsg);
 /*
  * Proposes new addresses for a member.  Only the coordinator calls this
  * function.  done may be NULL.
  */
-void	address_propose(struct local *local, const struct member *member,
-	    const char *address, const char *pg_address, raftio_done_fn *done,
-	    void *arg);
+void address_propose(struct local *local, const struct member *member,
+    const char *address, const char *pg_address, raftio_done_fn *done,
+    void *arg);
 
 #endif

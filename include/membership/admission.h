@@ -8,8 +8,8 @@
 #include "membership/certificate.h"
 
 enum admission_result {
-	ADMISSION_GRANTED,	/* text is the new member's certificate */
-	ADMISSION_REFUSED,	/* text is the reason for the refusal */
+	ADMISSION_GRANTED, /* text is the new member's certificate */
+	ADMISSION_REFUSED, /* text is the reason for the refusal */
 	/*
 	 * The outcome is unknown, and text is the reason.  The next coordinator
 	 * may find that the host has become a member.
@@ -17,7 +17,7 @@ enum admission_result {
 	ADMISSION_UNKNOWN,
 };
 typedef void admission_done_fn(void *arg, enum admission_result result,
-	    const char *text);
+    const char *text);
 
 /*
  * Makes the node of a clone job a member, with the key and addresses in
@@ -27,7 +27,7 @@ typedef void admission_done_fn(void *arg, enum admission_result result,
  * first.  done is called once, either from the event loop or before this
  * function returns.
  */
-void	admission_ask(const struct certificate *signer, const struct job *job,
-	    const json_t *request, admission_done_fn *done, void *arg);
+void admission_ask(const struct certificate *signer, const struct job *job,
+    const json_t *request, admission_done_fn *done, void *arg);
 
 #endif

@@ -12,7 +12,7 @@
 struct bootstrap {
 	struct local *local;
 	struct server *server;
-	const char *provision_program;	/* program that generates the SSH key */
+	const char *provision_program; /* program that generates the SSH key */
 	/*
 	 * Called once the first log entry exists, so that links may be opened.
 	 */
@@ -30,10 +30,10 @@ struct bootstrap {
 };
 
 typedef void found_done_fn(void *arg, int exit_status, const char *text,
-	    const char *hint);
+    const char *hint);
 /* The source of a new cluster's data, if the data does not come from initdb. */
 struct found_source {
-	bool observe;		/* the existing server is only observed */
+	bool observe; /* the existing server is only observed */
 	/*
 	 * the user has set replication_sslmode, so an adoption must not raise
 	 * it
@@ -66,12 +66,13 @@ void found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
  * progress.
  */
 typedef void bootstrap_ended_fn(void *arg, const char *text);
-bool bootstrap_monitor(struct bootstrap *bootstrap, bootstrap_ended_fn *ended, void *arg);
+bool bootstrap_monitor(struct bootstrap *bootstrap, bootstrap_ended_fn *ended,
+    void *arg);
 /*
  * Called at agent startup.  Completes or undoes an adoption that was
  * interrupted when the previous agent died.
  */
-void	bootstrap_resume(struct bootstrap *bootstrap);
+void bootstrap_resume(struct bootstrap *bootstrap);
 
 /*
  * Marks the state directory as belonging to a cluster that no longer exists, at
@@ -79,7 +80,7 @@ void	bootstrap_resume(struct bootstrap *bootstrap);
  * before a new cluster is created or joined.  Returns 0, or -1 with errmsg set.
  * May block, so call it in a worker thread.
  */
-int	bootstrap_abandon(const struct conf *conf, char *errmsg);
-void	bootstrap_forget(const struct conf *conf);
+int bootstrap_abandon(const struct conf *conf, char *errmsg);
+void bootstrap_forget(const struct conf *conf);
 
 #endif

@@ -13,8 +13,8 @@
 #include <stdbool.h>
 
 struct bootstrap_restore {
-	pthread_mutex_t lock;	/* protects lines */
-	json_t *lines;		/* progress lines, appended by the worker */
+	pthread_mutex_t lock; /* protects lines */
+	json_t *lines;	      /* progress lines, appended by the worker */
 	/* The restore_summary; the worker owns it until outcome is set. */
 	json_t *result;
 	/* Only the main loop uses the remaining members. */
@@ -22,7 +22,7 @@ struct bootstrap_restore {
 	json_t *args;
 	/* {"exit", "text", "hint"}; NULL while the restore runs */
 	json_t *outcome;
-	bool reported;		/* a client has been given the outcome */
+	bool reported; /* a client has been given the outcome */
 };
 
 #endif

@@ -15,8 +15,8 @@ struct server;
 /* The coordinator's local state for one clone job. */
 struct clone_watch {
 	struct clones *clones;
-	uint32_t job_id;		/* 0 if this slot is unused */
-	struct clone_worker *worker;	/* the failover-provision process */
+	uint32_t job_id;	     /* 0 if this slot is unused */
+	struct clone_worker *worker; /* the failover-provision process */
 	monotime_t worker_ended;
 	/*
 	 * cleanup on the new host has failed, e.g. because it was unreachable
@@ -36,7 +36,7 @@ struct clones {
 	struct server *server;
 	const struct certificate *certificate;
 	const struct node_asker *asker;
-	const char *program;		/* path of failover-provision */
+	const char *program; /* path of failover-provision */
 	struct clone_watch watches[CLONES_MAX];
 	/* check of a host before a clone job is started */
 	struct clone_watch look;
@@ -46,21 +46,21 @@ struct clones {
  * Advances the clone jobs.  Called in every main loop iteration of a
  * coordinator that may make decisions.
  */
-void	clone_worker_turn(struct clones *clones);
+void clone_worker_turn(struct clones *clones);
 /*
  * Builds the description of the cluster that is sent to a new host:
  * {"ca","conf","facts"}, as defined in provision.h.  Returns an object that the
  * caller owns, or NULL with errmsg set.  args (the arguments of the job) and
  * known (see clone_facts.h) may be NULL.
  */
-json_t	*clone_worker_describe(const struct clones *clones,
-	    const struct job *job, const json_t *args, const json_t *known,
-	    char *errmsg);
+json_t *clone_worker_describe(const struct clones *clones,
+    const struct job *job, const json_t *args, const json_t *known,
+    char *errmsg);
 /*
  * Stops the provision workers when this node is no longer the coordinator.  The
  * next coordinator starts its own workers.
  */
-void	clone_worker_retire(struct clones *clones);
+void clone_worker_retire(struct clones *clones);
 /*
  * Checks whether a clone job could succeed, without changing anything.  say is
  * called with one line for each finding, and done with the verdict.  If say is
@@ -73,8 +73,8 @@ void	clone_worker_retire(struct clones *clones);
  */
 typedef void clone_say_fn(void *arg, const char *text);
 typedef void clone_done_fn(void *arg, bool good, const char *text,
-	    const char *hint, json_t *data);
-int	clone_worker_check(struct clones *clones, const struct job *job,
-	    clone_say_fn *say, clone_done_fn *done, void *arg);
+    const char *hint, json_t *data);
+int clone_worker_check(struct clones *clones, const struct job *job,
+    clone_say_fn *say, clone_done_fn *done, void *arg);
 
 #endif

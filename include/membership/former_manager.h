@@ -20,8 +20,8 @@ struct former_manager {
 	struct server *server;
 	const struct node_asker *asker;
 	struct manager found;
-	bool foreign;		/* the other manager still owns the server */
-	json_t *description;		/* result of manager_describe(), or NULL */
+	bool foreign;	     /* the other manager still owns the server */
+	json_t *description; /* result of manager_describe(), or NULL */
 	/*
 	 * Both are {tag: value}: the tags derived from the other manager, and
 	 * the tags that were already committed or rejected.
@@ -40,17 +40,17 @@ struct former_manager {
  * Loads the saved description of the manager.  Blocks, so call it only at
  * startup.
  */
-void	former_open(struct former_manager *former, bool data_disk_answers);
-void	former_beat(struct former_manager *former);
-void	former_fill_report(const struct former_manager *former,
-	    struct report *report);
+void former_open(struct former_manager *former, bool data_disk_answers);
+void former_beat(struct former_manager *former);
+void former_fill_report(const struct former_manager *former,
+    struct report *report);
 
 /*
  * Inspects the other manager now.  done is called once and takes ownership of
  * the result of adopt_preview(), which is NULL if memory is exhausted.
  */
 typedef void former_done_fn(void *arg, json_t *preview);
-void	former_inspect(struct former_manager *former, bool whole,
-	    former_done_fn *done, void *arg);
+void former_inspect(struct former_manager *former, bool whole,
+    former_done_fn *done, void *arg);
 
 #endif

@@ -12,25 +12,25 @@
 #include "consensus/local.h"
 
 /* Sends the pings that are due.  Called on every heartbeat. */
-void	link_ping_beat(struct local *local);
+void link_ping_beat(struct local *local);
 /* Records that a frame of any type has arrived on the link. */
-void	link_ping_received(const struct local *local, struct agent_link *link);
+void link_ping_received(const struct local *local, struct agent_link *link);
 /* Handles a FRAME_PING.  A ping request is answered immediately. */
-void	link_ping_frame(struct local *local, struct agent_link *link,
-	    const uint8_t *data, size_t len);
+void link_ping_frame(struct local *local, struct agent_link *link,
+    const uint8_t *data, size_t len);
 
 /* Pings every link now, whether or not there is a coordinator. */
-void	link_ping_all(struct local *local);
+void link_ping_all(struct local *local);
 /*
  * Returns whether any link has an unanswered ping that has not timed out yet.
  */
-bool	link_ping_is_pending(const struct local *local);
+bool link_ping_is_pending(const struct local *local);
 /*
  * Returns whether there is a link to the node and the link is not silent.  A
  * link is silent once a ping has gone unanswered for `detect` or `election`,
  * whichever is longer.  Older agents do not answer pings, so they count as
  * reachable as long as their link is open.
  */
-bool	link_ping_reaches(const struct local *local, const char *node);
+bool link_ping_reaches(const struct local *local, const char *node);
 
 #endif

@@ -12,7 +12,7 @@
  * After this node has been caught up with the log for this long, its state
  * counts as current.
  */
-#define CURRENT_MS	2000
+#define CURRENT_MS 2000
 
 /*
  * Callbacks that exist only on a real host, not in the simulator.  They work
@@ -59,24 +59,24 @@ struct agent_link *links_find(struct local *local, const char *node);
  * Called on every heartbeat.  Drops the links of removed members, and connects
  * to members that have no link.
  */
-void	links_beat(struct links *links);
+void links_beat(struct links *links);
 /*
  * Updates the list of peers to connect to, and the hello message.  Called after
  * the replicated state has changed.
  */
-void	links_set_targets(struct links *links);
-void	links_make_hello(const struct local *local, struct peer_hello *hello);
+void links_set_targets(struct links *links);
+void links_make_hello(const struct local *local, struct peer_hello *hello);
 /* Updates the hello message that describes this node on new links. */
-void	links_set_hello(struct local *local);
+void links_set_hello(struct local *local);
 /*
  * Drops all links after this node's identity has changed, and sends the reason
  * to each peer.
  */
-void	links_drop_all(struct local *local, const char *reason);
+void links_drop_all(struct local *local, const char *reason);
 /*
  * If this node is the coordinator, transfers the role to another voter.  Called
  * before the agent leaves.
  */
-void	links_hand_over(struct local *local);
+void links_hand_over(struct local *local);
 
 #endif

@@ -31,12 +31,12 @@ struct membership {
  * Connects the membership components to each other.  The caller must fill in
  * asker, provision_program and the callbacks of bootstrap.
  */
-void	membership_init(struct membership *membership, struct server *server,
-	    const struct coordinator *coordinator);
+void membership_init(struct membership *membership, struct server *server,
+    const struct coordinator *coordinator);
 /*
  * Called on every heartbeat.  Does the periodic work for the certificate, the
  * invitations, the addresses and other managers.
  */
-void	membership_beat(struct membership *membership);
+void membership_beat(struct membership *membership);
 
 #endif

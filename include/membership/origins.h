@@ -40,12 +40,12 @@ struct origins {
  * Called on every heartbeat.  Resolves the members' host names, one at a time
  * and in a worker thread.
  */
-void	origins_turn(struct origins *origins);
+void origins_turn(struct origins *origins);
 /*
  * Records the address from which another member reports that it connects to
  * this node.
  */
-void	origins_reported(struct origins *origins, const char *node,
-	    const char *number);
+void origins_reported(struct origins *origins, const char *node,
+    const char *number);
 
 #endif

@@ -38,30 +38,30 @@ struct standing {
  * Returns false and fills in refusal if the peer's store is older than a
  * generation that was seen before.
  */
-bool	standing_judge(const struct local *local,
-	    const struct peer_hello *hello, struct peer_refusal *refusal);
+bool standing_judge(const struct local *local, const struct peer_hello *hello,
+    struct peer_refusal *refusal);
 /*
  * Returns the start time that identifies the last agent process seen for this
  * member, or 0 if none was seen.
  */
 uint64_t standing_start(const struct local *local, uint32_t member_id);
-void	standing_heard(struct local *local, uint32_t member_id,
-	    uint64_t agent_start, uint64_t generation);
+void standing_heard(struct local *local, uint32_t member_id,
+    uint64_t agent_start, uint64_t generation);
 /*
  * Handles a FRAME_STORE, in which a peer announces its store generation and WAL
  * position.  link may be NULL.
  */
-void	standing_frame(struct local *local, const struct agent_link *link,
-	    const uint8_t *data, size_t len);
+void standing_frame(struct local *local, const struct agent_link *link,
+    const uint8_t *data, size_t len);
 /*
  * Announces a new store generation to the voters.  Call this function before
  * sending any message that may depend on a write to the store.
  */
-void	standing_speak(struct standing *standing);
+void standing_speak(struct standing *standing);
 /*
  * Announces this node's store generation and WAL position to the peers.
  * Discards the store if it was found to be rolled back.
  */
-void	standing_turn(struct standing *standing);
+void standing_turn(struct standing *standing);
 
 #endif

@@ -29,12 +29,12 @@ struct welcomer {
  * Welcomes each connected member that has no identity yet.  Called in every
  * main loop iteration of the coordinator.
  */
-void	welcome_members(const struct welcomer *welcomer);
+void welcome_members(const struct welcomer *welcomer);
 /*
  * Handles a FRAME_WELCOME.  A node without an identity takes the member ID in
  * the frame.
  */
-void	welcome_frame(struct links *links, const char *from,
-	    const uint8_t *data, size_t len);
+void welcome_frame(struct links *links, const char *from, const uint8_t *data,
+    size_t len);
 
 #endif

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define DATA_RULE_MAX	4096
+#define DATA_RULE_MAX 4096
 
 /* The host-specific part of the rule, as text that can be stored in a file. */
 struct data_rule {
@@ -28,27 +28,27 @@ struct data_rule {
  * Records that the host has its own postgresql.conf and pg_hba.conf, so that it
  * needs no configuration files from another server.
  */
-int	data_rule_add_configured(struct data_rule *rule);
+int data_rule_add_configured(struct data_rule *rule);
 /* Adds the libraries listed in a setting such as shared_preload_libraries. */
-int	data_rule_add_libraries(struct data_rule *rule, const char *list);
+int data_rule_add_libraries(struct data_rule *rule, const char *list);
 /*
  * Adds a path, relative to the data directory, that one of the host's settings
  * names.  The path then counts as a host file.
  */
-int	data_rule_add_host_path(struct data_rule *rule, const char *path);
+int data_rule_add_host_path(struct data_rule *rule, const char *path);
 
 /*
  * Returns true if a path, relative to the data directory, belongs to the
  * database.  Only the first component of the path is examined.
  */
-bool	data_rule_is_database(const struct data_rule *rule, const char *path);
-bool	data_rule_is_configured(const struct data_rule *rule);
+bool data_rule_is_database(const struct data_rule *rule, const char *path);
+bool data_rule_is_configured(const struct data_rule *rule);
 /*
  * Returns true if the path is to be copied from another server into data_dir.
  * Database files are always copied.  A host without a configuration also gets
  * the other entries that it does not have yet.
  */
-bool	data_rule_is_copied(const struct data_rule *rule, const char *data_dir,
-	    const char *path);
+bool data_rule_is_copied(const struct data_rule *rule, const char *data_dir,
+    const char *path);
 
 #endif

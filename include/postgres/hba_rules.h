@@ -11,8 +11,8 @@
 #include <stddef.h>
 
 /* The rules between these two marker lines apply to one node only. */
-#define HBA_OWN_BEGIN	"# failoverd: begin of this node's own rules"
-#define HBA_OWN_END	"# failoverd: end of this node's own rules"
+#define HBA_OWN_BEGIN "# failoverd: begin of this node's own rules"
+#define HBA_OWN_END   "# failoverd: end of this node's own rules"
 
 struct hba_rule {
 	unsigned first_line, last_line;
@@ -22,12 +22,12 @@ struct hba_rule {
 	 * addresses.
 	 */
 	char *text;
-	char *shown;		/* the rule's text with passwords masked */
+	char *shown; /* the rule's text with passwords masked */
 	/*
 	 * The normalized fields of a pg_hba.conf rule; "" if a field is absent.
 	 */
 	const char *type, *databases, *users, *address, *method;
-	char *storage;		/* buffer that the fields point into */
+	char *storage; /* buffer that the fields point into */
 };
 
 struct hba_rules {
@@ -39,21 +39,21 @@ struct hba_rules {
  * Returns 0 with rules that the caller must free, or -1 with errmsg and no
  * rules.
  */
-int	hba_rules_parse(struct hba_rules *rules, const char *text, bool ident,
-	    char *errmsg);
-void	hba_rules_free(struct hba_rules *rules);
+int hba_rules_parse(struct hba_rules *rules, const char *text, bool ident,
+    char *errmsg);
+void hba_rules_free(struct hba_rules *rules);
 
 /* Returns true if the line starts with the marker, ignoring leading blanks. */
-bool	hba_is_mark(const char *line, const char *mark);
+bool hba_is_mark(const char *line, const char *mark);
 /*
  * Returns true if every client that matches the later rule is certain to match
  * the earlier rule too.
  */
-bool	hba_rule_hides(const struct hba_rule *earlier,
-	    const struct hba_rule *later);
+bool hba_rule_hides(const struct hba_rule *earlier,
+    const struct hba_rule *later);
 /*
  * Returns true if the outer CIDR network is certain to contain the inner one.
  */
-bool	hba_network_contains(const char *outer, const char *inner);
+bool hba_network_contains(const char *outer, const char *inner);
 
 #endif

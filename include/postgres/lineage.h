@@ -13,12 +13,12 @@
 
 #include "core/wal_file.h"
 
-#define LINEAGE_MAX		4096	/* newest timelines that are kept */
-#define LINEAGE_MARK_MAX	128
+#define LINEAGE_MAX	 4096 /* newest timelines that are kept */
+#define LINEAGE_MARK_MAX 128
 
 struct lineage_restore {
-	int64_t at_us;		/* unix time; 0 = there was no restore */
-	uint32_t left;		/* the timeline that the restore abandoned */
+	int64_t at_us; /* unix time; 0 = there was no restore */
+	uint32_t left; /* the timeline that the restore abandoned */
 	/* that timeline has no later commit; 0 = unknown */
 	lsn_t left_end;
 };
@@ -27,9 +27,9 @@ struct lineage {
 	size_t count;
 	struct {
 		uint32_t timeline;
-		lsn_t begin;	/* 0 for the first timeline */
-	} list[LINEAGE_MAX];	/* oldest first */
-	struct lineage_restore turn;	/* the most recent restore */
+		lsn_t begin;	     /* 0 for the first timeline */
+	} list[LINEAGE_MAX];	     /* oldest first */
+	struct lineage_restore turn; /* the most recent restore */
 };
 
 /* The WAL segments in an archive, sorted by wal_is_before(). */
@@ -40,30 +40,30 @@ struct archived_segments {
 };
 
 /* Parses the text of a timeline's history file; pass "" if it has none. */
-void	lineage_read(const char *history, uint32_t timeline,
-	    struct lineage *lineage);
+void lineage_read(const char *history, uint32_t timeline,
+    struct lineage *lineage);
 /*
  * Formats the history file comment for a restore, with a newline.  Returns
  * text.
  */
-char	*lineage_mark(const struct lineage_restore *turn,
-	    char text[LINEAGE_MARK_MAX]);
+char *lineage_mark(const struct lineage_restore *turn,
+    char text[LINEAGE_MARK_MAX]);
 
 /* Returns true if the lineage includes the timeline's WAL up to end. */
-bool	lineage_has(const struct lineage *lineage, uint32_t timeline, lsn_t end);
+bool lineage_has(const struct lineage *lineage, uint32_t timeline, lsn_t end);
 /* Returns the WAL file that recovery reads for the given LSN. */
 struct wal_range lineage_file(const struct lineage *lineage, lsn_t at,
-	    uint32_t segment_bytes);
+    uint32_t segment_bytes);
 /*
  * Returns the start of the first WAL file that is missing from the archive,
  * searching forward from the file that contains `from`.
  */
-lsn_t	lineage_reach(const struct lineage *lineage,
-	    const struct archived_segments *archived, lsn_t from);
+lsn_t lineage_reach(const struct lineage *lineage,
+    const struct archived_segments *archived, lsn_t from);
 /*
  * Returns the end of the lineage's last archived WAL file, or 0 if none exists.
  */
-lsn_t	lineage_end(const struct lineage *lineage,
-	    const struct archived_segments *archived);
+lsn_t lineage_end(const struct lineage *lineage,
+    const struct archived_segments *archived);
 
 #endif

@@ -19,31 +19,30 @@
  * PostgreSQL to report.  Comments record which file the following lines come
  * from.  Returns the same codes as postgres_file_read().  [worker]
  */
-int	postgres_access_read(const char *path, unsigned major, char **text,
-	    char *errmsg);
+int postgres_access_read(const char *path, unsigned major, char **text,
+    char *errmsg);
 
 /*
  * Like postgres_access_read(), but expands raw as if it were the content of
  * path.  Text that is already expanded comes out unchanged.  Returns NULL if
  * memory runs out.  [worker]
  */
-char	*postgres_access_text(const char *path, unsigned major,
-	    const char *raw);
+char *postgres_access_text(const char *path, unsigned major, const char *raw);
 
 /*
  * Returns true if raw, as the file at path, refers to a file that cannot be
  * read, even if only by include_if_exists.  [worker]
  */
-bool	postgres_access_lacks_file(const char *path, unsigned major,
-	    const char *raw);
+bool postgres_access_lacks_file(const char *path, unsigned major,
+    const char *raw);
 
 /*
  * Calls found for each readable file that the file at path refers to, directly
  * or indirectly.  text is NULL for the directory of an include_dir.  [worker]
  */
 typedef void postgres_access_fn(void *arg, const char *path, const char *text);
-void	postgres_access_each_file(const char *path, unsigned major,
-	    postgres_access_fn *found, void *arg);
+void postgres_access_each_file(const char *path, unsigned major,
+    postgres_access_fn *found, void *arg);
 
 /*
  * Returns a hash of the user's expanded pg_hba.conf and pg_ident.conf, or 0 if
@@ -54,6 +53,6 @@ uint64_t postgres_access_stamp(const struct postgres *pg);
 /*
  * This comment is written wherever the lines start to come from another file.
  */
-#define ACCESS_FROM	"# From line %u of \"%s\":\n"
+#define ACCESS_FROM "# From line %u of \"%s\":\n"
 
 #endif

@@ -13,26 +13,26 @@
 
 #include "postgres/postgres.h"
 
-#define POSTGRES_CLUSTER_CONF	"failoverd.cluster.conf"
-#define POSTGRES_NODE_CONF	"failoverd.node.conf"
+#define POSTGRES_CLUSTER_CONF "failoverd.cluster.conf"
+#define POSTGRES_NODE_CONF    "failoverd.node.conf"
 /*
  * This comment ends the line in postgresql.conf that includes the cluster file.
  */
-#define POSTGRES_CLUSTER_MARK	"# failoverd: the cluster's settings"
+#define POSTGRES_CLUSTER_MARK "# failoverd: the cluster's settings"
 
 /*
  * Writes the cluster file and the node file.  Returns 1 if either has changed,
  * 0 if neither has, or -1 with errmsg.
  */
-int	cluster_files_write(const struct postgres *pg, const char *cluster_lines,
-	    const char *node_lines, char *errmsg);
+int cluster_files_write(const struct postgres *pg, const char *cluster_lines,
+    const char *node_lines, char *errmsg);
 /* Prints the include line for postgresql.conf, if the cluster file exists. */
-void	cluster_files_put_include(const struct postgres *pg, FILE *out);
+void cluster_files_put_include(const struct postgres *pg, FILE *out);
 /*
  * Prints the settings of both files, for a node that leaves the cluster.
  * Returns -1 if a file cannot be read.
  */
-int	cluster_files_put_values(const struct postgres *pg, FILE *out);
-int	cluster_files_remove(const struct postgres *pg, char *errmsg);
+int cluster_files_put_values(const struct postgres *pg, FILE *out);
+int cluster_files_remove(const struct postgres *pg, char *errmsg);
 
 #endif

@@ -12,7 +12,7 @@
  * Needs a free walsender for a moment.  Returns 0, or -1 with errmsg, for
  * example if a standby has begun to use the slot.  [worker]
  */
-int	postgres_clear_feedback(const struct postgres *pg, const char *slot,
-	    char *errmsg);
+int postgres_clear_feedback(const struct postgres *pg, const char *slot,
+    char *errmsg);
 
 #endif

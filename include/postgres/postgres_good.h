@@ -19,12 +19,12 @@
 struct postgres;
 
 /* The saved configuration in STATE_DIR, which replaces the user's files. */
-#define POSTGRES_KEPT_CONF	"kept.conf"
+#define POSTGRES_KEPT_CONF "kept.conf"
 /*
  * The suffix of a postgresql.auto.conf that prevented a start and was set
  * aside.
  */
-#define POSTGRES_REFUSED	".refused"
+#define POSTGRES_REFUSED ".refused"
 
 /*
  * Saves a working configuration.  lines holds the settings from the user's
@@ -33,14 +33,14 @@ struct postgres;
  * is the Unix time of the query, in microseconds; nothing is saved if a file
  * has changed since then or is open for writing.  Returns 0 or -1.
  */
-int	postgres_keep_conf(const struct postgres *pg, const char *lines,
-	    bool proven, int64_t asked_us, char *errmsg);
+int postgres_keep_conf(const struct postgres *pg, const char *lines,
+    bool proven, int64_t asked_us, char *errmsg);
 
 /*
  * Recreates a missing postgresql.conf from the saved configuration, if there is
  * one.  Call this before a start.  Returns 0 or -1.
  */
-int	postgres_restore_conf(const struct postgres *pg, char *errmsg);
+int postgres_restore_conf(const struct postgres *pg, char *errmsg);
 
 /*
  * Chooses the configuration for the next start; call this before
@@ -48,8 +48,8 @@ int	postgres_restore_conf(const struct postgres *pg, char *errmsg);
  * config_file.  words gets the reason why the user's files are not used, or "".
  * log_from is the log offset of the previous start.  Returns 0 or -1.
  */
-int	postgres_pick_conf(const struct postgres *pg, int64_t log_from,
-	    struct postgres *started, char *words, size_t size, char *errmsg);
+int postgres_pick_conf(const struct postgres *pg, int64_t log_from,
+    struct postgres *started, char *words, size_t size, char *errmsg);
 
 /*
  * Protects the configuration from Patroni; call this after
@@ -58,8 +58,8 @@ int	postgres_pick_conf(const struct postgres *pg, int64_t log_from,
  * managed this server, *started gets a config_file of failoverd's that includes
  * the user's file.  Returns 0 or -1.
  */
-int	postgres_shield_conf(const struct postgres *pg, struct postgres *started,
-	    char *errmsg);
+int postgres_shield_conf(const struct postgres *pg, struct postgres *started,
+    char *errmsg);
 
 /*
  * Prepares a running server that rejects its files to fall back to the saved
@@ -68,15 +68,15 @@ int	postgres_shield_conf(const struct postgres *pg, struct postgres *started,
  * server was already started that way so that a reload is enough, or -1 if no
  * fallback is available.
  */
-int	postgres_fall_back_conf(const struct postgres *pg, const char *config_file,
-	    char *errmsg);
+int postgres_fall_back_conf(const struct postgres *pg, const char *config_file,
+    char *errmsg);
 
 /*
  * For a server that was started with the saved configuration, tests whether the
  * user's files have been corrected.  Returns 0 if so, and the next reload uses
  * them again; 1 if not, with the reason in words; or -1 if the test failed.
  */
-int	postgres_return_conf(const struct postgres *pg, char *words,
-	    size_t size, char *errmsg);
+int postgres_return_conf(const struct postgres *pg, char *words, size_t size,
+    char *errmsg);
 
 #endif

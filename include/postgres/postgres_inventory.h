@@ -9,12 +9,12 @@
 
 #include "postgres/postgres.h"
 
-#define INVENTORY_MS	5000
+#define INVENTORY_MS 5000
 
 struct inventory_options {
-	char database[64];	/* any database that accepts connections */
-	bool unlogged;		/* search for unlogged relations */
-	bool empty_tables;	/* also list unlogged tables without rows */
+	char database[64]; /* any database that accepts connections */
+	bool unlogged;	   /* search for unlogged relations */
+	bool empty_tables; /* also list unlogged tables without rows */
 };
 
 /*
@@ -33,7 +33,7 @@ struct inventory_options {
  *
  * If the server itself could not be queried, the result also has "error".
  */
-json_t	*postgres_inventory(const struct postgres *pg,
-	    const struct inventory_options *options);
+json_t *postgres_inventory(const struct postgres *pg,
+    const struct inventory_options *options);
 
 #endif

@@ -18,23 +18,23 @@
  * fsck recreates it when needed.  A directory that cannot be removed is left
  * alone.  [worker]
  */
-void	postgres_remove_lost_found(const struct postgres *pg);
+void postgres_remove_lost_found(const struct postgres *pg);
 
 /*
  * Returns true for a directory that would make a rewind fail, or whose contents
  * a rewind would destroy; a rewind removes whatever its source does not have.
  * device is the device of the parent directory.
  */
-bool	postgres_is_foreign_dir(const char *name, const struct stat *st,
-	    dev_t device);
+bool postgres_is_foreign_dir(const char *name, const struct stat *st,
+    dev_t device);
 
 /*
  * Runs the safety checks of postgres_remove_data().  Returns 0, or -1 with
  * errmsg.
  */
-int	postgres_check_removable(const struct postgres *pg, char *errmsg);
+int postgres_check_removable(const struct postgres *pg, char *errmsg);
 /* Computes the path to which postgres_set_aside() moves the data directory. */
-int	postgres_aside_path(const struct postgres *pg, const char *suffix,
-	    char aside[CONF_PATH_MAX], char *errmsg);
+int postgres_aside_path(const struct postgres *pg, const char *suffix,
+    char aside[CONF_PATH_MAX], char *errmsg);
 
 #endif

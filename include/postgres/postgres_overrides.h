@@ -11,8 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define POSTGRES_OVERRIDES_MAX		48
-#define POSTGRES_OVERRIDE_VALUE_MAX	400
+#define POSTGRES_OVERRIDES_MAX	    48
+#define POSTGRES_OVERRIDE_VALUE_MAX 400
 
 struct postgres;
 
@@ -38,16 +38,16 @@ struct postgres_overrides {
  * passed in because it is not always in owned.conf; it is no override if the
  * user has set the same command.
  */
-void	postgres_find_overrides(const struct postgres *pg,
-	    const char *restore_command, struct postgres_overrides *overrides);
+void postgres_find_overrides(const struct postgres *pg,
+    const char *restore_command, struct postgres_overrides *overrides);
 
 /* Predicts the overrides after adoption into a cluster with `members` nodes. */
-void	postgres_predict_overrides(const struct postgres *pg, bool standby,
-	    unsigned members, struct postgres_overrides *overrides);
+void postgres_predict_overrides(const struct postgres *pg, bool standby,
+    unsigned members, struct postgres_overrides *overrides);
 
 /* Describes an override in one sentence, without a final period. */
-#define POSTGRES_OVERRIDE_TEXT_MAX	(2 * POSTGRES_OVERRIDE_VALUE_MAX + 200)
-void	postgres_describe_override(const struct postgres_override *override,
-	    char text[POSTGRES_OVERRIDE_TEXT_MAX]);
+#define POSTGRES_OVERRIDE_TEXT_MAX (2 * POSTGRES_OVERRIDE_VALUE_MAX + 200)
+void postgres_describe_override(const struct postgres_override *override,
+    char text[POSTGRES_OVERRIDE_TEXT_MAX]);
 
 #endif

@@ -19,7 +19,7 @@ struct postgres_plain {
  * settings that postgres_make_startable() has to add.  The user's data is not
  * touched.  Returns 0, or -1 with errmsg.  [worker]
  */
-int	postgres_make_plain(const struct postgres *pg, struct postgres_plain *plain,
-	    char *errmsg);
+int postgres_make_plain(const struct postgres *pg, struct postgres_plain *plain,
+    char *errmsg);
 
 #endif

@@ -13,31 +13,31 @@
 #include "postgres/lineage.h"
 #include "postgres/postgres.h"
 
-#define RESTORED_COPY	"restore"	/* marker of a copy for an operator */
-#define RESTORED_TEST	"restore-test"	/* marker of a restore test's copy */
+#define RESTORED_COPY "restore"	     /* marker of a copy for an operator */
+#define RESTORED_TEST "restore-test" /* marker of a restore test's copy */
 /* for the copy's socket in RUN_DIR/backup */
-#define RESTORED_PORT	"15432"
+#define RESTORED_PORT "15432"
 /* The status text of a finished restore.  Notes may follow, each after "; ". */
-#define RESTORED_READY	"the copy is ready"
+#define RESTORED_READY "the copy is ready"
 
 struct restored {
 	uint32_t timeline;
 	char dir[CONF_PATH_MAX];
-	struct postgres pg;	/* the node's paths, with the copy's data_dir */
+	struct postgres pg; /* the node's paths, with the copy's data_dir */
 };
 
-int	restored_init(const struct postgres *pg, const char *dir,
-	    uint32_t timeline, struct restored *copy, char *errmsg);
-int	restored_mark(const struct restored *copy, const char *marker,
-	    char *errmsg);
+int restored_init(const struct postgres *pg, const char *dir, uint32_t timeline,
+    struct restored *copy, char *errmsg);
+int restored_mark(const struct restored *copy, const char *marker,
+    char *errmsg);
 /* Finds the copy that a marker names.  Returns 1, 0 if there is none, or -1. */
-int	restored_find(const struct postgres *pg, const char *marker,
-	    struct restored *copy, char *errmsg);
+int restored_find(const struct postgres *pg, const char *marker,
+    struct restored *copy, char *errmsg);
 /*
  * Stops the copy's server and removes the copy.  Succeeds if there is no copy.
  */
-int	restored_discard(const struct postgres *pg, const char *marker,
-	    char *errmsg);
+int restored_discard(const struct postgres *pg, const char *marker,
+    char *errmsg);
 
 /*
  * Returns the number of replication origins in a data directory.  PostgreSQL
@@ -49,17 +49,17 @@ unsigned long restored_count_origins(const struct postgres *pg);
 /*
  * Records the restore in the copy's timeline history file, unless already done.
  */
-int	restored_note_history(const struct restored *copy,
-	    const struct lineage_restore *turn, char *errmsg);
+int restored_note_history(const struct restored *copy,
+    const struct lineage_restore *turn, char *errmsg);
 /*
  * These two steps make the copy the data directory of pg, which must be
  * stopped.  Each step can be repeated after an interruption, and the first
  * changes only the copy.  The host's own files stay in the data directory; see
  * data_rule.h.
  */
-int	restored_prepare(const struct postgres *pg, const struct restored *copy,
-	    const struct lineage_restore *turn, char *errmsg);
-int	restored_put_in_place(const struct postgres *pg,
-	    const struct restored *copy, char *errmsg);
+int restored_prepare(const struct postgres *pg, const struct restored *copy,
+    const struct lineage_restore *turn, char *errmsg);
+int restored_put_in_place(const struct postgres *pg,
+    const struct restored *copy, char *errmsg);
 
 #endif

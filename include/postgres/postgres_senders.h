@@ -16,12 +16,12 @@
  * sent is the highest LSN that any walsender has sent.  *own is set to this
  * walsender's LSN, or to 0 if the title does not show it.
  */
-bool	postgres_sender_blocks_stop(const char *title, lsn_t sent, lsn_t *own);
+bool postgres_sender_blocks_stop(const char *title, lsn_t sent, lsn_t *own);
 
 /*
  * Sends SIGTERM to every walsender that delays the shutdown.  Returns their
  * number, or -1 on error.  [worker]
  */
-int	postgres_end_blocking_senders(pid_t postmaster);
+int postgres_end_blocking_senders(pid_t postmaster);
 
 #endif

@@ -12,8 +12,8 @@
 #include <stddef.h>
 
 enum postgres_session {
-	SESSION_SUPERUSER,	/* the agent's sessions on the local server */
-	SESSION_REPLICATION	/* REPLICATION_ROLE, for clones and rewinds */
+	SESSION_SUPERUSER,  /* the agent's sessions on the local server */
+	SESSION_REPLICATION /* REPLICATION_ROLE, for clones and rewinds */
 };
 
 /*
@@ -23,9 +23,9 @@ enum postgres_session {
  * a statement and a lock timeout.  Child programs have their own deadlines and
  * get neither.
  */
-#define POSTGRES_SESSION_OPTIONS_MAX	2048
-void	postgres_session_options(unsigned major, enum postgres_session kind,
-	    char options[POSTGRES_SESSION_OPTIONS_MAX]);
+#define POSTGRES_SESSION_OPTIONS_MAX 2048
+void postgres_session_options(unsigned major, enum postgres_session kind,
+    char options[POSTGRES_SESSION_OPTIONS_MAX]);
 
 /*
  * Selects a database for a session that needs no particular one, among those
@@ -33,9 +33,9 @@ void	postgres_session_options(unsigned major, enum postgres_session kind,
  * privileges of REPLICATION_ROLE in the same database.  template1 comes last,
  * because no database can be created while a session is connected to it.
  */
-#define POSTGRES_SQL_DATABASE						\
-	"SELECT datname FROM pg_catalog.pg_database WHERE datallowconn"	\
-	" AND pg_catalog.has_database_privilege(oid, 'CONNECT')"	\
+#define POSTGRES_SQL_DATABASE                                                  \
+	"SELECT datname FROM pg_catalog.pg_database WHERE datallowconn"        \
+	" AND pg_catalog.has_database_privilege(oid, 'CONNECT')"               \
 	" ORDER BY datname <> 'postgres', datistemplate, oid LIMIT 1"
 
 #endif

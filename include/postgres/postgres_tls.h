@@ -13,12 +13,12 @@
 
 struct state;
 
-#define TLS_HINT_PAGE	"See REPLICATION OVER TLS in failover-replication(7)."
+#define TLS_HINT_PAGE "See REPLICATION OVER TLS in failover-replication(7)."
 
 /* ---- postgres_tls.c ---- */
 
 /* Returns {"sslmode", "sslrootcert"}; the caller owns the result. */
-json_t	*replication_tls_json(const struct replication_tls *tls);
+json_t *replication_tls_json(const struct replication_tls *tls);
 /* Parses the TLS settings; a missing or invalid key gets its default. */
 struct replication_tls replication_tls_from_json(const json_t *object);
 
@@ -26,34 +26,38 @@ struct replication_tls replication_tls_from_json(const json_t *object);
  * Copies a root certificate from the data directory to the state directory,
  * where it survives a clone.  [worker]
  */
-void	postgres_tls_save_root(const struct postgres *pg);
+void postgres_tls_save_root(const struct postgres *pg);
 
 /* Returns true if sslmode=verify-full accepts the certificate for this host. */
-bool	postgres_tls_names_host(X509 *certificate, const char *host);
+bool postgres_tls_names_host(X509 *certificate, const char *host);
 /* Returns true if PostgreSQL reads this value of the ssl parameter as on. */
-bool	postgres_tls_is_on(const char *value);
+bool postgres_tls_is_on(const char *value);
 /*
  * Checks that members would accept the file as this node's certificate.
  * ca_file is the server's ssl_ca_file, or NULL to use the configured one.
  * [worker]
  */
-int	postgres_tls_check_certificate(const struct postgres *pg,
-	    const char *file, const char *ca_file, char *errmsg);
+int postgres_tls_check_certificate(const struct postgres *pg, const char *file,
+    const char *ca_file, char *errmsg);
 /*
  * Checks that this node could serve and verify TLS after its next reload or
  * start.  Returns 0, or -1 with errmsg.  [worker]
  */
-int	postgres_tls_check_files(const struct postgres *pg, char *errmsg);
+int postgres_tls_check_files(const struct postgres *pg, char *errmsg);
 
 /* ---- postgres_tls_handshake.c ---- */
 
-enum handshake_result { HANDSHAKE_NO_ANSWER, HANDSHAKE_FAILED, HANDSHAKE_OK };
+enum handshake_result {
+	HANDSHAKE_NO_ANSWER,
+	HANDSHAKE_FAILED,
+	HANDSHAKE_OK
+};
 
 struct tls_server {
 	char name[NAME_MAX_LEN + 1], address[ADDRESS_MAX_LEN + 1];
-	bool must_answer;		/* no answer counts as a failure */
+	bool must_answer; /* no answer counts as a failure */
 	enum handshake_result result;
-	char error[ERRMSG_MAX];		/* a sentence that names the server */
+	char error[ERRMSG_MAX]; /* a sentence that names the server */
 	/* until the verified chain expires, else INT_MAX */
 	int days_left;
 	/* the certificate is valid for this host too */
@@ -69,13 +73,13 @@ struct tls_servers {
  * Returns {name: address} for the data nodes that are not being cloned.  The
  * caller owns the result.
  */
-json_t	*tls_servers_json(const struct state *state);
-void	tls_servers_from_json(struct tls_servers *servers, json_t *object);
+json_t *tls_servers_json(const struct state *state);
+void tls_servers_from_json(struct tls_servers *servers, json_t *object);
 /*
  * Performs a TLS handshake with all servers in parallel, without logging in.
  * Returns the first server that failed, or NULL.  [worker]
  */
 const struct tls_server *postgres_tls_handshake(const struct postgres *pg,
-	    struct tls_servers *servers, int timeout_ms);
+    struct tls_servers *servers, int timeout_ms);
 
 #endif

@@ -9,7 +9,7 @@
 #include "core/archived.h"
 #include "postgres/postgres.h"
 
-#define UNARCHIVED_DIRECTORY	"unarchived"
+#define UNARCHIVED_DIRECTORY "unarchived"
 
 /*
  * A search for unarchived WAL.  Only complete files are found, and a result
@@ -18,13 +18,13 @@
 struct unarchived_search {
 	uint64_t system_identifier;
 	struct archive_gaps wanted;
-	struct archive_notes pushed;	/* files to skip as already archived */
+	struct archive_notes pushed; /* files to skip as already archived */
 	struct wal_range after;
 	/* The search fills in the remaining members. */
 	struct wal_range first;
 	/* the first file that follows `after` */
 	struct wal_range next;
-	bool next_is_aside;		/* `next` is set aside, not in pg_wal */
+	bool next_is_aside; /* `next` is set aside, not in pg_wal */
 	/* first wanted segment in pg_wal, or 0 */
 	lsn_t needed;
 	/* some file is set aside, wanted or not */
@@ -35,8 +35,8 @@ struct unarchived_search {
  * Searches for unarchived WAL.  If this returns -1 with errmsg, the result may
  * be incomplete, and a file that was not found may still exist.
  */
-int	postgres_find_unarchived(const struct postgres *pg,
-	    struct unarchived_search *search, char *errmsg);
+int postgres_find_unarchived(const struct postgres *pg,
+    struct unarchived_search *search, char *errmsg);
 
 struct unarchived_keep {
 	uint64_t system_identifier;
@@ -52,19 +52,19 @@ struct unarchived_keep {
  * overwritten.  Files are copied oldest first, as long as the agent has enough
  * free space left for its own files.
  */
-void	postgres_keep_unarchived(const struct postgres *pg,
-	    struct unarchived_keep *keep);
+void postgres_keep_unarchived(const struct postgres *pg,
+    struct unarchived_keep *keep);
 
 /*
  * Removes the set-aside files that the archive no longer needs.  If crowded is
  * set, the newest needed file is removed too.  Returns true if any needed file
  * was found.
  */
-bool	postgres_tidy_unarchived(const struct postgres *pg,
-	    const struct archive_gaps *lacking, bool crowded);
+bool postgres_tidy_unarchived(const struct postgres *pg,
+    const struct archive_gaps *lacking, bool crowded);
 
 /* Marks the segments before end as archived.  Returns 0, or -1 with errmsg. */
-int	postgres_give_up_archiving(const struct postgres *pg, lsn_t end,
-	    uint32_t segment_bytes, char *errmsg);
+int postgres_give_up_archiving(const struct postgres *pg, lsn_t end,
+    uint32_t segment_bytes, char *errmsg);
 
 #endif

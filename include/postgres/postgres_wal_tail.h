@@ -16,17 +16,17 @@
  * without a gap are considered, as in recovery.  *tail is zeroed if there is no
  * such record.
  */
-int	postgres_find_wal_tail(const struct postgres *pg,
-	    uint64_t system_identifier, uint32_t timeline, lsn_t from,
-	    struct wal_tail *tail, char *errmsg);
+int postgres_find_wal_tail(const struct postgres *pg,
+    uint64_t system_identifier, uint32_t timeline, lsn_t from,
+    struct wal_tail *tail, char *errmsg);
 
 /*
  * Finds the last complete record that ends at or before limit, in the history
  * of the chain's first timeline.  *tail is zeroed if pg_wal does not have the
  * segment that contains limit.
  */
-int	postgres_find_wal_record(const struct postgres *pg,
-	    uint64_t system_identifier, const struct wal_chain *chain,
-	    lsn_t limit, struct wal_tail *tail, char *errmsg);
+int postgres_find_wal_record(const struct postgres *pg,
+    uint64_t system_identifier, const struct wal_chain *chain, lsn_t limit,
+    struct wal_tail *tail, char *errmsg);
 
 #endif

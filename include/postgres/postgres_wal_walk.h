@@ -13,14 +13,14 @@
 
 #include "core/wal_file.h"
 
-#define WAL_PAGE_BYTES_MAX	65536U
-#define WAL_RECORD_HEADER	24U
+#define WAL_PAGE_BYTES_MAX 65536U
+#define WAL_RECORD_HEADER  24U
 
 struct wal_page_header {
 	uint16_t magic, info;
 	uint32_t timeline;
 	uint64_t address;
-	uint32_t rest;		/* remaining bytes of a continued record */
+	uint32_t rest; /* remaining bytes of a continued record */
 	/* These members exist only in the first page of a segment. */
 	uint64_t system_identifier;
 	uint32_t segment_bytes, page_bytes;
@@ -28,7 +28,7 @@ struct wal_page_header {
 
 struct wal_walk {
 	uint32_t table[256];
-	uint32_t left;		/* unread bytes of the current record */
+	uint32_t left; /* unread bytes of the current record */
 	/*
 	 * header bytes read; UINT32_MAX if the record started before the first
 	 * page
@@ -36,12 +36,12 @@ struct wal_walk {
 	uint32_t read;
 	uint32_t crc;
 	uint8_t header[WAL_RECORD_HEADER];
-	bool begun;		/* a page has been read */
-	bool switched;		/* the last record was a WAL switch */
-	bool checks_links;	/* each record must point to its predecessor */
-	uint64_t start;		/* start LSN of the current record */
-	uint64_t previous;	/* start LSN of the previous record, or 0 */
-	uint64_t limit;		/* LSN at which reading stops; 0 = no limit */
+	bool begun;	   /* a page has been read */
+	bool switched;	   /* the last record was a WAL switch */
+	bool checks_links; /* each record must point to its predecessor */
+	uint64_t start;	   /* start LSN of the current record */
+	uint64_t previous; /* start LSN of the previous record, or 0 */
+	uint64_t limit;	   /* LSN at which reading stops; 0 = no limit */
 	/*
 	 * end LSN of the last record within the limit that has a correct CRC; 0
 	 * = none
@@ -57,25 +57,25 @@ struct wal_walk {
 	void *arg;
 };
 
-void	wal_walk_begin(struct wal_walk *walk);
+void wal_walk_begin(struct wal_walk *walk);
 /*
  * Reads the page that is expected at address.  first is the header of the
  * segment's first page.  Returns false if the WAL ends or is damaged in this
  * page.
  */
-bool	wal_walk_page(struct wal_walk *walk, const uint8_t *page,
-	    uint64_t address, const struct wal_page_header *first);
+bool wal_walk_page(struct wal_walk *walk, const uint8_t *page, uint64_t address,
+    const struct wal_page_header *first);
 
 /*
  * Opens a WAL segment for reading.  Returns the descriptor, or -1 with errno.
  */
-int	wal_open_segment(const char *directory, struct wal_range file,
-	    const char *suffix);
+int wal_open_segment(const char *directory, struct wal_range file,
+    const char *suffix);
 /*
  * Reads a segment's first page header.  Returns false unless it matches the
  * expected segment and system identifier.
  */
-bool	wal_read_first_header(int fd, struct wal_range file,
-	    uint64_t system_identifier, struct wal_page_header *header);
+bool wal_read_first_header(int fd, struct wal_range file,
+    uint64_t system_identifier, struct wal_page_header *header);
 
 #endif

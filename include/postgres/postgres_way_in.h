@@ -15,8 +15,8 @@
 #include "postgres/postgres.h"
 
 /* also the name of the ident map */
-#define AGENT_ROLE	"failoverd_agent"
-#define WAY_IN_DIRECTORY "pg"	/* private socket directory in RUN_DIR */
+#define AGENT_ROLE	 "failoverd_agent"
+#define WAY_IN_DIRECTORY "pg" /* private socket directory in RUN_DIR */
 
 /*
  * Creates the agent's socket directory, and saves in STATE_DIR the settings
@@ -24,20 +24,19 @@
  * restart, so call this only just before a start.  Any part that cannot be set
  * up is left out.  [worker]
  */
-int	postgres_open_way_in(const struct postgres *pg, char *errmsg);
+int postgres_open_way_in(const struct postgres *pg, char *errmsg);
 /*
  * Prints the settings saved by postgres_open_way_in(), for each rewrite of
  * owned.conf.  There are none if an older agent started the server.  [worker]
  */
-int	postgres_put_way_in(const struct postgres *pg, FILE *out,
-	    char *errmsg);
+int postgres_put_way_in(const struct postgres *pg, FILE *out, char *errmsg);
 
 /*
  * Creates or drops AGENT_ROLE on a stopped server.  This uses single-user mode,
  * which needs no role, password or socket.  [worker]
  */
-int	postgres_make_agent_role(const struct postgres *pg, bool wanted,
-	    char *errmsg);
+int postgres_make_agent_role(const struct postgres *pg, bool wanted,
+    char *errmsg);
 
 /*
  * Records whether AGENT_ROLE can log in.  If it can (own), the superuser's line
@@ -45,22 +44,22 @@ int	postgres_make_agent_role(const struct postgres *pg, bool wanted,
  * state survives restarts of the agent and the server.  A running server is
  * reloaded if the file has changed.  [worker]
  */
-int	postgres_set_agent_login(const struct postgres *pg, bool own, char *errmsg);
+int postgres_set_agent_login(const struct postgres *pg, bool own, char *errmsg);
 /* Returns true if AGENT_ROLE is recorded as able to log in.  [worker] */
-bool	postgres_has_agent_login(const struct postgres *pg);
+bool postgres_has_agent_login(const struct postgres *pg);
 
 /*
  * Updates the agent's lines in failoverd's pg_hba.conf to match
  * postgres_has_agent_login().  Returns 1 if the lines changed, 0 if not, or -1.
  * [worker]
  */
-int	postgres_update_agent_hba(const struct postgres *pg, char *errmsg);
+int postgres_update_agent_hba(const struct postgres *pg, char *errmsg);
 /*
  * Writes STATE_DIR/pg_ident.conf with the map for AGENT_ROLE, followed by the
  * user's maps; incomplete lines are commented out.  Returns 1 if the file
  * changed, 0 if not, or -1.  [worker]
  */
-int	postgres_write_ident(const struct postgres *pg, char *errmsg);
+int postgres_write_ident(const struct postgres *pg, char *errmsg);
 
 /*
  * Connects to a running server that may not be adopted yet.  The roles tried
@@ -68,18 +67,19 @@ int	postgres_write_ident(const struct postgres *pg, char *errmsg);
  * agent's socket and then at the address in postmaster.pid.  Returns NULL with
  * errmsg on failure.  [worker]
  */
-PGconn	*postgres_connect(const struct postgres *pg, char *errmsg);
+PGconn *postgres_connect(const struct postgres *pg, char *errmsg);
 /*
  * Connects as AGENT_ROLE on the agent's socket.  The caller checks PQstatus().
  * [worker]
  */
-PGconn	*postgres_connect_as_agent(const struct postgres *pg,
-	    const char *database);
+PGconn *postgres_connect_as_agent(const struct postgres *pg,
+    const char *database);
 
 /* These statements create the agent's role and reset its attributes. */
-#define AGENT_ROLE_CREATE	"CREATE ROLE " AGENT_ROLE
-#define AGENT_ROLE_ALTER						\
-	"ALTER ROLE " AGENT_ROLE " SUPERUSER LOGIN PASSWORD NULL"	\
+#define AGENT_ROLE_CREATE "CREATE ROLE " AGENT_ROLE
+#define AGENT_ROLE_ALTER                                                       \
+	"ALTER ROLE " AGENT_ROLE                                               \
+	" SUPERUSER LOGIN PASSWORD NULL"                                       \
 	" CONNECTION LIMIT -1 VALID UNTIL 'infinity'"
 
 #endif

@@ -16,7 +16,7 @@
  * with errmsg.  out receives the program's output, NUL-terminated.
  */
 typedef int untouched_run_fn(const char *const argv[], char *out, size_t size,
-	    char *errmsg);
+    char *errmsg);
 
 /*
  * Returns true if data_dir has only the three default databases and the
@@ -25,7 +25,7 @@ typedef int untouched_run_fn(const char *const argv[], char *out, size_t size,
  * why says what was found or what could not be checked.  A running server is
  * queried as superuser over its socket.  Nothing is changed.  [worker]
  */
-bool	untouched_look(const char *data_dir, const char *bin_dir,
-	    const char *superuser, untouched_run_fn *run, char *why);
+bool untouched_look(const char *data_dir, const char *bin_dir,
+    const char *superuser, untouched_run_fn *run, char *why);
 
 #endif

@@ -20,20 +20,20 @@ struct curve_keeper;
  * store.  Returns NULL if out of memory.
  */
 struct curve_keeper *curve_keeper_new(const struct coordinator *coordinator,
-	    const struct node_asker *asker);
-void	curve_keeper_beat(struct curve_keeper *keeper);
+    const struct node_asker *asker);
+void curve_keeper_beat(struct curve_keeper *keeper);
 
 /*
  * Returns the graph data up to the present, in the format of curves_json().  If
  * minutes is 0, returns the whole day.
  */
-json_t	*curve_keeper_json(struct curve_keeper *keeper, int64_t minutes);
+json_t *curve_keeper_json(struct curve_keeper *keeper, int64_t minutes);
 /*
  * Reports how long commits have been blocked.  now_ms receives the current
  * duration, which only the coordinator knows.  peak_ms receives the maximum
  * over this minute and the previous minute.  A negative value means unknown.
  */
-void	curve_keeper_no_commit(struct curve_keeper *keeper, int64_t *now_ms,
-	    int64_t *peak_ms);
+void curve_keeper_no_commit(struct curve_keeper *keeper, int64_t *now_ms,
+    int64_t *peak_ms);
 
 #endif

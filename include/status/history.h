@@ -12,7 +12,7 @@
  * Returns the given epoch in detail.  If epoch is 0, returns a summary of the
  * newest epochs, limited by most.  The caller owns the result.
  */
-json_t	*control_history_json(const struct state *state, uint64_t epoch,
-	    size_t most);
+json_t *control_history_json(const struct state *state, uint64_t epoch,
+    size_t most);
 
 #endif

@@ -15,34 +15,33 @@
  * Returns the cluster status, which the caller owns.  Returns NULL if this node
  * is not yet a member of a cluster.
  */
-json_t	*status_json(const struct control_parts *parts, int *exit_status);
+json_t *status_json(const struct control_parts *parts, int *exit_status);
 /* Returns the number of voters that this node can reach, including itself. */
-int	status_linked_voters(const struct local *local);
+int status_linked_voters(const struct local *local);
 /* Returns the name of another data node that this node can reach, or NULL. */
 const char *status_linked_data_node(const struct local *local);
 
 /* Returns the "backups" object of the status.  The caller owns the result. */
-json_t	*status_backups_json(const struct state *state);
+json_t *status_backups_json(const struct state *state);
 /*
  * Returns true if a scheduled backup is an hour overdue and no backup job is
  * running for the repository.
  */
-bool	status_backup_is_late(const struct state *state, unsigned number);
+bool status_backup_is_late(const struct state *state, unsigned number);
 
 /*
  * Returns the status warnings about nodes whose configuration differs from the
  * primary's.  The caller owns the result.
  */
-json_t	*status_differences(const struct coordinator *coordinator);
+json_t *status_differences(const struct coordinator *coordinator);
 
 /*
  * Returns true if the member is known to have an address in the subnet
  * address/bits.
  */
-bool	virtual_ip_covers(const struct server *server,
-	    const struct member *member, const struct ip_address *address,
-	    unsigned bits);
+bool virtual_ip_covers(const struct server *server, const struct member *member,
+    const struct ip_address *address, unsigned bits);
 /* Returns the member's PostgreSQL port, or 0 for a witness. */
-int	virtual_ip_port(const struct member *member);
+int virtual_ip_port(const struct member *member);
 
 #endif

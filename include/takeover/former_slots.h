@@ -26,24 +26,24 @@ struct former_servers {
  * Returns true if the previous manager created this slot for one of its nodes.
  * dynamic is Patroni's dynamic configuration, or NULL.
  */
-bool	former_slot_is_managers(const struct json_t *dynamic, const char *name);
+bool former_slot_is_managers(const struct json_t *dynamic, const char *name);
 
 /*
  * Saves the standby's primary_slot_name.  Call this before adoption changes the
  * configuration.
  */
-int	former_slots_note(const struct postgres *pg, char *errmsg);
+int former_slots_note(const struct postgres *pg, char *errmsg);
 /*
  * Drops the standby's former slot on all servers, and the previous manager's
  * slots on this server.  Call this once the standby streams as a member.
  */
-void	former_slots_drop(const struct postgres *pg,
-	    const struct former_servers *servers);
+void former_slots_drop(const struct postgres *pg,
+    const struct former_servers *servers);
 /*
  * Recreates, on the primary, the slot that the standby's own configuration
  * names.  Call this after the configuration has been handed back.
  */
-void	former_slots_recreate(const struct postgres *pg,
-	    const struct former_servers *servers);
+void former_slots_recreate(const struct postgres *pg,
+    const struct former_servers *servers);
 
 #endif

@@ -12,7 +12,7 @@
 
 #include "takeover/manager.h"
 
-#define MANAGER_TAG_MAX	256
+#define MANAGER_TAG_MAX 256
 
 struct settings;
 
@@ -27,30 +27,30 @@ struct settings;
  *	"config"	the keys; most values are reduced to true or false
  *	"tags", "http", "tls", "version"	only for Patroni
  */
-json_t	*manager_describe(const char *data_dir, const struct manager *manager);
+json_t *manager_describe(const char *data_dir, const struct manager *manager);
 /*
  * Translates the manager's tags into member tags for "failoverctl set".
  * Returns {tag: {"value": value, "from": the manager's key}}.
  */
-json_t	*manager_member_tags(const json_t *description);
+json_t *manager_member_tags(const json_t *description);
 /*
  * Formats a Patroni tag as an item of "tags" in failoverd.conf.  Returns false
  * if the tag does not belong there or cannot be represented.
  */
-bool	manager_http_tag(const char *name, const json_t *value,
-	    char item[MANAGER_TAG_MAX]);
+bool manager_http_tag(const char *name, const json_t *value,
+    char item[MANAGER_TAG_MAX]);
 /*
  * Copies the address and the tags of Patroni's health checks into a new
  * failoverd.conf, unless conf already sets them.  May block.
  */
-void	manager_keep_health_checks(struct conf *conf, bool keep_address);
+void manager_keep_health_checks(struct conf *conf, bool keep_address);
 
 /* ---- manager_account.c ---- */
 struct manager_account_input {
 	enum manager_kind kind;
 	const json_t *description;
 	const struct conf *conf;
-	const struct settings *settings;	/* NULL on a standby */
+	const struct settings *settings; /* NULL on a standby */
 };
 
 /*
@@ -58,18 +58,18 @@ struct manager_account_input {
  * "note"}].  The entries are sorted by fate: "not kept", "translated", "kept",
  * "not needed".  May block.
  */
-json_t	*manager_account(const struct manager_account_input *input);
+json_t *manager_account(const struct manager_account_input *input);
 /*
  * Formats one entry of manager_account() as an array of lines.  An entry with
  * many keys takes several lines.
  */
-json_t	*manager_account_lines(const json_t *entry);
+json_t *manager_account_lines(const json_t *entry);
 /*
  * Reads the manager's configuration and adds the outcome for each key to the
  * findings.  May block.
  */
-void	manager_account_report(const struct manager *manager,
-	    const struct conf *conf, const struct settings *settings,
-	    struct findings *findings);
+void manager_account_report(const struct manager *manager,
+    const struct conf *conf, const struct settings *settings,
+    struct findings *findings);
 
 #endif

@@ -5,10 +5,10 @@
  * Every option of an adopted configuration must have an outcome.
  */
 #include "backup/credentials_file.h"
+#include "backup/pgbackrest_adopt.h"
+#include "core/limits.h"
 #include "fuzz.h"
 #include "lib/json_text.h"
-#include "core/limits.h"
-#include "backup/pgbackrest_adopt.h"
 #include "lib/text_lines.h"
 
 static void
@@ -24,7 +24,9 @@ try_adoption(const json_t *lines)
 		report = pgbackrest_adopt(&conf, &choice, spec, errmsg);
 	for (size_t i = 0; report != NULL && i < conf.count; i++)
 		assert(json_text(json_array_get(json_object_get(report,
-		    "options"), i), "outcome")[0] != '\0');
+						    "options"),
+				     i),
+			   "outcome")[0] != '\0');
 	pgbackrest_conf_free(&conf);
 	json_decref(report);
 	json_decref(spec);

@@ -24,8 +24,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	wal_drops_begin(&drops);
 	while (rest.len >= WAL_RECORD_HEADER) {
 		header = slice_take(&rest, WAL_RECORD_HEADER);
-		body = slice_take(&rest, slice_number(header, 0, 4) -
-		    WAL_RECORD_HEADER);
+		body = slice_take(&rest,
+		    slice_number(header, 0, 4) - WAL_RECORD_HEADER);
 		if (wal_decode(header, body, &record))
 			(void)wal_drops_note(&drops, &record);
 	}

@@ -9,10 +9,10 @@
 #include "../../src/cli/when_zone.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
-#include "fuzz.h"
 #include "core/schedule.h"
+#include "fuzz.h"
 
-#define NOW_US	INT64_C(1798326600000000)
+#define NOW_US INT64_C(1798326600000000)
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -27,7 +27,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(text, data, size);
 	(void)schedule_parse(text, &schedule);
 	if (when_read(text, (enum when_side)(size % 3), NOW_US, &at_us,
-	    errmsg) == 0 && at_us > NOW_US / 2 && at_us < 2 * NOW_US) {
+		errmsg) == 0 &&
+	    at_us > NOW_US / 2 && at_us < 2 * NOW_US) {
 		(void)when_read(when_text(at_us, printed), WHEN_PAST, NOW_US,
 		    &again_us, errmsg);
 		assert(again_us == at_us - at_us % SECOND_US);

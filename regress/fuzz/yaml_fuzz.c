@@ -19,8 +19,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		assert(errmsg[0] != '\0');
 		return 0;
 	}
-	description = json_pack("{s:O?,s:o}", "tags", json_object_get(config,
-	    "tags"), "config", config);
+	description = json_pack("{s:O?,s:o}", "tags",
+	    json_object_get(config, "tags"), "config", config);
 	account = manager_account(&(struct manager_account_input){
 	    MANAGER_PATRONI, description, &conf, NULL });
 	json_array_foreach(account, i, entry)

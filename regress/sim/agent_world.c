@@ -66,8 +66,10 @@ set_alarm(struct world *world, struct alarm *alarm, int64_t in_ms)
 	if (!node->agent_up || (idle && event != NULL && event->a != 0))
 		return;
 	drop_alarm(world, alarm);
-	event = sim_plan(in_ms <= 0 ? MS / 50 : node_until(node, node_local(node) +
-	    in_ms * MS), ring, node, LAYER_AGENT);
+	event = sim_plan(in_ms <= 0 ?
+		MS / 50 :
+		node_until(node, node_local(node) + in_ms * MS),
+	    ring, node, LAYER_AGENT);
 	event->subject = alarm;
 	event->a = idle;
 	alarm->handle = event;
@@ -94,7 +96,7 @@ task_ends(struct sim_event *event)
 {
 	struct task *task = event->data;
 
-	event->data = NULL;	/* the done callback owns the task now */
+	event->data = NULL; /* the done callback owns the task now */
 	(void)perform(&event->node->world, task);
 	task->done(task);
 }
@@ -108,7 +110,8 @@ begin(struct world *world, struct task *task)
 		store_model_begin(node, (struct store_save_task *)task);
 	else
 		sim_plan(model_task_ns(node, task), task_ends, node,
-		    LAYER_AGENT)->data = task;
+		    LAYER_AGENT)
+		    ->data = task;
 	return 0;
 }
 
@@ -170,8 +173,8 @@ stop_child(struct world *world, struct child *child, bool forget)
 
 static int
 attach_guard(struct world *world, const char *socket_path,
-    struct guard_link *link, const struct guard_callbacks *callbacks,
-    void *arg, char *errmsg)
+    struct guard_link *link, const struct guard_callbacks *callbacks, void *arg,
+    char *errmsg)
 {
 	(void)socket_path;
 	return model_attach_guard(world_node(world), link, callbacks, arg,

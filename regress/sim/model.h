@@ -10,16 +10,16 @@
 #ifndef FAILOVERD_MODEL_H
 #define FAILOVERD_MODEL_H
 
-#include "sim.h"
 #include "consensus/statement.h"
 #include "execute/work_copy.h"
+#include "sim.h"
 
 /* The replication password of every simulated node. */
-#define MODEL_PASSWORD		"simulated"
-#define MODEL_STATEMENTS_MAX	16
+#define MODEL_PASSWORD	     "simulated"
+#define MODEL_STATEMENTS_MAX 16
 
 struct model_statement {
-	uint64_t number;		/* 0 = unused entry */
+	uint64_t number; /* 0 = unused entry */
 	uint64_t agent_life, pg_life;
 	enum statement_kind kind;
 	/* the parameter $1, or else the statement's text */
@@ -53,7 +53,7 @@ struct model_host {
 	bool copies_break;
 	/* the previous synchronous_standby_names in the files */
 	struct ssn list_before;
-	bool restores;			/* restore_command is set */
+	bool restores; /* restore_command is set */
 	/* identifies the run of PostgreSQL that restores WAL */
 	uint64_t restoring_life;
 	/* counter for numbering statements and children */
@@ -68,51 +68,51 @@ struct model_host {
 
 /* ---- model_tasks.c ---- */
 /* Resets the model before each run. */
-void	model_reset(void);
+void model_reset(void);
 struct model_host *model_host(const struct node *node);
 /* Returns how long a background task takes. */
-int64_t	model_task_ns(struct node *node, const struct task *task);
+int64_t model_task_ns(struct node *node, const struct task *task);
 /* Applies the effect of a finished task.  Sets and returns task->result. */
-int	model_task(struct node *node, struct task *task);
-void	model_write_files(struct node *node, const struct files *files);
+int model_task(struct node *node, struct task *task);
+void model_write_files(struct node *node, const struct files *files);
 /* Returns 0, or -1 with errmsg if PostgreSQL is running on the node. */
-int	model_check_stopped(const struct node *node, char *errmsg);
+int model_check_stopped(const struct node *node, char *errmsg);
 /* Returns true at random, permille times in a thousand, to inject a failure. */
-bool	model_slips(uint32_t permille);
+bool model_slips(uint32_t permille);
 
 /* ---- model_sql.c: operations of world.h ---- */
-void	model_sql(struct node *node, const struct statement *statement);
-void	model_cancel(struct node *node);
+void model_sql(struct node *node, const struct statement *statement);
+void model_cancel(struct node *node);
 /* Formats the list as SHOW synchronous_standby_names would print it. */
-void	model_sync_text(struct node *node, const struct ssn *ssn, char *text,
-	    size_t size);
+void model_sync_text(struct node *node, const struct ssn *ssn, char *text,
+    size_t size);
 
 /* ---- model_probe.c: operations of world.h ---- */
-void	model_look(struct node *node, struct probe *probe, pid_t postmaster,
-	    uint32_t timeout_ms);
-int	model_knock(struct node *node, const char *address, uint32_t timeout_ms,
-	    void (*done)(void *arg, int answer), void *arg);
+void model_look(struct node *node, struct probe *probe, pid_t postmaster,
+    uint32_t timeout_ms);
+int model_knock(struct node *node, const char *address, uint32_t timeout_ms,
+    void (*done)(void *arg, int answer), void *arg);
 /* Allocates a probe without any results.  Release it with free(). */
 struct probe *model_probe_new(void);
 /* Carries out a task of server_tasks.h. */
-int	model_server_task(struct node *node, struct task *task);
+int model_server_task(struct node *node, struct task *task);
 
 /* ---- model_wal.c ---- */
 /* Carries out a task of wal_check.h. */
-void	model_wal_task(struct node *node, struct task *task);
+void model_wal_task(struct node *node, struct task *task);
 
 /* ---- guard.c: operations of world.h ---- */
-int	model_attach_guard(struct node *node, struct guard_link *link,
-	    const struct guard_callbacks *callbacks, void *arg, char *errmsg);
-int	model_tell_guard(struct node *node, unsigned type, char *errmsg);
-void	model_detach_guard(struct node *node, struct guard_link *link);
+int model_attach_guard(struct node *node, struct guard_link *link,
+    const struct guard_callbacks *callbacks, void *arg, char *errmsg);
+int model_tell_guard(struct node *node, unsigned type, char *errmsg);
+void model_detach_guard(struct node *node, struct guard_link *link);
 
 /* ---- model_copy.c ---- */
 /* These implement the operations of world.h that start and stop a child. */
 struct child *model_spawn(struct node *node, const struct spawn *spawn,
-	    char *errmsg);
-void	model_stop(struct node *node, struct child *child, bool forget);
+    char *errmsg);
+void model_stop(struct node *node, struct child *child, bool forget);
 /* Carries out a task of work_copy.h, for model_task(). */
-int	model_copy_task(struct node *node, struct task *task);
+int model_copy_task(struct node *node, struct task *task);
 
 #endif

@@ -9,12 +9,12 @@
 
 #include <string.h>
 
-#define TICK		(20 * MS)
-#define FILES_MAX	16384U
-#define ASIDE_MAX	2048U
+#define TICK	  (20 * MS)
+#define FILES_MAX 16384U
+#define ASIDE_MAX 2048U
 /* WAL that a server keeps without any slot */
-#define KEPT_BYTES	((uint64_t)8 * MODEL_SEGMENT)
-#define FRESH_BYTES	((uint64_t)4 * MODEL_SEGMENT)
+#define KEPT_BYTES  ((uint64_t)8 * MODEL_SEGMENT)
+#define FRESH_BYTES ((uint64_t)4 * MODEL_SEGMENT)
 
 struct model_file {
 	struct wal_range name;
@@ -22,10 +22,10 @@ struct model_file {
 };
 
 struct archive_host {
-	uint64_t wal_from;	/* WAL files before this LSN are removed */
+	uint64_t wal_from; /* WAL files before this LSN are removed */
 	/* LSN of the slot that keeps unarchived WAL; 0 = no slot */
 	uint64_t slot;
-	bool gated;		/* archive_command asks the agent first */
+	bool gated; /* archive_command asks the agent first */
 	/* this member and the next two are the archiver's position */
 	uint32_t timeline;
 	bool history_ready;
@@ -74,14 +74,14 @@ file_at(const struct pg_disk *disk, uint64_t from)
 	while ((begin = pg_begin_of(disk, timeline)) >= to)
 		timeline = wal_get(wal_at(disk->flushed, begin))->timeline;
 	return (struct model_file){ { timeline, { from }, { to } },
-	    wal_at(disk->flushed, to) };
+		wal_at(disk->flushed, to) };
 }
 
 static struct model_file
 history_of(const struct pg_disk *disk, uint32_t timeline)
 {
 	return (struct model_file){ wal_history(timeline),
-	    (uint32_t)pg_begin_of(disk, timeline) };
+		(uint32_t)pg_begin_of(disk, timeline) };
 }
 
 static const struct model_file *
@@ -104,9 +104,9 @@ in_wal(const struct node *node, const struct archive_gap *lack,
 	const struct model_file none = { name, 0 };
 	struct model_file file;
 
-	if (!disk->exists || disk->broken || (lack != NULL && lack->exact &&
-	    lsn_is_known(lack->begin) &&
-	    pg_begin_of(disk, name.timeline) != lack->begin.value))
+	if (!disk->exists || disk->broken ||
+	    (lack != NULL && lack->exact && lsn_is_known(lack->begin) &&
+		pg_begin_of(disk, name.timeline) != lack->begin.value))
 		return none;
 	if (wal_is_history(name))
 		return history_of(disk, name.timeline);
@@ -126,9 +126,10 @@ store(const struct node *node, struct model_file file)
 	if (model_archive.away || file.content == 0)
 		return false;
 	if (there != NULL && there->content != file.content)
-		sim_fail("archive", "n%u pushes another file of timeline %u "
-		    "under a name that is taken", node->index + 1,
-		    file.name.timeline);
+		sim_fail("archive",
+		    "n%u pushes another file of timeline %u under a name that "
+		    "is taken",
+		    node->index + 1, file.name.timeline);
 	if (there != NULL)
 		model_archive.repeats++;
 	else if (model_archive.pushes == FILES_MAX)
@@ -186,13 +187,14 @@ offer(const struct node *node, struct archive_host *host)
 	struct model_file file;
 	bool twice;
 
-	if (!host->gated || !node_agent_runs(node) || (!host->history_ready &&
-	    host->ready + MODEL_SEGMENT > wal_lsn(disk->flushed)))
+	if (!host->gated || !node_agent_runs(node) ||
+	    (!host->history_ready &&
+		host->ready + MODEL_SEGMENT > wal_lsn(disk->flushed)))
 		return;
 	file = host->history_ready ? history_of(disk, host->timeline) :
-	    file_at(disk, host->ready);
-	verdict = archiver_ask(node->agent->server.execute, wal_name(file.name,
-	    MODEL_SEGMENT, name), MODEL_SEGMENT, &twice);
+				     file_at(disk, host->ready);
+	verdict = archiver_ask(node->agent->server.execute,
+	    wal_name(file.name, MODEL_SEGMENT, name), MODEL_SEGMENT, &twice);
 	if (verdict == ARCHIVE_PASS)
 		is_done(host);
 	if (verdict != ARCHIVE_PUSH)
@@ -213,8 +215,9 @@ run_archiver(const struct node *node, struct archive_host *host)
 	if (timeline != host->timeline) {
 		host->timeline = timeline;
 		host->history_ready = begin != 0;
-		host->ready = segment_of(begin != 0 ? begin :
-		    wal_lsn(node->pgdisk.flushed));
+		host->ready = segment_of(begin != 0 ?
+			begin :
+			wal_lsn(node->pgdisk.flushed));
 		host->offered.content = 0;
 	}
 	if (host->offered.content != 0 && host->offered_life == node->pg.life)
@@ -296,8 +299,9 @@ model_archive_make_slot(const struct node *node, bool wanted)
 	const uint64_t redo = wal_lsn(node->pgdisk.flushed) - KEPT_BYTES;
 
 	if (model_archive.on && (!wanted || host->slot == 0))
-		host->slot = !wanted ? 0 :
-		    redo > host->wal_from ? redo : host->wal_from;
+		host->slot = !wanted	  ? 0 :
+		    redo > host->wal_from ? redo :
+					    host->wal_from;
 }
 
 bool
@@ -434,11 +438,14 @@ model_archive_spawn(struct node *node, const struct spawn *spawn)
 
 	(void)wal_parse_name(spawn->wal_name, MODEL_SEGMENT, &name);
 	aside = find(host->aside, host->aside_count, name);
-	host->push.file = spawn->wal_is_aside && aside != NULL ? *aside :
+	host->push.file = spawn->wal_is_aside && aside != NULL ?
+	    *aside :
 	    in_wal(node, NULL, name);
-	if (state_reign(sim.truth)->opened && file_at(&node_of(state_reign(
-	    sim.truth)->primary_id)->pgdisk, name.from.value).name.timeline >
-	    name.timeline && !wal_is_history(name))
+	if (state_reign(sim.truth)->opened &&
+	    file_at(&node_of(state_reign(sim.truth)->primary_id)->pgdisk,
+		name.from.value)
+		    .name.timeline > name.timeline &&
+	    !wal_is_history(name))
 		model_archive.strays++;
 	host->push.spawn = *spawn;
 	sim_plan(sim_delay(2 * MS, 50 * MS), push_ends, node, LAYER_AGENT)->a =
@@ -483,8 +490,10 @@ is_lacking(struct model_file file, bool holes)
 	if (is_given_up(file.name))
 		return holes;
 	if (archived_knows(&sim.truth->archived, file.name))
-		sim_fail("archive", "the cluster counts on a file of timeline "
-		    "%u at %llu that is not there", file.name.timeline,
+		sim_fail("archive",
+		    "the cluster counts on a file of timeline %u at %llu that "
+		    "is not there",
+		    file.name.timeline,
 		    (unsigned long long)file.name.from.value);
 	return true;
 }
@@ -501,7 +510,7 @@ model_archive_lacks(bool holes)
 	if (from == 0)
 		return 0;
 	for (at = from; at + FRESH_BYTES < wal_lsn(disk->flushed);
-	    at += MODEL_SEGMENT)
+	     at += MODEL_SEGMENT)
 		count += is_lacking(file_at(disk, at), holes);
 	while ((at = pg_begin_of(disk, timeline)) >= from) {
 		count += is_lacking(history_of(disk, timeline), holes);

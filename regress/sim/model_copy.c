@@ -14,9 +14,9 @@
 #include "model_archive.h"
 #include "model_restore.h"
 
-#define NO_SOURCE	"connection to server failed"
-#define BROKE_OFF	"server closed the connection unexpectedly"
-#define LISTEN_EVERY	(100 * MS)
+#define NO_SOURCE    "connection to server failed"
+#define BROKE_OFF    "server closed the connection unexpectedly"
+#define LISTEN_EVERY (100 * MS)
 
 static bool
 is_readable(const struct node *source, const struct node *node)
@@ -191,7 +191,7 @@ static void
 end_child(struct model_child *child, int exit_status, const char *error)
 {
 	struct child_result result = { .ok = error == NULL,
-	    .exit_status = exit_status };
+		.exit_status = exit_status };
 
 	if (error != NULL)
 		snprintf(result.error, sizeof(result.error), "%s", error);
@@ -230,8 +230,9 @@ fetched(struct sim_event *event)
 	}
 	rewinds = child->spawn.kind == SPAWN_REWIND;
 	if (!is_readable(child->source, node) ||
-	    child->source->pg.life != child->source_life || (!rewinds &&
-	    (model_host(node)->copies_break || model_slips(150)))) {
+	    child->source->pg.life != child->source_life ||
+	    (!rewinds &&
+		(model_host(node)->copies_break || model_slips(150)))) {
 		end_child(child, 1, BROKE_OFF);
 		return;
 	}

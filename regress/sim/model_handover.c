@@ -4,16 +4,17 @@
  */
 #include "model_handover.h"
 
-#include "lib/fail.h"
 #include "execute/work_handover.h"
+#include "lib/fail.h"
 
-#define PLAIN_PID	500000
+#define PLAIN_PID 500000
 
 pid_t
 model_plain_postmaster(const struct node *node)
 {
 	return node->pg.run != PG_OFF && node->pg.plain ?
-	    (pid_t)(PLAIN_PID + node->pg.life) : 0;
+	    (pid_t)(PLAIN_PID + node->pg.life) :
+	    0;
 }
 
 void
@@ -42,8 +43,9 @@ take(struct node *node, const struct take_work *work, char *errmsg)
 		return fail(errmsg, "another manager runs");
 	if (model_check_stopped(node, errmsg) != 0)
 		return -1;
-	if (work->timeline != 0 && (!node->pgdisk.shut_down ||
-	    node->pgdisk.timeline != work->timeline))
+	if (work->timeline != 0 &&
+	    (!node->pgdisk.shut_down ||
+		node->pgdisk.timeline != work->timeline))
 		return fail(errmsg, "it was not shut down on that timeline");
 	model_write_files(node, &work->files);
 	host->given = host->watched_marker = false;
@@ -65,8 +67,9 @@ give_back(struct node *node, const struct give_work *work)
 		return 0;
 	if (!host->given) {
 		pg_kill(node);
-		pg_write_files(node, work->leads ? 0 :
-		    state_reign(sim.truth)->primary_id, &nobody, 0);
+		pg_write_files(node,
+		    work->leads ? 0 : state_reign(sim.truth)->primary_id,
+		    &nobody, 0);
 		node->pgdisk.owner = 0;
 		node->pgdisk.standby_signal = !work->leads;
 		node->gate_marker = host->portless_marker = false;

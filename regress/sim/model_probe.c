@@ -12,7 +12,7 @@
 #include "../../src/postgres/probe/probe_internal.h"
 #include "model_handover.h"
 
-#define AGAIN	(25 * MS)	/* how often a frozen server is polled */
+#define AGAIN (25 * MS) /* how often a frozen server is polled */
 
 static bool
 stands_still(const struct node *node)
@@ -89,7 +89,7 @@ try_login(const struct node *node, struct probe *probe)
 	const struct sample *s = &probe->ask.sample;
 	struct login_round round = { .role = (uint8_t)s->role,
 		.lsn = s->role == PG_ROLE_PRIMARY ? s->flush_lsn :
-		s->replay_lsn };
+						    s->replay_lsn };
 
 	round.count[node->refuses_logins ? LOGIN_BROKEN : LOGIN_ADMITTED] = 1;
 	login_note(&probe->clients.check, &round, s->sent);
@@ -125,7 +125,8 @@ static void
 look_at_files(const struct node *node, struct server *server)
 {
 	struct damage_check look = { .running = guarded_is_running(server),
-		.finding = { .kind = node->damage, .bars_sessions = true,
+		.finding = { .kind = node->damage,
+		    .bars_sessions = true,
 		    .text = "a file is missing" } };
 
 	(void)damage_note(&server->disks.files.damage, &look,
@@ -140,8 +141,9 @@ look_ends(struct sim_event *event)
 	struct server *server = &node->agent->server;
 	struct probe *probe = server->probe;
 	bool runs = probe->postmaster != 0 && node->pg.run != PG_OFF &&
-	    probe->postmaster == (node->pg.plain ? model_plain_postmaster(node) :
-	    node->guard.status.postmaster_pid);
+	    probe->postmaster ==
+		(node->pg.plain ? model_plain_postmaster(node) :
+				  node->guard.status.postmaster_pid);
 	struct sim_event *next;
 
 	if (event->a != node->looks)
@@ -153,8 +155,10 @@ look_ends(struct sim_event *event)
 		return;
 	}
 	probe->look = LOOK_NONE;
-	probe->layer = !runs ? PROBE_SOCKET : stands_still(node) ?
-	    PROBE_QUERY_TIMEOUT : pg_answers(node) ? PROBE_OK : PROBE_REFUSED;
+	probe->layer = !runs   ? PROBE_SOCKET :
+	    stands_still(node) ? PROBE_QUERY_TIMEOUT :
+	    pg_answers(node)   ? PROBE_OK :
+				 PROBE_REFUSED;
 	if (probe->layer == PROBE_OK)
 		take_sample(node, probe);
 	if (probe->layer == PROBE_OK || probe->layer == PROBE_REFUSED)
@@ -219,12 +223,14 @@ answer_of(const struct node *from, const struct node *to)
 		return PORT_ANSWERS;
 	if (to == NULL || stands_still(to))
 		return PORT_SILENT;
-	if (to != from && (to->port_shut || to->port_cut || from->ports_cut ||
-	    net_is_cut(from, to) || net_is_cut(to, from) ||
-	    sim_chance(sim.loss_permille)))
+	if (to != from &&
+	    (to->port_shut || to->port_cut || from->ports_cut ||
+		net_is_cut(from, to) || net_is_cut(to, from) ||
+		sim_chance(sim.loss_permille)))
 		return PORT_SILENT;
 	return to->pg.run == PG_OFF || (to != from && to->pg.portless) ?
-	    PORT_REFUSED : PORT_ANSWERS;
+	    PORT_REFUSED :
+	    PORT_ANSWERS;
 }
 
 static void
@@ -240,7 +246,8 @@ knock_ends(struct sim_event *event)
 	}
 	/* An unanswered connection attempt is repeated until its deadline. */
 	sim_plan(left < 4 * AGAIN ? left : 4 * AGAIN, knock_ends, event->node,
-	    LAYER_AGENT)->data = event->data;
+	    LAYER_AGENT)
+	    ->data = event->data;
 	event->data = NULL;
 }
 
@@ -256,8 +263,8 @@ node_at(const struct node *node, const char *address)
 	if (address[0] == '/' || strncmp(address, "127.", 4) == 0)
 		return node;
 	number = strtoul(strrchr(address, '.') + 1, NULL, 10);
-	return number >= 1 && number <= sim.node_count ?
-	    sim.nodes[number - 1] : NULL;
+	return number >= 1 && number <= sim.node_count ? sim.nodes[number - 1] :
+							 NULL;
 }
 
 int
@@ -272,9 +279,9 @@ model_knock(struct node *node, const char *address, uint32_t timeout_ms,
 	if (knock == NULL)
 		abort();
 	*knock = (struct knock){ node_at(node, address),
-	    sim.now + (int64_t)timeout_ms * MS, done, arg };
-	sim_plan(sim_delay(MS, 20 * MS), knock_ends, node,
-	    LAYER_AGENT)->data = knock;
+		sim.now + (int64_t)timeout_ms * MS, done, arg };
+	sim_plan(sim_delay(MS, 20 * MS), knock_ends, node, LAYER_AGENT)->data =
+	    knock;
 	return 0;
 }
 
@@ -295,9 +302,11 @@ read_control(const struct pg_disk *disk, struct postgres_control *control)
 	control->min_recovery_timeline = disk->min_recovery_timeline;
 	control->min_recovery_lsn = lsn_of(disk->min_recovery);
 	control->shutdown_end_lsn.value = disk->shutdown_lsn;
-	snprintf(control->state, sizeof(control->state), "%s", disk->shut_down ?
-	    (disk->standby_signal ? "shut down in recovery" : "shut down") :
-	    disk->standby_signal ? "in archive recovery" : "in production");
+	snprintf(control->state, sizeof(control->state), "%s",
+	    disk->shut_down ?
+		(disk->standby_signal ? "shut down in recovery" : "shut down") :
+		disk->standby_signal ? "in archive recovery" :
+				       "in production");
 }
 
 /*
@@ -345,7 +354,8 @@ model_server_task(struct node *node, struct task *task)
 		break;
 	case TASK_READ_ACTIVITY:
 		((struct activity_work *)task)->activity = stands_still(node) ?
-		    1 : (uint64_t)sim.now;
+		    1 :
+		    (uint64_t)sim.now;
 		break;
 	default:
 		abort();

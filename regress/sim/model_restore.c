@@ -7,7 +7,7 @@
 #include "lib/fail.h"
 #include "model_archive.h"
 
-#define CHECKPOINT_BYTES	120
+#define CHECKPOINT_BYTES 120
 
 void
 model_restore_make(const struct node *node, uint32_t record, uint32_t timeline)

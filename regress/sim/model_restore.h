@@ -10,12 +10,12 @@
 /*
  * Restores the primary's WAL up to the record, and promotes it to the timeline.
  */
-void	model_restore_make(const struct node *node, uint32_t record,
-	    uint32_t timeline);
+void model_restore_make(const struct node *node, uint32_t record,
+    uint32_t timeline);
 /* Returns the last WAL record of the restored copy. */
 uint32_t model_restore_tip(const struct node *node);
 /* Carries out TASK_TAKE_RESTORED. */
-int	model_restore_take(struct node *node, const struct restored_work *work,
-	    char *errmsg);
+int model_restore_take(struct node *node, const struct restored_work *work,
+    char *errmsg);
 
 #endif

@@ -13,14 +13,14 @@
 #include "model.h"
 #include "model_archive.h"
 
-#define NO_ANSWER	"08006: the server does not answer"
-#define GIVEN_UP	"57014: given up"
-#define WRONG_ROLE	"55000: not possible in this state of recovery"
+#define NO_ANSWER  "08006: the server does not answer"
+#define GIVEN_UP   "57014: given up"
+#define WRONG_ROLE "55000: not possible in this state of recovery"
 
-#define CELLS_MAX	(NODES_MAX * 7)
+#define CELLS_MAX (NODES_MAX * 7)
 /* time within which a commit is flushed */
-#define FLUSH_NS	(21 * MS)
-#define WAITER_EVERY	(5 * MS)
+#define FLUSH_NS     (21 * MS)
+#define WAITER_EVERY (5 * MS)
 
 struct sql_answer {
 	const char *error;
@@ -40,8 +40,7 @@ add(struct sql_answer *answer, const char *text)
 	answer->cells[answer->cell_count++] = text;
 }
 
-__attribute__((format(printf, 2, 3)))
-static void
+__attribute__((format(printf, 2, 3))) static void
 add_format(struct sql_answer *answer, const char *format, ...)
 {
 	char *text = answer->texts[answer->cell_count];
@@ -90,14 +89,14 @@ add_list(struct sql_answer *answer, struct node *node)
 
 /* ---- names ---- */
 
-#define QUOTED_MAX	(NAME_MAX_LEN + 16)
+#define QUOTED_MAX (NAME_MAX_LEN + 16)
 
 /* Quotes a standby's name.  A NULL node gives a name that no standby has. */
 static void
 quote_name(const struct node *node, uint32_t incarnation, char name[QUOTED_MAX])
 {
-	snprintf(name, QUOTED_MAX, "\"%s.%u\"", node != NULL ? node->name :
-	    SSN_DUMMY_NAME, incarnation);
+	snprintf(name, QUOTED_MAX, "\"%s.%u\"",
+	    node != NULL ? node->name : SSN_DUMMY_NAME, incarnation);
 }
 
 void
@@ -110,13 +109,17 @@ model_sync_text(struct node *node, const struct ssn *ssn, char *text,
 
 	(void)node;
 	if (ssn->kind != SSN_ANY && ssn->kind != SSN_FIRST) {
-		snprintf(text, size, "%s", ssn->kind == SSN_EMPTY ? "" :
-		    ssn->kind == SSN_DUMMY ? "ANY 1 (\"" SSN_DUMMY_NAME "\")" :
-		    "another");
+		snprintf(text, size, "%s",
+		    ssn->kind == SSN_EMPTY     ? "" :
+			ssn->kind == SSN_DUMMY ? "ANY 1 (\"" SSN_DUMMY_NAME
+						 "\")" :
+						 "another");
 		return;
 	}
-	len = (size_t)snprintf(text, size, ssn->kind == SSN_ANY ? "ANY %u (" :
-	    "FIRST %u (\"" SSN_DUMMY_NAME "\",", ssn->list.k);
+	len = (size_t)snprintf(text, size,
+	    ssn->kind == SSN_ANY ? "ANY %u (" :
+				   "FIRST %u (\"" SSN_DUMMY_NAME "\",",
+	    ssn->list.k);
 	for (i = 0; i < ssn->list.count && len < size; i++) {
 		quote_name(node_of(ssn->list.names[i].member_id),
 		    ssn->list.names[i].incarnation, name);
@@ -175,8 +178,8 @@ read_is_open(const struct node *node, struct sql_answer *answer)
 
 	add_bool(answer, open);
 	if (open)
-		add_format(
-		    answer, "%08X", wal_get(node->pg.inserted)->timeline);
+		add_format(answer, "%08X",
+		    wal_get(node->pg.inserted)->timeline);
 	else
 		add(answer, NULL);
 	add_lsn(answer, open ? node->pgdisk.flushed : 0);
@@ -236,7 +239,8 @@ read_refusal(struct node *node, const char *names, struct sql_answer *answer)
 }
 
 static void
-read_flushed(const struct node *node, const char *wanted, struct sql_answer *answer)
+read_flushed(const struct node *node, const char *wanted,
+    struct sql_answer *answer)
 {
 	char quoted[SYNC_TEXT_MAX + 2];
 	uint32_t i, flush = 0;
@@ -291,12 +295,14 @@ carry_out(struct node *node, const struct model_statement *statement,
 {
 	switch (statement->kind) {
 	case SQL_COUNT_SOURCES:
-		add_format(answer, "%d", (node->pg.session_upstream != 0) +
-		    model_host(node)->restores);
+		add_format(answer, "%d",
+		    (node->pg.session_upstream != 0) +
+			model_host(node)->restores);
 		break;
 	case SQL_POSITION:
 	case SQL_POSITION_PARKED:
-		read_place(node, statement->kind == SQL_POSITION_PARKED, answer);
+		read_place(node, statement->kind == SQL_POSITION_PARKED,
+		    answer);
 		break;
 	case SQL_PROMOTE:
 		pg_promote(node, node->guard.epoch);
@@ -333,8 +339,8 @@ carry_out(struct node *node, const struct model_statement *statement,
 		answer->column_count = 3;
 		break;
 	case SQL_SETTINGS_TOO_LOW:
-		add(answer, node->pg.stuck ? "max_connections is less here" :
-		    NULL);
+		add(answer,
+		    node->pg.stuck ? "max_connections is less here" : NULL);
 		break;
 	case SQL_SLOTS_COPIED:
 	case SQL_MAY_CONNECT:
@@ -345,8 +351,8 @@ carry_out(struct node *node, const struct model_statement *statement,
 			add(answer, NULL);
 		break;
 	case SQL_MAKE_SLOTS:
-		model_archive_make_slot(node, strstr(statement->argument,
-		    ARCHIVE_SLOT) != NULL);
+		model_archive_make_slot(node,
+		    strstr(statement->argument, ARCHIVE_SLOT) != NULL);
 		add(answer, "0");
 		add(answer, NULL);
 		break;
@@ -359,7 +365,7 @@ static void
 reply(struct model_statement *statement, const struct sql_answer *answer)
 {
 	int columns = answer->column_count != 0 ? answer->column_count :
-	    answer->cell_count;
+						  answer->cell_count;
 
 	statement->number = 0;
 	statement->done(statement->arg, answer->error,
@@ -367,8 +373,8 @@ reply(struct model_statement *statement, const struct sql_answer *answer)
 	    answer->cells);
 }
 
-static void	plan_end(struct node *node, struct model_statement *statement,
-		    int64_t in);
+static void plan_end(struct node *node, struct model_statement *statement,
+    int64_t in);
 
 static void
 ends(struct sim_event *event)
@@ -437,8 +443,9 @@ model_sql(struct node *node, const struct statement *statement)
 
 	while (is_pending(node, own))
 		if (++own == host->statements + MODEL_STATEMENTS_MAX) {
-			sim_fail("model", "n%u has too many statements under "
-			    "way", node->index + 1);
+			sim_fail("model",
+			    "n%u has too many statements under way",
+			    node->index + 1);
 			return;
 		}
 	own->number = ++host->numbers;
@@ -447,7 +454,7 @@ model_sql(struct node *node, const struct statement *statement)
 	own->kind = statement->kind;
 	snprintf(own->argument, sizeof(own->argument), "%s",
 	    statement->param_count > 0 ? statement->params[0] :
-	    statement->text);
+					 statement->text);
 	own->deadline = sim.now + statement->timeout_ms * MS;
 	own->done = statement->done;
 	own->arg = statement->arg;

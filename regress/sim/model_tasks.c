@@ -12,7 +12,7 @@
 #include "model_handover.h"
 #include "snapshot.h"
 
-#define RESTORE_EVERY	(50 * MS)
+#define RESTORE_EVERY (50 * MS)
 
 static struct model_host hosts[NODES_MAX];
 
@@ -39,8 +39,7 @@ model_slips(uint32_t permille)
 static bool
 has_guard(const struct node *node)
 {
-	return node->guard.run != GUARD_NONE &&
-	    node->guard.run != GUARD_GONE;
+	return node->guard.run != GUARD_NONE && node->guard.run != GUARD_GONE;
 }
 
 int
@@ -105,8 +104,9 @@ as_written(const struct files *files)
 	for (i = 0; ssn.kind >= SSN_ANY && i < ssn.list.count; i++) {
 		const struct node *named = node_of(ssn.list.names[i].member_id);
 
-		snprintf(name, sizeof(name), "\"%s.%u\"", named != NULL ?
-		    named->name : "", ssn.list.names[i].incarnation);
+		snprintf(name, sizeof(name), "\"%s.%u\"",
+		    named != NULL ? named->name : "",
+		    ssn.list.names[i].incarnation);
 		if (strstr(files->sync_text, name) == NULL)
 			ssn.list.names[i].member_id = 0;
 	}
@@ -122,8 +122,8 @@ static struct ssn
 list_of(struct node *node, const struct files *files)
 {
 	const struct ssn lists[] = { as_written(files), node->pg.session_ssn,
-	    node->pgdisk.ssn, model_host(node)->list_before,
-	    node->pgdisk.altered.list };
+		node->pgdisk.ssn, model_host(node)->list_before,
+		node->pgdisk.altered.list };
 	char text[SYNC_TEXT_MAX];
 	size_t i;
 
@@ -187,8 +187,8 @@ prepare_promotion(struct node *node, const struct promotion_work *promotion,
 {
 	model_write_files(node, &promotion->files);
 	/* PostgreSQL would skip a timeline for which a history file exists. */
-	if (promotion->expected != 0 && pg_has_history(&node->pgdisk,
-	    promotion->expected))
+	if (promotion->expected != 0 &&
+	    pg_has_history(&node->pgdisk, promotion->expected))
 		return fail(errmsg, "timeline %u has a history already",
 		    promotion->expected);
 	pg_plant_histories(node, promotion->expected);
@@ -238,8 +238,8 @@ start(struct node *node, struct start_work *work, char *errmsg)
 		pg_drop_dead_ends(disk);
 	work_judge_gate(work, disk->ssn.kind != SSN_EMPTY,
 	    lsn_is_known(work->gate_end.fork) &&
-	    (pg_has_history(disk, work->gate_timeline + 1) ||
-	    wal_lsn(disk->flushed) > work->gate_end.fork.value));
+		(pg_has_history(disk, work->gate_timeline + 1) ||
+		    wal_lsn(disk->flushed) > work->gate_end.fork.value));
 	model_host(node)->portless_marker = work->portless;
 	work->taken_back = disk->altered.has_upstream || disk->altered.has_list;
 	model_write_files(node, &work->files);

@@ -15,7 +15,7 @@ tail_of(const struct pg_disk *disk, uint32_t record)
 	const uint32_t timeline = wal_get(record)->timeline;
 
 	return (struct wal_tail){ timeline, { pg_begin_of(disk, timeline) },
-	    { wal_lsn(record) }, record };
+		{ wal_lsn(record) }, record };
 }
 
 static void
@@ -27,8 +27,8 @@ read_tail(const struct node *node, struct wal_tail_work *work)
 		return;
 	work->tail = tail_of(disk, disk->flushed);
 	if (work->wanted.timeline != 0)
-		work->found = tail_of(disk, wal_at(disk->flushed,
-		    work->wanted.end.value));
+		work->found = tail_of(disk,
+		    wal_at(disk->flushed, work->wanted.end.value));
 }
 
 void

@@ -14,16 +14,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SYN_AGAIN	SECOND
-#define CONNECT		(2 * SECOND)
-#define BACKOFF_MIN	(100 * MS)
-#define BACKOFF_MAX	(2 * SECOND)
+#define SYN_AGAIN   SECOND
+#define CONNECT	    (2 * SECOND)
+#define BACKOFF_MIN (100 * MS)
+#define BACKOFF_MAX (2 * SECOND)
 /* a link that lasts this long counts as successful */
-#define STEADY		(2 * SECOND)
+#define STEADY (2 * SECOND)
 /* two links made within this time are simultaneous */
-#define COLLISION	(2 * SECOND)
-#define USER_TIMEOUT	(10 * SECOND)
-#define WATCH		(500 * MS)
+#define COLLISION    (2 * SECOND)
+#define USER_TIMEOUT (10 * SECOND)
+#define WATCH	     (500 * MS)
 
 static const struct peer_callbacks *const tell = &links_peer_callbacks;
 
@@ -51,7 +51,7 @@ plan(int64_t in, void (*run)(struct sim_event *), struct node *node,
 
 /* ---- connecting ---- */
 
-static void	dial_later(struct node *node, struct node *other);
+static void dial_later(struct node *node, struct node *other);
 
 static void
 hang_up(struct node *node, struct node *other)
@@ -112,7 +112,7 @@ dial_later(struct node *node, struct node *other)
 		return;
 	dial_in(node, other, sim_between(end->backoff / 2, end->backoff));
 	end->backoff = end->backoff < BACKOFF_MAX / 2 ? 2 * end->backoff :
-	    BACKOFF_MAX;
+							BACKOFF_MAX;
 }
 
 static void
@@ -224,8 +224,9 @@ linked(struct node *node, const char *name)
 {
 	struct node *other = member_node(name);
 
-	return node->agent_up && other != NULL &&
-	    end_of(node, other)->up != 0 ? other : NULL;
+	return node->agent_up && other != NULL && end_of(node, other)->up != 0 ?
+	    other :
+	    NULL;
 }
 
 void
@@ -399,8 +400,7 @@ take_frame(struct node *node, struct node *other, const struct net_message *m)
 {
 	const struct peer_end *end = end_of(node, other);
 
-	if (m->b == FRAME_HELLO &&
-	    m->a == (m->c != 0 ? end->taken : end->call))
+	if (m->b == FRAME_HELLO && m->a == (m->c != 0 ? end->taken : end->call))
 		take_hello(node, other, m);
 	else if (m->b == FRAME_REFUSED &&
 	    (m->a == end->up || m->a == end->call))

@@ -101,7 +101,7 @@ static void
 copy_again(struct node *node)
 {
 	struct command c = { .type = CMD_MEMBER_RECLONE,
-	    .based_on = sim.truth->version };
+		.based_on = sim.truth->version };
 
 	other = node;
 	c.u.reclone.id = node->id;

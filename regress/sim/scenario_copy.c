@@ -48,8 +48,9 @@ has_all_of(const struct node *former)
 	for (i = 0; i < sim.commit_count; i++)
 		if (sim.commits[i].acked_at != 0 &&
 		    sim.commits[i].node == former->index &&
-		    sim.commits[i].epoch == 1 && !wal_contains(
-		    primary()->pgdisk.flushed, sim.commits[i].wal))
+		    sim.commits[i].epoch == 1 &&
+		    !wal_contains(primary()->pgdisk.flushed,
+			sim.commits[i].wal))
 			return false;
 	return true;
 }

@@ -68,7 +68,8 @@ scenario_files_removed_everywhere(void)
 	run_ms(30000);
 	expect(epoch_now() == 1 && is_serving(), "the primary is not stopped");
 	expect(standby(0)->damage == DAMAGE_REMOVED &&
-	    standby(1)->damage == DAMAGE_REMOVED, "and nobody copies it");
+		standby(1)->damage == DAMAGE_REMOVED,
+	    "and nobody copies it");
 	old->damage = standby(0)->damage = standby(1)->damage = DAMAGE_NONE;
 	end_well();
 }

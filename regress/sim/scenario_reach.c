@@ -8,8 +8,16 @@
 
 static struct node *old, *hidden, *seen;
 
-static bool is_second(void) { return epoch_now() == 2 && is_open(); }
-static bool is_serving_second(void) { return epoch_now() == 2 && is_serving(); }
+static bool
+is_second(void)
+{
+	return epoch_now() == 2 && is_open();
+}
+static bool
+is_serving_second(void)
+{
+	return epoch_now() == 2 && is_serving();
+}
 
 static bool
 is_alone_in_list(void)
@@ -67,7 +75,8 @@ hidden_has_more(void)
 	cut_link(old, seen);
 	run_ms(300);
 	expect(acknowledged_without(seen) > 0 &&
-	    acknowledged_without(hidden) == 0, "it acknowledges alone");
+		acknowledged_without(hidden) == 0,
+	    "it acknowledges alone");
 }
 
 static void

@@ -10,7 +10,7 @@
 #include "model_archive.h"
 #include "model_restore.h"
 
-#define ACCEPT_POINTS	64	/* four victims, at intervals of 120 ms */
+#define ACCEPT_POINTS 64 /* four victims, at intervals of 120 ms */
 
 static struct node *old, *holder;
 
@@ -54,12 +54,13 @@ has_failed_over(void)
 static void
 say(enum restore_change change, struct restore news)
 {
-	struct command c = { .type = CMD_RESTORE, .based_on = sim.truth->version,
-	    .time_us = 1 };
+	struct command c = { .type = CMD_RESTORE,
+		.based_on = sim.truth->version,
+		.time_us = 1 };
 
 	news.timeline = sim.truth->restore.timeline;
 	c.u.restore = (struct restore_update){ .change = (uint8_t)change,
-	    .restore = news };
+		.restore = news };
 	propose(&c);
 }
 
@@ -82,8 +83,9 @@ make_copy(bool on_primary)
 	say(RESTORE_BEGIN, (struct restore){ .member_id = holder->id });
 	until(is_making, 5000, "a timeline for the copy");
 	model_restore_make(holder, record, sim.truth->restore.timeline);
-	say(RESTORE_MADE, (struct restore){ .parent = wal_get(record)->timeline,
-	    .fork = { wal_lsn(record) } });
+	say(RESTORE_MADE,
+	    (struct restore){ .parent = wal_get(record)->timeline,
+		.fork = { wal_lsn(record) } });
 	until(is_ready, 5000, "the copy");
 }
 
@@ -92,13 +94,16 @@ order_accept(void)
 {
 	struct command c = { .type = CMD_JOB_START };
 
-	c.u.job = (struct job){ .kind = JOB_SWITCHOVER, .step = JOB_STEP_PREPARE,
-	    .member_id = holder->id, .args = RESTORE_JOB };
+	c.u.job = (struct job){ .kind = JOB_SWITCHOVER,
+		.step = JOB_STEP_PREPARE,
+		.member_id = holder->id,
+		.args = RESTORE_JOB };
 	propose(&c);
 	until(has_job, 5000, "its job");
 	if (has_job())
-		say(RESTORE_CLOSE, (struct restore){
-		    .closed_for = state_restore_job(sim.truth)->id });
+		say(RESTORE_CLOSE,
+		    (struct restore){
+			.closed_for = state_restore_job(sim.truth)->id });
 }
 
 static void
@@ -110,7 +115,7 @@ ends_alike(void)
 	end_well();
 	for (i = 0; i < sim.node_count; i++)
 		expect(wal_contains(sim.nodes[i]->pgdisk.flushed,
-		    model_restore_tip(holder)) == taken,
+			   model_restore_tip(holder)) == taken,
 		    "every node has the data that were decided on");
 }
 
@@ -145,8 +150,9 @@ interrupted(uint32_t point)
 	if (point % 4 == 0)
 		node_kill_agent(holder);
 	else
-		node_crash_host(point % 4 == 1 ? holder : point % 4 == 2 ||
-		    leader == NULL ? old : leader);
+		node_crash_host(point % 4 == 1		 ? holder :
+			point % 4 == 2 || leader == NULL ? old :
+							   leader);
 	run_ms(8000);
 	nemesis_end();
 	until(is_decided, 120000, "the cluster serves again");

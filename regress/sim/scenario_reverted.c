@@ -9,7 +9,7 @@
 #include "snapshot.h"
 
 /* Long enough for every agent to have stored the acknowledged position. */
-#define STORED_MS	2500
+#define STORED_MS 2500
 
 static struct node *subject;
 
@@ -246,8 +246,8 @@ primary_replaced(uint32_t point)
 	snapshot_revert_data(old);
 	if (point == 1)
 		promote_by_hand(disk);
-	write_by_hand(disk, point == 2 ? 0 :
-	    wal_lsn(standby(0)->pgdisk.flushed) + 2400);
+	write_by_hand(disk,
+	    point == 2 ? 0 : wal_lsn(standby(0)->pgdisk.flushed) + 2400);
 	power_on_but(NULL);
 	until(is_serving, 30000, "a primary");
 	expect(primary() != old, "a standby has taken over");
@@ -414,7 +414,7 @@ scenario_reverted_standby_is_closed(void)
 	node_boot_host(standby(1));
 	run_ms(15000);
 	expect(reverted->pg.receiver == RECEIVER_STREAMING &&
-	    !reverted->pg.gated && !reverted->pg.portless,
+		!reverted->pg.gated && !reverted->pg.portless,
 	    "it streams, and lets clients in");
 	end_well();
 }
@@ -503,7 +503,13 @@ scenario_all_reverted(void)
 	end_well();
 }
 
-enum { SHORTER_WAL, LONGER_WAL, AFTER_SWITCHOVER, AFTER_CRASH, LATE_WAYS };
+enum {
+	SHORTER_WAL,
+	LONGER_WAL,
+	AFTER_SWITCHOVER,
+	AFTER_CRASH,
+	LATE_WAYS
+};
 
 static bool
 has_next_epoch(void)

@@ -24,13 +24,41 @@ is_at_rest(void)
 	return state_handed_over(sim.truth) == NULL && pg_answers(subject);
 }
 
-static bool is_moving(void) { return member(subject)->handover != HANDOVER_NONE; }
-static bool is_watched(void) { return member(subject)->phase == MEMBER_WATCHED; }
-static bool is_theirs(void) { return is_watched() && is_at_rest(); }
-static bool is_ours(void) { return !is_watched() && is_at_rest(); }
-static bool is_missed(void) { return state_open_outage(sim.truth) != NULL; }
-static bool is_seen(void) { return !is_missed() && primary() == subject; }
-static bool has_moved_on(void) { return primary() != subject && is_serving(); }
+static bool
+is_moving(void)
+{
+	return member(subject)->handover != HANDOVER_NONE;
+}
+static bool
+is_watched(void)
+{
+	return member(subject)->phase == MEMBER_WATCHED;
+}
+static bool
+is_theirs(void)
+{
+	return is_watched() && is_at_rest();
+}
+static bool
+is_ours(void)
+{
+	return !is_watched() && is_at_rest();
+}
+static bool
+is_missed(void)
+{
+	return state_open_outage(sim.truth) != NULL;
+}
+static bool
+is_seen(void)
+{
+	return !is_missed() && primary() == subject;
+}
+static bool
+has_moved_on(void)
+{
+	return primary() != subject && is_serving();
+}
 
 /*
  * Orders an adoption or a hand-back as an operator.  Returns false if refused.
@@ -46,9 +74,12 @@ order(struct node *node, bool take)
 	if (coordinator() == NULL)
 		return false;
 	coordinator_input(&coordinator()->agent->coordinator, &input);
-	if (!(take ? handover_may_take(&input, state_member(input.state, node->id),
-	    false, &c, &hindrance) : handover_may_give(&input,
-	    state_member(input.state, node->id), false, &c, &hindrance)))
+	if (!(take ? handover_may_take(&input,
+			 state_member(input.state, node->id), false, &c,
+			 &hindrance) :
+		     handover_may_give(&input,
+			 state_member(input.state, node->id), false, &c,
+			 &hindrance)))
 		return false;
 	propose(&c);
 	return true;
@@ -61,8 +92,9 @@ insist(struct node *node, bool take)
 	int tries;
 
 	subject = node;
-	for (tries = 0; tries < 400 && !sim.failed && !is_moving() &&
-	    is_watched() == take; tries++) {
+	for (tries = 0;
+	     tries < 400 && !sim.failed && !is_moving() && is_watched() == take;
+	     tries++) {
 		(void)order(node, take);
 		run_ms(25);
 	}
@@ -72,8 +104,8 @@ static void
 hand_over(struct node *node, bool take)
 {
 	insist(node, take);
-	until(take ? is_ours : is_theirs, 30000, take ? "it is adopted" :
-	    "it is given back");
+	until(take ? is_ours : is_theirs, 30000,
+	    take ? "it is adopted" : "it is given back");
 }
 
 static void
@@ -170,14 +202,17 @@ scenario_watch_their_failover(void)
 	pg_promote(subject, epoch_now());
 	until(is_seen, 3000, "their choice is seen");
 	expect(sim.truth->watch.count == 1 && outage->gone_ms > 20000 &&
-	    outage->gone_ms < 26000 && outage->would[0] != '\0', "one line");
-	expect(!order(subject, true), "nothing is adopted while a node is unheard");
+		outage->gone_ms < 26000 && outage->would[0] != '\0',
+	    "one line");
+	expect(!order(subject, true),
+	    "nothing is adopted while a node is unheard");
 	node_boot_host(old);
 	model_start_plain(old);
 	run_ms(5000);
 	expect(old->pg.run == PG_OPEN && primary() == subject,
 	    "the old one is back, read-write, and not taken for the primary");
-	expect(!order(subject, true), "nor beside a second one that is read-write");
+	expect(!order(subject, true),
+	    "nor beside a second one that is read-write");
 }
 
 void
@@ -191,7 +226,8 @@ scenario_take_beside_manager(void)
 	run_ms(1500);
 	node_kill_agent(standby(1));
 	run_ms(3000);
-	expect(!order(primary(), true), "nor while one may, where nobody can look");
+	expect(!order(primary(), true),
+	    "nor while one may, where nobody can look");
 	node_start_agent(standby(1));
 	run_ms(3000);
 	expect(!order(standby(0), true), "no standby before its primary");
@@ -237,7 +273,8 @@ scenario_take_meets_rival(void)
 	run_ms(3000);
 	isolate(subject, false);
 	run_ms(10000);
-	expect(is_watched() && strstr(sim.truth->watch.outcome, "is read-write") != NULL,
+	expect(is_watched() &&
+		strstr(sim.truth->watch.outcome, "is read-write") != NULL,
 	    "the adoption is taken back");
 }
 
@@ -245,7 +282,8 @@ static void
 strike(uint32_t point)
 {
 	struct node *victim = point % 3 == 0 && coordinator() != NULL ?
-	    coordinator() : subject;
+	    coordinator() :
+	    subject;
 
 	run_ms((int64_t)point * 17);
 	if (point % 3 == 2 && victim != primary())
@@ -283,7 +321,8 @@ scenario_take_interrupted(void)
 static bool
 is_counted_on(const struct node *node)
 {
-	return cover_has(state_cover(sim.truth), node->id, member(node)->incarnation);
+	return cover_has(state_cover(sim.truth), node->id,
+	    member(node)->incarnation);
 }
 
 static void

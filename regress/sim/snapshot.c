@@ -9,7 +9,7 @@ static struct snapshot {
 	struct pg_disk data;
 	char wal_position[WAL_MEMORY_TEXT_MAX];
 	uint32_t incarnation;
-	bool planned;		/* snapshot_strike() has scheduled a revert */
+	bool planned; /* snapshot_strike() has scheduled a revert */
 	/* end of the WAL before the revert; 0 = not reverted */
 	uint64_t lost_lsn;
 } snapshots[NODES_MAX];

@@ -149,8 +149,8 @@ store_model_back_up(struct node *node)
 void
 store_model_roll_back(struct node *node)
 {
-	assert(!node->agent_up && node->backup.identity.member_id ==
-	    node->disk.identity.member_id);
+	assert(!node->agent_up &&
+	    node->backup.identity.member_id == node->disk.identity.member_id);
 	sim_say(node, "its store goes back from write %llu to %llu",
 	    (unsigned long long)node->disk.generation,
 	    (unsigned long long)node->backup.generation);

@@ -23,21 +23,28 @@
 #include <time.h>
 #include <unistd.h>
 
-#define CLIENTS_MAX	1000
-#define SERVERS_MAX	16
-#define ANSWER_US	10000000
+#define CLIENTS_MAX 1000
+#define SERVERS_MAX 16
+#define ANSWER_US   10000000
 
-static const char startup[] = "\0\0\0\0\0\003\0\0" "user\0ledger\0"
+static const char startup[] =
+    "\0\0\0\0\0\003\0\0"
+    "user\0ledger\0"
     "database\0postgres\0";
 static const char standby[] = "in_hot_standby\0on";
 
-enum client_state { AWAY, CONNECTING, GREETED, HERE };
+enum client_state {
+	AWAY,
+	CONNECTING,
+	GREETED,
+	HERE
+};
 
 struct client {
 	int fd;
 	enum client_state state;
 	unsigned server;
-	int64_t at;		/* of the next attempt, or given up then */
+	int64_t at; /* of the next attempt, or given up then */
 	size_t len;
 	char heard[4096];
 };
@@ -82,13 +89,14 @@ static void
 ask(struct client *client)
 {
 	client->len = 0;
-	client->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC |
-	    SOCK_NONBLOCK, 0);
+	client->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
+	    0);
 	client->state = CONNECTING;
 	client->at = now_us() + ANSWER_US;
 	if (connect(client->fd,
-	    (const struct sockaddr *)&servers[client->server],
-	    sizeof(servers[0])) != 0 && errno != EINPROGRESS)
+		(const struct sockaddr *)&servers[client->server],
+		sizeof(servers[0])) != 0 &&
+	    errno != EINPROGRESS)
 		leave(client);
 }
 
@@ -105,11 +113,12 @@ hear(struct client *client)
 		return;
 	}
 	client->len += (size_t)n;
-	if (client->heard[0] == 'E' || memmem(client->heard, client->len,
-	    standby, sizeof(standby)) != NULL)
+	if (client->heard[0] == 'E' ||
+	    memmem(client->heard, client->len, standby, sizeof(standby)) !=
+		NULL)
 		leave(client);
-	else if (memmem(client->heard, client->len, ready,
-	    sizeof(ready)) != NULL)
+	else if (memmem(client->heard, client->len, ready, sizeof(ready)) !=
+	    NULL)
 		client->state = HERE;
 }
 
@@ -129,7 +138,7 @@ turn(void)
 		}
 		fds[i].fd = clients[i].fd;
 		fds[i].events = clients[i].state == CONNECTING ? POLLOUT :
-		    POLLIN;
+								 POLLIN;
 		fds[i].revents = 0;
 	}
 	if (poll(fds, client_count, 1) <= 0)
@@ -149,7 +158,8 @@ main(int argc, char **argv)
 
 	if (argc < 5 || argc % 2 == 0 || argc > 3 + 2 * SERVERS_MAX ||
 	    atoi(argv[1]) < 1 || atoi(argv[1]) > CLIENTS_MAX) {
-		fprintf(stderr, "usage: crowd_client CLIENTS PAUSE_MS ADDRESS "
+		fprintf(stderr,
+		    "usage: crowd_client CLIENTS PAUSE_MS ADDRESS "
 		    "PORT...\n");
 		return 64;
 	}

@@ -28,8 +28,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define CLIENTS_MAX	500
-#define AGAIN_US	10000		/* after an error, as pools do */
+#define CLIENTS_MAX 500
+#define AGAIN_US    10000 /* after an error, as pools do */
 
 static int64_t
 now_us(void)
@@ -73,8 +73,8 @@ commit_one(PGconn *conn, unsigned client)
 	PGresult *result;
 	bool done;
 
-	snprintf(sql, sizeof(sql), "UPDATE visits SET n = n + 1 "
-	    "WHERE client = %u", client);
+	snprintf(sql, sizeof(sql),
+	    "UPDATE visits SET n = n + 1 WHERE client = %u", client);
 	result = PQexec(conn, sql);
 	done = PQresultStatus(result) == PGRES_COMMAND_OK;
 	PQclear(result);
@@ -107,8 +107,8 @@ run(int out, unsigned client, int64_t period, const char *conninfo)
 			sleep_us(AGAIN_US);
 		}
 		if (dprintf(out, "%lld %lld %u %u %u %s\n", (long long)due,
-		    (long long)(now_us() - due), failed, refused, client,
-		    words) < 0)
+			(long long)(now_us() - due), failed, refused, client,
+			words) < 0)
 			_exit(1);
 		/* What an outage has kept from being done is not made up. */
 		while (due + period < now_us())
@@ -125,14 +125,16 @@ main(int argc, char **argv)
 	clients = argc == 5 ? strtol(argv[2], NULL, 10) : 0;
 	rate = argc == 5 ? strtol(argv[3], NULL, 10) : 0;
 	if (clients < 1 || clients > CLIENTS_MAX || rate < 1 || rate > 10000) {
-		fprintf(stderr, "usage: waiting_client FILE CLIENTS RATE "
+		fprintf(stderr,
+		    "usage: waiting_client FILE CLIENTS RATE "
 		    "CONNINFO\n");
 		return 64;
 	}
 	out = open(argv[1], O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
 	if (out < 0) {
-		fprintf(stderr, "waiting_client: could not open file \"%s\": "
-		    "%s\n", argv[1], strerror(errno));
+		fprintf(stderr,
+		    "waiting_client: could not open file \"%s\": %s\n", argv[1],
+		    strerror(errno));
 		return 1;
 	}
 	for (i = 0; i < clients; i++)

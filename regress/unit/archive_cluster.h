@@ -6,8 +6,8 @@
 
 #include "cluster.h"
 
-#define SEGMENT		0x1000000U
-#define AT(number)	((uint64_t)(number) * SEGMENT)
+#define SEGMENT	   0x1000000U
+#define AT(number) ((uint64_t)(number)*SEGMENT)
 
 static inline struct wal_range
 segments(uint32_t timeline, uint64_t from, uint64_t to)
@@ -20,8 +20,9 @@ note(struct wal_range wal, bool lost)
 {
 	struct command c = command_of(CMD_ARCHIVED);
 
-	c.u.archived = (struct archive_notes){ .segment_bytes = SEGMENT,
-	    .count = 1, .list = { { wal, lost } } };
+	c.u.archived = (struct archive_notes){
+		.segment_bytes = SEGMENT, .count = 1, .list = { { wal, lost } }
+	};
 	return apply(&c);
 }
 

@@ -36,13 +36,14 @@ test_program(void)
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		if (cases[i].program == NULL)
 			ok(!archive_program(cases[i].command, program,
-			    sizeof(program)), "not told: %s",
-			    cases[i].command);
+			       sizeof(program)),
+			    "not told: %s", cases[i].command);
 		else if (ok(archive_program(cases[i].command, program,
-		    sizeof(program)), "told: %s", cases[i].command))
+				sizeof(program)),
+			     "told: %s", cases[i].command))
 			is_text(program, cases[i].program, "... this");
-	ok(!archive_program("cp %p", program, 2), "one that does not fit is "
-	    "none");
+	ok(!archive_program("cp %p", program, 2),
+	    "one that does not fit is none");
 }
 
 static void
@@ -66,7 +67,10 @@ test_tested_path(void)
 
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		is_text(archive_tested_path(cases[i].command, path,
-		    sizeof(path)) ? path : "", cases[i].path, cases[i].command);
+			    sizeof(path)) ?
+			path :
+			"",
+		    cases[i].path, cases[i].command);
 }
 
 static void
@@ -80,9 +84,13 @@ test_writing(void)
 	ok(!archive_fill_in("%p%p", "long", "F", line, 8),
 	    "too long is refused");
 	ok(archive_behind_gate("/100%/it's", "/run/s", "sh -c 'cp %p x'", line,
-	    sizeof(line)), "behind the gate");
-	is_text(line, "'/100%%/it'\\''s' -S '/run/s' -g %p %f "
-	    "'sh -c '\\''cp %p x'\\''" "'", "... each of them one word");
+	       sizeof(line)),
+	    "behind the gate");
+	is_text(line,
+	    "'/100%%/it'\\''s' -S '/run/s' -g %p %f "
+	    "'sh -c '\\''cp %p x'\\''"
+	    "'",
+	    "... each of them one word");
 	ok(!archive_behind_gate("p", "s", "command", line, 20),
 	    "too long is refused");
 }

@@ -6,7 +6,7 @@
 
 #include "archive_cluster.h"
 
-#define GB	(UINT64_C(1) << 30U)
+#define GB (UINT64_C(1) << 30U)
 
 static enum archive_verdict
 verdict(const char *name, struct archive_ask ask)
@@ -49,8 +49,9 @@ test_verdicts(void)
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		is_int(verdict(cases[i].name, leads), cases[i].verdict,
 		    cases[i].what);
-	is_int(verdict(next, (struct archive_ask){ .leads = true,
-	    .pushed = true }), ARCHIVE_PASS, "one that it has just pushed");
+	is_int(verdict(next,
+		   (struct archive_ask){ .leads = true, .pushed = true }),
+	    ARCHIVE_PASS, "one that it has just pushed");
 	is_int(verdict(next, (struct archive_ask){ .leads = false }),
 	    ARCHIVE_WAIT, "nothing without a lease");
 	is_int(verdict(next, (struct archive_ask){ .follows = true }),
@@ -65,8 +66,10 @@ let_go(uint64_t kept, uint64_t free_bytes, uint8_t level, uint64_t rate)
 {
 	const struct space space = { free_bytes, 1000 * GB, rate, level };
 
-	return (archive_keep_from(&space, LSN(GB), LSN(GB + kept * GB),
-	    SEGMENT).value - GB) / GB;
+	return (archive_keep_from(&space, LSN(GB), LSN(GB + kept * GB), SEGMENT)
+		       .value -
+		   GB) /
+	    GB;
 }
 
 static void
@@ -74,18 +77,19 @@ test_room(void)
 {
 	const struct space unknown = { 0 }, full = { 1, GB, 0, SPACE_OUT };
 
-	is_int(let_go(800, 21 * GB, SPACE_ENOUGH, GB), 0, "nothing while there "
-	    "is room");
-	is_int(let_go(60, 19 * GB, SPACE_LOW, 0), 30, "half, when it is what "
-	    "fills the disk");
+	is_int(let_go(800, 21 * GB, SPACE_ENOUGH, GB), 0,
+	    "nothing while there is room");
+	is_int(let_go(60, 19 * GB, SPACE_LOW, 0), 30,
+	    "half, when it is what fills the disk");
 	is_int(let_go(40, 19 * GB, SPACE_LOW, 0), 0, "not before");
-	is_int(let_go(40, 19 * GB, SPACE_LOW, GB / 10), 20, "unless that is "
-	    "full in minutes");
+	is_int(let_go(40, 19 * GB, SPACE_LOW, GB / 10), 20,
+	    "unless that is full in minutes");
 	is_int(let_go(2, GB - 1, SPACE_OUT, 0), 1, "or nearly full");
-	is_int(let_go(10, 19 * GB, SPACE_LOW, GB), 0, "not for what others "
-	    "write");
-	is_int(archive_keep_from(&unknown, LSN(GB), LSN(99 * GB),
-	    SEGMENT).value, GB, "not on a disk that nobody has measured");
+	is_int(let_go(10, 19 * GB, SPACE_LOW, GB), 0,
+	    "not for what others write");
+	is_int(archive_keep_from(&unknown, LSN(GB), LSN(99 * GB), SEGMENT)
+		   .value,
+	    GB, "not on a disk that nobody has measured");
 	is_int(archive_keep_from(&full, LSN(AT(5)), LSN(AT(8)), SEGMENT).value,
 	    AT(5), "never the last few");
 }

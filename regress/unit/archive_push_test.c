@@ -16,12 +16,12 @@
 #include "../../src/archive/archive_program.h"
 #include "tap.h"
 
-#define SEGMENT		"000000030000000000000006"
-#define NEXT_SEGMENT	"000000030000000000000007"
-#define BEGUN_FD	8
-#define GO_ON_FD	9
-#define SLOW_COMMAND	"mkdir busy; echo >&8; read -r line <&9; rmdir busy"
-#define QUICK_COMMAND	"test ! -d busy"
+#define SEGMENT	      "000000030000000000000006"
+#define NEXT_SEGMENT  "000000030000000000000007"
+#define BEGUN_FD      8
+#define GO_ON_FD      9
+#define SLOW_COMMAND  "mkdir busy; echo >&8; read -r line <&9; rmdir busy"
+#define QUICK_COMMAND "test ! -d busy"
 
 typedef int (*push_fn)(const char *, const char *, const char *, const char *);
 

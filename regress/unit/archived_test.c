@@ -22,8 +22,8 @@ text_of(void (*find)(const struct state *, struct archive_gaps *))
 	text[0] = '\0';
 	for (i = 0; i < lacks.count; i++) {
 		wal = lacks.list[i].wal;
-		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%u:",
-		    i > 0 ? " " : "", wal.timeline);
+		len += (size_t)snprintf(text + len, sizeof(text) - len,
+		    "%s%u:", i > 0 ? " " : "", wal.timeline);
 		if (wal_is_history(wal))
 			len += (size_t)snprintf(text + len, sizeof(text) - len,
 			    "h");
@@ -36,7 +36,7 @@ text_of(void (*find)(const struct state *, struct archive_gaps *))
 	return text;
 }
 
-#define OVERDUE(want, name)	is_text(text_of(archived_overdue), want, name)
+#define OVERDUE(want, name) is_text(text_of(archived_overdue), want, name)
 
 static void
 test_one_timeline(void)
@@ -47,11 +47,12 @@ test_one_timeline(void)
 	archive_start();
 	is_text(text_of(archived_missing), "", "nothing before the first file");
 	ok(note(segments(1, 3, 3), false), "the archiver has come to one");
-	is_text(
-	    text_of(archived_missing), "1:3-", "from there on all is wanted");
+	is_text(text_of(archived_missing), "1:3-",
+	    "from there on all is wanted");
 	OVERDUE("", "... of the archiver");
 	ok(note(segments(1, 3, 5), false) && note(segments(1, 5, 6), false) &&
-	    w.state.archived.count == 1, "runs that touch are one");
+		w.state.archived.count == 1,
+	    "runs that touch are one");
 	ok(!note(segments(1, 4, 5), false), "what is known has no effect");
 	is_int(archived_due(&w.state).value, AT(6), "the next one is due");
 	note(segments(1, 9, 10), false);
@@ -60,8 +61,9 @@ test_one_timeline(void)
 	OVERDUE("1:6-7 1:8-9", "what is given up is not");
 	is_int(w.state.archived.lost_files, 1, "... and is counted");
 	ok(!note((struct wal_range){ 1, { AT(20) + 1 }, { AT(21) } }, false) &&
-	    !note(segments(1, 21, 20), false) && !note(segments(0, 20, 21),
-	    false), "runs that are none are not taken");
+		!note(segments(1, 21, 20), false) &&
+		!note(segments(0, 20, 21), false),
+	    "runs that are none are not taken");
 	set_line("archive_command", "another %p");
 	OVERDUE("1:6-7 1:8-9", "another command goes on");
 	set_line("archive_command", "");
@@ -76,8 +78,8 @@ test_forks(void)
 	note(segments(1, 3, 5), false);
 	fork_from(1, AT(8) + 100);
 	OVERDUE("1:5-8", "the file of the fork is the new timeline's");
-	is_text(
-	    text_of(archived_missing), "1:5-8 2:h 2:8-", "as is its history");
+	is_text(text_of(archived_missing), "1:5-8 2:h 2:8-",
+	    "as is its history");
 	note(segments(2, 8, 9), false);
 	OVERDUE("1:5-8 2:h", "which is overdue once the archiver is past it");
 	fork_from(2, AT(9) + 50);
@@ -88,12 +90,14 @@ test_forks(void)
 	fork_from(1, AT(10) + 5);
 	OVERDUE("1:5-10", "timelines that were stepped over are not asked for");
 	ok(!archived_is_on_line(&w.state, segments(4, 9, 10)) &&
-	    !archived_is_on_line(&w.state, wal_history(4)) &&
-	    !archived_is_on_line(&w.state, segments(1, 10, 11)) &&
-	    !archived_is_on_line(&w.state, wal_history(7)), "off the line");
+		!archived_is_on_line(&w.state, wal_history(4)) &&
+		!archived_is_on_line(&w.state, segments(1, 10, 11)) &&
+		!archived_is_on_line(&w.state, wal_history(7)),
+	    "off the line");
 	ok(archived_is_on_line(&w.state, segments(1, 1, 2)) &&
-	    !archived_is_tracked(&w.state, segments(1, 1, 2)) &&
-	    archived_is_tracked(&w.state, wal_history(6)), "on it");
+		!archived_is_tracked(&w.state, segments(1, 1, 2)) &&
+		archived_is_tracked(&w.state, wal_history(6)),
+	    "on it");
 	seal(7);
 	promote(7, 2, 1, 1, 3);
 	OVERDUE("", "nothing while it is not known where the line goes");
@@ -101,8 +105,9 @@ test_forks(void)
 	archive_start();
 	note(segments(1, 3, 12), false);
 	fork_from(1, AT(8) + 100);
-	is_int(archived_due(&w.state).value, AT(8), "files from beyond a fork "
-	    "do not stand for those of the new timeline");
+	is_int(archived_due(&w.state).value, AT(8),
+	    "files from beyond a fork do not stand for those of the new "
+	    "timeline");
 }
 
 /* The parent of a restored copy is the timeline that its recovery followed. */
@@ -115,7 +120,8 @@ test_restored(void)
 	fork_from(2, AT(9) + 50);
 	fork_from(3, AT(6) + 7);
 	is_text(text_of(archived_missing), "1:5-6 4:h 4:6-",
-	    "timelines that begin after the point of a restore are not asked for");
+	    "timelines that begin after the point of a restore are not asked "
+	    "for");
 }
 
 static void
@@ -141,7 +147,10 @@ test_forgetting(void)
 static void
 test_any_order(void)
 {
-	enum { FILES = 2 * ARCHIVE_GAPS_MAX - 2, ROUNDS = 200 };
+	enum {
+		FILES = 2 * ARCHIVE_GAPS_MAX - 2,
+		ROUNDS = 200
+	};
 	uint32_t random = 18, round, i, from, wrong = 0;
 	struct archive_gaps lacks;
 	bool there[FILES + 4];
@@ -162,8 +171,9 @@ test_any_order(void)
 		}
 		for (missing = 0, i = 1; i < FILES + 3; i++) {
 			missing += !there[i];
-			wrong += there[i] != archived_knows(&w.state.archived,
-			    segments(1, i, i + 1));
+			wrong += there[i] !=
+			    archived_knows(&w.state.archived,
+				segments(1, i, i + 1));
 		}
 		archived_overdue(&w.state, &lacks);
 		wrong += archived_file_count(&lacks) != missing;

@@ -34,12 +34,14 @@ make_node(void)
 		"space", "wal", "free", "full", "full/thing" };
 	bool made = mkdtemp(scratch) != NULL && chdir(scratch) == 0;
 
-	for (size_t i = 0; i < sizeof(directories) / sizeof(directories[0]); i++)
+	for (size_t i = 0; i < sizeof(directories) / sizeof(directories[0]);
+	     i++)
 		made = made && mkdir(directories[i], 0700) == 0;
-	snprintf(test_run.conf.data_dir, sizeof(test_run.conf.data_dir), "%s/data",
-	    scratch);
+	snprintf(test_run.conf.data_dir, sizeof(test_run.conf.data_dir),
+	    "%s/data", scratch);
 	return made && symlink("../../space", "data/pg_tblspc/16384") == 0 &&
-	    symlink("../wal", "data/pg_wal") == 0 && symlink("data", "alias") == 0;
+	    symlink("../wal", "data/pg_wal") == 0 &&
+	    symlink("data", "alias") == 0;
 }
 
 /*
@@ -54,9 +56,10 @@ copy_in(const char *name, int64_t bytes, const char *refusal)
 
 	snprintf(path, sizeof(path), "%s/%s", scratch, name);
 	result = copy_check_directory(&test_run, path, bytes);
-	ok(refusal == NULL ? result == 0 : result == -1 &&
-	    strstr(test_run.errmsg, refusal) != NULL, "a copy in %s: %s", name,
-	    refusal != NULL ? refusal : "taken");
+	ok(refusal == NULL ?
+		result == 0 :
+		result == -1 && strstr(test_run.errmsg, refusal) != NULL,
+	    "a copy in %s: %s", name, refusal != NULL ? refusal : "taken");
 }
 
 static void
@@ -79,8 +82,8 @@ test_stanzas(void)
 {
 	static struct catalog catalog = { .system_identifier = 7, .newest = 3 };
 
-	test_run.cluster = json_pack("{s:s,s:[{s:i},{s:i}]}", "system_identifier",
-	    "7", "ledger", "timeline", 1, "timeline", 3);
+	test_run.cluster = json_pack("{s:s,s:[{s:i},{s:i}]}",
+	    "system_identifier", "7", "ledger", "timeline", 1, "timeline", 3);
 	catalog.exists = true;
 	is_int(check_owner(&test_run, &catalog), 0, "the cluster's own stanza");
 	catalog.newest = 4;
@@ -99,6 +102,7 @@ main(void)
 	test_stanzas();
 	if (ok(make_node(), "a node with a tablespace, and its WAL elsewhere"))
 		test_directories();
-	ok(nftw(scratch, remove_entry, 16, FTW_DEPTH | FTW_PHYS) == 0, "removed");
+	ok(nftw(scratch, remove_entry, 16, FTW_DEPTH | FTW_PHYS) == 0,
+	    "removed");
 	return done_testing();
 }

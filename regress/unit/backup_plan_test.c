@@ -7,30 +7,30 @@
  * archive.  A restore is planned for every moment of that history, and carried
  * out by a model of recovery that shares no code with lineage.c.
  */
-#define pgbackrest_read	test_pgbackrest_read
-#define wal_events_read	test_wal_events_read
+#define pgbackrest_read test_pgbackrest_read
+#define wal_events_read test_wal_events_read
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/backup/program/restore/timeline_branch.c"
 #include "../../src/backup/program/restore/plan.c"
 #include "../../src/backup/program/restore/plan_fallback.c"
+#include "../../src/backup/program/restore/timeline_branch.c"
 #include "../../src/backup/program/wal/wal_scan.c"
 #include "../../src/postgres/data/lineage.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "tap.h"
 
-#define SEEDS		300
-#define STEPS		40
-#define SEGMENT		UINT64_C(0x1000000)
-#define STEP_US		(10 * SECOND_US)
-#define BEGIN_US	(INT64_C(1700000000) * SECOND_US)
-#define MOST		(3 * STEPS)
+#define SEEDS	 300
+#define STEPS	 40
+#define SEGMENT	 UINT64_C(0x1000000)
+#define STEP_US	 (10 * SECOND_US)
+#define BEGIN_US (INT64_C(1700000000) * SECOND_US)
+#define MOST	 (3 * STEPS)
 
 const char *mutant;
 
 struct timeline {
 	uint32_t parent;
-	uint64_t begin, archived;	/* start, and end of the archived WAL */
+	uint64_t begin, archived; /* start, and end of the archived WAL */
 	char history[4096];
 };
 
@@ -86,7 +86,8 @@ static void
 write_wal(void)
 {
 	life.lsn += 8 + draw(SEGMENT);
-	life.timelines[life.timeline].archived = (life.lsn / SEGMENT + 1) * SEGMENT;
+	life.timelines[life.timeline].archived = (life.lsn / SEGMENT + 1) *
+	    SEGMENT;
 }
 
 static void
@@ -104,7 +105,8 @@ back_up(void)
 {
 	struct backup *backup = &life.backups[repository.count];
 
-	snprintf(backup->label, sizeof(backup->label), "%03zu", repository.count++);
+	snprintf(backup->label, sizeof(backup->label), "%03zu",
+	    repository.count++);
 	backup->timeline = life.timeline;
 	backup->start.value = life.lsn;
 	write_wal();
@@ -119,8 +121,9 @@ fork_timeline(uint32_t parent, uint64_t fork, const char *mark)
 	char lsn[LSN_TEXT_MAX], before[sizeof(next->history)];
 
 	memcpy(before, life.timelines[parent].history, sizeof(before));
-	snprintf(next->history, sizeof(next->history), "%.3800s%" PRIu32 "\t%s\t\n%s",
-	    before, parent, lsn_format((lsn_t){ fork }, lsn), mark);
+	snprintf(next->history, sizeof(next->history),
+	    "%.3800s%" PRIu32 "\t%s\t\n%s", before, parent,
+	    lsn_format((lsn_t){ fork }, lsn), mark);
 	next->parent = parent;
 	next->begin = life.lsn = fork;
 	write_wal();
@@ -162,19 +165,22 @@ static void
 segments(uint32_t timeline, uint64_t from, uint64_t to)
 {
 	if (from < to)
-		life.ranges[repository.segments.count++] =
-		    (struct wal_range){ timeline, { from }, { to } };
+		life.ranges[repository.segments.count++] = (struct wal_range){
+			timeline, { from }, { to }
+		};
 }
 
 static void
 fill_archive(void)
 {
 	for (uint32_t i = 1; i <= life.timeline; i++) {
-		const uint64_t from = life.timelines[i].begin / SEGMENT * SEGMENT;
+		const uint64_t from = life.timelines[i].begin / SEGMENT *
+		    SEGMENT;
 		const uint64_t to = life.timelines[i].archived;
 
 		if (i > 1)
-			life.ranges[repository.segments.count++] = wal_history(i);
+			life.ranges[repository.segments.count++] =
+			    wal_history(i);
 		segments(i, from, to < life.lost ? to : life.lost);
 		segments(i, from > life.lost ? from : life.lost + SEGMENT, to);
 	}
@@ -184,10 +190,13 @@ fill_archive(void)
 static void
 live(uint64_t seed)
 {
-	life = (struct life){ .random = seed, .lsn = SEGMENT, .timeline = 1,
+	life = (struct life){ .random = seed,
+		.lsn = SEGMENT,
+		.timeline = 1,
 		.now_us = BEGIN_US - STEP_US };
 	repository = (struct catalog){ .repo.run = &test_run,
-		.backups = life.backups, .segments = { SEGMENT, 0, life.ranges } };
+		.backups = life.backups,
+		.segments = { SEGMENT, 0, life.ranges } };
 	commit();
 	back_up();
 	for (int step = 0; step < STEPS; step++) {
@@ -220,15 +229,17 @@ last_commit(uint32_t line, int64_t at_us, uint64_t lsn)
 {
 	int i = life.commit_count;
 
-	while (--i >= 0 && (life.commits[i].at_us > at_us ||
-	    life.commits[i].lsn > lsn ||
-	    !leads_to(line, life.commits[i].timeline, life.commits[i].lsn + 8)))
+	while (--i >= 0 &&
+	    (life.commits[i].at_us > at_us || life.commits[i].lsn > lsn ||
+		!leads_to(line, life.commits[i].timeline,
+		    life.commits[i].lsn + 8)))
 		continue;
 	return i;
 }
 
 char *
-test_pgbackrest_read(struct pgbackrest *repo, const char *directory, const char *name)
+test_pgbackrest_read(struct pgbackrest *repo, const char *directory,
+    const char *name)
 {
 	(void)repo;
 	(void)directory;
@@ -247,7 +258,7 @@ int
 test_wal_events_read(const struct wal_span *span, struct wal_events *events)
 {
 	const size_t count = script != NULL ? script_len :
-	    (size_t)life.commit_count;
+					      (size_t)life.commit_count;
 	struct wal_event event;
 
 	segments_read++;
@@ -255,13 +266,15 @@ test_wal_events_read(const struct wal_span *span, struct wal_events *events)
 	if (events->list == NULL)
 		events->list = calloc((size_t)MOST, sizeof(event));
 	for (size_t i = 0; i < count && events->list != NULL; i++) {
-		event = script != NULL ? script[i] : (struct wal_event){
-			.lsn = { life.commits[i].lsn },
-			.at_us = life.commits[i].at_us };
+		event = script != NULL ?
+		    script[i] :
+		    (struct wal_event){ .lsn = { life.commits[i].lsn },
+			    .at_us = life.commits[i].at_us };
 		if (event.lsn.value >= span->from.value &&
-		    event.lsn.value < span->to.value && (script != NULL ||
-		    leads_to(span->branch->timeline, life.commits[i].timeline,
-		    event.lsn.value + 8)))
+		    event.lsn.value < span->to.value &&
+		    (script != NULL ||
+			leads_to(span->branch->timeline,
+			    life.commits[i].timeline, event.lsn.value + 8)))
 			events->list[events->count++] = event;
 	}
 	return 0;
@@ -280,8 +293,9 @@ recover(const json_t *plan)
 	    lsn_parse(json_text(plan, "value"), &end) != 0)
 		return -1;
 	if (!leads_to(line, backup->timeline, backup->stop.value) ||
-	    end.value < backup->stop.value || (life.lost + SEGMENT >
-	    backup->start.value && life.lost <= end.value))
+	    end.value < backup->stop.value ||
+	    (life.lost + SEGMENT > backup->start.value &&
+		life.lost <= end.value))
 		return -1;
 	return last_commit(line, INT64_MAX, end.value);
 }
@@ -301,10 +315,12 @@ test_latest(void)
 		fill_archive();
 		plan = plan_restore(&repository, NULL, false);
 		wrong += plan == NULL || recover(plan) != life.newest ||
-		    strtoul(json_text(plan, "label"), NULL, 10) != repository.count - 1;
+		    strtoul(json_text(plan, "label"), NULL, 10) !=
+			repository.count - 1;
 		json_decref(plan);
 	}
-	is_int(wrong, 0, "the latest is from the last backup, with no commit since");
+	is_int(wrong, 0,
+	    "the latest is from the last backup, with no commit since");
 }
 
 /*
@@ -330,7 +346,8 @@ test_latest_with_gap(void)
 		}
 		stops_early = recover(plan) != life.newest;
 		gaps += stops_early;
-		snprintf(name, sizeof(name), "%016" PRIX64, life.lost / SEGMENT);
+		snprintf(name, sizeof(name), "%016" PRIX64,
+		    life.lost / SEGMENT);
 		wrong += stops_early !=
 		    (strstr(json_text(plan, "missing_wal"), name) != NULL);
 		json_decref(plan);
@@ -371,7 +388,8 @@ fall_back(json_t *plan)
 	    json_text(plan, "label"));
 
 	return failed != NULL &&
-	    branch_read(&branch, (uint32_t)json_number_of(plan, "timeline")) == 1 &&
+	    branch_read(&branch, (uint32_t)json_number_of(plan, "timeline")) ==
+	    1 &&
 	    plan_fall_back(plan, failed, &branch, true);
 }
 
@@ -385,7 +403,8 @@ test_unreadable(void)
 		live(seed);
 		for (int step = 0; step < STEPS - 1; step++) {
 			json_t *to = json_pack("{s:I}", "time_us",
-			    (json_int_t)BEGIN_US + step * STEP_US + STEP_US / 2);
+			    (json_int_t)BEGIN_US + step * STEP_US +
+				STEP_US / 2);
 			json_t *plan = plan_restore(&repository, to, false);
 
 			for (; fall_back(plan); tried++)
@@ -400,16 +419,23 @@ test_unreadable(void)
 
 /* ---- scripted WAL: segment n was written in second n ---- */
 
-#define AT(n)		(BEGIN_US + (int64_t)(n) * SECOND_US)
-#define IN(n)		{ (n) * SEGMENT + 40 }
-#define COMMIT(n, xid)	{ WAL_COMMIT, xid, IN(n), AT(n), 0 }
-#define ROW		(UINT64_C(1262) << 32)
+#define AT(n) (BEGIN_US + (int64_t)(n)*SECOND_US)
+#define IN(n)                                                                  \
+	{                                                                      \
+		(n) * SEGMENT + 40                                             \
+	}
+#define COMMIT(n, xid)                                                         \
+	{                                                                      \
+		WAL_COMMIT, xid, IN(n), AT(n), 0                               \
+	}
+#define ROW (UINT64_C(1262) << 32)
 
 static void
 add_backup(uint64_t segment)
 {
 	life.backups[repository.count++] = (struct backup){ .timeline = 1,
-		.start = { segment * SEGMENT }, .stop = { segment * SEGMENT + 8 },
+		.start = { segment * SEGMENT },
+		.stop = { segment * SEGMENT + 8 },
 		.ready_us = AT(segment) };
 }
 
@@ -420,7 +446,8 @@ use_script(const struct wal_event *events, size_t count)
 	script_len = count;
 	repository.count = repository.segments.count = 0;
 	repository.newest = 1;
-	segments(1, SEGMENT, (events[count - 1].lsn.value / SEGMENT + 1) * SEGMENT);
+	segments(1, SEGMENT,
+	    (events[count - 1].lsn.value / SEGMENT + 1) * SEGMENT);
 	add_backup(1);
 }
 
@@ -431,7 +458,8 @@ use_script(const struct wal_event *events, size_t count)
 static void
 stops(const char *xid, int second, const char *expected, const char *name)
 {
-	json_t *to = xid != NULL ? json_pack("{s:s}", "xid", xid) :
+	json_t *to = xid != NULL ?
+	    json_pack("{s:s}", "xid", xid) :
 	    json_pack("{s:I}", "time_us", (json_int_t)AT(second));
 	json_t *plan = plan_restore(&repository, to, false);
 	char got[64] = "refused";
@@ -439,8 +467,8 @@ stops(const char *xid, int second, const char *expected, const char *name)
 
 	(void)lsn_parse(json_text(plan, "value"), &lsn);
 	if (plan != NULL)
-		snprintf(got, sizeof(got), "%" PRIu64 "-%lld", lsn.value / SEGMENT,
-		    json_number_of(plan, "skipped"));
+		snprintf(got, sizeof(got), "%" PRIu64 "-%lld",
+		    lsn.value / SEGMENT, json_number_of(plan, "skipped"));
 	is_text(got, expected, name);
 	json_decref(plan);
 	json_decref(to);
@@ -450,14 +478,22 @@ static void
 test_drops(void)
 {
 	static const struct wal_event wal[] = {
-		COMMIT(2, 100), { WAL_INVALIDATION, 0, IN(4), 0, ROW },
-		COMMIT(5, 101), { WAL_SHARED_DELETE, 102, IN(6), 0, ROW },
-		COMMIT(7, 103), COMMIT(50, 104),
-		{ WAL_REMOVAL, 102, IN(51), 0, 0 }, COMMIT(52, 105),
-		{ WAL_COMMIT, 102, IN(53), AT(53), 1 }, COMMIT(55, 106),
-		{ WAL_REMOVAL, 107, IN(56), 0, 0 }, COMMIT(57, 108),
-		{ WAL_RESTART, 0, IN(58), 0, 0 }, COMMIT(59, 109),
-		COMMIT(61, 110), { WAL_CLEANUP, 0, IN(62), 0, 0 },
+		COMMIT(2, 100),
+		{ WAL_INVALIDATION, 0, IN(4), 0, ROW },
+		COMMIT(5, 101),
+		{ WAL_SHARED_DELETE, 102, IN(6), 0, ROW },
+		COMMIT(7, 103),
+		COMMIT(50, 104),
+		{ WAL_REMOVAL, 102, IN(51), 0, 0 },
+		COMMIT(52, 105),
+		{ WAL_COMMIT, 102, IN(53), AT(53), 1 },
+		COMMIT(55, 106),
+		{ WAL_REMOVAL, 107, IN(56), 0, 0 },
+		COMMIT(57, 108),
+		{ WAL_RESTART, 0, IN(58), 0, 0 },
+		COMMIT(59, 109),
+		COMMIT(61, 110),
+		{ WAL_CLEANUP, 0, IN(62), 0, 0 },
 		COMMIT(64, 111),
 	};
 
@@ -465,11 +501,13 @@ test_drops(void)
 	stops(NULL, 3, "2-0", "a time before DROP DATABASE stops at a commit");
 	stops(NULL, 5, "2-1", "a time within it stops before it began");
 	stops(NULL, 8, "2-2", "... also after its row was deleted");
-	stops("102", 0, "2-4", "so does its transaction id, however long it took");
+	stops("102", 0, "2-4",
+	    "so does its transaction id, however long it took");
 	stops(NULL, 54, "53-0", "a time after it includes it");
 	stops(NULL, 57, "55-1", "a time within DROP TABLESPACE");
 	stops(NULL, 60, "59-0", "a drop that a crash ended holds nothing back");
-	stops(NULL, 63, "62-0", "a database that was moved leaves no old files");
+	stops(NULL, 63, "62-0",
+	    "a database that was moved leaves no old files");
 	stops("107", 0, "refused", "a transaction that never committed");
 	add_backup(20);
 	stops("102", 0, "2-4", "a backup taken during the drop is not used");
@@ -501,7 +539,9 @@ test_order_of_attempts(void)
 static void
 test_long_archive(void)
 {
-	enum { COUNT = 50000 };
+	enum {
+		COUNT = 50000
+	};
 	static struct wal_event wal[COUNT];
 
 	for (uint32_t i = 0; i < COUNT; i++)
@@ -534,8 +574,9 @@ main(void)
 			} else if (recover(plan) == life.seen[step])
 				right++;
 			else if (wrong++ == 0)
-				printf("# seed %" PRIu64 ", step %d: %s from backup "
-				    "%s\n", seed, step, json_text(plan, "kind"),
+				printf("# seed %" PRIu64
+				       ", step %d: %s from backup %s\n",
+				    seed, step, json_text(plan, "kind"),
 				    json_text(plan, "label"));
 			json_decref(plan);
 			json_decref(to);

@@ -7,7 +7,7 @@
 
 #include "tap.h"
 
-#define NOW_S	(1000 * DAY_S)
+#define NOW_S (1000 * DAY_S)
 
 const char *mutant;
 
@@ -58,17 +58,19 @@ make_stanza(void)
 	json_t *backups = json_array();
 
 	for (size_t i = 0; i < sizeof(history) / sizeof(history[0]); i++)
-		json_array_append_new(backups, json_pack(
-		    "{s:s,s:s,s:s,s:{s:s},s:{s:i},s:{s:I}}", "label",
-		    history[i].label, "type", history[i].type, "prior",
-		    history[i].prior, "archive", "start", history[i].first_wal,
-		    "database", "id", history[i].database, "timestamp", "stop",
-		    NOW_S - history[i].age_days * DAY_S));
-	return json_pack("{s:o,s:[{s:i},{s:i}],"
-	    "s:[{s:s,s:s,s:{s:i}},{s:s,s:s,s:{s:i}}]}", "backup", backups,
-	    "db", "id", 1, "id", 2, "archive",
-	    "id", "14-1", "min", "1", "database", "id", 1,
-	    "id", "15-2", "min", "1", "database", "id", 2);
+		json_array_append_new(backups,
+		    json_pack("{s:s,s:s,s:s,s:{s:s},s:{s:i},s:{s:I}}", "label",
+			history[i].label, "type", history[i].type, "prior",
+			history[i].prior, "archive", "start",
+			history[i].first_wal, "database", "id",
+			history[i].database, "timestamp", "stop",
+			NOW_S - history[i].age_days * DAY_S));
+	return json_pack(
+	    "{s:o,s:[{s:i},{s:i}],"
+	    "s:[{s:s,s:s,s:{s:i}},{s:s,s:s,s:{s:i}}]}",
+	    "backup", backups, "db", "id", 1, "id", 2, "archive", "id", "14-1",
+	    "min", "1", "database", "id", 1, "id", "15-2", "min", "1",
+	    "database", "id", 2);
 }
 
 static void
@@ -104,8 +106,8 @@ main(void)
 		summarize(found, deleted, sizeof(deleted));
 		is_text(deleted, cases[i].deleted, "what is deleted");
 		warnings = json_dumps(json_object_get(found, "warnings"), 0);
-		ok(strstr(warnings, cases[i].warning) != NULL, "... with the "
-		    "warning \"%s\"", cases[i].warning);
+		ok(strstr(warnings, cases[i].warning) != NULL,
+		    "... with the warning \"%s\"", cases[i].warning);
 		free(warnings);
 		json_decref(found);
 	}

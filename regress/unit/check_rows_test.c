@@ -9,12 +9,24 @@
 #include "tap.h"
 
 static const char *const rows[] = {
-	"setting", "fsync", "on",
-	"slot", "failoverd_n2", "+0",
-	"kept", "work_mem", "4MB",
-	"logical", "orders", "",
-	"hba_error", "7", NULL,
-	"role", "failoverd_replication", "scram",
+	"setting",
+	"fsync",
+	"on",
+	"slot",
+	"failoverd_n2",
+	"+0",
+	"kept",
+	"work_mem",
+	"4MB",
+	"logical",
+	"orders",
+	"",
+	"hba_error",
+	"7",
+	NULL,
+	"role",
+	"failoverd_replication",
+	"scram",
 };
 
 int

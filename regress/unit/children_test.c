@@ -16,7 +16,7 @@
 
 #include "tap.h"
 
-#define SEGMENT	(16ull << 20)
+#define SEGMENT (16ull << 20)
 
 /* Sets the process title by overwriting argv, as set_ps_display() does. */
 static void
@@ -101,21 +101,26 @@ test_replay(void)
 	char directory[] = "/tmp/children_test.XXXXXX", file[128];
 
 	is_int(place("postgres: startup recovering 0000000100000A2B000000FF",
-	    "", SEGMENT), 0xA2BFF000000, "the file that is replayed");
+		   "", SEGMENT),
+	    0xA2BFF000000, "the file that is replayed");
 	is_int(place("postgres: 15/main: startup waiting for "
-	    "000000030000000000000002", "", SEGMENT), 2 * SEGMENT,
-	    "... or waited for");
+		     "000000030000000000000002",
+		   "", SEGMENT),
+	    2 * SEGMENT, "... or waited for");
 	is_int(place("postgres: startup recovering 000000010000000000000003",
-	    "", 64 << 20), 3 * (64ull << 20), "of another size");
+		   "", 64 << 20),
+	    3 * (64ull << 20), "of another size");
 	is_int(place("postgres: startup recovering 000000010000000000000003",
-	    "", 0), 3 * SEGMENT, "... that is not known yet");
+		   "", 0),
+	    3 * SEGMENT, "... that is not known yet");
 	is_int(place("postgres: startup", "", SEGMENT), 0, "it says nothing");
 	is_int(place("postgres: bob startup recovering "
-	    "000000010000000000000003", "", SEGMENT), 0, "somebody's session");
+		     "000000010000000000000003",
+		   "", SEGMENT),
+	    0, "somebody's session");
 	if (mkdtemp(directory) == NULL)
 		return;
-	snprintf(file, sizeof(file), "%s/000000010000000000000004",
-	    directory);
+	snprintf(file, sizeof(file), "%s/000000010000000000000004", directory);
 	is_int(place("postgres: startup", file, SEGMENT), 4 * SEGMENT,
 	    "with update_process_title off its open file tells");
 	unlink(file);
@@ -193,20 +198,20 @@ test_crowd(void)
 
 	for (i = 0; i < 5; i++)
 		clients[i] = fork_busy(true);
-	ok(becomes(0), "clients that have just been let in are no "
-	    "walreceivers");
+	ok(becomes(0),
+	    "clients that have just been let in are no walreceivers");
 	other = fork_busy(false);
 	ok(becomes(1), "one among them may be");
 	end(other);
 	ok(becomes(0), "it is gone");
 	since = boot_time();
-	ok(!postgres_has_acted(getpid(), since), "a postmaster that runs may "
-	    "have to do what it was told");
+	ok(!postgres_has_acted(getpid(), since),
+	    "a postmaster that runs may have to do what it was told");
 	nanosleep(&ticks, NULL);
 	for (; i < 10; i++)
 		clients[i] = fork_busy(true);
-	ok(postgres_has_acted(getpid(), since), "but not after it has let in "
-	    "others since");
+	ok(postgres_has_acted(getpid(), since),
+	    "but not after it has let in others since");
 	while (i > 0)
 		end(clients[--i]);
 	close(listener);

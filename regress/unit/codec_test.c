@@ -8,8 +8,8 @@
 
 #include "tap.h"
 
-#define IDS_MAX		2
-#define KIND_MAX	3
+#define IDS_MAX	 2
+#define KIND_MAX 3
 
 struct codec_sample {
 	uint8_t kind;
@@ -24,15 +24,16 @@ struct codec_sample {
 };
 
 /* This sample is in read-only memory, so a codec that modifies it crashes. */
-static const struct codec_sample constant = {
-	.kind = KIND_MAX, .flag = true, .id_count = 2, .ids = { 5, 0x607 },
-	.priority = -2, .position = { 8, { 9 } }, .name = "abc"
-};
-static const uint8_t encoded[] = {
-	7, KIND_MAX, 1, 2, 0, 5, 6, 7, 0xff, 0xff, 0xff, 0xfe,
-	0, 0, 0, 0, 0, 0, 0, 8, 0, 0, 0, 0, 0, 0, 0, 9,
-	0, 3, 'a', 'b', 'c', 0, 0, 0, 0
-};
+static const struct codec_sample constant = { .kind = KIND_MAX,
+	.flag = true,
+	.id_count = 2,
+	.ids = { 5, 0x607 },
+	.priority = -2,
+	.position = { 8, { 9 } },
+	.name = "abc" };
+static const uint8_t encoded[] = { 7, KIND_MAX, 1, 2, 0, 5, 6, 7, 0xff, 0xff,
+	0xff, 0xfe, 0, 0, 0, 0, 0, 0, 0, 8, 0, 0, 0, 0, 0, 0, 0, 9, 0, 3, 'a',
+	'b', 'c', 0, 0, 0, 0 };
 
 static void
 format_sample(struct codec *codec, void *value)
@@ -82,12 +83,13 @@ test_both_directions(void)
 	buf_init(&buf, memory, sizeof(memory));
 	codec_write(&buf, format_sample, &constant);
 	ok(!buf.failed && buf.len == sizeof(encoded) &&
-	    memcmp(memory, encoded, buf.len) == 0, "a constant is written");
+		memcmp(memory, encoded, buf.len) == 0,
+	    "a constant is written");
 	is_int(read_sample(encoded, sizeof(encoded), &sample), 0, "and read");
 	ok(sample.kind == KIND_MAX && sample.flag && sample.id_count == 2 &&
-	    sample.ids[1] == 0x607 && sample.priority == -2 &&
-	    sample.position.epoch == 8 && sample.position.lsn.value == 9 &&
-	    strcmp(sample.name, "abc") == 0 && sample.len == 0,
+		sample.ids[1] == 0x607 && sample.priority == -2 &&
+		sample.position.epoch == 8 && sample.position.lsn.value == 9 &&
+		strcmp(sample.name, "abc") == 0 && sample.len == 0,
 	    "with the same fields");
 	buf_init(&buf, memory, 3);
 	codec_write(&buf, format_sample, &constant);
@@ -136,18 +138,22 @@ test_count(size_t width)
 
 	buf_init(&buf, memory, sizeof(memory));
 	ok(codec_count(&writing, &count, width, 9) == 9 && buf.len == width &&
-	    memory[width - 1] == 9, "a count of %zu bytes", width);
+		memory[width - 1] == 9,
+	    "a count of %zu bytes", width);
 	count = 0;
 	reader_init(&reader, memory, width);
 	ok(codec_count(&reading, &count, width, 9) == 9 && count == 9 &&
-	    reader_is_done(&reader), "is read up to its bound");
+		reader_is_done(&reader),
+	    "is read up to its bound");
 	reader_init(&reader, memory, width);
 	ok(codec_count(&reading, &count, width, 8) == 0 && count == 0 &&
-	    reader.failed, "above it there is nothing to visit");
+		reader.failed,
+	    "above it there is nothing to visit");
 	count = 0x10001;
 	buf_init(&buf, memory, sizeof(memory));
 	ok(codec_count(&writing, &count, width, 9) == 0 && count == 0x10001 &&
-	    buf.failed, "nor is one written whose low bytes would fit");
+		buf.failed,
+	    "nor is one written whose low bytes would fit");
 }
 
 int

@@ -16,7 +16,8 @@ gives(const char *text, const char *expected)
 	json_t *file = configuration_file_parse(text, errmsg);
 	char *dump = file != NULL ? configuration_dump(file) : NULL;
 
-	ok(strstr(dump != NULL ? dump : errmsg, expected) != NULL, "%s", expected);
+	ok(strstr(dump != NULL ? dump : errmsg, expected) != NULL, "%s",
+	    expected);
 	free(dump);
 	json_decref(file);
 }
@@ -25,7 +26,8 @@ int
 main(void)
 {
 	gives("Work_Mem\t64MB # why", "{\"loose\":{\"work_mem\":\"64MB\"}}");
-	gives(" [ PostgreSQL  N3 ]\na.b='it''s'", "{\"n3\":{\"a.b\":\"it's\"}}");
+	gives(" [ PostgreSQL  N3 ]\na.b='it''s'",
+	    "{\"n3\":{\"a.b\":\"it's\"}}");
 	gives("[pg_hba.conf]\nx y\n[failoverd]", "\"pg_hba.conf\":\"x y\\n\"");
 	gives("work_mem = 64 MB", "line 1: write a setting as");
 	gives("\nsearch_path = a, b", "line 2: write a setting as");

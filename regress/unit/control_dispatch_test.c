@@ -3,12 +3,12 @@
  * treat nodes as missing before their first report arrives, and that an agent
  * that loses the coordinator role forwards the requests it could not carry out.
  */
-#define control_promote		test_promote
-#define raftio_may_decide	test_may_decide
-#define request_forward		test_forward
-#define request_result		test_result
-#define local_self		test_self
-#define local_coordinator	test_coordinator
+#define control_promote	  test_promote
+#define raftio_may_decide test_may_decide
+#define request_forward	  test_forward
+#define request_result	  test_result
+#define local_self	  test_self
+#define local_coordinator test_coordinator
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/control/control_dispatch.c"
 

@@ -2,12 +2,12 @@
  * control_rejoin_test.c - tests that an order to clone a node again is not
  * refused merely because the coordinator was committing another log entry.
  */
-#define raftio_is_leader	test_is_leader
-#define raftio_propose		test_propose
-#define request_release		test_release
-#define request_result		test_result
-#define request_text_arg	test_text_arg
-#define request_flag_arg	test_flag_arg
+#define raftio_is_leader test_is_leader
+#define raftio_propose	 test_propose
+#define request_release	 test_release
+#define request_result	 test_result
+#define request_text_arg test_text_arg
+#define request_flag_arg test_flag_arg
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/control/commands/control_rejoin.c"
 
@@ -15,8 +15,9 @@
 
 static struct local local;
 static struct coordinator coordinator = { .local = &local };
-static struct request request = { .local = &local,
-	.coordinator = &coordinator, .cmd = "reclone" };
+static struct request request = {
+	.local = &local, .coordinator = &coordinator, .cmd = "reclone"
+};
 static struct command proposal;
 static int answered;
 static char answer[ERRMSG_MAX];

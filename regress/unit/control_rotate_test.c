@@ -2,8 +2,8 @@
  * control_rotate_test.c - tests that a node does not report a key rotation as
  * complete before it has applied the log entry that orders the rotation.
  */
-#define request_progress	test_progress
-#define request_result		test_result
+#define request_progress test_progress
+#define request_result	 test_result
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/control/commands/control_rotate.c"
 
@@ -32,9 +32,10 @@ main(void)
 {
 	static struct local here;
 	static struct membership membership;
-	struct request r = { .local = &here, .membership = &membership,
-	    .args = json_pack("{s:{s:[i],s:i}}", "rotation", "members", 2,
-	    "entry", 7) };
+	struct request r = { .local = &here,
+		.membership = &membership,
+		.args = json_pack("{s:{s:[i],s:i}}", "rotation", "members", 2,
+		    "entry", 7) };
 	struct member *member = &here.state.members[here.state.member_count++];
 
 	member->id = 2;

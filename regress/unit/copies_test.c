@@ -10,7 +10,7 @@
 #include "core/rejoin.h"
 
 /* an LSN after the start of the next epoch */
-#define OWN	(HERE + 0x1000000u)
+#define OWN (HERE + 0x1000000u)
 
 /* Makes the node report that it needs a rewind, as an older agent would. */
 static void
@@ -91,9 +91,10 @@ test_rewind(void)
 	both_come_back();
 	is_int(allowed(), 1, "both are to be rewound: the one with less first");
 	is_int(allowed(), 0, "the other one is not, for now");
-	ok(strstr(w.trace.text, "n2 is waiting to be rewound: n1 is being "
-	    "rewound, and too few other standbys are up to date\n")
-	    != NULL, "why");
+	ok(strstr(w.trace.text,
+	       "n2 is waiting to be rewound: n1 is being rewound, and too few "
+	       "other standbys are up to date\n") != NULL,
+	    "why");
 	report_of(1)->pg_state = PG_STOPPED;
 	say(1);
 	is_int(allowed(), 0, "nor while it is under way");
@@ -182,8 +183,7 @@ hold_copy(uint32_t id)
 {
 	static char text[COPIES_TEXT_MAX];
 
-	return copies_hold_copy(&w.state, &w.view, member_of(id), w.now,
-	    text);
+	return copies_hold_copy(&w.state, &w.view, member_of(id), w.now, text);
 }
 
 /* A re-clone cannot start for lack of disk space, and has changed nothing. */
@@ -198,8 +198,7 @@ test_copy_stuck(void)
 	ok(apply(&c), "one is to be cloned again");
 	report_of(1)->incarnation = member_of(1)->incarnation;
 	say_whole(1);
-	ok(hold_copy(2)[0] != '\0', "the other one must not: %s",
-	    hold_copy(2));
+	ok(hold_copy(2)[0] != '\0', "the other one must not: %s", hold_copy(2));
 	pass_ms(60000);
 	say_all();
 	ok(hold_copy(2)[0] == '\0', "unless the copy does not begin");
@@ -217,8 +216,7 @@ test_copy(void)
 	ok(hold_copy(2)[0] == '\0', "the other one may be copied over");
 	both_come_back();
 	is_int(allowed(), 1, "one is being rewound, and is nothing meanwhile");
-	ok(hold_copy(2)[0] != '\0', "the other one must not: %s",
-	    hold_copy(2));
+	ok(hold_copy(2)[0] != '\0', "the other one must not: %s", hold_copy(2));
 	report_of(2)->more.copy = COPY_BROKEN;
 	say(2);
 	ok(hold_copy(2)[0] == '\0', "unless it is nothing itself");
@@ -252,12 +250,12 @@ test_unlisted(void)
 	say(3);
 	is_int(wanted(), CMD_PROMOTE, "a promotion beside a former primary");
 	is_int(w.decision.command.u.promote.primary_id, 3, "of the standby");
-	is_int(w.decision.command.u.promote.sync.count, 0, "no commit waits "
-	    "for one that has to be rewound first");
+	is_int(w.decision.command.u.promote.sync.count, 0,
+	    "no commit waits for one that has to be rewound first");
 	keep_seal(1, 1, HERE);
 	is_int(wanted(), CMD_PROMOTE, "with no WAL of its own");
-	is_int(w.decision.command.u.promote.sync.count, 1, "it follows, and "
-	    "commits may wait for it");
+	is_int(w.decision.command.u.promote.sync.count, 1,
+	    "it follows, and commits may wait for it");
 }
 
 static int
@@ -290,16 +288,17 @@ test_loss(void)
 	report_of(1)->primary_heard.lsn = LSN(HERE + 4096);
 	primary_vanishes(2000, PORT_SILENT);
 	trace_reset(&w.trace);
-	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2, "whoever holds "
-	    "most can take over");
+	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2,
+	    "whoever holds most can take over");
 	w.state.covers[w.state.cover_count - 1].k = 0;
 	trace_reset(&w.trace);
-	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 0, "not by "
-	    "itself, where the source acknowledged alone");
+	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 0,
+	    "not by itself, where the source acknowledged alone");
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2, "but by order");
-	ok(strstr(w.trace.text, "n2 missed epoch 3 on n3: the commits made "
-	    "there will be lost, at least 4096 bytes of WAL (") != NULL,
+	ok(strstr(w.trace.text,
+	       "n2 missed epoch 3 on n3: the commits made there will be lost, "
+	       "at least 4096 bytes of WAL (") != NULL,
 	    "which says what is lost");
 }
 
@@ -318,23 +317,23 @@ test_copied(void)
 	}
 	primary_vanishes(2000, PORT_SILENT);
 	trace_reset(&w.trace);
-	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 0, "half a copy "
-	    "takes over from nobody");
+	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 0,
+	    "half a copy takes over from nobody");
 	r->more.copy = COPY_KEPT;
 	r->more.copy_end = (struct position){ 2, LSN(OWN) };
 	say(2);
 	trace_reset(&w.trace);
-	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2, "old data that "
-	    "are kept until it is whole do");
+	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2,
+	    "old data that are kept until it is whole do");
 	r->pg_state = PG_FAILED;
 	r->more.copy = COPY_WHOLE;
 	say(2);
-	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 0, "not those of "
-	    "a server that just does not start");
+	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 0,
+	    "not those of a server that just does not start");
 	w.state.members[1].reclone = w.state.members[1].incarnation;
 	trace_reset(&w.trace);
-	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2, "but those of "
-	    "one whose copy has broken off");
+	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2,
+	    "but those of one whose copy has broken off");
 }
 
 int

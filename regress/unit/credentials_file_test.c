@@ -4,16 +4,17 @@
  */
 #include "backup/credentials_file.h"
 
-#include "lib/json_text.h"
 #include "core/limits.h"
-#include "tap.h"
+#include "lib/json_text.h"
 #include "lib/text_lines.h"
+#include "tap.h"
 
-#define MINE	"aws_access_key_id = ID\naws_secret_access_key = se/cr+et\n"
-#define OTHER	"aws_access_key_id=X\naws_secret_access_key=Y\n" \
-		"aws_session_token=Z\n"
-#define CSV	"Access key ID,Secret access key\r\n"
-#define RIGHT	"<ID|se/cr+et||>"
+#define MINE "aws_access_key_id = ID\naws_secret_access_key = se/cr+et\n"
+#define OTHER                                                                  \
+	"aws_access_key_id=X\naws_secret_access_key=Y\n"                       \
+	"aws_session_token=Z\n"
+#define CSV   "Access key ID,Secret access key\r\n"
+#define RIGHT "<ID|se/cr+et||>"
 
 /*
  * In each case, want is a substring of "PROFILE<ID|SECRET|TOKEN|CIPHER-PASS>"
@@ -38,15 +39,20 @@ static const struct {
 	{ "two values", NULL, MINE OTHER, "line 3 sets a key again" },
 	{ "a fault in another profile", NULL,
 	    "[a]\n" MINE OTHER "[default]\n" MINE, RIGHT },
-	{ "comments, case, colon, BOM, CRLF", NULL, "\xEF\xBB\xBF; caf\xE9\r\n"
+	{ "comments, case, colon, BOM, CRLF", NULL,
+	    "\xEF\xBB\xBF; caf\xE9\r\n"
 	    "AWS_Access_Key_ID:\tID ; old\r\n"
-	    "aws_secret_access_key = se/cr+et\t# new", RIGHT },
+	    "aws_secret_access_key = se/cr+et\t# new",
+	    RIGHT },
 	{ "# inside a key", NULL, "s3-key=a#b\ns3-key-secret='c #d' # e",
 	    "<a#b|c #d||>" },
 	{ "a passphrase is whole", NULL, "cipher-pass=a #b;", "<|||a #b;>" },
-	{ "shells", "a", "export  AWS_ACCESS_KEY_ID='ID'; # x\n"
-	    "$Env:AWS_SECRET_ACCESS_KEY=\"se/cr+et\"", RIGHT },
-	{ "a variable", NULL, "export AWS_ACCESS_KEY_ID=$ID", "uses shell syntax" },
+	{ "shells", "a",
+	    "export  AWS_ACCESS_KEY_ID='ID'; # x\n"
+	    "$Env:AWS_SECRET_ACCESS_KEY=\"se/cr+et\"",
+	    RIGHT },
+	{ "a variable", NULL, "export AWS_ACCESS_KEY_ID=$ID",
+	    "uses shell syntax" },
 	{ "two on a line", NULL, "export AWS_ACCESS_KEY_ID=a B=c",
 	    "uses shell syntax" },
 	{ "a wrapped token", NULL, OTHER "  abc==\n", "line 4 seems to" },
@@ -57,8 +63,10 @@ static const struct {
 	{ "pgBackRest's names", "a",
 	    "[global]\nrepo1-s3-key=ID\nrepo1-s3-key-secret=se/cr+et", RIGHT },
 	{ "CSV", NULL, CSV "ID,se/cr+et\r\n,\r\n", RIGHT },
-	{ "CSV with more columns", NULL, "Password;Access key ID;Secret access "
-	    "key\n\"a;\"\"b\";\"ID\";se/cr+et", RIGHT },
+	{ "CSV with more columns", NULL,
+	    "Password;Access key ID;Secret access key\n"
+	    "\"a;\"\"b\";\"ID\";se/cr+et",
+	    RIGHT },
 	{ "CSV of two users", NULL, CSV "A,B\nC,D", "line 3 sets a key again" },
 	{ "JSON", NULL, "{\n\"type\": \"service_account\"}", "gcs-key=FILE" },
 	{ "an empty file", NULL, "", "no credentials" },
@@ -82,12 +90,14 @@ main(void)
 			    json_text(s, "s3-key-secret"),
 			    json_text(s, "s3-token"),
 			    json_text(s, "cipher-pass"));
-		if (!ok(strstr(got, cases[i].want) != NULL, "%s", cases[i].name))
+		if (!ok(strstr(got, cases[i].want) != NULL, "%s",
+			cases[i].name))
 			printf("# got %s\n", got);
 		json_decref(found);
 		json_decref(lines);
 	}
 	ok(text_lines_split("f", "\xFF\xFE[\0", 4, got) == NULL &&
-	    strstr(got, "UTF-16") != NULL, "UTF-16 is named");
+		strstr(got, "UTF-16") != NULL,
+	    "UTF-16 is named");
 	return done_testing();
 }

@@ -8,7 +8,7 @@
 #include "../../src/status/curves_measure.h"
 #include "cluster.h"
 
-#define NOW	INT64_C(30000000)	/* the minute 2027-01-15 08:00 UTC */
+#define NOW INT64_C(30000000) /* the minute 2027-01-15 08:00 UTC */
 
 static struct curves curves, other;
 static struct curve_meter meter;
@@ -32,7 +32,8 @@ test_ring(void)
 	int64_t minute;
 	json_t *all;
 
-	is_text(text_of("lag_ms", NOW, 0), "[null]", "at first nothing is known");
+	is_text(text_of("lag_ms", NOW, 0), "[null]",
+	    "at first nothing is known");
 	curves_note(&curves, NOW, NOW - 2, CURVE_LAG_MS, 7);
 	curves_note(&curves, NOW, NOW - 2, CURVE_LAG_MS, 3);
 	curves_note(&curves, NOW, NOW, CURVE_LAG_MS, 0);
@@ -41,15 +42,17 @@ test_ring(void)
 	is_text(text_of("lag_ms", NOW, 0), "[7,null,0]",
 	    "the highest of each minute of this day, and null is not 0");
 	is_text(text_of("lag_ms", NOW, 2), "[0]", "the last minutes");
-	is_text(text_of("lag_ms", NOW - 1, 0), "[7,null]", "a clock is set back");
+	is_text(text_of("lag_ms", NOW - 1, 0), "[7,null]",
+	    "a clock is set back");
 	is_text(text_of("lag_ms", NOW + CURVE_MINUTES, 0), "[null]",
 	    "a day later none of it shows");
 
 	for (minute = NOW; minute < NOW + 4000; minute++)
-		curves_note(&other, minute, minute, CURVE_LAG_BYTES, minute % 1000);
+		curves_note(&other, minute, minute, CURVE_LAG_BYTES,
+		    minute % 1000);
 	all = curves_json(&other, minute - 1, 0);
-	is_int(json_array_size(json_object_get(all, "lag_bytes")), CURVE_MINUTES,
-	    "of days, one is kept");
+	is_int(json_array_size(json_object_get(all, "lag_bytes")),
+	    CURVE_MINUTES, "of days, one is kept");
 	memset(&curves, 0, sizeof(curves));
 	curves_note(&curves, minute, minute - 2, CURVE_LAG_BYTES, 5000);
 	curves_merge(&curves, minute - 1, all);
@@ -93,8 +96,8 @@ write_on(uint64_t primary, uint64_t first, uint64_t second, uint32_t lag_ms)
 	pass_ms(1000);
 	report_of(1)->flush_lsn = LSN(HERE + primary);
 	for (i = 0; i < 2; i++, sender++) {
-		sender->write = sender->flush = sender->replay =
-		    LSN(HERE + (i == 0 ? first : second));
+		sender->write = sender->flush = sender->replay = LSN(HERE +
+		    (i == 0 ? first : second));
 		sender->sync = SYNC_QUORUM;
 		sender->replay_lag_ms = lag_ms;
 	}
@@ -107,14 +110,18 @@ test_standbys(void)
 	start();
 	write_on(0, 0, 0, 0);
 	ok(measured(CURVE_LAG_BYTES) == 0 && values[CURVE_NO_COMMIT_MS] == 0 &&
-	    values[CURVE_UNACKNOWLEDGED_BYTES] == 0, "idle is no outage");
+		values[CURVE_UNACKNOWLEDGED_BYTES] == 0,
+	    "idle is no outage");
 	write_on(100, 90, 10, 60000);
 	is_int(measured(CURVE_LAG_BYTES), 90, "lag is that of the slowest");
-	is_int(values[CURVE_UNACKNOWLEDGED_BYTES], 10, "at risk is what none has");
+	is_int(values[CURVE_UNACKNOWLEDGED_BYTES], 10,
+	    "at risk is what none has");
 	is_int(values[CURVE_LAG_MS], 0, "a pause in the writes is no lag");
 	write_on(200, 190, 20, 60000);
-	is_int(measured(CURVE_NO_COMMIT_MS), 0, "one standby that moves is enough");
-	is_int(values[CURVE_LAG_MS], 1000, "lag in time counts once it is seen");
+	is_int(measured(CURVE_NO_COMMIT_MS), 0,
+	    "one standby that moves is enough");
+	is_int(values[CURVE_LAG_MS], 1000,
+	    "lag in time counts once it is seen");
 	write_on(300, 190, 20, 0);
 	is_int(measured(CURVE_NO_COMMIT_MS), 1000, "none moves: commits wait");
 	write_on(300, 190, 20, 0);
@@ -126,7 +133,8 @@ test_standbys(void)
 	write_on(400, 190, 300, 0);
 	measured(CURVE_NO_COMMIT_MS);
 	write_on(400, 190, 300, 0);
-	is_int(measured(CURVE_NO_COMMIT_MS), 0, "asynchronous commits never wait");
+	is_int(measured(CURVE_NO_COMMIT_MS), 0,
+	    "asynchronous commits never wait");
 	is_int(values[CURVE_UNACKNOWLEDGED_BYTES], 100, "... but are at risk");
 	w.state.members[1].apply_delay_ms = 60000;
 	report_of(1)->walsenders[0].flush = LSN(HERE + 400);
@@ -153,18 +161,21 @@ test_primary(void)
 	fall_silent(1, w.state.settings.detect_ms);
 	is_int(measured(CURVE_NO_COMMIT_MS), CURVE_UNKNOWN,
 	    "a silent agent's PostgreSQL may still commit");
-	report_of(2)->primary_silence_ms = report_of(3)->primary_silence_ms = 99000;
+	report_of(2)->primary_silence_ms = report_of(3)->primary_silence_ms =
+	    99000;
 	fall_silent(1, w.state.settings.lease_ms);
 	measured(CURVE_NO_COMMIT_MS);
 	fall_silent(1, 700);
-	is_int(measured(CURVE_NO_COMMIT_MS), 700, "... but not beyond its lease");
+	is_int(measured(CURVE_NO_COMMIT_MS), 700,
+	    "... but not beyond its lease");
 	is_int(values[CURVE_LAG_BYTES], CURVE_UNKNOWN, "no primary, no lag");
 
 	start();
 	seal(2);
 	measured(CURVE_NO_COMMIT_MS);
 	pass_ms(300);
-	is_int(measured(CURVE_NO_COMMIT_MS), 300, "a sealed epoch is an outage");
+	is_int(measured(CURVE_NO_COMMIT_MS), 300,
+	    "a sealed epoch is an outage");
 
 	start();
 	w.state.watch.on = true;
@@ -174,9 +185,13 @@ test_primary(void)
 	    "an observed primary needs no lease");
 
 	memset(&curves, 0, sizeof(curves));
-	*record = (struct record){ .cause = CAUSE_CRASH, .begun_us = NOW * 60000000,
-	    .detect_ms = MS_UNKNOWN, .seal_ms = 50, .promote_ms = 60,
-	    .commit_ms = 7, .followers_ms = 900 };
+	*record = (struct record){ .cause = CAUSE_CRASH,
+		.begun_us = NOW * 60000000,
+		.detect_ms = MS_UNKNOWN,
+		.seal_ms = 50,
+		.promote_ms = 60,
+		.commit_ms = 7,
+		.followers_ms = 900 };
 	curves_note_history(&curves, &w.state, NOW);
 	is_text(text_of("no_commit_ms", NOW, 0), "[117]",
 	    "a failover between two beats is known from the history");
@@ -195,17 +210,19 @@ test_terminal(void)
 	memset(&curves, 0, sizeof(curves));
 	for (i = 0; i < CURVE_MINUTES; i++)
 		if (i < 700 || i > 800)
-			curves_note(&curves, NOW, NOW - i, CURVE_LAG_BYTES, i == 60 ?
-			    16 * 1024 * 1024 : i == 1000);
+			curves_note(&curves, NOW, NOW - i, CURVE_LAG_BYTES,
+			    i == 60 ? 16 * 1024 * 1024 : i == 1000);
 	all = curves_json(&curves, NOW, 0);
 	table_curves(out, all, &style);
 	fclose(out);
 	json_decref(all);
 	*strstr(screen, "Lag in time") = '\0';
-	is_text(screen, "Since 2027-01-14 08:01, 19 min per column:\n"
+	is_text(screen,
+	    "Since 2027-01-14 08:01, 19 min per column:\n"
 	    "Lag in bytes, highest 16 MB at 2027-01-15 07:00\n"
-	    "  |_______________________.__________    ______________________________"
-	    "____#___|\n", "a day in 80 columns keeps a spike, a speck and a gap");
+	    "  |_______________________.__________    "
+	    "__________________________________#___|\n",
+	    "a day in 80 columns keeps a spike, a speck and a gap");
 }
 
 int

@@ -45,7 +45,8 @@ test_running(void)
 	is_int(look(&no_base, true, 0, 14), DAMAGE_REMOVED,
 	    "the third is certain, without any catalog");
 	ok(health.barred, "... and bars clients");
-	is_text(health.damage_text, "base is missing", "... and names the file");
+	is_text(health.damage_text, "base is missing",
+	    "... and names the file");
 	is_int(look(&whole, true, 0, 16), DAMAGE_NONE, "the files are back");
 
 	is_int(look(&no_database, true, 19, 20), DAMAGE_SUSPECTED,

@@ -4,7 +4,7 @@
  */
 #include "archive_cluster.h"
 
-#define SECOND_US	INT64_C(1000000)
+#define SECOND_US INT64_C(1000000)
 
 static struct report_archive *
 archive_of(uint32_t id)
@@ -21,7 +21,7 @@ has_from(uint32_t id, uint64_t first)
 	archived_overdue(&w.state, &overdue);
 	archive_of(id)->looked_for = archived_mark(&overdue);
 	archive_of(id)->offer = first == 0 ? (struct wal_range){ 0 } :
-	    segments(1, first, first + 1);
+					     segments(1, first, first + 1);
 	say(id);
 }
 
@@ -40,7 +40,8 @@ static uint32_t
 next_pusher(void)
 {
 	return wanted() == CMD_PUSHER && apply(&w.decision.command) ?
-	    w.state.archived.pusher_id : 0;
+	    w.state.archived.pusher_id :
+	    0;
 }
 
 static void
@@ -48,8 +49,9 @@ test_notes(void)
 {
 	begin();
 	archive_of(1)->notes = (struct archive_notes){ SEGMENT, 2,
-	    { { segments(1, 9, 10), false }, { segments(1, 10, 12), false } },
-	    TRIAL_REFUSED };
+		{ { segments(1, 9, 10), false },
+		    { segments(1, 10, 12), false } },
+		TRIAL_REFUSED };
 	say(1);
 	ok(wanted() == CMD_ARCHIVED && w.decision.command.u.archived.count == 1,
 	    "what is new is noted");
@@ -61,15 +63,16 @@ test_notes(void)
 	is_int(wanted(), CMD_NONE, "not twice within a second");
 	w.input.time_us += SECOND_US;
 	ok(wanted() == CMD_ARCHIVED && apply(&w.decision.command) &&
-	    w.state.archived.trial == TRIAL_REFUSED, "then the trial");
+		w.state.archived.trial == TRIAL_REFUSED,
+	    "then the trial");
 	set_line("archive_command", "another %p");
 	is_int(w.state.archived.trial, TRIAL_NOT_YET, "another is tried anew");
 
 	begin();
 	archive_of(1)->notes = (struct archive_notes){ SEGMENT, 1,
-	    { { segments(1, 10, 12), false } }, TRIAL_NOT_YET };
+		{ { segments(1, 10, 12), false } }, TRIAL_NOT_YET };
 	archive_of(3)->notes = (struct archive_notes){ SEGMENT, 1,
-	    { { segments(1, 5, 9), false } }, TRIAL_NOT_YET };
+		{ { segments(1, 5, 9), false } }, TRIAL_NOT_YET };
 	say_all();
 	ok(wanted() == CMD_ARCHIVED && w.decision.command.u.archived.count == 2,
 	    "a busy primary keeps nobody from being heard");
@@ -112,10 +115,12 @@ test_lost(void)
 	is_int(wanted(), CMD_NONE, "one node has not looked: nothing is lost");
 	has_from(3, 7);
 	ok(gives_up(5, 7), "all have: up to the first that one of them has");
-	ok(strstr(w.decision.command.why, "000000010000000000000005 to "
-	    "000000010000000000000006") != NULL, "the event names them");
+	ok(strstr(w.decision.command.why,
+	       "000000010000000000000005 to "
+	       "000000010000000000000006") != NULL,
+	    "the event names them");
 	archive_of(2)->notes = (struct archive_notes){ SEGMENT, 1,
-	    { { segments(1, 5, 7), false } }, TRIAL_NOT_YET };
+		{ { segments(1, 5, 7), false } }, TRIAL_NOT_YET };
 	say(2);
 	w.input.time_us = w.state.archived.noted_us;
 	is_int(wanted(), CMD_NONE, "not what has just been pushed");

@@ -6,9 +6,9 @@
 #include "archive_cluster.h"
 #include "core/backup_outcome.h"
 
-#define MINUTE_US	INT64_C(60000000)
-#define HOUR_US		(60 * MINUTE_US)
-#define SUNDAY_US	INT64_C(1798329600000000)	/* 2026-12-27 00:00 UTC */
+#define MINUTE_US INT64_C(60000000)
+#define HOUR_US	  (60 * MINUTE_US)
+#define SUNDAY_US INT64_C(1798329600000000) /* 2026-12-27 00:00 UTC */
 
 static void
 test_schedule(void)
@@ -19,17 +19,21 @@ test_schedule(void)
 		{ "2am daily", "daily 02:00" }, { "02:00:00", "daily 02:00" },
 		{ "fri-sun noon", "sun,fri,sat 12:00" },
 		{ "mon,thursday 23:30", "mon,thu 23:30" } };
-	static const char *const bad[] = { "", "sun", "24:00", "2:60", "often 02:00",
-		"02:00 x", "02:00 UTC", "02:00:30", "02:00,14:00", "every 02:00" };
+	static const char *const bad[] = { "", "sun", "24:00", "2:60",
+		"often 02:00", "02:00 x", "02:00 UTC", "02:00:30",
+		"02:00,14:00", "every 02:00" };
 	char text[SCHEDULE_TEXT_MAX];
 	struct schedule schedule;
 	size_t i;
 
 	for (i = 0; i < sizeof(good) / sizeof(good[0]); i++)
 		is_text(schedule_parse(good[i][0], &schedule) == 0 ?
-		    schedule_format(schedule, text) : "", good[i][1], good[i][0]);
+			schedule_format(schedule, text) :
+			"",
+		    good[i][1], good[i][0]);
 	for (i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-		ok(schedule_parse(bad[i], &schedule) != 0, "not \"%s\"", bad[i]);
+		ok(schedule_parse(bad[i], &schedule) != 0, "not \"%s\"",
+		    bad[i]);
 	schedule = (struct schedule){ 1, 120 };
 	is_int(schedule_last_us(schedule, SUNDAY_US + 2 * HOUR_US, 0),
 	    SUNDAY_US + 2 * HOUR_US, "on the minute");
@@ -51,7 +55,8 @@ end_with(enum backup_job_change change, const char *text)
 	struct command c = command_of(CMD_BACKUP_JOB);
 
 	c.time_us = w.input.time_us;
-	c.u.backup_job = (struct backup_job_update){ .change = (uint8_t)change, .run = *run() };
+	c.u.backup_job = (struct backup_job_update){ .change = (uint8_t)change,
+		.run = *run() };
 	snprintf(c.u.backup_job.text, sizeof(c.u.backup_job.text), "%s", text);
 	return apply(&c);
 }
@@ -70,7 +75,8 @@ begun_at(int64_t time_us)
 {
 	w.input.time_us = time_us;
 	say_all();
-	while (carry_out(CMD_BACKUP_JOB) && run()->backup_job == BACKUP_JOB_VERIFY)
+	while (carry_out(CMD_BACKUP_JOB) &&
+	    run()->backup_job == BACKUP_JOB_VERIFY)
 		end(BACKUP_JOB_DONE);
 	return run()->backup_job;
 }
@@ -88,11 +94,14 @@ set_repository(const char *place)
 	apply(&c);
 	c = command_of(CMD_REPOSITORY);
 	c.time_us = SUNDAY_US - 12 * HOUR_US;
-	*spec = (struct repository_spec){ .stanza = "sales", .full = { 1, 120 },
-	    .incremental = { SCHEDULE_DAILY, 120 }, .test = { 1, 300 } };
+	*spec = (struct repository_spec){ .stanza = "sales",
+		.full = { 1, 120 },
+		.incremental = { SCHEDULE_DAILY, 120 },
+		.test = { 1, 300 } };
 	snprintf(spec->place, sizeof(spec->place), "%s", place);
 	apply(&c);
-	is_int(begun_at(c.time_us), BACKUP_JOB_NONE, "none before WAL is archived");
+	is_int(begun_at(c.time_us), BACKUP_JOB_NONE,
+	    "none before WAL is archived");
 	w.state.archived.trial = TRIAL_PASSED;
 	is_int(begun_at(c.time_us), BACKUP_JOB_FULL, "the first is a full one");
 }
@@ -103,26 +112,34 @@ test_week(void)
 	set_repository("/mnt/backups");
 	ok(strstr(w.state.settings.archive_command, "--stanza=sales") != NULL,
 	    "WAL goes there");
-	ok(run()->source_id != 1 && run()->source_id != decide_successor(&w.input) &&
-	    run()->runner_id == run()->source_id,
+	ok(run()->source_id != 1 &&
+		run()->source_id != decide_successor(&w.input) &&
+		run()->runner_id == run()->source_id,
 	    "by the standby that is not the next primary");
 	end(BACKUP_JOB_DONE);
-	is_int(begun_at(w.input.time_us), BACKUP_JOB_TEST, "it is tested at once");
+	is_int(begun_at(w.input.time_us), BACKUP_JOB_TEST,
+	    "it is tested at once");
 	end(BACKUP_JOB_DONE);
-	is_int(begun_at(SUNDAY_US + HOUR_US), BACKUP_JOB_NONE, "nothing before its time");
-	is_int(begun_at(SUNDAY_US + 2 * HOUR_US), BACKUP_JOB_FULL, "Sunday: a full one");
+	is_int(begun_at(SUNDAY_US + HOUR_US), BACKUP_JOB_NONE,
+	    "nothing before its time");
+	is_int(begun_at(SUNDAY_US + 2 * HOUR_US), BACKUP_JOB_FULL,
+	    "Sunday: a full one");
 	end(BACKUP_JOB_DONE);
-	is_int(begun_at(SUNDAY_US + 3 * HOUR_US), BACKUP_JOB_NONE, "... and no other");
-	is_int(begun_at(SUNDAY_US + 5 * HOUR_US), BACKUP_JOB_TEST, "then the test");
+	is_int(begun_at(SUNDAY_US + 3 * HOUR_US), BACKUP_JOB_NONE,
+	    "... and no other");
+	is_int(begun_at(SUNDAY_US + 5 * HOUR_US), BACKUP_JOB_TEST,
+	    "then the test");
 	end(BACKUP_JOB_DONE);
 	is_int(begun_at(SUNDAY_US + 60 * HOUR_US), BACKUP_JOB_INCREMENTAL,
 	    "one that was missed is made up for");
 	end(BACKUP_JOB_DONE);
 	is_int(begun_at(SUNDAY_US + 61 * HOUR_US), BACKUP_JOB_NONE, "... once");
 	w.input.time_us += HOUR_US;
-	ok(carry_out(CMD_BACKUP_JOB) && run()->backup_job == BACKUP_JOB_VERIFY, "a walk every hour");
+	ok(carry_out(CMD_BACKUP_JOB) && run()->backup_job == BACKUP_JOB_VERIFY,
+	    "a walk every hour");
 	end(BACKUP_JOB_BROKEN);
-	is_int(begun_at(w.input.time_us), BACKUP_JOB_INCREMENTAL, "a gap is closed");
+	is_int(begun_at(w.input.time_us), BACKUP_JOB_INCREMENTAL,
+	    "a gap is closed");
 }
 
 static void
@@ -134,9 +151,11 @@ test_failures(void)
 	is_int(run()->runner_id, 1, "the engine runs where the repository is");
 	first = run()->source_id;
 	end(BACKUP_JOB_FAILED);
-	is_int(begun_at(w.input.time_us), BACKUP_JOB_NONE, "a pause after a failure");
+	is_int(begun_at(w.input.time_us), BACKUP_JOB_NONE,
+	    "a pause after a failure");
 	ok(begun_at(w.input.time_us + MINUTE_US) == BACKUP_JOB_FULL &&
-	    run()->source_id != first && run()->source_id != 1, "then another");
+		run()->source_id != first && run()->source_id != 1,
+	    "then another");
 	end(BACKUP_JOB_FAILED);
 	begun_at(w.input.time_us + MINUTE_US);
 	is_int(run()->source_id, 1, "the primary last");
@@ -184,7 +203,8 @@ test_first_test(void)
 	want(BACKUP_JOB_INCREMENTAL);
 	begun_next();
 	end(BACKUP_JOB_DONE);
-	is_int(begun_next(), BACKUP_JOB_TEST, "it is tried again after a backup");
+	is_int(begun_next(), BACKUP_JOB_TEST,
+	    "it is tried again after a backup");
 	end(BACKUP_JOB_FAILED);
 	is_int(begun_next(), BACKUP_JOB_NONE, "a failed test is not repeated");
 }
@@ -221,10 +241,12 @@ test_two_repositories(void)
 	end(BACKUP_JOB_DONE);
 	begun_next();
 	begun_next();
-	is_int(second->run.backup_job, BACKUP_JOB_FULL, "the second follows the first");
+	is_int(second->run.backup_job, BACKUP_JOB_FULL,
+	    "the second follows the first");
 	second->run.backup_job = BACKUP_JOB_NONE;
 	second->full_us = second->backup.good_us = w.input.time_us;
-	ok(begun_next() == BACKUP_JOB_TEST && second->run.backup_job == BACKUP_JOB_NONE,
+	ok(begun_next() == BACKUP_JOB_TEST &&
+		second->run.backup_job == BACKUP_JOB_NONE,
 	    "one test at a time");
 }
 
@@ -234,18 +256,21 @@ test_corrupt_pages(void)
 	static const char standbys[] = OUTCOME_CORRUPT "n2, n3: base/5/1";
 
 	ok(outcome_is_corrupt_on(standbys, "n3") &&
-	    !outcome_is_corrupt_on(standbys, "n"), "whole names are compared");
+		!outcome_is_corrupt_on(standbys, "n"),
+	    "whole names are compared");
 	set_repository("/mnt/backups");
 	w.state.repositories[0].spec.test.days = 0;
 	end_with(BACKUP_JOB_DONE, OUTCOME_CORRUPT "n3: base/5/1");
-	is_int(begun_next(), BACKUP_JOB_VERIFY, "after corrupt pages the nodes are read");
+	is_int(begun_next(), BACKUP_JOB_VERIFY,
+	    "after corrupt pages the nodes are read");
 	end_with(BACKUP_JOB_BROKEN, standbys);
 	ok(begun_next() == BACKUP_JOB_INCREMENTAL && run()->source_id == 1,
 	    "the next backup comes from the node that is sound");
 	end_with(BACKUP_JOB_DONE, OUTCOME_CORRUPT "n1: base/5/2");
 	begun_next();
 	end_with(BACKUP_JOB_DONE, OUTCOME_CORRUPT "n1, n2, n3: base/5/1");
-	is_int(begun_next(), BACKUP_JOB_NONE, "none follows if no node is sound");
+	is_int(begun_next(), BACKUP_JOB_NONE,
+	    "none follows if no node is sound");
 	is_int(begun_at(SUNDAY_US + 2 * HOUR_US), BACKUP_JOB_FULL,
 	    "... but the schedule goes on");
 }

@@ -3,8 +3,8 @@
  */
 #include "archive_cluster.h"
 
-#define FORK	(AT(2) + 0x28)
-#define END	(AT(5) + 0x98)
+#define FORK (AT(2) + 0x28)
+#define END  (AT(5) + 0x98)
 
 static bool
 say_of_copy(enum restore_change change, struct restore news)
@@ -14,7 +14,7 @@ say_of_copy(enum restore_change change, struct restore news)
 	if (change != RESTORE_BEGIN)
 		news.timeline = w.state.restore.timeline;
 	c.u.restore = (struct restore_update){ .change = (uint8_t)change,
-	    .restore = news };
+		.restore = news };
 	return apply(&c);
 }
 
@@ -29,10 +29,10 @@ make_copy(void)
 	c.u.level = LEVEL_BACKUP;
 	apply(&c);
 	note(segments(1, 1, 4), false);
-	say_of_copy(RESTORE_BEGIN, (struct restore){ .member_id = 3,
-	    .timeline = 6 });
-	say_of_copy(RESTORE_MADE, (struct restore){ .parent = 1,
-	    .fork = { FORK } });
+	say_of_copy(RESTORE_BEGIN,
+	    (struct restore){ .member_id = 3, .timeline = 6 });
+	say_of_copy(RESTORE_MADE,
+	    (struct restore){ .parent = 1, .fork = { FORK } });
 	say_all();
 }
 
@@ -56,8 +56,10 @@ order_accept(void)
 {
 	struct command c = command_of(CMD_JOB_START);
 
-	c.u.job = (struct job){ .kind = JOB_SWITCHOVER, .step = JOB_STEP_PREPARE,
-	    .member_id = 3, .args = RESTORE_JOB };
+	c.u.job = (struct job){ .kind = JOB_SWITCHOVER,
+		.step = JOB_STEP_PREPARE,
+		.member_id = 3,
+		.args = RESTORE_JOB };
 	apply(&c);
 	primary_has_done_it();
 }
@@ -83,12 +85,13 @@ static void
 test_copy(void)
 {
 	make_copy();
-	is_int(w.state.restore.timeline, 7, "a timeline beyond the repository's");
+	is_int(w.state.restore.timeline, 7,
+	    "a timeline beyond the repository's");
 	ok(w.state.least_timeline > 7, "which no failover will take");
 	ok(!say_of_copy(RESTORE_BEGIN, (struct restore){ .member_id = 2 }),
 	    "no second copy beside it");
 	ok(say_of_copy(RESTORE_CANCEL, (struct restore){ 0 }) &&
-	    !say_of_copy(RESTORE_TAKE, (struct restore){ 0 }),
+		!say_of_copy(RESTORE_TAKE, (struct restore){ 0 }),
 	    "one that is removed cannot be accepted");
 	say_of_copy(RESTORE_BEGIN, (struct restore){ .member_id = 2 });
 	is_int(w.state.restore.timeline, 8, "the next has another timeline");
@@ -103,26 +106,30 @@ test_stopping(void)
 
 	make_copy();
 	order_accept();
-	is_int(wanted(), CMD_NONE, "the primary serves while the copy's server runs");
+	is_int(wanted(), CMD_NONE,
+	    "the primary serves while the copy's server runs");
 	stop_primary();
 	is_int(job()->step, JOB_STEP_STOP, "then it is stopped");
 	is_int(wanted(), CMD_NONE, "its last WAL is waited for");
 	strcpy(report_of(1)->more.archive.error, "no such bucket");
 	say(1);
-	ok(wanted() == CMD_JOB_END && w.decision.command.u.job_step.status ==
-	    JOB_FAILED, "if that is not archived, all stays as it was");
+	ok(wanted() == CMD_JOB_END &&
+		w.decision.command.u.job_step.status == JOB_FAILED,
+	    "if that is not archived, all stays as it was");
 
 	stop_primary();
 	note(segments(1, 4, 5), false);
 	fall_silent(3, 4000);
-	is_int(wanted(), CMD_JOB_END, "so it does if the copy's node is silent");
+	is_int(wanted(), CMD_JOB_END,
+	    "so it does if the copy's node is silent");
 
 	stop_primary();
 	note(segments(1, 4, 5), false);
 	is_int(wanted(), CMD_RESTORE, "else the copy is taken");
 	take = w.decision.command;
 	w.state.jobs[w.state.job_count - 1].status = JOB_FAILED;
-	ok(!apply(&take), "but not when the primary may have been started again");
+	ok(!apply(&take),
+	    "but not when the primary may have been started again");
 }
 
 static void
@@ -144,18 +151,24 @@ test_taken(void)
 	note(segments(1, 4, 5), false);
 	carry_out(CMD_RESTORE);
 	state_order(&w.state, 3, &order);
-	ok(order.kind == ORDER_SEAL && order.restore == 7, "n3 puts it in place");
+	ok(order.kind == ORDER_SEAL && order.restore == 7,
+	    "n3 puts it in place");
 	ok(member_of(1)->reclone != 0 && member_of(2)->reclone != 0 &&
-	    member_of(3)->reclone == 0, "the others are copied from it");
+		member_of(3)->reclone == 0,
+	    "the others are copied from it");
 	ok(w.state.cover_count == 1 && state_cover(&w.state)->primary_id == 3 &&
-	    state_cover(&w.state)->k == 0, "only n3 can prove to have it");
+		state_cover(&w.state)->k == 0,
+	    "only n3 can prove to have it");
 	renew_reports();
 	keep_seal(1, 1, END);
 	keep_seal(2, 1, END);
-	ok(wanted() != CMD_PROMOTE, "nobody is promoted with the data of before");
+	ok(wanted() != CMD_PROMOTE,
+	    "nobody is promoted with the data of before");
 	keep_seal(3, w.state.restore.epoch, FORK + 120);
-	ok(wanted() == CMD_PROMOTE && w.decision.command.u.promote.primary_id == 3 &&
-	    w.decision.command.u.promote.timeline > 7, "n3 is, on a new timeline");
+	ok(wanted() == CMD_PROMOTE &&
+		w.decision.command.u.promote.primary_id == 3 &&
+		w.decision.command.u.promote.timeline > 7,
+	    "n3 is, on a new timeline");
 }
 
 /*
@@ -169,7 +182,8 @@ test_beside_primary(void)
 	renew_reports();
 	keep_seal(2, 1, END);
 	keep_seal(3, w.state.restore.epoch, FORK + 120);
-	ok(wanted() != CMD_PROMOTE, "the lease of the old primary is waited for");
+	ok(wanted() != CMD_PROMOTE,
+	    "the lease of the old primary is waited for");
 	report_of(2)->clear = report_of(3)->clear = true;
 	fall_silent(1, 6000);
 	is_int(wanted(), CMD_PROMOTE, "until it has run out");

@@ -18,8 +18,8 @@ vanish_together(int64_t later_ms)
 	for (i = 0; i < 3; i++) {
 		struct report *report = report_of(others[i]);
 
-		report->primary_silence_ms =
-		    (uint32_t)w.state.settings.detect_ms;
+		report->primary_silence_ms = (uint32_t)
+						 w.state.settings.detect_ms;
 		report->primary_port = PORT_SILENT;
 		report->receiver_streaming = false;
 		say(others[i]);
@@ -34,21 +34,23 @@ test_last_round(void)
 	cluster_start(5);
 	heartbeat_ms = w.state.settings.heartbeat_ms;
 	vanish_together(heartbeat_ms);
-	is_int(wanted(), CMD_NONE, "a needed standby that vanished with the "
-	    "primary: no seal");
+	is_int(wanted(), CMD_NONE,
+	    "a needed standby that vanished with the primary: no seal");
 	ok(strstr(w.trace.text, "not sealed, epoch 1 stays open") != NULL,
 	    "... because no promotion could follow");
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 0,
 	    "a dry run promotes nobody");
-	ok(strstr(w.trace.text, "n3: its agent has not reported since contact "
-	    "with the primary was lost") != NULL, "... and says why");
+	ok(strstr(w.trace.text,
+	       "n3: its agent has not reported since contact with the primary "
+	       "was lost") != NULL,
+	    "... and says why");
 	say(3);
 	is_int(wanted(), CMD_SEAL, "the seal begins once the standby is heard");
 
 	vanish_together(2 * heartbeat_ms);
-	is_int(wanted(), CMD_NONE, "a standby that vanished a little later "
-	    "does not count either");
+	is_int(wanted(), CMD_NONE,
+	    "a standby that vanished a little later does not count either");
 }
 
 /* The operator orders a failover before the primary is suspected. */
@@ -89,7 +91,8 @@ static uint32_t
 promoted(void)
 {
 	return wanted() == CMD_PROMOTE ?
-	    w.decision.command.u.promote.primary_id : 0;
+	    w.decision.command.u.promote.primary_id :
+	    0;
 }
 
 static void

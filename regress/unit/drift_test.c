@@ -6,8 +6,8 @@
 
 #include "tap.h"
 
-#define A	"local a all peer\n"
-#define B	"local b all peer\n"
+#define A "local a all peer\n"
+#define B "local b all peer\n"
 
 /*
  * Returns true if two values of a parameter count as different.  NULL means
@@ -18,7 +18,8 @@ differ(const char *name, const char *type, const char *unit,
     const char *built_in, const char *first, const char *second)
 {
 	const char *row[] = { name, first, type, unit, built_in, "f", "f" };
-	json_t *a = drift_settings(first != NULL, row), *b, *found = json_object();
+	json_t *a = drift_settings(first != NULL, row), *b,
+	       *found = json_object();
 	bool result;
 
 	row[1] = second;
@@ -51,9 +52,12 @@ main(void)
 	    "units of memory");
 	ok(!differ("lock_timeout", "integer", "ms", "0", "1.5 min", "90s"),
 	    "units of time");
-	ok(differ("work_mem", "integer", "kB", "4096", "64MB", "64kB"), "a size");
-	ok(!differ("work_mem", "integer", "kB", "4096", "4MB", NULL), "a default");
-	ok(differ("work_mem", "integer", "kB", "4096", NULL, "5MB"), "one node");
+	ok(differ("work_mem", "integer", "kB", "4096", "64MB", "64kB"),
+	    "a size");
+	ok(!differ("work_mem", "integer", "kB", "4096", "4MB", NULL),
+	    "a default");
+	ok(differ("work_mem", "integer", "kB", "4096", NULL, "5MB"),
+	    "one node");
 	ok(!differ("jit", "bool", NULL, "on", "F", "no"), "Boolean values");
 	ok(!differ("datestyle", "string", NULL, "ISO, MDY", "iso,mdy", NULL),
 	    "a list");
@@ -63,14 +67,18 @@ main(void)
 	ok(!differ("ssl_key_file", "string", NULL, "", "a", "b"), "a path");
 	ok(!differ("port", "integer", NULL, "5432", "1", "2"), "the port");
 
-	is_int(rules_differ(A, "# x\nlocal\ta  all peer"), RULES_SAME, "spacing");
+	is_int(rules_differ(A, "# x\nlocal\ta  all peer"), RULES_SAME,
+	    "spacing");
 	is_int(rules_differ(A B, A), RULES_PRIMARY_ADMITS_MORE, "a rule added");
-	is_int(rules_differ(B, A B), RULES_STANDBY_ADMITS_MORE, "a rule removed");
-	is_int(rules_differ("local a x reject\n" A, A), RULES_STANDBY_ADMITS_MORE,
-	    "a rejection added");
+	is_int(rules_differ(B, A B), RULES_STANDBY_ADMITS_MORE,
+	    "a rule removed");
+	is_int(rules_differ("local a x reject\n" A, A),
+	    RULES_STANDBY_ADMITS_MORE, "a rejection added");
 	is_int(rules_differ(A B, B A), RULES_OTHER, "another order");
 
-	is_text(drift_shown_value("password_encryption", "md5"), "md5", "public");
-	is_text(drift_shown_value("a.url", "https://u:p@h"), "[secret]", "secret");
+	is_text(drift_shown_value("password_encryption", "md5"), "md5",
+	    "public");
+	is_text(drift_shown_value("a.url", "https://u:p@h"), "[secret]",
+	    "secret");
 	return done_testing();
 }

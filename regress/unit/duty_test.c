@@ -9,16 +9,16 @@
 
 #include "tap.h"
 
-#define COUNT(a)	(sizeof(a) / sizeof((a)[0]))
-#define ROWS_MAX	64
-#define BIT(duty)	(1u << (duty))
+#define COUNT(a)  (sizeof(a) / sizeof((a)[0]))
+#define ROWS_MAX  64
+#define BIT(duty) (1u << (duty))
 
 static struct duty_facts f;
 
 /* The result of reading a table when no "tried" duty starts anything. */
 struct duty_outcome {
 	const struct duty_row *row;
-	uint32_t tried;		/* BIT() of each duty that was tried */
+	uint32_t tried; /* BIT() of each duty that was tried */
 };
 
 static bool reached[DUTY_ROLE_COUNT][ROWS_MAX];
@@ -43,7 +43,7 @@ expect(enum duty_role role, enum duty duty, uint32_t tried, const char *name)
 	struct duty_outcome out = turn(role);
 
 	if (!ok(out.row->duty == duty && out.tried == tried, "%s: %s",
-	    duty_role_name(role), name))
+		duty_role_name(role), name))
 		fprintf(stderr, "# got \"%s\" after %#x\n",
 		    duty_name(out.row->duty), out.tried);
 }
@@ -57,10 +57,11 @@ expect_why(const char *want)
 	is_text(text, want, want);
 }
 
-#define WATCHES	(BIT(DUTY_WATCH_ARCHIVE) | BIT(DUTY_WATCH_PAUSE) |	\
-		    BIT(DUTY_WATCH_PROGRESS))
-#define OF_STREAMING	(BIT(DUTY_TAKE_HBA) | BIT(DUTY_KEEP_WAL))
-#define AT_REST		(BIT(DUTY_KEEP_WAL) | BIT(DUTY_TRY_ARCHIVE))
+#define WATCHES                                                                \
+	(BIT(DUTY_WATCH_ARCHIVE) | BIT(DUTY_WATCH_PAUSE) |                     \
+	    BIT(DUTY_WATCH_PROGRESS))
+#define OF_STREAMING (BIT(DUTY_TAKE_HBA) | BIT(DUTY_KEEP_WAL))
+#define AT_REST	     (BIT(DUTY_KEEP_WAL) | BIT(DUTY_TRY_ARCHIVE))
 
 static void
 test_standby_ladder(void)
@@ -68,12 +69,21 @@ test_standby_ladder(void)
 	const enum duty_role role = DUTY_OF_STANDBY;
 	uint32_t tried = WATCHES;
 
-	f = (struct duty_facts){ .streaming = true, .password_changed = true,
-	    .list_differs = true, .new_timeline = true, .gate_closed = true,
-	    .order_age_ms = DUTY_SETTLED_MS + 1, .commands_changed = true,
-	    .written_age_ms = DUTY_TAKEN_MS + 1, .gate_written = true,
-	    .slots_changed = true, .slots_behind = true, .stuck = true,
-	    .halted = true, .paused = true, .fed = true };
+	f = (struct duty_facts){ .streaming = true,
+		.password_changed = true,
+		.list_differs = true,
+		.new_timeline = true,
+		.gate_closed = true,
+		.order_age_ms = DUTY_SETTLED_MS + 1,
+		.commands_changed = true,
+		.written_age_ms = DUTY_TAKEN_MS + 1,
+		.gate_written = true,
+		.slots_changed = true,
+		.slots_behind = true,
+		.stuck = true,
+		.halted = true,
+		.paused = true,
+		.fed = true };
 	expect(role, DUTY_REWRITE, tried, "the password comes first");
 	f.password_changed = false;
 	tried |= BIT(DUTY_REPAIR);
@@ -96,8 +106,8 @@ test_standby_ladder(void)
 	f.slots_behind = false;
 	expect(role, DUTY_WAIT, tried | OF_STREAMING,
 	    "one that is stuck is not done");
-	expect_why("connected to n1 but receiving no WAL; restarting did not "
-	    "help");
+	expect_why(
+	    "connected to n1 but receiving no WAL; restarting did not help");
 	f.stuck = false;
 	expect(role, DUTY_DONE_HALTED, tried | OF_STREAMING,
 	    "one that streams is, whatever its replay does");
@@ -105,11 +115,12 @@ test_standby_ladder(void)
 	tried |= BIT(DUTY_TAKE_HBA);
 	expect(role, DUTY_WAIT_HALTED, tried, "else it waits for a restart");
 	f.halted = false;
-	expect_why("replay is paused, and must be resumed to follow n1: run "
+	expect_why(
+	    "replay is paused, and must be resumed to follow n1: run "
 	    "SELECT pg_wal_replay_resume()");
 	f.paused = false;
-	expect_why("restoring WAL from the archive until it can stream from "
-	    "n1");
+	expect_why(
+	    "restoring WAL from the archive until it can stream from n1");
 	f.fed = false;
 	expect_why("waiting to stream from n1");
 	f.streaming = true;
@@ -122,9 +133,12 @@ test_primary_ladder(void)
 	const enum duty_role role = DUTY_OF_PRIMARY;
 	uint32_t tried = 0;
 
-	f = (struct duty_facts){ .gate_closed = true, .roles_stale = true,
-	    .addresses_changed = true, .slots_changed = true,
-	    .slots_behind = true, .commands_changed = true };
+	f = (struct duty_facts){ .gate_closed = true,
+		.roles_stale = true,
+		.addresses_changed = true,
+		.slots_changed = true,
+		.slots_behind = true,
+		.commands_changed = true };
 	expect(role, DUTY_LEARN_LIST, 0, "the list in force comes first");
 	f.list_known = true;
 	expect(role, DUTY_REWRITE, BIT(DUTY_WATCH_GATE), "then who is let in");
@@ -154,12 +168,17 @@ test_promoted(void)
 {
 	const enum duty_role role = DUTY_OF_PRIMARY;
 	const uint32_t tried = BIT(DUTY_RENEW_SLOTS) | BIT(DUTY_REPAIR) |
-	    BIT(DUTY_TAKE_HBA), aside = BIT(DUTY_CHECKPOINT_ASIDE);
+	    BIT(DUTY_TAKE_HBA),
+		       aside = BIT(DUTY_CHECKPOINT_ASIDE);
 
-	f = (struct duty_facts){ .list_known = true, .list_confirmed = true,
-	    .promoted = true, .roles_stale = true, .password_agreed = true,
-	    .order_age_ms = DUTY_FIRST_COMMIT_MS - 1 };
-	expect(role, DUTY_DONE_WATCHING, tried, "the first commit has the disk");
+	f = (struct duty_facts){ .list_known = true,
+		.list_confirmed = true,
+		.promoted = true,
+		.roles_stale = true,
+		.password_agreed = true,
+		.order_age_ms = DUTY_FIRST_COMMIT_MS - 1 };
+	expect(role, DUTY_DONE_WATCHING, tried,
+	    "the first commit has the disk");
 	f.order_age_ms++;
 	expect(role, DUTY_MAKE_ROLES, 0, "... but not for ever");
 	f.order_age_ms = 0;
@@ -223,13 +242,14 @@ is_safe(enum duty_role role, struct duty_outcome out)
 		return (!is_done(duty) || (f.checkpoint_made && !f.failed)) &&
 		    duty != DUTY_REWRITE && duty != DUTY_CONFIGURE;
 	if (role == DUTY_OF_STANDBY)
-		return f.streaming || (!is_done(duty) &&
-		    duty != DUTY_OPEN_GATE && duty != DUTY_MAKE_SLOTS &&
-		    duty != DUTY_ADVANCE_SLOTS);
+		return f.streaming ||
+		    (!is_done(duty) && duty != DUTY_OPEN_GATE &&
+			duty != DUTY_MAKE_SLOTS && duty != DUTY_ADVANCE_SLOTS);
 	if (!f.list_known)
 		return duty == DUTY_LEARN_LIST && out.tried == 0;
-	return duty != DUTY_OPEN_GATE && (!is_done(duty) ||
-	    (f.list_confirmed && f.gate_closed == f.gate_written));
+	return duty != DUTY_OPEN_GATE &&
+	    (!is_done(duty) ||
+		(f.list_confirmed && f.gate_closed == f.gate_written));
 }
 
 static void
@@ -253,20 +273,21 @@ walk(enum duty_role role, bool *const *facts, size_t count)
 	ok(unreached == 0, "%s: every row is reached", duty_role_name(role));
 }
 
-#define SHARED	&f.failed, &f.checkpoint_ordered, &f.checkpoint_made,	\
-	    &f.checkpoint_broke, &f.commands_changed, &f.gate_closed,	\
+#define SHARED                                                                 \
+	&f.failed, &f.checkpoint_ordered, &f.checkpoint_made,                  \
+	    &f.checkpoint_broke, &f.commands_changed, &f.gate_closed,          \
 	    &f.gate_written, &f.slots_changed, &f.slots_behind
 
 int
 main(void)
 {
 	bool *const standby[] = { SHARED, &f.done, &f.streaming, &f.paused,
-	    &f.halted, &f.fed, &f.stuck, &f.password_changed, &f.list_differs,
-	    &f.new_timeline, &f.copies_slots };
+		&f.halted, &f.fed, &f.stuck, &f.password_changed,
+		&f.list_differs, &f.new_timeline, &f.copies_slots };
 	bool *const primary[] = { SHARED, &f.list_known, &f.list_confirmed,
-	    &f.addresses_changed, &f.roles_stale, &f.roles_resting,
-	    &f.password_agreed, &f.promoted, &f.committed, &f.checkpointed,
-	    &f.checkpoint_resting };
+		&f.addresses_changed, &f.roles_stale, &f.roles_resting,
+		&f.password_agreed, &f.promoted, &f.committed, &f.checkpointed,
+		&f.checkpoint_resting };
 
 	test_standby_ladder();
 	test_primary_ladder();

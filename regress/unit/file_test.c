@@ -19,7 +19,7 @@
 
 #include "tap.h"
 
-#define OTHER	65534	/* ID of another user and group */
+#define OTHER 65534 /* ID of another user and group */
 
 static char errmsg[ERRMSG_MAX];
 /*
@@ -27,7 +27,7 @@ static char errmsg[ERRMSG_MAX];
  * directory.
  */
 static char calls[16];
-static char failing;	/* letter of the call that should fail */
+static char failing; /* letter of the call that should fail */
 
 static bool
 note_call(char call)
@@ -45,8 +45,10 @@ fsync(int fd)
 {
 	struct stat st;
 
-	return fstat(fd, &st) == 0 && note_call(S_ISDIR(st.st_mode) ? 'D' :
-	    'f') ? 0 : -1;
+	return fstat(fd, &st) == 0 &&
+		note_call(S_ISDIR(st.st_mode) ? 'D' : 'f') ?
+	    0 :
+	    -1;
 }
 
 int
@@ -59,8 +61,9 @@ fdatasync(int fd)
 int
 renameat(int from_dir, const char *from, int to_dir, const char *to)
 {
-	return note_call('r') ? (int)syscall(SYS_renameat2, from_dir, from,
-	    to_dir, to, 0) : -1;
+	return note_call('r') ?
+	    (int)syscall(SYS_renameat2, from_dir, from, to_dir, to, 0) :
+	    -1;
 }
 
 static int
@@ -73,7 +76,7 @@ put(const char *path, const char *text, struct file_writing how)
 		how.mode = 0600;
 	return file_write(path, &how, errmsg);
 }
-#define PUT(path, text, ...)						\
+#define PUT(path, text, ...)                                                   \
 	put(path, text, (struct file_writing){ __VA_ARGS__ })
 
 static bool
@@ -113,10 +116,12 @@ static void
 test_durability(void)
 {
 	ok(file_write_text("a", "one", errmsg) == 0 && holds("a", "one") &&
-	    (stat_of("a").st_mode & 07777) == 0600, "a text, for its owner");
+		(stat_of("a").st_mode & 07777) == 0600,
+	    "a text, for its owner");
 	is_text(calls, "frD", "synced, named, and the name synced");
 	ok(PUT("a", "body", .head = "head ", .head_len = 5,
-	    .sync = FILE_SYNC_DATA) == 0 && holds("a", "head body"),
+	       .sync = FILE_SYNC_DATA) == 0 &&
+		holds("a", "head body"),
 	    "two pieces");
 	is_text(calls, "drD", "only the data are synced");
 	ok(PUT("a", "", .sync = FILE_SYNC_NONE) == 0 && holds("a", ""),
@@ -136,7 +141,7 @@ test_access(void)
 		abort();
 	PUT("a", "y", .inherit = true);
 	ok(holds("a", "y") && (stat_of("a").st_mode & 07777) == 0644 &&
-	    stat_of("a").st_uid == (geteuid() == 0 ? OTHER : geteuid()),
+		stat_of("a").st_uid == (geteuid() == 0 ? OTHER : geteuid()),
 	    "mode and owner are handed on");
 	PUT("a", "z", .inherit = false);
 	ok((stat_of("a").st_mode & 07777) == 0600 &&
@@ -151,18 +156,21 @@ test_names(void)
 {
 	PUT("b", "other", .mode = 0600);
 	ok(symlink("b", "a.tmp") == 0 && PUT("a", "new", .mode = 0600) == 0 &&
-	    holds("a", "new") && holds("b", "other") && file_count() == 2,
+		holds("a", "new") && holds("b", "other") && file_count() == 2,
 	    "a leftover is removed, and not followed");
 	PUT("a.tmp", "theirs", .mode = 0600);
 	ok(PUT("a", "1", .unique = true) == 0 && holds("a", "1") &&
-	    PUT("a", "2", .temporary = "mine") == 0 && holds("a", "2") &&
-	    holds("a.tmp", "theirs"), "the temporary file of another stays");
+		PUT("a", "2", .temporary = "mine") == 0 && holds("a", "2") &&
+		holds("a.tmp", "theirs"),
+	    "the temporary file of another stays");
 	unlink("a.tmp");
 	ok(PUT("a", "3", .exclusive = true) == -1 && errno == EEXIST &&
-	    holds("a", "2"), "exclusive: what is there stays");
+		holds("a", "2"),
+	    "exclusive: what is there stays");
 	unlink("b");
 	ok(PUT("b", "4", .exclusive = true, .unique = true) == 0 &&
-	    holds("b", "4") && strcmp(calls, "fD") == 0, "... else it is made");
+		holds("b", "4") && strcmp(calls, "fD") == 0,
+	    "... else it is made");
 	is_int(file_count(), 2, "no other file is left");
 }
 
@@ -170,8 +178,8 @@ static void
 fails(int result, int error, const char *words)
 {
 	ok(result == -1 && errno == error && strstr(errmsg, words) == errmsg &&
-	    holds("a", "old") && file_count() == 2, "%s: all is as it was",
-	    words);
+		holds("a", "old") && file_count() == 2,
+	    "%s: all is as it was", words);
 }
 
 static void
@@ -205,8 +213,8 @@ test_failures(void)
 	failing = 'r';
 	fails(PUT("a", "new", .mode = 0600), EIO, "could not rename file");
 	failing = 'D';
-	ok(PUT("a", "new", .mode = 0600) == -1 && strstr(errmsg,
-	    "could not fsync directory") != NULL,
+	ok(PUT("a", "new", .mode = 0600) == -1 &&
+		strstr(errmsg, "could not fsync directory") != NULL,
 	    "a name that may not last is no success");
 	failing = 0;
 }

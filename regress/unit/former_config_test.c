@@ -11,14 +11,14 @@
 #include <unistd.h>
 
 #include "../../src/takeover/manager_config.h"
+#include "core/settings.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "takeover/manager_account.h"
 #include "takeover/patroni.h"
-#include "core/settings.h"
 #include "tap.h"
 
-#define OURS	"postgresql: {data_dir: data}\n"
+#define OURS "postgresql: {data_dir: data}\n"
 
 const char *mutant;
 
@@ -44,8 +44,9 @@ expand(const char *text, char out[2048])
 {
 	const int before = (int)strcspn(text, "$");
 
-	snprintf(out, 2048, "%.*s%s%s", before, text, text[before] != '\0' ?
-	    top : "", text + before + (text[before] != '\0'));
+	snprintf(out, 2048, "%.*s%s%s", before, text,
+	    text[before] != '\0' ? top : "",
+	    text + before + (text[before] != '\0'));
 	return out;
 }
 
@@ -127,20 +128,25 @@ static void
 test_whose(void)
 {
 	ok(look_at_yaml("x: &d $/link/\npostgresql:\n  data_dir: *d\n") &&
-	    manager.config[0] != '\0', "an alias and a link");
+		manager.config[0] != '\0',
+	    "an alias and a link");
 	ok(look_beside("python3 -W ignore -m patroni p.yml", "PGDATA=other"),
 	    "Python's options; PGDATA means nothing to Patroni");
 	ok(!look_beside("patroni p.yml", "PATRONI_POSTGRESQL_DATA_DIR=other"),
 	    "a variable takes precedence over the file");
-	ok(look_beside("patroni", "PATRONI_POSTGRESQL_DATA_DIR=other;"
-	    "PATRONI_CONFIGURATION=" OURS), "... not over PATRONI_CONFIGURATION");
+	ok(look_beside("patroni",
+	       "PATRONI_POSTGRESQL_DATA_DIR=other;"
+	       "PATRONI_CONFIGURATION=" OURS),
+	    "... not over PATRONI_CONFIGURATION");
 	ok(!look_at_yaml(OURS "postgresql: {data_dir: other}"),
 	    "the Patroni of another database");
 	ok(look_at_yaml("postgresql: {data_dir: gone}\ntags: {nosync: on}") &&
-	    strstr(found.text, "no_sync") == NULL, "a directory that is missing");
+		strstr(found.text, "no_sync") == NULL,
+	    "a directory that is missing");
 	ok(look_at_yaml("postgresql:\n\tdata_dir: other"), "a broken file");
 	says("its configuration is unknown: could not parse");
-	says("tags, REST port, watchdog, callbacks and other local keys (they "
+	says(
+	    "tags, REST port, watchdog, callbacks and other local keys (they "
 	    "are unknown");
 }
 
@@ -166,15 +172,21 @@ test_account(void)
 	json_t *description;
 	char *stored;
 
-	put("data/" PATRONI_DYNAMIC, "{\"synchronous_mode\": \"quorum\", "
+	put("data/" PATRONI_DYNAMIC,
+	    "{\"synchronous_mode\": \"quorum\", "
 	    "\"synchronous_mode_strict\": true, \"permanent_slots\": {\"cdc\": "
 	    "{}, \"bare\": null}, \"maximum_lag_on_failover\": 1048576}");
-	put("p.yml", "postgresql:\n  data_dir: data\n  bin_dir: /opt/pg\n"
+	put("p.yml",
+	    "postgresql:\n"
+	    "  data_dir: data\n"
+	    "  bin_dir: /opt/pg\n"
 	    "  callbacks: {on_start: run s3cret}\n"
 	    "  parameters: {a: 1, b: 2, c: 3, d: s3cret}\n"
 	    "restapi: {listen: '::1:8443', certfile: c, allowlist: [a]}\n"
-	    "watchdog: {mode: required, device: /dev/w}\nttl: 5\n"
-	    "new: {thing: s3cret}\ntags: {noloadbalance: on, dc: eu, x: 'a,b'}");
+	    "watchdog: {mode: required, device: /dev/w}\n"
+	    "ttl: 5\n"
+	    "new: {thing: s3cret}\n"
+	    "tags: {noloadbalance: on, dc: eu, x: 'a,b'}");
 	look_beside("patroni p.yml", "PATRONI_RESTAPI_PASSWORD=s3cret");
 	says("not kept: postgresql.callbacks.on_start (");
 	says(": kept: postgresql.parameters.{a, b, c, d} (");
@@ -185,17 +197,21 @@ test_account(void)
 	says("not kept: postgresql.bin_dir (");
 	says("not kept: new.thing (unknown");
 	says("not kept: permanent_slots.cdc, permanent_slots.bare (");
-	says("(durability is preferred, unless you specify --set "
+	says(
+	    "(durability is preferred, unless you specify --set "
 	    "durability=required)");
 	says("translated: maximum_lag_on_failover (max_lag_bytes=1048576)");
 	says("translated: tags.noloadbalance, tags.dc (");
 	says("not kept: tags.x (");
-	is_text(conf.tags, "noloadbalance=true, dc=eu", "tags for health checks");
+	is_text(conf.tags, "noloadbalance=true, dc=eu",
+	    "tags for health checks");
 	manager.pid = 0;
 	description = manager_describe(conf.data_dir, &manager);
 	stored = json_line(description);
-	ok(strstr(stored, "on_start") != NULL && strstr(stored, "s3cret") ==
-	    NULL && strstr(found.text, "s3cret") == NULL, "no secret is shown");
+	ok(strstr(stored, "on_start") != NULL &&
+		strstr(stored, "s3cret") == NULL &&
+		strstr(found.text, "s3cret") == NULL,
+	    "no secret is shown");
 	free(stored);
 	must(unlink("data/" PATRONI_DYNAMIC) == 0);
 }
@@ -220,7 +236,8 @@ static void
 test_repmgr(void)
 {
 	put("r/main", "data_directory='other'\r\ninclude_dir 'more'\r\n");
-	put("r/more/1.conf", "data_directory = '$/link' # here\npriority=0\n"
+	put("r/more/1.conf",
+	    "data_directory = '$/link' # here\npriority=0\n"
 	    "event_notification_command='x'\nnovelty=1");
 	ok(look_beside("repmgrd -dfr/main", ""), "an include and a link");
 	says("translated: priority (tag no_failover=on)");
@@ -272,9 +289,11 @@ test_auto_failover(void)
 	snprintf(text, sizeof(text), "{\"config\": \"%s\"}", manager.config);
 	put(MANAGER_STATE_FILE, text);
 	ok(manager_lock_out(conf.data_dir, top, true, errmsg) == 0 &&
-	    access(manager.config, F_OK) != 0, "an observed file is set aside");
+		access(manager.config, F_OK) != 0,
+	    "an observed file is set aside");
 	ok(manager_lock_out(conf.data_dir, top, false, errmsg) == 0 &&
-	    access(manager.config, F_OK) == 0, "... and put back");
+		access(manager.config, F_OK) == 0,
+	    "... and put back");
 }
 
 int

@@ -50,7 +50,8 @@ may_take(uint32_t id)
 	struct command c;
 
 	say_all();
-	return handover_may_take(&w.input, member_of(id), false, &c, &hindrance);
+	return handover_may_take(&w.input, member_of(id), false, &c,
+	    &hindrance);
 }
 
 static bool
@@ -77,25 +78,33 @@ test_watching(void)
 	struct order order;
 
 	start_watched();
-	is_int(state_phase(&w.state), REIGN_WATCHED, "all are given back: observed");
+	is_int(state_phase(&w.state), REIGN_WATCHED,
+	    "all are given back: observed");
 	state_order(&w.state, 1, &order);
-	ok(order.kind == ORDER_WATCH && order.leads, "the primary is told to watch");
+	ok(order.kind == ORDER_WATCH && order.leads,
+	    "the primary is told to watch");
 	is_int(wanted(), CMD_NONE, "nothing is wanted");
 	ok(!seal(state_next_epoch(&w.state)), "no seal is agreed");
-	ok(!start_job(JOB_SWITCHOVER, JOB_STEP_PREPARE, 2, false), "nor a switchover");
+	ok(!start_job(JOB_SWITCHOVER, JOB_STEP_PREPARE, 2, false),
+	    "nor a switchover");
 	primary_vanishes(3000, PORT_ANSWERS);
 	is_int(wanted(), CMD_NONE, "its agent alone is no outage");
 	primary_vanishes(3000, PORT_SILENT);
-	ok(carry_out(CMD_SEEN) && state_open_outage(&w.state) == outage, "its host is");
-	ok(outage->would[0] == 'n' && outage->risk_bytes == 0, "... with our choice");
+	ok(carry_out(CMD_SEEN) && state_open_outage(&w.state) == outage,
+	    "its host is");
+	ok(outage->would[0] == 'n' && outage->risk_bytes == 0,
+	    "... with our choice");
 	is_int(wanted(), CMD_NONE, "once");
 	report_of(3)->pg_role = PG_ROLE_PRIMARY;
 	report_of(3)->timeline = 2;
 	say(3);
-	ok(carry_out(CMD_SEEN) && state_reign(&w.state)->primary_id == 3, "theirs is seen");
-	ok(w.state.watch.count == 1 && strcmp(outage->to, "n3") == 0, "in the same line");
+	ok(carry_out(CMD_SEEN) && state_reign(&w.state)->primary_id == 3,
+	    "theirs is seen");
+	ok(w.state.watch.count == 1 && strcmp(outage->to, "n3") == 0,
+	    "in the same line");
 	say_all();
-	ok(wanted() != CMD_SEEN, "the old one comes back read-write: it is not the one");
+	ok(wanted() != CMD_SEEN,
+	    "the old one comes back read-write: it is not the one");
 }
 
 static void
@@ -108,7 +117,8 @@ test_ring(void)
 	reigns = w.state.reign_count;
 	for (i = 0; i < 3 * OUTAGES_MAX; i++) {
 		c = command_of(CMD_SEEN);
-		c.u.seen = (struct seen_update){ .member_id = 2 + i % 2, .timeline = 2 + i };
+		c.u.seen = (struct seen_update){ .member_id = 2 + i % 2,
+			.timeline = 2 + i };
 		apply(&c);
 	}
 	is_int(w.state.watch.count, OUTAGES_MAX, "the last outages are kept");
@@ -122,9 +132,11 @@ test_refusals(void)
 
 	start_watched();
 	ok(may_take(1), "the primary may be adopted");
-	ok(refused(2, "not the primary") && !change(2, CHANGE_TAKE), "no standby first");
-	report_of(3)->more.manager = (struct report_manager){ .kind = MANAGER_PATRONI,
-	    .runs = true, .paused = true };
+	ok(refused(2, "not the primary") && !change(2, CHANGE_TAKE),
+	    "no standby first");
+	report_of(3)->more.manager = (struct report_manager){
+		.kind = MANAGER_PATRONI, .runs = true, .paused = true
+	};
 	ok(refused(1, "Patroni is running on n3"),
 	    "a manager anywhere, paused or not");
 	be_well_all();
@@ -139,8 +151,8 @@ test_refusals(void)
 	be_well_all();
 	fall_silent(3, 10000);
 	ok(!handover_may_take(&w.input, member_of(1), false, &c, &hindrance) &&
-	    strstr(hindrance.text, "n3 is not reporting")
-	    != NULL, "a node that is not heard");
+		strstr(hindrance.text, "n3 is not reporting") != NULL,
+	    "a node that is not heard");
 }
 
 static void
@@ -156,13 +168,16 @@ test_steps(void)
 	has_done(1, ORDER_RUNNING);
 	is_int(wanted(), CMD_NONE, "it is waited for");
 	has_done(1, ORDER_DONE);
-	ok(carry_out(CMD_HANDOVER) && state_phase(&w.state) == REIGN_OPEN, "it serves");
+	ok(carry_out(CMD_HANDOVER) && state_phase(&w.state) == REIGN_OPEN,
+	    "it serves");
 	be_well_all();
-	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 0, "only ours are candidates");
+	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 0,
+	    "only ours are candidates");
 	change(2, CHANGE_TAKE);
 	has_done(2, ORDER_FAILED);
 	ok(carry_out(CMD_HANDOVER) && member_of(2)->handover == HANDOVER_GIVE &&
-	    w.state.watch.failed, "one that fails is given back");
+		w.state.watch.failed,
+	    "one that fails is given back");
 
 	start_watched();
 	change(1, CHANGE_TAKE);
@@ -176,13 +191,15 @@ static void
 test_back(void)
 {
 	start_ours();
-	ok(!change(1, CHANGE_GIVE), "the primary is not given back before its standbys");
+	ok(!change(1, CHANGE_GIVE),
+	    "the primary is not given back before its standbys");
 	ok(change(3, CHANGE_LEAVE) && !change(3, CHANGE_GIVE),
 	    "nor a standby on which commits rest");
 	sync_begin(1, 2, 0);
 	ok(!change(3, CHANGE_GIVE), "... or may still");
 	sync_done();
-	ok(change(3, CHANGE_GIVE) && member_of(3)->phase == MEMBER_WATCHED, "then it is");
+	ok(change(3, CHANGE_GIVE) && member_of(3)->phase == MEMBER_WATCHED,
+	    "then it is");
 }
 
 static bool
@@ -191,7 +208,8 @@ stays(uint32_t id, const char *why)
 	struct command c;
 
 	say_all();
-	return !handover_may_give(&w.input, member_of(id), false, &c, &hindrance) &&
+	return !handover_may_give(&w.input, member_of(id), false, &c,
+		   &hindrance) &&
 	    strstr(hindrance.text, why) != NULL && hindrance.hint[0] != '\0';
 }
 

@@ -18,7 +18,7 @@
 #include "postgres/tablespaces.h"
 #include "tap.h"
 
-#define KILLED	9
+#define KILLED 9
 
 static char top[] = "/tmp/failoverd-host-files-XXXXXX";
 static char errmsg[ERRMSG_MAX];
@@ -94,8 +94,9 @@ has(const char *name, const char *text)
 {
 	char found[128];
 
-	return file_read_text(at("data", name), found, sizeof(found),
-	    errmsg) == 0 && strcmp(found, text) == 0;
+	return file_read_text(at("data", name), found, sizeof(found), errmsg) ==
+	    0 &&
+	    strcmp(found, text) == 0;
 }
 
 static const char *const host_names[] = { "pg_hba.conf", "tls/server.key",
@@ -103,8 +104,8 @@ static const char *const host_names[] = { "pg_hba.conf", "tls/server.key",
 static const char *const data_names[] = { "base/1/1259", "global/1262",
 	"orioledb_data/1" };
 
-#define COUNT(names)	(sizeof(names) / sizeof((names)[0]))
-#define OWN_CONF	"shared_preload_libraries = 'orioledb'\n"
+#define COUNT(names) (sizeof(names) / sizeof((names)[0]))
+#define OWN_CONF     "shared_preload_libraries = 'orioledb'\n"
 
 static void
 put_server(const char *directory, const char *owner, const char *conf)
@@ -144,7 +145,8 @@ is_right(void)
 	struct stat st;
 	bool good = has("postgresql.conf", OWN_CONF) &&
 	    lstat(at("data", "link"), &st) == 0 && S_ISLNK(st.st_mode) &&
-	    !has("source.key", "source") && !has("pg_log/tuesday.log", "source");
+	    !has("source.key", "source") &&
+	    !has("pg_log/tuesday.log", "source");
 	size_t i;
 
 	for (i = 0; i < COUNT(host_names); i++)
@@ -161,11 +163,15 @@ reclone(bool aside)
 {
 	static struct clone_work clone;
 
-	clone = (struct clone_work){ .again = true, .send_all = true,
-	    .aside = aside, .major = 15, .password = "secret" };
+	clone = (struct clone_work){ .again = true,
+		.send_all = true,
+		.aside = aside,
+		.major = 15,
+		.password = "secret" };
 	if (work_prepare_clone(&pg, &clone, errmsg) != 0)
 		return -1;
-	need(postgres_is_empty(pg.data_dir), "the copy gets an empty directory");
+	need(postgres_is_empty(pg.data_dir),
+	    "the copy gets an empty directory");
 	put_copy("data");
 	return host_files_return(&pg, errmsg) == 1 ? 0 : -1;
 }
@@ -220,9 +226,12 @@ test_killed(int (*work)(void), const char *name)
 			steps_left = steps;
 			_exit(work() != 0);
 		}
-		need(waitpid(pid, &status, 0) == pid && WIFEXITED(status), name);
-		if ((WEXITSTATUS(status) == KILLED ? work() :
-		    WEXITSTATUS(status)) != 0 || !is_right())
+		need(waitpid(pid, &status, 0) == pid && WIFEXITED(status),
+		    name);
+		if ((WEXITSTATUS(status) == KILLED ?
+			    work() :
+			    WEXITSTATUS(status)) != 0 ||
+		    !is_right())
 			wrong = steps;
 	}
 	ok(wrong == 0 && steps > 10, "%s, killed at each of %d steps%s%s", name,
@@ -237,24 +246,29 @@ test_rule(void)
 	struct data_rule rule = { "" };
 
 	ok(data_rule_is_database(&rule, "base/1/1259") &&
-	    data_rule_is_database(&rule, "pg_xact") &&
-	    data_rule_is_database(&rule, "backup_label"), "PostgreSQL's names");
+		data_rule_is_database(&rule, "pg_xact") &&
+		data_rule_is_database(&rule, "backup_label"),
+	    "PostgreSQL's names");
 	ok(!data_rule_is_database(&rule, "pg_log/a.log") &&
-	    !data_rule_is_database(&rule, "pg_hba.conf") &&
-	    !data_rule_is_database(&rule, "base.tar") &&
-	    !data_rule_is_database(&rule, "pg_tde"), "other names are the host's");
-	need(data_rule_add_libraries(&rule, "\"$libdir/pg_tde\", vectors.so,"
-	    "repmgr,pgaudit") == 0 && data_rule_add_host_path(&rule,
-	    "./pgaudit_log/all") == 0, "rule");
+		!data_rule_is_database(&rule, "pg_hba.conf") &&
+		!data_rule_is_database(&rule, "base.tar") &&
+		!data_rule_is_database(&rule, "pg_tde"),
+	    "other names are the host's");
+	need(data_rule_add_libraries(&rule,
+		 "\"$libdir/pg_tde\", vectors.so,"
+		 "repmgr,pgaudit") == 0 &&
+		data_rule_add_host_path(&rule, "./pgaudit_log/all") == 0,
+	    "rule");
 	ok(data_rule_is_database(&rule, "pg_tde/keys") &&
-	    data_rule_is_database(&rule, "pg_vectors"), "preloaded extensions");
+		data_rule_is_database(&rule, "pg_vectors"),
+	    "preloaded extensions");
 	ok(!data_rule_is_database(&rule, "repmgr.conf") &&
-	    !data_rule_is_database(&rule, "pgaudit_log"),
+		!data_rule_is_database(&rule, "pgaudit_log"),
 	    "but not their configuration, nor the log directory");
 
 	set_up();
 	ok(data_rule_is_copied(&rule, pg.data_dir, "conf.d/a.conf") &&
-	    !data_rule_is_copied(&rule, pg.data_dir, "tls/other.key"),
+		!data_rule_is_copied(&rule, pg.data_dir, "tls/other.key"),
 	    "a host without a configuration gets the entries that it lacks");
 	need(data_rule_add_configured(&rule) == 0, "rule");
 	ok(!data_rule_is_copied(&rule, pg.data_dir, "conf.d/a.conf"),
@@ -269,7 +283,8 @@ main(void)
 	pg.major = 15;
 	snprintf(pg.data_dir, sizeof(pg.data_dir), "%s/data", top);
 	snprintf(pg.state_dir, sizeof(pg.state_dir), "%s/state", top);
-	snprintf(pg.passfile, sizeof(pg.passfile), "%s/state/secrets/pass", top);
+	snprintf(pg.passfile, sizeof(pg.passfile), "%s/state/secrets/pass",
+	    top);
 	snprintf(pg.config_file, sizeof(pg.config_file), "%s",
 	    at("data", "postgresql.conf"));
 	snprintf(pg.user_hba_file, sizeof(pg.user_hba_file), "%s",
@@ -285,6 +300,7 @@ main(void)
 	    "and has kept them");
 	test_killed(restore_over, "a restore that removes them");
 
-	need(file_empty_directory(top, errmsg) == 0 && rmdir(top) == 0, "clear");
+	need(file_empty_directory(top, errmsg) == 0 && rmdir(top) == 0,
+	    "clear");
 	return done_testing();
 }

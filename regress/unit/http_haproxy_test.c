@@ -37,31 +37,41 @@ test_codes(void)
 
 	for (i = 0; i < sizeof(steps) / sizeof(steps[0]); i++)
 		is_int(http_haproxy_code(&haproxy, steps[i].path, steps[i].code,
-		    steps[i].detect_ms, at(steps[i].time_ms)), steps[i].sent,
-		    steps[i].what);
+			   steps[i].detect_ms, at(steps[i].time_ms)),
+		    steps[i].sent, steps[i].what);
 }
 
 static void
 test_gaps(void)
 {
-	static const struct state state = { .member_count = 4, .members = {
-		{ .id = 1, .name = "n1", .has_data = true, .phase = MEMBER_READY },
-		{ .id = 2, .name = "n2", .has_data = true, .phase = MEMBER_READY },
-		{ .id = 3, .name = "witness", .phase = MEMBER_READY },
-		{ .id = 4, .name = "n4", .has_data = true,
-		    .phase = MEMBER_CLONING },
-	} };
+	static const struct state state = { .member_count = 4,
+		.members = {
+		    { .id = 1,
+			.name = "n1",
+			.has_data = true,
+			.phase = MEMBER_READY },
+		    { .id = 2,
+			.name = "n2",
+			.has_data = true,
+			.phase = MEMBER_READY },
+		    { .id = 3, .name = "witness", .phase = MEMBER_READY },
+		    { .id = 4,
+			.name = "n4",
+			.has_data = true,
+			.phase = MEMBER_CLONING },
+		} };
 	struct http_haproxy haproxy = { 0 };
 	struct report_haproxy report;
 	char address[32];
 	int i;
 
-	http_haproxy_note_gaps(&haproxy, &state, "10.0.0.50", "n2,n1,gone", at(0));
+	http_haproxy_note_gaps(&haproxy, &state, "10.0.0.50", "n2,n1,gone",
+	    at(0));
 	http_haproxy_report(&haproxy, at(0), &report);
 	is_int(report.gap_count, 0, "a witness and a clone are not missed");
 	for (i = 0; i < 2; i++)
-		http_haproxy_note_gaps(&haproxy, &state, "10.0.0.50", "n1,n22,,n",
-		    at(0));
+		http_haproxy_note_gaps(&haproxy, &state, "10.0.0.50",
+		    "n1,n22,,n", at(0));
 	http_haproxy_report(&haproxy, at(0), &report);
 	is_int(report.gap_count, 1, "a missing node is noted once");
 	is_int(report.gaps[0].member_id, 2, "... by its whole name");

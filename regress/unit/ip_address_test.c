@@ -32,11 +32,13 @@ main(void)
 
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		ok(ip_address_parse(cases[i].subnet, &address) &&
-		    ip_address_contains(&address, cases[i].bits,
-		    cases[i].other) == cases[i].inside, "%s is %s %s/%u",
-		    cases[i].other, cases[i].inside ? "in" : "outside",
-		    cases[i].subnet, cases[i].bits);
+			ip_address_contains(&address, cases[i].bits,
+			    cases[i].other) == cases[i].inside,
+		    "%s is %s %s/%u", cases[i].other,
+		    cases[i].inside ? "in" : "outside", cases[i].subnet,
+		    cases[i].bits);
 	ok(ip_address_parse("FD00:0::0010", &address) &&
-	    strcmp(address.text, "fd00::10") == 0, "there is one spelling");
+		strcmp(address.text, "fd00::10") == 0,
+	    "there is one spelling");
 	return done_testing();
 }

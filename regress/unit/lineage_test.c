@@ -6,14 +6,16 @@
 
 #include "tap.h"
 
-#define SEGMENT		0x1000000U
-#define AT(number)	((lsn_t){ (uint64_t)(number) * SEGMENT })
+#define SEGMENT	   0x1000000U
+#define AT(number) ((lsn_t){ (uint64_t)(number)*SEGMENT })
 
 /*
  * Timeline 2 was abandoned.  Timelines 3 and 5 start inside segments 5 and 9.
  */
-static const char history[] = "1\t0/5000098\tno recovery target specified\n\n"
-    "# failoverd: restored, in the place of timeline 2 0/8000028 1700000000000001\n"
+static const char history[] =
+    "1\t0/5000098\tno recovery target specified\n\n"
+    "# failoverd: restored, in the place of timeline 2 0/8000028 "
+    "1700000000000001\n"
     "3\t0/9000100\tbefore 2026-01-01\n";
 static struct lineage lineage;
 
@@ -39,7 +41,8 @@ test_history(void)
 	ok(lineage_has(&lineage, 1, (lsn_t){ 0x5000098 }), "up to a fork");
 	ok(!lineage_has(&lineage, 1, (lsn_t){ 0x5000099 }), "not beyond it");
 	ok(!lineage_has(&lineage, 2, AT(5)), "nothing of one that was left");
-	is_int(lineage_file(&lineage, AT(4), SEGMENT).timeline, 1, "before a fork");
+	is_int(lineage_file(&lineage, AT(4), SEGMENT).timeline, 1,
+	    "before a fork");
 	is_int(lineage_file(&lineage, AT(5), SEGMENT).timeline, 3,
 	    "the file of a fork is the later timeline's");
 }

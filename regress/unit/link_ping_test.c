@@ -3,8 +3,8 @@
  */
 #include "membership/link_ping.h"
 
-#include "tap.h"
 #include "net/wire.h"
+#include "tap.h"
 
 static struct world world;
 static struct local local;

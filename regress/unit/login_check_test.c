@@ -42,14 +42,16 @@ test_errors(void)
 		"55000: database is not currently accepting connections",
 		"42501: permission denied for database",
 		"57P03: the database system is shutting down",
-		"P0001: raised by a login trigger" };
+		"P0001: raised by a login trigger"
+	};
 
 	for (size_t i = 0; i < sizeof(same_on_standby) / sizeof(char *); i++)
 		is_int(login_classify(same_on_standby[i], true), LOGIN_OTHER,
 		    same_on_standby[i]);
 	is_int(login_classify("58P01: konnte nicht auf Datei zugreifen", true),
 	    LOGIN_BROKEN, "a missing library, in any language");
-	is_int(login_classify("08006: konnte neuen Prozess nicht starten", true),
+	is_int(login_classify("08006: konnte neuen Prozess nicht starten",
+		   true),
 	    LOGIN_SHORTAGE, "a failed fork, in any language");
 	is_int(login_classify("53000: Too many open files", true),
 	    LOGIN_SHORTAGE, "no file descriptors");
@@ -65,7 +67,8 @@ test_primary(void)
 	rounds(1, PG_ROLE_PRIMARY, LOGIN_ADMITTED, LOGIN_ADMITTED);
 	rounds(30, PG_ROLE_PRIMARY, LOGIN_OTHER, LOGIN_OTHER);
 	ok(check.answer == CLIENTS_LET_IN && !check.barred &&
-	    !lsn_is_known(check.refused_lsn), "a full house is no fault");
+		!lsn_is_known(check.refused_lsn),
+	    "a full house is no fault");
 	rounds(1, PG_ROLE_PRIMARY, LOGIN_ADMITTED, LOGIN_BROKEN);
 	is_int(check.answer, CLIENTS_LET_IN, "nor is one refusal");
 	rounds(9, PG_ROLE_PRIMARY, LOGIN_ADMITTED, LOGIN_BROKEN);
@@ -79,7 +82,8 @@ test_primary(void)
 	is_int(check.refused_lsn.value, refused, "the position stays");
 	rounds(1, PG_ROLE_PRIMARY, LOGIN_ADMITTED, LOGIN_ADMITTED);
 	ok(check.answer == CLIENTS_LET_IN && !check.barred &&
-	    !lsn_is_known(check.refused_lsn), "one good round ends it");
+		!lsn_is_known(check.refused_lsn),
+	    "one good round ends it");
 }
 
 static void

@@ -10,10 +10,11 @@
 #include "lib/json_text.h"
 #include "tap.h"
 
-#define SLOT	"{'kind':'logical_slot','name':'cdc','database':'shop'}"
-#define PLAIN_SLOT "{'kind':'logical_slot','name':'cdc','database':'shop'," \
-		"'detail':'why'}"
-#define TABLE(name) "{'kind':'unlogged_table','name':'" name "','database':'d'}"
+#define SLOT "{'kind':'logical_slot','name':'cdc','database':'shop'}"
+#define PLAIN_SLOT                                                             \
+	"{'kind':'logical_slot','name':'cdc','database':'shop',"               \
+	"'detail':'why'}"
+#define TABLE(name)	 "{'kind':'unlogged_table','name':'" name "','database':'d'}"
 #define HAS(node, items) "'" node "':{'items':[" items "]}"
 
 const char *mutant;
@@ -70,20 +71,24 @@ test_restart(void)
 		    HAS("n1", "{'kind':'backup','name':'b'}"), "switchover" },
 		{ "a slot with a copy", HAS("n1", SLOT) "," HAS("n2", SLOT),
 		    "switchover" },
-		{ "a slot that one standby lacks", HAS("n1", SLOT) ","
-		    HAS("n2", SLOT) "," HAS("n3", ""), "in-place" },
+		{ "a slot that one standby lacks",
+		    HAS("n1", SLOT) "," HAS("n2", SLOT) "," HAS("n3", ""),
+		    "in-place" },
 		{ "a slot and a silent standby",
 		    HAS("n1", SLOT) ",'n2':{'error':'x'}", "in-place" },
 		{ "a slot that is never copied", HAS("n1", PLAIN_SLOT),
 		    "in-place" },
-		{ "a physical slot without a copy", HAS("n1",
-		    "{'kind':'physical_slot','name':'p'}") "," HAS("n2", ""),
+		{ "a physical slot without a copy",
+		    HAS("n1",
+			"{'kind':'physical_slot','name':'p'}") "," HAS("n2",
+			""),
 		    "in-place" },
 		{ "unlogged rows", HAS("n1", TABLE("t")), "in-place" },
-		{ "an unlogged sequence", HAS("n1",
-		    "{'kind':'unlogged_sequence','name':'s'}"), "in-place" },
-		{ "an unchecked database", HAS("n1",
-		    "{'kind':'unchecked','name':'d'}"), "in-place" },
+		{ "an unlogged sequence",
+		    HAS("n1", "{'kind':'unlogged_sequence','name':'s'}"),
+		    "in-place" },
+		{ "an unchecked database",
+		    HAS("n1", "{'kind':'unchecked','name':'d'}"), "in-place" },
 		{ "more slots than were listed",
 		    "'n1':{'omitted':{'logical_slot':1}}", "in-place" },
 		{ "a silent primary", "'n1':{'error':'x'}", "in-place" },
@@ -117,7 +122,7 @@ test_messages(void)
 	ok(count("lost") == 1, "a restore loses a copied slot too");
 	judge(LOSSES_FAILOVER, "'n1':{'error':'x','reported_slots':'cdc'}");
 	ok(says("could not check") && says("cdc (as last reported)") &&
-	    json_is_null(json_object_get(report, "sessions")),
+		json_is_null(json_object_get(report, "sessions")),
 	    "what is unknown is not reported as nothing");
 }
 
@@ -129,13 +134,13 @@ test_shown(void)
 	judge(LOSSES_SWITCHOVER,
 	    "'n1':{'sessions':1,'items':[" TABLE("a") "]}");
 	shown = json_incref(json_object_get(report, "messages"));
-	judge(LOSSES_SWITCHOVER, "'n1':{'sessions':20,'items':[" PLAIN_SLOT ","
-	    TABLE("a") "]}");
+	judge(LOSSES_SWITCHOVER,
+	    "'n1':{'sessions':20,'items':[" PLAIN_SLOT "," TABLE("a") "]}");
 	now = json_object_get(report, "messages");
 	ok(!losses_was_shown(json_array_get(now, 0), shown),
 	    "a slot that was created after the question is announced");
 	ok(losses_was_shown(json_array_get(now, 1), shown) &&
-	    losses_was_shown(json_array_get(now, 2), shown),
+		losses_was_shown(json_array_get(now, 2), shown),
 	    "the table and the sessions are not announced twice");
 	json_decref(shown);
 }

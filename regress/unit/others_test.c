@@ -9,7 +9,7 @@
 
 #include "tap.h"
 
-#define NOBODY	65534
+#define NOBODY 65534
 
 static char scratch[] = "/tmp/others_test.XXXXXX";
 static struct postgres pg;
@@ -77,15 +77,17 @@ test_others(void)
 	is_int(postgres_look_of(&pg, before, others, errmsg), 0, "a look");
 	is_text(others, "", "everything is PostgreSQL's");
 	ok(lstat(at("data/mine"), &st) == 0 &&
-	    !postgres_is_foreign_dir("mine", &st, st.st_dev), "its own directory");
-	ok(postgres_is_foreign_dir("mine", &st, st.st_dev + 1), "a file system "
-	    "that is mounted there");
-	ok(!postgres_is_foreign_dir("pg_wal", &st, st.st_dev + 1), "... unless it "
-	    "is for what every server has");
+		!postgres_is_foreign_dir("mine", &st, st.st_dev),
+	    "its own directory");
+	ok(postgres_is_foreign_dir("mine", &st, st.st_dev + 1),
+	    "a file system that is mounted there");
+	ok(!postgres_is_foreign_dir("pg_wal", &st, st.st_dev + 1),
+	    "... unless it is for what every server has");
 	st.st_uid++;
 	ok(postgres_is_foreign_dir("mine", &st, st.st_dev), "somebody else's");
 	st.st_mode = S_IFREG | 0600;
-	ok(!postgres_is_foreign_dir("notes", &st, st.st_dev), "a file is passed");
+	ok(!postgres_is_foreign_dir("notes", &st, st.st_dev),
+	    "a file is passed");
 	make("data/mine/more", 0700);
 	is_int(postgres_look_of(&pg, after, others, errmsg), 0, "later");
 	ok(strcmp(before, after) != 0, "what has changed is seen");

@@ -51,7 +51,7 @@ test_set_to_default(void)
 	char errmsg[ERRMSG_MAX];
 
 	ok(settings_set_text(&settings, "detect", "1.5s", errmsg) == 0 &&
-	    settings_set_text(&settings, "hang", "5s", errmsg) == 0,
+		settings_set_text(&settings, "hang", "5s", errmsg) == 0,
 	    "the operator asks for the very defaults");
 	is_int(detect(), 1501, "and gets no less");
 	is_int(hang(), 5001, "of either");

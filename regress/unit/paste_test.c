@@ -29,17 +29,21 @@ main(void)
 	json_t *answer;
 
 	is_text(paste_options("Run \"failoverctl status\", or failoverctl "
-	    "restart n2.", options, out, sizeof(out)), "Run \"failoverctl "
-	    "-c /etc/b.conf status\", or failoverctl -c /etc/b.conf restart "
-	    "n2.", "stands in each command");
+			      "restart n2.",
+		    options, out, sizeof(out)),
+	    "Run \"failoverctl -c /etc/b.conf status\", or failoverctl -c "
+	    "/etc/b.conf restart n2.",
+	    "stands in each command");
 	is_text(paste_options("run failoverctl as root", options, out,
-	    sizeof(out)), "run failoverctl as root", "and nowhere else");
+		    sizeof(out)),
+	    "run failoverctl as root", "and nowhere else");
 	is_text(paste_options(out, options, out, 8), out, "nor half of it");
 	answer = json_pack("{s:[{s:s}]}", "warnings", "fix",
 	    "failoverctl restart n1");
 	paste_answer(answer, options);
-	is_text(json_string_value(json_object_get(json_array_get(
-	    json_object_get(answer, "warnings"), 0), "fix")),
+	is_text(json_string_value(json_object_get(
+		    json_array_get(json_object_get(answer, "warnings"), 0),
+		    "fix")),
 	    "failoverctl -c /etc/b.conf restart n1", "anywhere in an answer");
 	json_decref(answer);
 	is_text(paste_line(4, argv, out, sizeof(out)),

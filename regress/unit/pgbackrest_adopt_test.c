@@ -6,14 +6,15 @@
 
 #include <stdlib.h>
 
-#include "lib/json_text.h"
 #include "backup/repository_conf.h"
-#include "tap.h"
+#include "lib/json_text.h"
 #include "lib/text_lines.h"
+#include "tap.h"
 
-#define START	"[shop]\n[global]\nrepo1-path=/a\n"
-#define S3	"repo2-type=s3\nrepo2-s3-bucket=b\nrepo2-path=/p\n" \
-		"repo2-s3-endpoint=e\nrepo2-s3-key=HIDDEN\n"
+#define START "[shop]\n[global]\nrepo1-path=/a\n"
+#define S3                                                                     \
+	"repo2-type=s3\nrepo2-s3-bucket=b\nrepo2-path=/p\n"                    \
+	"repo2-s3-endpoint=e\nrepo2-s3-key=HIDDEN\n"
 
 /*
  * In each example, want holds the first letter of each outcome, the repository
@@ -23,34 +24,50 @@ static const struct example {
 	const char *name, *text, *want;
 	struct pgbackrest_choice choice;
 } examples[] = {
-	{ "precedence", "[shop:backup]\nprocess-max=4\n[shop]\nprocess-max=3\n"
+	{ "precedence",
+	    "[shop:backup]\nprocess-max=4\n[shop]\nprocess-max=3\n"
 	    "io-timeout=3\n[global:backup]\nio-timeout=2\ndb-timeout=2\n"
-	    "[global]\ndb-timeout=1\n", "tnkntn /var/lib/pgbackrest "
-	    "process-max=4\nio-timeout=3\ndb-timeout=2\n", { "", "", "" } },
+	    "[global]\ndb-timeout=1\n",
+	    "tnkntn /var/lib/pgbackrest process-max=4\n"
+	    "io-timeout=3\n"
+	    "db-timeout=2\n",
+	    { "", "", "" } },
 	{ "retention of expire", START "[global:expire]\nretention-full=3",
 	    "kt /a retention-full=3\n", { "", "", "" } },
-	{ "retentions are not mixed", START "repo1-retention-full=2\n"
-	    "[global:expire]\nrepo1-retention-full=30\n"
-	    "repo1-retention-full-type=time", "kknn /a retention-full=2\n",
+	{ "retentions are not mixed",
+	    START "repo1-retention-full=2\n"
+		  "[global:expire]\nrepo1-retention-full=30\n"
+		  "repo1-retention-full-type=time",
+	    "kknn /a retention-full=2\n", { "", "", "" } },
+	{ "expire-auto",
+	    START "expire-auto=n\nretention-full=2\n[shop:expire]\n"
+		  "retention-full=9",
+	    "kknt /a expire-auto=n\nretention-full=9\n", { "", "", "" } },
+	{ "lists and cifs",
+	    START "exclude=x\nrepo1-type=cifs\n[global]\n"
+		  "exclude=y",
+	    "kkkk /a exclude=x\nexclude=y\ntype=cifs\n", { "", "", "" } },
+	{ "deprecated names",
+	    "[shop]\nrepo-path=/a\nbackup-host=h\ncompress=n\n"
+	    "repo-s3-verify-ssl=n\ndb-path=/d",
+	    "kkttn h:/a compress-type=none\n"
+	    "storage-verify-tls=n\n",
 	    { "", "", "" } },
-	{ "expire-auto", START "expire-auto=n\nretention-full=2\n[shop:expire]\n"
-	    "retention-full=9", "kknt /a expire-auto=n\nretention-full=9\n",
-	    { "", "", "" } },
-	{ "lists and cifs", START "exclude=x\nrepo1-type=cifs\n[global]\n"
-	    "exclude=y", "kkkk /a exclude=x\nexclude=y\ntype=cifs\n",
-	    { "", "", "" } },
-	{ "deprecated names", "[shop]\nrepo-path=/a\nbackup-host=h\ncompress=n\n"
-	    "repo-s3-verify-ssl=n\ndb-path=/d", "kkttn h:/a compress-type=none\n"
-	    "storage-verify-tls=n\n", { "", "", "" } },
-	{ "a level keeps its type", START "compress-level=9\n"
-	    "[global:archive-push]\ncompress-level=1",
+	{ "a level keeps its type",
+	    START "compress-level=9\n"
+		  "[global:archive-push]\ncompress-level=1",
 	    "kkn /a compress-level=9\ncompress-type=gz\n", { "", "", "" } },
-	{ "what pgBackRest ignores", START "repo1_retention_full=1\nbundle=n\n"
+	{ "what pgBackRest ignores",
+	    START
+	    "repo1_retention_full=1\nbundle=n\n"
 	    "repo1-cipher-pass=HIDDEN\nrepo1-cypher=HIDDEN\nrepo1-s3-region=r\n"
-	    "recovery-option=password=HIDDEN", "knnnnnn /a ", { "", "", "" } },
+	    "recovery-option=password=HIDDEN",
+	    "knnnnnn /a ", { "", "", "" } },
 	{ "the first repository", START S3, "knnnnn /a ", { "", "", "" } },
-	{ "the next one", START S3, "nkkkkk s3://b/p s3-endpoint=e\n"
-	    "s3-uri-style=host\n", { "", "", "n1:/a" } },
+	{ "the next one", START S3,
+	    "nkkkkk s3://b/p s3-endpoint=e\n"
+	    "s3-uri-style=host\n",
+	    { "", "", "n1:/a" } },
 	{ "a named one", START "repo3-path=/c", "nk /c ", { "", "w1:/c", "" } },
 	{ "only repo2", "[shop]\nrepo2-path=/b", "k /b ", { "", "", "" } },
 	{ "a named stanza", START "[b]\nrepo1-path=/b\n[c]\nrepo1-path=/c",

@@ -13,9 +13,11 @@ static void
 test_warnings(void)
 {
 	static const char *const cases[][3] = {
-		{ "WARN: a\n      HINT: b\nERROR: c\n", "a HINT: b", "on stderr" },
+		{ "WARN: a\n      HINT: b\nERROR: c\n", "a HINT: b",
+		    "on stderr" },
 		{ "P00   WARN: a", "a", "on stdout" },
-		{ "2026-03-01 02:00:00.123 P01   WARN: a\r\n", "a", "with a time" },
+		{ "2026-03-01 02:00:00.123 P01   WARN: a\r\n", "a",
+		    "with a time" },
 		{ "P00   INFO: WARN: a\n", "", "not within another message" }
 	};
 	char text[PGBACKREST_WARNING_MAX], lengthy[2 * PGBACKREST_WARNING_MAX];
@@ -40,12 +42,14 @@ test_async(void)
 {
 	static const char *const cases[][2] = {
 		{ "p --archive-async archive-push f", "p  archive-push f" },
-		{ "p archive-push f --archive-async=y;x", "p archive-push f ;x" },
+		{ "p archive-push f --archive-async=y;x",
+		    "p archive-push f ;x" },
 		{ "p --spool-path '/a b' archive-push", "p  archive-push" },
 		{ "p \"--spool-path=/a b\" archive-push", "p  archive-push" },
 		{ "sh -c 'p archive-push --spool-path=/a'",
 		    "sh -c 'p archive-push '" },
-		{ "PGBACKREST_ARCHIVE_ASYNC=y p", "PGBACKREST_ARCHIVE_ASYNC=n p" },
+		{ "PGBACKREST_ARCHIVE_ASYNC=y p",
+		    "PGBACKREST_ARCHIVE_ASYNC=n p" },
 		{ "p --no-archive-async archive-push",
 		    "p --no-archive-async archive-push" },
 		{ "other --spool-path=/a", "other --spool-path=/a" }

@@ -2,20 +2,20 @@
  * postgres_access_test.c - tests the expansion of the user's pg_hba.conf and
  * pg_ident.conf, the agent's own access, and the options of its sessions.
  */
-#include "postgres/postgres_access.h"
 #include "configuration/rule_list.h"
+#include "postgres/postgres_access.h"
 
 #include <ftw.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/json_text.h"
-#include "host/postgres_file.h"
-#include "postgres/postgres_session.h"
-#include "postgres/postgres_way_in.h"
 #include "../../src/membership/clone_includes.h"
 #include "../../src/postgres/probe/probe_way.h"
+#include "host/postgres_file.h"
+#include "lib/json_text.h"
+#include "postgres/postgres_session.h"
+#include "postgres/postgres_way_in.h"
 #include "tap.h"
 
 static char scratch[64];
@@ -82,8 +82,7 @@ begin(struct postgres *pg, unsigned major)
 	snprintf(pg->state_dir, CONF_PATH_MAX, "%s", at("state"));
 	snprintf(pg->user_hba_file, CONF_PATH_MAX, "%s",
 	    at("data/pg_hba.conf"));
-	snprintf(pg->ident_file, CONF_PATH_MAX, "%s",
-	    at("data/pg_ident.conf"));
+	snprintf(pg->ident_file, CONF_PATH_MAX, "%s", at("data/pg_ident.conf"));
 	snprintf(pg->hba_file, CONF_PATH_MAX, "%s", at("state/pg_hba.conf"));
 }
 
@@ -102,9 +101,13 @@ test_hba_in_one_piece(void)
 	uint64_t stamp;
 
 	begin(&pg, 16);
-	put("data/pg_hba.conf", "include x.conf\n include_if_exists \"y z\""
-	    " # no\ninclude_dir d\nlocal @names,carl all peer\n"
-	    "include gone\nlocal all all md5\n");
+	put("data/pg_hba.conf",
+	    "include x.conf\n"
+	    " include_if_exists \"y z\" # no\n"
+	    "include_dir d\n"
+	    "local @names,carl all peer\n"
+	    "include gone\n"
+	    "local all all md5\n");
 	put("data/x.conf", "local x all peer\ninclude d/two.conf\n");
 	put("data/names", "anna, \"b b\" # not me\n@more\n");
 	put("data/more", "dora\n");
@@ -116,17 +119,23 @@ test_hba_in_one_piece(void)
 	is_int(postgres_access_read(pg.user_hba_file, 16, &text, errmsg), 0,
 	    "read");
 	snprintf(golden, sizeof(golden),
-	    "# From line 1 of \"%1$s/data/x.conf\":\nlocal x all peer\n"
-	    "# From line 1 of \"%1$s/data/d/two.conf\":\nlocal two all peer\n"
+	    "# From line 1 of \"%1$s/data/x.conf\":\n"
+	    "local x all peer\n"
+	    "# From line 1 of \"%1$s/data/d/two.conf\":\n"
+	    "local two all peer\n"
 	    "# From line 3 of \"%1$s/data/x.conf\":\n"
 	    "# From line 2 of \"%1$s/data/pg_hba.conf\":\n"
 	    "# From line 3 of \"%1$s/data/pg_hba.conf\":\n"
-	    "# From line 1 of \"%1$s/data/d/one.conf\":\nlocal one all peer\n"
-	    "# From line 1 of \"%1$s/data/d/two.conf\":\nlocal two all peer\n"
+	    "# From line 1 of \"%1$s/data/d/one.conf\":\n"
+	    "local one all peer\n"
+	    "# From line 1 of \"%1$s/data/d/two.conf\":\n"
+	    "local two all peer\n"
 	    "# From line 4 of \"%1$s/data/pg_hba.conf\":\n"
 	    "local anna,\"b b\",dora,carl all peer\n"
 	    "# From line 5 of \"%1$s/data/pg_hba.conf\":\n"
-	    "include \"%1$s/data/gone\"\nlocal all all md5\n", scratch);
+	    "include \"%1$s/data/gone\"\n"
+	    "local all all md5\n",
+	    scratch);
 	is_text(text, golden, "with what it includes");
 	free(text);
 
@@ -139,7 +148,7 @@ test_hba_in_one_piece(void)
 	is_int(postgres_write_hba(&pg, addresses, 1, false, errmsg), 0,
 	    "written again");
 	ok(strstr(get("state/pg_hba.conf"), "nonsense") == NULL &&
-	    strstr(get("state/pg_hba.conf"), "local anna,") != NULL,
+		strstr(get("state/pg_hba.conf"), "local anna,") != NULL,
 	    "with what was right");
 	put("data/x.conf", "include pg_hba.conf\n");
 	is_int(postgres_access_read(pg.user_hba_file, 16, &text, errmsg), 0,
@@ -162,7 +171,8 @@ listed(const json_t *facts, const char *key)
 	json_array_foreach(json_object_get(facts, key), i, entry)
 		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s ",
 		    json_text(entry, "path") + strlen(scratch) + 1,
-		    json_is_true(json_object_get(entry, "directory")) ? "/" : "");
+		    json_is_true(json_object_get(entry, "directory")) ? "/" :
+									"");
 	return text;
 }
 
@@ -176,13 +186,18 @@ test_files_for_a_clone(void)
 	begin(&pg, 16);
 	mkdir(at("etc"), 0700);
 	mkdir(at("etc/empty"), 0700);
-	snprintf(pg.config_file, CONF_PATH_MAX, "%s", at("etc/postgresql.conf"));
+	snprintf(pg.config_file, CONF_PATH_MAX, "%s",
+	    at("etc/postgresql.conf"));
 	snprintf(pg.user_hba_file, CONF_PATH_MAX, "%s", at("etc/pg_hba.conf"));
 	snprintf(pg.ident_file, CONF_PATH_MAX, "%s", at("etc/pg_ident.conf"));
-	put("etc/pg_hba.conf", "include rules\ninclude_dir empty\n"
-	    "include_if_exists none\nlocal all @../far,@many,@names peer\n");
+	put("etc/pg_hba.conf",
+	    "include rules\n"
+	    "include_dir empty\n"
+	    "include_if_exists none\n"
+	    "local all @../far,@many,@names peer\n");
 	put("etc/pg_ident.conf", "include maps\n");
-	put("etc/postgresql.conf", "include 'blank'\ninclude_dir '../state'\n"
+	put("etc/postgresql.conf",
+	    "include 'blank'\ninclude_dir '../state'\n"
 	    "include_if_exists 'unneeded'\n");
 	put("etc/blank", "# nothing yet\n");
 	put("etc/unneeded", "");
@@ -197,14 +212,16 @@ test_files_for_a_clone(void)
 	    "etc/blank etc/rules etc/names etc/empty/ etc/many etc/maps ",
 	    "a clone gets each file beside postgresql.conf once");
 	is_text(json_text(json_array_get(json_object_get(facts, "config"), 1),
-	    "text"), "local all @names peer # \\134 \\351\n", "in any encoding");
+		    "text"),
+	    "local all @names peer # \\134 \\351\n", "in any encoding");
 	is_text(listed(facts, "files"), "state far ",
 	    "and must have those that are elsewhere");
 	json_decref(facts);
 
 	facts = json_pack("{s:n,s:[]}", "config", "files");
 	begin(&pg, 15);
-	snprintf(pg.config_file, CONF_PATH_MAX, "%s", at("data/postgresql.conf"));
+	snprintf(pg.config_file, CONF_PATH_MAX, "%s",
+	    at("data/postgresql.conf"));
 	put("data/pg_hba.conf", "local all @names,@../far peer\n");
 	put("data/names", "anna\n");
 	put("far", "carl\n");
@@ -214,19 +231,22 @@ test_files_for_a_clone(void)
 	json_decref(facts);
 
 	ok(!postgres_access_lacks_file(pg.user_hba_file, 16,
-	    "local all @names peer # @none\n"), "no file is missing");
+	       "local all @names peer # @none\n"),
+	    "no file is missing");
 	ok(postgres_access_lacks_file(pg.user_hba_file, 16,
-	    "local all @none peer\n"), "a list of names is missing");
+	       "local all @none peer\n"),
+	    "a list of names is missing");
 	ok(postgres_access_lacks_file(pg.user_hba_file, 16,
-	    "include_if_exists none\n"), "an optional file is missing");
+	       "include_if_exists none\n"),
+	    "an optional file is missing");
 }
 
 /* Returns the facts of a postgresql.conf of 30 kB and a pg_hba.conf. */
 static json_t *
 fitted(const char *head, int rule_bytes)
 {
-	json_t *facts = json_pack("{s:[{s:s,s:o},{s:s,s:o}]}", "config",
-	    "path", "/etc/postgresql.conf", "text",
+	json_t *facts = json_pack("{s:[{s:s,s:o},{s:s,s:o}]}", "config", "path",
+	    "/etc/postgresql.conf", "text",
 	    json_sprintf("a = '#'\n\t#%30000s\n\r\nb = 2 # two", "comment"),
 	    "path", "/etc/pg_hba.conf", "text",
 	    json_sprintf("%s%*s", head, rule_bytes, "rule"));
@@ -239,7 +259,8 @@ static const char *
 sent_text(const json_t *facts, size_t number)
 {
 	return json_text(json_array_get(json_object_get(facts, "config"),
-	    number), "text");
+			     number),
+	    "text");
 }
 
 static void
@@ -247,7 +268,8 @@ test_large_configuration(void)
 {
 	json_t *facts = fitted("", 5000);
 
-	ok(strlen(sent_text(facts, 0)) > 30000, "files that fit are sent whole");
+	ok(strlen(sent_text(facts, 0)) > 30000,
+	    "files that fit are sent whole");
 	json_decref(facts);
 	facts = fitted("", 45000);
 	is_text(sent_text(facts, 0), "a = '#'\nb = 2 # two",
@@ -255,7 +277,8 @@ test_large_configuration(void)
 	ok(strlen(sent_text(facts, 1)) == 45000, "... for every rule");
 	json_decref(facts);
 	facts = fitted(RULE_LIST_HEAD, 30000);
-	ok(strlen(sent_text(facts, 0)) > 30000 && sent_text(facts, 1)[0] == '\0',
+	ok(strlen(sent_text(facts, 0)) > 30000 &&
+		sent_text(facts, 1)[0] == '\0',
 	    "the new agent is left to fetch shared rules");
 	json_decref(facts);
 	facts = fitted("", 200000);
@@ -281,11 +304,12 @@ test_own_way(void)
 	    "until our role gets in, the superuser does");
 	is_int(postgres_set_agent_login(&pg, true, errmsg), 0, "it gets in");
 	ok(strstr(get("state/pg_hba.conf"), user_line) == NULL &&
-	    strstr(get("state/pg_hba.conf"), "\"failoverd_agent\"  peer") !=
-	    NULL && strstr(get("state/pg_hba.conf"), "all all md5") != NULL,
+		strstr(get("state/pg_hba.conf"), "\"failoverd_agent\"  peer") !=
+		    NULL &&
+		strstr(get("state/pg_hba.conf"), "all all md5") != NULL,
 	    "then that line is the user's");
 	ok(postgres_connect(&pg, errmsg) == NULL &&
-	    strstr(errmsg, "PostgreSQL is not running") != NULL,
+		strstr(errmsg, "PostgreSQL is not running") != NULL,
 	    "a stopped server is called that");
 	is_int(postgres_write_hba(&pg, addresses, 1, false, errmsg), 0,
 	    "written again");
@@ -294,15 +318,18 @@ test_own_way(void)
 	ok(strstr(get("state/pg_hba.conf"), user_line) != NULL,
 	    "so the line is back");
 
-	put("data/pg_ident.conf", "# mine\nadm  \"o p\" postgres\r\n"
+	put("data/pg_ident.conf",
+	    "# mine\nadm  \"o p\" postgres\r\n"
 	    "adm /^(.*)@x$ \\\n \\1\nadm only\n\n");
 	is_int(postgres_write_ident(&pg, errmsg), 1, "maps");
 	is_int(postgres_write_ident(&pg, errmsg), 0, "are written once");
-	ok(strstr(get("state/pg_ident.conf"), "\nfailoverd_agent  \"") !=
-	    NULL, "ours");
-	ok(strstr(get("state/pg_ident.conf"), "\nadm \"o p\" "
-	    "postgres\nadm /^(.*)@x$ \\1\n# not a valid map: adm only\n") !=
-	    NULL, "and the user's, but for what would void them all");
+	ok(strstr(get("state/pg_ident.conf"), "\nfailoverd_agent  \"") != NULL,
+	    "ours");
+	ok(strstr(get("state/pg_ident.conf"),
+	       "\nadm \"o p\" "
+	       "postgres\nadm /^(.*)@x$ \\1\n# not a valid map: adm only\n") !=
+		NULL,
+	    "and the user's, but for what would void them all");
 }
 
 /* --- Sessions ------------------------------------------------------------- */
@@ -335,12 +362,12 @@ test_options(void)
 			postgres_session_options(major, SESSION_SUPERUSER,
 			    options);
 			ok((strstr(options, some[i].setting) != NULL) ==
-			    (major >= some[i].since), "%u: %s", major,
-			    some[i].setting);
+				(major >= some[i].since),
+			    "%u: %s", major, some[i].setting);
 			postgres_session_options(major, SESSION_REPLICATION,
 			    options);
 			ok((strstr(options, some[i].setting) != NULL) ==
-			    (major >= some[i].since && some[i].anybody),
+				(major >= some[i].since && some[i].anybody),
 			    "%u, replication: %s", major, some[i].setting);
 		}
 	ok(strlen(options) + 64 < sizeof(options), "with room left");
@@ -372,15 +399,30 @@ test_way(void)
 
 	ok(way_next(&way, "3D000: no such database", tried), "elsewhere");
 	is_text(way_database(&way), "template1", "which is all that is known");
-	ok(way_learn(&way, "sales\x1e""app"), "it is left");
+	ok(way_learn(&way,
+	       "sales\x1e"
+	       "app"),
+	    "it is left");
 	is_text(way_database(&way), "sales", "for one of the user's");
-	ok(!way_learn(&way, "sales\x1e""app"), "which will do");
+	ok(!way_learn(&way,
+	       "sales\x1e"
+	       "app"),
+	    "which will do");
 	way_leave(&way);
 	is_text(way_database(&way), "app", "unless somebody wants it");
-	ok(!way_learn(&way, "sales\x1e""app"), "then the next one will");
-	ok(way_learn(&way, "postgres\x1e""sales") && way_is_home(&way),
+	ok(!way_learn(&way,
+	       "sales\x1e"
+	       "app"),
+	    "then the next one will");
+	ok(way_learn(&way,
+	       "postgres\x1e"
+	       "sales") &&
+		way_is_home(&way),
 	    "until \"postgres\" is back");
-	ok(!way_learn(&way, "postgres\x1e""sales"), "where we stay");
+	ok(!way_learn(&way,
+	       "postgres\x1e"
+	       "sales"),
+	    "where we stay");
 
 	memset(tried, 0, sizeof(tried));
 	memset(&client, 0, sizeof(client));

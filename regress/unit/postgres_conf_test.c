@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "../../src/postgres/config/postgres_startable.h"
-#include "postgres/postgres_alone.h"
 #include "host/postgres_file.h"
+#include "postgres/postgres_alone.h"
 #include "postgres/postgres_overrides.h"
 #include "tap.h"
 
@@ -55,7 +55,8 @@ get(const char *name)
 	static char *text;
 
 	free(text);
-	return postgres_file_read(path_of(name), &text, errmsg) == 0 ? text :
+	return postgres_file_read(path_of(name), &text, errmsg) == 0 ?
+	    text :
 	    "no file";
 }
 
@@ -63,13 +64,13 @@ static void
 test_same(void)
 {
 	put("data/postgresql.auto.conf", before);
-	is_int(postgres_take_over(&pg, false, changes, sizeof(changes),
-	    errmsg), 0, "taken over");
+	is_int(postgres_take_over(&pg, false, changes, sizeof(changes), errmsg),
+	    0, "taken over");
 	ok(strstr(get("data/postgresql.auto.conf"), "port") == NULL &&
-	    strstr(get("data/postgresql.auto.conf"), "work_mem") != NULL,
+		strstr(get("data/postgresql.auto.conf"), "work_mem") != NULL,
 	    "what would defeat owned.conf is out");
-	is_int(postgres_take_over(&pg, false, changes, sizeof(changes),
-	    errmsg), 0, "and before every start again");
+	is_int(postgres_take_over(&pg, false, changes, sizeof(changes), errmsg),
+	    0, "and before every start again");
 	is_int(postgres_give_back(&pg, changes, sizeof(changes), errmsg), 0,
 	    "given back");
 	is_text(get("data/postgresql.auto.conf"), before,
@@ -86,7 +87,8 @@ test_changed(void)
 {
 	put("data/postgresql.auto.conf", before);
 	(void)postgres_take_over(&pg, false, changes, sizeof(changes), errmsg);
-	put("data/postgresql.auto.conf", "work_mem = '9MB'\n"
+	put("data/postgresql.auto.conf",
+	    "work_mem = '9MB'\n"
 	    "enable_seqscan = 'off'\n");
 	is_int(postgres_give_back(&pg, changes, sizeof(changes), errmsg), 0,
 	    "given back after ALTER SYSTEM");
@@ -145,20 +147,27 @@ test_overrides(void)
 	pg.major = 15;
 	snprintf(pg.port, sizeof(pg.port), "5433");
 	put("data/more.conf", "restart_after_crash = on\n");
-	put("data/postgresql.conf", "include 'more.conf'\nhot_standby = true\n"
-	    "wal_receiver_status_interval = 1000ms\nwal_keep_size = 1GB\n"
-	    "wal_sender_timeout = 1h\nrestore_command = 'cp a b'\n"
+	put("data/postgresql.conf",
+	    "include 'more.conf'\n"
+	    "hot_standby = true\n"
+	    "wal_receiver_status_interval = 1000ms\n"
+	    "wal_keep_size = 1GB\n"
+	    "wal_sender_timeout = 1h\n"
+	    "restore_command = 'cp a b'\n"
 	    "primary_conninfo = 'host=a password=hush'\n");
-	put("data/postgresql.auto.conf", "max_wal_senders = '3'\n"
+	put("data/postgresql.auto.conf",
+	    "max_wal_senders = '3'\n"
 	    "port = '5433'\nwal_receiver_timeout = '1h'\n");
 	postgres_predict_overrides(&pg, false, 1, &found);
 	for (i = 0; i < 2; i++) {
 		is_int(found.count, 3, "equal and larger values are not named");
-		ok(names(&found, "restart_after_crash is set to 'on' in your "
-		    "configuration, and failoverd overrides it with 'off'"),
+		ok(names(&found,
+		       "restart_after_crash is set to 'on' in your "
+		       "configuration, and failoverd overrides it with 'off'"),
 		    "a setting of an included file is named with both values");
-		ok(names(&found, "max_wal_senders is set to '3' by ALTER SYSTEM, "
-		    "and failoverd overrides it with '10'"),
+		ok(names(&found,
+		       "max_wal_senders is set to '3' by ALTER SYSTEM, and "
+		       "failoverd overrides it with '10'"),
 		    "so is one of ALTER SYSTEM");
 		ok(names(&found, "primary_conninfo") && !names(&found, "hush"),
 		    "a password is not shown");
@@ -168,16 +177,18 @@ test_overrides(void)
 		postgres_find_overrides(&pg, "cp a b", &found);
 	}
 	ok(strstr(get("data/postgresql.auto.conf"), "wal_receiver_timeout") !=
-	    NULL, "the user's timeout stays");
+		NULL,
+	    "the user's timeout stays");
 	ok(strstr(get("state/owned.conf"), "_timeout") == NULL &&
-	    strstr(get("state/owned.conf"), "retry_interval") == NULL,
+		strstr(get("state/owned.conf"), "retry_interval") == NULL,
 	    "a primary's subscribers and subscriptions keep their times");
 
 	put("state/postgresql.auto.conf.before-failoverd",
 	    "wal_sender_timeout = '2h'\n");
 	postgres_find_overrides(&pg, "cp a b", &found);
-	ok(names(&found, "wal_sender_timeout is set to '2h' by ALTER SYSTEM, "
-	    "and failoverd overrides it with '1h'"),
+	ok(names(&found,
+	       "wal_sender_timeout is set to '2h' by ALTER SYSTEM, and "
+	       "failoverd overrides it with '1h'"),
 	    "a timeout that an older agent has removed is named");
 	(void)postgres_give_back(&pg, changes, sizeof(changes), errmsg);
 	ok(strstr(get("data/postgresql.auto.conf"), "'2h'") != NULL,
@@ -194,13 +205,14 @@ static const char *
 added_for(const char *conf, unsigned senders)
 {
 	const struct postgres_control control = { .exists = true,
-	    .max_connections = 100, .max_wal_senders = senders };
+		.max_connections = 100,
+		.max_wal_senders = senders };
 
 	put("data/postgresql.conf", conf);
 	put("data/postgresql.auto.conf", "");
 	changes[0] = '\0';
 	if (postgres_make_startable(&pg, &control, changes, sizeof(changes),
-	    errmsg) != 0)
+		errmsg) != 0)
 		return errmsg;
 	return get("data/postgresql.auto.conf");
 }
@@ -218,7 +230,8 @@ test_startable(void)
 	put("data/pg_replslot/barman", "");
 	put("data/pg_replslot/failoverd_n2.tmp", "");
 	is_text(added_for("wal_level = minimal\nmax_wal_senders = 0\n"
-	    "max_replication_slots = 0\n", 12),
+			  "max_replication_slots = 0\n",
+		    12),
 	    "max_replication_slots = '1'\nwal_level = 'replica'\n",
 	    "a slot that stays needs room and a wal_level");
 	(void)unlink(path_of("data/pg_replslot/barman"));
@@ -234,14 +247,20 @@ test_startable(void)
 	put("data/standby.signal", "");
 	is_text(added_for("", 10), "", "a standby with enough is left alone");
 	is_text(added_for("wal_level = minimal\nmax_wal_senders = 0\n"
-	    "recovery_target_name = x\n", 12), "max_wal_senders = '12'\n"
+			  "recovery_target_name = x\n",
+		    12),
+	    "max_wal_senders = '12'\n"
 	    "recovery_target_name = ''\nwal_level = 'replica'\n",
 	    "a standby gets its primary's limits, and no recovery target");
 	ok(strstr(changes, "added max_wal_senders = '12' in place of '0'") !=
-	    NULL, "each change is reported with both values");
+		NULL,
+	    "each change is reported with both values");
 
-	put("state/ran.before-failoverd", "arg postgres\n"
-	    "arg --max-wal-senders=10\narg -N\narg 200\n");
+	put("state/ran.before-failoverd",
+	    "arg postgres\n"
+	    "arg --max-wal-senders=10\n"
+	    "arg -N\n"
+	    "arg 200\n");
 	is_text(added_for("max_connections = 20\nport = 5433\n", 12), "",
 	    "the files of a server with its own command line are left alone");
 	postgres_start_command(&pg, command, sizeof(command));

@@ -43,14 +43,17 @@ main(void)
 		return 1;
 	put("users.conf", "hba_file = '/users'\n");
 	put("n2.conf", "hba_file = '/of/n2'\n");
-	put("postgresql.conf", "include 'users.conf'\n"
+	put("postgresql.conf",
+	    "include 'users.conf'\n"
 	    "include 'n2.conf'\t" POSTGRES_INCLUDE_MARK "\n");
 	ok(postgres_find_setting(at("postgresql.conf"), "hba_file",
-	    at("n1.conf"), value, sizeof(value)), "the user has set it");
-	is_text(value, "/users", "what the other node's failoverd wrote is no "
-	    "word of the user's");
-	ok(postgres_find_setting(at("postgresql.conf"), "hba_file", NULL,
-	    value, sizeof(value)), "what PostgreSQL would read");
+	       at("n1.conf"), value, sizeof(value)),
+	    "the user has set it");
+	is_text(value, "/users",
+	    "what the other node's failoverd wrote is no word of the user's");
+	ok(postgres_find_setting(at("postgresql.conf"), "hba_file", NULL, value,
+	       sizeof(value)),
+	    "what PostgreSQL would read");
 	is_text(value, "/of/n2", "is the last line");
 	unlink(at("users.conf"));
 	unlink(at("n2.conf"));

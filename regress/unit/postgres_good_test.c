@@ -10,15 +10,16 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "postgres/postgres.h"
 #include "host/postgres_file.h"
+#include "postgres/postgres.h"
 #include "tap.h"
 
 static struct postgres pg, started;
 static char scratch[] = "/tmp/good_test.XXXXXX";
 static char words[TEXT_MAX_LEN + 1], errmsg[ERRMSG_MAX];
 
-static const char program[] = "#!/bin/sh\n"
+static const char program[] =
+    "#!/bin/sh\n"
     "# -D DATA -c config_file=FILE -C data_directory\n"
     "file=${4#config_file=}\n"
     "for f in \"$file\" $(sed -n \"s/^include '\\(.*\\)'.*/\\1/p\" \"$file\") "
@@ -78,8 +79,7 @@ make(void)
 	snprintf(pg.state_dir, sizeof(pg.state_dir), "%s", at("state"));
 	snprintf(pg.bin_dir, sizeof(pg.bin_dir), "%s", scratch);
 	snprintf(pg.log_file, sizeof(pg.log_file), "%s", at("log"));
-	snprintf(pg.config_file, sizeof(pg.config_file), "%s",
-	    at("user.conf"));
+	snprintf(pg.config_file, sizeof(pg.config_file), "%s", at("user.conf"));
 	snprintf(pg.owned_file, sizeof(pg.owned_file), "%s",
 	    at("state/owned.conf"));
 	put("postgres", program);
@@ -94,7 +94,8 @@ static const char *
 pick(void)
 {
 	is_int(postgres_pick_conf(&pg, 0, &started, words, sizeof(words),
-	    errmsg), 0, "a choice");
+		   errmsg),
+	    0, "a choice");
 	return started.config_file;
 }
 
@@ -102,21 +103,22 @@ static void
 keep(int64_t asked_us)
 {
 	is_int(postgres_keep_conf(&pg, "work_mem = '8MB'\n", true, asked_us,
-	    errmsg), 0, "what it runs with is kept");
+		   errmsg),
+	    0, "what it runs with is kept");
 }
 
 static void
 test_broken(void)
 {
 	put("user.conf", "WRONG\n");
-	is_text(pick(), pg.config_file, "nothing was kept: PostgreSQL says "
-	    "what is wrong");
+	is_text(pick(), pg.config_file,
+	    "nothing was kept: PostgreSQL says what is wrong");
 	is_int(postgres_fall_back_conf(&pg, pg.config_file, errmsg), -1,
 	    "... and no start would help one that runs");
 	put("user.conf", "work_mem = '8MB'\ninclude 'more.conf'\n");
 	keep((time(NULL) - 60) * INT64_C(1000000));
-	ok(access(at("state/kept.conf"), F_OK) != 0, "not while the files "
-	    "have changed since it was asked");
+	ok(access(at("state/kept.conf"), F_OK) != 0,
+	    "not while the files have changed since it was asked");
 	keep((time(NULL) + 60) * INT64_C(1000000));
 	ok(has("state/kept.conf", "work_mem = '8MB'"), "then it is");
 	is_text(pick(), pg.config_file, "right files are in force");
@@ -126,13 +128,13 @@ test_broken(void)
 	put("user.conf", "WRONG\n");
 	is_text(pick(), at("state/started.conf"), "wrong ones are not");
 	ok(has("state/started.conf", "kept.conf'") &&
-	    has("state/started.conf", "owned.conf'"), "what was kept is, and "
-	    "ours behind it");
+		has("state/started.conf", "owned.conf'"),
+	    "what was kept is, and ours behind it");
 	ok(strstr(words, "syntax error in file") == words, "why: %s", words);
 	is_int(postgres_fall_back_conf(&pg, pg.config_file, errmsg), 1,
 	    "one that runs with them has to be started again for that");
-	is_int(postgres_fall_back_conf(&pg, at("state/started.conf"), errmsg), 0,
-	    "... but for one that was before");
+	is_int(postgres_fall_back_conf(&pg, at("state/started.conf"), errmsg),
+	    0, "... but for one that was before");
 	is_int(postgres_return_conf(&pg, words, sizeof(words), errmsg), 1,
 	    "they are not right yet");
 	ok(strstr(words, "user.conf") != NULL, "which: %s", words);
@@ -140,7 +142,8 @@ test_broken(void)
 	is_int(postgres_return_conf(&pg, words, sizeof(words), errmsg), 0,
 	    "they are right again");
 	ok(has("state/started.conf", "user.conf'") &&
-	    !has("state/started.conf", "kept.conf'"), "... and followed");
+		!has("state/started.conf", "kept.conf'"),
+	    "... and followed");
 	is_text(pick(), pg.config_file, "... and in force at the next start");
 }
 
@@ -150,8 +153,8 @@ test_system(void)
 	put("data/postgresql.auto.conf", "WRONG\n");
 	is_text(pick(), pg.config_file, "ALTER SYSTEM alone was wrong");
 	ok(has("data/postgresql.auto.conf", "b = 1") &&
-	    has("data/postgresql.auto.conf.refused", "WRONG"), "the one of "
-	    "before is there, the other beside it");
+		has("data/postgresql.auto.conf.refused", "WRONG"),
+	    "the one of before is there, the other beside it");
 }
 
 static void
@@ -164,8 +167,9 @@ test_gone(void)
 	ok(has("user.conf", "work_mem = '8MB'"), "... is made again");
 	unlink(at("user.conf"));
 	ok(symlink("nowhere", at("user.conf")) == 0 &&
-	    postgres_restore_conf(&pg, errmsg) == 0 &&
-	    has("user.conf", "work_mem = '8MB'"), "so is a link to nowhere");
+		postgres_restore_conf(&pg, errmsg) == 0 &&
+		has("user.conf", "work_mem = '8MB'"),
+	    "so is a link to nowhere");
 }
 
 /* PostgreSQL accepts the files, but exits before it reads the data. */

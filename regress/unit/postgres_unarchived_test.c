@@ -31,8 +31,9 @@ path_of(const char *directory, struct wal_range file, const char *suffix)
 static void
 put(const char *path, const void *bytes, size_t len)
 {
-	const struct file_writing how = { .bytes = bytes, .len = len,
-	    .mode = 0600, .sync = FILE_SYNC_NONE };
+	const struct file_writing how = {
+		.bytes = bytes, .len = len, .mode = 0600, .sync = FILE_SYNC_NONE
+	};
 
 	if (file_write(path, &how, errmsg) != 0)
 		abort();
@@ -80,13 +81,15 @@ test_whole(void)
 	const size_t inside = 2 * SEGMENT + 1500;
 
 	ok(is_whole(1) == 1 && is_whole(2) == 1 && is_whole(3) == 1 &&
-	    is_whole(4) == 1, "finished segments");
+		is_whole(4) == 1,
+	    "finished segments");
 	is_int(is_whole(5), 0, "one that is being written");
 	is_int(is_whole(6), 0, "one that is not there");
 	put_segment(segment(1, 6), 1);
 	is_int(is_whole(6), 0, "an old one under a new name");
 	is_int(postgres_segment_is_complete(wal_dir, segment(1, 1), SYSTEM + 1,
-	    errmsg), 0, "one of another system");
+		   errmsg),
+	    0, "one of another system");
 	wal[inside] ^= 1U;
 	put_segment(segment(1, 2), 2);
 	is_int(is_whole(2), 0, "one with a wrong bit");
@@ -138,8 +141,9 @@ test_overwritten_record(void)
 static struct unarchived_search
 search(const struct archive_gaps *wanted, struct wal_range after)
 {
-	struct unarchived_search found = { .system_identifier = SYSTEM,
-	    .wanted = *wanted, .after = after };
+	struct unarchived_search found = {
+		.system_identifier = SYSTEM, .wanted = *wanted, .after = after
+	};
 
 	if (postgres_find_unarchived(&pg, &found, errmsg) != 0)
 		abort();
@@ -156,14 +160,16 @@ static void
 test_aside(void)
 {
 	const struct wal_range none = { 0 };
-	struct unarchived_keep keep = { SYSTEM, { SEGMENT, 1,
-	    { { .wal = { 1, { 2ULL * SEGMENT }, { 7ULL * SEGMENT } } } } }, 0,
-	    "" };
+	struct unarchived_keep keep = { SYSTEM,
+		{ SEGMENT, 1,
+		    { { .wal = { 1, { 2ULL * SEGMENT },
+			    { 7ULL * SEGMENT } } } } },
+		0, "" };
 	struct unarchived_search found = search(&keep.lacking, none);
 	uint32_t i;
 
 	ok(is_file(found.first, 1, 2) && is_file(found.next, 1, 2) &&
-	    !found.next_is_aside && found.needed.value == 2ULL * SEGMENT,
+		!found.next_is_aside && found.needed.value == 2ULL * SEGMENT,
 	    "the first that is wanted");
 	found = search(&keep.lacking, segment(1, 2));
 	ok(is_file(found.first, 1, 2) && is_file(found.next, 1, 3), "the next");
@@ -175,14 +181,15 @@ test_aside(void)
 		unlink(path_of("pg_wal", segment(1, i), ""));
 	found = search(&keep.lacking, segment(1, 3));
 	ok(is_file(found.next, 1, 4) && found.next_is_aside &&
-	    !lsn_is_known(found.needed), "and found there");
+		!lsn_is_known(found.needed),
+	    "and found there");
 	keep.lacking.list[0].wal.from.value = 3ULL * SEGMENT;
 	ok(postgres_tidy_unarchived(&pg, &keep.lacking, false) &&
-	    access(path_of("unarchived", segment(1, 2), ""), F_OK) != 0,
+		access(path_of("unarchived", segment(1, 2), ""), F_OK) != 0,
 	    "until they are archived");
 	postgres_tidy_unarchived(&pg, &keep.lacking, true);
 	ok(access(path_of("unarchived", segment(1, 3), ""), F_OK) == 0 &&
-	    access(path_of("unarchived", segment(1, 4), ""), F_OK) != 0,
+		access(path_of("unarchived", segment(1, 4), ""), F_OK) != 0,
 	    "the newest goes when the agent needs the room");
 }
 
@@ -192,15 +199,15 @@ test_another_timeline(void)
 	static const char history[] =
 	    "1\t0/1010\tno recovery target specified\n";
 	const struct wal_range none = { 0 };
-	struct archive_gaps wanted = { SEGMENT, 2, {
-	    { wal_history(2), { 0x1010 }, true },
-	    { segment(2, 1), { 0x1010 }, true } } };
+	struct archive_gaps wanted = { SEGMENT, 2,
+		{ { wal_history(2), { 0x1010 }, true },
+		    { segment(2, 1), { 0x1010 }, true } } };
 
 	put_segment(segment(2, 1), 1);
 	is_int(search(&wanted, none).first.timeline, 0, "no history: no trust");
 	put(path_of("pg_wal", wal_history(2), ""), history, strlen(history));
 	ok(wal_is_history(search(&wanted, none).first) &&
-	    is_file(search(&wanted, wal_history(2)).next, 2, 1),
+		is_file(search(&wanted, wal_history(2)).next, 2, 1),
 	    "the history comes first");
 	wanted.list[0].begin.value = wanted.list[1].begin.value = 0x1018;
 	is_int(search(&wanted, none).first.timeline, 0,

@@ -14,7 +14,7 @@
 
 static char top[] = "/tmp/wal-tail.XXXXXX", errmsg[ERRMSG_MAX];
 static struct postgres pg;
-static uint64_t fork_lsn = UINT64_MAX;	/* where timeline 2 begins */
+static uint64_t fork_lsn = UINT64_MAX; /* where timeline 2 begins */
 
 static const char *
 path_of(uint32_t timeline, uint32_t number)
@@ -31,10 +31,12 @@ path_of(uint32_t timeline, uint32_t number)
 static void
 put_segment(uint32_t timeline, uint32_t number, uint32_t content)
 {
-	const int fd = open(path_of(timeline, number), O_WRONLY | O_CREAT, 0600);
+	const int fd = open(path_of(timeline, number), O_WRONLY | O_CREAT,
+	    0600);
 
-	if (fd == -1 || write(fd, wal + (size_t)content * SEGMENT, SEGMENT) !=
-	    SEGMENT || close(fd) != 0)
+	if (fd == -1 ||
+	    write(fd, wal + (size_t)content * SEGMENT, SEGMENT) != SEGMENT ||
+	    close(fd) != 0)
 		abort();
 }
 
@@ -60,8 +62,8 @@ tail_of(uint32_t timeline, uint64_t from)
 {
 	struct wal_tail tail;
 
-	if (postgres_find_wal_tail(&pg, SYSTEM, timeline, (lsn_t){ from }, &tail,
-	    errmsg) != 0)
+	if (postgres_find_wal_tail(&pg, SYSTEM, timeline, (lsn_t){ from },
+		&tail, errmsg) != 0)
 		abort();
 	return tail;
 }
@@ -69,11 +71,12 @@ tail_of(uint32_t timeline, uint64_t from)
 static struct wal_tail
 record_at(uint64_t limit)
 {
-	const struct wal_chain chain = { 2, { { 2, { fork_lsn } }, { 1, { 0 } } } };
+	const struct wal_chain chain = { 2,
+		{ { 2, { fork_lsn } }, { 1, { 0 } } } };
 	struct wal_tail tail;
 
 	if (postgres_find_wal_record(&pg, SYSTEM, &chain, (lsn_t){ limit },
-	    &tail, errmsg) != 0)
+		&tail, errmsg) != 0)
 		abort();
 	return tail;
 }
@@ -91,8 +94,10 @@ test_every_end(void)
 		begin_wal();
 		for (count = 0; wal_end < (SEGMENTS - 3) * SEGMENT; count++) {
 			chance = chance * 1103515245U + 12345U;
-			add_record((chance >> 8U) % 23 == 0 ? 24 : 25 +
-			    (chance >> 16U) % (count % 9 == 8 ? 6000 : 300));
+			add_record((chance >> 8U) % 23 == 0 ? 24 :
+							      25 +
+				    (chance >> 16U) %
+					(count % 9 == 8 ? 6000 : 300));
 			put_all();
 			ends[count] = wal_end;
 			crcs[count] = tail_of(0, 0).crc;
@@ -104,7 +109,8 @@ test_every_end(void)
 			    record_at(ends[i]).crc != crcs[i] ||
 			    record_at(ends[i] - 8).end.value >= ends[i];
 	}
-	is_int(wrong, 0, "every record is found: as the last one, and by its end");
+	is_int(wrong, 0,
+	    "every record is found: as the last one, and by its end");
 }
 
 static void
@@ -128,13 +134,15 @@ test_odd_files(void)
 	ok(tail_of(0, 0).timeline == 2 && tail_of(1, 0).end.value == last,
 	    "the newest timeline is taken, unless one is named");
 	fork_lsn = SEGMENT + 2000;
-	ok(record_at(first).end.value == first && record_at(first).timeline == 2,
+	ok(record_at(first).end.value == first &&
+		record_at(first).timeline == 2,
 	    "the segment of a fork is read from the later timeline");
 	fork_lsn = UINT64_MAX;
 	unlink(path_of(2, 1));
 	unlink(path_of(1, 2));
 	ok(tail_of(1, first).end.value <= (uint64_t)2 * SEGMENT &&
-	    tail_of(1, first).end.value > first, "recovery would stop at a gap");
+		tail_of(1, first).end.value > first,
+	    "recovery would stop at a gap");
 	is_int(record_at(2 * SEGMENT + 512).end.value, 0,
 	    "nothing is found in a segment that is gone");
 }

@@ -42,12 +42,14 @@ test_silence(void)
 	cluster_start(3);
 	fall_silent(1, 800);
 	w.view.detect_ms = 800;
-	is_int(health(), PRIMARY_HEALTHY, "sooner not by the coordinator alone");
+	is_int(health(), PRIMARY_HEALTHY,
+	    "sooner not by the coordinator alone");
 	report_of(2)->primary_silence_ms = 800;
 	report_of(3)->primary_silence_ms = 800;
 	fall_silent(1, 0);
 	ok(liveness_of(&w.state, &w.view, 1, w.now) == LIVENESS_LATE &&
-	    health() == PRIMARY_NOT_REPORTING, "but when a majority misses it");
+		health() == PRIMARY_NOT_REPORTING,
+	    "but when a majority misses it");
 
 	cluster_start(3);
 	view_reset(&w.view, w.now);

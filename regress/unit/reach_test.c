@@ -76,8 +76,8 @@ test_looks(void)
 
 	looks(4, PORT_ANSWERS, PORT_ANSWERS, true);
 	looks(9, PORT_REFUSED, PORT_ANSWERS, false);
-	is_int(told(2), REACH_ANSWERS, "no silence counts while a primary is "
-	    "missing");
+	is_int(told(2), REACH_ANSWERS,
+	    "no silence counts while a primary is missing");
 	looks(6, PORT_NOT_TRIED, PORT_ANSWERS, true);
 	is_int(told(2), REACH_ANSWERS, "nor what this host could not ask");
 	looks(6, PORT_REFUSED, PORT_ANSWERS, true);
@@ -88,7 +88,7 @@ test_looks(void)
 	is_int(told(2), REACH_UNKNOWN, "but not for ever");
 	looks(2, PORT_ANSWERS, PORT_ANSWERS, true);
 	remove_member(3);
-	w.state.member_count = 2;	/* as if n3 had already left */
+	w.state.member_count = 2; /* as if n3 had already left */
 	looks(2, PORT_ANSWERS, PORT_ANSWERS, true);
 	is_int(told(3), REACH_UNKNOWN, "who is no member is forgotten");
 }
@@ -207,10 +207,14 @@ test_ranks(void)
 	is_int(wanted(), CMD_PROMOTE, "two that have all");
 	is_int(w.decision.command.u.promote.primary_id, 3,
 	    "the one that clients can reach");
-	ok(strstr(w.trace.text, "above the next by rule 2: clients can reach "
-	    "it, as far as is known\n") != NULL, "  by rule 2");
-	ok(strstr(w.trace.text, "  its PostgreSQL at 10.0.0.1:5432 is "
-	    "unreachable from n1, n3\n") != NULL, "  with the reason");
+	ok(strstr(w.trace.text,
+	       "above the next by rule 2: clients can reach it, as far as is "
+	       "known\n") != NULL,
+	    "  by rule 2");
+	ok(strstr(w.trace.text,
+	       "  its PostgreSQL at 10.0.0.1:5432 is unreachable from n1, "
+	       "n3\n") != NULL,
+	    "  with the reason");
 
 	cluster_start(3);
 	sees(1, 2, REACH_BLIND);
@@ -248,8 +252,10 @@ test_fetched(void)
 	is_int(wanted(), CMD_FETCH, "it has more, and sends it");
 	is_int(w.decision.command.u.fetch.target_id, 3, "to n3");
 	is_int(w.decision.command.u.fetch.source_id, 2, "from n2");
-	ok(strstr(w.trace.text, "n2 has more WAL but clients cannot reach it "
-	    "-> n3 fetches the rest from it first\n") != NULL, "why");
+	ok(strstr(w.trace.text,
+	       "n2 has more WAL but clients cannot reach it -> n3 fetches the "
+	       "rest from it first\n") != NULL,
+	    "why");
 	apply(&w.decision.command);
 	/* n3 has withdrawn its position while it fetches WAL. */
 	report_of(3)->has_position = false;
@@ -296,8 +302,10 @@ test_not_fetched(void)
 	ok(w.state.covers[0].count == 1, "where n3 alone acknowledged");
 	is_int(wanted(), CMD_PROMOTE, "  what n2 has more was not");
 	is_int(w.decision.command.u.promote.primary_id, 3, "  so it is n3");
-	ok(strstr(w.trace.text, "n2 has more WAL, but clients cannot reach it, "
-	    "and the rule is met without it\n") != NULL, "  why");
+	ok(strstr(w.trace.text,
+	       "n2 has more WAL, but clients cannot reach it, and the rule is "
+	       "met without it\n") != NULL,
+	    "  why");
 }
 
 static void
@@ -316,7 +324,7 @@ test_calm_times(void)
 	is_int(decide_successor(&w.input), 3, "that clients can reach");
 	is_int(wanted(), CMD_SYNC_BEGIN, "and the others hold all without it");
 	ok(w.decision.command.u.sync_begin.list.count == 1 &&
-	    w.decision.command.u.sync_begin.list.names[0].member_id == 3,
+		w.decision.command.u.sync_begin.list.names[0].member_id == 3,
 	    "  n3 alone acknowledges");
 	hide(3);
 	sees(2, 3, REACH_NOT);
@@ -371,26 +379,28 @@ test_primary(void)
 	primary_is_seen(REACH_NOT, REACH_ANSWERS);
 	is_int(wanted(), CMD_NONE, "one does not reach it");
 	primary_is_seen(REACH_NOT, REACH_UNKNOWN);
-	is_int(wanted(), CMD_NONE, "one does not, and the other has not "
-	    "looked");
+	is_int(wanted(), CMD_NONE,
+	    "one does not, and the other has not looked");
 	primary_is_seen(REACH_UNKNOWN, REACH_NOT);
-	is_int(wanted(), CMD_NONE, "nor if it is the other way round, where "
-	    "the successor would be reached");
+	is_int(wanted(), CMD_NONE,
+	    "nor if it is the other way round, where the successor would be "
+	    "reached");
 	primary_is_seen(REACH_BLIND, REACH_BLIND);
 	is_int(wanted(), CMD_NONE, "both reach nobody");
 	primary_is_seen(REACH_NOT, REACH_NOT);
 	is_int(wanted(), CMD_JOB_START, "nobody reaches it but one another");
 	is_int(w.decision.command.u.job.kind, JOB_SWITCHOVER, "a switchover");
-	ok(strstr(w.trace.text, "clients cannot reach primary n1: its "
-	    "PostgreSQL at ") != NULL &&
-	    strstr(w.trace.text, " is unreachable from n2, n3\n")
-	    != NULL, "  and why");
+	ok(strstr(w.trace.text,
+	       "clients cannot reach primary n1: its PostgreSQL at ") != NULL &&
+		strstr(w.trace.text, " is unreachable from n2, n3\n") != NULL,
+	    "  and why");
 
 	sees(2, 3, REACH_NOT);
 	sees(3, 2, REACH_NOT);
 	is_int(wanted(), CMD_NONE, "nobody reaches anybody");
-	ok(strstr(w.trace.text, "-> no action: no reachable standby can take "
-	    "over\n") != NULL, "  and that is said");
+	ok(strstr(w.trace.text,
+	       "-> no action: no reachable standby can take over\n") != NULL,
+	    "  and that is said");
 
 	primary_is_seen(REACH_NOT, REACH_NOT);
 	pause_until(w.input.time_us + 1000000);
@@ -416,11 +426,11 @@ test_primary_cut(void)
 	is_int(wanted(), CMD_SEAL, "it is: nobody can be handed its last WAL");
 	primary_is_seen(REACH_NOT, REACH_ANSWERS);
 	streams_stop(4000);
-	is_int(wanted(), CMD_SEAL, "one finds it shut, and the other has lost "
-	    "its stream");
+	is_int(wanted(), CMD_SEAL,
+	    "one finds it shut, and the other has lost its stream");
 	ok(strstr(w.trace.text, "its PostgreSQL at ") != NULL &&
-	    strstr(w.trace.text, " is unreachable from n2\n")
-	    != NULL, "  and why");
+		strstr(w.trace.text, " is unreachable from n2\n") != NULL,
+	    "  and why");
 	primary_is_seen(REACH_ANSWERS, REACH_ANSWERS);
 	streams_stop(11000);
 	is_int(wanted(), CMD_SYNC_BEGIN, "it is not: commits go on alone");
@@ -432,8 +442,8 @@ test_primary_cut(void)
 	primary_is_seen(REACH_ANSWERS, REACH_ANSWERS);
 	report_of(2)->primary_port = PORT_ANSWERS;
 	streams_stop(4000);
-	is_int(wanted(), CMD_SYNC_BEGIN, "and at once where one gets an "
-	    "answer");
+	is_int(wanted(), CMD_SYNC_BEGIN,
+	    "and at once where one gets an answer");
 }
 
 int

@@ -28,8 +28,10 @@ due(uint64_t version, int64_t after_ms)
 static enum refusal_verdict
 judge(bool refused, uint64_t waiter, bool enough, int64_t after_ms)
 {
-	struct refusal_answer answer = { .refused = refused, .shown = shown,
-		.waiter = waiter, .enough = enough };
+	struct refusal_answer answer = { .refused = refused,
+		.shown = shown,
+		.waiter = waiter,
+		.enough = enough };
 
 	now = monotime_add_ms(now, after_ms);
 	return refusal_judge(&refusal, &answer, now);

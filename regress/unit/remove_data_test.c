@@ -47,13 +47,15 @@ main(void)
 	/* Only root can create a directory that belongs to another user. */
 	if (geteuid() == 0) {
 		mkdir(at("data/backup"), 0755);
-		ok(chown(at("data/backup"), 65534, 65534) == 0, "with "
-		    "somebody else's directory in it");
+		ok(chown(at("data/backup"), 65534, 65534) == 0,
+		    "with somebody else's directory in it");
 		is_int(postgres_remove_data(&pg, errmsg), -1, "is refused");
-		ok(strstr(errmsg, "/data/backup\" does not belong to "
-		    "PostgreSQL") != NULL, "... by name: %s", errmsg);
+		ok(strstr(errmsg,
+		       "/data/backup\" does not belong to PostgreSQL") != NULL,
+		    "... by name: %s", errmsg);
 		ok(access(at("data/PG_VERSION"), F_OK) == 0 &&
-		    access(at("data/base"), F_OK) == 0, "nothing is removed");
+			access(at("data/base"), F_OK) == 0,
+		    "nothing is removed");
 		rmdir(at("data/backup"));
 	}
 	is_int(postgres_remove_data(&pg, errmsg), 0, "of this cluster alone");

@@ -7,11 +7,11 @@
 #include <string.h>
 
 #include "core/command.h"
-#include "postgres/postgres_tls.h"
 #include "core/raft.h"
 #include "core/state.h"
-#include "tap.h"
+#include "postgres/postgres_tls.h"
 #include "postgres/tls_in_use.h"
+#include "tap.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -19,7 +19,7 @@ const char *mutant;
 
 struct example {
 	const char *text, *mode, *rootcert;
-	const char *lost;	/* part of the only warning, or NULL */
+	const char *lost; /* part of the only warning, or NULL */
 };
 
 static const struct example rules[] = {
@@ -72,8 +72,10 @@ static const struct example conninfos[] = {
 	{ "sslmode='require", "prefer", "", "cannot be parsed" },
 };
 
-static struct postgres pg = { .data_dir = "/data", .state_dir = "/state",
-	.bin_dir = "/bin", .major = 15 };
+static struct postgres pg = { .data_dir = "/data",
+	.state_dir = "/state",
+	.bin_dir = "/bin",
+	.major = 15 };
 static char errmsg[ERRMSG_MAX];
 
 static void
@@ -124,9 +126,10 @@ test_host_names(void)
 	ok(names("x", "DNS:*.db.example", "N1.db.example"), "a wildcard");
 	ok(names("x", "IP:fd00::1", "fd00:0::1"), "an address");
 	ok(names("n1", "IP:10.0.0.1", "n1") &&
-	    names("10.0.0.1", "DNS:n1", "10.0.0.1"), "the common name");
+		names("10.0.0.1", "DNS:n1", "10.0.0.1"),
+	    "the common name");
 	ok(!names("n1", "DNS:n2", "n1") &&
-	    !names("10.0.0.1", "IP:10.0.0.2", "10.0.0.1"),
+		!names("10.0.0.1", "IP:10.0.0.2", "10.0.0.1"),
 	    "  unless there is an alternative name of the same kind");
 }
 
@@ -145,8 +148,11 @@ has_argument(const struct postgres_child *child, const char *part)
 static void
 test_connections(void)
 {
-	static const struct postgres_copy copy = { .host = "n1", .port = "5432",
-		.address = "127.0.0.1", .places = "", .slot = "" };
+	static const struct postgres_copy copy = { .host = "n1",
+		.port = "5432",
+		.address = "127.0.0.1",
+		.places = "",
+		.slot = "" };
 	static struct postgres_child child;
 
 	pg.tls = (struct replication_tls){ SSLMODE_VERIFY_FULL, "it's" };
@@ -202,7 +208,7 @@ test_state(void)
 	state_init(&state);
 	apply(&state, &first);
 	ok(state.settings.tls.mode == SSLMODE_VERIFY_FULL &&
-	    strcmp(state.settings.tls.rootcert, "it's") == 0,
+		strcmp(state.settings.tls.rootcert, "it's") == 0,
 	    "a cluster can require TLS from its first entry on");
 }
 

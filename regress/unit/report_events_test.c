@@ -5,11 +5,13 @@
 
 #include "tap.h"
 
-#define NOW_US	1700000000000000
+#define NOW_US 1700000000000000
 
-#define KILLED	"n2: a PostgreSQL without a guard, started outside failoverd " \
+#define KILLED                                                                 \
+	"n2: a PostgreSQL without a guard, started outside failoverd "         \
 	"or left over, was killed"
-#define TAKEN	"n2: what was set by ALTER SYSTEM, where failoverd's own " \
+#define TAKEN                                                                  \
+	"n2: what was set by ALTER SYSTEM, where failoverd's own "             \
 	"settings stand, was taken back"
 
 static struct state state;
@@ -42,8 +44,10 @@ static void
 expect(const char *want, const char *name)
 {
 	hear();
-	is_text(news.count == 0 ? "" : news.count == 1 ? news.texts[0] :
-	    "several", want, name);
+	is_text(news.count == 0 ? "" :
+		news.count == 1 ? news.texts[0] :
+				  "several",
+	    want, name);
 }
 
 static void
@@ -149,12 +153,16 @@ test_divergence_and_hba(void)
 	snprintf(report.hba_error, sizeof(report.hba_error), "line 3");
 	expect("", "without a report before, nothing has changed");
 	report.divergences++;
-	expect("n2: 3 transactions, 4096 bytes of WAL were never on the new "
-	    "primary and are rewound", "a rewind");
+	expect(
+	    "n2: 3 transactions, 4096 bytes of WAL were never on the new "
+	    "primary and are rewound",
+	    "a rewind");
 	report.divergences++;
 	report.divergent_commits = UINT64_MAX;
-	expect("n2: 4096 bytes of WAL were never on the new primary and are "
-	    "rewound", "one whose commits were not counted");
+	expect(
+	    "n2: 4096 bytes of WAL were never on the new primary and are "
+	    "rewound",
+	    "one whose commits were not counted");
 	report.divergences = 0;
 	expect("", "a new agent counts from 0");
 	snprintf(report.hba_error, sizeof(report.hba_error), "line 4");
@@ -163,8 +171,8 @@ test_divergence_and_hba(void)
 	expect("n2: pg_hba.conf is valid again and in effect", "none");
 	memset(report.hba_error, 'x', TEXT_MAX_LEN);
 	hear();
-	is_int(
-	    strlen(news.texts[0]), strlen("n2: ") + 200, "a long one is cut");
+	is_int(strlen(news.texts[0]), strlen("n2: ") + 200,
+	    "a long one is cut");
 }
 
 static void
@@ -182,8 +190,9 @@ test_disks(void)
 	expect("", "better, but not well");
 	wal->level = SPACE_ENOUGH;
 	hear();
-	ok(news.count == 1 && strstr(news.texts[0], "WAL has recovered") !=
-	    NULL, "well again");
+	ok(news.count == 1 &&
+		strstr(news.texts[0], "WAL has recovered") != NULL,
+	    "well again");
 	data->total_bytes = wal->total_bytes = 1000;
 	data->level = wal->level = SPACE_STUCK;
 	expect("n2: the disk for its data directory does not respond",
@@ -204,7 +213,8 @@ test_all_at_once(void)
 		report.space[i].level = SPACE_STUCK;
 	hear();
 	ok(news.count > 0 && report_events_row(news.count - 1) != NULL &&
-	    report_events_row(news.count) == NULL, "every row may hold at once");
+		report_events_row(news.count) == NULL,
+	    "every row may hold at once");
 	is_text(news.texts[0], KILLED, "in the order of the table");
 }
 
@@ -215,8 +225,9 @@ main(void)
 	test_taken_back();
 	test_without_coordinator(0, KILLED);
 	test_without_coordinator(1, TAKEN);
-	test_without_coordinator(2, "n2: 2 transactions, 320 bytes of WAL were "
-	    "never on the new primary and are rewound");
+	test_without_coordinator(2,
+	    "n2: 2 transactions, 320 bytes of WAL were never on the new "
+	    "primary and are rewound");
 	test_divergence_and_hba();
 	test_disks();
 	test_all_at_once();

@@ -33,20 +33,25 @@ main(void)
 	ok(put("PG_VERSION", "15\n") && !found_repository_owns_data(&node),
 	    "not without the record of a restore");
 	ok(write_record(&node, json_null(), NULL, errmsg) == 0 &&
-	    found_repository_owns_data(&node), "files that were being restored");
+		found_repository_owns_data(&node),
+	    "files that were being restored");
 	other = node;
 	memcpy(other.data_dir, node.state_dir, sizeof(other.data_dir));
 	ok(!found_repository_owns_data(&other), "not another directory");
-	snprintf(options, sizeof(options), "postgres \"--config-file=%s/scratch/7/"
-	    "postgresql.conf\"\n", node.state_dir);
+	snprintf(options, sizeof(options),
+	    "postgres \"--config-file=%s/scratch/7/"
+	    "postgresql.conf\"\n",
+	    node.state_dir);
 	ok(put("postmaster.opts", options) && found_repository_owns_data(&node),
 	    "a database that only the restore has started");
-	ok(put("postmaster.opts", "postgres\n") && !found_repository_owns_data(&node),
+	ok(put("postmaster.opts", "postgres\n") &&
+		!found_repository_owns_data(&node),
 	    "not a database that somebody else has started");
 	ok(put("recovery.signal", "") && found_repository_owns_data(&node),
 	    "unless its recovery has never ended");
 	ok(file_empty_directory(node.data_dir, errmsg) == 0 &&
-	    file_empty_directory(node.state_dir, errmsg) == 0 &&
-	    rmdir(node.data_dir) == 0 && rmdir(node.state_dir) == 0, "removed");
+		file_empty_directory(node.state_dir, errmsg) == 0 &&
+		rmdir(node.data_dir) == 0 && rmdir(node.state_dir) == 0,
+	    "removed");
 	return done_testing();
 }

@@ -14,14 +14,14 @@
 static void
 order_is(const char *primary, const char *want, const char *name)
 {
-	json_t *status = json_pack("{s:s?,s:s,s:[{s:s,s:s,s:n},{s:s,s:s,s:s},"
+	json_t *status = json_pack(
+	    "{s:s?,s:s,s:[{s:s,s:s,s:n},{s:s,s:s,s:s},"
 	    "{s:s,s:s,s:s},{s:s,s:s,s:n}]}",
-	    "primary", primary, "coordinator", "n2", "nodes",
-	    "name", "n1", "role", primary != NULL ? "primary" : "standby",
-	    "slot",
-	    "name", "n2", "role", "standby", "slot", "failoverd_n2",
-	    "name", "n3", "role", "standby", "slot", "failoverd_n3",
-	    "name", "n4", "role", "witness", "slot");
+	    "primary", primary, "coordinator", "n2", "nodes", "name", "n1",
+	    "role", primary != NULL ? "primary" : "standby", "slot", "name",
+	    "n2", "role", "standby", "slot", "failoverd_n2", "name", "n3",
+	    "role", "standby", "slot", "failoverd_n3", "name", "n4", "role",
+	    "witness", "slot");
 	json_t *order = rolling_order(status);
 	char *text = json_dumps(order, JSON_COMPACT);
 

@@ -7,10 +7,10 @@
 
 #include "tap.h"
 
-#define OWN	HBA_OWN_BEGIN "\nlocal own all peer\n" HBA_OWN_END "\n"
-#define A	"local a all peer\n"
-#define B	"local b all peer\n"
-#define C	"local c all peer\n"
+#define OWN HBA_OWN_BEGIN "\nlocal own all peer\n" HBA_OWN_END "\n"
+#define A   "local a all peer\n"
+#define B   "local b all peer\n"
+#define C   "local c all peer\n"
 
 static char errmsg[ERRMSG_MAX];
 
@@ -20,7 +20,8 @@ is_shown(const char *line, const char *expected)
 	struct hba_rules rules;
 
 	hba_rules_parse(&rules, line, false, errmsg);
-	is_text(rules.count == 1 ? rules.rules[0].shown : "", expected, expected);
+	is_text(rules.count == 1 ? rules.rules[0].shown : "", expected,
+	    expected);
 	hba_rules_free(&rules);
 }
 
@@ -73,7 +74,8 @@ main(void)
 	is_merged(C A, OWN A, OWN C A, "a block stays at the top");
 	is_merged(A C, A OWN, A C OWN, "a block stays at the end");
 	is_merged(A C B, A OWN B, A C OWN B, "a block stays before its rule");
-	is_merged(A C, A OWN B C, A OWN C, "or before the next one that is left");
+	is_merged(A C, A OWN B C, A OWN C,
+	    "or before the next one that is left");
 	is_merged(A, HBA_OWN_BEGIN "\n" B, "refused", "a block needs its end");
 	return done_testing();
 }

@@ -20,16 +20,16 @@
 
 #include "../../src/execute/tasks/work_internal.h"
 #include "../../src/membership/authorized.h"
+#include "host/postgres_file.h"
 #include "lib/file.h"
 #include "postgres/postgres.h"
-#include "host/postgres_file.h"
 #include "postgres/postgres_good.h"
 #include "tap.h"
 
 #define CONF	"postgresql.conf"
-#define INCLUDE	"include 'owned.conf'\t" POSTGRES_INCLUDE_MARK "\n"
-#define OLD_KEY	"ssh-ed25519 0123456789012345678901234567890123456789old"
-#define NEW_KEY	"ssh-ed25519 0123456789012345678901234567890123456789new"
+#define INCLUDE "include 'owned.conf'\t" POSTGRES_INCLUDE_MARK "\n"
+#define OLD_KEY "ssh-ed25519 0123456789012345678901234567890123456789old"
+#define NEW_KEY "ssh-ed25519 0123456789012345678901234567890123456789new"
 
 static char dir[] = "/tmp/saving_test.XXXXXX";
 static char errmsg[ERRMSG_MAX], changes[4096];
@@ -37,7 +37,7 @@ static struct postgres pg;
 
 /* ---- the editor ---- */
 
-static const char *edited, *rest;	/* the file, and its unsaved text */
+static const char *edited, *rest; /* the file, and its unsaved text */
 static int editor = -1;
 static void (*at_pause)(void), (*before_exchange)(void),
     (*after_exchange)(void);
@@ -159,7 +159,8 @@ get(const char *name)
 {
 	static char text[8192];
 
-	return file_read_text(name, text, sizeof(text), errmsg) == 0 ? text :
+	return file_read_text(name, text, sizeof(text), errmsg) == 0 ?
+	    text :
 	    "no file";
 }
 
@@ -175,7 +176,7 @@ static void
 test_look(void)
 {
 	const struct timespec far_ahead[2] = { { 0, UTIME_OMIT },
-	    { time(NULL) + 3600, 0 } };
+		{ time(NULL) + 3600, 0 } };
 
 	put("file", "a\n", "");
 	put("file.tmp", "a tool's\n", "");
@@ -243,8 +244,10 @@ taken_over(const char *what)
 {
 	at_pause = finish;
 	(void)unlink(CONF ".before-failoverd");
-	ok(postgres_take_over(&pg, false, changes, sizeof(changes),
-	    errmsg) == 0 && at_pause == NULL, "%s is waited for", what);
+	ok(postgres_take_over(&pg, false, changes, sizeof(changes), errmsg) ==
+		    0 &&
+		at_pause == NULL,
+	    "%s is waited for", what);
 	is_text(get(CONF), "a = 1\nb = 2\n" INCLUDE, "... all of it is there");
 	is_text(get(CONF ".before-failoverd"), "a = 1\nb = 2\n",
 	    "... and in the copy");
@@ -265,8 +268,10 @@ test_take_over(void)
 
 	pauses = 0;
 	begin(CONF, "a = 1\n" INCLUDE, "");
-	ok(postgres_take_over(&pg, false, changes, sizeof(changes),
-	    errmsg) == 0 && pauses == 0, "one that needs no change is not");
+	ok(postgres_take_over(&pg, false, changes, sizeof(changes), errmsg) ==
+		    0 &&
+		pauses == 0,
+	    "one that needs no change is not");
 	finish();
 
 	begin("postgresql.auto.conf", "port = 1\n", "a = 1\n");
@@ -286,20 +291,20 @@ test_rewrite(void)
 {
 	static const struct promotion_work promotion;
 	static const struct files files = { .self_name = "n1",
-	    .hba_stands = true };
+		.hba_stands = true };
 
 	begin(CONF, "a = 1\n", "b = 2\n");
 	ok(work_rewrite(&pg, &files, errmsg) == -1 &&
-	    strstr(errmsg, "is being written") != NULL,
+		strstr(errmsg, "is being written") != NULL,
 	    "a primary does not load half a file");
 	must(postgres_set_standby(&pg, true, errmsg) == 0);
 	ok(work_prepare_promotion(&pg, &promotion, errmsg) == -1 &&
-	    strstr(errmsg, "is being written") != NULL,
+		strstr(errmsg, "is being written") != NULL,
 	    "nor does a standby that is to become one");
 	is_text(get("owned.conf"), "no file", "... and nothing is written");
 	pauses = 0;
 	ok(work_rewrite(&pg, &files, errmsg) == -1 && pauses == 0 &&
-	    strstr(errmsg, "could not reload") != NULL,
+		strstr(errmsg, "could not reload") != NULL,
 	    "a seal goes on to its reload at once: %s", errmsg);
 	finish();
 	is_text(get(CONF), "a = 1\nb = 2\n", "the save is whole");
@@ -326,12 +331,14 @@ test_last_good(void)
 	is_int(postgres_restore_conf(&pg, errmsg), 0, "a file that is away");
 	is_text(get(CONF), "b = 3\n", "... is the editor's to create");
 
-	begin("user_hba.conf", "local all all peer\n", "host all all all md5\n");
+	begin("user_hba.conf", "local all all peer\n",
+	    "host all all all md5\n");
 	is_int(postgres_try_hba(&pg, NULL, 0, &line, errmsg), FILE_BEING_SAVED,
 	    "half a pg_hba.conf is not tried");
 	finish();
 	ok(postgres_try_hba(&pg, NULL, 0, &line, errmsg) == 0 &&
-	    strstr(get("pg_hba.conf"), "md5") != NULL, "all of it is");
+		strstr(get("pg_hba.conf"), "md5") != NULL,
+	    "all of it is");
 }
 
 static void
@@ -341,7 +348,8 @@ test_authorized_keys(void)
 	is_int(authorized_replace("keys", OLD_KEY, NEW_KEY, errmsg), -1,
 	    "authorized_keys stays open: that is said");
 	finish();
-	is_text(get("keys"), OLD_KEY "\nanother\n", "... and the save is whole");
+	is_text(get("keys"), OLD_KEY "\nanother\n",
+	    "... and the save is whole");
 	begin("keys", "another\n", OLD_KEY "\n");
 	at_pause = finish;
 	is_int(authorized_replace("keys", OLD_KEY, NEW_KEY, errmsg), 1,

@@ -50,7 +50,8 @@ main(void)
 
 	shorten_copy(text, sizeof(text), "nineteen bytes long");
 	is_text(text, "nineteen bytes long", "what just fits is unchanged");
-	shorten_copy(text, sizeof(text), "copy: a long way round: disk is full");
+	shorten_copy(text, sizeof(text),
+	    "copy: a long way round: disk is full");
 	is_text(text, "copy...disk is full", "the middle is left out");
 	shorten_line(text, sizeof(text), "the reason\nand a hint that is long");
 	is_text(text, "the reason", "one line can be taken alone");
@@ -60,7 +61,7 @@ main(void)
 	fail(errmsg, "could not write \"%s\": No space left on device", path);
 	shorten_format(report, sizeof(report), "rewind: %s", errmsg);
 	ok(strncmp(report, "rewind: could not write", 23) == 0 &&
-	    ends_with(report, ": No space left on device"),
+		ends_with(report, ": No space left on device"),
 	    "subject and cause survive being shortened twice: %s", report);
 	test_characters();
 	return done_testing();

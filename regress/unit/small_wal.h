@@ -10,14 +10,14 @@
 
 #include "core/wal_file.h"
 
-#define PAGE		1024U
-#define SEGMENT		4096U
-#define SEGMENTS	8U
-#define SYSTEM		UINT64_C(7300000000000000018)
+#define PAGE	 1024U
+#define SEGMENT	 4096U
+#define SEGMENTS 8U
+#define SYSTEM	 UINT64_C(7300000000000000018)
 
 static uint8_t wal[SEGMENTS * SEGMENT];
 static uint32_t wal_end;
-static uint64_t wal_previous;	/* where the last record begins */
+static uint64_t wal_previous; /* where the last record begins */
 
 static inline uint32_t
 crc_of(uint32_t crc, const uint8_t *bytes, size_t len)
@@ -27,7 +27,7 @@ crc_of(uint32_t crc, const uint8_t *bytes, size_t len)
 	while (len-- > 0)
 		for (crc ^= *bytes++, bit = 0; bit < 8; bit++)
 			crc = (crc & 1U) != 0 ? (crc >> 1U) ^ 0x82F63B78U :
-			    crc >> 1U;
+						crc >> 1U;
 	return crc;
 }
 
@@ -70,14 +70,14 @@ add_record(uint32_t len)
 		wal[wal_end++] = record[i];
 	}
 	wal_end = len == 24 ? (wal_end + SEGMENT - 1) / SEGMENT * SEGMENT :
-	    (wal_end + 7) / 8 * 8;
+			      (wal_end + 7) / 8 * 8;
 }
 
 static inline struct wal_range
 segment(uint32_t timeline, uint64_t number)
 {
 	return (struct wal_range){ timeline, { number * SEGMENT },
-	    { (number + 1) * SEGMENT } };
+		{ (number + 1) * SEGMENT } };
 }
 
 #endif

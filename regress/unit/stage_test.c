@@ -122,9 +122,9 @@ is_new(void)
 {
 	return strcmp(get("base/1"), "aaaaBBBB") == 0 &&
 	    strcmp(get("base/2"), "aaaabbbbCCCCDDDD") == 0 &&
-	    strcmp(get("conf"), "new") == 0 &&
-	    strcmp(get("new/y"), "y") == 0 && strcmp(get("link"), "new") == 0 &&
-	    access(at("gone"), F_OK) != 0 && access(at("lost"), F_OK) != 0;
+	    strcmp(get("conf"), "new") == 0 && strcmp(get("new/y"), "y") == 0 &&
+	    strcmp(get("link"), "new") == 0 && access(at("gone"), F_OK) != 0 &&
+	    access(at("lost"), F_OK) != 0;
 }
 
 static bool

@@ -37,8 +37,8 @@ floors(const struct postgres *pg)
 	if (postgres_start_argv(pg, &argv, errmsg) != 0)
 		return errmsg[0] != '\0' ? "failed" : "";
 	for (i = 7; argv.argv[i] != NULL; i++)
-		len += (size_t)snprintf(text + len, sizeof(text) - len,
-		    "%s ", argv.argv[i]);
+		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s ",
+		    argv.argv[i]);
 	return text;
 }
 
@@ -56,12 +56,15 @@ main(void)
 	snprintf(auto_conf, sizeof(auto_conf), "%s/postgresql.auto.conf",
 	    scratch);
 	is_text(floors(&pg), "", "no files, no arguments");
-	put(pg.owned_file, "max_connections = 100\nmax_worker_processes = 8\n"
+	put(pg.owned_file,
+	    "max_connections = 100\nmax_worker_processes = 8\n"
 	    "max_locks_per_transaction = 64\n");
 	is_text(floors(&pg), "", "the files are enough");
-	put(auto_conf, "max_connections = '60'\nmax_worker_processes = '9'\n"
+	put(auto_conf,
+	    "max_connections = '60'\nmax_worker_processes = '9'\n"
 	    "max_wal_senders = '5'\nMAX_LOCKS_PER_TRANSACTION = 63\n");
-	is_text(floors(&pg), "-c max_connections=100 "
+	is_text(floors(&pg),
+	    "-c max_connections=100 "
 	    "-c max_locks_per_transaction=64 ",
 	    "less would keep it from starting");
 	put(pg.owned_file, "port = 5432\n");

@@ -11,16 +11,16 @@
 #include <unistd.h>
 
 #include "host/layout.h"
-#include "takeover/look.h"
 #include "host/package_unit.h"
+#include "takeover/look.h"
 #include "tap.h"
 
 #define UNITS	"etc/systemd/system/"
 #define WANTS	UNITS "multi-user.target.wants/"
-#define SHIPPED	"usr/lib/systemd/system/"
+#define SHIPPED "usr/lib/systemd/system/"
 #define PGDG	"postgresql-16.service"
 #define DATA	"/var/lib/pgsql/16/data"
-#define RECORDS	FAILOVERD_SYSCONFDIR "/failoverd"
+#define RECORDS FAILOVERD_SYSCONFDIR "/failoverd"
 #define HEED	"[Unit]\nConditionPathExists=!" RECORDS "/%n.disabled\n"
 
 static char root[] = "/tmp/startersXXXXXX";
@@ -42,7 +42,7 @@ put(const char *name, const char *text)
 
 	snprintf(path, sizeof(path), "%s/%s", root, name);
 	for (slash = path + strlen(root) + 1;
-	    (slash = strchr(slash, '/')) != NULL; slash++) {
+	     (slash = strchr(slash, '/')) != NULL; slash++) {
 		*slash = '\0';
 		mkdir(path, 0700);
 		*slash = '/';
@@ -82,12 +82,15 @@ static void
 test_directory_of_a_unit(void)
 {
 	is_int(judge(DATA), PACKAGE_UNIT_UNKNOWN, "no such unit");
-	put(SHIPPED PGDG, "[Service]\n# Environment=PGDATA=/srv/comment\n"
-	    "Environment=PGDATA=" DATA "/\nEnvironment=OLDPGDATA=/srv/old\n"
+	put(SHIPPED PGDG,
+	    "[Service]\n# Environment=PGDATA=/srv/comment\n"
+	    "Environment=PGDATA=" DATA
+	    "/\nEnvironment=OLDPGDATA=/srv/old\n"
 	    "ExecStart=/usr/pgsql-16/bin/postgres -D ${PGDATA}\n");
 	is_int(judge(DATA), PACKAGE_UNIT_UNCONTROLLED, "without our drop-in");
 	put(SHIPPED "postgresql-.service.d/failoverd.conf", HEED);
-	is_int(judge(DATA), PACKAGE_UNIT_UNCONTROLLED, "without a place for records");
+	is_int(judge(DATA), PACKAGE_UNIT_UNCONTROLLED,
+	    "without a place for records");
 	put(RECORDS "/failoverd.conf", "");
 	is_int(judge(DATA), PACKAGE_UNIT_STARTABLE, "with both");
 	is_int(judge("/srv/comment"), PACKAGE_UNIT_OTHER_DATA, "a comment");
@@ -95,21 +98,24 @@ test_directory_of_a_unit(void)
 	put(UNITS PGDG ".d/b.conf", "Environment=A=1 \"PGDATA=/srv/b\"\n");
 	put(SHIPPED PGDG ".d/a.conf", "Environment=PGDATA=/srv/a\n");
 	put(SHIPPED PGDG ".d/b.conf", "Environment=PGDATA=/srv/hidden\n");
-	is_int(judge("/srv/b"), PACKAGE_UNIT_STARTABLE, "the last drop-in counts");
+	is_int(judge("/srv/b"), PACKAGE_UNIT_STARTABLE,
+	    "the last drop-in counts");
 	is_int(judge(DATA), PACKAGE_UNIT_OTHER_DATA, "and the default no more");
 	put(UNITS PGDG ".d/b.conf", "EnvironmentFile=-/etc/pg\n");
 	put("etc/pg", "PGDATA='/srv/file'\n#PGDATA=/srv/comment\n");
-	is_int(judge("/srv/file"), PACKAGE_UNIT_STARTABLE, "a file of variables");
+	is_int(judge("/srv/file"), PACKAGE_UNIT_STARTABLE,
+	    "a file of variables");
 	put(UNITS PGDG ".d/b.conf", "ExecStart=\nExecStart=/p -D /srv/d\n");
 	is_int(judge("/srv/d"), PACKAGE_UNIT_STARTABLE, "a command of its own");
 	is_int(judge("/srv/a"), PACKAGE_UNIT_OTHER_DATA, "needs no PGDATA");
 	put(UNITS PGDG ".d/b.conf", "ExecStart=\nExecStart=/opt/start\n");
-	is_int(
-	    judge("/srv/a"), PACKAGE_UNIT_UNKNOWN, "a script may do anything");
+	is_int(judge("/srv/a"), PACKAGE_UNIT_UNKNOWN,
+	    "a script may do anything");
 	drop(SHIPPED PGDG ".d/a.conf");
 	put(UNITS PGDG ".d/b.conf", "");
 	put(UNITS PGDG ".d/z.conf", "[Unit]\nConditionPathExists=\n");
-	is_int(judge(DATA), PACKAGE_UNIT_UNCONTROLLED, "our condition is taken back");
+	is_int(judge(DATA), PACKAGE_UNIT_UNCONTROLLED,
+	    "our condition is taken back");
 	drop(UNITS PGDG ".d/z.conf");
 }
 
@@ -120,11 +126,13 @@ test_record(void)
 
 	put(WANTS PGDG, "");
 	is_text(find(DATA), PGDG, "an enabled unit is a starter");
-	ok(package_unit_next(root, DATA, PACKAGE_UNIT_STARTABLE, unit), "is found");
+	ok(package_unit_next(root, DATA, PACKAGE_UNIT_STARTABLE, unit),
+	    "is found");
 	is_int(package_unit_disable(root, unit, DATA, errmsg), 0, "disabled");
 	is_int(judge(DATA), PACKAGE_UNIT_DISABLED, "which is seen");
 	is_text(find(DATA), "", "and it is no starter");
-	ok(!package_unit_next(root, DATA, PACKAGE_UNIT_STARTABLE, unit), "no other");
+	ok(!package_unit_next(root, DATA, PACKAGE_UNIT_STARTABLE, unit),
+	    "no other");
 	put(UNITS "postgresql-.service.d/failoverd.conf", "");
 	is_text(find(DATA), PGDG, "a record that is not heeded counts nothing");
 
@@ -153,7 +161,8 @@ data_of(unsigned major)
 	static char data_dir[CONF_PATH_MAX];
 
 	return layout_find_data(root, major, data_dir) ?
-	    data_dir + strlen(root) : "";
+	    data_dir + strlen(root) :
+	    "";
 }
 
 static void
@@ -183,7 +192,8 @@ main(void)
 	is_text(find("/var/lib/pgsql/15/data"), "", "a host without services");
 	put(WANTS "postgresql.service", "ExecStart=/bin/true\n");
 	put(WANTS "failoverd.service", "Environment=X=/srv/pg\n");
-	put(WANTS "postgresql-15.service", "[Service]\nType=notify\n"
+	put(WANTS "postgresql-15.service",
+	    "[Service]\nType=notify\n"
 	    "Environment=PGDATA=/var/lib/pgsql/15/data/\n"
 	    "ExecStart=/usr/pgsql-15/bin/postmaster -D ${PGDATA}\n");
 	is_text(find("/var/lib/pgsql/15/data"), "postgresql-15.service",

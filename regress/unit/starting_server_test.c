@@ -5,13 +5,13 @@
 #include <stdlib.h>
 
 #include "../../src/postgres/probe/probe_way.h"
-#include "postgres/postgres.h"
 #include "host/postgres_file.h"
+#include "postgres/postgres.h"
 #include "tap.h"
 
-#define HEAD		"4711\n/data\n1700000000\n5433\n"
-#define SHARED_MEMORY	" 10978653   1572866\n"
-#define SOCKET_DIR	"/var/lib/postgresql/run"
+#define HEAD	      "4711\n/data\n1700000000\n5433\n"
+#define SHARED_MEMORY " 10978653   1572866\n"
+#define SOCKET_DIR    "/var/lib/postgresql/run"
 
 /* The versions of postmaster.pid that PostgreSQL writes when it starts. */
 static const char *const versions[] = {
@@ -21,7 +21,10 @@ static const char *const versions[] = {
 	HEAD SOCKET_DIR "\n*\n" SHARED_MEMORY,
 	HEAD SOCKET_DIR "\n*\n" SHARED_MEMORY "starting\n",
 };
-enum { VERSIONS = sizeof(versions) / sizeof(versions[0]), FIRST_WITH_SOCKET = 3 };
+enum {
+	VERSIONS = sizeof(versions) / sizeof(versions[0]),
+	FIRST_WITH_SOCKET = 3
+};
 
 /* The next read begins in versions[present] and ends in versions[coming]. */
 static size_t present, coming;
@@ -39,7 +42,9 @@ __wrap_postgres_file_read(const char *path, char **text, char *errmsg)
 	errmsg[0] = '\0';
 	present = coming;
 	return asprintf(text, "%s%s", beginning,
-	    versions[coming] + strlen(beginning)) < 0 ? -1 : 0;
+		   versions[coming] + strlen(beginning)) < 0 ?
+	    -1 :
+	    0;
 }
 
 static void
@@ -52,7 +57,7 @@ test_rewritten_during_read(size_t from, size_t to)
 	present = from;
 	coming = to;
 	ok(postgres_read_pidfile(&pg, &pid, host, sizeof(host), port,
-	    sizeof(port), errmsg) == 0,
+	       sizeof(port), errmsg) == 0,
 	    "postmaster.pid changes from version %zu to %zu", from, to);
 	is_text(host, to >= FIRST_WITH_SOCKET ? SOCKET_DIR : "",
 	    "... and the host is that of the later version");

@@ -8,9 +8,9 @@ change(uint64_t version, bool taken_back, uint32_t first, uint32_t second)
 {
 	struct command c = command_of(CMD_CONFIGURATION);
 
-	c.u.configuration = (struct configuration_change){
-		{ version, { 1 }, taken_back }, 2, { first, second }, 2,
-		{ "one", "two" } };
+	c.u.configuration = (struct configuration_change){ { version, { 1 },
+							       taken_back },
+		2, { first, second }, 2, { "one", "two" } };
 	c.why[0] = '\0';
 	return apply(&c);
 }

@@ -3,12 +3,12 @@
  * is healthy.  status shows no primary before its epoch is open, and no clone
  * before it is complete.
  */
-#define raftio_may_decide	test_may_decide
-#define raftio_raft		test_raft
-#define coordinator_input	test_input
-#define request_result		test_result
-#define request_awaits_losses	test_awaits_losses
-#define request_answer_dry_run	test_answer_dry_run
+#define raftio_may_decide      test_may_decide
+#define raftio_raft	       test_raft
+#define coordinator_input      test_input
+#define request_result	       test_result
+#define request_awaits_losses  test_awaits_losses
+#define request_answer_dry_run test_answer_dry_run
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/control/commands/control_switchover.c"
 #include "../../src/status/status.c"
@@ -17,14 +17,20 @@
 
 #include "cluster.h"
 
-enum { OPEN, SEALED, PROMOTING, PHASES };
+enum {
+	OPEN,
+	SEALED,
+	PROMOTING,
+	PHASES
+};
 
 static struct local local;
 static struct server server = { .local = &local };
 static struct coordinator coordinator = { .local = &local };
 static struct membership membership;
-static struct control_parts parts = { .local = &local,
-	.coordinator = &coordinator, .membership = &membership };
+static struct control_parts parts = {
+	.local = &local, .coordinator = &coordinator, .membership = &membership
+};
 static struct raft raft;
 static char answer[ERRMSG_MAX];
 static int cases, well_cases, failover_differs, switchover_differs, misnamed;
@@ -46,8 +52,11 @@ void
 test_input(const struct coordinator *from, struct decide_input *input)
 {
 	*input = (struct decide_input){ .state = &local.state,
-		.view = &from->view, .config = &raft.config, .self = 3,
-		.now = local.now, .phase_since = local.now };
+		.view = &from->view,
+		.config = &raft.config,
+		.self = 3,
+		.now = local.now,
+		.phase_since = local.now };
 }
 
 void
@@ -85,8 +94,10 @@ test_answer_dry_run(struct request *r, const char *text, json_t *data)
 static bool
 answers_with(void (*command)(struct request *r), const char *words)
 {
-	struct request r = { .local = &local, .coordinator = &coordinator,
-		.parts = &parts, .args = json_pack("{s:b}", "dry_run", 1) };
+	struct request r = { .local = &local,
+		.coordinator = &coordinator,
+		.parts = &parts,
+		.args = json_pack("{s:b}", "dry_run", 1) };
 
 	answer[0] = '\0';
 	command(&r);
@@ -103,7 +114,8 @@ primaries_shown(const json_t *status)
 
 	json_array_foreach(json_object_get(status, "nodes"), i, node)
 		count += strcmp(json_string_value(json_object_get(node,
-		    "role")), "primary") == 0;
+				    "role")),
+			     "primary") == 0;
 	return count;
 }
 
@@ -121,10 +133,10 @@ compare(int phase)
 	well = exit_status == EXIT_DONE || exit_status == EXIT_DEGRADED;
 	cases++;
 	well_cases += well;
-	failover_differs += well != answers_with(control_failover,
-	    "the primary is well");
-	switchover_differs += well == answers_with(control_switchover,
-	    "the primary is not well");
+	failover_differs += well !=
+	    answers_with(control_failover, "the primary is well");
+	switchover_differs += well ==
+	    answers_with(control_switchover, "the primary is not well");
 	misnamed += primaries_shown(status) != (phase == OPEN ? 2 : 0);
 	json_decref(status);
 }
@@ -164,7 +176,8 @@ compare_reports(int phase)
 				report->pg_role = roles[role];
 				report->gated = (flags & 1) != 0;
 				report->lease_epoch = (flags & 2) != 0 ?
-				    reign->epoch : 0;
+				    reign->epoch :
+				    0;
 				compare_ages(phase, reign->primary_id);
 			}
 }
@@ -180,8 +193,10 @@ shows_state(size_t index, const char *expected, const char *what)
 	local.now = w.now;
 	coordinator.view = w.view;
 	status = status_json(&parts, &exit_status);
-	is_text(json_string_value(json_object_get(json_array_get(
-	    json_object_get(status, "nodes"), index), "state")), expected, what);
+	is_text(json_string_value(json_object_get(
+		    json_array_get(json_object_get(status, "nodes"), index),
+		    "state")),
+	    expected, what);
 	json_decref(status);
 }
 
@@ -191,7 +206,8 @@ test_reclone(void)
 	cluster_start(3);
 	be_well_all();
 	w.state.members[1].reclone = 7;
-	shows_state(1, "cloning", "old data that still stream are not the copy");
+	shows_state(1, "cloning",
+	    "old data that still stream are not the copy");
 	report_of(2)->cloned = 7;
 	shows_state(1, "streaming", "the copy is shown as streaming");
 }

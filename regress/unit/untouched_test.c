@@ -64,10 +64,11 @@ play(const char *const argv[], char *out, size_t size, char *errmsg)
 
 	errmsg[0] = '\0';
 	if (strcmp(argv[0], "/bin/pg/pg_controldata") == 0) {
-		snprintf(out, size, "pg_control version number: 1300\n"
+		snprintf(out, size,
+		    "pg_control version number: 1300\n"
 		    "Database cluster state:               %s\n"
-		    "Latest checkpoint's NextOID:          %s\n", state,
-		    next_oid);
+		    "Latest checkpoint's NextOID:          %s\n",
+		    state, next_oid);
 		return 0;
 	}
 	if (strcmp(argv[0], "/bin/pg/psql") == 0 && asked < 2)

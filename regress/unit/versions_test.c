@@ -13,7 +13,7 @@
 #include "tap.h"
 
 #define PAGE	8192
-#define SEGMENT	0x1000000
+#define SEGMENT 0x1000000
 
 static struct postgres pg;
 static char errmsg[ERRMSG_MAX];
@@ -24,9 +24,10 @@ static bool
 is_written(unsigned major, unsigned locks, const char *line)
 {
 	struct postgres_control control = {
-	    .max_locks_per_transaction = locks };
+		.max_locks_per_transaction = locks
+	};
 	struct postgres_owned owned = { .self_name = "n2",
-	    .control = &control };
+		.control = &control };
 	char *text;
 	bool found;
 
@@ -44,7 +45,7 @@ test_owned(void)
 {
 	ok(!is_written(17, 64, "idle_replication"), "17 knows no idle slots");
 	ok(is_written(18, 64, "\nidle_replication_slot_timeout = 0\n") &&
-	    is_written(19, 128, "\nidle_replication_slot_timeout = 0\n"),
+		is_written(19, 128, "\nidle_replication_slot_timeout = 0\n"),
 	    "from 18 on none is given up");
 	ok(is_written(18, 100, "\nmax_locks_per_transaction = 100\n"),
 	    "100 locks are more than 18 has by itself");
@@ -69,8 +70,9 @@ put_record(uint64_t at, uint32_t len, uint64_t address)
 	int fd = open(wal, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	off_t offset = (off_t)(at % SEGMENT);
 
-	if (fd < 0 || pwrite(fd, &address, sizeof(address),
-	    offset - offset % PAGE + 8) < 0 ||
+	if (fd < 0 ||
+	    pwrite(fd, &address, sizeof(address), offset - offset % PAGE + 8) <
+		0 ||
 	    pwrite(fd, &len, sizeof(len), offset) < 0)
 		abort();
 	close(fd);
@@ -80,8 +82,9 @@ static int
 length_at(unsigned major, uint64_t at)
 {
 	struct postgres_control control = { .timeline = 2,
-	    .checkpoint_lsn = { at }, .page_bytes = PAGE,
-	    .segment_bytes = SEGMENT };
+		.checkpoint_lsn = { at },
+		.page_bytes = PAGE,
+		.segment_bytes = SEGMENT };
 
 	pg.major = major;
 	return (int)(postgres_checkpoint_end(&pg, &control).value - at);
@@ -116,7 +119,12 @@ test_checkpoint(void)
 /* ---- the walreceiver ---- */
 
 /* The column numbers in the result of the standby query. */
-enum { RECOVERY = 0, STATUS = 10, RESTORES = 15, COLUMNS };
+enum {
+	RECOVERY = 0,
+	STATUS = 10,
+	RESTORES = 15,
+	COLUMNS
+};
 
 static struct sample
 sample_with(const char *status)

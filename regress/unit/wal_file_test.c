@@ -7,7 +7,7 @@
 
 #include "tap.h"
 
-#define MB	(1U << 20U)
+#define MB (1U << 20U)
 
 static void
 test_segments(void)
@@ -28,9 +28,10 @@ test_segments(void)
 
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		ok(wal_parse_name(cases[i].name, cases[i].bytes, &file) ==
-		    WAL_SEGMENT && file.from.value == cases[i].from &&
-		    wal_file_count(file, cases[i].bytes) == 1, "%s is read",
-		    cases[i].name);
+			    WAL_SEGMENT &&
+			file.from.value == cases[i].from &&
+			wal_file_count(file, cases[i].bytes) == 1,
+		    "%s is read", cases[i].name);
 		is_text(wal_name(file, cases[i].bytes, name), cases[i].name,
 		    "... and written");
 	}
@@ -39,13 +40,12 @@ test_segments(void)
 static void
 test_others(void)
 {
-	static const char *const others[] = {
-		"", "00000001", "00000000.history", "0000000a.history",
-		"00000002.history.tmp", "000000010000000000000000",
-		"000000000000000000000001", "000000010000000000000100",
-		"0000000100000000000000011", "00000001FFFFFFFF000000FF",
-		"000000010000000000000001.00000028.backup", "../x"
-	};
+	static const char *const others[] = { "", "00000001",
+		"00000000.history", "0000000a.history", "00000002.history.tmp",
+		"000000010000000000000000", "000000000000000000000001",
+		"000000010000000000000100", "0000000100000000000000011",
+		"00000001FFFFFFFF000000FF",
+		"000000010000000000000001.00000028.backup", "../x" };
 	const uint64_t bytes = 16 * (uint64_t)MB;
 	char name[WAL_NAME_MAX];
 	struct wal_range file;
@@ -60,7 +60,8 @@ test_others(void)
 	    WAL_OTHER, "no segment has that size");
 	for (i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 		ok(wal_parse_name(others[i], bytes, &file) == WAL_OTHER &&
-		    file.timeline == 0, "\"%s\" is neither", others[i]);
+			file.timeline == 0,
+		    "\"%s\" is neither", others[i]);
 }
 
 int

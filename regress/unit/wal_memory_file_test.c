@@ -21,11 +21,13 @@ main(void)
 	snprintf(path, sizeof(path), "%s/regress/fixtures/wal-position.v1",
 	    source != NULL ? source : ".");
 	ok(file_read_text(path, text, sizeof(text), errmsg) == 0 &&
-	    wal_memory_parse(text, &memory) == 0, "the fixture is read");
+		wal_memory_parse(text, &memory) == 0,
+	    "the fixture is read");
 	ok(memory.cluster.position.lsn.value == UINT64_C(0x16B374D848) &&
-	    memory.cluster.revision == 2 && memory.incarnation == 12 &&
-	    memory.cluster_id[0] == 1 && memory.cluster_id[15] == 16 &&
-	    memory.conflict_end.value == 0x30001A8, "with its values");
+		memory.cluster.revision == 2 && memory.incarnation == 12 &&
+		memory.cluster_id[0] == 1 && memory.cluster_id[15] == 16 &&
+		memory.conflict_end.value == 0x30001A8,
+	    "with its values");
 	wal_memory_format(&memory, again);
 	is_text(again, text, "and written again as it was");
 
@@ -43,6 +45,7 @@ main(void)
 	memory.cluster.promised = memory.own.promised = true;
 	wal_memory_format(&memory, text);
 	ok(wal_memory_parse(text, &memory) == 0 &&
-	    memory.conflict_end.value == UINT64_MAX, "the greatest values fit");
+		memory.conflict_end.value == UINT64_MAX,
+	    "the greatest values fit");
 	return done_testing();
 }

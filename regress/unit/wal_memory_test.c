@@ -9,8 +9,8 @@
 
 #include "cluster.h"
 
-#define EARLY	(HERE + 0x100)
-#define LATE	(HERE + 0x900)
+#define EARLY	       (HERE + 0x100)
+#define LATE	       (HERE + 0x900)
 #define AT(epoch, lsn) ((struct position){ (epoch), LSN(lsn) })
 
 static struct wal_memory memory;
@@ -27,7 +27,8 @@ start(uint32_t self)
 static void
 hear(uint64_t epoch, uint64_t lsn)
 {
-	wal_memory_receive(&memory, (struct acknowledged){ AT(epoch, lsn), true, 0 });
+	wal_memory_receive(&memory,
+	    (struct acknowledged){ AT(epoch, lsn), true, 0 });
 }
 
 /*
@@ -61,7 +62,8 @@ test_measure(void)
 	    "and the earlier announcement does not return");
 	start(1);
 	sync_begin(2, 2, 3);
-	is_int(measured(LATE, EARLY, LATE), EARLY, "with ANY 2, the second best's");
+	is_int(measured(LATE, EARLY, LATE), EARLY,
+	    "with ANY 2, the second best's");
 	sync_begin(0, 0, 0);
 	is_int(measured(LATE, EARLY, EARLY), LATE,
 	    "without synchronous standbys, the primary's own");
@@ -77,10 +79,10 @@ test_went_back(void)
 	hear(1, LATE);
 	wal_memory_note_own(&memory, &w.state, 1, report_of(1));
 	ok(wal_memory_went_back(&memory, &w.state, AT(1, EARLY)) &&
-	    !wal_memory_went_back(&memory, &w.state, AT(1, LATE)),
+		!wal_memory_went_back(&memory, &w.state, AT(1, LATE)),
 	    "a primary must have all that anybody remembers");
 	ok(!wal_memory_may_send(&memory, &w.state, AT(1, EARLY)) &&
-	    wal_memory_may_send(&memory, &w.state, AT(1, LATE)),
+		wal_memory_may_send(&memory, &w.state, AT(1, LATE)),
 	    "nobody streams from a node that went back");
 	memory.conflict_end = LSN(LATE);
 	ok(!wal_memory_may_send(&memory, &w.state, AT(1, LATE)),
@@ -90,11 +92,12 @@ test_went_back(void)
 	probe->receive_lsn = probe->replay_lsn = LSN(EARLY);
 	wal_memory_note_own(&memory, &w.state, 2, probe);
 	ok(!wal_memory_went_back(&memory, &w.state, AT(1, EARLY)) &&
-	    wal_memory_went_back(&memory, &w.state, AT(1, HERE)),
+		wal_memory_went_back(&memory, &w.state, AT(1, HERE)),
 	    "a standby must have what it had, and may lag");
-	wal_memory_belongs_to(&memory, w.state.cluster_id, memory.incarnation + 1);
+	wal_memory_belongs_to(&memory, w.state.cluster_id,
+	    memory.incarnation + 1);
 	ok(!wal_memory_went_back(&memory, &w.state, AT(1, HERE)) &&
-	    wal_memory_required(&memory, &w.state).lsn.value == LATE,
+		wal_memory_required(&memory, &w.state).lsn.value == LATE,
 	    "a new copy has had nothing, but the cluster's position stays");
 	wal_memory_belongs_to(&memory, other_cluster, 1);
 	is_int(wal_memory_required(&memory, &w.state).epoch, 0,
@@ -121,7 +124,8 @@ is_kept(uint64_t had, uint64_t replayed)
 	const struct rejoin_wal wal = { 1, LSN(0), LSN(LATE), false };
 
 	memory.own = (struct acknowledged){ AT(1, had), true, 0 };
-	return wal_memory_forbids_rewind(&memory, &w.state, &wal, LSN(replayed));
+	return wal_memory_forbids_rewind(&memory, &w.state, &wal,
+	    LSN(replayed));
 }
 
 static void
@@ -133,30 +137,34 @@ test_rewind(void)
 	ok(!is_kept(EARLY, LATE), "commits that were never acknowledged are");
 	start(3);
 	fork_early(1, false);
-	ok(is_kept(EARLY, LATE), "records that the primary itself lost are not");
+	ok(is_kept(EARLY, LATE),
+	    "records that the primary itself lost are not");
 	ok(!is_kept(EARLY, EARLY), "half a record is");
 	start(3);
 	hear(1, LATE);
 	fork_early(2, true);
 	ok(!is_kept(LATE, LATE) &&
-	    !wal_memory_went_back(&memory, &w.state, AT(1, EARLY)) &&
-	    wal_memory_required(&memory, &w.state).epoch == 0,
+		!wal_memory_went_back(&memory, &w.state, AT(1, EARLY)) &&
+		wal_memory_required(&memory, &w.state).epoch == 0,
 	    "nothing is demanded once the loss is accepted");
 }
 
 static void
 test_comparisons(void)
 {
-	const struct wal_tail early = { 1, LSN(0), LSN(EARLY), 5 }, none = { 0 };
+	const struct wal_tail early = { 1, LSN(0), LSN(EARLY), 5 },
+			      none = { 0 };
 	const struct wal_tail other = { 1, LSN(0), LSN(EARLY), 6 };
 	const struct wal_tail late = { 1, LSN(0), LSN(LATE), 7 };
 	struct wal_comparison list[] = { { LSN(EARLY), WAL_MATCH_SAME },
-	    { LSN(LATE), WAL_MATCH_DIFFERENT } };
+		{ LSN(LATE), WAL_MATCH_DIFFERENT } };
 
-	is_int(wal_tail_match(&early, &late, &early), WAL_MATCH_SAME, "the same");
+	is_int(wal_tail_match(&early, &late, &early), WAL_MATCH_SAME,
+	    "the same");
 	is_int(wal_tail_match(&early, &late, &other), WAL_MATCH_DIFFERENT,
 	    "another record in the same place");
-	is_int(wal_tail_match(&late, &early, &early), WAL_MATCH_MISSING, "missing");
+	is_int(wal_tail_match(&late, &early, &early), WAL_MATCH_MISSING,
+	    "missing");
 	is_int(wal_tail_match(&early, &late, &none), WAL_MATCH_UNKNOWN,
 	    "a recycled segment proves nothing");
 	ok(wal_comparisons_judge(list, 2) == &list[1],
@@ -165,8 +173,8 @@ test_comparisons(void)
 	ok(wal_comparisons_judge(list, 2) == NULL,
 	    "unless one with as much WAL agrees");
 	ok(wal_primary_response(2, 2, 0) == WAL_RESPONSE_YIELD &&
-	    wal_primary_response(2, 1, 0) == WAL_RESPONSE_WAIT &&
-	    wal_primary_response(2, 1, 1) == WAL_RESPONSE_GO_ON,
+		wal_primary_response(2, 1, 0) == WAL_RESPONSE_WAIT &&
+		wal_primary_response(2, 1, 1) == WAL_RESPONSE_GO_ON,
 	    "a running primary yields only if no standby follows it");
 }
 
@@ -193,7 +201,8 @@ static uint32_t
 promoted(void)
 {
 	return wanted() == CMD_PROMOTE ?
-	    w.decision.command.u.promote.primary_id : 0;
+	    w.decision.command.u.promote.primary_id :
+	    0;
 }
 
 static void
@@ -202,7 +211,8 @@ test_promotion(void)
 	begin_seal();
 	seal_with_fault(1, HERE, WAL_FAULT_WENT_BACK);
 	keep_seal(2, 1, EARLY);
-	is_int(promoted(), 0, "a primary that went back does not meet its cover");
+	is_int(promoted(), 0,
+	    "a primary that went back does not meet its cover");
 	keep_seal(3, 1, LATE);
 	is_int(promoted(), 3, "both standbys do");
 	begin_seal();

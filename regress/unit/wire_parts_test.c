@@ -6,11 +6,11 @@
 
 #include "tap.h"
 
-#define VERSION		"\001"
+#define VERSION "\001"
 /* An encoded "writing" part: 258 bytes of WAL in 3 ms. */
-#define WRITING		"\007\000\014\0\0\0\0\0\0\001\002\0\0\0\003"
-#define UNKNOWN		"\372\000\002ab"
-#define READ(text)	read_frame(text, sizeof(text) - 1)
+#define WRITING	   "\007\000\014\0\0\0\0\0\0\001\002\0\0\0\003"
+#define UNKNOWN	   "\372\000\002ab"
+#define READ(text) read_frame(text, sizeof(text) - 1)
 
 static const struct report_more nothing;
 static struct report_more got;

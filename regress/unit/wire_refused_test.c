@@ -17,7 +17,8 @@ static uint8_t memory[2 * ERRMSG_MAX];
 static const struct peer_refusal said[] = {
 	{ 2, "\"n3\" is not a member of cluster \"sales\"" },
 	{ 3, "\"db-3\" is no longer member 3 of cluster \"sales\", but 9" },
-	{ 4, "the state of \"n3\" has gone back in time: it is at write 9 and "
+	{ 4,
+	    "the state of \"n3\" has gone back in time: it is at write 9 and "
 	    "was at 10; it needs a new identity" },
 	{ 1, "the key of \"n3\" is not the one pinned for that member" },
 	{ 1, "it has to be given a new identity" },
@@ -125,16 +126,24 @@ test_no_faking(void)
 		"\"n3\" of \"n3\" is no longer member 1",
 		"the state of \"a b\" has gone back in time: or not",
 		"address \"[002] \" has no valid host",
-		"[2] short", "[0002] long", "[002]tight", "[258] wraps",
-		"[+02] signed", "[000] none", "[002", "\"",
+		"[2] short",
+		"[0002] long",
+		"[002]tight",
+		"[258] wraps",
+		"[+02] signed",
+		"[000] none",
+		"[002",
+		"\"",
 	};
 
 	for (size_t i = 0; i < sizeof(quoting) / sizeof(quoting[0]); i++)
 		ok(we_read(older_writes(quoting[i]), quoting[i]) ==
-		    REFUSED_OTHER, "no code in: %s", quoting[i]);
+			REFUSED_OTHER,
+		    "no code in: %s", quoting[i]);
 	for (size_t i = 0; i < SAID_COUNT; i++)
 		is_int(we_read(we_write(REFUSED_OTHER, said[i].text),
-		    said[i].text), REFUSED_OTHER, "a code goes before words");
+			   said[i].text),
+		    REFUSED_OTHER, "a code goes before words");
 	is_int(we_read(we_write(REFUSED_OTHER, "[002] x"), "[002] x"),
 	    REFUSED_OTHER, "and before a text that looks like one");
 }

@@ -7,8 +7,8 @@
 
 #include "tap.h"
 
-#define STUCK_EACH	20	/* more jobs than any kind has threads */
-#define IN_ORDER	5
+#define STUCK_EACH 20 /* more jobs than any kind has threads */
+#define IN_ORDER   5
 
 static uv_sem_t disk;
 static unsigned ended, cancelled;
@@ -59,8 +59,8 @@ resolves(uv_loop_t *loop, const char *host)
 	bool found = false;
 	uv_getaddrinfo_t request = { .data = &found };
 
-	if (workers_resolve(loop, &request, resolved, host, "5432",
-	    &hints) == 0)
+	if (workers_resolve(loop, &request, resolved, host, "5432", &hints) ==
+	    0)
 		await_ended(loop, 1);
 	return found;
 }
@@ -90,7 +90,7 @@ test_stuck(uv_loop_t *loop)
 	for (kind = WORKERS_STATE; kind < WORKERS_KIND_COUNT; kind++)
 		for (i = 0; i < STUCK_EACH; i++)
 			queued += workers_queue(loop, kind, &stuck[kind][i],
-			    hang, count) == 0;
+				      hang, count) == 0;
 	workers_queue(loop, WORKERS_STORE, &store, note, count);
 	workers_queue(loop, WORKERS_KILL, &kill, note, count);
 	await_ended(loop, 2);

@@ -33,17 +33,22 @@ test_rate(void)
 	cluster_start(3);
 	at = (struct position){ 1, { HERE } };
 	write_for(500, 100);
-	is_text(risk(0), "an unknown amount of WAL (the primary's write rate "
-	    "is unknown)", "half a second is no measurement");
+	is_text(risk(0),
+	    "an unknown amount of WAL (the primary's write rate is unknown)",
+	    "half a second is no measurement");
 	write_for(3000, 100);
-	is_text(risk(BYTES_UNKNOWN), "an unknown amount of WAL (the primary "
-	    "was writing 1000 bytes/s)", "a steady rate");
+	is_text(risk(BYTES_UNKNOWN),
+	    "an unknown amount of WAL (the primary was writing 1000 bytes/s)",
+	    "a steady rate");
 	write_for(10000, 10240);
-	is_text(risk(4096), "at least 4096 bytes of WAL (the primary was "
-	    "writing 100 kB/s)", "only the last ten seconds count");
+	is_text(risk(4096),
+	    "at least 4096 bytes of WAL (the primary was writing 100 kB/s)",
+	    "only the last ten seconds count");
 	write_for(10000, 0);
-	is_text(risk(0), "an unknown amount of WAL (the primary was idle at "
-	    "its last report)", "an idle primary is no promise either");
+	is_text(risk(0),
+	    "an unknown amount of WAL (the primary was idle at its last "
+	    "report)",
+	    "an idle primary is no promise either");
 	write_for(100, 1);
 	ok(strstr(risk(0), " 1 bytes/s") != NULL, "a trickle is not 0");
 	pass_ms(60000);
@@ -73,20 +78,22 @@ test_accepted_loss(void)
 	primary_vanishes(7000, PORT_SILENT);
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2, "a dry run");
-	ok(strstr(w.trace.text, "n2 may be missing the last commits of epoch "
-	    "1, and what the primary committed after its last report is "
-	    "unknown; at risk: an unknown amount of WAL (the primary was "
-	    "writing 100 kB/s)\n")
-	    != NULL, "... says what is unknown, and the rate");
+	ok(strstr(w.trace.text,
+	       "n2 may be missing the last commits of epoch 1, and what the "
+	       "primary committed after its last report is unknown; at risk: "
+	       "an unknown amount of WAL (the primary was writing 100 "
+	       "kB/s)\n") != NULL,
+	    "... says what is unknown, and the rate");
 	start_job(JOB_FAILOVER, JOB_STEP_SEAL, 0, true);
 	ok(carry_out(CMD_SEAL), "the failover begins");
 	new_phase();
 	keep_seal(2, 1, HERE);
 	keep_seal(3, 1, HERE);
 	is_int(wanted(), CMD_PROMOTE, "a standby is promoted");
-	is_text(c->why, "promoting n2 to primary of epoch 2 (data loss "
-	    "accepted); at risk: an unknown amount of WAL (the primary was "
-	    "writing 100 kB/s)", "the event says the same");
+	is_text(c->why,
+	    "promoting n2 to primary of epoch 2 (data loss accepted); at risk: "
+	    "an unknown amount of WAL (the primary was writing 100 kB/s)",
+	    "the event says the same");
 	ok(c->u.promote.lost_bytes == BYTES_UNKNOWN,
 	    "the history does not say that nothing was lost");
 }

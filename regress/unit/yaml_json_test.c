@@ -22,7 +22,8 @@ static const struct {
 	    "{'a':'/p q','b':'r\\n','c':'/s'}" },
 	{ "flow style", "{\"a\": {b: c:1,\n d: [1, x]}}",
 	    "{'a':{'b':'c:1','d':[1,'x']}}" },
-	{ "the last duplicate counts", "a: {b: 1}\na: {c: 2}", "{'a':{'c':2}}" },
+	{ "the last duplicate counts", "a: {b: 1}\na: {c: 2}",
+	    "{'a':{'c':2}}" },
 	{ "own keys before merged ones", "a: 1\n<<: {a: 2, b: 3}",
 	    "{'a':1,'b':3}" },
 	{ "a list to merge", "<<: [{a: 1}, {a: 2, b: 3}]", "{'a':1,'b':3}" },
@@ -31,18 +32,22 @@ static const struct {
 	    "[true,false,true,'y','tRue','no','on',false]" },
 	{ "numbers", "[-1, +2, 010, 0x10, 0b11, 1_000, 1.5, 08, 1.2.3, ., ~]",
 	    "[-1,2,8,16,3,1000,1.5,'08','1.2.3','.',null]" },
-	{ "a tab", "a:\n\tb: 1", "line 2: found character that cannot start "
-	    "any token, such as a tab" },
-	{ "Latin-1", "a: 1\n# f\xfcr\n", "line 2: invalid leading UTF-8 octet" },
+	{ "a tab", "a:\n\tb: 1",
+	    "line 2: found character that cannot start any token, such as a "
+	    "tab" },
+	{ "Latin-1", "a: 1\n# f\xfcr\n",
+	    "line 2: invalid leading UTF-8 octet" },
 	{ "two documents", "a: 1\n---\nb: 2",
 	    "line 2: a second document is not allowed" },
 	{ "an alias of itself", "a: &a [*a]",
 	    "line 1: an alias refers to an undefined anchor" },
 	{ "a template", "a: {{ dir }}",
 	    "line 1: a key is not a name; is this a template?" },
-	{ "aliases that multiply", "[&a [1,1,1,1,1,1,1,1], "
+	{ "aliases that multiply",
+	    "[&a [1,1,1,1,1,1,1,1], "
 	    "&b [*a,*a,*a,*a,*a,*a,*a,*a], &c [*b,*b,*b,*b,*b,*b,*b,*b], "
-	    "&d [*c,*c,*c,*c,*c,*c,*c,*c], &e [*d,*d,*d,*d,*d,*d,*d,*d], *e, *e]",
+	    "&d [*c,*c,*c,*c,*c,*c,*c,*c], &e [*d,*d,*d,*d,*d,*d,*d,*d], *e, "
+	    "*e]",
 	    "line 1: the aliases expand to too many values" },
 };
 
@@ -51,8 +56,8 @@ check(const char *name, const char *bytes, size_t len, const char *expected)
 {
 	char errmsg[ERRMSG_MAX], *quote;
 	json_t *value = yaml_to_json(bytes, len, errmsg);
-	char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY |
-	    JSON_SORT_KEYS);
+	char *text = json_dumps(value,
+	    JSON_COMPACT | JSON_ENCODE_ANY | JSON_SORT_KEYS);
 
 	while (text != NULL && (quote = strchr(text, '"')) != NULL)
 		*quote = '\'';

@@ -32,9 +32,10 @@ raft_applied(void *arg, const struct raft_entry *entry, uint64_t index,
 			log_info("agree", "entry %llu had no effect: %s",
 			    (unsigned long long)index, why);
 		else if (state->event_count > 0) {
-			const struct event *event = &state->events[
-			    (state->event_first + state->event_count - 1) %
-			    EVENTS_MAX];
+			const struct event *event =
+			    &state->events[(state->event_first +
+					       state->event_count - 1) %
+				EVENTS_MAX];
 
 			/*
 			 * Do not log or run hooks for old events that are
@@ -78,9 +79,10 @@ raft_role(void *arg)
 		(raft->role == RAFT_LEADER)) {
 		log_info("agree", "term %llu, coordinator %s",
 		    (unsigned long long)raft->term,
-		    raft->leader == local_self(local) &&
-		    raft->leader != 0 ? "is this node" :
-		    name != NULL ? name : "unknown");
+		    raft->leader == local_self(local) && raft->leader != 0 ?
+			"is this node" :
+			name != NULL ? name :
+				       "unknown");
 		coordinate_reset(agent);
 	}
 	local_ask_turn(local, TURN_REPORT);
@@ -104,7 +106,5 @@ raft_promise_kept(void *arg, uint64_t promise)
 	local_ask_turn(&agent->local, TURN_REPORT);
 }
 
-const struct raftio_callbacks agent_raft_callbacks = {
-	raft_send, raft_applied, raft_restored, raft_role,
-	raft_disk_failed, raft_promise_kept
-};
+const struct raftio_callbacks agent_raft_callbacks = { raft_send, raft_applied,
+	raft_restored, raft_role, raft_disk_failed, raft_promise_kept };

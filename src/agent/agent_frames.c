@@ -18,8 +18,8 @@ static uint32_t
 sender_of(const struct agent *agent, const struct agent_link *link,
     const char *node)
 {
-	const struct member *member =
-	    state_member_named(&agent->local.state, node);
+	const struct member *member = state_member_named(&agent->local.state,
+	    node);
 
 	if (link != NULL && link->member_id != 0)
 		return link->member_id;
@@ -82,8 +82,8 @@ agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 		link_ping_received(local, link);
 	switch (type) {
 	case FRAME_RAFT:
-		raftio_receive(local->raftio,
-		    sender_of(agent, link, node), data, len);
+		raftio_receive(local->raftio, sender_of(agent, link, node),
+		    data, len);
 		if (link != NULL && link->member_id == local_coordinator(local))
 			agent_follow_heartbeat(agent);
 		break;

@@ -11,7 +11,7 @@
 #include "execute/guard_link.h"
 #include "lib/fail.h"
 
-#define ENDED_AGAIN_MS	100
+#define ENDED_AGAIN_MS 100
 
 /*
  * The libuv handles for one guard.  Each guard gets a new set, because a handle
@@ -25,7 +25,7 @@ struct guard_polls {
 	uv_poll_t socket, process;
 	uv_timer_t timer;
 	bool has_socket, has_process;
-	unsigned open;			/* number of handles not yet closed */
+	unsigned open; /* number of handles not yet closed */
 };
 
 static void
@@ -94,8 +94,8 @@ start_poll(struct guard_polls *polls, uv_poll_t *poll, int fd,
 
 int
 host_attach_guard(struct world *world, const char *socket_path,
-    struct guard_link *link, const struct guard_callbacks *callbacks,
-    void *arg, char *errmsg)
+    struct guard_link *link, const struct guard_callbacks *callbacks, void *arg,
+    char *errmsg)
 {
 	struct host_world *host = (struct host_world *)world;
 	struct guard_polls *polls;

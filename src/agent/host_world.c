@@ -59,7 +59,7 @@ struct host_timer {
 	struct alarm *alarm;
 	uv_timer_t timer;
 	uv_idle_t idle;
-	unsigned open;		/* number of handles not yet closed */
+	unsigned open; /* number of handles not yet closed */
 };
 
 static void
@@ -87,7 +87,7 @@ host_set_alarm(struct world *world, struct alarm *alarm, int64_t in_ms)
 	if (handles == NULL) {
 		handles = calloc(1, sizeof(*handles));
 		if (handles == NULL)
-			abort();	/* leases need working timers */
+			abort(); /* leases need working timers */
 		uv_timer_init(host_of(world)->loop, &handles->timer);
 		uv_idle_init(host_of(world)->loop, &handles->idle);
 		handles->timer.data = handles->idle.data = handles;
@@ -155,7 +155,7 @@ struct work_item {
 	uv_work_t req;
 	/* posted when the worker has finished with the task */
 	uv_sem_t over;
-	struct task *task;	/* NULL if the task was abandoned */
+	struct task *task; /* NULL if the task was abandoned */
 };
 
 static void
@@ -246,8 +246,8 @@ host_abandon(struct world *world, struct task *task)
 /* ---- peers ---- */
 
 static int
-host_send(struct world *world, const char *node, uint8_t type,
-    const void *data, size_t len)
+host_send(struct world *world, const char *node, uint8_t type, const void *data,
+    size_t len)
 {
 	struct peers *peers = host_of(world)->peers;
 
@@ -301,7 +301,7 @@ host_probe_port(struct world *world, const char *address, uint32_t timeout_ms,
 	return probe_port(host_of(world)->loop, address, timeout_ms, done, arg);
 }
 
-#define CANNOT_RUN	"TtDZX"		/* process states in /proc/PID/stat */
+#define CANNOT_RUN "TtDZX" /* process states in /proc/PID/stat */
 
 /*
  * Returns true if a process is stopped, dead or in uninterruptible sleep.  This

@@ -51,8 +51,8 @@ static void
 search_run(uv_work_t *work)
 {
 	(void)work;
-	search.result =
-	    postgres_locate(&search.pg, &search.conf, search.errmsg);
+	search.result = postgres_locate(&search.pg, &search.conf,
+	    search.errmsg);
 	sem_post(&search.over);
 }
 
@@ -116,8 +116,8 @@ location_find(struct server *server, char *errmsg)
 	}
 	search.server = server;
 	search.conf = copy.conf = server->local->conf;
-	snprintf(
-	    copy_path, sizeof(copy_path), "%s/location", copy.conf.run_dir);
+	snprintf(copy_path, sizeof(copy_path), "%s/location",
+	    copy.conf.run_dir);
 	sem_init(&search.over, 0, 0);
 	if (workers_queue(server->local->loop, WORKERS_DATA, &search.work,
 		search_run, search_done) != 0)

@@ -16,18 +16,18 @@
  * success, 1 if the data disk did not respond and the cached copy was used, or
  * -1 with errmsg set.
  */
-int	location_find(struct server *server, char *errmsg);
+int location_find(struct server *server, char *errmsg);
 
 /*
  * Blocks until the data disk responds.  Call only after location_find() has
  * returned 1.
  */
-void	location_await(void);
+void location_await(void);
 
 /*
  * Called on every heartbeat.  Starts a worker to update the cache file if
  * server->pg has changed.
  */
-void	location_beat(const struct server *server);
+void location_beat(const struct server *server);
 
 #endif

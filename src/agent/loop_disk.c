@@ -165,8 +165,7 @@ before_read(const char *path, char *errmsg)
 		*slot = trial;
 	errno = ETIMEDOUT;
 	return fail(errmsg,
-	    "could not read file \"%.300s\": its disk is not responding",
-	    path);
+	    "could not read file \"%.300s\": its disk is not responding", path);
 }
 
 static void

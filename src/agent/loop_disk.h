@@ -22,6 +22,6 @@
  * Applies the rules described above to the calling thread, until
  * file_watch(NULL) is called.
  */
-void	loop_disk_watch(uv_loop_t *loop);
+void loop_disk_watch(uv_loop_t *loop);
 
 #endif

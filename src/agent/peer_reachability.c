@@ -10,7 +10,7 @@
 
 #include "lib/log.h"
 
-#define PATIENCE_MS	(REACH_PROBE_MS * 3 / 4)
+#define PATIENCE_MS (REACH_PROBE_MS * 3 / 4)
 
 /* Returns true if there is a primary and it appears healthy from this node. */
 static bool
@@ -23,11 +23,11 @@ is_calm(const struct peer_reachability *watch)
 	 * whether there is a coordinator.
 	 */
 	if (!raft_is_voter(&raftio_raft(watch->local->raftio)->config,
-	    local_self(watch->local)))
+		local_self(watch->local)))
 		return local_coordinator(watch->local) != 0;
 	return watch->primary->port == PORT_ANSWERS ||
-	    monotime_diff_ms(
-		watch->local->now, watch->primary->lease->primary_heard) <
+	    monotime_diff_ms(watch->local->now,
+		watch->primary->lease->primary_heard) <
 	    watch->local->state.settings.detect_ms / 2;
 }
 
@@ -39,11 +39,12 @@ answered(void *arg, int answer)
 
 	watch->asked_id = 0;
 	watch->local->now = local_clock(watch->local);
-	if (!reach_note(watch->log, asked_id, (uint8_t)answer,
-	    is_calm(watch), watch->local->now))
+	if (!reach_note(watch->log, asked_id, (uint8_t)answer, is_calm(watch),
+		watch->local->now))
 		return;
-	log_info("look", "PostgreSQL on %s %s", state_name(asked_id,
-	    &watch->local->state), port_answer_name((unsigned)answer));
+	log_info("look", "PostgreSQL on %s %s",
+	    state_name(asked_id, &watch->local->state),
+	    port_answer_name((unsigned)answer));
 	local_ask_turn(watch->local, TURN_REPORT);
 }
 
@@ -57,13 +58,14 @@ peer_reachability_beat(struct peer_reachability *watch)
 		    &watch->coordinator->view, watch->local->now);
 	if (watch->asked_id != 0 || local_self(watch->local) == 0 ||
 	    monotime_diff_ms(watch->local->now, watch->probed) <
-	    reach_pause_ms(watch->log))
+		reach_pause_ms(watch->log))
 		return;
 	watch->probed = watch->local->now;
-	member = state_member(&watch->local->state, reach_next(watch->log,
-	    &watch->local->state, local_self(watch->local)));
+	member = state_member(&watch->local->state,
+	    reach_next(watch->log, &watch->local->state,
+		local_self(watch->local)));
 	if (member != NULL &&
-	    watch->local->world->probe_port(watch->local->world, member->pg_address,
-		PATIENCE_MS, answered, watch) == 0)
+	    watch->local->world->probe_port(watch->local->world,
+		member->pg_address, PATIENCE_MS, answered, watch) == 0)
 		watch->asked_id = member->id;
 }

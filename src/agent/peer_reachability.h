@@ -15,13 +15,13 @@ struct peer_reachability {
 	const struct primary_watch *primary;
 	struct reach_log *log;
 	monotime_t probed;
-	uint32_t asked_id;		/* member being probed, or 0 */
+	uint32_t asked_id; /* member being probed, or 0 */
 };
 
 /*
  * Called on every heartbeat.  Probes the next node's PostgreSQL port if a probe
  * is due; see reach.h.
  */
-void	peer_reachability_beat(struct peer_reachability *watch);
+void peer_reachability_beat(struct peer_reachability *watch);
 
 #endif

@@ -36,10 +36,8 @@ end(struct console *console, const char *what, char *errmsg)
 
 	console->over = true;
 	if (what != NULL && errmsg[0] == '\0')
-		snprintf(errmsg, ERRMSG_MAX,
-		    "PgBouncer at %s: %.100s: %.*s",
-		    console->address, what, (int)strcspn(error, "\n"),
-		    error);
+		snprintf(errmsg, ERRMSG_MAX, "PgBouncer at %s: %.100s: %.*s",
+		    console->address, what, (int)strcspn(error, "\n"), error);
 }
 
 static void
@@ -100,7 +98,8 @@ wait_for(struct console *consoles, unsigned count, int64_t deadline,
 
 	for (;;) {
 		for (i = open = 0; i < count; i++) {
-			fds[i].fd = consoles[i].over ? -1 :
+			fds[i].fd = consoles[i].over ?
+			    -1 :
 			    PQsocket(consoles[i].conn);
 			fds[i].events = consoles[i].events;
 			fds[i].revents = 0;
@@ -134,8 +133,9 @@ connect_begin(struct console *console, char *errmsg)
 	if (options == NULL) {
 		console->over = true;
 		if (errmsg[0] == '\0')
-			snprintf(errmsg, ERRMSG_MAX, "pgbouncer_admin contains "
-			    "an invalid connection string");
+			snprintf(errmsg, ERRMSG_MAX,
+			    "pgbouncer_admin contains an invalid connection "
+			    "string");
 		return;
 	}
 	PQconninfoFree(options);

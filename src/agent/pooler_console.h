@@ -10,7 +10,7 @@
 
 #include "core/limits.h"
 
-#define STATEMENT_MAX	160
+#define STATEMENT_MAX 160
 
 /*
  * One console command.  Each command gets its own connection, because PAUSE
@@ -21,8 +21,8 @@ struct console {
 	char statement[STATEMENT_MAX];
 	/* host:port for messages, because conninfo may contain a password */
 	char address[128];
-	bool done;		/* the command succeeded or was not needed */
-	bool late;		/* the console did not answer in time */
+	bool done; /* the command succeeded or was not needed */
+	bool late; /* the console did not answer in time */
 	/* result of a SHOW command; the caller must PQclear() it */
 	PGresult *rows;
 
@@ -37,7 +37,7 @@ struct console {
  * has passed.  The first failure is written to errmsg, unless errmsg already
  * holds a message.  Blocks, so it must be called from a worker.
  */
-void	console_ask(struct console *consoles, unsigned count,
-	    int64_t timeout_ms, char *errmsg);
+void console_ask(struct console *consoles, unsigned count, int64_t timeout_ms,
+    char *errmsg);
 
 #endif

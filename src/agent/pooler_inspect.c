@@ -13,7 +13,7 @@
 #include "core/shorten.h"
 
 /* Longest acceptable time for a client to wait on a lost host. */
-#define HANG_MAX_MS	10000
+#define HANG_MAX_MS 10000
 
 /*
  * Returns the named column of the row whose first column equals key, or NULL if
@@ -47,15 +47,17 @@ pooler_inspect_database(struct pooler_work *work, const struct console *shown,
 	    strtol(port, NULL, 10) != strtol(work->port, NULL, 10))
 		shorten_format(work->misdirected, sizeof(work->misdirected),
 		    "PgBouncer at %s points \"%s\" at %s:%s, but the primary "
-		    "is at %s:%s", shown->address, database, host, port,
-		    work->host, work->port);
+		    "is at %s:%s",
+		    shown->address, database, host, port, work->host,
+		    work->port);
 }
 
 void
 pooler_inspect_timeouts(struct pooler_work *work, const struct console *shown)
 {
 	const double limit_ms = (double)(2 * work->detect_ms > HANG_MAX_MS ?
-	    2 * work->detect_ms : HANG_MAX_MS);
+		2 * work->detect_ms :
+		HANG_MAX_MS);
 	/*
 	 * tcp_user_timeout closes a connection whose query was never received,
 	 * and keepalives close a connection that is waiting for an answer.  A
@@ -67,7 +69,7 @@ pooler_inspect_timeouts(struct pooler_work *work, const struct console *shown)
 	} rules[] = {
 		{ "tcp_user_timeout", 1, limit_ms,
 		    (double)(work->detect_ms > 1500 ? work->detect_ms + 1000 :
-		    2500) },
+						      2500) },
 		{ "tcp_keepalive", 1, 1, 1 },
 		{ "tcp_keepidle", 1, limit_ms / 2000, 1 },
 		{ "tcp_keepintvl", 1, limit_ms / 2000, 1 },
@@ -78,7 +80,8 @@ pooler_inspect_timeouts(struct pooler_work *work, const struct console *shown)
 	if (work->slow[0] != '\0')
 		return;
 	for (i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
-		const char *text = value_of(shown->rows, rules[i].name, "value");
+		const char *text = value_of(shown->rows, rules[i].name,
+		    "value");
 		const double value = text != NULL ? strtod(text, NULL) : 0;
 		const size_t len = strlen(work->settings);
 
@@ -89,7 +92,8 @@ pooler_inspect_timeouts(struct pooler_work *work, const struct console *shown)
 			    rules[i].advised);
 	}
 	if (work->settings[0] != '\0')
-		shorten_format(work->slow, sizeof(work->slow), "PgBouncer at %s "
-		    "would keep clients waiting long after the primary's host "
-		    "is lost", shown->address);
+		shorten_format(work->slow, sizeof(work->slow),
+		    "PgBouncer at %s would keep clients waiting long after the "
+		    "primary's host is lost",
+		    shown->address);
 }

@@ -13,15 +13,15 @@
  * does not point at the primary, describes the problem in work->misdirected,
  * unless that is already set.
  */
-void	pooler_inspect_database(struct pooler_work *work,
-	    const struct console *shown, const char *database);
+void pooler_inspect_database(struct pooler_work *work,
+    const struct console *shown, const char *database);
 
 /*
  * Checks the rows of SHOW CONFIG in "shown".  If clients would hang after a
  * host is lost, sets work->slow and work->settings, unless they are already
  * set.
  */
-void	pooler_inspect_timeouts(struct pooler_work *work,
-	    const struct console *shown);
+void pooler_inspect_timeouts(struct pooler_work *work,
+    const struct console *shown);
 
 #endif

@@ -24,14 +24,14 @@
 #include "pooler_console.h"
 #include "pooler_inspect.h"
 
-#define POOLERS_MAX	16
-#define DATABASES_MAX	32
-#define CONSOLES_MAX	((size_t)POOLERS_MAX * DATABASES_MAX)
+#define POOLERS_MAX   16
+#define DATABASES_MAX 32
+#define CONSOLES_MAX  ((size_t)POOLERS_MAX * DATABASES_MAX)
 /*
  * SHOW DATABASES does not list the "*" entry, so an entry with this name and
  * the same address is added, which can be verified instead.
  */
-#define WILDCARD_TWIN	"failoverd_wildcard"
+#define WILDCARD_TWIN "failoverd_wildcard"
 
 struct database {
 	char name[64];
@@ -56,8 +56,8 @@ next_item(char **list, char separator)
 	if (end != NULL)
 		*end = '\0';
 	item += strspn(item, " \t");
-	for (len = strlen(item); len > 0 && isspace((unsigned char)
-	    item[len - 1]); len--)
+	for (len = strlen(item);
+	     len > 0 && isspace((unsigned char)item[len - 1]); len--)
 		item[len - 1] = '\0';
 	return item;
 }
@@ -77,8 +77,8 @@ parse_databases(char *text, struct database *databases)
 		memcpy(databases[count].name, item, len);
 		databases[count].name[len] = '\0';
 		item += len;
-		snprintf(databases[count].rest, sizeof(databases[0].rest),
-		    "%s", item + strspn(item, " \t"));
+		snprintf(databases[count].rest, sizeof(databases[0].rest), "%s",
+		    item + strspn(item, " \t"));
 		count++;
 	}
 	return count;
@@ -98,8 +98,10 @@ pooler_ini(const char *databases, const char *host, const char *port)
 	out = open_memstream(&text, &size);
 	if (out == NULL)
 		return NULL;
-	fputs(";; Written by failoverd whenever another node is primary.\n"
-	    "[databases]\n", out);
+	fputs(
+	    ";; Written by failoverd whenever another node is primary.\n"
+	    "[databases]\n",
+	    out);
 	for (i = 0; i < count; i++)
 		fprintf(out, "%s = host=%s port=%s%s%s\n", list[i].name, host,
 		    port, list[i].rest[0] != '\0' ? " " : "", list[i].rest);
@@ -128,8 +130,8 @@ read_paused(char *text, struct console *consoles, const char *verb)
 	unsigned count = 0;
 	char *line, *tab;
 
-	while (count < CONSOLES_MAX && (line = next_item(&text, '\n')) !=
-	    NULL) {
+	while (count < CONSOLES_MAX &&
+	    (line = next_item(&text, '\n')) != NULL) {
 		tab = strchr(line, '\t');
 		if (tab == NULL)
 			continue;
@@ -158,7 +160,8 @@ resume_all(const struct pooler_work *work, char *admin,
 	databases = parse_databases(copy, list);
 	while ((item = next_item(&admin, ';')) != NULL)
 		for (i = 0; item[0] != '\0' && count < CONSOLES_MAX &&
-		    (i == 0 || i < databases); i++) {
+		     (i == 0 || i < databases);
+		     i++) {
 			consoles[count].conninfo = item;
 			if (databases == 0)
 				strcpy(consoles[count++].statement, "RESUME");
@@ -205,8 +208,9 @@ write_marker(struct pooler_work *work, const struct console *consoles,
 		left++;
 	}
 	if (fclose(out) == 0)
-		rc = left > 0 ? file_write_text(work->marker, text,
-		    work->errmsg) : unlink(work->marker);
+		rc = left > 0 ?
+		    file_write_text(work->marker, text, work->errmsg) :
+		    unlink(work->marker);
 	free(text);
 	return rc;
 }
@@ -230,8 +234,8 @@ ask_each(struct pooler_work *work, const char *statement, char *admin,
 		if (item[0] == '\0')
 			continue;
 		consoles[work->count].conninfo = item;
-		snprintf(consoles[work->count++].statement, STATEMENT_MAX,
-		    "%s", statement);
+		snprintf(consoles[work->count++].statement, STATEMENT_MAX, "%s",
+		    statement);
 	}
 	console_ask(consoles, work->count, work->look_ms, errmsg);
 	for (i = 0; i < work->count; i++)
@@ -278,18 +282,18 @@ add_unpaused(const struct pooler_work *work, const struct console *shown,
 		 * connected to.
 		 */
 		for (i = 0; i < databases && strcmp(list[i].name, text) != 0 &&
-		    strcmp(list[i].name, "*") != 0; i++)
+		     strcmp(list[i].name, "*") != 0;
+		     i++)
 			;
 		if ((databases > 0 && i == databases) ||
 		    strcmp(text, "pgbouncer") == 0)
 			continue;
-		if (!all_ours && paused >= 0 && strcmp(PQgetvalue(shown->rows,
-		    row, paused), "1") == 0)
+		if (!all_ours && paused >= 0 &&
+		    strcmp(PQgetvalue(shown->rows, row, paused), "1") == 0)
 			continue;
-		snprintf(statement, sizeof(statement), "PAUSE \"%.63s\"",
-		    text);
-		if (count == CONSOLES_MAX || is_ours(consoles, count,
-		    shown->conninfo, statement))
+		snprintf(statement, sizeof(statement), "PAUSE \"%.63s\"", text);
+		if (count == CONSOLES_MAX ||
+		    is_ours(consoles, count, shown->conninfo, statement))
 			continue;
 		consoles[count].conninfo = shown->conninfo;
 		memcpy(consoles[count++].statement, statement,
@@ -306,8 +310,8 @@ resume_run(struct pooler_work *work)
 	unsigned count;
 
 	memcpy(admin, work->admin, sizeof(admin));
-	if (consoles != NULL && postgres_file_read(work->marker, &text,
-	    work->errmsg) == 0) {
+	if (consoles != NULL &&
+	    postgres_file_read(work->marker, &text, work->errmsg) == 0) {
 		count = strchr(text, '\t') == NULL ?
 		    resume_all(work, admin, consoles) :
 		    read_paused(text, consoles, "RESUME");
@@ -350,12 +354,12 @@ find_blocker(struct pooler_work *work)
 		if (state < 0 || user < 0 || database < 0 || pid < 0)
 			continue;
 		for (row = 0; row < PQntuples(rows); row++)
-			if (strcmp(PQgetvalue(rows, row, state),
-			    "active") == 0)
+			if (strcmp(PQgetvalue(rows, row, state), "active") == 0)
 				snprintf(work->blocked_by,
-				    sizeof(work->blocked_by), "a transaction "
-				    "of user %.63s in database %.63s (process "
-				    "%.10s)", PQgetvalue(rows, row, user),
+				    sizeof(work->blocked_by),
+				    "a transaction of user %.63s in database "
+				    "%.63s (process %.10s)",
+				    PQgetvalue(rows, row, user),
 				    PQgetvalue(rows, row, database),
 				    PQgetvalue(rows, row, pid));
 	}
@@ -378,8 +382,8 @@ pause_run(struct pooler_work *work)
 	bool late = false;
 
 	memcpy(admin, work->admin, sizeof(admin));
-	if (consoles == NULL || postgres_file_read(work->marker, &before,
-	    work->errmsg) < 0)
+	if (consoles == NULL ||
+	    postgres_file_read(work->marker, &before, work->errmsg) < 0)
 		goto out;
 	work->errmsg[0] = '\0';
 	if (before != NULL)
@@ -387,8 +391,9 @@ pause_run(struct pooler_work *work)
 	ask_each(work, "SHOW DATABASES", admin, shown, work->errmsg);
 	for (i = 0; i < work->count; i++)
 		if (shown[i].rows != NULL)
-			count = add_unpaused(work, &shown[i], before != NULL &&
-			    strchr(before, '\t') == NULL, consoles, count);
+			count = add_unpaused(work, &shown[i],
+			    before != NULL && strchr(before, '\t') == NULL,
+			    consoles, count);
 	/*
 	 * Write the marker file before pausing, so that the next agent process
 	 * knows what to resume if this one dies.
@@ -421,7 +426,7 @@ static bool
 takes_connections(const struct pooler_work *work)
 {
 	const char *const keywords[] = { "host", "port", "connect_timeout",
-	    NULL };
+		NULL };
 	const char *const values[] = { work->host, work->port, "2", NULL };
 
 	return PQpingParams(keywords, values, 0) == PQPING_OK;
@@ -441,8 +446,9 @@ write_ini(struct pooler_work *work)
 
 	snprintf(temporary, sizeof(temporary), "%s.%s.tmp", work->ini,
 	    work->node);
-	if (text != NULL && postgres_file_read(work->ini, &before,
-	    errmsg) == 0 && strcmp(text, before) == 0)
+	if (text != NULL &&
+	    postgres_file_read(work->ini, &before, errmsg) == 0 &&
+	    strcmp(text, before) == 0)
 		result = 0;
 	else if (text != NULL)
 		result = postgres_file_share(work->ini, text, 0640, temporary,

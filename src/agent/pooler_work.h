@@ -11,19 +11,19 @@
 #include "core/limits.h"
 #include "lib/conf.h"
 
-#define POOLER_CONNECT_MS	2000
+#define POOLER_CONNECT_MS 2000
 
 enum pooler_task {
 	POOLER_PAUSE,
-	POOLER_POINT,		/* point at the primary, and resume if paused */
+	POOLER_POINT, /* point at the primary, and resume if paused */
 	POOLER_RESUME,
 	/* read-only; may run concurrently with the other tasks */
 	POOLER_INSPECT
 };
 
 struct pooler_work {
-	uint8_t task;			/* enum pooler_task */
-	bool take_back;			/* resume again if a PAUSE times out */
+	uint8_t task;	/* enum pooler_task */
+	bool take_back; /* resume again if a PAUSE times out */
 	/* timeout for commands other than PAUSE */
 	int64_t look_ms;
 	/*
@@ -31,17 +31,17 @@ struct pooler_work {
 	 * connections
 	 */
 	int64_t timeout_ms;
-	int64_t detect_ms;		/* the cluster's "detect" setting */
+	int64_t detect_ms; /* the cluster's "detect" setting */
 	/* Settings from failoverd.conf. */
 	char admin[1024], databases[1024], ini[CONF_PATH_MAX];
-	char node[NAME_MAX_LEN + 1];	/* name of this node */
+	char node[NAME_MAX_LEN + 1]; /* name of this node */
 	/* path of the file that lists the databases paused by failoverd */
 	char marker[CONF_PATH_MAX + 64];
 	/* address of the primary */
 	char host[ADDRESS_MAX_LEN + 1], port[16];
 
 	/* Results of the task. */
-	bool resumed;			/* RESUME commands were sent */
+	bool resumed; /* RESUME commands were sent */
 	/* no database paused by failoverd is still paused */
 	bool over;
 	/* PgBouncers that answered, and PgBouncers configured */
@@ -60,21 +60,20 @@ struct pooler_work {
 	char slow[TEXT_MAX_LEN + 1];
 	/* settings that would fix the problem in "slow" */
 	char settings[TEXT_MAX_LEN + 1];
-	char errmsg[ERRMSG_MAX];	/* first error that occurred */
+	char errmsg[ERRMSG_MAX]; /* first error that occurred */
 };
 
 /*
  * Runs a PgBouncer task.  Blocks for at most timeout_ms plus a few times
  * POOLER_CONNECT_MS or look_ms.
  */
-void	pooler_work_run(struct pooler_work *work);
+void pooler_work_run(struct pooler_work *work);
 
 /*
  * Returns the text of an ini file that points a list of databases, such as
  * "app, reports pool_size=20", at the given host and port.  The caller frees
  * the text.  Returns NULL if out of memory.
  */
-char	*pooler_ini(const char *databases, const char *host,
-	    const char *port);
+char *pooler_ini(const char *databases, const char *host, const char *port);
 
 #endif

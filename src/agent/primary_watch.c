@@ -53,8 +53,9 @@ static bool
 skips_port_probe(const struct primary_watch *watch)
 {
 	return !raft_is_voter(&raftio_raft(watch->local->raftio)->config,
-	    local_self(watch->local)) && (watch->lease->server->probe == NULL ||
-	    watch->lease->server->looked.receiver_streaming);
+		   local_self(watch->local)) &&
+	    (watch->lease->server->probe == NULL ||
+		watch->lease->server->looked.receiver_streaming);
 }
 
 static void
@@ -65,8 +66,7 @@ look_at_port(struct primary_watch *watch, int64_t silence_ms)
 
 	if (reign == NULL || reign->epoch != watch->epoch)
 		return;
-	if (silence_ms < detect_ms(watch) / 2 ||
-	    skips_port_probe(watch)) {
+	if (silence_ms < detect_ms(watch) / 2 || skips_port_probe(watch)) {
 		watch->port = PORT_NOT_TRIED;
 		return;
 	}
@@ -74,7 +74,8 @@ look_at_port(struct primary_watch *watch, int64_t silence_ms)
 	if (watch->asking || primary == NULL ||
 	    primary->id == local_self(watch->local))
 		return;
-	if (watch->local->world->probe_port(watch->local->world, primary->pg_address,
+	if (watch->local->world->probe_port(watch->local->world,
+		primary->pg_address,
 		port_patience_ms(silence_ms, detect_ms(watch)), port_answered,
 		watch) == 0)
 		watch->asking = true;
@@ -110,6 +111,6 @@ primary_watch_beat(struct primary_watch *watch)
 		watch->lease->primary_heard = watch->local->now;
 		watch->port = PORT_NOT_TRIED;
 	}
-	look_at_port(watch, monotime_diff_ms(watch->local->now,
-	    watch->lease->primary_heard));
+	look_at_port(watch,
+	    monotime_diff_ms(watch->local->now, watch->lease->primary_heard));
 }

@@ -10,7 +10,7 @@
 struct primary_watch {
 	struct local *local;
 	struct lease_client *lease;
-	uint64_t epoch;		/* epoch of the monitored primary */
+	uint64_t epoch; /* epoch of the monitored primary */
 	/* result of the last port probe (enum port_answer) */
 	uint8_t port;
 	bool asking;
@@ -21,11 +21,11 @@ struct primary_watch {
  * Called on every heartbeat.  Probes the primary's PostgreSQL port once its
  * agent has been silent for a while.
  */
-void	primary_watch_beat(struct primary_watch *watch);
+void primary_watch_beat(struct primary_watch *watch);
 /*
  * Called on every main loop iteration.  Returns true once, when the primary has
  * been silent for `detect`; the caller must then send a report immediately.
  */
-bool	primary_watch_turn(struct primary_watch *watch);
+bool primary_watch_turn(struct primary_watch *watch);
 
 #endif

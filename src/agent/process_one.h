@@ -10,6 +10,6 @@
  * returns and becomes the agent.  Does nothing in any other process.  Must be
  * called before any thread, lock or file descriptor is created.
  */
-void	process_one(void);
+void process_one(void);
 
 #endif

@@ -59,8 +59,9 @@ early_slot(struct coordinator *coordinator, uint32_t member_id)
 
 		if (slot->member_id == member_id)
 			return slot;
-		if (unused == NULL && state_member(&coordinator->local->state,
-		    slot->member_id) == NULL)
+		if (unused == NULL &&
+		    state_member(&coordinator->local->state, slot->member_id) ==
+			NULL)
 			unused = slot;
 	}
 	return unused;
@@ -80,7 +81,8 @@ report_hear_parts(struct coordinator *coordinator, const char *from,
 		return;
 	reader_init(&reader, data, len);
 	slot->member_id = wire_get_parts(&reader, &slot->more) == 0 ?
-	    member->id : 0;
+	    member->id :
+	    0;
 }
 
 /*
@@ -103,8 +105,8 @@ take_parts(struct coordinator *coordinator, uint32_t member_id)
 void
 report_hear_frame(struct coordinator *coordinator, struct report *report)
 {
-	const struct report_more *parts =
-	    take_parts(coordinator, report->member_id);
+	const struct report_more *parts = take_parts(coordinator,
+	    report->member_id);
 	const struct hearing *hearing;
 	bool news;
 

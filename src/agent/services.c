@@ -64,9 +64,10 @@ follow_http(struct services *services)
 	const struct agent *agent = &services->agent;
 	const struct member *self = state_member(&agent->local.state,
 	    local_self(&agent->local));
-	bool wanted = agent->server.guarded || (!agent->server.watched.on &&
-	    (!services->membership.former.foreign ||
-	    (self != NULL && self->phase == MEMBER_CLONING)));
+	bool wanted = agent->server.guarded ||
+	    (!agent->server.watched.on &&
+		(!services->membership.former.foreign ||
+		    (self != NULL && self->phase == MEMBER_CLONING)));
 
 	if (wanted && services->http == NULL)
 		services->http = http_start(&services->parts, services->ui);
@@ -227,8 +228,8 @@ ask_node(void *arg, const char *node, const char *cmd, json_t *args,
 {
 	struct services *services = services_of_agent(arg);
 
-	control_ask_node(
-	    services->control, node, cmd, args, answer, answer_arg);
+	control_ask_node(services->control, node, cmd, args, answer,
+	    answer_arg);
 }
 
 static void
@@ -272,20 +273,18 @@ end_at(void *arg, monotime_t when)
 static void
 wire_membership(struct services *services)
 {
-	static const struct links_callbacks links = {
-		link_down, accepts_guest, guest_up
-	};
-	static const struct welcomer_callbacks welcomer = {
-		has_secrets_for, send_secrets
-	};
+	static const struct links_callbacks links = { link_down, accepts_guest,
+		guest_up };
+	static const struct welcomer_callbacks welcomer = { has_secrets_for,
+		send_secrets };
 	struct agent *agent = &services->agent;
 
 	agent->links.callbacks = &links;
 	agent->welcomer.callbacks = &welcomer;
 	membership_init(&services->membership, &agent->server,
 	    &agent->coordinator);
-	services->membership.asker =
-	    (struct node_asker){ ask_node, &services->agent };
+	services->membership.asker = (struct node_asker){ ask_node,
+		&services->agent };
 	services->membership.bootstrap.founded = founded;
 	services->membership.bootstrap.end_at = end_at;
 	services->membership.bootstrap.arg = services;
@@ -327,11 +326,13 @@ wire_control(struct services *services, struct control_parts *parts)
 {
 	struct agent *agent = &services->agent;
 
-	services->calls = (struct control_calls){
-		.arg = services, .report = own_report, .is_turning = is_turning,
-		.replace = replace, .ask = ask_control,
-		.replace_failure = replace_failure, .stop_at = end_at
-	};
+	services->calls = (struct control_calls){ .arg = services,
+		.report = own_report,
+		.is_turning = is_turning,
+		.replace = replace,
+		.ask = ask_control,
+		.replace_failure = replace_failure,
+		.stop_at = end_at };
 	services->configuration.server = &agent->server;
 	services->configuration.asker = &services->membership.asker;
 	services->drift.keeper = &services->configuration;
@@ -355,7 +356,9 @@ wire_control(struct services *services, struct control_parts *parts)
 		.calls = &services->calls };
 	services->ui = ui_new(parts);
 	return services->checker != NULL && services->backups != NULL &&
-	    parts->curves != NULL && services->ui != NULL ? 0 : -1;
+		parts->curves != NULL && services->ui != NULL ?
+	    0 :
+	    -1;
 }
 
 /* ---- startup and shutdown ---- */
@@ -368,11 +371,13 @@ services_start(struct services *services, const struct conf *conf,
 	char path[CONF_PATH_MAX + 64];
 	int data_disk_hangs = 0;
 
-	services->table = (struct agent_services){
-		.look = look, .act = act, .fill_report = fill_report,
-		.coordinate = lead_clones, .retire = retire, .applied = applied,
-		.frame = frame
-	};
+	services->table = (struct agent_services){ .look = look,
+		.act = act,
+		.fill_report = fill_report,
+		.coordinate = lead_clones,
+		.retire = retire,
+		.applied = applied,
+		.frame = frame };
 	host_world_init(&services->host, loop);
 	agent_init(agent, conf, &services->host.world, &services->table);
 	agent->local.loop = loop;

@@ -44,17 +44,17 @@ struct services {
  * Starts the agent and its services on the given loop.  services must be
  * zeroed.  Returns -1 with errmsg set on failure.
  */
-int	services_start(struct services *services, const struct conf *conf,
-	    uv_loop_t *loop, char *errmsg);
+int services_start(struct services *services, const struct conf *conf,
+    uv_loop_t *loop, char *errmsg);
 /*
  * Stops the main loop.  If called more than once, the first exit status is
  * kept.
  */
-void	services_end(struct services *services, int exit_status);
+void services_end(struct services *services, int exit_status);
 /*
  * Called after the loop has stopped.  Sends any queued frames and closes the
  * store.
  */
-void	services_stop(struct services *services);
+void services_stop(struct services *services);
 
 #endif

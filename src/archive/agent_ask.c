@@ -22,8 +22,8 @@
 #include "lib/file.h"
 #include "net/control.h"
 
-#define DEADLINE_MS	3000
-#define ANSWER_MAX	4096
+#define DEADLINE_MS 3000
+#define ANSWER_MAX  4096
 
 int
 complain(const char *format, ...)
@@ -88,8 +88,8 @@ exchange(const char *socket_path, const char *cmd, json_t *args,
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd == -1)
 		return why;
-	if (connect(fd, (const struct sockaddr *)&address,
-	    sizeof(address)) == 0 &&
+	if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) ==
+		0 &&
 	    send(fd, line, len, MSG_NOSIGNAL) == (ssize_t)len)
 		why = read_answer(fd, line);
 	close(fd);
@@ -126,15 +126,18 @@ agent_ask(const char *socket_path, const char *cmd, json_t *args)
 {
 	char line[ANSWER_MAX];
 	const char *why = exchange(socket_path, cmd, args, line);
-	json_t *answer = why != NULL ? NULL :
+	json_t *answer = why != NULL ?
+	    NULL :
 	    json_loads(line, JSON_DISABLE_EOF_CHECK, NULL);
 	const json_t *status = json_object_get(answer, "exit");
 	const char *said = json_string_value(json_object_get(answer, "text"));
 	json_t *data = json_object_get(answer, "data");
 
-	if (why == NULL && (!json_is_integer(status) || data == NULL ||
-	    json_integer_value(status) != EXIT_DONE))
-		why = said != NULL && said[0] != '\0' ? said :
+	if (why == NULL &&
+	    (!json_is_integer(status) || data == NULL ||
+		json_integer_value(status) != EXIT_DONE))
+		why = said != NULL && said[0] != '\0' ?
+		    said :
 		    "unexpected answer from the agent";
 	print_refusal(socket_path, why);
 	data = why == NULL ? json_incref(data) : NULL;

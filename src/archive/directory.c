@@ -13,7 +13,7 @@
 #include "archive_program.h"
 #include "lib/clock.h"
 
-#define COPY_SIZE	((size_t)256 * 1024)
+#define COPY_SIZE ((size_t)256 * 1024)
 
 static int
 read_block(int fd, char *block, size_t *len)
@@ -41,8 +41,7 @@ compare(int source, int other)
 	static char block[2][COPY_SIZE];
 	size_t len[2];
 
-	if (lseek(source, 0, SEEK_SET) == -1 ||
-	    lseek(other, 0, SEEK_SET) == -1)
+	if (lseek(source, 0, SEEK_SET) == -1 || lseek(other, 0, SEEK_SET) == -1)
 		return LIKENESS_UNKNOWN;
 	do {
 		if (read_block(source, block[0], &len[0]) == -1 ||
@@ -99,8 +98,10 @@ accept_existing(int directory, const char *name, int source)
 	if (likeness == LIKENESS_UNKNOWN)
 		complain("could not compare \"%s\": %s", name, strerror(errno));
 	else if (likeness != LIKENESS_SAME)
-		complain("\"%s\" already exists in the archive with different "
-		    "content; nothing was changed", name);
+		complain(
+		    "\"%s\" already exists in the archive with different "
+		    "content; nothing was changed",
+		    name);
 	else if (fsync(fd) == -1 || fsync(directory) == -1)
 		complain("could not fsync \"%s\": %s", name, strerror(errno));
 	else
@@ -145,8 +146,8 @@ push(const char *socket_path, int directory, const char *name, int source)
 	 */
 	snprintf(temporary, sizeof(temporary), ".%.200s.%d.%lld", name,
 	    (int)getpid(), (long long)clock_now_ms());
-	fd = openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL |
-	    O_CLOEXEC, 0600);
+	fd = openat(directory, temporary,
+	    O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd == -1)
 		return complain("could not create a file in the archive: %s",
 		    strerror(errno));
@@ -160,8 +161,9 @@ push(const char *socket_path, int directory, const char *name, int source)
 		else if (errno == EEXIST)
 			result = accept_existing(directory, name, source);
 		else
-			complain("could not rename the temporary file to "
-			    "\"%s\" in the archive: %s",
+			complain(
+			    "could not rename the temporary file to \"%s\" in "
+			    "the archive: %s",
 			    name, strerror(errno));
 	}
 	if (result == -1)
@@ -200,7 +202,8 @@ directory_compare(const char *source_path, const char *path)
 	const int source = open(source_path, O_RDONLY | O_CLOEXEC);
 	const int other = open(path, O_RDONLY | O_CLOEXEC);
 	enum likeness likeness = source != -1 && other != -1 ?
-	    compare(source, other) : LIKENESS_UNKNOWN;
+	    compare(source, other) :
+	    LIKENESS_UNKNOWN;
 
 	if (likeness == LIKENESS_SAME && fsync(other) != 0)
 		likeness = LIKENESS_UNKNOWN;

@@ -15,7 +15,7 @@
 #include "backup/pgbackrest_async.h"
 #include "core/archive_command.h"
 
-#define LOG_MAX	65536	/* how many bytes are read from the end of a log */
+#define LOG_MAX 65536 /* how many bytes are read from the end of a log */
 
 static void
 unset_variables(void)
@@ -24,7 +24,8 @@ unset_variables(void)
 	size_t i = 0;
 
 	while (environ[i] != NULL)
-		if (strncmp(environ[i], "PGBACKREST_", strlen("PGBACKREST_")) != 0 ||
+		if (strncmp(environ[i], "PGBACKREST_", strlen("PGBACKREST_")) !=
+			0 ||
 		    sscanf(environ[i], "%127[^=]", name) != 1 ||
 		    getenv(name) == NULL || unsetenv(name) != 0)
 			i++;
@@ -48,8 +49,8 @@ pgbackrest_read_log(int fd, struct pgbackrest_messages *messages)
 {
 	static char log[LOG_MAX + 1];
 	const off_t size = lseek(fd, 0, SEEK_END);
-	const ssize_t got = pread(fd, log, LOG_MAX, size > LOG_MAX ?
-	    size - LOG_MAX : 0);
+	const ssize_t got = pread(fd, log, LOG_MAX,
+	    size > LOG_MAX ? size - LOG_MAX : 0);
 	char text[PGBACKREST_WARNING_MAX];
 	const char *at = log;
 
@@ -57,8 +58,9 @@ pgbackrest_read_log(int fd, struct pgbackrest_messages *messages)
 	messages->has_error = strstr(log, "ERROR: [") != NULL;
 	while (!messages->dropped && pgbackrest_next_warning(&at, text))
 		if (!pgbackrest_is_harmless(text)) {
-			snprintf(messages->warning, sizeof(messages->warning), "%s",
-			    text);
-			messages->dropped = strstr(text, "dropped WAL file") != NULL;
+			snprintf(messages->warning, sizeof(messages->warning),
+			    "%s", text);
+			messages->dropped = strstr(text, "dropped WAL file") !=
+			    NULL;
 		}
 }

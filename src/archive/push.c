@@ -26,12 +26,12 @@
 #include "lib/conf.h"
 #include "lib/json_text.h"
 
-#define COMMAND_MAX	65536
-#define STATUS_NOT_RUN	126
-#define STATUS_SIGNAL	128
+#define COMMAND_MAX    65536
+#define STATUS_NOT_RUN 126
+#define STATUS_SIGNAL  128
 
 struct outcome {
-	int status;		/* exit status, as a shell would report it */
+	int status; /* exit status, as a shell would report it */
 	/* file that captured the command's stderr, or -1 if not captured */
 	int stderr_fd;
 	struct pgbackrest_messages messages;
@@ -69,7 +69,7 @@ run(const char *command)
 	char shell[] = "sh", option[] = "-c", *text = strdup(command);
 	char *const argv[] = { shell, option, text, NULL };
 	struct outcome outcome = { .status = STATUS_NOT_RUN,
-	    .stderr_fd = memfd_create("stderr", MFD_CLOEXEC) };
+		.stderr_fd = memfd_create("stderr", MFD_CLOEXEC) };
 	const int stdout_fd = memfd_create("stdout", MFD_CLOEXEC);
 	posix_spawn_file_actions_t actions;
 	int status;
@@ -84,12 +84,14 @@ run(const char *command)
 		    STDOUT_FILENO);
 	if (text != NULL)
 		pgbackrest_prepare(text);
-	errno = text == NULL ? ENOMEM :
+	errno = text == NULL ?
+	    ENOMEM :
 	    posix_spawn(&pid, "/bin/sh", &actions, NULL, argv, environ);
 	if (errno != 0 || waitpid(pid, &status, 0) != pid)
 		complain("could not run archive_command: %s", strerror(errno));
 	else
-		outcome.status = WIFEXITED(status) ? WEXITSTATUS(status) :
+		outcome.status = WIFEXITED(status) ?
+		    WEXITSTATUS(status) :
 		    STATUS_SIGNAL + WTERMSIG(status);
 	posix_spawn_file_actions_destroy(&actions);
 	free(text);
@@ -128,8 +130,10 @@ push(const char *path, const char *command)
 		close(outcome.stderr_fd);
 		outcome = run(command);
 	} else if (likeness != LIKENESS_UNKNOWN)
-		dprintf(outcome.stderr_fd, "\"%s\" already exists and is not "
-		    "an identical copy of this file\n", there);
+		dprintf(outcome.stderr_fd,
+		    "\"%s\" already exists and is not an identical copy of "
+		    "this file\n",
+		    there);
 	return outcome;
 }
 
@@ -141,7 +145,9 @@ push(const char *path, const char *command)
 static void
 forward_stderr(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
 {
-	FILE *captured = outcome.stderr_fd != -1 ? fdopen(outcome.stderr_fd, "r") : NULL;
+	FILE *captured = outcome.stderr_fd != -1 ?
+	    fdopen(outcome.stderr_fd, "r") :
+	    NULL;
 	char *line = NULL;
 	size_t size = 0, len;
 
@@ -157,7 +163,8 @@ forward_stderr(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
 		 * Skip the "command end" line that pgBackRest logs after an
 		 * error.
 		 */
-		if (outcome.messages.has_error && strstr(line, " INFO: ") != NULL)
+		if (outcome.messages.has_error &&
+		    strstr(line, " INFO: ") != NULL)
 			continue;
 		if (strchr(" \t", line[0]) == NULL)
 			snprintf(last, TEXT_MAX_LEN + 1, "%s", line);
@@ -193,8 +200,10 @@ lock_file(const char *path)
 		continue;
 	/* The callers report a missing file. */
 	if (result == -1 && errno != ENOENT)
-		complain("could not lock \"%s\", so it is archived without the "
-		    "lock: %s", path, strerror(errno));
+		complain(
+		    "could not lock \"%s\", so it is archived without the "
+		    "lock: %s",
+		    path, strerror(errno));
 	return fd;
 }
 
@@ -287,8 +296,9 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
 		return 1;
 	}
 	if (!archive_fill_in(command, path, name, filled, sizeof(filled))) {
-		complain("archive_command is too long after substituting "
-		    "\"%s\"", path);
+		complain(
+		    "archive_command is too long after substituting \"%s\"",
+		    path);
 		return 1;
 	}
 	lock = lock_file(path);
@@ -300,8 +310,8 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
 	 * gone, its contents may have changed during the copy.
 	 */
 	if (outcome.status == 0 && access(path, F_OK) != 0) {
-		complain(
-		    "\"%s\" was removed while it was being archived", name);
+		complain("\"%s\" was removed while it was being archived",
+		    name);
 		return 1;
 	}
 	if (outcome.messages.dropped)
@@ -309,6 +319,7 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
 	if (outcome.status != 0)
 		fprintf(stderr, "%s\n", last);
 	else if (outcome.messages.warning[0] != '\0')
-		fprintf(stderr, OUTCOME_WARNING "%s\n", outcome.messages.warning);
+		fprintf(stderr, OUTCOME_WARNING "%s\n",
+		    outcome.messages.warning);
 	return outcome.status;
 }

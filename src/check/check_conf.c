@@ -53,8 +53,10 @@ done(uv_work_t *work, int status)
 
 	r->checker->conf_run = NULL;
 	if (status != 0 || r->result < 0)
-		log_warning("check", "could not save or restore the PostgreSQL "
-		    "configuration: %s", r->errmsg);
+		log_warning("check",
+		    "could not save or restore the PostgreSQL configuration: "
+		    "%s",
+		    r->errmsg);
 	else if (r->lines == NULL && r->result == 0) {
 		log_info("check", "\"%s\" is valid again and is now in effect",
 		    r->pg.config_file);
@@ -64,7 +66,8 @@ done(uv_work_t *work, int status)
 		check_note(r->checker, CHECK_CONF_ERROR, CHECK_WARN,
 		    "Correct the error; the change is picked up automatically.",
 		    "PostgreSQL rejected its configuration and was started "
-		    "with the previous one: %.180s", r->words);
+		    "with the previous one: %.180s",
+		    r->words);
 	free(r->lines);
 	free(r);
 }
@@ -78,8 +81,9 @@ check_conf_take(struct checker *checker, const struct check_facts *facts,
 	execute_conf_seen(checker->server->execute, facts->conf_blocked);
 	if (!facts->runs_with_kept)
 		check_note(checker, CHECK_CONF_ERROR, CHECK_NONE, "", "%s", "");
-	if (checker->conf_run != NULL || (!facts->runs_with_kept &&
-	    (facts->conf_error.count > 0 || lines == NULL)) ||
+	if (checker->conf_run != NULL ||
+	    (!facts->runs_with_kept &&
+		(facts->conf_error.count > 0 || lines == NULL)) ||
 	    (r = calloc(1, sizeof(*r))) == NULL)
 		return;
 	r->work.data = r;
@@ -88,8 +92,8 @@ check_conf_take(struct checker *checker, const struct check_facts *facts,
 	r->proven = facts->pending.count == 0;
 	r->asked_us = asked_us;
 	if ((!facts->runs_with_kept && (r->lines = strdup(lines)) == NULL) ||
-	    workers_queue(
-		checker->local->loop, WORKERS_DATA, &r->work, run, done) != 0) {
+	    workers_queue(checker->local->loop, WORKERS_DATA, &r->work, run,
+		done) != 0) {
 		free(r->lines);
 		free(r);
 		return;

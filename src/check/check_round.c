@@ -40,8 +40,8 @@ findings_json(const struct check_finding findings[CHECK_COUNT])
 
 	for (id = 0; id < CHECK_COUNT; id++)
 		if (findings[id].level != CHECK_NONE)
-			json_array_append_new(array, finding_json(id,
-			    &findings[id]));
+			json_array_append_new(array,
+			    finding_json(id, &findings[id]));
 	return array;
 }
 
@@ -52,8 +52,10 @@ limits_json(const struct check_facts *facts)
 	unsigned i;
 
 	for (i = 0; i < CHECK_LIMIT_COUNT; i++)
-		json_array_append_new(array, json_integer((json_int_t)strtol(
-		    facts->setting[CHECK_LIMIT_FIRST + i], NULL, 10)));
+		json_array_append_new(array,
+		    json_integer((json_int_t)
+			    strtol(facts->setting[CHECK_LIMIT_FIRST + i], NULL,
+				10)));
 	return array;
 }
 
@@ -70,9 +72,10 @@ unreached_json(const struct check_facts *facts)
 	for (i = 0; i < facts->port_count; i++)
 		if (strcmp(facts->ports[i].what, "PostgreSQL") == 0 &&
 		    facts->ports[i].answer != PORT_ANSWERS)
-			json_array_append_new(array, json_pack("{s:s,s:s}",
-			    "node", facts->ports[i].node, "answer",
-			    port_answer_name(facts->ports[i].answer)));
+			json_array_append_new(array,
+			    json_pack("{s:s,s:s}", "node", facts->ports[i].node,
+				"answer",
+				port_answer_name(facts->ports[i].answer)));
 	return array;
 }
 
@@ -89,9 +92,10 @@ overrides_json(const struct postgres_overrides *overrides)
 
 	for (i = 0; i < overrides->count; i++) {
 		postgres_describe_override(&overrides->each[i], text);
-		json_array_append_new(array, json_pack("{s:o,s:o}", "setting",
-		    control_text(overrides->each[i].name), "text",
-		    control_text(text)));
+		json_array_append_new(array,
+		    json_pack("{s:o,s:o}", "setting",
+			control_text(overrides->each[i].name), "text",
+			control_text(text)));
 	}
 	return array;
 }
@@ -106,12 +110,14 @@ note_differences(struct checker *checker, const struct check_facts *facts,
 
 	check_note(checker, CHECK_DIFFERENCES, found ? CHECK_WARN : CHECK_NONE,
 	    "Run failoverctl config share with the name of the node whose "
-	    "configuration is correct.", "%s", text);
-	found = drift_describe_missing(&more->differences, facts->node, text);
-	check_note(checker, CHECK_EXTENSIONS, found ? CHECK_WARN : CHECK_NONE, "",
+	    "configuration is correct.",
 	    "%s", text);
-	check_note(checker, CHECK_PROGRAM, more->program.replaced ? CHECK_WARN :
-	    CHECK_NONE, "failoverctl restart --rolling", CHECK_OLD_PROGRAM);
+	found = drift_describe_missing(&more->differences, facts->node, text);
+	check_note(checker, CHECK_EXTENSIONS, found ? CHECK_WARN : CHECK_NONE,
+	    "", "%s", text);
+	check_note(checker, CHECK_PROGRAM,
+	    more->program.replaced ? CHECK_WARN : CHECK_NONE,
+	    "failoverctl restart --rolling", CHECK_OLD_PROGRAM);
 }
 
 static void
@@ -126,9 +132,9 @@ note_corrupt_pages(struct checker *checker, const char *node)
 		if (text != NULL && outcome_is_corrupt_on(text, node))
 			found = text;
 	}
-	check_note(checker, CHECK_PAGES, found[0] != '\0' ? CHECK_WARN :
-	    CHECK_NONE, "See \"Corrupt pages\" in failover-backup(7).", "%s",
-	    found);
+	check_note(checker, CHECK_PAGES,
+	    found[0] != '\0' ? CHECK_WARN : CHECK_NONE,
+	    "See \"Corrupt pages\" in failover-backup(7).", "%s", found);
 }
 
 json_t *
@@ -150,14 +156,15 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 	    "sent_us", (json_int_t)clock_wall_us(), "agent_version",
 	    FAILOVERD_VERSION, "server_version",
 	    (json_int_t)report.server_version, "unreached",
-	    unreached_json(facts), "slots", facts->server_answered ?
-	    other_slots_answer(facts) : json_null());
+	    unreached_json(facts), "slots",
+	    facts->server_answered ? other_slots_answer(facts) : json_null());
 	json_object_set_new(data, "overrides",
 	    overrides_json(&facts->overrides));
 	if (facts->server_answered) {
 		json_object_set_new(data, "limits", limits_json(facts));
-		json_object_set_new(data, "archives", json_boolean(strcmp(
-		    facts->setting[SETTING_archive_mode], "off") != 0));
+		json_object_set_new(data, "archives",
+		    json_boolean(strcmp(facts->setting[SETTING_archive_mode],
+				     "off") != 0));
 	}
 	return data;
 }
@@ -190,8 +197,8 @@ take_limits(struct check_member *member, const json_t *limits)
 	if (json_array_size(limits) != CHECK_LIMIT_COUNT)
 		return;
 	for (i = 0; i < CHECK_LIMIT_COUNT; i++)
-		member->limits[i] = (uint32_t)json_integer_value(
-		    json_array_get(limits, i));
+		member->limits[i] = (uint32_t)
+		    json_integer_value(json_array_get(limits, i));
 	member->limits_known = true;
 }
 
@@ -209,7 +216,8 @@ take_clock(struct member_check *asked, const json_t *data, int64_t now_us)
 	asked->member.offset_us = (received - asked->sent_us) / 2 +
 	    (sent - now_us) / 2;
 	asked->member.error_us = ((now_us - asked->sent_us) -
-	    (sent - received)) / 2;
+				     (sent - received)) /
+	    2;
 }
 
 static bool
@@ -219,12 +227,13 @@ has_passed(const json_t *checks, const char *name)
 	size_t i;
 
 	for (i = 0; i < json_array_size(checks); i++) {
-		check = json_string_value(json_object_get(json_array_get(
-		    checks, i), "check"));
-		level = json_string_value(json_object_get(json_array_get(
-		    checks, i), "level"));
-		if (check != NULL && level != NULL &&
-		    strcmp(check, name) == 0)
+		check = json_string_value(json_object_get(json_array_get(checks,
+							      i),
+		    "check"));
+		level = json_string_value(json_object_get(json_array_get(checks,
+							      i),
+		    "level"));
+		if (check != NULL && level != NULL && strcmp(check, name) == 0)
 			return strcmp(level, "pass") == 0;
 	}
 	return false;
@@ -248,8 +257,8 @@ take_answer(struct member_check *asked, json_t *line)
 	asked->member.answers = has_passed(checks, "server");
 	snprintf(asked->member.agent_version,
 	    sizeof(asked->member.agent_version), "%s", version);
-	asked->member.server_version = (uint32_t)json_integer_value(
-	    json_object_get(data, "server_version"));
+	asked->member.server_version = (uint32_t)
+	    json_integer_value(json_object_get(data, "server_version"));
 	asked->member.archives = !json_is_false(json_object_get(data,
 	    "archives"));
 	take_limits(&asked->member, json_object_get(data, "limits"));
@@ -284,8 +293,8 @@ spread_unreached(struct round *round, const struct member_check *from)
 			snprintf(m->unreached_from + len,
 			    sizeof(m->unreached_from) - len, "%s%s",
 			    len > 0 ? ", " : "", asker);
-			snprintf(m->port_answer, sizeof(m->port_answer),
-			    "%s", answer);
+			snprintf(m->port_answer, sizeof(m->port_answer), "%s",
+			    answer);
 		}
 	}
 }
@@ -320,11 +329,12 @@ check_count(const json_t *checks, int counts[CHECK_FAIL + 1])
 	int l;
 
 	for (i = 0; i < json_array_size(checks); i++) {
-		level = json_string_value(json_object_get(json_array_get(
-		    checks, i), "level"));
+		level = json_string_value(json_object_get(json_array_get(checks,
+							      i),
+		    "level"));
 		for (l = CHECK_PASS; level != NULL && l <= CHECK_FAIL; l++)
-			if (strcmp(level, check_level_name(
-			    (enum check_level)l)) == 0)
+			if (strcmp(level,
+				check_level_name((enum check_level)l)) == 0)
 				counts[l]++;
 	}
 }
@@ -344,13 +354,16 @@ node_json(struct member_check *asked)
 		json_array_extend(checks, asked->checks);
 	check_count(checks, counts);
 	worst = counts[CHECK_FAIL] > 0 ? CHECK_FAIL :
-	    counts[CHECK_WARN] > 0 ? CHECK_WARN : CHECK_PASS;
+	    counts[CHECK_WARN] > 0     ? CHECK_WARN :
+					 CHECK_PASS;
 	return json_pack("{s:s,s:s,s:s,s:o,s:o}", "name", asked->member.name,
-	    "role", !asked->member.has_data ? "witness" :
-	    asked->member.is_primary ? "primary" : "standby", "level",
-	    check_level_name(worst), "checks", checks, "overrides",
+	    "role",
+	    !asked->member.has_data	 ? "witness" :
+		asked->member.is_primary ? "primary" :
+					   "standby",
+	    "level", check_level_name(worst), "checks", checks, "overrides",
 	    json_is_array(asked->overrides) ? json_incref(asked->overrides) :
-	    json_array());
+					      json_array());
 }
 
 static void
@@ -405,8 +418,8 @@ static void
 self_done(void *arg, const struct check_facts *facts)
 {
 	struct member_check *asked = arg;
-	json_t *line = json_pack("{s:o}", "data", check_answer(
-	    asked->round->checker, facts, asked->sent_us));
+	json_t *line = json_pack("{s:o}", "data",
+	    check_answer(asked->round->checker, facts, asked->sent_us));
 	json_t *orders = check_watch_orders(asked->round->checker,
 	    asked->member.is_primary);
 
@@ -464,11 +477,11 @@ check_round(struct checker *checker, bool often, check_round_fn *done,
 		if (asked->member.is_self)
 			check_node(checker, often, self_done, asked);
 		else
-			node_ask(checker->asker, asked->member.name,
-			    "check", json_pack("{s:b,s:b,s:o}", "local", 1,
-			    "often", (int)often, "orders",
-			    check_watch_orders(checker,
-			    asked->member.is_primary)),
+			node_ask(checker->asker, asked->member.name, "check",
+			    json_pack("{s:b,s:b,s:o}", "local", 1, "often",
+				(int)often, "orders",
+				check_watch_orders(checker,
+				    asked->member.is_primary)),
 			    round_answered, asked);
 	}
 	round->starting = false;

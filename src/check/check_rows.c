@@ -21,40 +21,40 @@
  * error for an invalid value and for a value that needs a restart; reading that
  * view sets pending_restart for the latter, which tells them apart.
  */
-#define SQL_SETTINGS							\
-	"SELECT 'setting', name, setting FROM pg_settings"		\
-	" WHERE name IN ('fsync', 'full_page_writes', 'wal_level',"	\
-	"  'hot_standby', 'wal_log_hints', 'data_checksums',"		\
-	"  'wal_receiver_status_interval', 'restart_after_crash',"	\
-	"  'wal_keep_size', 'archive_mode', 'archive_command',"		\
-	"  'archive_library', 'max_replication_slots',"			\
-	"  'max_connections', 'max_prepared_transactions',"		\
-	"  'max_locks_per_transaction', 'max_wal_senders',"		\
-	"  'max_worker_processes')"					\
-	" UNION ALL SELECT 'setting', 'synchronous_commit', coalesce("	\
-	"  (SELECT setting FROM files WHERE name = 'synchronous_commit'" \
-	"    ORDER BY seqno DESC LIMIT 1), boot_val)"			\
-	"  FROM pg_settings WHERE name = 'synchronous_commit'"		\
-	" UNION ALL SELECT 'pending', name, '' FROM pg_settings"	\
-	"  WHERE pending_restart AND source <> 'command line'"		\
-	" UNION ALL SELECT 'hba_file', current_setting('hba_file'), ''"	\
-	" UNION ALL SELECT 'ours', '', '' FROM files"			\
-	"  WHERE sourcefile = $1"					\
-	" UNION ALL SELECT 'overridden', name, sourcefile FROM ("	\
-	"  SELECT DISTINCT ON (name) name, setting, sourcefile FROM files" \
-	"   WHERE name IN (SELECT name FROM files WHERE sourcefile = $1)" \
-	"   ORDER BY name, seqno DESC) l WHERE sourcefile <> $1"	\
-	"   AND (name, setting) NOT IN (('hot_standby_feedback', 'on'),"	\
-	"    ('archive_mode', 'on'))"					\
-	"   AND name NOT IN (SELECT name FROM pg_settings"		\
-	"    WHERE source = 'command line')"				\
-	" UNION ALL SELECT 'conf_error', CASE WHEN sourceline IS NULL THEN" \
-	"   'the configuration' ELSE format('line %s of \"%s\"',"	\
-	"   sourceline, sourcefile) END, concat_ws(': ', name, error)"	\
-	"  FROM files f WHERE error IS NOT NULL"			\
-	"   AND (error <> 'setting could not be applied'"		\
-	"    OR NOT EXISTS (SELECT FROM pg_settings s"			\
-	"     WHERE s.name = f.name AND s.pending_restart))"		\
+#define SQL_SETTINGS                                                           \
+	"SELECT 'setting', name, setting FROM pg_settings"                     \
+	" WHERE name IN ('fsync', 'full_page_writes', 'wal_level',"            \
+	"  'hot_standby', 'wal_log_hints', 'data_checksums',"                  \
+	"  'wal_receiver_status_interval', 'restart_after_crash',"             \
+	"  'wal_keep_size', 'archive_mode', 'archive_command',"                \
+	"  'archive_library', 'max_replication_slots',"                        \
+	"  'max_connections', 'max_prepared_transactions',"                    \
+	"  'max_locks_per_transaction', 'max_wal_senders',"                    \
+	"  'max_worker_processes')"                                            \
+	" UNION ALL SELECT 'setting', 'synchronous_commit', coalesce("         \
+	"  (SELECT setting FROM files WHERE name = 'synchronous_commit'"       \
+	"    ORDER BY seqno DESC LIMIT 1), boot_val)"                          \
+	"  FROM pg_settings WHERE name = 'synchronous_commit'"                 \
+	" UNION ALL SELECT 'pending', name, '' FROM pg_settings"               \
+	"  WHERE pending_restart AND source <> 'command line'"                 \
+	" UNION ALL SELECT 'hba_file', current_setting('hba_file'), ''"        \
+	" UNION ALL SELECT 'ours', '', '' FROM files"                          \
+	"  WHERE sourcefile = $1"                                              \
+	" UNION ALL SELECT 'overridden', name, sourcefile FROM ("              \
+	"  SELECT DISTINCT ON (name) name, setting, sourcefile FROM files"     \
+	"   WHERE name IN (SELECT name FROM files WHERE sourcefile = $1)"      \
+	"   ORDER BY name, seqno DESC) l WHERE sourcefile <> $1"               \
+	"   AND (name, setting) NOT IN (('hot_standby_feedback', 'on'),"       \
+	"    ('archive_mode', 'on'))"                                          \
+	"   AND name NOT IN (SELECT name FROM pg_settings"                     \
+	"    WHERE source = 'command line')"                                   \
+	" UNION ALL SELECT 'conf_error', CASE WHEN sourceline IS NULL THEN"    \
+	"   'the configuration' ELSE format('line %s of \"%s\"',"              \
+	"   sourceline, sourcefile) END, concat_ws(': ', name, error)"         \
+	"  FROM files f WHERE error IS NOT NULL"                               \
+	"   AND (error <> 'setting could not be applied'"                      \
+	"    OR NOT EXISTS (SELECT FROM pg_settings s"                         \
+	"     WHERE s.name = f.name AND s.pending_restart))"                   \
 	"   AND NOT " CHECK_SQL_TAKEN_OUT("f")
 
 /*
@@ -63,50 +63,53 @@
  * pending restart the running value is saved, because the new value is
  * untested.
  */
-#define SQL_KEPT							\
-	" UNION ALL SELECT 'conf_blocked', '', '' FROM files"		\
-	"  HAVING NOT coalesce(bool_or(applied), false)"		\
-	" UNION ALL SELECT 'runs_with_kept', '', '' FROM files"		\
-	"  WHERE sourcefile = $2"					\
-	" UNION ALL SELECT 'kept', l.name, coalesce(s.setting, l.setting)" \
-	"  FROM (SELECT DISTINCT ON (lower(name)) name, setting"	\
-	"    FROM files WHERE sourcefile <> $1"				\
-	"     AND sourcefile !~ '/postgresql[.]auto[.]conf$'"		\
-	"    ORDER BY lower(name), seqno DESC) l"			\
-	"   LEFT JOIN pg_settings s ON s.name = lower(l.name)"		\
+#define SQL_KEPT                                                               \
+	" UNION ALL SELECT 'conf_blocked', '', '' FROM files"                  \
+	"  HAVING NOT coalesce(bool_or(applied), false)"                       \
+	" UNION ALL SELECT 'runs_with_kept', '', '' FROM files"                \
+	"  WHERE sourcefile = $2"                                              \
+	" UNION ALL SELECT 'kept', l.name, coalesce(s.setting, l.setting)"     \
+	"  FROM (SELECT DISTINCT ON (lower(name)) name, setting"               \
+	"    FROM files WHERE sourcefile <> $1"                                \
+	"     AND sourcefile !~ '/postgresql[.]auto[.]conf$'"                  \
+	"    ORDER BY lower(name), seqno DESC) l"                              \
+	"   LEFT JOIN pg_settings s ON s.name = lower(l.name)"                 \
 	"    AND s.pending_restart AND s.source <> 'command line'"
 
-#define SQL_HBA								\
-	" UNION ALL SELECT 'hba_error', line_number::text, error"	\
-	"  FROM rules WHERE " PROBE_SQL_HBA_WRONG			\
-	" UNION ALL SELECT 'hba_reject', '', '' FROM rules"		\
-	"  WHERE n = (SELECT n FROM reject)"				\
-	" UNION ALL SELECT 'hba_weak', line_number::text, auth_method"	\
-	"  FROM rules WHERE error IS NULL AND auth_method NOT IN"	\
-	"   ('scram-sha-256', 'md5', 'cert', 'reject')"			\
-	"   AND (user_name && ARRAY['all', '" REPLICATION_ROLE "']"	\
-	"    OR array_to_string(user_name, ' ') ~ '(^| )[+/]')"		\
+#define SQL_HBA                                                                \
+	" UNION ALL SELECT 'hba_error', line_number::text, error"              \
+	"  FROM rules WHERE " PROBE_SQL_HBA_WRONG                              \
+	" UNION ALL SELECT 'hba_reject', '', '' FROM rules"                    \
+	"  WHERE n = (SELECT n FROM reject)"                                   \
+	" UNION ALL SELECT 'hba_weak', line_number::text, auth_method"         \
+	"  FROM rules WHERE error IS NULL AND auth_method NOT IN"              \
+	"   ('scram-sha-256', 'md5', 'cert', 'reject')"                        \
+	"   AND (user_name && ARRAY['all', '" REPLICATION_ROLE                 \
+	"']"                                                                   \
+	"    OR array_to_string(user_name, ' ') ~ '(^| )[+/]')"                \
 	"   AND n < coalesce((SELECT n FROM reject), 2147483647)"
 
-#define SQL_ROLES							\
-	" UNION ALL SELECT 'role', rolname, CASE WHEN NOT rolcanlogin"	\
-	"   OR NOT rolreplication THEN 'disabled'"			\
-	"   WHEN rolpassword IS NULL THEN 'none'"			\
-	"   WHEN rolpassword ~ '^SCRAM-SHA-256[$]' THEN 'scram'"	\
-	"   ELSE 'md5' END"						\
-	"  FROM pg_authid WHERE rolname = '" REPLICATION_ROLE "'"	\
-	" UNION ALL SELECT 'role_until', extract(epoch FROM"		\
-	"   rolvaliduntil)::bigint::text, '' FROM pg_authid"		\
-	"  WHERE rolname = '" REPLICATION_ROLE "'"			\
-	"   AND isfinite(rolvaliduntil)"				\
-	" UNION ALL SELECT 'commit_low', CASE WHEN r.rolname IS NULL THEN" \
-	"   format('DATABASE %I', d.datname) WHEN d.datname IS NULL THEN" \
-	"   format('ROLE %I', r.rolname) ELSE"				\
-	"   format('ROLE %I IN DATABASE %I', r.rolname, d.datname) END, c" \
-	"  FROM pg_db_role_setting s"					\
-	"   LEFT JOIN pg_database d ON d.oid = s.setdatabase"		\
-	"   LEFT JOIN pg_roles r ON r.oid = s.setrole,"			\
-	"   unnest(s.setconfig) c"					\
+#define SQL_ROLES                                                              \
+	" UNION ALL SELECT 'role', rolname, CASE WHEN NOT rolcanlogin"         \
+	"   OR NOT rolreplication THEN 'disabled'"                             \
+	"   WHEN rolpassword IS NULL THEN 'none'"                              \
+	"   WHEN rolpassword ~ '^SCRAM-SHA-256[$]' THEN 'scram'"               \
+	"   ELSE 'md5' END"                                                    \
+	"  FROM pg_authid WHERE rolname = '" REPLICATION_ROLE                  \
+	"'"                                                                    \
+	" UNION ALL SELECT 'role_until', extract(epoch FROM"                   \
+	"   rolvaliduntil)::bigint::text, '' FROM pg_authid"                   \
+	"  WHERE rolname = '" REPLICATION_ROLE                                 \
+	"'"                                                                    \
+	"   AND isfinite(rolvaliduntil)"                                       \
+	" UNION ALL SELECT 'commit_low', CASE WHEN r.rolname IS NULL THEN"     \
+	"   format('DATABASE %I', d.datname) WHEN d.datname IS NULL THEN"      \
+	"   format('ROLE %I', r.rolname) ELSE"                                 \
+	"   format('ROLE %I IN DATABASE %I', r.rolname, d.datname) END, c"     \
+	"  FROM pg_db_role_setting s"                                          \
+	"   LEFT JOIN pg_database d ON d.oid = s.setdatabase"                  \
+	"   LEFT JOIN pg_roles r ON r.oid = s.setrole,"                        \
+	"   unnest(s.setconfig) c"                                             \
 	"  WHERE c ~ '^synchronous_commit=(off|local|remote_write)$'"
 
 /*
@@ -114,63 +117,64 @@
  * because they hold nothing back, and synchronized slots because they are
  * reported on the primary.
  */
-#define SQL_XMIN							\
-	"SELECT 'xmin', name, concat_ws(' ', kind, active,"		\
-	"  coalesce(rows_xmin, '0'), coalesce(catalog_xmin, '0'),"	\
-	"  pg_snapshot_xmin(pg_current_snapshot()))"			\
-	" FROM (SELECT slot_name::text, left(slot_type, 1), active, xmin," \
-	"   catalog_xmin FROM pg_replication_slots s"			\
-	"  WHERE coalesce(xmin, catalog_xmin) IS NOT NULL"		\
-	"   AND wal_status IS DISTINCT FROM 'lost'"			\
-	"   AND to_jsonb(s) ->> 'conflicting' IS DISTINCT FROM 'true'"	\
-	"   AND NOT (pg_is_in_recovery()"				\
-	"    AND to_jsonb(s) ->> 'synced' IS NOT DISTINCT FROM 'true')"	\
-	"  UNION ALL SELECT pid::text, 'w', true, backend_xmin, NULL"	\
-	"  FROM pg_stat_replication r WHERE backend_xmin IS NOT NULL"	\
-	"   AND NOT EXISTS (SELECT FROM pg_replication_slots"		\
-	"    WHERE active_pid = r.pid))"				\
+#define SQL_XMIN                                                               \
+	"SELECT 'xmin', name, concat_ws(' ', kind, active,"                    \
+	"  coalesce(rows_xmin, '0'), coalesce(catalog_xmin, '0'),"             \
+	"  pg_snapshot_xmin(pg_current_snapshot()))"                           \
+	" FROM (SELECT slot_name::text, left(slot_type, 1), active, xmin,"     \
+	"   catalog_xmin FROM pg_replication_slots s"                          \
+	"  WHERE coalesce(xmin, catalog_xmin) IS NOT NULL"                     \
+	"   AND wal_status IS DISTINCT FROM 'lost'"                            \
+	"   AND to_jsonb(s) ->> 'conflicting' IS DISTINCT FROM 'true'"         \
+	"   AND NOT (pg_is_in_recovery()"                                      \
+	"    AND to_jsonb(s) ->> 'synced' IS NOT DISTINCT FROM 'true')"        \
+	"  UNION ALL SELECT pid::text, 'w', true, backend_xmin, NULL"          \
+	"  FROM pg_stat_replication r WHERE backend_xmin IS NOT NULL"          \
+	"   AND NOT EXISTS (SELECT FROM pg_replication_slots"                  \
+	"    WHERE active_pid = r.pid))"                                       \
 	"  AS holders (name, kind, active, rows_xmin, catalog_xmin)"
 
 /* Selects the facts that can change without any change of configuration. */
-#define SQL_OFTEN							\
-	"SELECT 'slot', slot_name, CASE WHEN active THEN '+'" \
-	"  ELSE '-' END || greatest(pg_wal_lsn_diff(CASE WHEN"		\
-	"   pg_is_in_recovery() THEN pg_last_wal_replay_lsn()"		\
-	"   ELSE pg_current_wal_lsn() END, restart_lsn), 0)::bigint"	\
-	"  FROM pg_replication_slots WHERE restart_lsn IS NOT NULL"	\
-	" UNION ALL SELECT 'other_slot', slot_name, CASE WHEN active"	\
-	"  THEN '+' ELSE '-' END || restart_lsn || ' '"			\
-	"  || greatest(pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery()"	\
-	"   THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END," \
-	"   restart_lsn), 0)::bigint FROM pg_replication_slots"		\
-	"  WHERE slot_type = 'physical' AND NOT temporary"		\
-	"   AND restart_lsn IS NOT NULL AND slot_name !~ '^failoverd_'"	\
-	" UNION ALL SELECT 'slot_lost', slot_name, wal_status"		\
-	"  FROM pg_replication_slots WHERE slot_name ~ '^failoverd_'"	\
-	"   AND (wal_status = 'unreserved' OR"				\
-	"    (wal_status = 'lost' AND NOT pg_is_in_recovery()))"	\
-	"   AND slot_name <> '" ARCHIVE_SLOT "'"			\
-	" UNION ALL SELECT 'logical', slot_name, ''"			\
-	"  FROM pg_replication_slots s WHERE slot_type = 'logical'"	\
-	"   AND NOT temporary AND NOT pg_is_in_recovery()"		\
-	"   AND NOT " PROBE_SQL_SLOT_IS_COPIED				\
-	" UNION ALL SELECT 'archiver', last_failed_wal, ''"		\
-	"  FROM pg_stat_archiver WHERE last_failed_wal IS NOT NULL"	\
-	"   AND last_failed_time > coalesce(last_archived_time,"	\
-	"    '-infinity')"						\
-	" UNION ALL SELECT 'feedback', '', '' WHERE pg_is_in_recovery()" \
-	"  AND current_setting('hot_standby_feedback')::bool"		\
+#define SQL_OFTEN                                                              \
+	"SELECT 'slot', slot_name, CASE WHEN active THEN '+'"                  \
+	"  ELSE '-' END || greatest(pg_wal_lsn_diff(CASE WHEN"                 \
+	"   pg_is_in_recovery() THEN pg_last_wal_replay_lsn()"                 \
+	"   ELSE pg_current_wal_lsn() END, restart_lsn), 0)::bigint"           \
+	"  FROM pg_replication_slots WHERE restart_lsn IS NOT NULL"            \
+	" UNION ALL SELECT 'other_slot', slot_name, CASE WHEN active"          \
+	"  THEN '+' ELSE '-' END || restart_lsn || ' '"                        \
+	"  || greatest(pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery()"          \
+	"   THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END,"      \
+	"   restart_lsn), 0)::bigint FROM pg_replication_slots"                \
+	"  WHERE slot_type = 'physical' AND NOT temporary"                     \
+	"   AND restart_lsn IS NOT NULL AND slot_name !~ '^failoverd_'"        \
+	" UNION ALL SELECT 'slot_lost', slot_name, wal_status"                 \
+	"  FROM pg_replication_slots WHERE slot_name ~ '^failoverd_'"          \
+	"   AND (wal_status = 'unreserved' OR"                                 \
+	"    (wal_status = 'lost' AND NOT pg_is_in_recovery()))"               \
+	"   AND slot_name <> '" ARCHIVE_SLOT                                   \
+	"'"                                                                    \
+	" UNION ALL SELECT 'logical', slot_name, ''"                           \
+	"  FROM pg_replication_slots s WHERE slot_type = 'logical'"            \
+	"   AND NOT temporary AND NOT pg_is_in_recovery()"                     \
+	"   AND NOT " PROBE_SQL_SLOT_IS_COPIED                                 \
+	" UNION ALL SELECT 'archiver', last_failed_wal, ''"                    \
+	"  FROM pg_stat_archiver WHERE last_failed_wal IS NOT NULL"            \
+	"   AND last_failed_time > coalesce(last_archived_time,"               \
+	"    '-infinity')"                                                     \
+	" UNION ALL SELECT 'feedback', '', '' WHERE pg_is_in_recovery()"       \
+	"  AND current_setting('hot_standby_feedback')::bool"                  \
 	" UNION ALL " SQL_XMIN
 
 const char check_rows_all[] =
-	"WITH files AS (SELECT * FROM pg_file_settings),"
-	" rules AS (SELECT row_number() OVER () AS n, *"
-	"  FROM pg_hba_file_rules),"
-	" reject AS (SELECT min(n) AS n FROM rules"
-	"  WHERE auth_method = 'reject' AND address = 'all'"
-	"   AND user_name = ARRAY['" REPLICATION_ROLE "'])"
-	" " SQL_SETTINGS SQL_KEPT SQL_HBA SQL_ROLES
-	" UNION ALL " SQL_OFTEN;
+    "WITH files AS (SELECT * FROM pg_file_settings),"
+    " rules AS (SELECT row_number() OVER () AS n, *"
+    "  FROM pg_hba_file_rules),"
+    " reject AS (SELECT min(n) AS n FROM rules"
+    "  WHERE auth_method = 'reject' AND address = 'all'"
+    "   AND user_name = ARRAY['" REPLICATION_ROLE
+    "'])"
+    " " SQL_SETTINGS SQL_KEPT SQL_HBA SQL_ROLES " UNION ALL " SQL_OFTEN;
 
 const char check_rows_often[] = SQL_OFTEN;
 
@@ -186,8 +190,8 @@ take_setting(struct check_facts *facts, const char *name, const char *value)
 
 	for (i = 0; i < SETTING_COUNT; i++)
 		if (strcmp(names[i], name) == 0)
-			snprintf(facts->setting[i],
-			    sizeof(facts->setting[i]), "%s", value);
+			snprintf(facts->setting[i], sizeof(facts->setting[i]),
+			    "%s", value);
 }
 
 static void
@@ -221,8 +225,7 @@ take_slot(struct check_facts *facts, const char *name, const char *value)
  * inactive one, then restart_lsn, a space, and the number of retained bytes.
  */
 static void
-take_other_slot(struct check_facts *facts, const char *name,
-    const char *value)
+take_other_slot(struct check_facts *facts, const char *name, const char *value)
 {
 	struct check_other *slot = &facts->others[facts->other_count];
 	char lsn[LSN_TEXT_MAX];
@@ -230,8 +233,7 @@ take_other_slot(struct check_facts *facts, const char *name,
 
 	if (facts->other_count == CHECK_SLOTS_MAX || bytes == NULL)
 		return;
-	snprintf(lsn, sizeof(lsn), "%.*s", (int)(bytes - value - 1),
-	    value + 1);
+	snprintf(lsn, sizeof(lsn), "%.*s", (int)(bytes - value - 1), value + 1);
 	if (lsn_parse(lsn, &slot->from) != 0)
 		return;
 	snprintf(slot->name, sizeof(slot->name), "%s", name);
@@ -293,8 +295,8 @@ check_rows_take(struct check_facts *facts, const char *kind, const char *name,
 static bool
 is_often(const char *kind)
 {
-	static const char *const kinds[] = { "slot", "other_slot",
-	    "slot_lost", "logical", "archiver", "feedback", "xmin" };
+	static const char *const kinds[] = { "slot", "other_slot", "slot_lost",
+		"logical", "archiver", "feedback", "xmin" };
 	size_t i;
 
 	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
@@ -304,8 +306,7 @@ is_often(const char *kind)
 }
 
 void
-check_rows_keep(struct check_kept *kept, int row_count,
-    const char *const *rows)
+check_rows_keep(struct check_kept *kept, int row_count, const char *const *rows)
 {
 	FILE *out;
 	int i, column;
@@ -321,8 +322,8 @@ check_rows_keep(struct check_kept *kept, int row_count,
 		    is_often(rows[0]))
 			continue;
 		for (column = 0; column < 3; column++)
-			fprintf(out, "%s%c", rows[column] != NULL ?
-			    rows[column] : "", '\0');
+			fprintf(out, "%s%c",
+			    rows[column] != NULL ? rows[column] : "", '\0');
 	}
 	if (fclose(out) != 0) {
 		free(kept->text);

@@ -22,10 +22,10 @@ extern const char check_rows_all[];
 /* Query for the frequently changing facts only.  It has no parameters. */
 extern const char check_rows_often[];
 
-void	check_rows_take(struct check_facts *facts, const char *kind,
-	    const char *name, const char *value);
+void check_rows_take(struct check_facts *facts, const char *kind,
+    const char *name, const char *value);
 
-struct check_kept {		/* cached rows; all zero when empty */
+struct check_kept { /* cached rows; all zero when empty */
 	char *text;
 	size_t size;
 };
@@ -34,10 +34,10 @@ struct check_kept {		/* cached rows; all zero when empty */
  * Caches the rows that the check_rows_often query does not return.  Leaves the
  * cache empty if out of memory.
  */
-void	check_rows_keep(struct check_kept *kept, int row_count,
-	    const char *const *rows);
+void check_rows_keep(struct check_kept *kept, int row_count,
+    const char *const *rows);
 /* Fills facts from the cached rows.  Returns false if the cache is empty. */
-bool	check_rows_recall(const struct check_kept *kept,
-	    struct check_facts *facts);
+bool check_rows_recall(const struct check_kept *kept,
+    struct check_facts *facts);
 
 #endif

@@ -28,7 +28,8 @@
 	"WITH senders AS MATERIALIZED (SELECT pid, application_name,"          \
 	"  pid || '@' || extract(epoch FROM reply_time) AS reply"              \
 	"  FROM pg_stat_replication"                                           \
-	"  WHERE usename = '" REPLICATION_ROLE "'"                             \
+	"  WHERE usename = '" REPLICATION_ROLE                                 \
+	"'"                                                                    \
 	"   AND application_name ~ '[.][0-9]+$')"                              \
 	" SELECT (SELECT string_agg(reply, ' ') FROM senders),"                \
 	"  (SELECT string_agg(application_name, ', ') FROM senders"            \
@@ -46,8 +47,8 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	if (error != NULL || row_count != 1 || column_count != 2)
 		return;
 	if (rows[0] != NULL)
-		snprintf(
-		    checker->replies, sizeof(checker->replies), "%s", rows[0]);
+		snprintf(checker->replies, sizeof(checker->replies), "%s",
+		    rows[0]);
 	if (rows[1] != NULL)
 		log_warning("check",
 		    "terminated the walsender of %s, which has not replied for "

@@ -18,9 +18,9 @@
 #include "postgres/postgres_tls.h"
 #include "postgres/tls_in_use.h"
 
-#define WATCH_MS	1500
-#define CHANGE_MS	8000
-#define WARN_DAYS	14
+#define WATCH_MS  1500
+#define CHANGE_MS 8000
+#define WARN_DAYS 14
 
 struct tls_trial {
 	uv_work_t work;
@@ -65,13 +65,14 @@ try_servers(struct tls_trial *trial, char *text)
 		    CHECK_WARN;
 	}
 	if (own != NULL && own->days_left < WARN_DAYS) {
-		snprintf(text, ERRMSG_MAX, "PostgreSQL's certificate or its CA "
-		    "expires within %d day%s", own->days_left + 1,
-		    own->days_left == 0 ? "" : "s");
+		snprintf(text, ERRMSG_MAX,
+		    "PostgreSQL's certificate or its CA expires within %d "
+		    "day%s",
+		    own->days_left + 1, own->days_left == 0 ? "" : "s");
 		return CHECK_WARN;
 	}
-	snprintf(text, ERRMSG_MAX, "this node supports it as both server and "
-	    "client");
+	snprintf(text, ERRMSG_MAX,
+	    "this node supports it as both server and client");
 	return CHECK_PASS;
 }
 
@@ -86,11 +87,11 @@ trial_run(uv_work_t *work)
 		verdict->in_use = tls_in_use_describe(pg);
 	if (pg->tls.mode == SSLMODE_PREFER)
 		return;
-	verdict->own_files =
-	    (trial->purpose == TLS_CERTIFICATE ?
-		    postgres_tls_check_certificate(
-			pg, trial->file, NULL, verdict->text) :
-		    postgres_tls_check_files(pg, verdict->text)) != 0;
+	verdict->own_files = (trial->purpose == TLS_CERTIFICATE ?
+				     postgres_tls_check_certificate(pg,
+					 trial->file, NULL, verdict->text) :
+				     postgres_tls_check_files(pg,
+					 verdict->text)) != 0;
 	if (verdict->own_files)
 		verdict->level = CHECK_FAIL;
 	else if (trial->purpose != TLS_CERTIFICATE)
@@ -154,7 +155,7 @@ check_tls(struct server *server, const struct replication_tls *tls,
 	snprintf(trial->file, sizeof(trial->file), "%s", file);
 	list_servers(trial, &server->local->state);
 	if (workers_queue(server->local->loop, WORKERS_INSPECT, &trial->work,
-	    trial_run, trial_done) == 0)
+		trial_run, trial_done) == 0)
 		return 0;
 	free(trial);
 	return -1;
@@ -169,9 +170,10 @@ check_tls_failure(const struct checker *checker, const char *node)
 	if (checker->local->state.settings.tls.mode == SSLMODE_PREFER)
 		return NULL;
 	json_array_foreach(check_watch_of(checker, node), i, check)
-		if (strcmp(json_text(check, "check"), check_name(CHECK_TLS)) == 0 &&
+		if (strcmp(json_text(check, "check"), check_name(CHECK_TLS)) ==
+			0 &&
 		    strcmp(json_text(check, "level"),
-		    check_level_name(CHECK_FAIL)) == 0)
+			check_level_name(CHECK_FAIL)) == 0)
 			return json_text(check, "text");
 	return NULL;
 }

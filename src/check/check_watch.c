@@ -16,18 +16,18 @@
 #include "lib/log.h"
 
 /* `status` should show a new problem within a minute */
-#define ROUND_MS	15000
+#define ROUND_MS 15000
 /*
  * For this long after a promotion, slots that only the previous primary had are
  * recreated on the new primary.
  */
-#define FRESH_US	INT64_C(600000000)
+#define FRESH_US INT64_C(600000000)
 
 struct check_watch {
 	bool asking;
-	bool restarting;		/* a restart job was seen running */
+	bool restarting; /* a restart job was seen running */
 	monotime_t asked;
-	json_t *nodes;			/* last result of check_round() */
+	json_t *nodes; /* last result of check_round() */
 	struct other_slots slots;
 };
 
@@ -39,7 +39,8 @@ checks_of(const json_t *nodes, const char *node)
 
 	for (i = 0; i < json_array_size(nodes); i++) {
 		name = json_string_value(json_object_get(json_array_get(nodes,
-		    i), "name"));
+							     i),
+		    "name"));
 		if (name != NULL && strcmp(name, node) == 0)
 			return json_object_get(json_array_get(nodes, i),
 			    "checks");
@@ -116,8 +117,9 @@ check_watch_slots(struct checker *checker, const json_t *primary,
 	    state_watched_members(&checker->local->state) == 0 &&
 	    raftio_may_decide(checker->local->raftio))
 		other_slots_update(&checker->rounds->slots, reign->epoch,
-		    primary, left, reign->record.cause != CAUSE_FOUNDED &&
-		    reign->record.begun_us > clock_wall_us() - FRESH_US);
+		    primary, left,
+		    reign->record.cause != CAUSE_FOUNDED &&
+			reign->record.begun_us > clock_wall_us() - FRESH_US);
 }
 
 json_t *
@@ -147,8 +149,9 @@ recheck_after_restart(struct check_watch *watch, const struct state *state)
 {
 	const bool restarting = state_running_job(state, JOB_RESTART) != NULL;
 
-	if (watch->restarting && !restarting && is_known(checks_of(watch->nodes,
-	    state_reign(state)->name), "archive"))
+	if (watch->restarting && !restarting &&
+	    is_known(checks_of(watch->nodes, state_reign(state)->name),
+		"archive"))
 		watch->asked = monotime_never();
 	watch->restarting = restarting;
 }
@@ -170,9 +173,9 @@ check_watch_turn(struct checker *checker)
 		watch = checker->rounds = calloc(1, sizeof(*watch));
 	if (watch != NULL && !watch->asking)
 		recheck_after_restart(watch, &checker->local->state);
-	if (watch == NULL || watch->asking || (!monotime_is_never(
-	    watch->asked) && monotime_diff_ms(checker->local->now,
-	    watch->asked) < ROUND_MS))
+	if (watch == NULL || watch->asking ||
+	    (!monotime_is_never(watch->asked) &&
+		monotime_diff_ms(checker->local->now, watch->asked) < ROUND_MS))
 		return;
 	watch->asking = true;
 	watch->asked = checker->local->now;
@@ -183,5 +186,6 @@ const json_t *
 check_watch_of(const struct checker *checker, const char *node)
 {
 	return checker->rounds != NULL ?
-	    checks_of(checker->rounds->nodes, node) : NULL;
+	    checks_of(checker->rounds->nodes, node) :
+	    NULL;
 }

@@ -44,7 +44,8 @@ clear_run(uv_work_t *work)
 			    slot);
 		else
 			log_warning("check",
-			    "could not clear the xmin of replication slot %s: %s",
+			    "could not clear the xmin of replication slot %s: "
+			    "%s",
 			    slot, errmsg);
 	}
 }
@@ -91,8 +92,8 @@ find_owner(const struct local *local, const struct check_facts *facts,
 
 	holder->awaited = !facts->is_primary &&
 	    other_slots_is_recorded(facts->slot_record, holder->name);
-	holder->kept =
-	    holder->awaited || strncmp(holder->name, "failoverd_", 10) == 0;
+	holder->kept = holder->awaited ||
+	    strncmp(holder->name, "failoverd_", 10) == 0;
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
@@ -100,8 +101,8 @@ find_owner(const struct local *local, const struct check_facts *facts,
 		if (strcmp(slot, holder->name) != 0)
 			continue;
 		memcpy(holder->member, member->name, sizeof(holder->member));
-		holder->awaited =
-		    tag_upstream_of(state, member) == local_self(local);
+		holder->awaited = tag_upstream_of(state, member) ==
+		    local_self(local);
 	}
 }
 

@@ -18,7 +18,7 @@
 #include "lib/workers.h"
 #include "postgres/probe.h"
 
-#define SQL_MS		2000
+#define SQL_MS 2000
 
 /* ---- on the coordinator ---- */
 
@@ -55,8 +55,8 @@ other_slots_update(struct other_slots *slots, uint64_t epoch,
 	 * Later on, an operator may have dropped a slot on purpose.
 	 */
 	for (void *at = json_object_iter((json_t *)(uintptr_t)left);
-	    at != NULL && fresh; at = json_object_iter_next(
-	    (json_t *)(uintptr_t)left, at)) {
+	     at != NULL && fresh;
+	     at = json_object_iter_next((json_t *)(uintptr_t)left, at)) {
 		name = json_object_iter_key(at);
 		if (json_object_get(slots->existing, name) == NULL &&
 		    json_object_get(slots->gone, name) == NULL)
@@ -70,10 +70,9 @@ other_slots_orders(const struct other_slots *slots, bool primary)
 {
 	const json_t *names = primary ? slots->wanted : slots->existing;
 
-	return json_pack("{s:o,s:o}", "slots", names != NULL ?
-	    json_deep_copy(names) : json_object(), "gone",
-	    slots->gone != NULL ? json_deep_copy(slots->gone) :
-	    json_object());
+	return json_pack("{s:o,s:o}", "slots",
+	    names != NULL ? json_deep_copy(names) : json_object(), "gone",
+	    slots->gone != NULL ? json_deep_copy(slots->gone) : json_object());
 }
 
 /* ---- on every node ---- */
@@ -100,10 +99,10 @@ other_slots_answer(const struct check_facts *facts)
 	for (i = 0; i < facts->other_count; i++)
 		if (facts->is_primary ||
 		    other_slots_is_recorded(facts->slot_record,
-		    facts->others[i].name))
+			facts->others[i].name))
 			json_object_set_new(slots, facts->others[i].name,
 			    json_string(lsn_format(facts->others[i].from,
-			    lsn)));
+				lsn)));
 	return slots;
 }
 
@@ -115,38 +114,38 @@ other_slots_answer(const struct check_facts *facts)
  * can start before the last checkpoint.  A slot that could not retain all the
  * WAL its consumer needs is not created.
  */
-#define SQL_FOLLOW							\
-	"WITH given AS MATERIALIZED (SELECT name, lsn"			\
-	"  FROM unnest($1::text[], $2::pg_lsn[]) AS g (name, lsn)),"	\
-	" here AS MATERIALIZED (SELECT slot_name::text AS name, active," \
-	"  restart_lsn, slot_type = 'physical' AND NOT temporary"	\
-	"   AND restart_lsn IS NOT NULL"				\
-	"   AND wal_status IS DISTINCT FROM 'lost' AS plain"		\
-	"  FROM pg_replication_slots),"					\
-	" lacking AS MATERIALIZED (SELECT g.name, g.lsn, (SELECT h.name" \
-	"   FROM here h WHERE plain AND h.restart_lsn <= g.lsn"		\
-	"   ORDER BY h.restart_lsn DESC LIMIT 1) AS base"		\
-	"  FROM given g WHERE g.name NOT IN (SELECT name FROM here)"	\
-	"  LIMIT (SELECT greatest(setting::int - 1"			\
-	"   - (SELECT count(*) FROM here), 0) FROM pg_settings"		\
-	"   WHERE name = 'max_replication_slots')),"			\
-	" made AS MATERIALIZED (SELECT CASE WHEN base IS NULL"		\
-	"  THEN (pg_create_physical_replication_slot(name, true)).slot_name" \
-	"  ELSE (pg_copy_physical_replication_slot(base, name)).slot_name" \
-	"  END AS name FROM lacking, pg_control_checkpoint() AS c"	\
-	"  WHERE base IS NOT NULL OR c.redo_lsn <= lsn),"		\
-	" moved AS MATERIALIZED (SELECT pg_replication_slot_advance("	\
-	"   h.name, upto) FROM (SELECT h.name, h.restart_lsn,"		\
-	"   least(g.lsn, pg_last_wal_replay_lsn()) AS upto"		\
-	"   FROM given g JOIN here h ON h.name = g.name"		\
-	"   WHERE plain AND NOT active AND h.name = ANY ($4::text[])"	\
-	"    AND pg_is_in_recovery()) h WHERE restart_lsn < upto),"	\
-	" dropped AS MATERIALIZED (SELECT name,"			\
-	"   pg_drop_replication_slot(name) FROM here"			\
-	"  WHERE plain AND NOT active AND name = ANY ($3::text[])"	\
-	"   AND name = ANY ($4::text[]) AND pg_is_in_recovery())"	\
-	" SELECT (SELECT string_agg(name, E'\\n') FROM made),"		\
-	"  (SELECT string_agg(name, ', ') FROM dropped)"		\
+#define SQL_FOLLOW                                                             \
+	"WITH given AS MATERIALIZED (SELECT name, lsn"                         \
+	"  FROM unnest($1::text[], $2::pg_lsn[]) AS g (name, lsn)),"           \
+	" here AS MATERIALIZED (SELECT slot_name::text AS name, active,"       \
+	"  restart_lsn, slot_type = 'physical' AND NOT temporary"              \
+	"   AND restart_lsn IS NOT NULL"                                       \
+	"   AND wal_status IS DISTINCT FROM 'lost' AS plain"                   \
+	"  FROM pg_replication_slots),"                                        \
+	" lacking AS MATERIALIZED (SELECT g.name, g.lsn, (SELECT h.name"       \
+	"   FROM here h WHERE plain AND h.restart_lsn <= g.lsn"                \
+	"   ORDER BY h.restart_lsn DESC LIMIT 1) AS base"                      \
+	"  FROM given g WHERE g.name NOT IN (SELECT name FROM here)"           \
+	"  LIMIT (SELECT greatest(setting::int - 1"                            \
+	"   - (SELECT count(*) FROM here), 0) FROM pg_settings"                \
+	"   WHERE name = 'max_replication_slots')),"                           \
+	" made AS MATERIALIZED (SELECT CASE WHEN base IS NULL"                 \
+	"  THEN (pg_create_physical_replication_slot(name, true)).slot_name"   \
+	"  ELSE (pg_copy_physical_replication_slot(base, name)).slot_name"     \
+	"  END AS name FROM lacking, pg_control_checkpoint() AS c"             \
+	"  WHERE base IS NOT NULL OR c.redo_lsn <= lsn),"                      \
+	" moved AS MATERIALIZED (SELECT pg_replication_slot_advance("          \
+	"   h.name, upto) FROM (SELECT h.name, h.restart_lsn,"                 \
+	"   least(g.lsn, pg_last_wal_replay_lsn()) AS upto"                    \
+	"   FROM given g JOIN here h ON h.name = g.name"                       \
+	"   WHERE plain AND NOT active AND h.name = ANY ($4::text[])"          \
+	"    AND pg_is_in_recovery()) h WHERE restart_lsn < upto),"            \
+	" dropped AS MATERIALIZED (SELECT name,"                               \
+	"   pg_drop_replication_slot(name) FROM here"                          \
+	"  WHERE plain AND NOT active AND name = ANY ($3::text[])"             \
+	"   AND name = ANY ($4::text[]) AND pg_is_in_recovery())"              \
+	" SELECT (SELECT string_agg(name, E'\\n') FROM made),"                 \
+	"  (SELECT string_agg(name, ', ') FROM dropped)"                       \
 	"  || left((SELECT count(*) FROM moved)::text, 0)"
 
 struct follow {
@@ -164,8 +163,7 @@ write_run(uv_work_t *work)
 	struct follow *f = work->data;
 	char errmsg[ERRMSG_MAX];
 
-	if (postgres_file_write(f->path, f->record, 0600, NULL,
-	    errmsg) != 0)
+	if (postgres_file_write(f->path, f->record, 0600, NULL, errmsg) != 0)
 		log_warning("act", "%s", errmsg);
 }
 
@@ -191,8 +189,8 @@ write_record(struct follow *f)
 {
 	f->work.data = f;
 	if (!f->changed ||
-	    workers_queue(
-		f->loop, WORKERS_STATE, &f->work, write_run, write_done) != 0)
+	    workers_queue(f->loop, WORKERS_STATE, &f->work, write_run,
+		write_done) != 0)
 		free(f);
 }
 
@@ -204,19 +202,24 @@ followed(void *arg, const char *error, int row_count, int column_count,
 	char made[CHECK_SLOT_RECORD], *name, *rest = NULL;
 
 	if (error != NULL)
-		log_warning("act", "could not update the copies of the "
-		    "primary's replication slots: %s", error);
+		log_warning("act",
+		    "could not update the copies of the primary's replication "
+		    "slots: %s",
+		    error);
 	else if (row_count == 1 && column_count == 2) {
 		if (rows[1] != NULL && rows[1][0] != '\0')
-			log_info("act", "dropped replication slots that no "
-			    "longer exist on the primary: %s", rows[1]);
-		snprintf(made, sizeof(made), "%s", rows[0] != NULL ?
-		    rows[0] : "");
+			log_info("act",
+			    "dropped replication slots that no longer exist on "
+			    "the primary: %s",
+			    rows[1]);
+		snprintf(made, sizeof(made), "%s",
+		    rows[0] != NULL ? rows[0] : "");
 		for (name = strtok_r(made, "\n", &rest); name != NULL;
-		    name = strtok_r(NULL, "\n", &rest)) {
-			log_info("act", "created replication slot %s on this "
-			    "node, so that its consumer can continue after a "
-			    "failover", name);
+		     name = strtok_r(NULL, "\n", &rest)) {
+			log_info("act",
+			    "created replication slot %s on this node, so that "
+			    "its consumer can continue after a failover",
+			    name);
 			record_add(f->record, name);
 			f->changed = true;
 		}
@@ -241,20 +244,21 @@ put_names(const json_t *object, char *names, char *lsns, size_t size)
 	if (lsns != NULL)
 		snprintf(lsns, size, "{");
 	for (at = json_object_iter(all); at != NULL;
-	    at = json_object_iter_next(all, at)) {
+	     at = json_object_iter_next(all, at)) {
 		name = json_object_iter_key(at);
 		text = json_string_value(json_object_iter_value(at));
-		if (name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_")]
-		    != '\0' || n + strlen(name) + 3 > size ||
-		    strncmp(name, "failoverd_", 10) == 0 || (lsns != NULL &&
-		    (text == NULL || lsn_parse(text, &lsn) != 0 ||
-		    l + strlen(text) + 3 > size)))
+		if (name[strspn(name,
+			"abcdefghijklmnopqrstuvwxyz0123456789_")] != '\0' ||
+		    n + strlen(name) + 3 > size ||
+		    strncmp(name, "failoverd_", 10) == 0 ||
+		    (lsns != NULL &&
+			(text == NULL || lsn_parse(text, &lsn) != 0 ||
+			    l + strlen(text) + 3 > size)))
 			continue;
-		n += (size_t)sprintf(names + n, "%s%s", n > 1 ? "," : "",
-		    name);
+		n += (size_t)sprintf(names + n, "%s%s", n > 1 ? "," : "", name);
 		if (lsns != NULL)
-			l += (size_t)sprintf(lsns + l, "%s%s", l > 1 ? "," :
-			    "", text);
+			l += (size_t)sprintf(lsns + l, "%s%s", l > 1 ? "," : "",
+			    text);
 	}
 	snprintf(names + n, size - n, "}");
 	if (lsns != NULL)
@@ -285,15 +289,16 @@ other_slots_follow(struct server *server, const struct check_facts *facts,
 	for (i = 0; i < facts->other_count; i++)
 		if (facts->is_primary ||
 		    other_slots_is_recorded(facts->slot_record,
-		    facts->others[i].name)) {
+			facts->others[i].name)) {
 			record_add(f->record, facts->others[i].name);
-			sprintf(recorded + strlen(recorded), "%s%s", recorded[1] != '\0' ?
-			    "," : "", facts->others[i].name);
+			sprintf(recorded + strlen(recorded), "%s%s",
+			    recorded[1] != '\0' ? "," : "",
+			    facts->others[i].name);
 		}
-	snprintf(recorded + strlen(recorded), sizeof(recorded) - strlen(recorded), "}");
+	snprintf(recorded + strlen(recorded),
+	    sizeof(recorded) - strlen(recorded), "}");
 	f->changed = strcmp(f->record, facts->slot_record) != 0;
-	put_names(json_object_get(orders, "slots"), names, lsns,
-	    sizeof(names));
+	put_names(json_object_get(orders, "slots"), names, lsns, sizeof(names));
 	put_names(json_object_get(orders, "gone"), gone, NULL, sizeof(gone));
 	if (names[1] == '}' && gone[1] == '}')
 		write_record(f);

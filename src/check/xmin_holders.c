@@ -14,8 +14,8 @@
 #include <string.h>
 
 void
-xmin_holders_add(
-    struct xmin_holders *holders, const char *name, const char *text)
+xmin_holders_add(struct xmin_holders *holders, const char *name,
+    const char *text)
 {
 	struct xmin_holder holder = { 0 };
 	char *end;

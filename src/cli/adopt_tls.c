@@ -17,10 +17,9 @@
 #include "postgres/postgres_tls.h"
 #include "postgres/tls_in_use.h"
 
-#define BUSY_AGAIN_MS	200
+#define BUSY_AGAIN_MS 200
 
-__attribute__((format(printf, 3, 4)))
-static void
+__attribute__((format(printf, 3, 4))) static void
 add_note(const struct cli *cli, json_t *report, const char *format, ...)
 {
 	char text[2 * ERRMSG_MAX];
@@ -29,10 +28,10 @@ add_note(const struct cli *cli, json_t *report, const char *format, ...)
 	va_start(ap, format);
 	shorten_vformat(text, sizeof(text), format, ap);
 	va_end(ap);
-	cli_say(
-	    cli_has(cli, "--dry-run") && !cli->json ? stdout : stderr, text);
-	json_array_append_new(
-	    json_object_get(report, "notes"), control_text(text));
+	cli_say(cli_has(cli, "--dry-run") && !cli->json ? stdout : stderr,
+	    text);
+	json_array_append_new(json_object_get(report, "notes"),
+	    control_text(text));
 }
 
 static bool
@@ -40,10 +39,11 @@ set_tls(struct cli *cli, const struct replication_tls *tls, bool dry_run,
     struct answer *answer)
 {
 	answer_clear(answer);
-	if (cli_call(cli, "config-set", json_pack("{s:{s:s,s:s},s:b}", "set",
-	    SETTING_SSLMODE, sslmode_name(tls->mode), SETTING_SSLROOTCERT,
-	    tls->rootcert, "dry_run", dry_run), dry_run ? NULL : "config show",
-	    answer) != EXIT_DONE)
+	if (cli_call(cli, "config-set",
+		json_pack("{s:{s:s,s:s},s:b}", "set", SETTING_SSLMODE,
+		    sslmode_name(tls->mode), SETTING_SSLROOTCERT, tls->rootcert,
+		    "dry_run", dry_run),
+		dry_run ? NULL : "config show", answer) != EXIT_DONE)
 		return false;
 	answer_clear(answer);
 	return true;
@@ -87,11 +87,11 @@ apply_set_options(struct replication_tls *tls, const json_t *typed)
 	char errmsg[ERRMSG_MAX];
 
 	if (json_object_get(typed, SETTING_SSLMODE) != NULL)
-		(void)replication_tls_set_mode(tls, json_text(typed,
-		    SETTING_SSLMODE), errmsg);
+		(void)replication_tls_set_mode(tls,
+		    json_text(typed, SETTING_SSLMODE), errmsg);
 	if (json_object_get(typed, SETTING_SSLROOTCERT) != NULL)
-		(void)replication_tls_set_rootcert(tls, json_text(typed,
-		    SETTING_SSLROOTCERT), errmsg);
+		(void)replication_tls_set_rootcert(tls,
+		    json_text(typed, SETTING_SSLROOTCERT), errmsg);
 }
 
 void
@@ -102,7 +102,8 @@ adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
 	const json_t *possible = json_object_get(use, "possible");
 	const struct replication_tls used = replication_tls_from_json(use);
 	struct replication_tls wanted = possible != NULL ?
-	    replication_tls_from_json(possible) : used;
+	    replication_tls_from_json(possible) :
+	    used;
 	char why[ERRMSG_MAX] = "it was chosen with --set";
 	size_t i;
 
@@ -126,12 +127,13 @@ adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
 		    sslmode_name(plan->tls.mode), why);
 	} else if (used.mode != SSLMODE_PREFER)
 		add_note(cli, report,
-		    "note: %s %s, which is preserved by setting "
-		    SETTING_SSLMODE "=%s%s%s",
+		    "note: %s %s, which is preserved by "
+		    "setting " SETTING_SSLMODE "=%s%s%s",
 		    node, json_text(use, "evidence"),
 		    sslmode_name(plan->tls.mode),
-		    plan->tls.rootcert[0] != '\0' ?
-			" " SETTING_SSLROOTCERT "=" : "",
+		    plan->tls.rootcert[0] != '\0' ? " " SETTING_SSLROOTCERT
+						    "=" :
+						    "",
 		    plan->tls.rootcert);
 	json_array_foreach(json_object_get(use, "not_kept"), i, line) {
 		plan->loses = true;
@@ -156,8 +158,8 @@ adopt_tls_plan_observed(struct cli *cli, struct tls_plan *plan,
 			json_pack("{s:s,s:b}", "node", name, "dry_run", 1),
 			NULL, answer) == EXIT_DONE) {
 			json_object_set(preview, "tls", answer_data(answer));
-			adopt_tls_plan(
-			    cli, plan, name, answer_data(answer), typed);
+			adopt_tls_plan(cli, plan, name, answer_data(answer),
+			    typed);
 		} else
 			add_note(cli, NULL,
 			    "warn: any sslmode that %s requires is not kept, "
@@ -171,8 +173,7 @@ adopt_tls_plan_observed(struct cli *cli, struct tls_plan *plan,
 	    json_object_get(typed, SETTING_SSLROOTCERT) != NULL)
 		return true;
 	answer_set(answer, EXIT_REFUSED, TLS_HINT_PAGE,
-	    SETTING_SSLMODE "=%s would "
-			    "not work on %s: %s",
+	    SETTING_SSLMODE "=%s would not work on %s: %s",
 	    sslmode_name(plan->tls.mode), node, json_text(report, "problem"));
 	return false;
 }
@@ -194,8 +195,8 @@ check_host(struct cli *cli, json_t *args, struct answer *answer)
 	json_t *check = json_copy(args);
 
 	json_object_set_new(check, "dry_run", json_true());
-	json_object_set_new(check, "quiet", json_boolean(!cli_has(cli,
-	    "--dry-run")));
+	json_object_set_new(check, "quiet",
+	    json_boolean(!cli_has(cli, "--dry-run")));
 	do {
 		answer_clear(answer);
 		(void)cli_call(cli, "clone-standby", json_incref(check), NULL,
@@ -230,12 +231,14 @@ adopt_tls_clone(struct cli *cli, json_t *args, struct answer *answer)
 	    line)
 		add_note(cli, NULL, "warn: %s", json_string_value(line));
 	answer_clear(answer);
-	if (((plan.loses || i > 0) && cli_is_asking(cli) && cli_confirm(cli,
-	    plan.loses ? "Replication will be less protected than it is now. "
-	    "Continue?" : "These settings will not be kept. Continue?",
-	    answer) != 0) ||
+	if (((plan.loses || i > 0) && cli_is_asking(cli) &&
+		cli_confirm(cli,
+		    plan.loses ? "Replication will be less protected than it "
+				 "is now. Continue?" :
+				 "These settings will not be kept. Continue?",
+		    answer) != 0) ||
 	    !adopt_tls_apply(cli, &plan, answer))
 		return answer->exit;
-	return cli_call(
-	    cli, "clone-standby", json_incref(args), "jobs", answer);
+	return cli_call(cli, "clone-standby", json_incref(args), "jobs",
+	    answer);
 }

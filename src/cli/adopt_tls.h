@@ -9,7 +9,7 @@
 
 /* The TLS settings planned for an adoption.  Initialize this struct to zero. */
 struct tls_plan {
-	struct replication_tls tls;	/* settings that the cluster will get */
+	struct replication_tls tls; /* settings that the cluster will get */
 	/* the planned settings are stronger than the cluster's current ones */
 	bool raises;
 	/* some node loses TLS protection that it has now */
@@ -21,26 +21,26 @@ struct tls_plan {
  * plan.  report is the node's answer to "tls-look"; the printed lines are added
  * to it as "notes".  typed holds the values of --set and may be NULL.
  */
-void	adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
-	    json_t *report, const json_t *typed);
+void adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
+    json_t *report, const json_t *typed);
 /*
  * Calls adopt_tls_plan() for an observed node or, if all is true, for every
  * node in previews, and stores each node's TLS report in its preview as "tls".
  * Returns false, with the reason in answer, if the node cannot be adopted.
  */
-bool	adopt_tls_plan_observed(struct cli *cli, struct tls_plan *plan,
-	    const char *node, bool all, json_t *previews, const json_t *typed,
-	    struct answer *answer);
+bool adopt_tls_plan_observed(struct cli *cli, struct tls_plan *plan,
+    const char *node, bool all, json_t *previews, const json_t *typed,
+    struct answer *answer);
 /*
  * Applies the planned TLS settings to the cluster.  Returns false, with the
  * reason in answer, on failure.
  */
-bool	adopt_tls_apply(struct cli *cli, const struct tls_plan *plan,
-	    struct answer *answer);
+bool adopt_tls_apply(struct cli *cli, const struct tls_plan *plan,
+    struct answer *answer);
 /*
  * Runs "clone-standby --adopt", including its TLS check and confirmation, and
  * returns the exit status.
  */
-int	adopt_tls_clone(struct cli *cli, json_t *args, struct answer *answer);
+int adopt_tls_clone(struct cli *cli, json_t *args, struct answer *answer);
 
 #endif

@@ -22,7 +22,8 @@ backup_adopt_read(struct backup_adoption *adoption, struct cli *cli,
 
 	pgbackrest_conf_init(&conf);
 	if (pgbackrest_conf_read(&conf, cli_value(cli, "--adopt"), errmsg) == 0)
-		adoption->report = pgbackrest_adopt(&conf, &choice, spec, errmsg);
+		adoption->report = pgbackrest_adopt(&conf, &choice, spec,
+		    errmsg);
 	pgbackrest_conf_free(&conf);
 	if (adoption->report == NULL) {
 		answer_set(answer, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
@@ -53,21 +54,24 @@ warn_of_other_repos(const struct backup_adoption *adoption,
 	    name, value) {
 		const char *place = json_string_value(value);
 
-		if (strcmp(place, adoption->taken) == 0 || (place[0] == '/' &&
-		    strcmp(place, strchrnul(adoption->taken, '/')) == 0))
+		if (strcmp(place, adoption->taken) == 0 ||
+		    (place[0] == '/' &&
+			strcmp(place, strchrnul(adoption->taken, '/')) == 0))
 			continue;
 		if (adoption->taken[0] != '\0')
-			json_array_append_new(warnings, json_sprintf(
-			    "%s (%s) will receive no more WAL or backups; a "
-			    "cluster has at most two repositories",
-			    name, place));
+			json_array_append_new(warnings,
+			    json_sprintf("%s (%s) will receive no more WAL or "
+					 "backups; a cluster has at most two "
+					 "repositories",
+				name, place));
 		else
-			json_array_append_new(warnings, json_sprintf(
-			    "%s will receive no more WAL or backups unless you "
-			    "then run: failoverctl backup setup --also --adopt "
-			    "%s --stanza %s %s", name, file,
-			    json_text(adoption->spec, "stanza"),
-			    typed_quote(place, quoted, sizeof(quoted))));
+			json_array_append_new(warnings,
+			    json_sprintf("%s will receive no more WAL or "
+					 "backups unless you then run: "
+					 "failoverctl backup setup --also "
+					 "--adopt %s --stanza %s %s",
+				name, file, json_text(adoption->spec, "stanza"),
+				typed_quote(place, quoted, sizeof(quoted))));
 	}
 }
 
@@ -75,7 +79,8 @@ void
 backup_adopt_finish(struct backup_adoption *adoption, const struct cli *cli,
     const json_t *spec, const json_t *before)
 {
-	json_t *warnings = json_object_get(adoption->report, "warnings"), *value;
+	json_t *warnings = json_object_get(adoption->report, "warnings"),
+	       *value;
 	json_t *options = json_object_get(spec, "options");
 	const char *name;
 
@@ -85,10 +90,13 @@ backup_adopt_finish(struct backup_adoption *adoption, const struct cli *cli,
 	warn_of_other_repos(adoption, cli, warnings);
 	json_object_foreach(json_object_get(before, "options"), name, value)
 		if (!json_equal(value, json_object_get(options, name)))
-			json_array_append_new(warnings, json_sprintf(
-			    "option %s of the current setup will be %s", name,
-			    json_object_get(options, name) != NULL ?
-			    "changed" : "removed"));
+			json_array_append_new(warnings,
+			    json_sprintf("option %s of the current setup will "
+					 "be %s",
+				name,
+				json_object_get(options, name) != NULL ?
+				    "changed" :
+				    "removed"));
 }
 
 void
@@ -111,7 +119,8 @@ backup_adopt_print(const struct backup_adoption *adoption)
 		cli_note("  %-10s  %s%s%s%s%s", json_text(entry, "outcome"),
 		    json_text(entry, "option"),
 		    json_object_get(entry, "value") != NULL ? "=" : "",
-		    json_text(entry, "value"), note[0] != '\0' ? ": " : "", note);
+		    json_text(entry, "value"), note[0] != '\0' ? ": " : "",
+		    note);
 	}
 	json_object_foreach(json_object_get(adoption->report, "defaults"), name,
 	    entry)

@@ -11,59 +11,59 @@
 #include "lib/json_text.h"
 #include "net/control.h"
 
-#define BACKUP_POLL_MS	100
+#define BACKUP_POLL_MS 100
 
 /* ---- cmd_backup.c ---- */
 /*
  * Returns the state of the repositories and of the restored copy, as known to
  * the given node, or to the local node if node is NULL.
  */
-json_t	*backup_state(struct cli *cli, const char *node, struct answer *answer);
+json_t *backup_state(struct cli *cli, const char *node, struct answer *answer);
 /*
  * Has the agent run a request in failover-backup, and returns the reply's data.
  */
-json_t	*backup_work(struct cli *cli, const struct backup_request *request,
-	    struct answer *answer);
+json_t *backup_work(struct cli *cli, const struct backup_request *request,
+    struct answer *answer);
 /*
  * Sleeps between two polls of background work.  Fails when the timeout is
  * reached.
  */
-int	backup_pause(struct cli *cli, struct answer *answer);
+int backup_pause(struct cli *cli, struct answer *answer);
 /*
  * Waits for the end of a "backup" or "test" that started after the change in
  * answer was committed.
  */
-int	backup_await(struct cli *cli, const char *what, unsigned number,
-	    struct answer *answer);
+int backup_await(struct cli *cli, const char *what, unsigned number,
+    struct answer *answer);
 /*
  * Waits a limited time for the result of the first restore test, if one is due.
  */
-void	backup_await_first_test(struct cli *cli, unsigned number);
+void backup_await_first_test(struct cli *cli, unsigned number);
 /*
  * Each of these finishes the command and returns its exit status.  previews,
  * unless NULL, is added to the JSON output.
  */
-int	backup_list(struct cli *cli, json_t *previews);
-int	backup_setup(struct cli *cli);
-int	backup_off(struct cli *cli);
+int backup_list(struct cli *cli, json_t *previews);
+int backup_setup(struct cli *cli);
+int backup_off(struct cli *cli);
 
 /* ---- backup_options.c ---- */
 /*
  * Adds the values of --option, --credentials, --key-file and --stanza to spec.
  */
-int	backup_read_access(struct cli *cli, json_t *spec, struct answer *answer);
+int backup_read_access(struct cli *cli, json_t *spec, struct answer *answer);
 /* Returns the object with the given name in spec, creating it if necessary. */
-json_t	*backup_part(json_t *spec, const char *name);
+json_t *backup_part(json_t *spec, const char *name);
 
 /* ---- cmd_restore_find.c ---- */
 /* Runs `restore --find` and returns its exit status. */
-int	restore_find(struct cli *cli);
+int restore_find(struct cli *cli);
 
 /* ---- table_backup.c ---- */
 /*
  * Prints one repository of backup_state(), merged with its repository_contents.
  */
-void	table_backups(FILE *out, const json_t *repository,
-	    const struct table_style *style);
+void table_backups(FILE *out, const json_t *repository,
+    const struct table_style *style);
 
 #endif

@@ -17,7 +17,7 @@
 #include "core/typed.h"
 #include "lib/text_lines.h"
 
-#define NAME_SIZE	96
+#define NAME_SIZE 96
 
 static int
 refuse(struct answer *answer, const char *path, const char *why)
@@ -52,8 +52,9 @@ split(const char *line, char name[NAME_SIZE])
 			line += strlen(before[i]);
 	for (; line < value && len + 1 < NAME_SIZE; line++)
 		if (!isspace((unsigned char)*line))
-			name[len++] = (char)(*line == '_' ? '-' :
-			    tolower((unsigned char)*line));
+			name[len++] = (char)(*line == '_' ?
+				'-' :
+				tolower((unsigned char)*line));
 	name[len] = '\0';
 	return value + 1 + strspn(value + 1, " \t");
 }
@@ -108,14 +109,14 @@ use_s3_settings(const json_t *found, json_t *spec)
 		if (use) {
 			repository_add_option(options, names[i][1], value);
 			cli_note("using the %s %s from the credentials file",
-			    name,
-			    value);
+			    name, value);
 		} else
-			cli_note("warning: the %s in the credentials file is "
-			    "not used; if it applies to the bucket, add "
-			    "--option %s=%s",
-			    name, name, typed_quote(value, quoted,
-			    sizeof(quoted)));
+			cli_note(
+			    "warning: the %s in the credentials file is not "
+			    "used; if it applies to the bucket, add --option "
+			    "%s=%s",
+			    name, name,
+			    typed_quote(value, quoted, sizeof(quoted)));
 	}
 }
 
@@ -130,15 +131,18 @@ use_credentials(const json_t *found, const char *path, json_t *spec)
 		cli_note("using profile [%s] of \"%s\"",
 		    json_text(found, "profile"), path);
 	if (json_object_get(found, "role") != NULL)
-		cli_note("warning: role_arn is not used; the keys themselves "
-		    "need access to the bucket");
+		cli_note(
+		    "warning: role_arn is not used; the keys themselves need "
+		    "access to the bucket");
 	if (json_text(given, "s3-token")[0] != '\0')
-		cli_note("warning: the credentials have a session token; "
-		    "backups and WAL archiving will fail when it expires");
+		cli_note(
+		    "warning: the credentials have a session token; backups "
+		    "and WAL archiving will fail when it expires");
 	if (key != NULL &&
 	    !json_equal(key, json_object_get(secrets, REPOSITORY_KEY)))
-		cli_note("the encryption key is the " REPOSITORY_KEY " in "
-		    "\"%s\"", path);
+		cli_note("the encryption key is the " REPOSITORY_KEY
+			 " in \"%s\"",
+		    path);
 	/* A session token is valid only with the keys that it came with. */
 	if (json_object_get(given, "s3-key") != NULL)
 		json_object_set_new(secrets, "s3-token", json_string(""));
@@ -169,8 +173,9 @@ read_credentials(const char *path, json_t *spec, struct answer *answer)
 	found = credentials_file_parse(lines, wanted_profile(), errmsg);
 	json_decref(lines);
 	if (found == NULL) {
-		answer_set(answer, EXIT_USAGE_ERROR, NULL, "could not use "
-		    "credentials file \"%.300s\": %s", path, errmsg);
+		answer_set(answer, EXIT_USAGE_ERROR, NULL,
+		    "could not use credentials file \"%.300s\": %s", path,
+		    errmsg);
 		return -1;
 	}
 	use_credentials(found, path, spec);
@@ -196,17 +201,19 @@ read_key(const char *path, json_t *secrets, struct answer *answer)
 			json_object_set(secrets, REPOSITORY_KEY, line);
 	json_decref(lines);
 	if (count != 1)
-		return refuse(answer, path, count == 0 ? "does not contain a "
-		    "key" :
-		    "has several lines; it must contain only the key, on one "
-		    "line, without comments");
+		return refuse(answer, path,
+		    count == 0 ? "does not contain a key" :
+				 "has several lines; it must contain only the "
+				 "key, on one line, without comments");
 	key = json_text(secrets, REPOSITORY_KEY);
 	if (strchr("\"'#", key[0]) != NULL || !isascii(key[0]) ||
-	    !isascii(key[strlen(key) - 1]) || strcasestr(key, "cipher") != NULL ||
+	    !isascii(key[strlen(key) - 1]) ||
+	    strcasestr(key, "cipher") != NULL ||
 	    key[text_lines_comment_offset(key)] != '\0')
-		cli_note("warning: the whole line in \"%s\" is used as the "
-		    "key, including any option name, quotes, comment or "
-		    "invisible character",
+		cli_note(
+		    "warning: the whole line in \"%s\" is used as the key, "
+		    "including any option name, quotes, comment or invisible "
+		    "character",
 		    path);
 	return 0;
 }
@@ -226,8 +233,9 @@ ask_secret(const char *question, const char *name, json_t *secrets)
 	given = cli_ask(question, line, sizeof(line)) == 0 && line[0] != '\0';
 	if (hides)
 		(void)tcsetattr(STDIN_FILENO, TCSANOW, &before);
-	return given && json_object_set_new(secrets, name,
-	    control_text(text_lines_trim(line))) == 0;
+	return given &&
+	    json_object_set_new(secrets, name,
+		control_text(text_lines_trim(line))) == 0;
 }
 
 static int
@@ -236,27 +244,27 @@ need_credentials(struct cli *cli, json_t *spec, struct answer *answer)
 	json_t *secrets = backup_part(spec, "secrets");
 	const bool has_id = json_object_get(secrets, "s3-key") != NULL;
 	const bool has_type = json_object_get(backup_part(spec, "options"),
-	    "s3-key-type") != NULL;
+				  "s3-key-type") != NULL;
 
 	if (!is_s3(spec) || has_stored_secret(spec))
 		return 0;
 	if (has_id != (json_object_get(secrets, "s3-key-secret") != NULL) &&
 	    !has_type) {
-		answer_set(answer, EXIT_USAGE_ERROR, NULL, "the credentials "
-		    "are missing %s",
+		answer_set(answer, EXIT_USAGE_ERROR, NULL,
+		    "the credentials are missing %s",
 		    has_id ? "aws_secret_access_key (s3-key-secret)" :
-		    "aws_access_key_id (s3-key)");
+			     "aws_access_key_id (s3-key)");
 		return -1;
 	}
 	if (has_id || has_type ||
 	    (isatty(STDIN_FILENO) == 1 && !cli->json &&
-	    ask_secret("Access key: ", "s3-key", secrets) &&
-	    ask_secret("Secret key: ", "s3-key-secret", secrets)))
+		ask_secret("Access key: ", "s3-key", secrets) &&
+		ask_secret("Secret key: ", "s3-key-secret", secrets)))
 		return 0;
-	answer_set(answer, EXIT_USAGE_ERROR, "Use --credentials FILE, or "
-	    "--option s3-key-type=auto to use the hosts' IAM role.",
-	    "the object store "
-	    "needs credentials");
+	answer_set(answer, EXIT_USAGE_ERROR,
+	    "Use --credentials FILE, or --option s3-key-type=auto to use the "
+	    "hosts' IAM role.",
+	    "the object store needs credentials");
 	return -1;
 }
 
@@ -274,13 +282,15 @@ read_option(const char *text, const char *place, json_t *given)
 
 	if (value == NULL)
 		return;
-	snprintf(whole, sizeof(whole), "%s", pgbackrest_conf_current_name(name));
+	snprintf(whole, sizeof(whole), "%s",
+	    pgbackrest_conf_current_name(name));
 	if (strstr(place, "://") != NULL &&
 	    (strcmp(name, "endpoint") == 0 || strcmp(name, "region") == 0))
-		snprintf(whole, sizeof(whole), "%.*s-%s", (int)strcspn(place, ":/"),
-		    place, name);
-	if (value[0] == '\0' || (json_is_string(json_object_get(given, whole)) &&
-	    json_text(given, whole)[0] == '\0'))
+		snprintf(whole, sizeof(whole), "%.*s-%s",
+		    (int)strcspn(place, ":/"), place, name);
+	if (value[0] == '\0' ||
+	    (json_is_string(json_object_get(given, whole)) &&
+		json_text(given, whole)[0] == '\0'))
 		json_object_del(given, whole);
 	repository_add_option(given, whole, value);
 }
@@ -289,25 +299,29 @@ read_option(const char *text, const char *place, json_t *given)
 static void
 warn_if_ignored(const char *name, const json_t *spec)
 {
-	static const char *const stores[] = { "s3-", "azure-", "gcs-", "sftp-" };
+	static const char *const stores[] = { "s3-", "azure-", "gcs-",
+		"sftp-" };
 	json_t *options = json_object_get(spec, "options");
 	const char *bundle = json_text(options, "bundle");
-	const bool bundles = bundle[0] != '\0' ? bundle[0] == 'y' :
+	const bool bundles = bundle[0] != '\0' ?
+	    bundle[0] == 'y' :
 	    json_object_get(options, "hardlink") == NULL;
 	char errmsg[ERRMSG_MAX];
 	struct repository_location place;
 
 	if (json_object_get(options, name) == NULL ||
-	    repository_parse_location(json_text(spec, "place"), &place, errmsg) != 0)
+	    repository_parse_location(json_text(spec, "place"), &place,
+		errmsg) != 0)
 		return;
 	for (size_t i = 0; i < sizeof(stores) / sizeof(stores[0]); i++)
 		if (strstr(name, stores[i]) == name &&
 		    strncmp(place.type, name, strlen(stores[i]) - 1) != 0)
 			cli_note("warning: option %s has no effect on %s", name,
 			    json_text(spec, "place"));
-	if (strcmp(json_text(options, name), "n") != 0 && (bundles ?
-	    strcmp(name, "hardlink") == 0 : strstr(name, "block") == name ||
-	    strstr(name, "bundle-") == name))
+	if (strcmp(json_text(options, name), "n") != 0 &&
+	    (bundles ? strcmp(name, "hardlink") == 0 :
+		       strstr(name, "block") == name ||
+			strstr(name, "bundle-") == name))
 		cli_note("warning: option %s has no effect %s bundle=y", name,
 		    bundles ? "with" : "without");
 }
@@ -330,7 +344,7 @@ read_options(const struct cli *cli, json_t *spec, struct answer *answer)
 		    json_text(spec, "place"), given);
 	json_object_foreach_safe(options, next, name, value)
 		if (json_object_get(given,
-		    pgbackrest_conf_current_name(name)) != NULL)
+			pgbackrest_conf_current_name(name)) != NULL)
 			json_object_del(options, name);
 	json_object_foreach(given, name, value)
 		if (json_is_array(value) || json_string_length(value) > 0) {
@@ -342,9 +356,9 @@ read_options(const struct cli *cli, json_t *spec, struct answer *answer)
 		warn_if_ignored(name, spec);
 	json_decref(given);
 	if (overridden)
-		answer_set(answer, EXIT_USAGE_ERROR, NULL, "set the retention "
-		    "of full backups with --keep, such as --keep 30d, not with "
-		    "--option");
+		answer_set(answer, EXIT_USAGE_ERROR, NULL,
+		    "set the retention of full backups with --keep, such as "
+		    "--keep 30d, not with --option");
 	return overridden ? -1 : 0;
 }
 
@@ -363,11 +377,13 @@ backup_read_access(struct cli *cli, json_t *spec, struct answer *answer)
 	 * With --encrypt, a key file that does not exist will receive a new
 	 * key.
 	 */
-	if (key_file != NULL && (!cli_has(cli, "--encrypt") ||
-	    access(key_file, F_OK) == 0) && read_key(key_file, secrets, answer) != 0)
+	if (key_file != NULL &&
+	    (!cli_has(cli, "--encrypt") || access(key_file, F_OK) == 0) &&
+	    read_key(key_file, secrets, answer) != 0)
 		return -1;
 	if (cli_has(cli, "--credentials") &&
-	    read_credentials(cli_value(cli, "--credentials"), spec, answer) != 0)
+	    read_credentials(cli_value(cli, "--credentials"), spec, answer) !=
+		0)
 		return -1;
 	return need_credentials(cli, spec, answer);
 }

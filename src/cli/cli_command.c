@@ -8,6 +8,7 @@
 
 #include "core/typed.h"
 
+/* clang-format off */
 #define COMMANDS(X) \
 	X(init) \
 	X(clone_standby) \
@@ -47,9 +48,10 @@
 	X(force_quorum) \
 	X(version) \
 	X(help)
+/* clang-format on */
 
-#define DECLARE(name)	extern const struct cli_command command_##name;
-#define ADDRESS(name)	&command_##name,
+#define DECLARE(name) extern const struct cli_command command_##name;
+#define ADDRESS(name) &command_##name,
 
 COMMANDS(DECLARE)
 

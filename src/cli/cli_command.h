@@ -10,7 +10,7 @@
 
 #include <stdbool.h>
 
-#define ARGUMENTS_ANY	(~0U)
+#define ARGUMENTS_ANY (~0U)
 
 struct cli;
 
@@ -19,11 +19,11 @@ enum option_kind {
 	VALUE_TEXT,	/* text that is used exactly as typed */
 	VALUE_WORD,	/* a name or keyword, folded to lower case */
 	VALUE_PAIR,	/* must have the form KEY=VALUE */
-	VALUE_DURATION,	/* a duration; "30 min" needs no quotes */
+	VALUE_DURATION, /* a duration; "30 min" needs no quotes */
 	/* a date and time; "2026-03-01 02:30" needs no quotes */
 	VALUE_DATE,
 	VALUE_PHRASE,	/* all words up to the next option */
-	VALUE_OPTIONAL,	/* an optional value, which is "" if omitted */
+	VALUE_OPTIONAL, /* an optional value, which is "" if omitted */
 	/* a flag whose value, which older scripts may pass, is ignored */
 	VALUE_IGNORED
 };
@@ -34,14 +34,14 @@ enum option_kind {
  * called NODE, and the listed keywords if it has the form "a|b".
  */
 struct option_rule {
-	const char *name;	/* "--node", or "-c" if it has no long name */
+	const char *name; /* "--node", or "-c" if it has no long name */
 	/*
 	 * name of the value in the help text, or NULL if the option takes no
 	 * value
 	 */
 	const char *argument;
 	const char *help;
-	const char *letter;	/* short form of the option, such as "-v" */
+	const char *letter; /* short form of the option, such as "-v" */
 	/*
 	 * subcommands that accept the option, such as "set|unset"; NULL for all
 	 */
@@ -65,9 +65,9 @@ struct cli_command {
 	const char *name;
 	/* Runs the command and returns its exit status. */
 	int (*run)(struct cli *cli);
-	const char *usage;	/* synopsis of the command's arguments */
-	const char *help;	/* one-line summary of the command */
-	const char *about;	/* longer description for --help; may be NULL */
+	const char *usage; /* synopsis of the command's arguments */
+	const char *help;  /* one-line summary of the command */
+	const char *about; /* longer description for --help; may be NULL */
 	const struct option_rule *options;
 	const struct synonym *synonyms;
 	unsigned args_min, args_max;

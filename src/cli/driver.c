@@ -14,9 +14,10 @@
 
 #include "cli.h"
 
-#define KEEPALIVE_COUNT	5
-#define UNRESERVED	"abcdefghijklmnopqrstuvwxyz" \
-			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~"
+#define KEEPALIVE_COUNT 5
+#define UNRESERVED                                                             \
+	"abcdefghijklmnopqrstuvwxyz"                                           \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~"
 
 /* ---- Parts of connection strings ---- */
 
@@ -24,14 +25,17 @@ static const char *
 server_host(const struct client_target *target, size_t i)
 {
 	return json_string_value(json_object_get(json_array_get(target->servers,
-	    i), "host"));
+						     i),
+	    "host"));
 }
 
 static int
 server_port(const struct client_target *target, size_t i)
 {
-	return (int)json_integer_value(json_object_get(json_array_get(
-	    target->servers, i), "port"));
+	return (int)
+	    json_integer_value(json_object_get(json_array_get(target->servers,
+						   i),
+		"port"));
 }
 
 static bool
@@ -150,8 +154,9 @@ static void
 advise_bulk(const struct client_target *target)
 {
 	if (target->unacknowledged_ms > 0)
-		fprintf(stderr, "Query duration is not limited, but a large "
-		    "COPY FROM fails if the server reads\n"
+		fprintf(stderr,
+		    "Query duration is not limited, but a large COPY FROM "
+		    "fails if the server reads\n"
 		    "nothing for %.1f s. For loads and restores, use the "
 		    "string from \"uri --bulk\".\n",
 		    target->unacknowledged_ms / 1000.0);
@@ -166,14 +171,16 @@ advise_kernel(const struct client_target *target, bool keepalives)
 {
 	int retries = 3;
 
-	cli_say(stderr, "This driver relies on the kernel to detect a failed "
-	    "host. On the application's host, put these lines into "
+	cli_say(stderr,
+	    "This driver relies on the kernel to detect a failed host. On the "
+	    "application's host, put these lines into "
 	    "/etc/sysctl.d/60-postgresql.conf and run \"sysctl --system\":");
 	if (keepalives)
-		fprintf(stderr, "    net.ipv4.tcp_keepalive_time = %d\n"
+		fprintf(stderr,
+		    "    net.ipv4.tcp_keepalive_time = %d\n"
 		    "    net.ipv4.tcp_keepalive_intvl = %d\n"
-		    "    net.ipv4.tcp_keepalive_probes = %d\n", target->probe_s,
-		    target->probe_s, KEEPALIVE_COUNT);
+		    "    net.ipv4.tcp_keepalive_probes = %d\n",
+		    target->probe_s, target->probe_s, KEEPALIVE_COUNT);
 	/*
 	 * Linux retransmits after 200 ms at first, and doubles the delay with
 	 * each retry.
@@ -182,9 +189,10 @@ advise_kernel(const struct client_target *target, bool keepalives)
 		retries++;
 	if (target->unacknowledged_ms > 0)
 		fprintf(stderr, "    net.ipv4.tcp_retries2 = %d\n", retries);
-	cli_say(stderr, "These settings also make other connections from that "
-	    "host or container time out within seconds. They are not needed "
-	    "with HAProxy on the application's host; see failover-clients(7).");
+	cli_say(stderr,
+	    "These settings also make other connections from that host or "
+	    "container time out within seconds. They are not needed with "
+	    "HAProxy on the application's host; see failover-clients(7).");
 }
 
 /* ---- The drivers ---- */
@@ -255,16 +263,18 @@ print_npgsql(const struct client_target *target)
 	if (json_array_size(target->servers) > 1)
 		printf(";Target Session Attributes=%s;Host Recheck Seconds=1",
 		    target->read_only ? "prefer-standby" : "primary");
-	printf(";Timeout=%d;Tcp Keepalive=true;Tcp Keepalive Time=%d;"
-	    "Tcp Keepalive Interval=%d", target->connect_s, target->probe_s,
-	    target->probe_s);
+	printf(
+	    ";Timeout=%d;Tcp Keepalive=true;Tcp Keepalive Time=%d;"
+	    "Tcp Keepalive Interval=%d",
+	    target->connect_s, target->probe_s, target->probe_s);
 }
 
 static void
 advise_npgsql(const struct client_target *target)
 {
-	cli_say(stderr, "Timeout also limits how long to wait for a free "
-	    "connection when the pool is full.");
+	cli_say(stderr,
+	    "Timeout also limits how long to wait for a free connection when "
+	    "the pool is full.");
 	if (target->unacknowledged_ms > 0)
 		advise_kernel(target, false);
 }
@@ -292,7 +302,8 @@ print_pgx(const struct client_target *target)
 static void
 advise_pgx(const struct client_target *target)
 {
-	fprintf(stderr, "To detect a failed host, set this after "
+	fprintf(stderr,
+	    "To detect a failed host, set this after "
 	    "pgxpool.ParseConfig(url):\n"
 	    "    config.ConnConfig.DialFunc = (&net.Dialer{KeepAlive: -1,\n"
 	    "      Control: func(_, _ string, c syscall.RawConn) error {\n"
@@ -303,8 +314,8 @@ advise_pgx(const struct client_target *target)
 	    "          set(s, unix.SOL_TCP, unix.TCP_KEEPINTVL, %d)\n"
 	    "          set(s, unix.SOL_TCP, unix.TCP_USER_TIMEOUT, %d)\n"
 	    "        })\n"
-	    "      }}).DialContext\n", target->probe_s, target->probe_s,
-	    target->unacknowledged_ms);
+	    "      }}).DialContext\n",
+	    target->probe_s, target->probe_s, target->unacknowledged_ms);
 	advise_bulk(target);
 }
 
@@ -315,13 +326,15 @@ advise_pgx(const struct client_target *target)
 static void
 advise_asyncpg(const struct client_target *target)
 {
-	fprintf(stderr, "To detect a failed host, create the pool like this:\n"
+	fprintf(stderr,
+	    "To detect a failed host, create the pool like this:\n"
 	    "    async def keepalive(connection):\n"
 	    "        s = connection._transport.get_extra_info('socket')\n"
 	    "        s.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)\n"
 	    "        s.setsockopt(socket.SOL_TCP, socket.TCP_KEEPIDLE, %d)\n"
 	    "        s.setsockopt(socket.SOL_TCP, socket.TCP_KEEPINTVL, %d)\n"
-	    "    pool = await asyncpg.create_pool(url, min_size=0, timeout=%d,\n"
+	    "    pool = await asyncpg.create_pool(url, min_size=0, "
+	    "timeout=%d,\n"
 	    "                                     init=keepalive)\n",
 	    target->probe_s, target->probe_s, target->connect_s);
 }
@@ -347,7 +360,8 @@ print_sqlalchemy(const struct client_target *target)
 static void
 advise_sqlalchemy(const struct client_target *target)
 {
-	fputs("To replace idle connections after a failover, create the engine "
+	fputs(
+	    "To replace idle connections after a failover, create the engine "
 	    "like this:\n"
 	    "    engine = sqlalchemy.create_engine(url, pool_pre_ping=True)\n",
 	    stderr);
@@ -374,8 +388,10 @@ print_node_pg(const struct client_target *target)
 static void
 advise_node_pg(const struct client_target *target)
 {
-	fprintf(stderr, "To detect a failed host, and to survive the end of an "
-	    "idle session, create the\npool like this:\n"
+	fprintf(stderr,
+	    "To detect a failed host, and to survive the end of an idle "
+	    "session, create the\n"
+	    "pool like this:\n"
 	    "    const pool = new pg.Pool({ connectionString: url,\n"
 	    "      keepAlive: true, keepAliveInitialDelayMillis: %d });\n"
 	    "    pool.on('error', error => console.error(error.message));\n",
@@ -385,18 +401,18 @@ advise_node_pg(const struct client_target *target)
 static const struct driver drivers[] = {
 	{ "libpq", " libpq psql psycopg psycopg2 psycopg3 ",
 	    .print = print_libpq, .advise = advise_bulk },
-	{ "JDBC", " jdbc pgjdbc java ",
-	    .print = print_jdbc, .advise = advise_jdbc },
-	{ "Npgsql", " npgsql net dotnet csharp ",
-	    .print = print_npgsql, .advise = advise_npgsql },
-	{ "pgx", " pgx pgxv5 pgxpool go golang ",
-	    .print = print_pgx, .advise = advise_pgx },
+	{ "JDBC", " jdbc pgjdbc java ", .print = print_jdbc,
+	    .advise = advise_jdbc },
+	{ "Npgsql", " npgsql net dotnet csharp ", .print = print_npgsql,
+	    .advise = advise_npgsql },
+	{ "pgx", " pgx pgxv5 pgxpool go golang ", .print = print_pgx,
+	    .advise = advise_pgx },
 	{ "asyncpg", " asyncpg ",
-	    .one_host = "can spend its whole timeout on one failed host in a "
-	    "list",
+	    .one_host =
+		"can spend its whole timeout on one failed host in a list",
 	    .print = put_uri, .advise = advise_asyncpg },
-	{ "SQLAlchemy", " sqlalchemy ",
-	    .print = print_sqlalchemy, .advise = advise_sqlalchemy },
+	{ "SQLAlchemy", " sqlalchemy ", .print = print_sqlalchemy,
+	    .advise = advise_sqlalchemy },
 	{ "node-pg", " nodepg nodepostgres node nodejs pg ",
 	    .one_host = "accepts only one host", .not_in_dbname = "?#",
 	    .print = print_node_pg, .advise = advise_node_pg },

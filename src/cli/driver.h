@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 enum client_route {
-	ROUTE_NODES,		/* the driver tries each node in a list */
+	ROUTE_NODES, /* the driver tries each node in a list */
 	ROUTE_VIRTUAL_IP,
 	/* a proxy or load balancer that forwards to the primary */
 	ROUTE_PROXY
@@ -17,13 +17,13 @@ enum client_route {
 
 struct client_target {
 	enum client_route route;
-	json_t *servers;	/* non-empty array of {"host", "port"} */
+	json_t *servers; /* non-empty array of {"host", "port"} */
 	const char *dbname;
-	const char *user;	/* role to connect as; may be NULL */
+	const char *user; /* role to connect as; may be NULL */
 	bool read_only;
-	int connect_s;		/* timeout for connecting to one server */
-	int probe_s;		/* interval between TCP keepalives */
-	int unacknowledged_ms;	/* TCP_USER_TIMEOUT, or 0 for no timeout */
+	int connect_s;	       /* timeout for connecting to one server */
+	int probe_s;	       /* interval between TCP keepalives */
+	int unacknowledged_ms; /* TCP_USER_TIMEOUT, or 0 for no timeout */
 };
 
 struct driver {
@@ -49,7 +49,7 @@ struct driver {
 	void (*advise)(const struct client_target *target);
 };
 
-#define DRIVER_NAMES	"libpq|jdbc|npgsql|pgx|asyncpg|sqlalchemy|node-pg"
+#define DRIVER_NAMES "libpq|jdbc|npgsql|pgx|asyncpg|sqlalchemy|node-pg"
 
 /*
  * Looks up a driver by name, ignoring case and punctuation.  Returns NULL for

@@ -10,9 +10,9 @@
 #include <string.h>
 
 #define DETECT_LAN_MS	1500
-#define DETECT_CLOUD_MS	4000
+#define DETECT_CLOUD_MS 4000
 /* how long HAProxy lets a new connection wait for a primary */
-#define HOLD_MS		30000
+#define HOLD_MS 30000
 
 /*
  * Scales a timeout for an unresponsive agent in proportion to the setting
@@ -22,7 +22,8 @@ static long long
 scaled_timeout_ms(const struct haproxy_file *file, long long lan_ms)
 {
 	return file->detect_ms > DETECT_LAN_MS ?
-	    lan_ms * file->detect_ms / DETECT_LAN_MS : lan_ms;
+	    lan_ms * file->detect_ms / DETECT_LAN_MS :
+	    lan_ms;
 }
 
 /*
@@ -33,7 +34,8 @@ static long long
 round_trip_ms(const struct haproxy_file *file, long long lan_ms)
 {
 	return file->detect_ms > DETECT_CLOUD_MS ?
-	    lan_ms * DETECT_CLOUD_MS / DETECT_LAN_MS : scaled_timeout_ms(file, lan_ms);
+	    lan_ms * DETECT_CLOUD_MS / DETECT_LAN_MS :
+	    scaled_timeout_ms(file, lan_ms);
 }
 
 static void
@@ -50,7 +52,8 @@ print_defaults(FILE *out, const struct haproxy_file *file)
 	    "\tgroup haproxy\n"
 	    "\tmaxconn 4000\n"
 	    "\t# After a reload the old process checks no servers, so its "
-	    "sessions\n\t# would not notice a lost host.\n"
+	    "sessions\n"
+	    "\t# would not notice a lost host.\n"
 	    "\thard-stop-after 1m\n\n"
 	    "defaults\n"
 	    "\tmode tcp\n"
@@ -120,8 +123,10 @@ print_servers(FILE *out, const struct haproxy_file *file, const char *path)
 		    server->name, server->postgres.host, server->postgres.port,
 		    server->http.port);
 		if (http[0] != '\0' && strcmp(http, server->postgres.host) != 0)
-			(void)fprintf(out, strchr(http, ':') != NULL ?
-			    " addr [%s]" : " addr %s", http);
+			(void)fprintf(out,
+			    strchr(http, ':') != NULL ? " addr [%s]" :
+							" addr %s",
+			    http);
 		(void)fputc('\n', out);
 	}
 }
@@ -136,11 +141,16 @@ haproxy_file_print(FILE *out, const struct haproxy_file *file)
 	 * The server name HOLD cannot clash with a node name, because node
 	 * names are in lower case.
 	 */
-	(void)fputs("\t# Without a primary, clients wait while this closed port "
-	    "is retried.\n\tserver HOLD 127.0.0.1:1 backup\n", out);
+	(void)fputs(
+	    "\t# Without a primary, clients wait while this closed port is "
+	    "retried.\n"
+	    "\tserver HOLD 127.0.0.1:1 backup\n",
+	    out);
 	print_listener(out, file, "standbys", file->listen.port + 1,
 	    file->server_count - 1);
-	(void)fputs("\t# Readers go to the primary while no standby can serve "
-	    "them.\n\tuse_backend primary if { nbsrv(standbys) eq 0 }\n", out);
+	(void)fputs(
+	    "\t# Readers go to the primary while no standby can serve them.\n"
+	    "\tuse_backend primary if { nbsrv(standbys) eq 0 }\n",
+	    out);
 	print_servers(out, file, "/replica?lag=16MB&");
 }

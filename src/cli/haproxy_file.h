@@ -10,8 +10,8 @@
 
 #include "core/limits.h"
 
-#define HAPROXY_NETWORKS_MAX	64
-#define HAPROXY_NETWORK_SIZE	64
+#define HAPROXY_NETWORKS_MAX 64
+#define HAPROXY_NETWORK_SIZE 64
 
 /* A host and port.  An IPv6 address is stored without brackets. */
 struct haproxy_endpoint {
@@ -43,6 +43,6 @@ struct haproxy_file {
 	struct haproxy_server servers[MEMBERS_MAX];
 };
 
-void	haproxy_file_print(FILE *out, const struct haproxy_file *file);
+void haproxy_file_print(FILE *out, const struct haproxy_file *file);
 
 #endif

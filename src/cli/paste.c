@@ -13,8 +13,8 @@
 #include "cli.h"
 #include "core/typed.h"
 
-#define PROGRAM		"failoverctl "
-#define TEXT_SIZE	4096
+#define PROGRAM	  "failoverctl "
+#define TEXT_SIZE 4096
 
 static bool
 is_command(const char *text)
@@ -71,8 +71,8 @@ paste_answer(json_t *answer, const char *options)
 		paste_answer(value, options);
 	text = json_string_value(answer);
 	if (text != NULL && strstr(text, PROGRAM) != NULL)
-		json_string_set(answer, paste_options(text, options, out,
-		    sizeof(out)));
+		json_string_set(answer,
+		    paste_options(text, options, out, sizeof(out)));
 }
 
 const char *

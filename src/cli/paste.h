@@ -14,10 +14,10 @@
  * is empty or the result does not fit.
  */
 const char *paste_options(const char *text, const char *options, char *out,
-	    size_t size);
+    size_t size);
 
 /* Applies paste_options() to every string in an answer. */
-void	paste_answer(json_t *answer, const char *options);
+void paste_answer(json_t *answer, const char *options);
 
 /*
  * Rebuilds the user's command line in out, with each word quoted for the shell.

@@ -20,10 +20,10 @@
 #include "lib/json_text.h"
 #include "when.h"
 
-#define SECOND_US	INT64_C(1000000)
-#define YEAR_US		(SECOND_US * 86400 * 365)
-#define DIGITS		"0123456789"
-#define TEXT_SIZE	256
+#define SECOND_US INT64_C(1000000)
+#define YEAR_US	  (SECOND_US * 86400 * 365)
+#define DIGITS	  "0123456789"
+#define TEXT_SIZE 256
 
 /* If the text starts with word, skips it and the following spaces. */
 static bool
@@ -93,8 +93,10 @@ read_number(const char *number, int64_t now_us, char *errmsg)
 
 	if (strlen(number) == 3 || !resembles_time(number, now_us, time))
 		return json_pack("{s:s}", "xid", number);
-	fail(errmsg, "\"%s\" is ambiguous; write --to \"%s\" for the time, or "
-	    "--to xid:%s for the transaction", number, time, number);
+	fail(errmsg,
+	    "\"%s\" is ambiguous; write --to \"%s\" for the time, or --to "
+	    "xid:%s for the transaction",
+	    number, time, number);
 	return NULL;
 }
 
@@ -139,8 +141,8 @@ point_read(const char *text, int64_t now_us, char *errmsg)
 	 * it and restore to "latest".
 	 */
 	if (is_label(bare))
-		return json_pack("{s:o,s:o}", "label", control_text(bare), "name",
-		    control_text(bare));
+		return json_pack("{s:o,s:o}", "label", control_text(bare),
+		    "name", control_text(bare));
 	if (is_number(bare))
 		return read_number(bare, now_us, errmsg);
 	(void)(skip_word(&rest, "lsn:") || skip_word(&rest, "xid:"));
@@ -178,8 +180,9 @@ point_read_aloud(const char *text, int64_t now_us, char *errmsg)
 	if (point != NULL && is_number(text) &&
 	    resembles_time(text, now_us, time))
 		cli_note("if you mean the time, write --to %s", time);
-	if (at_us > now_us && when_read(text, WHEN_SINCE, now_us, &past_us,
-	    ignored) == 0 && past_us <= now_us)
+	if (at_us > now_us &&
+	    when_read(text, WHEN_SINCE, now_us, &past_us, ignored) == 0 &&
+	    past_us <= now_us)
 		cli_note("if you mean yesterday, write --to \"%s\"",
 		    point_text(past_us, time));
 	return point;

@@ -42,11 +42,14 @@ end_preview(const struct cli *cli, const char *change, struct answer *answer)
 	if (answer->exit == ANSWER_INTERRUPTED)
 		return -1;
 	if (cli->losses == NULL)
-		cli_note("WARNING: could not check whether the %s would lose "
+		cli_note(
+		    "WARNING: could not check whether the %s would lose "
 		    "logical replication slots or unlogged tables: %s",
-		    change, answer->exit == EXIT_DONE ||
-		    answer->exit == EXIT_USAGE_ERROR ?
-		    "an agent runs an older version" : answer_text(answer));
+		    change,
+		    answer->exit == EXIT_DONE ||
+			    answer->exit == EXIT_USAGE_ERROR ?
+			"an agent runs an older version" :
+			answer_text(answer));
 	answer_clear(answer);
 	return 0;
 }
@@ -94,8 +97,9 @@ primary_change_preview_restart(struct cli *cli, struct answer *answer)
 int
 primary_change_restart(struct cli *cli, struct answer *answer)
 {
-	if (cli_call(cli, "restart", primary_change_args(cli,
-	    restart_all_args(cli)), "jobs", answer) != EXIT_DONE)
+	if (cli_call(cli, "restart",
+		primary_change_args(cli, restart_all_args(cli)), "jobs",
+		answer) != EXIT_DONE)
 		return -1;
 	answer_clear(answer);
 	return 0;

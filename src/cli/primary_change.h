@@ -12,27 +12,27 @@
 #include "cli.h"
 
 /* Prints the warnings in cli->losses on stderr. */
-void	primary_change_show(const struct cli *cli);
+void primary_change_show(const struct cli *cli);
 
 /*
  * Adds the result of the dry run to the arguments of the real request, so that
  * only new losses are printed and a restart that was announced as in-place is
  * done in place.  Returns args.
  */
-json_t	*primary_change_args(const struct cli *cli, json_t *args);
+json_t *primary_change_args(const struct cli *cli, json_t *args);
 
 /*
  * The first function prints how all nodes would be restarted and what would be
  * lost; the second prints what would be lost by accepting a restored copy.
  * Both return 0, or -1 with the answer set if the user pressed ^C.
  */
-int	primary_change_preview_restart(struct cli *cli, struct answer *answer);
-int	primary_change_preview_restore(struct cli *cli, struct answer *answer);
+int primary_change_preview_restart(struct cli *cli, struct answer *answer);
+int primary_change_preview_restore(struct cli *cli, struct answer *answer);
 
 /*
  * Restarts PostgreSQL on all nodes and waits for the restart to finish.
  * Returns 0, or -1 with the error in answer.
  */
-int	primary_change_restart(struct cli *cli, struct answer *answer);
+int primary_change_restart(struct cli *cli, struct answer *answer);
 
 #endif

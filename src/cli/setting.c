@@ -9,12 +9,12 @@
 _Static_assert(SETTING_PLAIN_MAX >= SETTING_TEXT_MAX, "room for a value");
 
 const char *
-setting_plain(const char *name, const char *value,
-    char out[SETTING_PLAIN_MAX])
+setting_plain(const char *name, const char *value, char out[SETTING_PLAIN_MAX])
 {
 	char errmsg[ERRMSG_MAX];
 	int64_t number;
 
 	return settings_parse(name, value, &number, errmsg) == 0 ?
-	    settings_format(name, number, out) : value;
+	    settings_format(name, number, out) :
+	    value;
 }

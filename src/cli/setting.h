@@ -5,7 +5,7 @@
 #ifndef FAILOVERCTL_SETTING_H
 #define FAILOVERCTL_SETTING_H
 
-#define SETTING_PLAIN_MAX	32
+#define SETTING_PLAIN_MAX 32
 
 /*
  * Converts a value to the canonical form that coordinators of all versions
@@ -14,6 +14,6 @@
  * error.
  */
 const char *setting_plain(const char *name, const char *value,
-	    char out[SETTING_PLAIN_MAX]);
+    char out[SETTING_PLAIN_MAX]);
 
 #endif

@@ -11,7 +11,7 @@
 #include "takeover/manager_account.h"
 #include "text.h"
 
-#define LINE_SIZE	2048
+#define LINE_SIZE 2048
 
 const char *
 text_adopt_unpaused(json_t *previews)
@@ -53,9 +53,11 @@ text_adopt_running(json_t *previews, char *text, size_t size)
 	}
 	if (first == NULL)
 		return false;
-	append(text, size, strncmp(json_text(first, "end"), "systemctl", 9) == 0 ?
-	    "; run there as root: "
-	    : "; to stop it: ", json_text(first, "end"));
+	append(text, size,
+	    strncmp(json_text(first, "end"), "systemctl", 9) == 0 ?
+		"; run there as root: " :
+		"; to stop it: ",
+	    json_text(first, "end"));
 	text_clean(text);
 	return true;
 }
@@ -80,7 +82,8 @@ join(char *line, const char *prefix, const json_t *words)
 		append(line, LINE_SIZE, line[0] != '\0' ? ", " : "", prefix);
 		append(line, LINE_SIZE, prefix[0] != '\0' ? " " : "",
 		    json_is_string(json_array_get(words, i)) ?
-		    json_string_value(json_array_get(words, i)) : "?");
+			json_string_value(json_array_get(words, i)) :
+			"?");
 	}
 }
 
@@ -124,7 +127,8 @@ contains(const json_t *list, const json_t *wanted)
  * the additional keys that will not be kept.
  */
 static void
-print_account(FILE *out, const char *node, const json_t *preview, const json_t *own)
+print_account(FILE *out, const char *node, const json_t *preview,
+    const json_t *own)
 {
 	const json_t *account = json_object_get(preview, "configuration");
 	const char *source = json_text(preview, "configuration_source");
@@ -140,12 +144,12 @@ print_account(FILE *out, const char *node, const json_t *preview, const json_t *
 	if (account == NULL)
 		print_list(out, title, json_object_get(preview, "not_kept"));
 	snprintf(title, sizeof(title), "%sconfiguration of %s on %s%s%s:",
-	    preview == own ? "" : "also in the ", json_text(preview, "manager"), node,
-	    source[0] != '\0' ? ", from " : "", source);
+	    preview == own ? "" : "also in the ", json_text(preview, "manager"),
+	    node, source[0] != '\0' ? ", from " : "", source);
 	json_array_foreach(account, i, entry) {
-		if (preview != own && (strcmp(json_text(entry, "fate"),
-		    "not kept") != 0 ||
-		    contains(json_object_get(own, "configuration"), entry)))
+		if (preview != own &&
+		    (strcmp(json_text(entry, "fate"), "not kept") != 0 ||
+			contains(json_object_get(own, "configuration"), entry)))
 			continue;
 		if (title[0] != '\0')
 			print_line(out, "  ", title);
@@ -163,13 +167,14 @@ print_head(FILE *out, const char *node, json_t *previews)
 	const json_t *own = json_object_get(previews, node);
 	char line[LINE_SIZE], running[ERRMSG_MAX];
 
-	snprintf(line, sizeof(line), "%s: %s", node, json_text(own, "manager")[0] !=
-	    '\0' ? json_text(own, "manager") : "no manager was found");
+	snprintf(line, sizeof(line), "%s: %s", node,
+	    json_text(own, "manager")[0] != '\0' ? json_text(own, "manager") :
+						   "no manager was found");
 	if (json_text(own, "version")[0] != '\0')
 		append(line, sizeof(line), " ", json_text(own, "version"));
 	if (text_adopt_unpaused(previews) != NULL)
-		append(line, sizeof(line), "; first run: ",
-		    "patronictl pause --wait");
+		append(line, sizeof(line),
+		    "; first run: ", "patronictl pause --wait");
 	else if (text_adopt_running(previews, running, sizeof(running)))
 		append(line, sizeof(line), "; adoption will wait for ",
 		    running);
@@ -187,23 +192,27 @@ text_adopt_preview(FILE *out, const char *node, json_t *previews, bool primary,
 	json_t *preview;
 
 	if (undo) {
-		fprintf(out, "%s: %sits original files are restored, and "
-		    "PostgreSQL is restarted without a guard, which interrupts "
-		    "%s; its agent keeps observing\n",
-		    node, primary ? "" : "it stops "
-		    "being a synchronous standby, ", primary ? "writes" :
-		    "reads on that node");
-		fputs("  any setting that PostgreSQL now needs to start is "
-		    "added to postgresql.auto.conf and logged\n", out);
+		fprintf(out,
+		    "%s: %sits original files are restored, and PostgreSQL is "
+		    "restarted without a guard, which interrupts %s; its agent "
+		    "keeps observing\n",
+		    node,
+		    primary ? "" : "it stops being a synchronous standby, ",
+		    primary ? "writes" : "reads on that node");
+		fputs(
+		    "  any setting that PostgreSQL now needs to start is added "
+		    "to postgresql.auto.conf and logged\n",
+		    out);
 		return;
 	}
 	print_head(out, node, previews);
 	if (json_number_of(own, "interrupt_ms") > 0)
-		fprintf(out, "  interrupts %s for about %.1f s, terminates "
-		    "%lld session%s\n",
+		fprintf(out,
+		    "  interrupts %s for about %.1f s, terminates %lld "
+		    "session%s\n",
 		    primary ? "writes" : "reads on that node",
-		    (double)json_number_of(own,
-		    "interrupt_ms") / 1000, sessions, sessions == 1 ? "" : "s");
+		    (double)json_number_of(own, "interrupt_ms") / 1000,
+		    sessions, sessions == 1 ? "" : "s");
 	print_list(out, "  kept: ", json_object_get(own, "kept"));
 	json_object_foreach(previews, name, preview)
 		if (primary || preview == own)

@@ -12,8 +12,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-void	text_adopt_preview(FILE *out, const char *node, json_t *previews, bool primary,
-	    bool undo);
+void text_adopt_preview(FILE *out, const char *node, json_t *previews,
+    bool primary, bool undo);
 /*
  * Returns the name of a node whose Patroni is not paused, or NULL if there is
  * none.
@@ -23,6 +23,6 @@ const char *text_adopt_unpaused(json_t *previews);
  * Returns true if the previous manager is still running on any node.  In that
  * case text names those nodes and says how to stop the manager.
  */
-bool	text_adopt_running(json_t *previews, char *text, size_t size);
+bool text_adopt_running(json_t *previews, char *text, size_t size);
 
 #endif

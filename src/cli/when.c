@@ -20,8 +20,8 @@
 
 #define SECOND_US	INT64_C(1000000)
 #define DIGITS		"0123456789"
-#define THURSDAY	4	/* weekday of 1 January 1970 */
-#define DURATION_MAX_MS	(INT64_C(1000) * 365 * DAY_S * 1000)
+#define THURSDAY	4 /* weekday of 1 January 1970 */
+#define DURATION_MAX_MS (INT64_C(1000) * 365 * DAY_S * 1000)
 
 /*
  * Returns the local time zone's offset from UTC at the given time, in seconds.
@@ -37,8 +37,9 @@ offset_at(time_t at)
 static time_t
 day_begin(int year, int month, int day)
 {
-	struct tm tm = { .tm_year = year - 1900, .tm_mon = month - 1,
-		.tm_mday = day };
+	struct tm tm = {
+		.tm_year = year - 1900, .tm_mon = month - 1, .tm_mday = day
+	};
 
 	return timegm(&tm);
 }
@@ -54,8 +55,10 @@ wall_text(time_t wall, char out[WHEN_TEXT_MAX])
 {
 	struct tm tm;
 
-	if (gmtime_r(&wall, &tm) == NULL || strftime(out, WHEN_TEXT_MAX,
-	    tm.tm_sec != 0 ? "%Y-%m-%d %H:%M:%S" : "%Y-%m-%d %H:%M", &tm) == 0)
+	if (gmtime_r(&wall, &tm) == NULL ||
+	    strftime(out, WHEN_TEXT_MAX,
+		tm.tm_sec != 0 ? "%Y-%m-%d %H:%M:%S" : "%Y-%m-%d %H:%M",
+		&tm) == 0)
 		snprintf(out, WHEN_TEXT_MAX, "then");
 	return out;
 }
@@ -79,8 +82,8 @@ reading(const struct parsed_time *w, time_t wall, char out[WHEN_INPUT_MAX])
 }
 
 static int
-refuse_both(const struct parsed_time *w, const char *why, time_t one, time_t other,
-    char *errmsg)
+refuse_both(const struct parsed_time *w, const char *why, time_t one,
+    time_t other, char *errmsg)
 {
 	char text[2][WHEN_INPUT_MAX];
 
@@ -101,13 +104,15 @@ find_clock(const struct parsed_time *w, char *errmsg)
 	int hour = t->hour;
 
 	if (hour == 24 && t->minute == 0 && t->second == 0)
-		return fail(errmsg, "write midnight as 00:00 of the following "
-		    "day, not as 24:00");
+		return fail(errmsg,
+		    "write midnight as 00:00 of the following day, not as "
+		    "24:00");
 	if (hour > 23 || t->minute > 59 || t->second > 59)
-		return fail(errmsg, "invalid time of day %02d:%02d:%02d",
-		    hour, t->minute, t->second);
-	if (!t->has_am_pm && ((w->part == PART_EVENING && hour < 12) ||
-	    (w->part == PART_NIGHT && hour >= 7 && hour <= 12)))
+		return fail(errmsg, "invalid time of day %02d:%02d:%02d", hour,
+		    t->minute, t->second);
+	if (!t->has_am_pm &&
+	    ((w->part == PART_EVENING && hour < 12) ||
+		(w->part == PART_NIGHT && hour >= 7 && hour <= 12)))
 		hour = (hour + 12) % 24;
 	return hour * 3600 + t->minute * 60 + t->second;
 }
@@ -129,7 +134,7 @@ find_year(const struct parsed_time *w, int month, int day, int sign, time_t now)
 	(void)gmtime_r(&edge, &tm);
 	year = tm.tm_year + 1900;
 	return (day_begin(year, month, day) - edge) * sign < 0 ? year + sign :
-	    year;
+								 year;
 }
 
 static int
@@ -138,21 +143,28 @@ find_date(const struct parsed_time *w, int sign, time_t now, int clock,
 {
 	const int year = find_year(w, w->month, w->day, sign, now);
 	const long days = (long)(day_begin(year, w->month + 1, 1) -
-	    day_begin(year, w->month, 1)) / DAY_S;
+			      day_begin(year, w->month, 1)) /
+	    DAY_S;
 	const int other_month = w->day, other_day = w->month;
 
 	if (w->month < 1 || w->month > 12)
-		return fail(errmsg, "invalid month %02d; write dates as "
-		    "YEAR-MONTH-DAY", w->month);
+		return fail(errmsg,
+		    "invalid month %02d; write dates as YEAR-MONTH-DAY",
+		    w->month);
 	if (w->day < 1 || w->day > days)
-		return fail(errmsg, "invalid date %04d-%02d-%02d: that month "
-		    "has %ld days", year, w->month, w->day, days);
+		return fail(errmsg,
+		    "invalid date %04d-%02d-%02d: that month has %ld days",
+		    year, w->month, w->day, days);
 	*wall = day_begin(year, w->month, w->day) + clock;
 	if (!w->either_order)
 		return 0;
-	return refuse_both(w, "the date is ambiguous, because either the month "
-	    "or the day may come first", *wall, day_begin(find_year(w,
-	    other_month, other_day, sign, now), other_month, other_day) + clock,
+	return refuse_both(w,
+	    "the date is ambiguous, because either the month or the day may "
+	    "come first",
+	    *wall,
+	    day_begin(find_year(w, other_month, other_day, sign, now),
+		other_month, other_day) +
+		clock,
 	    errmsg);
 }
 
@@ -161,7 +173,8 @@ find_date(const struct parsed_time *w, int sign, time_t now, int clock,
  * result are wall-clock times.
  */
 static time_t
-find_day(const struct parsed_time *w, enum when_side side, time_t now, int clock)
+find_day(const struct parsed_time *w, enum when_side side, time_t now,
+    int clock)
 {
 	const long usual = side == WHEN_FUTURE ? 1 : -1;
 	const long sign = w->direction != 0 ? w->direction : usual;
@@ -210,21 +223,22 @@ from_local(const struct parsed_time *w, time_t wall, time_t *at, char *errmsg)
 	if (before == after || first != second)
 		return 0;
 	if (!first)
-		return refuse_both(w, "this time does not exist, because the "
-		    "clocks go forward that night", wall - (after - before),
-		    wall + (after - before), errmsg);
+		return refuse_both(w,
+		    "this time does not exist, because the clocks go forward "
+		    "that night",
+		    wall - (after - before), wall + (after - before), errmsg);
 	both[0].has_offset = both[1].has_offset = true;
 	both[0].offset_s = (int)before;
 	both[1].offset_s = (int)after;
-	return fail(errmsg, "this time occurs twice, because the clocks go "
-	    "back that night; write \"%s\" for the first or \"%s\" for the "
-	    "second", reading(&both[0], wall, text[0]),
-	    reading(&both[1], wall, text[1]));
+	return fail(errmsg,
+	    "this time occurs twice, because the clocks go back that night; "
+	    "write \"%s\" for the first or \"%s\" for the second",
+	    reading(&both[0], wall, text[0]), reading(&both[1], wall, text[1]));
 }
 
 static int
-resolve(const struct parsed_time *w, enum when_side side, time_t now, time_t *at,
-    char *errmsg)
+resolve(const struct parsed_time *w, enum when_side side, time_t now,
+    time_t *at, char *errmsg)
 {
 	const int clock = find_clock(w, errmsg);
 	char text[WHEN_TEXT_MAX];
@@ -236,19 +250,23 @@ resolve(const struct parsed_time *w, enum when_side side, time_t now, time_t *at
 	if (w->day == UNSET)
 		wall = find_day(w, side, now, clock);
 	else if (find_date(w, side == WHEN_FUTURE ? 1 : -1, now, clock, &wall,
-	    errmsg) != 0)
+		     errmsg) != 0)
 		return -1;
 	if (!w->has_time && side != WHEN_SINCE)
-		return fail(errmsg, "\"%.10s\" has no time of day; write "
-		    "\"%.10s 02:30\"", wall_text(wall, text), text);
+		return fail(errmsg,
+		    "\"%.10s\" has no time of day; write \"%.10s 02:30\"",
+		    wall_text(wall, text), text);
 	if (w->weekday != UNSET && w->weekday != weekday_of(wall))
 		return refuse_both(w, "the weekday does not match the date",
-		    wall, wall + ((w->weekday - weekday_of(wall) + 10L) % 7 -
-		    3) * DAY_S, errmsg);
+		    wall,
+		    wall +
+			((w->weekday - weekday_of(wall) + 10L) % 7 - 3) * DAY_S,
+		    errmsg);
 	if ((w->is_midnight || (w->part == PART_NIGHT && clock < DAY_S / 2)) &&
 	    (w->day != UNSET || w->weekday != UNSET || w->has_days))
-		return refuse_both(w, "the time is ambiguous, because it could "
-		    "be at the start or the end of that day",
+		return refuse_both(w,
+		    "the time is ambiguous, because it could be at the start "
+		    "or the end of that day",
 		    wall, wall + DAY_S, errmsg);
 	*at = wall - w->offset_s;
 	return w->has_offset ? 0 : from_local(w, wall, at, errmsg);
@@ -298,7 +316,8 @@ make_plain(const char *text, char plain[WHEN_INPUT_MAX])
 		plain[len] = *text;
 		step = 1;
 		for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++)
-			if (strncmp(text, forms[i][0], strlen(forms[i][0])) == 0) {
+			if (strncmp(text, forms[i][0], strlen(forms[i][0])) ==
+			    0) {
 				plain[len] = forms[i][1][0];
 				step = strlen(forms[i][0]);
 			}
@@ -323,8 +342,11 @@ read_unix_time(const char *text, int64_t *at_us)
 		end += time_of_day_fraction(end, &fraction);
 	if (*end != '\0' || (digits != 10 && digits != 13 && digits != 16))
 		return false;
-	*at_us = strtoll(number, NULL, 10) * (digits == 10 ? SECOND_US :
-	    digits == 13 ? 1000 : 1) + fraction;
+	*at_us = strtoll(number, NULL, 10) *
+		(digits == 10	     ? SECOND_US :
+			digits == 13 ? 1000 :
+				       1) +
+	    fraction;
 	return true;
 }
 
@@ -341,16 +363,17 @@ refuse_text(const char *text, const char *rest, enum when_side side,
 		    text + len - 2);
 		if (time_of_day_read(clock, &time) > 0 && time.hour < 24 &&
 		    time.minute < 60)
-			return fail(errmsg, "\"%s\" is ambiguous; write %s for the "
-			    "time of day, or a duration with its unit, such as "
-			    "%ss", text, clock, text);
+			return fail(errmsg,
+			    "\"%s\" is ambiguous; write %s for the time of "
+			    "day, or a duration with its unit, such as %ss",
+			    text, clock, text);
 	}
 	if (rest != text)
 		snprintf(detail, sizeof(detail), " (at \"%.40s\")", rest);
-	fail(errmsg, "\"%.100s\" is not a valid time%s; use a form such as "
-	    "\"2026-03-01 21:30\", \"9:30 PM\" or \"%s\"",
-	    text, detail, side == WHEN_FUTURE ?
-	    "in 2h" : "10 min ago");
+	fail(errmsg,
+	    "\"%.100s\" is not a valid time%s; use a form such as \"2026-03-01 "
+	    "21:30\", \"9:30 PM\" or \"%s\"",
+	    text, detail, side == WHEN_FUTURE ? "in 2h" : "10 min ago");
 	return WHEN_NO_TIME;
 }
 
@@ -376,9 +399,10 @@ when_read(const char *text, enum when_side side, int64_t now_us, int64_t *at_us,
 		rest = when_read_words(plain, &w);
 		if (rest != NULL)
 			return refuse_text(plain, rest, side, errmsg);
-		if (when_find_zone(&w, now, errmsg) != 0 || (w.zone[0] != '\0' ?
-		    resolve_in_zone(&w, side, now, &at, errmsg) :
-		    resolve(&w, side, now, &at, errmsg)) != 0)
+		if (when_find_zone(&w, now, errmsg) != 0 ||
+		    (w.zone[0] != '\0' ?
+			    resolve_in_zone(&w, side, now, &at, errmsg) :
+			    resolve(&w, side, now, &at, errmsg)) != 0)
 			return WHEN_REFUSED;
 		*at_us = at * SECOND_US + w.time.microsecond;
 	}
@@ -409,13 +433,13 @@ when_explain(const char *option, int64_t at_us, int64_t now_us)
 		snprintf(distance, sizeof(distance), "%lld d %lld h", s / DAY_S,
 		    s % DAY_S / 3600);
 	else if (s >= 3600)
-		snprintf(distance, sizeof(distance), "%lld h %lld min", s / 3600,
-		    s % 3600 / 60);
+		snprintf(distance, sizeof(distance), "%lld h %lld min",
+		    s / 3600, s % 3600 / 60);
 	else
-		snprintf(distance, sizeof(distance), "%lld %s", s >= 120 ? s / 60 :
-		    s, s >= 120 ? "min" : "s");
-	fprintf(stderr, "%s is read as %s%s%s (%s %s)\n", option, date, fraction,
-	    when_offset_text(tm.tm_gmtoff, offset), distance,
+		snprintf(distance, sizeof(distance), "%lld %s",
+		    s >= 120 ? s / 60 : s, s >= 120 ? "min" : "s");
+	fprintf(stderr, "%s is read as %s%s%s (%s %s)\n", option, date,
+	    fraction, when_offset_text(tm.tm_gmtoff, offset), distance,
 	    at_us > now_us ? "from now" : "ago");
 }
 
@@ -427,7 +451,8 @@ when_text(int64_t at_us, char out[WHEN_TEXT_MAX])
 	const size_t len = strlen(wall_text(at + offset_s, out));
 	char errmsg[ERRMSG_MAX], offset[16];
 
-	if (from_local(&(struct parsed_time){ 0 }, at + offset_s, &at, errmsg) != 0)
+	if (from_local(&(struct parsed_time){ 0 }, at + offset_s, &at,
+		errmsg) != 0)
 		snprintf(out + len, WHEN_TEXT_MAX - len, "%s",
 		    when_offset_text(offset_s, offset));
 	return out;

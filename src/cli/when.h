@@ -25,24 +25,24 @@ enum when_side {
 enum {
 	/* the time is impossible, incomplete or ambiguous */
 	WHEN_REFUSED = -1,
-	WHEN_NO_TIME = -2	/* the text does not look like a time at all */
+	WHEN_NO_TIME = -2 /* the text does not look like a time at all */
 };
 
 /*
  * Parses text and stores the Unix time, in microseconds, in *at_us.  Returns 0,
  * or WHEN_REFUSED or WHEN_NO_TIME with a message in errmsg.
  */
-int	when_read(const char *text, enum when_side side, int64_t now_us,
-	    int64_t *at_us, char *errmsg);
+int when_read(const char *text, enum when_side side, int64_t now_us,
+    int64_t *at_us, char *errmsg);
 
 /* Prints on standard error how the time given for an option was interpreted. */
-void	when_explain(const char *option, int64_t at_us, int64_t now_us);
+void when_explain(const char *option, int64_t at_us, int64_t now_us);
 
 /*
  * when_text() formats a local time as "2026-03-01 02:30", adding the UTC offset
  * if the time is ambiguous without it.  It returns out.
  */
-#define WHEN_TEXT_MAX	40
-char	*when_text(int64_t at_us, char out[WHEN_TEXT_MAX]);
+#define WHEN_TEXT_MAX 40
+char *when_text(int64_t at_us, char out[WHEN_TEXT_MAX]);
 
 #endif

@@ -15,7 +15,7 @@
 #include "when_internal.h"
 
 #define DIGITS	"0123456789"
-#define LETTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 /*
  * Returns the index of a word in a space-separated list such as "a b c", or
@@ -86,7 +86,7 @@ read_offset(const char *p, struct parsed_time *w)
 
 	if (w->has_offset || digits == 0 || digits == 3 || digits > 4 ||
 	    (w->zone[0] != '\0' &&
-	    position(w->zone, strlen(w->zone), "utc gmt") == UNSET))
+		position(w->zone, strlen(w->zone), "utc gmt") == UNSET))
 		return NULL;
 	hours = take_digits(&p, digits == 1 ? 1 : 2);
 	p += digits < 4 && *p == ':';
@@ -101,7 +101,8 @@ read_offset(const char *p, struct parsed_time *w)
 	 */
 	if (strncmp(p, " (", 2) == 0 && strchr(p, ')') != NULL)
 		p = strchr(p, ')');
-	return hours <= 14 && minutes < 60 && !isdigit((unsigned char)*p) ? p :
+	return hours <= 14 && minutes < 60 && !isdigit((unsigned char)*p) ?
+	    p :
 	    NULL;
 }
 
@@ -159,13 +160,15 @@ read_number(const char *p, struct parsed_time *w)
 	const size_t digits = strspn(p, DIGITS);
 	int number;
 
-	if ((digits == 4 || digits == 6) && !w->has_time && (w->has_days ||
-	    (w->year != UNSET && w->day != UNSET)))
+	if ((digits == 4 || digits == 6) && !w->has_time &&
+	    (w->has_days || (w->year != UNSET && w->day != UNSET)))
 		return read_compact_time(p, w);
 	if (digits == 8 || digits == 12 || digits == 14) {
 		number = take_digits(&p, 8);
 		return set_date(w, number / 10000, number / 100 % 100,
-		    number % 100) ? p : NULL;
+			   number % 100) ?
+		    p :
+		    NULL;
 	}
 	if (digits > 4)
 		return NULL;
@@ -213,8 +216,8 @@ read_word(const char *p, struct parsed_time *w)
 	const size_t len = strspn(p, LETTERS);
 	const int day = position(p, len, "yesterday today tomorrow");
 	const int direction = position(p, len, "last this next");
-	const int part = position(p, len, "morning afternoon evening night "
-	    "tonight");
+	const int part = position(p, len,
+	    "morning afternoon evening night tonight");
 	bool valid = true;
 
 	if (month_of(p, len) != UNSET)
@@ -265,8 +268,9 @@ when_read_words(const char *text, struct parsed_time *w)
 {
 	const char *next;
 
-	*w = (struct parsed_time){ .year = UNSET, .month = UNSET, .day = UNSET,
-		.weekday = UNSET };
+	*w = (struct parsed_time){
+		.year = UNSET, .month = UNSET, .day = UNSET, .weekday = UNSET
+	};
 	for (const char *p = text; *p != '\0'; p = next) {
 		next = read_part(p, w);
 		if (next == NULL)
@@ -278,7 +282,9 @@ when_read_words(const char *text, struct parsed_time *w)
 	    (w->direction != 0 && w->weekday == UNSET && w->part != PART_NIGHT))
 		return text;
 	return w->has_time || w->has_days || w->day != UNSET ||
-	    w->weekday != UNSET ? NULL : text;
+		w->weekday != UNSET ?
+	    NULL :
+	    text;
 }
 
 /* ---- durations ---- */
@@ -316,12 +322,14 @@ spell_numbers(char *text, char *out, size_t size)
 	const char *word;
 	int known;
 
-	snprintf(out, size, "%s", cut_prefix(&text, "half an ") ||
-	    cut_prefix(&text, "half a ") ? "0.5" : "");
+	snprintf(out, size, "%s",
+	    cut_prefix(&text, "half an ") || cut_prefix(&text, "half a ") ?
+		"0.5" :
+		"");
 	while ((word = strsep(&text, " ")) != NULL) {
-		known = position(word, strlen(word), "and a an one two three "
-		    "four five six seven eight nine ten eleven twelve fifteen "
-		    "twenty thirty");
+		known = position(word, strlen(word),
+		    "and a an one two three four five six seven eight nine ten "
+		    "eleven twelve fifteen twenty thirty");
 		snprintf(out + strlen(out), size - strlen(out), " %s",
 		    known != UNSET ? numbers[known] : word);
 	}

@@ -13,25 +13,62 @@
 #include "lib/fail.h"
 #include "when_internal.h"
 
-#define ZONE_DIRECTORY	"/usr/share/zoneinfo"
-#define ZONE_PATH_MAX	1024
+#define ZONE_DIRECTORY "/usr/share/zoneinfo"
+#define ZONE_PATH_MAX  1024
 
 static const struct {
 	const char *name;
 	int minutes;
 } abbreviations[] = {
-	{ "Z", 0 }, { "UT", 0 }, { "UTC", 0 }, { "GMT", 0 }, { "WET", 0 },
-	{ "WEST", 60 }, { "BST", 60 }, { "CET", 60 }, { "CEST", 120 },
-	{ "MET", 60 }, { "MEST", 120 }, { "MEZ", 60 }, { "MESZ", 120 },
-	{ "EET", 120 }, { "EEST", 180 }, { "MSK", 180 }, { "IDT", 180 },
-	{ "WAT", 60 }, { "CAT", 120 }, { "SAST", 120 }, { "EAT", 180 },
-	{ "PKT", 300 }, { "WIB", 420 }, { "WITA", 480 }, { "WIT", 540 },
-	{ "HKT", 480 }, { "SGT", 480 }, { "JST", 540 }, { "KST", 540 },
-	{ "AWST", 480 }, { "ACST", 570 }, { "ACDT", 630 }, { "AEST", 600 },
-	{ "AEDT", 660 }, { "NZST", 720 }, { "NZDT", 780 }, { "BRT", -180 },
-	{ "NST", -210 }, { "NDT", -150 }, { "ADT", -180 }, { "EST", -300 },
-	{ "EDT", -240 }, { "CDT", -300 }, { "MST", -420 }, { "MDT", -360 },
-	{ "PST", -480 }, { "PDT", -420 }, { "AKST", -540 }, { "AKDT", -480 },
+	{ "Z", 0 },
+	{ "UT", 0 },
+	{ "UTC", 0 },
+	{ "GMT", 0 },
+	{ "WET", 0 },
+	{ "WEST", 60 },
+	{ "BST", 60 },
+	{ "CET", 60 },
+	{ "CEST", 120 },
+	{ "MET", 60 },
+	{ "MEST", 120 },
+	{ "MEZ", 60 },
+	{ "MESZ", 120 },
+	{ "EET", 120 },
+	{ "EEST", 180 },
+	{ "MSK", 180 },
+	{ "IDT", 180 },
+	{ "WAT", 60 },
+	{ "CAT", 120 },
+	{ "SAST", 120 },
+	{ "EAT", 180 },
+	{ "PKT", 300 },
+	{ "WIB", 420 },
+	{ "WITA", 480 },
+	{ "WIT", 540 },
+	{ "HKT", 480 },
+	{ "SGT", 480 },
+	{ "JST", 540 },
+	{ "KST", 540 },
+	{ "AWST", 480 },
+	{ "ACST", 570 },
+	{ "ACDT", 630 },
+	{ "AEST", 600 },
+	{ "AEDT", 660 },
+	{ "NZST", 720 },
+	{ "NZDT", 780 },
+	{ "BRT", -180 },
+	{ "NST", -210 },
+	{ "NDT", -150 },
+	{ "ADT", -180 },
+	{ "EST", -300 },
+	{ "EDT", -240 },
+	{ "CDT", -300 },
+	{ "MST", -420 },
+	{ "MDT", -360 },
+	{ "PST", -480 },
+	{ "PDT", -420 },
+	{ "AKST", -540 },
+	{ "AKDT", -480 },
 	{ "HST", -600 },
 };
 
@@ -69,8 +106,8 @@ find_abbreviation(const char *name, time_t now, int *offset_s)
 			*offset_s = (int)tm.tm_gmtoff;
 			return true;
 		}
-	for (size_t i = 0; i < sizeof(abbreviations) /
-	    sizeof(abbreviations[0]); i++)
+	for (size_t i = 0; i < sizeof(abbreviations) / sizeof(abbreviations[0]);
+	     i++)
 		if (strcasecmp(name, abbreviations[i].name) == 0) {
 			*offset_s = abbreviations[i].minutes * 60;
 			return true;
@@ -105,8 +142,8 @@ find_name(char *name)
 	FILE *file;
 	bool found;
 
-	snprintf(path, sizeof(path), "%s", root != NULL && root[0] != '\0' ?
-	    root : ZONE_DIRECTORY);
+	snprintf(path, sizeof(path), "%s",
+	    root != NULL && root[0] != '\0' ? root : ZONE_DIRECTORY);
 	while (*name != '\0') {
 		const size_t len = strcspn(name, "/"), used = strlen(path);
 
@@ -148,9 +185,11 @@ when_find_zone(struct parsed_time *w, time_t now, char *errmsg)
 		return fail(errmsg, "time zone \"%s\" is ambiguous; write %s",
 		    w->zone, readings);
 	else if (readings == NULL && !find_name(w->zone))
-		return fail(errmsg, "time zone \"%.40s\" is not known on this "
-		    "host; use an offset such as +01:00 or a name such as "
-		    "Europe/Berlin, or omit it for local time", w->zone);
+		return fail(errmsg,
+		    "time zone \"%.40s\" is not known on this host; use an "
+		    "offset such as +01:00 or a name such as Europe/Berlin, or "
+		    "omit it for local time",
+		    w->zone);
 	if (w->has_offset)
 		w->zone[0] = '\0';
 	return 0;

@@ -35,8 +35,9 @@ configuration_scope(const json_t *document, const char *part, const char *scope)
 const char *
 configuration_value(const json_t *document, const char *scope, const char *name)
 {
-	return json_string_value(json_object_get(
-	    configuration_scope(document, "settings", scope), name));
+	return json_string_value(json_object_get(configuration_scope(document,
+						     "settings", scope),
+	    name));
 }
 
 const char *
@@ -45,7 +46,8 @@ configuration_value_for(const json_t *document, const char *node,
 {
 	const char *value = configuration_value(document, node, name);
 
-	return value != NULL ? value :
+	return value != NULL ?
+	    value :
 	    configuration_value(document, CONFIGURATION_ALL, name);
 }
 
@@ -87,8 +89,10 @@ configuration_check_syntax(const char *name, const char *value, char *errmsg)
 		    name, CONFIGURATION_VALUE_MAX);
 	for (; *value != '\0'; value++)
 		if (iscntrl((unsigned char)*value) && *value != '\t')
-			return fail(errmsg, "the value of %s contains a line "
-			    "break or another control character", name);
+			return fail(errmsg,
+			    "the value of %s contains a line break or another "
+			    "control character",
+			    name);
 	return 0;
 }
 
@@ -161,7 +165,8 @@ take_back(json_t *document)
 			configuration_set(document, scope, name,
 			    json_string_value(value));
 			json_object_del(configuration_scope(document, "resets",
-			    scope), name);
+					    scope),
+			    name);
 		}
 	json_object_del(document, "before_restart");
 	json_object_del(document, "changes");
@@ -174,12 +179,14 @@ check_document(const json_t *document, char *errmsg)
 	json_t *values, *value;
 
 	if (json_number_of(document, "format") != CONFIGURATION_FORMAT)
-		return fail(errmsg, "the configuration is in a format that "
-		    "this version of failoverd does not support");
-	json_object_foreach(json_object_get(document, "settings"), scope, values)
+		return fail(errmsg,
+		    "the configuration is in a format that this version of "
+		    "failoverd does not support");
+	json_object_foreach(json_object_get(document, "settings"), scope,
+	    values)
 		json_object_foreach(values, name, value)
 			if (configuration_check_syntax(name,
-			    json_text(values, name), errmsg) != 0)
+				json_text(values, name), errmsg) != 0)
 				return -1;
 	return 0;
 }
@@ -193,8 +200,8 @@ configuration_load(const char *text, const struct configuration_id *id,
 
 	SHA256((const unsigned char *)text, strlen(text), digest);
 	if (memcmp(digest, id->digest, sizeof(digest)) != 0) {
-		fail(errmsg, "the configuration is damaged: its digest does "
-		    "not match");
+		fail(errmsg,
+		    "the configuration is damaged: its digest does not match");
 		return NULL;
 	}
 	document = json_loads(text, 0, NULL);
@@ -283,10 +290,10 @@ configuration_from_bytes(const char *bytes)
 char *
 configuration_to_bytes(const json_t *string)
 {
-	const unsigned char *from =
-	    (const unsigned char *)json_string_value(string);
+	const unsigned char *from = (const unsigned char *)
+	    json_string_value(string);
 	char *bytes = from != NULL ? malloc(json_string_length(string) + 1) :
-	    NULL;
+				     NULL;
 	size_t len = 0;
 
 	if (bytes == NULL)

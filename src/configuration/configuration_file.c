@@ -17,7 +17,7 @@
 #include "lib/conf_text.h"
 #include "lib/fail.h"
 
-#define BLANKS	" \t"
+#define BLANKS " \t"
 
 char *
 configuration_file_read(const char *path, char *errmsg)
@@ -25,7 +25,8 @@ configuration_file_read(const char *path, char *errmsg)
 	FILE *in = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
 	char *text = in != NULL ? malloc(CONFIGURATION_FILE_MAX + 2) : NULL;
 	size_t len = text != NULL ?
-	    fread(text, 1, CONFIGURATION_FILE_MAX + 1, in) : 0;
+	    fread(text, 1, CONFIGURATION_FILE_MAX + 1, in) :
+	    0;
 	int result = -1;
 
 	if (text == NULL || ferror(in))
@@ -53,7 +54,7 @@ struct file_parser {
 	/* settings of the current section, or NULL in a rules section */
 	json_t *values;
 	const char *rules;	/* name of the current rules section, or NULL */
-	const char *rules_from;	/* first line of the current rules section */
+	const char *rules_from; /* first line of the current rules section */
 	char errmsg[ERRMSG_MAX];
 };
 
@@ -90,8 +91,8 @@ check_ascii(struct file_parser *p, const char *text, size_t len)
 
 	for (i = 0; i < len; i++)
 		if ((unsigned char)text[i] >= 0x80)
-			return fail(p->errmsg, "%s is allowed only inside "
-			    "single quotes",
+			return fail(p->errmsg,
+			    "%s is allowed only inside single quotes",
 			    conf_text_character(text + i, character));
 	return 0;
 }
@@ -99,7 +100,8 @@ check_ascii(struct file_parser *p, const char *text, size_t len)
 static int
 add_setting(struct file_parser *p, const char *name, const char *value)
 {
-	const char *before = json_string_value(json_object_get(p->values, name));
+	const char *before = json_string_value(json_object_get(p->values,
+	    name));
 
 	if (configuration_check_syntax(name, value, p->errmsg) != 0)
 		return -1;
@@ -115,22 +117,27 @@ add_setting(struct file_parser *p, const char *name, const char *value)
 static int
 read_setting(struct file_parser *p, const char *line)
 {
-	char name[CONFIGURATION_NAME_MAX + 1], value[CONFIGURATION_VALUE_MAX + 2];
+	char name[CONFIGURATION_NAME_MAX + 1],
+	    value[CONFIGURATION_VALUE_MAX + 2];
 	const size_t name_len = strcspn(line, BLANKS "=");
-	const char *at = line + name_len + strspn(line + name_len, BLANKS), *end;
+	const char *at = line + name_len + strspn(line + name_len, BLANKS),
+		   *end;
 
 	at += *at == '=';
 	at += strspn(at, BLANKS);
 	end = *at == '\'' ? after_quotes(at) : at + strcspn(at, BLANKS "#\"';");
-	if (check_ascii(p, line, strcspn(line, "'#")) != 0 || (end != NULL &&
-	    check_ascii(p, end, strcspn(end, "#")) != 0))
+	if (check_ascii(p, line, strcspn(line, "'#")) != 0 ||
+	    (end != NULL && check_ascii(p, end, strcspn(end, "#")) != 0))
 		return -1;
 	if (end == NULL)
 		return fail(p->errmsg, "the closing quote is missing");
-	if (!is_comment(end) || !postgres_parse_setting(line, name, sizeof(name),
-	    value, sizeof(value)) || strlen(name) != name_len)
-		return fail(p->errmsg, "write a setting as name = 'value', with "
-		    "single quotes and nothing but a comment after it");
+	if (!is_comment(end) ||
+	    !postgres_parse_setting(line, name, sizeof(name), value,
+		sizeof(value)) ||
+	    strlen(name) != name_len)
+		return fail(p->errmsg,
+		    "write a setting as name = 'value', with single quotes and "
+		    "nothing but a comment after it");
 	return add_setting(p, typed_word(name, name, sizeof(name)), value);
 }
 
@@ -144,7 +151,8 @@ end_rules(struct file_parser *p, const char *end)
 	if (p->rules == NULL)
 		return;
 	text = strndup(p->rules_from, (size_t)(end - p->rules_from));
-	json_object_set_new(p->result, p->rules, configuration_from_bytes(text));
+	json_object_set_new(p->result, p->rules,
+	    configuration_from_bytes(text));
 	free(text);
 	p->rules = NULL;
 }
@@ -163,15 +171,18 @@ begin_section(struct file_parser *p, char *line)
 	if (strcmp(title, RULES_FILE(false)) == 0 ||
 	    strcmp(title, RULES_FILE(true)) == 0)
 		p->rules = RULES_FILE(strcmp(title, RULES_FILE(true)) == 0);
-	else if (strncmp(title, "postgresql", 10) == 0 && (title[10] == '\0' ||
-	    (strchr(BLANKS, title[10]) != NULL &&
-	    typed_name(title + 11, node) == 0))) {
+	else if (strncmp(title, "postgresql", 10) == 0 &&
+	    (title[10] == '\0' ||
+		(strchr(BLANKS, title[10]) != NULL &&
+		    typed_name(title + 11, node) == 0))) {
 		parent = configuration_child(p->result, "settings");
 		key = title[10] == '\0' ? CONFIGURATION_ALL : node;
 	} else if (strcmp(title, "failoverd") != 0)
-		return fail(p->errmsg, "there is no section [%s]; the sections "
-		    "are [failoverd], [postgresql], [postgresql NODE], "
-		    "[pg_hba.conf] and [pg_ident.conf]", title);
+		return fail(p->errmsg,
+		    "there is no section [%s]; the sections are [failoverd], "
+		    "[postgresql], [postgresql NODE], [pg_hba.conf] and "
+		    "[pg_ident.conf]",
+		    title);
 	if (json_object_get(parent, key) != NULL)
 		return fail(p->errmsg, "section [%s] appears twice", title);
 	p->values = p->rules == NULL ? configuration_child(parent, key) : NULL;

@@ -60,7 +60,8 @@ write_values(struct installer *in)
 	    "settings", CONFIGURATION_ALL));
 	char *own = configuration_lines(configuration_scope(in->document,
 	    "settings", in->install->node));
-	const int result = cluster_files_write(in->pg, cluster, own, in->errmsg);
+	const int result = cluster_files_write(in->pg, cluster, own,
+	    in->errmsg);
 
 	free(cluster);
 	free(own);
@@ -73,23 +74,28 @@ write_values(struct installer *in)
 static bool
 hides_new_value(const struct installer *in, const char *line)
 {
-	char name[CONFIGURATION_NAME_MAX + 1], value[CONFIGURATION_VALUE_MAX + 1];
+	char name[CONFIGURATION_NAME_MAX + 1],
+	    value[CONFIGURATION_VALUE_MAX + 1];
 	const char *scope = in->install->node;
 	const json_t *reset;
 
 	if (!postgres_parse_setting(line, name, sizeof(name), value,
-	    sizeof(value)))
+		sizeof(value)))
 		return false;
 	typed_word(name, name, sizeof(name));
 	if (configuration_value(in->document, scope, name) == NULL)
 		scope = CONFIGURATION_ALL;
 	reset = json_object_get(configuration_scope(in->document, "resets",
-	    scope), name);
-	if (joined_after(in, reset) || json_number_of(reset, "version") <=
-	    json_number_of(in->record, "version"))
+				    scope),
+	    name);
+	if (joined_after(in, reset) ||
+	    json_number_of(reset, "version") <=
+		json_number_of(in->record, "version"))
 		return false;
-	log_info("conf", "removing the ALTER SYSTEM value of %s, which would "
-	    "override the value set with \"failoverctl config\"", name);
+	log_info("conf",
+	    "removing the ALTER SYSTEM value of %s, which would override the "
+	    "value set with \"failoverctl config\"",
+	    name);
 	return true;
 }
 
@@ -102,7 +108,7 @@ reset_altered(struct installer *in)
 	int result;
 
 	if (postgres_path(path, in->pg->data_dir, "postgresql.auto.conf",
-	    in->errmsg) != 0)
+		in->errmsg) != 0)
 		return -1;
 	result = postgres_file_read(path, &text, in->errmsg);
 	if (result != 0)
@@ -119,7 +125,8 @@ reset_altered(struct installer *in)
 	if (edited == NULL)
 		result = fail(in->errmsg, "out of memory");
 	else if (used < strlen(text)) {
-		result = file_replace_saved(path, text, edited, 0600, in->errmsg);
+		result = file_replace_saved(path, text, edited, 0600,
+		    in->errmsg);
 		in->install->changed = true;
 	}
 	free(edited);
@@ -163,10 +170,11 @@ has_untried(const struct installer *in, const char *scope)
 	json_t *former;
 
 	if (postgres_path(kept, in->pg->state_dir, POSTGRES_KEPT_CONF,
-	    errmsg) != 0)
+		errmsg) != 0)
 		return false;
 	json_object_foreach(configuration_scope(in->document, "before_restart",
-	    scope), name, former) {
+				scope),
+	    name, former) {
 		(void)postgres_find_setting(kept, name, NULL, ran, sizeof(ran));
 		(void)postgres_find_setting(in->pg->config_file, name,
 		    in->pg->owned_file, wanted, sizeof(wanted));
@@ -192,7 +200,8 @@ may_replace(const struct installer *in, const struct rule_file *file,
 {
 	if (file->text == NULL || file->text[0] == '\0')
 		return true;
-	if (joined_after(in, list) && strstr(file->text, RULE_LIST_HEAD) != NULL)
+	if (joined_after(in, list) &&
+	    strstr(file->text, RULE_LIST_HEAD) != NULL)
 		return false;
 	return strcmp(file->digest, json_text(done, "digest")) == 0 ||
 	    json_number_of(json_object_get(list, "replaces"), file->digest) >
@@ -209,13 +218,16 @@ replace_rules(struct installer *in, struct rule_file *file, const json_t *list,
 		if (rule_file_replace(file, in->errmsg) != 0)
 			return -1;
 	} else if (strcmp(file->digest, file->next_digest) != 0) {
-		log_warning("conf", "\"%s\" was edited on this node, so the "
-		    "cluster's rules were not written to it", file->path);
+		log_warning("conf",
+		    "\"%s\" was edited on this node, so the cluster's rules "
+		    "were not written to it",
+		    file->path);
 		return 0;
 	}
 	in->install->changed = true;
 	return in->install->starting && !file->ident ?
-	    postgres_trust_hba(in->pg, in->errmsg) : 0;
+	    postgres_trust_hba(in->pg, in->errmsg) :
+	    0;
 }
 
 static int
@@ -232,9 +244,10 @@ install_rules(struct installer *in, bool ident)
 	if (result == 0)
 		result = replace_rules(in, &file, list, done);
 	if (result == 0)
-		json_object_set_new(in->record, RULES_FILE(ident), json_pack(
-		    "{s:I,s:s}", "version", json_number_of(list, "version"),
-		    "digest", file.next_digest));
+		json_object_set_new(in->record, RULES_FILE(ident),
+		    json_pack("{s:I,s:s}", "version",
+			json_number_of(list, "version"), "digest",
+			file.next_digest));
 	rule_file_close(&file);
 	return result;
 }
@@ -248,20 +261,22 @@ install_and_record(struct installer *in)
 	json_t *before;
 	int result = 0;
 
-	if (postgres_path(path, in->pg->state_dir, CONFIGURATION_DIRECTORY
-	    "/installed", in->errmsg) != 0)
+	if (postgres_path(path, in->pg->state_dir,
+		CONFIGURATION_DIRECTORY "/installed", in->errmsg) != 0)
 		return -1;
 	before = json_load_file(path, 0, NULL);
-	in->record = json_number_of(before, "member") == in->install->member_id ?
-	    json_deep_copy(before) : json_pack("{s:I}", "member",
-	    (json_int_t)in->install->member_id);
+	in->record = json_number_of(before, "member") ==
+		in->install->member_id ?
+	    json_deep_copy(before) :
+	    json_pack("{s:I}", "member", (json_int_t)in->install->member_id);
 	/* Skip this version if a newer one has already been installed. */
 	if ((uint64_t)json_number_of(in->record, "version") <=
-	    in->install->id.version && (install_settings(in) != 0 ||
-	    install_rules(in, false) != 0 || install_rules(in, true) != 0))
+		in->install->id.version &&
+	    (install_settings(in) != 0 || install_rules(in, false) != 0 ||
+		install_rules(in, true) != 0))
 		result = -1;
 	text = json_equal(before, in->record) ? NULL :
-	    configuration_dump(in->record);
+						configuration_dump(in->record);
 	if (text != NULL && file_write_text(path, text, in->errmsg) != 0)
 		result = -1;
 	free(text);
@@ -274,7 +289,9 @@ int
 configuration_install(const struct postgres *pg,
     struct configuration_install *install, char *errmsg)
 {
-	struct installer in = { .pg = pg, .install = install, .errmsg = errmsg };
+	struct installer in = {
+		.pg = pg, .install = install, .errmsg = errmsg
+	};
 	int result = 0;
 
 	if (install->id.version == 0)
@@ -291,8 +308,9 @@ configuration_install(const struct postgres *pg,
 	if (install->starting || postgres_is_running(pg, NULL))
 		result = install_and_record(&in);
 	pthread_mutex_unlock(&install_lock);
-	install->untried = install->starting && (has_untried(&in,
-	    CONFIGURATION_ALL) || has_untried(&in, install->node));
+	install->untried = install->starting &&
+	    (has_untried(&in, CONFIGURATION_ALL) ||
+		has_untried(&in, install->node));
 	json_decref(in.document);
 	return result;
 }

@@ -26,16 +26,20 @@
 static json_t *
 values_in(const struct postgres *pg, const char *file)
 {
-	char name[CONFIGURATION_NAME_MAX + 1], value[CONFIGURATION_VALUE_MAX + 1];
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text = NULL, *rest, *line;
+	char name[CONFIGURATION_NAME_MAX + 1],
+	    value[CONFIGURATION_VALUE_MAX + 1];
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text = NULL, *rest,
+						      *line;
 	json_t *values = json_object();
 
 	if (postgres_path(path, pg->data_dir, file, errmsg) == 0)
 		(void)postgres_file_read(path, &text, errmsg);
 	for (rest = text; (line = strsep(&rest, "\n")) != NULL;)
 		if (postgres_parse_setting(line, name, sizeof(name), value,
-		    sizeof(value)) && configuration_check_syntax(typed_word(name,
-		    name, sizeof(name)), value, errmsg) == 0)
+			sizeof(value)) &&
+		    configuration_check_syntax(typed_word(name, name,
+						   sizeof(name)),
+			value, errmsg) == 0)
 			json_object_set_new(values, name, control_text(value));
 	free(text);
 	return values;
@@ -48,17 +52,21 @@ values_in(const struct postgres *pg, const char *file)
 static json_t *
 values_of_patroni(const struct postgres *pg)
 {
-	char name[CONFIGURATION_NAME_MAX + 1], value[CONFIGURATION_VALUE_MAX + 1];
-	json_t *dynamic = patroni_dynamic(pg->data_dir), *values = json_object();
+	char name[CONFIGURATION_NAME_MAX + 1],
+	    value[CONFIGURATION_VALUE_MAX + 1];
+	json_t *dynamic = patroni_dynamic(pg->data_dir),
+	       *values = json_object();
 	const char *key;
 	json_t *given;
 
 	json_object_foreach(configuration_scope(dynamic, "postgresql",
-	    "parameters"), key, given)
+				"parameters"),
+	    key, given)
 		if (postgres_find_setting(pg->config_file, key, pg->owned_file,
-		    value, sizeof(value)))
-			json_object_set_new(values, typed_word(key, name,
-			    sizeof(name)), control_text(value));
+			value, sizeof(value)))
+			json_object_set_new(values,
+			    typed_word(key, name, sizeof(name)),
+			    control_text(value));
 	json_decref(dynamic);
 	return values;
 }
@@ -74,10 +82,14 @@ add_rules(json_t *facts, const struct postgres *pg, bool ident, char *errmsg)
 	if (shared == NULL)
 		result = -1;
 	else
-		json_object_set_new(facts, RULES_FILE(ident), json_pack(
-		    "{s:o,s:o*,s:s}", "text", configuration_from_bytes(shared),
-		    "own", configuration_from_bytes(strstr(text, HBA_OWN_BEGIN) !=
-		    NULL ? text : NULL), "digest", file.digest));
+		json_object_set_new(facts, RULES_FILE(ident),
+		    json_pack("{s:o,s:o*,s:s}", "text",
+			configuration_from_bytes(shared), "own",
+			configuration_from_bytes(strstr(text, HBA_OWN_BEGIN) !=
+				    NULL ?
+				text :
+				NULL),
+			"digest", file.digest));
 	free(shared);
 	rule_file_close(&file);
 	return result;
@@ -87,14 +99,15 @@ json_t *
 configuration_node_facts(const struct postgres *pg, bool with_rules,
     char *errmsg)
 {
-	json_t *facts = json_pack("{s:o,s:o,s:o,s:o}",
-	    "cluster", values_in(pg, POSTGRES_CLUSTER_CONF),
-	    "own", values_in(pg, POSTGRES_NODE_CONF),
-	    "altered", values_in(pg, "postgresql.auto.conf"),
-	    "patroni", values_of_patroni(pg));
+	json_t *facts = json_pack("{s:o,s:o,s:o,s:o}", "cluster",
+	    values_in(pg, POSTGRES_CLUSTER_CONF), "own",
+	    values_in(pg, POSTGRES_NODE_CONF), "altered",
+	    values_in(pg, "postgresql.auto.conf"), "patroni",
+	    values_of_patroni(pg));
 
-	if (!with_rules || (add_rules(facts, pg, false, errmsg) == 0 &&
-	    add_rules(facts, pg, true, errmsg) == 0))
+	if (!with_rules ||
+	    (add_rules(facts, pg, false, errmsg) == 0 &&
+		add_rules(facts, pg, true, errmsg) == 0))
 		return facts;
 	json_decref(facts);
 	return NULL;
@@ -143,8 +156,10 @@ check_writable(const char *path, char *errmsg)
 
 	file_directory_of(realpath(path, real) != NULL ? real : path, directory,
 	    sizeof(directory));
-	return access(directory, W_OK) == 0 ? 0 : fail(errmsg, "could not "
-	    "write to directory \"%s\": %s", directory, strerror(errno));
+	return access(directory, W_OK) == 0 ?
+	    0 :
+	    fail(errmsg, "could not write to directory \"%s\": %s", directory,
+		strerror(errno));
 }
 
 static int
@@ -159,8 +174,9 @@ check_rules(const struct postgres *pg, const json_t *document, bool ident,
 	if (list == NULL || json_number_of(list, "version") != version)
 		return 0;
 	result = rule_file_read(&file, pg, ident, errmsg);
-	if (result == 0 && json_number_of(json_object_get(list, "replaces"),
-	    file.digest) != version)
+	if (result == 0 &&
+	    json_number_of(json_object_get(list, "replaces"), file.digest) !=
+		version)
 		result = fail(errmsg, "\"%s\" was edited in the meantime",
 		    file.path);
 	if (result == 0)

@@ -23,7 +23,7 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 
-#define PATH_SIZE	(CONF_PATH_MAX + 128)
+#define PATH_SIZE (CONF_PATH_MAX + 128)
 
 static char *
 directory_of(const char *state_dir, char path[PATH_SIZE])
@@ -38,9 +38,9 @@ path_of(const char *state_dir, const struct configuration_id *id,
 {
 	json_t *json = configuration_id_json(id);
 
-	snprintf(path, PATH_SIZE, "%s/" CONFIGURATION_DIRECTORY "/%" PRIu64
-	    "-%s.%s", state_dir, id->version - id->taken_back,
-	    json_text(json, "digest"), ending);
+	snprintf(path, PATH_SIZE,
+	    "%s/" CONFIGURATION_DIRECTORY "/%" PRIu64 "-%s.%s", state_dir,
+	    id->version - id->taken_back, json_text(json, "digest"), ending);
 	json_decref(json);
 	return path;
 }
@@ -59,7 +59,8 @@ read_text(const char *path, char *errmsg)
 	text = malloc((size_t)st.st_size + 1);
 	if (text == NULL)
 		fail(errmsg, "out of memory");
-	else if (file_read_text(path, text, (size_t)st.st_size + 1, errmsg) >= 0)
+	else if (file_read_text(path, text, (size_t)st.st_size + 1, errmsg) >=
+	    0)
 		return text;
 	free(text);
 	return NULL;
@@ -68,8 +69,10 @@ read_text(const char *path, char *errmsg)
 static int
 write_piece(const char *path, size_t offset, const char *piece, char *errmsg)
 {
-	const int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW |
-	    (offset == 0 ? O_CREAT | O_TRUNC : 0), 0600);
+	const int fd = open(path,
+	    O_WRONLY | O_CLOEXEC | O_NOFOLLOW |
+		(offset == 0 ? O_CREAT | O_TRUNC : 0),
+	    0600);
 	int result = 0;
 
 	if (fd < 0 || lseek(fd, (off_t)offset, SEEK_SET) < 0 ||
@@ -92,21 +95,23 @@ configuration_store_piece(const char *state_dir,
 
 	if (size > CONFIGURATION_TEXT_MAX || offset > size ||
 	    piece[0] == '\0' || strlen(piece) > size - offset)
-		return fail(errmsg, "received a piece of the configuration "
-		    "with an invalid offset or size");
+		return fail(errmsg,
+		    "received a piece of the configuration with an invalid "
+		    "offset or size");
 	if (mkdir(directory_of(state_dir, path), 0700) == 0 &&
 	    file_sync_parent(path, errmsg) != 0)
 		return -1;
 	if (write_piece(path_of(state_dir, id, "part", path), offset, piece,
-	    errmsg) != 0)
+		errmsg) != 0)
 		return -1;
 	if (offset + strlen(piece) < size)
 		return 0;
 	text = read_text(path, errmsg);
 	(void)unlink(path);
 	document = text != NULL ? configuration_load(text, id, errmsg) : NULL;
-	if (document != NULL && file_write_text(path_of(state_dir, id, "json",
-	    path), text, errmsg) == 0)
+	if (document != NULL &&
+	    file_write_text(path_of(state_dir, id, "json", path), text,
+		errmsg) == 0)
 		result = 1;
 	json_decref(document);
 	free(text);
@@ -128,7 +133,7 @@ configuration_store_load(const char *state_dir,
 {
 	char *text = configuration_store_text(state_dir, id, errmsg);
 	json_t *document = text != NULL ? configuration_load(text, id, errmsg) :
-	    NULL;
+					  NULL;
 
 	free(text);
 	return document;

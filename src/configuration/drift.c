@@ -13,8 +13,8 @@
 #include "postgres/hba_rules.h"
 
 /* most settings or files named in one warning */
-#define NAMED_MAX	3
-#define DIGEST_DIGITS	16
+#define NAMED_MAX     3
+#define DIGEST_DIGITS 16
 
 json_t *
 drift_rules(const char *text, bool ident)
@@ -34,10 +34,12 @@ drift_rules(const char *text, bool ident)
 	list = json_array();
 	for (rule = rules.rules; rule < rules.rules + rules.count; rule++)
 		if (!rule->own)
-			json_array_append_new(list, json_pack("[s#,i,b]",
-			    configuration_digest(rule->text, hex), DIGEST_DIGITS,
-			    numbered ? (int)rule->first_line : 0,
-			    strcmp(rule->method, "reject") == 0));
+			json_array_append_new(list,
+			    json_pack("[s#,i,b]",
+				configuration_digest(rule->text, hex),
+				DIGEST_DIGITS,
+				numbered ? (int)rule->first_line : 0,
+				strcmp(rule->method, "reject") == 0));
 	hba_rules_free(&rules);
 	return list;
 }
@@ -81,11 +83,11 @@ compare_rules(const json_t *primary, const json_t *standby,
 		found->rules = RULES_OTHER;
 	else
 		found->rules = on_primary != json_is_true(part_of(list, i, 2)) ?
-		    RULES_PRIMARY_ADMITS_MORE : RULES_STANDBY_ADMITS_MORE;
+		    RULES_PRIMARY_ADMITS_MORE :
+		    RULES_STANDBY_ADMITS_MORE;
 }
 
-__attribute__((format(printf, 3, 4)))
-static void
+__attribute__((format(printf, 3, 4))) static void
 append(char *text, size_t size, const char *format, ...)
 {
 	const size_t len = strlen(text);
@@ -115,7 +117,8 @@ name_keys(json_t *object, const json_t *other, char *text, size_t size)
 }
 
 void
-drift_compare(json_t *primary, json_t *standby, struct report_differences *found)
+drift_compare(json_t *primary, json_t *standby,
+    struct report_differences *found)
 {
 	json_t *settings = json_object();
 	int ident;
@@ -131,8 +134,9 @@ drift_compare(json_t *primary, json_t *standby, struct report_differences *found
 	found->setting_count = name_keys(settings, NULL, found->settings,
 	    sizeof(found->settings));
 	json_decref(settings);
-	name_keys(json_object_get(standby, "missing"), json_object_get(primary,
-	    "missing"), found->missing, sizeof(found->missing));
+	name_keys(json_object_get(standby, "missing"),
+	    json_object_get(primary, "missing"), found->missing,
+	    sizeof(found->missing));
 }
 
 bool
@@ -147,27 +151,30 @@ drift_describe(const struct report_differences *found, const char *primary,
 		append(text, ERRMSG_MAX, "%s accepts clients that %s refuse%s",
 		    primary, standbys, s);
 	else if (found->rules == RULES_STANDBY_ADMITS_MORE)
-		append(text, ERRMSG_MAX, "%s accept%s clients that the primary "
-		    "%s refuses", standbys, s, primary);
+		append(text, ERRMSG_MAX,
+		    "%s accept%s clients that the primary %s refuses", standbys,
+		    s, primary);
 	else if (found->rules == RULES_OTHER)
-		append(text, ERRMSG_MAX, "%s has different client "
-		    "authentication rules than %s",
+		append(text, ERRMSG_MAX,
+		    "%s has different client authentication rules than %s",
 		    primary, standbys);
 	if (found->rules != RULES_SAME)
-		append(text, ERRMSG_MAX, " (%s%s%.0u)%s", RULES_FILE(found->ident),
-		    found->line > 0 ? " line " : "", found->line,
-		    found->setting_count > 0 ? ", and " : "");
+		append(text, ERRMSG_MAX, " (%s%s%.0u)%s",
+		    RULES_FILE(found->ident), found->line > 0 ? " line " : "",
+		    found->line, found->setting_count > 0 ? ", and " : "");
 	else if (found->setting_count > 0)
-		append(text, ERRMSG_MAX, "%s is not configured like %s: ", primary,
-		    standbys);
+		append(text, ERRMSG_MAX,
+		    "%s is not configured like %s: ", primary, standbys);
 	else
 		return false;
 	if (found->setting_count > 0)
 		append(text, ERRMSG_MAX, "%u %s (%s)", found->setting_count,
-		    one ? "setting differs" : "settings differ", found->settings);
-	append(text, ERRMSG_MAX, found->rules == RULES_PRIMARY_ADMITS_MORE ?
-	    ". After a failover those clients would be locked out." :
-	    ". A failover would change this for your clients.");
+		    one ? "setting differs" : "settings differ",
+		    found->settings);
+	append(text, ERRMSG_MAX,
+	    found->rules == RULES_PRIMARY_ADMITS_MORE ?
+		". After a failover those clients would be locked out." :
+		". A failover would change this for your clients.");
 	return true;
 }
 
@@ -175,8 +182,10 @@ bool
 drift_describe_missing(const struct report_differences *found,
     const char *standbys, char text[ERRMSG_MAX])
 {
-	shorten_format(text, ERRMSG_MAX, "files that the databases use are "
-	    "missing on %s (%s), so queries would fail after a failover. Install "
-	    "the same packages as on the primary.", standbys, found->missing);
+	shorten_format(text, ERRMSG_MAX,
+	    "files that the databases use are missing on %s (%s), so queries "
+	    "would fail after a failover. Install the same packages as on the "
+	    "primary.",
+	    standbys, found->missing);
 	return found->missing[0] != '\0';
 }

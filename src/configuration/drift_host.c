@@ -21,9 +21,10 @@
 #include "postgres/postgres_access.h"
 #include "postgres/postgres_way_in.h"
 
-#define SCAN_MS	1000
+#define SCAN_MS 1000
 
-static const char databases_sql[] = "SELECT datname FROM pg_database"
+static const char databases_sql[] =
+    "SELECT datname FROM pg_database"
     " WHERE datallowconn AND NOT datistemplate AND datconnlimit <> -2";
 
 /*
@@ -75,7 +76,8 @@ drift_add_files(const struct postgres *pg, bool hba_is_wrong, json_t *summary)
 	if (!hba_is_wrong)
 		add_rules(pg, pg->user_hba_file, false, summary);
 	add_rules(pg, pg->ident_file, true, summary);
-	(void)postgres_path(altered, pg->data_dir, "postgresql.auto.conf", errmsg);
+	(void)postgres_path(altered, pg->data_dir, "postgresql.auto.conf",
+	    errmsg);
 	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
 		if (stat(paths[i], &st) != 0)
 			continue;
@@ -96,12 +98,14 @@ ask_database(const struct postgres *pg, const char *database, const char *sql)
 {
 	PGconn *conn = postgres_connect_as_agent(pg, database);
 	PGresult *result = PQexec(conn, sql);
-	json_t *keys = PQresultStatus(result) == PGRES_TUPLES_OK ? json_object() :
+	json_t *keys = PQresultStatus(result) == PGRES_TUPLES_OK ?
+	    json_object() :
 	    NULL;
 	int i;
 
 	for (i = 0; keys != NULL && i < PQntuples(result); i++)
-		json_object_set_new(keys, PQgetvalue(result, i, 0), json_true());
+		json_object_set_new(keys, PQgetvalue(result, i, 0),
+		    json_true());
 	PQclear(result);
 	PQfinish(conn);
 	return keys;
@@ -115,7 +119,8 @@ void
 drift_scan_databases(const struct postgres *pg, const char *first,
     json_t *scanned)
 {
-	json_t *databases = ask_database(pg, first, databases_sql), *found, *queue;
+	json_t *databases = ask_database(pg, first, databases_sql), *found,
+	       *queue;
 	const monotime_t begun = monotime_now();
 	const char *name;
 
@@ -128,8 +133,8 @@ drift_scan_databases(const struct postgres *pg, const char *first,
 			break;
 		json_object_del(scanned, name);
 		if (json_object_get(databases, name) != NULL &&
-		    json_object_set_new(scanned, name, ask_database(pg, name,
-		    missing_sql)) != 0)
+		    json_object_set_new(scanned, name,
+			ask_database(pg, name, missing_sql)) != 0)
 			json_object_set(scanned, name, found);
 	}
 	json_decref(queue);

@@ -18,9 +18,17 @@
 #include "lib/json_text.h"
 #include "postgres/postgres_cluster_files.h"
 
-#define VALUE_SIZE	(CONFIGURATION_VALUE_MAX + 1)
+#define VALUE_SIZE (CONFIGURATION_VALUE_MAX + 1)
 
-enum { NAME, TEXT, TYPE, UNIT, BUILT_IN, OWN, WRONG };
+enum {
+	NAME,
+	TEXT,
+	TYPE,
+	UNIT,
+	BUILT_IN,
+	OWN,
+	WRONG
+};
 
 /*
  * pg_file_settings shows the same error for a value that needs a restart as for
@@ -31,7 +39,8 @@ const char drift_settings_sql[] =
     "  WHERE sourcefile <> $1)"
     " SELECT DISTINCT ON (1) lower(f.name), f.setting, s.vartype, s.unit,"
     "  s.boot_val, lower(f.name) IN (SELECT name FROM files"
-    "   WHERE sourcefile LIKE '%/" POSTGRES_NODE_CONF "'),"
+    "   WHERE sourcefile LIKE '%/" POSTGRES_NODE_CONF
+    "'),"
     "  f.error IS NOT NULL AND s.context IS DISTINCT FROM 'postmaster'"
     " FROM files f LEFT JOIN pg_settings s ON lower(s.name) = lower(f.name)"
     " ORDER BY 1, f.seqno DESC";
@@ -75,13 +84,15 @@ const char *
 drift_shown_value(const char *name, const char *value)
 {
 	static const char *const names[] = { "*.*pass", "*.*passw*", "*.*pwd*",
-		"*.*secret*", "*.*token*", "*.*key", "*.*salt", "*.*credential*",
-		"*passphrase", "*passphrase_command", NULL };
+		"*.*secret*", "*.*token*", "*.*key", "*.*salt",
+		"*.*credential*", "*passphrase", "*passphrase_command", NULL };
 	static const char *const values[] = { "*passw*=*", "*pwd*=*",
 		"*secret*=*", "*token*=*", "*key*=*", "*://*:*@*", NULL };
 
-	return value[0] != '\0' && (matches(name, names) ||
-	    matches(value, values)) ? "[secret]" : value;
+	return value[0] != '\0' &&
+		(matches(name, names) || matches(value, values)) ?
+	    "[secret]" :
+	    value;
 }
 
 /* ---- normalizing values ---- */
@@ -159,8 +170,8 @@ spell(const char *const *row, const char *text, char value[VALUE_SIZE])
 	else if (typed_flag(text, &on) == 0)
 		snprintf(value, VALUE_SIZE, on ? "on" : "off");
 	else if (strcmp(type, "bool") == 0)
-		snprintf(value, VALUE_SIZE, value[0] == 't' || value[0] == 'y' ?
-		    "on" : "off");
+		snprintf(value, VALUE_SIZE,
+		    value[0] == 't' || value[0] == 'y' ? "on" : "off");
 	return value;
 }
 
@@ -181,12 +192,12 @@ drift_settings(int row_count, const char *const *rows)
 			continue;
 		fallback = rows[BUILT_IN] != NULL ? rows[BUILT_IN] : "";
 		spell(rows, rows[TEXT], value);
-		json_object_set_new(settings, rows[NAME], json_pack(
-		    "{s:o,s:o,s:o,s:b,s:b}", "text", control_text(rows[TEXT]),
-		    "value", control_text(value), "default",
-		    control_text(fallback), "is_default",
-		    strcmp(value, spell(rows, fallback, built_in)) == 0,
-		    "own", rows[OWN] != NULL && rows[OWN][0] == 't'));
+		json_object_set_new(settings, rows[NAME],
+		    json_pack("{s:o,s:o,s:o,s:b,s:b}", "text",
+			control_text(rows[TEXT]), "value", control_text(value),
+			"default", control_text(fallback), "is_default",
+			strcmp(value, spell(rows, fallback, built_in)) == 0,
+			"own", rows[OWN] != NULL && rows[OWN][0] == 't'));
 	}
 	return settings;
 }
@@ -210,15 +221,19 @@ compare_one(const char *name, const json_t *model, const json_t *other,
 	if (has(model, "own") || has(other, "own"))
 		return;
 	if (model == NULL || other == NULL ?
-	    has(model, "is_default") || has(other, "is_default") :
-	    strcmp(json_text(model, "value"), json_text(other, "value")) == 0 ||
-	    strcmp(json_text(model, "text"), json_text(other, "text")) == 0)
+		has(model, "is_default") || has(other, "is_default") :
+		strcmp(json_text(model, "value"), json_text(other, "value")) ==
+			0 ||
+		    strcmp(json_text(model, "text"),
+			json_text(other, "text")) == 0)
 		return;
-	json_object_set_new(differences, name, json_pack("{s:s,s:s}",
-	    "from", other != NULL ? json_text(other, "text") :
-	    json_text(model, "default"),
-	    "to", model != NULL ? json_text(model, "text") :
-	    json_text(other, "default")));
+	json_object_set_new(differences, name,
+	    json_pack("{s:s,s:s}", "from",
+		other != NULL ? json_text(other, "text") :
+				json_text(model, "default"),
+		"to",
+		model != NULL ? json_text(model, "text") :
+				json_text(other, "default")));
 }
 
 void

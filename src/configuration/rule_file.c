@@ -39,7 +39,8 @@ int
 rule_file_read(struct rule_file *file, const struct postgres *pg, bool ident,
     char *errmsg)
 {
-	*file = (struct rule_file){ .pg = pg, .ident = ident,
+	*file = (struct rule_file){ .pg = pg,
+		.ident = ident,
 		.path = ident ? pg->ident_file : pg->user_hba_file };
 	/*
 	 * Wait for an editor to finish saving the file.  If that takes too
@@ -60,10 +61,11 @@ rule_file_prepare(struct rule_file *file, const json_t *list, char *errmsg)
 	if (shared == NULL)
 		return fail(errmsg, "the configuration has no contents for %s",
 		    RULES_FILE(file->ident));
-	file->next = rule_list_merge(shared, file->text != NULL ? file->text :
-	    "", file->ident, errmsg);
+	file->next = rule_list_merge(shared,
+	    file->text != NULL ? file->text : "", file->ident, errmsg);
 	free(shared);
-	return file->next == NULL ? -1 :
+	return file->next == NULL ?
+	    -1 :
 	    examine(file, file->next, true, file->next_digest, errmsg);
 }
 
@@ -81,8 +83,10 @@ rule_file_replace(const struct rule_file *file, char *errmsg)
 	if (file->text != NULL &&
 	    postgres_file_write(copy, file->text, 0600, NULL, errmsg) != 0)
 		return -1;
-	return file_replace_saved(path, file->text, file->next, 0600,
-	    errmsg) == 0 ? 0 : -1;
+	return file_replace_saved(path, file->text, file->next, 0600, errmsg) ==
+		0 ?
+	    0 :
+	    -1;
 }
 
 void

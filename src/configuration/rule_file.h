@@ -28,19 +28,18 @@ struct rule_file {
 /*
  * Reads the rule file.  The caller must call rule_file_close() even on failure.
  */
-int	rule_file_read(struct rule_file *file, const struct postgres *pg,
-	    bool ident, char *errmsg);
+int rule_file_read(struct rule_file *file, const struct postgres *pg,
+    bool ident, char *errmsg);
 /*
  * Builds file->next by merging in a rule list from the configuration document,
  * and has PostgreSQL validate the result.
  */
-int	rule_file_prepare(struct rule_file *file, const json_t *list,
-	    char *errmsg);
+int rule_file_prepare(struct rule_file *file, const json_t *list, char *errmsg);
 /*
  * Makes a backup copy of the file, then writes file->next, unless the file has
  * changed since it was read.
  */
-int	rule_file_replace(const struct rule_file *file, char *errmsg);
-void	rule_file_close(struct rule_file *file);
+int rule_file_replace(const struct rule_file *file, char *errmsg);
+void rule_file_close(struct rule_file *file);
 
 #endif

@@ -56,8 +56,9 @@ rule_list_shared(const char *file, char *errmsg)
 	if (close_text(out, &text, errmsg) == NULL)
 		return NULL;
 	if (own) {
-		fail(errmsg, "the line \"%s\" is missing after the node's own "
-		    "rules", HBA_OWN_END);
+		fail(errmsg,
+		    "the line \"%s\" is missing after the node's own rules",
+		    HBA_OWN_END);
 		free(text);
 		return NULL;
 	}

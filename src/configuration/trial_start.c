@@ -27,11 +27,11 @@
 #include "lib/json_text.h"
 #include "postgres/child.h"
 
-#define TRIAL_MS	20000
+#define TRIAL_MS 20000
 /* Enough for one error message for each of 10,000 rules. */
-#define OUTPUT_SIZE	8000000
-#define ARGS_MAX	40
-#define VALUE_SIZE	(CONFIGURATION_VALUE_MAX + 1)
+#define OUTPUT_SIZE 8000000
+#define ARGS_MAX    40
+#define VALUE_SIZE  (CONFIGURATION_VALUE_MAX + 1)
 
 struct trial_start {
 	const struct postgres *pg;
@@ -41,8 +41,7 @@ struct trial_start {
 	char *errmsg;
 };
 
-__attribute__((format(printf, 2, 3)))
-static void
+__attribute__((format(printf, 2, 3))) static void
 add_arg(struct trial_start *trial, const char *format, ...)
 {
 	char text[3 * VALUE_SIZE];
@@ -62,7 +61,8 @@ add_file(struct trial_start *trial, const char *name, const char *text)
 	if (text == NULL)
 		return fail(trial->errmsg, "out of memory");
 	return postgres_path(path, trial->directory, name, trial->errmsg) != 0 ?
-	    -1 : postgres_file_show(path, text, 0600, trial->errmsg);
+	    -1 :
+	    postgres_file_show(path, text, 0600, trial->errmsg);
 }
 
 static int
@@ -70,7 +70,8 @@ copy_from_data(struct trial_start *trial, const char *name)
 {
 	char from[CONF_PATH_MAX], to[CONF_PATH_MAX];
 
-	if (postgres_path(from, trial->pg->data_dir, name, trial->errmsg) != 0 ||
+	if (postgres_path(from, trial->pg->data_dir, name, trial->errmsg) !=
+		0 ||
 	    postgres_path(to, trial->directory, name, trial->errmsg) != 0)
 		return -1;
 	return postgres_file_copy(from, to, trial->errmsg);
@@ -84,16 +85,19 @@ static int
 trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 {
 	static const char *const options[] = { "listen_addresses=",
-		"shared_buffers=1MB", "lc_messages=C", "log_line_prefix=",
-		"log_destination=stderr", "logging_collector=off",
-		"log_min_messages=warning", "log_error_verbosity=default" };
+		"shared_buffers=1MB", "lc_messages=C",
+		"log_line_prefix=", "log_destination=stderr",
+		"logging_collector=off", "log_min_messages=warning",
+		"log_error_verbosity=default" };
 	static const char *const directories[] = { "base", "global",
 		"pg_notify", "pg_tblspc" };
 	char path[CONF_PATH_MAX];
 	size_t i;
 
-	*trial = (struct trial_start){ .pg = pg, .errmsg = errmsg,
-		.args = json_array(), .output = calloc(1, OUTPUT_SIZE) };
+	*trial = (struct trial_start){ .pg = pg,
+		.errmsg = errmsg,
+		.args = json_array(),
+		.output = calloc(1, OUTPUT_SIZE) };
 	if (postgres_path(path, pg->run_dir, "trial.XXXXXX", errmsg) != 0)
 		return -1;
 	if (trial->output == NULL || mkdtemp(path) == NULL) {
@@ -110,9 +114,10 @@ trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 		add_arg(trial, "--%s", options[i]);
 	for (i = 0; i < sizeof(directories) / sizeof(directories[0]); i++)
 		if (postgres_path(path, trial->directory, directories[i],
-		    errmsg) == 0)
+			errmsg) == 0)
 			(void)mkdir(path, 0700);
-	return copy_from_data(trial, "PG_VERSION") != 0 ? -1 :
+	return copy_from_data(trial, "PG_VERSION") != 0 ?
+	    -1 :
 	    copy_from_data(trial, "global/pg_control");
 }
 
@@ -141,8 +146,10 @@ trial_run(struct trial_start *trial)
 	for (i = 0; i < ARGS_MAX; i++)
 		argv[i] = json_string_value(json_array_get(trial->args, i));
 	return child_run_with_stderr(argv, (const char *const *)environ, NULL,
-	    TRIAL_MS, NULL, 0, trial->output, OUTPUT_SIZE, trial->errmsg) < 0 ?
-	    -1 : 0;
+		   TRIAL_MS, NULL, 0, trial->output, OUTPUT_SIZE,
+		   trial->errmsg) < 0 ?
+	    -1 :
+	    0;
 }
 
 /* ---- parsing PostgreSQL's log output ---- */
@@ -180,8 +187,8 @@ next_message(char **rest, struct server_message *message)
 	}
 	while (*rest != NULL &&
 	    (take_field(*rest, "DETAIL:  ", &message->detail) ||
-	    take_field(*rest, "HINT:  ", &message->hint) ||
-	    take_field(*rest, "CONTEXT:  ", &message->context)))
+		take_field(*rest, "HINT:  ", &message->hint) ||
+		take_field(*rest, "CONTEXT:  ", &message->context)))
 		(void)strsep(rest, "\n");
 	return true;
 }
@@ -195,13 +202,18 @@ refuse_with(struct trial_start *trial, const char *place,
     const struct server_message *message)
 {
 	const char *file = strstr(message->text, trial->directory) != NULL ?
-	    strstr(message->text, " in file \"") : NULL;
+	    strstr(message->text, " in file \"") :
+	    NULL;
 
-	return fail(trial->errmsg, "%s%.*s%s%s%s%s", place, (int)(file != NULL ?
-	    (size_t)(file - message->text) : strlen(message->text)),
+	return fail(trial->errmsg, "%s%.*s%s%s%s%s", place,
+	    (int)(file != NULL ? (size_t)(file - message->text) :
+				 strlen(message->text)),
 	    message->text, message->detail[0] != '\0' ? ". " : "",
-	    message->detail, message->hint[0] == '\0' ? "" :
-	    message->detail[0] != '\0' ? " " : ". ", message->hint);
+	    message->detail,
+	    message->hint[0] == '\0'	   ? "" :
+		message->detail[0] != '\0' ? " " :
+					     ". ",
+	    message->hint);
 }
 
 /* ---- settings ---- */
@@ -251,8 +263,8 @@ next_value(const struct postgres *pg, json_t *values, const char *name,
 static void
 add_certificates(struct trial_start *trial, json_t *values)
 {
-	static const char *const files[][2] = {
-		{ "ssl_cert_file", "server.crt" },
+	static const char *const files[][2] = { { "ssl_cert_file",
+						    "server.crt" },
 		{ "ssl_key_file", "server.key" }, { "ssl_ca_file", "" },
 		{ "ssl_crl_file", "" }, { "ssl_crl_dir", "" },
 		{ "ssl_dh_params_file", "" } };
@@ -279,8 +291,8 @@ add_certificates(struct trial_start *trial, json_t *values)
 static void
 add_libraries(struct trial_start *trial, json_t *values)
 {
-	static const char *const lists[][2] = {
-		{ "shared_preload_libraries", "" },
+	static const char *const lists[][2] = { { "shared_preload_libraries",
+						    "" },
 		{ "session_preload_libraries", "" },
 		{ "local_preload_libraries", "$libdir/plugins/" } };
 	char all[2 * VALUE_SIZE] = "", value[VALUE_SIZE], *rest, *name;
@@ -288,7 +300,8 @@ add_libraries(struct trial_start *trial, json_t *values)
 
 	for (i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
 		rest = next_value(trial->pg, values, lists[i][0], "", value);
-		while (value[0] != '\0' && (name = strsep(&rest, ",")) != NULL) {
+		while (value[0] != '\0' &&
+		    (name = strsep(&rest, ",")) != NULL) {
 			name += strspn(name, " \t");
 			len = strlen(all);
 			shorten_format(all + len, sizeof(all) - len, "%s%s%s%s",
@@ -308,14 +321,16 @@ write_settings(struct trial_start *trial, json_t *values)
 	int result;
 
 	if (postgres_path(text, trial->pg->data_dir, "postgresql.auto.conf",
-	    trial->errmsg) != 0 ||
+		trial->errmsg) != 0 ||
 	    postgres_quote_setting(text, altered, sizeof(altered)) != 0 ||
-	    postgres_quote_setting(trial->pg->config_file, own,
-	    sizeof(own)) != 0)
+	    postgres_quote_setting(trial->pg->config_file, own, sizeof(own)) !=
+		0)
 		return fail(trial->errmsg, "could not include \"%s\"",
 		    trial->pg->config_file);
-	snprintf(text, sizeof(text), "include %s\ninclude_if_exists %s\n"
-	    "include 'new.conf'\n", own, altered);
+	snprintf(text, sizeof(text),
+	    "include %s\ninclude_if_exists %s\n"
+	    "include 'new.conf'\n",
+	    own, altered);
 	lines = configuration_lines(values);
 	result = add_file(trial, "new.conf", lines);
 	free(lines);
@@ -329,9 +344,9 @@ judge_settings(struct trial_start *trial, json_t *values)
 	 * Either error means that all settings were accepted.  PostgreSQL
 	 * releases before 13.5 stop at the second error rather than the first.
 	 */
-	const bool passed = strstr(trial->output, "FATAL:  huge pages not "
-	    "supported") != NULL || strstr(trial->output, "FATAL:  no socket "
-	    "created") != NULL;
+	const bool passed = strstr(trial->output,
+				"FATAL:  huge pages not supported") != NULL ||
+	    strstr(trial->output, "FATAL:  no socket created") != NULL;
 	const bool bad_file = strstr(trial->output, "contains errors") != NULL;
 	struct server_message message;
 	char *rest = trial->output;
@@ -350,8 +365,9 @@ judge_settings(struct trial_start *trial, json_t *values)
 		    (bad_file || strcmp(message.level, "LOG") != 0))
 			return refuse_with(trial, "", &message);
 	}
-	return passed ? 0 : fail(trial->errmsg, "PostgreSQL exited without a "
-	    "message");
+	return passed ?
+	    0 :
+	    fail(trial->errmsg, "PostgreSQL exited without a message");
 }
 
 static int
@@ -375,7 +391,9 @@ try_settings(const struct postgres *pg, json_t *values, bool with_libraries,
 		add_arg(&trial, "--shared_preload_libraries=");
 	if (result == 0)
 		result = write_settings(&trial, values) != 0 ||
-		    trial_run(&trial) != 0 ? -1 : judge_settings(&trial, values);
+			trial_run(&trial) != 0 ?
+		    -1 :
+		    judge_settings(&trial, values);
 	trial_close(&trial);
 	return result;
 }
@@ -411,7 +429,8 @@ refuse_line(struct trial_start *trial, const char *text,
     const struct server_message *message)
 {
 	const char *at = strstr(message->context[0] != '\0' ? message->context :
-	    message->text, "line ");
+							      message->text,
+	    "line ");
 	unsigned long number = at != NULL ? strtoul(at + 5, NULL, 10) : 0;
 	char place[TEXT_MAX_LEN + 1] = "";
 	size_t len;
@@ -420,9 +439,9 @@ refuse_line(struct trial_start *trial, const char *text,
 		text = strchr(text, '\n') + 1;
 	len = strcspn(text, "=\r\n");
 	if (number == 1)
-		shorten_format(place, sizeof(place), "the line \"%.*s%s\" is "
-		    "invalid: ",
-		    (int)len, text, text[len] == '=' ? "=..." : "");
+		shorten_format(place, sizeof(place),
+		    "the line \"%.*s%s\" is invalid: ", (int)len, text,
+		    text[len] == '=' ? "=..." : "");
 	return refuse_with(trial, place, message);
 }
 
@@ -462,7 +481,8 @@ trial_start_rules(const struct postgres *pg, bool ident, const char *text,
 	 * min_wal_size and max_wal_size are large enough for any WAL segment
 	 * size.
 	 */
-	static const char settings[] = "unix_socket_directories = '.'\n"
+	static const char settings[] =
+	    "unix_socket_directories = '.'\n"
 	    "huge_pages = off\nmin_wal_size = 2GB\nmax_wal_size = 2GB\n"
 	    "dynamic_shared_memory_type = sysv\n";
 	struct trial_start trial;
@@ -472,7 +492,7 @@ trial_start_rules(const struct postgres *pg, bool ident, const char *text,
 	    add_file(&trial, "postgresql.conf", settings) == 0 &&
 	    add_file(&trial, RULES_FILE(ident), text) == 0 &&
 	    add_file(&trial, RULES_FILE(!ident),
-	    ident ? "local all all reject\n" : "") == 0 &&
+		ident ? "local all all reject\n" : "") == 0 &&
 	    trial_run(&trial) == 0)
 		result = judge_rules(&trial, text);
 	trial_close(&trial);

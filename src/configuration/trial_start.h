@@ -16,13 +16,13 @@
  * Validates the settings {name: value} on top of the node's current
  * configuration.
  */
-int	trial_start_settings(const struct postgres *pg, json_t *values,
-	    char *errmsg);
+int trial_start_settings(const struct postgres *pg, json_t *values,
+    char *errmsg);
 /*
  * Validates the text of a pg_hba.conf or pg_ident.conf.  The text must not
  * contain include directives.
  */
-int	trial_start_rules(const struct postgres *pg, bool ident, const char *text,
-	    char *errmsg);
+int trial_start_rules(const struct postgres *pg, bool ident, const char *text,
+    char *errmsg);
 
 #endif

@@ -14,7 +14,8 @@ coordinator_reset(struct coordinator *coordinator)
 
 	coordinator->view_term = raft->term;
 	view_reset(&coordinator->view, now);
-	coordinator->leader_since = raft->role == RAFT_LEADER ? now :
+	coordinator->leader_since = raft->role == RAFT_LEADER ?
+	    now :
 	    monotime_never();
 	coordinator->phase_since = now;
 	coordinator->phase_index = 0;
@@ -31,7 +32,7 @@ phase_index(const struct state *state)
 }
 
 /* longest time that a log entry is assumed to take to arrive */
-#define MISSED_MS	500
+#define MISSED_MS 500
 
 /*
  * Records when this agent applied the log entry of the current phase.  Every
@@ -55,8 +56,8 @@ note_phase(struct coordinator *coordinator)
 	if (index == coordinator->seen_index)
 		return;
 	coordinator->seen_index = index;
-	coordinator->phase_seen =
-	    missed ? monotime_never() : coordinator->local->now;
+	coordinator->phase_seen = missed ? monotime_never() :
+					   coordinator->local->now;
 }
 
 /* Records when this coordinator first saw the current phase and job steps. */
@@ -82,8 +83,8 @@ coordinator_keep_time(struct coordinator *coordinator)
 }
 
 void
-coordinator_input(
-    const struct coordinator *coordinator, struct decide_input *input)
+coordinator_input(const struct coordinator *coordinator,
+    struct decide_input *input)
 {
 	memset(input, 0, sizeof(*input));
 	input->state = &coordinator->local->state;
@@ -98,11 +99,11 @@ coordinator_input(
 	input->phase_seen = coordinator->phase_seen;
 	input->config_since =
 	    raftio_raft(coordinator->local->raftio)->config_since;
-	input->late =
-	    late_is_holding(&coordinator->late, coordinator->local->now);
+	input->late = late_is_holding(&coordinator->late,
+	    coordinator->local->now);
 	input->often_late = late_is_often(&coordinator->late);
-	input->acknowledged = wal_memory_required(
-	    &coordinator->local->wal_memory, input->state);
+	input->acknowledged =
+	    wal_memory_required(&coordinator->local->wal_memory, input->state);
 	input->time_us = local_wall_us(coordinator->local);
 	if (repository_is_set(input->state, 0))
 		input->zone_s = clock_zone_s(input->time_us);

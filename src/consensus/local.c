@@ -10,7 +10,7 @@
  * time after startup for peers to connect; far longer than a peer needs to
  * refuse this node
  */
-#define MEET_PEERS_MS	2000
+#define MEET_PEERS_MS 2000
 
 void
 local_ask_turn(struct local *local, enum turn_cause cause)
@@ -44,7 +44,8 @@ uint32_t
 local_self(const struct local *local)
 {
 	return local->raftio != NULL ?
-	    raftio_identity(local->raftio)->member_id : 0;
+	    raftio_identity(local->raftio)->member_id :
+	    0;
 }
 
 uint32_t
@@ -83,9 +84,8 @@ local_is_behind(const struct local *local)
 {
 	const struct raft *raft = raftio_raft(local->raftio);
 
-	return !step_log_applied(local->state.applied,
-	    raft_last_index(raft), local->log_at_start,
-	    raft_current_index(raft));
+	return !step_log_applied(local->state.applied, raft_last_index(raft),
+	    local->log_at_start, raft_current_index(raft));
 }
 
 bool

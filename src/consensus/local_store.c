@@ -31,16 +31,19 @@ start_with(struct local *local, struct store_load_task *read, char *errmsg)
 		 * The node could vote twice, so it stays out until it rejoins.
 		 */
 		log_error("store", "%s", read->task.errmsg);
-		log_error("store", "this node cannot take part in the cluster "
-		    "until the coordinator has given it a new identity");
+		log_error("store",
+		    "this node cannot take part in the cluster until the "
+		    "coordinator has given it a new identity");
 		local->lost_state = true;
 		memset(&read->identity, 0, sizeof(read->identity));
 	}
 	if (read->found == STORE_WHOLE &&
 	    strcmp(read->identity.cluster, local->conf.cluster) != 0)
-		return fail(errmsg, "\"%s\" belongs to cluster \"%s\", but "
-		    "failoverd.conf specifies \"%s\"", local->conf.state_dir,
-		    read->identity.cluster, local->conf.cluster);
+		return fail(errmsg,
+		    "\"%s\" belongs to cluster \"%s\", but failoverd.conf "
+		    "specifies \"%s\"",
+		    local->conf.state_dir, read->identity.cluster,
+		    local->conf.cluster);
 	local->raftio = raftio_new(local->world, local->conf.state_dir,
 	    &local->state, &read->identity, read->generation,
 	    read->found == STORE_WHOLE ? read->body : NULL, read->len,
@@ -90,10 +93,10 @@ give_up(struct task *task)
 static uint64_t
 store_loss(struct local *local, uint64_t generation)
 {
-	struct store_save_task write = {
-		.task = { .kind = TASK_DISCARD_STORE, .run = give_up },
-		.state_dir = local->conf.state_dir, .generation = generation + 1
-	};
+	struct store_save_task write = { .task = { .kind = TASK_DISCARD_STORE,
+					     .run = give_up },
+		.state_dir = local->conf.state_dir,
+		.generation = generation + 1 };
 
 	if (RULE_OFF("give-up-stored"))
 		return generation;

@@ -22,12 +22,12 @@ typedef void command_fn(struct request *r);
  * A key in an answer that tells the forwarding agent to retry with the current
  * coordinator.
  */
-#define NOT_HERE	"not_coordinator"
+#define NOT_HERE "not_coordinator"
 
 static const struct {
 	const char *cmd;
 	command_fn *run;
-	bool coordinator;	/* only the coordinator can answer */
+	bool coordinator; /* only the coordinator can answer */
 	/* changes PostgreSQL, so it is refused for observed nodes */
 	bool acts;
 } commands[] = {
@@ -105,7 +105,8 @@ const char *
 control_command(unsigned number)
 {
 	return number < sizeof(commands) / sizeof(commands[0]) ?
-	    commands[number].cmd : NULL;
+	    commands[number].cmd :
+	    NULL;
 }
 
 /*
@@ -128,27 +129,32 @@ control_without_coordinator(struct request *r)
 		control_status(r);
 	else if (local_self(r->local) == 0)
 		request_not_member(r);
-	else if (r->local->removed || state_member(&r->local->state,
-	    local_self(r->local)) == NULL)
-		request_result(r, EXIT_CANNOT_TELL, "this node was removed "
-		    "from the cluster; its data is kept", "Run the command on "
-		    "a member's host, or select a member with -S SOCKET.",
+	else if (r->local->removed ||
+	    state_member(&r->local->state, local_self(r->local)) == NULL)
+		request_result(r, EXIT_CANNOT_TELL,
+		    "this node was removed from the cluster; its data is kept",
+		    "Run the command on a member's host, or select a member "
+		    "with -S SOCKET.",
 		    strcmp(r->cmd, "explain") == 0 ?
-		    json_pack("{s:b}", "removed", 1) : NULL);
+			json_pack("{s:b}", "removed", 1) :
+			NULL);
 	else
-		request_result(r, EXIT_CANNOT_TELL, "this node cannot reach a "
-		    "coordinator that has a majority",
-		    may_be_half_done(r) ? "Some of the settings may have been "
-		    "changed. Run failoverctl config show once failoverctl "
-		    "status shows a coordinator." :
-		    strcmp(r->cmd, "remove") == 0 &&
-		    !r->local->conf.has_postgresql ? "Run failoverctl status. If "
-		    "all data nodes are lost, run failoverctl detach "
-		    "--cluster-lost instead." :
-		    "Run failoverctl status to see which agents are missing. "
-		    "If they are permanently lost, see failover(7).",
-		    r->remote_node[0] != '\0' ? json_pack("{s:b}", NOT_HERE,
-		    1) : NULL);
+		request_result(r, EXIT_CANNOT_TELL,
+		    "this node cannot reach a coordinator that has a majority",
+		    may_be_half_done(r) ?
+			"Some of the settings may have been changed. Run "
+			"failoverctl config show once failoverctl status shows "
+			"a coordinator." :
+			strcmp(r->cmd, "remove") == 0 &&
+			    !r->local->conf.has_postgresql ?
+			"Run failoverctl status. If all data nodes are lost, "
+			"run failoverctl detach --cluster-lost instead." :
+			"Run failoverctl status to see which agents are "
+			"missing. If they are permanently lost, see "
+			"failover(7).",
+		    r->remote_node[0] != '\0' ?
+			json_pack("{s:b}", NOT_HERE, 1) :
+			NULL);
 }
 
 static size_t
@@ -177,8 +183,8 @@ awaits_reports(const struct coordinator *coordinator)
 		return false;
 	for (i = 0; i < local->link_count; i++)
 		if (local->links[i].member_id != 0 &&
-		    view_of(&coordinator->view,
-		    local->links[i].member_id) == NULL)
+		    view_of(&coordinator->view, local->links[i].member_id) ==
+			NULL)
 			return true;
 	return false;
 }
@@ -192,15 +198,18 @@ run(struct request *r)
 	char text[NAME_MAX_LEN + 80], hint[NAME_MAX_LEN + 80];
 	size_t i = find_command(r->cmd);
 
-	if (!commands[i].acts || (!state->watch.on && (member == NULL ||
-	    member->phase != MEMBER_WATCHED))) {
+	if (!commands[i].acts ||
+	    (!state->watch.on &&
+		(member == NULL || member->phase != MEMBER_WATCHED))) {
 		commands[i].run(r);
 		return;
 	}
-	snprintf(text, sizeof(text), "%s is only observed, so failoverd makes "
-	    "no changes to it", state->watch.on ? "the cluster" : member->name);
-	snprintf(hint, sizeof(hint), "Use its current cluster manager, or run "
-	    "failoverctl adopt %s first.",
+	snprintf(text, sizeof(text),
+	    "%s is only observed, so failoverd makes no changes to it",
+	    state->watch.on ? "the cluster" : member->name);
+	snprintf(hint, sizeof(hint),
+	    "Use its current cluster manager, or run failoverctl adopt %s "
+	    "first.",
 	    state->watch.on ? state_reign(state)->name : member->name);
 	request_result(r, EXIT_REFUSED, text, hint, NULL);
 }
@@ -274,7 +283,7 @@ watch_coordinator(struct request *r)
 {
 	bool late = monotime_diff_ms(r->local->now, r->waiting_since) >=
 	    (strcmp(r->cmd, "status") == 0 ? 1 : 2) *
-	    r->local->state.settings.election_ms;
+		r->local->state.settings.election_ms;
 
 	r->waiting = NULL;
 	if (raftio_may_decide(r->local->raftio))
@@ -294,8 +303,9 @@ watch_coordinator(struct request *r)
 static bool
 has_majority(const struct local *local)
 {
-	return status_linked_voters(local) >= (int)quorum_majority(
-	    raft_voters(&raftio_raft(local->raftio)->config));
+	return status_linked_voters(local) >=
+	    (int)quorum_majority(raft_voters(&raftio_raft(local->raftio)
+						  ->config));
 }
 
 /*
@@ -319,9 +329,10 @@ void
 request_not_agreed(struct request *r, const char *why)
 {
 	if (raftio_outcome_is_unknown(why)) {
-		request_result(r, EXIT_BEGUN_FAILED, why, "The command may "
-		    "still take effect. Check failoverctl events before you "
-		    "run it again.", NULL);
+		request_result(r, EXIT_BEGUN_FAILED, why,
+		    "The command may still take effect. Check failoverctl "
+		    "events before you run it again.",
+		    NULL);
 	} else if (raftio_may_decide(r->local->raftio)) {
 		request_result(r, EXIT_REFUSED, why, NULL, NULL);
 	} else {
@@ -351,11 +362,12 @@ request_awaits_level(struct request *r, uint32_t level)
 	if (r->local->state.level >= level)
 		return false;
 	if (!decide_level_is_understood(&r->local->state, &r->coordinator->view,
-	    level)) {
-		request_result(r, EXIT_REFUSED, "all members must be reachable "
-		    "and run this version of failoverd",
-		    "Run failoverctl status "
-		    "--verbose to see the state and version of each member.",
+		level)) {
+		request_result(r, EXIT_REFUSED,
+		    "all members must be reachable and run this version of "
+		    "failoverd",
+		    "Run failoverctl status --verbose to see the state and "
+		    "version of each member.",
 		    NULL);
 		return true;
 	}
@@ -363,9 +375,10 @@ request_awaits_level(struct request *r, uint32_t level)
 		return false;
 	request_new_command(&command, CMD_LEVEL);
 	r->job_id = command.u.level = level;
-	snprintf(command.why, sizeof(command.why), "the cluster is now at "
-	    "format level %u; older versions of failoverd can no longer take "
-	    "part", level);
+	snprintf(command.why, sizeof(command.why),
+	    "the cluster is now at format level %u; older versions of "
+	    "failoverd can no longer take part",
+	    level);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, level_raised, r);
 	return true;
@@ -430,31 +443,32 @@ control_dispatch(struct request *r, json_t *line)
 	size_t i;
 
 	r->args = json_is_object(args) ? json_incref(args) : json_object();
-	if (json_integer_value(json_object_get(line, "v")) !=
-	    CONTROL_VERSION) {
-		request_result(r, EXIT_USAGE_ERROR, "this agent supports only "
-		    "version 1 of the control protocol", NULL, NULL);
+	if (json_integer_value(json_object_get(line, "v")) != CONTROL_VERSION) {
+		request_result(r, EXIT_USAGE_ERROR,
+		    "this agent supports only version 1 of the control "
+		    "protocol",
+		    NULL, NULL);
 		return;
 	}
 	if (cmd == NULL)
 		cmd = "";
 	i = find_command(cmd);
 	if (i == sizeof(commands) / sizeof(commands[0])) {
-		snprintf(text, sizeof(text), "this agent does not know the "
-		    "command \"%.40s\"", cmd);
+		snprintf(text, sizeof(text),
+		    "this agent does not know the command \"%.40s\"", cmd);
 		request_result(r, EXIT_USAGE_ERROR, text, NULL, NULL);
 		return;
 	}
 	/* A host that is not a member yet may only ask to join. */
 	if (strcmp(cmd, "join") != 0 && r->remote_node[0] != '\0' &&
 	    guests_find(&r->membership->guests, r->remote_node) != NULL) {
-		request_result(r, EXIT_NOT_PERMITTED, "a token can only be "
-		    "used to join the cluster", NULL, NULL);
+		request_result(r, EXIT_NOT_PERMITTED,
+		    "a token can only be used to join the cluster", NULL, NULL);
 		return;
 	}
 	snprintf(r->cmd, sizeof(r->cmd), "%s", cmd);
-	log_debug("control", "%s%s%s", cmd, r->remote_node[0] != '\0' ?
-	    ", forwarded by " : "", r->remote_node);
+	log_debug("control", "%s%s%s", cmd,
+	    r->remote_node[0] != '\0' ? ", forwarded by " : "", r->remote_node);
 	if (commands[i].coordinator && !control_rotates_here(r))
 		run_at_coordinator(r);
 	else

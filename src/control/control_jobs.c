@@ -18,10 +18,9 @@ watch_job(struct request *r)
 
 	if (job == NULL) {
 		if (monotime_diff_ms(r->local->now, r->waiting_since) > 5000)
-			request_result(r, EXIT_BEGUN_FAILED, "this node no "
-			    "longer has a record of the job",
-			    "Run failoverctl jobs.",
-			    NULL);
+			request_result(r, EXIT_BEGUN_FAILED,
+			    "this node no longer has a record of the job",
+			    "Run failoverctl jobs.", NULL);
 		return;
 	}
 	/* The second line of the job's text, if any, is the hint. */
@@ -35,9 +34,12 @@ watch_job(struct request *r)
 	}
 	r->waiting = NULL;
 	data = json_pack("{s:i}", "job", (int)job->id);
-	request_result(r, job->status == JOB_DONE ? EXIT_DONE :
-	    job->kind == JOB_CLONE && job->member_id == 0 ? EXIT_REFUSED :
-	    EXIT_BEGUN_FAILED, text, hint, data);
+	request_result(r,
+	    job->status == JOB_DONE ? EXIT_DONE :
+		job->kind == JOB_CLONE && job->member_id == 0 ?
+				      EXIT_REFUSED :
+				      EXIT_BEGUN_FAILED,
+	    text, hint, data);
 }
 
 void
@@ -63,7 +65,7 @@ job_of(const struct request *r)
 		const struct job *job = &state->jobs[i - 1];
 
 		if (job->kind == JOB_CLONE ? strcmp(job->name, name) == 0 :
-		    name[0] == '\0')
+					     name[0] == '\0')
 			return job;
 	}
 	return NULL;
@@ -119,11 +121,10 @@ job_kind_name(const struct job *job)
 static const char *
 job_step_name(unsigned step)
 {
-	static const char *const names[] = {
-		"", "ssh", "join", "copy", "stream", "undo", "at",
-		"prepare", "pause", "stop", "seal", "promote", "next",
-		"leave", "down", "back", "hand-over", "end"
-	};
+	static const char *const names[] = { "", "ssh", "join", "copy",
+		"stream", "undo", "at", "prepare", "pause", "stop", "seal",
+		"promote", "next", "leave", "down", "back", "hand-over",
+		"end" };
 
 	return step < sizeof(names) / sizeof(names[0]) ? names[step] : "";
 }
@@ -138,16 +139,20 @@ control_jobs(struct request *r)
 	for (i = 0; i < state->job_count; i++) {
 		const struct job *job = &state->jobs[i];
 
-		json_array_append_new(jobs, json_pack(
-		    "{s:i,s:s,s:s,s:s,s:s,s:o,s:I}", "id", (int)job->id, "kind",
-		    job_kind_name(job), "node", job->kind == JOB_CLONE ?
-		    job->name : state_name(job->member_id, state), "step",
-		    job_step_name(job->step), "state", job->step ==
-		    JOB_STEP_AT ? "waiting" : job->status ==
-		    JOB_RUNNING ? "running" : job->status == JOB_DONE ?
-		    "done" : "failed", "text", control_text(job->text),
-		    "at_us", (json_int_t)job->at_us));
+		json_array_append_new(jobs,
+		    json_pack("{s:i,s:s,s:s,s:s,s:s,s:o,s:I}", "id",
+			(int)job->id, "kind", job_kind_name(job), "node",
+			job->kind == JOB_CLONE ?
+			    job->name :
+			    state_name(job->member_id, state),
+			"step", job_step_name(job->step), "state",
+			job->step == JOB_STEP_AT       ? "waiting" :
+			    job->status == JOB_RUNNING ? "running" :
+			    job->status == JOB_DONE    ? "done" :
+							 "failed",
+			"text", control_text(job->text), "at_us",
+			(json_int_t)job->at_us));
 	}
-	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o}", "jobs",
-	    jobs));
+	request_result(r, EXIT_DONE, "", NULL,
+	    json_pack("{s:o}", "jobs", jobs));
 }

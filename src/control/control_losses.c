@@ -20,7 +20,7 @@
 #include "postgres/postgres_inventory.h"
 #include "postgres/probe.h"
 
-#define ANSWER_MS	(INVENTORY_MS + 1000)
+#define ANSWER_MS (INVENTORY_MS + 1000)
 
 /* ---- one node's inventory ---- */
 
@@ -74,8 +74,8 @@ inventory_done(uv_work_t *work, int status)
 {
 	struct inventory_call *call = work->data;
 
-	deliver(call, status == 0 ? call->result :
-	    failed_inventory(uv_strerror(status)));
+	deliver(call,
+	    status == 0 ? call->result : failed_inventory(uv_strerror(status)));
 }
 
 static void
@@ -83,9 +83,13 @@ node_answered(void *arg, json_t *line)
 {
 	json_t *data = json_object_get(line, "data");
 
-	deliver(arg, json_is_object(data) ? json_incref(data) :
-	    failed_inventory(json_number_of(line, "exit") == EXIT_USAGE_ERROR ?
-	    "its agent runs an older version" : "its agent is not responding"));
+	deliver(arg,
+	    json_is_object(data) ?
+		json_incref(data) :
+		failed_inventory(json_number_of(line, "exit") ==
+			    EXIT_USAGE_ERROR ?
+			"its agent runs an older version" :
+			"its agent is not responding"));
 }
 
 /*
@@ -104,9 +108,10 @@ begin_inventory(struct request *r, const char *node, bool unlogged,
 	snprintf(call->node, sizeof(call->node), "%s", node);
 	r->pending++;
 	if (strcmp(node, r->local->conf.node) != 0) {
-		control_ask_node(r->control, node, "inventory", json_pack(
-		    "{s:b,s:b}", "unlogged", unlogged, "empty_tables",
-		    empty_tables), node_answered, call);
+		control_ask_node(r->control, node, "inventory",
+		    json_pack("{s:b,s:b}", "unlogged", unlogged, "empty_tables",
+			empty_tables),
+		    node_answered, call);
 		return true;
 	}
 	if (r->server->probe == NULL || !guarded_is_running(r->server)) {
@@ -120,7 +125,7 @@ begin_inventory(struct request *r, const char *node, bool unlogged,
 	    probe_database(r->server->probe));
 	call->work.data = call;
 	if (workers_queue(r->local->loop, WORKERS_INSPECT, &call->work,
-	    inventory_run, inventory_done) != 0)
+		inventory_run, inventory_done) != 0)
 		inventory_done(&call->work, UV_ENOMEM);
 	return true;
 }
@@ -129,8 +134,8 @@ void
 control_inventory(struct request *r)
 {
 	if (!begin_inventory(r, r->local->conf.node,
-	    request_flag_arg(r, "unlogged"),
-	    request_flag_arg(r, "empty_tables")))
+		request_flag_arg(r, "unlogged"),
+		request_flag_arg(r, "empty_tables")))
 		request_result(r, EXIT_CANNOT_TELL, "out of memory", NULL,
 		    NULL);
 }
@@ -199,16 +204,16 @@ ask_nodes(struct request *r, enum losses_method method, const char *primary,
 	bool asked = false;
 
 	if (ask_once(r, primary, method != LOSSES_IN_PLACE,
-	    method == LOSSES_SCHEDULED))
+		method == LOSSES_SCHEDULED))
 		return true;
 	if (method == LOSSES_IN_PLACE || method == LOSSES_RESTORE ||
 	    !losses_depend_on_standbys(json_object_get(r->losses.inventories,
-	    primary)))
+		primary)))
 		return false;
-	for (member = state->members; member < state->members +
-	    state->member_count; member++)
+	for (member = state->members;
+	     member < state->members + state->member_count; member++)
 		if (target != 0 ? member->id == target :
-		    may_take_over(r, member))
+				  may_take_over(r, member))
 			asked = ask_once(r, member->name, false, false) ||
 			    asked;
 	return asked;
@@ -283,7 +288,7 @@ request_announce_losses(struct request *r)
 		 */
 		log_info("control", "%s:%s", r->cmd, text + strcspn(text, " "));
 		if (!losses_was_shown(message,
-		    json_object_get(r->args, "shown")))
+			json_object_get(r->args, "shown")))
 			request_progress(r, text);
 	}
 	/* Keep the last message from being repeated as a keepalive. */
@@ -296,6 +301,6 @@ control_restore_losses(struct request *r)
 	if (state_reign(&r->local->state) == NULL)
 		request_not_member(r);
 	else if (!request_awaits_losses(r, LOSSES_RESTORE, 0,
-	    control_restore_losses))
+		     control_restore_losses))
 		request_result(r, EXIT_DONE, "", NULL, NULL);
 }

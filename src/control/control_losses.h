@@ -20,31 +20,30 @@ struct request;
  * target is the next primary, or 0 if it may be any standby.  The check never
  * waits for an unhealthy primary, or before a failover.
  */
-bool	request_awaits_losses(struct request *r, enum losses_method method,
-	    uint32_t target, void (*again)(struct request *));
+bool request_awaits_losses(struct request *r, enum losses_method method,
+    uint32_t target, void (*again)(struct request *));
 
 /*
  * Answers a dry run with text, followed by one line for each loss.  Takes
  * ownership of data.
  */
-void	request_answer_dry_run(struct request *r, const char *text,
-	    json_t *data);
+void request_answer_dry_run(struct request *r, const char *text, json_t *data);
 
 /*
  * Logs the losses and sends them to the client as progress.  Called before the
  * change of the primary begins.
  */
-void	request_announce_losses(struct request *r);
+void request_announce_losses(struct request *r);
 
 /*
  * The command "inventory": lists the data on this node that is not in its WAL.
  */
-void	control_inventory(struct request *r);
+void control_inventory(struct request *r);
 
 /*
  * The command "restore-losses": lists what would be lost if a restored copy
  * became the primary.
  */
-void	control_restore_losses(struct request *r);
+void control_restore_losses(struct request *r);
 
 #endif

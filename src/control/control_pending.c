@@ -13,16 +13,15 @@
 #include "postgres/probe.h"
 
 /* key in a request's args under which each node's answer is kept */
-#define ANSWERS	"told"
+#define ANSWERS "told"
 /* for a node that has not answered by then, its last report is used */
-#define ANSWER_MS	3000
+#define ANSWER_MS 3000
 
 /*
  * This query is run for its side effect: it updates pending_restart in the
  * session.
  */
-static const char read_sql[] =
-    "SELECT count(error) FROM pg_file_settings";
+static const char read_sql[] = "SELECT count(error) FROM pg_file_settings";
 
 /*
  * The first column lists the settings that a restart would change, except those
@@ -48,9 +47,9 @@ static const char pending_sql[] =
 static json_t *
 answer_json(const char *const *rows)
 {
-	return json_pack("{s:o,s:o}",
-	    "pending", rows[0] != NULL ? control_text(rows[0]) : json_null(),
-	    "error", rows[1] != NULL ? control_text(rows[1]) : json_null());
+	return json_pack("{s:o,s:o}", "pending",
+	    rows[0] != NULL ? control_text(rows[0]) : json_null(), "error",
+	    rows[1] != NULL ? control_text(rows[1]) : json_null());
 }
 
 static void
@@ -97,8 +96,9 @@ send_answer(void *arg, const char *error, int row_count, int column_count,
 		request_result(r, EXIT_CANNOT_TELL,
 		    "PostgreSQL is not responding on this node", NULL, NULL);
 	else
-		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s,s:o}",
-		    "node", r->local->conf.node, "told", answer_json(rows)));
+		request_result(r, EXIT_DONE, "", NULL,
+		    json_pack("{s:s,s:o}", "node", r->local->conf.node, "told",
+			answer_json(rows)));
 }
 
 void
@@ -165,14 +165,15 @@ pending_ask(struct request *r)
 bool
 pending_is_done(const struct request *r)
 {
-	return r->pending == 0 || monotime_diff_ms(r->local->now,
-	    r->waiting_since) > ANSWER_MS;
+	return r->pending == 0 ||
+	    monotime_diff_ms(r->local->now, r->waiting_since) > ANSWER_MS;
 }
 
 const char *
 pending_of(const struct request *r, const char *node, const char **error)
 {
-	const json_t *answer = json_object_get(json_object_get(r->args, ANSWERS),
+	const json_t *answer = json_object_get(json_object_get(r->args,
+						   ANSWERS),
 	    node);
 	const char *pending = json_string_value(json_object_get(answer,
 	    "pending"));

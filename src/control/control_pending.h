@@ -13,15 +13,15 @@ struct request;
  * The command "pending": tells the coordinator which settings of this node are
  * waiting for a restart.
  */
-void	control_pending(struct request *r);
+void control_pending(struct request *r);
 
 /*
  * pending_ask() asks every data node which settings are waiting for a restart.
  * pending_is_done() returns true once all nodes have answered or timed out;
  * call it from r->waiting.
  */
-void	pending_ask(struct request *r);
-bool	pending_is_done(const struct request *r);
+void pending_ask(struct request *r);
+bool pending_is_done(const struct request *r);
 
 /*
  * Returns a node's pending settings in the format of pending.h, "" if there are
@@ -30,6 +30,6 @@ bool	pending_is_done(const struct request *r);
  * belong to the request.
  */
 const char *pending_of(const struct request *r, const char *node,
-	    const char **error);
+    const char **error);
 
 #endif

@@ -16,13 +16,14 @@
 /*
  * A message lists names up to this length, and only counts the remaining ones.
  */
-#define MESSAGE_BYTES	2500
+#define MESSAGE_BYTES 2500
 
-static const char *const method_names[] = {
-	[LOSSES_SWITCHOVER] = "switchover", [LOSSES_SCHEDULED] = "switchover",
-	[LOSSES_FAILOVER] = "failover", [LOSSES_RESTORE] = "restore",
-	[LOSSES_IN_PLACE] = "in-place", [LOSSES_RESTART] = "in-place"
-};
+static const char *const method_names[] = { [LOSSES_SWITCHOVER] = "switchover",
+	[LOSSES_SCHEDULED] = "switchover",
+	[LOSSES_FAILOVER] = "failover",
+	[LOSSES_RESTORE] = "restore",
+	[LOSSES_IN_PLACE] = "in-place",
+	[LOSSES_RESTART] = "in-place" };
 
 static const struct item_kind {
 	const char *name;
@@ -33,26 +34,29 @@ static const struct item_kind {
 	 */
 	const char *kept;
 } kinds[] = {
-	{ "logical_slot", "these logical replication slots will be lost, and "
-	    "their consumers must be synchronized again",
+	{ "logical_slot",
+	    "these logical replication slots will be lost, and their consumers "
+	    "must be synchronized again",
 	    "these logical replication slots" },
-	{ "physical_slot", "these physical replication slots may be lost, and "
-	    "their consumers may miss WAL",
+	{ "physical_slot",
+	    "these physical replication slots may be lost, and their consumers "
+	    "may miss WAL",
 	    "these physical replication slots" },
 	{ "unlogged_table", "all rows of these unlogged tables will be lost",
 	    "the rows of these unlogged tables" },
 	{ "unlogged_sequence", "these unlogged sequences will be reset",
 	    "the values of these unlogged sequences" },
-	{ "unchecked", "unlogged data will be lost in these databases, which "
-	    "could not be checked",
+	{ "unchecked",
+	    "unlogged data will be lost in these databases, which could not be "
+	    "checked",
 	    "the unlogged data in these databases, which could not be "
 	    "checked" },
 	{ "backup", "these running backups will fail", NULL },
-	{ "replication_client", "these replication clients will be "
-	    "disconnected", NULL },
+	{ "replication_client",
+	    "these replication clients will be disconnected", NULL },
 };
 
-#define KINDS_END	(kinds + sizeof(kinds) / sizeof(kinds[0]))
+#define KINDS_END (kinds + sizeof(kinds) / sizeof(kinds[0]))
 
 /* ---- what is lost ---- */
 
@@ -65,8 +69,9 @@ is_kind(const json_t *item, const char *kind)
 static bool
 is_copied_slot(const json_t *item)
 {
-	return (is_kind(item, "logical_slot") || is_kind(item,
-	    "physical_slot")) && json_object_get(item, "detail") == NULL;
+	return (is_kind(item, "logical_slot") ||
+		   is_kind(item, "physical_slot")) &&
+	    json_object_get(item, "detail") == NULL;
 }
 
 bool
@@ -108,10 +113,11 @@ judge_item(enum losses_method method, const json_t *item, json_t *inventories)
 	json_object_foreach(inventories, node, inventory) {
 		if (has_item(inventory, item))
 			continue;
-		json_object_set_new(lost, "detail", json_sprintf(
-		    json_object_get(inventory, "error") != NULL ?
-		    "the copy on %s could not be checked" :
-		    "%s has no usable copy yet", node));
+		json_object_set_new(lost, "detail",
+		    json_sprintf(json_object_get(inventory, "error") != NULL ?
+			    "the copy on %s could not be checked" :
+			    "%s has no usable copy yet",
+			node));
 		return lost;
 	}
 	json_decref(lost);
@@ -127,7 +133,8 @@ judge_kind(enum losses_method method, const struct item_kind *kind,
 
 	json_array_foreach(json_object_get(primary, "items"), i, item) {
 		judged = is_kind(item, kind->name) ?
-		    judge_item(method, item, inventories) : NULL;
+		    judge_item(method, item, inventories) :
+		    NULL;
 		if (judged != NULL)
 			json_array_append_new(lost, judged);
 	}
@@ -179,8 +186,10 @@ print_items(FILE *out, const json_t *items, json_int_t omitted)
 	for (; i < json_array_size(items); i++)
 		omitted += 1 + json_number_of(json_array_get(items, i), "more");
 	if (omitted > 0)
-		fprintf(out, count > 0 ? "; and %lld more" :
-		    "up to %lld, too many to check", (long long)omitted);
+		fprintf(out,
+		    count > 0 ? "; and %lld more" :
+				"up to %lld, too many to check",
+		    (long long)omitted);
 }
 
 static void
@@ -199,9 +208,10 @@ report_kind(json_t *report, const struct item_kind *kind, bool kept,
 	if (out == NULL)
 		return;
 	if (kept)
-		fprintf(out, "NOTICE: %s is restarted in place, because a "
-		    "switchover would lose %s: ", json_text(report, "primary"),
-		    kind->kept);
+		fprintf(out,
+		    "NOTICE: %s is restarted in place, because a switchover "
+		    "would lose %s: ",
+		    json_text(report, "primary"), kind->kept);
 	else
 		fprintf(out, "WARNING: %s: ", kind->lost);
 	print_items(out, items, omitted);
@@ -221,28 +231,32 @@ static void
 report_error(json_t *report, enum losses_method method, const json_t *inventory)
 {
 	const char *slots = json_text(inventory, "reported_slots");
-	const char *effect = "any unlogged tables will be emptied, and logical "
-	    "replication slots without a copy on the new primary will be lost";
+	const char *effect =
+	    "any unlogged tables will be emptied, and logical replication "
+	    "slots without a copy on the new primary will be lost";
 
 	if (method == LOSSES_RESTART)
-		effect = "it is restarted in place, in case it has replication "
+		effect =
+		    "it is restarted in place, in case it has replication "
 		    "slots or unlogged tables";
 	else if (method == LOSSES_IN_PLACE)
 		effect = "any open transactions will be rolled back";
 	json_object_set(report, "error", json_object_get(inventory, "error"));
-	add_message(report, json_sprintf("WARNING: could not check what %s "
-	    "would lose (%s); %s", json_text(report, "primary"),
-	    json_text(inventory, "error"), effect));
+	add_message(report,
+	    json_sprintf("WARNING: could not check what %s would lose (%s); %s",
+		json_text(report, "primary"), json_text(inventory, "error"),
+		effect));
 	if (slots[0] != '\0' && !losses_in_place(report))
-		add_message(report, json_sprintf("WARNING: %s: %s (as last "
-		    "reported)", kinds[0].lost, slots));
+		add_message(report,
+		    json_sprintf("WARNING: %s: %s (as last reported)",
+			kinds[0].lost, slots));
 }
 
 static void
 report_sessions(json_t *report, const json_t *inventory)
 {
 	static const char *const keys[] = { "sessions", "transactions",
-	    "oldest_transaction_s" };
+		"oldest_transaction_s" };
 	const long long sessions = json_number_of(inventory, "sessions");
 	const long long open = json_number_of(inventory, "transactions");
 	char transactions[128] = "; no transaction is open";
@@ -251,19 +265,22 @@ report_sessions(json_t *report, const json_t *inventory)
 	for (i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
 		json_t *value = json_object_get(inventory, keys[i]);
 
-		json_object_set(report, keys[i], value != NULL ? value :
-		    json_null());
+		json_object_set(report, keys[i],
+		    value != NULL ? value : json_null());
 	}
 	if (open > 0)
-		snprintf(transactions, sizeof(transactions), ", and %lld open "
-		    "transaction%s rolled back; the oldest began %lld s ago",
-		    open, open == 1 ? "" : "s", (long long)json_number_of(
-		    inventory, "oldest_transaction_s"));
+		snprintf(transactions, sizeof(transactions),
+		    ", and %lld open transaction%s rolled back; the oldest "
+		    "began %lld s ago",
+		    open, open == 1 ? "" : "s",
+		    (long long)json_number_of(inventory,
+			"oldest_transaction_s"));
 	if (sessions > 0)
-		add_message(report, json_sprintf("NOTICE: %lld session%s "
-		    "on %s will be closed%s", sessions,
-		    sessions == 1 ? "" : "s", json_text(report, "primary"),
-		    transactions));
+		add_message(report,
+		    json_sprintf("NOTICE: %lld session%s on %s will be "
+				 "closed%s",
+			sessions, sessions == 1 ? "" : "s",
+			json_text(report, "primary"), transactions));
 }
 
 /* ---- the report ---- */
@@ -272,7 +289,7 @@ bool
 losses_in_place(const json_t *report)
 {
 	return strcmp(json_text(report, "method"),
-	    method_names[LOSSES_IN_PLACE]) == 0;
+		   method_names[LOSSES_IN_PLACE]) == 0;
 }
 
 json_t *
@@ -290,16 +307,18 @@ losses_report(enum losses_method method, const char *primary,
 		report_error(report, method, inventory);
 	for (kind = kinds; kind < KINDS_END; kind++) {
 		const bool is_data = kind->kept != NULL;
-		const json_int_t omitted = json_number_of(json_object_get(
-		    inventory, "omitted"), kind->name);
+		const json_int_t omitted =
+		    json_number_of(json_object_get(inventory, "omitted"),
+			kind->name);
 		json_t *items;
 
 		if (is_data && method == LOSSES_IN_PLACE)
 			continue;
 		items = judge_kind(method, kind, inventory, inventories);
 		if (json_array_size(items) > 0 || omitted > 0) {
-			report_kind(report, kind, is_data &&
-			    method == LOSSES_RESTART, items, omitted);
+			report_kind(report, kind,
+			    is_data && method == LOSSES_RESTART, items,
+			    omitted);
 			risks_data = risks_data || is_data;
 		}
 		json_decref(items);
@@ -310,9 +329,10 @@ losses_report(enum losses_method method, const char *primary,
 		json_object_set_new(report, "method",
 		    json_string(method_names[LOSSES_SWITCHOVER]));
 	if (method == LOSSES_SCHEDULED)
-		add_message(report, json_string("NOTICE: possible losses were "
-		    "checked now, and will not be checked again at the "
-		    "scheduled time of the switchover"));
+		add_message(report,
+		    json_string("NOTICE: possible losses were checked now, and "
+				"will not be checked again at the scheduled "
+				"time of the switchover"));
 	return report;
 }
 
@@ -338,8 +358,9 @@ losses_was_shown(const json_t *message, const json_t *shown)
 	size_t i;
 
 	json_array_foreach(shown, i, earlier)
-		if (json_equal(message, earlier) || (counts_sessions(text) &&
-		    counts_sessions(json_string_value(earlier))))
+		if (json_equal(message, earlier) ||
+		    (counts_sessions(text) &&
+			counts_sessions(json_string_value(earlier))))
 			return true;
 	return false;
 }

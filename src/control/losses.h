@@ -9,10 +9,10 @@
 
 enum losses_method {
 	LOSSES_SWITCHOVER,
-	LOSSES_SCHEDULED,	/* a switchover at a later time */
+	LOSSES_SCHEDULED, /* a switchover at a later time */
 	LOSSES_FAILOVER,
-	LOSSES_RESTORE,		/* a restored copy becomes the primary */
-	LOSSES_IN_PLACE,	/* the primary is restarted and stays primary */
+	LOSSES_RESTORE,	 /* a restored copy becomes the primary */
+	LOSSES_IN_PLACE, /* the primary is restarted and stays primary */
 	/* a restart that is done in place if a switchover would lose data */
 	LOSSES_RESTART
 };
@@ -21,7 +21,7 @@ enum losses_method {
  * Returns true if the primary has slots that survive only if a standby has a
  * copy of them.
  */
-bool	losses_depend_on_standbys(const json_t *inventory);
+bool losses_depend_on_standbys(const json_t *inventory);
 
 /*
  * Builds the JSON object "losses" of failoverctl(1), which the caller owns.
@@ -29,16 +29,16 @@ bool	losses_depend_on_standbys(const json_t *inventory);
  * primary and for each standby that may take over.  An inventory with "error"
  * may also have "reported_slots", the logical slots in the node's last report.
  */
-json_t	*losses_report(enum losses_method method, const char *primary,
-	    json_t *inventories);
+json_t *losses_report(enum losses_method method, const char *primary,
+    json_t *inventories);
 
 /* Returns true if the report says that the primary is restarted in place. */
-bool	losses_in_place(const json_t *report);
+bool losses_in_place(const json_t *report);
 
 /*
  * Returns true if a dry run has already shown this message of a report.
  * Messages that differ only in their session counts are treated as equal.
  */
-bool	losses_was_shown(const json_t *message, const json_t *shown);
+bool losses_was_shown(const json_t *message, const json_t *shown);
 
 #endif

@@ -39,9 +39,11 @@ request_new_command(struct command *command, uint8_t type)
 void
 request_not_member(struct request *r)
 {
-	request_result(r, EXIT_CANNOT_TELL, "this node is not a member of a "
-	    "cluster yet", "Run failoverctl init on the first node, or "
-	    "failoverctl clone-standby on a member.", NULL);
+	request_result(r, EXIT_CANNOT_TELL,
+	    "this node is not a member of a cluster yet",
+	    "Run failoverctl init on the first node, or failoverctl "
+	    "clone-standby on a member.",
+	    NULL);
 }
 
 json_t *
@@ -51,8 +53,8 @@ control_trace(const struct trace *trace)
 	const char *line = trace->text, *end;
 
 	while (*line != '\0' && (end = strchr(line, '\n')) != NULL) {
-		json_array_append_new(array, json_stringn(line,
-		    (size_t)(end - line)));
+		json_array_append_new(array,
+		    json_stringn(line, (size_t)(end - line)));
 		line = end + 1;
 	}
 	return json_pack("{s:o}", "trace", array);

@@ -18,12 +18,12 @@
 #include "status/status.h"
 #include "web/http.h"
 
-#define RENEW_MS	1000
+#define RENEW_MS 1000
 /* failover-ip is considered stopped after this long without a request */
-#define GONE_MS		3000
-#define PROBE_EVERY_MS	5000
-#define PROBE_WAIT_MS	900
-#define PROBE_FAILURES	3
+#define GONE_MS	       3000
+#define PROBE_EVERY_MS 5000
+#define PROBE_WAIT_MS  900
+#define PROBE_FAILURES 3
 
 /* ---- the report ---- */
 
@@ -111,15 +111,16 @@ probe_address(struct virtual_ip *ip, struct local *local)
 	const struct member *primary = follow_primary(ip, local);
 	char target[ADDRESS_MAX_LEN + 1];
 
-	if (primary == NULL || ip->probing || (ip->failures == 0 &&
-	    monotime_diff_ms(local->now, ip->probed) < PROBE_EVERY_MS))
+	if (primary == NULL || ip->probing ||
+	    (ip->failures == 0 &&
+		monotime_diff_ms(local->now, ip->probed) < PROBE_EVERY_MS))
 		return;
 	(void)snprintf(target, sizeof(target),
 	    strchr(ip->report.address, ':') != NULL ? "[%s]:%d" : "%s:%d",
 	    ip->report.address, virtual_ip_port(primary));
 	ip->probed = local->now;
 	ip->probing = probe_port(local->loop, target, PROBE_WAIT_MS,
-	    address_probed, ip) == 0;
+			  address_probed, ip) == 0;
 }
 
 static void
@@ -181,42 +182,43 @@ answer_when_due(struct request *r)
 	r->parts->virtual_ip->heard = r->local->now;
 	if (strcmp(order, request_text_arg(r, "order")) == 0 &&
 	    (r->waiting == NULL ||
-	    (next_ms < RENEW_MS && next_ms < settings->lease_ms / 3))) {
+		(next_ms < RENEW_MS && next_ms < settings->lease_ms / 3))) {
 		r->waiting = answer_when_due;
 		return;
 	}
 	if (r->server->guarded && r->server->armed &&
 	    fence_may_write(lease, r->server->armed_epoch))
 		until_ms = lease->holder.deadline.ns / 1000000;
-	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s,s:I}", "order",
-	    order, "until_ms", until_ms));
+	request_result(r, EXIT_DONE, "", NULL,
+	    json_pack("{s:s,s:I}", "order", order, "until_ms", until_ms));
 }
 
 static int
-check_address(const struct request *r, struct ip_address *address,
-    char *errmsg)
+check_address(const struct request *r, struct ip_address *address, char *errmsg)
 {
 	const struct state *state = &r->local->state;
 	uint32_t i;
 
 	if (!ip_address_parse(request_text_arg(r, "address"), address))
-		return fail(errmsg, "the request does not specify a valid IP "
-		    "address");
+		return fail(errmsg,
+		    "the request does not specify a valid IP address");
 	if (r->remote_node[0] != '\0')
-		return fail(errmsg, "failover-ip must connect to the agent on "
-		    "its own host");
+		return fail(errmsg,
+		    "failover-ip must connect to the agent on its own host");
 	if (!r->local->conf.has_postgresql)
-		return fail(errmsg, "%s is a witness and never becomes the "
-		    "primary; enable the service on the data nodes",
+		return fail(errmsg,
+		    "%s is a witness and never becomes the primary; enable the "
+		    "service on the data nodes",
 		    r->local->conf.node);
 	if (!request_flag_arg(r, "starting"))
 		return 0;
 	for (i = 0; i < state->member_count; i++)
 		if (virtual_ip_covers(r->server, &state->members[i], address,
-		    address->size * 8U))
-			return fail(errmsg, "%s is an address of member %s; "
-			    "choose an unused address", address->text,
-			    state->members[i].name);
+			address->size * 8U))
+			return fail(errmsg,
+			    "%s is an address of member %s; choose an unused "
+			    "address",
+			    address->text, state->members[i].name);
 	return 0;
 }
 
@@ -231,8 +233,10 @@ control_virtual_ip(struct request *r)
 		request_result(r, EXIT_BAD_CONFIG, errmsg, NULL, NULL);
 	} else if (service_runs(ip, r->local->now) &&
 	    strcmp(ip->report.address, address.text) != 0) {
-		fail(errmsg, "this node already serves the virtual IP %s; "
-		    "disable that service first", ip->report.address);
+		fail(errmsg,
+		    "this node already serves the virtual IP %s; disable that "
+		    "service first",
+		    ip->report.address);
 		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
 	} else if (request_flag_arg(r, "starting")) {
 		request_result(r, EXIT_DONE, "", NULL, json_object());

@@ -24,15 +24,15 @@
 
 #include "lib/fail.h"
 
-#define SOCKET_NAME	".s.PGSQL.5432"
-#define MESSAGE_MAX	((size_t)64 * 1024 * 1024)
-#define PARAMS_MAX	8
-#define NULL_LENGTH	UINT32_MAX
+#define SOCKET_NAME ".s.PGSQL.5432"
+#define MESSAGE_MAX ((size_t)64 * 1024 * 1024)
+#define PARAMS_MAX  8
+#define NULL_LENGTH UINT32_MAX
 
 struct relay_session {
 	PGconn *conn;
 	FILE *in, *out;
-	char *body;		/* body of the last message, NUL-terminated */
+	char *body; /* body of the last message, NUL-terminated */
 	size_t len, at;
 	/* a read went past the end of the message body */
 	bool malformed;
@@ -58,8 +58,8 @@ read_body(struct relay_session *s)
 	size_t len;
 
 	if (fread(head, 1, sizeof(head), s->in) != sizeof(head))
-		return fail(s->errmsg, "could not read the length of a message "
-		    "from pg_rewind");
+		return fail(s->errmsg,
+		    "could not read the length of a message from pg_rewind");
 	len = (size_t)head[0] << 24 | (size_t)head[1] << 16 |
 	    (size_t)head[2] << 8 | head[3];
 	free(s->body);
@@ -67,8 +67,8 @@ read_body(struct relay_session *s)
 	s->len = len - 4;
 	s->at = 0;
 	if (s->body == NULL || fread(s->body, 1, s->len, s->in) != s->len)
-		return fail(s->errmsg, "could not read a message from "
-		    "pg_rewind");
+		return fail(s->errmsg,
+		    "could not read a message from pg_rewind");
 	return 0;
 }
 
@@ -214,17 +214,19 @@ pass_copy(struct relay_session *s, const PGresult *res)
 		put_number(s, 0, 2);
 	fflush(s->out);
 	while ((type = fgetc(s->in)) == 'd')
-		if (read_body(s) != 0 || PQputCopyData(s->conn, s->body,
-		    (int)s->len) != 1)
+		if (read_body(s) != 0 ||
+		    PQputCopyData(s->conn, s->body, (int)s->len) != 1)
 			return copy_blame(s->conn, s->errmsg);
 	if (type != 'c' || read_body(s) != 0)
 		return fail(s->errmsg, "pg_rewind did not finish its COPY");
-	return PQputCopyEnd(s->conn, NULL) == 1 ? 0 :
+	return PQputCopyEnd(s->conn, NULL) == 1 ?
+	    0 :
 	    copy_blame(s->conn, s->errmsg);
 }
 
 static int
-pass_result(struct relay_session *s, PGresult *res, bool binary, bool *described)
+pass_result(struct relay_session *s, PGresult *res, bool binary,
+    bool *described)
 {
 	const ExecStatusType status = PQresultStatus(res);
 	int row;
@@ -274,8 +276,9 @@ handle_parse(struct relay_session *s)
 	char **sql = &s->prepared[get_string(s)[0] != '\0'];
 
 	if (*sql != NULL && sql != &s->prepared[0])
-		return fail(s->errmsg, "pg_rewind prepared a second named "
-		    "statement, which is not supported");
+		return fail(s->errmsg,
+		    "pg_rewind prepared a second named statement, which is not "
+		    "supported");
 	free(*sql);
 	*sql = strdup(get_string(s));
 	put_head(s, '1', 0);
@@ -289,12 +292,12 @@ handle_bind(struct relay_session *s)
 	const char *sql, *bytes;
 	uint32_t count, len, i;
 
-	(void)get_string(s);	/* skip the portal name */
+	(void)get_string(s); /* skip the portal name */
 	sql = s->prepared[get_string(s)[0] != '\0'];
 	if (sql == NULL || get_is_binary(s) ||
 	    (count = get_number(s, 2)) > PARAMS_MAX)
-		return fail(s->errmsg, "pg_rewind sent parameters that cannot "
-		    "be forwarded");
+		return fail(s->errmsg,
+		    "pg_rewind sent parameters that cannot be forwarded");
 	for (i = 0; i < count; i++) {
 		len = get_number(s, 4);
 		if (len == NULL_LENGTH)
@@ -331,8 +334,8 @@ handle_message(struct relay_session *s, int type)
 	if (type == 'E' && s->bound != NULL)
 		return pass_statement(s, s->bound, s->binary);
 	if (type != 'Q' && type != 'S')
-		return fail(s->errmsg, "pg_rewind sent a message of "
-		    "unsupported type %d", type);
+		return fail(s->errmsg,
+		    "pg_rewind sent a message of unsupported type %d", type);
 	if (type == 'Q' && pass_statement(s, s->body, false) != 0)
 		return -1;
 	put_ready(s);
@@ -342,8 +345,8 @@ handle_message(struct relay_session *s, int type)
 static void
 send_startup_reply(struct relay_session *s)
 {
-	static const char *const names[] = { "server_version", "client_encoding",
-		"standard_conforming_strings" };
+	static const char *const names[] = { "server_version",
+		"client_encoding", "standard_conforming_strings" };
 	const char *value;
 	size_t i;
 
@@ -381,8 +384,8 @@ serve(PGconn *conn, int listener)
 	while (rc == 0 && (type = fgetc(s.in)) != EOF && type != 'X') {
 		rc = handle_message(&s, type);
 		if (s.malformed)
-			rc = fail(s.errmsg, "received a malformed message from "
-			    "pg_rewind");
+			rc = fail(s.errmsg,
+			    "received a malformed message from pg_rewind");
 	}
 	if (rc != 0)
 		put_error(&s);
@@ -403,10 +406,11 @@ listen_in(int directory_fd)
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	snprintf(address.sun_path, sizeof(address.sun_path), "/proc/self/fd/%d/"
-	    SOCKET_NAME, directory_fd);
-	if (fd < 0 || (bind(fd, (struct sockaddr *)&address,
-	    sizeof(address)) == 0 && listen(fd, 1) == 0))
+	snprintf(address.sun_path, sizeof(address.sun_path),
+	    "/proc/self/fd/%d/" SOCKET_NAME, directory_fd);
+	if (fd < 0 ||
+	    (bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0 &&
+		listen(fd, 1) == 0))
 		return fd;
 	close(fd);
 	return -1;
@@ -425,13 +429,16 @@ rewind_relay_start(struct copy *copy, struct rewind_relay *relay, char *errmsg)
 	 */
 	tree_path(copy->data_dir, STAGE_NAME, path);
 	relay->directory_fd = open(path, O_RDONLY | O_DIRECTORY);
-	listener = relay->directory_fd < 0 ? -1 : listen_in(relay->directory_fd);
+	listener = relay->directory_fd < 0 ? -1 :
+					     listen_in(relay->directory_fd);
 	relay->pid = listener < 0 ? -1 : fork();
 	if (relay->pid < 0)
-		return fail(errmsg, "could not listen for pg_rewind in \"%s\": "
-		    "%s", path, strerror(errno));
+		return fail(errmsg,
+		    "could not listen for pg_rewind in \"%s\": %s", path,
+		    strerror(errno));
 	if (relay->pid == 0) {
-		if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
+		if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 ||
+		    getppid() != parent)
 			_exit(1);
 		serve(copy->conn, listener);
 	}
@@ -444,8 +451,9 @@ rewind_relay_start(struct copy *copy, struct rewind_relay *relay, char *errmsg)
 	(void)dup2(relay->directory_fd, PQsocket(copy->conn));
 	PQfinish(copy->conn);
 	copy->conn = NULL;
-	snprintf(relay->conninfo, sizeof(relay->conninfo), "host=/proc/self/fd/"
-	    "%d port=5432 user=relay dbname=relay", relay->directory_fd);
+	snprintf(relay->conninfo, sizeof(relay->conninfo),
+	    "host=/proc/self/fd/%d port=5432 user=relay dbname=relay",
+	    relay->directory_fd);
 	return 0;
 }
 

@@ -26,7 +26,7 @@
 #include "lib/progress.h"
 #include "postgres/stage.h"
 
-#define LINE_MAX_LEN	8192
+#define LINE_MAX_LEN 8192
 
 /* A byte range of a relation file that pg_rewind reports having written. */
 struct range {
@@ -45,10 +45,10 @@ struct rewind {
 	char version_prefix[32];
 	struct range *ranges;
 	size_t count, capacity;
-	bool connected;		/* pg_rewind has connected to the source */
+	bool connected; /* pg_rewind has connected to the source */
 	/* pg_rewind has reported at least one received chunk */
 	bool saw_chunks;
-	char error[ERRMSG_MAX];	/* first error that pg_rewind reported */
+	char error[ERRMSG_MAX]; /* first error that pg_rewind reported */
 };
 
 static int
@@ -61,7 +61,7 @@ file_error(const char *what, const char *path, char *errmsg)
 /* ---- traversing a data directory ---- */
 
 typedef int visit_fn(struct rewind *rewind, const char *relative,
-	    const char *path, const struct stat *st, char *errmsg);
+    const char *path, const struct stat *st, char *errmsg);
 
 static bool
 is_tablespace(const char *relative)
@@ -84,7 +84,8 @@ is_excluded(const struct rewind *rewind, const char *directory,
 	    (directory[0] == '\0' && strcmp(name, STAGE_NAME) == 0) ||
 	    (directory[0] == '\0' && tree_is_hosts(rewind->copy, name)) ||
 	    (is_tablespace(directory) &&
-	    strncmp(name, rewind->version_prefix, strlen(rewind->version_prefix)) != 0);
+		strncmp(name, rewind->version_prefix,
+		    strlen(rewind->version_prefix)) != 0);
 }
 
 /*
@@ -110,10 +111,13 @@ walk(struct rewind *rewind, const char *root, const char *directory,
 		if (is_excluded(rewind, directory, entry->d_name))
 			continue;
 		if (snprintf(relative, sizeof(relative), "%s%s%s", directory,
-		    directory[0] != '\0' ? "/" : "", entry->d_name) >=
-		    (int)sizeof(relative) || strchr(relative, '\n') != NULL) {
-			rc = fail(errmsg, "file name \"%.300s\" is too long or "
-			    "contains a line break", relative);
+			directory[0] != '\0' ? "/" : "",
+			entry->d_name) >= (int)sizeof(relative) ||
+		    strchr(relative, '\n') != NULL) {
+			rc = fail(errmsg,
+			    "file name \"%.300s\" is too long or contains a "
+			    "line break",
+			    relative);
 			break;
 		}
 		snprintf(path, sizeof(path), "%s/%s", root, relative);
@@ -124,8 +128,9 @@ walk(struct rewind *rewind, const char *root, const char *directory,
 		rc = visit(rewind, relative, path, &st, errmsg);
 		target = st;
 		if (rc == 0 && S_ISLNK(st.st_mode) &&
-		    (is_tablespace(relative) || strcmp(relative, "pg_wal") ==
-		    0) && stat(path, &target) != 0)
+		    (is_tablespace(relative) ||
+			strcmp(relative, "pg_wal") == 0) &&
+		    stat(path, &target) != 0)
 			rc = file_error("stat", path, errmsg);
 		if (rc == 0 && S_ISDIR(target.st_mode))
 			rc = walk(rewind, root, relative, visit, errmsg);
@@ -148,15 +153,17 @@ is_relation(const char *relative)
 	const char *name = strrchr(relative, '/');
 	size_t len;
 
-	if (name == NULL || (strncmp(relative, "global/", 7) != 0 &&
-	    strncmp(relative, "base/", 5) != 0 &&
-	    strncmp(relative, "pg_tblspc/", 10) != 0))
+	if (name == NULL ||
+	    (strncmp(relative, "global/", 7) != 0 &&
+		strncmp(relative, "base/", 5) != 0 &&
+		strncmp(relative, "pg_tblspc/", 10) != 0))
 		return false;
 	name++;
 	len = strspn(name, digits);
-	return len > 0 && (name[len] == '\0' || (name[len] == '.' &&
-	    name[len + 1] != '\0' &&
-	    name[len + 1 + strspn(name + len + 1, digits)] == '\0'));
+	return len > 0 &&
+	    (name[len] == '\0' ||
+		(name[len] == '.' && name[len + 1] != '\0' &&
+		    name[len + 1 + strspn(name + len + 1, digits)] == '\0'));
 }
 
 /* ---- building the staging tree for pg_rewind ---- */
@@ -205,19 +212,23 @@ write_conf(const struct rewind *rewind, const char *conf, char *errmsg)
 	file = fopen(path, "we");
 	if (file == NULL)
 		return file_error("create file", path, errmsg);
-	fprintf(file, "restore_command = 'p=\"%%p\"; cp \"${p%%%%/*}/../../../"
-	    "pg_wal/%%f\" \"%%p\"%s%s", archive != NULL ? " 2>/dev/null || " :
-	    "", archive != NULL ? archive + 1 : "'\n");
+	fprintf(file,
+	    "restore_command = 'p=\"%%p\"; cp \"${p%%%%/*}/../../../"
+	    "pg_wal/%%f\" \"%%p\"%s%s",
+	    archive != NULL ? " 2>/dev/null || " : "",
+	    archive != NULL ? archive + 1 : "'\n");
 	failed = ferror(file) != 0;
-	return fclose(file) == 0 && !failed ? 0 : file_error("write file", path,
-	    errmsg);
+	return fclose(file) == 0 && !failed ?
+	    0 :
+	    file_error("write file", path, errmsg);
 }
 
 static int
 make_empty(const char *path, off_t size, char *errmsg)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	int rc = fd >= 0 && ftruncate(fd, size) == 0 ? 0 :
+	int rc = fd >= 0 && ftruncate(fd, size) == 0 ?
+	    0 :
 	    file_error("create file", path, errmsg);
 
 	if (fd >= 0)
@@ -230,8 +241,8 @@ make_empty(const char *path, off_t size, char *errmsg)
  * new directory next to the tree, so that the real tablespace is not modified.
  */
 static int
-make_link(const struct rewind *rewind, const char *relative,
-    const char *path, const char *staged, char *errmsg)
+make_link(const struct rewind *rewind, const char *relative, const char *path,
+    const char *staged, char *errmsg)
 {
 	char target[2 * CONF_PATH_MAX];
 	ssize_t n;
@@ -247,8 +258,9 @@ make_link(const struct rewind *rewind, const char *relative,
 			return file_error("read link", path, errmsg);
 		target[n] = '\0';
 	}
-	return symlink(target, staged) == 0 ? 0 : file_error("create link",
-	    staged, errmsg);
+	return symlink(target, staged) == 0 ?
+	    0 :
+	    file_error("create link", staged, errmsg);
 }
 
 static int
@@ -261,9 +273,11 @@ stage_one(struct rewind *rewind, const char *relative, const char *path,
 
 	stage_path(rewind->data_dir, relative, staged);
 	if (S_ISDIR(st->st_mode) || strcmp(relative, "pg_wal") == 0)
-		return mkdir(staged, S_ISDIR(st->st_mode) ? st->st_mode &
-		    0777 : 0700) == 0 ? 0 : file_error("create directory", staged,
-		    errmsg);
+		return mkdir(staged,
+			   S_ISDIR(st->st_mode) ? st->st_mode & 0777 : 0700) ==
+			0 ?
+		    0 :
+		    file_error("create directory", staged, errmsg);
 	if (S_ISLNK(st->st_mode))
 		return make_link(rewind, relative, path, staged, errmsg);
 	if (!S_ISREG(st->st_mode))
@@ -276,10 +290,10 @@ stage_one(struct rewind *rewind, const char *relative, const char *path,
 	if (strcmp(slash != NULL ? slash + 1 : relative, "PG_VERSION") == 0 ||
 	    strcmp(relative, "global/pg_control") == 0 ||
 	    (strncmp(relative, "pg_wal/", 7) == 0 && dot != NULL &&
-	    strcmp(dot, ".history") == 0))
+		strcmp(dot, ".history") == 0))
 		return copy_small(path, staged, errmsg);
-	return is_relation(relative) ? make_empty(staged, st->st_size,
-	    errmsg) : 0;
+	return is_relation(relative) ? make_empty(staged, st->st_size, errmsg) :
+				       0;
 }
 
 /* ---- running pg_rewind ---- */
@@ -288,7 +302,9 @@ static int
 note_range(struct rewind *rewind, const char *path, uint64_t at, uint64_t len)
 {
 	struct range *last = rewind->count > 0 ?
-	    &rewind->ranges[rewind->count - 1] : NULL, *more;
+	    &rewind->ranges[rewind->count - 1] :
+	    NULL,
+		     *more;
 	bool same = last != NULL && strcmp(last->path, path) == 0;
 
 	if (len == 0 || !is_relation(path))
@@ -299,14 +315,16 @@ note_range(struct rewind *rewind, const char *path, uint64_t at, uint64_t len)
 	}
 	if (rewind->ranges == NULL || rewind->count == rewind->capacity) {
 		rewind->capacity = rewind->capacity * 2 + 1024;
-		more = realloc(rewind->ranges, rewind->capacity * sizeof(*more));
+		more = realloc(rewind->ranges,
+		    rewind->capacity * sizeof(*more));
 		if (more == NULL)
 			return -1;
 		rewind->ranges = more;
 		last = same ? &more[rewind->count - 1] : NULL;
 	}
-	rewind->ranges[rewind->count] = (struct range){ same ? last->path :
-	    strdup(path), at, len };
+	rewind->ranges[rewind->count] = (struct range){
+		same ? last->path : strdup(path), at, len
+	};
 	return rewind->ranges[rewind->count++].path != NULL ? 0 : -1;
 }
 
@@ -319,10 +337,10 @@ static int
 parse_line(struct rewind *rewind, const char *line)
 {
 	static const char chunk[] = "received chunk for file \"";
-	static const char *const forwarded[] = { "error: ", "fatal: ", "detail: ",
-	    "hint: ", "warning: ", "connected to", "diverged", "rewinding",
-	    "reading ", "need to copy", "creating backup label",
-	    "no rewind", " kB (" };
+	static const char *const forwarded[] = { "error: ", "fatal: ",
+		"detail: ", "hint: ", "warning: ", "connected to", "diverged",
+		"rewinding", "reading ", "need to copy",
+		"creating backup label", "no rewind", " kB (" };
 	/*
 	 * Warnings from the server arrive on the same pipe, but without the
 	 * "pg_rewind: " prefix.
@@ -337,8 +355,8 @@ parse_line(struct rewind *rewind, const char *line)
 		at += strlen(chunk);
 		end = strstr(at, "\", offset ");
 		if (end == NULL || end - at >= CONF_PATH_MAX ||
-		    sscanf(end, "\", offset %llu, size %llu", &offset,
-		    &len) != 2)
+		    sscanf(end, "\", offset %llu, size %llu", &offset, &len) !=
+			2)
 			return -1;
 		snprintf(path, sizeof(path), "%.*s", (int)(end - at), at);
 		rewind->saw_chunks = true;
@@ -348,8 +366,9 @@ parse_line(struct rewind *rewind, const char *line)
 		rewind->connected = true;
 	for (i = 0; i < 2 && has_prefix && rewind->error[0] == '\0'; i++)
 		if ((at = strstr(line, forwarded[i])) != NULL)
-			fail(rewind->error, "%.*s", (int)strcspn(at +
-			    strlen(forwarded[i]), "\n"), at + strlen(forwarded[i]));
+			fail(rewind->error, "%.*s",
+			    (int)strcspn(at + strlen(forwarded[i]), "\n"),
+			    at + strlen(forwarded[i]));
 	for (i = 0; i < sizeof(forwarded) / sizeof(forwarded[0]); i++)
 		if (strstr(line, forwarded[i]) != NULL) {
 			fputs(line, stderr);
@@ -370,8 +389,8 @@ start(const struct rewind *rewind, const char *program, const char *conninfo,
 {
 	char tree[2 * CONF_PATH_MAX], source[4096];
 	const char *const argv[] = { program, "-D", tree, source, "--progress",
-	    "--debug", "--no-sync", "--no-ensure-shutdown",
-	    "--restore-target-wal", NULL };
+		"--debug", "--no-sync", "--no-ensure-shutdown",
+		"--restore-target-wal", NULL };
 	pid_t parent = getpid(), pid;
 
 	stage_path(rewind->data_dir, "", tree);
@@ -413,16 +432,17 @@ run(struct rewind *rewind, const char *program, const char *conninfo,
 	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
 		;
 	if (rc != 0)
-		return fail(errmsg, "could not parse the output of pg_rewind: "
-		    "%s", line);
+		return fail(errmsg,
+		    "could not parse the output of pg_rewind: %s", line);
 	if (status != 0 && rewind->error[0] != '\0')
 		return fail(errmsg, "%s", rewind->error);
 	if (status != 0)
-		return fail(errmsg, WIFSIGNALED(status) ? "pg_rewind was "
-		    "terminated by signal %d"
-		    : "pg_rewind exited with status %d",
+		return fail(errmsg,
+		    WIFSIGNALED(status) ?
+			"pg_rewind was terminated by signal %d" :
+			"pg_rewind exited with status %d",
 		    WIFSIGNALED(status) ? WTERMSIG(status) :
-		    WEXITSTATUS(status));
+					  WEXITSTATUS(status));
 	return 0;
 }
 
@@ -434,8 +454,9 @@ run(struct rewind *rewind, const char *program, const char *conninfo,
 static bool
 was_refused(const struct rewind *rewind)
 {
-	return !rewind->connected && (strstr(rewind->error, "FATAL: ") != NULL ||
-	    strstr(rewind->error, "connection to server") != NULL);
+	return !rewind->connected &&
+	    (strstr(rewind->error, "FATAL: ") != NULL ||
+		strstr(rewind->error, "connection to server") != NULL);
 }
 
 /*
@@ -443,8 +464,8 @@ was_refused(const struct rewind *rewind)
  * failover-copy's own connection is relayed to it.
  */
 static int
-run_with_fallback(struct rewind *rewind, const char *program, const char *conninfo,
-    char *errmsg)
+run_with_fallback(struct rewind *rewind, const char *program,
+    const char *conninfo, char *errmsg)
 {
 	struct rewind_relay relay;
 	int rc;
@@ -507,8 +528,9 @@ note_new(struct rewind *rewind, const char *relative, const char *staged,
 	if (exists && strcmp(relative, "pg_wal") == 0)
 		return 0;
 	if (exists && (local.st_mode & S_IFMT) != (st->st_mode & S_IFMT))
-		return fail(errmsg, "\"%.300s\" has a different file type on "
-		    "the source", relative);
+		return fail(errmsg,
+		    "\"%.300s\" has a different file type on the source",
+		    relative);
 	if (S_ISLNK(st->st_mode)) {
 		if (!exists)
 			stage_link(rewind->copy->stage, relative);
@@ -527,8 +549,9 @@ note_new(struct rewind *rewind, const char *relative, const char *staged,
 		stage_file(rewind->copy->stage, relative);
 		return 0;
 	}
-	for (i = find_ranges(rewind, relative); i < rewind->count &&
-	    strcmp(rewind->ranges[i].path, relative) == 0; i++)
+	for (i = find_ranges(rewind, relative);
+	     i < rewind->count && strcmp(rewind->ranges[i].path, relative) == 0;
+	     i++)
 		stage_range(rewind->copy->stage, relative, rewind->ranges[i].at,
 		    rewind->ranges[i].len);
 	if (local.st_size != st->st_size)
@@ -590,8 +613,10 @@ rewind_stage(struct copy *copy, const char *conf, const char *conninfo,
 	    stage_begin(copy->stage, copy->data_dir, errmsg) != 0)
 		return -1;
 	rc = walk(&rewind, copy->data_dir, "", stage_one, errmsg) != 0 ||
-	    write_conf(&rewind, conf, errmsg) != 0 ||
-	    run_with_fallback(&rewind, program, conninfo, errmsg) != 0 ? -1 : 0;
+		write_conf(&rewind, conf, errmsg) != 0 ||
+		run_with_fallback(&rewind, program, conninfo, errmsg) != 0 ?
+	    -1 :
+	    0;
 	/*
 	 * pg_rewind writes a backup_label unless it found that no rewind is
 	 * needed.
@@ -606,12 +631,15 @@ rewind_stage(struct copy *copy, const char *conf, const char *conninfo,
 	 * format, and the journal would miss changes.
 	 */
 	else if (rc == 0 && !rewind.saw_chunks)
-		rc = fail(errmsg, "pg_rewind did not report what it wrote; "
-		    "this version of pg_rewind is not supported");
+		rc = fail(errmsg,
+		    "pg_rewind did not report what it wrote; this version of "
+		    "pg_rewind is not supported");
 	else if (rc == 0)
 		rc = copy_connect(copy, conninfo, errmsg) != 0 ||
-		    wal_fetch(copy, from, errmsg) != 0 ||
-		    write_journal(&rewind, errmsg) != 0 ? -1 : 0;
+			wal_fetch(copy, from, errmsg) != 0 ||
+			write_journal(&rewind, errmsg) != 0 ?
+		    -1 :
+		    0;
 	stage_close(copy->stage);
 	/* The ranges are not freed, because the process is about to exit. */
 	return rc;

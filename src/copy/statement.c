@@ -16,16 +16,17 @@
 #include "lib/fail.h"
 
 /* Type OIDs, from PostgreSQL's pg_type.dat. */
-#define BYTEAOID	17
-#define INT8OID		20
-#define INT4OID		23
-#define TEXTOID		25
+#define BYTEAOID 17
+#define INT8OID	 20
+#define INT4OID	 23
+#define TEXTOID	 25
 
 static bool
 put_value(PGconn *conn, FILE *out, const char *value)
 {
-	char *literal = value != NULL ? PQescapeLiteral(conn, value,
-	    strlen(value)) : NULL;
+	char *literal = value != NULL ?
+	    PQescapeLiteral(conn, value, strlen(value)) :
+	    NULL;
 
 	fputs(literal != NULL ? literal : "NULL", out);
 	PQfreemem(literal);
@@ -90,9 +91,10 @@ set_binary(PGresult *res, int row, int column)
 		return set_integer(res, row, column, 8);
 	case BYTEAOID:
 		bytes = PQunescapeBytea((unsigned char *)PQgetvalue(res, row,
-		    column), &len);
-		good = bytes != NULL && PQsetvalue(res, row, column,
-		    (char *)bytes, (int)len) != 0;
+					    column),
+		    &len);
+		good = bytes != NULL &&
+		    PQsetvalue(res, row, column, (char *)bytes, (int)len) != 0;
 		PQfreemem(bytes);
 		return good;
 	default:
@@ -109,7 +111,8 @@ statement_make_binary(PGresult *res, char *errmsg)
 		for (column = 0; column < PQnfields(res); column++)
 			if (!PQgetisnull(res, row, column) &&
 			    !set_binary(res, row, column))
-				return fail(errmsg, "could not convert a value "
-				    "of type %u", PQftype(res, column));
+				return fail(errmsg,
+				    "could not convert a value of type %u",
+				    PQftype(res, column));
 	return 0;
 }

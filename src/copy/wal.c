@@ -17,9 +17,9 @@
 
 #include "lib/fail.h"
 
-#define WAL_PAGE	8192
+#define WAL_PAGE 8192
 /* bytes fetched per query */
-#define WAL_PART	((uint64_t)4 * 1024 * 1024)
+#define WAL_PART ((uint64_t)4 * 1024 * 1024)
 
 static int
 file_error(const char *what, const char *path, char *errmsg)
@@ -37,8 +37,8 @@ query_value(struct copy *copy, const char *sql, char *value, size_t size,
 
 	if (res == NULL)
 		return -1;
-	snprintf(value, size, "%s", PQntuples(res) == 1 ?
-	    PQgetvalue(res, 0, 0) : "");
+	snprintf(value, size, "%s",
+	    PQntuples(res) == 1 ? PQgetvalue(res, 0, 0) : "");
 	PQclear(res);
 	return 0;
 }
@@ -49,10 +49,12 @@ wal_ask_flushed(struct copy *copy, lsn_t *lsn, char *errmsg)
 	char text[64];
 
 	if (query_value(copy, "SELECT pg_current_wal_flush_lsn()", text,
-	    sizeof(text), errmsg) != 0)
+		sizeof(text), errmsg) != 0)
 		return -1;
-	return lsn_parse(text, lsn) == 0 ? 0 : fail(errmsg, "could not get the "
-	    "current WAL position of the source");
+	return lsn_parse(text, lsn) == 0 ?
+	    0 :
+	    fail(errmsg,
+		"could not get the current WAL position of the source");
 }
 
 /*
@@ -70,14 +72,15 @@ fetch_part(struct copy *copy, int fd, const char *name, uint64_t at,
 
 	snprintf(offset, sizeof(offset), "%llu", (unsigned long long)at);
 	snprintf(length, sizeof(length), "%llu", (unsigned long long)len);
-	res = copy_ask(copy, "SELECT pg_read_binary_file('pg_wal/' || "
-	    "$1::text, $2::bigint, $3::bigint, true)", 3, params, true,
-	    errmsg);
+	res = copy_ask(copy,
+	    "SELECT pg_read_binary_file('pg_wal/' || "
+	    "$1::text, $2::bigint, $3::bigint, true)",
+	    3, params, true, errmsg);
 	if (res == NULL)
 		return -1;
 	if ((uint64_t)PQgetlength(res, 0, 0) != len)
-		rc = fail(errmsg, "WAL file %s is no longer available on the "
-		    "source", name);
+		rc = fail(errmsg,
+		    "WAL file %s is no longer available on the source", name);
 	else if (pwrite(fd, PQgetvalue(res, 0, 0), len, (off_t)at) !=
 	    (ssize_t)len)
 		rc = file_error("write file", name, errmsg);
@@ -90,8 +93,8 @@ fetch_part(struct copy *copy, int fd, const char *name, uint64_t at,
  * The staged file is extended to the full segment size.
  */
 static int
-fetch_file(struct copy *copy, uint64_t segment, uint64_t from,
-    uint64_t to, char *errmsg)
+fetch_file(struct copy *copy, uint64_t segment, uint64_t from, uint64_t to,
+    char *errmsg)
 {
 	const uint64_t begin = from - from % segment;
 	char sql[128], text[LSN_TEXT_MAX], name[64], relative[80];
@@ -107,8 +110,10 @@ fetch_file(struct copy *copy, uint64_t segment, uint64_t from,
 	snprintf(relative, sizeof(relative), "pg_wal/%s", name);
 	stage_path(copy->data_dir, relative, path);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	rc = fd >= 0 && fstat(fd, &st) == 0 && ((uint64_t)st.st_size >=
-	    segment || ftruncate(fd, (off_t)segment) == 0) ? 0 :
+	rc = fd >= 0 && fstat(fd, &st) == 0 &&
+		((uint64_t)st.st_size >= segment ||
+		    ftruncate(fd, (off_t)segment) == 0) ?
+	    0 :
 	    file_error("create file", path, errmsg);
 	/*
 	 * Fetch a new file from its start, because PostgreSQL validates the
@@ -118,8 +123,7 @@ fetch_file(struct copy *copy, uint64_t segment, uint64_t from,
 		from = begin;
 	for (; rc == 0 && from < to; from += len) {
 		len = to - from < WAL_PART ? to - from : WAL_PART;
-		rc = fetch_part(copy, fd, name, from - begin, len,
-		    errmsg);
+		rc = fetch_part(copy, fd, name, from - begin, len, errmsg);
 	}
 	if (fd >= 0)
 		close(fd);
@@ -141,18 +145,22 @@ wal_fetch(struct copy *copy, lsn_t from, char *errmsg)
 	int rc = 0;
 
 	PQclear(PQexec(copy->conn, "SET synchronous_commit = local"));
-	(void)query_value(copy, "SELECT pg_logical_emit_message(true, "
-	    "'failoverd', '')", text, sizeof(text), ignored);
+	(void)query_value(copy,
+	    "SELECT pg_logical_emit_message(true, "
+	    "'failoverd', '')",
+	    text, sizeof(text), ignored);
 	if (wal_ask_flushed(copy, &to, errmsg) != 0 ||
-	    query_value(copy, "SELECT setting FROM pg_settings WHERE name "
-	    "= 'wal_segment_size'", text, sizeof(text), errmsg) != 0)
+	    query_value(copy,
+		"SELECT setting FROM pg_settings WHERE name "
+		"= 'wal_segment_size'",
+		text, sizeof(text), errmsg) != 0)
 		return -1;
 	segment = strtoull(text, NULL, 10);
 	if (segment == 0)
-		return fail(errmsg, "could not get the WAL segment size of the "
-		    "source");
-	for (at = from.value - from.value % WAL_PAGE; rc == 0 &&
-	    at < to.value; at = end) {
+		return fail(errmsg,
+		    "could not get the WAL segment size of the source");
+	for (at = from.value - from.value % WAL_PAGE; rc == 0 && at < to.value;
+	     at = end) {
 		end = at - at % segment + segment;
 		if (end > to.value)
 			end = to.value;

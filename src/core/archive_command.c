@@ -10,11 +10,10 @@
 static bool
 is_shell_word(const char *word)
 {
-	static const char *const words[] = {
-		".", ":", "[", "!", "{", "case", "cd", "command", "eval",
-		"exec", "exit", "export", "false", "for", "if", "set", "test",
-		"trap", "true", "ulimit", "umask", "until", "wait", "while"
-	};
+	static const char *const words[] = { ".", ":", "[", "!", "{", "case",
+		"cd", "command", "eval", "exec", "exit", "export", "false",
+		"for", "if", "set", "test", "trap", "true", "ulimit", "umask",
+		"until", "wait", "while" };
 	size_t i;
 
 	for (i = 0; i < sizeof(words) / sizeof(words[0]); i++)
@@ -34,15 +33,14 @@ read_word(const char *command, char *word, size_t size, const char **rest)
 	for (; *command != '\0' && len + 1 < size; command++) {
 		if (quote != '\0' && *command == quote)
 			quote = '\0';
-		else if (quote == '\0' && (*command == '\'' ||
-		    *command == '"'))
+		else if (quote == '\0' && (*command == '\'' || *command == '"'))
 			quote = *command;
 		else if (quote == '\0' && strchr(" \t;&|<>", *command) != NULL)
 			break;
 		/* Only the shell can expand these characters. */
 		else if ((quote != '\'' && strchr("$`\\", *command) != NULL) ||
 		    (quote == '\0' && strchr("=*?[]()~#\n", *command) != NULL &&
-		    (*command != '[' || len > 0)))
+			(*command != '[' || len > 0)))
 			return false;
 		else
 			word[len++] = *command;

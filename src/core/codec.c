@@ -56,7 +56,7 @@ bool
 codec_has_failed(const struct codec *codec)
 {
 	return codec->reader != NULL ? codec->reader->failed :
-	    codec->buf->failed;
+				       codec->buf->failed;
 }
 
 void
@@ -82,8 +82,8 @@ codec_count(struct codec *codec, uint32_t *count, size_t width, uint32_t max)
 	uint16_t two = (uint16_t)number;
 	uint8_t one = (uint8_t)number;
 
-	assert(width == 4 || ((width == 1 || width == 2) &&
-	    max >> (8 * width) == 0));
+	assert(width == 4 ||
+	    ((width == 1 || width == 2) && max >> (8 * width) == 0));
 	if (number > max)
 		codec_fail(codec);
 	if (width == 1) {

@@ -10,9 +10,9 @@
 #include "core/time_of_day.h"
 #include "core/typed.h"
 
-#define WEEK_DAYS	7U
-#define DAY_S		86400
-#define THURSDAY	4	/* weekday of 1 January 1970 */
+#define WEEK_DAYS 7U
+#define DAY_S	  86400
+#define THURSDAY  4 /* weekday of 1 January 1970 */
 
 static const char *const day_names[WEEK_DAYS] = { "sun", "mon", "tue", "wed",
 	"thu", "fri", "sat" };
@@ -31,8 +31,9 @@ days_of(const char *word, size_t len)
 {
 	const size_t dash = strcspn(word, "-");
 	int day = weekday_read(word, dash < len ? dash : len);
-	const int last = dash < len ? weekday_read(word + dash + 1,
-	    len - dash - 1) : day;
+	const int last = dash < len ?
+	    weekday_read(word + dash + 1, len - dash - 1) :
+	    day;
 	unsigned days = 0;
 
 	if (is_word(word, len, "daily") || is_word(word, len, "day"))
@@ -59,7 +60,7 @@ schedule_parse(const char *text, struct schedule *schedule)
 	if (strlen(text) >= sizeof(plain))
 		return -1;
 	for (const char *at = typed_word(text, plain, sizeof(plain));
-	    *at != '\0'; at += len + strspn(at + len, ", \t")) {
+	     *at != '\0'; at += len + strspn(at + len, ", \t")) {
 		len = time_of_day_read(at, &time);
 		if (len > 0 && minute < 0 && time.hour < 24 &&
 		    time.minute < 60 && time.second == 0) {
@@ -73,8 +74,9 @@ schedule_parse(const char *text, struct schedule *schedule)
 			return -1;
 		days |= days_of(at, len);
 		/* Refuse "every 02:00", which reads like an interval. */
-		if (is_word(at, len, "every") && time_of_day_read(at + len +
-		    strspn(at + len, " \t"), &time) > 0)
+		if (is_word(at, len, "every") &&
+		    time_of_day_read(at + len + strspn(at + len, " \t"),
+			&time) > 0)
 			return -1;
 	}
 	if (minute < 0)
@@ -96,10 +98,12 @@ schedule_format(struct schedule schedule, char text[SCHEDULE_TEXT_MAX])
 	}
 	for (i = 0; i < WEEK_DAYS && schedule.days != SCHEDULE_DAILY; i++)
 		if ((schedule.days & 1U << i) != 0)
-			len += (size_t)snprintf(text + len, SCHEDULE_TEXT_MAX -
-			    len, "%s%.3s", len > 0 ? "," : "", day_names[i]);
-	snprintf(text + len, SCHEDULE_TEXT_MAX - len, "%s %02u:%02u", len > 0 ?
-	    "" : "daily", schedule.minute / 60U % 24U, schedule.minute % 60U);
+			len += (size_t)snprintf(text + len,
+			    SCHEDULE_TEXT_MAX - len, "%s%.3s",
+			    len > 0 ? "," : "", day_names[i]);
+	snprintf(text + len, SCHEDULE_TEXT_MAX - len, "%s %02u:%02u",
+	    len > 0 ? "" : "daily", schedule.minute / 60U % 24U,
+	    schedule.minute % 60U);
 	return text;
 }
 
@@ -109,11 +113,12 @@ schedule_last_us(struct schedule schedule, int64_t now_us, int32_t zone_s)
 	const int64_t shown_s = now_us / 1000000 + zone_s;
 	int64_t day, at_s;
 
-	for (day = shown_s / DAY_S; day >= 0 && day + WEEK_DAYS >=
-	    shown_s / DAY_S; day--) {
+	for (day = shown_s / DAY_S;
+	     day >= 0 && day + WEEK_DAYS >= shown_s / DAY_S; day--) {
 		at_s = day * DAY_S + (int64_t)schedule.minute * 60;
-		if (at_s <= shown_s && (schedule.days &
-		    1U << (unsigned)((day + THURSDAY) % WEEK_DAYS)) != 0)
+		if (at_s <= shown_s &&
+		    (schedule.days &
+			1U << (unsigned)((day + THURSDAY) % WEEK_DAYS)) != 0)
 			return (at_s - zone_s) * 1000000;
 	}
 	return 0;

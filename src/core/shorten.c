@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#define GAP		"..."
-#define GAP_LEN		(sizeof(GAP) - 1)
+#define GAP	"..."
+#define GAP_LEN (sizeof(GAP) - 1)
 /* maximum size of a formatted message before shortening */
-#define WHOLE_MAX	8192
+#define WHOLE_MAX 8192
 
 static bool
 is_continuation(char byte)

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define DIGITS	"0123456789"
+#define DIGITS "0123456789"
 
 /* Returns the length of word if text begins with that whole word, or else 0. */
 static size_t
@@ -15,8 +15,10 @@ match(const char *text, const char *word)
 	const size_t len = strlen(word);
 
 	return strncasecmp(text, word, len) != 0 ||
-	    (text[len] >= 'a' && text[len] <= 'z') ||
-	    (text[len] >= 'A' && text[len] <= 'Z') ? 0 : len;
+		(text[len] >= 'a' && text[len] <= 'z') ||
+		(text[len] >= 'A' && text[len] <= 'Z') ?
+	    0 :
+	    len;
 }
 
 static bool
@@ -35,7 +37,8 @@ size_t
 time_of_day_fraction(const char *text, int *microsecond)
 {
 	const size_t digits = *text == '.' || *text == ',' ?
-	    strspn(text + 1, DIGITS) : 0;
+	    strspn(text + 1, DIGITS) :
+	    0;
 
 	*microsecond = 0;
 	for (size_t i = 1; i <= 6; i++)

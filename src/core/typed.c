@@ -6,39 +6,31 @@
 #include <string.h>
 #include <strings.h>
 
-#define BLANKS	" \t\r\n"
+#define BLANKS " \t\r\n"
 /* fractions of a unit are truncated to millionths */
-#define FRACTION_MAX	1000000
+#define FRACTION_MAX 1000000
 
 struct typed_unit {
 	const char *name;
 	int64_t factor;
 };
 
-static const struct typed_unit sizes[] = {
-	{ "b", 1 }, { "byte", 1 }, { "bytes", 1 },
-	{ "k", INT64_C(1) << 10 }, { "kb", INT64_C(1) << 10 },
-	{ "kib", INT64_C(1) << 10 },
-	{ "m", INT64_C(1) << 20 }, { "mb", INT64_C(1) << 20 },
-	{ "mib", INT64_C(1) << 20 },
+static const struct typed_unit sizes[] = { { "b", 1 }, { "byte", 1 },
+	{ "bytes", 1 }, { "k", INT64_C(1) << 10 }, { "kb", INT64_C(1) << 10 },
+	{ "kib", INT64_C(1) << 10 }, { "m", INT64_C(1) << 20 },
+	{ "mb", INT64_C(1) << 20 }, { "mib", INT64_C(1) << 20 },
 	{ "g", INT64_C(1) << 30 }, { "gb", INT64_C(1) << 30 },
-	{ "gib", INT64_C(1) << 30 },
-	{ "t", INT64_C(1) << 40 }, { "tb", INT64_C(1) << 40 },
-	{ "tib", INT64_C(1) << 40 }, { NULL, 0 }
-};
+	{ "gib", INT64_C(1) << 30 }, { "t", INT64_C(1) << 40 },
+	{ "tb", INT64_C(1) << 40 }, { "tib", INT64_C(1) << 40 }, { NULL, 0 } };
 
-static const struct typed_unit times[] = {
-	{ "ms", 1 }, { "msec", 1 }, { "millisecond", 1 },
-	{ "milliseconds", 1 },
-	{ "s", 1000 }, { "sec", 1000 }, { "secs", 1000 },
-	{ "second", 1000 }, { "seconds", 1000 },
-	{ "m", 60000 }, { "min", 60000 }, { "mins", 60000 },
-	{ "minute", 60000 }, { "minutes", 60000 },
+static const struct typed_unit times[] = { { "ms", 1 }, { "msec", 1 },
+	{ "millisecond", 1 }, { "milliseconds", 1 }, { "s", 1000 },
+	{ "sec", 1000 }, { "secs", 1000 }, { "second", 1000 },
+	{ "seconds", 1000 }, { "m", 60000 }, { "min", 60000 },
+	{ "mins", 60000 }, { "minute", 60000 }, { "minutes", 60000 },
 	{ "h", 3600000 }, { "hr", 3600000 }, { "hrs", 3600000 },
-	{ "hour", 3600000 }, { "hours", 3600000 },
-	{ "d", 86400000 }, { "day", 86400000 }, { "days", 86400000 },
-	{ NULL, 0 }
-};
+	{ "hour", 3600000 }, { "hours", 3600000 }, { "d", 86400000 },
+	{ "day", 86400000 }, { "days", 86400000 }, { NULL, 0 } };
 
 static bool
 is_digit(char c)
@@ -147,8 +139,7 @@ typed_size(const char *text, int64_t plain, int64_t *bytes)
 
 	*bytes = 0;
 	text = skip_blanks(text);
-	if (read_part(sizes, &text, plain, &sum, &factor) != 0 ||
-	    *text != '\0')
+	if (read_part(sizes, &text, plain, &sum, &factor) != 0 || *text != '\0')
 		return -1;
 	*bytes = sum;
 	return 0;
@@ -202,8 +193,8 @@ typed_is(const char *text, const char *word)
 int
 typed_flag(const char *text, bool *on)
 {
-	static const char *const words[] = { "off", "on", "no", "yes",
-	    "false", "true", "0", "1" };
+	static const char *const words[] = { "off", "on", "no", "yes", "false",
+		"true", "0", "1" };
 	size_t i;
 
 	*on = false;
@@ -257,8 +248,7 @@ typed_name(const char *text, char name[NAME_MAX_LEN + 1])
 	if (len == 0 || len > NAME_MAX_LEN || !is_letter(text[0]))
 		return -1;
 	for (i = 0; i < len; i++)
-		if (!is_letter(text[i]) && !is_digit(text[i]) &&
-		    text[i] != '-')
+		if (!is_letter(text[i]) && !is_digit(text[i]) && text[i] != '-')
 			return -1;
 	for (i = 0; i < len; i++)
 		name[i] = lower(text[i]);
@@ -277,8 +267,8 @@ typed_bare(char *text)
 	memmove(text, text + blank, len);
 	text[len] = '\0';
 	if (len >= 2 && (text[0] == '\'' || text[0] == '"') &&
-	    text[len - 1] == text[0] && strchr(text + 1, text[0]) ==
-	    text + len - 1) {
+	    text[len - 1] == text[0] &&
+	    strchr(text + 1, text[0]) == text + len - 1) {
 		memmove(text, text + 1, len - 2);
 		text[len - 2] = '\0';
 	}
@@ -288,7 +278,8 @@ typed_bare(char *text)
 char *
 typed_quote(const char *text, char *out, size_t size)
 {
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyz"
+	static const char plain[] =
+	    "abcdefghijklmnopqrstuvwxyz"
 	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+:,@%=";
 	size_t len = strlen(text), n = 0;
 

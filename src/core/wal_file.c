@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SEGMENT_MAX	(UINT64_C(1) << 30)
-#define HEX		"0123456789ABCDEF"
+#define SEGMENT_MAX (UINT64_C(1) << 30)
+#define HEX	    "0123456789ABCDEF"
 
 bool
 wal_is_segment_size(uint64_t bytes)
@@ -52,7 +52,7 @@ wal_parse_name(const char *name, uint64_t segment_bytes, struct wal_range *file)
 	    from + segment_bytes < from)
 		return WAL_OTHER;
 	*file = (struct wal_range){ hex_word(name), { from },
-	    { from + segment_bytes } };
+		{ from + segment_bytes } };
 	return WAL_SEGMENT;
 }
 
@@ -108,15 +108,16 @@ wal_file_count(struct wal_range range, uint32_t segment_bytes)
 lsn_t
 wal_segment_begin(lsn_t lsn, uint32_t segment_bytes)
 {
-	return (lsn_t){ segment_bytes == 0 ? 0 :
-	    lsn.value - lsn.value % segment_bytes };
+	return (lsn_t){
+		segment_bytes == 0 ? 0 : lsn.value - lsn.value % segment_bytes
+	};
 }
 
 bool
 wal_is_before(struct wal_range a, struct wal_range b)
 {
 	return a.timeline != b.timeline ? a.timeline < b.timeline :
-	    a.from.value < b.from.value;
+					  a.from.value < b.from.value;
 }
 
 bool

@@ -4,11 +4,11 @@
 #include "execute_internal.h"
 #include "lib/log.h"
 
-#define AGAIN_MS	1000	/* delay before a retry after a failure */
+#define AGAIN_MS 1000 /* delay before a retry after a failure */
 
 static void
-checkpoint_done(void *arg, const char *error, int row_count,
-    int column_count, const char *const *rows)
+checkpoint_done(void *arg, const char *error, int row_count, int column_count,
+    const char *const *rows)
 {
 	struct execute *ex = arg;
 

@@ -15,14 +15,14 @@
 #include "standby/execute_standby.h"
 #include "start/execute_start.h"
 
-#define LOOK_OFTEN_MS	20
-#define COPIES_SLOTS	17	/* first version that can synchronize slots */
+#define LOOK_OFTEN_MS 20
+#define COPIES_SLOTS  17 /* first version that can synchronize slots */
 
 struct turn {
 	struct execute *ex;
 	enum duty_role role;
 	struct duty_facts facts;
-	const struct report *report;	/* NULL on a primary */
+	const struct report *report; /* NULL on a primary */
 };
 
 /* ---- facts ---- */
@@ -256,8 +256,9 @@ void
 standby_turn(struct execute *ex)
 {
 	struct report report;
-	struct turn turn = { .ex = ex, .role = DUTY_OF_STANDBY,
-	    .report = &report };
+	struct turn turn = {
+		.ex = ex, .role = DUTY_OF_STANDBY, .report = &report
+	};
 
 	if (damaged_standby_stops(ex))
 		return;

@@ -20,15 +20,15 @@ struct dispatcher {
 };
 
 /* Takes the next step on a running standby whose upstream is configured. */
-void	standby_turn(struct execute *ex);
+void standby_turn(struct execute *ex);
 /* Takes the next step on a running primary. */
-void	primary_turn(struct execute *ex);
+void primary_turn(struct execute *ex);
 /*
  * Probes PostgreSQL now, reports the result at once, and schedules another main
  * loop iteration soon.  Used while the coordinator is waiting for this node.
  */
-void	execute_look_often(struct execute *ex);
+void execute_look_often(struct execute *ex);
 /* Configures a running standby to stream from the upstream in the order. */
-void	execute_configure(struct execute *ex);
+void execute_configure(struct execute *ex);
 
 #endif

@@ -28,8 +28,8 @@ execute_result(struct execute *ex, uint8_t result, const char *format, ...)
 		return;
 	if (text[0] != '\0') {
 		if (result == ORDER_FAILED)
-			log_error("act", "%s: %s",
-			    order_name(ex->order.kind), text);
+			log_error("act", "%s: %s", order_name(ex->order.kind),
+			    text);
 		else
 			log_info("act", "%s: %s", order_name(ex->order.kind),
 			    text);

@@ -116,14 +116,14 @@ execute_read_password(const struct execute *ex,
     char password[WORK_PASSWORD_MAX], char *errmsg)
 {
 	struct text_look found = { .text = password,
-	    .size = WORK_PASSWORD_MAX };
+		.size = WORK_PASSWORD_MAX };
 
 	if (execute_perform(ex, TASK_READ_PASSWORD, &found.look) == 0)
 		return 0;
 	/* A standby must not lose its password because a disk was slow. */
 	if (errno == ETIMEDOUT && ex->local->password[0] != '\0') {
-		snprintf(
-		    password, WORK_PASSWORD_MAX, "%s", ex->local->password);
+		snprintf(password, WORK_PASSWORD_MAX, "%s",
+		    ex->local->password);
 		return 0;
 	}
 	memcpy(errmsg, found.look.task.errmsg, ERRMSG_MAX);
@@ -150,7 +150,7 @@ execute_sql(struct execute *ex, const char *name, enum statement_kind kind,
     uint32_t timeout_ms, execute_sql_fn *done)
 {
 	const struct statement statement = { kind, text, param_count, params,
-	    timeout_ms, sql_done, ex };
+		timeout_ms, sql_done, ex };
 
 	ex->sql_run = ex->run;
 	ex->sql_done = done;
@@ -163,7 +163,7 @@ execute_sql_beside(struct execute *ex, enum statement_kind kind,
     const char *text, uint32_t timeout_ms, statement_done_fn *done)
 {
 	const struct statement statement = { kind, text, 0, NULL, timeout_ms,
-	    done, ex };
+		done, ex };
 
 	ex->local->world->sql(ex->local->world, ex->server->probe, &statement);
 }

@@ -17,8 +17,8 @@
 
 #include "lib/fail.h"
 
-#define UNKNOWN_USER	((uid_t)-1)
-#define USER_MAX	40
+#define UNKNOWN_USER ((uid_t)-1)
+#define USER_MAX     40
 
 static void
 user_name(uid_t uid, char name[USER_MAX])
@@ -38,8 +38,8 @@ directories_user(const struct conf *conf)
 {
 	struct stat st;
 
-	if (conf->data_dir[0] != '\0' &&
-	    stat(conf->data_dir, &st) == 0 && st.st_uid != 0)
+	if (conf->data_dir[0] != '\0' && stat(conf->data_dir, &st) == 0 &&
+	    st.st_uid != 0)
 		return st.st_uid;
 	return geteuid() != 0 ? geteuid() : UNKNOWN_USER;
 }
@@ -54,9 +54,10 @@ check_owner(const char *what, const char *path, const char *top, uid_t owner,
 		return 0;
 	user_name(owner, is);
 	user_name(user, wanted);
-	return fail(errmsg, "%s \"%s\" belongs to %s, but the agent runs as "
-	    "%s: as root, run chown -R %s: \"%s\"", what, path, is, wanted,
-	    wanted, top);
+	return fail(errmsg,
+	    "%s \"%s\" belongs to %s, but the agent runs as %s: as root, run "
+	    "chown -R %s: \"%s\"",
+	    what, path, is, wanted, wanted, top);
 }
 
 static int
@@ -70,26 +71,28 @@ check_one(const char *what, const char *path, mode_t forbidden, uid_t user,
 		int error = errno;
 
 		user_name(user, name);
-		return fail(errmsg, "could not create %s \"%s\": %s; as root, "
-		    "run install -d -o %s -m 700 \"%s\"", what, path,
-		    strerror(error), name, path);
+		return fail(errmsg,
+		    "could not create %s \"%s\": %s; as root, run install -d "
+		    "-o %s -m 700 \"%s\"",
+		    what, path, strerror(error), name, path);
 	}
 	if (stat(path, &st) != 0) {
 		if (errno == ENOENT && !make)
 			return 0;
-		return fail(errmsg, "could not stat %s \"%s\": %s", what,
-		    path, strerror(errno));
+		return fail(errmsg, "could not stat %s \"%s\": %s", what, path,
+		    strerror(errno));
 	}
 	if (!S_ISDIR(st.st_mode))
-		return fail(errmsg, "%s \"%s\" is not a directory", what,
-		    path);
+		return fail(errmsg, "%s \"%s\" is not a directory", what, path);
 	if (check_owner(what, path, path, st.st_uid, user, errmsg) != 0)
 		return -1;
 	if ((st.st_mode & forbidden) != 0)
-		return fail(errmsg, "%s \"%s\" has mode %04o, so other users "
-		    "can %s it: run chmod %s \"%s\"", what, path,
-		    st.st_mode & 07777, forbidden == 0077 ? "read" :
-		    "write to", forbidden == 0077 ? "700" : "go-w", path);
+		return fail(errmsg,
+		    "%s \"%s\" has mode %04o, so other users can %s it: run "
+		    "chmod %s \"%s\"",
+		    what, path, st.st_mode & 07777,
+		    forbidden == 0077 ? "read" : "write to",
+		    forbidden == 0077 ? "700" : "go-w", path);
 	return 0;
 }
 
@@ -97,8 +100,8 @@ check_one(const char *what, const char *path, mode_t forbidden, uid_t user,
 static int
 check_secrets(const struct conf *conf, uid_t user, char *errmsg)
 {
-	static const char *const below[] = { "secrets", "tls",
-		"tls/node.key", "secrets/ca.key", "secrets/ssh_key",
+	static const char *const below[] = { "secrets", "tls", "tls/node.key",
+		"secrets/ca.key", "secrets/ssh_key",
 		"secrets/replication_password" };
 	char path[CONF_PATH_MAX + 64];
 	struct stat st;
@@ -108,13 +111,14 @@ check_secrets(const struct conf *conf, uid_t user, char *errmsg)
 		    below[i]);
 		if (stat(path, &st) != 0)
 			continue;
-		if (check_owner("secret", path, conf->state_dir,
-		    st.st_uid, user, errmsg) != 0)
+		if (check_owner("secret", path, conf->state_dir, st.st_uid,
+			user, errmsg) != 0)
 			return -1;
 		if ((st.st_mode & 0077) != 0)
-			return fail(errmsg, "\"%s\" has mode %04o, so other "
-			    "users can read it: run chmod go= \"%s\"", path,
-			    st.st_mode & 07777, path);
+			return fail(errmsg,
+			    "\"%s\" has mode %04o, so other users can read it: "
+			    "run chmod go= \"%s\"",
+			    path, st.st_mode & 07777, path);
 	}
 	return 0;
 }
@@ -122,10 +126,9 @@ check_secrets(const struct conf *conf, uid_t user, char *errmsg)
 int
 directories_check(const struct conf *conf, uid_t user, bool make, char *errmsg)
 {
-	if (check_one("state_dir", conf->state_dir, 0077, user, make,
-	    errmsg) != 0 ||
-	    check_one("run_dir", conf->run_dir, 0022, user, make,
-	    errmsg) != 0)
+	if (check_one("state_dir", conf->state_dir, 0077, user, make, errmsg) !=
+		0 ||
+	    check_one("run_dir", conf->run_dir, 0022, user, make, errmsg) != 0)
 		return -1;
 	return check_secrets(conf, user, errmsg);
 }

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define MAJOR_MAX	99
+#define MAJOR_MAX 99
 
 /*
  * The path components before and after the major version, for each package
@@ -62,8 +62,7 @@ layout_find_programs(const char *root, unsigned major,
 }
 
 bool
-layout_find_data(const char *root, unsigned major,
-    char data_dir[CONF_PATH_MAX])
+layout_find_data(const char *root, unsigned major, char data_dir[CONF_PATH_MAX])
 {
 	char bin_dir[CONF_PATH_MAX], home[CONF_PATH_MAX];
 	const struct layout *layout = find(root, &major, bin_dir);

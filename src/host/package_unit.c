@@ -19,20 +19,21 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 
-#define RECORDS		FAILOVERD_SYSCONFDIR "/failoverd"
-#define SUFFIX		".disabled"
-#define CONDITION	"ConditionPathExists=!" RECORDS "/%n" SUFFIX
-#define RECORD_HEAD	"# Written by failoverd, which alone starts this " \
+#define RECORDS	  FAILOVERD_SYSCONFDIR "/failoverd"
+#define SUFFIX	  ".disabled"
+#define CONDITION "ConditionPathExists=!" RECORDS "/%n" SUFFIX
+#define RECORD_HEAD                                                            \
+	"# Written by failoverd, which alone starts this "                     \
 	"data directory:\n# failoverctl detach removes this file.\n"
-#define LONG_PATH_MAX	(2 * (size_t)CONF_PATH_MAX)
-#define BLANKS		" \t\r\n"
+#define LONG_PATH_MAX (2 * (size_t)CONF_PATH_MAX)
+#define BLANKS	      " \t\r\n"
 
 /* ---- parsing a unit ---- */
 
 struct systemd_unit {
-	char command[LONG_PATH_MAX];	/* value of ExecStart */
-	char variable[CONF_PATH_MAX];	/* PGDATA from Environment */
-	char from_file[CONF_PATH_MAX];	/* PGDATA from EnvironmentFile */
+	char command[LONG_PATH_MAX];   /* value of ExecStart */
+	char variable[CONF_PATH_MAX];  /* PGDATA from Environment */
+	char from_file[CONF_PATH_MAX]; /* PGDATA from EnvironmentFile */
 	bool has_drop_in;
 };
 
@@ -54,8 +55,10 @@ find_files(const char *root, const char *name, const char *below, glob_t *found)
 	char pattern[LONG_PATH_MAX];
 
 	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-		snprintf(pattern, sizeof(pattern), "%.200s/%s/systemd/system/"
-		    "%.200s%s", root, places[i], name, below);
+		snprintf(pattern, sizeof(pattern),
+		    "%.200s/%s/systemd/system/"
+		    "%.200s%s",
+		    root, places[i], name, below);
 		(void)glob(pattern, found->gl_pathc > 0 ? GLOB_APPEND : 0, NULL,
 		    found);
 	}
@@ -72,8 +75,8 @@ next_file(const glob_t *files, const char *after)
 
 	for (size_t i = 0; i < files->gl_pathc; i++) {
 		name = base_name(files->gl_pathv[i]);
-		if (strcmp(name, after) > 0 && (next == NULL ||
-		    strcmp(name, base_name(next)) < 0))
+		if (strcmp(name, after) > 0 &&
+		    (next == NULL || strcmp(name, base_name(next)) < 0))
 			next = files->gl_pathv[i];
 	}
 	return next;
@@ -177,7 +180,7 @@ read_unit(const char *root, const char *name, struct systemd_unit *unit)
 	if (strchr(name, '-') != NULL)
 		find_files(root, "postgresql-.service", ".d/*.conf", &drop_ins);
 	for (const char *path = next_file(&drop_ins, ""); path != NULL;
-	    path = next_file(&drop_ins, base_name(path)))
+	     path = next_file(&drop_ins, base_name(path)))
 		read_file(root, path, unit);
 	globfree(&files);
 	globfree(&drop_ins);
@@ -197,8 +200,10 @@ find_directory(const struct systemd_unit *unit, char directory[CONF_PATH_MAX])
 	copy_word(option + 3, directory);
 	if (strcmp(directory, "${PGDATA}") == 0 ||
 	    strcmp(directory, "$PGDATA") == 0)
-		memcpy(directory, unit->from_file[0] != '\0' ?
-		    unit->from_file : unit->variable, CONF_PATH_MAX);
+		memcpy(directory,
+		    unit->from_file[0] != '\0' ? unit->from_file :
+						 unit->variable,
+		    CONF_PATH_MAX);
 	return directory[0] == '/' && strpbrk(directory, "$%\\") == NULL;
 }
 
@@ -232,7 +237,7 @@ package_unit_judge(const char *root, const char *unit, const char *data_dir)
 		return PACKAGE_UNIT_DISABLED;
 	*strrchr(path, '/') = '\0';
 	return access(path, W_OK | X_OK) == 0 ? PACKAGE_UNIT_STARTABLE :
-	    PACKAGE_UNIT_UNCONTROLLED;
+						PACKAGE_UNIT_UNCONTROLLED;
 }
 
 bool
@@ -244,13 +249,13 @@ package_unit_next(const char *root, const char *data_dir,
 
 	find_files(root, "postgresql*.service", "", &files);
 	for (path = next_file(&files, unit); path != NULL;
-	    path = next_file(&files, base_name(path)))
+	     path = next_file(&files, base_name(path)))
 		if (strlen(base_name(path)) < PACKAGE_UNIT_MAX &&
-		    package_unit_judge(root, base_name(path),
-		    data_dir) == state)
+		    package_unit_judge(root, base_name(path), data_dir) ==
+			state)
 			break;
-	snprintf(unit, PACKAGE_UNIT_MAX, "%s", path != NULL ?
-	    base_name(path) : "");
+	snprintf(unit, PACKAGE_UNIT_MAX, "%s",
+	    path != NULL ? base_name(path) : "");
 	globfree(&files);
 	return unit[0] != '\0';
 }
@@ -260,8 +265,9 @@ package_unit_disable(const char *root, const char *unit, const char *data_dir,
     char *errmsg)
 {
 	char path[LONG_PATH_MAX], text[LONG_PATH_MAX];
-	struct file_writing how = { .bytes = text, .mode = 0644,
-		.sync = FILE_SYNC_ALL };
+	struct file_writing how = {
+		.bytes = text, .mode = 0644, .sync = FILE_SYNC_ALL
+	};
 
 	snprintf(text, sizeof(text), RECORD_HEAD "%.*s\n", CONF_PATH_MAX,
 	    data_dir);
@@ -302,8 +308,9 @@ package_unit_hand_back(const char *root, const char *data_dir,
 		snprintf(unit, PACKAGE_UNIT_MAX, "%.*s",
 		    (int)(strlen(name) - strlen(SUFFIX)), name);
 		if (unlink(path) != 0)
-			result = fail(errmsg, "could not remove file "
-			    "\"%.300s\": %s", path, strerror(errno));
+			result = fail(errmsg,
+			    "could not remove file \"%.300s\": %s", path,
+			    strerror(errno));
 		else
 			result = file_sync_parent(path, errmsg) == 0 ? 1 : -1;
 	}

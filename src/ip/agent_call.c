@@ -62,7 +62,7 @@ agent_call(const char *run_dir, const char *cmd, json_t *args, char *errmsg)
 	FILE *stream = NULL;
 
 	if (snprintf(to.sun_path, sizeof(to.sun_path), "%s/control.sock",
-	    run_dir) >= (int)sizeof(to.sun_path))
+		run_dir) >= (int)sizeof(to.sun_path))
 		errno = ENAMETOOLONG;
 	else if (line != NULL)
 		stream = send_line(&to, line);

@@ -10,7 +10,7 @@
  * Sends a request to the agent, taking ownership of args.  Returns the result,
  * which the caller owns, or NULL with errmsg set.
  */
-json_t	*agent_call(const char *run_dir, const char *cmd, json_t *args,
-	    char *errmsg);
+json_t *agent_call(const char *run_dir, const char *cmd, json_t *args,
+    char *errmsg);
 
 #endif

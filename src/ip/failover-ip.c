@@ -28,18 +28,18 @@
 #include "neighbour.h"
 #include "net/control.h"
 
-#define RETRY_US	200000
+#define RETRY_US 200000
 /*
  * Several tries, because a primary needs a moment to report that it holds the
  * address.
  */
-#define OWNER_TRIES	10
-#define USAGE		"usage: failover-ip [-c FILE] [CLUSTER@]ADDRESS"
+#define OWNER_TRIES 10
+#define USAGE	    "usage: failover-ip [-c FILE] [CLUSTER@]ADDRESS"
 
-#define QUIT(status, ...)						\
-	do {								\
-		log_error("ip", __VA_ARGS__);				\
-		exit(status);						\
+#define QUIT(status, ...)                                                      \
+	do {                                                                   \
+		log_error("ip", __VA_ARGS__);                                  \
+		exit(status);                                                  \
 	} while (0)
 
 struct ip_service {
@@ -49,8 +49,8 @@ struct ip_service {
 	char run_dir[CONF_PATH_MAX];
 	/* the agent's last order; see virtual_ip.h */
 	char order[16];
-	char error[ERRMSG_MAX];		/* why the last order failed, or "" */
-	char waiting[ERRMSG_MAX];	/* the last logged reason for waiting */
+	char error[ERRMSG_MAX];	  /* why the last order failed, or "" */
+	char waiting[ERRMSG_MAX]; /* the last logged reason for waiting */
 };
 
 /* ---- talking to the agent ---- */
@@ -97,17 +97,19 @@ ask_for_order(struct ip_service *service, bool starting)
 	int status;
 
 	if (service->order[0] != '\0' || find_run_dir(service, errmsg) == 0)
-		result = agent_call(service->run_dir, "virtual-ip", json_pack(
-		    "{s:s,s:i,s:b,s:o,s:b,s:s}",
-		    "address", service->address.text,
-		    "prefix", (int)service->interface.prefix,
-		    "held", service->interface.held_on != 0,
-		    "error", control_text(service->error),
-		    "starting", starting, "order", service->order), errmsg);
+		result = agent_call(service->run_dir, "virtual-ip",
+		    json_pack("{s:s,s:i,s:b,s:o,s:b,s:s}", "address",
+			service->address.text, "prefix",
+			(int)service->interface.prefix, "held",
+			service->interface.held_on != 0, "error",
+			control_text(service->error), "starting", starting,
+			"order", service->order),
+		    errmsg);
 	status = (int)json_number_of(result, "exit");
 	if (status == EXIT_USAGE_ERROR)
-		fail(errmsg, "the agent is too old for a virtual IP; run "
-		    "failoverctl agent-restart");
+		fail(errmsg,
+		    "the agent is too old for a virtual IP; run failoverctl "
+		    "agent-restart");
 	else if (status != EXIT_DONE)
 		QUIT(status, "%s", json_text(result, "text"));
 	if (result == NULL || status != EXIT_DONE) {
@@ -146,11 +148,14 @@ static int
 check_interface(const struct ip_service *service, char *errmsg)
 {
 	if (service->interface.foreign)
-		return fail(errmsg, "%s is already an address of this host; "
-		    "choose an unused address", service->address.text);
+		return fail(errmsg,
+		    "%s is already an address of this host; choose an unused "
+		    "address",
+		    service->address.text);
 	if (service->interface.index == 0)
-		return fail(errmsg, "%s is not in any subnet of this host; "
-		    "\"ip address show scope global\" lists the subnets",
+		return fail(errmsg,
+		    "%s is not in any subnet of this host; \"ip address show "
+		    "scope global\" lists the subnets",
 		    service->address.text);
 	return 0;
 }
@@ -210,8 +215,10 @@ serve_once(struct ip_service *service)
 	service->waiting[0] = '\0';
 	(void)snprintf(service->order, sizeof(service->order), "%s",
 	    json_text(answer, "order"));
-	if (follow_order(service, monotime_from_ms(json_number_of(answer,
-	    "until_ms")), errmsg) != 0 && strcmp(errmsg, service->error) != 0)
+	if (follow_order(service,
+		monotime_from_ms(json_number_of(answer, "until_ms")),
+		errmsg) != 0 &&
+	    strcmp(errmsg, service->error) != 0)
 		log_error("ip", "%s", errmsg);
 	memcpy(service->error, errmsg, sizeof(errmsg));
 	if (held != (service->interface.held_on != 0))
@@ -237,8 +244,9 @@ require_capabilities(void)
 
 	if (syscall(SYS_capget, &header, sets) == 0 &&
 	    (sets[0].effective & needed) != needed)
-		QUIT(EXIT_NOT_PERMITTED, "failover-ip needs CAP_NET_ADMIN and "
-		    "CAP_NET_RAW; start it as the service failoverd-ip@");
+		QUIT(EXIT_NOT_PERMITTED,
+		    "failover-ip needs CAP_NET_ADMIN and CAP_NET_RAW; start it "
+		    "as the service failoverd-ip@");
 }
 
 /*
@@ -267,8 +275,9 @@ require_subnet(struct ip_service *service)
 		QUIT(interface->foreign ? EXIT_BAD_CONFIG : EXIT_REFUSED, "%s",
 		    errmsg);
 	if (is_reserved(&service->address, interface->prefix))
-		QUIT(EXIT_BAD_CONFIG, "%s is the network or broadcast address "
-		    "of its subnet", service->address.text);
+		QUIT(EXIT_BAD_CONFIG,
+		    "%s is the network or broadcast address of its subnet",
+		    service->address.text);
 }
 
 /*
@@ -286,8 +295,10 @@ require_only_service(const struct ip_address *address)
 	    "failover-ip %s", address->text);
 	if (fd >= 0 && bind(fd, (struct sockaddr *)&name, sizeof(name)) != 0 &&
 	    errno == EADDRINUSE)
-		QUIT(EXIT_BAD_CONFIG, "another failover-ip on this host serves "
-		    "%s; each cluster needs its own address", address->text);
+		QUIT(EXIT_BAD_CONFIG,
+		    "another failover-ip on this host serves %s; each cluster "
+		    "needs its own address",
+		    address->text);
 }
 
 static void
@@ -307,17 +318,18 @@ require_unused_address(struct ip_service *service)
 		if (ours > 0)
 			return;
 		if (ours < 0) {
-			wait_because(service, "another host has the address, "
-			    "and there is no coordinator to confirm that it is "
-			    "a member");
+			wait_because(service,
+			    "another host has the address, and there is no "
+			    "coordinator to confirm that it is a member");
 			continue;
 		}
 		tries++;
 		usleep(RETRY_US);
 	}
-	QUIT(EXIT_REFUSED, "another host, with the hardware address %s, "
-	    "already has %s; choose an unused address", owner,
-	    service->address.text);
+	QUIT(EXIT_REFUSED,
+	    "another host, with the hardware address %s, already has %s; "
+	    "choose an unused address",
+	    owner, service->address.text);
 }
 
 /* ---- the command line ---- */
@@ -329,9 +341,10 @@ read_operand(struct ip_service *service, char *operand, const char *file)
 	const char *address = at != NULL ? at + 1 : operand;
 
 	if (!ip_address_parse(address, &service->address))
-		QUIT(EXIT_USAGE_ERROR, "\"%s\" is not an IP address; write it "
-		    "as 10.0.0.10 or fd00::10, without a prefix length, port "
-		    "or brackets", address);
+		QUIT(EXIT_USAGE_ERROR,
+		    "\"%s\" is not an IP address; write it as 10.0.0.10 or "
+		    "fd00::10, without a prefix length, port or brackets",
+		    address);
 	if (at == NULL) {
 		(void)snprintf(service->file, sizeof(service->file), "%s",
 		    file);
@@ -340,20 +353,20 @@ read_operand(struct ip_service *service, char *operand, const char *file)
 	*at = '\0';
 	file_directory_of(file, directory, sizeof(directory));
 	if (snprintf(service->file, sizeof(service->file), "%s/%s.conf",
-	    directory, operand) >= (int)sizeof(service->file) ||
+		directory, operand) >= (int)sizeof(service->file) ||
 	    access(service->file, F_OK) != 0)
-		QUIT(EXIT_BAD_CONFIG, "there is no cluster \"%s\" on this "
-		    "host: \"%s\" does not exist", operand, service->file);
+		QUIT(EXIT_BAD_CONFIG,
+		    "there is no cluster \"%s\" on this host: \"%s\" does not "
+		    "exist",
+		    operand, service->file);
 }
 
 static void
 read_arguments(struct ip_service *service, int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "help", no_argument, NULL, 'h' },
-		{ "version", no_argument, NULL, 'V' },
-		{ NULL, 0, NULL, 0 }
-	};
+	static const struct option options[] = { { "help", no_argument, NULL,
+						     'h' },
+		{ "version", no_argument, NULL, 'V' }, { NULL, 0, NULL, 0 } };
 	const char *file = NULL;
 	int option;
 

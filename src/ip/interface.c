@@ -13,7 +13,7 @@
 
 #include "lib/fail.h"
 
-#define LIFETIME_MAX_S	120	/* the longest possible lease */
+#define LIFETIME_MAX_S 120 /* the longest possible lease */
 
 struct address_request {
 	struct nlmsghdr header;
@@ -96,7 +96,7 @@ read_replies(int fd, const struct ip_address *address, struct interface *found)
 
 	while ((left = recv(fd, buffer, sizeof(buffer), 0)) > 0)
 		for (at = buffer; NLMSG_OK(at, left);
-		    at = NLMSG_NEXT(at, left)) {
+		     at = NLMSG_NEXT(at, left)) {
 			/*
 			 * The payload of both message types starts with 0 or a
 			 * negative errno.
@@ -120,7 +120,8 @@ ask_kernel(const struct address_request *request,
 
 	if (fd < 0)
 		return errno;
-	error = send(fd, request, request->header.nlmsg_len, 0) < 0 ? errno :
+	error = send(fd, request, request->header.nlmsg_len, 0) < 0 ?
+	    errno :
 	    read_replies(fd, address, found);
 	close(fd);
 	return error;
@@ -136,8 +137,10 @@ interface_find(const struct ip_address *address, struct interface *found,
 	memset(found, 0, sizeof(*found));
 	begin_request(&request, RTM_GETADDR, NLM_F_DUMP, address, 0);
 	error = ask_kernel(&request, address, found);
-	return error == 0 ? 0 : fail(errmsg, "could not list the addresses of "
-	    "this host: %s", strerror(error));
+	return error == 0 ?
+	    0 :
+	    fail(errmsg, "could not list the addresses of this host: %s",
+		strerror(error));
 }
 
 /*
@@ -153,8 +156,9 @@ interface_add(const struct ip_address *address, unsigned index,
 {
 	/* Rounded up, because the address must outlast PostgreSQL. */
 	int64_t seconds = (lifetime_ms + 999) / 1000;
-	struct ifa_cacheinfo times = { .ifa_valid =
-	    seconds < LIFETIME_MAX_S ? (uint32_t)seconds : LIFETIME_MAX_S };
+	struct ifa_cacheinfo times = { .ifa_valid = seconds < LIFETIME_MAX_S ?
+		    (uint32_t)seconds :
+		    LIFETIME_MAX_S };
 	const uint32_t flags = IFA_F_NODAD | IFA_F_NOPREFIXROUTE;
 	struct address_request request;
 	int error;
@@ -165,8 +169,9 @@ interface_add(const struct ip_address *address, unsigned index,
 	if (address->family == AF_INET6)
 		add_attribute(&request, IFA_FLAGS, &flags, sizeof(flags));
 	error = ask_kernel(&request, address, NULL);
-	return error == 0 ? 0 : fail(errmsg, "could not add the address %s: %s",
-	    address->text, strerror(error));
+	return error == 0 ? 0 :
+			    fail(errmsg, "could not add the address %s: %s",
+				address->text, strerror(error));
 }
 
 int
@@ -177,6 +182,8 @@ interface_remove(const struct ip_address *address, unsigned index, char *errmsg)
 
 	begin_request(&request, RTM_DELADDR, NLM_F_ACK, address, index);
 	error = ask_kernel(&request, address, NULL);
-	return error == 0 || error == EADDRNOTAVAIL ? 0 : fail(errmsg, "could "
-	    "not remove the address %s: %s", address->text, strerror(error));
+	return error == 0 || error == EADDRNOTAVAIL ?
+	    0 :
+	    fail(errmsg, "could not remove the address %s: %s", address->text,
+		strerror(error));
 }

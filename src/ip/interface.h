@@ -15,19 +15,19 @@
 struct interface {
 	/* interface with the narrowest subnet that contains the address */
 	unsigned index;
-	unsigned prefix;	/* prefix length of the narrowest subnet */
+	unsigned prefix; /* prefix length of the narrowest subnet */
 	/* interface on which failover-ip has added the address */
 	unsigned held_on;
 	/* the host has the address, but not from failover-ip */
 	bool foreign;
 };
 
-int	interface_find(const struct ip_address *address,
-	    struct interface *found, char *errmsg);
+int interface_find(const struct ip_address *address, struct interface *found,
+    char *errmsg);
 /* Adds or renews the address; the kernel removes it after lifetime_ms. */
-int	interface_add(const struct ip_address *address, unsigned index,
-	    int64_t lifetime_ms, char *errmsg);
-int	interface_remove(const struct ip_address *address, unsigned index,
-	    char *errmsg);
+int interface_add(const struct ip_address *address, unsigned index,
+    int64_t lifetime_ms, char *errmsg);
+int interface_remove(const struct ip_address *address, unsigned index,
+    char *errmsg);
 
 #endif

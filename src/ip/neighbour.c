@@ -22,8 +22,8 @@
 #include "lib/clock.h"
 #include "lib/fail.h"
 
-#define QUESTIONS	3
-#define QUESTION_MS	100
+#define QUESTIONS   3
+#define QUESTION_MS 100
 
 /*
  * An IPv6 neighbour advertisement.  A solicitation has the same layout, but is
@@ -46,7 +46,7 @@ make_arp(struct ether_arp *arp, const struct ip_address *address,
     const void *mac, bool announce)
 {
 	arp->ea_hdr = (struct arphdr){ htons(ARPHRD_ETHER), htons(ETH_P_IP),
-	    ETH_ALEN, 4, htons(ARPOP_REQUEST) };
+		ETH_ALEN, 4, htons(ARPOP_REQUEST) };
 	memcpy(arp->arp_sha, mac, ETH_ALEN);
 	memcpy(arp->arp_tpa, address->bytes, 4);
 	if (announce)
@@ -78,7 +78,7 @@ make_discovery(struct discovery *packet, const struct ip_address *address,
 	static const uint8_t all_nodes[16] = { 0xff, 2, [15] = 1 };
 	static const uint8_t solicited[16] = { 0xff, 2, [11] = 1, 0xff };
 	size_t size = announce ? sizeof(*packet) :
-	    offsetof(struct discovery, option);
+				 offsetof(struct discovery, option);
 
 	packet->ip.ip6_vfc = 6 << 4;
 	packet->ip.ip6_plen = htons((uint16_t)(size - sizeof(packet->ip)));
@@ -90,8 +90,8 @@ make_discovery(struct discovery *packet, const struct ip_address *address,
 		memcpy(&packet->ip.ip6_src, address->bytes, 16);
 		packet->message.nd_na_type = ND_NEIGHBOR_ADVERT;
 		packet->message.nd_na_flags_reserved = ND_NA_FLAG_OVERRIDE;
-		packet->option =
-		    (struct nd_opt_hdr){ ND_OPT_TARGET_LINKADDR, 1 };
+		packet->option = (struct nd_opt_hdr){ ND_OPT_TARGET_LINKADDR,
+			1 };
 		memcpy(packet->mac, mac, ETH_ALEN);
 	} else {
 		memcpy(packet->ip.ip6_dst.s6_addr + 13, address->bytes + 13, 3);
@@ -105,8 +105,11 @@ static struct sockaddr_ll
 link_address(const struct ip_address *address, unsigned index)
 {
 	return (struct sockaddr_ll){ .sll_family = AF_PACKET,
-	    .sll_ifindex = (int)index, .sll_halen = ETH_ALEN, .sll_protocol =
-	    htons(address->family == AF_INET ? ETH_P_ARP : ETH_P_IPV6) };
+		.sll_ifindex = (int)index,
+		.sll_halen = ETH_ALEN,
+		.sll_protocol = htons(address->family == AF_INET ?
+			ETH_P_ARP :
+			ETH_P_IPV6) };
 }
 
 static int
@@ -124,8 +127,10 @@ send_packet(int fd, const struct ip_address *address, unsigned index,
 		return fail(errmsg, "could not find the interface for %s: %s",
 		    address->text, strerror(errno));
 	if (device.ifr_hwaddr.sa_family != ARPHRD_ETHER)
-		return fail(errmsg, "%s cannot be announced, because %s is not "
-		    "an Ethernet interface", address->text, device.ifr_name);
+		return fail(errmsg,
+		    "%s cannot be announced, because %s is not an Ethernet "
+		    "interface",
+		    address->text, device.ifr_name);
 	memset(&packet, 0, sizeof(packet));
 	if (address->family == AF_INET) {
 		size = make_arp(&packet.arp, address, mac, announce);
@@ -138,8 +143,8 @@ send_packet(int fd, const struct ip_address *address, unsigned index,
 		memcpy(to.sll_addr + 2,
 		    packet.discovery.ip.ip6_dst.s6_addr + 12, 4);
 	}
-	if (sendto(fd, &packet, size, 0, (struct sockaddr *)&to,
-	    sizeof(to)) < 0)
+	if (sendto(fd, &packet, size, 0, (struct sockaddr *)&to, sizeof(to)) <
+	    0)
 		return fail(errmsg, "could not send on %s: %s", device.ifr_name,
 		    strerror(errno));
 	return 0;
@@ -152,8 +157,9 @@ open_packet_socket(char *errmsg)
 	int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
 	    0);
 
-	return fd >= 0 ? fd : fail(errmsg, "could not open a packet socket: %s",
-	    strerror(errno));
+	return fd >= 0 ?
+	    fd :
+	    fail(errmsg, "could not open a packet socket: %s", strerror(errno));
 }
 
 int
@@ -187,7 +193,7 @@ receive_claim(int fd, const struct ip_address *address,
 
 	memset(&packet, 0, sizeof(packet));
 	if (recvfrom(fd, &packet, sizeof(packet), 0, (struct sockaddr *)&from,
-	    &len) < 0)
+		&len) < 0)
 		return false;
 	(void)snprintf(owner, MAC_TEXT_SIZE, "%02x:%02x:%02x:%02x:%02x:%02x",
 	    mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
@@ -227,7 +233,8 @@ neighbour_find(const struct ip_address *address, unsigned index,
 		    strerror(errno));
 	for (i = 0; i < QUESTIONS && found == 0; i++)
 		found = send_packet(fd, address, index, false, errmsg) != 0 ?
-		    -1 : await_claim(fd, address, owner);
+		    -1 :
+		    await_claim(fd, address, owner);
 	close(fd);
 	return found;
 }

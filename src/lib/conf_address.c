@@ -46,8 +46,8 @@ is_port(const char *port)
 }
 
 int
-conf_split_address(const char *address, const char *default_port,
-    char *host, size_t host_size, char *port, size_t port_size, char *errmsg)
+conf_split_address(const char *address, const char *default_port, char *host,
+    size_t host_size, char *port, size_t port_size, char *errmsg)
 {
 	const char *start = address, *end, *rest;
 	bool bracketed = address[0] == '[';
@@ -58,17 +58,18 @@ conf_split_address(const char *address, const char *default_port,
 		start = address + 1;
 		end = strchr(start, ']');
 		if (end == NULL)
-			return fail(errmsg, "address \"%s\" is missing the "
-			    "closing \"]\"",
+			return fail(errmsg,
+			    "address \"%s\" is missing the closing \"]\"",
 			    address);
 		rest = end + 1;
 	} else {
 		end = strchr(start, ':');
 		if (end != NULL && strchr(end + 1, ':') != NULL)
-			return fail(errmsg, "address \"%s\" has more than one "
-			    "colon; write an IPv6 address as \"[::1]:%s\", and "
-			    "separate addresses with \",\"", address,
-			    default_port);
+			return fail(errmsg,
+			    "address \"%s\" has more than one colon; write an "
+			    "IPv6 address as \"[::1]:%s\", and separate "
+			    "addresses with \",\"",
+			    address, default_port);
 		if (end == NULL)
 			end = start + strlen(start);
 		rest = end;
@@ -80,8 +81,10 @@ conf_split_address(const char *address, const char *default_port,
 	host[len] = '\0';
 	if (!is_host(host, bracketed)) {
 		host[0] = '\0';
-		return fail(errmsg, "address \"%s\" has no valid host; it must "
-		    "be \"HOST:PORT\" or \"[IPV6]:PORT\"", address);
+		return fail(errmsg,
+		    "address \"%s\" has no valid host; it must be "
+		    "\"HOST:PORT\" or \"[IPV6]:PORT\"",
+		    address);
 	}
 	if (rest[0] == '\0')
 		rest = default_port;
@@ -91,8 +94,10 @@ conf_split_address(const char *address, const char *default_port,
 		rest = "";
 	if (!is_port(rest) || strlen(rest) >= port_size) {
 		host[0] = '\0';
-		return fail(errmsg, "address \"%s\" has no valid port; it must "
-		    "be a number from 1 to 65535", address);
+		return fail(errmsg,
+		    "address \"%s\" has no valid port; it must be a number "
+		    "from 1 to 65535",
+		    address);
 	}
 	memcpy(port, rest, strlen(rest) + 1);
 	return 0;
@@ -152,8 +157,7 @@ strip(const char *text, char *out)
  * "2001:db8::1:7432".
  */
 static void
-add_brackets(const char *text, const char *default_port, char *out,
-    size_t size)
+add_brackets(const char *text, const char *default_port, char *out, size_t size)
 {
 	const char *colon = strrchr(text, ':');
 	char host[INET6_ADDRSTRLEN + 1] = "";
@@ -162,10 +166,9 @@ add_brackets(const char *text, const char *default_port, char *out,
 	if (text[0] == '[' || colon == NULL || strchr(text, ':') == colon)
 		return;
 	if ((size_t)(colon - text) < sizeof(host))
-		snprintf(host, sizeof(host), "%.*s", (int)(colon - text),
-		    text);
-	if (is_ipv6(host) && (strcmp(colon + 1, default_port) == 0 ||
-	    !is_ipv6(text)))
+		snprintf(host, sizeof(host), "%.*s", (int)(colon - text), text);
+	if (is_ipv6(host) &&
+	    (strcmp(colon + 1, default_port) == 0 || !is_ipv6(text)))
 		snprintf(out, size, "[%s]%s", host, colon);
 	else if (is_ipv6(text))
 		snprintf(out, size, "[%s]:%s", text, default_port);
@@ -210,35 +213,40 @@ conf_read_address(const char *text, const char *default_port, bool listens,
 	typed_bare(typed);
 	if (is_port_alone(typed, default_port, form, sizeof(form))) {
 		if (!listens)
-			return fail(errmsg, "address \"%s\" has no host; write "
-			    "\"HOST:%s\", with the name or address at which "
-			    "other hosts reach this one", typed,
-			    strrchr(form, ':') + 1);
+			return fail(errmsg,
+			    "address \"%s\" has no host; write \"HOST:%s\", "
+			    "with the name or address at which other hosts "
+			    "reach this one",
+			    typed, strrchr(form, ':') + 1);
 		snprintf(out, ADDRESS_MAX_LEN + 1, "%.*s", ADDRESS_MAX_LEN,
 		    form);
 		return 0;
 	}
 	if (conf_split_address(typed, default_port, host, sizeof(host), port,
-	    sizeof(port), why) == 0 && !is_broken_ipv4(host) &&
-	    (strchr(host, ':') == NULL || is_ipv6(host)) &&
-	    host[0] != '.' && strstr(host, "..") == NULL) {
+		sizeof(port), why) == 0 &&
+	    !is_broken_ipv4(host) &&
+	    (strchr(host, ':') == NULL || is_ipv6(host)) && host[0] != '.' &&
+	    strstr(host, "..") == NULL) {
 		memcpy(out, typed, strlen(typed) + 1);
 		return 0;
 	}
 	if (host[0] != '\0' && is_broken_ipv4(host))
-		snprintf(why, sizeof(why), "address \"%s\" is invalid: an IPv4 "
-		    "address has four numbers from 0 to 255", typed);
+		snprintf(why, sizeof(why),
+		    "address \"%s\" is invalid: an IPv4 address has four "
+		    "numbers from 0 to 255",
+		    typed);
 	else if (host[0] != '\0')
-		snprintf(why, sizeof(why), "address \"%s\" has no valid "
-		    "host", typed);
+		snprintf(why, sizeof(why), "address \"%s\" has no valid host",
+		    typed);
 	/* If the address is valid after cleaning it up, suggest that form. */
 	strip(typed, bare);
 	add_brackets(bare, default_port, form, sizeof(form));
 	if (strcmp(form, typed) != 0 && strlen(form) <= ADDRESS_MAX_LEN &&
 	    conf_split_address(form, default_port, host, sizeof(host), port,
-	    sizeof(port), errmsg) == 0 && (form[0] == '[' ?
-	    is_ipv6(host) : !is_broken_ipv4(host)))
-		return fail(errmsg, "address \"%s\" is not \"HOST:PORT\"; "
-		    "write \"%s\"", typed, form);
+		sizeof(port), errmsg) == 0 &&
+	    (form[0] == '[' ? is_ipv6(host) : !is_broken_ipv4(host)))
+		return fail(errmsg,
+		    "address \"%s\" is not \"HOST:PORT\"; write \"%s\"", typed,
+		    form);
 	return fail(errmsg, "%s", why);
 }

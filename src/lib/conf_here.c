@@ -28,13 +28,14 @@ check_local(const char *key, const char *address, const char *default_port,
 	struct addrinfo *found;
 	int fd, rc, error = 0;
 
-	if (conf_split_address(address, default_port, host, sizeof(host),
-	    port, sizeof(port), errmsg) != 0)
+	if (conf_split_address(address, default_port, host, sizeof(host), port,
+		sizeof(port), errmsg) != 0)
 		return -1;
 	rc = getaddrinfo(host, NULL, &hints, &found);
 	if (rc != 0)
-		return fail(errmsg, "key \"%s\": could not resolve host name "
-		    "\"%s\": %s; use \"0.0.0.0:%s\" to listen on all addresses",
+		return fail(errmsg,
+		    "key \"%s\": could not resolve host name \"%s\": %s; use "
+		    "\"0.0.0.0:%s\" to listen on all addresses",
 		    key, host, gai_strerror(rc), port);
 	fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd >= 0 && bind(fd, found->ai_addr, found->ai_addrlen) != 0)
@@ -44,8 +45,9 @@ check_local(const char *key, const char *address, const char *default_port,
 	freeaddrinfo(found);
 	if (error != EADDRNOTAVAIL)
 		return 0;
-	return fail(errmsg, "key \"%s\": \"%s\" is not an address of this "
-	    "host; use \"0.0.0.0:%s\" to listen on all addresses",
+	return fail(errmsg,
+	    "key \"%s\": \"%s\" is not an address of this host; use "
+	    "\"0.0.0.0:%s\" to listen on all addresses",
 	    key, address, port);
 }
 
@@ -60,10 +62,10 @@ collide(const char *a, const char *default_a, const char *b,
 	char host[2][ADDRESS_MAX_LEN + 1], port[2][8], errmsg[ERRMSG_MAX];
 	int i;
 
-	if (conf_split_address(a, default_a, host[0], sizeof(host[0]),
-	    port[0], sizeof(port[0]), errmsg) != 0 ||
-	    conf_split_address(b, default_b, host[1], sizeof(host[1]),
-	    port[1], sizeof(port[1]), errmsg) != 0 ||
+	if (conf_split_address(a, default_a, host[0], sizeof(host[0]), port[0],
+		sizeof(port[0]), errmsg) != 0 ||
+	    conf_split_address(b, default_b, host[1], sizeof(host[1]), port[1],
+		sizeof(port[1]), errmsg) != 0 ||
 	    strcmp(port[0], port[1]) != 0)
 		return false;
 	for (i = 0; i < 2; i++)
@@ -82,7 +84,9 @@ conf_check_here(const struct conf *conf, char *errmsg)
 		return 0;
 	if (!collide(conf->listen, "7432", conf->http, "8008"))
 		return check_local("http", conf->http, "8008", errmsg) != 0;
-	fail(errmsg, "key \"http\": \"%s\" conflicts with the key \"listen\"; "
-	    "choose another port", conf->http);
+	fail(errmsg,
+	    "key \"http\": \"%s\" conflicts with the key \"listen\"; choose "
+	    "another port",
+	    conf->http);
 	return 1;
 }

@@ -12,7 +12,8 @@
 #include "core/typed.h"
 #include "lib/fail.h"
 
-#define NAME_CHARACTERS	"abcdefghijklmnopqrstuvwxyz" \
+#define NAME_CHARACTERS                                                        \
+	"abcdefghijklmnopqrstuvwxyz"                                           \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
 typedef int word_fn(char *word, char kept[ADDRESS_MAX_LEN + 1], char *errmsg);
@@ -23,8 +24,8 @@ append(char text[CONF_LIST_MAX], const char *between, const char *word,
 {
 	size_t len = strlen(text);
 
-	if ((size_t)snprintf(text + len, CONF_LIST_MAX - len, "%s%s", len > 0 ?
-	    between : "", word) >= CONF_LIST_MAX - len)
+	if ((size_t)snprintf(text + len, CONF_LIST_MAX - len, "%s%s",
+		len > 0 ? between : "", word) >= CONF_LIST_MAX - len)
 		return fail(errmsg, "must not be longer than %d bytes",
 		    CONF_LIST_MAX - 1);
 	return 0;
@@ -43,14 +44,15 @@ conf_list_join(const config_setting_t *list, char text[CONF_LIST_MAX],
 	for (i = 0; i < config_setting_length(list); i++) {
 		entry = config_setting_get_string_elem(list, i);
 		if (entry == NULL)
-			return fail(errmsg, "must contain quoted strings, like "
-			    "[ \"a.example.org b.example.org\", "
+			return fail(errmsg,
+			    "must contain quoted strings, like [ "
+			    "\"a.example.org b.example.org\", "
 			    "\"c.example.org\" ]");
 		len = strlen(text);
 		if (append(text, ",", entry, errmsg) != 0)
 			return -1;
-		for (comma = text + len + (len > 0); (comma = strchr(comma, ',')) !=
-		    NULL;)
+		for (comma = text + len + (len > 0);
+		     (comma = strchr(comma, ',')) != NULL;)
 			*comma = ' ';
 	}
 	return 0;
@@ -72,9 +74,11 @@ static int
 read_agent(char *word, char kept[ADDRESS_MAX_LEN + 1], char *errmsg)
 {
 	if (strstr(word, "://") != NULL && strncasecmp(word, "http://", 7) != 0)
-		return fail(errmsg, "\"%.200s\" is not supported: agents serve "
-		    "only plain HTTP", word);
-	return conf_read_address(without_url(word), "8008", false, kept, errmsg);
+		return fail(errmsg,
+		    "\"%.200s\" is not supported: agents serve only plain HTTP",
+		    word);
+	return conf_read_address(without_url(word), "8008", false, kept,
+	    errmsg);
 }
 
 static int
@@ -92,9 +96,11 @@ read_name(char *word, char kept[ADDRESS_MAX_LEN + 1], char *errmsg)
 	if (labels[0] == '\0' || labels[0] == '.' || len > ADDRESS_MAX_LEN ||
 	    labels[strspn(labels, NAME_CHARACTERS)] != '\0' ||
 	    name[len - 1] == '.')
-		return fail(errmsg, "\"%.200s\" is not a valid host name; "
-		    "write \"db.example.org\", or \"*.example.org\" for all "
-		    "subdomains", name);
+		return fail(errmsg,
+		    "\"%.200s\" is not a valid host name; write "
+		    "\"db.example.org\", or \"*.example.org\" for all "
+		    "subdomains",
+		    name);
 	memcpy(kept, name, len + 1);
 	return 0;
 }
@@ -116,11 +122,11 @@ read_list(const char *text, word_fn *read_word, const char *within,
 	snprintf(copy, sizeof(copy), "%s", text);
 	typed_bare(copy);
 	for (entry = strtok_r(copy, ",", &entries); entry != NULL;
-	    entry = strtok_r(NULL, ",", &entries)) {
+	     entry = strtok_r(NULL, ",", &entries)) {
 		between = ", ";
 		count += entry[strspn(entry, " ")] != '\0';
 		for (word = strtok_r(entry, " ", &words); word != NULL;
-		    word = strtok_r(NULL, " ", &words)) {
+		     word = strtok_r(NULL, " ", &words)) {
 			if (read_word(word, value, errmsg) != 0 ||
 			    append(kept, between, value, errmsg) != 0)
 				return -1;
@@ -131,7 +137,8 @@ read_list(const char *text, word_fn *read_word, const char *within,
 }
 
 int
-conf_list_read_clusters(const char *text, char kept[CONF_LIST_MAX], char *errmsg)
+conf_list_read_clusters(const char *text, char kept[CONF_LIST_MAX],
+    char *errmsg)
 {
 	int count = read_list(text, read_agent, " ", kept, errmsg);
 

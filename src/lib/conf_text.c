@@ -19,9 +19,9 @@
 
 #include "lib/fail.h"
 
-#define KEY_CHARACTERS							\
+#define KEY_CHARACTERS                                                         \
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-*"
-#define BLANKS	" \t\r\f\v"
+#define BLANKS " \t\r\f\v"
 
 static const struct {
 	const char *bytes, *name;
@@ -30,17 +30,18 @@ static const struct {
 	{ "\xe2\x80\xaf", "a no-break space" },
 	{ "\xe2\x80\x8b", "an invisible space" },
 	{ "\xef\xbb\xbf", "a byte order mark" },
-	{ "\xe2\x80\x98", "a typographic quote" },	/* single */
+	{ "\xe2\x80\x98", "a typographic quote" }, /* single */
 	{ "\xe2\x80\x99", "a typographic quote" },
 	{ "\xe2\x80\x9a", "a typographic quote" },
-	{ "\xe2\x80\x9c", "a typographic quote" },	/* double */
+	{ "\xe2\x80\x9c", "a typographic quote" }, /* double */
 	{ "\xe2\x80\x9d", "a typographic quote" },
 	{ "\xe2\x80\x9e", "a typographic quote" },
-	{ "\xc2\xab", "a typographic quote" },		/* French */
+	{ "\xc2\xab", "a typographic quote" }, /* French */
 	{ "\xc2\xbb", "a typographic quote" },
 	{ "\xe2\x80\x93", "a typographic dash instead of \"-\"" },
 	{ "\xe2\x80\x94", "a typographic dash instead of \"-\"" },
-	{ "'", "a single quote" }, { "`", "a backquote" },
+	{ "'", "a single quote" },
+	{ "`", "a backquote" },
 };
 #define CHARACTER_COUNT (sizeof(characters) / sizeof(characters[0]))
 
@@ -51,8 +52,7 @@ static const struct {
  * given a directory and would follow @include directives.
  */
 static int
-read_file(const char *path, char *text, size_t size, size_t *len,
-    char *errmsg)
+read_file(const char *path, char *text, size_t size, size_t *len, char *errmsg)
 {
 	struct stat st;
 	ssize_t n = -1;
@@ -60,10 +60,11 @@ read_file(const char *path, char *text, size_t size, size_t *len,
 
 	*len = 0;
 	if (fd < 0 && errno == ENOENT)
-		return fail(errmsg, "could not open file \"%s\": %s; create it "
-		    "with \"failoverctl init\" on the first node, or with "
-		    "\"failoverctl clone-standby\" for other nodes", path,
-		    strerror(errno));
+		return fail(errmsg,
+		    "could not open file \"%s\": %s; create it with "
+		    "\"failoverctl init\" on the first node, or with "
+		    "\"failoverctl clone-standby\" for other nodes",
+		    path, strerror(errno));
 	if (fd < 0)
 		return fail(errmsg, "could not open file \"%s\": %s", path,
 		    strerror(errno));
@@ -71,8 +72,9 @@ read_file(const char *path, char *text, size_t size, size_t *len,
 		close(fd);
 		return fail(errmsg, "\"%s\" is not a regular file", path);
 	}
-	while (*len < size && ((n = read(fd, text + *len, size - *len)) > 0 ||
-	    (n < 0 && errno == EINTR)))
+	while (*len < size &&
+	    ((n = read(fd, text + *len, size - *len)) > 0 ||
+		(n < 0 && errno == EINTR)))
 		if (n > 0)
 			*len += (size_t)n;
 	if (n < 0)
@@ -115,11 +117,12 @@ int
 conf_text_normalize(const char *path, char *text, size_t len, char *errmsg)
 {
 	text[len] = '\0';
-	if (len >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 ||
-	    memcmp(text, "\xfe\xff", 2) == 0 || text[0] == '\0' ||
-	    text[1] == '\0'))
-		return fail(errmsg, "file \"%s\" is in UTF-16; save it as "
-		    "UTF-8", path);
+	if (len >= 2 &&
+	    (memcmp(text, "\xff\xfe", 2) == 0 ||
+		memcmp(text, "\xfe\xff", 2) == 0 || text[0] == '\0' ||
+		text[1] == '\0'))
+		return fail(errmsg,
+		    "file \"%s\" is in UTF-16; save it as UTF-8", path);
 	if (strlen(text) != len)
 		return fail(errmsg, "file \"%s\" contains a zero byte", path);
 	if (strncmp(text, "\xef\xbb\xbf", 3) == 0)
@@ -137,7 +140,7 @@ character_at(const char *text)
 
 	for (i = 0; i < CHARACTER_COUNT; i++)
 		if (strncmp(text, characters[i].bytes,
-		    strlen(characters[i].bytes)) == 0)
+			strlen(characters[i].bytes)) == 0)
 			break;
 	return i;
 }
@@ -153,8 +156,8 @@ conf_text_character(const char *text, char out[CHARACTER_TEXT_MAX])
 		snprintf(out, CHARACTER_TEXT_MAX, "the character \"%.*s\"",
 		    (int)len, text);
 	else if (strstr(characters[i].name, "quote") != NULL)
-		snprintf(out, CHARACTER_TEXT_MAX, "%s (%s)",
-		    characters[i].name, characters[i].bytes);
+		snprintf(out, CHARACTER_TEXT_MAX, "%s (%s)", characters[i].name,
+		    characters[i].bytes);
 	else
 		snprintf(out, CHARACTER_TEXT_MAX, "%s", characters[i].name);
 	return out;
@@ -171,8 +174,7 @@ wrapping(const char *text)
 
 	if (i < CHARACTER_COUNT && strstr(characters[i].name, "dash") == NULL)
 		return strlen(characters[i].bytes);
-	return text[0] != '\0' && strchr(BLANKS "\"=:[]();,", text[0]) !=
-	    NULL;
+	return text[0] != '\0' && strchr(BLANKS "\"=:[]();,", text[0]) != NULL;
 }
 
 /*
@@ -187,7 +189,7 @@ unwrap(const char **text, size_t len)
 
 	while (p < end && (n = wrapping(p)) > 0)
 		p += n;
-	for (*text = last = p; p < end; )
+	for (*text = last = p; p < end;)
 		if ((n = wrapping(p)) > 0)
 			p += n;
 		else
@@ -238,10 +240,10 @@ suggest_correction(const char *line, char *out, size_t size)
 struct conf_scanner {
 	/* current position, and start of its line */
 	const char *at, *line;
-	int number;			/* line number, counted from 1 */
+	int number; /* line number, counted from 1 */
 	/* nesting depth of "{", and line number of the last "{" */
 	int depth, opened;
-	bool value;			/* a value is expected next */
+	bool value; /* a value is expected next */
 	/* the last token was a string, which another string may continue */
 	bool text;
 	/* inside a list; the last punctuation was a comma */
@@ -311,22 +313,23 @@ static void
 scan_word(struct conf_scanner *s, char *what, size_t size)
 {
 	size_t len = s->value ? strcspn(s->at, BLANKS "\"=;,#\n[](){}") :
-	    strspn(s->at, KEY_CHARACTERS);
-	const char *word = s->at, *next = word + len + strspn(word + len,
-	    BLANKS);
+				strspn(s->at, KEY_CHARACTERS);
+	const char *word = s->at,
+		   *next = word + len + strspn(word + len, BLANKS);
 
-	if (s->value && *next == '=' && strncasecmp(s->key, "postgresql",
-	    10) == 0)
-		snprintf(what, size, "the group is missing its \"{\"; the "
-		    "syntax is postgresql: { ... };");
+	if (s->value && *next == '=' &&
+	    strncasecmp(s->key, "postgresql", 10) == 0)
+		snprintf(what, size,
+		    "the group is missing its \"{\"; the syntax is postgresql: "
+		    "{ ... };");
 	else if (s->value && (*next == '=' || word[len - 1] == ':'))
 		snprintf(what, size, "\"%.*s\" has no value",
 		    (int)strspn(s->key, KEY_CHARACTERS), s->key);
 	else if (s->value && !is_literal(word, len))
 		snprintf(what, size, "the value is not quoted");
 	else if (!s->value && strchr("=:", *next) == NULL)
-		snprintf(what, size, "missing \"=\" after \"%.*s\"",
-		    (int)len, word);
+		snprintf(what, size, "missing \"=\" after \"%.*s\"", (int)len,
+		    word);
 	if (!s->value) {
 		s->key = word;
 		s->key_line = s->line;
@@ -342,8 +345,9 @@ scan_punctuation(struct conf_scanner *s, char *what, size_t size)
 	char c = *s->at++;
 
 	if (c == '[' && !s->value)
-		snprintf(what, size, "[sections] are not supported; the syntax "
-		    "for a group is postgresql: { ... };");
+		snprintf(what, size,
+		    "[sections] are not supported; the syntax for a group is "
+		    "postgresql: { ... };");
 	else if (c == ']' && s->value && s->comma)
 		snprintf(what, size, "extra \",\" before \"]\"");
 	else if (c == ',' && !s->in_list)
@@ -380,8 +384,7 @@ scan_token(struct conf_scanner *s, char *what, size_t size)
 		return;
 	}
 	s->text = false;
-	if ((unsigned char)*s->at >= 0x80 ||
-	    strchr("'`", *s->at) != NULL)
+	if ((unsigned char)*s->at >= 0x80 || strchr("'`", *s->at) != NULL)
 		snprintf(what, size, "%s is not allowed here",
 		    conf_text_character(s->at, character));
 	else if (strchr("=:;,[](){}", *s->at) != NULL)
@@ -389,16 +392,19 @@ scan_token(struct conf_scanner *s, char *what, size_t size)
 	else if (s->value || strchr(KEY_CHARACTERS, *s->at) != NULL)
 		scan_word(s, what, size);
 	else
-		snprintf(what, size, "\"%c\" is not allowed here",
-		    *s->at);
+		snprintf(what, size, "\"%c\" is not allowed here", *s->at);
 }
 
 int
 conf_text_explain(const char *path, const char *text, int line,
     const char *error, char *errmsg)
 {
-	struct conf_scanner s = { .at = text, .line = text, .number = 1, .key = "",
-	    .key_line = text, .key_number = 1 };
+	struct conf_scanner s = { .at = text,
+		.line = text,
+		.number = 1,
+		.key = "",
+		.key_line = text,
+		.key_number = 1 };
 	char what[160] = "", form[ERRMSG_MAX / 2];
 
 	if (strncmp(error, "duplicate", 9) == 0) {
@@ -411,7 +417,7 @@ conf_text_explain(const char *path, const char *text, int line,
 	if (strncmp(error, "syntax", 6) != 0)
 		return fail(errmsg, "%s:%d: %s", path, line, error);
 	for (skip_whitespace(&s); *s.at != '\0' && what[0] == '\0';
-	    skip_whitespace(&s)) {
+	     skip_whitespace(&s)) {
 		const char *begun = s.line;
 		int number = s.number;
 
@@ -424,14 +430,18 @@ conf_text_explain(const char *path, const char *text, int line,
 		}
 		suggest_correction(begun, form, sizeof(form));
 		return fail(errmsg, "%s:%d: syntax error: %s%s", path, number,
-		    what, strstr(what, "write") == NULL &&
-		    strstr(what, "extra \",\"") == NULL &&
-		    strstr(what, "closes") == NULL ? form : "");
+		    what,
+		    strstr(what, "write") == NULL &&
+			    strstr(what, "extra \",\"") == NULL &&
+			    strstr(what, "closes") == NULL ?
+			form :
+			"");
 	}
 	if (s.depth > 0)
-		return fail(errmsg, "%s:%d: syntax error: the \"{\" on this "
-		    "line is not closed; write \"};\" after the last key of "
-		    "the group", path, s.opened);
+		return fail(errmsg,
+		    "%s:%d: syntax error: the \"{\" on this line is not "
+		    "closed; write \"};\" after the last key of the group",
+		    path, s.opened);
 	return fail(errmsg, "%s:%d: syntax error; expected KEY = \"VALUE\";",
 	    path, line);
 }

@@ -23,9 +23,9 @@
 #include "lib/file.h"
 
 /* The suffix is not ".tmp", because other programs save under that name. */
-#define NEW		".failoverd-new"
-#define CROSSED		".failoverd-crossed"
-#define PAUSE_MS	10u
+#define NEW	 ".failoverd-new"
+#define CROSSED	 ".failoverd-crossed"
+#define PAUSE_MS 10u
 
 static int
 being_saved(const char *path, char *errmsg)
@@ -82,8 +82,9 @@ is_being_saved(const char *path)
 	struct stat st;
 
 	if (stat(path, &st) == 0)
-		return is_within(&st.st_mtim, st.st_size == 0 ? FILE_GAP_MS :
-		    FILE_QUIET_MS) || file_has_writer(path);
+		return is_within(&st.st_mtim,
+			   st.st_size == 0 ? FILE_GAP_MS : FILE_QUIET_MS) ||
+		    file_has_writer(path);
 	file_directory_of(path, directory, sizeof(directory));
 	return stat(directory, &st) == 0 && is_within(&st.st_mtim, FILE_GAP_MS);
 }
@@ -136,7 +137,9 @@ file_check_saved(const char *path, const char *text, char *errmsg)
 	/*
 	 * A missing file has no data to lose, and will be created exclusively.
 	 */
-	return has_contents(path, text) && (text == NULL || !is_being_saved(path)) ? 0 :
+	return has_contents(path, text) &&
+		(text == NULL || !is_being_saved(path)) ?
+	    0 :
 	    being_saved(path, errmsg);
 }
 
@@ -173,13 +176,15 @@ exchange_back(const char *path, const char *new, const char *text, char *errmsg)
 	if (renameat2(AT_FDCWD, new, AT_FDCWD, path, RENAME_EXCHANGE) == 0 &&
 	    is_untouched(new, text)) {
 		(void)unlink(new);
-		return file_sync_parent(path, errmsg) != 0 ? -1 :
+		return file_sync_parent(path, errmsg) != 0 ?
+		    -1 :
 		    being_saved(path, errmsg);
 	}
 	snprintf(crossed, sizeof(crossed), "%s" CROSSED, path);
-	return fail(errmsg, "file \"%.300s\" was saved twice while it was "
-	    "being replaced; the other version is \"%.400s\"", path,
-	    rename(new, crossed) == 0 ? crossed : new);
+	return fail(errmsg,
+	    "file \"%.300s\" was saved twice while it was being replaced; the "
+	    "other version is \"%.400s\"",
+	    path, rename(new, crossed) == 0 ? crossed : new);
 }
 
 /*
@@ -199,7 +204,8 @@ exchange(const char *path, const char *new, const char *was, const char *text,
 			return being_saved(path, errmsg);
 		}
 		/* Not every file system supports RENAME_EXCHANGE. */
-		return rename(new, path) == 0 ? file_sync_parent(path, errmsg) :
+		return rename(new, path) == 0 ?
+		    file_sync_parent(path, errmsg) :
 		    rename_failed(new, path, errmsg);
 	}
 	/*
@@ -218,14 +224,17 @@ file_replace_saved(const char *path, const char *was, const char *text,
     mode_t mode, char *errmsg)
 {
 	char new[PATH_MAX + sizeof(NEW)];
-	struct file_writing how = { .bytes = text, .len = strlen(text),
-	    .mode = mode, .inherit = true, .temporary = new,
-	    .prepare = was != NULL };
+	struct file_writing how = { .bytes = text,
+		.len = strlen(text),
+		.mode = mode,
+		.inherit = true,
+		.temporary = new,
+		.prepare = was != NULL };
 	struct stat st;
 
 	/* A dangling symbolic link is replaced. */
-	how.exclusive = was == NULL && (lstat(path, &st) != 0 ||
-	    !S_ISLNK(st.st_mode));
+	how.exclusive = was == NULL &&
+	    (lstat(path, &st) != 0 || !S_ISLNK(st.st_mode));
 	snprintf(new, sizeof(new), "%s" NEW, path);
 	if (file_check_saved(path, was, errmsg) != 0)
 		return FILE_BEING_SAVED;

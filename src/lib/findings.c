@@ -9,11 +9,11 @@
 
 #include "core/shorten.h"
 
-#define OVERFLOW_LINE	"warn: further findings are omitted because the " \
-	    "output is too long\n"
+#define OVERFLOW_LINE                                                          \
+	"warn: further findings are omitted because the "                      \
+	"output is too long\n"
 
-__attribute__((format(printf, 4, 0)))
-static void
+__attribute__((format(printf, 4, 0))) static void
 add(struct findings *findings, const char *level, const char *hint,
     const char *format, va_list ap)
 {
@@ -37,7 +37,7 @@ add(struct findings *findings, const char *level, const char *hint,
 		memcpy(findings->text + findings->len, line, len + 1);
 		findings->len += len;
 	} else if (findings->len + sizeof(OVERFLOW_LINE) <=
-	    sizeof(findings->text) &&
+		sizeof(findings->text) &&
 	    strstr(findings->text, OVERFLOW_LINE) == NULL) {
 		memcpy(findings->text + findings->len, OVERFLOW_LINE,
 		    sizeof(OVERFLOW_LINE));

@@ -20,10 +20,10 @@
 #include "lib/conf.h"
 #include "lib/workers.h"
 
-#define DEFAULT_PORT	"8008"		/* of both the agent and Patroni */
+#define DEFAULT_PORT "8008" /* of both the agent and Patroni */
 /* ten times the size of the status of 64 members */
-#define ANSWER_MAX	1048576
-#define ANSWER_STEP	16384
+#define ANSWER_MAX  1048576
+#define ANSWER_STEP 16384
 
 struct get_request {
 	char host[ADDRESS_MAX_LEN + 1], port[8];
@@ -56,20 +56,25 @@ make_request(struct get_request *request, const char *address, const char *path)
 {
 	char errmsg[ERRMSG_MAX];
 
-	snprintf(request->text, sizeof(request->text), "GET %.100s HTTP/1.0\r\n"
-	    "Host: %s\r\n\r\n", path, address);
+	snprintf(request->text, sizeof(request->text),
+	    "GET %.100s HTTP/1.0\r\n"
+	    "Host: %s\r\n\r\n",
+	    path, address);
 	return conf_split_address(address, DEFAULT_PORT, request->host,
-	    sizeof(request->host), request->port, sizeof(request->port), errmsg);
+	    sizeof(request->host), request->port, sizeof(request->port),
+	    errmsg);
 }
 
 /* Returns the body of a response, or NULL if the response is not HTTP. */
 static const char *
 find_body(const char *response, size_t len)
 {
-	const char *end = len < sizeof("HTTP/1.x 200") ? NULL :
+	const char *end = len < sizeof("HTTP/1.x 200") ?
+	    NULL :
 	    memmem(response, len, "\r\n\r\n", 4);
 
-	return end != NULL && strncmp(response, "HTTP/1.", 7) == 0 ? end + 4 : NULL;
+	return end != NULL && strncmp(response, "HTTP/1.", 7) == 0 ? end + 4 :
+								     NULL;
 }
 
 /* ---- requests in the event loop ---- */
@@ -99,8 +104,8 @@ finish(struct get *get, const char *error, const char *body)
 	get->done = NULL;
 	uv_close((uv_handle_t *)&get->timer, closed);
 	uv_close((uv_handle_t *)&get->tcp, closed);
-	done(get->arg, error, body, body == NULL ? 0 :
-	    get->len - (size_t)(body - get->answer));
+	done(get->arg, error, body,
+	    body == NULL ? 0 : get->len - (size_t)(body - get->answer));
 }
 
 static void
@@ -114,7 +119,8 @@ take_answer(struct get *get)
 	else if (body == NULL)
 		finish(get, "not an HTTP server", NULL);
 	else if (strncmp(get->answer + 8, " 200", 4) != 0) {
-		snprintf(error, sizeof(error), "HTTP status %.3s", get->answer + 9);
+		snprintf(error, sizeof(error), "HTTP status %.3s",
+		    get->answer + 9);
 		finish(get, error, NULL);
 	} else
 		finish(get, NULL, body);
@@ -147,8 +153,10 @@ on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buf)
 	else if (got == UV_EOF)
 		take_answer(get);
 	else
-		finish(get, got == UV_ENOBUFS ? "response is too long" :
-		    uv_strerror((int)got), NULL);
+		finish(get,
+		    got == UV_ENOBUFS ? "response is too long" :
+					uv_strerror((int)got),
+		    NULL);
 }
 
 static void
@@ -176,7 +184,8 @@ dial(struct get *get, const struct addrinfo *found)
 		chosen = chosen->ai_next;
 	if (chosen->ai_family != AF_INET)
 		chosen = found;
-	return uv_tcp_connect(&get->connect, &get->tcp, chosen->ai_addr, connected);
+	return uv_tcp_connect(&get->connect, &get->tcp, chosen->ai_addr,
+	    connected);
 }
 
 static void
@@ -184,8 +193,10 @@ on_timer(uv_timer_t *timer)
 {
 	struct get *get = timer->data;
 
-	finish(get, get->refcount > 2 ? "host name lookup timed out" :
-	    "request timed out", NULL);
+	finish(get,
+	    get->refcount > 2 ? "host name lookup timed out" :
+				"request timed out",
+	    NULL);
 }
 
 static void
@@ -194,7 +205,7 @@ on_unreachable(uv_timer_t *timer)
 	finish(timer->data, "no route to host", NULL);
 }
 
-static void	look_up_next(void);
+static void look_up_next(void);
 
 static void
 resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
@@ -239,8 +250,8 @@ begin(struct get *get)
 	struct get **at = &resolve_queue;
 	struct addrinfo *found;
 
-	if (getaddrinfo(get->request.host, get->request.port, &hints,
-	    &found) == 0) {
+	if (getaddrinfo(get->request.host, get->request.port, &hints, &found) ==
+	    0) {
 		if (dial(get, found) != 0)
 			uv_timer_start(&get->timer, on_unreachable, 0, 0);
 		freeaddrinfo(found);
@@ -284,14 +295,15 @@ connect_within(const struct addrinfo *address, int timeout_ms)
 	int error = 0;
 	socklen_t len = sizeof(error);
 
-	connected.fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC |
-	    SOCK_NONBLOCK, 0);
+	connected.fd = socket(address->ai_family,
+	    SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (connected.fd == -1)
 		return -1;
 	if (connect(connected.fd, address->ai_addr, address->ai_addrlen) == 0 ||
 	    (errno == EINPROGRESS && poll(&connected, 1, timeout_ms) == 1 &&
-	    getsockopt(connected.fd, SOL_SOCKET, SO_ERROR, &error, &len) == 0 &&
-	    error == 0))
+		getsockopt(connected.fd, SOL_SOCKET, SO_ERROR, &error, &len) ==
+		    0 &&
+		error == 0))
 		return connected.fd;
 	(void)close(connected.fd);
 	return -1;

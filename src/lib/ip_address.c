@@ -14,7 +14,7 @@ ip_address_parse(const char *text, struct ip_address *address)
 	address->size = address->family == AF_INET6 ? 16 : 4;
 	return inet_pton(address->family, text, address->bytes) == 1 &&
 	    inet_ntop(address->family, address->bytes, address->text,
-	    sizeof(address->text)) != NULL;
+		sizeof(address->text)) != NULL;
 }
 
 bool

@@ -72,8 +72,8 @@ control_lines(const char *text)
 		end = strchr(text, '\n');
 		if (end == NULL)
 			end = text + strlen(text);
-		json_array_append_new(array, json_stringn(text,
-		    (size_t)(end - text)));
+		json_array_append_new(array,
+		    json_stringn(text, (size_t)(end - text)));
 		text = *end == '\n' ? end + 1 : end;
 	}
 	return array;

@@ -14,7 +14,7 @@
 
 #include "lib/fail.h"
 
-#define BOM	"\xEF\xBB\xBF"
+#define BOM "\xEF\xBB\xBF"
 
 char *
 text_lines_trim(char *text)
@@ -73,8 +73,9 @@ append_lines(json_t *lines, const char *path, char *text, char *errmsg)
 		if (json_array_append_new(lines, json_string(line)) == 0)
 			continue;
 		if (!text_lines_is_comment(line))
-			return fail(errmsg, "line %zu of \"%s\" is not valid "
-			    "UTF-8", json_array_size(lines) + 1, path);
+			return fail(errmsg,
+			    "line %zu of \"%s\" is not valid UTF-8",
+			    json_array_size(lines) + 1, path);
 		json_array_append_new(lines, json_string(""));
 	}
 	return 0;
@@ -93,8 +94,8 @@ text_lines_split(const char *path, const char *bytes, size_t len, char *errmsg)
 	if (text == NULL)
 		result = fail(errmsg, "out of memory");
 	else if (strlen(text) != len - skip)
-		result = fail(errmsg, "\"%s\" is UTF-16 or binary; save it as "
-		    "UTF-8 text", path);
+		result = fail(errmsg,
+		    "\"%s\" is UTF-16 or binary; save it as UTF-8 text", path);
 	else
 		result = append_lines(lines, path, text, errmsg);
 	free(text);

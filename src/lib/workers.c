@@ -14,9 +14,13 @@
 
 #include "lib/clock.h"
 
-#define DRAIN_PAUSE_NS	2000000L
+#define DRAIN_PAUSE_NS 2000000L
 
-enum job_state { JOB_QUEUED, JOB_RUNNING, JOB_OVER };
+enum job_state {
+	JOB_QUEUED,
+	JOB_RUNNING,
+	JOB_OVER
+};
 
 struct worker_job {
 	struct worker_job *next;
@@ -42,13 +46,15 @@ struct worker_pool {
 	pthread_cond_t wanted;
 };
 
-#define X(kind, most, text)	[kind] = { .resource = (text),		\
-	.threads_max = (most), .wanted = PTHREAD_COND_INITIALIZER },
+#define X(kind, most, text)                                                    \
+	[kind] = { .resource = (text),                                         \
+		.threads_max = (most),                                         \
+		.wanted = PTHREAD_COND_INITIALIZER },
 static struct worker_pool pools[WORKERS_KIND_COUNT] = { WORKERS_KINDS(X) };
 #undef X
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct worker_job *jobs;		/* jobs of all kinds, oldest first */
+static struct worker_job *jobs; /* jobs of all kinds, oldest first */
 
 /* ---- in a worker thread ---- */
 
@@ -219,7 +225,8 @@ submit(uv_loop_t *loop, struct worker_job *job)
 	unsigned unfinished = 1;
 	int error;
 
-	error = job->state != JOB_OVER && !has_thread(job->kind) ? UV_EAGAIN :
+	error = job->state != JOB_OVER && !has_thread(job->kind) ?
+	    UV_EAGAIN :
 	    uv_async_init(loop, &job->over, on_over);
 	if (error != 0) {
 		uv_freeaddrinfo(job->addresses);

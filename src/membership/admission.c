@@ -40,11 +40,14 @@ member_added(void *arg, bool effect, const char *why)
 
 	(void)effect;
 	if (known == NULL)
-		end(a, state->member_count == MEMBERS_MAX ? ADMISSION_REFUSED :
-		    ADMISSION_UNKNOWN, why);
+		end(a,
+		    state->member_count == MEMBERS_MAX ? ADMISSION_REFUSED :
+							 ADMISSION_UNKNOWN,
+		    why);
 	else if (memcmp(known->key_hash, a->member.key_hash, KEY_HASH_LEN) != 0)
-		end(a, ADMISSION_REFUSED, "a member with that name already "
-		    "exists and has a different key");
+		end(a, ADMISSION_REFUSED,
+		    "a member with that name already exists and has a "
+		    "different key");
 	else
 		end(a, ADMISSION_GRANTED, a->cert);
 }
@@ -121,7 +124,9 @@ admission_ask(const struct certificate *signer, const struct job *job,
 		done(arg, ADMISSION_REFUSED, "out of memory");
 		return;
 	}
-	*a = (struct admission){ .signer = signer, .done = done, .arg = arg,
+	*a = (struct admission){ .signer = signer,
+		.done = done,
+		.arg = arg,
 		.member.has_data = !job->witness };
 	memcpy(a->member.name, job->name, sizeof(a->member.name));
 	if (take_address(request, "advertise", a->member.address, errmsg) !=

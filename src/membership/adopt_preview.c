@@ -18,8 +18,7 @@
 #include "takeover/manager_account.h"
 #include "takeover/patroni.h"
 
-__attribute__((format(printf, 2, 3)))
-static void
+__attribute__((format(printf, 2, 3))) static void
 add(json_t *list, const char *format, ...)
 {
 	char text[ERRMSG_MAX];
@@ -44,7 +43,8 @@ keep_tag(json_t *tags, json_t *words, const char *theirs, const char *ours,
 static json_t *
 find_tags(const struct postgres *pg, const json_t *description, json_t *words)
 {
-	json_t *tags = json_object(), *theirs = manager_member_tags(description), *tag;
+	json_t *tags = json_object(),
+	       *theirs = manager_member_tags(description), *tag;
 	char value[64], delay[80];
 	const char *name;
 
@@ -54,8 +54,8 @@ find_tags(const struct postgres *pg, const json_t *description, json_t *words)
 	json_decref(theirs);
 	postgres_user_value(pg, "recovery_min_apply_delay", "0", value,
 	    sizeof(value));
-	snprintf(delay, sizeof(delay), "%s%s", value, value[strspn(value,
-	    "0123456789")] == '\0' ? "ms" : "");
+	snprintf(delay, sizeof(delay), "%s%s", value,
+	    value[strspn(value, "0123456789")] == '\0' ? "ms" : "");
 	if (strtod(value, NULL) > 0 && postgres_is_standby_configured(pg) &&
 	    postgres_is_running(pg, NULL))
 		keep_tag(tags, words, "recovery_min_apply_delay", "apply_delay",
@@ -92,7 +92,8 @@ list_lost(const json_t *account)
 			if (strncmp(path, "tags.", 5) == 0)
 				add(lost, "tag %s", path + 5);
 			else if (fnmatch("postgresql.@(callbacks.*|pre_promote|"
-			    "before_stop)", path, FNM_EXTMATCH) == 0)
+					 "before_stop)",
+				     path, FNM_EXTMATCH) == 0)
 				add(lost, "callback %s (see hooks)",
 				    strrchr(path, '.') + 1);
 			else
@@ -107,15 +108,16 @@ list_lost(const json_t *account)
  * setup.  *by is set to a description of the setting that determines the level.
  */
 static enum durability
-their_durability(const struct preview *p, const json_t *dynamic, const char **by)
+their_durability(const struct preview *p, const json_t *dynamic,
+    const char **by)
 {
 	char names[64];
 
-	if (dynamic != NULL && patroni_is_true(json_object_get(dynamic,
-	    "synchronous_mode"))) {
+	if (dynamic != NULL &&
+	    patroni_is_true(json_object_get(dynamic, "synchronous_mode"))) {
 		*by = "synchronous_mode on";
 		if (!patroni_is_true(json_object_get(dynamic,
-		    "synchronous_mode_strict")))
+			"synchronous_mode_strict")))
 			return DURABILITY_PREFERRED;
 		*by = "synchronous_mode_strict on";
 		return DURABILITY_REQUIRED;
@@ -123,7 +125,8 @@ their_durability(const struct preview *p, const json_t *dynamic, const char **by
 	postgres_user_value(p->pg, "synchronous_standby_names", "", names,
 	    sizeof(names));
 	*by = names[0] != '\0' ? "synchronous_standby_names set" :
-	    dynamic != NULL ? "synchronous_mode off" : "asynchronous replication";
+	    dynamic != NULL    ? "synchronous_mode off" :
+				 "asynchronous replication";
 	if (p->manager->is.kind == MANAGER_AUTO_FAILOVER)
 		return DURABILITY_PREFERRED;
 	return names[0] != '\0' ? DURABILITY_REQUIRED : DURABILITY_ASYNC;
@@ -146,10 +149,12 @@ list_differences(const struct preview *p, const json_t *dynamic)
 	if (theirs == DURABILITY_ASYNC)
 		return list;
 	if (patroni_integer(json_object_get(dynamic, "synchronous_node_count"),
-	    &count) && count > 0 && count != p->settings->sync_standbys)
-		add(list, "synchronous_node_count %lld -> sync_standbys %lld (--set "
-		    "sync_standbys=%lld)", count,
-		    (long long)p->settings->sync_standbys, count);
+		&count) &&
+	    count > 0 && count != p->settings->sync_standbys)
+		add(list,
+		    "synchronous_node_count %lld -> sync_standbys %lld (--set "
+		    "sync_standbys=%lld)",
+		    count, (long long)p->settings->sync_standbys, count);
 	add(list, "commits do not wait for a standby until one is adopted");
 	return list;
 }
@@ -161,7 +166,8 @@ list_differences(const struct preview *p, const json_t *dynamic)
 static json_t *
 list_kept(const struct preview *p, json_t *settings)
 {
-	static const char *const names[] = { "archive_command", "restore_command" };
+	static const char *const names[] = { "archive_command",
+		"restore_command" };
 	json_t *kept = json_pack("[s,s]", "postgresql.conf", "pg_hba.conf");
 	const char *theirs = strrchr(json_text(p->description, "http"), ':');
 	const char *ours = strrchr(p->conf->http, ':');
@@ -173,11 +179,14 @@ list_kept(const struct preview *p, json_t *settings)
 		add(kept, "port %s", ours + 1);
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		postgres_user_value(p->pg, names[i], "", value, sizeof(value));
-		if (value[0] == '\0' || settings_line_named(p->settings,
-		    names[i])[0] != '\0' || p->what.standby)
+		if (value[0] == '\0' ||
+		    settings_line_named(p->settings, names[i])[0] != '\0' ||
+		    p->what.standby)
 			continue;
-		add(kept, "%s%s", names[i], strstr(value, "archive-push") != NULL ?
-		    " (but pgBackRest's archive-async is turned off)" : "");
+		add(kept, "%s%s", names[i],
+		    strstr(value, "archive-push") != NULL ?
+			" (but pgBackRest's archive-async is turned off)" :
+			"");
 		json_object_set_new(settings, names[i], control_text(value));
 	}
 	return kept;
@@ -197,14 +206,16 @@ full_preview(const struct preview *p)
 	bool measured;
 
 	look_at_adoption(p->pg, &p->what, &found);
-	if (postgres_take_over(p->pg, true, changes, sizeof(changes), errmsg) != 0)
+	if (postgres_take_over(p->pg, true, changes, sizeof(changes), errmsg) !=
+	    0)
 		finding_fail(&found, NULL, "%s", errmsg);
 	measured = found.failed == 0 && postgres_is_running(p->pg, NULL) &&
 	    adopt_measure(p->pg, &cost, errmsg) == 0;
 	whole = json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:i,s:o,s:o,s:o}",
-	    "interrupt_ms", measured ? json_integer(cost.expected_ms) : json_null(),
-	    "sessions", measured ? json_integer(cost.sessions) : json_null(),
-	    "kept", kept, "differs", list_differences(p, dynamic), "not_kept",
+	    "interrupt_ms",
+	    measured ? json_integer(cost.expected_ms) : json_null(), "sessions",
+	    measured ? json_integer(cost.sessions) : json_null(), "kept", kept,
+	    "differs", list_differences(p, dynamic), "not_kept",
 	    list_lost(account), "changes", control_text(changes), "findings",
 	    control_text(found.text), "failed", (int)found.failed, "first",
 	    control_text(found.first), "hint", control_text(found.hint),
@@ -226,9 +237,10 @@ adopt_preview(const struct preview *p, bool whole)
 	json_decref(find_tags(p->pg, p->description, words));
 	manager_how_to_stop(is, end, sizeof(end));
 	preview = json_pack("{s:s,s:o,s:b,s:b,s:o,s:o}", "manager",
-	    manager_name(is->kind), "version", control_text(json_text(p->description,
-	    "version")), "runs", is->runs, "paused", is->paused, "end",
-	    control_text(end), "tags", words);
+	    manager_name(is->kind), "version",
+	    control_text(json_text(p->description, "version")), "runs",
+	    is->runs, "paused", is->paused, "end", control_text(end), "tags",
+	    words);
 	if (whole)
 		json_object_update_new(preview, full_preview(p));
 	return preview;

@@ -24,7 +24,7 @@ struct preview {
  * Returns the tags that this node would get, as {tag: value} in the form that
  * "failoverctl set" accepts.  May block, so call it in a worker thread.
  */
-json_t	*adopt_tags(const struct postgres *pg, const json_t *description);
+json_t *adopt_tags(const struct postgres *pg, const json_t *description);
 
 /*
  * Returns a preview of the adoption with the members "manager", "version",
@@ -38,6 +38,6 @@ json_t	*adopt_tags(const struct postgres *pg, const json_t *description);
  * The only side effects are two checkpoints.  May block, so call it in a worker
  * thread.
  */
-json_t	*adopt_preview(const struct preview *preview, bool whole);
+json_t *adopt_preview(const struct preview *preview, bool whole);
 
 #endif

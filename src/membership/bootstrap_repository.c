@@ -28,8 +28,8 @@
 /*
  * The name starts with a dot so that bootstrap_forget() does not remove the file.
  */
-#define RECORD		".restoring"
-#define STOP_MS		3600000
+#define RECORD	".restoring"
+#define STOP_MS 3600000
 
 /* ---- running failover-backup ---- */
 
@@ -81,8 +81,9 @@ run(const struct found_source *source, enum backup_verb verb, bool dry_run,
 	line = json_line(backup_request_json(&request));
 	fail(errmsg, "out of memory");
 	if (line != NULL && output.answer != NULL)
-		(void)child_run_lines(source->argv, (const char *const *)environ,
-		    line, on_line, &output, errmsg);
+		(void)child_run_lines(source->argv,
+		    (const char *const *)environ, line, on_line, &output,
+		    errmsg);
 	if (output.answer != NULL && fclose(output.answer) == 0)
 		result = json_loads(text, 0, NULL);
 	free(line);
@@ -103,7 +104,8 @@ has_file(const char *dir, const char *name)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
-	return postgres_path(path, dir, name, errmsg) == 0 && access(path, F_OK) == 0;
+	return postgres_path(path, dir, name, errmsg) == 0 &&
+	    access(path, F_OK) == 0;
 }
 
 static json_t *
@@ -111,7 +113,8 @@ read_record(const struct postgres *pg)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
-	return postgres_path(path, pg->state_dir, RECORD, errmsg) != 0 ? NULL :
+	return postgres_path(path, pg->state_dir, RECORD, errmsg) != 0 ?
+	    NULL :
 	    json_load_file(path, 0, NULL);
 }
 
@@ -119,11 +122,13 @@ static int
 write_record(const struct postgres *pg, json_t *plan, json_t *result,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX], *text = json_line(json_pack("{s:o,s:O,s:O*}",
-	    "data_dir", control_text(pg->data_dir), "plan", plan, "result", result));
+	char path[CONF_PATH_MAX],
+	    *text = json_line(json_pack("{s:o,s:O,s:O*}", "data_dir",
+		control_text(pg->data_dir), "plan", plan, "result", result));
 	int status = fail(errmsg, "out of memory");
 
-	if (text != NULL && postgres_path(path, pg->state_dir, RECORD, errmsg) == 0)
+	if (text != NULL &&
+	    postgres_path(path, pg->state_dir, RECORD, errmsg) == 0)
 		status = file_write_text(path, text, errmsg);
 	free(text);
 	return status;
@@ -134,7 +139,8 @@ remove_record(const char *state_dir, char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 
-	return postgres_path(path, state_dir, RECORD, errmsg) != 0 ? -1 :
+	return postgres_path(path, state_dir, RECORD, errmsg) != 0 ?
+	    -1 :
 	    postgres_file_remove(path, errmsg);
 }
 
@@ -163,7 +169,8 @@ was_started_by_others(const struct postgres *pg)
 
 	if (!has_file(pg->data_dir, "postmaster.opts"))
 		return false;
-	others = postgres_path(path, pg->data_dir, "postmaster.opts", errmsg) != 0 ||
+	others = postgres_path(path, pg->data_dir, "postmaster.opts", errmsg) !=
+		0 ||
 	    postgres_file_read(path, &text, errmsg) != 0 ||
 	    postgres_path(path, pg->state_dir, "scratch/", errmsg) != 0 ||
 	    strstr(text, path) == NULL;
@@ -179,13 +186,14 @@ bool
 found_repository_owns_data(const struct postgres *pg)
 {
 	json_t *record = read_record(pg);
-	const bool begun = file_is_same(json_text(record, "data_dir"), pg->data_dir);
+	const bool begun = file_is_same(json_text(record, "data_dir"),
+	    pg->data_dir);
 
 	json_decref(record);
-	return begun && (!was_started_by_others(pg) ||
-	    RULE_OFF("restore-own-leftovers") ||
-	    (has_file(pg->data_dir, "recovery.signal") &&
-	    !postgres_is_running(pg, NULL)));
+	return begun &&
+	    (!was_started_by_others(pg) || RULE_OFF("restore-own-leftovers") ||
+		(has_file(pg->data_dir, "recovery.signal") &&
+		    !postgres_is_running(pg, NULL)));
 }
 
 /* ---- the restore ---- */
@@ -201,7 +209,8 @@ found_repository_look(const struct found_source *source,
 	plan = run(source, VERB_FOUND, true, errmsg, hint);
 	if (plan == NULL)
 		return -1;
-	snprintf(text, ERRMSG_MAX, "would restore backup %.100s and recover it\n",
+	snprintf(text, ERRMSG_MAX,
+	    "would restore backup %.100s and recover it\n",
 	    restore_plan_read(plan).label);
 	errmsg[0] = '\0';
 	MESSAGE_SET(backup_request, source->order, plan, plan);
@@ -221,7 +230,7 @@ remove_restored(const struct postgres *pg, const json_t *plan, char *errmsg)
 	restored.major = (unsigned)restore_plan_read(plan).major;
 	if (!postgres_is_empty(pg->data_dir) &&
 	    (postgres_stop_alone(&restored, STOP_MS, errmsg) != 0 ||
-	    postgres_remove_data(&restored, errmsg) != 0))
+		postgres_remove_data(&restored, errmsg) != 0))
 		return -1;
 	return remove_record(pg->state_dir, errmsg);
 }
@@ -234,19 +243,21 @@ static int
 take_earlier_attempt(const struct found_source *source,
     const struct postgres *pg, json_t **result, char *errmsg)
 {
-	json_t *record = read_record(pg), *plan = json_object_get(record, "plan");
+	json_t *record = read_record(pg),
+	       *plan = json_object_get(record, "plan");
 	int status;
 
 	if (json_object_get(record, "result") != NULL &&
 	    json_equal(plan, backup_request_read(source->order).plan)) {
-		report(source, "continuing with the data that were already "
-		    "restored");
+		report(source,
+		    "continuing with the data that were already restored");
 		status = postgres_stop_alone(pg, STOP_MS, errmsg);
 		if (status == 0)
-			*result = json_incref(json_object_get(record, "result"));
+			*result = json_incref(json_object_get(record,
+			    "result"));
 	} else {
-		report(source, "removing the data of an earlier restore "
-		    "attempt");
+		report(source,
+		    "removing the data of an earlier restore attempt");
 		status = remove_restored(pg, plan, errmsg);
 	}
 	json_decref(record);
@@ -260,12 +271,14 @@ restore(const struct found_source *source, const struct postgres *pg,
 	json_t *plan = backup_request_read(source->order).plan, *result = NULL;
 	char second[ERRMSG_MAX];
 
-	if (!postgres_is_empty(pg->data_dir) && found_repository_owns_data(pg) &&
+	if (!postgres_is_empty(pg->data_dir) &&
+	    found_repository_owns_data(pg) &&
 	    (take_earlier_attempt(source, pg, &result, errmsg) != 0 ||
-	    result != NULL))
+		result != NULL))
 		return result;
 	if (!postgres_is_empty(pg->data_dir)) {
-		fail(errmsg, "data directory \"%s\" is not empty", pg->data_dir);
+		fail(errmsg, "data directory \"%s\" is not empty",
+		    pg->data_dir);
 		return NULL;
 	}
 	if (write_record(pg, plan, NULL, errmsg) != 0)
@@ -287,12 +300,18 @@ static int
 keep_secret(const struct found_source *source, const struct postgres *pg,
     char *errmsg)
 {
-	const char *secret = json_text(json_array_get(backup_request_read(source->order).repositories, 0), "secret");
+	const char *secret =
+	    json_text(json_array_get(backup_request_read(source->order)
+					 .repositories,
+			  0),
+		"secret");
 	char path[CONF_PATH_MAX + 64];
 
 	snprintf(path, sizeof(path), "%s/secrets/repository-%016" PRIx64,
 	    pg->state_dir, secrets_mark(secret));
-	return secrets_mark(secret) == 0 ? 0 : file_write_text(path, secret, errmsg);
+	return secrets_mark(secret) == 0 ?
+	    0 :
+	    file_write_text(path, secret, errmsg);
 }
 
 /* A setting that this version rejects must not prevent the restore. */
@@ -307,15 +326,19 @@ take_settings(json_t *result, json_t *given, struct settings *settings)
 
 	json_object_foreach(summary.settings, name, value)
 		if (json_object_get(given, name) == NULL &&
-		    json_is_string(value) && settings_set_text(&merged, name,
-		    json_string_value(value), errmsg) != 0)
-			json_array_append_new(notes, json_sprintf("A cluster "
-			    "setting is not restored: %s.", errmsg));
+		    json_is_string(value) &&
+		    settings_set_text(&merged, name, json_string_value(value),
+			errmsg) != 0)
+			json_array_append_new(notes,
+			    json_sprintf("A cluster setting is not restored: "
+					 "%s.",
+				errmsg));
 	if (settings_check(&merged, errmsg) == 0)
 		*settings = merged;
 	else
-		json_array_append_new(notes, json_sprintf("The cluster settings "
-		    "are not restored: %s.", errmsg));
+		json_array_append_new(notes,
+		    json_sprintf("The cluster settings are not restored: %s.",
+			errmsg));
 	MESSAGE_SET(restore_summary, result, settings, NULL);
 }
 
@@ -328,7 +351,8 @@ found_repository(const struct found_source *source, const struct postgres *pg,
 	source->restore->result = result;
 	if (result == NULL)
 		return -1;
-	take_settings(result, backup_request_read(source->order).settings, settings);
+	take_settings(result, backup_request_read(source->order).settings,
+	    settings);
 	started = run(source, VERB_TRY_START, false, errmsg, hint);
 	if (started == NULL)
 		return -1;

@@ -16,16 +16,16 @@
  * Returns true if a restore was started on this host but no cluster was
  * created.
  */
-bool	found_repository_was_begun(const struct conf *conf);
+bool found_repository_was_begun(const struct conf *conf);
 /*
  * Returns true if the data directory holds only the files of an unfinished
  * restore.
  */
-bool	found_repository_owns_data(const struct postgres *pg);
+bool found_repository_owns_data(const struct postgres *pg);
 
 /* Plans the restore and describes it in text, without changing anything. */
-int	found_repository_look(const struct found_source *source,
-	    const struct postgres *pg, char *text, char *errmsg, char *hint);
+int found_repository_look(const struct found_source *source,
+    const struct postgres *pg, char *text, char *errmsg, char *hint);
 /*
  * Runs the restore that found_repository_look() has planned, and leaves the
  * data directory recovered and shut down.  settings receives the backup's
@@ -33,13 +33,13 @@ int	found_repository_look(const struct found_source *source,
  * restore are removed, but are kept for the next call if only the configuration
  * prevents PostgreSQL from starting.
  */
-int	found_repository(const struct found_source *source,
-	    const struct postgres *pg, struct settings *settings, char *errmsg,
-	    char *hint);
+int found_repository(const struct found_source *source,
+    const struct postgres *pg, struct settings *settings, char *errmsg,
+    char *hint);
 /*
  * Removes the record of the restore, so that the data directory no longer
  * counts as an unfinished restore.
  */
-int	found_repository_end(const struct conf *conf, char *errmsg);
+int found_repository_end(const struct conf *conf, char *errmsg);
 
 #endif

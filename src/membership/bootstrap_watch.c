@@ -27,14 +27,14 @@
 #include "postgres/postgres_alone.h"
 #include "takeover/adopt.h"
 
-#define CHECK_MS		50
+#define CHECK_MS 50
 /* limit on how long starting the server may keep failing */
-#define FAILS_MS	5000
-#define EXITS_MAX	3	/* limit on unexpected exits of the server */
-#define WRITES_MS	60000	/* time limit for the server to accept writes */
+#define FAILS_MS  5000
+#define EXITS_MAX 3	/* limit on unexpected exits of the server */
+#define WRITES_MS 60000 /* time limit for the server to accept writes */
 /* time for the client to read the response before the agent exits */
-#define EXIT_DELAY_MS	500
-#define ABANDONED_FILE	"given-up"
+#define EXIT_DELAY_MS  500
+#define ABANDONED_FILE "given-up"
 
 struct bootstrap_monitor {
 	struct bootstrap *bootstrap;
@@ -100,12 +100,11 @@ undone(uv_work_t *req, int status)
 	char text[2 * ERRMSG_MAX];
 
 	(void)status;
-	shorten_format(text, sizeof(text),
-	    "the adoption was undone: %s; %s",
+	shorten_format(text, sizeof(text), "the adoption was undone: %s; %s",
 	    watch->why, watch->outcome);
 	bootstrap->local->now = monotime_now();
-	bootstrap->end_at(
-	    bootstrap->arg, monotime_add_ms(bootstrap->local->now, EXIT_DELAY_MS));
+	bootstrap->end_at(bootstrap->arg,
+	    monotime_add_ms(bootstrap->local->now, EXIT_DELAY_MS));
 	end(watch, text);
 }
 
@@ -124,7 +123,8 @@ failure_reason(struct bootstrap_monitor *watch, const struct report *report)
 	    monotime_diff_ms(now, watch->fails_since) <= FAILS_MS &&
 	    monotime_diff_ms(now, watch->since) <= WRITES_MS)
 		return NULL;
-	return report->message[0] != '\0' ? report->message :
+	return report->message[0] != '\0' ?
+	    report->message :
 	    "PostgreSQL did not become primary in time";
 }
 
@@ -169,7 +169,8 @@ on_timer(uv_timer_t *timer)
 }
 
 bool
-bootstrap_monitor(struct bootstrap *bootstrap, bootstrap_ended_fn *ended, void *arg)
+bootstrap_monitor(struct bootstrap *bootstrap, bootstrap_ended_fn *ended,
+    void *arg)
 {
 	struct bootstrap_monitor *watch;
 
@@ -200,7 +201,7 @@ ignore_result(void *arg, const char *text)
 	(void)text;
 }
 
-static void	forget_keys(const struct conf *conf);
+static void forget_keys(const struct conf *conf);
 
 void
 bootstrap_resume(struct bootstrap *bootstrap)
@@ -222,8 +223,8 @@ bootstrap_resume(struct bootstrap *bootstrap)
 		(void)bootstrap_monitor(bootstrap, ignore_result, NULL);
 		return;
 	}
-	log_warning("init", "the previous agent exited while it was adopting "
-	    "PostgreSQL");
+	log_warning("init",
+	    "the previous agent exited while it was adopting PostgreSQL");
 	(void)adopt_undo(&bootstrap->server->pg, outcome);
 	/*
 	 * Remove the files that the previous agent made for a cluster that was
@@ -241,13 +242,14 @@ bootstrap_abandon(const struct conf *conf, char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 
-	return postgres_path(path, conf->state_dir, ABANDONED_FILE, errmsg) != 0 ?
-	    -1 : postgres_file_write(path, "", 0600, NULL, errmsg);
+	return postgres_path(path, conf->state_dir, ABANDONED_FILE, errmsg) !=
+		0 ?
+	    -1 :
+	    postgres_file_write(path, "", 0600, NULL, errmsg);
 }
 
 static int
-remove_entry(const char *path, const struct stat *st, int type,
-    struct FTW *ftw)
+remove_entry(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
 	(void)st;
 	(void)type;
@@ -265,8 +267,9 @@ has_foreign_ca(const struct conf *conf)
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text;
 	bool foreign;
 
-	if (postgres_path(path, conf->state_dir, "secrets/ca.key",
-	    errmsg) != 0 || postgres_file_read(path, &text, errmsg) != 0)
+	if (postgres_path(path, conf->state_dir, "secrets/ca.key", errmsg) !=
+		0 ||
+	    postgres_file_read(path, &text, errmsg) != 0)
 		return false;
 	foreign = strcmp(text, CERTIFICATE_ELSEWHERE) == 0;
 	free(text);
@@ -335,6 +338,6 @@ bootstrap_forget(const struct conf *conf)
 	 * repeated.
 	 */
 	if (postgres_file_remove(path, errmsg) == 0)
-		log_info("start", "removed the state of this node's previous "
-		    "cluster");
+		log_info("start",
+		    "removed the state of this node's previous cluster");
 }

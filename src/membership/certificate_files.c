@@ -26,8 +26,8 @@
 #define NEXT   ".next"
 
 static void
-path_of(
-    const struct conf *conf, char path[CONF_PATH_MAX + 64], const char *name)
+path_of(const struct conf *conf, char path[CONF_PATH_MAX + 64],
+    const char *name)
 {
 	conf_state_path(conf, path, CONF_PATH_MAX + 64, name);
 }
@@ -55,8 +55,8 @@ try_pair(const struct conf *conf, const char *cert_name, const char *key_name,
 }
 
 static int
-put_in_place(
-    const struct conf *conf, const char *next, const char *name, char *errmsg)
+put_in_place(const struct conf *conf, const char *next, const char *name,
+    char *errmsg)
 {
 	char from[CONF_PATH_MAX + 64], to[CONF_PATH_MAX + 64];
 
@@ -79,8 +79,8 @@ static SSL_CTX *
 exchange(const struct conf *conf, char *errmsg)
 {
 	bool new_key = exists(conf, KEY NEXT);
-	SSL_CTX *ctx =
-	    try_pair(conf, CERT NEXT, new_key ? KEY NEXT : KEY, errmsg);
+	SSL_CTX *ctx = try_pair(conf, CERT NEXT, new_key ? KEY NEXT : KEY,
+	    errmsg);
 
 	/* The new key may not be signed yet, so try the current key instead. */
 	if (ctx == NULL && new_key) {
@@ -129,21 +129,20 @@ describe(const struct conf *conf, SSL_CTX *ctx, struct certificate_files *files)
 }
 
 int
-certificate_files_load(
-    const struct conf *conf, struct certificate_files *files, char *errmsg)
+certificate_files_load(const struct conf *conf, struct certificate_files *files,
+    char *errmsg)
 {
 	return describe(conf, try_pair(conf, CERT, KEY, errmsg), files);
 }
 
 int
-certificate_files_recover(
-    const struct conf *conf, struct certificate_files *files, char *errmsg)
+certificate_files_recover(const struct conf *conf,
+    struct certificate_files *files, char *errmsg)
 {
 	if (exists(conf, CERT NEXT)) {
 		if (describe(conf, exchange(conf, errmsg), files) == 0)
 			return 0;
-		log_warning(
-		    "join", "could not install the new certificate: %s",
+		log_warning("join", "could not install the new certificate: %s",
 		    errmsg);
 		remove_next(conf);
 	}
@@ -169,8 +168,8 @@ certificate_files_install(const struct conf *conf, const char *cert,
  * current key, because no other key is pinned for this member.
  */
 static int
-take_next(
-    const struct conf *conf, struct certificate_files *files, char *errmsg)
+take_next(const struct conf *conf, struct certificate_files *files,
+    char *errmsg)
 {
 	SSL_CTX *ctx = try_pair(conf, CERT NEXT, KEY, errmsg);
 
@@ -178,14 +177,13 @@ take_next(
 		SSL_CTX_free(ctx);
 		return -1;
 	}
-	log_info("join",
-	    "installed the new certificate from node.crt.next");
+	log_info("join", "installed the new certificate from node.crt.next");
 	return describe(conf, ctx, files);
 }
 
 int
-certificate_files_install_next(
-    const struct conf *conf, struct certificate_files *files, char *errmsg)
+certificate_files_install_next(const struct conf *conf,
+    struct certificate_files *files, char *errmsg)
 {
 	if (!exists(conf, CERT NEXT) ||
 	    !certificate_is_external(conf->state_dir))
@@ -207,8 +205,7 @@ certificate_files_import(const struct conf *conf, const char *cert,
 		return -1;
 	if (memcmp(key_hash, own_key_hash, KEY_HASH_LEN) != 0)
 		return fail(errmsg,
-		    "the certificate does not match the key of %s",
-		    conf->node);
+		    "the certificate does not match the key of %s", conf->node);
 	path_of(conf, path, CERT NEXT);
 	if (file_write_text(path, cert, errmsg) != 0)
 		return -1;
@@ -220,8 +217,8 @@ certificate_files_import(const struct conf *conf, const char *cert,
 
 /* A new key is made only once, so that a repeated request is for the same key. */
 int
-certificate_files_request(
-    const struct conf *conf, bool new_key, char csr[PEM_MAX], char *errmsg)
+certificate_files_request(const struct conf *conf, bool new_key,
+    char csr[PEM_MAX], char *errmsg)
 {
 	char path[CONF_PATH_MAX + 64];
 

@@ -24,8 +24,8 @@
 struct collection {
 	const char *data_dir;
 	char config_dir[CONF_PATH_MAX];
-	json_t *sent, *needed;	/* the arrays "config" and "files" of facts */
-	bool rules;		/* pg_hba.conf or pg_ident.conf is being read */
+	json_t *sent, *needed; /* the arrays "config" and "files" of facts */
+	bool rules;	       /* pg_hba.conf or pg_ident.conf is being read */
 };
 
 static bool
@@ -162,14 +162,15 @@ clone_includes_fit(json_t *facts)
 	/* The new agent fetches the cluster's shared rules by itself. */
 	json_array_foreach(files, i, file)
 		if (strncmp(json_text(file, "text"), RULE_LIST_HEAD,
-		    strlen(RULE_LIST_HEAD)) == 0)
+			strlen(RULE_LIST_HEAD)) == 0)
 			json_object_set_new(file, "text", json_string(""));
 	if (fits(files))
 		return;
 	/* The first file is postgresql.conf, which is mostly comments. */
 	remove_comment_lines(json_array_get(files, 0));
 	if (fits(files)) {
-		json_object_set_new(facts, "config_without_comments", json_true());
+		json_object_set_new(facts, "config_without_comments",
+		    json_true());
 		return;
 	}
 	json_object_set(facts, "config_too_large",

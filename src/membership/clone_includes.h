@@ -15,13 +15,13 @@
  * to facts["files"], which must already exist there.  Reads files, so it may
  * block.
  */
-void	clone_includes_add(const struct postgres *pg, json_t *facts);
+void clone_includes_add(const struct postgres *pg, json_t *facts);
 
 /*
  * Shortens "config" of the facts to PROVISION_CONFIG_MAX bytes without losing a
  * setting or a rule.  If that is impossible, replaces "config" with
  * "config_too_large", the path of postgresql.conf, for the new host's check.
  */
-void	clone_includes_fit(json_t *facts);
+void clone_includes_fit(json_t *facts);
 
 #endif

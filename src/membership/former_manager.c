@@ -23,9 +23,9 @@
 #include "lib/workers.h"
 #include "takeover/manager_account.h"
 
-#define INSPECT_MS		5000
-#define DESCRIBE_MS	60000
-#define ASK_MS		1000
+#define INSPECT_MS  5000
+#define DESCRIBE_MS 60000
+#define ASK_MS	    1000
 
 struct former_run {
 	uv_work_t req;
@@ -37,7 +37,7 @@ struct former_run {
 	struct look_for what;
 	bool guarded, describes, whole;
 	char *to_save;
-	former_done_fn *done;		/* NULL for a periodic inspection */
+	former_done_fn *done; /* NULL for a periodic inspection */
 	void *arg;
 	/* Results of the inspection. */
 	struct manager found;
@@ -85,7 +85,8 @@ inspect_run(uv_work_t *req)
 	json_t *description;
 
 	conf_state_path(&run->conf, path, sizeof(path), MANAGER_STATE_FILE);
-	if (run->to_save != NULL && file_write_text(path, run->to_save, errmsg) != 0)
+	if (run->to_save != NULL &&
+	    file_write_text(path, run->to_save, errmsg) != 0)
 		log_warning("adopt", "%s", errmsg);
 	run->managed = access(run->pg.owned_file, F_OK) == 0;
 	look_for_manager(&run->pg, &run->found);
@@ -99,8 +100,10 @@ inspect_run(uv_work_t *req)
 	if (!run->managed)
 		run->wanted = adopt_tags(&run->pg, run->description);
 	if (run->done != NULL)
-		run->preview = adopt_preview(&(struct preview){ &run->pg, &run->found,
-		    run->description, &run->settings, &run->conf, run->what },
+		run->preview = adopt_preview(&(struct preview){ &run->pg,
+						 &run->found, run->description,
+						 &run->settings, &run->conf,
+						 run->what },
 		    run->whole);
 }
 
@@ -121,14 +124,16 @@ replace(struct former_manager *former, json_t **kept, json_t **found)
 static void
 take_found(struct former_manager *former, struct former_run *run)
 {
-	const struct report_manager *is = &run->found.is, *was = &former->found.is;
+	const struct report_manager *is = &run->found.is,
+				    *was = &former->found.is;
 
 	if (is->runs != was->runs)
-		log_info("adopt", "%s %s", manager_name(is->kind), is->runs ?
-		    "is running on this data directory"
-		    : "has stopped on this node");
-	if (is->kind != was->kind || is->runs != was->runs || is->paused !=
-	    was->paused || is->enabled != was->enabled || is->rewrote != was->rewrote)
+		log_info("adopt", "%s %s", manager_name(is->kind),
+		    is->runs ? "is running on this data directory" :
+			       "has stopped on this node");
+	if (is->kind != was->kind || is->runs != was->runs ||
+	    is->paused != was->paused || is->enabled != was->enabled ||
+	    is->rewrote != was->rewrote)
 		local_ask_turn(former->local, TURN_REPORT);
 	former->unsaved = former->unsaved || strcmp(is->unit, was->unit) != 0 ||
 	    strcmp(run->found.config, former->found.config) != 0;
@@ -174,7 +179,8 @@ new_run(struct former_manager *former)
 	run->what = (struct look_for){ .managers_end = true,
 		.members = state_data_members(state) - 1,
 		.standby = state_reign(state) != NULL &&
-		    state_reign(state)->primary_id != local_self(former->local) };
+		    state_reign(state)->primary_id !=
+			local_self(former->local) };
 	run->guarded = former->server->guarded && !former->server->watched.on;
 	run->found = former->found;
 	run->description = json_deep_copy(former->description);
@@ -212,7 +218,8 @@ ask_for_tag(struct former_manager *former, const struct member *self,
     unsigned tag, const char *text, int64_t value)
 {
 	struct local *local = former->local;
-	const char *coordinator = local_member_name(local, local_coordinator(local));
+	const char *coordinator = local_member_name(local,
+	    local_coordinator(local));
 	struct command command = { .type = CMD_MEMBER_TAG,
 		.time_us = clock_wall_us(),
 		.u.tag = { self->id, (uint8_t)tag, value } };
@@ -223,12 +230,14 @@ ask_for_tag(struct former_manager *former, const struct member *self,
 	if (raftio_may_decide(local->raftio))
 		raftio_propose(local->raftio, &command, NULL, NULL);
 	else if (coordinator != NULL && local_coordinator(local) != self->id)
-		node_ask(former->asker, coordinator, "tag", json_pack("{s:s,s:s}",
-		    "tag", tag_name(tag), "value", text), NULL, NULL);
+		node_ask(former->asker, coordinator, "tag",
+		    json_pack("{s:s,s:s}", "tag", tag_name(tag), "value", text),
+		    NULL, NULL);
 }
 
 static void
-follow_tag(struct former_manager *former, const struct member *self, unsigned tag)
+follow_tag(struct former_manager *former, const struct member *self,
+    unsigned tag)
 {
 	const struct state *state = &former->local->state;
 	const char *text = json_text(former->wanted, tag_name(tag));
@@ -237,12 +246,15 @@ follow_tag(struct former_manager *former, const struct member *self, unsigned ta
 
 	if (strcmp(text, json_text(former->applied, tag_name(tag))) == 0)
 		return;
-	if (text[0] != '\0' && (tag_parse(state, tag, text, &value, errmsg) != 0 ||
-	    tag_check(state, self->id, tag, value, errmsg) != 0))
-		log_warning("adopt", "tag %s is not kept: %s", tag_name(tag), errmsg);
+	if (text[0] != '\0' &&
+	    (tag_parse(state, tag, text, &value, errmsg) != 0 ||
+		tag_check(state, self->id, tag, value, errmsg) != 0))
+		log_warning("adopt", "tag %s is not kept: %s", tag_name(tag),
+		    errmsg);
 	else if (tag_value(self, tag) != value) {
-		ask_for_tag(former, self, tag, text[0] != '\0' ? text :
-		    tag_format(state, tag, 0, unset), value);
+		ask_for_tag(former, self, tag,
+		    text[0] != '\0' ? text : tag_format(state, tag, 0, unset),
+		    value);
 		return;
 	}
 	json_object_set_new(former->applied, tag_name(tag), json_string(text));
@@ -254,12 +266,14 @@ text_to_save(struct former_manager *former)
 {
 	former->unsaved = false;
 	if (former->found.is.kind == MANAGER_NONE &&
-	    json_object_size(former->wanted) + json_object_size(former->applied) == 0)
+	    json_object_size(former->wanted) +
+		    json_object_size(former->applied) ==
+		0)
 		return NULL;
 	return json_line(json_pack("{s:o,s:o,s:O?,s:O?,s:O}", "unit",
 	    control_text(former->found.is.unit), "config",
-	    control_text(former->found.config), "said", former->description, "wanted",
-	    former->wanted, "told", former->applied));
+	    control_text(former->found.config), "said", former->description,
+	    "wanted", former->wanted, "told", former->applied));
 }
 
 static bool
@@ -270,14 +284,16 @@ is_due(const struct former_manager *former, const struct member *self)
 	if (former->begun == 0)
 		return known || self == NULL || self->phase != MEMBER_READY;
 	return (known || former->server->watched.on) &&
-	    monotime_diff_ms(former->local->now, former->inspected) >= INSPECT_MS;
+	    monotime_diff_ms(former->local->now, former->inspected) >=
+	    INSPECT_MS;
 }
 
 void
 former_beat(struct former_manager *former)
 {
 	struct local *local = former->local;
-	const struct member *self = state_member(&local->state, local_self(local));
+	const struct member *self = state_member(&local->state,
+	    local_self(local));
 	bool saves = former->unsaved && self != NULL;
 	struct former_run *run;
 	unsigned tag;
@@ -321,7 +337,8 @@ former_open(struct former_manager *former, bool data_disk_answers)
 	snprintf(former->found.config, sizeof(former->found.config), "%s",
 	    json_text(kept, "config"));
 	former->description = json_is_object(json_object_get(kept, "said")) ?
-	    json_incref(json_object_get(kept, "said")) : NULL;
+	    json_incref(json_object_get(kept, "said")) :
+	    NULL;
 	former->wanted = json_incref(json_object_get(kept, "wanted"));
 	json_object_update(former->applied, json_object_get(kept, "told"));
 	json_decref(kept);

@@ -12,7 +12,6 @@
 #include "lib/log.h"
 #include "net/tls.h"
 
-
 struct guest *
 guests_find(struct guest_links *guests, const char *node)
 {
@@ -32,8 +31,9 @@ guests_accept(const struct guest_links *guests, const struct peer_hello *hello,
 	if (state_invitation(&guests->local->state, hello->node,
 		hello->key_hash, local_wall_us(guests->local)) != NULL)
 		return true;
-	snprintf(errmsg, ERRMSG_MAX, "the token for \"%s\" was already used or "
-	    "is more than an hour old", hello->node);
+	snprintf(errmsg, ERRMSG_MAX,
+	    "the token for \"%s\" was already used or is more than an hour old",
+	    hello->node);
 	return false;
 }
 
@@ -52,8 +52,8 @@ guests_up(struct guest_links *guests, const struct peer_hello *hello)
 	 */
 	if (guest == NULL) {
 		peers_drop(guests->local->peers, hello->node, REFUSED_OTHER,
-		    "too many hosts are "
-		    "connected with a token; try again in a moment");
+		    "too many hosts are connected with a token; try again in a "
+		    "moment");
 		return;
 	}
 	memcpy(guest->node, hello->node, sizeof(guest->node));
@@ -96,6 +96,8 @@ guests_invitation(struct guest_links *guests, const char *node)
 {
 	const struct guest *guest = guests_find(guests, node);
 
-	return guest == NULL ? NULL : state_invitation(&guests->local->state,
-	    guest->node, guest->key_hash, local_wall_us(guests->local));
+	return guest == NULL ?
+	    NULL :
+	    state_invitation(&guests->local->state, guest->node,
+		guest->key_hash, local_wall_us(guests->local));
 }

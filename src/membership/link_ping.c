@@ -70,7 +70,7 @@ link_ping_beat(struct local *local)
 		/* The first ping detects whether the peer supports pings. */
 		if (!link->pinged || (in_doubt && is_quiet(local, link)) ||
 		    (link->knows_pings &&
-		    !monotime_is_never(link->unanswered_since)))
+			!monotime_is_never(link->unanswered_since)))
 			ask(local, link);
 	}
 }

@@ -13,9 +13,10 @@
 #include "membership/state_rollback.h"
 
 /* interval for refreshing the connection targets while a member has no link */
-#define TARGETS_MS	3000
+#define TARGETS_MS 3000
 
-#define OTHER_KEY	"the key of \"%s\" is not the one pinned for that " \
+#define OTHER_KEY                                                              \
+	"the key of \"%s\" is not the one pinned for that "                    \
 	"member"
 
 struct agent_link *
@@ -34,8 +35,9 @@ is_current(const struct links *links)
 {
 	struct local *local = links->local;
 	return raftio_may_decide(local->raftio) ||
-	    (!monotime_is_never(links->current_since) && monotime_diff_ms(
-	    local->now, links->current_since) > CURRENT_MS);
+	    (!monotime_is_never(links->current_since) &&
+		monotime_diff_ms(local->now, links->current_since) >
+		    CURRENT_MS);
 }
 
 /*
@@ -73,18 +75,17 @@ drop_strangers(struct links *links)
 		return;
 	for (i = local->link_count; i > 0; i--) {
 		const struct agent_link *link = &local->links[i - 1];
-		const struct member *member = state_member_named(
-		    &local->state, link->node);
+		const struct member *member = state_member_named(&local->state,
+		    link->node);
 
-		if (member != NULL && state_key_is_known(member,
-		    link->key_hash))
+		if (member != NULL &&
+		    state_key_is_known(member, link->key_hash))
 			continue;
 		if (member != NULL)
-			snprintf(reason, sizeof(reason), OTHER_KEY,
-			    link->node);
+			snprintf(reason, sizeof(reason), OTHER_KEY, link->node);
 		else
-			snprintf(reason, sizeof(reason), "\"%s\" "
-			    WORDS_NOT_A_MEMBER " \"%s\"", link->node,
+			snprintf(reason, sizeof(reason),
+			    "\"%s\" " WORDS_NOT_A_MEMBER " \"%s\"", link->node,
 			    local->state.cluster);
 		local->world->drop_link(local->world, link->node,
 		    member != NULL ? REFUSED_OTHER : REFUSED_NOT_A_MEMBER,
@@ -118,17 +119,18 @@ refuse_other_id(const struct local *local, const struct peer_hello *hello,
 	if (hello->member_id < member->id &&
 	    state_key_is_known(member, key_hash)) {
 		refusal->code = REFUSED_WENT_BACK;
-		snprintf(refusal->text, sizeof(refusal->text), "the state of "
-		    "\"%s\" " WORDS_WENT_BACK ": it belongs to member %u, but "
-		    "the node has since become member %u; the node needs a new "
-		    "identity", hello->node, hello->member_id, member->id);
+		snprintf(refusal->text, sizeof(refusal->text),
+		    "the state of \"%s\" " WORDS_WENT_BACK
+		    ": it belongs to member %u, but the node has since become "
+		    "member %u; the node needs a new identity",
+		    hello->node, hello->member_id, member->id);
 		return;
 	}
 	refusal->code = REFUSED_ANOTHER_MEMBER;
-	snprintf(refusal->text, sizeof(refusal->text), "\"%s\" "
-	    WORDS_ANOTHER_MEMBER " %u of cluster \"%s\"; that name now belongs "
-	    "to member %u", hello->node,
-	    hello->member_id, local->state.cluster, member->id);
+	snprintf(refusal->text, sizeof(refusal->text),
+	    "\"%s\" " WORDS_ANOTHER_MEMBER
+	    " %u of cluster \"%s\"; that name now belongs to member %u",
+	    hello->node, hello->member_id, local->state.cluster, member->id);
 }
 
 static bool
@@ -149,14 +151,15 @@ on_accept(void *arg, const struct peer_hello *hello,
 		return true;
 	member = state_member_named(&local->state, hello->node);
 	/* A revoked key can be refused even if this node's state is behind. */
-	sure = is_current(links) || state_key_is_revoked(&local->state,
-	    key_hash);
+	sure = is_current(links) ||
+	    state_key_is_revoked(&local->state, key_hash);
 	if (member == NULL && !sure)
 		return true;
 	if (member == NULL) {
 		refusal->code = REFUSED_NOT_A_MEMBER;
-		snprintf(errmsg, ERRMSG_MAX, "\"%s\" " WORDS_NOT_A_MEMBER
-		    " \"%s\"", hello->node, local->state.cluster);
+		snprintf(errmsg, ERRMSG_MAX,
+		    "\"%s\" " WORDS_NOT_A_MEMBER " \"%s\"", hello->node,
+		    local->state.cluster);
 		return false;
 	}
 	/*
@@ -201,7 +204,7 @@ on_accept(void *arg, const struct peer_hello *hello,
 	return standing_judge(local, hello, refusal);
 }
 
-#define EXPIRED_MS	3600000
+#define EXPIRED_MS 3600000
 
 /*
  * Records an event about a peer's expired certificate, at most once an hour.
@@ -214,16 +217,17 @@ say_expired(struct links *links, const char *node)
 	struct command command;
 
 	if (!raftio_is_leader(local->raftio) ||
-	    (!monotime_is_never(links->expired_said) && monotime_diff_ms(
-	    local->now, links->expired_said) < EXPIRED_MS))
+	    (!monotime_is_never(links->expired_said) &&
+		monotime_diff_ms(local->now, links->expired_said) < EXPIRED_MS))
 		return;
 	links->expired_said = local->now;
 	memset(&command, 0, sizeof(command));
 	command.type = CMD_EVENT;
 	command.time_us = local_wall_us(local);
-	snprintf(command.why, sizeof(command.why), "the certificate of %s is "
-	    "not valid by the clock of %s; it stays connected; run failoverctl "
-	    "check", node, local->conf.node);
+	snprintf(command.why, sizeof(command.why),
+	    "the certificate of %s is not valid by the clock of %s; it stays "
+	    "connected; run failoverctl check",
+	    node, local->conf.node);
 	raftio_propose(local->raftio, &command, NULL, NULL);
 }
 
@@ -287,7 +291,8 @@ on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 		local_ask_turn(local, TURN_CHANGE);
 	}
 	if ((refusal->code != REFUSED_NOT_A_MEMBER &&
-	    refusal->code != REFUSED_ANOTHER_MEMBER) || local->removed)
+		refusal->code != REFUSED_ANOTHER_MEMBER) ||
+	    local->removed)
 		return;
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
@@ -303,8 +308,10 @@ on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 	if (voters == 0 || refusing < quorum_majority(voters))
 		return;
 	local->removed = true;
-	log_error("link", "this node was removed from cluster \"%s\": its "
-	    "PostgreSQL is stopped and its data is kept", state->cluster);
+	log_error("link",
+	    "this node was removed from cluster \"%s\": its PostgreSQL is "
+	    "stopped and its data is kept",
+	    state->cluster);
 	local_ask_turn(local, TURN_CHANGE);
 }
 
@@ -361,20 +368,17 @@ on_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 	links->frame(links->arg, node, type, data, len);
 }
 
-const struct peer_callbacks links_peer_callbacks = {
-	on_accept, on_up, on_down, on_frame, on_refused, on_generation
-};
+const struct peer_callbacks links_peer_callbacks = { on_accept, on_up, on_down,
+	on_frame, on_refused, on_generation };
 
 void
 links_make_hello(const struct local *local, struct peer_hello *hello)
 {
-	const struct store_identity *identity =
-	    raftio_identity(local->raftio);
+	const struct store_identity *identity = raftio_identity(local->raftio);
 
 	memset(hello, 0, sizeof(*hello));
 	memcpy(hello->node, local->conf.node, sizeof(hello->node));
-	memcpy(
-	    hello->cluster, local->conf.cluster, sizeof(hello->cluster));
+	memcpy(hello->cluster, local->conf.cluster, sizeof(hello->cluster));
 	memcpy(hello->cluster_id, identity->cluster_id,
 	    sizeof(hello->cluster_id));
 	hello->generation = identity->generation;
@@ -411,10 +415,8 @@ links_set_targets(struct links *links)
 		 * connection.  While there is no link, both try, because the
 		 * other member may have lost its state and know no peers.
 		 */
-		if (strcmp(local->conf.node, state->members[i].name) ==
-			0 ||
-		    (strcmp(local->conf.node, state->members[i].name) >
-			    0 &&
+		if (strcmp(local->conf.node, state->members[i].name) == 0 ||
+		    (strcmp(local->conf.node, state->members[i].name) > 0 &&
 			links_find(local, state->members[i].name) != NULL))
 			continue;
 		memcpy(targets[count].node, state->members[i].name,
@@ -425,8 +427,7 @@ links_set_targets(struct links *links)
 	}
 	if (state->member_count == 0)
 		for (i = 0; i < local->conf.peer_count; i++)
-			memcpy(targets[count++].address,
-			    local->conf.peers[i],
+			memcpy(targets[count++].address, local->conf.peers[i],
 			    sizeof(targets[0].address));
 	links->targets_set = local_clock(local);
 	local->world->set_targets(local->world, targets, count);

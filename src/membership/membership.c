@@ -11,21 +11,29 @@ membership_init(struct membership *m, struct server *server,
 
 	m->guests = (struct guest_links){ .local = local };
 	m->certificate = (struct certificate){ .local = local,
-		.coordinator = coordinator, .guests = &m->guests,
+		.coordinator = coordinator,
+		.guests = &m->guests,
 		.asker = &m->asker };
 	m->secrets = (struct held_secrets){ .local = local,
-		.certificate = &m->certificate, .asker = &m->asker };
+		.certificate = &m->certificate,
+		.asker = &m->asker };
 	m->address = (struct own_address){ .local = local, .asker = &m->asker };
 	m->origins = (struct origins){ .local = local,
-		.table = &server->origins, .refused = &server->refused_from,
+		.table = &server->origins,
+		.refused = &server->refused_from,
 		.asker = &m->asker };
-	m->clones = (struct clones){ .local = local, .coordinator = coordinator,
-		.server = server, .certificate = &m->certificate,
-		.asker = &m->asker, .program = m->provision_program };
-	m->bootstrap = (struct bootstrap){ .local = local, .server = server,
+	m->clones = (struct clones){ .local = local,
+		.coordinator = coordinator,
+		.server = server,
+		.certificate = &m->certificate,
+		.asker = &m->asker,
+		.program = m->provision_program };
+	m->bootstrap = (struct bootstrap){ .local = local,
+		.server = server,
 		.provision_program = m->provision_program };
-	m->former = (struct former_manager){ .local = local, .server = server,
-		.asker = &m->asker };
+	m->former = (struct former_manager){
+		.local = local, .server = server, .asker = &m->asker
+	};
 }
 
 void

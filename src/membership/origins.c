@@ -19,9 +19,9 @@
 #include "lib/log.h"
 #include "lib/workers.h"
 
-#define LOOK_AGAIN_MS	30000	/* interval between lookups of the same name */
-#define TELL_AGAIN_MS	60000
-#define FILE_NAME	"pg_hba.conf.origins"
+#define LOOK_AGAIN_MS 30000 /* interval between lookups of the same name */
+#define TELL_AGAIN_MS 60000
+#define FILE_NAME     "pg_hba.conf.origins"
 
 /* ---- collecting the addresses ---- */
 
@@ -50,7 +50,7 @@ note(struct origins *origins, const char *node, const char *number,
 	if (origin_note(origins->table, node, number, kind, now)) {
 		log_info("act", "%s may connect from %s, %s", node, number,
 		    kind == ORIGIN_NAME ? "which its host name resolves to" :
-		    "the source address of its agent");
+					  "the source address of its agent");
 		changed(origins);
 	}
 	if (origin_expire(origins->table, node, kind, now))
@@ -65,10 +65,9 @@ on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
 	const struct addrinfo *ai;
 
 	origins->looking = false;
-	for (ai = list; status == 0 && ai != NULL;
-	    ai = ai->ai_next)
-		if (peer_address_number(ai->ai_addr, number,
-		    sizeof(number)) == 0)
+	for (ai = list; status == 0 && ai != NULL; ai = ai->ai_next)
+		if (peer_address_number(ai->ai_addr, number, sizeof(number)) ==
+		    0)
 			note(origins, origins->node, number, ORIGIN_NAME);
 	uv_freeaddrinfo(list);
 }
@@ -119,9 +118,9 @@ look_up(struct origins *origins)
 			continue;
 		memcpy(origins->node, member->name, sizeof(origins->node));
 		origins->lookup.data = origins;
-		origins->looking =
-		    workers_resolve(origins->local->loop, &origins->lookup,
-			on_resolved, host, NULL, &hints) == 0;
+		origins->looking = workers_resolve(origins->local->loop,
+				       &origins->lookup, on_resolved, host,
+				       NULL, &hints) == 0;
 	}
 }
 
@@ -151,8 +150,8 @@ tell(struct origins *origins, const char *node, const char *number)
 	 * Ignore the response, because an older agent does not know this
 	 * request.
 	 */
-	node_ask(origins->asker, node, "origin", json_pack("{s:s}", "number",
-	    number), NULL, NULL);
+	node_ask(origins->asker, node, "origin",
+	    json_pack("{s:s}", "number", number), NULL, NULL);
 }
 
 /*
@@ -174,8 +173,10 @@ find_own(const char *to, char number[ORIGIN_LEN + 1])
 	fd = socket(address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return false;
-	found = connect(fd, generic, address.ss_family == AF_INET ?
-	    sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6)) == 0 &&
+	found = connect(fd, generic,
+		    address.ss_family == AF_INET ?
+			sizeof(struct sockaddr_in) :
+			sizeof(struct sockaddr_in6)) == 0 &&
 	    getsockname(fd, generic, &len) == 0 &&
 	    peer_address_number(generic, number, ORIGIN_LEN + 1) == 0;
 	close(fd);
@@ -264,8 +265,7 @@ save(struct origins *origins)
 	saving->origins = origins;
 	conf_state_path(&origins->local->conf, saving->path,
 	    sizeof(saving->path), FILE_NAME);
-	origin_format(origins->table, saving->text,
-	    sizeof(saving->text));
+	origin_format(origins->table, saving->text, sizeof(saving->text));
 	origins->saving = workers_queue(origins->local->loop, WORKERS_STATE,
 			      &saving->req, save_run, save_done) == 0;
 	origins->unsaved = false;

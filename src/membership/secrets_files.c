@@ -21,9 +21,9 @@
 #include "membership/secrets.h"
 #include "net/password.h"
 
-#define NEXT	   ".next"
-#define PASSWD_MAX 4096 /* buffer size for one passwd entry */
-#define ANCHORS_MAX	((size_t)4 * PEM_MAX)
+#define NEXT	    ".next"
+#define PASSWD_MAX  4096 /* buffer size for one passwd entry */
+#define ANCHORS_MAX ((size_t)4 * PEM_MAX)
 
 /*
  * The files of each kind of secret in STATE_DIR/secrets.  The mark that
@@ -59,8 +59,8 @@ read_files(const struct conf *conf, unsigned kind, const char *suffix,
 	secret->kind = (uint8_t)kind;
 	for (i = 0; i < SECRET_FILES && kinds[kind].file[i] != NULL; i++) {
 		path_of(conf, path, sizeof(path), kind, i, suffix);
-		(void)file_read_text(
-		    path, secret->text[i], sizeof(secret->text[i]), errmsg);
+		(void)file_read_text(path, secret->text[i],
+		    sizeof(secret->text[i]), errmsg);
 	}
 }
 
@@ -113,8 +113,8 @@ secrets_files_check(const struct conf *conf, const struct secret *agreed,
 	read_files(conf, SECRET_PASSWORD, "", &password);
 	found->password_mark = secrets_mark(password.text[0]);
 	explicit_bzero(&password, sizeof(password));
-	(void)password_read(
-	    conf, found->password, sizeof(found->password), errmsg);
+	(void)password_read(conf, found->password, sizeof(found->password),
+	    errmsg);
 }
 
 /*
@@ -134,8 +134,8 @@ authorize(const struct conf *conf, const char *new_key)
 		return; /* a node that has just joined has no old key */
 	snprintf(path, sizeof(path), "%s", conf->authorized_keys);
 	if (path[0] == '\0')
-		(void)getpwuid_r(
-		    geteuid(), &entry, buffer, sizeof(buffer), &home);
+		(void)getpwuid_r(geteuid(), &entry, buffer, sizeof(buffer),
+		    &home);
 	if (home != NULL)
 		snprintf(path, sizeof(path), "%s/.ssh/authorized_keys",
 		    home->pw_dir);
@@ -173,8 +173,7 @@ activate_next(const struct conf *conf, unsigned kind)
 		path_of(conf, to, sizeof(to), kind, i - 1, "");
 		if (rename(from, to) != 0 && errno != ENOENT)
 			log_error("join", "could not rename file \"%s\": %s",
-			    from,
-			    strerror(errno));
+			    from, strerror(errno));
 	}
 	if (file_sync_parent(to, errmsg) != 0)
 		log_error("join", "%s", errmsg);
@@ -277,9 +276,8 @@ secrets_write(const struct conf *conf, const struct wire_secret *secret,
 	conf_state_path(conf, path, sizeof(path), "secrets");
 	if (mkdir(path, 0700) != 0 && errno != EEXIST) {
 		snprintf(errmsg, ERRMSG_MAX,
-		    "could not create directory "
-		    "\"%s\": %s",
-		    path, strerror(errno));
+		    "could not create directory \"%s\": %s", path,
+		    strerror(errno));
 		return -1;
 	}
 	for (i = SECRET_FILES; i > 0; i--) {

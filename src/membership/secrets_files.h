@@ -23,41 +23,41 @@ struct secrets_found {
  * Returns whether the secret has all required files and, unless mark is 0,
  * matches the mark.
  */
-bool	secrets_is_whole(const struct wire_secret *secret, uint64_t mark);
+bool secrets_is_whole(const struct wire_secret *secret, uint64_t mark);
 
 /*
  * Reads the current secret, or the new secret if next is true.  A missing file
  * yields "".
  */
-void	secrets_files_read(const struct conf *conf, unsigned kind, bool next,
-	    struct wire_secret *secret);
+void secrets_files_read(const struct conf *conf, unsigned kind, bool next,
+    struct wire_secret *secret);
 
 /*
  * Compares the secret files with the marks in the replicated state,
  * agreed[SECRET_COUNT], and reports which secrets are missing.
  */
-void	secrets_files_check(const struct conf *conf, const struct secret *agreed,
-	    struct secrets_found *found);
+void secrets_files_check(const struct conf *conf, const struct secret *agreed,
+    struct secrets_found *found);
 
 /*
  * Stores a secret received from node "from", unless the stored secret already
  * matches the mark.
  */
-void	secrets_files_take(const struct conf *conf,
-	    const struct wire_secret *secret, bool next, uint64_t mark,
-	    const char *from);
+void secrets_files_take(const struct conf *conf,
+    const struct wire_secret *secret, bool next, uint64_t mark,
+    const char *from);
 
 /*
  * Replaces the current secret with the new secret once the cluster has switched
  * to it.  Removes a new secret that was not committed, unless keep_next is set.
  */
-void	secrets_files_follow(const struct conf *conf, unsigned kind,
-	    const struct secret *agreed, bool keep_next);
+void secrets_files_follow(const struct conf *conf, unsigned kind,
+    const struct secret *agreed, bool keep_next);
 
 /*
  * Updates tls/ca.crt to match the CA in the replicated state.  Returns true if
  * the file changed.
  */
-bool	secrets_files_trust(const struct conf *conf, const struct secret *agreed);
+bool secrets_files_trust(const struct conf *conf, const struct secret *agreed);
 
 #endif

@@ -17,8 +17,7 @@
 static void
 send_welcome(struct local *local, const struct member *member)
 {
-	const struct store_identity *identity =
-	    raftio_identity(local->raftio);
+	const struct store_identity *identity = raftio_identity(local->raftio);
 	struct wire_welcome welcome;
 	uint8_t memory[128];
 	struct buf buf;
@@ -31,8 +30,8 @@ send_welcome(struct local *local, const struct member *member)
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_welcome(&buf, &welcome);
 	if (!buf.failed)
-		(void)local_send(local, member->id, FRAME_WELCOME,
-		    buf.data, buf.len);
+		(void)local_send(local, member->id, FRAME_WELCOME, buf.data,
+		    buf.len);
 }
 
 /*
@@ -40,8 +39,7 @@ send_welcome(struct local *local, const struct member *member)
  * must be committed before the member is welcomed again.
  */
 static void
-renew(struct local *local, struct agent_link *link,
-    const struct member *member)
+renew(struct local *local, struct agent_link *link, const struct member *member)
 {
 	struct command command;
 
@@ -51,8 +49,9 @@ renew(struct local *local, struct agent_link *link,
 	command.time_us = local_wall_us(local);
 	command.u.renew.member_id = member->id;
 	command.u.renew.agent_start = link->agent_start;
-	snprintf(command.why, sizeof(command.why), "%s has lost its agent "
-	    "state and becomes a new member", member->name);
+	snprintf(command.why, sizeof(command.why),
+	    "%s has lost its agent state and becomes a new member",
+	    member->name);
 	raftio_propose(local->raftio, &command, NULL, NULL);
 }
 
@@ -68,11 +67,12 @@ look_at_link(const struct welcomer *welcomer, struct agent_link *link,
     const struct member *member)
 {
 	struct local *local = welcomer->local;
-	const struct hearing *hearing =
-	    view_of(&welcomer->coordinator->view, member->id);
-	struct welcome_facts facts = {
-		.member = member, .link_id = link->member_id,
-		.lost = link->lost, .agent_start = link->agent_start,
+	const struct hearing *hearing = view_of(&welcomer->coordinator->view,
+	    member->id);
+	struct welcome_facts facts = { .member = member,
+		.link_id = link->member_id,
+		.lost = link->lost,
+		.agent_start = link->agent_start,
 		.heard_start = standing_start(local, member->id),
 		.heard = hearing != NULL,
 		/*
@@ -83,9 +83,8 @@ look_at_link(const struct welcomer *welcomer, struct agent_link *link,
 		    hearing->report.incarnation != 0 &&
 		    welcomer->callbacks != NULL &&
 		    welcomer->callbacks->has_secrets_for(welcomer->arg,
-		    &hearing->report),
-		.age_ms = monotime_diff_ms(local->now, link->up_since)
-	};
+			&hearing->report),
+		.age_ms = monotime_diff_ms(local->now, link->up_since) };
 	enum welcome next = welcome_next(&facts);
 
 	if (next == WELCOME_RENEW && is_due(local, link->renewed))
@@ -132,14 +131,13 @@ take_welcome(struct links *links, const char *from,
 	unsigned i;
 
 	if (local_self(local) != 0)
-		return;		/* this node already has an identity */
+		return; /* this node already has an identity */
 	identity = *raftio_identity(local->raftio);
 	memcpy(identity.cluster_id, welcome->cluster_id,
 	    sizeof(identity.cluster_id));
 	identity.generation = welcome->generation;
 	identity.member_id = welcome->member_id;
-	memcpy(identity.cluster, local->conf.cluster,
-	    sizeof(identity.cluster));
+	memcpy(identity.cluster, local->conf.cluster, sizeof(identity.cluster));
 	memcpy(identity.node, local->conf.node, sizeof(identity.node));
 	if (raftio_join(local->raftio, &identity, errmsg) != 0) {
 		log_error("join", "%s", errmsg);

@@ -17,8 +17,8 @@ password_read(const struct conf *conf, char *password, size_t size,
 	char path[CONF_PATH_MAX + 64];
 	size_t len;
 
-	conf_state_path(
-	    conf, path, sizeof(path), "secrets/replication_password");
+	conf_state_path(conf, path, sizeof(path),
+	    "secrets/replication_password");
 	if (file_read_text(path, password, size, errmsg) != 0)
 		return -1;
 	len = strcspn(password, "\r\n");
@@ -40,8 +40,8 @@ secrets_mark(const char *text)
 
 	while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == '\r'))
 		len--;
-	if (len == 0 || EVP_Digest(text, len, hash, NULL, EVP_sha256(),
-	    NULL) != 1)
+	if (len == 0 ||
+	    EVP_Digest(text, len, hash, NULL, EVP_sha256(), NULL) != 1)
 		return 0;
 	for (i = 0; i < 8; i++)
 		mark = mark << 8 | hash[i];

@@ -23,9 +23,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define RELAY_BYTES	65536
-#define STACK_BYTES	((size_t)512 * 1024)
-#define SILENT_MS	60000	/* TCP timeout that detects a dead host */
+#define RELAY_BYTES 65536
+#define STACK_BYTES ((size_t)512 * 1024)
+#define SILENT_MS   60000 /* TCP timeout that detects a dead host */
 
 struct peer_relay {
 	SSL *ssl;
@@ -96,7 +96,8 @@ pass_outward(struct peer_relay *relay)
 		int n;
 
 		(void)pthread_rwlock_rdlock(&openssl_lock);
-		n = BIO_read(SSL_get_wbio(relay->ssl), relay->bytes, RELAY_BYTES);
+		n = BIO_read(SSL_get_wbio(relay->ssl), relay->bytes,
+		    RELAY_BYTES);
 		(void)pthread_rwlock_unlock(&openssl_lock);
 		if (n <= 0)
 			return true;
@@ -115,7 +116,8 @@ take_from(struct peer_relay *relay, int fd)
 	if (n <= 0)
 		return n < 0 && errno == EINTR;
 	(void)pthread_rwlock_rdlock(&openssl_lock);
-	taken = fd == relay->inner ? SSL_write(relay->ssl, relay->bytes, n) :
+	taken = fd == relay->inner ?
+	    SSL_write(relay->ssl, relay->bytes, n) :
 	    BIO_write(SSL_get_rbio(relay->ssl), relay->bytes, n);
 	(void)pthread_rwlock_unlock(&openssl_lock);
 	return taken == n;
@@ -137,8 +139,8 @@ carry(struct peer_relay *relay)
 				continue;
 			return;
 		}
-		if (!take_from(relay, fds[0].revents != 0 ? relay->inner :
-		    relay->outer))
+		if (!take_from(relay,
+			fds[0].revents != 0 ? relay->inner : relay->outer))
 			return;
 	}
 }

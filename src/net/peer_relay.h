@@ -13,6 +13,6 @@
  * thread owns ssl and both sockets, and frees them when either side closes.  On
  * failure (-1), the caller still owns them.
  */
-int	peer_relay_start(SSL *ssl, int outer, int inner);
+int peer_relay_start(SSL *ssl, int outer, int inner);
 
 #endif

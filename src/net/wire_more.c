@@ -9,7 +9,7 @@
 
 #include "core/codec.h"
 
-#define MORE_VERSION	1u
+#define MORE_VERSION 1u
 
 static void
 format_sight(struct codec *codec, struct sight *sight)

@@ -26,7 +26,7 @@
 
 #include "core/codec.h"
 
-#define PARTS_VERSION	1U
+#define PARTS_VERSION 1U
 
 static void
 format_wal_state(struct codec *codec, struct report_wal_state *wal)
@@ -124,11 +124,10 @@ format_counted(struct codec *codec, struct report_counted *counted)
 
 /* ---- the table of parts, generated from REPORT_PART_LIST ---- */
 
-#define X(tag, name)							\
-	static void							\
-	part_##name(struct codec *codec, void *value)			\
-	{								\
-		format_##name(codec, value);				\
+#define X(tag, name)                                                           \
+	static void part_##name(struct codec *codec, void *value)              \
+	{                                                                      \
+		format_##name(codec, value);                                   \
 	}
 REPORT_PART_LIST(X)
 #undef X
@@ -139,13 +138,14 @@ static const struct frame_part {
 	size_t offset, size;
 	codec_format_fn *format;
 } parts[] = {
-#define X(tag, name) { (tag), offsetof(struct report_more, name),	\
-	sizeof(struct report_##name), part_##name },
+#define X(tag, name)                                                           \
+	{ (tag), offsetof(struct report_more, name),                           \
+		sizeof(struct report_##name), part_##name },
 	REPORT_PART_LIST(X)
 #undef X
 };
 
-#define PART_COUNT	(sizeof(parts) / sizeof(parts[0]))
+#define PART_COUNT (sizeof(parts) / sizeof(parts[0]))
 
 /* Returns the part with that tag, or NULL if this version does not know it. */
 static const struct frame_part *

@@ -16,8 +16,8 @@
 
 #include "core/codec.h"
 
-#define REFUSED_VERSION	1u
-#define CODE_LEN	6	/* length of a prefix like "[002] " */
+#define REFUSED_VERSION 1u
+#define CODE_LEN	6 /* length of a prefix like "[002] " */
 
 static void
 format_refused(struct codec *codec, void *text)
@@ -97,8 +97,9 @@ wire_refusal_code(const struct peer_refusal *refusal)
 		const char *name = skip(refusal->text, sentences[i].before);
 
 		/* A node name never contains a quote or a space. */
-		if (name != NULL && skip(name + strcspn(name, "\" "),
-		    sentences[i].behind) != NULL)
+		if (name != NULL &&
+		    skip(name + strcspn(name, "\" "), sentences[i].behind) !=
+			NULL)
 			return sentences[i].code;
 	}
 	return REFUSED_OTHER;

@@ -7,7 +7,7 @@
 
 #include "core/codec.h"
 
-#define WAL_VERSION	1U
+#define WAL_VERSION 1U
 
 static void
 format_tail(struct codec *codec, struct wal_tail *tail)

@@ -20,7 +20,7 @@
 #include "guard/procfs.h"
 #include "lib/fail.h"
 
-#define SEGMENT_BYTES_DEFAULT	(UINT64_C(16) << 20)
+#define SEGMENT_BYTES_DEFAULT (UINT64_C(16) << 20)
 
 /*
  * Reads a file in /proc/PID as text, replacing NULs by blanks.  Returns its
@@ -75,8 +75,11 @@ postgres_read_activity(pid_t postmaster, uint64_t *cpu_ticks,
 	if (read_proc(postmaster, "stat", text, sizeof(text)) <= 0)
 		return -1;
 	after = strrchr(text, ')');
-	if (after == NULL || sscanf(after + 1, " %*c %*d %*d %*d %*d %*d %*u "
-	    "%*u %*u %*u %*u %llu %llu", &user, &system) != 2)
+	if (after == NULL ||
+	    sscanf(after + 1,
+		" %*c %*d %*d %*d %*d %*d %*u "
+		"%*u %*u %*u %*u %llu %llu",
+		&user, &system) != 2)
 		return -1;
 	*cpu_ticks = user + system;
 	if (read_proc(postmaster, "status", text, sizeof(text)) <= 0)
@@ -85,8 +88,7 @@ postgres_read_activity(pid_t postmaster, uint64_t *cpu_ticks,
 	 * One label is a suffix of the other, so match from the start of the
 	 * line.
 	 */
-	*context_switches =
-	    proc_value(text, "\nvoluntary_ctxt_switches:", 10) +
+	*context_switches = proc_value(text, "\nvoluntary_ctxt_switches:", 10) +
 	    proc_value(text, "\nnonvoluntary_ctxt_switches:", 10);
 	return 0;
 }
@@ -123,8 +125,8 @@ static bool
 is_walreceiver(const char *title)
 {
 	static const char *const states[] = { "streaming ", "idle ",
-	    "restarting ", "waiting ", "starting ", "stopping ",
-	    "connecting " };
+		"restarting ", "waiting ", "starting ", "stopping ",
+		"connecting " };
 	const char *rest = title_rest(title, "walreceiver");
 	char word[32];
 	size_t i;
@@ -172,7 +174,8 @@ walk_all(pid_t postmaster, walk_fn *visit)
 			found = pid > 0 && procfs_is_gone(errno) ? 0 : -1;
 		else
 			found = entry.ppid == postmaster ?
-			    visit_child(&entry, visit) : 0;
+			    visit_child(&entry, visit) :
+			    0;
 		sum += found;
 	}
 	procfs_walk_close(&walk);
@@ -304,8 +307,9 @@ postgres_end_copiers(const struct postgres *pg, char *errmsg)
 			return count;
 		(void)nanosleep(&pause, NULL);
 	}
-	return fail(errmsg, "could not terminate a program that is writing to "
-	    "\"%.300s\"", pg->data_dir);
+	return fail(errmsg,
+	    "could not terminate a program that is writing to \"%.300s\"",
+	    pg->data_dir);
 }
 
 int
@@ -314,13 +318,12 @@ postgres_terminate_walreceivers(pid_t postmaster, char *errmsg)
 	int count = walk_children(postmaster, visit_terminate);
 
 	if (count < 0)
-		fail(errmsg, "could not read /proc: %s",
-		    strerror(errno));
+		fail(errmsg, "could not read /proc: %s", strerror(errno));
 	return count;
 }
 
-#define HANGUP	(UINT64_C(1) << (SIGHUP - 1))	/* signal mask bits in /proc */
-#define REQUEST	(UINT64_C(1) << (SIGUSR1 - 1))
+#define HANGUP	(UINT64_C(1) << (SIGHUP - 1)) /* signal mask bits in /proc */
+#define REQUEST (UINT64_C(1) << (SIGUSR1 - 1))
 
 static int
 has_pending(pid_t pid, uint64_t signals)
@@ -333,7 +336,8 @@ has_pending(pid_t pid, uint64_t signals)
 	if (read_proc(pid, "status", text, sizeof(text)) < 0)
 		return !procfs_is_gone(errno);
 	return ((proc_value(text, "\nSigPnd:", 16) |
-	    proc_value(text, "\nShdPnd:", 16)) & signals) != 0;
+		    proc_value(text, "\nShdPnd:", 16)) &
+		   signals) != 0;
 }
 
 /* Returns true if the process is running, or waiting for a CPU or a disk. */
@@ -342,16 +346,16 @@ is_at_it(pid_t pid)
 {
 	struct procfs_entry now;
 
-	return procfs_read(pid, &now) == 0 && (now.state == 'R' ||
-	    now.state == 'D');
+	return procfs_read(pid, &now) == 0 &&
+	    (now.state == 'R' || now.state == 'D');
 }
 
 /* ---- newly forked children ---- */
 
-#define SOCKETS_MAX	256	/* a postmaster listens on at most 64 sockets */
+#define SOCKETS_MAX 256 /* a postmaster listens on at most 64 sockets */
 
 struct sockets {
-	int count;		/* -1 = unknown */
+	int count; /* -1 = unknown */
 	uint64_t inodes[SOCKETS_MAX];
 };
 
@@ -519,8 +523,8 @@ postgres_has_acted(pid_t postmaster, monotime_t since)
 	if (!is_at_it(postmaster))
 		return true;
 	update_listeners(postmaster);
-	accepted_after = (uint64_t)(since.ns / (1000000000 /
-	    sysconf(_SC_CLK_TCK)));
+	accepted_after = (uint64_t)(since.ns /
+	    (1000000000 / sysconf(_SC_CLK_TCK)));
 	return walk_children(postmaster, visit_accepted) >= 2;
 }
 
@@ -541,7 +545,7 @@ postgres_is_restoring(pid_t postmaster)
 }
 
 /* hex digits: timeline, log and segment number */
-#define WAL_NAME_LEN	24
+#define WAL_NAME_LEN 24
 
 /* Returns the start LSN of the WAL file whose name ends the text, or 0. */
 static lsn_t
@@ -597,13 +601,14 @@ postgres_replayed_file(pid_t postmaster, uint64_t segment_bytes)
 	char title[512];
 	lsn_t place;
 
-	if (startup <= 0 || read_proc(startup, "cmdline", title,
-	    sizeof(title)) < 0 || title_rest(title, "startup") == NULL)
+	if (startup <= 0 ||
+	    read_proc(startup, "cmdline", title, sizeof(title)) < 0 ||
+	    title_rest(title, "startup") == NULL)
 		return (lsn_t){ 0 };
 	/* The segment size of a fresh clone is not known yet. */
 	if (segment_bytes == 0)
 		segment_bytes = SEGMENT_BYTES_DEFAULT;
 	place = lsn_of_file(title, segment_bytes);
 	return lsn_is_known(place) ? place :
-	    lsn_of_open_file(startup, segment_bytes);
+				     lsn_of_open_file(startup, segment_bytes);
 }

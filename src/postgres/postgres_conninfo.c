@@ -11,14 +11,15 @@
 
 #include "lib/fail.h"
 
-#define SAVED_ROOT	"replication_root.crt"
+#define SAVED_ROOT "replication_root.crt"
 
 const char *
 postgres_tls_path(const struct postgres *pg, const char *file,
     char path[TLS_PATH_MAX])
 {
-	snprintf(path, TLS_PATH_MAX, "%s%s%.*s", file[0] == '/' ? "" :
-	    pg->data_dir, file[0] == '/' ? "" : "/", CONF_PATH_MAX, file);
+	snprintf(path, TLS_PATH_MAX, "%s%s%.*s",
+	    file[0] == '/' ? "" : pg->data_dir, file[0] == '/' ? "" : "/",
+	    CONF_PATH_MAX, file);
 	return path;
 }
 
@@ -32,7 +33,8 @@ postgres_tls_in_data_dir(const struct postgres *pg, const char *path)
 	if (path[0] != '/')
 		return path;
 	return strncmp(path, pg->data_dir, len) == 0 && path[len] == '/' ?
-	    path + len + strspn(path + len, "/") : NULL;
+	    path + len + strspn(path + len, "/") :
+	    NULL;
 }
 
 const char *
@@ -84,36 +86,39 @@ postgres_conninfo(const struct postgres *pg, const char *host,
     const char *database, char *conninfo, char *errmsg)
 {
 	char constants[160], path[TLS_PATH_MAX];
-	const char *root = postgres_tls_root(pg, strcmp(application_name,
-	    CLONE_NAME) == 0, path);
+	const char *root = postgres_tls_root(pg,
+	    strcmp(application_name, CLONE_NAME) == 0, path);
 	unsigned char number[sizeof(struct in6_addr)];
 	size_t len = 0;
 
-	snprintf(constants, sizeof(constants), " connect_timeout=5"
+	snprintf(constants, sizeof(constants),
+	    " connect_timeout=5"
 	    " tcp_user_timeout=5000 keepalives=1 keepalives_idle=2"
 	    " keepalives_interval=1 keepalives_count=3 sslmode=%s"
-	    " gssencmode=disable", sslmode_name(pg->tls.mode));
+	    " gssencmode=disable",
+	    sslmode_name(pg->tls.mode));
 	if ((address == NULL || address[0] == '\0') &&
 	    (inet_pton(AF_INET, host, number) == 1 ||
-	    inet_pton(AF_INET6, host, number) == 1))
+		inet_pton(AF_INET6, host, number) == 1))
 		address = host;
 	/* Pass hostaddr, because libpq's name lookup cannot be interrupted. */
 	if (put_option(conninfo, &len, "host", host) != 0 ||
 	    (address != NULL && address[0] != '\0' &&
-	    put_option(conninfo, &len, "hostaddr", address) != 0) ||
+		put_option(conninfo, &len, "hostaddr", address) != 0) ||
 	    put_option(conninfo, &len, "port", port) != 0 ||
 	    put_option(conninfo, &len, "user", REPLICATION_ROLE) != 0 ||
 	    (database != NULL &&
-	    put_option(conninfo, &len, "dbname", database) != 0) ||
+		put_option(conninfo, &len, "dbname", database) != 0) ||
 	    put_option(conninfo, &len, "passfile", pg->passfile) != 0 ||
-	    put_option(conninfo, &len, "application_name",
-	    application_name) != 0 ||
+	    put_option(conninfo, &len, "application_name", application_name) !=
+		0 ||
 	    (root[0] != '\0' &&
-	    put_option(conninfo, &len, "sslrootcert", root) != 0) ||
+		put_option(conninfo, &len, "sslrootcert", root) != 0) ||
 	    len + sizeof(constants) > POSTGRES_CONNINFO_MAX) {
 		conninfo[0] = '\0';
-		return fail(errmsg, "the connection string for host "
-		    "\"%.200s\" is too long", host);
+		return fail(errmsg,
+		    "the connection string for host \"%.200s\" is too long",
+		    host);
 	}
 	memcpy(conninfo + len, constants, strlen(constants) + 1);
 	return 0;

@@ -13,10 +13,10 @@
 #include "core/shorten.h"
 
 /* "FATAL:" has the same length */
-#define SEVERITY_LEN	(sizeof("PANIC:") - 1)
-#define CODE_LEN	5
-#define DETAIL		"DETAIL:"
-#define KILLED		"57P01"			/* admin_shutdown */
+#define SEVERITY_LEN (sizeof("PANIC:") - 1)
+#define CODE_LEN     5
+#define DETAIL	     "DETAIL:"
+#define KILLED	     "57P01" /* admin_shutdown */
 
 /* Extracts the SQLSTATE from "58P01: message".  Returns the message. */
 static const char *
@@ -24,8 +24,10 @@ take_code(const char *text, char code[CODE_LEN + 1])
 {
 	size_t i;
 
-	for (i = 0; i < CODE_LEN && (isdigit((unsigned char)text[i]) ||
-	    isupper((unsigned char)text[i])); i++)
+	for (i = 0; i < CODE_LEN &&
+	     (isdigit((unsigned char)text[i]) ||
+		 isupper((unsigned char)text[i]));
+	     i++)
 		;
 	code[0] = '\0';
 	if (i < CODE_LEN || strncmp(text + i, ": ", 2) != 0)
@@ -97,8 +99,9 @@ take_detail(const char *detail, struct postgres_last_error *words)
 static void
 take_signal(const char *line, struct postgres_last_error *words)
 {
-	if (words->text[0] != '\0' || (strstr(line, "by signal 9") == NULL &&
-	    strstr(line, "by signal 15") == NULL))
+	if (words->text[0] != '\0' ||
+	    (strstr(line, "by signal 9") == NULL &&
+		strstr(line, "by signal 15") == NULL))
 		return;
 	memcpy(words->code, KILLED, sizeof(words->code));
 	shorten_format(words->text, sizeof(words->text),
@@ -113,7 +116,7 @@ postgres_find_last_error(char *log, struct postgres_last_error *words)
 
 	memset(words, 0, sizeof(*words));
 	for (line = strtok_r(log, "\n", &save); line != NULL;
-	    line = strtok_r(NULL, "\n", &save)) {
+	     line = strtok_r(NULL, "\n", &save)) {
 		if (strstr(line, ": starting PostgreSQL ") != NULL) {
 			memset(words, 0, sizeof(*words));
 			panic = ended = taken = false;
@@ -144,13 +147,15 @@ is_elsewhere(const struct postgres_last_error *words, const char *data_dir)
 	size_t len = strlen(data_dir);
 
 	return strncmp(words->text, "could not access file ",
-	    strlen("could not access file ")) == 0 || (words->path[0] == '/' &&
-	    (strncmp(words->path, data_dir, len) != 0 ||
-	    words->path[len] != '/'));
+		   strlen("could not access file ")) == 0 ||
+	    (words->path[0] == '/' &&
+		(strncmp(words->path, data_dir, len) != 0 ||
+		    words->path[len] != '/'));
 }
 
 bool
-postgres_is_host_error(const struct postgres_last_error *words, const char *data_dir)
+postgres_is_host_error(const struct postgres_last_error *words,
+    const char *data_dir)
 {
 	/*
 	 * These SQLSTATEs mean insufficient resources, a missing permission, an
@@ -170,8 +175,9 @@ postgres_is_host_error(const struct postgres_last_error *words, const char *data
 	 * These messages concern pg_hba.conf, a library, or an extension that
 	 * is needed to replay the WAL.
 	 */
-	return words->code[0] != '\0' && (strncmp(words->text,
-	    "could not load ", strlen("could not load ")) == 0 ||
-	    strncmp(words->text, "resource manager with ID ",
-	    strlen("resource manager with ID ")) == 0);
+	return words->code[0] != '\0' &&
+	    (strncmp(words->text, "could not load ",
+		 strlen("could not load ")) == 0 ||
+		strncmp(words->text, "resource manager with ID ",
+		    strlen("resource manager with ID ")) == 0);
 }

@@ -23,7 +23,7 @@ struct postgres_last_error {
  * process's error.  The log is split into lines in place.  SQLSTATEs are logged
  * only if log_error_verbosity is verbose.
  */
-void	postgres_find_last_error(char *log, struct postgres_last_error *words);
+void postgres_find_last_error(char *log, struct postgres_last_error *words);
 
 /*
  * Returns true if the error is caused by the host or the configuration, such as
@@ -31,7 +31,7 @@ void	postgres_find_last_error(char *log, struct postgres_last_error *words);
  * A new clone would fail in the same way.  Returns false if the SQLSTATE is
  * unknown.
  */
-bool	postgres_is_host_error(const struct postgres_last_error *words,
-	    const char *data_dir);
+bool postgres_is_host_error(const struct postgres_last_error *words,
+    const char *data_dir);
 
 #endif

@@ -18,11 +18,17 @@
 #include "lib/file.h"
 #include "postgres/postgres.h"
 
-#define LINK_NAME	"pg-link"
-#define READS_MAX	20	/* a start rewrites the file about six times */
+#define LINK_NAME "pg-link"
+#define READS_MAX 20 /* a start rewrites the file about six times */
 
 /* The line numbers of postmaster.pid, from PostgreSQL's pidfile.h. */
-enum { LINE_PID = 1, LINE_PORT = 4, LINE_SOCKET, LINE_ADDRESS, LINE_STATUS = 8 };
+enum {
+	LINE_PID = 1,
+	LINE_PORT = 4,
+	LINE_SOCKET,
+	LINE_ADDRESS,
+	LINE_STATUS = 8
+};
 
 /*
  * Reads postmaster.pid until two reads agree.  PostgreSQL rewrites the file in
@@ -118,10 +124,11 @@ find_address(const char *written, char *host, size_t size)
 		written = "127.0.0.1";
 	else if (strcmp(written, "::") == 0)
 		written = "::1";
-	if (written[0] == '\0' || getaddrinfo(written, NULL, &hints, &found) != 0)
+	if (written[0] == '\0' ||
+	    getaddrinfo(written, NULL, &hints, &found) != 0)
 		return;
-	if (getnameinfo(found->ai_addr, found->ai_addrlen, host, (socklen_t)size,
-	    NULL, 0, NI_NUMERICHOST) != 0)
+	if (getnameinfo(found->ai_addr, found->ai_addrlen, host,
+		(socklen_t)size, NULL, 0, NI_NUMERICHOST) != 0)
 		host[0] = '\0';
 	freeaddrinfo(found);
 }
@@ -143,8 +150,9 @@ postgres_read_pidfile(const struct postgres *pg, pid_t *pid, char *host,
 	/* A negative pid means a single-user server. */
 	if (value <= 0 || value > 0x7fffffff) {
 		free(text);
-		return fail(errmsg, "file \"%.300s\" does not contain the PID "
-		    "of a postmaster", path);
+		return fail(errmsg,
+		    "file \"%.300s\" does not contain the PID of a postmaster",
+		    path);
 	}
 	*pid = (pid_t)value;
 	nth_line(text, LINE_PORT, port, port_size);

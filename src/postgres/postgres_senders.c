@@ -19,9 +19,9 @@
 #include "postgres/postgres.h"
 
 /* any further children wait for the next call */
-#define SENDERS_MOST	256
+#define SENDERS_MOST 256
 /* a walsender that advances in this time is spared */
-#define STILL_MS	100
+#define STILL_MS 100
 
 struct children {
 	struct {
@@ -49,7 +49,7 @@ postgres_sender_blocks_stop(const char *title, lsn_t sent, lsn_t *own)
 	 */
 	if (at == NULL)
 		return strncmp(rest, REPLICATION_ROLE " ",
-		    sizeof(REPLICATION_ROLE)) != 0;
+			   sizeof(REPLICATION_ROLE)) != 0;
 	at += sizeof(does) - 1;
 	snprintf(text, sizeof(text), "%.*s", (int)strcspn(at, " "), at);
 	return lsn_parse(text, own) == 0 && own->value < sent.value;
@@ -94,15 +94,17 @@ postgres_end_blocking_senders(pid_t postmaster)
 		return -1;
 	for (i = 0; i < list.count; i++) {
 		read_title(list.each[i].pid, title, sizeof(title));
-		(void)postgres_sender_blocks_stop(title, most, &list.each[i].sent);
+		(void)postgres_sender_blocks_stop(title, most,
+		    &list.each[i].sent);
 		most = lsn_max(most, list.each[i].sent);
 	}
 	(void)nanosleep(&moment, NULL);
 	for (i = 0; i < list.count; i++) {
 		read_title(list.each[i].pid, title, sizeof(title));
 		if (postgres_sender_blocks_stop(title, most, &own) &&
-		    own.value == list.each[i].sent.value && procfs_signal_child(
-		    list.each[i].pid, postmaster, SIGTERM) == 0)
+		    own.value == list.each[i].sent.value &&
+		    procfs_signal_child(list.each[i].pid, postmaster,
+			SIGTERM) == 0)
 			ended++;
 	}
 	return ended;

@@ -13,10 +13,13 @@
 #include <string.h>
 
 /* The privilege that is needed to change a setting. */
-enum right { ANYBODY, SUPERUSER };
+enum right {
+	ANYBODY,
+	SUPERUSER
+};
 
 static const struct session_setting {
-	unsigned since;		/* first major version with this setting */
+	unsigned since; /* first major version with this setting */
 	enum right right;
 	const char *setting;
 } session_settings[] = {
@@ -80,20 +83,20 @@ static const struct session_setting {
  * The agent's own statements are frequent and short, so they time out if they
  * hang.  A clone or a rewind may take any amount of time.
  */
-static const char *const timeouts[] = {
-	[SESSION_SUPERUSER] = " -c statement_timeout=5000"
-	    " -c lock_timeout=1000",
-	[SESSION_REPLICATION] = " -c statement_timeout=0 -c lock_timeout=0"
-	    " -c wal_sender_timeout=20s"
-};
+static const char *const timeouts[] = { [SESSION_SUPERUSER] =
+					    " -c statement_timeout=5000"
+					    " -c lock_timeout=1000",
+	[SESSION_REPLICATION] =
+	    " -c statement_timeout=0 -c lock_timeout=0"
+	    " -c wal_sender_timeout=20s" };
 
 void
 postgres_session_options(unsigned major, enum postgres_session kind,
     char options[POSTGRES_SESSION_OPTIONS_MAX])
 {
 	const struct session_setting *option = session_settings;
-	const struct session_setting *end = option + sizeof(session_settings) /
-	    sizeof(session_settings[0]);
+	const struct session_setting *end = option +
+	    sizeof(session_settings) / sizeof(session_settings[0]);
 	size_t len = 0;
 
 	for (; option < end; option++) {
@@ -104,6 +107,6 @@ postgres_session_options(unsigned major, enum postgres_session kind,
 		    POSTGRES_SESSION_OPTIONS_MAX - len, "%s-c %s",
 		    len == 0 ? "" : " ", option->setting);
 	}
-	(void)snprintf(options + len, POSTGRES_SESSION_OPTIONS_MAX - len,
-	    "%s", timeouts[kind]);
+	(void)snprintf(options + len, POSTGRES_SESSION_OPTIONS_MAX - len, "%s",
+	    timeouts[kind]);
 }

@@ -16,7 +16,7 @@
 #include "postgres/postgres_tls.h"
 #include "postgres/tls_in_use.h"
 
-#define HANDSHAKE_MS	4000
+#define HANDSHAKE_MS 4000
 
 /*
  * Tries a TLS handshake with the PostgreSQL of each member.  A member that is
@@ -38,7 +38,8 @@ try_configured(const struct job *job, const struct postgres *pg, char *errmsg)
 {
 	struct tls_servers servers;
 
-	return postgres_tls_check_files(pg, errmsg) != 0 ? -1 :
+	return postgres_tls_check_files(pg, errmsg) != 0 ?
+	    -1 :
 	    try_members(job, pg, &servers, errmsg);
 }
 
@@ -106,7 +107,7 @@ describe_standby(const struct job *job, const struct postgres *pg)
 
 	trial.tls = replication_tls_from_json(use);
 	while (replication_tls_strength(&trial.tls) >
-	    replication_tls_strength(&pg->tls) &&
+		replication_tls_strength(&pg->tls) &&
 	    try_configured(job, &trial, errmsg) != 0) {
 		json_object_set_new(use, "why", control_text(errmsg));
 		replication_tls_weaken(&trial.tls);
@@ -135,8 +136,8 @@ report_to_token_holder(const json_t *use, const struct replication_tls *cluster,
 	    replication_tls_strength(cluster))
 		return;
 	snprintf(hint, sizeof(hint),
-	    "Join with --observe instead and use "
-	    "failoverctl adopt, or first run on a member: failoverctl config set " SETTING_SSLMODE
+	    "Join with --observe instead and use failoverctl adopt, or first "
+	    "run on a member: failoverctl config set " SETTING_SSLMODE
 	    "=%s%s%s",
 	    sslmode_name(used.mode),
 	    used.rootcert[0] != '\0' ? " " SETTING_SSLROOTCERT "=" : "",
@@ -162,8 +163,7 @@ check_replication_tls(const struct job *job, struct findings *findings)
 	if (postgres_locate(&pg, &job->conf, errmsg) != 0) {
 		if (findings->failed == 0)
 			finding_warn(findings, NULL,
-			    "could not check TLS for replication: %s",
-			    errmsg);
+			    "could not check TLS for replication: %s", errmsg);
 		return NULL;
 	}
 	pg.tls = tls;

@@ -19,8 +19,8 @@
 #include "lib/file.h"
 #include "unused.h"
 
-#define NAME		"postgresql.conf"
-#define DEBIAN		"/etc/postgresql"
+#define NAME   "postgresql.conf"
+#define DEBIAN "/etc/postgresql"
 
 /*
  * Returns true if the last data_directory setting in the file names data_dir.
@@ -58,8 +58,8 @@ bool
 config_is_of_source(const struct job *job)
 {
 	return job->conf.config_file[0] == '\0' &&
-	    (!is_configured(job->conf.data_dir) || (job->unused &&
-	    unused_has_plain_config(job)));
+	    (!is_configured(job->conf.data_dir) ||
+		(job->unused && unused_has_plain_config(job)));
 }
 
 void
@@ -78,7 +78,7 @@ config_find_directory(const struct job *job, char dir[CONF_PATH_MAX])
 	 * and no cluster in use has its configuration there.
 	 */
 	if (sscanf(job->conf.data_dir, "/var/lib/postgresql/%15[0-9]/%63[^/]",
-	    version, name) == 2) {
+		version, name) == 2) {
 		snprintf(dir, CONF_PATH_MAX, DEBIAN "/%s/%s", version, name);
 		snprintf(file, sizeof(file), "%s/" NAME, dir);
 		check_existing_ancestor(dir, parent);
@@ -86,8 +86,7 @@ config_find_directory(const struct job *job, char dir[CONF_PATH_MAX])
 		    access(parent, W_OK | X_OK) == 0)
 			return;
 	}
-	snprintf(dir, CONF_PATH_MAX, "%.400s/postgresql",
-	    job->conf.state_dir);
+	snprintf(dir, CONF_PATH_MAX, "%.400s/postgresql", job->conf.state_dir);
 }
 
 /* Decodes, in place, text produced by SQL's encode(..., 'escape'). */
@@ -168,13 +167,15 @@ check_kept_files(const struct job *job, const char *dir,
 	file_directory_of(message_text(json_array_get(files, 0), "path", "/"),
 	    from, sizeof(from));
 	json_array_foreach(files, i, file) {
-		local_path_of(message_text(file, "path", ""), from, dir, local_path);
+		local_path_of(message_text(file, "path", ""), from, dir,
+		    local_path);
 		if (json_is_false(json_object_get(file, "directory")) &&
 		    has_other_text(local_path, message_text(file, "text", "")))
-			finding_fail(findings, "Move the file away so that the "
-			    "source's file can be installed.",
-			    "\"%s\" already exists on this "
-			    "host and differs from the source's file",
+			finding_fail(findings,
+			    "Move the file away so that the source's file can "
+			    "be installed.",
+			    "\"%s\" already exists on this host and differs "
+			    "from the source's file",
 			    local_path);
 	}
 }
@@ -188,19 +189,24 @@ config_check(const struct job *job, struct findings *findings)
 	if (large[0] != '\0' && job->conf.has_postgresql && !job->adopt &&
 	    config_is_of_source(job)) {
 		file_directory_of(large, dir, sizeof(dir));
-		finding_fail(findings, "Copy that directory to this host. If "
-		    "pg_hba.conf is the large file, you can instead run "
-		    "\"failoverctl config share\".", "the source's "
-		    "configuration in \"%s\" is larger than the %d kB that can "
-		    "be sent to a new host", dir, PROVISION_CONFIG_MAX / 1024);
+		finding_fail(findings,
+		    "Copy that directory to this host. If pg_hba.conf is the "
+		    "large file, you can instead run \"failoverctl config "
+		    "share\".",
+		    "the source's configuration in \"%s\" is larger than the "
+		    "%d kB that can be sent to a new host",
+		    dir, PROVISION_CONFIG_MAX / 1024);
 	}
 	config_find_directory(job, dir);
 	if (dir[0] == '\0')
 		return;
-	finding_pass(findings, "the source's configuration files, which are "
-	    "outside its data directory, will be copied to \"%s\"%s", dir,
+	finding_pass(findings,
+	    "the source's configuration files, which are outside its data "
+	    "directory, will be copied to \"%s\"%s",
+	    dir,
 	    json_object_get(job->facts, "config_without_comments") != NULL ?
-	    ", without the comment lines of " NAME : "");
+		", without the comment lines of " NAME :
+		"");
 	check_kept_files(job, dir, findings);
 }
 
@@ -229,7 +235,8 @@ write_one(struct job *job, const char *local_path, const char *text,
 	snprintf(parent, sizeof(parent), "%s", local_path);
 	*strrchr(parent, '/') = '\0';
 	rc = marker_make_directory(&job->marker, parent, 0755, problem) != 0 ?
-	    -1 : marker_write_file(&job->marker, local_path, whole, problem);
+	    -1 :
+	    marker_write_file(&job->marker, local_path, whole, problem);
 	if (rc == 0 && chmod(local_path, rules ? 0640 : 0644) != 0)
 		rc = problem_set(problem, "could not set permissions of \"%s\"",
 		    local_path);
@@ -271,8 +278,8 @@ make_include_dirs(struct job *job, const char *text, const char *dir,
 		if (sscanf(line, " include_dir%*[ =]'%63[^'/]'", name) != 1)
 			continue;
 		snprintf(path, sizeof(path), "%.400s/%s", dir, name);
-		if (marker_make_directory(&job->marker, path, 0755,
-		    problem) != 0)
+		if (marker_make_directory(&job->marker, path, 0755, problem) !=
+		    0)
 			return -1;
 	}
 	return 0;
@@ -293,11 +300,11 @@ put_setting(FILE *out, const char *name, const char *path)
  * which are appended to postgresql.conf.
  */
 static void
-format_path_settings(const struct job *job, const json_t *files, const char *from,
-    const char *dir, char *text, size_t size)
+format_path_settings(const struct job *job, const json_t *files,
+    const char *from, const char *dir, char *text, size_t size)
 {
 	static const char *const settings[] = { NULL, "hba_file",
-	    "ident_file" };
+		"ident_file" };
 	FILE *out = fmemopen(text, size, "w");
 	char local_path[CONF_PATH_MAX];
 	size_t i;
@@ -305,11 +312,14 @@ format_path_settings(const struct job *job, const json_t *files, const char *fro
 	text[0] = '\0';
 	if (out == NULL)
 		return;
-	fputs("\n"
-	    "# File locations on this node.\n", out);
+	fputs(
+	    "\n"
+	    "# File locations on this node.\n",
+	    out);
 	put_setting(out, "data_directory", job->conf.data_dir);
 	for (i = 1; i < 3 && i < json_array_size(files); i++) {
-		local_path_of(message_text(json_array_get(files, i), "path", ""),
+		local_path_of(message_text(json_array_get(files, i), "path",
+				  ""),
 		    from, dir, local_path);
 		put_setting(out, settings[i], local_path);
 	}
@@ -332,13 +342,14 @@ config_install(struct job *job, struct problem *problem)
 	config_find_directory(job, dir);
 	if (dir[0] == '\0')
 		return 0;
-	snprintf(from, sizeof(from), "%s", message_text(json_array_get(files,
-	    0), "path", "/"));
+	snprintf(from, sizeof(from), "%s",
+	    message_text(json_array_get(files, 0), "path", "/"));
 	*strrchr(from, '/') = '\0';
 	format_path_settings(job, files, from, dir, own, sizeof(own));
 	json_array_foreach(files, i, file) {
 		text = message_text(file, "text", "");
-		local_path_of(message_text(file, "path", ""), from, dir, local_path);
+		local_path_of(message_text(file, "path", ""), from, dir,
+		    local_path);
 		if (i == 0 && make_include_dirs(job, text, dir, problem) != 0)
 			return -1;
 		/*
@@ -348,21 +359,23 @@ config_install(struct job *job, struct problem *problem)
 		if (i != 0 && install_one(job, file, local_path, problem) != 0)
 			return -1;
 	}
-	local_path_of(message_text(json_array_get(files, 0), "path", ""), from, dir,
-	    local_path);
-	if (write_one(job, local_path, message_text(json_array_get(files, 0),
-	    "text", ""), own, false, problem) != 0)
+	local_path_of(message_text(json_array_get(files, 0), "path", ""), from,
+	    dir, local_path);
+	if (write_one(job, local_path,
+		message_text(json_array_get(files, 0), "text", ""), own, false,
+		problem) != 0)
 		return -1;
 	if (strncmp(dir, DEBIAN "/", strlen(DEBIAN "/")) == 0) {
 		/*
 		 * Write Debian's default start.conf, which "failoverctl detach"
 		 * later restores.
 		 */
-		snprintf(local_path, sizeof(local_path), "%.480s/start.conf", dir);
+		snprintf(local_path, sizeof(local_path), "%.480s/start.conf",
+		    dir);
 		return write_one(job, local_path, "auto\n", "", false, problem);
 	}
 	if (conf_set(&job->conf, "postgresql.config_file", local_path,
-	    errmsg) != 0)
+		errmsg) != 0)
 		return problem_set(problem, "%s", errmsg);
 	return 0;
 }

@@ -15,25 +15,25 @@
  * Sets dir to the directory in which the source's configuration files will be
  * installed, or to "" if this host does not need them.
  */
-void	config_find_directory(const struct job *job, char dir[CONF_PATH_MAX]);
+void config_find_directory(const struct job *job, char dir[CONF_PATH_MAX]);
 
 /*
  * Returns true if PostgreSQL on this host will use the source's configuration
  * files rather than files that the host already has.
  */
-bool	config_is_of_source(const struct job *job);
+bool config_is_of_source(const struct job *job);
 
 /*
  * Writes the source's configuration files.  Also sets postgresql.config_file if
  * they are not where Debian's tools look for them.
  */
-int	config_install(struct job *job, struct problem *problem);
+int config_install(struct job *job, struct problem *problem);
 
 /*
  * Reports where the source's configuration files will be copied to, or why they
  * cannot be copied.
  */
 struct findings;
-void	config_check(const struct job *job, struct findings *findings);
+void config_check(const struct job *job, struct findings *findings);
 
 #endif

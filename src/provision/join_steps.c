@@ -13,19 +13,18 @@
 #include "lib/clock.h"
 #include "target.h"
 
-#define CHECK_MS	60000
-#define REQUEST_MS	30000
-#define INSTALL_MS	30000
-#define START_MS	(TARGET_START_MS + 15000)
-#define UNDO_MS		(TARGET_STOP_MS + 60000)
+#define CHECK_MS   60000
+#define REQUEST_MS 30000
+#define INSTALL_MS 30000
+#define START_MS   (TARGET_START_MS + 15000)
+#define UNDO_MS	   (TARGET_STOP_MS + 60000)
 
-__attribute__((format(printf, 2, 3)))
-static void
+__attribute__((format(printf, 2, 3))) static void
 progress(const struct join_steps *steps, const char *format, ...)
 {
 	char text[1024];
-	int len = snprintf(text, sizeof(text), "%.255s: ",
-	    message_text(steps->job, "host", ""));
+	int len = snprintf(text, sizeof(text),
+	    "%.255s: ", message_text(steps->job, "host", ""));
 	va_list ap;
 
 	va_start(ap, format);
@@ -56,28 +55,31 @@ node_of(const struct join_steps *steps)
 json_t *
 join_check(struct join_steps *steps, struct problem *problem)
 {
-	json_t *checked = run_on_host(steps, "check", "checked", CHECK_MS, problem);
+	json_t *checked = run_on_host(steps, "check", "checked", CHECK_MS,
+	    problem);
 	int fails = (int)json_integer_value(json_object_get(checked, "fails"));
 
 	steps->resumed = json_is_true(json_object_get(checked, "touched"));
-	if (checked != NULL && json_is_true(json_object_get(json_object_get(
-	    steps->job, "facts"), "observe")) &&
+	if (checked != NULL &&
+	    json_is_true(json_object_get(json_object_get(steps->job, "facts"),
+		"observe")) &&
 	    !json_is_true(json_object_get(checked, "observes"))) {
-		problem_set(problem, "failoverd on host \"%s\" is too old to "
-		    "support --observe", message_text(steps->job, "host", ""));
-		problem_hint(problem, "Install this version of failoverd on "
-		    "that host.");
+		problem_set(problem,
+		    "failoverd on host \"%s\" is too old to support --observe",
+		    message_text(steps->job, "host", ""));
+		problem_hint(problem,
+		    "Install this version of failoverd on that host.");
 		json_decref(checked);
 		return NULL;
 	}
 	if (fails == 0)
 		return checked;
-	problem_set(problem, "host \"%s\" is not ready for node \"%s\": %d "
-	    "check%s failed",
-	    message_text(steps->job, "host", ""), node_of(steps),
-	    fails, fails == 1 ? "" : "s");
-	problem_hint(problem, "Fix the problems listed above, then run the "
-	    "command again.");
+	problem_set(problem,
+	    "host \"%s\" is not ready for node \"%s\": %d check%s failed",
+	    message_text(steps->job, "host", ""), node_of(steps), fails,
+	    fails == 1 ? "" : "s");
+	problem_hint(problem,
+	    "Fix the problems listed above, then run the command again.");
 	json_decref(checked);
 	return NULL;
 }
@@ -90,17 +92,18 @@ static int
 get_certificate(struct join_steps *steps, const json_t *checked,
     struct problem *problem)
 {
-	json_t *answer = run_on_host(steps, "request", "request", REQUEST_MS, problem);
+	json_t *answer = run_on_host(steps, "request", "request", REQUEST_MS,
+	    problem);
 	json_t *request;
 
 	if (answer == NULL)
 		return -1;
 	progress(steps, "key created, requesting its certificate");
 	request = json_pack("{s:s, s:s, s:s, s:s, s:s}", "node", node_of(steps),
-	    "csr", message_text(answer, "csr", ""),
-	    "advertise", message_text(checked, "advertise", ""),
-	    "pg_advertise", message_text(checked, "pg_advertise", ""),
-	    "data_dir", message_text(checked, "data_dir", ""));
+	    "csr", message_text(answer, "csr", ""), "advertise",
+	    message_text(checked, "advertise", ""), "pg_advertise",
+	    message_text(checked, "pg_advertise", ""), "data_dir",
+	    message_text(checked, "data_dir", ""));
 	json_decref(answer);
 	answer = steps->ask_admission(steps->arg, request, problem);
 	json_decref(request);
@@ -112,15 +115,16 @@ get_certificate(struct join_steps *steps, const json_t *checked,
 }
 
 int
-join_install(
-    struct join_steps *steps, const json_t *checked, struct problem *problem)
+join_install(struct join_steps *steps, const json_t *checked,
+    struct problem *problem)
 {
 	json_t *answer;
 
 	steps->touched = true;
 	if (get_certificate(steps, checked, problem) != 0)
 		return -1;
-	answer = run_on_host(steps, "install", "installed", INSTALL_MS, problem);
+	answer = run_on_host(steps, "install", "installed", INSTALL_MS,
+	    problem);
 	if (answer == NULL)
 		return -1;
 	if (message_text(answer, "text", "")[0] != '\0')
@@ -139,7 +143,8 @@ join_install(
 json_t *
 join_undo(struct join_steps *steps, struct problem *problem)
 {
-	json_t *answer = run_on_host(steps, "undo", "undone", UNDO_MS, problem), *entry;
+	json_t *answer = run_on_host(steps, "undo", "undone", UNDO_MS, problem),
+	       *entry;
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "left"), i, entry)

@@ -12,7 +12,7 @@
 #include "message.h"
 
 struct join_steps {
-	json_t *job;		/* description of the job; see provision.h */
+	json_t *job; /* description of the job; see provision.h */
 	/*
 	 * ask_host sends the new host a request described in target.h and
 	 * expects an answer of type "wanted".  ask_admission sends the
@@ -36,17 +36,17 @@ struct join_steps {
  * Checks the host without changing it.  Returns the "checked" answer (see
  * target.h), which the caller owns, or NULL with problem set.
  */
-json_t	*join_check(struct join_steps *steps, struct problem *problem);
+json_t *join_check(struct join_steps *steps, struct problem *problem);
 /*
  * Creates the node's key, has the coordinator admit the node, writes its files
  * and starts its agent.  Resumes an interrupted attempt.
  */
-int	join_install(struct join_steps *steps, const json_t *checked,
-	    struct problem *problem);
+int join_install(struct join_steps *steps, const json_t *checked,
+    struct problem *problem);
 /*
  * Removes everything that the job has put on the host.  Returns the "undone"
  * answer (see target.h), or NULL with problem set.
  */
-json_t	*join_undo(struct join_steps *steps, struct problem *problem);
+json_t *join_undo(struct join_steps *steps, struct problem *problem);
 
 #endif

@@ -20,12 +20,12 @@
 #include "lib/file.h"
 #include "postgres/untouched.h"
 
-#define CHECK_MS		10000
-#define STOP_MS		60000
-#define UNIT_MS		20000
-#define UNIT_PAUSE_MS	200
-#define CREATION_S		5
-#define ASIDE_MAX	(CONF_PATH_MAX + 64)
+#define CHECK_MS      10000
+#define STOP_MS	      60000
+#define UNIT_MS	      20000
+#define UNIT_PAUSE_MS 200
+#define CREATION_S    5
+#define ASIDE_MAX     (CONF_PATH_MAX + 64)
 
 static int
 run(const char *const argv[], char *out, size_t size, char *errmsg)
@@ -34,15 +34,14 @@ run(const char *const argv[], char *out, size_t size, char *errmsg)
 }
 
 bool
-unused_check(const struct job *job, const char *data_dir,
-    char why[ERRMSG_MAX])
+unused_check(const struct job *job, const char *data_dir, char why[ERRMSG_MAX])
 {
 	char bin_dir[CONF_PATH_MAX];
 
 	snprintf(why, ERRMSG_MAX, "PostgreSQL %d is not installed on this host",
 	    job->pg_major);
-	return job_find_bin_dir(job, bin_dir) == 0 && untouched_look(data_dir,
-	    bin_dir, job->conf.pg_user, run, why);
+	return job_find_bin_dir(job, bin_dir) == 0 &&
+	    untouched_look(data_dir, bin_dir, job->conf.pg_user, run, why);
 }
 
 /*
@@ -54,7 +53,7 @@ is_debian(const char *data_dir, char version[16], char name[64])
 {
 	return access("/usr/bin/pg_ctlcluster", X_OK) == 0 &&
 	    sscanf(data_dir, "/var/lib/postgresql/%15[0-9]/%63[^/]", version,
-	    name) == 2;
+		name) == 2;
 }
 
 /*
@@ -74,11 +73,11 @@ await_unit(const char *data_dir)
 	if (access("/run/systemd/system", F_OK) != 0 ||
 	    !is_debian(data_dir, version, name))
 		return;
-	snprintf(unit, sizeof(unit), "postgresql@%s-%s.service", version,
-	    name);
+	snprintf(unit, sizeof(unit), "postgresql@%s-%s.service", version, name);
 	for (waited = 0; waited < UNIT_MS; waited += UNIT_PAUSE_MS) {
-		if (argv_run(argv, state, sizeof(state), CHECK_MS,
-		    errmsg) != 0 || strncmp(state, "inactive", 8) == 0 ||
+		if (argv_run(argv, state, sizeof(state), CHECK_MS, errmsg) !=
+			0 ||
+		    strncmp(state, "inactive", 8) == 0 ||
 		    strncmp(state, "failed", 6) == 0)
 			return;
 		nanosleep(&pause, NULL);
@@ -107,8 +106,9 @@ stop(struct job *job, struct problem *problem)
 	snprintf(program, sizeof(program), "%s/pg_ctl", bin_dir);
 	if (argv_run(argv, output, sizeof(output), STOP_MS, errmsg) != 0 &&
 	    check_postmaster(data_dir) != 0)
-		return problem_set(problem, "could not stop the unused "
-		    "cluster in \"%s\": %s", data_dir, errmsg);
+		return problem_set(problem,
+		    "could not stop the unused cluster in \"%s\": %s", data_dir,
+		    errmsg);
 	await_unit(data_dir);
 	return 0;
 }
@@ -133,8 +133,9 @@ set_aside(struct job *job, struct problem *problem)
 	if (file_move_directory(data_dir, aside, errmsg) != 0)
 		return problem_set(problem, "%s", errmsg);
 	if (mkdir(data_dir, 0700) != 0 && errno != EEXIST)
-		return problem_set(problem, "could not create directory "
-		    "\"%s\": %s", data_dir, strerror(errno));
+		return problem_set(problem,
+		    "could not create directory \"%s\": %s", data_dir,
+		    strerror(errno));
 	return 0;
 }
 
@@ -144,7 +145,7 @@ set_aside(struct job *job, struct problem *problem)
  * Subdirectory of the set-aside data directory that receives the cluster's
  * configuration files from /etc/postgresql.
  */
-#define CONFIG_ASIDE	"etc-of-this-host"
+#define CONFIG_ASIDE "etc-of-this-host"
 
 static bool
 config_path(const char *data_dir, char path[CONF_PATH_MAX])
@@ -166,13 +167,13 @@ bool
 unused_has_plain_config(const struct job *job)
 {
 	static const char *const names[] = { "postgresql.conf", "pg_hba.conf",
-	    "pg_ident.conf" };
+		"pg_ident.conf" };
 	char dir[CONF_PATH_MAX], path[CONF_PATH_MAX + 32];
 	struct stat made, st;
 	size_t i;
 
 	if ((json_object_get(job->facts, "config") == NULL &&
-	    json_object_get(job->facts, "config_too_large") == NULL) ||
+		json_object_get(job->facts, "config_too_large") == NULL) ||
 	    !config_path(job->conf.data_dir, dir))
 		return false;
 	snprintf(path, sizeof(path), "%s/start.conf", dir);
@@ -243,8 +244,10 @@ must_set_aside(const struct job *job, struct problem *problem)
 	(void)unused_directory(&job->marker, noted);
 	if (strcmp(noted, data_dir) == 0 || unused_check(job, data_dir, why))
 		return 1;
-	return job->replace ? 0 : problem_set(problem, "the data directory "
-	    "\"%s\" is not empty: %s", data_dir, why);
+	return job->replace ?
+	    0 :
+	    problem_set(problem, "the data directory \"%s\" is not empty: %s",
+		data_dir, why);
 }
 
 int
@@ -269,17 +272,18 @@ unused_set_aside(struct job *job, char *summary, size_t size,
 	snprintf(text, sizeof(text), "%s\n", job->owner.job);
 	if (marker_write_file(&job->marker, path, text, problem) != 0)
 		return -1;
-	snprintf(summary, size, "the unused cluster in \"%s\" was set aside as "
-	    "\"%s.before-clone-%s\"", data_dir, data_dir,
-	    job->owner.job);
+	snprintf(summary, size,
+	    "the unused cluster in \"%s\" was set aside as "
+	    "\"%s.before-clone-%s\"",
+	    data_dir, data_dir, job->owner.job);
 	return 0;
 }
 
 bool
 unused_directory(const struct marker *marker, char data_dir[CONF_PATH_MAX])
 {
-	snprintf(data_dir, CONF_PATH_MAX, "%s", message_text(marker->content,
-	    "unused", ""));
+	snprintf(data_dir, CONF_PATH_MAX, "%s",
+	    message_text(marker->content, "unused", ""));
 	return json_is_true(json_object_get(marker->content, "unused_ran"));
 }
 

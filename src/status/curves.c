@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#define MINUTE_MS	60000
+#define MINUTE_MS 60000
 
 static const char *const names[CURVE_COUNT] = {
 #define X(id, name) name,
@@ -47,7 +47,8 @@ int64_t
 curves_value(const struct curves *curves, int64_t minute, enum curve curve)
 {
 	return has_minute(curves, minute) ?
-	    curves->slots[minute % CURVE_MINUTES].values[curve] : CURVE_UNKNOWN;
+	    curves->slots[minute % CURVE_MINUTES].values[curve] :
+	    CURVE_UNKNOWN;
 }
 
 void
@@ -82,8 +83,9 @@ curves_json(const struct curves *curves, int64_t now, int64_t minutes)
 		list = json_array();
 		for (minute = first; minute <= now; minute++) {
 			value = curves_value(curves, minute, i);
-			json_array_append_new(list, value != CURVE_UNKNOWN ?
-			    json_integer(value) : json_null());
+			json_array_append_new(list,
+			    value != CURVE_UNKNOWN ? json_integer(value) :
+						     json_null());
 		}
 		json_object_set_new(all, names[i], list);
 	}

@@ -15,13 +15,13 @@
  * Interval between fetches.  At most this much data is lost if the coordinator
  * dies.
  */
-#define FETCH_MS	10000
+#define FETCH_MS 10000
 /*
  * Interval between fetches of the whole day.  The other agent may have received
  * older data in the meantime.
  */
-#define WHOLE_MS	600000
-#define MINUTE_US	INT64_C(60000000)
+#define WHOLE_MS  600000
+#define MINUTE_US INT64_C(60000000)
 
 struct curve_keeper {
 	const struct coordinator *coordinator;
@@ -74,8 +74,8 @@ measure(struct curve_keeper *keeper)
 	int64_t values[CURVE_COUNT], now = this_minute(keeper);
 	unsigned i;
 
-	curves_measure(&keeper->meter, &local->state, &keeper->coordinator->view,
-	    local->now, values);
+	curves_measure(&keeper->meter, &local->state,
+	    &keeper->coordinator->view, local->now, values);
 	for (i = 0; i < CURVE_COUNT; i++)
 		curves_note(&keeper->curves, now, now, i, values[i]);
 	keeper->no_commit_ms = values[CURVE_NO_COMMIT_MS];
@@ -114,7 +114,8 @@ whom_to_ask(struct curve_keeper *keeper, bool coordinates)
 		keeper->next_link = 0;
 	}
 	return keeper->next_link < local->link_count ?
-	    local->links[keeper->next_link++].member_id : 0;
+	    local->links[keeper->next_link++].member_id :
+	    0;
 }
 
 static void
@@ -129,14 +130,17 @@ fetch(struct curve_keeper *keeper, bool coordinates)
 		return;
 	if (id == keeper->answered_id &&
 	    monotime_diff_ms(local->now, keeper->asked_whole) < WHOLE_MS)
-		minutes = monotime_diff_ms(local->now, keeper->answered) / 60000 + 2;
+		minutes = monotime_diff_ms(local->now, keeper->answered) /
+			60000 +
+		    2;
 	else
 		keeper->asked_whole = local->now;
 	keeper->asking = true;
 	keeper->asked = local->now;
 	keeper->asked_id = id;
-	node_ask(keeper->asker, name, "curves", json_pack("{s:I}", "minutes",
-	    (json_int_t)minutes), fetched, keeper);
+	node_ask(keeper->asker, name, "curves",
+	    json_pack("{s:I}", "minutes", (json_int_t)minutes), fetched,
+	    keeper);
 }
 
 void

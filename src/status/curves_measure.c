@@ -11,8 +11,8 @@
 #include "core/liveness.h"
 #include "core/primary_health.h"
 
-#define WAL_PAGE	8192
-#define RECORD_BYTES	32768	/* few WAL records are longer */
+#define WAL_PAGE     8192
+#define RECORD_BYTES 32768 /* few WAL records are longer */
 
 static void
 raise_to(int64_t *value, int64_t another)
@@ -58,12 +58,15 @@ measure_lag(const struct state *state, const struct view *view, monotime_t now,
 		lag_of(state, view, member->id, &lag);
 		if (!lag.known)
 			continue;
-		if (*alone == CURVE_UNKNOWN || (int64_t)lag.flush.bytes < *alone)
+		if (*alone == CURVE_UNKNOWN ||
+		    (int64_t)lag.flush.bytes < *alone)
 			*alone = (int64_t)lag.flush.bytes;
 		if (liveness_of(state, view, member->id, now) > LIVENESS_LATE)
 			continue;
-		part = member->apply_delay_ms != 0 || awaits_rest_of_record(state,
-		    view, &lag) ? &lag.flush : &lag.replay;
+		part = member->apply_delay_ms != 0 ||
+			awaits_rest_of_record(state, view, &lag) ?
+		    &lag.flush :
+		    &lag.replay;
 		raise_to(&values[CURVE_LAG_BYTES], (int64_t)part->bytes);
 		if (part->ms != MS_UNKNOWN)
 			raise_to(&values[CURVE_LAG_MS], part->ms);
@@ -75,7 +78,8 @@ measure_lag(const struct state *state, const struct view *view, monotime_t now,
  * After a pause in writes, PostgreSQL would otherwise count the pause as lag.
  */
 static void
-limit_lag(struct curve_meter *meter, monotime_t now, int64_t values[CURVE_COUNT])
+limit_lag(struct curve_meter *meter, monotime_t now,
+    int64_t values[CURVE_COUNT])
 {
 	int64_t seen_ms;
 
@@ -104,8 +108,9 @@ is_acknowledged(const struct state *state, const struct report *primary,
 
 	for (i = 0; i < primary->walsender_count; i++) {
 		sender = &primary->walsenders[i];
-		count += (sender->sync == SYNC_SYNC || sender->sync ==
-		    SYNC_QUORUM) && sender->flush.value >= lsn.value;
+		count += (sender->sync == SYNC_SYNC ||
+			     sender->sync == SYNC_QUORUM) &&
+		    sender->flush.value >= lsn.value;
 	}
 	return count >= state->sync.k;
 }
@@ -159,8 +164,9 @@ wait_for_unheard(struct commit_stall *stall, const struct state *state,
 	struct primary_evidence evidence;
 
 	liveness_primary(state, view, now, &evidence);
-	if (evidence.majority_silent && monotime_diff_ms(now, primary != NULL ?
-	    primary->at : view->since) > state->settings.lease_ms)
+	if (evidence.majority_silent &&
+	    monotime_diff_ms(now, primary != NULL ? primary->at : view->since) >
+		state->settings.lease_ms)
 		return wait_for_primary(stall, now);
 	return CURVE_UNKNOWN;
 }
@@ -191,8 +197,8 @@ curves_measure(struct curve_meter *meter, const struct state *state,
 	if (health == PRIMARY_HEALTHY) {
 		measure_lag(state, view, now, values);
 		limit_lag(meter, now, values);
-		*stalled = wait_for_standbys(stall, state, view_of(view,
-		    state_reign(state)->primary_id));
+		*stalled = wait_for_standbys(stall, state,
+		    view_of(view, state_reign(state)->primary_id));
 	} else if (health == PRIMARY_NOT_REPORTING)
 		*stalled = wait_for_unheard(stall, state, view, now);
 	/* its agent may have just started */

@@ -32,14 +32,14 @@ struct curve_meter {
  * Stores the current value of each graph series in values, or CURVE_UNKNOWN if
  * a value cannot be determined.
  */
-void	curves_measure(struct curve_meter *meter, const struct state *state,
-	    const struct view *view, monotime_t now, int64_t values[CURVE_COUNT]);
+void curves_measure(struct curve_meter *meter, const struct state *state,
+    const struct view *view, monotime_t now, int64_t values[CURVE_COUNT]);
 
 /*
  * Adds the outages recorded in the replicated state to the graph data.  "now"
  * is the current minute.
  */
-void	curves_note_history(struct curves *curves, const struct state *state,
-	    int64_t now);
+void curves_note_history(struct curves *curves, const struct state *state,
+    int64_t now);
 
 #endif

@@ -7,7 +7,7 @@
 
 #include "lib/json_text.h"
 
-#define HISTORY_EVENTS_MAX	16
+#define HISTORY_EVENTS_MAX 16
 
 static json_t *
 json_ms(uint32_t ms)
@@ -19,7 +19,7 @@ static json_t *
 json_bytes(uint64_t bytes)
 {
 	return bytes != BYTES_UNKNOWN ? json_integer((json_int_t)bytes) :
-	    json_null();
+					json_null();
 }
 
 static json_t *
@@ -28,7 +28,7 @@ json_position(lsn_t lsn)
 	char text[LSN_TEXT_MAX];
 
 	return lsn_is_known(lsn) ? json_string(lsn_format(lsn, text)) :
-	    json_null();
+				   json_null();
 }
 
 /*
@@ -39,20 +39,22 @@ static json_t *
 record_json(const struct state *state, const struct record *record,
     uint64_t epoch)
 {
-	return json_pack("{s:I,s:f,s:o,s:s,s:s,s:o,s:o,s:{s:o,s:o,s:o,s:o,"
-	    "s:o}}", "epoch", (json_int_t)epoch,
-	    "time", (double)record->begun_us / 1e6,
-	    "from", record->from_id != 0 ? control_text(state_name_then(state,
-	    record->from_id)) : json_null(),
-	    "cause", record_cause(record->cause),
-	    "why", record_cause_words(record->cause),
-	    "outage_ms", json_ms(record_outage_ms(record)),
-	    "lost_bytes", json_bytes(record->lost_bytes), "phases",
-	    "detect_ms", json_ms(record->detect_ms),
-	    "seal_ms", json_ms(record->seal_ms),
-	    "promote_ms", json_ms(record->promote_ms),
-	    "first_commit_ms", json_ms(record->commit_ms),
-	    "followers_ms", json_ms(record->followers_ms));
+	return json_pack(
+	    "{s:I,s:f,s:o,s:s,s:s,s:o,s:o,s:{s:o,s:o,s:o,s:o,"
+	    "s:o}}",
+	    "epoch", (json_int_t)epoch, "time", (double)record->begun_us / 1e6,
+	    "from",
+	    record->from_id != 0 ?
+		control_text(state_name_then(state, record->from_id)) :
+		json_null(),
+	    "cause", record_cause(record->cause), "why",
+	    record_cause_words(record->cause), "outage_ms",
+	    json_ms(record_outage_ms(record)), "lost_bytes",
+	    json_bytes(record->lost_bytes), "phases", "detect_ms",
+	    json_ms(record->detect_ms), "seal_ms", json_ms(record->seal_ms),
+	    "promote_ms", json_ms(record->promote_ms), "first_commit_ms",
+	    json_ms(record->commit_ms), "followers_ms",
+	    json_ms(record->followers_ms));
 }
 
 static json_t *
@@ -96,15 +98,17 @@ events_json(const struct state *state, uint64_t first, uint64_t end)
 	uint32_t i;
 
 	for (i = 0; i < state->event_count &&
-	    json_array_size(events) < HISTORY_EVENTS_MAX; i++) {
-		const struct event *event = &state->events[
-		    (state->event_first + i) % EVENTS_MAX];
+	     json_array_size(events) < HISTORY_EVENTS_MAX;
+	     i++) {
+		const struct event *event =
+		    &state->events[(state->event_first + i) % EVENTS_MAX];
 
 		if (event->id >= first && event->id < end)
-			json_array_append_new(events, json_pack(
-			    "{s:I,s:f,s:o}", "id", (json_int_t)event->id,
-			    "time", (double)event->time_us / 1e6, "text",
-			    control_text(event->text)));
+			json_array_append_new(events,
+			    json_pack("{s:I,s:f,s:o}", "id",
+				(json_int_t)event->id, "time",
+				(double)event->time_us / 1e6, "text",
+				control_text(event->text)));
 	}
 	return events;
 }
@@ -118,10 +122,10 @@ add_details(const struct state *state, json_t *item, uint64_t first,
     uint64_t end, bool newest)
 {
 	json_object_set_new(item, "events", events_json(state, first, end));
-	json_object_set_new(item, "evidence", newest ?
-	    control_lines(state->evidence) : json_null());
-	json_object_set_new(item, "decision", newest ?
-	    control_lines(state->last_decision) : json_null());
+	json_object_set_new(item, "evidence",
+	    newest ? control_lines(state->evidence) : json_null());
+	json_object_set_new(item, "decision",
+	    newest ? control_lines(state->last_decision) : json_null());
 }
 
 /* Returns the outages seen in observed mode, newest first. */
@@ -134,15 +138,19 @@ outages_json(const struct watch *watch)
 	for (i = watch->count; i > 0; i--) {
 		const struct outage *outage = &watch->outages[i - 1];
 
-		json_array_append_new(list, json_pack("{s:f,s:o,s:o,s:s,s:o,s:o,s:o,"
-		    "s:o}", "time", (double)outage->begun_us / 1e6, "from",
-		    control_text(outage->from), "to", outage->to[0] != '\0' ?
-		    control_text(outage->to) : json_null(), "cause",
-		    record_cause(outage->cause), "gone_ms", json_ms(outage->gone_ms),
-		    "would", outage->would[0] != '\0' ?
-		    control_text(outage->would) : json_null(), "detect_ms",
-		    json_ms(outage->detect_ms), "risk_bytes",
-		    json_bytes(outage->risk_bytes)));
+		json_array_append_new(list,
+		    json_pack("{s:f,s:o,s:o,s:s,s:o,s:o,s:o,"
+			      "s:o}",
+			"time", (double)outage->begun_us / 1e6, "from",
+			control_text(outage->from), "to",
+			outage->to[0] != '\0' ? control_text(outage->to) :
+						json_null(),
+			"cause", record_cause(outage->cause), "gone_ms",
+			json_ms(outage->gone_ms), "would",
+			outage->would[0] != '\0' ? control_text(outage->would) :
+						   json_null(),
+			"detect_ms", json_ms(outage->detect_ms), "risk_bytes",
+			json_bytes(outage->risk_bytes)));
 	}
 	return list;
 }
@@ -166,15 +174,16 @@ control_history_json(const struct state *state, uint64_t epoch, size_t most)
 		end = state->sealing.event_id;
 		newest = false;
 	}
-	for (i = state->reign_count; i > 0 && json_array_size(list) < most; i--) {
+	for (i = state->reign_count; i > 0 && json_array_size(list) < most;
+	     i--) {
 		const struct reign *reign = &state->reigns[i - 1];
 
-		if (reign->epoch != state->watch.epoch && (epoch == 0 ||
-		    epoch == reign->epoch)) {
+		if (reign->epoch != state->watch.epoch &&
+		    (epoch == 0 || epoch == reign->epoch)) {
 			item = reign_json(state, reign);
 			if (epoch != 0)
-				add_details(state, item,
-				    reign->record.event_id, end, newest);
+				add_details(state, item, reign->record.event_id,
+				    end, newest);
 			json_array_append_new(list, item);
 		}
 		end = reign->record.event_id;

@@ -16,8 +16,8 @@
  * Delay before warning: some WAL files are briefly overdue after every
  * failover.
  */
-#define OVERDUE_MS	20000
-#define HOLE_WARN_US	INT64_C(86400000000)
+#define OVERDUE_MS   20000
+#define HOLE_WARN_US INT64_C(86400000000)
 
 /* Returns a data node that is not reporting, or NULL if all are. */
 static const struct member *
@@ -30,7 +30,7 @@ absent_member(const struct status *s)
 		member = &s->state->members[i];
 		if (member->has_data && member->phase == MEMBER_READY &&
 		    liveness_of(s->state, s->view, member->id, s->local->now) !=
-		    LIVENESS_FRESH)
+			LIVENESS_FRESH)
 			return member;
 	}
 	return NULL;
@@ -50,19 +50,23 @@ warn_of_overdue(struct status *s, const struct archive_gaps *overdue)
 		snprintf(what, sizeof(what), "the WAL archive is missing %s",
 		    name);
 	else
-		snprintf(what, sizeof(what), "the WAL archive is missing %llu "
-		    "files, starting at %s", (unsigned long long)count, name);
+		snprintf(what, sizeof(what),
+		    "the WAL archive is missing %llu files, starting at %s",
+		    (unsigned long long)count, name);
 	if (pusher != NULL && pusher->report.more.archive.push_error[0] != '\0')
-		status_warn(s, false, NULL, "%s; archive_command fails on %s: "
-		    "%s", what, state_name(pusher_id, s->state),
+		status_warn(s, false, NULL,
+		    "%s; archive_command fails on %s: %s", what,
+		    state_name(pusher_id, s->state),
 		    pusher->report.more.archive.push_error);
 	else if (pusher != NULL &&
 	    pusher->report.more.archive.offer.timeline != 0)
-		status_warn(s, false, NULL, "%s; archive_command is slow or "
-		    "hangs on %s", what, state_name(pusher_id, s->state));
+		status_warn(s, false, NULL,
+		    "%s; archive_command is slow or hangs on %s", what,
+		    state_name(pusher_id, s->state));
 	else if (absent != NULL)
-		status_warn(s, false, NULL, "%s; only %s may have that WAL, "
-		    "and it is not reporting", what, absent->name);
+		status_warn(s, false, NULL,
+		    "%s; only %s may have that WAL, and it is not reporting",
+		    what, absent->name);
 	else
 		status_warn(s, false, "failoverctl events", "%s", what);
 }
@@ -84,15 +88,16 @@ holes_json(struct status *s)
 			continue;
 		wal_name(range->wal, bytes, first);
 		wal_name(wal_last_file(range->wal, bytes), bytes, last);
-		json_array_insert_new(holes, 0, json_pack("{s:s,s:s,s:f}",
-		    "first", first, "last", last, "time",
-		    (double)range->lost_us / 1e6));
+		json_array_insert_new(holes, 0,
+		    json_pack("{s:s,s:s,s:f}", "first", first, "last", last,
+			"time", (double)range->lost_us / 1e6));
 		if (warned || clock_wall_us() - range->lost_us >= HOLE_WARN_US)
 			continue;
 		warned = true;
-		status_warn(s, false, "failoverctl events", "the WAL archive "
-		    "has a gap that ends with %s: older backups cannot be "
-		    "recovered past it, so take a new backup", last);
+		status_warn(s, false, "failoverctl events",
+		    "the WAL archive has a gap that ends with %s: older "
+		    "backups cannot be recovered past it, so take a new backup",
+		    last);
 	}
 	return holes;
 }
@@ -125,9 +130,9 @@ status_archive_json(struct status *s)
 	if (s->state->settings.archive_command[0] == '\0')
 		return json_null();
 	if (!archived_is_kept(s->state)) {
-		status_warn(s, false, NULL, "a failover may leave a gap in the "
-		    "WAL archive until every member is reachable and runs this "
-		    "version of failoverd");
+		status_warn(s, false, NULL,
+		    "a failover may leave a gap in the WAL archive until every "
+		    "member is reachable and runs this version of failoverd");
 		return json_null();
 	}
 	overdue = archiver_overdue(s->parts->server->execute, &still_ms);

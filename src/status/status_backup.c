@@ -12,12 +12,12 @@
 #include "status_internal.h"
 
 /* A backup is late if it has not started this long after it was due. */
-#define LATE_US		INT64_C(3600000000)
+#define LATE_US INT64_C(3600000000)
 /*
  * A backup may start this late while a backup to the other repository is
  * running.
  */
-#define QUEUED_US	(12 * LATE_US)
+#define QUEUED_US (12 * LATE_US)
 
 static json_t *
 time_json(int64_t at_us)
@@ -60,10 +60,13 @@ repository_json(const struct state *state, const struct repository *repository)
 	    repository_spec_json(&repository->spec), "backup",
 	    outcome_json(&repository->backup), "test",
 	    test_json(&repository->test), "walk",
-	    outcome_json(&repository->walk), "running", run->backup_job ==
-	    BACKUP_JOB_NONE ? json_null() : json_pack("{s:s,s:s,s:o}", "what",
-	    backup_job_name(run->backup_job), "node", state_name(run->source_id, state),
-	    "since", time_json(run->begun_us)));
+	    outcome_json(&repository->walk), "running",
+	    run->backup_job == BACKUP_JOB_NONE ?
+		json_null() :
+		json_pack("{s:s,s:s,s:o}", "what",
+		    backup_job_name(run->backup_job), "node",
+		    state_name(run->source_id, state), "since",
+		    time_json(run->begun_us)));
 }
 
 static json_t *
@@ -77,8 +80,9 @@ restore_json(const struct state *state)
 	    steps[restore->step], "failed", restore->failed, "node",
 	    state_name(restore->member_id, state), "timeline",
 	    (json_int_t)restore->timeline, "accepted",
-	    time_json(restore->taken_us), "plan", json_loads(restore->plan, 0,
-	    NULL), "text", control_text(restore->text));
+	    time_json(restore->taken_us), "plan",
+	    json_loads(restore->plan, 0, NULL), "text",
+	    control_text(restore->text));
 }
 
 json_t *
@@ -88,8 +92,8 @@ status_backups_json(const struct state *state)
 	unsigned i;
 
 	for (i = 0; repository_is_set(state, i); i++)
-		json_array_append_new(list, repository_json(state,
-		    &state->repositories[i]));
+		json_array_append_new(list,
+		    repository_json(state, &state->repositories[i]));
 	return json_pack("{s:o,s:o,s:I}", "repositories", list, "restore",
 	    state->restore.timeline != 0 ? restore_json(state) : json_null(),
 	    "applied", (json_int_t)state->applied);
@@ -102,8 +106,10 @@ status_backup_is_late(const struct state *state, unsigned number)
 {
 	const struct repository *repository = &state->repositories[number];
 	const unsigned other = state->repositories[1 - number].run.backup_job;
-	const int64_t then_us = clock_wall_us() - (other == BACKUP_JOB_FULL ||
-	    other == BACKUP_JOB_INCREMENTAL ? QUEUED_US : LATE_US);
+	const int64_t then_us = clock_wall_us() -
+	    (other == BACKUP_JOB_FULL || other == BACKUP_JOB_INCREMENTAL ?
+		    QUEUED_US :
+		    LATE_US);
 	const int32_t zone_s = clock_zone_s(then_us);
 	const int64_t last_us = repository->backup.good_us;
 
@@ -112,8 +118,9 @@ status_backup_is_late(const struct state *state, unsigned number)
 	if (last_us == 0)
 		return repository->set_us < then_us;
 	return schedule_last_us(repository->spec.full, then_us, zone_s) >
-	    last_us || schedule_last_us(repository->spec.incremental, then_us,
-	    zone_s) > last_us;
+	    last_us ||
+	    schedule_last_us(repository->spec.incremental, then_us, zone_s) >
+	    last_us;
 }
 
 static void
@@ -125,16 +132,18 @@ warn_of_test(struct status *s, const struct repository *repository)
 
 	if (outcome_test_failed(test))
 		status_warn(s, false, "failoverctl backup test",
-		    "the last restore test from %s failed: %s",
-		    place, test->text);
+		    "the last restore test from %s failed: %s", place,
+		    test->text);
 	else if (outcome_had_no_room(test->text) && !running)
-		status_warn(s, false, "failoverctl backup test", "the backups in "
-		    "%s were %s, because %s", place, test->good_us == 0 ?
-		    "never tested" : "not tested again", test->text);
+		status_warn(s, false, "failoverctl backup test",
+		    "the backups in %s were %s, because %s", place,
+		    test->good_us == 0 ? "never tested" : "not tested again",
+		    test->text);
 	else if (test->good_us == 0 && repository->backup.good_us != 0)
-		status_warn(s, false, running ? NULL : "failoverctl backup test",
-		    "the backups in %s were never tested%s", place, running ?
-		    "; the first test is running" : "");
+		status_warn(s, false,
+		    running ? NULL : "failoverctl backup test",
+		    "the backups in %s were never tested%s", place,
+		    running ? "; the first test is running" : "");
 }
 
 /*
@@ -147,8 +156,8 @@ standby_to_reclone(const struct state *state, const char *text)
 	const struct reign *reign = state_reign(state);
 	uint32_t i;
 
-	if (reign == NULL || outcome_is_corrupt_on(text,
-	    state_name(reign->primary_id, state)))
+	if (reign == NULL ||
+	    outcome_is_corrupt_on(text, state_name(reign->primary_id, state)))
 		return NULL;
 	for (i = 0; i < state->member_count; i++)
 		if (outcome_is_corrupt_on(text, state->members[i].name))
@@ -167,8 +176,7 @@ warn_of_corruption(struct status *s, const struct repository *repository)
 		status_warn(s, false, "failoverctl backup list",
 		    "the last backup to %s is damaged, and older good backups "
 		    "will not expire until it is replaced: %s",
-		    repository->spec.place,
-		    repository->backup.text);
+		    repository->spec.place, repository->backup.text);
 	if (standby != NULL)
 		snprintf(command, sizeof(command), "failoverctl reclone %s",
 		    standby);
@@ -184,23 +192,25 @@ warn_of_repository(struct status *s, unsigned number)
 	const char *place = repository->spec.place;
 
 	if (repository->backup.failures > 0)
-		status_warn(s, false, "failoverctl backup", "the last backup "
-		    "to %s failed: %s", place, repository->backup.text);
+		status_warn(s, false, "failoverctl backup",
+		    "the last backup to %s failed: %s", place,
+		    repository->backup.text);
 	else if (status_backup_is_late(s->state, number))
-		status_warn(s, false, "failoverctl backup", "the scheduled "
-		    "backup to %s is overdue and has not started", place);
+		status_warn(s, false, "failoverctl backup",
+		    "the scheduled backup to %s is overdue and has not started",
+		    place);
 	else if (warning != NULL)
-		status_warn(s, false, NULL, "the last backup to %s completed, "
-		    "but %s", place, warning);
+		status_warn(s, false, NULL,
+		    "the last backup to %s completed, but %s", place, warning);
 	warn_of_corruption(s, repository);
 	warn_of_test(s, repository);
 	if (repository->walk.failures > 0 &&
 	    !outcome_is_corrupt(repository->walk.text))
-		status_warn(s, false, "failoverctl backup list", "%s: %s", place,
-		    repository->walk.text);
+		status_warn(s, false, "failoverctl backup list", "%s: %s",
+		    place, repository->walk.text);
 	if (repository->feed_error[0] != '\0')
-		status_warn(s, false, NULL, "WAL is not being archived to %s: "
-		    "%s", place,
+		status_warn(s, false, NULL,
+		    "WAL is not being archived to %s: %s", place,
 		    repository->feed_error);
 }
 
@@ -213,8 +223,8 @@ status_warn_of_backups(struct status *s)
 	for (i = 0; repository_is_set(state, i); i++)
 		warn_of_repository(s, i);
 	if (state->restore.step == RESTORE_READY)
-		status_warn(s, false, "failoverctl restore", "a restored copy "
-		    "is using disk space on %s until it is accepted or "
-		    "cancelled",
+		status_warn(s, false, "failoverctl restore",
+		    "a restored copy is using disk space on %s until it is "
+		    "accepted or cancelled",
 		    state_name(state->restore.member_id, state));
 }

@@ -20,8 +20,10 @@ found_by(const struct status *s, uint32_t index)
 	const struct hearing *hearing = view_of(s->view,
 	    s->state->members[index].id);
 
-	return hearing != NULL && hearing->report.more.differences.epoch ==
-	    s->reign->epoch ? &hearing->report.more.differences : NULL;
+	return hearing != NULL &&
+		hearing->report.more.differences.epoch == s->reign->epoch ?
+	    &hearing->report.more.differences :
+	    NULL;
 }
 
 /*
@@ -34,7 +36,7 @@ static const char *
 node_to_share(const struct status *s)
 {
 	const struct reign *before = s->state->reign_count > 1 ? s->reign - 1 :
-	    NULL;
+								 NULL;
 	const struct report_differences *found;
 	uint32_t i;
 
@@ -62,9 +64,12 @@ warn_of_group(struct status *s, uint32_t first, bool named[MEMBERS_MAX])
 			named[i] = true;
 		}
 	for (i = 0; i < count; i++)
-		shorten_format(names + strlen(names), sizeof(names) -
-		    strlen(names), "%s%s", i == 0 ? "" : i + 1 < count ? ", " :
-		    " and ", s->state->members[group[i]].name);
+		shorten_format(names + strlen(names),
+		    sizeof(names) - strlen(names), "%s%s",
+		    i == 0	      ? "" :
+			i + 1 < count ? ", " :
+					" and ",
+		    s->state->members[group[i]].name);
 	snprintf(command, sizeof(command), "failoverctl config share %s",
 	    node_to_share(s));
 	if (drift_describe(found, s->reign->name, names, count, text))
@@ -89,7 +94,8 @@ status_differences(const struct coordinator *coordinator)
 {
 	struct status s = { .state = &coordinator->local->state,
 		.reign = state_reign(&coordinator->local->state),
-		.view = &coordinator->view, .warnings = json_array() };
+		.view = &coordinator->view,
+		.warnings = json_array() };
 
 	if (s.reign != NULL)
 		status_warn_of_differences(&s);

@@ -23,9 +23,9 @@ warn_once(struct status *s, const struct haproxy_gap *gap, json_t *warned)
 
 	if (member == NULL)
 		return;
-	shorten_format(text, sizeof(text), "HAProxy at %s is not configured "
-	    "for %s",
-	    gap->address, member->name);
+	shorten_format(text, sizeof(text),
+	    "HAProxy at %s is not configured for %s", gap->address,
+	    member->name);
 	if (json_object_get(warned, text) != NULL)
 		return;
 	json_object_set_new(warned, text, json_true());
@@ -42,11 +42,13 @@ status_warn_of_haproxy(struct status *s)
 		const uint32_t id = s->state->members[i].id;
 		const struct hearing *hearing = view_of(s->view, id);
 
-		if (hearing == NULL || liveness_of(s->state, s->view, id,
-		    s->local->now) > LIVENESS_LATE)
+		if (hearing == NULL ||
+		    liveness_of(s->state, s->view, id, s->local->now) >
+			LIVENESS_LATE)
 			continue;
 		for (j = 0; j < hearing->report.more.haproxy.gap_count; j++)
-			warn_once(s, &hearing->report.more.haproxy.gaps[j], warned);
+			warn_once(s, &hearing->report.more.haproxy.gaps[j],
+			    warned);
 	}
 	json_decref(warned);
 }

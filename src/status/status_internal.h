@@ -25,76 +25,75 @@ struct status {
 /*
  * Adds a warning.  "command" is the command suggested to the operator, or NULL.
  */
-__attribute__((format(printf, 4, 5)))
-void	status_warn(struct status *s, bool degrades, const char *command,
-	    const char *format, ...);
+__attribute__((format(printf, 4, 5))) void status_warn(struct status *s,
+    bool degrades, const char *command, const char *format, ...);
 /*
  * Returns true if this node has a working connection to the member's agent.
  * Used when there is no coordinator.
  */
-bool	status_has_link(const struct local *local, const struct member *member);
+bool status_has_link(const struct local *local, const struct member *member);
 
 /* ---- status_archive.c ---- */
 /*
  * Returns the "archive" object and adds the warnings about the WAL archive.
  * Returns JSON null if no archive is configured.
  */
-json_t	*status_archive_json(struct status *s);
+json_t *status_archive_json(struct status *s);
 
 /* ---- status_backup.c ---- */
-void	status_warn_of_backups(struct status *s);
+void status_warn_of_backups(struct status *s);
 
 /* ---- status_drift.c ---- */
-void	status_warn_of_differences(struct status *s);
+void status_warn_of_differences(struct status *s);
 
 /* ---- status_haproxy.c ---- */
-void	status_warn_of_haproxy(struct status *s);
+void status_warn_of_haproxy(struct status *s);
 
 /* ---- status_node.c ---- */
 /*
  * Returns a member's entry in the status and adds the member's warnings.  The
  * caller owns the result.
  */
-json_t	*status_node_json(struct status *s, const struct member *member);
+json_t *status_node_json(struct status *s, const struct member *member);
 
 /* ---- status_warn_node.c ---- */
 /*
  * Adds the warnings about a member.  hearing is NULL if the member has never
  * reported; node is the member's JSON entry in the status.
  */
-void	status_warn_of_node(struct status *s, const struct member *member,
-	    const struct hearing *hearing, json_t *node);
+void status_warn_of_node(struct status *s, const struct member *member,
+    const struct hearing *hearing, json_t *node);
 
 /* ---- status_virtual_ip.c ---- */
 /* Adds "virtual_ip" and its warnings, if any node runs failover-ip. */
-void	status_add_virtual_ip(struct status *s, json_t *data);
+void status_add_virtual_ip(struct status *s, json_t *data);
 
 /* ---- status_watch.c ---- */
 /*
  * Returns the "observed" object, or JSON null unless the primary is in observed
  * mode.
  */
-json_t	*status_watch_json(const struct status *s);
+json_t *status_watch_json(const struct status *s);
 /*
  * These three functions add warnings about, in order: observed mode in the
  * cluster as a whole, an observed node, and another failover manager found on
  * an adopted node.
  */
-void	status_warn_of_watching(struct status *s);
-void	status_warn_of_watched(struct status *s, const struct member *member,
-	    const struct report *report);
-void	status_warn_of_manager(struct status *s, const struct member *member,
-	    const struct report_manager *manager);
+void status_warn_of_watching(struct status *s);
+void status_warn_of_watched(struct status *s, const struct member *member,
+    const struct report *report);
+void status_warn_of_manager(struct status *s, const struct member *member,
+    const struct report_manager *manager);
 
 /* ---- status_warn_cluster.c ---- */
-void	status_warn_of_cluster(struct status *s);
+void status_warn_of_cluster(struct status *s);
 
 /* ---- status_warn_wal.c ---- */
 /*
  * Warns if a member's WAL is not what the cluster expected.  Returns true if
  * other warnings about the member's replication should be omitted.
  */
-bool	status_warn_of_wal(struct status *s, const struct member *member,
-	    const struct report *report);
+bool status_warn_of_wal(struct status *s, const struct member *member,
+    const struct report *report);
 
 #endif

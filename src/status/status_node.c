@@ -29,10 +29,11 @@ control_tags_json(const struct state *state, const struct member *member)
 		if (value == 0)
 			continue;
 		json_object_set_new(object, tag_name(tag),
-		    tag == TAG_PRIORITY ? json_integer((json_int_t)value) :
-		    tag == TAG_NO_FAILOVER || tag == TAG_NO_SYNC ?
-		    json_true() : json_string(tag_format(state, tag, value,
-		    text)));
+		    tag == TAG_PRIORITY ?
+			json_integer((json_int_t)value) :
+			tag == TAG_NO_FAILOVER || tag == TAG_NO_SYNC ?
+			json_true() :
+			json_string(tag_format(state, tag, value, text)));
 	}
 	return object;
 }
@@ -43,7 +44,7 @@ json_lsn(lsn_t lsn)
 	char text[LSN_TEXT_MAX];
 
 	return lsn_is_known(lsn) ? json_string(lsn_format(lsn, text)) :
-	    json_null();
+				   json_null();
 }
 
 static json_t *
@@ -85,8 +86,8 @@ state_word(const struct status *s, const struct member *member,
 	if (r->pg_role == PG_ROLE_PRIMARY)
 		return is_primary ? "running" : "failed";
 	if (is_primary)
-		return state_phase(s->state) == REIGN_PROMOTING ?
-		    "starting" : "read-only";
+		return state_phase(s->state) == REIGN_PROMOTING ? "starting" :
+								  "read-only";
 	/* Right after reclone, the old data directory is still streaming. */
 	if (r->receiver_streaming && member->reclone != 0 &&
 	    r->cloned != member->reclone)
@@ -102,7 +103,9 @@ role_word(const struct status *s, const struct member *member)
 	if (!member->has_data)
 		return "witness";
 	return member->id == s->reign->primary_id &&
-	    state_phase(s->state) >= REIGN_OPEN ? "primary" : "standby";
+		state_phase(s->state) >= REIGN_OPEN ?
+	    "primary" :
+	    "standby";
 }
 
 static json_t *
@@ -115,10 +118,9 @@ sync_word(const struct status *s, const struct member *member)
 		return json_null();
 	for (i = 0; i < s->state->sync.count; i++)
 		if (s->state->sync.names[i].member_id == member->id &&
-		    s->state->sync.names[i].incarnation ==
-		    member->incarnation)
+		    s->state->sync.names[i].incarnation == member->incarnation)
 			return json_string(s->state->sync_settled ? "sync" :
-			    "joining");
+								    "joining");
 	return json_string("async");
 }
 
@@ -127,7 +129,7 @@ lag_json(const struct lag_part *part)
 {
 	return json_pack("{s:I,s:o}", "bytes", (json_int_t)part->bytes, "ms",
 	    part->ms == MS_UNKNOWN ? json_null() :
-	    json_integer((json_int_t)part->ms));
+				     json_integer((json_int_t)part->ms));
 }
 
 /*
@@ -143,9 +145,9 @@ add_lag(const struct status *s, json_t *node, const struct member *member,
 
 	lag_of(s->state, s->view, member->id, &lag);
 	if (lag.known && reachable) {
-		all = json_pack("{s:o,s:o,s:o}", "write",
-		    lag_json(&lag.write), "flush", lag_json(&lag.flush),
-		    "replay", lag_json(&lag.replay));
+		all = json_pack("{s:o,s:o,s:o}", "write", lag_json(&lag.write),
+		    "flush", lag_json(&lag.flush), "replay",
+		    lag_json(&lag.replay));
 		bytes = json_integer((json_int_t)lag.replay.bytes);
 		if (lag.replay.ms != MS_UNKNOWN)
 			ms = json_integer((json_int_t)lag.replay.ms);
@@ -158,13 +160,10 @@ add_lag(const struct status *s, json_t *node, const struct member *member,
 static void
 add_unheard(json_t *node, bool reachable)
 {
-	static const char *const keys[] = {
-		"timeline", "lsn", "receive_lsn", "replay_lsn", "lag",
-		"lag_bytes", "lag_ms", "upstream", "server_version",
-		"agent_version",
-		"age_ms", "message", "pending_restart", "pending", "guard",
-		"disks", "copy"
-	};
+	static const char *const keys[] = { "timeline", "lsn", "receive_lsn",
+		"replay_lsn", "lag", "lag_bytes", "lag_ms", "upstream",
+		"server_version", "agent_version", "age_ms", "message",
+		"pending_restart", "pending", "guard", "disks", "copy" };
 	size_t i;
 
 	for (i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
@@ -180,7 +179,10 @@ add_unheard(json_t *node, bool reachable)
 static json_t *
 guard_json(const struct report *r)
 {
-	static const struct { unsigned bit; const char *name; } features[] = {
+	static const struct {
+		unsigned bit;
+		const char *name;
+	} features[] = {
 #define X(bit, name) { bit, name },
 		GUARD_FEATURES(X)
 #undef X
@@ -216,8 +218,9 @@ disks_json(const struct report *r)
 		    (json_int_t)space->free_bytes, "total_bytes",
 		    (json_int_t)space->total_bytes, "fill_rate",
 		    (json_int_t)space->fill_rate, "full_in_s",
-		    space_full_in_s(space) == SPACE_NEVER ? json_null() :
-		    json_integer(space_full_in_s(space)));
+		    space_full_in_s(space) == SPACE_NEVER ?
+			json_null() :
+			json_integer(space_full_in_s(space)));
 		json_object_set_new(disks, space_name(i), disk);
 	}
 	return disks;
@@ -234,9 +237,9 @@ copy_json(const struct report *r)
 
 	if (r->more.copy == COPY_UNKNOWN)
 		return json_null();
-	return json_pack("{s:s,s:o,s:o}", "state", r->more.copy ==
-	    COPY_BROKEN ? "broken" : "whole", "epoch", json_known(end->epoch),
-	    "lsn", json_lsn(end->lsn));
+	return json_pack("{s:s,s:o,s:o}", "state",
+	    r->more.copy == COPY_BROKEN ? "broken" : "whole", "epoch",
+	    json_known(end->epoch), "lsn", json_lsn(end->lsn));
 }
 
 static void
@@ -246,22 +249,25 @@ add_heard(struct status *s, json_t *node, const struct member *member,
 	const struct report *r = &hearing->report;
 	int64_t age = monotime_diff_ms(s->local->now, hearing->at);
 	bool reachable = liveness_of(s->state, s->view, member->id,
-	    s->local->now) <= LIVENESS_LATE;
+			     s->local->now) <= LIVENESS_LATE;
 	bool standby = r->pg_role == PG_ROLE_STANDBY;
 
-	json_object_set_new(node, "state", json_string(reachable ?
-	    state_word(s, member, r) : "unknown"));
+	json_object_set_new(node, "state",
+	    json_string(reachable ? state_word(s, member, r) : "unknown"));
 	json_object_set_new(node, "timeline", json_known(r->timeline));
-	json_object_set_new(node, "lsn", json_lsn(standby ? r->replay_lsn :
-	    r->flush_lsn));
-	json_object_set_new(node, "receive_lsn", json_lsn(standby ?
-	    r->receive_lsn : (lsn_t){ 0 }));
-	json_object_set_new(node, "replay_lsn", json_lsn(standby ?
-	    r->replay_lsn : (lsn_t){ 0 }));
+	json_object_set_new(node, "lsn",
+	    json_lsn(standby ? r->replay_lsn : r->flush_lsn));
+	json_object_set_new(node, "receive_lsn",
+	    json_lsn(standby ? r->receive_lsn : (lsn_t){ 0 }));
+	json_object_set_new(node, "replay_lsn",
+	    json_lsn(standby ? r->replay_lsn : (lsn_t){ 0 }));
 	add_lag(s, node, member, reachable);
-	json_object_set_new(node, "upstream", r->receiver_streaming ?
-	    json_string(state_name(r->upstream_id != 0 ? r->upstream_id :
-	    s->reign->primary_id, s->state)) : json_null());
+	json_object_set_new(node, "upstream",
+	    r->receiver_streaming ? json_string(state_name(r->upstream_id != 0 ?
+					    r->upstream_id :
+					    s->reign->primary_id,
+					s->state)) :
+				    json_null());
 	json_object_set_new(node, "server_version",
 	    json_known(r->server_version));
 	json_object_set_new(node, "agent_version",
@@ -276,13 +282,13 @@ add_heard(struct status *s, json_t *node, const struct member *member,
 	json_object_set_new(node, "reachable", json_boolean(reachable));
 	json_object_set_new(node, "pending_restart",
 	    json_boolean(r->pending_restart));
-	json_object_set_new(node, "pending", r->pending[0] != '\0' ?
-	    control_text(r->pending) : json_null());
+	json_object_set_new(node, "pending",
+	    r->pending[0] != '\0' ? control_text(r->pending) : json_null());
 	json_object_set_new(node, "guard", guard_json(r));
 	json_object_set_new(node, "disks", disks_json(r));
 	json_object_set_new(node, "copy", copy_json(r));
-	json_object_set_new(node, "message", r->message[0] != '\0' ?
-	    control_text(r->message) : json_null());
+	json_object_set_new(node, "message",
+	    r->message[0] != '\0' ? control_text(r->message) : json_null());
 }
 
 json_t *
@@ -294,29 +300,29 @@ status_node_json(struct status *s, const struct member *member)
 	json_t *node = json_object();
 
 	(void)conf_split_address(member->has_data ? member->pg_address :
-	    member->address, "5432", host, sizeof(host), port, sizeof(port),
-	    errmsg);
+						    member->address,
+	    "5432", host, sizeof(host), port, sizeof(port), errmsg);
 	postgres_slot_name(member->name, slot, sizeof(slot));
 	json_object_set_new(node, "name", json_string(member->name));
 	json_object_set_new(node, "host", json_string(host));
-	json_object_set_new(node, "port", json_integer(
-	    (json_int_t)strtol(port, NULL, 10)));
+	json_object_set_new(node, "port",
+	    json_integer((json_int_t)strtol(port, NULL, 10)));
 	json_object_set_new(node, "role", json_string(role_word(s, member)));
 	json_object_set_new(node, "sync", sync_word(s, member));
-	json_object_set_new(node, "observed", json_boolean(member->phase ==
-	    MEMBER_WATCHED));
-	json_object_set_new(node, "slot", member->has_data &&
-	    member->phase != MEMBER_WATCHED &&
-	    member->id != s->reign->primary_id ? json_string(slot) :
-	    json_null());
-	json_object_set_new(node, "tags", control_tags_json(s->state,
-	    member));
+	json_object_set_new(node, "observed",
+	    json_boolean(member->phase == MEMBER_WATCHED));
+	json_object_set_new(node, "slot",
+	    member->has_data && member->phase != MEMBER_WATCHED &&
+		    member->id != s->reign->primary_id ?
+		json_string(slot) :
+		json_null());
+	json_object_set_new(node, "tags", control_tags_json(s->state, member));
 	json_object_set_new(node, "incarnation",
 	    json_integer(member->incarnation));
 	json_object_set_new(node, "voter", json_boolean(member->voter));
 	if (hearing == NULL)
-		add_unheard(node, s->stale && status_has_link(s->local,
-		    member));
+		add_unheard(node,
+		    s->stale && status_has_link(s->local, member));
 	else
 		add_heard(s, node, member, hearing);
 	if (!s->stale)

@@ -11,7 +11,7 @@
 #include "status_internal.h"
 
 /* time allowed for a new primary to acquire the address and report it */
-#define TAKE_MS	1000
+#define TAKE_MS 1000
 
 /*
  * The cluster's virtual IP, the node that reported it, and the node that holds
@@ -29,8 +29,9 @@ virtual_ip_port(const struct member *member)
 	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
 
 	return conf_split_address(member->pg_address, "5432", host,
-	    sizeof(host), port, sizeof(port), errmsg) == 0 ?
-	    (int)strtol(port, NULL, 10) : 0;
+		   sizeof(host), port, sizeof(port), errmsg) == 0 ?
+	    (int)strtol(port, NULL, 10) :
+	    0;
 }
 
 bool
@@ -44,7 +45,7 @@ virtual_ip_covers(const struct server *server, const struct member *member,
 
 	for (i = 0; i < 2; i++)
 		if (conf_split_address(advertised[i], "5432", host,
-		    sizeof(host), port, sizeof(port), errmsg) == 0 &&
+			sizeof(host), port, sizeof(port), errmsg) == 0 &&
 		    ip_address_contains(address, bits, host))
 			return true;
 	for (i = 0; i < server->origins.count; i++)
@@ -63,8 +64,10 @@ service_of(const struct status *s, const struct member *member)
 {
 	const struct hearing *hearing = view_of(s->view, member->id);
 
-	return hearing != NULL && monotime_diff_ms(s->local->now, hearing->at) <
-	    s->state->settings.detect_ms ? &hearing->report.more.virtual_ip :
+	return hearing != NULL &&
+		monotime_diff_ms(s->local->now, hearing->at) <
+		    s->state->settings.detect_ms ?
+	    &hearing->report.more.virtual_ip :
 	    NULL;
 }
 
@@ -92,7 +95,8 @@ find_cluster_ip(const struct status *s, struct cluster_ip *ip)
 			continue;
 		best = rank;
 		*ip = (struct cluster_ip){ member,
-		    service->held ? member : NULL, address, service->prefix };
+			service->held ? member : NULL, address,
+			service->prefix };
 	}
 	return best > 0;
 }
@@ -120,9 +124,10 @@ warn_of_missing_service(struct status *s, const struct cluster_ip *ip,
 	(void)snprintf(command, sizeof(command),
 	    "systemctl enable --now failoverd-ip%s@%s",
 	    instance != NULL ? instance : "", ip->address.text);
-	status_warn(s, inside, command, "%s: failover-ip is not running there, "
-	    "so the node cannot take over the virtual IP %s", member->name,
-	    ip->address.text);
+	status_warn(s, inside, command,
+	    "%s: failover-ip is not running there, so the node cannot take "
+	    "over the virtual IP %s",
+	    member->name, ip->address.text);
 }
 
 static void
@@ -139,19 +144,22 @@ warn_of_candidate(struct status *s, const struct cluster_ip *ip,
 	if (!ip_address_contains(&ip->address, ip->prefix, service->address))
 		return;
 	if (strcmp(service->address, ip->address.text) != 0)
-		status_warn(s, true, NULL, "%s: its virtual IP is %s, but %s "
-		    "has %s. Enable the same failoverd-ip service on both "
-		    "nodes", member->name,
-		    service->address, ip->source->name, ip->address.text);
+		status_warn(s, true, NULL,
+		    "%s: its virtual IP is %s, but %s has %s. Enable the same "
+		    "failoverd-ip service on both nodes",
+		    member->name, service->address, ip->source->name,
+		    ip->address.text);
 	if (virtual_ip_port(member) != virtual_ip_port(ip->source))
-		status_warn(s, true, NULL, "%s: PostgreSQL listens on port %d, "
-		    "but clients of the virtual IP use port %d", member->name,
-		    virtual_ip_port(member), virtual_ip_port(ip->source));
+		status_warn(s, true, NULL,
+		    "%s: PostgreSQL listens on port %d, but clients of the "
+		    "virtual IP use port %d",
+		    member->name, virtual_ip_port(member),
+		    virtual_ip_port(ip->source));
 	if (service->no_listener)
-		status_warn(s, true, NULL, "%s: PostgreSQL does not listen on "
-		    "all addresses, so it cannot be reached at the virtual IP. "
-		    "Set listen_addresses = '*' on that node and restart "
-		    "PostgreSQL",
+		status_warn(s, true, NULL,
+		    "%s: PostgreSQL does not listen on all addresses, so it "
+		    "cannot be reached at the virtual IP. Set listen_addresses "
+		    "= '*' on that node and restart PostgreSQL",
 		    member->name);
 	if (service->error[0] != '\0')
 		status_warn(s, true, NULL, "%s: failover-ip: %s", member->name,
@@ -174,9 +182,10 @@ warn_of_virtual_ip(struct status *s, const struct cluster_ip *ip)
 	uint32_t i;
 
 	if (ip->holder == NULL && primary_is_settled(s))
-		status_warn(s, true, NULL, "the primary %s does not have the "
-		    "virtual IP %s, so applications cannot connect to that "
-		    "address", s->reign->name, ip->address.text);
+		status_warn(s, true, NULL,
+		    "the primary %s does not have the virtual IP %s, so "
+		    "applications cannot connect to that address",
+		    s->reign->name, ip->address.text);
 	for (i = 0; i < s->state->member_count; i++) {
 		const struct member *member = &s->state->members[i];
 		const struct report_virtual_ip *service = service_of(s, member);
@@ -185,16 +194,16 @@ warn_of_virtual_ip(struct status *s, const struct cluster_ip *ip)
 			continue;
 		if (member->id == s->reign->primary_id ||
 		    (!member->no_failover && member->apply_delay_ms == 0 &&
-		    member->maintenance_us == 0))
+			member->maintenance_us == 0))
 			warn_of_candidate(s, ip, member, service);
 		if (ip->holder != NULL && service->unanswered &&
 		    strcmp(service->address, ip->address.text) == 0)
-			status_warn(s, true, NULL, "%s gets no answer at the "
-			    "virtual IP %s, although %s has it. A firewall may "
-			    "be blocking the address, as most cloud networks "
-			    "do; see failover-ip(8)",
-			    member->name, ip->address.text,
-			    ip->holder->name);
+			status_warn(s, true, NULL,
+			    "%s gets no answer at the virtual IP %s, although "
+			    "%s has it. A firewall may be blocking the "
+			    "address, as most cloud networks do; see "
+			    "failover-ip(8)",
+			    member->name, ip->address.text, ip->holder->name);
 	}
 }
 
@@ -207,7 +216,8 @@ status_add_virtual_ip(struct status *s, json_t *data)
 		return;
 	if (!s->stale)
 		warn_of_virtual_ip(s, &ip);
-	json_object_set_new(data, "virtual_ip", json_pack("{s:s,s:i,s:s?}",
-	    "address", ip.address.text, "port", virtual_ip_port(ip.source),
-	    "holder", ip.holder != NULL ? ip.holder->name : NULL));
+	json_object_set_new(data, "virtual_ip",
+	    json_pack("{s:s,s:i,s:s?}", "address", ip.address.text, "port",
+		virtual_ip_port(ip.source), "holder",
+		ip.holder != NULL ? ip.holder->name : NULL));
 }

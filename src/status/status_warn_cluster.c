@@ -32,7 +32,8 @@ warn_of_voters(struct status *s)
 	if (voters < wanted)
 		status_warn(s, true, NULL,
 		    "%u of %u voters so far: no automatic failover until the "
-		    "remaining nodes have become voters", voters, wanted);
+		    "remaining nodes have become voters",
+		    voters, wanted);
 }
 
 /* Lists the agents that this node cannot reach, for example "n2, n3". */
@@ -48,8 +49,8 @@ list_missing(const struct status *s, char *text, size_t size)
 
 		if (member->id != local_self(s->local) &&
 		    !status_has_link(s->local, member) && len < size)
-			len += (size_t)snprintf(text + len, size - len,
-			    "%s%s", len > 0 ? ", " : "", member->name);
+			len += (size_t)snprintf(text + len, size - len, "%s%s",
+			    len > 0 ? ", " : "", member->name);
 	}
 }
 
@@ -68,9 +69,9 @@ warn_of_slow_disk(struct status *s)
 		    "%s: writing the cluster state to \"%.150s\" takes %lld "
 		    "ms; if most voters are this slow, the \"election\" "
 		    "setting of %lld ms may be too short to elect a "
-		    "coordinator", s->local->conf.node,
-		    s->local->conf.state_dir, (long long)write_ms,
-		    (long long)election_ms);
+		    "coordinator",
+		    s->local->conf.node, s->local->conf.state_dir,
+		    (long long)write_ms, (long long)election_ms);
 }
 
 /*
@@ -123,10 +124,13 @@ warn_of_missing(struct status *s)
 	list_missing(s, missing, sizeof(missing));
 	status_warn(s, true, NULL,
 	    "%sno majority: %s reaches %d of %u voters, %u needed; start the "
-	    "missing agents or repair the network to them: %s", own != NULL &&
-	    own->report.pg_state == PG_RUNNING && own->report.pg_role ==
-	    PG_ROLE_STANDBY ? "read-only: " : "", s->local->conf.node,
-	    linked, voters, quorum_majority(voters), missing);
+	    "missing agents or repair the network to them: %s",
+	    own != NULL && own->report.pg_state == PG_RUNNING &&
+		    own->report.pg_role == PG_ROLE_STANDBY ?
+		"read-only: " :
+		"",
+	    s->local->conf.node, linked, voters, quorum_majority(voters),
+	    missing);
 }
 
 /*
@@ -142,24 +146,27 @@ warn_of_primary(struct status *s)
 	enum primary_health health = primary_health(s->state, s->view,
 	    s->local->now);
 
-	if (health == PRIMARY_NOT_REPORTING && liveness_of(s->state, s->view,
-	    s->reign->primary_id, s->local->now) == LIVENESS_LATE)
-		status_warn(s, true, "failoverctl explain", "a majority of the "
-		    "voters has lost contact with %s", name);
+	if (health == PRIMARY_NOT_REPORTING &&
+	    liveness_of(s->state, s->view, s->reign->primary_id,
+		s->local->now) == LIVENESS_LATE)
+		status_warn(s, true, "failoverctl explain",
+		    "a majority of the voters has lost contact with %s", name);
 	/* The primary's last report may explain why it stopped reporting. */
 	if (health == PRIMARY_NOT_REPORTING && primary != NULL)
 		health = primary_health_reported(&primary->report, epoch);
 	if (health == PRIMARY_PROMOTING)
-		status_warn(s, true, "failoverctl explain", "%s is being "
-		    "promoted to primary of epoch %llu", name, epoch);
+		status_warn(s, true, "failoverctl explain",
+		    "%s is being promoted to primary of epoch %llu", name,
+		    epoch);
 	else if (health == PRIMARY_NOT_WRITING && primary != NULL)
-		status_warn(s, true, "failoverctl explain", "PostgreSQL on %s "
-		    "does not accept writes (%s)", name,
-		    primary->report.pg_state == PG_RUNNING ? "read-only" :
-		    pg_state_name(primary->report.pg_state));
+		status_warn(s, true, "failoverctl explain",
+		    "PostgreSQL on %s does not accept writes (%s)", name,
+		    primary->report.pg_state == PG_RUNNING ?
+			"read-only" :
+			pg_state_name(primary->report.pg_state));
 	else if (health == PRIMARY_NO_LEASE)
-		status_warn(s, true, "failoverctl explain", "%s does not hold "
-		    "the lease of epoch %llu", name, epoch);
+		status_warn(s, true, "failoverctl explain",
+		    "%s does not hold the lease of epoch %llu", name, epoch);
 }
 
 /*
@@ -185,10 +192,9 @@ warn_of_two(struct status *s)
 		    state_name(s->reign->primary_id, s->state));
 	else
 		status_warn(s, false, "failoverctl add-witness HOST",
-		    "no automatic "
-		    "failover if the host of %s is lost: its vote is needed; "
-		    "add a third node or a witness", voter != 0 ?
-		    state_name(voter, s->state) : "either node");
+		    "no automatic failover if the host of %s is lost: its vote "
+		    "is needed; add a third node or a witness",
+		    voter != 0 ? state_name(voter, s->state) : "either node");
 }
 
 /*
@@ -198,8 +204,8 @@ warn_of_two(struct status *s)
 static void
 warn_of_single_copy(struct status *s)
 {
-	status_warn(s, false, "failoverctl clone-standby HOST", "no automatic "
-	    "failover: no other node has the data; add a standby");
+	status_warn(s, false, "failoverctl clone-standby HOST",
+	    "no automatic failover: no other node has the data; add a standby");
 }
 
 /* Warns while recent commits exist only on the primary. */
@@ -238,8 +244,7 @@ warn_of_degraded(struct status *s)
 		    "commits may still wait for an unavailable standby: "
 		    "PostgreSQL on %s has not yet applied the new "
 		    "synchronous_standby_names",
-		    state_name(s->reign->primary_id,
-		    s->state));
+		    state_name(s->reign->primary_id, s->state));
 		return;
 	}
 	for (i = 0; i < s->state->member_count; i++) {
@@ -250,21 +255,23 @@ warn_of_degraded(struct status *s)
 		hearing = view_of(s->view, s->state->members[i].id);
 		if (hearing != NULL && hearing->report.receiver_streaming &&
 		    liveness_of(s->state, s->view, hearing->member_id,
-		    s->local->now) <= LIVENESS_LATE)
+			s->local->now) <= LIVENESS_LATE)
 			streaming++;
 	}
 	if (tagged > 0 && streaming < s->state->settings.sync_standbys)
 		status_warn(s, true, "failoverctl status --verbose",
 		    "commits are not replicated synchronously: %u standbys are "
 		    "tagged no_sync or apply_delay, and too few others are "
-		    "streaming", tagged);
+		    "streaming",
+		    tagged);
 	else if (streaming < s->state->settings.sync_standbys)
-		status_warn(s, true, NULL, "commits are not replicated "
-		    "synchronously: too few standbys are streaming");
+		status_warn(s, true, NULL,
+		    "commits are not replicated synchronously: too few "
+		    "standbys are streaming");
 	else
-		status_warn(s, true, NULL, "commits are not replicated "
-		    "synchronously yet: a standby becomes synchronous once it "
-		    "has streamed for %lld ms",
+		status_warn(s, true, NULL,
+		    "commits are not replicated synchronously yet: a standby "
+		    "becomes synchronous once it has streamed for %lld ms",
 		    (long long)s->state->settings.sync_join_ms);
 }
 
@@ -277,8 +284,8 @@ warn_of_jobs(struct status *s)
 		const struct job *job = &s->state->jobs[i];
 
 		if (job->status == JOB_RUNNING)
-			status_warn(s, false, "failoverctl jobs", "job %u is "
-			    "running: %s", job->id, job->text);
+			status_warn(s, false, "failoverctl jobs",
+			    "job %u is running: %s", job->id, job->text);
 	}
 }
 
@@ -313,9 +320,9 @@ warn_of_lost_data_nodes(struct status *s)
 {
 	if (!s->local->conf.has_postgresql && repository_is_set(s->state, 0) &&
 	    status_linked_data_node(s->local) == NULL)
-		status_warn(s, true, "failoverctl backup list", "%s cannot "
-		    "reach any data node; if none will come back, follow ALL "
-		    "DATA NODES ARE LOST in failover-backup(7)",
+		status_warn(s, true, "failoverctl backup list",
+		    "%s cannot reach any data node; if none will come back, "
+		    "follow ALL DATA NODES ARE LOST in failover-backup(7)",
 		    s->local->conf.node);
 }
 
@@ -324,8 +331,9 @@ status_warn_of_cluster(struct status *s)
 {
 	const struct state *state = s->state;
 
-	if (s->stale && (s->local->removed ||
-	    state_member(state, local_self(s->local)) == NULL)) {
+	if (s->stale &&
+	    (s->local->removed ||
+		state_member(state, local_self(s->local)) == NULL)) {
 		status_warn(s, true, NULL,
 		    "%s was removed from the cluster, and its data was kept; "
 		    "run this command on a node that is still a member",
@@ -365,7 +373,6 @@ status_warn_of_cluster(struct status *s)
 	warn_of_secrets(s);
 	if (state_phase(state) == REIGN_SEALING)
 		status_warn(s, true, "failoverctl explain",
-		    "no primary: epoch %llu "
-		    "is sealed (%s)", (unsigned long long)state->seal,
-		    state->seal_why);
+		    "no primary: epoch %llu is sealed (%s)",
+		    (unsigned long long)state->seal, state->seal_why);
 }

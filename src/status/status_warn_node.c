@@ -42,7 +42,7 @@ static void
 warn_of_findings(struct status *s, const struct member *member)
 {
 	const json_t *checks = check_watch_of(s->parts->checker, member->name),
-	    *check;
+		     *check;
 	const char *name, *level, *text, *fix;
 	char command[CHECK_FIX_MAX + 1];
 	size_t i;
@@ -55,16 +55,16 @@ warn_of_findings(struct status *s, const struct member *member)
 		if (name == NULL || level == NULL || text == NULL ||
 		    !check_is_shown(name, level))
 			continue;
-		snprintf(command, sizeof(command), "%s", fix != NULL ? fix :
-		    "");
+		snprintf(command, sizeof(command), "%s",
+		    fix != NULL ? fix : "");
 		command[strcspn(command, ";")] = '\0';
 		if (strncmp(command, "failoverctl ", 12) == 0)
 			status_warn(s, strcmp(level, "fail") == 0, command,
 			    "%s: %s", member->name, text);
 		else
 			status_warn(s, strcmp(level, "fail") == 0, NULL,
-			    "%s: %s. %s", member->name, text, fix != NULL ?
-			    fix : "");
+			    "%s: %s. %s", member->name, text,
+			    fix != NULL ? fix : "");
 	}
 }
 
@@ -80,13 +80,14 @@ warn_of_clients(struct status *s, const struct member *member,
 
 	snprintf(command, sizeof(command), "failoverctl restart %s",
 	    member->name);
-	if (member->id == s->reign->primary_id && reach_is_shut(s->state,
-	    s->view, member->id, s->local->now))
+	if (member->id == s->reign->primary_id &&
+	    reach_is_shut(s->state, s->view, member->id, s->local->now))
 		status_warn(s, true, "failoverctl explain",
 		    "%s: clients cannot reach the primary: %s; open its port, "
-		    "or a standby will take over if one can", member->name,
+		    "or a standby will take over if one can",
+		    member->name,
 		    reach_problem(s->state, s->view, member->id, s->local->now,
-		    problem));
+			problem));
 	if (report->more.clients == CLIENTS_REFUSED)
 		status_warn(s, true, NULL,
 		    "%s: PostgreSQL rejects all client connections: %s",
@@ -116,27 +117,30 @@ warn_of_damage(struct status *s, const struct member *member,
 	snprintf(command, sizeof(command), "failoverctl reclone %s",
 	    member->name);
 	if (member->id == s->reign->primary_id)
-		status_warn(s, true, "failoverctl explain", "%s: %s; a standby "
-		    "takes over if one can; otherwise %s", member->name,
-		    health->damage_text, removed ? "restore a backup" :
-		    "mount the disk or correct the permissions");
+		status_warn(s, true, "failoverctl explain",
+		    "%s: %s; a standby takes over if one can; otherwise %s",
+		    member->name, health->damage_text,
+		    removed ? "restore a backup" :
+			      "mount the disk or correct the permissions");
 	else if (!removed)
-		status_warn(s, true, NULL, "%s: %s; mount the disk or correct "
-		    "the permissions, and PostgreSQL starts again; if the files "
-		    "are lost, run %s", member->name, health->damage_text,
-		    command);
+		status_warn(s, true, NULL,
+		    "%s: %s; mount the disk or correct the permissions, and "
+		    "PostgreSQL starts again; if the files are lost, run %s",
+		    member->name, health->damage_text, command);
 	else if (primary != NULL && damage_is_reported(&primary->report))
-		status_warn(s, true, NULL, "%s: %s; it cannot be cloned again "
-		    "while the primary is also missing files", member->name,
-		    health->damage_text);
+		status_warn(s, true, NULL,
+		    "%s: %s; it cannot be cloned again while the primary is "
+		    "also missing files",
+		    member->name, health->damage_text);
 	else
-		status_warn(s, true, command, "%s: %s; it has to be cloned "
-		    "again", member->name, health->damage_text);
+		status_warn(s, true, command,
+		    "%s: %s; it has to be cloned again", member->name,
+		    health->damage_text);
 	return true;
 }
 
-#define DAY_S		INT64_C(86400)
-#define CERTIFICATE_WARN_DAYS	60
+#define DAY_S		      INT64_C(86400)
+#define CERTIFICATE_WARN_DAYS 60
 
 /*
  * Warns when a member's certificate is close to expiry.  By then the
@@ -154,19 +158,22 @@ warn_of_certificate(struct status *s, const struct member *member,
 	if (ends_s == 0 || left_s >= CERTIFICATE_WARN_DAYS * DAY_S)
 		return;
 	external = certificate_is_external(s->local->conf.state_dir);
-	snprintf(command, sizeof(command), external ? "failoverctl rotate "
-	    "certificate %s" : "failoverctl check %s", member->name);
+	snprintf(command, sizeof(command),
+	    external ? "failoverctl rotate certificate %s" :
+		       "failoverctl check %s",
+	    member->name);
 	if (left_s <= 0)
 		status_warn(s, false, command,
 		    "%s: its certificate has expired; existing members stay "
-		    "connected, but new nodes are refused", member->name);
+		    "connected, but new nodes are refused",
+		    member->name);
 	else {
 		strftime(date, sizeof(date), "%Y-%m-%d", gmtime(&when));
-		status_warn(s, false, command, "%s: its certificate "
-		    "expires in %lld days, on %s, and %s", member->name,
-		    (long long)(left_s / DAY_S), date,
+		status_warn(s, false, command,
+		    "%s: its certificate expires in %lld days, on %s, and %s",
+		    member->name, (long long)(left_s / DAY_S), date,
 		    external ? "your CA has to sign a new one" :
-		    "has not been renewed");
+			       "has not been renewed");
 	}
 }
 
@@ -184,34 +191,37 @@ warn_of_standby(struct status *s, const struct member *member,
 	if (report->replay_paused == REPLAY_NEEDS_RESTART) {
 		status_warn(s, true, command,
 		    "%s: %s; it will be restarted automatically%s",
-		    member->name, report->message, s->state->paused_until_us >
-		    clock_wall_us() ? ", but not while failover is paused" :
-		    " as soon as commits do not depend on it");
+		    member->name, report->message,
+		    s->state->paused_until_us > clock_wall_us() ?
+			", but not while failover is paused" :
+			" as soon as commits do not depend on it");
 		return;
 	}
 	if (report->replay_paused) {
 		status_warn(s, true, command,
 		    "%s: WAL replay is paused, so read-only clients are sent "
-		    "to other nodes; a restart resumes replay", member->name);
+		    "to other nodes; a restart resumes replay",
+		    member->name);
 		return;
 	}
-	if (report->receiver_streaming && report->timeline <
-	    s->reign->timeline && state_phase(s->state) == REIGN_OPEN) {
+	if (report->receiver_streaming &&
+	    report->timeline < s->reign->timeline &&
+	    state_phase(s->state) == REIGN_OPEN) {
 		status_warn(s, true, NULL,
-		    "%s is still on timeline %u, the cluster "
-		    "is on %u", member->name, report->timeline,
-		    s->reign->timeline);
+		    "%s is still on timeline %u, the cluster is on %u",
+		    member->name, report->timeline, s->reign->timeline);
 		return;
 	}
 	if (report->receiver_streaming && !says)
 		return;
 	if (!report->receiver_streaming && member->apply_delay_ms != 0 &&
 	    report->pg_state == PG_RUNNING) {
-		status_warn(s, false, NULL, "%s is not streaming yet: it is "
-		    "first replaying the WAL that it already has, with an "
-		    "apply_delay of %s",
-		    member->name, tag_format(s->state, TAG_APPLY_DELAY,
-		    member->apply_delay_ms, delay));
+		status_warn(s, false, NULL,
+		    "%s is not streaming yet: it is first replaying the WAL "
+		    "that it already has, with an apply_delay of %s",
+		    member->name,
+		    tag_format(s->state, TAG_APPLY_DELAY,
+			member->apply_delay_ms, delay));
 		return;
 	}
 	lacks = rejoin_lacks_wal(s->state, s->view, member, s->local->now,
@@ -219,18 +229,20 @@ warn_of_standby(struct status *s, const struct member *member,
 	if (lacks != NULL) {
 		snprintf(command, sizeof(command), "failoverctl reclone %s",
 		    member->name);
-		status_warn(s, true, s->state->settings.reclone == RECLONE_ASK ?
-		    command : NULL, "%s cannot follow the primary: %s",
-		    member->name,
-		    lacks);
+		status_warn(s, true,
+		    s->state->settings.reclone == RECLONE_ASK ? command : NULL,
+		    "%s cannot follow the primary: %s", member->name, lacks);
 		return;
 	}
 	snprintf(command, sizeof(command), "failoverctl rejoin %s --dry-run",
 	    member->name);
 	if (says)
-		status_warn(s, true, report->receiver_streaming ||
-		    strstr(report->message, "failoverctl") != NULL ? NULL :
-		    command, "%s: %s", member->name, report->message);
+		status_warn(s, true,
+		    report->receiver_streaming ||
+			    strstr(report->message, "failoverctl") != NULL ?
+			NULL :
+			command,
+		    "%s: %s", member->name, report->message);
 	else
 		status_warn(s, true, command, "%s is not streaming (%s)",
 		    member->name, state);
@@ -249,16 +261,18 @@ warn_of_following(struct status *s, const struct member *member)
 	    member->name);
 	if (member->upstream_id != 0 && member->direct != DIRECT_NOT &&
 	    member->upstream_id != s->reign->primary_id)
-		status_warn(s, false, command, "%s is temporarily streaming "
-		    "from the primary instead of its upstream %s", member->name,
-		    state_name(member->upstream_id, s->state));
+		status_warn(s, false, command,
+		    "%s is temporarily streaming from the primary instead of "
+		    "its upstream %s",
+		    member->name, state_name(member->upstream_id, s->state));
 	if (member->lagging)
-		status_warn(s, true, "failoverctl status --verbose", "%s lags "
-		    "behind the primary by more than "
-		    "lag_warn or lag_warn_time", member->name);
+		status_warn(s, true, "failoverctl status --verbose",
+		    "%s lags behind the primary by more than lag_warn or "
+		    "lag_warn_time",
+		    member->name);
 }
 
-#define IF_UP		"; if its host is up, start the agent there"
+#define IF_UP "; if its host is up, start the agent there"
 
 static bool
 is_restarted(const struct state *state, const struct member *member)
@@ -289,9 +303,10 @@ warn_of_space(struct status *s, const struct member *member,
 		 * The cluster is degraded only if the node has too little WAL
 		 * space to become primary.
 		 */
-		status_warn(s, i == SPACE_WAL && !space_takes_wal(space,
-		    report->wal_needed), command, "%s: %s", member->name,
-		    text);
+		status_warn(s,
+		    i == SPACE_WAL &&
+			!space_takes_wal(space, report->wal_needed),
+		    command, "%s: %s", member->name, text);
 	}
 }
 
@@ -299,8 +314,7 @@ void
 status_warn_of_node(struct status *s, const struct member *member,
     const struct hearing *hearing, json_t *node)
 {
-	const char *state = json_string_value(json_object_get(node,
-	    "state"));
+	const char *state = json_string_value(json_object_get(node, "state"));
 	char start[UNIT_NAME_MAX + 32], unit[UNIT_NAME_MAX];
 
 	/*
@@ -317,15 +331,17 @@ status_warn_of_node(struct status *s, const struct member *member,
 	launch_unit(s->local->conf.file, unit);
 	snprintf(start, sizeof(start), "systemctl start %s", unit);
 	if (hearing == NULL) {
-		status_warn(s, true, start, "%s: its agent has not reported to "
-		    "this coordinator" IF_UP, member->name);
+		status_warn(s, true, start,
+		    "%s: its agent has not reported to this coordinator" IF_UP,
+		    member->name);
 		return;
 	}
 	if (json_is_false(json_object_get(node, "reachable"))) {
-		status_warn(s, true, start, "%s: its agent has not reported for "
-		    "%lld s" IF_UP, member->name,
+		status_warn(s, true, start,
+		    "%s: its agent has not reported for %lld s" IF_UP,
+		    member->name,
 		    (long long)(monotime_diff_ms(s->local->now, hearing->at) /
-		    1000));
+			1000));
 		return;
 	}
 	if (hearing->report.watchdog_missing)
@@ -333,7 +349,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 		    "%s: could not open the watchdog device, so the host will "
 		    "not be reset if it hangs; the agent's user needs write "
 		    "permission on the device, and its timeout must fit within "
-		    "the lease", member->name);
+		    "the lease",
+		    member->name);
 	if (hearing->report.secrets_missing && member->phase == MEMBER_READY)
 		status_warn(s, true, NULL,
 		    "%s is missing the cluster's secrets; the coordinator will "
@@ -368,18 +385,22 @@ status_warn_of_node(struct status *s, const struct member *member,
 	else if (hearing->report.logical[0] != '\0' &&
 	    state_data_members(s->state) > 1)
 		status_warn(s, false, NULL,
-		    "%s: logical replication slots do not "
-		    "survive a failover%s: %s", member->name,
+		    "%s: logical replication slots do not survive a "
+		    "failover%s: %s",
+		    member->name,
 		    hearing->report.server_version >= 190000 ?
-		    " unless they are created with failover = true and "
-		    "wal_level is logical"
-		    : hearing->report.server_version >= 170000 ?
-		    " unless they are created with failover = true" : " before "
-		    "PostgreSQL 17", hearing->report.logical);
+			" unless they are created with failover = true and "
+			"wal_level is logical" :
+			hearing->report.server_version >= 170000 ?
+			" unless they are created with failover = true" :
+			" before "
+			"PostgreSQL 17",
+		    hearing->report.logical);
 	if (hearing->report.hba_error[0] != '\0')
 		status_warn(s, false, NULL,
 		    "%s: %s; correct the file, and it will be reloaded "
-		    "automatically", member->name, hearing->report.hba_error);
+		    "automatically",
+		    member->name, hearing->report.hba_error);
 	if (hearing->report.leaving)
 		status_warn(s, true, NULL,
 		    "%s is shutting down: its agent was asked to stop",
@@ -395,7 +416,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 	if (hearing->report.gated && member->id != s->reign->primary_id)
 		status_warn(s, true, NULL,
 		    "%s crashed while it was the primary: read-only clients "
-		    "are refused until it is streaming again", member->name);
+		    "are refused until it is streaming again",
+		    member->name);
 	else if (hearing->report.gated)
 		status_warn(s, true, "failoverctl explain",
 		    "%s was restarted after a crash: clients are refused until "

@@ -18,16 +18,17 @@ warn_of_conflict(struct status *s, const struct member *member,
 	    member->name);
 	lsn_format(wal->end, end);
 	if (has_primary)
-		status_warn(s, true, command, "%s has WAL up to %s that the "
-		    "primary does not have, which may contain acknowledged "
-		    "commits; it will not be rewound, so copy any rows that "
-		    "you need from it before you clone it again",
+		status_warn(s, true, command,
+		    "%s has WAL up to %s that the primary does not have, which "
+		    "may contain acknowledged commits; it will not be rewound, "
+		    "so copy any rows that you need from it before you clone "
+		    "it again",
 		    member->name, end);
 	else
-		status_warn(s, true, "failoverctl explain", "%s: its WAL, "
-		    "which ends at %s, is not the WAL that the cluster wrote, "
-		    "so it cannot be the primary; its data directory is left "
-		    "unchanged",
+		status_warn(s, true, "failoverctl explain",
+		    "%s: its WAL, which ends at %s, is not the WAL that the "
+		    "cluster wrote, so it cannot be the primary; its data "
+		    "directory is left unchanged",
 		    member->name, end);
 }
 
@@ -43,9 +44,10 @@ warn_of_going_back(struct status *s, const struct member *member,
 	    "%s: its data directory is older than expected, as if restored "
 	    "from a snapshot or a backup: its WAL ends at %s instead of %s; %s",
 	    member->name, lsn_format(wal->end, end),
-	    lsn_format(wal->expected, expected), has_primary ?
-	    "a failover will not rely on it until it has caught up" :
-	    "the cluster needs other nodes that have those commits");
+	    lsn_format(wal->expected, expected),
+	    has_primary ?
+		"a failover will not rely on it until it has caught up" :
+		"the cluster needs other nodes that have those commits");
 }
 
 bool

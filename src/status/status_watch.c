@@ -17,7 +17,8 @@ report_of(const struct status *s, const struct member *member)
 	    s->local->now);
 
 	return liveness == LIVENESS_FRESH || liveness == LIVENESS_LATE ?
-	    &view_of(s->view, member->id)->report : NULL;
+	    &view_of(s->view, member->id)->report :
+	    NULL;
 }
 
 /*
@@ -47,8 +48,8 @@ status_watch_json(const struct status *s)
 
 	if (!s->state->watch.on)
 		return json_null();
-	return json_pack("{s:s?}", "manager", manager.runs ?
-	    manager_name(manager.kind) : NULL);
+	return json_pack("{s:s?}", "manager",
+	    manager.runs ? manager_name(manager.kind) : NULL);
 }
 
 void
@@ -65,14 +66,16 @@ status_warn_of_manager(struct status *s, const struct member *member,
 		    "adopted; stop it",
 		    member->name, name);
 	else if (manager->enabled)
-		status_warn(s, false, command, "%s: %s is still enabled and "
-		    "will start %s when the host boots",
+		status_warn(s, false, command,
+		    "%s: %s is still enabled and will start %s when the host "
+		    "boots",
 		    member->name, manager->unit, name);
-	snprintf(command, sizeof(command), "failoverctl reload %s", member->name);
+	snprintf(command, sizeof(command), "failoverctl reload %s",
+	    member->name);
 	if (manager->rewrote)
-		status_warn(s, true, command, "%s: %s was started there and "
-		    "has rewritten postgresql.conf; failoverd's settings "
-		    "remain in effect",
+		status_warn(s, true, command,
+		    "%s: %s was started there and has rewritten "
+		    "postgresql.conf; failoverd's settings remain in effect",
 		    member->name, name);
 }
 
@@ -86,20 +89,23 @@ status_warn_of_watched(struct status *s, const struct member *member,
 	if (member->handover != HANDOVER_NONE)
 		status_warn(s, true, NULL, "%s is being %s%s%s", member->name,
 		    member->handover == HANDOVER_TAKE ? "adopted" :
-		    "handed back",
+							"handed back",
 		    colon, report->message);
-	else if (report->pg_state == PG_STARTING && report->probe == PROBE_REFUSED &&
-	    report->message[0] == '2')
-		status_warn(s, true, NULL, "%s: PostgreSQL rejects the agent's "
-		    "connection (%s); set postgresql.user or "
-		    "postgresql.passfile in that node's failoverd.conf",
+	else if (report->pg_state == PG_STARTING &&
+	    report->probe == PROBE_REFUSED && report->message[0] == '2')
+		status_warn(s, true, NULL,
+		    "%s: PostgreSQL rejects the agent's connection (%s); set "
+		    "postgresql.user or postgresql.passfile in that node's "
+		    "failoverd.conf",
 		    member->name, report->message);
 	else if (report->pg_state != PG_RUNNING)
-		status_warn(s, true, NULL, "%s: PostgreSQL is %s%s%s", member->name,
-		    pg_state_name(report->pg_state), colon, report->message);
+		status_warn(s, true, NULL, "%s: PostgreSQL is %s%s%s",
+		    member->name, pg_state_name(report->pg_state), colon,
+		    report->message);
 	else if (!leads && report->pg_role == PG_ROLE_PRIMARY)
-		status_warn(s, true, NULL, "%s is read-write at the same time "
-		    "as %s, on timeline %u: stop it",
+		status_warn(s, true, NULL,
+		    "%s is read-write at the same time as %s, on timeline %u: "
+		    "stop it",
 		    member->name, s->reign->name, report->timeline);
 	else if (!leads && !report->receiver_streaming)
 		status_warn(s, true, NULL, "%s is not streaming", member->name);
@@ -113,28 +119,34 @@ status_warn_of_watching(struct status *s)
 	char command[NAME_MAX_LEN + 32];
 	uint32_t i;
 
-	snprintf(command, sizeof(command), "failoverctl adopt %s", s->reign->name);
+	snprintf(command, sizeof(command), "failoverctl adopt %s",
+	    s->reign->name);
 	if (state_open_outage(state) != NULL)
-		status_warn(s, true, "failoverctl history", "primary %s is "
-		    "gone, and no new primary has been seen yet",
+		status_warn(s, true, "failoverctl history",
+		    "primary %s is gone, and no new primary has been seen yet",
 		    s->reign->name);
 	if (state->watch.on && manager.kind != MANAGER_NONE &&
-	    (manager.paused || !manager.runs) && state_handed_over(state) == NULL)
-		status_warn(s, true, command, "no automatic failover: %s %s, "
-		    "and no node has been adopted",
-		    manager_name(manager.kind), manager.runs ?
-		    "is paused" : "is not running");
+	    (manager.paused || !manager.runs) &&
+	    state_handed_over(state) == NULL)
+		status_warn(s, true, command,
+		    "no automatic failover: %s %s, and no node has been "
+		    "adopted",
+		    manager_name(manager.kind),
+		    manager.runs ? "is paused" : "is not running");
 	for (i = 0; i < state->member_count && !state->watch.on; i++) {
 		const struct member *member = &state->members[i];
 
 		snprintf(command, sizeof(command), "failoverctl adopt %s",
 		    member->name);
 		if (member->handover == HANDOVER_LEAVE)
-			status_warn(s, true, NULL, "%s will be handed back as "
-			    "soon as no commit depends on it", member->name);
+			status_warn(s, true, NULL,
+			    "%s will be handed back as soon as no commit "
+			    "depends on it",
+			    member->name);
 		else if (member->phase == MEMBER_WATCHED &&
 		    member->handover == HANDOVER_NONE)
-			status_warn(s, true, command, "no automatic failover to %s: it "
-			    "is only observed", member->name);
+			status_warn(s, true, command,
+			    "no automatic failover to %s: it is only observed",
+			    member->name);
 	}
 }

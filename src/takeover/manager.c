@@ -24,8 +24,8 @@
 #include "manager_config.h"
 #include "takeover/patroni.h"
 
-#define WORDS_MAX	64
-#define LONG_PATH_MAX	(2 * CONF_PATH_MAX + 64)
+#define WORDS_MAX     64
+#define LONG_PATH_MAX (2 * CONF_PATH_MAX + 64)
 
 struct process {
 	pid_t pid;
@@ -146,19 +146,22 @@ kind_of(struct process *process)
 {
 	static const char *const programs[] = { [MANAGER_PATRONI] = "patroni",
 		[MANAGER_AUTO_FAILOVER] = "pg_autoctl",
-		[MANAGER_REPMGR] = "repmgrd", [MANAGER_STOLON] = "stolon-keeper" };
-	size_t at, len = read_strings(process->pid, "cmdline", process->text,
-	    sizeof(process->text));
+		[MANAGER_REPMGR] = "repmgrd",
+		[MANAGER_STOLON] = "stolon-keeper" };
+	size_t at,
+	    len = read_strings(process->pid, "cmdline", process->text,
+		sizeof(process->text));
 	const char *name = base_name(process->text), *next;
 	unsigned kind;
 
 	for (at = 0, process->count = 0; at < len && process->count < WORDS_MAX;
-	    at += strlen(process->text + at) + 1)
+	     at += strlen(process->text + at) + 1)
 		process->words[process->count++] = process->text + at;
 	process->first = 1;
 	if (strncmp(name, "python", 6) == 0 || strstr(name, "-python") != NULL)
 		name = python_program(process);
-	next = process->first < process->count ? process->words[process->first] :
+	next = process->first < process->count ?
+	    process->words[process->first] :
 	    "";
 	for (kind = MANAGER_NONE + 1; kind < MANAGER_COUNT; kind++)
 		if (strcmp(name, programs[kind]) == 0)
@@ -169,7 +172,7 @@ kind_of(struct process *process)
 		return MANAGER_NONE;
 	if (kind == MANAGER_COUNT)
 		return strcmp(name, "patroni.py") == 0 ? MANAGER_PATRONI :
-		    MANAGER_NONE;
+							 MANAGER_NONE;
 	return (enum manager_kind)kind;
 }
 
@@ -225,9 +228,10 @@ resolve_argument(const struct process *process, const char *name,
 
 	if (access(as_seen_by(process, name, path), F_OK) != 0)
 		/* repmgrd changes its directory after startup, so use $PWD. */
-		snprintf(path, LONG_PATH_MAX, "%.*s%s%.*s", name[0] == '/' ? 0 :
-		    CONF_PATH_MAX, json_text(environment, "PWD"),
-		    name[0] == '/' ? "" : "/", CONF_PATH_MAX, name);
+		snprintf(path, LONG_PATH_MAX, "%.*s%s%.*s",
+		    name[0] == '/' ? 0 : CONF_PATH_MAX,
+		    json_text(environment, "PWD"), name[0] == '/' ? "" : "/",
+		    CONF_PATH_MAX, name);
 	real = realpath(path, NULL);
 	if (real != NULL && file_is_same(real, path))
 		snprintf(path, LONG_PATH_MAX, "%s", real);
@@ -244,7 +248,7 @@ load_config(const struct process *process, enum manager_kind kind,
 {
 	json_t *environment = read_environment(process->pid), *config;
 	const char *name = kind == MANAGER_PATRONI ? patroni_argument(process) :
-	    repmgr_argument(process);
+						     repmgr_argument(process);
 
 	path[0] = '\0';
 	if (name[0] != '\0')
@@ -255,7 +259,8 @@ load_config(const struct process *process, enum manager_kind kind,
 	if (kind == MANAGER_PATRONI && access(path, F_OK) != 0 &&
 	    json_object_get(environment, "PATRONI_CONFIGURATION") != NULL)
 		path[0] = '\0';
-	config = kind == MANAGER_REPMGR ? repmgr_config_load(path, errmsg) :
+	config = kind == MANAGER_REPMGR ?
+	    repmgr_config_load(path, errmsg) :
 	    patroni_config_load(path, environment, errmsg);
 	json_decref(environment);
 	return config;
@@ -263,7 +268,11 @@ load_config(const struct process *process, enum manager_kind kind,
 
 /* ---- which data directory a process manages ---- */
 
-enum naming { NAMES_NOTHING, NAMES_ANOTHER, NAMES_OURS };
+enum naming {
+	NAMES_NOTHING,
+	NAMES_ANOTHER,
+	NAMES_OURS
+};
 
 static enum naming
 judge_directory(const struct process *process, const char *name,
@@ -297,8 +306,8 @@ judge_arguments(const struct process *process, const char *data_dir)
 		one = judge_directory(process, word, data_dir);
 		most = one > most ? one : most;
 	}
-	if (most == NAMES_NOTHING && manager_environment(process->pid, "PGDATA",
-	    dir, sizeof(dir)))
+	if (most == NAMES_NOTHING &&
+	    manager_environment(process->pid, "PGDATA", dir, sizeof(dir)))
 		most = judge_directory(process, dir, data_dir);
 	return most;
 }
@@ -346,18 +355,20 @@ manager_read_config(const char *data_dir, const struct manager *manager,
 		    repmgr_config_load(manager->config, errmsg) :
 		    patroni_config_load(manager->config, NULL, errmsg);
 	if (manager->pid == 0 || kind_of(&process) != kind) {
-		fail(errmsg, "%s is not running, and no readable configuration "
-		    "in /etc or in its systemd unit names this data directory",
+		fail(errmsg,
+		    "%s is not running, and no readable configuration in /etc "
+		    "or in its systemd unit names this data directory",
 		    manager_name(kind));
 		return NULL;
 	}
 	config = load_config(&process, kind, data_dir, path, errmsg);
-	if (config == NULL || judge_directory(&process,
-	    manager_config_data_dir(kind, config), data_dir) == NAMES_OURS)
+	if (config == NULL ||
+	    judge_directory(&process, manager_config_data_dir(kind, config),
+		data_dir) == NAMES_OURS)
 		return config;
 	json_decref(config);
-	fail(errmsg, "%s of process %d does not name an existing data "
-	    "directory",
+	fail(errmsg,
+	    "%s of process %d does not name an existing data directory",
 	    path[0] != '\0' ? path : "the environment", (int)manager->pid);
 	return NULL;
 }
@@ -411,8 +422,9 @@ is_enabled(const char *unit)
 	char path[128], target[16] = "";
 
 	snprintf(path, sizeof(path), "/etc/systemd/system/%s.service", unit);
-	if (unit[0] == '\0' || (readlink(path, target, sizeof(target) - 1) > 0 &&
-	    strcmp(target, "/dev/null") == 0))
+	if (unit[0] == '\0' ||
+	    (readlink(path, target, sizeof(target) - 1) > 0 &&
+		strcmp(target, "/dev/null") == 0))
 		return false;
 	return matches("/etc/systemd/system/*.wants/", unit, ".service") ||
 	    matches("/etc/rc[2-5].d/S[0-9][0-9]", unit, "");
@@ -433,17 +445,17 @@ guess_unit(const char *data_dir, struct manager *manager)
 		snprintf(unit, sizeof(manager->is.unit), "pgautofailover");
 	if (manager->is.runs || manager->config[0] != '\0' ||
 	    !manager_search_config("", manager->is.kind, data_dir,
-	    manager->config) || manager->is.kind != MANAGER_PATRONI ||
-	    unit[0] != '\0')
+		manager->config) ||
+	    manager->is.kind != MANAGER_PATRONI || unit[0] != '\0')
 		return;
 	name = base_name(manager->config);
 	suffix = strstr(name, ".y");
 	if (suffix != NULL)
 		snprintf(unit, sizeof(manager->is.unit), "patroni@%.*s",
 		    (int)(suffix - name) % 48, name);
-	if (!is_enabled(unit) && (suffix == NULL ||
-	    strncmp(name, "config.", 7) == 0 ||
-	    strncmp(name, "patroni.", 8) == 0))
+	if (!is_enabled(unit) &&
+	    (suffix == NULL || strncmp(name, "config.", 7) == 0 ||
+		strncmp(name, "patroni.", 8) == 0))
 		snprintf(unit, sizeof(manager->is.unit), "patroni");
 }
 
@@ -470,7 +482,8 @@ take_process(pid_t pid, const char *data_dir, struct manager *manager)
 	if (pid <= 0 || stat(path, &st) != 0 || st.st_uid != geteuid())
 		return NAMES_ANOTHER;
 	kind = kind_of(&process);
-	naming = kind == MANAGER_NONE ? NAMES_ANOTHER :
+	naming = kind == MANAGER_NONE ?
+	    NAMES_ANOTHER :
 	    judge_process(&process, kind, data_dir, path);
 	if (naming == NAMES_ANOTHER)
 		return naming;
@@ -522,7 +535,8 @@ manager_by_traces(const char *data_dir)
 	snprintf(path, sizeof(path), "%s/" PATRONI_DYNAMIC, data_dir);
 	if (access(path, F_OK) == 0)
 		return MANAGER_PATRONI;
-	snprintf(path, sizeof(path), "%s/postgresql-auto-failover.conf", data_dir);
+	snprintf(path, sizeof(path), "%s/postgresql-auto-failover.conf",
+	    data_dir);
 	return access(path, F_OK) == 0 ? MANAGER_AUTO_FAILOVER : MANAGER_NONE;
 }
 
@@ -533,12 +547,13 @@ manager_find(const char *data_dir, struct manager *manager)
 	json_t *dynamic = patroni_dynamic(data_dir);
 
 	manager->is.runs = find_process(data_dir, manager);
-	if (!manager->is.runs && (traces != MANAGER_NONE ||
-	    manager->is.kind == MANAGER_PATRONI))
+	if (!manager->is.runs &&
+	    (traces != MANAGER_NONE || manager->is.kind == MANAGER_PATRONI))
 		manager->is.kind = (uint8_t)traces;
 	/* repmgr leaves no file in the data directory, and needs no daemon. */
-	if (manager->is.kind == MANAGER_NONE && manager_search_config("",
-	    MANAGER_REPMGR, data_dir, manager->config))
+	if (manager->is.kind == MANAGER_NONE &&
+	    manager_search_config("", MANAGER_REPMGR, data_dir,
+		manager->config))
 		manager->is.kind = MANAGER_REPMGR;
 	guess_unit(data_dir, manager);
 	manager->is.enabled = is_enabled(manager->is.unit);

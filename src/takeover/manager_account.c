@@ -21,13 +21,13 @@
 #include "manager_keys.h"
 #include "takeover/patroni.h"
 
-#define KEY_SIZE	160
+#define KEY_SIZE	    160
 #define KEYS_PER_LINE_BYTES 240
 /*
  * The list of keys must fit into one frame.  Keys beyond this limit are only
  * counted.
  */
-#define KEYS_MAX_BYTES	40000
+#define KEYS_MAX_BYTES 40000
 
 static const char *const fate_names[] = {
 #define X(name, text) text,
@@ -38,7 +38,7 @@ static const char *const fate_names[] = {
 struct account {
 	const struct manager_account_input *input;
 	const struct key_rule *rules;
-	json_t *notes[FATE_COUNT];	/* for each fate, {note: {key: true}} */
+	json_t *notes[FATE_COUNT]; /* for each fate, {note: {key: true}} */
 	size_t bytes, unlisted;
 };
 
@@ -77,12 +77,15 @@ manager_key_judge_programs(struct manager_key *key)
 	 * failoverd finds PostgreSQL's programs in the standard package
 	 * directories by itself.
 	 */
-	if (theirs[0] == '\0' || (ours[0] != '\0' ? file_is_same(theirs, ours) :
-	    fnmatch("/usr/?(lib/postgresql/*/|pgsql-*/)bin?(/)", theirs,
-	    FNM_EXTMATCH) == 0))
+	if (theirs[0] == '\0' ||
+	    (ours[0] != '\0' ?
+		    file_is_same(theirs, ours) :
+		    fnmatch("/usr/?(lib/postgresql/*/|pgsql-*/)bin?(/)", theirs,
+			FNM_EXTMATCH) == 0))
 		return;
-	manager_key_decide(key, FATE_NOT_KEPT, "different PostgreSQL binaries "
-	    "may be used unless postgresql.bin_dir in failoverd.conf is \"%s\"",
+	manager_key_decide(key, FATE_NOT_KEPT,
+	    "different PostgreSQL binaries may be used unless "
+	    "postgresql.bin_dir in failoverd.conf is \"%s\"",
 	    theirs);
 }
 
@@ -96,7 +99,8 @@ record(struct account *account, const char *path, enum fate fate,
 
 	if (json_object_get(notes, note) == NULL)
 		json_object_set_new_nocheck(notes, note, json_object());
-	json_object_set_nocheck(json_object_get(notes, note), path, json_true());
+	json_object_set_nocheck(json_object_get(notes, note), path,
+	    json_true());
 }
 
 static void
@@ -106,9 +110,9 @@ judge_key(struct manager_key *key, const struct key_rule *rule,
 	if (rule->pattern == NULL)
 		manager_key_decide(key, FATE_NOT_KEPT, "unknown to failoverd");
 	else if ((rule->place & place) == 0)
-		manager_key_decide(key, FATE_NOT_KEPT, "set in the %s, where "
-		    "Patroni ignores it too", place == IN_FILE ? "local file" :
-		    "dynamic configuration");
+		manager_key_decide(key, FATE_NOT_KEPT,
+		    "set in the %s, where Patroni ignores it too",
+		    place == IN_FILE ? "local file" : "dynamic configuration");
 	else {
 		manager_key_decide(key, rule->fate, "%s", rule->note);
 		if (rule->judge != NULL)
@@ -120,7 +124,8 @@ static void
 add_section(struct account *account, const char *prefix, json_t *section,
     enum key_place place)
 {
-	struct manager_key key = { .input = account->input, .section = section };
+	struct manager_key key = { .input = account->input,
+		.section = section };
 	const struct key_rule *rule;
 	char path[KEY_SIZE];
 	json_t *value;
@@ -134,11 +139,12 @@ add_section(struct account *account, const char *prefix, json_t *section,
 		if (json_is_null(value) && strstr(prefix, "slots") == NULL)
 			continue;
 		cut = snprintf(path, sizeof(path), "%s%s%s", prefix,
-		    prefix[0] != '\0' ? "." : "", key.name) >= KEY_SIZE;
+			  prefix[0] != '\0' ? "." : "", key.name) >= KEY_SIZE;
 		if (cut)
 			memcpy(path + KEY_SIZE - 4, "...", 4);
 		for (rule = account->rules; rule->pattern != NULL &&
-		    fnmatch(rule->pattern, path, FNM_EXTMATCH) != 0; rule++)
+		     fnmatch(rule->pattern, path, FNM_EXTMATCH) != 0;
+		     rule++)
 			;
 		if (rule->pattern == NULL && json_is_object(value) && !cut) {
 			add_section(account, path, value, place);
@@ -170,13 +176,16 @@ add_file(struct account *account)
 			    FATE_NOT_KEPT, problem);
 		return;
 	}
-	snprintf(note, sizeof(note), "they are unknown: %s; if this node must "
-	    "never be promoted, run failoverctl set NODE no_failover=on",
-	    problem[0] != '\0' ? problem : "the file was read by an older "
-	    "agent");
-	record(account, patroni ? "Patroni's tags, REST port, watchdog, "
-	    "callbacks and other local keys" : "the priority and the other "
-	    "settings of repmgr.conf", FATE_NOT_KEPT, note);
+	snprintf(note, sizeof(note),
+	    "they are unknown: %s; if this node must never be promoted, run "
+	    "failoverctl set NODE no_failover=on",
+	    problem[0] != '\0' ? problem :
+				 "the file was read by an older agent");
+	record(account,
+	    patroni ? "Patroni's tags, REST port, watchdog, callbacks and "
+		      "other local keys" :
+		      "the priority and the other settings of repmgr.conf",
+	    FATE_NOT_KEPT, note);
 }
 
 static void
@@ -190,7 +199,8 @@ add_patroni(struct account *account)
 	add_file(account);
 	add_section(account, "", dynamic, IN_DYNAMIC);
 	if (dynamic == NULL)
-		record(account, "Patroni's dynamic configuration", FATE_NOT_KEPT,
+		record(account, "Patroni's dynamic configuration",
+		    FATE_NOT_KEPT,
 		    "it is unknown: could not read " PATRONI_DYNAMIC);
 	json_decref(dynamic);
 	if (config == NULL)
@@ -202,8 +212,9 @@ add_patroni(struct account *account)
 	    input->conf->watchdog[0] == '\0' &&
 	    access(PATRONI_WATCHDOG, W_OK) == 0)
 		record(account, "the watchdog that Patroni uses by default",
-		    FATE_NOT_KEPT, "set watchdog = \"" PATRONI_WATCHDOG "\" in "
-		    "failoverd.conf");
+		    FATE_NOT_KEPT,
+		    "set watchdog = \"" PATRONI_WATCHDOG
+		    "\" in failoverd.conf");
 }
 
 static void
@@ -212,13 +223,14 @@ add_auto_failover(struct account *account)
 	const struct conf *conf = account->input->conf;
 	char path[CONF_PATH_MAX];
 
-	record(account, "candidate-priority, replication-quorum and "
-	    "number-sync-standbys", FATE_NOT_KEPT, "they are stored in the "
-	    "monitor; see the tags priority, no_failover and no_sync, and the "
-	    "setting sync_standbys");
+	record(account,
+	    "candidate-priority, replication-quorum and number-sync-standbys",
+	    FATE_NOT_KEPT,
+	    "they are stored in the monitor; see the tags priority, "
+	    "no_failover and no_sync, and the setting sync_standbys");
 	if (manager_autoctl_file(conf->data_dir, conf->state_dir, path))
-		record(account, path, FATE_NOT_KEPT, "the file is renamed so "
-		    "that pg_autoctl cannot start");
+		record(account, path, FATE_NOT_KEPT,
+		    "the file is renamed so that pg_autoctl cannot start");
 	else
 		record(account, "pg_autoctl.cfg", FATE_NOT_KEPT,
 		    "the file was not found; rename it yourself, or pg_autoctl "
@@ -235,8 +247,9 @@ append_entries(json_t *entries, unsigned fate, json_t *notes)
 		keys = json_array();
 		json_object_foreach(paths, path, unused)
 			json_array_append_new(keys, control_text(path));
-		json_array_append_new(entries, json_pack("{s:s,s:o,s:o}", "fate",
-		    fate_names[fate], "keys", keys, "note", control_text(note)));
+		json_array_append_new(entries,
+		    json_pack("{s:s,s:o,s:o}", "fate", fate_names[fate], "keys",
+			keys, "note", control_text(note)));
 	}
 }
 
@@ -288,7 +301,8 @@ key_at(const json_t *keys, size_t i)
 static bool
 share_section(const char *a, const char *b)
 {
-	return section_length(a) > 0 && section_length(a) == section_length(b) &&
+	return section_length(a) > 0 &&
+	    section_length(a) == section_length(b) &&
 	    strncmp(a, b, section_length(a)) == 0;
 }
 
@@ -317,7 +331,7 @@ join_keys(const json_t *keys, size_t i, char text[ERRMSG_MAX])
 		in_braces = in_braces || opens;
 		if (in_braces && len + 1 < ERRMSG_MAX &&
 		    (len + 1 >= KEYS_PER_LINE_BYTES ||
-		    !share_section(key, key_at(keys, i + 1)))) {
+			!share_section(key, key_at(keys, i + 1)))) {
 			memcpy(text + len++, "}", 2);
 			in_braces = false;
 		}
@@ -335,9 +349,10 @@ manager_account_lines(const json_t *entry)
 
 	while (i < json_array_size(keys)) {
 		i = join_keys(keys, i, joined);
-		snprintf(line, sizeof(line), "%s: %s (%s)", json_text(entry,
-		    "fate"), joined, json_array_size(lines) > 0 ? "likewise" :
-		    json_text(entry, "note"));
+		snprintf(line, sizeof(line), "%s: %s (%s)",
+		    json_text(entry, "fate"), joined,
+		    json_array_size(lines) > 0 ? "likewise" :
+						 json_text(entry, "note"));
 		for (at = line; *at != '\0'; at++)
 			if (iscntrl((unsigned char)*at))
 				*at = '?';
@@ -357,14 +372,15 @@ manager_account_report(const struct manager *manager, const struct conf *conf,
 	size_t i, j;
 
 	if (json_text(description, "source")[0] != '\0')
-		finding_note(findings, "the configuration of %s was read from %s",
+		finding_note(findings,
+		    "the configuration of %s was read from %s",
 		    manager_name(manager->is.kind),
 		    json_text(description, "source"));
 	json_array_foreach(entries, i, entry) {
 		lines = manager_account_lines(entry);
 		json_array_foreach(lines, j, line)
 			if (strcmp(json_text(entry, "fate"),
-			    fate_names[FATE_NOT_KEPT]) == 0)
+				fate_names[FATE_NOT_KEPT]) == 0)
 				finding_warn(findings, NULL, "%s",
 				    json_string_value(line));
 			else

@@ -16,8 +16,8 @@
 #include "lib/json_text.h"
 #include "manager_config.h"
 
-#define ASIDE		".before-failoverd"
-#define ASIDE_PATH_MAX	(CONF_PATH_MAX + sizeof(ASIDE))
+#define ASIDE	       ".before-failoverd"
+#define ASIDE_PATH_MAX (CONF_PATH_MAX + sizeof(ASIDE))
 
 static bool
 exists_or_is_aside(const char *path)
@@ -38,9 +38,11 @@ find_below(const char *base, const char *below, const char *data_dir,
 	size_t i;
 
 	for (i = real == NULL; i < 2 && !found; i++)
-		found = snprintf(path, CONF_PATH_MAX, "%s%s/pg_autoctl%s/"
-		    "pg_autoctl.cfg", base, below, spellings[i]) <
-		    CONF_PATH_MAX && exists_or_is_aside(path);
+		found = snprintf(path, CONF_PATH_MAX,
+			    "%s%s/pg_autoctl%s/"
+			    "pg_autoctl.cfg",
+			    base, below, spellings[i]) < CONF_PATH_MAX &&
+		    exists_or_is_aside(path);
 	free(real);
 	if (!found)
 		path[0] = '\0';
@@ -73,9 +75,10 @@ manager_autoctl_file(const char *data_dir, const char *state_dir,
 	json_decref(observed);
 	if (strstr(path, "/pg_autoctl.cfg") != NULL && exists_or_is_aside(path))
 		return true;
-	return (getpwuid_r(geteuid(), &entry, memory, sizeof(memory),
-	    &user) == 0 && user != NULL &&
-	    find_below(user->pw_dir, "/.config", data_dir, path)) ||
+	return (getpwuid_r(geteuid(), &entry, memory, sizeof(memory), &user) ==
+		       0 &&
+		   user != NULL &&
+		   find_below(user->pw_dir, "/.config", data_dir, path)) ||
 	    manager_autoctl_file_of(getpid(), data_dir, path);
 }
 
@@ -89,9 +92,9 @@ manager_lock_out(const char *data_dir, const char *state_dir, bool out,
 	    !manager_autoctl_file(data_dir, state_dir, own))
 		return 0;
 	snprintf(aside, sizeof(aside), "%s" ASIDE, own);
-	if (rename(out ? own : aside, out ? aside : own) == 0 || errno == ENOENT)
+	if (rename(out ? own : aside, out ? aside : own) == 0 ||
+	    errno == ENOENT)
 		return 0;
 	return fail(errmsg, "could not rename file \"%.500s\": %s",
-	    out ? own : aside,
-	    strerror(errno));
+	    out ? own : aside, strerror(errno));
 }

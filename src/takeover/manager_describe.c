@@ -20,11 +20,12 @@
 /*
  * Patroni tests these tags with Python's bool(), so the string "false" is true.
  */
-#define BOOLEAN_TAGS	"@(nofailover|nosync|noloadbalance|clonefrom|nostream)"
-#define REPLICATION_TAGS "@(nofailover|nosync|clonefrom|nostream|" \
-			"replicatefrom|failover_priority|sync_priority)"
-#define PATRONI_DEFAULT_PRIORITY	1
-#define REPMGR_DEFAULT_PRIORITY		100
+#define BOOLEAN_TAGS "@(nofailover|nosync|noloadbalance|clonefrom|nostream)"
+#define REPLICATION_TAGS                                                       \
+	"@(nofailover|nosync|clonefrom|nostream|"                              \
+	"replicatefrom|failover_priority|sync_priority)"
+#define PATRONI_DEFAULT_PRIORITY 1
+#define REPMGR_DEFAULT_PRIORITY	 100
 
 static json_t *
 without_values(json_t *value)
@@ -55,9 +56,10 @@ add_tags(json_t *tags, json_t *more)
 
 	json_object_foreach(more, name, value)
 		if (!json_is_null(value))
-			json_object_set(tags, name, fnmatch(BOOLEAN_TAGS, name,
-			    FNM_EXTMATCH) == 0 ?
-			    json_boolean(patroni_is_set(value)) : value);
+			json_object_set(tags, name,
+			    fnmatch(BOOLEAN_TAGS, name, FNM_EXTMATCH) == 0 ?
+				json_boolean(patroni_is_set(value)) :
+				value);
 }
 
 static void
@@ -88,8 +90,9 @@ describe_patroni(json_t *description, const json_t *config, bool runs)
 	    json_object_get(config, "watchdog"), "device");
 	copy_value(json_object_get(keys, "postgresql"),
 	    json_object_get(config, "postgresql"), "bin_dir");
-	json_object_update_new(description, json_pack("{s:o,s:b,s:o}", "http",
-	    control_text(http), "tls", tls, "tags", tags));
+	json_object_update_new(description,
+	    json_pack("{s:o,s:b,s:o}", "http", control_text(http), "tls", tls,
+		"tags", tags));
 }
 
 static void
@@ -122,9 +125,10 @@ manager_describe(const char *data_dir, const struct manager *manager)
 	if (config == NULL)
 		return json_pack("{s:o}", "problem", control_text(errmsg));
 	description = json_pack("{s:s,s:b,s:o,s:o}", "problem", "", "live",
-	    manager->is.runs, "source", control_text(manager->config[0] != '\0' ?
-	    manager->config : "its environment"), "config",
-	    without_values(config));
+	    manager->is.runs, "source",
+	    control_text(manager->config[0] != '\0' ? manager->config :
+						      "its environment"),
+	    "config", without_values(config));
 	if (manager->is.kind == MANAGER_PATRONI)
 		describe_patroni(description, config, manager->is.runs);
 	else
@@ -138,8 +142,8 @@ manager_describe(const char *data_dir, const struct manager *manager)
 static void
 set_tag(json_t *ours, const char *tag, const char *value, const char *from)
 {
-	json_object_set_new(ours, tag, json_pack("{s:s,s:s}", "value", value,
-	    "from", from));
+	json_object_set_new(ours, tag,
+	    json_pack("{s:s,s:s}", "value", value, "from", from));
 }
 
 /*
@@ -174,8 +178,9 @@ set_exclusion(json_t *ours, const char *tag, const json_t *theirs,
 
 	if (patroni_is_true(given))
 		set_tag(ours, tag, "on", boolean);
-	else if (given == NULL && patroni_integer(json_object_get(theirs,
-	    priority), &number) && number <= 0)
+	else if (given == NULL &&
+	    patroni_integer(json_object_get(theirs, priority), &number) &&
+	    number <= 0)
 		set_tag(ours, tag, "on", priority);
 }
 
@@ -191,7 +196,7 @@ manager_member_tags(const json_t *description)
 	set_exclusion(ours, "no_failover", theirs, "nofailover",
 	    "failover_priority");
 	if (patroni_integer(json_object_get(theirs, "failover_priority"),
-	    &priority))
+		&priority))
 		set_priority(ours, priority, PATRONI_DEFAULT_PRIORITY,
 		    "failover_priority");
 	set_exclusion(ours, "no_sync", theirs, "nosync", "sync_priority");
@@ -223,7 +228,8 @@ manager_http_tag(const char *name, const json_t *value,
 	}
 	return text != NULL && strchr(name, '=') == NULL &&
 	    snprintf(item, MANAGER_TAG_MAX, "%s=%s", name, text) <
-	    MANAGER_TAG_MAX && strpbrk(item, ", ") == NULL;
+	    MANAGER_TAG_MAX &&
+	    strpbrk(item, ", ") == NULL;
 }
 
 /*
@@ -272,7 +278,7 @@ manager_keep_health_checks(struct conf *conf, bool keep_address)
 	    http[0] != '\0' && conf_set(&trial, "http", http, errmsg) == 0)
 		memcpy(conf->http, trial.http, sizeof(conf->http));
 	if (conf->tags[0] == '\0')
-		keep_http_tags(conf, &trial, json_object_get(description,
-		    "tags"));
+		keep_http_tags(conf, &trial,
+		    json_object_get(description, "tags"));
 	json_decref(description);
 }

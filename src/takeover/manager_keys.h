@@ -7,11 +7,13 @@
 
 #include "takeover/manager_account.h"
 
+/* clang-format off */
 #define FATE_LIST(X)				\
 	X(FATE_NOT_KEPT, "not kept")		\
 	X(FATE_TRANSLATED, "translated")	\
 	X(FATE_KEPT, "kept")			\
 	X(FATE_NOT_NEEDED, "not needed")
+/* clang-format on */
 
 enum fate {
 #define X(name, text) name,
@@ -24,12 +26,16 @@ enum fate {
  * Where the other manager reads a key from: its local file, Patroni's dynamic
  * configuration, or both.
  */
-enum key_place { IN_FILE = 1, IN_DYNAMIC = 2, IN_BOTH = 3 };
+enum key_place {
+	IN_FILE = 1,
+	IN_DYNAMIC = 2,
+	IN_BOTH = 3
+};
 
 struct manager_key {
 	const struct manager_account_input *input;
-	const json_t *section;	/* the mapping that holds the key */
-	const char *name;	/* key name without its section prefix */
+	const json_t *section; /* the mapping that holds the key */
+	const char *name;      /* key name without its section prefix */
 	const json_t *value;
 	enum fate fate;
 	char note[2 * ERRMSG_MAX];
@@ -37,7 +43,7 @@ struct manager_key {
 
 /* The first rule that matches a key covers everything below that key. */
 struct key_rule {
-	const char *pattern;	/* FNM_EXTMATCH pattern for "section.name" */
+	const char *pattern; /* FNM_EXTMATCH pattern for "section.name" */
 	enum key_place place;
 	enum fate fate;
 	const char *note;
@@ -51,27 +57,33 @@ struct key_rule {
 /* Each list of rules ends with a NULL pattern. */
 extern const struct key_rule patroni_key_rules[], repmgr_key_rules[];
 
-void	manager_key_decide(struct manager_key *key, enum fate fate,
-	    const char *format, ...) __attribute__((format(printf, 3, 4)));
+void manager_key_decide(struct manager_key *key, enum fate fate,
+    const char *format, ...) __attribute__((format(printf, 3, 4)));
 /* Rule callback for a key that may have been translated to a member tag. */
-void	manager_key_judge_tag(struct manager_key *key);
+void manager_key_judge_tag(struct manager_key *key);
 /* Rule callback for a key that names PostgreSQL's bin directory. */
-void	manager_key_judge_programs(struct manager_key *key);
+void manager_key_judge_programs(struct manager_key *key);
 
-#define NOTE_HOOKS	"failoverd does not run the old manager's scripts; " \
-			"see HOOKS in failoverd(8)"
-#define NOTE_TIMING	"failoverd has its own timeouts; see detect, lease " \
-			"and on_crash in failover-settings(7)"
-#define NOTE_CLONING	"failoverd clones new standbys itself, or uses the " \
-			"setting clone_command"
-#define NOTE_RESTORE	"standbys use only the cluster's setting: failoverctl " \
-			"config set restore_command=COMMAND"
-#define NOTE_DELAY	"the delay of a running standby becomes its tag " \
-			"apply_delay"
-#define NOTE_IDENTITY	"failoverd.conf has the names, addresses and paths"
-#define NOTE_ROLES	"the roles remain, but failoverd connects with its " \
-	    "own role"
-#define NOTE_LOG	"the agent has its own log; see failoverd(8)"
-#define NOTE_SLOTS	"failoverd creates a slot for every standby"
+#define NOTE_HOOKS                                                             \
+	"failoverd does not run the old manager's scripts; "                   \
+	"see HOOKS in failoverd(8)"
+#define NOTE_TIMING                                                            \
+	"failoverd has its own timeouts; see detect, lease "                   \
+	"and on_crash in failover-settings(7)"
+#define NOTE_CLONING                                                           \
+	"failoverd clones new standbys itself, or uses the "                   \
+	"setting clone_command"
+#define NOTE_RESTORE                                                           \
+	"standbys use only the cluster's setting: failoverctl "                \
+	"config set restore_command=COMMAND"
+#define NOTE_DELAY                                                             \
+	"the delay of a running standby becomes its tag "                      \
+	"apply_delay"
+#define NOTE_IDENTITY "failoverd.conf has the names, addresses and paths"
+#define NOTE_ROLES                                                             \
+	"the roles remain, but failoverd connects with its "                   \
+	"own role"
+#define NOTE_LOG   "the agent has its own log; see failoverd(8)"
+#define NOTE_SLOTS "failoverd creates a slot for every standby"
 
 #endif

@@ -14,8 +14,8 @@
 #include "lib/json_text.h"
 #include "manager_config.h"
 
-#define UNITS(name)	"{/etc,/usr/lib,/lib}/systemd/system/*" name \
-			"*.service{.d/*.conf,}"
+#define UNITS(name)                                                            \
+	"{/etc,/usr/lib,/lib}/systemd/system/*" name "*.service{.d/*.conf,}"
 
 struct config_search {
 	const char *root, *data_dir;
@@ -26,14 +26,16 @@ struct config_search {
 const char *
 manager_config_data_dir(enum manager_kind kind, const json_t *config)
 {
-	return kind == MANAGER_REPMGR ? json_text(config, "data_directory") :
+	return kind == MANAGER_REPMGR ?
+	    json_text(config, "data_directory") :
 	    json_text(json_object_get(config, "postgresql"), "data_dir");
 }
 
 /* Returns whether test returns true for any path that matches the pattern. */
 static bool
 any_path(const struct config_search *search, const char *directory,
-    const char *pattern, bool (*test)(const struct config_search *, const char *))
+    const char *pattern,
+    bool (*test)(const struct config_search *, const char *))
 {
 	char whole[2 * CONF_PATH_MAX];
 	bool found = false;
@@ -84,7 +86,8 @@ try_unit(const struct config_search *search, const char *unit)
 		    strstr(line, "Directory=") != NULL)
 			continue;
 		while (!found && (word = strsep(&line, " \t\r=\"'")) != NULL) {
-			snprintf(path, sizeof(path), "%s%s", search->root, word);
+			snprintf(path, sizeof(path), "%s%s", search->root,
+			    word);
 			found = word[0] == '/' && try_config(search, path);
 		}
 	}
@@ -114,7 +117,7 @@ static bool
 try_patroni_directory(const struct config_search *search, const char *path)
 {
 	return (any_path(search, path, "*.{yml,yaml}", is_fragment) &&
-	    try_config(search, path)) ||
+		   try_config(search, path)) ||
 	    any_path(search, path, "*.{yml,yaml}", try_config);
 }
 
@@ -126,13 +129,17 @@ manager_search_config(const char *root, enum manager_kind kind,
 
 	path[0] = '\0';
 	if (kind == MANAGER_REPMGR)
-		return any_path(&search, root, "{/etc/default/repmgrd,"
-		    UNITS("repmgr") "}", try_unit) || any_path(&search, root,
-		    "/etc/{,repmgr/,repmgr/*/,postgresql-common/,"
-		    "postgresql/*/*/}repmgr.conf", try_config);
+		return any_path(&search, root,
+			   "{/etc/default/repmgrd," UNITS("repmgr") "}",
+			   try_unit) ||
+		    any_path(&search, root,
+			"/etc/{,repmgr/,repmgr/*/,postgresql-common/,"
+			"postgresql/*/*/}repmgr.conf",
+			try_config);
 	return kind == MANAGER_PATRONI &&
 	    (any_path(&search, root, UNITS("patroni"), try_unit) ||
-	    any_path(&search, root, "/etc/patroni*.{yml,yaml}", try_config) ||
-	    any_path(&search, root, "/etc/patroni*/{,*/}",
-	    try_patroni_directory));
+		any_path(&search, root, "/etc/patroni*.{yml,yaml}",
+		    try_config) ||
+		any_path(&search, root, "/etc/patroni*/{,*/}",
+		    try_patroni_directory));
 }

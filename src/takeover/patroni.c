@@ -14,7 +14,7 @@
 
 #include "lib/http_get.h"
 
-#define ASK_MS	1000
+#define ASK_MS 1000
 
 json_t *
 patroni_dynamic(const char *data_dir)
@@ -35,11 +35,12 @@ patroni_dynamic(const char *data_dir)
 bool
 patroni_is_true(const json_t *value)
 {
-	static const char *const words[] = { "true", "on", "yes", "1", "quorum" };
+	static const char *const words[] = { "true", "on", "yes", "1",
+		"quorum" };
 	size_t i;
 
-	for (i = 0; json_is_string(value) && i < sizeof(words) / sizeof(words[0]);
-	    i++)
+	for (i = 0;
+	     json_is_string(value) && i < sizeof(words) / sizeof(words[0]); i++)
 		if (strcasecmp(json_string_value(value), words[i]) == 0)
 			return true;
 	return json_is_true(value) || json_integer_value(value) != 0;
@@ -97,7 +98,8 @@ patroni_permanent_slots(const json_t *dynamic)
 bool
 patroni_is_standby_cluster(const json_t *dynamic)
 {
-	static const char *const names[] = { "host", "port", "restore_command" };
+	static const char *const names[] = { "host", "port",
+		"restore_command" };
 
 	return first_set(json_object_get(dynamic, "standby_cluster"), names) !=
 	    NULL;
@@ -109,8 +111,8 @@ json_t *
 patroni_ask(const char *address)
 {
 	char response[16384];
-	const char *body = http_get_blocking(address, "/patroni", ASK_MS, response,
-	    sizeof(response));
+	const char *body = http_get_blocking(address, "/patroni", ASK_MS,
+	    response, sizeof(response));
 	json_t *status = body != NULL ? json_loads(body, 0, NULL) : NULL;
 
 	if (json_is_object(json_object_get(status, "patroni")))
@@ -133,7 +135,7 @@ every_address(void)
 
 	if (fd != -1) {
 		has_ipv6 = bind(fd, (const struct sockaddr *)&loopback,
-		    sizeof(loopback)) == 0;
+			       sizeof(loopback)) == 0;
 		(void)close(fd);
 	}
 	return has_ipv6 ? "[::]" : "0.0.0.0";
@@ -149,8 +151,8 @@ patroni_listen_address(const char *listen, char address[ADDRESS_MAX_LEN + 1])
 		snprintf(address, size, "%s%s", every_address(), port);
 	/* Patroni also accepts an IPv6 address without brackets. */
 	else if (listen[0] != '[' && strchr(listen, ':') != port)
-		snprintf(address, size, "[%.*s]%s", (int)(port - listen), listen,
-		    port);
+		snprintf(address, size, "[%.*s]%s", (int)(port - listen),
+		    listen, port);
 	else
 		snprintf(address, size, "%s", listen);
 }

@@ -19,9 +19,9 @@
 #include "manager_config.h"
 #include "yaml_json.h"
 
-#define FILE_MAX_BYTES	((size_t)4 * 1024 * 1024)
-#define PREFIX		"PATRONI_"
-#define WHOLE_VARIABLE	PREFIX "CONFIGURATION"
+#define FILE_MAX_BYTES ((size_t)4 * 1024 * 1024)
+#define PREFIX	       "PATRONI_"
+#define WHOLE_VARIABLE PREFIX "CONFIGURATION"
 
 /*
  * Merges a later configuration into config.  Mappings are merged recursively, a
@@ -157,10 +157,12 @@ add_variable(json_t *config, const char *variable, json_t *value)
 		parent = section(section(config, "postgresql"),
 		    "authentication");
 	else if (!matches("@(restapi|ctl|log|raft|etcd|etcd3|consul|zookeeper|"
-	    "exhibitor|kubernetes|citus)_*", name) &&
+			  "exhibitor|kubernetes|citus)_*",
+		     name) &&
 	    !matches("postgresql_@(listen|*_address|*_dir|pgpass)", name)) {
-		json_object_set(config, matches("@(name|namespace|scope)",
-		    name) ? name : variable, value);
+		json_object_set(config,
+		    matches("@(name|namespace|scope)", name) ? name : variable,
+		    value);
 		return;
 	}
 	*key++ = '\0';
@@ -178,7 +180,8 @@ add_variables(json_t *config, json_t *environment)
 	json_t *value;
 
 	json_object_foreach(environment, name, value)
-		if (matches(PREFIX "*", name) && json_string_length(value) > 0 &&
+		if (matches(PREFIX "*", name) &&
+		    json_string_length(value) > 0 &&
 		    strcmp(name, WHOLE_VARIABLE) != 0)
 			add_variable(config, name, value);
 }
@@ -189,8 +192,9 @@ patroni_config_load(const char *path, json_t *environment, char *errmsg)
 	const char *whole = json_text(environment, WHOLE_VARIABLE);
 	json_t *config = json_object();
 
-	if ((path[0] != '\0' ? add_path(config, path, errmsg) : add_text(config,
-	    WHOLE_VARIABLE, whole, strlen(whole), errmsg)) != 0) {
+	if ((path[0] != '\0' ? add_path(config, path, errmsg) :
+			       add_text(config, WHOLE_VARIABLE, whole,
+				   strlen(whole), errmsg)) != 0) {
 		json_decref(config);
 		return NULL;
 	}

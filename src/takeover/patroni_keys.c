@@ -12,8 +12,8 @@
 #include "manager_keys.h"
 #include "takeover/patroni.h"
 
-#define NOTE_CLUSTER	"a standby uses the settings of the cluster"
-#define NOTE_NO_EFFECT	"has no effect in Patroni"
+#define NOTE_CLUSTER   "a standby uses the settings of the cluster"
+#define NOTE_NO_EFFECT "has no effect in Patroni"
 
 static void
 judge_switched_off(struct manager_key *key)
@@ -31,8 +31,9 @@ compare_setting(struct manager_key *key, const char *name, const char *ours,
 	if (strcmp(ours, theirs) == 0)
 		manager_key_decide(key, FATE_TRANSLATED, "%s=%s", name, ours);
 	else
-		manager_key_decide(key, FATE_NOT_KEPT, "%s is %s, unless you "
-		    "specify --set %s=%s", name, ours, name, theirs);
+		manager_key_decide(key, FATE_NOT_KEPT,
+		    "%s is %s, unless you specify --set %s=%s", name, ours,
+		    name, theirs);
 }
 
 static void
@@ -42,7 +43,8 @@ compare_number(struct manager_key *key, const char *name, long long ours)
 	long long theirs;
 
 	if (!patroni_integer(key->value, &theirs) || theirs < 0) {
-		manager_key_decide(key, FATE_NOT_KEPT, "%s is %lld", name, ours);
+		manager_key_decide(key, FATE_NOT_KEPT, "%s is %lld", name,
+		    ours);
 		return;
 	}
 	snprintf(our_text, sizeof(our_text), "%lld", ours);
@@ -63,10 +65,12 @@ judge_durability(struct manager_key *key)
 
 	if (settings != NULL)
 		compare_setting(key, "durability",
-		    durability_name(settings->durability), durability_name(
-		    !is_on(key, "synchronous_mode") ? DURABILITY_ASYNC :
-		    is_on(key, "synchronous_mode_strict") ?
-		    DURABILITY_REQUIRED : DURABILITY_PREFERRED));
+		    durability_name(settings->durability),
+		    durability_name(!is_on(key, "synchronous_mode") ?
+			    DURABILITY_ASYNC :
+			    is_on(key, "synchronous_mode_strict") ?
+			    DURABILITY_REQUIRED :
+			    DURABILITY_PREFERRED));
 }
 
 static void
@@ -93,7 +97,8 @@ judge_reclone(struct manager_key *key)
 	if (key->input->settings != NULL)
 		compare_setting(key, "reclone",
 		    key->input->settings->reclone == RECLONE_ASK ? "ask" :
-		    "automatic", patroni_is_set(key->value) ? "automatic" : "ask");
+								   "automatic",
+		    patroni_is_set(key->value) ? "automatic" : "ask");
 }
 
 static void
@@ -114,12 +119,14 @@ judge_watchdog(struct manager_key *key)
 	    strcmp(json_text(key->section, "mode"), "off") == 0)
 		manager_key_decide(key, FATE_NOT_NEEDED, NOTE_NO_EFFECT);
 	else if (key->input->conf->watchdog[0] == '\0')
-		manager_key_decide(key, FATE_NOT_KEPT, "no watchdog resets this "
-		    "host, unless failoverd.conf has watchdog = \"%s\"",
+		manager_key_decide(key, FATE_NOT_KEPT,
+		    "no watchdog resets this host, unless failoverd.conf has "
+		    "watchdog = \"%s\"",
 		    device[0] != '\0' ? device : PATRONI_WATCHDOG);
 	else if (strcmp(key->name, "device") == 0)
-		manager_key_decide(key, FATE_TRANSLATED, "watchdog = \"%s\" in "
-		    "failoverd.conf", key->input->conf->watchdog);
+		manager_key_decide(key, FATE_TRANSLATED,
+		    "watchdog = \"%s\" in failoverd.conf",
+		    key->input->conf->watchdog);
 }
 
 static void
@@ -130,12 +137,15 @@ judge_listen(struct manager_key *key)
 	const char *ours = key->input->conf->http;
 
 	if (json_is_true(json_object_get(description, "tls")))
-		manager_key_decide(key, FATE_NOT_KEPT, "HTTPS health checks at "
-		    "%s will stop working; failoverd.conf has http = \"%s\"",
+		manager_key_decide(key, FATE_NOT_KEPT,
+		    "HTTPS health checks at %s will stop working; "
+		    "failoverd.conf has http = \"%s\"",
 		    theirs, ours);
 	else if (strcmp(theirs, ours) != 0)
-		manager_key_decide(key, FATE_NOT_KEPT, "Patroni listens on %s, "
-		    "but failoverd.conf has http = \"%s\"", theirs, ours);
+		manager_key_decide(key, FATE_NOT_KEPT,
+		    "Patroni listens on %s, but failoverd.conf has http = "
+		    "\"%s\"",
+		    theirs, ours);
 }
 
 static void
@@ -150,10 +160,10 @@ judge_http_tag(struct manager_key *key)
 	}
 	memcpy(list, key->input->conf->tags, sizeof(list));
 	while ((ours = strsep(&rest, ", ")) != NULL)
-		if (strcmp(ours, item) == 0 || (json_is_true(key->value) &&
-		    strcmp(ours, key->name) == 0))
-			manager_key_decide(key, FATE_TRANSLATED, "tags in "
-			    "failoverd.conf, for health checks");
+		if (strcmp(ours, item) == 0 ||
+		    (json_is_true(key->value) && strcmp(ours, key->name) == 0))
+			manager_key_decide(key, FATE_TRANSLATED,
+			    "tags in failoverd.conf, for health checks");
 }
 
 const struct key_rule patroni_key_rules[] = {
@@ -166,7 +176,8 @@ const struct key_rule patroni_key_rules[] = {
 	    judge_lag },
 	{ "maximum_lag_on_syncnode", IN_DYNAMIC, FATE_NOT_KEPT,
 	    "see sync_leave in failover-settings(7)", NULL },
-	{ "@(ttl|loop_wait|retry_timeout|@(master|primary)_st@(art|op)_timeout)",
+	{ "@(ttl|loop_wait|retry_timeout|@(master|primary)_st@(art|op)_"
+	  "timeout)",
 	    IN_DYNAMIC, FATE_NOT_KEPT, NOTE_TIMING, NULL },
 	{ "postgresql.pg_ctl_timeout", IN_BOTH, FATE_NOT_KEPT, NOTE_TIMING,
 	    NULL },
@@ -196,8 +207,8 @@ const struct key_rule patroni_key_rules[] = {
 	{ "tags.clonefrom", IN_FILE, FATE_NOT_KEPT,
 	    "clone-standby chooses which node to copy from",
 	    judge_switched_off },
-	{ "tags.nostream", IN_FILE, FATE_NOT_KEPT,
-	    "every standby streams", judge_switched_off },
+	{ "tags.nostream", IN_FILE, FATE_NOT_KEPT, "every standby streams",
+	    judge_switched_off },
 	{ "tags.*", IN_FILE, FATE_NOT_KEPT,
 	    "health checks use only the tags in failoverd.conf",
 	    judge_http_tag },
@@ -215,8 +226,10 @@ const struct key_rule patroni_key_rules[] = {
 
 	/* Replication */
 	{ "?(permanent_|permanent_replication_)slots.*", IN_DYNAMIC,
-	    FATE_NOT_KEPT, "the slots remain, but failoverd neither creates "
-	    "nor advances them on other nodes, where they retain WAL", NULL },
+	    FATE_NOT_KEPT,
+	    "the slots remain, but failoverd neither creates nor advances them "
+	    "on other nodes, where they retain WAL",
+	    NULL },
 	{ "ignore_slots", IN_DYNAMIC, FATE_NOT_NEEDED,
 	    "failoverd leaves your own slots alone", NULL },
 	{ "member_slots_ttl", IN_DYNAMIC, FATE_NOT_KEPT,
@@ -228,8 +241,8 @@ const struct key_rule patroni_key_rules[] = {
 	{ "postgresql.remove_data_directory_on_*", IN_BOTH, FATE_NOT_NEEDED,
 	    NOTE_CLUSTER, judge_reclone },
 	{ "postgresql.@(create_replica_method?(s)|basebackup|pgbackrest|"
-	    "pg_clonecluster|wal?(_)[eg]|barman)", IN_BOTH, FATE_NOT_KEPT,
-	    NOTE_CLONING, NULL },
+	  "pg_clonecluster|wal?(_)[eg]|barman)",
+	    IN_BOTH, FATE_NOT_KEPT, NOTE_CLONING, NULL },
 	{ "postgresql.recovery_conf.restore_command", IN_BOTH, FATE_NOT_KEPT,
 	    NOTE_RESTORE, NULL },
 	{ "postgresql.recovery_conf.recovery_min_apply_delay", IN_BOTH,
@@ -237,8 +250,10 @@ const struct key_rule patroni_key_rules[] = {
 	{ "postgresql.recovery_conf.*", IN_BOTH, FATE_NOT_KEPT,
 	    "failoverd writes the recovery settings of a standby", NULL },
 	{ "postgresql.authentication.replication.ssl@(mode|rootcert)", IN_FILE,
-	    FATE_TRANSLATED, "replication_sslmode and replication_sslrootcert "
-	    "follow a standby's primary_conninfo when it is adopted", NULL },
+	    FATE_TRANSLATED,
+	    "replication_sslmode and replication_sslrootcert follow a "
+	    "standby's primary_conninfo when it is adopted",
+	    NULL },
 	{ "postgresql.authentication.*.@(username|password)", IN_FILE,
 	    FATE_NOT_NEEDED, NOTE_ROLES, NULL },
 	{ "postgresql.authentication.*.*", IN_FILE, FATE_NOT_KEPT,
@@ -246,35 +261,41 @@ const struct key_rule patroni_key_rules[] = {
 
 	/* PostgreSQL's configuration */
 	{ "postgresql.parameters.@(synchronous_standby_names|primary_*|"
-	    "synchronized_standby_slots|sync_replication_slots|recovery_target*|"
-	    "restart_after_crash|wal_receiver_status_interval|"
-	    "wal_retrieve_retry_interval|idle_replication_slot_timeout)",
+	  "synchronized_standby_slots|sync_replication_slots|recovery_target*|"
+	  "restart_after_crash|wal_receiver_status_interval|"
+	  "wal_retrieve_retry_interval|idle_replication_slot_timeout)",
 	    IN_BOTH, FATE_NOT_KEPT, "failoverd sets its own value", NULL },
 	{ "postgresql.@(parameters.*|pg_hba|pg_ident|custom_conf|listen)",
-	    IN_BOTH, FATE_KEPT, "as Patroni wrote them to PostgreSQL's files, "
-	    "unless a note says that failoverd overrides one", NULL },
-	{ "postgresql.@(parameters|pg_hba|pg_ident)_@(primary|replica|standby*)",
-	    IN_BOTH, FATE_NOT_KEPT, "the current values do not change with the "
-	    "role of the node", NULL },
+	    IN_BOTH, FATE_KEPT,
+	    "as Patroni wrote them to PostgreSQL's files, unless a note says "
+	    "that failoverd overrides one",
+	    NULL },
+	{ "postgresql.@(parameters|pg_hba|pg_ident)_@(primary|replica|standby*"
+	  ")",
+	    IN_BOTH, FATE_NOT_KEPT,
+	    "the current values do not change with the role of the node",
+	    NULL },
 
 	/* Keys that concern only Patroni itself */
 	{ "@(name|scope|@(restapi|postgresql).connect_address|"
-	    "postgresql.@(name|data_dir|config_dir))", IN_FILE, FATE_NOT_NEEDED,
-	    NOTE_IDENTITY, NULL },
+	  "postgresql.@(name|data_dir|config_dir))",
+	    IN_FILE, FATE_NOT_NEEDED, NOTE_IDENTITY, NULL },
 	{ "postgresql.bin_dir", IN_BOTH, FATE_NOT_NEEDED, NOTE_IDENTITY,
 	    manager_key_judge_programs },
 	{ "postgresql.@(pgpass|database|use_unix_socket?(_repl))", IN_BOTH,
 	    FATE_NOT_NEEDED, NOTE_ROLES, NULL },
 	{ "consul.@(register_service|service_*)", IN_FILE, FATE_NOT_KEPT,
 	    "failoverd registers no service, so clients cannot find the "
-	    "primary through Consul", judge_switched_off },
+	    "primary through Consul",
+	    judge_switched_off },
 	{ "@(namespace|max_timelines_history|@(etcd|etcd3|consul|zookeeper|"
-	    "exhibitor|kubernetes|raft).*)", IN_BOTH, FATE_NOT_NEEDED,
+	  "exhibitor|kubernetes|raft).*)",
+	    IN_BOTH, FATE_NOT_NEEDED,
 	    "failoverd uses no DCS; tools that read the leader from the DCS, "
-	    "such as vip-manager, will no longer find it", NULL },
+	    "such as vip-manager, will no longer find it",
+	    NULL },
 	{ "bootstrap.*", IN_FILE, FATE_NOT_NEEDED,
 	    "Patroni used them only to create the cluster", NULL },
 	{ "ctl.*", IN_FILE, FATE_NOT_NEEDED, "for patronictl only", NULL },
-	{ "log.*", IN_FILE, FATE_NOT_KEPT, NOTE_LOG, NULL },
-	{ 0 }
+	{ "log.*", IN_FILE, FATE_NOT_KEPT, NOTE_LOG, NULL }, { 0 }
 };

@@ -49,11 +49,15 @@ repmgr_config_load(const char *path, char *errmsg)
 	if (S_ISREG(st.st_mode))
 		postgres_each_setting(path, NULL, add_setting, config);
 	if (json_object_size(config) == 0)
-		fail(errmsg, "\"%s\" has no settings, or is not UTF-8 text with "
-		    "LF or CRLF line ends", path);
+		fail(errmsg,
+		    "\"%s\" has no settings, or is not UTF-8 text with LF or "
+		    "CRLF line ends",
+		    path);
 	else if (has_double_quotes(config))
-		fail(errmsg, "\"%s\" has a value in double quotes, but repmgr "
-		    "accepts only single quotes", path);
+		fail(errmsg,
+		    "\"%s\" has a value in double quotes, but repmgr accepts "
+		    "only single quotes",
+		    path);
 	else
 		return config;
 	json_decref(config);

@@ -11,9 +11,10 @@ static void
 judge_failover(struct manager_key *key)
 {
 	if (strcmp(json_text(key->section, "failover"), "automatic") != 0)
-		manager_key_decide(key, FATE_NOT_KEPT, "failover is manual in "
-		    "repmgr, but failoverd may promote this node automatically "
-		    "unless you run failoverctl set NODE no_failover=on");
+		manager_key_decide(key, FATE_NOT_KEPT,
+		    "failover is manual in repmgr, but failoverd may promote "
+		    "this node automatically unless you run failoverctl set "
+		    "NODE no_failover=on");
 }
 
 const struct key_rule repmgr_key_rules[] = {
@@ -21,8 +22,9 @@ const struct key_rule repmgr_key_rules[] = {
 	    judge_failover },
 	{ "priority", IN_FILE, FATE_NOT_NEEDED, "it has the default value",
 	    manager_key_judge_tag },
-	{ "location", IN_FILE, FATE_NOT_KEPT, "a majority of all agents may "
-	    "promote a standby in any location", NULL },
+	{ "location", IN_FILE, FATE_NOT_KEPT,
+	    "a majority of all agents may promote a standby in any location",
+	    NULL },
 	{ "@(node_id|node_name|@(data|config)_directory|repmgr_bindir)",
 	    IN_FILE, FATE_NOT_NEEDED, NOTE_IDENTITY, NULL },
 	{ "pg_bindir", IN_FILE, FATE_NOT_NEEDED, NOTE_IDENTITY,
@@ -41,13 +43,15 @@ const struct key_rule repmgr_key_rules[] = {
 	{ "repmgrd_@(service_*|pid_file|exit_on_inactive_node)", IN_FILE,
 	    FATE_NOT_NEEDED, "for repmgrd only", NULL },
 	{ "@(child_nodes_*|primary_visibility_consensus|"
-	    "standby_disconnect_on_failover)", IN_FILE, FATE_NOT_KEPT,
+	  "standby_disconnect_on_failover)",
+	    IN_FILE, FATE_NOT_KEPT,
 	    "failoverd fences a primary by means of its lease; see failover(7)",
 	    NULL },
-	{ "@(*_command|event_notifications)", IN_FILE, FATE_NOT_KEPT, NOTE_HOOKS,
-	    NULL },
+	{ "@(*_command|event_notifications)", IN_FILE, FATE_NOT_KEPT,
+	    NOTE_HOOKS, NULL },
 	{ "@(barman_*|pg_backupapi_*|@(pg_basebackup|rsync|ssh)_options|"
-	    "tablespace_mapping)", IN_FILE, FATE_NOT_KEPT, NOTE_CLONING, NULL },
+	  "tablespace_mapping)",
+	    IN_FILE, FATE_NOT_KEPT, NOTE_CLONING, NULL },
 	{ "log_*", IN_FILE, FATE_NOT_KEPT, NOTE_LOG, NULL },
 	{ "@(monitoring_history|*_warning|*_critical)", IN_FILE, FATE_NOT_KEPT,
 	    "see lag_warn in failover-settings(7), and the metrics", NULL },

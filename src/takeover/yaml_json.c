@@ -14,18 +14,18 @@
 
 #include "lib/fail.h"
 
-#define STANDARD_TAG	"tag:yaml.org,2002:"
+#define STANDARD_TAG "tag:yaml.org,2002:"
 
 struct yaml_reader {
 	yaml_parser_t parser;
-	yaml_event_t event;	/* current parser event */
+	yaml_event_t event; /* current parser event */
 	const char *bytes;
 	size_t len, values;
 	json_t *anchors;
 	char *errmsg;
 };
 
-static json_t	*read_value(struct yaml_reader *reader, unsigned depth);
+static json_t *read_value(struct yaml_reader *reader, unsigned depth);
 
 static json_t *
 refuse(struct yaml_reader *reader, const char *cause)
@@ -50,10 +50,12 @@ advance(struct yaml_reader *reader)
 	 */
 	for (i = 0; i < parser->problem_offset && i < reader->len; i++)
 		line += reader->bytes[i] == '\n';
-	fail(reader->errmsg, "line %zu: %s%s", line, parser->problem != NULL ?
-	    parser->problem : "out of memory", parser->problem != NULL &&
-	    strstr(parser->problem, "cannot start any token") != NULL ?
-	    ", such as a tab" : "");
+	fail(reader->errmsg, "line %zu: %s%s", line,
+	    parser->problem != NULL ? parser->problem : "out of memory",
+	    parser->problem != NULL &&
+		    strstr(parser->problem, "cannot start any token") != NULL ?
+		", such as a tab" :
+		"");
 	return false;
 }
 
@@ -85,8 +87,8 @@ parse_number(const char *text)
 			digits[len++] = *text;
 	if (strchr(digits, '.') != NULL) {
 		real = strtod(digits, &end);
-		return *end == '\0' && isfinite(real) ?
-		    json_real(sign * real) : NULL;
+		return *end == '\0' && isfinite(real) ? json_real(sign * real) :
+							NULL;
 	}
 	if (strncmp(digits, "0b", 2) == 0 && strspn(digits + 2, "01") > 0)
 		integer = strtoll(digits + 2, &end, 2);
@@ -112,10 +114,10 @@ read_scalar(struct yaml_reader *reader)
 
 	if (tag != NULL && strcmp(tag, "!") != 0 &&
 	    strncmp(tag, STANDARD_TAG, strlen(STANDARD_TAG)) != 0)
-		return refuse(reader, "a value that begins with \"!\" needs "
-		    "quotes");
+		return refuse(reader,
+		    "a value that begins with \"!\" needs quotes");
 	if (tag != NULL ? strcmp(tag, YAML_STR_TAG) == 0 :
-	    !event->data.scalar.plain_implicit)
+			  !event->data.scalar.plain_implicit)
 		return json_string(text);
 	if (is_among(text, null))
 		return json_null();
@@ -175,8 +177,8 @@ read_sequence(struct yaml_reader *reader, unsigned depth)
 	while (advance(reader)) {
 		if (reader->event.type == YAML_SEQUENCE_END_EVENT)
 			return list;
-		if (json_array_append_new(list, read_value(reader,
-		    depth + 1)) != 0)
+		if (json_array_append_new(list,
+			read_value(reader, depth + 1)) != 0)
 			break;
 	}
 	json_decref(list);
@@ -198,7 +200,8 @@ merge(json_t *merged, json_t *value)
 }
 
 static bool
-read_pair(struct yaml_reader *reader, unsigned depth, json_t *own, json_t *merged)
+read_pair(struct yaml_reader *reader, unsigned depth, json_t *own,
+    json_t *merged)
 {
 	const yaml_event_t *event = &reader->event;
 	json_t *key = read_value(reader, depth + 1), *value = NULL;
@@ -213,14 +216,17 @@ read_pair(struct yaml_reader *reader, unsigned depth, json_t *own, json_t *merge
 		key = json_string(text);
 	}
 	if (key != NULL && !json_is_string(key))
-		(void)refuse(reader, "a key is not a name; is this a template?");
+		(void)refuse(reader,
+		    "a key is not a name; is this a template?");
 	else if (key != NULL && advance(reader))
 		value = read_value(reader, depth + 1);
 	if (value != NULL)
-		good = merges ? merge(merged, value) :
+		good = merges ?
+		    merge(merged, value) :
 		    json_object_set(own, json_string_value(key), value) == 0;
 	if (value != NULL && merges && !good)
-		(void)refuse(reader, "\"<<\" needs a mapping or a list of them");
+		(void)refuse(reader,
+		    "\"<<\" needs a mapping or a list of them");
 	json_decref(key);
 	json_decref(value);
 	return good;
@@ -252,8 +258,8 @@ read_value(struct yaml_reader *reader, unsigned depth)
 	json_t *anchor, *value;
 
 	if (!fits_limits(reader, NULL, depth))
-		return refuse(reader, "the document is too large or too deeply "
-		    "nested");
+		return refuse(reader,
+		    "the document is too large or too deeply nested");
 	if (event->type == YAML_ALIAS_EVENT)
 		return read_alias(reader, depth);
 	if (event->type == YAML_SCALAR_EVENT) {
@@ -285,8 +291,8 @@ read_stream(struct yaml_reader *reader)
 		if (reader->event.type != YAML_DOCUMENT_START_EVENT)
 			continue;
 		if (document != NULL) {
-			(void)refuse(reader, "a second document is not "
-			    "allowed");
+			(void)refuse(reader,
+			    "a second document is not allowed");
 			break;
 		}
 		document = advance(reader) ? read_value(reader, 0) : NULL;
@@ -300,7 +306,9 @@ read_stream(struct yaml_reader *reader)
 json_t *
 yaml_to_json(const char *bytes, size_t len, char *errmsg)
 {
-	struct yaml_reader reader = { .bytes = bytes, .len = len, .errmsg = errmsg };
+	struct yaml_reader reader = {
+		.bytes = bytes, .len = len, .errmsg = errmsg
+	};
 	json_t *document;
 
 	fail(errmsg, "out of memory");

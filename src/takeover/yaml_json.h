@@ -7,9 +7,9 @@
 
 #include <jansson.h>
 
-#define YAML_DEPTH_MAX	64
+#define YAML_DEPTH_MAX 64
 /* maximum number of values after expanding aliases */
-#define YAML_VALUES_MAX	100000
+#define YAML_VALUES_MAX 100000
 
 /*
  * Converts a YAML document to JSON.  Aliases and merge keys are expanded, and
@@ -21,6 +21,6 @@
  * number and the cause to errmsg, but never a part of the text, which may
  * contain passwords.
  */
-json_t	*yaml_to_json(const char *bytes, size_t len, char *errmsg);
+json_t *yaml_to_json(const char *bytes, size_t len, char *errmsg);
 
 #endif

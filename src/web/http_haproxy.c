@@ -10,14 +10,15 @@
 
 #include "core/shorten.h"
 
-#define GRACE_MIN_MS	2000
+#define GRACE_MIN_MS 2000
 /* how long a gap is remembered; HAProxy checks several times a second */
-#define FORGET_MS	3000
+#define FORGET_MS 3000
 
 static bool
 is_within(monotime_t now, monotime_t then, int64_t limit_ms)
 {
-	return !monotime_is_never(then) && monotime_diff_ms(now, then) < limit_ms;
+	return !monotime_is_never(then) &&
+	    monotime_diff_ms(now, then) < limit_ms;
 }
 
 int
@@ -30,8 +31,9 @@ http_haproxy_code(struct http_haproxy *haproxy, enum http_path path, int code,
 		grace_ms = GRACE_MIN_MS;
 	if (code == 200)
 		haproxy->passed[path] = now;
-	if (code == 503 && (is_within(now, haproxy->passed[path], grace_ms) ||
-	    is_within(now, haproxy->started, grace_ms)))
+	if (code == 503 &&
+	    (is_within(now, haproxy->passed[path], grace_ms) ||
+		is_within(now, haproxy->started, grace_ms)))
 		return 404;
 	return code;
 }
@@ -62,7 +64,7 @@ note_gap(struct http_haproxy *haproxy, const char *address, uint32_t member_id,
 
 	for (i = 0; i < HAPROXY_GAPS_MAX; i++)
 		if ((haproxy->gaps[i].member_id == member_id &&
-		    strcmp(haproxy->gaps[i].address, address) == 0) ||
+			strcmp(haproxy->gaps[i].address, address) == 0) ||
 		    (slot < 0 && !is_within(now, haproxy->seen[i], FORGET_MS)))
 			slot = i;
 	if (slot < 0)

@@ -16,7 +16,7 @@
 
 /* Initialize this struct to zero, and then set started. */
 struct http_haproxy {
-	monotime_t started;			/* when this agent started */
+	monotime_t started; /* when this agent started */
 	/* when each path last returned 200 */
 	monotime_t passed[HTTP_PATH_COUNT];
 	struct haproxy_gap gaps[HAPROXY_GAPS_MAX];
@@ -29,25 +29,25 @@ struct http_haproxy {
  * the last 200 and shortly after the agent's start.  HAProxy then sends no new
  * clients to the node, but keeps the open sessions.
  */
-int	http_haproxy_code(struct http_haproxy *haproxy, enum http_path path,
-	    int code, int64_t detect_ms, monotime_t now);
+int http_haproxy_code(struct http_haproxy *haproxy, enum http_path path,
+    int code, int64_t detect_ms, monotime_t now);
 
 /* Returns true if name is in the comma-separated list. */
-bool	http_haproxy_knows(const char *list, const char *name);
+bool http_haproxy_knows(const char *list, const char *name);
 
 /*
  * Records the data nodes that are missing from the list of the HAProxy at
  * address.
  */
-void	http_haproxy_note_gaps(struct http_haproxy *haproxy,
-	    const struct state *state, const char *address, const char *list,
-	    monotime_t now);
+void http_haproxy_note_gaps(struct http_haproxy *haproxy,
+    const struct state *state, const char *address, const char *list,
+    monotime_t now);
 
 /*
  * Reports the data nodes that some HAProxy has failed to list in the last few
  * seconds.
  */
-void	http_haproxy_report(const struct http_haproxy *haproxy, monotime_t now,
-	    struct report_haproxy *report);
+void http_haproxy_report(const struct http_haproxy *haproxy, monotime_t now,
+    struct report_haproxy *report);
 
 #endif

@@ -27,7 +27,7 @@ count_from(const struct http_limiter *limiter, const struct in6_addr *host)
 
 	for (unsigned i = 0; i < limiter->count; i++)
 		count += memcmp(&limiter->clients[i].host, host,
-		    sizeof(*host)) == 0;
+			     sizeof(*host)) == 0;
 	return count;
 }
 
@@ -38,7 +38,8 @@ count_from(const struct http_limiter *limiter, const struct in6_addr *host)
 static int
 choose(const struct http_limiter *limiter, const struct in6_addr *host)
 {
-	const bool at_own_limit = count_from(limiter, host) >= HTTP_PER_HOST_MAX;
+	const bool at_own_limit = count_from(limiter, host) >=
+	    HTTP_PER_HOST_MAX;
 	unsigned most = 0;
 	int fd = -1;
 
@@ -48,8 +49,9 @@ choose(const struct http_limiter *limiter, const struct in6_addr *host)
 		const struct http_client *client = &limiter->clients[i];
 		const unsigned count = count_from(limiter, &client->host);
 
-		if (count > most && (!at_own_limit ||
-		    memcmp(&client->host, host, sizeof(*host)) == 0)) {
+		if (count > most &&
+		    (!at_own_limit ||
+			memcmp(&client->host, host, sizeof(*host)) == 0)) {
 			most = count;
 			fd = client->fd;
 		}
@@ -58,7 +60,8 @@ choose(const struct http_limiter *limiter, const struct in6_addr *host)
 }
 
 void
-http_limiter_add(struct http_limiter *limiter, int fd, const struct sockaddr *from)
+http_limiter_add(struct http_limiter *limiter, int fd,
+    const struct sockaddr *from)
 {
 	const struct http_client client = { fd, host_of(from) };
 	const int old = choose(limiter, &client.host);

@@ -12,16 +12,16 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#define HTTP_CONNECTIONS_MAX	64
-#define HTTP_PER_HOST_MAX	16
+#define HTTP_CONNECTIONS_MAX 64
+#define HTTP_PER_HOST_MAX    16
 
-struct http_limiter {		/* initially all zero */
+struct http_limiter { /* initially all zero */
 	unsigned count;
 	struct http_client {
 		int fd;
 		/* an IPv4 address uses the first four bytes */
 		struct in6_addr host;
-	} clients[HTTP_CONNECTIONS_MAX];	/* oldest first */
+	} clients[HTTP_CONNECTIONS_MAX]; /* oldest first */
 };
 
 /*
@@ -29,9 +29,9 @@ struct http_limiter {		/* initially all zero */
  * connection of the host with the most connections.  The owner of that socket
  * must still close it.
  */
-void	http_limiter_add(struct http_limiter *limiter, int fd,
-	    const struct sockaddr *from);
+void http_limiter_add(struct http_limiter *limiter, int fd,
+    const struct sockaddr *from);
 /* Unregisters a connection.  Must be called before its socket is closed. */
-void	http_limiter_remove(struct http_limiter *limiter, int fd);
+void http_limiter_remove(struct http_limiter *limiter, int fd);
 
 #endif

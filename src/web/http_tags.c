@@ -11,7 +11,7 @@
 
 #include "core/typed.h"
 
-#define VALUE_MAX	128
+#define VALUE_MAX 128
 
 /*
  * Copies the value of the named tag.  Returns false if the list has no such
@@ -51,6 +51,6 @@ http_has_tag(const char *tags, const char *name, const char *value)
 
 	if (!find(tags, name, have))
 		return false;
-	return strcmp(have, value) == 0 || (typed_flag(have, &a) == 0 &&
-	    typed_flag(value, &b) == 0 && a == b);
+	return strcmp(have, value) == 0 ||
+	    (typed_flag(have, &a) == 0 && typed_flag(value, &b) == 0 && a == b);
 }

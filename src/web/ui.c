@@ -25,16 +25,23 @@
 #include "ui_page.h"
 #include "ui_source.h"
 
-#define HISTORY_SHOWN	10
-#define RECENT_MINUTES	3
-#define OWN_LINE_MS	10000
+#define HISTORY_SHOWN  10
+#define RECENT_MINUTES 3
+#define OWN_LINE_MS    10000
 
-#define UNKNOWN_HOST	"This agent does not recognize the host name in the " \
-	"URL, and refuses the request so that other web sites cannot read " \
-	"the web UI.  Use the host's IP address, or add the name to "	\
+#define UNKNOWN_HOST                                                           \
+	"This agent does not recognize the host name in the "                  \
+	"URL, and refuses the request so that other web sites cannot read "    \
+	"the web UI.  Use the host's IP address, or add the name to "          \
 	"http_names in failoverd.conf and send the agent SIGHUP.\n"
 
-enum { SOURCE_DATA, SOURCE_EXPLAIN, SOURCE_GRAPHS, SOURCE_CLUSTERS, SOURCES };
+enum {
+	SOURCE_DATA,
+	SOURCE_EXPLAIN,
+	SOURCE_GRAPHS,
+	SOURCE_CLUSTERS,
+	SOURCES
+};
 
 struct ui {
 	const struct control_parts *parts;
@@ -66,10 +73,12 @@ make_data(void *arg, json_t *reply)
 	json_t *more = json_pack("{s:s,s:s,s:I,s:o?,s:o,s:o,s:b}", "node",
 	    local->conf.node, "version", FAILOVERD_VERSION, "time",
 	    (json_int_t)(local_wall_us(local) / 1000000), "status",
-	    json_is_array(json_object_get(reply, "nodes")) ? json_incref(reply) :
-	    own_status(parts), "curves", curve_keeper_json(parts->curves,
-	    RECENT_MINUTES), "restorable", backups_restorable(parts->backups),
-	    "clusters", local->conf.http_clusters[0] != '\0');
+	    json_is_array(json_object_get(reply, "nodes")) ?
+		json_incref(reply) :
+		own_status(parts),
+	    "curves", curve_keeper_json(parts->curves, RECENT_MINUTES),
+	    "restorable", backups_restorable(parts->backups), "clusters",
+	    local->conf.http_clusters[0] != '\0');
 
 	json_object_update(data, more);
 	json_decref(more);
@@ -107,8 +116,9 @@ make_clusters(void *arg, json_t *reply)
 
 	(void)reply;
 	/* Add this agent's own cluster, with the status last sent to the UI. */
-	if (json_is_object(status) && monotime_diff_ms(ui->parts->local->now,
-	    ui->sources[SOURCE_DATA].made) < OWN_LINE_MS)
+	if (json_is_object(status) &&
+	    monotime_diff_ms(ui->parts->local->now,
+		ui->sources[SOURCE_DATA].made) < OWN_LINE_MS)
 		ui_line_insert(lines, ui_line_of_status(NULL, status));
 	json_decref(data);
 	return json_pack("{s:o}", "clusters", lines);
@@ -137,17 +147,20 @@ respond(const struct ui_request *request, unsigned code, const char *type,
 {
 	const char *const headers[][2] = {
 		{ "Content-Type", type },
-		{ "Content-Security-Policy", policy != NULL ? policy :
-		    "default-src 'none'; frame-ancestors 'none'" },
+		{ "Content-Security-Policy",
+		    policy != NULL ?
+			policy :
+			"default-src 'none'; frame-ancestors 'none'" },
 		{ "Cache-Control", "no-store" },
 		{ "Cross-Origin-Resource-Policy", "same-origin" },
 		{ "Referrer-Policy", "no-referrer" },
 		{ "X-Content-Type-Options", "nosniff" },
 	};
 	char *copy = strdup(text);
-	struct MHD_Response *response = copy == NULL ? NULL :
+	struct MHD_Response *response = copy == NULL ?
+	    NULL :
 	    MHD_create_response_from_buffer(strlen(copy), copy,
-	    MHD_RESPMEM_MUST_FREE);
+		MHD_RESPMEM_MUST_FREE);
 	enum MHD_Result result;
 	size_t i;
 
@@ -158,12 +171,13 @@ respond(const struct ui_request *request, unsigned code, const char *type,
 	result = MHD_YES;
 	for (i = 0; i < sizeof(headers) / sizeof(headers[0]); i++)
 		if (MHD_add_response_header(response, headers[i][0],
-		    headers[i][1]) != MHD_YES)
+			headers[i][1]) != MHD_YES)
 			result = MHD_NO;
 	if (request->must_close)
 		(void)MHD_add_response_header(response, "Connection", "close");
 	if (result == MHD_YES)
-		result = MHD_queue_response(request->connection, code, response);
+		result = MHD_queue_response(request->connection, code,
+		    response);
 	MHD_destroy_response(response);
 	return result;
 }
@@ -194,7 +208,8 @@ ui_answer(struct ui *ui, const struct ui_request *request)
 
 	(void)gethostname(own_name, sizeof(own_name) - 1);
 	if (!ui_host_is_allowed(MHD_lookup_connection_value(request->connection,
-	    MHD_HEADER_KIND, "Host"), own_name, &local->conf, &local->state))
+				    MHD_HEADER_KIND, "Host"),
+		own_name, &local->conf, &local->state))
 		return respond(request, MHD_HTTP_FORBIDDEN, "text/plain", NULL,
 		    UNKNOWN_HOST);
 	if (number == SOURCES) {
@@ -208,8 +223,9 @@ ui_answer(struct ui *ui, const struct ui_request *request)
 		return MHD_YES;
 	if (ui->sources[number].text == NULL)
 		return respond(request, MHD_HTTP_SERVICE_UNAVAILABLE,
-		    "text/plain", NULL, "Too many requests are waiting for the "
-		    "coordinator; try again in a moment.\n");
+		    "text/plain", NULL,
+		    "Too many requests are waiting for the coordinator; try "
+		    "again in a moment.\n");
 	return respond(request, MHD_HTTP_OK, "application/json", NULL,
 	    ui->sources[number].text);
 }
@@ -220,15 +236,19 @@ ui_new(const struct control_parts *parts)
 	struct ui *ui = calloc(1, sizeof(*ui));
 	unsigned i;
 
-	if (ui == NULL || (ui->clusters = ui_clusters_new(parts->local)) == NULL) {
+	if (ui == NULL ||
+	    (ui->clusters = ui_clusters_new(parts->local)) == NULL) {
 		free(ui);
 		return NULL;
 	}
 	ui->parts = parts;
 	for (i = 0; i < SOURCES; i++)
 		ui->sources[i] = (struct ui_source){ .local = parts->local,
-		    .calls = parts->calls, .command = paths[i].command,
-		    .cache_ms = paths[i].cache_ms, .make = paths[i].make, .arg = ui };
+			.calls = parts->calls,
+			.command = paths[i].command,
+			.cache_ms = paths[i].cache_ms,
+			.make = paths[i].make,
+			.arg = ui };
 	return ui;
 }
 

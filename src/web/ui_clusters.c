@@ -15,10 +15,10 @@
 #include "lib/json_text.h"
 #include "ui_line.h"
 
-#define AGAIN_MS	7000
-#define OLD_MS		30000
-#define TIMEOUT_MS	3000
-#define ASKING_MAX	16	/* maximum number of concurrent requests */
+#define AGAIN_MS   7000
+#define OLD_MS	   30000
+#define TIMEOUT_MS 3000
+#define ASKING_MAX 16 /* maximum number of concurrent requests */
 
 struct cluster_entry {
 	struct ui_clusters *clusters;
@@ -29,7 +29,7 @@ struct cluster_entry {
 	const char *agents;
 	/* number of addresses, and index of the address to try first */
 	unsigned count, at;
-	unsigned tried;		/* addresses tried in this round */
+	unsigned tried; /* addresses tried in this round */
 	bool due, asking;
 	char address[ADDRESS_MAX_LEN + 1];
 	/* result of the previous round, and best result so far in this round */
@@ -52,9 +52,9 @@ struct ui_clusters {
 	struct cluster_entry entries[CONF_CLUSTERS_MAX];
 };
 
-static void	ask_due(struct ui_clusters *clusters);
-static void	answered(void *arg, const char *error, const char *body,
-		    size_t len);
+static void ask_due(struct ui_clusters *clusters);
+static void answered(void *arg, const char *error, const char *body,
+    size_t len);
 
 struct ui_clusters *
 ui_clusters_new(const struct local *local)
@@ -77,13 +77,14 @@ read_list(struct ui_clusters *clusters)
 	memcpy(clusters->listed, clusters->local->conf.http_clusters,
 	    CONF_LIST_MAX);
 	memcpy(clusters->agents, clusters->listed, CONF_LIST_MAX);
-	for (agents = strtok_r(clusters->agents, ",", &save); agents != NULL &&
-	    clusters->count < CONF_CLUSTERS_MAX;
-	    agents = strtok_r(NULL, ",", &save)) {
+	for (agents = strtok_r(clusters->agents, ",", &save);
+	     agents != NULL && clusters->count < CONF_CLUSTERS_MAX;
+	     agents = strtok_r(NULL, ",", &save)) {
 		agents += strspn(agents, " ");
 		entry = &clusters->entries[clusters->count++];
-		*entry = (struct cluster_entry){ .clusters = clusters, .agents = agents,
-		    .count = 1 };
+		*entry = (struct cluster_entry){
+			.clusters = clusters, .agents = agents, .count = 1
+		};
 		for (; *agents != '\0'; agents++)
 			entry->count += *agents == ' ';
 	}
@@ -106,8 +107,8 @@ ask(struct cluster_entry *entry)
 {
 	choose_address(entry);
 	entry->tried++;
-	return http_get(entry->clusters->local->loop, entry->address, "/cluster",
-	    TIMEOUT_MS, answered, entry) == 0;
+	return http_get(entry->clusters->local->loop, entry->address,
+		   "/cluster", TIMEOUT_MS, answered, entry) == 0;
 }
 
 /*
@@ -118,10 +119,12 @@ static void
 answered(void *arg, const char *error, const char *body, size_t len)
 {
 	struct cluster_entry *entry = arg;
-	json_t *line = error != NULL ? ui_line_without(entry->address, "silent",
-	    error) : ui_line_of(entry->address, body, len);
+	json_t *line = error != NULL ?
+	    ui_line_without(entry->address, "silent", error) :
+	    ui_line_of(entry->address, body, len);
 
-	if (entry->best == NULL || ui_line_knows(line) > ui_line_knows(entry->best)) {
+	if (entry->best == NULL ||
+	    ui_line_knows(line) > ui_line_knows(entry->best)) {
 		json_decref(entry->best);
 		entry->best = json_incref(line);
 	}
@@ -136,8 +139,8 @@ answered(void *arg, const char *error, const char *body, size_t len)
 	 * can recognize it.
 	 */
 	if (ui_line_knows(entry->best) == KNOWS_NOTHING && entry->line != NULL)
-		json_object_set(entry->best, "cluster", json_object_get(entry->line,
-		    "cluster"));
+		json_object_set(entry->best, "cluster",
+		    json_object_get(entry->line, "cluster"));
 	json_decref(entry->line);
 	entry->line = entry->best;
 	entry->best = NULL;
@@ -174,20 +177,24 @@ ui_clusters_json(struct ui_clusters *clusters)
 	int64_t age_ms;
 	unsigned i;
 
-	changed = strcmp(clusters->listed, clusters->local->conf.http_clusters) != 0;
+	changed = strcmp(clusters->listed,
+		      clusters->local->conf.http_clusters) != 0;
 	if (changed && clusters->asking == 0) {
 		read_list(clusters);
 		changed = false;
 	}
 	for (i = 0; i < clusters->count; i++) {
 		entry = &clusters->entries[i];
-		age_ms = entry->line != NULL ? monotime_diff_ms(now, entry->updated) :
+		age_ms = entry->line != NULL ?
+		    monotime_diff_ms(now, entry->updated) :
 		    OLD_MS;
 		entry->due = !changed && !entry->asking && age_ms >= AGAIN_MS;
 		if (!entry->asking && age_ms >= OLD_MS)
 			choose_address(entry);
-		ui_line_insert(lines, age_ms < OLD_MS ? json_incref(entry->line) :
-		    ui_line_without(entry->address, "asking", NULL));
+		ui_line_insert(lines,
+		    age_ms < OLD_MS ?
+			json_incref(entry->line) :
+			ui_line_without(entry->address, "asking", NULL));
 	}
 	ask_due(clusters);
 	return lines;

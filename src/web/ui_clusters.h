@@ -19,6 +19,6 @@ struct ui_clusters *ui_clusters_new(const struct local *local);
  * background for the next call, and its "health" is "asking" if nothing recent
  * is known.
  */
-json_t	*ui_clusters_json(struct ui_clusters *clusters);
+json_t *ui_clusters_json(struct ui_clusters *clusters);
 
 #endif

@@ -9,7 +9,8 @@
 #include <strings.h>
 
 /* Domains that are reserved or will never be assigned in the public DNS. */
-#define PRIVATE_NAMES	"*.localhost, *.localdomain, *.local, *.internal, " \
+#define PRIVATE_NAMES                                                          \
+	"*.localhost, *.localdomain, *.local, *.internal, "                    \
 	"*.home.arpa"
 
 /*
@@ -23,7 +24,7 @@ host_of(const char *address, char host[ADDRESS_MAX_LEN + 1])
 	size_t len;
 
 	if (conf_split_address(address, "80", host, ADDRESS_MAX_LEN + 1, port,
-	    sizeof(port), errmsg) != 0)
+		sizeof(port), errmsg) != 0)
 		return false;
 	len = strlen(host);
 	if (len > 1 && host[len - 1] == '.')
@@ -50,7 +51,8 @@ is_listed(const char *host, const char *names)
 		if (len == own && strncasecmp(host, names, len) == 0)
 			return true;
 		if (strncmp(names, "*.", 2) == 0 && own >= len &&
-		    strncasecmp(host + own - (len - 1), names + 1, len - 1) == 0)
+		    strncasecmp(host + own - (len - 1), names + 1, len - 1) ==
+			0)
 			return true;
 	}
 	return false;
@@ -70,9 +72,9 @@ ui_host_is_allowed(const char *header, const char *own_name,
 		return false;
 	if (header[0] == '[' || strchr(host, '.') == NULL ||
 	    inet_pton(AF_INET, host, &address) == 1 ||
-	    is_listed(host, PRIVATE_NAMES) || is_listed(host, conf->http_names) ||
-	    is_host_of(host, own_name) || is_host_of(host, conf->http) ||
-	    is_host_of(host, conf->advertise))
+	    is_listed(host, PRIVATE_NAMES) ||
+	    is_listed(host, conf->http_names) || is_host_of(host, own_name) ||
+	    is_host_of(host, conf->http) || is_host_of(host, conf->advertise))
 		return true;
 	for (i = 0; i < state->member_count; i++)
 		if (is_host_of(host, state->members[i].address) ||

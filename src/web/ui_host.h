@@ -18,7 +18,7 @@
  * the public DNS, own_name, the host of a member, or listed in http_names.
  * header may be NULL.  Does no I/O.
  */
-bool	ui_host_is_allowed(const char *header, const char *own_name,
-	    const struct conf *conf, const struct state *state);
+bool ui_host_is_allowed(const char *header, const char *own_name,
+    const struct conf *conf, const struct state *state);
 
 #endif

@@ -17,20 +17,24 @@ static const struct {
 	const char *health;
 	enum ui_knows knows;
 } healths[] = {
-	{ "no-primary", KNOWS_ALL }, { "silent", KNOWS_NOTHING },
-	{ "unknown", KNOWS_OWN_NODE }, { "degraded", KNOWS_ALL },
-	{ "asking", KNOWS_NOTHING }, { "healthy", KNOWS_ALL },
+	{ "no-primary", KNOWS_ALL },
+	{ "silent", KNOWS_NOTHING },
+	{ "unknown", KNOWS_OWN_NODE },
+	{ "degraded", KNOWS_ALL },
+	{ "asking", KNOWS_NOTHING },
+	{ "healthy", KNOWS_ALL },
 };
 
-#define HEALTHS	(sizeof(healths) / sizeof(healths[0]))
+#define HEALTHS (sizeof(healths) / sizeof(healths[0]))
 
 static size_t
 rank_of(const json_t *line)
 {
 	size_t i;
 
-	for (i = 0; i < HEALTHS && strcmp(healths[i].health, json_text(line,
-	    "health")) != 0; i++)
+	for (i = 0; i < HEALTHS &&
+	     strcmp(healths[i].health, json_text(line, "health")) != 0;
+	     i++)
 		;
 	return i;
 }
@@ -39,16 +43,16 @@ enum ui_knows
 ui_line_knows(const json_t *line)
 {
 	return rank_of(line) < HEALTHS ? healths[rank_of(line)].knows :
-	    KNOWS_NOTHING;
+					 KNOWS_NOTHING;
 }
 
 json_t *
 ui_line_without(const char *address, const char *health, const char *text)
 {
 	return json_pack("{s:o,s:s,s:n,s:n,s:n,s:n,s:n,s:o,s:n}", "address",
-	    control_text(address), "health", health, "cluster", "primary", "nodes",
-	    "reachable", "warnings", "text", text != NULL ? control_text(text) :
-	    json_null(), "hosts");
+	    control_text(address), "health", health, "cluster", "primary",
+	    "nodes", "reachable", "warnings", "text",
+	    text != NULL ? control_text(text) : json_null(), "hosts");
 }
 
 static json_t *
@@ -70,15 +74,17 @@ ui_line_of_status(const char *address, const json_t *status)
 
 	json_array_foreach(nodes, i, node) {
 		reachable += json_is_true(json_object_get(node, "reachable"));
-		json_array_append_new(hosts, json_sprintf("%s:%lld", json_text(node,
-		    "host"), (long long)json_number_of(node, "port")));
+		json_array_append_new(hosts,
+		    json_sprintf("%s:%lld", json_text(node, "host"),
+			(long long)json_number_of(node, "port")));
 	}
 	return json_pack("{s:o,s:s,s:o,s:o,s:i,s:i,s:i,s:o,s:o}", "address",
 	    address != NULL ? control_text(address) : json_null(), "health",
 	    json_text(status, "health"), "cluster",
-	    text_or_null(status, "cluster"), "primary", text_or_null(status,
-	    "primary"), "nodes", (int)json_array_size(nodes), "reachable",
-	    reachable, "warnings", (int)json_array_size(warnings), "text",
+	    text_or_null(status, "cluster"), "primary",
+	    text_or_null(status, "primary"), "nodes",
+	    (int)json_array_size(nodes), "reachable", reachable, "warnings",
+	    (int)json_array_size(warnings), "text",
 	    text_or_null(json_array_get(warnings, 0), "text"), "hosts", hosts);
 }
 
@@ -87,8 +93,9 @@ ui_line_of(const char *address, const char *body, size_t len)
 {
 	json_t *status = json_loadb(body, len, 0, NULL);
 	json_t *line = ui_line_knows(status) != KNOWS_NOTHING ?
-	    ui_line_of_status(address, status) : ui_line_without(address, "silent",
-	    "the server is not a failoverd agent");
+	    ui_line_of_status(address, status) :
+	    ui_line_without(address, "silent",
+		"the server is not a failoverd agent");
 
 	json_decref(status);
 	return line;
@@ -102,7 +109,8 @@ static bool
 is_same_cluster(const json_t *a, const json_t *b)
 {
 	return json_is_array(json_object_get(a, "hosts")) &&
-	    json_equal(json_object_get(a, "hosts"), json_object_get(b, "hosts")) &&
+	    json_equal(json_object_get(a, "hosts"),
+		json_object_get(b, "hosts")) &&
 	    strcmp(json_text(a, "cluster"), json_text(b, "cluster")) == 0;
 }
 
@@ -135,7 +143,8 @@ ui_line_insert(json_t *lines, json_t *line)
 		break;
 	}
 	for (i = 0; i < json_array_size(lines) &&
-	    !is_before(line, json_array_get(lines, i)); i++)
+	     !is_before(line, json_array_get(lines, i));
+	     i++)
 		;
 	json_array_insert_new(lines, i, line);
 }

@@ -11,24 +11,28 @@
 
 #include <jansson.h>
 
-enum ui_knows { KNOWS_NOTHING, KNOWS_OWN_NODE, KNOWS_ALL };
+enum ui_knows {
+	KNOWS_NOTHING,
+	KNOWS_OWN_NODE,
+	KNOWS_ALL
+};
 
 /*
  * Builds a line from a status object.  address is NULL for this agent's own
  * cluster.
  */
-json_t	*ui_line_of_status(const char *address, const json_t *status);
+json_t *ui_line_of_status(const char *address, const json_t *status);
 /* Builds a line from the untrusted body that address returned for /cluster. */
-json_t	*ui_line_of(const char *address, const char *body, size_t len);
+json_t *ui_line_of(const char *address, const char *body, size_t len);
 /* Builds a line for a cluster whose status is unknown.  text may be NULL. */
-json_t	*ui_line_without(const char *address, const char *health,
-	    const char *text);
+json_t *ui_line_without(const char *address, const char *health,
+    const char *text);
 enum ui_knows ui_line_knows(const json_t *line);
 /*
  * Inserts line into lines, sorted worst first and then by name, and takes
  * ownership of it.  Of two lines for the same cluster, the more informative one
  * is kept.
  */
-void	ui_line_insert(json_t *lines, json_t *line);
+void ui_line_insert(json_t *lines, json_t *line);
 
 #endif

@@ -11,14 +11,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#define HASH_TEXT_MAX	48	/* size of a SHA-256 hash in base64 */
+#define HASH_TEXT_MAX 48 /* size of a SHA-256 hash in base64 */
 
 /*
  * Hashes the part of ui.html between the tags begin and end.  On failure the
  * hash is "", which matches nothing.
  */
 static void
-hash_element(const char *begin, const char *end, unsigned char text[HASH_TEXT_MAX])
+hash_element(const char *begin, const char *end,
+    unsigned char text[HASH_TEXT_MAX])
 {
 	const char *from = strstr((const char *)ui_page_bytes, begin);
 	const char *to = from != NULL ? strstr(from, end) : NULL;
@@ -28,7 +29,8 @@ hash_element(const char *begin, const char *end, unsigned char text[HASH_TEXT_MA
 	if (to == NULL)
 		return;
 	from += strlen(begin);
-	if (SHA256((const unsigned char *)from, (size_t)(to - from), hash) != NULL)
+	if (SHA256((const unsigned char *)from, (size_t)(to - from), hash) !=
+	    NULL)
 		EVP_EncodeBlock(text, hash, sizeof(hash));
 }
 
@@ -43,9 +45,10 @@ ui_page_policy(char policy[UI_POLICY_MAX])
 	 * Allow data: images for the icon; without an icon, browsers request
 	 * /favicon.ico.
 	 */
-	snprintf(policy, UI_POLICY_MAX, "default-src 'none'; script-src "
-	    "'sha256-%s'; style-src 'sha256-%s'; connect-src 'self'; img-src "
-	    "data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-	    "require-trusted-types-for 'script'; trusted-types 'none'", script,
-	    style);
+	snprintf(policy, UI_POLICY_MAX,
+	    "default-src 'none'; script-src 'sha256-%s'; style-src "
+	    "'sha256-%s'; connect-src 'self'; img-src data:; base-uri 'none'; "
+	    "form-action 'none'; frame-ancestors 'none'; "
+	    "require-trusted-types-for 'script'; trusted-types 'none'",
+	    script, style);
 }

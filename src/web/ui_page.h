@@ -5,7 +5,7 @@
 #ifndef FAILOVERD_UI_PAGE_H
 #define FAILOVERD_UI_PAGE_H
 
-#define UI_POLICY_MAX	512
+#define UI_POLICY_MAX 512
 
 /*
  * The contents of ui.html, NUL-terminated.  The Makefile generates this array.
@@ -16,6 +16,6 @@ extern const unsigned char ui_page_bytes[];
  * Builds a Content-Security-Policy that allows only the script and the style
  * sheet in ui.html.
  */
-void	ui_page_policy(char policy[UI_POLICY_MAX]);
+void ui_page_policy(char policy[UI_POLICY_MAX]);
 
 #endif

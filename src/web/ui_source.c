@@ -11,7 +11,7 @@
 
 #include "web/http.h"
 
-#define PATIENCE_MS	2500	/* how long to wait for the coordinator */
+#define PATIENCE_MS 2500 /* how long to wait for the coordinator */
 
 /*
  * A request to the coordinator.  Only the answer to the latest request is used.
@@ -77,9 +77,11 @@ is_current(const struct ui_source *source)
 {
 	const struct local *local = source->local;
 
-	return source->text != NULL && source->applied == local->state.applied &&
+	return source->text != NULL &&
+	    source->applied == local->state.applied &&
 	    source->coordinator == local_coordinator(local) &&
-	    monotime_diff_ms(local_clock(local), source->made) < source->cache_ms;
+	    monotime_diff_ms(local_clock(local), source->made) <
+	    source->cache_ms;
 }
 
 bool
@@ -106,6 +108,7 @@ ui_source_turn(struct ui_source *source)
 		return;
 	if (source->coordinator != local_coordinator(source->local))
 		renew(source);
-	else if (monotime_diff_ms(source->local->now, source->asked) > PATIENCE_MS)
+	else if (monotime_diff_ms(source->local->now, source->asked) >
+	    PATIENCE_MS)
 		make(source, NULL);
 }

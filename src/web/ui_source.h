@@ -15,7 +15,7 @@
  * Only a few requests may wait, because they hold connections that health
  * checks need.
  */
-#define UI_WAITING_MAX	8
+#define UI_WAITING_MAX 8
 
 struct ui_source {
 	struct local *local;
@@ -31,7 +31,7 @@ struct ui_source {
 	json_t *(*make)(void *arg, json_t *reply);
 	void *arg;
 
-	char *text;			/* the cached answer; NULL = none yet */
+	char *text; /* the cached answer; NULL = none yet */
 	/*
 	 * when text was built, and when the pending request was sent (never =
 	 * no request is pending)
@@ -47,9 +47,9 @@ struct ui_source {
  * Refreshes source->text if it is out of date.  Returns true if the connection
  * was suspended to wait for the refresh.
  */
-bool	ui_source_await(struct ui_source *source,
-	    struct MHD_Connection *connection);
-void	ui_source_turn(struct ui_source *source);
-void	ui_source_release(struct ui_source *source);
+bool ui_source_await(struct ui_source *source,
+    struct MHD_Connection *connection);
+void ui_source_turn(struct ui_source *source);
+void ui_source_release(struct ui_source *source);
 
 #endif

@@ -18,7 +18,7 @@
 #include "lib/log.h"
 #include "postgres/child.h"
 
-#define STREAMS_MAX	64U	/* concurrent connections */
+#define STREAMS_MAX 64U /* concurrent connections */
 
 struct backup_process {
 	struct backups *backups;
@@ -60,40 +60,47 @@ on_done(void *arg, const struct child_result *ended)
 {
 	struct backup_process *process = arg;
 	json_t *result = fflush(process->out) == 0 ?
-	    json_loadb(process->text, process->size, 0, NULL) : NULL;
+	    json_loadb(process->text, process->size, 0, NULL) :
+	    NULL;
 	struct backup_reply reply = backup_reply_read(result);
 
 	if (result == NULL)
-		reply.error = ended->ok ?
-		    "failover-backup returned no result" : ended->error;
+		reply.error = ended->ok ? "failover-backup returned no result" :
+					  ended->error;
 	process->callbacks->done(process->arg, &reply);
 	json_decref(result);
 	backup_process_kill(process);
 }
 
 struct backup_process *
-backup_process_start(struct backups *backups, const struct backup_request *request,
+backup_process_start(struct backups *backups,
+    const struct backup_request *request,
     const struct backup_process_callbacks *callbacks, void *arg, char *errmsg)
 {
 	struct backup_process *process = calloc(1, sizeof(*process));
 	const char *argv[3] = { NULL };
 	const struct child_spec spec = { .argv = argv,
-	    .env = (const char *const *)environ, .interactive = true,
-	    .line = on_line, .done = on_done, .arg = process };
+		.env = (const char *const *)environ,
+		.interactive = true,
+		.line = on_line,
+		.done = on_done,
+		.arg = process };
 	char *line = json_line(backup_request_json(request));
 
 	fail(errmsg, "out of memory");
 	if (process != NULL && line != NULL) {
-		*process = (struct backup_process){ .backups = backups,
-		    .callbacks = callbacks, .arg = arg };
+		*process = (struct backup_process){
+			.backups = backups, .callbacks = callbacks, .arg = arg
+		};
 		process->out = open_memstream(&process->text, &process->size);
 		if (process->out != NULL &&
 		    backups_prepare(backups, argv, errmsg) == 0)
-			process->child = child_start(backups->local->loop, &spec,
-			    errmsg);
+			process->child = child_start(backups->local->loop,
+			    &spec, errmsg);
 	}
-	if (process != NULL && (process->child == NULL ||
-	    child_write(process->child, line) != 0)) {
+	if (process != NULL &&
+	    (process->child == NULL ||
+		child_write(process->child, line) != 0)) {
 		backup_process_kill(process);
 		process = NULL;
 	}
@@ -119,15 +126,19 @@ start_serving(struct backups *backups, int fd)
 	struct backup_process *process = calloc(1, sizeof(*process));
 	const char *argv[4] = { NULL, NULL, "answer", NULL };
 	const struct child_spec spec = { .argv = argv,
-	    .env = (const char *const *)environ, .stdin_fd = fd,
-	    .line = on_line, .done = on_served, .arg = process };
+		.env = (const char *const *)environ,
+		.stdin_fd = fd,
+		.line = on_line,
+		.done = on_served,
+		.arg = process };
 	char errmsg[ERRMSG_MAX];
 
 	if (process == NULL)
 		return "out of memory";
 	process->backups = backups;
 	if (backups_prepare(backups, argv, errmsg) == 0)
-		process->child = child_start(backups->local->loop, &spec, errmsg);
+		process->child = child_start(backups->local->loop, &spec,
+		    errmsg);
 	if (process->child != NULL) {
 		backups->streams++;
 		return NULL;
@@ -142,8 +153,8 @@ start_serving(struct backups *backups, int fd)
  * setup" starts by checking every node.
  */
 const char *
-backups_serve(void *arg, const char *node,
-    const uint8_t key_hash[KEY_HASH_LEN], int fd)
+backups_serve(void *arg, const char *node, const uint8_t key_hash[KEY_HASH_LEN],
+    int fd)
 {
 	struct backups *backups = arg;
 	const struct member *member = state_member_named(&backups->local->state,
@@ -151,7 +162,7 @@ backups_serve(void *arg, const char *node,
 
 	if (member == NULL ||
 	    (memcmp(key_hash, member->key_hash, KEY_HASH_LEN) != 0 &&
-	    memcmp(key_hash, member->next_key, KEY_HASH_LEN) != 0))
+		memcmp(key_hash, member->next_key, KEY_HASH_LEN) != 0))
 		return "the node is not a member, or presented the wrong key";
 	if (backups->streams >= STREAMS_MAX)
 		return "too many streams are open";

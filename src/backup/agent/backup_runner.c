@@ -11,7 +11,7 @@
 #include "lib/json_text.h"
 #include "lib/log.h"
 
-#define RESEND_MS	1000
+#define RESEND_MS 1000
 
 static void
 send_report(struct backup_runner *runner)
@@ -74,7 +74,8 @@ static bool
 is_known(const struct backup_runner *runner)
 {
 	const struct backups *backups = runner->backups;
-	const struct repository *second = &backups->local->state.repositories[1];
+	const struct repository *second =
+	    &backups->local->state.repositories[1];
 
 	return runner == &backups->feed &&
 	    position_compare(second->fed, backups->fed) == 0;
@@ -89,7 +90,7 @@ runner_is_due(struct backup_runner *runner, const char *key)
 		backup_process_kill(runner->process);
 		json_decref(runner->report);
 		*runner = (struct backup_runner){ .backups = runner->backups,
-		    .number = runner->number };
+			.number = runner->number };
 		snprintf(runner->key, sizeof(runner->key), "%s", key);
 	}
 	if (runner->report != NULL && !is_known(runner) &&
@@ -104,7 +105,8 @@ void
 runner_start(struct backup_runner *runner, struct backup_request *request,
     json_t *(*on_result)(struct backup_runner *, const struct backup_reply *))
 {
-	static const struct backup_process_callbacks callbacks = { progress, done };
+	static const struct backup_process_callbacks callbacks = { progress,
+		done };
 	char errmsg[ERRMSG_MAX];
 
 	runner->on_result = on_result;
@@ -115,8 +117,8 @@ runner_start(struct backup_runner *runner, struct backup_request *request,
 	 */
 	request->repositories = backups_repositories(runner->backups->local,
 	    errmsg);
-	runner->process = backup_process_start(runner->backups, request, &callbacks, runner,
-	    errmsg);
+	runner->process = backup_process_start(runner->backups, request,
+	    &callbacks, runner, errmsg);
 	json_decref(request->repositories);
 	if (runner->process == NULL)
 		done(runner, &(struct backup_reply){ .error = errmsg });
@@ -126,5 +128,6 @@ void
 runner_repeat(struct backup_runner *runner, int64_t in_ms)
 {
 	runner->ended = false;
-	runner->not_before = monotime_add_ms(runner->backups->local->now, in_ms);
+	runner->not_before = monotime_add_ms(runner->backups->local->now,
+	    in_ms);
 }

@@ -19,9 +19,9 @@
 #include "lib/log.h"
 #include "postgres/postgres_restored.h"
 
-#define CLEANUP_RETRY_MS	30000
-#define FEED_EVERY_MS	1000
-#define FEED_AGAIN_MS	5000
+#define CLEANUP_RETRY_MS 30000
+#define FEED_EVERY_MS	 1000
+#define FEED_AGAIN_MS	 5000
 
 struct backups *
 backups_new(struct server *server, const struct node_asker *asker,
@@ -40,7 +40,7 @@ backups_new(struct server *server, const struct node_asker *asker,
 	    server->local->conf.run_dir);
 	for (i = 0; i < REPOSITORIES_MAX; i++)
 		backups->jobs[i] = (struct backup_runner){ .backups = backups,
-		    .number = i };
+			.number = i };
 	backups->restore.backups = backups->cleanup.backups = backups;
 	backups->feed.backups = backups;
 	return backups;
@@ -57,7 +57,8 @@ or_empty(const char *text)
 static const char *
 reply_text(const struct backup_reply *reply)
 {
-	return reply->error != NULL ? reply->error :
+	return reply->error != NULL ?
+	    reply->error :
 	    or_empty(backup_result_read(reply->data).text);
 }
 
@@ -74,11 +75,11 @@ job_ended(struct backup_runner *runner, const struct backup_reply *reply)
 	if (result.needs_backup.value)
 		change = BACKUP_JOB_BROKEN;
 	runner->backups->markers_checked = false;
-	return backup_report_json(&(struct backup_report){
-	    .job_change = change,
+	return backup_report_json(&(struct backup_report){ .job_change = change,
 	    .number = { true, runner->number },
 	    .run = { true, (json_int_t)strtoul(runner->key, NULL, 10) },
-	    .job_kind = { true, result.full.value ? BACKUP_JOB_FULL : run->backup_job },
+	    .job_kind = { true,
+		result.full.value ? BACKUP_JOB_FULL : run->backup_job },
 	    .text = reply_text(reply) });
 }
 
@@ -93,12 +94,15 @@ advance_job(struct backup_runner *runner)
 		VERB_BACKUP, VERB_BACKUP, VERB_TEST, VERB_WALK };
 	const struct local *local = runner->backups->local;
 	const struct state *state = &local->state;
-	const struct backup_job_run *run = &state->repositories[runner->number].run;
+	const struct backup_job_run *run =
+	    &state->repositories[runner->number].run;
 	char key[RUNNER_KEY_MAX] = "";
 
-	if (run->backup_job != BACKUP_JOB_NONE && run->runner_id == local_self(local) &&
-	    (run->backup_job == BACKUP_JOB_TEST || (state_phase(state) == REIGN_OPEN &&
-	    run->epoch == state_reign(state)->epoch)))
+	if (run->backup_job != BACKUP_JOB_NONE &&
+	    run->runner_id == local_self(local) &&
+	    (run->backup_job == BACKUP_JOB_TEST ||
+		(state_phase(state) == REIGN_OPEN &&
+		    run->epoch == state_reign(state)->epoch)))
 		snprintf(key, sizeof(key), "%" PRIu32, run->id);
 	/* An interrupted restore test leaves its copy behind. */
 	if (strcmp(key, runner->key) != 0)
@@ -106,13 +110,14 @@ advance_job(struct backup_runner *runner)
 	if (!runner_is_due(runner, key))
 		return;
 	if (run->backup_job != BACKUP_JOB_VERIFY)
-		log_info("backup", "starting the %s", backup_job_text(run->backup_job));
-	runner_start(runner, &(struct backup_request){
-	    .verb = verbs[run->backup_job],
-	    .number = runner->number,
-	    .full = run->backup_job == BACKUP_JOB_FULL,
-	    .source = state_name(run->source_id, state),
-	    .known_damage = state->repositories[runner->number].walk.text },
+		log_info("backup", "starting the %s",
+		    backup_job_text(run->backup_job));
+	runner_start(runner,
+	    &(struct backup_request){ .verb = verbs[run->backup_job],
+		.number = runner->number,
+		.full = run->backup_job == BACKUP_JOB_FULL,
+		.source = state_name(run->source_id, state),
+		.known_damage = state->repositories[runner->number].walk.text },
 	    job_ended);
 }
 
@@ -253,8 +258,10 @@ advance_cleanup(struct backups *backups)
 	else if (backups->has_test && !is_testing(backups))
 		marker = RESTORED_TEST;
 	if (runner_is_due(&backups->cleanup, marker))
-		runner_start(&backups->cleanup, &(struct backup_request){
-		    .verb = VERB_DISCARD, .marker = marker }, cleanup_ended);
+		runner_start(&backups->cleanup,
+		    &(struct backup_request){
+			.verb = VERB_DISCARD, .marker = marker },
+		    cleanup_ended);
 }
 
 bool
@@ -275,8 +282,8 @@ feed_ended(struct backup_runner *runner, const struct backup_reply *reply)
 
 	if (lsn_parse(result.lsn, &lsn) == 0)
 		backups->fed.lsn = lsn;
-	runner_repeat(runner, reply_text(reply)[0] != '\0' ? FEED_AGAIN_MS :
-	    FEED_EVERY_MS);
+	runner_repeat(runner,
+	    reply_text(reply)[0] != '\0' ? FEED_AGAIN_MS : FEED_EVERY_MS);
 	return backup_report_json(&(struct backup_report){
 	    .job_change = BACKUP_JOB_FED,
 	    .number = { true, 1 },
@@ -305,17 +312,19 @@ advance_feed(struct backups *backups)
 		    state_reign(state)->epoch, second->set_us);
 	if (key[0] != '\0' && strcmp(key, backups->feed.key) != 0)
 		backups->fed = (struct position){ state_reign(state)->epoch,
-		    repository_to_feed(state, second->fed) };
+			repository_to_feed(state, second->fed) };
 	if (!runner_is_due(&backups->feed, key))
 		return;
 	memset(&report, 0, sizeof(report));
 	probe_fill_report(backups->server->probe, backups->local->now, &report);
-	end = wal_segment_begin(report.flush_lsn, state->archived.segment_bytes);
+	end = wal_segment_begin(report.flush_lsn,
+	    state->archived.segment_bytes);
 	if (end.value > backups->fed.lsn.value)
-		runner_start(&backups->feed, &(struct backup_request){
-		    .verb = VERB_FEED,
-		    .from_lsn = lsn_format(backups->fed.lsn, text[0]),
-		    .to_lsn = lsn_format(end, text[1]) }, feed_ended);
+		runner_start(&backups->feed,
+		    &(struct backup_request){ .verb = VERB_FEED,
+			.from_lsn = lsn_format(backups->fed.lsn, text[0]),
+			.to_lsn = lsn_format(end, text[1]) },
+		    feed_ended);
 }
 
 void

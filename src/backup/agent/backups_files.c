@@ -22,7 +22,7 @@
 #include "lib/log.h"
 #include "lib/workers.h"
 
-#define AGAIN_MS	300
+#define AGAIN_MS 300
 
 static json_t *
 members_json(const struct state *state)
@@ -36,10 +36,11 @@ members_json(const struct state *state)
 		member = &state->members[i];
 		tls_hash_format(member->key_hash, keys[0]);
 		tls_hash_format(member->next_key, keys[1]);
-		json_object_set_new(members, member->name, json_pack(
-		    "{s:o,s:s,s:s,s:b}", "address", control_text(member->address),
-		    "key", keys[0], "next_key", keys[1], "data",
-		    member->has_data && member->phase == MEMBER_READY));
+		json_object_set_new(members, member->name,
+		    json_pack("{s:o,s:s,s:s,s:b}", "address",
+			control_text(member->address), "key", keys[0],
+			"next_key", keys[1], "data",
+			member->has_data && member->phase == MEMBER_READY));
 	}
 	return members;
 }
@@ -54,13 +55,14 @@ settings_json(const struct settings *settings)
 
 	for (i = 0; settings_info(i, &info); i++)
 		if (settings_value(settings, i) != info.def)
-			json_object_set_new(object, info.name, json_string(
-			    settings_format(info.name, settings_value(settings,
-			    i), text)));
+			json_object_set_new(object, info.name,
+			    json_string(settings_format(info.name,
+				settings_value(settings, i), text)));
 	if (replication_tls_is_set(&settings->tls))
-		json_object_update_new(object, json_pack("{s:s,s:s}",
-		    SETTING_SSLMODE, sslmode_name(settings->tls.mode),
-		    SETTING_SSLROOTCERT, settings->tls.rootcert));
+		json_object_update_new(object,
+		    json_pack("{s:s,s:s}", SETTING_SSLMODE,
+			sslmode_name(settings->tls.mode), SETTING_SSLROOTCERT,
+			settings->tls.rootcert));
 	return object;
 }
 
@@ -75,14 +77,14 @@ epoch_history_json(const struct state *state)
 	for (i = 0; i < state->reign_count; i++) {
 		reign = &state->reigns[i];
 		if (reign->opened)
-			json_array_append_new(ledger, json_pack(
-			    "{s:I,s:I,s:s,s:s,s:s,s:I}", "epoch",
-			    (json_int_t)reign->epoch, "timeline",
-			    (json_int_t)reign->timeline, "lsn",
-			    lsn_format(reign->begin_lsn, lsn), "primary",
-			    reign->name, "cause", record_cause(
-			    reign->record.cause), "time_us",
-			    (json_int_t)reign->record.begun_us));
+			json_array_append_new(ledger,
+			    json_pack("{s:I,s:I,s:s,s:s,s:s,s:I}", "epoch",
+				(json_int_t)reign->epoch, "timeline",
+				(json_int_t)reign->timeline, "lsn",
+				lsn_format(reign->begin_lsn, lsn), "primary",
+				reign->name, "cause",
+				record_cause(reign->record.cause), "time_us",
+				(json_int_t)reign->record.begun_us));
 	}
 	return ledger;
 }
@@ -127,7 +129,8 @@ show(const struct backups *backups, const char *name, const char *text,
 
 	if (text == NULL)
 		return 0;
-	return postgres_path(path, backups->dir, name, errmsg) != 0 ? -1 :
+	return postgres_path(path, backups->dir, name, errmsg) != 0 ?
+	    -1 :
 	    postgres_file_show(path, text, 0600, errmsg);
 }
 
@@ -136,8 +139,8 @@ show(const struct backups *backups, const char *name, const char *text,
  * failoverd.conf may have been edited since the agent read it.
  */
 static int
-make_directory(
-    const struct backups *backups, const struct conf *conf, char *errmsg)
+make_directory(const struct backups *backups, const struct conf *conf,
+    char *errmsg)
 {
 	char path[CONF_PATH_MAX], fresh[CONF_PATH_MAX];
 
@@ -152,8 +155,7 @@ make_directory(
 	(void)unlink(fresh);
 	if (symlink(backups->program, fresh) != 0 || rename(fresh, path) != 0)
 		return fail(errmsg, "could not create symbolic link \"%s\": %s",
-		    path,
-		    strerror(errno));
+		    path, strerror(errno));
 	return 0;
 }
 
@@ -167,12 +169,12 @@ update_run(uv_work_t *work)
 	if (u->makes_directory)
 		u->result = make_directory(u->backups, &u->conf, u->errmsg);
 	if (u->result == 0)
-		u->result =
-		    show(u->backups, "cluster.json", u->cluster, u->errmsg);
+		u->result = show(u->backups, "cluster.json", u->cluster,
+		    u->errmsg);
 	for (i = 0; i < REPOSITORIES_MAX && u->result == 0; i++) {
 		snprintf(name, sizeof(name), "repository%u.conf", i + 1);
-		u->result =
-		    show(u->backups, name, u->repositories[i], u->errmsg);
+		u->result = show(u->backups, name, u->repositories[i],
+		    u->errmsg);
 	}
 }
 
@@ -185,8 +187,8 @@ update_free(struct files_update *u)
 
 	for (i = 0; i < REPOSITORIES_MAX; i++) {
 		if (u->repositories[i] != NULL)
-			explicit_bzero(
-			    u->repositories[i], strlen(u->repositories[i]));
+			explicit_bzero(u->repositories[i],
+			    strlen(u->repositories[i]));
 		free(u->repositories[i]);
 	}
 	free(u->cluster);
@@ -232,8 +234,8 @@ update_done(uv_work_t *work, int status)
 	local_ask_turn(backups->local, TURN_STEP);
 	if (status != 0 || u->result != 0) {
 		try_later(backups,
-		    status != 0 ? "could not start a worker thread"
-		    : u->errmsg);
+		    status != 0 ? "could not start a worker thread" :
+				  u->errmsg);
 		update_free(u);
 		return;
 	}
@@ -334,8 +336,8 @@ static bool
 is_due(const struct backups *backups)
 {
 	if (!monotime_is_never(backups->files_again))
-		return !monotime_before(
-		    backups->local->now, backups->files_again);
+		return !monotime_before(backups->local->now,
+		    backups->files_again);
 	return !backups->prepared ||
 	    backups->applied != backups->local->state.applied ||
 	    (!has_all_repositories(backups) &&
@@ -383,7 +385,6 @@ backups_prepare(struct backups *backups, const char *argv[2], char *errmsg)
 		return 0;
 	if (backups->files_error[0] != '\0')
 		return fail(errmsg, "%s", backups->files_error);
-	return fail(
-	    errmsg, "the files in \"%s\" have not been written yet",
+	return fail(errmsg, "the files in \"%s\" have not been written yet",
 	    backups->dir);
 }

@@ -23,16 +23,18 @@ backups_send_report(struct backups *backups, json_t *update)
 	if (local_coordinator(local) == local_self(local))
 		backups_propose_report(local, update);
 	else if (node != NULL)
-		node_ask(backups->asker, node, "backup-news", json_incref(update),
-		    NULL, NULL);
+		node_ask(backups->asker, node, "backup-news",
+		    json_incref(update), NULL, NULL);
 }
 
 static void
 describe_job(const struct state *state, struct command *command)
 {
 	const struct backup_job_update *update = &command->u.backup_job;
-	const struct repository *repository = &state->repositories[update->number];
-	const char *result = update->change == BACKUP_JOB_DONE ? "done" : "failed";
+	const struct repository *repository =
+	    &state->repositories[update->number];
+	const char *result = update->change == BACKUP_JOB_DONE ? "done" :
+								 "failed";
 
 	if (outcome_is_corrupt(update->text) &&
 	    strcmp(update->text, repository->walk.text) != 0)
@@ -40,11 +42,12 @@ describe_job(const struct state *state, struct command *command)
 	else if (outcome_had_no_room(update->text))
 		result = "skipped";
 	else if (update->change == BACKUP_JOB_FED ||
-	    (update->change == BACKUP_JOB_DONE && update->run.backup_job == BACKUP_JOB_VERIFY))
+	    (update->change == BACKUP_JOB_DONE &&
+		update->run.backup_job == BACKUP_JOB_VERIFY))
 		return;
 	shorten_format(command->why, sizeof(command->why), "%.40s: %s %s: %s",
-	    repository->spec.place, backup_job_text(update->run.backup_job), result,
-	    update->text);
+	    repository->spec.place, backup_job_text(update->run.backup_job),
+	    result, update->text);
 }
 
 /* A skipped restore test must not hide the failure of an earlier test. */
@@ -52,11 +55,12 @@ static void
 keep_test_failure(const struct state *state, struct backup_job_update *update)
 {
 	static const char note[] = " (a later test found no room)";
-	const struct backup_job_outcome *test = &state->repositories[update->number].test;
+	const struct backup_job_outcome *test =
+	    &state->repositories[update->number].test;
 
 	if (outcome_had_no_room(update->text) && outcome_test_failed(test))
-		shorten_format(update->text, sizeof(update->text), "%s%s", test->text,
-		    strstr(test->text, note) == NULL ? note : "");
+		shorten_format(update->text, sizeof(update->text), "%s%s",
+		    test->text, strstr(test->text, note) == NULL ? note : "");
 }
 
 static bool
@@ -67,8 +71,8 @@ read_job(const struct state *state, const struct backup_report *report,
 	const json_int_t backup_job = report->job_kind.value;
 	struct backup_job_update *update = &command->u.backup_job;
 
-	if (change < BACKUP_JOB_DONE || change > BACKUP_JOB_FED || backup_job < 0 ||
-	    backup_job >= BACKUP_JOB_COUNT)
+	if (change < BACKUP_JOB_DONE || change > BACKUP_JOB_FED ||
+	    backup_job < 0 || backup_job >= BACKUP_JOB_COUNT)
 		return false;
 	command->type = CMD_BACKUP_JOB;
 	update->change = (uint8_t)change;
@@ -98,11 +102,11 @@ read_restore(const struct state *state, const struct backup_report *report,
 	restore->parent = (uint32_t)report->parent.value;
 	restore->closed_for = (uint32_t)report->closed_for.value;
 	(void)lsn_parse(report->fork, &restore->fork);
-	snprintf(restore->text, sizeof(restore->text), "%s",
-	    report->text);
+	snprintf(restore->text, sizeof(restore->text), "%s", report->text);
 	if (change == RESTORE_MADE)
-		snprintf(command->why, sizeof(command->why), "a restored copy is "
-		    "ready on %s", state_name(state->restore.member_id, state));
+		snprintf(command->why, sizeof(command->why),
+		    "a restored copy is ready on %s",
+		    state_name(state->restore.member_id, state));
 	else if (change == RESTORE_FAIL)
 		shorten_format(command->why, sizeof(command->why),
 		    "the restore failed: %s", restore->text);
@@ -134,9 +138,10 @@ backups_propose_report(struct local *local, const json_t *update)
 	 * Events are accepted at any format level, because a user's own
 	 * archive_command can cause pgBackRest warnings too.
 	 */
-	if (read_event(&report, &command) || (local->state.level >= LEVEL_BACKUP &&
-	    (read_job(&local->state, &report, &command) ||
-	    read_restore(&local->state, &report, &command))))
+	if (read_event(&report, &command) ||
+	    (local->state.level >= LEVEL_BACKUP &&
+		(read_job(&local->state, &report, &command) ||
+		    read_restore(&local->state, &report, &command))))
 		raftio_propose(local->raftio, &command, NULL, NULL);
 }
 
@@ -146,7 +151,7 @@ backups_propose_report(struct local *local, const json_t *update)
  * A warning that comes with every WAL file must not push the other events out,
  * so each kind of warning becomes an event at most once an hour.
  */
-#define QUIET_MS	3600000
+#define QUIET_MS 3600000
 
 /*
  * Hashes only the lowercase letters, so that warnings that differ in numbers or

@@ -8,8 +8,8 @@
 
 #include "lib/json_text.h"
 
-#define CACHE_MS		600000
-#define MIN_INTERVAL_MS	10000	/* minimum time between two listings */
+#define CACHE_MS	600000
+#define MIN_INTERVAL_MS 10000 /* minimum time between two listings */
 #define RETRY_MS	60000
 #define TIMEOUT_MS	1800000
 
@@ -26,12 +26,13 @@ keep(struct backups *backups, json_t *repositories, const char *error)
 	struct restorable_cache *listing = &backups->listing;
 
 	json_decref(listing->result);
-	listing->result = json_pack("{s:I,s:o,s:o}", "time", (json_int_t)(
-	    local_wall_us(backups->local) / 1000000), "repositories", repositories,
-	    "error", error[0] != '\0' ? control_text(error) : json_null());
+	listing->result = json_pack("{s:I,s:o,s:o}", "time",
+	    (json_int_t)(local_wall_us(backups->local) / 1000000),
+	    "repositories", repositories, "error",
+	    error[0] != '\0' ? control_text(error) : json_null());
 	listing->process = NULL;
-	listing->again = monotime_add_ms(backups->local->now, error[0] != '\0' ?
-	    RETRY_MS : CACHE_MS);
+	listing->again = monotime_add_ms(backups->local->now,
+	    error[0] != '\0' ? RETRY_MS : CACHE_MS);
 }
 
 static void
@@ -45,10 +46,10 @@ listed(void *arg, const struct backup_reply *reply)
 		const struct repository_contents contents =
 		    repository_contents_read(one);
 
-		json_array_append_new(kept, json_pack("{s:O?,s:i,s:s?}",
-		    "windows", contents.windows, "backups",
-		    (int)json_array_size(contents.backups), "error",
-		    contents.error));
+		json_array_append_new(kept,
+		    json_pack("{s:O?,s:i,s:s?}", "windows", contents.windows,
+			"backups", (int)json_array_size(contents.backups),
+			"error", contents.error));
 	}
 	keep(arg, kept, reply->error != NULL ? reply->error : "");
 }
@@ -56,15 +57,18 @@ listed(void *arg, const struct backup_reply *reply)
 static void
 begin(struct backups *backups)
 {
-	static const struct backup_process_callbacks callbacks = { ignore_progress, listed };
+	static const struct backup_process_callbacks callbacks = {
+		ignore_progress, listed
+	};
 	char errmsg[ERRMSG_MAX];
 	json_t *list = backups_repositories(backups->local, errmsg);
 
 	backups->listing.begun = backups->local->now;
 	if (list != NULL)
 		backups->listing.process = backup_process_start(backups,
-		    &(struct backup_request){ .verb = VERB_LIST,
-		    .repositories = list }, &callbacks, backups, errmsg);
+		    &(struct backup_request){
+			.verb = VERB_LIST, .repositories = list },
+		    &callbacks, backups, errmsg);
 	json_decref(list);
 	if (backups->listing.process == NULL)
 		keep(backups, json_array(), errmsg);
@@ -94,10 +98,12 @@ backups_restorable(struct backups *backups)
 	if (listing->process != NULL && age_ms > TIMEOUT_MS) {
 		backup_process_kill(listing->process);
 		keep(backups, json_array(), "the repository is not responding");
-	} else if (listing->process == NULL && (!monotime_before(backups->local->now,
-	    listing->again) || (runs != listing->runs && age_ms >= MIN_INTERVAL_MS))) {
+	} else if (listing->process == NULL &&
+	    (!monotime_before(backups->local->now, listing->again) ||
+		(runs != listing->runs && age_ms >= MIN_INTERVAL_MS))) {
 		listing->runs = runs;
 		begin(backups);
 	}
-	return listing->result != NULL ? json_incref(listing->result) : json_null();
+	return listing->result != NULL ? json_incref(listing->result) :
+					 json_null();
 }

@@ -22,7 +22,7 @@
 #include "lib/workers.h"
 #include "net/password.h"
 
-#define PATH_SIZE	(CONF_PATH_MAX + 64)
+#define PATH_SIZE (CONF_PATH_MAX + 64)
 
 static const char *
 path_of(const struct conf *conf, uint64_t mark, char path[PATH_SIZE])
@@ -47,8 +47,9 @@ backups_read_secret(const struct conf *conf, uint64_t mark,
 		return -ETIMEDOUT;
 	if (secrets_mark(secret) == mark)
 		return 0;
-	return fail(errmsg, "%s has not yet received the repository's key and "
-	    "credentials", conf->node);
+	return fail(errmsg,
+	    "%s has not yet received the repository's key and credentials",
+	    conf->node);
 }
 
 /* A worker's task: write the file of a secret, or remove it if secret is "". */
@@ -70,8 +71,8 @@ file_run(uv_work_t *work)
 	if (file->secret[0] == '\0')
 		(void)unlink(file->path);
 	else
-		file->result =
-		    file_write_text(file->path, file->secret, file->errmsg);
+		file->result = file_write_text(file->path, file->secret,
+		    file->errmsg);
 }
 
 static void
@@ -80,8 +81,8 @@ file_done(uv_work_t *work, int status)
 	struct secret_file *file = work->data;
 
 	if (status != 0)
-		file->result = fail(file->errmsg, "could not start a worker "
-		    "thread");
+		file->result = fail(file->errmsg,
+		    "could not start a worker thread");
 	if (file->done != NULL)
 		file->done(file->arg, file->mark,
 		    file->result != 0 ? file->errmsg : NULL);
@@ -177,7 +178,8 @@ backups_fetch_secret(struct backups *backups, uint64_t mark)
 	snprintf(text, sizeof(text), "%016" PRIx64, mark);
 	node_ask(backups->asker,
 	    local->links[backups->asks++ % local->link_count].node,
-	    "backup-secret", json_pack("{s:s}", "mark", text), fetched, backups);
+	    "backup-secret", json_pack("{s:s}", "mark", text), fetched,
+	    backups);
 }
 
 json_t *
@@ -191,7 +193,7 @@ backups_repositories(const struct local *local, char *errmsg)
 	for (i = 0; repository_is_set(&local->state, i); i++) {
 		spec = &local->state.repositories[i].spec;
 		if (backups_read_secret(&local->conf, spec->secret, secret,
-		    errmsg) != 0) {
+			errmsg) != 0) {
 			json_decref(list);
 			return NULL;
 		}

@@ -44,7 +44,8 @@ write_secret(const char *dir, json_t *repository, const char *kind,
 
 	if (text[0] == '\0')
 		return 0;
-	snprintf(name, sizeof(name), "%.8s.%s", json_text(repository, "mark"), kind);
+	snprintf(name, sizeof(name), "%.8s.%s", json_text(repository, "mark"),
+	    kind);
 	if (postgres_path(path, dir, name, errmsg) != 0)
 		return -1;
 	snprintf(name, sizeof(name), "%s_file", kind);
@@ -62,17 +63,21 @@ write_secrets(const struct conf *conf, const char *dir, json_t *repository,
 	int result;
 
 	/* A node that never received the secret has nothing to save. */
-	if (backups_read_secret(conf, strtoull(json_text(repository, "mark"), NULL,
-	    16), secret, errmsg) != 0)
+	if (backups_read_secret(conf,
+		strtoull(json_text(repository, "mark"), NULL, 16), secret,
+		errmsg) != 0)
 		return 0;
 	for (unsigned i = 0; (name = repository_secret_name(i)) != NULL &&
-	    (value = strsep(&rest, "\n")) != NULL; i++)
+	     (value = strsep(&rest, "\n")) != NULL;
+	     i++)
 		if (value[0] != '\0' && strcmp(name, REPOSITORY_KEY) == 0)
 			snprintf(text[0], sizeof(text[0]), "%s\n", value);
 		else if (value[0] != '\0')
-			snprintf(text[1] + strlen(text[1]), sizeof(text[1]) -
-			    strlen(text[1]), "%s=%s\n", name, value);
-	result = write_secret(dir, repository, "key", text[0], errmsg) != 0 ? -1 :
+			snprintf(text[1] + strlen(text[1]),
+			    sizeof(text[1]) - strlen(text[1]), "%s=%s\n", name,
+			    value);
+	result = write_secret(dir, repository, "key", text[0], errmsg) != 0 ?
+	    -1 :
 	    write_secret(dir, repository, "credentials", text[1], errmsg);
 	explicit_bzero(secret, sizeof(secret));
 	explicit_bzero(text, sizeof(text));
@@ -90,8 +95,8 @@ write_list(const char *dir, const json_t *list, uint64_t system_identifier,
 
 	json_array_foreach(copy, i, one)
 		json_object_del(one, "mark");
-	text = json_line(json_pack("{s:o,s:I,s:o}", "repositories", copy, "time_us",
-	    (json_int_t)clock_wall_us(), "system_identifier",
+	text = json_line(json_pack("{s:o,s:I,s:o}", "repositories", copy,
+	    "time_us", (json_int_t)clock_wall_us(), "system_identifier",
 	    json_sprintf("%" PRIu64, system_identifier)));
 	if (text != NULL && postgres_path(path, dir, KEPT_LIST, errmsg) == 0)
 		result = file_write_text(path, text, errmsg);
@@ -112,8 +117,8 @@ kept_repositories_write(const struct conf *conf, json_t *list,
 	if (postgres_path(dir, conf->state_dir, KEPT_DIRECTORY, errmsg) != 0)
 		return -1;
 	if (mkdir(dir, 0700) != 0 && errno != EEXIST)
-		return fail(errmsg, "could not create directory \"%s\": %s", dir,
-		    strerror(errno));
+		return fail(errmsg, "could not create directory \"%s\": %s",
+		    dir, strerror(errno));
 	if (write_list(dir, list, system_identifier, errmsg) != 0)
 		return -1;
 	json_array_foreach(list, i, one)

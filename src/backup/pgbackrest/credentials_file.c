@@ -17,15 +17,15 @@
 #include "lib/json_text.h"
 #include "lib/text_lines.h"
 
-#define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
-#define NO_BREAK_SPACE	"\xC2\xA0"
-#define NO_PROFILE	"(no profile)"
+#define COUNT(array)   (sizeof(array) / sizeof((array)[0]))
+#define NO_BREAK_SPACE "\xC2\xA0"
+#define NO_PROFILE     "(no profile)"
 
 struct credentials_reader {
-	json_t *profiles;	/* all profiles, keyed by name */
-	json_t *profile;	/* profile that is being read */
+	json_t *profiles; /* all profiles, keyed by name */
+	json_t *profile;  /* profile that is being read */
 	size_t line;
-	bool after_secret;	/* the previous line set a secret */
+	bool after_secret; /* the previous line set a secret */
 	bool has_aws_names;
 };
 
@@ -65,8 +65,9 @@ known_name(struct credentials_reader *reader, char *name)
 {
 	name = typed_bare(name);
 	for (char *c = name; *c != '\0'; c++)
-		*c = (char)(*c == '_' || *c == ' ' ? '-' :
-		    tolower((unsigned char)*c));
+		*c = (char)(*c == '_' || *c == ' ' ?
+			'-' :
+			tolower((unsigned char)*c));
 	reader->has_aws_names |= strncmp(name, "aws-", strlen("aws-")) == 0;
 	(void)skip_prefix(&name, "pgbackrest-");
 	if (!skip_prefix(&name, "repo1-"))
@@ -106,7 +107,8 @@ is_passphrase(const char *name)
 }
 
 static void
-set_secret(struct credentials_reader *reader, const char *name, const char *value)
+set_secret(struct credentials_reader *reader, const char *name,
+    const char *value)
 {
 	json_t *secrets = json_object_get(reader->profile, "secrets");
 	const size_t len = strlen(value);
@@ -118,10 +120,11 @@ set_secret(struct credentials_reader *reader, const char *name, const char *valu
 		set_error(reader, "has an empty key");
 	else if (len > 0 && !is_passphrase(name) &&
 	    (!isascii(value[0]) || !isascii(value[len - 1]) ||
-	    strstr(value, NO_BREAK_SPACE) != NULL ||
-	    value[0] == '"' || value[0] == '\''))
-		set_error(reader, "has an unmatched quote, or a non-ASCII "
-		    "character such as a typographic quote or no-break space");
+		strstr(value, NO_BREAK_SPACE) != NULL || value[0] == '"' ||
+		value[0] == '\''))
+		set_error(reader,
+		    "has an unmatched quote, or a non-ASCII character such as "
+		    "a typographic quote or no-break space");
 	json_object_set_new(secrets, name, json_string(value));
 }
 
@@ -165,15 +168,17 @@ is_base64(const char *line)
 	bool lowercase = true;
 
 	for (; isalnum((unsigned char)*line) || *line == '+' || *line == '/';
-	    line++)
-		if (!islower((unsigned char)*line) && !isdigit((unsigned char)*line))
+	     line++)
+		if (!islower((unsigned char)*line) &&
+		    !isdigit((unsigned char)*line))
 			lowercase = false;
 	return line[strspn(line, "=")] == '\0' &&
 	    !(lowercase && strcmp(line, "=") == 0);
 }
 
 static void
-read_assignment(struct credentials_reader *reader, char *line, bool after_secret)
+read_assignment(struct credentials_reader *reader, char *line,
+    bool after_secret)
 {
 	const bool shell = skip_prefix(&line, "export ") ||
 	    skip_prefix(&line, "export\t") || skip_prefix(&line, "set ") ||
@@ -183,8 +188,9 @@ read_assignment(struct credentials_reader *reader, char *line, bool after_secret
 	const char *name = known_name(reader, strsep(&value, "=:"));
 
 	if (name == NULL && continues)
-		set_error(reader, "seems to continue the key on the previous "
-		    "line; put each key on one line");
+		set_error(reader,
+		    "seems to continue the key on the previous line; put each "
+		    "key on one line");
 	if (name == NULL || value == NULL)
 		return;
 	if (!is_passphrase(name))
@@ -195,8 +201,9 @@ read_assignment(struct credentials_reader *reader, char *line, bool after_secret
 		return;
 	}
 	if (!is_passphrase(name) && needs_shell(value, shell))
-		set_error(reader, "uses shell syntax that is not supported; "
-		    "write one NAME='VALUE' per line, with the literal key");
+		set_error(reader,
+		    "uses shell syntax that is not supported; write one "
+		    "NAME='VALUE' per line, with the literal key");
 	set_secret(reader, name, typed_bare(value));
 	reader->after_secret = true;
 }
@@ -265,8 +272,8 @@ read_row(struct credentials_reader *reader, const char *header, char *row)
 			set_secret(reader, name, value);
 	}
 	if (titles != NULL || (row != NULL && row[strspn(row, ",;")] != '\0'))
-		set_error(reader, "does not have the same columns as the "
-		    "header");
+		set_error(reader,
+		    "does not have the same columns as the header");
 	free(copy);
 }
 
@@ -274,7 +281,8 @@ read_row(struct credentials_reader *reader, const char *header, char *row)
 
 /* Returns the name of the profile to use, or NULL with errmsg. */
 static const char *
-choose_profile(const struct credentials_reader *reader, const char *wanted, char *errmsg)
+choose_profile(const struct credentials_reader *reader, const char *wanted,
+    char *errmsg)
 {
 	json_t *usable = json_object(), *profile;
 	const char *name, *last = NULL, *chosen = NULL;
@@ -291,21 +299,27 @@ choose_profile(const struct credentials_reader *reader, const char *wanted, char
 	    json_object_get(reader->profiles, "default") != NULL)
 		wanted = "default";
 	if (last == NULL)
-		fail(errmsg, "it contains no credentials, such as "
-		    "aws_access_key_id=... and aws_secret_access_key=...; "
-		    "role_arn, SSO and credential_process are not supported");
+		fail(errmsg,
+		    "it contains no credentials, such as aws_access_key_id=... "
+		    "and aws_secret_access_key=...; role_arn, SSO and "
+		    "credential_process are not supported");
 	else if (json_object_size(usable) == 1 &&
 	    (wanted == NULL || strcmp(last, NO_PROFILE) == 0))
 		chosen = last;
 	else if (json_object_get(usable, NO_PROFILE) != NULL)
-		fail(errmsg, "it has keys both before and after its first "
-		    "[profile] line");
+		fail(errmsg,
+		    "it has keys both before and after its first [profile] "
+		    "line");
 	else if (wanted == NULL)
-		fail(errmsg, "it has several profiles and no [default]; set "
-		    "AWS_PROFILE to one of: %s", names);
+		fail(errmsg,
+		    "it has several profiles and no [default]; set AWS_PROFILE "
+		    "to one of: %s",
+		    names);
 	else if (json_object_get(usable, wanted) == NULL)
-		fail(errmsg, "it has no keys for profile \"%s\"; set "
-		    "AWS_PROFILE to one of: %s", wanted, names);
+		fail(errmsg,
+		    "it has no keys for profile \"%s\"; set AWS_PROFILE to one "
+		    "of: %s",
+		    wanted, names);
 	else
 		chosen = wanted;
 	json_decref(usable);
@@ -323,8 +337,9 @@ read_lines(struct credentials_reader *reader, const json_t *lines, char *errmsg)
 		char *line;
 
 		if (text[0] == '{')
-			return fail(errmsg, "it is a JSON file; write the keys "
-			    "as aws_access_key_id=... and "
+			return fail(errmsg,
+			    "it is a JSON file; write the keys as "
+			    "aws_access_key_id=... and "
 			    "aws_secret_access_key=..., or pass a Google Cloud "
 			    "key file with --option gcs-key=FILE");
 		line = strdup(text);
@@ -355,7 +370,8 @@ credentials_file_parse(const json_t *lines, const char *profile, char *errmsg)
 	if (name != NULL) {
 		found = json_object_get(reader.profiles, name);
 		if (strcmp(name, NO_PROFILE) != 0)
-			json_object_set_new(found, "profile", json_string(name));
+			json_object_set_new(found, "profile",
+			    json_string(name));
 	}
 	if (json_object_get(found, "error") != NULL) {
 		fail(errmsg, "%s", json_text(found, "error"));

@@ -9,12 +9,12 @@
 #include "lib/json_text.h"
 
 /* The values of the tables' last column; each verb has one bit. */
-#define IF_SET		0U
-#define ALWAYS		UINT32_MAX
-#define ONLY(verb)	(1U << VERB_##verb)
-#define JOB_VERBS	(ONLY(BACKUP) | ONLY(TEST) | ONLY(WALK))
-#define COPY_VERBS	(ONLY(MAKE) | ONLY(OPEN) | ONLY(CLOSE))
-#define INIT_VERBS	(ONLY(FOUND) | ONLY(TRY_START))
+#define IF_SET	   0U
+#define ALWAYS	   UINT32_MAX
+#define ONLY(verb) (1U << VERB_##verb)
+#define JOB_VERBS  (ONLY(BACKUP) | ONLY(TEST) | ONLY(WALK))
+#define COPY_VERBS (ONLY(MAKE) | ONLY(OPEN) | ONLY(CLOSE))
+#define INIT_VERBS (ONLY(FOUND) | ONLY(TRY_START))
 
 _Static_assert(VERB_COUNT <= 32, "a verb needs a bit of field.when");
 
@@ -62,11 +62,13 @@ read_field(const struct message_field *field, json_t *value, void *member)
 		break;
 	case FIELD_OPTIONAL_NUMBER:
 		*(struct optional_number *)member = (struct optional_number){
-			value != NULL, json_integer_value(value) };
+			value != NULL, json_integer_value(value)
+		};
 		break;
 	case FIELD_OPTIONAL_FLAG:
 		*(struct optional_flag *)member = (struct optional_flag){
-			json_is_boolean(value), json_is_true(value) };
+			json_is_boolean(value), json_is_true(value)
+		};
 		break;
 	}
 }
@@ -160,10 +162,9 @@ set_field(const struct message_field *field, const void *message, size_t offset,
 	static const struct message_field *name##_fields(void)                 \
 	{                                                                      \
 		typedef struct name message_type;                              \
-		static const struct message_field table[] = {                  \
-			fields(FIELD){ 0 }                                     \
-		};                                                             \
-	                                                                       \
+		static const struct message_field table[] = { fields(FIELD){   \
+		    0 } };                                                     \
+                                                                               \
 		return table;                                                  \
 	}                                                                      \
 	void name##_set(json_t *object, const struct name *message,            \
@@ -176,7 +177,7 @@ set_field(const struct message_field *field, const void *message, size_t offset,
 	struct name name##_read(const json_t *object)                          \
 	{                                                                      \
 		struct name message = { 0 };                                   \
-	                                                                       \
+                                                                               \
 		read_fields(name##_fields(), object, &message);                \
 		return message;                                                \
 	}                                                                      \
@@ -211,7 +212,8 @@ backup_request_json(const struct backup_request *message)
 	const struct message_field *fields = backup_request_fields();
 	struct backup_request request = *message;
 	json_t *object = json_is_object(request.received) ?
-	    json_deep_copy(request.received) : json_object();
+	    json_deep_copy(request.received) :
+	    json_object();
 
 	for (size_t i = 0; fields[i].key != NULL; i++)
 		json_object_del(object, fields[i].key);

@@ -18,10 +18,10 @@
 #include "lib/text_lines.h"
 #include "pgbackrest_replaced.h"
 
-#define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
-#define KEPT		"kept"
-#define TRANSLATED	"translated"
-#define NOT_KEPT	"not kept"
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define KEPT	     "kept"
+#define TRANSLATED   "translated"
+#define NOT_KEPT     "not kept"
 
 struct repo_adoption {
 	const struct pgbackrest_conf *conf;
@@ -129,11 +129,14 @@ choose_stanza(struct repo_adoption *a, char *errmsg)
 	if (a->stanza[0] != '\0')
 		return 0;
 	if (json_object_size(stanzas) == 0)
-		return fail(errmsg, "the configuration has no stanza section; "
-		    "specify the stanza with --stanza");
+		return fail(errmsg,
+		    "the configuration has no stanza section; specify the "
+		    "stanza with --stanza");
 	if (json_object_size(stanzas) > 1)
-		return fail(errmsg, "the configuration has several stanzas "
-		    "(%s); choose one with --stanza", names);
+		return fail(errmsg,
+		    "the configuration has several stanzas (%s); choose one "
+		    "with --stanza",
+		    names);
 	a->stanza = json_object_iter_key(json_object_iter(stanzas));
 	return 0;
 }
@@ -175,8 +178,11 @@ choose_repo(struct repo_adoption *a, const struct pgbackrest_choice *choice)
 			continue;
 		snprintf(name, sizeof(name), "repo%u", o->repo);
 		json_object_set_new(others, name, location_of(a, o->repo));
-		score = 3 * compare_locations(json_text(others, name), choice->place) +
-		    2 - compare_locations(json_text(others, name), choice->taken);
+		score = 3 *
+			compare_locations(json_text(others, name),
+			    choice->place) +
+		    2 -
+		    compare_locations(json_text(others, name), choice->taken);
 		if (score > best || (score == best && o->repo < a->repo)) {
 			best = score;
 			a->repo = o->repo;
@@ -195,17 +201,16 @@ static void
 choose_retention(struct repo_adoption *a)
 {
 	if ((find(a, a->repo, "retention-full") == NULL ||
-	    equals(value_of(a, 0, "expire-auto"), "n")) &&
+		equals(value_of(a, 0, "expire-auto"), "n")) &&
 	    pgbackrest_conf_find(a->conf, a->stanza, "expire", a->repo,
-	    "retention-full") != NULL)
+		"retention-full") != NULL)
 		a->retention_command = "expire";
 }
 
 /* ---- adopting one option ---- */
 
-static bool	set_outcome(json_t *entry, const char *outcome,
-		    const char *format, ...)
-		    __attribute__((format(printf, 3, 4)));
+static bool set_outcome(json_t *entry, const char *outcome, const char *format,
+    ...) __attribute__((format(printf, 3, 4)));
 
 /*
  * Records the outcome for an option.  Always returns true, for the convenience
@@ -234,7 +239,7 @@ is_adoptable(const struct pgbackrest_option *o)
 	return equals(o->name, "path") || equals(o->name, "host") ||
 	    equals(o->name, "cipher-type") || repository_is_secret(o->name) ||
 	    (repository_is_option(o->name) &&
-	    !repository_is_global_option(o->name));
+		!repository_is_global_option(o->name));
 }
 
 /*
@@ -257,10 +262,11 @@ may_be_secret(const struct pgbackrest_option *o)
 static json_t *
 describe(const struct pgbackrest_option *o)
 {
-	return json_pack("{s:o,s:I,s:o,s:s,s:s*}", "file", control_text(o->file),
-	    "line", (json_int_t)o->line, "section", json_sprintf("%s%s%s",
-	    o->stanza, o->command[0] != '\0' ? ":" : "", o->command), "option",
-	    o->written, "value", may_be_secret(o) ? NULL : o->value);
+	return json_pack("{s:o,s:I,s:o,s:s,s:s*}", "file",
+	    control_text(o->file), "line", (json_int_t)o->line, "section",
+	    json_sprintf("%s%s%s", o->stanza, o->command[0] != '\0' ? ":" : "",
+		o->command),
+	    "option", o->written, "value", may_be_secret(o) ? NULL : o->value);
 }
 
 /*
@@ -282,26 +288,31 @@ leave_out(const struct repo_adoption *a, const struct pgbackrest_option *o,
 		return set_outcome(entry, NOT_KEPT, "%s",
 		    pgbackrest_replaced(o));
 	if (!is_adoptable(o))
-		return set_outcome(entry, NOT_KEPT, "this option is unknown "
-		    "and has no effect; check its spelling");
+		return set_outcome(entry, NOT_KEPT,
+		    "this option is unknown and has no effect; check its "
+		    "spelling");
 	for (size_t i = 0; i < COUNT(stores); i++)
 		if (starts_with(o->name, stores[i].prefix) &&
 		    store_of(a, a->repo) != &stores[i])
-			return set_outcome(entry, NOT_KEPT, "it has no effect "
-			    "without repo%u-type=%s", a->repo, stores[i].type);
+			return set_outcome(entry, NOT_KEPT,
+			    "it has no effect without repo%u-type=%s", a->repo,
+			    stores[i].type);
 	if (equals(o->name, REPOSITORY_KEY) && !is_encrypted(a))
-		return set_outcome(entry, NOT_KEPT, "the repository is not "
-		    "encrypted without repo%u-cipher-type=aes-256-cbc",
+		return set_outcome(entry, NOT_KEPT,
+		    "the repository is not encrypted without "
+		    "repo%u-cipher-type=aes-256-cbc",
 		    a->repo);
 	used = find(a, o->repo, o->name);
 	if (used == NULL)
-		return set_outcome(entry, NOT_KEPT, "the default applies, "
-		    "because all commands share one set of options");
-	if (equals(used->stanza, o->stanza) && equals(used->command, o->command))
+		return set_outcome(entry, NOT_KEPT,
+		    "the default applies, because all commands share one set "
+		    "of options");
+	if (equals(used->stanza, o->stanza) &&
+	    equals(used->command, o->command))
 		return false;
-	return set_outcome(entry, NOT_KEPT, "the value in [%s%s%s] applies to "
-	    "all commands", used->stanza, used->command[0] != '\0' ? ":" : "",
-	    used->command);
+	return set_outcome(entry, NOT_KEPT,
+	    "the value in [%s%s%s] applies to all commands", used->stanza,
+	    used->command[0] != '\0' ? ":" : "", used->command);
 }
 
 /*
@@ -341,14 +352,15 @@ option_error(const struct repo_adoption *a, const struct pgbackrest_option *o)
  * returns true.
  */
 static bool
-translate(struct repo_adoption *a, const struct pgbackrest_option *o, json_t *entry)
+translate(struct repo_adoption *a, const struct pgbackrest_option *o,
+    json_t *entry)
 {
 	const struct object_store *store = store_of(a, a->repo);
 	const char *compression = equals(o->value, "n") ? "none" : "gz";
 
 	if (equals(o->name, "host") && store != NULL)
-		return set_outcome(entry, NOT_KEPT, "every data node connects "
-		    "directly to the object store");
+		return set_outcome(entry, NOT_KEPT,
+		    "every data node connects directly to the object store");
 	if (equals(o->name, "path") || equals(o->name, "host") ||
 	    (equals(o->name, "type") && !equals(o->value, "cifs")) ||
 	    (store != NULL && equals(o->name, store->location_option))) {
@@ -360,8 +372,8 @@ translate(struct repo_adoption *a, const struct pgbackrest_option *o, json_t *en
 	if (!equals(o->name, "compress"))
 		return false;
 	if (find(a, 0, "compress-type") != NULL)
-		return set_outcome(entry, NOT_KEPT, "compress-type takes "
-		    "precedence");
+		return set_outcome(entry, NOT_KEPT,
+		    "compress-type takes precedence");
 	json_object_set_new(a->options, "compress-type",
 	    json_string(compression));
 	json_object_set_new(entry, "kept_as", json_string("compress-type"));
@@ -386,13 +398,16 @@ static void
 keep(struct repo_adoption *a, const struct pgbackrest_option *o, json_t *entry)
 {
 	repository_add_option(repository_is_secret(o->name) ? a->secrets :
-	    a->options, o->name, o->value);
+							      a->options,
+	    o->name, o->value);
 	json_object_set_new(entry, "kept_as", json_string(o->name));
 	if (equals(o->command, "expire"))
-		set_outcome(entry, TRANSLATED, "it now applies when backups "
-		    "are expired after each backup");
+		set_outcome(entry, TRANSLATED,
+		    "it now applies when backups are expired after each "
+		    "backup");
 	else if (o->command[0] != '\0' && !is_only_for_backup(o->name))
-		set_outcome(entry, TRANSLATED, "it now applies to all commands");
+		set_outcome(entry, TRANSLATED,
+		    "it now applies to all commands");
 	else if (strstr(o->written, o->name) == NULL)
 		set_outcome(entry, TRANSLATED, "it is now called %s", o->name);
 	else
@@ -403,8 +418,9 @@ static int
 adopt_option(struct repo_adoption *a, const struct pgbackrest_option *o,
     json_t *entry, char *errmsg)
 {
-	static const char literal[] = "; pgBackRest treats quotes and a "
-	    "comment on the same line as part of the value";
+	static const char literal[] =
+	    "; pgBackRest treats quotes and a comment on the same line as part "
+	    "of the value";
 	const bool decorated = o->value[0] == '"' || o->value[0] == '\'' ||
 	    o->value[text_lines_comment_offset(o->value)] != '\0';
 
@@ -415,8 +431,9 @@ adopt_option(struct repo_adoption *a, const struct pgbackrest_option *o,
 		    o->file, o->written, option_error(a, o),
 		    decorated ? literal : "");
 	if (decorated)
-		json_array_append_new(a->warnings, json_sprintf("check the "
-		    "value of %s%s", o->written, literal));
+		json_array_append_new(a->warnings,
+		    json_sprintf("check the value of %s%s", o->written,
+			literal));
 	if (!translate(a, o, entry))
 		keep(a, o, entry);
 	return 0;
@@ -445,8 +462,10 @@ json_t *
 pgbackrest_adopt(const struct pgbackrest_conf *conf,
     const struct pgbackrest_choice *choice, json_t *spec, char *errmsg)
 {
-	struct repo_adoption a = { .conf = conf, .stanza = choice->stanza, .repo = 1,
-	    .retention_command = "backup" };
+	struct repo_adoption a = { .conf = conf,
+		.stanza = choice->stanza,
+		.repo = 1,
+		.retention_command = "backup" };
 	json_t *entries, *others, *report;
 
 	if (choose_stanza(&a, errmsg) != 0)
@@ -465,16 +484,17 @@ pgbackrest_adopt(const struct pgbackrest_conf *conf,
 	for (size_t i = 0; i < conf->count; i++) {
 		json_array_append_new(entries, describe(&conf->options[i]));
 		if (adopt_option(&a, &conf->options[i],
-		    json_array_get(entries, i), errmsg) != 0) {
+			json_array_get(entries, i), errmsg) != 0) {
 			json_decref(report);
 			return NULL;
 		}
 	}
 	keep_defaults(&a);
 	if (find(&a, a.repo, "host") != NULL)
-		json_array_append_new(a.warnings, json_sprintf("the "
-		    "configuration on %s was not read; it may set the path, "
-		    "key and retention", value_of(&a, a.repo, "host")));
+		json_array_append_new(a.warnings,
+		    json_sprintf("the configuration on %s was not read; it may "
+				 "set the path, key and retention",
+			value_of(&a, a.repo, "host")));
 	json_object_set_new(spec, "place", location_of(&a, a.repo));
 	json_object_set_new(spec, "stanza", control_text(a.stanza));
 	return report;
@@ -484,7 +504,9 @@ static const json_t *
 kept_value(const json_t *spec, const char *name)
 {
 	return json_object_get(json_object_get(spec,
-	    repository_is_secret(name) ? "secrets" : "options"), name);
+				   repository_is_secret(name) ? "secrets" :
+								"options"),
+	    name);
 }
 
 void
@@ -504,13 +526,13 @@ pgbackrest_adopt_override(json_t *report, const json_t *adopted,
 			set_outcome(entry, alike == 1 ? TRANSLATED : NOT_KEPT,
 			    "the repository is %s", place);
 		else if (days != 0 && starts_with(name, "retention-full"))
-			set_outcome(entry, NOT_KEPT, "--keep %lldd overrides "
-			    "it",
-			    days);
-		else if (kept_value(adopted, name) != NULL && !json_equal(
-		    kept_value(adopted, name), kept_value(final, name)))
-			set_outcome(entry, NOT_KEPT, "the command line "
-			    "overrides it");
+			set_outcome(entry, NOT_KEPT,
+			    "--keep %lldd overrides it", days);
+		else if (kept_value(adopted, name) != NULL &&
+		    !json_equal(kept_value(adopted, name),
+			kept_value(final, name)))
+			set_outcome(entry, NOT_KEPT,
+			    "the command line overrides it");
 		if (equals(json_text(entry, "outcome"), NOT_KEPT))
 			json_object_del(entry, "kept_as");
 	}

@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define BLANKS		" \t"
-#define WORD_ENDS	BLANKS ";&|<>)'\""
+#define BLANKS	  " \t"
+#define WORD_ENDS BLANKS ";&|<>)'\""
 
 /*
  * Returns the end of an option value in a shell command.  A quote at the start

@@ -22,7 +22,7 @@
 
 #define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
 #define FILE_NAME	"pgbackrest.conf"
-#define USUAL_DIRECTORY	"/etc/pgbackrest"
+#define USUAL_DIRECTORY "/etc/pgbackrest"
 #define OLD_FILE	"/etc/" FILE_NAME
 #define INCLUDE_PATH	"PGBACKREST_CONFIG_INCLUDE_PATH"
 #define REPOS_MAX	256
@@ -59,7 +59,8 @@ void
 pgbackrest_conf_init(struct pgbackrest_conf *conf)
 {
 	*conf = (struct pgbackrest_conf){ .stanzas = json_object(),
-	    .warnings = json_array(), .strings = json_array() };
+		.warnings = json_array(),
+		.strings = json_array() };
 }
 
 void
@@ -78,7 +79,8 @@ keep(struct pgbackrest_conf *conf, const char *text)
 	json_t *copy = json_string_nocheck(text);
 
 	return json_array_append_new(conf->strings, copy) == 0 ?
-	    json_string_value(copy) : "";
+	    json_string_value(copy) :
+	    "";
 }
 
 /* ---- parsing one file ---- */
@@ -149,7 +151,7 @@ parse_option(struct pgbackrest_conf *conf, struct pgbackrest_option *option,
 	for (const char *c = name; *c != '\0'; c++)
 		if (!isalnum((unsigned char)*c) && strchr("-_.", *c) == NULL)
 			return "the option name contains a space, or an "
-			    "invisible or special character";
+			       "invisible or special character";
 	if (option->stanza == NULL)
 		return "the option is not in a section such as [global]";
 	option->written = keep(conf, name);
@@ -183,8 +185,9 @@ pgbackrest_conf_parse(struct pgbackrest_conf *conf, const char *file,
 			error = parse_option(conf, &option, line);
 		free(line);
 	}
-	return error == NULL ? 0 : fail(errmsg, "line %zu of \"%s\": %s",
-	    option.line, file, error);
+	return error == NULL ?
+	    0 :
+	    fail(errmsg, "line %zu of \"%s\": %s", option.line, file, error);
 }
 
 /* ---- finding and reading the files ---- */
@@ -203,7 +206,8 @@ read_file(struct pgbackrest_conf *conf, const char *path, char *errmsg)
 {
 	json_t *lines = text_lines_read(path, errmsg);
 	const int result = lines != NULL ?
-	    pgbackrest_conf_parse(conf, path, lines, errmsg) : -1;
+	    pgbackrest_conf_parse(conf, path, lines, errmsg) :
+	    -1;
 
 	json_decref(lines);
 	return result;
@@ -263,12 +267,14 @@ include_directory(struct pgbackrest_conf *conf, const char *file)
 	if (access(directory, F_OK) != 0 && errno == ENOENT)
 		return NULL;
 	/* A conf.d next to postgresql.conf may belong to PostgreSQL instead. */
-	if (usual || (strcmp(basename(file), FILE_NAME) == 0 &&
-	    access(join(conf, parent, "postgresql.conf"), F_OK) != 0))
+	if (usual ||
+	    (strcmp(basename(file), FILE_NAME) == 0 &&
+		access(join(conf, parent, "postgresql.conf"), F_OK) != 0))
 		return directory;
-	json_array_append_new(conf->warnings, json_sprintf("\"%s\" was not "
-	    "read; if pgBackRest uses that directory, specify it in " INCLUDE_PATH,
-	    directory));
+	json_array_append_new(conf->warnings,
+	    json_sprintf("\"%s\" was not read; if pgBackRest uses that "
+			 "directory, specify it in " INCLUDE_PATH,
+		directory));
 	return NULL;
 }
 
@@ -279,14 +285,17 @@ warn_of_other_sources(struct pgbackrest_conf *conf, const char *file)
 
 	if (file_is_same(file, OLD_FILE) && access(usual, F_OK) == 0 &&
 	    !file_is_same(file, usual))
-		json_array_append_new(conf->warnings, json_sprintf("%s was not "
-		    "read, though pgBackRest prefers it to " OLD_FILE, usual));
+		json_array_append_new(conf->warnings,
+		    json_sprintf("%s was not read, though pgBackRest prefers "
+				 "it to " OLD_FILE,
+			usual));
 	for (char **entry = environ; *entry != NULL; entry++)
 		if (strstr(*entry, "PGBACKREST_") == *entry &&
 		    strstr(*entry, INCLUDE_PATH "=") != *entry)
-			json_array_append_new(conf->warnings, json_sprintf(
-			    "the environment variable %.*s is not adopted",
-			    (int)strcspn(*entry, "="), *entry));
+			json_array_append_new(conf->warnings,
+			    json_sprintf("the environment variable %.*s is not "
+					 "adopted",
+				(int)strcspn(*entry, "="), *entry));
 }
 
 int

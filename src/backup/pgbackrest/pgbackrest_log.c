@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#define LEVEL	"WARN: "
+#define LEVEL "WARN: "
 
 static const char *
 end_of_message(const char *at)
@@ -45,7 +45,7 @@ warning_at(const char *line)
 {
 	line += strspn(line, "0123456789-:. P");
 	return strncmp(line, LEVEL, strlen(LEVEL)) == 0 ? line + strlen(LEVEL) :
-	    NULL;
+							  NULL;
 }
 
 bool
@@ -76,18 +76,15 @@ pgbackrest_log_length(const char *output)
 bool
 pgbackrest_is_harmless(const char *warning)
 {
-	static const char *const harmless[] = {
-		/*
+	static const char *const harmless[] = { /*
 		 * The backup only copies or compares more files than requested.
 		 */
-		"no prior backup exists",
-		"enabling delta checksum",
+		"no prior backup exists", "enabling delta checksum",
 		/*
 		 * The previous backup was interrupted, which was already
 		 * reported.
 		 */
-		"resumable backup",
-		"cannot be resumed",
+		"resumable backup", "cannot be resumed",
 		/*
 		 * A WAL file is pushed twice during a test, and after a
 		 * failover.
@@ -99,8 +96,7 @@ pgbackrest_is_harmless(const char *warning)
 		 * failoverd restores all files of a copy into one directory on
 		 * purpose.
 		 */
-		"at the same location",
-		"in backup manifest mapped to",
+		"at the same location", "in backup manifest mapped to",
 		"postgresql.auto.conf does not exist"
 	};
 	size_t i;

@@ -6,7 +6,7 @@
 
 #include <fnmatch.h>
 
-#define PATTERNS_MAX	4
+#define PATTERNS_MAX 4
 
 static const struct {
 	const char *patterns[PATTERNS_MAX];
@@ -19,7 +19,8 @@ static const struct {
 	{ { "cmd", "cmd-ssh", "db-cmd", "db-config" },
 	    "the agents run the pgbackrest found in their PATH, without SSH" },
 	{ { "tls-server-*" },
-	    "the members connect through their agents, not a pgBackRest server" },
+	    "the members connect through their agents, not a pgBackRest "
+	    "server" },
 	{ { "log-*" },
 	    "pgBackRest writes no log file; failoverd reports its errors" },
 	{ { "lock-path" },
@@ -35,7 +36,8 @@ static const struct {
 	{ { "archive-mode-check" }, "failoverd manages archive_mode" },
 	{ { "checksum-page" },
 	    "pages are checked whenever the database has checksums" },
-	{ { "start-fast" }, "every backup starts with an immediate checkpoint" },
+	{ { "start-fast" },
+	    "every backup starts with an immediate checkpoint" },
 	{ { "stop-auto" }, "only PostgreSQL before 9.6 needs it" },
 	{ { "backup-standby" },
 	    "backups are taken from a standby if possible, otherwise from the "
@@ -59,14 +61,15 @@ const char *
 pgbackrest_replaced(const struct pgbackrest_option *option)
 {
 	if (option->repo != 0)
-		return fnmatch("host-*", option->name, 0) != 0 ? NULL :
+		return fnmatch("host-*", option->name, 0) != 0 ?
+		    NULL :
 		    "the host is reached through its agent, whose user must "
 		    "own the repository";
 	for (size_t i = 0; i < sizeof(replaced) / sizeof(replaced[0]); i++)
-		for (size_t p = 0; p < PATTERNS_MAX &&
-		    replaced[i].patterns[p] != NULL; p++)
-			if (fnmatch(replaced[i].patterns[p], option->name,
-			    0) == 0)
+		for (size_t p = 0;
+		     p < PATTERNS_MAX && replaced[i].patterns[p] != NULL; p++)
+			if (fnmatch(replaced[i].patterns[p], option->name, 0) ==
+			    0)
 				return replaced[i].consequence;
 	return NULL;
 }

@@ -16,8 +16,8 @@
 #include "lib/fail.h"
 #include "lib/json_text.h"
 
-#define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
-#define KEEP_DAYS_MAX	36500
+#define COUNT(array)  (sizeof(array) / sizeof((array)[0]))
+#define KEEP_DAYS_MAX 36500
 
 /* The stored secrets are in this order, so add new names only at the end. */
 static const char *const secret_names[] = { REPOSITORY_KEY, "s3-key",
@@ -103,8 +103,9 @@ repository_secret_merge(char secret[REPOSITORY_SECRET_MAX],
 		    value != NULL ? value : line);
 	}
 	if (len >= sizeof(merged))
-		return fail(errmsg, "the key and the credentials are longer "
-		    "than %d bytes", REPOSITORY_SECRET_MAX - 1);
+		return fail(errmsg,
+		    "the key and the credentials are longer than %d bytes",
+		    REPOSITORY_SECRET_MAX - 1);
 	memcpy(secret, merged, len + 1);
 	explicit_bzero(merged, sizeof(merged));
 	return 0;
@@ -118,12 +119,15 @@ repository_is_option(const char *option)
 	size_t i;
 
 	if (option[strspn(option, "abcdefghijklmnopqrstuvwxyz0123456789-")] !=
-	    '\0' || repository_is_secret(option))
+		'\0' ||
+	    repository_is_secret(option))
 		return false;
 	for (i = 0; i < COUNT(own_options); i++)
-		if (strncmp(option, own_options[i], strlen(own_options[i])) == 0)
+		if (strncmp(option, own_options[i], strlen(own_options[i])) ==
+		    0)
 			return true;
-	return strcmp(option, "type") == 0 || repository_is_global_option(option);
+	return strcmp(option, "type") == 0 ||
+	    repository_is_global_option(option);
 }
 
 bool
@@ -148,8 +152,8 @@ repository_add_option(json_t *options, const char *name, const char *value)
 	else if (json_is_array(old))
 		json_array_append_new(old, control_text(value));
 	else
-		json_object_set_new(options, name, json_pack("[O,o]", old,
-		    control_text(value)));
+		json_object_set_new(options, name,
+		    json_pack("[O,o]", old, control_text(value)));
 }
 
 /*
@@ -217,9 +221,10 @@ read_schedule(const json_t *object, const char *key, struct schedule *schedule,
 
 	if (text[0] == '\0' || schedule_parse(text, schedule) == 0)
 		return 0;
-	return fail(errmsg, "--%s takes a time such as \"02:00\", \"sun "
-	    "02:00\" or \"mon,thu 23:30\", or \"off\", not \"%.100s\"", key,
-	    text);
+	return fail(errmsg,
+	    "--%s takes a time such as \"02:00\", \"sun 02:00\" or \"mon,thu "
+	    "23:30\", or \"off\", not \"%.100s\"",
+	    key, text);
 }
 
 static int
@@ -232,28 +237,32 @@ append_option(char text[OPTIONS_MAX_LEN + 1], const char *name,
 	for (size_t i = 0; (value = value_at(name, values, i)) != NULL; i++) {
 		if (json_string_length(value) == 0 ||
 		    has_control(json_string_value(value)))
-			return fail(errmsg, "option %s requires a non-empty "
-			    "value on a single line", name);
+			return fail(errmsg,
+			    "option %s requires a non-empty value on a single "
+			    "line",
+			    name);
 		len += (size_t)snprintf(text + len, OPTIONS_MAX_LEN + 1 - len,
 		    "%s=%s\n", name, json_string_value(value));
 		if (len > OPTIONS_MAX_LEN)
-			return fail(errmsg, "the options are longer than %d "
-			    "bytes in total; remove some with --option NAME=",
+			return fail(errmsg,
+			    "the options are longer than %d bytes in total; "
+			    "remove some with --option NAME=",
 			    OPTIONS_MAX_LEN);
 	}
 	return 0;
 }
 
 static int
-check_type(const char *type, const struct repository_location *place, char *errmsg)
+check_type(const char *type, const struct repository_location *place,
+    char *errmsg)
 {
 	if (type[0] == '\0' || strcmp(type, place->type) == 0 ||
-	    (place->kind != LOCATION_STORE && (strcmp(type, "cifs") == 0 ||
-	    strcmp(type, "posix") == 0)))
+	    (place->kind != LOCATION_STORE &&
+		(strcmp(type, "cifs") == 0 || strcmp(type, "posix") == 0)))
 		return 0;
-	return fail(errmsg, "option type can only be cifs or posix, for a "
-	    "directory; specify an object store as a URL such as "
-	    "s3://bucket/path");
+	return fail(errmsg,
+	    "option type can only be cifs or posix, for a directory; specify "
+	    "an object store as a URL such as s3://bucket/path");
 }
 
 static int
@@ -264,12 +273,15 @@ read_options(json_t *options, char text[OPTIONS_MAX_LEN + 1], char *errmsg)
 
 	json_object_foreach(options, name, value) {
 		if (repository_is_secret(name))
-			return fail(errmsg, "%s is a secret; pass it in a file "
-			    "with --credentials or --key-file", name);
+			return fail(errmsg,
+			    "%s is a secret; pass it in a file with "
+			    "--credentials or --key-file",
+			    name);
 		if (!repository_is_option(name))
-			return fail(errmsg, "\"%.100s\" is not a supported "
-			    "option; failover-backup(7) lists the supported "
-			    "ones", name);
+			return fail(errmsg,
+			    "\"%.100s\" is not a supported option; "
+			    "failover-backup(7) lists the supported ones",
+			    name);
 		if (append_option(text, name, value, errmsg) != 0)
 			return -1;
 	}
@@ -285,28 +297,33 @@ repository_spec_read(const json_t *object, struct repository_spec *spec,
 
 	memset(spec, 0, sizeof(*spec));
 	if (repository_parse_location(json_text(object, "place"), &place,
-	    errmsg) != 0)
+		errmsg) != 0)
 		return -1;
 	snprintf(spec->place, sizeof(spec->place), "%s",
 	    json_text(object, "place"));
 	if (read_text(object, "stanza", spec->stanza, sizeof(spec->stanza),
-	    errmsg) != 0 || read_text(object, "query", spec->query,
-	    sizeof(spec->query), errmsg) != 0 || read_text(object, "database",
-	    spec->database, sizeof(spec->database), errmsg) != 0 ||
+		errmsg) != 0 ||
+	    read_text(object, "query", spec->query, sizeof(spec->query),
+		errmsg) != 0 ||
+	    read_text(object, "database", spec->database,
+		sizeof(spec->database), errmsg) != 0 ||
 	    read_schedule(object, "full", &spec->full, errmsg) != 0 ||
-	    read_schedule(object, "incremental", &spec->incremental,
-	    errmsg) != 0 ||
+	    read_schedule(object, "incremental", &spec->incremental, errmsg) !=
+		0 ||
 	    read_schedule(object, "test", &spec->test, errmsg) != 0 ||
 	    read_options(json_object_get(object, "options"), spec->options,
-	    errmsg) != 0 || check_type(json_text(json_object_get(object,
-	    "options"), "type"), &place, errmsg) != 0)
+		errmsg) != 0 ||
+	    check_type(json_text(json_object_get(object, "options"), "type"),
+		&place, errmsg) != 0)
 		return -1;
 	if (spec->stanza[0] != '\0' && !repository_is_stanza(spec->stanza))
-		return fail(errmsg, "invalid stanza name \"%s\": use letters, "
-		    "digits, \"-\", \"_\" and \".\"", spec->stanza);
+		return fail(errmsg,
+		    "invalid stanza name \"%s\": use letters, digits, \"-\", "
+		    "\"_\" and \".\"",
+		    spec->stanza);
 	if (days < 0 || days > KEEP_DAYS_MAX)
-		return fail(errmsg, "the backup retention must be between 1 "
-		    "and %d days",
+		return fail(errmsg,
+		    "the backup retention must be between 1 and %d days",
 		    KEEP_DAYS_MAX);
 	spec->keep_days = (uint32_t)days;
 	spec->secret = strtoull(json_text(object, "mark"), NULL, 16);
@@ -352,7 +369,8 @@ add_host(json_t *options, const char *host_name, const char *user_name,
 }
 
 static void
-add_place(json_t *options, const struct repository_location *place, const char *node)
+add_place(json_t *options, const struct repository_location *place,
+    const char *node)
 {
 	char name[32];
 
@@ -414,7 +432,8 @@ add_rest(json_t *options, const struct repository_spec *spec,
 		return;
 	snprintf(days, sizeof(days), "%" PRIu32, spec->keep_days);
 	json_object_set_new(options, "retention-full", json_string(days));
-	json_object_set_new(options, "retention-full-type", json_string("time"));
+	json_object_set_new(options, "retention-full-type",
+	    json_string("time"));
 }
 
 /*
@@ -438,11 +457,17 @@ put_conf(FILE *out, json_t *options, const struct repository_spec *spec,
 	const char *name;
 	json_t *value;
 
-	fprintf(out, "# Written by failoverd; edits are lost.\n[global]\n"
-	    "lock-path=%s/" REPOSITORY_DIRECTORY "/lock-%08" PRIx32 "\n"
-	    "log-level-console=off\nlog-level-file=off\nlog-level-stderr=warn\n"
-	    "log-timestamp=n\narchive-mode-check=n\n", conf->run_dir,
-	    hash_of(spec->place));
+	fprintf(out,
+	    "# Written by failoverd; edits are lost.\n"
+	    "[global]\n"
+	    "lock-path=%s/" REPOSITORY_DIRECTORY "/lock-%08" PRIx32
+	    "\n"
+	    "log-level-console=off\n"
+	    "log-level-file=off\n"
+	    "log-level-stderr=warn\n"
+	    "log-timestamp=n\n"
+	    "archive-mode-check=n\n",
+	    conf->run_dir, hash_of(spec->place));
 	json_object_foreach(options, name, value)
 		for (size_t i = 0; value_at(name, value, i) != NULL; i++)
 			fprintf(out, "%s%s=%s\n",

@@ -9,7 +9,7 @@
 #include "core/shorten.h"
 #include "corruption.h"
 
-#define MB	(INT64_C(1024) * 1024)
+#define MB (INT64_C(1024) * 1024)
 
 static json_t *
 ask_server(struct pgbackrest *repo, const char *node, enum backup_verb verb)
@@ -33,9 +33,10 @@ describe(struct catalog *catalog)
 	if (last->damaged)
 		corruption_describe(catalog, last, text);
 	else
-		shorten_format(text, sizeof(text), "%s from %s, %" PRId64 " MB, %"
-		    PRId64 " MB stored%s%s", last->label, last->node,
-		    (last->bytes + MB - 1) / MB, (last->stored_bytes + MB - 1) / MB,
+		shorten_format(text, sizeof(text),
+		    "%s from %s, %" PRId64 " MB, %" PRId64 " MB stored%s%s",
+		    last->label, last->node, (last->bytes + MB - 1) / MB,
+		    (last->stored_bytes + MB - 1) / MB,
 		    warning[0] != '\0' ? "; " : "", warning);
 	return backup_result_json(&(struct backup_result){
 	    .full = { true, strcmp(last->kind, "full") == 0 }, .text = text });
@@ -47,38 +48,42 @@ verb_backup(struct backup_run *run)
 	static struct catalog catalog;
 	const char *source = run->request.source;
 	const char *primary = run_primary(run);
-	struct pgbackrest_backup_options how = { run->request.full, false, NULL, NULL };
+	struct pgbackrest_backup_options how = { run->request.full, false, NULL,
+		NULL };
 	struct pgbackrest *repo = &catalog.repo;
 	static json_t *servers[2];
 	const struct backup *last;
 
-	if (primary == NULL || catalog_open(run, (size_t)run->request.number, &catalog) != 0)
+	if (primary == NULL ||
+	    catalog_open(run, (size_t)run->request.number, &catalog) != 0)
 		return NULL;
 	/*
 	 * File timestamps cannot be compared between nodes, so a backup from a
 	 * different node compares checksums.
 	 */
 	last = catalog.count > 0 ? &catalog.backups[catalog.count - 1] : NULL;
-	how.delta = last != NULL && (last->damaged ||
-	    strcmp(last->node, source) != 0);
+	how.delta = last != NULL &&
+	    (last->damaged || strcmp(last->node, source) != 0);
 	how.primary = servers[0] = ask_server(repo, primary, VERB_PREPARE);
 	if (how.primary == NULL)
 		return NULL;
-	if (strcmp(source, primary) != 0 && (how.standby = servers[1] =
-	    ask_server(repo, source, VERB_FACTS)) == NULL)
+	if (strcmp(source, primary) != 0 &&
+	    (how.standby = servers[1] = ask_server(repo, source, VERB_FACTS)) ==
+		NULL)
 		return NULL;
 	if (pgbackrest_backup(repo, &how) != 0 || catalog_read(&catalog) != 0)
 		return NULL;
 	if (catalog.count == 0) {
-		fail(run->errmsg, "the new backup was not found in the "
-		    "repository");
+		fail(run->errmsg,
+		    "the new backup was not found in the repository");
 		return NULL;
 	}
 	/*
 	 * A failed expiry is only a warning: repeating the backup would not
 	 * help.
 	 */
-	if (corruption_allows_expiry(&catalog) && pgbackrest_expire(repo) != 0) {
+	if (corruption_allows_expiry(&catalog) &&
+	    pgbackrest_expire(repo) != 0) {
 		run_prefix_error(run, "could not delete expired backups");
 		warnings_add(run, run->errmsg);
 	}
@@ -108,10 +113,13 @@ compare_versions(struct backup_run *run)
 		    &(struct backup_request){ .verb = VERB_FACTS });
 		if (facts == NULL && run->hint[0] != '\0')
 			result = -1;
-		if (facts != NULL && strcmp(backup_facts_read(facts).version, own) != 0)
-			result = fail(run->errmsg, "%s has pgBackRest %s, but "
-			    "%s has %s; the versions must match",
-			    node, backup_facts_read(facts).version, run->conf.node, own);
+		if (facts != NULL &&
+		    strcmp(backup_facts_read(facts).version, own) != 0)
+			result = fail(run->errmsg,
+			    "%s has pgBackRest %s, but %s has %s; the versions "
+			    "must match",
+			    node, backup_facts_read(facts).version,
+			    run->conf.node, own);
 		json_decref(facts);
 	}
 	return result;
@@ -126,7 +134,8 @@ verb_walk(struct backup_run *run)
 	char name[WAL_NAME_MAX], text[ERRMSG_MAX];
 	int found;
 
-	if (compare_versions(run) != 0 || catalog_open(run, (size_t)run->request.number, &catalog) != 0 ||
+	if (compare_versions(run) != 0 ||
+	    catalog_open(run, (size_t)run->request.number, &catalog) != 0 ||
 	    (found = branch_current(&catalog, &branch)) < 0)
 		return NULL;
 	if (found == 0 || !branch_next_window(&branch, &window))

@@ -49,7 +49,8 @@ disable_timeouts(unsigned major)
 {
 	char options[256];
 
-	snprintf(options, sizeof(options), "-c statement_timeout=0 "
+	snprintf(options, sizeof(options),
+	    "-c statement_timeout=0 "
 	    "-c lock_timeout=0 -c idle_in_transaction_session_timeout=0%s%s",
 	    major >= 14 ? " -c idle_session_timeout=0" : "",
 	    major >= 17 ? " -c transaction_timeout=0" : "");
@@ -99,8 +100,9 @@ run_progress(struct backup_run *run, const char *format, ...)
 	va_end(args);
 	text[strcspn(text, "\r\n")] = '\0';
 	if (run->caller != NULL)
-		(void)channel_send(run->caller, backup_reply_json(
-		    &(struct backup_reply){ .progress = text }));
+		(void)channel_send(run->caller,
+		    backup_reply_json(&(struct backup_reply){
+			.progress = text }));
 	else {
 		printf("%c%s\n", BACKUP_PROGRESS_MARK, text);
 		(void)fflush(stdout);
@@ -172,14 +174,15 @@ run_scratch(struct backup_run *run, const char *name, char path[CONF_PATH_MAX])
 		return postgres_path(path, run->scratch, name, run->errmsg);
 	snprintf(pid, sizeof(pid), "%ld", (long)getpid());
 	if (postgres_path(parent, run->conf.state_dir, "scratch",
-	    run->errmsg) != 0 || postgres_path(path, parent, pid,
-	    run->errmsg) != 0)
+		run->errmsg) != 0 ||
+	    postgres_path(path, parent, pid, run->errmsg) != 0)
 		return -1;
 	(void)mkdir(parent, 0700);
 	sweep(parent);
 	if (mkdir(path, 0700) != 0)
-		return fail(run->errmsg, "could not create directory \"%s\": %s",
-		    path, strerror(errno));
+		return fail(run->errmsg,
+		    "could not create directory \"%s\": %s", path,
+		    strerror(errno));
 	memcpy(run->scratch, path, sizeof(run->scratch));
 	return postgres_path(path, run->scratch, name, run->errmsg);
 }
@@ -198,7 +201,8 @@ nearest_directory(const char *path, char found[CONF_PATH_MAX])
 	char above[CONF_PATH_MAX];
 
 	snprintf(found, CONF_PATH_MAX, "%s", path);
-	while (found[0] == '/' && found[1] != '\0' && access(found, F_OK) != 0) {
+	while (found[0] == '/' && found[1] != '\0' &&
+	    access(found, F_OK) != 0) {
 		file_directory_of(found, above, sizeof(above));
 		memcpy(found, above, sizeof(above));
 	}
@@ -211,7 +215,8 @@ free_bytes(const char *path)
 	struct statvfs disk;
 
 	nearest_directory(path, there);
-	return statvfs(there, &disk) != 0 ? -1 :
+	return statvfs(there, &disk) != 0 ?
+	    -1 :
 	    (int64_t)(disk.f_bavail * disk.f_frsize);
 }
 
@@ -265,8 +270,10 @@ run_execute(struct backup_run *run, PGconn *conn, const char *sql, char *text,
 	if (result == NULL)
 		return -1;
 	if (text != NULL)
-		snprintf(text, size, "%s", PQntuples(result) > 0 &&
-		    PQnfields(result) > 0 ? PQgetvalue(result, 0, 0) : "");
+		snprintf(text, size, "%s",
+		    PQntuples(result) > 0 && PQnfields(result) > 0 ?
+			PQgetvalue(result, 0, 0) :
+			"");
 	PQclear(result);
 	return 0;
 }
@@ -276,8 +283,11 @@ run_connect(struct backup_run *run)
 {
 	PGconn *conn = postgres_connect(&run->pg, run->errmsg);
 
-	if (conn == NULL || run_execute(run, conn, "SET statement_timeout = 0; "
-	    "SET lock_timeout = 0; SET synchronous_commit = local", NULL, 0) == 0)
+	if (conn == NULL ||
+	    run_execute(run, conn,
+		"SET statement_timeout = 0; SET lock_timeout = 0; SET "
+		"synchronous_commit = local",
+		NULL, 0) == 0)
 		return conn;
 	PQfinish(conn);
 	return NULL;

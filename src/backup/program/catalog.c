@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SEGMENT_NAME_LEN	24
-#define USUAL_SEGMENT_BYTES	(UINT32_C(16) * 1024 * 1024)
+#define SEGMENT_NAME_LEN    24
+#define USUAL_SEGMENT_BYTES (UINT32_C(16) * 1024 * 1024)
 
 static const json_t *
 below(const json_t *object, const char *key)
@@ -35,11 +35,13 @@ guess_segment_bytes(const json_t *backups)
 	for (tries = 0; tries < 32; bytes = UINT32_C(1) << tries++) {
 		json_array_foreach(backups, i, one)
 			if (lsn_parse(json_text(below(one, "lsn"), "start"),
-			    &start) == 0 && (!wal_is_segment_size(bytes) ||
-			    wal_parse_name(json_text(below(one, "archive"),
-			    "start"), bytes, &file) != WAL_SEGMENT ||
-			    file.from.value != wal_segment_begin(start,
-			    bytes).value))
+				&start) == 0 &&
+			    (!wal_is_segment_size(bytes) ||
+				wal_parse_name(json_text(below(one, "archive"),
+						   "start"),
+				    bytes, &file) != WAL_SEGMENT ||
+				file.from.value !=
+				    wal_segment_begin(start, bytes).value))
 				break;
 		if (i == json_array_size(backups))
 			return bytes;
@@ -55,21 +57,25 @@ read_backup(const json_t *one, uint32_t segment_bytes, struct backup *backup)
 	struct wal_range first, last;
 
 	if (wal_parse_name(json_text(files, "start"), segment_bytes, &first) !=
-	    WAL_SEGMENT || wal_parse_name(json_text(files, "stop"),
-	    segment_bytes, &last) != WAL_SEGMENT)
+		WAL_SEGMENT ||
+	    wal_parse_name(json_text(files, "stop"), segment_bytes, &last) !=
+		WAL_SEGMENT)
 		return false;
 	snprintf(backup->label, sizeof(backup->label), "%s",
 	    json_text(one, "label"));
-	snprintf(backup->kind, sizeof(backup->kind), "%s", json_text(one, "type"));
+	snprintf(backup->kind, sizeof(backup->kind), "%s",
+	    json_text(one, "type"));
 	snprintf(backup->node, sizeof(backup->node), "%s",
 	    json_text(below(one, "annotation"), "node"));
 	backup->begun_us = json_number_of(below(one, "timestamp"), "start") *
 	    SECOND_US;
 	/* pgBackRest truncates the time to whole seconds. */
-	backup->ready_us = (json_number_of(below(one, "timestamp"), "stop") + 1) *
+	backup->ready_us = (json_number_of(below(one, "timestamp"), "stop") +
+			       1) *
 	    SECOND_US;
 	backup->bytes = json_number_of(info, "size");
-	backup->stored_bytes = json_number_of(below(info, "repository"), "delta");
+	backup->stored_bytes = json_number_of(below(info, "repository"),
+	    "delta");
 	backup->damaged = json_is_true(below(one, "error"));
 	backup->timeline = last.timeline;
 	backup->start = first.from;
@@ -85,8 +91,10 @@ read_backup(const json_t *one, uint32_t segment_bytes, struct backup *backup)
 static int
 read_stanza(struct catalog *catalog, const json_t *stanza)
 {
-	const json_t *list = below(stanza, "db"), *backups = below(stanza, "backup");
-	const json_t *db = json_array_get(list, json_array_size(list) - 1), *one;
+	const json_t *list = below(stanza, "db"),
+		     *backups = below(stanza, "backup");
+	const json_t *db = json_array_get(list, json_array_size(list) - 1),
+		     *one;
 	struct backup_run *run = catalog->repo.run;
 	size_t i;
 
@@ -106,9 +114,9 @@ read_stanza(struct catalog *catalog, const json_t *stanza)
 		return fail(run->errmsg, "out of memory");
 	json_array_foreach(backups, i, one)
 		if (json_number_of(below(one, "database"), "id") ==
-		    json_number_of(db, "id") && read_backup(one,
-		    catalog->segments.segment_bytes,
-		    &catalog->backups[catalog->count]))
+			json_number_of(db, "id") &&
+		    read_backup(one, catalog->segments.segment_bytes,
+			&catalog->backups[catalog->count]))
 			catalog->count++;
 	return 0;
 }
@@ -125,8 +133,8 @@ read_name(char *path, uint32_t segment_bytes, struct wal_range *file)
 	char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
 	const size_t len = strlen(name);
 
-	if (len > strlen(".tmp") && strcmp(name + len - strlen(".tmp"),
-	    ".tmp") == 0)
+	if (len > strlen(".tmp") &&
+	    strcmp(name + len - strlen(".tmp"), ".tmp") == 0)
 		return false;
 	if (len <= SEGMENT_NAME_LEN || name[SEGMENT_NAME_LEN] != '-')
 		return wal_parse_name(name, segment_bytes, file) == WAL_HISTORY;
@@ -157,12 +165,15 @@ read_segments(struct catalog *catalog, char *names)
 	while ((line = strsep(&names, "\n")) != NULL)
 		count += read_name(line, segments->segment_bytes,
 		    &segments->ranges[count]);
-	qsort(segments->ranges, count, sizeof(*segments->ranges), compare_files);
+	qsort(segments->ranges, count, sizeof(*segments->ranges),
+	    compare_files);
 	for (i = 0; i < count; i++) {
 		catalog->newest = segments->ranges[i].timeline;
-		if (segments->count == 0 || !wal_range_join(
-		    &segments->ranges[segments->count - 1], segments->ranges[i]))
-			segments->ranges[segments->count++] = segments->ranges[i];
+		if (segments->count == 0 ||
+		    !wal_range_join(&segments->ranges[segments->count - 1],
+			segments->ranges[i]))
+			segments->ranges[segments->count++] =
+			    segments->ranges[i];
 	}
 	return 0;
 }
@@ -195,8 +206,11 @@ catalog_open(struct backup_run *run, size_t number, struct catalog *catalog)
 	if (pgbackrest_open(run, number, &catalog->repo) != 0 ||
 	    catalog_read(catalog) != 0)
 		return -1;
-	return catalog->exists ? 0 : run_fail_hint(run, "Check that the "
-	    "repository's disk is mounted. If it was emptied, run failoverctl "
-	    "backup setup again.", "%s has no stanza "
-	    "\"%s\"", catalog->repo.spec.place, catalog->repo.spec.stanza);
+	return catalog->exists ?
+	    0 :
+	    run_fail_hint(run,
+		"Check that the repository's disk is mounted. If it was "
+		"emptied, run failoverctl backup setup again.",
+		"%s has no stanza \"%s\"", catalog->repo.spec.place,
+		catalog->repo.spec.stanza);
 }

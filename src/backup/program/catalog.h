@@ -12,37 +12,38 @@
 #include "pgbackrest.h"
 #include "postgres/lineage.h"
 
-#define LABEL_SIZE	64
+#define LABEL_SIZE 64
 
-#define MISSING_WAL_FORMAT	"WAL file %s is missing from the archive, so " \
+#define MISSING_WAL_FORMAT                                                     \
+	"WAL file %s is missing from the archive, so "                         \
 	"the commits in it and in all later files cannot be restored"
 
 struct backup {
 	char label[LABEL_SIZE], kind[8], node[NAME_MAX_LEN + 1];
 	int64_t begun_us;
-	int64_t ready_us;	/* earliest time that this backup can restore */
+	int64_t ready_us; /* earliest time that this backup can restore */
 	int64_t bytes, stored_bytes;
 	uint32_t timeline;
 	lsn_t start, stop;
-	bool damaged;		/* the backup has corrupt pages */
+	bool damaged; /* the backup has corrupt pages */
 };
 
 struct catalog {
 	struct pgbackrest repo;
-	bool exists;			/* the stanza exists */
-	char directory[32];		/* archive directory, such as "15-1" */
+	bool exists;	    /* the stanza exists */
+	char directory[32]; /* archive directory, such as "15-1" */
 	uint64_t system_identifier;
 	unsigned major;
 	size_t count;
-	struct backup *backups;		/* oldest first */
+	struct backup *backups; /* oldest first */
 	/* archived WAL and history files */
 	struct archived_segments segments;
-	uint32_t newest;		/* newest archived timeline, or 0 */
+	uint32_t newest; /* newest archived timeline, or 0 */
 };
 
 struct timeline_branch {
 	struct catalog *catalog;
-	uint32_t timeline;		/* last timeline of the branch */
+	uint32_t timeline; /* last timeline of the branch */
 	/* lineage.turn is the restore that started the branch. */
 	struct lineage lineage;
 	/*
@@ -59,7 +60,7 @@ struct wal_record {
 
 struct recovery_window {
 	const struct backup *first;
-	lsn_t reach;			/* end of the window's WAL */
+	lsn_t reach; /* end of the window's WAL */
 	/* The remaining members are set by branch_measure(). */
 	/* The last commit; its lsn is 0 if none followed the first backup. */
 	struct wal_record last;
@@ -69,47 +70,52 @@ struct recovery_window {
 
 /* ---- catalog.c ---- */
 /* Reads the catalog from catalog->repo, which must be open. */
-int	catalog_read(struct catalog *catalog);
+int catalog_read(struct catalog *catalog);
 /*
  * Opens a repository of the request and reads its catalog.  Fails if the stanza
  * does not exist.
  */
-int	catalog_open(struct backup_run *run, size_t number, struct catalog *catalog);
+int catalog_open(struct backup_run *run, size_t number,
+    struct catalog *catalog);
 
 /* ---- timeline_branch.c ---- */
 /*
  * These set *branch to the current branch and to the previous branch.  They
  * return 1 on success, or 0 if there is no such branch.
  */
-int	branch_current(struct catalog *catalog, struct timeline_branch *branch);
-int	branch_previous(struct timeline_branch *branch);
+int branch_current(struct catalog *catalog, struct timeline_branch *branch);
+int branch_previous(struct timeline_branch *branch);
 /* Reads the branch that ends with the given timeline from branch->catalog. */
-int	branch_read(struct timeline_branch *branch, uint32_t timeline);
+int branch_read(struct timeline_branch *branch, uint32_t timeline);
 /*
  * Returns true if the backup belongs to the branch, and the archive has the WAL
  * that makes the backup consistent.
  */
-bool	branch_can_use(const struct timeline_branch *branch, const struct backup *backup);
+bool branch_can_use(const struct timeline_branch *branch,
+    const struct backup *backup);
 /*
  * Iterates over the windows of a branch, newest first.  Set window->first to
  * NULL to start.  Returns false after the oldest window.
  */
-bool	branch_next_window(const struct timeline_branch *branch, struct recovery_window *window);
+bool branch_next_window(const struct timeline_branch *branch,
+    struct recovery_window *window);
 /*
  * Returns true if the window ends at a missing WAL file although the archive
  * has later files, and then sets name to the name of the missing file.
  */
-bool	branch_ends_in_gap(const struct timeline_branch *branch, const struct recovery_window *window,
-	    char name[WAL_NAME_MAX]);
+bool branch_ends_in_gap(const struct timeline_branch *branch,
+    const struct recovery_window *window, char name[WAL_NAME_MAX]);
 /* Reads WAL to find the window's first and last restorable time. */
-int	branch_measure(const struct timeline_branch *branch, struct recovery_window *window);
+int branch_measure(const struct timeline_branch *branch,
+    struct recovery_window *window);
 
 /* ---- wal_scan.c ---- */
 /*
  * Returns an object whose keys are the locations of the tablespaces that the
  * window's WAL creates.
  */
-json_t	*wal_tablespaces(const struct timeline_branch *branch, const struct recovery_window *window);
+json_t *wal_tablespaces(const struct timeline_branch *branch,
+    const struct recovery_window *window);
 
 /* ---- plan.c ---- */
 /*
@@ -118,31 +124,31 @@ json_t	*wal_tablespaces(const struct timeline_branch *branch, const struct recov
  * cannot be read, because pgBackRest fetches none on a host without a
  * pg_control file.
  */
-json_t	*plan_restore(struct catalog *catalog, const json_t *to, bool blind);
+json_t *plan_restore(struct catalog *catalog, const json_t *to, bool blind);
 /*
  * Gives a plan that was made without reading WAL its exact target, after the
  * plan's backup has been restored.
  */
-int	plan_complete(const struct pgbackrest *repo, json_t *plan);
+int plan_complete(const struct pgbackrest *repo, json_t *plan);
 
 /* ---- plan_fallback.c ---- */
 /* Returns the backup with that label, or NULL. */
 const struct backup *catalog_find(const struct catalog *catalog,
-	    const char *label);
+    const char *label);
 /*
  * Makes a plan that starts from the backup "from" start from "to" instead, with
  * the same target.  Returns false, and changes nothing, if "to" and the WAL of
  * its branch cannot reach that target.
  */
-bool	plan_change_backup(json_t *plan, const struct backup *from,
-	    const struct timeline_branch *branch, const struct backup *to);
+bool plan_change_backup(json_t *plan, const struct backup *from,
+    const struct timeline_branch *branch, const struct backup *to);
 /*
  * Called when the plan's backup could not be read.  Changes the plan to the
  * best backup of the branch that has not been tried, or returns false.
  * same_repository says whether the branch is in the repository of the failed
  * backup.
  */
-bool	plan_fall_back(json_t *plan, const struct backup *failed,
-	    const struct timeline_branch *branch, bool same_repository);
+bool plan_fall_back(json_t *plan, const struct backup *failed,
+    const struct timeline_branch *branch, bool same_repository);
 
 #endif

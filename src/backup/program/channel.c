@@ -22,14 +22,14 @@
 #include "net/peer.h"
 #include "net/tls.h"
 
-#define GREETING_S	10
-#define SILENT_MS	60000	/* detects a vanished host */
-#define LINE_MAX_BYTES	((size_t)16 * 1024 * 1024)
-#define RELAY_BYTES	65536
+#define GREETING_S     10
+#define SILENT_MS      60000 /* detects a vanished host */
+#define LINE_MAX_BYTES ((size_t)16 * 1024 * 1024)
+#define RELAY_BYTES    65536
 
 struct channel {
 	int fd;
-	SSL *ssl;	/* NULL if the agent handles TLS */
+	SSL *ssl; /* NULL if the agent handles TLS */
 };
 
 void
@@ -66,8 +66,8 @@ tune(int fd)
 
 	(void)fcntl(fd, F_SETFL, 0);
 	for (i = 0; i < sizeof(options) / sizeof(options[0]); i++)
-		(void)setsockopt(fd, options[i][0], options[i][1], &options[i][2],
-		    sizeof(int));
+		(void)setsockopt(fd, options[i][0], options[i][1],
+		    &options[i][2], sizeof(int));
 	set_deadline(fd, GREETING_S);
 }
 
@@ -82,7 +82,8 @@ new_session(struct backup_run *run)
 	size_t i;
 
 	for (i = 0; i < 3; i++)
-		conf_state_path(&run->conf, paths[i], sizeof(paths[i]), names[i]);
+		conf_state_path(&run->conf, paths[i], sizeof(paths[i]),
+		    names[i]);
 	context = tls_context(paths[0], paths[1], paths[2], run->conf.node,
 	    run->errmsg);
 	ssl = context != NULL ? SSL_new(context) : NULL;
@@ -103,12 +104,12 @@ check_member(struct backup_run *run, SSL *ssl, const char *node)
 	tls_hash_format(hash, key);
 	member = run_member(run, name);
 	if (node != NULL && strcmp(name, node) != 0)
-		return fail(run->errmsg, "a different node, %s, answers at its "
-		    "address", name);
+		return fail(run->errmsg,
+		    "a different node, %s, answers at its address", name);
 	if (strcmp(key, json_text(member, "key")) != 0 &&
 	    strcmp(key, json_text(member, "next_key")) != 0)
-		return fail(run->errmsg, "%s is not a member, or presented the "
-		    "wrong key", name);
+		return fail(run->errmsg,
+		    "%s is not a member, or presented the wrong key", name);
 	return 0;
 }
 
@@ -149,7 +150,7 @@ connect_to(struct backup_run *run, const char *address)
 	int fd = -1, error;
 
 	if (conf_split_address(address, "7432", host, sizeof(host), port,
-	    sizeof(port), run->errmsg) != 0)
+		sizeof(port), run->errmsg) != 0)
 		return -1;
 	error = getaddrinfo(host, port, &hints, &all);
 	if (error != 0)
@@ -161,8 +162,8 @@ connect_to(struct backup_run *run, const char *address)
 		tune(fd);
 		if (connect(fd, one->ai_addr, one->ai_addrlen) == 0)
 			break;
-		fail(run->errmsg, "%s: %s", address, strerror(errno ==
-		    EINPROGRESS ? ETIMEDOUT : errno));
+		fail(run->errmsg, "%s: %s", address,
+		    strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
 		(void)close(fd);
 		fd = -1;
 	}
@@ -177,15 +178,16 @@ channel_dial(struct backup_run *run, const char *node)
 	const json_t *member = run_member(run, node);
 	struct channel *channel = NULL;
 	char byte = PEER_STREAM, words[ERRMSG_MAX];
-	const int fd = member == NULL ? fail(run->errmsg, "it is not a member")
-	    :
+	const int fd = member == NULL ?
+	    fail(run->errmsg, "it is not a member") :
 	    connect_to(run, json_text(member, "address"));
 
 	if (fd != -1 && write(fd, &byte, 1) == 1 && read(fd, &byte, 1) == 1)
 		channel = secure(run, fd, node);
 	else if (fd != -1) {
-		fail(run->errmsg, "its agent is not responding, is too busy, "
-		    "or runs an older version");
+		fail(run->errmsg,
+		    "its agent is not responding, is too busy, or runs an "
+		    "older version");
 		(void)close(fd);
 	}
 	if (channel == NULL) {
@@ -263,8 +265,9 @@ int
 channel_send(struct channel *channel, json_t *value)
 {
 	char *line = json_line(value);
-	const int result = line != NULL ? send_bytes(channel, line,
-	    strlen(line)) : -1;
+	const int result = line != NULL ?
+	    send_bytes(channel, line, strlen(line)) :
+	    -1;
 
 	free(line);
 	return result;
@@ -282,7 +285,8 @@ channel_receive(struct channel *channel)
 	size_t len;
 
 	for (len = 0; line != NULL && len < LINE_MAX_BYTES &&
-	    receive_bytes(channel, line + len, 1) == 1; len++)
+	     receive_bytes(channel, line + len, 1) == 1;
+	     len++)
 		if (line[len] == '\n') {
 			value = json_loadb(line, len, 0, NULL);
 			break;
@@ -298,7 +302,8 @@ channel_receive(struct channel *channel)
 void
 channel_relay(struct channel *channel, int in, int out)
 {
-	struct pollfd fds[2] = { { channel->fd, POLLIN, 0 }, { in, POLLIN, 0 } };
+	struct pollfd fds[2] = { { channel->fd, POLLIN, 0 },
+		{ in, POLLIN, 0 } };
 	static char bytes[RELAY_BYTES];
 	bool pending;
 	ssize_t len;
@@ -312,13 +317,14 @@ channel_relay(struct channel *channel, int in, int out)
 			return;
 		if (pending || fds[0].revents != 0) {
 			len = receive_bytes(channel, bytes, sizeof(bytes));
-			if (len < 0 || file_write_all(out, bytes, (size_t)len) != 0)
+			if (len < 0 ||
+			    file_write_all(out, bytes, (size_t)len) != 0)
 				return;
 		}
 		if (fds[1].revents != 0) {
 			len = read(in, bytes, sizeof(bytes));
-			if (len <= 0 || send_bytes(channel, bytes,
-			    (size_t)len) != 0)
+			if (len <= 0 ||
+			    send_bytes(channel, bytes, (size_t)len) != 0)
 				return;
 		}
 	}

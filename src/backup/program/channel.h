@@ -21,13 +21,13 @@ struct channel *channel_from_agent(struct backup_run *run);
  * if the caller fails the TLS handshake.
  */
 struct channel *channel_accept(struct backup_run *run);
-void	channel_close(struct channel *channel);
+void channel_close(struct channel *channel);
 
 /* Sends value as one line, and releases it. */
-int	channel_send(struct channel *channel, json_t *value);
+int channel_send(struct channel *channel, json_t *value);
 /* Returns the next line's value, or NULL if the connection is closed. */
-json_t	*channel_receive(struct channel *channel);
+json_t *channel_receive(struct channel *channel);
 /* Copies data in both directions until either side closes. */
-void	channel_relay(struct channel *channel, int in, int out);
+void channel_relay(struct channel *channel, int in, int out);
 
 #endif

@@ -13,8 +13,8 @@
 #include "core/mutant.h"
 #include "lib/clock.h"
 
-#define DAY_US		(86400 * SECOND_US)
-#define FILES_MAX	200	/* files per backup that the nodes verify */
+#define DAY_US	  (86400 * SECOND_US)
+#define FILES_MAX 200 /* files per backup that the nodes verify */
 
 static const char *
 first_file(const json_t *files)
@@ -44,7 +44,8 @@ corruption_describe(struct catalog *catalog, const struct backup *backup,
 static bool
 newest_is_damaged(const struct catalog *catalog)
 {
-	return catalog->count > 0 && catalog->backups[catalog->count - 1].damaged;
+	return catalog->count > 0 &&
+	    catalog->backups[catalog->count - 1].damaged;
 }
 
 bool
@@ -89,13 +90,15 @@ suspect_files(struct catalog *catalog)
 	while (all != NULL && i-- > 0) {
 		const struct backup *backup = &catalog->backups[i];
 
-		if (!backup->damaged || json_object_get(nodes, backup->node) != NULL)
+		if (!backup->damaged ||
+		    json_object_get(nodes, backup->node) != NULL)
 			continue;
 		json_object_set_new(nodes, backup->node, json_true());
 		files = pgbackrest_corrupt_files(&catalog->repo, backup->label);
 		for (k = 0; k < json_array_size(files) && k < FILES_MAX; k++)
-			json_object_set_new(all, json_string_value(
-			    json_array_get(files, k)), json_true());
+			json_object_set_new(all,
+			    json_string_value(json_array_get(files, k)),
+			    json_true());
 		if (files == NULL) {
 			json_decref(all);
 			all = NULL;
@@ -131,18 +134,18 @@ struct page_survey {
  * previous status.
  */
 static void
-survey_node(struct backup_run *run, const char *node, json_t *files, bool was_corrupt,
-    struct page_survey *survey)
+survey_node(struct backup_run *run, const char *node, json_t *files,
+    bool was_corrupt, struct page_survey *survey)
 {
-	json_t *answer = verbs_ask(run, node, &(struct backup_request){
-	    .verb = VERB_PAGES, .files = files });
+	json_t *answer = verbs_ask(run, node,
+	    &(struct backup_request){ .verb = VERB_PAGES, .files = files });
 	const char *file = page_check_read(answer).corrupt_file;
 	const size_t len = strlen(survey->names);
 
 	survey->nodes++;
 	if (answer != NULL ? file[0] != '\0' : was_corrupt)
-		snprintf(survey->names + len, sizeof(survey->names) - len, "%s%s",
-		    len > 0 ? ", " : "", node);
+		snprintf(survey->names + len, sizeof(survey->names) - len,
+		    "%s%s", len > 0 ? ", " : "", node);
 	else if (answer != NULL)
 		survey->sound++;
 	if (file[0] != '\0')
@@ -155,8 +158,10 @@ corruption_survey(struct catalog *catalog, const char *known)
 {
 	struct backup_run *run = catalog->repo.run;
 	const bool damaged = newest_is_damaged(catalog);
-	const char *source = damaged ? catalog->backups[catalog->count - 1].node :
-	    "", *node;
+	const char *source = damaged ?
+	    catalog->backups[catalog->count - 1].node :
+	    "",
+		   *node;
 	struct page_survey survey = { 0 };
 	char text[2 * ERRMSG_MAX + CONF_PATH_MAX];
 	json_t *files, *member;
@@ -171,20 +176,26 @@ corruption_survey(struct catalog *catalog, const char *known)
 	if (json_object_size(files) > 0)
 		snprintf(survey.file, sizeof(survey.file), "%s",
 		    json_object_iter_key(json_object_iter(files)));
-	json_object_foreach(json_object_get(run->cluster, "members"), node, member)
+	json_object_foreach(json_object_get(run->cluster, "members"), node,
+	    member)
 		if (run_has_data(run, node))
-			survey_node(run, node, files, strcmp(node, source) == 0 ||
-			    outcome_is_corrupt_on(known, node), &survey);
+			survey_node(run, node, files,
+			    strcmp(node, source) == 0 ||
+				outcome_is_corrupt_on(known, node),
+			    &survey);
 	json_decref(files);
 	again = survey.sound > 0 && may_try_again(catalog, survey.nodes);
 	if (survey.names[0] == '\0')
-		snprintf(text, sizeof(text), "%s", again ?
-		    "the last backup is damaged; taking a new backup" : "");
+		snprintf(text, sizeof(text), "%s",
+		    again ? "the last backup is damaged; taking a new backup" :
+			    "");
 	else
-		snprintf(text, sizeof(text),
-		    OUTCOME_CORRUPT "%s: %s%s", survey.names, survey.file, again ?
-	    "; taking a backup from another node" : survey.sound == 0 ?
-	    "; no node is known to have an intact copy" : "");
+		snprintf(text, sizeof(text), OUTCOME_CORRUPT "%s: %s%s",
+		    survey.names, survey.file,
+		    again ? "; taking a backup from another node" :
+			survey.sound == 0 ?
+			    "; no node is known to have an intact copy" :
+			    "");
 	return backup_result_json(&(struct backup_result){
 	    .needs_backup = { true, again }, .text = text });
 }

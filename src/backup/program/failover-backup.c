@@ -83,8 +83,10 @@ reset_oom_score(void)
 static int
 usage(FILE *out, int status)
 {
-	fputs("Usage: failover-backup DIRECTORY [answer | serve]\n"
-	    "Started by failoverd; see failover-backup(8).\n", out);
+	fputs(
+	    "Usage: failover-backup DIRECTORY [answer | serve]\n"
+	    "Started by failoverd; see failover-backup(8).\n",
+	    out);
 	return status;
 }
 
@@ -107,8 +109,8 @@ main(int argc, char **argv)
 		return usage(stdout, EXIT_SUCCESS);
 	else if (argc == 2 && argv[1][0] != '-')
 		return serve_agent(&run, argv[1]);
-	else if (argc != 3 || (strcmp(argv[2], "answer") != 0 &&
-	    strcmp(argv[2], "serve") != 0))
+	else if (argc != 3 ||
+	    (strcmp(argv[2], "answer") != 0 && strcmp(argv[2], "serve") != 0))
 		return usage(stderr, EX_USAGE);
 	else if (run_init(&run, argv[1]) == 0 &&
 	    remote_serve(&run, strcmp(argv[2], "answer") == 0) == 0)

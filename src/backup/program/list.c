@@ -19,9 +19,10 @@ add_window(json_t *windows, const struct recovery_window *window)
 		json_object_set_new(later, "from_us",
 		    json_integer(window->from_us));
 	else
-		json_array_insert_new(windows, 0, json_pack("{s:I,s:I}", "from_us",
-		    (json_int_t)window->from_us, "to_us",
-		    (json_int_t)window->to_us));
+		json_array_insert_new(windows, 0,
+		    json_pack("{s:I,s:I}", "from_us",
+			(json_int_t)window->from_us, "to_us",
+			(json_int_t)window->to_us));
 }
 
 /*
@@ -29,7 +30,8 @@ add_window(json_t *windows, const struct recovery_window *window)
  * the present.
  */
 static json_t *
-epochs_json(const struct backup_run *run, const struct backup *backup, bool is_last)
+epochs_json(const struct backup_run *run, const struct backup *backup,
+    bool is_last)
 {
 	json_t *epochs = json_array(), *reign;
 	json_int_t timeline;
@@ -37,9 +39,10 @@ epochs_json(const struct backup_run *run, const struct backup *backup, bool is_l
 
 	json_array_foreach(json_object_get(run->cluster, "ledger"), i, reign) {
 		timeline = json_number_of(reign, "timeline");
-		if (timeline >= backup->timeline && (is_last ||
-		    timeline <= backup[1].timeline))
-			json_array_append(epochs, json_object_get(reign, "epoch"));
+		if (timeline >= backup->timeline &&
+		    (is_last || timeline <= backup[1].timeline))
+			json_array_append(epochs,
+			    json_object_get(reign, "epoch"));
 	}
 	return epochs;
 }
@@ -48,7 +51,8 @@ static int64_t
 wal_bytes(const struct catalog *catalog, const struct backup *backup,
     bool is_last)
 {
-	const struct wal_range first = { backup->timeline, backup->start, { 0 } };
+	const struct wal_range first = { backup->timeline, backup->start,
+		{ 0 } };
 	const struct wal_range next = { backup[!is_last].timeline,
 		backup[!is_last].start, { 0 } };
 	struct wal_range range;
@@ -76,8 +80,8 @@ add_damage(json_t *object, struct catalog *catalog, const struct backup *backup)
 {
 	json_object_set_new(object, "damaged", json_boolean(backup->damaged));
 	if (backup->damaged)
-		json_object_set_new(object, "corrupt_files", pgbackrest_corrupt_files(
-		    &catalog->repo, backup->label));
+		json_object_set_new(object, "corrupt_files",
+		    pgbackrest_corrupt_files(&catalog->repo, backup->label));
 }
 
 static json_t *
@@ -91,14 +95,16 @@ backups_json(struct catalog *catalog)
 	for (i = 0; i < catalog->count; i++) {
 		backup = &catalog->backups[i];
 		is_last = i + 1 == catalog->count;
-		json_array_append_new(list, json_pack(
-		    "{s:s,s:s,s:I,s:I,s:I,s:I,s:s,s:o,s:b}", "label", backup->label,
-		    "kind", backup->kind, "taken_us", (json_int_t)backup->ready_us,
-		    "bytes", (json_int_t)backup->bytes, "stored_bytes",
-		    (json_int_t)backup->stored_bytes, "wal_bytes",
-		    (json_int_t)wal_bytes(catalog, backup, is_last), "node",
-		    backup->node, "epochs", epochs_json(catalog->repo.run, backup,
-		    is_last), "restorable", 0));
+		json_array_append_new(list,
+		    json_pack("{s:s,s:s,s:I,s:I,s:I,s:I,s:s,s:o,s:b}", "label",
+			backup->label, "kind", backup->kind, "taken_us",
+			(json_int_t)backup->ready_us, "bytes",
+			(json_int_t)backup->bytes, "stored_bytes",
+			(json_int_t)backup->stored_bytes, "wal_bytes",
+			(json_int_t)wal_bytes(catalog, backup, is_last), "node",
+			backup->node, "epochs",
+			epochs_json(catalog->repo.run, backup, is_last),
+			"restorable", 0));
 		add_damage(json_array_get(list, i), catalog, backup);
 	}
 	return list;
@@ -112,7 +118,8 @@ find_windows(struct catalog *catalog, json_t *backups, json_t *windows)
 	size_t i;
 	int more;
 
-	for (more = branch_current(catalog, &branch); more == 1; more = branch_previous(&branch)) {
+	for (more = branch_current(catalog, &branch); more == 1;
+	     more = branch_previous(&branch)) {
 		for (i = 0; i < catalog->count; i++)
 			if (branch_can_use(&branch, &catalog->backups[i]))
 				json_object_set_new(json_array_get(backups, i),
@@ -141,14 +148,17 @@ repository_json(struct backup_run *run, size_t number)
 		contents.windows = json_array();
 		contents.warnings = warnings_json(run);
 		contents.estimated = !branch_can_measure(run);
-		if (find_windows(&catalog, contents.backups, contents.windows) == 0)
+		if (find_windows(&catalog, contents.backups,
+			contents.windows) == 0)
 			one = repository_contents_json(&contents);
 		json_decref(contents.backups);
 		json_decref(contents.windows);
 		json_decref(contents.warnings);
 	}
-	return one != NULL ? one : repository_contents_json(
-	    &(struct repository_contents){ .error = run->errmsg });
+	return one != NULL ?
+	    one :
+	    repository_contents_json(&(struct repository_contents){
+		.error = run->errmsg });
 }
 
 json_t *

@@ -15,7 +15,7 @@
 #include "host/postgres_file.h"
 
 #define PAGE_BYTES_MAX	32768
-#define CHECKSUM_OFFSET	8	/* pd_checksum */
+#define CHECKSUM_OFFSET 8 /* pd_checksum */
 #define LANES		32
 #define FNV_PRIME	16777619U
 #define REREAD_US	100000
@@ -28,21 +28,20 @@ struct geometry {
 static uint16_t
 page_checksum(const uint8_t *page, size_t bytes, uint32_t block)
 {
-	uint32_t lanes[LANES] = {
-		0x5b1f36e9, 0xb8525960, 0x02ab50aa, 0x1de66d2a, 0x79ff467a,
-		0x9bb9f8a3, 0x217e7cd2, 0x83e13d2c, 0xf8d4474f, 0xe39eb970,
-		0x42c6ae16, 0x993216fa, 0x7b093b5d, 0x98daff3c, 0xf718902a,
-		0x0b1c9cdb, 0xe58f764b, 0x187636bc, 0x5d7b3bb1, 0xe73de7de,
-		0x92bec979, 0xcca6c0b2, 0x304a0979, 0x85aa43d4, 0x783125bb,
-		0x6ca8eaa2, 0xe407eac6, 0x4b5cfc3e, 0x9fbf8c76, 0x15ca20be,
-		0xf2ca9fd3, 0x959bd756
-	};
+	uint32_t lanes[LANES] = { 0x5b1f36e9, 0xb8525960, 0x02ab50aa,
+		0x1de66d2a, 0x79ff467a, 0x9bb9f8a3, 0x217e7cd2, 0x83e13d2c,
+		0xf8d4474f, 0xe39eb970, 0x42c6ae16, 0x993216fa, 0x7b093b5d,
+		0x98daff3c, 0xf718902a, 0x0b1c9cdb, 0xe58f764b, 0x187636bc,
+		0x5d7b3bb1, 0xe73de7de, 0x92bec979, 0xcca6c0b2, 0x304a0979,
+		0x85aa43d4, 0x783125bb, 0x6ca8eaa2, 0xe407eac6, 0x4b5cfc3e,
+		0x9fbf8c76, 0x15ca20be, 0xf2ca9fd3, 0x959bd756 };
 	uint32_t sum = block;
 	size_t at;
 
 	/* The algorithm adds two rounds of zeroes after the page. */
 	for (at = 0; at < bytes + 2 * sizeof(lanes); at += sizeof(lanes[0])) {
-		uint32_t *lane = &lanes[at / sizeof(lanes[0]) % LANES], word = 0;
+		uint32_t *lane = &lanes[at / sizeof(lanes[0]) % LANES],
+			 word = 0;
 
 		if (at < bytes)
 			memcpy(&word, page + at, sizeof(word));
@@ -79,7 +78,7 @@ has_corrupt_page(int fd, size_t bytes, uint32_t block)
 	off_t at;
 
 	for (at = 0; (got = pread(fd, page, bytes, at)) > 0;
-	    at += (off_t)bytes, block++) {
+	     at += (off_t)bytes, block++) {
 		if ((size_t)got == bytes && page_is_sound(page, bytes, block))
 			continue;
 		(void)usleep(REREAD_US);
@@ -98,8 +97,9 @@ static int
 verify_file(struct backup_run *run, const char *name, struct geometry geometry)
 {
 	const char *dot = strrchr(name, '.');
-	const uint32_t segment = dot != NULL ? (uint32_t)strtoul(dot + 1, NULL,
-	    10) : 0;
+	const uint32_t segment = dot != NULL ?
+	    (uint32_t)strtoul(dot + 1, NULL, 10) :
+	    0;
 	char path[CONF_PATH_MAX];
 	bool corrupt;
 	int fd;
@@ -111,8 +111,10 @@ verify_file(struct backup_run *run, const char *name, struct geometry geometry)
 		return -1;
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd == -1)
-		return errno == ENOENT ? 0 : fail(run->errmsg, "could not open "
-		    "file \"%s\": %s", path, strerror(errno));
+		return errno == ENOENT ?
+		    0 :
+		    fail(run->errmsg, "could not open file \"%s\": %s", path,
+			strerror(errno));
 	corrupt = has_corrupt_page(fd, geometry.page_bytes,
 	    segment * geometry.segment_pages);
 	(void)close(fd);
@@ -124,16 +126,20 @@ read_geometry(struct backup_run *run, struct geometry *geometry)
 {
 	PGconn *conn = run_connect(run);
 	char text[64] = "", *rest;
-	const int result = conn == NULL ? -1 : run_execute(run, conn,
-	    "SELECT current_setting('block_size') || ' ' || setting"
-	    " FROM pg_settings WHERE name = 'segment_size'"
-	    " AND current_setting('data_checksums') = 'on'", text, sizeof(text));
+	const int result = conn == NULL ?
+	    -1 :
+	    run_execute(run, conn,
+		"SELECT current_setting('block_size') || ' ' || setting"
+		" FROM pg_settings WHERE name = 'segment_size'"
+		" AND current_setting('data_checksums') = 'on'",
+		text, sizeof(text));
 
 	PQfinish(conn);
 	geometry->page_bytes = strtoul(text, &rest, 10);
 	geometry->segment_pages = (uint32_t)strtoul(rest, NULL, 10);
-	if (result == 0 && (geometry->page_bytes == 0 ||
-	    geometry->page_bytes > PAGE_BYTES_MAX))
+	if (result == 0 &&
+	    (geometry->page_bytes == 0 ||
+		geometry->page_bytes > PAGE_BYTES_MAX))
 		return fail(run->errmsg, "data checksums are not enabled on %s",
 		    run->conf.node);
 	return result;
@@ -153,8 +159,9 @@ verb_pages(struct backup_run *run)
 		const int found = verify_file(run, name, geometry);
 
 		if (found != 0)
-			return found < 0 ? NULL : page_check_json(
-			    &(struct page_check){ .corrupt_file = name });
+			return found < 0 ? NULL :
+					   page_check_json(&(struct page_check){
+					       .corrupt_file = name });
 	}
 	return page_check_json(&(struct page_check){ .corrupt_file = "" });
 }

@@ -18,11 +18,11 @@
 #include "host/postgres_file.h"
 #include "lib/clock.h"
 
-#define WORDS_MAX	32
-#define IO_TIMEOUT_S	10
-#define DAY_S		86400
+#define WORDS_MAX    32
+#define IO_TIMEOUT_S 10
+#define DAY_S	     86400
 /* status code in the output of `info` */
-#define STATUS_UNREADABLE	99
+#define STATUS_UNREADABLE 99
 
 struct command_line {
 	size_t count;
@@ -30,8 +30,8 @@ struct command_line {
 	char text[WORDS_MAX][PATH_SIZE];
 };
 
-static void	add(struct command_line *words, const char *format, ...)
-		    __attribute__((format(printf, 2, 3)));
+static void add(struct command_line *words, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 static void
 add(struct command_line *words, const char *format, ...)
@@ -46,13 +46,14 @@ add(struct command_line *words, const char *format, ...)
 }
 
 static void
-begin(struct command_line *words, const struct pgbackrest *repo, const char *command)
+begin(struct command_line *words, const struct pgbackrest *repo,
+    const char *command)
 {
 	words->count = 0;
 	add(words, PGBACKREST);
 	add(words, "%s", repo->config);
-	if (repo->spec.stanza[0] != '\0' && strncmp(command, "repo-",
-	    strlen("repo-")) != 0)
+	if (repo->spec.stanza[0] != '\0' &&
+	    strncmp(command, "repo-", strlen("repo-")) != 0)
 		add(words, "--stanza=%s", repo->spec.stanza);
 	add(words, "%s", command);
 }
@@ -85,9 +86,9 @@ pgbackrest_configure(struct pgbackrest *repo)
 {
 	struct backup_run *run = repo->run;
 	const bool by_ssh = json_object_size(json_object_get(run->cluster,
-	    "members")) == 0;
-	char *text = repository_conf_text(&repo->spec, json_text(repo->given,
-	    "secret"), &run->conf, by_ssh, run->errmsg);
+				"members")) == 0;
+	char *text = repository_conf_text(&repo->spec,
+	    json_text(repo->given, "secret"), &run->conf, by_ssh, run->errmsg);
 	char path[CONF_PATH_MAX], name[32];
 	static unsigned made;
 	int result = -1;
@@ -108,11 +109,12 @@ pgbackrest_open(struct backup_run *run, size_t number, struct pgbackrest *repo)
 	repo->run = run;
 	repo->given = json_array_get(run->request.repositories, number);
 	if (repo->given == NULL)
-		return fail(run->errmsg, "%s does not know the repository, or "
-		    "does not have its key", run->conf.node);
+		return fail(run->errmsg,
+		    "%s does not know the repository, or does not have its key",
+		    run->conf.node);
 	if (repository_spec_read(repo->given, &repo->spec, run->errmsg) != 0 ||
 	    repository_parse_location(repo->spec.place, &repo->place,
-	    run->errmsg) != 0)
+		run->errmsg) != 0)
 		return -1;
 	return pgbackrest_configure(repo);
 }
@@ -128,9 +130,12 @@ pgbackrest_version(struct backup_run *run, char version[VERSION_SIZE])
 	    sscanf(output, "%*s %31s", version) == 1;
 
 	free(output);
-	return known ? 0 : run_fail_hint(run, "Install the pgbackrest package "
-	    "on every data node, and on any member that stores backups.",
-	    "could not run " PGBACKREST " on %s", run->conf.node);
+	return known ?
+	    0 :
+	    run_fail_hint(run,
+		"Install the pgbackrest package on every data node, and on any "
+		"member that stores backups.",
+		"could not run " PGBACKREST " on %s", run->conf.node);
 }
 
 const char *
@@ -157,13 +162,15 @@ explain_unreadable(struct pgbackrest *repo, const char *message)
 	const char *line = strstr(message, ":\n");
 
 	line = line != NULL && strstr(message, "unable to load") != NULL ?
-	    line + 2 : message;
-	if ((strstr(message, "CryptoError") != NULL || strstr(message,
-	    "FormatError") != NULL) && strstr(message, "certificate") == NULL &&
+	    line + 2 :
+	    message;
+	if ((strstr(message, "CryptoError") != NULL ||
+		strstr(message, "FormatError") != NULL) &&
+	    strstr(message, "certificate") == NULL &&
 	    strstr(message, "TLS") == NULL)
-		run_fail_hint(repo->run, "Pass the repository's encryption key "
-		    "with --key-file FILE, or omit that option if it is not "
-		    "encrypted.",
+		run_fail_hint(repo->run,
+		    "Pass the repository's encryption key with --key-file "
+		    "FILE, or omit that option if it is not encrypted.",
 		    "could not read %s: the key is wrong or missing",
 		    repo->spec.place);
 	else
@@ -196,11 +203,15 @@ pgbackrest_info(struct pgbackrest *repo)
 			*byte = ' ';
 	info = json_loads(output, 0, NULL);
 	free(output);
-	status = json_object_get(json_array_get(json_object_get(
-	    json_array_get(info, 0), "repo"), 0), "status");
+	status =
+	    json_object_get(json_array_get(json_object_get(json_array_get(info,
+							       0),
+					       "repo"),
+				0),
+		"status");
 	if (!json_is_array(info))
-		fail(repo->run->errmsg, PGBACKREST " info did not print a JSON "
-		    "array");
+		fail(repo->run->errmsg,
+		    PGBACKREST " info did not print a JSON array");
 	else if (json_number_of(status, "code") == STATUS_UNREADABLE)
 		explain_unreadable(repo, json_text(status, "message"));
 	else
@@ -221,7 +232,8 @@ pgbackrest_list(struct pgbackrest *repo, const char *directory)
 }
 
 char *
-pgbackrest_read(struct pgbackrest *repo, const char *directory, const char *name)
+pgbackrest_read(struct pgbackrest *repo, const char *directory,
+    const char *name)
 {
 	struct command_line words;
 
@@ -305,14 +317,18 @@ pgbackrest_restore_command(struct pgbackrest *repo, const char *data_dir,
 {
 	char quoted[2][2 * PATH_SIZE];
 
-	if (strchr(repo->config, '%') != NULL || strchr(data_dir, '%') != NULL ||
-	    (size_t)snprintf(command, size, PGBACKREST " %s --pg1-path=%s "
-	    "--stanza=%s archive-get %%f \"%%p\" || exit $(($? == 1 ? 1 : 126))",
-	    typed_quote(repo->config, quoted[0], sizeof(quoted[0])),
-	    typed_quote(data_dir, quoted[1], sizeof(quoted[1])),
-	    repo->spec.stanza) >= size)
-		return fail(repo->run->errmsg, "a path contains \"%%\" or is "
-		    "too long for restore_command");
+	if (strchr(repo->config, '%') != NULL ||
+	    strchr(data_dir, '%') != NULL ||
+	    (size_t)snprintf(command, size,
+		PGBACKREST " %s --pg1-path=%s "
+			   "--stanza=%s archive-get %%f \"%%p\" || exit $(($? "
+			   "== 1 ? 1 : 126))",
+		typed_quote(repo->config, quoted[0], sizeof(quoted[0])),
+		typed_quote(data_dir, quoted[1], sizeof(quoted[1])),
+		repo->spec.stanza) >= size)
+		return fail(repo->run->errmsg,
+		    "a path contains \"%%\" or is too long for "
+		    "restore_command");
 	return 0;
 }
 
@@ -351,8 +367,8 @@ label_lead_s(const char *error)
 	 * A label is "20260301-020000F" or "20260301-020000F_20260302-020000I".
 	 */
 	for (at = at != NULL ? at + strlen(mark) : "";
-	    (at = strptime(at, "%Y%m%d-%H%M%S", &tm)) != NULL;
-	    at += strspn(at, "F_"))
+	     (at = strptime(at, "%Y%m%d-%H%M%S", &tm)) != NULL;
+	     at += strspn(at, "F_"))
 		if (timegm(&tm) > latest)
 			latest = timegm(&tm);
 	lead_s = latest + 1 - clock_wall_us() / SECOND_US;
@@ -384,7 +400,8 @@ run_backup(struct pgbackrest *repo, const struct command_line *words)
 }
 
 int
-pgbackrest_backup(struct pgbackrest *repo, const struct pgbackrest_backup_options *how)
+pgbackrest_backup(struct pgbackrest *repo,
+    const struct pgbackrest_backup_options *how)
 {
 	struct command_line words;
 
@@ -392,8 +409,10 @@ pgbackrest_backup(struct pgbackrest *repo, const struct pgbackrest_backup_option
 	add(&words, "--type=%s", how->full ? "full" : "incr");
 	add(&words, "--start-fast");
 	add(&words, "--no-expire-auto");
-	add(&words, "--annotation=node=%s", backup_facts_read(
-	    how->standby != NULL ? how->standby : how->primary).node);
+	add(&words, "--annotation=node=%s",
+	    backup_facts_read(how->standby != NULL ? how->standby :
+						     how->primary)
+		.node);
 	if (how->delta)
 		add(&words, "--delta");
 	add_server(&words, repo->run, 1, how->primary);
@@ -421,7 +440,8 @@ pgbackrest_expire(struct pgbackrest *repo)
 static long
 find_recovery_settings(FILE *file)
 {
-	static const char mark[] = "# Recovery settings generated by pgBackRest";
+	static const char mark[] =
+	    "# Recovery settings generated by pgBackRest";
 	long found = -1, at = 0;
 	char *line = NULL;
 	size_t size = 0;
@@ -456,11 +476,13 @@ remove_recovery_settings(const char *data_dir, char *errmsg)
 		    strerror(errno));
 	at = find_recovery_settings(file);
 	if (at < 0)
-		result = fail(errmsg, "could not find the recovery settings of "
-		    "pgBackRest in \"%s\"", path);
+		result = fail(errmsg,
+		    "could not find the recovery settings of pgBackRest in "
+		    "\"%s\"",
+		    path);
 	else if (ftruncate(fileno(file), at) != 0 || fsync(fileno(file)) != 0)
-		result = fail(errmsg, "could not truncate file \"%s\": %s", path,
-		    strerror(errno));
+		result = fail(errmsg, "could not truncate file \"%s\": %s",
+		    path, strerror(errno));
 	(void)fclose(file);
 	return result;
 }
@@ -469,7 +491,13 @@ remove_recovery_settings(const char *data_dir, char *errmsg)
 static bool
 means_damage(int status)
 {
-	enum { CHECKSUM = 26, FORMAT = 29, READ = 42, MISSING = 55, CRYPTO = 95 };
+	enum {
+		CHECKSUM = 26,
+		FORMAT = 29,
+		READ = 42,
+		MISSING = 55,
+		CRYPTO = 95
+	};
 
 	return status == CHECKSUM || status == FORMAT || status == READ ||
 	    status == MISSING || status == CRYPTO;
@@ -482,8 +510,8 @@ means_damage(int status)
  * spool and lock directories.
  */
 int
-pgbackrest_restore(struct pgbackrest *repo, const char *label, const char *data_dir,
-    const char *tablespaces)
+pgbackrest_restore(struct pgbackrest *repo, const char *label,
+    const char *data_dir, const char *tablespaces)
 {
 	char locks[CONF_PATH_MAX], spool[CONF_PATH_MAX];
 	struct command_line words;
@@ -516,14 +544,15 @@ pgbackrest_restore(struct pgbackrest *repo, const char *label, const char *data_
  */
 
 /* These are exit statuses of pgBackRest. */
-#define STATUS_STOPPED		62
-#define STATUS_WRONG_HOST	72
+#define STATUS_STOPPED	  62
+#define STATUS_WRONG_HOST 72
 
-#define FIRST_WITH_SFTP	"2.46"
+#define FIRST_WITH_SFTP "2.46"
 #define UNKNOWN_OPTION	"contains invalid option '"
-#define SFTP_HINT	"SFTP needs --option sftp-private-key-file=FILE and " \
-			"--option sftp-host-key-hash-type=sha256; see "	\
-			"failover-backup(7)."
+#define SFTP_HINT                                                              \
+	"SFTP needs --option sftp-private-key-file=FILE and "                  \
+	"--option sftp-host-key-hash-type=sha256; see "                        \
+	"failover-backup(7)."
 
 /* Returns pgBackRest's exit status, or -1. */
 static int
@@ -555,12 +584,13 @@ refuse_unknown(struct backup_run *run, const char *version, const char *name)
 	if (strncmp(name, "repo1-", strlen("repo1-")) == 0)
 		name += strlen("repo1-");
 	len = (int)strcspn(name, "'");
-	snprintf(hint, sizeof(hint), "Check the spelling, or install a newer "
-	    "pgBackRest. To remove a stored or adopted option, add --option "
-	    "%.*s=",
+	snprintf(hint, sizeof(hint),
+	    "Check the spelling, or install a newer pgBackRest. To remove a "
+	    "stored or adopted option, add --option %.*s=",
 	    len < 200 ? len : 200, name);
-	return run_fail_hint(run, hint, "pgBackRest %s does not recognize the "
-	    "option \"%.*s\"", version, len, name);
+	return run_fail_hint(run, hint,
+	    "pgBackRest %s does not recognize the option \"%.*s\"", version,
+	    len, name);
 }
 
 int
@@ -575,10 +605,12 @@ pgbackrest_check_options(struct pgbackrest *repo)
 	if (pgbackrest_version(run, version) != 0)
 		return -1;
 	if (sftp && strverscmp(version, FIRST_WITH_SFTP) < 0)
-		return run_fail_hint(run, "The packages of postgresql.org have the "
-		    "newest. " SFTP_HINT, "sftp:// needs pgBackRest "
-		    FIRST_WITH_SFTP " or later, but %s has %s", run->conf.node,
-		    version);
+		return run_fail_hint(run,
+		    "The packages of postgresql.org have the "
+		    "newest. " SFTP_HINT,
+		    "sftp:// needs pgBackRest " FIRST_WITH_SFTP
+		    " or later, but %s has %s",
+		    run->conf.node, version);
 	status = run_stopped_backup(repo);
 	unknown = strstr(run->warnings, UNKNOWN_OPTION);
 	if (unknown != NULL)
@@ -591,7 +623,9 @@ pgbackrest_check_options(struct pgbackrest *repo)
 	if (status < 0)
 		return -1;
 	memcpy(cause, run->errmsg, sizeof(cause));
-	return run_fail_hint(run, sftp ? SFTP_HINT : "Set an option with --option "
-	    "NAME=VALUE, or remove it with --option NAME=", "pgBackRest %s "
-	    "rejects the options: %s", version, cause);
+	return run_fail_hint(run,
+	    sftp ? SFTP_HINT :
+		   "Set an option with --option NAME=VALUE, or remove it with "
+		   "--option NAME=",
+	    "pgBackRest %s rejects the options: %s", version, cause);
 }

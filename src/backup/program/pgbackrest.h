@@ -8,8 +8,8 @@
 #include "backup_run.h"
 #include "core/repository.h"
 
-#define PGBACKREST		"pgbackrest"
-#define VERSION_SIZE	32
+#define PGBACKREST   "pgbackrest"
+#define VERSION_SIZE 32
 
 struct pgbackrest {
 	struct backup_run *run;
@@ -17,16 +17,17 @@ struct pgbackrest {
 	struct repository_location place;
 	/* the repository's entry in the request */
 	const json_t *given;
-	char config[PATH_SIZE];		/* "--config=FILE" */
+	char config[PATH_SIZE]; /* "--config=FILE" */
 };
 
 /* Opens the request's repository with the given index. */
-int	pgbackrest_open(struct backup_run *run, size_t number, struct pgbackrest *repo);
+int pgbackrest_open(struct backup_run *run, size_t number,
+    struct pgbackrest *repo);
 /* Writes the configuration file again, after spec.stanza has changed. */
-int	pgbackrest_configure(struct pgbackrest *repo);
+int pgbackrest_configure(struct pgbackrest *repo);
 
 /* Gets the version of pgBackRest on this host, such as "2.45". */
-int	pgbackrest_version(struct backup_run *run, char version[VERSION_SIZE]);
+int pgbackrest_version(struct backup_run *run, char version[VERSION_SIZE]);
 /*
  * Returns NULL if this pgBackRest version supports the PostgreSQL major
  * version, or else the first version that does.
@@ -37,30 +38,30 @@ const char *pgbackrest_required_version(const char *version, unsigned major);
  * without contacting the repository or PostgreSQL.  Returns -1 and sets errmsg
  * and hint if it does not.
  */
-int	pgbackrest_check_options(struct pgbackrest *repo);
+int pgbackrest_check_options(struct pgbackrest *repo);
 
 /*
  * Returns the array that `info` prints for the stanza, or for all stanzas if
  * none is set.
  */
-json_t	*pgbackrest_info(struct pgbackrest *repo);
+json_t *pgbackrest_info(struct pgbackrest *repo);
 /* Returns the file names below a directory of the archive, one per line. */
-char	*pgbackrest_list(struct pgbackrest *repo, const char *directory);
-char	*pgbackrest_read(struct pgbackrest *repo, const char *directory,
-	    const char *name);
+char *pgbackrest_list(struct pgbackrest *repo, const char *directory);
+char *pgbackrest_read(struct pgbackrest *repo, const char *directory,
+    const char *name);
 /* Returns an array of the paths in a backup that have corrupt pages. */
-json_t	*pgbackrest_corrupt_files(struct pgbackrest *repo, const char *label);
+json_t *pgbackrest_corrupt_files(struct pgbackrest *repo, const char *label);
 
-int	pgbackrest_create(struct pgbackrest *repo);
-int	pgbackrest_push(struct pgbackrest *repo, const char *path);
+int pgbackrest_create(struct pgbackrest *repo);
+int pgbackrest_push(struct pgbackrest *repo, const char *path);
 /* Fetches a WAL file.  Returns 1 if the archive does not have the file. */
-int	pgbackrest_get(struct pgbackrest *repo, const char *name, const char *path);
+int pgbackrest_get(struct pgbackrest *repo, const char *name, const char *path);
 /*
  * Builds a restore_command with which PostgreSQL does not mistake an error for
  * the end of the WAL.
  */
-int	pgbackrest_restore_command(struct pgbackrest *repo, const char *data_dir,
-	    char *command, size_t size);
+int pgbackrest_restore_command(struct pgbackrest *repo, const char *data_dir,
+    char *command, size_t size);
 
 struct pgbackrest_backup_options {
 	bool full, delta;
@@ -72,15 +73,16 @@ struct pgbackrest_backup_options {
 /*
  * Takes a backup without expiring old ones.  Changes this process's time zone.
  */
-int	pgbackrest_backup(struct pgbackrest *repo, const struct pgbackrest_backup_options *how);
+int pgbackrest_backup(struct pgbackrest *repo,
+    const struct pgbackrest_backup_options *how);
 /* Deletes the backups and the WAL that the retention policy does not keep. */
-int	pgbackrest_expire(struct pgbackrest *repo);
+int pgbackrest_expire(struct pgbackrest *repo);
 /*
  * Restores a backup.  If tablespaces is NULL, each tablespace goes to its
  * original path.  Returns 1 and sets errmsg if a file of the backup is missing
  * or damaged in the repository.
  */
-int	pgbackrest_restore(struct pgbackrest *repo, const char *label,
-	    const char *data_dir, const char *tablespaces);
+int pgbackrest_restore(struct pgbackrest *repo, const char *label,
+    const char *data_dir, const char *tablespaces);
 
 #endif

@@ -13,9 +13,9 @@
 #include "postgres/lineage.h"
 #include "restore/copy.h"
 
-#define MARK_POLLS	1000
-#define MARK_POLL_US	10000
-#define FEED_FILES	64	/* files copied before progress is reported */
+#define MARK_POLLS   1000
+#define MARK_POLL_US 10000
+#define FEED_FILES   64 /* files copied before progress is reported */
 
 static const char *
 wal_path(const struct backup_run *run, const char *name, char path[PATH_SIZE])
@@ -30,9 +30,13 @@ ask_timeline(struct backup_run *run, const char *sql, uint32_t *timeline)
 {
 	PGconn *conn = run_connect(run);
 	char text[16] = "";
-	const int result = conn != NULL && run_execute(run, conn, sql, NULL,
-	    0) == 0 ? run_execute(run, conn, "SELECT left(pg_walfile_name("
-	    "pg_current_wal_insert_lsn()), 8)", text, sizeof(text)) : -1;
+	const int result = conn != NULL &&
+		run_execute(run, conn, sql, NULL, 0) == 0 ?
+	    run_execute(run, conn,
+		"SELECT left(pg_walfile_name("
+		"pg_current_wal_insert_lsn()), 8)",
+		text, sizeof(text)) :
+	    -1;
 
 	PQfinish(conn);
 	*timeline = (uint32_t)strtoul(text, NULL, 16);
@@ -40,7 +44,8 @@ ask_timeline(struct backup_run *run, const char *sql, uint32_t *timeline)
 }
 
 static const char *
-history_path(const struct backup_run *run, uint32_t timeline, char path[PATH_SIZE])
+history_path(const struct backup_run *run, uint32_t timeline,
+    char path[PATH_SIZE])
 {
 	char name[WAL_NAME_MAX];
 
@@ -57,7 +62,8 @@ push_history(struct pgbackrest *repo, uint32_t timeline)
 {
 	char path[PATH_SIZE];
 
-	return access(history_path(repo->run, timeline, path), F_OK) != 0 ? 0 :
+	return access(history_path(repo->run, timeline, path), F_OK) != 0 ?
+	    0 :
 	    pgbackrest_push(repo, path);
 }
 
@@ -88,9 +94,10 @@ verb_mark(struct backup_run *run)
 {
 	PGconn *conn = run_connect(run);
 	char name[WAL_NAME_MAX] = "", path[PATH_SIZE];
-	const bool switched = conn != NULL && run_execute(run, conn,
-	    "SELECT txid_current()", NULL, 0) == 0 && run_execute(run, conn,
-	    "SELECT pg_walfile_name(pg_switch_wal())", name, sizeof(name)) == 0;
+	const bool switched = conn != NULL &&
+	    run_execute(run, conn, "SELECT txid_current()", NULL, 0) == 0 &&
+	    run_execute(run, conn, "SELECT pg_walfile_name(pg_switch_wal())",
+		name, sizeof(name)) == 0;
 	int polls;
 
 	PQfinish(conn);
@@ -121,8 +128,10 @@ feed_file(struct pgbackrest repos[REPOSITORIES_MAX], const char *name)
 	char own[PATH_SIZE], path[CONF_PATH_MAX];
 	int result = run_scratch(run, name, path);
 
-	if (result == 0 && (postgres_file_copy(wal_path(run, name, own), path,
-	    run->errmsg) != 0 || access(own, F_OK) != 0))
+	if (result == 0 &&
+	    (postgres_file_copy(wal_path(run, name, own), path, run->errmsg) !=
+		    0 ||
+		access(own, F_OK) != 0))
 		result = pgbackrest_get(&repos[0], name, path);
 	if (result == 0)
 		result = pgbackrest_push(&repos[1], path);
@@ -144,7 +153,7 @@ feed(struct backup_run *run, lsn_t *at, lsn_t to)
 	    pgbackrest_open(run, 1, &repos[1]) != 0 ||
 	    ask_timeline(run, "SELECT 1", &timeline) != 0 ||
 	    postgres_file_read(history_path(run, timeline, path), &history,
-	    run->errmsg) < 0)
+		run->errmsg) < 0)
 		return -1;
 	lineage_read(history != NULL ? history : "", timeline, &lineage);
 	free(history);
@@ -152,8 +161,9 @@ feed(struct backup_run *run, lsn_t *at, lsn_t to)
 	    push_history(&repos[1], timeline) != 0)
 		return -1;
 	for (files = 0; files < FEED_FILES && at->value < to.value; files++) {
-		if (feed_file(repos, wal_name(lineage_file(&lineage, *at, bytes),
-		    bytes, name)) != 0)
+		if (feed_file(repos,
+			wal_name(lineage_file(&lineage, *at, bytes), bytes,
+			    name)) != 0)
 			return -1;
 		at->value += bytes;
 	}

@@ -37,18 +37,20 @@ start(struct backup_run *run, const char *const *argv, const int fds[3])
 		if (fds[i] != -1)
 			posix_spawn_file_actions_adddup2(&actions, fds[i], i);
 		else
-			posix_spawn_file_actions_addopen(&actions, i, "/dev/null",
-			    O_RDWR, 0);
+			posix_spawn_file_actions_addopen(&actions, i,
+			    "/dev/null", O_RDWR, 0);
 	posix_spawnattr_init(&attributes);
 	sigfillset(&all);
 	posix_spawnattr_setsigdefault(&attributes, &all);
 	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF);
 	memcpy((void *)&words, (const void *)&argv, sizeof(words));
-	error = posix_spawnp(&pid, argv[0], &actions, &attributes, words, environ);
+	error = posix_spawnp(&pid, argv[0], &actions, &attributes, words,
+	    environ);
 	posix_spawnattr_destroy(&attributes);
 	posix_spawn_file_actions_destroy(&actions);
-	return error == 0 ? pid : fail(run->errmsg, "could not run %s: %s",
-	    argv[0], strerror(error));
+	return error == 0 ?
+	    pid :
+	    fail(run->errmsg, "could not run %s: %s", argv[0], strerror(error));
 }
 
 /* Returns the whole contents of the file, and closes fd. */
@@ -71,7 +73,8 @@ take_text(int fd)
  * pgBackRest's error number.
  */
 static void
-set_error_from_output(struct backup_run *run, const char *name, const char *message, int status)
+set_error_from_output(struct backup_run *run, const char *name,
+    const char *message, int status)
 {
 	const char *error = strstr(message, "ERROR: [");
 	size_t len = 0;
@@ -111,7 +114,7 @@ int
 program_run(struct backup_run *run, const char *const *argv, char **output)
 {
 	const int fds[3] = { -1, memfd_create("output", MFD_CLOEXEC),
-	    memfd_create("errors", MFD_CLOEXEC) };
+		memfd_create("errors", MFD_CLOEXEC) };
 	const pid_t pid = start(run, argv, fds);
 	char *printed, *message;
 	int status = 0, result = -1;
@@ -126,8 +129,10 @@ program_run(struct backup_run *run, const char *const *argv, char **output)
 		take_early_warnings(run, printed);
 		warnings_collect(run, message);
 		if (status != 0)
-			set_error_from_output(run, argv[0], strstr(printed, "ERROR: [") !=
-			    NULL ? printed : message, status);
+			set_error_from_output(run, argv[0],
+			    strstr(printed, "ERROR: [") != NULL ? printed :
+								  message,
+			    status);
 		result = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 	}
 	free(message);
@@ -142,15 +147,17 @@ pid_t
 program_launch(struct backup_run *run, const char *const *argv, const char *log,
     int (*before)(const void *arg), const void *arg)
 {
-	const int fd = open(log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	const int fd = open(log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
+	    0600);
 	const pid_t pid = fd != -1 ? fork() : -1;
 	char *const *words;
 
 	if (pid == 0) {
 		memcpy((void *)&words, (const void *)&argv, sizeof(words));
 		if (setsid() != -1 && dup2(fd, STDOUT_FILENO) != -1 &&
-		    dup2(fd, STDERR_FILENO) != -1 && dup2(open("/dev/null",
-		    O_RDONLY | O_CLOEXEC), STDIN_FILENO) != -1 &&
+		    dup2(fd, STDERR_FILENO) != -1 &&
+		    dup2(open("/dev/null", O_RDONLY | O_CLOEXEC),
+			STDIN_FILENO) != -1 &&
 		    (before == NULL || before(arg) == 0))
 			(void)execv(argv[0], words);
 		(void)dprintf(fd, "FATAL:  could not run %s: %s\n", argv[0],
@@ -158,8 +165,8 @@ program_launch(struct backup_run *run, const char *const *argv, const char *log,
 		_exit(EXIT_FAILURE);
 	}
 	if (pid == -1)
-		fail(run->errmsg, "could not start a server with log file "
-		    "\"%s\": %s", log,
+		fail(run->errmsg,
+		    "could not start a server with log file \"%s\": %s", log,
 		    strerror(errno));
 	if (fd != -1)
 		(void)close(fd);
@@ -212,7 +219,8 @@ warnings_json(const struct backup_run *run)
 	json_t *list = json_array();
 	const char *at, *end;
 
-	for (at = run->warnings; (end = strchr(at, '\n')) != NULL; at = end + 1) {
+	for (at = run->warnings; (end = strchr(at, '\n')) != NULL;
+	     at = end + 1) {
 		snprintf(text, sizeof(text), "%.*s", (int)(end - at), at);
 		json_array_append_new(list, control_text(text));
 	}
@@ -223,15 +231,16 @@ const char *
 warnings_summary(const struct backup_run *run, char text[ERRMSG_MAX])
 {
 	const size_t len = strcspn(run->warnings, "\n");
-	const char *hint = memmem(run->warnings, len, " HINT: ", strlen(" HINT: "));
+	const char *hint = memmem(run->warnings, len,
+	    " HINT: ", strlen(" HINT: "));
 	const bool more = len > 0 && run->warnings[len + 1] != '\0';
 
 	text[0] = '\0';
 	if (len > 0)
 		shorten_format(text, ERRMSG_MAX, OUTCOME_WARNING "%.*s%s%s",
 		    hint != NULL ? (int)(hint - run->warnings) : (int)len,
-		    run->warnings, more ? "; more warnings are in the log of "
-		    : "",
+		    run->warnings,
+		    more ? "; more warnings are in the log of " : "",
 		    more ? run->conf.node : "");
 	return text;
 }

@@ -15,7 +15,7 @@
 #include "channel.h"
 #include "pgbackrest.h"
 
-#define WORDS_MAX	128
+#define WORDS_MAX 128
 
 int
 remote_call(struct backup_run *run, const char *host, const char *command)
@@ -36,7 +36,7 @@ remote_call(struct backup_run *run, const char *host, const char *command)
 	if (answer == NULL || error != NULL)
 		result = fail(run->errmsg, "%s: %s", at != NULL ? at + 1 : host,
 		    answer != NULL ? error :
-		    "this node was not accepted as a member");
+				     "this node was not accepted as a member");
 	else
 		channel_relay(channel, STDIN_FILENO, STDOUT_FILENO);
 	json_decref(answer);
@@ -96,13 +96,14 @@ start_remote(struct backup_run *run, char *command, int fd)
 	(void)next_word(&command);
 	while ((word = next_word(&command)) != NULL && count + 1 < WORDS_MAX)
 		if (!begins(word, "--config") && !begins(word, "--cmd") &&
-		    !begins(word, "--no-config") && !begins(word, "--lock-path"))
+		    !begins(word, "--no-config") &&
+		    !begins(word, "--lock-path"))
 			argv[count++] = word;
 	name = strchr(argv[count - 1], ':');
 	if (word != NULL || argv[count - 1][0] == '-' || name == NULL ||
 	    strcmp(name, ":remote") != 0)
-		return fail(run->errmsg, "the command is not a pgBackRest "
-		    "remote call");
+		return fail(run->errmsg,
+		    "the command is not a pgBackRest remote call");
 	return program_attach(run, argv, fd);
 }
 
@@ -114,15 +115,16 @@ serve_remote(struct backup_run *run)
 	pid_t pid = -1;
 
 	fail(run->errmsg, "out of memory or file descriptors");
-	if (command != NULL && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0,
-	    pair) == 0) {
+	if (command != NULL &&
+	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0) {
 		pid = start_remote(run, command, pair[1]);
 		(void)close(pair[1]);
 	}
 	free(command);
 	if (pid == -1)
-		return channel_send(run->caller, backup_reply_json(
-		    &(struct backup_reply){ .error = run->errmsg }));
+		return channel_send(run->caller,
+		    backup_reply_json(&(struct backup_reply){
+			.error = run->errmsg }));
 	if (channel_send(run->caller, json_object()) == 0)
 		channel_relay(run->caller, pair[0], pair[0]);
 	(void)close(pair[0]);

@@ -16,12 +16,16 @@
 #include "core/mutant.h"
 #include "lib/json_text.h"
 
-#define DAY_S	86400LL
+#define DAY_S 86400LL
 
 /*
  * When backups of one type are counted, the types listed before it count too.
  */
-enum backup_type { TYPE_FULL, TYPE_DIFF, TYPE_INCR };
+enum backup_type {
+	TYPE_FULL,
+	TYPE_DIFF,
+	TYPE_INCR
+};
 
 /* The values of the retention-* options; 0 means that an option is not set. */
 struct retention_policy {
@@ -61,7 +65,8 @@ read_policy(const struct repository_spec *spec)
 {
 	json_t *whole = repository_spec_json(spec);
 	const json_t *o = json_object_get(whole, "options");
-	const long long full = strtoll(json_text(o, "retention-full"), NULL, 10);
+	const long long full = strtoll(json_text(o, "retention-full"), NULL,
+	    10);
 	struct retention_policy policy = {
 		.automatic = strcmp(json_text(o, "expire-auto"), "n") != 0,
 		.diff_count = strtoll(json_text(o, "retention-diff"), NULL, 10),
@@ -130,7 +135,8 @@ expire_backups(const json_t *backups, long first_full, long first_diff,
 	json_array_foreach(backups, i, backup) {
 		if ((long)i < first_full ||
 		    ((long)i < first_diff && type_of(backup) == TYPE_DIFF) ||
-		    json_object_get(deleted, json_text(backup, "prior")) != NULL) {
+		    json_object_get(deleted, json_text(backup, "prior")) !=
+			NULL) {
 			json_object_set(deleted, json_text(backup, "label"),
 			    backup);
 			json_array_append(labels,
@@ -150,8 +156,8 @@ expire_backups(const json_t *backups, long first_full, long first_diff,
  * from its last backup.
  */
 static json_t *
-expire_archive(const json_t *archive, const json_t *kept,
-    enum backup_type type, long first)
+expire_archive(const json_t *archive, const json_t *kept, enum backup_type type,
+    long first)
 {
 	const char *oldest = json_text(archive, "min"), *start;
 	const json_t *from = NULL, *backup;
@@ -176,12 +182,13 @@ expire_archive(const json_t *archive, const json_t *kept,
 		return NULL;
 	return wal_expiry_json(&(struct wal_expiry){
 	    .archive = json_text(archive, "id"),
-	    .before_backup = json_text(from, "label"), .before_file = start });
+	    .before_backup = json_text(from, "label"),
+	    .before_file = start });
 }
 
 static void
-expire(const struct retention_policy *policy, const json_t *stanza, int64_t now_s,
-    const struct backup_expiry *expiry)
+expire(const struct retention_policy *policy, const json_t *stanza,
+    int64_t now_s, const struct backup_expiry *expiry)
 {
 	const json_t *databases = json_object_get(stanza, "db"), *archive;
 	json_t *backups = json_array(), *kept;
@@ -190,10 +197,13 @@ expire(const struct retention_policy *policy, const json_t *stanza, int64_t now_
 
 	json_array_extend(backups, json_object_get(stanza, "backup"));
 	if (!RULE_OFF("retention-next-backup"))
-		json_array_append_new(backups, json_pack("{s:s,s:{s:I},s:{s:I}}",
-		    "type", "full", "timestamp", "stop", (json_int_t)now_s,
-		    "database", "id", json_number_of(json_array_get(databases,
-		    json_array_size(databases) - 1), "id")));
+		json_array_append_new(backups,
+		    json_pack("{s:s,s:{s:I},s:{s:I}}", "type", "full",
+			"timestamp", "stop", (json_int_t)now_s, "database",
+			"id",
+			json_number_of(json_array_get(databases,
+					   json_array_size(databases) - 1),
+			    "id")));
 	first_full = oldest_required(backups, policy, now_s);
 	kept = expire_backups(backups, first_full,
 	    nth_newest(backups, TYPE_DIFF, policy->diff_count),
@@ -209,10 +219,9 @@ expire(const struct retention_policy *policy, const json_t *stanza, int64_t now_
 		first_wal = 0;
 	json_array_foreach(json_object_get(stanza, "archive"), i, archive)
 		if (first_wal >= 0)
-			json_array_append_new(
-			    expiry->wal,
+			json_array_append_new(expiry->wal,
 			    expire_archive(archive, kept, policy->archive_type,
-			    first_wal));
+				first_wal));
 	json_decref(kept);
 	json_decref(backups);
 }
@@ -238,9 +247,10 @@ describe(const struct retention_policy *policy, int fulls_a_week)
 	if (fulls_a_week == 0)
 		return json_sprintf("the repository keeps %lld full backup%s",
 		    count, plural(count));
-	return json_sprintf("the repository keeps %lld full backup%s; at %d "
-	    "per week, a restore can go back about %lld to %lld days", count,
-	    plural(count), fulls_a_week, (count - 1) * 7 / fulls_a_week,
+	return json_sprintf(
+	    "the repository keeps %lld full backup%s; at %d per week, a "
+	    "restore can go back about %lld to %lld days",
+	    count, plural(count), fulls_a_week, (count - 1) * 7 / fulls_a_week,
 	    count * 7 / fulls_a_week);
 }
 
@@ -249,22 +259,27 @@ static json_t *
 warn_of_growth(const struct retention_policy *policy, int fulls_a_week)
 {
 	if (!policy->automatic && policy->full_count + policy->full_days > 0)
-		return json_string("with expire-auto=n nothing is ever deleted, "
-		    "and the repository will fill up; --option expire-auto=y "
-		    "applies the retention after each backup");
+		return json_string(
+		    "with expire-auto=n nothing is ever deleted, and the "
+		    "repository will fill up; --option expire-auto=y applies "
+		    "the retention after each backup");
 	if (policy->full_count + policy->full_days == 0)
-		return json_string("no retention is set for full backups, so "
-		    "the repository will fill up; set one with --keep");
+		return json_string(
+		    "no retention is set for full backups, so the repository "
+		    "will fill up; set one with --keep");
 	if (policy->archive_count == 0 && policy->archive_type != TYPE_FULL)
-		return json_string("retention-archive-type is set without "
-		    "retention-archive, so WAL is never deleted");
+		return json_string(
+		    "retention-archive-type is set without retention-archive, "
+		    "so WAL is never deleted");
 	if (policy->archive_type != TYPE_INCR && policy->full_count > 0 &&
 	    policy->archive_count > policy->full_count)
-		return json_string("retention-archive is greater than "
-		    "retention-full, so WAL is never deleted");
+		return json_string(
+		    "retention-archive is greater than retention-full, so WAL "
+		    "is never deleted");
 	if (fulls_a_week == 0)
-		return json_string("no full backups are scheduled, so the "
-		    "repository grows until you take one");
+		return json_string(
+		    "no full backups are scheduled, so the repository grows "
+		    "until you take one");
 	return NULL;
 }
 
@@ -273,12 +288,14 @@ warn_of_short_archive(const struct retention_policy *policy)
 {
 	if (!policy->automatic || policy->archive_count == 0 ||
 	    (policy->archive_type != TYPE_INCR && policy->full_count > 0 &&
-	    policy->archive_count >= policy->full_count))
+		policy->archive_count >= policy->full_count))
 		return NULL;
-	return json_sprintf("retention-archive keeps WAL only for the last %lld "
-	    "%s backup%s; times between older backups cannot be restored",
-	    policy->archive_count, policy->archive_type == TYPE_INCR ?
-	    "full or incremental" : "full", plural(policy->archive_count));
+	return json_sprintf(
+	    "retention-archive keeps WAL only for the last %lld %s backup%s; "
+	    "times between older backups cannot be restored",
+	    policy->archive_count,
+	    policy->archive_type == TYPE_INCR ? "full or incremental" : "full",
+	    plural(policy->archive_count));
 }
 
 /*
@@ -304,10 +321,11 @@ warn_of_schedule(const struct retention_policy *policy, int fulls_a_week,
 	days = ((last_s - first_s) / (count - 1) + DAY_S / 2) / DAY_S;
 	if ((days - 1) * fulls_a_week < 7)
 		return NULL;
-	return json_sprintf("full backups were taken about every %lld days, so "
+	return json_sprintf(
+	    "full backups were taken about every %lld days, so "
 	    "retention-full=%lld covered up to %lld days; with the new "
-	    "schedule it covers only %lld, unless you use --keep", days,
-	    policy->full_count, days * policy->full_count,
+	    "schedule it covers only %lld, unless you use --keep",
+	    days, policy->full_count, days * policy->full_count,
 	    policy->full_count * 7 / fulls_a_week);
 }
 
@@ -320,15 +338,17 @@ retention_predict(const struct repository_spec *spec, const json_t *stanza,
 	json_t *warnings = json_array();
 	json_t *rule = describe(&policy, fulls_a_week), *result;
 	const struct backup_expiry expiry = { .backups = json_array(),
-		.wal = json_array(), .retention = json_string_value(rule),
+		.wal = json_array(),
+		.retention = json_string_value(rule),
 		.warnings = warnings };
 
 	if (policy.automatic)
 		expire(&policy, stanza, now_s, &expiry);
 	json_array_append_new(warnings, warn_of_growth(&policy, fulls_a_week));
 	json_array_append_new(warnings, warn_of_short_archive(&policy));
-	json_array_append_new(warnings, warn_of_schedule(&policy, fulls_a_week,
-	    json_object_get(stanza, "backup")));
+	json_array_append_new(warnings,
+	    warn_of_schedule(&policy, fulls_a_week,
+		json_object_get(stanza, "backup")));
 	result = backup_expiry_json(&expiry);
 	json_decref(expiry.backups);
 	json_decref(expiry.wal);

@@ -13,7 +13,7 @@
  * element of what "pgbackrest info" prints, or NULL.  Returns a backup_expiry
  * (see backup/messages.h), which the caller owns.
  */
-json_t	*retention_predict(const struct repository_spec *spec,
-	    const json_t *stanza, int64_t now_s);
+json_t *retention_predict(const struct repository_spec *spec,
+    const json_t *stanza, int64_t now_s);
 
 #endif

@@ -21,10 +21,10 @@
 #include "postgres/postgres_access.h"
 #include "postgres/postgres_cluster_files.h"
 
-#define PARTS		"conf.d"	/* Debian's include_dir */
-#define NAME_SIZE	32
-#define KEPT_SUFFIX	".before-restore"
-#define WHOLE_SUFFIX	".whole"	/* a file with its references expanded */
+#define PARTS	     "conf.d" /* Debian's include_dir */
+#define NAME_SIZE    32
+#define KEPT_SUFFIX  ".before-restore"
+#define WHOLE_SUFFIX ".whole" /* a file with its references expanded */
 
 /* Copies a file into a directory.  A missing source file is not an error. */
 static int
@@ -35,7 +35,8 @@ copy_file(struct backup_run *run, const char *from, const char *directory,
 
 	if (access(from, R_OK) != 0)
 		return 0;
-	return postgres_path(to, directory, name, run->errmsg) != 0 ? -1 :
+	return postgres_path(to, directory, name, run->errmsg) != 0 ?
+	    -1 :
 	    postgres_file_copy(from, to, run->errmsg);
 }
 
@@ -52,11 +53,12 @@ read_include(const char *line, const char *dir, char target[2 * PATH_SIZE],
 {
 	char word[128], value[PATH_SIZE];
 
-	if (strstr(line, POSTGRES_OWN_MARK) != NULL || !postgres_parse_setting(line,
-	    word, sizeof(word), value, sizeof(value)) ||
+	if (strstr(line, POSTGRES_OWN_MARK) != NULL ||
+	    !postgres_parse_setting(line, word, sizeof(word), value,
+		sizeof(value)) ||
 	    (strcasecmp(word, "include") != 0 &&
-	    strcasecmp(word, "include_dir") != 0 &&
-	    strcasecmp(word, "include_if_exists") != 0))
+		strcasecmp(word, "include_dir") != 0 &&
+		strcasecmp(word, "include_if_exists") != 0))
 		return false;
 	snprintf(target, 2 * PATH_SIZE, "%s%s%s", value[0] == '/' ? "" : dir,
 	    value[0] == '/' ? "" : "/", value);
@@ -93,17 +95,19 @@ save_included(struct backup_run *run, const char *target, const char *name)
 
 	if (stat(target, &st) != 0)
 		return 0;
-	snprintf(path, sizeof(path), "%s/" SAVED_DIRECTORY "/%s", run->pg.data_dir,
-	    name);
+	snprintf(path, sizeof(path), "%s/" SAVED_DIRECTORY "/%s",
+	    run->pg.data_dir, name);
 	fail(run->errmsg, "out of memory");
 	if ((out = open_memstream(&text, &size)) == NULL)
 		return -1;
-	put_setting(out, S_ISDIR(st.st_mode) ? "include_dir" : "include", target);
+	put_setting(out, S_ISDIR(st.st_mode) ? "include_dir" : "include",
+	    target);
 	if (fflush(out) == 0)
 		result = postgres_file_show(path, text, 0600, run->errmsg);
 	head = size;
 	postgres_each_setting(path, run->pg.owned_file, put_setting, out);
-	result = fclose(out) != 0 || result != 0 ? -1 :
+	result = fclose(out) != 0 || result != 0 ?
+	    -1 :
 	    postgres_file_show(path, text + head, 0600, run->errmsg);
 	free(text);
 	return result;
@@ -164,7 +168,8 @@ save_rules(struct backup_run *run, const char *from, const char *directory,
 		return result;
 	snprintf(path, sizeof(path), "%s/%s" WHOLE_SUFFIX, directory, name);
 	whole = whole_rules(&run->pg, from, raw);
-	result = whole == NULL ? fail(run->errmsg, "out of memory") :
+	result = whole == NULL ?
+	    fail(run->errmsg, "out of memory") :
 	    postgres_file_show(path, whole, 0600, run->errmsg);
 	free(whole);
 	free(raw);
@@ -174,9 +179,10 @@ save_rules(struct backup_run *run, const char *from, const char *directory,
 /* ---- before a backup ---- */
 
 static int
-copy_parts(struct backup_run *run, const char *from, const char *to, json_t *notes,
+copy_parts(struct backup_run *run, const char *from, const char *to,
+    json_t *notes,
     int (*copy)(struct backup_run *run, const char *from, const char *directory,
-    const char *name, json_t *notes))
+	const char *name, json_t *notes))
 {
 	char source[CONF_PATH_MAX], target[CONF_PATH_MAX], path[CONF_PATH_MAX];
 	const struct dirent *entry;
@@ -195,8 +201,9 @@ copy_parts(struct backup_run *run, const char *from, const char *to, json_t *not
 		dot = strrchr(entry->d_name, '.');
 		if (dot != NULL && strcmp(dot, ".conf") == 0)
 			result = postgres_path(path, source, entry->d_name,
-			    run->errmsg) != 0 ? -1 : copy(run, path, target,
-			    entry->d_name, notes);
+				     run->errmsg) != 0 ?
+			    -1 :
+			    copy(run, path, target, entry->d_name, notes);
 	}
 	closedir(dir);
 	return result;
@@ -213,13 +220,15 @@ save_cluster(struct backup_run *run, const char *saved)
 	char path[CONF_PATH_MAX], *text;
 	int result = -1;
 
-	json_object_del(json_object_get(cluster, "settings"), "archive_command");
-	json_object_del(json_object_get(cluster, "settings"), "restore_command");
+	json_object_del(json_object_get(cluster, "settings"),
+	    "archive_command");
+	json_object_del(json_object_get(cluster, "settings"),
+	    "restore_command");
 	json_object_del(json_object_get(cluster, "settings"), "clone_command");
 	text = json_dumps(cluster, JSON_INDENT(1));
 	fail(run->errmsg, "out of memory");
-	if (text != NULL && postgres_path(path, saved, "cluster.json",
-	    run->errmsg) == 0)
+	if (text != NULL &&
+	    postgres_path(path, saved, "cluster.json", run->errmsg) == 0)
 		result = postgres_file_show(path, text, 0600, run->errmsg);
 	free(text);
 	json_decref(cluster);
@@ -233,16 +242,19 @@ saved_write(struct backup_run *run)
 	const struct postgres *pg = &run->pg;
 	struct conf conf = run->conf;
 
-	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) != 0 ||
+	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) !=
+		0 ||
 	    postgres_path(path, saved, "failoverd.conf", run->errmsg) != 0 ||
 	    file_empty_directory(saved, run->errmsg) != 0)
 		return -1;
 	if (mkdir(saved, 0700) != 0 && errno != EEXIST)
-		return fail(run->errmsg, "could not create directory \"%s\": %s",
-		    saved, strerror(errno));
+		return fail(run->errmsg,
+		    "could not create directory \"%s\": %s", saved,
+		    strerror(errno));
 	file_directory_of(pg->config_file, beside, sizeof(beside));
 	conf.pgbouncer_admin[0] = conf.pgbouncer_databases[0] = '\0';
-	if (save_config(run, pg->config_file, saved, "postgresql.conf", NULL) != 0 ||
+	if (save_config(run, pg->config_file, saved, "postgresql.conf", NULL) !=
+		0 ||
 	    save_rules(run, pg->user_hba_file, saved, "pg_hba.conf") != 0 ||
 	    save_rules(run, pg->ident_file, saved, "pg_ident.conf") != 0 ||
 	    copy_parts(run, beside, saved, NULL, save_config) != 0 ||
@@ -280,8 +292,10 @@ put_lines(FILE *out, char *text, bool of_host)
 		line = strsep(&text, "\n");
 		if (strstr(line, POSTGRES_INCLUDE_MARK) == NULL &&
 		    strstr(line, POSTGRES_CLUSTER_MARK) == NULL &&
-		    of_host == (postgres_parse_setting(line, name, sizeof(name),
-		    value, sizeof(value)) && is_of_host(name)))
+		    of_host ==
+			(postgres_parse_setting(line, name, sizeof(name), value,
+			     sizeof(value)) &&
+			    is_of_host(name)))
 			fprintf(out, "%s\n", line);
 	}
 }
@@ -341,18 +355,21 @@ put_config(const struct postgres *pg, FILE *out, char *text, const char *dir,
 			continue;
 		}
 		included = read_saved(pg, name);
-		if (included == NULL && strcasestr(line, "include_if_exists") != NULL) {
+		if (included == NULL &&
+		    strcasestr(line, "include_if_exists") != NULL) {
 			put_lines(out, line, false);
 			continue;
 		}
 		fprintf(out, "# not on this host: %s\n", line);
 		put_lines(out, included, false);
-		snprintf(note, sizeof(note), "The configuration included "
-		    "\"%s\", which is missing on this host. %s",
-		    target, included != NULL ?
-		    "Its settings have replaced the include line." :
-		    "The backup does not contain it, so its settings are NOT "
-		    "restored.");
+		snprintf(note, sizeof(note),
+		    "The configuration included \"%s\", which is missing on "
+		    "this host. %s",
+		    target,
+		    included != NULL ?
+			"Its settings have replaced the include line." :
+			"The backup does not contain it, so its settings are "
+			"NOT restored.");
 		json_array_append_new(notes, control_text(note));
 		free(included);
 	}
@@ -382,10 +399,11 @@ install_part(struct backup_run *run, const char *from, const char *directory,
 }
 
 static int
-install_main(struct backup_run *run, const struct postgres *pg, const char *beside,
-    json_t *notes)
+install_main(struct backup_run *run, const struct postgres *pg,
+    const char *beside, json_t *notes)
 {
-	char *saved = read_saved(pg, "postgresql.conf"), *own = NULL, *text = NULL;
+	char *saved = read_saved(pg, "postgresql.conf"), *own = NULL,
+	     *text = NULL;
 	size_t size = 0;
 	FILE *out = open_memstream(&text, &size);
 	int result = fail(run->errmsg, "out of memory");
@@ -396,8 +414,9 @@ install_main(struct backup_run *run, const struct postgres *pg, const char *besi
 		if (saved == NULL && own != NULL)
 			fputs(own, out);
 		if (saved == NULL)
-			json_array_append_new(notes, json_string("The backup has "
-			    "no postgresql.conf, so that file is NOT restored."));
+			json_array_append_new(notes,
+			    json_string("The backup has no postgresql.conf, so "
+					"that file is NOT restored."));
 		put_config(pg, out, saved, beside, notes);
 		put_lines(out, saved != NULL ? own : NULL, true);
 		cluster_files_put_include(pg, out);
@@ -436,40 +455,48 @@ read_replacement(const struct postgres *pg, const char *name, const char *path,
  * refers to.  This happens with older and adopted backups.
  */
 static void
-note_unsaved_rules(const struct postgres *pg, const char *name, const char *path,
-    const char *text, json_t *notes)
+note_unsaved_rules(const struct postgres *pg, const char *name,
+    const char *path, const char *text, json_t *notes)
 {
 	char file[NAME_SIZE], *whole;
 
 	snprintf(file, sizeof(file), "%s" WHOLE_SUFFIX, name);
 	whole = read_saved(pg, file);
 	if (text == NULL)
-		json_array_append_new(notes, json_sprintf("The backup has no %s, so "
-		    "that file is NOT restored. Check that your applications can "
-		    "log in.", name));
-	else if (whole == NULL && postgres_access_lacks_file(path, pg->major, text))
-		json_array_append_new(notes, json_sprintf("%s refers to a file "
-		    "that is neither on this host nor in the backup, so its "
-		    "contents are NOT restored. Check that your applications "
-		    "can log in.", name));
+		json_array_append_new(notes,
+		    json_sprintf("The backup has no %s, so that file is NOT "
+				 "restored. Check that your applications can "
+				 "log in.",
+			name));
+	else if (whole == NULL &&
+	    postgres_access_lacks_file(path, pg->major, text))
+		json_array_append_new(notes,
+		    json_sprintf("%s refers to a file that is neither on this "
+				 "host nor in the backup, so its contents are "
+				 "NOT restored. Check that your applications "
+				 "can log in.",
+			name));
 	free(whole);
 }
 
 static int
-install_rules(struct backup_run *run, const struct postgres *pg, const char *name,
-    const char *path, json_t *notes)
+install_rules(struct backup_run *run, const struct postgres *pg,
+    const char *name, const char *path, json_t *notes)
 {
 	char *text = read_saved(pg, name);
-	char *whole = text != NULL ? read_replacement(pg, name, path, text) : NULL;
+	char *whole = text != NULL ? read_replacement(pg, name, path, text) :
+				     NULL;
 	const char *rules = whole != NULL ? whole : text;
-	const int result = rules == NULL && access(path, F_OK) == 0 ? 0 :
+	const int result = rules == NULL && access(path, F_OK) == 0 ?
+	    0 :
 	    install(run, pg, path, rules != NULL ? rules : "");
 
 	if (whole != NULL)
-		json_array_append_new(notes, json_sprintf("%s referred to "
-		    "files that are missing or different on this host. The "
-		    "references were replaced with the contents from the "
-		    "backup.", name));
+		json_array_append_new(notes,
+		    json_sprintf("%s referred to files that are missing or "
+				 "different on this host. The references were "
+				 "replaced with the contents from the backup.",
+			name));
 	note_unsaved_rules(pg, name, path, text, notes);
 	free(whole);
 	free(text);
@@ -480,9 +507,11 @@ static void
 note_node_value(void *notes, const char *name, const char *value)
 {
 	(void)value;
-	json_array_append_new(notes, json_sprintf("%s was set with \"config set "
-	    "--node\" and is not restored. Its value is in " POSTGRES_NODE_CONF
-	    KEPT_SUFFIX " in the data directory.", name));
+	json_array_append_new(notes,
+	    json_sprintf("%s was set with \"config set --node\" and is not "
+			 "restored. Its value is in " POSTGRES_NODE_CONF
+			     KEPT_SUFFIX " in the data directory.",
+		name));
 }
 
 /*
@@ -490,19 +519,22 @@ note_node_value(void *notes, const char *name, const char *value)
  * host.
  */
 static int
-set_node_values_aside(struct backup_run *run, const struct postgres *pg, json_t *notes)
+set_node_values_aside(struct backup_run *run, const struct postgres *pg,
+    json_t *notes)
 {
 	char path[CONF_PATH_MAX], kept[PATH_SIZE];
 
 	if (postgres_path(path, pg->data_dir, POSTGRES_NODE_CONF,
-	    run->errmsg) != 0)
+		run->errmsg) != 0)
 		return -1;
 	snprintf(kept, sizeof(kept), "%s" KEPT_SUFFIX, path);
 	postgres_each_setting(path, NULL, note_node_value, notes);
 	if (rename(path, kept) == 0)
 		return postgres_file_write(path, "", 0640, NULL, run->errmsg);
-	return errno == ENOENT ? 0 : fail(run->errmsg,
-	    "could not rename \"%s\": %s", path, strerror(errno));
+	return errno == ENOENT ?
+	    0 :
+	    fail(run->errmsg, "could not rename \"%s\": %s", path,
+		strerror(errno));
 }
 
 /*
@@ -515,12 +547,15 @@ note_archive_command(const struct postgres *pg, json_t *notes)
 	char mode[16], command[PATH_SIZE];
 
 	postgres_user_value(pg, "archive_mode", "off", mode, sizeof(mode));
-	postgres_user_value(pg, "archive_command", "", command, sizeof(command));
+	postgres_user_value(pg, "archive_command", "", command,
+	    sizeof(command));
 	if (strcasecmp(mode, "off") != 0 && command[0] != '\0')
-		json_array_append_new(notes, json_string("The restored "
-		    "configuration has an archive_command, which runs until "
-		    "\"backup setup\" replaces it. If the old cluster is still "
-		    "running, the two must not archive to the same location."));
+		json_array_append_new(notes,
+		    json_string("The restored configuration has an "
+				"archive_command, which runs until \"backup "
+				"setup\" replaces it. If the old cluster is "
+				"still running, the two must not archive to "
+				"the same location."));
 }
 
 int
@@ -533,13 +568,16 @@ saved_install(struct backup_run *run, const struct postgres *pg, json_t *notes)
 	 * postgresql.conf goes first, because it locates pg_hba.conf and
 	 * pg_ident.conf.
 	 */
-	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) != 0 ||
+	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) !=
+		0 ||
 	    copy_parts(run, saved, beside, notes, install_part) != 0 ||
 	    set_node_values_aside(run, pg, notes) != 0 ||
 	    install_main(run, pg, beside, notes) != 0 ||
 	    postgres_locate(&run->pg, &run->conf, run->errmsg) != 0 ||
-	    install_rules(run, pg, "pg_hba.conf", run->pg.user_hba_file, notes) != 0)
+	    install_rules(run, pg, "pg_hba.conf", run->pg.user_hba_file,
+		notes) != 0)
 		return -1;
 	note_archive_command(&run->pg, notes);
-	return install_rules(run, pg, "pg_ident.conf", run->pg.ident_file, notes);
+	return install_rules(run, pg, "pg_ident.conf", run->pg.ident_file,
+	    notes);
 }

@@ -23,9 +23,10 @@
 #include "lib/clock.h"
 #include "retention.h"
 
-#define MB		(INT64_C(1024) * 1024)
-#define OTHER_STANZA	"Choose another location, or another stanza with " \
-	    "--stanza."
+#define MB (INT64_C(1024) * 1024)
+#define OTHER_STANZA                                                           \
+	"Choose another location, or another stanza with "                     \
+	"--stanza."
 
 /* ---- on each node: its pgBackRest and PostgreSQL ---- */
 
@@ -62,8 +63,9 @@ verb_facts(struct backup_run *run)
 		.version = version };
 	json_t *data;
 
-	if (pgbackrest_version(run, version) != 0 || (run->request.needs_server &&
-	    (facts.server = server_json(run)) == NULL))
+	if (pgbackrest_version(run, version) != 0 ||
+	    (run->request.needs_server &&
+		(facts.server = server_json(run)) == NULL))
 		return NULL;
 	data = backup_facts_json(&facts);
 	json_decref(facts.server);
@@ -78,7 +80,8 @@ runs_pgbackrest(char *text)
 	const char *line;
 
 	while ((line = strsep(&text, "\n")) != NULL)
-		if (line[strspn(line, " \t")] != '#' && strstr(line, PGBACKREST) != NULL)
+		if (line[strspn(line, " \t")] != '#' &&
+		    strstr(line, PGBACKREST) != NULL)
 			return true;
 	return false;
 }
@@ -97,11 +100,11 @@ schedules_json(struct backup_run *run)
 	size_t i;
 
 	if (program_run(run, crontab, &text) == 0 && runs_pgbackrest(text))
-		json_array_append_new(list, json_string("the crontab of "
-		    "PostgreSQL's user"));
+		json_array_append_new(list,
+		    json_string("the crontab of PostgreSQL's user"));
 	free(text);
-	(void)glob("/etc/{crontab,cron.*/*,systemd/system/*.service}", GLOB_BRACE,
-	    NULL, &found);
+	(void)glob("/etc/{crontab,cron.*/*,systemd/system/*.service}",
+	    GLOB_BRACE, NULL, &found);
 	for (i = 0; i < found.gl_pathc; i++) {
 		text = NULL;
 		if (postgres_file_read(found.gl_pathv[i], &text, errmsg) == 0 &&
@@ -119,8 +122,12 @@ add_database(struct backup_run *run, json_t *data)
 {
 	PGconn *conn = run_connect(run);
 	char text[ERRMSG_MAX];
-	int result = conn != NULL ? run_execute(run, conn, "SELECT "
-	    "sum(pg_database_size(oid)) FROM pg_database", text, sizeof(text)) : -1;
+	int result = conn != NULL ?
+	    run_execute(run, conn,
+		"SELECT "
+		"sum(pg_database_size(oid)) FROM pg_database",
+		text, sizeof(text)) :
+	    -1;
 
 	if (result == 0) {
 		MESSAGE_SET(backup_facts, data, database_bytes,
@@ -148,22 +155,25 @@ check_directory(struct backup_run *run, const char *path, json_t *data)
 	char there[CONF_PATH_MAX], hint[ERRMSG_MAX];
 
 	nearest_directory(path, there);
-	snprintf(hint, sizeof(hint), "Run as root on %s: install -d -o %s -m "
-	    "750 %s",
-	    run->conf.node, user != NULL ? user->pw_name : "postgres",
+	snprintf(hint, sizeof(hint),
+	    "Run as root on %s: install -d -o %s -m 750 %s", run->conf.node,
+	    user != NULL ? user->pw_name : "postgres",
 	    typed_quote(path, quoted, sizeof(quoted)));
 	if (access(there, R_OK | W_OK | X_OK) != 0)
-		return run_fail_hint(run, hint, "could not write to \"%s\": %s", there,
-		    strerror(errno));
-	if (run->conf.has_postgresql && strncmp(path, run->conf.data_dir,
-	    strlen(run->conf.data_dir)) == 0 && strchr("/",
-	    path[strlen(run->conf.data_dir)]) != NULL)
-		return fail(run->errmsg, "\"%s\" is inside the data directory", path);
+		return run_fail_hint(run, hint, "could not write to \"%s\": %s",
+		    there, strerror(errno));
+	if (run->conf.has_postgresql &&
+	    strncmp(path, run->conf.data_dir, strlen(run->conf.data_dir)) ==
+		0 &&
+	    strchr("/", path[strlen(run->conf.data_dir)]) != NULL)
+		return fail(run->errmsg, "\"%s\" is inside the data directory",
+		    path);
 	if (shared_file[0] != '\0' && access(shared_file, F_OK) != 0)
-		return run_fail_hint(run, "Mount the directory on every data "
-		    "node, or store the backups on one member with "
-		    "NODE:DIRECTORY.", "\"%s\" is not the "
-		    "same directory as on the other nodes", path);
+		return run_fail_hint(run,
+		    "Mount the directory on every data node, or store the "
+		    "backups on one member with NODE:DIRECTORY.",
+		    "\"%s\" is not the same directory as on the other nodes",
+		    path);
 	MESSAGE_SET(backup_facts, data, free_bytes, { true, free_bytes(path) });
 	return 0;
 }
@@ -181,11 +191,12 @@ verb_probe(struct backup_run *run)
 	MESSAGE_SET(backup_facts, data, schedules, schedules);
 	json_decref(schedules);
 	if (pgbackrest_open(run, 0, &repo) != 0 ||
-	    ((place->kind == LOCATION_MOUNTED || (place->kind == LOCATION_HOST &&
-	    strcmp(place->host, run->conf.node) == 0)) &&
-	    check_directory(run, place->path, data) != 0) ||
+	    ((place->kind == LOCATION_MOUNTED ||
+		 (place->kind == LOCATION_HOST &&
+		     strcmp(place->host, run->conf.node) == 0)) &&
+		check_directory(run, place->path, data) != 0) ||
 	    (run->request.reads_repository &&
-	    (info = pgbackrest_info(&repo)) == NULL) ||
+		(info = pgbackrest_info(&repo)) == NULL) ||
 	    (run->conf.has_postgresql && add_database(run, data) != 0)) {
 		run_prefix_error(run, run->conf.node);
 		json_decref(data);
@@ -209,10 +220,12 @@ stores_repository(const struct pgbackrest *repo, const char *node)
  * nodes by name.
  */
 static int
-probe_all(struct pgbackrest *repo, const char *shared_file, bool read, json_t *nodes)
+probe_all(struct pgbackrest *repo, const char *shared_file, bool read,
+    json_t *nodes)
 {
 	struct backup_request request = { .verb = VERB_PROBE,
-		.shared_file = shared_file, .reads_repository = read };
+		.shared_file = shared_file,
+		.reads_repository = read };
 	struct backup_run *run = repo->run;
 	json_t *member, *facts;
 	const char *node;
@@ -236,23 +249,25 @@ check_versions(struct backup_run *run, json_t *nodes)
 {
 	const unsigned major = (unsigned)json_number_of(run->cluster, "major");
 	const char *own = backup_facts_read(json_object_get(nodes,
-	    run->conf.node)).version, *node, *version;
+						run->conf.node))
+			      .version,
+		   *node, *version;
 	json_t *facts;
 
 	json_object_foreach(nodes, node, facts) {
 		version = backup_facts_read(facts).version;
 		if (pgbackrest_required_version(version, major) != NULL)
-			return run_fail_hint(run, "Install the latest version "
-			    "from postgresql.org.",
-			    "%s has pgBackRest %s; PostgreSQL %u "
-			    "needs %s or later", node, version, major,
+			return run_fail_hint(run,
+			    "Install the latest version from postgresql.org.",
+			    "%s has pgBackRest %s; PostgreSQL %u needs %s or "
+			    "later",
+			    node, version, major,
 			    pgbackrest_required_version(version, major));
 		if (strcmp(version, own) != 0)
-			return run_fail_hint(run, "Install the same version on "
-			    "all nodes.",
-			    "%s has pgBackRest %s, but %s has %s",
-			    node, version,
-			    run->conf.node, own);
+			return run_fail_hint(run,
+			    "Install the same version on all nodes.",
+			    "%s has pgBackRest %s, but %s has %s", node,
+			    version, run->conf.node, own);
 	}
 	return 0;
 }
@@ -270,23 +285,26 @@ check_nodes(struct pgbackrest *repo, json_t *nodes)
 
 	if (repo->place.kind == LOCATION_HOST &&
 	    run_member(run, repo->place.host) == NULL)
-		return run_fail_hint(run, "Make that host a witness with "
-		    "failoverctl add-witness, or mount its directory on every "
-		    "data node. If it is a member under another name, use that "
-		    "name in NODE:DIRECTORY.",
+		return run_fail_hint(run,
+		    "Make that host a witness with failoverctl add-witness, or "
+		    "mount its directory on every data node. If it is a member "
+		    "under another name, use that name in NODE:DIRECTORY.",
 		    "%s is not a member of the cluster", repo->place.host);
 	if (probe_all(repo, "", false, nodes) != 0 ||
-	    check_versions(run, nodes) != 0 || pgbackrest_check_options(repo) != 0)
+	    check_versions(run, nodes) != 0 ||
+	    pgbackrest_check_options(repo) != 0)
 		return -1;
 	if (repo->place.kind == LOCATION_MOUNTED) {
 		nearest_directory(repo->place.path, there);
-		snprintf(shared_file, sizeof(shared_file), "%s/.failoverd-%" PRId64, there,
-		    clock_wall_us());
+		snprintf(shared_file, sizeof(shared_file),
+		    "%s/.failoverd-%" PRId64, there, clock_wall_us());
 		/* An SMB mount may refuse chmod, and fsync of a directory. */
-		fd = open(shared_file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+		fd = open(shared_file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+		    0600);
 		if (fd == -1)
-			return fail(run->errmsg, "could not create file \"%s\": "
-			    "%s", shared_file, strerror(errno));
+			return fail(run->errmsg,
+			    "could not create file \"%s\": %s", shared_file,
+			    strerror(errno));
 		(void)close(fd);
 	}
 	result = probe_all(repo, shared_file, true, nodes);
@@ -303,19 +321,20 @@ check_owner(struct backup_run *run, const struct catalog *catalog)
 
 	if (!catalog->exists || RULE_OFF("backup-own-stanza"))
 		return 0;
-	if (catalog->system_identifier != strtoull(json_text(run->cluster,
-	    "system_identifier"), NULL, 10))
-		return run_fail_hint(run, OTHER_STANZA, "stanza \"%s\" in %s "
-		    "contains backups of another database (system identifier %"
-		    PRIu64 ")",
+	if (catalog->system_identifier !=
+	    strtoull(json_text(run->cluster, "system_identifier"), NULL, 10))
+		return run_fail_hint(run, OTHER_STANZA,
+		    "stanza \"%s\" in %s contains backups of another database "
+		    "(system identifier %" PRIu64 ")",
 		    spec->stanza, spec->place, catalog->system_identifier);
-	if (catalog->newest > json_number_of(json_array_get(ledger,
-	    json_array_size(ledger) - 1), "timeline"))
-		return run_fail_hint(run, OTHER_STANZA, "stanza \"%s\" in %s "
-		    "has timeline %" PRIu32 ", which this cluster never had: "
-		    "another copy of the database is archiving there",
-		    spec->stanza, spec->place,
-		    catalog->newest);
+	if (catalog->newest >
+	    json_number_of(json_array_get(ledger, json_array_size(ledger) - 1),
+		"timeline"))
+		return run_fail_hint(run, OTHER_STANZA,
+		    "stanza \"%s\" in %s has timeline %" PRIu32
+		    ", which this cluster never had: another copy of the "
+		    "database is archiving there",
+		    spec->stanza, spec->place, catalog->newest);
 	return 0;
 }
 
@@ -324,19 +343,22 @@ check_owner(struct backup_run *run, const struct catalog *catalog)
  * best.
  */
 static int
-check_space(struct backup_run *run, const struct catalog *catalog, json_t *nodes)
+check_space(struct backup_run *run, const struct catalog *catalog,
+    json_t *nodes)
 {
 	const json_int_t bytes = backup_facts_read(json_object_get(nodes,
-	    run->conf.node)).database_bytes.value;
+						       run->conf.node))
+				     .database_bytes.value;
 	struct optional_number room;
 	const char *node;
 	json_t *facts;
 
 	json_object_foreach(nodes, node, facts) {
 		room = backup_facts_read(facts).free_bytes;
-		if (catalog->count == 0 && room.present && room.value >= 0 && room.value < bytes / 10 + 16 * MB)
-			return run_fail_hint(run, "Free some disk space, or "
-			    "choose another location.",
+		if (catalog->count == 0 && room.present && room.value >= 0 &&
+		    room.value < bytes / 10 + 16 * MB)
+			return run_fail_hint(run,
+			    "Free some disk space, or choose another location.",
 			    "%s has only %lld MB free for a database of %lld "
 			    "MB",
 			    catalog->repo.spec.place, room.value / MB,
@@ -362,18 +384,19 @@ verb_look(struct backup_run *run)
 	}
 	postgres_user_value(&run->pg, "archive_command", "", own, sizeof(own));
 	if (json_text(json_object_get(run->cluster, "settings"),
-	    "archive_command")[0] != '\0')
-		snprintf(own, sizeof(own), "%s", json_text(json_object_get(
-		    run->cluster, "settings"), "archive_command"));
-	found = backup_preview_json(&(struct backup_preview){
-	    .nodes = nodes,
+		"archive_command")[0] != '\0')
+		snprintf(own, sizeof(own), "%s",
+		    json_text(json_object_get(run->cluster, "settings"),
+			"archive_command"));
+	found = backup_preview_json(&(struct backup_preview){ .nodes = nodes,
 	    .encrypted = strcspn(json_text(catalog.repo.given, "secret"),
-	    "\n") > 0,
+			     "\n") > 0,
 	    .backups = (json_int_t)catalog.count,
 	    .archive_command = own });
 	json_decref(nodes);
-	json_object_update_new(found, retention_predict(&catalog.repo.spec,
-	    json_array_get(info, 0), clock_wall_us() / SECOND_US));
+	json_object_update_new(found,
+	    retention_predict(&catalog.repo.spec, json_array_get(info, 0),
+		clock_wall_us() / SECOND_US));
 	json_decref(info);
 	return found;
 }
@@ -383,6 +406,8 @@ verb_create(struct backup_run *run)
 {
 	struct pgbackrest repo;
 
-	return pgbackrest_open(run, 0, &repo) == 0 && pgbackrest_create(&repo) == 0 ?
-	    json_object() : NULL;
+	return pgbackrest_open(run, 0, &repo) == 0 &&
+		pgbackrest_create(&repo) == 0 ?
+	    json_object() :
+	    NULL;
 }

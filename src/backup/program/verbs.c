@@ -7,9 +7,9 @@
 #include "restore/new_cluster.h"
 
 enum {
-	MEMBERS = 1,	/* another member may send the request */
-	DATA = 2,	/* the request needs PostgreSQL */
-	ANYWHERE = 4	/* a witness forwards it to a data node */
+	MEMBERS = 1, /* another member may send the request */
+	DATA = 2,    /* the request needs PostgreSQL */
+	ANYWHERE = 4 /* a witness forwards it to a data node */
 };
 
 static const struct verb {
@@ -81,14 +81,16 @@ forward_request(struct backup_run *run, const struct verb *verb)
 	const char *node;
 	json_t *member;
 
-	json_object_foreach(json_object_get(run->cluster, "members"), node, member)
-		if (run_has_data(run, node) && !run->request.no_data_node.value &&
+	json_object_foreach(json_object_get(run->cluster, "members"), node,
+	    member)
+		if (run_has_data(run, node) &&
+		    !run->request.no_data_node.value &&
 		    (channel = channel_dial(run, node)) != NULL)
-			return ask_over(run, channel, node,
-			    &run->request);
+			return ask_over(run, channel, node, &run->request);
 	if ((verb->flags & DATA) == 0)
 		return verb->run(run);
-	run_fail_hint(run, "If all data nodes are lost, see failover-backup(7).",
+	run_fail_hint(run,
+	    "If all data nodes are lost, see failover-backup(7).",
 	    "%s is a witness, and no data node is reachable", run->conf.node);
 	return NULL;
 }
@@ -101,17 +103,17 @@ carry_out(struct backup_run *run, bool for_member)
 
 	if (verb->run == NULL || (for_member && (verb->flags & MEMBERS) == 0))
 		fail(run->errmsg, "%s does not recognize the request \"%.40s\"",
-		    run->conf.node,
-		    name);
+		    run->conf.node, name);
 	else if (verb->run == verb_plan && run->conf.has_postgresql &&
 	    !branch_can_measure(run))
-		run_fail_hint(run, "Run this command on a node that has data. "
-		    "If there is none, see ALL DATA NODES ARE LOST in "
-		    "failover-backup(7).",
+		run_fail_hint(run,
+		    "Run this command on a node that has data. If there is "
+		    "none, see ALL DATA NODES ARE LOST in failover-backup(7).",
 		    "%s has lost its data directory", run->conf.node);
 	else if (run->conf.has_postgresql)
 		return postgres_locate(&run->pg, &run->conf, run->errmsg) == 0 ?
-		    verb->run(run) : NULL;
+		    verb->run(run) :
+		    NULL;
 	else if ((verb->flags & ANYWHERE) != 0 && !for_member)
 		return forward_request(run, verb);
 	else if ((verb->flags & DATA) == 0)
@@ -124,9 +126,8 @@ carry_out(struct backup_run *run, bool for_member)
 json_t *
 verbs_answer(struct backup_run *run)
 {
-	struct backup_reply reply = {
-		.data = carry_out(run, run->caller != NULL)
-	};
+	struct backup_reply reply = { .data = carry_out(run,
+					  run->caller != NULL) };
 	json_t *answer;
 
 	if (reply.data == NULL) {
@@ -150,7 +151,7 @@ verbs_ask(struct backup_run *run, const char *node,
 	if (strcmp(node, run->conf.node) != 0) {
 		channel = channel_dial(run, node);
 		return channel != NULL ? ask_over(run, channel, node, request) :
-		    NULL;
+					 NULL;
 	}
 	/* This node sees the request exactly as another node would. */
 	sent = backup_request_json(request);

@@ -21,20 +21,20 @@
 #include "net/control.h"
 
 #define POLL_MS		50
-#define MANAGER_POLL_MS	100
+#define MANAGER_POLL_MS 100
 /* how long to wait for the previous manager to stop, without --timeout */
-#define MANAGER_MS	600000
+#define MANAGER_MS 600000
 /* how long to retry after a temporary refusal */
-#define RETRY_MS	5000
+#define RETRY_MS 5000
 /* how long to wait while no agent or coordinator answers */
-#define NO_ANSWER_MS	60000
+#define NO_ANSWER_MS 60000
 
 struct adopt_command {
 	struct cli *cli;
 	const char *node;
 	bool undo;
-	json_t *state;		/* answer to "adopt-state" before any change */
-	json_t *previews;		/* answers to "adopt-look", by node name */
+	json_t *state;	  /* answer to "adopt-state" before any change */
+	json_t *previews; /* answers to "adopt-look", by node name */
 	struct answer answer;
 };
 
@@ -71,9 +71,10 @@ static int
 send_request(struct adopt_command *a, bool dry_run)
 {
 	answer_clear(&a->answer);
-	return cli_call(a->cli, "adopt", json_pack("{s:s,s:b,s:b,s:b}", "node",
-	    a->node, "undo", a->undo, "force", cli_has(a->cli, "--force"),
-	    "dry_run", dry_run), dry_run ? NULL : "status", &a->answer);
+	return cli_call(a->cli, "adopt",
+	    json_pack("{s:s,s:b,s:b,s:b}", "node", a->node, "undo", a->undo,
+		"force", cli_has(a->cli, "--force"), "dry_run", dry_run),
+	    dry_run ? NULL : "status", &a->answer);
 }
 
 /*
@@ -84,8 +85,9 @@ send_request(struct adopt_command *a, bool dry_run)
 static bool
 should_retry(const struct adopt_command *a, int64_t since_ms)
 {
-	return a->answer.exit == EXIT_REFUSED && flag(answer_data(&a->answer),
-	    "passes") && clock_now_ms() - since_ms < RETRY_MS;
+	return a->answer.exit == EXIT_REFUSED &&
+	    flag(answer_data(&a->answer), "passes") &&
+	    clock_now_ms() - since_ms < RETRY_MS;
 }
 
 /* ---- checks before the adoption ---- */
@@ -96,7 +98,8 @@ is_allowed(struct adopt_command *a)
 	int64_t begun = clock_now_ms();
 
 	while (send_request(a, true) != EXIT_DONE)
-		if (!should_retry(a, begun) || !cli_look_again(a->cli, MANAGER_POLL_MS))
+		if (!should_retry(a, begun) ||
+		    !cli_look_again(a->cli, MANAGER_POLL_MS))
 			return false;
 	answer_clear(&a->answer);
 	return true;
@@ -118,15 +121,19 @@ fetch_previews(struct adopt_command *a, bool whole)
 	json_array_foreach(json_object_get(a->state, "nodes"), i, name) {
 		node = json_string_value(name);
 		own = strcmp(node, a->node) == 0;
-		preview = ask(a, "adopt-look", json_pack("{s:s,s:b,s:b}", "node", node,
-		    "whole", whole && (own || flag(a->state, "primary")),
-		    "dry_run", 1));
-		if (preview == NULL && (own || a->answer.exit == ANSWER_INTERRUPTED))
+		preview = ask(a, "adopt-look",
+		    json_pack("{s:s,s:b,s:b}", "node", node, "whole",
+			whole && (own || flag(a->state, "primary")), "dry_run",
+			1));
+		if (preview == NULL &&
+		    (own || a->answer.exit == ANSWER_INTERRUPTED))
 			return false;
-		if (preview != NULL && json_object_get(a->previews, node) == NULL)
+		if (preview != NULL &&
+		    json_object_get(a->previews, node) == NULL)
 			json_object_set(a->previews, node, preview);
 		else if (preview != NULL)
-			json_object_update(json_object_get(a->previews, node), preview);
+			json_object_update(json_object_get(a->previews, node),
+			    preview);
 		json_decref(preview);
 	}
 	answer_clear(&a->answer);
@@ -140,15 +147,17 @@ has_no_blockers(struct adopt_command *a, bool dry_run)
 	const char *unpaused = text_adopt_unpaused(a->previews);
 
 	if (json_number_of(own, "failed") > 0)
-		answer_set(&a->answer, EXIT_REFUSED, json_text(own, "hint"), "%s: %s",
-		    a->node, json_text(own, "first"));
+		answer_set(&a->answer, EXIT_REFUSED, json_text(own, "hint"),
+		    "%s: %s", a->node, json_text(own, "first"));
 	else if (unpaused != NULL && !dry_run)
-		answer_set(&a->answer, EXIT_REFUSED, flag(json_object_get(a->previews,
-		    unpaused), "runs") ? "Run \"patronictl pause --wait\" first." :
-		    "Start Patroni on that node, then run \"patronictl pause "
-		    "--wait\".",
+		answer_set(&a->answer, EXIT_REFUSED,
+		    flag(json_object_get(a->previews, unpaused), "runs") ?
+			"Run \"patronictl pause --wait\" first." :
+			"Start Patroni on that node, then run \"patronictl "
+			"pause --wait\".",
 		    "Patroni on %s is not paused: it would promote another "
-		    "node, and would stop PostgreSQL when it exits", unpaused);
+		    "node, and would stop PostgreSQL when it exits",
+		    unpaused);
 	else
 		return true;
 	return false;
@@ -165,22 +174,25 @@ apply_settings(struct adopt_command *a, json_t *typed, bool dry_run)
 	const char *name;
 	json_t *value, *done;
 
-	json_object_foreach(json_object_get(json_object_get(a->previews, a->node),
-	    "settings"), name, value) {
-		done = json_object_get(typed, name) != NULL ? json_null() : ask(a,
-		    "config-set", json_pack("{s:{s:O},s:b}", "set", name, value,
-		    "dry_run", dry_run));
+	json_object_foreach(json_object_get(json_object_get(a->previews,
+						a->node),
+				"settings"),
+	    name, value) {
+		done = json_object_get(typed, name) != NULL ?
+		    json_null() :
+		    ask(a, "config-set",
+			json_pack("{s:{s:O},s:b}", "set", name, value,
+			    "dry_run", dry_run));
 		if (done == NULL && dry_run)
 			cli_note("could not make %s a cluster setting: %s",
-			    name,
-			    answer_text(&a->answer));
+			    name, answer_text(&a->answer));
 		json_decref(done);
 	}
 	answer_clear(&a->answer);
 	if (json_object_size(typed) == 0)
 		return true;
-	done = ask(a, "config-set", json_pack("{s:O,s:b}", "set", typed, "dry_run",
-	    dry_run));
+	done = ask(a, "config-set",
+	    json_pack("{s:O,s:b}", "set", typed, "dry_run", dry_run));
 	json_decref(done);
 	return done != NULL;
 }
@@ -196,13 +208,16 @@ await_managers(struct adopt_command *a)
 			cli_note("waiting for %s", text);
 		memcpy(printed, text, sizeof(printed));
 		if (!a->cli->wait || !cli_look_again(a->cli, MANAGER_POLL_MS) ||
-		    (a->cli->until_ms == 0 && clock_now_ms() - begun > MANAGER_MS)) {
-			answer_set(&a->answer, EXIT_REFUSED, "Run this command "
-			    "again once the previous manager has stopped.",
+		    (a->cli->until_ms == 0 &&
+			clock_now_ms() - begun > MANAGER_MS)) {
+			answer_set(&a->answer, EXIT_REFUSED,
+			    "Run this command again once the previous manager "
+			    "has stopped.",
 			    "cannot adopt yet, still waiting for %s", text);
 			return false;
 		}
-		if (!fetch_previews(a, false) && a->answer.exit != EXIT_CANNOT_TELL)
+		if (!fetch_previews(a, false) &&
+		    a->answer.exit != EXIT_CANNOT_TELL)
 			return false;
 	}
 	return has_no_blockers(a, false);
@@ -217,18 +232,19 @@ report_outcome(struct adopt_command *a, const json_t *state)
 	char hint[256] = "";
 
 	if (!succeeded)
-		snprintf(hint, sizeof(hint), "Run failoverctl status to check "
-		    "the node, and see its agent's log for details.");
+		snprintf(hint, sizeof(hint),
+		    "Run failoverctl status to check the node, and see its "
+		    "agent's log for details.");
 	else if (a->undo && flag(state, "primary"))
-		snprintf(hint, sizeof(hint), "There is no automatic failover "
-		    "until the previous manager is running again; see "
-		    "failover-takeover(7).");
+		snprintf(hint, sizeof(hint),
+		    "There is no automatic failover until the previous manager "
+		    "is running again; see failover-takeover(7).");
 	else if (!a->undo && json_text(state, "next")[0] != '\0')
 		snprintf(hint, sizeof(hint), "Next: failoverctl adopt %s",
 		    json_text(state, "next"));
 	answer_clear(&a->answer);
-	answer_set(&a->answer, succeeded ? EXIT_DONE : EXIT_BEGUN_FAILED, hint[0] != '\0' ?
-	    hint : NULL, "%s", json_text(state, "outcome"));
+	answer_set(&a->answer, succeeded ? EXIT_DONE : EXIT_BEGUN_FAILED,
+	    hint[0] != '\0' ? hint : NULL, "%s", json_text(state, "outcome"));
 }
 
 /*
@@ -237,8 +253,8 @@ report_outcome(struct adopt_command *a, const json_t *state)
 static bool
 is_in_progress(const struct adopt_command *a, const json_t *state)
 {
-	return strcmp(json_text(state, "being"), a->undo ? "given back" :
-	    "adopted") == 0;
+	return strcmp(json_text(state, "being"),
+		   a->undo ? "given back" : "adopted") == 0;
 }
 
 /*
@@ -263,14 +279,14 @@ send_until_committed(struct adopt_command *a)
 		 * the first request succeeded, so keep checking for a while.
 		 */
 		else if (since == begun ? !should_retry(a, since) :
-		    clock_now_ms() - since > RETRY_MS)
+					  clock_now_ms() - since > RETRY_MS)
 			return false;
 		if (clock_now_ms() - begun > NO_ANSWER_MS ||
 		    !cli_look_again(a->cli, POLL_MS))
 			return false;
 		state = ask_state(a);
-		committed = json_number_of(state, "index") > json_number_of(a->state,
-		    "index");
+		committed = json_number_of(state, "index") >
+		    json_number_of(a->state, "index");
 		json_decref(state);
 		if (committed)
 			break;
@@ -289,13 +305,15 @@ await_result(struct adopt_command *a)
 	json_t *state;
 	bool over = false;
 
-	while (!over && a->cli->wait && clock_now_ms() - last_answer_ms < NO_ANSWER_MS &&
+	while (!over && a->cli->wait &&
+	    clock_now_ms() - last_answer_ms < NO_ANSWER_MS &&
 	    cli_look_again(a->cli, POLL_MS)) {
 		state = ask_state(a);
 		if (state != NULL)
 			last_answer_ms = clock_now_ms();
-		over = json_number_of(state, "index") > json_number_of(a->state,
-		    "index") && json_text(state, "being")[0] == '\0';
+		over = json_number_of(state, "index") >
+			json_number_of(a->state, "index") &&
+		    json_text(state, "being")[0] == '\0';
 		if (over)
 			report_outcome(a, state);
 		json_decref(state);
@@ -304,9 +322,8 @@ await_result(struct adopt_command *a)
 		return;
 	answer_clear(&a->answer);
 	answer_set(&a->answer, a->cli->wait ? EXIT_BEGUN_FAILED : EXIT_DONE,
-	    "Run failoverctl status to see the progress.",
-	    "%s is being %s", a->node,
-	    a->undo ? "handed back" : "adopted");
+	    "Run failoverctl status to see the progress.", "%s is being %s",
+	    a->node, a->undo ? "handed back" : "adopted");
 }
 
 static bool
@@ -319,25 +336,29 @@ prepare(struct adopt_command *a, json_t *settings, bool dry_run)
 	if (!is_allowed(a) || !fetch_previews(a, !a->undo))
 		return false;
 	if (!cli->json)
-		text_adopt_preview(dry_run ? stdout : stderr, a->node, a->previews,
-		    flag(a->state, "primary"), a->undo);
-	if (!a->undo && (!has_no_blockers(a, dry_run) ||
-	    !adopt_tls_plan_observed(cli, &tls, a->node, flag(a->state, "primary"),
-	    a->previews, settings, &a->answer) || !apply_settings(a, settings, true)))
+		text_adopt_preview(dry_run ? stdout : stderr, a->node,
+		    a->previews, flag(a->state, "primary"), a->undo);
+	if (!a->undo &&
+	    (!has_no_blockers(a, dry_run) ||
+		!adopt_tls_plan_observed(cli, &tls, a->node,
+		    flag(a->state, "primary"), a->previews, settings,
+		    &a->answer) ||
+		!apply_settings(a, settings, true)))
 		return false;
 	if (dry_run) {
 		answer_set(&a->answer, EXIT_DONE, NULL, "nothing was changed");
 		json_object_set(a->answer.object, "data", a->previews);
 		return false;
 	}
-	snprintf(question, sizeof(question), "PostgreSQL on %s will be "
-	    "restarted once to %s. Continue?",
-	    a->node, a->undo ? "hand it back" : "adopt it");
+	snprintf(question, sizeof(question),
+	    "PostgreSQL on %s will be restarted once to %s. Continue?", a->node,
+	    a->undo ? "hand it back" : "adopt it");
 	if (cli_confirm(cli, question, &a->answer) != 0)
 		return false;
 	interrupt_begin();
-	return a->undo || (adopt_tls_apply(cli, &tls, &a->answer) &&
-	    apply_settings(a, settings, false) && await_managers(a));
+	return a->undo ||
+	    (adopt_tls_apply(cli, &tls, &a->answer) &&
+		apply_settings(a, settings, false) && await_managers(a));
 }
 
 static void
@@ -354,11 +375,11 @@ run(struct adopt_command *a, json_t *settings)
 		    a->node,
 		    a->undo ? "in observed mode" : "managed by failoverd");
 	else if (is_in_progress(a, a->state) && dry_run)
-		answer_set(&a->answer, EXIT_DONE, NULL, "%s is already being "
-		    "%s",
-		    a->node, a->undo ? "handed back" : "adopted");
-	else if (is_in_progress(a, a->state) || (prepare(a, settings, dry_run) &&
-	    send_until_committed(a)))
+		answer_set(&a->answer, EXIT_DONE, NULL,
+		    "%s is already being %s", a->node,
+		    a->undo ? "handed back" : "adopted");
+	else if (is_in_progress(a, a->state) ||
+	    (prepare(a, settings, dry_run) && send_until_committed(a)))
 		await_result(a);
 }
 
@@ -372,8 +393,9 @@ cmd_adopt(struct cli *cli)
 	if (!cli_node(cli, 1, &a.node))
 		return EXIT_USAGE_ERROR;
 	if (cli_has(cli, a.undo ? "--set" : "--force"))
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--force requires "
-		    "--undo, and --set cannot be used with --undo");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "--force requires --undo, and --set cannot be used with "
+		    "--undo");
 	settings = argument_object(cli, "--set", errmsg);
 	if (settings == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
@@ -391,9 +413,8 @@ static const struct option_rule adopt_options[] = {
 	{ "--undo", .help = "hand the node back, so that it is only observed" },
 	{ "--force",
 	    .help = "with --undo: continue even if another node is now the "
-	    "primary" },
-	{ "--dry-run", .help = "only show what would be done" },
-	{ 0 }
+		    "primary" },
+	{ "--dry-run", .help = "only show what would be done" }, { 0 }
 };
 
 const struct cli_command command_adopt = {
@@ -401,11 +422,11 @@ const struct cli_command command_adopt = {
 	.run = cmd_adopt,
 	.usage = "NODE [--dry-run] [--undo]",
 	.help = "take over an observed node, or hand it back",
-	.about = "Adopt the primary first, then each standby; use the reverse "
-	    "order with --undo. The command shows which settings are kept, "
-	    "asks for confirmation, waits until the previous manager has "
-	    "stopped on all nodes, and restarts PostgreSQL once. See "
-	    "failover-takeover(7).",
+	.about =
+	    "Adopt the primary first, then each standby; use the reverse order "
+	    "with --undo. The command shows which settings are kept, asks for "
+	    "confirmation, waits until the previous manager has stopped on all "
+	    "nodes, and restarts PostgreSQL once. See failover-takeover(7).",
 	.options = adopt_options,
 	.args_min = 1,
 	.args_max = 1,

@@ -13,9 +13,9 @@
 #include "core/typed.h"
 #include "lib/clock.h"
 
-#define TRIES		3	/* backup attempts, each on another node */
-#define IDLE_POLLS	30	/* idle polls before giving up on a test */
-#define FIRST_TEST_MS	30000	/* how long setup waits for the first test */
+#define TRIES	      3	    /* backup attempts, each on another node */
+#define IDLE_POLLS    30    /* idle polls before giving up on a test */
+#define FIRST_TEST_MS 30000 /* how long setup waits for the first test */
 
 static json_t *
 take_data(struct answer *answer)
@@ -25,7 +25,7 @@ take_data(struct answer *answer)
 	if (answer->exit != EXIT_DONE)
 		return NULL;
 	data = answer_data(answer) != NULL ? json_incref(answer_data(answer)) :
-	    json_object();
+					     json_object();
 	answer_clear(answer);
 	return data;
 }
@@ -49,13 +49,14 @@ backup_work(struct cli *cli, const struct backup_request *request,
 	/* Reading a large or remote archive can take very long. */
 	if (!cli_has(cli, "--timeout"))
 		cli->timeout_ms = 86400 * 1000;
-	cli_call(cli, "backup-work", backup_request_json(request), NULL, answer);
+	cli_call(cli, "backup-work", backup_request_json(request), NULL,
+	    answer);
 	cli->timeout_ms = timeout_ms;
 	nearest_us = backup_reply_read(answer_data(answer)).nearest_us;
 	if (nearest_us != 0)
-		json_object_set_new(answer->object, "hint", json_sprintf(
-		    "The nearest restorable time is --to \"%s\".",
-		    point_text(nearest_us, text)));
+		json_object_set_new(answer->object, "hint",
+		    json_sprintf("The nearest restorable time is --to \"%s\".",
+			point_text(nearest_us, text)));
 	return take_data(answer);
 }
 
@@ -64,17 +65,18 @@ backup_pause(struct cli *cli, struct answer *answer)
 {
 	if (cli_look_again(cli, BACKUP_POLL_MS))
 		return 0;
-	answer_set(answer, EXIT_BEGUN_FAILED, "Run failoverctl events to "
-	    "follow it.",
-	    "the operation has not finished yet and continues in the background");
+	answer_set(answer, EXIT_BEGUN_FAILED,
+	    "Run failoverctl events to follow it.",
+	    "the operation has not finished yet and continues in the "
+	    "background");
 	return -1;
 }
 
 /* The state that is kept between two polls of a backup or restore test. */
 struct job_wait {
-	json_int_t last_run;	/* last run ID before the request */
-	json_int_t failures;	/* failures before the request; -1 = unknown */
-	unsigned idle_polls;	/* consecutive polls with nothing running */
+	json_int_t last_run; /* last run ID before the request */
+	json_int_t failures; /* failures before the request; -1 = unknown */
+	unsigned idle_polls; /* consecutive polls with nothing running */
 	char printed[REPOSITORIES_MAX][ERRMSG_MAX];
 };
 
@@ -95,9 +97,9 @@ note_running(const json_t *all, unsigned number, struct job_wait *waiting)
 		if (!json_is_object(running))
 			continue;
 		waiting->idle_polls = 0;
-		snprintf(text, sizeof(text), "%s on %s%s ...", json_text(running,
-		    "what"), json_text(running, "node"), i == number ? "" :
-		    ", for the other repository");
+		snprintf(text, sizeof(text), "%s on %s%s ...",
+		    json_text(running, "what"), json_text(running, "node"),
+		    i == number ? "" : ", for the other repository");
 		if (strcmp(text, waiting->printed[i]) != 0)
 			cli_note("%s", text);
 		memcpy(waiting->printed[i], text, sizeof(text));
@@ -121,13 +123,15 @@ has_finished(json_t *outcome, const char *what, struct job_wait *waiting,
 		answer_set(answer, EXIT_DONE, NULL, "%s done: %s", what, text);
 		json_object_set(answer->object, "data", outcome);
 	} else if (now - waiting->failures >= (is_test ? 1 : TRIES))
-		answer_set(answer, EXIT_BEGUN_FAILED, is_test ? NULL :
-		    "The backup will be retried automatically; run failoverctl "
-		    "status.",
+		answer_set(answer, EXIT_BEGUN_FAILED,
+		    is_test ? NULL :
+			      "The backup will be retried automatically; run "
+			      "failoverctl status.",
 		    "the %s failed: %s", what, text);
 	else if (outcome_had_no_room(text) && waiting->idle_polls > IDLE_POLLS)
-		answer_set(answer, EXIT_BEGUN_FAILED, "Free enough disk space "
-		    "for a second copy of the database on one data node.",
+		answer_set(answer, EXIT_BEGUN_FAILED,
+		    "Free enough disk space for a second copy of the database "
+		    "on one data node.",
 		    "%s", text);
 	return answer->object != NULL;
 }
@@ -150,8 +154,9 @@ backup_await(struct cli *cli, const char *what, unsigned number,
 			if (repository == NULL)
 				answer_set(answer, EXIT_BEGUN_FAILED, NULL,
 				    "the repository is no longer configured");
-			over = repository == NULL || has_finished(json_object_get(
-			    repository, what), what, &waiting, answer);
+			over = repository == NULL ||
+			    has_finished(json_object_get(repository, what),
+				what, &waiting, answer);
 		}
 		if (!over)
 			note_running(all, number, &waiting);
@@ -167,8 +172,9 @@ awaits_first_test(const json_t *repository)
 	const json_t *test = json_object_get(repository, "test");
 
 	return test != NULL && json_number_of(test, "run") == 0 &&
-	    json_number_of(test, "failures") == 0 && strcmp(json_text(
-	    json_object_get(repository, "setup"), "test"), "off") != 0;
+	    json_number_of(test, "failures") == 0 &&
+	    strcmp(json_text(json_object_get(repository, "setup"), "test"),
+		"off") != 0;
 }
 
 /*
@@ -205,10 +211,10 @@ report_damage(struct answer *answer)
 	if (!outcome_is_corrupt(json_text(answer_data(answer), "text")))
 		return;
 	outcome = take_data(answer);
-	answer_set(answer, EXIT_DEGRADED, "Another backup will be taken if a "
-	    "node has intact pages. Run failoverctl status.",
-	    "the backup is damaged: %s",
-	    json_text(outcome, "text"));
+	answer_set(answer, EXIT_DEGRADED,
+	    "Another backup will be taken if a node has intact pages. Run "
+	    "failoverctl status.",
+	    "the backup is damaged: %s", json_text(outcome, "text"));
 	json_object_set_new(answer->object, "data", outcome);
 }
 
@@ -218,10 +224,12 @@ request_job(struct cli *cli, const char *what)
 	const unsigned number = cli_has(cli, "--also");
 	struct answer answer = { 0 };
 
-	cli_call(cli, "backup", json_pack("{s:s,s:i}", "what", what, "number",
-	    (int)number), "backup list", &answer);
-	if (cli->wait && backup_await(cli, strcmp(what, "test") == 0 ? what :
-	    "backup", number, &answer) == 0)
+	cli_call(cli, "backup",
+	    json_pack("{s:s,s:i}", "what", what, "number", (int)number),
+	    "backup list", &answer);
+	if (cli->wait &&
+	    backup_await(cli, strcmp(what, "test") == 0 ? what : "backup",
+		number, &answer) == 0)
 		report_damage(&answer);
 	return cli_finish(cli, &answer);
 }
@@ -232,14 +240,16 @@ backup_list(struct cli *cli, json_t *previews)
 	const struct table_style style = cli_style(cli, stdout);
 	struct answer answer = { 0 };
 	json_t *found = backup_work(cli,
-	    &(struct backup_request){ .verb = VERB_LIST }, &answer), *one;
+		   &(struct backup_request){ .verb = VERB_LIST }, &answer),
+	       *one;
 	json_t *state = found != NULL ? backup_state(cli, NULL, &answer) : NULL;
 	int status = EXIT_DONE;
 	size_t i;
 
 	json_array_foreach(json_object_get(state, "repositories"), i, one) {
-		json_object_update(one, json_array_get(
-		    repository_list_read(found).repositories, i));
+		json_object_update(one,
+		    json_array_get(repository_list_read(found).repositories,
+			i));
 		if (json_array_size(repository_contents_read(one).windows) == 0)
 			status = EXIT_DEGRADED;
 		if (!cli->json && i > 0)
@@ -291,9 +301,9 @@ cmd_backup(struct cli *cli)
 		for_setup = for_setup || (time != NULL && time[0] != '\0');
 	}
 	if (for_setup)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "a repository, "
-		    "its options and its schedule can be set only with "
-		    "\"backup setup\"");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "a repository, its options and its schedule can be set "
+		    "only with \"backup setup\"");
 	if (typed_is(action, "list"))
 		return backup_list(cli, NULL);
 	if (typed_is(action, "off"))
@@ -301,8 +311,9 @@ cmd_backup(struct cli *cli)
 	for (i = 0; i < 3; i++)
 		if (typed_is(action, actions[i]))
 			return request_job(cli, actions[i]);
-	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "unknown backup command "
-	    "\"%.100s\"; use setup, list, full, incremental, test or off",
+	return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+	    "unknown backup command \"%.100s\"; use setup, list, full, "
+	    "incremental, test or off",
 	    action);
 }
 
@@ -318,29 +329,29 @@ static const struct option_rule backup_options[] = {
 	    .help = "how far back a restore can go (default: 14d)" },
 	{ "--full", "WHEN", .kind = VALUE_OPTIONAL,
 	    .help = "setup: when to take full backups (default: \"sun "
-	    "02:00\"), or off. Alone: take one now" },
+		    "02:00\"), or off. Alone: take one now" },
 	{ "--incremental", "WHEN", .kind = VALUE_OPTIONAL,
 	    .help = "setup: when to take incremental backups (default: "
-	    "\"02:00\"), or off. Alone: take one now" },
+		    "\"02:00\"), or off. Alone: take one now" },
 	{ "--test", "WHEN", .kind = VALUE_OPTIONAL,
 	    .help = "setup: when to test a restore (default: \"sun 05:00\"), "
-	    "or off. Alone: test now" },
+		    "or off. Alone: test now" },
 	{ "--test-query", "SQL", .only = "setup",
 	    .help = "a restore test fails unless this query returns true" },
 	{ "--dbname", "NAME", .only = "setup",
 	    .help = "the database in which --test-query runs" },
 	{ "--encrypt", .only = "setup",
-	    .help = "encrypt the repository, with a new key unless "
-	    "--key-file holds one" },
+	    .help = "encrypt the repository, with a new key unless --key-file "
+		    "holds one" },
 	{ "--key-file", "FILE", .only = "setup",
 	    .help = "the repository's encryption key" },
 	{ "--credentials", "FILE", .only = "setup",
 	    .help = "the object store's credentials, such as s3-key= and "
-	    "s3-key-secret=" },
+		    "s3-key-secret=" },
 	{ "--option", "NAME=VALUE", .kind = VALUE_PAIR, .repeatable = true,
 	    .only = "setup",
 	    .help = "a pgBackRest option, such as endpoint, region or "
-	    "process-max" },
+		    "process-max" },
 	{ "--stanza", "NAME", .only = "setup",
 	    .help = "the stanza (default: the name of the cluster)" },
 	{ "--adopt", "FILE", .only = "setup",
@@ -356,12 +367,13 @@ const struct cli_command command_backup = {
 	.run = cmd_backup,
 	.usage = "[full|test|list|off] | setup REPOSITORY [options]",
 	.help = "take or list backups, or set up their location",
-	.about = "REPOSITORY is NODE:/directory, a /directory that every data "
-	    "node has mounted, or s3://bucket/path (also azure, gcs, sftp). "
-	    "setup checks every node, asks before a restart, and takes the "
-	    "first backup; from then on backups are taken and tested "
-	    "automatically. Running setup again changes only the options you "
-	    "give. See failover-backup(7).",
+	.about =
+	    "REPOSITORY is NODE:/directory, a /directory that every data node "
+	    "has mounted, or s3://bucket/path (also azure, gcs, sftp). setup "
+	    "checks every node, asks before a restart, and takes the first "
+	    "backup; from then on backups are taken and tested automatically. "
+	    "Running setup again changes only the options you give. See "
+	    "failover-backup(7).",
 	.options = backup_options,
 	.args_max = 3,
 	.first = "setup|list|full|incremental|test|off",

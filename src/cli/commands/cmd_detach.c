@@ -15,8 +15,8 @@ print_option(const char *option, const char *value)
 	char quoted[4 * CONF_PATH_MAX];
 
 	if (value[0] != '\0')
-		printf(" \\\n    %s %s", option, typed_quote(value, quoted,
-		    sizeof(quoted)));
+		printf(" \\\n    %s %s", option,
+		    typed_quote(value, quoted, sizeof(quoted)));
 }
 
 /*
@@ -26,12 +26,15 @@ print_option(const char *option, const char *value)
 static void
 print_store_option(const char *name, const json_t *values)
 {
-	const size_t count = json_is_array(values) ? json_array_size(values) : 1;
+	const size_t count = json_is_array(values) ? json_array_size(values) :
+						     1;
 	char text[2 * CONF_PATH_MAX];
 
 	for (size_t i = 0; i < count; i++) {
-		snprintf(text, sizeof(text), "%s=%s", name, json_string_value(
-		    json_is_array(values) ? json_array_get(values, i) : values));
+		snprintf(text, sizeof(text), "%s=%s", name,
+		    json_string_value(json_is_array(values) ?
+			    json_array_get(values, i) :
+			    values));
 		print_option("--option", text);
 	}
 }
@@ -47,8 +50,11 @@ print_init_command(const json_t *data, const json_t *repository)
 
 	(void)repository_parse_location(place, &parts, errmsg);
 	here = strcmp(parts.host, json_text(data, "node")) == 0;
-	printf("\nTo restore from %s%s, run on a new host:\n"
-	    "  failoverctl init --cluster %s --node NAME --advertise HOST", place,
+	printf(
+	    "\n"
+	    "To restore from %s%s, run on a new host:\n"
+	    "  failoverctl init --cluster %s --node NAME --advertise HOST",
+	    place,
 	    parts.kind == LOCATION_HOST && !here ? ", if it has survived" : "",
 	    json_text(data, "cluster"));
 	if (parts.kind == LOCATION_HOST && here) {
@@ -57,15 +63,16 @@ print_init_command(const json_t *data, const json_t *repository)
 		place = text;
 	}
 	print_option("--from-repository", place);
-	if (strcmp(json_text(repository, "stanza"), json_text(data, "cluster")) != 0)
+	if (strcmp(json_text(repository, "stanza"),
+		json_text(data, "cluster")) != 0)
 		print_option("--stanza", json_text(repository, "stanza"));
 	if (parts.kind == LOCATION_STORE)
-		json_object_foreach(json_object_get(repository, "options"), name,
-		    value)
+		json_object_foreach(json_object_get(repository, "options"),
+		    name, value)
 			print_store_option(name, value);
 	print_option("--key-file", basename(json_text(repository, "key_file")));
-	print_option("--credentials", basename(json_text(repository,
-	    "credentials_file")));
+	print_option("--credentials",
+	    basename(json_text(repository, "credentials_file")));
 	putchar('\n');
 }
 
@@ -79,17 +86,22 @@ print_repositories(const json_t *data, bool lost)
 		if (lost)
 			print_init_command(data, one);
 		if (json_text(one, "key_file")[0] != '\0')
-			printf("Restoring from %s requires a copy of its key:\n"
+			printf(
+			    "Restoring from %s requires a copy of its key:\n"
 			    "  %s\n",
-			    json_text(one, "place"), json_text(one, "key_file"));
+			    json_text(one, "place"),
+			    json_text(one, "key_file"));
 		if (json_text(one, "credentials_file")[0] != '\0')
-			printf("Restoring from %s requires a copy of its "
+			printf(
+			    "Restoring from %s requires a copy of its "
 			    "credentials:\n"
-			    "  %s\n", json_text(one, "place"),
+			    "  %s\n",
+			    json_text(one, "place"),
 			    json_text(one, "credentials_file"));
 	}
 	if (lost)
-		puts("\n"
+		puts(
+		    "\n"
 		    "For the full procedure, see ALL DATA NODES ARE LOST in "
 		    "failover-backup(7).");
 }
@@ -98,17 +110,21 @@ static int
 confirm(struct cli *cli, json_t *args, struct answer *answer)
 {
 	if (!cli_has(cli, "--cluster-lost"))
-		return cli_confirm(cli, "failoverd will stop managing this "
-		    "node permanently, and will stop PostgreSQL unless the "
-		    "node is only observed. Any setting that PostgreSQL needs "
-		    "to start without failoverd will be added to "
-		    "postgresql.auto.conf and printed. Continue?", answer);
+		return cli_confirm(cli,
+		    "failoverd will stop managing this node permanently, and "
+		    "will stop PostgreSQL unless the node is only observed. "
+		    "Any setting that PostgreSQL needs to start without "
+		    "failoverd will be added to postgresql.auto.conf and "
+		    "printed. Continue?",
+		    answer);
 	if (cli_is_asking(cli) &&
 	    cli_preview(cli, "detach", json_copy(args), answer) != 0)
 		return -1;
-	return cli_confirm(cli, "This node will leave its cluster permanently. "
-	    "If other members come back, they will not have its vote. Backups "
-	    "and data are kept. Continue?", answer);
+	return cli_confirm(cli,
+	    "This node will leave its cluster permanently. If other members "
+	    "come back, they will not have its vote. Backups and data are "
+	    "kept. Continue?",
+	    answer);
 }
 
 static int
@@ -123,8 +139,8 @@ cmd_detach(struct cli *cli)
 	if (lost)
 		json_object_set_new(args, "cluster_lost", json_true());
 	if (dry_run || confirm(cli, args, &answer) == 0)
-		cli_call(cli, "detach", json_incref(args), dry_run ? NULL : "status",
-		    &answer);
+		cli_call(cli, "detach", json_incref(args),
+		    dry_run ? NULL : "status", &answer);
 	data = json_incref(answer_data(&answer));
 	status = cli_finish(cli, &answer);
 	if (data != NULL && !cli->json)
@@ -137,8 +153,7 @@ cmd_detach(struct cli *cli)
 static const struct option_rule detach_options[] = {
 	{ "--cluster-lost",
 	    .help = "leave a cluster whose data nodes are all lost" },
-	{ "--dry-run", .help = "only show what would be done" },
-	{ 0 }
+	{ "--dry-run", .help = "only show what would be done" }, { 0 }
 };
 
 const struct cli_command command_detach = {
@@ -146,7 +161,8 @@ const struct cli_command command_detach = {
 	.run = cmd_detach,
 	.usage = "[--cluster-lost] [--dry-run]",
 	.help = "stop using failoverd on this node, and keep its data",
-	.about = "Use this on a node that was removed, on the last node of a "
+	.about =
+	    "Use this on a node that was removed, on the last node of a "
 	    "cluster, or, with --cluster-lost, on a surviving node that is to "
 	    "join a restored cluster. It stops PostgreSQL, removes failoverd's "
 	    "line from PostgreSQL's configuration, restores start.conf, and "

@@ -13,7 +13,8 @@ cmd_graph(struct cli *cli)
 	struct table_style style = cli_style(cli, stdout);
 	struct answer answer;
 
-	if (cli_call(cli, "curves", json_object(), NULL, &answer) != EXIT_DONE ||
+	if (cli_call(cli, "curves", json_object(), NULL, &answer) !=
+		EXIT_DONE ||
 	    cli->json)
 		return cli_finish(cli, &answer);
 	table_curves(stdout, answer_data(&answer), &style);
@@ -26,7 +27,8 @@ const struct cli_command command_graph = {
 	.run = cmd_graph,
 	.usage = "",
 	.help = "show graphs of lag and outages over the last 24 hours",
-	.about = "Each column shows the maximum for the minutes that it "
-	    "covers; a blank column means no data. The web UI, at /ui on the "
-	    "agent's HTTP port, shows the same graphs.",
+	.about =
+	    "Each column shows the maximum for the minutes that it covers; a "
+	    "blank column means no data. The web UI, at /ui on the agent's "
+	    "HTTP port, shows the same graphs.",
 };

@@ -24,7 +24,8 @@
 static bool
 is_loopback(const char *address)
 {
-	return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0 ||
+	return strncmp(address, "127.", 4) == 0 ||
+	    strcmp(address, "::1") == 0 ||
 	    strncmp(address, "::ffff:127.", 11) == 0;
 }
 
@@ -45,10 +46,11 @@ resolve(const char *host, int flags, char address[ADDRESS_MAX_LEN + 1])
 		return false;
 	for (each = found; each != NULL; each = each->ai_next) {
 		if (getnameinfo(each->ai_addr, each->ai_addrlen, text,
-		    sizeof(text), NULL, 0, NI_NUMERICHOST) != 0 ||
+			sizeof(text), NULL, 0, NI_NUMERICHOST) != 0 ||
 		    strchr(text, '%') != NULL)
 			continue;
-		rank = (is_loopback(text) ? 1 : 3) + (each->ai_family == AF_INET);
+		rank = (is_loopback(text) ? 1 : 3) +
+		    (each->ai_family == AF_INET);
 		if (rank > best) {
 			best = rank;
 			shorten_copy(address, ADDRESS_MAX_LEN + 1, text);
@@ -72,9 +74,9 @@ is_network(const char *text)
 	shorten_format(host, sizeof(host), "%.*s", (int)len, text);
 	if (inet_pton(ipv6 ? AF_INET6 : AF_INET, host, &address) != 1)
 		return false;
-	return text[len] == '\0' || (bits[0] != '\0' &&
-	    bits[strspn(bits, "0123456789")] == '\0' &&
-	    strtol(bits, NULL, 10) <= (ipv6 ? 128 : 32));
+	return text[len] == '\0' ||
+	    (bits[0] != '\0' && bits[strspn(bits, "0123456789")] == '\0' &&
+		strtol(bits, NULL, 10) <= (ipv6 ? 128 : 32));
 }
 
 static int
@@ -93,8 +95,9 @@ read_networks(struct cli *cli, const char *list, struct haproxy_file *file)
 		shorten_format(network, HAPROXY_NETWORK_SIZE, "%.*s", (int)len,
 		    list);
 		if (len >= HAPROXY_NETWORK_SIZE || !is_network(network))
-			return cli_fail(cli, EXIT_USAGE_ERROR, "Use a form "
-			    "such as 10.0.1.0/24, 10.0.1.7 or fd00:1::/64.",
+			return cli_fail(cli, EXIT_USAGE_ERROR,
+			    "Use a form such as 10.0.1.0/24, 10.0.1.7 or "
+			    "fd00:1::/64.",
 			    "--allow: \"%s\" is not a network", network);
 		list += len + strspn(list + len, ", \t");
 	} while (*list != '\0');
@@ -109,12 +112,12 @@ read_listen(struct cli *cli, const char *typed, struct haproxy_endpoint *listen)
 
 	if (conf_read_address(typed, "5432", true, address, errmsg) != 0 ||
 	    conf_split_address(address, "5432", host, sizeof(host), port,
-	    sizeof(port), errmsg) != 0)
+		sizeof(port), errmsg) != 0)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--listen: %s",
 		    errmsg);
 	if (!resolve(host, 0, listen->host))
-		return cli_fail(cli, EXIT_USAGE_ERROR, "Give an IP address of "
-		    "the host that runs HAProxy.",
+		return cli_fail(cli, EXIT_USAGE_ERROR,
+		    "Give an IP address of the host that runs HAProxy.",
 		    "--listen: could not resolve \"%s\"", host);
 	listen->port = strtol(port, NULL, 10);
 	/*
@@ -122,8 +125,8 @@ read_listen(struct cli *cli, const char *typed, struct haproxy_endpoint *listen)
 	 * port after this one for the standbys.
 	 */
 	if (listen->port == 1 || listen->port == UINT16_MAX)
-		return cli_fail(cli, EXIT_USAGE_ERROR, "The next port is used "
-		    "for the standbys.",
+		return cli_fail(cli, EXIT_USAGE_ERROR,
+		    "The next port is used for the standbys.",
 		    "--listen: the port must be between 2 and 65534");
 	return EXIT_DONE;
 }
@@ -137,18 +140,21 @@ read_options(struct cli *cli, struct haproxy_file *file)
 	unsigned i;
 
 	for (i = 0; status == EXIT_DONE &&
-	    (list = cli_value_at(cli, "--allow", i)) != NULL; i++)
+	     (list = cli_value_at(cli, "--allow", i)) != NULL;
+	     i++)
 		status = read_networks(cli, list, file);
 	if (status != EXIT_DONE)
 		return status;
 	if (!is_loopback(file->listen.host) && file->network_count == 0)
-		return cli_fail(cli, EXIT_USAGE_ERROR, "Specify the clients, "
-		    "as in --allow 10.0.1.0/24, or change only the port, as in "
-		    "--listen 127.0.0.1:6000.", "--listen needs --allow, "
-		    "because pg_hba.conf will see only the address of HAProxy");
+		return cli_fail(cli, EXIT_USAGE_ERROR,
+		    "Specify the clients, as in --allow 10.0.1.0/24, or change "
+		    "only the port, as in --listen 127.0.0.1:6000.",
+		    "--listen needs --allow, because pg_hba.conf will see only "
+		    "the address of HAProxy");
 	if (is_loopback(file->listen.host) && file->network_count > 0)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--allow needs "
-		    "--listen with an address that other hosts can reach");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "--allow needs --listen with an address that other hosts "
+		    "can reach");
 	return EXIT_DONE;
 }
 
@@ -161,8 +167,9 @@ find_postgres(struct cli *cli, const char *host, bool shared,
 	char *address = server->postgres.host;
 
 	if (!resolve(host, 0, address))
-		return cli_fail(cli, EXIT_CANNOT_TELL, NULL, "could not resolve "
-		    "\"%s\", the address of %s", host, server->name);
+		return cli_fail(cli, EXIT_CANNOT_TELL, NULL,
+		    "could not resolve \"%s\", the address of %s", host,
+		    server->name);
 	if (!is_loopback(address))
 		return EXIT_DONE;
 	/*
@@ -176,10 +183,12 @@ find_postgres(struct cli *cli, const char *host, bool shared,
 		shorten_copy(address, sizeof(server->postgres.host), host);
 		return EXIT_DONE;
 	}
-	return cli_fail(cli, EXIT_REFUSED, "pg_hba.conf would treat every "
-	    "client as local. Correct postgresql.advertise in that node's "
-	    "failoverd.conf, or the name in /etc/hosts.", "the address of %s, "
-	    "\"%s\", is a loopback address", server->name, host);
+	return cli_fail(cli, EXIT_REFUSED,
+	    "pg_hba.conf would treat every client as local. Correct "
+	    "postgresql.advertise in that node's failoverd.conf, or the name "
+	    "in /etc/hosts.",
+	    "the address of %s, \"%s\", is a loopback address", server->name,
+	    host);
 }
 
 static int
@@ -191,30 +200,33 @@ find_http(struct cli *cli, const json_t *facts, struct haproxy_server *server)
 	char host[ADDRESS_MAX_LEN + 1], port[8], hint[ERRMSG_MAX];
 
 	if (conf_split_address(http, "8008", host, sizeof(host), port,
-	    sizeof(port), hint) != 0) {
+		sizeof(port), hint) != 0) {
 		shorten_copy(port, sizeof(port), "8008");
 		fault = "is turned off";
 	} else if (bound[0] == '\0')
-		return cli_fail(cli, EXIT_REFUSED, "See that agent's log for "
-		    "the reason.",
-		    "HAProxy could not check %s: its agent is not "
-		    "listening on \"%s\"", server->name, http);
+		return cli_fail(cli, EXIT_REFUSED,
+		    "See that agent's log for the reason.",
+		    "HAProxy could not check %s: its agent is not listening on "
+		    "\"%s\"",
+		    server->name, http);
 	else if (is_loopback(bound))
 		fault = "listens on loopback only";
 	else if (ipv6 && strcmp(bound, "0.0.0.0") == 0)
 		fault = "listens on IPv4 only";
 	if (fault != NULL) {
-		shorten_format(hint, sizeof(hint), "Put the line http = "
-		    "\"%s:%s\"; into failoverd.conf on %s, replacing any "
-		    "existing http line, and run failoverctl agent-restart "
-		    "there.",
+		shorten_format(hint, sizeof(hint),
+		    "Put the line http = \"%s:%s\"; into failoverd.conf on %s, "
+		    "replacing any existing http line, and run failoverctl "
+		    "agent-restart there.",
 		    ipv6 ? "[::]" : "0.0.0.0", port, server->name);
-		return cli_fail(cli, EXIT_REFUSED, hint, "HAProxy could not "
-		    "check %s: its HTTP server %s", server->name, fault);
+		return cli_fail(cli, EXIT_REFUSED, hint,
+		    "HAProxy could not check %s: its HTTP server %s",
+		    server->name, fault);
 	}
 	server->http.port = strtol(port, NULL, 10);
 	if (strcmp(bound, "0.0.0.0") != 0 && strcmp(bound, "::") != 0)
-		shorten_copy(server->http.host, sizeof(server->http.host), bound);
+		shorten_copy(server->http.host, sizeof(server->http.host),
+		    bound);
 	return EXIT_DONE;
 }
 
@@ -231,30 +243,35 @@ add_server(struct cli *cli, const json_t *node, struct haproxy_file *file)
 	server->postgres.port = (long)json_integer_value(json_object_get(node,
 	    "port"));
 	if (json_is_true(json_object_get(node, "observed")))
-		return cli_fail(cli, EXIT_REFUSED, "Run failoverctl adopt first.",
+		return cli_fail(cli, EXIT_REFUSED,
+		    "Run failoverctl adopt first.",
 		    "%s is only observed, so its agent does not answer health "
 		    "checks",
 		    server->name);
 	status = find_postgres(cli, json_text(node, "host"), shared, server);
 	if (status != EXIT_DONE)
 		return status;
-	status = cli_call(cli, "haproxy", json_pack("{s:s,s:b}", "node",
-	    server->name, "hba", shared), NULL, &answer);
+	status = cli_call(cli, "haproxy",
+	    json_pack("{s:s,s:b}", "node", server->name, "hba", shared), NULL,
+	    &answer);
 	facts = answer_data(&answer);
 	if (status != EXIT_DONE)
-		status = cli_fail(cli, EXIT_CANNOT_TELL, "Every data node must "
-		    "be up and run this version of failoverd. Run failoverctl "
-		    "status --verbose.", "could not query %s: %s", server->name,
+		status = cli_fail(cli, EXIT_CANNOT_TELL,
+		    "Every data node must be up and run this version of "
+		    "failoverd. Run failoverctl status --verbose.",
+		    "could not query %s: %s", server->name,
 		    answer_text(&answer));
 	else if (json_text(facts, "trusting_rule")[0] != '\0')
-		status = cli_fail(cli, EXIT_REFUSED, "Change the rule's method "
-		    "to scram-sha-256, or run HAProxy on each application host "
-		    "without --listen.", "this rule in pg_hba.conf on %s could "
-		    "let any client of HAProxy connect without a password: %s",
+		status = cli_fail(cli, EXIT_REFUSED,
+		    "Change the rule's method to scram-sha-256, or run HAProxy "
+		    "on each application host without --listen.",
+		    "this rule in pg_hba.conf on %s could let any client of "
+		    "HAProxy connect without a password: %s",
 		    server->name, json_text(facts, "trusting_rule"));
 	else
 		status = find_http(cli, facts, server);
-	file->detect_ms = json_integer_value(json_object_get(facts, "detect_ms"));
+	file->detect_ms = json_integer_value(json_object_get(facts,
+	    "detect_ms"));
 	answer_clear(&answer);
 	return status;
 }
@@ -263,13 +280,15 @@ static void
 print_connection_hint(const struct haproxy_endpoint *listen)
 {
 	if (is_loopback(listen->host))
-		cli_note("Run HAProxy with this file on each application host. "
+		cli_note(
+		    "Run HAProxy with this file on each application host. "
 		    "Connect to %s:%ld,\n"
 		    "or to port %ld for a standby.",
 		    strcmp(listen->host, "::1") == 0 ? "[::1]" : listen->host,
 		    listen->port, listen->port + 1);
 	else
-		cli_note("Run HAProxy with this file, and allow its host in "
+		cli_note(
+		    "Run HAProxy with this file, and allow its host in "
 		    "pg_hba.conf. Connect to port %ld\n"
 		    "of that host, or to port %ld for a standby.",
 		    listen->port, listen->port + 1);
@@ -327,9 +346,10 @@ const struct cli_command command_haproxy = {
 	.run = cmd_haproxy,
 	.usage = "[--listen ADDRESS] [--allow NETWORK]",
 	.help = "print an HAProxy configuration that follows the primary",
-	.about = "Save the output as /etc/haproxy/haproxy.cfg on each "
-	    "application host. HAProxy then forwards port 5432 to the primary, "
-	    "and the next port to a standby. Run the command again after "
-	    "adding a node.",
+	.about =
+	    "Save the output as /etc/haproxy/haproxy.cfg on each application "
+	    "host. HAProxy then forwards port 5432 to the primary, and the "
+	    "next port to a standby. Run the command again after adding a "
+	    "node.",
 	.options = haproxy_options,
 };

@@ -17,15 +17,15 @@
 #include "lib/json_text.h"
 #include "net/control.h"
 
-#define LIST_HINT	"Run failoverctl hba list to see the rules."
+#define LIST_HINT "Run failoverctl hba list to see the rules."
 
 struct hba_command {
 	struct config_change change;
 	bool ident;
 	char *list;		/* text of the rule list, as edited so far */
-	struct hba_rules rules;	/* parsed rules of the list before editing */
+	struct hba_rules rules; /* parsed rules of the list before editing */
 	char *line;		/* command-line arguments joined into a line */
-	struct hba_rules given;	/* the one rule parsed from the arguments */
+	struct hba_rules given; /* the one rule parsed from the arguments */
 	/* path of the temporary file for the editor, or "" */
 	char draft[PATH_MAX];
 };
@@ -56,14 +56,16 @@ read_given(struct hba_command *hba, bool is_new)
 		return refuse(hba, "out of memory");
 	while (size > 0 && strchr(" \t\r\n", hba->line[size - 1]) != NULL)
 		hba->line[--size] = '\0';
-	if (config_tidy_rules(&hba->change, hba->ident, hba->line) != 0 && is_new)
+	if (config_tidy_rules(&hba->change, hba->ident, hba->line) != 0 &&
+	    is_new)
 		return -1;
 	if (hba_rules_parse(&hba->given, hba->line, hba->ident, errmsg) != 0)
 		return refuse(hba, errmsg);
 	if (size == 0 || hba->given.count != 1 || hba->line[size - 1] == '\\' ||
 	    strpbrk(hba->line, "\r\n") != NULL)
-		return refuse(hba, "expected exactly one rule, on one line; "
-		    "use \"hba edit\" to change several at once");
+		return refuse(hba,
+		    "expected exactly one rule, on one line; use \"hba edit\" "
+		    "to change several at once");
 	return 0;
 }
 
@@ -90,9 +92,10 @@ splice_lines(struct hba_command *hba, unsigned first, unsigned end,
 {
 	char *text;
 
-	if (asprintf(&text, "%.*s%s%s%s", (int)(rule_list_line(hba->list, first) -
-	    hba->list), hba->list, line, line[0] != '\0' ? "\n" : "",
-	    rule_list_line(hba->list, end)) < 0)
+	if (asprintf(&text, "%.*s%s%s%s",
+		(int)(rule_list_line(hba->list, first) - hba->list), hba->list,
+		line, line[0] != '\0' ? "\n" : "",
+		rule_list_line(hba->list, end)) < 0)
 		return refuse(hba, "out of memory");
 	free(hba->list);
 	hba->list = text;
@@ -107,7 +110,8 @@ static int
 add_rule(struct hba_command *hba)
 {
 	const char *before = cli_value(hba->change.cli, "--before");
-	const struct hba_rule *next = before != NULL ? numbered(hba, before) : NULL;
+	const struct hba_rule *next = before != NULL ? numbered(hba, before) :
+						       NULL;
 	const unsigned place = next != NULL ? next->first_line : UINT_MAX;
 	const struct hba_rule *same;
 
@@ -116,8 +120,8 @@ add_rule(struct hba_command *hba)
 	same = rule_list_find(&hba->rules, &hba->given.rules[0]);
 	if (same != NULL && same->first_line <= place)
 		return 0;
-	if (same != NULL && splice_lines(hba, same->first_line,
-	    same->last_line + 1, "") != 0)
+	if (same != NULL &&
+	    splice_lines(hba, same->first_line, same->last_line + 1, "") != 0)
 		return -1;
 	return splice_lines(hba, place, place, hba->line);
 }
@@ -138,16 +142,18 @@ remove_rule(struct hba_command *hba)
 		return -1;
 	by_number = typed_number(hba->line, &number) == 0;
 	rule = by_number ? numbered(hba, hba->line) :
-	    rule_list_find(&hba->rules, &hba->given.rules[0]);
+			   rule_list_find(&hba->rules, &hba->given.rules[0]);
 	if (rule == NULL)
-		return by_number ? -1 : config_refuse(&hba->change, LIST_HINT,
-		    "%s has no rule \"%s\"", RULES_FILE(hba->ident),
-		    hba->given.rules[0].shown);
+		return by_number ?
+		    -1 :
+		    config_refuse(&hba->change, LIST_HINT,
+			"%s has no rule \"%s\"", RULES_FILE(hba->ident),
+			hba->given.rules[0].shown);
 	while (i-- > 0) {
 		one = &hba->rules.rules[i];
 		if (one >= rule && strcmp(one->text, rule->text) == 0 &&
 		    splice_lines(hba, one->first_line, one->last_line + 1,
-		    "") != 0)
+			"") != 0)
 			return -1;
 	}
 	return 0;
@@ -163,8 +169,9 @@ static bool
 run_editor(char *path)
 {
 	char shell[] = "/bin/sh", option[] = "-c";
-	char script[] = "eval \"${VISUAL:-${EDITOR:-$(command -v editor || "
-	    "echo vi)}}\" '\"$1\"'";
+	char script[] =
+	    "eval \"${VISUAL:-${EDITOR:-$(command -v editor || echo vi)}}\" "
+	    "'\"$1\"'";
 	char *argv[] = { shell, option, script, shell, path, NULL };
 	int status;
 	pid_t pid;
@@ -183,8 +190,9 @@ write_draft(struct hba_command *hba)
 	    directory != NULL && directory[0] == '/' ? directory : "/tmp");
 	fd = mkstemps(hba->draft, (int)strlen(".conf"));
 	if (fd < 0 || file_write_all(fd, hba->list, strlen(hba->list)) != 0)
-		result = config_refuse(&hba->change, NULL, "could not write "
-		    "file \"%s\": %s", hba->draft, strerror(errno));
+		result = config_refuse(&hba->change, NULL,
+		    "could not write file \"%s\": %s", hba->draft,
+		    strerror(errno));
 	if (fd >= 0)
 		close(fd);
 	else
@@ -202,8 +210,9 @@ edit_rules(struct hba_command *hba)
 	if (write_draft(hba) != 0)
 		return -1;
 	if (!run_editor(hba->draft))
-		return config_refuse(&hba->change, "Set EDITOR to choose the "
-		    "editor.", "the editor failed, so nothing was changed");
+		return config_refuse(&hba->change,
+		    "Set EDITOR to choose the editor.",
+		    "the editor failed, so nothing was changed");
 	/*
 	 * Read the cluster's rules again, because they may have changed while
 	 * the editor was open.
@@ -216,8 +225,9 @@ edit_rules(struct hba_command *hba)
 	same = text != NULL && strcmp(text, hba->list) == 0;
 	free(text);
 	if (!same)
-		return refuse(hba, "the rules were changed by someone else "
-		    "while the editor was open");
+		return refuse(hba,
+		    "the rules were changed by someone else while the editor "
+		    "was open");
 	text = configuration_file_read(hba->draft, errmsg);
 	if (text == NULL)
 		return refuse(hba, errmsg);
@@ -240,13 +250,15 @@ add_own_rules(const struct hba_command *hba, json_t *rows)
 	json_object_foreach(hba->change.facts, node, facts) {
 		text = configuration_to_bytes(configuration_scope(facts,
 		    RULES_FILE(hba->ident), "own"));
-		if (text != NULL && hba_rules_parse(&rules, text, hba->ident,
-		    errmsg) == 0) {
+		if (text != NULL &&
+		    hba_rules_parse(&rules, text, hba->ident, errmsg) == 0) {
 			for (i = 0; i < rules.count; i++)
 				if (rules.rules[i].own)
-					json_array_append_new(rows, json_pack(
-					    "{s:s,s:o}", "node", node, "rule",
-					    control_text(rules.rules[i].shown)));
+					json_array_append_new(rows,
+					    json_pack("{s:s,s:o}", "node", node,
+						"rule",
+						control_text(rules.rules[i]
+								 .shown)));
 			hba_rules_free(&rules);
 		}
 		free(text);
@@ -261,8 +273,9 @@ list_rules(struct hba_command *hba)
 	size_t i;
 
 	for (i = 0; i < hba->rules.count; i++)
-		json_array_append_new(rows, json_pack("{s:i,s:o}", "number",
-		    (int)i + 1, "rule", control_text(hba->rules.rules[i].shown)));
+		json_array_append_new(rows,
+		    json_pack("{s:i,s:o}", "number", (int)i + 1, "rule",
+			control_text(hba->rules.rules[i].shown)));
 	add_own_rules(hba, rows);
 	for (i = 0; !change->cli->json && i < json_array_size(rows); i++) {
 		row = json_array_get(rows, i);
@@ -296,14 +309,16 @@ read_present(struct hba_command *hba, struct cli *cli, bool to_change)
 	if (config_open(change, cli, true) != 0 ||
 	    (node != NULL && config_check_node(change, node, true) != 0) ||
 	    ((to_change || change->reference[0] == '\0') &&
-	    config_check_same_rules(change, hba->ident) != 0))
+		config_check_same_rules(change, hba->ident) != 0))
 		return -1;
-	hba->list = config_rules_of(change, node != NULL ? node :
-	    change->reference, hba->ident);
+	hba->list = config_rules_of(change,
+	    node != NULL ? node : change->reference, hba->ident);
 	if (hba->list == NULL)
 		return refuse(hba, "out of memory");
-	return hba_rules_parse(&hba->rules, hba->list, hba->ident, errmsg) == 0 ?
-	    0 : refuse(hba, errmsg);
+	return hba_rules_parse(&hba->rules, hba->list, hba->ident, errmsg) ==
+		0 ?
+	    0 :
+	    refuse(hba, errmsg);
 }
 
 static int
@@ -312,7 +327,8 @@ cmd_hba(struct cli *cli)
 	const char *verb = cli_argument(cli, 1);
 	int (*edit)(struct hba_command *) = typed_is(verb, "add") ? add_rule :
 	    typed_is(verb, "remove") ? remove_rule :
-	    typed_is(verb, "edit") ? edit_rules : NULL;
+	    typed_is(verb, "edit")   ? edit_rules :
+				       NULL;
 	const bool needs_rule = edit == add_rule || edit == remove_rule;
 	struct hba_command hba = { .ident = cli_has(cli, "--ident") };
 	int result, status;
@@ -325,12 +341,14 @@ cmd_hba(struct cli *cli)
 		    needs_rule ? "needs a rule" : "takes no argument");
 	result = read_present(&hba, cli, edit != NULL);
 	if (result == 0 && edit != NULL)
-		result = edit(&hba) != 0 ? -1 :
+		result = edit(&hba) != 0 ?
+		    -1 :
 		    config_set_rules(&hba.change, hba.ident, hba.list);
-	status = result == 0 && edit == NULL ? list_rules(&hba) :
+	status = result == 0 && edit == NULL ?
+	    list_rules(&hba) :
 	    config_finish(&hba.change, result);
-	if (hba.draft[0] != '\0' && (status != EXIT_DONE ||
-	    cli_has(cli, "--dry-run")))
+	if (hba.draft[0] != '\0' &&
+	    (status != EXIT_DONE || cli_has(cli, "--dry-run")))
 		cli_note("Your edits are saved in \"%s\".", hba.draft);
 	else if (hba.draft[0] != '\0')
 		(void)unlink(hba.draft);
@@ -357,10 +375,11 @@ const struct cli_command command_hba = {
 	.run = cmd_hba,
 	.usage = "list | add RULE | remove RULE|NUMBER | edit",
 	.help = "list or change the pg_hba.conf rules on all nodes",
-	.about = "For example: failoverctl hba add 'hostssl shop shop "
-	    "10.0.0.0/24 scram-sha-256'. PostgreSQL first checks the rules on "
-	    "each node, and the command returns once they are in effect. edit "
-	    "opens the rules in $EDITOR. See failover-configuration(7).",
+	.about =
+	    "For example: failoverctl hba add 'hostssl shop shop 10.0.0.0/24 "
+	    "scram-sha-256'. PostgreSQL first checks the rules on each node, "
+	    "and the command returns once they are in effect. edit opens the "
+	    "rules in $EDITOR. See failover-configuration(7).",
 	.options = hba_options,
 	.args_min = 1,
 	.args_max = 32,

@@ -10,8 +10,8 @@
 #include "core/typed.h"
 #include "net/control.h"
 
-#define HELP_WIDTH	79
-#define HELP_COLUMN	26	/* column at which option descriptions start */
+#define HELP_WIDTH  79
+#define HELP_COLUMN 26 /* column at which option descriptions start */
 
 /*
  * Prints text with word wrapping, starting at the given column.  Returns the
@@ -41,8 +41,9 @@ print_options(FILE *out, const struct option_rule *rule)
 		    fprintf(out, "  %s, %s", rule->letter, rule->name) :
 		    fprintf(out, "  %s", rule->name);
 		if (rule->argument != NULL)
-			column += fprintf(out, rule->kind == VALUE_OPTIONAL ?
-			    " [%s]" : " %s", rule->argument);
+			column += fprintf(out,
+			    rule->kind == VALUE_OPTIONAL ? " [%s]" : " %s",
+			    rule->argument);
 		if (column > HELP_COLUMN - 2) {
 			fputc('\n', out);
 			column = 0;
@@ -62,15 +63,17 @@ help_overview(FILE *out)
 {
 	unsigned i;
 
-	fprintf(out, "failoverctl: manage replication and failover of a "
-	    "PostgreSQL cluster\n\n"
+	fprintf(out,
+	    "failoverctl: manage replication and failover of a PostgreSQL "
+	    "cluster\n\n"
 	    "Usage: failoverctl [options] COMMAND [arguments]\n\n");
 	for (i = 0; cli_command(i) != NULL; i++)
 		fprintf(out, "  %-14s  %s\n", cli_command(i)->name,
 		    cli_command(i)->help);
 	fprintf(out, "\nOptions, before or after the command:\n");
 	print_options(out, options_global);
-	fprintf(out, "\n"
+	fprintf(out,
+	    "\n"
 	    "Exit status: 0 done or healthy, 1 degraded, 2 no primary, 3 "
 	    "refused,\n"
 	    "4 failed after starting or outcome unknown, 5 state unknown, 64 "
@@ -93,7 +96,8 @@ help_command(const struct cli_command *command)
 		printf("\nOptions:\n");
 		print_options(stdout, command->options);
 	}
-	printf("\n"
+	printf(
+	    "\n"
 	    "Options for all commands:\n");
 	print_options(stdout, options_global);
 }
@@ -111,7 +115,7 @@ find_synonym(const char *name)
 
 	for (i = 0; cli_command(i) != NULL; i++)
 		for (word = cli_command(i)->synonyms;
-		    word != NULL && word->patronictl != NULL; word++)
+		     word != NULL && word->patronictl != NULL; word++)
 			if (typed_is(name, word->patronictl))
 				return word->failoverctl;
 	return NULL;
@@ -126,8 +130,9 @@ help_unknown(struct cli *cli, const char *name)
 	unsigned i;
 
 	for (i = 0; cli_command(i) != NULL; i++) {
-		distance = name[0] != '\0' && strncmp(cli_command(i)->name,
-		    name, strlen(name)) == 0 ? 1 :
+		distance = name[0] != '\0' &&
+			strncmp(cli_command(i)->name, name, strlen(name)) == 0 ?
+		    1 :
 		    text_distance(name, cli_command(i)->name);
 		if (distance < least && distance < strlen(name)) {
 			least = distance;
@@ -135,8 +140,8 @@ help_unknown(struct cli *cli, const char *name)
 		}
 	}
 	if (best != NULL)
-		snprintf(hint, sizeof(hint), "Did you mean \"failoverctl "
-		    "%s\"?", best);
+		snprintf(hint, sizeof(hint), "Did you mean \"failoverctl %s\"?",
+		    best);
 	else
 		snprintf(hint, sizeof(hint),
 		    "Run \"failoverctl help\" for a list of commands.");

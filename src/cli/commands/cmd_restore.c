@@ -14,14 +14,15 @@
 #include "postgres/postgres_restored.h"
 #include "postgres/postgres_way_in.h"
 
-#define DECIDE		"Run failoverctl restore --accept, or --cancel."
-#define REMOVAL_POLLS	600
+#define DECIDE	      "Run failoverctl restore --accept, or --cancel."
+#define REMOVAL_POLLS 600
 
 static bool
 is_at(const json_t *restore, const char *step)
 {
-	return strcmp(json_is_object(restore) ? json_text(restore, "step") : "none",
-	    step) == 0;
+	return strcmp(json_is_object(restore) ? json_text(restore, "step") :
+						"none",
+		   step) == 0;
 }
 
 /* Describes the plan's target with a phrase such as "as of TIME". */
@@ -35,13 +36,13 @@ point_of(const json_t *plan, char text[ERRMSG_MAX])
 	if (planned.at_us == 0)
 		snprintf(text, ERRMSG_MAX, "as of %s", planned.value);
 	else if (planned.xid != 0)
-		snprintf(text, ERRMSG_MAX, "as of just before the commit at %s "
-		    "(transaction %lld)", point_text(planned.at_us,
-		    time), planned.xid);
+		snprintf(text, ERRMSG_MAX,
+		    "as of just before the commit at %s (transaction %lld)",
+		    point_text(planned.at_us, time), planned.xid);
 	else
-		snprintf(text, ERRMSG_MAX, "as %s %s", before ? "of just "
-		    "before the commit at"
-		    : "of", point_text(planned.at_us, time));
+		snprintf(text, ERRMSG_MAX, "as %s %s",
+		    before ? "of just before the commit at" : "of",
+		    point_text(planned.at_us, time));
 	return text;
 }
 
@@ -58,9 +59,11 @@ print_last_commit(const json_t *plan)
 		cli_note("the last commit in the copy is older than backup %s",
 		    planned.label);
 	if (planned.skipped != 0)
-		cli_note("the copy ends before a DROP DATABASE or DROP "
-		    "TABLESPACE that was in progress; commits of other "
-		    "sessions left out as a result: %lld", planned.skipped);
+		cli_note(
+		    "the copy ends before a DROP DATABASE or DROP TABLESPACE "
+		    "that was in progress; commits of other sessions left out "
+		    "as a result: %lld",
+		    planned.skipped);
 }
 
 /* Builds the libpq connection string of the restored copy. */
@@ -76,8 +79,9 @@ conninfo_of(const json_t *plan, char text[ERRMSG_MAX])
 			text[len++] = '\\';
 		text[len++] = *dir;
 	}
-	snprintf(text + len, ERRMSG_MAX - len, "%s port=" RESTORED_PORT " user="
-	    AGENT_ROLE " dbname=postgres", quote);
+	snprintf(text + len, ERRMSG_MAX - len,
+	    "%s port=" RESTORED_PORT " user=" AGENT_ROLE " dbname=postgres",
+	    quote);
 }
 
 /* Prints what the user should know about a copy that is ready. */
@@ -91,8 +95,8 @@ print_copy_notes(const json_t *restore)
 	for (at = strstr(at, "; "); at != NULL; at = end) {
 		at += strlen("; ");
 		end = strstr(at, "; ");
-		cli_note("in the copy: %.*s", end != NULL ? (int)(end - at) :
-		    (int)strlen(at), at);
+		cli_note("in the copy: %.*s",
+		    end != NULL ? (int)(end - at) : (int)strlen(at), at);
 	}
 }
 
@@ -106,24 +110,26 @@ show(struct cli *cli, json_t *restore)
 
 	conninfo_of(plan, conninfo);
 	json_object_set_new(restore, "conninfo", control_text(conninfo));
-	answer_set(&answer, EXIT_DONE, NULL, "a copy of the database %s is %s on %s",
-	    point_of(plan, point), is_at(restore, "making") ? "being made" :
-	    json_text(restore, "step"), node);
+	answer_set(&answer, EXIT_DONE, NULL,
+	    "a copy of the database %s is %s on %s", point_of(plan, point),
+	    is_at(restore, "making") ? "being made" :
+				       json_text(restore, "step"),
+	    node);
 	json_object_set(answer.object, "data", restore);
 	(void)cli_finish(cli, &answer);
 	print_last_commit(plan);
 	print_copy_notes(restore);
 	if (!cli->json && is_at(restore, "ready"))
-		printf("Inspect it on %s, as PostgreSQL's operating system "
-		    "user:\n"
+		printf(
+		    "Inspect it on %s, as PostgreSQL's operating system user:\n"
 		    "  psql %s\n"
 		    "Then extract what you need with pg_dump and remove the "
 		    "copy:\n"
 		    "  failoverctl%s restore --cancel\n"
 		    "Or discard all later commits and continue from the copy:\n"
 		    "  failoverctl%s restore --accept\n",
-		    node, typed_quote(conninfo, quoted,
-		    sizeof(quoted)), cli->paste, cli->paste);
+		    node, typed_quote(conninfo, quoted, sizeof(quoted)),
+		    cli->paste, cli->paste);
 	return EXIT_DONE;
 }
 
@@ -136,7 +142,8 @@ show(struct cli *cli, json_t *restore)
 static json_t *
 await(struct cli *cli, const char *step, struct answer *answer)
 {
-	const json_int_t applied = json_number_of(answer_data(answer), "applied");
+	const json_int_t applied = json_number_of(answer_data(answer),
+	    "applied");
 	char printed[ERRMSG_MAX] = "";
 	json_t *state, *restore;
 	bool known;
@@ -148,14 +155,17 @@ await(struct cli *cli, const char *step, struct answer *answer)
 		restore = json_incref(json_object_get(state, "restore"));
 		known = json_number_of(state, "applied") >= applied;
 		json_decref(state);
-		if (known && (!cli->wait || (step != NULL ? !is_at(restore, step) :
-		    is_at(restore, "none"))))
+		if (known &&
+		    (!cli->wait ||
+			(step != NULL ? !is_at(restore, step) :
+					is_at(restore, "none"))))
 			return restore;
-		if (known && is_at(restore, "making") && strcmp(printed,
-		    json_text(restore, "text")) != 0)
+		if (known && is_at(restore, "making") &&
+		    strcmp(printed, json_text(restore, "text")) != 0)
 			cli_note("%s: %s", json_text(restore, "node"),
 			    json_text(restore, "text"));
-		snprintf(printed, sizeof(printed), "%s", json_text(restore, "text"));
+		snprintf(printed, sizeof(printed), "%s",
+		    json_text(restore, "text"));
 		json_decref(restore);
 		if (backup_pause(cli, answer) != 0)
 			break;
@@ -200,9 +210,10 @@ static json_t *
 make_plan(struct cli *cli, struct answer *answer)
 {
 	char errmsg[ERRMSG_MAX];
-	json_t *to =
-	    point_read_aloud(cli_value(cli, "--to"), clock_wall_us(), errmsg);
-	const struct backup_request request = { .verb = VERB_PLAN, .target = to,
+	json_t *to = point_read_aloud(cli_value(cli, "--to"), clock_wall_us(),
+	    errmsg);
+	const struct backup_request request = { .verb = VERB_PLAN,
+		.target = to,
 		.on_node = cli_value(cli, "--node"),
 		.dir = cli_value(cli, "--data-dir") };
 	json_t *plan = NULL;
@@ -226,23 +237,27 @@ make(struct cli *cli)
 	json_t *plan = make_plan(cli, &answer), *restore;
 
 	if (plan != NULL && cli_has(cli, "--dry-run")) {
-		answer_set(&answer, EXIT_DONE, NULL, "would make a copy of the "
-		    "database %s from backup %s (%s) in \"%s\" on %s",
+		answer_set(&answer, EXIT_DONE, NULL,
+		    "would make a copy of the database %s from backup %s (%s) "
+		    "in \"%s\" on %s",
 		    point_of(plan, point), restore_plan_read(plan).label,
 		    text_bytes(size, restore_plan_read(plan).bytes),
-		    restore_location_read(plan).dir, restore_location_read(plan).node);
+		    restore_location_read(plan).dir,
+		    restore_location_read(plan).node);
 		print_last_commit(plan);
 		json_object_set_new(answer.object, "data", plan);
 		return cli_finish(cli, &answer);
 	}
 	if (plan != NULL)
-		cli_call(cli, "restore", json_pack("{s:s,s:s,s:o}", "what", "begin",
-		    "on", restore_location_read(plan).node, "plan", plan), "restore", &answer);
+		cli_call(cli, "restore",
+		    json_pack("{s:s,s:s,s:o}", "what", "begin", "on",
+			restore_location_read(plan).node, "plan", plan),
+		    "restore", &answer);
 	restore = await(cli, "making", &answer);
 	if (restore != NULL && is_at(restore, "none")) {
 		await_removal(cli, restore);
-		answer_set(&answer, EXIT_BEGUN_FAILED, NULL, "no copy was "
-		    "made, and the database is unchanged: %s",
+		answer_set(&answer, EXIT_BEGUN_FAILED, NULL,
+		    "no copy was made, and the database is unchanged: %s",
 		    json_text(restore, "text"));
 	} else if (restore != NULL)
 		(void)show(cli, restore);
@@ -256,14 +271,13 @@ cancel(struct cli *cli)
 	struct answer answer = { 0 };
 	json_t *restore;
 
-	cli_call(cli, "restore", json_pack("{s:s}", "what", "cancel"), "restore",
-	    &answer);
+	cli_call(cli, "restore", json_pack("{s:s}", "what", "cancel"),
+	    "restore", &answer);
 	restore = await(cli, "ready", &answer);
 	if (restore != NULL) {
 		await_removal(cli, restore);
-		answer_set(&answer, EXIT_DONE, NULL, "the copy on %s was "
-		    "removed",
-		    json_text(restore, "node"));
+		answer_set(&answer, EXIT_DONE, NULL,
+		    "the copy on %s was removed", json_text(restore, "node"));
 	}
 	json_decref(restore);
 	return cli_finish(cli, &answer);
@@ -278,9 +292,11 @@ confirm(struct cli *cli, const json_t *restore, struct answer *answer)
 		return -1;
 	print_last_commit(json_object_get(restore, "plan"));
 	print_copy_notes(restore);
-	snprintf(question, sizeof(question), "%s will become primary, with the "
-	    "database %s; all later commits will be discarded, and the other "
-	    "nodes will be cloned from it. Continue?", json_text(restore, "node"),
+	snprintf(question, sizeof(question),
+	    "%s will become primary, with the database %s; all later commits "
+	    "will be discarded, and the other nodes will be cloned from it. "
+	    "Continue?",
+	    json_text(restore, "node"),
 	    point_of(json_object_get(restore, "plan"), point));
 	if (!cli_has(cli, "--dry-run"))
 		return cli_confirm(cli, question, answer);
@@ -298,28 +314,37 @@ accept_copy(struct cli *cli, const json_t *before)
 
 	if (is_at(before, "ready") && confirm(cli, before, &answer) != 0)
 		return cli_finish(cli, &answer);
-	cli_call(cli, "restore", json_pack("{s:s,s:b,s:b}", "what", "accept", "wait",
-	    cli->wait, "accept_data_loss", cli_has(cli,
-	    "--accept-data-loss")), "restore", &answer);
+	cli_call(cli, "restore",
+	    json_pack("{s:s,s:b,s:b}", "what", "accept", "wait", cli->wait,
+		"accept_data_loss", cli_has(cli, "--accept-data-loss")),
+	    "restore", &answer);
 	restore = cli->wait ? await(cli, NULL, &answer) : NULL;
 	if (restore == NULL)
 		return cli_finish(cli, &answer);
 	await_removal(cli, restore);
-	answer_set(&answer, json_is_true(json_object_get(restore, "failed")) ?
-	    EXIT_BEGUN_FAILED : EXIT_DONE, NULL, "%s", json_text(restore, "text"));
+	answer_set(&answer,
+	    json_is_true(json_object_get(restore, "failed")) ?
+		EXIT_BEGUN_FAILED :
+		EXIT_DONE,
+	    NULL, "%s", json_text(restore, "text"));
 	json_object_set_new(answer.object, "data", restore);
 	/*
 	 * The time is a floating-point number, so it is truncated to
 	 * milliseconds.
 	 */
 	point_text((int64_t)(json_number_value(json_object_get(restore,
-	    "accepted")) * 1e3) * 1000, time);
+				 "accepted")) *
+		       1e3) *
+		1000,
+	    time);
 	json_object_set_new(restore, "before", json_string(time));
 	if (cli_finish(cli, &answer) != EXIT_DONE)
 		return EXIT_BEGUN_FAILED;
 	if (!cli->json)
-		printf("The previous database can still be restored:\n"
-		    "  failoverctl%s restore --to \"%s\"\n", cli->paste, time);
+		printf(
+		    "The previous database can still be restored:\n"
+		    "  failoverctl%s restore --to \"%s\"\n",
+		    cli->paste, time);
 	return EXIT_DONE;
 }
 
@@ -333,13 +358,15 @@ act(struct cli *cli, json_t *restore)
 	if (cli_has(cli, "--accept"))
 		return accept_copy(cli, restore);
 	if (!cli_has(cli, "--to"))
-		return is_at(restore, "none") ? cli_fail(cli, EXIT_REFUSED, "Run "
-		    "failoverctl restore --to TIME to make one.", "there is no "
-		    "restored copy") : show(cli, restore);
+		return is_at(restore, "none") ?
+		    cli_fail(cli, EXIT_REFUSED,
+			"Run failoverctl restore --to TIME to make one.",
+			"there is no restored copy") :
+		    show(cli, restore);
 	if (is_at(restore, "none") || cli_has(cli, "--dry-run"))
 		return make(cli);
-	return cli_fail(cli, EXIT_REFUSED, DECIDE, "a copy of the database %s "
-	    "already exists on %s",
+	return cli_fail(cli, EXIT_REFUSED, DECIDE,
+	    "a copy of the database %s already exists on %s",
 	    point_of(json_object_get(restore, "plan"), point),
 	    json_text(restore, "node"));
 }
@@ -352,24 +379,27 @@ cmd_restore(struct cli *cli)
 	int status;
 
 	if (cli_has(cli, "--find"))
-		return !cli_has_any(cli, "--to", "--accept", "--cancel", "--node",
-		    "--data-dir", "--dry-run", "--accept-data-loss", NULL) ?
-		    restore_find(cli) : cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "--find accepts only a name, --since and --until");
+		return !cli_has_any(cli, "--to", "--accept", "--cancel",
+			   "--node", "--data-dir", "--dry-run",
+			   "--accept-data-loss", NULL) ?
+		    restore_find(cli) :
+		    cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+			"--find accepts only a name, --since and --until");
 	if (cli_has_any(cli, "--since", "--until", NULL))
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--since and "
-		    "--until require --find");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "--since and --until require --find");
 	if (cli_has(cli, "--to") + cli_has(cli, "--accept") +
-	    cli_has(cli, "--cancel") > 1)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--to, --accept "
-		    "and --cancel cannot be combined; run --to first and "
-		    "inspect the copy");
-	if ((!cli_has(cli, "--to") && cli_has_any(cli, "--node",
-	    "--data-dir", NULL)) || (cli_has(cli, "--cancel") &&
-	    cli_has(cli, "--dry-run")))
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--node and "
-		    "--data-dir require --to, and --dry-run cannot be used "
-		    "with --cancel");
+		cli_has(cli, "--cancel") >
+	    1)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "--to, --accept and --cancel cannot be combined; run --to "
+		    "first and inspect the copy");
+	if ((!cli_has(cli, "--to") &&
+		cli_has_any(cli, "--node", "--data-dir", NULL)) ||
+	    (cli_has(cli, "--cancel") && cli_has(cli, "--dry-run")))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "--node and --data-dir require --to, and --dry-run cannot "
+		    "be used with --cancel");
 	state = backup_state(cli, NULL, &answer);
 	if (state == NULL)
 		return cli_finish(cli, &answer);
@@ -381,7 +411,7 @@ cmd_restore(struct cli *cli)
 static const struct option_rule restore_options[] = {
 	{ "--find", "NAME", .kind = VALUE_OPTIONAL,
 	    .help = "list the commits that dropped or truncated something; "
-	    "NAME is optional" },
+		    "NAME is optional" },
 	{ "--since", "TIME", .kind = VALUE_PHRASE,
 	    .help = "with --find: search from this time on" },
 	{ "--until", "TIME", .kind = VALUE_PHRASE,
@@ -395,7 +425,7 @@ static const struct option_rule restore_options[] = {
 	{ "--accept", .help = "replace the cluster's database with the copy" },
 	{ "--accept-data-loss",
 	    .help = "with --accept: discard the WAL that an unhealthy primary "
-	    "has not archived" },
+		    "has not archived" },
 	{ "--cancel", .kind = VALUE_IGNORED, .help = "remove the copy" },
 	{ "--dry-run",
 	    .help = "with --to or --accept: only show what would be done" },
@@ -407,7 +437,8 @@ const struct cli_command command_restore = {
 	.run = cmd_restore,
 	.usage = "--find [NAME] | --to POINT | --accept | --cancel",
 	.help = "restore a copy of the database as it was earlier",
-	.about = "--to accepts \"2026-03-01 02:30:07\", 02:30, \"10 min ago\", "
+	.about =
+	    "--to accepts \"2026-03-01 02:30:07\", 02:30, \"10 min ago\", "
 	    "latest, an LSN or xid:735 (the copy ends just before those), a "
 	    "backup label or a restore point. The cluster is not changed until "
 	    "--accept, which asks first. Without options, the command shows "

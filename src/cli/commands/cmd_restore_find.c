@@ -10,14 +10,15 @@
 #include "../when.h"
 #include "lib/clock.h"
 
-#define NAME_SIZE	256
+#define NAME_SIZE 256
 
 /* Prints a name as an SQL identifier, without control characters. */
 static void
 print_name(const char *name, json_int_t oid)
 {
-	const bool plain = name[strspn(name, "abcdefghijklmnopqrstuvwxyz_"
-	    "0123456789")] == '\0';
+	const bool plain = name[strspn(name,
+			       "abcdefghijklmnopqrstuvwxyz_"
+			       "0123456789")] == '\0';
 	char clean[NAME_SIZE];
 
 	if (name[0] == '\0')
@@ -36,12 +37,16 @@ print_object(const json_t *object)
 	const char *action = json_text(object, "action");
 
 	if (strcmp(action, "unknown") == 0) {
-		printf("  dropped, truncated or rewrote relations whose names are "
-		    "not known: %lld\n", json_number_of(object, "files"));
+		printf(
+		    "  dropped, truncated or rewrote relations whose names are "
+		    "not known: %lld\n",
+		    json_number_of(object, "files"));
 		return;
 	}
-	printf("  %s %s ", strcmp(action, "drop") == 0 ? "dropped" :
-	    strcmp(action, "truncate") == 0 ? "truncated" : "rewrote",
+	printf("  %s %s ",
+	    strcmp(action, "drop") == 0		? "dropped" :
+		strcmp(action, "truncate") == 0 ? "truncated" :
+						  "rewrote",
 	    json_text(object, "type"));
 	if (json_text(object, "schema")[0] != '\0') {
 		print_name(json_text(object, "schema"), 0);
@@ -49,7 +54,8 @@ print_object(const json_t *object)
 	}
 	print_name(json_text(object, "name"), json_number_of(object, "oid"));
 	puts(json_is_true(json_object_get(object, "unlogged")) ?
-	    " (unlogged: backups do not contain its rows)" : "");
+		" (unlogged: backups do not contain its rows)" :
+		"");
 }
 
 /*
@@ -73,7 +79,8 @@ print_commit(const json_t *commit)
 	json_array_foreach(json_object_get(commit, "objects"), i, object)
 		print_object(object);
 	if (json_number_of(commit, "more_objects") > 0)
-		printf("  and %lld more\n", json_number_of(commit, "more_objects"));
+		printf("  and %lld more\n",
+		    json_number_of(commit, "more_objects"));
 	printf("  To restore to just before:  %s\n\n",
 	    json_text(commit, "command"));
 }
@@ -90,22 +97,29 @@ print_found(const json_t *data, bool has_name)
 	json_array_foreach(commits, i, commit)
 		print_commit(commit);
 	if (json_array_size(commits) == 0)
-		printf("Found no commit that dropped or truncated anything%s.\n"
+		printf(
+		    "Found no commit that dropped or truncated anything%s.\n"
 		    "DELETE, UPDATE and dropped columns are not listed.\n",
 		    has_name ? " of that name" : "");
 	if (found.more_commits > 0)
-		printf("Rewrites and older commits not shown: %lld. Give a "
-		    "name, or use --until.\n", found.more_commits);
+		printf(
+		    "Rewrites and older commits not shown: %lld. Give a name, "
+		    "or use --until.\n",
+		    found.more_commits);
 	if (from_us <= to_us)
 		printf("Searched the archive from %s to %s.\n",
 		    when_text(from_us, from), when_text(to_us, to));
 	else
-		puts("No backup covers that period; run failoverctl backup list.");
-	if (found.gaps > 0)
-		puts("The archive has gaps in that period; run failoverctl backup "
+		puts(
+		    "No backup covers that period; run failoverctl backup "
 		    "list.");
+	if (found.gaps > 0)
+		puts(
+		    "The archive has gaps in that period; run failoverctl "
+		    "backup list.");
 	if (found.has_older)
-		puts("The archive goes further back; use --since or --until to "
+		puts(
+		    "The archive goes further back; use --since or --until to "
 		    "search there.");
 }
 
@@ -142,17 +156,21 @@ restore_find(struct cli *cli)
 	if (since_us > (until_us != 0 ? until_us : clock_wall_us()))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--since is %s",
 		    until_us != 0 ? "later than --until" : "in the future");
-	found = backup_work(cli, &(struct backup_request){ .verb = VERB_FIND,
-	    .pattern = name, .since_us = since_us, .until_us = until_us },
+	found = backup_work(cli,
+	    &(struct backup_request){ .verb = VERB_FIND,
+		.pattern = name,
+		.since_us = since_us,
+		.until_us = until_us },
 	    &answer);
 	if (found == NULL)
 		return cli_finish(cli, &answer);
 	json_array_foreach(drop_search_read(found).commits, i, commit) {
-		json_object_set_new(commit, "time", json_string(point_text(
-		    json_number_of(commit, "time_us"), time)));
-		json_object_set_new(commit, "command", json_sprintf("failoverctl%s "
-		    "restore --to xid:%lld", cli->paste,
-		    json_number_of(commit, "xid")));
+		json_object_set_new(commit, "time",
+		    json_string(point_text(json_number_of(commit, "time_us"),
+			time)));
+		json_object_set_new(commit, "command",
+		    json_sprintf("failoverctl%s restore --to xid:%lld",
+			cli->paste, json_number_of(commit, "xid")));
 	}
 	if (!cli->json) {
 		print_found(found, name[0] != '\0');

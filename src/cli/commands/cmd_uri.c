@@ -20,9 +20,9 @@
  * Client timeouts are never based on less than the default of the setting
  * "detect".
  */
-#define DETECT_MIN_MS	1500
+#define DETECT_MIN_MS 1500
 /* HAProxy holds a new connection for 30 s while there is no primary. */
-#define PROXY_CONNECT_S	35
+#define PROXY_CONNECT_S 35
 
 static bool
 member_is(const json_t *object, const char *key, const char *word)
@@ -78,8 +78,8 @@ choose_times(struct cli *cli, struct client_target *target)
 static void
 add_server(struct client_target *target, const char *host, json_int_t port)
 {
-	json_array_append_new(target->servers, json_pack("{s:s,s:I}", "host",
-	    host, "port", port));
+	json_array_append_new(target->servers,
+	    json_pack("{s:s,s:I}", "host", host, "port", port));
 }
 
 static int
@@ -91,7 +91,7 @@ choose_proxy(struct cli *cli, struct client_target *target)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
 		    "--host and --all-nodes cannot be used together");
 	if (argument_host_port(cli_value(cli, "--host"), PORT_POSTGRES, host,
-	    sizeof(host), port, sizeof(port), errmsg) == -1)
+		sizeof(host), port, sizeof(port), errmsg) == -1)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--host: %s",
 		    errmsg);
 	target->route = ROUTE_PROXY;
@@ -107,37 +107,40 @@ choose_servers(const struct cli *cli, const json_t *status,
 	const char *host = json_string_value(json_object_get(ip, "address"));
 	size_t i;
 
-	if (host != NULL && !cli_has_any(cli, "--read-only", "--all-nodes",
-	    NULL)) {
+	if (host != NULL &&
+	    !cli_has_any(cli, "--read-only", "--all-nodes", NULL)) {
 		target->route = ROUTE_VIRTUAL_IP;
-		add_server(target, host, json_integer_value(json_object_get(ip,
-		    "port")));
+		add_server(target, host,
+		    json_integer_value(json_object_get(ip, "port")));
 		return;
 	}
 	json_array_foreach(json_object_get(status, "nodes"), i, node) {
 		host = json_string_value(json_object_get(node, "host"));
 		if (host != NULL && !member_is(node, "role", "witness"))
-			add_server(target, host, json_integer_value(
-			    json_object_get(node, "port")));
+			add_server(target, host,
+			    json_integer_value(json_object_get(node, "port")));
 	}
 }
 
 static int
 refuse_list(struct cli *cli, const struct driver *driver)
 {
-	const char *hint = "If the data nodes share a subnet, run \"systemctl "
-	    "enable --now failoverd-ip@ADDRESS\" on each, with an unused "
-	    "address. Otherwise run \"failoverctl haproxy\", and add --host "
-	    "127.0.0.1 to this command. See failover-clients(7).";
+	const char *hint =
+	    "If the data nodes share a subnet, run \"systemctl enable --now "
+	    "failoverd-ip@ADDRESS\" on each, with an unused address. Otherwise "
+	    "run \"failoverctl haproxy\", and add --host 127.0.0.1 to this "
+	    "command. See failover-clients(7).";
 
 	if (cli_has(cli, "--all-nodes"))
 		hint = "Leave out --all-nodes.";
 	else if (cli_has(cli, "--read-only"))
-		hint = "HAProxy provides an address for standbys. Run "
+		hint =
+		    "HAProxy provides an address for standbys. Run "
 		    "\"failoverctl haproxy\", and add --host 127.0.0.1:5433 to "
 		    "this command.";
-	return cli_fail(cli, EXIT_REFUSED, hint, "%s %s, so it needs one "
-	    "address for the cluster", driver->name, driver->one_host);
+	return cli_fail(cli, EXIT_REFUSED, hint,
+	    "%s %s, so it needs one address for the cluster", driver->name,
+	    driver->one_host);
 }
 
 static int
@@ -151,8 +154,9 @@ print_string(struct cli *cli, const struct driver *driver,
 	cli_call(cli, "status", NULL, NULL, &answer);
 	if (target->route != ROUTE_PROXY)
 		choose_servers(cli, answer_data(&answer), target);
-	if (json_array_size(target->servers) == 0 || json_array_size(
-	    json_object_get(answer_data(&answer), "nodes")) == 0)
+	if (json_array_size(target->servers) == 0 ||
+	    json_array_size(json_object_get(answer_data(&answer), "nodes")) ==
+		0)
 		return cli_finish(cli, &answer);
 	answer_clear(&answer);
 	if (target->route == ROUTE_NODES && driver->one_host != NULL)
@@ -175,7 +179,7 @@ static int
 cmd_uri(struct cli *cli)
 {
 	const char *name = cli_has(cli, "--for") ? cli_value(cli, "--for") :
-	    "libpq";
+						   "libpq";
 	const char *dbname = cli_value(cli, "--dbname");
 	const struct driver *driver = driver_find(name);
 	struct client_target target = {
@@ -186,21 +190,23 @@ cmd_uri(struct cli *cli)
 	int status;
 
 	if (cli->json)
-		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
-		    "status --format json\" to get the hosts and ports.",
+		return cli_fail(cli, EXIT_USAGE_ERROR,
+		    "Run \"failoverctl status --format json\" to get the hosts "
+		    "and ports.",
 		    "uri does not support --format json");
 	if (driver == NULL)
-		return cli_fail(cli, EXIT_USAGE_ERROR, "Use one of "
-		    DRIVER_NAMES ". Psycopg and the Ruby, PHP and Perl drivers "
-		    "use libpq.", "unknown driver \"%.100s\"", name);
+		return cli_fail(cli, EXIT_USAGE_ERROR,
+		    "Use one of " DRIVER_NAMES
+		    ". Psycopg and the Ruby, PHP and Perl drivers use libpq.",
+		    "unknown driver \"%.100s\"", name);
 	if (driver->not_in_dbname != NULL &&
 	    strpbrk(target.dbname, driver->not_in_dbname) != NULL)
-		return cli_fail(cli, EXIT_REFUSED, "Pass the host, port and "
-		    "database to the driver as separate options.",
-		    "%s cannot read a "
-		    "database name from a URL if the name contains any of "
-		    "\"%s\"", driver->name,
-		    driver->not_in_dbname);
+		return cli_fail(cli, EXIT_REFUSED,
+		    "Pass the host, port and database to the driver as "
+		    "separate options.",
+		    "%s cannot read a database name from a URL if the name "
+		    "contains any of \"%s\"",
+		    driver->name, driver->not_in_dbname);
 	target.servers = json_array();
 	status = print_string(cli, driver, &target);
 	json_decref(target.servers);
@@ -216,7 +222,7 @@ complete_driver(struct cli *cli)
 static const struct option_rule uri_options[] = {
 	{ "--for", "DRIVER", .complete = complete_driver,
 	    .help = "libpq (default), jdbc, npgsql, pgx, asyncpg, sqlalchemy "
-	    "or node-pg" },
+		    "or node-pg" },
 	{ "--dbname", "NAME",
 	    .help = "the database to connect to (default: postgres)" },
 	{ "--user", "NAME", .help = "the role to connect as" },
@@ -224,7 +230,8 @@ static const struct option_rule uri_options[] = {
 	{ "--all-nodes", .help = "list the nodes instead of the virtual IP" },
 	{ "--host", "HOST[:PORT]",
 	    .help = "the address of HAProxy, PgBouncer or a load balancer" },
-	{ "--bulk", .help = "omit tcp_user_timeout, for bulk loads and restores" },
+	{ "--bulk",
+	    .help = "omit tcp_user_timeout, for bulk loads and restores" },
 	{ 0 }
 };
 
@@ -233,14 +240,11 @@ const struct cli_command command_uri = {
 	.run = cmd_uri,
 	.usage = "[--for DRIVER] [--dbname NAME] [OPTION]...",
 	.help = "print a connection string that follows the primary",
-	.about = "The string contains the virtual IP if there is one, and "
-	    "otherwise all data nodes. Driver options that cannot be set in "
-	    "the string are printed on standard error. See "
-	    "failover-clients(7).",
+	.about =
+	    "The string contains the virtual IP if there is one, and otherwise "
+	    "all data nodes. Driver options that cannot be set in the string "
+	    "are printed on standard error. See failover-clients(7).",
 	.options = uri_options,
-	.synonyms = (const struct synonym[]){
-		{ "dsn", "uri" },
-		{ "query", "uri" },
-		{ 0 }
-	},
+	.synonyms = (const struct synonym[]){ { "dsn", "uri" },
+	    { "query", "uri" }, { 0 } },
 };

@@ -7,7 +7,7 @@
 #include "../cli.h"
 #include "net/control.h"
 
-#define PING_MS	2000
+#define PING_MS 2000
 
 /*
  * The agent's version is optional, so the command succeeds even if no agent is
@@ -25,22 +25,25 @@ cmd_version(struct cli *cli)
 		data = answer_data(&answer);
 	if (cli->json) {
 		object = json_pack("{s:i, s:s, s:n, s:{s:s, s:O?}}", "exit",
-		    EXIT_DONE, "text", "failoverctl " FAILOVERD_VERSION,
-		    "hint", "data", "version", FAILOVERD_VERSION, "agent",
-		    data);
+		    EXIT_DONE, "text", "failoverctl " FAILOVERD_VERSION, "hint",
+		    "data", "version", FAILOVERD_VERSION, "agent", data);
 		cli_print_json(object);
 		json_decref(object);
 	} else {
 		printf("failoverctl %s\n", FAILOVERD_VERSION);
 		if (json_is_string(json_object_get(data, "version")))
-			printf("failoverd %s, running here as node %s of "
-			    "cluster %s\n", json_string_value(json_object_get(
-			    data, "version")),
+			printf(
+			    "failoverd %s, running here as node %s of cluster "
+			    "%s\n",
+			    json_string_value(json_object_get(data, "version")),
 			    json_is_string(json_object_get(data, "node")) ?
-			    json_string_value(json_object_get(data, "node")) :
-			    "?", json_is_string(json_object_get(data,
-			    "cluster")) ? json_string_value(json_object_get(
-			    data, "cluster")) : "?");
+				json_string_value(json_object_get(data,
+				    "node")) :
+				"?",
+			    json_is_string(json_object_get(data, "cluster")) ?
+				json_string_value(json_object_get(data,
+				    "cluster")) :
+				"?");
 	}
 	answer_clear(&answer);
 	return EXIT_DONE;

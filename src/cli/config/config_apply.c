@@ -21,7 +21,7 @@ belongs_to_backups(const struct config_change *change, const char *name)
 {
 	return json_is_true(json_object_get(change->state, "repository")) &&
 	    (strcmp(name, "archive_command") == 0 ||
-	    strcmp(name, "restore_command") == 0);
+		strcmp(name, "restore_command") == 0);
 }
 
 /*
@@ -38,9 +38,10 @@ own_settings(struct config_change *change)
 		return NULL;
 	values = json_object();
 	json_array_foreach(json_object_get(answer_data(&change->answer),
-	    "settings"), i, row)
-		if (strcmp(json_text(row, "value"), json_text(row,
-		    "default")) != 0 &&
+			       "settings"),
+	    i, row)
+		if (strcmp(json_text(row, "value"),
+			json_text(row, "default")) != 0 &&
 		    !belongs_to_backups(change, json_text(row, "name")))
 			json_object_set(values, json_text(row, "name"),
 			    json_object_get(row, "value"));
@@ -67,29 +68,32 @@ config_export(struct cli *cli)
 	int ident;
 
 	if (cli->json)
-		return cli_fail(cli, EXIT_USAGE_ERROR, "Use \"failoverctl config "
-		    "show --format json\".", "config export does not support "
-		    "--format json");
+		return cli_fail(cli, EXIT_USAGE_ERROR,
+		    "Use \"failoverctl config show --format json\".",
+		    "config export does not support --format json");
 	if (config_open(&change, cli, true) == 0 &&
 	    config_check_same_rules(&change, false) == 0 &&
 	    config_check_same_rules(&change, true) == 0)
 		own = own_settings(&change);
 	if (own == NULL)
 		return config_finish(&change, -1);
-	printf("# The configuration of cluster %s, for \"failoverctl config "
-	    "apply\".\n# Passwords in values and rules are not masked here.\n",
+	printf(
+	    "# The configuration of cluster %s, for \"failoverctl config "
+	    "apply\".\n"
+	    "# Passwords in values and rules are not masked here.\n",
 	    json_text(change.state, "cluster"));
 	print_section("failoverd", "", configuration_lines(own));
-	print_section("postgresql", "", configuration_lines(configuration_scope(
-	    change.next, "settings", CONFIGURATION_ALL)));
+	print_section("postgresql", "",
+	    configuration_lines(configuration_scope(change.next, "settings",
+		CONFIGURATION_ALL)));
 	json_object_foreach(json_object_get(change.next, "settings"), scope,
 	    values)
 		if (strcmp(scope, CONFIGURATION_ALL) != 0)
 			print_section("postgresql", scope,
 			    configuration_lines(values));
 	for (ident = 0; ident < 2; ident++)
-		print_section(RULES_FILE(ident), "", config_rules_of(&change,
-		    change.reference, ident));
+		print_section(RULES_FILE(ident), "",
+		    config_rules_of(&change, change.reference, ident));
 	json_decref(own);
 	config_close(&change);
 	return EXIT_DONE;
@@ -132,8 +136,9 @@ complete_sections(struct config_change *change, json_t *file)
 	}
 	json_object_foreach(json_object_get(file, "loose"), name, values)
 		json_object_set(config_is_own_setting(name) ?
-		    configuration_child(file, "failoverd") :
-		    configuration_child(scopes, CONFIGURATION_ALL), name, values);
+			configuration_child(file, "failoverd") :
+			configuration_child(scopes, CONFIGURATION_ALL),
+		    name, values);
 	return 0;
 }
 
@@ -149,7 +154,8 @@ apply_settings(struct config_change *change, json_t *scopes)
 		 * only a node without settings has to be a member.
 		 */
 		if (strcmp(scope, CONFIGURATION_ALL) != 0 &&
-		    configuration_scope(change->next, "settings", scope) == NULL &&
+		    configuration_scope(change->next, "settings", scope) ==
+			NULL &&
 		    config_check_node(change, scope, false) != 0)
 			return -1;
 		if (config_set_parameters(change, scope, values) != 0)
@@ -165,9 +171,10 @@ apply_rules(struct config_change *change, const json_t *file, bool ident)
 	    RULES_FILE(ident)));
 	int result = 0;
 
-	if (text != NULL && (config_check_same_rules(change, ident) != 0 ||
-	    config_tidy_rules(change, ident, text) != 0 ||
-	    config_set_rules(change, ident, text) != 0))
+	if (text != NULL &&
+	    (config_check_same_rules(change, ident) != 0 ||
+		config_tidy_rules(change, ident, text) != 0 ||
+		config_set_rules(change, ident, text) != 0))
 		result = -1;
 	free(text);
 	return result;
@@ -191,9 +198,9 @@ config_apply(struct cli *cli)
 		    "file \"%s\", %s", path, errmsg);
 	if (json_object_size(file) == 0) {
 		json_decref(file);
-		return cli_fail(cli, EXIT_REFUSED, "Start from the output of "
-		    "failoverctl config export.", "file \"%s\" has no settings "
-		    "and no sections", path);
+		return cli_fail(cli, EXIT_REFUSED,
+		    "Start from the output of failoverctl config export.",
+		    "file \"%s\" has no settings and no sections", path);
 	}
 	if (config_open(&change, cli, true) != 0 ||
 	    complete_sections(&change, file) != 0 ||
@@ -223,7 +230,8 @@ is_set_by_profile(const json_t *values, const char *name)
 
 	settings_init(&defaults);
 	profile = defaults;
-	(void)settings_set_profile(&profile, json_text(values, "profile"), errmsg);
+	(void)settings_set_profile(&profile, json_text(values, "profile"),
+	    errmsg);
 	for (i = 0; settings_info(i, &info); i++)
 		if (strcmp(info.name, name) == 0)
 			return settings_value(&profile, i) !=
@@ -241,15 +249,17 @@ config_set_own(struct config_change *change, json_t *values)
 		change->own = json_pack("{s:{},s:[]}", "set", "unset");
 	json_object_foreach(values, name, value) {
 		if (belongs_to_backups(change, name))
-			return config_refuse(change, NULL, "%s is controlled "
-			    "by the backup setup until you run \"failoverctl "
-			    "backup off\"", name);
+			return config_refuse(change, NULL,
+			    "%s is controlled by the backup setup until you "
+			    "run \"failoverctl backup off\"",
+			    name);
 		if (json_is_string(value))
-			json_object_set(json_object_get(change->own, "set"), name,
-			    value);
+			json_object_set(json_object_get(change->own, "set"),
+			    name, value);
 		else if (!is_set_by_profile(values, name))
 			json_array_append_new(json_object_get(change->own,
-			    "unset"), json_string(name));
+						  "unset"),
+			    json_string(name));
 	}
 	return 0;
 }

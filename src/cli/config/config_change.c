@@ -14,9 +14,9 @@
 #include "net/control.h"
 
 /* request timeout, longer than any of the agent's own deadlines */
-#define REQUEST_MS	75000
+#define REQUEST_MS 75000
 /* parameters per request, so that even the longest values fit in one frame */
-#define NAMES_AT_ONCE	12
+#define NAMES_AT_ONCE 12
 
 int
 config_refuse(struct config_change *change, const char *hint,
@@ -59,8 +59,8 @@ config_ask(struct config_change *change, const char *node, const char *cmd,
 }
 
 char *
-config_read_text(struct config_change *change, const char *node, const char *cmd,
-    json_t *args)
+config_read_text(struct config_change *change, const char *node,
+    const char *cmd, json_t *args)
 {
 	char hex[CONFIGURATION_HEX_SIZE], *text = NULL;
 	const json_t *data = NULL;
@@ -79,10 +79,11 @@ config_read_text(struct config_change *change, const char *node, const char *cmd
 	json_decref(args);
 	if (out == NULL || fclose(out) != 0)
 		result = config_refuse(change, NULL, "out of memory");
-	else if (result == 0 && strcmp(configuration_digest(text, hex),
-	    json_text(data, "digest")) != 0)
-		result = config_refuse(change, NULL, "a configuration file was "
-		    "edited while it was being read");
+	else if (result == 0 &&
+	    strcmp(configuration_digest(text, hex),
+		json_text(data, "digest")) != 0)
+		result = config_refuse(change, NULL,
+		    "a configuration file was edited while it was being read");
 	if (result == 0)
 		return text;
 	free(text);
@@ -102,7 +103,7 @@ config_read_document(struct config_change *change, const char *node,
 	text = config_read_text(change, node, "config-read",
 	    json_pack("{s:o}", "id", configuration_id_json(&parsed)));
 	document = text != NULL ? configuration_load(text, &parsed, errmsg) :
-	    NULL;
+				  NULL;
 	free(text);
 	return document;
 }
@@ -120,7 +121,7 @@ config_ask_parameters(struct config_change *change, const char *node,
 		if (--left > 0 && json_array_size(some) < NAMES_AT_ONCE)
 			continue;
 		if (config_ask(change, node, "config-parameters",
-		    json_pack("{s:O}", "names", some)) != 0) {
+			json_pack("{s:O}", "names", some)) != 0) {
 			json_decref(found);
 			found = NULL;
 			break;
@@ -143,11 +144,12 @@ config_check_node(struct config_change *change, const char *node, bool running)
 		if (strcmp(json_text(member, "name"), node) != 0)
 			continue;
 		if (!json_is_true(json_object_get(member, "data")))
-			return config_refuse(change, hint, "%s is a witness and "
-			    "runs no PostgreSQL", node);
+			return config_refuse(change, hint,
+			    "%s is a witness and runs no PostgreSQL", node);
 		if (running && json_object_get(change->facts, node) == NULL)
-			return config_refuse(change, hint, "PostgreSQL on %s "
-			    "is not running or not reachable", node);
+			return config_refuse(change, hint,
+			    "PostgreSQL on %s is not running or not reachable",
+			    node);
 		return 0;
 	}
 	return config_refuse(change, hint, "\"%s\" is not a member", node);
@@ -156,9 +158,9 @@ config_check_node(struct config_change *change, const char *node, bool running)
 json_t *
 config_stamp(const struct config_change *change)
 {
-	return json_pack("{s:I,s:I}",
-	    "version", json_number_of(change->next, "version"),
-	    "next_member", json_number_of(change->state, "next_member"));
+	return json_pack("{s:I,s:I}", "version",
+	    json_number_of(change->next, "version"), "next_member",
+	    json_number_of(change->state, "next_member"));
 }
 
 /* ---- loading the current configuration ---- */
@@ -172,25 +174,31 @@ read_facts(struct config_change *change, json_t *member, bool with_rules)
 {
 	const char *name = json_text(member, "name");
 	const json_int_t version = json_number_of(json_object_get(change->state,
-	    "id"), "version");
+						      "id"),
+	    "version");
 	char *text = NULL;
 
 	if (json_is_true(json_object_get(member, "older")))
-		return config_refuse(change, "Upgrade failoverd on every node "
-		    "first.", "%s runs an older failoverd, which cannot share "
-		    "PostgreSQL's configuration", name);
+		return config_refuse(change,
+		    "Upgrade failoverd on every node first.",
+		    "%s runs an older failoverd, which cannot share "
+		    "PostgreSQL's configuration",
+		    name);
 	if (json_is_true(json_object_get(member, "observed")))
-		return config_refuse(change, "Adopt every node first, with "
-		    "failoverctl adopt.", "%s is only observed, so failoverd "
-		    "does not manage its PostgreSQL configuration", name);
+		return config_refuse(change,
+		    "Adopt every node first, with failoverctl adopt.",
+		    "%s is only observed, so failoverd does not manage its "
+		    "PostgreSQL configuration",
+		    name);
 	if (!json_is_true(json_object_get(member, "running")))
 		return 0;
 	/*
 	 * Wait until the node has installed the current configuration version;
 	 * it may still be applying the previous command.
 	 */
-	if (config_ask(change, name, "config-install", json_pack("{s:I}",
-	    "version", version)) == 0 || change->answer.exit != EXIT_CANNOT_TELL)
+	if (config_ask(change, name, "config-install",
+		json_pack("{s:I}", "version", version)) == 0 ||
+	    change->answer.exit != EXIT_CANNOT_TELL)
 		text = config_read_text(change, name, "config-read",
 		    json_pack("{s:b}", "rules", with_rules));
 	if (text == NULL && change->answer.exit != EXIT_CANNOT_TELL)
@@ -214,8 +222,8 @@ patroni_set_everywhere(const struct config_change *change, const char *name,
 	json_t *facts;
 
 	json_object_foreach(change->facts, node, facts)
-		if (!json_equal(value, configuration_scope(facts, "patroni",
-		    name)))
+		if (!json_equal(value,
+			configuration_scope(facts, "patroni", name)))
 			return false;
 	return true;
 }
@@ -234,14 +242,14 @@ document_from_files(struct config_change *change)
 	facts = json_object_get(change->facts, change->reference);
 	json_object_foreach(json_object_get(facts, "patroni"), name, value)
 		if (patroni_set_everywhere(change, name, value) &&
-		    config_reserved(change, name,
-		    json_string_value(value)) == NULL)
+		    config_reserved(change, name, json_string_value(value)) ==
+			NULL)
 			configuration_set(document, CONFIGURATION_ALL, name,
 			    json_string_value(value));
 	if (json_object_size(document) > 0)
-		config_note(change, "The parameters that Patroni had set are "
-		    "now the cluster's values; failoverctl config export lists "
-		    "them.");
+		config_note(change,
+		    "The parameters that Patroni had set are now the cluster's "
+		    "values; failoverctl config export lists them.");
 	json_object_foreach(json_object_get(facts, "cluster"), name, value)
 		configuration_set(document, CONFIGURATION_ALL, name,
 		    json_string_value(value));
@@ -268,19 +276,22 @@ read_committed_document(struct config_change *change)
 	json_array_foreach(json_object_get(change->state, "nodes"), i, member) {
 		if (change->next != NULL || json_number_of(id, "version") == 0)
 			return 0;
-		change->next = config_read_document(change, json_text(member,
-		    "name"), id);
-		all_asked = all_asked && change->answer.exit != EXIT_CANNOT_TELL;
+		change->next = config_read_document(change,
+		    json_text(member, "name"), id);
+		all_asked = all_asked &&
+		    change->answer.exit != EXIT_CANNOT_TELL;
 	}
 	if (change->next != NULL)
 		return 0;
 	if (!all_asked || change->reference[0] == '\0')
-		return config_refuse(change, "Bring the missing nodes back, or "
-		    "remove them.", "no reachable node has a copy of the "
-		    "cluster's configuration");
+		return config_refuse(change,
+		    "Bring the missing nodes back, or remove them.",
+		    "no reachable node has a copy of the cluster's "
+		    "configuration");
 	change->text_lost = true;
-	config_note(change, "WARNING: no node has the latest version of the "
-	    "configuration, so the values on %s are used instead.",
+	config_note(change,
+	    "WARNING: no node has the latest version of the configuration, so "
+	    "the values on %s are used instead.",
 	    change->reference);
 	return 0;
 }
@@ -291,14 +302,19 @@ config_open(struct config_change *change, struct cli *cli, bool with_rules)
 	json_t *member;
 	size_t i;
 
-	*change = (struct config_change){ .cli = cli, .reference = "",
-		.facts = json_object(), .changes = json_array(),
-		.notes = json_array(), .holders = json_object() };
+	*change = (struct config_change){ .cli = cli,
+		.reference = "",
+		.facts = json_object(),
+		.changes = json_array(),
+		.notes = json_array(),
+		.holders = json_object() };
 	if (config_ask(change, NULL, "config-state", NULL) != 0)
-		return change->answer.exit != EXIT_USAGE_ERROR ? -1 :
-		    config_refuse(change, "Upgrade failoverd on every node "
-		    "first.", "an older agent is running, which supports only "
-		    "failoverd's own settings");
+		return change->answer.exit != EXIT_USAGE_ERROR ?
+		    -1 :
+		    config_refuse(change,
+			"Upgrade failoverd on every node first.",
+			"an older agent is running, which supports only "
+			"failoverd's own settings");
 	if (cli->timeout_ms == 0)
 		cli->timeout_ms = REQUEST_MS;
 	change->state = json_incref(answer_data(&change->answer));
@@ -313,10 +329,12 @@ config_open(struct config_change *change, struct cli *cli, bool with_rules)
 	 * The timestamp ensures that two identical commands produce different
 	 * documents.
 	 */
-	json_object_update_new(change->next, json_pack("{s:i,s:I,s:I}",
-	    "format", CONFIGURATION_FORMAT, "time", (json_int_t)clock_wall_us(),
-	    "version", json_number_of(json_object_get(change->state, "id"),
-	    "version") + 1));
+	json_object_update_new(change->next,
+	    json_pack("{s:i,s:I,s:I}", "format", CONFIGURATION_FORMAT, "time",
+		(json_int_t)clock_wall_us(), "version",
+		json_number_of(json_object_get(change->state, "id"),
+		    "version") +
+		    1));
 	return 0;
 }
 

@@ -14,7 +14,7 @@
 #include "net/control.h"
 #include "postgres/postgres_cluster_files.h"
 
-#define COMMIT_TRIES	4
+#define COMMIT_TRIES 4
 
 static bool
 is_dry_run(const struct config_change *change)
@@ -32,13 +32,14 @@ store_on(struct config_change *change, const char *node, json_t *id,
 	size_t offset;
 
 	for (offset = 0; offset < size; offset += CONFIGURATION_PIECE_MAX)
-		if (config_ask(change, node, "config-store", json_pack(
-		    "{s:O,s:I,s:I,s:s%,s:b,s:b}", "id", id, "offset",
-		    (json_int_t)offset, "size", (json_int_t)size, "piece",
-		    text + offset, strnlen(text + offset,
-		    CONFIGURATION_PIECE_MAX), "check",
-		    json_object_get(change->facts, node) != NULL, "dry_run",
-		    is_dry_run(change))) != 0)
+		if (config_ask(change, node, "config-store",
+			json_pack("{s:O,s:I,s:I,s:s%,s:b,s:b}", "id", id,
+			    "offset", (json_int_t)offset, "size",
+			    (json_int_t)size, "piece", text + offset,
+			    strnlen(text + offset, CONFIGURATION_PIECE_MAX),
+			    "check",
+			    json_object_get(change->facts, node) != NULL,
+			    "dry_run", is_dry_run(change))) != 0)
 			return -1;
 	return 0;
 }
@@ -61,24 +62,26 @@ store_everywhere(struct config_change *change, json_t *id, const char *text)
 		else if (change->answer.exit == EXIT_CANNOT_TELL)
 			json_object_del(change->facts, node);
 		else if (json_object_get(change->facts, node) != NULL)
-			return config_refuse(change, "Nothing was changed on "
-			    "any node.", "%s: %s", node,
+			return config_refuse(change,
+			    "Nothing was changed on any node.", "%s: %s", node,
 			    answer_text(&change->answer));
 		if (json_object_get(change->facts, node) == NULL)
 			continue;
 		if (first == NULL)
 			first = node;
 		if (!json_equal(json_object_get(holders, first),
-		    json_object_get(holders, node)))
-			return config_refuse(change, "Copy the included files "
-			    "to every node, or move their lines into the main "
-			    "file.", "the rules include other files, which "
-			    "differ between %s and %s", first, node);
+			json_object_get(holders, node)))
+			return config_refuse(change,
+			    "Copy the included files to every node, or move "
+			    "their lines into the main file.",
+			    "the rules include other files, which differ "
+			    "between %s and %s",
+			    first, node);
 	}
 	if (first == NULL && change->reference[0] != '\0')
-		return config_refuse(change, "Run failoverctl status to see "
-		    "why.", "could not validate the change, because no node "
-		    "answered");
+		return config_refuse(change,
+		    "Run failoverctl status to see why.",
+		    "could not validate the change, because no node answered");
 	return 0;
 }
 
@@ -110,8 +113,9 @@ confirm(struct config_change *change)
 		return 0;
 	config_print_changes(change, NULL, stderr);
 	answer_clear(&change->answer);
-	return cli_confirm(change->cli, "These values and rules will be "
-	    "applied to all nodes. Continue?", &change->answer);
+	return cli_confirm(change->cli,
+	    "These values and rules will be applied to all nodes. Continue?",
+	    &change->answer);
 }
 
 /* ---- the commit ---- */
@@ -128,15 +132,15 @@ commit(struct config_change *change, json_t *args)
 
 	for (tries = 0; tries < COMMIT_TRIES; tries++) {
 		if (config_ask(change, NULL, "config-commit",
-		    json_incref(args)) == 0)
+			json_incref(args)) == 0)
 			return 0;
-		if (is_dry_run(change) || (tries == 0 &&
-		    answer->exit == EXIT_REFUSED))
+		if (is_dry_run(change) ||
+		    (tries == 0 && answer->exit == EXIT_REFUSED))
 			return -1;
 	}
-	config_refuse(change, "The change is applied to all nodes or to none. "
-	    "Run the command again once failoverctl status shows a "
-	    "coordinator.",
+	config_refuse(change,
+	    "The change is applied to all nodes or to none. Run the command "
+	    "again once failoverctl status shows a coordinator.",
 	    "it is not known whether the change was committed: %s",
 	    answer_text(answer));
 	answer->exit = EXIT_BEGUN_FAILED;
@@ -148,19 +152,22 @@ int
 config_commit_document(struct config_change *change)
 {
 	json_t *args = json_pack("{s:o,s:O,s:b}", "events",
-	    config_record_changes(change), "holders", change->holders, "dry_run",
-	    is_dry_run(change));
-	char hex[CONFIGURATION_HEX_SIZE], *text = configuration_dump(change->next);
+	    config_record_changes(change), "holders", change->holders,
+	    "dry_run", is_dry_run(change));
+	char hex[CONFIGURATION_HEX_SIZE],
+	    *text = configuration_dump(change->next);
 	int result = -1;
 
 	if (text == NULL)
 		config_refuse(change, NULL, "out of memory");
 	else {
-		json_object_set_new(args, "id", json_pack("{s:I,s:s}", "version",
-		    json_number_of(change->next, "version"), "digest",
-		    configuration_digest(text, hex)));
+		json_object_set_new(args, "id",
+		    json_pack("{s:I,s:s}", "version",
+			json_number_of(change->next, "version"), "digest",
+			configuration_digest(text, hex)));
 		if (store_everywhere(change, json_object_get(args, "id"),
-		    text) == 0 && confirm(change) == 0)
+			text) == 0 &&
+		    confirm(change) == 0)
 			result = commit(change, args);
 	}
 	free(text);
@@ -175,8 +182,9 @@ is_managed_file(const char *path)
 {
 	const char *name = strrchr(path, '/');
 
-	return name != NULL && (strcmp(name + 1, POSTGRES_CLUSTER_CONF) == 0 ||
-	    strcmp(name + 1, POSTGRES_NODE_CONF) == 0);
+	return name != NULL &&
+	    (strcmp(name + 1, POSTGRES_CLUSTER_CONF) == 0 ||
+		strcmp(name + 1, POSTGRES_NODE_CONF) == 0);
 }
 
 /*
@@ -187,11 +195,13 @@ static void
 note_outcome(struct config_change *change, json_t *one, const char *node,
     const json_t *parameter)
 {
-	const char *name = json_text(one, "name"), *scope = json_text(one, "node");
+	const char *name = json_text(one, "name"),
+		   *scope = json_text(one, "node");
 	const bool is_set = json_is_string(json_object_get(one, "to"));
 
-	if (scope[0] != '\0' ? strcmp(scope, node) != 0 :
-	    configuration_value(change->next, node, name) != NULL)
+	if (scope[0] != '\0' ?
+		strcmp(scope, node) != 0 :
+		configuration_value(change->next, node, name) != NULL)
 		return;
 	if (json_is_true(json_object_get(parameter, "pending")))
 		json_object_set_new(one, "needs_restart", json_true());
@@ -199,9 +209,10 @@ note_outcome(struct config_change *change, json_t *one, const char *node,
 		json_array_append_new(json_object_get(one, "in_force"),
 		    json_string(node));
 	else if (!json_is_true(json_object_get(one, "needs_restart")))
-		config_note(change, "WARNING: on %s, %s is overridden in "
-		    "\"%s\"; run failoverctl check for details.", node, name,
-		    json_text(parameter, "file"));
+		config_note(change,
+		    "WARNING: on %s, %s is overridden in \"%s\"; run "
+		    "failoverctl check for details.",
+		    node, name, json_text(parameter, "file"));
 }
 
 static int
@@ -220,8 +231,8 @@ verify_parameters(struct config_change *change, const char *node)
 		return -1;
 	json_array_foreach(change->changes, i, one)
 		if (strcmp(json_text(one, "kind"), "parameter") == 0)
-			note_outcome(change, one, node, json_object_get(found,
-			    json_text(one, "name")));
+			note_outcome(change, one, node,
+			    json_object_get(found, json_text(one, "name")));
 	json_decref(found);
 	return 0;
 }
@@ -233,7 +244,8 @@ verify_parameters(struct config_change *change, const char *node)
 static int
 verify_rules(struct config_change *change, const char *node)
 {
-	json_t *digests = json_object_get(change->holders, node), *facts, *digest;
+	json_t *digests = json_object_get(change->holders, node), *facts,
+	       *digest;
 	const char *file;
 	int result = 0;
 	char *text;
@@ -246,10 +258,11 @@ verify_rules(struct config_change *change, const char *node)
 		return -1;
 	facts = json_loads(text, 0, NULL);
 	json_object_foreach(digests, file, digest)
-		if (!json_equal(digest, configuration_scope(facts, file,
-		    "digest"))) {
-			result = config_refuse(change, NULL, "its %s was "
-			    "edited in the meantime and was not overwritten",
+		if (!json_equal(digest,
+			configuration_scope(facts, file, "digest"))) {
+			result = config_refuse(change, NULL,
+			    "its %s was edited in the meantime and was not "
+			    "overwritten",
 			    file);
 			change->answer.exit = EXIT_BEGUN_FAILED;
 		}
@@ -267,19 +280,24 @@ await_node(struct config_change *change, const char *node, json_t *in_force)
 {
 	const bool runs = json_object_get(change->facts, node) != NULL;
 
-	if (runs && config_ask(change, node, "config-install", json_pack(
-	    "{s:I}", "version", json_number_of(change->next, "version"))) == 0 &&
+	if (runs &&
+	    config_ask(change, node, "config-install",
+		json_pack("{s:I}", "version",
+		    json_number_of(change->next, "version"))) == 0 &&
 	    config_ask(change, node, "reload", json_object()) == 0 &&
 	    verify_rules(change, node) == 0 &&
 	    verify_parameters(change, node) == 0)
 		return json_array_append_new(in_force, json_string(node));
 	if (runs && change->answer.exit == EXIT_BEGUN_FAILED) {
-		config_note(change, "WARNING: the change is not in effect on "
-		    "%s: %s", node, answer_text(&change->answer));
+		config_note(change,
+		    "WARNING: the change is not in effect on %s: %s", node,
+		    answer_text(&change->answer));
 		return -1;
 	}
-	config_note(change, "%s is down or not reachable, and will get the "
-	    "change when it is back.", node);
+	config_note(change,
+	    "%s is down or not reachable, and will get the change when it is "
+	    "back.",
+	    node);
 	return 0;
 }
 
@@ -312,18 +330,20 @@ set_own(struct config_change *change)
 {
 	size_t i = json_array_size(change->changes);
 
-	if (change->own == NULL || config_ask(change, NULL, "config-set",
-	    json_copy(change->own)) == 0) {
+	if (change->own == NULL ||
+	    config_ask(change, NULL, "config-set", json_copy(change->own)) ==
+		0) {
 		if (change->own != NULL && answer_hint(&change->answer) != NULL)
 			config_note(change, "%s", answer_hint(&change->answer));
 		return 0;
 	}
 	while (i-- > 0)
-		if (json_text(json_array_get(change->changes, i),
-		    "kind")[0] == '\0')
+		if (json_text(json_array_get(change->changes, i), "kind")[0] ==
+		    '\0')
 			json_array_remove(change->changes, i);
-	config_note(change, "WARNING: not all of failoverd's own settings were "
-	    "changed: %s", answer_text(&change->answer));
+	config_note(change,
+	    "WARNING: not all of failoverd's own settings were changed: %s",
+	    answer_text(&change->answer));
 	return -1;
 }
 

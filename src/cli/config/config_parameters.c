@@ -13,14 +13,17 @@
 #include "core/typed.h"
 #include "lib/json_text.h"
 
-#define USE_DURABILITY	"Use failoverd's settings durability and sync_standbys."
-#define USE_BACKUP	"Use failoverctl backup setup, or set archive_command."
-#define IS_MANAGED	"failoverd sets this parameter on each node, as " \
+#define USE_DURABILITY "Use failoverd's settings durability and sync_standbys."
+#define USE_BACKUP     "Use failoverctl backup setup, or set archive_command."
+#define IS_MANAGED                                                             \
+	"failoverd sets this parameter on each node, as "                      \
 	"required for replication and failover."
-#define IS_PATH		"This path is specific to each host; see "	\
-	    "failoverd.conf(5)."
-#define IS_SESSION	"This parameter can only be set in a session."
-#define RISKS_DATA	"A power failure could then corrupt the database. " \
+#define IS_PATH                                                                \
+	"This path is specific to each host; see "                             \
+	"failoverd.conf(5)."
+#define IS_SESSION "This parameter can only be set in a session."
+#define RISKS_DATA                                                             \
+	"A power failure could then corrupt the database. "                    \
 	"For faster commits, set durability=async."
 
 /*
@@ -34,8 +37,8 @@ static const struct {
 	{ "synchronous_commit", " off local remote_write ", USE_DURABILITY },
 	{ "fsync", " off ", RISKS_DATA },
 	{ "full_page_writes", " off ", RISKS_DATA },
-	{ "wal_level", " minimal ", "Standbys require wal_level replica or "
-	    "logical." },
+	{ "wal_level", " minimal ",
+	    "Standbys require wal_level replica or logical." },
 	{ "archive_library", NULL, USE_BACKUP },
 	{ "archive_command", NULL, USE_BACKUP },
 	{ "restore_command", NULL, USE_BACKUP },
@@ -87,9 +90,10 @@ is_off(const char *value)
 {
 	const size_t len = strlen(value);
 
-	return len > 0 && (strncasecmp(value, "false", len) == 0 ||
-	    strncasecmp(value, "no", len) == 0 || strcmp(value, "0") == 0 ||
-	    (len > 1 && strncasecmp(value, "off", len) == 0));
+	return len > 0 &&
+	    (strncasecmp(value, "false", len) == 0 ||
+		strncasecmp(value, "no", len) == 0 || strcmp(value, "0") == 0 ||
+		(len > 1 && strncasecmp(value, "off", len) == 0));
 }
 
 const char *
@@ -105,7 +109,7 @@ config_reserved(const struct config_change *change, const char *name,
 		if (strncmp(name, reserved[i].name, len) == 0 &&
 		    (name[len] == '\0' || reserved[i].name[len] == '*') &&
 		    (reserved[i].values == NULL ||
-		    strcasestr(reserved[i].values, word) != NULL))
+			strcasestr(reserved[i].values, word) != NULL))
 			return reserved[i].instead;
 	}
 	if (strcmp(name, "archive_mode") == 0 && is_off(value) &&
@@ -118,7 +122,7 @@ json_t *
 config_shown_value(const char *name, const char *value)
 {
 	return value == NULL ? json_null() :
-	    control_text(drift_shown_value(name, value));
+			       control_text(drift_shown_value(name, value));
 }
 
 /*
@@ -134,8 +138,8 @@ with_exact_unit(const char *value, char *exact, size_t size)
 	size_t i;
 
 	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-		if (digits + 4 < size && strcasecmp(value + digits,
-		    units[i]) == 0) {
+		if (digits + 4 < size &&
+		    strcasecmp(value + digits, units[i]) == 0) {
 			snprintf(exact, size, "%.*s%s", (int)digits, value,
 			    units[i]);
 			return exact;
@@ -147,7 +151,7 @@ with_exact_unit(const char *value, char *exact, size_t size)
 
 struct parameter_edit {
 	const char *scope, *name;
-	const char *value;	/* new value, or NULL to unset the parameter */
+	const char *value; /* new value, or NULL to unset the parameter */
 	/*
 	 * the parameter's entry in the answer to "config-parameters", or NULL
 	 */
@@ -171,17 +175,20 @@ reset_hiding_values(struct config_change *change, struct parameter_edit *edit)
 	json_t *facts, *shown;
 
 	json_object_foreach(change->facts, node, facts) {
-		altered = json_string_value(configuration_scope(facts, "altered",
-		    edit->name));
-		if (altered == NULL || (for_all ? configuration_value(
-		    change->next, node, edit->name) != NULL :
-		    strcmp(node, edit->scope) != 0))
+		altered = json_string_value(configuration_scope(facts,
+		    "altered", edit->name));
+		if (altered == NULL ||
+		    (for_all ? configuration_value(change->next, node,
+				   edit->name) != NULL :
+			       strcmp(node, edit->scope) != 0))
 			continue;
-		if (edit->altered == NULL || strcmp(node, change->reference) == 0)
+		if (edit->altered == NULL ||
+		    strcmp(node, change->reference) == 0)
 			edit->altered = altered;
 		shown = config_shown_value(edit->name, altered);
-		config_note(change, "This removes %s = '%s', which was set "
-		    "with ALTER SYSTEM on %s and would override the new value.",
+		config_note(change,
+		    "This removes %s = '%s', which was set with ALTER SYSTEM "
+		    "on %s and would override the new value.",
 		    edit->name, json_string_value(shown), node);
 		json_decref(shown);
 	}
@@ -195,14 +202,16 @@ static void
 remember_former(struct config_change *change, const struct parameter_edit *edit)
 {
 	json_t *former = scope_of(change, "before_restart", edit->scope);
-	const bool pending = json_is_true(json_object_get(edit->known, "pending"));
+	const bool pending = json_is_true(json_object_get(edit->known,
+	    "pending"));
 	const char *value = edit->altered == NULL ?
 	    configuration_value(change->next, edit->scope, edit->name) :
-	    pending ? json_text(edit->known, "value") : edit->altered;
+	    pending ? json_text(edit->known, "value") :
+		      edit->altered;
 
 	if (json_object_get(former, edit->name) == NULL)
-		json_object_set_new(former, edit->name, value != NULL ?
-		    json_string(value) : json_null());
+		json_object_set_new(former, edit->name,
+		    value != NULL ? json_string(value) : json_null());
 }
 
 static void
@@ -211,17 +220,22 @@ note_exceptions(struct config_change *change, const struct parameter_edit *edit)
 	const char *scope;
 	json_t *values;
 
-	if (edit->value != NULL && json_text(edit->known, "context")[0] == '\0' &&
+	if (edit->value != NULL &&
+	    json_text(edit->known, "context")[0] == '\0' &&
 	    json_array_size(change->notes) < 20)
-		config_note(change, "No loaded extension defines %s, so its name "
-		    "and value may not have been checked.", edit->name);
+		config_note(change,
+		    "No loaded extension defines %s, so its name and value may "
+		    "not have been checked.",
+		    edit->name);
 	json_object_foreach(json_object_get(change->next, "settings"), scope,
 	    values)
 		if (strcmp(edit->scope, CONFIGURATION_ALL) == 0 &&
 		    strcmp(scope, CONFIGURATION_ALL) != 0 &&
 		    json_object_get(values, edit->name) != NULL)
-			config_note(change, "%s keeps its own value of %s, which "
-			    "was set with --node.", scope, edit->name);
+			config_note(change,
+			    "%s keeps its own value of %s, which was set with "
+			    "--node.",
+			    scope, edit->name);
 }
 
 static void
@@ -230,22 +244,25 @@ edit_parameter(struct config_change *change, struct parameter_edit *edit)
 	const char *from = configuration_value(change->next, edit->scope,
 	    edit->name);
 	const bool postmaster = strcmp(json_text(edit->known, "context"),
-	    "postmaster") == 0;
+				    "postmaster") == 0;
 
 	if (edit->value != NULL)
 		reset_hiding_values(change, edit);
-	if (edit->altered == NULL && (from == NULL || edit->value == NULL ?
-	    from == edit->value : strcmp(from, edit->value) == 0))
+	if (edit->altered == NULL &&
+	    (from == NULL || edit->value == NULL ?
+		    from == edit->value :
+		    strcmp(from, edit->value) == 0))
 		return;
 	if (from == NULL || edit->altered != NULL)
 		from = json_string_value(json_object_get(edit->known, "value"));
-	json_array_append_new(change->changes, json_pack(
-	    "{s:s,s:s,s:s*,s:o,s:o,s:b,s:[]}", "kind", "parameter",
-	    "name", edit->name, "node", strcmp(edit->scope,
-	    CONFIGURATION_ALL) != 0 ? edit->scope : NULL,
-	    "from", config_shown_value(edit->name, from),
-	    "to", config_shown_value(edit->name, edit->value),
-	    "postmaster", postmaster, "in_force"));
+	json_array_append_new(change->changes,
+	    json_pack("{s:s,s:s,s:s*,s:o,s:o,s:b,s:[]}", "kind", "parameter",
+		"name", edit->name, "node",
+		strcmp(edit->scope, CONFIGURATION_ALL) != 0 ? edit->scope :
+							      NULL,
+		"from", config_shown_value(edit->name, from), "to",
+		config_shown_value(edit->name, edit->value), "postmaster",
+		postmaster, "in_force"));
 	if (postmaster)
 		remember_former(change, edit);
 	note_exceptions(change, edit);
@@ -263,7 +280,8 @@ edit_parameter(struct config_change *change, struct parameter_edit *edit)
  * default_tablespace.  Only a database session can check these.
  */
 static int
-check_in_session(struct config_change *change, const struct parameter_edit *edit)
+check_in_session(struct config_change *change,
+    const struct parameter_edit *edit)
 {
 	static const char *const names[] = { "default_table_access_method",
 		"default_tablespace", "default_text_search_config",
@@ -274,9 +292,10 @@ check_in_session(struct config_change *change, const struct parameter_edit *edit
 	    strcmp(edit->value, json_text(edit->known, "value")) == 0)
 		return 0;
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strcmp(edit->name, names[i]) == 0 && config_ask(change,
-		    change->reference, "config-parameters", json_pack("{s:{s:s}}",
-		    "try", edit->name, edit->value)) != 0)
+		if (strcmp(edit->name, names[i]) == 0 &&
+		    config_ask(change, change->reference, "config-parameters",
+			json_pack("{s:{s:s}}", "try", edit->name,
+			    edit->value)) != 0)
 			return config_refuse(change, NULL, "%s: %s",
 			    change->reference, answer_text(&change->answer));
 	return 0;
@@ -285,30 +304,34 @@ check_in_session(struct config_change *change, const struct parameter_edit *edit
 static int
 check_parameter(struct config_change *change, const struct parameter_edit *edit)
 {
-	const char *instead = edit->value == NULL ? NULL :
+	const char *instead = edit->value == NULL ?
+	    NULL :
 	    config_reserved(change, edit->name, edit->value);
 	char errmsg[ERRMSG_MAX];
 
-	if (edit->value == NULL && configuration_value(change->next, edit->scope,
-	    edit->name) != NULL)
+	if (edit->value == NULL &&
+	    configuration_value(change->next, edit->scope, edit->name) != NULL)
 		return 0;
-	if (configuration_check_syntax(edit->name, edit->value != NULL ?
-	    edit->value : "", errmsg) != 0)
+	if (configuration_check_syntax(edit->name,
+		edit->value != NULL ? edit->value : "", errmsg) != 0)
 		return config_refuse(change, NULL, "%s", errmsg);
 	if (instead != NULL)
-		return config_refuse(change, instead, "%s cannot be set to "
-		    "this value, because failoverd depends on it", edit->name);
+		return config_refuse(change, instead,
+		    "%s cannot be set to this value, because failoverd depends "
+		    "on it",
+		    edit->name);
 	if (change->reference[0] == '\0')
-		return config_refuse(change, "Run failoverctl status to see "
-		    "why.", "could not check \"%s\", because PostgreSQL is not "
-		    "running on any reachable node",
+		return config_refuse(change,
+		    "Run failoverctl status to see why.",
+		    "could not check \"%s\", because PostgreSQL is not running "
+		    "on any reachable node",
 		    edit->name);
 	if (json_text(edit->known, "context")[0] == '\0' &&
 	    strchr(edit->name, '.') == NULL)
-		return config_refuse(change, "Run failoverctl config show to "
-		    "list failoverd's settings.", "unrecognized configuration "
-		    "parameter \"%s\": neither failoverd nor PostgreSQL has "
-		    "such a setting",
+		return config_refuse(change,
+		    "Run failoverctl config show to list failoverd's settings.",
+		    "unrecognized configuration parameter \"%s\": neither "
+		    "failoverd nor PostgreSQL has such a setting",
 		    edit->name);
 	return check_in_session(change, edit);
 }
@@ -322,10 +345,13 @@ check_parameter(struct config_change *change, const struct parameter_edit *edit)
 static json_t *
 ask_for_scope(struct config_change *change, const char *scope, json_t *names)
 {
-	const char *node = json_object_get(change->facts, scope) != NULL ? scope :
+	const char *node = json_object_get(change->facts, scope) != NULL ?
+	    scope :
 	    change->reference;
-	json_t *found = node[0] == '\0' ? json_object() :
-	    config_ask_parameters(change, node, names), *facts;
+	json_t *found = node[0] == '\0' ?
+	    json_object() :
+	    config_ask_parameters(change, node, names),
+	       *facts;
 
 	json_object_foreach(change->facts, node, facts)
 		if (found == NULL)
@@ -350,7 +376,7 @@ forget_restarted(struct config_change *change)
 		found = ask_for_scope(change, scope, former);
 		json_object_foreach_safe(former, next, name, value)
 			if (json_is_false(configuration_scope(found, name,
-			    "pending")))
+				"pending")))
 				json_object_del(former, name);
 		json_decref(found);
 	}
@@ -359,9 +385,12 @@ forget_restarted(struct config_change *change)
 static int
 check_count(struct config_change *change, size_t count)
 {
-	return count <= CONFIGURATION_SETTINGS_MAX ? 0 : config_refuse(change,
-	    NULL, "the cluster would have %zu PostgreSQL settings, and the "
-	    "limit is %d", count, CONFIGURATION_SETTINGS_MAX);
+	return count <= CONFIGURATION_SETTINGS_MAX ?
+	    0 :
+	    config_refuse(change, NULL,
+		"the cluster would have %zu PostgreSQL settings, and the limit "
+		"is %d",
+		count, CONFIGURATION_SETTINGS_MAX);
 }
 
 static size_t
@@ -405,10 +434,12 @@ config_set_parameters(struct config_change *change, const char *scope,
 			NULL };
 		result = check_parameter(change, &edit);
 		if (result == 0)
-			result = config_check_tls(change, scope, name, edit.value);
+			result = config_check_tls(change, scope, name,
+			    edit.value);
 		if (result != 0)
 			break;
-		if (edit.value != NULL && json_text(edit.known, "unit")[0] != '\0')
+		if (edit.value != NULL &&
+		    json_text(edit.known, "unit")[0] != '\0')
 			edit.value = with_exact_unit(edit.value, exact,
 			    sizeof(exact));
 		edit_parameter(change, &edit);

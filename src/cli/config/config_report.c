@@ -11,10 +11,10 @@
 #include "core/shorten.h"
 #include "lib/json_text.h"
 
-#define LINE_SIZE	4096
-#define NAMES_SIZE	(MEMBERS_MAX * (NAME_MAX_LEN + 2) + 1)
+#define LINE_SIZE  4096
+#define NAMES_SIZE (MEMBERS_MAX * (NAME_MAX_LEN + 2) + 1)
 /* maximum number of changes per command that the agents log */
-#define LOGGED_MAX	1000
+#define LOGGED_MAX 1000
 
 static const char *
 value_text(const json_t *one, const char *key)
@@ -31,7 +31,8 @@ value_text(const json_t *one, const char *key)
 static void
 describe(const json_t *one, char *text, size_t size)
 {
-	const char *name = json_text(one, "name"), *node = json_text(one, "node");
+	const char *name = json_text(one, "name"),
+		   *node = json_text(one, "node");
 	const char *from = json_text(one, "from"), *to = json_text(one, "to");
 	const char *on = node[0] != '\0' ? " on " : "";
 
@@ -53,8 +54,8 @@ user_name(char *text, size_t size)
 	const char *behind = getenv("SUDO_USER");
 
 	shorten_format(text, size, "%s%s%s", behind != NULL ? behind : "",
-	    behind != NULL ? " as " : "", self != NULL ? self->pw_name :
-	    "an unnamed user");
+	    behind != NULL ? " as " : "",
+	    self != NULL ? self->pw_name : "an unnamed user");
 	return text;
 }
 
@@ -76,8 +77,9 @@ config_record_changes(struct config_change *change)
 			json_array_append_new(events, control_text(text));
 	}
 	if (count > CONFIGURATION_EVENTS_MAX) {
-		shorten_format(text, sizeof(text), "%s made %zu more changes to "
-		    "the configuration; see the log of a data node's agent",
+		shorten_format(text, sizeof(text),
+		    "%s made %zu more changes to the configuration; see the "
+		    "log of a data node's agent",
 		    user, count - CONFIGURATION_EVENTS_MAX + 1);
 		json_array_set_new(events, CONFIGURATION_EVENTS_MAX - 1,
 		    control_text(text));
@@ -119,9 +121,10 @@ print_change(const struct config_change *change, const json_t *one, bool done,
 	if (!done && json_is_true(json_object_get(one, "postmaster")))
 		shorten_format(line, sizeof(line), "%s, needs a restart", what);
 	else if (json_is_true(json_object_get(one, "needs_restart")))
-		shorten_format(line, sizeof(line), "%s, needs a restart. Run: "
-		    "failoverctl%s restart --rolling --pending", what,
-		    change->cli->paste);
+		shorten_format(line, sizeof(line),
+		    "%s, needs a restart. Run: failoverctl%s restart --rolling "
+		    "--pending",
+		    what, change->cli->paste);
 	else
 		shorten_format(line, sizeof(line), "%s%s%s", what,
 		    names[0] != '\0' ? ", in effect on " : "", names);
@@ -156,9 +159,12 @@ config_report(const struct config_change *change, json_t *in_force)
 
 	if (change->cli->json) {
 		result = json_pack("{s:i,s:s,s:n,s:{s:O,s:O,s:O*}}", "exit",
-		    change->answer.exit, "text", !changed ? "no change" :
-		    in_force != NULL ? "changed" : "", "hint", "data", "changes",
-		    change->changes, "notes", change->notes, "in_force", in_force);
+		    change->answer.exit, "text",
+		    !changed		 ? "no change" :
+			in_force != NULL ? "changed" :
+					   "",
+		    "hint", "data", "changes", change->changes, "notes",
+		    change->notes, "in_force", in_force);
 		cli_print_json(result);
 		json_decref(result);
 		return;

@@ -17,22 +17,25 @@
  * number of configuration versions for which the digest of a replaced rule list
  * is remembered
  */
-#define REPLACES_MAX	1000
+#define REPLACES_MAX 1000
 /* maximum number of new rules that are checked for warnings */
-#define EXAMINED_MAX	50
+#define EXAMINED_MAX 50
 
 static const char *
 digest_on(const struct config_change *change, const char *node, bool ident)
 {
 	return json_text(configuration_scope(change->facts, node,
-	    RULES_FILE(ident)), "digest");
+			     RULES_FILE(ident)),
+	    "digest");
 }
 
 char *
-config_rules_of(const struct config_change *change, const char *node, bool ident)
+config_rules_of(const struct config_change *change, const char *node,
+    bool ident)
 {
-	char *text = configuration_to_bytes(json_object_get(configuration_scope(
-	    change->facts, node, RULES_FILE(ident)), "text"));
+	char *text = configuration_to_bytes(json_object_get(
+	    configuration_scope(change->facts, node, RULES_FILE(ident)),
+	    "text"));
 
 	return text != NULL ? text : strdup("");
 }
@@ -45,18 +48,20 @@ config_check_same_rules(struct config_change *change, bool ident)
 	json_t *facts;
 
 	if (change->reference[0] == '\0')
-		return config_refuse(change, "Run failoverctl status to see "
-		    "why.", "PostgreSQL is not running on any reachable node");
+		return config_refuse(change,
+		    "Run failoverctl status to see why.",
+		    "PostgreSQL is not running on any reachable node");
 	json_object_foreach(change->facts, node, facts) {
 		if (strcmp(digest_on(change, node, ident),
-		    digest_on(change, change->reference, ident)) == 0)
+			digest_on(change, change->reference, ident)) == 0)
 			continue;
-		snprintf(hint, sizeof(hint), "Choose the node whose rules are "
-		    "correct. Run: failoverctl%s config share %s",
+		snprintf(hint, sizeof(hint),
+		    "Choose the node whose rules are correct. Run: "
+		    "failoverctl%s config share %s",
 		    change->cli->paste, change->reference);
-		return config_refuse(change, hint, "the rules in %s differ "
-		    "between %s and %s", RULES_FILE(ident), change->reference,
-		    node);
+		return config_refuse(change, hint,
+		    "the rules in %s differ between %s and %s",
+		    RULES_FILE(ident), change->reference, node);
 	}
 	return 0;
 }
@@ -96,8 +101,9 @@ tidy_line(struct config_change *change, char *at)
 	static const char *const keywords[] = {
 		" local host hostssl hostnossl hostgssenc hostnogssenc ",
 		" all sameuser samerole replication ", " all ",
-		" all samehost samenet trust reject scram-sha-256 md5 password"
-		" gss sspi ident peer ldap radius cert pam bsd oauth " };
+		" all samehost samenet trust reject scram-sha-256 md5 password "
+		"gss sspi ident peer ldap radius cert pam bsd oauth "
+	};
 	bool capitals = false;
 	unsigned field = 0;
 	size_t len;
@@ -113,11 +119,12 @@ tidy_line(struct config_change *change, char *at)
 		    lower_word(at, len)) {
 			capitals |= field == 0;
 			if (field < 3 && !capitals)
-				return config_refuse(change, "Write a keyword "
-				    "in lower case, or put a name in double "
-				    "quotes.",
+				return config_refuse(change,
+				    "Write a keyword in lower case, or put a "
+				    "name in double quotes.",
 				    "PostgreSQL recognizes \"%.*s\" as a "
-				    "keyword only in lower case", (int)len, at);
+				    "keyword only in lower case",
+				    (int)len, at);
 		}
 		field += at[len] != ',';
 	}
@@ -128,29 +135,31 @@ tidy_line(struct config_change *change, char *at)
  * PostgreSQL would read them as part of a name.
  */
 static int
-check_characters(struct config_change *change, const char *line, unsigned number)
+check_characters(struct config_change *change, const char *line,
+    unsigned number)
 {
 	char character[CHARACTER_TEXT_MAX];
 
 	for (; strchr("\n#\"=", *line) == NULL; line++)
 		if (strncmp(line, "\xc2\xa0", 2) == 0 ||
 		    strncmp(line, "\xe2\x80", 2) == 0)
-			return config_refuse(change, NULL, "line %u of the "
-			    "rules contains %s",
-			    number, conf_text_character(line, character));
+			return config_refuse(change, NULL,
+			    "line %u of the rules contains %s", number,
+			    conf_text_character(line, character));
 	return 0;
 }
 
 int
 config_tidy_rules(struct config_change *change, bool ident, char *text)
 {
-	char *present = config_rules_of(change, change->reference, ident), *line;
+	char *present = config_rules_of(change, change->reference, ident),
+	     *line;
 	unsigned number = 1;
 	int result = 0;
 
 	if (strstr(text, HBA_OWN_BEGIN) != NULL)
-		result = config_refuse(change, "Put node-specific rules "
-		    "directly into that node's file.",
+		result = config_refuse(change,
+		    "Put node-specific rules directly into that node's file.",
 		    "node-specific rules cannot be part of the cluster-wide "
 		    "rules");
 	/*
@@ -176,9 +185,9 @@ static void
 add_change(struct config_change *change, bool ident, const char *node,
     const char *key, const char *text)
 {
-	json_array_append_new(change->changes, json_pack("{s:s,s:s,s:s*,s:o}",
-	    "kind", "rule", "name", RULES_FILE(ident), "node", node, key,
-	    control_text(text)));
+	json_array_append_new(change->changes,
+	    json_pack("{s:s,s:s,s:s*,s:o}", "kind", "rule", "name",
+		RULES_FILE(ident), "node", node, key, control_text(text)));
 }
 
 static void
@@ -189,11 +198,11 @@ warn_if_hidden(struct config_change *change, const struct hba_rules *rules,
 
 	for (i = 0; i < index; i++)
 		if (hba_rule_hides(&rules->rules[i], &rules->rules[index])) {
-			config_note(change, "WARNING: rule %zu (%s) has no "
-			    "effect, because rule %zu (%s) matches first. "
-			    "Change their order with failoverctl hba edit.",
-			    index + 1,
-			    rules->rules[index].shown, i + 1,
+			config_note(change,
+			    "WARNING: rule %zu (%s) has no effect, because "
+			    "rule %zu (%s) matches first. Change their order "
+			    "with failoverctl hba edit.",
+			    index + 1, rules->rules[index].shown, i + 1,
 			    rules->rules[i].shown);
 			return;
 		}
@@ -208,9 +217,10 @@ warn_if_without_tls(struct config_change *change)
 	json_object_foreach(change->facts, node, facts) {
 		found = config_ask_parameters(change, node, names);
 		if (strcmp(json_text(json_object_get(found, "ssl"), "value"),
-		    "off") == 0)
-			config_note(change, "WARNING: a hostssl rule matches "
-			    "no connections on %s as long as ssl is off there.",
+			"off") == 0)
+			config_note(change,
+			    "WARNING: a hostssl rule matches no connections on "
+			    "%s as long as ssl is off there.",
 			    node);
 		json_decref(found);
 	}
@@ -235,8 +245,8 @@ list_changes(struct config_change *change, bool ident, const char *present,
 		return config_refuse(change, NULL, "%s", errmsg);
 	moved = old.count != next->count;
 	for (i = 0; i < old.count; i++) {
-		moved = moved || strcmp(old.rules[i].text,
-		    next->rules[i].text) != 0;
+		moved = moved ||
+		    strcmp(old.rules[i].text, next->rules[i].text) != 0;
 		if (moved && rule_list_find(next, &old.rules[i]) == NULL)
 			add_change(change, ident, node, "from",
 			    old.rules[i].shown);
@@ -253,9 +263,9 @@ list_changes(struct config_change *change, bool ident, const char *present,
 	if (needs_tls)
 		warn_if_without_tls(change);
 	if (json_array_size(change->changes) == before)
-		add_change(change, ident, node, "text", moved ?
-		    "rules reordered" :
-		    "only comments or spacing changed");
+		add_change(change, ident, node, "text",
+		    moved ? "rules reordered" :
+			    "only comments or spacing changed");
 	hba_rules_free(&old);
 	return 0;
 }
@@ -265,10 +275,12 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
     const struct hba_rules *next)
 {
 	const bool same = config_check_same_rules(change, ident) == 0;
-	char *first = config_rules_of(change, change->reference, ident), *present;
+	char *first = config_rules_of(change, change->reference, ident),
+	     *present;
 	const bool changes = first != NULL && strcmp(first, list) != 0;
 	int result = same && changes ?
-	    list_changes(change, ident, first, NULL, next) : 0;
+	    list_changes(change, ident, first, NULL, next) :
+	    0;
 	const char *node;
 	json_t *facts;
 
@@ -277,13 +289,14 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
 		if (present == NULL || first == NULL)
 			result = config_refuse(change, NULL, "out of memory");
 		else if (result == 0 && !same && strcmp(present, list) != 0)
-			result = list_changes(change, ident, present, node, next);
+			result = list_changes(change, ident, present, node,
+			    next);
 		else if (same && changes && strcmp(present, first) != 0 &&
 		    strcmp(present, list) != 0)
-			config_note(change, "The comments on %s differ from "
-			    "those on %s; they are saved in %s"
-			    CONFIGURATION_PREVIOUS ".", node,
-			    change->reference, RULES_FILE(ident));
+			config_note(change,
+			    "The comments on %s differ from those on %s; they "
+			    "are saved in %s" CONFIGURATION_PREVIOUS ".",
+			    node, change->reference, RULES_FILE(ident));
 		free(present);
 	}
 	free(first);
@@ -327,19 +340,22 @@ config_set_rules(struct config_change *change, bool ident, const char *text)
 	if (list == NULL || hba_rules_parse(&next, list, ident, errmsg) != 0)
 		config_refuse(change, NULL, "%s", errmsg);
 	else if (next.count > CONFIGURATION_RULES_MAX)
-		config_refuse(change, NULL, "%s would have %zu rules, and the "
-		    "limit is %d", RULES_FILE(ident), (size_t)next.count,
+		config_refuse(change, NULL,
+		    "%s would have %zu rules, and the limit is %d",
+		    RULES_FILE(ident), (size_t)next.count,
 		    CONFIGURATION_RULES_MAX);
 	else if (next.count == 0 && !ident)
-		config_refuse(change, NULL, "pg_hba.conf would have no rules, "
-		    "so no client could connect");
+		config_refuse(change, NULL,
+		    "pg_hba.conf would have no rules, so no client could "
+		    "connect");
 	else
 		result = compare_with_nodes(change, ident, list, &next);
 	if (result == 0 && json_array_size(change->changes) > before)
 		put_list(change, ident, list);
 	else if (result == 0 && config_check_same_rules(change, ident) != 0)
-		result = config_refuse(change, "Copy the included files to "
-		    "every node, or move their lines into the main file.",
+		result = config_refuse(change,
+		    "Copy the included files to every node, or move their "
+		    "lines into the main file.",
 		    "the files that %s includes differ between the nodes",
 		    RULES_FILE(ident));
 	hba_rules_free(&next);
@@ -371,8 +387,10 @@ config_share_restored(struct cli *cli)
 		free(list);
 	}
 	if (shares && config_commit_document(&change) != 0)
-		cli_note("WARNING: could not share the pg_hba.conf rules; make "
-		    "a change with \"failoverctl hba\" before you clone a "
-		    "standby: %s", answer_text(&change.answer));
+		cli_note(
+		    "WARNING: could not share the pg_hba.conf rules; make a "
+		    "change with \"failoverctl hba\" before you clone a "
+		    "standby: %s",
+		    answer_text(&change.answer));
 	config_close(&change);
 }

@@ -24,8 +24,9 @@ settings_of(struct config_change *change, const char *node)
 
 	if (settings == NULL)
 		config_refuse(change, "Run failoverctl check to see why.",
-		    "%s: %s", node, text == NULL ? answer_text(&change->answer) :
-		    "PostgreSQL's configuration has an error");
+		    "%s: %s", node,
+		    text == NULL ? answer_text(&change->answer) :
+				   "PostgreSQL's configuration has an error");
 	json_decref(summary);
 	free(text);
 	return settings;
@@ -62,21 +63,24 @@ share_settings(struct config_change *change, const char *source)
 	json_object_foreach(differences, name, one) {
 		instead = config_reserved(change, name, json_text(one, "to"));
 		if (instead != NULL)
-			config_note(change, "WARNING: %s is not shared. %s", name,
-			    instead);
+			config_note(change, "WARNING: %s is not shared. %s",
+			    name, instead);
 		else
-			json_object_set(values, name, json_object_get(one, "to"));
+			json_object_set(values, name,
+			    json_object_get(one, "to"));
 	}
 	if (result == 0)
-		result = config_set_parameters(change, CONFIGURATION_ALL, values);
+		result = config_set_parameters(change, CONFIGURATION_ALL,
+		    values);
 	/*
 	 * Report the other nodes' value as the old value, since the source node
 	 * already has the new one.
 	 */
 	json_array_foreach(change->changes, i, one) {
 		name = json_text(one, "name");
-		json_object_set_new(one, "from", config_shown_value(name,
-		    json_text(json_object_get(differences, name), "from")));
+		json_object_set_new(one, "from",
+		    config_shown_value(name,
+			json_text(json_object_get(differences, name), "from")));
 	}
 	json_decref(values);
 	json_decref(differences);
@@ -93,7 +97,7 @@ share_rules(struct config_change *change, const char *source, bool ident)
 		return 0;
 	text = config_rules_of(change, source, ident);
 	result = text != NULL ? config_set_rules(change, ident, text) :
-	    config_refuse(change, NULL, "out of memory");
+				config_refuse(change, NULL, "out of memory");
 	free(text);
 	return result;
 }

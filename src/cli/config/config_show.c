@@ -10,7 +10,7 @@
 #include "lib/json_text.h"
 #include "net/control.h"
 
-#define LINE_SIZE	4096
+#define LINE_SIZE 4096
 
 /*
  * Filters failoverd's own settings in data down to the requested ones, and
@@ -24,9 +24,11 @@ choose_own(json_t *data, json_t *names, bool changed_only)
 	size_t i;
 
 	json_array_foreach(json_object_get(data, "settings"), i, row)
-		if ((json_object_del(names, json_text(row, "name")) == 0 || all) &&
-		    (!changed_only || strcmp(json_text(row, "value"),
-		    json_text(row, "default")) != 0))
+		if ((json_object_del(names, json_text(row, "name")) == 0 ||
+			all) &&
+		    (!changed_only ||
+			strcmp(json_text(row, "value"),
+			    json_text(row, "default")) != 0))
 			json_array_append(chosen, row);
 	json_object_set_new(data, "settings", chosen);
 }
@@ -38,12 +40,16 @@ list_committed(const json_t *document, json_t *rows)
 	const char *scope, *name;
 	json_t *values, *value;
 
-	json_object_foreach(json_object_get(document, "settings"), scope, values)
+	json_object_foreach(json_object_get(document, "settings"), scope,
+	    values)
 		json_object_foreach(values, name, value)
-			json_array_append_new(rows, json_pack("{s:s,s:s*,s:o}",
-			    "name", name, "node", strcmp(scope,
-			    CONFIGURATION_ALL) != 0 ? scope : NULL, "value",
-			    config_shown_value(name, json_string_value(value))));
+			json_array_append_new(rows,
+			    json_pack("{s:s,s:s*,s:o}", "name", name, "node",
+				strcmp(scope, CONFIGURATION_ALL) != 0 ? scope :
+									NULL,
+				"value",
+				config_shown_value(name,
+				    json_string_value(value))));
 }
 
 static json_t *
@@ -69,7 +75,8 @@ list_in_force(struct config_change *change, json_t *names, json_t *rows)
 	json_object_foreach(change->facts, node, facts) {
 		found = config_ask_parameters(change, node, asked);
 		json_object_foreach(found, name, row) {
-			json_array_append_new(rows, row_in_force(node, name, row));
+			json_array_append_new(rows,
+			    row_in_force(node, name, row));
 			json_object_del(names, name);
 		}
 		json_decref(found);
@@ -80,7 +87,8 @@ list_in_force(struct config_change *change, json_t *names, json_t *rows)
 static void
 print_parameter(const json_t *row)
 {
-	const char *node = json_text(row, "node"), *file = json_text(row, "file");
+	const char *node = json_text(row, "node"),
+		   *file = json_text(row, "file");
 	char line[LINE_SIZE];
 
 	shorten_format(line, sizeof(line), "%s = '%s' on %s%s%s%s",
@@ -88,7 +96,8 @@ print_parameter(const json_t *row)
 	    node[0] != '\0' ? node : "all nodes",
 	    file[0] != '\0' ? ", set in " : "", file,
 	    json_is_true(json_object_get(row, "needs_restart")) ?
-	    "; a new value is pending a restart" : "");
+		"; a new value is pending a restart" :
+		"");
 	cli_say(stdout, line);
 }
 
@@ -122,9 +131,9 @@ add_committed(struct cli *cli, json_t *data, json_t *rows)
 
 	change.next = config_read_document(&change, NULL, id);
 	if (change.next == NULL && json_number_of(id, "version") > 0)
-		cli_note("WARNING: this node does not have the cluster's "
-		    "PostgreSQL configuration; run the command on another "
-		    "node.");
+		cli_note(
+		    "WARNING: this node does not have the cluster's PostgreSQL "
+		    "configuration; run the command on another node.");
 	list_committed(change.next, rows);
 	config_close(&change);
 }
@@ -142,12 +151,14 @@ add_named(struct cli *cli, json_t *names, json_t *rows, struct answer *answer)
 		list_in_force(&change, names, rows);
 	if (json_object_size(names) > 0) {
 		answer_clear(answer);
-		answer_set(answer, EXIT_USAGE_ERROR, "Run \"failoverctl config "
-		    "show\" to list the settings.",
-		    "\"%.100s\" is not the name of a "
-		    "setting%s%s", json_string_value(json_object_iter_value(
-		    json_object_iter(names))), change.answer.exit != EXIT_DONE ?
-		    " of failoverd, and PostgreSQL could not be asked: " : "",
+		answer_set(answer, EXIT_USAGE_ERROR,
+		    "Run \"failoverctl config show\" to list the settings.",
+		    "\"%.100s\" is not the name of a setting%s%s",
+		    json_string_value(
+			json_object_iter_value(json_object_iter(names))),
+		    change.answer.exit != EXIT_DONE ?
+			" of failoverd, and PostgreSQL could not be asked: " :
+			"",
 		    answer_text(&change.answer));
 	}
 	config_close(&change);
@@ -167,8 +178,9 @@ config_show(struct cli *cli, bool changed_only)
 	names = json_object();
 	rows = json_array();
 	for (i = 2; cli_argument(cli, i) != NULL; i++)
-		json_object_set_new_nocheck(names, typed_key(cli_argument(cli, i),
-		    name, sizeof(name)), control_text(cli_argument(cli, i)));
+		json_object_set_new_nocheck(names,
+		    typed_key(cli_argument(cli, i), name, sizeof(name)),
+		    control_text(cli_argument(cli, i)));
 	json_object_set(data, "parameters", rows);
 	choose_own(data, names, changed_only);
 	if (i == 2)

@@ -8,7 +8,8 @@
 #include "lib/json_text.h"
 #include "postgres/postgres_tls.h"
 
-#define LOWER_FIRST	"To stop requiring TLS, first run failoverctl config " \
+#define LOWER_FIRST                                                            \
+	"To stop requiring TLS, first run failoverctl config "                 \
 	"set " SETTING_SSLMODE "=prefer."
 
 static int
@@ -23,8 +24,8 @@ check_on_node(struct config_change *change, const char *node, const char *name,
 		json_pack("{s:s}", "certificate",
 		    is_switch || value == NULL ? "" : value)) != 0)
 		return -1;
-	tls = replication_tls_from_json(json_object_get(
-	    answer_data(&change->answer), "cluster"));
+	tls = replication_tls_from_json(
+	    json_object_get(answer_data(&change->answer), "cluster"));
 	snprintf(problem, sizeof(problem), "%s",
 	    json_text(answer_data(&change->answer), "problem"));
 	if (tls.mode == SSLMODE_PREFER)
@@ -33,9 +34,11 @@ check_on_node(struct config_change *change, const char *node, const char *name,
 		return config_refuse(change, LOWER_FIRST,
 		    "%s cannot be %s while " SETTING_SSLMODE " is %s", name,
 		    value == NULL ? "unset" : value, sslmode_name(tls.mode));
-	return problem[0] == '\0' ? 0 : config_refuse(change, TLS_HINT_PAGE,
-	    SETTING_SSLMODE "=%s would not work: on %s, %s",
-	    sslmode_name(tls.mode), node, problem);
+	return problem[0] == '\0' ?
+	    0 :
+	    config_refuse(change, TLS_HINT_PAGE,
+		SETTING_SSLMODE "=%s would not work: on %s, %s",
+		sslmode_name(tls.mode), node, problem);
 }
 
 int
@@ -48,18 +51,19 @@ config_check_tls(struct config_change *change, const char *scope,
 
 	if ((strcmp(name, "ssl") != 0 && strcmp(name, "ssl_cert_file") != 0) ||
 	    (value == NULL &&
-	    configuration_value(change->next, scope, name) == NULL))
+		configuration_value(change->next, scope, name) == NULL))
 		return 0;
 	if (value == NULL && !for_all)
-		value =
-		    configuration_value(change->next, CONFIGURATION_ALL, name);
+		value = configuration_value(change->next, CONFIGURATION_ALL,
+		    name);
 	if (strcmp(name, "ssl") == 0 && value != NULL &&
 	    postgres_tls_is_on(value))
 		return 0;
-	json_object_foreach(change->facts, node,
-	    facts) if ((for_all ? configuration_value(change->next, node,
-				      name) == NULL :
-				  strcmp(node, scope) == 0) &&
-	    check_on_node(change, node, name, value) != 0) return -1;
+	json_object_foreach(change->facts, node, facts)
+		if ((for_all ? configuration_value(change->next, node, name) ==
+				NULL :
+			       strcmp(node, scope) == 0) &&
+		    check_on_node(change, node, name, value) != 0)
+			return -1;
 	return 0;
 }

@@ -18,15 +18,19 @@ doubt_about(const json_t *repository)
 
 	if (json_number_of(json_object_get(repository, "test"), "failures") > 0)
 		return ", but a restore may fail";
-	json_array_foreach(repository_contents_read(repository).backups, i, backup)
+	json_array_foreach(repository_contents_read(repository).backups, i,
+	    backup)
 		if (json_is_true(json_object_get(backup, "restorable")))
-			return json_is_true(json_object_get(backup, "damaged")) ?
-			    ", but a restore may have corrupt pages" : NULL;
+			return json_is_true(json_object_get(backup,
+				   "damaged")) ?
+			    ", but a restore may have corrupt pages" :
+			    NULL;
 	return NULL;
 }
 
 static void
-print_windows(FILE *out, const json_t *repository, const struct table_style *style)
+print_windows(FILE *out, const json_t *repository,
+    const struct table_style *style)
 {
 	const struct repository_contents contents =
 	    repository_contents_read(repository);
@@ -40,15 +44,20 @@ print_windows(FILE *out, const json_t *repository, const struct table_style *sty
 	else if (json_array_size(windows) == 0)
 		table_say(out, style, TONE_ALARM, 2, "nothing can be restored");
 	json_array_foreach(windows, i, window)
-		table_say(out, style, i == 0 && doubt == NULL ? TONE_GOOD :
-		    TONE_CARE, 2, "%s from %s to %s%s", i > 0 ? "after a gap," :
-		    doubt == NULL ? "restorable" : "archived",
-		    when_text(json_number_of(window, "from_us") + 999999, text[0]),
+		table_say(out, style,
+		    i == 0 && doubt == NULL ? TONE_GOOD : TONE_CARE, 2,
+		    "%s from %s to %s%s",
+		    i > 0	      ? "after a gap," :
+			doubt == NULL ? "restorable" :
+					"archived",
+		    when_text(json_number_of(window, "from_us") + 999999,
+			text[0]),
 		    when_text(json_number_of(window, "to_us"), text[1]),
 		    doubt != NULL ? doubt : "");
 	if (i > 0 && contents.estimated)
-		table_say(out, style, TONE_NONE, 2, "the end is when the last WAL "
-		    "file was archived; the last commit may be earlier");
+		table_say(out, style, TONE_NONE, 2,
+		    "the end is when the last WAL file was archived; the last "
+		    "commit may be earlier");
 }
 
 static void
@@ -64,15 +73,18 @@ print_test(FILE *out, const json_t *repository, const struct table_style *style)
 		    json_text(test, "text"));
 	else if (time > 0)
 		table_say(out, style, TONE_NONE, 2, "tested %s, %s",
-		    when_text((int64_t)(time * 1e6), when), text_duration(took,
-		    (json_number_of(test, "seconds") + 1) * 1000));
+		    when_text((int64_t)(time * 1e6), when),
+		    text_duration(took,
+			(json_number_of(test, "seconds") + 1) * 1000));
 	else
 		table_say(out, style, TONE_CARE, 2, "never tested");
-	if (strcmp(json_text(running, "what"), backup_job_name(BACKUP_JOB_TEST)) == 0)
+	if (strcmp(json_text(running, "what"),
+		backup_job_name(BACKUP_JOB_TEST)) == 0)
 		table_say(out, style, TONE_NONE, 2, "a test is running on %s",
 		    json_text(running, "node"));
 	else if (outcome_had_no_room(json_text(test, "text")))
-		table_say(out, style, TONE_CARE, 2, "%s", json_text(test, "text"));
+		table_say(out, style, TONE_CARE, 2, "%s",
+		    json_text(test, "text"));
 }
 
 static void
@@ -84,29 +96,33 @@ print_damage(FILE *out, const json_t *backup, const struct table_style *style)
 
 	table_value(backup, "node", "an unknown node", node, sizeof(node));
 	if (json_array_size(files) > 1)
-		snprintf(more, sizeof(more), " and %zu more (--json lists them)",
+		snprintf(more, sizeof(more),
+		    " and %zu more (--json lists them)",
 		    json_array_size(files) - 1);
-	table_say(out, style, TONE_ALARM, 2, "the backup of %s from %s has corrupt "
-	    "pages in %s%s", when_text(json_number_of(backup, "taken_us"), when),
-	    node, first != NULL ? first : "an unknown file", more);
+	table_say(out, style, TONE_ALARM, 2,
+	    "the backup of %s from %s has corrupt pages in %s%s",
+	    when_text(json_number_of(backup, "taken_us"), when), node,
+	    first != NULL ? first : "an unknown file", more);
 }
 
 static void
 print_warnings(FILE *out, const json_t *repository,
     const struct table_style *style)
 {
-	const char *last = strstr(json_text(json_object_get(repository, "backup"),
-	    "text"), OUTCOME_WARNING);
+	const char *last =
+	    strstr(json_text(json_object_get(repository, "backup"), "text"),
+		OUTCOME_WARNING);
 	const json_t *one;
 	size_t i;
 
 	if (last != NULL)
-		table_say(out, style, TONE_CARE, 2, "the last backup "
-		    "succeeded, but %s", last);
-	json_array_foreach(repository_contents_read(repository).warnings, i, one)
+		table_say(out, style, TONE_CARE, 2,
+		    "the last backup succeeded, but %s", last);
+	json_array_foreach(repository_contents_read(repository).warnings, i,
+	    one)
 		if (json_is_string(one))
-			table_say(out, style, TONE_CARE, 2, OUTCOME_WARNING "%s",
-			    json_string_value(one));
+			table_say(out, style, TONE_CARE, 2,
+			    OUTCOME_WARNING "%s", json_string_value(one));
 	json_array_foreach(repository_contents_read(repository).backups, i, one)
 		if (json_is_true(json_object_get(one, "damaged")))
 			print_damage(out, one, style);
@@ -120,8 +136,10 @@ fill_row(struct cell *row, const json_t *backup)
 	const char *kind = json_text(backup, "kind");
 
 	when_text(json_number_of(backup, "taken_us"), row[0].text);
-	snprintf(row[1].text, CELL_MAX, "%s", strcmp(kind, "incr") == 0 ?
-	    "incremental" : strcmp(kind, "diff") == 0 ? "differential" : "full");
+	snprintf(row[1].text, CELL_MAX, "%s",
+	    strcmp(kind, "incr") == 0	  ? "incremental" :
+		strcmp(kind, "diff") == 0 ? "differential" :
+					    "full");
 	text_bytes(row[2].text, json_number_of(backup, "stored_bytes"));
 	text_bytes(row[3].text, json_number_of(backup, "wal_bytes"));
 	table_value(backup, "node", "?", row[4].text, CELL_MAX);
@@ -139,30 +157,32 @@ fill_row(struct cell *row, const json_t *backup)
 }
 
 void
-table_backups(FILE *out, const json_t *repository, const struct table_style *style)
+table_backups(FILE *out, const json_t *repository,
+    const struct table_style *style)
 {
 	static const struct column columns[] = { { .title = "Taken" },
 		{ .title = "Kind" }, { .title = "Size", .right = true },
 		{ .title = "WAL", .right = true }, { .title = "Node" },
 		{ .title = "Epochs" }, { .title = "" } };
-	const json_t *backups = repository_contents_read(repository).backups, *backup;
+	const json_t *backups = repository_contents_read(repository).backups,
+		     *backup;
 	const json_t *setup = json_object_get(repository, "setup");
 	char kept[48] = "according to its options";
 	struct grid grid;
 	size_t i;
 
 	if (json_number_of(setup, "keep_days") != 0)
-		snprintf(kept, sizeof(kept), "%lld d", json_number_of(setup,
-		    "keep_days"));
-	table_say(out, style, TONE_BOLD, 2, "%s: full %s, incremental %s, kept %s",
-	    json_text(setup, "place"), json_text(setup, "full"), json_text(setup,
-	    "incremental"), kept);
+		snprintf(kept, sizeof(kept), "%lld d",
+		    json_number_of(setup, "keep_days"));
+	table_say(out, style, TONE_BOLD, 2,
+	    "%s: full %s, incremental %s, kept %s", json_text(setup, "place"),
+	    json_text(setup, "full"), json_text(setup, "incremental"), kept);
 	print_windows(out, repository, style);
 	print_test(out, repository, style);
 	print_warnings(out, repository, style);
-	if (json_array_size(backups) == 0 || grid_init(&grid, columns,
-	    sizeof(columns) / sizeof(columns[0]), json_array_size(backups),
-	    style) != 0)
+	if (json_array_size(backups) == 0 ||
+	    grid_init(&grid, columns, sizeof(columns) / sizeof(columns[0]),
+		json_array_size(backups), style) != 0)
 		return;
 	json_array_foreach(backups, i, backup)
 		fill_row(grid.cell[i], backup);

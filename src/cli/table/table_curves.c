@@ -9,8 +9,8 @@
 
 #include "../text.h"
 
-#define COLUMNS_MAX	144
-#define LEVELS		8
+#define COLUMNS_MAX 144
+#define LEVELS	    8
 
 static const struct {
 	const char *key, *title;
@@ -35,7 +35,8 @@ highest(const json_t *values, size_t first, size_t count, size_t *at)
 
 	for (i = first; i < first + count; i++) {
 		value = json_array_get(values, i);
-		if (json_is_integer(value) && json_integer_value(value) >= top) {
+		if (json_is_integer(value) &&
+		    json_integer_value(value) >= top) {
 			top = json_integer_value(value);
 			*at = i;
 		}
@@ -48,8 +49,8 @@ draw(FILE *out, const json_t *values, size_t step, int64_t top, bool utf8)
 {
 	static const char *const signs[2][LEVELS] = {
 		{ "_", ".", ":", "-", "=", "+", "*", "#" },
-		{ "_", "\u2582", "\u2583", "\u2584", "\u2585", "\u2586", "\u2587",
-		    "\u2588" },
+		{ "_", "\u2582", "\u2583", "\u2584", "\u2585", "\u2586",
+		    "\u2587", "\u2588" },
 	};
 	int64_t value;
 	size_t i, at;
@@ -57,8 +58,13 @@ draw(FILE *out, const json_t *values, size_t step, int64_t top, bool utf8)
 	fputs("  |", out);
 	for (i = 0; i < json_array_size(values); i += step) {
 		value = highest(values, i, step, &at);
-		fputs(value < 0 ? " " : signs[utf8][value == 0 ? 0 : 1 + (int)(
-		    (LEVELS - 2) * ((double)value / (double)top))], out);
+		fputs(value < 0 ?
+			" " :
+			signs[utf8][value == 0 ? 0 :
+						 1 +
+				    (int)((LEVELS - 2) *
+					((double)value / (double)top))],
+		    out);
 	}
 	fputs("|\n", out);
 }
@@ -67,8 +73,8 @@ static const char *
 minute_text(const json_t *all, size_t number, char text[64])
 {
 	int64_t from = json_integer_value(json_object_get(all, "from"));
-	json_t *when = json_pack("{s:f}", "time", (double)from + 60.0 *
-	    (double)number);
+	json_t *when = json_pack("{s:f}", "time",
+	    (double)from + 60.0 * (double)number);
 
 	table_stamp(when, text, 64);
 	json_decref(when);
@@ -80,7 +86,8 @@ void
 table_curves(FILE *out, const json_t *all, const struct table_style *style)
 {
 	size_t count = json_array_size(json_object_get(all, curves[0].key));
-	size_t columns = style->width > 24 ? style->width - 4 : 20, step, i, at = 0;
+	size_t columns = style->width > 24 ? style->width - 4 : 20, step, i,
+	       at = 0;
 	char time[64], number[TEXT_NUMBER_MAX];
 	const json_t *values;
 	int64_t top;
@@ -89,14 +96,16 @@ table_curves(FILE *out, const json_t *all, const struct table_style *style)
 		return;
 	columns = columns < COLUMNS_MAX ? columns : COLUMNS_MAX;
 	step = (count + columns - 1) / columns;
-	table_say(out, style, TONE_BOLD, 2, "Since %s, %zu min per column:",
-	    minute_text(all, 0, time), step);
+	table_say(out, style, TONE_BOLD, 2,
+	    "Since %s, %zu min per column:", minute_text(all, 0, time), step);
 	for (i = 0; i < sizeof(curves) / sizeof(curves[0]); i++) {
 		values = json_object_get(all, curves[i].key);
 		top = highest(values, 0, count, &at);
 		table_say(out, style, TONE_NONE, 2, "%s, highest %s%s%s",
-		    curves[i].title, top < 0 ? "?" : curves[i].words(number, top),
-		    top > 0 ? " at " : "", top > 0 ? minute_text(all, at, time) : "");
+		    curves[i].title,
+		    top < 0 ? "?" : curves[i].words(number, top),
+		    top > 0 ? " at " : "",
+		    top > 0 ? minute_text(all, at, time) : "");
 		draw(out, values, step, top, style->utf8);
 	}
 }

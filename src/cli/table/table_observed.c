@@ -13,8 +13,10 @@
 #include "../text.h"
 
 static const struct column columns[] = {
-	{ .title = "Began" }, { .title = "From -> to", .shrink_to = 10, .cut = 1 },
-	{ .title = "Down", .right = true }, { .title = "failoverd would have" },
+	{ .title = "Began" },
+	{ .title = "From -> to", .shrink_to = 10, .cut = 1 },
+	{ .title = "Down", .right = true },
+	{ .title = "failoverd would have" },
 };
 
 static void
@@ -26,24 +28,26 @@ fill_verdict(struct cell *cell, const json_t *item)
 
 	table_value(item, "would", "", would, sizeof(would));
 	if (table_number(item, "detect_ms", &value))
-		snprintf(after, sizeof(after), " after %.1f s", (double)value / 1000);
+		snprintf(after, sizeof(after), " after %.1f s",
+		    (double)value / 1000);
 	if (table_number(item, "risk_bytes", &value))
-		snprintf(risk, sizeof(risk), ", %" PRId64 " bytes at risk", value);
+		snprintf(risk, sizeof(risk), ", %" PRId64 " bytes at risk",
+		    value);
 	if (cause == NULL || strcmp(cause, "unknown") == 0)
 		snprintf(cell->text, CELL_MAX, "? (no agent saw the failure)");
 	else if (strcmp(cause, "stopped") == 0)
 		snprintf(cell->text, CELL_MAX, "- (stopped on purpose)");
 	else if (would[0] == '\0')
-		snprintf(cell->text, CELL_MAX, "waited: no standby was known "
-		    "to have every commit");
+		snprintf(cell->text, CELL_MAX,
+		    "waited: no standby was known to have every commit");
 	else
 		snprintf(cell->text, CELL_MAX, "started promoting %s%s%s",
-		    would, after,
-		    risk);
+		    would, after, risk);
 }
 
 void
-table_observed(FILE *out, const json_t *outages, const struct table_style *style)
+table_observed(FILE *out, const json_t *outages,
+    const struct table_style *style)
 {
 	char from[NAME_MAX_LEN + 1], to[NAME_MAX_LEN + 1], stamp[64];
 	const json_t *item;
@@ -56,7 +60,7 @@ table_observed(FILE *out, const json_t *outages, const struct table_style *style
 		return;
 	}
 	if (grid_init(&grid, columns, sizeof(columns) / sizeof(*columns),
-	    json_array_size(outages), style) == -1)
+		json_array_size(outages), style) == -1)
 		return;
 	json_array_foreach(outages, i, item) {
 		table_stamp(item, stamp, sizeof(stamp));

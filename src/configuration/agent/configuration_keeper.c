@@ -22,9 +22,9 @@
 #include "lib/workers.h"
 #include "postgres/postgres_good.h"
 
-#define RETRY_MS	1000
+#define RETRY_MS 1000
 /* Failures that clear up sooner than this are not reported. */
-#define REPORT_AFTER_MS	3000
+#define REPORT_AFTER_MS 3000
 
 struct keeper_job {
 	uv_work_t work;
@@ -35,13 +35,13 @@ struct keeper_job {
 	/* PostgreSQL was started with the previous values */
 	bool fell_back;
 	char state_dir[CONF_PATH_MAX], node[NAME_MAX_LEN + 1];
-	char *text;			/* document fetched from another node */
+	char *text; /* document fetched from another node */
 	uint32_t sources_left;
 	int result;
 	char errmsg[ERRMSG_MAX];
 };
 
-static void	ask_for_text(struct keeper_job *job);
+static void ask_for_text(struct keeper_job *job);
 
 static void
 finish(struct keeper_job *job)
@@ -68,7 +68,7 @@ queue(struct keeper_job *job, enum workers_kind kind, uv_work_cb run,
 {
 	job->work.data = job;
 	if (workers_queue(job->keeper->server->local->loop, kind, &job->work,
-	    run, done) == 0)
+		run, done) == 0)
 		return;
 	job->result = fail(job->errmsg, "could not start a thread");
 	finish(job);
@@ -83,8 +83,9 @@ store_run(uv_work_t *work)
 	const struct configuration_id *id = &job->install.id;
 	json_t *document = NULL;
 
-	if (job->text == NULL || configuration_store_piece(job->state_dir, id, 0,
-	    strlen(job->text), job->text, job->errmsg) > 0)
+	if (job->text == NULL ||
+	    configuration_store_piece(job->state_dir, id, 0, strlen(job->text),
+		job->text, job->errmsg) > 0)
 		document = configuration_store_load(job->state_dir, id,
 		    job->errmsg);
 	job->result = document != NULL ? 0 : -1;
@@ -101,8 +102,8 @@ ask_next_source(struct keeper_job *job)
 		ask_for_text(job);
 		return;
 	}
-	job->result = fail(job->errmsg, "no reachable node has a copy of the "
-	    "cluster's configuration");
+	job->result = fail(job->errmsg,
+	    "no reachable node has a copy of the cluster's configuration");
 	finish(job);
 }
 
@@ -143,7 +144,8 @@ ask_for_text(struct keeper_job *job)
 	const struct local *local = keeper->server->local;
 	const struct state *state = &local->state;
 	const uint32_t id = keeper->error[0] == '\0' &&
-	    job->sources_left == state->member_count ? local_coordinator(local) :
+		job->sources_left == state->member_count ?
+	    local_coordinator(local) :
 	    state->members[keeper->next_source % state->member_count].id;
 
 	text_fetch(keeper->asker, state_name(id, state), "config-read",
@@ -182,8 +184,9 @@ install_done(uv_work_t *work, int status)
 	 * previous agent process may have died between writing the files and
 	 * reloading.
 	 */
-	if (job->install.changed || (job->result == 0 &&
-	    !configuration_id_equals(&keeper->installed, &job->install.id)))
+	if (job->install.changed ||
+	    (job->result == 0 &&
+		!configuration_id_equals(&keeper->installed, &job->install.id)))
 		execute_reload(keeper->server->execute);
 	keeper->installed = job->install.id;
 	keeper->postmaster = job->postmaster;
@@ -207,8 +210,9 @@ lacks_files(const struct configuration_keeper *keeper)
 	const struct server *server = keeper->server;
 
 	return keeper->stored.version != 0 && guarded_is_running(server) &&
-	    (keeper->recheck || keeper->postmaster != server_postmaster(server) ||
-	    !configuration_id_equals(&keeper->installed, &keeper->stored));
+	    (keeper->recheck ||
+		keeper->postmaster != server_postmaster(server) ||
+		!configuration_id_equals(&keeper->installed, &keeper->stored));
 }
 
 static void
@@ -223,8 +227,8 @@ begin_job(struct configuration_keeper *keeper)
 	job->keeper = keeper;
 	job->pg = keeper->server->pg;
 	job->postmaster = server_postmaster(keeper->server);
-	job->fell_back =
-	    keeper->server->configuration.start.start_error[0] != '\0';
+	job->fell_back = keeper->server->configuration.start.start_error[0] !=
+	    '\0';
 	job->sources_left = local->state.member_count + 1;
 	memcpy(job->state_dir, local->conf.state_dir, sizeof(job->state_dir));
 	memcpy(job->node, local->conf.node, sizeof(job->node));
@@ -262,7 +266,7 @@ configuration_keeper_turn(struct configuration_keeper *keeper)
 	if (!keeper->busy && knows_agreed_state(local) &&
 	    (lacks_text(keeper) || lacks_files(keeper)) &&
 	    (monotime_is_never(keeper->failed_at) ||
-	    monotime_diff_ms(local->now, keeper->failed_at) >= RETRY_MS))
+		monotime_diff_ms(local->now, keeper->failed_at) >= RETRY_MS))
 		begin_job(keeper);
 }
 
@@ -276,7 +280,8 @@ configuration_keeper_recheck(struct configuration_keeper *keeper)
 static bool
 keeps_failing(const struct configuration_keeper *keeper)
 {
-	return keeper->error[0] != '\0' && !monotime_is_never(keeper->failed_at) &&
+	return keeper->error[0] != '\0' &&
+	    !monotime_is_never(keeper->failed_at) &&
 	    monotime_diff_ms(keeper->failed_at, keeper->failing_since) >=
 	    REPORT_AFTER_MS;
 }
@@ -284,8 +289,9 @@ keeps_failing(const struct configuration_keeper *keeper)
 bool
 configuration_keeper_is_done(const struct configuration_keeper *keeper)
 {
-	return !keeper->busy && (keeps_failing(keeper) ||
-	    (!lacks_text(keeper) && !lacks_files(keeper)));
+	return !keeper->busy &&
+	    (keeps_failing(keeper) ||
+		(!lacks_text(keeper) && !lacks_files(keeper)));
 }
 
 void
@@ -293,7 +299,8 @@ configuration_keeper_fill_report(const struct configuration_keeper *keeper,
     struct report *report)
 {
 	if (keeper->server->guarded)
-		report->more.configuration = keeper->server->configuration.start;
+		report->more.configuration =
+		    keeper->server->configuration.start;
 	if (keeps_failing(keeper))
 		memcpy(report->more.configuration.error, keeper->error,
 		    sizeof(keeper->error));

@@ -17,11 +17,11 @@
 #include "lib/json_text.h"
 #include "lib/workers.h"
 
-#define ROUND_MS	20000
+#define ROUND_MS 20000
 /* Delay until the next round after the result or the primary has changed. */
-#define SOON_MS		5000
-#define SCAN_MS		39000	/* databases are scanned every second round */
-#define QUERY_MS	3000
+#define SOON_MS	 5000
+#define SCAN_MS	 39000 /* databases are scanned every second round */
+#define QUERY_MS 3000
 
 struct drift_round {
 	uv_work_t work;
@@ -57,7 +57,7 @@ continue_in_worker(struct drift_round *round, uv_work_cb run,
 {
 	round->work.data = round;
 	if (workers_queue(round->watch->keeper->server->local->loop,
-	    WORKERS_INSPECT, &round->work, run, done) != 0)
+		WORKERS_INSPECT, &round->work, run, done) != 0)
 		end_round(round);
 }
 
@@ -89,8 +89,8 @@ compare_done(uv_work_t *work, int status)
 	if (found->rules != RULES_SAME || found->setting_count > 0 ||
 	    found->missing[0] != '\0') {
 		found->epoch = round->epoch;
-		found->predates_primary =
-		    round->primary_edited_us < reign->record.begun_us;
+		found->predates_primary = round->primary_edited_us <
+		    reign->record.begun_us;
 	}
 	if (round->compared && round->epoch == reign->epoch &&
 	    round->version == local->state.configuration.version &&
@@ -151,8 +151,10 @@ summarize_done(uv_work_t *work, int status)
 		end_round(round);
 	else
 		text_fetch(watch->keeper->asker, reign->name, "config-summary",
-		    json_pack("{s:b}", "scan", json_object_size(json_object_get(
-		    round->summary, "missing")) > 0), primary_answered, round);
+		    json_pack("{s:b}", "scan",
+			json_object_size(json_object_get(round->summary,
+			    "missing")) > 0),
+		    primary_answered, round);
 }
 
 static void
@@ -180,16 +182,20 @@ begin_round(struct drift_watch *watch, struct drift_round *round)
 	struct report own = { 0 };
 
 	execute_fill_report(server->execute, &own);
-	*round = (struct drift_round){ .watch = watch, .pg = server->pg,
-		.postmaster = server_postmaster(server), .epoch = reign->epoch,
-		.version = watch->version, .summary = json_object(),
+	*round = (struct drift_round){ .watch = watch,
+		.pg = server->pg,
+		.postmaster = server_postmaster(server),
+		.epoch = reign->epoch,
+		.version = watch->version,
+		.summary = json_object(),
 		.hba_is_wrong = own.hba_error[0] != '\0' };
 	snprintf(round->database, sizeof(round->database), "%s",
 	    probe_database(server->probe));
 	round->scan = watch->scan_wanted ||
 	    (reign->primary_id != local_self(local) &&
-	    (monotime_is_never(watch->scanned_at) ||
-	    monotime_diff_ms(local->now, watch->scanned_at) >= SCAN_MS));
+		(monotime_is_never(watch->scanned_at) ||
+		    monotime_diff_ms(local->now, watch->scanned_at) >=
+			SCAN_MS));
 	if (round->scan)
 		watch->scanned_at = local->now;
 	watch->scan_wanted = false;
@@ -230,8 +236,9 @@ drift_watch_turn(struct drift_watch *watch)
 
 	if (open)
 		forget_if_outdated(watch, local);
-	if (watch->begun != watch->ended || (watch->wanted <= watch->ended &&
-	    (!able || monotime_before(local->now, watch->due))))
+	if (watch->begun != watch->ended ||
+	    (watch->wanted <= watch->ended &&
+		(!able || monotime_before(local->now, watch->due))))
 		return;
 	watch->begun++;
 	free(watch->summary);

@@ -49,23 +49,25 @@ piece_arrived(void *arg, json_t *line)
 	const size_t len = strlen(piece);
 	char hex[CONFIGURATION_HEX_SIZE];
 	char *longer = len == 0 || fetch->len + len > CONFIGURATION_TEXT_MAX ?
-	    NULL : realloc(fetch->text, fetch->len + len + 1);
+	    NULL :
+	    realloc(fetch->text, fetch->len + len + 1);
 
 	if (longer != NULL) {
 		memcpy(longer + fetch->len, piece, len + 1);
 		fetch->text = longer;
 		fetch->len += len;
 	}
-	if (longer != NULL && (json_int_t)fetch->len < json_number_of(data,
-	    "size")) {
+	if (longer != NULL &&
+	    (json_int_t)fetch->len < json_number_of(data, "size")) {
 		json_object_set_new(fetch->args, "offset",
 		    json_integer((json_int_t)fetch->len));
 		node_ask(fetch->asker, fetch->node, fetch->cmd,
 		    json_copy(fetch->args), piece_arrived, fetch);
 		return;
 	}
-	if (longer == NULL || strcmp(configuration_digest(longer, hex),
-	    json_text(data, "digest")) != 0) {
+	if (longer == NULL ||
+	    strcmp(configuration_digest(longer, hex),
+		json_text(data, "digest")) != 0) {
 		free(fetch->text);
 		fetch->text = NULL;
 	}
@@ -85,8 +87,11 @@ text_fetch(const struct node_asker *asker, const char *node, const char *cmd,
 		done(arg, NULL);
 		return;
 	}
-	*fetch = (struct text_fetch){ .asker = asker, .cmd = cmd, .args = args,
-		.done = done, .arg = arg };
+	*fetch = (struct text_fetch){ .asker = asker,
+		.cmd = cmd,
+		.args = args,
+		.done = done,
+		.arg = arg };
 	snprintf(fetch->node, sizeof(fetch->node), "%s", node);
 	node_ask(asker, node, cmd, json_copy(args), piece_arrived, fetch);
 }

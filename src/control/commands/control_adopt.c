@@ -28,9 +28,10 @@ requested_member(struct request *r)
 	else if (member == NULL) {
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
 		    request_text_arg(r, "node"));
-		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
-		    "to list the members. To add one, run failoverctl "
-		    "clone-standby HOST --observe DIR.", NULL);
+		request_result(r, EXIT_REFUSED, text,
+		    "Run failoverctl status to list the members. To add one, "
+		    "run failoverctl clone-standby HOST --observe DIR.",
+		    NULL);
 	}
 	return member;
 }
@@ -45,8 +46,8 @@ ordered(void *arg, bool effect, const char *why)
 	if (effect)
 		request_result(r, EXIT_DONE, "begun", NULL, NULL);
 	else if (r->judged_version != r->local->state.version)
-		request_result(r, EXIT_REFUSED, why, NULL, json_pack("{s:b}",
-		    "passes", 1));
+		request_result(r, EXIT_REFUSED, why, NULL,
+		    json_pack("{s:b}", "passes", 1));
 	else
 		request_not_agreed(r, why);
 }
@@ -63,9 +64,11 @@ control_adopt(struct request *r)
 	if (member == NULL || request_awaits_level(r, LEVEL_WATCH))
 		return;
 	coordinator_input(r->coordinator, &input);
-	if (!(request_flag_arg(r, "undo") ? handover_may_give(&input, member,
-	    request_flag_arg(r, "force"), &command, &hindrance) :
-	    handover_may_take(&input, member, dry_run, &command, &hindrance))) {
+	if (!(request_flag_arg(r, "undo") ?
+		    handover_may_give(&input, member,
+			request_flag_arg(r, "force"), &command, &hindrance) :
+		    handover_may_take(&input, member, dry_run, &command,
+			&hindrance))) {
 		request_result(r, EXIT_REFUSED, hindrance.text, hindrance.hint,
 		    json_pack("{s:b}", "passes", hindrance.passes));
 		return;
@@ -88,7 +91,8 @@ inspection_done(void *arg, json_t *preview)
 	if (request_release(r))
 		json_decref(preview);
 	else
-		request_result(r, preview != NULL ? EXIT_DONE : EXIT_CANNOT_TELL,
+		request_result(r,
+		    preview != NULL ? EXIT_DONE : EXIT_CANNOT_TELL,
 		    preview != NULL ? "" : "out of memory", NULL, preview);
 }
 
@@ -98,13 +102,15 @@ control_adopt_look(struct request *r)
 	if (request_is_for_another(r))
 		return;
 	if (!r->local->conf.has_postgresql) {
-		request_result(r, EXIT_REFUSED, "this node is a witness and runs no "
-		    "PostgreSQL", NULL, NULL);
+		request_result(r, EXIT_REFUSED,
+		    "this node is a witness and runs no PostgreSQL", NULL,
+		    NULL);
 		return;
 	}
 	r->pending++;
-	former_inspect(&r->membership->former, request_flag_arg(r, "whole") &&
-	    r->server->watched.on, inspection_done, r);
+	former_inspect(&r->membership->former,
+	    request_flag_arg(r, "whole") && r->server->watched.on,
+	    inspection_done, r);
 }
 
 /*
@@ -119,9 +125,12 @@ data_nodes(const struct state *state)
 
 	for (i = 0; i < state->member_count; i++)
 		if (state->members[i].has_data)
-			json_array_insert_new(nodes, state->members[i].id ==
-			    state_reign(state)->primary_id ? json_array_size(nodes) :
-			    0, json_string(state->members[i].name));
+			json_array_insert_new(nodes,
+			    state->members[i].id ==
+				    state_reign(state)->primary_id ?
+				json_array_size(nodes) :
+				0,
+			    json_string(state->members[i].name));
 	return nodes;
 }
 
@@ -140,18 +149,20 @@ void
 control_adopt_state(struct request *r)
 {
 	static const char *const words[] = { [HANDOVER_NONE] = "",
-		[HANDOVER_TAKE] = "adopted", [HANDOVER_LEAVE] = "given back",
+		[HANDOVER_TAKE] = "adopted",
+		[HANDOVER_LEAVE] = "given back",
 		[HANDOVER_GIVE] = "given back" };
 	const struct state *state = &r->local->state;
 	const struct member *member = requested_member(r);
 
 	if (member == NULL)
 		return;
-	request_result(r, EXIT_DONE, "", NULL, json_pack(
-	    "{s:b,s:b,s:s,s:I,s:o,s:o,s:o}", "observed",
-	    member->phase == MEMBER_WATCHED, "primary",
-	    member->id == state_reign(state)->primary_id, "being",
-	    words[member->handover], "index", (json_int_t)member->handover_index,
-	    "outcome", control_text(state->watch.outcome), "nodes", data_nodes(state), "next",
-	    next_observed(state)));
+	request_result(r, EXIT_DONE, "", NULL,
+	    json_pack("{s:b,s:b,s:s,s:I,s:o,s:o,s:o}", "observed",
+		member->phase == MEMBER_WATCHED, "primary",
+		member->id == state_reign(state)->primary_id, "being",
+		words[member->handover], "index",
+		(json_int_t)member->handover_index, "outcome",
+		control_text(state->watch.outcome), "nodes", data_nodes(state),
+		"next", next_observed(state)));
 }

@@ -16,12 +16,14 @@ refuse(struct request *r)
 	const char *why = "this node is not the primary";
 
 	if (execute_list_is_lost(r->server->execute))
-		why = "synchronous_standby_names on this node is not the value "
+		why =
+		    "synchronous_standby_names on this node is not the value "
 		    "that failoverd set";
 	else if (fence_is_fresh(r->server->lease))
 		why = "the primary is changing";
 	else if (r->server->armed)
-		why = "this node's lease has not been renewed by a majority "
+		why =
+		    "this node's lease has not been renewed by a majority "
 		    "recently";
 	request_result(r, EXIT_REFUSED, why, NULL, NULL);
 }
@@ -36,9 +38,11 @@ control_lease(struct request *r)
 		refuse(r);
 		return;
 	}
-	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:I,s:I}",
-	    "epoch", (json_int_t)holder->epoch, "left_ms",
-	    (json_int_t)monotime_diff_ms(holder->deadline, monotime_now())));
+	request_result(r, EXIT_DONE, "", NULL,
+	    json_pack("{s:I,s:I}", "epoch", (json_int_t)holder->epoch,
+		"left_ms",
+		(json_int_t)monotime_diff_ms(holder->deadline,
+		    monotime_now())));
 }
 
 static uint64_t
@@ -57,8 +61,9 @@ control_archive(struct request *r)
 	if (verdict == ARCHIVE_WAIT)
 		refuse(r);
 	else
-		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:b,s:b}",
-		    "push", verdict == ARCHIVE_PUSH, "twice", twice));
+		request_result(r, EXIT_DONE, "", NULL,
+		    json_pack("{s:b,s:b}", "push", verdict == ARCHIVE_PUSH,
+			"twice", twice));
 }
 
 void

@@ -35,10 +35,11 @@ request_lacks_repository(struct request *r)
 	if (state_reign(&r->local->state) == NULL)
 		request_not_member(r);
 	else
-		request_result(r, EXIT_REFUSED, "no backup repository is "
-		    "configured",
+		request_result(r, EXIT_REFUSED,
+		    "no backup repository is configured",
 		    "Run failoverctl backup setup REPOSITORY; see "
-		    "failover-backup(7).", NULL);
+		    "failover-backup(7).",
+		    NULL);
 	return true;
 }
 
@@ -105,8 +106,8 @@ secret_is_kept(void *arg, uint64_t mark, const char *error)
 	if (error != NULL)
 		refuse(r, error);
 	else
-		request_result(
-		    r, EXIT_DONE, "", NULL, json_pack("{s:s}", "mark", text));
+		request_result(r, EXIT_DONE, "", NULL,
+		    json_pack("{s:s}", "mark", text));
 }
 
 /* A member may fetch a secret; a client may only store one. */
@@ -124,8 +125,8 @@ control_backup_secret(struct request *r)
 		    json_pack("{s:s}", "secret", secret));
 	else {
 		r->pending++;
-		backups_keep_secret(
-		    r->parts->backups, secret, secret_is_kept, r);
+		backups_keep_secret(r->parts->backups, secret, secret_is_kept,
+		    r);
 	}
 	explicit_bzero(secret, sizeof(secret));
 }
@@ -165,10 +166,12 @@ work_done(void *arg, const struct backup_reply *reply)
 	if (request_release(r))
 		return;
 	if (reply->error == NULL)
-		request_result(r, EXIT_DONE, "", NULL, json_incref(reply->data));
+		request_result(r, EXIT_DONE, "", NULL,
+		    json_incref(reply->data));
 	else
 		request_result(r, EXIT_REFUSED, reply->error, reply->hint,
-		    reply->nearest_us != 0 ? backup_reply_json(&nearest) : NULL);
+		    reply->nearest_us != 0 ? backup_reply_json(&nearest) :
+					     NULL);
 }
 
 /*
@@ -188,11 +191,10 @@ repositories_for(struct request *r, const struct backup_request *work)
 		list = request_repository(r, work->spec);
 		return list != NULL ? json_pack("[o]", list) : NULL;
 	}
-	if (verb != VERB_LIST && verb != VERB_PLAN &&
-	    verb != VERB_FIND && verb != VERB_WEIGH) {
-		request_result(r, EXIT_USAGE_ERROR, "unknown kind of backup "
-		    "request",
-		    NULL, NULL);
+	if (verb != VERB_LIST && verb != VERB_PLAN && verb != VERB_FIND &&
+	    verb != VERB_WEIGH) {
+		request_result(r, EXIT_USAGE_ERROR,
+		    "unknown kind of backup request", NULL, NULL);
 		return NULL;
 	}
 	if (request_lacks_repository(r))
@@ -206,8 +208,9 @@ repositories_for(struct request *r, const struct backup_request *work)
 void
 control_backup_work(struct request *r)
 {
-	static const struct backup_process_callbacks callbacks = { work_progress,
-		work_done };
+	static const struct backup_process_callbacks callbacks = {
+		work_progress, work_done
+	};
 	struct backup_request work = backup_request_read(r->args);
 	char errmsg[ERRMSG_MAX];
 
@@ -230,7 +233,8 @@ control_backup_work(struct request *r)
 	 */
 	work.no_data_node = (struct optional_flag){ true,
 		status_linked_data_node(r->local) == NULL };
-	if (backup_process_start(r->parts->backups, &work, &callbacks, r, errmsg) == NULL)
+	if (backup_process_start(r->parts->backups, &work, &callbacks, r,
+		errmsg) == NULL)
 		refuse(r, errmsg);
 	else
 		r->pending++;
@@ -249,9 +253,10 @@ agreed(void *arg, bool effect, const char *why)
 	if (!effect)
 		request_not_agreed(r, why);
 	else
-		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:I,s:I}",
-		    "applied", (json_int_t)r->local->state.applied, "last_run",
-		    (json_int_t)r->local->state.last_run_id));
+		request_result(r, EXIT_DONE, "", NULL,
+		    json_pack("{s:I,s:I}", "applied",
+			(json_int_t)r->local->state.applied, "last_run",
+			(json_int_t)r->local->state.last_run_id));
 }
 
 void
@@ -283,7 +288,8 @@ control_backup_set(struct request *r)
 		return;
 	snprintf(command.why, sizeof(command.why), "backups %s to %.200s",
 	    given != NULL ? "go" : "no longer go",
-	    given != NULL ? spec->place : state->repositories[number].spec.place);
+	    given != NULL ? spec->place :
+			    state->repositories[number].spec.place);
 	request_agree(r, &command);
 }
 

@@ -22,9 +22,9 @@
 #include "lib/workers.h"
 #include "net/control.h"
 
-#define INSTALL_MS	30000
+#define INSTALL_MS 30000
 /* long enough for three trial starts of PostgreSQL that all time out */
-#define WORKER_MS	65000
+#define WORKER_MS 65000
 
 /* ---- config-state ---- */
 
@@ -33,14 +33,15 @@ member_json(const struct request *r, const struct member *member)
 {
 	const struct view *view = &r->coordinator->view;
 	const struct hearing *hearing = view_of(view, member->id);
-	const bool reporting = hearing != NULL && liveness_of(&r->local->state, view,
-	    member->id, r->local->now) <= LIVENESS_LATE;
+	const bool reporting = hearing != NULL &&
+	    liveness_of(&r->local->state, view, member->id, r->local->now) <=
+		LIVENESS_LATE;
 
 	return json_pack("{s:s,s:b,s:b,s:b,s:b,s:b}", "name", member->name,
-	    "data", member->has_data, "heard", reporting,
-	    "older", reporting && hearing->report.level < LEVEL_CONFIGURATION,
-	    "observed", member->phase == MEMBER_WATCHED,
-	    "running", reporting && hearing->report.pg_state == PG_RUNNING);
+	    "data", member->has_data, "heard", reporting, "older",
+	    reporting && hearing->report.level < LEVEL_CONFIGURATION,
+	    "observed", member->phase == MEMBER_WATCHED, "running",
+	    reporting && hearing->report.pg_state == PG_RUNNING);
 }
 
 void
@@ -56,15 +57,15 @@ control_config_state(struct request *r)
 	}
 	nodes = json_array();
 	for (i = 0; i < state->member_count; i++)
-		json_array_append_new(nodes, member_json(r, &state->members[i]));
-	request_result(r, EXIT_DONE, "", NULL, json_pack(
-	    "{s:o,s:s,s:s,s:I,s:b,s:b,s:o}",
-	    "id", configuration_id_json(&state->configuration),
-	    "cluster", state->cluster, "primary", state_reign(state)->name,
-	    "next_member", (json_int_t)state->next_member_id,
-	    "repository", repository_is_set(state, 0),
-	    "archives", state->settings.archive_command[0] != '\0',
-	    "nodes", nodes));
+		json_array_append_new(nodes,
+		    member_json(r, &state->members[i]));
+	request_result(r, EXIT_DONE, "", NULL,
+	    json_pack("{s:o,s:s,s:s,s:I,s:b,s:b,s:o}", "id",
+		configuration_id_json(&state->configuration), "cluster",
+		state->cluster, "primary", state_reign(state)->name,
+		"next_member", (json_int_t)state->next_member_id, "repository",
+		repository_is_set(state, 0), "archives",
+		state->settings.archive_command[0] != '\0', "nodes", nodes));
 }
 
 /* ---- requests that are answered in a worker thread ---- */
@@ -109,9 +110,8 @@ static void
 await_worker(struct request *r)
 {
 	if (monotime_diff_ms(r->local->now, r->waiting_since) > WORKER_MS)
-		request_result(r, EXIT_CANNOT_TELL, "timed out waiting for "
-		    "disk access",
-		    NULL, NULL);
+		request_result(r, EXIT_CANNOT_TELL,
+		    "timed out waiting for disk access", NULL, NULL);
 }
 
 static void
@@ -123,7 +123,8 @@ answer_in_worker(struct request *r, json_t *(*answer)(struct file_request *))
 		return;
 	f = calloc(1, sizeof(*f));
 	if (f == NULL) {
-		request_result(r, EXIT_CANNOT_TELL, "out of memory", NULL, NULL);
+		request_result(r, EXIT_CANNOT_TELL, "out of memory", NULL,
+		    NULL);
 		return;
 	}
 	f->work.data = f;
@@ -139,7 +140,7 @@ answer_in_worker(struct request *r, json_t *(*answer)(struct file_request *))
 	r->waiting = await_worker;
 	r->waiting_since = r->local->now;
 	if (workers_queue(r->local->loop, WORKERS_INSPECT, &f->work, worker_run,
-	    worker_done) != 0)
+		worker_done) != 0)
 		worker_done(&f->work, 0);
 }
 
@@ -152,8 +153,8 @@ facts_text(struct file_request *f)
 	if (f->pg.major == 0)
 		fail(f->errmsg, "this node has no data directory");
 	else
-		facts = configuration_node_facts(&f->pg, json_is_true(
-		    json_object_get(f->args, "rules")), f->errmsg);
+		facts = configuration_node_facts(&f->pg,
+		    json_is_true(json_object_get(f->args, "rules")), f->errmsg);
 	text = facts != NULL ? configuration_dump(facts) : NULL;
 	json_decref(facts);
 	return text;
@@ -162,7 +163,8 @@ facts_text(struct file_request *f)
 static json_t *
 read_piece(struct file_request *f)
 {
-	char *text = f->id.version == 0 ? facts_text(f) :
+	char *text = f->id.version == 0 ?
+	    facts_text(f) :
 	    configuration_store_text(f->state_dir, &f->id, f->errmsg);
 	json_t *data = text != NULL ? text_fetch_piece(text, f->args) : NULL;
 
@@ -181,7 +183,8 @@ check_stored(struct file_request *f)
 {
 	json_t *document, *data = NULL;
 
-	if (f->pg.major == 0 || !json_is_true(json_object_get(f->args, "check")))
+	if (f->pg.major == 0 ||
+	    !json_is_true(json_object_get(f->args, "check")))
 		return json_object();
 	document = configuration_store_load(f->state_dir, &f->id, f->errmsg);
 	if (document != NULL)
@@ -229,7 +232,8 @@ read_change(const struct request *r, struct configuration_change *change)
 			change->holders[change->holder_count++] =
 			    state->members[i].id;
 	for (i = 0; i < CONFIGURATION_EVENTS_MAX &&
-	    json_is_string(json_array_get(events, i)); i++)
+	     json_is_string(json_array_get(events, i));
+	     i++)
 		shorten_copy(change->events[i], sizeof(change->events[i]),
 		    json_string_value(json_array_get(events, i)));
 	change->event_count = i;
@@ -271,8 +275,8 @@ control_config_commit(struct request *r)
 
 	request_new_command(&command, CMD_CONFIGURATION);
 	if (!read_change(r, &command.u.configuration)) {
-		request_result(r, EXIT_USAGE_ERROR, "the request does not "
-		    "specify a configuration", NULL, NULL);
+		request_result(r, EXIT_USAGE_ERROR,
+		    "the request does not specify a configuration", NULL, NULL);
 		return;
 	}
 	if (request_awaits_level(r, LEVEL_CONFIGURATION))
@@ -293,13 +297,14 @@ await_install(struct request *r)
 	const struct configuration_keeper *keeper = r->parts->configuration;
 
 	if (r->local->state.configuration.version >=
-	    (uint64_t)json_number_of(r->args, "version") &&
+		(uint64_t)json_number_of(r->args, "version") &&
 	    configuration_keeper_is_done(keeper))
-		request_result(r, keeper->error[0] == '\0' ? EXIT_DONE :
-		    EXIT_BEGUN_FAILED, keeper->error, NULL, NULL);
+		request_result(r,
+		    keeper->error[0] == '\0' ? EXIT_DONE : EXIT_BEGUN_FAILED,
+		    keeper->error, NULL, NULL);
 	else if (monotime_diff_ms(r->local->now, r->waiting_since) > INSTALL_MS)
-		request_result(r, EXIT_BEGUN_FAILED, "timed out writing the "
-		    "configuration", NULL, NULL);
+		request_result(r, EXIT_BEGUN_FAILED,
+		    "timed out writing the configuration", NULL, NULL);
 }
 
 void

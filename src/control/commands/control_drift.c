@@ -13,11 +13,11 @@
 #include "net/control.h"
 #include "status/status.h"
 
-#define ROUND_MS	10000	/* timeout for a comparison on one node */
+#define ROUND_MS 10000 /* timeout for a comparison on one node */
 /* how long check and reload wait for the nodes' answers */
-#define NORMAL_WAIT_MS	3000
+#define NORMAL_WAIT_MS 3000
 /* how long a change of the primary waits for the nodes' answers */
-#define SHORT_WAIT_MS	300
+#define SHORT_WAIT_MS 300
 
 static bool
 has_waited(const struct request *r, int64_t ms)
@@ -32,7 +32,8 @@ has_waited(const struct request *r, int64_t ms)
 static void
 await_round(struct request *r, bool scan, void (*waiting)(struct request *))
 {
-	r->comparing.round = r->server->probe == NULL ? 0 :
+	r->comparing.round = r->server->probe == NULL ?
+	    0 :
 	    drift_watch_ask(r->parts->drift, scan);
 	r->waiting = waiting;
 	r->waiting_since = r->local->now;
@@ -48,10 +49,12 @@ await_summary(struct request *r)
 	if (watch->summarized >= r->comparing.round && watch->summary != NULL)
 		request_result(r, EXIT_DONE, "", NULL,
 		    text_fetch_piece(watch->summary, r->args));
-	else if (has_waited(r, ROUND_MS) || (watch->ended == watch->begun &&
-	    watch->ended >= r->comparing.round))
-		request_result(r, EXIT_CANNOT_TELL, "PostgreSQL is not "
-		    "responding, or the primary is changing", NULL, NULL);
+	else if (has_waited(r, ROUND_MS) ||
+	    (watch->ended == watch->begun &&
+		watch->ended >= r->comparing.round))
+		request_result(r, EXIT_CANNOT_TELL,
+		    "PostgreSQL is not responding, or the primary is changing",
+		    NULL, NULL);
 }
 
 void
@@ -123,7 +126,7 @@ static void
 await_nodes(struct request *r)
 {
 	if ((r->comparing.unanswered > 0 ||
-	    r->parts->drift->ended < r->comparing.round) &&
+		r->parts->drift->ended < r->comparing.round) &&
 	    !has_waited(r, r->comparing.patience_ms))
 		return;
 	r->waiting = NULL;
@@ -146,8 +149,8 @@ request_compare(struct request *r, void (*then)(struct request *))
 	r->comparing.then = then;
 	r->comparing.patience_ms = NORMAL_WAIT_MS;
 	await_round(r, primary != local_self(r->local), await_nodes);
-	for (member = state->members; member < state->members +
-	    state->member_count; member++) {
+	for (member = state->members;
+	     member < state->members + state->member_count; member++) {
 		if (!member->has_data || member->id == primary ||
 		    member->id == local_self(r->local))
 			continue;

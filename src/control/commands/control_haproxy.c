@@ -8,20 +8,20 @@
 #include "postgres/probe.h"
 #include "web/http.h"
 
-#define QUERY_MS	4000
+#define QUERY_MS 4000
 
 /*
  * Finds the first pg_hba.conf rule that admits a host other than loopback
  * without a password or certificate.
  */
-#define SQL_TRUSTING_RULE						\
-	"SELECT concat_ws(' ', type, array_to_string(database, ','),"	\
-	"  array_to_string(user_name, ','), address, netmask, auth_method)" \
-	" FROM pg_hba_file_rules"					\
-	" WHERE type <> 'local' AND auth_method IN ('trust', 'ident')"	\
-	"  AND (lower(address) = 'localhost'"				\
-	"   OR (address LIKE '127.%' AND netmask LIKE '255.%')"		\
-	"   OR (address = '::1' AND netmask = repeat('ffff:', 7) || 'ffff'))" \
+#define SQL_TRUSTING_RULE                                                      \
+	"SELECT concat_ws(' ', type, array_to_string(database, ','),"          \
+	"  array_to_string(user_name, ','), address, netmask, auth_method)"    \
+	" FROM pg_hba_file_rules"                                              \
+	" WHERE type <> 'local' AND auth_method IN ('trust', 'ident')"         \
+	"  AND (lower(address) = 'localhost'"                                  \
+	"   OR (address LIKE '127.%' AND netmask LIKE '255.%')"                \
+	"   OR (address = '::1' AND netmask = repeat('ffff:', 7) || 'ffff'))"  \
 	"  IS NOT TRUE LIMIT 1"
 
 static void
@@ -29,11 +29,11 @@ send_facts(struct request *r, const char *rule)
 {
 	struct http *const *http = r->parts->http;
 
-	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s,s:s,s:I,s:o}",
-	    "http", r->local->conf.http,
-	    "listens", http != NULL ? http_bound_host(*http) : "",
-	    "detect_ms", (json_int_t)r->local->state.settings.detect_ms,
-	    "trusting_rule", control_text(rule)));
+	request_result(r, EXIT_DONE, "", NULL,
+	    json_pack("{s:s,s:s,s:I,s:o}", "http", r->local->conf.http,
+		"listens", http != NULL ? http_bound_host(*http) : "",
+		"detect_ms", (json_int_t)r->local->state.settings.detect_ms,
+		"trusting_rule", control_text(rule)));
 }
 
 static void
@@ -41,7 +41,8 @@ send_failure(struct request *r, const char *why)
 {
 	char text[ERRMSG_MAX];
 
-	shorten_format(text, sizeof(text), "could not read pg_hba.conf: %s", why);
+	shorten_format(text, sizeof(text), "could not read pg_hba.conf: %s",
+	    why);
 	request_result(r, EXIT_CANNOT_TELL, text, NULL, NULL);
 }
 
@@ -70,7 +71,7 @@ control_haproxy(struct request *r)
 		send_failure(r, "PostgreSQL is not running");
 	else {
 		r->pending++;
-		probe_command_on(r->server->probe, PROBE_SLOW, SQL_TRUSTING_RULE,
-		    0, NULL, QUERY_MS, rules_answered, r);
+		probe_command_on(r->server->probe, PROBE_SLOW,
+		    SQL_TRUSTING_RULE, 0, NULL, QUERY_MS, rules_answered, r);
 	}
 }

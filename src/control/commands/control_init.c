@@ -23,7 +23,7 @@ control_authorized_keys(const struct local *local)
 
 	conf_state_path(&local->conf, key, sizeof(key), "secrets/ssh_key.pub");
 	if (provision_authorized_keys_line(key, local->conf.cluster, line,
-	    sizeof(line), errmsg) != 0) {
+		sizeof(line), errmsg) != 0) {
 		log_warning("init", "%s", errmsg);
 		return json_null();
 	}
@@ -39,7 +39,8 @@ restored_json(const struct request *r)
 {
 	struct bootstrap_restore *restore = r->membership->bootstrap.restore;
 
-	if (restore == NULL || json_object_get(r->args, "from_repository") == NULL)
+	if (restore == NULL ||
+	    json_object_get(r->args, "from_repository") == NULL)
 		return NULL;
 	restore->reported = true;
 	return restore->result;
@@ -54,41 +55,49 @@ watch_init(struct request *r)
 	execute_fill_report(r->server->execute, &report);
 	if (r->server->watched.on && guarded_state(r->server) == PG_RUNNING) {
 		r->waiting = NULL;
-		request_result(r, EXIT_DONE, "the cluster is now observed; "
-		    "PostgreSQL was not changed", NULL, json_pack("{s:o}",
-		    "authorized_keys", control_authorized_keys(r->local)));
+		request_result(r, EXIT_DONE,
+		    "the cluster is now observed; PostgreSQL was not changed",
+		    NULL,
+		    json_pack("{s:o}", "authorized_keys",
+			control_authorized_keys(r->local)));
 		return;
 	}
 	if (execute_order(r->server->execute)->kind == ORDER_PRIMARY &&
 	    report.order_result == ORDER_DONE) {
 		r->waiting = NULL;
-		snprintf(text, sizeof(text), "the cluster is created and its "
-		    "primary accepts writes");
+		snprintf(text, sizeof(text),
+		    "the cluster is created and its primary accepts writes");
 		if (!monotime_is_never(r->membership->bootstrap.adopt_stopped))
-			snprintf(text + strlen(text), sizeof(text) -
-			    strlen(text), "; service was interrupted for "
-			    "%.1f s", (double)monotime_diff_ms(r->local->now,
-			    r->membership->bootstrap.adopt_stopped) / 1000);
+			snprintf(text + strlen(text),
+			    sizeof(text) - strlen(text),
+			    "; service was interrupted for %.1f s",
+			    (double)monotime_diff_ms(r->local->now,
+				r->membership->bootstrap.adopt_stopped) /
+				1000);
 		if (request_text_arg(r, "from_backup")[0] != '\0')
-			snprintf(text + strlen(text), sizeof(text) -
-			    strlen(text), "; it has the same system identifier "
-			    "as the database that was backed up: if that "
-			    "database is still in use, the two must never "
-			    "archive to the same location, and a standby of "
-			    "one must never follow the other");
-		request_result(r, EXIT_DONE, text, NULL, json_pack("{s:o,s:O*}",
-		    "authorized_keys", control_authorized_keys(r->local),
-		    "restored", restored_json(r)));
+			snprintf(text + strlen(text),
+			    sizeof(text) - strlen(text),
+			    "; it has the same system identifier as the "
+			    "database that was backed up: if that database is "
+			    "still in use, the two must never archive to the "
+			    "same location, and a standby of one must never "
+			    "follow the other");
+		request_result(r, EXIT_DONE, text, NULL,
+		    json_pack("{s:o,s:O*}", "authorized_keys",
+			control_authorized_keys(r->local), "restored",
+			restored_json(r)));
 		return;
 	}
 	request_progress(r, report.message);
 	if (monotime_diff_ms(r->local->now, r->waiting_since) >
 	    INIT_DEADLINE_MS) {
 		r->waiting = NULL;
-		request_result(r, EXIT_BEGUN_FAILED, report.message[0] != '\0'
-		    ? report.message : "PostgreSQL did not become primary in "
-		    "time", "Check the PostgreSQL log and run failoverctl "
-		    "status.", NULL);
+		request_result(r, EXIT_BEGUN_FAILED,
+		    report.message[0] != '\0' ?
+			report.message :
+			"PostgreSQL did not become primary in time",
+		    "Check the PostgreSQL log and run failoverctl status.",
+		    NULL);
 	}
 }
 
@@ -121,8 +130,9 @@ watch_restore(struct request *r)
 
 	pthread_mutex_lock(&restore->lock);
 	while (r->job_id < json_array_size(restore->lines))
-		request_progress(r, json_string_value(json_array_get(restore->lines,
-		    r->job_id++)));
+		request_progress(r,
+		    json_string_value(json_array_get(restore->lines,
+			r->job_id++)));
 	pthread_mutex_unlock(&restore->lock);
 	if (restore->outcome == NULL)
 		return;
@@ -140,8 +150,8 @@ restore_ended(void *arg, int exit_status, const char *text, const char *hint)
 
 	if (exit_status != EXIT_DONE)
 		log_error("init", "%s", text);
-	restore->outcome = json_pack("{s:i,s:o,s:o}", "exit", exit_status, "text",
-	    control_text(text), "hint", control_text(hint));
+	restore->outcome = json_pack("{s:i,s:o,s:o}", "exit", exit_status,
+	    "text", control_text(text), "hint", control_text(hint));
 }
 
 /*
@@ -153,8 +163,8 @@ restore_args(const struct request *r)
 {
 	const json_t *given = json_object_get(r->args, "from_repository");
 
-	return json_pack("[s,s,s,b]", json_text(given, "place"), json_text(given,
-	    "stanza"), request_text_arg(r, "to_text"),
+	return json_pack("[s,s,s,b]", json_text(given, "place"),
+	    json_text(given, "stanza"), request_text_arg(r, "to_text"),
 	    request_flag_arg(r, "dry_run"));
 }
 
@@ -179,9 +189,11 @@ joins_restore(struct request *r)
 	if (same)
 		r->waiting = watch_restore;
 	else if (restore->outcome == NULL)
-		request_result(r, EXIT_REFUSED, "another init is restoring a backup "
-		    "on this node", "Run the same init command again to follow "
-		    "its progress. To stop it, restart failoverd.", NULL);
+		request_result(r, EXIT_REFUSED,
+		    "another init is restoring a backup on this node",
+		    "Run the same init command again to follow its progress. "
+		    "To stop it, restart failoverd.",
+		    NULL);
 	return same || restore->outcome == NULL;
 }
 
@@ -215,15 +227,14 @@ read_settings(struct request *r, struct settings *settings, char *errmsg)
 	json_t *value;
 
 	settings_init(settings);
-	json_object_foreach(json_object_get(r->args, "settings"), name,
-	    value) {
+	json_object_foreach(json_object_get(r->args, "settings"), name, value) {
 		if (!json_is_string(value)) {
-			snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" must be a "
-			    "string", name);
+			snprintf(errmsg, ERRMSG_MAX,
+			    "setting \"%s\" must be a string", name);
 			return -1;
 		}
-		if (settings_set_text(settings, name,
-		    json_string_value(value), errmsg) != 0)
+		if (settings_set_text(settings, name, json_string_value(value),
+			errmsg) != 0)
 			return -1;
 	}
 	return settings_check(settings, errmsg);
@@ -269,7 +280,8 @@ control_init(struct request *r)
 	const char *until = request_text_arg(r, "from_backup");
 	struct found_source source = { .until = until,
 		.sslmode_given = json_object_get(json_object_get(r->args,
-		    "settings"), SETTING_SSLMODE) != NULL,
+						     "settings"),
+				     SETTING_SSLMODE) != NULL,
 		.observe = request_flag_arg(r, "observe") };
 	struct settings settings;
 	char errmsg[ERRMSG_MAX];
@@ -278,23 +290,28 @@ control_init(struct request *r)
 	if (joins_restore(r))
 		return;
 	if (local_self(r->local) != 0) {
-		snprintf(errmsg, sizeof(errmsg), "this node is already a "
-		    "member of cluster \"%s\"", r->local->conf.cluster);
-		request_result(r, EXIT_REFUSED, errmsg, json_object_get(r->args,
-		    "from_repository") == NULL ? NULL : "Run failoverctl status. "
-		    "If that cluster has lost all its data, run failoverctl "
-		    "detach --cluster-lost first.", NULL);
+		snprintf(errmsg, sizeof(errmsg),
+		    "this node is already a member of cluster \"%s\"",
+		    r->local->conf.cluster);
+		request_result(r, EXIT_REFUSED, errmsg,
+		    json_object_get(r->args, "from_repository") == NULL ?
+			NULL :
+			"Run failoverctl status. If that cluster has lost all "
+			"its data, run failoverctl detach --cluster-lost "
+			"first.",
+		    NULL);
 		return;
 	}
 	if (read_settings(r, &settings, errmsg) != 0) {
 		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
 		return;
 	}
-	if (until[0] != '\0' && found_backup_check(until, &settings,
-	    errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, errmsg, "Add --set "
-		    "clone_command=... and --set restore_command=...; see "
-		    "failover-replication(7).", NULL);
+	if (until[0] != '\0' &&
+	    found_backup_check(until, &settings, errmsg) != 0) {
+		request_result(r, EXIT_REFUSED, errmsg,
+		    "Add --set clone_command=... and --set "
+		    "restore_command=...; see failover-replication(7).",
+		    NULL);
 		return;
 	}
 	if (!read_source(r, &source))
@@ -304,8 +321,9 @@ control_init(struct request *r)
 	else {
 		r->pending++;
 		found_cluster(&r->membership->bootstrap, &settings,
-		    request_flag_arg(r, "adopt"), &source, request_flag_arg(r,
-		    "external_ca"), request_flag_arg(r, "dry_run"), cluster_created, r);
+		    request_flag_arg(r, "adopt"), &source,
+		    request_flag_arg(r, "external_ca"),
+		    request_flag_arg(r, "dry_run"), cluster_created, r);
 	}
 	json_decref(source.order);
 }

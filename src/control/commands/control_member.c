@@ -15,15 +15,15 @@ control_sign(struct request *r)
 	char cert[PEM_MAX], errmsg[ERRMSG_MAX];
 
 	if (member == NULL) {
-		request_result(r, EXIT_REFUSED, "certificates are issued only "
-		    "to members", NULL, NULL);
+		request_result(r, EXIT_REFUSED,
+		    "certificates are issued only to members", NULL, NULL);
 		return;
 	}
 	switch (certificate_renew(&r->membership->certificate, member,
 	    request_text_arg(r, "csr"), cert, errmsg)) {
 	case SIGNED:
-		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s}",
-		    "cert", cert));
+		request_result(r, EXIT_DONE, "", NULL,
+		    json_pack("{s:s}", "cert", cert));
 		break;
 	case SIGN_LATER:
 		request_result(r, EXIT_DONE, "", NULL, NULL);
@@ -58,8 +58,8 @@ control_address(struct request *r)
 		return;
 	}
 	r->pending++;
-	address_propose(r->local, member, address, pg_address, address_committed,
-	    r);
+	address_propose(r->local, member, address, pg_address,
+	    address_committed, r);
 }
 
 void
@@ -67,11 +67,10 @@ control_origin(struct request *r)
 {
 	const char *number = request_text_arg(r, "number");
 
-	if (state_member_named(&r->local->state, r->remote_node) ==
-		NULL ||
+	if (state_member_named(&r->local->state, r->remote_node) == NULL ||
 	    !origin_is_number(number)) {
-		request_result(r, EXIT_REFUSED, "not a valid address of a "
-		    "member", NULL, NULL);
+		request_result(r, EXIT_REFUSED,
+		    "not a valid address of a member", NULL, NULL);
 		return;
 	}
 	origins_reported(&r->membership->origins, r->remote_node, number);
@@ -89,8 +88,8 @@ send_facts(void *arg, const json_t *facts)
 		request_result(r, EXIT_CANNOT_TELL,
 		    "PostgreSQL is not responding on this node", NULL, NULL);
 	else
-		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:O}",
-		    "facts", facts));
+		request_result(r, EXIT_DONE, "", NULL,
+		    json_pack("{s:O}", "facts", facts));
 }
 
 void

@@ -7,7 +7,7 @@
 #include "../control_internal.h"
 #include "net/control.h"
 
-#define QUERY_MS	5000
+#define QUERY_MS 5000
 
 /*
  * Reading pg_file_settings brings pending_restart up to date in this session.
@@ -39,7 +39,8 @@ static const char parameters_sql[] =
  * Tests whether PostgreSQL accepts the given values.  They stay in effect only
  * for this statement.
  */
-static const char try_sql[] = "SELECT json_agg(set_config(key, value, true))"
+static const char try_sql[] =
+    "SELECT json_agg(set_config(key, value, true))"
     " FROM json_each_text($1::json)";
 
 static void
@@ -57,8 +58,9 @@ answered(void *arg, const char *error, int row_count, int column_count,
 		return;
 	if (error != NULL || row_count != 1 || column_count != 1 ||
 	    rows[0] == NULL) {
-		request_result(r, EXIT_CANNOT_TELL, error != NULL ? error :
-		    "PostgreSQL returned no result", NULL, NULL);
+		request_result(r, EXIT_CANNOT_TELL,
+		    error != NULL ? error : "PostgreSQL returned no result",
+		    NULL, NULL);
 		return;
 	}
 	text = control_text(rows[0]);
@@ -83,12 +85,14 @@ control_config_parameters(struct request *r)
 		return;
 	}
 	names = json_dumps(tried != NULL ? tried :
-	    json_object_get(r->args, "names"), JSON_COMPACT);
+					   json_object_get(r->args, "names"),
+	    JSON_COMPACT);
 	params[0] = names != NULL ? names : "[]";
 	r->pending += 2;
 	probe_command_on(probe, PROBE_SLOW, read_sql, 0, NULL, QUERY_MS,
 	    answered, r);
-	probe_command_on(probe, PROBE_SLOW, tried != NULL ? try_sql :
-	    parameters_sql, 1, params, QUERY_MS, answered, r);
+	probe_command_on(probe, PROBE_SLOW,
+	    tried != NULL ? try_sql : parameters_sql, 1, params, QUERY_MS,
+	    answered, r);
 	free(names);
 }

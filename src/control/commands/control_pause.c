@@ -8,7 +8,7 @@
 #include "../control_internal.h"
 #include "net/control.h"
 
-#define PAUSE_MAX_S	(30LL * 24 * 3600)
+#define PAUSE_MAX_S (30LL * 24 * 3600)
 
 /* Formats "until 2026-03-01 02:30" in the time zone of this node. */
 static void
@@ -17,8 +17,8 @@ until_text(int64_t until_us, char *text, size_t size)
 	time_t seconds = (time_t)(until_us / 1000000);
 	struct tm tm;
 
-	if (localtime_r(&seconds, &tm) == NULL || strftime(text, size,
-	    "until %Y-%m-%d %H:%M", &tm) == 0)
+	if (localtime_r(&seconds, &tm) == NULL ||
+	    strftime(text, size, "until %Y-%m-%d %H:%M", &tm) == 0)
 		text[0] = '\0';
 }
 
@@ -37,11 +37,13 @@ pause_changed(void *arg, bool effect, const char *why)
 	}
 	until_text(until_us, until, sizeof(until));
 	if (until_us != 0)
-		snprintf(text, sizeof(text), "automatic failover is paused %s, "
-		    "or until \"failoverctl resume\"", until);
+		snprintf(text, sizeof(text),
+		    "automatic failover is paused %s, or until \"failoverctl "
+		    "resume\"",
+		    until);
 	else
-		snprintf(text, sizeof(text), "automatic failover is enabled "
-		    "again");
+		snprintf(text, sizeof(text),
+		    "automatic failover is enabled again");
 	request_result(r, EXIT_DONE, text, NULL, NULL);
 }
 
@@ -66,8 +68,8 @@ control_pause(struct request *r)
 	if (seconds <= 0)
 		seconds = 2LL * 3600;
 	if (seconds > PAUSE_MAX_S) {
-		request_result(r, EXIT_REFUSED, "a pause must not be longer "
-		    "than 30 days", NULL, NULL);
+		request_result(r, EXIT_REFUSED,
+		    "a pause must not be longer than 30 days", NULL, NULL);
 		return;
 	}
 	set_pause(r, clock_wall_us() + seconds * 1000000,

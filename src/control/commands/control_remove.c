@@ -12,8 +12,8 @@
  * A removal takes time: changes to the voters are one lease apart, and the
  * other members must have answered.
  */
-#define REMOVAL_GRACE_MS	60000
-#define ARCHIVE_MS		10000
+#define REMOVAL_GRACE_MS 60000
+#define ARCHIVE_MS	 10000
 
 /*
  * Waits until the node is no longer a member.  The removed node's own agent may
@@ -33,20 +33,22 @@ watch_removal(struct request *r)
 		    NULL, NULL);
 		return;
 	}
-	stage = member->voter ? "it is still a voter, and loses its vote once "
-	    "enough other members respond" : state_counts_on(&r->local->state,
-	    member->id, member->incarnation) ? "the cluster still depends on "
-	    "commits that it acknowledged" : "it is being removed now";
-	snprintf(text, sizeof(text), "%s is leaving: %s", member->name,
-	    stage);
+	stage = member->voter ?
+	    "it is still a voter, and loses its vote once enough other members "
+	    "respond" :
+	    state_counts_on(&r->local->state, member->id, member->incarnation) ?
+	    "the cluster still depends on commits that it acknowledged" :
+	    "it is being removed now";
+	snprintf(text, sizeof(text), "%s is leaving: %s", member->name, stage);
 	request_progress(r, text);
 	if (monotime_diff_ms(r->local->now, r->waiting_since) <
 	    REMOVAL_GRACE_MS + 3 * r->local->state.settings.lease_ms)
 		return;
 	r->waiting = NULL;
-	request_result(r, EXIT_BEGUN_FAILED, text, "The removal continues in "
-	    "the background. Run failoverctl status to see whether it has "
-	    "finished.", NULL);
+	request_result(r, EXIT_BEGUN_FAILED, text,
+	    "The removal continues in the background. Run failoverctl status "
+	    "to see whether it has finished.",
+	    NULL);
 }
 
 void
@@ -67,10 +69,10 @@ removal_begun(void *arg, bool effect, const char *why)
 	if (!effect)
 		request_not_agreed(r, why);
 	else if (!request_awaits_end(r))
-		request_result(r, EXIT_DONE, "the node is leaving; "
-		    "\"failoverctl status\" shows when it has been removed",
-		    NULL,
-		    json_pack("{s:i}", "leaving", (int)r->job_id));
+		request_result(r, EXIT_DONE,
+		    "the node is leaving; \"failoverctl status\" shows when it "
+		    "has been removed",
+		    NULL, json_pack("{s:i}", "leaving", (int)r->job_id));
 	else
 		control_await_removal(r, r->job_id);
 }
@@ -109,7 +111,8 @@ archive_may_need(const struct request *r, const struct member *member,
 	if (overdue.count == 0 || own == NULL || !member->has_data ||
 	    member->phase != MEMBER_READY)
 		return false;
-	*file = own->looked_for == archived_mark(&overdue) ? own->offer :
+	*file = own->looked_for == archived_mark(&overdue) ?
+	    own->offer :
 	    overdue.list[0].wal;
 	for (i = 0; i < state->member_count && file->timeline != 0; i++) {
 		other = archive_report_of(r, &state->members[i]);
@@ -141,8 +144,8 @@ wait_for_archive(struct request *r, const struct member *member,
 {
 	char text[ERRMSG_MAX], name[WAL_NAME_MAX];
 
-	snprintf(text, sizeof(text), "the archive is missing %s, and only %s "
-	    "has that file",
+	snprintf(text, sizeof(text),
+	    "the archive is missing %s, and only %s has that file",
 	    wal_name(file, r->local->state.archived.segment_bytes, name),
 	    member->name);
 	if (monotime_is_never(r->waiting_since))
@@ -152,9 +155,10 @@ wait_for_archive(struct request *r, const struct member *member,
 		r->waiting = retry_removal;
 		return;
 	}
-	request_result(r, EXIT_REFUSED, text, "Run this command again when "
-	    "failoverctl status no longer reports WAL missing from the "
-	    "archive. To accept the gap, stop failoverd on that node first.",
+	request_result(r, EXIT_REFUSED, text,
+	    "Run this command again when failoverctl status no longer reports "
+	    "WAL missing from the archive. To accept the gap, stop failoverd "
+	    "on that node first.",
 	    NULL);
 }
 
@@ -177,19 +181,19 @@ control_remove(struct request *r)
 		return;
 	}
 	if (reign != NULL && reign->primary_id == member->id) {
-		snprintf(text, sizeof(text), "%s is the primary",
-		    member->name);
-		request_result(r, EXIT_REFUSED, text, "Run failoverctl "
-		    "switchover first.", NULL);
+		snprintf(text, sizeof(text), "%s is the primary", member->name);
+		request_result(r, EXIT_REFUSED, text,
+		    "Run failoverctl switchover first.", NULL);
 		return;
 	}
 	if (member == repository_host(state, 0) ||
 	    member == repository_host(state, 1)) {
 		snprintf(text, sizeof(text), "%s stores the backups",
 		    member->name);
-		request_result(r, EXIT_REFUSED, text, "First run failoverctl "
-		    "backup setup with another repository, or failoverctl "
-		    "backup off.", NULL);
+		request_result(r, EXIT_REFUSED, text,
+		    "First run failoverctl backup setup with another "
+		    "repository, or failoverctl backup off.",
+		    NULL);
 		return;
 	}
 	if (archive_may_need(r, member, &file)) {
@@ -198,8 +202,8 @@ control_remove(struct request *r)
 	}
 	request_new_command(&command, CMD_MEMBER_REMOVE);
 	command.u.member_id = member->id;
-	snprintf(command.why, sizeof(command.why), "removal of %s requested by "
-	    "the operator", member->name);
+	snprintf(command.why, sizeof(command.why),
+	    "removal of %s requested by the operator", member->name);
 	r->job_id = member->id;
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, removal_begun, r);

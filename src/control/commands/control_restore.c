@@ -37,16 +37,18 @@ begin(struct request *r)
 	if (request_lacks_repository(r))
 		return;
 	if (member == NULL || len == 0 || len > PLAN_MAX_LEN) {
-		request_result(r, EXIT_REFUSED, member == NULL ?
-		    "that node is not a member"
-		    : "the paths of the restore are too long", NULL,
-		    NULL);
+		request_result(r, EXIT_REFUSED,
+		    member == NULL ? "that node is not a member" :
+				     "the paths of the restore are too long",
+		    NULL, NULL);
 		return;
 	}
 	restore->member_id = member->id;
 	restore->timeline = (uint32_t)restore_plan_read(plan).newest_timeline;
-	snprintf(command.why, sizeof(command.why), "%s is restoring a copy of "
-	    "the database, as requested by the operator", member->name);
+	snprintf(command.why, sizeof(command.why),
+	    "%s is restoring a copy of the database, as requested by the "
+	    "operator",
+	    member->name);
 	request_agree(r, &command);
 }
 
@@ -56,8 +58,8 @@ cancel(struct request *r)
 	struct command command;
 	struct restore *restore = new_command(r, &command, RESTORE_CANCEL);
 
-	snprintf(command.why, sizeof(command.why), "the restored copy is "
-	    "removed, as requested by the operator");
+	snprintf(command.why, sizeof(command.why),
+	    "the restored copy is removed, as requested by the operator");
 	memcpy(restore->text, command.why, sizeof(restore->text));
 	request_agree(r, &command);
 }
@@ -72,8 +74,9 @@ why_not_promotable(const struct request *r, const struct member *member)
 
 	if (state->restore.step != RESTORE_READY)
 		return "has not finished restoring the copy";
-	if (member == NULL || liveness_of(state, &r->coordinator->view,
-	    member->id, r->local->now) != LIVENESS_FRESH)
+	if (member == NULL ||
+	    liveness_of(state, &r->coordinator->view, member->id,
+		r->local->now) != LIVENESS_FRESH)
 		return "has the copy, but is not reporting";
 	if (member->no_failover || member->apply_delay_ms != 0)
 		return "has the copy, but is tagged no_failover or apply_delay";
@@ -92,20 +95,19 @@ take_at_once(struct request *r)
 	struct command command;
 
 	if (!request_flag_arg(r, "accept_data_loss")) {
-		request_result(r, EXIT_REFUSED, "the primary is not healthy, "
-		    "so its last commits cannot be archived before the "
-		    "database is replaced",
-		    "Add --accept-data-loss to continue without "
-		    "those commits.",
+		request_result(r, EXIT_REFUSED,
+		    "the primary is not healthy, so its last commits cannot be "
+		    "archived before the database is replaced",
+		    "Add --accept-data-loss to continue without those commits.",
 		    NULL);
 		return;
 	}
 	(void)new_command(r, &command, RESTORE_TAKE);
 	command.u.restore.stop_ms = MS_UNKNOWN;
 	command.u.restore.lost_bytes = BYTES_UNKNOWN;
-	snprintf(command.why, sizeof(command.why), "the cluster continues from "
-	    "the restored copy, as requested by the operator; data loss "
-	    "accepted");
+	snprintf(command.why, sizeof(command.why),
+	    "the cluster continues from the restored copy, as requested by the "
+	    "operator; data loss accepted");
 	request_agree(r, &command);
 }
 
@@ -131,12 +133,16 @@ accept_copy(struct request *r)
 		return;
 	}
 	request_new_command(&command, CMD_JOB_START);
-	command.u.job = (struct job){ .kind = JOB_SWITCHOVER,
-	    .step = JOB_STEP_PREPARE, .member_id = member->id,
-	    .args = RESTORE_JOB, .text = "stopping the copy and running a "
-	    "checkpoint on the primary" };
-	snprintf(command.why, sizeof(command.why), "accepting the restored "
-	    "copy on %s", member->name);
+	command.u.job = (struct job){
+		.kind = JOB_SWITCHOVER,
+		.step = JOB_STEP_PREPARE,
+		.member_id = member->id,
+		.args = RESTORE_JOB,
+		.text =
+		    "stopping the copy and running a checkpoint on the primary"
+	};
+	snprintf(command.why, sizeof(command.why),
+	    "accepting the restored copy on %s", member->name);
 	request_start_job(r, &command);
 }
 
@@ -155,6 +161,7 @@ control_restore(struct request *r)
 	else if (strcmp(what, "cancel") == 0)
 		cancel(r);
 	else
-		request_result(r, EXIT_USAGE_ERROR, "the restore action must "
-		    "be begin, accept or cancel", NULL, NULL);
+		request_result(r, EXIT_USAGE_ERROR,
+		    "the restore action must be begin, accept or cancel", NULL,
+		    NULL);
 }

@@ -20,15 +20,18 @@ control_status(struct request *r)
 	if (data == NULL)
 		request_not_member(r);
 	else if (json_is_true(json_object_get(data, "stale"))) {
-		snprintf(text, sizeof(text), "no coordinator is reachable; "
-		    "showing the local view of %s.", r->local->conf.node);
+		snprintf(text, sizeof(text),
+		    "no coordinator is reachable; showing the local view of "
+		    "%s.",
+		    r->local->conf.node);
 		request_result(r, exit_status, text, NULL, data);
 	} else {
 		if (request_flag_arg(r, "verbose"))
 			json_object_set_new(data, "next",
 			    explain_next(r->coordinator, false));
-		request_result(r, exit_status, json_string_value(
-		    json_object_get(data, "health")), NULL, data);
+		request_result(r, exit_status,
+		    json_string_value(json_object_get(data, "health")), NULL,
+		    data);
 	}
 }
 
@@ -42,8 +45,7 @@ control_explain(struct request *r)
 	json_t *data, *next;
 
 	if (node[0] != '\0' && member == NULL) {
-		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
-		    node);
+		snprintf(text, sizeof(text), "\"%.64s\" is not a member", node);
 		request_result(r, EXIT_REFUSED, text,
 		    "Run failoverctl status to list the members.", NULL);
 		return;
@@ -68,6 +70,7 @@ control_explain(struct request *r)
 void
 control_curves(struct request *r)
 {
-	request_result(r, EXIT_DONE, "", NULL, curve_keeper_json(r->parts->curves,
-	    json_number_of(r->args, "minutes")));
+	request_result(r, EXIT_DONE, "", NULL,
+	    curve_keeper_json(r->parts->curves,
+		json_number_of(r->args, "minutes")));
 }

@@ -20,7 +20,7 @@
 #include "net/control.h"
 #include "status/explain.h"
 
-#define AHEAD_MAX_S	(30 * 24 * 3600)
+#define AHEAD_MAX_S (30 * 24 * 3600)
 
 static bool
 is_primary_healthy(const struct request *r)
@@ -53,26 +53,28 @@ resolve_target(struct request *r, uint32_t *target)
 		return 0;
 	member = state_member_named(state, node);
 	if (member == NULL)
-		snprintf(text, sizeof(text), "\"%.64s\" is not a member of "
-		    "cluster \"%s\"", node, state->cluster);
+		snprintf(text, sizeof(text),
+		    "\"%.64s\" is not a member of cluster \"%s\"", node,
+		    state->cluster);
 	else if (!member->has_data)
-		snprintf(text, sizeof(text), "%s is a witness and holds no "
-		    "data", node);
+		snprintf(text, sizeof(text),
+		    "%s is a witness and holds no data", node);
 	else if (member->id == reign->primary_id &&
 	    state_phase(state) == REIGN_OPEN)
-		snprintf(text, sizeof(text), "%s is already the primary",
-		    node);
+		snprintf(text, sizeof(text), "%s is already the primary", node);
 	else if (member->phase != MEMBER_READY)
-		snprintf(text, sizeof(text), "%s is still being cloned",
-		    node);
+		snprintf(text, sizeof(text), "%s is still being cloned", node);
 	else if (member->maintenance_us != 0) {
-		snprintf(text, sizeof(text), "%s is in maintenance; run "
-		    "\"failoverctl maintenance %s off\" first", node, node);
+		snprintf(text, sizeof(text),
+		    "%s is in maintenance; run \"failoverctl maintenance %s "
+		    "off\" first",
+		    node, node);
 		hint = NULL;
 	} else if (member->no_failover) {
-		snprintf(text, sizeof(text), "%s is tagged no_failover; run "
-		    "\"failoverctl set %s no_failover=off\" first", node,
-		    node);
+		snprintf(text, sizeof(text),
+		    "%s is tagged no_failover; run \"failoverctl set %s "
+		    "no_failover=off\" first",
+		    node, node);
 		hint = NULL;
 	} else {
 		*target = member->id;
@@ -101,12 +103,12 @@ add_estimate(const struct state *state, bool switchover, char *text,
 		if (was != switchover || outage == MS_UNKNOWN ||
 		    record->cause == CAUSE_FOUNDED)
 			continue;
-		snprintf(text + len, size - len, "; the last one took %u ms "
-		    "until the first commit", outage);
+		snprintf(text + len, size - len,
+		    "; the last one took %u ms until the first commit", outage);
 		return;
 	}
-	snprintf(text + len, size - len, "; its duration has not been measured "
-	    "in this cluster yet");
+	snprintf(text + len, size - len,
+	    "; its duration has not been measured in this cluster yet");
 }
 
 /*
@@ -127,9 +129,10 @@ add_pause(const struct coordinator *coordinator, char *text, size_t size)
 
 		if (hearing == NULL || !hearing->report.has_poolers)
 			continue;
-		snprintf(text + len, size - len, "; transactions through "
-		    "PgBouncer first get %lld ms to finish, while other "
-		    "clients continue", wait_ms);
+		snprintf(text + len, size - len,
+		    "; transactions through PgBouncer first get %lld ms to "
+		    "finish, while other clients continue",
+		    wait_ms);
 		return;
 	}
 }
@@ -145,11 +148,13 @@ time_arg(struct request *r)
 	int64_t now_us = clock_wall_us();
 
 	/* Accept a time that passed while the possible losses were checked. */
-	if (at_us == 0 || r->losses.inventories != NULL || (at_us > now_us &&
-	    at_us - now_us <= (int64_t)AHEAD_MAX_S * 1000000))
+	if (at_us == 0 || r->losses.inventories != NULL ||
+	    (at_us > now_us &&
+		at_us - now_us <= (int64_t)AHEAD_MAX_S * 1000000))
 		return at_us;
-	request_result(r, EXIT_REFUSED, "the time must be in the future, at "
-	    "most 30 days from now", NULL, NULL);
+	request_result(r, EXIT_REFUSED,
+	    "the time must be in the future, at most 30 days from now", NULL,
+	    NULL);
 	return -1;
 }
 
@@ -168,28 +173,31 @@ check_target(const struct coordinator *coordinator, uint32_t target,
 	snprintf(hint, hint_size, "Run failoverctl status to see why.");
 	text[0] = '\0';
 	if (target == 0)
-		snprintf(text, ERRMSG_MAX, "cannot switch over because no "
-		    "standby is streaming");
-	else if (there == NULL || liveness_of(&local->state, &coordinator->view,
-	    target, local->now) > LIVENESS_LATE)
+		snprintf(text, ERRMSG_MAX,
+		    "cannot switch over because no standby is streaming");
+	else if (there == NULL ||
+	    liveness_of(&local->state, &coordinator->view, target, local->now) >
+		LIVENESS_LATE)
 		snprintf(text, ERRMSG_MAX, "the agent of %s is not reporting",
 		    name);
 	else if (damage_is_reported(&there->report))
 		snprintf(text, ERRMSG_MAX, "%s cannot take over: %.200s", name,
 		    there->report.more.health.damage_text);
 	else if (!there->report.receiver_streaming)
-		snprintf(text, ERRMSG_MAX, "%s is not streaming from the "
-		    "primary", name);
+		snprintf(text, ERRMSG_MAX,
+		    "%s is not streaming from the primary", name);
 	else if (!space_takes_wal(&there->report.space[SPACE_WAL],
-	    there->report.wal_needed))
-		snprintf(text, ERRMSG_MAX, "the disk of %s has no free space "
-		    "for WAL", name);
+		     there->report.wal_needed))
+		snprintf(text, ERRMSG_MAX,
+		    "the disk of %s has no free space for WAL", name);
 	else if (there->report.replay_paused == REPLAY_NEEDS_RESTART &&
 	    at_once) {
 		shorten_format(text, ERRMSG_MAX, "%s cannot take over yet: %s",
 		    name, there->report.message);
-		snprintf(hint, hint_size, "Wait for the automatic restart, or "
-		    "run failoverctl restart %s now.", name);
+		snprintf(hint, hint_size,
+		    "Wait for the automatic restart, or run failoverctl "
+		    "restart %s now.",
+		    name);
 	}
 }
 
@@ -211,14 +219,17 @@ check_reachable(struct coordinator *coordinator, uint32_t target, char *text,
 	coordinator_input(coordinator, &input);
 	other = decide_successor(&input);
 	if (reach_is_settled(&local->state, &coordinator->view, target,
-	    local->now) || other == 0 || !reach_is_settled(&local->state,
-	    &coordinator->view, other, local->now))
+		local->now) ||
+	    other == 0 ||
+	    !reach_is_settled(&local->state, &coordinator->view, other,
+		local->now))
 		return;
 	snprintf(text, ERRMSG_MAX, "clients cannot reach %s: %s", name,
 	    reach_problem(&local->state, &coordinator->view, target, local->now,
-	    problem));
-	snprintf(hint, hint_size, "Run failoverctl switchover %s, or add "
-	    "--force.", state_name(other, &local->state));
+		problem));
+	snprintf(hint, hint_size,
+	    "Run failoverctl switchover %s, or add --force.",
+	    state_name(other, &local->state));
 }
 
 /*
@@ -226,34 +237,39 @@ check_reachable(struct coordinator *coordinator, uint32_t target, char *text,
  * because no standby could then follow it.
  */
 static void
-check_target_tls(const struct request *r, uint32_t target, char *text, char *hint,
-    size_t hint_size)
+check_target_tls(const struct request *r, uint32_t target, char *text,
+    char *hint, size_t hint_size)
 {
 	const char *name = state_name(target, &r->local->state);
 	const char *failure = check_tls_failure(r->parts->checker, name);
 
 	if (failure == NULL)
 		return;
-	shorten_format(text, ERRMSG_MAX, "%s cannot take over: %s", name, failure);
-	snprintf(hint, hint_size, "Fix the problem and wait until the warning "
-	    "in failoverctl status clears, or choose another node.");
+	shorten_format(text, ERRMSG_MAX, "%s cannot take over: %s", name,
+	    failure);
+	snprintf(hint, hint_size,
+	    "Fix the problem and wait until the warning in failoverctl status "
+	    "clears, or choose another node.");
 }
 
 static void
-preview_switchover(struct request *r, uint32_t target, const struct trace *trace)
+preview_switchover(struct request *r, uint32_t target,
+    const struct trace *trace)
 {
 	const struct state *state = &r->local->state;
-	const struct report *there = &view_of(&r->coordinator->view,
-	    target)->report;
+	const struct report *there =
+	    &view_of(&r->coordinator->view, target)->report;
 	char text[ERRMSG_MAX];
 
-	snprintf(text, sizeof(text), "would perform a switchover from %s to "
-	    "%s: checkpoints, clean shutdown, promotion; %s has %llu bytes of "
-	    "WAL to replay; nothing was changed",
+	snprintf(text, sizeof(text),
+	    "would perform a switchover from %s to %s: checkpoints, clean "
+	    "shutdown, promotion; %s has %llu bytes of WAL to replay; nothing "
+	    "was changed",
 	    state_name(state_reign(state)->primary_id, state),
 	    state_name(target, state), state_name(target, state),
-	    (unsigned long long)(lsn_max(there->receive_lsn,
-	    there->replay_lsn).value - there->replay_lsn.value));
+	    (unsigned long long)(lsn_max(there->receive_lsn, there->replay_lsn)
+				     .value -
+		there->replay_lsn.value));
 	add_estimate(state, true, text, sizeof(text));
 	add_pause(r->coordinator, text, sizeof(text));
 	request_answer_dry_run(r, text, control_trace(trace));
@@ -279,18 +295,19 @@ do_switchover(struct request *r, uint32_t target,
 		return;
 	trace_reset(&trace);
 	if (target != 0)
-		snprintf(named, sizeof(named), "%s", state_name(target,
-		    &r->local->state));
+		snprintf(named, sizeof(named), "%s",
+		    state_name(target, &r->local->state));
 	else {
 		coordinator_input(r->coordinator, &input);
 		target = decide_successor(&input);
-		trace_add(&trace, "best standby: %s", state_name(target,
-		    &r->local->state));
+		trace_add(&trace, "best standby: %s",
+		    state_name(target, &r->local->state));
 	}
 	check_target(r->coordinator, target, at_us == 0, text, hint,
 	    sizeof(hint));
 	if (text[0] == '\0' && at_us == 0 && !request_flag_arg(r, "force"))
-		check_reachable(r->coordinator, target, text, hint, sizeof(hint));
+		check_reachable(r->coordinator, target, text, hint,
+		    sizeof(hint));
 	if (text[0] == '\0' && at_us == 0 && !request_flag_arg(r, "force"))
 		check_target_tls(r, target, text, hint, sizeof(hint));
 	if (text[0] != '\0') {
@@ -298,8 +315,9 @@ do_switchover(struct request *r, uint32_t target,
 		    control_trace(&trace));
 		return;
 	}
-	if (request_awaits_losses(r, at_us != 0 ? LOSSES_SCHEDULED :
-	    LOSSES_SWITCHOVER, named[0] != '\0' ? target : 0, again))
+	if (request_awaits_losses(r,
+		at_us != 0 ? LOSSES_SCHEDULED : LOSSES_SWITCHOVER,
+		named[0] != '\0' ? target : 0, again))
 		return;
 	if (request_flag_arg(r, "dry_run")) {
 		preview_switchover(r, target, &trace);
@@ -313,15 +331,16 @@ do_switchover(struct request *r, uint32_t target,
 	command.u.job.at_us = at_us;
 	command.u.job.alone = request_flag_arg(r, "force");
 	memcpy(command.u.job.name, named, sizeof(named));
-	snprintf(command.u.job.text, sizeof(command.u.job.text), at_us != 0 ?
-	    "waiting for the scheduled time"
-	    : "running checkpoints on %s and %s",
+	snprintf(command.u.job.text, sizeof(command.u.job.text),
+	    at_us != 0 ? "waiting for the scheduled time" :
+			 "running checkpoints on %s and %s",
 	    state_name(reign->primary_id, &r->local->state),
 	    state_name(target, &r->local->state));
-	snprintf(command.why, sizeof(command.why), "switchover from %s to %s "
-	    "%s", state_name(reign->primary_id, &r->local->state),
-	    state_name(target, &r->local->state), at_us != 0 ?
-	    "scheduled" : "started");
+	snprintf(command.why, sizeof(command.why),
+	    "switchover from %s to %s %s",
+	    state_name(reign->primary_id, &r->local->state),
+	    state_name(target, &r->local->state),
+	    at_us != 0 ? "scheduled" : "started");
 	request_start_job(r, &command);
 }
 
@@ -337,17 +356,20 @@ refuse_failover(struct request *r, const struct decide_input *input,
 	uint32_t best = explain_loss(input, target, loss);
 
 	if (best == 0) {
-		request_result(r, EXIT_REFUSED, "no reachable node can be "
-		    "promoted, even if data loss is accepted",
+		request_result(r, EXIT_REFUSED,
+		    "no reachable node can be promoted, even if data loss is "
+		    "accepted",
 		    "See the reasons above, and start the missing nodes.",
 		    control_trace(trace));
 		return;
 	}
-	snprintf(text, sizeof(text), "no reachable node can be promoted "
-	    "without risking acknowledged commits; %s could be promoted with "
-	    "data loss: %s", state_name(best, &r->local->state), loss);
-	snprintf(hint, sizeof(hint), "Start the missing nodes. If they are "
-	    "permanently lost, add --accept-data-loss.");
+	snprintf(text, sizeof(text),
+	    "no reachable node can be promoted without risking acknowledged "
+	    "commits; %s could be promoted with data loss: %s",
+	    state_name(best, &r->local->state), loss);
+	snprintf(hint, sizeof(hint),
+	    "Start the missing nodes. If they are permanently lost, add "
+	    "--accept-data-loss.");
 	request_result(r, EXIT_REFUSED, text, hint, control_trace(trace));
 }
 
@@ -370,8 +392,9 @@ do_failover(struct request *r, uint32_t target)
 	}
 	(void)request_awaits_losses(r, LOSSES_FAILOVER, best, NULL);
 	if (request_flag_arg(r, "dry_run")) {
-		snprintf(text, sizeof(text), "would perform a failover: %s "
-		    "would be promoted; nothing was changed",
+		snprintf(text, sizeof(text),
+		    "would perform a failover: %s would be promoted; nothing "
+		    "was changed",
 		    state_name(best, &r->local->state));
 		add_estimate(&r->local->state, false, text, sizeof(text));
 		request_answer_dry_run(r, text, control_trace(&trace));
@@ -385,8 +408,9 @@ do_failover(struct request *r, uint32_t target)
 	command.u.job.accept_data_loss = accept;
 	snprintf(command.u.job.text, sizeof(command.u.job.text),
 	    "failover requested");
-	snprintf(command.why, sizeof(command.why), "failover requested by the "
-	    "operator%s", accept ? ", data loss accepted" : "");
+	snprintf(command.why, sizeof(command.why),
+	    "failover requested by the operator%s",
+	    accept ? ", data loss accepted" : "");
 	request_start_job(r, &command);
 }
 
@@ -398,8 +422,9 @@ control_switchover(struct request *r)
 	if (resolve_target(r, &target) != 0)
 		return;
 	if (!is_primary_healthy(r)) {
-		request_result(r, EXIT_REFUSED, "the primary is not healthy, "
-		    "and a switchover requires a clean shutdown",
+		request_result(r, EXIT_REFUSED,
+		    "the primary is not healthy, and a switchover requires a "
+		    "clean shutdown",
 		    "Run failoverctl failover instead.", NULL);
 		return;
 	}
@@ -420,15 +445,18 @@ refuse_while_healthy(struct request *r)
 
 	if (liveness_of(state, view, primary, r->local->now) ==
 	    LIVENESS_FRESH) {
-		request_result(r, EXIT_REFUSED, "the primary is healthy: it is "
-		    "responding and holds its lease", "Run failoverctl "
-		    "switchover instead.", NULL);
+		request_result(r, EXIT_REFUSED,
+		    "the primary is healthy: it is responding and holds its "
+		    "lease",
+		    "Run failoverctl switchover instead.", NULL);
 		return;
 	}
-	snprintf(text, sizeof(text), "the primary still counts as healthy: its "
-	    "agent has been silent for %lld ms, and is considered lost after "
-	    "%lld ms", (long long)monotime_diff_ms(r->local->now,
-	    view_of(view, primary)->at), (long long)state->settings.detect_ms);
+	snprintf(text, sizeof(text),
+	    "the primary still counts as healthy: its agent has been silent "
+	    "for %lld ms, and is considered lost after %lld ms",
+	    (long long)monotime_diff_ms(r->local->now,
+		view_of(view, primary)->at),
+	    (long long)state->settings.detect_ms);
 	request_result(r, EXIT_REFUSED, text, "Try again in a moment.", NULL);
 }
 
@@ -442,8 +470,9 @@ is_primary_faulty(const struct request *r)
 	const struct hearing *primary = view_of(&r->coordinator->view,
 	    state_reign(&r->local->state)->primary_id);
 
-	return primary != NULL && (damage_is_reported(&primary->report) ||
-	    primary->report.more.clients == CLIENTS_REFUSED);
+	return primary != NULL &&
+	    (damage_is_reported(&primary->report) ||
+		primary->report.more.clients == CLIENTS_REFUSED);
 }
 
 void
@@ -467,8 +496,7 @@ control_promote(struct request *r)
 
 	if (resolve_target(r, &target) != 0)
 		return;
-	if (is_primary_healthy(r) ||
-	    json_object_get(r->args, "at") != NULL)
+	if (is_primary_healthy(r) || json_object_get(r->args, "at") != NULL)
 		do_switchover(r, target, control_promote);
 	else
 		do_failover(r, target);

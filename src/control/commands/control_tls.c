@@ -41,13 +41,13 @@ try_here(struct request *r, const struct replication_tls *tls,
 		return;
 	if (!r->local->conf.has_postgresql)
 		request_result(r, EXIT_REFUSED,
-		    "this node is a witness and runs no "
-		    "PostgreSQL",
-		    NULL, NULL);
-	else if (check_tls(r->server, tls, purpose, request_text_arg(r,
-	    "certificate"), answer_verdict, r) != 0)
-		request_result(
-		    r, EXIT_CANNOT_TELL, "out of memory", NULL, NULL);
+		    "this node is a witness and runs no PostgreSQL", NULL,
+		    NULL);
+	else if (check_tls(r->server, tls, purpose,
+		     request_text_arg(r, "certificate"), answer_verdict,
+		     r) != 0)
+		request_result(r, EXIT_CANNOT_TELL, "out of memory", NULL,
+		    NULL);
 	else
 		r->pending++;
 }
@@ -67,8 +67,8 @@ control_tls_check(struct request *r)
 void
 control_tls_look(struct request *r)
 {
-	try_here(r, &r->local->state.settings.tls, r->server->watched.on ?
-	    TLS_ADOPTION : TLS_WATCH);
+	try_here(r, &r->local->state.settings.tls,
+	    r->server->watched.on ? TLS_ADOPTION : TLS_WATCH);
 }
 
 /* ---- on the coordinator ---- */
@@ -122,8 +122,7 @@ finish_round(const struct tls_round *round)
 	if (describe_problems(round, true, problems, sizeof(problems)) ||
 	    describe_problems(round, false, problems, sizeof(problems))) {
 		shorten_format(text, sizeof(text),
-		    SETTING_SSLMODE "=%s would not "
-				    "work: %s",
+		    SETTING_SSLMODE "=%s would not work: %s",
 		    sslmode_name(round->mode), problems);
 		request_result(r, EXIT_REFUSED, text, TLS_HINT_PAGE, NULL);
 		return;
@@ -163,8 +162,10 @@ node_answered(void *arg, json_t *line)
 	const json_t *data = json_object_get(line, "data");
 
 	if (json_object_get(data, "problem") == NULL)
-		take_answer(arg, line == NULL ? "the agent is not responding" :
-		    "the agent is too old for this setting", true);
+		take_answer(arg,
+		    line == NULL ? "the agent is not responding" :
+				   "the agent is too old for this setting",
+		    true);
 	else
 		take_answer(arg, json_text(data, "problem"),
 		    json_is_true(json_object_get(data, "own_files")));
@@ -184,7 +185,7 @@ ask_member(struct tls_round *round, const struct member *member,
 		node_ask(&r->membership->asker, member->name, "tls-check",
 		    replication_tls_json(wanted), node_answered, answer);
 	} else if (check_tls(r->server, wanted, TLS_CHANGE, "", self_answered,
-	    answer) == 0)
+		       answer) == 0)
 		round->waiting++;
 	else
 		snprintf(answer->problem, sizeof(answer->problem),

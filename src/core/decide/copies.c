@@ -22,7 +22,7 @@ walsender_of(const struct hearing *sender, const struct member *member)
 	for (i = 0; sender != NULL && i < sender->report.walsender_count; i++)
 		if (sender->report.walsenders[i].member_id == member->id &&
 		    sender->report.walsenders[i].incarnation ==
-		    member->incarnation)
+			member->incarnation)
 			return &sender->report.walsenders[i];
 	return NULL;
 }
@@ -54,8 +54,8 @@ copies_is_current(const struct state *state, const struct view *view,
 	if (ws != NULL)
 		return ws->streaming &&
 		    (monotime_is_never(hearing->stalled_since) ||
-		    monotime_diff_ms(now, hearing->stalled_since) <
-		    state->settings.sync_leave_ms);
+			monotime_diff_ms(now, hearing->stalled_since) <
+			    state->settings.sync_leave_ms);
 	/*
 	 * The primary does not see cascading standbys, so ask their upstream.
 	 */
@@ -64,12 +64,12 @@ copies_is_current(const struct state *state, const struct view *view,
 }
 
 int
-copies_count(const struct state *state, const struct view *view,
-    monotime_t now)
+copies_count(const struct state *state, const struct view *view, monotime_t now)
 {
 	const struct reign *reign = state_reign(state);
-	const struct member *member = reign != NULL ? state_member(state,
-	    reign->primary_id) : NULL;
+	const struct member *member = reign != NULL ?
+	    state_member(state, reign->primary_id) :
+	    NULL;
 	uint32_t i;
 	int count = 1;
 
@@ -88,7 +88,8 @@ static bool
 stays_usable(const struct report *report)
 {
 	return (report->more.copy == COPY_WHOLE ||
-	    report->more.copy == COPY_KEPT) && !RULE_OFF("rewound-whole");
+		   report->more.copy == COPY_KEPT) &&
+	    !RULE_OFF("rewound-whole");
 }
 
 /*
@@ -107,9 +108,9 @@ is_overwritten(const struct state *state, const struct member *member,
 		return report->cloned != member->reclone &&
 		    report->more.copy != COPY_KEPT &&
 		    report->order_result != ORDER_FAILED &&
-		    (report->more.copy != COPY_WHOLE || monotime_diff_ms(now,
-		    hearing->unhealthy_since) <
-		    state->settings.clone_timeout_ms);
+		    (report->more.copy != COPY_WHOLE ||
+			monotime_diff_ms(now, hearing->unhealthy_since) <
+			    state->settings.clone_timeout_ms);
 	return report->plan == REJOIN_REWIND &&
 	    report->pg_state != PG_RUNNING && !stays_usable(report) &&
 	    !state_counts_on(state, member->id, member->incarnation);
@@ -128,8 +129,9 @@ can_be_spared(const struct state *state, const struct view *view,
 	for (i = 0; i < state->member_count; i++)
 		current += state->members[i].id != member->id &&
 		    copies_is_current(state, view, &state->members[i], now);
-	return current >= (state->settings.durability == DURABILITY_ASYNC ? 1 :
-	    state->settings.sync_standbys);
+	return current >= (state->settings.durability == DURABILITY_ASYNC ?
+				  1 :
+				  state->settings.sync_standbys);
 }
 
 /*
@@ -143,7 +145,8 @@ is_to_be_rewound(const struct state *state, const struct member *member,
 {
 	bool is_stopping = !monotime_is_never(hearing->diverged.at) &&
 	    monotime_diff_ms(now, hearing->diverged.at) <
-	    state->settings.detect_ms && !RULE_OFF("stopping-keeps-turn");
+		state->settings.detect_ms &&
+	    !RULE_OFF("stopping-keeps-turn");
 
 	return (hearing->report.plan == REJOIN_REWIND || is_stopping) &&
 	    member->reclone == 0 &&
@@ -174,8 +177,8 @@ comes_first(const struct state *state, const struct hearing *other,
 	int order = position_compare(end_of(state, other),
 	    end_of(state, hearing));
 
-	return (order < 0 || (order == 0 &&
-	    other->member_id < hearing->member_id)) &&
+	return (order < 0 ||
+		   (order == 0 && other->member_id < hearing->member_id)) &&
 	    !RULE_OFF("least-rewound-first");
 }
 
@@ -188,8 +191,8 @@ may_still_report(const struct state *state, const struct view *view,
     const struct member *member, monotime_t now)
 {
 	return member->has_data && member->phase == MEMBER_READY &&
-	    view_of(view, member->id) == NULL && monotime_diff_ms(now,
-	    view->since) < state->settings.detect_ms;
+	    view_of(view, member->id) == NULL &&
+	    monotime_diff_ms(now, view->since) < state->settings.detect_ms;
 }
 
 /* Returns true, with the reason in text, if member has to wait for other. */
@@ -209,15 +212,16 @@ waits_for(const struct state *state, const struct view *view,
 	if (!answers(state, view, other, now))
 		return false;
 	if (is_overwritten(state, other, others, now))
-		snprintf(text, COPIES_TEXT_MAX, "%s is being %s, and too few "
-		    "other standbys are up to date", other->name,
+		snprintf(text, COPIES_TEXT_MAX,
+		    "%s is being %s, and too few other standbys are up to date",
+		    other->name,
 		    other->reclone != 0 ? "cloned again" : "rewound");
 	else if (hearing != NULL &&
 	    is_to_be_rewound(state, member, hearing, now) &&
 	    is_to_be_rewound(state, other, others, now) &&
 	    comes_first(state, others, hearing))
-		snprintf(text, COPIES_TEXT_MAX, "%s has less WAL and will be "
-		    "rewound first", other->name);
+		snprintf(text, COPIES_TEXT_MAX,
+		    "%s has less WAL and will be rewound first", other->name);
 	else
 		return false;
 	return true;
@@ -237,9 +241,8 @@ hold(const struct state *state, const struct view *view,
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *other = &state->members[i];
 
-		if (other->id != member->id &&
-		    other->id != reign->primary_id && waits_for(state, view,
-		    member, other, now, text))
+		if (other->id != member->id && other->id != reign->primary_id &&
+		    waits_for(state, view, member, other, now, text))
 			break;
 	}
 	return text;
@@ -252,7 +255,8 @@ copies_hold_rewind(const struct state *state, const struct view *view,
 	const struct hearing *hearing = view_of(view, member->id);
 
 	text[0] = '\0';
-	return hearing != NULL && stays_usable(&hearing->report) ? text :
+	return hearing != NULL && stays_usable(&hearing->report) ?
+	    text :
 	    hold(state, view, member, now, text);
 }
 
@@ -264,7 +268,9 @@ copies_hold_copy(const struct state *state, const struct view *view,
 
 	text[0] = '\0';
 	/* A node without usable data has nothing to lose, and need not wait. */
-	return hearing != NULL && (hearing->report.system_identifier == 0 ||
-	    hearing->report.more.copy == COPY_BROKEN) ? text :
+	return hearing != NULL &&
+		(hearing->report.system_identifier == 0 ||
+		    hearing->report.more.copy == COPY_BROKEN) ?
+	    text :
 	    hold(state, view, member, now, text);
 }

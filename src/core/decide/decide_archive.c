@@ -13,9 +13,9 @@
 #include "core/mutant.h"
 
 /* limits log entries, each of which is a write on every member */
-#define NOTE_EVERY_US	INT64_C(1000000)
+#define NOTE_EVERY_US INT64_C(1000000)
 /* another node is tried after pushes have failed for this long */
-#define TRY_OTHER_US	INT64_C(15000000)
+#define TRY_OTHER_US INT64_C(15000000)
 
 static bool
 has_passed(const struct facts *f, int64_t since_us, int64_t for_us)
@@ -31,9 +31,11 @@ archive_report_of(const struct facts *f, const struct member *member)
 {
 	const struct hearing *hearing = view_of(f->in->view, member->id);
 
-	return hearing != NULL && liveness_of(f->state, f->in->view,
-	    member->id, f->in->now) == LIVENESS_FRESH ?
-	    &hearing->report.more.archive : NULL;
+	return hearing != NULL &&
+		liveness_of(f->state, f->in->view, member->id, f->in->now) ==
+		    LIVENESS_FRESH ?
+	    &hearing->report.more.archive :
+	    NULL;
 }
 
 /* ---- recording archived files ---- */
@@ -47,7 +49,7 @@ add_notes(const struct state *state, const struct report_archive *reported,
 
 	for (i = 0; i < notes->count && fresh->count < ARCHIVE_NOTES_MAX; i++) {
 		if (!state_takes_note(&state->archived, notes->segment_bytes,
-		    notes->list[i].wal))
+			notes->list[i].wal))
 			continue;
 		fresh->list[fresh->count++] = notes->list[i];
 		if (!wal_is_history(notes->list[i].wal))
@@ -92,11 +94,12 @@ want_noted(const struct facts *f, struct decision *d,
 	decide_command(f, d, CMD_ARCHIVED, "%s", "");
 	for (i = 0; i < fresh->count; i++)
 		if (fresh->list[i].lost)
-			decide_command(f, d, CMD_ARCHIVED, "archive_command "
-			    "rejected %s and will not be retried; check "
-			    "whether the archive already has this file",
-			    wal_name(
-			    fresh->list[i].wal, fresh->segment_bytes, name));
+			decide_command(f, d, CMD_ARCHIVED,
+			    "archive_command rejected %s and will not be "
+			    "retried; check whether the archive already has "
+			    "this file",
+			    wal_name(fresh->list[i].wal, fresh->segment_bytes,
+				name));
 	d->command.based_on = 0;
 	d->command.u.archived = *fresh;
 	return true;
@@ -129,7 +132,8 @@ best_pusher(const struct facts *f)
 			continue;
 		if (member->id == f->reign->primary_id)
 			return member->id;
-		if (best == NULL || wal_is_before(reported->offer, best->offer)) {
+		if (best == NULL ||
+		    wal_is_before(reported->offer, best->offer)) {
 			best = reported;
 			id = member->id;
 		}
@@ -164,13 +168,15 @@ choose_pusher(const struct facts *f, uint64_t mark)
 	const struct member *pusher = state_member(f->state,
 	    archived->pusher_id);
 	const struct report_archive *reported = pusher != NULL ?
-	    archive_report_of(f, pusher) : NULL;
+	    archive_report_of(f, pusher) :
+	    NULL;
 
 	if (reported == NULL ||
 	    (reported->looked_for == mark && !offers(reported, archived)))
 		return best_pusher(f);
-	return reported->push_error[0] != '\0' && has_passed(f,
-	    archived->pusher_us, TRY_OTHER_US) ? pusher_after(f, pusher) :
+	return reported->push_error[0] != '\0' &&
+		has_passed(f, archived->pusher_us, TRY_OTHER_US) ?
+	    pusher_after(f, pusher) :
 	    pusher->id;
 }
 
@@ -213,19 +219,24 @@ want_lost(const struct facts *f, struct decision *d, struct wal_range lost,
 
 	wal_name(lost, bytes, first);
 	wal_name(wal_last_file(lost, bytes), bytes, last);
-	trace_add(trace, "%s is missing from the archive and no node has it -> "
-	    "declared lost",
+	trace_add(trace,
+	    "%s is missing from the archive and no node has it -> declared "
+	    "lost",
 	    first);
 	if (wal_file_count(lost, bytes) == 1)
-		decide_command(f, d, CMD_ARCHIVED, "the archive has a gap: no "
-		    "node still has %s; take a new base backup", first);
+		decide_command(f, d, CMD_ARCHIVED,
+		    "the archive has a gap: no node still has %s; take a new "
+		    "base backup",
+		    first);
 	else
-		decide_command(f, d, CMD_ARCHIVED, "the archive has a gap: no "
-		    "node still has %s to %s; take a new base backup", first,
-		    last);
+		decide_command(f, d, CMD_ARCHIVED,
+		    "the archive has a gap: no node still has %s to %s; take a "
+		    "new base backup",
+		    first, last);
 	d->command.based_on = 0;
-	d->command.u.archived = (struct archive_notes){ .segment_bytes = bytes,
-	    .count = 1, .list = { { lost, true } } };
+	d->command.u.archived = (struct archive_notes){
+		.segment_bytes = bytes, .count = 1, .list = { { lost, true } }
+	};
 	return true;
 }
 
@@ -241,8 +252,9 @@ decide_archive(const struct facts *f, struct decision *d, struct trace *trace)
 	if (!archived_is_kept(state))
 		return false;
 	if (collect_notes(f, &fresh))
-		return (has_passed(f, state->archived.noted_us, NOTE_EVERY_US) ||
-		    state_restore_job(state) != NULL) &&
+		return (has_passed(f, state->archived.noted_us,
+			    NOTE_EVERY_US) ||
+			   state_restore_job(state) != NULL) &&
 		    want_noted(f, d, &fresh);
 	archived_overdue(state, &overdue);
 	if (overdue.count == 0)
@@ -253,8 +265,9 @@ decide_archive(const struct facts *f, struct decision *d, struct trace *trace)
 	id = choose_pusher(f, archived_mark(&overdue));
 	if (id == 0 || id == state->archived.pusher_id)
 		return false;
-	trace_add(trace, "%s has WAL that is missing from the archive -> it "
-	    "will archive that WAL",
+	trace_add(trace,
+	    "%s has WAL that is missing from the archive -> it will archive "
+	    "that WAL",
 	    state_name(id, state));
 	decide_command(f, d, CMD_PUSHER, "%s", "");
 	d->command.based_on = 0;

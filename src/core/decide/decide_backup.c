@@ -14,15 +14,15 @@
 #include <string.h>
 
 /* first retry delay; quadrupled after each failure */
-#define RETRY_US	INT64_C(2000000)
-#define RETRY_STEPS	5U
-#define VERIFY_US		INT64_C(3600000000)
+#define RETRY_US    INT64_C(2000000)
+#define RETRY_STEPS 5U
+#define VERIFY_US   INT64_C(3600000000)
 
 static bool
 is_over(int64_t now_us, int64_t since_us, int64_t for_us)
 {
-	return now_us < since_us || (uint64_t)now_us - (uint64_t)since_us >=
-	    (uint64_t)for_us;
+	return now_us < since_us ||
+	    (uint64_t)now_us - (uint64_t)since_us >= (uint64_t)for_us;
 }
 
 static bool
@@ -76,7 +76,11 @@ list_sources(const struct facts *f, uint32_t ids[MEMBERS_MAX + 1])
 	return count;
 }
 
-enum pages { PAGES_SOUND, PAGES_WERE_CORRUPT, PAGES_ARE_CORRUPT };
+enum pages {
+	PAGES_SOUND,
+	PAGES_WERE_CORRUPT,
+	PAGES_ARE_CORRUPT
+};
 
 static enum pages
 pages_of(const struct state *state, uint32_t member_id)
@@ -88,9 +92,11 @@ pages_of(const struct state *state, uint32_t member_id)
 	if (RULE_OFF("backup-avoids-corrupt"))
 		return pages;
 	for (i = 0; repository_is_set(state, i); i++) {
-		if (outcome_is_corrupt_on(state->repositories[i].walk.text, name))
+		if (outcome_is_corrupt_on(state->repositories[i].walk.text,
+			name))
 			return PAGES_ARE_CORRUPT;
-		if (outcome_is_corrupt_on(state->repositories[i].backup.text, name))
+		if (outcome_is_corrupt_on(state->repositories[i].backup.text,
+			name))
 			pages = PAGES_WERE_CORRUPT;
 	}
 	return pages;
@@ -155,7 +161,8 @@ due_backup(const struct facts *f, const struct repository *repository)
 {
 	const struct backup_job_outcome *last = &repository->backup;
 	const uint32_t steps = last->failures < RETRY_STEPS + 1 ?
-	    last->failures - 1 : RETRY_STEPS;
+	    last->failures - 1 :
+	    RETRY_STEPS;
 
 	/*
 	 * A backup is useless without its WAL, so wait until archiving was
@@ -163,16 +170,18 @@ due_backup(const struct facts *f, const struct repository *repository)
 	 */
 	if (f->state->archived.trial == TRIAL_NOT_YET && last->good_us == 0)
 		return BACKUP_JOB_NONE;
-	if (last->failures > 0 && !is_over(f->in->time_us, last->ended_us,
-	    RETRY_US * (int64_t)(1U << 2 * steps)))
+	if (last->failures > 0 &&
+	    !is_over(f->in->time_us, last->ended_us,
+		RETRY_US * (int64_t)(1U << 2 * steps)))
 		return BACKUP_JOB_NONE;
 	if (wants(repository, BACKUP_JOB_FULL) || repository->full_us == 0 ||
 	    is_due_since(f, repository->spec.full, repository->full_us))
 		return BACKUP_JOB_FULL;
 	return wants(repository, BACKUP_JOB_INCREMENTAL) ||
-	    is_due_since(f, repository->spec.incremental, last->good_us) ||
-	    has_new_hole(&f->state->archived, last->good_us) ?
-	    BACKUP_JOB_INCREMENTAL : BACKUP_JOB_NONE;
+		is_due_since(f, repository->spec.incremental, last->good_us) ||
+		has_new_hole(&f->state->archived, last->good_us) ?
+	    BACKUP_JOB_INCREMENTAL :
+	    BACKUP_JOB_NONE;
 }
 
 static int64_t
@@ -216,15 +225,17 @@ test_is_due(const struct facts *f, const struct repository *repository)
 	if (is_running(f->state, BACKUP_JOB_TEST) ||
 	    f->state->restore.step == RESTORE_MAKING)
 		return false;
-	if (wants(repository, BACKUP_JOB_TEST) || is_due_since(f, repository->spec.test,
-	    later(test->ended_us, repository->set_us)))
+	if (wants(repository, BACKUP_JOB_TEST) ||
+	    is_due_since(f, repository->spec.test,
+		later(test->ended_us, repository->set_us)))
 		return true;
 	/* After a test has run out of disk space, try each other node once. */
 	if (no_room && (count = list_sources(f, ids)) > 0 &&
 	    test->failures % count != 0)
 		return true;
-	return repository->spec.test.days != 0 && (test->ended_us == 0 ||
-	    (no_room && has_backup_since(f, repository, test)));
+	return repository->spec.test.days != 0 &&
+	    (test->ended_us == 0 ||
+		(no_room && has_backup_since(f, repository, test)));
 }
 
 static enum backup_job
@@ -233,8 +244,9 @@ due_job(const struct facts *f, const struct repository *repository)
 	const enum backup_job backup = due_backup(f, repository);
 
 	/* pgBackRest before 2.53 takes one lock for all repositories. */
-	if (backup != BACKUP_JOB_NONE && (is_running(f->state, BACKUP_JOB_FULL) ||
-	    is_running(f->state, BACKUP_JOB_INCREMENTAL)))
+	if (backup != BACKUP_JOB_NONE &&
+	    (is_running(f->state, BACKUP_JOB_FULL) ||
+		is_running(f->state, BACKUP_JOB_INCREMENTAL)))
 		return BACKUP_JOB_NONE;
 	if (backup != BACKUP_JOB_NONE || repository->backup.good_us == 0)
 		return backup;
@@ -244,9 +256,12 @@ due_job(const struct facts *f, const struct repository *repository)
 		return BACKUP_JOB_VERIFY;
 	if (test_is_due(f, repository))
 		return BACKUP_JOB_TEST;
-	return wants(repository, BACKUP_JOB_VERIFY) || is_over(f->in->time_us,
-	    later(repository->walk.ended_us, repository->set_us), VERIFY_US) ?
-	    BACKUP_JOB_VERIFY : BACKUP_JOB_NONE;
+	return wants(repository, BACKUP_JOB_VERIFY) ||
+		is_over(f->in->time_us,
+		    later(repository->walk.ended_us, repository->set_us),
+		    VERIFY_US) ?
+	    BACKUP_JOB_VERIFY :
+	    BACKUP_JOB_NONE;
 }
 
 static bool
@@ -255,7 +270,8 @@ start_job(const struct facts *f, struct decision *d, unsigned number,
 {
 	const struct repository *repository = &f->state->repositories[number];
 	const enum backup_job backup_job = decide_primary_serves(f) ?
-	    due_job(f, repository) : BACKUP_JOB_NONE;
+	    due_job(f, repository) :
+	    BACKUP_JOB_NONE;
 	const struct member *keeper;
 	struct backup_job_run run = { .backup_job = (uint8_t)backup_job };
 
@@ -267,14 +283,18 @@ start_job(const struct facts *f, struct decision *d, unsigned number,
 	run.source_id = choose_source(f, repository, backup_job);
 	if (run.source_id == 0)
 		return false;
-	run.runner_id = keeper != NULL && backup_job != BACKUP_JOB_TEST ? keeper->id :
+	run.runner_id = keeper != NULL && backup_job != BACKUP_JOB_TEST ?
+	    keeper->id :
 	    run.source_id;
-	trace_add(trace, "%s is due -> run it on %s", backup_job_text(backup_job),
-	    state_name(run.source_id, f->state));
+	trace_add(trace, "%s is due -> run it on %s",
+	    backup_job_text(backup_job), state_name(run.source_id, f->state));
 	decide_command(f, d, CMD_BACKUP_JOB, "%s", "");
 	d->command.based_on = 0;
-	d->command.u.backup_job = (struct backup_job_update){ .number = (uint8_t)number,
-	    .change = BACKUP_JOB_BEGIN, .run = run };
+	d->command.u.backup_job = (struct backup_job_update){
+		.number = (uint8_t)number,
+		.change = BACKUP_JOB_BEGIN,
+		.run = run
+	};
 	return true;
 }
 
@@ -285,8 +305,9 @@ is_gone(const struct facts *f, uint32_t member_id)
 {
 	const struct hearing *hearing = view_of(f->in->view, member_id);
 
-	return monotime_diff_ms(f->in->now, hearing != NULL ? hearing->at :
-	    f->in->leader_since) > f->state->settings.hang_ms;
+	return monotime_diff_ms(f->in->now,
+		   hearing != NULL ? hearing->at : f->in->leader_since) >
+	    f->state->settings.hang_ms;
 }
 
 /*
@@ -300,14 +321,16 @@ displaces_test(const struct facts *f, const struct repository *repository)
 
 	if (repository->run.backup_job != BACKUP_JOB_TEST)
 		return NULL;
-	if (state_restore_job(f->state) != NULL || (restore->step ==
-	    RESTORE_MAKING && restore->member_id == repository->run.runner_id))
+	if (state_restore_job(f->state) != NULL ||
+	    (restore->step == RESTORE_MAKING &&
+		restore->member_id == repository->run.runner_id))
 		return "a restore takes priority";
-	if (repository->backup.failures == 0 && (wants(repository, BACKUP_JOB_FULL) ||
-	    wants(repository, BACKUP_JOB_INCREMENTAL)))
+	if (repository->backup.failures == 0 &&
+	    (wants(repository, BACKUP_JOB_FULL) ||
+		wants(repository, BACKUP_JOB_INCREMENTAL)))
 		return "a backup takes priority";
-	return wants(repository, BACKUP_JOB_TEST) ? "a new test was requested"
-	    : NULL;
+	return wants(repository, BACKUP_JOB_TEST) ? "a new test was requested" :
+						    NULL;
 }
 
 static bool
@@ -315,7 +338,7 @@ check_running_job(const struct facts *f, struct decision *d, unsigned number)
 {
 	const struct backup_job_run *run = &f->state->repositories[number].run;
 	const uint32_t gone = is_gone(f, run->runner_id) ? run->runner_id :
-	    run->source_id;
+							   run->source_id;
 	const char *why = displaces_test(f, &f->state->repositories[number]);
 
 	if (run->epoch != f->reign->epoch && run->backup_job != BACKUP_JOB_TEST)
@@ -323,11 +346,15 @@ check_running_job(const struct facts *f, struct decision *d, unsigned number)
 	if (why == NULL && !is_gone(f, gone))
 		return false;
 	decide_command(f, d, CMD_BACKUP_JOB, "the %s will be restarted: %s%s",
-	    backup_job_text(run->backup_job), why != NULL ? why :
-	    state_name(gone, f->state), why != NULL ? "" : " is not reporting");
+	    backup_job_text(run->backup_job),
+	    why != NULL ? why : state_name(gone, f->state),
+	    why != NULL ? "" : " is not reporting");
 	d->command.based_on = 0;
-	d->command.u.backup_job = (struct backup_job_update){ .number = (uint8_t)number,
-	    .change = BACKUP_JOB_INTERRUPTED, .run = *run };
+	d->command.u.backup_job = (struct backup_job_update){
+		.number = (uint8_t)number,
+		.change = BACKUP_JOB_INTERRUPTED,
+		.run = *run
+	};
 	return true;
 }
 
@@ -337,11 +364,13 @@ decide_backup(const struct facts *f, struct decision *d, struct trace *trace)
 	unsigned i;
 
 	for (i = 0; repository_is_set(f->state, i); i++) {
-		if (f->state->repositories[i].run.backup_job != BACKUP_JOB_NONE) {
+		if (f->state->repositories[i].run.backup_job !=
+		    BACKUP_JOB_NONE) {
 			if (check_running_job(f, d, i))
 				return true;
-		} else if (f->restart == NULL && (f->job == NULL ||
-		    f->job->kind == JOB_CLONE) && start_job(f, d, i, trace))
+		} else if (f->restart == NULL &&
+		    (f->job == NULL || f->job->kind == JOB_CLONE) &&
+		    start_job(f, d, i, trace))
 			return true;
 	}
 	return false;

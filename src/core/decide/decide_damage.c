@@ -22,7 +22,7 @@ standby_report(const struct facts *f, uint32_t member_id)
 	    hearing->report.pg_state != PG_RUNNING ||
 	    hearing->report.pg_role != PG_ROLE_STANDBY ||
 	    liveness_of(f->state, f->in->view, member_id, f->in->now) >
-	    LIVENESS_LATE)
+		LIVENESS_LATE)
 		return NULL;
 	return &hearing->report;
 }
@@ -81,7 +81,7 @@ why_wait(const struct facts *f, bool damaged)
 		return "waiting: files may be missing on a standby too";
 	if (!damaged && !refusal_is_local(f))
 		return "waiting for a standby that has replayed as far and "
-		    "accepts clients";
+		       "accepts clients";
 	return NULL;
 }
 
@@ -118,8 +118,8 @@ hand_over(const struct facts *f, struct decision *d, const char *problem,
 		return decide_begin_switchover(f, d, target, problem);
 	}
 	if (!may_seal) {
-		trace_add(trace, "-> no action: no healthy standby can take "
-		    "over");
+		trace_add(trace,
+		    "-> no action: no healthy standby can take over");
 		return false;
 	}
 	return decide_seal(f, d, trace, CAUSE_STOPPED, "primary %s: %.180s",

@@ -31,8 +31,9 @@ answer_of(const struct facts *f, const struct member *member)
 
 	state_order(f->state, member->id, &order);
 	return hearing != NULL && hearing->report.order_index == order.index &&
-	    hearing->report.applied_index >= member->handover_index ?
-	    &hearing->report : NULL;
+		hearing->report.applied_index >= member->handover_index ?
+	    &hearing->report :
+	    NULL;
 }
 
 /*
@@ -44,7 +45,8 @@ find_rival(const struct facts *f, const struct member *member)
 	uint32_t i;
 
 	for (i = 0; i < f->state->member_count && f->state->watch.on; i++)
-		if (&f->state->members[i] != member && !RULE_OFF("taken-unrivalled") &&
+		if (&f->state->members[i] != member &&
+		    !RULE_OFF("taken-unrivalled") &&
 		    handover_is_read_write(f->in, &f->state->members[i]))
 			return &f->state->members[i];
 	return NULL;
@@ -57,9 +59,11 @@ find_rival(const struct facts *f, const struct member *member)
 static bool
 serves(const struct member *member, const struct report *report)
 {
-	return report->guard_present && (report->order_result == ORDER_DONE ||
-	    (member->apply_delay_ms != 0 && report->pg_state == PG_RUNNING &&
-	    report->pg_role == PG_ROLE_STANDBY));
+	return report->guard_present &&
+	    (report->order_result == ORDER_DONE ||
+		(member->apply_delay_ms != 0 &&
+		    report->pg_state == PG_RUNNING &&
+		    report->pg_role == PG_ROLE_STANDBY));
 }
 
 static bool
@@ -72,8 +76,8 @@ taken(const struct facts *f, struct decision *d, const struct member *member,
 		snprintf(words, sizeof(words), ", %s interrupted for %u.%u s",
 		    f->state->watch.on ? "writes were" : "its reads were",
 		    (ms + 50) / 1000, (ms + 50) % 1000 / 100);
-	decide_command(f, d, CMD_HANDOVER, "%s was adopted%s",
-	    member->name, words);
+	decide_command(f, d, CMD_HANDOVER, "%s was adopted%s", member->name,
+	    words);
 	return change(d, member, CHANGE_TAKEN);
 }
 
@@ -85,17 +89,19 @@ go_on_taking(const struct facts *f, struct decision *d,
 	const struct member *rival = find_rival(f, member);
 
 	if (rival != NULL)
-		decide_command(f, d, CMD_HANDOVER, "adoption of %s cancelled: "
-		    "%s is read-write", member->name, rival->name);
+		decide_command(f, d, CMD_HANDOVER,
+		    "adoption of %s cancelled: %s is read-write", member->name,
+		    rival->name);
 	else if (f->state->watch.on && f->renewed)
-		decide_command(f, d, CMD_HANDOVER, "adoption of %s cancelled: "
-		    "its agent has lost its state", member->name);
+		decide_command(f, d, CMD_HANDOVER,
+		    "adoption of %s cancelled: its agent has lost its state",
+		    member->name);
 	else if (report != NULL && report->order_result == ORDER_FAILED)
 		decide_command(f, d, CMD_HANDOVER, "could not adopt %s: %s",
 		    member->name, report->message);
 	else
-		return report != NULL && serves(member, report) && taken(f, d, member,
-		    report->more.manager.interrupted_ms);
+		return report != NULL && serves(member, report) &&
+		    taken(f, d, member, report->more.manager.interrupted_ms);
 	return change(d, member, CHANGE_GIVE);
 }
 
@@ -114,13 +120,15 @@ decide_handover(const struct facts *f, struct decision *d, struct trace *trace)
 		report = answer_of(f, member);
 		if (report == NULL || report->order_result != ORDER_DONE)
 			return false;
-		decide_command(f, d, CMD_HANDOVER, "%s was handed back and is "
-		    "now only observed", member->name);
+		decide_command(f, d, CMD_HANDOVER,
+		    "%s was handed back and is now only observed",
+		    member->name);
 		return change(d, member, CHANGE_GIVEN);
 	}
 	if (member->id == f->reign->primary_id) {
-		decide_command(f, d, CMD_HANDOVER, "%s was not handed back: it "
-		    "has become the primary", member->name);
+		decide_command(f, d, CMD_HANDOVER,
+		    "%s was not handed back: it has become the primary",
+		    member->name);
 		return change(d, member, CHANGE_STAY);
 	}
 	if (state_cannot_hand_over(f->state, member, CHANGE_GIVE) != NULL)

@@ -23,11 +23,10 @@ list_later(const struct state *state, struct position best, char *text,
 	for (i = 0; i < state->reign_count; i++) {
 		const struct reign *reign = &state->reigns[i];
 
-		if (!reign->opened || reign->epoch <= best.epoch ||
-		    len >= size)
+		if (!reign->opened || reign->epoch <= best.epoch || len >= size)
 			continue;
-		len += (size_t)snprintf(text + len, size - len, "%sepoch %llu "
-		    "on %s", len > 0 ? ", " : "",
+		len += (size_t)snprintf(text + len, size - len,
+		    "%sepoch %llu on %s", len > 0 ? ", " : "",
 		    (unsigned long long)reign->epoch, reign->name);
 	}
 }
@@ -44,8 +43,8 @@ decide_lost_bytes(const struct facts *f, bool likely,
 	 * Nothing is lost if the covers are met or the primary's WAL is
 	 * available.
 	 */
-	if (decide_has_last_open_primary(f, q, count) || (!overridden &&
-	    f->state->settings.durability != DURABILITY_ASYNC))
+	if (decide_has_last_open_primary(f, q, count) ||
+	    (!overridden && f->state->settings.durability != DURABILITY_ASYNC))
 		return 0;
 	/* The primary may have committed more after its last report. */
 	behind = decide_bytes_behind(f, best->position);
@@ -66,10 +65,12 @@ last_writing(const struct view *view)
 		bool has_rate = report->more.writing.during_ms != 0;
 
 		if (report->primary_heard.epoch != latest->primary_heard.epoch ?
-		    report->primary_heard.epoch > latest->primary_heard.epoch :
-		    has_rate && (latest->more.writing.during_ms == 0 ||
-		    report->primary_heard.lsn.value >
-		    latest->primary_heard.lsn.value))
+			report->primary_heard.epoch >
+			    latest->primary_heard.epoch :
+			has_rate &&
+			    (latest->more.writing.during_ms == 0 ||
+				report->primary_heard.lsn.value >
+				    latest->primary_heard.lsn.value))
 			latest = report;
 	}
 	return latest->more.writing;
@@ -93,11 +94,13 @@ decide_explain_loss(const struct facts *f, const struct candidate *best,
 	decide_risk(f, best, risk);
 	list_later(f->state, best->position, later, sizeof(later));
 	if (later[0] != '\0')
-		trace_add(trace, "%s missed %s: the commits made there will be "
-		    "lost, %s", name, later, risk);
+		trace_add(trace,
+		    "%s missed %s: the commits made there will be lost, %s",
+		    name, later, risk);
 	else
-		trace_add(trace, "%s may be missing the last commits of epoch "
-		    "%llu, and what the primary committed after its last "
-		    "report is unknown; at risk: %s", name,
-		    (unsigned long long)best->position.epoch, risk);
+		trace_add(trace,
+		    "%s may be missing the last commits of epoch %llu, and "
+		    "what the primary committed after its last report is "
+		    "unknown; at risk: %s",
+		    name, (unsigned long long)best->position.epoch, risk);
 }

@@ -19,8 +19,9 @@ is_being_sealed(const struct facts *f)
 	const struct hearing *hearing = view_of(f->in->view, f->named_id);
 	const struct report *report;
 
-	if (hearing == NULL || liveness_of(state, f->in->view, f->named_id,
-	    f->in->now) > LIVENESS_LATE)
+	if (hearing == NULL ||
+	    liveness_of(state, f->in->view, f->named_id, f->in->now) >
+		LIVENESS_LATE)
 		return RULE_OFF("named-answers");
 	report = &hearing->report;
 	if (report->sealed_epoch == state->seal && report->has_position &&
@@ -30,8 +31,10 @@ is_being_sealed(const struct facts *f)
 	    report->order_result == ORDER_FAILED)
 		return false;
 	return report->more.copy != COPY_BROKEN &&
-	    (report->pg_state == PG_RUNNING || report->pg_state == PG_STOPPING ||
-	    report->pg_state == PG_STOPPED || report->pg_state == PG_STARTING);
+	    (report->pg_state == PG_RUNNING ||
+		report->pg_state == PG_STOPPING ||
+		report->pg_state == PG_STOPPED ||
+		report->pg_state == PG_STARTING);
 }
 
 bool

@@ -14,10 +14,10 @@
  * A new primary is not replaced as unreachable within this time, so that an
  * unreliable network cannot move the primary back and forth.
  */
-#define REST_MS		15000
+#define REST_MS 15000
 
 /* A standby that confirms no WAL for this long is taken not to receive any. */
-#define STREAM_MS	500
+#define STREAM_MS 500
 
 /* Returns true if the primary's last WAL would reach the member. */
 static bool
@@ -26,8 +26,9 @@ streams_on(const struct facts *f, uint32_t member_id)
 	const struct hearing *hearing = view_of(f->in->view, member_id);
 
 	return hearing != NULL && hearing->report.receiver_streaming &&
-	    (monotime_is_never(hearing->stalled_since) || monotime_diff_ms(
-	    f->in->now, hearing->stalled_since) < STREAM_MS);
+	    (monotime_is_never(hearing->stalled_since) ||
+		monotime_diff_ms(f->in->now, hearing->stalled_since) <
+		    STREAM_MS);
 }
 
 /*
@@ -62,17 +63,19 @@ bool
 decide_has_just_begun(const struct facts *f)
 {
 	return monotime_diff_ms(f->in->now, f->in->leader_since) <
-	    REACH_PROBE_MS || (f->reign->record.cause != CAUSE_FOUNDED &&
-	    monotime_diff_ms(f->in->now, f->in->phase_since) < REST_MS &&
-	    !RULE_OFF("handover-rests"));
+	    REACH_PROBE_MS ||
+	    (f->reign->record.cause != CAUSE_FOUNDED &&
+		monotime_diff_ms(f->in->now, f->in->phase_since) < REST_MS &&
+		!RULE_OFF("handover-rests"));
 }
 
 static bool
 is_better_off(const struct facts *f, uint32_t member_id)
 {
-	return member_id != 0 && (reach_is_seen_instead(f->state, f->in->view,
-	    f->reign->primary_id, member_id, f->in->now) ||
-	    RULE_OFF("seen-instead"));
+	return member_id != 0 &&
+	    (reach_is_seen_instead(f->state, f->in->view, f->reign->primary_id,
+		 member_id, f->in->now) ||
+		RULE_OFF("seen-instead"));
 }
 
 static bool
@@ -83,38 +86,37 @@ hand_over(const struct facts *f, struct decision *d, struct trace *trace)
 	struct trace unsaid;
 
 	if (is_better_off(f, target) && decide_may_switch_over(f, target)) {
-		trace_add(trace, "-> switchover to %s", state_name(target,
-		    f->state));
-		return decide_begin_switchover(f, d, target, "clients cannot "
-		    "reach the primary");
+		trace_add(trace, "-> switchover to %s",
+		    state_name(target, f->state));
+		return decide_begin_switchover(f, d, target,
+		    "clients cannot reach the primary");
 	}
 	trace_reset(&unsaid);
 	if (decide_rule(f, true, &ruling, &unsaid) == RULING_REFUSED ||
 	    !is_better_off(f, ruling.best.member_id)) {
-		trace_add(trace, "-> no action: no reachable standby can take "
-		    "over");
+		trace_add(trace,
+		    "-> no action: no reachable standby can take over");
 		return false;
 	}
-	return decide_seal(f, d, trace, CAUSE_SILENCE, "clients cannot reach "
-	    "primary %s, and no standby receives its WAL",
+	return decide_seal(f, d, trace, CAUSE_SILENCE,
+	    "clients cannot reach primary %s, and no standby receives its WAL",
 	    state_name(f->reign->primary_id, f->state));
 }
 
 bool
-decide_unreached(const struct facts *f, struct decision *d,
-    struct trace *trace)
+decide_unreached(const struct facts *f, struct decision *d, struct trace *trace)
 {
 	uint32_t id = f->reign->primary_id;
 	char problem[TEXT_MAX_LEN + 1];
 
 	if (decide_damaged(f, d, trace))
 		return true;
-	if (!decide_primary_serves(f) || !reach_is_shut(f->state, f->in->view,
-	    id, f->in->now))
+	if (!decide_primary_serves(f) ||
+	    !reach_is_shut(f->state, f->in->view, id, f->in->now))
 		return false;
 	trace_add(trace, "clients cannot reach primary %s: %s",
-	    state_name(id, f->state), reach_problem(f->state, f->in->view, id,
-	    f->in->now, problem));
+	    state_name(id, f->state),
+	    reach_problem(f->state, f->in->view, id, f->in->now, problem));
 	if (f->paused) {
 		trace_add(trace, "-> no action: automatic failover is paused");
 		return false;
@@ -124,8 +126,8 @@ decide_unreached(const struct facts *f, struct decision *d,
 		return false;
 	}
 	if (decide_has_just_begun(f)) {
-		trace_add(trace, "-> waiting: the primary or the coordinator "
-		    "is new");
+		trace_add(trace,
+		    "-> waiting: the primary or the coordinator is new");
 		return false;
 	}
 	return hand_over(f, d, trace);

@@ -29,8 +29,9 @@ propose(const struct facts *f, struct decision *d, enum restore_change change,
 static bool
 give_up(const struct facts *f, struct decision *d, const char *why)
 {
-	return decide_job_end(f, d, f->job, JOB_FAILED, "the copy was not "
-	    "accepted, and the database is unchanged: %s", why);
+	return decide_job_end(f, d, f->job, JOB_FAILED,
+	    "the copy was not accepted, and the database is unchanged: %s",
+	    why);
 }
 
 static bool
@@ -43,9 +44,9 @@ is_late(const struct facts *f)
 static bool
 stop_primary(const struct facts *f, struct decision *d)
 {
-	return decide_job_step(f, d, f->job, JOB_STEP_STOP, "", "stopping %s "
-	    "and archiving its last WAL", state_name(f->reign->primary_id,
-	    f->state));
+	return decide_job_step(f, d, f->job, JOB_STEP_STOP, "",
+	    "stopping %s and archiving its last WAL",
+	    state_name(f->reign->primary_id, f->state));
 }
 
 static bool
@@ -59,16 +60,17 @@ prepare(const struct facts *f, struct decision *d)
 	archived_overdue(f->state, &overdue);
 	if (result == ORDER_DONE && closed && overdue.count == 0)
 		return decide_poolers_left(f, f->job) == 0 ||
-		    f->state->settings.pause_wait_ms == 0 ? stop_primary(f, d) :
+			f->state->settings.pause_wait_ms == 0 ?
+		    stop_primary(f, d) :
 		    decide_job_step(f, d, f->job, JOB_STEP_PAUSE, "",
-		    "pausing the connection poolers");
+			"pausing the connection poolers");
 	if (result != ORDER_FAILED && !is_late(f))
 		return false;
 	if (!closed)
 		return give_up(f, d, "the copy's server did not stop");
-	return give_up(f, d, overdue.count > 0 ? "WAL is missing from the "
-	    "archive" :
-	    "the checkpoint on the primary did not finish");
+	return give_up(f, d,
+	    overdue.count > 0 ? "WAL is missing from the archive" :
+				"the checkpoint on the primary did not finish");
 }
 
 /*
@@ -82,9 +84,11 @@ is_archived(const struct state *state, lsn_t end)
 	struct archive_gaps overdue;
 
 	archived_overdue(state, &overdue);
-	return RULE_OFF("restore-old-archived") || (overdue.count == 0 &&
-	    lsn_is_known(archived_due(state)) && archived_due(state).value >=
-	    wal_segment_begin(end, state->archived.segment_bytes).value);
+	return RULE_OFF("restore-old-archived") ||
+	    (overdue.count == 0 && lsn_is_known(archived_due(state)) &&
+		archived_due(state).value >=
+		    wal_segment_begin(end, state->archived.segment_bytes)
+			.value);
 }
 
 static bool
@@ -103,20 +107,24 @@ stop(const struct facts *f, struct decision *d, struct trace *trace)
 	end = f->primary->report.shutdown_lsn;
 	if (!is_archived(f->state, end))
 		return (is_late(f) ||
-		    f->primary->report.more.archive.error[0] != '\0') &&
-		    give_up(f, d, "the primary's last WAL did not reach the "
-		    "archive");
+			   f->primary->report.more.archive.error[0] != '\0') &&
+		    give_up(f, d,
+			"the primary's last WAL did not reach the archive");
 	if (liveness_of(f->state, f->in->view, restore->member_id, f->in->now) >
-	    LIVENESS_LATE && !RULE_OFF("restore-node-heard"))
+		LIVENESS_LATE &&
+	    !RULE_OFF("restore-node-heard"))
 		return give_up(f, d, "the node with the copy is not reporting");
-	trace_add(trace, "the primary has stopped and all its commits are "
-	    "archived -> the copy replaces the database");
-	update = propose(f, d, RESTORE_TAKE, "switching the cluster to the "
-	    "restored copy, by order of the operator");
+	trace_add(trace,
+	    "the primary has stopped and all its commits are archived -> the "
+	    "copy replaces the database");
+	update = propose(f, d, RESTORE_TAKE,
+	    "switching the cluster to the restored copy, by order of the "
+	    "operator");
 	update->restore.left_end = end;
 	update->stop_ms = decide_stopping_ms(f);
 	update->lost_bytes = end.value > restore->fork.value ?
-	    end.value - restore->fork.value : BYTES_UNKNOWN;
+	    end.value - restore->fork.value :
+	    BYTES_UNKNOWN;
 	return true;
 }
 
@@ -131,14 +139,17 @@ end_restore(const struct facts *f, struct decision *d)
 
 	while (reign != NULL && reign->epoch > restore->epoch)
 		reign = reign->parent < reign->epoch ?
-		    state_reign_of(f->state, reign->parent) : NULL;
+		    state_reign_of(f->state, reign->parent) :
+		    NULL;
 	taken = reign != NULL && reign->epoch == restore->epoch;
-	snprintf(text, sizeof(text), taken ? "%s is primary, with the restored "
-	    "database" : "%s is primary, with the previous database: the copy "
-	    "was abandoned", primary);
+	snprintf(text, sizeof(text),
+	    taken ? "%s is primary, with the restored database" :
+		    "%s is primary, with the previous database: the copy was "
+		    "abandoned",
+	    primary);
 	if (state_restore_job(f->state) != NULL)
-		return decide_job_end(f, d, f->job, taken ? JOB_DONE :
-		    JOB_FAILED, "%s", text);
+		return decide_job_end(f, d, f->job,
+		    taken ? JOB_DONE : JOB_FAILED, "%s", text);
 	propose(f, d, RESTORE_END, text)->restore.failed = !taken;
 	return true;
 }
@@ -152,8 +163,8 @@ decide_restore(const struct facts *f, struct decision *d, struct trace *trace)
 		return end_restore(f, d);
 	if (restore->step != RESTORE_NONE &&
 	    state_member(f->state, restore->member_id) == NULL) {
-		propose(f, d, RESTORE_FAIL, "the node with the restored copy "
-		    "is no longer a member");
+		propose(f, d, RESTORE_FAIL,
+		    "the node with the restored copy is no longer a member");
 		return true;
 	}
 	if (state_restore_job(f->state) == NULL)
@@ -167,6 +178,8 @@ decide_restore(const struct facts *f, struct decision *d, struct trace *trace)
 		return prepare(f, d);
 	if (f->job->step == JOB_STEP_STOP)
 		return stop(f, d, trace);
-	return (decide_poolers_left(f, f->job) == 0 || decide_step_is_late(f,
-	    f->job, f->state->settings.pause_wait_ms)) && stop_primary(f, d);
+	return (decide_poolers_left(f, f->job) == 0 ||
+		   decide_step_is_late(f, f->job,
+		       f->state->settings.pause_wait_ms)) &&
+	    stop_primary(f, d);
 }

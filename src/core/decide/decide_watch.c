@@ -38,7 +38,8 @@ assume_sync_list(struct state *state, const struct view *view)
 		list->k = (uint8_t)state->settings.sync_standbys;
 	else
 		memset(list, 0, sizeof(*list));
-	cover_from_list(&state->covers[0], reign->epoch, reign->primary_id, list);
+	cover_from_list(&state->covers[0], reign->epoch, reign->primary_id,
+	    list);
 	state->cover_count = 1;
 }
 
@@ -66,7 +67,8 @@ handover_is_read_write(const struct decide_input *in,
 	const struct hearing *hearing = view_of(in->view, member->id);
 
 	return liveness_of(in->state, in->view, member->id, in->now) ==
-	    LIVENESS_FRESH && hearing->report.pg_state == PG_RUNNING &&
+	    LIVENESS_FRESH &&
+	    hearing->report.pg_state == PG_RUNNING &&
 	    hearing->report.probe == PROBE_OK &&
 	    hearing->report.pg_role == PG_ROLE_PRIMARY;
 }
@@ -91,8 +93,10 @@ why_missed(const struct facts *f, uint32_t *detect_ms)
 	if (report->pg_state == PG_HUNG)
 		return CAUSE_HANG;
 	/* PostgreSQL may have been restarted between two probes. */
-	if (report->pg_state == PG_STOPPED || (report->pg_state == PG_STARTING &&
-	    report->ended_ms != MS_UNKNOWN) || report->pg_role == PG_ROLE_STANDBY)
+	if (report->pg_state == PG_STOPPED ||
+	    (report->pg_state == PG_STARTING &&
+		report->ended_ms != MS_UNKNOWN) ||
+	    report->pg_role == PG_ROLE_STANDBY)
 		return report->postmaster_died ? CAUSE_CRASH : CAUSE_STOPPED;
 	return CAUSE_UNKNOWN;
 }
@@ -107,8 +111,9 @@ risk_of(const struct facts *f, uint32_t best)
 	if (f->state->settings.durability != DURABILITY_ASYNC)
 		return 0;
 	report = &view_of(f->in->view, best)->report;
-	return decide_bytes_behind(f, (struct position){ f->reign->epoch,
-	    lsn_max(report->receive_lsn, report->replay_lsn) });
+	return decide_bytes_behind(f,
+	    (struct position){ f->reign->epoch,
+		lsn_max(report->receive_lsn, report->replay_lsn) });
 }
 
 bool
@@ -123,12 +128,15 @@ decide_missed(const struct facts *f, struct decision *d, struct trace *trace)
 	best = decide_as_if_adopted(f->in, trace);
 	trace_add(trace, "primary %s is gone (%s) -> recorded, no action",
 	    f->reign->name, record_cause(cause));
-	decide_command(f, d, CMD_SEEN, "observed: primary %s is gone (%s); "
-	    "failoverd would %s%s", f->reign->name, record_cause(cause), best != 0 ?
-	    "promote " : "wait for it", best != 0 ? state_name(best,
-	    f->state) : "");
+	decide_command(f, d, CMD_SEEN,
+	    "observed: primary %s is gone (%s); failoverd would %s%s",
+	    f->reign->name, record_cause(cause),
+	    best != 0 ? "promote " : "wait for it",
+	    best != 0 ? state_name(best, f->state) : "");
 	d->command.u.seen = (struct seen_update){ .missed = true,
-		.member_id = best, .cause = cause, .detect_ms = detect_ms,
+		.member_id = best,
+		.cause = cause,
+		.detect_ms = detect_ms,
 		.risk_bytes = risk_of(f, best) };
 	return true;
 }
@@ -154,10 +162,10 @@ find_primary(const struct facts *f)
 			continue;
 		hearing = view_of(f->in->view, member->id);
 		if (hearing->report.timeline < f->reign->timeline +
-		    (member->id != f->reign->primary_id && !f->renewed))
+			(member->id != f->reign->primary_id && !f->renewed))
 			continue;
-		if (best == NULL || hearing->report.timeline >
-		    best->report.timeline)
+		if (best == NULL ||
+		    hearing->report.timeline > best->report.timeline)
 			best = hearing;
 	}
 	return best;

@@ -16,8 +16,7 @@
 #include "core/shorten.h"
 
 /* Fills in the obstacle and returns false.  node replaces a %s in the hint. */
-__attribute__((format(printf, 5, 6)))
-static bool
+__attribute__((format(printf, 5, 6))) static bool
 hinder(struct hindrance *h, bool passes, const char *hint, const char *node,
     const char *format, ...)
 {
@@ -46,17 +45,19 @@ make_entry(const struct state *state, const struct member *member,
 	const char *cannot = state_cannot_hand_over(state, member, change);
 
 	if (cannot != NULL)
-		return hinder(h, false, "Run failoverctl status to see its "
-		    "state.",
-		    "", "%s %s", member->name, cannot);
+		return hinder(h, false,
+		    "Run failoverctl status to see its state.", "", "%s %s",
+		    member->name, cannot);
 	memset(command, 0, sizeof(*command));
 	command->type = CMD_HANDOVER;
 	command->based_on = state->version;
 	command->u.handover.member_id = member->id;
 	command->u.handover.change = change;
-	snprintf(command->why, sizeof(command->why), "%s will %s, by order of "
-	    "the operator", member->name, change == CHANGE_TAKE ? "be adopted" :
-	    change == CHANGE_STAY ? "not be handed back" : "be handed back");
+	snprintf(command->why, sizeof(command->why),
+	    "%s will %s, by order of the operator", member->name,
+	    change == CHANGE_TAKE     ? "be adopted" :
+		change == CHANGE_STAY ? "not be handed back" :
+					"be handed back");
 	return true;
 }
 
@@ -69,16 +70,20 @@ is_free(const struct state *state, const struct member *member,
 
 	if (!member->has_data)
 		return hinder(h, false, "No action is needed for a witness.",
-		    "", "%s is a witness: there is nothing to adopt or to "
-		    "hand back", member->name);
+		    "",
+		    "%s is a witness: there is nothing to adopt or to hand "
+		    "back",
+		    member->name);
 	if (moving != NULL && moving != member)
-		return hinder(h, true, "Run this command again when that has "
-		    "finished.", "",
-		    "%s is being %s", moving->name, moving->handover ==
-		    HANDOVER_TAKE ? "adopted" : "handed back");
+		return hinder(h, true,
+		    "Run this command again when that has finished.", "",
+		    "%s is being %s", moving->name,
+		    moving->handover == HANDOVER_TAKE ? "adopted" :
+							"handed back");
 	if (job != NULL)
-		return hinder(h, false, "Run this command again when "
-		    "failoverctl jobs shows that the job has finished.",
+		return hinder(h, false,
+		    "Run this command again when failoverctl jobs shows that "
+		    "the job has finished.",
 		    "", "job %u is running", job->id);
 	return true;
 }
@@ -97,16 +102,20 @@ permits_adoption(const struct decide_input *in, const struct member *other,
 	const struct report_manager *manager;
 
 	if (liveness_of(in->state, in->view, other->id, in->now) !=
-	    LIVENESS_FRESH || hearing->report.pg_state == PG_UNKNOWN)
+		LIVENESS_FRESH ||
+	    hearing->report.pg_state == PG_UNKNOWN)
 		return !in->state->watch.on || RULE_OFF("taken-all-heard") ||
-		    hinder(h, true, "Start its agent. If its host is "
-		    "permanently gone, run failoverctl remove %s.", other->name,
-		    "%s is not reporting, so another tool might promote it",
-		    other->name);
+		    hinder(h, true,
+			"Start its agent. If its host is permanently gone, run "
+			"failoverctl remove %s.",
+			other->name,
+			"%s is not reporting, so another tool might promote it",
+			other->name);
 	manager = &hearing->report.more.manager;
 	if (manager->runs && !managers_end && !RULE_OFF("taken-unmanaged"))
-		return hinder(h, true, "Stop it on that node; failoverctl "
-		    "adopt %s --dry-run shows how.",
+		return hinder(h, true,
+		    "Stop it on that node; failoverctl adopt %s --dry-run "
+		    "shows how.",
 		    other->name, "%s is running on %s",
 		    manager_name(manager->kind), other->name);
 	return true;
@@ -125,25 +134,33 @@ is_the_primary(const struct decide_input *in, const struct member *member,
 		const struct member *other = &state->members[i];
 
 		hearing = view_of(in->view, other->id);
-		if (other == member || hearing == NULL || RULE_OFF("taken-alone"))
+		if (other == member || hearing == NULL ||
+		    RULE_OFF("taken-alone"))
 			continue;
 		if (hearing->report.pg_role == PG_ROLE_PRIMARY)
-			return hinder(h, false, "Stop the node that should not "
-			    "be the primary, and make it a standby again.",
-			    "", "%s and %s are "
-			    "both read-write", member->name, other->name);
-		if (own->timeline != 0 && hearing->report.timeline > own->timeline)
-			return hinder(h, false, "Find out which node has the "
-			    "commits that you need, and start that node.", "",
+			return hinder(h, false,
+			    "Stop the node that should not be the primary, and "
+			    "make it a standby again.",
+			    "", "%s and %s are both read-write", member->name,
+			    other->name);
+		if (own->timeline != 0 &&
+		    hearing->report.timeline > own->timeline)
+			return hinder(h, false,
+			    "Find out which node has the commits that you "
+			    "need, and start that node.",
+			    "",
 			    "%s is on timeline %u, but %s is only on timeline "
-			    "%u", other->name,
-			    hearing->report.timeline, member->name, own->timeline);
+			    "%u",
+			    other->name, hearing->report.timeline, member->name,
+			    own->timeline);
 	}
-	if (own->timeline != 0 && (handover_is_read_write(in, member) ||
-	    (own->pg_state == PG_STOPPED && lsn_is_known(own->shutdown_lsn))))
+	if (own->timeline != 0 &&
+	    (handover_is_read_write(in, member) ||
+		(own->pg_state == PG_STOPPED &&
+		    lsn_is_known(own->shutdown_lsn))))
 		return true;
-	return hinder(h, true, "Start PostgreSQL there, or let its cluster "
-	    "manager start it.", "",
+	return hinder(h, true,
+	    "Start PostgreSQL there, or let its cluster manager start it.", "",
 	    "PostgreSQL on %s is neither read-write nor cleanly stopped",
 	    member->name);
 }
@@ -155,10 +172,11 @@ is_a_standby(const struct decide_input *in, const struct member *member,
 	const struct reign *reign = state_reign(in->state);
 
 	if (handover_is_read_write(in, member))
-		return hinder(h, false, "Stop that node, and replace its data "
-		    "using failoverctl remove and clone-standby.",
-		    "", "%s and %s are "
-		    "both read-write", reign->name, member->name);
+		return hinder(h, false,
+		    "Stop that node, and replace its data using failoverctl "
+		    "remove and clone-standby.",
+		    "", "%s and %s are both read-write", reign->name,
+		    member->name);
 	if (!primary_is_healthy(in->state, in->view, in->now))
 		return hinder(h, true, "Run failoverctl status to see why.", "",
 		    "there is no primary that accepts writes");
@@ -184,14 +202,17 @@ handover_may_take(const struct decide_input *in, const struct member *member,
 		return make_entry(state, member, CHANGE_STAY, command, h);
 	if (state->watch.on && !leads)
 		return hinder(h, false, "Run failoverctl adopt %s first.",
-		    reign->name, "%s is not the primary; the primary must be "
-		    "adopted before its standbys", member->name);
+		    reign->name,
+		    "%s is not the primary; the primary must be adopted before "
+		    "its standbys",
+		    member->name);
 	for (i = 0; i < state->member_count; i++)
-		if (state->members[i].has_data && !permits_adoption(in,
-		    &state->members[i], managers_end, h))
+		if (state->members[i].has_data &&
+		    !permits_adoption(in, &state->members[i], managers_end, h))
 			return false;
-	if (!(leads ? is_the_primary(in, member, h) : is_a_standby(in, member,
-	    h)) || !make_entry(state, member, CHANGE_TAKE, command, h))
+	if (!(leads ? is_the_primary(in, member, h) :
+		      is_a_standby(in, member, h)) ||
+	    !make_entry(state, member, CHANGE_TAKE, command, h))
 		return false;
 	command->u.handover.timeline =
 	    view_of(in->view, member->id)->report.timeline;
@@ -222,7 +243,8 @@ static bool
 roles_are_known(const struct decide_input *in, const struct member *member)
 {
 	return strcmp(first_primary(in->state), state_reign(in->state)->name) ==
-	    0 || view_of(in->view, member->id)->report.more.manager.kind ==
+	    0 ||
+	    view_of(in->view, member->id)->report.more.manager.kind ==
 	    MANAGER_PATRONI;
 }
 
@@ -264,25 +286,29 @@ handover_may_give(const struct decide_input *in, const struct member *member,
 		return hinder(h, true, "Start failoverd on %s.", member->name,
 		    "the agent of %s is not reporting", member->name);
 	if (leads && standby != NULL)
-		return hinder(h, false, "Run failoverctl adopt --undo %s first.",
-		    standby->name, "%s is the primary; its standbys must be "
-		    "handed back first", member->name);
+		return hinder(h, false,
+		    "Run failoverctl adopt --undo %s first.", standby->name,
+		    "%s is the primary; its standbys must be handed back first",
+		    member->name);
 	if (repository_is_set(state, 0))
 		return hinder(h, false, "Run failoverctl backup off first.", "",
 		    "backups and WAL archiving would stop without notice");
 	if (!force && !roles_are_known(in, member))
-		return hinder(h, false, "Run failoverctl switchover %s first, "
-		    "or add --force and point the standbys at the current "
-		    "primary yourself.",
-		    first_primary(state), "the nodes' original configuration "
-		    "names %s as the primary, but the primary is now %s",
+		return hinder(h, false,
+		    "Run failoverctl switchover %s first, or add --force and "
+		    "point the standbys at the current primary yourself.",
 		    first_primary(state),
-		    state_reign(state)->name);
+		    "the nodes' original configuration names %s as the "
+		    "primary, but the primary is now %s",
+		    first_primary(state), state_reign(state)->name);
 	if (!leads && state->settings.durability == DURABILITY_REQUIRED &&
 	    others < state->settings.sync_standbys)
-		return hinder(h, false, "Run failoverctl config set "
-		    "durability=preferred first.", "", "durability is required, "
-		    "and without %s every commit would wait", member->name);
+		return hinder(h, false,
+		    "Run failoverctl config set durability=preferred first.",
+		    "",
+		    "durability is required, and without %s every commit would "
+		    "wait",
+		    member->name);
 	return make_entry(state, member, leads ? CHANGE_GIVE : CHANGE_LEAVE,
 	    command, h);
 }

@@ -13,15 +13,19 @@
 #include <string.h>
 
 /* length of an event's text after the node name */
-#define WHAT_MAX	200
+#define WHAT_MAX 200
 
-#define STRAY_KILLED	"a PostgreSQL without a guard, started outside " \
+#define STRAY_KILLED                                                           \
+	"a PostgreSQL without a guard, started outside "                       \
 	"failoverd or left over, was killed"
-#define TAKEN_BACK	"what was set by ALTER SYSTEM, where failoverd's own " \
+#define TAKEN_BACK                                                             \
+	"what was set by ALTER SYSTEM, where failoverd's own "                 \
 	"settings stand, was taken back"
-#define WAL_WENT_BACK	"its data directory is older than it was, as after the " \
+#define WAL_WENT_BACK                                                          \
+	"its data directory is older than it was, as after the "               \
 	"return to a snapshot or a backup"
-#define WAL_CONFLICTS	"its WAL conflicts with the cluster's and may hold " \
+#define WAL_CONFLICTS                                                          \
+	"its WAL conflicts with the cluster's and may hold "                   \
 	"acknowledged commits; its data directory is left as it is"
 
 struct report_context {
@@ -33,10 +37,11 @@ struct report_context {
 };
 
 static void
-name_node(const struct report_context *h, const char *what, char *text, size_t size)
+name_node(const struct report_context *h, const char *what, char *text,
+    size_t size)
 {
-	snprintf(text, size, "%s: %.*s", state_name(h->report->member_id,
-	    h->state), WHAT_MAX, what);
+	snprintf(text, size, "%s: %.*s",
+	    state_name(h->report->member_id, h->state), WHAT_MAX, what);
 }
 
 static bool
@@ -62,7 +67,8 @@ is_missing(const struct report_context *h, const char *what, int64_t at_us)
 {
 	const struct state *state = h->state;
 	const int64_t since_us = at_us < INT64_MIN + EVENT_CLOCK_SKEW_US ?
-	    INT64_MIN : at_us - EVENT_CLOCK_SKEW_US;
+	    INT64_MIN :
+	    at_us - EVENT_CLOCK_SKEW_US;
 
 	if (state->event_count == EVENTS_MAX &&
 	    state->events[state->event_first].time_us > since_us)
@@ -101,7 +107,7 @@ stray_killed(const struct report_context *h, char *what)
 	if (h->before != NULL)
 		return has_risen(h, h->before->strays, h->report->strays);
 	return at_us != 0 ? is_missing(h, what, at_us) :
-	    !is_recorded(h, what, h->wall_us - EVENT_REPEAT_US);
+			    !is_recorded(h, what, h->wall_us - EVENT_REPEAT_US);
 }
 
 /*
@@ -120,7 +126,7 @@ taken_back(const struct report_context *h, char *what)
 		return has_risen(h, h->before->taken_back,
 		    h->report->taken_back);
 	return at_us != 0 ? is_missing(h, what, at_us) :
-	    !is_recorded(h, what, INT64_MIN);
+			    !is_recorded(h, what, INT64_MIN);
 }
 
 static bool
@@ -135,9 +141,9 @@ diverged(const struct report_context *h, char *what)
 	if (report->divergent_commits != UINT64_MAX)
 		snprintf(commits, sizeof(commits), "%llu transactions, ",
 		    (unsigned long long)report->divergent_commits);
-	snprintf(what, WHAT_MAX + 1, "%s%llu bytes of WAL were never on the "
-	    "new primary and are rewound", commits,
-	    (unsigned long long)report->divergent_bytes);
+	snprintf(what, WHAT_MAX + 1,
+	    "%s%llu bytes of WAL were never on the new primary and are rewound",
+	    commits, (unsigned long long)report->divergent_bytes);
 	if (h->before != NULL)
 		return has_risen(h, h->before->divergences,
 		    report->divergences);
@@ -149,11 +155,12 @@ wal_fault_found(const struct report_context *h, char *what)
 {
 	const uint8_t fault = h->report->more.wal_state.fault;
 	const char *words = fault == WAL_FAULT_CONFLICT ? WAL_CONFLICTS :
-	    WAL_WENT_BACK;
+							  WAL_WENT_BACK;
 
-	if (fault == WAL_FAULT_NONE || (h->before == NULL ?
-	    is_recorded(h, words, h->wall_us - EVENT_REPEAT_US) :
-	    h->before->more.wal_state.fault == fault))
+	if (fault == WAL_FAULT_NONE ||
+	    (h->before == NULL ?
+		    is_recorded(h, words, h->wall_us - EVENT_REPEAT_US) :
+		    h->before->more.wal_state.fault == fault))
 		return false;
 	return set_text(what, words);
 }
@@ -165,8 +172,9 @@ hba_changed(const struct report_context *h, char *what)
 
 	if (h->before == NULL || strcmp(error, h->before->hba_error) == 0)
 		return false;
-	return set_text(what, error[0] != '\0' ? error :
-	    "pg_hba.conf is valid again and in effect");
+	return set_text(what,
+	    error[0] != '\0' ? error :
+			       "pg_hba.conf is valid again and in effect");
 }
 
 /*
@@ -190,11 +198,10 @@ disk_changed(const struct report_context *h, enum space_kind kind, char *what)
 	return true;
 }
 
-#define X(symbol, name, words)						\
-	static bool							\
-	disk_##symbol(const struct report_context *h, char *what)		\
-	{								\
-		return disk_changed(h, symbol, what);			\
+#define X(symbol, name, words)                                                 \
+	static bool disk_##symbol(const struct report_context *h, char *what)  \
+	{                                                                      \
+		return disk_changed(h, symbol, what);                          \
 	}
 SPACE_LIST(X)
 #undef X
@@ -208,26 +215,29 @@ static const struct {
 	{ stray_killed, "the member killed a PostgreSQL that had no guard" },
 	{ taken_back, "the member reverted an ALTER SYSTEM setting" },
 	{ diverged, "the member rewinds WAL that the new primary never had" },
-	{ wal_fault_found, "its data directory was reverted, or its WAL "
-	    "conflicts" },
+	{ wal_fault_found,
+	    "its data directory was reverted, or its WAL conflicts" },
 	{ hba_changed, "its pg_hba.conf has a new error, or is valid again" },
-#define X(symbol, name, words) { disk_##symbol,				\
-	    "the disk for its " words " is filling up, or has recovered" },
+#define X(symbol, name, words)                                                 \
+	{ disk_##symbol,                                                       \
+		"the disk for its " words                                      \
+		" is filling up, or has recovered" },
 	SPACE_LIST(X)
 #undef X
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
-_Static_assert(ROW_COUNT <= REPORT_EVENTS_MAX, "there must be room for an event from "
-	    "every row");
+_Static_assert(ROW_COUNT <= REPORT_EVENTS_MAX,
+    "there must be room for an event from every row");
 
 void
 report_events_find(const struct state *state, const struct view *view,
     const struct report *report, int64_t wall_us, struct report_events *news)
 {
 	const struct hearing *hearing = view_of(view, report->member_id);
-	const struct report_context context = { .state = state, .report = report,
-	    .before = hearing != NULL ? &hearing->report : NULL,
-	    .wall_us = wall_us };
+	const struct report_context context = { .state = state,
+		.report = report,
+		.before = hearing != NULL ? &hearing->report : NULL,
+		.wall_us = wall_us };
 	char what[WHAT_MAX + 1];
 	uint32_t i;
 

@@ -10,7 +10,7 @@
 
 #include "core/mutant.h"
 
-#define MINUTE_MS	INT64_C(60000)
+#define MINUTE_MS INT64_C(60000)
 
 void
 pace_note(struct pace *pace, int64_t gap_ms, monotime_t now)
@@ -23,9 +23,9 @@ pace_note(struct pace *pace, int64_t gap_ms, monotime_t now)
 		pace->longest_ms[0] = 0;
 		/* After a long pause, skip ahead: all gaps have expired. */
 		pace->minute = monotime_diff_ms(now, pace->minute) >=
-		    (PACE_MINUTES + 1) * MINUTE_MS ? monotime_add_ms(now,
-		    -PACE_MINUTES * MINUTE_MS) : monotime_add_ms(pace->minute,
-		    MINUTE_MS);
+			(PACE_MINUTES + 1) * MINUTE_MS ?
+		    monotime_add_ms(now, -PACE_MINUTES * MINUTE_MS) :
+		    monotime_add_ms(pace->minute, MINUTE_MS);
 	}
 	if (gap_ms > pace->longest_ms[0])
 		pace->longest_ms[0] = gap_ms;
@@ -101,6 +101,6 @@ pace_hang_ms(const struct pace *pace, const struct settings *settings,
 	if (settings->hang_ms != default_of("hang") || ms >= most)
 		return settings->hang_ms;
 	/* The result lies between two fifths of `hang` and all of it. */
-	return settings->hang_ms * 2 / 5 + settings->hang_ms * 3 / 5 *
-	    (ms - least) / (most - least);
+	return settings->hang_ms * 2 / 5 +
+	    settings->hang_ms * 3 / 5 * (ms - least) / (most - least);
 }

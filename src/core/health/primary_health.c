@@ -22,7 +22,8 @@ primary_health_reported(const struct report *report, uint64_t epoch)
  * failover then starts and status must not show a healthy primary.
  */
 static bool
-is_not_reporting(const struct state *state, const struct view *view, monotime_t now)
+is_not_reporting(const struct state *state, const struct view *view,
+    monotime_t now)
 {
 	enum liveness liveness = liveness_of(state, view,
 	    state_reign(state)->primary_id, now);
@@ -51,7 +52,8 @@ primary_health(const struct state *state, const struct view *view,
 	report = &view_of(view, reign->primary_id)->report;
 	health = primary_health_reported(report, reign->epoch);
 	return health == PRIMARY_HEALTHY && report->more.health.barred ?
-	    PRIMARY_BARRED : health;
+	    PRIMARY_BARRED :
+	    health;
 }
 
 bool

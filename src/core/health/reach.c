@@ -64,17 +64,18 @@ static bool
 is_sooner(const struct reach_log *log, const struct reach_probe *a,
     const struct reach_probe *b)
 {
-	bool a_now = is_doubtful(a) && monotime_before(a->vain_since,
-	    log->answered);
-	bool b_now = is_doubtful(b) && monotime_before(b->vain_since,
-	    log->answered);
+	bool a_now = is_doubtful(a) &&
+	    monotime_before(a->vain_since, log->answered);
+	bool b_now = is_doubtful(b) &&
+	    monotime_before(b->vain_since, log->answered);
 
 	if (a_now != b_now)
 		return a_now;
 	if (a->suspect != b->suspect)
 		return a->suspect;
-	return monotime_is_never(b->at) ? false : monotime_is_never(a->at) ||
-	    monotime_before(a->at, b->at);
+	return monotime_is_never(b->at) ?
+	    false :
+	    monotime_is_never(a->at) || monotime_before(a->at, b->at);
 }
 
 uint32_t
@@ -85,8 +86,8 @@ reach_next(struct reach_log *log, const struct state *state, uint32_t self)
 	uint32_t i;
 
 	for (i = 0; i < MEMBERS_MAX; i++)
-		if (log->looks[i].member_id != 0 && state_member(state,
-		    log->looks[i].member_id) == NULL)
+		if (log->looks[i].member_id != 0 &&
+		    state_member(state, log->looks[i].member_id) == NULL)
 			memset(&log->looks[i], 0, sizeof(log->looks[i]));
 	for (i = 0; i < state->member_count; i++) {
 		member = &state->members[i];
@@ -95,15 +96,16 @@ reach_next(struct reach_log *log, const struct state *state, uint32_t self)
 		    member->pg_address[0] == '\0')
 			continue;
 		look = add_probe(log, member->id);
-		if (look != NULL && (best == NULL || is_sooner(log, look, best)))
+		if (look != NULL &&
+		    (best == NULL || is_sooner(log, look, best)))
 			best = look;
 	}
 	return best != NULL ? best->member_id : 0;
 }
 
 bool
-reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
-    bool calm, monotime_t now)
+reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer, bool calm,
+    monotime_t now)
 {
 	struct reach_probe *look = probe_of(log, member_id);
 	uint8_t before;
@@ -131,7 +133,9 @@ reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
 	 * The failure counts only if another node has answered in the meantime.
 	 */
 	look->reach = monotime_before(look->vain_since, log->answered) ||
-	    RULE_OFF("reach-blind") ? REACH_NOT : REACH_BLIND;
+		RULE_OFF("reach-blind") ?
+	    REACH_NOT :
+	    REACH_BLIND;
 	return before != look->reach;
 }
 
@@ -146,8 +150,9 @@ reach_fill_report(const struct reach_log *log, monotime_t now,
 		struct sight *sight = &more->sights[more->sight_count];
 
 		if (log->looks[i].reach == REACH_UNKNOWN ||
-		    (log->looks[i].reach == REACH_ANSWERS && monotime_diff_ms(
-		    now, log->looks[i].at) >= REACH_FADES_MS))
+		    (log->looks[i].reach == REACH_ANSWERS &&
+			monotime_diff_ms(now, log->looks[i].at) >=
+			    REACH_FADES_MS))
 			continue;
 		sight->member_id = log->looks[i].member_id;
 		sight->reach = log->looks[i].reach;
@@ -173,8 +178,8 @@ reach_from(const struct report *report, uint32_t member_id)
  * and lists them in names: "n1, n3".
  */
 static uint32_t
-count_results(const struct state *state, const struct view *view, monotime_t now,
-    uint32_t member_id, uint8_t reach, char *names, size_t size)
+count_results(const struct state *state, const struct view *view,
+    monotime_t now, uint32_t member_id, uint8_t reach, char *names, size_t size)
 {
 	const struct hearing *hearing;
 	uint32_t i, count = 0;
@@ -187,13 +192,12 @@ count_results(const struct state *state, const struct view *view, monotime_t now
 
 		hearing = view_of(view, member->id);
 		if (member->id == member_id || hearing == NULL ||
-		    liveness_of(state, view, member->id, now) >
-		    LIVENESS_LATE ||
+		    liveness_of(state, view, member->id, now) > LIVENESS_LATE ||
 		    reach_from(&hearing->report, member_id) != reach)
 			continue;
 		if (len < size)
-			len += (size_t)snprintf(names + len, size - len,
-			    "%s%s", count > 0 ? ", " : "", member->name);
+			len += (size_t)snprintf(names + len, size - len, "%s%s",
+			    count > 0 ? ", " : "", member->name);
 		count++;
 	}
 	return count;
@@ -203,8 +207,9 @@ bool
 reach_port_answers(const struct state *state, const struct view *view,
     uint32_t member_id, monotime_t now)
 {
-	return count_results(state, view, now, member_id, REACH_ANSWERS, NULL, 0) >
-	    0 || count_results(state, view, now, member_id, REACH_NOT, NULL, 0) == 0;
+	return count_results(state, view, now, member_id, REACH_ANSWERS, NULL,
+		   0) > 0 ||
+	    count_results(state, view, now, member_id, REACH_NOT, NULL, 0) == 0;
 }
 
 static bool
@@ -212,8 +217,9 @@ refuses_clients(const struct view *view, uint32_t member_id)
 {
 	const struct hearing *hearing = view_of(view, member_id);
 
-	return hearing != NULL && (damage_is_reported(&hearing->report) ||
-	    hearing->report.more.clients == CLIENTS_REFUSED);
+	return hearing != NULL &&
+	    (damage_is_reported(&hearing->report) ||
+		hearing->report.more.clients == CLIENTS_REFUSED);
 }
 
 bool
@@ -227,7 +233,7 @@ reach_is_given(const struct state *state, const struct view *view,
 /*
  * In a cluster of usual size, all agents probe a new server within this time.
  */
-#define SETTLED_MS	(5 * (int64_t)REACH_PROBE_MS)
+#define SETTLED_MS (5 * (int64_t)REACH_PROBE_MS)
 
 bool
 reach_is_settled(const struct state *state, const struct view *view,
@@ -237,8 +243,7 @@ reach_is_settled(const struct state *state, const struct view *view,
 
 	if (refuses_clients(view, member_id))
 		return false;
-	return hearing == NULL ||
-	    monotime_is_never(hearing->running_since) ||
+	return hearing == NULL || monotime_is_never(hearing->running_since) ||
 	    monotime_diff_ms(now, hearing->running_since) < SETTLED_MS ||
 	    reach_port_answers(state, view, member_id, now);
 }
@@ -248,7 +253,8 @@ static monotime_t
 stopped_since(const struct hearing *standby)
 {
 	return !monotime_is_never(standby->unhealthy_since) ?
-	    standby->unhealthy_since : standby->stalled_since;
+	    standby->unhealthy_since :
+	    standby->stalled_since;
 }
 
 /*
@@ -274,8 +280,8 @@ hears_primary(const struct state *state, const struct view *view,
  * A stream counts as lost from STOPPED_MS after it stops until LOOKED_MS, by
  * which time the standby's agent has probed the primary itself.
  */
-#define STOPPED_MS	500
-#define LOOKED_MS	20000
+#define STOPPED_MS 500
+#define LOOKED_MS  20000
 
 /* Returns true if the member's stream from the primary has stopped recently. */
 static bool
@@ -312,15 +318,15 @@ reach_is_shut(const struct state *state, const struct view *view,
 			continue;
 		reach = reach_from(&view_of(view, id)->report, member_id);
 		if (reach == REACH_NOT)
-			not++;
+			not ++;
 		/* A lost stream outweighs an answer, which may be older. */
-		else if (reach == REACH_BLIND || (leads &&
-		    has_lost_stream(state, view, id, now)))
+		else if (reach == REACH_BLIND ||
+		    (leads && has_lost_stream(state, view, id, now)))
 			others++;
 		else if (reach == REACH_ANSWERS)
 			return false;
 	}
-	return not > 0 && (not + others > 1 || RULE_OFF("shut-for-two"));
+	return not > 0 && (not +others > 1 || RULE_OFF("shut-for-two"));
 }
 
 static bool
@@ -354,9 +360,9 @@ reach_suspect(struct reach_log *log, const struct state *state,
 	for (i = 0; i < MEMBERS_MAX; i++) {
 		look = &log->looks[i];
 		if (look->member_id == 0 || look->reach != REACH_ANSWERS ||
-		    look->suspect || monotime_diff_ms(now, look->at) <
-		    REACH_PROBE_MS || !is_suspect(state, view, look->member_id,
-		    now))
+		    look->suspect ||
+		    monotime_diff_ms(now, look->at) < REACH_PROBE_MS ||
+		    !is_suspect(state, view, look->member_id, now))
 			continue;
 		look->suspect = true;
 		return look->member_id;
@@ -369,16 +375,15 @@ reach_suspect(struct reach_log *log, const struct state *state,
  * coordinator's agent or, if the port is known to be unreachable, until another
  * node can take over.
  */
-#define DOUBT_MS	10000
-#define SHUT_MS		60000
+#define DOUBT_MS 10000
+#define SHUT_MS	 60000
 
 static bool
 stopped_lately(const struct hearing *standby, monotime_t now, int64_t ms)
 {
 	monotime_t since = stopped_since(standby);
 
-	return !monotime_is_never(since) &&
-	    monotime_diff_ms(now, since) < ms;
+	return !monotime_is_never(since) && monotime_diff_ms(now, since) < ms;
 }
 
 bool
@@ -400,8 +405,7 @@ reach_is_in_doubt(const struct state *state, const struct view *view,
 			return false;
 		if (!hears_primary(state, view, id, now))
 			continue;
-		if (!stopped_lately(hearing, now, shut ? SHUT_MS :
-		    DOUBT_MS))
+		if (!stopped_lately(hearing, now, shut ? SHUT_MS : DOUBT_MS))
 			return false;
 		count++;
 	}
@@ -422,7 +426,7 @@ reach_is_seen_instead(const struct state *state, const struct view *view,
 		if (id != lost_id && id != member_id && hearing != NULL &&
 		    liveness_of(state, view, id, now) <= LIVENESS_LATE &&
 		    (reach_from(&hearing->report, lost_id) == REACH_NOT ||
-		    has_lost_stream(state, view, id, now)) &&
+			has_lost_stream(state, view, id, now)) &&
 		    reach_from(&hearing->report, member_id) == REACH_ANSWERS)
 			return true;
 	}
@@ -442,14 +446,17 @@ reach_problem(const struct state *state, const struct view *view,
 		snprintf(text, TEXT_MAX_LEN + 1, "%s",
 		    hearing->report.more.health.damage_text);
 	else if (refuses_clients(view, member_id))
-		shorten_format(text, TEXT_MAX_LEN + 1, "its PostgreSQL refuses "
-		    "all clients: %s", hearing->report.more.clients_error);
-	else if (member != NULL && (!reach_port_answers(state, view,
-	    member_id, now) || reach_is_shut(state, view, member_id, now))) {
-		(void)count_results(state, view, now, member_id, REACH_NOT, names,
-		    sizeof(names));
-		snprintf(text, TEXT_MAX_LEN + 1, "its PostgreSQL at %.80s is "
-		    "unreachable from %s", member->pg_address, names);
+		shorten_format(text, TEXT_MAX_LEN + 1,
+		    "its PostgreSQL refuses all clients: %s",
+		    hearing->report.more.clients_error);
+	else if (member != NULL &&
+	    (!reach_port_answers(state, view, member_id, now) ||
+		reach_is_shut(state, view, member_id, now))) {
+		(void)count_results(state, view, now, member_id, REACH_NOT,
+		    names, sizeof(names));
+		snprintf(text, TEXT_MAX_LEN + 1,
+		    "its PostgreSQL at %.80s is unreachable from %s",
+		    member->pg_address, names);
 	}
 	return text;
 }

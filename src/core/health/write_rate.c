@@ -11,10 +11,10 @@
 #include "core/mutant.h"
 #include "core/record.h"
 
-#define KB	UINT64_C(1024)
-#define MB	(KB * KB)
+#define KB UINT64_C(1024)
+#define MB (KB * KB)
 /* A shorter measurement says more about the heartbeat than about the load. */
-#define SHORTEST_MS	1000
+#define SHORTEST_MS 1000
 
 void
 write_rate_note(struct write_rate *rate, struct position position,
@@ -68,7 +68,8 @@ describe_rate(struct report_writing writing, char *text, size_t size)
 		return;
 	}
 	/* Round up, so that a very low rate is not shown as 0. */
-	rate = writing.bytes > UINT64_MAX / 1000 ? UINT64_MAX :
+	rate = writing.bytes > UINT64_MAX / 1000 ?
+	    UINT64_MAX :
 	    (writing.bytes * 1000 - 1) / writing.during_ms + 1;
 	if (rate >= 10 * MB) {
 		rate /= MB;
@@ -92,7 +93,8 @@ write_rate_risk(uint64_t behind_bytes, struct report_writing writing,
 		snprintf(text, WRITE_RISK_MAX, "an unknown amount of WAL (%s)",
 		    rate);
 	else
-		snprintf(text, WRITE_RISK_MAX, "at least %llu bytes of WAL "
-		    "(%s)", (unsigned long long)behind_bytes, rate);
+		snprintf(text, WRITE_RISK_MAX,
+		    "at least %llu bytes of WAL (%s)",
+		    (unsigned long long)behind_bytes, rate);
 	return text;
 }

@@ -10,12 +10,12 @@
 #include "core/mutant.h"
 
 /* leaves time for the checkpoint that frees the space */
-#define FULL_SOON_S	300
+#define FULL_SOON_S 300
 /* this much free space is enough on any disk */
-#define ROOM_BYTES	(UINT64_C(20) << 30U)
-#define KEPT_PER_FREE	3U
+#define ROOM_BYTES    (UINT64_C(20) << 30U)
+#define KEPT_PER_FREE 3U
 /* releasing fewer segments than this would not help */
-#define KEPT_LEAST	4U
+#define KEPT_LEAST 4U
 
 enum archive_verdict
 archive_judge(const struct state *state, const struct archive_ask *ask)
@@ -60,12 +60,13 @@ lsn_t
 archive_keep_from(const struct space *wal, lsn_t kept, lsn_t end,
     uint32_t segment_bytes)
 {
-	const uint64_t bytes = end.value > kept.value ?
-	    end.value - kept.value : 0;
+	const uint64_t bytes = end.value > kept.value ? end.value - kept.value :
+							0;
 
 	if (!is_pressing(wal, bytes) ||
 	    bytes < (uint64_t)KEPT_LEAST * segment_bytes)
 		return kept;
-	return lsn_max(kept, wal_segment_begin((lsn_t){ kept.value +
-	    bytes / 2 }, segment_bytes));
+	return lsn_max(kept,
+	    wal_segment_begin((lsn_t){ kept.value + bytes / 2 },
+		segment_bytes));
 }

@@ -16,20 +16,49 @@
 
 typedef const struct duty_facts F;
 
-#define UPSTREAM	"UPSTREAM"
+#define UPSTREAM "UPSTREAM"
 
 /* ---- conditions for both roles ---- */
 
-static bool always(F *f) { (void)f; return true; }
-static bool commands_changed(F *f) { return f->commands_changed; }
-static bool switching(F *f) { return f->checkpoint_ordered; }
-static bool switch_failed(F *f) { return switching(f) && f->failed; }
-static bool switch_flushed(F *f) { return switching(f) && f->checkpoint_made; }
-static bool switch_broke(F *f) { return switching(f) && f->checkpoint_broke; }
+static bool
+always(F *f)
+{
+	(void)f;
+	return true;
+}
+static bool
+commands_changed(F *f)
+{
+	return f->commands_changed;
+}
+static bool
+switching(F *f)
+{
+	return f->checkpoint_ordered;
+}
+static bool
+switch_failed(F *f)
+{
+	return switching(f) && f->failed;
+}
+static bool
+switch_flushed(F *f)
+{
+	return switching(f) && f->checkpoint_made;
+}
+static bool
+switch_broke(F *f)
+{
+	return switching(f) && f->checkpoint_broke;
+}
 
 /* ---- conditions for a standby ---- */
 
-static bool switch_ready(F *f) { return switch_flushed(f) && f->done; }
+static bool
+switch_ready(F *f)
+{
+	return switch_flushed(f) && f->done;
+}
 
 /*
  * On promotion, PostgreSQL 17 drops every logical slot that has not finished
@@ -42,7 +71,11 @@ switch_copying(F *f)
 	    f->order_age_ms <= DUTY_COPIES_MS;
 }
 
-static bool password_changed(F *f) { return f->password_changed; }
+static bool
+password_changed(F *f)
+{
+	return f->password_changed;
+}
 
 static bool
 overruled(F *f)
@@ -71,21 +104,69 @@ streams_slots_changed(F *f)
 	return f->streaming && f->slots_changed;
 }
 
-static bool streams(F *f) { return f->streaming; }
-static bool streams_slots_behind(F *f) { return streams(f) && f->slots_behind; }
-static bool streams_halted(F *f) { return streams(f) && f->halted; }
-static bool stuck(F *f) { return f->stuck; }
-static bool halted(F *f) { return f->halted; }
-static bool paused(F *f) { return f->paused; }
-static bool fed(F *f) { return f->fed; }
+static bool
+streams(F *f)
+{
+	return f->streaming;
+}
+static bool
+streams_slots_behind(F *f)
+{
+	return streams(f) && f->slots_behind;
+}
+static bool
+streams_halted(F *f)
+{
+	return streams(f) && f->halted;
+}
+static bool
+stuck(F *f)
+{
+	return f->stuck;
+}
+static bool
+halted(F *f)
+{
+	return f->halted;
+}
+static bool
+paused(F *f)
+{
+	return f->paused;
+}
+static bool
+fed(F *f)
+{
+	return f->fed;
+}
 
 /* ---- conditions for a primary ---- */
 
-static bool list_unknown(F *f) { return !f->list_known; }
-static bool list_changed(F *f) { return !f->list_confirmed; }
-static bool gated(F *f) { return f->gate_closed; }
-static bool slots_changed(F *f) { return f->slots_changed; }
-static bool slots_behind(F *f) { return f->slots_behind; }
+static bool
+list_unknown(F *f)
+{
+	return !f->list_known;
+}
+static bool
+list_changed(F *f)
+{
+	return !f->list_confirmed;
+}
+static bool
+gated(F *f)
+{
+	return f->gate_closed;
+}
+static bool
+slots_changed(F *f)
+{
+	return f->slots_changed;
+}
+static bool
+slots_behind(F *f)
+{
+	return f->slots_behind;
+}
 
 static bool
 switch_archives(F *f)
@@ -126,7 +207,10 @@ checkpoint_due(F *f)
 
 /* ---- the tables ---- */
 
-#define ROW(condition, duty, why)	{ #condition, condition, duty, why }
+#define ROW(condition, duty, why)                                              \
+	{                                                                      \
+#condition, condition, duty, why                               \
+	}
 
 static const struct duty_row standby_rows[] = {
 	ROW(always, DUTY_WATCH_ARCHIVE, ""),
@@ -148,22 +232,23 @@ static const struct duty_row standby_rows[] = {
 	ROW(settled, DUTY_REWRITE, "the change of primary is complete"),
 	ROW(commands_changed, DUTY_CONFIGURE,
 	    "the archive commands have changed"),
-	ROW(streams_gated, DUTY_OPEN_GATE,
-	    "its upstream has all of its WAL"),
+	ROW(streams_gated, DUTY_OPEN_GATE, "its upstream has all of its WAL"),
 	ROW(streams_slots_changed, DUTY_MAKE_SLOTS, ""),
 	ROW(streams_slots_behind, DUTY_ADVANCE_SLOTS, ""),
 	ROW(always, DUTY_TAKE_HBA, ""),
 	ROW(streams, DUTY_KEEP_WAL, ""),
-	ROW(stuck, DUTY_WAIT, "connected to " UPSTREAM " but receiving no WAL; "
-	    "restarting did not help"),
+	ROW(stuck, DUTY_WAIT,
+	    "connected to " UPSTREAM
+	    " but receiving no WAL; restarting did not help"),
 	ROW(streams_halted, DUTY_DONE_HALTED, ""),
 	ROW(streams, DUTY_DONE, ""),
 	ROW(halted, DUTY_WAIT_HALTED, ""),
-	ROW(paused, DUTY_WAIT, "replay is paused, and must be resumed to "
+	ROW(paused, DUTY_WAIT,
+	    "replay is paused, and must be resumed to "
 	    "follow " UPSTREAM ": run SELECT pg_wal_replay_resume()"),
 	ROW(fed, DUTY_WAIT,
-	    "restoring WAL from the archive until it can stream from "
-	    UPSTREAM),
+	    "restoring WAL from the archive until it can stream "
+	    "from " UPSTREAM),
 	ROW(always, DUTY_WAIT, "waiting to stream from " UPSTREAM),
 };
 
@@ -197,7 +282,10 @@ static const struct duty_row primary_rows[] = {
 	ROW(always, DUTY_DONE, ""),
 };
 
-#define TABLE(name, rows)	{ name, rows, sizeof(rows) / sizeof((rows)[0]) }
+#define TABLE(name, rows)                                                      \
+	{                                                                      \
+		name, rows, sizeof(rows) / sizeof((rows)[0])                   \
+	}
 
 static const struct {
 	const char *name;
@@ -222,7 +310,7 @@ duty_next(enum duty_role role, const struct duty_facts *facts,
     const struct duty_row *after)
 {
 	const struct duty_row *row = after != NULL ? after + 1 :
-	    tables[role].rows;
+						     tables[role].rows;
 
 	assert(after == NULL || duty_is_tried(after->duty));
 	while (!row->holds(facts))

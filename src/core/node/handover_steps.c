@@ -15,19 +15,36 @@
 
 typedef const struct hand_facts F;
 
-static bool always(F *f) { (void)f; return true; }
-static bool to_watch(F *f) { return f->order.kind == ORDER_WATCH; }
-static bool taking(F *f) { return f->order.handover == HANDOVER_TAKE; }
+static bool
+always(F *f)
+{
+	(void)f;
+	return true;
+}
+static bool
+to_watch(F *f)
+{
+	return f->order.kind == ORDER_WATCH;
+}
+static bool
+taking(F *f)
+{
+	return f->order.handover == HANDOVER_TAKE;
+}
 
 /* Returns true if the cluster manages this server or is about to. */
 static bool
 to_manage(F *f)
 {
-	return f->order.kind == ORDER_PRIMARY || f->order.kind == ORDER_FOLLOW ||
-	    f->order.kind == ORDER_SEAL;
+	return f->order.kind == ORDER_PRIMARY ||
+	    f->order.kind == ORDER_FOLLOW || f->order.kind == ORDER_SEAL;
 }
 
-static bool managed(F *f) { return !f->watched && !f->moving && !to_watch(f); }
+static bool
+managed(F *f)
+{
+	return !f->watched && !f->moving && !to_watch(f);
+}
 
 static bool
 observed_unapplied(F *f)
@@ -41,25 +58,40 @@ observed(F *f)
 	return f->watched && !f->moving && (!to_manage(f) || f->failed);
 }
 
-static bool unapplied(F *f) { return !f->log_applied && to_watch(f); }
+static bool
+unapplied(F *f)
+{
+	return !f->log_applied && to_watch(f);
+}
 
 static bool
 to_give(F *f)
 {
-	return f->log_applied && (to_watch(f) || (f->failed && (taking(f) ||
-	    f->watched)) || (f->watched && !to_manage(f) && !taking(f)));
+	return f->log_applied &&
+	    (to_watch(f) || (f->failed && (taking(f) || f->watched)) ||
+		(f->watched && !to_manage(f) && !taking(f)));
 }
 
-static bool to_give_runs(F *f) { return to_give(f) && f->guarded; }
+static bool
+to_give_runs(F *f)
+{
+	return to_give(f) && f->guarded;
+}
 
 static bool
 to_take_later(F *f)
 {
-	return f->watched && (!to_manage(f) || (f->order.kind == ORDER_PRIMARY &&
-	    !f->may_write && !RULE_OFF("taken-with-lease")));
+	return f->watched &&
+	    (!to_manage(f) ||
+		(f->order.kind == ORDER_PRIMARY && !f->may_write &&
+		    !RULE_OFF("taken-with-lease")));
 }
 
-static bool to_take(F *f) { return f->watched; }
+static bool
+to_take(F *f)
+{
+	return f->watched;
+}
 
 static bool
 taken(F *f)

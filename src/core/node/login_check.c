@@ -12,9 +12,9 @@
 #include "core/mutant.h"
 
 /* interval between rounds after the first refusal */
-#define DOUBT_MS	1000
+#define DOUBT_MS 1000
 /* interval between rounds while refusals persist */
-#define REFUSED_MS	5000
+#define REFUSED_MS 5000
 
 static bool
 begins(const char *error, const char *code)
@@ -35,7 +35,7 @@ login_classify(const char *error, bool connected)
 		return LOGIN_SHORTAGE;
 	/* A postmaster that cannot fork sends a message without a SQLSTATE. */
 	return connected && begins(error, "08006") ? LOGIN_SHORTAGE :
-	    LOGIN_OTHER;
+						     LOGIN_OTHER;
 }
 
 void

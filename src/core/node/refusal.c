@@ -9,11 +9,11 @@
 
 #include "core/mutant.h"
 
-#define PATIENCE_MS	500	/* time allowed for a reload */
-#define ASK_MS		200
+#define PATIENCE_MS 500 /* time allowed for a reload */
+#define ASK_MS	    200
 /* a connected standby acknowledges a commit sooner */
-#define STUCK_MS	1000
-#define AGAIN_MS	10000
+#define STUCK_MS 1000
+#define AGAIN_MS 10000
 
 bool
 refusal_is_due(struct refusal *refusal, uint64_t version, monotime_t now)
@@ -50,8 +50,9 @@ refusal_judge(struct refusal *refusal, const struct refusal_answer *answer,
 	}
 	if (refusal->waiter == 0 || !answer->enough ||
 	    (monotime_diff_ms(now, refusal->waits) < STUCK_MS &&
-	    !RULE_OFF("refusal-stuck")) || (!monotime_is_never(refusal->tried) &&
-	    monotime_diff_ms(now, refusal->tried) < AGAIN_MS) ||
+		!RULE_OFF("refusal-stuck")) ||
+	    (!monotime_is_never(refusal->tried) &&
+		monotime_diff_ms(now, refusal->tried) < AGAIN_MS) ||
 	    RULE_OFF("refusal-round"))
 		return REFUSAL_WAIT;
 	refusal->tried = now;

@@ -11,7 +11,7 @@
 #include "core/mutant.h"
 
 /* The smallest size that PostgreSQL allows for a WAL page. */
-#define PAGE_BYTES_MIN	1024U
+#define PAGE_BYTES_MIN 1024U
 
 static const struct position nowhere = { 0, { 0 } };
 
@@ -28,7 +28,7 @@ wal_memory_belongs_to(struct wal_memory *memory, const uint8_t cluster_id[16],
     uint32_t incarnation)
 {
 	if (memcmp(memory->cluster_id, cluster_id,
-	    sizeof(memory->cluster_id)) != 0) {
+		sizeof(memory->cluster_id)) != 0) {
 		memset(memory, 0, sizeof(*memory));
 		memcpy(memory->cluster_id, cluster_id,
 		    sizeof(memory->cluster_id));
@@ -53,7 +53,9 @@ static lsn_t
 if_record_end(lsn_t flushed)
 {
 	return flushed.value % PAGE_BYTES_MIN != 0 ||
-	    RULE_OFF("whole-records") ? flushed : (lsn_t){ 0 };
+		RULE_OFF("whole-records") ?
+	    flushed :
+	    (lsn_t){ 0 };
 }
 
 /* Returns the LSN up to which a standby has flushed complete records, or 0. */
@@ -74,7 +76,8 @@ flushed_by(const struct report *primary, uint32_t member_id,
 			return if_record_end(primary->flush_lsn);
 		return lsn_max(if_record_end(sender->flush),
 		    sender->replay.value <= sender->flush.value ?
-		    sender->replay : (lsn_t){ 0 });
+			sender->replay :
+			(lsn_t){ 0 });
 	}
 	return (lsn_t){ 0 };
 }
@@ -118,7 +121,8 @@ wal_memory_measure(struct wal_memory *memory, const struct state *state,
     const struct report *primary)
 {
 	const struct reign *reign = state_reign(state);
-	struct acknowledged *known = &memory->cluster, now = { nowhere, false, 0 };
+	struct acknowledged *known = &memory->cluster,
+			    now = { nowhere, false, 0 };
 	bool lacks;
 
 	if (state_phase(state) != REIGN_OPEN || primary->probe != PROBE_OK ||
@@ -142,8 +146,8 @@ wal_memory_measure(struct wal_memory *memory, const struct state *state,
 	    if_record_end(primary->flush_lsn) :
 	    flushed_by_quorum(&state->sync, primary);
 	now.promised = state->settings.durability != DURABILITY_ASYNC;
-	now.revision = known->position.epoch == reign->epoch ?
-	    known->revision : 0;
+	now.revision = known->position.epoch == reign->epoch ? known->revision :
+							       0;
 	/*
 	 * An LSN up to the start of this epoch belongs to the previous epoch.
 	 */
@@ -205,9 +209,10 @@ wal_memory_required(const struct wal_memory *memory, const struct state *state)
 	 * Only a position in the last open epoch counts; WAL missing from
 	 * earlier epochs is already lost.
 	 */
-	if (i == 0 || state->reigns[i - 1].epoch !=
-	    memory->cluster.position.epoch || memory->cluster.position.lsn.value <=
-	    state->reigns[i - 1].begin_lsn.value)
+	if (i == 0 ||
+	    state->reigns[i - 1].epoch != memory->cluster.position.epoch ||
+	    memory->cluster.position.lsn.value <=
+		state->reigns[i - 1].begin_lsn.value)
 		return nowhere;
 	return unless_given_up(state, memory->cluster.position);
 }
@@ -236,7 +241,7 @@ wal_memory_may_send(const struct wal_memory *memory, const struct state *state,
 {
 	return RULE_OFF("doubtful-wal-kept-in") ||
 	    (!lsn_is_known(memory->conflict_end) &&
-	    !wal_memory_went_back(memory, state, end));
+		!wal_memory_went_back(memory, state, end));
 }
 
 /* ---- WAL that must not be rewound ---- */
@@ -269,8 +274,9 @@ bool
 wal_memory_forbids_rewind(const struct wal_memory *memory,
     const struct state *state, const struct rejoin_wal *wal, lsn_t replayed)
 {
-	const struct position end = { rejoin_epoch(state, wal->timeline,
-	    wal->begin), wal->end };
+	const struct position end = {
+		rejoin_epoch(state, wal->timeline, wal->begin), wal->end
+	};
 	const struct reign *reign = state_reign_of(state, end.epoch);
 	struct rejoin_wal rewindable = *wal;
 	struct rejoin_found found;
@@ -307,11 +313,13 @@ wal_chain_of(const struct state *state, struct wal_chain *chain)
 {
 	const struct reign *reign = state_reign(state);
 
-	for (chain->count = 0; reign != NULL && reign->opened &&
-	    chain->count < WAL_CHAIN_MAX; chain->count++) {
+	for (chain->count = 0;
+	     reign != NULL && reign->opened && chain->count < WAL_CHAIN_MAX;
+	     chain->count++) {
 		chain->list[chain->count].timeline = reign->timeline;
 		chain->list[chain->count].begin = reign->begin_lsn;
-		reign = reign->begin_moved ? NULL :
+		reign = reign->begin_moved ?
+		    NULL :
 		    state_reign_of(state, reign->parent);
 	}
 }
@@ -327,7 +335,7 @@ wal_tail_match(const struct wal_tail *standby, const struct wal_tail *own,
 	    (found->crc == standby->crc || RULE_OFF("records-compared")))
 		return WAL_MATCH_SAME;
 	return lsn_is_known(found->end) ? WAL_MATCH_DIFFERENT :
-	    WAL_MATCH_UNKNOWN;
+					  WAL_MATCH_UNKNOWN;
 }
 
 const struct wal_comparison *
@@ -346,7 +354,7 @@ wal_comparisons_judge(const struct wal_comparison *list, uint32_t count)
 			continue;
 		if (worst == NULL || list[i].match > worst->match ||
 		    (list[i].match == worst->match &&
-		    list[i].end.value > worst->end.value))
+			list[i].end.value > worst->end.value))
 			worst = &list[i];
 	}
 	return RULE_OFF("standbys-asked") ? NULL : worst;

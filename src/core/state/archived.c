@@ -13,18 +13,18 @@
 #include "core/mutant.h"
 #include "core/state.h"
 
-#define PRIME	UINT64_C(1099511628211)
+#define PRIME UINT64_C(1099511628211)
 
 /* The part of one timeline that leads to the current primary. */
 struct timeline_span {
 	uint32_t timeline;
 	bool exact;
-	lsn_t begin, end;	/* begin is 0 for the first timeline */
+	lsn_t begin, end; /* begin is 0 for the first timeline */
 };
 
 struct wal_line {
 	uint32_t count;
-	struct timeline_span spans[LEDGER_MAX];	/* newest first */
+	struct timeline_span spans[LEDGER_MAX]; /* newest first */
 };
 
 /*
@@ -42,7 +42,8 @@ find_line(const struct state *state, lsn_t from, struct wal_line *line)
 		return;
 	for (; reign != NULL; reign = parent) {
 		parent = reign->parent < reign->epoch ?
-		    state_reign_of(state, reign->parent) : NULL;
+		    state_reign_of(state, reign->parent) :
+		    NULL;
 		if (parent != NULL && parent->timeline == reign->timeline)
 			continue;
 		begin = reign->begin_lsn;
@@ -58,8 +59,9 @@ find_line(const struct state *state, lsn_t from, struct wal_line *line)
 		else if (!lsn_is_known(begin) || begin.value > end.value)
 			begin = end;
 		line->spans[line->count++] = (struct timeline_span){
-		    reign->timeline, reign->opened && !reign->begin_moved,
-		    begin, end };
+			reign->timeline, reign->opened && !reign->begin_moved,
+			begin, end
+		};
 		if (begin.value < from.value)
 			return;
 		end = begin;
@@ -70,8 +72,8 @@ static struct wal_range
 segments_of(const struct timeline_span *span, uint32_t segment_bytes)
 {
 	struct wal_range wal = { span->timeline,
-	    wal_segment_begin(span->begin, segment_bytes),
-	    wal_segment_begin(span->end, segment_bytes) };
+		wal_segment_begin(span->begin, segment_bytes),
+		wal_segment_begin(span->end, segment_bytes) };
 
 	if (RULE_OFF("archive-line-ends") && span->end.value != UINT64_MAX)
 		wal.to.value += segment_bytes;
@@ -81,8 +83,7 @@ segments_of(const struct timeline_span *span, uint32_t segment_bytes)
 static bool
 has_history(const struct timeline_span *span, lsn_t from)
 {
-	return lsn_is_known(span->begin) &&
-	    span->begin.value >= from.value;
+	return lsn_is_known(span->begin) && span->begin.value >= from.value;
 }
 
 bool
@@ -171,9 +172,9 @@ pushed_up_to(const struct archived *archived, uint32_t timeline)
 static lsn_t
 due_of(const struct archived *archived, const struct timeline_span *newest)
 {
-	return lsn_max(lsn_max(archived->from, pushed_up_to(archived,
-	    newest->timeline)), wal_segment_begin(newest->begin,
-	    archived->segment_bytes));
+	return lsn_max(lsn_max(archived->from,
+			   pushed_up_to(archived, newest->timeline)),
+	    wal_segment_begin(newest->begin, archived->segment_bytes));
 }
 
 lsn_t
@@ -197,8 +198,8 @@ add_gaps(const struct archived *archived, const struct timeline_span *span,
 	    lacks->count < ARCHIVE_GAPS_MAX) {
 		gap = first_gap(archived, wal);
 		if (gap.from.value < gap.to.value)
-			lacks->list[lacks->count++] = (struct archive_gap){
-			    gap, span->begin, span->exact };
+			lacks->list[lacks->count++] = (struct archive_gap){ gap,
+				span->begin, span->exact };
 		wal.from = gap.to;
 	}
 }
@@ -224,8 +225,9 @@ find_lacks(const struct state *state, bool overdue, struct archive_gaps *lacks)
 		wal.from = lsn_max(wal.from, archived->from);
 		if (archivers)
 			wal.to = due_of(archived, span);
-		if (has_history(span, archived->from) && (!archivers ||
-		    lsn_is_known(pushed_up_to(archived, wal.timeline))))
+		if (has_history(span, archived->from) &&
+		    (!archivers ||
+			lsn_is_known(pushed_up_to(archived, wal.timeline))))
 			add_gaps(archived, span, wal_history(wal.timeline),
 			    lacks);
 		add_gaps(archived, span, wal, lacks);
@@ -287,8 +289,7 @@ is_on(const struct wal_line *line, lsn_t from, struct wal_range file)
 		if (span->timeline != file.timeline)
 			continue;
 		if (wal_is_history(file))
-			return !lsn_is_known(from) ||
-			    has_history(span, from);
+			return !lsn_is_known(from) || has_history(span, from);
 		return file.from.value >= from.value &&
 		    wal_range_has(segments_of(span, bytes), file);
 	}
@@ -302,8 +303,9 @@ archived_is_on_line(const struct state *state, struct wal_range file)
 	struct wal_line line;
 
 	find_line(state, all, &line);
-	return line.count > 0 && (is_on(&line, all, file) ||
-	    file.timeline < line.spans[line.count - 1].timeline);
+	return line.count > 0 &&
+	    (is_on(&line, all, file) ||
+		file.timeline < line.spans[line.count - 1].timeline);
 }
 
 bool

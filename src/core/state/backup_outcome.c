@@ -46,8 +46,9 @@ outcome_corruption(const struct repository *repository)
 	const struct backup_job_outcome *backup = &repository->backup;
 	const struct backup_job_outcome *walk = &repository->walk;
 
-	if (outcome_is_corrupt(backup->text) && (!outcome_is_corrupt(walk->text) ||
-	    walk->ended_us < backup->ended_us))
+	if (outcome_is_corrupt(backup->text) &&
+	    (!outcome_is_corrupt(walk->text) ||
+		walk->ended_us < backup->ended_us))
 		return backup->text;
 	return outcome_is_corrupt(walk->text) ? walk->text : NULL;
 }

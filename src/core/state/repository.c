@@ -9,7 +9,7 @@
 
 #include "core/state.h"
 
-#define LETTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
 static int
 refuse(const char *text, const char *why, char *errmsg)
@@ -63,7 +63,8 @@ copy_path(const char *from, char *path)
 }
 
 int
-repository_parse_location(const char *text, struct repository_location *place, char *errmsg)
+repository_parse_location(const char *text, struct repository_location *place,
+    char *errmsg)
 {
 	const size_t before = strcspn(text, "/");
 	const char *host = text, *path = text + before;
@@ -71,25 +72,31 @@ repository_parse_location(const char *text, struct repository_location *place, c
 
 	memset(place, 0, sizeof(*place));
 	if (strlen(text) > PLACE_MAX_LEN || !is_plain(text))
-		return refuse(text, "it is too long, or contains a double "
-		    "quote, a backslash or a control character", errmsg);
+		return refuse(text,
+		    "it is too long, or contains a double quote, a backslash "
+		    "or a control character",
+		    errmsg);
 	if (*path != '/' || (before > 0 && text[host_len] != ':'))
-		return refuse(text, "use NODE:/directory, /directory or "
-		    "s3://bucket/path", errmsg);
+		return refuse(text,
+		    "use NODE:/directory, /directory or s3://bucket/path",
+		    errmsg);
 	place->kind = before == 0 ? LOCATION_MOUNTED : LOCATION_HOST;
 	if (before > 0 && path[1] == '/') {
 		if (!read_type(text, host_len, place))
-			return refuse(text, "the supported storage types are "
-			    "s3, azure, gcs and sftp; set an endpoint with "
-			    "--option s3-endpoint=HOST", errmsg);
+			return refuse(text,
+			    "the supported storage types are s3, azure, gcs "
+			    "and sftp; set an endpoint with --option "
+			    "s3-endpoint=HOST",
+			    errmsg);
 		place->kind = LOCATION_STORE;
 		host = path + 2;
 		host_len = strcspn(host, "/");
 		path = host + host_len;
 	}
 	memcpy(place->host, host, host_len);
-	if (place->kind != LOCATION_MOUNTED && (host_len == 0 || host[0] == '-' ||
-	    strspn(place->host, LETTERS "-_.@") != host_len))
+	if (place->kind != LOCATION_MOUNTED &&
+	    (host_len == 0 || host[0] == '-' ||
+		strspn(place->host, LETTERS "-_.@") != host_len))
 		return refuse(text, "the host or bucket name is not valid",
 		    errmsg);
 	copy_path(path, place->path);
@@ -104,8 +111,8 @@ repository_is_stanza(const char *name)
 {
 	const size_t len = strlen(name);
 
-	return len > 0 && len <= STANZA_MAX_LEN && strchr("-.", *name) == NULL &&
-	    strspn(name, LETTERS "-_.") == len;
+	return len > 0 && len <= STANZA_MAX_LEN &&
+	    strchr("-.", *name) == NULL && strspn(name, LETTERS "-_.") == len;
 }
 
 bool
@@ -121,8 +128,9 @@ repository_host(const struct state *state, unsigned number)
 	char errmsg[ERRMSG_MAX];
 	struct repository_location place;
 
-	if (!repository_is_set(state, number) || repository_parse_location(
-	    state->repositories[number].spec.place, &place, errmsg) != 0 ||
+	if (!repository_is_set(state, number) ||
+	    repository_parse_location(state->repositories[number].spec.place,
+		&place, errmsg) != 0 ||
 	    place.kind != LOCATION_HOST)
 		return NULL;
 	return state_member_named(state, place.host);
@@ -142,7 +150,8 @@ repository_to_feed(const struct state *state, struct position fed)
 		return state->archived.from;
 	for (i = 0; i < state->reign_count; i++) {
 		reign = &state->reigns[i];
-		if (reign->epoch > fed.epoch && lsn_is_known(reign->begin_lsn) &&
+		if (reign->epoch > fed.epoch &&
+		    lsn_is_known(reign->begin_lsn) &&
 		    reign->begin_lsn.value < fed.lsn.value)
 			fed.lsn = wal_segment_begin(reign->begin_lsn, bytes);
 	}
@@ -156,7 +165,8 @@ backup_job_name(unsigned backup_job)
 		"full backup", "incremental backup", "test of a restore",
 		"walk through the repository" };
 
-	return names[backup_job < BACKUP_JOB_COUNT ? backup_job : BACKUP_JOB_NONE];
+	return names[backup_job < BACKUP_JOB_COUNT ? backup_job :
+						     BACKUP_JOB_NONE];
 }
 
 const char *
@@ -165,5 +175,5 @@ backup_job_text(unsigned backup_job)
 	if (backup_job == BACKUP_JOB_TEST)
 		return "restore test";
 	return backup_job == BACKUP_JOB_VERIFY ? "repository verification" :
-	    backup_job_name(backup_job);
+						 backup_job_name(backup_job);
 }

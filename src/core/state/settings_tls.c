@@ -32,8 +32,9 @@ replication_tls_set_mode(struct replication_tls *tls, const char *text,
 			return 0;
 		}
 	snprintf(errmsg, ERRMSG_MAX,
-	    "setting \"" SETTING_SSLMODE "\" cannot be \"%.64s\"; expected "
-	    "prefer, require, verify-ca or verify-full",
+	    "setting \"" SETTING_SSLMODE
+	    "\" cannot be \"%.64s\"; expected prefer, require, verify-ca or "
+	    "verify-full",
 	    text);
 	return -1;
 }
@@ -47,12 +48,14 @@ replication_tls_set_rootcert(struct replication_tls *tls, const char *path,
 	size_t i;
 
 	for (i = 0; i < len; i++)
-		valid =
-		    valid && (unsigned char)path[i] >= ' ' && path[i] != 0x7f;
+		valid = valid && (unsigned char)path[i] >= ' ' &&
+		    path[i] != 0x7f;
 	if (!valid) {
-		snprintf(errmsg, ERRMSG_MAX, "setting \"" SETTING_SSLROOTCERT
+		snprintf(errmsg, ERRMSG_MAX,
+		    "setting \"" SETTING_SSLROOTCERT
 		    "\" must be a path of at most %zu bytes, without control "
-		    "characters or a leading \"~\"", sizeof(tls->rootcert) - 1);
+		    "characters or a leading \"~\"",
+		    sizeof(tls->rootcert) - 1);
 		return -1;
 	}
 	memset(tls->rootcert, 0, sizeof(tls->rootcert));

@@ -52,8 +52,9 @@ add_range(struct archived *archived, struct archived_range range)
 	}
 	if (archived->count == ARCHIVED_MAX)
 		forget_oldest(archived);
-	for (i = archived->count++; i > 0 && wal_is_before(range.wal,
-	    archived->ranges[i - 1].wal); i--)
+	for (i = archived->count++;
+	     i > 0 && wal_is_before(range.wal, archived->ranges[i - 1].wal);
+	     i--)
 		archived->ranges[i] = archived->ranges[i - 1];
 	archived->ranges[i] = range;
 }
@@ -77,8 +78,10 @@ state_archived_is_sound(const struct archived *archived)
 	const struct archived_range *ranges = archived->ranges;
 	uint32_t i;
 
-	if (lsn_is_known(archived->from) && !is_well_formed((struct wal_range){
-	    1, archived->from, archived->from }, archived->segment_bytes))
+	if (lsn_is_known(archived->from) &&
+	    !is_well_formed((struct wal_range){ 1, archived->from,
+				archived->from },
+		archived->segment_bytes))
 		return false;
 	for (i = 0; i < archived->count; i++)
 		if (!is_well_formed(ranges[i].wal, archived->segment_bytes) ||
@@ -91,9 +94,9 @@ bool
 state_takes_note(const struct archived *archived, uint32_t segment_bytes,
     struct wal_range wal)
 {
-	return is_well_formed(wal, segment_bytes) && (wal_is_history(wal) ||
-	    !lsn_is_known(archived->from) ||
-	    segment_bytes == archived->segment_bytes) &&
+	return is_well_formed(wal, segment_bytes) &&
+	    (wal_is_history(wal) || !lsn_is_known(archived->from) ||
+		segment_bytes == archived->segment_bytes) &&
 	    !archived_knows(archived, wal);
 }
 
@@ -109,8 +112,11 @@ take_note(struct archived *archived, uint32_t segment_bytes,
 	}
 	if (wal.from.value == wal.to.value)
 		return;
-	add_range(archived, (struct archived_range){ wal,
-	    !note->lost ? 0 : time_us != 0 ? time_us : 1 });
+	add_range(archived,
+	    (struct archived_range){ wal,
+		!note->lost	 ? 0 :
+		    time_us != 0 ? time_us :
+				   1 });
 	if (note->lost)
 		archived->lost_files += wal_file_count(wal, segment_bytes);
 }
@@ -129,7 +135,7 @@ state_apply_archived(struct state *state, const struct command *command,
 		return state_ignored(why, "archiving is not configured");
 	for (i = 0; i < notes->count; i++) {
 		if (!state_takes_note(archived, notes->segment_bytes,
-		    notes->list[i].wal))
+			notes->list[i].wal))
 			continue;
 		take_note(archived, notes->segment_bytes, &notes->list[i],
 		    command->time_us);
@@ -140,8 +146,8 @@ state_apply_archived(struct state *state, const struct command *command,
 		effect = true;
 	}
 	if (!effect)
-		return state_ignored(why, "these archived files are already "
-		    "recorded");
+		return state_ignored(why,
+		    "these archived files are already recorded");
 	archived->noted_us = command->time_us;
 	return true;
 }

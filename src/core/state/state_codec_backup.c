@@ -4,7 +4,7 @@
  */
 #include "state_codec.h"
 
-#define TEXT(codec, field)	codec_string(codec, field, sizeof(field))
+#define TEXT(codec, field) codec_string(codec, field, sizeof(field))
 
 static void
 format_schedule(struct codec *codec, struct schedule *schedule)

@@ -58,19 +58,22 @@ state_apply_configuration(struct state *state, const struct command *command,
 
 	(void)index;
 	if (state->level < LEVEL_CONFIGURATION)
-		return state_ignored(why, "the cluster is not at format level "
-		    "%u",
+		return state_ignored(why,
+		    "the cluster is not at format level %u",
 		    LEVEL_CONFIGURATION);
 	if (change->id.version != agreed->version + 1 &&
 	    !RULE_OFF("configuration-in-turn"))
-		return state_ignored(why, "the configuration was changed by "
-		    "someone else at the same time");
+		return state_ignored(why,
+		    "the configuration was changed by someone else at the same "
+		    "time");
 	if (!change->id.taken_back && !is_stored_by_majority(state, change))
-		return state_ignored(why, "the configuration is not stored on "
-		    "a majority of the voters");
-	if (change->id.taken_back && (agreed->version == 0 ||
-	    agreed->taken_back || memcmp(agreed->digest, change->id.digest,
-	    sizeof(agreed->digest)) != 0))
+		return state_ignored(why,
+		    "the configuration is not stored on a majority of the "
+		    "voters");
+	if (change->id.taken_back &&
+	    (agreed->version == 0 || agreed->taken_back ||
+		memcmp(agreed->digest, change->id.digest,
+		    sizeof(agreed->digest)) != 0))
 		return state_ignored(why, "there is no change to revert");
 	*agreed = change->id;
 	for (i = 0; i < change->event_count; i++)

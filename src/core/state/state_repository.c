@@ -10,7 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PGBACKREST	"pgbackrest --config=\"$" REPOSITORY_VARIABLE			\
+#define PGBACKREST                                                             \
+	"pgbackrest --config=\"$" REPOSITORY_VARIABLE                          \
 	"/repository1.conf\" --stanza=%s "
 
 static void
@@ -70,8 +71,8 @@ state_apply_repository(struct state *state, const struct command *command,
 
 	(void)index;
 	if (state->level < LEVEL_BACKUP || state->reign_count == 0)
-		return state_ignored(why, "some members do not support "
-		    "backups");
+		return state_ignored(why,
+		    "some members do not support backups");
 	if (state->restore.step == RESTORE_MAKING)
 		return state_ignored(why, "a restore is in progress");
 	if (spec->place[0] == '\0') {
@@ -82,25 +83,25 @@ state_apply_repository(struct state *state, const struct command *command,
 	}
 	if (repository_parse_location(spec->place, &place, errmsg) != 0 ||
 	    !repository_is_stanza(spec->stanza))
-		return state_ignored(why, "invalid repository location or "
-		    "stanza");
+		return state_ignored(why,
+		    "invalid repository location or stanza");
 	if (number > 0 && !repository_is_set(state, 0))
 		return state_ignored(why, "there is no first repository yet");
 	if (is_same(spec, &state->repositories[1 - number].spec))
-		return state_ignored(why, "the other repository already uses "
-		    "this location");
+		return state_ignored(why,
+		    "the other repository already uses this location");
 	if (is_same(spec, &repository->spec)) {
 		repository->spec = *spec;
 		repository->backup.failures = 0;
 		return true;
 	}
 	*repository = (struct repository){ .spec = *spec,
-	    .set_us = command->time_us };
+		.set_us = command->time_us };
 	if (number == 0)
 		set_commands(state);
 	else
 		repository->fed = (struct position){ state_reign(state)->epoch,
-		    archived_due(state) };
+			archived_due(state) };
 	return true;
 }
 
@@ -109,7 +110,8 @@ state_apply_repository(struct state *state, const struct command *command,
 static bool
 is_backup(unsigned backup_job)
 {
-	return backup_job == BACKUP_JOB_FULL || backup_job == BACKUP_JOB_INCREMENTAL;
+	return backup_job == BACKUP_JOB_FULL ||
+	    backup_job == BACKUP_JOB_INCREMENTAL;
 }
 
 static void
@@ -120,7 +122,8 @@ end_run(struct repository *repository, const struct backup_job_update *update,
 	struct backup_job_outcome *outcome = &repository->backup;
 
 	if (!is_backup(run.backup_job))
-		outcome = run.backup_job == BACKUP_JOB_TEST ? &repository->test :
+		outcome = run.backup_job == BACKUP_JOB_TEST ?
+		    &repository->test :
 		    &repository->walk;
 	repository->run = (struct backup_job_run){ 0 };
 	if (update->change == BACKUP_JOB_BROKEN)
@@ -139,8 +142,9 @@ end_run(struct repository *repository, const struct backup_job_update *update,
 	outcome->failures = 0;
 	outcome->good_id = run.id;
 	outcome->good_us = run.begun_us;
-	outcome->took_s = time_us > run.begun_us ? (uint32_t)(((uint64_t)
-	    time_us - (uint64_t)run.begun_us) / 1000000) : 0;
+	outcome->took_s = time_us > run.begun_us ?
+	    (uint32_t)(((uint64_t)time_us - (uint64_t)run.begun_us) / 1000000) :
+	    0;
 	if (update->run.backup_job == BACKUP_JOB_FULL)
 		repository->full_us = run.begun_us;
 	/* After a backup, repeat a verification that had found a problem. */
@@ -155,7 +159,8 @@ begin_run(struct state *state, struct repository *repository,
 	struct backup_job_run run = command->u.backup_job.run;
 	unsigned met = 1U << run.backup_job;
 
-	if (repository->run.backup_job != BACKUP_JOB_NONE || run.backup_job == BACKUP_JOB_NONE)
+	if (repository->run.backup_job != BACKUP_JOB_NONE ||
+	    run.backup_job == BACKUP_JOB_NONE)
 		return state_ignored(why, "the %s is in progress",
 		    backup_job_text(repository->run.backup_job));
 	run.id = ++state->last_run_id;
@@ -176,7 +181,8 @@ state_apply_backup_job(struct state *state, const struct command *command,
 	struct repository *repository = &state->repositories[update->number];
 
 	(void)index;
-	if (!repository_is_set(state, update->number) || state->reign_count == 0)
+	if (!repository_is_set(state, update->number) ||
+	    state->reign_count == 0)
 		return state_ignored(why, "there is no repository");
 	switch (update->change) {
 	case BACKUP_JOB_WANT:
@@ -187,17 +193,19 @@ state_apply_backup_job(struct state *state, const struct command *command,
 	case BACKUP_JOB_BEGIN:
 		return begin_run(state, repository, command, why);
 	case BACKUP_JOB_FED:
-		if (update->number == 0 || update->fed.epoch < repository->fed.epoch)
-			return state_ignored(why, "the position belongs to an "
-			    "older epoch");
+		if (update->number == 0 ||
+		    update->fed.epoch < repository->fed.epoch)
+			return state_ignored(why,
+			    "the position belongs to an older epoch");
 		repository->fed = update->fed;
-		memcpy(repository->feed_error, update->text, sizeof(update->text));
+		memcpy(repository->feed_error, update->text,
+		    sizeof(update->text));
 		return true;
 	default:
 		if (repository->run.backup_job == BACKUP_JOB_NONE ||
 		    repository->run.id != update->run.id)
-			return state_ignored(why, "the backup job has already "
-			    "ended");
+			return state_ignored(why,
+			    "the backup job has already ended");
 		end_run(repository, update, command->time_us);
 		return true;
 	}

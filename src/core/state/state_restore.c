@@ -28,19 +28,21 @@ begin(struct state *state, const struct restore *wanted, char *why)
 	uint32_t i, newest = wanted->timeline;
 
 	if (restore->step != RESTORE_NONE)
-		return state_ignored(why, "there is already a restored copy on "
-		    "%s", state_name(restore->member_id, state));
+		return state_ignored(why,
+		    "there is already a restored copy on %s",
+		    state_name(restore->member_id, state));
 	if (member == NULL || !member->has_data ||
 	    member->phase != MEMBER_READY)
-		return state_ignored(why, "that node is not a member with "
-		    "data");
+		return state_ignored(why,
+		    "that node is not a member with data");
 	for (i = 0; i < state->reign_count; i++)
 		if (state->reigns[i].timeline > newest)
 			newest = state->reigns[i].timeline;
 	memset(restore, 0, sizeof(*restore));
 	restore->step = RESTORE_MAKING;
 	restore->member_id = member->id;
-	restore->timeline = newest + 1 > state->least_timeline ? newest + 1 :
+	restore->timeline = newest + 1 > state->least_timeline ?
+	    newest + 1 :
 	    state->least_timeline;
 	memcpy(restore->plan, wanted->plan, sizeof(restore->plan));
 	if (!RULE_OFF("restore-timeline-kept"))
@@ -60,14 +62,19 @@ add_reign(struct state *state, const struct restore_update *update,
 	struct reign *reign;
 
 	restore->epoch = state->seal >= state_next_epoch(state) ?
-	    state->seal + 1 : state_next_epoch(state);
+	    state->seal + 1 :
+	    state_next_epoch(state);
 	ledger_fold(state);
 	reign = &state->reigns[state->reign_count++];
 	*reign = (struct reign){ .epoch = restore->epoch,
-	    .primary_id = member->id, .primary_incarnation = member->incarnation,
-	    .timeline = restore->timeline, .parent = parent,
-	    .begin_lsn = restore->fork, .opened = true, .lossy = true,
-	    .record = state->sealing };
+		.primary_id = member->id,
+		.primary_incarnation = member->incarnation,
+		.timeline = restore->timeline,
+		.parent = parent,
+		.begin_lsn = restore->fork,
+		.opened = true,
+		.lossy = true,
+		.record = state->sealing };
 	memcpy(reign->name, member->name, sizeof(reign->name));
 	reign->record.lost_bytes = update->lost_bytes;
 }
@@ -88,7 +95,9 @@ renew_members(struct state *state)
 			continue;
 		member->incarnation = state->next_incarnation++;
 		member->reclone = member->id == state->restore.member_id ||
-		    RULE_OFF("restore-others-copied") ? 0 : member->incarnation;
+			RULE_OFF("restore-others-copied") ?
+		    0 :
+		    member->incarnation;
 	}
 }
 
@@ -140,11 +149,11 @@ take(struct state *state, const struct command *command, uint64_t index,
 	uint32_t i;
 
 	if (command->based_on != state->version)
-		return state_ignored(why, "the cluster has changed in the "
-		    "meantime");
+		return state_ignored(why,
+		    "the cluster has changed in the meantime");
 	if (member == NULL || member->leaving)
-		return state_ignored(why, "the node with the copy is not a "
-		    "member");
+		return state_ignored(why,
+		    "the node with the copy is not a member");
 	/* If the job has ended, the primary may have been restarted. */
 	if (lsn_is_known(update->restore.left_end) &&
 	    state_restore_job(state) == NULL && !RULE_OFF("restore-job-runs"))
@@ -197,10 +206,12 @@ state_apply_restore(struct state *state, const struct command *command,
 		return state_ignored(why, "there is no repository");
 	if (change == RESTORE_BEGIN)
 		return begin(state, update, why);
-	if (update->timeline != restore->timeline || !fits_step(restore, change))
-		return state_ignored(why, restore->step == RESTORE_TAKEN ?
-		    "that copy has already been accepted" :
-		    "that copy no longer exists");
+	if (update->timeline != restore->timeline ||
+	    !fits_step(restore, change))
+		return state_ignored(why,
+		    restore->step == RESTORE_TAKEN ?
+			"that copy has already been accepted" :
+			"that copy no longer exists");
 	if (change == RESTORE_TAKE)
 		return take(state, command, index, why);
 	if (change == RESTORE_CLOSE) {
@@ -209,8 +220,8 @@ state_apply_restore(struct state *state, const struct command *command,
 	}
 	if (change == RESTORE_MADE) {
 		if (!lsn_is_known(update->fork))
-			return state_ignored(why, "the start of the copy's "
-			    "timeline is not known");
+			return state_ignored(why,
+			    "the start of the copy's timeline is not known");
 		restore->step = RESTORE_READY;
 		restore->parent = update->parent;
 		restore->fork = update->fork;

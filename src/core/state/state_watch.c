@@ -23,8 +23,10 @@ state_open_outage(const struct state *state)
 {
 	const struct watch *watch = &state->watch;
 
-	return watch->count > 0 && watch->outages[watch->count - 1].to[0] ==
-	    '\0' ? &watch->outages[watch->count - 1] : NULL;
+	return watch->count > 0 &&
+		watch->outages[watch->count - 1].to[0] == '\0' ?
+	    &watch->outages[watch->count - 1] :
+	    NULL;
 }
 
 const struct member *
@@ -64,9 +66,11 @@ begin_epoch(struct state *state, const struct member *primary,
 	else
 		ledger_fold(state);
 	reign = &state->reigns[state->reign_count++];
-	*reign = (struct reign){ .epoch = epoch, .primary_id = primary->id,
+	*reign = (struct reign){ .epoch = epoch,
+		.primary_id = primary->id,
 		.primary_incarnation = primary->incarnation,
-		.timeline = timeline, .opened = true };
+		.timeline = timeline,
+		.opened = true };
 	memcpy(reign->name, primary->name, sizeof(reign->name));
 	record_init(&reign->record, CAUSE_FOUNDED);
 	reign->record.begun_us = command->time_us;
@@ -94,8 +98,10 @@ add_outage(struct state *state, int64_t time_us)
 		memmove(&watch->outages[0], &watch->outages[1],
 		    --watch->count * sizeof(watch->outages[0]));
 	outage = &watch->outages[watch->count++];
-	*outage = (struct outage){ .begun_us = time_us, .gone_ms = MS_UNKNOWN,
-		.detect_ms = MS_UNKNOWN, .risk_bytes = BYTES_UNKNOWN };
+	*outage = (struct outage){ .begun_us = time_us,
+		.gone_ms = MS_UNKNOWN,
+		.detect_ms = MS_UNKNOWN,
+		.risk_bytes = BYTES_UNKNOWN };
 	memcpy(outage->from, state_reign(state)->name, sizeof(outage->from));
 	return outage;
 }
@@ -144,12 +150,13 @@ state_apply_seen(struct state *state, const struct command *command,
 	const struct reign *reign = state_reign(state);
 
 	if (!state->watch.on || state_handed_over(state) != NULL)
-		return state_ignored(why, "the cluster is not in observed "
-		    "mode");
+		return state_ignored(why,
+		    "the cluster is not in observed mode");
 	if (update->missed && state_open_outage(state) != NULL)
-		return state_ignored(why, "the loss of the primary is already "
-		    "recorded");
-	if (!update->missed && (member == NULL || member->phase != MEMBER_WATCHED))
+		return state_ignored(why,
+		    "the loss of the primary is already recorded");
+	if (!update->missed &&
+	    (member == NULL || member->phase != MEMBER_WATCHED))
 		return state_ignored(why, "that node is not observed");
 	state->version++;
 	if (update->missed) {
@@ -173,7 +180,7 @@ is_in_cover(const struct state *state, const struct member *member)
 
 	for (i = 0; i < state->cover_count; i++)
 		if (cover_has(&state->covers[i], member->id,
-		    member->incarnation))
+			member->incarnation))
 			return true;
 	return false;
 }
@@ -188,7 +195,8 @@ has_managed_standby(const struct state *state, const struct member *primary)
 	uint32_t i;
 
 	for (i = 0; i < state->member_count; i++)
-		if (&state->members[i] != primary && state->members[i].has_data &&
+		if (&state->members[i] != primary &&
+		    state->members[i].has_data &&
 		    state->members[i].phase != MEMBER_WATCHED)
 			return true;
 	return false;
@@ -203,8 +211,9 @@ cannot_give(const struct state *state, const struct member *member, bool leads)
 		return "is not a standby or primary managed by failoverd";
 	if (leads)
 		return has_managed_standby(state, member) &&
-		    !RULE_OFF("given-last") ? "still has standbys managed by "
-		    "failoverd" : NULL;
+			!RULE_OFF("given-last") ?
+		    "still has standbys managed by failoverd" :
+		    NULL;
 	if (member->handover != HANDOVER_LEAVE ||
 	    (is_in_cover(state, member) && !RULE_OFF("given-uncovered")))
 		return "is still needed for acknowledged commits";
@@ -220,28 +229,34 @@ state_cannot_hand_over(const struct state *state, const struct member *member,
 
 	if (!member->has_data || (moving != NULL && moving != member))
 		return "has no data, or another node is being adopted or "
-		    "handed back";
+		       "handed back";
 	switch (change) {
 	case CHANGE_TAKE:
 		if (member->phase != MEMBER_WATCHED || moving != NULL ||
 		    member->leaving)
 			return "is not in observed mode";
 		return (state->watch.on ? leads || RULE_OFF("taken-first") :
-		    state_phase(state) == REIGN_OPEN) ? NULL :
+					  state_phase(state) == REIGN_OPEN) ?
+		    NULL :
 		    "cannot be adopted without a primary managed by failoverd";
 	case CHANGE_TAKEN:
 		return member->handover == HANDOVER_TAKE &&
-		    leads == state->watch.on ? NULL : "is not being adopted";
+			leads == state->watch.on ?
+		    NULL :
+		    "is not being adopted";
 	case CHANGE_LEAVE:
-		return member->phase == MEMBER_READY && !leads ? NULL :
+		return member->phase == MEMBER_READY && !leads ?
+		    NULL :
 		    "is not a standby managed by failoverd";
 	case CHANGE_STAY:
-		return member->handover == HANDOVER_LEAVE ? NULL :
+		return member->handover == HANDOVER_LEAVE ?
+		    NULL :
 		    "is not waiting to be handed back";
 	case CHANGE_GIVE:
 		return cannot_give(state, member, leads);
 	default:
-		return member->handover == HANDOVER_GIVE ? NULL :
+		return member->handover == HANDOVER_GIVE ?
+		    NULL :
 		    "is not being handed back";
 	}
 }
@@ -266,8 +281,8 @@ change_member(struct state *state, struct member *member,
 		if (!leads)
 			return;
 		end_outage(state, member, command->time_us);
-		begin_epoch(state, member, command->u.handover.timeline, command,
-		    index);
+		begin_epoch(state, member, command->u.handover.timeline,
+		    command, index);
 		/*
 		 * The cluster has no record of files archived while it only
 		 * observed.
@@ -321,7 +336,7 @@ state_apply_handover(struct state *state, const struct command *command,
 	if (update->change != CHANGE_GIVEN || !watch->failed) {
 		watch->failed = update->change == CHANGE_STAY ||
 		    (update->change == CHANGE_GIVE &&
-		    member->handover == HANDOVER_TAKE);
+			member->handover == HANDOVER_TAKE);
 		shorten_copy(watch->outcome, sizeof(watch->outcome),
 		    command->why);
 	}

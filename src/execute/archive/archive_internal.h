@@ -9,27 +9,27 @@
 
 struct archiver {
 	struct report_archive report;
-	uint64_t applied;		/* log index that overdue and due
-					 * reflect */
+	/* log index that overdue and due reflect */
+	uint64_t applied;
 	struct archive_gaps overdue;
-	uint64_t mark;			/* hash of the overdue files */
-	monotime_t marked;		/* when that hash last changed */
+	uint64_t mark;	   /* hash of the overdue files */
+	monotime_t marked; /* when that hash last changed */
 	lsn_t due;
-	uint64_t restore_epoch;		/* epoch of the last known restore */
+	uint64_t restore_epoch; /* epoch of the last known restore */
 
 	struct {
 		bool under_way;
-		bool tidy;		/* no WAL files are set aside */
+		bool tidy; /* no WAL files are set aside */
 		monotime_t ended;
-		lsn_t needed;		/* first wanted segment in pg_wal, or
-					 * 0 */
+		/* first wanted segment in pg_wal, or 0 */
+		lsn_t needed;
 	} search;
 
 	struct {
 		struct child *child;
-		struct wal_range file;	/* the current or last file */
-		struct wal_range next;	/* timeline 0 until a search finds the
-					 * next file */
+		struct wal_range file; /* the current or last file */
+		/* timeline 0 until a search finds the next file */
+		struct wal_range next;
 		bool next_is_aside;
 		monotime_t not_before;
 		/*
@@ -42,21 +42,21 @@ struct archiver {
 	} push;
 
 	struct {
-		lsn_t at;		/* LSN the slot was last advanced to */
-		monotime_t moved;	/* when the slot was last advanced */
-		lsn_t given_up;		/* WAL before this LSN is not kept */
+		lsn_t at;	  /* LSN the slot was last advanced to */
+		monotime_t moved; /* when the slot was last advanced */
+		lsn_t given_up;	  /* WAL before this LSN is not kept */
 		monotime_t gave_up;
-		bool wants_room;	/* a checkpoint must free space */
+		bool wants_room; /* a checkpoint must free space */
 	} slot;
 };
 
 /* State of restore_command on a standby, and of lost slots on a primary. */
 struct archive_run {
-	bool feeds;		/* restore_command should be in effect */
-	lsn_t end;		/* end of the standby's WAL */
-	monotime_t moved;	/* when the standby last made progress */
-	monotime_t broken;	/* when the standby was last not streaming */
-	monotime_t slots_made;	/* when the slots were last created */
+	bool feeds;	       /* restore_command should be in effect */
+	lsn_t end;	       /* end of the standby's WAL */
+	monotime_t moved;      /* when the standby last made progress */
+	monotime_t broken;     /* when the standby was last not streaming */
+	monotime_t slots_made; /* when the slots were last created */
 	/* Members whose slot was lost and that have not streamed since. */
 	uint32_t lost_count;
 	uint32_t lost[LOST_SLOTS_MAX];
@@ -64,11 +64,11 @@ struct archive_run {
 
 /* What has been done about replication slots since PostgreSQL started. */
 struct slots_run {
-	uint64_t hash;		/* hash of the members that were given slots */
-	monotime_t retry_at;	/* when to create and drop slots again */
-	monotime_t advanced;	/* when the slots were last advanced */
-	uint64_t wal_hash;	/* hash of the LSNs they were advanced to */
-	uint64_t switched_epoch;	/* last epoch that had a WAL switch */
+	uint64_t hash;		 /* hash of the members that were given slots */
+	monotime_t retry_at;	 /* when to create and drop slots again */
+	monotime_t advanced;	 /* when the slots were last advanced */
+	uint64_t wal_hash;	 /* hash of the LSNs they were advanced to */
+	uint64_t switched_epoch; /* last epoch that had a WAL switch */
 };
 
 struct archive_part {
@@ -84,14 +84,14 @@ struct archive_part {
  * Records for the coordinator that the WAL was archived or lost.  If the list
  * of notes is full, nothing is recorded and the WAL is pushed again later.
  */
-void	archiver_note(struct execute *ex, uint32_t segment_bytes,
-	    struct wal_range wal, bool lost);
+void archiver_note(struct execute *ex, uint32_t segment_bytes,
+    struct wal_range wal, bool lost);
 
 /* ---- archiver_push.c ---- */
-void	archiver_push_turn(struct execute *ex);
+void archiver_push_turn(struct execute *ex);
 
 /* ---- archiver_slot.c ---- */
 /* Returns true if every data node should have the slot ARCHIVE_SLOT. */
-bool	archiver_has_slot(const struct state *state);
+bool archiver_has_slot(const struct state *state);
 
 #endif

@@ -35,8 +35,8 @@ archiver_note(struct execute *ex, uint32_t segment_bytes, struct wal_range wal,
 		    wal_range_join(&notes->list[i].wal, wal))
 			return;
 	if (notes->count < ARCHIVE_NOTES_MAX)
-		notes->list[notes->count++] =
-		    (struct archive_note){ wal, lost };
+		notes->list[notes->count++] = (struct archive_note){ wal,
+			lost };
 }
 
 static void
@@ -45,11 +45,12 @@ drop_known_notes(const struct state *state, struct archive_notes *notes)
 	uint32_t i, kept = 0;
 
 	for (i = 0; i < notes->count; i++)
-		if (archived_is_kept(state) && state_takes_note(
-		    &state->archived, notes->segment_bytes, notes->list[i].wal))
+		if (archived_is_kept(state) &&
+		    state_takes_note(&state->archived, notes->segment_bytes,
+			notes->list[i].wal))
 			notes->list[kept++] = notes->list[i];
-	memset(&notes->list[kept], 0, (notes->count - kept) *
-	    sizeof(notes->list[0]));
+	memset(&notes->list[kept], 0,
+	    (notes->count - kept) * sizeof(notes->list[0]));
 	notes->count = kept;
 }
 
@@ -110,7 +111,8 @@ archiver_overdue(const struct execute *ex, int64_t *still_ms)
 {
 	const struct archive_part *part = ex->archive;
 
-	*still_ms = part->archiver.overdue.count == 0 ? 0 :
+	*still_ms = part->archiver.overdue.count == 0 ?
+	    0 :
 	    monotime_diff_ms(ex->local->now, part->archiver.marked);
 	return &part->archiver.overdue;
 }

@@ -18,12 +18,12 @@
 #include "lib/log.h"
 
 /* Search interval while the overdue files are changing. */
-#define NEWS_MS		500
+#define NEWS_MS 500
 /* Search interval otherwise; a file may have arrived. */
-#define AGAIN_MS	10000
-#define FAILED_MS	3000
-#define PUSH_MS		600000
-#define REFUSALS	3U
+#define AGAIN_MS  10000
+#define FAILED_MS 3000
+#define PUSH_MS	  600000
+#define REFUSALS  3U
 
 static bool
 is_pusher(const struct execute *ex)
@@ -58,8 +58,8 @@ searched(struct task *task)
 	if (task->result != 0) {
 		log_warning("archive", "%s", task->errmsg);
 		archiver->report.looked_for = 0;
-		archiver->push.not_before = monotime_add_ms(
-		    archiver->search.ended, AGAIN_MS);
+		archiver->push.not_before =
+		    monotime_add_ms(archiver->search.ended, AGAIN_MS);
 		free(work);
 		return;
 	}
@@ -100,7 +100,7 @@ search(struct execute *ex)
 	work->search.after = archiver->push.file;
 	work->work.task.done = searched;
 	archiver->search.under_way = ex->local->world->begin(ex->local->world,
-	    &work->work.task) == 0;
+					 &work->work.task) == 0;
 	if (!archiver->search.under_way)
 		free(work);
 }
@@ -110,14 +110,16 @@ search_is_due(const struct execute *ex)
 {
 	const struct archiver *archiver = &ex->archive->archiver;
 	const int64_t since_ms = monotime_is_never(archiver->search.ended) ?
-	    AGAIN_MS : monotime_diff_ms(ex->local->now, archiver->search.ended);
+	    AGAIN_MS :
+	    monotime_diff_ms(ex->local->now, archiver->search.ended);
 
 	if (archiver->overdue.count == 0)
 		return !archiver->search.tidy && since_ms >= AGAIN_MS;
 	if (is_pusher(ex) && archiver->report.offer.timeline != 0)
 		return true;
 	return since_ms >= (archiver->report.looked_for != archiver->mark ?
-	    NEWS_MS : AGAIN_MS);
+				   NEWS_MS :
+				   AGAIN_MS);
 }
 
 /* ---- pushing ---- */
@@ -154,7 +156,8 @@ push_failed(struct execute *ex, const char *error)
 	if (archiver->report.push_error[0] == '\0')
 		log_warning("archive", "could not archive %s, will retry: %s",
 		    wal_name(archiver->push.file,
-		    archiver->overdue.segment_bytes, name), error);
+			archiver->overdue.segment_bytes, name),
+		    error);
 	shorten_copy(archiver->report.push_error,
 	    sizeof(archiver->report.push_error), error);
 	archiver->push.not_before = monotime_add_ms(local_clock(ex->local),
@@ -179,9 +182,10 @@ pushed(void *arg, const struct child_result *result)
 	} else if (result->exit_status > 0 && is_refused_for_good(ex))
 		archiver_note(ex, bytes, archiver->push.file, true);
 	else
-		push_failed(ex, result->exit_status > 0 &&
-		    result->last_line[0] != '\0' ? result->last_line :
-		    result->error);
+		push_failed(ex,
+		    result->exit_status > 0 && result->last_line[0] != '\0' ?
+			result->last_line :
+			result->error);
 	archiver_end(ex);
 	local_ask_turn(ex->local, TURN_STEP);
 }
@@ -192,11 +196,15 @@ push(struct execute *ex)
 	const struct state *state = &ex->local->state;
 	struct archiver *archiver = &ex->archive->archiver;
 	char name[WAL_NAME_MAX], errmsg[ERRMSG_MAX];
-	const struct spawn spawn = { .kind = SPAWN_PUSH, .pg = &ex->server->pg,
-	    .archive_program = ex->server->archive_program,
-	    .command = state->settings.archive_command, .wal_name = name,
-	    .wal_is_aside = archiver->push.next_is_aside, .timeout_ms = PUSH_MS,
-	    .done = pushed, .arg = ex };
+	const struct spawn spawn = { .kind = SPAWN_PUSH,
+		.pg = &ex->server->pg,
+		.archive_program = ex->server->archive_program,
+		.command = state->settings.archive_command,
+		.wal_name = name,
+		.wal_is_aside = archiver->push.next_is_aside,
+		.timeout_ms = PUSH_MS,
+		.done = pushed,
+		.arg = ex };
 
 	archiver->push.file = archiver->push.next;
 	archiver->push.next = (struct wal_range){ 0 };
@@ -249,10 +257,12 @@ archiver_kept(struct execute *ex, const struct unarchived_keep *keep)
 {
 	if (keep->kept > 0) {
 		ex->archive->archiver.search.tidy = false;
-		log_info("archive", "set aside %u WAL files that are not "
-		    "archived yet", keep->kept);
+		log_info("archive",
+		    "set aside %u WAL files that are not archived yet",
+		    keep->kept);
 	}
 	if (keep->why_not[0] != '\0')
-		log_warning("archive", "could not set aside all WAL that is "
-		    "not archived yet: %s", keep->why_not);
+		log_warning("archive",
+		    "could not set aside all WAL that is not archived yet: %s",
+		    keep->why_not);
 }

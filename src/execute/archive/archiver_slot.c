@@ -12,9 +12,9 @@
 #include "core/mutant.h"
 #include "lib/log.h"
 
-#define MOVE_MS		2000
+#define MOVE_MS 2000
 /* Time for the archiver to load a new command. */
-#define TAKEN_MS	200
+#define TAKEN_MS 200
 
 bool
 archiver_has_slot(const struct state *state)
@@ -40,8 +40,8 @@ first_needed(const struct archiver *archiver)
 		return archiver->due;
 	if (archiver->report.looked_for != archiver->mark)
 		return (lsn_t){ 0 };
-	return lsn_is_known(archiver->search.needed) ?
-	    archiver->search.needed : archiver->due;
+	return lsn_is_known(archiver->search.needed) ? archiver->search.needed :
+						       archiver->due;
 }
 
 /* ---- advancing the slot ---- */
@@ -90,9 +90,10 @@ move(struct execute *ex, lsn_t to)
 	    "pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE "
 	    "pg_current_wal_flush_lsn() END AS here, setting::bigint * 786432 "
 	    "AS kept FROM pg_settings WHERE name = 'max_slot_wal_keep_size') s "
-	    "WHERE slot_name = '" ARCHIVE_SLOT "' AND restart_lsn IS NOT NULL "
-	    "AND wal_status IS DISTINCT FROM 'lost') AS ours", 1, params, 5000,
-	    moved);
+	    "WHERE slot_name = '" ARCHIVE_SLOT
+	    "' AND restart_lsn IS NOT NULL "
+	    "AND wal_status IS DISTINCT FROM 'lost') AS ours",
+	    1, params, 5000, moved);
 }
 
 /* ---- when the disk fills ---- */
@@ -116,8 +117,10 @@ give_up(struct execute *ex, lsn_t end)
 
 	if (work == NULL)
 		return false;
-	log_warning("archive", "the WAL disk is nearly full; no longer keeping "
-	    "unarchived WAL before %s", lsn_format(end, lsn));
+	log_warning("archive",
+	    "the WAL disk is nearly full; no longer keeping unarchived WAL "
+	    "before %s",
+	    lsn_format(end, lsn));
 	ex->archive->archiver.slot.given_up = work->end = end;
 	ex->archive->archiver.slot.gave_up = ex->local->now;
 	work->segment_bytes = ex->local->state.archived.segment_bytes;
@@ -167,8 +170,8 @@ archiver_slot_turn(struct execute *ex)
 	 */
 	if (!archiver->slot.wants_room &&
 	    (!has_passed(ex, archiver->slot.moved, MOVE_MS) ||
-	    (archiver->slot.at.value == needed.value &&
-	    end.value < needed.value + 2 * (uint64_t)bytes)))
+		(archiver->slot.at.value == needed.value &&
+		    end.value < needed.value + 2 * (uint64_t)bytes)))
 		return false;
 	move(ex, needed);
 	/* On a standby, the slot cannot advance beyond the replay position. */
@@ -209,7 +212,7 @@ archiver_trial_turn(struct execute *ex)
 	part->tried_command = part->archiver.report.command;
 	execute_sql(ex, "test archive_command", SQL_SWITCH_WAL,
 	    "SELECT pg_create_restore_point('failoverd'), pg_switch_wal() "
-	    "WHERE current_setting('archive_mode') <> 'off'", 0, NULL, 2000,
-	    switched);
+	    "WHERE current_setting('archive_mode') <> 'off'",
+	    0, NULL, 2000, switched);
 	return true;
 }

@@ -108,11 +108,13 @@ origin_parse(struct origin_table *table, const char *text, monotime_t now)
 	char node[NAME_MAX_LEN + 1], number[ORIGIN_LEN + 1], word[8];
 
 	table->count = 0;
-	for (; *text != '\0'; text += strcspn(text, "\n"),
-	    text += *text == '\n')
+	for (; *text != '\0';
+	     text += strcspn(text, "\n"), text += *text == '\n')
 		if (sscanf(text, "%31s %45s %7s", node, number, word) == 3 &&
 		    conf_is_name(node) && origin_is_number(number))
-			origin_note(table, node, number, strcmp(word,
-			    kind_words[ORIGIN_AGENT]) == 0 ? ORIGIN_AGENT :
-			    ORIGIN_NAME, now);
+			origin_note(table, node, number,
+			    strcmp(word, kind_words[ORIGIN_AGENT]) == 0 ?
+				ORIGIN_AGENT :
+				ORIGIN_NAME,
+			    now);
 }

@@ -14,7 +14,8 @@ server_postmaster(const struct server *server)
 	if (server->watched.on)
 		return server->watched.postmaster;
 	return guarded_is_running(server) ?
-	    (pid_t)server->status.postmaster_pid : 0;
+	    (pid_t)server->status.postmaster_pid :
+	    0;
 }
 
 void
@@ -33,8 +34,7 @@ server_looked(void *arg)
 	struct report seen;
 	bool news;
 
-	run_seal_look(&server->seal, false,
-	    probe_has_parked(server->probe));
+	run_seal_look(&server->seal, false, probe_has_parked(server->probe));
 	server->callbacks->probed(server->execute);
 	data_files_learn(&server->disks.files, guarded_is_running(server),
 	    probe_catalog(server->probe));
@@ -57,8 +57,8 @@ static uint32_t
 member_of_name(void *arg, const char *node)
 {
 	const struct server *server = arg;
-	const struct member *member =
-	    state_member_named(&server->local->state, node);
+	const struct member *member = state_member_named(&server->local->state,
+	    node);
 
 	return member != NULL ? member->id : 0;
 }
@@ -70,9 +70,9 @@ find_address(const struct server *server, const char *host, const char *port)
 	uint32_t i;
 
 	for (i = 0; i < server->local->state.member_count; i++)
-		if (conf_split_address(
-			server->local->state.members[i].pg_address, "5432", h,
-			sizeof(h), p, sizeof(p), errmsg) == 0 &&
+		if (conf_split_address(server->local->state.members[i]
+					   .pg_address,
+			"5432", h, sizeof(h), p, sizeof(p), errmsg) == 0 &&
 		    strcmp(h, host) == 0 && strcmp(p, port) == 0)
 			return server->local->state.members[i].id;
 	return 0;

@@ -11,9 +11,9 @@ struct control_work {
 	struct task task;
 	struct server *server;
 	struct postgres pg;
-	uint32_t of;			/* control_changes when the task
-					 * started */
-	struct postgres_control control;	/* result of the task */
+	/* control_changes when the task started */
+	uint32_t of;
+	struct postgres_control control; /* result of the task */
 };
 
 /* TASK_KEEP_KILL_TIME writes text to path, TASK_RECALL_KILL_TIME reads it. */
@@ -42,18 +42,18 @@ struct wal_tail_work {
 	struct server *server;
 	struct postgres pg;
 	uint64_t system_identifier;
-	uint32_t member_id;		/* member the read is for; 0 for a
-					 * start */
-	uint64_t check;			/* start_check.number when the read
-					 * started */
-	bool as_primary;		/* read the WAL as a read-write start
-					 * would */
-	uint32_t timeline;		/* timeline that the order names */
-	lsn_t begin;			/* where that timeline starts */
-	struct wal_tail wanted;		/* record to find; timeline 0 for
-					 * none */
-	struct wal_chain chain;		/* timeline history to search */
-	struct wal_tail tail, found;	/* results of the task */
+	/* member the read is for; 0 for a start */
+	uint32_t member_id;
+	/* start_check.number when the read started */
+	uint64_t check;
+	/* read the WAL as a read-write start would */
+	bool as_primary;
+	uint32_t timeline; /* timeline that the order names */
+	lsn_t begin;	   /* where that timeline starts */
+	/* record to find; timeline 0 for none */
+	struct wal_tail wanted;
+	struct wal_chain chain;	     /* timeline history to search */
+	struct wal_tail tail, found; /* results of the task */
 };
 
 /* TASK_KILL_ALL kills the processes that a dead guard has left behind. */
@@ -71,11 +71,11 @@ struct stop_work {
 	struct server *server;
 	struct postgres pg;
 	pid_t postmaster;
-	bool end_holders;		/* before the shutdown checkpoint,
-					 * terminate those that block it */
-	bool end;			/* after the checkpoint, terminate all
-					 * walsenders */
-	bool checkpointed;		/* the shutdown checkpoint is written */
+	/* before the shutdown checkpoint, terminate those that block it */
+	bool end_holders;
+	/* after the checkpoint, terminate all walsenders */
+	bool end;
+	bool checkpointed; /* the shutdown checkpoint is written */
 	int holders, ended;
 };
 

@@ -32,7 +32,7 @@ flush_position(const struct server *server)
 	if (!is_serving(server))
 		return (struct position){ 0, { 0 } };
 	return (struct position){ server->armed_epoch,
-	    server->looked.flush_lsn };
+		server->looked.flush_lsn };
 }
 
 void
@@ -51,8 +51,8 @@ wal_announce_send(struct server *server, struct agent_link *link,
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_wal_check(&buf, message);
 	if (!buf.failed)
-		(void)local->world->send(local->world, link->node, FRAME_WAL_CHECK,
-		    buf.data, buf.len);
+		(void)local->world->send(local->world, link->node,
+		    FRAME_WAL_CHECK, buf.data, buf.len);
 }
 
 static void
@@ -68,10 +68,11 @@ announce(struct server *server)
 		struct agent_link *link = &local->links[i];
 		struct wal_message message = { .type = WAL_ANNOUNCEMENT };
 
-		if (!link->wal.greeted || (leads && link->wal.understands &&
-		    (link->wal.told_epoch != flush_position(server).epoch ||
-		    acknowledged_compare(link->wal.told,
-		    local->wal_memory.cluster) != 0)))
+		if (!link->wal.greeted ||
+		    (leads && link->wal.understands &&
+			(link->wal.told_epoch != flush_position(server).epoch ||
+			    acknowledged_compare(link->wal.told,
+				local->wal_memory.cluster) != 0)))
 			wal_announce_send(server, link, &message);
 	}
 }
@@ -83,18 +84,21 @@ look_at_primary(struct server *server)
 
 	server->wal.end = flush_position(server);
 	if (wal_memory_measure(&local->wal_memory, &local->state,
-	    &server->looked))
-		log_error("look", "another node remembers acknowledged commits "
-		    "that this primary does not have");
+		&server->looked))
+		log_error("look",
+		    "another node remembers acknowledged commits that this "
+		    "primary does not have");
 }
 
 static void
 look_at_standby(struct server *server)
 {
 	const struct report *looked = &server->looked;
-	const struct position end = { state_epoch_of_timeline(
-	    &server->local->state, looked->timeline),
-	    lsn_max(looked->receive_lsn, looked->replay_lsn) };
+	const struct position end = {
+		state_epoch_of_timeline(&server->local->state,
+		    looked->timeline),
+		lsn_max(looked->receive_lsn, looked->replay_lsn)
+	};
 
 	if (looked->probe == PROBE_OK && looked->receiver_streaming &&
 	    position_compare(end, server->wal.end) > 0)

@@ -14,14 +14,14 @@
 #include "lib/log.h"
 
 /* How long a start waits for another agent that is connected and silent. */
-#define ANSWER_WAIT_MS		2000
+#define ANSWER_WAIT_MS 2000
 /*
  * An agent that sends no WAL announcement within this time is assumed to run an
  * older release.
  */
-#define GREETING_WAIT_MS	300
+#define GREETING_WAIT_MS 300
 /* A check that has not been polled for this long is started again. */
-#define CHECK_STALE_MS		1000
+#define CHECK_STALE_MS 1000
 
 bool
 wal_check_has_conflict(const struct server *server)
@@ -38,8 +38,9 @@ wal_check_conflict(struct server *server, lsn_t end, const char *why)
 		return;
 	server->local->wal_memory.conflict_end = lsn_max(end, (lsn_t){ 1 });
 	server->wal.urgent = true;
-	log_error("act", "the WAL of this node, which ends at %s, conflicts "
-	    "with the cluster's: %s; the data directory is left unchanged",
+	log_error("act",
+	    "the WAL of this node, which ends at %s, conflicts with the "
+	    "cluster's: %s; the data directory is left unchanged",
 	    lsn_format(end, text), why);
 	local_ask_turn(server->local, TURN_REPORT);
 }
@@ -69,9 +70,11 @@ begin_check(struct server *server, const struct order *order, bool primary,
 	struct start_check *start = &server->wal.start;
 
 	*start = (struct start_check){ .number = start->number + 1,
-	    .begun = server->local->now, .order_index = order->index,
-	    .control_changes = server->control_changes, .primary = primary,
-	    .asks = asks };
+		.begun = server->local->now,
+		.order_index = order->index,
+		.control_changes = server->control_changes,
+		.primary = primary,
+		.asks = asks };
 	server->wal.resuming = false;
 }
 
@@ -84,22 +87,25 @@ is_current(const struct server *server, const struct order *order, bool primary)
 	return !monotime_is_never(start->begun) &&
 	    start->order_index == order->index && start->primary == primary &&
 	    start->control_changes == server->control_changes &&
-	    monotime_diff_ms(now, start->error[0] != '\0' ? start->begun :
-	    start->polled) < CHECK_STALE_MS;
+	    monotime_diff_ms(now,
+		start->error[0] != '\0' ? start->begun : start->polled) <
+	    CHECK_STALE_MS;
 }
 
 static bool
 may_still_greet(const struct server *server, const struct agent_link *link)
 {
-	return !link->wal.understands && monotime_diff_ms(server->local->now,
-	    link->up_since) < GREETING_WAIT_MS;
+	return !link->wal.understands &&
+	    monotime_diff_ms(server->local->now, link->up_since) <
+	    GREETING_WAIT_MS;
 }
 
 static bool
 is_patient(const struct server *server)
 {
-	return server->wal.start.asks && monotime_diff_ms(server->local->now,
-	    server->wal.start.begun) < ANSWER_WAIT_MS;
+	return server->wal.start.asks &&
+	    monotime_diff_ms(server->local->now, server->wal.start.begun) <
+	    ANSWER_WAIT_MS;
 }
 
 static bool
@@ -113,9 +119,10 @@ waits_for_standbys(const struct server *server)
 
 		if (link->wal.compare_due && link->member_id != 0)
 			return true;
-		if (is_patient(server) && (may_still_greet(server, link) ||
-		    (link->wal.understands &&
-		    link->wal.answered != server->wal.start.number)))
+		if (is_patient(server) &&
+		    (may_still_greet(server, link) ||
+			(link->wal.understands &&
+			    link->wal.answered != server->wal.start.number)))
 			return true;
 	}
 	return false;
@@ -142,8 +149,9 @@ judge_records(struct server *server)
 	for (i = 0; i < local->link_count; i++)
 		if (has_answered(server, &local->links[i]))
 			list[count++] = (struct wal_comparison){
-			    local->links[i].wal.tail.end,
-			    local->links[i].wal.match };
+				local->links[i].wal.tail.end,
+				local->links[i].wal.match
+			};
 	worst = wal_comparisons_judge(list, count);
 	if (worst == NULL)
 		return (lsn_t){ 0 };
@@ -167,10 +175,10 @@ judge_comparisons(struct server *server, const struct order *order)
 	if (!lsn_is_known(lacking))
 		return;
 	/* The standby may have acknowledged all the WAL that it has. */
-	wal_memory_receive(&local->wal_memory, (struct acknowledged){
-	    { order->epoch, lacking },
-	    local->state.settings.durability != DURABILITY_ASYNC,
-	    local->wal_memory.cluster.revision });
+	wal_memory_receive(&local->wal_memory,
+	    (struct acknowledged){ { order->epoch, lacking },
+		local->state.settings.durability != DURABILITY_ASYNC,
+		local->wal_memory.cluster.revision });
 }
 
 /*
@@ -185,7 +193,8 @@ tell_outvoted(struct server *server)
 	for (i = 0; i < server->local->link_count; i++) {
 		struct agent_link *link = &server->local->links[i];
 		struct wal_message message = { .type = WAL_VERDICT,
-		    .tail = link->wal.tail, .match = link->wal.match };
+			.tail = link->wal.tail,
+			.match = link->wal.match };
 
 		if (has_answered(server, link) &&
 		    link->wal.match >= WAL_MATCH_MISSING)
@@ -204,16 +213,16 @@ judge_timeline(struct server *server, const struct order *order)
 	struct local *local = server->local;
 	const struct wal_tail *tail = &server->wal.start.tail;
 	const struct position begin = { order->epoch,
-	    lsn_max(order->begin_lsn, (lsn_t){ 1 }) };
+		lsn_max(order->begin_lsn, (lsn_t){ 1 }) };
 
 	if (server->wal.end.epoch == order->epoch || RULE_OFF("own-timeline") ||
 	    (state_data_members(&local->state) == 1 &&
-	    (tail->timeline >= order->timeline ||
-	    !lsn_is_known(order->begin_lsn))))
+		(tail->timeline >= order->timeline ||
+		    !lsn_is_known(order->begin_lsn))))
 		return;
 	if (server->wal.end.epoch == 0)
-		wal_check_conflict(server, tail->end, "its timeline is not in "
-		    "the cluster's history");
+		wal_check_conflict(server, tail->end,
+		    "its timeline is not in the cluster's history");
 	else if (position_compare(begin, local->wal_memory.needed) > 0)
 		local->wal_memory.needed = begin;
 }
@@ -226,11 +235,13 @@ note_going_back(struct server *server)
 
 	if (!wal_check_went_back(server))
 		return false;
-	log_error("act", "the data directory has reverted to an older state: "
-	    "its WAL ends at %s, but had reached %s",
+	log_error("act",
+	    "the data directory has reverted to an older state: its WAL ends "
+	    "at %s, but had reached %s",
 	    lsn_format(server->wal.end.lsn, end),
-	    lsn_format(wal_memory_expected(&local->wal_memory,
-	    &local->state).lsn, expected));
+	    lsn_format(wal_memory_expected(&local->wal_memory, &local->state)
+			   .lsn,
+		expected));
 	server->wal.urgent = true;
 	return true;
 }
@@ -263,9 +274,10 @@ wal_check_rewind(struct server *server, const struct order *order,
 {
 	if (order->kind == ORDER_FOLLOW && order->reclone == 0 &&
 	    wal_memory_forbids_rewind(&server->local->wal_memory,
-	    &server->local->state, wal, replayed))
-		wal_check_conflict(server, wal->end, "it has acknowledged "
-		    "commits that the primary does not have");
+		&server->local->state, wal, replayed))
+		wal_check_conflict(server, wal->end,
+		    "it has acknowledged commits that the primary does not "
+		    "have");
 }
 
 static enum start_verdict
@@ -274,7 +286,7 @@ judge_standby(struct server *server, const struct order *order, bool follows)
 	const struct agent_link *primary = wal_compare_primary_link(server);
 	const struct wal_tail *tail = &server->wal.start.tail;
 	const struct rejoin_wal wal = { tail->timeline, tail->begin, tail->end,
-	    false };
+		false };
 
 	if (server->wal.start.last_primary) {
 		if (waits_for_standbys(server))
@@ -286,7 +298,7 @@ judge_standby(struct server *server, const struct order *order, bool follows)
 		return START_REFUSED;
 	if (is_patient(server) && primary != NULL &&
 	    (may_still_greet(server, primary) ||
-	    (primary->wal.understands && primary->wal.verdict_due)))
+		(primary->wal.understands && primary->wal.verdict_due)))
 		return START_WAITS;
 	if (note_going_back(server))
 		server->wal.went_back = true;
@@ -294,13 +306,14 @@ judge_standby(struct server *server, const struct order *order, bool follows)
 }
 
 static bool
-is_unchecked_last_primary(const struct server *server, const struct order *order)
+is_unchecked_last_primary(const struct server *server,
+    const struct order *order)
 {
 	const struct local *local = server->local;
 
 	return order->restore == 0 && !wal_check_has_conflict(server) &&
 	    wal_must_be_compared(&local->state, local_self(local),
-	    server->armed_epoch);
+		server->armed_epoch);
 }
 
 enum start_verdict
@@ -315,8 +328,9 @@ wal_check_start(struct server *server, const struct order *order, bool primary,
 	if (order->handover == HANDOVER_TAKE)
 		return START_ALLOWED;
 	/* The comparison needs other agents, so wait until a majority is up. */
-	if (last_primary && (raftio_raft(server->local->raftio)->leader == 0 ||
-	    !local_has_met_peers(server->local)))
+	if (last_primary &&
+	    (raftio_raft(server->local->raftio)->leader == 0 ||
+		!local_has_met_peers(server->local)))
 		return START_WAITS_FOR_MAJORITY;
 	if (!is_current(server, order, primary)) {
 		/* A primary that still holds its lease skips the comparison. */
@@ -329,9 +343,11 @@ wal_check_start(struct server *server, const struct order *order, bool primary,
 	if (!start->read || start->error[0] != '\0')
 		return START_WAITS;
 	server->wal.end = (struct position){ rejoin_epoch(&server->local->state,
-	    start->tail.timeline, start->tail.begin), start->tail.end };
+						 start->tail.timeline,
+						 start->tail.begin),
+		start->tail.end };
 	return primary ? judge_primary(server, order) :
-	    judge_standby(server, order, follows);
+			 judge_standby(server, order, follows);
 }
 
 void
@@ -371,15 +387,16 @@ wal_check_fill_report(const struct server *server, struct report *report)
 	const struct wal_memory *memory = &local->wal_memory;
 	/* A promoted node still reports the position that it was sealed at. */
 	const struct position end = report->has_position && !server->armed ?
-	    report->position : server->wal.end;
+	    report->position :
+	    server->wal.end;
 	struct report_wal_state *wal = &report->more.wal_state;
 
 	if (wal_check_has_conflict(server))
 		*wal = (struct report_wal_state){ WAL_FAULT_CONFLICT,
-		    memory->conflict_end, { 0 } };
+			memory->conflict_end, { 0 } };
 	else if (wal_memory_went_back(memory, &local->state, end))
 		*wal = (struct report_wal_state){ WAL_FAULT_WENT_BACK, end.lsn,
-		    wal_memory_expected(memory, &local->state).lsn };
+			wal_memory_expected(memory, &local->state).lsn };
 	else
 		return;
 	/*

@@ -17,7 +17,7 @@
 #include "server_tasks.h"
 
 /* Resend interval while the primary has no verdict. */
-#define SEND_AGAIN_MS	700
+#define SEND_AGAIN_MS 700
 
 static struct agent_link *
 link_of(struct local *local, uint32_t member_id)
@@ -61,10 +61,11 @@ has_resumed(const struct server *server)
 {
 	const struct order *order = server->order;
 
-	return order->kind == ORDER_PRIMARY && !wal_check_has_conflict(server) &&
+	return order->kind == ORDER_PRIMARY &&
+	    !wal_check_has_conflict(server) &&
 	    (server->guarded ?
-	    server->armed && server->armed_epoch == order->epoch :
-	    server->wal.resuming);
+		    server->armed && server->armed_epoch == order->epoch :
+		    server->wal.resuming);
 }
 
 /*
@@ -77,14 +78,14 @@ should_contain(const struct server *server, const struct wal_tail *tail)
 {
 	const struct state *state = &server->local->state;
 	const struct rejoin_wal wal = { tail->timeline, tail->begin, tail->end,
-	    false };
+		false };
 	struct rejoin_found found;
 
 	if (tail->timeline == 0 ||
 	    rejoin_plan(state, &wal, &found) != REJOIN_ATTACH)
 		return false;
-	return lsn_is_known(found.fork) ? has_resumed(server) &&
-	    !RULE_OFF("older-compared") :
+	return lsn_is_known(found.fork) ?
+	    has_resumed(server) && !RULE_OFF("older-compared") :
 	    has_resumed(server) || is_comparing(server);
 }
 
@@ -103,12 +104,15 @@ read_as_primary(struct wal_tail_work *work, char *errmsg)
 	if (postgres_read_control(&work->pg, &control, errmsg) != 0)
 		return -1;
 	timeline = control.min_recovery_timeline > control.timeline ?
-	    control.min_recovery_timeline : control.timeline;
+	    control.min_recovery_timeline :
+	    control.timeline;
 	if (!lsn_is_known(control.shutdown_end_lsn) &&
-	    timeline <= work->timeline && postgres_find_wal_tail(&work->pg,
-	    work->system_identifier, work->timeline,
-	    control.timeline == work->timeline ? control.checkpoint_lsn :
-	    work->begin, &work->tail, errmsg) != 0)
+	    timeline <= work->timeline &&
+	    postgres_find_wal_tail(&work->pg, work->system_identifier,
+		work->timeline,
+		control.timeline == work->timeline ? control.checkpoint_lsn :
+						     work->begin,
+		&work->tail, errmsg) != 0)
 		return -1;
 	if (work->tail.timeline != 0)
 		return 0;
@@ -128,8 +132,8 @@ read_run(struct task *task)
 	const int result = work->as_primary ?
 	    read_as_primary(work, task->errmsg) :
 	    postgres_find_wal_tail(&work->pg, work->system_identifier,
-	    work->wanted.timeline != 0 ? work->timeline : 0, (lsn_t){ 0 },
-	    &work->tail, task->errmsg);
+		work->wanted.timeline != 0 ? work->timeline : 0, (lsn_t){ 0 },
+		&work->tail, task->errmsg);
 
 	if (result != 0 || work->wanted.timeline == 0)
 		return result;
@@ -144,7 +148,7 @@ send_tail(struct server *server, struct agent_link *link,
     const struct wal_tail *tail)
 {
 	struct wal_message message = { .type = WAL_TAIL,
-	    .number = link->wal.question };
+		.number = link->wal.question };
 
 	/* WAL that is known to conflict is no evidence against the primary. */
 	if (!wal_check_has_conflict(server))
@@ -163,7 +167,8 @@ send_verdict(struct server *server, struct agent_link *link,
     enum wal_match match)
 {
 	struct wal_message message = { .type = WAL_VERDICT,
-	    .tail = link->wal.tail, .match = (uint8_t)match };
+		.tail = link->wal.tail,
+		.match = (uint8_t)match };
 
 	wal_announce_send(server, link, &message);
 }
@@ -225,15 +230,16 @@ compared(struct server *server, struct agent_link *link,
 	    link->wal.tail.crc != work->wanted.crc)
 		return;
 	if (work->task.result == 0 && work->tail.timeline != 0)
-		match = wal_tail_match(&work->wanted, &work->tail, &work->found);
+		match = wal_tail_match(&work->wanted, &work->tail,
+		    &work->found);
 	link->wal.compare_due = false;
 	link->wal.match = (uint8_t)match;
 	response = has_resumed(server) ? WAL_RESPONSE_GO_ON : WAL_RESPONSE_WAIT;
 	if (response == WAL_RESPONSE_GO_ON && match == WAL_MATCH_MISSING)
 		response = respond_to_standbys_ahead(server);
 	if (response == WAL_RESPONSE_YIELD) {
-		wal_check_conflict(server, work->tail.end, "every synchronous "
-		    "standby has more WAL than this primary");
+		wal_check_conflict(server, work->tail.end,
+		    "every synchronous standby has more WAL than this primary");
 		guarded_kill(server, "it is missing acknowledged commits");
 	}
 	if (match != WAL_MATCH_SAME && response != WAL_RESPONSE_GO_ON)
@@ -307,9 +313,10 @@ is_tail_due(const struct server *server, const struct agent_link *link)
 	if (order->kind != ORDER_FOLLOW || !guarded_is_running(server) ||
 	    wal_check_has_conflict(server) || !link->wal.understands)
 		return false;
-	return link->wal.sent_epoch != order->epoch || (!link->wal.agreed &&
-	    !server->looked.receiver_streaming && monotime_diff_ms(
-	    server->local->now, link->wal.sent_at) >= SEND_AGAIN_MS);
+	return link->wal.sent_epoch != order->epoch ||
+	    (!link->wal.agreed && !server->looked.receiver_streaming &&
+		monotime_diff_ms(server->local->now, link->wal.sent_at) >=
+		    SEND_AGAIN_MS);
 }
 
 static void
@@ -322,7 +329,7 @@ ask_for_tails(struct server *server)
 	for (i = 0; i < local->link_count; i++) {
 		struct agent_link *link = &local->links[i];
 		struct wal_message message = { .type = WAL_QUESTION,
-		    .number = number };
+			.number = number };
 
 		if (link->wal.asked == number || !link->wal.understands)
 			continue;
@@ -384,8 +391,8 @@ take_verdict(struct server *server, struct agent_link *link,
 	link->wal.agreed = message->match == WAL_MATCH_SAME;
 	if (message->match >= WAL_MATCH_MISSING &&
 	    !RULE_OFF("late-standby-kept"))
-		wal_check_conflict(server, message->tail.end, "the primary "
-		    "does not have its last WAL record");
+		wal_check_conflict(server, message->tail.end,
+		    "the primary does not have its last WAL record");
 }
 
 void

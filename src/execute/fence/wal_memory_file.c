@@ -15,16 +15,18 @@
 #include "lib/log.h"
 #include "server_tasks.h"
 
-#define SAVE_EVERY_MS	1000
-#define FILE_VERSION	1U
+#define SAVE_EVERY_MS 1000
+#define FILE_VERSION  1U
 
 /* The file has one line per field, with its name and a hexadecimal number. */
+/* clang-format off */
 #define FIELD_LIST(X)							\
 	X(version) X(cluster_high) X(cluster_low)			\
 	X(acknowledged_epoch) X(acknowledged_lsn) X(acknowledged_promised) \
 	X(acknowledged_revision)					\
 	X(incarnation) X(own_epoch) X(own_lsn) X(own_promised)		\
 	X(needed_epoch) X(needed_lsn) X(conflict_lsn)
+/* clang-format on */
 
 struct fields {
 #define X(name) uint64_t name;
@@ -65,8 +67,7 @@ void
 wal_memory_format(const struct wal_memory *memory,
     char text[WAL_MEMORY_TEXT_MAX])
 {
-	const struct fields fields = {
-		.version = FILE_VERSION,
+	const struct fields fields = { .version = FILE_VERSION,
 		.cluster_high = number_of(memory->cluster_id),
 		.cluster_low = number_of(memory->cluster_id + 8),
 		.acknowledged_epoch = memory->cluster.position.epoch,
@@ -79,8 +80,7 @@ wal_memory_format(const struct wal_memory *memory,
 		.own_promised = memory->own.promised,
 		.needed_epoch = memory->needed.epoch,
 		.needed_lsn = memory->needed.lsn.value,
-		.conflict_lsn = memory->conflict_end.value
-	};
+		.conflict_lsn = memory->conflict_end.value };
 
 	text[0] = '\0';
 #define X(name) put_line(text, #name, fields.name);
@@ -123,14 +123,17 @@ wal_memory_parse(const char *text, struct wal_memory *memory)
 		return -1;
 	bytes_of(fields.cluster_high, memory->cluster_id);
 	bytes_of(fields.cluster_low, memory->cluster_id + 8);
-	memory->cluster = (struct acknowledged){ { fields.acknowledged_epoch,
-	    { fields.acknowledged_lsn } }, fields.acknowledged_promised != 0,
-	    (uint32_t)fields.acknowledged_revision };
+	memory->cluster = (struct acknowledged){
+		{ fields.acknowledged_epoch, { fields.acknowledged_lsn } },
+		fields.acknowledged_promised != 0,
+		(uint32_t)fields.acknowledged_revision
+	};
 	memory->incarnation = (uint32_t)fields.incarnation;
 	memory->own = (struct acknowledged){ { fields.own_epoch,
-	    { fields.own_lsn } }, fields.own_promised != 0, 0 };
+						 { fields.own_lsn } },
+		fields.own_promised != 0, 0 };
 	memory->needed = (struct position){ fields.needed_epoch,
-	    { fields.needed_lsn } };
+		{ fields.needed_lsn } };
 	memory->conflict_end.value = fields.conflict_lsn;
 	return 0;
 }
@@ -141,17 +144,17 @@ load_run(struct task *task)
 	struct wal_memory_work *work = (struct wal_memory_work *)task;
 	const int exists = file_exists(work->path, task->errmsg);
 
-	return exists <= 0 ? exists : file_read_text(work->path, work->text,
-	    sizeof(work->text), task->errmsg);
+	return exists <= 0 ? exists :
+			     file_read_text(work->path, work->text,
+				 sizeof(work->text), task->errmsg);
 }
 
 void
 wal_memory_load(struct server *server)
 {
 	struct local *local = server->local;
-	struct wal_memory_work work = {
-		.task = { .kind = TASK_LOAD_WAL_MEMORY, .run = load_run }
-	};
+	struct wal_memory_work work = { .task = { .kind = TASK_LOAD_WAL_MEMORY,
+					    .run = load_run } };
 
 	conf_state_path(&local->conf, work.path, sizeof(work.path),
 	    WAL_MEMORY_FILE);
@@ -162,8 +165,9 @@ wal_memory_load(struct server *server)
 	if (work.text[0] == '\0' || RULE_OFF("position-stored"))
 		return;
 	if (wal_memory_parse(work.text, &local->wal_memory) != 0)
-		log_warning("look", "file \"%.300s\" is damaged and will be "
-		    "replaced", work.path);
+		log_warning("look",
+		    "file \"%.300s\" is damaged and will be replaced",
+		    work.path);
 	else
 		memcpy(server->wal.written, work.text, sizeof(work.text));
 }
@@ -199,8 +203,9 @@ wal_memory_save(struct server *server)
 	char text[WAL_MEMORY_TEXT_MAX];
 	struct wal_memory_work *work;
 
-	if (wal->writing || (!wal->urgent && !monotime_is_never(wal->written_at) &&
-	    monotime_diff_ms(local->now, wal->written_at) < SAVE_EVERY_MS))
+	if (wal->writing ||
+	    (!wal->urgent && !monotime_is_never(wal->written_at) &&
+		monotime_diff_ms(local->now, wal->written_at) < SAVE_EVERY_MS))
 		return;
 	wal->urgent = false;
 	wal_memory_format(&local->wal_memory, text);

@@ -17,12 +17,12 @@
 #include "handover_internal.h"
 #include "lib/log.h"
 
-#define FALLS_MAX	3
-#define START_MS	5000	/* time allowed for the postmaster to start */
+#define FALLS_MAX 3
+#define START_MS  5000 /* time allowed for the postmaster to start */
 /* Time allowed until it accepts writes or streams. */
-#define SERVE_MS	60000
-#define AGAIN_MS	5000
-#define FLUSH_MS	600000
+#define SERVE_MS 60000
+#define AGAIN_MS 5000
+#define FLUSH_MS 600000
 
 static bool
 read_markers(struct execute *ex)
@@ -79,7 +79,8 @@ handover_note_result(struct execute *ex)
 		return;
 	run->served = true;
 	if (!monotime_is_never(run->stopped))
-		run->interrupted_ms = record_elapsed_ms(ex->local->now, run->stopped);
+		run->interrupted_ms = record_elapsed_ms(ex->local->now,
+		    run->stopped);
 }
 
 /*
@@ -93,8 +94,9 @@ judge_start(struct execute *ex)
 	bool runs = guarded_is_running(ex->server);
 	int64_t ms;
 
-	if (run->watched || ex->order.handover != HANDOVER_TAKE || run->served ||
-	    run->failure[0] != '\0' || local_is_behind(ex->local))
+	if (run->watched || ex->order.handover != HANDOVER_TAKE ||
+	    run->served || run->failure[0] != '\0' ||
+	    local_is_behind(ex->local))
 		return;
 	/* The timeout restarts while a standby is still replaying WAL. */
 	if (monotime_is_never(run->taken) ||
@@ -104,11 +106,13 @@ judge_start(struct execute *ex)
 	ms = monotime_diff_ms(ex->local->now, run->taken);
 	run->falls += run->ran && !runs;
 	run->ran = runs;
-	if (run->falls >= FALLS_MAX || ms > SERVE_MS || (ms > START_MS && !runs) ||
-	    ex->result == ORDER_FAILED ||
+	if (run->falls >= FALLS_MAX || ms > SERVE_MS ||
+	    (ms > START_MS && !runs) || ex->result == ORDER_FAILED ||
 	    (ex->order.kind == ORDER_PRIMARY && run->falls > 0))
-		give_up(ex, ex->message[0] != '\0' ? ex->message :
-		    "PostgreSQL did not start under its guard; see its log");
+		give_up(ex,
+		    ex->message[0] != '\0' ? ex->message :
+					     "PostgreSQL did not start under "
+					     "its guard; see its log");
 }
 
 /* ---- the steps ---- */
@@ -166,9 +170,11 @@ moved(struct work *work)
 	if (work->task.result == 0)
 		return;
 	ex->handover->retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
-	execute_result(ex, ORDER_RUNNING, "%s: %s", work->task.kind ==
-	    TASK_GIVE_BACK ? "PostgreSQL has not been handed back yet" :
-	    "the adoption is not complete yet", work->task.errmsg);
+	execute_result(ex, ORDER_RUNNING, "%s: %s",
+	    work->task.kind == TASK_GIVE_BACK ?
+		"PostgreSQL has not been handed back yet" :
+		"the adoption is not complete yet",
+	    work->task.errmsg);
 }
 
 /*
@@ -210,8 +216,8 @@ stop(struct execute *ex, const char *why)
 	if (ex->order.leads && ex->handover->flushed != ex->order.index &&
 	    guarded_state(ex->server) == PG_RUNNING) {
 		ex->handover->flushed = ex->order.index;
-		execute_sql(ex, "checkpoint", SQL_CHECKPOINT, PROBE_SQL_CHECKPOINT, 0,
-		    NULL, FLUSH_MS, flushed);
+		execute_sql(ex, "checkpoint", SQL_CHECKPOINT,
+		    PROBE_SQL_CHECKPOINT, 0, NULL, FLUSH_MS, flushed);
 	} else
 		guarded_stop(ex->server);
 }
@@ -243,7 +249,8 @@ handover_turn(struct execute *ex)
 	watch_turn(ex, run->watched && !ex->server->guarded);
 	facts = (struct hand_facts){ .order = ex->order,
 		.watched = run->watched && !RULE_OFF("watched-marker"),
-		.moving = run->moving, .log_applied = !local_is_behind(ex->local),
+		.moving = run->moving,
+		.log_applied = !local_is_behind(ex->local),
 		.guarded = ex->server->guarded,
 		.may_write = fence_may_write(ex->lease, ex->order.epoch),
 		.failed = run->failure[0] != '\0',

@@ -19,10 +19,10 @@ found(struct task *task)
 	struct watched *watched = &server->watched;
 
 	ex->handover->looking = false;
-	if (task->result == 0 && watched->on && (!watched->known ||
-	    watched->postmaster != work->pid)) {
-		log_info("look", "the observed PostgreSQL %s", work->pid != 0 ?
-		    "is running" : "is not running");
+	if (task->result == 0 && watched->on &&
+	    (!watched->known || watched->postmaster != work->pid)) {
+		log_info("look", "the observed PostgreSQL %s",
+		    work->pid != 0 ? "is running" : "is not running");
 		if (watched->postmaster != 0) {
 			server->ended_at = local_clock(ex->local);
 			server->died = work->crashed;
@@ -59,10 +59,11 @@ watch_turn(struct execute *ex, bool watched)
 	if (server->watched.known && server->watched.postmaster == 0 &&
 	    !server->control_known && ex->busy == NULL)
 		guarded_read_control(server);
-	if (run->looking || monotime_diff_ms(ex->local->now, run->looked) <
-	    ex->local->state.settings.heartbeat_ms * 3 / 4 ||
+	if (run->looking ||
+	    monotime_diff_ms(ex->local->now, run->looked) <
+		ex->local->state.settings.heartbeat_ms * 3 / 4 ||
 	    (work = execute_work_new(ex, TASK_FIND_POSTMASTER,
-	    sizeof(*work))) == NULL)
+		 sizeof(*work))) == NULL)
 		return;
 	work->work.task.done = found;
 	run->looked = ex->local->now;

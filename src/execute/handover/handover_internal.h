@@ -7,20 +7,20 @@
 #include "execute_handover.h"
 
 struct handover_part {
-	bool known;			/* the marker files have been read */
-	bool watched;			/* MARKER_WATCHED exists */
-	bool moving;			/* MARKER_MOVING exists */
+	bool known;   /* the marker files have been read */
+	bool watched; /* MARKER_WATCHED exists */
+	bool moving;  /* MARKER_MOVING exists */
 
 	/* Progress of the current attempt to adopt PostgreSQL. */
 	uint64_t attempt;		/* log index that ordered the attempt */
-	char failure[TEXT_MAX_LEN + 1];	/* why the attempt failed, or "" */
+	char failure[TEXT_MAX_LEN + 1]; /* why the attempt failed, or "" */
 	/* when the adoption stopped the server */
 	monotime_t stopped;
-	monotime_t taken;		/* start of the wait for it to serve */
+	monotime_t taken; /* start of the wait for it to serve */
 	lsn_t replayed;
-	unsigned falls;			/* number of exits under the guard */
+	unsigned falls; /* number of exits under the guard */
 	bool ran, served;
-	uint32_t interrupted_ms;	/* downtime caused by the adoption */
+	uint32_t interrupted_ms; /* downtime caused by the adoption */
 
 	/* Index of the last order whose stop was preceded by a checkpoint. */
 	uint64_t flushed;
@@ -33,8 +33,8 @@ struct handover_part {
 	/* The periodic search for a PostgreSQL that runs without a guard. */
 	bool stray_looking;
 	monotime_t stray_looked;
-	uint32_t strays;		/* kills since the agent started */
-	int64_t strays_us;		/* wall clock time of the last kill */
+	uint32_t strays;   /* kills since the agent started */
+	int64_t strays_us; /* wall clock time of the last kill */
 };
 
 /* ---- execute_watch.c ---- */
@@ -42,6 +42,6 @@ struct handover_part {
  * Switches observed mode on or off and, while it is on, checks whether the
  * postmaster is running.  Must be called in every main loop iteration.
  */
-void	watch_turn(struct execute *ex, bool watched);
+void watch_turn(struct execute *ex, bool watched);
 
 #endif

@@ -14,23 +14,23 @@
 /* Returns NULL if out of memory.  The result is released with free(). */
 struct primary_part *primary_part_new(void);
 /* Discards the state that applied only to the previous postmaster. */
-void	primary_forget(struct execute *ex);
+void primary_forget(struct execute *ex);
 /* Fills in whether the roles have to be created or changed, and may be now. */
-void	primary_gather_roles(const struct execute *ex, struct duty_facts *f);
-void	primary_make_roles(struct execute *ex);
+void primary_gather_roles(const struct execute *ex, struct duty_facts *f);
+void primary_make_roles(struct execute *ex);
 /* Completes the order once the logical slots have been synchronized. */
-void	primary_await_copies(struct execute *ex);
+void primary_await_copies(struct execute *ex);
 
 /* ---- execute_sync.c ---- */
 /*
  * Takes the next step to put the ordered synchronous_standby_names into effect.
  * The current value must be known.
  */
-void	sync_turn(struct execute *ex);
+void sync_turn(struct execute *ex);
 /* Reads the current synchronous_standby_names after the agent has started. */
-void	sync_learn(struct execute *ex);
+void sync_learn(struct execute *ex);
 /* Checks the synchronous_standby_names that the last probe has read. */
-void	sync_look(struct execute *ex);
+void sync_look(struct execute *ex);
 
 /* ---- execute_successor.c ---- */
 /*
@@ -39,6 +39,6 @@ void	sync_look(struct execute *ex);
  * it timed out and the order has failed.  If patient is true, the timeout
  * starts again whenever the next primary makes progress.
  */
-bool	successor_answers(struct execute *ex, bool patient);
+bool successor_answers(struct execute *ex, bool patient);
 
 #endif

@@ -10,15 +10,14 @@
 #include "core/tags.h"
 #include "primary_internal.h"
 
-#define POLL_MS		10
-#define ANSWER_MS	1500	/* minimum timeout, to allow for a busy host */
+#define POLL_MS	  10
+#define ANSWER_MS 1500 /* minimum timeout, to allow for a busy host */
 
 /*
  * Taking a transaction ID makes PostgreSQL write a commit record after the
  * returned LSN.  The agent's sessions do not wait for standbys at commit.
  */
-#define MARK_SQL							\
-	"SELECT pg_current_wal_insert_lsn(), pg_current_xact_id()"
+#define MARK_SQL "SELECT pg_current_wal_insert_lsn(), pg_current_xact_id()"
 
 static const struct member *
 successor_of(const struct execute *ex)
@@ -27,7 +26,8 @@ successor_of(const struct execute *ex)
 	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
 
 	return job != NULL && job != state_restore_job(state) ?
-	    state_member(state, job->member_id) : NULL;
+	    state_member(state, job->member_id) :
+	    NULL;
 }
 
 static void
@@ -66,9 +66,8 @@ ask(struct execute *ex, const struct member *member)
 	const char *params[1] = { name };
 
 	if (!lsn_is_known(ex->primary->successor.mark)) {
-		execute_sql(ex, "next primary: write WAL",
-		    SQL_MARK_WAL, MARK_SQL, 0,
-		    NULL, 1000, marked);
+		execute_sql(ex, "next primary: write WAL", SQL_MARK_WAL,
+		    MARK_SQL, 0, NULL, 1000, marked);
 		return;
 	}
 	postgres_application_name(member->name, member->incarnation, name,
@@ -76,7 +75,8 @@ ask(struct execute *ex, const struct member *member)
 	execute_sql(ex, "next primary: await flush", SQL_FLUSHED_BY,
 	    "SELECT max(flush_lsn) FROM "
 	    "pg_stat_replication WHERE application_name = $1 AND "
-	    "state = 'streaming'", 1, params, 1000, flushed_read);
+	    "state = 'streaming'",
+	    1, params, 1000, flushed_read);
 }
 
 bool
@@ -105,11 +105,11 @@ successor_answers(struct execute *ex, bool patient)
 		return false;
 	if (limit_ms < ANSWER_MS)
 		limit_ms = ANSWER_MS;
-	if (monotime_diff_ms(
-		ex->local->now, patient ? run->moved : run->begun) > limit_ms)
-		execute_result(ex, ORDER_FAILED, "%s did not confirm newly "
-		    "written WAL within %lld ms", member->name,
-		    (long long)limit_ms);
+	if (monotime_diff_ms(ex->local->now,
+		patient ? run->moved : run->begun) > limit_ms)
+		execute_result(ex, ORDER_FAILED,
+		    "%s did not confirm newly written WAL within %lld ms",
+		    member->name, (long long)limit_ms);
 	else
 		ask(ex, member);
 	return false;

@@ -15,16 +15,16 @@
 #include "rejoin_internal.h"
 
 /* The source must first add a slot and a pg_hba.conf line. */
-#define SLOT_WAIT_MS	15000
-#define TUNNEL_WAIT_MS	60000	/* a new coordinator has to open a new tunnel */
-#define COPY_ATTEMPTS	3
+#define SLOT_WAIT_MS   15000
+#define TUNNEL_WAIT_MS 60000 /* a new coordinator has to open a new tunnel */
+#define COPY_ATTEMPTS  3
 /*
  * The source may be silent for this many times clone_timeout.  The limit is
  * doubled before the first byte, because the source must first write a
  * checkpoint.  That checkpoint continues even if the copy is stopped, so the
  * next attempt waits less.
  */
-#define COPY_SILENCES	5
+#define COPY_SILENCES 5
 
 /* ---- the child process of a clone or rewind ---- */
 
@@ -73,8 +73,9 @@ say_progress(struct execute *ex)
 	snprintf(ex->message, sizeof(ex->message), "copying from %s: %s",
 	    state_name(part->clone.source_id, &ex->local->state),
 	    progress_format(part->clone.done_bytes, part->clone.total_bytes,
-	    monotime_diff_ms(local_clock(ex->local), part->clone.copying_since),
-	    text));
+		monotime_diff_ms(local_clock(ex->local),
+		    part->clone.copying_since),
+		text));
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 
@@ -109,8 +110,8 @@ copy_line(void *arg, const char *line, bool is_error)
 			say_progress(ex);
 	} else if (is_error) {
 		log_info("clone", "%s: %s",
-		    part->clone.delta ? "failover-copy" :
-		    "pg_basebackup", line);
+		    part->clone.delta ? "failover-copy" : "pg_basebackup",
+		    line);
 		note_error(ex, line);
 	}
 }
@@ -132,14 +133,16 @@ may_try_again(const struct execute *ex, const char *error)
 static bool
 is_early(const struct clone_run *clone, monotime_t now)
 {
-	return clone->done_bytes == 0 && monotime_diff_ms(now, clone->begun) <
+	return clone->done_bytes == 0 &&
+	    monotime_diff_ms(now, clone->begun) <
 	    (clone->options.tunnel_port != 0 ? TUNNEL_WAIT_MS : SLOT_WAIT_MS);
 }
 
 static const char *
 source_name(const struct execute *ex)
 {
-	return ex->rejoin->clone.from_backup ? "the backup" :
+	return ex->rejoin->clone.from_backup ?
+	    "the backup" :
 	    state_name(ex->rejoin->clone.source_id, &ex->local->state);
 }
 
@@ -168,7 +171,7 @@ copy_failed(struct execute *ex, const struct child_result *result)
 {
 	struct clone_run *clone = &ex->rejoin->clone;
 	const char *error = clone->error[0] != '\0' ? clone->error :
-	    result->error;
+						      result->error;
 
 	if (!clone->from_backup && is_early(clone, ex->local->now)) {
 		clone->refused++;
@@ -176,7 +179,8 @@ copy_failed(struct execute *ex, const struct child_result *result)
 		note_refusal(ex, source_name(ex), error);
 	} else if (may_try_again(ex, error)) {
 		clone->attempt++;
-		clone->whole = clone->delta && (clone->done_bytes == 0 ||
+		clone->whole = clone->delta &&
+		    (clone->done_bytes == 0 ||
 			clone->attempt + 1 == COPY_ATTEMPTS) &&
 		    !(clone_is_staged(ex) && clone_may_be_last(ex));
 		if (clone->done_bytes != 0)
@@ -218,8 +222,9 @@ copy_watch(struct execute *ex)
 	if (clone->from_backup || clone->syncing ||
 	    monotime_diff_ms(ex->local->now, clone->heard) < limit_ms)
 		return;
-	snprintf(clone->error, sizeof(clone->error), "the source has sent "
-	    "nothing for %lld s", (long long)limit_ms / 1000);
+	snprintf(clone->error, sizeof(clone->error),
+	    "the source has sent nothing for %lld s",
+	    (long long)limit_ms / 1000);
 	clone->heard = ex->local->now;
 	clone_stop_child(ex);
 }
@@ -240,7 +245,8 @@ copy_done(void *arg, const struct child_result *result)
 	 * backup tool, and a delta copy is checked page by page.
 	 */
 	part->clone.step = part->clone.from_backup || part->clone.delta ?
-	    CLONE_FINISH : CLONE_VERIFY;
+	    CLONE_FINISH :
+	    CLONE_VERIFY;
 	execute_again(ex, 0);
 }
 
@@ -269,8 +275,9 @@ address_of(struct execute *ex, const struct member *source, char *host,
 {
 	char errmsg[ERRMSG_MAX];
 
-	if (source == NULL || conf_split_address(source->pg_address, "5432",
-	    host, host_size, port, port_size, errmsg) != 0) {
+	if (source == NULL ||
+	    conf_split_address(source->pg_address, "5432", host, host_size,
+		port, port_size, errmsg) != 0) {
 		clone_fail(ex, "clone", "the source has no address");
 		return false;
 	}
@@ -281,8 +288,9 @@ bool
 clone_source(struct execute *ex, char *host, size_t host_size, char *port,
     size_t port_size)
 {
-	return address_of(ex, state_member(&ex->local->state,
-	    ex->order.source_id), host, host_size, port, port_size);
+	return address_of(ex,
+	    state_member(&ex->local->state, ex->order.source_id), host,
+	    host_size, port, port_size);
 }
 
 void
@@ -293,8 +301,9 @@ clone_start_copy(struct execute *ex)
 	const struct member *source = choose_source(ex);
 	char host[ADDRESS_MAX_LEN + 1], port[16], slot[80];
 	char errmsg[ERRMSG_MAX];
-	struct spawn spawn = { .copy = how, .line = copy_line,
-	    .done = copy_done };
+	struct spawn spawn = {
+		.copy = how, .line = copy_line, .done = copy_done
+	};
 
 	clone->from_backup = backup_is_wanted(ex);
 	if (clone->from_backup) {
@@ -312,8 +321,9 @@ clone_start_copy(struct execute *ex)
 		 * The certificate is still checked against the source's name.
 		 */
 		how->address = "127.0.0.1";
-		snprintf(port, sizeof(port), "%u", clone->options.tunnel_port +
-		    clone->refused % PROVISION_TUNNEL_PORTS);
+		snprintf(port, sizeof(port), "%u",
+		    clone->options.tunnel_port +
+			clone->refused % PROVISION_TUNNEL_PORTS);
 	}
 	/*
 	 * The slot is used only on the primary, which retains the WAL that is
@@ -364,7 +374,7 @@ verified(void *arg, const struct child_result *result)
 	if (!result->ok) {
 		clone_fail(ex, "the copy does not match its manifest",
 		    part->clone.error[0] != '\0' ? part->clone.error :
-		    result->error);
+						   result->error);
 		return;
 	}
 	part->clone.step = CLONE_FINISH;
@@ -376,9 +386,10 @@ clone_start_verify(struct execute *ex)
 {
 	struct rejoin_part *part = ex->rejoin;
 	struct spawn spawn = { .kind = SPAWN_VERIFY,
-	    .source_id = part->clone.source_id,
-	    .every_byte = part->clone.options.verify,
-	    .line = verify_line, .done = verified };
+		.source_id = part->clone.source_id,
+		.every_byte = part->clone.options.verify,
+		.line = verify_line,
+		.done = verified };
 	char errmsg[ERRMSG_MAX];
 
 	if (clone_spawn(ex, &spawn, errmsg) != 0) {
@@ -386,7 +397,7 @@ clone_start_verify(struct execute *ex)
 		return;
 	}
 	part->clone.step = CLONE_VERIFYING;
-	execute_result(ex, ORDER_RUNNING, "verifying the copy against its "
-	    "manifest%s", part->clone.options.verify ? ", including all "
-	    "checksums" : "");
+	execute_result(ex, ORDER_RUNNING,
+	    "verifying the copy against its manifest%s",
+	    part->clone.options.verify ? ", including all checksums" : "");
 }

@@ -20,7 +20,7 @@ read_markers(struct execute *ex)
 
 	part->markers.run = ex->run;
 	ex->markers_known = execute_perform(ex, TASK_READ_MARKERS,
-	    &found.look) == 0;
+				&found.look) == 0;
 	shorten_copy(part->markers.error, sizeof(part->markers.error),
 	    ex->markers_known ? "" : found.look.task.errmsg);
 	if (!ex->markers_known)
@@ -56,11 +56,11 @@ gather_markers(struct execute *ex, struct step_facts *f)
 	    (part->markers.rewind && !f->guarded);
 	f->restore_wanted = ex->order.restore != 0 &&
 	    (part->markers.clone_half ||
-	    part->markers.restored != ex->order.restore);
+		part->markers.restored != ex->order.restore);
 	f->relapsed = relapse_is_resting(ex);
 	f->reclone_wanted = ex->order.reclone != 0 &&
 	    (part->markers.clone_half ||
-	    part->markers.cloned != ex->order.reclone);
+		part->markers.cloned != ex->order.reclone);
 }
 
 void
@@ -95,10 +95,12 @@ rejoin_ask_for_clone(struct execute *ex, const char *why)
 
 	execute_result(ex, ORDER_FAILED, "%s%s%s; %s%.40s",
 	    rewind_is_hopeless(ex) ? ex->rejoin->rewind.error :
-	    why[0] != '\0' ? why : ex->rejoin->found.why,
+		why[0] != '\0'	   ? why :
+				     ex->rejoin->found.why,
 	    words[0] != '\0' ? ": " : "", words,
 	    asked ? "clone it again: failoverctl reclone " :
-	    "it has to be cloned again", asked ? ex->local->conf.node : "");
+		    "it has to be cloned again",
+	    asked ? ex->local->conf.node : "");
 }
 
 void

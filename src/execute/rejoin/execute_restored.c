@@ -6,7 +6,7 @@
 #include "lib/log.h"
 #include "rejoin_internal.h"
 
-#define AGAIN_MS	2000
+#define AGAIN_MS 2000
 
 static void
 taken(struct work *work)
@@ -21,8 +21,9 @@ taken(struct work *work)
 	ex->markers_known = ex->history.known = false;
 	if (work->task.result != 0) {
 		start_note_failure(ex);
-		execute_result(ex, ORDER_RUNNING, "the restored copy is not in "
-		    "place yet: %s", work->task.errmsg);
+		execute_result(ex, ORDER_RUNNING,
+		    "the restored copy is not in place yet: %s",
+		    work->task.errmsg);
 		return;
 	}
 	if (execute_perform(ex, TASK_LOCATE, &locate) != 0)

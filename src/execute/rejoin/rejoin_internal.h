@@ -21,7 +21,7 @@ enum clone_step {
 
 struct clone_run {
 	enum clone_step step;
-	unsigned tries;			/* failed reclones, for the backoff */
+	unsigned tries; /* failed reclones, for the backoff */
 	/* The order's index for a new node, or the incarnation of a reclone. */
 	uint64_t index;
 	monotime_t begun, retry_at;
@@ -29,125 +29,125 @@ struct clone_run {
 	uint64_t done_bytes, total_bytes;
 	uint32_t source_id;
 	monotime_t copying_since;
-	monotime_t heard;		/* time of the child's last output */
-	bool syncing;			/* the child is not using the source */
-	unsigned attempt;		/* copies that were interrupted */
-	unsigned refused;		/* copies that could not start */
-	bool from_backup;		/* clone_command makes the copy */
-	bool delta;			/* only differences are transferred */
+	monotime_t heard; /* time of the child's last output */
+	bool syncing;	  /* the child is not using the source */
+	unsigned attempt; /* copies that were interrupted */
+	unsigned refused; /* copies that could not start */
+	bool from_backup; /* clone_command makes the copy */
+	bool delta;	  /* only differences are transferred */
 	/* directory to reuse data from, or "" */
 	char like[CONF_PATH_MAX];
-	bool whole;			/* do not try a delta copy again */
-	char error[TEXT_MAX_LEN + 1];	/* the child's first error message */
+	bool whole;		      /* do not try a delta copy again */
+	char error[TEXT_MAX_LEN + 1]; /* the child's first error message */
 	struct clone_options options;
 };
 
 /* The running pg_rewind, and the outcome of the last one. */
 struct rewind_run {
-	bool running;		/* clone.child is pg_rewind */
-	bool copying;		/* pg_rewind has started to fetch data */
-	bool judged;		/* the existing rewind marker was examined */
-	bool changed;		/* an interrupted rewind has modified data */
-	unsigned errors;	/* failures although the source was reachable */
+	bool running;	 /* clone.child is pg_rewind */
+	bool copying;	 /* pg_rewind has started to fetch data */
+	bool judged;	 /* the existing rewind marker was examined */
+	bool changed;	 /* an interrupted rewind has modified data */
+	unsigned errors; /* failures although the source was reachable */
 	/* end of the last attempt that changed nothing */
 	monotime_t ended;
 	char error[TEXT_MAX_LEN + 1];
-	struct rejoin_wal kept;	/* the diverged WAL that was last saved */
-	struct rejoin_wal done;	/* the WAL that was last rewound successfully */
+	struct rejoin_wal kept; /* the diverged WAL that was last saved */
+	struct rejoin_wal done; /* the WAL that was last rewound successfully */
 	/*
 	 * Statistics on diverged WAL, from which the coordinator makes events.
 	 */
 	uint32_t count;
-	int64_t diverged_us;	/* wall clock time of the last divergence */
+	int64_t diverged_us; /* wall clock time of the last divergence */
 	uint64_t bytes, commits;
-	bool counted;		/* the number of commits is known */
+	bool counted; /* the number of commits is known */
 };
 
 /* The contents of the marker files; valid while ex->markers_known is true. */
 struct marker_cache {
-	uint64_t run;		/* ex->run when the markers were read */
+	uint64_t run; /* ex->run when the markers were read */
 	bool clone, rewind, adopt;
 	bool clone_half;	/* the clone is incomplete */
 	uint32_t cloned;	/* incarnation of the completed clone */
 	uint32_t restored;	/* timeline of the last restored copy */
-	char error[ERRMSG_MAX];	/* why the markers are unreadable, or "" */
+	char error[ERRMSG_MAX]; /* why the markers are unreadable, or "" */
 };
 
 struct rejoin_part {
 	struct clone_run clone;
 	struct rewind_run rewind;
 	struct marker_cache markers;
-	struct rejoin_wal end;		/* end of this node's WAL */
+	struct rejoin_wal end; /* end of this node's WAL */
 	bool end_known;
-	bool foreign;			/* data of another database system */
+	bool foreign; /* data of another database system */
 	enum rejoin plan;
-	struct rejoin_found found;	/* fork point and reason for the plan */
-	monotime_t plan_since;		/* when the plan last changed */
+	struct rejoin_found found; /* fork point and reason for the plan */
+	monotime_t plan_since;	   /* when the plan last changed */
 };
 
 /* ---- execute_plan.c ---- */
 /* Decides how this node can get back to following the primary. */
-void	plan_make(struct execute *ex, struct step_facts *f);
+void plan_make(struct execute *ex, struct step_facts *f);
 
 /* ---- execute_clone.c ---- */
 /* Removes the clone marker, and unless keep is true the copied data as well. */
-void	clone_end(struct execute *ex, bool keep);
+void clone_end(struct execute *ex, bool keep);
 /* Checks and configures the data directory after a copy or a rewind. */
-void	clone_finish(struct execute *ex, const char *name);
+void clone_finish(struct execute *ex, const char *name);
 /* Fails the order with "what: detail", and calls clone_give_up(). */
-void	clone_fail(struct execute *ex, const char *what, const char *detail);
+void clone_fail(struct execute *ex, const char *what, const char *detail);
 /*
  * Schedules a failed reclone for a retry.  A new node's clone is not retried.
  */
-void	clone_give_up(struct execute *ex);
+void clone_give_up(struct execute *ex);
 /*
  * Returns true if the copy goes to a staging area, not to the data directory.
  */
-bool	clone_is_staged(const struct execute *ex);
+bool clone_is_staged(const struct execute *ex);
 /* Returns true if losing the source could make the old data the only copy. */
-bool	clone_may_be_last(const struct execute *ex);
+bool clone_may_be_last(const struct execute *ex);
 
 /* ---- execute_copy.c ---- */
-void	clone_start_copy(struct execute *ex);
+void clone_start_copy(struct execute *ex);
 /* Stops a running copy if its source has been silent for too long. */
-void	copy_watch(struct execute *ex);
+void copy_watch(struct execute *ex);
 /* Schedules another attempt at a failed copy, or fails the order. */
-void	copy_failed(struct execute *ex, const struct child_result *result);
-void	clone_start_verify(struct execute *ex);
+void copy_failed(struct execute *ex, const struct child_result *result);
+void clone_start_verify(struct execute *ex);
 /* Returns how long the source of a copy or rewind may be silent. */
-int64_t	clone_silence_ms(const struct execute *ex);
+int64_t clone_silence_ms(const struct execute *ex);
 /*
  * Finds the host and port of the order's source.  If there is no such address,
  * fails the order and returns false.
  */
-bool	clone_source(struct execute *ex, char *host, size_t host_size,
-	    char *port, size_t port_size);
+bool clone_source(struct execute *ex, char *host, size_t host_size, char *port,
+    size_t port_size);
 /*
  * Fills in the common members of spawn and starts the child process.  Returns
  * 0, or -1 with errmsg.
  */
-int	clone_spawn(struct execute *ex, struct spawn *spawn, char *errmsg);
+int clone_spawn(struct execute *ex, struct spawn *spawn, char *errmsg);
 /* Stops the child process.  Its completion callback is still called. */
-void	clone_stop_child(struct execute *ex);
+void clone_stop_child(struct execute *ex);
 /* Releases the child process.  Every completion callback calls this first. */
-void	clone_child_ended(struct execute *ex);
+void clone_child_ended(struct execute *ex);
 
 /* ---- execute_backup.c ---- */
 /* Returns true if clone_command should make this copy. */
-bool	backup_is_wanted(const struct execute *ex);
+bool backup_is_wanted(const struct execute *ex);
 /*
  * Starts clone_command, and calls done when it exits.  Returns -1 on failure.
  */
-int	backup_begin(struct execute *ex, child_done_fn *done, char *errmsg);
+int backup_begin(struct execute *ex, child_done_fn *done, char *errmsg);
 
 /* ---- execute_adopt.c ---- */
 /* Takes over an existing standby.  On failure the standby is left as it was. */
-void	adopt_begin(struct execute *ex);
+void adopt_begin(struct execute *ex);
 /* Makes the adoption permanent if keep is true, or else undoes it. */
-void	adopt_end(struct execute *ex, bool keep);
+void adopt_end(struct execute *ex, bool keep);
 
 /* ---- execute_rewind.c ---- */
 /* Returns true if rewinding has failed so often that a new clone is needed. */
-bool	rewind_is_hopeless(const struct execute *ex);
+bool rewind_is_hopeless(const struct execute *ex);
 
 #endif

@@ -8,9 +8,9 @@
 
 /* The reason why replay is paused on this standby. */
 struct pause_run {
-	monotime_t looked;		/* time of the last check */
-	int32_t postmaster;		/* PID of the checked postmaster */
-	char why[TEXT_MAX_LEN + 1];	/* why a restart is needed, or "" */
+	monotime_t looked;	    /* time of the last check */
+	int32_t postmaster;	    /* PID of the checked postmaster */
+	char why[TEXT_MAX_LEN + 1]; /* why a restart is needed, or "" */
 };
 
 struct standby_part {
@@ -24,6 +24,6 @@ struct standby_part {
  * Terminates the sessions that may be blocking replay, once the wait that
  * started at "since" has lasted too long.  Call it repeatedly during the wait.
  */
-void	seal_end_blockers(struct execute *ex, monotime_t since);
+void seal_end_blockers(struct execute *ex, monotime_t since);
 
 #endif

@@ -17,7 +17,7 @@ bool
 damaged_stays_down(struct execute *ex)
 {
 	if (!damage_prevents_start(damage_of(ex),
-	    ex->order.kind == ORDER_FOLLOW))
+		ex->order.kind == ORDER_FOLLOW))
 		return false;
 	execute_result(ex, ORDER_RUNNING, "not starting PostgreSQL: %.200s",
 	    damage_of(ex)->certain.text);

@@ -19,16 +19,16 @@
  * A transaction waits for standbys only once, at commit.  The query therefore
  * identifies the oldest waiting transaction, to see whether it is stuck.
  */
-#define REFUSAL_SQL							\
-	"SELECT NOT EXISTS (SELECT FROM pg_file_settings WHERE applied),"	\
-	" (SELECT concat(pid, ' ', xact_start) FROM pg_stat_activity"	\
-	"  WHERE wait_event = 'SyncRep'"				\
-	"   AND application_name <> 'failoverd_commit'"			\
-	"  ORDER BY xact_start LIMIT 1),"				\
-	" (SELECT count(DISTINCT application_name) FROM"		\
-	"  pg_stat_replication WHERE state = 'streaming'"		\
-	"   AND application_name = ANY ($1::text[])),"			\
-	" current_setting('config_file'),"				\
+#define REFUSAL_SQL                                                            \
+	"SELECT NOT EXISTS (SELECT FROM pg_file_settings WHERE applied),"      \
+	" (SELECT concat(pid, ' ', xact_start) FROM pg_stat_activity"          \
+	"  WHERE wait_event = 'SyncRep'"                                       \
+	"   AND application_name <> 'failoverd_commit'"                        \
+	"  ORDER BY xact_start LIMIT 1),"                                      \
+	" (SELECT count(DISTINCT application_name) FROM"                       \
+	"  pg_stat_replication WHERE state = 'streaming'"                      \
+	"   AND application_name = ANY ($1::text[])),"                         \
+	" current_setting('config_file'),"                                     \
 	" current_setting('synchronous_standby_names')"
 
 static uint64_t
@@ -50,14 +50,16 @@ go_back_done(struct work *work)
 	struct execute *ex = work->ex;
 
 	if (work->task.result != 0) {
-		log_error("sync", "commits are waiting for unavailable "
-		    "standbys because PostgreSQL rejects its configuration; "
-		    "correct the configuration: %s", work->task.errmsg);
+		log_error("sync",
+		    "commits are waiting for unavailable standbys because "
+		    "PostgreSQL rejects its configuration; correct the "
+		    "configuration: %s",
+		    work->task.errmsg);
 		return;
 	}
-	log_warning("sync", "commits are waiting for unavailable standbys "
-	    "because PostgreSQL rejects its configuration; %s the previous "
-	    "configuration",
+	log_warning("sync",
+	    "commits are waiting for unavailable standbys because PostgreSQL "
+	    "rejects its configuration; %s the previous configuration",
 	    back->needs_restart ? "restarting it with" : "reverting to");
 	if (!back->needs_restart)
 		return;
@@ -80,8 +82,8 @@ go_back(struct execute *ex, const char *config_file)
 }
 
 static void
-answered(struct execute *ex, const char *error, int row_count,
-    int column_count, const char *const *rows)
+answered(struct execute *ex, const char *error, int row_count, int column_count,
+    const char *const *rows)
 {
 	struct refusal_answer answer = { 0 };
 	bool before = ex->start->refusal.refused;
@@ -97,7 +99,8 @@ answered(struct execute *ex, const char *error, int row_count,
 	answer.enough = strtoul(rows[2], NULL, 10) >= ex->order.sync.k;
 	switch (refusal_judge(&ex->start->refusal, &answer, ex->local->now)) {
 	case REFUSAL_OVER:
-		log_info("sync", "PostgreSQL has not loaded the new "
+		log_info("sync",
+		    "PostgreSQL has not loaded the new "
 		    "synchronous_standby_names although its configuration is "
 		    "valid; reloading again");
 		if (execute_ask_postmaster(ex, TASK_RELOAD, &reload) != 0)
@@ -108,9 +111,9 @@ answered(struct execute *ex, const char *error, int row_count,
 		break;
 	default:
 		if (answer.refused && !before)
-			log_warning("sync", "PostgreSQL rejects its whole "
-			    "configuration, including the new "
-			    "synchronous_standby_names");
+			log_warning("sync",
+			    "PostgreSQL rejects its whole configuration, "
+			    "including the new synchronous_standby_names");
 	}
 }
 
@@ -122,12 +125,11 @@ refusal_turn(struct execute *ex)
 	struct ssn ssn = sync_of_order(ex);
 
 	if (!refusal_is_due(&ex->start->refusal, ex->order.sync_version,
-	    ex->local->now))
+		ex->local->now))
 		return false;
 	sync_names(ex, &ssn, names, sizeof(names));
 	execute_sql(ex, "synchronous standbys: check configuration",
-	    SQL_REFUSAL, REFUSAL_SQL,
-	    1, params, 2000, answered);
+	    SQL_REFUSAL, REFUSAL_SQL, 1, params, 2000, answered);
 	return true;
 }
 

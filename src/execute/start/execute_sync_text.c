@@ -27,8 +27,8 @@ add_names(const struct execute *ex, const struct ssn *ssn, char *text,
 		member = state_member(&ex->local->state,
 		    ssn->list.names[i].member_id);
 		postgres_application_name(member != NULL ? member->name :
-		    SSN_DUMMY_NAME, ssn->list.names[i].incarnation, name,
-		    sizeof(name));
+							   SSN_DUMMY_NAME,
+		    ssn->list.names[i].incarnation, name, sizeof(name));
 		len += (size_t)snprintf(text + len, size - len, "%s\"%s\"",
 		    i > 0 ? "," : "", name);
 	}
@@ -51,7 +51,7 @@ sync_text(const struct execute *ex, const struct ssn *ssn, char *text,
 	len = ssn->kind == SSN_ANY ?
 	    (size_t)snprintf(text, size, "ANY %u (", ssn->list.k) :
 	    (size_t)snprintf(text, size, "FIRST %u (\"%s\",", ssn->list.k,
-	    SSN_DUMMY_NAME);
+		SSN_DUMMY_NAME);
 	len = add_names(ex, ssn, text, size, len);
 	if (len < size)
 		snprintf(text + len, size - len, ")");

@@ -12,31 +12,31 @@
  * The restart gate (see gate.h).  Marker files keep it across agent restarts.
  */
 struct gate_run {
-	bool known;		/* the marker files have been read */
+	bool known; /* the marker files have been read */
 	bool closed;
-	bool portless;		/* the last start was without a TCP port */
-	lsn_t recovered;	/* flush LSN when the server became writable */
+	bool portless;	 /* the last start was without a TCP port */
+	lsn_t recovered; /* flush LSN when the server became writable */
 };
 
 /* Validation of the user's changes to pg_hba.conf. */
 struct hba_run {
-	uint64_t judged;	/* stamp of the last validated file */
-	uint64_t stamp;		/* stamp of the file being validated */
-	bool asked;		/* a reload has requested a validation */
-	bool answering;		/* the requested validation is not finished */
+	uint64_t judged; /* stamp of the last validated file */
+	uint64_t stamp;	 /* stamp of the file being validated */
+	bool asked;	 /* a reload has requested a validation */
+	bool answering;	 /* the requested validation is not finished */
 	monotime_t tried;
-	char found[TEXT_MAX_LEN + 1];	/* error in the file being validated */
-	char error[TEXT_MAX_LEN + 1];	/* last validation error, or "" */
+	char found[TEXT_MAX_LEN + 1]; /* error in the file being validated */
+	char error[TEXT_MAX_LEN + 1]; /* last validation error, or "" */
 };
 
 /* A standby that keeps crashing or makes no progress. */
 struct relapse_run {
 	struct relapse count;
-	uint32_t judged;	/* count.ends at the last diagnosis */
-	bool blamed;		/* the diagnosis blamed the data directory */
-	bool stuck;		/* the standby runs but receives no WAL */
-	int64_t log_from;	/* log file offset at the last start */
-	char words[TEXT_MAX_LEN + 1];	/* last log message, or "" */
+	uint32_t judged;  /* count.ends at the last diagnosis */
+	bool blamed;	  /* the diagnosis blamed the data directory */
+	bool stuck;	  /* the standby runs but receives no WAL */
+	int64_t log_from; /* log file offset at the last start */
+	char words[TEXT_MAX_LEN + 1]; /* last log message, or "" */
 };
 
 struct start_part {
@@ -46,21 +46,21 @@ struct start_part {
 	struct refusal refusal;
 	/* PID of a postmaster that is restarted under the same lease, or 0. */
 	uint32_t restarting;
-	monotime_t start_failed;	/* time of the last failed start */
-	monotime_t rewrite_failed;	/* time of the last failed rewrite */
-	bool reload_wanted;		/* a requested reload is outstanding */
-	uint64_t reloads_asked;		/* number of requested reloads */
+	monotime_t start_failed;   /* time of the last failed start */
+	monotime_t rewrite_failed; /* time of the last failed rewrite */
+	bool reload_wanted;	   /* a requested reload is outstanding */
+	uint64_t reloads_asked;	   /* number of requested reloads */
 	/* Names of the settings that still need an ALTER SYSTEM RESET. */
 	char altered[PROBE_ALTERED_MAX];
-	execute_sql_fn *after_reload;	/* callback of repair_setting() */
-	uint32_t taken_back;		/* resets since the agent started */
-	int64_t taken_back_us;		/* wall clock time of the last reset */
+	execute_sql_fn *after_reload; /* callback of repair_setting() */
+	uint32_t taken_back;	      /* resets since the agent started */
+	int64_t taken_back_us;	      /* wall clock time of the last reset */
 };
 
 /* ---- execute_start.c ---- */
 /* Lists the addresses from which pg_hba.conf accepts the replication role. */
-void	start_fill_addresses(const struct execute *ex,
-	    struct hba_addresses *addresses);
+void start_fill_addresses(const struct execute *ex,
+    struct hba_addresses *addresses);
 
 /* ---- execute_gate.c ---- */
 /*
@@ -68,23 +68,23 @@ void	start_fill_addresses(const struct execute *ex,
  * restart gate.  Returns false if they are not known yet; the caller then tries
  * again later.
  */
-bool	gate_for_start(struct execute *ex, struct start_work *start);
+bool gate_for_start(struct execute *ex, struct start_work *start);
 /* Records what the start task has decided about the restart gate. */
-void	gate_started(struct execute *ex, const struct start_work *start);
+void gate_started(struct execute *ex, const struct start_work *start);
 
 /* ---- execute_crash_loop.c ---- */
 /*
  * Returns true if the next start should first check whether the data directory
  * is the cause of the crashes.
  */
-bool	relapse_is_suspected(const struct execute *ex);
-void	relapse_judged(struct execute *ex, const struct start_work *start);
+bool relapse_is_suspected(const struct execute *ex);
+void relapse_judged(struct execute *ex, const struct start_work *start);
 
 /* ---- execute_damage.c ---- */
 /*
  * Returns true if missing files prevent PostgreSQL from starting, and puts the
  * reason into the order's result.
  */
-bool	damaged_stays_down(struct execute *ex);
+bool damaged_stays_down(struct execute *ex);
 
 #endif

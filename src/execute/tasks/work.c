@@ -17,7 +17,7 @@
 #include "postgres/postgres_good.h"
 #include "work_internal.h"
 
-#define KILL_MS		5000
+#define KILL_MS 5000
 
 static int
 read_history(const struct postgres *pg, struct history_work *history,
@@ -52,12 +52,14 @@ make_verifier(struct verifier_work *role, char *errmsg)
 	char *verifier;
 	int result;
 
-	verifier = PQencryptPasswordConn(conn, role->password,
-	    REPLICATION_ROLE, "scram-sha-256");
+	verifier = PQencryptPasswordConn(conn, role->password, REPLICATION_ROLE,
+	    "scram-sha-256");
 	explicit_bzero(role->password, sizeof(role->password));
 	if (verifier == NULL)
-		result = fail(errmsg, "could not compute the SCRAM verifier of "
-		    "the replication password: %s", PQerrorMessage(conn));
+		result = fail(errmsg,
+		    "could not compute the SCRAM verifier of the replication "
+		    "password: %s",
+		    PQerrorMessage(conn));
 	else
 		result = probe_sql_replication_role(verifier, role->sql,
 		    sizeof(role->sql), errmsg);
@@ -74,8 +76,9 @@ find_stray(const struct postgres *pg, struct stray_work *stray)
 	struct guard_link link;
 	pid_t pid;
 
-	facts->at_work = postgres_is_running(pg, &pid) ? postgres_is_at_work(pg,
-	    pid, &stray->process) : postgres_find_orphan(pg, &stray->process);
+	facts->at_work = postgres_is_running(pg, &pid) ?
+	    postgres_is_at_work(pg, pid, &stray->process) :
+	    postgres_find_orphan(pg, &stray->process);
 	if (!facts->at_work)
 		return 0;
 	snprintf(path, sizeof(path), "%s/guard.sock", pg->run_dir);

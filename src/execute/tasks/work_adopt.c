@@ -19,9 +19,9 @@
 #include "takeover/manager.h"
 #include "work_internal.h"
 
-#define RAN		"it was running\n"
-#define RAN_NOT		"it was stopped\n"
-#define AUTO_CONF	"postgresql.auto.conf"
+#define RAN	  "it was running\n"
+#define RAN_NOT	  "it was stopped\n"
+#define AUTO_CONF "postgresql.auto.conf"
 
 /* ---- checks before an adoption ---- */
 
@@ -40,11 +40,12 @@ plan(const struct postgres *pg, const struct state *state,
 	uint32_t parent;
 
 	wal.timeline = control->min_recovery_timeline > control->timeline ?
-	    control->min_recovery_timeline : control->timeline;
+	    control->min_recovery_timeline :
+	    control->timeline;
 	wal.end = lsn_max(control->min_recovery_lsn, control->checkpoint_lsn);
 	/* If there is no history file, wal.begin stays 0. */
-	(void)postgres_timeline_begin(pg, wal.timeline, &parent,
-	    &wal.begin, unread);
+	(void)postgres_timeline_begin(pg, wal.timeline, &parent, &wal.begin,
+	    unread);
 	plan = rejoin_plan(state, &wal, &found);
 	if (plan == REJOIN_ATTACH)
 		return 0;
@@ -62,15 +63,19 @@ work_check_standby(const struct postgres *pg, const struct state *state,
 	if (postgres_read_control(pg, &control, errmsg) != 0)
 		return -1;
 	if (!control.exists)
-		return fail(errmsg, "\"%.300s\" is not a data directory, so "
-		    "there is nothing to adopt", dir);
+		return fail(errmsg,
+		    "\"%.300s\" is not a data directory, so there is nothing "
+		    "to adopt",
+		    dir);
 	if (control.system_identifier != state->system_identifier)
-		return fail(errmsg, "\"%.300s\" belongs to another database "
-		    "system (identifier %llu)", dir,
-		    (unsigned long long)control.system_identifier);
+		return fail(errmsg,
+		    "\"%.300s\" belongs to another database system (identifier "
+		    "%llu)",
+		    dir, (unsigned long long)control.system_identifier);
 	if (!postgres_is_standby_configured(pg))
-		return fail(errmsg, "\"%.300s\" is not a standby: it has no "
-		    "standby.signal", dir);
+		return fail(errmsg,
+		    "\"%.300s\" is not a standby: it has no standby.signal",
+		    dir);
 	return plan(pg, state, &control, errmsg);
 }
 
@@ -84,7 +89,7 @@ check(const struct postgres *pg, const struct state *state, char *errmsg)
 	manager_find(pg->data_dir, &manager);
 	manager_judge_now(pg->data_dir, &manager, &found);
 	return found.failed > 0 ? fail(errmsg, "%s", found.first) :
-	    work_check_standby(pg, state, errmsg);
+				  work_check_standby(pg, state, errmsg);
 }
 
 /* ---- making and undoing the changes ---- */
@@ -108,7 +113,7 @@ note(const struct postgres *pg, bool running, char *errmsg)
 	    postgres_file_read(path, &text, errmsg) < 0)
 		return -1;
 	if (asprintf(&marker, "%s%s", running ? RAN : RAN_NOT,
-	    text != NULL ? text : "") < 0)
+		text != NULL ? text : "") < 0)
 		result = fail(errmsg, "out of memory");
 	else
 		result = marker_write(pg, MARKER_ADOPT, marker, errmsg);
@@ -147,8 +152,9 @@ take(const struct postgres *pg, const struct files *files, char *errmsg)
 	char changes[2048];
 
 	if (manager_lock_out(pg->data_dir, pg->state_dir, true, errmsg) != 0 ||
-	    work_write_files(pg, files, errmsg) != 0 || postgres_take_over(pg,
-	    false, changes, sizeof(changes), errmsg) != 0)
+	    work_write_files(pg, files, errmsg) != 0 ||
+	    postgres_take_over(pg, false, changes, sizeof(changes), errmsg) !=
+		0)
 		return -1;
 	log_info("clone", "adopted: %s", changes);
 	return 0;
@@ -161,15 +167,19 @@ work_adopt(const struct postgres *pg, const struct adopt_work *adopt,
 	int begun = marker_exists(pg, MARKER_ADOPT, errmsg);
 	char why[ERRMSG_MAX];
 
-	if (begun < 0 || (begun == 0 && (check(pg, &adopt->state, errmsg) !=
-	    0 || note(pg, postgres_is_running(pg, NULL), errmsg) != 0)))
+	if (begun < 0 ||
+	    (begun == 0 &&
+		(check(pg, &adopt->state, errmsg) != 0 ||
+		    note(pg, postgres_is_running(pg, NULL), errmsg) != 0)))
 		return -1;
-	if (postgres_stop_alone(pg, POSTGRES_ALONE_MS, errmsg) == 0 && check(pg,
-	    &adopt->state, errmsg) == 0 && take(pg, &adopt->files, errmsg) == 0)
+	if (postgres_stop_alone(pg, POSTGRES_ALONE_MS, errmsg) == 0 &&
+	    check(pg, &adopt->state, errmsg) == 0 &&
+	    take(pg, &adopt->files, errmsg) == 0)
 		return 0;
 	if (give_back(pg, why) != 0)
-		log_error("clone", "could not restore the standby to its "
-		    "previous state: %s", why);
+		log_error("clone",
+		    "could not restore the standby to its previous state: %s",
+		    why);
 	return -1;
 }
 

@@ -11,7 +11,8 @@ work_find_unarchived(const struct postgres *pg, struct unarchived_work *work,
 {
 	work->search.has_aside = postgres_tidy_unarchived(pg, &work->lacking,
 	    work->crowded);
-	return work->search.wanted.count == 0 ? 0 :
+	return work->search.wanted.count == 0 ?
+	    0 :
 	    postgres_find_unarchived(pg, &work->search, errmsg);
 }
 

@@ -24,10 +24,11 @@ fill_copy(const struct spawn *spawn, struct postgres_child *child, char *errmsg)
 
 	marker_path(spawn->pg, PLACES_FILE, places);
 	copy.places = access(places, F_OK) == 0 ? places : "";
-	if ((spawn->kind == SPAWN_DELTA ? postgres_delta_child(spawn->pg,
-	    spawn->copy_program, &copy, spawn->like, child, errmsg) :
-	    postgres_basebackup_child(spawn->pg, spawn->copy_program, &copy,
-	    child, errmsg)) != 0)
+	if ((spawn->kind == SPAWN_DELTA ?
+		    postgres_delta_child(spawn->pg, spawn->copy_program, &copy,
+			spawn->like, child, errmsg) :
+		    postgres_basebackup_child(spawn->pg, spawn->copy_program,
+			&copy, child, errmsg)) != 0)
 		return -1;
 	return spawn->staged ? postgres_stage_copy(child, errmsg) : 0;
 }
@@ -42,10 +43,11 @@ fill_child(const struct spawn *spawn, struct postgres_child *child,
 	if (spawn->kind != SPAWN_REWIND)
 		return fill_copy(spawn, child, errmsg);
 	if (postgres_rewind_child(spawn->pg, spawn->copy->host,
-	    spawn->copy->port, spawn->restores, child, errmsg) != 0)
+		spawn->copy->port, spawn->restores, child, errmsg) != 0)
 		return -1;
 	return spawn->staged ? postgres_stage_child(spawn->pg,
-	    spawn->copy_program, child, errmsg) : 0;
+				   spawn->copy_program, child, errmsg) :
+			       0;
 }
 
 /* Inserts "-k FILE" after "failover-copy -D DIRECTORY". */
@@ -59,8 +61,8 @@ add_data_rule(const struct postgres *pg, struct postgres_argv *args,
 		count++;
 	if (count + 2 > POSTGRES_ARGV_MAX)
 		return fail(errmsg, "too many arguments for failover-copy");
-	memmove(&args->argv[5], &args->argv[3], (count - 2) *
-	    sizeof(args->argv[0]));
+	memmove(&args->argv[5], &args->argv[3],
+	    (count - 2) * sizeof(args->argv[0]));
 	marker_path(pg, MARKER_DATA_RULE, args->storage[count]);
 	args->argv[3] = "-k";
 	args->argv[4] = args->storage[count];
@@ -91,7 +93,7 @@ start_push(uv_loop_t *loop, const struct spawn *spawn, struct child_spec spec,
 {
 	char path[CONF_PATH_MAX + 64], command[4096];
 	const char *const argv[] = { spawn->archive_program, "-o",
-	    spawn->pg->data_dir, path, spawn->wal_name, command, NULL };
+		spawn->pg->data_dir, path, spawn->wal_name, command, NULL };
 
 	(void)archive_with_run_dir(spawn->command, spawn->pg->run_dir, command,
 	    sizeof(command));
@@ -109,15 +111,18 @@ struct child *
 work_spawn(uv_loop_t *loop, const struct spawn *spawn, char *errmsg)
 {
 	struct child_spec spec = { .timeout_ms = spawn->timeout_ms,
-	    .line = spawn->line, .done = spawn->done, .arg = spawn->arg };
+		.line = spawn->line,
+		.done = spawn->done,
+		.arg = spawn->arg };
 	struct postgres_child program = { 0 };
 
 	if (spawn->kind == SPAWN_BACKUP)
 		return start_backup(loop, spawn, spec, errmsg);
 	if (spawn->kind == SPAWN_PUSH)
 		return start_push(loop, spawn, spec, errmsg);
-	if (fill_child(spawn, &program, errmsg) != 0 || (spawn->staged &&
-	    add_data_rule(spawn->pg, &program.args, errmsg) != 0))
+	if (fill_child(spawn, &program, errmsg) != 0 ||
+	    (spawn->staged &&
+		add_data_rule(spawn->pg, &program.args, errmsg) != 0))
 		return NULL;
 	spec.argv = program.args.argv;
 	spec.env = program.env;

@@ -34,10 +34,10 @@
  * This line of the marker names the SUFFIX of DIR.SUFFIX, which holds the
  * previous data and is moved back if the clone is undone.
  */
-#define ASIDE_LINE	"before it: "
-#define HALF_LINE	"a copy of ours is being made\n"
+#define ASIDE_LINE "before it: "
+#define HALF_LINE  "a copy of ours is being made\n"
 
-#define ASIDE		"before-reclone"
+#define ASIDE "before-reclone"
 
 /* ---- before the copy: clearing the data directory ---- */
 
@@ -53,8 +53,9 @@ read_aside(const struct postgres *pg, char *suffix, size_t size, char *errmsg)
 		return -1;
 	at = strstr(text, ASIDE_LINE);
 	if (at != NULL)
-		snprintf(suffix, size, "%.*s", (int)strcspn(at +
-		    strlen(ASIDE_LINE), "\n"), at + strlen(ASIDE_LINE));
+		snprintf(suffix, size, "%.*s",
+		    (int)strcspn(at + strlen(ASIDE_LINE), "\n"),
+		    at + strlen(ASIDE_LINE));
 	return 0;
 }
 
@@ -64,8 +65,9 @@ write_marker(const struct postgres *pg, const char *first, const char *suffix,
 {
 	char text[256];
 
-	snprintf(text, sizeof(text), "%s%s%s%s", first, suffix[0] != '\0' ?
-	    ASIDE_LINE : "", suffix, suffix[0] != '\0' ? "\n" : "");
+	snprintf(text, sizeof(text), "%s%s%s%s", first,
+	    suffix[0] != '\0' ? ASIDE_LINE : "", suffix,
+	    suffix[0] != '\0' ? "\n" : "");
 	return marker_write(pg, MARKER_CLONE, text, errmsg);
 }
 
@@ -78,8 +80,8 @@ place_stage(const struct postgres *pg, char *errmsg)
 {
 	int whole = stage_is_complete(pg->data_dir, errmsg);
 
-	if (whole == 1 && stage_put_in_place(pg->data_dir, NULL, NULL,
-	    errmsg) != 0)
+	if (whole == 1 &&
+	    stage_put_in_place(pg->data_dir, NULL, NULL, errmsg) != 0)
 		return -1;
 	return whole;
 }
@@ -114,8 +116,9 @@ note_like(const struct postgres *pg, struct clone_work *clone,
 	struct postgres_control control;
 	char errmsg[ERRMSG_MAX];
 
-	if (clone->send_all || snprintf(other.data_dir, sizeof(other.data_dir),
-	    "%s.%s", pg->data_dir, suffix) >= (int)sizeof(other.data_dir) ||
+	if (clone->send_all ||
+	    snprintf(other.data_dir, sizeof(other.data_dir), "%s.%s",
+		pg->data_dir, suffix) >= (int)sizeof(other.data_dir) ||
 	    postgres_read_control(&other, &control, errmsg) != 0 ||
 	    control.system_identifier != clone->system_identifier)
 		return;
@@ -150,14 +153,14 @@ clear_away(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 	    host_files_note(pg, ASIDE, errmsg) != 0 ||
 	    postgres_set_aside(pg, ASIDE, errmsg) != 0) {
 		if (errmsg[0] != '\0')
-			log_info("clone", "the old data directory is not "
-			    "kept: %s", errmsg);
+			log_info("clone",
+			    "the old data directory is not kept: %s", errmsg);
 		errmsg[0] = '\0';
 		return is_worth_it(pg, clone) ? go_on_with(pg, clone, errmsg) :
-		    remove_old(pg, errmsg);
+						remove_old(pg, errmsg);
 	}
-	log_warning("clone", "the old data directory is kept as \"%s."
-	    ASIDE "\"", pg->data_dir);
+	log_warning("clone",
+	    "the old data directory is kept as \"%s." ASIDE "\"", pg->data_dir);
 	return host_files_take(pg, false, errmsg);
 }
 
@@ -170,8 +173,9 @@ is_unused(const struct postgres *pg, uint32_t job_id)
 {
 	char text[32], errmsg[ERRMSG_MAX];
 
-	return marker_read(pg, MARKER_UNUSED, text, sizeof(text),
-	    errmsg) == 0 && strtoul(text, NULL, 10) == job_id;
+	return marker_read(pg, MARKER_UNUSED, text, sizeof(text), errmsg) ==
+	    0 &&
+	    strtoul(text, NULL, 10) == job_id;
 }
 
 /*
@@ -193,8 +197,8 @@ clear_for_job(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 		clone->suffix[0] = '\0';
 	if (postgres_is_empty(pg->data_dir))
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX, "data directory \"%s\" is not "
-	    "empty", pg->data_dir);
+	snprintf(errmsg, ERRMSG_MAX, "data directory \"%s\" is not empty",
+	    pg->data_dir);
 	return -1;
 }
 
@@ -212,8 +216,9 @@ remove_copy(const struct postgres *pg, unsigned major, char *errmsg)
 	if (copy.major == 0)
 		copy.major = major;
 	noted = marker_exists(pg, PLACES_FILE, errmsg);
-	if (noted < 0 || (noted == 1 && marker_read(pg, PLACES_FILE, text,
-	    sizeof(text), errmsg) != 0))
+	if (noted < 0 ||
+	    (noted == 1 &&
+		marker_read(pg, PLACES_FILE, text, sizeof(text), errmsg) != 0))
 		return -1;
 	while ((rest = places_next(rest, name, path)) != NULL)
 		if (strcmp(name, PLACES_WAL) != 0 &&
@@ -230,20 +235,21 @@ clear(const struct postgres *pg, struct clone_work *clone, bool begun,
 
 	if (begun && !clone->whole) {
 		if (read_aside(pg, clone->suffix, sizeof(clone->suffix),
-		    errmsg) != 0)
+			errmsg) != 0)
 			return -1;
 		if (clone->suffix[0] != '\0')
 			note_like(pg, clone, clone->suffix);
 		if (clone->again)
 			note_like(pg, clone, ASIDE);
-		return is_worth_it(pg, clone) ? go_on_with(pg, clone, errmsg) :
+		return is_worth_it(pg, clone) ?
+		    go_on_with(pg, clone, errmsg) :
 		    remove_copy(pg, clone->major, errmsg);
 	}
 	if (!clone->again)
 		return clear_for_job(pg, clone, errmsg);
 	if (postgres_note_places(pg, errmsg) != 0 ||
 	    (!postgres_is_empty(pg->data_dir) &&
-	    clear_away(pg, clone, errmsg) != 0))
+		clear_away(pg, clone, errmsg) != 0))
 		return -1;
 	note_like(pg, clone, ASIDE);
 	/* Tablespaces outside the data directory still hold reusable data. */
@@ -293,7 +299,7 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 	if (begun == 0 && clone->delta && is_worth_it(pg, clone))
 		return mark_stage(pg, clone, errmsg);
 	if ((clone->again && !is_half &&
-	    host_files_note(pg, NULL, errmsg) != 0) ||
+		host_files_note(pg, NULL, errmsg) != 0) ||
 	    write_marker(pg, HALF_LINE, clone->suffix, errmsg) != 0 ||
 	    host_files_take(pg, true, errmsg) != 0)
 		return -1;
@@ -305,8 +311,8 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 	/* Nothing is left of any unfinished rewind. */
 	if (marker_remove(pg, MARKER_REWIND, errmsg) != 0)
 		return -1;
-	if (clone->args[0] != '\0' && marker_write(pg, MARKER_ARGS, clone->args,
-	    errmsg) != 0)
+	if (clone->args[0] != '\0' &&
+	    marker_write(pg, MARKER_ARGS, clone->args, errmsg) != 0)
 		return -1;
 	return postgres_write_passfile(pg, clone->password, errmsg);
 }
@@ -322,8 +328,9 @@ configure(const struct postgres *pg, const struct finish_work *finish,
 	struct postgres here = *pg;
 	char changes[2048];
 
-	if (returned < 0 || (returned == 1 && postgres_locate(&here,
-	    &finish->conf, errmsg) != 0))
+	if (returned < 0 ||
+	    (returned == 1 &&
+		postgres_locate(&here, &finish->conf, errmsg) != 0))
 		return -1;
 	host_files_complete(&here);
 	if (postgres_set_standby(&here, true, errmsg) != 0 ||
@@ -344,8 +351,9 @@ work_finish_copy(const struct postgres *pg, const struct finish_work *finish,
 	if (staged < 0 || postgres_read_control(pg, &control, errmsg) != 0)
 		return -1;
 	if (control.system_identifier != finish->system_identifier)
-		return fail(errmsg, "the copy belongs to another database "
-		    "system (identifier %llu)",
+		return fail(errmsg,
+		    "the copy belongs to another database system (identifier "
+		    "%llu)",
 		    (unsigned long long)control.system_identifier);
 	if (configure(pg, finish, errmsg) != 0)
 		return -1;
@@ -353,9 +361,10 @@ work_finish_copy(const struct postgres *pg, const struct finish_work *finish,
 	if (finish->cloned) {
 		snprintf(text, sizeof(text), CLONE_WHOLE "%u\n",
 		    finish->files.self_incarnation);
-		if ((staged == 0 && read_aside(pg, suffix, sizeof(suffix),
-		    errmsg) != 0) || write_marker(pg, text, suffix,
-		    errmsg) != 0 || host_files_forget(pg, errmsg) != 0)
+		if ((staged == 0 &&
+			read_aside(pg, suffix, sizeof(suffix), errmsg) != 0) ||
+		    write_marker(pg, text, suffix, errmsg) != 0 ||
+		    host_files_forget(pg, errmsg) != 0)
 			return -1;
 	}
 	return marker_remove(pg, MARKER_REWIND, errmsg);
@@ -367,9 +376,11 @@ work_end_clone(const struct postgres *pg, const struct end_work *end,
 {
 	char suffix[64];
 
-	if (!end->keep && (read_aside(pg, suffix, sizeof(suffix),
-	    errmsg) != 0 || remove_copy(pg, end->major, errmsg) != 0 ||
-	    (suffix[0] != '\0' && postgres_put_back(pg, suffix, errmsg) != 0)))
+	if (!end->keep &&
+	    (read_aside(pg, suffix, sizeof(suffix), errmsg) != 0 ||
+		remove_copy(pg, end->major, errmsg) != 0 ||
+		(suffix[0] != '\0' &&
+		    postgres_put_back(pg, suffix, errmsg) != 0)))
 		return -1;
 	return marker_remove(pg, MARKER_CLONE, errmsg);
 }

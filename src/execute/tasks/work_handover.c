@@ -29,10 +29,13 @@ work_find_postmaster(const struct postgres *pg, struct postmaster_work *found,
 	char path[CONF_PATH_MAX];
 
 	if (postgres_is_running(pg, &found->pid))
-		return found->pid != 0 ? 0 : fail(errmsg, "could not read "
-		    "\"%.300s/postmaster.pid\"", pg->data_dir);
+		return found->pid != 0 ?
+		    0 :
+		    fail(errmsg, "could not read \"%.300s/postmaster.pid\"",
+			pg->data_dir);
 	found->crashed = postgres_path(path, pg->data_dir, "postmaster.pid",
-	    errmsg) == 0 && access(path, F_OK) == 0;
+			     errmsg) == 0 &&
+	    access(path, F_OK) == 0;
 	return 0;
 }
 
@@ -47,19 +50,21 @@ check_primary(const struct postgres *pg, const struct take_work *take,
 	if (postgres_read_control(pg, &control, errmsg) != 0)
 		return -1;
 	if (control.system_identifier != take->state.system_identifier)
-		return fail(errmsg, "\"%.300s\" belongs to another database system",
+		return fail(errmsg,
+		    "\"%.300s\" belongs to another database system",
 		    pg->data_dir);
 	if (!control.shut_down || control.timeline != take->timeline)
-		return fail(errmsg, "PostgreSQL is \"%s\" on timeline %u, but "
-		    "should be shut down on timeline %u",
-		    control.state, control.timeline,
-		    take->timeline);
+		return fail(errmsg,
+		    "PostgreSQL is \"%s\" on timeline %u, but should be shut "
+		    "down on timeline %u",
+		    control.state, control.timeline, take->timeline);
 	return 0;
 }
 
 /* Checks that the server can be adopted, without changing anything. */
 static int
-look_before(const struct postgres *pg, const struct take_work *take, char *errmsg)
+look_before(const struct postgres *pg, const struct take_work *take,
+    char *errmsg)
 {
 	const struct look_for what = { .standby = take->timeline == 0,
 		.members = MEMBERS_MAX };
@@ -69,7 +74,8 @@ look_before(const struct postgres *pg, const struct take_work *take, char *errms
 	if (found.failed > 0)
 		return fail(errmsg, "%s", found.first);
 	return what.standby && postgres_is_running(pg, NULL) ?
-	    work_check_standby(pg, &take->state, errmsg) : 0;
+	    work_check_standby(pg, &take->state, errmsg) :
+	    0;
 }
 
 /* Runs a checkpoint while clients are still served, to shorten the shutdown. */
@@ -97,7 +103,8 @@ begin_move(const struct postgres *pg, char *errmsg)
 	if (begun != 0)
 		return begun < 0 ? -1 : 0;
 	return postgres_note_alone(pg, errmsg) != 0 ||
-	    former_slots_note(pg, errmsg) != 0 ? -1 :
+		former_slots_note(pg, errmsg) != 0 ?
+	    -1 :
 	    marker_write(pg, MARKER_MOVING, "it is being adopted\n", errmsg);
 }
 
@@ -119,11 +126,12 @@ work_take(const struct postgres *pg, struct take_work *take, char *errmsg)
 		take->stopped = monotime_now();
 	if (postgres_stop_alone(pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
 	    (primary ? check_primary(pg, take, errmsg) :
-	    work_check_standby(pg, &take->state, errmsg)) != 0 ||
+		       work_check_standby(pg, &take->state, errmsg)) != 0 ||
 	    (primary && postgres_make_agent_role(pg, true, errmsg) != 0) ||
 	    manager_lock_out(pg->data_dir, pg->state_dir, true, errmsg) != 0 ||
 	    work_write_files(pg, &take->files, errmsg) != 0 ||
-	    postgres_take_over(pg, false, changes, sizeof(changes), errmsg) != 0)
+	    postgres_take_over(pg, false, changes, sizeof(changes), errmsg) !=
+		0)
 		return -1;
 	log_info("adopt", "%s", changes);
 	return marker_remove(pg, MARKER_WATCHED, errmsg);
@@ -149,7 +157,8 @@ forget_files(const struct postgres *pg, char *errmsg)
 {
 	static const char *const names[] = { "pg_hba.conf.kept",
 		"pg_hba.conf.own", "kept.conf", "markers/" MARKER_GATE,
-		"markers/" MARKER_PORTLESS, "markers/" MARKER_CLONE, "owned.conf" };
+		"markers/" MARKER_PORTLESS, "markers/" MARKER_CLONE,
+		"owned.conf" };
 	char path[CONF_PATH_MAX];
 	size_t i;
 
@@ -161,7 +170,8 @@ forget_files(const struct postgres *pg, char *errmsg)
 }
 
 static int
-give_files(const struct postgres *pg, const struct give_work *give, char *errmsg)
+give_files(const struct postgres *pg, const struct give_work *give,
+    char *errmsg)
 {
 	struct postgres_plain plain = { "", "" };
 
@@ -202,8 +212,10 @@ work_give_back(const struct postgres *pg, const struct give_work *give,
 	/*
 	 * On a new node that has no owned.conf yet, there is nothing to undo.
 	 */
-	if (moving < 0 || (ours && marker_write(pg, MARKER_MOVING,
-	    "it is being given back\n", errmsg) != 0) ||
+	if (moving < 0 ||
+	    (ours &&
+		marker_write(pg, MARKER_MOVING, "it is being given back\n",
+		    errmsg) != 0) ||
 	    marker_write(pg, MARKER_WATCHED, WATCHED_TEXT, errmsg) != 0)
 		return -1;
 	if (!ours && moving == 0)
@@ -212,12 +224,13 @@ work_give_back(const struct postgres *pg, const struct give_work *give,
 	 * A running server is stopped whoever started it, because it uses
 	 * failoverd's files.
 	 */
-	if (ours && (postgres_stop_alone(pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
-	    give_files(pg, give, errmsg) != 0))
+	if (ours &&
+	    (postgres_stop_alone(pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
+		give_files(pg, give, errmsg) != 0))
 		return -1;
 	if (manager_lock_out(pg->data_dir, pg->state_dir, false, errmsg) != 0 ||
 	    (!postgres_is_running(pg, NULL) && may_start(pg, give) &&
-	    postgres_start_alone(pg, errmsg) != 0))
+		postgres_start_alone(pg, errmsg) != 0))
 		return -1;
 	return marker_remove(pg, MARKER_MOVING, errmsg);
 }

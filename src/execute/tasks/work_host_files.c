@@ -24,17 +24,17 @@
 #include "work_marker.h"
 
 /* The files are in "home", or are being moved. */
-#define AT_HOME		"at-home"
-#define WAITING		"waiting"	/* all the files are in "place" */
+#define AT_HOME "at-home"
+#define WAITING "waiting" /* all the files are in "place" */
 /* The copy's versions have been removed. */
-#define RETURNING	"returning"
+#define RETURNING "returning"
 
-#define RECORD_MAX	(DATA_RULE_MAX + 2 * CONF_PATH_MAX + 32)
+#define RECORD_MAX (DATA_RULE_MAX + 2 * CONF_PATH_MAX + 32)
 /* Space to leave free on another disk. */
-#define ROOM_BYTES	(UINT64_C(64) << 20)
+#define ROOM_BYTES (UINT64_C(64) << 20)
 
 struct host_files_record {
-	char state[16];		/* "" if there is no record */
+	char state[16]; /* "" if there is no record */
 	char home[CONF_PATH_MAX];
 	char place[CONF_PATH_MAX];
 	struct data_rule rule;
@@ -73,8 +73,9 @@ read_record(const struct postgres *pg, struct host_files_record *record,
 	rest = take_line(rest, record->place, sizeof(record->place));
 	memcpy(record->rule.text, rest, strnlen(rest, DATA_RULE_MAX - 1));
 	if (record->home[0] != '/' || record->place[0] != '/')
-		return fail(errmsg, "file \"%s/markers/" MARKER_HOST_FILES
-		    "\" is damaged", pg->state_dir);
+		return fail(errmsg,
+		    "file \"%s/markers/" MARKER_HOST_FILES "\" is damaged",
+		    pg->state_dir);
 	return 0;
 }
 
@@ -124,11 +125,11 @@ choose_place(const struct postgres *pg, uint64_t bytes,
 	if (stat(pg->state_dir, &there) == 0 && there.st_dev != data.st_dev &&
 	    statvfs(pg->state_dir, &fs) == 0 &&
 	    (uint64_t)fs.f_bavail * fs.f_frsize < bytes + ROOM_BYTES)
-		return fail(errmsg, "\"%s\" does not have enough free space "
-		    "for the %llu bytes of logs and other host files in the "
-		    "data directory; move the large ones elsewhere",
-		    pg->state_dir,
-		    (unsigned long long)bytes);
+		return fail(errmsg,
+		    "\"%s\" does not have enough free space for the %llu bytes "
+		    "of logs and other host files in the data directory; move "
+		    "the large ones elsewhere",
+		    pg->state_dir, (unsigned long long)bytes);
 	return postgres_path(place, pg->state_dir, MARKER_HOST_FILES, errmsg);
 }
 
@@ -140,22 +141,23 @@ host_files_note(const struct postgres *pg, const char *suffix, char *errmsg)
 	int count;
 
 	if (host_files_forget(pg, errmsg) != 0 ||
-	    read_record(pg, &record, errmsg) != 0 || (is_in(&record, "") &&
-	    host_files_read_rule(pg, &record.rule, errmsg) != 0))
+	    read_record(pg, &record, errmsg) != 0 ||
+	    (is_in(&record, "") &&
+		host_files_read_rule(pg, &record.rule, errmsg) != 0))
 		return -1;
 	count = host_files_count(&record.rule, pg->data_dir, &bytes, errmsg);
 	if (count <= 0)
 		return count;
-	if (is_in(&record, "") && choose_place(pg, bytes, record.place,
-	    errmsg) != 0)
+	if (is_in(&record, "") &&
+	    choose_place(pg, bytes, record.place, errmsg) != 0)
 		return -1;
 	if (suffix == NULL)
 		memcpy(record.home, pg->data_dir, sizeof(record.home));
 	else if (postgres_aside_path(pg, suffix, record.home, errmsg) != 0)
 		return -1;
 	else if (access(record.home, F_OK) == 0)
-		return fail(errmsg, "an earlier data directory already exists "
-		    "at \"%s\"",
+		return fail(errmsg,
+		    "an earlier data directory already exists at \"%s\"",
 		    record.home);
 	return write_record(pg, &record, AT_HOME, errmsg);
 }
@@ -182,11 +184,14 @@ host_files_take(const struct postgres *pg, bool is_marked, char *errmsg)
 	is_aside = strcmp(record.home, pg->data_dir) != 0;
 	if (is_aside ? access(record.home, F_OK) != 0 : !is_marked)
 		return 0;
-	if (host_files_move(&record.rule, record.home, record.place,
-	    errmsg) != 0 || write_record(pg, &record, WAITING, errmsg) != 0)
+	if (host_files_move(&record.rule, record.home, record.place, errmsg) !=
+		0 ||
+	    write_record(pg, &record, WAITING, errmsg) != 0)
 		return -1;
-	log_info("clone", "this host's configuration, logs and other files are "
-	    "kept in \"%s\" until the copy is complete", record.place);
+	log_info("clone",
+	    "this host's configuration, logs and other files are kept in "
+	    "\"%s\" until the copy is complete",
+	    record.place);
 	if (is_aside)
 		host_files_copy_small(&record.rule, record.place, record.home);
 	return 0;
@@ -199,15 +204,15 @@ host_files_return(const struct postgres *pg, char *errmsg)
 
 	if (read_record(pg, &record, errmsg) != 0)
 		return -1;
-	if (is_in(&record, "") || (is_in(&record, AT_HOME) &&
-	    access(record.place, F_OK) != 0))
+	if (is_in(&record, "") ||
+	    (is_in(&record, AT_HOME) && access(record.place, F_OK) != 0))
 		return 0;
 	if (is_in(&record, WAITING) && data_rule_is_configured(&record.rule) &&
 	    host_files_remove(&record.rule, pg->data_dir, errmsg) != 0)
 		return -1;
 	if (write_record(pg, &record, RETURNING, errmsg) != 0 ||
-	    host_files_move(&record.rule, record.place, pg->data_dir,
-	    errmsg) != 0)
+	    host_files_move(&record.rule, record.place, pg->data_dir, errmsg) !=
+		0)
 		return -1;
 	(void)rmdir(record.place);
 	return 1;

@@ -19,13 +19,15 @@ read_markers(const struct postgres *pg, struct markers_look *found,
 	int clone = marker_exists(pg, MARKER_CLONE, errmsg);
 	int rewind = clone < 0 ? -1 : marker_exists(pg, MARKER_REWIND, errmsg);
 	int adopt = rewind < 0 ? -1 : marker_exists(pg, MARKER_ADOPT, errmsg);
-	int restored = adopt < 0 ? -1 : marker_exists(pg, MARKER_RESTORED,
-	    errmsg);
+	int restored = adopt < 0 ? -1 :
+				   marker_exists(pg, MARKER_RESTORED, errmsg);
 	size_t len = strlen(CLONE_WHOLE);
 	char text[64] = "";
 
-	if (restored < 0 || (restored == 1 && marker_read(pg, MARKER_RESTORED,
-	    text, sizeof(text), errmsg) != 0))
+	if (restored < 0 ||
+	    (restored == 1 &&
+		marker_read(pg, MARKER_RESTORED, text, sizeof(text), errmsg) !=
+		    0))
 		return -1;
 	found->restored = (uint32_t)strtoul(text, NULL, 10);
 	found->clone = found->clone_half = clone == 1;
@@ -78,8 +80,9 @@ ask_postmaster(struct postmaster_look *ask, char *errmsg)
 		return ask->receivers < 0 ? -1 : 0;
 	case TASK_IS_UNSETTLED:
 		ask->unsettled = postgres_is_unsettled(pid) != 0 ||
-		    (ask->restoring_counts && postgres_is_restoring(pid) !=
-		    0) || (ask->replaying_counts && postgres_is_replaying(pid));
+		    (ask->restoring_counts &&
+			postgres_is_restoring(pid) != 0) ||
+		    (ask->replaying_counts && postgres_is_replaying(pid));
 		return 0;
 	case TASK_HAS_ACTED:
 		ask->acted = postgres_has_acted(pid, ask->since);

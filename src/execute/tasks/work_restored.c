@@ -45,7 +45,7 @@ work_take_restored(const struct postgres *pg, const struct restored_work *work,
 {
 	const struct restore *restore = &work->restore;
 	const struct lineage_restore turn = { restore->taken_us,
-	    restore->left_timeline, restore->left_end };
+		restore->left_timeline, restore->left_end };
 	struct restored copy;
 	char text[16];
 	const int found = restored_find(pg, RESTORED_COPY, &copy, errmsg);
@@ -53,15 +53,17 @@ work_take_restored(const struct postgres *pg, const struct restored_work *work,
 	if (found < 0)
 		return -1;
 	if (found == 0 || copy.timeline != restore->timeline)
-		return fail(errmsg, "the restored copy is no longer on this "
-		    "node");
+		return fail(errmsg,
+		    "the restored copy is no longer on this node");
 	snprintf(text, sizeof(text), "%" PRIu32 "\n", restore->timeline);
 	if (postgres_end_copiers(pg, errmsg) != 0 ||
 	    postgres_check_stopped(pg, errmsg) != 0 ||
-	    return_host_files(pg, errmsg) != 0 || note_places(pg, errmsg) != 0 ||
+	    return_host_files(pg, errmsg) != 0 ||
+	    note_places(pg, errmsg) != 0 ||
 	    restored_prepare(pg, &copy, &turn, errmsg) != 0 ||
 	    marker_write(pg, MARKER_CLONE, "a restored copy is put in place\n",
-	    errmsg) != 0 || restored_put_in_place(pg, &copy, errmsg) != 0 ||
+		errmsg) != 0 ||
+	    restored_put_in_place(pg, &copy, errmsg) != 0 ||
 	    marker_remove(pg, MARKER_REWIND, errmsg) != 0 ||
 	    marker_write(pg, MARKER_RESTORED, text, errmsg) != 0)
 		return -1;

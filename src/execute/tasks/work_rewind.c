@@ -21,13 +21,12 @@
  * timeline.
  */
 static int
-ask_source(const struct postgres *pg, struct rewind_work *rewind,
-    char *errmsg)
+ask_source(const struct postgres *pg, struct rewind_work *rewind, char *errmsg)
 {
 	uint32_t timeline;
 
-	if (postgres_source_timeline(pg, rewind->host, rewind->port,
-	    &timeline, errmsg) != 0) {
+	if (postgres_source_timeline(pg, rewind->host, rewind->port, &timeline,
+		errmsg) != 0) {
 		rewind->unasked = true;
 		return -1;
 	}
@@ -41,9 +40,9 @@ work_prepare_rewind(const struct postgres *pg, struct rewind_work *rewind,
 {
 	char look[POSTGRES_LOOK_MAX], text[2 * POSTGRES_LOOK_MAX];
 
-	if (postgres_write_passfile(pg, rewind->password,
-	    errmsg) != 0 || postgres_write_rewind_conf(pg,
-	    rewind->restore_command, errmsg) != 0)
+	if (postgres_write_passfile(pg, rewind->password, errmsg) != 0 ||
+	    postgres_write_rewind_conf(pg, rewind->restore_command, errmsg) !=
+		0)
 		return -1;
 	if (ask_source(pg, rewind, errmsg) != 0)
 		return -1;
@@ -98,21 +97,22 @@ work_place_stage(const struct postgres *pg, struct stage_work *stage,
 	char text[2 * POSTGRES_LOOK_MAX];
 	int whole;
 
-	if (postgres_end_copiers(pg, errmsg) != 0 || marker_read(pg,
-	    MARKER_REWIND, text, sizeof(text), errmsg) != 0)
+	if (postgres_end_copiers(pg, errmsg) != 0 ||
+	    marker_read(pg, MARKER_REWIND, text, sizeof(text), errmsg) != 0)
 		return -1;
 	whole = stage_is_complete(pg->data_dir, errmsg);
 	if (whole < 0)
 		return -1;
 	stage->whole = whole == 1;
 	if (stage->whole)
-		return stage_put_in_place(pg->data_dir, may_go_on,
-		    stage, errmsg);
+		return stage_put_in_place(pg->data_dir, may_go_on, stage,
+		    errmsg);
 	if (strstr(text, STAGE_MARK) == NULL &&
 	    !is_as_before(pg, text, errmsg)) {
 		stage->changed = true;
 		return 0;
 	}
-	return stage_forget(pg->data_dir, errmsg) != 0 ? -1 :
+	return stage_forget(pg->data_dir, errmsg) != 0 ?
+	    -1 :
 	    marker_remove(pg, MARKER_REWIND, errmsg);
 }

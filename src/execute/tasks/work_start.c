@@ -40,11 +40,11 @@ set_marker(const struct postgres *pg, const char *name, bool wanted,
     const char *text, char *errmsg)
 {
 	return wanted ? marker_write(pg, name, text, errmsg) :
-	    marker_remove(pg, name, errmsg);
+			marker_remove(pg, name, errmsg);
 }
 
 int
-work_write_files( const struct postgres *pg, const struct files *files,
+work_write_files(const struct postgres *pg, const struct files *files,
     char *errmsg)
 {
 	struct postgres_owned owned = { 0 };
@@ -69,8 +69,8 @@ work_write_files( const struct postgres *pg, const struct files *files,
 	owned.slot_keep_mb = postgres_slot_keep_mb(pg);
 	/* A standby's settings must never be lower than its WAL requires. */
 	if (files->standby || files->host[0] != '\0') {
-		if (postgres_read_control(pg, &control,
-		    errmsg) != 0 && files->standby)
+		if (postgres_read_control(pg, &control, errmsg) != 0 &&
+		    files->standby)
 			return -1;
 		if (control.exists)
 			owned.control = &control;
@@ -78,8 +78,8 @@ work_write_files( const struct postgres *pg, const struct files *files,
 	if (files->host[0] == '\0') {
 		if (postgres_remove_passfile(pg, errmsg) != 0)
 			return -1;
-	} else if (files->password[0] != '\0' && postgres_write_passfile(pg,
-	    files->password, errmsg) != 0)
+	} else if (files->password[0] != '\0' &&
+	    postgres_write_passfile(pg, files->password, errmsg) != 0)
 		return -1;
 	owned.new_timeline = files->new_timeline;
 	owned.need_not_last = files->need_not_last;
@@ -90,7 +90,7 @@ work_write_files( const struct postgres *pg, const struct files *files,
 		return 0;
 	postgres_tls_save_root(pg);
 	if (set_marker(pg, MARKER_GATE, files->gated, "clients stay out\n",
-	    errmsg) != 0)
+		errmsg) != 0)
 		return -1;
 	return postgres_write_hba(pg, addresses,
 	    list_addresses(&files->addresses, addresses), files->gated, errmsg);
@@ -109,9 +109,9 @@ take_back_files(const struct postgres *pg, bool patient, bool *taken_back,
 	const char *line;
 	int result;
 
-	result = patient ? postgres_take_over(pg, false, changes,
-	    sizeof(changes), errmsg) : postgres_take_over_now(pg, changes,
-	    sizeof(changes), errmsg);
+	result = patient ?
+	    postgres_take_over(pg, false, changes, sizeof(changes), errmsg) :
+	    postgres_take_over_now(pg, changes, sizeof(changes), errmsg);
 	if (result != 0)
 		return result;
 	for (line = changes; *line != '\0'; line += strspn(line, "\n")) {
@@ -151,8 +151,9 @@ write_for_reload(const struct postgres *pg, const struct files *files,
 int
 work_rewrite(const struct postgres *pg, const struct files *files, char *errmsg)
 {
-	if (write_for_reload(pg, files, files->host[0] == '\0' &&
-	    postgres_is_standby_configured(pg), errmsg) != 0)
+	if (write_for_reload(pg, files,
+		files->host[0] == '\0' && postgres_is_standby_configured(pg),
+		errmsg) != 0)
 		return -1;
 	return postgres_reload(pg, errmsg);
 }
@@ -181,7 +182,8 @@ take_ident(const struct postgres *pg, char *errmsg)
 	    file_await_saved(pg->ident_file, FILE_BRIEFLY_MS, errmsg) != 0)
 		return FILE_BEING_SAVED;
 	return postgres_write_ident(pg, errmsg) == 1 ?
-	    postgres_reload(pg, errmsg) : 0;
+	    postgres_reload(pg, errmsg) :
+	    0;
 }
 
 int
@@ -194,10 +196,12 @@ work_hba(const struct postgres *pg, const struct hba_work *hba, char *errmsg)
 	switch (hba->work.task.kind) {
 	case TASK_TRY_HBA:
 		result = take_ident(pg, errmsg);
-		return result != 0 ? result : postgres_try_hba(pg, addresses,
-		    count, &first_line, errmsg);
+		return result != 0 ?
+		    result :
+		    postgres_try_hba(pg, addresses, count, &first_line, errmsg);
 	case TASK_KEEP_HBA:
-		return postgres_keep_hba(pg, errmsg) != 0 ? -1 :
+		return postgres_keep_hba(pg, errmsg) != 0 ?
+		    -1 :
 		    postgres_reload(pg, errmsg);
 	default:
 		return postgres_write_hba(pg, addresses, count, false, errmsg);
@@ -231,7 +235,7 @@ find_gate(const struct postgres *pg, struct start_work *start, char *errmsg)
 	 * standbys.  If the file is gone, assume that it did.
 	 */
 	waited = !postgres_find_setting(pg->owned_file,
-	    "synchronous_standby_names", NULL, names, sizeof(names)) ||
+		     "synchronous_standby_names", NULL, names, sizeof(names)) ||
 	    names[0] != '\0';
 	if (lsn_is_known(start->gate_end.fork)) {
 		if (postgres_read_control(pg, &control, errmsg) != 0)
@@ -260,9 +264,9 @@ drop_dead_ends(const struct postgres *pg, const struct start_work *start,
 	/* If pg_control is missing, let PostgreSQL report the problem. */
 	if (!control.exists)
 		return 0;
-	if (lsn_is_known(start->cut) && postgres_cut_wal(pg,
-	    control.segment_bytes, start->cut_timeline, start->cut,
-	    errmsg) != 0)
+	if (lsn_is_known(start->cut) &&
+	    postgres_cut_wal(pg, control.segment_bytes, start->cut_timeline,
+		start->cut, errmsg) != 0)
 		return -1;
 	if (postgres_drop_dead_ends(pg, &control, errmsg) != 0)
 		return -1;
@@ -281,7 +285,8 @@ install_configuration(const struct postgres *pg, struct start_work *start)
 {
 	struct configuration_install install = { .id = start->configuration,
 		.node = start->files.self_name,
-		.member_id = start->files.self_id, .starting = true };
+		.member_id = start->files.self_id,
+		.starting = true };
 	char errmsg[ERRMSG_MAX];
 
 	if (configuration_install(pg, &install, errmsg) != 0)
@@ -302,13 +307,14 @@ fill_argv(const struct postgres *pg, struct start_work *start,
 	struct postgres started;
 
 	if (postgres_pick_conf(pg, start->log_from, &started, words,
-	    sizeof(words), errmsg) != 0 ||
+		sizeof(words), errmsg) != 0 ||
 	    postgres_shield_conf(pg, &started, errmsg) != 0)
 		return -1;
 	if (words[0] != '\0')
 		log_warning("act",
 		    "PostgreSQL rejects its configuration; starting it with "
-		    "the previous one: %s", words);
+		    "the previous one: %s",
+		    words);
 	memcpy(start->fallback.start_error, words, sizeof(words));
 	started.portless = start->portless;
 	return postgres_start_argv(&started, argv, errmsg);
@@ -329,8 +335,9 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	if (postgres_check_stopped(pg, errmsg) != 0)
 		return -1;
 	postgres_remove_lost_found(pg);
-	if (start->suspected && postgres_judge_end(pg, start->log_from,
-	    &start->blamed, start->words, sizeof(start->words), errmsg) != 0)
+	if (start->suspected &&
+	    postgres_judge_end(pg, start->log_from, &start->blamed,
+		start->words, sizeof(start->words), errmsg) != 0)
 		return -1;
 	if (start->blamed)
 		return 0;
@@ -343,8 +350,9 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	if (standby && drop_dead_ends(pg, start, errmsg) != 0)
 		return -1;
 	install_configuration(pg, start);
-	if (find_gate(pg, start, errmsg) != 0 || postgres_open_way_in(pg,
-	    errmsg) != 0 || postgres_restore_conf(pg, errmsg) != 0 ||
+	if (find_gate(pg, start, errmsg) != 0 ||
+	    postgres_open_way_in(pg, errmsg) != 0 ||
+	    postgres_restore_conf(pg, errmsg) != 0 ||
 	    work_write_files(pg, &start->files, errmsg) != 0 ||
 	    take_back_files(pg, true, &start->taken_back, errmsg) != 0)
 		return -1;
@@ -353,8 +361,8 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 		log_warning("act", "%s", errmsg);
 	if (postgres_free_pidfile(pg, errmsg) != 0)
 		return -1;
-	if (fill_argv(pg, start, &argv, errmsg) != 0 || postgres_note_start(pg,
-	    &start->log_from, errmsg) != 0)
+	if (fill_argv(pg, start, &argv, errmsg) != 0 ||
+	    postgres_note_start(pg, &start->log_from, errmsg) != 0)
 		return -1;
 	snprintf(socket_path, sizeof(socket_path), "%s/guard.sock",
 	    pg->run_dir);

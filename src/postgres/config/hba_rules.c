@@ -12,10 +12,10 @@
 
 #include "lib/fail.h"
 
-#define BLANKS		" \t\r"
+#define BLANKS " \t\r"
 /* further fields are merged into the last one */
-#define FIELDS_MAX	64
-#define CIDR_SIZE	(INET6_ADDRSTRLEN + 16)
+#define FIELDS_MAX 64
+#define CIDR_SIZE  (INET6_ADDRSTRLEN + 16)
 
 /* ---- networks ---- */
 
@@ -78,8 +78,10 @@ to_cidr(const char *address, const char *mask_text, char cidr[CIDR_SIZE])
 	char text[INET6_ADDRSTRLEN];
 	unsigned long bit;
 
-	if (!parse_network(address, &network) || (has_mask &&
-	    (!parse_network(mask_text, &mask) || mask.family != network.family)))
+	if (!parse_network(address, &network) ||
+	    (has_mask &&
+		(!parse_network(mask_text, &mask) ||
+		    mask.family != network.family)))
 		return 0;
 	if (has_mask) {
 		network.bits = 0;
@@ -87,8 +89,9 @@ to_cidr(const char *address, const char *mask_text, char cidr[CIDR_SIZE])
 			if (bit_of(&mask, bit) && network.bits++ != bit)
 				return 0;
 	}
-	snprintf(cidr, CIDR_SIZE, "%s/%u", inet_ntop(network.family,
-	    network.bytes, text, sizeof(text)), (unsigned)network.bits);
+	snprintf(cidr, CIDR_SIZE, "%s/%u",
+	    inet_ntop(network.family, network.bytes, text, sizeof(text)),
+	    (unsigned)network.bits);
 	return has_mask ? 2 : 1;
 }
 
@@ -101,7 +104,8 @@ token_length(const char *at)
 	size_t len;
 
 	for (len = 0; at[len] != '\0' &&
-	    (quoted || strchr(BLANKS ",#", at[len]) == NULL); len++)
+	     (quoted || strchr(BLANKS ",#", at[len]) == NULL);
+	     len++)
 		quoted ^= at[len] == '"';
 	return len;
 }
@@ -126,8 +130,11 @@ has_needless_quotes(const char *token, size_t len)
 {
 	return len > 2 && token[0] == '"' && token[len - 1] == '"' &&
 	    strcspn(token + 1, BLANKS ",#\"\\") == len - 2 &&
-	    strchr("+@/", token[1]) == NULL && !is_in_list("all,replication,"
-	    "sameuser,samerole,samegroup,samehost,samenet", token + 1, len - 2);
+	    strchr("+@/", token[1]) == NULL &&
+	    !is_in_list(
+		"all,replication,"
+		"sameuser,samerole,samegroup,samehost,samenet",
+		token + 1, len - 2);
 }
 
 /*
@@ -167,12 +174,15 @@ join_fields(const char *const *fields, unsigned count, bool masked)
 	unsigned i;
 
 	for (i = 0; out != NULL && i < count; i++) {
-		equals = masked && (strcasestr(fields[i], "passw") != NULL ||
-		    strcasestr(fields[i], "secret") != NULL) ?
-		    strchr(fields[i], '=') : NULL;
-		fprintf(out, "%s%.*s%s", i > 0 ? " " : "", equals != NULL ?
-		    (int)(equals - fields[i]) : (int)strlen(fields[i]), fields[i],
-		    equals != NULL ? "=[secret]" : "");
+		equals = masked &&
+			(strcasestr(fields[i], "passw") != NULL ||
+			    strcasestr(fields[i], "secret") != NULL) ?
+		    strchr(fields[i], '=') :
+		    NULL;
+		fprintf(out, "%s%.*s%s", i > 0 ? " " : "",
+		    equals != NULL ? (int)(equals - fields[i]) :
+				     (int)strlen(fields[i]),
+		    fields[i], equals != NULL ? "=[secret]" : "");
 	}
 	if (out != NULL && fclose(out) == 0)
 		return text;
@@ -198,7 +208,8 @@ fill_rule(struct hba_rule *rule, const char *line, bool ident)
 	if (used > 0)
 		fields[3] = rule->storage;
 	if (used == 2) {
-		memmove(fields + 4, fields + 5, (FIELDS_MAX - 5) * sizeof(*fields));
+		memmove(fields + 4, fields + 5,
+		    (FIELDS_MAX - 5) * sizeof(*fields));
 		count--;
 	}
 	rule->type = fields[0];
@@ -264,13 +275,14 @@ hba_rules_parse(struct hba_rules *rules, const char *text, bool ident,
 		 * cannot hide the rest of the file.
 		 */
 		own = own ? !hba_is_mark(line, HBA_OWN_END) :
-		    hba_is_mark(line, HBA_OWN_BEGIN) &&
-		    strstr(text, HBA_OWN_END) != NULL;
+			    hba_is_mark(line, HBA_OWN_BEGIN) &&
+			strstr(text, HBA_OWN_END) != NULL;
 		if (token_length(line + strspn(line, BLANKS ",")) == 0)
 			continue;
 		rule = &rules->rules[rules->count++];
-		*rule = (struct hba_rule){ .first_line = first,
-			.last_line = number, .own = own };
+		*rule = (struct hba_rule){
+			.first_line = first, .last_line = number, .own = own
+		};
 		good = fill_rule(rule, line, ident);
 	}
 	free(line);
@@ -321,10 +333,11 @@ bool
 hba_rule_hides(const struct hba_rule *earlier, const struct hba_rule *later)
 {
 	return (strcmp(earlier->type, later->type) == 0 ||
-	    (strcmp(earlier->type, "host") == 0 && later->address[0] != '\0')) &&
+		   (strcmp(earlier->type, "host") == 0 &&
+		       later->address[0] != '\0')) &&
 	    covers(earlier->databases, later->databases, "replication") &&
 	    covers(earlier->users, later->users, "") &&
 	    (strcmp(earlier->address, "all") == 0 ||
-	    strcmp(earlier->address, later->address) == 0 ||
-	    hba_network_contains(earlier->address, later->address));
+		strcmp(earlier->address, later->address) == 0 ||
+		hba_network_contains(earlier->address, later->address));
 }

@@ -16,9 +16,9 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 
-#define DEPTH_MAX	10	/* PostgreSQL's limit for nested includes */
+#define DEPTH_MAX 10 /* PostgreSQL's limit for nested includes */
 /* bytes in a line; 14 and later have no limit */
-#define LIST_MAX_13	4000
+#define LIST_MAX_13 4000
 
 struct reading {
 	FILE *out;
@@ -31,8 +31,7 @@ struct reading {
 	bool *lacks_file;
 };
 
-static void	put_file(struct reading *r, const char *path,
-	    const char *text);
+static void put_file(struct reading *r, const char *path, const char *text);
 
 /*
  * Resolves a file name relative to the directory of the referring file, path.
@@ -47,7 +46,8 @@ resolve(const char *path, const char *name, size_t len,
 		file_directory_of(path, directory, sizeof(directory));
 	/* A truncated path could name a different file. */
 	if (snprintf(resolved, CONF_PATH_MAX, "%s%s%.*s", directory,
-	    directory[0] != '\0' ? "/" : "", (int)len, name) >= CONF_PATH_MAX)
+		directory[0] != '\0' ? "/" : "", (int)len,
+		name) >= CONF_PATH_MAX)
 		resolved[0] = '\0';
 }
 
@@ -72,16 +72,15 @@ word(const char *at, const char *stops, const char **begin, const char **end)
 	size_t len;
 
 	*begin = at[0] == '"' ? at + 1 : at;
-	len = at[0] == '"' ? strcspn(*begin, "\"\r\n") :
-	    strcspn(*begin, stops);
+	len = at[0] == '"' ? strcspn(*begin, "\"\r\n") : strcspn(*begin, stops);
 	*end = *begin + len + (at[0] == '"' && (*begin)[len] == '"');
 	return len;
 }
 
 /* --- @files --------------------------------------------------------------- */
 
-static bool	put_names(struct reading *r, FILE *out, const char *path,
-	    const char *text, bool begun);
+static bool put_names(struct reading *r, FILE *out, const char *path,
+    const char *text, bool begun);
 
 /* Expands the @file reference at `at` into a comma-separated list of names. */
 static const char *
@@ -95,8 +94,9 @@ put_list(struct reading *r, FILE *out, const char *path, const char *at,
 	FILE *list = NULL;
 
 	resolve(path, begin, len, resolved);
-	if (r->depth < DEPTH_MAX && postgres_file_read(resolved, &text,
-	    errmsg) == 0 && (list = open_memstream(&names, &size)) != NULL) {
+	if (r->depth < DEPTH_MAX &&
+	    postgres_file_read(resolved, &text, errmsg) == 0 &&
+	    (list = open_memstream(&names, &size)) != NULL) {
 		note_found(r, resolved, text);
 		r->depth++;
 		put_names(r, list, resolved, text, false);
@@ -125,7 +125,7 @@ put_names(struct reading *r, FILE *out, const char *path, const char *text,
 	const char *begin, *end;
 
 	for (text += strspn(text, " \t\r\n,"); *text != '\0';
-	    text = end + strspn(end, " \t\r\n,")) {
+	     text = end + strspn(end, " \t\r\n,")) {
 		if (*text == '#') {
 			end = text + strcspn(text, "\n");
 			continue;
@@ -169,7 +169,12 @@ put_line(struct reading *r, const char *path, const char *line, size_t len)
 
 /* --- Included files ------------------------------------------------------- */
 
-enum include { INCLUDE_NOT, INCLUDE, INCLUDE_IF_EXISTS, INCLUDE_DIR };
+enum include {
+	INCLUDE_NOT,
+	INCLUDE,
+	INCLUDE_IF_EXISTS,
+	INCLUDE_DIR
+};
 
 static enum include
 parse_include(const char *path, const char *line, char target[CONF_PATH_MAX])
@@ -247,7 +252,8 @@ put_directory(struct reading *r, const char *directory)
 		note_found(r, directory, NULL);
 	for (i = 0; i < count; i++) {
 		if (postgres_path(path, directory, entries[i]->d_name,
-		    errmsg) != 0 || put_included(r, path) != 0)
+			errmsg) != 0 ||
+		    put_included(r, path) != 0)
 			result = -1;
 		free(entries[i]);
 	}
@@ -259,8 +265,8 @@ put_directory(struct reading *r, const char *directory)
 static void
 put_file(struct reading *r, const char *path, const char *text)
 {
-	static const char *const words[] = { "", "include",
-		"include_if_exists", "include_dir" };
+	static const char *const words[] = { "", "include", "include_if_exists",
+		"include_dir" };
 	char target[CONF_PATH_MAX];
 	const char *line, *end;
 	enum include kind;
@@ -270,14 +276,14 @@ put_file(struct reading *r, const char *path, const char *text)
 	for (line = text; *line != '\0'; line = *end ? end + 1 : end) {
 		end = strchrnul(line, '\n');
 		number++;
-		kind = r->major < 16 ? INCLUDE_NOT : parse_include(path, line,
-		    target);
+		kind = r->major < 16 ? INCLUDE_NOT :
+				       parse_include(path, line, target);
 		if (kind == INCLUDE_NOT) {
 			put_line(r, path, line, (size_t)(end - line));
 			continue;
 		}
 		result = kind == INCLUDE_DIR ? put_directory(r, target) :
-		    put_included(r, target);
+					       put_included(r, target);
 		if (result != 0)
 			note_missing(r);
 		/*
@@ -319,7 +325,8 @@ postgres_access_lacks_file(const char *path, unsigned major, const char *raw)
 	bool lacks = false;
 
 	free(read_whole((struct reading){ .major = major,
-	    .lacks_file = &lacks }, path, raw));
+			    .lacks_file = &lacks },
+	    path, raw));
 	return lacks;
 }
 
@@ -331,8 +338,10 @@ postgres_access_each_file(const char *path, unsigned major,
 
 	if (postgres_file_read(path, &raw, errmsg) != 0)
 		return;
-	free(read_whole((struct reading){ .major = major, .found = found,
-	    .arg = arg }, path, raw));
+	free(read_whole((struct reading){ .major = major,
+			    .found = found,
+			    .arg = arg },
+	    path, raw));
 	free(raw);
 }
 
@@ -362,8 +371,8 @@ postgres_access_stamp(const struct postgres *pg)
 	size_t i;
 
 	for (i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-		if (postgres_access_read(files[i], pg->major, &text,
-		    errmsg) != 0)
+		if (postgres_access_read(files[i], pg->major, &text, errmsg) !=
+		    0)
 			continue;
 		found = true;
 		for (p = text; *p != '\0'; p++)

@@ -15,9 +15,10 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 
-#define HEAD	"# Written by failoverd; edits are lost.  " \
+#define HEAD                                                                   \
+	"# Written by failoverd; edits are lost.  "                            \
 	"Use \"failoverctl config set\".\n"
-#define TAIL	"include_if_exists '" POSTGRES_NODE_CONF "'\n"
+#define TAIL "include_if_exists '" POSTGRES_NODE_CONF "'\n"
 
 static const char *const names[] = { POSTGRES_CLUSTER_CONF,
 	POSTGRES_NODE_CONF };
@@ -35,8 +36,10 @@ write_one(const struct postgres *pg, const char *name, const char *lines,
 		return fail(errmsg, "out of memory");
 	if (postgres_file_read(path, &before, errmsg) != 0 ||
 	    strcmp(before, text) != 0)
-		result = postgres_file_write(path, text, 0640, NULL,
-		    errmsg) == 0 ? 1 : -1;
+		result = postgres_file_write(path, text, 0640, NULL, errmsg) ==
+			0 ?
+		    1 :
+		    -1;
 	free(before);
 	free(text);
 	return result;
@@ -48,8 +51,9 @@ cluster_files_write(const struct postgres *pg, const char *cluster_lines,
 {
 	const int node = write_one(pg, POSTGRES_NODE_CONF, node_lines, "",
 	    errmsg);
-	const int cluster = node < 0 ? -1 : write_one(pg, POSTGRES_CLUSTER_CONF,
-	    cluster_lines, TAIL, errmsg);
+	const int cluster = node < 0 ?
+	    -1 :
+	    write_one(pg, POSTGRES_CLUSTER_CONF, cluster_lines, TAIL, errmsg);
 
 	return cluster != 0 ? cluster : node;
 }
@@ -59,8 +63,9 @@ cluster_files_put_include(const struct postgres *pg, FILE *out)
 {
 	char path[CONF_PATH_MAX], quoted[2 * CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
-	if (postgres_path(path, pg->data_dir, POSTGRES_CLUSTER_CONF,
-	    errmsg) == 0 && file_exists(path, errmsg) == 1 &&
+	if (postgres_path(path, pg->data_dir, POSTGRES_CLUSTER_CONF, errmsg) ==
+		0 &&
+	    file_exists(path, errmsg) == 1 &&
 	    postgres_quote_setting(path, quoted, sizeof(quoted)) == 0)
 		fprintf(out, "include_if_exists %s\t%s\n", quoted,
 		    POSTGRES_CLUSTER_MARK);
@@ -95,7 +100,7 @@ cluster_files_remove(const struct postgres *pg, char *errmsg)
 	for (i = 0; i < 2; i++)
 		if (postgres_path(path, pg->data_dir, names[i], errmsg) != 0 ||
 		    (file_exists(path, errmsg) == 1 &&
-		    postgres_file_remove(path, errmsg) != 0))
+			postgres_file_remove(path, errmsg) != 0))
 			return -1;
 	return 0;
 }

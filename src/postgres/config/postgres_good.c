@@ -29,25 +29,25 @@
 #include "postgres/postgres.h"
 #include "takeover/manager.h"
 
-#define KEPT_AUTO	"kept.auto.conf"
-#define STARTED		"started.conf"	/* config_file of a fallback start */
-#define TRIED		"markers/conf"
-#define AUTO_CONF	"postgresql.auto.conf"
+#define KEPT_AUTO "kept.auto.conf"
+#define STARTED	  "started.conf" /* config_file of a fallback start */
+#define TRIED	  "markers/conf"
+#define AUTO_CONF "postgresql.auto.conf"
 /* PostgreSQL's limit for nested includes */
-#define DEPTH_MAX	10
-#define TEST_MS		5000
-#define STAMP_US	20000	/* file timestamps may lag by this much */
-#define OUTPUT_MAX	4096
+#define DEPTH_MAX  10
+#define TEST_MS	   5000
+#define STAMP_US   20000 /* file timestamps may lag by this much */
+#define OUTPUT_MAX 4096
 
 /* ---- hashing the user's files ---- */
 
 struct conf_digest {
 	const struct postgres *pg;
 	uint64_t hash;
-	int64_t changed_us;		/* latest change time of any file */
+	int64_t changed_us; /* latest change time of any file */
 	/* check whether files are open for writing */
 	bool check_writers;
-	bool written_to;		/* some file is open for writing */
+	bool written_to; /* some file is open for writing */
 	int depth;
 };
 
@@ -59,7 +59,7 @@ add(struct conf_digest *sum, const char *text)
 	sum->hash = sum->hash * 1099511628211u + 1;
 }
 
-static void	add_file(struct conf_digest *sum, const char *path);
+static void add_file(struct conf_digest *sum, const char *path);
 
 static void
 add_directory(struct conf_digest *sum, const char *directory)
@@ -88,11 +88,12 @@ add_include(struct conf_digest *sum, const char *file, const char *line)
 	char path[2 * CONF_PATH_MAX];
 
 	if (!postgres_parse_setting(line, name, sizeof(name), value,
-	    sizeof(value)) || strncasecmp(name, "include", 7) != 0)
+		sizeof(value)) ||
+	    strncasecmp(name, "include", 7) != 0)
 		return;
 	file_directory_of(file, directory, sizeof(directory));
-	snprintf(path, sizeof(path), "%s%s%s", value[0] == '/' ? "" :
-	    directory, value[0] == '/' ? "" : "/", value);
+	snprintf(path, sizeof(path), "%s%s%s", value[0] == '/' ? "" : directory,
+	    value[0] == '/' ? "" : "/", value);
 	if (strcasecmp(name, "include_dir") == 0)
 		add_directory(sum, path);
 	else
@@ -132,7 +133,8 @@ add_file(struct conf_digest *sum, const char *path)
 }
 
 static int
-sum_up(const struct postgres *pg, bool check_writers, struct conf_digest *sum, char *errmsg)
+sum_up(const struct postgres *pg, bool check_writers, struct conf_digest *sum,
+    char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 
@@ -185,18 +187,21 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 	struct conf_digest sum;
 	int result = -1;
 
-	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF,
-	    errmsg) != 0 || postgres_path(to, pg->state_dir, KEPT_AUTO,
-	    errmsg) != 0 || postgres_path(from, pg->data_dir, AUTO_CONF,
-	    errmsg) != 0 || sum_up(pg, true, &sum, errmsg) != 0)
+	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) !=
+		0 ||
+	    postgres_path(to, pg->state_dir, KEPT_AUTO, errmsg) != 0 ||
+	    postgres_path(from, pg->data_dir, AUTO_CONF, errmsg) != 0 ||
+	    sum_up(pg, true, &sum, errmsg) != 0)
 		return -1;
 	if (sum.changed_us + STAMP_US >= asked_us || sum.written_to)
 		return 0;
-	if (asprintf(&text, "# %016" PRIx64 "\n"
-	    "# Written by failoverd: the last working configuration, which is "
-	    "used\n"
-	    "# while PostgreSQL rejects its own files.\n"
-	    "%s", proven ? sum.hash : 0, lines) < 0)
+	if (asprintf(&text,
+		"# %016" PRIx64 "\n"
+		"# Written by failoverd: the last working configuration, which "
+		"is used\n"
+		"# while PostgreSQL rejects its own files.\n"
+		"%s",
+		proven ? sum.hash : 0, lines) < 0)
 		return fail(errmsg, "out of memory");
 	/*
 	 * Write kept.conf last: kept.auto.conf is used only if kept.conf
@@ -229,8 +234,10 @@ postgres_restore_conf(const struct postgres *pg, char *errmsg)
 	result = file_replace_saved(pg->config_file, NULL, text, 0600, errmsg);
 	free(text);
 	if (result == 0)
-		log_warning("act", "\"%s\" was missing and has been recreated "
-		    "from the last working configuration", pg->config_file);
+		log_warning("act",
+		    "\"%s\" was missing and has been recreated from the last "
+		    "working configuration",
+		    pg->config_file);
 	return result == -1 ? -1 : 0;
 }
 
@@ -260,15 +267,15 @@ test_config(const struct postgres *pg, const char *config_file, char *words,
 	static const char *const env[] = { "LC_ALL=C",
 		"PATH=/usr/local/bin:/usr/bin:/bin", NULL };
 	char program[CONF_PATH_MAX + 16], config[CONF_PATH_MAX + 16];
-	const char *const argv[] = { program, "-D", pg->data_dir, "-c",
-		config, "-C", "data_directory", NULL };
+	const char *const argv[] = { program, "-D", pg->data_dir, "-c", config,
+		"-C", "data_directory", NULL };
 	char errors[OUTPUT_MAX];
 	int result;
 
 	snprintf(program, sizeof(program), "%s/postgres", pg->bin_dir);
 	snprintf(config, sizeof(config), "config_file=%s", config_file);
-	result = child_run_with_stderr(argv, env, NULL, TEST_MS, NULL, 0, errors,
-	    sizeof(errors), errmsg);
+	result = child_run_with_stderr(argv, env, NULL, TEST_MS, NULL, 0,
+	    errors, sizeof(errors), errmsg);
 	if (result <= 0)
 		return result;
 	find_words(errors, words, size);
@@ -281,13 +288,13 @@ test_config(const struct postgres *pg, const char *config_file, char *words,
  * A "way" to start is a combination of these flags, which select the saved
  * version of postgresql.conf and of postgresql.auto.conf.
  */
-#define KEPT_MAIN	1u
-#define KEPT_SYSTEM	2u
-#define WAYS		4u
+#define KEPT_MAIN   1u
+#define KEPT_SYSTEM 2u
+#define WAYS	    4u
 
 /* Records which configuration the last start used. */
 struct start_attempt {
-	uint64_t hash;			/* hash of the user's files */
+	uint64_t hash; /* hash of the user's files */
 	unsigned way;
 	/*
 	 * PostgreSQL's error when it was started with the user's files, or ""
@@ -305,15 +312,16 @@ read_attempt(const char *path, struct start_attempt *attempt)
 	if (postgres_file_read(path, &text, errmsg) != 0)
 		return;
 	line = strchr(text, '\n');
-	if (line != NULL && sscanf(text, "%" SCNx64 " %u", &attempt->hash,
-	    &attempt->way) == 2)
+	if (line != NULL &&
+	    sscanf(text, "%" SCNx64 " %u", &attempt->hash, &attempt->way) == 2)
 		snprintf(attempt->words, sizeof(attempt->words), "%.*s",
 		    (int)strcspn(line + 1, "\n"), line + 1);
 	free(text);
 }
 
 static int
-write_attempt(const char *path, const struct start_attempt *attempt, char *errmsg)
+write_attempt(const char *path, const struct start_attempt *attempt,
+    char *errmsg)
 {
 	char text[TEXT_MAX_LEN + 64];
 
@@ -348,12 +356,14 @@ first_way(const struct postgres *pg, int64_t log_from,
 	char errmsg[ERRMSG_MAX], words[TEXT_MAX_LEN + 1] = "";
 	bool data = true;
 
-	if (attempt->hash == hash && postgres_judge_end(pg, log_from, &data,
-	    words, sizeof(words), errmsg) == 0 && !data) {
+	if (attempt->hash == hash &&
+	    postgres_judge_end(pg, log_from, &data, words, sizeof(words),
+		errmsg) == 0 &&
+	    !data) {
 		if (attempt->words[0] == '\0')
-			snprintf(attempt->words, sizeof(attempt->words),
-			    "%s", words[0] != '\0' ? words :
-			    "PostgreSQL exited immediately");
+			snprintf(attempt->words, sizeof(attempt->words), "%s",
+			    words[0] != '\0' ? words :
+					       "PostgreSQL exited immediately");
 		return (attempt->way + 1) % WAYS;
 	}
 	attempt->words[0] = '\0';
@@ -374,8 +384,8 @@ put_system_aside(const char *path, const char *kept, char *errmsg)
 	if (postgres_file_read(path, &refused, errmsg) < 0 ||
 	    postgres_file_read(kept, &good, errmsg) < 0 ||
 	    (refused != NULL && write_changed(aside, refused, errmsg) != 0) ||
-	    (good != NULL && file_replace_saved(path, refused, good, 0600,
-	    errmsg) != 0))
+	    (good != NULL &&
+		file_replace_saved(path, refused, good, 0600, errmsg) != 0))
 		result = -1;
 	free(good);
 	free(refused);
@@ -408,12 +418,15 @@ write_instead(const struct postgres *pg, const char *name, const char *because,
 	if (postgres_path(path, pg->state_dir, name, errmsg) != 0)
 		return -1;
 	if (postgres_quote_setting(includes, first, sizeof(first)) != 0 ||
-	    postgres_quote_setting(pg->owned_file, second,
-	    sizeof(second)) != 0)
+	    postgres_quote_setting(pg->owned_file, second, sizeof(second)) != 0)
 		return fail(errmsg, "path \"%.300s\" cannot be included",
 		    includes);
-	snprintf(text, sizeof(text), "# Written by failoverd: PostgreSQL was "
-	    "started with this file, because\n# %s.\ninclude %s\ninclude %s\n",
+	snprintf(text, sizeof(text),
+	    "# Written by failoverd: PostgreSQL was started with this file, "
+	    "because\n"
+	    "# %s.\n"
+	    "include %s\n"
+	    "include %s\n",
 	    because, first, second);
 	return postgres_file_write(path, text, 0600, NULL, errmsg);
 }
@@ -422,8 +435,10 @@ static int
 write_started(const struct postgres *pg, const char *includes, char *path,
     char *errmsg)
 {
-	return write_instead(pg, STARTED, "it rejected its own configuration, "
-	    "which the next restart tries again", includes, path, errmsg);
+	return write_instead(pg, STARTED,
+	    "it rejected its own configuration, which the next restart tries "
+	    "again",
+	    includes, path, errmsg);
 }
 
 int
@@ -433,10 +448,10 @@ postgres_shield_conf(const struct postgres *pg, struct postgres *started,
 	if (strcmp(started->config_file, pg->config_file) != 0 ||
 	    manager_by_traces(pg->data_dir) != MANAGER_PATRONI)
 		return 0;
-	return write_instead(pg, "shielded.conf", "Patroni would rewrite your "
-	    "file if it came back.  Edit your file, not this one",
-	    pg->config_file,
-	    started->config_file, errmsg);
+	return write_instead(pg, "shielded.conf",
+	    "Patroni would rewrite your file if it came back.  Edit your file, "
+	    "not this one",
+	    pg->config_file, started->config_file, errmsg);
 }
 
 /*
@@ -452,18 +467,19 @@ prepare(const struct postgres *pg, unsigned way, const char *kept,
 	memcpy(started->config_file, pg->config_file,
 	    sizeof(started->config_file));
 	if (way & KEPT_SYSTEM) {
-		if (postgres_path(path, pg->data_dir, AUTO_CONF,
-		    errmsg) != 0 || postgres_path(system, pg->state_dir,
-		    KEPT_AUTO, errmsg) != 0)
+		if (postgres_path(path, pg->data_dir, AUTO_CONF, errmsg) != 0 ||
+		    postgres_path(system, pg->state_dir, KEPT_AUTO, errmsg) !=
+			0)
 			return -1;
 		if (way == KEPT_SYSTEM && is_same(path, system))
 			return 1;
-		if (!is_same(path, system) && put_system_aside(path,
-		    system, errmsg) != 0)
+		if (!is_same(path, system) &&
+		    put_system_aside(path, system, errmsg) != 0)
 			return -1;
 	}
-	return way & KEPT_MAIN ? write_started(pg, kept,
-	    started->config_file, errmsg) : 0;
+	return way & KEPT_MAIN ?
+	    write_started(pg, kept, started->config_file, errmsg) :
+	    0;
 }
 
 /*
@@ -488,7 +504,7 @@ find_way(const struct postgres *pg, const char *kept, unsigned first,
 			continue;
 		/* If the test itself fails, try to start the server anyway. */
 		if (test_config(pg, started->config_file, found, sizeof(found),
-		    errmsg) <= 0)
+			errmsg) <= 0)
 			return 0;
 		if (words[0] == '\0')
 			snprintf(words, size, "%s", found);
@@ -508,9 +524,10 @@ postgres_pick_conf(const struct postgres *pg, int64_t log_from,
 
 	*started = *pg;
 	words[0] = '\0';
-	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF,
-	    errmsg) != 0 || postgres_path(tried, pg->state_dir, TRIED,
-	    errmsg) != 0 || sum_up(pg, false, &sum, errmsg) != 0)
+	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) !=
+		0 ||
+	    postgres_path(tried, pg->state_dir, TRIED, errmsg) != 0 ||
+	    sum_up(pg, false, &sum, errmsg) != 0)
 		return -1;
 	/*
 	 * No test is needed if nothing is saved to fall back to, or if the
@@ -549,8 +566,7 @@ postgres_fall_back_conf(const struct postgres *pg, const char *config_file,
 	char words[TEXT_MAX_LEN + 1] = "";
 	int result;
 
-	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF,
-	    errmsg) != 0)
+	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) != 0)
 		return -1;
 	if (access(kept, F_OK) != 0)
 		return fail(errmsg, "no previous configuration has been saved");
@@ -558,8 +574,8 @@ postgres_fall_back_conf(const struct postgres *pg, const char *config_file,
 		return -1;
 	result = test_config(pg, path, words, sizeof(words), errmsg);
 	if (result > 0)
-		return fail(errmsg, "the previous configuration is not usable "
-		    "either: %s",
+		return fail(errmsg,
+		    "the previous configuration is not usable either: %s",
 		    words);
 	if (result < 0)
 		return -1;

@@ -18,10 +18,10 @@
 
 #include "host/postgres_file.h"
 
-#define NUMBERS_MAX	8
-#define EVERYWHERE	"*"
+#define NUMBERS_MAX 8
+#define EVERYWHERE  "*"
 /* prefix in POSTGRES_LISTEN_MARK if the list came from ALTER SYSTEM */
-#define ALTERED		"ALTER SYSTEM: "
+#define ALTERED "ALTER SYSTEM: "
 
 /* The IP addresses that a host name resolves to on this host. */
 struct ip_addresses {
@@ -33,24 +33,25 @@ static socklen_t
 length_of(const struct sockaddr_storage *address)
 {
 	return address->ss_family == AF_INET6 ? sizeof(struct sockaddr_in6) :
-	    sizeof(struct sockaddr_in);
+						sizeof(struct sockaddr_in);
 }
 
 static void
 resolve_host(const char *host, struct ip_addresses *numbers)
 {
 	struct addrinfo hints = { .ai_family = AF_UNSPEC,
-	    .ai_socktype = SOCK_STREAM }, *list = NULL, *ai;
+		.ai_socktype = SOCK_STREAM },
+			*list = NULL, *ai;
 
 	numbers->count = 0;
 	if (getaddrinfo(host, NULL, &hints, &list) != 0)
 		return;
 	for (ai = list; ai != NULL && numbers->count < NUMBERS_MAX;
-	    ai = ai->ai_next)
+	     ai = ai->ai_next)
 		if ((ai->ai_family == AF_INET || ai->ai_family == AF_INET6) &&
 		    ai->ai_addrlen <= sizeof(struct sockaddr_storage))
-			memcpy(&numbers->address[numbers->count++],
-			    ai->ai_addr, ai->ai_addrlen);
+			memcpy(&numbers->address[numbers->count++], ai->ai_addr,
+			    ai->ai_addrlen);
 	freeaddrinfo(list);
 }
 
@@ -64,8 +65,8 @@ is_same_number(const struct sockaddr_storage *a,
 		return ((const struct sockaddr_in *)a)->sin_addr.s_addr ==
 		    ((const struct sockaddr_in *)b)->sin_addr.s_addr;
 	return memcmp(&((const struct sockaddr_in6 *)a)->sin6_addr,
-	    &((const struct sockaddr_in6 *)b)->sin6_addr,
-	    sizeof(struct in6_addr)) == 0;
+		   &((const struct sockaddr_in6 *)b)->sin6_addr,
+		   sizeof(struct in6_addr)) == 0;
 }
 
 static bool
@@ -75,8 +76,10 @@ is_loopback(const struct sockaddr_storage *address)
 	    &((const struct sockaddr_in6 *)address)->sin6_addr;
 
 	if (address->ss_family == AF_INET)
-		return ntohl(((const struct sockaddr_in *)
-		    address)->sin_addr.s_addr) >> 24 == 127;
+		return ntohl(((const struct sockaddr_in *)address)
+				 ->sin_addr.s_addr) >>
+		    24 ==
+		    127;
 	return IN6_IS_ADDR_LOOPBACK(v6);
 }
 
@@ -84,10 +87,10 @@ static bool
 is_any(const struct sockaddr_storage *address)
 {
 	if (address->ss_family == AF_INET)
-		return ((const struct sockaddr_in *)
-		    address)->sin_addr.s_addr == INADDR_ANY;
-	return IN6_IS_ADDR_UNSPECIFIED(
-	    &((const struct sockaddr_in6 *)address)->sin6_addr);
+		return ((const struct sockaddr_in *)address)->sin_addr.s_addr ==
+		    INADDR_ANY;
+	return IN6_IS_ADDR_UNSPECIFIED(&((const struct sockaddr_in6 *)address)
+					    ->sin6_addr);
 }
 
 /*
@@ -103,7 +106,7 @@ is_local(const struct sockaddr_storage *address)
 	if (fd < 0)
 		return false;
 	local = bind(fd, (const struct sockaddr *)address,
-	    length_of(address)) == 0;
+		    length_of(address)) == 0;
 	close(fd);
 	return local;
 }
@@ -112,7 +115,7 @@ static void
 number_text(const struct sockaddr_storage *address, char *text, size_t size)
 {
 	if (getnameinfo((const struct sockaddr *)address, length_of(address),
-	    text, (socklen_t)size, NULL, 0, NI_NUMERICHOST) != 0)
+		text, (socklen_t)size, NULL, 0, NI_NUMERICHOST) != 0)
 		text[0] = '\0';
 }
 
@@ -168,8 +171,9 @@ judge_entry(struct listen_coverage *j, const char *entry)
 		j->is_reachable = j->is_reachable || !is_loopback(number);
 		for (k = 0; k < j->advertised.count; k++)
 			if (is_same_number(number, &j->advertised.address[k]) ||
-			    (is_any(number) && number->ss_family ==
-			    j->advertised.address[k].ss_family))
+			    (is_any(number) &&
+				number->ss_family ==
+				    j->advertised.address[k].ss_family))
 				j->covered[k] = true;
 	}
 	if (local)
@@ -193,8 +197,8 @@ find_advertised(const char *host, struct ip_addresses *numbers)
 	resolve_host(host, &all);
 	numbers->count = 0;
 	for (i = 0; i < all.count; i++)
-		if (is_local(&all.address[i]) && (here ||
-		    !is_loopback(&all.address[i])))
+		if (is_local(&all.address[i]) &&
+		    (here || !is_loopback(&all.address[i])))
 			numbers->address[numbers->count++] = all.address[i];
 }
 
@@ -202,8 +206,7 @@ find_advertised(const char *host, struct ip_addresses *numbers)
  * Builds the listen_addresses to set, or "" if the user's list is sufficient.
  */
 static void
-make_list(const struct postgres *pg, const char *users, char *list,
-    size_t size)
+make_list(const struct postgres *pg, const char *users, char *list, size_t size)
 {
 	char entry[256], number[INET6_ADDRSTRLEN + 32];
 	struct listen_coverage j = { .is_reachable = false };
@@ -260,13 +263,13 @@ is_still_there(const char *list)
 {
 	const char *last = strrchr(list, ',');
 	struct addrinfo hints = { .ai_flags = AI_NUMERICHOST,
-	    .ai_socktype = SOCK_STREAM }, *ai = NULL;
+		.ai_socktype = SOCK_STREAM },
+			*ai = NULL;
 	struct sockaddr_storage address = { 0 };
 
 	if (list[0] == '\0' || strcmp(list, EVERYWHERE) == 0)
 		return true;
-	if (getaddrinfo(last != NULL ? last + 1 : list, NULL, &hints,
-	    &ai) != 0)
+	if (getaddrinfo(last != NULL ? last + 1 : list, NULL, &hints, &ai) != 0)
 		return false;
 	memcpy(&address, ai->ai_addr, ai->ai_addrlen);
 	freeaddrinfo(ai);
@@ -284,7 +287,8 @@ recall(const struct postgres *pg, const char *mark, char *list, size_t size)
 	char known[POSTGRES_LISTEN_MAX];
 
 	if (!postgres_find_setting(pg->owned_file, POSTGRES_LISTEN_MARK, NULL,
-	    known, sizeof(known)) || strcmp(known, mark) != 0)
+		known, sizeof(known)) ||
+	    strcmp(known, mark) != 0)
 		return false;
 	postgres_find_setting(pg->owned_file, "listen_addresses", NULL, list,
 	    size);
@@ -305,8 +309,9 @@ recall_altered(const struct postgres *pg, char *list, size_t size)
 	const char *at;
 
 	if (!postgres_find_setting(pg->owned_file, "listen_addresses", NULL,
-	    ours, sizeof(ours)) || !postgres_find_setting(pg->owned_file,
-	    POSTGRES_LISTEN_MARK, NULL, mark, sizeof(mark)) ||
+		ours, sizeof(ours)) ||
+	    !postgres_find_setting(pg->owned_file, POSTGRES_LISTEN_MARK, NULL,
+		mark, sizeof(mark)) ||
 	    strncmp(mark, ALTERED, strlen(ALTERED)) != 0)
 		return false;
 	at = strchr(mark + strlen(ALTERED), ' ');
@@ -331,8 +336,10 @@ find_users(const struct postgres *pg, const char **source, char *list,
 	}
 	*source = ALTERED;
 	if ((postgres_path(path, pg->data_dir, "postgresql.auto.conf",
-	    errmsg) == 0 && postgres_find_setting(path, "listen_addresses",
-	    NULL, list, size)) || recall_altered(pg, list, size))
+		 errmsg) == 0 &&
+		postgres_find_setting(path, "listen_addresses", NULL, list,
+		    size)) ||
+	    recall_altered(pg, list, size))
 		return true;
 	*source = "";
 	return postgres_find_setting(pg->config_file, "listen_addresses",

@@ -61,8 +61,8 @@ parse_time(const char *value, int unit_ms)
 static bool
 is_same(const char *name, const char *users, const char *ours)
 {
-	int unit_ms =
-	    strcmp(name, "wal_receiver_status_interval") == 0 ? 1000 : 1;
+	int unit_ms = strcmp(name, "wal_receiver_status_interval") == 0 ? 1000 :
+									  1;
 
 	/*
 	 * failoverd's versions of these two files contain all the user's rules.
@@ -189,8 +189,8 @@ beats_alter_system(const struct postgres *pg, const struct texts *texts,
 	if (texts->predicted &&
 	    postgres_quote_setting(users, quoted, sizeof(quoted)) == 0) {
 		snprintf(line, sizeof(line), "%.63s = %s", name, quoted);
-		*removed =
-		    postgres_defeats_owned(pg, line, parsed, sizeof(parsed));
+		*removed = postgres_defeats_owned(pg, line, parsed,
+		    sizeof(parsed));
 	}
 	return *removed ||
 	    (strncmp(name, "max_", 4) == 0 &&
@@ -240,8 +240,8 @@ compare(const struct postgres *pg, struct texts *texts,
 		 * command.
 		 */
 		if (strcmp(name, "archive_command") == 0)
-			(void)find_in_text(
-			    texts->owned, POSTGRES_ARCHIVE_MARK, ours);
+			(void)find_in_text(texts->owned, POSTGRES_ARCHIVE_MARK,
+			    ours);
 		compare_setting(pg, texts, name,
 		    strcmp(name, "restore_command") == 0 ? restore_command :
 							   ours,
@@ -276,8 +276,8 @@ postgres_find_overrides(const struct postgres *pg, const char *restore_command,
 
 	(void)postgres_file_read(pg->owned_file, &texts.owned, errmsg);
 	texts.system = read_file(pg->data_dir, "postgresql.auto.conf");
-	texts.before =
-	    read_file(pg->state_dir, "postgresql.auto.conf.before-failoverd");
+	texts.before = read_file(pg->state_dir,
+	    "postgresql.auto.conf.before-failoverd");
 	compare(pg, &texts, restore_command, overrides);
 }
 

@@ -28,11 +28,11 @@
 #include "postgres/postgres_way_in.h"
 
 /* lower limit, however small the disk is */
-#define SLOT_KEEP_MIN_MB	64ul
-#define WAL_KEEP_MB	256
-#define WAL_KEEP_MIN_MB	64ul
+#define SLOT_KEEP_MIN_MB 64ul
+#define WAL_KEEP_MB	 256
+#define WAL_KEEP_MIN_MB	 64ul
 /* used unless the user has set a value */
-#define ARCHIVE_TIMEOUT		"60s"
+#define ARCHIVE_TIMEOUT "60s"
 #define SENDERS_MIN	10
 #define SENDERS_MAX	(2 * MEMBERS_MAX + 4)
 
@@ -62,8 +62,8 @@ write_text(const char *path, char *text, bool durable, char *errmsg)
 	if (text == NULL)
 		return -1;
 	/* The file contains no secret, but other users need not read it. */
-	result = durable ? postgres_file_write(path, text, 0600, NULL,
-	    errmsg) : postgres_file_show(path, text, 0600, errmsg);
+	result = durable ? postgres_file_write(path, text, 0600, NULL, errmsg) :
+			   postgres_file_show(path, text, 0600, errmsg);
 	free(text);
 	return result;
 }
@@ -77,7 +77,11 @@ write_text(const char *path, char *text, bool durable, char *errmsg)
  * is listed because older agents removed it from postgresql.auto.conf, and
  * detach restores it.
  */
-enum ownership { OWNED, FLOOR, USERS };
+enum ownership {
+	OWNED,
+	FLOOR,
+	USERS
+};
 
 static const struct owned_setting {
 	const char *name;
@@ -176,8 +180,8 @@ postgres_defeats_owned(const struct postgres *pg, const char *line, char *name,
 		return false;
 	if (setting->ownership == FLOOR)
 		return !is_enough(setting->name, value,
-		    strcmp(setting->name, "wal_keep_size") == 0 ?
-		    WAL_KEEP_MB : SENDERS_MIN);
+		    strcmp(setting->name, "wal_keep_size") == 0 ? WAL_KEEP_MB :
+								  SENDERS_MIN);
 	/*
 	 * failoverd sets listen_addresses and unix_socket_directories only when
 	 * necessary.  The archive settings and hba_file may stay in
@@ -201,8 +205,10 @@ put_setting(FILE *out, const char *name, const char *value, char *errmsg)
 	char quoted[4096];
 
 	if (postgres_quote_setting(value, quoted, sizeof(quoted)) != 0)
-		return fail(errmsg, "the value of %s is too long or contains a "
-		    "control character", name);
+		return fail(errmsg,
+		    "the value of %s is too long or contains a control "
+		    "character",
+		    name);
 	fprintf(out, "%s = %s\n", name, quoted);
 	return 0;
 }
@@ -227,7 +233,8 @@ put_floor(FILE *out, const struct postgres *pg, const char *name,
 static void
 put_constants(FILE *out, const struct postgres *pg)
 {
-	fputs("\n"
+	fputs(
+	    "\n"
 	    "# A backend crash stops the postmaster, so that the agent "
 	    "handles\n"
 	    "# every crash and no client sees unacknowledged commits.\n"
@@ -242,16 +249,21 @@ put_constants(FILE *out, const struct postgres *pg)
 	    "recovery_target_lsn = ''\n"
 	    "recovery_target_name = ''\n"
 	    "recovery_target_time = ''\n"
-	    "recovery_target_xid = ''\n", out);
+	    "recovery_target_xid = ''\n",
+	    out);
 	if (pg->major <= 15)
 		fputs("promote_trigger_file = ''\n", out);
 	if (pg->major >= 18)
-		fputs("# Only max_slot_wal_keep_size limits the WAL that is "
+		fputs(
+		    "# Only max_slot_wal_keep_size limits the WAL that is "
 		    "kept\n"
 		    "# for a node that is down.\n"
-		    "idle_replication_slot_timeout = 0\n", out);
-	fputs("# With 0, commits would wait for the sender's ping.\n"
-	    "wal_receiver_status_interval = '1s'\n", out);
+		    "idle_replication_slot_timeout = 0\n",
+		    out);
+	fputs(
+	    "# With 0, commits would wait for the sender's ping.\n"
+	    "wal_receiver_status_interval = '1s'\n",
+	    out);
 }
 
 /*
@@ -302,7 +314,8 @@ put_floors(FILE *out, const struct postgres *pg,
 		senders = owned->max_members;
 	if (control != NULL && control->max_wal_senders > senders)
 		senders = control->max_wal_senders;
-	fputs("\n"
+	fputs(
+	    "\n"
 	    "# These are raised only if your value is too low.  Each member "
 	    "needs\n"
 	    "# a walsender and a slot, and one more while it is cloned.  Some "
@@ -318,18 +331,19 @@ put_floors(FILE *out, const struct postgres *pg,
 	/*
 	 * On a small disk, wal_keep_size is limited to a quarter of the disk.
 	 */
-	put_floor(out, pg, "wal_keep_size", "0", owned->slot_keep_mb == 0 ||
-	    owned->slot_keep_mb / 2 >= WAL_KEEP_MB ? WAL_KEEP_MB :
-	    owned->slot_keep_mb / 2 > WAL_KEEP_MIN_MB ?
-	    owned->slot_keep_mb / 2 : WAL_KEEP_MIN_MB);
+	put_floor(out, pg, "wal_keep_size", "0",
+	    owned->slot_keep_mb == 0 || owned->slot_keep_mb / 2 >= WAL_KEEP_MB ?
+		WAL_KEEP_MB :
+		owned->slot_keep_mb / 2 > WAL_KEEP_MIN_MB ?
+		owned->slot_keep_mb / 2 :
+		WAL_KEEP_MIN_MB);
 	if (control == NULL)
 		return;
 	/*
 	 * A standby does not start if these settings are lower than the
 	 * primary's.
 	 */
-	put_floor(out, pg, "max_connections", "100",
-	    control->max_connections);
+	put_floor(out, pg, "max_connections", "100", control->max_connections);
 	put_floor(out, pg, "max_worker_processes", "8",
 	    control->max_worker_processes);
 	put_floor(out, pg, "max_prepared_transactions", "0",
@@ -353,8 +367,10 @@ put_slot_bound(FILE *out, const struct postgres *pg,
 	    sizeof(value));
 	if (owned->slot_keep_mb == 0 || strcmp(value, "-1") != 0)
 		return;
-	fprintf(out, "# Half the size of the disk that holds the WAL.\n"
-	    "max_slot_wal_keep_size = %luMB\n", owned->slot_keep_mb);
+	fprintf(out,
+	    "# Half the size of the disk that holds the WAL.\n"
+	    "max_slot_wal_keep_size = %luMB\n",
+	    owned->slot_keep_mb);
 }
 
 unsigned long
@@ -385,8 +401,7 @@ syncs_logical_slots(const struct postgres *pg)
 {
 	char level[32];
 
-	postgres_user_value(pg, "wal_level", "replica", level,
-	    sizeof(level));
+	postgres_user_value(pg, "wal_level", "replica", level, sizeof(level));
 	return pg->major >= 17 && strcasecmp(level, "logical") == 0;
 }
 
@@ -396,14 +411,16 @@ put_logical(FILE *out, const struct postgres *pg,
 {
 	if (!syncs_logical_slots(pg))
 		return 0;
-	fputs("\n"
+	fputs(
+	    "\n"
 	    "# Standbys keep a copy of logical slots with failover = true.\n"
 	    "# Consumers get only WAL that the synchronous standbys have.\n"
 	    "sync_replication_slots = on\n"
-	    "hot_standby_feedback = on\n", out);
+	    "hot_standby_feedback = on\n",
+	    out);
 	return put_setting(out, "synchronized_standby_slots",
-	    owned->synchronized_slots != NULL ? owned->synchronized_slots :
-	    "", errmsg);
+	    owned->synchronized_slots != NULL ? owned->synchronized_slots : "",
+	    errmsg);
 }
 
 static int
@@ -412,16 +429,18 @@ put_upstream(FILE *out, const struct postgres *pg,
 {
 	char conninfo[POSTGRES_CONNINFO_MAX + 64] = "", name[64], restore[2048];
 
-	if (!archive_with_run_dir(owned->restore_command == NULL ? "" :
-	    owned->restore_command, pg->run_dir, restore, sizeof(restore)))
+	if (!archive_with_run_dir(owned->restore_command == NULL ?
+		    "" :
+		    owned->restore_command,
+		pg->run_dir, restore, sizeof(restore)))
 		return fail(errmsg, "restore_command is too long");
 	postgres_application_name(owned->self_name, owned->self_incarnation,
 	    name, sizeof(name));
 	if (owned->upstream_host != NULL && owned->upstream_host[0] != '\0' &&
-	    postgres_conninfo(pg, owned->upstream_host,
-	    owned->upstream_address, owned->upstream_port, name,
-	    syncs_logical_slots(pg) ? "postgres" : NULL, conninfo,
-	    errmsg) != 0)
+	    postgres_conninfo(pg, owned->upstream_host, owned->upstream_address,
+		owned->upstream_port, name,
+		syncs_logical_slots(pg) ? "postgres" : NULL, conninfo,
+		errmsg) != 0)
 		return -1;
 	/*
 	 * Set wal_sender_timeout for this connection only, so that other
@@ -434,17 +453,22 @@ put_upstream(FILE *out, const struct postgres *pg,
 	fprintf(out, "\nrecovery_min_apply_delay = %" PRIu32 "\n",
 	    owned->apply_delay_ms);
 	if (owned->new_timeline)
-		fputs("# During a change of primary, commits wait until this "
+		fputs(
+		    "# During a change of primary, commits wait until this "
 		    "node has\n"
 		    "# created the first WAL file of the new timeline.\n"
-		    "wal_init_zero = off\n", out);
+		    "wal_init_zero = off\n",
+		    out);
 	if (put_setting(out, "primary_conninfo", conninfo, errmsg) != 0 ||
 	    put_setting(out, "primary_slot_name",
-	    owned->slot_name == NULL ? "" : owned->slot_name, errmsg) != 0 ||
+		owned->slot_name == NULL ? "" : owned->slot_name,
+		errmsg) != 0 ||
 	    put_setting(out, "restore_command", restore, errmsg) != 0 ||
 	    put_setting(out, "synchronous_standby_names",
-	    owned->synchronous_standby_names == NULL ? "" :
-	    owned->synchronous_standby_names, errmsg) != 0)
+		owned->synchronous_standby_names == NULL ?
+		    "" :
+		    owned->synchronous_standby_names,
+		errmsg) != 0)
 		return -1;
 	return 0;
 }
@@ -470,13 +494,13 @@ put_archive(FILE *out, const struct postgres *pg,
 		fputs("archive_library = ''\n", out);
 	if (command[0] == '\0')
 		return put_setting(out, "archive_command", "", errmsg);
-	if (postgres_path(socket_path, pg->run_dir, "control.sock",
-	    errmsg) != 0 ||
+	if (postgres_path(socket_path, pg->run_dir, "control.sock", errmsg) !=
+		0 ||
 	    put_setting(out, POSTGRES_ARCHIVE_MARK, command, errmsg) != 0)
 		return -1;
 	if (!archive_with_run_dir(command, pg->run_dir, here, sizeof(here)) ||
 	    !archive_behind_gate(owned->archive_gate, socket_path, here, line,
-	    sizeof(line)))
+		sizeof(line)))
 		return fail(errmsg, "archive_command is too long");
 	return put_setting(out, "archive_command", line, errmsg);
 }
@@ -488,13 +512,14 @@ put_listen(FILE *out, const struct postgres *pg, char *errmsg)
 	struct postgres_listen listen;
 
 	postgres_listen(pg, &listen);
-	if (listen.mark[0] != '\0' && put_setting(out, POSTGRES_LISTEN_MARK,
-	    listen.mark, errmsg) != 0)
+	if (listen.mark[0] != '\0' &&
+	    put_setting(out, POSTGRES_LISTEN_MARK, listen.mark, errmsg) != 0)
 		return -1;
 	if (listen.list[0] == '\0' && pg->listen_addresses[0] == '\0')
 		return 0;
-	return put_setting(out, "listen_addresses", listen.list[0] != '\0' ?
-	    listen.list : pg->listen_addresses, errmsg);
+	return put_setting(out, "listen_addresses",
+	    listen.list[0] != '\0' ? listen.list : pg->listen_addresses,
+	    errmsg);
 }
 
 char *
@@ -511,9 +536,11 @@ postgres_owned_text(const struct postgres *pg,
 		fail(errmsg, "out of memory");
 		return NULL;
 	}
-	fprintf(out, "# Written by failoverd for node \"%s\"; edits are lost.\n"
+	fprintf(out,
+	    "# Written by failoverd for node \"%s\"; edits are lost.\n"
 	    "# It is included by postgresql.conf, as its last line.\n\n"
-	    "port = %s\n", owned->self_name, pg->port);
+	    "port = %s\n",
+	    owned->self_name, pg->port);
 	result = put_listen(out, pg, errmsg);
 	if (result == 0 && pg->socket_dir[0] != '\0')
 		result = put_setting(out, "unix_socket_directories",
@@ -537,8 +564,9 @@ int
 postgres_write_owned(const struct postgres *pg,
     const struct postgres_owned *owned, char *errmsg)
 {
-	return write_text(pg->owned_file, postgres_owned_text(pg, owned,
-	    errmsg), !owned->need_not_last, errmsg);
+	return write_text(pg->owned_file,
+	    postgres_owned_text(pg, owned, errmsg), !owned->need_not_last,
+	    errmsg);
 }
 
 /* --- The replication credential ------------------------------------------- */
@@ -551,8 +579,8 @@ postgres_write_passfile(const struct postgres *pg, const char *password,
 	size_t len;
 	int result;
 
-	len = (size_t)snprintf(text, sizeof(text), "*:*:*:%s:",
-	    REPLICATION_ROLE);
+	len = (size_t)snprintf(text, sizeof(text),
+	    "*:*:*:%s:", REPLICATION_ROLE);
 	for (; *password != '\0' && len + 4 < sizeof(text); password++) {
 		if (iscntrl((unsigned char)*password))
 			break;
@@ -564,16 +592,17 @@ postgres_write_passfile(const struct postgres *pg, const char *password,
 	text[len] = '\0';
 	if (*password != '\0') {
 		explicit_bzero(text, sizeof(text));
-		return fail(errmsg, "the replication password is too long or "
-		    "contains a control character");
+		return fail(errmsg,
+		    "the replication password is too long or contains a "
+		    "control character");
 	}
 	file_directory_of(pg->passfile, directory, sizeof(directory));
 	if (mkdir(directory, 0700) == -1 && errno != EEXIST)
-		result = fail(errmsg, "could not create directory "
-		    "\"%.300s\": %s", directory, strerror(errno));
+		result = fail(errmsg,
+		    "could not create directory \"%.300s\": %s", directory,
+		    strerror(errno));
 	else
-		result = postgres_file_show(pg->passfile, text, 0600,
-		    errmsg);
+		result = postgres_file_show(pg->passfile, text, 0600, errmsg);
 	explicit_bzero(text, sizeof(text));
 	return result;
 }

@@ -19,7 +19,7 @@
 #include "postgres_startable.h"
 #include "takeover/manager.h"
 
-#define SINGLE_MS	60000	/* timeout of a single-user session */
+#define SINGLE_MS 60000 /* timeout of a single-user session */
 
 /*
  * Drops the role that standbys connect as.  The role may have privileges in
@@ -29,14 +29,13 @@ static void
 drop_replication_role(const struct postgres *pg)
 {
 	static const char *const databases[] = { "postgres", "template1" };
-	static const char *const env[] = {
-		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
-	};
+	static const char *const env[] = { "PATH=/usr/local/bin:/usr/bin:/bin",
+		"LC_ALL=C", NULL };
 	char program[CONF_PATH_MAX + 16], config[CONF_PATH_MAX + 16];
 	const char *argv[] = { program, "--single", "-D", pg->data_dir, "-c",
 		config, "-c", "synchronous_standby_names=", "-c",
-		"default_transaction_read_only=off", "-c",
-		"exit_on_error=off", NULL, NULL };
+		"default_transaction_read_only=off", "-c", "exit_on_error=off",
+		NULL, NULL };
 	char errmsg[ERRMSG_MAX];
 	size_t i;
 
@@ -48,9 +47,10 @@ drop_replication_role(const struct postgres *pg)
 		 * A failure is only logged: a missing database has no
 		 * privileges to revoke.
 		 */
-		if (child_run(argv, env, "DROP OWNED BY " REPLICATION_ROLE
-		    "\nDROP ROLE IF EXISTS " REPLICATION_ROLE "\n", SINGLE_MS,
-		    NULL, 0, errmsg) != 0)
+		if (child_run(argv, env,
+			"DROP OWNED BY " REPLICATION_ROLE
+			"\nDROP ROLE IF EXISTS " REPLICATION_ROLE "\n",
+			SINGLE_MS, NULL, 0, errmsg) != 0)
 			log_info("stop", "%s", errmsg);
 	}
 }
@@ -68,8 +68,10 @@ drop_slot(const char *directory, const char *name, char *errmsg)
 	if (postgres_path(path, directory, name, errmsg) != 0)
 		return -1;
 	snprintf(gone, sizeof(gone), "%s.tmp", path);
-	return rename(path, gone) == 0 ? 0 : fail(errmsg, "could not rename "
-	    "\"%.300s\": %s", path, strerror(errno));
+	return rename(path, gone) == 0 ?
+	    0 :
+	    fail(errmsg, "could not rename \"%.300s\": %s", path,
+		strerror(errno));
 }
 
 /* Drops failoverd's slots of a stopped server, and lists all other slots. */
@@ -83,8 +85,7 @@ look_at_slots(const struct postgres *pg, char *others, size_t size,
 	int result = 0;
 	DIR *dir;
 
-	if (postgres_path(directory, pg->data_dir, "pg_replslot",
-	    errmsg) != 0)
+	if (postgres_path(directory, pg->data_dir, "pg_replslot", errmsg) != 0)
 		return -1;
 	dir = opendir(directory);
 	while (dir != NULL && result == 0 && (entry = readdir(dir)) != NULL) {
@@ -92,8 +93,7 @@ look_at_slots(const struct postgres *pg, char *others, size_t size,
 		    strstr(entry->d_name, ".tmp") != NULL)
 			continue;
 		if (strncmp(entry->d_name, "failoverd_", 10) == 0)
-			result = drop_slot(directory, entry->d_name,
-			    errmsg);
+			result = drop_slot(directory, entry->d_name, errmsg);
 		else if (len < size)
 			len += (size_t)snprintf(others + len, size - len,
 			    "%s%s", len > 0 ? ", " : "", entry->d_name);
@@ -119,7 +119,7 @@ postgres_make_plain(const struct postgres *pg, struct postgres_plain *plain,
 			log_warning("stop", "%s", errmsg);
 	}
 	if (postgres_give_back(pg, plain->changes, sizeof(plain->changes),
-	    errmsg) != 0 ||
+		errmsg) != 0 ||
 	    manager_lock_out(pg->data_dir, pg->state_dir, false, errmsg) != 0)
 		return -1;
 	if (look_at_slots(pg, plain->slots, sizeof(plain->slots), errmsg) != 0)

@@ -78,11 +78,11 @@ set_in_file(struct repair *r, const char *name, const char *value,
 	if (r->result != 0)
 		return;
 	if (postgres_quote_setting(value, quoted, sizeof(quoted)) != 0)
-		r->result =
-		    fail(r->errmsg, "the value of %s is too long", name);
+		r->result = fail(r->errmsg, "the value of %s is too long",
+		    name);
 	else
-		r->result = postgres_path(
-		    path, r->pg->data_dir, "postgresql.auto.conf", r->errmsg);
+		r->result = postgres_path(path, r->pg->data_dir,
+		    "postgresql.auto.conf", r->errmsg);
 	if (r->result != 0)
 		return;
 	snprintf(line, sizeof(line), "%s = %s", name, quoted);
@@ -117,10 +117,10 @@ require(struct repair *r, const char *name, const char *builtin,
 	if (postgres_option_before(r->pg, name, users, sizeof(users))) {
 		if (r->result == 0 && rank(name, users) < rank(name, needed)) {
 			snprintf(option, sizeof(option), "%s=%s", name, needed);
-			r->result =
-			    postgres_add_option(r->pg, option, r->errmsg);
-			report(
-			    r, "the server's command line", option, users, why);
+			r->result = postgres_add_option(r->pg, option,
+			    r->errmsg);
+			report(r, "the server's command line", option, users,
+			    why);
 		}
 		if (r->pg->start_conf[0] == '\0')
 			return;
@@ -165,21 +165,21 @@ is_off(const char *value)
  * to be at least as high as on the primary.
  */
 static void
-require_primarys_limits(
-    struct repair *r, const struct postgres_control *control)
+require_primarys_limits(struct repair *r,
+    const struct postgres_control *control)
 {
-	static const char why[] = "a standby needs at least its primary's "
-	    "value";
+	static const char why[] =
+	    "a standby needs at least its primary's value";
 	char value[VALUE_MAX];
 
 	if (is_off(next_value(r->pg, "hot_standby", "on", value)))
 		return;
-	require_number(
-	    r, "max_connections", "100", control->max_connections, why);
-	require_number(
-	    r, "max_worker_processes", "8", control->max_worker_processes, why);
-	require_number(
-	    r, "max_wal_senders", "10", control->max_wal_senders, why);
+	require_number(r, "max_connections", "100", control->max_connections,
+	    why);
+	require_number(r, "max_worker_processes", "8",
+	    control->max_worker_processes, why);
+	require_number(r, "max_wal_senders", "10", control->max_wal_senders,
+	    why);
 	require_number(r, "max_prepared_transactions", "0",
 	    control->max_prepared_transactions, why);
 	require_number(r, "max_locks_per_transaction",
@@ -206,11 +206,11 @@ drop_recovery_target(struct repair *r)
 		if (users[0] != '\0')
 			set_in_file(r, names[i], "", users, why);
 	}
-	postgres_user_value(
-	    r->pg, "recovery_target_timeline", "latest", users, sizeof(users));
+	postgres_user_value(r->pg, "recovery_target_timeline", "latest", users,
+	    sizeof(users));
 	if (strcmp(users, "latest") != 0 && strcmp(users, "current") != 0)
-		set_in_file(
-		    r, "recovery_target_timeline", "latest", users, why);
+		set_in_file(r, "recovery_target_timeline", "latest", users,
+		    why);
 }
 
 /* ---- settings that the contents of the data directory require ---- */
@@ -244,7 +244,8 @@ require_room_for_contents(struct repair *r)
 	unsigned slots = count_entries(r->pg, "pg_replslot");
 	/* From PostgreSQL 18 on, replication origins have a separate limit. */
 	unsigned origins = r->pg->major < 18 ?
-	    (unsigned)restored_count_origins(r->pg) : 0;
+	    (unsigned)restored_count_origins(r->pg) :
+	    0;
 	char value[VALUE_MAX];
 
 	require_number(r, "max_prepared_transactions", "0",
@@ -265,23 +266,23 @@ require_room_for_contents(struct repair *r)
 static void
 keep_addresses(struct repair *r)
 {
-	static const char why[] = "clients have been connecting to this server "
-	    "there";
+	static const char why[] =
+	    "clients have been connecting to this server there";
 	const struct postgres *pg = r->pg;
 	char users[VALUE_MAX], ours[VALUE_MAX];
 
 	postgres_user_value(pg, "port", "5432", users, sizeof(users));
 	if (pg->port[0] != '\0' && strcmp(users, pg->port) != 0)
 		set_in_file(r, "port", pg->port, users, why);
-	postgres_user_value(
-	    pg, "unix_socket_directories", "", users, sizeof(users));
+	postgres_user_value(pg, "unix_socket_directories", "", users,
+	    sizeof(users));
 	if (pg->socket_dir[0] != '\0' && strcmp(users, pg->socket_dir) != 0)
-		set_in_file(
-		    r, "unix_socket_directories", pg->socket_dir, users, why);
+		set_in_file(r, "unix_socket_directories", pg->socket_dir, users,
+		    why);
 	postgres_user_value(pg, "listen_addresses", "", users, sizeof(users));
 	if (users[0] != '\0' && !postgres_can_listen(users) &&
-	    postgres_find_setting(
-		pg->owned_file, "listen_addresses", NULL, ours, sizeof(ours)) &&
+	    postgres_find_setting(pg->owned_file, "listen_addresses", NULL,
+		ours, sizeof(ours)) &&
 	    strcmp(users, ours) != 0)
 		set_in_file(r, "listen_addresses", ours, users,
 		    "this host has none of those addresses");

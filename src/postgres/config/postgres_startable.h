@@ -18,8 +18,8 @@
  * `changes` as a line.  A second call changes nothing.  Returns 0, or -1 with
  * errmsg.  [worker]
  */
-int	postgres_make_startable(const struct postgres *pg,
-	    const struct postgres_control *control, char *changes, size_t size,
-	    char *errmsg);
+int postgres_make_startable(const struct postgres *pg,
+    const struct postgres_control *control, char *changes, size_t size,
+    char *errmsg);
 
 #endif

@@ -36,10 +36,10 @@ replication_tls_from_json(const json_t *object)
 	struct replication_tls tls = { 0 };
 	char errmsg[ERRMSG_MAX];
 
-	(void)replication_tls_set_mode(
-	    &tls, json_text(object, "sslmode"), errmsg);
-	(void)replication_tls_set_rootcert(
-	    &tls, json_text(object, "sslrootcert"), errmsg);
+	(void)replication_tls_set_mode(&tls, json_text(object, "sslmode"),
+	    errmsg);
+	(void)replication_tls_set_rootcert(&tls,
+	    json_text(object, "sslrootcert"), errmsg);
 	return tls;
 }
 
@@ -57,7 +57,7 @@ postgres_tls_save_root(const struct postgres *pg)
 	    postgres_file_read(from, &text, errmsg) != 0)
 		return;
 	if ((postgres_file_read(to, &saved, errmsg) != 0 ||
-	    strcmp(saved, text) != 0) &&
+		strcmp(saved, text) != 0) &&
 	    postgres_file_write(to, text, 0600, NULL, errmsg) != 0)
 		log_warning("act", "%s", errmsg);
 	free(saved);
@@ -85,11 +85,14 @@ load_root(SSL_CTX *context, const char *root, char *errmsg)
 		    fail(errmsg,
 			"could not load the system's root certificates");
 	if (access(root, R_OK) != 0)
-		return fail(errmsg, "could not read root certificate file "
-		    "\"%s\": %s", root, strerror(errno));
+		return fail(errmsg,
+		    "could not read root certificate file \"%s\": %s", root,
+		    strerror(errno));
 	if (SSL_CTX_load_verify_locations(context, root, NULL) != 1)
-		return fail(errmsg, "root certificate file \"%s\" contains no "
-		    "certificate in PEM format", root);
+		return fail(errmsg,
+		    "root certificate file \"%s\" contains no certificate in "
+		    "PEM format",
+		    root);
 	return 0;
 }
 
@@ -98,14 +101,14 @@ load_root(SSL_CTX *context, const char *root, char *errmsg)
 static bool
 has_ip_name(X509 *certificate)
 {
-	GENERAL_NAMES *names =
-	    X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+	GENERAL_NAMES *names = X509_get_ext_d2i(certificate,
+	    NID_subject_alt_name, NULL, NULL);
 	bool found = false;
 	int i;
 
 	for (i = 0; i < sk_GENERAL_NAME_num(names); i++)
-		found =
-		    found || sk_GENERAL_NAME_value(names, i)->type == GEN_IPADD;
+		found = found ||
+		    sk_GENERAL_NAME_value(names, i)->type == GEN_IPADD;
 	GENERAL_NAMES_free(names);
 	return found;
 }
@@ -140,7 +143,7 @@ old_libpq_rejects(const struct postgres *pg, X509 *certificate)
 
 	snprintf(path, sizeof(path), "%s/../lib/libpq.so.5", pg->bin_dir);
 	return (PQlibVersion() < 150000 ||
-	    (pg->major < 15 && access(path, F_OK) == 0)) &&
+		   (pg->major < 15 && access(path, F_OK) == 0)) &&
 	    X509_check_host(certificate, pg->host, 0, 0, NULL) != 1;
 }
 
@@ -185,7 +188,8 @@ verify_chain(SSL_CTX *context)
 	    X509_STORE_CTX_init(verifier, SSL_CTX_get_cert_store(context),
 		SSL_CTX_get0_certificate(context), chain) == 1 &&
 	    X509_STORE_CTX_set_default(verifier, "ssl_server") == 1)
-		error = X509_verify_cert(verifier) == 1 ? X509_V_OK :
+		error = X509_verify_cert(verifier) == 1 ?
+		    X509_V_OK :
 		    X509_STORE_CTX_get_error(verifier);
 	X509_STORE_CTX_free(verifier);
 	return error;
@@ -200,12 +204,13 @@ check_in_context(const struct postgres *pg, SSL_CTX *context, const char *file,
 	int error;
 
 	if (access(file, R_OK) != 0)
-		return fail(errmsg, "could not read server certificate file "
-		    "\"%s\": %s", file, strerror(errno));
+		return fail(errmsg,
+		    "could not read server certificate file \"%s\": %s", file,
+		    strerror(errno));
 	if (SSL_CTX_use_certificate_chain_file(context, file) != 1)
 		return fail(errmsg,
-		    "server certificate file \"%s\" contains no "
-		    "usable certificate in PEM format",
+		    "server certificate file \"%s\" contains no usable "
+		    "certificate in PEM format",
 		    file);
 	if (root[0] == '\0' && pg->tls.mode <= SSLMODE_REQUIRE)
 		return 0;
@@ -217,21 +222,22 @@ check_in_context(const struct postgres *pg, SSL_CTX *context, const char *file,
 	error = verify_chain(context);
 	if (error != X509_V_OK)
 		return fail(errmsg,
-		    "server certificate \"%s\" fails verification "
-		    "against \"%s\": %s",
+		    "server certificate \"%s\" fails verification against "
+		    "\"%s\": %s",
 		    file, root, X509_verify_cert_error_string(error));
 	if (pg->tls.mode == SSLMODE_VERIFY_FULL &&
-	    !postgres_tls_names_host(
-		SSL_CTX_get0_certificate(context), pg->host))
+	    !postgres_tls_names_host(SSL_CTX_get0_certificate(context),
+		pg->host))
 		return fail(errmsg,
 		    "server certificate \"%s\" lacks the host name \"%s\" that "
 		    "members connect to",
 		    file, pg->host);
 	if (pg->tls.mode == SSLMODE_VERIFY_FULL &&
 	    old_libpq_rejects(pg, SSL_CTX_get0_certificate(context)))
-		return fail(errmsg, "server certificate \"%s\" does not list "
-		    "\"%s\" as a DNS name, which libpq before version 15 "
-		    "requires", file, pg->host);
+		return fail(errmsg,
+		    "server certificate \"%s\" does not list \"%s\" as a DNS "
+		    "name, which libpq before version 15 requires",
+		    file, pg->host);
 	return 0;
 }
 
@@ -245,8 +251,8 @@ postgres_tls_check_certificate(const struct postgres *pg, const char *file,
 
 	if (context == NULL)
 		return fail(errmsg, "out of memory");
-	result = check_in_context(pg, context, postgres_tls_path(pg, file, path),
-	    ca_file, errmsg);
+	result = check_in_context(pg, context,
+	    postgres_tls_path(pg, file, path), ca_file, errmsg);
 	SSL_CTX_free(context);
 	ERR_clear_error();
 	return result;

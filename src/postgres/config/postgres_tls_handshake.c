@@ -28,8 +28,9 @@ tls_servers_json(const struct state *state)
 
 	for (i = 0; i < state->member_count; i++) {
 		member = &state->members[i];
-		if (member->has_data && (member->phase == MEMBER_READY ||
-		    member->phase == MEMBER_WATCHED))
+		if (member->has_data &&
+		    (member->phase == MEMBER_READY ||
+			member->phase == MEMBER_WATCHED))
 			json_object_set_new(object, member->name,
 			    control_text(member->pg_address));
 	}
@@ -78,7 +79,7 @@ static void
 note_success(const struct postgres *pg, struct tls_server *server, PGconn *conn)
 {
 	const SSL *ssl = PQsslStruct(conn, "OpenSSL");
-	STACK_OF(X509) *chain;
+	STACK_OF(X509) * chain;
 	int i, days, seconds;
 
 	server->result = HANDSHAKE_OK;
@@ -88,8 +89,9 @@ note_success(const struct postgres *pg, struct tls_server *server, PGconn *conn)
 	server->names_this_host = sk_X509_num(chain) > 0 &&
 	    postgres_tls_names_host(sk_X509_value(chain, 0), pg->host);
 	for (i = 0; i < sk_X509_num(chain); i++)
-		if (ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(
-		    sk_X509_value(chain, i))) == 1 && days < server->days_left)
+		if (ASN1_TIME_diff(&days, &seconds, NULL,
+			X509_get0_notAfter(sk_X509_value(chain, i))) == 1 &&
+		    days < server->days_left)
 			server->days_left = days;
 }
 
@@ -178,14 +180,14 @@ postgres_tls_handshake(const struct postgres *pg, struct tls_servers *servers,
 	while (await_any(fds, count, end))
 		for (i = 0; i < count; i++)
 			if (fds[i].revents != 0)
-				advance(
-				    pg, &servers->each[i], conns[i], &fds[i]);
+				advance(pg, &servers->each[i], conns[i],
+				    &fds[i]);
 	for (i = 0; i < count; i++)
 		PQfinish(conns[i]);
 	for (i = 0; i < count; i++)
 		if (servers->each[i].result == HANDSHAKE_FAILED ||
 		    (servers->each[i].must_answer &&
-		    servers->each[i].result == HANDSHAKE_NO_ANSWER))
+			servers->each[i].result == HANDSHAKE_NO_ANSWER))
 			return &servers->each[i];
 	return NULL;
 }

@@ -26,14 +26,13 @@
 
 #define SINGLE_USER_MS	60000
 #define DESCRIBE_MS	5000
-#define DIRECTORIES_MAX	4096	/* length of unix_socket_directories */
+#define DIRECTORIES_MAX 4096 /* length of unix_socket_directories */
 #define WAY_IN_FILE	"way_in.conf"
-#define SOCKET_NAME_LEN	sizeof("/.s.PGSQL.65535.lock")
+#define SOCKET_NAME_LEN sizeof("/.s.PGSQL.65535.lock")
 
-static const char *const plain_env[] = {
-	"LC_ALL=C", "PATH=/usr/local/bin:/usr/bin:/bin",
-	TUNABLES "=" TUNABLES_NO_REP_MOVSB, NULL
-};
+static const char *const plain_env[] = { "LC_ALL=C",
+	"PATH=/usr/local/bin:/usr/bin:/bin", TUNABLES "=" TUNABLES_NO_REP_MOVSB,
+	NULL };
 
 /* --- The socket ----------------------------------------------------------- */
 
@@ -66,7 +65,7 @@ make_directory(const struct postgres *pg, char path[CONF_PATH_MAX])
 	if (pg->run_dir[0] != '/' ||
 	    postgres_path(path, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ||
 	    strlen(path) + SOCKET_NAME_LEN >
-	    sizeof(((struct sockaddr_un *)NULL)->sun_path) ||
+		sizeof(((struct sockaddr_un *)NULL)->sun_path) ||
 	    strpbrk(path, "\",") != NULL)
 		return false;
 	if ((mkdir(path, 0700) != 0 && errno != EEXIST) ||
@@ -90,14 +89,15 @@ built_in_directories(const struct postgres *pg, char *value, size_t size)
 	int i;
 
 	value[0] = '\0';
-	if (output != NULL && postgres_path(program, pg->bin_dir, "postgres",
-	    errmsg) == 0 && child_run(argv, plain_env, NULL, DESCRIBE_MS,
-	    output, output_size, errmsg) == 0 &&
+	if (output != NULL &&
+	    postgres_path(program, pg->bin_dir, "postgres", errmsg) == 0 &&
+	    child_run(argv, plain_env, NULL, DESCRIBE_MS, output, output_size,
+		errmsg) == 0 &&
 	    (at = strstr(output, name)) != NULL) {
 		/* The columns are name, context, group, type and value. */
 		for (i = 0, at++; i < 4 && at != NULL; i++)
-			at = strchr(at, '\t') != NULL ?
-			    strchr(at, '\t') + 1 : NULL;
+			at = strchr(at, '\t') != NULL ? strchr(at, '\t') + 1 :
+							NULL;
 		if (at != NULL)
 			snprintf(value, size, "%.*s", (int)strcspn(at, "\t\n"),
 			    at);
@@ -119,8 +119,8 @@ socket_directories(const struct postgres *pg, const char *ours, char *value,
 	if (pg->socket_dir[0] != '\0')
 		snprintf(user, sizeof(user), "%s", pg->socket_dir);
 	else
-		postgres_user_value(pg, "unix_socket_directories", unset,
-		    user, sizeof(user));
+		postgres_user_value(pg, "unix_socket_directories", unset, user,
+		    sizeof(user));
 	if (strcmp(user, unset) == 0)
 		built_in_directories(pg, user, sizeof(user));
 	if (user[strspn(user, " \t")] == '\0')
@@ -154,12 +154,13 @@ postgres_open_way_in(const struct postgres *pg, char *errmsg)
 
 	if (out == NULL)
 		return fail(errmsg, "out of memory");
-	fputs("\n"
-	    "# Access for the agent and for other clients.\n", out);
+	fputs(
+	    "\n"
+	    "# Access for the agent and for other clients.\n",
+	    out);
 	result = put_setting(out, "hba_file", pg->hba_file, errmsg);
 	if (result == 0 && postgres_write_ident(pg, unwritten) >= 0 &&
-	    postgres_path(path, pg->state_dir, "pg_ident.conf",
-	    unwritten) == 0)
+	    postgres_path(path, pg->state_dir, "pg_ident.conf", unwritten) == 0)
 		result = put_setting(out, "ident_file", path, errmsg);
 	if (result == 0 && make_directory(pg, ours)) {
 		socket_directories(pg, ours, value, sizeof(value));
@@ -201,35 +202,38 @@ postgres_make_agent_role(const struct postgres *pg, bool wanted, char *errmsg)
 	 * Single-user mode reads one statement per line.  CREATE ROLE fails
 	 * harmlessly if the role exists.
 	 */
-	static const char make[] = AGENT_ROLE_CREATE "\n" AGENT_ROLE_ALTER
+	static const char make[] = AGENT_ROLE_CREATE
+	    "\n" AGENT_ROLE_ALTER
 	    "\nSELECT 'role ' || count(*) AS found FROM pg_roles"
 	    " WHERE rolname = '" AGENT_ROLE "' AND rolsuper\n";
-	static const char drop[] = "DROP ROLE IF EXISTS " AGENT_ROLE
+	static const char drop[] =
+	    "DROP ROLE IF EXISTS " AGENT_ROLE
 	    "\nSELECT 'role ' || count(*) AS found FROM pg_roles"
 	    " WHERE rolname = '" AGENT_ROLE "'\n";
 	char program[CONF_PATH_MAX], config[CONF_PATH_MAX + 16];
 	char output[8192], errors[8192];
 	const char *const argv[] = { program, "--single", "-D", pg->data_dir,
-	    "-c", config, "-c", "synchronous_standby_names=",
-	    "-c", "default_transaction_read_only=off",
-	    "-c", "default_transaction_isolation=read committed",
-	    "-c", "search_path=pg_catalog", "-c", "session_preload_libraries=",
-	    "-c", "local_preload_libraries=", "-c", "log_statement=none",
-	    "-c", "exit_on_error=off", "-c", "statement_timeout=0",
-	    "template1", NULL };
+		"-c", config, "-c", "synchronous_standby_names=", "-c",
+		"default_transaction_read_only=off", "-c",
+		"default_transaction_isolation=read committed", "-c",
+		"search_path=pg_catalog", "-c",
+		"session_preload_libraries=", "-c",
+		"local_preload_libraries=", "-c", "log_statement=none", "-c",
+		"exit_on_error=off", "-c", "statement_timeout=0", "template1",
+		NULL };
 
 	if (postgres_check_stopped(pg, errmsg) != 0 ||
 	    postgres_path(program, pg->bin_dir, "postgres", errmsg) != 0)
 		return -1;
 	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
 	if (child_run_with_stderr(argv, plain_env, wanted ? make : drop,
-	    SINGLE_USER_MS, output, sizeof(output), errors, sizeof(errors),
-	    errmsg) != 0)
+		SINGLE_USER_MS, output, sizeof(output), errors, sizeof(errors),
+		errmsg) != 0)
 		return -1;
 	if (strstr(output, wanted ? "\"role 1\"" : "\"role 0\"") == NULL)
-		return fail(errmsg, "could not %s role \"%s\" in a "
-		    "single-user session: %s", wanted ? "create" : "drop",
-		    AGENT_ROLE, errors);
+		return fail(errmsg,
+		    "could not %s role \"%s\" in a single-user session: %s",
+		    wanted ? "create" : "drop", AGENT_ROLE, errors);
 	return postgres_set_agent_login(pg, wanted, errmsg);
 }
 
@@ -256,8 +260,9 @@ postgres_set_agent_login(const struct postgres *pg, bool own, char *errmsg)
 
 	if (marker_path(pg, path, errmsg) != 0)
 		return -1;
-	result = own ? postgres_file_write(path, "role " AGENT_ROLE
-	    " has been let in\n", 0600, NULL, errmsg) :
+	result = own ?
+	    postgres_file_write(path, "role " AGENT_ROLE " has been let in\n",
+		0600, NULL, errmsg) :
 	    postgres_file_remove(path, errmsg);
 	if (result == 0)
 		result = postgres_update_agent_hba(pg, errmsg);
@@ -274,12 +279,12 @@ try_session(const struct postgres *pg, const char *host, const char *port,
 {
 	char options[POSTGRES_SESSION_OPTIONS_MAX];
 	const char *const keys[] = { "host", "port", "user", "dbname",
-	    "options", "client_encoding", "application_name",
-	    "connect_timeout", "gssencmode", "sslmode",
-	    pg->agent_passfile[0] != '\0' ? "passfile" : NULL, NULL };
+		"options", "client_encoding", "application_name",
+		"connect_timeout", "gssencmode", "sslmode",
+		pg->agent_passfile[0] != '\0' ? "passfile" : NULL, NULL };
 	const char *const values[] = { host, port, user, database, options,
-	    "UTF8", "failoverd", "5", "disable", "disable", pg->agent_passfile,
-	    NULL };
+		"UTF8", "failoverd", "5", "disable", "disable",
+		pg->agent_passfile, NULL };
 
 	postgres_session_options(pg->major, SESSION_SUPERUSER, options);
 	return PQconnectdbParams(keys, values, 0);
@@ -291,7 +296,8 @@ postgres_connect_as_agent(const struct postgres *pg, const char *database)
 	char ours[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
 	return postgres_path(ours, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ?
-	    NULL : try_session(pg, ours, pg->port, AGENT_ROLE, database);
+	    NULL :
+	    try_session(pg, ours, pg->port, AGENT_ROLE, database);
 }
 
 PGconn *
@@ -302,7 +308,7 @@ postgres_connect(const struct postgres *pg, char *errmsg)
 	const char *const hosts[] = { ours, socket_dir };
 	const struct passwd *self = getpwuid(geteuid());
 	const char *const users[] = { AGENT_ROLE, pg->superuser,
-	    self != NULL ? self->pw_name : "" };
+		self != NULL ? self->pw_name : "" };
 	char first[ERRMSG_MAX] = "the server has no socket";
 	PGconn *conn;
 	unsigned i;
@@ -316,15 +322,15 @@ postgres_connect(const struct postgres *pg, char *errmsg)
 	}
 	if (postgres_path(ours, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ||
 	    postgres_read_pidfile(pg, &pid, socket_dir, sizeof(socket_dir),
-	    port, sizeof(port), errmsg) != 0)
+		port, sizeof(port), errmsg) != 0)
 		return NULL;
 	for (i = 0; i < 2 * 3 * 2; i++) {
 		/*
 		 * Skip AGENT_ROLE on a server that was never adopted, where it
 		 * would only log a failed login.
 		 */
-		if (hosts[i / 6][0] == '\0' || (i / 2 % 3 == 0 &&
-		    access(pg->owned_file, F_OK) != 0))
+		if (hosts[i / 6][0] == '\0' ||
+		    (i / 2 % 3 == 0 && access(pg->owned_file, F_OK) != 0))
 			continue;
 		conn = try_session(pg, hosts[i / 6], port, users[i / 2 % 3],
 		    databases[i % 2]);
@@ -335,8 +341,8 @@ postgres_connect(const struct postgres *pg, char *errmsg)
 		 * the user can correct that one.
 		 */
 		if (i == 6 + 2)
-			snprintf(first, sizeof(first), "%.*s", (int)strcspn(
-			    PQerrorMessage(conn), "\n"),
+			snprintf(first, sizeof(first), "%.*s",
+			    (int)strcspn(PQerrorMessage(conn), "\n"),
 			    PQerrorMessage(conn));
 		PQfinish(conn);
 	}

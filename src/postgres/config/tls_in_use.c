@@ -20,14 +20,15 @@
 #include "postgres/postgres_tls.h"
 #include "postgres/postgres_way_in.h"
 
-#define CONNINFO_SIZE		8192
-#define BLANKS			" \t\n\r\f\v"
+#define CONNINFO_SIZE 8192
+#define BLANKS	      " \t\n\r\f\v"
 
 unsigned
 replication_tls_strength(const struct replication_tls *tls)
 {
 	return tls->mode == SSLMODE_REQUIRE && tls->rootcert[0] != '\0' ?
-	    SSLMODE_VERIFY_CA : tls->mode;
+	    SSLMODE_VERIFY_CA :
+	    tls->mode;
 }
 
 void
@@ -39,8 +40,7 @@ replication_tls_weaken(struct replication_tls *tls)
 		memset(tls->rootcert, 0, sizeof(tls->rootcert));
 }
 
-__attribute__((format(printf, 2, 3)))
-static void
+__attribute__((format(printf, 2, 3))) static void
 not_kept(struct tls_in_use *use, const char *format, ...)
 {
 	char text[ERRMSG_MAX];
@@ -97,10 +97,10 @@ needs_tls(const struct hba_rules *rules, size_t number)
 		    strcmp(earlier->type, "hostnossl") == 0 &&
 		    strcmp(earlier->method, "reject") == 0 &&
 		    (strcmp(earlier->users, "all") == 0 ||
-		    strcmp(earlier->users, rule->users) == 0) &&
+			strcmp(earlier->users, rule->users) == 0) &&
 		    (strcmp(earlier->address, "all") == 0 ||
-		    strcmp(earlier->address, rule->address) == 0 ||
-		    hba_network_contains(earlier->address, rule->address)))
+			strcmp(earlier->address, rule->address) == 0 ||
+			hba_network_contains(earlier->address, rule->address)))
 			return true;
 	return false;
 }
@@ -282,8 +282,8 @@ read_mode(struct tls_in_use *use, const struct postgres *pg,
 	 * Prefer a relative path, as other nodes may have different data
 	 * directories.
 	 */
-	if (replication_tls_set_rootcert(
-		tls, relative != NULL ? relative : root, errmsg) != 0)
+	if (replication_tls_set_rootcert(tls,
+		relative != NULL ? relative : root, errmsg) != 0)
 		not_kept(use, "sslrootcert=%s is not kept: %s", root, errmsg);
 	/* With sslmode=require, libpq ignores a missing root certificate. */
 	if (tls->mode == SSLMODE_REQUIRE &&
@@ -309,15 +309,16 @@ tls_in_use_read_conninfo(struct tls_in_use *use, const struct postgres *pg,
 
 	if (options == NULL) {
 		not_kept(use,
-		    "primary_conninfo cannot be parsed, so any sslmode in "
-		    "it is not kept");
+		    "primary_conninfo cannot be parsed, so any sslmode in it "
+		    "is not kept");
 		return;
 	}
 	read_mode(use, pg, options);
 	for (i = 0; i < sizeof(lost_options) / sizeof(lost_options[0]); i++) {
 		value = json_text(options, lost_options[i].name);
-		if (value[0] != '\0' && (lost_options[i].value == NULL ||
-		    strcasecmp(value, lost_options[i].value) == 0))
+		if (value[0] != '\0' &&
+		    (lost_options[i].value == NULL ||
+			strcasecmp(value, lost_options[i].value) == 0))
 			not_kept(use,
 			    "%s=%s in primary_conninfo is not kept: %s",
 			    lost_options[i].name, value,
@@ -339,7 +340,8 @@ put_receiver_options(const struct postgres *pg, FILE *out)
 	PGresult *result = PQexec(conn,
 	    "SELECT m[1], m[2] FROM "
 	    "pg_stat_wal_receiver, regexp_split_to_table(conninfo, "
-	    "' (?=[a-z_]+=)') AS o, regexp_match(o, '^(ssl[a-z_]*|channel_binding|"
+	    "' (?=[a-z_]+=)') AS o, regexp_match(o, "
+	    "'^(ssl[a-z_]*|channel_binding|"
 	    "gssencmode|require_auth)=(.*)') AS m WHERE m IS NOT NULL AND "
 	    "octet_length(conninfo) < 1023"); /* not truncated */
 	const char *at;
@@ -409,13 +411,12 @@ tls_in_use_adopt_primary(const struct postgres *pg, bool mode_given,
 	if (adopted.tls.mode > tls->mode && !mode_given &&
 	    postgres_tls_check_files(&adopted, why) == 0) {
 		*tls = adopted.tls;
-		finding_note(findings, "PostgreSQL %s, so " SETTING_SSLMODE
-		    " becomes %s", json_text(use, "evidence"),
-		    sslmode_name(tls->mode));
+		finding_note(findings,
+		    "PostgreSQL %s, so " SETTING_SSLMODE " becomes %s",
+		    json_text(use, "evidence"), sslmode_name(tls->mode));
 	} else if (adopted.tls.mode > tls->mode)
 		finding_warn(findings, TLS_HINT_PAGE,
-		    "PostgreSQL %s, but members "
-		    "will use sslmode=%s: %s",
+		    "PostgreSQL %s, but members will use sslmode=%s: %s",
 		    json_text(use, "evidence"), sslmode_name(tls->mode), why);
 	json_decref(use);
 }

@@ -18,9 +18,9 @@
 #include "lib/log.h"
 #include "postgres/postgres.h"
 
-#define PATH_SIZE	(CONF_PATH_MAX + 384)
-#define RELATIVE_SIZE	320	/* of a path below the data directory */
-#define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
+#define PATH_SIZE     (CONF_PATH_MAX + 384)
+#define RELATIVE_SIZE 320 /* of a path below the data directory */
+#define COUNT(array)  (sizeof(array) / sizeof((array)[0]))
 
 struct inspection {
 	const struct postgres *pg;
@@ -38,14 +38,14 @@ data_catalog_parse(struct data_catalog *catalog, const char *text,
 
 	catalog->read = read;
 	for (catalog->count = 0; catalog->count < DATA_CATALOG_MAX;
-	    catalog->count++) {
+	     catalog->count++) {
 		tablespace = strtoul(text, &end, 10);
 		if (*end != '/')
 			return;
-		catalog->entries[catalog->count].tablespace =
-		    (uint32_t)tablespace;
-		catalog->entries[catalog->count].database =
-		    (uint32_t)strtoul(end + 1, &end, 10);
+		catalog->entries[catalog->count].tablespace = (uint32_t)
+		    tablespace;
+		catalog->entries[catalog->count].database = (uint32_t)
+		    strtoul(end + 1, &end, 10);
 		text = end;
 	}
 }
@@ -122,8 +122,9 @@ find_entry(const struct inspection *in, const char *name, const char *prefix,
 	do {
 		errno = 0;
 		entry = readdir(dir);
-	} while (entry != NULL && (entry->d_name[0] == '.' ||
-	    strncmp(entry->d_name, prefix, strlen(prefix)) != 0));
+	} while (entry != NULL &&
+	    (entry->d_name[0] == '.' ||
+		strncmp(entry->d_name, prefix, strlen(prefix)) != 0));
 	error = errno != 0 ? errno : ENOENT;
 	if (entry != NULL) {
 		snprintf(entry_path, RELATIVE_SIZE, "%.40s/%.255s", name,
@@ -205,8 +206,9 @@ void
 data_files_check(const struct postgres *pg, const struct data_catalog *catalog,
     struct damage_finding *finding)
 {
-	struct inspection in = { .pg = pg, .finding = finding,
-		.bars_sessions = true };
+	struct inspection in = {
+		.pg = pg, .finding = finding, .bars_sessions = true
+	};
 
 	memset(finding, 0, sizeof(*finding));
 	if (!check_cluster(&in))
@@ -215,7 +217,7 @@ data_files_check(const struct postgres *pg, const struct data_catalog *catalog,
 	for (uint32_t i = 0; i < catalog->count; i++) {
 		in.bars_sessions = catalog->entries[i].database != 0;
 		if (!check_entry(&in, catalog->entries[i].tablespace,
-		    catalog->entries[i].database))
+			catalog->entries[i].database))
 			return;
 	}
 }

@@ -15,26 +15,24 @@
 #include "lib/conf.h"
 #include "postgres/stage.h"
 
-#define CONFIGURED	"configured"
-#define LIBRARY		"library "
-#define HOST_PATH	"host "
+#define CONFIGURED "configured"
+#define LIBRARY	   "library "
+#define HOST_PATH  "host "
 
 /*
  * See "Database File Layout" in PostgreSQL's documentation.  pg_stat_tmp is
  * left out on purpose: its contents do not survive a restart, and it is often a
  * link to an in-memory file system.
  */
-static const char *const postgres_names[] = {
-	"PG_VERSION", "base", "global", "pg_commit_ts", "pg_dynshmem",
-	"pg_logical", "pg_multixact", "pg_notify", "pg_replslot", "pg_serial",
-	"pg_snapshots", "pg_stat", "pg_subtrans", "pg_tblspc", "pg_twophase",
-	"pg_wal", "pg_xact",
+static const char *const postgres_names[] = { "PG_VERSION", "base", "global",
+	"pg_commit_ts", "pg_dynshmem", "pg_logical", "pg_multixact",
+	"pg_notify", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat",
+	"pg_subtrans", "pg_tblspc", "pg_twophase", "pg_wal", "pg_xact",
 	/* These files say what state the database is in. */
 	"backup_label", "backup_label.old", "backup_manifest",
 	"backup_manifest.tmp", "tablespace_map", "tablespace_map.old",
 	"postmaster.opts", "postmaster.pid", "promote", "recovery.signal",
-	"standby.signal", STAGE_NAME
-};
+	"standby.signal", STAGE_NAME };
 
 static int
 add_line(struct data_rule *rule, const char *kind, const char *name, size_t len)
@@ -56,7 +54,7 @@ has_line(const struct data_rule *rule, const char *kind, const char *name,
 	const char *line, *end;
 
 	for (line = rule->text; (end = strchr(line, '\n')) != NULL;
-	    line = end + 1)
+	     line = end + 1)
 		if ((size_t)(end - line) == kind_len + len &&
 		    strncmp(line, kind, kind_len) == 0 &&
 		    strncmp(line + kind_len, name, len) == 0)

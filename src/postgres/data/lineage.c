@@ -13,7 +13,7 @@
 
 #include "core/mutant.h"
 
-#define MARK	"# failoverd: restored, in the place of timeline "
+#define MARK "# failoverd: restored, in the place of timeline "
 
 char *
 lineage_mark(const struct lineage_restore *turn, char text[LINEAGE_MARK_MAX])
@@ -109,9 +109,11 @@ static struct wal_range
 files_of(const struct lineage *lineage, size_t i, uint32_t segment_bytes)
 {
 	return (struct wal_range){ lineage->list[i].timeline,
-	    wal_segment_begin(lineage->list[i].begin, segment_bytes),
-	    i + 1 == lineage->count ? (lsn_t){ UINT64_MAX } :
-	    wal_segment_begin(lineage->list[i + 1].begin, segment_bytes) };
+		wal_segment_begin(lineage->list[i].begin, segment_bytes),
+		i + 1 == lineage->count ?
+		    (lsn_t){ UINT64_MAX } :
+		    wal_segment_begin(lineage->list[i + 1].begin,
+			segment_bytes) };
 }
 
 static struct wal_range
@@ -119,8 +121,8 @@ files_at(const struct lineage *lineage, lsn_t at, uint32_t segment_bytes)
 {
 	size_t i = lineage->count - 1;
 
-	while (i > 0 && files_of(lineage, i, segment_bytes).from.value >
-	    at.value)
+	while (i > 0 &&
+	    files_of(lineage, i, segment_bytes).from.value > at.value)
 		i--;
 	return files_of(lineage, i, segment_bytes);
 }
@@ -129,13 +131,15 @@ struct wal_range
 lineage_file(const struct lineage *lineage, lsn_t at, uint32_t segment_bytes)
 {
 	at = wal_segment_begin(at, segment_bytes);
-	return (struct wal_range){ files_at(lineage, at, segment_bytes).timeline,
-	    at, { at.value + segment_bytes } };
+	return (struct wal_range){
+		files_at(lineage, at, segment_bytes).timeline, at,
+		{ at.value + segment_bytes }
+	};
 }
 
 lsn_t
-lineage_reach(const struct lineage *lineage, const struct archived_segments *archived,
-    lsn_t from)
+lineage_reach(const struct lineage *lineage,
+    const struct archived_segments *archived, lsn_t from)
 {
 	lsn_t at = wal_segment_begin(from, archived->segment_bytes);
 	const struct wal_range *range;
@@ -151,13 +155,14 @@ lineage_reach(const struct lineage *lineage, const struct archived_segments *arc
 		if (range->timeline == files.timeline &&
 		    range->from.value <= at.value && at.value < range->to.value)
 			at = range->to.value < files.to.value ? range->to :
-			    files.to;
+								files.to;
 	}
 	return at;
 }
 
 lsn_t
-lineage_end(const struct lineage *lineage, const struct archived_segments *archived)
+lineage_end(const struct lineage *lineage,
+    const struct archived_segments *archived)
 {
 	const struct wal_range *range;
 	struct wal_range files;
@@ -169,7 +174,7 @@ lineage_end(const struct lineage *lineage, const struct archived_segments *archi
 		for (j = 0; j < archived->count; j++) {
 			range = &archived->ranges[j];
 			to = range->to.value < files.to.value ? range->to :
-			    files.to;
+								files.to;
 			if (range->timeline == files.timeline &&
 			    lsn_max(range->from, files.from).value < to.value)
 				end = lsn_max(end, to);

@@ -34,11 +34,14 @@ entry_each(const char *directory, entry_fn *visit, void *arg, char *errmsg)
 	int i, result = 0;
 
 	if (count < 0)
-		return errno == ENOENT ? 0 : fail(errmsg, "could not read "
-		    "\"%s\": %s", directory, strerror(errno));
+		return errno == ENOENT ?
+		    0 :
+		    fail(errmsg, "could not read \"%s\": %s", directory,
+			strerror(errno));
 	for (i = 0; i < count; i++) {
 		if (result == 0)
-			result = visit(directory, entries[i]->d_name, arg, errmsg);
+			result = visit(directory, entries[i]->d_name, arg,
+			    errmsg);
 		free(entries[i]);
 	}
 	free(entries);
@@ -119,21 +122,25 @@ rename_entry(const char *from, const char *name, const char *to,
 	if (postgres_path(source, from, name, errmsg) != 0 ||
 	    postgres_path(target, to, new_name, errmsg) != 0)
 		return -1;
-	return rename(source, target) == 0 ? 0 : fail(errmsg, "could not move "
-	    "\"%s\" to \"%s\": %s", source, target, strerror(errno));
+	return rename(source, target) == 0 ?
+	    0 :
+	    fail(errmsg, "could not move \"%s\" to \"%s\": %s", source, target,
+		strerror(errno));
 }
 
 int
 entry_copy(const char *from, const char *to, const char *name, char *errmsg)
 {
 	char source[CONF_PATH_MAX], half[CONF_PATH_MAX];
-	const char *const copy[] = { "/bin/cp", "-a", "--", source, half, NULL };
+	const char *const copy[] = { "/bin/cp", "-a", "--", source, half,
+		NULL };
 	const char *const flush[] = { "/bin/sync", "-f", "--", to, NULL };
 	struct stat st;
 
 	if (postgres_path(source, from, name, errmsg) != 0 ||
 	    postgres_path(half, to, ENTRY_MOVING, errmsg) != 0 ||
-	    entry_remove(to, ENTRY_MOVING, errmsg) != 0 || run(copy, errmsg) != 0)
+	    entry_remove(to, ENTRY_MOVING, errmsg) != 0 ||
+	    run(copy, errmsg) != 0)
 		return -1;
 	/*
 	 * PostgreSQL accepts a group-readable key only if root owns it.  The
@@ -157,7 +164,8 @@ static int
 discard(const char *directory, const char *name, char *errmsg)
 {
 	if (entry_remove(directory, ENTRY_MOVING, errmsg) != 0 ||
-	    rename_entry(directory, name, directory, ENTRY_MOVING, errmsg) != 0 ||
+	    rename_entry(directory, name, directory, ENTRY_MOVING, errmsg) !=
+		0 ||
 	    file_sync_directory(directory, errmsg) != 0)
 		return -1;
 	return entry_remove(directory, ENTRY_MOVING, errmsg);

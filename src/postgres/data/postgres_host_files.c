@@ -19,7 +19,7 @@
 #include "postgres/postgres_others.h"
 #include "postgres_entries.h"
 
-#define SMALL_BYTES	(UINT64_C(1) << 20)
+#define SMALL_BYTES (UINT64_C(1) << 20)
 
 /* ---- the rule ---- */
 
@@ -31,9 +31,10 @@ find_setting(const struct postgres *pg, const char *name, char *value,
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
 	return (postgres_path(path, pg->data_dir, "postgresql.auto.conf",
-	    errmsg) == 0 && postgres_find_setting(path, name, NULL, value,
-	    size)) || postgres_find_setting(pg->config_file, name,
-	    pg->owned_file, value, size);
+		    errmsg) == 0 &&
+		   postgres_find_setting(path, name, NULL, value, size)) ||
+	    postgres_find_setting(pg->config_file, name, pg->owned_file, value,
+		size);
 }
 
 static int
@@ -57,7 +58,8 @@ host_files_read_rule(const struct postgres *pg, struct data_rule *rule,
 	 * These paths matter only if their directory is named like a library.
 	 */
 	static const char *const paths[] = { "log_directory", "ssl_ca_file",
-		"ssl_cert_file", "ssl_crl_dir", "ssl_crl_file", "ssl_key_file" };
+		"ssl_cert_file", "ssl_crl_dir", "ssl_crl_file",
+		"ssl_key_file" };
 	char value[DATA_RULE_MAX];
 	int result = 0;
 	size_t i;
@@ -68,15 +70,16 @@ host_files_read_rule(const struct postgres *pg, struct data_rule *rule,
 	    access(pg->user_hba_file, F_OK) == 0)
 		result = data_rule_add_configured(rule);
 	for (i = 0; i < sizeof(libraries) / sizeof(libraries[0]); i++)
-		if (result == 0 && find_setting(pg, libraries[i], value,
-		    sizeof(value)))
+		if (result == 0 &&
+		    find_setting(pg, libraries[i], value, sizeof(value)))
 			result = data_rule_add_libraries(rule, value);
 	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
-		if (result == 0 && find_setting(pg, paths[i], value,
-		    sizeof(value)))
+		if (result == 0 &&
+		    find_setting(pg, paths[i], value, sizeof(value)))
 			result = add_host_path(pg, rule, value);
-	return result == 0 ? 0 : fail(errmsg, "\"%s\" preloads too many "
-	    "libraries", pg->config_file);
+	return result == 0 ?
+	    0 :
+	    fail(errmsg, "\"%s\" preloads too many libraries", pg->config_file);
 }
 
 /* ---- the host's entries ---- */
@@ -135,8 +138,9 @@ move_one(const char *directory, const char *name, void *arg, char *errmsg)
 {
 	const struct walk *walk = arg;
 
-	return is_host_entry(walk, directory, name) ? entry_move(directory, walk->to,
-	    name, errmsg) : 0;
+	return is_host_entry(walk, directory, name) ?
+	    entry_move(directory, walk->to, name, errmsg) :
+	    0;
 }
 
 int
@@ -159,8 +163,9 @@ host_files_move(const struct data_rule *rule, const char *from, const char *to,
 static int
 remove_one(const char *directory, const char *name, void *arg, char *errmsg)
 {
-	return is_host_entry(arg, directory, name) ? entry_remove(directory, name,
-	    errmsg) : 0;
+	return is_host_entry(arg, directory, name) ?
+	    entry_remove(directory, name, errmsg) :
+	    0;
 }
 
 int
@@ -179,10 +184,12 @@ copy_small_one(const char *directory, const char *name, void *arg, char *errmsg)
 {
 	const struct walk *walk = arg;
 	char source[CONF_PATH_MAX], target[CONF_PATH_MAX];
-	const char *const argv[] = { "/bin/cp", "-a", "--", source, target, NULL };
+	const char *const argv[] = { "/bin/cp", "-a", "--", source, target,
+		NULL };
 	const char *const env[] = { "LC_ALL=C", NULL };
 
-	if (!is_host_entry(walk, directory, name) || entry_exists(walk->to, name) ||
+	if (!is_host_entry(walk, directory, name) ||
+	    entry_exists(walk->to, name) ||
 	    entry_bytes(directory, name) > SMALL_BYTES)
 		return 0;
 	if (postgres_path(source, directory, name, errmsg) != 0 ||
@@ -221,7 +228,8 @@ empty_tablespace(const char *directory, const char *name, void *arg,
 {
 	char path[CONF_PATH_MAX];
 
-	return postgres_path(path, directory, name, errmsg) != 0 ? -1 :
+	return postgres_path(path, directory, name, errmsg) != 0 ?
+	    -1 :
 	    postgres_remove_tablespace(arg, path, errmsg);
 }
 
@@ -230,8 +238,9 @@ remove_data(const char *directory, const char *name, void *arg, char *errmsg)
 {
 	const struct walk *walk = arg;
 
-	return data_rule_is_database(walk->rule, name) ? entry_remove(directory,
-	    name, errmsg) : 0;
+	return data_rule_is_database(walk->rule, name) ?
+	    entry_remove(directory, name, errmsg) :
+	    0;
 }
 
 int
@@ -255,5 +264,6 @@ host_files_remove_database(const struct data_rule *rule,
 	    entry_each(pg->data_dir, remove_data, &walk, errmsg) != 0)
 		return -1;
 	return access(pg->data_dir, F_OK) == 0 ?
-	    file_sync_directory(pg->data_dir, errmsg) : 0;
+	    file_sync_directory(pg->data_dir, errmsg) :
+	    0;
 }

@@ -16,7 +16,7 @@
 #include "host/postgres_file.h"
 #include "lib/log.h"
 
-#define LOST_FOUND	"lost+found"
+#define LOST_FOUND "lost+found"
 
 /* Removes an unreadable lost+found.  rmdir() ensures that it is empty. */
 static void
@@ -30,13 +30,15 @@ tidy_one(const char *directory)
 	    access(path, R_OK | X_OK) == 0)
 		return;
 	if (rmdir(path) == 0)
-		log_info("act", "removed the empty directory \"%s\", which "
-		    "would prevent cloning; fsck recreates it when needed",
+		log_info("act",
+		    "removed the empty directory \"%s\", which would prevent "
+		    "cloning; fsck recreates it when needed",
 		    path);
 	else
-		log_warning("act", "could not remove \"%s\", which prevents "
-		    "cloning: %s; move it away as root", path,
-		    strerror(errno));
+		log_warning("act",
+		    "could not remove \"%s\", which prevents cloning: %s; move "
+		    "it away as root",
+		    path, strerror(errno));
 }
 
 static void
@@ -47,8 +49,8 @@ tidy_below(const char *directory)
 	DIR *dir = opendir(directory);
 
 	while (dir != NULL && (entry = readdir(dir)) != NULL)
-		if (entry->d_name[0] != '.' && postgres_path(path, directory,
-		    entry->d_name, errmsg) == 0)
+		if (entry->d_name[0] != '.' &&
+		    postgres_path(path, directory, entry->d_name, errmsg) == 0)
 			tidy_one(path);
 	if (dir != NULL)
 		closedir(dir);

@@ -48,7 +48,8 @@ restored_mark(const struct restored *copy, const char *marker, char *errmsg)
 	(void)mkdir(path, 0700);
 	snprintf(text, sizeof(text), "%" PRIu32 " %s\n", copy->timeline,
 	    copy->dir);
-	return marker_file(&copy->pg, marker, path, errmsg) != 0 ? -1 :
+	return marker_file(&copy->pg, marker, path, errmsg) != 0 ?
+	    -1 :
 	    file_write_text(path, text, errmsg);
 }
 
@@ -70,10 +71,13 @@ restored_find(const struct postgres *pg, const char *marker,
 	text[strcspn(text, "\n")] = '\0';
 	timeline = strtoul(text, &dir, 10);
 	if (dir[0] != ' ' || dir[1] != '/' || dir[2] == '\0')
-		return fail(errmsg, "marker file \"%s\" does not contain a "
-		    "directory name", path);
-	return restored_init(pg, dir + 1, (uint32_t)timeline, copy,
-	    errmsg) == 0 ? 1 : -1;
+		return fail(errmsg,
+		    "marker file \"%s\" does not contain a directory name",
+		    path);
+	return restored_init(pg, dir + 1, (uint32_t)timeline, copy, errmsg) ==
+		0 ?
+	    1 :
+	    -1;
 }
 
 int
@@ -90,17 +94,18 @@ restored_discard(const struct postgres *pg, const char *marker, char *errmsg)
 	if (postgres_is_running(&copy.pg, &pid) && pid > 1)
 		(void)kill(pid, SIGQUIT);
 	if ((postgres_stop_alone(&copy.pg, POSTGRES_ALONE_MS, errmsg) != 0 &&
-	    postgres_is_running(&copy.pg, NULL)) ||
+		postgres_is_running(&copy.pg, NULL)) ||
 	    file_empty_directory(copy.dir, errmsg) != 0)
 		return -1;
 	(void)rmdir(copy.dir);
-	return marker_file(pg, marker, path, errmsg) != 0 ? -1 :
+	return marker_file(pg, marker, path, errmsg) != 0 ?
+	    -1 :
 	    postgres_file_remove(path, errmsg);
 }
 
 int
-restored_note_history(const struct restored *copy, const struct lineage_restore *turn,
-    char *errmsg)
+restored_note_history(const struct restored *copy,
+    const struct lineage_restore *turn, char *errmsg)
 {
 	char path[CONF_PATH_MAX], name[32], mark[LINEAGE_MARK_MAX];
 	char *text, *marked = NULL;
@@ -128,6 +133,8 @@ restored_count_origins(const struct postgres *pg)
 	struct stat st;
 
 	return postgres_path(path, pg->data_dir,
-	    "pg_logical/replorigin_checkpoint", errmsg) == 0 &&
-	    stat(path, &st) == 0 ? (unsigned long)st.st_size / 16 : 0;
+		   "pg_logical/replorigin_checkpoint", errmsg) == 0 &&
+		stat(path, &st) == 0 ?
+	    (unsigned long)st.st_size / 16 :
+	    0;
 }

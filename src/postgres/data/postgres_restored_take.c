@@ -25,9 +25,9 @@
 #include "postgres_entries.h"
 
 /* These state files are kept in the directory of the restored copy. */
-#define RULE		"data-rule"	/* the host's rule; see data_rule.h */
-#define SET_ASIDE	"set-aside"	/* the old data is being renamed */
-#define CLEARED		"cleared"	/* the old data has been removed */
+#define RULE	  "data-rule" /* the host's rule; see data_rule.h */
+#define SET_ASIDE "set-aside" /* the old data is being renamed */
+#define CLEARED	  "cleared"   /* the old data has been removed */
 
 /* ---- preparation ---- */
 
@@ -44,7 +44,7 @@ restored_prepare(const struct postgres *pg, const struct restored *copy,
 
 	if (!entry_exists(copy->dir, CLEARED) &&
 	    (postgres_stop_alone(&copy->pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
-	    restored_note_history(copy, turn, errmsg) != 0))
+		restored_note_history(copy, turn, errmsg) != 0))
 		return -1;
 	if (entry_exists(copy->dir, RULE))
 		return 0;
@@ -58,7 +58,7 @@ restored_prepare(const struct postgres *pg, const struct restored *copy,
 
 struct move {
 	const char *to;
-	const struct data_rule *rule;	/* NULL: everything is moved */
+	const struct data_rule *rule; /* NULL: everything is moved */
 };
 
 /*
@@ -71,8 +71,8 @@ move_one(const char *from, const char *name, void *arg, char *errmsg)
 	const struct move *move = arg;
 
 	if (strcmp(name, ENTRY_MOVING) == 0 || entry_exists(move->to, name) ||
-	    (move->rule != NULL && !data_rule_is_copied(move->rule, move->to,
-	    name)))
+	    (move->rule != NULL &&
+		!data_rule_is_copied(move->rule, move->to, name)))
 		return 0;
 	return entry_move(from, move->to, name, errmsg);
 }
@@ -86,7 +86,8 @@ move_all(const char *from, const char *to, const struct data_rule *rule,
 	if (mkdir(to, 0700) != 0 && errno != EEXIST)
 		return fail(errmsg, "could not create directory \"%s\": %s", to,
 		    strerror(errno));
-	return entry_each(from, move_one, &move, errmsg) != 0 ? -1 :
+	return entry_each(from, move_one, &move, errmsg) != 0 ?
+	    -1 :
 	    file_sync_directory(to, errmsg);
 }
 
@@ -111,11 +112,10 @@ move_behind_link(const char *directory, const char *name, const char *place,
 		return -1;
 	(void)unlink(fresh);
 	if ((lstat(path, &st) == 0 && S_ISDIR(st.st_mode) &&
-	    rename(path, old) != 0) || symlink(place, fresh) != 0 ||
-	    rename(fresh, path) != 0)
+		rename(path, old) != 0) ||
+	    symlink(place, fresh) != 0 || rename(fresh, path) != 0)
 		return fail(errmsg, "could not create symbolic link \"%s\": %s",
-		    path,
-		    strerror(errno));
+		    path, strerror(errno));
 	return file_sync_directory(directory, errmsg);
 }
 
@@ -140,10 +140,11 @@ move_tablespace(const char *from, const char *name, void *arg, char *errmsg)
 		return -1;
 	if (lstat(place, &st) != 0 || !S_ISLNK(st.st_mode))
 		return 0;
-	if (!places_find(places->text, name, place) && snprintf(place,
-	    sizeof(place), "%s.tablespace-%s", places->data_dir, name) >=
-	    (int)sizeof(place))
-		return fail(errmsg, "the path of tablespace %s is too long", name);
+	if (!places_find(places->text, name, place) &&
+	    snprintf(place, sizeof(place), "%s.tablespace-%s", places->data_dir,
+		name) >= (int)sizeof(place))
+		return fail(errmsg, "the path of tablespace %s is too long",
+		    name);
 	return move_behind_link(from, name, place, errmsg);
 }
 
@@ -159,7 +160,8 @@ may_set_aside(const struct postgres *pg)
 	char look[POSTGRES_LOOK_MAX], others[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
 	return entry_exists(pg->data_dir, "global") &&
-	    postgres_look_of(pg, look, others, errmsg) == 0 && others[0] == '\0';
+	    postgres_look_of(pg, look, others, errmsg) == 0 &&
+	    others[0] == '\0';
 }
 
 static int
@@ -167,7 +169,8 @@ mark(const struct restored *copy, const char *name, char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 
-	return postgres_path(path, copy->dir, name, errmsg) != 0 ? -1 :
+	return postgres_path(path, copy->dir, name, errmsg) != 0 ?
+	    -1 :
 	    file_write_text(path, "", errmsg);
 }
 
@@ -194,12 +197,13 @@ clear(const struct postgres *pg, const struct restored *copy,
 		if (mark(copy, SET_ASIDE, errmsg) != 0)
 			return -1;
 		if (postgres_set_aside(pg, suffix, errmsg) == 0)
-			log_warning("backup", "the old data directory is kept "
-			    "as \"%s\"", aside);
+			log_warning("backup",
+			    "the old data directory is kept as \"%s\"", aside);
 	}
-	is_aside = entry_exists(copy->dir, SET_ASIDE) && access(aside, F_OK) == 0;
+	is_aside = entry_exists(copy->dir, SET_ASIDE) &&
+	    access(aside, F_OK) == 0;
 	if ((is_aside ? host_files_move(rule, aside, pg->data_dir, errmsg) :
-	    host_files_remove_database(rule, pg, errmsg)) != 0 ||
+			host_files_remove_database(rule, pg, errmsg)) != 0 ||
 	    mark(copy, CLEARED, errmsg) != 0)
 		return -1;
 	if (is_aside)
@@ -219,11 +223,13 @@ restored_put_in_place(const struct postgres *pg, const struct restored *copy,
 	if (postgres_path(path, copy->dir, RULE, errmsg) != 0 ||
 	    file_read_text(path, rule.text, sizeof(rule.text), errmsg) != 0 ||
 	    postgres_path(path, pg->state_dir, "markers/" PLACES_FILE,
-	    errmsg) != 0)
+		errmsg) != 0)
 		return -1;
 	found = file_exists(path, errmsg);
-	if (found < 0 || (found == 1 && file_read_text(path, places.text,
-	    sizeof(places.text), errmsg) != 0) ||
+	if (found < 0 ||
+	    (found == 1 &&
+		file_read_text(path, places.text, sizeof(places.text),
+		    errmsg) != 0) ||
 	    clear(pg, copy, &rule, found == 1, errmsg) != 0)
 		return -1;
 	if (places_find(places.text, PLACES_WAL, path) &&

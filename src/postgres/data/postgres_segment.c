@@ -20,7 +20,7 @@ next_is_begun(const char *directory, struct wal_range file,
     uint64_t system_identifier)
 {
 	const struct wal_range next = { file.timeline, file.to,
-	    { 2 * file.to.value - file.from.value } };
+		{ 2 * file.to.value - file.from.value } };
 	struct wal_page_header header;
 	int fd = wal_open_segment(directory, next, "");
 	bool begun;
@@ -55,7 +55,7 @@ walk_segment(int fd, struct wal_range file, uint64_t system_identifier,
 		return errno != 0 ? -1 : 0;
 	wal_walk_begin(walk);
 	for (at = 0; at < first.segment_bytes && !walk->switched;
-	    at += first.page_bytes) {
+	     at += first.page_bytes) {
 		if (pread(fd, page, first.page_bytes, at) !=
 		    (ssize_t)first.page_bytes)
 			return errno != 0 ? -1 : 0;
@@ -75,8 +75,8 @@ postgres_segment_is_complete(const char *directory, struct wal_range file,
 
 	if (fd == -1 && errno == ENOENT)
 		return 0;
-	whole = fd == -1 ? -1 : walk_segment(fd, file, system_identifier,
-	    &walk);
+	whole = fd == -1 ? -1 :
+			   walk_segment(fd, file, system_identifier, &walk);
 	if (whole < 0)
 		fail(errmsg, "could not read a WAL file in \"%.300s\": %s",
 		    directory, strerror(errno));

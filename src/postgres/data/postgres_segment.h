@@ -13,7 +13,7 @@
  * system identifier; 0 if it does not; or -1 with errmsg on a read error.
  * [worker]
  */
-int	postgres_segment_is_complete(const char *directory, struct wal_range file,
-	    uint64_t system_identifier, char *errmsg);
+int postgres_segment_is_complete(const char *directory, struct wal_range file,
+    uint64_t system_identifier, char *errmsg);
 
 #endif

@@ -12,7 +12,7 @@
  * versions, so it is read from the WAL; if that fails, the known length for the
  * version is used.  [worker]
  */
-lsn_t	postgres_checkpoint_end(const struct postgres *pg,
-	    const struct postgres_control *control);
+lsn_t postgres_checkpoint_end(const struct postgres *pg,
+    const struct postgres_control *control);
 
 #endif

@@ -141,12 +141,15 @@ is_good(const struct wal_dirs *dirs, const struct archive_gaps *lacks,
 	uint32_t parent;
 	lsn_t begin;
 
-	if (lsn_is_known(lack->begin) && (postgres_timeline_begin(dirs->pg,
-	    file.timeline, &parent, &begin, errmsg) != 0 ||
-	    begin.value / blur != lack->begin.value / blur))
+	if (lsn_is_known(lack->begin) &&
+	    (postgres_timeline_begin(dirs->pg, file.timeline, &parent, &begin,
+		 errmsg) != 0 ||
+		begin.value / blur != lack->begin.value / blur))
 		return 0;
-	return wal_is_history(file) ? 1 : postgres_segment_is_complete(dirs->wal,
-	    file, dirs->system_identifier, errmsg);
+	return wal_is_history(file) ?
+	    1 :
+	    postgres_segment_is_complete(dirs->wal, file,
+		dirs->system_identifier, errmsg);
 }
 
 /* ---- finding ---- */
@@ -180,8 +183,7 @@ search_in(const struct wal_dirs *dirs, const struct wal_listing *listing,
 		    is_better(file, search->next);
 		if (!first && !next)
 			continue;
-		good = aside ? 1 : is_good(dirs, &search->wanted, file,
-		    errmsg);
+		good = aside ? 1 : is_good(dirs, &search->wanted, file, errmsg);
 		if (good < 0)
 			return -1;
 		if (good == 1 && first)
@@ -228,15 +230,15 @@ check_room(const char *directory, uint64_t bytes, char *errmsg)
 	struct statvfs fs;
 
 	if (statvfs(directory, &fs) != 0)
-		return fail(errmsg, "could not determine the free space in "
-		    "\"%.150s\": %s", directory, strerror(errno));
+		return fail(errmsg,
+		    "could not determine the free space in \"%.150s\": %s",
+		    directory, strerror(errno));
 	space.total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
 	space.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
 	space.free_bytes -= bytes < space.free_bytes ? bytes : space.free_bytes;
 	if (space_judge(&space, SPACE_ENOUGH, bytes, 0) == SPACE_ENOUGH)
 		return 0;
-	return fail(errmsg, "not enough free space in \"%.150s\"",
-	    directory);
+	return fail(errmsg, "not enough free space in \"%.150s\"", directory);
 }
 
 /*
@@ -297,12 +299,12 @@ postgres_keep_unarchived(const struct postgres *pg,
 		keep->kept += result == 1;
 	}
 	free(listing.files);
-	if (keep->kept > 0 && (file_sync_directory(dirs.aside, errmsg) != 0 ||
-	    file_sync_parent(dirs.aside, errmsg) != 0))
+	if (keep->kept > 0 &&
+	    (file_sync_directory(dirs.aside, errmsg) != 0 ||
+		file_sync_parent(dirs.aside, errmsg) != 0))
 		result = -1;
 	if (result < 0)
-		shorten_copy(
-		    keep->why_not, sizeof(keep->why_not), errmsg);
+		shorten_copy(keep->why_not, sizeof(keep->why_not), errmsg);
 }
 
 /* ---- discarding ---- */
@@ -316,7 +318,7 @@ may_be_lacking(const struct archive_gaps *lacking, struct wal_range file)
 {
 	return lack_of(lacking, file) != NULL ||
 	    (lacking->count == ARCHIVE_GAPS_MAX &&
-	    wal_is_before(lacking->list[lacking->count - 1].wal, file));
+		wal_is_before(lacking->list[lacking->count - 1].wal, file));
 }
 
 bool
@@ -328,8 +330,8 @@ postgres_tidy_unarchived(const struct postgres *pg,
 	const struct dirent *entry;
 	DIR *dir = NULL;
 
-	if (postgres_path(path, pg->state_dir, UNARCHIVED_DIRECTORY,
-	    errmsg) == 0)
+	if (postgres_path(path, pg->state_dir, UNARCHIVED_DIRECTORY, errmsg) ==
+	    0)
 		dir = opendir(path);
 	if (dir == NULL)
 		return false;
@@ -343,8 +345,8 @@ postgres_tidy_unarchived(const struct postgres *pg,
 			newest = file;
 	}
 	if (crowded && newest.timeline != 0)
-		(void)unlinkat(dirfd(dir), wal_name(newest,
-		    lacking->segment_bytes, name), 0);
+		(void)unlinkat(dirfd(dir),
+		    wal_name(newest, lacking->segment_bytes, name), 0);
 	closedir(dir);
 	return newest.timeline != 0;
 }
@@ -360,7 +362,7 @@ postgres_give_up_archiving(const struct postgres *pg, lsn_t end,
 	DIR *dir;
 
 	if (postgres_path(path, pg->data_dir, "pg_wal/archive_status",
-	    errmsg) != 0)
+		errmsg) != 0)
 		return -1;
 	dir = opendir(path);
 	if (dir == NULL)

@@ -25,10 +25,10 @@ struct wal_pages {
 	char directory[CONF_PATH_MAX];
 	uint64_t system_identifier;
 	uint32_t timeline, segment_bytes;
-	int fd;				/* -1 = no segment is open */
+	int fd; /* -1 = no segment is open */
 	/* first page header of the open segment */
 	struct wal_page_header first;
-	int error;			/* errno of a call that failed, or 0 */
+	int error; /* errno of a call that failed, or 0 */
 };
 
 static void
@@ -49,7 +49,7 @@ open_segment_at(struct wal_pages *pages, uint32_t timeline, uint64_t address)
 	const lsn_t begin = wal_segment_begin((lsn_t){ address },
 	    pages->segment_bytes);
 	const struct wal_range file = { timeline, begin,
-	    { begin.value + pages->segment_bytes } };
+		{ begin.value + pages->segment_bytes } };
 
 	if (pages->fd != -1 && pages->timeline == timeline &&
 	    pages->first.address == begin.value)
@@ -58,8 +58,9 @@ open_segment_at(struct wal_pages *pages, uint32_t timeline, uint64_t address)
 	pages->timeline = timeline;
 	errno = 0;
 	pages->fd = wal_open_segment(pages->directory, file, "");
-	if (pages->fd != -1 && wal_read_first_header(pages->fd, file,
-	    pages->system_identifier, &pages->first))
+	if (pages->fd != -1 &&
+	    wal_read_first_header(pages->fd, file, pages->system_identifier,
+		&pages->first))
 		return true;
 	if (errno != 0 && errno != ENOENT)
 		pages->error = errno;
@@ -96,7 +97,8 @@ last_written_page(struct wal_pages *pages, uint64_t address)
 	while (low < high) {
 		middle = (low + high + 1) / 2;
 		if (read_page(pages, begin + middle * size, &header,
-		    sizeof(header)) && header.address == begin + middle * size)
+			sizeof(header)) &&
+		    header.address == begin + middle * size)
 			low = middle;
 		else
 			high = middle - 1;
@@ -111,12 +113,13 @@ walk_pages(struct wal_pages *pages, uint64_t from, uint64_t last,
 	uint8_t page[WAL_PAGE_BYTES_MAX];
 	uint64_t address = from;
 
-	while (address <= last && open_segment_at(pages, pages->timeline,
-	    address) && read_page(pages, address, page,
-	    pages->first.page_bytes) && wal_walk_page(walk, page, address,
-	    &pages->first))
-		address += walk->switched ? pages->segment_bytes -
-		    address % pages->segment_bytes : pages->first.page_bytes;
+	while (address <= last &&
+	    open_segment_at(pages, pages->timeline, address) &&
+	    read_page(pages, address, page, pages->first.page_bytes) &&
+	    wal_walk_page(walk, page, address, &pages->first))
+		address += walk->switched ?
+		    pages->segment_bytes - address % pages->segment_bytes :
+		    pages->first.page_bytes;
 }
 
 /*
@@ -141,8 +144,9 @@ find_record(struct wal_pages *pages, uint64_t address, lsn_t limit,
 		if (walk.last_end != 0 || pages->error != 0)
 			break;
 		if (from == earliest) {
-			if (earliest == 0 || !open_segment_at(pages,
-			    pages->timeline, earliest - 1))
+			if (earliest == 0 ||
+			    !open_segment_at(pages, pages->timeline,
+				earliest - 1))
 				return;
 			earliest = pages->first.address;
 		}
@@ -177,12 +181,13 @@ find_newest_segment(struct wal_pages *pages, uint32_t timeline,
 		    fstatat(dirfd(dir), entry->d_name, &st, 0) == 0 &&
 		    wal_is_segment_size((uint64_t)st.st_size))
 			pages->segment_bytes = (uint32_t)st.st_size;
-		if (pages->segment_bytes == 0 || wal_parse_name(entry->d_name,
-		    pages->segment_bytes, &file) != WAL_SEGMENT ||
+		if (pages->segment_bytes == 0 ||
+		    wal_parse_name(entry->d_name, pages->segment_bytes,
+			&file) != WAL_SEGMENT ||
 		    (timeline != 0 && file.timeline != timeline) ||
 		    file.timeline < newest->timeline ||
 		    (file.timeline == newest->timeline &&
-		    file.from.value < newest->from.value))
+			file.from.value < newest->from.value))
 			continue;
 		if (open_segment_at(pages, file.timeline, file.from.value))
 			*newest = file;
@@ -213,8 +218,9 @@ close_pages(struct wal_pages *pages, const struct postgres *pg,
 		return fail(errmsg, "could not read the WAL in \"%.300s\": %s",
 		    pages->directory, strerror(pages->error));
 	/* Without a history file, the start of the timeline is left unknown. */
-	if (tail->timeline > 1 && postgres_timeline_begin(pg, tail->timeline,
-	    &parent, &tail->begin, unused) != 0)
+	if (tail->timeline > 1 &&
+	    postgres_timeline_begin(pg, tail->timeline, &parent, &tail->begin,
+		unused) != 0)
 		tail->begin.value = 0;
 	return 0;
 }
@@ -244,7 +250,8 @@ postgres_find_wal_tail(const struct postgres *pg, uint64_t system_identifier,
 		return -1;
 	find_newest_segment(&pages, timeline, &newest);
 	end = newest.timeline != 0 && lsn_is_known(from) ?
-	    end_of_run(&pages, newest.timeline, from) : newest.to.value;
+	    end_of_run(&pages, newest.timeline, from) :
+	    newest.to.value;
 	if (end != 0 && open_segment_at(&pages, newest.timeline, end - 1))
 		find_record(&pages, end - 1, (lsn_t){ 0 }, tail);
 	return close_pages(&pages, pg, tail, errmsg);
@@ -280,8 +287,9 @@ postgres_find_wal_record(const struct postgres *pg, uint64_t system_identifier,
 		return -1;
 	find_newest_segment(&pages, 0, &newest);
 	if (newest.timeline != 0 && lsn_is_known(limit) &&
-	    open_segment_at(&pages, timeline_of_segment(chain, last_byte,
-	    pages.segment_bytes), last_byte.value))
+	    open_segment_at(&pages,
+		timeline_of_segment(chain, last_byte, pages.segment_bytes),
+		last_byte.value))
 		find_record(&pages, last_byte.value, limit, tail);
 	return close_pages(&pages, pg, tail, errmsg);
 }

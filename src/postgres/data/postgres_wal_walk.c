@@ -14,16 +14,16 @@
 
 #include "lib/conf.h"
 
-#define PAGE_BYTES_MIN		1024U
-#define SHORT_HEADER		24U
-#define GOES_ON			0x0001U	/* XLP_FIRST_IS_CONTRECORD */
-#define MAGIC_OF_18		0xD118U	/* XLOG_PAGE_MAGIC */
-#define RECORD_PREVIOUS		8U
-#define RECORD_INFO		16U
-#define RECORD_MANAGER		17U
-#define RECORD_CRC		20U
-#define INFO_SWITCH		0x40U
-#define CRC_POLYNOMIAL		0x82F63B78U
+#define PAGE_BYTES_MIN	1024U
+#define SHORT_HEADER	24U
+#define GOES_ON		0x0001U /* XLP_FIRST_IS_CONTRECORD */
+#define MAGIC_OF_18	0xD118U /* XLOG_PAGE_MAGIC */
+#define RECORD_PREVIOUS 8U
+#define RECORD_INFO	16U
+#define RECORD_MANAGER	17U
+#define RECORD_CRC	20U
+#define INFO_SWITCH	0x40U
+#define CRC_POLYNOMIAL	0x82F63B78U
 
 void
 wal_walk_begin(struct wal_walk *walk)
@@ -149,8 +149,10 @@ wal_walk_page(struct wal_walk *walk, const uint8_t *page, uint64_t address,
 {
 	const uint32_t end = first->page_bytes;
 	struct wal_page_header header;
-	uint32_t len, at = address % first->segment_bytes == 0 ?
-	    (uint32_t)sizeof(header) : SHORT_HEADER;
+	uint32_t len,
+	    at = address % first->segment_bytes == 0 ?
+	    (uint32_t)sizeof(header) :
+	    SHORT_HEADER;
 
 	memcpy(&header, page, sizeof(header));
 	if (!goes_on(walk, &header, address))
@@ -173,7 +175,8 @@ wal_walk_page(struct wal_walk *walk, const uint8_t *page, uint64_t address,
 		at += (len + 7U) & ~7U;
 		if (walk->left != 0 || walk->read == UINT32_MAX)
 			continue;
-		if (walk->checks_links && !is_linked(walk, first->segment_bytes))
+		if (walk->checks_links &&
+		    !is_linked(walk, first->segment_bytes))
 			return false;
 		walk->previous = walk->start;
 		note_record(walk, address + at, first->segment_bytes);
@@ -184,11 +187,12 @@ wal_walk_page(struct wal_walk *walk, const uint8_t *page, uint64_t address,
 }
 
 bool
-wal_read_first_header(int fd, struct wal_range file,
-    uint64_t system_identifier, struct wal_page_header *header)
+wal_read_first_header(int fd, struct wal_range file, uint64_t system_identifier,
+    struct wal_page_header *header)
 {
 	return pread(fd, header, sizeof(*header), 0) ==
-	    (ssize_t)sizeof(*header) && header->address == file.from.value &&
+	    (ssize_t)sizeof(*header) &&
+	    header->address == file.from.value &&
 	    header->system_identifier == system_identifier &&
 	    header->segment_bytes == file.to.value - file.from.value &&
 	    header->page_bytes >= PAGE_BYTES_MIN &&
@@ -202,7 +206,8 @@ wal_open_segment(const char *directory, struct wal_range file,
 {
 	char path[CONF_PATH_MAX + 2 * WAL_NAME_MAX], name[WAL_NAME_MAX];
 
-	snprintf(path, sizeof(path), "%s/%s%s", directory, wal_name(file,
-	    (uint32_t)(file.to.value - file.from.value), name), suffix);
+	snprintf(path, sizeof(path), "%s/%s%s", directory,
+	    wal_name(file, (uint32_t)(file.to.value - file.from.value), name),
+	    suffix);
 	return open(path, O_RDONLY | O_CLOEXEC);
 }

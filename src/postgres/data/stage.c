@@ -17,11 +17,11 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 
-#define JOURNAL		"journal"
-#define UNFINISHED	"journal.new"
-#define LAST_LINE	"end\n"
-#define PATH_SIZE	((size_t)2 * CONF_PATH_MAX)
-#define BLOCK		((size_t)1024 * 1024)
+#define JOURNAL	   "journal"
+#define UNFINISHED "journal.new"
+#define LAST_LINE  "end\n"
+#define PATH_SIZE  ((size_t)2 * CONF_PATH_MAX)
+#define BLOCK	   ((size_t)1024 * 1024)
 
 static int
 fail_errno(const char *what, const char *path, char *errmsg)
@@ -40,8 +40,8 @@ path_of(const char *data_dir, const char *name, char *path)
 void
 stage_path(const char *data_dir, const char *relative, char *path)
 {
-	snprintf(path, PATH_SIZE, "%s/" STAGE_NAME "/" STAGE_TREE
-	    "%s%s", data_dir, relative[0] != '\0' ? "/" : "", relative);
+	snprintf(path, PATH_SIZE, "%s/" STAGE_NAME "/" STAGE_TREE "%s%s",
+	    data_dir, relative[0] != '\0' ? "/" : "", relative);
 }
 
 /* Flushes the whole file system of a directory, following a symbolic link. */
@@ -49,9 +49,9 @@ static int
 sync_all(const char *directory, char *errmsg)
 {
 	int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = fd >= 0 && syncfs(fd) == 0 ? 0 : fail_errno("sync the file "
-	    "system of",
-	    directory, errmsg);
+	int rc = fd >= 0 && syncfs(fd) == 0 ?
+	    0 :
+	    fail_errno("sync the file system of", directory, errmsg);
 
 	if (fd >= 0)
 		close(fd);
@@ -78,7 +78,8 @@ stage_begin(struct stage_journal *journal, const char *data_dir, char *errmsg)
 		return fail_errno("create directory", path, errmsg);
 	path_of(data_dir, UNFINISHED, path);
 	journal->out = fopen(path, "we");
-	return journal->out != NULL ? 0 : fail_errno("create file", path, errmsg);
+	return journal->out != NULL ? 0 :
+				      fail_errno("create file", path, errmsg);
 }
 
 static void
@@ -234,8 +235,8 @@ copy_range(struct stage_apply *apply, uint64_t at, uint64_t len, char *errmsg)
 	ssize_t n, put;
 
 	while (len > 0) {
-		n = pread(apply->from, apply->block, len < BLOCK ?
-		    (size_t)len : BLOCK, (off_t)at);
+		n = pread(apply->from, apply->block,
+		    len < BLOCK ? (size_t)len : BLOCK, (off_t)at);
 		if (n < 0)
 			return fail_errno("read file", apply->path, errmsg);
 		if (n == 0)
@@ -246,8 +247,10 @@ copy_range(struct stage_apply *apply, uint64_t at, uint64_t len, char *errmsg)
 		at += (uint64_t)put;
 		len -= (uint64_t)put;
 	}
-	return len == 0 || len > UINT64_MAX / 2 ? 0 : fail(errmsg,
-	    "file \"%.300s\" is too short in " STAGE_NAME, apply->path);
+	return len == 0 || len > UINT64_MAX / 2 ?
+	    0 :
+	    fail(errmsg, "file \"%.300s\" is too short in " STAGE_NAME,
+		apply->path);
 }
 
 /*
@@ -286,7 +289,8 @@ put_link(struct stage_apply *apply, const char *relative, char *errmsg)
 	if (n < 0)
 		return fail_errno("read symbolic link", from, errmsg);
 	target[n] = '\0';
-	return symlink(target, to) == 0 || errno == EEXIST ? 0 :
+	return symlink(target, to) == 0 || errno == EEXIST ?
+	    0 :
 	    fail_errno("create symbolic link", to, errmsg);
 }
 
@@ -300,7 +304,8 @@ put_directory(struct stage_apply *apply, const char *relative, char *errmsg)
 	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
 	if (stat(from, &st) != 0)
 		return fail_errno("stat", from, errmsg);
-	return mkdir(to, st.st_mode & 0777) == 0 || errno == EEXIST ? 0 :
+	return mkdir(to, st.st_mode & 0777) == 0 || errno == EEXIST ?
+	    0 :
 	    fail_errno("create directory", to, errmsg);
 }
 
@@ -315,7 +320,8 @@ remove_one(struct stage_apply *apply, const char *relative, char *errmsg)
 		return errno == ENOENT ? 0 : fail_errno("stat", path, errmsg);
 	if (S_ISDIR(st.st_mode) && file_empty_directory(path, errmsg) != 0)
 		return -1;
-	return (S_ISDIR(st.st_mode) ? rmdir(path) : unlink(path)) == 0 ? 0 :
+	return (S_ISDIR(st.st_mode) ? rmdir(path) : unlink(path)) == 0 ?
+	    0 :
 	    fail_errno("remove", path, errmsg);
 }
 
@@ -333,15 +339,18 @@ do_step(struct stage_apply *apply, char step, uint64_t a, uint64_t b,
 	case 'f':
 		return put_file(apply, path, errmsg);
 	case 'p':
-		return open_files(apply, path, 0, errmsg) != 0 ? -1 :
+		return open_files(apply, path, 0, errmsg) != 0 ?
+		    -1 :
 		    copy_range(apply, a, b, errmsg);
 	case 's':
-		return open_files(apply, path, 0, errmsg) != 0 ? -1 :
-		    ftruncate(apply->to, (off_t)a) == 0 ? 0 :
+		return open_files(apply, path, 0, errmsg) != 0 ?
+		    -1 :
+		    ftruncate(apply->to, (off_t)a) == 0 ?
+		    0 :
 		    fail_errno("truncate file", path, errmsg);
 	default:
-		return fail(errmsg, "the journal in " STAGE_NAME " contains an "
-		    "unknown step");
+		return fail(errmsg,
+		    "the journal in " STAGE_NAME " contains an unknown step");
 	}
 }
 
@@ -363,19 +372,19 @@ do_steps(struct stage_apply *apply, FILE *in, const char *letters, bool others,
 		if (strcmp(line, LAST_LINE) == 0)
 			return close_files(apply, errmsg);
 		line[strcspn(line, "\n")] = '\0';
-		if (sscanf(line, "%c %llu %llu %n", &step, &a, &b,
-		    &path) != 3)
-			return fail(errmsg, "could not parse the journal in "
-			    STAGE_NAME);
+		if (sscanf(line, "%c %llu %llu %n", &step, &a, &b, &path) != 3)
+			return fail(errmsg,
+			    "could not parse the journal in " STAGE_NAME);
 		if ((strchr(letters, step) != NULL) == others)
 			continue;
 		if (apply->go_on != NULL && !apply->go_on(apply->arg))
-			return fail(errmsg, "interrupted while applying the "
-			    "staged changes");
+			return fail(errmsg,
+			    "interrupted while applying the staged changes");
 		rc = do_step(apply, step, a, b, line + path, errmsg);
 	}
-	return rc != 0 ? rc : fail(errmsg, "the journal in " STAGE_NAME " is "
-	    "truncated");
+	return rc != 0 ?
+	    rc :
+	    fail(errmsg, "the journal in " STAGE_NAME " is truncated");
 }
 
 /*
@@ -396,9 +405,10 @@ sync_places(const char *data_dir, FILE *in, char *errmsg)
 	while (fgets(line, sizeof(line), in) != NULL) {
 		if (sscanf(line, "%c %llu %llu %n", &step, &a, &b, &at) != 3)
 			continue;
-		len = strncmp(line + at, "pg_tblspc/", 10) == 0 ? 10 +
-		    strcspn(line + at + 10, "/\n") :
-		    strncmp(line + at, "pg_wal/", 7) == 0 ? 6 : 0;
+		len = strncmp(line + at, "pg_tblspc/", 10) == 0 ?
+		    10 + strcspn(line + at + 10, "/\n") :
+		    strncmp(line + at, "pg_wal/", 7) == 0 ? 6 :
+							    0;
 		if (len == 0 || strncmp(last, line + at, len + 1) == 0)
 			continue;
 		snprintf(last, sizeof(last), "%.*s/", (int)len, line + at);
@@ -423,7 +433,7 @@ stage_put_in_place(const char *data_dir, bool (*go_on)(void *arg), void *arg,
     char *errmsg)
 {
 	struct stage_apply apply = { data_dir, go_on, arg, "", -1, -1,
-	    malloc(BLOCK) };
+		malloc(BLOCK) };
 	char path[2 * CONF_PATH_MAX], ignored[ERRMSG_MAX];
 	FILE *in;
 	int rc;
@@ -440,8 +450,10 @@ stage_put_in_place(const char *data_dir, bool (*go_on)(void *arg), void *arg,
 	 * them.
 	 */
 	rc = do_steps(&apply, in, "dl", false, errmsg) != 0 ||
-	    do_steps(&apply, in, "dl", true, errmsg) != 0 ||
-	    sync_places(data_dir, in, errmsg) != 0 ? -1 : 0;
+		do_steps(&apply, in, "dl", true, errmsg) != 0 ||
+		sync_places(data_dir, in, errmsg) != 0 ?
+	    -1 :
+	    0;
 	(void)close_files(&apply, ignored);
 	fclose(in);
 	free(apply.block);
@@ -459,12 +471,16 @@ stage_forget(const char *data_dir, char *errmsg)
 	int whole = stage_is_complete(data_dir, errmsg);
 
 	if (whole != 0)
-		return whole < 0 ? -1 : fail(errmsg, "the changes staged in "
-		    "\"%.200s/" STAGE_NAME "\" must be applied first",
-		    data_dir);
+		return whole < 0 ?
+		    -1 :
+		    fail(errmsg,
+			"the changes staged in \"%.200s/" STAGE_NAME
+			"\" must be applied first",
+			data_dir);
 	path_of(data_dir, "", path);
 	if (file_empty_directory(path, errmsg) != 0)
 		return -1;
-	return rmdir(path) == 0 || errno == ENOENT ? 0 :
+	return rmdir(path) == 0 || errno == ENOENT ?
+	    0 :
 	    fail_errno("remove directory", path, errmsg);
 }

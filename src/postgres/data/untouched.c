@@ -20,9 +20,9 @@
  * PostgreSQL's FirstNormalObjectId, the lowest OID of an object created by a
  * user.
  */
-#define FIRST_OF_USERS	16384
+#define FIRST_OF_USERS 16384
 
-#define PATH_SIZE	(CONF_PATH_MAX + 300)
+#define PATH_SIZE (CONF_PATH_MAX + 300)
 
 /*
  * Counts the user objects in the current database and in the shared catalogs.
@@ -76,7 +76,7 @@ static bool
 is_later(const struct timespec *a, const struct timespec *b)
 {
 	return a->tv_sec != b->tv_sec ? a->tv_sec > b->tv_sec :
-	    a->tv_nsec > b->tv_nsec;
+					a->tv_nsec > b->tv_nsec;
 }
 
 /*
@@ -180,8 +180,8 @@ find_server(const char *data_dir, char *socket_dir, char *port)
 		else if (n == 4)
 			snprintf(port, 16, "%.15s", line);
 		else if (n == 5 && strchr("/@", line[0]) == NULL)
-			snprintf(socket_dir, CONF_PATH_MAX, "/proc/%ld/cwd/%.200s",
-			    pid, line);
+			snprintf(socket_dir, CONF_PATH_MAX,
+			    "/proc/%ld/cwd/%.200s", pid, line);
 		else if (n == 5)
 			snprintf(socket_dir, CONF_PATH_MAX, "%s", line);
 	}
@@ -241,8 +241,8 @@ look_at_control(const char *data_dir, const char *bin_dir,
 }
 
 bool
-untouched_look(const char *data_dir, const char *bin_dir,
-    const char *superuser, untouched_run_fn *run, char *why)
+untouched_look(const char *data_dir, const char *bin_dir, const char *superuser,
+    untouched_run_fn *run, char *why)
 {
 	static const char *const databases[] = { "postgres", "template1" };
 	char psql[PATH_SIZE], socket_dir[CONF_PATH_MAX], port[16];

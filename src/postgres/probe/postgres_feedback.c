@@ -99,8 +99,8 @@ send_empty_feedback(PGconn *conn)
 }
 
 int
-postgres_clear_feedback(
-    const struct postgres *pg, const char *slot, char *errmsg)
+postgres_clear_feedback(const struct postgres *pg, const char *slot,
+    char *errmsg)
 {
 	PGconn *conn = connect_walsender(pg, errmsg);
 	int result = 0;

@@ -16,15 +16,16 @@
 #include "postgres_timed.h"
 
 /* to connect to a database, which may be locked */
-#define DATABASE_MS	2000
+#define DATABASE_MS 2000
 /* JSON per kind; all kinds must fit into a frame */
-#define KIND_BYTES	10000
-#define RELATIONS	60	/* names listed per kind, over all databases */
+#define KIND_BYTES 10000
+#define RELATIONS  60 /* names listed per kind, over all databases */
 
 /* Lists replication slots.  The columns are kind, name, database and detail. */
 static const char slots_sql[] =
     "SELECT slot_type || '_slot', slot_name, database,"
-    " CASE WHEN slot_type = 'physical' OR " PROBE_SQL_SLOT_IS_COPIED " THEN ''"
+    " CASE WHEN slot_type = 'physical' OR " PROBE_SQL_SLOT_IS_COPIED
+    " THEN ''"
     "  WHEN current_setting('server_version_num')::int < 170000"
     "   THEN 'not copied to standbys before PostgreSQL 17'"
     "  WHEN current_setting('wal_level') <> 'logical'"
@@ -51,7 +52,8 @@ static const char clients_sql[] =
     "   OR query ~* '^\\s*select[^'']*pg_(backup_start|start_backup)\\s*\\('"
     "   AS is_backup FROM pg_stat_activity) a"
     " WHERE is_backup OR (backend_type = 'walsender'"
-    "  AND usename <> '" REPLICATION_ROLE "'"
+    "  AND usename <> '" REPLICATION_ROLE
+    "'"
     "  AND application_name <> 'pg_basebackup') ORDER BY pid";
 
 static const char sessions_sql[] =
@@ -59,7 +61,8 @@ static const char sessions_sql[] =
     " greatest(extract(epoch FROM now() - min(xact_start)), 0)::bigint"
     "  AS oldest_transaction_s"
     " FROM pg_stat_activity WHERE backend_type = 'client backend'"
-    "  AND usename NOT IN ('" AGENT_ROLE "', '" REPLICATION_ROLE "')"
+    "  AND usename NOT IN ('" AGENT_ROLE "', '" REPLICATION_ROLE
+    "')"
     "  AND application_name NOT LIKE 'failoverd%'";
 
 /*
@@ -100,7 +103,7 @@ struct inventory {
 	const struct inventory_options *options;
 	monotime_t deadline;
 	json_t *result;
-	json_t *bytes;		/* JSON bytes used so far, by kind */
+	json_t *bytes; /* JSON bytes used so far, by kind */
 	/* most relations to list per kind and database */
 	long per_database;
 	char errmsg[ERRMSG_MAX];
@@ -109,8 +112,8 @@ struct inventory {
 static json_int_t
 add_to_count(json_t *counts, const char *kind, size_t amount)
 {
-	const json_int_t sum =
-	    json_number_of(counts, kind) + (json_int_t)amount;
+	const json_int_t sum = json_number_of(counts, kind) +
+	    (json_int_t)amount;
 
 	json_object_set_new(counts, kind, json_integer(sum));
 	return sum;
@@ -129,8 +132,8 @@ add_item(struct inventory *inventory, const char *kind, const char *name,
 		json_object_set_new(item, "detail", control_text(detail));
 	if (more > 0)
 		json_object_set_new(item, "more", json_integer(more));
-	if (add_to_count(inventory->bytes, kind, json_dumpb(item, NULL, 0,
-	    JSON_COMPACT)) <= KIND_BYTES)
+	if (add_to_count(inventory->bytes, kind,
+		json_dumpb(item, NULL, 0, JSON_COMPACT)) <= KIND_BYTES)
 		json_array_append(json_object_get(inventory->result, "items"),
 		    item);
 	else
@@ -211,11 +214,15 @@ search_database(struct inventory *inventory, const char *database,
 	const monotime_t soon = monotime_add_ms(monotime_now(), DATABASE_MS);
 	PGconn *conn = postgres_timed_connect(inventory->pg, database, encoding,
 	    monotime_before(soon, inventory->deadline) ? soon :
-	    inventory->deadline, inventory->errmsg);
+							 inventory->deadline,
+	    inventory->errmsg);
 
-	if (conn == NULL || !add_relations(inventory, postgres_timed_query(conn,
-	    unlogged_sql, inventory->options->empty_tables ? "t" : "f",
-	    inventory->deadline, inventory->errmsg), database))
+	if (conn == NULL ||
+	    !add_relations(inventory,
+		postgres_timed_query(conn, unlogged_sql,
+		    inventory->options->empty_tables ? "t" : "f",
+		    inventory->deadline, inventory->errmsg),
+		database))
 		add_item(inventory, "unchecked", database, "",
 		    inventory->errmsg, 0);
 	PQfinish(conn);
@@ -225,10 +232,11 @@ json_t *
 postgres_inventory(const struct postgres *pg,
     const struct inventory_options *options)
 {
-	struct inventory inventory = { .pg = pg, .options = options,
-	    .deadline = monotime_add_ms(monotime_now(), INVENTORY_MS),
-	    .result = json_pack("{s:[],s:{}}", "items", "omitted"),
-	    .bytes = json_object() };
+	struct inventory inventory = { .pg = pg,
+		.options = options,
+		.deadline = monotime_add_ms(monotime_now(), INVENTORY_MS),
+		.result = json_pack("{s:[],s:{}}", "items", "omitted"),
+		.bytes = json_object() };
 	/*
 	 * Names of databases have no fixed encoding, and must not be converted.
 	 */
@@ -250,8 +258,8 @@ postgres_inventory(const struct postgres *pg,
 		json_object_set_new(inventory.result, "error",
 		    control_text(inventory.errmsg));
 	if (PQntuples(databases) > 0)
-		inventory.per_database =
-		    1 + (RELATIONS - 1) / PQntuples(databases);
+		inventory.per_database = 1 +
+		    (RELATIONS - 1) / PQntuples(databases);
 	for (i = 0; i < PQntuples(databases); i++)
 		search_database(&inventory, PQgetvalue(databases, i, 0),
 		    PQgetvalue(databases, i, 1));

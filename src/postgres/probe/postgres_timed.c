@@ -61,7 +61,7 @@ finish_connecting(PGconn *conn, monotime_t deadline, char *errmsg)
 	PQsetNoticeProcessor(conn, ignore_notice, NULL);
 	while (PQstatus(conn) != CONNECTION_BAD && step != PGRES_POLLING_OK &&
 	    await_socket(conn, step == PGRES_POLLING_READING ? POLLIN : POLLOUT,
-	    deadline, errmsg))
+		deadline, errmsg))
 		step = PQconnectPoll(conn);
 	if (step == PGRES_POLLING_OK)
 		return conn;
@@ -78,17 +78,18 @@ postgres_timed_connect(const struct postgres *pg, const char *database,
 	char ours[CONF_PATH_MAX], users[CONF_PATH_MAX], port[16];
 	char hosts[2 * CONF_PATH_MAX], options[POSTGRES_SESSION_OPTIONS_MAX];
 	const char *const keys[] = { "host", "port", "user", "dbname",
-	    "options", "client_encoding", "application_name", "gssencmode",
-	    "passfile", NULL };
-	const char *const values[] = { hosts, port, postgres_has_agent_login(pg) ?
-	    AGENT_ROLE : pg->superuser, database, options, encoding,
-	    "failoverd", "disable", pg->agent_passfile, NULL };
+		"options", "client_encoding", "application_name", "gssencmode",
+		"passfile", NULL };
+	const char *const values[] = { hosts, port,
+		postgres_has_agent_login(pg) ? AGENT_ROLE : pg->superuser,
+		database, options, encoding, "failoverd", "disable",
+		pg->agent_passfile, NULL };
 	pid_t pid;
 
 	if (!has_time(deadline, errmsg) ||
 	    postgres_path(ours, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ||
 	    postgres_read_pidfile(pg, &pid, users, sizeof(users), port,
-	    sizeof(port), errmsg) != 0)
+		sizeof(port), errmsg) != 0)
 		return NULL;
 	/*
 	 * libpq falls back to the user's socket if the agent's socket is
@@ -124,7 +125,7 @@ postgres_timed_query(PGconn *conn, const char *sql, const char *parameter,
 	if (!has_time(deadline, errmsg))
 		return NULL;
 	if (!PQsendQueryParams(conn, sql, parameter != NULL, NULL, &parameter,
-	    NULL, NULL, 0)) {
+		NULL, NULL, 0)) {
 		copy_error(conn, errmsg);
 		return NULL;
 	}

@@ -15,40 +15,53 @@
 #include "postgres/postgres_way_in.h"
 #include "postgres/probe_sql.h"
 
-#define RARE_MS		5000
-#define PAGE_HEADER	40	/* bytes in the longest WAL page header */
+#define RARE_MS	    5000
+#define PAGE_HEADER 40 /* bytes in the longest WAL page header */
 
-#define FIELD_END	'\x1f'
-#define ROW_END		'\x1e'
+#define FIELD_END '\x1f'
+#define ROW_END	  '\x1e'
 
-#define BIT(question)	(1u << (question))
+#define BIT(question) (1u << (question))
 
 /* ---- queries ---- */
 
 /* The first columns of both the primary's and the standby's query. */
 enum common {
-	C_RECOVERY, C_WALSENDERS, C_SYNC_NAMES, C_LOADED, C_REPLAY_TIME,
+	C_RECOVERY,
+	C_WALSENDERS,
+	C_SYNC_NAMES,
+	C_LOADED,
+	C_REPLAY_TIME,
 	C_COMMON
 };
 
-#define SQL_COMMON							\
-	"SELECT pg_is_in_recovery(),"					\
-	" (SELECT string_agg(concat(pid, E'\\x1f', state, E'\\x1f',"	\
-	"   sent_lsn, E'\\x1f', write_lsn, E'\\x1f', flush_lsn, E'\\x1f'," \
-	"   replay_lsn, E'\\x1f',"					\
-	"   (date_part('epoch', write_lag) * 1000)::bigint, E'\\x1f',"	\
-	"   (date_part('epoch', flush_lag) * 1000)::bigint, E'\\x1f',"	\
-	"   (date_part('epoch', replay_lag) * 1000)::bigint, E'\\x1f',"	\
-	"   sync_state, E'\\x1f', sync_priority), E'\\x1e')"		\
-	"  FROM pg_stat_get_wal_senders()),"				\
-	" current_setting('synchronous_standby_names'),"		\
-	" (date_part('epoch', pg_conf_load_time()) * 1000000)::bigint,"	\
-	" (date_part('epoch', pg_last_xact_replay_timestamp())"		\
+#define SQL_COMMON                                                             \
+	"SELECT pg_is_in_recovery(),"                                          \
+	" (SELECT string_agg(concat(pid, E'\\x1f', state, E'\\x1f',"           \
+	"   sent_lsn, E'\\x1f', write_lsn, E'\\x1f', flush_lsn, E'\\x1f',"     \
+	"   replay_lsn, E'\\x1f',"                                             \
+	"   (date_part('epoch', write_lag) * 1000)::bigint, E'\\x1f',"         \
+	"   (date_part('epoch', flush_lag) * 1000)::bigint, E'\\x1f',"         \
+	"   (date_part('epoch', replay_lag) * 1000)::bigint, E'\\x1f',"        \
+	"   sync_state, E'\\x1f', sync_priority), E'\\x1e')"                   \
+	"  FROM pg_stat_get_wal_senders()),"                                   \
+	" current_setting('synchronous_standby_names'),"                       \
+	" (date_part('epoch', pg_conf_load_time()) * 1000000)::bigint,"        \
+	" (date_part('epoch', pg_last_xact_replay_timestamp())"                \
 	"  * 1000000)::bigint,"
 
 enum standby {
-	S_REPLAY = C_COMMON, S_RECEIVE, S_PAUSED, S_CHECKPOINT_TLI,
-	S_RECOVERY_TLI, S_STATUS, S_TLI, S_HOST, S_PORT, S_SLOT, S_RESTORES,
+	S_REPLAY = C_COMMON,
+	S_RECEIVE,
+	S_PAUSED,
+	S_CHECKPOINT_TLI,
+	S_RECOVERY_TLI,
+	S_STATUS,
+	S_TLI,
+	S_HOST,
+	S_PORT,
+	S_SLOT,
+	S_RESTORES,
 	S_COUNT
 };
 
@@ -60,63 +73,69 @@ enum standby {
  * read together with its timeline.  A streaming standby cannot have replayed a
  * later timeline than the one it receives.
  */
-#define SQL_STANDBY							\
-	" one.replay, coalesce(r.flushed_lsn, pg_last_wal_receive_lsn())," \
-	" CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() END," \
-	" CASE WHEN r.status IS DISTINCT FROM 'streaming'"		\
-	"  AND pg_is_in_recovery()"					\
-	"  THEN (pg_control_checkpoint()).timeline_id END,"		\
-	" CASE WHEN r.status IS DISTINCT FROM 'streaming'"		\
-	"  AND pg_is_in_recovery()"					\
-	"  THEN (pg_control_recovery()).min_recovery_end_timeline END,"	\
-	" r.status, r.received_tli, r.sender_host, r.sender_port,"	\
-	" r.slot_name, current_setting('restore_command') <> ''"	\
-	" FROM (SELECT pg_last_wal_replay_lsn() AS replay) one"		\
+#define SQL_STANDBY                                                            \
+	" one.replay, coalesce(r.flushed_lsn, pg_last_wal_receive_lsn()),"     \
+	" CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() END,"   \
+	" CASE WHEN r.status IS DISTINCT FROM 'streaming'"                     \
+	"  AND pg_is_in_recovery()"                                            \
+	"  THEN (pg_control_checkpoint()).timeline_id END,"                    \
+	" CASE WHEN r.status IS DISTINCT FROM 'streaming'"                     \
+	"  AND pg_is_in_recovery()"                                            \
+	"  THEN (pg_control_recovery()).min_recovery_end_timeline END,"        \
+	" r.status, r.received_tli, r.sender_host, r.sender_port,"             \
+	" r.slot_name, current_setting('restore_command') <> ''"               \
+	" FROM (SELECT pg_last_wal_replay_lsn() AS replay) one"                \
 	" LEFT JOIN pg_stat_get_wal_receiver() r ON true"
 
-enum primary { P_TIMELINE = C_COMMON, P_INSERT, P_FLUSH, P_COUNT };
+enum primary {
+	P_TIMELINE = C_COMMON,
+	P_INSERT,
+	P_FLUSH,
+	P_COUNT
+};
 
 /*
  * A primary's timeline is taken from the name of its current WAL file, because
  * pg_control is updated only at the next checkpoint.
  */
-#define SQL_PRIMARY							\
-	" substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8),"	\
+#define SQL_PRIMARY                                                            \
+	" substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8),"         \
 	" pg_current_wal_insert_lsn(), pg_current_wal_flush_lsn()"
 
-#define SQL_NAMES							\
-	"SELECT string_agg(concat(pid, E'\\x1f', application_name),"	\
+#define SQL_NAMES                                                              \
+	"SELECT string_agg(concat(pid, E'\\x1f', application_name),"           \
 	"  E'\\x1e') FROM pg_stat_replication"
 
 /*
  * The process that holds WALWriteLock waits for a write or sync, and all others
  * wait for the lock.
  */
-#define SQL_WAITS							\
-	"SELECT EXISTS (SELECT FROM pg_stat_activity"			\
-	"  WHERE lower(wait_event) IN ('walsync', 'walwrite',"		\
+#define SQL_WAITS                                                              \
+	"SELECT EXISTS (SELECT FROM pg_stat_activity"                          \
+	"  WHERE lower(wait_event) IN ('walsync', 'walwrite',"                 \
 	"   'walwritelock', 'walinitsync', 'walinitwrite'))"
 
-#define SQL_REPLAY							\
-	"SELECT (SELECT wait_event FROM pg_stat_activity"		\
+#define SQL_REPLAY                                                             \
+	"SELECT (SELECT wait_event FROM pg_stat_activity"                      \
 	"  WHERE backend_type = 'startup')"
 
 /*
  * WAL file names have a fixed length, so the last name has the highest
  * timeline.
  */
-#define SQL_FILES							\
-	"SELECT max(name) FROM pg_ls_waldir()"				\
+#define SQL_FILES                                                              \
+	"SELECT max(name) FROM pg_ls_waldir()"                                 \
 	"  WHERE name ~ '^[0-9A-F]{24}$'"
 
 /*
  * Dropping or copying a database fails unless other sessions leave it within 5
  * s.
  */
-#define SQL_WANTED							\
-	"SELECT EXISTS (SELECT FROM pg_locks l, pg_database d"		\
-	"  WHERE l.locktype = 'object' AND l.classid = 'pg_database'::regclass" \
-	"   AND l.objid = d.oid AND d.datname = current_database()"	\
+#define SQL_WANTED                                                             \
+	"SELECT EXISTS (SELECT FROM pg_locks l, pg_database d"                 \
+	"  WHERE l.locktype = 'object' AND l.classid = "                       \
+	"'pg_database'::regclass"                                              \
+	"   AND l.objid = d.oid AND d.datname = current_database()"            \
 	"   AND l.pid <> pg_backend_pid() AND l.mode <> 'RowExclusiveLock')"
 
 /*
@@ -126,82 +145,93 @@ enum primary { P_TIMELINE = C_COMMON, P_INSERT, P_FLUSH, P_COUNT };
  * interrupted DROP DATABASE.  Temporary tablespaces are skipped, because they
  * may be on disks that a reboot empties.
  */
-#define SQL_CATALOG							\
-	"(SELECT string_agg(concat(spc, '/', db), ' ') FROM ("		\
-	"  SELECT dattablespace AS spc, oid AS db FROM pg_database"	\
-	"   WHERE datallowconn AND datconnlimit <> -2 AND xmax = '0'"	\
-	"  UNION ALL SELECT oid, 0 FROM pg_tablespace"			\
-	"   WHERE oid >= 16384 AND xmax = '0' AND spcname <> ALL ("	\
-	"    string_to_array(translate(current_setting('temp_tablespaces')," \
-	"     ' \"', ''), ','))"					\
+#define SQL_CATALOG                                                            \
+	"(SELECT string_agg(concat(spc, '/', db), ' ') FROM ("                 \
+	"  SELECT dattablespace AS spc, oid AS db FROM pg_database"            \
+	"   WHERE datallowconn AND datconnlimit <> -2 AND xmax = '0'"          \
+	"  UNION ALL SELECT oid, 0 FROM pg_tablespace"                         \
+	"   WHERE oid >= 16384 AND xmax = '0' AND spcname <> ALL ("            \
+	"    string_to_array(translate(current_setting('temp_tablespaces'),"   \
+	"     ' \"', ''), ','))"                                               \
 	"  ORDER BY 2, 1) entries)"
 
 enum rare {
-	R_CATALOG, R_LOST_SLOTS, R_LOGICAL, R_DATABASES, R_IDENT, R_ROLE, R_COUNT
+	R_CATALOG,
+	R_LOST_SLOTS,
+	R_LOGICAL,
+	R_DATABASES,
+	R_IDENT,
+	R_ROLE,
+	R_COUNT
 };
 
-#define SQL_RARE							\
-	"SELECT " SQL_CATALOG ","					\
-	" CASE WHEN NOT pg_is_in_recovery() THEN"			\
-	"  (SELECT string_agg(substr(slot_name, 11), ' ')"		\
-	"   FROM pg_replication_slots"					\
-	"   WHERE wal_status = 'lost' AND slot_name LIKE 'failoverd\\_%') END," \
-	/* From 17 on, standbys keep a copy of slots with failover = true. */ \
-	/* Such a copy is a temporary slot until it has caught up. */ \
-	" (SELECT string_agg(slot_name, ', ' ORDER BY slot_name)"	\
-	"   FROM pg_replication_slots s WHERE slot_type = 'logical'"	\
-	"    AND CASE WHEN pg_is_in_recovery() THEN to_jsonb(s) ->> 'synced'" \
-	"      = 'true' AND (temporary"					\
-	"       OR to_jsonb(s) ->> 'invalidation_reason' IS NOT NULL)"	\
-	"     ELSE NOT temporary"					\
-	"      AND NOT " PROBE_SQL_SLOT_IS_COPIED " END),"		\
-	" (SELECT string_agg(datname, E'\\x1e') FROM (SELECT datname"	\
-	"   FROM pg_database WHERE datallowconn AND NOT datistemplate"	\
-	"   ORDER BY datname <> 'postgres', oid LIMIT 4) d),"		\
-	" (SELECT current_setting('ident_file') FROM pg_roles"		\
-	"   WHERE rolname = '" AGENT_ROLE "' AND rolsuper AND rolcanlogin)," \
-	/* The privileges that pg_rewind and failover-copy need. */	\
-	" CASE WHEN NOT pg_is_in_recovery() THEN EXISTS (SELECT"	\
-	"  FROM pg_roles r WHERE rolname = '" REPLICATION_ROLE "'"	\
-	"   AND rolcanlogin AND rolreplication"				\
-	"   AND has_database_privilege(r.oid, current_database(), 'CONNECT')" \
-	"   AND has_function_privilege(r.oid,"				\
-	"    'pg_read_binary_file(text,bigint,bigint,boolean)', 'EXECUTE')" \
-	"   AND has_function_privilege(r.oid,"				\
-	"    'pg_ls_dir(text,boolean,boolean)', 'EXECUTE')"		\
-	"   AND has_function_privilege(r.oid,"				\
+#define SQL_RARE                                                                                                                                   \
+	"SELECT " SQL_CATALOG                                                                                                                      \
+	","                                                                                                                                        \
+	" CASE WHEN NOT pg_is_in_recovery() THEN"                                                                                                  \
+	"  (SELECT string_agg(substr(slot_name, 11), ' ')"                                                                                         \
+	"   FROM pg_replication_slots"                                                                                                             \
+	"   WHERE wal_status = 'lost' AND slot_name LIKE 'failoverd\\_%') "                                                                        \
+	"END," /* From 17 on, standbys keep a copy of slots with failover = true. */ /* Such a copy is a temporary slot until it has caught up. */ \
+	" (SELECT string_agg(slot_name, ', ' ORDER BY slot_name)"                                                                                  \
+	"   FROM pg_replication_slots s WHERE slot_type = 'logical'"                                                                               \
+	"    AND CASE WHEN pg_is_in_recovery() THEN to_jsonb(s) ->> 'synced'"                                                                      \
+	"      = 'true' AND (temporary"                                                                                                            \
+	"       OR to_jsonb(s) ->> 'invalidation_reason' IS NOT NULL)"                                                                             \
+	"     ELSE NOT temporary"                                                                                                                  \
+	"      AND NOT " PROBE_SQL_SLOT_IS_COPIED                                                                                                  \
+	" END),"                                                                                                                                   \
+	" (SELECT string_agg(datname, E'\\x1e') FROM (SELECT datname"                                                                              \
+	"   FROM pg_database WHERE datallowconn AND NOT datistemplate"                                                                             \
+	"   ORDER BY datname <> 'postgres', oid LIMIT 4) d),"                                                                                      \
+	" (SELECT current_setting('ident_file') FROM pg_roles"                                                                                     \
+	"   WHERE rolname = '" AGENT_ROLE                                                                                                          \
+	"' AND rolsuper AND rolcanlogin)," /* The privileges that pg_rewind and failover-copy need. */                                             \
+	" CASE WHEN NOT pg_is_in_recovery() THEN EXISTS (SELECT"                                                                                   \
+	"  FROM pg_roles r WHERE rolname = '" REPLICATION_ROLE                                                                                     \
+	"'"                                                                                                                                        \
+	"   AND rolcanlogin AND rolreplication"                                                                                                    \
+	"   AND has_database_privilege(r.oid, current_database(), 'CONNECT')"                                                                      \
+	"   AND has_function_privilege(r.oid,"                                                                                                     \
+	"    'pg_read_binary_file(text,bigint,bigint,boolean)', 'EXECUTE')"                                                                        \
+	"   AND has_function_privilege(r.oid,"                                                                                                     \
+	"    'pg_ls_dir(text,boolean,boolean)', 'EXECUTE')"                                                                                        \
+	"   AND has_function_privilege(r.oid,"                                                                                                     \
 	"    'pg_stat_file(text,boolean)', 'EXECUTE')) END"
 
-enum setting { T_SYSTEM, T_STARTED, T_ALTERED, T_PENDING, T_COUNT };
+enum setting {
+	T_SYSTEM,
+	T_STARTED,
+	T_ALTERED,
+	T_PENDING,
+	T_COUNT
+};
 
-#define SQL_SETTINGS							\
-	"SELECT (pg_control_system()).system_identifier,"		\
-	" (extract(epoch FROM pg_postmaster_start_time())"		\
-	"  * 1000000)::bigint,"						\
-	/* PROBE_ALTERED_MAX holds eight names; later probes get the rest. */ \
-	" (SELECT string_agg(name, ' ') FROM (SELECT name FROM pg_settings" \
-	"  WHERE sourcefile ~ '/postgresql[.]auto[.]conf$'"		\
-	"  AND name IN ('primary_conninfo', 'primary_slot_name',"	\
-	"   'restore_command', 'archive_command', 'archive_library',"	\
-	"   'synchronous_standby_names', 'restart_after_crash',"	\
-	"   'recovery_target_timeline', 'wal_receiver_status_interval',"	\
-	"   'wal_retrieve_retry_interval', 'recovery_min_apply_delay',"	\
-	"   'promote_trigger_file', 'idle_replication_slot_timeout',"	\
-	"   'sync_replication_slots', 'synchronized_standby_slots')"	\
-	"  LIMIT 8) altered),"						\
-	" (SELECT string_agg(concat(s.name, ' ', s.setting, ' -> ',"	\
-	"   coalesce(f.setting, s.boot_val)), ', '"			\
-	"   ORDER BY s.name NOT IN ('max_connections',"			\
-	"    'max_worker_processes', 'max_wal_senders',"		\
-	"    'max_prepared_transactions', 'max_locks_per_transaction')," \
-	"   s.name)"							\
-	"  FROM pg_settings s LEFT JOIN LATERAL (SELECT setting"	\
-	"   FROM pg_file_settings WHERE pg_file_settings.name = s.name"	\
-	"   ORDER BY seqno DESC LIMIT 1) f ON true"			\
-	"  WHERE s.pending_restart"					\
-	/* Skip command-line settings and unchanged defaults, because a */ \
-	/* restart would not change them. */				\
-	"   AND s.source <> 'command line' AND (f.setting IS NOT NULL"	\
+#define SQL_SETTINGS                                                                                                                        \
+	"SELECT (pg_control_system()).system_identifier,"                                                                                   \
+	" (extract(epoch FROM pg_postmaster_start_time())"                                                                                  \
+	"  * 1000000)::bigint," /* PROBE_ALTERED_MAX holds eight names; later probes get the rest. */                                       \
+	" (SELECT string_agg(name, ' ') FROM (SELECT name FROM pg_settings"                                                                 \
+	"  WHERE sourcefile ~ '/postgresql[.]auto[.]conf$'"                                                                                 \
+	"  AND name IN ('primary_conninfo', 'primary_slot_name',"                                                                           \
+	"   'restore_command', 'archive_command', 'archive_library',"                                                                       \
+	"   'synchronous_standby_names', 'restart_after_crash',"                                                                            \
+	"   'recovery_target_timeline', 'wal_receiver_status_interval',"                                                                    \
+	"   'wal_retrieve_retry_interval', 'recovery_min_apply_delay',"                                                                     \
+	"   'promote_trigger_file', 'idle_replication_slot_timeout',"                                                                       \
+	"   'sync_replication_slots', 'synchronized_standby_slots')"                                                                        \
+	"  LIMIT 8) altered),"                                                                                                              \
+	" (SELECT string_agg(concat(s.name, ' ', s.setting, ' -> ',"                                                                        \
+	"   coalesce(f.setting, s.boot_val)), ', '"                                                                                         \
+	"   ORDER BY s.name NOT IN ('max_connections',"                                                                                     \
+	"    'max_worker_processes', 'max_wal_senders',"                                                                                    \
+	"    'max_prepared_transactions', 'max_locks_per_transaction'),"                                                                    \
+	"   s.name)"                                                                                                                        \
+	"  FROM pg_settings s LEFT JOIN LATERAL (SELECT setting"                                                                            \
+	"   FROM pg_file_settings WHERE pg_file_settings.name = s.name"                                                                     \
+	"   ORDER BY seqno DESC LIMIT 1) f ON true"                                                                                         \
+	"  WHERE s.pending_restart" /* Skip command-line settings and unchanged defaults, because a */ /* restart would not change them. */ \
+	"   AND s.source <> 'command line' AND (f.setting IS NOT NULL"                                                                      \
 	"    OR s.boot_val IS DISTINCT FROM s.setting))"
 
 const struct ask_text ask_texts[QUESTIONS] = {
@@ -224,7 +254,7 @@ static const char *
 column_text(const PGresult *result, int column)
 {
 	return PQgetisnull(result, 0, column) ? "" :
-	    PQgetvalue(result, 0, column);
+						PQgetvalue(result, 0, column);
 }
 
 static bool
@@ -303,14 +333,13 @@ name_walsender(struct ask *ask, uint32_t pid, struct walsender *walsender)
 }
 
 static void
-parse_walsender(struct ask *ask, const char **at,
-    struct walsender *walsender)
+parse_walsender(struct ask *ask, const char **at, struct walsender *walsender)
 {
 	char field[128];
 	lsn_t *const lsns[] = { &walsender->sent, &walsender->write,
-	    &walsender->flush, &walsender->replay };
+		&walsender->flush, &walsender->replay };
 	uint32_t *const lags[] = { &walsender->write_lag_ms,
-	    &walsender->flush_lag_ms, &walsender->replay_lag_ms };
+		&walsender->flush_lag_ms, &walsender->replay_lag_ms };
 	unsigned long priority;
 	size_t i;
 
@@ -358,7 +387,8 @@ parse_walsenders(struct ask *ask, const char *at)
 		i = sample->walsender_count;
 		if (i == WALSENDERS_MAX && walsender.member_id != 0)
 			for (i = 0; i < WALSENDERS_MAX &&
-			    sample->walsenders[i].member_id != 0; i++)
+			     sample->walsenders[i].member_id != 0;
+			     i++)
 				;
 		if (i == WALSENDERS_MAX)
 			continue;
@@ -366,8 +396,7 @@ parse_walsenders(struct ask *ask, const char *at)
 		if (i == sample->walsender_count)
 			sample->walsender_count++;
 	}
-	if ((ask->unnamed > 0 || count != ask->name_count) &&
-	    !ask->has_names)
+	if ((ask->unnamed > 0 || count != ask->name_count) && !ask->has_names)
 		ask->due |= BIT(ASK_NAMES);
 }
 
@@ -383,7 +412,7 @@ take_names(struct ask *ask, const char *at)
 		name->pid = (uint32_t)strtoul(field, NULL, 10);
 		next_field(&at, field, sizeof(field));
 		if (postgres_parse_application_name(field, name->node,
-		    sizeof(name->node), &name->incarnation) != 0)
+			sizeof(name->node), &name->incarnation) != 0)
 			name->node[0] = '\0';
 		name++;
 		if (*at == ROW_END)
@@ -393,7 +422,7 @@ take_names(struct ask *ask, const char *at)
 	ask->has_names = true;
 	/* Repeat the main query, now that the walsenders' names are known. */
 	ask->due |= BIT(ask->next.role == PG_ROLE_PRIMARY ? ASK_PRIMARY :
-	    ASK_STANDBY);
+							    ASK_STANDBY);
 }
 
 /*
@@ -409,7 +438,7 @@ parse_lost_slots(struct ask *ask, const char *at)
 
 	sample->lost_slot_count = 0;
 	for (; *at != '\0' && sample->lost_slot_count < LOST_SLOTS_MAX;
-	    at += strspn(at, " ")) {
+	     at += strspn(at, " ")) {
 		len = strcspn(at, " ");
 		snprintf(name, sizeof(name), "%.*s", (int)len, at);
 		for (i = 0; name[i] != '\0'; i++)
@@ -422,7 +451,6 @@ parse_lost_slots(struct ask *ask, const char *at)
 	}
 }
 
-
 static void
 take_common(struct ask *ask, const PGresult *result)
 {
@@ -430,7 +458,7 @@ take_common(struct ask *ask, const PGresult *result)
 
 	sample->known = true;
 	sample->role = column_bool(result, C_RECOVERY) ? PG_ROLE_STANDBY :
-	    PG_ROLE_PRIMARY;
+							 PG_ROLE_PRIMARY;
 	parse_walsenders(ask, column_text(result, C_WALSENDERS));
 	snprintf(sample->sync_names, sizeof(sample->sync_names), "%s",
 	    column_text(result, C_SYNC_NAMES));
@@ -481,7 +509,8 @@ take_standby(struct ask *ask, const PGresult *result)
 	    column_text(result, S_SLOT));
 	sample->upstream_id = status[0] != '\0' && ask->upstream != NULL ?
 	    ask->upstream(ask->arg, sample->receiver_host,
-	    sample->receiver_port) : 0;
+		sample->receiver_port) :
+	    0;
 	if (status[0] == '\0')
 		ask->due |= BIT(ASK_FILES);
 	if (ask->parked < 2)
@@ -495,8 +524,8 @@ take_standby(struct ask *ask, const PGresult *result)
 static bool
 is_written(lsn_t insert, lsn_t flush)
 {
-	return insert.value <= flush.value + (flush.value % 4096 == 0 ?
-	    PAGE_HEADER : 0);
+	return insert.value <=
+	    flush.value + (flush.value % 4096 == 0 ? PAGE_HEADER : 0);
 }
 
 static void
@@ -535,10 +564,8 @@ take_replay(struct ask *ask, const char *event)
 static void
 take_files(struct ask *ask, const char *name)
 {
-	const struct walend_timelines timelines = {
-		.received = ask->timeline,
-		.files = walend_timeline_of_file(name)
-	};
+	const struct walend_timelines timelines = { .received = ask->timeline,
+		.files = walend_timeline_of_file(name) };
 
 	ask->next.timeline = walend_timeline(&timelines);
 }
@@ -628,8 +655,9 @@ void
 ask_forget(struct ask *ask)
 {
 	const struct ask nothing = { .member = ask->member,
-	    .upstream = ask->upstream, .arg = ask->arg,
-	    .rare_asked = monotime_never() };
+		.upstream = ask->upstream,
+		.arg = ask->arg,
+		.rare_asked = monotime_never() };
 
 	*ask = nothing;
 }
@@ -644,7 +672,7 @@ ask_begin(struct ask *ask, bool is_home, monotime_t now)
 	ask->next.sent = now;
 	ask->has_names = ask->has_databases = ask->is_wanted = false;
 	ask->due = BIT(ask->sample.role == PG_ROLE_PRIMARY ? ASK_PRIMARY :
-	    ASK_STANDBY);
+							     ASK_STANDBY);
 	if (!is_home)
 		ask->due |= BIT(ASK_WANTED);
 	if (!rare)
@@ -672,13 +700,13 @@ is_at_rest(const struct sample *before, const struct sample *sample)
 	    before->replay_lsn.value != sample->replay_lsn.value ||
 	    before->loaded_us != sample->loaded_us ||
 	    before->walsender_count != sample->walsender_count ||
-	    (!primary && (!sample->receiver_streaming ||
-	    sample->receive_lsn.value != sample->replay_lsn.value)))
+	    (!primary &&
+		(!sample->receiver_streaming ||
+		    sample->receive_lsn.value != sample->replay_lsn.value)))
 		return false;
 	for (i = 0; i < sample->walsender_count; i++)
 		if (!sample->walsenders[i].streaming ||
-		    sample->walsenders[i].sync !=
-		    before->walsenders[i].sync ||
+		    sample->walsenders[i].sync != before->walsenders[i].sync ||
 		    sample->walsenders[i].replay.value != end.value)
 			return false;
 	return true;

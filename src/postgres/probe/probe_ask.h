@@ -21,13 +21,13 @@ enum question {
 	/* also works on a primary, and shows the role */
 	ASK_STANDBY,
 	ASK_PRIMARY,
-	ASK_NAMES,		/* application names of the walsenders */
-	ASK_WAITS,		/* does any process wait for a WAL write? */
-	ASK_REPLAY,		/* what does replay wait for? */
-	ASK_FILES,		/* the WAL file with the highest timeline */
+	ASK_NAMES,  /* application names of the walsenders */
+	ASK_WAITS,  /* does any process wait for a WAL write? */
+	ASK_REPLAY, /* what does replay wait for? */
+	ASK_FILES,  /* the WAL file with the highest timeline */
 	/* is the agent's database being dropped or copied? */
 	ASK_WANTED,
-	ASK_RARE,		/* slots, databases, roles */
+	ASK_RARE, /* slots, databases, roles */
 	ASK_SETTINGS,
 	QUESTIONS
 };
@@ -35,7 +35,7 @@ enum question {
 /* The server state that one successful probe has seen. */
 struct sample {
 	bool known;
-	monotime_t sent;		/* when the first query was sent */
+	monotime_t sent; /* when the first query was sent */
 	enum pg_role role;
 	uint32_t server_version;
 	uint32_t timeline;
@@ -66,7 +66,7 @@ struct sample {
 /* The node that a walsender serves, which never changes for a given process. */
 struct ask_name {
 	uint32_t pid, incarnation;
-	char node[NAME_MAX_LEN + 1];	/* "" if the client is not a member */
+	char node[NAME_MAX_LEN + 1]; /* "" if the client is not a member */
 };
 
 struct ask {
@@ -75,8 +75,8 @@ struct ask {
 	void *arg;
 
 	/* The remaining members describe one postmaster; zero means unknown. */
-	struct sample sample;		/* the last complete sample */
-	struct sample next;		/* the sample being collected */
+	struct sample sample; /* the last complete sample */
+	struct sample next;   /* the sample being collected */
 	/* bit mask of the queries still to run */
 	unsigned due;
 	monotime_t rare_asked;
@@ -84,10 +84,10 @@ struct ask {
 	uint32_t timeline;
 	/* consecutive probes that found replay waiting for WAL, up to 2 */
 	unsigned parked;
-	bool at_rest;			/* no new WAL, and no standby lags */
+	bool at_rest; /* no new WAL, and no standby lags */
 	/* a setting needs a restart or a reset */
 	bool is_unsettled;
-	bool has_names;			/* this probe has run ASK_NAMES */
+	bool has_names; /* this probe has run ASK_NAMES */
 	/* walsenders whose name is not known yet */
 	uint32_t unnamed;
 	uint32_t name_count;
@@ -102,26 +102,25 @@ struct ask {
 };
 
 struct ask_text {
-	const char *name;		/* name of the prepared statement */
+	const char *name; /* name of the prepared statement */
 	const char *sql;
 	int columns;
 };
 extern const struct ask_text ask_texts[QUESTIONS];
 
 /* Forgets everything that is known about the current postmaster. */
-void	ask_forget(struct ask *ask);
+void ask_forget(struct ask *ask);
 /*
  * Starts a probe.  is_home means that the session is in the database
  * "postgres", which it never has to leave.
  */
-void	ask_begin(struct ask *ask, bool is_home, monotime_t now);
+void ask_begin(struct ask *ask, bool is_home, monotime_t now);
 /*
  * Returns the next query to run.  When the sample is complete, stores it in
  * ask->sample and returns QUESTIONS.
  */
 enum question ask_next(struct ask *ask);
 /* Processes a query result.  Returns -1 if it does not fit the query. */
-int	ask_take(struct ask *ask, enum question question,
-	    const PGresult *result);
+int ask_take(struct ask *ask, enum question question, const PGresult *result);
 
 #endif

@@ -26,7 +26,7 @@ reason_in(const char *error)
 {
 	static const char end[] = "\" failed: ";
 	const char *at = probe_error_is(error, "08006") ? strstr(error, end) :
-	    NULL;
+							  NULL;
 
 	return at != NULL ? at + strlen(end) : error;
 }
@@ -36,7 +36,8 @@ on_session(void *arg, struct session *session, int layer,
     const PGresult *result, const char *error)
 {
 	struct clients *clients = arg;
-	enum login_result login = layer == PROBE_OK ? LOGIN_ADMITTED :
+	enum login_result login = layer == PROBE_OK ?
+	    LOGIN_ADMITTED :
 	    login_classify(error, session->connected);
 
 	(void)result;
@@ -80,7 +81,7 @@ clients_poll(struct clients *clients, const struct session_way *way,
 	clients->round_began = now;
 	clients->round = (struct login_round){ .role = (uint8_t)sample->role,
 		.lsn = sample->role == PG_ROLE_PRIMARY ? sample->flush_lsn :
-		sample->replay_lsn };
+							 sample->replay_lsn };
 	clients->database = 0;
 	way_as_client(&clients->way, way);
 	open_session(clients);

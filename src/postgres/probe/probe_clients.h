@@ -12,14 +12,14 @@
 #include "probe_ask.h"
 #include "probe_session.h"
 
-struct clients {		/* read-only outside probe_clients.c */
+struct clients { /* read-only outside probe_clients.c */
 	const struct postgres *pg;
 	struct session session;
 	struct session_way way;
-	unsigned database;	/* index of the database being tested */
+	unsigned database; /* index of the database being tested */
 	struct login_round round;
 	monotime_t round_began;
-	int64_t loaded_us;	/* when the server loaded its configuration */
+	int64_t loaded_us; /* when the server loaded its configuration */
 	struct login_check check;
 	bool socket_missing;
 	/* directory of the user's socket */
@@ -28,18 +28,18 @@ struct clients {		/* read-only outside probe_clients.c */
 	char error[TEXT_MAX_LEN + 1];
 };
 
-void	clients_init(struct clients *clients, uv_loop_t *loop,
-	    const struct postgres *pg);
+void clients_init(struct clients *clients, uv_loop_t *loop,
+    const struct postgres *pg);
 /*
  * Starts a round of test logins if one is due.  way and sample come from the
  * agent's own session.
  */
-void	clients_poll(struct clients *clients, const struct session_way *way,
-	    const struct sample *sample, monotime_t now);
+void clients_poll(struct clients *clients, const struct session_way *way,
+    const struct sample *sample, monotime_t now);
 /*
  * Resets the check after the server has exited, but remembers whether the
  * server accepted clients.
  */
-void	clients_forget(struct clients *clients);
+void clients_forget(struct clients *clients);
 
 #endif

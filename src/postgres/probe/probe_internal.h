@@ -14,7 +14,11 @@
 #include "probe_role_check.h"
 #include "probe_session.h"
 
-enum look { LOOK_NONE, LOOK_UNDER_WAY, LOOK_TO_TELL };
+enum look {
+	LOOK_NONE,
+	LOOK_UNDER_WAY,
+	LOOK_TO_TELL
+};
 
 struct probe {
 	uv_loop_t *loop;
@@ -34,17 +38,17 @@ struct probe {
 	uv_timer_t timer;
 	enum look look;
 	struct ask ask;
-	enum question question;		/* the running query, or QUESTIONS */
+	enum question question; /* the running query, or QUESTIONS */
 	/* bit mask of queries prepared in the session */
 	unsigned prepared;
 	/* the query is being prepared, not run */
 	bool is_preparing;
-	bool renews;			/* the next probe opens a new session */
+	bool renews; /* the next probe opens a new session */
 	/* inside probe_look(), so defer the callback */
 	bool in_call;
 	monotime_t look_began, session_opened;
 
-	enum probe_layer layer;		/* result of the last probe */
+	enum probe_layer layer; /* result of the last probe */
 	char error[ERRMSG_MAX];
 	monotime_t silent_since;
 

@@ -17,7 +17,6 @@ struct lane {
 	struct command *head, *tail;	/* queued */
 	struct command *running;
 	bool timeout_is_set;		/* SET has been answered for it */
-	bool warm_up;			/* open it without a command */
 	bool failed;			/* the last command did */
 	uint32_t server_timeout_ms;	/* in force in the session; 0 = other */
 	const struct session_kind *kind;

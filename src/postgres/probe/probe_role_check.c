@@ -13,7 +13,7 @@
 #include "postgres/postgres_way_in.h"
 
 /* between pg_hba.conf updates while logins fail */
-#define RETRY_HBA_MS	1000
+#define RETRY_HBA_MS 1000
 
 struct own_job {
 	uv_work_t work;
@@ -55,19 +55,20 @@ update_hba(struct role_check *check, bool own)
 	job->work.data = job;
 	job->pg = *check->pg;
 	job->own = own;
-	if (workers_queue(check->loop, WORKERS_DATA, &job->work,
-		own_work, own_done) != 0)
+	if (workers_queue(check->loop, WORKERS_DATA, &job->work, own_work,
+		own_done) != 0)
 		free(job);
 	else
 		check->own = own ? OWN_WORKS : OWN_REFUSED;
 }
 
 void
-role_check_update(struct role_check *check, const struct session_way *way, monotime_t now)
+role_check_update(struct role_check *check, const struct session_way *way,
+    monotime_t now)
 {
 	if (way->refused) {
-		if (monotime_is_never(check->asked) || monotime_diff_ms(now,
-		    check->asked) >= RETRY_HBA_MS) {
+		if (monotime_is_never(check->asked) ||
+		    monotime_diff_ms(now, check->asked) >= RETRY_HBA_MS) {
 			check->asked = now;
 			update_hba(check, false);
 		}
@@ -84,7 +85,8 @@ role_check_forget(struct role_check *check)
 }
 
 void
-role_check_init(struct role_check *check, uv_loop_t *loop, const struct postgres *pg)
+role_check_init(struct role_check *check, uv_loop_t *loop,
+    const struct postgres *pg)
 {
 	memset(check, 0, sizeof(*check));
 	check->pg = pg;

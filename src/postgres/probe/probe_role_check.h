@@ -12,21 +12,26 @@
 #include "postgres/probe.h"
 #include "probe_session.h"
 
-struct role_check {			/* read-only for other files */
+struct role_check { /* read-only for other files */
 	const struct postgres *pg;
 	uv_loop_t *loop;
 	monotime_t asked;
-	enum { OWN_UNKNOWN, OWN_WORKS, OWN_REFUSED } own;
+	enum {
+		OWN_UNKNOWN,
+		OWN_WORKS,
+		OWN_REFUSED
+	} own;
 };
 
-void	role_check_init(struct role_check *check, uv_loop_t *loop,
-	    const struct postgres *pg);
+void role_check_init(struct role_check *check, uv_loop_t *loop,
+    const struct postgres *pg);
 /*
  * Records the result of a login.  way belongs to the session that the server
  * has just answered or refused.
  */
-void	role_check_update(struct role_check *check, const struct session_way *way, monotime_t now);
+void role_check_update(struct role_check *check, const struct session_way *way,
+    monotime_t now);
 /* Resets the retry timer after the server has exited. */
-void	role_check_forget(struct role_check *check);
+void role_check_forget(struct role_check *check);
 
 #endif

@@ -38,7 +38,7 @@ probe_fill_report(const struct probe *probe, monotime_t now,
 	report->probe = (uint8_t)probe->layer;
 	report->pg_role = (uint8_t)sample->role;
 	report->sample_age_ms = sample->known ? age_of(sample->sent, now) :
-	    UINT32_MAX;
+						UINT32_MAX;
 	report->server_version = sample->server_version;
 	report->pending_restart = sample->pending_restart;
 	memcpy(report->pending, sample->pending, sizeof(report->pending));
@@ -85,8 +85,7 @@ probe_wal_waits(const struct probe *probe, lsn_t *flush)
 }
 
 int
-probe_socket_path(const struct probe *probe, bool own, char *path,
-    size_t size)
+probe_socket_path(const struct probe *probe, bool own, char *path, size_t size)
 {
 	int len;
 
@@ -94,8 +93,8 @@ probe_socket_path(const struct probe *probe, bool own, char *path,
 	/* An abstract socket and a TCP address have no path. */
 	if (!probe->located || probe->way.sockets[own ? 0 : 1][0] != '/')
 		return -1;
-	len = snprintf(path, size, "%s/.s.PGSQL.%s", probe->way.sockets[own ?
-	    0 : 1], probe->way.port);
+	len = snprintf(path, size, "%s/.s.PGSQL.%s",
+	    probe->way.sockets[own ? 0 : 1], probe->way.port);
 	return len > 0 && (size_t)len < size ? 0 : -1;
 }
 
@@ -171,7 +170,8 @@ const char *
 probe_sync_names(const struct probe *probe)
 {
 	return probe->layer == PROBE_OK && probe->ask.sample.known ?
-	    probe->ask.sample.sync_names : NULL;
+	    probe->ask.sample.sync_names :
+	    NULL;
 }
 
 void

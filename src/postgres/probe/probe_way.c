@@ -13,8 +13,8 @@
 
 #include "postgres/postgres_way_in.h"
 
-#define HOME		"postgres"
-#define LAST_RESORT	"template1"
+#define HOME	    "postgres"
+#define LAST_RESORT "template1"
 
 void
 way_found(struct session_way *way, const char *run_dir, const char *socket_dir,
@@ -84,14 +84,13 @@ part_of(const struct session_way *way, const char *state)
 	 * role.
 	 */
 	if (strncmp(state, "3D000", 5) == 0 ||
-	    strncmp(state, "55000", 5) == 0 ||
-	    strncmp(state, "42501", 5) == 0)
+	    strncmp(state, "55000", 5) == 0 || strncmp(state, "42501", 5) == 0)
 		return WAY_DATABASE;
 	/*
 	 * The database needs a locale or library that this host does not have.
 	 */
-	if (!way->client && (strncmp(state, "XX", 2) == 0 ||
-	    strncmp(state, "58", 2) == 0))
+	if (!way->client &&
+	    (strncmp(state, "XX", 2) == 0 || strncmp(state, "58", 2) == 0))
 		return WAY_DATABASE;
 	return WAY_PARTS;
 }
@@ -134,7 +133,7 @@ way_learn(struct session_way *way, const char *names)
 	snprintf(now, sizeof(now), "%s", way_database(way));
 	way->name_count = 0;
 	for (; *names != '\0' && way->name_count < WAY_NAMES_MAX;
-	    names = *end != '\0' ? end + 1 : end) {
+	     names = *end != '\0' ? end + 1 : end) {
 		end = strchrnul(names, WAY_NAME_END);
 		if ((size_t)(end - names) == strlen(HOME) &&
 		    strncmp(names, HOME, strlen(HOME)) == 0)

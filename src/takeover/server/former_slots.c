@@ -18,8 +18,8 @@
 #include "postgres/postgres_way_in.h"
 #include "takeover/patroni.h"
 
-#define NOTE		"slot.before-failoverd"
-#define SLOT_MAX	64
+#define NOTE	 "slot.before-failoverd"
+#define SLOT_MAX 64
 
 static bool
 is_slot_name(const char *name)
@@ -32,7 +32,8 @@ bool
 former_slot_is_managers(const json_t *dynamic, const char *name)
 {
 	const json_t *uses = json_object_get(json_object_get(dynamic,
-	    "postgresql"), "use_slots");
+						 "postgresql"),
+	    "use_slots");
 
 	if (!is_slot_name(name))
 		return false;
@@ -54,7 +55,8 @@ former_slots_note(const struct postgres *pg, char *errmsg)
 	char path[CONF_PATH_MAX], slot[SLOT_MAX];
 
 	postgres_user_value(pg, "primary_slot_name", "", slot, sizeof(slot));
-	return postgres_path(path, pg->state_dir, NOTE, errmsg) != 0 ? -1 :
+	return postgres_path(path, pg->state_dir, NOTE, errmsg) != 0 ?
+	    -1 :
 	    postgres_file_write(path, slot, 0600, NULL, errmsg);
 }
 
@@ -74,16 +76,17 @@ run_remote(const struct postgres *pg, const char *address, const char *command,
 	bool done;
 
 	if (conf_split_address(address, "5432", host, sizeof(host), port,
-	    sizeof(port), errmsg) != 0 || postgres_conninfo(pg, host, NULL, port,
-	    "failoverd", NULL, text, errmsg) != 0)
+		sizeof(port), errmsg) != 0 ||
+	    postgres_conninfo(pg, host, NULL, port, "failoverd", NULL, text,
+		errmsg) != 0)
 		return false;
 	conn = PQconnectdbParams(keys, values, 1);
 	(void)PQsetErrorVerbosity(conn, PQERRORS_VERBOSE);
 	result = PQstatus(conn) == CONNECTION_OK ? PQexec(conn, command) : NULL;
 	done = PQresultStatus(result) == PGRES_COMMAND_OK ||
 	    PQresultStatus(result) == PGRES_TUPLES_OK;
-	snprintf(errmsg, ERRMSG_MAX, "%.*s", (int)strcspn(PQerrorMessage(conn),
-	    "\n"), PQerrorMessage(conn));
+	snprintf(errmsg, ERRMSG_MAX, "%.*s",
+	    (int)strcspn(PQerrorMessage(conn), "\n"), PQerrorMessage(conn));
 	PQclear(result);
 	PQfinish(conn);
 	return done;
@@ -92,21 +95,24 @@ run_remote(const struct postgres *pg, const char *address, const char *command,
 static void
 drop_own(const struct postgres *pg, const struct former_servers *servers)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], command[128], *slot = NULL;
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], command[128],
+	    *slot = NULL;
 	uint32_t i;
 
 	if (postgres_path(path, pg->state_dir, NOTE, errmsg) != 0 ||
 	    postgres_file_read(path, &slot, errmsg) != 0)
 		return;
-	snprintf(command, sizeof(command), "DROP_REPLICATION_SLOT \"%.63s\"", slot);
+	snprintf(command, sizeof(command), "DROP_REPLICATION_SLOT \"%.63s\"",
+	    slot);
 	for (i = 0; i < servers->count && is_slot_name(slot); i++)
 		if (run_remote(pg, servers->addresses[i], command, errmsg))
-			log_info("adopt", "dropped this node's former "
-			    "replication slot \"%s\" on %s",
+			log_info("adopt",
+			    "dropped this node's former replication slot "
+			    "\"%s\" on %s",
 			    slot, servers->addresses[i]);
 		else if (strstr(errmsg, "42704") == NULL)
-			log_warning("adopt", "could not drop replication slot "
-			    "\"%s\" on %s: %s",
+			log_warning("adopt",
+			    "could not drop replication slot \"%s\" on %s: %s",
 			    slot, servers->addresses[i], errmsg);
 	free(slot);
 	(void)postgres_file_remove(path, errmsg);
@@ -118,9 +124,12 @@ drop_here(const struct postgres *pg)
 	json_t *dynamic = patroni_dynamic(pg->data_dir);
 	char errmsg[ERRMSG_MAX];
 	PGconn *conn = postgres_connect(pg, errmsg);
-	PGresult *idle = conn == NULL ? NULL : PQexec(conn, "SELECT slot_name "
-	    "FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT "
-	    "active AND pg_is_in_recovery()");
+	PGresult *idle = conn == NULL ? NULL :
+					PQexec(conn,
+					    "SELECT slot_name "
+					    "FROM pg_replication_slots WHERE "
+					    "slot_type = 'physical' AND NOT "
+					    "active AND pg_is_in_recovery()");
 	PGresult *result;
 	const char *name;
 	int i;
@@ -129,12 +138,14 @@ drop_here(const struct postgres *pg)
 		name = PQgetvalue(idle, i, 0);
 		if (!former_slot_is_managers(dynamic, name))
 			continue;
-		result = PQexecParams(conn, "SELECT pg_drop_replication_slot($1)", 1,
-		    NULL, &name, NULL, NULL, 0);
-		log_info("adopt", "the previous manager's replication slot "
-		    "\"%s\" %s", name,
-		    PQresultStatus(result) == PGRES_TUPLES_OK ? "was dropped" :
-		    "could not be dropped");
+		result = PQexecParams(conn,
+		    "SELECT pg_drop_replication_slot($1)", 1, NULL, &name, NULL,
+		    NULL, 0);
+		log_info("adopt",
+		    "the previous manager's replication slot \"%s\" %s", name,
+		    PQresultStatus(result) == PGRES_TUPLES_OK ?
+			"was dropped" :
+			"could not be dropped");
 		PQclear(result);
 	}
 	PQclear(idle);
@@ -143,7 +154,8 @@ drop_here(const struct postgres *pg)
 }
 
 void
-former_slots_drop(const struct postgres *pg, const struct former_servers *servers)
+former_slots_drop(const struct postgres *pg,
+    const struct former_servers *servers)
 {
 	drop_own(pg, servers);
 	drop_here(pg);
@@ -156,12 +168,14 @@ former_slots_recreate(const struct postgres *pg,
 	char slot[SLOT_MAX], command[160], errmsg[ERRMSG_MAX];
 
 	postgres_user_value(pg, "primary_slot_name", "", slot, sizeof(slot));
-	snprintf(command, sizeof(command), "CREATE_REPLICATION_SLOT \"%s\" "
-	    "PHYSICAL RESERVE_WAL", slot);
-	if (is_slot_name(slot) && servers->count > 0 && !run_remote(pg,
-	    servers->addresses[0], command, errmsg) &&
+	snprintf(command, sizeof(command),
+	    "CREATE_REPLICATION_SLOT \"%s\" "
+	    "PHYSICAL RESERVE_WAL",
+	    slot);
+	if (is_slot_name(slot) && servers->count > 0 &&
+	    !run_remote(pg, servers->addresses[0], command, errmsg) &&
 	    strstr(errmsg, "42710") == NULL)
-		log_warning("adopt", "could not create replication slot \"%s\" "
-		    "on %s: %s", slot,
+		log_warning("adopt",
+		    "could not create replication slot \"%s\" on %s: %s", slot,
 		    servers->addresses[0], errmsg);
 }

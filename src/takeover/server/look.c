@@ -27,8 +27,8 @@
 #include "postgres/postgres_overrides.h"
 #include "postgres/postgres_way_in.h"
 
-#define ROOM_MIN_MB	64ul	/* free space for some WAL */
-#define STATE_MIN_MB	8ul	/* free space for failoverd's own files */
+#define ROOM_MIN_MB  64ul /* free space for some WAL */
+#define STATE_MIN_MB 8ul  /* free space for failoverd's own files */
 
 /* ---- files ---- */
 
@@ -41,15 +41,17 @@ look_at_mode(const struct postgres *pg, const struct stat *st,
 
 	if (st->st_uid != geteuid()) {
 		owner = getpwuid(st->st_uid);
-		finding_fail(look, "Run failoverctl and failoverd as the owner "
-		    "of the directory.", "\"%.300s\" belongs to %s",
-		    pg->data_dir, owner != NULL ? owner->pw_name :
-		    "an unknown user");
+		finding_fail(look,
+		    "Run failoverctl and failoverd as the owner of the "
+		    "directory.",
+		    "\"%.300s\" belongs to %s", pg->data_dir,
+		    owner != NULL ? owner->pw_name : "an unknown user");
 	} else if ((st->st_mode & 027) != 0) {
 		snprintf(hint, sizeof(hint), "Run: chmod 700 %s", pg->data_dir);
-		finding_fail(look, hint, "\"%.300s\" has mode %04o, so "
-		    "PostgreSQL would not start again", pg->data_dir,
-		    (unsigned)st->st_mode & 07777);
+		finding_fail(look, hint,
+		    "\"%.300s\" has mode %04o, so PostgreSQL would not start "
+		    "again",
+		    pg->data_dir, (unsigned)st->st_mode & 07777);
 	}
 }
 
@@ -88,8 +90,7 @@ look_at_room(const char *path, unsigned long least_mb, struct findings *look)
 	mb = (uint64_t)fs.f_bavail * fs.f_frsize / 1024 / 1024;
 	if (mb < least_mb)
 		finding_fail(look, "Free some space on that disk.",
-		    "the disk that holds "
-		    "\"%.300s\" has only %llu MB free",
+		    "the disk that holds \"%.300s\" has only %llu MB free",
 		    path, (unsigned long long)mb);
 }
 
@@ -148,27 +149,25 @@ look_at_port(const struct postgres *pg, struct findings *look)
 	if (strcmp(port, pg->port) == 0)
 		return;
 	if (port[0] != '\0')
-		finding_warn(look, "To keep the current port, specify it in "
-		    "--pg-advertise or postgresql.advertise.",
-		    "PostgreSQL listens on "
-		    "port %s now, but will listen on port %s after the restart",
+		finding_warn(look,
+		    "To keep the current port, specify it in --pg-advertise or "
+		    "postgresql.advertise.",
+		    "PostgreSQL listens on port %s now, but will listen on "
+		    "port %s after the restart",
 		    port, pg->port);
 	any.sin_port = any6.sin6_port = number;
 	error = port_error(AF_INET, &any, sizeof(any));
 	if (error == 0)
 		error = port_error(AF_INET6, &any6, sizeof(any6));
 	if (error == EACCES)
-		finding_fail(look, "Choose another port with --pg-advertise "
-		    "HOST:PORT.", "this user is not allowed to listen on port "
-		    "%s",
-		    pg->port);
+		finding_fail(look,
+		    "Choose another port with --pg-advertise HOST:PORT.",
+		    "this user is not allowed to listen on port %s", pg->port);
 	else if (error == EADDRINUSE)
 		finding_fail(look,
 		    "Find the program with \"ss -ltnp\" and stop it, or choose "
 		    "another port with --pg-advertise HOST:PORT.",
-		    "port %s is "
-		    "in use by another program",
-		    pg->port);
+		    "port %s is in use by another program", pg->port);
 }
 
 static void
@@ -178,9 +177,9 @@ look_at_listening(const struct postgres *pg, struct findings *look)
 
 	postgres_listen(pg, &listen);
 	if (listen.list[0] != '\0')
-		finding_note(look, "listen_addresses will change from "
-		    "\"%.300s\" to \"%.300s\", so that the other nodes can "
-		    "connect",
+		finding_note(look,
+		    "listen_addresses will change from \"%.300s\" to "
+		    "\"%.300s\", so that the other nodes can connect",
 		    listen.users[0] != '\0' ? listen.users : "localhost",
 		    listen.list);
 }
@@ -197,16 +196,19 @@ look_at_state(const struct postgres *pg, bool standby, struct findings *look)
 
 	if (postgres_read_control(pg, &control, errmsg) != 0 ||
 	    !control.exists) {
-		finding_fail(look, NULL, "%s", control.exists ? errmsg :
-		    "the data directory has no pg_control file");
+		finding_fail(look, NULL, "%s",
+		    control.exists ?
+			errmsg :
+			"the data directory has no pg_control file");
 		return;
 	}
 	if (standby)
 		return;
 	if (postgres_is_standby_configured(pg) ||
 	    strstr(control.state, "recovery") != NULL ||
-	    (postgres_path(recovery, pg->data_dir, "recovery.signal",
-	    errmsg) == 0 && access(recovery, F_OK) == 0)) {
+	    (postgres_path(recovery, pg->data_dir, "recovery.signal", errmsg) ==
+		    0 &&
+		access(recovery, F_OK) == 0)) {
 		finding_fail(look,
 		    "Run this command on the primary, then add this standby "
 		    "with \"failoverctl clone-standby HOST --adopt DIR\" or "
@@ -219,16 +221,18 @@ look_at_state(const struct postgres *pg, bool standby, struct findings *look)
 	if (running)
 		return;
 	if (postgres_check_stopped(pg, errmsg) != 0)
-		finding_fail(look, "Wait for the process to exit, or terminate "
-		    "it.",
-		    "%s", errmsg);
+		finding_fail(look,
+		    "Wait for the process to exit, or terminate it.", "%s",
+		    errmsg);
 	if (!control.shut_down) {
 		postgres_start_command(pg, command, sizeof(command));
-		snprintf(hint, sizeof(hint), "Start the server once to run "
-		    "crash recovery: %.1500s", command);
-		finding_fail(look, hint, "\"%.300s\" was not stopped cleanly "
-		    "(pg_control says \"%.60s\")", pg->data_dir,
-		    control.state);
+		snprintf(hint, sizeof(hint),
+		    "Start the server once to run crash recovery: %.1500s",
+		    command);
+		finding_fail(look, hint,
+		    "\"%.300s\" was not stopped cleanly (pg_control says "
+		    "\"%.60s\")",
+		    pg->data_dir, control.state);
 	}
 }
 
@@ -241,8 +245,10 @@ look_at_starters(const struct postgres *pg, struct findings *look)
 	if (postgres_is_running(pg, &pid)) {
 		postgres_unit_of(pid, unit);
 		if (unit[0] != '\0' && postgres_unit_restarts(unit)) {
-			snprintf(hint, sizeof(hint), "As root, run \"systemctl "
-			    "disable --now %s\", then try again.", unit);
+			snprintf(hint, sizeof(hint),
+			    "As root, run \"systemctl disable --now %s\", then "
+			    "try again.",
+			    unit);
 			finding_fail(look, hint,
 			    "%s would restart this PostgreSQL as soon as it is "
 			    "stopped",
@@ -252,17 +258,20 @@ look_at_starters(const struct postgres *pg, struct findings *look)
 	}
 
 	starter_find("", pg->data_dir, name, sizeof(name));
-	if (name[0] == '\0' || package_unit_judge("", name, pg->data_dir) ==
-	    PACKAGE_UNIT_STARTABLE)
+	if (name[0] == '\0' ||
+	    package_unit_judge("", name, pg->data_dir) ==
+		PACKAGE_UNIT_STARTABLE)
 		return;
 	if (strstr(name, ".service") != NULL)
-		snprintf(hint, sizeof(hint), "As root, run \"systemctl disable "
-		    "%s\".", name);
+		snprintf(hint, sizeof(hint),
+		    "As root, run \"systemctl disable %s\".", name);
 	else
-		snprintf(hint, sizeof(hint), "Remove the script from this "
-		    "host's boot sequence.");
-	finding_warn(look, hint, "%s would start this PostgreSQL without its "
-	    "guard when the host boots", name);
+		snprintf(hint, sizeof(hint),
+		    "Remove the script from this host's boot sequence.");
+	finding_warn(look, hint,
+	    "%s would start this PostgreSQL without its guard when the host "
+	    "boots",
+	    name);
 }
 
 static bool
@@ -271,18 +280,19 @@ is_data_directory(const struct postgres *pg, struct findings *look)
 	struct stat st;
 
 	if (stat(pg->data_dir, &st) != 0) {
-		finding_fail(look, "Run \"SHOW data_directory\" to find the "
-		    "right path.",
+		finding_fail(look,
+		    "Run \"SHOW data_directory\" to find the right path.",
 		    "could not open data directory \"%.300s\": %s",
 		    pg->data_dir, strerror(errno));
 		return false;
 	}
 	look_at_mode(pg, &st, look);
 	if (pg->major == 0) {
-		finding_fail(look, "Run \"SHOW data_directory\" to find the "
-		    "right path.",
+		finding_fail(look,
+		    "Run \"SHOW data_directory\" to find the right path.",
 		    "\"%.300s\" is not a PostgreSQL data directory, so there "
-		    "is nothing to adopt", pg->data_dir);
+		    "is nothing to adopt",
+		    pg->data_dir);
 		return false;
 	}
 	return true;
@@ -301,8 +311,8 @@ look_at_observing(const struct postgres *pg, struct findings *look)
 	manager.is.enabled = false;
 	manager_judge_kind(pg->data_dir, &manager, look);
 	if (!postgres_is_running(pg, NULL)) {
-		finding_fail(look, "Start PostgreSQL, or let its current "
-		    "manager start it.",
+		finding_fail(look,
+		    "Start PostgreSQL, or let its current manager start it.",
 		    "PostgreSQL is not running in \"%.300s\"", pg->data_dir);
 		return;
 	}
@@ -310,9 +320,10 @@ look_at_observing(const struct postgres *pg, struct findings *look)
 	look_at_room(pg->state_dir, STATE_MIN_MB, look);
 	conn = postgres_connect(pg, errmsg);
 	if (conn == NULL)
-		finding_fail(look, "Specify a superuser with --conf "
-		    "postgresql.user=NAME and, if it needs a password, a "
-		    "password file with --conf postgresql.passfile=FILE.",
+		finding_fail(look,
+		    "Specify a superuser with --conf postgresql.user=NAME and, "
+		    "if it needs a password, a password file with --conf "
+		    "postgresql.passfile=FILE.",
 		    "%s", errmsg);
 	PQfinish(conn);
 }
@@ -364,8 +375,9 @@ look_at_new(const struct postgres *pg, struct findings *look)
 		memcpy(dir, above, sizeof(dir));
 	}
 	if (access(dir, W_OK | X_OK) != 0) {
-		snprintf(hint, sizeof(hint), "As root, run \"install -d -o "
-		    "postgres -g postgres -m 700 %s\".",
+		snprintf(hint, sizeof(hint),
+		    "As root, run \"install -d -o postgres -g postgres -m 700 "
+		    "%s\".",
 		    typed_quote(pg->data_dir, quoted, sizeof(quoted)));
 		finding_fail(look, hint, "this user cannot write to \"%.300s\"",
 		    dir);

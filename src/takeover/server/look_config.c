@@ -20,9 +20,9 @@
 #include "postgres/child.h"
 #include "takeover/look.h"
 
-#define PROGRAM_MS	20000
-#define VALUE_MAX	4096
-#define PATH_SIZE	(CONF_PATH_MAX + VALUE_MAX)
+#define PROGRAM_MS 20000
+#define VALUE_MAX  4096
+#define PATH_SIZE  (CONF_PATH_MAX + VALUE_MAX)
 
 /*
  * Returns PostgreSQL's first message in output, without the log prefix, or
@@ -31,8 +31,9 @@
 static const char *
 complaint_in(char *output)
 {
-	static const char *const levels[] = { "LOG:  ", "FATAL:  ",
-		"ERROR:  " };
+	static const char *const levels[] = {
+		"LOG:  ", "FATAL:  ", "ERROR:  "
+	};
 	char *at;
 	size_t i;
 
@@ -55,9 +56,8 @@ static int
 ask_config(const struct postgres *pg, const char *name, char *value,
     size_t size, char *errmsg)
 {
-	static const char *const env[] = {
-		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
-	};
+	static const char *const env[] = { "PATH=/usr/local/bin:/usr/bin:/bin",
+		"LC_ALL=C", NULL };
 	char program[CONF_PATH_MAX + 16], config[CONF_PATH_MAX + 16];
 	const char *const argv[] = { program, "-D", pg->data_dir, "-c", config,
 		"-C", name, NULL };
@@ -67,7 +67,7 @@ ask_config(const struct postgres *pg, const char *name, char *value,
 	snprintf(program, sizeof(program), "%s/postgres", pg->bin_dir);
 	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
 	if (child_run_with_stderr(argv, env, NULL, PROGRAM_MS, value, size,
-	    errors, sizeof(errors), errmsg) != 0) {
+		errors, sizeof(errors), errmsg) != 0) {
 		complaint = complaint_in(errors);
 		return complaint != NULL ? fail(errmsg, "%s", complaint) : -1;
 	}
@@ -79,8 +79,8 @@ ask_config(const struct postgres *pg, const char *name, char *value,
 static const char *
 from_data_dir(const struct postgres *pg, const char *name, char *path)
 {
-	snprintf(path, PATH_SIZE, "%s%s%s", name[0] == '/' ? "" :
-	    pg->data_dir, name[0] == '/' ? "" : "/", name);
+	snprintf(path, PATH_SIZE, "%s%s%s", name[0] == '/' ? "" : pg->data_dir,
+	    name[0] == '/' ? "" : "/", name);
 	return path;
 }
 
@@ -111,21 +111,23 @@ look_at_key_pair(const char *cert, const char *key, struct findings *look)
 	SSL_CTX_set_default_passwd_cb(ctx, no_passphrase);
 	SSL_CTX_set_default_passwd_cb_userdata(ctx, &encrypted);
 	if (SSL_CTX_use_certificate_chain_file(ctx, cert) != 1)
-		finding_fail(look, "Install a valid certificate, or set ssl = "
-		    "off.",
+		finding_fail(look,
+		    "Install a valid certificate, or set ssl = off.",
 		    "ssl is on, but \"%.300s\" is not a readable certificate; "
-		    "PostgreSQL would not start again", cert);
+		    "PostgreSQL would not start again",
+		    cert);
 	else if (stat(key, &st) != 0 || access(key, R_OK) != 0)
 		finding_fail(look, "Install the private key, or set ssl = off.",
 		    "ssl is on, but the key \"%.300s\" cannot be read: %s; "
-		    "PostgreSQL would not start again", key, strerror(errno));
+		    "PostgreSQL would not start again",
+		    key, strerror(errno));
 	else if ((st.st_mode & (st.st_uid == 0 ? 027 : 077)) != 0)
 		finding_fail(look, "Run \"chmod 600\" on the key file.",
-		    "the key "
-		    "\"%.300s\" has group or world access; PostgreSQL would "
-		    "not start again", key);
-	else if (SSL_CTX_use_PrivateKey_file(ctx, key, SSL_FILETYPE_PEM) !=
-	    1 && !encrypted)
+		    "the key \"%.300s\" has group or world access; PostgreSQL "
+		    "would not start again",
+		    key);
+	else if (SSL_CTX_use_PrivateKey_file(ctx, key, SSL_FILETYPE_PEM) != 1 &&
+	    !encrypted)
 		finding_fail(look,
 		    "Install the matching key, then run \"pg_ctl reload\" and "
 		    "check the server log.",
@@ -138,28 +140,30 @@ look_at_key_pair(const char *cert, const char *key, struct findings *look)
 static void
 look_at_tls(const struct postgres *pg, struct findings *look)
 {
-	static const char *const optional[] = { "ssl_ca_file",
-		"ssl_crl_file", "ssl_dh_params_file" };
+	static const char *const optional[] = { "ssl_ca_file", "ssl_crl_file",
+		"ssl_dh_params_file" };
 	char value[VALUE_MAX], errmsg[ERRMSG_MAX];
 	char cert[PATH_SIZE], key[PATH_SIZE];
 	size_t i;
 
 	if (ask_config(pg, "ssl", value, sizeof(value), errmsg) != 0 ||
-	    strcmp(value, "on") != 0 || ask_config(pg, "ssl_cert_file", value,
-	    sizeof(value), errmsg) != 0)
+	    strcmp(value, "on") != 0 ||
+	    ask_config(pg, "ssl_cert_file", value, sizeof(value), errmsg) != 0)
 		return;
 	from_data_dir(pg, value, cert);
 	if (ask_config(pg, "ssl_key_file", value, sizeof(value), errmsg) != 0)
 		return;
 	look_at_key_pair(cert, from_data_dir(pg, value, key), look);
 	for (i = 0; i < sizeof(optional) / sizeof(optional[0]); i++)
-		if (ask_config(pg, optional[i], value, sizeof(value),
-		    errmsg) == 0 && value[0] != '\0' &&
+		if (ask_config(pg, optional[i], value, sizeof(value), errmsg) ==
+			0 &&
+		    value[0] != '\0' &&
 		    access(from_data_dir(pg, value, key), R_OK) != 0)
-			finding_fail(look, "Install the file, or reset the "
-			    "setting.", "%s \"%.300s\" cannot be read: %s; "
-			    "PostgreSQL would not start again", optional[i],
-			    key, strerror(errno));
+			finding_fail(look,
+			    "Install the file, or reset the setting.",
+			    "%s \"%.300s\" cannot be read: %s; PostgreSQL "
+			    "would not start again",
+			    optional[i], key, strerror(errno));
 }
 
 /* ---- libraries ---- */
@@ -168,8 +172,8 @@ look_at_tls(const struct postgres *pg, struct findings *look)
 static bool
 find_libraries(const struct postgres *pg, char *dir, size_t size)
 {
-	static const char *const places[] = { "lib", "lib/postgresql",
-		"lib64", "lib64/pgsql", "lib64/postgresql" };
+	static const char *const places[] = { "lib", "lib/postgresql", "lib64",
+		"lib64/pgsql", "lib64/postgresql" };
 	char path[CONF_PATH_MAX + 64];
 	size_t i;
 
@@ -189,8 +193,9 @@ look_at_libraries(const struct postgres *pg, struct findings *look)
 	char dir[CONF_PATH_MAX], path[PATH_SIZE], *name, *rest = value;
 
 	if (ask_config(pg, "shared_preload_libraries", value, sizeof(value),
-	    errmsg) != 0 || ask_config(pg, "dynamic_library_path", search,
-	    sizeof(search), errmsg) != 0 ||
+		errmsg) != 0 ||
+	    ask_config(pg, "dynamic_library_path", search, sizeof(search),
+		errmsg) != 0 ||
 	    strcmp(search, "$libdir") != 0 ||
 	    !find_libraries(pg, dir, sizeof(dir)))
 		return;
@@ -201,17 +206,18 @@ look_at_libraries(const struct postgres *pg, struct findings *look)
 			name += 8;
 		if (name[0] == '\0')
 			continue;
-		snprintf(path, sizeof(path), "%s%s%s", name[0] == '/' ? "" :
-		    dir, name[0] == '/' ? "" : "/", name);
+		snprintf(path, sizeof(path), "%s%s%s",
+		    name[0] == '/' ? "" : dir, name[0] == '/' ? "" : "/", name);
 		if (access(path, R_OK) == 0)
 			continue;
 		strncat(path, ".so", sizeof(path) - strlen(path) - 1);
 		if (access(path, R_OK) == 0)
 			continue;
-		finding_fail(look, "Install the library's package, or remove "
-		    "the library from the setting.",
-		    "shared_preload_libraries names \"%.200s\", "
-		    "which is not installed; PostgreSQL would not start again",
+		finding_fail(look,
+		    "Install the library's package, or remove the library from "
+		    "the setting.",
+		    "shared_preload_libraries names \"%.200s\", which is not "
+		    "installed; PostgreSQL would not start again",
 		    name);
 	}
 }
@@ -238,16 +244,16 @@ look_at_memory(const struct postgres *pg, struct findings *look)
 	if (file != NULL)
 		fclose(file);
 	text[len] = '\0';
-	if (len == 0 || ask_config(pg, "shared_buffers", value, sizeof(value),
-	    errmsg) != 0)
+	if (len == 0 ||
+	    ask_config(pg, "shared_buffers", value, sizeof(value), errmsg) != 0)
 		return;
-	buffers = strtoull(value, NULL, 10) * 8;	/* pages of 8 kB */
+	buffers = strtoull(value, NULL, 10) * 8; /* pages of 8 kB */
 	all = meminfo(text, "MemTotal:") + meminfo(text, "SwapTotal:");
 	if (all > 0 && buffers > all)
-		finding_fail(look, "Set shared_buffers to a quarter of the "
-		    "memory.", "shared_buffers is %llu MB, but this host has "
-		    "only %llu MB of memory and swap; PostgreSQL would not "
-		    "start again",
+		finding_fail(look,
+		    "Set shared_buffers to a quarter of the memory.",
+		    "shared_buffers is %llu MB, but this host has only %llu MB "
+		    "of memory and swap; PostgreSQL would not start again",
 		    buffers / 1024, all / 1024);
 	if (ask_config(pg, "huge_pages", value, sizeof(value), errmsg) != 0 ||
 	    strcmp(value, "on") != 0)
@@ -255,11 +261,12 @@ look_at_memory(const struct postgres *pg, struct findings *look)
 	pages = meminfo(text, "HugePages_Total:") *
 	    meminfo(text, "Hugepagesize:");
 	if (pages < buffers)
-		finding_fail(look, "Raise vm.nr_hugepages, or set huge_pages = "
-		    "try.",
+		finding_fail(look,
+		    "Raise vm.nr_hugepages, or set huge_pages = try.",
 		    "huge_pages is on, but this host has only %llu MB of huge "
 		    "pages for %llu MB of shared_buffers; PostgreSQL would not "
-		    "start again", pages / 1024, buffers / 1024);
+		    "start again",
+		    pages / 1024, buffers / 1024);
 }
 
 /* ---- directories ---- */
@@ -271,19 +278,21 @@ look_at_log_directory(const struct postgres *pg, struct findings *look)
 	char value[VALUE_MAX], errmsg[ERRMSG_MAX], path[PATH_SIZE];
 	char hint[PATH_SIZE + 64];
 
-	if (ask_config(pg, "logging_collector", value, sizeof(value),
-	    errmsg) != 0 || strcmp(value, "on") != 0 || ask_config(pg,
-	    "log_directory", value, sizeof(value), errmsg) != 0)
+	if (ask_config(pg, "logging_collector", value, sizeof(value), errmsg) !=
+		0 ||
+	    strcmp(value, "on") != 0 ||
+	    ask_config(pg, "log_directory", value, sizeof(value), errmsg) != 0)
 		return;
 	from_data_dir(pg, value, path);
 	/*
 	 * PostgreSQL creates a missing log_directory below the data directory.
 	 */
-	if (access(path, W_OK | X_OK) == 0 || (errno == ENOENT &&
-	    value[0] != '/'))
+	if (access(path, W_OK | X_OK) == 0 ||
+	    (errno == ENOENT && value[0] != '/'))
 		return;
-	snprintf(hint, sizeof(hint), "As root, run \"install -d -o postgres "
-	    "%.800s\".", typed_quote(path, quoted, sizeof(quoted)));
+	snprintf(hint, sizeof(hint),
+	    "As root, run \"install -d -o postgres %.800s\".",
+	    typed_quote(path, quoted, sizeof(quoted)));
 	finding_fail(look, hint,
 	    "log_directory \"%.300s\" is not writable: %s; PostgreSQL would "
 	    "not start again",
@@ -296,10 +305,10 @@ look_at_config(const struct postgres *pg, struct findings *look)
 	char output[VALUE_MAX], errmsg[ERRMSG_MAX];
 
 	if (ask_config(pg, "port", output, sizeof(output), errmsg) != 0) {
-		finding_fail(look, "Correct the configuration, then run "
-		    "\"pg_ctl reload\" and check the server log.",
-		    "PostgreSQL would not "
-		    "start again: %s", errmsg);
+		finding_fail(look,
+		    "Correct the configuration, then run \"pg_ctl reload\" and "
+		    "check the server log.",
+		    "PostgreSQL would not start again: %s", errmsg);
 		return;
 	}
 	look_at_tls(pg, look);

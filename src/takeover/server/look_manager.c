@@ -10,7 +10,7 @@
 #include "takeover/look.h"
 #include "takeover/patroni.h"
 
-#define ASKED_MAX	8
+#define ASKED_MAX 8
 
 static bool
 preloads(const struct postgres *pg, const char *library)
@@ -31,7 +31,7 @@ look_for_traces(const struct postgres *pg)
 	enum manager_kind kind = manager_by_traces(pg->data_dir);
 
 	return kind == MANAGER_NONE && preloads(pg, "repmgr") ? MANAGER_REPMGR :
-	    kind;
+								kind;
 }
 
 void
@@ -49,7 +49,8 @@ look_for_manager(const struct postgres *pg, struct manager *manager)
 static void
 find_patroni_on_standbys(PGconn *conn, struct findings *look)
 {
-	PGresult *result = PQexec(conn, "SELECT DISTINCT "
+	PGresult *result = PQexec(conn,
+	    "SELECT DISTINCT "
 	    "pg_catalog.host(client_addr) FROM pg_catalog.pg_stat_replication "
 	    "WHERE client_addr IS NOT NULL");
 	char address[80];
@@ -59,15 +60,16 @@ find_patroni_on_standbys(PGconn *conn, struct findings *look)
 
 	for (i = 0; i < PQntuples(result) && i < ASKED_MAX; i++) {
 		host = PQgetvalue(result, i, 0);
-		snprintf(address, sizeof(address), strchr(host, ':') != NULL ?
-		    "[%s]" : "%s", host);
+		snprintf(address, sizeof(address),
+		    strchr(host, ':') != NULL ? "[%s]" : "%s", host);
 		said = patroni_ask(address);
 		if (said != NULL)
-			finding_fail(look, "Run \"patronictl pause --wait\", "
-			    "then stop Patroni on every node, on the primary "
-			    "last.",
+			finding_fail(look,
+			    "Run \"patronictl pause --wait\", then stop "
+			    "Patroni on every node, on the primary last.",
 			    "Patroni is running on %s and could promote that "
-			    "standby", host);
+			    "standby",
+			    host);
 		json_decref(said);
 	}
 	PQclear(result);
@@ -81,18 +83,19 @@ look_at_libraries(const struct postgres *pg, const struct manager *manager,
 	size_t i;
 
 	if (manager->is.kind != MANAGER_NONE && preloads(pg, "citus"))
-		finding_fail(look, "Keep this server under its current "
-		    "manager.", "this is a "
-		    "Citus node: %s notifies the Citus coordinator of every "
-		    "failover, but failoverd would not",
+		finding_fail(look,
+		    "Keep this server under its current manager.",
+		    "this is a Citus node: %s notifies the Citus coordinator "
+		    "of every failover, but failoverd would not",
 		    manager_name(manager->is.kind));
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (preloads(pg, names[i]))
-			finding_warn(look, "Remove the library from the "
-			    "setting before you uninstall its package.",
-			    "shared_preload_libraries "
-			    "names %s, so PostgreSQL will not start without "
-			    "that library", names[i]);
+			finding_warn(look,
+			    "Remove the library from the setting before you "
+			    "uninstall its package.",
+			    "shared_preload_libraries names %s, so PostgreSQL "
+			    "will not start without that library",
+			    names[i]);
 }
 
 static void
@@ -104,13 +107,15 @@ look_at_permanent_slots(const struct postgres *pg, const json_t *dynamic,
 
 	json_object_foreach(patroni_permanent_slots(dynamic), name, slot)
 		if (json_object_get(slot, "plugin") != NULL)
-			finding_warn(look, pg->major >= 17 ? "Recreate the "
-			    "slot with failover = true."
-			    : "Logical slots can survive a "
-			    "failover in PostgreSQL 17 and later.",
-			    "Patroni keeps the permanent "
-			    "logical slot \"%.64s\" across failovers, but "
-			    "failoverd does not", name);
+			finding_warn(look,
+			    pg->major >= 17 ?
+				"Recreate the slot with failover = true." :
+				"Logical slots can survive a failover in "
+				"PostgreSQL 17 and later.",
+			    "Patroni keeps the permanent logical slot "
+			    "\"%.64s\" across failovers, but failoverd does "
+			    "not",
+			    name);
 }
 
 /*
@@ -120,7 +125,8 @@ look_at_permanent_slots(const struct postgres *pg, const json_t *dynamic,
 static void
 look_at_idle_slots(const json_t *dynamic, PGconn *conn, struct findings *look)
 {
-	PGresult *result = PQexec(conn, "SELECT slot_name FROM "
+	PGresult *result = PQexec(conn,
+	    "SELECT slot_name FROM "
 	    "pg_catalog.pg_replication_slots WHERE slot_type = 'physical' AND "
 	    "NOT active AND restart_lsn IS NOT NULL AND NOT "
 	    "pg_catalog.pg_is_in_recovery() ORDER BY 1");
@@ -130,12 +136,16 @@ look_at_idle_slots(const json_t *dynamic, PGconn *conn, struct findings *look)
 
 	for (i = 0; i < PQntuples(result); i++) {
 		name = PQgetvalue(result, i, 0);
-		snprintf(hint, sizeof(hint), "Adopt the slot's standby or, if "
+		snprintf(hint, sizeof(hint),
+		    "Adopt the slot's standby or, if "
 		    "it no longer exists, run SELECT "
-		    "pg_drop_replication_slot('%.64s').", name);
+		    "pg_drop_replication_slot('%.64s').",
+		    name);
 		if (former_slot_is_managers(dynamic, name))
-			finding_warn(look, hint, "the previous manager's slot "
-			    "\"%.64s\" is inactive and retains WAL", name);
+			finding_warn(look, hint,
+			    "the previous manager's slot \"%.64s\" is inactive "
+			    "and retains WAL",
+			    name);
 	}
 	PQclear(result);
 }

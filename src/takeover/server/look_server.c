@@ -18,7 +18,8 @@
 typedef void row_fn(struct findings *look, const char *const column[4]);
 
 static void
-each_row(PGconn *conn, const char *sql, row_fn *report_row, struct findings *look)
+each_row(PGconn *conn, const char *sql, row_fn *report_row,
+    struct findings *look)
 {
 	PGresult *result = PQexec(conn, sql);
 	const char *column[4];
@@ -27,7 +28,8 @@ each_row(PGconn *conn, const char *sql, row_fn *report_row, struct findings *loo
 	for (row = 0; row < PQntuples(result); row++) {
 		for (i = 0; i < 4; i++)
 			column[i] = i < PQnfields(result) ?
-			    PQgetvalue(result, row, i) : "";
+			    PQgetvalue(result, row, i) :
+			    "";
 		report_row(look, column);
 	}
 	PQclear(result);
@@ -57,9 +59,11 @@ lost_option(struct findings *look, const char *const column[4])
 
 	snprintf(hint, sizeof(hint), "Run: ALTER SYSTEM SET %.64s = '%.200s'.",
 	    column[0], column[1]);
-	finding_fail(look, hint, "%s = %.200s is set only on the server's "
-	    "command line, and would be %s after the restart", column[0],
-	    column[1], column[2][0] != '\0' ? column[2] : "the default");
+	finding_fail(look, hint,
+	    "%s = %.200s is set only on the server's command line, and would "
+	    "be %s after the restart",
+	    column[0], column[1],
+	    column[2][0] != '\0' ? column[2] : "the default");
 }
 
 static void
@@ -67,7 +71,8 @@ lost_socket(struct findings *look, const char *const column[4])
 {
 	finding_warn(look, "Add the setting to postgresql.conf to keep it.",
 	    "unix_socket_directories = '%.300s' is set only on the server's "
-	    "command line, and will be lost", column[0]);
+	    "command line, and will be lost",
+	    column[0]);
 }
 
 /*
@@ -79,10 +84,12 @@ static void
 look_at_rule_file(const struct postgres *pg, PGconn *conn, const char *setting,
     const char *expected, struct findings *look)
 {
-	PGresult *result = PQexecParams(conn, "SELECT "
-	    "pg_catalog.current_setting($1)", 1, NULL, &setting, NULL, NULL, 0);
+	PGresult *result = PQexecParams(conn,
+	    "SELECT "
+	    "pg_catalog.current_setting($1)",
+	    1, NULL, &setting, NULL, NULL, 0);
 	const char *file = PQntuples(result) == 1 ? PQgetvalue(result, 0, 0) :
-	    expected;
+						    expected;
 	char hint[3 * CONF_PATH_MAX], directory[CONF_PATH_MAX];
 	struct stat st;
 
@@ -91,9 +98,10 @@ look_at_rule_file(const struct postgres *pg, PGconn *conn, const char *setting,
 	    file, pg->config_file);
 	if (stat(file, &st) == 0 && !file_is_same(file, expected) &&
 	    !file_is_same(directory, pg->state_dir))
-		finding_fail(look, hint, "the server is using %s \"%.300s\", "
-		    "but would be restarted with \"%.300s\"", setting, file,
-		    expected);
+		finding_fail(look, hint,
+		    "the server is using %s \"%.300s\", but would be restarted "
+		    "with \"%.300s\"",
+		    setting, file, expected);
 	PQclear(result);
 }
 
@@ -112,14 +120,16 @@ look_at_config_file(const struct postgres *pg, PGconn *conn,
 
 	if (PQntuples(result) == 1) {
 		file = PQgetvalue(result, 0, 0);
-		if (stat(file, &its) == 0 && (stat(pg->config_file, &ours) !=
-		    0 || ours.st_ino != its.st_ino ||
-		    ours.st_dev != its.st_dev)) {
-			snprintf(hint, sizeof(hint), "Add --conf "
-			    "postgresql.config_file=%.500s.", file);
-			finding_fail(look, hint, "the server is using "
-			    "\"%.300s\", but would be restarted with "
-			    "\"%.300s\"", file, pg->config_file);
+		if (stat(file, &its) == 0 &&
+		    (stat(pg->config_file, &ours) != 0 ||
+			ours.st_ino != its.st_ino ||
+			ours.st_dev != its.st_dev)) {
+			snprintf(hint, sizeof(hint),
+			    "Add --conf postgresql.config_file=%.500s.", file);
+			finding_fail(look, hint,
+			    "the server is using \"%.300s\", but would be "
+			    "restarted with \"%.300s\"",
+			    file, pg->config_file);
 		}
 	}
 	PQclear(result);
@@ -131,8 +141,8 @@ static void
 base_backup(struct findings *look, const char *const column[4])
 {
 	finding_fail(look, "Wait for the backup to finish, or cancel it.",
-	    "a base backup is "
-	    "running (process %s), and the restart would abort it",
+	    "a base backup is running (process %s), and the restart would "
+	    "abort it",
 	    column[0]);
 }
 
@@ -151,19 +161,21 @@ prepared(struct findings *look, const char *const column[4])
 static void
 old_transaction(struct findings *look, const char *const column[4])
 {
-	finding_warn(look, NULL, "the restart will abort a transaction of user "
-	    "\"%.64s\" that has been running for %s (process %s)",
-	    column[1], column[2],
-	    column[0]);
+	finding_warn(look, NULL,
+	    "the restart will abort a transaction of user \"%.64s\" that has "
+	    "been running for %s (process %s)",
+	    column[1], column[2], column[0]);
 }
 
 static void
 logical_slot(struct findings *look, const char *const column[4])
 {
-	finding_warn(look, "In PostgreSQL 17 and later, slots created with "
-	    "failover = true are kept if wal_level is logical.",
+	finding_warn(look,
+	    "In PostgreSQL 17 and later, slots created with failover = true "
+	    "are kept if wal_level is logical.",
 	    "the logical slot \"%.64s\" will be lost in a failover, and its "
-	    "consumer will have to start over", column[0]);
+	    "consumer will have to start over",
+	    column[0]);
 }
 
 /*
@@ -174,9 +186,10 @@ logical_slot(struct findings *look, const char *const column[4])
 static void
 unlimited_slots(struct findings *look, const char *const column[4])
 {
-	finding_note(look, "max_slot_wal_keep_size is %s by default, and "
-	    "failoverd sets it to half of the WAL disk: a slot that falls "
-	    "further behind is lost", column[0]);
+	finding_note(look,
+	    "max_slot_wal_keep_size is %s by default, and failoverd sets it to "
+	    "half of the WAL disk: a slot that falls further behind is lost",
+	    column[0]);
 }
 
 /* ---- standbys that were set up manually ---- */
@@ -189,7 +202,8 @@ struct standbys {
 static void
 read_standbys(PGconn *conn, struct standbys *standbys)
 {
-	PGresult *result = PQexec(conn, "SELECT application_name, "
+	PGresult *result = PQexec(conn,
+	    "SELECT application_name, "
 	    "coalesce(pg_catalog.host(client_addr), 'this host'), sync_state "
 	    "IN ('sync', 'quorum') FROM pg_catalog.pg_stat_replication "
 	    "WHERE state = 'streaming' AND application_name !~ "
@@ -221,18 +235,18 @@ look_at_standbys(PGconn *conn, unsigned members, struct findings *look)
 	read_standbys(conn, &standbys);
 	if ((unsigned)standbys.count <= members)
 		return;
-	finding_warn(look, "Add each standby to the cluster with \"failoverctl "
-	    "clone-standby HOST --adopt DIR\"; no data is copied.",
-	    "%d standby%s "
-	    "set up manually: %s; %s will keep streaming, but will never be "
-	    "promoted",
+	finding_warn(look,
+	    "Add each standby to the cluster with \"failoverctl clone-standby "
+	    "HOST --adopt DIR\"; no data is copied.",
+	    "%d standby%s set up manually: %s; %s will keep streaming, but "
+	    "will never be promoted",
 	    standbys.count, standbys.count == 1 ? " was" : "s were",
 	    standbys.names, standbys.count == 1 ? "it" : "they");
 	if (standbys.synchronous > 0)
-		finding_warn(look, NULL, "commits currently wait for %d of "
-		    "these standbys, but will wait for none until a standby is "
-		    "a member, because failoverd manages "
-		    "synchronous_standby_names",
+		finding_warn(look, NULL,
+		    "commits currently wait for %d of these standbys, but will "
+		    "wait for none until a standby is a member, because "
+		    "failoverd manages synchronous_standby_names",
 		    standbys.synchronous);
 }
 
@@ -245,19 +259,25 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	look_at_rule_file(pg, conn, "hba_file", pg->user_hba_file, look);
 	look_at_rule_file(pg, conn, "ident_file", pg->ident_file, look);
 	if (pg->socket_dir[0] == '\0')
-		each_row(conn, "SELECT setting FROM pg_catalog.pg_settings s "
+		each_row(conn,
+		    "SELECT setting FROM pg_catalog.pg_settings s "
 		    "WHERE name = 'unix_socket_directories' AND source = "
-		    "'command line' AND setting <> coalesce((SELECT setting FROM "
+		    "'command line' AND setting <> coalesce((SELECT setting "
+		    "FROM "
 		    "pg_catalog.pg_file_settings WHERE name = s.name ORDER BY "
-		    "seqno DESC LIMIT 1), boot_val)", lost_socket, look);
-	each_row(conn, "SELECT line_number, error FROM "
+		    "seqno DESC LIMIT 1), boot_val)",
+		    lost_socket, look);
+	each_row(conn,
+	    "SELECT line_number, error FROM "
 	    "pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL AND "
-	    "error !~ 'cannot match' LIMIT 3", bad_hba, look);
+	    "error !~ 'cannot match' LIMIT 3",
+	    bad_hba, look);
 	/*
 	 * The excluded settings are managed by failoverd, or name locations
 	 * that failoverd already knows.
 	 */
-	each_row(conn, "SELECT s.name, pg_catalog.current_setting(s.name), "
+	each_row(conn,
+	    "SELECT s.name, pg_catalog.current_setting(s.name), "
 	    "f.setting FROM pg_catalog.pg_settings s LEFT JOIN "
 	    "(SELECT DISTINCT ON (name) name, setting FROM "
 	    "pg_catalog.pg_file_settings ORDER BY name, seqno DESC) f "
@@ -270,25 +290,36 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	    "'wal_level') AND s.setting ~ '^([0-9]|10|minimal|replica)$') AND "
 	    /* A standby gets its max_* settings from the primary. */
 	    "NOT (pg_catalog.pg_is_in_recovery() AND s.name ~ '^max_') AND "
-	    "f.setting IS DISTINCT FROM pg_catalog.current_setting(s.name) "
-	    "AND f.setting IS DISTINCT FROM s.setting AND "
-	    "s.setting IS DISTINCT FROM s.boot_val", lost_option, look);
-	each_row(conn, "SELECT pid FROM "
-	    "pg_catalog.pg_stat_progress_basebackup", base_backup, look);
-	each_row(conn, "SELECT count(*), min(prepared)::timestamp(0) FROM "
-	    "pg_catalog.pg_prepared_xacts", prepared, look);
-	each_row(conn, "SELECT pid, usename, (pg_catalog.now() - "
+	    "f.setting IS DISTINCT FROM pg_catalog.current_setting(s.name) AND "
+	    "f.setting IS DISTINCT FROM s.setting AND s.setting IS DISTINCT "
+	    "FROM s.boot_val",
+	    lost_option, look);
+	each_row(conn,
+	    "SELECT pid FROM "
+	    "pg_catalog.pg_stat_progress_basebackup",
+	    base_backup, look);
+	each_row(conn,
+	    "SELECT count(*), min(prepared)::timestamp(0) FROM "
+	    "pg_catalog.pg_prepared_xacts",
+	    prepared, look);
+	each_row(conn,
+	    "SELECT pid, usename, (pg_catalog.now() - "
 	    "xact_start)::interval(0) FROM pg_catalog.pg_stat_activity WHERE "
 	    "backend_type = 'client backend' AND pid <> "
 	    "pg_catalog.pg_backend_pid() AND xact_start < pg_catalog.now() - "
-	    "'5min'::interval ORDER BY xact_start LIMIT 3", old_transaction,
-	    look);
-	each_row(conn, "SELECT slot_name FROM pg_catalog.pg_replication_slots "
-	    "s WHERE slot_type = 'logical' AND NOT temporary AND NOT "
-	    PROBE_SQL_SLOT_IS_COPIED, logical_slot, look);
-	each_row(conn, "SELECT setting FROM pg_catalog.pg_settings WHERE name = "
-	    "'max_slot_wal_keep_size' AND source = 'default' AND EXISTS (SELECT "
-	    "FROM pg_catalog.pg_replication_slots)", unlimited_slots, look);
+	    "'5min'::interval ORDER BY xact_start LIMIT 3",
+	    old_transaction, look);
+	each_row(conn,
+	    "SELECT slot_name FROM pg_catalog.pg_replication_slots "
+	    "s WHERE slot_type = 'logical' AND NOT temporary AND "
+	    "NOT " PROBE_SQL_SLOT_IS_COPIED,
+	    logical_slot, look);
+	each_row(conn,
+	    "SELECT setting FROM pg_catalog.pg_settings WHERE name = "
+	    "'max_slot_wal_keep_size' AND source = 'default' AND EXISTS "
+	    "(SELECT "
+	    "FROM pg_catalog.pg_replication_slots)",
+	    unlimited_slots, look);
 }
 
 void

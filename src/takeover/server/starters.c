@@ -16,7 +16,7 @@
 #include "host/postgres_file.h"
 #include "takeover/look.h"
 
-#define PLACE_MAX	(2 * CONF_PATH_MAX)
+#define PLACE_MAX (2 * CONF_PATH_MAX)
 
 /*
  * Returns true if the text contains data_dir as a whole path, not as a prefix.
@@ -33,7 +33,7 @@ names_directory(const char *text, const char *data_dir)
 		if (!isalnum((unsigned char)at[len]) &&
 		    strchr("_-.", at[len] == '\0' ? ' ' : at[len]) == NULL &&
 		    (at[len] != '/' || !isgraph((unsigned char)at[len + 1]) ||
-		    strchr("\"'", at[len + 1]) != NULL))
+			strchr("\"'", at[len + 1]) != NULL))
 			return true;
 		at++;
 	}
@@ -58,8 +58,8 @@ file_names(const char *path, const char *data_dir)
  * contents mention data_dir.
  */
 static bool
-directory_names(const char *directory, const char *prefix,
-    const char *data_dir, char *name, size_t size)
+directory_names(const char *directory, const char *prefix, const char *data_dir,
+    char *name, size_t size)
 {
 	char path[PLACE_MAX + 300];
 	const struct dirent *entry;
@@ -67,11 +67,10 @@ directory_names(const char *directory, const char *prefix,
 	bool found = false;
 
 	while (dir != NULL && !found && (entry = readdir(dir)) != NULL) {
-		if (entry->d_name[0] == '.' || strncmp(entry->d_name, prefix,
-		    strlen(prefix)) != 0)
+		if (entry->d_name[0] == '.' ||
+		    strncmp(entry->d_name, prefix, strlen(prefix)) != 0)
 			continue;
-		snprintf(path, sizeof(path), "%s/%s", directory,
-		    entry->d_name);
+		snprintf(path, sizeof(path), "%s/%s", directory, entry->d_name);
 		found = file_names(path, data_dir);
 		if (found)
 			snprintf(name, size, "%s", entry->d_name);
@@ -91,12 +90,12 @@ unit_names(const char *root, const char *wants, const char *unit,
 	char path[PLACE_MAX + 600], name[256];
 
 	if (state != PACKAGE_UNIT_UNKNOWN)
-		return state == PACKAGE_UNIT_UNCONTROLLED || state == PACKAGE_UNIT_STARTABLE;
+		return state == PACKAGE_UNIT_UNCONTROLLED ||
+		    state == PACKAGE_UNIT_STARTABLE;
 	snprintf(path, sizeof(path), "%s/%s", wants, unit);
 	if (file_names(path, data_dir))
 		return true;
-	snprintf(path, sizeof(path), "%s/etc/systemd/system/%s.d", root,
-	    unit);
+	snprintf(path, sizeof(path), "%s/etc/systemd/system/%s.d", root, unit);
 	return directory_names(path, "", data_dir, name, sizeof(name));
 }
 
@@ -136,9 +135,10 @@ find_by_path(const char *root, const char *data_dir, char *name, size_t size)
 	dir = opendir(system);
 	while (dir != NULL && !found && (entry = readdir(dir)) != NULL) {
 		len = strlen(entry->d_name);
-		if ((len < 7 || strcmp(entry->d_name + len - 6,
-		    ".wants") != 0) && (len < 10 || strcmp(entry->d_name +
-		    len - 9, ".requires") != 0))
+		if ((len < 7 ||
+			strcmp(entry->d_name + len - 6, ".wants") != 0) &&
+		    (len < 10 ||
+			strcmp(entry->d_name + len - 9, ".requires") != 0))
 			continue;
 		snprintf(path, sizeof(path), "%s/%s", system, entry->d_name);
 		found = wanted_unit(root, path, data_dir, name, size);
@@ -146,8 +146,7 @@ find_by_path(const char *root, const char *data_dir, char *name, size_t size)
 	if (dir != NULL)
 		closedir(dir);
 	for (i = 0; i < sizeof(scripts) / sizeof(scripts[0]) && !found; i++) {
-		snprintf(path, sizeof(path), "%.200s/etc/%s", root,
-		    scripts[i]);
+		snprintf(path, sizeof(path), "%.200s/etc/%s", root, scripts[i]);
 		found = directory_names(path, i < 3 ? "S" : "", data_dir, name,
 		    size);
 	}

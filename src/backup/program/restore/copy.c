@@ -34,12 +34,14 @@ copy_note(struct restored_copy *copy, const char *format, ...)
 	va_start(args, format);
 	shorten_vformat(text, sizeof(text), format, args);
 	va_end(args);
-	shorten_format(copy->notes + len, sizeof(copy->notes) - len, "; %s", text);
+	shorten_format(copy->notes + len, sizeof(copy->notes) - len, "; %s",
+	    text);
 	run_progress(copy->run, "%s", text);
 }
 
 int
-copy_create(struct restored_copy *copy, const char *marker, const char *dir, int64_t bytes)
+copy_create(struct restored_copy *copy, const char *marker, const char *dir,
+    int64_t bytes)
 {
 	struct backup_run *run = copy->run;
 	const char *const make[] = { "mkdir", "-p", "--", dir, NULL };
@@ -47,7 +49,7 @@ copy_create(struct restored_copy *copy, const char *marker, const char *dir, int
 	if (restored_discard(&run->pg, marker, run->errmsg) != 0 ||
 	    copy_check_directory(run, dir, bytes) != 0 ||
 	    restored_init(&run->pg, dir, copy->place.timeline, &copy->place,
-	    run->errmsg) != 0 ||
+		run->errmsg) != 0 ||
 	    restored_mark(&copy->place, marker, run->errmsg) != 0)
 		return -1;
 	return program_run(run, make, NULL) == 0 ? 0 : -1;
@@ -62,16 +64,18 @@ copy_restore(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 	if (copy_fetch(copy, repo, plan) != 0)
 		return -1;
 	if (restore_plan_read(plan).damaged)
-		copy_note(copy, "backup %s has corrupt pages, and no intact "
-		    "backup can reach this point",
+		copy_note(copy,
+		    "backup %s has corrupt pages, and no intact backup can "
+		    "reach this point",
 		    restore_plan_read(plan).label);
 	if (restore_plan_read(plan).missing_wal[0] != '\0')
-		copy_note(copy, MISSING_WAL_FORMAT, restore_plan_read(plan).missing_wal);
+		copy_note(copy, MISSING_WAL_FORMAT,
+		    restore_plan_read(plan).missing_wal);
 	if (warnings_summary(run, warning)[0] != '\0')
 		copy_note(copy, "%s", warning);
 	/* Only the restored files show which PostgreSQL version is needed. */
-	if (!copy->beside && postgres_locate(&copy->place.pg, &run->conf,
-	    run->errmsg) != 0)
+	if (!copy->beside &&
+	    postgres_locate(&copy->place.pg, &run->conf, run->errmsg) != 0)
 		return -1;
 	if (plan_complete(repo, plan) != 0)
 		return -1;
@@ -82,8 +86,10 @@ copy_restore(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 static void
 init_copy(struct backup_run *run, struct restored_copy *copy)
 {
-	*copy = (struct restored_copy){ .run = run, .port = RESTORED_PORT, .beside = true,
-	    .keeps_wal = true };
+	*copy = (struct restored_copy){ .run = run,
+		.port = RESTORED_PORT,
+		.beside = true,
+		.keeps_wal = true };
 	copy->place.timeline = (uint32_t)run->request.timeline;
 }
 
@@ -98,16 +104,20 @@ verb_make(struct backup_run *run)
 	lsn_t fork;
 
 	init_copy(run, &copy);
-	if (pgbackrest_open(run, (size_t)restore_plan_read(plan).number, &repo) != 0 ||
+	if (pgbackrest_open(run, (size_t)restore_plan_read(plan).number,
+		&repo) != 0 ||
 	    copy_create(&copy, RESTORED_COPY, restore_location_read(plan).dir,
-	    restore_plan_read(plan).bytes) != 0 ||
+		restore_plan_read(plan).bytes) != 0 ||
 	    copy_restore(&copy, &repo, plan) != 0 ||
-	    postgres_timeline_begin(&copy.place.pg, copy.place.timeline, &parent,
-	    &fork, run->errmsg) != 0 || copy_inspect(&copy) != 0)
+	    postgres_timeline_begin(&copy.place.pg, copy.place.timeline,
+		&parent, &fork, run->errmsg) != 0 ||
+	    copy_inspect(&copy) != 0)
 		return NULL;
-	shorten_format(message, sizeof(message), RESTORED_READY "%s", copy.notes);
+	shorten_format(message, sizeof(message), RESTORED_READY "%s",
+	    copy.notes);
 	return backup_result_json(&(struct backup_result){
-	    .parent = { true, parent }, .fork = lsn_format(fork, text),
+	    .parent = { true, parent },
+	    .fork = lsn_format(fork, text),
 	    .text = message });
 }
 
@@ -117,12 +127,13 @@ find_copy(struct backup_run *run, struct restored_copy *copy)
 	int found;
 
 	init_copy(run, copy);
-	found = restored_find(&run->pg, RESTORED_COPY, &copy->place, run->errmsg);
+	found = restored_find(&run->pg, RESTORED_COPY, &copy->place,
+	    run->errmsg);
 	if (found == 1 && copy->place.timeline == run->request.timeline)
 		return 0;
-	return found < 0 ? -1 : fail(run->errmsg, "the copy no longer exists "
-	    "on %s",
-	    run->conf.node);
+	return found < 0 ? -1 :
+			   fail(run->errmsg, "the copy no longer exists on %s",
+			       run->conf.node);
 }
 
 json_t *
@@ -131,7 +142,8 @@ verb_open(struct backup_run *run)
 	struct restored_copy copy;
 
 	return find_copy(run, &copy) == 0 && copy_start(&copy) == 0 ?
-	    json_object() : NULL;
+	    json_object() :
+	    NULL;
 }
 
 /*
@@ -144,13 +156,19 @@ verb_close(struct backup_run *run)
 	struct restored_copy copy;
 
 	return find_copy(run, &copy) == 0 && copy_start(&copy) == 0 &&
-	    copy_stop(&copy) == 0 ? json_object() : NULL;
+		copy_stop(&copy) == 0 ?
+	    json_object() :
+	    NULL;
 }
 
 json_t *
 verb_discard(struct backup_run *run)
 {
-	return restored_discard(&run->pg, strcmp(run->request.marker,
-	    RESTORED_TEST) == 0 ? RESTORED_TEST : RESTORED_COPY,
-	    run->errmsg) == 0 ? json_object() : NULL;
+	return restored_discard(&run->pg,
+		   strcmp(run->request.marker, RESTORED_TEST) == 0 ?
+		       RESTORED_TEST :
+		       RESTORED_COPY,
+		   run->errmsg) == 0 ?
+	    json_object() :
+	    NULL;
 }

@@ -19,16 +19,17 @@
 #include "host/postgres_file.h"
 #include "lib/file.h"
 
-#define MB		(INT64_C(1024) * 1024)
+#define MB (INT64_C(1024) * 1024)
 /* Space for WAL, needed in addition to the data size plus a tenth. */
-#define SPARE_BYTES	(128 * MB)
-#define OPEN_FILES	16
-#define ELSEWHERE	"Choose an empty directory with --data-dir DIR, or " \
+#define SPARE_BYTES (128 * MB)
+#define OPEN_FILES  16
+#define ELSEWHERE                                                              \
+	"Choose an empty directory with --data-dir DIR, or "                   \
 	"another node with --node."
 
 int
-copy_choose_directory(struct backup_run *run, const char *given, const char *suffix,
-    char dir[CONF_PATH_MAX])
+copy_choose_directory(struct backup_run *run, const char *given,
+    const char *suffix, char dir[CONF_PATH_MAX])
 {
 	char above[CONF_PATH_MAX];
 
@@ -36,12 +37,13 @@ copy_choose_directory(struct backup_run *run, const char *given, const char *suf
 	if (given[0] == '\0' && access(above, W_OK) != 0)
 		return postgres_path(dir, run->conf.state_dir, suffix + 1,
 		    run->errmsg);
-	if (snprintf(dir, CONF_PATH_MAX, "%s%s", given[0] != '\0' ? given :
-	    run->conf.data_dir, given[0] != '\0' ? "" : suffix) >= CONF_PATH_MAX / 2)
+	if (snprintf(dir, CONF_PATH_MAX, "%s%s",
+		given[0] != '\0' ? given : run->conf.data_dir,
+		given[0] != '\0' ? "" : suffix) >= CONF_PATH_MAX / 2)
 		return fail(run->errmsg, "the path of the copy is too long");
-	return dir[0] == '/' ? 0 : fail(run->errmsg, "\"%s\" is not an "
-	    "absolute path",
-	    dir);
+	return dir[0] == '/' ?
+	    0 :
+	    fail(run->errmsg, "\"%s\" is not an absolute path", dir);
 }
 
 /* Returns true if path is the directory or is inside it.  Both must exist. */
@@ -51,7 +53,8 @@ is_inside(const char *path, const char *directory)
 	char real[2][PATH_MAX];
 	size_t len;
 
-	if (realpath(path, real[0]) == NULL || realpath(directory, real[1]) == NULL)
+	if (realpath(path, real[0]) == NULL ||
+	    realpath(directory, real[1]) == NULL)
 		return false;
 	len = strlen(real[1]);
 	return strncmp(real[0], real[1], len) == 0 &&
@@ -75,9 +78,11 @@ has_entry(const char *directory, const char *around)
 		return around == NULL && errno != ENOENT;
 	while (!found && (entry = readdir(dir)) != NULL)
 		found = strcmp(entry->d_name, ".") != 0 &&
-		    strcmp(entry->d_name, "..") != 0 && (around == NULL ||
-		    (postgres_path(path, directory, entry->d_name, errmsg) == 0 &&
-		    is_inside(around, path)));
+		    strcmp(entry->d_name, "..") != 0 &&
+		    (around == NULL ||
+			(postgres_path(path, directory, entry->d_name,
+			     errmsg) == 0 &&
+			    is_inside(around, path)));
 	closedir(dir);
 	return found;
 }
@@ -129,17 +134,18 @@ int
 copy_check_space(struct backup_run *run, const char *dir, int64_t bytes)
 {
 	const int64_t room = free_bytes(dir);
-	const int64_t wal_bytes = 4 * json_number_of(run->cluster,
-	    "segment_bytes");
-	const int64_t needed = bytes + bytes / 10 + (wal_bytes > SPARE_BYTES ?
-	    wal_bytes : SPARE_BYTES);
+	const int64_t wal_bytes = 4 *
+	    json_number_of(run->cluster, "segment_bytes");
+	const int64_t needed = bytes + bytes / 10 +
+	    (wal_bytes > SPARE_BYTES ? wal_bytes : SPARE_BYTES);
 
 	if (room < 0 || room >= needed ||
 	    bytes_of_test(run, dir) + free_bytes(dir) >= needed)
 		return 0;
-	return run_fail_hint(run, "Free some disk space, or choose another "
-	    "location.",
-	    "%s has %" PRId64 " MB free for \"%s\", but the restore needs %" PRId64 " MB",
+	return run_fail_hint(run,
+	    "Free some disk space, or choose another location.",
+	    "%s has %" PRId64
+	    " MB free for \"%s\", but the restore needs %" PRId64 " MB",
 	    run->conf.node, room / MB, dir, needed / MB);
 }
 
@@ -150,13 +156,16 @@ copy_check_directory(struct backup_run *run, const char *dir, int64_t bytes)
 
 	nearest_directory(dir, there);
 	if (is_in_use(run, there) && !RULE_OFF("backup-not-in-use"))
-		return run_fail_hint(run, ELSEWHERE, "\"%s\" is in use by the database "
-		    "of %s", dir, run->conf.node);
+		return run_fail_hint(run, ELSEWHERE,
+		    "\"%s\" is in use by the database of %s", dir,
+		    run->conf.node);
 	if (has_entry(dir, NULL) && !RULE_OFF("backup-into-empty"))
-		return run_fail_hint(run, ELSEWHERE, "\"%s\" on %s is not an "
-		    "empty directory", dir, run->conf.node);
+		return run_fail_hint(run, ELSEWHERE,
+		    "\"%s\" on %s is not an empty directory", dir,
+		    run->conf.node);
 	if (access(there, W_OK | X_OK) != 0)
-		return run_fail_hint(run, ELSEWHERE, "%s cannot write to \"%s\": %s",
-		    run->conf.node, there, strerror(errno));
+		return run_fail_hint(run, ELSEWHERE,
+		    "%s cannot write to \"%s\": %s", run->conf.node, there,
+		    strerror(errno));
 	return copy_check_space(run, dir, bytes);
 }

@@ -10,13 +10,15 @@
 #include "host/postgres_file.h"
 
 static bool
-open_branch(struct backup_run *run, size_t number, const json_t *plan, struct timeline_branch *branch)
+open_branch(struct backup_run *run, size_t number, const json_t *plan,
+    struct timeline_branch *branch)
 {
 	const struct restore_plan planned = restore_plan_read(plan);
 	struct catalog *catalog = branch->catalog;
 
 	return (number == (size_t)planned.number ?
-	    catalog_read(catalog) : catalog_open(run, number, catalog)) == 0 &&
+		       catalog_read(catalog) :
+		       catalog_open(run, number, catalog)) == 0 &&
 	    branch_read(branch, (uint32_t)planned.timeline) == 1;
 }
 
@@ -35,7 +37,8 @@ choose_another(struct catalog *catalog, json_t *plan)
 
 	branch.catalog = catalog;
 	if (!open_branch(run, number, plan, &branch) ||
-	    (found = catalog_find(catalog, restore_plan_read(plan).label)) == NULL)
+	    (found = catalog_find(catalog, restore_plan_read(plan).label)) ==
+		NULL)
 		return false;
 	failed = *found;
 	if (plan_fall_back(plan, &failed, &branch, true))
@@ -71,9 +74,10 @@ fall_back(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 	 * The advice comes last, because a long message is shortened in the
 	 * middle.
 	 */
-	shorten_format(why, sizeof(why), "backup %s is damaged in the repository"
-	    ": %s%s", restore_plan_read(plan).label, run->errmsg, copy->is_test ?
-	    "; replace it with failoverctl backup full" : "");
+	shorten_format(why, sizeof(why),
+	    "backup %s is damaged in the repository: %s%s",
+	    restore_plan_read(plan).label, run->errmsg,
+	    copy->is_test ? "; replace it with failoverctl backup full" : "");
 	catalog.repo = *repo;
 	if (copy->is_test || !choose_another(&catalog, plan))
 		return run_fail_hint(run, "", "%s", why);
@@ -91,21 +95,26 @@ copy_fetch(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 	int result, attempts = 0;
 
 	if (postgres_path(tablespaces, copy->place.dir, "tablespaces",
-	    run->errmsg) != 0)
+		run->errmsg) != 0)
 		return -1;
 	shorten_copy(planned, sizeof(planned), restore_plan_read(plan).label);
 	do {
 		attempts++;
-		run_progress(run, "restoring backup %s, %lld MB", restore_plan_read(plan).label, restore_plan_read(plan).bytes / 1024 / 1024);
+		run_progress(run, "restoring backup %s, %lld MB",
+		    restore_plan_read(plan).label,
+		    restore_plan_read(plan).bytes / 1024 / 1024);
 		result = copy_restore_files(copy, repo, plan,
 		    copy->beside ? tablespaces : NULL);
 	} while (result == 1 && fall_back(copy, repo, plan) == 0);
 	if (result != 0)
 		return -1;
 	if (attempts > 1)
-		copy_note(copy, "backup %s is damaged in the repository, so the "
-		    "same point is restored from backup %s%s", planned,
-		    restore_plan_read(plan).label, restore_plan_read(plan).number !=
-		    number ? " of the second repository" : "");
+		copy_note(copy,
+		    "backup %s is damaged in the repository, so the same point "
+		    "is restored from backup %s%s",
+		    planned, restore_plan_read(plan).label,
+		    restore_plan_read(plan).number != number ?
+			" of the second repository" :
+			"");
 	return 0;
 }

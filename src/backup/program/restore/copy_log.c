@@ -13,8 +13,8 @@
 #include "copy.h"
 #include "core/wal_file.h"
 
-#define TAIL_SIZE	16384
-#define FULL_BYTES	(INT64_C(1024) * 1024)
+#define TAIL_SIZE  16384
+#define FULL_BYTES (INT64_C(1024) * 1024)
 
 /* Returns the end of the server log, or "" if there is no log. */
 static char *
@@ -62,11 +62,13 @@ lsn_t
 copy_log_position(const struct restored_copy *copy, uint64_t segment_bytes)
 {
 	char tail[TAIL_SIZE], name[CONF_PATH_MAX];
-	const char *at = after_last(read_tail(copy, tail), "restored log file \"");
+	const char *at = after_last(read_tail(copy, tail),
+	    "restored log file \"");
 	struct wal_range file;
 
-	if (at == NULL || wal_parse_name(copy_quoted(at, name), segment_bytes,
-	    &file) != WAL_SEGMENT)
+	if (at == NULL ||
+	    wal_parse_name(copy_quoted(at, name), segment_bytes, &file) !=
+		WAL_SEGMENT)
 		return (lsn_t){ 0 };
 	return file.from;
 }
@@ -124,24 +126,28 @@ find_message(char *log, const char *word, int *len)
 int
 copy_log_explain_exit(struct restored_copy *copy)
 {
-	static const char *const words[] = { "ERROR: [", "PANIC:  ", "FATAL:  " };
+	static const char *const words[] = { "ERROR: [",
+		"PANIC:  ", "FATAL:  " };
 	const int64_t room = free_bytes(copy->place.dir);
 	const char *message = NULL;
 	char log[TAIL_SIZE];
 	int len = 0;
 	size_t i;
 
-	copy->blocked = strstr(read_tail(copy, log), "Tablespace/CREATE: ") != NULL;
+	copy->blocked = strstr(read_tail(copy, log), "Tablespace/CREATE: ") !=
+	    NULL;
 	for (i = 0; i < 3 && message == NULL; i++)
 		message = find_message(log, words[i], &len);
 	/*
 	 * The log is on the same disk, so a full disk may have prevented the
 	 * message.
 	 */
-	if (strstr(log, strerror(ENOSPC)) != NULL || (room >= 0 && room < FULL_BYTES))
-		return fail(copy->run->errmsg, "the disk of \"%s\" is full; "
-		    "free some space, or choose another location with "
-		    "--data-dir", copy->place.dir);
+	if (strstr(log, strerror(ENOSPC)) != NULL ||
+	    (room >= 0 && room < FULL_BYTES))
+		return fail(copy->run->errmsg,
+		    "the disk of \"%s\" is full; free some space, or choose "
+		    "another location with --data-dir",
+		    copy->place.dir);
 	return fail(copy->run->errmsg, "the copy's server exited: %s%.*s",
 	    i == 1 ? "[" : "", len, message != NULL ? message : "");
 }
@@ -165,8 +171,9 @@ drop_refused_parameters(struct restored_copy *copy, const char *log)
 			*at = (char)tolower((unsigned char)*at);
 		if (json_object_del(copy->settings, name) != 0)
 			continue;
-		copy_note(copy, "the backup's setting %s is invalid here and was "
-		    "left out", name);
+		copy_note(copy,
+		    "the backup's setting %s is invalid here and was left out",
+		    name);
 		dropped = true;
 	}
 	return dropped;
@@ -184,10 +191,11 @@ drop_missing_library(struct restored_copy *copy, const char *log)
 
 	if (at == NULL)
 		at = after_last(log, "FATAL:  could not load library \"");
-	if (at == NULL || !copy_settings_drop_library(copy, copy_quoted(at, name)))
+	if (at == NULL ||
+	    !copy_settings_drop_library(copy, copy_quoted(at, name)))
 		return false;
-	copy_note(copy, "library %s cannot be loaded on %s and was left out", name,
-	    copy->run->conf.node);
+	copy_note(copy, "library %s cannot be loaded on %s and was left out",
+	    name, copy->run->conf.node);
 	return true;
 }
 
@@ -218,7 +226,8 @@ copy_log_fix_cause(struct restored_copy *copy)
 		return copy_settings_allow_more_origins(copy);
 	if (strstr(log, "maximum number of prepared transactions") != NULL)
 		return postgres_read_control(&copy->place.pg, &control,
-		    errmsg) == 0 && copy_settings_raise(copy, &control);
+			   errmsg) == 0 &&
+		    copy_settings_raise(copy, &control);
 	if (copy->blocked && !copy->beside)
 		return make_tablespace_directory(copy, log);
 	return drop_missing_library(copy, log);

@@ -13,10 +13,10 @@
 #include "copy.h"
 #include "lib/clock.h"
 
-#define MB		(INT64_C(1024) * 1024)
-#define PAUSE_MIN_MS	2000
-#define PAUSE_MAX_MS	30000
-#define OPEN_FILES	16
+#define MB	     (INT64_C(1024) * 1024)
+#define PAUSE_MIN_MS 2000
+#define PAUSE_MAX_MS 30000
+#define OPEN_FILES   16
 
 struct progress_watch {
 	struct restored_copy *copy;
@@ -60,20 +60,22 @@ watch_files(void *arg)
 		pause_ms = next_pause_ms(pause_ms);
 		(void)clock_gettime(CLOCK_REALTIME, &until);
 		until.tv_sec += pause_ms / 1000;
-		if (sem_timedwait(&watch->ended, &until) == 0 || errno == EINVAL)
+		if (sem_timedwait(&watch->ended, &until) == 0 ||
+		    errno == EINVAL)
 			return NULL;
 		counted_bytes = 0;
-		(void)nftw(watch->copy->place.pg.data_dir, count_file, OPEN_FILES,
-		    0);
+		(void)nftw(watch->copy->place.pg.data_dir, count_file,
+		    OPEN_FILES, 0);
 		if (counted_bytes < watch->total_bytes)
-			run_progress(watch->copy->run, "restored %" PRId64 " of %" PRId64
-			    " MB", counted_bytes / MB, watch->total_bytes / MB);
+			run_progress(watch->copy->run,
+			    "restored %" PRId64 " of %" PRId64 " MB",
+			    counted_bytes / MB, watch->total_bytes / MB);
 	}
 }
 
 int
-copy_restore_files(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan,
-    const char *tablespaces)
+copy_restore_files(struct restored_copy *copy, struct pgbackrest *repo,
+    const json_t *plan, const char *tablespaces)
 {
 	const struct restore_plan planned = restore_plan_read(plan);
 	struct progress_watch watch = { .copy = copy,
@@ -99,8 +101,9 @@ copy_report_replay(struct restored_copy *copy)
 	const uint64_t from = replay->from.value;
 	lsn_t at;
 
-	if (from == 0 || monotime_diff_ms(monotime_now(), replay->reported_at) <
-	    next_pause_ms(replay->pause_ms))
+	if (from == 0 ||
+	    monotime_diff_ms(monotime_now(), replay->reported_at) <
+		next_pause_ms(replay->pause_ms))
 		return;
 	replay->reported_at = monotime_now();
 	replay->pause_ms = next_pause_ms(replay->pause_ms);
@@ -108,7 +111,8 @@ copy_report_replay(struct restored_copy *copy)
 	if (at.value <= from)
 		return;
 	if (replay->to.value >= at.value)
-		run_progress(copy->run, "replayed %" PRIu64 " of %" PRIu64 " MB of WAL",
+		run_progress(copy->run,
+		    "replayed %" PRIu64 " of %" PRIu64 " MB of WAL",
 		    (at.value - from) / MB, (replay->to.value - from) / MB);
 	else
 		run_progress(copy->run, "replayed %" PRIu64 " MB of WAL",

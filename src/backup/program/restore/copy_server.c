@@ -22,7 +22,7 @@
 
 #define POLL_US		10000
 #define STOP_MS		3600000
-#define AUTO_CONF_ASIDE	COPY_AUTO_CONF ".restored"
+#define AUTO_CONF_ASIDE COPY_AUTO_CONF ".restored"
 
 /*
  * Returns true if postmaster.pid says that the server has finished startup and
@@ -34,7 +34,7 @@ copy_server_is_ready(const struct postgres *pg, pid_t pid)
 	char path[PATH_SIZE], text[4 * PATH_SIZE], errmsg[ERRMSG_MAX];
 
 	return file_read_text(copy_path(path, pg->data_dir, "postmaster.pid"),
-	    text, sizeof(text), errmsg) == 0 &&
+		   text, sizeof(text), errmsg) == 0 &&
 	    strtol(text, NULL, 10) == pid && strstr(text, "\nready ") != NULL;
 }
 
@@ -43,7 +43,8 @@ copy_start(struct restored_copy *copy)
 {
 	const struct postgres *pg = &copy->place.pg;
 	char program[PATH_SIZE], config[PATH_SIZE], log[PATH_SIZE];
-	const char *const argv[] = { program, "-D", pg->data_dir, config, NULL };
+	const char *const argv[] = { program, "-D", pg->data_dir, config,
+		NULL };
 	pid_t pid = 0;
 
 	if (postgres_is_running(pg, &pid) && copy_server_is_ready(pg, pid))
@@ -58,9 +59,9 @@ copy_start(struct restored_copy *copy)
 	copy_path(program, pg->bin_dir, "postgres");
 	snprintf(config, sizeof(config), "--config-file=%s/postgresql.conf",
 	    copy->place.dir);
-	pid = program_launch(copy->run, argv, copy_path(log, copy->place.dir,
-	    COPY_LOG), copy->covered != NULL ? copy_cover_tablespaces : NULL,
-	    copy);
+	pid = program_launch(copy->run, argv,
+	    copy_path(log, copy->place.dir, COPY_LOG),
+	    copy->covered != NULL ? copy_cover_tablespaces : NULL, copy);
 	if (pid == -1)
 		return -1;
 	while (!copy_server_is_ready(pg, pid)) {
@@ -105,7 +106,8 @@ set_dummy_histories(struct restored_copy *copy, uint32_t from, bool planted)
 		copy_path(path, copy->place.pg.data_dir, name);
 		if (!planted)
 			(void)unlink(path);
-		else if (postgres_file_show(path, "", 0600, copy->run->errmsg) != 0)
+		else if (postgres_file_show(path, "", 0600,
+			     copy->run->errmsg) != 0)
 			return -1;
 	}
 	return 0;
@@ -116,12 +118,13 @@ set_dummy_histories(struct restored_copy *copy, uint32_t from, bool planted)
  * from the last restartpoint.
  */
 static int
-start_recovery(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan)
+start_recovery(struct restored_copy *copy, struct pgbackrest *repo,
+    const json_t *plan)
 {
 	char command[4 * PATH_SIZE];
 
 	if (pgbackrest_restore_command(repo, copy->place.pg.data_dir, command,
-	    sizeof(command)) != 0)
+		sizeof(command)) != 0)
 		return -1;
 	do {
 		if (copy_settings_write(copy, command, plan) != 0)
@@ -135,19 +138,24 @@ start_recovery(struct restored_copy *copy, struct pgbackrest *repo, const json_t
 }
 
 static int
-recover_covered(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan)
+recover_covered(struct restored_copy *copy, struct pgbackrest *repo,
+    const json_t *plan)
 {
-	run_progress(copy->run, "a tablespace was created after the backup; "
-	    "searching the WAL for others");
+	run_progress(copy->run,
+	    "a tablespace was created after the backup; searching the WAL for "
+	    "others");
 	if (copy_find_tablespaces(copy, repo, plan) != 0)
 		return -1;
 	if (start_recovery(copy, repo, plan) != 0)
-		return copy->blocked || strstr(copy->run->errmsg, "could not run") !=
-		    NULL ? run_prefix_error(copy->run, "restoring a tablespace "
-		    "created after the backup needs its directory and user "
-		    "namespaces") : -1;
+		return copy->blocked ||
+			strstr(copy->run->errmsg, "could not run") != NULL ?
+		    run_prefix_error(copy->run,
+			"restoring a tablespace created after the backup needs "
+			"its directory and user namespaces") :
+		    -1;
 	return copy_stop(copy) == 0 && copy_redirect_links(copy) == 0 ?
-	    copy_start(copy) : -1;
+	    copy_start(copy) :
+	    -1;
 }
 
 static int
@@ -160,7 +168,8 @@ prepare_recovery(struct restored_copy *copy, const json_t *plan)
 	if (postgres_read_control(&copy->place.pg, &control, errmsg) != 0)
 		return -1;
 	copy->replay = (struct replay_progress){ .from = control.redo_lsn,
-	    .segment_bytes = control.segment_bytes, .reported_at = monotime_now() };
+		.segment_bytes = control.segment_bytes,
+		.reported_at = monotime_now() };
 	(void)lsn_parse(restore_plan_read(plan).value, &copy->replay.to);
 	copy_settings_read(copy, &control);
 	/*
@@ -173,7 +182,8 @@ prepare_recovery(struct restored_copy *copy, const json_t *plan)
 	 * copy.
 	 */
 	if (rename(copy_path(path, data_dir, COPY_AUTO_CONF),
-	    copy_path(aside, data_dir, AUTO_CONF_ASIDE)) != 0 && errno != ENOENT)
+		copy_path(aside, data_dir, AUTO_CONF_ASIDE)) != 0 &&
+	    errno != ENOENT)
 		return fail(errmsg, "could not rename \"%s\": %s", path,
 		    strerror(errno));
 	if (copy->beside)
@@ -188,7 +198,8 @@ prepare_recovery(struct restored_copy *copy, const json_t *plan)
  * WAL creates a tablespace.  Recovery then continues in a mount namespace.
  */
 int
-copy_recover(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan)
+copy_recover(struct restored_copy *copy, struct pgbackrest *repo,
+    const json_t *plan)
 {
 	const uint32_t line = (uint32_t)restore_plan_read(plan).timeline;
 	char links[PATH_SIZE];
@@ -200,8 +211,7 @@ copy_recover(struct restored_copy *copy, struct pgbackrest *repo, const json_t *
 		goto out;
 	if (copy->beside && chmod(links, 0500) != 0) {
 		fail(copy->run->errmsg, "could not make \"%s\" read-only: %s",
-		    links,
-		    strerror(errno));
+		    links, strerror(errno));
 		goto out;
 	}
 	result = start_recovery(copy, repo, plan);

@@ -19,13 +19,13 @@
 #include "host/postgres_file.h"
 #include "lib/file.h"
 
-#define SAVED_SETTINGS		SAVED_DIRECTORY "/settings.conf"
-#define LIBRARIES		"shared_preload_libraries"
-#define MB			(INT64_C(1024) * 1024)
-#define SHARED_BUFFERS_MAX	(256 * MB)
-#define WAL_SIZE_MAX		(1024 * MB)
-#define DEFAULT_SLOTS		10
-#define SLOTS_MAX		262143	/* PostgreSQL's MAX_BACKENDS */
+#define SAVED_SETTINGS	   SAVED_DIRECTORY "/settings.conf"
+#define LIBRARIES	   "shared_preload_libraries"
+#define MB		   (INT64_C(1024) * 1024)
+#define SHARED_BUFFERS_MAX (256 * MB)
+#define WAL_SIZE_MAX	   (1024 * MB)
+#define DEFAULT_SLOTS	   10
+#define SLOTS_MAX	   262143 /* PostgreSQL's MAX_BACKENDS */
 
 /*
  * The parameters that are not taken from the backup.  If the value is NULL, the
@@ -35,30 +35,44 @@ static const struct exception {
 	const char *pattern, *value;
 } exceptions[] = {
 	/* The cluster's clients must not be able to reach the copy. */
-	{ "listen_addresses", "" }, { "port", NULL }, { "unix_socket_*", NULL },
-	{ "bonjour*", NULL }, { "ssl*", NULL },
+	{ "listen_addresses", "" },
+	{ "port", NULL },
+	{ "unix_socket_*", NULL },
+	{ "bonjour*", NULL },
+	{ "ssl*", NULL },
 	/* These files belong to the node's own server. */
-	{ "data_directory", NULL }, { "config_file", NULL },
-	{ "hba_file", NULL }, { "ident_file", "/dev/null" },
-	{ "external_pid_file", NULL }, { "stats_temp_directory", NULL },
+	{ "data_directory", NULL },
+	{ "config_file", NULL },
+	{ "hba_file", NULL },
+	{ "ident_file", "/dev/null" },
+	{ "external_pid_file", NULL },
+	{ "stats_temp_directory", NULL },
 	/* The copy does not archive, has no primary and has no standbys. */
-	{ "archive_*", NULL }, { "restore_command", NULL },
-	{ "recovery_*", NULL }, { "primary_*", NULL },
-	{ "promote_trigger_file", NULL }, { "hot_standby", "off" },
+	{ "archive_*", NULL },
+	{ "restore_command", NULL },
+	{ "recovery_*", NULL },
+	{ "primary_*", NULL },
+	{ "promote_trigger_file", NULL },
+	{ "hot_standby", "off" },
 	{ "synchronous_standby_names", NULL },
 	{ "synchronized_standby_slots", NULL },
-	{ "sync_replication_slots", NULL }, { "wal_keep_size", NULL },
+	{ "sync_replication_slots", NULL },
+	{ "wal_keep_size", NULL },
 	/*
 	 * No background process may change the copy or contact other systems.
 	 */
-	{ "max_worker_processes", "0" }, { "autovacuum", "off" },
+	{ "max_worker_processes", "0" },
+	{ "autovacuum", "off" },
 	{ "max_logical_replication_workers", "0" },
 	/* The huge pages are reserved for the node's own server. */
 	{ "huge_pages", "off" },
 	/* copy_log.c has to be able to parse the server log. */
-	{ "logging_collector", NULL }, { "log_destination", NULL },
-	{ "log_min_messages", NULL }, { "log_line_prefix", NULL },
-	{ "log_error_verbosity", NULL }, { "lc_messages", "C" },
+	{ "logging_collector", NULL },
+	{ "log_destination", NULL },
+	{ "log_min_messages", NULL },
+	{ "log_line_prefix", NULL },
+	{ "log_error_verbosity", NULL },
+	{ "lc_messages", "C" },
 	/* An accepted copy becomes a member, which may later need pg_rewind. */
 	{ "wal_log_hints", "on" },
 	/*
@@ -67,7 +81,7 @@ static const struct exception {
 	 */
 	{ "wal_init_zero", "off" },
 };
-#define EXCEPTION_COUNT	(sizeof(exceptions) / sizeof(exceptions[0]))
+#define EXCEPTION_COUNT (sizeof(exceptions) / sizeof(exceptions[0]))
 
 /*
  * These parameters limit the number of subscriptions; the second is new in
@@ -85,9 +99,11 @@ set_text(json_t *settings, const char *name, const char *value)
 }
 
 static void
-set_number(json_t *settings, const char *name, long long value, const char *unit)
+set_number(json_t *settings, const char *name, long long value,
+    const char *unit)
 {
-	json_object_set_new(settings, name, json_sprintf("%lld%s", value, unit));
+	json_object_set_new(settings, name,
+	    json_sprintf("%lld%s", value, unit));
 }
 
 static long long
@@ -151,7 +167,8 @@ read_node_settings(const struct postgres *pg)
 {
 	json_t *settings = json_object();
 
-	postgres_each_setting(pg->config_file, pg->owned_file, collect, settings);
+	postgres_each_setting(pg->config_file, pg->owned_file, collect,
+	    settings);
 	(void)collect_file(settings, pg, COPY_AUTO_CONF);
 	return settings;
 }
@@ -180,7 +197,7 @@ write_settings(json_t *settings, const char *path, char *errmsg)
 		fputs("'\n", out);
 	}
 	result = fclose(out) != 0 ? fail(errmsg, "out of memory") :
-	    file_write_text(path, text, errmsg);
+				    file_write_text(path, text, errmsg);
 	free(text);
 	return result;
 }
@@ -190,8 +207,8 @@ copy_settings_save(struct backup_run *run)
 {
 	json_t *settings = read_node_settings(&run->pg);
 	char path[PATH_SIZE];
-	const int result = write_settings(settings, copy_path(path,
-	    run->pg.data_dir, SAVED_SETTINGS), run->errmsg);
+	const int result = write_settings(settings,
+	    copy_path(path, run->pg.data_dir, SAVED_SETTINGS), run->errmsg);
 
 	json_decref(settings);
 	return result;
@@ -207,10 +224,12 @@ split_libraries(const char *list, json_t *names)
 
 	while (*(list += strspn(list, ", \t")) != '\0') {
 		const bool quoted = *list == '"';
-		const size_t whole = strcspn(list += quoted, quoted ? "\"" : ",");
+		const size_t whole = strcspn(list += quoted,
+		    quoted ? "\"" : ",");
 		size_t len = whole;
 
-		while (!quoted && len > 0 && isspace((unsigned char)list[len - 1]))
+		while (!quoted && len > 0 &&
+		    isspace((unsigned char)list[len - 1]))
 			len--;
 		snprintf(name, sizeof(name), "%.*s", (int)len, list);
 		if (len > 0)
@@ -293,7 +312,8 @@ raise_to(json_t *settings, const char *name, long long unset, long long needed)
 }
 
 bool
-copy_settings_raise(struct restored_copy *copy, const struct postgres_control *control)
+copy_settings_raise(struct restored_copy *copy,
+    const struct postgres_control *control)
 {
 	(void)raise_to(copy->settings, "max_connections", 0,
 	    control->max_connections);
@@ -330,9 +350,11 @@ bound_sizes(const struct restored_copy *copy, int64_t segment_bytes)
 		const int64_t bytes = get_bytes(copy->settings, names[i], MB);
 
 		if (bytes < least || bytes > most)
-			set_number(copy->settings, names[i], fallbacks[i] / MB, "MB");
+			set_number(copy->settings, names[i], fallbacks[i] / MB,
+			    "MB");
 	}
-	if (get_bytes(copy->settings, "shared_buffers", 8192) > SHARED_BUFFERS_MAX)
+	if (get_bytes(copy->settings, "shared_buffers", 8192) >
+	    SHARED_BUFFERS_MAX)
 		set_number(copy->settings, "shared_buffers",
 		    SHARED_BUFFERS_MAX / MB, "MB");
 }
@@ -340,7 +362,8 @@ bound_sizes(const struct restored_copy *copy, int64_t segment_bytes)
 /* ---- the whole configuration ---- */
 
 void
-copy_settings_read(struct restored_copy *copy, const struct postgres_control *control)
+copy_settings_read(struct restored_copy *copy,
+    const struct postgres_control *control)
 {
 	const struct postgres *restored = &copy->place.pg;
 	json_t *node = read_node_settings(&copy->run->pg);
@@ -385,13 +408,15 @@ put_target(json_t *own, const json_t *plan)
 		set_number(own, "recovery_target_timeline",
 		    planned.target_timeline, "");
 	set_text(own, "recovery_target_action", "promote");
-	set_text(own, "recovery_target_inclusive", strcmp(kind, "before") == 0 ?
-	    "off" : "on");
+	set_text(own, "recovery_target_inclusive",
+	    strcmp(kind, "before") == 0 ? "off" : "on");
 	if (strcmp(kind, "immediate") == 0)
 		set_text(own, "recovery_target", kind);
 	else if (strcmp(kind, "end") != 0)
-		set_text(own, strcmp(kind, "time") == 0 ? "recovery_target_time" :
-		    "recovery_target_lsn", planned.value);
+		set_text(own,
+		    strcmp(kind, "time") == 0 ? "recovery_target_time" :
+						"recovery_target_lsn",
+		    planned.value);
 }
 
 static void
@@ -401,8 +426,10 @@ put_own(json_t *own, const struct restored_copy *copy)
 
 	for (size_t i = 0; i < EXCEPTION_COUNT; i++)
 		if (exceptions[i].value != NULL)
-			set_text(own, exceptions[i].pattern, exceptions[i].value);
-	set_text(own, "hba_file", copy_path(path, copy->place.dir, "pg_hba.conf"));
+			set_text(own, exceptions[i].pattern,
+			    exceptions[i].value);
+	set_text(own, "hba_file",
+	    copy_path(path, copy->place.dir, "pg_hba.conf"));
 	snprintf(path, sizeof(path), "\"%s\"", copy->run->dir);
 	set_text(own, "unix_socket_directories", path);
 	set_text(own, "port", copy->port);
@@ -418,7 +445,7 @@ copy_settings_write(struct restored_copy *copy, const char *restore_command,
 	int result;
 
 	if (file_write_text(copy_path(path, copy->place.dir, "pg_hba.conf"),
-	    "local all all trust\n", errmsg) != 0)
+		"local all all trust\n", errmsg) != 0)
 		return -1;
 	all = json_copy(copy->settings);
 	if (all == NULL)
@@ -426,8 +453,8 @@ copy_settings_write(struct restored_copy *copy, const char *restore_command,
 	put_own(all, copy);
 	set_text(all, "restore_command", restore_command);
 	put_target(all, plan);
-	result = write_settings(all, copy_path(path, copy->place.dir,
-	    "postgresql.conf"), errmsg);
+	result = write_settings(all,
+	    copy_path(path, copy->place.dir, "postgresql.conf"), errmsg);
 	json_decref(all);
 	return result;
 }

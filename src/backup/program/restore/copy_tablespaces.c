@@ -56,7 +56,8 @@ copy_forget_tablespaces(struct restored_copy *copy)
 }
 
 int
-copy_find_tablespaces(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan)
+copy_find_tablespaces(struct restored_copy *copy, struct pgbackrest *repo,
+    const json_t *plan)
 {
 	const struct restore_plan planned = restore_plan_read(plan);
 	static struct catalog catalog;
@@ -73,8 +74,8 @@ copy_find_tablespaces(struct restored_copy *copy, struct pgbackrest *repo, const
 		if (strcmp(catalog.backups[i].label, planned.label) == 0)
 			window.first = &catalog.backups[i];
 	if (window.first == NULL)
-		return fail(copy->run->errmsg, "the backup expired during the "
-		    "restore");
+		return fail(copy->run->errmsg,
+		    "the backup expired during the restore");
 	window.reach = lineage_reach(&branch.lineage, &catalog.segments,
 	    window.first->start);
 	copy->covered = wal_tablespaces(&branch, &window);
@@ -86,7 +87,8 @@ static int
 write_own(const char *path, const char *text)
 {
 	const int fd = open(path, O_WRONLY | O_CLOEXEC);
-	const int result = fd != -1 ? file_write_all(fd, text, strlen(text)) : -1;
+	const int result = fd != -1 ? file_write_all(fd, text, strlen(text)) :
+				      -1;
 
 	if (fd != -1)
 		(void)close(fd);
@@ -115,9 +117,9 @@ copy_cover_tablespaces(const void *arg)
 		return -1;
 	json_object_foreach(copy->covered, location, unused)
 		if ((mkdir(cover_of(copy, number++, cover), 0700) != 0 &&
-		    errno != EEXIST) ||
+			errno != EEXIST) ||
 		    (mount(cover, location, NULL, MS_BIND, NULL) != 0 &&
-		    errno != ENOENT))
+			errno != ENOENT))
 			return -1;
 	return 0;
 }
@@ -134,8 +136,9 @@ redirect_link(struct restored_copy *copy, int directory, const char *name)
 		return 0;
 	json_object_foreach(copy->covered, location, unused) {
 		cover_of(copy, number++, cover);
-		if (strcmp(location, target) == 0 && (unlinkat(directory, name,
-		    0) != 0 || symlinkat(cover, directory, name) != 0))
+		if (strcmp(location, target) == 0 &&
+		    (unlinkat(directory, name, 0) != 0 ||
+			symlinkat(cover, directory, name) != 0))
 			return -1;
 	}
 	return 0;
@@ -154,8 +157,9 @@ copy_redirect_links(struct restored_copy *copy)
 	while (dir != NULL && result == 0 && (entry = readdir(dir)) != NULL)
 		result = redirect_link(copy, dirfd(dir), entry->d_name);
 	if (dir == NULL || result != 0)
-		result = fail(copy->run->errmsg, "could not change the links in "
-		    "\"%s\": %s", path, strerror(errno));
+		result = fail(copy->run->errmsg,
+		    "could not change the links in \"%s\": %s", path,
+		    strerror(errno));
 	if (dir != NULL)
 		closedir(dir);
 	copy_forget_tablespaces(copy);

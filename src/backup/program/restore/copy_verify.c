@@ -14,27 +14,30 @@
 /* Each of the following queries returns SQL statements to be executed. */
 
 /* A prepared transaction would hold its locks forever. */
-#define END_PREPARED	"SELECT format('ROLLBACK PREPARED %L', gid) " \
+#define END_PREPARED                                                           \
+	"SELECT format('ROLLBACK PREPARED %L', gid) "                          \
 	"FROM pg_prepared_xacts WHERE database = current_database()"
 
 /*
  * Event triggers are disabled because they may forbid DDL.  amcheck is updated
  * because pg_upgrade leaves the old version installed.
  */
-#define INSTALL_AMCHECK	"SELECT statement FROM (SELECT 1, " \
-	"format('ALTER EVENT TRIGGER %I DISABLE', evtname) " \
-	"FROM pg_event_trigger UNION ALL VALUES " \
-	"(2, 'CREATE EXTENSION IF NOT EXISTS amcheck SCHEMA pg_catalog'), " \
-	"(3, 'ALTER EXTENSION amcheck UPDATE')) AS list (step, statement) " \
+#define INSTALL_AMCHECK                                                        \
+	"SELECT statement FROM (SELECT 1, "                                    \
+	"format('ALTER EVENT TRIGGER %I DISABLE', evtname) "                   \
+	"FROM pg_event_trigger UNION ALL VALUES "                              \
+	"(2, 'CREATE EXTENSION IF NOT EXISTS amcheck SCHEMA pg_catalog'), "    \
+	"(3, 'ALTER EXTENSION amcheck UPDATE')) AS list (step, statement) "    \
 	"ORDER BY step"
 
 /*
  * Tables are read one by one, because pg_dump would lock all partitions at
  * once.
  */
-#define READ_TABLES	"SELECT format('COPY (TABLE ONLY %s) TO " \
-	"''/dev/null''', oid::regclass) FROM pg_class WHERE relkind IN " \
-	"('r', 'm') AND relpersistence = 'p' AND relispopulated " \
+#define READ_TABLES                                                            \
+	"SELECT format('COPY (TABLE ONLY %s) TO "                              \
+	"''/dev/null''', oid::regclass) FROM pg_class WHERE relkind IN "       \
+	"('r', 'm') AND relpersistence = 'p' AND relispopulated "              \
 	"AND NOT relisshared"
 
 static int
@@ -44,19 +47,24 @@ run_statements(struct backup_run *run, PGconn *conn, const char *query)
 	int result = rows != NULL ? 0 : -1;
 
 	for (int i = 0; result == 0 && i < PQntuples(rows); i++)
-		result = run_execute(run, conn, PQgetvalue(rows, i, 0), NULL, 0);
+		result = run_execute(run, conn, PQgetvalue(rows, i, 0), NULL,
+		    0);
 	PQclear(rows);
 	return result;
 }
 
 static int
-run_in_database(struct restored_copy *copy, const char *database, const char *query)
+run_in_database(struct restored_copy *copy, const char *database,
+    const char *query)
 {
 	struct backup_run *run = copy->run;
 	PGconn *conn = copy_open_session(copy, database);
-	const bool done = conn != NULL && run_execute(run, conn, "SET search_path "
-	    "= pg_catalog; SELECT set_config('client_encoding', "
-	    "current_setting('server_encoding'), false)", NULL, 0) == 0 &&
+	const bool done = conn != NULL &&
+	    run_execute(run, conn,
+		"SET search_path "
+		"= pg_catalog; SELECT set_config('client_encoding', "
+		"current_setting('server_encoding'), false)",
+		NULL, 0) == 0 &&
 	    run_statements(run, conn, END_PREPARED) == 0 &&
 	    run_statements(run, conn, query) == 0;
 
@@ -89,16 +97,20 @@ copy_check_data(struct restored_copy *copy, const char **how)
 	bool has_amcheck;
 	int result = 0;
 
-	if (conn != NULL && run_execute(run, conn, "SELECT 1 FROM "
-	    "pg_catalog.pg_available_extensions WHERE name = 'amcheck'", found,
-	    sizeof(found)) == 0)
-		databases = run_query(run, conn, "SELECT datname FROM pg_catalog."
+	if (conn != NULL &&
+	    run_execute(run, conn,
+		"SELECT 1 FROM "
+		"pg_catalog.pg_available_extensions WHERE name = 'amcheck'",
+		found, sizeof(found)) == 0)
+		databases = run_query(run, conn,
+		    "SELECT datname FROM pg_catalog."
 		    "pg_database WHERE datallowconn AND datconnlimit <> -2");
 	PQfinish(conn);
 	if (databases == NULL)
 		return -1;
-	has_amcheck = found[0] != '\0' && access(copy_path(program,
-	    run->pg.bin_dir, "pg_amcheck"), X_OK) == 0;
+	has_amcheck = found[0] != '\0' &&
+	    access(copy_path(program, run->pg.bin_dir, "pg_amcheck"), X_OK) ==
+		0;
 	*how = has_amcheck ? "pg_amcheck" : "COPY";
 	run_progress(run, "checking the copy with %s", *how);
 	for (int i = 0; result == 0 && i < PQntuples(databases); i++)

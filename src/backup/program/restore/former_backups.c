@@ -19,7 +19,7 @@
 #include "new_cluster.h"
 
 /* The file is in the data directory, so that every clone has it. */
-#define FORMER_FILE	"failoverd.former-backups"
+#define FORMER_FILE "failoverd.former-backups"
 
 /*
  * Returns the index of the repository that best matches the one restored from.
@@ -35,9 +35,10 @@ find_restored(const json_t *list, const struct pgbackrest *repo)
 	const json_t *one;
 
 	json_array_foreach(list, i, one) {
-		(void)repository_parse_location(json_text(one, "place"), &place, errmsg);
+		(void)repository_parse_location(json_text(one, "place"), &place,
+		    errmsg);
 		score = (size_t)((place.kind == LOCATION_STORE) ==
-		    (repo->place.kind == LOCATION_STORE)) +
+			    (repo->place.kind == LOCATION_STORE)) +
 		    (strcmp(place.path, repo->place.path) == 0) +
 		    (strcmp(place.host, repo->place.host) == 0) +
 		    (strstr(repo->place.host, place.host) != NULL);
@@ -61,8 +62,9 @@ place_for_setup(const struct pgbackrest *repo, const char *former)
 	char errmsg[ERRMSG_MAX];
 	struct repository_location place;
 
-	if (repo->place.kind != LOCATION_STORE && repository_parse_location(former,
-	    &place, errmsg) == 0 && place.kind == LOCATION_HOST)
+	if (repo->place.kind != LOCATION_STORE &&
+	    repository_parse_location(former, &place, errmsg) == 0 &&
+	    place.kind == LOCATION_HOST)
 		return json_string(former);
 	if (repo->place.kind != LOCATION_HOST)
 		return control_text(repo->spec.place);
@@ -73,7 +75,8 @@ place_for_setup(const struct pgbackrest *repo, const char *former)
 static void
 describe_restored(json_t *one, const struct pgbackrest *repo)
 {
-	json_t *options = json_deep_copy(json_object_get(repo->given, "options"));
+	json_t *options = json_deep_copy(json_object_get(repo->given,
+	    "options"));
 
 	/* These options were needed only for the restore. */
 	json_object_del(options, "cmd-ssh");
@@ -82,11 +85,12 @@ describe_restored(json_t *one, const struct pgbackrest *repo)
 	json_object_del(options, "process-max");
 	json_object_set_new(one, "given_options", options);
 	json_object_set_new(one, "given_place", control_text(repo->spec.place));
-	json_object_set_new(one, "place", place_for_setup(repo,
-	    json_text(one, "place")));
+	json_object_set_new(one, "place",
+	    place_for_setup(repo, json_text(one, "place")));
 	json_object_set_new(one, "stanza", json_string(repo->spec.stanza));
-	json_object_set_new(one, "mark", json_sprintf("%016" PRIx64,
-	    secrets_mark(json_text(repo->given, "secret"))));
+	json_object_set_new(one, "mark",
+	    json_sprintf("%016" PRIx64,
+		secrets_mark(json_text(repo->given, "secret"))));
 }
 
 json_t *
@@ -108,8 +112,10 @@ former_backups_write(const struct pgbackrest *repo, const json_t *saved,
 	text = json_line(json_pack("{s:O,s:I}", "repositories", list, "time_us",
 	    (json_int_t)saved_us));
 	fail(errmsg, "out of memory");
-	if (text == NULL || file_write_text(copy_path(path,
-	    repo->run->conf.data_dir, FORMER_FILE), text, errmsg) != 0) {
+	if (text == NULL ||
+	    file_write_text(copy_path(path, repo->run->conf.data_dir,
+				FORMER_FILE),
+		text, errmsg) != 0) {
 		json_decref(list);
 		list = NULL;
 	}
@@ -136,19 +142,23 @@ static void
 update_from_witness(struct backup_run *run, const char *node, json_t *former)
 {
 	json_t *kept = verbs_ask(run, node,
-		    &(struct backup_request){ .verb = VERB_KEPT });
+	    &(struct backup_request){ .verb = VERB_KEPT });
 	json_t *one, *newer;
 	size_t i, j;
 
-	if (json_number_of(kept, "time_us") > json_number_of(former, "time_us") &&
+	if (json_number_of(kept, "time_us") >
+		json_number_of(former, "time_us") &&
 	    json_equal(json_object_get(kept, "system_identifier"),
-	    json_object_get(run->cluster, "system_identifier")))
-		json_array_foreach(json_object_get(former, "repositories"), i, one)
-			json_array_foreach(json_object_get(kept, "repositories"),
+		json_object_get(run->cluster, "system_identifier")))
+		json_array_foreach(json_object_get(former, "repositories"), i,
+		    one)
+			json_array_foreach(json_object_get(kept,
+					       "repositories"),
 			    j, newer)
-				if (strcmp(json_text(one, "place"), json_text(newer,
-				    "place")) == 0 && strcmp(json_text(one, "stanza"),
-				    json_text(newer, "stanza")) == 0)
+				if (strcmp(json_text(one, "place"),
+					json_text(newer, "place")) == 0 &&
+				    strcmp(json_text(one, "stanza"),
+					json_text(newer, "stanza")) == 0)
 					json_object_update(one, newer);
 	json_decref(kept);
 }
@@ -171,8 +181,10 @@ verb_former(struct backup_run *run)
 		    json_object_get(one, "given_options"));
 		json_object_del(one, "given_options");
 		/* Only the node that was restored has the key. */
-		if (run->caller != NULL || backups_read_secret(&run->conf, strtoull(
-		    json_text(one, "mark"), NULL, 16), secret, run->errmsg) != 0)
+		if (run->caller != NULL ||
+		    backups_read_secret(&run->conf,
+			strtoull(json_text(one, "mark"), NULL, 16), secret,
+			run->errmsg) != 0)
 			json_object_del(one, "mark");
 	}
 	explicit_bzero(secret, sizeof(secret));

@@ -19,7 +19,7 @@
  * This many timeline numbers are skipped, because nodes of the lost cluster may
  * have had timelines that they never archived.
  */
-#define TIMELINES_SKIPPED	16
+#define TIMELINES_SKIPPED 16
 
 /* Chooses the stanza that is named after the cluster, or the only stanza. */
 static int
@@ -36,8 +36,9 @@ choose_stanza(struct backup_run *run, struct pgbackrest *repo)
 		name = json_text(one, "name");
 		snprintf(names + strlen(names), sizeof(names) - strlen(names),
 		    "%s%s", i > 0 ? ", " : "", name);
-		if (repository_is_stanza(name) && (json_array_size(info) == 1 ||
-		    strcmp(name, run->conf.cluster) == 0))
+		if (repository_is_stanza(name) &&
+		    (json_array_size(info) == 1 ||
+			strcmp(name, run->conf.cluster) == 0))
 			snprintf(repo->spec.stanza, sizeof(repo->spec.stanza),
 			    "%s", name);
 	}
@@ -47,8 +48,9 @@ choose_stanza(struct backup_run *run, struct pgbackrest *repo)
 	if (names[0] == '\0')
 		return fail(run->errmsg, "there are no backups in %s",
 		    repo->spec.place);
-	return run_fail_hint(run, "Choose one with --stanza.", "%s contains "
-	    "backups of several databases: %s", repo->spec.place, names);
+	return run_fail_hint(run, "Choose one with --stanza.",
+	    "%s contains backups of several databases: %s", repo->spec.place,
+	    names);
 }
 
 /*
@@ -61,15 +63,17 @@ explain_host(struct backup_run *run, const struct repository_location *place)
 	if (place->kind != LOCATION_HOST || run->hint[0] != '\0')
 		return NULL;
 	if (access(place->path, R_OK) == 0)
-		snprintf(run->hint, sizeof(run->hint), "That directory also "
-		    "exists on this host; try --from-repository %s",
+		snprintf(run->hint, sizeof(run->hint),
+		    "That directory also exists on this host; try "
+		    "--from-repository %s",
 		    place->path);
 	else
-		snprintf(run->hint, sizeof(run->hint), "A new host reaches the "
-		    "repository by SSH: \"ssh %s true\" must work for this "
-		    "user without a prompt, and both hosts need the same "
-		    "version of pgBackRest. Alternatively, mount or copy the "
-		    "directory; see failover-backup(7).", place->host);
+		snprintf(run->hint, sizeof(run->hint),
+		    "A new host reaches the repository by SSH: \"ssh %s true\" "
+		    "must work for this user without a prompt, and both hosts "
+		    "need the same version of pgBackRest. Alternatively, mount "
+		    "or copy the directory; see failover-backup(7).",
+		    place->host);
 	return NULL;
 }
 
@@ -81,18 +85,20 @@ make_plan(struct backup_run *run, struct catalog *catalog)
 	char version[VERSION_SIZE];
 
 	if (json_number_of(to, "time_us") > clock_wall_us()) {
-		run_fail_hint(run, "Omit --to to restore up to the end of the "
-		    "archive.",
+		run_fail_hint(run,
+		    "Omit --to to restore up to the end of the archive.",
 		    "that time is in the future");
 		return NULL;
 	}
 	if (pgbackrest_version(run, version) != 0 ||
-	    pgbackrest_open(run, 0, repo) != 0 || pgbackrest_check_options(repo) != 0)
+	    pgbackrest_open(run, 0, repo) != 0 ||
+	    pgbackrest_check_options(repo) != 0)
 		return NULL;
 	if ((repo->spec.stanza[0] == '\0' && choose_stanza(run, repo) != 0) ||
 	    catalog_read(catalog) != 0)
 		return explain_host(run, &repo->place);
-	if (catalog->count > 0 && new_cluster_check_version(run, catalog->major) != 0)
+	if (catalog->count > 0 &&
+	    new_cluster_check_version(run, catalog->major) != 0)
 		return NULL;
 	if (catalog->count > 0)
 		return plan_restore(catalog, to, true);
@@ -111,19 +117,21 @@ raise_limit(struct backup_run *run, const char *name, const char *builtin,
 	postgres_user_value(&run->pg, name, builtin, value, sizeof(value));
 	if (strtoul(value, NULL, 0) >= needed)
 		return 0;
-	if (postgres_file_read(copy_path(path, run->pg.data_dir, COPY_AUTO_CONF),
-	    &before, run->errmsg) < 0)
+	if (postgres_file_read(copy_path(path, run->pg.data_dir,
+				   COPY_AUTO_CONF),
+		&before, run->errmsg) < 0)
 		return -1;
-	result = asprintf(&after, "%s\n%s = %lu\n", before != NULL ? before : "",
-	    name, needed);
+	result = asprintf(&after, "%s\n%s = %lu\n",
+	    before != NULL ? before : "", name, needed);
 	free(before);
 	if (result < 0)
 		return fail(run->errmsg, "out of memory");
 	result = postgres_file_write(path, after, 0600, NULL, run->errmsg);
 	free(after);
-	json_array_append_new(notes, json_sprintf("%s was raised to %lu in "
-	    COPY_AUTO_CONF ", because the restored data require it",
-	    name, needed));
+	json_array_append_new(notes,
+	    json_sprintf("%s was raised to %lu in " COPY_AUTO_CONF
+			 ", because the restored data require it",
+		name, needed));
 	return result;
 }
 
@@ -138,11 +146,12 @@ raise_limits(struct backup_run *run, json_t *notes)
 
 	if (postgres_read_control(&run->pg, &control, run->errmsg) != 0 ||
 	    raise_limit(run, "max_prepared_transactions", "0",
-	    control.max_prepared_transactions, notes) != 0)
+		control.max_prepared_transactions, notes) != 0)
 		return -1;
-	return raise_limit(run, run->pg.major >= 18 ?
-	    "max_active_replication_origins" : "max_replication_slots", "10",
-	    restored_count_origins(&run->pg), notes);
+	return raise_limit(run,
+	    run->pg.major >= 18 ? "max_active_replication_origins" :
+				  "max_replication_slots",
+	    "10", restored_count_origins(&run->pg), notes);
 }
 
 /*
@@ -153,7 +162,8 @@ static int
 restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
     json_t *result)
 {
-	const struct lineage_restore turn = { clock_wall_us(), catalog->newest, { 0 } };
+	const struct lineage_restore turn = { clock_wall_us(), catalog->newest,
+		{ 0 } };
 	struct restored_copy copy = { .run = run, .port = RESTORED_PORT };
 	json_t *notes = restore_summary_read(result).notes;
 
@@ -163,9 +173,10 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 		return -1;
 	if (copy_restore(&copy, &catalog->repo, plan) != 0) {
 		if (copy.blocked)
-			fail(run->hint, "A tablespace was created after the backup. "
-			    "Create its directory, empty and owned by this user, "
-			    "and run the same command again.");
+			fail(run->hint,
+			    "A tablespace was created after the backup. Create "
+			    "its directory, empty and owned by this user, and "
+			    "run the same command again.");
 		return -1;
 	}
 	if (copy_stop(&copy) != 0 ||
@@ -178,7 +189,8 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 	if (copy.reached_us != 0)
 		MESSAGE_SET(restore_summary, result, last_commit_us,
 		    copy.reached_us);
-	return saved_install(run, &copy.place.pg, notes) != 0 ? -1 :
+	return saved_install(run, &copy.place.pg, notes) != 0 ?
+	    -1 :
 	    raise_limits(run, notes);
 }
 
@@ -187,14 +199,15 @@ describe_lost_cluster(const struct pgbackrest *repo, json_t *result)
 {
 	char path[PATH_SIZE];
 	json_t *saved = json_load_file(copy_path(path, repo->run->conf.data_dir,
-	    SAVED_DIRECTORY "/cluster.json"), 0, NULL);
+					   SAVED_DIRECTORY "/cluster.json"),
+	    0, NULL);
 	json_t *witnesses = json_object(), *member, *repositories;
 	const char *name;
 
 	json_object_foreach(json_object_get(saved, "members"), name, member)
 		if (!json_is_true(json_object_get(member, "data")))
-			json_object_set(witnesses, name, json_object_get(member,
-			    "address"));
+			json_object_set(witnesses, name,
+			    json_object_get(member, "address"));
 	repositories = former_backups_write(repo, saved,
 	    restore_summary_read(result).taken_us);
 	MESSAGE_SET(restore_summary, result, witnesses, witnesses);
@@ -236,14 +249,16 @@ preview(struct backup_run *run, struct catalog *catalog, json_t *plan)
 {
 	const struct archived_segments *segments = &catalog->segments;
 
-	if (new_cluster_check_tablespaces(&catalog->repo, restore_plan_read(plan).label) != 0)
+	if (new_cluster_check_tablespaces(&catalog->repo,
+		restore_plan_read(plan).label) != 0)
 		return NULL;
 	/*
 	 * The space check is skipped while the data of an earlier attempt still
 	 * occupy the disk.
 	 */
-	if (!run->request.is_retry && copy_check_space(
-	    run, run->conf.data_dir, restore_plan_read(plan).bytes) != 0)
+	if (!run->request.is_retry &&
+	    copy_check_space(run, run->conf.data_dir,
+		restore_plan_read(plan).bytes) != 0)
 		return NULL;
 	MESSAGE_SET(restore_plan, plan, major, catalog->major);
 	MESSAGE_SET(restore_plan, plan, system_identifier,
@@ -271,7 +286,9 @@ verb_found(struct backup_run *run)
 		result = restore_summary_json(&(struct restore_summary){
 		    .notes = notes });
 		json_decref(notes);
-		if (copy_check_space(run, run->conf.data_dir, restore_plan_read(plan).bytes) != 0 || restore(run, &catalog, plan, result) != 0 ||
+		if (copy_check_space(run, run->conf.data_dir,
+			restore_plan_read(plan).bytes) != 0 ||
+		    restore(run, &catalog, plan, result) != 0 ||
 		    describe_lost_cluster(&catalog.repo, result) != 0) {
 			json_decref(result);
 			result = NULL;

@@ -20,9 +20,9 @@
 #include "lib/file.h"
 #include "new_cluster.h"
 
-#define POLL_US		10000
-#define STOP_MS		3600000
-#define DEBIAN_DATA	"/var/lib/postgresql/"
+#define POLL_US	    10000
+#define STOP_MS	    3600000
+#define DEBIAN_DATA "/var/lib/postgresql/"
 
 /* ---- before the restore ---- */
 
@@ -30,10 +30,12 @@ static bool
 has_programs(struct backup_run *run, unsigned major)
 {
 	char program[PATH_SIZE], *output = NULL;
-	const char *const argv[] = { program, "--version", NULL }, *number = NULL;
+	const char *const argv[] = { program, "--version", NULL },
+			  *number = NULL;
 	bool found;
 
-	if (run->conf.bin_dir[0] == '\0' && layout_find_programs("", major, program))
+	if (run->conf.bin_dir[0] == '\0' &&
+	    layout_find_programs("", major, program))
 		return true;
 	copy_path(program, run->pg.bin_dir, "postgres");
 	if (program_run(run, argv, &output) == 0)
@@ -50,18 +52,25 @@ new_cluster_check_version(struct backup_run *run, unsigned major)
 	char hint[ERRMSG_MAX], *end = NULL;
 	unsigned long named = 0;
 
-	snprintf(hint, sizeof(hint), "As root, run \"apt-get install "
-	    "postgresql-%u\" or \"dnf install postgresql%u-server\".", major, major);
+	snprintf(hint, sizeof(hint),
+	    "As root, run \"apt-get install postgresql-%u\" or \"dnf install "
+	    "postgresql%u-server\".",
+	    major, major);
 	if (!has_programs(run, major))
-		return run_fail_hint(run, hint, "the backups need PostgreSQL %u, "
-		    "which is not installed on this host", major);
+		return run_fail_hint(run, hint,
+		    "the backups need PostgreSQL %u, which is not installed on "
+		    "this host",
+		    major);
 	if (strncmp(dir, DEBIAN_DATA, strlen(DEBIAN_DATA)) == 0)
 		named = strtoul(dir + strlen(DEBIAN_DATA), &end, 10);
 	if (named == 0 || named == major || *end != '/')
 		return 0;
-	snprintf(hint, sizeof(hint), "Add --data-dir " DEBIAN_DATA "%u/main.", major);
-	return run_fail_hint(run, hint, "the backups need PostgreSQL %u, but \"%s\" "
-	    "is a directory of PostgreSQL %lu", major, dir, named);
+	snprintf(hint, sizeof(hint), "Add --data-dir " DEBIAN_DATA "%u/main.",
+	    major);
+	return run_fail_hint(run, hint,
+	    "the backups need PostgreSQL %u, but \"%s\" is a directory of "
+	    "PostgreSQL %lu",
+	    major, dir, named);
 }
 
 /*
@@ -75,7 +84,8 @@ note_unwritable(const char *line, char paths[ERRMSG_MAX / 2])
 	const char *value = strchr(line, '='), *path;
 	json_t *target;
 
-	if (strncmp(line, "pg_tblspc/", strlen("pg_tblspc/")) != 0 || value == NULL)
+	if (strncmp(line, "pg_tblspc/", strlen("pg_tblspc/")) != 0 ||
+	    value == NULL)
 		return;
 	target = json_loads(value + 1, 0, NULL);
 	path = json_text(target, "path");
@@ -95,7 +105,8 @@ int
 new_cluster_check_tablespaces(struct pgbackrest *repo, const char *label)
 {
 	char file[PATH_SIZE], paths[ERRMSG_MAX / 2] = "", hint[ERRMSG_MAX];
-	const char *const argv[] = { PGBACKREST, repo->config, "repo-get", file, NULL };
+	const char *const argv[] = { PGBACKREST, repo->config, "repo-get", file,
+		NULL };
 	const struct passwd *user = getpwuid(geteuid());
 	char *manifest = NULL, *rest;
 
@@ -113,8 +124,10 @@ new_cluster_check_tablespaces(struct pgbackrest *repo, const char *label)
 		return 0;
 	snprintf(hint, sizeof(hint), "Run as root: install -d -o %s -m 700%s",
 	    user != NULL ? user->pw_name : "postgres", paths);
-	return run_fail_hint(repo->run, hint, "the database has tablespaces in "
-	    "directories that this user cannot create or write to:%s", paths);
+	return run_fail_hint(repo->run, hint,
+	    "the database has tablespaces in directories that this user cannot "
+	    "create or write to:%s",
+	    paths);
 }
 
 /* ---- after the restore ---- */
@@ -131,14 +144,19 @@ explain_failed_start(struct backup_run *run, const char *log)
 
 	if (postgres_file_read(log, &text, run->errmsg) != 0)
 		return -1;
-	reason = strstr(text, strstr(text, "contains errors") != NULL ? "LOG:  " :
-	    strstr(text, "PANIC:  ") != NULL ? "PANIC:  " : "FATAL:  ");
+	reason = strstr(text,
+	    strstr(text, "contains errors") != NULL ? "LOG:  " :
+		strstr(text, "PANIC:  ") != NULL    ? "PANIC:  " :
+						      "FATAL:  ");
 	reason = reason != NULL ? strchr(reason, ':') + strlen(":  ") : text;
-	fail(hint, "Provide what is missing, or change the setting in \"%s\" or in "
+	fail(hint,
+	    "Provide what is missing, or change the setting in \"%s\" or in "
 	    "the .conf files of the data directory. Then run the same command "
-	    "again; it continues with the restored data.", run->pg.config_file);
-	run_fail_hint(run, hint, "the database is restored, but PostgreSQL cannot "
-	    "start with its configuration on this host: %.*s",
+	    "again; it continues with the restored data.",
+	    run->pg.config_file);
+	run_fail_hint(run, hint,
+	    "the database is restored, but PostgreSQL cannot start with its "
+	    "configuration on this host: %.*s",
 	    (int)strcspn(reason, "\n"), reason);
 	free(text);
 	return -1;
@@ -149,12 +167,14 @@ verb_try_start(struct backup_run *run)
 {
 	char program[PATH_SIZE], config[PATH_SIZE], sockets[PATH_SIZE];
 	char hba[PATH_SIZE], rules[CONF_PATH_MAX], log[CONF_PATH_MAX];
-	const char *const argv[] = { program, "-D", run->pg.data_dir, config, hba,
-		sockets, "-p", RESTORED_PORT, "--listen_addresses=",
-		"--archive_mode=off", "--wal_level=replica", "--wal_log_hints=on",
-		"--max_worker_processes=0", "--max_logical_replication_workers=0",
-		"--autovacuum=off", "--logging_collector=off",
-		"--log_destination=stderr", "--lc_messages=C", NULL };
+	const char *const argv[] = { program, "-D", run->pg.data_dir, config,
+		hba, sockets, "-p", RESTORED_PORT,
+		"--listen_addresses=", "--archive_mode=off",
+		"--wal_level=replica", "--wal_log_hints=on",
+		"--max_worker_processes=0",
+		"--max_logical_replication_workers=0", "--autovacuum=off",
+		"--logging_collector=off", "--log_destination=stderr",
+		"--lc_messages=C", NULL };
 	pid_t pid;
 
 	if (run_scratch(run, "pg_hba.conf", rules) != 0 ||
@@ -162,7 +182,8 @@ verb_try_start(struct backup_run *run)
 	    file_write_text(rules, "local all all reject\n", run->errmsg) != 0)
 		return NULL;
 	copy_path(program, run->pg.bin_dir, "postgres");
-	snprintf(config, sizeof(config), "--config_file=%s", run->pg.config_file);
+	snprintf(config, sizeof(config), "--config_file=%s",
+	    run->pg.config_file);
 	snprintf(hba, sizeof(hba), "--hba_file=%s", rules);
 	snprintf(sockets, sizeof(sockets), "--unix_socket_directories=\"%s\"",
 	    run->dir);
@@ -177,5 +198,6 @@ verb_try_start(struct backup_run *run)
 		(void)usleep(POLL_US);
 	}
 	return postgres_stop_alone(&run->pg, STOP_MS, run->errmsg) == 0 ?
-	    json_object() : NULL;
+	    json_object() :
+	    NULL;
 }

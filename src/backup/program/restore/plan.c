@@ -20,7 +20,7 @@
 #include "core/mutant.h"
 #include "lib/clock.h"
 
-#define SEE_LIST	"Run failoverctl backup list."
+#define SEE_LIST "Run failoverctl backup list."
 
 struct plan_search {
 	struct backup_run *run;
@@ -30,8 +30,8 @@ struct plan_search {
 	struct recovery_window window;
 	/* requested time, or 0 for other targets */
 	int64_t time_us;
-	int64_t earlier_us, later_us;	/* nearest restorable times */
-	char missing[WAL_NAME_MAX];	/* the first WAL file of a gap, or "" */
+	int64_t earlier_us, later_us; /* nearest restorable times */
+	char missing[WAL_NAME_MAX];   /* the first WAL file of a gap, or "" */
 	json_t *plan;
 };
 
@@ -44,10 +44,11 @@ prefer_sound(const struct plan_search *s, const struct backup *chosen)
 {
 	const struct backup *backup = chosen;
 
-	while (backup > s->window.first && (backup->damaged ||
-	    !branch_can_use(&s->branch, backup)))
+	while (backup > s->window.first &&
+	    (backup->damaged || !branch_can_use(&s->branch, backup)))
 		backup--;
-	return backup->damaged || RULE_OFF("backup-prefers-sound") ? chosen : backup;
+	return backup->damaged || RULE_OFF("backup-prefers-sound") ? chosen :
+								     backup;
 }
 
 static struct wal_span
@@ -68,8 +69,9 @@ choose_backup(const struct plan_search *s, int64_t time_us, lsn_t lsn)
 
 	if (RULE_OFF("backup-before-target"))
 		time_us = INT64_MAX;
-	while (backup > s->window.first && (!branch_can_use(&s->branch, backup) ||
-	    backup->stop.value > lsn.value || backup->ready_us > time_us))
+	while (backup > s->window.first &&
+	    (!branch_can_use(&s->branch, backup) ||
+		backup->stop.value > lsn.value || backup->ready_us > time_us))
 		backup--;
 	return prefer_sound(s, backup);
 }
@@ -86,8 +88,9 @@ make_plan(struct plan_search *s, const struct backup *backup, const char *kind,
 	    .label = backup->label,
 	    .timeline = s->branch.timeline,
 	    .taken_us = backup->ready_us,
-	    .target_timeline = backup->timeline == s->branch.timeline ? 0 :
-	    s->branch.timeline,
+	    .target_timeline = backup->timeline == s->branch.timeline ?
+		0 :
+		s->branch.timeline,
 	    .kind = kind,
 	    .value = value,
 	    .at_us = at_us,
@@ -98,7 +101,8 @@ make_plan(struct plan_search *s, const struct backup *backup, const char *kind,
 }
 
 static int
-plan_to_record(struct plan_search *s, struct wal_record record, const char *kind)
+plan_to_record(struct plan_search *s, struct wal_record record,
+    const char *kind)
 {
 	char text[LSN_TEXT_MAX];
 
@@ -119,12 +123,13 @@ plan_before(struct plan_search *s, lsn_t limit, uint32_t dropper, int64_t at_us)
 	struct wal_span span;
 
 	do {
-		backup = choose_backup(s, s->time_us != 0 ? s->time_us :
-		    INT64_MAX, stop.limit);
+		backup = choose_backup(s,
+		    s->time_us != 0 ? s->time_us : INT64_MAX, stop.limit);
 		if (backup->stop.value > stop.limit.value)
-			return run_fail_hint(s->run, SEE_LIST, "a database or "
-			    "tablespace was being dropped at that point, and "
-			    "no backup finished before the drop started");
+			return run_fail_hint(s->run, SEE_LIST,
+			    "a database or tablespace was being dropped at "
+			    "that point, and no backup finished before the "
+			    "drop started");
 		span = span_of(s, s->window.first->start, limit);
 		if (wal_find_stop(&span, backup->start, dropper, &stop) != 0)
 			return -1;
@@ -132,8 +137,10 @@ plan_before(struct plan_search *s, lsn_t limit, uint32_t dropper, int64_t at_us)
 	if (stop.last.value < backup->stop.value)
 		make_plan(s, backup, "immediate", "", at_us);
 	else
-		make_plan(s, backup, "through", lsn_format(stop.last, text), at_us);
-	MESSAGE_SET(restore_plan, s->plan, commit_us, { true, stop.commit.at_us });
+		make_plan(s, backup, "through", lsn_format(stop.last, text),
+		    at_us);
+	MESSAGE_SET(restore_plan, s->plan, commit_us,
+	    { true, stop.commit.at_us });
 	if (stop.skipped > 0)
 		MESSAGE_SET(restore_plan, s->plan, skipped, stop.skipped);
 	return 1;
@@ -143,13 +150,14 @@ static int
 plan_to_time(struct plan_search *s)
 {
 	const lsn_t reach = s->window.reach;
-	const struct wal_span span = span_of(s, choose_backup(s, s->time_us,
-	    reach)->stop, reach);
+	const struct wal_span span = span_of(s,
+	    choose_backup(s, s->time_us, reach)->stop, reach);
 	struct wal_event next;
 	const int found = wal_find_time(&span, s->time_us, &next);
 
-	return found < 0 ? -1 : plan_before(s, found == 1 ? next.lsn : reach,
-	    next.detail != 0 ? next.xid : 0, s->time_us);
+	return found < 0 ? -1 :
+			   plan_before(s, found == 1 ? next.lsn : reach,
+			       next.detail != 0 ? next.xid : 0, s->time_us);
 }
 
 /*
@@ -168,8 +176,8 @@ plan_without_wal(struct plan_search *s)
 		len = strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &tm);
 	snprintf(text + len, sizeof(text) - len, ".%06d+00",
 	    (int)(s->time_us % SECOND_US));
-	return make_plan(s, choose_backup(s, s->time_us, s->window.reach), "time",
-	    text, s->time_us);
+	return make_plan(s, choose_backup(s, s->time_us, s->window.reach),
+	    "time", text, s->time_us);
 }
 
 /* ---- trying one window: 1 = planned, 0 = not in it, -1 = error ---- */
@@ -220,7 +228,8 @@ try_lsn(struct plan_search *s, lsn_t lsn)
 static int
 try_latest(struct plan_search *s)
 {
-	const struct backup *last = choose_backup(s, INT64_MAX, s->window.reach);
+	const struct backup *last = choose_backup(s, INT64_MAX,
+	    s->window.reach);
 
 	if (s->blind)
 		make_plan(s, last, "end", "", 0);
@@ -240,7 +249,8 @@ try_label(struct plan_search *s, const char *label)
 {
 	const struct backup *backup = catalog_find(s->branch.catalog, label);
 
-	return backup == NULL || !branch_can_use(&s->branch, backup) ? 0 :
+	return backup == NULL || !branch_can_use(&s->branch, backup) ?
+	    0 :
 	    make_plan(s, backup, "immediate", "", backup->ready_us);
 }
 
@@ -261,7 +271,8 @@ try_xid(struct plan_search *s, const struct wal_span *span, uint32_t xid)
 static int
 try_window(struct plan_search *s)
 {
-	const char *xid = json_text(s->to, "xid"), *name = json_text(s->to, "name");
+	const char *xid = json_text(s->to, "xid"),
+		   *name = json_text(s->to, "name");
 	const struct wal_span span = span_of(s, s->window.first->stop,
 	    s->window.reach);
 	struct wal_record record;
@@ -277,8 +288,9 @@ try_window(struct plan_search *s)
 	if (xid[0] == '\0' && name[0] == '\0')
 		return try_latest(s);
 	if (s->blind)
-		return fail(s->run->errmsg, "a new cluster can be restored "
-		    "only to a time, an LSN, a backup label or \"latest\"");
+		return fail(s->run->errmsg,
+		    "a new cluster can be restored only to a time, an LSN, a "
+		    "backup label or \"latest\"");
 	if (xid[0] != '\0')
 		return try_xid(s, &span, (uint32_t)strtoull(xid, NULL, 10));
 	found = wal_find_name(&span, name, &record);
@@ -292,45 +304,56 @@ refuse_time(struct plan_search *s)
 {
 	struct backup_run *run = s->run;
 
-	run->nearest_us = s->later_us == 0 || (s->earlier_us != 0 && s->time_us -
-	    s->earlier_us <= s->later_us - s->time_us) ? s->earlier_us :
+	run->nearest_us = s->later_us == 0 ||
+		(s->earlier_us != 0 &&
+		    s->time_us - s->earlier_us <= s->later_us - s->time_us) ?
+	    s->earlier_us :
 	    s->later_us;
 	if (s->time_us > clock_wall_us())
 		run_fail_hint(run, SEE_LIST, "that time is in the future");
 	else if (s->earlier_us == 0)
-		run_fail_hint(run, SEE_LIST, "no backup is old enough to "
-		    "restore that time");
+		run_fail_hint(run, SEE_LIST,
+		    "no backup is old enough to restore that time");
 	else if (s->missing[0] != '\0')
-		run_fail_hint(run, SEE_LIST, "that time is in a gap: WAL file "
-		    "%s is missing from the archive", s->missing);
+		run_fail_hint(run, SEE_LIST,
+		    "that time is in a gap: WAL file %s is missing from the "
+		    "archive",
+		    s->missing);
 	else if (s->later_us == 0 && s->branch.end.at_us == 0)
-		run_fail_hint(run, SEE_LIST, "that time is after the last "
-		    "archived commit");
+		run_fail_hint(run, SEE_LIST,
+		    "that time is after the last archived commit");
 	else
-		run_fail_hint(run, SEE_LIST, "that time is in a gap: its WAL "
-		    "is missing from the archive");
+		run_fail_hint(run, SEE_LIST,
+		    "that time is in a gap: its WAL is missing from the "
+		    "archive");
 }
 
 static void
 refuse(struct plan_search *s)
 {
-	const char *xid = json_text(s->to, "xid"), *name = json_text(s->to, "name");
+	const char *xid = json_text(s->to, "xid"),
+		   *name = json_text(s->to, "name");
 
 	if (s->time_us != 0)
 		refuse_time(s);
 	else if (json_object_get(s->to, "label") != NULL)
-		run_fail_hint(s->run, SEE_LIST, "there is no restorable backup %.60s",
+		run_fail_hint(s->run, SEE_LIST,
+		    "there is no restorable backup %.60s",
 		    json_text(s->to, "label"));
 	else if (xid[0] != '\0')
-		run_fail_hint(s->run, SEE_LIST, "the archive has no commit of "
-		    "transaction %.30s", xid);
+		run_fail_hint(s->run, SEE_LIST,
+		    "the archive has no commit of transaction %.30s", xid);
 	else if (name[0] != '\0')
-		run_fail_hint(s->run, "Write a time as \"2026-03-01 02:30\", "
-		    "\"02:30\" or \"10 min ago\".", "\"%.100s\" is not a time, "
-		    "and the archive has no restore point of that name", name);
+		run_fail_hint(s->run,
+		    "Write a time as \"2026-03-01 02:30\", \"02:30\" or \"10 "
+		    "min ago\".",
+		    "\"%.100s\" is not a time, and the archive has no restore "
+		    "point of that name",
+		    name);
 	else
-		run_fail_hint(s->run, SEE_LIST, "that point cannot be reached "
-		    "from any backup with the archived WAL");
+		run_fail_hint(s->run, SEE_LIST,
+		    "that point cannot be reached from any backup with the "
+		    "archived WAL");
 }
 
 json_t *
@@ -339,15 +362,17 @@ plan_restore(struct catalog *catalog, const json_t *to, bool blind)
 	static struct plan_search s;
 	int more, found = 0;
 
-	s = (struct plan_search){ .run = catalog->repo.run, .to = to, .blind = blind,
-	    .time_us = json_number_of(to, "time_us") };
+	s = (struct plan_search){ .run = catalog->repo.run,
+		.to = to,
+		.blind = blind,
+		.time_us = json_number_of(to, "time_us") };
 	if (catalog->count == 0) {
-		run_fail_hint(s.run, "Run failoverctl backup.", "%s has no backup yet",
-		    catalog->repo.spec.place);
+		run_fail_hint(s.run, "Run failoverctl backup.",
+		    "%s has no backup yet", catalog->repo.spec.place);
 		return NULL;
 	}
 	for (more = branch_current(catalog, &s.branch); more == 1;
-	    more = branch_previous(&s.branch)) {
+	     more = branch_previous(&s.branch)) {
 		s.window.first = NULL;
 		while (found == 0 && branch_next_window(&s.branch, &s.window) &&
 		    s.window.first != NULL)
@@ -372,12 +397,15 @@ accept_early_end(struct plan_search *s)
 {
 	if (branch_ends_in_gap(&s->branch, &s->window, s->missing)) {
 		s->run->nearest_us = s->window.to_us;
-		return run_fail_hint(s->run, "Choose an earlier time, or one after "
-		    "the next backup.", "that time is in a gap: WAL file %s is "
-		    "missing from the archive", s->missing);
+		return run_fail_hint(s->run,
+		    "Choose an earlier time, or one after the next backup.",
+		    "that time is in a gap: WAL file %s is missing from the "
+		    "archive",
+		    s->missing);
 	}
-	run_progress(s->run, "the archive ends before the requested time; "
-	    "restoring up to its last commit");
+	run_progress(s->run,
+	    "the archive ends before the requested time; restoring up to its "
+	    "last commit");
 	if (plan_to_time(s) != 1)
 		return -1;
 	if (s->window.to_us != 0)
@@ -398,15 +426,18 @@ plan_complete(const struct pgbackrest *repo, json_t *plan)
 	catalog.repo = *repo;
 	s = (struct plan_search){ .run = repo->run,
 		.time_us = restore_plan_read(plan).at_us };
-	found = catalog_read(&catalog) == 0 ? branch_current(&catalog, &s.branch) : -1;
+	found = catalog_read(&catalog) == 0 ?
+	    branch_current(&catalog, &s.branch) :
+	    -1;
 	while (found == 1 && s.time_us <= s.branch.lineage.turn.at_us)
 		found = branch_previous(&s.branch);
 	while (found == 1 && branch_next_window(&s.branch, &s.window) &&
 	    s.window.first->ready_us > s.time_us)
 		continue;
 	if (s.window.first == NULL)
-		return found < 0 ? -1 : fail(s.run->errmsg, "the backup "
-		    "expired during the restore");
+		return found < 0 ? -1 :
+				   fail(s.run->errmsg,
+				       "the backup expired during the restore");
 	found = try_time(&s);
 	if (found == 0)
 		found = accept_early_end(&s);
@@ -415,10 +446,13 @@ plan_complete(const struct pgbackrest *repo, json_t *plan)
 		return -1;
 	best = catalog_find(&catalog, restore_plan_read(s.plan).label);
 	restored = catalog_find(&catalog, restore_plan_read(plan).label);
-	if (restored == best || (restored != NULL &&
-	    plan_change_backup(s.plan, best, &s.branch, restored)))
+	if (restored == best ||
+	    (restored != NULL &&
+		plan_change_backup(s.plan, best, &s.branch, restored)))
 		return json_object_update_new(plan, s.plan);
 	json_decref(s.plan);
 	return run_fail_hint(s.run, "Choose a time before the drop started.",
-	    "a database or tablespace was being dropped at that time, and backup %s does not contain it", restore_plan_read(plan).label);
+	    "a database or tablespace was being dropped at that time, and "
+	    "backup %s does not contain it",
+	    restore_plan_read(plan).label);
 }

@@ -19,11 +19,15 @@ catalog_find(const struct catalog *catalog, const char *label)
 }
 
 static bool
-leads_to_target(const struct timeline_branch *branch, const struct backup *backup, lsn_t target)
+leads_to_target(const struct timeline_branch *branch,
+    const struct backup *backup, lsn_t target)
 {
-	return branch_can_use(branch, backup) && backup->stop.value <= target.value &&
+	return branch_can_use(branch, backup) &&
+	    backup->stop.value <= target.value &&
 	    (lineage_reach(&branch->lineage, &branch->catalog->segments,
-	    backup->start).value > target.value || RULE_OFF("fallback-has-wal"));
+		 backup->start)
+			.value > target.value ||
+		RULE_OFF("fallback-has-wal"));
 }
 
 bool
@@ -44,7 +48,8 @@ plan_change_backup(json_t *plan, const struct backup *from,
 	if (strcmp(restore_plan_read(plan).kind, "immediate") == 0 &&
 	    !RULE_OFF("fallback-same-point")) {
 		MESSAGE_SET(restore_plan, plan, kind, "before");
-		MESSAGE_SET(restore_plan, plan, value, lsn_format(target, text));
+		MESSAGE_SET(restore_plan, plan, value,
+		    lsn_format(target, text));
 	}
 	MESSAGE_SET(restore_plan, plan, label, to->label);
 	MESSAGE_SET(restore_plan, plan, taken_us, to->ready_us);
@@ -66,12 +71,12 @@ is_worth_trying(const struct backup *backup, const struct backup *failed)
 {
 	return strcmp(backup->label, failed->label) < 0 &&
 	    strncmp(backup->label, failed->label,
-	    strcspn(failed->label, "_") + 1) != 0;
+		strcspn(failed->label, "_") + 1) != 0;
 }
 
 bool
-plan_fall_back(json_t *plan, const struct backup *failed, const struct timeline_branch *branch,
-    bool same_repository)
+plan_fall_back(json_t *plan, const struct backup *failed,
+    const struct timeline_branch *branch, bool same_repository)
 {
 	for (size_t i = branch->catalog->count; i-- > 0;) {
 		const struct backup *backup = &branch->catalog->backups[i];

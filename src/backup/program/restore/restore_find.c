@@ -14,26 +14,26 @@
 #include "../wal/wal_scan.h"
 #include "postgres/postgres_way_in.h"
 
-#define FIRST_LOOK_BYTES	(UINT64_C(2) << 30U)
+#define FIRST_LOOK_BYTES (UINT64_C(2) << 30U)
 /* minimum WAL files in the first pass */
-#define FIRST_LOOK_FILES	16
-#define COMMITS_MAX		100
-#define OBJECTS_MAX		10	/* objects listed per commit */
-#define ANSWER_BYTES		200000	/* the control socket allows 256 kB */
-#define PUBLIC_SCHEMA		2200
-#define KEY_SIZE		48
-#define TEXT_SIZE		1024
+#define FIRST_LOOK_FILES 16
+#define COMMITS_MAX	 100
+#define OBJECTS_MAX	 10	/* objects listed per commit */
+#define ANSWER_BYTES	 200000 /* the control socket allows 256 kB */
+#define PUBLIC_SCHEMA	 2200
+#define KEY_SIZE	 48
+#define TEXT_SIZE	 1024
 
 struct drop_finder {
 	struct backup_run *run;
 	struct timeline_branch branch;
 	char pattern[TEXT_SIZE];
-	int64_t since_us, until_us;	/* 0 = not given */
+	int64_t since_us, until_us; /* 0 = not given */
 	/* Names by OID, under the keys "0/DATABASE" and "DATABASE/SCHEMA". */
 	json_t *names;
 	json_t *commits;	/* newest first */
 	size_t losses;		/* number of commits that drop or truncate */
-	int64_t from_us, to_us;	/* the period that was searched */
+	int64_t from_us, to_us; /* the period that was searched */
 	bool has_older;
 	int window_count, gaps;
 };
@@ -54,14 +54,15 @@ name_key(json_int_t database, json_int_t oid, char key[KEY_SIZE])
 static void
 ask_names(struct drop_finder *f, PGconn *conn, json_int_t database)
 {
-	PGresult *rows = PQexec(conn, database == 0 ?
-	    "SELECT oid, datname FROM pg_catalog.pg_database" :
-	    "SELECT oid, nspname FROM pg_catalog.pg_namespace");
+	PGresult *rows = PQexec(conn,
+	    database == 0 ? "SELECT oid, datname FROM pg_catalog.pg_database" :
+			    "SELECT oid, nspname FROM pg_catalog.pg_namespace");
 	char key[KEY_SIZE];
 
 	for (int i = 0; i < PQntuples(rows); i++)
-		json_object_set_new(f->names, name_key(database,
-		    strtoll(PQgetvalue(rows, i, 0), NULL, 10), key),
+		json_object_set_new(f->names,
+		    name_key(database,
+			strtoll(PQgetvalue(rows, i, 0), NULL, 10), key),
 		    control_text(PQgetvalue(rows, i, 1)));
 	PQclear(rows);
 	PQfinish(conn);
@@ -73,8 +74,9 @@ name_of(const struct drop_finder *f, json_int_t database, json_int_t oid)
 	char key[KEY_SIZE];
 	json_t *name = json_object_get(f->names, name_key(database, oid, key));
 
-	return name != NULL ? json_incref(name) : database != 0 &&
-	    oid == PUBLIC_SCHEMA ? json_string("public") : json_null();
+	return name != NULL			  ? json_incref(name) :
+	    database != 0 && oid == PUBLIC_SCHEMA ? json_string("public") :
+						    json_null();
 }
 
 /*
@@ -117,14 +119,17 @@ add_names(struct drop_finder *f, json_t *commit)
 	}
 	name = name_of(f, 0, database);
 	if (json_is_string(name) && first_visit(f, database))
-		ask_names(f, postgres_connect_as_agent(&f->run->pg,
-		    json_string_value(name)), database);
+		ask_names(f,
+		    postgres_connect_as_agent(&f->run->pg,
+			json_string_value(name)),
+		    database);
 	json_object_set_new(commit, "database", name);
 	json_object_set_new(commit, "database_oid", json_integer(database));
 	json_array_foreach(objects, i, object)
 		if (json_number_of(object, "schema_oid") != 0)
-			json_object_set_new(object, "schema", name_of(f, database,
-			    json_number_of(object, "schema_oid")));
+			json_object_set_new(object, "schema",
+			    name_of(f, database,
+				json_number_of(object, "schema_oid")));
 }
 
 /* ---- choosing commits ---- */
@@ -151,8 +156,9 @@ matches(const struct drop_finder *f, const json_t *commit, const json_t *object)
 	const char *dot = strrchr(f->pattern, '.');
 	char full[TEXT_SIZE], glob[TEXT_SIZE + 2];
 
-	if (name[0] == '\0' || (dot != NULL && strcasecmp(name, dot + 1) == 0 &&
-	    json_is_null(json_object_get(object, "schema"))))
+	if (name[0] == '\0' ||
+	    (dot != NULL && strcasecmp(name, dot + 1) == 0 &&
+		json_is_null(json_object_get(object, "schema"))))
 		return true;
 	snprintf(full, sizeof(full), "%s.%s.%s\n%s.%s", database,
 	    json_text(object, "schema"), name, database, name);
@@ -201,14 +207,16 @@ choose_objects(const struct drop_finder *f, json_t *commit)
 			json_array_append(chosen, object);
 		(void)json_array_remove(chosen, OBJECTS_MAX);
 	}
-	json_object_set_new(commit, "more_objects", json_integer(
-	    (json_int_t)(json_array_size(objects) - json_array_size(chosen))));
+	json_object_set_new(commit, "more_objects",
+	    json_integer((json_int_t)(json_array_size(objects) -
+		json_array_size(chosen))));
 	json_object_set_new(commit, "objects", chosen);
 	return matching > 0;
 }
 
 static void
-choose_commits(struct drop_finder *f, json_t *commits, const struct wal_span *span)
+choose_commits(struct drop_finder *f, json_t *commits,
+    const struct wal_span *span)
 {
 	for (size_t i = json_array_size(commits); i > 0; i--) {
 		json_t *commit = json_array_get(commits, i - 1);
@@ -277,12 +285,14 @@ search_window(struct drop_finder *f, const struct recovery_window *window)
 	    f->branch.catalog->segments.segment_bytes;
 	uint64_t bytes = least > FIRST_LOOK_BYTES ? least : FIRST_LOOK_BYTES;
 	struct wal_span rest = { &f->branch, window->first->stop, window->reach,
-		window->reach }, part;
+		window->reach },
+			part;
 	const int64_t begin_us = window->first->ready_us;
 	struct wal_record last;
 
 	if ((f->until_us != 0 && cut_at(&rest, f->until_us, &rest.to) < 0) ||
-	    (f->since_us != 0 && cut_at(&rest, f->since_us - 1, &rest.from) < 0))
+	    (f->since_us != 0 &&
+		cut_at(&rest, f->since_us - 1, &rest.from) < 0))
 		return -1;
 	f->gaps += f->window_count > 1 && rest.to.value == window->reach.value;
 	for (; rest.from.value < rest.to.value && !has_enough(f); bytes *= 2) {
@@ -296,8 +306,9 @@ search_window(struct drop_finder *f, const struct recovery_window *window)
 	if (wal_find_last(&rest, &last) < 0)
 		return -1;
 	f->has_older = last.at_us != 0 || f->since_us > begin_us;
-	f->from_us = last.at_us != 0 ? last.at_us : f->has_older ? f->since_us :
-	    begin_us;
+	f->from_us = last.at_us != 0 ? last.at_us :
+	    f->has_older	     ? f->since_us :
+				       begin_us;
 	return 0;
 }
 
@@ -323,14 +334,16 @@ search_repository(struct drop_finder *f, size_t number)
 			if (branch_measure(&f->branch, &window) != 0)
 				return -1;
 			f->to_us = window.to_us != 0 ? window.to_us :
-			    window.from_us;
+						       window.from_us;
 		}
 		if (search_window(f, &window) != 0)
 			return -1;
 	}
-	return f->window_count > 0 ? 0 : run_fail_hint(f->run, "Run failoverctl "
-	    "backup list.", "%s has no backup that can be restored",
-	    catalog.repo.spec.place);
+	return f->window_count > 0 ?
+	    0 :
+	    run_fail_hint(f->run, "Run failoverctl backup list.",
+		"%s has no backup that can be restored",
+		catalog.repo.spec.place);
 }
 
 /*
@@ -349,17 +362,17 @@ answer_of(const struct drop_finder *f)
 			continue;
 		spare -= !is_loss(commit);
 		bytes += json_dumpb(commit, NULL, 0, JSON_ENSURE_ASCII);
-		if (bytes > ANSWER_BYTES || json_array_size(list) == COMMITS_MAX)
+		if (bytes > ANSWER_BYTES ||
+		    json_array_size(list) == COMMITS_MAX)
 			break;
 		json_array_insert(list, 0, commit);
 	}
-	data = drop_search_json(&(struct drop_search){
-	    .commits = list,
+	data = drop_search_json(&(struct drop_search){ .commits = list,
 	    .more_commits = (json_int_t)(json_array_size(f->commits) -
-	    json_array_size(list)),
+		json_array_size(list)),
 	    .from_us = f->from_us,
-	    .to_us = f->until_us != 0 && f->until_us < f->to_us ?
-	    f->until_us : f->to_us,
+	    .to_us = f->until_us != 0 && f->until_us < f->to_us ? f->until_us :
+								  f->to_us,
 	    .has_older = f->has_older,
 	    .gaps = f->gaps });
 	json_decref(list);
@@ -373,7 +386,8 @@ verb_find(struct backup_run *run)
 	json_t *answer;
 	int result;
 
-	f = (struct drop_finder){ .run = run, .names = json_object(),
+	f = (struct drop_finder){ .run = run,
+		.names = json_object(),
 		.commits = json_array(),
 		.since_us = run->request.since_us,
 		.until_us = run->request.until_us };
@@ -383,7 +397,8 @@ verb_find(struct backup_run *run)
 	ask_names(&f, postgres_connect(&run->pg, run->errmsg), 0);
 	result = search_repository(&f, 0);
 	if (result != 0 && json_array_size(run->request.repositories) > 1) {
-		run_progress(run, "%s; trying the second repository", run->errmsg);
+		run_progress(run, "%s; trying the second repository",
+		    run->errmsg);
 		wal_archive_release();
 		result = search_repository(&f, 1);
 	}

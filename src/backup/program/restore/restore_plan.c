@@ -19,9 +19,9 @@ verb_room(struct backup_run *run)
 {
 	char dir[CONF_PATH_MAX];
 
-	if (copy_choose_directory(run, run->request.dir, ".restore",
-	    dir) != 0 || copy_check_directory(run, dir,
-	    run->request.bytes) != 0)
+	if (copy_choose_directory(run, run->request.dir, ".restore", dir) !=
+		0 ||
+	    copy_check_directory(run, dir, run->request.bytes) != 0)
 		return NULL;
 	return restore_location_json(&(struct restore_location){
 	    .node = run->conf.node, .dir = dir, .socket = run->dir });
@@ -30,10 +30,10 @@ verb_room(struct backup_run *run)
 static bool
 try_node(struct backup_run *run, const char *node, json_t *plan)
 {
-	json_t *room = verbs_ask(run, node, &(struct backup_request){
-	    .verb = VERB_ROOM,
-	    .dir = run->request.dir[0] != '\0' ? run->request.dir : "",
-	    .bytes = restore_plan_read(plan).bytes });
+	json_t *room = verbs_ask(run, node,
+	    &(struct backup_request){ .verb = VERB_ROOM,
+		.dir = run->request.dir[0] != '\0' ? run->request.dir : "",
+		.bytes = restore_plan_read(plan).bytes });
 
 	return room != NULL && json_object_update_new(plan, room) == 0;
 }
@@ -50,7 +50,8 @@ choose_node(struct backup_run *run, json_t *plan)
 	json_t *member;
 
 	if (node[0] != '\0' && !run_has_data(run, node))
-		return run_fail_hint(run, "Run failoverctl status to see the names.",
+		return run_fail_hint(run,
+		    "Run failoverctl status to see the names.",
 		    "%s is not a data node of this cluster", node);
 	if (try_node(run, node[0] != '\0' ? node : run->conf.node, plan))
 		return 0;
@@ -58,9 +59,11 @@ choose_node(struct backup_run *run, json_t *plan)
 		return -1;
 	memcpy(errmsg, run->errmsg, sizeof(errmsg));
 	memcpy(hint, run->hint, sizeof(hint));
-	json_object_foreach(json_object_get(run->cluster, "members"), node, member)
-		if (run_has_data(run, node) && strcmp(node, json_text(run->cluster,
-		    "primary")) != 0 && try_node(run, node, plan))
+	json_object_foreach(json_object_get(run->cluster, "members"), node,
+	    member)
+		if (run_has_data(run, node) &&
+		    strcmp(node, json_text(run->cluster, "primary")) != 0 &&
+		    try_node(run, node, plan))
 			return 0;
 	return run_fail_hint(run, hint, "%s", errmsg);
 }
@@ -80,7 +83,8 @@ archive_current_wal(struct backup_run *run)
 		    &(struct backup_request){ .verb = VERB_MARK });
 	}
 	if (done == NULL)
-		run_progress(run, "the newest commits may be missing: %s", run->errmsg);
+		run_progress(run, "the newest commits may be missing: %s",
+		    run->errmsg);
 	json_decref(done);
 }
 
@@ -105,7 +109,8 @@ plan_from(struct backup_run *run, size_t number, bool *marked)
 		return plan;
 	*marked = true;
 	archive_current_wal(run);
-	return catalog_read(&catalog) == 0 ? plan_restore(&catalog, to, false) : NULL;
+	return catalog_read(&catalog) == 0 ? plan_restore(&catalog, to, false) :
+					     NULL;
 }
 
 /*
@@ -124,8 +129,9 @@ second_goes_further(struct backup_run *run, json_t **plan)
 		json_decref(other);
 		return false;
 	}
-	run_progress(run, "WAL file %s is missing from the first repository; "
-	    "using the second repository, which may lag behind the primary",
+	run_progress(run,
+	    "WAL file %s is missing from the first repository; using the "
+	    "second repository, which may lag behind the primary",
 	    restore_plan_read(*plan).missing_wal);
 	json_decref(*plan);
 	*plan = other;
@@ -146,10 +152,11 @@ verb_plan(struct backup_run *run)
 		number = 1;
 	if (plan == NULL && count > 1) {
 		first = *run;
-		run_progress(run, "%s; trying the second repository", first.errmsg);
+		run_progress(run, "%s; trying the second repository",
+		    first.errmsg);
 		plan = plan_from(run, ++number, &marked);
-		if (plan == NULL && (first.hint[0] != '\0' ||
-		    run->hint[0] == '\0')) {
+		if (plan == NULL &&
+		    (first.hint[0] != '\0' || run->hint[0] == '\0')) {
 			run_fail_hint(run, first.hint, "%s", first.errmsg);
 			run->nearest_us = first.nearest_us;
 		}
@@ -158,8 +165,9 @@ verb_plan(struct backup_run *run)
 		return NULL;
 	MESSAGE_SET(restore_plan, plan, number, (json_int_t)number);
 	if (restore_plan_read(plan).damaged)
-		run_progress(run, "only a damaged backup can reach this point; "
-		    "run failoverctl backup list to see its corrupt files");
+		run_progress(run,
+		    "only a damaged backup can reach this point; run "
+		    "failoverctl backup list to see its corrupt files");
 	if (choose_node(run, plan) == 0)
 		return plan;
 	run->nearest_us = 0;
@@ -181,19 +189,23 @@ verb_weigh(struct backup_run *run)
 
 	if (primary == NULL)
 		return NULL;
-	if (strcmp(primary, run->conf.node) != 0 &&
-	    !run->request.forwarded)
-		return verbs_ask(run, primary, &(struct backup_request){
-		    .verb = VERB_WEIGH, .forwarded = true });
+	if (strcmp(primary, run->conf.node) != 0 && !run->request.forwarded)
+		return verbs_ask(run, primary,
+		    &(struct backup_request){
+			.verb = VERB_WEIGH, .forwarded = true });
 	conn = run_connect(run);
-	rows = conn != NULL ? run_query(run, conn, "SELECT slot_name FROM "
-	    "pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1") : NULL;
+	rows = conn != NULL ?
+	    run_query(run, conn,
+		"SELECT slot_name FROM "
+		"pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1") :
+	    NULL;
 	PQfinish(conn);
 	if (rows == NULL)
 		return NULL;
 	slots = json_array();
 	for (i = 0; i < PQntuples(rows); i++)
-		json_array_append_new(slots, control_text(PQgetvalue(rows, i, 0)));
+		json_array_append_new(slots,
+		    control_text(PQgetvalue(rows, i, 0)));
 	PQclear(rows);
 	return json_pack("{s:o}", "logical_slots", slots);
 }

@@ -13,29 +13,34 @@
 #include "copy.h"
 #include "core/backup_outcome.h"
 
-#define TEST_PORT	"15433"
-#define NICEST		19
-#define IO_LOWEST	(2 << 13 | 7)	/* best-effort class, lowest priority */
+#define TEST_PORT "15433"
+#define NICEST	  19
+#define IO_LOWEST (2 << 13 | 7) /* best-effort class, lowest priority */
 
 static int
 ask_query(struct restored_copy *copy, const struct repository_spec *spec)
 {
 	PGconn *conn = copy_open_session(copy, spec->database);
 	char value[8] = "";
-	const int result = conn != NULL ? run_execute(copy->run, conn, spec->query,
-	    value, sizeof(value)) : -1;
+	const int result = conn != NULL ?
+	    run_execute(copy->run, conn, spec->query, value, sizeof(value)) :
+	    -1;
 
 	PQfinish(conn);
 	if (result != 0)
 		return run_prefix_error(copy->run, "the test query failed");
-	if (value[0] == '\0' || strcmp(value, "f") == 0 || strcmp(value, "0") == 0)
+	if (value[0] == '\0' || strcmp(value, "f") == 0 ||
+	    strcmp(value, "0") == 0)
 		return fail(copy->run->errmsg, "the test query returned %s",
-		    value[0] == '\0' ? "nothing" : value[0] == 'f' ? "false" : "0");
+		    value[0] == '\0'	? "nothing" :
+			value[0] == 'f' ? "false" :
+					  "0");
 	return 0;
 }
 
 static int
-examine(struct restored_copy *copy, const struct repository_spec *spec, const char **how)
+examine(struct restored_copy *copy, const struct repository_spec *spec,
+    const char **how)
 {
 	if (copy_check_data(copy, how) != 0)
 		return -1;
@@ -78,16 +83,20 @@ check_gap(struct catalog *catalog, const json_t *plan)
 		return -1;
 	stays = strcmp(restore_plan_read(again).missing_wal, missing) == 0;
 	json_decref(again);
-	return !stays ? 0 : fail(run->errmsg, MISSING_WAL_FORMAT "; take a backup "
-	    "with failoverctl backup", missing);
+	return !stays ?
+	    0 :
+	    fail(run->errmsg,
+		MISSING_WAL_FORMAT "; take a backup with failoverctl backup",
+		missing);
 }
 
 json_t *
 verb_test(struct backup_run *run)
 {
 	static struct catalog catalog;
-	struct restored_copy copy = { .run = run, .port = TEST_PORT, .beside = true,
-	    .is_test = true };
+	struct restored_copy copy = {
+		.run = run, .port = TEST_PORT, .beside = true, .is_test = true
+	};
 	char dir[CONF_PATH_MAX], errmsg[ERRMSG_MAX], text[2 * ERRMSG_MAX];
 	json_t *plan, *data = NULL;
 	const char *how = "";
@@ -98,18 +107,20 @@ verb_test(struct backup_run *run)
 	 * A missing WAL file can be detected only if a later file is archived.
 	 */
 	archive_current_wal(run);
-	if (catalog_open(run, (size_t)run->request.number,
-	    &catalog) != 0 || (plan = plan_restore(&catalog, NULL, false)) == NULL)
+	if (catalog_open(run, (size_t)run->request.number, &catalog) != 0 ||
+	    (plan = plan_restore(&catalog, NULL, false)) == NULL)
 		return NULL;
 	if (copy_choose_directory(run, "", ".restore-test", dir) == 0 &&
 	    check_space(run, dir, plan) == 0 &&
-	    copy_create(&copy, RESTORED_TEST, dir, restore_plan_read(plan).bytes) == 0 && copy_restore(&copy, &catalog.repo, plan) == 0 &&
+	    copy_create(&copy, RESTORED_TEST, dir,
+		restore_plan_read(plan).bytes) == 0 &&
+	    copy_restore(&copy, &catalog.repo, plan) == 0 &&
 	    examine(&copy, &catalog.repo.spec, &how) == 0 &&
 	    check_gap(&catalog, plan) == 0) {
 		snprintf(text, sizeof(text),
 		    "%s restored on %s and checked with %s%s",
-		    restore_plan_read(plan).label, run->conf.node,
-		    how, copy.notes);
+		    restore_plan_read(plan).label, run->conf.node, how,
+		    copy.notes);
 		data = backup_result_json(&(struct backup_result){
 		    .text = text });
 	}

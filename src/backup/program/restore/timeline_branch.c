@@ -16,7 +16,8 @@ has_history(const struct catalog *catalog, uint32_t timeline)
 	size_t i;
 
 	for (i = 0; i < catalog->segments.count; i++)
-		if (wal_range_has(catalog->segments.ranges[i], wal_history(timeline)))
+		if (wal_range_has(catalog->segments.ranges[i],
+			wal_history(timeline)))
 			return true;
 	return false;
 }
@@ -28,8 +29,9 @@ branch_read(struct timeline_branch *branch, uint32_t timeline)
 	char name[WAL_NAME_MAX], *text = NULL;
 
 	if (has_history(catalog, timeline)) {
-		text = pgbackrest_read(&catalog->repo, catalog->directory, wal_name(
-		    wal_history(timeline), catalog->segments.segment_bytes, name));
+		text = pgbackrest_read(&catalog->repo, catalog->directory,
+		    wal_name(wal_history(timeline),
+			catalog->segments.segment_bytes, name));
 		if (text == NULL)
 			return -1;
 	}
@@ -51,30 +53,34 @@ int
 branch_previous(struct timeline_branch *branch)
 {
 	branch->end = branch->lineage.turn;
-	return branch->end.at_us == 0 || branch->end.left >= branch->timeline ? 0 :
+	return branch->end.at_us == 0 || branch->end.left >= branch->timeline ?
+	    0 :
 	    branch_read(branch, branch->end.left);
 }
 
 static lsn_t
 reach_of(const struct timeline_branch *branch, const struct backup *backup)
 {
-	return lineage_reach(&branch->lineage, &branch->catalog->segments, backup->start);
+	return lineage_reach(&branch->lineage, &branch->catalog->segments,
+	    backup->start);
 }
 
 bool
-branch_can_use(const struct timeline_branch *branch, const struct backup *backup)
+branch_can_use(const struct timeline_branch *branch,
+    const struct backup *backup)
 {
 	return (lineage_has(&branch->lineage, backup->timeline, backup->stop) ||
-	    RULE_OFF("backup-of-line")) &&
+		   RULE_OFF("backup-of-line")) &&
 	    reach_of(branch, backup).value >= backup->stop.value;
 }
 
 bool
-branch_next_window(const struct timeline_branch *branch, struct recovery_window *window)
+branch_next_window(const struct timeline_branch *branch,
+    struct recovery_window *window)
 {
 	const struct backup *all = branch->catalog->backups;
 	size_t i = window->first != NULL ? (size_t)(window->first - all) :
-	    branch->catalog->count;
+					   branch->catalog->count;
 
 	*window = (struct recovery_window){ 0 };
 	while (i-- > 0) {
@@ -90,21 +96,24 @@ branch_next_window(const struct timeline_branch *branch, struct recovery_window 
 }
 
 bool
-branch_ends_in_gap(const struct timeline_branch *branch, const struct recovery_window *window,
-    char name[WAL_NAME_MAX])
+branch_ends_in_gap(const struct timeline_branch *branch,
+    const struct recovery_window *window, char name[WAL_NAME_MAX])
 {
 	const struct archived_segments *segments = &branch->catalog->segments;
 
-	if (window->reach.value >= lineage_end(&branch->lineage, segments).value ||
+	if (window->reach.value >=
+		lineage_end(&branch->lineage, segments).value ||
 	    RULE_OFF("backup-names-gap"))
 		return false;
-	wal_name(lineage_file(&branch->lineage, window->reach, segments->segment_bytes),
+	wal_name(lineage_file(&branch->lineage, window->reach,
+		     segments->segment_bytes),
 	    segments->segment_bytes, name);
 	return true;
 }
 
 int
-branch_measure(const struct timeline_branch *branch, struct recovery_window *window)
+branch_measure(const struct timeline_branch *branch,
+    struct recovery_window *window)
 {
 	const struct archived_segments *segments = &branch->catalog->segments;
 	const int64_t begin_us = branch->lineage.turn.at_us;
@@ -114,11 +123,15 @@ branch_measure(const struct timeline_branch *branch, struct recovery_window *win
 	if (wal_find_last(&span, &window->last) < 0)
 		return -1;
 	window->from_us = window->first->ready_us > begin_us ?
-	    window->first->ready_us : begin_us;
+	    window->first->ready_us :
+	    begin_us;
 	window->to_us = window->last.at_us > window->from_us ?
-	    window->last.at_us : window->from_us;
-	if (lsn_is_known(branch->end.left_end) && window->reach.value >=
-	    wal_segment_begin(branch->end.left_end, segments->segment_bytes).value &&
+	    window->last.at_us :
+	    window->from_us;
+	if (lsn_is_known(branch->end.left_end) &&
+	    window->reach.value >=
+		wal_segment_begin(branch->end.left_end, segments->segment_bytes)
+		    .value &&
 	    branch->end.at_us > window->to_us)
 		window->to_us = branch->end.at_us;
 	/* The whole window lies before the restore that started this branch. */

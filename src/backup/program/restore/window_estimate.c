@@ -17,16 +17,18 @@ branch_can_measure(const struct backup_run *run)
 {
 	char path[PATH_SIZE];
 
-	return run->conf.has_postgresql && access(copy_path(path,
-	    run->conf.data_dir, "global/pg_control"), R_OK) == 0;
+	return run->conf.has_postgresql &&
+	    access(copy_path(path, run->conf.data_dir, "global/pg_control"),
+		R_OK) == 0;
 }
 
 static int
 find_archive_time(struct catalog *catalog, const char *wal, int64_t *at_us)
 {
 	char filter[WAL_NAME_MAX + 16], dir[PATH_SIZE], *output = NULL;
-	const char *const argv[] = { PGBACKREST, catalog->repo.config, "repo-ls",
-		"--output=json", filter, dir, NULL }, *name;
+	const char *const argv[] = { PGBACKREST, catalog->repo.config,
+		"repo-ls", "--output=json", filter, dir, NULL },
+			  *name;
 	json_t *files = NULL, *file;
 	int status;
 
@@ -45,7 +47,8 @@ find_archive_time(struct catalog *catalog, const char *wal, int64_t *at_us)
 }
 
 int
-branch_measure_or_estimate(const struct timeline_branch *branch, struct recovery_window *window)
+branch_measure_or_estimate(const struct timeline_branch *branch,
+    struct recovery_window *window)
 {
 	const uint32_t bytes = branch->catalog->segments.segment_bytes;
 	const int64_t begin_us = branch->lineage.turn.at_us;
@@ -55,16 +58,20 @@ branch_measure_or_estimate(const struct timeline_branch *branch, struct recovery
 	if (branch_can_measure(branch->catalog->repo.run))
 		return branch_measure(branch, window);
 	window->from_us = window->first->ready_us > begin_us ?
-	    window->first->ready_us : begin_us;
+	    window->first->ready_us :
+	    begin_us;
 	window->to_us = window->from_us;
-	if (find_archive_time(branch->catalog, wal_name(lineage_file(&branch->lineage,
-	    last, bytes), bytes, name), &window->to_us) != 0)
+	if (find_archive_time(branch->catalog,
+		wal_name(lineage_file(&branch->lineage, last, bytes), bytes,
+		    name),
+		&window->to_us) != 0)
 		return -1;
 	/*
 	 * An accepted restore ended this branch after all its WAL was archived.
 	 */
-	if (lsn_is_known(branch->end.left_end) && window->reach.value >=
-	    wal_segment_begin(branch->end.left_end, bytes).value)
+	if (lsn_is_known(branch->end.left_end) &&
+	    window->reach.value >=
+		wal_segment_begin(branch->end.left_end, bytes).value)
 		window->to_us = branch->end.at_us;
 	else if (window->to_us == begin_us)
 		window->to_us = 0;

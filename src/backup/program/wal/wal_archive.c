@@ -12,9 +12,9 @@
 #include "postgres/postgres_wal_walk.h"
 #include "wal_scan.h"
 
-#define CACHE_FILES	4
-#define CACHE_BYTES	(UINT32_C(64) * 1024 * 1024)
-#define PROGRESS_EVERY	64	/* files between progress lines */
+#define CACHE_FILES    4
+#define CACHE_BYTES    (UINT32_C(64) * 1024 * 1024)
+#define PROGRESS_EVERY 64 /* files between progress lines */
 
 /*
  * The cached WAL files are open but already unlinked.  A free slot has timeline
@@ -54,7 +54,8 @@ wal_archive_release(void)
 static long long
 distance(const struct cached_segment *slot, struct wal_range file)
 {
-	return slot->file.timeline == 0 ? INT64_MAX :
+	return slot->file.timeline == 0 ?
+	    INT64_MAX :
 	    llabs((long long)(slot->file.from.value - file.from.value));
 }
 
@@ -66,7 +67,7 @@ fetch(struct catalog *catalog, struct wal_range file)
 {
 	const uint32_t bytes = catalog->segments.segment_bytes;
 	const size_t slots = bytes > CACHE_BYTES / CACHE_FILES ? 2 :
-	    CACHE_FILES;
+								 CACHE_FILES;
 	struct backup_run *run = catalog->repo.run;
 	char name[WAL_NAME_MAX], path[CONF_PATH_MAX];
 	struct cached_segment *slot = cache;
@@ -82,13 +83,16 @@ fetch(struct catalog *catalog, struct wal_range file)
 	}
 	release(slot);
 	if (++fetched % PROGRESS_EVERY == 0)
-		run_progress(run, "searching the archive: %u files read", fetched);
+		run_progress(run, "searching the archive: %u files read",
+		    fetched);
 	if (run_scratch(run, wal_name(file, bytes, name), path) != 0)
 		return -1;
 	result = pgbackrest_get(&catalog->repo, name, path);
 	if (result != 0)
-		return result != 1 ? -1 : fail(run->errmsg, "WAL file %s was "
-		    "just removed from the archive", name);
+		return result != 1 ?
+		    -1 :
+		    fail(run->errmsg,
+			"WAL file %s was just removed from the archive", name);
 	slot->fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (slot->fd == -1)
 		return fail(run->errmsg, "could not open file \"%s\": %s", path,
@@ -129,7 +133,7 @@ visit_record(void *arg)
 	    r->walk.start >= r->span->to.value)
 		return;
 	if (!wal_decode((struct slice){ r->walk.header, WAL_RECORD_HEADER },
-	    (struct slice){ r->body, r->len }, &r->record))
+		(struct slice){ r->body, r->len }, &r->record))
 		r->error = "a record has an unknown format";
 	else if (!r->visit(r->arg, &r->record))
 		r->error = "out of memory";
@@ -140,8 +144,9 @@ static bool
 needs_page(const struct archive_reader *r, uint64_t address)
 {
 	return r->error == NULL && address < r->span->reach.value &&
-	    r->walk.start < r->span->to.value && (address < r->span->to.value ||
-	    (r->walk.left > 0 && r->walk.read != UINT32_MAX));
+	    r->walk.start < r->span->to.value &&
+	    (address < r->span->to.value ||
+		(r->walk.left > 0 && r->walk.read != UINT32_MAX));
 }
 
 static int
@@ -160,13 +165,14 @@ read_segment(struct archive_reader *r, lsn_t begin)
 	if (fd == -1)
 		return -1;
 	if (!wal_read_first_header(fd, file, catalog->system_identifier,
-	    &first))
+		&first))
 		r->error = "its header is invalid";
 	r->walk.switched = false;
 	for (uint32_t at = 0; valid && at < bytes && !r->walk.switched &&
-	    needs_page(r, begin.value + at); at += first.page_bytes)
+	     needs_page(r, begin.value + at);
+	     at += first.page_bytes)
 		valid = pread(fd, page, first.page_bytes, at) ==
-		    (ssize_t)first.page_bytes &&
+			(ssize_t)first.page_bytes &&
 		    wal_walk_page(&r->walk, page, begin.value + at, &first);
 	/*
 	 * An invalid page is the normal end of the WAL only in the last
@@ -174,9 +180,10 @@ read_segment(struct archive_reader *r, lsn_t begin)
 	 */
 	if (!valid && file.to.value < r->span->reach.value)
 		r->error = "it is damaged";
-	return r->error == NULL ? 0 : fail(catalog->repo.run->errmsg, "could "
-	    "not read archived WAL file %s: %s", wal_name(file, bytes, name),
-	    r->error);
+	return r->error == NULL ? 0 :
+				  fail(catalog->repo.run->errmsg,
+				      "could not read archived WAL file %s: %s",
+				      wal_name(file, bytes, name), r->error);
 }
 
 int
@@ -184,9 +191,12 @@ wal_archive_read(const struct wal_span *span,
     bool (*visit)(void *arg, const struct decoded_record *record), void *arg)
 {
 	const struct catalog *catalog = span->branch->catalog;
-	struct archive_reader r = { .span = span, .visit = visit, .arg = arg,
+	struct archive_reader r = { .span = span,
+		.visit = visit,
+		.arg = arg,
 		.record.major = catalog->major };
-	lsn_t at = wal_segment_begin(span->from, catalog->segments.segment_bytes);
+	lsn_t at = wal_segment_begin(span->from,
+	    catalog->segments.segment_bytes);
 	int result = 0;
 
 	wal_walk_begin(&r.walk);
@@ -194,7 +204,7 @@ wal_archive_read(const struct wal_span *span,
 	r.walk.on_record = visit_record;
 	r.walk.arg = &r;
 	for (; result == 0 && needs_page(&r, at.value);
-	    at.value += catalog->segments.segment_bytes)
+	     at.value += catalog->segments.segment_bytes)
 		result = read_segment(&r, at);
 	free(r.body);
 	return result;

@@ -14,14 +14,14 @@
 
 #include "core/lsn.h"
 
-#define WAL_BLOCKS_MAX		33
-#define HEAP_PAGE_MAX		32768
-#define GLOBAL_TABLESPACE	1664
-#define ROW_COLUMNS_MASK	0x07ffU	/* applies to t_infomask2 */
+#define WAL_BLOCKS_MAX	  33
+#define HEAP_PAGE_MAX	  32768
+#define GLOBAL_TABLESPACE 1664
+#define ROW_COLUMNS_MASK  0x07ffU /* applies to t_infomask2 */
 
 enum record_type {
 	RECORD_OTHER,
-	RECORD_COMMIT,			/* also COMMIT PREPARED */
+	RECORD_COMMIT, /* also COMMIT PREPARED */
 	RECORD_ABORT,
 	RECORD_PREPARE,
 	RECORD_ABORT_PREPARED,
@@ -49,7 +49,12 @@ struct slice {
 	size_t len;
 };
 
-enum image_method { IMAGE_PLAIN, IMAGE_PGLZ, IMAGE_LZ4, IMAGE_ZSTD };
+enum image_method {
+	IMAGE_PLAIN,
+	IMAGE_PGLZ,
+	IMAGE_LZ4,
+	IMAGE_ZSTD
+};
 
 struct record_block {
 	uint32_t tablespace, database, file, number;
@@ -60,7 +65,7 @@ struct record_block {
 
 struct decoded_record {
 	lsn_t lsn;
-	unsigned major;			/* the version of PostgreSQL */
+	unsigned major; /* the version of PostgreSQL */
 	uint32_t xid, info;
 	enum record_type type;
 	bool may_touch_heap;
@@ -70,10 +75,10 @@ struct decoded_record {
 };
 
 struct transaction_end {
-	int64_t at_us;			/* Unix time */
+	int64_t at_us; /* Unix time */
 	uint32_t xid, database;
-	struct slice subtransactions;	/* 4 bytes each */
-	struct slice files;		/* removed files, 12 bytes each */
+	struct slice subtransactions; /* 4 bytes each */
+	struct slice files;	      /* removed files, 12 bytes each */
 	bool changes_catalog;
 	/*
 	 * The transaction created or removed a database or tablespace
@@ -102,29 +107,28 @@ uint32_t slice_take_number(struct slice *from, size_t width);
  * Decodes a record, whose lsn and major the caller has set.  Returns false if
  * the record is malformed.
  */
-bool	wal_decode(struct slice header, struct slice body,
-	    struct decoded_record *record);
+bool wal_decode(struct slice header, struct slice body,
+    struct decoded_record *record);
 /*
  * Decodes a record that commits, aborts or prepares a transaction.  Returns
  * false for any other record.
  */
-bool	wal_decode_end(const struct decoded_record *record,
-	    struct transaction_end *end);
+bool wal_decode_end(const struct decoded_record *record,
+    struct transaction_end *end);
 /* Returns the TimestampTz at an offset as Unix time, in microseconds. */
-int64_t	wal_decode_time(struct slice slice, size_t offset);
+int64_t wal_decode_time(struct slice slice, size_t offset);
 
 /* ---- wal_image.c ---- */
 /*
  * Expands a block's full-page image.  Returns false unless it is a readable
  * heap page.
  */
-bool	wal_image_read(const struct record_block *block,
-	    struct heap_page *page);
+bool wal_image_read(const struct record_block *block, struct heap_page *page);
 /*
  * Returns the column data of a row, or an empty slice if there is no such row.
  * Rows are numbered from 1.
  */
 struct slice wal_image_row(const struct heap_page *page, uint32_t number,
-	    uint32_t *columns);
+    uint32_t *columns);
 
 #endif

@@ -14,9 +14,9 @@
 
 #include "lib/json_text.h"
 
-#define FIRST_USER_OID	16384
-#define TOAST_SCHEMA	99
-#define KEY_SIZE	32
+#define FIRST_USER_OID 16384
+#define TOAST_SCHEMA   99
+#define KEY_SIZE       32
 
 /* A transaction's changes to an object are counted under these keys. */
 static const char *const counters[] = { "created", "dropped", "new_files",
@@ -27,13 +27,18 @@ static const struct {
 	enum row_catalog catalog;
 	const char *kinds, *type;
 } object_types[] = {
-	{ ROW_DATABASE, "", "database" }, { ROW_TABLESPACE, "", "tablespace" },
-	{ ROW_SCHEMA, "", "schema" }, { ROW_CLASS, "p", "partitioned table" },
-	{ ROW_CLASS, "r", "table" }, { ROW_CLASS, "m", "materialized view" },
-	{ ROW_CLASS, "f", "foreign table" }, { ROW_CLASS, "v", "view" },
-	{ ROW_CLASS, "S", "sequence" }, { ROW_CLASS, "iI", "index" },
+	{ ROW_DATABASE, "", "database" },
+	{ ROW_TABLESPACE, "", "tablespace" },
+	{ ROW_SCHEMA, "", "schema" },
+	{ ROW_CLASS, "p", "partitioned table" },
+	{ ROW_CLASS, "r", "table" },
+	{ ROW_CLASS, "m", "materialized view" },
+	{ ROW_CLASS, "f", "foreign table" },
+	{ ROW_CLASS, "v", "view" },
+	{ ROW_CLASS, "S", "sequence" },
+	{ ROW_CLASS, "iI", "index" },
 };
-#define TYPE_COUNT	(sizeof(object_types) / sizeof(object_types[0]))
+#define TYPE_COUNT (sizeof(object_types) / sizeof(object_types[0]))
 
 static const char *
 key_of(enum row_catalog catalog, uint32_t number, char key[KEY_SIZE])
@@ -85,8 +90,9 @@ object_of(json_t *changes, enum row_catalog catalog, uint32_t oid)
 static const char *
 type_name(const struct catalog_row *row)
 {
-	if (row->catalog == ROW_CLASS && (row->oid < FIRST_USER_OID ||
-	    row->schema == TOAST_SCHEMA || row->rewrites != 0))
+	if (row->catalog == ROW_CLASS &&
+	    (row->oid < FIRST_USER_OID || row->schema == TOAST_SCHEMA ||
+		row->rewrites != 0))
 		return NULL;
 	for (size_t i = 0; i < TYPE_COUNT; i++)
 		if (object_types[i].catalog == row->catalog &&
@@ -104,12 +110,15 @@ note_change(json_t *changes, const struct catalog_row *row, const char *counter)
 	count(object, counter, 1);
 	count(member(changes, "files"), key_of(ROW_CLASS, row->file, key), 1);
 	if (json_object_get(object, "shown") == NULL && type_name(row) != NULL)
-		json_object_set_new(object, "shown", json_pack(
-		    "{s:s,s:I,s:o,s:o*,s:o*}", "type", type_name(row), "oid",
-		    (json_int_t)row->oid, "name", row->name[0] != '\0' ?
-		    control_text(row->name) : json_null(), "schema_oid",
-		    row->schema != 0 ? json_integer(row->schema) : NULL,
-		    "unlogged", row->persistence == 'u' ? json_true() : NULL));
+		json_object_set_new(object, "shown",
+		    json_pack("{s:s,s:I,s:o,s:o*,s:o*}", "type", type_name(row),
+			"oid", (json_int_t)row->oid, "name",
+			row->name[0] != '\0' ? control_text(row->name) :
+					       json_null(),
+			"schema_oid",
+			row->schema != 0 ? json_integer(row->schema) : NULL,
+			"unlogged",
+			row->persistence == 'u' ? json_true() : NULL));
 }
 
 static void
@@ -117,7 +126,7 @@ note_rows(struct wal_drops *drops, const struct decoded_record *record)
 {
 	struct catalog_row old, new;
 	const struct catalog_row *row = record->type == RECORD_INSERT ? &new :
-	    &old;
+									&old;
 	json_t *changes;
 
 	wal_rows_follow(&drops->rows, record, &old, &new);
@@ -131,7 +140,7 @@ note_rows(struct wal_drops *drops, const struct decoded_record *record)
 		if (row->rewrites != 0)
 			count(object_of(changes, ROW_CLASS, row->rewrites),
 			    "rewrites", 1);
-	} else if (new.catalog == ROW_CLASS && new.file != old.file) {
+	} else if (new.catalog == ROW_CLASS &&new.file != old.file) {
 		note_change(changes, row, "new_files");
 		if (new.tablespace != old.tablespace)
 			note_change(changes, row, "rewrites");
@@ -146,16 +155,18 @@ collect(struct wal_drops *drops, uint32_t xid, json_t *all)
 {
 	char key[KEY_SIZE];
 	json_t *changes = json_object_get(drops->pending,
-	    key_of(ROW_UNKNOWN, xid, key)), *object, *sum;
+		   key_of(ROW_UNKNOWN, xid, key)),
+	       *object, *sum;
 	const char *name;
 
 	if (changes == NULL)
 		return;
 	json_object_foreach(json_object_get(changes, "objects"), name, object) {
 		sum = member(member(all, "objects"), name);
-		for (size_t i = 0; i < sizeof(counters) / sizeof(counters[0]); i++)
-			count(sum, counters[i], json_number_of(object,
-			    counters[i]));
+		for (size_t i = 0; i < sizeof(counters) / sizeof(counters[0]);
+		     i++)
+			count(sum, counters[i],
+			    json_number_of(object, counters[i]));
 		json_object_update_missing(sum, object);
 	}
 	json_object_update(member(all, "files"), member(changes, "files"));
@@ -180,11 +191,14 @@ action_of(const json_t *object, const char *type)
 	 */
 	if (json_number_of(object, "dropped") > 0)
 		return is_index && strstr(name, "_ccold") != NULL ? "rewrite" :
-		    "drop";
+								    "drop";
 	if (strcmp(type, "sequence") == 0)
 		return NULL;
-	return is_index || json_number_of(object, "new_files") <=
-	    json_number_of(object, "rewrites") ? "rewrite" : "truncate";
+	return is_index ||
+		json_number_of(object, "new_files") <=
+		    json_number_of(object, "rewrites") ?
+	    "rewrite" :
+	    "truncate";
 }
 
 /*
@@ -198,8 +212,9 @@ is_created_again(json_t *objects, const json_t *index)
 
 	json_object_foreach(objects, key, object) {
 		shown = json_object_get(object, "shown");
-		if (json_number_of(object, "created") > 0 && strcmp(
-		    json_text(shown, "name"), json_text(index, "name")) == 0)
+		if (json_number_of(object, "created") > 0 &&
+		    strcmp(json_text(shown, "name"),
+			json_text(index, "name")) == 0)
 			return true;
 	}
 	return false;
@@ -223,13 +238,15 @@ list_objects(json_t *objects, json_t *list)
 		json_object_foreach(objects, key, object) {
 			shown = json_object_get(object, "shown");
 			action = strcmp(json_text(shown, "type"), type) == 0 ?
-			    action_of(object, type) : NULL;
+			    action_of(object, type) :
+			    NULL;
 			if (action == NULL)
 				continue;
 			if (strcmp(type, "index") == 0 &&
 			    is_created_again(objects, shown))
 				action = "rewrite";
-			json_object_set_new(shown, "action", json_string(action));
+			json_object_set_new(shown, "action",
+			    json_string(action));
 			json_array_append(list, shown);
 			has_table = has_table ||
 			    strpbrk(object_types[i].kinds, "prm") != NULL;
@@ -250,10 +267,13 @@ list_unexplained(const json_t *all, struct slice files, json_t *list)
 
 	for (size_t at = 0; at < files.len; at += 12)
 		unexplained += json_number_of(json_object_get(all, "files"),
-		    key_of(ROW_CLASS, slice_number(files, at + 8, 4), key)) == 0;
+				   key_of(ROW_CLASS,
+				       slice_number(files, at + 8, 4), key)) ==
+		    0;
 	if (unexplained > 0 && json_number_of(all, "maps") == 0)
-		json_array_append_new(list, json_pack("{s:s,s:I}", "action",
-		    "unknown", "files", unexplained));
+		json_array_append_new(list,
+		    json_pack("{s:s,s:I}", "action", "unknown", "files",
+			unexplained));
 }
 
 static bool
@@ -267,17 +287,19 @@ note_end(struct wal_drops *drops, const struct decoded_record *record,
 	collect(drops, end->xid, all);
 	for (size_t at = 0; at < end->subtransactions.len; at += 4)
 		collect(drops, slice_number(end->subtransactions, at, 4), all);
-	if (record->type == RECORD_COMMIT && (end->changes_catalog ||
-	    end->changes_directories)) {
+	if (record->type == RECORD_COMMIT &&
+	    (end->changes_catalog || end->changes_directories)) {
 		list_objects(json_object_get(all, "objects"), list);
 		list_unexplained(all, end->files, list);
 	}
 	if (json_array_size(list) > 0)
-		kept = json_array_append_new(drops->commits, json_pack(
-		    "{s:I,s:I,s:s,s:I,s:O}", "time_us", (json_int_t)end->at_us,
-		    "xid", (json_int_t)end->xid, "lsn", lsn_format(record->lsn,
-		    lsn), "database_oid", (json_int_t)end->database, "objects",
-		    list)) == 0;
+		kept = json_array_append_new(drops->commits,
+			   json_pack("{s:I,s:I,s:s,s:I,s:O}", "time_us",
+			       (json_int_t)end->at_us, "xid",
+			       (json_int_t)end->xid, "lsn",
+			       lsn_format(record->lsn, lsn), "database_oid",
+			       (json_int_t)end->database, "objects", list)) ==
+		    0;
 	json_decref(all);
 	json_decref(list);
 	return kept;
@@ -291,13 +313,15 @@ wal_drops_note(void *arg, const struct decoded_record *record)
 
 	if (record->type != RECORD_PREPARE && wal_decode_end(record, &end))
 		return (json_object_size(drops->pending) == 0 &&
-		    end.files.len == 0) || note_end(drops, record, &end);
+			   end.files.len == 0) ||
+		    note_end(drops, record, &end);
 	if (record->type == RECORD_RELATION_MAP && record->xid != 0)
 		count(changes_of(drops, record->xid), "maps", 1);
 	else if (record->type == RECORD_DROP_DATABASE && record->xid != 0)
-		note_change(changes_of(drops, record->xid), &(struct catalog_row){
-		    .catalog = ROW_DATABASE,
-		    .oid = slice_number(record->main, 0, 4) }, "dropped");
+		note_change(changes_of(drops, record->xid),
+		    &(struct catalog_row){ .catalog = ROW_DATABASE,
+			.oid = slice_number(record->main, 0, 4) },
+		    "dropped");
 	else
 		note_rows(drops, record);
 	return !drops->rows.out_of_memory;

@@ -10,8 +10,13 @@
 #include "wal_decode.h"
 
 /* ---- wal_rows.c ---- */
-enum row_catalog { ROW_UNKNOWN, ROW_CLASS, ROW_SCHEMA, ROW_DATABASE,
-	ROW_TABLESPACE };
+enum row_catalog {
+	ROW_UNKNOWN,
+	ROW_CLASS,
+	ROW_SCHEMA,
+	ROW_DATABASE,
+	ROW_TABLESPACE
+};
 
 struct catalog_row {
 	enum row_catalog catalog;
@@ -19,7 +24,7 @@ struct catalog_row {
 	char name[64];
 	/* The remaining members are set only for pg_class. */
 	uint32_t schema, file, tablespace;
-	uint32_t rewrites;	/* relrewrite: the table being rewritten */
+	uint32_t rewrites; /* relrewrite: the table being rewritten */
 	char persistence, kind;
 };
 
@@ -32,15 +37,14 @@ struct wal_rows {
  * Updates the known rows from a record, and returns the catalog rows that the
  * record removes and adds.
  */
-void	wal_rows_follow(struct wal_rows *rows,
-	    const struct decoded_record *record, struct catalog_row *removed,
-	    struct catalog_row *added);
-void	wal_rows_free(struct wal_rows *rows);
+void wal_rows_follow(struct wal_rows *rows, const struct decoded_record *record,
+    struct catalog_row *removed, struct catalog_row *added);
+void wal_rows_free(struct wal_rows *rows);
 
 /* ---- wal_drops.c ---- */
 struct wal_drops {
 	struct wal_rows rows;
-	json_t *pending;	/* the changes of each open transaction */
+	json_t *pending; /* the changes of each open transaction */
 	/*
 	 * The commits, oldest first: {"time_us", "xid", "lsn", "database_oid",
 	 * "objects": [{"action", "type", "oid", "name", "schema_oid"}]}.
@@ -50,12 +54,12 @@ struct wal_drops {
 	json_t *commits;
 };
 
-void	wal_drops_begin(struct wal_drops *drops);
+void wal_drops_begin(struct wal_drops *drops);
 /*
  * A callback for wal_archive_read().  All names are known if reading starts at
  * a redo point.
  */
-bool	wal_drops_note(void *arg, const struct decoded_record *record);
-void	wal_drops_free(struct wal_drops *drops);
+bool wal_drops_note(void *arg, const struct decoded_record *record);
+void wal_drops_free(struct wal_drops *drops);
 
 #endif

@@ -6,10 +6,10 @@
 #include "wal_scan.h"
 
 /* datconnlimit of an invalid database */
-#define INVALID_DATABASE	((uint32_t)-2)
+#define INVALID_DATABASE ((uint32_t)-2)
 /* offsets in xl_running_xacts */
-#define RUNNING_NEXT_XID	12
-#define RUNNING_XIDS		24
+#define RUNNING_NEXT_XID 12
+#define RUNNING_XIDS	 24
 
 static bool
 append(struct wal_events *events, struct wal_event event)
@@ -32,8 +32,8 @@ static bool
 add(struct wal_events *events, const struct decoded_record *record,
     enum wal_event_kind kind, uint64_t detail)
 {
-	return append(events, (struct wal_event){ kind, record->xid,
-	    record->lsn, 0, detail });
+	return append(events,
+	    (struct wal_event){ kind, record->xid, record->lsn, 0, detail });
 }
 
 static bool
@@ -93,10 +93,13 @@ note_record(void *events, const struct decoded_record *record)
 	struct transaction_end end;
 
 	if (wal_decode_end(record, &end))
-		return append(events, (struct wal_event){
-		    record->type == RECORD_COMMIT ? WAL_COMMIT :
-		    record->type == RECORD_ABORT ? WAL_ABORT : WAL_TWO_PHASE,
-		    end.xid, record->lsn, end.at_us, end.changes_directories });
+		return append(events,
+		    (struct wal_event){ record->type == RECORD_COMMIT ?
+			    WAL_COMMIT :
+			    record->type == RECORD_ABORT ? WAL_ABORT :
+							   WAL_TWO_PHASE,
+			end.xid, record->lsn, end.at_us,
+			end.changes_directories });
 	switch (record->type) {
 	case RECORD_DROP_DATABASE:
 	case RECORD_DROP_TABLESPACE:
@@ -104,14 +107,16 @@ note_record(void *events, const struct decoded_record *record)
 		 * ALTER DATABASE SET TABLESPACE removes the old files after its
 		 * commit.
 		 */
-		return add(events, record, record->xid == 0 ? WAL_CLEANUP :
-		    WAL_REMOVAL, 0);
+		return add(events, record,
+		    record->xid == 0 ? WAL_CLEANUP : WAL_REMOVAL, 0);
 	case RECORD_INPLACE:
-		return !shared || !invalidates_database(record) || add(events,
-		    record, WAL_INVALIDATION, row_identity(record, 0));
+		return !shared || !invalidates_database(record) ||
+		    add(events, record, WAL_INVALIDATION,
+			row_identity(record, 0));
 	case RECORD_DELETE:
-		return !shared || add(events, record, WAL_SHARED_DELETE,
-		    row_identity(record, 4));
+		return !shared ||
+		    add(events, record, WAL_SHARED_DELETE,
+			row_identity(record, 4));
 	case RECORD_RUNNING_XACTS:
 		return add_snapshot(events, record);
 	case RECORD_CHECKPOINT:

@@ -11,10 +11,10 @@
 
 #define PAGE_LOWER	12
 #define PAGE_SPECIAL	16
-#define PAGE_SIZE_FIELD	18
+#define PAGE_SIZE_FIELD 18
 #define PAGE_HEADER	24U
 #define ROW_COLUMNS	18
-#define ROW_DATA_OFFSET	22
+#define ROW_DATA_OFFSET 22
 #define ITEM_NORMAL	1
 
 /*
@@ -76,13 +76,15 @@ expand(const struct record_block *block, uint8_t *out)
 	case IMAGE_LZ4:
 		if (lz4 == NULL)
 			load("liblz4.so.1", "LZ4_decompress_safe", &lz4);
-		return lz4 == NULL ? 0 : (size_t)lz4((const char *)in.data,
-		    (char *)out, (int)in.len, HEAP_PAGE_MAX);
+		return lz4 == NULL ?
+		    0 :
+		    (size_t)lz4((const char *)in.data, (char *)out, (int)in.len,
+			HEAP_PAGE_MAX);
 	case IMAGE_ZSTD:
 		if (zstd == NULL)
 			load("libzstd.so.1", "ZSTD_decompress", &zstd);
 		return zstd == NULL ? 0 :
-		    zstd(out, HEAP_PAGE_MAX, in.data, in.len);
+				      zstd(out, HEAP_PAGE_MAX, in.data, in.len);
 	default:
 		memcpy(out, in.data, in.len);
 		return in.len;
@@ -119,7 +121,9 @@ wal_image_read(const struct record_block *block, struct heap_page *page)
 struct slice
 wal_image_row(const struct heap_page *page, uint32_t number, uint32_t *columns)
 {
-	struct { unsigned offset:15, state:2, len:15; } item;
+	struct {
+		unsigned offset : 15, state : 2, len : 15;
+	} item;
 	struct slice rest = { page->bytes, page->size }, row = { 0 };
 
 	*columns = 0;

@@ -14,17 +14,23 @@
 
 #include "wal_drops.h"
 
-#define ROW_HEADER		23U
-#define ROW_NAME		4
-#define UPDATE_KEEPS_PREFIX	0x20U
-#define UPDATE_KEEPS_SUFFIX	0x40U
+#define ROW_HEADER	    23U
+#define ROW_NAME	    4
+#define UPDATE_KEEPS_PREFIX 0x20U
+#define UPDATE_KEEPS_SUFFIX 0x40U
 
 /*
  * These are offsets in a pg_class row.  PostgreSQL 18 has 4 more bytes before
  * relpersistence.
  */
-enum { CLASS_SCHEMA = 68, CLASS_FILE = 88, CLASS_TABLESPACE = 92,
-	CLASS_PERSISTENCE = 114, CLASS_KIND = 115, CLASS_REWRITE = 128 };
+enum {
+	CLASS_SCHEMA = 68,
+	CLASS_FILE = 88,
+	CLASS_TABLESPACE = 92,
+	CLASS_PERSISTENCE = 114,
+	CLASS_KIND = 115,
+	CLASS_REWRITE = 128
+};
 
 struct row_position {
 	uint32_t database, file, block, number;
@@ -61,8 +67,9 @@ catalog_of(bool shared, uint32_t columns, size_t len, unsigned major)
 	if (len < 72)
 		return ROW_UNKNOWN;
 	if (shared)
-		return columns >= 14 ? ROW_DATABASE : columns == 5 ?
-		    ROW_TABLESPACE : ROW_UNKNOWN;
+		return columns >= 14 ? ROW_DATABASE :
+		    columns == 5     ? ROW_TABLESPACE :
+				       ROW_UNKNOWN;
 	/* Rows of pg_am also have four columns, but are 73 bytes long. */
 	if (columns == 4 && len != 73)
 		return ROW_SCHEMA;
@@ -92,7 +99,8 @@ read_row(struct slice data, unsigned major, struct catalog_row *row)
 	row->schema = slice_number(data, CLASS_SCHEMA, 4);
 	row->file = slice_number(data, CLASS_FILE, 4);
 	row->tablespace = slice_number(data, CLASS_TABLESPACE, 4);
-	row->persistence = (char)slice_number(data, CLASS_PERSISTENCE + shift, 1);
+	row->persistence = (char)slice_number(data, CLASS_PERSISTENCE + shift,
+	    1);
 	row->kind = (char)slice_number(data, CLASS_KIND + shift, 1);
 	row->rewrites = slice_number(data, CLASS_REWRITE + shift, 4);
 	return row->persistence == 'p' || row->persistence == 'u' ||
@@ -112,7 +120,8 @@ learn(struct wal_rows *rows, const struct record_block *block, uint32_t number,
     struct slice data, uint32_t columns, unsigned major)
 {
 	struct catalog_row row = { .catalog = catalog_of(block->tablespace ==
-	    GLOBAL_TABLESPACE, columns, data.len, major) };
+					   GLOBAL_TABLESPACE,
+				       columns, data.len, major) };
 	struct known_row *known;
 
 	if (!read_row(data, major, &row))
@@ -121,7 +130,9 @@ learn(struct wal_rows *rows, const struct record_block *block, uint32_t number,
 	known = malloc(sizeof(*known) + data.len);
 	if (known != NULL) {
 		*known = (struct known_row){ .position = { block->database,
-			block->file, block->number, number }, .row = row,
+						 block->file, block->number,
+						 number },
+			.row = row,
 			.len = data.len };
 		memcpy(known->data, data.data, data.len);
 		if (tsearch(known, &rows->tree, compare_positions) != NULL)
@@ -156,19 +167,23 @@ learn_logged(struct wal_rows *rows, const struct decoded_record *record,
     uint32_t number, const struct known_row *old)
 {
 	const uint32_t flags = record->type == RECORD_UPDATE ?
-	    slice_number(record->main, 7, 1) : 0;
+	    slice_number(record->main, 7, 1) :
+	    0;
 	struct slice data = record->blocks[0].data;
 	const size_t prefix = (flags & UPDATE_KEEPS_PREFIX) != 0 ?
-	    slice_take_number(&data, 2) : 0;
+	    slice_take_number(&data, 2) :
+	    0;
 	const size_t suffix = (flags & UPDATE_KEEPS_SUFFIX) != 0 ?
-	    slice_take_number(&data, 2) : 0;
+	    slice_take_number(&data, 2) :
+	    0;
 	const struct slice header = slice_take(&data, 5);
 	static uint8_t whole[HEAP_PAGE_MAX];
 
 	(void)slice_take(&data, slice_number(header, 4, 1) - ROW_HEADER);
 	if (prefix + suffix > 0) {
-		if (old == NULL || data.data == NULL || prefix + suffix >
-		    old->len || prefix + data.len + suffix > sizeof(whole))
+		if (old == NULL || data.data == NULL ||
+		    prefix + suffix > old->len ||
+		    prefix + data.len + suffix > sizeof(whole))
 			return;
 		memcpy(whole, old->data, prefix);
 		memcpy(whole + prefix, data.data, data.len);
@@ -187,16 +202,19 @@ wal_rows_follow(struct wal_rows *rows, const struct decoded_record *record,
 {
 	const struct record_block *block = record->blocks, *old_block = block;
 	const bool is_update = record->type == RECORD_UPDATE;
-	const uint32_t number = slice_number(record->main, is_update ? 12 : 0, 2);
+	const uint32_t number = slice_number(record->main, is_update ? 12 : 0,
+	    2);
 	struct known_row *known = NULL, *stale;
 
 	removed->catalog = added->catalog = ROW_UNKNOWN;
-	for (size_t i = 0; record->may_touch_heap && i < record->block_count; i++)
+	for (size_t i = 0; record->may_touch_heap && i < record->block_count;
+	     i++)
 		learn_image(rows, &block[i], record->major);
 	if (is_update && record->block_count > 1 && block[1].fork == 0)
 		old_block = &block[1];
 	if (is_update || record->type == RECORD_DELETE)
-		known = look_up(rows, old_block, slice_number(record->main, 4, 2));
+		known = look_up(rows, old_block,
+		    slice_number(record->main, 4, 2));
 	if (known != NULL)
 		*removed = known->row;
 	if (!is_update && record->type != RECORD_INSERT)

@@ -17,15 +17,19 @@
  * This much WAL is searched backwards to see whether an open transaction is a
  * DROP DATABASE.
  */
-#define LOOK_BACK_BYTES	(UINT64_C(256) * 1024 * 1024)
+#define LOOK_BACK_BYTES (UINT64_C(256) * 1024 * 1024)
 
-enum verdict { GO_ON, FOUND, ABSENT };
+enum verdict {
+	GO_ON,
+	FOUND,
+	ABSENT
+};
 
 struct wal_search {
 	const struct wal_span *span;
 	/* segment size; range of segment numbers */
 	uint64_t bytes, first, end;
-	struct wal_events events;	/* events of the last segment read */
+	struct wal_events events; /* events of the last segment read */
 	/* target time, or 0 to search for xid */
 	int64_t time_us;
 	uint32_t xid;
@@ -38,9 +42,12 @@ scan_begin(const struct wal_span *span)
 	const uint64_t bytes = span->branch->catalog->segments.segment_bytes;
 	const uint64_t first = span->from.value / bytes;
 
-	return (struct wal_search){ .span = span, .bytes = bytes, .first = first,
-		.end = span->from.value >= span->to.value ? first :
-		(span->to.value + bytes - 1) / bytes };
+	return (struct wal_search){ .span = span,
+		.bytes = bytes,
+		.first = first,
+		.end = span->from.value >= span->to.value ?
+		    first :
+		    (span->to.value + bytes - 1) / bytes };
 }
 
 static int
@@ -83,14 +90,14 @@ walk(struct wal_search *scan, uint64_t segment, bool forward,
 	const struct wal_event *event;
 	enum verdict verdict = GO_ON;
 
-	while (verdict == GO_ON && segment != (forward ? scan->end :
-	    scan->first)) {
-		const bool whole = read_events(scan, forward ? segment++ :
-		    --segment) == 0;
+	while (verdict == GO_ON &&
+	    segment != (forward ? scan->end : scan->first)) {
+		const bool whole = read_events(scan,
+				       forward ? segment++ : --segment) == 0;
 
 		for (size_t i = 0; i < events->count && verdict == GO_ON; i++) {
-			event = &events->list[forward ? i :
-			    events->count - 1 - i];
+			event =
+			    &events->list[forward ? i : events->count - 1 - i];
 			verdict = judge(scan, event);
 			scan->found = *event;
 		}
@@ -105,7 +112,8 @@ walk(struct wal_search *scan, uint64_t segment, bool forward,
 static bool
 is_late(const struct wal_search *scan, const struct wal_event *event)
 {
-	return scan->time_us != 0 ? event->at_us > scan->time_us :
+	return scan->time_us != 0 ?
+	    event->at_us > scan->time_us :
 	    event->xid != 0 && (int32_t)(event->xid - scan->xid) >= 0;
 }
 
@@ -197,7 +205,9 @@ judge_until_ended(const struct wal_search *scan, const struct wal_event *event)
 	if (event->kind == WAL_COMMIT && event->xid == scan->xid)
 		return FOUND;
 	return event->kind == WAL_SNAPSHOT && is_late(scan, event) &&
-	    !is_running(event, scan->xid) ? ABSENT : GO_ON;
+		!is_running(event, scan->xid) ?
+	    ABSENT :
+	    GO_ON;
 }
 
 static enum verdict
@@ -206,7 +216,7 @@ judge_until_begun(const struct wal_search *scan, const struct wal_event *event)
 	if (event->kind == WAL_COMMIT && event->xid == scan->xid)
 		return FOUND;
 	return event->kind == WAL_SNAPSHOT && !is_late(scan, event) ? ABSENT :
-	    GO_ON;
+								      GO_ON;
 }
 
 /*
@@ -277,8 +287,8 @@ string_of(const struct decoded_record *record, size_t offset,
 	struct slice rest = record->main;
 
 	(void)slice_take(&rest, offset);
-	snprintf(text, PATH_SIZE, "%.*s", (int)rest.len, rest.len > 0 ?
-	    (const char *)rest.data : "");
+	snprintf(text, PATH_SIZE, "%.*s", (int)rest.len,
+	    rest.len > 0 ? (const char *)rest.data : "");
 	return text;
 }
 
@@ -308,8 +318,9 @@ wal_find_name(const struct wal_span *span, const char *name,
 	struct named_point point = { .name = name };
 	struct wal_span part;
 
-	for (uint64_t segment = scan.end; segment > scan.first &&
-	    !lsn_is_known(point.found.lsn); segment--) {
+	for (uint64_t segment = scan.end;
+	     segment > scan.first && !lsn_is_known(point.found.lsn);
+	     segment--) {
 		part = segment_span(&scan, segment - 1);
 		if (wal_archive_read(&part, note_restore_point, &point) != 0)
 			return -1;
@@ -330,7 +341,8 @@ note_tablespace(void *locations, const struct decoded_record *record)
 }
 
 json_t *
-wal_tablespaces(const struct timeline_branch *branch, const struct recovery_window *window)
+wal_tablespaces(const struct timeline_branch *branch,
+    const struct recovery_window *window)
 {
 	const struct wal_span span = { branch, window->first->start,
 		window->reach, window->reach };
@@ -359,7 +371,7 @@ struct stop_search {
 	uint64_t *ended;
 	size_t count;
 	int64_t commits;
-	bool certain;		/* no open transaction started earlier */
+	bool certain; /* no open transaction started earlier */
 };
 
 static bool
@@ -389,8 +401,9 @@ step_back(struct stop_search *s, const struct wal_event *event)
 {
 	const bool chosen = lsn_is_known(s->stop->commit.lsn);
 
-	if (!lsn_is_known(s->stop->last) && (event->kind == WAL_COMMIT ||
-	    event->kind == WAL_TWO_PHASE || event->kind == WAL_CLEANUP))
+	if (!lsn_is_known(s->stop->last) &&
+	    (event->kind == WAL_COMMIT || event->kind == WAL_TWO_PHASE ||
+		event->kind == WAL_CLEANUP))
 		s->stop->last = event->lsn;
 	switch (event->kind) {
 	case WAL_COMMIT:
@@ -411,8 +424,10 @@ step_back(struct stop_search *s, const struct wal_event *event)
 		break;
 	case WAL_REMOVAL:
 	case WAL_INVALIDATION:
-		if (has_ended(s, event->kind == WAL_REMOVAL ? event->xid :
-		    event->detail) || RULE_OFF("restore-before-drop"))
+		if (has_ended(s,
+			event->kind == WAL_REMOVAL ? event->xid :
+						     event->detail) ||
+		    RULE_OFF("restore-before-drop"))
 			break;
 		*s->stop = (struct wal_stop){ .limit = event->lsn,
 			.skipped = s->commits };
@@ -443,8 +458,8 @@ search_segment(struct stop_search *s, struct wal_search *scan, uint64_t segment)
 
 	if (read_events(scan, segment) != 0)
 		return -1;
-	larger = realloc(s->ended, (s->count + scan->events.count + 1) *
-	    sizeof(*larger));
+	larger = realloc(s->ended,
+	    (s->count + scan->events.count + 1) * sizeof(*larger));
 	if (larger == NULL)
 		return fail(scan->span->branch->catalog->repo.run->errmsg,
 		    "out of memory");
@@ -455,8 +470,10 @@ search_segment(struct stop_search *s, struct wal_search *scan, uint64_t segment)
 	/*
 	 * Until a commit is chosen, commit.lsn is 0 and the search continues.
 	 */
-	return !s->certain && (s->dropper != 0 || s->stop->commit.lsn.value <
-	    segment * scan->bytes + LOOK_BACK_BYTES);
+	return !s->certain &&
+	    (s->dropper != 0 ||
+		s->stop->commit.lsn.value <
+		    segment * scan->bytes + LOOK_BACK_BYTES);
 }
 
 int
@@ -469,7 +486,7 @@ wal_find_stop(const struct wal_span *span, lsn_t floor, uint32_t dropper,
 
 	*stop = (struct wal_stop){ .limit = span->to };
 	for (uint64_t segment = scan.end; more == 1 && segment > scan.first &&
-	    (s.dropper != 0 || segment * scan.bytes > floor.value);)
+	     (s.dropper != 0 || segment * scan.bytes > floor.value);)
 		more = search_segment(&s, &scan, --segment);
 	free(scan.events.list);
 	free(s.ended);
