@@ -29,6 +29,10 @@ my $dispatch = qr{^src/execute/execute(?:_duty)?\.[ch]$};
 # Programs of their own: they may use every layer, and nothing may use them.
 my @programs = qw(provision cli copy archive backup/program ip);
 
+# The first release had two structs of each of these names, and its names stay.
+my %first_release = map { $_ => 1 }
+    qw(command job look options part restart target);
+
 # Faults that are known, one a line, in the words of this test.
 my %excepted = map { $_ => 0 } grep { $_ ne '' } split /\n/, <<'END';
 END
@@ -180,6 +184,21 @@ sub beyond
 none('no folder calls into a later one', beyond('calls', %wanted));
 none('no header declares what a later folder defines',
     beyond('declares', %declared));
+
+# --- sizes and names ----------------------------------------------------------
+
+my (%size, %structs);
+$size{ dirname($_) }++ for @sources;
+none('no folder has more than 32 .c files', map { ("$_ is too large" => $size{$_}) }
+    grep { $size{$_} > 32 } keys %size);
+for my $path (sort keys %folder) {
+	push @{ $structs{$_} }, $path for $text{$path} =~ /^struct (\w+) \{/mg;
+}
+none('no two structs share a name', map { ("struct $_" => "@{ $structs{$_} }") }
+    grep { @{ $structs{$_} } > ($first_release{$_} ? 2 : 1) } keys %structs);
+none('no two global functions or variables share a name',
+    map { ("$_ is defined twice" => "@{ $definers{$_} }") }
+    grep { $_ ne 'main' && @{ $definers{$_} } > 1 } keys %definers);
 
 is(join(', ', grep { !$excepted{$_} } sort keys %excepted), '',
     'every exception is still needed');
