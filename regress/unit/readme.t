@@ -1,6 +1,6 @@
-# readme.t - README is true: its tables name the folders and the pages that
-# exist, its commands are those of the tutorial, which t/490 runs, and its
-# figures are those of the page of measurements.
+# readme.t - README and the pages for contributors are true.  They name the
+# folders, files and pages that exist.  The commands in README are those of the
+# tutorial, which t/490 runs, and its figures are those in bench/README.
 
 use strict;
 use warnings;
@@ -39,14 +39,20 @@ rows
 
 sub first_words { return [ sort map { (split)[0] } @_ ] }
 
-my %folders = ('include/' => 1);
+my %folders;
 find(sub { $folders{"$File::Find::dir/"} = 1 if /\.c$/ }, 'src');
-is_deeply(first_words(rows('Where to look')), [ sort keys %folders ],
-    '... with every folder of src, and no other');
+is_deeply([ sort(slurp('doc/architecture.md') =~ /^\| `(src\S+)` /mg) ],
+    [ sort keys %folders ], 'doc/architecture.md has every folder, and no other');
+for my $page (glob 'doc/*.md') {
+	my @paths = slurp($page) =~ m{`((?:src|include|doc|regress|etc)/[^` ]*)}g;
+
+	is_deeply([ grep { !/[A-Z]{3}/ && !-e } @paths ], [],
+	    "$page names only files that exist");
+}
 
 my @pages = map { basename($_) =~ s/\.(\d)$/($1)/r } glob 'doc/*.[1-9]';
 push @pages, grep { -f } qw(NEWS contrib/README regress/README),
-    glob '{contrib,regress}/*/README';
+    glob '{contrib,regress}/*/README doc/*.md';
 is_deeply(first_words(rows('Documentation')), [ sort @pages ],
     '... with every page, and no other');
 
