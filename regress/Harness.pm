@@ -1,8 +1,9 @@
 # Harness.pm - prove's harness for regress/steady, which describes its rules.
 #
-# It decides which failures are final, and gives prove one result for each test,
-# so that the closing lines count the whole run.  It must never repeat a test
-# unless the test itself has said that only waits timed out (t/lib/Outcome.pm).
+# The harness decides which failures are final, and gives prove one result for
+# each test, so that the summary counts the whole run.  It must never repeat a
+# test unless the test itself has reported that its only failures were waits
+# that timed out (see t/lib/Outcome.pm).
 
 package Harness;
 
@@ -21,8 +22,9 @@ use constant {
 	LINES_SHOWN => 40,
 };
 
-# Assertions with such names are about a promise.  The list only ends a run
-# early: a failed assertion that it misses is final too.
+# An assertion whose name matches this pattern checks a guarantee of failoverd,
+# such as that no commit is lost.  A match only stops the run early: a failed
+# assertion that does not match is not retried either.
 my $promise = qr{
     \b(?:nothing|none|no\ (?:\w+\ )?(?:row|commit)s?)\b[\w ]*\blost\b |
     \b(?:lost|doubled)\ (?:row|commit)s?\b |
@@ -86,13 +88,15 @@ sub make_parser
 	weaken(my $watched = $parser);
 	$parser->callback(ALL => sub {
 		$self->watch_promises($job->description, $_[0]->raw);
-		# Otherwise the closing lines could say that all tests passed.
+		# Count a bail-out as an error, or the summary could say that
+		# all tests passed.
 		$watched->_add_error('The test gave up') if $_[0]->is_bailout;
 	});
 	return ($parser, $session);
 }
 
-# Runs the tests and puts their parsers into RESULT; false after "Bail out!".
+# Runs the tests and stores the TAP parser of each in the hash RESULT.  Returns
+# false if a test printed "Bail out!".
 sub run_once
 {
 	my ($self, $result, @tests) = @_;
@@ -104,7 +108,8 @@ sub run_once
 	return $ended;
 }
 
-# In the format of regress/durations.
+# Writes the duration of each test to the log directory, in the format of
+# regress/durations.
 sub write_durations
 {
 	my ($result) = @_;
@@ -123,7 +128,8 @@ sub write_durations
 	close $file or die "could not write \"$path\": $!\n";
 }
 
-# The failures are thousands of lines above; repeat them near the end.
+# Prints the failures again near the end of the output, where they are easier
+# to find than thousands of lines above.
 sub show_failures
 {
 	my ($self, @failed) = @_;
@@ -135,7 +141,7 @@ sub show_failures
 		for my $line (lines_of($test)) {
 			$follow = 7 if $line =~
 			    /Failed test|Sanitizer:|waited in vain|a secret is/;
-			# sanitize.t runs prove itself: show which program failed.
+			# sanitize.t runs prove too: show which program failed.
 			$follow = 1 if $follow < 1 && $line =~ /^# not ok|Wstat:/;
 			push @shown, substr $line =~ s/\n//r, 0, 300
 			    if $follow-- > 0 && @shown < LINES_SHOWN;

@@ -1,10 +1,10 @@
 # Schedule.pm - decides which test starts next: the longest first.
 #
-# The unit tests come before all others: they are short, and some have deadlines
-# of seconds.  A test in t/ mostly waits and needs a quarter of a processor, so
-# three more of them run than there are processors.  The other tests only
-# compute; one of them at a time uses what is left.  The times are those in
-# regress/durations.
+# The unit tests run before all others, because they are short and some have
+# deadlines of a few seconds.  A test in t/ mostly waits and needs a quarter of
+# a processor, so three more of those tests run than there are processors.  The
+# remaining tests are CPU-bound and run one at a time on the spare capacity.
+# The expected durations come from regress/durations.
 
 package Schedule;
 
@@ -34,7 +34,7 @@ sub read_durations
 	return map { /^ *(\d+) (\S+)$/ ? ($2 => $1) : () } <$file>;
 }
 
-# The most tests that can run at once with so many processors.
+# Returns how many tests can run at once on the given number of processors.
 sub most { return 2 * $_[0] + EXTRA_WAITING }
 
 # new(PROCESSORS, [FILE, DESCRIPTION]...)
@@ -70,7 +70,8 @@ sub has_room
 	    ($running->{waiting} > $processors ? 1 : $processors);
 }
 
-# The next test, or nothing until a running test has ended.
+# Returns the next test to start, or nothing if no test can start before a
+# running test has finished.
 sub get_job
 {
 	my ($self) = @_;
@@ -89,7 +90,7 @@ sub get_job
 	return;
 }
 
-# No further test starts; get_all() then returns those that did not.
+# Stops starting tests.  get_all() then returns the tests that never started.
 sub stop { $_[0]{stopped} = 1 }
 
 1;

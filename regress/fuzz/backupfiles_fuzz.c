@@ -1,8 +1,9 @@
 /*
- * backupfiles_fuzz.c - the files that backup setup reads: credentials and
- * pgbackrest.conf.
+ * backupfiles_fuzz.c - fuzzes the parsers of the files that `backup setup`
+ * reads: the credentials file and pgbackrest.conf.
  *
- * Every option of an adopted configuration must have an outcome.
+ * When a configuration is adopted, the report must state an outcome for every
+ * option in it.
  */
 #include "backup/credentials_file.h"
 #include "backup/pgbackrest_adopt.h"

@@ -1,7 +1,9 @@
 /*
- * backuplog_fuzz.c - pgBackRest's log, and a command line that runs it.
+ * backuplog_fuzz.c - fuzzes the code that reads pgBackRest's log and the code
+ * that removes the async option from a pgBackRest command line.
  *
- * A warning must be one line, and a command must never grow.
+ * A warning taken from the log must be a single line, and the command line
+ * must never get longer.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/backup/pgbackrest/pgbackrest_async.c"

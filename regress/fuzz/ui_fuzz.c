@@ -1,8 +1,8 @@
 /*
- * ui_fuzz.c - what the page takes from outside: a Host header, the answer of
- * another cluster, the curves of another agent.
+ * ui_fuzz.c - fuzzes the untrusted input of the web UI: a Host header, the
+ * status of another cluster, and the graph data of another agent.
  *
- * The same bytes are each of them.
+ * Each input is tried as all three.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +22,10 @@ check_line(const char *text, size_t len)
 	const char *key;
 
 	assert(json_is_string(json_object_get(line, "health")));
-	/* The page would take an object for attributes. */
+	/*
+	 * No value may be an object, because the web UI would treat an object
+	 * as HTML attributes.
+	 */
 	json_object_foreach(line, key, value)
 		assert(!json_is_object(value));
 	ui_line_insert(lines, line);

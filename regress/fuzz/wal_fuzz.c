@@ -1,8 +1,8 @@
 /*
- * wal_fuzz.c - WAL records, as `restore --find` reads them.
+ * wal_fuzz.c - fuzzes the WAL record decoder of `restore --find`.
  *
- * The input is one byte for the version of PostgreSQL, and then records
- * without page headers or padding.
+ * The input is one byte for the major version of PostgreSQL, followed by
+ * records without page headers or padding.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/backup/program/wal/wal_decode.c"

@@ -1,7 +1,8 @@
 /*
- * when_fuzz.c - points in time and schedules, as people type them.
+ * when_fuzz.c - fuzzes the parsers for points in time and for schedules.
  *
- * A time that is accepted must come back from the text that we print for it.
+ * When an accepted time is printed and parsed again, the result must be the
+ * same time, to the second.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/cli/when.c"

@@ -1,5 +1,6 @@
 /*
- * yaml_fuzz.c - Patroni's configuration, from its text to the printed account.
+ * yaml_fuzz.c - fuzzes the handling of Patroni's configuration, from parsing
+ * the YAML text to printing the summary of its settings.
  */
 #include "../../src/takeover/yaml_json.h"
 #include "fuzz.h"

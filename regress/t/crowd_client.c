@@ -1,14 +1,16 @@
 /*
- * crowd_client.c - clients by the hundred that look for the primary, as pools
- * do: each asks one server after the other whether it is read-write, stays
- * there if it is, and looks again when it has lost it.
+ * crowd_client.c - simulates hundreds of clients that search for the primary,
+ * as connection pools do.  Each client tries the servers in turn, stays
+ * connected to the first read-write server, and searches again when it loses
+ * the connection.
  *
  * Usage: crowd_client CLIENTS PAUSE_MS ADDRESS PORT [ADDRESS PORT]...
  *
- * They speak the protocol without libpq and without TLS, so that they cost the
- * servers more than themselves.  What a server says of itself in its greeting
- * is what libpq's target_session_attrs goes by, from PostgreSQL 14 on; of an
- * older one they stay with whoever lets them in.
+ * The clients speak the protocol without libpq and without TLS, so that they
+ * load the servers more than they load this process.  Like libpq's
+ * target_session_attrs, they recognize a standby by the in_hot_standby
+ * parameter that PostgreSQL 14 and later send at login.  With older versions
+ * they stay on any server that accepts them.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -44,7 +46,7 @@ struct client {
 	int fd;
 	enum client_state state;
 	unsigned server;
-	int64_t at; /* of the next attempt, or given up then */
+	int64_t at; /* time of the next attempt, or this attempt's deadline */
 	size_t len;
 	char heard[4096];
 };
@@ -100,7 +102,10 @@ ask(struct client *client)
 		leave(client);
 }
 
-/* An error begins with E; ready for a query is 'Z', its length and 'I'. */
+/*
+ * Reads the server's answer to the startup packet.  An error message starts
+ * with 'E'.  ReadyForQuery consists of 'Z', the length and 'I'.
+ */
 static void
 hear(struct client *client)
 {

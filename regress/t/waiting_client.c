@@ -1,18 +1,21 @@
 /*
- * waiting_client.c - clients as applications are: each has one connection, and
- * a transaction that is due every so often; one that fails is tried again until
- * it is committed, on a new connection if it must be.
+ * waiting_client.c - simulates application clients and logs how long they
+ * wait.  Each client has one connection and runs a transaction at regular
+ * intervals.  A failed transaction is retried on a new connection until it
+ * commits.
  *
  * Usage: waiting_client FILE CLIENTS RATE CONNINFO
  *
- * RATE is transactions a second, of all clients together.  A line of FILE is
- * "START WAIT FAILED REFUSED CLIENT WORDS": when the transaction was due, in
- * microseconds of CLOCK_REALTIME, and how long it took until it was committed;
- * how often it failed on a connection that was there, and how many new ones
- * were refused; these errors, each once.  Every client needs a row of the
- * table "visits" with its number, from 0 on.  Must never ask libpq for more
- * than an application does: which server is the right one is the conninfo's to
- * say.
+ * RATE is the number of transactions per second of all clients together.  Each
+ * commit adds a line "START WAIT FAILED REFUSED CLIENT WORDS" to FILE.  START
+ * is when the transaction was due, in microseconds of CLOCK_REALTIME, and WAIT
+ * is the time from then until the commit.  FAILED counts errors on an
+ * established connection, and REFUSED counts failed connection attempts.
+ * WORDS holds the distinct error messages.
+ *
+ * The table "visits" needs a row for each client, numbered from 0.  This
+ * program must never ask more of libpq than an application does: only CONNINFO
+ * decides which server is used.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -29,7 +32,7 @@
 #include <unistd.h>
 
 #define CLIENTS_MAX 500
-#define AGAIN_US    10000 /* after an error, as pools do */
+#define AGAIN_US    10000 /* pause before a retry, as in connection pools */
 
 static int64_t
 now_us(void)
@@ -49,7 +52,7 @@ sleep_us(int64_t left)
 		(void)nanosleep(&wait, NULL);
 }
 
-/* Each once, on one line. */
+/* Appends an error message to "words", on one line and without duplicates. */
 static void
 keep_words(char *words, size_t size, const char *error)
 {
@@ -61,7 +64,7 @@ keep_words(char *words, size_t size, const char *error)
 	for (i = len; words[i] != '\0'; i++)
 		if (words[i] == '\n')
 			words[i] = ' ';
-	/* What was there already goes again. */
+	/* Remove the message again if the buffer already contained it. */
 	if (len > 0 && strstr(words, words + len) != words + len)
 		words[len] = '\0';
 }
@@ -110,7 +113,7 @@ run(int out, unsigned client, int64_t period, const char *conninfo)
 			(long long)(now_us() - due), failed, refused, client,
 			words) < 0)
 			_exit(1);
-		/* What an outage has kept from being done is not made up. */
+		/* Skip the transactions that fell due during an outage. */
 		while (due + period < now_us())
 			due += period;
 	}

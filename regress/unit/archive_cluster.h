@@ -1,5 +1,5 @@
 /*
- * archive_cluster.h - the cluster of cluster.h, with an archive.
+ * archive_cluster.h - adds WAL archiving to the test cluster of cluster.h.
  */
 #ifndef FAILOVERD_ARCHIVE_CLUSTER_H
 #define FAILOVERD_ARCHIVE_CLUSTER_H
@@ -38,7 +38,10 @@ archive_start(void)
 	apply(&c);
 }
 
-/* n1 goes on from that epoch, on a timeline with the number of the new one. */
+/*
+ * Promotes n1 in a new epoch, branching from the epoch "parent" at "lsn".  The
+ * new timeline has the number of the new epoch.
+ */
 static inline bool
 fork_from(uint64_t parent, uint64_t lsn)
 {

@@ -1,5 +1,6 @@
-# matrix.t - regress/matrix chooses servers and says which it cannot get, and
-# the table of versions in failover(7) is the one that it prints.
+# matrix.t - tests that regress/matrix chooses the right servers and reports
+# the unavailable ones, and that failover(7) has the table of versions that
+# regress/matrix prints.
 
 use strict;
 use warnings;
@@ -32,8 +33,8 @@ unlike($table, qr/untried/, 'and every version in it has passed');
 
 # --- Getting servers --------------------------------------------------------
 
-# It has the versions in $HAS, gives the status $FAILS for others, and leaves
-# half of them behind.
+# This mock micromamba installs the versions listed in $HAS.  For other
+# versions it leaves a partial installation and exits with the status $FAILS.
 make_path("$dir/bin", "$dir/tools");
 open my $script, '>', "$dir/bin/micromamba" or die "micromamba: $!\n";
 print $script <<'END';
@@ -52,7 +53,8 @@ END
 close $script;
 chmod 0755, "$dir/bin/micromamba";
 
-# A PATH without the real one; it does not matter what is installed here.
+# Make a directory for PATH that has the basic tools but no micromamba, so that
+# the test does not depend on what is installed here.
 for my $tool (qw(bash chmod cut dirname flock mkdir mv rm timeout)) {
 	my ($path) = grep { -x } map { "$_/$tool" } qw(/usr/bin /bin);
 	symlink $path, "$dir/tools/$tool" or die "$tool: $!\n";
@@ -89,7 +91,8 @@ is_deeply([ grep { -d } glob "$dir/cache/postgresql-97*" ], [],
 my @installed = sort map { m{/(\d+)/bin} }
     glob '/usr/lib/postgresql/*/bin/postgres';
 
-# Those that are tried beside the newest installed one, if these can be fetched.
+# Tests which versions "matrix --ends" selects besides the newest installed
+# server, when the given versions can be downloaded.
 sub is_tried
 {
 	my ($has, $name) = @_;

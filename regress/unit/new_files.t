@@ -1,6 +1,6 @@
 #!/usr/bin/perl
 #
-# new_files.t - regress/new-files tells new files from moved ones.
+# new_files.t - tests that regress/new-files tells new files from moved files.
 
 use strict;
 use warnings;
@@ -58,7 +58,7 @@ is(join(' ', split /\n/, `'$changed' '$top/full'`),
     'added2 staged staged2 untracked',
     'changed files are those of the last commit and those not committed');
 
-# Git's own switch for tests: every checkout is another user's.
+# This test switch makes git treat every checkout as owned by another user.
 $ENV{GIT_TEST_ASSUME_DIFFERENT_OWNER} = 1;
 shell('touch -d 2001-01-01 full/kept; cp full/.git/index index');
 is(new_files('full'), $new, 'the checkout of another user is read');

@@ -1,5 +1,6 @@
 /*
- * small_wal.h - WAL in PostgreSQL's format, with small pages and segments.
+ * small_wal.h - generates WAL in PostgreSQL's format, with small pages and
+ * segments.
  */
 #ifndef FAILOVERD_SMALL_WAL_H
 #define FAILOVERD_SMALL_WAL_H
@@ -17,7 +18,7 @@
 
 static uint8_t wal[SEGMENTS * SEGMENT];
 static uint32_t wal_end;
-static uint64_t wal_previous; /* where the last record begins */
+static uint64_t wal_previous; /* start position of the last record */
 
 static inline uint32_t
 crc_of(uint32_t crc, const uint8_t *bytes, size_t len)
@@ -48,7 +49,10 @@ begin_page(uint32_t rest)
 	wal_end += first ? 40 : 24;
 }
 
-/* len 24: a switch to the next segment. */
+/*
+ * Appends a WAL record of "len" bytes.  A length of 24 makes a segment switch
+ * record.
+ */
 static inline void
 add_record(uint32_t len)
 {

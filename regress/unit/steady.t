@@ -1,8 +1,8 @@
 #!/usr/bin/perl
 #
-# steady.t - which failures regress/steady tries again, which are final, and
-# which end the run.  The mock tests fail in their first try only, so any second
-# try that should not happen shows as a run that passes.
+# steady.t - tests which failures regress/steady retries, which are final, and
+# which stop the run.  The mock tests fail only on their first try, so a wrong
+# retry shows up as a run that passes.
 
 use strict;
 use warnings;
@@ -25,8 +25,8 @@ sub put
 	return $path;
 }
 
-# The real library over a cluster that is not there: every wait times out, and
-# the variables say what the servers would answer.
+# Mock.pm is the real test library without a cluster.  Every wait times out,
+# and package variables hold the answers that the servers would give.
 put("$dir/Mock.pm", <<'END');
 package Mock;
 use parent 'FaultTest';
@@ -46,7 +46,8 @@ sub ledger
 1;
 END
 
-# A test that runs CODE in its first TIMES tries, and passes in later ones.
+# Writes a test file that runs CODE on its first TIMES tries and passes on
+# later tries.  Returns the file's path.
 sub mock
 {
 	my ($name, $code, $times) = @_;

@@ -1,9 +1,9 @@
 #!/usr/bin/perl
 #
-# switches.t - every mutant switches off a rule in code that ships.
+# switches.t - tests that every mutant switches off a rule in production code.
 #
-# One that stood in the simulator would prove nothing about failoverd, and one
-# that the list of regress/sim/mutants.c lacks would never be tried.
+# A RULE_OFF() switch in the simulator would prove nothing about failoverd, and
+# a switch that is not listed in regress/sim/mutants.c would never be tested.
 
 use strict;
 use warnings;
@@ -21,7 +21,8 @@ sub slurp
 	return <$in>;
 }
 
-# The names that the C files below these folders ask for.
+# Returns the names that the C files below the given folders pass to
+# RULE_OFF().
 sub switches
 {
 	my %names;

@@ -1,6 +1,6 @@
 #!/usr/bin/perl
 #
-# workers.t - no source file uses libuv's thread pool.
+# workers.t - tests that no source file uses libuv's thread pool.
 #
 # All users of that pool share four threads, so four calls to a hung disk would
 # stop the Raft store.  include/lib/workers.h has the functions to use instead.

@@ -1,21 +1,22 @@
-# Adoption.pm - databases as their owners have them, on whole hosts, from before
-# failoverd to after it.
+# Adoption.pm - tests the adoption of an existing database on booted hosts,
+# from its original setup until it is detached again.
 #
 #	use Adoption;
-#	my $life = Adoption->new;		# two hosts, used again and again
+#	my $life = Adoption->new;		# two hosts, reused by all cases
 #	$life->whole('its superuser is called admin',
-#	    setup => 'initdb ...',		as postgres on n1; DIR is the data
-#	    both => 'echo ... >~/.pgpass',	on either host
-#	    root => 'install -d ...',		the same, as root
-#	    apart => 'pg_createcluster ...',	as root on n1 alone
-#	    start => 'pg_ctl ...',		if it is another command
-#	    port => 5433, user => 'admin',	how its clients come
+#	    setup => 'initdb ...',		run as postgres on n1, fills DIR
+#	    both => 'echo ... >~/.pgpass',	run as postgres on both hosts
+#	    root => 'install -d ...',		run as root on both hosts
+#	    apart => 'pg_createcluster ...',	run as root on n1 only
+#	    start => 'pg_ctl ...',		a non-default start command
+#	    port => 5433, user => 'admin',	how clients connect
 #	    init => '--set ...',		options of init
-#	    again => 1,				adopted a second time
-#	    says => qr/.../);			what the dry run says of it
+#	    again => 1,				adopt a second time after detach
+#	    says => qr/.../);			expected output of the dry run
 #
-# whole() is a subtest: the dry run changes nothing; adoption, a standby, a
-# switchover there and back; after detach files and settings are what they were.
+# whole() runs a subtest.  It checks that the dry run changes nothing, adopts
+# the database, adds a standby, and switches over and back.  After detach, the
+# files and settings must be the same as before.
 
 package Adoption;
 
@@ -48,7 +49,7 @@ sub new
 sub n1 { return $_[0]{n1} }
 sub n2 { return $_[0]{n2} }
 
-# A line of the shell, with the way to its server.
+# Returns the shell command with the test case's PGPORT, PGUSER and PGHOST set.
 sub as_client
 {
 	my ($case, $line) = @_;
@@ -68,7 +69,8 @@ sub sql
 	return $exit == 0 ? $out : "no answer: $err";
 }
 
-# Everything of the user's that an adoption touches, and what is in force.
+# Returns, as one text, the configuration files, the settings in effect and the
+# roles, which is everything of the user's that an adoption may change.
 sub snapshot
 {
 	my ($case, $host) = @_;
@@ -82,7 +84,7 @@ sub snapshot
 	    SELECT rolname FROM pg_roles WHERE oid >= 16384 ORDER BY 1");
 }
 
-# Lines that only one of them has.
+# Returns the lines that differ between two texts, marked with "-" or "+".
 sub differences
 {
 	my ($before, $after) = @_;
@@ -108,14 +110,15 @@ sub follows
 {
 	my ($self, $case, $host, $what) = @_;
 
-	# No standby has serializable transactions, whatever the default is.
+	# The query sets its isolation level, because the default may be
+	# serializable, which a standby does not support.
 	return Test::More::ok($self->{lan}->wait_until(sub {
 		sql($case, $host, 'BEGIN ISOLATION LEVEL REPEATABLE READ; '
 		    . 'SELECT count(*) FROM public.mine; COMMIT') eq '3'
 	}, 60, $what), $what);
 }
 
-# One more host, and the office of the primary there and back.
+# Adds n2 as a standby, switches over to n2 and back, and removes n2 again.
 sub cluster
 {
 	my ($self, $case, $said) = @_;
@@ -152,7 +155,7 @@ sub cluster
 	$self->clear($n2);
 }
 
-# As if there had never been anything.
+# Removes the database and failoverd's state from a host, for the next test.
 sub clear
 {
 	my ($self, $host) = @_;
@@ -162,7 +165,8 @@ sub clear
 	    . '/etc/failoverd/*.detached /var/lib/failoverd/*');
 }
 
-# The command that detach prints is typed.
+# Detaches n1, starts PostgreSQL with the command that detach prints, and
+# checks that everything is as it was before the adoption.
 sub detach
 {
 	my ($self, $case, $before) = @_;
@@ -210,7 +214,8 @@ sub whole
 		Test::More::is(differences($before, snapshot(\%case, $n1)),
 		    '', '... and changes nothing');
 		for my $time (1 .. ($case{again} ? 2 : 1)) {
-			# Who looks at the first line only wants all of it done.
+			# The second adoption is piped into "head -n 1": it
+			# must complete even though its output is closed.
 			($exit, $out, $err) = $self->init(\%case,
 			    $time == 2 ? '2>&1 | head -n 1' : ());
 			Test::More::is($exit, 0, "adopted, time $time") or

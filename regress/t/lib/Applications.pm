@@ -1,16 +1,17 @@
-# Applications.pm - real drivers that write side by side through a crash, a
-# switchover and a power cut.  t/490 and bench/clients share it.
+# Applications.pm - real drivers that write concurrently through a crash, a
+# switchover and a power cut.  t/490 and bench/clients use this module.
 #
 #	my $apps = Applications->new($lan, 0.2);	# seconds between writes
-#	$apps->add('haproxy', 'node-pg', 'jdbc');	# a way, and its drivers
+#	$apps->add('haproxy', 'node-pg', 'jdbc'); # way to connect, drivers
 #	$apps->round(sub { my ($event) = @_; ... });
 #	my @rows = $apps->lost;
 #	$apps->stop;
 #
-# The lan has the tutorial's cluster n1 to n3 with the role and database "shop",
-# and a host "app" with the options drivers and apt.  A way is set up by typing
-# its section of failover-clients(7), and a driver gets only what `failoverctl uri`
-# prints.  The programs are in t/drivers.  A method dies if it waits in vain.
+# The network must have the tutorial's cluster n1 to n3 with the role and
+# database "shop", and a host "app" with the options drivers and apt.  A way to
+# connect is set up by running the commands in its section of
+# failover-clients(7), and a driver gets only what `failoverctl uri` prints.
+# The client programs are in t/drivers.  A method dies if a wait times out.
 
 package Applications;
 
@@ -24,7 +25,8 @@ use Host;
 use Manual;
 use Package;
 
-# Longer than tcp_user_timeout, and than all keepalives of a string together.
+# A long query must run for this many seconds without an error.  That is longer
+# than tcp_user_timeout and than all keepalive probes of a connection string.
 use constant LONG_QUERY_S => 7;
 
 my $programs = "$ENV{FAILOVERD_SRC}/regress/t/drivers";
@@ -58,7 +60,8 @@ sub await
 	    die "waited in vain for $what\n";
 }
 
-# The host n2 is never powered off, so it is the one to ask.
+# Waits until the cluster is healthy and returns the primary's name.  The
+# status comes from n2, because n2 is never powered off.
 sub healthy { return $_[0]{lan}->healthy($_[0]->host('n2'))->{primary} }
 
 sub primary
@@ -89,7 +92,8 @@ sub type_step
 	if (my ($file, $from, $to) = $line =~ /^\(copy (\S+) from (\w+) to (\S+)\)/) {
 		return $host->write($to, $self->host($from)->postgres_ok("cat $file"));
 	}
-	# The manual says to keep a line that is there already.
+	# The manual says not to add the "http" line if the file already has
+	# it.
 	return if $line =~ /^echo '(http = .*)' >>(\S+)/ &&
 	    ($host->root("grep -qxF '$1' $2"))[0] == 0;
 	Package::bring($host, Package::current()) if $line =~ /\.deb\b/;
@@ -101,14 +105,16 @@ sub type_step
 	    $line =~ /add-witness/ ? (terminal => 1, stdin => "y\n") : ());
 }
 
-# Kernel settings get a host of their own, so that they help no other driver.
+# Returns a new host with the given kernel settings.  A driver that needs such
+# settings gets its own host, so that they do not help any other driver.
 sub host_with_settings
 {
 	my ($self, $way, $settings) = @_;
 	my $host = $self->{lan}->host($way eq 'nodes' ? 'n8' : 'n9', drivers => 1);
 
 	$host->write('/etc/sysctl.d/60-postgresql.conf', $settings);
-	# Other files have settings that the hosts share with this machine.
+	# Load only this file, because the other sysctl files contain settings
+	# that would affect the real machine.
 	$host->root_ok('sysctl -p /etc/sysctl.d/60-postgresql.conf');
 	return $host;
 }
@@ -138,7 +144,7 @@ sub add
 	}
 }
 
-# --- One client: { name, on, driver, url, code, sql, [pause] } ------------------
+# --- One client: { name, on, driver, url, code, sql, [pause] } --------------
 
 sub start
 {
@@ -164,7 +170,8 @@ sub stop
 	    for @clients ? @clients : $self->writers;
 }
 
-# { time, text } for each answer or error; a commit also has timeline and id.
+# Returns { time, text } for each answer or error that the client has logged.
+# The entry for a commit also has the timeline and the row's id.
 sub answers
 {
 	my ($client) = @_;
@@ -178,7 +185,8 @@ sub answers
 	} Host::slurp("$client->{on}{dir}/up$client->{log}") =~ /^(\d.*)\n/mg;
 }
 
-# The time of the client's first commit on a later timeline, or undef.
+# Returns the time of the client's first commit on a timeline later than the
+# given timeline, or undef if there is no such commit.
 sub resumed
 {
 	my ($client, $timeline) = @_;
@@ -187,7 +195,7 @@ sub resumed
 	    answers($client))[0] // undef;
 }
 
-# The acknowledged rows that the primary lacks.
+# Returns the ids of the acknowledged rows that are missing on the primary.
 sub lost
 {
 	my ($self) = @_;
@@ -212,8 +220,9 @@ sub await_commits
 	}
 }
 
-# Gives each writer a twin that waits for an answer, and returns when each twin
-# has had a long query running without an error.
+# Starts, for each writer, a second client with the same driver that runs a
+# long query.  Returns these clients once every query has run for LONG_QUERY_S
+# seconds without an error.
 sub start_waiters
 {
 	my ($self) = @_;
@@ -235,8 +244,9 @@ sub start_waiters
 	return @waiters;
 }
 
-# Runs ACT on the primary's host, and waits for all clients.  The result has the
-# time of the event, the timeline before it, and when each waiter was woken.
+# Runs ACT on the primary's host and waits until all clients have recovered.
+# Returns the time of the event, the timeline before the event, and the time at
+# which each long query ended.
 sub event
 {
 	my ($self, $name, $act, @waiters) = @_;
@@ -266,8 +276,9 @@ sub switch_to
 	    if $self->healthy ne $node;
 }
 
-# Calls REPORT after each event.  The power cut hits n1, which is the worst case
-# because n1 comes first in a list of nodes.
+# Causes a crash, a switchover and a power cut, and calls REPORT after each.
+# The power cut hits n1, which is the worst case because n1 comes first in a
+# list of nodes.
 sub round
 {
 	my ($self, $report) = @_;

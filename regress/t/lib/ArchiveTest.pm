@@ -1,5 +1,5 @@
-# ArchiveTest.pm - a cluster that archives to a directory, and what has to be true
-# of that directory.
+# ArchiveTest.pm - a cluster that archives WAL to a directory, with checks of
+# that directory's contents.
 
 package ArchiveTest;
 
@@ -17,7 +17,7 @@ my ($bin) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin';
 
 sub archive { return $_[0]->scratch('archive') }
 
-# As PostgreSQL's manual has it.
+# Returns the example archive_command from PostgreSQL's documentation.
 sub
 plain_command
 {
@@ -26,7 +26,8 @@ plain_command
 	return "test ! -f $archive/%f && cp %p $archive/%f";
 }
 
-# archive_with(MODE, COMMAND), as an operator does it.
+# archive_with(MODE, COMMAND) turns on archiving as an operator would, with a
+# rolling restart.
 sub
 archive_with
 {
@@ -42,7 +43,7 @@ archive_with
 	return $self->set_command($command);
 }
 
-# What is printed.
+# Sets archive_command and returns the output of failoverctl on one line.
 sub
 set_command
 {
@@ -66,7 +67,8 @@ sql
 sub away { rename $_[0]->archive, $_[0]->archive . '.away' or die "away: $!\n" }
 sub back { rename $_[0]->archive . '.away', $_[0]->archive or die "back: $!\n" }
 
-# The primary finishes so many segments; their names.
+# Makes the primary finish the given number of WAL segments, and returns their
+# names.
 sub
 write_files
 {
@@ -79,7 +81,8 @@ write_files
 	} 1 .. $count;
 }
 
-# Every server removes what nothing holds.
+# Runs a checkpoint on every server with wal_keep_size = 0, so that each server
+# removes the WAL that it no longer has to keep.
 sub
 remove_old_wal
 {
@@ -115,7 +118,7 @@ wait_for_files
 	    "$names[0] and others in the archive");
 }
 
-# All that has been written so far is there, as the cluster says.
+# Waits until the status reports that all WAL written so far is archived.
 sub
 wait_complete
 {
@@ -154,7 +157,7 @@ metric
 	return $out =~ /^failoverd_$name (\S+)$/m ? $1 : undef;
 }
 
-# --- The proof: a backup is recovered from it -------------------------------------
+# --- Verifying the archive by recovering a backup ---------------------------
 
 sub
 take_backup
@@ -167,7 +170,8 @@ take_backup
 	    $self->scratch('backup'), '-X', 'none', '-c', 'fast', '-N'));
 }
 
-# The answer to that question, when all of the archive is replayed.
+# Recovers the backup with all WAL in the archive, and returns the result of
+# the given query on the recovered server.
 sub
 recovered
 {

@@ -1,8 +1,8 @@
-# BackupTest.pm - a cluster with a witness and a repository, and the story that has
-# to end well whatever kind of repository that is.
+# BackupTest.pm - a cluster with a witness and a backup repository, and a
+# backup and restore scenario that must pass with every kind of repository.
 #
-# What a copy must hold is asked of the live database, which keeps the time of every
-# commit.
+# The rows expected in a restored copy are queried from the live database,
+# which records the time of every commit.
 
 package BackupTest;
 
@@ -57,7 +57,8 @@ file
 	return $path;
 }
 
-# done(NAME, ARGUMENTS...): what it has printed, on one line.
+# done(NAME, ARGUMENTS...) tests that failoverctl succeeds, and returns its
+# output on one line.
 sub
 done
 {
@@ -69,7 +70,8 @@ done
 	return "$out$err" =~ s/\s+/ /gr;
 }
 
-# refused(NAME, PATTERN, ARGUMENTS...)
+# refused(NAME, PATTERN, ARGUMENTS...) tests that failoverctl refuses the
+# command with a message that matches PATTERN.
 sub
 refused
 {
@@ -99,7 +101,8 @@ committed_by
 	    . "pg_xact_commit_timestamp(xmin), '-infinity') <= '$time'");
 }
 
-# Of the copy that is there, by the connection string that is printed.
+# Runs a query on the restored copy, using the connection string that
+# `failoverctl restore` prints.  Returns the result or the error message.
 sub
 in_copy
 {
@@ -124,7 +127,7 @@ copy_has
 sub cancel { return $_[0]->done('... is removed', 'restore', '--cancel') }
 sub listed { return $_[0]->ctl_json('backup', 'list')->{data}{repositories} }
 
-# Until there is a backup that was begun after the one that is known now.
+# Tests that a backup with a run number above the given number completes.
 sub
 wait_backup
 {
@@ -157,7 +160,10 @@ replace_primary
 	return $moment;
 }
 
-# story(away => sub, back => sub): the repository is set, and a ledger is written.
+# story(LEDGER, away => sub, back => sub) runs the scenario: it replaces the
+# primary three times, restores to five points in time and accepts the last
+# copy.  The repository must be set up and the ledger's clients must be
+# writing.  "away" makes the repository unavailable, and "back" undoes that.
 sub
 story
 {
@@ -228,7 +234,8 @@ accept_copy
 	is(scalar @{$self->listed->[0]{windows}}, 1, 'one window, without a gap');
 }
 
-# found(NODE, ARGUMENTS...) on a new host: (exit, all that is said).
+# found(NODE, ARGUMENTS...) creates a cluster from a repository on a new host.
+# Returns the exit status and the output of failoverctl.
 sub
 found
 {
@@ -241,7 +248,8 @@ found
 	return ($exit, "$out$err" =~ s/\s+/ /gr);
 }
 
-# All data nodes are deleted; a new host gets everything back.
+# Deletes all data nodes, and tests that a new host recovers the data and the
+# configuration from the repository.
 sub
 lose_all
 {

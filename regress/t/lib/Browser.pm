@@ -1,7 +1,8 @@
 # Browser.pm - a headless Chromium, driven over its debugging pipe.
 #
-# It opens no port, finds no name but those given to it, and ends with the pipe.
-# Every request of its pages and all that they complain of is kept.
+# The browser opens no port, resolves only the host names given to it, and
+# exits when the pipe closes.  The module records every request that a page
+# makes, and every log message, exception and dialog that a page causes.
 
 package Browser;
 
@@ -28,7 +29,8 @@ sub program
 	die "there is no Chromium: apt-get install chromium-headless-shell\n";
 }
 
-# new(names => [...]): those names lead to 127.0.0.1.
+# new(names => [...]) starts a browser in which the given host names resolve to
+# 127.0.0.1.
 sub new
 {
 	my ($class, %option) = @_;
@@ -49,7 +51,9 @@ sub new
 		open STDIN, '<', '/dev/null';
 		open STDOUT, '>', "$dir/log";
 		open STDERR, '>&', \*STDOUT;
-		# By way of a copy: it may have one of these numbers itself.
+		# Chromium expects the pipe on descriptors 3 and 4.  Duplicate
+		# the socket first, because it may already have one of these
+		# numbers.
 		my $copy = fcntl $theirs, POSIX::F_DUPFD, 10;
 		POSIX::dup2($copy, $_) for 3, 4;
 		@ENV{qw(HOME TMPDIR)} = ($dir, $dir);
@@ -73,7 +77,8 @@ sub next_message
 	    + 1, '') =~ s/\0\z//r);
 }
 
-# call(METHOD, PARAMETER => VALUE...) of the DevTools protocol, for the present tab.
+# call(METHOD, PARAMETER => VALUE...) calls a method of the DevTools protocol
+# on the current tab and returns the result.
 sub call
 {
 	my ($self, $method, %params) = @_;
@@ -101,7 +106,7 @@ sub call
 	}
 }
 
-# Opens URL in a new tab, which is the present one from here on.
+# Opens URL in a new tab, which becomes the current tab.
 sub visit
 {
 	my ($self, $url) = @_;
@@ -115,7 +120,7 @@ sub visit
 	$self->call('Page.navigate', url => $url);
 }
 
-# The value of an expression of JavaScript; a promise is waited for.
+# Returns the value of a JavaScript expression.  A promise is awaited.
 sub js
 {
 	my ($self, $expression) = @_;
@@ -127,7 +132,7 @@ sub js
 	return $answer->{result}{value};
 }
 
-# What can be read of the elements that SELECTOR finds, on one line.
+# Returns the visible text of the elements that match SELECTOR, on one line.
 sub text
 {
 	my ($self, $selector) = @_;
@@ -144,7 +149,8 @@ sub width
 	    height => $height // 900, deviceScaleFactor => 1, mobile => \0);
 }
 
-# prefer(FEATURE => VALUE...), as CSS asks for them.
+# prefer(FEATURE => VALUE...) emulates CSS media features, such as
+# prefers-color-scheme.
 sub prefer
 {
 	my ($self, %features) = @_;
@@ -163,7 +169,7 @@ sub press
 	    $key eq 'Enter' ? (text => "\r") : ()) for qw(keyDown keyUp);
 }
 
-# The whole page, so many pixels wide, as a PNG.
+# Saves a PNG screenshot of the whole page at the given width in pixels.
 sub picture
 {
 	my ($self, $path, $pixels) = @_;
@@ -176,7 +182,8 @@ sub picture
 	$self->width($pixels);
 }
 
-# Since the last call.
+# These functions return the URLs requested and the problems recorded since
+# their previous call.
 sub requests { $_[0]->js('0'); return splice @{$_[0]{requests}} }
 sub complaints { $_[0]->js('0'); return splice @{$_[0]{complaints}} }
 
@@ -186,7 +193,8 @@ sub DESTROY
 
 	return if $$ != $self->{owner};
 	local ($?, $@, $!);
-	# With its children, which would go on writing to the directory.
+	# Kill the whole process group, or Chromium's children would keep
+	# writing to the directory.
 	kill KILL => -$self->{pid};
 	waitpid $self->{pid}, 0;
 	File::Path::remove_tree($self->{dir}, { error => \my $left });

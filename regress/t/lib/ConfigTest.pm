@@ -1,6 +1,8 @@
-# ConfigTest.pm - a cluster with an application, for tests of `config` and `hba`.
+# ConfigTest.pm - a cluster with an application, for tests of `config` and
+# `hba`.
 #
-# Results are judged as the application sees them: over TCP, with its own role.
+# Results are checked from the application's point of view: over TCP and with
+# the application's role.
 
 package ConfigTest;
 
@@ -14,7 +16,8 @@ use Test::More;
 
 our @EXPORT_OK = qw(RULE spew);
 
-# Without this rule the role "shop" is asked for a password that it lacks.
+# Without this pg_hba.conf rule, the role "shop" is asked for a password, which
+# it does not have.
 use constant RULE => 'host postgres shop 127.0.0.1/32 trust';
 
 sub start_cluster
@@ -23,7 +26,8 @@ sub start_cluster
 	my $t = $class->new(nodes => 3, default_times => 1)->up;
 
 	$t->wait_healthy or BAIL_OUT('not healthy');
-	# No test here waits for a failover, so a busy machine must cause none.
+	# These tests need no failover, so use longer timeouts to keep a busy
+	# machine from causing one.
 	$t->succeeds(qw(config set profile=cloud));
 	$t->node('n1')->psql('CREATE ROLE shop LOGIN IN ROLE pg_read_all_settings')
 	    // die "could not create the role\n";
@@ -43,7 +47,8 @@ sub spew
 sub path { return $_[0]->node($_[1])->data_dir . "/$_[2]" }
 sub file { return FailoverdTest::slurp(&path) }
 
-# sees(PARAMETER[, NODE...]): what a new session shows on each node, or "refused".
+# sees(PARAMETER[, NODE...]) returns the parameter's value in a new session on
+# each node, or "refused" for a node that rejects the session.
 sub sees
 {
 	my ($t, $parameter, @nodes) = @_;
@@ -57,7 +62,7 @@ sub sees
 	} @nodes ? @nodes : qw(n1 n2 n3);
 }
 
-# The output of a failoverctl that has to succeed.
+# Tests that a failoverctl command succeeds, and returns its output.
 sub succeeds
 {
 	my ($t, @args) = @_;
@@ -76,7 +81,8 @@ sub all_files
 	    glob $t->dir . '/n?/data/*.conf';
 }
 
-# refuses(PATTERN, ARGUMENT...): with that reason, and without any change.
+# refuses(PATTERN, ARGUMENT...) tests that failoverctl refuses the command with
+# a message that matches PATTERN, and changes no configuration file.
 sub refuses
 {
 	my ($t, $reason, @args) = @_;

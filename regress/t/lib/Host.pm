@@ -1,58 +1,61 @@
-# Host.pm - whole Debian hosts with a real systemd, a few seconds each.
+# Host.pm - complete Debian hosts with a real systemd, which boot in seconds.
 #
 #	use Host;
 #	my $lan = Host::lan();
 #	my ($n1, $n2) = $lan->hosts('n1', 'n2');
 #
 #	my ($exit, $out, $err) = $n1->postgres('failoverctl status');
-#	my $text = $n1->root_ok('journalctl -u failoverd');	# dies if it fails
-#	$n1->postgres('failoverctl switchover n2', terminal => 1, stdin => "y\n",
-#	    timeout => 60);
+#	my $text = $n1->root_ok('journalctl -u failoverd'); # dies on failure
+#	$n1->postgres('failoverctl switchover n2', terminal => 1,
+#	    stdin => "y\n", timeout => 60);
 #	$n1->sql('SELECT 1');			# undef if there is no answer
 #	$lan->cluster($n1, $n2);		# as in the tutorial
 #	$n1->status->{primary};			$lan->healthy($n1);
 #	$n1->write('/etc/motd', "text\n");	$n1->read('/etc/motd');
 #	$lan->wait_until(sub { ... }, 30, 'what is waited for') or ...;
 #
-# A command is typed into a login shell of that user.  A host has what its
-# administrator has after the installation: PostgreSQL as Debian's package
-# leaves it (a cluster 15/main that runs), sshd, failoverd by `make install`, its
-# units enabled, and nothing else that is set.  Hosts know each other by name:
-# n1 to n9, w1, w2 and app, each with .example.org; see also ->address.
-# They reach each other and nothing else.
+# Commands run in a login shell of the named user.  A host is in the state of a
+# fresh installation: it has PostgreSQL as Debian's package leaves it (a
+# running cluster 15/main), sshd, and failoverd from `make install` with its
+# units enabled.  Nothing else is configured.  The hosts know each other by the
+# names n1 to n9, w1, w2 and app, each also with .example.org; see also
+# ->address.  They can reach each other and nothing else.
 #
-#	$n1->power_off;		everything is gone at once
-#	$n1->power_cut;		the same, and no peer sees a connection close
+#	$n1->power_off;		kills all processes at once
+#	$n1->power_cut;		like power_off, but no peer sees a socket close
 #	$n1->power_on;
-#	$n1->reboot;		in order, as by "systemctl reboot"
-#	$n1->shutdown;		in order, and stays off until power_on
-#	$n1->cut; $n1->heal;	no frame passes, and nobody is told
-#	$n1->remove;		as if it had never been
+#	$n1->reboot;		reboots cleanly, with "systemctl reboot"
+#	$n1->shutdown;		shuts down cleanly; stays off until power_on
+#	$n1->cut; $n1->heal;	silently drops all traffic; restores it
+#	$n1->remove;		deletes the host and its disk
 #
 # Options, of Host::lan() for all hosts or of $lan->host(NAME, OPTION...):
 #
 #	main => 0		without the cluster 15/main
-#	postgresql => 0		without PostgreSQL and its user, as for a witness
-#	installed => 0		failoverd is only built: the test types the rest
-#	apt => 1		nor is it installed, and apt has what its package
-#				needs; with postgresql => 0 not even a library is there
-#	managers => 1		with the packages of Patroni, etcd, pg_auto_failover
-#				and repmgr, none of them set up
+#	postgresql => 0		without PostgreSQL and its user (for a witness)
+#	installed => 0		failoverd is built, but the test must install it
+#	apt => 1		failoverd is not installed, but apt has cached
+#				its dependencies; with postgresql => 0, not even
+#				the libraries are installed
+#	managers => 1		with Patroni, etcd, pg_auto_failover and repmgr
+#				installed but not configured
 #	builder => 1		a host that builds packages, and nothing else
 #	drivers => 1		an application's host: psql, drivers and HAProxy
-#	reverse => 0		an address leads back to another name, as in clouds
-#	own => '127.0.1.1'	what its own name leads to, as Debian's installer
-#				writes it
-#	addresses => ['10.77.0.50']	further ones of its interface
-#	sees => [DIR]		more of this machine that it can read; the sources
-#				and the build are always there, where they are here
+#	reverse => 0		reverse lookups give another name, as in clouds
+#	own => '127.0.1.1'	the address that the host's own name resolves
+#				to, as Debian's installer sets it up
+#	addresses => ['10.77.0.50']	additional IP addresses
+#	sees => [DIR]		more directories of this machine that the host
+#				can read; the sources and the build are always
+#				mounted at their usual paths
 #
-# Every host has its own identity: keys, machine-id, system identifier.  The
-# trees below them are made once, from where this machine has its packages, and
-# kept in CACHE; they are of this machine's Debian, or of the one that
-# FAILOVERD_TEST_SUITE names.  All names carry the pid, so tests run side by side; when
-# the test ends, however it does, its hosts end.  The disks and journals of one that
-# failed are kept, and it is said where.  Must never touch the machine's own
+# Every host has its own keys, machine-id and system identifier.  The root file
+# systems are created once, from this machine's package mirror, and kept in
+# CACHE.  They have this machine's version of Debian, or the version that
+# FAILOVERD_TEST_SUITE names.  Directory and cgroup names contain the test's
+# pid, so tests can run in parallel.  The hosts stop when the test exits,
+# however it exits.  After a failed test, the disks and journals are kept and
+# their location is printed.  This module must never touch the real machine's
 # network or services.
 
 package Host;
@@ -70,7 +73,7 @@ use Time::HiRes qw(clock_gettime sleep CLOCK_MONOTONIC);
 
 use constant {
 	CACHE => '/var/cache/failoverd-regress',
-	PATIENCE => 120,	# on top of every deadline: machines are slow
+	PATIENCE => 120,	# seconds added to timeouts, for slow machines
 };
 
 my $lib = abs_path(dirname(__FILE__));
@@ -80,11 +83,12 @@ my @names = ((map { "n$_" } 1 .. 9), 'w1', 'w2', 'app');
 my %address = map { $names[$_] => '10.77.0.' . ($_ + 11) } 0 .. $#names;
 my @lans;
 
-# --- The trees below them ---------------------------------------------------
+# --- Root file systems ------------------------------------------------------
 
 my @base = qw(systemd systemd-sysv dbus libpam-systemd openssh-server
     openssh-client iproute2 nftables procps sudo man-db less make);
-# Every Debian calls some of them otherwise.
+# Some libraries are given as patterns, because their package names differ
+# between versions of Debian.
 my @libraries = qw{libpq5 libjansson4 ^libconfig[0-9]+$ ^libssh2-1(t64)?$
     ^libuv1(t64)?$ ^libmicrohttpd12(t64)?$ libyaml-0-2};
 my %layer = (
@@ -103,7 +107,8 @@ my %layer = (
 	    libssh2-1-dev libssl-dev libuv1-dev libyaml-dev) ],
 );
 
-# These layers over the base, the uppermost first; made if they are not there.
+# Returns the overlayfs lowerdir list of the named layers and the base tree,
+# uppermost first.  Missing layers are created.
 sub layers
 {
 	my (@names) = @_;
@@ -117,7 +122,8 @@ sub layers
 	for my $name (@names) {
 		my ($how, @packages) = @{$layer{$name}};
 
-		# A cached layer is never changed, so its name depends on its list.
+		# A cached layer is never changed, so its name includes a hash
+		# of its package list.
 		push @layers, "$tree-$name-" . substr(md5_hex("@packages"), 0, 6);
 		command($make, $layers[-1], $how, $tree, @packages);
 	}
@@ -127,14 +133,16 @@ sub layers
 sub first_release { return release('1f9e58d') }
 sub second_release { return release('292a987') }
 
-# A released commit, built once: DIRECTORY/source and DIRECTORY/build.
+# Builds a released commit, unless it is cached.  Returns a directory with the
+# subdirectories "source" and "build".
 sub release
 {
 	my ($released) = @_;
 	my $old = CACHE . "/$released";
 
 	mkdir CACHE;
-	# Whole or not there, as the trees of the hosts.
+	# Build under a temporary name, so that the cache never holds a partial
+	# build.
 	system('flock', "$old.lock", 'sh', '-ec', <<'END',
 	[ ! -e "$1" ] || exit 0
 	rm -rf "$1.part"
@@ -150,7 +158,7 @@ END
 	return $old;
 }
 
-# --- The network they share -------------------------------------------------
+# --- The shared network -----------------------------------------------------
 
 sub lan
 {
@@ -163,7 +171,8 @@ sub lan
 	$self->{dir} = "$top/$self->{tag}";
 	mkdir $self->{dir}, 0755 or die "$self->{dir}: $!\n";
 	push @lans, $self;
-	# Whoever holds the switch is all that there is of it.
+	# The switch is a bridge in the network namespace of one sleeping
+	# process, so it disappears when that process exits.
 	my $ready = "$self->{dir}/switch";
 	$self->{switch} = start("$ready.log", 'setpriv', '--pdeathsig', 'KILL',
 	    'unshare', '--net', 'sh', '-ec', 'ip link add hub type bridge
@@ -182,7 +191,7 @@ sub host
 	return $self->add($name, %option)->ready;
 }
 
-# The same for several, side by side: ->hosts(NAME..., { OPTION... }).
+# ->hosts(NAME..., { OPTION... }) boots several hosts in parallel.
 sub hosts
 {
 	my ($self, @names) = @_;
@@ -191,8 +200,9 @@ sub hosts
 	return map { $_->ready } map { $self->add($_, %$option) } @names;
 }
 
-# A cluster of hosts that are there, as in the tutorial: its standbys follow, and
-# all of them vote.  A last argument { more => OPTIONS } adds to every command.
+# Creates a cluster from running hosts, as in the tutorial, and waits until the
+# cluster is healthy.  A last argument { more => OPTIONS } adds options to
+# every failoverctl command.
 sub cluster
 {
 	my ($self, $first, @others) = @_;
@@ -213,8 +223,8 @@ sub cluster
 	return $self->healthy($first);
 }
 
-# What HOST says as soon as all is well and every standby synchronous; dies if
-# that does not come.
+# Waits until HOST reports that the cluster is healthy and every standby is
+# synchronous, and returns that status.  Dies on timeout.
 sub healthy
 {
 	my ($self, $host) = @_;
@@ -240,8 +250,8 @@ sub add
 	return $host;
 }
 
-# Asks until the answer is true and returns it; undef when time is up, which
-# is no more than the end of a test that fails.
+# Calls a function until it returns a true value, and returns that value.
+# Returns undef on timeout.  The timeout only serves to end a failing test.
 sub wait_until
 {
 	my ($self, $ask, $timeout, $what) = @_;
@@ -304,7 +314,7 @@ sub new
 sub name { return $_[0]{name} }
 sub address { return $_[0]{address} }
 
-# Its /etc/hosts.
+# Returns the contents of the host's /etc/hosts.
 sub names
 {
 	my ($self) = @_;
@@ -333,7 +343,7 @@ sub boot
 	    $self->{address}, @{$self->{addresses} // []});
 }
 
-# Booted, and the first time made ready to be used.
+# Waits until the host has booted, and sets the host up after its first boot.
 sub ready
 {
 	my ($self) = @_;
@@ -351,7 +361,8 @@ sub ready
 	return $self;
 }
 
-# What Debian's packages do when they are installed, then our installation.
+# Does the setup that Debian's packages would do on installation, and then
+# installs failoverd.
 sub settle
 {
 	my ($self) = @_;
@@ -364,18 +375,20 @@ sub settle
 	    $(ls /usr/lib/postgresql) main && systemctl daemon-reload &&
 	    systemctl restart postgresql')
 	    if $self->{postgresql} && $self->{main};
-	# Or every package would have the manual's index made again, for seconds.
+	# Otherwise installing any package would rebuild the index of manual
+	# pages, which takes seconds.
 	$self->root_ok('rm -f /var/lib/man-db/auto-update') if $self->{apt};
 	return if !$self->{installed};
 	$self->root_ok("make -C $build install");
 	$self->root_ok('systemctl enable --now failoverd.path');
 }
 
-# --- What is typed there ----------------------------------------------------
+# --- Running commands on a host ---------------------------------------------
 
-# (exit status, stdout, stderr) of a line that USER types; one that takes longer
-# than the option timeout is killed and has 137.  With the option terminal it
-# is at one, where programs ask, and all that is seen there is stdout.
+# Runs a shell command as USER and returns (exit status, stdout, stderr).  A
+# command that exceeds the option "timeout" is killed and has status 137.  With
+# the option "terminal" the command runs on a terminal, so that programs
+# prompt, and all output is returned as stdout.
 sub typed
 {
 	my ($self, $user, $line, %option) = @_;
@@ -403,7 +416,7 @@ sub typed_ok
 	return $out;
 }
 
-# Of the key that its sshd shows.
+# Returns the fingerprint of the host's Ed25519 SSH host key.
 sub fingerprint
 {
 	my ($self) = @_;
@@ -412,7 +425,8 @@ sub fingerprint
 	    . '/etc/ssh/ssh_host_ed25519_key.pub') =~ /(SHA256:\S+)/)[0];
 }
 
-# What `failoverctl status --format json` says; undef without an answer.
+# Returns the decoded output of `failoverctl status --format json`, or undef if
+# there is no answer.
 sub status
 {
 	my ($self) = @_;
@@ -446,7 +460,8 @@ sub enter
 		open STDIN, '<', "$base.in";
 		open STDOUT, '>', "$base.out";
 		open STDERR, '>', "$base.err";
-		# Where its process 1 is, not where the test is.
+		# Move the command from the test's cgroup to the cgroup of the
+		# host's process 1.
 		write_file("$self->{cgroup}/init.scope/cgroup.procs", $$);
 		exec 'timeout', '-s', 'KILL', $option->{timeout} // PATIENCE,
 		    'nsenter', '-t', $self->{pid}, qw(-m -p -u -i -n -C --
@@ -459,18 +474,20 @@ sub enter
 	return ($exit, @text);
 }
 
-# --- What happens to it -----------------------------------------------------
+# --- Power and network events -----------------------------------------------
 
 sub power_off
 {
 	my ($self) = @_;
 
-	# Process 1 of one that is still booting ends with its parent.
+	# While the host is booting, the pid of its process 1 is unknown.
+	# Killing the parent process then kills process 1 too.
 	kill KILL => $self->{pid} // $self->{outer} // ();
 	$self->ended;
 }
 
-# The kernel closes the sockets of killed processes, which no peer may hear.
+# Disconnects the network before powering off.  The kernel closes the sockets
+# of killed processes, and after a real power cut no peer would see that.
 sub power_cut
 {
 	my ($self) = @_;
@@ -484,7 +501,8 @@ sub power_on
 {
 	my ($self) = @_;
 
-	# The host boots with another hardware address than its peers remember.
+	# The host boots with a new MAC address, so its peers must forget the
+	# old address.
 	if (delete $self->{was_cut}) {
 		$_->enter({}, qw(ip neighbour flush to), $self->{address})
 		    for grep { $_->{pid} } values %{$self->{lan}{hosts}};
@@ -510,7 +528,7 @@ sub reboot
 	$self->power_on;
 }
 
-# Waits until nothing of it runs any more.
+# Waits until all processes of the host have exited.
 sub ended
 {
 	my ($self) = @_;
@@ -540,7 +558,7 @@ sub remove
 	delete $self->{lan}{hosts}{$self->{name}};
 }
 
-# --- On this machine --------------------------------------------------------
+# --- Helpers that run on the real machine -----------------------------------
 
 sub now { return clock_gettime(CLOCK_MONOTONIC) }
 
@@ -551,7 +569,7 @@ sub command
 	system(@argv) == 0 or die "@argv: wait status $?\n";
 }
 
-# A process that goes on; what it says is in LOG.
+# Starts a background process with its output in LOG, and returns its pid.
 sub start
 {
 	my ($log, @argv) = @_;
@@ -591,7 +609,7 @@ sub write_file
 	close $file or die "$path: $!\n";
 }
 
-# Before it boots.
+# Writes a file to the host's disk.  Use this only before the host boots.
 sub on_disk { write_file("$_[0]{dir}/up/$_[1]", $_[2]) }
 
 sub cgroups
@@ -609,7 +627,8 @@ sub remove_cgroup
 	    if -d $path;
 }
 
-# Of tests that were killed: their hosts have ended with them.
+# Removes the cgroups and directories left by tests that were killed.  The
+# hosts of such tests have already stopped.
 sub remove_left_behind
 {
 	my ($top) = @_;

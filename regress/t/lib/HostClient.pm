@@ -1,11 +1,11 @@
-# HostClient.pm - an application on one of the hosts of Host.pm, which writes
-# numbered rows through the cluster's connection string and never tries one again.
+# HostClient.pm - an application on a host of Host.pm.  It inserts numbered
+# rows through the cluster's connection string and never retries an insert.
 #
 #	my $client = HostClient->start($lan, $on, @data_nodes);
-#	$client->goes_on('after the upgrade');	# a test: commits, all is well
+#	$client->goes_on('after the upgrade');	# tests health and commits
 #	my $mark = $client->mark;
-#	$client->none_refused($mark, 'during the upgrade');	# a test
-#	$client->finish;			# tests: nothing lost, nothing twice
+#	$client->none_refused($mark, 'during the upgrade');	# tests for gaps
+#	$client->finish;	# tests that no row is lost or duplicated
 
 package HostClient;
 
@@ -15,7 +15,7 @@ use warnings;
 use List::Util qw(max);
 use Test::More;
 
-# The first of the data nodes is the primary.
+# Starts the client.  The first of the given data nodes must be the primary.
 sub start
 {
 	my ($class, $lan, $on, @nodes) = @_;
@@ -43,7 +43,7 @@ END
 	return bless { lan => $lan, on => $on, nodes => \@nodes }, $class;
 }
 
-# [number, seconds] of each row that was acknowledged.
+# Returns [row number, uptime in seconds] for each acknowledged row.
 sub acknowledged
 {
 	my ($self) = @_;

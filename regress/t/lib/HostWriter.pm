@@ -1,10 +1,12 @@
-# HostWriter.pm - 100 rows a second from one of the hosts of Host.pm, to whichever
-# server takes them, whoever manages it; and a few to each, to see who does.
+# HostWriter.pm - inserts 100 rows a second from a host of Host.pm into
+# whichever server accepts writes, regardless of which manager runs the
+# cluster.  It also sends a few rows to each server, to find out which servers
+# accept writes.
 #
-#	my $writer = HostWriter->start($lan, $on, @nodes);	# the first is primary
-#	my $mark = $writer->goes_on('at first');	# a test: rows are committed
-#	$writer->longest_gap($mark);			# seconds, since then
-#	$writer->finish($primary);	# tests: nothing lost, never two that write
+#	my $writer = HostWriter->start($lan, $on, @nodes); # primary first
+#	my $mark = $writer->goes_on('at first');	# tests that rows commit
+#	$writer->longest_gap($mark);		# in seconds, since the mark
+#	$writer->finish($primary);	# tests for lost rows and two primaries
 #
 # The work is done by ledger_client.c.
 
@@ -16,7 +18,7 @@ use warnings;
 use List::Util qw(max);
 use Test::More;
 
-use constant APART => 10_000_000;	# the numbers of two clients
+use constant APART => 10_000_000;	# offset between clients' row numbers
 
 sub start
 {
@@ -34,7 +36,8 @@ sub start
 	return bless { lan => $lan, on => $on, count => scalar @nodes }, $class;
 }
 
-# [number, begin, end] of each that was acknowledged, by their ends.
+# Returns [row number, start time, end time] for each acknowledged row, sorted
+# by end time.
 sub rows
 {
 	my ($self, $which) = @_;
@@ -62,7 +65,8 @@ sub longest_gap
 	return max(map { $rows[$_][2] - $rows[$_ - 1][2] } $mark + 1 .. $#rows) / 1e6;
 }
 
-# How often another server than the one before has taken a row.
+# Returns how often a row was accepted by a different server than the row
+# before.
 sub changes
 {
 	my ($self) = @_;
@@ -72,7 +76,8 @@ sub changes
 	return scalar grep { $servers[$_] != $servers[$_ - 1] } 1 .. $#servers;
 }
 
-# What that server lacks by now, somebody else has lost.
+# Excludes the rows that are already missing on the given primary from later
+# checks, because failoverd is not responsible for their loss.
 sub forget
 {
 	my ($self, $primary) = @_;
@@ -89,7 +94,8 @@ sub lost
 	return grep { !$there{$_} && !$self->{forgotten}{$_} } @rows;
 }
 
-# changes: of the primary, that the test has caused.
+# Tests that no acknowledged row is lost, and that the writable server changed
+# only as often as the test has changed the primary (by default never).
 sub finish
 {
 	my ($self, $primary, $changes) = @_;

@@ -1,8 +1,9 @@
-# Initdb.pm - one run of initdb for the clusters of all tests.
+# Initdb.pm - runs initdb once for the clusters of all tests.
 #
-# "failoverctl init" uses a data directory in which nobody has made anything, as
-# packages leave one, so a copy saves each test its own initdb.  All copies have
-# one system identifier: only one cluster of a test may begin with a copy.
+# "failoverctl init" accepts a freshly initialized data directory, as packages
+# leave one, so a test can copy a template instead of running initdb.  All
+# copies have the same system identifier, so only one cluster in a test may
+# start from a copy.
 
 package Initdb;
 
@@ -11,9 +12,9 @@ use warnings;
 
 use constant CACHE => '/var/cache/failoverd-regress';
 
-# The directory to copy, made with the options of postgres_initdb() by the
-# newest installed server.  Undefined for a user who cannot write to the cache.
-# The arguments are further options of initdb.
+# Returns the template directory, which the newest installed server creates
+# with the options of postgres_initdb().  Returns undef for a user who cannot
+# write to the cache.  The arguments are additional options for initdb.
 sub template
 {
 	my (@options) = @_;

@@ -1,15 +1,17 @@
-# Managed.pm - clusters as other managers run them, on the hosts of Host.pm, set up as
-# their own manuals say.
+# Managed.pm - sets up clusters under other failover managers on the hosts of
+# Host.pm, following the manuals of those managers.
 #
 #	my $lan = Host::lan(main => 0, managers => 1);
 #	my ($w1, @nodes) = $lan->hosts('w1', 'n1', 'n2', 'n3');
-#	Managed::patroni($lan, $w1, @nodes, { n3 => "tags:\n  nosync: true\n" });
+#	Managed::patroni($lan, $w1, @nodes,
+#	    { n3 => "tags:\n  nosync: true\n" });
 #	Managed::auto_failover($lan, $w1, @nodes);	# w1 has the monitor
 #	Managed::repmgr($lan, @nodes);
 #	Managed::by_hand($lan, @nodes);
 #
-# Each returns the data directory when the first node is primary and the others
-# stream.  The role app may come from anywhere.  Nothing is set for failoverd's sake.
+# Each function waits until the first node is primary and the others stream,
+# and returns the data directory.  The role "app" may connect from anywhere.
+# Nothing is configured for failoverd's sake.
 
 package Managed;
 
@@ -32,7 +34,8 @@ sub streaming
 
 sub stop_etcd { $_->root_ok('systemctl disable -q --now etcd') for @_ }
 
-# Its clock runs faster than Debian's: the least that it takes.
+# Sets up a Patroni cluster with the shortest timeouts that Patroni accepts,
+# instead of Debian's defaults.
 sub patroni
 {
 	my ($lan, $store, @nodes) = @_;
@@ -104,7 +107,9 @@ sub monitor_is_content
 	}, 60, 'the monitor to be content') or die "no secondaries\n";
 }
 
-# Debian's cluster, with room for standbys.
+# Creates Debian's default cluster, listening on all addresses and with the
+# given settings and pg_hba.conf rule.  Returns its data directory and its
+# unit.
 sub debian_cluster
 {
 	my ($node, $settings, $hba) = @_;

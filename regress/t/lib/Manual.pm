@@ -1,5 +1,6 @@
-# Manual.pm - reads the examples of a manual page, to be typed on the hosts of
-# Host.pm.  The manual's network 10.0.0.0/24 becomes that of the hosts.
+# Manual.pm - reads the examples of a manual page, so that tests can run them
+# on the hosts of Host.pm.  The manual's network 10.0.0.0/24 is replaced by the
+# hosts' network.
 
 package Manual;
 
@@ -8,7 +9,8 @@ use warnings;
 
 use Host;
 
-# section(PAGE, TITLE): its source, up to the next heading of the same rank.
+# section(PAGE, TITLE) returns the mdoc source of a section, up to the next
+# heading of the same level.
 sub section
 {
 	my ($page, $title) = @_;
@@ -19,11 +21,12 @@ sub section
 	return $text =~ s/\\e/\\/gr =~ s/\b10\.0\.0\./10.77.0./gr;
 }
 
-# displays(PAGE, TITLE): the literal displays of that section.
+# displays(PAGE, TITLE) returns the literal displays (.Bd) of a section.
 sub displays { return section(@_) =~ /^\.Bd [^\n]*\n(.*?)^\.Ed$/msg }
 
-# steps(PAGE, TITLE): { on, root, line, output } for each command after a prompt
-# such as "n1$" or "app#".  The prompt "nodes" gives a step for each of n1 to n3.
+# steps(PAGE, TITLE) returns { on, root, line, output } for each command that
+# follows a prompt such as "n1$" or "app#".  The prompt "nodes" gives a step
+# for each of n1 to n3.
 sub steps
 {
 	my @steps;

@@ -1,14 +1,15 @@
 # Outcome.pm - tells regress/steady what kind of failure a test had.
 #
-# A test may be tried again only if every failure in it was a wait for the
-# cluster's state that timed out.  Such a wait calls timed_out(), which excuses
-# one failure: that of the very statement that waited.
+# A test may be retried only if each of its failures was a timeout while
+# waiting for a state of the cluster.  Such a wait calls timed_out(), which
+# excuses a single failure, and only in the statement that waited:
 #
 #	ok($t->wait_healthy, 'the cluster is healthy');
 #	$t->wait_healthy or die "the cluster is not healthy\n";
 #
-# Every other failure is final, also a wait_until() or wait_status() that timed
-# out, because their conditions can be about anything, rows included.
+# Every other failure is final.  That includes a timeout of wait_until() or
+# wait_status(), because their conditions can be about anything, even lost
+# rows.
 
 package Outcome;
 
@@ -20,14 +21,15 @@ use Test2::API qw(test2_add_callback_post_load test2_stack);
 
 my $owner = $$;
 my %waited;		# "file:line" of the statements whose wait timed out
-my $violation;		# what a check of the data has just found
+my $violation;		# the violation that a data check has just found
 my ($failed, $timeouts, $final) = (0, 0, 0);
 my ($last_error, $excused_error) = ('');
 
 sub place { return "$_[1]:$_[2]" }
 
-# To be called by the wait itself, which returns the result, undef.  If the
-# cluster's data is intact, the wait's statement and its caller's are excused.
+# A wait function calls this on timeout and returns its result, undef.  If the
+# cluster's data is intact, a failure of the calling statement, or of the
+# statement that called the wait function, counts as a mere timeout.
 sub timed_out
 {
 	my ($cluster) = @_;
@@ -37,7 +39,7 @@ sub timed_out
 	return undef;
 }
 
-# Whatever else happens, this test must not be tried again.
+# Prevents this test from being retried, whatever else happens.
 sub forbid_second_try
 {
 	my ($why) = @_;
@@ -46,11 +48,13 @@ sub forbid_second_try
 	Test::More::diag("no second try: $why");
 }
 
-# The next assertion, if it fails, is about a broken promise.  A test that
-# expects the loss, as with asynchronous commits, passes that assertion.
+# Marks the next assertion as the check of a guarantee, so that its failure
+# stops the run.  A test that expects the loss, as with asynchronous commits,
+# passes that assertion.
 sub suspect { ($violation) = @_ }
 
-# A promise is broken: the run fails and starts no further test.
+# Reports that a guarantee of failoverd was violated.  The run then fails and
+# starts no further test.
 sub broken
 {
 	my ($what) = @_;
@@ -89,7 +93,8 @@ sub count_assertion
 	if ($event->causes_fail) {
 		$failed++;
 		if (is_subtest($event)) {
-			# Its assertions have been counted, and so has a die.
+			# The subtest's assertions, and a die inside the
+			# subtest, have been counted already.
 			$final++ if !is_error_excused() && !grep { $_->causes_fail }
 			    @{$event->{subevents} // []};
 		} elsif (defined $violation) {
@@ -116,8 +121,9 @@ $SIG{__DIE__} = sub {
 	$timeouts++;
 };
 
-# Runs after the END blocks of the modules that use this one.  The number lets
-# the harness notice failed assertions that this process has not seen.
+# This block runs after the END blocks of the modules that use Outcome.pm.  It
+# prints the number of failed assertions, so that the harness can detect
+# failures that this process has not seen.
 END {
 	$final++ if $? != 0 && !is_error_excused();
 	syswrite STDOUT, "# Only waits timed out; failed assertions: $failed\n"

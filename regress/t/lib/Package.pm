@@ -1,14 +1,16 @@
-# Package.pm - the Debian package, and its way onto the hosts of Host.pm.
+# Package.pm - builds the Debian package and copies it to the hosts of Host.pm.
 #
 #	use Package;
-#	my $deb = Package::current();		# of these sources
-#	my $next = Package::following();	# what it is upgraded to
-#	Package::bring($host, $deb);		# into root's home, as by scp
-#	my ($exit, $seen) = Package::apt($host, 'apt install ./failoverd_*.deb');
+#	my $deb = Package::current();		# built from these sources
+#	my $next = Package::following();	# a higher version, for upgrades
+#	Package::bring($host, $deb);		# copies it to root's home
+#	my ($exit, $seen) = Package::apt($host,
+#	    'apt install ./failoverd_*.deb');
 #
-# It is built once for all tests, without optimization, and the following one has
-# the same files under a higher version.  regress/packages brings both as they are
-# released, in FAILOVERD_TEST_DEB and FAILOVERD_TEST_NEXT_DEB.
+# The package is built once for all tests, without optimization.  The package
+# from following() has the same files under a higher version.  regress/packages
+# supplies release builds of both instead, in FAILOVERD_TEST_DEB and
+# FAILOVERD_TEST_NEXT_DEB.
 
 package Package;
 
@@ -47,8 +49,9 @@ sub only { return (glob "$_[0]/failoverd_*.deb")[0] }
 sub current { return $ENV{FAILOVERD_TEST_DEB} // only(build()) }
 sub following { return $ENV{FAILOVERD_TEST_NEXT_DEB} // only(build() . '/next') }
 
-# Options for hosts that have PostgreSQL already.  Installing it takes time, so
-# most do, unless regress/packages asks for none.
+# Returns the option for a host that has PostgreSQL preinstalled.  Installing
+# PostgreSQL takes time, so most hosts have it, unless regress/packages asks
+# for bare hosts.
 sub has_postgresql { return (postgresql => !$ENV{FAILOVERD_TEST_BARE}) }
 
 sub bring
@@ -59,8 +62,9 @@ sub bring
 	$host->write('/root/' . $deb =~ s{.*/}{}r, Host::slurp($deb));
 }
 
-# What root sees at a terminal, who agrees to what apt asks.  apt 3 forgets an
-# answer that is typed before its question.
+# Runs an apt command as root on a terminal, and returns the exit status and
+# the output.  --yes is added because apt 3 discards an answer that is typed
+# before its prompt.
 sub apt
 {
 	my ($host, $line) = @_;

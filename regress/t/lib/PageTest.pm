@@ -1,4 +1,4 @@
-# PageTest.pm - a cluster, and a browser that looks at its page.
+# PageTest.pm - a cluster, and a browser that shows the cluster's web UI.
 
 package PageTest;
 
@@ -14,7 +14,8 @@ use FailoverdTest;
 
 our @ISA = ('FailoverdTest');
 
-# Texts that cover each other or leave their box, boxes of nodes that touch.
+# This script finds layout errors: texts that overlap or overflow their box,
+# boxes that overlap, and a page that is wider than the window.
 my $OVERLAPS = <<'END';
 (() => {
 	const found = [], texts = [];
@@ -48,7 +49,8 @@ my $OVERLAPS = <<'END';
 })()
 END
 
-# A browser takes its share of the processors: no failover must come of that.
+# The cluster gets longer timeouts, so that the browser's CPU load does not
+# cause a failover.
 sub new
 {
 	my ($class, %option) = @_;
@@ -56,7 +58,8 @@ sub new
 	return $class->SUPER::new(%option, settings => { detect => '2s', lease => '5s' });
 }
 
-# stranger.example stands for a web site that has its name point to the agent.
+# stranger.example stands for a foreign web site whose DNS name points to the
+# agent.
 sub browser { return $_[0]{browser} //= Browser->new(names => ['stranger.example']) }
 
 sub origin { return 'http://127.0.0.1:' . $_[0]->node($_[1])->{http_port} }
@@ -69,7 +72,7 @@ sub get
 	    ->get($self->origin($node) . $path);
 }
 
-# The status of a request that names another host.
+# Returns the HTTP status of a request with the given Host header.
 sub get_as
 {
 	my ($self, $node, $host, $path) = @_;
@@ -80,7 +83,8 @@ sub get_as
 	return (<$socket> // '') =~ m{^HTTP/1\.\d (\d+)} ? $1 : 0;
 }
 
-# shows(SELECTOR, PATTERN, NAME): the present tab comes to show that.
+# shows(SELECTOR, PATTERN, NAME) tests that the text of the selected elements
+# in the current tab eventually matches PATTERN.
 sub shows
 {
 	my ($self, $selector, $pattern, $name) = @_;
@@ -94,7 +98,8 @@ sub shows
 
 sub overlaps { return $_[0]->browser->js($OVERLAPS) }
 
-# At 900 pixels the picture of the nodes has the least room to the right.
+# Tests the layout at three widths.  At 900 pixels the diagram of the nodes has
+# the least space on its right.
 sub is_tidy
 {
 	my ($self, $name) = @_;
@@ -107,7 +112,8 @@ sub is_tidy
 	}
 }
 
-# Adds a line to failoverd.conf of a node, and has it read.
+# Appends a line to a node's failoverd.conf and makes the agent reload the
+# file.
 sub configure
 {
 	my ($self, $name, $line) = @_;

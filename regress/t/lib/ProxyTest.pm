@@ -24,7 +24,8 @@ sub put
 	close $file or die "$path: $!\n";
 }
 
-# spawn(NAME, ARGV...) on the application host; the output goes to NAME.log.
+# spawn(NAME, ARGV...) starts a process on the application host, with its
+# output in NAME.log.
 sub spawn
 {
 	my ($self, $name, @argv) = @_;
@@ -62,7 +63,7 @@ sub down
 	return $self->SUPER::down(@args);
 }
 
-# Replaces the rule of FaultTest, which asks for no password.
+# Overrides FaultTest's method, whose pg_hba.conf rule asks for no password.
 sub admit_clients
 {
 	my ($self) = @_;
@@ -83,7 +84,8 @@ sub conninfo
 	    . ($more // '');
 }
 
-# query(SQL[, CONNINFO[, HOST]]): the answer through the proxy, or the error.
+# query(SQL[, CONNINFO[, HOST]]) runs a query through the proxy, and returns
+# the result or the error message.
 sub query
 {
 	my ($self, $sql, $more, $host) = @_;
@@ -114,7 +116,8 @@ sub commits_go_on
 	    'commits of the busy client');
 }
 
-# Returns when a client waits for an answer from the primary.
+# Starts a client with a long query, and returns once the query is running on
+# the primary.
 sub start_waiting_client
 {
 	my ($self) = @_;
@@ -129,8 +132,9 @@ sub start_waiting_client
 	}, 30, 'the waiting client') or die "no client waits\n";
 }
 
-# carries(WHAT, sub { $_[0] is the primary }): both clients get through a fault
-# that replaces the primary.  Returns the former primary.
+# carries(WHAT, FAULT) calls FAULT with the primary as its argument.  It tests
+# that another node becomes primary, that the busy client commits again and
+# that the waiting client does not hang.  Returns the former primary.
 sub carries
 {
 	my ($self, $what, $fault) = @_;
@@ -152,7 +156,8 @@ sub carries
 	return $old;
 }
 
-# The warnings of status that match, each with its command.
+# Returns the warnings in a status that match the pattern, each followed by its
+# suggested command.
 sub warnings_like
 {
 	my ($self, $status, $pattern) = @_;

@@ -5,9 +5,9 @@
 #	$pg->{bin}, $pg->{data}, $pg->{unit}
 #	RpmHost::initdb($n1, $pg);	# what postgresql-NN-setup does
 #
-# The programs are Debian's, moved.  Nothing is left of Debian's tools and units
-# for PostgreSQL, and the home of postgres is /var/lib/pgsql.  The unit is
-# neither enabled nor started, and its data directory is empty.
+# The programs are Debian's, moved to the RPM paths.  Debian's tools and units
+# for PostgreSQL are removed, and the home of postgres is /var/lib/pgsql.  The
+# new unit is neither enabled nor started, and its data directory is empty.
 
 package RpmHost;
 

@@ -1,13 +1,16 @@
-# Takeover.pm - failover-takeover(7), typed as it is printed.
+# Takeover.pm - runs the commands of failover-takeover(7) as they are printed.
 #
 #	my $page = Takeover->new($lan, DIR => $dir, UNIT => 'patroni@15-main');
-#	$page->type('WATCHING');		# a test for each line
-#	$page->type('FROM PATRONI', n1 => 'n2', n2 => 'n1');	# others lead by now
-#	$page->type('FROM PATRONI', each => sub { my ($line) = @_; ... });	# after it
+#	$page->type('WATCHING');		# runs each command as a test
+#	# Swap the names if another node is the primary by now.
+#	$page->type('FROM PATRONI', n1 => 'n2', n2 => 'n1');
+#	# Call a function after each command.
+#	$page->type('FROM PATRONI', each => sub { my ($line) = @_; ... });
 #	like($page->said('n1', 'failoverctl adopt n2'), qr/^3: .../);
-#	$page->says('n1', qr/.../, 'what');	# a test: status, sooner or later
+#	$page->says('n1', qr/.../, 'what');	# waits for a matching status
 #
-# Questions are answered at a terminal.  type() returns all that was seen there.
+# Commands that ask for confirmation run on a terminal and get the answer "y".
+# type() returns the output of all commands.
 
 package Takeover;
 
@@ -38,7 +41,7 @@ sub lines
 	return $text =~ /^(\w+[\$#] .*)/mg;
 }
 
-# "STATUS: what it says", on one line.
+# Runs a command as postgres and returns "EXIT STATUS: output" on one line.
 sub said
 {
 	my ($self, $name, $line) = @_;
@@ -58,7 +61,8 @@ sub says
 	return like($said, $pattern, $what);
 }
 
-# In a second terminal; the next line is typed when it says that it waits.
+# Starts a command in the background, as if in a second terminal, and returns
+# once the command prints "waiting for".
 sub begin
 {
 	my ($self, $host, $line) = @_;
@@ -88,7 +92,9 @@ sub type_line
 	if ($line =~ /clone-standby (\w+)/) {
 		$self->host($1)->postgres_ok("install -d -m 700 ~/.ssh; $self->{key}");
 	}
-	# A monitor takes one change at a time; with 5 no agent has answered.
+	# Retry a failed pg_autoctl, because its monitor accepts one change at
+	# a time.  Retry other commands on exit status 5, which means that no
+	# agent answered.
 	$self->{lan}->wait_until(sub {
 		@answer = $host->typed($prompt eq '#' ? 'root' : 'postgres', $line,
 		    $line =~ $asks ? (terminal => 1, stdin => "y\n") : ());
@@ -120,7 +126,9 @@ sub type
 	return $seen;
 }
 
-# Whatever of a node's PostgreSQL an agent could touch; lasting: but its process.
+# Returns the files, roles, slots and settings of a node's PostgreSQL that an
+# agent could change.  With LASTING, files are described by their contents
+# only, and the times of the server's start and last reload are left out.
 sub snapshot
 {
 	my ($self, $host, $lasting) = @_;

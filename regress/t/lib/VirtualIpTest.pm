@@ -1,5 +1,6 @@
 # VirtualIpTest.pm - a FaultTest whose hosts run failover-ip with the user and
-# the capabilities that its unit gives it, and clients beside the cluster.
+# the capabilities of its systemd unit, and whose clients run on a separate
+# host.
 
 package VirtualIpTest;
 
@@ -106,7 +107,8 @@ sub service_argv
 	    $address);
 }
 
-# As systemd does, this starts the service again if it is refused for now.
+# Starts failover-ip on the given hosts.  Like systemd, this restarts the
+# service if it exits because it is temporarily refused.
 sub serve
 {
 	my ($self, $address, @hosts) = @_;
@@ -129,7 +131,7 @@ sub ip
 	return $self->run_ok(60, $self->{network}->enter($host), 'ip', @args);
 }
 
-# The hosts whose kernels have the address.
+# Returns the names of the hosts that have the address on an interface.
 sub holders
 {
 	my ($self, $address) = @_;
@@ -138,7 +140,8 @@ sub holders
 	    @{$self->{names}};
 }
 
-# The primary alone has the address, and status says so.
+# Waits until only the primary has the address and the status reports the
+# primary as its holder.
 sub wait_on_primary
 {
 	my ($self, $address) = @_;
@@ -169,7 +172,8 @@ sub busy_client
 	    $self->scratch("$name.log"), 1, 20, $self->conninfo($keys));
 }
 
-# For each commit of a busy client: [due, microseconds, errors, refusals].
+# Returns [time due, wait in microseconds, errors, refused connections] for
+# each commit of a busy client.
 sub commits { return map { [ split ] } $_[0]->log_of($_[1]) =~ /^(\d.*)\n/mg }
 
 sub commits_more
@@ -181,7 +185,8 @@ sub commits_more
 	    "commits of the client $name");
 }
 
-# A client that waits for an answer and sends nothing meanwhile.
+# Starts a client that waits for the result of a long query and sends nothing
+# meanwhile.
 sub waiting_client
 {
 	my ($self, $keys) = @_;
