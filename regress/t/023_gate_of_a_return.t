@@ -1,7 +1,7 @@
-# 023: the restart gate of a primary that comes back when another one leads: what
-# waited there for a standby, and was never acknowledged, is read by nobody,
-# though the new primary is alone and waits for nobody.  Clients that know all
-# hosts go on to the next one meanwhile.
+# 023: tests the restart gate of a former primary that returns after a
+# failover. No client may read a commit that was waiting there for a standby
+# and was never acknowledged, even though the new primary has no synchronous
+# standby. Meanwhile, clients that list all hosts move on to the next host.
 
 use strict;
 use warnings;
@@ -14,8 +14,9 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use FaultTest;
 
-# n3 votes and is never waited for: a pair and a witness, but for a name.  The
-# lease is so long that nothing stops before its power goes.
+# n3 votes but is never a synchronous standby, so the cluster behaves like two
+# nodes and a witness. The lease is long enough that the primary is not stopped
+# before the test cuts its power.
 my $t = FaultTest->new(nodes => 3, settings => { lease => '12s' })->up;
 is(($t->ctl('set', 'n3', 'no_sync=on'))[0], 0, 'no commit waits for n3');
 my $before = $t->wait_sync('n2') or die "n2 does not count\n";
@@ -27,7 +28,8 @@ my @psql = ($psql, '-XAtq', '-d', 'hostaddr=' . $old->address . ' port='
 $t->create_ledger('CREATE ROLE ledger LOGIN; GRANT INSERT, SELECT ON ledger '
     . 'TO ledger; INSERT INTO ledger VALUES (1)');
 
-# On the host of the old primary, whom no cut keeps away from it.
+# Runs the code in a child process. The test uses this for clients on the old
+# primary's host, which can still connect when that host is cut off.
 sub beside
 {
 	my ($out, $code) = @_;
@@ -43,7 +45,8 @@ sub beside
 	POSIX::_exit(0);
 }
 
-# One look after the other, whoever answers or does not.
+# The reader queries the old primary in a loop, whether or not it gets an
+# answer.
 my $reader = beside('read', sub {
 	system $t->{network}->enter($old->name), @psql,
 	    'SELECT \'rows \' || count(*) FROM ledger' while 1;
@@ -79,7 +82,8 @@ waitpid $reader, 0;
 unlike(slurp($t->scratch('read')), qr/pg_hba/,
     'never in a way at which libpq gives up');
 
-# With that node as the first of all hosts: true, or what libpq says.
+# Connects with a list of all hosts that starts with the given node. Returns
+# true if libpq finds the primary, and libpq's error message otherwise.
 sub finds_primary
 {
 	my ($first) = @_;
@@ -94,7 +98,8 @@ sub finds_primary
 	return $exit == 0 || $err;
 }
 
-# One that has nothing of its own is not kept shut at all.
+# A former primary that has no unreplicated commits does not keep its TCP port
+# closed when it returns.
 is(($t->ctl('set', 'n3', 'no_sync=off'))[0], 0, 'n3 counts again');
 $before = $t->wait_settled;
 $old = $t->node($before->{primary});
@@ -108,13 +113,15 @@ ok($t->wait_until(sub {
 	push @answers, finds_primary($old);
 	return (($old->status // {})->{state} // '') eq 'streaming';
 }, 60, 'its return'), 'and comes back');
-# libpq 13 gives up at any server that starts, and names no host then.
+# libpq 13 gives up at any server that is starting up, and its error message
+# then names no host.
 is_deeply([ grep { $_ ne 1 && !/error: FATAL: .* starting up/ } @answers ], [],
     'every client finds the primary');
 unlike(substr(slurp($log), $length), qr/restarting it to open its TCP port/,
     'it has not had to recover twice for that');
 
-# One that hears no other agent stays behind its gate, for however long.
+# A former primary whose agent cannot reach any other agent stays behind the
+# restart gate indefinitely.
 $before = $t->wait_settled;
 $old = $t->node($before->{primary});
 $old->cut_port('agent_port');

@@ -1,6 +1,7 @@
-# 031: whoever is to take over stops taking WAL, just before the primary is to
-# stop for it, or while it stops.  Before, nothing is changed; after, another one
-# goes on at once.  Nobody is without a primary for as long as timeouts last.
+# 031: the target of a switchover stops receiving WAL. If that happens just
+# before the primary is stopped, the cluster stays unchanged. If it happens
+# during the shutdown, another node becomes primary at once. In neither case is
+# the cluster left without a primary until a timeout expires.
 
 use strict;
 use warnings;
@@ -12,7 +13,8 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use FaultTest;
 
-# promote_timeout, for which such a switchover would wait, is 30 s.
+# This limit in seconds is well below promote_timeout (30 s), which a stuck
+# switchover would wait for.
 use constant LONG => 12;
 
 my $t = FaultTest->new(nodes => 3)->up;
@@ -20,7 +22,7 @@ my $ledger = $t->ledger;
 
 sub log_of { return slurp($_[0]->state_dir . '/failoverd.log') }
 
-# Of all its links the one by which WAL comes.
+# Cuts only the network link over which the standby receives WAL.
 sub
 cut_wal
 {
@@ -59,7 +61,8 @@ for my $what (sort keys %before_it) {
 		my ($exit, $out, $err) = $t->ctl('switchover', $target->name,
 		    '--yes');
 		my $said = "$out$err" =~ s/\s+/ /gr;
-		# A server that was killed may be back in time for the switchover.
+		# A target whose PostgreSQL was killed may be back in time for
+		# the switchover.
 		if ($exit == 0 && $what =~ /killed/) {
 			is($t->agreed->{primary}, $target->name,
 			    'it was started again, and has taken over');
@@ -76,7 +79,8 @@ for my $what (sort keys %before_it) {
 	});
 }
 
-# A backend that does not hear holds the stop up until the fault has happened.
+# A frozen backend delays the primary's shutdown until the test has cut the
+# link.
 $t->survives('its WAL link is cut while the primary stops' => sub {
 	my ($before) = @_;
 	my $old = $t->node($before->{primary});

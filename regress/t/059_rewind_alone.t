@@ -1,6 +1,7 @@
-# 059: a former primary is rewound, or a standby copied again, and the source is
-# lost for ever in the middle of it: what both had acknowledged is still there,
-# and the cluster can go on from it.
+# 059: a former primary is being rewound, or a standby is being cloned again,
+# when the source node is lost for good. The commits that both nodes had
+# acknowledged must still exist on the remaining node, and the cluster must be
+# able to continue from that node.
 
 use strict;
 use warnings;
@@ -12,7 +13,8 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use RewindTest;
 
-# It stands still as soon as it has written something, while hold is there.
+# While the file "hold" exists, this wrapper pauses pg_rewind as soon as
+# pg_rewind has written some data.
 my $t = RewindTest->new(nodes => 2, pg_rewind => <<'SCRIPT');
 [ -e "@DIR@/hold" ] || exec "@REAL@/pg_rewind" "$@"
 pipe=$(mktemp -u) && mkfifo "$pipe" || exit 1
@@ -34,7 +36,8 @@ SCRIPT
 $t->put('began', '', 0666);
 $t->up('--witnesses', 1);
 
-# Until then `failover` takes it for well, and refuses.
+# Waits until the cluster has noticed the loss of the primary. Before that,
+# "failoverctl failover" considers the primary healthy and refuses to run.
 sub
 wait_lost
 {
@@ -45,7 +48,9 @@ wait_lost
 	    'the loss of the primary') or die "it is not missed\n";
 }
 
-# The agent reads the data directory anew after a broken-off copy or rewind.
+# Fails over with --accept-data-loss as soon as there is a candidate. After an
+# interrupted copy or rewind, the agent first has to read the data directory
+# again.
 sub
 fail_over_with_loss
 {
@@ -89,7 +94,9 @@ is($t->primary, $old->name, 'it is the one that was to be rewound');
 is($t->answer('primary', 'SELECT count(*), min(length(repeat)) FROM shared'),
     '20000|960', 'with all that both had');
 
-# The same with a copy of what differs, which is over soon: until it is caught.
+# Freezes the node's failover-copy process in the middle of a copy and returns
+# its pid. Only the differences are copied, which is quick, so the caller
+# retries until the process is caught.
 sub
 catch_copy
 {
@@ -129,7 +136,8 @@ ok($copier, 'the copy is in the middle');
 $old->kill9('host');
 kill CONT => $copier;
 wait_lost($old);
-# No person is quicker than the agent, which soon gives the copy up.
+# The agent soon abandons the copy, before an operator could react, so the test
+# waits for that.
 my $ended = $t->wait_status(sub { $source->status($_[0])->{state} =~
     /^(?:failed|catching-up)$/ }, 60, 'the end of the copy');
 note('it is ', $source->status($ended)->{state}) if $ended;

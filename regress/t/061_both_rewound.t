@@ -1,6 +1,6 @@
-# 061: two former primaries are rewound at the same time, and the third node,
-# their source, is lost for ever: one of them has all that was acknowledged, can
-# prove it, and leads without a hand.
+# 061: two former primaries are being rewound at the same time when their
+# source, the third node, is lost for good. One of the two has every
+# acknowledged commit, can prove it, and becomes primary without an operator.
 
 use strict;
 use warnings;
@@ -12,7 +12,7 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use RewindTest;
 
-# It stands still before its end as long as hold is there.
+# While the file "hold" exists, this wrapper waits before it runs pg_rewind.
 my $t = RewindTest->new(settings => { durability => 'required' },
     pg_rewind => <<'SCRIPT');
 [ -e "@DIR@/hold" ] && echo began >> "@DIR@/began"

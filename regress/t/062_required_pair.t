@@ -1,6 +1,7 @@
-# 062: two nodes and a witness, durability required.  After a crash of the
-# primary every commit waits for that node to be a standby: it counts as soon as
-# it streams, however long sync_join is.
+# 062: two nodes and a witness run with durability = required. After the
+# primary crashes, commits on the new primary wait until the crashed node is a
+# standby. That node must become synchronous as soon as it streams, however
+# long sync_join is.
 
 use strict;
 use warnings;

@@ -1,5 +1,6 @@
 # 063: synchronous_standby_names is emptied while the primary's agent is down.
-# The next agent has the cluster stop counting on the standbys, and repairs it.
+# When the agent starts again, it makes the cluster stop relying on the
+# synchronous standbys and then repairs the setting.
 
 use strict;
 use warnings;

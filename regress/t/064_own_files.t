@@ -1,6 +1,6 @@
-# 064: a node is rewound and cloned again while the application holds every
-# connection of the primary and each session begins with a warning.  The files
-# of its host in the data directory stay as they are.
+# 064: a node is rewound and cloned again while the application occupies every
+# connection slot of the primary and every new session gets a warning. The
+# host-specific files in the node's data directory must stay unchanged.
 
 use strict;
 use warnings;
@@ -31,7 +31,8 @@ sub append
 	chown @owner, dirname($path), $path;
 }
 
-# What the host has under the names that any of the hosts uses.
+# Returns the contents of the node's configuration, key and log files, and the
+# target of its symbolic link.
 sub own_files
 {
 	my ($node) = @_;
@@ -42,7 +43,7 @@ sub own_files
 	    glob "$dir/*.conf $dir/*.key $dir/conf.d/* $dir/pg_log/*" };
 }
 
-# Sessions of the application, until the server refuses one.
+# Opens application sessions until the server refuses another one.
 sub fill
 {
 	my ($node) = @_;
@@ -82,7 +83,7 @@ for my $node (@nodes) {
 is(($t->ctl('reload'))[0], 0, 'every host has files of its own');
 defined $t->psql('primary', 'CREATE ROLE app LOGIN; CREATE TABLE kept AS '
     . 'SELECT generate_series(1, 100000) AS n') or die "$t->{psql_error}\n";
-# Before version 15 a database has no version of its collation.
+# Before PostgreSQL 15, a database does not record its collation version.
 if ($t->answer('primary', 'SHOW server_version_num') >= 150000) {
 	defined $t->psql('primary', "UPDATE pg_database SET datcollversion = "
 	    . "'0.1'") or die "$t->{psql_error}\n";
@@ -116,7 +117,8 @@ unlike(events(), qr/cloned again/, 'and not cloned again');
 like(slurp($old->state_dir . '/failoverd.log'),
     qr/using a replication connection/, 'by a replication connection');
 
-# The first time the old directory is set aside, the second time it is staged.
+# The first clone sets the old data directory aside; the second clone uses a
+# staging directory.
 for my $how ('re-clone', 'staged re-clone') {
 	push @sessions, fill($primary);
 	my ($exit, $out, $err) = $t->ctl('reclone', $old->name, '--yes');

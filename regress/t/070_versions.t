@@ -1,7 +1,7 @@
-# 070: what differs between versions of PostgreSQL, on a server that is adopted
-# as its own initdb has made it: checksums, settings that only some versions
-# know, files that pg_hba.conf includes, the slot of a node that is away.
-# regress/matrix runs it with each of them.
+# 070: tests what differs between PostgreSQL versions, on an adopted server
+# with the defaults of its own initdb: checksums, version-specific settings,
+# files included by pg_hba.conf, and the replication slot of a node that is
+# down. regress/matrix runs this test with each version.
 
 use strict;
 use warnings;
@@ -19,7 +19,8 @@ my ($major) = sort { $b <=> $a } map { m{/(\d+)/bin} }
     glob '/usr/lib/postgresql/*/bin/postgres';
 my $data = $n1->data_dir;
 
-# Settings as [first version, last version, name, what a user gives it].
+# Takes settings as [first version, last version, name, value], and returns the
+# names and values of the settings that this PostgreSQL version has.
 sub known
 {
 	return map { @$_[2, 3] }
@@ -160,7 +161,8 @@ subtest 'the slot of a node that is away' => sub {
 	sql($n1, 'CHECKPOINT');
 	is($n1->answer("SELECT wal_status $slot"), 'reserved',
 	    'and keeps its WAL');
-	# Until then the cluster is "healthy" by what was said before the kill.
+	# Until the node is reported missing, the cluster still looks healthy
+	# because of reports from before the kill.
 	ok($t->wait_status(sub { $n2->status($_[0])->{state} eq 'unknown' }, 60,
 	    'n2 to be missed'), 'the node is missed');
 	$n2->start;

@@ -1,6 +1,6 @@
-# 225: the postmaster of the primary dies, and hundreds of clients look for the
-# next one, each every 10 ms, as pools do.  For the standbys that changes
-# nothing: none is restarted under the seal.
+# 225: the primary's postmaster dies, and hundreds of clients search for the
+# new primary every 10 ms, as connection pools do. The load must not affect the
+# standbys: no standby is restarted while it is sealed.
 
 use strict;
 use warnings;

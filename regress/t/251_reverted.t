@@ -1,6 +1,7 @@
-# 251: a data directory is older, or other, than the cluster believes: a disk or a
-# whole machine is reverted to a snapshot, or a backup is put in its place.  No
-# such node is primary, and the commits that it lacks are not destroyed elsewhere.
+# 251: a data directory is older than the cluster expects, or is a different
+# one, because a disk or a whole machine was reverted to a snapshot or a backup
+# was put in its place. Such a node must not become primary, and the commits
+# that it is missing must not be destroyed on other nodes.
 
 use strict;
 use warnings;
@@ -18,7 +19,8 @@ my $rows = 0;
 $t->wait_settled;
 $t->primary_node->answer('CREATE TABLE t (i int)');
 
-# Commits 200 rows, and waits until the agents of these nodes have stored that.
+# Commits 200 rows, and waits until the agents of the given nodes have stored
+# the new WAL position.
 sub
 commit_rows
 {
@@ -47,7 +49,8 @@ wait_warning
 	}, 60, "the warning $pattern");
 }
 
-# The coordinator has heard these nodes, and has decided against a promotion.
+# Checks that the coordinator has reports from the given nodes and has decided
+# not to promote any of them.
 sub
 is_waiting
 {
@@ -84,7 +87,8 @@ case
 	} or Outcome::stop("stopped after: $what\n");
 }
 
-# The node keeps so many rows, until it is cloned again by order.
+# Checks that the node keeps the given number of rows until an operator has the
+# node cloned again.
 sub
 is_kept
 {
@@ -110,7 +114,7 @@ case 'an ordinary power cut' => sub {
 	my $before = $t->agreed;
 
 	commit_rows($t->nodes);
-	# The last record then ends a segment.
+	# After the switch, the last WAL record ends at a segment boundary.
 	$_[0]->answer('SELECT pg_switch_wal()');
 	power_off;
 	$_->boot for $t->nodes;
@@ -165,7 +169,8 @@ case 'a base backup that was never started' => sub {
 	is_complete;
 };
 
-# A snapshot is put in place of the primary, and so many rows are added by hand.
+# Reverts the primary to its snapshot, and inserts the given number of rows
+# without failoverd.
 sub
 write_by_hand
 {
@@ -220,7 +225,8 @@ case 'a backup that is written to in the middle of a failover' => sub {
 	$primary->snapshot('data');
 	commit_rows($t->nodes);
 	my $length = length slurp($log);
-	# The failover begins, and then waits for this standby.
+	# The second standby is frozen, so the failover starts and then waits
+	# for it.
 	$second->freeze_postgres;
 	$primary->kill9('host');
 	$t->wait_until(sub { substr(slurp($log), $length) =~ /sealed for epoch/ },

@@ -1,5 +1,5 @@
-# 261: files of a backup are damaged in the repository.  A restore test says so,
-# and a restore reaches the same point from another backup.
+# 261: files of a backup are damaged in the repository. A restore test reports
+# the damage, and a restore reaches the same target from another backup.
 
 use strict;
 use warnings;

@@ -1,5 +1,6 @@
-# 262: the archive is away while primaries are lost, rewound and copied again.
-# Afterwards a backup from before all that is recovered to the last row.
+# 262: the WAL archive is unavailable while primaries are lost, rewound and
+# cloned again. Afterwards, a backup taken before these faults must recover up
+# to the last row.
 
 use strict;
 use warnings;
@@ -43,7 +44,8 @@ $t->survives('the primary is lost with files that only it was to push' => sub {
 	cmp_ok($t->metric($old, 'archive_waiting_files'), '>=', 1, 'a metric');
 	$old->lose_power;
 	ok($t->wait_moved($before), 'a failover') or return;
-	# As if it had been lost in the middle of a cp.
+	# Leave a partial file in the archive, as if the primary had been lost
+	# in the middle of a cp.
 	$t->run_ok(10, $t->as_user('dd', 'count=9', "of=$archive.away/$files[0]",
 	    'if=' . $old->data_dir . "/pg_wal/$files[0]"));
 	$t->back;
@@ -67,7 +69,7 @@ $t->survives('only a node that has been rewound has them' => sub {
 		unlink glob $node->state_dir . '/unarchived/*';
 		unlink map { $node->data_dir . "/pg_wal/$_" } @files;
 	}
-	# It finishes a file that nobody else gets.
+	# The primary completes a WAL file that no standby receives.
 	$old->cut_port('pg_port');
 	my $beyond = $t->sql($old->name, 'SELECT pg_walfile_name('
 	    . "pg_switch_wal()) FROM pg_logical_emit_message(false, 'x', 'y')");
@@ -112,7 +114,8 @@ my $rows = q{SELECT count(*), sum(n) FROM ledger};
 is($t->recovered($rows), $t->sql($t->agreed->{primary}, $rows),
     'the first backup is recovered to the last row');
 
-# Its last file is overdue just then.
+# The former primary is removed just when its last WAL file is overdue for
+# archiving.
 my $old = $t->primary_node->name;
 is(($t->ctl('switchover', '--yes'))[0], 0, 'one more switchover');
 my ($exit, $out, $err) = $t->ctl('remove', $old, '--yes');

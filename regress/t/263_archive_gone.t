@@ -1,5 +1,6 @@
-# 263: an archive that stays away does not stop the database, and the hole is said.
-# So is a command that cannot push a file twice.  Standbys run an archiver too.
+# 263: a WAL archive that stays unavailable does not stop the database, and the
+# resulting gap is reported. An archive_command that cannot archive the same
+# file twice is reported too. The standbys also run an archiver.
 
 use strict;
 use warnings;
@@ -52,7 +53,7 @@ $t->survives('the archive stays away' => sub {
 	my @files;
 
 	$t->away;
-	# No faster than agents look at their disks.
+	# Write WAL no faster than the agents check their free disk space.
 	while (@files < 45) {
 		push @files, $t->write_files(1);
 		$t->wait_until(sub {
@@ -68,7 +69,8 @@ $t->survives('the archive stays away' => sub {
 	ok($t->wait_complete, 'what is left is pushed');
 	$t->warned(qr/^the WAL archive has a gap that ends with/, 'status warns');
 	my $holes = $t->agreed->{archive}{holes};
-	# Nobody trusts the copy of a file that was given up while it was read.
+	# If a WAL file was abandoned while it was being read, its archived
+	# copy is not trusted and counts as lost.
 	my $logs = join '', map { FailoverdTest::slurp($_->state_dir .
 	    '/failoverd.log') } $t->nodes;
 	my %torn = map { $_ => 1 } $logs =~ /"(\w+)" was removed while it was/g;
@@ -92,7 +94,8 @@ for my $node ($t->nodes) {
 	}, 30, 'no slot'), $node->name . ' keeps no WAL for it');
 }
 
-# The agent moves a standby's slots on every ten seconds, which a burst can outrun.
+# The agent advances a standby's slots only every ten seconds, so a burst of
+# WAL can invalidate them.
 my ($standby) = $t->standbys($t->agreed);
 my $lost = "SELECT count(*) FROM pg_replication_slots WHERE wal_status = 'lost'";
 

@@ -1,5 +1,7 @@
-# 264: backups on a witness; three failovers and an archive that is away; copies of
-# five times; one is accepted; all data nodes are lost.
+# 264: backups are stored on a witness while the cluster goes through three
+# failovers and an outage of the archive. The database is then restored to five
+# points in time, and one of the restored copies is accepted. Finally, all data
+# nodes are lost and the database is restored on a new host.
 
 use strict;
 use warnings;
@@ -22,7 +24,7 @@ ok(!-e $place, '... and nothing is made');
 like($t->done('set up', 'backup', 'setup', "w1:$place", '--yes'),
     qr/restorable from .* full /, '... ends with what can be restored');
 
-# As the agent does when the archive is behind.
+# Push several files in parallel, as the agent does when archiving is behind.
 my $n1 = $t->node($t->primary);
 my @files = map { $t->file(sprintf('%08X.history', $_), "1\t0/1\t\n") } 1001 .. 1006;
 my (undef, undef, $said) = $t->run({}, $t->as_user('xargs', '-a', $t->file('pushes',
@@ -34,12 +36,13 @@ is(unlink(glob "'$place'/archive/sandbox/*/000003E?.history"), 6,
 $t->story($ledger,
     away => sub { rename $place, "$place.away" or die "away: $!\n" },
     back => sub {
-	# A push that was under way has made its directories anew.
+	# A push that was in progress may have created the repository's
+	# directories again.
 	system 'sh', '-c', 'cp -a "$0/." "$0.away" && rm -r "$0"', $place if -d $place;
 	rename "$place.away", $place or die "back: $!\n";
     });
 
-# As a person lets a new host in.
+# Give the new host SSH access to the witness, as an operator would.
 my $key = $t->scratch('key');
 $t->run({}, $t->as_user('ssh-keygen', '-qN', '', '-t', 'ed25519', '-f', $key));
 open my $keys, '>>', $w1->dir . '/authorized_keys' or die "keys: $!\n";

@@ -1,5 +1,6 @@
-# 265: a repository on a mounted directory, encrypted, and a second one: what is
-# refused, what is tested, what a gap does, and who goes on when a node dies.
+# 265: the cluster has an encrypted backup repository on a mounted directory,
+# and a second repository. The test covers refused commands, restore tests, the
+# effects of a gap in the archive, and which node continues when a node dies.
 
 use strict;
 use warnings;
@@ -30,7 +31,8 @@ wait_archived
 	return $t->wait_until(sub { (archived($where, $name))[0] }, 60, $name);
 }
 
-# A database of somebody else, with a repository that he has made by hand.
+# Creates an unrelated database with a manually configured pgBackRest
+# repository.
 sub
 foreign_repository
 {

@@ -1,6 +1,7 @@
-# 266: a database as people have them goes through setup, backup, test, restore,
-# accept, the way back and the loss of its host.  regress/run repeats
-# this with a newer pgBackRest.
+# 266: a database with realistic, awkward settings goes through backup setup,
+# backup, restore test, restore, accepting the restore, returning to the
+# previous database, and the loss of its host. regress/run repeats this test
+# with a newer pgBackRest.
 
 use strict;
 use warnings;
@@ -11,7 +12,7 @@ use Test::More;
 
 use BackupTest;
 
-# East of UTC, and not by whole hours.
+# This time zone is east of UTC, and its offset is not a whole number of hours.
 $ENV{TZ} = 'Asia/Kolkata';
 
 my $t = BackupTest->new(nodes => 1, default_times => 1,
@@ -106,8 +107,8 @@ my $expected = $n1->answer($settings);
 like($expected, qr{^64MB\|America/St_Johns\|German.*\|7MB\|it's EUR\|},
     'the database has its own settings');
 
-# The backup carries mistakes that no restart has met, and limits that are
-# raised afterwards.
+# The backup contains configuration errors that no restart has revealed yet,
+# and limits that are raised after the backup.
 $t->file('tuning.conf', $tuning =~ s/auto_explain/auto_explain,uninstalled/r
     . "wrok_mem = 1MB\nlc_paper_size = a4\n");
 $t->done('an incremental backup', 'backup');
@@ -153,7 +154,8 @@ is($t->in_copy($contents), '100|100|11|t', '... leads to the previous database')
 $t->done('... which is accepted in turn', qw(restore --accept --yes));
 is($n1->answer($contents), '100|100|11|t', '... with its data');
 
-# A new host knows nothing of the limits and tablespaces that came after the backup.
+# A new host knows nothing of the limits that were raised and the tablespaces
+# that were created after the backup.
 my $new = $t->bare_host('n9');
 $n1->kill9('host');
 $t->run({}, 'rm', '-rf', $n1->data_dir, $n1->dir . '/slow disk');

@@ -1,5 +1,5 @@
-# 267: what depends on the version of pgBackRest: its warnings and errors,
-# corrupt pages, time zones and archive-async.
+# 267: tests behavior that depends on the pgBackRest version: warnings and
+# errors, corrupt pages, time zones and archive-async.
 
 use strict;
 use warnings;
@@ -12,7 +12,8 @@ use Test::More;
 use BackupTest;
 use FailoverdTest qw(slurp);
 
-# The agents inherit this, and pgBackRest must not.
+# The agents inherit this environment variable and must not pass it on to
+# pgBackRest.
 $ENV{PGBACKREST_REPO1_PATH} = '/nonexistent';
 my $t = BackupTest->new(nodes => 2)->up;
 delete $ENV{PGBACKREST_REPO1_PATH};
@@ -42,7 +43,8 @@ my ($good, $bad) = map { $_->name } $primary, $standby;
 my @pgbackrest = ('pgbackrest', '--stanza=sandbox',
     '--config=' . $primary->run_dir . '/backup/repository1.conf');
 
-# A second call repairs the page.  The file's time stays, as with a bad disk.
+# Corrupts one byte of the table's file; a second call repairs it. The
+# modification time stays unchanged, as it would with a bad disk.
 sub
 flip_byte
 {

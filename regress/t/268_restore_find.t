@@ -1,5 +1,5 @@
-# 268: restore --find names what was dropped, and a restore to just before
-# DROP DATABASE has that database, also on a new host.
+# 268: "restore --find" lists what was dropped, and a restore to just before
+# DROP DATABASE contains the dropped database, even on a new host.
 
 use strict;
 use warnings;
@@ -60,7 +60,7 @@ my $since = BackupTest::moment();
 sql('DROP SCHEMA sales CASCADE', 'INSERT INTO kept VALUES (1)');
 my $before = BackupTest::moment();
 
-# While the checkpointer stands still, DROP DATABASE waits half done.
+# While the checkpointer is frozen, DROP DATABASE stays half finished.
 my $shop = "SELECT datconnlimit FROM pg_database WHERE datname = 'shop'";
 my $checkpointer = sql('SELECT pid FROM pg_stat_activity WHERE '
     . "backend_type = 'checkpointer'");

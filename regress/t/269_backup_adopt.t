@@ -1,5 +1,6 @@
-# 269: backup setup --adopt accounts for every option, has pgBackRest check them,
-# and deletes exactly what it has announced.
+# 269: "backup setup --adopt" accounts for every option of an existing
+# pgBackRest configuration, has pgBackRest check the options, and deletes
+# exactly what it announced.
 
 use strict;
 use warnings;

@@ -1,6 +1,6 @@
-# 275: a slow and a hung disk under each directory of a node.  An agent keeps its
-# lease and its vote as long as the disks that they need answer, its loop waits
-# for no disk, and status names the disk that hangs.
+# 275: the disk under each directory of a node becomes slow or hangs. The agent
+# keeps its lease and its vote as long as the disks needed for them respond,
+# its main loop never waits for a disk, and status names the hung disk.
 
 use strict;
 use warnings;
@@ -16,7 +16,8 @@ my $t = FaultTest->new(nodes => 3, settings => { disk_warn => '0' })
     ->up->own_hosts;
 my $ledger = $t->ledger;
 
-# The shim delays every file whose name begins like this.
+# For each disk, the test's I/O shim delays every file whose path starts with
+# this prefix.
 my %place = (
 	data => 'data',
 	wal => 'data/pg_wal/',
@@ -49,7 +50,8 @@ sub succeeds
 	is($exit, 0, $node->name . ": @command") or diag($out, $err);
 }
 
-# The main commands that need no file of the node that is asked.
+# commands_work() checks the main commands that need no file on the node that
+# receives them.
 my $turn = 0;
 
 sub commands_work

@@ -1,6 +1,6 @@
-# 305: a new host during a rolling upgrade.  A coordinator of the first release
-# brings up a host that has today's programs, and the other way round; a clone
-# that is called off leaves nothing behind either way.
+# 305: a host is added during a rolling upgrade. A coordinator of the first
+# release clones to a host with the current programs, and vice versa. In both
+# cases, a cancelled clone leaves nothing behind.
 
 use strict;
 use warnings;
@@ -16,7 +16,8 @@ use Host;
 
 my $released = Host::first_release() . '/build';
 
-# A bare host on which the cluster's key runs the programs of that directory.
+# Returns an empty host on which the cluster's SSH key runs the programs in the
+# given directory.
 sub
 host_with
 {

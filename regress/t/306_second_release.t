@@ -1,6 +1,7 @@
-# 306: a cluster of the second release is upgraded agent by agent while a client
-# writes.  The primary moves between old and new agents in both directions, no
-# acknowledged row is lost, and the backup that the release took is restored.
+# 306: a cluster of the second release is upgraded agent by agent while a
+# client writes. The primary moves between old and new agents in both
+# directions, no acknowledged row is lost, and a backup taken by the old
+# release is restored.
 
 use strict;
 use warnings;
@@ -15,7 +16,8 @@ use Host;
 my $t = BackupTest->new(nodes => 2, default_times => 1);
 my $bin = $t->scratch('bin');
 
-# As a package does it: running programs keep the files that they started from.
+# Installs the programs as a package does: running processes keep the files
+# that they were started from.
 sub install
 {
 	my ($from) = @_;

@@ -1,5 +1,6 @@
-# 451: the page in a real browser: a healthy cluster, text that looks like markup,
-# a lost primary, a lost agent; and the day's curves outlive every agent.
+# 451: tests the web UI in a real browser, with a healthy cluster, text that
+# looks like markup, a lost primary and a lost agent. The graphs of the last
+# day must survive the loss of any agent.
 
 use strict;
 use warnings;
@@ -23,7 +24,7 @@ sub streams_from
 	    . qq{ul > li > .node')].map(e => e.dataset.node).join(" ")});
 }
 
-# The node "script" is on the host w1, and may coordinate as well.
+# The node named "script" runs on the host w1, and can be the coordinator too.
 sub host_of { return $_[0] eq 'script' ? 'w1' : $_[0] }
 
 sub highest
@@ -103,7 +104,9 @@ subtest 'what users name stays text' => sub {
 	like($t->get('n2', '/metrics')->{content}, qr/\A[^<]*pending_restart 1[^<]*\z/,
 	    'none of it in metrics');
 
-	# Every text but the agent's own words, and long, and below each other.
+	# Append a long string and markup to every text except the agent's
+	# keywords, and make one standby stream from the other so that the
+	# nodes are nested.
 	my $drawn = $browser->js(<<"END");
 (() => {
 	const words = /^(role|sync|health|cause)\$/, real = data;

@@ -1,4 +1,5 @@
-# 452: several clusters on one page, and what another web site can read of it.
+# 452: tests a web UI that shows several clusters, and what another web site
+# can read from the web UI.
 
 use strict;
 use warnings;
@@ -25,7 +26,8 @@ sub listener
 
 sub address { return '127.0.0.1:' . $_[0]->sockport }
 
-# The address of a server that answers everything with that text.
+# Starts a server that answers every request with the given text, and returns
+# its address.
 sub mock
 {
 	my ($answer) = @_;

@@ -1,6 +1,6 @@
-# 453: a real Prometheus scrapes a cluster that has backups and has had a failover.
-# Every query of the Grafana board has data, of that cluster alone; the page says
-# what can be restored.
+# 453: a real Prometheus scrapes a cluster that has backups and has had a
+# failover. Every query of the Grafana dashboard must return data, and only for
+# that cluster. The web UI must show what can be restored.
 
 use strict;
 use warnings;
@@ -48,7 +48,8 @@ sub start_prometheus
 	    "--web.listen-address=$address" or POSIX::_exit(127);
 }
 
-# The series, as the board's variable has it; none on an error.
+# Runs a Prometheus query with the dashboard's $cluster variable filled in.
+# Returns the series, or an empty list on an error.
 sub query
 {
 	my ($expression, $cluster) = @_;
@@ -68,7 +69,7 @@ sub first_query
 	return $panel->{targets}[$_[1] // 0]{expr};
 }
 
-# comes_to(QUERY, VALUE, NAME)
+# Checks that the query returns the given value within 20 seconds.
 sub comes_to
 {
 	my ($expression, $value, $name) = @_;

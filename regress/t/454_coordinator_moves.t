@@ -1,8 +1,8 @@
-# 454: /cluster and the web UI while the coordinator moves to another node, as it
-# does after a switchover to its own.  Like failoverctl status, they wait for the
-# next coordinator, and do not tell a monitor that the cluster has none.
-# A command that is waiting for other nodes at that moment is run again by the
-# new coordinator, and is not refused by the former coordinator.
+# 454: tests /cluster and the web UI while the coordinator role moves to
+# another node, as it does after a switchover to the coordinator's node. Like
+# "failoverctl status", both wait for the next coordinator instead of telling a
+# monitor that the cluster has none. A command that is waiting for other nodes
+# at that moment is not refused; the new coordinator runs it again.
 
 use strict;
 use warnings;
@@ -20,8 +20,9 @@ use FailoverdTest qw(slurp);
 my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
 my @names = qw(n1 n2 n3);
 
-# Returns the coordinator that the answer names, or why it names none.
-# JSON::PP is too slow for so many answers.
+# Requests the path from a node and returns the coordinator named in the
+# answer, or the reason why none is named. Patterns are used because JSON::PP
+# is too slow for so many answers.
 sub coordinator_in
 {
 	my ($name, $path) = @_;
@@ -64,8 +65,9 @@ sub wait_until_seen
 	    30, "$monitor->{what} to name $coordinator");
 }
 
-# A restart first asks every node for its pending settings.  Here the coordinator
-# is replaced while it waits for the answer of a frozen agent.
+# A restart first asks every node for its pending settings. This function
+# replaces the coordinator while the coordinator waits for the answer of a
+# frozen agent.
 sub restart_during_election
 {
 	my ($status) = @_;
@@ -93,7 +95,8 @@ like(restart_during_election($status), qr/"exit":0,.*would be restarted/,
     'the next coordinator answers a restart that was under way');
 
 $status = $t->wait_coordinator_moved;
-# An answer waits for one election timeout, which a busy machine could use up.
+# A request waits for a new coordinator for one election timeout, which could
+# be too short on a busy machine.
 is(($t->ctl('config', 'set', 'election=5s', '--yes'))[0], 0,
     'the election timeout is raised');
 

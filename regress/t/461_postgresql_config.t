@@ -1,5 +1,6 @@
-# 461: config set, hba, config export, apply and share.  What a command reports
-# is what the application finds on every node at once; bad input changes nothing.
+# 461: tests "config set", "hba", "config export", "config apply" and "config
+# share". What a command reports must be in effect on every node at once, and
+# bad input must change nothing.
 
 use strict;
 use warnings;

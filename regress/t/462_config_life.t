@@ -1,5 +1,6 @@
-# 462: the cluster's configuration through restarts and faults: a value that
-# does not start, a killed coordinator, a node that was away, a clone, detach.
+# 462: tests the cluster-wide configuration across restarts and faults: a value
+# with which PostgreSQL does not start, a killed coordinator, a node that
+# missed changes, a clone, and detach.
 
 use strict;
 use warnings;
@@ -40,7 +41,8 @@ subtest 'settings that need a restart' => sub {
 subtest 'a setting that does not start' => sub {
 	my $epoch = $t->agreed->{epoch};
 
-	# Each agent keeps what PostgreSQL runs with, at the latest now.
+	# The check makes each agent save the configuration that PostgreSQL is
+	# running with, if the agent has not done so yet.
 	$t->ctl('check');
 	$t->succeeds(qw(config set logging_collector=on max_files_per_process=700
 	    log_directory=/proc/none work_mem=5MB));
@@ -58,7 +60,8 @@ subtest 'a setting that does not start' => sub {
 	$t->wait_healthy or BAIL_OUT('not healthy');
 };
 
-# Kills the coordinator's agent as soon as the first node has stored a new text.
+# Runs a command, and kills the coordinator's agent as soon as the first node
+# has stored the new configuration.
 sub with_killed_coordinator
 {
 	my @args = @_;

@@ -1,5 +1,6 @@
-# 465: whatever is changed by hand on one node is in force when `reload` says so,
-# and is named as a difference before a failover could lose it.
+# 465: a manual change on one node is in effect when "failoverctl reload" says
+# so, and is reported as a difference between nodes before a failover could
+# lose it.
 
 use strict;
 use warnings;
@@ -57,7 +58,8 @@ subtest 'rules' => sub {
 	edit('n1', 'pg_ident.conf', '');
 };
 
-# The nodes share one installation, but a relative path is each node's own.
+# The nodes share one PostgreSQL installation, but a relative library path is
+# resolved in each node's own data directory.
 subtest 'a library that only the primary has' => sub {
 	my $library = $n1->answer(q{SELECT setting || '/plpgsql.so' FROM pg_config
 	    WHERE name = 'PKGLIBDIR'});

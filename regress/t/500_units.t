@@ -1,7 +1,7 @@
-# 500: the units on hosts with a real systemd.  A package unpacked by root works
-# as it is, and so does a witness on which nobody has heard of PostgreSQL; an
-# agent that is killed comes back while PostgreSQL goes on; a second cluster, made
-# as failover-tutorial(7) says, is there after a reboot like the first one.
+# 500: tests the units on hosts with a real systemd. A package unpacked by root
+# works without changes, even on a witness without PostgreSQL. A killed agent
+# is restarted while PostgreSQL keeps running. A second cluster, created as
+# failover-tutorial(7) describes, comes back after a reboot like the first.
 
 use strict;
 use warnings;
@@ -18,7 +18,7 @@ my $w1 = $lan->host('w1', postgresql => 0);
 
 # --- A package --------------------------------------------------------------
 
-# What root unpacks belongs to root.
+# Files that root unpacks are owned by root.
 for my $host ($n1, $n2) {
 	$host->root_ok("make -sC $ENV{FAILOVERD_BUILD} install \\
 	    DESTDIR=/tmp/package && tar -C /tmp/package -cf /tmp/package.tar . &&
@@ -30,7 +30,7 @@ is($n1->root_ok('systemd-analyze verify failoverd.service failoverd.path \
     failoverd@hr.service failoverd@hr.path failoverd-ip@10.77.0.100.service 2>&1'), '',
     'systemd has nothing to say about the units');
 
-# --- What systemd was told ----------------------------------------------------
+# --- The settings of the units ----------------------------------------------
 
 for my $unit ('failoverd', 'failoverd@hr') {
 	my %is = $n1->root_ok("systemctl show '$unit'") =~ /^(\w+)=(.*)$/mg;
@@ -38,24 +38,25 @@ for my $unit ('failoverd', 'failoverd@hr') {
 	is_deeply({ map { $_ => $is{$_} } qw(KillMode OOMPolicy OOMScoreAdjust
 	    Delegate Restart RestartPreventExitStatus RuntimeDirectoryPreserve
 	    User LimitNOFILE LimitRTPRIO LimitNICE) }, {
-		KillMode => 'process',	# or PostgreSQL went with its agent
+		KillMode => 'process',	# PostgreSQL outlives the agent
 		OOMPolicy => 'continue',
 		OOMScoreAdjust => -900,
 		Delegate => 'yes',	# the guard kills by control group
 		Restart => 'always',
-		RestartPreventExitStatus => '64 78',	# it would end again
+		RestartPreventExitStatus => '64 78',	# a retry would fail
 		LimitNOFILE => 65536,
 		LimitRTPRIO => 10,
-		LimitNICE => 30,	# systemd's word for -10
-		RuntimeDirectoryPreserve => 'yes',	# the guard's socket
+		LimitNICE => 30,	# allows a nice value of -10
+		RuntimeDirectoryPreserve => 'yes',	# for the guard socket
 		User => 'postgres',
 	}, "$unit: what the guard needs");
-	# A switchover, a slow shutdown, and what the agent gives them.
+	# The stop timeout must allow for a switchover and a slow shutdown, as
+	# long as the agent waits for them.
 	my ($minutes) = $is{TimeoutStopUSec} =~ /^(\d+)min$/;
 	cmp_ok($minutes // 0, '>=', 3, "$unit: time for a switchover");
 }
 
-# --- The agent alone ----------------------------------------------------------
+# --- Only the agent is killed -----------------------------------------------
 
 sub agent { return 0 + $n1->root_ok('systemctl show -P MainPID failoverd') }
 
@@ -68,9 +69,9 @@ ok($lan->wait_until(sub { agent() != 0 && agent() != $killed }, 20,
 $lan->healthy($n1);
 is($n1->sql($started), $server, '... and PostgreSQL has gone on');
 
-# --- Two clusters on these hosts ------------------------------------------------
+# --- Two clusters on these hosts --------------------------------------------
 
-# The commands as the manual on the host has them.
+# Take the commands from the manual page that is installed on the host.
 my ($manual) = $n1->root_ok('MANWIDTH=80 man 7 failover-tutorial') =~
     /^ +Two clusters on one host\n(.*?)^\S/ms;
 my ($once) = $manual =~ /^ +(systemctl enable .*)$/m;
@@ -94,7 +95,7 @@ my ($options) = here($init, $n2) =~ /(--advertise.*)/s;
     --name n2 --accept-host-key " . $n2->fingerprint . " $options");
 is($exit, 0, '... and its standby') or diag($out, $err);
 
-# --- A virtual IP for each of them ----------------------------------------------
+# --- A virtual IP for each cluster ------------------------------------------
 
 my %virtual = ('failoverctl' => '10.77.0.100', $hr => '10.77.0.101');
 $_->root_ok('systemctl enable --now failoverd-ip@10.77.0.100 '

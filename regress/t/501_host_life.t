@@ -1,8 +1,9 @@
-# 501: what an administrator does to hosts while a client writes: the programs are
-# upgraded from the first release, agent by agent, with both versions side by side
-# for a while; agents are restarted; hosts are rebooted, that of the primary as
-# well.  No acknowledged row is lost or there twice, the state that the old agents
-# wrote opens, and an upgrade touches no PostgreSQL and refuses no write.
+# 501: an administrator maintains the hosts while a client writes. The programs
+# are upgraded from the first release agent by agent, so both versions run side
+# by side for a while. Then agents are restarted and hosts are rebooted,
+# including the primary's. No acknowledged row may be lost or duplicated, and
+# the new agents must read the state of the old ones. The upgrade must neither
+# restart PostgreSQL nor cause a write to be refused.
 
 use strict;
 use warnings;
@@ -14,7 +15,7 @@ use Test::More;
 use Host;
 use HostClient;
 
-# --- A cluster of the first release ---------------------------------------------
+# --- A cluster of the first release -----------------------------------------
 
 my $old = Host::first_release();
 my $lan = Host::lan(main => 0, installed => 0, sees => [$old]);
@@ -23,13 +24,14 @@ for my $host (@hosts) {
 	$host->root_ok("make -sC $old/build install && systemctl enable --now \\
 	    failoverd.path && systemctl enable failoverd");
 }
-# It listened to the outside only where it was told to.
+# With the first release, PostgreSQL accepts remote connections only if
+# listen_addresses is set explicitly.
 $lan->cluster(@hosts, { more => "--conf postgresql.listen_addresses='*'" });
 
 my $client = HostClient->start($lan, $n3, @hosts);
 $client->goes_on('a cluster of the first release');
 
-# --- The upgrade ----------------------------------------------------------------
+# --- The upgrade ------------------------------------------------------------
 
 my $main = 'systemctl show -P MainPID failoverd';
 my %before = map { $_->name => $_->root_ok($main) . $_->sql(
@@ -54,7 +56,7 @@ for my $host (@hosts) {
 }
 $client->none_refused($mark, 'during the upgrade');
 
-# --- Restarts and reboots -------------------------------------------------------
+# --- Restarts and reboots ---------------------------------------------------
 
 $n2->root_ok('systemctl restart failoverd');
 $client->goes_on('the agent of a standby was restarted');

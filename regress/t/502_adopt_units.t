@@ -1,7 +1,7 @@
-# 502: a server that systemd starts is taken over while systemd watches.  Its old
-# unit has stopped before the guarded PostgreSQL starts, so that no ExecStop can
-# reach that one, and does not come back at a reboot: neither Debian's
-# postgresql@15-main nor a unit that somebody has written.
+# 502: failoverd adopts a server that systemd runs. The old unit must have
+# stopped before the guard starts PostgreSQL, so that its ExecStop cannot stop
+# the new server, and the unit must not start again at a reboot. The test
+# covers Debian's postgresql@15-main and a custom unit.
 
 use strict;
 use warnings;
@@ -15,8 +15,9 @@ use Host;
 my $lan = Host::lan();
 my ($n1, $n2) = $lan->hosts('n1', 'n2');
 
-# One unit for one data directory, started at boot, whose stop goes to whatever
-# runs there, and takes its time.  Only root can disable one of such a name.
+# The custom unit serves one data directory and starts at boot. Its stop
+# command is slow, and stops whichever server is running in that directory.
+# Only root can disable a unit with such a name.
 my $data = '/var/lib/pgsql/15/data';
 my $bin = '/usr/lib/postgresql/15/bin';
 $n2->root_ok('pg_dropcluster --stop 15 main &&
@@ -58,7 +59,8 @@ for my $host ($n1, $n2) {
 	    . "InactiveEnterTimestamp $old") =~ /^\w+ (.*)$/;
 	is($host->sql("SELECT pg_postmaster_start_time() > '$ended'"), 't',
 	    '... before PostgreSQL was started under the guard');
-	# What only root can do is said, with the command.
+	# "failoverctl check" reports the step that only root can take, and
+	# prints the command for it.
 	if ($name eq 'n2') {
 		my $said = ($host->postgres('failoverctl check'))[1] =~
 		    s/\s+/ /gr;

@@ -1,7 +1,7 @@
-# 503: the first hour where PostgreSQL comes from RPM packages, PGDG's or RHEL's
-# own.  Programs and data directories are found without an option.  The unit of
-# the package starts nothing while failoverd has its data directory, neither at
-# a boot nor when it is asked to, and does again after detach.
+# 503: tests the first steps on hosts where PostgreSQL comes from PGDG's or
+# RHEL's RPM packages. Programs and data directories are found without options.
+# While failoverd manages the data directory, the package's unit starts
+# nothing, either at boot or on request. After detach, the unit works again.
 
 use strict;
 use warnings;
@@ -18,7 +18,8 @@ my ($n1, $n2, $n3) = $lan->hosts('n1', 'n2', 'n3');
 my %pg = (n1 => RpmHost::lay_out($n1, 'pgdg'),
     n2 => RpmHost::lay_out($n2, 'pgdg'), n3 => RpmHost::lay_out($n3, 'rhel'));
 
-# n1 and n2 as the instructions of the packages leave them; n3 only installed.
+# n1 and n2 are set up as the packages' instructions describe. On n3,
+# PostgreSQL is only installed.
 for my $host ($n1, $n2) {
 	RpmHost::initdb($host, $pg{$host->name});
 	$host->root_ok("systemctl enable --now $pg{$host->name}{unit}");
@@ -53,8 +54,9 @@ sub join_command
 	    . "--token-file token @_ advertise=n3.example.org";
 }
 
-# The agent writes the record between the end of the copy and that of the job,
-# which is too short a time to cancel in; so the test writes it.
+# The agent records the disabled unit between the end of the copy and the end
+# of the job. That interval is too short to cancel the job in, so the test
+# writes the record itself.
 my $record = "/etc/failoverd/$pg{n3}{unit}.disabled";
 $n3->postgres_ok(join_command('--max-rate', '64k')
     . ' >join.log 2>&1 & echo $! >join.pid');
@@ -90,7 +92,8 @@ $n1->sql('CREATE TABLE kept AS SELECT 42 AS n');
 
 $n1->postgres_ok('failoverctl switchover n2 --yes');
 $lan->healthy($n2);
-# Without its agent, so that the unit would have the directory to itself.
+# Reboot without the agent, so that the package's unit would have the data
+# directory to itself.
 $n1->root_ok('systemctl disable failoverd.service');
 $n1->reboot;
 ok(!unit_runs($n1), 'the enabled unit starts nothing at a boot');

@@ -1,6 +1,6 @@
-# 503: the spec packs exactly what "make install" installs, and refuses RHEL 8.
-# rpmbuild is given the programs of this build, so nothing is compiled;
-# regress/rpm-life builds the real package and tries it.
+# 503: the RPM spec file packages exactly what "make install" installs, and
+# refuses RHEL 8. rpmbuild is given the programs of this build, so nothing is
+# compiled; regress/rpm-life builds and tests the real package.
 
 use strict;
 use warnings;
@@ -17,7 +17,8 @@ my ($version) = `$source/configure --version` =~ / (\S+)/;
 
 $version =~ tr/-/~/;
 
-# build MACRO => VALUE...: (success, output), as by one who has these macros.
+# Builds the RPM with the given macros in ~/.rpmmacros. Returns whether the
+# build succeeded, and its output.
 sub build
 {
 	my (%macro) = @_;

@@ -1,6 +1,6 @@
-# 504: what packagers rest on: configure takes what they pass, "make uninstall"
-# takes away all that "make install" has put, and lintian finds no fault with the
-# Debian package.
+# 504: tests what packagers rely on: configure accepts their usual options,
+# "make uninstall" removes everything that "make install" installed, and
+# lintian finds no problem in the Debian package.
 
 use strict;
 use warnings;
@@ -16,7 +16,8 @@ my ($source, $build) = @ENV{qw(FAILOVERD_SRC FAILOVERD_BUILD)};
 my $dir = tempdir(CLEANUP => 1);
 delete @ENV{qw(MAKEFLAGS MFLAGS MAKELEVEL)};
 
-# (exit status, both streams) of a line of shell.
+# Runs a shell command, and returns its exit status and its combined standard
+# output and standard error.
 sub
 run
 {

@@ -1,7 +1,8 @@
-# 505: the life of the Debian package.  It is installed on hosts with and without
-# PostgreSQL, and on a witness; upgraded under a writing client, host by host and
-# on all at once; refused to be removed, then removed as the refusal says, and
-# purged.
+# 505: tests the life cycle of the Debian package. The package is installed on
+# hosts with and without PostgreSQL, and on a witness. It is upgraded while a
+# client writes, first host by host and then on all hosts at once. Its removal
+# is refused, and succeeds after the commands that the refusal suggests.
+# Finally, the package is purged.
 
 use strict;
 use warnings;
@@ -21,7 +22,7 @@ my ($n2, $n3) = $lan->hosts(qw(n2 n3), { Package::has_postgresql() });
 my @data = ($n1, $n2, $n3);
 my @hosts = (@data, $w1);
 
-# What was seen of an apt command that succeeds.
+# Checks that an apt command succeeds, and returns its output.
 sub
 apt_ok
 {
@@ -32,7 +33,7 @@ apt_ok
 	return $seen;
 }
 
-# --- Installed ----------------------------------------------------------------
+# --- Installation -----------------------------------------------------------
 
 Package::bring($_, $deb) for @hosts;
 apt_ok($_, 'apt install ./failoverd_*.deb') for @data;
@@ -77,12 +78,13 @@ subtest 'the log is rotated' => sub {
 	    'nobody else reads it');
 };
 
-# --- Upgraded -----------------------------------------------------------------
+# --- Upgrade ----------------------------------------------------------------
 
 sub agent { return 0 + $_[0]->root_ok('systemctl show -P MainPID failoverd') }
 sub program { return $_[0]->root_ok('readlink /proc/' . agent($_[0]) . '/exe') }
 
-# What an upgrade must leave as it is.
+# Returns the values that an upgrade must not change: the epoch, the pids of
+# the agents and the start times of PostgreSQL.
 sub
 lives
 {
@@ -107,7 +109,8 @@ ok($lan->wait_until(sub {
 	    eq "/usr/lib/failoverd/failover-ip\n";
 }, 20, 'the new failover-ip'), '... and failover-ip is new too');
 
-# As configuration management does it, and unattended upgrades by chance.
+# Upgrade all hosts at once, as configuration management does and as unattended
+# upgrades may do by chance.
 $_->root_ok('systemd-run --unit=upgrade --remain-after-exit --working-directory=\
 /root sh -c "dpkg -i failoverd_*.deb"') for @hosts;
 for my $host (@hosts) {
@@ -118,7 +121,7 @@ for my $host (@hosts) {
 }
 $client->goes_on('... and the client goes on');
 
-# As an upgrade of OpenSSL leaves it.
+# Replace libssl under the running agent, as an upgrade of OpenSSL does.
 $n1->root_ok('file=$(readlink -f /usr/lib/*/libssl.so.3); cp -p $file $file.new;
     mv $file.new $file');
 like(join('', ($n1->root('needrestart -l -r a'))[1, 2]),
@@ -128,9 +131,10 @@ like(join('', ($n1->root('needrestart -l -r a'))[1, 2]),
 is_deeply(lives(), $before, 'no failover, and no process is another');
 $client->none_refused($mark, 'in all this');
 
-# --- Removed ------------------------------------------------------------------
+# --- Removal ----------------------------------------------------------------
 
-# The commands of the refusal.
+# Checks that an apt command is refused, and returns the failoverctl commands
+# that the refusal suggests.
 sub
 refused
 {
@@ -144,7 +148,8 @@ refused
 	return $seen =~ /^  (failoverctl .*)$/mg;
 }
 
-# What the last of them has said.
+# Runs the commands as root on a terminal, and returns the output of the last
+# command.
 sub
 type_in
 {
@@ -160,7 +165,8 @@ type_in
 	return $seen;
 }
 
-# As when the next Debian makes "postgresql" another version.
+# Remove the "postgresql" metapackage. The effect is the same as when the next
+# Debian release points it at another version.
 like($n1->root_ok('apt-get -s remove --autoremove postgresql'),
     qr/\A(?!.*^Remv postgresql-\d).*^Remv postgresql /ms,
     'the server that came with it is not removed as unused');
@@ -177,7 +183,8 @@ apt_ok($n3, 'apt install ./failoverd_*.deb');
 is($n3->root_ok('systemctl is-active failoverd.path'), "active\n",
     'installed again, it waits for a configuration');
 
-# Where the state of this one is, only its file can tell.
+# This cluster has a custom state directory, which can be found only by reading
+# its configuration file.
 my $hr = '/etc/failoverd/hr.conf';
 $n3->root_ok("/usr/lib/failoverd/prepare-host hr; touch /run/failoverd-hr/in-use
     echo 'state_dir = /srv/hr' >$hr");
@@ -208,7 +215,7 @@ type_in($n2, refused($n2, 'apt remove failoverd', qr/member n2 of a cluster/));
 my ($start) = type_in($n1, refused($n1, 'apt remove failoverd',
     qr/give it back/)) =~ /To start PostgreSQL, run: (.*)/;
 
-# --- Purged -------------------------------------------------------------------
+# --- Purge ------------------------------------------------------------------
 
 my $wal = '/var/lib/failoverd/divergent/1/000000010000000000000003';
 $n2->postgres_ok("mkdir -p \$(dirname $wal); echo commit >$wal");

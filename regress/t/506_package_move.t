@@ -1,6 +1,7 @@
-# 506: a cluster of the first release, installed by "make install", moves to the
-# package host by host while a client writes.  Afterwards nothing of the old
-# installation runs, also after a reboot, and what had named it still works.
+# 506: a cluster of the first release, installed by "make install", moves to
+# the Debian package host by host while a client writes. Afterwards no program
+# of the old installation runs, even after a reboot, and whatever referred to
+# the old paths still works.
 
 use strict;
 use warnings;
@@ -18,14 +19,16 @@ my $lan = Host::lan(main => 0, apt => 1, sees => [$old]);
 my @hosts = my ($n1, $n2, $n3) = $lan->hosts(qw(n1 n2 n3));
 $_->root_ok("make -sC $old/build install && systemctl enable --now \\
     failoverd.path && systemctl enable failoverd") for @hosts;
-# It listened to the outside only where it was told to.
+# With the first release, PostgreSQL accepts remote connections only if
+# listen_addresses is set explicitly.
 $lan->cluster(@hosts, { more => "--conf postgresql.listen_addresses='*'" });
 my $archive = '/var/lib/postgresql/archive';
 $_->postgres_ok("mkdir $archive"), $_->sql('ALTER SYSTEM SET archive_mode = on')
     for @hosts;
 
-# The first release refuses a command while the coordinator moves away from the
-# primary's node, so this waits until it has moved.  Returns the primary.
+# Waits until the coordinator role has moved away from the primary's node,
+# because the first release refuses commands during that move. Returns the
+# primary.
 sub settle
 {
 	my $status;
@@ -84,7 +87,7 @@ $n2->reboot;
 $client->goes_on('a standby was rebooted');
 is(program($n2), "/usr/sbin/failoverd\n", '... and the package has started');
 
-# Its authorized_keys still names the program below /usr/local.
+# The authorized_keys file of n3 still names the program under /usr/local.
 $n1->postgres_ok('failoverctl remove n3 --yes');
 my ($exit, $out, $err) = $n1->postgres('failoverctl clone-standby '
     . 'n3.example.org --name n3 --replace --accept-host-key '

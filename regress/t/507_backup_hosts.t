@@ -1,6 +1,7 @@
-# 507: a DBA on Debian, who has had pgBackRest for a while: his repository is adopted,
-# he follows the page for a dropped table as it is printed, makes a tablespace, and
-# in the end has only the host of the repository left.
+# 507: follows a DBA on Debian who already uses pgBackRest. The DBA has the
+# existing repository adopted, recovers a dropped table exactly as
+# failover-backup(7) describes, creates a tablespace, and finally loses every
+# host except the one with the repository.
 
 use strict;
 use warnings;
@@ -41,7 +42,7 @@ sub now { return $_[0]->sql('SELECT clock_timestamp()') }
 sub clerk_at { return said($w1, "psql -wAt -h $_[0].example.org -c 'SELECT user' shop clerk") }
 sub primary { return $n1->status->{primary} eq 'n1' ? $n1 : $n2 }
 
-# --- Before failoverd ---------------------------------------------------------------
+# --- Before failoverd -------------------------------------------------------
 
 install_engine($n1);
 $n1->write('/etc/pgbackrest.conf', <<'END');
@@ -156,12 +157,13 @@ subtest 'a tablespace that is newer than the backup' => sub {
 	    for $n1, $n2;
 };
 
-# --- All data nodes are lost --------------------------------------------------------
+# --- All data nodes are lost ------------------------------------------------
 
 my @steps = Manual::steps($page, 'ALL DATA NODES ARE LOST');
 my (%word, $earlier, $last);
 
-# Types the page up to the command that matches, and returns that one's output.
+# Runs the commands of the manual page up to the first that matches the
+# pattern, and returns the output of that command.
 sub
 type_through
 {

@@ -1,5 +1,5 @@
-# 510: nothing that users set or drop reaches the sessions of the agents: the
-# defaults of every session, and the database "postgres".
+# 510: the agents' sessions keep working when users change the default settings
+# of all sessions or drop the database "postgres".
 
 use strict;
 use warnings;
@@ -13,8 +13,8 @@ use FailoverdTest qw(slurp);
 my $t = FailoverdTest->new(nodes => 3)->up;
 my ($psql) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin/psql';
 
-# In a database of choice, with the settings that users get; several commands
-# are one transaction each.
+# Runs SQL in the given database, with the settings that ordinary users get.
+# Each command is a separate transaction.
 sub
 sql
 {
@@ -38,7 +38,7 @@ agent_databases
 	    . 'ORDER BY 1') // '';
 }
 
-# Of all but one.
+# Returns the names and incarnations of all nodes except the given one.
 sub
 incarnations
 {
@@ -55,7 +55,7 @@ subtest 'defaults of every session' => sub {
 	my @write = 'SET default_transaction_read_only = off';
 	my $before;
 
-	# A standby refuses whoever asks in a serializable transaction.
+	# A standby rejects every query in a serializable transaction.
 	is(sql('n1', 'postgres',
 	    "ALTER ROLE ALL SET default_transaction_isolation = serializable",
 	    "ALTER DATABASE postgres SET search_path = 'nowhere'",
@@ -99,7 +99,7 @@ subtest 'the database "postgres"' => sub {
 	    . "'CONNECT')") // '') eq 't' }, 30, 'the right'),
 	    'the replication role among them');
 
-	# The old primary has WAL that nobody else has.
+	# Give the old primary WAL that no other node has.
 	$t->wait_healthy;
 	$before = incarnations();
 	is(($t->ctl('config', 'set', 'sync_leave=60s'))[0], 0, 'patience');

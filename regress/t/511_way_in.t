@@ -1,5 +1,6 @@
-# 511: who gets in when something is missing: a file that pg_hba.conf takes
-# names from, the role of the agents, a library on one host, the socket files.
+# 511: tests who can still connect when something is missing: a file of names
+# that pg_hba.conf refers to, the agents' role, a library on one host, or the
+# socket files.
 
 use strict;
 use warnings;
@@ -15,7 +16,7 @@ use constant HANG => 2;		# seconds
 my $t = FailoverdTest->new(nodes => 3, settings => { hang => HANG . 's' })->up;
 my ($psql) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin/psql';
 
-# Several commands are one transaction each.
+# Runs SQL in the given database. Each command is a separate transaction.
 sub
 sql
 {
@@ -65,7 +66,8 @@ subtest 'pg_hba.conf' => sub {
 	my $rule = sub { return sql($name, 'postgres', 'SELECT count(*) FROM '
 	    . "pg_hba_file_rules WHERE 'newcomer' = ANY (user_name)") // '' };
 
-	# PostgreSQL warns of the first line as long as it has no certificate.
+	# PostgreSQL warns about the hostssl line as long as the server has no
+	# certificate.
 	$put->($node->data_dir . '/names', "newcomer\n");
 	$put->($path, "hostssl all all samenet md5\n"
 	    . "host all \@names 127.0.0.1/32 trust\n" . slurp($path));

@@ -1,5 +1,5 @@
-# 520: databases as their owners have them are adopted, live as a cluster, and
-# are given back as they were.  More of them are in 521.
+# 520: databases with realistic setups are adopted, run as a cluster, and are
+# handed back in their original state. Test 521 has more such setups.
 
 use strict;
 use warnings;

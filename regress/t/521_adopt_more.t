@@ -1,4 +1,5 @@
-# 521: more databases as their owners have them; see 520.
+# 521: more databases with realistic setups are adopted and handed back, as in
+# test 520.
 
 use strict;
 use warnings;
@@ -15,7 +16,8 @@ my $conf = "$dir/postgresql.conf";
 my $initdb = "initdb -N -A trust -D $dir >/dev/null";
 my ($major) = $life->n1->root_ok('ls /usr/lib/postgresql') =~ /(\d+)\s*\z/;
 
-# systemd runs it: its unit must be at rest before the guard starts another.
+# systemd runs this server, so its unit must be inactive before the guard
+# starts PostgreSQL again.
 $life->whole("Debian's cluster, run by its unit, with a second one beside it",
     apart => "pg_createcluster $major main -- -A trust >/dev/null
 	pg_createcluster $major hr -- -A trust >/dev/null

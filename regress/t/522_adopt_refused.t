@@ -1,6 +1,7 @@
-# 522: what cannot be adopted is refused before it is touched, by the dry run as
-# by the run, with what helps; and what fails after the stop runs again as it
-# ran, whatever it is, the death of the agent included.
+# 522: a server that cannot be adopted is refused before anything is changed,
+# with a helpful hint, both in a dry run and in a real run. If the adoption
+# fails after PostgreSQL was stopped, for any reason including the death of the
+# agent, PostgreSQL runs again as it did before.
 
 use strict;
 use warnings;
@@ -30,14 +31,15 @@ sub init
 	    . 'sales --node n1 --advertise ' . $n1->address . " @_");
 }
 
-# The same postmaster, or after a restart another one: since when does it run?
+# Returns the start time of the postmaster, which shows whether PostgreSQL was
+# restarted.
 sub since
 {
 	return ($n1->postgres("psql -p 5433 -XAtqc "
 	    . "'SELECT pg_postmaster_start_time()'"))[1];
 }
 
-# --- Refused, and nothing was touched ---------------------------------------
+# --- Refusals that change nothing -------------------------------------------
 
 my $conf = "$dir/postgresql.conf";
 my @cases = (
@@ -72,7 +74,8 @@ for my $case (@cases) {
 	my ($name, $break, $mend, $says) = @$case;
 
 	$n1->postgres_ok($break);
-	# The run looks with the same eyes; once is enough to see that.
+	# A real run makes the same checks as a dry run, so only the first case
+	# tries both.
 	for my $option ('--dry-run', $case == $cases[0] ? '' : ()) {
 		my ($exit, $out, $err) = init($option);
 		is($exit, 3, "$name: refused $option");
@@ -89,7 +92,8 @@ like($err, qr/port 5999 is in use/, 'a port that another program has');
 like($err, qr/not allowed to listen on port 22/, 'a port that it may not have');
 is(since(), $running, 'both are said before anything happens');
 
-# Its own service would be faster than the guard.
+# A service with Restart=always would restart PostgreSQL before the guard could
+# start it.
 $n1->postgres_ok("pg_ctl -s -w -D /srv/pg/other stop");
 $n1->root_ok('systemd-run -q --unit=db -p Restart=always --uid=postgres '
     . '$(ls -d /usr/lib/postgresql/*/bin/postgres | tail -1) '
@@ -132,7 +136,8 @@ subtest 'sockets in every place, and files named on the command line' => sub {
 	    qr/^3 .*Add hba_file = '$other\/other.conf'/s, 'other access rules');
 };
 
-# One of its standbys has a Patroni: it would be promoted.
+# Patroni runs on one of the server's standbys, and would promote that standby
+# during the adoption.
 my $n2 = $lan->host('n2');
 my $mock = q(use IO::Socket::INET; my $s = IO::Socket::INET->new(LocalPort =>
     8008, Listen => 5, ReuseAddr => 1) or die; while (my $c = $s->accept) {
@@ -158,7 +163,7 @@ $n1->postgres_ok("rm $dir/patroni.dynamic.json");
 $n2->power_off;
 $running = since();
 
-# --- After the stop ---------------------------------------------------------
+# --- Failures after PostgreSQL was stopped ----------------------------------
 
 sub is_as_before
 {
@@ -183,7 +188,8 @@ like($err, qr/PostgreSQL is running again as before/, '... and it is said');
 is_as_before('no guard');
 $n1->root_ok("mv $guard.away $guard");
 
-# The server has ended, and nothing else has happened yet.
+# Kill the agent right after PostgreSQL has stopped, before the next step of
+# the adoption.
 $n1->write('/tmp/kill-agent', <<'END');
 while [ ! -e /var/lib/failoverd/markers/adopting ] ||
     [ -e /srv/pg/data/postmaster.pid ]; do sleep 0.005; done

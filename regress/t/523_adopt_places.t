@@ -1,4 +1,5 @@
-# 523: databases whose files are all over the host; see 520.
+# 523: databases whose files are spread over the host are adopted and handed
+# back, as in test 520.
 
 use strict;
 use warnings;

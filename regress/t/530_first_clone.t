@@ -1,6 +1,6 @@
-# 530: the first standby as in the tutorial, on hosts as their packages leave
-# them: PostgreSQL has a cluster that nobody has used, the hosts know each other
-# by names to which no address leads back, and nobody has met sshd yet.
+# 530: the first standby is cloned as in the tutorial, on freshly installed
+# hosts. The PostgreSQL package has created an unused cluster, the host names
+# have no reverse DNS entries, and no SSH host key is known yet.
 
 use strict;
 use warnings;
@@ -31,7 +31,7 @@ $n2->postgres_ok(q{install -d -m 700 ~/.ssh && cat >> ~/.ssh/authorized_keys},
     stdin => 'restrict,port-forwarding,permitopen="127.0.0.1:1",command='
     . '"/usr/local/lib/failoverd/failover-provision --target" ' . $key);
 
-# --- What is suggested is what was typed ------------------------------------
+# --- The suggested command keeps the options that were typed ----------------
 
 my $clone = 'failoverctl clone-standby n2.example.org --name n2';
 my ($exit, $out, $err) = $n1->postgres("$clone --dry-run --max-rate 1M "
@@ -50,7 +50,7 @@ like($err, qr{unused cluster in "/var/lib/postgresql/\d+/main"},
     'it says what will become of the cluster that the package has made');
 is($n2->sql('SELECT 1'), 1, 'which runs on meanwhile');
 
-# --- A copy that comes to nothing leaves no trace ---------------------------
+# --- A cancelled copy leaves nothing behind ---------------------------------
 
 $n1->postgres("$clone$accept --max-rate 32k --no-wait");
 status_has(qr/n2: copying/, 'a slow copy has begun') ||
@@ -65,7 +65,7 @@ like($n2->root_ok('ls /var/lib/postgresql/*'), qr/^main\n\z/m,
 like($n2->root_ok('pg_lsclusters'), qr/^\d+ +main +5432 online/m,
     'with its configuration');
 
-# The application is let in, as an administrator does it.
+# Admit the application by editing pg_hba.conf, as an administrator would.
 my $hba = $n1->sql('SHOW data_directory') . '/pg_hba.conf';
 $n1->postgres_ok("echo 'host all app 10.77.0.0/16 scram-sha-256' >> $hba");
 

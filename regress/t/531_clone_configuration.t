@@ -1,6 +1,7 @@
-# 531: the configuration is not in the data directory, as Debian keeps it, and the
-# new host has none: it comes before the copy.  What it names outside is looked
-# for before anything is copied.
+# 531: the primary keeps its configuration outside the data directory, as on
+# Debian, and the new host has no configuration. The configuration is sent
+# before the data is copied, and the paths that it refers to are checked on the
+# new host before the copy too.
 
 use strict;
 use warnings;
@@ -31,7 +32,8 @@ $n1->sql('CREATE TABLE kept AS SELECT 42 AS n');
 $n1->postgres_ok("failoverctl --yes init --adopt /var/lib/postgresql/$version/"
     . 'main --cluster sales --node n1 --advertise n1.example.org',
     timeout => 60);
-# This list is too long to be sent with the other files.
+# This list of pg_hba.conf rules is too long to be sent with the other
+# configuration files.
 $n1->postgres_ok('failoverctl config apply -', stdin => join '',
     "temp_buffers = 9MB\n[pg_hba.conf]\n", $n1->read("$etc/pg_hba.conf"),
     map { "host database$_ role$_ 10.77.0.0/16 scram-sha-256\n" } 1 .. 3000);
@@ -42,7 +44,8 @@ $n2->postgres_ok(q{install -d -m 700 ~/.ssh && cat >> ~/.ssh/authorized_keys},
 $n2->root_ok('cat /etc/ssh/ssh_host_ed25519_key.pub') =~ /^(\S+ \S+)/;
 $n1->write('/var/lib/failoverd/known_hosts', "n2.example.org $1\n");
 
-# Each has 1 kB.  PostgreSQL 15 needs many seconds to read thousands of small ones.
+# Returns the given number of settings of 1 kB each. They are large because
+# PostgreSQL 15 needs many seconds to read thousands of small settings.
 sub settings { return join '', map { "app.v$_ = " . 'x' x 1000 . "\n" } 1 .. $_[0] }
 
 my $clone = 'failoverctl clone-standby n2.example.org --name n2';
@@ -50,7 +53,8 @@ $n1->write("$etc/conf.d/many.conf", settings(150));
 my ($exit, $out, $err) = $n1->postgres($clone);
 like("$exit $out$err" =~ s/\s+/ /gr, qr{^3 .*"\Q$etc\E" is larger than},
     'a configuration that cannot be sent is refused');
-# These settings fit only without the comments of postgresql.conf.
+# These settings fit into the size limit only if the comments of
+# postgresql.conf are left out.
 $n1->write("$etc/conf.d/many.conf", settings(30));
 $n2->root_ok("install -d -o postgres /etc/postgresql/$version $etc;
     echo '# of n2' > $etc/blank.conf");
@@ -80,7 +84,8 @@ is($n2->read("$etc/pg_hba.conf"), $n1->read("$etc/pg_hba.conf"),
     "it has all of the cluster's rules");
 is($n2->sql('SHOW temp_buffers'), '9MB', "and the cluster's values");
 
-# As a package does it: the program is replaced, and an extension is left out.
+# Imitate a package upgrade that replaces the postgres program and omits an
+# extension.
 $n2->root_ok("cd /usr/lib/postgresql/$version/bin && cp -p postgres new &&
     mv new postgres && rm /usr/share/postgresql/$version/extension/hstore*");
 $n1->sql('CREATE EXTENSION hstore');

@@ -1,6 +1,6 @@
-# 532: hosts that connect from another address than the one that they are reached
-# at (a second interface, an address that moves), and names that nobody answers
-# for any more.
+# 532: tests hosts whose outgoing connections come from a different address
+# than the one they are reached at (a second interface, or a floating address),
+# and host names that no longer resolve.
 
 use strict;
 use warnings;
@@ -17,7 +17,7 @@ my %host = map { $_ => $lan->host($_, main => 0,
     addresses => [$second{$_}]) } qw(n1 n2);
 my ($n1, $n2) = @host{qw(n1 n2)};
 
-# From now on they call from there.
+# From now on, each host connects from its second address.
 for my $name (sort keys %host) {
 	$host{$name}->root_ok('set -e; net=$(ip -4 route show scope link |
 	    grep ^10.77); ip route change ${net%% src *} src '
@@ -54,7 +54,7 @@ status_has(qr/^n2 .* streaming .* sync /m, 'it is synchronous');
 is($exit, 0, 'the other way round') or diag($out, $err);
 status_has(qr/^n1 .* streaming .* sync /m, 'it follows, too');
 
-# Where the primary is, no name leads anywhere any more.
+# On the primary's host, the names of the nodes no longer resolve.
 $n2->root_ok('grep -v example.org /etc/hosts > /tmp/hosts;
     cat /tmp/hosts > /etc/hosts');
 $n2->sql('SELECT pg_terminate_backend(pid) FROM pg_stat_replication');

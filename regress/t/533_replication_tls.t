@@ -1,5 +1,6 @@
-# 533: TLS between members is taken over from adopted servers, checked before it
-# is required, and used for streaming, clones and rewinds.
+# 533: the TLS settings for connections between members are taken over from
+# adopted servers, are checked before TLS is required, and are used for
+# streaming, clones and rewinds.
 
 use strict;
 use warnings;
@@ -28,7 +29,7 @@ sub as_postgres
 	return "$out$err";
 }
 
-# The exit status and all output, on one line.
+# Runs failoverctl, and returns its exit status and all its output on one line.
 sub said { return join(' ', $t->ctl(@_)) =~ s/\s+/ /gr }
 
 sub certify
@@ -136,7 +137,8 @@ subtest 'a new clone' => sub {
 	$t->wait_status(sub { $_[0]{quorum}{voters} == 3 }, 120, 'three voters');
 };
 
-# The host of n2 stays off during the failover, or its commit would be fetched.
+# The host of n2 stays off during the failover; otherwise the new primary would
+# fetch the commit that only n2 has.
 subtest 'a rewind' => sub {
 	$t->succeeds(qw(config set max_lag_bytes=1GB));
 	$t->succeeds(qw(set n3 no_failover=on));

@@ -1,6 +1,6 @@
-# 540: the PostgreSQL of the preferred standby is behind a firewall.  Nothing
-# else is wrong with it: it streams, and its agent is heard.  It must lead
-# nobody while clients can reach another one.
+# 540: a firewall blocks the PostgreSQL port of the preferred standby. The
+# standby is otherwise healthy: it streams, and its agent reports. It must not
+# be promoted while clients can reach another standby.
 
 use strict;
 use warnings;
@@ -21,7 +21,8 @@ is($t->primary, 'n1', 'n1 leads');
 is(($t->node('n1')->ctl('set', 'n2', 'priority=10'))[0], 0,
     'n2 is to be the next');
 
-# Who would be next, and by that rule.
+# Checks that "explain" names the given node as the next primary, chosen by the
+# given rule.
 sub
 next_is
 {
@@ -35,7 +36,8 @@ next_is
 	    diag($t->explained('n1'));
 }
 
-# With TLS, as a package sets it up: who asks for it and then leaves is logged.
+# Enable TLS, as a package does. PostgreSQL then logs every client that
+# requests TLS and disconnects, which the agents' probes must avoid.
 my $tls = $t->node('n3')->dir . '/server';
 $t->run_ok(30, 'openssl', qw(req -x509 -newkey rsa:2048 -nodes -subj /CN=n3),
     '-keyout', "$tls.key", '-out', "$tls.crt");

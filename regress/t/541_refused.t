@@ -1,6 +1,6 @@
-# 541: the preferred standby lets no client in any more, because a library that
-# each session loads is missing there.  It streams, sends WAL and answers its
-# agent; but it must not become the primary of clients that it refuses.
+# 541: the preferred standby refuses all clients, because a library that every
+# session loads is missing on its host. The standby still streams, sends WAL
+# and answers its agent, but it must not be promoted.
 
 use strict;
 use warnings;
@@ -16,7 +16,8 @@ $t->wait_healthy or BAIL_OUT('not healthy');
 my $ledger = $t->ledger;
 my $n3 = $t->node('n3');
 
-# What is so now, not what was decided upon.
+# Returns what "explain" reports about the current state, without the
+# coordinator's latest evaluation.
 sub said
 {
 	my $explained = $t->ctl_json('explain') // {};
@@ -43,7 +44,7 @@ ok($t->wait_status(sub { !$_[0]{stale} && ($_[0]{primary} // '') =~
 is($t->primary, 'n2', 'the one that lets clients in takes over');
 ok($ledger->wait_more(10, 60), '... and they go on');
 
-# Nobody can say ALTER SYSTEM any more.
+# No client can connect to run ALTER SYSTEM, so edit the file directly.
 my $file = $n3->data_dir . '/postgresql.auto.conf';
 my $text = slurp($file) =~ s/^session_preload_libraries.*\n//mr;
 open my $out, '>', $file or die "$file: $!";

@@ -1,6 +1,5 @@
-# 542: the primary is well, and clients do not get to its port: behind a rule
-# that lets in who is there already, behind one that lets nobody in, and for one
-# node alone.
+# 542: the primary is healthy, but a firewall blocks its PostgreSQL port: for
+# one node only, for new connections only, or for all connections.
 
 use strict;
 use warnings;
@@ -16,7 +15,8 @@ my $t = FaultTest->new(nodes => 3)->up;
 $t->ledger;
 my $net = $t->{network};
 
-# From clients and nodes; what is said on the host itself goes on.
+# Blocks the node's PostgreSQL port for clients and other nodes. Connections
+# within the host keep working.
 sub
 shut
 {
@@ -58,7 +58,8 @@ $t->survives('nobody gets there' => sub {
 	my $node = $t->node($before->{primary});
 	my ($other) = $t->standbys($before);
 
-	# Else it is over before anybody has read it.
+	# Pause failovers, or the warning would be gone before the test could
+	# read it.
 	is(($other->ctl('pause', '--for', '10min'))[0], 0, 'no failover now');
 	shut($node);
 	ok($t->wait_until(sub {

@@ -1,5 +1,6 @@
-# 543: files of a database are removed under the running primary, and a standby
-# loses the permission to read them.  Neither PostgreSQL notices.
+# 543: files of a database are removed while the primary is running, and a
+# standby loses the permission to read its files. PostgreSQL itself notices
+# neither fault.
 
 use strict;
 use warnings;

@@ -1,5 +1,5 @@
-# 550: a slip in the configuration of a standby is named by `status`, with file
-# and line, and keeps it neither from starting nor from taking over.
+# 550: status reports an error in a standby's configuration with file and line.
+# Despite the error, the standby can start and can be promoted.
 
 use strict;
 use warnings;
@@ -24,8 +24,8 @@ sub put
 	close $file or die;
 }
 
-# Status finds out by itself; but after the first time nobody has to wait for
-# the coordinator's next look.
+# The test lets the coordinator find the first error by itself. After that, it
+# runs "check" to avoid waiting for the coordinator's next periodic check.
 sub look { $t->node($t->coordinator)->ctl('check') if $_[0] }
 
 my $waited;
@@ -59,7 +59,8 @@ sub setting
 	return $t->psql($node, "SHOW $name", 15) // $t->{psql_error};
 }
 
-# kept(NODE): what it runs with has been put by.
+# Checks that the node's agent has saved the configuration that PostgreSQL is
+# running with.
 sub kept
 {
 	my ($node) = @_;
@@ -80,7 +81,7 @@ for my $node ($n2, $n3) {
 	kept($node);
 }
 
-# --- One line -----------------------------------------------------------------
+# --- A syntax error in one line ---------------------------------------------
 
 put($conf{$n2}, "work_mem = 64MB MB\n$good{$n2}");
 warned(qr/^$n2: line 1 of "\Q$conf{$n2}\E" is invalid, .*: syntax error/,
@@ -102,7 +103,7 @@ put($conf{$n2}, "maintenance_work_mem = 77MB\n$good{$n2}");
 content('corrected, it is in force without a command');
 is(setting($n2, 'maintenance_work_mem'), '77MB', '... with what is new');
 
-# --- What PostgreSQL reads, and ends with ------------------------------------
+# --- A valid setting with which PostgreSQL cannot start ---------------------
 
 ok(defined $t->psql($n2, q{ALTER SYSTEM SET shared_preload_libraries =
     'not_installed'}, 15), 'a library that is not there')

@@ -1,5 +1,5 @@
-# 551: archiving that cannot work or stands still is said by `config set` and by
-# `status`; the replication slot of a backup tool goes with the primary.
+# 551: "config set" and "status" report WAL archiving that cannot work or is
+# stuck. The replication slot of a backup tool moves with the primary.
 
 use strict;
 use warnings;
@@ -23,7 +23,7 @@ sub sql
 	return $rows;
 }
 
-# As the coordinator does it every few seconds.
+# Runs the check that the coordinator otherwise runs every few seconds.
 sub look { $t->node($t->coordinator)->ctl('check') }
 
 sub warned
@@ -61,7 +61,8 @@ sub archive_with
 	return sql($primary, 'SELECT pg_walfile_name(pg_switch_wal())');
 }
 
-# A success comes first, or the last failure would be what status reports.
+# Archive a file successfully first, or status would still report the previous
+# failure.
 my $segment = archive_with('/bin/true', 'one that works');
 ok($t->wait_until(sub { (sql($primary,
     'SELECT last_archived_wal FROM pg_stat_archiver') // '') ge $segment }, 90,
@@ -87,7 +88,8 @@ sub has_slots
 	    $what) or diag("$node has: " . slots($node));
 }
 
-# use_slot(NODE): its user has everything that is there by now.
+# Advances the tool's slot to the current WAL position, as if the tool had
+# received all WAL.
 sub use_slot
 {
 	return sql($_[0], q{SELECT end_lsn FROM

@@ -1,6 +1,7 @@
-# 552: a slip in the primary's configuration keeps every change out, and with it
-# that of the synchronous list: commits do not wait for a standby that is gone
-# all the same, and what is corrected is in force without a command.
+# 552: an error in the primary's configuration makes PostgreSQL reject every
+# reload, including a change of synchronous_standby_names. Even so, commits
+# must not keep waiting for a lost standby, and a corrected file must take
+# effect without a command.
 
 use strict;
 use warnings;
@@ -18,7 +19,8 @@ my $conf = $n1->data_dir . '/postgresql.conf';
 my $good = slurp($conf);
 my $ledger = $t->ledger;
 
-# In one step: PostgreSQL may read it at any moment.
+# Replaces the configuration file atomically, because PostgreSQL may read it at
+# any moment.
 sub put
 {
 	my ($mode, $uid, $gid) = (stat $conf)[2, 4, 5];
@@ -36,7 +38,7 @@ sub shows
 {
 	my ($name, $value, $what) = @_;
 
-	# Nobody has to wait for the next look that the agent takes by itself.
+	# Run "check" to avoid waiting for the agent's next periodic check.
 	ok($t->wait_until(sub {
 		$t->ctl('check');
 		return setting($name) eq $value;
@@ -57,7 +59,7 @@ my $kept = $n1->state_dir . '/kept.conf';
 ok($t->wait_until(sub { -e $kept }, 60, 'kept.conf'),
     'what the primary runs with is kept');
 
-# --- An editor is half way through saving when the list has to change ---------
+# --- The synchronous standbys change while an editor is saving the file -----
 
 my $list = setting('synchronous_standby_names');
 my $saved = "temp_buffers = 9MB\n$good";
@@ -75,7 +77,7 @@ is(slurp($conf), $saved, 'the file is what was saved');
 $n2->start;
 ok($t->wait_sync('n2'), 'commits wait for the standby again');
 
-# --- It was started with its own files ----------------------------------------
+# --- PostgreSQL was started with its own configuration files ----------------
 
 my $first = started();
 put("work_mem = 64MB MB\n$good");
@@ -91,7 +93,7 @@ shows('maintenance_work_mem', '77MB', 'corrected, it is in force');
 $n2->start;
 ok($t->wait_sync('n2'), 'commits wait for the standby again');
 
-# --- ... and with ours --------------------------------------------------------
+# --- PostgreSQL was started with the configuration that the agent saved -----
 
 $first = started();
 put("work_mem = 64MB MB\n$good");
@@ -99,7 +101,7 @@ $n2->kill9('host');
 ok($ledger->wait_more(20, 60), 'the same again: commits go on');
 is(started(), $first, '... now without another start');
 
-# --- The standby is back before the line is right -----------------------------
+# --- The standby returns before the error is corrected ----------------------
 
 put("maintenance_work_mem = 76MB\n$good");
 shows('maintenance_work_mem', '76MB', 'corrected, it is in force');
@@ -110,7 +112,7 @@ warned(qr/no setting can be changed/, 'a slip, and nothing is lost');
 put("maintenance_work_mem = 78MB\n$good");
 shows('maintenance_work_mem', '78MB', 'corrected, it is in force');
 
-# --- Nothing of before is there -----------------------------------------------
+# --- No saved configuration exists ------------------------------------------
 
 put("work_mem = 64MB MB\n$good");
 unlink $kept or die "$kept: $!\n";

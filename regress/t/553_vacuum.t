@@ -1,6 +1,7 @@
-# 553: with hot_standby_feedback, the slots of failoverd hold back only WAL once
-# their standby has left them, and status names another slot that stops VACUUM.
-# Meanwhile, wal_sender_timeout stays the user's.
+# 553: with hot_standby_feedback, a slot managed by failoverd retains only WAL,
+# and no xmin, once its standby has disconnected. Status names any other slot
+# that holds back VACUUM. The user's wal_sender_timeout stays unchanged
+# throughout.
 
 use strict;
 use warnings;
@@ -25,7 +26,8 @@ sub sql
 	return $t->psql($node, $text, 30) // "no answer: $t->{psql_error}";
 }
 
-# Runs check once a second; the coordinator would do so less often.
+# Waits until a query returns the expected value. Runs "check" once a second
+# meanwhile, because the coordinator checks less often.
 sub becomes
 {
 	my ($node, $text, $expected, $what) = @_;
@@ -53,7 +55,8 @@ sub vacuum_warnings
 my @receivers;
 END { kill 'KILL', @receivers }
 
-# A client that streams from $new as the members' role, and then hangs.
+# Starts a client that streams from $new with the members' replication role,
+# and then hangs.
 sub hung_receiver
 {
 	my ($name) = @_;
@@ -98,7 +101,8 @@ becomes($old, $holding, ours($third), 'its feedback goes to its upstream');
 becomes($new, $holding, ours($old) . ' forgotten',
     '... and leaves its slot on the primary');
 
-# The first has the name of a member, and like an older agent sets no timeout.
+# The first receiver is named like a member and, like an older agent, sets no
+# timeout.
 hung_receiver($_) for 'n9.1', 'failoverd_clone';
 
 $t->kill9($third, 'host');

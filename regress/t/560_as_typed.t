@@ -1,6 +1,6 @@
-# 560: a living cluster takes what people type: names in capitals, units with and
-# without their letters, quotes that a shell has left, a configuration file that
-# an editor of Windows has saved.
+# 560: a running cluster handles input as people type it: names in capitals,
+# values with and without units, quotes left over from a shell, and a
+# configuration file saved by a Windows editor.
 
 use strict;
 use warnings;
@@ -44,7 +44,8 @@ is($exit, 0, 'maintenance') or diag($err);
 ($exit, undef, $err) = $t->ctl('maintenance', $standby, 'Off');
 is($exit, 0, '... is over') or diag($err);
 
-# The file of a node, as it comes back from a colleague.
+# Check a node's configuration file after typical changes by other people's
+# editors and habits.
 my $conf = $t->node($standby)->conf;
 my $text = slurp($conf);
 my $saved = $t->scratch('saved.conf');

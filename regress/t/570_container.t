@@ -1,6 +1,7 @@
-# 570: the agent as the first process of a container, without an init: it reaps
-# what others leave, PostgreSQL is back at once when its guard has died, and a
-# container that is started again, with the same process ids, goes on.
+# 570: the agent runs as the first process of a container that has no init. The
+# agent reaps orphaned processes, PostgreSQL is restarted at once when its
+# guard dies, and the node works again after the container restarts with the
+# same process ids.
 
 use strict;
 use warnings;
@@ -17,7 +18,7 @@ my ($runner, $first);
 
 sub children { return split ' ', slurp("/proc/$_[0]/task/$_[0]/children") }
 
-# As `docker run` does it: processes of its own, the agent is number 1.
+# Starts the agent as process 1 of a new PID namespace, as "docker run" does.
 sub
 run_container
 {

@@ -1,5 +1,6 @@
-# 571: a standby from a backup that has more WAL to take from the archive than
-# fits into clone_timeout: as long as it gets on, it is waited for.
+# 571: a standby is created from a backup and needs longer than clone_timeout
+# to replay the WAL from the archive. The clone must not time out as long as
+# recovery makes progress.
 
 use strict;
 use warnings;
@@ -45,8 +46,9 @@ my ($exit, $out, $err) = $t->ctl('config', 'set',
     "clone_command=$restore");
 is($exit, 0, 'an archive and a backup to come') or diag("$out$err");
 
-# While it is made much is written: before the end of that a copy is not
-# consistent, and nobody gets in who could ask how far it is.
+# Much WAL is written during the backup. Until that WAL is replayed, the
+# restored copy is not consistent and accepts no connection that could query
+# its progress.
 my $old = $n1->answer("SELECT current_setting('server_version_num')::int < "
     . '150000') eq 't';
 my ($start, $stop) = $old ? ("pg_start_backup('x', true, false)",

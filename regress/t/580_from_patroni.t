@@ -1,6 +1,7 @@
-# 580: three nodes that a real Patroni runs, under a writer: they are observed while
-# it fails over, adopted while coordinators die, visited by the old manager, and given
-# back to it.
+# 580: a real Patroni runs three nodes while a client writes. failoverd
+# observes the nodes during a Patroni failover, and adopts them while
+# coordinators are killed. Patroni is then started again beside failoverd, and
+# finally the nodes are handed back to Patroni.
 
 use strict;
 use warnings;
@@ -47,7 +48,8 @@ health_check
 }
 
 subtest 'observed, and nothing is touched' => sub {
-	# Patroni copies the files of a standby in the round after its start.
+	# Patroni backs up a standby's configuration files in its first cycle
+	# after the standby starts.
 	for my $node ($n2, $n3) {
 		$lan->wait_until(sub {
 			$page->snapshot($node) =~ /pg_ident\.conf\.backup/;
@@ -91,7 +93,8 @@ subtest 'Patroni fails over' => sub {
 	like(said('n1', 'failoverctl history'),
 	    qr/n1 -> n2 [\d.]+ s started promoting n2 after \d\.\d s, 0 bytes at risk/,
 	    '... with what would have been');
-	# Its replication is asynchronous: what it lost is not counted against us.
+	# Patroni replicates asynchronously here, so rows lost in its failover
+	# are not counted against failoverd.
 	$writer->forget($n2);
 };
 
@@ -108,7 +111,8 @@ subtest 'what is refused' => sub {
 	    qr/^3: .*only observed.*--observe DIR/, 'a copy');
 };
 
-# Whoever coordinates is killed when the order is agreed, and again when it is done.
+# This script kills the coordinator when the order to adopt a node is
+# committed, and again when the node has been adopted.
 my $killer = <<'END';
 role=$(journalctl -u failoverd -o cat -g '^raft: (leads|follows)' -n 1)
 journalctl -u failoverd -f -n 0 -o cat | while read -r line; do
@@ -164,7 +168,8 @@ subtest 'adopted, while coordinators are killed' => sub {
 subtest 'Patroni comes back' => sub {
 	my $mark = $writer->goes_on('before');
 
-	# At its old address it ends at once, for want of the port.
+	# Move Patroni to another port. On its old port, which is now in use,
+	# Patroni would exit at once.
 	$_->root_ok("sed -i s/:8008/:8009/ /etc/patroni/*-main.yml; systemctl start $unit")
 	    for @nodes;
 	$page->says('n3', qr/^1: .*$_: Patroni is running there.*?disable --now $unit/,

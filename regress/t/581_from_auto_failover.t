@@ -1,4 +1,5 @@
-# 581: from a real pg_auto_failover and back, by the manual and under a writer.
+# 581: a cluster migrates from a real pg_auto_failover to failoverd and back,
+# following the manual, while a client writes.
 
 use strict;
 use warnings;

@@ -1,5 +1,5 @@
-# 582: from a real repmgr and back, by the manual and under a writer; then the agents
-# are removed.
+# 582: a cluster migrates from a real repmgr to failoverd and back, following
+# the manual, while a client writes. Then the agents are removed.
 
 use strict;
 use warnings;

@@ -1,5 +1,6 @@
-# 583: a replication made by hand, by the manual: with watching first and without;
-# what stands in the way of an adoption, and one that fails.
+# 583: manually configured replication is adopted as the manual describes, with
+# and without observing it first. The test also covers conditions that prevent
+# an adoption, and an adoption that fails.
 
 use strict;
 use warnings;
@@ -42,7 +43,8 @@ subtest 'refused' => sub {
 	my $since = since();
 	my $dynamic = "$dir/patroni.dynamic.json";
 
-	# What Patroni leaves in the data directory is all that is read of these.
+	# These cases need no running Patroni, because failoverd reads only the
+	# file that Patroni leaves in the data directory.
 	for (['{"pause": true, "standby_cluster": {"host": "far"}}',
 	    qr/^3: .*standby_cluster.*edit-config/],
 	    ['{"ttl": 30}', qr/^3: .*not paused.*patronictl pause/]) {

@@ -1,5 +1,5 @@
 # 600: clients that know only the virtual IP find the primary after every kind
-# of failover, and a restart of the agent or of failover-ip interrupts nobody.
+# of failover, and restarting the agent or failover-ip interrupts no client.
 
 use strict;
 use warnings;
@@ -49,12 +49,14 @@ ok($t->wait_on_primary($ip), 'the primary takes the address');
 fails_over('a switchover', '', sub { $t->ctl('switchover', '--yes') });
 fails_over('the postmaster is killed', '', sub { $_[0]->kill9('postmaster') });
 
-# When the address has moved first, only a packet of the client ends its wait.
+# If the virtual IP moves before the old connection is closed, the client
+# notices only when it sends a packet, so it needs keepalives.
 my $keepalive = 'keepalives_idle=1 keepalives_interval=1';
 fails_over('the primary is cut off from the agents', $keepalive,
     sub { $_[0]->cut_port('agent_port') }, sub { $_[0]->heal });
 
-# Nothing of ours is left on that host, so its kernel removes the address.
+# No process of failoverd is left on the lost host, so the kernel has to remove
+# the address.
 fails_over('the host is lost, and failover-ip with the agent', $keepalive, sub {
 	$t->end($_[0]->name);
 	$t->{network}->on_switch('link', 'set', $_[0]->name, 'nomaster');

@@ -1,5 +1,6 @@
-# 601: the addresses that failover-ip refuses, each warning of status about the
-# virtual IP, and IPv6.  The PostgreSQL of n3 has another port.
+# 601: tests the addresses that failover-ip refuses, every status warning about
+# the virtual IP, and IPv6. PostgreSQL on n3 uses a different port than on the
+# other nodes.
 
 use strict;
 use warnings;
@@ -25,7 +26,8 @@ sub refused
 	like("$exit $err", qr/^$status .*\Q$reason\E/s, "$address: $reason");
 }
 
-# Returns the warning.
+# Checks that the cluster becomes degraded with a warning that contains the
+# text, and returns that warning.
 sub degraded
 {
 	my ($text) = @_;
@@ -95,7 +97,8 @@ $t->append('n2', 'postgresql.conf', "listen_addresses = '*'");
 ctl_ok(qw(restart n2 --yes));
 ok($t->wait_healthy, 'the advice helps');
 
-# Only an announcement can change the client's neighbour cache in time.
+# With these long timeouts, only an announcement of the moved address can
+# update the client's neighbour cache in time.
 $t->ip(qw(sw ntable change name ndisc_cache dev hub base_reachable 3600000
     delay_probe 3600000));
 $t->busy_client('one', "host=$ip6");

@@ -1,6 +1,7 @@
-# 605: a real HAProxy with the file that `failoverctl haproxy` prints carries
-# clients that know one address through every kind of failover.  The command
-# refuses a file that would not work or would let strangers in.
+# 605: a real HAProxy, configured with the output of "failoverctl haproxy",
+# keeps clients that know a single address working through every kind of
+# failover. The command refuses to print a configuration that would not work or
+# would admit unauthorized clients.
 
 use strict;
 use warnings;
@@ -42,7 +43,8 @@ sub leads_to
 	}, 30, "a session on the $role");
 }
 
-# An agent that was just started may not have been heard yet.
+# Checks that "failoverctl haproxy" is refused. It retries because an agent
+# that was just started may not have reported yet.
 sub refused
 {
 	my ($wanted, $reason, @options) = @_;
@@ -99,7 +101,8 @@ ok($t->wait_status(sub { !$_[0]{stale} && !$t->warnings_like($_[0], 'HAProxy') }
 
 # --- The primary's agent is killed ------------------------------------------
 
-# The file's times grow with detect, so a slow start of the agent does no harm.
+# The timeouts in the HAProxy configuration grow with the setting "detect", so
+# raising it makes a slow start of the agent harmless.
 $t->lengthen_lease(120) or die "the lease is still short\n";
 $t->wait_until(sub { ($t->ctl('config', 'set', 'detect=60s'))[0] == 0 &&
     ($t->ctl('haproxy'))[1] =~ /fastinter 12000ms/ }, 30, 'longer times')

@@ -1,6 +1,7 @@
-# 606: the sample pgbouncer.ini carries clients through a lost host.  A PgBouncer
-# that is down, points elsewhere or lacks timeouts is reported, and the agent
-# points it at the primary again as soon as that is possible.
+# 606: with the sample pgbouncer.ini, clients keep working after a host is
+# lost. A PgBouncer that is down, points at the wrong server or has no timeouts
+# is reported, and the agent points it at the primary again as soon as
+# possible.
 
 use strict;
 use warnings;
@@ -72,7 +73,8 @@ $t->lengthen_lease(60) or die "the lease is still short\n";
 my ($next) = $t->standbys($t->wait_settled);
 $t->commits_go_on or die "PgBouncer does not lead to the primary\n";
 
-# Loading stops at an error above the %include, but RELOAD may report success.
+# PgBouncer stops reading its file at an error above the %include line, but
+# RELOAD may still report success.
 $t->put("$dir/pgbouncer.ini", "[databases]\nmistake\n$sample");
 $t->wait_until(sub {
 	$t->ctl('switchover', $next->name, '--yes');

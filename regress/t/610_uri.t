@@ -1,5 +1,6 @@
-# 610: what `failoverctl uri` prints for each driver, and what it refuses.  An
-# imitated agent supplies the cluster.  t/490 runs the strings with real drivers.
+# 610: tests what "failoverctl uri" prints for each driver, and what it
+# refuses. A mock agent describes the cluster. Test 490 tries the connection
+# strings with real drivers.
 
 use strict;
 use warnings;
@@ -20,7 +21,8 @@ my $status = { nodes => [ { host => 'a', port => 5432, role => 'primary' },
     { host => 'b', port => 5433, role => 'standby' } ] };
 my %data = (status => $status, 'config-show' => { settings => [$detect] });
 
-# Returns the exit status, standard output and standard error.
+# Runs "failoverctl uri" against the mock agent, and returns the exit status,
+# standard output and standard error.
 sub uri
 {
 	my $pid = open3(my $in, my $out, my $err = gensym,
@@ -111,7 +113,7 @@ refuses([qw(--for node-pg --read-only)], 3, qr/127\.0\.0\.1:5433/);
 like((uri(qw(--host db)))[1], qr{//db:5432/.*connect_timeout=35&$alive$},
     'a proxy gets the time to wait for a primary');
 
-# --- The cluster's times ------------------------------------------------------
+# --- Timeouts follow the cluster's settings ---------------------------------
 
 delete $status->{virtual_ip};
 $detect->{value} = '4s';
