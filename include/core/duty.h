@@ -23,32 +23,32 @@
 	X(DUTY_NONE, false, "nothing more")				\
 	X(DUTY_DONE, false, "the order is carried out")			\
 	X(DUTY_DONE_WATCHING, false,					\
-	    "the order is carried out; look often")			\
+	    "the order is carried out; probe often")			\
 	X(DUTY_DONE_HALTED, false,					\
-	    "the order is carried out; say why replay stands still")	\
+	    "the order is carried out; report why replay has stopped")	\
 	X(DUTY_WAIT, false, "wait")					\
-	X(DUTY_WAIT_HALTED, false, "wait; say why replay stands still")	\
+	X(DUTY_WAIT_HALTED, false, "wait; report why replay has stopped")	\
 	X(DUTY_FAIL, false, "cannot be carried out")			\
-	X(DUTY_REWRITE, false, "write the files again and reload")	\
+	X(DUTY_REWRITE, false, "rewrite the files and reload")	\
 	X(DUTY_CONFIGURE, false, "set the upstream and reload")		\
 	X(DUTY_OPEN_GATE, false, "open the restart gate")		\
-	X(DUTY_MAKE_ROLES, false, "make the roles and set the password") \
-	X(DUTY_MAKE_SLOTS, false, "make and drop replication slots")	\
+	X(DUTY_MAKE_ROLES, false, "create the roles and set the password") \
+	X(DUTY_MAKE_SLOTS, false, "create and drop replication slots")	\
 	X(DUTY_ADVANCE_SLOTS, false, "advance the unused slots")	\
-	X(DUTY_LEARN_LIST, false, "ask which synchronous list is in force") \
-	X(DUTY_CHANGE_LIST, false, "put the synchronous list in force")	\
+	X(DUTY_LEARN_LIST, false, "read synchronous_standby_names") \
+	X(DUTY_CHANGE_LIST, false, "apply the synchronous list")	\
 	X(DUTY_CHECKPOINT, false, "checkpoint")				\
 	X(DUTY_AWAIT_COPIES, false, "wait for the copies of logical slots") \
 	X(DUTY_CHECKPOINT_ASIDE, true, "checkpoint in the background")	\
-	X(DUTY_ASK_HOOKS, true, "wait until the hooks agree")		\
+	X(DUTY_ASK_HOOKS, true, "wait for the hooks to approve")		\
 	X(DUTY_ASK_SUCCESSOR, true,					\
 	    "wait until the next primary confirms new WAL")		\
-	X(DUTY_WATCH_ARCHIVE, true, "see whether it needs the archive")	\
-	X(DUTY_WATCH_PAUSE, true, "see why replay is paused, if it is")	\
-	X(DUTY_WATCH_PROGRESS, true, "restart it if it gets no WAL")	\
-	X(DUTY_WATCH_GATE, true, "see whether the restart gate may open") \
-	X(DUTY_RENEW_SLOTS, true, "make lost slots again")		\
-	X(DUTY_KEEP_WAL, true, "let go of WAL that is archived")	\
+	X(DUTY_WATCH_ARCHIVE, true, "check whether the archive is needed")	\
+	X(DUTY_WATCH_PAUSE, true, "find out why replay is paused")	\
+	X(DUTY_WATCH_PROGRESS, true, "restart if no WAL arrives")	\
+	X(DUTY_WATCH_GATE, true, "check whether the restart gate may open") \
+	X(DUTY_RENEW_SLOTS, true, "recreate lost slots")		\
+	X(DUTY_KEEP_WAL, true, "release archived WAL")	\
 	X(DUTY_TRY_ARCHIVE, true, "switch WAL for a new archive_command") \
 	X(DUTY_EMPTY_ARCHIVE, true, "empty archive_command")		\
 	X(DUTY_REPAIR, true, "revert what ALTER SYSTEM has overridden")	\

@@ -17,7 +17,7 @@
 #define PROMOTE_ASK_AGAIN_MS	3
 
 #define PROMOTE_STEP_LIST(X)						\
-	X(PROMOTE_NONE, "not begun")					\
+	X(PROMOTE_NONE, "not started")					\
 	X(PROMOTE_LEASE, "ask for the lease")				\
 	X(PROMOTE_HOLD, "wait for the lease")				\
 	X(PROMOTE_FILES, "write the list and history files, reload")	\
@@ -37,12 +37,12 @@ enum promote_step {
 };
 
 #define PROMOTE_EVENT_LIST(X)						\
-	X(PROMOTE_ASKED, "a promotion is asked for")			\
+	X(PROMOTE_ASKED, "a promotion is requested")			\
 	X(PROMOTE_UNSEALED, "it was not sealed here")			\
 	X(PROMOTE_SENT, "asked")					\
 	X(PROMOTE_GRANTED, "the lease is held")				\
 	X(PROMOTE_UNHEARD, "no answer for a while")			\
-	X(PROMOTE_LOST, "the lease has run out")			\
+	X(PROMOTE_LOST, "the lease has expired")			\
 	X(PROMOTE_DONE, "done")						\
 	X(PROMOTE_ERROR, "error")					\
 	X(PROMOTE_NOT_YET, "not yet")					\

@@ -36,8 +36,8 @@
 #define SEAL_FETCH_MS		3000	/* without anything coming */
 
 #define SEAL_STEP_LIST(X)						\
-	X(SEAL_NONE, "not begun")					\
-	X(SEAL_END_RECEIVERS, "end every walreceiver")			\
+	X(SEAL_NONE, "not started")					\
+	X(SEAL_END_RECEIVERS, "terminate every walreceiver")			\
 	X(SEAL_CUT, "write files without an upstream, reload")		\
 	X(SEAL_SETTINGS, "verify the settings in a session")		\
 	X(SEAL_QUIET, "look for running or starting walreceivers")	\
@@ -58,9 +58,9 @@ enum seal_step {
 };
 
 #define SEAL_EVENT_LIST(X)						\
-	X(SEAL_ASKED, "a seal is asked for")				\
+	X(SEAL_ASKED, "a seal is requested")				\
 	X(SEAL_STANDS, "the files already have no upstream")		\
-	X(SEAL_ENDED, "they were told to end")				\
+	X(SEAL_ENDED, "they were signalled")				\
 	X(SEAL_WRITTEN, "written")					\
 	X(SEAL_ERROR, "error")						\
 	X(SEAL_EMPTY, "no upstream, no restore_command")		\

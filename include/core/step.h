@@ -22,7 +22,7 @@
 	X(STEP_FAIL, "cannot be carried out")				\
 	X(STEP_KILL, "kill PostgreSQL through its guard")		\
 	X(STEP_STOP, "stop PostgreSQL fast")				\
-	X(STEP_RELEASE, "give the lease up")				\
+	X(STEP_RELEASE, "release the lease")				\
 	X(STEP_READ_CONTROL, "read pg_control")				\
 	X(STEP_START_PRIMARY, "start PostgreSQL read-write")		\
 	X(STEP_START_STANDBY, "start PostgreSQL as a standby")		\

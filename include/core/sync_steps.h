@@ -21,7 +21,7 @@
 #include "core/sync_names.h"
 
 #define LIST_STEP_LIST(X)						\
-	X(LIST_NONE, "not begun")					\
+	X(LIST_NONE, "not started")					\
 	X(LIST_REPAIR, "revert the outside change, reload")		\
 	X(LIST_DUMMY, "write the dummy list, reload")			\
 	X(LIST_WAITER, "test whether a commit waits")			\
@@ -29,7 +29,7 @@
 	X(LIST_RISEN, "check walsenders for FIRST")			\
 	X(LIST_WRITE, "write the list, reload")				\
 	X(LIST_CONFIRM, "check walsenders for the list")		\
-	X(LIST_IN_FORCE, "in force")
+	X(LIST_IN_FORCE, "in effect")
 
 enum list_step {
 #define X(name, text) name,
@@ -42,7 +42,7 @@ enum list_step {
 	X(LIST_FOREIGN, "the list was changed outside failoverd")	\
 	X(LIST_UNSEEN, "no commit was seen to wait")			\
 	X(LIST_RISES, "its k is greater than before")			\
-	X(LIST_DIFFERS, "another list is in force")			\
+	X(LIST_DIFFERS, "another list is in effect")			\
 	X(LIST_STANDS, "it is already in the files")			\
 	X(LIST_WRITTEN, "written")					\
 	X(LIST_ERROR, "error")						\

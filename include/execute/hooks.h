@@ -22,13 +22,13 @@
 /* name of the directory, deadline of all its programs, when */
 #define HOOK_LIST(X)							\
 	X(HOOK_BEFORE_PROMOTE, "before-promote", 2000,			\
-	    "this node is about to be promoted; may refuse")		\
+	    "this node is about to be promoted; the hook can refuse")	\
 	X(HOOK_AFTER_PROMOTE, "after-promote", 60000,			\
 	    "this node has become the primary")				\
 	X(HOOK_AFTER_DEMOTE, "after-demote", 60000,			\
 	    "another node has taken over from this one")		\
 	X(HOOK_NEW_PRIMARY, "new-primary", 60000,			\
-	    "some node has become the primary")				\
+	    "any node has become the primary")				\
 	X(HOOK_EVENT, "event", 60000,					\
 	    "any event that failoverctl events shows")
 

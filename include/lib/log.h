@@ -25,7 +25,7 @@
 #define LOG_TAG_LIST(X)							\
 	X("act", "orders for this node and their steps")		\
 	X("adopt", "other managers, adoption and handing back")		\
-	X("agree", "term, coordinator, entries without effect")		\
+	X("agree", "the coordinator, its term, and ignored log entries")	\
 	X("archive", "WAL that is missing from the archive")		\
 	X("backup", "backups, restore tests and restores")		\
 	X("check", "checks run for failoverctl check")			\

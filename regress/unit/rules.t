@@ -59,8 +59,8 @@ is_deeply(\@ragged, [], 'every row has all its fields');
 
 ($status, $output) = run('-D', 'tables');
 is($status, 64, 'another topic is wrong usage');
-is($output, "failoverd: there is nothing called \"tables\" to print: "
-    . "run failoverd -D rules\n", '... and is told so in one line');
+is($output, "failoverd: unknown topic \"tables\" for -D; the only topic is "
+    . "\"rules\"\n", '... and is told so in one line');
 
 # --- what a manual says: section -> list of [tag, text] -------------------
 

@@ -134,9 +134,9 @@ compare(int phase)
 	cases++;
 	well_cases += well;
 	failover_differs += well !=
-	    answers_with(control_failover, "the primary is well");
+	    answers_with(control_failover, "the primary is healthy");
 	switchover_differs += well ==
-	    answers_with(control_switchover, "the primary is not well");
+	    answers_with(control_switchover, "the primary is not healthy");
 	misnamed += primaries_shown(status) != (phase == OPEN ? 2 : 0);
 	json_decref(status);
 }

@@ -251,8 +251,8 @@ int
 rules_print(const char *topic, FILE *out, char *errmsg)
 {
 	if (strcmp(topic, "rules") != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "there is nothing called \"%s\" "
-		    "to print: run failoverd -D rules", topic);
+		snprintf(errmsg, ERRMSG_MAX, "unknown topic \"%s\" for -D; the "
+		    "only topic is \"rules\"", topic);
 		return -1;
 	}
 	print_candidates(out);

@@ -310,7 +310,7 @@ control_init(struct request *r)
 	    found_backup_check(until, &settings, errmsg) != 0) {
 		request_result(r, EXIT_REFUSED, errmsg,
 		    "Add --set clone_command=... and --set "
-		    "restore_command=...; see failover-replication(7).",
+		    "restore_command=...; see failover-archive(7).",
 		    NULL);
 		return;
 	}
