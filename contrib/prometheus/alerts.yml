@@ -1,4 +1,5 @@
-# What to be woken for, and what can wait until the morning.
+# Alert rules for failoverd.  Severity "page" needs immediate attention;
+# "ticket" can wait until the morning.
 #
 # In prometheus.yml, for one cluster (http in failoverd.conf says where each
 # agent listens):
@@ -9,7 +10,7 @@
 #	    static_configs:
 #	      - targets: [ "10.0.0.11:8008", "10.0.0.12:8008", "10.0.0.13:8008" ]
 #
-# "failoverctl status" on any node says what each of these is about.
+# For the details of any alert, run "failoverctl status" on any node.
 
 groups:
   - name: failoverd
@@ -19,7 +20,7 @@ groups:
         for: 30s
         labels: { severity: page }
         annotations:
-          summary: nobody accepts writes
+          summary: no node accepts writes
       - alert: CommitsMayBeLost
         expr: max(failoverd_last_failover_lost_bytes) > 0 or max(failoverd_last_failover_loss_unknown) > 0
         labels: { severity: page }
@@ -30,7 +31,7 @@ groups:
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: commits are on the primary alone, and nobody takes over by itself
+          summary: commits exist only on the primary, and there is no automatic failover
       - alert: DiskFills
         expr: failoverd_disk_level > 0
         for: 1m
@@ -41,18 +42,18 @@ groups:
         expr: failoverd_archive_waiting_seconds > 30 or failoverd_archive_overdue_seconds > 30
         labels: { severity: page }
         annotations:
-          summary: WAL does not reach the archive, see "failoverctl status"
+          summary: WAL is not being archived, see "failoverctl status"
       - alert: ArchiveHasHole
         expr: max(increase(failoverd_archive_lost_files_total[1h])) > 0
         labels: { severity: page }
         annotations:
-          summary: WAL is missing in the archive for ever, take a new base backup
+          summary: WAL is permanently missing from the archive, take a new base backup
       - alert: BackupFails
         expr: max(failoverd_backup_failing) > 0
         for: 30m
         labels: { severity: page }
         annotations:
-          summary: a backup fails or is late, see "failoverctl status"
+          summary: a backup has failed or is late, see "failoverctl status"
       - alert: CorruptPages
         expr: max(failoverd_backup_corrupt_pages) > 0
         labels: { severity: page }
@@ -62,19 +63,19 @@ groups:
         expr: max(failoverd_backup_test_failing) > 0
         labels: { severity: ticket }
         annotations:
-          summary: the last test of a restore has failed, see "failoverctl backup list"
+          summary: the last restore test failed, see "failoverctl backup list"
       - alert: AgentDown
         expr: up{job="failoverd"} == 0
         for: 2m
         labels: { severity: ticket }
         annotations:
-          summary: no agent answers there, one more loss may stop the writes
+          summary: the agent does not answer, and one more failure may stop writes
       - alert: Failover
         expr: >
           max(increase(failoverd_failover_phase_seconds_count{kind="failover",phase="promote"}[15m])) > 0
         labels: { severity: ticket }
         annotations:
-          summary: there was a failover, "failoverctl history" says why
+          summary: a failover has occurred, see "failoverctl history" for the cause
       - alert: StandbyLags
         expr: failoverd_standby_replay_lag_seconds > 60
         for: 5m
@@ -86,13 +87,13 @@ groups:
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: a replication slot holds back more than 10 GB of WAL
+          summary: a replication slot retains more than 10 GB of WAL
       - alert: Paused
         expr: max(failoverd_paused) == 1
         for: 4h
         labels: { severity: ticket }
         annotations:
-          summary: automatic failover has been paused for hours, "failoverctl resume"
+          summary: automatic failover has been paused for hours, run "failoverctl resume"
       - alert: CertificateEnds
         expr: failoverd_certificate_expiry_time_seconds - time() < 30 * 86400
         labels: { severity: ticket }

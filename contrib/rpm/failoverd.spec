@@ -1,11 +1,12 @@
-# For RHEL 9 and 10.  contrib/rpm/build puts the version in front of this file.
+# For RHEL 9 and 10.  contrib/rpm/build prepends the version to this file.
 
-%{!?source_version:%{error:There is no version: run "make rpm".}}
+%{!?source_version:%{error:The version is not defined: run "make rpm".}}
 %if 0%{?rhel} && 0%{?rhel} < 9
 %{error:RHEL %{rhel} is not supported: failoverd needs OpenSSL 3.}
 %endif
 
-# The same on every system: authorized_keys names a program in it.
+# The helper programs must have the same path on every system, because
+# authorized_keys refers to one of them.
 %global helpers %{_prefix}/lib/failoverd
 %global units %{_prefix}/lib/systemd/system
 %global documents %{_datadir}/doc/failoverd
@@ -28,7 +29,8 @@ BuildRequires:  pkgconfig(libuv)
 BuildRequires:  pkgconfig(openssl) >= 3.0.0
 BuildRequires:  pkgconfig(yaml-0.1)
 
-# No server of PostgreSQL: a witness has none.  ssh-keygen is in openssh.
+# The PostgreSQL server is not required, because a witness has none.  openssh
+# provides ssh-keygen.
 Requires:       openssh
 Requires:       shadow-utils
 # The units reload the agent with kill.
@@ -42,11 +44,12 @@ Suggests:       pgbouncer
 
 %description
 One small agent runs on every node. The agents elect a coordinator, which sets
-up standbys over SSH, watches their lag, and promotes one when the primary
+up standbys over SSH, monitors their lag, and promotes one when the primary
 fails. By default a failover loses no acknowledged commit, and two primaries
-never both acknowledge writes. No etcd and no monitor database is needed.
+never both acknowledge writes. It needs neither etcd nor a monitor database.
 
-The package is for data nodes and for witnesses, which need no PostgreSQL.
+Install this package on data nodes and witnesses. A witness does not need
+PostgreSQL.
 
 %prep
 %setup -q
@@ -58,7 +61,7 @@ The package is for data nodes and for witnesses, which need no PostgreSQL.
 
 %install
 %make_install
-# The directory of the configuration belongs to postgres, so rpm keeps nothing
+# The configuration directory belongs to postgres, so the package ships no files
 # in it.
 mv %{buildroot}%{_sysconfdir}/failoverd/failoverd.conf.sample \
     %{buildroot}%{documents}/examples/failoverd.conf
@@ -71,8 +74,8 @@ install -D -m 644 contrib/rpm/firewalld.xml \
 install -D -m 644 contrib/rpm/protected.conf \
     %{buildroot}%{_sysconfdir}/dnf/protected.d/failoverd.conf
 
-# None of systemd's macros: they would restart the service at every upgrade,
-# which on a primary is a switchover.
+# systemd's macros are not used: they would restart the service at every
+# upgrade, which on a primary causes a switchover.
 %post
 if [ "$1" -eq 1 ]; then
     %{helpers}/package-step installed

@@ -49,7 +49,7 @@ mask
 		s{\b[0-9A-F]+/[0-9A-F]+\b}{LSN}g;
 		s/\b\d+(?:\.\d+)? (?:ms|s|[kMGT]?B)\b/AMOUNT/g;
 		s/coordinator n\d/coordinator NODE/g;
-		s/has not been heard [^;]*/has not reported/g;
+		s/has not reported [^;]*/has not reported/g;
 		s/^(n\d .* unknown ).*$/$1/mg;
 		s/\bn[13]\b(\.example\.org)?/n1 or n3/g if $failed_over;
 		s/^10\.77\.0\.1[13]$/n1 or n3/mg if $failed_over;
@@ -272,7 +272,7 @@ my %night = (
 	    20, 'a pause') }, 0, qr/automatic failover is enabled again/ ],
 	'Is anything misconfigured?' =>
 	    [ sub { }, undef, qr/\d+ failed, \d+ with a warning/ ],
-	'The application is refused since the failover' =>
+	'The application cannot connect after a failover' =>
 	    [ sub { }, 0, qr/^ +\d+  host +shop +shop .* scram-sha-256$/m ],
 	'A new node does not come up' =>
 	    [ sub { }, 0, qr/clone.*n3.*done/ ],

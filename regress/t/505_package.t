@@ -213,7 +213,7 @@ $client->goes_on('the client goes on');
 $client->finish;
 type_in($n2, refused($n2, 'apt remove failoverd', qr/member n2 of a cluster/));
 my ($start) = type_in($n1, refused($n1, 'apt remove failoverd',
-    qr/give it back/)) =~ /To start PostgreSQL, run: (.*)/;
+    qr/Detach the node first/)) =~ /To start PostgreSQL, run: (.*)/;
 
 # --- Purge ------------------------------------------------------------------
 

@@ -60,7 +60,7 @@ subtest 'observed, and nothing is touched' => sub {
 	like(said('n1', "failoverctl --yes init --adopt $dir --cluster sales --node n1 "
 	    . '--advertise n1'), qr/^3: .*Patroni manages this.*pause.*disable --now $unit/,
 	    'no adoption beside it');
-	like($page->type('WATCHING'), qr/sales: observed, run by Patroni\. Primary n1/,
+	like($page->type('OBSERVING'), qr/sales: observed, run by Patroni\. Primary n1/,
 	    'status says whose it is');
 	like(said('n1', "failoverctl --yes $_"), qr/^3: .*only observed.*adopt n1/, $_)
 	    for 'switchover n2', 'restart n2', 'failover', 'reload';

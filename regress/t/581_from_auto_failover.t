@@ -19,7 +19,7 @@ my ($n1, $n2) = @nodes;
 my $page = Takeover->new($lan, DIR => Managed::auto_failover($lan, $w1, @nodes));
 my $writer = HostWriter->start($lan, $w1, @nodes);
 
-like($page->type('WATCHING'), qr/observed, run by pg_auto_failover/, 'whose it is');
+like($page->type('OBSERVING'), qr/observed, run by pg_auto_failover/, 'whose it is');
 my $mark = $writer->goes_on('while it is observed');
 like($page->type('FROM PG_AUTO_FAILOVER'),
     qr/slot "pgautofailover_standby_2" is inactive.*pg_drop_replication_slot/,

@@ -20,7 +20,7 @@ my $page = Takeover->new($lan, DIR => Managed::repmgr($lan, @nodes));
 my $writer = HostWriter->start($lan, $n3, @nodes);
 my @before = map { $page->snapshot($_, 1) } @nodes;
 
-like($page->type('WATCHING'), qr/observed, run by repmgr/, 'whose it is');
+like($page->type('OBSERVING'), qr/observed, run by repmgr/, 'whose it is');
 like($page->said('n1', 'failoverctl --yes --no-wait adopt n1'),
     qr/^3: .*repmgrd to stop on n3, n2, n1; .*systemctl kill repmgrd/, 'not beside it');
 my $mark = $writer->goes_on('while it is observed');

@@ -33,9 +33,9 @@ as_before
 }
 
 subtest 'without watching first' => sub {
-	$page->type('WITHOUT WATCHING FIRST');
+	$page->type('WITHOUT OBSERVING FIRST');
 	$lan->healthy($n1);
-	$page->type('Back to a replication made by hand');
+	$page->type('Back to manually configured replication');
 	as_before();
 };
 
@@ -83,16 +83,16 @@ subtest 'one that fails is taken back' => sub {
 
 subtest 'from watching' => sub {
 	$page->says('n1', qr/^0: sales: observed/, 'observed');
-	$page->type('FROM A REPLICATION MADE BY HAND');
+	$page->type('FROM MANUALLY CONFIGURED REPLICATION');
 	$lan->healthy($n1);
-	$page->type('Back to a replication made by hand');
+	$page->type('Back to manually configured replication');
 	as_before();
 };
 
 subtest 'given back after the primary has raised a limit' => sub {
 	my $limit = 'SHOW max_connections';
 
-	$page->type('FROM A REPLICATION MADE BY HAND');
+	$page->type('FROM MANUALLY CONFIGURED REPLICATION');
 	$lan->healthy($n1);
 	$n1->sql('ALTER SYSTEM SET max_connections = 120');
 	$n1->postgres_ok('failoverctl --yes restart n1');
@@ -101,7 +101,7 @@ subtest 'given back after the primary has raised a limit' => sub {
 		    'the limit'), "$node->{name} has it too");
 	}
 	$lan->healthy($n1);
-	$page->type('Back to a replication made by hand');
+	$page->type('Back to manually configured replication');
 	Managed::streaming($lan, $n1, 2);
 	is($_->sql($limit), 120, "$_->{name} runs with it") for $n2, $n3;
 };

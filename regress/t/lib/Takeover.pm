@@ -1,7 +1,7 @@
 # Takeover.pm - runs the commands of failover-takeover(7) as they are printed.
 #
 #	my $page = Takeover->new($lan, DIR => $dir, UNIT => 'patroni@15-main');
-#	$page->type('WATCHING');		# runs each command as a test
+#	$page->type('OBSERVING');		# runs each command as a test
 #	# Swap the names if another node is the primary by now.
 #	$page->type('FROM PATRONI', n1 => 'n2', n2 => 'n1');
 #	# Call a function after each command.
