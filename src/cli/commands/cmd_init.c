@@ -551,7 +551,8 @@ print_next_steps(const struct init *init)
 	    "  echo '");
 	print_key(init, key, (int)len);
 	printf("' >> ~/.ssh/authorized_keys\n\n"
-	    "Then, here:\n  failoverctl%s%s clone-standby HOST --name %s%s%s\n",
+	    "Then, on this host:\n"
+	    "  failoverctl%s%s clone-standby HOST --name %s%s%s\n",
 	    cli_has(cli, "-c") ? " -c " : "",
 	    cli_has(cli, "-c") ?
 	    cli_value(cli, "-c") : "", name,
@@ -597,7 +598,7 @@ print_steps_to_backups(struct cli *cli, const json_t *restored)
 			    "If the witness %s has survived, run the two "
 			    "commands for a new host there and,\n"
 			    "if not done yet, \"failoverctl detach "
-			    "--cluster-lost\". Then, here:\n"
+			    "--cluster-lost\". Then, on this host:\n"
 			    "  failoverctl%s add-witness %s --name %s\n", name,
 			    cli->paste, typed_quote(host, quoted, sizeof(quoted)), name);
 	puts("\n"

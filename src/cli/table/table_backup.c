@@ -97,7 +97,7 @@ print_damage(FILE *out, const json_t *backup, const struct table_style *style)
 	table_value(backup, "node", "an unknown node", node, sizeof(node));
 	if (json_array_size(files) > 1)
 		snprintf(more, sizeof(more),
-		    " and %zu more (--json lists them)",
+		    " and %zu more (--format json lists them)",
 		    json_array_size(files) - 1);
 	table_say(out, style, TONE_ALARM, 2,
 	    "the backup of %s from %s has corrupt pages in %s%s",
