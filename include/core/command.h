@@ -62,9 +62,9 @@
 	X(CMD_ARCHIVED, "archived")					\
 	X(CMD_PUSHER, "pusher")						\
 	X(CMD_REPOSITORY, "repository")					\
-	X(CMD_BACKUP_JOB, "backup job")				\
+	X(CMD_BACKUP_JOB, "work on a repository")			\
 	X(CMD_RESTORE, "restore")					\
-	X(CMD_SEEN, "observation")				\
+	X(CMD_SEEN, "seen while watching")				\
 	X(CMD_HANDOVER, "handover")					\
 	X(CMD_CONFIGURATION, "PostgreSQL configuration")
 /* clang-format on */
