@@ -168,7 +168,7 @@ enum backup_verb {
 	X(OPTIONAL_TEXT, progress, "progress", IF_SET)
 /* clang-format on */
 
-/* The data of "backup", "test", "walk", "make" and "feed". */
+/* The reply to a "backup", "test", "walk", "make" or "feed" request. */
 /* clang-format off */
 #define BACKUP_RESULT_FIELDS(X)                                                \
 	X(OPTIONAL_FLAG, full, "full", IF_SET)                                 \
@@ -180,8 +180,8 @@ enum backup_verb {
 /* clang-format on */
 
 /*
- * The data of "facts", "prepare" and "probe".  server is a backup_server.  Only
- * "probe" fills in the members after it.
+ * The reply to a "facts", "prepare" or "probe" request.  server is a
+ * backup_server.  The members after server are filled in only for "probe".
  */
 /* clang-format off */
 #define BACKUP_FACTS_FIELDS(X)                                                 \
@@ -205,8 +205,9 @@ enum backup_verb {
 /* clang-format on */
 
 /*
- * The data of "look", which also has the keys of a backup_expiry.  nodes maps
- * names to backup_facts.  failoverctl adds "adopted" and "also".
+ * The reply to a "look" request, which checks a repository for `backup setup`.
+ * It also has the keys of a backup_expiry.  nodes maps node names to
+ * backup_facts.  failoverctl adds the keys "adopted" and "also".
  */
 /* clang-format off */
 #define BACKUP_PREVIEW_FIELDS(X)                                               \
@@ -232,7 +233,11 @@ enum backup_verb {
 	X(JSON, warnings, "warnings", IF_SET)
 /* clang-format on */
 
-/* The archive ("15-1") keeps its WAL from before_backup on, or else none. */
+/*
+ * Describes the WAL that expires from one archive directory, such as "15-1".
+ * WAL is kept from the backup before_backup onwards; if that is not set, no WAL
+ * is kept.
+ */
 /* clang-format off */
 #define WAL_EXPIRY_FIELDS(X)                                                   \
 	X(TEXT, archive, "archive", IF_SET)                                    \
@@ -241,8 +246,8 @@ enum backup_verb {
 /* clang-format on */
 
 /*
- * The data of "list", whose elements are repository_contents, and of "former",
- * whose elements have the form of repository_spec_json().
+ * The reply to a "list" request, whose elements are repository_contents, or to
+ * a "former" request, whose elements have the form of repository_spec_json().
  */
 /* clang-format off */
 #define REPOSITORY_LIST_FIELDS(X)                                              \
@@ -259,13 +264,19 @@ enum backup_verb {
 	X(OPTIONAL_TEXT, error, "error", IF_SET)
 /* clang-format on */
 
-/* The data of "pages": the first corrupt file, or "". */
+/*
+ * The reply to a "pages" request: the first corrupt file, or "" if there is
+ * none.
+ */
 /* clang-format off */
 #define PAGE_CHECK_FIELDS(X)                                                   \
 	X(TEXT, corrupt_file, "corrupt", IF_SET)
 /* clang-format on */
 
-/* The data of "find".  The commits are described in wal_drops.h. */
+/*
+ * The reply to a "find" request.  wal_drops.h describes the format of the
+ * commits.
+ */
 /* clang-format off */
 #define DROP_SEARCH_FIELDS(X)                                                  \
 	X(JSON, commits, "commits", IF_SET)                                    \
@@ -305,7 +316,7 @@ enum backup_verb {
 	X(NUMBER, archive_end, "archive_end", IF_SET)
 /* clang-format on */
 
-/* The data of "room": where a copy will be made. */
+/* The reply to a "room" request: where a restored copy will be created. */
 /* clang-format off */
 #define RESTORE_LOCATION_FIELDS(X)                                             \
 	X(TEXT, node, "node", IF_SET)                                          \
@@ -313,7 +324,10 @@ enum backup_verb {
 	X(TEXT, socket, "socket", IF_SET)
 /* clang-format on */
 
-/* The data of "found". */
+/*
+ * The reply to a "found" request, which restores the first node of a new
+ * cluster.
+ */
 /* clang-format off */
 #define RESTORE_SUMMARY_FIELDS(X)                                              \
 	X(JSON, notes, "notes", IF_SET)                                        \
@@ -371,7 +385,10 @@ enum backup_verb {
 
 struct backup_request {
 	enum backup_verb verb;
-	/* The object that was read.  Keys unknown to this release are sent on. */
+	/*
+	 * The JSON object from which this request was read.  Keys that this
+	 * release does not know are forwarded unchanged.
+	 */
 	const json_t *received;
 	BACKUP_REQUEST_FIELDS(MESSAGE_MEMBER)
 };

@@ -27,8 +27,9 @@ struct coordinator {
 	monotime_t leader_since, phase_since;
 	uint64_t phase_index;
 	/*
-	 * when this agent applied the current phase, kept on every agent; never
-	 * = it was applied too late to tell
+	 * When this agent applied the log entry of the current phase.  Every
+	 * agent records this.  The value is "never" if the entry was applied
+	 * too late for the time to be meaningful.
 	 */
 	monotime_t phase_seen;
 	uint64_t seen_index;

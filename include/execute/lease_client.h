@@ -25,7 +25,7 @@ struct lease_client {
 	monotime_t primary_heard;
 	/* regularity of the primary's requests */
 	struct pace pace;
-	/* derived from the LSNs in those requests */
+	/* derived from the LSNs in the primary's lease requests */
 	struct write_rate write_rate;
 };
 

@@ -25,7 +25,7 @@ struct lease_client;
 
 /* The state of hang detection for the local PostgreSQL; see hang_probe.c. */
 struct pulse {
-	struct hang hang; /* applies to the postmaster below */
+	struct hang hang; /* hang state of this postmaster */
 	pid_t postmaster;
 	/* enum port_answer of the last connection attempt */
 	uint8_t door;
@@ -99,7 +99,7 @@ struct server {
 	struct guard_page_guard status; /* the guard's last status */
 	/* this postmaster has answered a probe */
 	bool was_answering;
-	bool control_known; /* control matches the stopped server */
+	bool control_known; /* the cached pg_control is up to date */
 	/* number of times control was invalidated */
 	uint32_t control_changes;
 	/* error from reading pg_control, or "" */
@@ -129,7 +129,8 @@ struct server {
 	bool reading_stop;
 	/* epoch whose lease was last released */
 	uint64_t released_epoch;
-	uint64_t released_index; /* order index at that release */
+	/* log index of the order when the lease was released */
+	uint64_t released_index;
 
 	/* failover-ip last reported the address as assigned */
 	bool has_virtual_ip;
@@ -143,7 +144,7 @@ struct server {
 	struct { /* see configuration_keeper.h */
 		/* the node may not have the cluster-wide configuration yet */
 		bool awaited;
-		monotime_t since; /* when a start began to wait */
+		monotime_t since; /* when a start of PostgreSQL began to wait */
 		/* Configuration problems at the last start. */
 		struct report_configuration start;
 	} configuration;

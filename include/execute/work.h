@@ -39,7 +39,7 @@ struct work {
 	/* Only the main loop may use the remaining members. */
 	struct execute *ex;
 	void (*done)(struct work *work);
-	uint64_t run;	     /* ex->run when the task was created */
+	uint64_t run;	     /* value of ex->run when the task was created */
 	bool outlasts_order; /* call done even if the order has changed */
 	bool writes_files;   /* the task writes a struct files */
 };
@@ -90,7 +90,7 @@ struct verifier_work {
 struct stray_work {
 	struct work work;
 	/* Results of TASK_FIND_STRAY. */
-	/* only at_work and the members after it */
+	/* The task sets only at_work and the members after it. */
 	struct stray_facts facts;
 	/* the postmaster, or else the oldest process */
 	struct procfs_entry process;
@@ -104,7 +104,10 @@ struct work_look {
 	const struct conf *conf;
 };
 
-/* TASK_LOCATE needs only a struct work_look.  It fills in *pg again. */
+/*
+ * TASK_LOCATE finds PostgreSQL's files again and updates *pg.  It needs only a
+ * struct work_look.
+ */
 
 /* TASK_READ_MARKERS reads the marker files of work_marker.h. */
 struct markers_look {

@@ -51,7 +51,7 @@ struct take_work {
 struct give_work {
 	struct work work;
 	struct former_servers servers;
-	/* only if true may the server start read-write */
+	/* the server may be started read-write */
 	bool leads;
 };
 

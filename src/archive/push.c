@@ -198,7 +198,9 @@ lock_file(const char *path)
 	while (fd != -1 && !RULE_OFF("archive-in-turn") &&
 	    (result = flock(fd, LOCK_EX)) != 0 && errno == EINTR)
 		continue;
-	/* The callers report a missing file. */
+	/*
+	 * A missing file is not reported here, because the callers report it.
+	 */
 	if (result == -1 && errno != ENOENT)
 		complain(
 		    "could not lock \"%s\", so it is archived without the "

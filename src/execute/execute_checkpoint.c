@@ -27,7 +27,10 @@ checkpoint_done(void *arg, const char *error, int row_count, int column_count,
 	execute_again(ex, 0);
 }
 
-/* A checkpoint may take long, so it is not a step that others wait for. */
+/*
+ * A checkpoint may take a long time, so it runs in the background and does not
+ * block other steps.
+ */
 void
 execute_checkpoint(struct execute *ex)
 {

@@ -148,8 +148,8 @@ try_duty(struct turn *turn, enum duty duty)
 		return archiver_trial_turn(ex);
 	case DUTY_EMPTY_ARCHIVE:
 		/*
-		 * If the disk rejects the write, the switchover is all the more
-		 * needed and goes ahead.
+		 * If the configuration cannot be written, the switchover goes
+		 * ahead anyway, because a failing disk makes it more urgent.
 		 */
 		start_rewrite(ex, 0, NULL);
 		return ex->busy != NULL;

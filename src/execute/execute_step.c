@@ -1,5 +1,6 @@
 /*
- * execute_step.c - records how far the order is, and schedules the next step.
+ * execute_step.c - records the progress of the current order, and schedules the
+ * next step.
  */
 #include <stdarg.h>
 #include <string.h>

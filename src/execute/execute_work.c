@@ -120,7 +120,10 @@ execute_read_password(const struct execute *ex,
 
 	if (execute_perform(ex, TASK_READ_PASSWORD, &found.look) == 0)
 		return 0;
-	/* A standby must not lose its password because a disk was slow. */
+	/*
+	 * If reading the file timed out, use the cached password, so that a
+	 * slow disk does not leave a standby without one.
+	 */
 	if (errno == ETIMEDOUT && ex->local->password[0] != '\0') {
 		snprintf(password, WORK_PASSWORD_MAX, "%s",
 		    ex->local->password);

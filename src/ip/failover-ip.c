@@ -30,8 +30,8 @@
 
 #define RETRY_US 200000
 /*
- * Several tries, because a primary needs a moment to report that it holds the
- * address.
+ * How often to ask whether a member holds the address.  A primary needs a
+ * moment to report that it does.
  */
 #define OWNER_TRIES 10
 #define USAGE	    "usage: failover-ip [-c FILE] [CLUSTER@]ADDRESS"

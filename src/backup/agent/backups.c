@@ -46,7 +46,10 @@ backups_new(struct server *server, const struct node_asker *asker,
 	return backups;
 }
 
-/* A text that was missing in the result must still be sent, as "". */
+/*
+ * Returns "" for a string that was missing in the result, so that its key is
+ * still sent.
+ */
 static const char *
 or_empty(const char *text)
 {
@@ -135,8 +138,9 @@ restore_ended(struct backup_runner *runner, const struct backup_reply *reply)
 	runner->backups->markers_checked = false;
 	if (verb == VERB_CLOSE) {
 		/*
-		 * The switchover job is abandoned, and the copy's server is
-		 * started again.
+		 * A failure to stop the copy's server is not reported.  The
+		 * switchover job is then abandoned, and that server is started
+		 * again.
 		 */
 		if (reply->error != NULL || job == NULL)
 			return NULL;

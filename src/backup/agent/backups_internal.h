@@ -17,7 +17,7 @@ struct backup_runner {
 	struct backups *backups;
 	char key[RUNNER_KEY_MAX]; /* identifies the work; "" = no work */
 	struct backup_process *process;
-	enum backup_verb verb; /* of the last request */
+	enum backup_verb verb; /* kind of the last request */
 	bool ended;
 	monotime_t not_before; /* earliest time of the next start */
 	/*

@@ -36,7 +36,10 @@ struct message_field {
 	uint32_t when;
 };
 
-/* A missing text is read as this string, which is not written back. */
+/*
+ * A string field whose key is missing points to this empty string, and is left
+ * out when the message is written again.
+ */
 static const char missing[] = "";
 
 static void
@@ -79,7 +82,10 @@ text_value(const char *text)
 	return text != NULL && text != missing ? control_text(text) : NULL;
 }
 
-/* Returns NULL if the member is not set; with zero_too, 0 and false are set. */
+/*
+ * Returns a field's value as JSON, or NULL if the field is not set.  If
+ * zero_too is true, 0 and false count as set.
+ */
 static json_t *
 field_value(const struct message_field *field, const void *message,
     bool zero_too)
@@ -119,7 +125,10 @@ read_fields(const struct message_field *field, const json_t *object,
 		    (char *)message + field->offset);
 }
 
-/* Adds the fields to object and returns it.  verbs is matched with "when". */
+/*
+ * Adds the fields of a message to object, and returns object.  A field that is
+ * 0, false or NULL is written only if its "when" column matches verbs.
+ */
 static json_t *
 write_fields(const struct message_field *field, const void *message,
     uint32_t verbs, json_t *object)
@@ -154,7 +163,10 @@ set_field(const struct message_field *field, const void *message, size_t offset,
 
 /* ---- the functions of each message ---- */
 
-/* Each table is expanded where "message_type" names its struct. */
+/*
+ * The field tables are expanded inside functions in which "message_type" names
+ * the struct of the message.
+ */
 #define FIELD(type, member, key, when)                                         \
 	{ key, offsetof(message_type, member), FIELD_##type, when },
 

@@ -76,10 +76,12 @@ pgbackrest_log_length(const char *output)
 bool
 pgbackrest_is_harmless(const char *warning)
 {
-	static const char *const harmless[] = { /*
-		 * The backup only copies or compares more files than requested.
-		 */
-		"no prior backup exists", "enabling delta checksum",
+	/*
+	 * These warnings only mean that the backup copies or compares more
+	 * files than requested.
+	 */
+	static const char *const harmless[] = { "no prior backup exists",
+		"enabling delta checksum",
 		/*
 		 * The previous backup was interrupted, which was already
 		 * reported.
@@ -97,8 +99,7 @@ pgbackrest_is_harmless(const char *warning)
 		 * purpose.
 		 */
 		"at the same location", "in backup manifest mapped to",
-		"postgresql.auto.conf does not exist"
-	};
+		"postgresql.auto.conf does not exist" };
 	size_t i;
 
 	for (i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)

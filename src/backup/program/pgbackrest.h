@@ -66,7 +66,8 @@ int pgbackrest_restore_command(struct pgbackrest *repo, const char *data_dir,
 struct pgbackrest_backup_options {
 	bool full, delta;
 	/*
-	 * These are backup_facts.  If standby is NULL, the primary is copied.
+	 * The backup_facts of the two nodes.  If standby is NULL, the backup is
+	 * taken from the primary.
 	 */
 	const json_t *primary, *standby;
 };

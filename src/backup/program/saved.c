@@ -565,8 +565,8 @@ saved_install(struct backup_run *run, const struct postgres *pg, json_t *notes)
 
 	file_directory_of(pg->config_file, beside, sizeof(beside));
 	/*
-	 * postgresql.conf goes first, because it locates pg_hba.conf and
-	 * pg_ident.conf.
+	 * postgresql.conf is installed first, because it gives the locations of
+	 * pg_hba.conf and pg_ident.conf.
 	 */
 	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) !=
 		0 ||

@@ -273,8 +273,8 @@ check_versions(struct backup_run *run, json_t *nodes)
 }
 
 /*
- * Versions are compared before the repository is read, because different
- * versions of pgBackRest cannot even report the mismatch to each other.
+ * The nodes' pgBackRest versions are compared before the repository is read,
+ * because different versions cannot even report the mismatch to each other.
  */
 static int
 check_nodes(struct pgbackrest *repo, json_t *nodes)

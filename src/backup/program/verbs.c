@@ -153,7 +153,10 @@ verbs_ask(struct backup_run *run, const char *node,
 		return channel != NULL ? ask_over(run, channel, node, request) :
 					 NULL;
 	}
-	/* This node sees the request exactly as another node would. */
+	/*
+	 * Convert the request to JSON and back, so that this node sees it
+	 * exactly as another node would.
+	 */
 	sent = backup_request_json(request);
 	run->request = backup_request_read(sent);
 	data = carry_out(run, true);

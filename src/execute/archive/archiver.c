@@ -138,8 +138,8 @@ archiver_ask(struct execute *ex, const char *name, uint64_t bytes, bool *twice)
 	*twice = state->archived.trial == TRIAL_NOT_YET &&
 	    notes->trial == TRIAL_NOT_YET;
 	/*
-	 * An empty note starts the tracking at this first file, even if the
-	 * file is never archived.
+	 * An empty note for the coordinator makes the cluster track the archive
+	 * from this first file, even if the file is never archived.
 	 */
 	if (!lsn_is_known(state->archived.from)) {
 		ask.file.to = ask.file.from;

@@ -11,12 +11,15 @@ struct control_work {
 	struct task task;
 	struct server *server;
 	struct postgres pg;
-	/* control_changes when the task started */
+	/* value of control_changes when the task started */
 	uint32_t of;
 	struct postgres_control control; /* result of the task */
 };
 
-/* TASK_KEEP_KILL_TIME writes text to path, TASK_RECALL_KILL_TIME reads it. */
+/*
+ * TASK_KEEP_KILL_TIME saves the measured duration of a kill, as text, in the
+ * file at path.  TASK_RECALL_KILL_TIME reads that file.
+ */
 struct kill_time_work {
 	struct task task;
 	struct server *server;
@@ -24,8 +27,8 @@ struct kill_time_work {
 };
 
 /*
- * TASK_SAVE_WAL_MEMORY writes text to path.  TASK_LOAD_WAL_MEMORY reads it, and
- * leaves it empty if there is no such file.
+ * TASK_SAVE_WAL_MEMORY writes text to the file at path.  TASK_LOAD_WAL_MEMORY
+ * reads the file into text, which stays empty if the file does not exist.
  */
 struct wal_memory_work {
 	struct task task;
@@ -42,9 +45,9 @@ struct wal_tail_work {
 	struct server *server;
 	struct postgres pg;
 	uint64_t system_identifier;
-	/* member the read is for; 0 for a start */
+	/* member whose WAL is compared; 0 for a local start */
 	uint32_t member_id;
-	/* start_check.number when the read started */
+	/* number of the startup WAL check when the read started */
 	uint64_t check;
 	/* read the WAL as a read-write start would */
 	bool as_primary;

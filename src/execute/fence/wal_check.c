@@ -55,7 +55,10 @@ wal_check_forget(struct server *server)
 	memset(&server->wal.end, 0, sizeof(server->wal.end));
 	server->wal.went_back = false;
 	server->wal.urgent = true;
-	/* A verdict that is still on its way is about the previous data. */
+	/*
+	 * Ignore any answer to a WAL check that was already sent, because it
+	 * would refer to the previous data.
+	 */
 	for (i = 0; i < local->link_count; i++)
 		memset(&local->links[i].wal.sent, 0,
 		    sizeof(local->links[i].wal.sent));
@@ -400,8 +403,8 @@ wal_check_fill_report(const struct server *server, struct report *report)
 	else
 		return;
 	/*
-	 * Withdraw the position, so that a coordinator of an older release does
-	 * not rely on this node either.
+	 * Leave the WAL position out of the report, so that a coordinator of an
+	 * older release does not rely on this node either.
 	 */
 	if (!report->has_position)
 		memset(&report->position, 0, sizeof(report->position));

@@ -1,8 +1,10 @@
 /*
- * wal_memory_file.c - keeps struct wal_memory in the state directory.
+ * wal_memory_file.c - stores struct wal_memory in a file in the state
+ * directory.
  *
- * The file is rewritten at most once a second, and nothing waits for it.  An
- * older or missing file only makes the agent notice less.
+ * The file is rewritten at most once a second, and nothing waits for the write.
+ * If the file is outdated or missing, the only effect is that some WAL loss may
+ * go undetected.
  */
 #include "execute/wal_check.h"
 

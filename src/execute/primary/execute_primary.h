@@ -15,7 +15,10 @@
 struct primary_part *primary_part_new(void);
 /* Discards the state that applied only to the previous postmaster. */
 void primary_forget(struct execute *ex);
-/* Fills in whether the roles have to be created or changed, and may be now. */
+/*
+ * Records in the facts whether the database roles have to be created or
+ * changed, and whether that can be done now.
+ */
 void primary_gather_roles(const struct execute *ex, struct duty_facts *f);
 void primary_make_roles(struct execute *ex);
 /* Completes the order once the logical slots have been synchronized. */

@@ -14,7 +14,10 @@
 #include "lib/progress.h"
 #include "rejoin_internal.h"
 
-/* The source must first add a slot and a pg_hba.conf line. */
+/*
+ * Time allowed for the source to add a replication slot and a pg_hba.conf line
+ * for this node.
+ */
 #define SLOT_WAIT_MS   15000
 #define TUNNEL_WAIT_MS 60000 /* a new coordinator has to open a new tunnel */
 #define COPY_ATTEMPTS  3
@@ -191,7 +194,10 @@ copy_failed(struct execute *ex, const struct child_result *result)
 	} else {
 		execute_result(ex, ORDER_FAILED, "the copy from %s failed: %s",
 		    source_name(ex), error);
-		/* The old data may be blocking the copy. */
+		/*
+		 * The old data directory may be what prevents the copy from
+		 * succeeding.
+		 */
 		clone->whole = clone_is_staged(ex) && !clone_may_be_last(ex);
 		clone_give_up(ex);
 		return;

@@ -42,7 +42,8 @@ gather_markers(struct execute *ex, struct step_facts *f)
 	if (part->markers.run != ex->run || !ex->markers_known)
 		read_markers(ex);
 	/*
-	 * Without the markers, pg_control does not tell whether data is usable.
+	 * If the marker files could not be read, pg_control alone does not show
+	 * whether the data directory is usable.
 	 */
 	if (!ex->markers_known) {
 		f->control_known = false;

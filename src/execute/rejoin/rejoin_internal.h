@@ -65,7 +65,7 @@ struct rewind_run {
 
 /* The contents of the marker files; valid while ex->markers_known is true. */
 struct marker_cache {
-	uint64_t run; /* ex->run when the markers were read */
+	uint64_t run; /* value of ex->run when the marker files were read */
 	bool clone, rewind, adopt;
 	bool clone_half;	/* the clone is incomplete */
 	uint32_t cloned;	/* incarnation of the completed clone */

@@ -25,8 +25,8 @@ damaged_stays_down(struct execute *ex)
 }
 
 /*
- * If its files were merely removed, a standby keeps running until a new clone
- * can be made.
+ * If a standby's files were removed but it is still running, it is left running
+ * until a new clone can be made.
  */
 bool
 damaged_standby_stops(struct execute *ex)

@@ -151,8 +151,8 @@ refusal_restarts(const struct execute *ex)
 	const struct server *server = ex->server;
 
 	/*
-	 * A server that is stopped because its lease is expiring releases the
-	 * lease.
+	 * If the server is being stopped because its lease is expiring, the
+	 * lease is released.
 	 */
 	return ex->start->restarting != 0 && !ex->shutting_down &&
 	    ex->order.kind == ORDER_PRIMARY &&

@@ -32,7 +32,7 @@ struct hba_run {
 /* A standby that keeps crashing or makes no progress. */
 struct relapse_run {
 	struct relapse count;
-	uint32_t judged;  /* count.ends at the last diagnosis */
+	uint32_t judged;  /* number of exits at the last diagnosis */
 	bool blamed;	  /* the diagnosis blamed the data directory */
 	bool stuck;	  /* the standby runs but receives no WAL */
 	int64_t log_from; /* log file offset at the last start */

@@ -308,7 +308,9 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 	if (mkdir(pg->data_dir, 0700) != 0 && errno != EEXIST)
 		return fail(errmsg, "could not create directory \"%s\": %s",
 		    pg->data_dir, strerror(errno));
-	/* Nothing is left of any unfinished rewind. */
+	/*
+	 * No data of an unfinished rewind remains, so remove the rewind marker.
+	 */
 	if (marker_remove(pg, MARKER_REWIND, errmsg) != 0)
 		return -1;
 	if (clone->args[0] != '\0' &&

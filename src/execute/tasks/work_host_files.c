@@ -23,10 +23,16 @@
 #include "postgres/postgres_others.h"
 #include "work_marker.h"
 
-/* The files are in "home", or are being moved. */
+/*
+ * The host's files are in their original directory ("home"), or are being moved
+ * out of it.
+ */
 #define AT_HOME "at-home"
 #define WAITING "waiting" /* all the files are in "place" */
-/* The copy's versions have been removed. */
+/*
+ * The copy's versions of the host's files have been removed, and the host's
+ * files are being moved back.
+ */
 #define RETURNING "returning"
 
 #define RECORD_MAX (DATA_RULE_MAX + 2 * CONF_PATH_MAX + 32)

@@ -180,7 +180,10 @@ verb_former(struct backup_run *run)
 		json_object_update(json_object_get(one, "options"),
 		    json_object_get(one, "given_options"));
 		json_object_del(one, "given_options");
-		/* Only the node that was restored has the key. */
+		/*
+		 * Only the node that was restored has the repository's
+		 * encryption key.
+		 */
 		if (run->caller != NULL ||
 		    backups_read_secret(&run->conf,
 			strtoull(json_text(one, "mark"), NULL, 16), secret,
