@@ -307,7 +307,7 @@ subtest 'adopted' => sub {
 	my $auto = slurp("$data/postgresql.auto.conf");
 	($code, $text, $error) = $t->ctl(@adopt);
 	isnt($code, 0, 'with WAL of its own it is refused') or diag($text);
-	like($error, qr/cannot be attached as it is/, '... in words');
+	like($error, qr/cannot become a standby as it is/, '... in words');
 	is(slurp("$data/postgresql.auto.conf"), $auto, 'as it was');
 	like($auto, qr/^primary_conninfo/m, 'with its primary_conninfo');
 

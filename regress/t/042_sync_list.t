@@ -111,7 +111,7 @@ subtest 'the primary dies' => sub {
 	ok($ledger->wait_more(20, 30), 'the client goes on');
 	$t->wait_healthy;
 	my $primary = $t->primary;
-	like(log_of($primary), qr/promote: read-write in epoch/,
+	like(log_of($primary), qr/promote: .*read-write in epoch/,
 	    "$primary was promoted");
 	ok($t->wait_until(sub { confirmed($primary) && $list->() =~ /^ANY 2 /
 	    }, 60, 'k = 2 again'), 'two must acknowledge again');

@@ -142,7 +142,7 @@ subtest 'pg_rewind finds nothing to do' => sub {
 	$old->start;
 	ok($t->wait_healthy(90), 'healthy, without a hand') or return;
 	like(slurp($old->state_dir . '/failoverd.log'),
-	    qr/has left the diverged WAL in place/, 'its log says why it is copied');
+	    qr/did not remove the diverged WAL/, 'its log says why it is copied');
 	ok($t->has_given_up($old, 'idle'), 'a standby with nothing of its own');
 };
 

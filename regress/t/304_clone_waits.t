@@ -103,7 +103,7 @@ subtest 'the coordinator changes' => sub {
 	$_->freeze('agent') for @others;
 	close $held;
 	ok($t->wait_until(sub {
-		-e $key && substr(slurp($log), $said) =~ /no known leader/
+		-e $key && substr(slurp($log), $said) =~ /no coordinator is known in election term/
 	}, 30, 'the coordinator to give up'), 'the key is made, and nobody '
 	    . 'agrees to the new member');
 	$_->thaw for @others;

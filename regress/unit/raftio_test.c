@@ -771,7 +771,7 @@ test_leader_closed(void)
 	close_node(old);
 	ok(outcome.called == 1 && outcome.effects == 0 &&
 	    (strncmp(outcome.why, "outcome unknown", 15) == 0 ||
-	    strncmp(outcome.why, "not proposed", 12) == 0),
+	    strstr(outcome.why, "was not submitted") != NULL),
 	    "a proposal of a node that stops: %s", outcome.why);
 	ok(until(leader() != 0) && leader() != old, "another leads");
 	ok(propose_events(5), "and takes commands");
@@ -833,7 +833,7 @@ test_cut(void)
 	/* If the first it hears is what stands there instead, it can tell. */
 	ok(until(outcome.called == 1) && outcome.effects == 0 &&
 	    (strncmp(outcome.why, "outcome unknown", 15) == 0 ||
-	    strncmp(outcome.why, "not carried out", 15) == 0),
+	    strstr(outcome.why, "was not carried out") != NULL),
 	    "the old one does not say that it failed: %s", outcome.why);
 	ok(until(are_equal()), "and comes to the same state");
 	ok(!has_event(&nodes[old].state, "event 4711"),

@@ -153,9 +153,9 @@ raftio_new(struct world *world, const char *state_dir, struct state *state,
 	state_init(state);
 	raft_init(&raftio->raft, RAFT_NOBODY);
 	if ((identity->member_id != 0) != (body != NULL))
-		snprintf(errmsg, ERRMSG_MAX, "stored identity of member %u "
-		    "%s consensus state", identity->member_id,
-		    body != NULL ? "has a" : "has no");
+		snprintf(errmsg, ERRMSG_MAX, "the stored state of member %u is "
+		    "inconsistent: it %s consensus data", identity->member_id,
+		    body != NULL ? "unexpectedly has" : "has no");
 	else if (body == NULL || decode_body(raftio, body, body_len,
 	    errmsg) == 0)
 		errmsg[0] = '\0';
@@ -190,7 +190,8 @@ raftio_free(struct raftio *raftio)
 	while ((item = raftio_dequeue(raftio)) != NULL)
 		if (item != raftio->tick)
 			raftio_item_finish(item, false,
-			    "not proposed: this agent is stopping");
+			    "the change was not submitted: this agent is "
+			    "stopping");
 	raftio_tell_refused(raftio);
 	/* Whoever was told may have asked again, and would for ever. */
 	while ((item = raftio->refused) != NULL) {
@@ -260,7 +261,7 @@ raftio_bootstrap(struct raftio *raftio,
 	command_encode(command, &buf);
 	if (buf.failed) {
 		snprintf(errmsg, ERRMSG_MAX, "the command that creates the "
-		    "cluster does not fit in one log entry");
+		    "cluster is too large for the replicated log");
 		return -1;
 	}
 	raft_init(&raftio->raft, mine.member_id);

@@ -36,8 +36,8 @@ raftio_send(struct raftio *raftio, bool ahead)
 		buf_init(&buf, raftio->frame, sizeof(raftio->frame));
 		wire_put_raft(&buf, message);
 		if (buf.failed) {
-			log_error("raft", "message of type %u to member %u "
-			    "does not fit in a frame",
+			log_error("raft", "a Raft message of type %u for "
+			    "member %u is too large to send",
 			    (unsigned int)message->type, message->to);
 			continue;
 		}
@@ -65,22 +65,24 @@ restore_state(struct raftio *raftio)
 	reader_init(&reader, raft->snapshot, raft->snapshot_len);
 	if (state_decode_at(
 		raftio->scratch, raftio->world->level, &reader, errmsg) != 0) {
-		shorten_format(why, sizeof(why), "snapshot at entry %llu: %s",
+		shorten_format(why, sizeof(why), "could not load the snapshot "
+		    "at log index %llu: %s",
 		    ull(raft->snapshot_index), errmsg);
 		halt(raftio, why);
 		return;
 	}
 	if (raftio->scratch->applied != raft->snapshot_index) {
 		shorten_format(why, sizeof(why),
-		    "snapshot at entry %llu holds the "
-		    "state at entry %llu", ull(raft->snapshot_index),
+		    "the snapshot for log index %llu contains the state at "
+		    "index %llu", ull(raft->snapshot_index),
 		    ull(raftio->scratch->applied));
 		halt(raftio, why);
 		return;
 	}
 	*raftio->state = *raftio->scratch;
 	raftio_retime(raftio);
-	log_info("raft", "restored the state at entry %llu from a snapshot",
+	log_info("raft", "restored the cluster state from a snapshot at log "
+	    "index %llu",
 	    ull(raft->snapshot_index));
 	raftio->callbacks.restored(raftio->arg);
 }
@@ -122,8 +124,9 @@ raftio_notify(struct raftio *raftio)
 		raftio_give_up(raftio, "outcome unknown: this node needs a "
 		    "newer failoverd");
 	if (raft->role != RAFT_LEADER || raft->term != raftio->term)
-		raftio_give_up(raftio, "outcome unknown: this node lost the "
-		    "leadership before a majority had stored the change");
+		raftio_give_up(raftio, "outcome unknown: this node stopped "
+		    "being the coordinator before a majority had stored the "
+		    "change");
 	if (raft->role == raftio->role && raft->leader == raftio->leader &&
 	    raft->term == raftio->term)
 		return;
@@ -131,13 +134,15 @@ raftio_notify(struct raftio *raftio)
 	raftio->leader = raft->leader;
 	raftio->term = raft->term;
 	if (raft->role == RAFT_LEADER) {
-		log_info("raft", "became leader in term %llu", ull(raft->term));
+		log_info("raft", "became the coordinator in election term %llu",
+		    ull(raft->term));
 		raftio_propose_founding(raftio);
 	} else if (raft->leader != RAFT_NOBODY) {
-		log_info("raft", "following %s in term %llu",
+		log_info("raft", "%s is the coordinator in election term %llu",
 		    state_name(raft->leader, raftio->state), ull(raft->term));
 	} else {
-		log_info("raft", "no known leader in term %llu",
+		log_info("raft", "no coordinator is known in election term "
+		    "%llu",
 		    ull(raft->term));
 	}
 	raftio->callbacks.role(raftio->arg);

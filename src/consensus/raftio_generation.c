@@ -76,7 +76,7 @@ say_superseded(struct raftio *raftio)
 	    "continued without this node after \"failoverctl force-quorum\"",
 	    ull(raftio->identity.generation), ull(raftio->superseded_by));
 	log_error("raft", "%s. PostgreSQL is stopped here and its data is "
-	    "kept; run failoverctl clone-standby on a member to bring this "
+	    "kept; run \"failoverctl clone-standby\" on a member to bring this "
 	    "node back.", raftio->halted);
 }
 
@@ -158,13 +158,13 @@ drop_requests(struct raftio *raftio)
 
 	while ((item = raftio->pending) != NULL) {
 		raftio->pending = item->next;
-		refuse_later(raftio, item, "outcome unknown: the cluster has "
-		    "a new generation");
+		refuse_later(raftio, item, "outcome unknown: the cluster's "
+		    "quorum was forced");
 	}
 	while ((item = raftio_dequeue(raftio)) != NULL)
 		if (item != raftio->tick)
-			refuse_later(raftio, item, "not proposed: the "
-			    "cluster has a new generation");
+			refuse_later(raftio, item, "the change was not "
+			    "submitted: the cluster's quorum was forced");
 }
 
 int

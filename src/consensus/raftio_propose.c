@@ -38,8 +38,9 @@ raftio_resolve_pending(struct raftio *raftio, uint64_t index, uint64_t term,
 		if (item->term == term)
 			raftio_item_finish(item, effect, why);
 		else
-			raftio_item_finish(item, false, "not carried out: the "
-			    "log entry was overwritten by another coordinator");
+			raftio_item_finish(item, false, "the change was not "
+			    "carried out: another coordinator overwrote it in "
+			    "the replicated log");
 		return;
 	}
 }
@@ -68,7 +69,8 @@ raftio_settle_request(struct raftio *raftio, struct item *item)
 		return;
 	}
 	if (result != 0 && item->kind == ITEM_TRANSFER)
-		log_info("raft", "could not transfer leadership to %s: %s",
+		log_info("raft", "could not transfer the coordinator role to "
+		    "%s: %s",
 		    state_name(item->member_id, raftio->state),
 		    raft_strerror(result));
 	if (result != 0 && item->kind == ITEM_CHANGE)

@@ -88,7 +88,8 @@ raftio_receive(struct raftio *raftio, uint32_t from, const void *data,
 	    (item = raftio_item_new(ITEM_MESSAGE, data, len)) == NULL) {
 		if (raftio->dropped++ % 1000 == 0)
 			log_warning("raft", "the disk cannot keep up: %llu "
-			    "messages dropped so far", raftio->dropped);
+			    "Raft messages have been dropped so far",
+			    raftio->dropped);
 		return;
 	}
 	item->member_id = from;

@@ -64,13 +64,14 @@ step_message(struct raftio *raftio, struct item *item)
 	reader_init(&reader, item->data, item->len);
 	if (wire_get_raft(&reader, &message, raftio->entries,
 	    &raftio->config) != 0) {
-		log_warning("raft", "could not decode message of %zu bytes "
-		    "from %s", item->len, state_name(item->member_id,
+		log_warning("raft", "could not decode a Raft message of %zu "
+		    "bytes from %s", item->len, state_name(item->member_id,
 		    raftio->state));
 	} else if (message.from != item->member_id ||
 	    message.to != raftio->raft.self) {
-		log_warning("raft", "message addressed from member %u to "
-		    "member %u was actually sent by member %u to member %u",
+		log_warning("raft", "a Raft message that claims to be from "
+		    "member %u to member %u was actually sent by member %u to "
+		    "member %u",
 		    message.from, message.to,
 		    item->member_id, raftio->raft.self);
 	} else {
@@ -133,8 +134,9 @@ step_compact(struct raftio *raftio)
 	buf_init(&buf, raftio->snapshot, sizeof(raftio->snapshot));
 	state_encode(raftio->state, &buf);
 	if (buf.failed) {
-		log_error("raft", "the state does not fit in a snapshot of %d "
-		    "bytes; the log has %u entries, and the limit is %d",
+		log_error("raft", "the cluster state does not fit in a "
+		    "snapshot of %d bytes; the replicated log has %u entries, "
+		    "and the limit is %d",
 		    SNAPSHOT_MAX, raftio->raft.log_count, RAFT_LOG_MAX);
 		return;
 	}

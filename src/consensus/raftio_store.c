@@ -67,7 +67,8 @@ on_written(struct raftio *raftio)
 	raftio->identity = raftio->write.identity;
 	if (raftio->disk_failing) {
 		raftio->disk_failing = false;
-		log_info("store", "state can be stored in \"%s\" again",
+		log_info("store", "the cluster state can be written to \"%s\" "
+		    "again",
 		    raftio->state_dir);
 	}
 	raftio_carry_out(raftio);

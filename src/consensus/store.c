@@ -200,8 +200,8 @@ store_save(const char *state_dir, const struct store_identity *identity,
 		put_head(&buf, identity, store_generation, body_len);
 	if (store_generation == 0 || body_len > STORE_MAX || buf.failed ||
 	    buf.len + body_len > STORE_MAX)
-		return fail(errmsg, "could not store state of %zu bytes with "
-		    "generation %llu in \"%s\"", body_len,
+		return fail(errmsg, "could not write the cluster state (%zu "
+		    "bytes, file number %llu) to \"%s\"", body_len,
 		    (unsigned long long)store_generation, state_dir);
 	set_crc(head, buf.len, body, body_len);
 	dir = open_dir(state_dir, errmsg);
@@ -426,8 +426,9 @@ check_head(struct reader *reader, const char *path, uint64_t generation,
 		return 1;
 	}
 	if (written_as != generation) {
-		fail(errmsg, "\"%s\" is damaged: it was written as "
-		    "generation %llu", path, (unsigned long long)written_as);
+		fail(errmsg, "\"%s\" is damaged: its header says that it is "
+		    "state file number %llu",
+		    path, (unsigned long long)written_as);
 		return 1;
 	}
 	return 0;
@@ -449,7 +450,8 @@ parse_file(const char *path, uint64_t generation, void *body, size_t len,
 	format_identity(&(struct codec){ .reader = &reader }, identity);
 	bytes = reader_get_blob(&reader, body_len);
 	if (!reader_is_done(&reader)) {
-		fail(errmsg, "\"%s\" is damaged: its identity cannot be read",
+		fail(errmsg, "\"%s\" is damaged: the member identity in it "
+		    "cannot be read",
 		    path);
 		return 1;
 	}

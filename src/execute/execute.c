@@ -286,7 +286,7 @@ take_up(struct execute *ex, const struct order *order)
 		return;
 	}
 	if (order->kind != ex->order.kind || order->epoch != ex->order.epoch)
-		log_info("act", "order: %s (epoch %llu, entry %llu)",
+		log_info("act", "order: %s (epoch %llu, log index %llu)",
 		    order_name(order->kind),
 		    (unsigned long long)order->epoch,
 		    (unsigned long long)order->index);

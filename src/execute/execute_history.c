@@ -28,6 +28,6 @@ execute_timeline_begin(struct execute *ex, uint32_t timeline, lsn_t *begin)
 		 sizeof(*history))) == NULL)
 		return false;
 	history->timeline = timeline;
-	execute_work(&history->work, "timeline history", history_done);
+	execute_work(&history->work, "read the timeline history", history_done);
 	return false;
 }

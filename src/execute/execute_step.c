@@ -58,6 +58,6 @@ execute_say_step(struct execute *ex, const struct run_table *table,
 	if (name == ex->last_run_step)
 		return;
 	ex->last_run_step = name;
-	log_debug("act", "%s: %s, after %lld ms", table->name, name,
-	    (long long)monotime_diff_ms(local_clock(ex->local), begun));
+	log_debug("act", "%s: reached step \"%s\" after %lld ms", table->name,
+	    name, (long long)monotime_diff_ms(local_clock(ex->local), begun));
 }

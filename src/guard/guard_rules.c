@@ -55,24 +55,24 @@ static const struct guard_rule rules[] = {
     "the requested fast shutdown is complete" },
 
 { S(KILLING), E(EXECUTED), A(NOTHING), S(KILLING), R(NONE),
-    "the kill is under way" },
+    "PostgreSQL is already being killed" },
 { S(KILLING), E(STOP), A(NOTHING), S(KILLING), R(NONE),
-    "the kill is under way" },
+    "PostgreSQL is already being killed" },
 { S(KILLING), E(KILL), A(NOTHING), S(KILLING), R(NONE),
-    "the kill is under way" },
+    "PostgreSQL is already being killed" },
 { S(KILLING), E(DEADLINE), A(NOTHING), S(KILLING), R(NONE),
-    "the kill is under way" },
+    "PostgreSQL is already being killed" },
 { S(KILLING), E(SIGNAL_GONE), A(NOTHING), S(KILLING), R(NONE),
-    "the kill is under way" },
+    "PostgreSQL is already being killed" },
 { S(KILLING), E(EXITED), A(ANNOUNCE), S(KILLING), R(NONE),
     "the postmaster was killed" },
 { S(KILLING), E(NONE_LEFT), A(END), S(GONE), R(NONE),
-    "no process of the cluster is left" },
+    "no PostgreSQL process is left" },
 
 { S(GONE), E(STOP), A(NOTHING), S(GONE), R(NONE),
-    "no process of the cluster is left" },
+    "no PostgreSQL process is left" },
 { S(GONE), E(KILL), A(NOTHING), S(GONE), R(NONE),
-    "no process of the cluster is left" },
+    "no PostgreSQL process is left" },
 };
 
 const struct guard_rule *

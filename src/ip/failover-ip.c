@@ -108,8 +108,8 @@ ask_for_order(struct ip_service *service, bool starting)
 	status = (int)json_number_of(result, "exit");
 	if (status == EXIT_USAGE_ERROR)
 		fail(errmsg,
-		    "the agent is too old for a virtual IP; run failoverctl "
-		    "agent-restart");
+		    "the agent is too old to support a virtual IP; run "
+		    "\"failoverctl agent-restart\"");
 	else if (status != EXIT_DONE)
 		QUIT(status, "%s", json_text(result, "text"));
 	if (result == NULL || status != EXIT_DONE) {
@@ -319,8 +319,8 @@ require_unused_address(struct ip_service *service)
 			return;
 		if (ours < 0) {
 			wait_because(service,
-			    "another host has the address, and there is no "
-			    "coordinator to confirm that it is a member");
+			    "another host has the virtual IP, and there is no "
+			    "coordinator to confirm that the host is a member");
 			continue;
 		}
 		tries++;

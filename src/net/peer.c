@@ -402,7 +402,7 @@ on_hello(struct link *link, const uint8_t *data, size_t len)
 	    link->hello.agent_start == peers->hello.agent_start) {
 		/* Our own address among the seeds: no news to anybody. */
 		link->logged = true;
-		link_close(link, "the address is this node's own");
+		link_close(link, "the address belongs to this node itself");
 		return;
 	}
 	if (judge(link, &link->hello, errmsg) != 0) {
@@ -431,8 +431,9 @@ on_hello(struct link *link, const uint8_t *data, size_t len)
 	if (link->hello.expired && peers_may_say(peers, link->node, "expired",
 	    10 * SAY_MINUTE_MS))
 		log_warning("peer", "the certificate of %s has expired or is "
-		    "not yet valid by the clock of this host; the link is "
-		    "kept because its key is known; run \"failoverctl check\"",
+		    "not yet valid according to this host's clock; the link is "
+		    "kept because the node's key is known; run \"failoverctl "
+		    "check\"",
 		    link->node);
 	raise_link(link);
 }

@@ -178,7 +178,8 @@ static const struct {
 	{ SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN,
 	    "the peer does not accept our certificate" },
 	{ SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE,
-	    "the peer does not accept our certificate: wrong purpose" },
+	    "the peer does not accept our certificate, which is not valid for "
+	    "this purpose" },
 	{ SSL_R_TLSV1_ALERT_DECRYPT_ERROR,
 	    "the peer does not accept our certificate, which was not issued by "
 	    "the CA of its cluster" },

@@ -300,25 +300,25 @@ choose_profile(const struct credentials_reader *reader, const char *wanted,
 		wanted = "default";
 	if (last == NULL)
 		fail(errmsg,
-		    "it contains no credentials, such as aws_access_key_id=... "
-		    "and aws_secret_access_key=...; role_arn, SSO and "
-		    "credential_process are not supported");
+		    "the file contains no credentials, such as "
+		    "aws_access_key_id=... and aws_secret_access_key=...; "
+		    "role_arn, SSO and credential_process are not supported");
 	else if (json_object_size(usable) == 1 &&
 	    (wanted == NULL || strcmp(last, NO_PROFILE) == 0))
 		chosen = last;
 	else if (json_object_get(usable, NO_PROFILE) != NULL)
 		fail(errmsg,
-		    "it has keys both before and after its first [profile] "
-		    "line");
+		    "the file has keys both before and after its first "
+		    "[profile] line");
 	else if (wanted == NULL)
 		fail(errmsg,
-		    "it has several profiles and no [default]; set AWS_PROFILE "
-		    "to one of: %s",
+		    "the file has several profiles and no [default]; set "
+		    "AWS_PROFILE to one of: %s",
 		    names);
 	else if (json_object_get(usable, wanted) == NULL)
 		fail(errmsg,
-		    "it has no keys for profile \"%s\"; set AWS_PROFILE to one "
-		    "of: %s",
+		    "the file has no keys for profile \"%s\"; set AWS_PROFILE "
+		    "to one of: %s",
 		    wanted, names);
 	else
 		chosen = wanted;
@@ -338,7 +338,7 @@ read_lines(struct credentials_reader *reader, const json_t *lines, char *errmsg)
 
 		if (text[0] == '{')
 			return fail(errmsg,
-			    "it is a JSON file; write the keys as "
+			    "the file is in JSON format; write the keys as "
 			    "aws_access_key_id=... and "
 			    "aws_secret_access_key=..., or pass a Google Cloud "
 			    "key file with --option gcs-key=FILE");

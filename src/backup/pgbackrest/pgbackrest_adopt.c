@@ -280,7 +280,9 @@ leave_out(const struct repo_adoption *a, const struct pgbackrest_option *o,
 	const struct pgbackrest_option *used;
 
 	if (!is_for_stanza(a, o))
-		return set_outcome(entry, NOT_KEPT, "it is for another stanza");
+		return set_outcome(entry, NOT_KEPT,
+		    "the option is for another "
+		    "stanza");
 	if (o->repo != 0 && o->repo != a->repo)
 		return set_outcome(entry, NOT_KEPT, "only repo%u is adopted",
 		    a->repo);
@@ -295,8 +297,8 @@ leave_out(const struct repo_adoption *a, const struct pgbackrest_option *o,
 		if (starts_with(o->name, stores[i].prefix) &&
 		    store_of(a, a->repo) != &stores[i])
 			return set_outcome(entry, NOT_KEPT,
-			    "it has no effect without repo%u-type=%s", a->repo,
-			    stores[i].type);
+			    "the option has no effect without repo%u-type=%s",
+			    a->repo, stores[i].type);
 	if (equals(o->name, REPOSITORY_KEY) && !is_encrypted(a))
 		return set_outcome(entry, NOT_KEPT,
 		    "the repository is not encrypted without "
@@ -377,7 +379,9 @@ translate(struct repo_adoption *a, const struct pgbackrest_option *o,
 	json_object_set_new(a->options, "compress-type",
 	    json_string(compression));
 	json_object_set_new(entry, "kept_as", json_string("compress-type"));
-	return set_outcome(entry, TRANSLATED, "it becomes compress-type=%s",
+	return set_outcome(entry, TRANSLATED,
+	    "the option becomes "
+	    "compress-type=%s",
 	    compression);
 }
 
@@ -403,13 +407,14 @@ keep(struct repo_adoption *a, const struct pgbackrest_option *o, json_t *entry)
 	json_object_set_new(entry, "kept_as", json_string(o->name));
 	if (equals(o->command, "expire"))
 		set_outcome(entry, TRANSLATED,
-		    "it now applies when backups are expired after each "
+		    "the option now applies to the expiry that follows each "
 		    "backup");
 	else if (o->command[0] != '\0' && !is_only_for_backup(o->name))
 		set_outcome(entry, TRANSLATED,
-		    "it now applies to all commands");
+		    "the option now applies to all commands");
 	else if (strstr(o->written, o->name) == NULL)
-		set_outcome(entry, TRANSLATED, "it is now called %s", o->name);
+		set_outcome(entry, TRANSLATED, "the option is now called %s",
+		    o->name);
 	else
 		set_outcome(entry, KEPT, "%s", "");
 }
@@ -527,12 +532,12 @@ pgbackrest_adopt_override(json_t *report, const json_t *adopted,
 			    "the repository is %s", place);
 		else if (days != 0 && starts_with(name, "retention-full"))
 			set_outcome(entry, NOT_KEPT,
-			    "--keep %lldd overrides it", days);
+			    "--keep %lldd overrides this option", days);
 		else if (kept_value(adopted, name) != NULL &&
 		    !json_equal(kept_value(adopted, name),
 			kept_value(final, name)))
 			set_outcome(entry, NOT_KEPT,
-			    "the command line overrides it");
+			    "the command line overrides this option");
 		if (equals(json_text(entry, "outcome"), NOT_KEPT))
 			json_object_del(entry, "kept_as");
 	}

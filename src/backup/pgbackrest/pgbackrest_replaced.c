@@ -29,8 +29,8 @@ static const struct {
 	{ { "archive-async", "spool-path", "archive-get-queue-max" },
 	    "WAL files are transferred one at a time, which can be slower" },
 	{ { "archive-push-queue-max", "archive-queue-max" },
-	    "pgBackRest no longer drops WAL at this size; see "
-	    "failover-archive(7)" },
+	    "pgBackRest no longer drops WAL when its queue reaches this size; "
+	    "see failover-archive(7)" },
 	{ { "archive-check", "archive-header-check", "page-header-check" },
 	    "this check is always on" },
 	{ { "archive-mode-check" }, "failoverd manages archive_mode" },
@@ -45,10 +45,13 @@ static const struct {
 	{ { "delta" },
 	    "backups compare checksums only after a change of node or "
 	    "timeline, and restores copy every file" },
-	{ { "annotation" }, "new backups are annotated only with their node" },
+	{ { "annotation" },
+	    "new backups are annotated only with the name of "
+	    "their node" },
 	{ { "db-include", "db-exclude" }, "a restore contains all databases" },
 	{ { "link-all", "link-map", "tablespace-map*" },
-	    "a restore chooses the directories; see failover-backup(7)" },
+	    "failoverd chooses the directories during a restore; see "
+	    "failover-backup(7)" },
 	{ { "recovery-option", "archive-mode" },
 	    "failoverd writes the recovery settings" },
 	{ { "archive-missing-retry", "pg-version-force", "beta", "job-retry*" },
@@ -63,8 +66,8 @@ pgbackrest_replaced(const struct pgbackrest_option *option)
 	if (option->repo != 0)
 		return fnmatch("host-*", option->name, 0) != 0 ?
 		    NULL :
-		    "the host is reached through its agent, whose user must "
-		    "own the repository";
+		    "the repository host is reached through its agent, which "
+		    "must run as the owner of the repository";
 	for (size_t i = 0; i < sizeof(replaced) / sizeof(replaced[0]); i++)
 		for (size_t p = 0;
 		     p < PATTERNS_MAX && replaced[i].patterns[p] != NULL; p++)

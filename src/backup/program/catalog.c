@@ -210,7 +210,7 @@ catalog_open(struct backup_run *run, size_t number, struct catalog *catalog)
 	    0 :
 	    run_fail_hint(run,
 		"Check that the repository's disk is mounted. If it was "
-		"emptied, run failoverctl backup setup again.",
+		"emptied, run \"failoverctl backup setup\" again.",
 		"%s has no stanza \"%s\"", catalog->repo.spec.place,
 		catalog->repo.spec.stanza);
 }

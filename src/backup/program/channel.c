@@ -105,7 +105,8 @@ check_member(struct backup_run *run, SSL *ssl, const char *node)
 	member = run_member(run, name);
 	if (node != NULL && strcmp(name, node) != 0)
 		return fail(run->errmsg,
-		    "a different node, %s, answers at its address", name);
+		    "a different node, %s, answers at that node's address",
+		    name);
 	if (strcmp(key, json_text(member, "key")) != 0 &&
 	    strcmp(key, json_text(member, "next_key")) != 0)
 		return fail(run->errmsg,
@@ -179,7 +180,7 @@ channel_dial(struct backup_run *run, const char *node)
 	struct channel *channel = NULL;
 	char byte = PEER_STREAM, words[ERRMSG_MAX];
 	const int fd = member == NULL ?
-	    fail(run->errmsg, "it is not a member") :
+	    fail(run->errmsg, "the node is not a member of the cluster") :
 	    connect_to(run, json_text(member, "address"));
 
 	if (fd != -1 && write(fd, &byte, 1) == 1 && read(fd, &byte, 1) == 1)

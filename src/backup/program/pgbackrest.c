@@ -110,7 +110,7 @@ pgbackrest_open(struct backup_run *run, size_t number, struct pgbackrest *repo)
 	repo->given = json_array_get(run->request.repositories, number);
 	if (repo->given == NULL)
 		return fail(run->errmsg,
-		    "%s does not know the repository, or does not have its key",
+		    "%s does not have the repository's settings or its key",
 		    run->conf.node);
 	if (repository_spec_read(repo->given, &repo->spec, run->errmsg) != 0 ||
 	    repository_parse_location(repo->spec.place, &repo->place,
@@ -211,7 +211,9 @@ pgbackrest_info(struct pgbackrest *repo)
 		"status");
 	if (!json_is_array(info))
 		fail(repo->run->errmsg,
-		    PGBACKREST " info did not print a JSON array");
+		    PGBACKREST
+		    " did not print a JSON array for its \"info\" "
+		    "command");
 	else if (json_number_of(status, "code") == STATUS_UNREADABLE)
 		explain_unreadable(repo, json_text(status, "message"));
 	else
@@ -606,8 +608,8 @@ pgbackrest_check_options(struct pgbackrest *repo)
 		return -1;
 	if (sftp && strverscmp(version, FIRST_WITH_SFTP) < 0)
 		return run_fail_hint(run,
-		    "The packages of postgresql.org have the "
-		    "newest. " SFTP_HINT,
+		    "The latest version is available from "
+		    "postgresql.org. " SFTP_HINT,
 		    "sftp:// needs pgBackRest " FIRST_WITH_SFTP
 		    " or later, but %s has %s",
 		    run->conf.node, version);

@@ -179,7 +179,9 @@ verb_feed(struct backup_run *run)
 
 	if (lsn_parse(run->request.from_lsn, &at) != 0 ||
 	    lsn_parse(run->request.to_lsn, &to) != 0) {
-		fail(run->errmsg, "the request has no valid WAL range");
+		fail(run->errmsg,
+		    "the request does not contain a valid WAL "
+		    "range");
 		return NULL;
 	}
 	result = feed(run, &at, to);

@@ -103,7 +103,7 @@ start_remote(struct backup_run *run, char *command, int fd)
 	if (word != NULL || argv[count - 1][0] == '-' || name == NULL ||
 	    strcmp(name, ":remote") != 0)
 		return fail(run->errmsg,
-		    "the command is not a pgBackRest remote call");
+		    "the requested command is not a pgBackRest remote command");
 	return program_attach(run, argv, fd);
 }
 

@@ -266,7 +266,7 @@ warn_of_growth(const struct retention_policy *policy, int fulls_a_week)
 	if (policy->full_count + policy->full_days == 0)
 		return json_string(
 		    "no retention is set for full backups, so the repository "
-		    "will fill up; set one with --keep");
+		    "will fill up; set the retention with --keep");
 	if (policy->archive_count == 0 && policy->archive_type != TYPE_FULL)
 		return json_string(
 		    "retention-archive-type is set without retention-archive, "
@@ -324,7 +324,7 @@ warn_of_schedule(const struct retention_policy *policy, int fulls_a_week,
 	return json_sprintf(
 	    "full backups were taken about every %lld days, so "
 	    "retention-full=%lld covered up to %lld days; with the new "
-	    "schedule it covers only %lld, unless you use --keep",
+	    "schedule it covers only %lld days, unless you use --keep",
 	    days, policy->full_count, days * policy->full_count,
 	    policy->full_count * 7 / fulls_a_week);
 }

@@ -367,9 +367,10 @@ put_config(const struct postgres *pg, FILE *out, char *text, const char *dir,
 		    "this host. %s",
 		    target,
 		    included != NULL ?
-			"Its settings have replaced the include line." :
-			"The backup does not contain it, so its settings are "
-			"NOT restored.");
+			"The include line was replaced with that file's "
+			"settings from the backup." :
+			"The backup does not contain that file, so its "
+			"settings are NOT restored.");
 		json_array_append_new(notes, control_text(note));
 		free(included);
 	}
@@ -508,9 +509,10 @@ note_node_value(void *notes, const char *name, const char *value)
 {
 	(void)value;
 	json_array_append_new(notes,
-	    json_sprintf("%s was set with \"config set --node\" and is not "
-			 "restored. Its value is in " POSTGRES_NODE_CONF
-			     KEPT_SUFFIX " in the data directory.",
+	    json_sprintf("%s was set with \"failoverctl config set --node\" "
+			 "and is not restored. Its value is "
+			 "in " POSTGRES_NODE_CONF KEPT_SUFFIX " in the data "
+			 "directory.",
 		name));
 }
 
@@ -552,10 +554,11 @@ note_archive_command(const struct postgres *pg, json_t *notes)
 	if (strcasecmp(mode, "off") != 0 && command[0] != '\0')
 		json_array_append_new(notes,
 		    json_string("The restored configuration has an "
-				"archive_command, which runs until \"backup "
-				"setup\" replaces it. If the old cluster is "
-				"still running, the two must not archive to "
-				"the same location."));
+				"archive_command, which runs until "
+				"\"failoverctl backup setup\" replaces it. If "
+				"the old cluster is still running, the two "
+				"clusters must not archive to the same "
+				"location."));
 }
 
 int

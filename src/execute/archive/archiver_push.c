@@ -258,11 +258,11 @@ archiver_kept(struct execute *ex, const struct unarchived_keep *keep)
 	if (keep->kept > 0) {
 		ex->archive->archiver.search.tidy = false;
 		log_info("archive",
-		    "set aside %u WAL files that are not archived yet",
-		    keep->kept);
+		    "saved %u WAL files that are not archived yet", keep->kept);
 	}
 	if (keep->why_not[0] != '\0')
 		log_warning("archive",
-		    "could not set aside all WAL that is not archived yet: %s",
+		    "could not save all the WAL files that are not archived "
+		    "yet: %s",
 		    keep->why_not);
 }

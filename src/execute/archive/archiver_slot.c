@@ -79,7 +79,8 @@ move(struct execute *ex, lsn_t to)
 
 	ex->archive->archiver.slot.at = to;
 	ex->archive->archiver.slot.moved = ex->local->now;
-	execute_sql(ex, "advance archive slot", SQL_MOVE_ARCHIVE_SLOT,
+	execute_sql(ex, "advance the archive's replication slot",
+	    SQL_MOVE_ARCHIVE_SLOT,
 	    "SELECT CASE WHEN restart_lsn < upto THEN "
 	    "pg_replication_slot_advance(slot_name, upto)::text END "
 	    "FROM (SELECT slot_name, restart_lsn, least(here, greatest("

@@ -135,7 +135,7 @@ slots_make(struct execute *ex, bool standby)
 	ex->archive->run.slots_made = ex->local->now;
 	slot_names(ex, false, names, sizeof(names));
 	slot_names(ex, true, recloned, sizeof(recloned));
-	execute_sql(ex, "replication slots", SQL_MAKE_SLOTS,
+	execute_sql(ex, "update the replication slots", SQL_MAKE_SLOTS,
 	    "WITH ours AS MATERIALIZED (SELECT slot_name::text AS slot_name, "
 	    "active_pid, NOT slot_name::text = ANY ($1::text[]) AS strange, "
 	    "CASE WHEN wal_status IS NOT DISTINCT FROM 'lost' THEN $2::bool "
@@ -303,7 +303,7 @@ advance(struct execute *ex)
 	snprintf(names + n, sizeof(names) - n, "}");
 	snprintf(lsns + l, sizeof(lsns) - l, "}");
 	/* Its own WAL may end before that of the others. */
-	execute_sql(ex, "replication slots: advance", SQL_ADVANCE_SLOTS,
+	execute_sql(ex, "advance the replication slots", SQL_ADVANCE_SLOTS,
 	    "SELECT count(pg_replication_slot_advance(slot_name, upto)), "
 	    "pg_is_in_recovery() AND EXISTS (SELECT FROM pg_replication_slots "
 	    "WHERE wal_status = 'lost' AND slot_name = ANY ($1::text[])) "

@@ -700,9 +700,10 @@ guard_kill_all(struct guard_link *link, int timeout_ms, char *errmsg)
 	/* In a container process 1 may never reap them. */
 	if (alive == 0)
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX, "%d processes of \"%.300s\" are left after "
-	    "%d ms: %d killed but still in the kernel, %d dead but not reaped "
-	    "by their parent", left, link->page->data_dir, timeout_ms, alive,
+	snprintf(errmsg, ERRMSG_MAX, "%d processes of \"%.300s\" are left "
+	    "after %d ms: %d were killed but have not exited, and %d have "
+	    "exited but were not reaped by their parent",
+	    left, link->page->data_dir, timeout_ms, alive,
 	    left - alive);
 	return -1;
 }

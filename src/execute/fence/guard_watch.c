@@ -223,8 +223,8 @@ measure_kill(struct server *server)
 		return;
 	server->kill_ms = took_ms > before / 2 ? took_ms : before / 2;
 	log_info("guard",
-	    "the kill took %u ms; future kills start %u ms before the lease "
-	    "expires",
+	    "killing PostgreSQL took %u ms; future kills start %u ms before "
+	    "the lease expires",
 	    took_ms, fence_margin_ms(server->lease));
 	if (3 * (uint64_t)server->kill_ms > fence_margin_ms(server->lease))
 		log_warning("guard", "a lease of %lld ms is too short for the "

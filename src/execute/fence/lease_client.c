@@ -190,15 +190,15 @@ fence_message(struct lease_client *lease, const struct lease_message *message)
 		    (uint32_t)lease->local->state.settings.lease_ms);
 		if (!was_valid && lease_holder_is_valid(&lease->holder,
 		    lease->local->now)) {
-			log_info("lease", "epoch %llu held, granted by a "
-			    "majority",
+			log_info("lease", "acquired the lease of epoch %llu "
+			    "from a majority",
 			    (unsigned long long)lease->holder.epoch);
 			local_ask_turn(lease->local, TURN_REPORT);
 		}
 		fence_check(lease);
 		break;
 	case LEASE_DENY:
-		log_debug("lease", "denied by member %u: %s",
+		log_debug("lease", "member %u denied the lease request: %s",
 		    message->voter_id, message->why);
 		break;
 	case LEASE_RELEASE:
@@ -309,8 +309,8 @@ fence_release(struct lease_client *lease, uint64_t epoch)
 	lease->server->released_epoch = epoch;
 	lease->server->released_index = order.index;
 	lease->server->armed = false;
-	log_info("lease", "epoch %llu released: no process of its PostgreSQL "
-	    "is left", (unsigned long long)epoch);
+	log_info("lease", "released the lease of epoch %llu: no PostgreSQL "
+	    "process is left", (unsigned long long)epoch);
 	if (lease->holder.epoch == epoch) {
 		fill_message(lease, LEASE_RELEASE, &release);
 		send_to_voters(lease, &release);

@@ -225,7 +225,7 @@ judge_timeline(struct server *server, const struct order *order)
 		return;
 	if (server->wal.end.epoch == 0)
 		wal_check_conflict(server, tail->end,
-		    "its timeline is not in the cluster's history");
+		    "this node's timeline is not in the cluster's history");
 	else if (position_compare(begin, local->wal_memory.needed) > 0)
 		local->wal_memory.needed = begin;
 }
@@ -279,8 +279,8 @@ wal_check_rewind(struct server *server, const struct order *order,
 	    wal_memory_forbids_rewind(&server->local->wal_memory,
 		&server->local->state, wal, replayed))
 		wal_check_conflict(server, wal->end,
-		    "it has acknowledged commits that the primary does not "
-		    "have");
+		    "this node has acknowledged commits that the primary does "
+		    "not have");
 }
 
 static enum start_verdict

@@ -240,7 +240,9 @@ compared(struct server *server, struct agent_link *link,
 	if (response == WAL_RESPONSE_YIELD) {
 		wal_check_conflict(server, work->tail.end,
 		    "every synchronous standby has more WAL than this primary");
-		guarded_kill(server, "it is missing acknowledged commits");
+		guarded_kill(server,
+		    "this primary is missing acknowledged "
+		    "commits");
 	}
 	if (match != WAL_MATCH_SAME && response != WAL_RESPONSE_GO_ON)
 		match = WAL_MATCH_UNKNOWN;
@@ -392,7 +394,7 @@ take_verdict(struct server *server, struct agent_link *link,
 	if (message->match >= WAL_MATCH_MISSING &&
 	    !RULE_OFF("late-standby-kept"))
 		wal_check_conflict(server, message->tail.end,
-		    "the primary does not have its last WAL record");
+		    "the primary does not have this node's last WAL record");
 }
 
 void

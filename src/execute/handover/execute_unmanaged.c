@@ -24,8 +24,8 @@ kill_done(struct work *work)
 		    "started outside failoverd and could not be killed: %s",
 		    work->task.errmsg);
 	} else
-		log_info("fence", "the unguarded PostgreSQL was killed, no "
-		    "process left");
+		log_info("fence", "the PostgreSQL that ran without a guard was "
+		    "killed; no process is left");
 	guarded_forget_control(ex->server);
 	guarded_read_control(ex->server);
 }

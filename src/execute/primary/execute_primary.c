@@ -85,7 +85,8 @@ may_connect(struct execute *ex, const char *error, int row_count,
 		try_later(ex, "replication role", error);
 		return;
 	}
-	execute_sql(ex, "replication role: grants", SQL_CHANGE_ROLE,
+	execute_sql(ex, "grant privileges to the replication role",
+	    SQL_CHANGE_ROLE,
 	    ex->server->pg.major >= 15 ? PROBE_SQL_GRANT_REWIND :
 	    PROBE_SQL_GRANT_REWIND_14, 0, NULL, 5000, granted);
 }
@@ -103,7 +104,8 @@ asked_connect(struct execute *ex, const char *error, int row_count,
 		may_connect(ex, error, 0, 0, NULL);
 	else if (probe_sql_grant_connect(probe_database(ex->server->probe),
 	    sql, sizeof(sql)) == 0)
-		execute_sql(ex, "replication role: database", SQL_CHANGE_ROLE,
+		execute_sql(ex, "grant CONNECT to the replication role",
+		    SQL_CHANGE_ROLE,
 		    sql, 0, NULL, 5000, may_connect);
 }
 
@@ -117,7 +119,8 @@ role_made(struct execute *ex, const char *error, int row_count,
 	if (error != NULL)
 		try_later(ex, "replication role", error);
 	else
-		execute_sql(ex, "replication role: database", SQL_MAY_CONNECT,
+		execute_sql(ex, "check that the replication role can connect",
+		    SQL_MAY_CONNECT,
 		    PROBE_SQL_MAY_CONNECT, 0, NULL, 5000, asked_connect);
 }
 
@@ -132,7 +135,8 @@ verifier_done(struct work *work)
 		return;
 	}
 	ex->primary->new_password = role->password_mark;
-	execute_sql(ex, "replication role", SQL_CHANGE_ROLE, role->sql, 0, NULL,
+	execute_sql(ex, "set the replication password",
+	    SQL_CHANGE_ROLE, role->sql, 0, NULL,
 	    5000, role_made);
 	explicit_bzero(role->sql, sizeof(role->sql));
 }
@@ -152,7 +156,8 @@ make_verifier(struct execute *ex)
 		return;
 	}
 	role->password_mark = secrets_mark(role->password);
-	execute_work(&role->work, "replication role: verifier", verifier_done);
+	execute_work(&role->work, "hash the replication password",
+	    verifier_done);
 }
 
 static void
@@ -202,7 +207,7 @@ role_is_there(struct execute *ex, const char *error, int row_count,
 void
 primary_make_roles(struct execute *ex)
 {
-	execute_sql(ex, "replication role", SQL_CHANGE_ROLE,
+	execute_sql(ex, "create the replication role", SQL_CHANGE_ROLE,
 	    PROBE_SQL_ROLE_CREATE, 0, NULL, 5000, role_is_there);
 }
 

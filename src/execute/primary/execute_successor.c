@@ -66,13 +66,14 @@ ask(struct execute *ex, const struct member *member)
 	const char *params[1] = { name };
 
 	if (!lsn_is_known(ex->primary->successor.mark)) {
-		execute_sql(ex, "next primary: write WAL", SQL_MARK_WAL,
-		    MARK_SQL, 0, NULL, 1000, marked);
+		execute_sql(ex, "write WAL to test the next primary",
+		    SQL_MARK_WAL, MARK_SQL, 0, NULL, 1000, marked);
 		return;
 	}
 	postgres_application_name(member->name, member->incarnation, name,
 	    sizeof(name));
-	execute_sql(ex, "next primary: await flush", SQL_FLUSHED_BY,
+	execute_sql(ex, "wait for the next primary to flush WAL",
+	    SQL_FLUSHED_BY,
 	    "SELECT max(flush_lsn) FROM "
 	    "pg_stat_replication WHERE application_name = $1 AND "
 	    "state = 'streaming'",

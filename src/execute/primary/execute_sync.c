@@ -100,7 +100,7 @@ sync_look(struct execute *ex)
 	log_warning("sync", "synchronous_standby_names was not set by "
 	    "failoverd: %s%s",
 	    text[0] != '\0' ? text : "empty", in_force->sync.lost ?
-	    "; this node is not offered to clients until the setting is "
+	    "; clients are not directed to this node until the setting is "
 	    "restored" : "");
 	local_ask_turn(ex->local, TURN_REPORT);
 }
@@ -108,7 +108,7 @@ sync_look(struct execute *ex)
 void
 sync_learn(struct execute *ex)
 {
-	execute_sql(ex, "synchronous standbys: read", SQL_SHOW_LIST,
+	execute_sql(ex, "read synchronous_standby_names", SQL_SHOW_LIST,
 	    "SHOW synchronous_standby_names", 0, NULL, 2000, learned);
 }
 
@@ -150,7 +150,7 @@ write_list(struct execute *ex)
 	run_sync_setting(&ex->in_force.sync, &ssn);
 	rewrite = start_rewrite_new(ex, 0, &ssn);
 	if (rewrite != NULL)
-		execute_work(&rewrite->work, "synchronous standbys: write",
+		execute_work(&rewrite->work, "set synchronous_standby_names",
 		    written);
 }
 
@@ -188,7 +188,8 @@ watch_waiter(struct execute *ex)
 		execute_sql_beside(ex, SQL_COMMIT, PROBE_SQL_COMMIT,
 		    WAITER_DEADLINE_MS, waiter_done);
 	}
-	execute_sql(ex, "synchronous standbys: test commit", SQL_COMMIT_WAITS,
+	execute_sql(ex, "check whether commits wait for standbys",
+	    SQL_COMMIT_WAITS,
 	    PROBE_SQL_COMMIT_WAITS, 0, NULL, 1000, waiting_read);
 }
 
@@ -255,7 +256,7 @@ read_senders(struct execute *ex)
 	const char *params[1] = { names };
 
 	sync_names(ex, &ex->in_force.sync.want, names, sizeof(names));
-	execute_sql(ex, "synchronous standbys: confirm", SQL_SENDERS,
+	execute_sql(ex, "confirm the synchronous standbys", SQL_SENDERS,
 	    "SELECT current_setting('synchronous_standby_names'), "
 	    "pg_current_wal_flush_lsn(), state = 'streaming', "
 	    "array_position($1::text[], application_name), sync_priority, "

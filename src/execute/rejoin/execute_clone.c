@@ -172,7 +172,7 @@ prepare(struct execute *ex)
 	    !(part->markers.rewind && part->rewind.changed);
 	if (clone->again)
 		archiver_fill_keep(ex, &clone->keep);
-	execute_work(&clone->work, "clone: prepare", prepare_done);
+	execute_work(&clone->work, "prepare the clone", prepare_done);
 }
 
 /* ---- after ---- */
@@ -294,7 +294,7 @@ clone_turn(struct execute *ex)
 		clone_start_verify(ex);
 		break;
 	case CLONE_FINISH:
-		clone_finish(ex, "clone: finish");
+		clone_finish(ex, "configure the cloned data directory");
 		break;
 	default:
 		break;
@@ -323,5 +323,5 @@ clone_end(struct execute *ex, bool keep)
 		return;
 	end->major = ex->local->state.pg_major;
 	end->keep = keep;
-	execute_work(&end->work, "clone: end", remove_done);
+	execute_work(&end->work, "finalize or undo the clone", remove_done);
 }

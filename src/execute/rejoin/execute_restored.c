@@ -22,7 +22,8 @@ taken(struct work *work)
 	if (work->task.result != 0) {
 		start_note_failure(ex);
 		execute_result(ex, ORDER_RUNNING,
-		    "the restored copy is not in place yet: %s",
+		    "could not replace the data directory with the restored "
+		    "copy: %s",
 		    work->task.errmsg);
 		return;
 	}
@@ -45,5 +46,5 @@ restored_take(struct execute *ex)
 	work->restore = ex->local->state.restore;
 	work->work.outlasts_order = true;
 	guarded_forget_control(ex->server);
-	execute_work(&work->work, "restored copy", taken);
+	execute_work(&work->work, "install the restored copy", taken);
 }

@@ -53,14 +53,14 @@ judged(struct work *work)
 		log_info("rejoin", "rewound");
 		part->rewind.errors = 0;
 		part->rewind.done = part->rewind.kept;
-		clone_finish(ex, "rewind: finish");
+		clone_finish(ex, "configure the rewound data directory");
 		return;
 	}
 	part->rewind.ended = ex->local->now;
 	if (work->task.result != 0)
 		execute_result(ex, ORDER_RUNNING, "%s: %s", stage->whole ?
-		    "the data fetched for the rewind is not in place yet" :
-		    "an interrupted rewind has not been cleaned up yet",
+		    "could not install the data fetched for the rewind" :
+		    "could not clean up after an interrupted rewind",
 		    work->task.errmsg);
 	else
 		execute_result(ex, ORDER_RUNNING, "pg_rewind: %s; nothing was "
@@ -92,7 +92,8 @@ judge(struct execute *ex)
 	guarded_forget_control(ex->server);
 	ex->history.known = false;
 	stage->stop = &ex->shutting_down;
-	execute_work(&stage->work, "rewind: put in place", judged);
+	execute_work(&stage->work, "install or discard the rewind's data",
+	    judged);
 }
 
 void
@@ -326,8 +327,8 @@ gives_up_unchanged(struct execute *ex)
 	    run->done.end.value != part->end.end.value)
 		return false;
 	run->done.timeline = 0;
-	snprintf(run->error, sizeof(run->error), "pg_rewind reports success, "
-	    "but has left the diverged WAL in place");
+	snprintf(run->error, sizeof(run->error), "pg_rewind reported success, "
+	    "but did not remove the diverged WAL");
 	log_warning("rejoin", "%s", run->error);
 	run->errors = REWIND_ERRORS;
 	execute_again(ex, 0);
@@ -369,5 +370,5 @@ rewind_begin(struct execute *ex)
 		free(rewind);
 		return;
 	}
-	execute_work(&rewind->work, "rewind: marker", marked);
+	execute_work(&rewind->work, "prepare the rewind", marked);
 }

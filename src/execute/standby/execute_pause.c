@@ -66,7 +66,8 @@ needs_read(struct work *work)
 	    control->max_connections, control->max_worker_processes,
 	    control->max_wal_senders, control->max_prepared_transactions,
 	    control->max_locks_per_transaction);
-	execute_sql(work->ex, "paused replay", SQL_SETTINGS_TOO_LOW, sql, 0, NULL,
+	execute_sql(work->ex, "check why replay is paused",
+	    SQL_SETTINGS_TOO_LOW, sql, 0, NULL,
 	    2000, compared);
 }
 
@@ -87,6 +88,7 @@ pause_turn(struct execute *ex, const struct report *report)
 	    sizeof(struct needs_work))) == NULL)
 		return false;
 	run->looked = ex->local->now;
-	execute_work(work, "paused replay", needs_read);
+	execute_work(work, "read the settings that replay requires",
+	    needs_read);
 	return true;
 }

@@ -53,7 +53,8 @@ write_files(struct execute *ex)
 	promotion->timeline = report.timeline;
 	promotion->expected = run_promote_histories_below(&ex->server->promote);
 	promotion->replayed = report.replay_lsn;
-	execute_work(&promotion->work, "promotion: files", files_done);
+	execute_work(&promotion->work, "write the configuration for promotion",
+	    files_done);
 }
 
 static void
@@ -87,7 +88,7 @@ call_promote(struct execute *ex)
 	server->armed = true;
 	server->armed_epoch = ex->order.epoch;
 	fence_check(ex->lease);
-	execute_sql(ex, "promotion: call", SQL_PROMOTE, PROBE_SQL_PROMOTE, 0,
+	execute_sql(ex, "promote PostgreSQL", SQL_PROMOTE, PROBE_SQL_PROMOTE, 0,
 	    NULL, 5000, called);
 }
 
@@ -126,8 +127,9 @@ fork_read(struct work *work)
 		return;
 	run_sync_opened(&ex->in_force.sync, ex->order.sync_version,
 	    &ex->order.sync);
-	log_info("promote", "read-write in epoch %llu on timeline %u from %s, "
-	    "%lld ms after the order", (unsigned long long)run->opened_epoch,
+	log_info("promote", "PostgreSQL is read-write in epoch %llu on "
+	    "timeline %u from %s, %lld ms after the order",
+	    (unsigned long long)run->opened_epoch,
 	    run->opened_timeline, lsn_format(run->opened_lsn, text),
 	    (long long)monotime_diff_ms(ex->local->now, ex->order_since));
 	execute_result(ex, ORDER_DONE, "%s", "");
@@ -145,7 +147,8 @@ find_fork(struct execute *ex)
 	if (history == NULL)
 		return;
 	history->timeline = ex->server->promote.opened_timeline;
-	execute_work(&history->work, "promotion: history", fork_read);
+	execute_work(&history->work, "read the new timeline's history",
+	    fork_read);
 }
 
 static void
@@ -165,7 +168,7 @@ take_step(struct execute *ex, enum promote_step step)
 		write_files(ex);
 		break;
 	case PROMOTE_LIST:
-		execute_sql(ex, "promotion: synchronous standbys",
+		execute_sql(ex, "check synchronous_standby_names for promotion",
 		    SQL_SHOW_LIST,
 		    "SHOW synchronous_standby_names", 0, NULL, 1000, list_read);
 		break;
@@ -174,7 +177,7 @@ take_step(struct execute *ex, enum promote_step step)
 		break;
 	case PROMOTE_POLL:
 		seal_end_blockers(ex, run->begun);
-		execute_sql(ex, "promotion: timeline", SQL_IS_OPEN,
+		execute_sql(ex, "wait for the promotion to finish", SQL_IS_OPEN,
 		    PROBE_SQL_IS_OPEN, 0, NULL, 1000, timeline_read);
 		break;
 	case PROMOTE_FORK:

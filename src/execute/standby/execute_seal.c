@@ -91,7 +91,7 @@ settings_read(struct execute *ex, const char *error, int row_count,
 
 	if (!answered)
 		log_warning("seal", "could not read the recovery settings: %s",
-		    error != NULL ? error : "no row returned");
+		    error != NULL ? error : "the query returned no row");
 	execute_row(ex, "seal", run_seal_take_settings(&ex->server->seal,
 	    answered ? atoi(rows[0]) : -1));
 }
@@ -99,7 +99,7 @@ settings_read(struct execute *ex, const char *error, int row_count,
 static void
 read_settings(struct execute *ex)
 {
-	execute_sql(ex, "seal: settings", SQL_COUNT_SOURCES,
+	execute_sql(ex, "check the recovery settings", SQL_COUNT_SOURCES,
 	    "SELECT count(*) FROM pg_settings "
 	    "WHERE name IN ('primary_conninfo', 'restore_command') "
 	    "AND setting <> ''", 0, NULL, SEAL_DEADLINE_MS, settings_read);
@@ -175,7 +175,7 @@ fill_place(struct run_seal_place *place, const char *error, int row_count,
 	    column_count == 6;
 	if (!place->answered) {
 		log_warning("seal", "could not read the WAL position: %s",
-		    error != NULL ? error : "no row returned");
+		    error != NULL ? error : "the query returned no row");
 		return;
 	}
 	lsn_parse(rows[0] != NULL ? rows[0] : "0/0", &place->receive);
@@ -215,7 +215,8 @@ position_read(struct execute *ex, const char *error, int row_count,
 	execute_row(ex, "seal", row);
 	if (row->next != SEAL_WATCH)
 		return;
-	log_info("seal", "sealed for epoch %llu at epoch %llu, %s, in %lld ms",
+	log_info("seal", "sealed for epoch %llu; the local WAL ends in epoch "
+	    "%llu at %s (took %lld ms)",
 	    (unsigned long long)run->sealed_epoch,
 	    (unsigned long long)run->position.epoch,
 	    lsn_format(run->position.lsn, text),
@@ -282,7 +283,8 @@ read_position(struct execute *ex)
 
 	if (!parked)
 		seal_end_blockers(ex, ex->server->seal.begun);
-	execute_sql(ex, "seal: position", parked ? SQL_POSITION : SQL_POSITION_PARKED,
+	execute_sql(ex, "read the WAL position",
+	    parked ? SQL_POSITION : SQL_POSITION_PARKED,
 	    parked ? PLACE_SQL "true" : PLACE_SQL PARKED_SQL, 0, NULL,
 	    SEAL_DEADLINE_MS, position_read);
 }
@@ -382,7 +384,7 @@ seal_turn(struct execute *ex)
 		fetch(ex);
 		break;
 	case SEAL_RECEIVE:
-		execute_sql(ex, "seal: fetch WAL",
+		execute_sql(ex, "fetch missing WAL",
 		    SQL_POSITION, PLACE_SQL "true", 0,
 		    NULL, SEAL_DEADLINE_MS, received_read);
 		break;

@@ -84,7 +84,7 @@ checked(struct execute *ex, const char *error, int row_count,
 	    row_count == 0 ? TASK_KEEP_HBA : TASK_RESTORE_HBA)) == NULL)
 		return;
 	if (row_count == 0) {
-		execute_work(work, "pg_hba.conf: keep", kept);
+		execute_work(work, "accept the new pg_hba.conf", kept);
 		return;
 	}
 	line = rows[0] != NULL ? strtoul(rows[0], NULL, 10) : 0;
@@ -93,7 +93,7 @@ checked(struct execute *ex, const char *error, int row_count,
 	snprintf(run->found, sizeof(run->found), "line %lu of \"%.120s\" is "
 	    "invalid (%.60s); the previous pg_hba.conf stays in effect", line,
 	    path, rows[1] != NULL ? rows[1] : "");
-	execute_work(work, "pg_hba.conf: restore", back_done);
+	execute_work(work, "restore the previous pg_hba.conf", back_done);
 }
 
 static void
@@ -106,7 +106,7 @@ tried(struct work *work)
 	if (work->task.result != 0)
 		judged(ex, work->task.result < 0 ? work->task.errmsg : "");
 	else
-		execute_sql(ex, "pg_hba.conf: validate", SQL_HBA_ERRORS,
+		execute_sql(ex, "validate pg_hba.conf", SQL_HBA_ERRORS,
 		    PROBE_SQL_HBA_ERRORS, 0, NULL, 5000, checked);
 	/* The writer may leave without changing it again. */
 	if (work->task.result == FILE_BEING_SAVED) {
@@ -136,6 +136,6 @@ hba_turn(struct execute *ex)
 	run->asked = false;
 	run->stamp = stamp;
 	run->tried = ex->local->now;
-	execute_work(work, "pg_hba.conf: try", tried);
+	execute_work(work, "install pg_hba.conf for validation", tried);
 	return true;
 }

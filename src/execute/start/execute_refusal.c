@@ -128,8 +128,8 @@ refusal_turn(struct execute *ex)
 		ex->local->now))
 		return false;
 	sync_names(ex, &ssn, names, sizeof(names));
-	execute_sql(ex, "synchronous standbys: check configuration",
-	    SQL_REFUSAL, REFUSAL_SQL, 1, params, 2000, answered);
+	execute_sql(ex, "check whether the configuration is valid", SQL_REFUSAL,
+	    REFUSAL_SQL, 1, params, 2000, answered);
 	return true;
 }
 

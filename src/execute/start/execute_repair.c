@@ -24,7 +24,8 @@ reset_done(struct execute *ex, const char *error, int row_count,
 	}
 	part->taken_back++;
 	part->taken_back_us = local_wall_us(ex->local);
-	execute_sql(ex, "altered setting: reload", SQL_RELOAD, PROBE_SQL_RELOAD,
+	execute_sql(ex, "reload the configuration",
+	    SQL_RELOAD, PROBE_SQL_RELOAD,
 	    0, NULL, 2000, part->after_reload);
 }
 
@@ -38,7 +39,8 @@ repair_setting(struct execute *ex, const char *name, execute_sql_fn *done)
 		return;
 	}
 	ex->start->after_reload = done;
-	execute_sql(ex, "altered setting: reset", SQL_RESET_SETTING, sql, 0,
+	execute_sql(ex, "reset a setting made by ALTER SYSTEM",
+	    SQL_RESET_SETTING, sql, 0,
 	    NULL, 2000, reset_done);
 }
 

@@ -49,7 +49,9 @@ plan(const struct postgres *pg, const struct state *state,
 	plan = rejoin_plan(state, &wal, &found);
 	if (plan == REJOIN_ATTACH)
 		return 0;
-	return fail(errmsg, "\"%.200s\" cannot be attached as it is (%s): %s",
+	return fail(errmsg,
+	    "\"%.200s\" cannot become a standby as it is (%s): "
+	    "%s",
 	    pg->data_dir, rejoin_name(plan), found.why);
 }
 

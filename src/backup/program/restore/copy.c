@@ -65,8 +65,8 @@ copy_restore(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 		return -1;
 	if (restore_plan_read(plan).damaged)
 		copy_note(copy,
-		    "backup %s has corrupt pages, and no intact backup can "
-		    "reach this point",
+		    "backup %s has corrupt pages, and no intact backup can be "
+		    "restored to the requested point",
 		    restore_plan_read(plan).label);
 	if (restore_plan_read(plan).missing_wal[0] != '\0')
 		copy_note(copy, MISSING_WAL_FORMAT,
@@ -132,7 +132,9 @@ find_copy(struct backup_run *run, struct restored_copy *copy)
 	if (found == 1 && copy->place.timeline == run->request.timeline)
 		return 0;
 	return found < 0 ? -1 :
-			   fail(run->errmsg, "the copy no longer exists on %s",
+			   fail(run->errmsg,
+			       "the restored copy no longer "
+			       "exists on %s",
 			       run->conf.node);
 }
 

@@ -40,7 +40,9 @@ copy_choose_directory(struct backup_run *run, const char *given,
 	if (snprintf(dir, CONF_PATH_MAX, "%s%s",
 		given[0] != '\0' ? given : run->conf.data_dir,
 		given[0] != '\0' ? "" : suffix) >= CONF_PATH_MAX / 2)
-		return fail(run->errmsg, "the path of the copy is too long");
+		return fail(run->errmsg,
+		    "the path for the restored copy is "
+		    "too long");
 	return dir[0] == '/' ?
 	    0 :
 	    fail(run->errmsg, "\"%s\" is not an absolute path", dir);

@@ -77,7 +77,8 @@ fall_back(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 	shorten_format(why, sizeof(why),
 	    "backup %s is damaged in the repository: %s%s",
 	    restore_plan_read(plan).label, run->errmsg,
-	    copy->is_test ? "; replace it with failoverctl backup full" : "");
+	    copy->is_test ? "; replace it with \"failoverctl backup full\"" :
+			    "");
 	catalog.repo = *repo;
 	if (copy->is_test || !choose_another(&catalog, plan))
 		return run_fail_hint(run, "", "%s", why);

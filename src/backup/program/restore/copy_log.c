@@ -148,7 +148,9 @@ copy_log_explain_exit(struct restored_copy *copy)
 		    "the disk of \"%s\" is full; free some space, or choose "
 		    "another location with --data-dir",
 		    copy->place.dir);
-	return fail(copy->run->errmsg, "the copy's server exited: %s%.*s",
+	return fail(copy->run->errmsg,
+	    "the server of the restored copy "
+	    "exited: %s%.*s",
 	    i == 1 ? "[" : "", len, message != NULL ? message : "");
 }
 
@@ -172,7 +174,8 @@ drop_refused_parameters(struct restored_copy *copy, const char *log)
 		if (json_object_del(copy->settings, name) != 0)
 			continue;
 		copy_note(copy,
-		    "the backup's setting %s is invalid here and was left out",
+		    "the backup's setting %s is invalid on this host and was "
+		    "left out",
 		    name);
 		dropped = true;
 	}

@@ -143,15 +143,15 @@ recover_covered(struct restored_copy *copy, struct pgbackrest *repo,
 {
 	run_progress(copy->run,
 	    "a tablespace was created after the backup; searching the WAL for "
-	    "others");
+	    "other new tablespaces");
 	if (copy_find_tablespaces(copy, repo, plan) != 0)
 		return -1;
 	if (start_recovery(copy, repo, plan) != 0)
 		return copy->blocked ||
 			strstr(copy->run->errmsg, "could not run") != NULL ?
 		    run_prefix_error(copy->run,
-			"restoring a tablespace created after the backup needs "
-			"its directory and user namespaces") :
+			"restoring a tablespace created after the backup "
+			"requires its directory and Linux user namespaces") :
 		    -1;
 	return copy_stop(copy) == 0 && copy_redirect_links(copy) == 0 ?
 	    copy_start(copy) :

@@ -93,8 +93,8 @@ copy_inspect(struct restored_copy *copy)
 		    "prepared transactions that still hold their locks" },
 		{ "SELECT nullif(count(*), 0) FROM pg_catalog.pg_subscription "
 		  "WHERE subenabled",
-		    "subscriptions that would miss later changes after "
-		    "--accept" },
+		    "subscriptions that would miss later changes if this copy "
+		    "is accepted" },
 	};
 	PGconn *conn = copy_open_session(copy, "");
 	int result = conn != NULL ? 0 : -1;
@@ -109,8 +109,8 @@ copy_inspect(struct restored_copy *copy)
 	}
 	if (result == 0 && strcmp(PQdb(conn), "postgres") != 0)
 		copy_note(copy,
-		    "database postgres does not accept connections, so use "
-		    "another dbname");
+		    "database \"postgres\" does not accept connections, so "
+		    "connect to another database");
 	PQfinish(conn);
 	return result;
 }

@@ -112,7 +112,7 @@ copy_check_data(struct restored_copy *copy, const char **how)
 	    access(copy_path(program, run->pg.bin_dir, "pg_amcheck"), X_OK) ==
 		0;
 	*how = has_amcheck ? "pg_amcheck" : "COPY";
-	run_progress(run, "checking the copy with %s", *how);
+	run_progress(run, "checking the restored copy with %s", *how);
 	for (int i = 0; result == 0 && i < PQntuples(databases); i++)
 		result = run_in_database(copy, PQgetvalue(databases, i, 0),
 		    has_amcheck ? INSTALL_AMCHECK : READ_TABLES);

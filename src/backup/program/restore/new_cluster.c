@@ -87,7 +87,7 @@ make_plan(struct backup_run *run, struct catalog *catalog)
 	if (json_number_of(to, "time_us") > clock_wall_us()) {
 		run_fail_hint(run,
 		    "Omit --to to restore up to the end of the archive.",
-		    "that time is in the future");
+		    "the requested time is in the future");
 		return NULL;
 	}
 	if (pgbackrest_version(run, version) != 0 ||

@@ -20,7 +20,7 @@
 #include "core/mutant.h"
 #include "lib/clock.h"
 
-#define SEE_LIST "Run failoverctl backup list."
+#define SEE_LIST "Run \"failoverctl backup list\"."
 
 struct plan_search {
 	struct backup_run *run;
@@ -127,9 +127,9 @@ plan_before(struct plan_search *s, lsn_t limit, uint32_t dropper, int64_t at_us)
 		    s->time_us != 0 ? s->time_us : INT64_MAX, stop.limit);
 		if (backup->stop.value > stop.limit.value)
 			return run_fail_hint(s->run, SEE_LIST,
-			    "a database or tablespace was being dropped at "
-			    "that point, and no backup finished before the "
-			    "drop started");
+			    "a database or tablespace was being dropped at the "
+			    "requested point, and no backup finished before "
+			    "the drop started");
 		span = span_of(s, s->window.first->start, limit);
 		if (wal_find_stop(&span, backup->start, dropper, &stop) != 0)
 			return -1;
@@ -310,22 +310,24 @@ refuse_time(struct plan_search *s)
 	    s->earlier_us :
 	    s->later_us;
 	if (s->time_us > clock_wall_us())
-		run_fail_hint(run, SEE_LIST, "that time is in the future");
+		run_fail_hint(run, SEE_LIST,
+		    "the requested time is in the "
+		    "future");
 	else if (s->earlier_us == 0)
 		run_fail_hint(run, SEE_LIST,
-		    "no backup is old enough to restore that time");
+		    "no backup is old enough to restore to the requested time");
 	else if (s->missing[0] != '\0')
 		run_fail_hint(run, SEE_LIST,
-		    "that time is in a gap: WAL file %s is missing from the "
-		    "archive",
+		    "the requested time is in a gap: WAL file %s is missing "
+		    "from the archive",
 		    s->missing);
 	else if (s->later_us == 0 && s->branch.end.at_us == 0)
 		run_fail_hint(run, SEE_LIST,
-		    "that time is after the last archived commit");
+		    "the requested time is after the last archived commit");
 	else
 		run_fail_hint(run, SEE_LIST,
-		    "that time is in a gap: its WAL is missing from the "
-		    "archive");
+		    "the requested time is in a gap: its WAL is missing from "
+		    "the archive");
 }
 
 static void
@@ -352,8 +354,8 @@ refuse(struct plan_search *s)
 		    name);
 	else
 		run_fail_hint(s->run, SEE_LIST,
-		    "that point cannot be reached from any backup with the "
-		    "archived WAL");
+		    "the requested point cannot be reached from any backup "
+		    "with the archived WAL");
 }
 
 json_t *
@@ -367,7 +369,7 @@ plan_restore(struct catalog *catalog, const json_t *to, bool blind)
 		.blind = blind,
 		.time_us = json_number_of(to, "time_us") };
 	if (catalog->count == 0) {
-		run_fail_hint(s.run, "Run failoverctl backup.",
+		run_fail_hint(s.run, "Run \"failoverctl backup\".",
 		    "%s has no backup yet", catalog->repo.spec.place);
 		return NULL;
 	}
@@ -399,8 +401,8 @@ accept_early_end(struct plan_search *s)
 		s->run->nearest_us = s->window.to_us;
 		return run_fail_hint(s->run,
 		    "Choose an earlier time, or one after the next backup.",
-		    "that time is in a gap: WAL file %s is missing from the "
-		    "archive",
+		    "the requested time is in a gap: WAL file %s is missing "
+		    "from the archive",
 		    s->missing);
 	}
 	run_progress(s->run,
@@ -452,7 +454,7 @@ plan_complete(const struct pgbackrest *repo, json_t *plan)
 		return json_object_update_new(plan, s.plan);
 	json_decref(s.plan);
 	return run_fail_hint(s.run, "Choose a time before the drop started.",
-	    "a database or tablespace was being dropped at that time, and "
-	    "backup %s does not contain it",
+	    "a database or tablespace was being dropped at the requested time, "
+	    "and backup %s does not contain it",
 	    restore_plan_read(plan).label);
 }

@@ -341,7 +341,7 @@ search_repository(struct drop_finder *f, size_t number)
 	}
 	return f->window_count > 0 ?
 	    0 :
-	    run_fail_hint(f->run, "Run failoverctl backup list.",
+	    run_fail_hint(f->run, "Run \"failoverctl backup list\".",
 		"%s has no backup that can be restored",
 		catalog.repo.spec.place);
 }

@@ -51,7 +51,7 @@ choose_node(struct backup_run *run, json_t *plan)
 
 	if (node[0] != '\0' && !run_has_data(run, node))
 		return run_fail_hint(run,
-		    "Run failoverctl status to see the names.",
+		    "Run \"failoverctl status\" to see the node names.",
 		    "%s is not a data node of this cluster", node);
 	if (try_node(run, node[0] != '\0' ? node : run->conf.node, plan))
 		return 0;
@@ -166,8 +166,8 @@ verb_plan(struct backup_run *run)
 	MESSAGE_SET(restore_plan, plan, number, (json_int_t)number);
 	if (restore_plan_read(plan).damaged)
 		run_progress(run,
-		    "only a damaged backup can reach this point; run "
-		    "failoverctl backup list to see its corrupt files");
+		    "only a damaged backup can be restored to this point; run "
+		    "\"failoverctl backup list\" to see its corrupt files");
 	if (choose_node(run, plan) == 0)
 		return plan;
 	run->nearest_us = 0;

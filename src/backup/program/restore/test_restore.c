@@ -83,11 +83,12 @@ check_gap(struct catalog *catalog, const json_t *plan)
 		return -1;
 	stays = strcmp(restore_plan_read(again).missing_wal, missing) == 0;
 	json_decref(again);
-	return !stays ?
-	    0 :
-	    fail(run->errmsg,
-		MISSING_WAL_FORMAT "; take a backup with failoverctl backup",
-		missing);
+	return !stays ? 0 :
+			fail(run->errmsg,
+			    MISSING_WAL_FORMAT
+			    "; take a backup with \"failoverctl "
+			    "backup\"",
+			    missing);
 }
 
 json_t *

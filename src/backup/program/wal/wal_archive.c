@@ -134,7 +134,7 @@ visit_record(void *arg)
 		return;
 	if (!wal_decode((struct slice){ r->walk.header, WAL_RECORD_HEADER },
 		(struct slice){ r->body, r->len }, &r->record))
-		r->error = "a record has an unknown format";
+		r->error = "a WAL record has an unknown format";
 	else if (!r->visit(r->arg, &r->record))
 		r->error = "out of memory";
 }
@@ -166,7 +166,7 @@ read_segment(struct archive_reader *r, lsn_t begin)
 		return -1;
 	if (!wal_read_first_header(fd, file, catalog->system_identifier,
 		&first))
-		r->error = "its header is invalid";
+		r->error = "the file header is invalid";
 	r->walk.switched = false;
 	for (uint32_t at = 0; valid && at < bytes && !r->walk.switched &&
 	     needs_page(r, begin.value + at);
@@ -179,7 +179,7 @@ read_segment(struct archive_reader *r, lsn_t begin)
 	 * segment.
 	 */
 	if (!valid && file.to.value < r->span->reach.value)
-		r->error = "it is damaged";
+		r->error = "the file is damaged";
 	return r->error == NULL ? 0 :
 				  fail(catalog->repo.run->errmsg,
 				      "could not read archived WAL file %s: %s",
