@@ -56,8 +56,9 @@ is_stronger(const struct replication_tls *a, const struct replication_tls *b)
 }
 
 /*
- * Strengthens the planned TLS settings towards tls, as far as all members
- * support.  If a stronger level is refused, the reason is stored in why.
+ * Raises the planned TLS settings towards tls, as far as all members can
+ * support.  If the cluster refuses stronger settings, the reason is stored in
+ * why.
  */
 static void
 raise_plan(struct cli *cli, struct tls_plan *plan, struct replication_tls tls,

@@ -30,8 +30,8 @@ json_t *backup_work(struct cli *cli, const struct backup_request *request,
  */
 int backup_pause(struct cli *cli, struct answer *answer);
 /*
- * Waits for the end of a "backup" or "test" that started after the change in
- * answer was committed.
+ * Waits for a backup or a restore test to finish.  Only a run that started
+ * after the request in answer was committed counts.
  */
 int backup_await(struct cli *cli, const char *what, unsigned number,
     struct answer *answer);
@@ -40,8 +40,9 @@ int backup_await(struct cli *cli, const char *what, unsigned number,
  */
 void backup_await_first_test(struct cli *cli, unsigned number);
 /*
- * Each of these finishes the command and returns its exit status.  previews,
- * unless NULL, is added to the JSON output.
+ * These functions run "backup list", "backup setup" and "backup off" to the
+ * end, and return the exit status.  previews, unless NULL, is added to the JSON
+ * output.
  */
 int backup_list(struct cli *cli, json_t *previews);
 int backup_setup(struct cli *cli);
@@ -61,7 +62,8 @@ int restore_find(struct cli *cli);
 
 /* ---- table_backup.c ---- */
 /*
- * Prints one repository of backup_state(), merged with its repository_contents.
+ * Prints the schedule and the backups of one repository.  repository is an
+ * element of backup_state()'s result, merged with that repository's contents.
  */
 void table_backups(FILE *out, const json_t *repository,
     const struct table_style *style);

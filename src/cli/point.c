@@ -137,8 +137,8 @@ point_read(const char *text, int64_t now_us, char *errmsg)
 	if (skip_word(&rest, "name:"))
 		return json_pack("{s:o}", "name", control_text(rest));
 	/*
-	 * The label is also sent as a name, because an older node would ignore
-	 * it and restore to "latest".
+	 * A backup label is also sent as a restore point name, because an older
+	 * node would ignore the "label" key and restore to "latest".
 	 */
 	if (is_label(bare))
 		return json_pack("{s:o,s:o}", "label", control_text(bare),

@@ -15,9 +15,10 @@
 void primary_change_show(const struct cli *cli);
 
 /*
- * Adds the result of the dry run to the arguments of the real request, so that
- * only new losses are printed and a restart that was announced as in-place is
- * done in place.  Returns args.
+ * Adds the result of the dry run to the arguments of the real request.  As a
+ * result, warnings about lost slots or data are not repeated, and if the dry
+ * run announced a restart without a switchover, no switchover is done.  Returns
+ * args.
  */
 json_t *primary_change_args(const struct cli *cli, json_t *args);
 

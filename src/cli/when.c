@@ -118,9 +118,10 @@ find_clock(const struct parsed_time *w, char *errmsg)
 }
 
 /*
- * Chooses the year for a date that was typed without one.  If a future date is
- * expected, a date up to a month in the past is assumed to be a mistake rather
- * than to mean next year, and likewise if a past date is expected.
+ * Chooses the year for a date that was typed without one: the next occurrence
+ * if a future date is expected, otherwise the previous one.  A date up to a
+ * month on the wrong side of today is taken to be a mistake, and is not moved
+ * by a year.
  */
 static int
 find_year(const struct parsed_time *w, int month, int day, int sign, time_t now)

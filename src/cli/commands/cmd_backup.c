@@ -13,8 +13,12 @@
 #include "core/typed.h"
 #include "lib/clock.h"
 
-#define TRIES	      3	    /* backup attempts, each on another node */
-#define IDLE_POLLS    30    /* idle polls before giving up on a test */
+#define TRIES 3 /* backup attempts, each on another node */
+/*
+ * number of polls with no job running after which we stop waiting for a restore
+ * test
+ */
+#define IDLE_POLLS    30
 #define FIRST_TEST_MS 30000 /* how long setup waits for the first test */
 
 static json_t *
@@ -178,8 +182,8 @@ awaits_first_test(const json_t *repository)
 }
 
 /*
- * Does not wait if --timeout is given, because scripts chose that timeout for
- * the backup alone.
+ * Waits for the first restore test, unless --timeout is given: existing scripts
+ * chose their timeout to cover only the backup.
  */
 void
 backup_await_first_test(struct cli *cli, unsigned number)

@@ -27,8 +27,11 @@ struct backup_setup {
 	struct cli *cli;
 	unsigned number;
 	json_t *spec, *look;
-	struct backup_preview preview; /* read from look */
-	/* current repository with this number, or NULL */
+	struct backup_preview preview; /* parsed form of the JSON in "look" */
+	/*
+	 * the repository that is currently configured under this number, or
+	 * NULL
+	 */
 	json_t *before;
 	bool same;	   /* location and stanza are unchanged */
 	const char *other; /* location of the other repository, or "" */
@@ -49,8 +52,9 @@ usage_error(struct backup_setup *s, const char *text)
 /* ---- the lost cluster's setup, in a restored cluster ---- */
 
 /*
- * Only the paths are compared, because the member that holds the directory may
- * have a different name now.
+ * Returns true if spec names the same repository as former.  Node names are not
+ * compared, because the node that holds the directory may have a different name
+ * in the restored cluster.
  */
 static bool
 is_same_repository(const json_t *spec, const json_t *former)
@@ -207,7 +211,8 @@ find_before(struct backup_setup *s)
 }
 
 /*
- * Returns the current setup, or NULL if the repository is new to the cluster.
+ * Returns the repository's current setup, or NULL if the repository is new to
+ * the cluster.
  */
 static const json_t *
 current_setup(const struct backup_setup *s)
@@ -253,7 +258,10 @@ read_spec(struct backup_setup *s, const char *place)
 		return usage_error(s,
 		    "specify where to store backups: NODE:/directory, "
 		    "/directory or s3://bucket/path");
-	/* --keep would have no effect with an adopted expire-auto=n. */
+	/*
+	 * If the adopted configuration has expire-auto=n, --keep would have no
+	 * effect.
+	 */
 	if (cli_has(cli, "--keep"))
 		json_object_del(backup_part(s->spec, "options"), "expire-auto");
 	if (read_schedule(s) != 0 ||
@@ -336,7 +344,10 @@ print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 	const bool unchanged = same_options &&
 	    json_number_of(spec, "keep_days") ==
 		json_number_of(before, "keep_days");
-	/* An agent of an earlier release predicts only the effect of --keep. */
+	/*
+	 * An agent of an earlier release predicts only the deletions that
+	 * --keep causes, not those caused by pgBackRest's retention options.
+	 */
 	const bool predicted = expiry.retention != NULL;
 
 	json_decref(now);
@@ -351,8 +362,8 @@ print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 	if (json_array_size(expiry.backups) > 0)
 		return "Old backups will be deleted. ";
 	/*
-	 * With unchanged options, --keep deletes only WAL that no backup can
-	 * use.
+	 * If the pgBackRest options are unchanged, --keep deletes only WAL that
+	 * no backup can use, so no confirmation is needed.
 	 */
 	if (same_options)
 		return "";
@@ -447,8 +458,9 @@ print_preview(struct backup_setup *s, FILE *out, char question[ERRMSG_MAX])
 }
 
 /*
- * An interactive operator is also asked about changes that delete nothing yet;
- * a script is not.
+ * Returns true if confirmation is needed although nothing is deleted yet: for
+ * --adopt, or if there are warnings about retention.  Only an interactive user
+ * is asked in these cases, never a script.
  */
 static bool
 deserves_question(const struct backup_setup *s)
@@ -629,7 +641,11 @@ set_up(struct cli *cli, unsigned number, const char *place, json_t *previews,
 		result = continue_dry_run(&s, previews) ? 0 : -1;
 	json_array_append(previews, s.look);
 	if (result != 0) {
-		/* With --no-wait, no list of backups follows. */
+		/*
+		 * The previews are normally output with the list of backups.
+		 * With --no-wait there is no such list, so add them to this
+		 * answer.
+		 */
 		if (s.answer.exit == EXIT_DONE && !cli_has(cli, "--dry-run"))
 			json_object_set(answer_data(&s.answer), "previews",
 			    previews);
@@ -672,8 +688,8 @@ backup_setup(struct cli *cli)
 }
 
 /*
- * Returns 0 to continue, or -1 with the answer set.  repository is NULL if it
- * is not configured.
+ * Asks the user to confirm "backup off".  Returns 0 to continue, or -1 with the
+ * answer set.  repository is NULL if it is not configured.
  */
 static int
 confirm_off(struct cli *cli, const json_t *repository, bool last,

@@ -136,8 +136,9 @@ show(struct cli *cli, json_t *restore)
 /* ---- waiting ---- */
 
 /*
- * Waits until the change in answer is applied and the restore has left the
- * given step, or has ended if step is NULL.  Returns the state of the restore.
+ * Waits until the request in answer has been applied and the restore has moved
+ * past the given step or, if step is NULL, has finished.  Returns the state of
+ * the restore.
  */
 static json_t *
 await(struct cli *cli, const char *step, struct answer *answer)
@@ -329,8 +330,8 @@ accept_copy(struct cli *cli, const json_t *before)
 	    NULL, "%s", json_text(restore, "text"));
 	json_object_set_new(answer.object, "data", restore);
 	/*
-	 * The time is a floating-point number, so it is truncated to
-	 * milliseconds.
+	 * The time at which the copy was accepted is stored as a floating-point
+	 * number, so it is truncated to milliseconds.
 	 */
 	point_text((int64_t)(json_number_value(json_object_get(restore,
 				 "accepted")) *

@@ -17,8 +17,8 @@
 #include "net/control.h"
 
 /*
- * Client timeouts are never based on less than the default of the setting
- * "detect".
+ * Client timeouts are derived from the setting "detect", but never from a value
+ * below this one, which is the setting's default.
  */
 #define DETECT_MIN_MS 1500
 /* HAProxy holds a new connection for 30 s while there is no primary. */

@@ -102,8 +102,8 @@ config_export(struct cli *cli)
 /* ---- apply ---- */
 
 /*
- * Marks every setting that is present but not wanted as to be unset.  A section
- * of the file is a complete list, so omitting a setting unsets it.
+ * Unsets every setting that the cluster has but the file omits, because each
+ * section of the file is a complete list.
  */
 static void
 unset_others(json_t *wanted, json_t *present)
@@ -150,8 +150,9 @@ apply_settings(struct config_change *change, json_t *scopes)
 
 	json_object_foreach(scopes, scope, values) {
 		/*
-		 * A removed node's settings may be kept for its replacement, so
-		 * only a node without settings has to be a member.
+		 * The settings of a removed node may be kept for its
+		 * replacement.  A node named in the file therefore has to be a
+		 * member only if the cluster has no settings for it yet.
 		 */
 		if (strcmp(scope, CONFIGURATION_ALL) != 0 &&
 		    configuration_scope(change->next, "settings", scope) ==
@@ -216,9 +217,9 @@ config_apply(struct cli *cli)
 /* ---- failoverd's own settings ---- */
 
 /*
- * Returns true if the profile in values changes the named setting.  Such a
- * setting must not be unset: the agent applies unsets after sets, which would
- * undo the profile.
+ * Returns true if the settings profile that is chosen in values changes the
+ * named setting.  Such a setting must not be unset, because the agent unsets
+ * settings after it has set the others, which would undo the profile.
  */
 static bool
 is_set_by_profile(const json_t *values, const char *name)

@@ -364,10 +364,11 @@ config_set_rules(struct config_change *change, bool ident, const char *text)
 }
 
 /*
- * clone_facts.c does not send a long rule list to a new standby, and expects
- * the list to be in the cluster's configuration document.  A restored cluster
- * has no such document yet, so this function commits one.  The threshold is low
- * because clone_facts.c may count each byte up to four times.
+ * A long list of pg_hba.conf or pg_ident.conf rules is not sent to a new
+ * standby (see clone_facts.c), which must get it from the cluster's
+ * configuration document.  A restored cluster has no such document yet, so this
+ * function commits one.  The size threshold is low because clone_facts.c may
+ * count each byte up to four times.
  */
 void
 config_share_restored(struct cli *cli)
