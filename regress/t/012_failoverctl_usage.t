@@ -700,7 +700,7 @@ sub test_typed
 	    qw(set n1 priority = 5) ],
 	    [ qr/"detect" is given twice, as "2s" and as "3s"/,
 	    qw(config set detect=2s detect=3s) ],
-	    [ qr/is not NAME=VALUE; write detect=2s$/m,
+	    [ qr/the form NAME=VALUE; write detect=2s$/m,
 	    qw(config set detect = 2s) ],
 	    [ qr/"http" is given twice/, qw(clone-standby n2 --conf http=off
 	    --conf HTTP=on) ],
@@ -858,8 +858,9 @@ sub test_option_errors
 	    ['init --conf key', 'option --conf needs KEY=VALUE, not "key"'],
 	    ['promote --wait --no-wait',
 	    '--wait and --no-wait cannot be used together'],
-	    ['--keep 1d status', 'status has no option --keep'],
-	    ['status -- --yes', 'status takes no argument, not "--yes"'],
+	    ['--keep 1d status', 'command "status" has no option --keep'],
+	    ['status -- --yes',
+	    'command "status" takes no argument, but "--yes" was given'],
 	    ['backup --keep 1d', '--keep can only be used with "backup setup"'],
 	    ['backup full --dry-run',
 	    '--dry-run can only be used with "backup setup|off"']) {

@@ -91,7 +91,7 @@ is_deeply(describe(find('Public.KEPT', '--until', $commits[0]{time})),
 my ($point) = $t->done('a name', qw(restore --find shop)) =~
     /dropped database shop .* restore --to (\S+)/;
 like($t->done('the command that it prints', qw(restore --to), $point),
-    qr/last commit in the copy is from .* left out as a result: [1-9]/,
+    qr/last commit in the restored copy was made .* left out as a result: [1-9]/,
     '... says where the copy ends');
 my $state = "SELECT ($shop), max(id) FROM kept";
 is($t->in_copy($state), '-1|1', '... which is before the drop began');

@@ -171,7 +171,7 @@ $t->node($silent)->freeze('agent');
     $t->node($second)->conf, 'support-bundle', '-o', $bundle);
 $t->node($silent)->thaw('agent');
 is($exit, 0, 'with an agent that stands still');
-like($err, qr/^\Q$silent\E is missing: its agent does not answer/m,
+like($err, qr/^\Q$silent\E is missing .*its agent does not answer/m,
     '... which is named');
 like(slurp($bundle), qr{failoverd-support/\Q$second\E/recent.log},
     '... the others are in it');

@@ -61,7 +61,7 @@ main(void)
 		{ "2026-12-26", "has no time of day" },
 		{ "2026-10-25 02:30", "this time occurs twice" },
 		{ "25:00", "invalid time of day" },
-		{ "1969-01-01 00:00", "long ago" },
+		{ "1969-01-01 00:00", "too far in the past" },
 		{ "an hour ago", "2026-12-26 23:10:00+01:00" },
 		{ "two weeks ago", "2026-12-13 00:10:00+01:00" },
 		{ "today at 12:05 AM", "2026-12-27 00:05:00+01:00" },

@@ -61,7 +61,8 @@ test_forms(void)
 	    "duration with its unit, such as 0230s");
 	is_none("2026-03-01",
 	    "\"2026-03-01\" has no time of day; write \"2026-03-01 02:30\"");
-	is_none("1970-01-01 00:00", "\"1970-01-01 00:00\" is too long ago");
+	is_none("1970-01-01 00:00",
+	    "time \"1970-01-01 00:00\" is too far in the past");
 }
 
 static void

@@ -105,7 +105,7 @@ adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
 	struct replication_tls wanted = possible != NULL ?
 	    replication_tls_from_json(possible) :
 	    used;
-	char why[ERRMSG_MAX] = "it was chosen with --set";
+	char why[ERRMSG_MAX] = "that mode was chosen with --set";
 	size_t i;
 
 	json_object_set_new(report, "notes", json_array());
@@ -163,8 +163,9 @@ adopt_tls_plan_observed(struct cli *cli, struct tls_plan *plan,
 			    typed);
 		} else
 			add_note(cli, NULL,
-			    "warn: any sslmode that %s requires is not kept, "
-			    "because its agent could not report it: %s",
+			    "warn: could not find out which sslmode %s uses "
+			    "for replication, so its TLS settings will not be "
+			    "carried over: %s",
 			    name, answer_text(answer));
 	}
 	answer_clear(answer);
@@ -223,8 +224,8 @@ adopt_tls_clone(struct cli *cli, json_t *args, struct answer *answer)
 		adopt_tls_plan(cli, &plan, node, report, NULL);
 	else
 		add_note(cli, NULL,
-		    "warn: any sslmode that %s requires is not kept, because "
-		    "the coordinator or that host could not report it",
+		    "warn: could not find out which sslmode %s uses for "
+		    "replication, so its TLS settings will not be carried over",
 		    node);
 	if (cli_has(cli, "--dry-run"))
 		return answer->exit;

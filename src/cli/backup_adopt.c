@@ -91,8 +91,8 @@ backup_adopt_finish(struct backup_adoption *adoption, const struct cli *cli,
 	json_object_foreach(json_object_get(before, "options"), name, value)
 		if (!json_equal(value, json_object_get(options, name)))
 			json_array_append_new(warnings,
-			    json_sprintf("option %s of the current setup will "
-					 "be %s",
+			    json_sprintf("option %s of the current backup "
+					 "setup will be %s",
 				name,
 				json_object_get(options, name) != NULL ?
 				    "changed" :

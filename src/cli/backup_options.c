@@ -132,8 +132,8 @@ use_credentials(const json_t *found, const char *path, json_t *spec)
 		    json_text(found, "profile"), path);
 	if (json_object_get(found, "role") != NULL)
 		cli_note(
-		    "warning: role_arn is not used; the keys themselves need "
-		    "access to the bucket");
+		    "warning: role_arn in the credentials file is ignored, so "
+		    "the access key itself must have access to the bucket");
 	if (json_text(given, "s3-token")[0] != '\0')
 		cli_note(
 		    "warning: the credentials have a session token; backups "

@@ -337,15 +337,19 @@ options_check(const struct options *options, char *errmsg)
 	const struct option_rule *rule;
 
 	if (options->foreign != NULL)
-		return fail(errmsg, "%s has no option %s", command->name,
+		return fail(errmsg, "command \"%s\" has no option %s",
+		    command->name,
 		    options->foreign);
 	if (count < command->args_min)
-		return fail(errmsg, "%s needs an argument: %s", command->name,
+		return fail(errmsg, "command \"%s\" needs an argument: %s",
+		    command->name,
 		    command->usage);
 	if (count > command->args_max)
 		return fail(errmsg, command->args_max == 0 ?
-		    "%s takes no argument, not \"%.100s\"" :
-		    "too many arguments for %s (first extra is \"%.100s\")",
+		    "command \"%s\" takes no argument, but \"%.100s\" was "
+		    "given" :
+		    "too many arguments for command \"%s\" (the first extra "
+		    "one is \"%.100s\")",
 		    command->name, options->argument[command->args_max + 1]);
 	for (rule = command->options; rule != NULL && rule->name != NULL; rule++)
 		if (json_object_get(options->values, rule->name) != NULL &&

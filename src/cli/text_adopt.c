@@ -193,11 +193,13 @@ text_adopt_preview(FILE *out, const char *node, json_t *previews, bool primary,
 
 	if (undo) {
 		fprintf(out,
-		    "%s: %sits original files are restored, and PostgreSQL is "
-		    "restarted without a guard, which interrupts %s; its agent "
-		    "keeps observing\n",
+		    "%s: %sits original files will be restored, and PostgreSQL "
+		    "will be restarted without a guard, which interrupts %s; "
+		    "the agent will keep observing the node\n",
 		    node,
-		    primary ? "" : "it stops being a synchronous standby, ",
+		    primary ? "" :
+			      "the node will stop being a synchronous "
+			      "standby, ",
 		    primary ? "writes" : "reads on that node");
 		fputs(
 		    "  any setting that PostgreSQL now needs to start is added "

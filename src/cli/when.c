@@ -414,7 +414,7 @@ when_read(const char *text, enum when_side side, int64_t now_us, int64_t *at_us,
 	if (*at_us > 0)
 		return 0;
 	*at_us = 0;
-	return fail(errmsg, "\"%.100s\" is too long ago", plain);
+	return fail(errmsg, "time \"%.100s\" is too far in the past", plain);
 }
 
 void

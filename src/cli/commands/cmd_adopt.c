@@ -155,8 +155,8 @@ has_no_blockers(struct adopt_command *a, bool dry_run)
 			"Run \"patronictl pause --wait\" first." :
 			"Start Patroni on that node, then run \"patronictl "
 			"pause --wait\".",
-		    "Patroni on %s is not paused: it would promote another "
-		    "node, and would stop PostgreSQL when it exits",
+		    "Patroni on %s is not paused, so it would promote another "
+		    "node, and would stop PostgreSQL when Patroni exits",
 		    unpaused);
 	else
 		return true;
@@ -213,7 +213,8 @@ await_managers(struct adopt_command *a)
 			answer_set(&a->answer, EXIT_REFUSED,
 			    "Run this command again once the previous manager "
 			    "has stopped.",
-			    "cannot adopt yet, still waiting for %s", text);
+			    "cannot adopt the node yet: still waiting for %s",
+			    text);
 			return false;
 		}
 		if (!fetch_previews(a, false) &&

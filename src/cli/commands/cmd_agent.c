@@ -271,10 +271,11 @@ refuse_words(struct cli *cli)
 	if (key == NULL || strpbrk(key, "=") != NULL ||
 	    strchr(value, '=') != NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl set "
-		    "--help\".", "set needs [NODE] KEY=VALUE");
+		    "--help\".", "\"failoverctl set\" requires the arguments "
+		    "[NODE] KEY=VALUE");
 	snprintf(form, sizeof(form), "%.60s=%.180s", key, value);
-	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "set needs KEY=VALUE as "
-	    "one argument; write %s",
+	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "\"failoverctl set\" "
+	    "expects KEY=VALUE as one argument; write %s",
 	    typed_quote(form, pasted, sizeof(pasted)));
 }
 

@@ -59,7 +59,8 @@ backup_work(struct cli *cli, const struct backup_request *request,
 	nearest_us = backup_reply_read(answer_data(answer)).nearest_us;
 	if (nearest_us != 0)
 		json_object_set_new(answer->object, "hint",
-		    json_sprintf("The nearest restorable time is --to \"%s\".",
+		    json_sprintf("To restore to the nearest available time, "
+				 "use --to \"%s\".",
 			point_text(nearest_us, text)));
 	return take_data(answer);
 }
@@ -70,7 +71,7 @@ backup_pause(struct cli *cli, struct answer *answer)
 	if (cli_look_again(cli, BACKUP_POLL_MS))
 		return 0;
 	answer_set(answer, EXIT_BEGUN_FAILED,
-	    "Run failoverctl events to follow it.",
+	    "Run \"failoverctl events\" to follow the operation's progress.",
 	    "the operation has not finished yet and continues in the "
 	    "background");
 	return -1;
@@ -157,7 +158,8 @@ backup_await(struct cli *cli, const char *what, unsigned number,
 		if (json_number_of(state, "applied") >= applied) {
 			if (repository == NULL)
 				answer_set(answer, EXIT_BEGUN_FAILED, NULL,
-				    "the repository is no longer configured");
+				    "the backup repository is no longer "
+				    "configured");
 			over = repository == NULL ||
 			    has_finished(json_object_get(repository, what),
 				what, &waiting, answer);
@@ -333,13 +335,13 @@ static const struct option_rule backup_options[] = {
 	    .help = "how far back a restore can go (default: 14d)" },
 	{ "--full", "WHEN", .kind = VALUE_OPTIONAL,
 	    .help = "setup: when to take full backups (default: \"sun "
-		    "02:00\"), or off. Alone: take one now" },
+		    "02:00\"), or off. Without setup: take one now" },
 	{ "--incremental", "WHEN", .kind = VALUE_OPTIONAL,
 	    .help = "setup: when to take incremental backups (default: "
-		    "\"02:00\"), or off. Alone: take one now" },
+		    "\"02:00\"), or off. Without setup: take one now" },
 	{ "--test", "WHEN", .kind = VALUE_OPTIONAL,
 	    .help = "setup: when to test a restore (default: \"sun 05:00\"), "
-		    "or off. Alone: test now" },
+		    "or off. Without setup: test one now" },
 	{ "--test-query", "SQL", .only = "setup",
 	    .help = "a restore test fails unless this query returns true" },
 	{ "--dbname", "NAME", .only = "setup",
@@ -362,7 +364,9 @@ static const struct option_rule backup_options[] = {
 	    .help = "take over the repository of this pgbackrest.conf" },
 	{ "--dry-run", .only = "setup|off",
 	    .help = "only check, and show what would be done" },
-	{ "--also", .help = "act on the second repository (not with list)" },
+	{ "--also",
+	    .help = "act on the second repository (not with \"backup "
+		    "list\")" },
 	{ 0 }
 };
 

@@ -99,9 +99,9 @@ take_former(struct cli *cli, unsigned number, json_t *spec)
 		cli_note("continuing the lost cluster's backups in %s, %s",
 		    json_text(one, "place"),
 		    json_object_get(one, "full") != NULL ?
-			"with its schedule and retention" :
-			"with the default schedule and retention, because its "
-			"own are unknown");
+			"with the same schedule and retention" :
+			"with the default schedule and retention, because the "
+			"previous ones are unknown");
 		json_object_del(one, "given_place");
 		json_object_update_missing(spec, one);
 		break;
@@ -151,8 +151,9 @@ read_schedule(struct backup_setup *s)
 		if (text != NULL && text[0] == '\0' &&
 		    texts[i].usual[0] != '\0')
 			return usage_error(s,
-			    "--full, --incremental and --test need a time "
-			    "here, such as \"sun 02:00\", or \"off\"");
+			    "with \"backup setup\", --full, --incremental and "
+			    "--test need a schedule, such as \"sun 02:00\" or "
+			    "\"off\"");
 		if (text != NULL ||
 		    json_object_get(s->spec, texts[i].key) == NULL)
 			json_object_set_new(s->spec, texts[i].key,
@@ -531,8 +532,8 @@ hand_over_key(struct backup_setup *s)
 	if (path != NULL && file_write(path, &how, errmsg) != 0)
 		return usage_error(s, errmsg);
 	cli_note(
-	    "No backup can be read without the key. Store it away from these "
-	    "hosts. It is %s\n"
+	    "No backup can be read without the encryption key. Keep a copy "
+	    "away from these hosts. The key is %s\n"
 	    "  %s",
 	    path != NULL ? "in" : "shown only once:",
 	    path != NULL ? path : s->key);
@@ -702,7 +703,7 @@ confirm_off(struct cli *cli, const json_t *repository, bool last,
 		return 0;
 	if (repository == NULL) {
 		answer_set(answer, EXIT_REFUSED, NULL,
-		    "no such repository is set up");
+		    "the specified backup repository is not configured");
 		return -1;
 	}
 	if (last && primary_change_preview_restart(cli, answer) != 0)

@@ -116,8 +116,10 @@ check_keys(const struct cli *cli, json_t *conf, bool witness, char *errmsg)
 	json_object_foreach(conf, key, value) {
 		for (i = 0; i < sizeof(ours) / sizeof(*ours); i++)
 			if (strcmp(key, ours[i]) == 0) {
-				snprintf(errmsg, ERRMSG_MAX, "key \"%s\" is "
-				    "set by %s itself", key,
+				snprintf(errmsg, ERRMSG_MAX, "key \"%s\" "
+				    "cannot be specified, because "
+				    "\"failoverctl %s\" sets it automatically",
+				    key,
 				    cli->command->name);
 				return -1;
 			}
@@ -381,7 +383,7 @@ ask_for_node(struct cli *cli, bool witness)
 		return cli_cancel(cli);
 	if (cli_argument(cli, 1) == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "%s needs an argument: %s", cli->command->name,
+		    "command \"%s\" needs an argument: %s", cli->command->name,
 		    cli->command->usage);
 	if (parse_target(cli_argument(cli, 1), &target, errmsg) == -1)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);

@@ -44,9 +44,11 @@ refuse_word(const struct cli *cli, unsigned i, char *errmsg)
 	if (next != NULL && strcmp(next, "=") == 0)
 		next = cli_argument(cli, i + 2);
 	if (word[0] == '=' || next == NULL || strchr(next, '=') != NULL)
-		return fail(errmsg, "\"%.100s\" is not NAME=VALUE", word);
+		return fail(errmsg, "argument \"%.100s\" is not of the form "
+		    "NAME=VALUE", word);
 	snprintf(form, sizeof(form), "%.100s=%.300s", word, next);
-	return fail(errmsg, "\"%.100s\" is not NAME=VALUE; write %s", word,
+	return fail(errmsg, "argument \"%.100s\" is not of the form "
+	    "NAME=VALUE; write %s", word,
 	    typed_quote(form, pasted, sizeof(pasted)));
 }
 
@@ -170,7 +172,7 @@ cmd_config(struct cli *cli)
 	} else if (strcmp(verb, "set") == 0 || strcmp(verb, "unset") == 0) {
 		if (count > 0)
 			return change(cli, strcmp(verb, "set") == 0);
-		needs = "needs a setting";
+		needs = "needs at least one setting";
 	} else if (strcmp(verb, "export") == 0) {
 		if (count == 0)
 			return config_export(cli);
@@ -178,14 +180,15 @@ cmd_config(struct cli *cli)
 	} else if (strcmp(verb, "apply") == 0) {
 		if (count == 1)
 			return config_apply(cli);
-		needs = "needs one file, or - for standard input";
+		needs = "needs one file name, or \"-\" for standard input";
 	} else if (strcmp(verb, "share") == 0) {
 		if (count == 1)
 			return config_share(cli);
 		needs = "needs the name of one node";
 	}
 	return needs != NULL ?
-	    cli_fail(cli, EXIT_USAGE_ERROR, NULL, "config %s %s", verb, needs) :
+	    cli_fail(cli, EXIT_USAGE_ERROR, NULL, "\"failoverctl config %s\" "
+	    "%s", verb, needs) :
 	    cli_fail(cli, EXIT_USAGE_ERROR, NULL, "unknown subcommand \"config "
 	    "%s\"",
 	    verb);
@@ -204,7 +207,7 @@ complete_config(struct cli *cli)
 
 static const struct option_rule config_options[] = {
 	{ "--node", "NODE", .kind = VALUE_WORD, .only = "set|unset",
-	    .help = "change a PostgreSQL parameter on that node only" },
+	    .help = "change a PostgreSQL parameter only on the given node" },
 	{ "--dry-run", .only = "set|unset|apply|share",
 	    .help = "only show what would change" },
 	{ 0 }

@@ -122,8 +122,8 @@ confirm(struct cli *cli, json_t *args, struct answer *answer)
 		return -1;
 	return cli_confirm(cli,
 	    "This node will leave its cluster permanently. If other members "
-	    "come back, they will not have its vote. Backups and data are "
-	    "kept. Continue?",
+	    "come back, this node will no longer vote with them. Backups and "
+	    "data are kept. Continue?",
 	    answer);
 }
 

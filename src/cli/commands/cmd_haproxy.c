@@ -305,7 +305,7 @@ cmd_haproxy(struct cli *cli)
 
 	if (cli->json)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "haproxy does not support --format json");
+		    "\"failoverctl haproxy\" does not support --format json");
 	status = read_options(cli, &file);
 	if (status != EXIT_DONE)
 		return status;

@@ -337,8 +337,10 @@ cmd_hba(struct cli *cli)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
 		    "unknown subcommand \"hba %.100s\"", verb);
 	if (needs_rule != (cli_argument(cli, 2) != NULL))
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "hba %s %s", verb,
-		    needs_rule ? "needs a rule" : "takes no argument");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "\"failoverctl "
+		    "hba %s\" %s",
+		    verb, needs_rule ? "needs a rule" : "takes no argument");
 	result = read_present(&hba, cli, edit != NULL);
 	if (result == 0 && edit != NULL)
 		result = edit(&hba) != 0 ?
@@ -362,9 +364,9 @@ cmd_hba(struct cli *cli)
 static const struct option_rule hba_options[] = {
 	{ "--ident", .help = "work on pg_ident.conf instead of pg_hba.conf" },
 	{ "--before", "NUMBER", .only = "add",
-	    .help = "insert before that rule instead of at the end" },
+	    .help = "insert before rule NUMBER instead of at the end" },
 	{ "--node", "NODE", .kind = VALUE_WORD, .only = "list",
-	    .help = "list that node's rules instead of the primary's" },
+	    .help = "list the rules of NODE instead of the primary's" },
 	{ "--dry-run", .only = "add|remove|edit",
 	    .help = "only check and show what would change" },
 	{ 0 }

@@ -119,8 +119,8 @@ compare_key(struct init *init, const char *key, const char *value)
 	snprintf(text, sizeof(text), "\"%s\" exists and has %s for \"%s\", but "
 	    "the command line specifies \"%.400s\"", init->path, have, key,
 	    value);
-	return fail(init, EXIT_USAGE_ERROR, "Leave the option out, or change "
-	    "the file.", text);
+	return fail(init, EXIT_USAGE_ERROR, "Omit the option, or change the "
+	    "configuration file.", text);
 }
 
 /* The same for addresses, where a port may be left out on either side. */
@@ -339,7 +339,8 @@ settle_conf(struct init *init)
 		return fail(init, EXIT_REFUSED, "Specify that agent's "
 		    "configuration file with -c, or use another run_dir with "
 		    "--conf run_dir=DIR.",
-		    "another agent is already listening in run_dir");
+		    "another agent is already listening on the control socket "
+		    "in run_dir");
 	if (conf_write(&init->conf, init->path, errmsg) == -1)
 		return fail(init, EXIT_REFUSED, "The directory must exist and "
 		    "be writable by this user. The package creates it; use -c "
@@ -596,15 +597,17 @@ print_steps_to_backups(struct cli *cli, const json_t *restored)
 		    PORT_AGENT, host, sizeof(host), port, sizeof(port), errmsg) == 0)
 			printf("\n"
 			    "If the witness %s has survived, run the two "
-			    "commands for a new host there and,\n"
-			    "if not done yet, \"failoverctl detach "
-			    "--cluster-lost\". Then, on this host:\n"
+			    "commands above for a new host on it,\n"
+			    "and also \"failoverctl detach --cluster-lost\" "
+			    "unless you already have.\n"
+			    "Then, on this host:\n"
 			    "  failoverctl%s add-witness %s --name %s\n", name,
 			    cli->paste, typed_quote(host, quoted, sizeof(quoted)), name);
 	puts("\n"
-	    "This cluster takes no backups yet. If the old cluster is "
-	    "permanently shut down,\n"
-	    "resume its backups by running this here:");
+	    "This cluster is not being backed up yet. If the old cluster is "
+	    "permanently shut\n"
+	    "down, resume backups to its repository by running this on this "
+	    "host:");
 	json_array_foreach(json_object_get(restored, "repositories"), i, one)
 		printf("  failoverctl%s backup setup %s%s\n", cli->paste, i > 0 ?
 		    "--also " : "", typed_quote(json_text(one, "place"), quoted,
@@ -643,7 +646,8 @@ check_options(struct init *init)
 
 	if (cli_has(cli, "-S"))
 		return fail(init, EXIT_USAGE_ERROR, "Use --conf run_dir=DIR.",
-		    "init finds the socket through run_dir, not -S");
+		    "\"failoverctl init\" does not accept -S, because it uses "
+		    "the control socket in run_dir");
 	if (cli_has(cli, "--adopt") && cli_has(cli, "--data-dir") &&
 	    strcmp(cli_value(cli, "--adopt"),
 	    cli_value(cli, "--data-dir")) != 0)
@@ -661,8 +665,8 @@ check_options(struct init *init)
 		    "--data-dir, --from-backup or --from-repository");
 	if (geteuid() == 0)
 		return fail(init, EXIT_NOT_PERMITTED, "Run \"runuser -u "
-		    "postgres -- failoverctl init ...\".", "init must run as "
-		    "the PostgreSQL user, not as root");
+		    "postgres -- failoverctl init ...\".", "\"failoverctl "
+		    "init\" must be run as the PostgreSQL user, not as root");
 	if (cli_has(cli, "--adopt") && !cli->yes &&
 	    !cli_has(cli, "--dry-run") && !cli_is_asking(cli))
 		return cli_confirm(cli, "", &init->answer);

@@ -110,8 +110,8 @@ cmd_maintenance(struct cli *cli)
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
 	if (typed_flag(cli_argument(cli, 2), &on) != 0)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "maintenance must "
-		    "be \"on\" or \"off\", not \"%.100s\"",
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "\"failoverctl "
+		    "maintenance\" expects \"on\" or \"off\", not \"%.100s\"",
 		    cli_argument(cli, 2));
 	if (seconds_given(cli) < 0)
 		return wrong_time(cli);
@@ -154,8 +154,8 @@ cmd_restart(struct cli *cli)
 	if ((node != NULL) == cli_has(cli, "--rolling"))
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
 		    "status\" to list the nodes.",
-		    "restart needs either a node "
-		    "name or --rolling");
+		    "\"failoverctl restart\" needs either a node name or "
+		    "--rolling");
 	if (node != NULL && cli_has(cli, "--switchover"))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--switchover "
 		    "requires --rolling");

@@ -53,7 +53,7 @@ print_last_commit(const json_t *plan)
 	char time[POINT_TEXT_MAX];
 
 	if (planned.commit_us.value != 0)
-		cli_note("the last commit in the copy is from %s",
+		cli_note("the last commit in the restored copy was made at %s",
 		    point_text(planned.commit_us.value, time));
 	else if (planned.commit_us.present)
 		cli_note("the last commit in the copy is older than backup %s",
@@ -61,8 +61,8 @@ print_last_commit(const json_t *plan)
 	if (planned.skipped != 0)
 		cli_note(
 		    "the copy ends before a DROP DATABASE or DROP TABLESPACE "
-		    "that was in progress; commits of other sessions left out "
-		    "as a result: %lld",
+		    "that was in progress; number of commits by other sessions "
+		    "that are left out as a result: %lld",
 		    planned.skipped);
 }
 
@@ -278,7 +278,8 @@ cancel(struct cli *cli)
 	if (restore != NULL) {
 		await_removal(cli, restore);
 		answer_set(&answer, EXIT_DONE, NULL,
-		    "the copy on %s was removed", json_text(restore, "node"));
+		    "the restored copy on %s was removed",
+		    json_text(restore, "node"));
 	}
 	json_decref(restore);
 	return cli_finish(cli, &answer);
@@ -393,8 +394,8 @@ cmd_restore(struct cli *cli)
 		cli_has(cli, "--cancel") >
 	    1)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "--to, --accept and --cancel cannot be combined; run --to "
-		    "first and inspect the copy");
+		    "--to, --accept and --cancel cannot be combined; use --to "
+		    "first, and inspect the restored copy");
 	if ((!cli_has(cli, "--to") &&
 		cli_has_any(cli, "--node", "--data-dir", NULL)) ||
 	    (cli_has(cli, "--cancel") && cli_has(cli, "--dry-run")))

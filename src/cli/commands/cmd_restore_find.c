@@ -38,8 +38,8 @@ print_object(const json_t *object)
 
 	if (strcmp(action, "unknown") == 0) {
 		printf(
-		    "  dropped, truncated or rewrote relations whose names are "
-		    "not known: %lld\n",
+		    "  relations with unknown names that were dropped, "
+		    "truncated or rewritten: %lld\n",
 		    json_number_of(object, "files"));
 		return;
 	}
@@ -81,7 +81,7 @@ print_commit(const json_t *commit)
 	if (json_number_of(commit, "more_objects") > 0)
 		printf("  and %lld more\n",
 		    json_number_of(commit, "more_objects"));
-	printf("  To restore to just before:  %s\n\n",
+	printf("  To restore to just before this commit:  %s\n\n",
 	    json_text(commit, "command"));
 }
 
@@ -103,8 +103,9 @@ print_found(const json_t *data, bool has_name)
 		    has_name ? " of that name" : "");
 	if (found.more_commits > 0)
 		printf(
-		    "Rewrites and older commits not shown: %lld. Give a name, "
-		    "or use --until.\n",
+		    "Older commits and table rewrites not shown: %lld. To see "
+		    "them, specify a name or\n"
+		    "use --until.\n",
 		    found.more_commits);
 	if (from_us <= to_us)
 		printf("Searched the archive from %s to %s.\n",

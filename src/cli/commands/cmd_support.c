@@ -82,7 +82,7 @@ add_node_file(struct support *s, const char *node, const char *file)
 			    json_integer_value(json_object_get(answer_data(
 			    &answer), "hidden")));
 	} else
-		fprintf(s->contents, "%s: none, %s\n", name,
+		fprintf(s->contents, "%s: not included: %s\n", name,
 		    answer_text(&answer));
 	answer_clear(&answer);
 }
@@ -139,7 +139,7 @@ add_own_file(struct support *s, const char *file)
 	if (text != NULL)
 		add(s, name, text, len, 0);
 	else
-		fprintf(s->contents, "%s: none, %s\n", name,
+		fprintf(s->contents, "%s: not included: %s\n", name,
 		    strerror(errno));
 	free(text);
 }
@@ -294,8 +294,9 @@ report(struct support *s, const char *file)
 	    file, s->hidden);
 	fflush(stdout);
 	json_array_foreach(s->missing, i, name)
-		cli_note("%s is missing: its agent does not answer; run "
-		    "support-bundle on that node too", json_string_value(name));
+		cli_note("%s is missing from the archive because its agent "
+		    "does not answer; run \"failoverctl support-bundle\" on "
+		    "that node too", json_string_value(name));
 	return EXIT_DONE;
 }
 

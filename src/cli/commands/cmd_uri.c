@@ -193,7 +193,7 @@ cmd_uri(struct cli *cli)
 		return cli_fail(cli, EXIT_USAGE_ERROR,
 		    "Run \"failoverctl status --format json\" to get the hosts "
 		    "and ports.",
-		    "uri does not support --format json");
+		    "\"failoverctl uri\" does not support --format json");
 	if (driver == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR,
 		    "Use one of " DRIVER_NAMES

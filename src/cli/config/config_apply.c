@@ -70,7 +70,8 @@ config_export(struct cli *cli)
 	if (cli->json)
 		return cli_fail(cli, EXIT_USAGE_ERROR,
 		    "Use \"failoverctl config show --format json\".",
-		    "config export does not support --format json");
+		    "\"failoverctl config export\" does not support --format "
+		    "json");
 	if (config_open(&change, cli, true) == 0 &&
 	    config_check_same_rules(&change, false) == 0 &&
 	    config_check_same_rules(&change, true) == 0)

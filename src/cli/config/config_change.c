@@ -313,8 +313,8 @@ config_open(struct config_change *change, struct cli *cli, bool with_rules)
 		    -1 :
 		    config_refuse(change,
 			"Upgrade failoverd on every node first.",
-			"an older agent is running, which supports only "
-			"failoverd's own settings");
+			"an agent runs an older version of failoverd, which "
+			"cannot manage PostgreSQL's configuration");
 	if (cli->timeout_ms == 0)
 		cli->timeout_ms = REQUEST_MS;
 	change->state = json_incref(answer_data(&change->answer));

@@ -294,8 +294,9 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
 		else if (same && changes && strcmp(present, first) != 0 &&
 		    strcmp(present, list) != 0)
 			config_note(change,
-			    "The comments on %s differ from those on %s; they "
-			    "are saved in %s" CONFIGURATION_PREVIOUS ".",
+			    "The comments in the rules on %s differ from those "
+			    "on %s; the old file is saved as "
+			    "%s" CONFIGURATION_PREVIOUS ".",
 			    node, change->reference, RULES_FILE(ident));
 		free(present);
 	}
@@ -389,9 +390,9 @@ config_share_restored(struct cli *cli)
 	}
 	if (shares && config_commit_document(&change) != 0)
 		cli_note(
-		    "WARNING: could not share the pg_hba.conf rules; make a "
-		    "change with \"failoverctl hba\" before you clone a "
-		    "standby: %s",
+		    "WARNING: could not store the pg_hba.conf rules in the "
+		    "cluster, so change a rule with \"failoverctl hba\" before "
+		    "you clone a standby: %s",
 		    answer_text(&change.answer));
 	config_close(&change);
 }

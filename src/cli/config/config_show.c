@@ -157,7 +157,7 @@ add_named(struct cli *cli, json_t *names, json_t *rows, struct answer *answer)
 		    json_string_value(
 			json_object_iter_value(json_object_iter(names))),
 		    change.answer.exit != EXIT_DONE ?
-			" of failoverd, and PostgreSQL could not be asked: " :
+			" of failoverd, and PostgreSQL could not be queried: " :
 			"",
 		    answer_text(&change.answer));
 	}

@@ -419,10 +419,10 @@ print_pending(FILE *out, const struct table_style *style, const char *name,
 	if (pending != NULL)
 		pending_direction(pending, &raises, &lowers);
 	if (lowers) {
-		table_say(out, style, TONE_CARE, 2, "%s: a restart of "
-		    "PostgreSQL would lower settings: %s. To keep them, use "
-		    "ALTER SYSTEM SET on that node; otherwise run: failoverctl "
-		    "restart %s",
+		table_say(out, style, TONE_CARE, 2, "%s: restarting PostgreSQL "
+		    "would lower these settings: %s. To keep their current "
+		    "values, use ALTER SYSTEM SET on that node; otherwise run: "
+		    "failoverctl restart %s",
 		    name, pending, name);
 		return;
 	}
