@@ -28,7 +28,10 @@
 struct virtual_ip {
 	struct report_virtual_ip report;
 	monotime_t heard; /* time of the last request from failover-ip */
-	/* current epoch if another node is its running primary, otherwise 0 */
+	/*
+	 * the current epoch while another node is the running primary; 0 at all
+	 * other times
+	 */
 	uint64_t open_epoch;
 	monotime_t probed; /* when the last probe of the address began */
 	bool probing;

@@ -215,9 +215,9 @@ run(struct request *r)
 }
 
 /*
- * Returns true if the request may lead to a change of the primary.  For
- * maintenance and restart only the dry run counts, because failoverctl always
- * starts those commands with one.
+ * Returns true if the request may lead to a change of the primary.  For the
+ * commands "maintenance" and "restart" only the dry run counts, because
+ * failoverctl always sends a dry run first.
  */
 static bool
 may_change_primary(const struct request *r)

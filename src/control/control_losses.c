@@ -40,8 +40,8 @@ failed_inventory(const char *why)
 }
 
 /*
- * Passes a node's inventory to the waiting request.  Takes ownership of call
- * and inventory.
+ * Passes a node's inventory (its slots, unlogged tables and sessions) to the
+ * waiting request.  Takes ownership of call and inventory.
  */
 static void
 deliver(struct inventory_call *call, json_t *inventory)
@@ -93,8 +93,8 @@ node_answered(void *arg, json_t *line)
 }
 
 /*
- * Starts taking a node's inventory.  Returns false if out of memory; deliver()
- * is then not called.
+ * Starts listing the slots, unlogged tables and sessions of a node.  Returns
+ * false if out of memory; deliver() is then not called.
  */
 static bool
 begin_inventory(struct request *r, const char *node, bool unlogged,
@@ -162,7 +162,8 @@ await_inventories(struct request *r)
 }
 
 /*
- * Asks a node for its inventory.  Returns false if the node was already asked.
+ * Asks a node for its inventory, the list of its data that is not in the WAL.
+ * Returns false if the node was already asked.
  */
 static bool
 ask_once(struct request *r, const char *node, bool unlogged, bool empty_tables)

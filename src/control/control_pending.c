@@ -14,7 +14,10 @@
 
 /* key in a request's args under which each node's answer is kept */
 #define ANSWERS "told"
-/* for a node that has not answered by then, its last report is used */
+/*
+ * Timeout for a node's answer.  After it, the node's last report is used
+ * instead.
+ */
 #define ANSWER_MS 3000
 
 /*

@@ -29,8 +29,8 @@ static const struct item_kind {
 	const char *name;
 	const char *lost;
 	/*
-	 * what a restart in place preserves; NULL if such a restart also loses
-	 * the item
+	 * names the items that a restart without a switchover preserves; NULL
+	 * if such a restart loses them too
 	 */
 	const char *kept;
 } kinds[] = {
@@ -98,14 +98,20 @@ has_item(const json_t *inventory, const json_t *wanted)
 	return false;
 }
 
-/* Returns a copy of the item if it would be lost, otherwise NULL. */
+/*
+ * Returns a copy of an inventory item (a slot, a table, etc.)  if the change of
+ * the primary would lose it, otherwise NULL.
+ */
 static json_t *
 judge_item(enum losses_method method, const json_t *item, json_t *inventories)
 {
 	json_t *lost = json_deep_copy(item), *inventory;
 	const char *node;
 
-	/* A backup contains no slots, however they were created. */
+	/*
+	 * A backup contains no replication slots at all, so omit the detail of
+	 * why this particular slot is lost.
+	 */
 	if (method == LOSSES_RESTORE && is_kind(item, "logical_slot"))
 		json_object_del(lost, "detail");
 	if (method == LOSSES_RESTORE || !is_copied_slot(item))

@@ -9,7 +9,7 @@
 
 enum losses_method {
 	LOSSES_SWITCHOVER,
-	LOSSES_SCHEDULED, /* a switchover at a later time */
+	LOSSES_SCHEDULED, /* a switchover scheduled for later */
 	LOSSES_FAILOVER,
 	LOSSES_RESTORE,	 /* a restored copy becomes the primary */
 	LOSSES_IN_PLACE, /* the primary is restarted and stays primary */
@@ -32,12 +32,16 @@ bool losses_depend_on_standbys(const json_t *inventory);
 json_t *losses_report(enum losses_method method, const char *primary,
     json_t *inventories);
 
-/* Returns true if the report says that the primary is restarted in place. */
+/*
+ * Returns true if the report of possible losses says that the primary will be
+ * restarted without a switchover.
+ */
 bool losses_in_place(const json_t *report);
 
 /*
- * Returns true if a dry run has already shown this message of a report.
- * Messages that differ only in their session counts are treated as equal.
+ * Returns true if a dry run has already shown this message about possible
+ * losses.  Messages that differ only in their session counts are treated as
+ * equal.
  */
 bool losses_was_shown(const json_t *message, const json_t *shown);
 

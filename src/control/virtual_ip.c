@@ -75,8 +75,8 @@ lacks_listener(const struct server *server, const struct ip_address *address)
 }
 
 /*
- * Returns the primary if it is another node and has opened its epoch, otherwise
- * NULL.  Resets the count of failed probes when the epoch changes.
+ * Returns the primary if it is another node and its promotion has finished,
+ * otherwise NULL.  Resets the count of failed probes when the epoch changes.
  */
 static const struct member *
 follow_primary(struct virtual_ip *ip, const struct local *local)

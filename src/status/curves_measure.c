@@ -12,7 +12,8 @@
 #include "core/primary_health.h"
 
 #define WAL_PAGE     8192
-#define RECORD_BYTES 32768 /* few WAL records are longer */
+/* assumed upper limit for the size of a WAL record; few are longer */
+#define RECORD_BYTES 32768
 
 static void
 raise_to(int64_t *value, int64_t another)
@@ -201,7 +202,10 @@ curves_measure(struct curve_meter *meter, const struct state *state,
 		    view_of(view, state_reign(state)->primary_id));
 	} else if (health == PRIMARY_NOT_REPORTING)
 		*stalled = wait_for_unheard(stall, state, view, now);
-	/* its agent may have just started */
+	/*
+	 * A missing lease is not counted as an outage, because the primary's
+	 * agent may have just started.
+	 */
 	else if (health != PRIMARY_NO_LEASE)
 		*stalled = wait_for_primary(stall, now);
 }

@@ -22,9 +22,15 @@ struct curve_meter {
 		 */
 		lsn_t awaited;
 	} stall;
-	/* the standbys were known to have caught up before behind_since */
+	/*
+	 * true if all standbys were seen to be caught up before the current lag
+	 * began
+	 */
 	bool was_caught_up;
-	/* since when some standby has been behind; "never" if none is */
+	/*
+	 * time at which a standby began to lag; "never" if no standby is
+	 * lagging
+	 */
 	monotime_t behind_since;
 };
 

@@ -14,8 +14,8 @@
 /* A backup is late if it has not started this long after it was due. */
 #define LATE_US INT64_C(3600000000)
 /*
- * A backup may start this late while a backup to the other repository is
- * running.
+ * How long a scheduled backup may be delayed, without a warning, while a backup
+ * to the other repository is running.
  */
 #define QUEUED_US (12 * LATE_US)
 

@@ -88,7 +88,10 @@ state_word(const struct status *s, const struct member *member,
 	if (is_primary)
 		return state_phase(s->state) == REIGN_PROMOTING ? "starting" :
 								  "read-only";
-	/* Right after reclone, the old data directory is still streaming. */
+	/*
+	 * Right after `failoverctl reclone`, PostgreSQL still streams into the
+	 * old data directory; show the node as cloning anyway.
+	 */
 	if (r->receiver_streaming && member->reclone != 0 &&
 	    r->cloned != member->reclone)
 		return "cloning";

@@ -112,9 +112,10 @@ warn_of_missing_service(struct status *s, const struct cluster_ip *ip,
 	const char *instance;
 
 	/*
-	 * Do not warn about a node outside the virtual IP's subnet.  That is
-	 * only known if the source node is inside it, because the members may
-	 * communicate over a different network altogether.
+	 * Do not warn about a node outside the virtual IP's subnet.  A node
+	 * counts as outside only if the node that reported the virtual IP has a
+	 * known address inside that subnet, because the members may communicate
+	 * over a different network altogether.
 	 */
 	if (!inside &&
 	    virtual_ip_covers(server, ip->source, &ip->address, ip->prefix))

@@ -11,7 +11,10 @@
 #include "core/shorten.h"
 
 #define GRACE_MIN_MS 2000
-/* how long a gap is remembered; HAProxy checks several times a second */
+/*
+ * how long a node missing from an HAProxy configuration is remembered; HAProxy
+ * checks several times a second
+ */
 #define FORGET_MS 3000
 
 static bool
@@ -53,8 +56,9 @@ http_haproxy_knows(const char *list, const char *name)
 }
 
 /*
- * Records that the HAProxy at address does not know a member.  A full table
- * keeps its entries, so that the node's report does not keep changing.
+ * Records that a member is missing from the configuration of the HAProxy at
+ * address.  If the table is full, the new entry is dropped, so that this node's
+ * report does not keep changing.
  */
 static void
 note_gap(struct http_haproxy *haproxy, const char *address, uint32_t member_id,

@@ -20,7 +20,7 @@ struct http_haproxy {
 	/* when each path last returned 200 */
 	monotime_t passed[HTTP_PATH_COUNT];
 	struct haproxy_gap gaps[HAPROXY_GAPS_MAX];
-	/* when each entry of gaps was last seen */
+	/* when each missing node in gaps was last noticed */
 	monotime_t seen[HAPROXY_GAPS_MAX];
 };
 

@@ -29,17 +29,20 @@ struct cluster_entry {
 	const char *agents;
 	/* number of addresses, and index of the address to try first */
 	unsigned count, at;
-	unsigned tried; /* addresses tried in this round */
+	unsigned tried; /* addresses tried in this round of polling */
 	bool due, asking;
 	char address[ADDRESS_MAX_LEN + 1];
-	/* result of the previous round, and best result so far in this round */
+	/*
+	 * the cluster's summary from the previous round of polling, and the
+	 * best summary so far in this round
+	 */
 	json_t *line, *best;
 	monotime_t updated;
 };
 
 struct ui_clusters {
 	const struct local *local;
-	/* value of http_clusters from which entries was built */
+	/* the value of http_clusters from which the cluster list was built */
 	char listed[CONF_LIST_MAX];
 	/* copy of listed, split into one string per cluster */
 	char agents[CONF_LIST_MAX];

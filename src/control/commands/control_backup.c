@@ -70,8 +70,8 @@ control_backup_news(struct request *r)
 /* ---- secrets ---- */
 
 /*
- * Reads the secret that the object's "mark" names, and merges the object's
- * "secrets" into it.
+ * Reads the stored repository secret whose ID is in the request object's "mark"
+ * key, and merges the credentials in its "secrets" key into that secret.
  */
 static int
 merge_secret(const struct request *r, const json_t *object,
@@ -110,7 +110,10 @@ secret_is_kept(void *arg, uint64_t mark, const char *error)
 		    json_pack("{s:s}", "mark", text));
 }
 
-/* A member may fetch a secret; a client may only store one. */
+/*
+ * Only another member may fetch a repository secret; a client may only store
+ * one.
+ */
 void
 control_backup_secret(struct request *r)
 {
@@ -175,8 +178,8 @@ work_done(void *arg, const struct backup_reply *reply)
 }
 
 /*
- * Returns the repositories that the work needs, or NULL after answering the
- * request with an error.
+ * Returns the repositories that a backup request needs, or NULL after answering
+ * the request with an error.
  */
 static json_t *
 repositories_for(struct request *r, const struct backup_request *work)
@@ -228,8 +231,9 @@ control_backup_work(struct request *r)
 		return;
 	work.spec = NULL;
 	/*
-	 * Tells a witness not to try the data nodes if none is connected,
-	 * because each lost host would cost a connection timeout.
+	 * If no data node is connected, tell the backup process on a witness
+	 * not to try them, because each lost host would cost a connection
+	 * timeout.
 	 */
 	work.no_data_node = (struct optional_flag){ true,
 		status_linked_data_node(r->local) == NULL };

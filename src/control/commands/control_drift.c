@@ -13,10 +13,13 @@
 #include "net/control.h"
 #include "status/status.h"
 
-#define ROUND_MS 10000 /* timeout for a comparison on one node */
-/* how long check and reload wait for the nodes' answers */
+#define ROUND_MS 10000 /* timeout for comparing the configuration of one node */
+/* how long the commands "check" and "reload" wait for the nodes' answers */
 #define NORMAL_WAIT_MS 3000
-/* how long a change of the primary waits for the nodes' answers */
+/*
+ * how long a change of the primary waits for the nodes to compare their
+ * configurations
+ */
 #define SHORT_WAIT_MS 300
 
 static bool
@@ -26,8 +29,9 @@ has_waited(const struct request *r, int64_t ms)
 }
 
 /*
- * Starts a comparison on this node and makes the request wait for it.  A node
- * without PostgreSQL has no comparison to wait for.
+ * Starts comparing this node's configuration with the primary's, and makes the
+ * request wait for the result.  A node without PostgreSQL has nothing to
+ * compare.
  */
 static void
 await_round(struct request *r, bool scan, void (*waiting)(struct request *))
@@ -72,8 +76,9 @@ control_config_summary(struct request *r)
 }
 
 /*
- * The main loop sends its report before it answers requests, so the coordinator
- * has the result of the comparison when this answer arrives.
+ * The main loop sends this node's report before it answers requests, so the
+ * coordinator already has the result of the configuration comparison when this
+ * answer arrives.
  */
 static void
 await_comparison(struct request *r)

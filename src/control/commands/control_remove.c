@@ -9,8 +9,8 @@
 #include "net/control.h"
 
 /*
- * A removal takes time: changes to the voters are one lease apart, and the
- * other members must have answered.
+ * Extra time allowed for removing a member.  The set of voters can change only
+ * once per lease period, and only after the other members have responded.
  */
 #define REMOVAL_GRACE_MS 60000
 #define ARCHIVE_MS	 10000

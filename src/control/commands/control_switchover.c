@@ -147,7 +147,10 @@ time_arg(struct request *r)
 	int64_t at_us = json_integer_value(json_object_get(r->args, "at"));
 	int64_t now_us = clock_wall_us();
 
-	/* Accept a time that passed while the possible losses were checked. */
+	/*
+	 * The scheduled time may have passed while the nodes were asked about
+	 * possible losses; it is still accepted then.
+	 */
 	if (at_us == 0 || r->losses.inventories != NULL ||
 	    (at_us > now_us &&
 		at_us - now_us <= (int64_t)AHEAD_MAX_S * 1000000))

@@ -87,9 +87,10 @@ struct tls_round {
 };
 
 /*
- * Lists either the problems in nodes' own TLS files or the other problems, and
- * returns true if there are any.  A fault in one node's files also makes the
- * test fail on other nodes, so the caller omits their problems in that case.
+ * Writes the failures of the TLS test into text, and returns true if there are
+ * any.  own_files selects either the failures caused by a node's own TLS files
+ * or all other failures.  Bad files on one node also make the test fail on
+ * other nodes, so the caller reports the first kind alone if there are any.
  */
 static bool
 describe_problems(const struct tls_round *round, bool own_files, char *text,
@@ -210,7 +211,10 @@ request_awaits_tls(struct request *r, const struct replication_tls *wanted)
 	}
 	round->request = r;
 	round->mode = wanted->mode;
-	/* an answer may arrive before all nodes have been asked */
+	/*
+	 * Count this loop as one outstanding answer, so that an early answer
+	 * cannot end the check before all nodes have been asked.
+	 */
 	round->waiting = 1;
 	r->pending++;
 	for (i = 0; i < state->member_count; i++)
