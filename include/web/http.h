@@ -46,15 +46,16 @@ struct http_facts {
 	    "the primary: read-write, with a lease that a majority is "	\
 	    "renewing")							\
 	X(HTTP_REPLICA, "/replica", "/standby",				\
-	    "a responding standby; ?lag=SIZE: at most SIZE behind; "	\
-	    "?replication_state=streaming: only if streaming; "		\
-	    "?tag_NAME=VALUE: only with that tag")			\
+	    "a responding standby; ?lag=SIZE limits its lag, "		\
+	    "?replication_state=streaming requires streaming, "		\
+	    "?tag_NAME=VALUE requires that tag")			\
 	X(HTTP_SYNC, "/sync", "/synchronous /quorum",			\
 	    "a streaming synchronous standby")				\
 	X(HTTP_ASYNC, "/async", "/asynchronous",			\
-	    "an asynchronous standby; ?lag=SIZE")			\
+	    "an asynchronous standby; ?lag=SIZE limits its lag")	\
 	X(HTTP_READ_ONLY, "/read-only", "",				\
-	    "the primary or a responding standby; ?lag=SIZE")		\
+	    "the primary or a responding standby; ?lag=SIZE limits the " \
+	    "standby's lag")						\
 	X(HTTP_READ_ONLY_SYNC, "/read-only-sync", "/read-only-quorum",	\
 	    "the primary or a synchronous standby")			\
 	X(HTTP_STANDBY_LEADER, "/standby-leader", "/standby_leader",	\
@@ -66,9 +67,9 @@ struct http_facts {
 	X(HTTP_LIVENESS, "/liveness", "",				\
 	    "the agent is running")					\
 	X(HTTP_READINESS, "/readiness", "",				\
-	    "the primary, or a streaming standby at most max_lag_bytes or " \
-	    "?lag=SIZE behind; ?mode=write: count received instead of "	\
-	    "replayed WAL")
+	    "the primary, or a streaming standby whose lag is at most "	\
+	    "max_lag_bytes (or ?lag=SIZE); with ?mode=write, the lag is " \
+	    "measured by received rather than replayed WAL")
 
 enum http_path {
 #define X(name, path, aliases, help) name,

@@ -33,7 +33,7 @@ ok(one_line($err), 'in one line');
 is($exit, 3, 'a time that has passed');
 ($exit, $out) = $t->ctl('switchover', $target, '--dry-run');
 is($exit, 0, 'dry run');
-like($out, qr/has not been measured/, 'nothing to go by');
+like($out, qr/has\s+not\s+been\s+measured/, 'nothing to go by');
 
 my $answer = $t->ctl_json('promote', $target, '--at', '2h', '--yes');
 is($answer->{exit}, 0, 'ordered for later') or diag(explain($answer));
@@ -60,7 +60,7 @@ ok($t->wait_until(sub { (job($id)->{state} // '') eq 'done' }, 30,
     'the end of the job'), 'and said to be done');
 ok($t->wait_until(sub {
 	($exit, $out) = $t->ctl('switchover', '--dry-run');
-	return $out =~ /the last one took \d+ ms/;
+	return $out =~ /interrupted\s+for\s+\d+\s+ms/;
 }, 60, 'an estimate'), 'a dry run knows what it took');
 is($t->psql('primary', 'SELECT pg_is_in_recovery()'), 'f',
     'the primary is one');

@@ -158,7 +158,7 @@ ok($t->wait_until(sub { slurp("$dir/busy") =~ /begun/ }, 30,
     'the transaction'), 'a long transaction');
 ok(defined psql('pgbouncer', 'PAUSE closed'), 'somebody pauses a database');
 
-like(($t->ctl('switchover', '--dry-run'))[1], qr/60000 ms to finish/,
+like(($t->ctl('switchover', '--dry-run'))[1], qr/60000\s+ms\s+to\s+finish/,
     '--dry-run says that it will be waited for');
 my $switchover = start("$dir/switchover", undef, $t->sandbox_argv('ctl',
     'switchover', '--yes'));

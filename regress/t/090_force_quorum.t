@@ -98,7 +98,7 @@ subtest 'a standby survives' => sub {
 	like($out =~ s/\s+/ /gr,
 	    qr/at risk: (?:an unknown amount|at least [1-9]\d* bytes) of WAL \(the primary was (?:writing|idle)/,
 	    'the WAL at risk, and how fast the primary was writing');
-	like($out, qr/unknown to this node:/, 'what cannot be known');
+	like($out, qr/this node cannot know/, 'what cannot be known');
 
 	($exit, undef, $err) = $survivor->ctl('force-quorum', '--yes');
 	is($exit, 64, 'without a terminal it needs the name');
@@ -204,7 +204,7 @@ subtest 'a state directory goes back in time' => sub {
 		$t->ctl('pause');
 		$t->ctl('resume');
 		my (undef, $out) = $t->ctl('explain', $name);
-		return $out =~ s/\s+/ /gr =~ /state file generation (\d+)/ &&
+		return $out =~ s/\s+/ /gr =~ /version (\d+) of its state/ &&
 		    $1 > $then;
 	}, 30, 'a later state'), "$name has written a later state");
 	$node->kill9('agent');

@@ -124,7 +124,8 @@ test_lag(void)
 	is_int(lag_of(&f, HTTP_REPLICA, "1MB"), 200, "just enough");
 	is_int(lag_of(&f, HTTP_READ_ONLY, "1048575"), 503,
 	    "one byte too much");
-	is_text(why, "1048576 bytes behind, 1048575 allowed", "says so");
+	is_text(why, "the standby is 1048576 bytes behind, and the limit is "
+	    "1048575", "says so");
 	is_int(lag_of(&f, HTTP_ASYNC, "0"), 503, "none allowed");
 	is_int(lag_of(&f, HTTP_REPLICA, "ten"), 400, "no size");
 	f = facts_of(ALONE);
@@ -168,7 +169,8 @@ test_readiness(void)
 	f.lag_bytes = 1048577;
 	is_int(lag_of(&f, HTTP_READINESS, NULL), 503,
 	    "further behind than max_lag_bytes");
-	is_text(why, "1048577 bytes behind, 1048576 allowed", "  says so");
+	is_text(why, "the standby is 1048577 bytes behind, and the limit is "
+	    "1048576", "  says so");
 	is_int(lag_of(&f, HTTP_READINESS, "2 mb"), 200, "but not than asked");
 	is_int(lag_of(&f, HTTP_READINESS, "x"), 400, "no size");
 	is_int(http_judge(&f, HTTP_READINESS, &query, why), 503,
@@ -206,7 +208,7 @@ test_tags(void)
 	    "a name alone is true");
 	is_int(tag_of(&f, HTTP_REPLICA, "nosync", "true"), 200, "so is on");
 	is_int(tag_of(&f, HTTP_REPLICA, "region", "eu"), 503, "another value");
-	is_text(why, "its tag region is not \"eu\"", "  says so");
+	is_text(why, "this node's tag region is not \"eu\"", "  says so");
 	is_int(tag_of(&f, HTTP_SYNC, "regio", "eu west"), 503, "no such tag");
 	is_int(tag_of(&f, HTTP_READ_ONLY, "", ""), 503, "nor an empty one");
 	f = facts_of(PRIMARY);

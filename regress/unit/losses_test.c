@@ -116,7 +116,8 @@ test_messages(void)
 	judge(LOSSES_IN_PLACE, HAS("n1", PLAIN_SLOT));
 	ok(count("messages") == 0, "a named primary loses no slot");
 	judge(LOSSES_SWITCHOVER, HAS("n1", SLOT) "," HAS("n2", ""));
-	ok(says("cdc in database \"shop\" (n2 has no usable copy yet)"),
+	ok(says("cdc in database \"shop\" (n2 has no usable copy of the slot "
+		"yet)"),
 	    "the standby without a copy is named");
 	judge(LOSSES_RESTORE, HAS("n1", SLOT) "," HAS("n2", SLOT));
 	ok(count("lost") == 1, "a restore loses a copied slot too");

@@ -364,8 +364,8 @@ request_awaits_level(struct request *r, uint32_t level)
 	if (!decide_level_is_understood(&r->local->state, &r->coordinator->view,
 		level)) {
 		request_result(r, EXIT_REFUSED,
-		    "all members must be reachable and run this version of "
-		    "failoverd",
+		    "for this command, all members must be reachable and run "
+		    "this version of failoverd",
 		    "Run failoverctl status --verbose to see the state and "
 		    "version of each member.",
 		    NULL);
@@ -376,8 +376,8 @@ request_awaits_level(struct request *r, uint32_t level)
 	request_new_command(&command, CMD_LEVEL);
 	r->job_id = command.u.level = level;
 	snprintf(command.why, sizeof(command.why),
-	    "the cluster is now at format level %u; older versions of "
-	    "failoverd can no longer take part",
+	    "the cluster state now uses format level %u, which older versions "
+	    "of failoverd cannot read",
 	    level);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, level_raised, r);

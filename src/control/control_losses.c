@@ -237,7 +237,7 @@ request_awaits_losses(struct request *r, enum losses_method method,
 	r->losses.again = again;
 	if (method == LOSSES_FAILOVER || !is_primary_healthy(r))
 		json_object_set_new(r->losses.inventories, reign->name,
-		    failed_inventory("it is not healthy"));
+		    failed_inventory("the primary is not healthy"));
 	else if (ask_nodes(r, method, reign->name, target))
 		return true;
 	inventory = json_object_get(r->losses.inventories, reign->name);

@@ -121,8 +121,8 @@ judge_item(enum losses_method method, const json_t *item, json_t *inventories)
 			continue;
 		json_object_set_new(lost, "detail",
 		    json_sprintf(json_object_get(inventory, "error") != NULL ?
-			    "the copy on %s could not be checked" :
-			    "%s has no usable copy yet",
+			    "the slot's copy on %s could not be checked" :
+			    "%s has no usable copy of the slot yet",
 			node));
 		return lost;
 	}
@@ -243,8 +243,8 @@ report_error(json_t *report, enum losses_method method, const json_t *inventory)
 
 	if (method == LOSSES_RESTART)
 		effect =
-		    "it is restarted in place, in case it has replication "
-		    "slots or unlogged tables";
+		    "the primary is restarted in place, in case it has "
+		    "replication slots or unlogged tables";
 	else if (method == LOSSES_IN_PLACE)
 		effect = "any open transactions will be rolled back";
 	json_object_set(report, "error", json_object_get(inventory, "error"));

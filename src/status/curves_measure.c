@@ -11,7 +11,7 @@
 #include "core/liveness.h"
 #include "core/primary_health.h"
 
-#define WAL_PAGE     8192
+#define WAL_PAGE 8192
 /* assumed upper limit for the size of a WAL record; few are longer */
 #define RECORD_BYTES 32768
 

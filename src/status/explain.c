@@ -69,8 +69,8 @@ explain_copy(const struct coordinator *coordinator, const struct member *member,
 	    !copies_is_current(&local->state, &coordinator->view, member,
 	    local->now) &&
 	    member->id != state_reign(&local->state)->primary_id)
-		trace_add(trace, "  if started on its own, it would have the "
-		    "data up to epoch %llu, %s",
+		trace_add(trace, "  if this node were started on its own, it "
+		    "would have the data up to epoch %llu, %s",
 		    (unsigned long long)more->copy_end.epoch,
 		    lsn_format(more->copy_end.lsn, lsn));
 }
@@ -96,24 +96,28 @@ explain_tags(const struct local *local, const struct member *member,
 	if (member->id == state_reign(state)->primary_id)
 		return;
 	if (!tag_may_acknowledge(member))
-		trace_add(trace, "  never a synchronous standby: tagged %s",
+		trace_add(trace, "  this node is never a synchronous standby, "
+		    "because it is tagged %s",
 		    member->no_sync ? "no_sync" : "apply_delay");
 	else if (tag_upstream_of(state, member) !=
 	    state_reign(state)->primary_id)
-		trace_add(trace, "  not a synchronous standby: it streams from "
-		    "%s, not from the primary", upstream);
+		trace_add(trace, "  this node is not a synchronous standby, "
+		    "because it streams from %s instead of the primary",
+		    upstream);
 	else if (r->replay_paused)
-		trace_add(trace, "  a synchronous standby only if there are "
-		    "too few others: its replay is paused");
+		trace_add(trace, "  replay is paused, so this node is a "
+		    "synchronous standby only if there are too few others");
 	if (member->upstream_id == 0 || member->direct == DIRECT_NOT)
 		return;
 	trace_add(trace, member->direct == DIRECT_NEEDED ?
-	    "  it streams from the primary, not from %s, because commits "
-	    "need its acknowledgement" : member->direct == DIRECT_FAILED ?
-	    "  it streams from the primary because streaming from %s failed; "
-	    "that is retried after ten minutes" :
-	    "  it streams from the primary until %s has been healthy for a "
-	    "while and no commit waits for it", upstream);
+	    "  this node streams from the primary, not from %s, because "
+	    "commits need its acknowledgement"
+	    : member->direct == DIRECT_FAILED ?
+	    "  this node streams from the primary because streaming from %s "
+	    "failed; it tries again after ten minutes" :
+	    "  this node streams from the primary until %s has been healthy "
+	    "for a while and commits no longer need this node's "
+	    "acknowledgement", upstream);
 }
 
 /* What the coordinator knows of one node, and what it wants of it. */
@@ -148,17 +152,17 @@ explain_member(const struct coordinator *coordinator,
 		explain_copy(coordinator, member, &r->more, trace);
 	explain_tags(local, member, r, trace);
 	if (r->lease_epoch != 0)
-		trace_add(trace, "  it holds the lease of epoch %llu, with %u "
-		    "ms left", (unsigned long long)r->lease_epoch,
+		trace_add(trace, "  this node holds the lease of epoch %llu, "
+		    "with %u ms left", (unsigned long long)r->lease_epoch,
 		    r->lease_left_ms);
 	if (local_reported_generation(local, member->id) != 0)
-		trace_add(trace, "  its agent last reported state file "
-		    "generation %llu",
+		trace_add(trace, "  its agent last reported version %llu of "
+		    "its state file",
 		    (unsigned long long)local_reported_generation(local,
 		    member->id));
 	if (r->promise != 0)
-		trace_add(trace, "  it has promised to take no part in epochs "
-		    "before %llu",
+		trace_add(trace, "  this node has promised to take no part in "
+		    "epochs before %llu",
 		    (unsigned long long)r->promise);
 }
 

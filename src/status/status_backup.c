@@ -224,7 +224,7 @@ status_warn_of_backups(struct status *s)
 		warn_of_repository(s, i);
 	if (state->restore.step == RESTORE_READY)
 		status_warn(s, false, "failoverctl restore",
-		    "a restored copy is using disk space on %s until it is "
-		    "accepted or cancelled",
+		    "a restored copy will use disk space on %s until you "
+		    "accept it or cancel the restore",
 		    state_name(state->restore.member_id, state));
 }

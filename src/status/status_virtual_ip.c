@@ -126,8 +126,8 @@ warn_of_missing_service(struct status *s, const struct cluster_ip *ip,
 	    "systemctl enable --now failoverd-ip%s@%s",
 	    instance != NULL ? instance : "", ip->address.text);
 	status_warn(s, inside, command,
-	    "%s: failover-ip is not running there, so the node cannot take "
-	    "over the virtual IP %s",
+	    "%s: failover-ip is not running, so this node cannot take over the "
+	    "virtual IP %s",
 	    member->name, ip->address.text);
 }
 

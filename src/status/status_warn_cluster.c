@@ -31,8 +31,8 @@ warn_of_voters(struct status *s)
 	wanted -= wanted % 2 == 0 ? 1 : 0;
 	if (voters < wanted)
 		status_warn(s, true, NULL,
-		    "%u of %u voters so far: no automatic failover until the "
-		    "remaining nodes have become voters",
+		    "only %u of %u voters so far: no automatic failover until "
+		    "the remaining nodes have become voters",
 		    voters, wanted);
 }
 
@@ -186,8 +186,8 @@ warn_of_two(struct status *s)
 	if (voter != 0 && voter != s->reign->primary_id)
 		status_warn(s, false, "failoverctl add-witness HOST",
 		    "writes stop if the host of %s is lost, even though %s is "
-		    "the primary, because its vote is needed; add a third node "
-		    "or a witness",
+		    "the primary, because that host has the only vote; add a "
+		    "third node or a witness",
 		    state_name(voter, s->state),
 		    state_name(s->reign->primary_id, s->state));
 	else

@@ -83,8 +83,9 @@ warn_of_clients(struct status *s, const struct member *member,
 	if (member->id == s->reign->primary_id &&
 	    reach_is_shut(s->state, s->view, member->id, s->local->now))
 		status_warn(s, true, "failoverctl explain",
-		    "%s: clients cannot reach the primary: %s; open its port, "
-		    "or a standby will take over if one can",
+		    "%s: clients cannot reach the primary: %s. Open the "
+		    "PostgreSQL port; otherwise a standby will take over if "
+		    "possible",
 		    member->name,
 		    reach_problem(s->state, s->view, member->id, s->local->now,
 			problem));
@@ -118,14 +119,16 @@ warn_of_damage(struct status *s, const struct member *member,
 	    member->name);
 	if (member->id == s->reign->primary_id)
 		status_warn(s, true, "failoverctl explain",
-		    "%s: %s; a standby takes over if one can; otherwise %s",
+		    "%s: %s. A standby will take over if possible; otherwise "
+		    "%s",
 		    member->name, health->damage_text,
 		    removed ? "restore a backup" :
 			      "mount the disk or correct the permissions");
 	else if (!removed)
 		status_warn(s, true, NULL,
-		    "%s: %s; mount the disk or correct the permissions, and "
-		    "PostgreSQL starts again; if the files are lost, run %s",
+		    "%s: %s. Mount the disk or correct the permissions, and "
+		    "PostgreSQL will start again. If the files are lost, run "
+		    "%s",
 		    member->name, health->damage_text, command);
 	else if (primary != NULL && damage_is_reported(&primary->report))
 		status_warn(s, true, NULL,
@@ -208,7 +211,8 @@ warn_of_standby(struct status *s, const struct member *member,
 	    report->timeline < s->reign->timeline &&
 	    state_phase(s->state) == REIGN_OPEN) {
 		status_warn(s, true, NULL,
-		    "%s is still on timeline %u, the cluster is on %u",
+		    "%s is still on timeline %u, but the cluster is on "
+		    "timeline %u",
 		    member->name, report->timeline, s->reign->timeline);
 		return;
 	}
@@ -348,13 +352,13 @@ status_warn_of_node(struct status *s, const struct member *member,
 		status_warn(s, true, NULL,
 		    "%s: could not open the watchdog device, so the host will "
 		    "not be reset if it hangs; the agent's user needs write "
-		    "permission on the device, and its timeout must fit within "
-		    "the lease",
+		    "permission on the device, and the watchdog timeout must "
+		    "fit within the lease",
 		    member->name);
 	if (hearing->report.secrets_missing && member->phase == MEMBER_READY)
 		status_warn(s, true, NULL,
 		    "%s is missing the cluster's secrets; the coordinator will "
-		    "send them unless it is missing them too",
+		    "send them if it has them",
 		    member->name);
 	if (hearing->report.more.configuration.error[0] != '\0')
 		status_warn(s, false, "failoverctl config diff",
@@ -380,7 +384,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 	    member->id != s->reign->primary_id)
 		status_warn(s, false, NULL,
 		    "%s: these logical replication slots have not been copied "
-		    "to it yet and would not survive a failover to it: %s",
+		    "to this standby yet and would be lost in a failover to "
+		    "it: %s",
 		    member->name, hearing->report.logical);
 	else if (hearing->report.logical[0] != '\0' &&
 	    state_data_members(s->state) > 1)
@@ -408,8 +413,9 @@ status_warn_of_node(struct status *s, const struct member *member,
 	if (hearing->report.sync_lost)
 		status_warn(s, true, NULL,
 		    "%s: synchronous_standby_names was changed outside "
-		    "failoverd; clients are sent elsewhere and no failover is "
-		    "safe until failoverd's value is in effect again",
+		    "failoverd; health checks turn clients away and no "
+		    "failover is safe until failoverd's value is in effect "
+		    "again",
 		    member->name);
 	if (status_warn_of_wal(s, member, &hearing->report))
 		return;

@@ -47,7 +47,7 @@ warn_of_going_back(struct status *s, const struct member *member,
 	    lsn_format(wal->expected, expected),
 	    has_primary ?
 		"a failover will not rely on it until it has caught up" :
-		"the cluster needs other nodes that have those commits");
+		"the missing commits must come from other nodes");
 }
 
 bool

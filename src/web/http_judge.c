@@ -84,8 +84,8 @@ judge_primary(const struct http_facts *f, char *why)
 	if (!f->primary)
 		return answer(why, 503, "not the primary");
 	if (!f->green)
-		return answer(why, 503, "read-write, but its lease has not "
-		    "been renewed by a majority recently");
+		return answer(why, 503, "PostgreSQL is read-write, but the "
+		    "lease has not been renewed by a majority recently");
 	if (f->gated)
 		return answer(why, 503, GATED);
 	return answer(why, 200, "primary");
@@ -97,7 +97,8 @@ judge_lag(const struct http_facts *f, int64_t limit, uint64_t lag, char *why)
 	if (!f->lag_known)
 		return answer(why, 503, "the standby's lag is unknown");
 	if (lag > (uint64_t)limit)
-		return answer(why, 503, "%llu bytes behind, %lld allowed",
+		return answer(why, 503, "the standby is %llu bytes behind, and "
+		    "the limit is %lld",
 		    (unsigned long long)lag, (long long)limit);
 	return answer(why, 200, "standby, %llu bytes behind",
 	    (unsigned long long)lag);
@@ -128,26 +129,27 @@ judge_standby(const struct http_facts *f, const struct http_query *query,
 	if (!f->standby)
 		return answer(why, 503, "not a standby");
 	if (http_has_tag(f->tags, "noloadbalance", "true"))
-		return answer(why, 503, "a standby with the tag "
+		return answer(why, 503, "this standby has the tag "
 		    "noloadbalance");
 	if (f->gated)
 		return answer(why, 503, GATED);
 	if (f->paused)
-		return answer(why, 503, "a standby whose replay is paused");
+		return answer(why, 503, "replay is paused on this standby");
 	if (f->delayed)
-		return answer(why, 503, "a standby whose replay is delayed by "
+		return answer(why, 503, "replay is delayed on this standby by "
 		    "the tag apply_delay");
 	if (f->astray)
-		return answer(why, 503, "a standby that is not following the "
+		return answer(why, 503, "this standby is not following the "
 		    "primary");
 	if (state != NULL && (strcmp(state, "streaming") != 0 ||
 	    !f->streaming))
-		return answer(why, 503, "a standby that is not \"%.60s\"",
+		return answer(why, 503, "the replication state of this standby "
+		    "is not \"%.60s\"",
 		    state);
 	return query->lag != NULL ?
 	    judge_given_lag(f, query->lag, why) :
 	    answer(why, 200, f->streaming ? "streaming standby" :
-	    "a standby that is not streaming");
+	    "this standby is not streaming");
 }
 
 static int
@@ -155,7 +157,7 @@ judge_streaming(const struct http_facts *f, const struct http_query *query,
     char *why)
 {
 	if (f->standby && !f->streaming)
-		return answer(why, 503, "a standby that is not streaming");
+		return answer(why, 503, "this standby is not streaming");
 	return judge_standby(f, query, why);
 }
 
@@ -177,14 +179,14 @@ judge_readiness(const struct http_facts *f, const struct http_query *query,
 	if (f->primary)
 		return judge_primary(f, why);
 	if (!f->standby || !f->streaming)
-		return answer(why, 503, "a standby that is not streaming");
+		return answer(why, 503, "this node is not a streaming standby");
 	if (f->gated)
 		return answer(why, 503, GATED);
 	if (f->astray)
-		return answer(why, 503, "a standby that is not following the "
+		return answer(why, 503, "this standby is not following the "
 		    "primary");
 	if (!write && f->paused)
-		return answer(why, 503, "a standby whose replay is paused");
+		return answer(why, 503, "replay is paused on this standby");
 	return judge_lag(f, limit, write ? f->write_lag_bytes : f->lag_bytes,
 	    why);
 }
@@ -206,7 +208,7 @@ judge_async(const struct http_facts *f, const struct http_query *query,
 	int code = judge_standby(f, query, why);
 
 	return code != 200 || !f->synchronous ? code : answer(why, 503,
-	    "a synchronous standby");
+	    "this standby is synchronous");
 }
 
 static int
@@ -274,7 +276,7 @@ http_judge(const struct http_facts *f, enum http_path path,
 	    i < query->tag_count; i++)
 		if (!http_has_tag(f->tags, query->tags[i].name,
 		    query->tags[i].value))
-			code = answer(why, 503, "its tag %.60s is not "
+			code = answer(why, 503, "this node's tag %.60s is not "
 			    "\"%.60s\"", query->tags[i].name,
 			    query->tags[i].value);
 	return code;

@@ -64,12 +64,13 @@ put_identity(FILE *out, const struct control_parts *parts)
 	    "time", (double)parts->local->start_us / 1e6);
 	if (parts->membership->certificate.ends_s != 0)
 		gauge(out, "certificate_expiry_time_seconds", "Expiry time of "
-		    "this node's certificate, in Unix time; it is renewed "
-		    "after two thirds of its lifetime",
+		    "this node's certificate, in Unix time; the certificate is "
+		    "renewed after two thirds of its lifetime",
 		    (double)parts->membership->certificate.ends_s);
 	if (reign == NULL)
 		return;
-	gauge(out, "epoch", "Current epoch; every new primary has a higher one",
+	gauge(out, "epoch", "Current epoch; it increases with every new "
+	    "primary",
 	    (double)reign->epoch);
 	flag(out, "epoch_open", "1 if there is a primary, 0 while the epoch is "
 	    "sealed or a promotion is in progress",
@@ -218,8 +219,8 @@ put_archive(FILE *out, const struct control_parts *parts)
 		waiting = check_unarchived(parts->checker, &still_ms);
 		gauge(out, "archive_waiting_files", "Primary only: WAL files "
 		    "waiting to be archived", waiting);
-		gauge(out, "archive_waiting_seconds", "Time for which the same "
-		    "WAL file has been next in line for archiving",
+		gauge(out, "archive_waiting_seconds", "How long the same WAL "
+		    "file has been next in line for archiving",
 		    (double)still_ms / 1e3);
 	}
 	if (state_reign(state) == NULL)
@@ -229,11 +230,11 @@ put_archive(FILE *out, const struct control_parts *parts)
 		    "archived; it also grows while the database is idle",
 		    age_us > 0 ? (double)age_us / 1e6 : 0);
 	overdue = archiver_overdue(parts->server->execute, &still_ms);
-	gauge(out, "archive_overdue_files", "WAL files missing from the "
-	    "archive that the primary's archiver will not archive",
+	gauge(out, "archive_overdue_files", "Number of WAL files missing from "
+	    "the archive that the primary's archiver will not supply",
 	    (double)archived_file_count(overdue));
-	gauge(out, "archive_overdue_seconds", "Time for which WAL files have "
-	    "been overdue without any of them being archived",
+	gauge(out, "archive_overdue_seconds", "How long WAL files have been "
+	    "overdue for archiving without any progress",
 	    (double)still_ms / 1e3);
 	family(out, "archive_lost_files_total", "counter", "WAL files "
 	    "permanently missing from the archive");
@@ -330,8 +331,8 @@ put_lease(FILE *out, const struct server *server)
 	    now) / 1e3 : 0);
 	flag(out, "guard_present", "1 if PostgreSQL is running under its guard",
 	    server->guarded);
-	gauge(out, "guard_kill_seconds", "Time that the guard last took to "
-	    "kill PostgreSQL",
+	gauge(out, "guard_kill_seconds", "How long the guard took to kill "
+	    "PostgreSQL the last time",
 	    (double)server->status.kill_ms / 1e3);
 }
 
@@ -347,16 +348,17 @@ put_consensus(FILE *out, const struct local *local)
 	flag(out, "raft_coordinator_known", "1 if this agent knows of a "
 	    "coordinator",
 	    raft->leader != RAFT_NOBODY);
-	gauge(out, "raft_commit_index", "Index of the last committed log entry",
+	gauge(out, "raft_commit_index", "Index of the last committed Raft log "
+	    "entry",
 	    (double)raft->commit);
-	gauge(out, "raft_applied_index", "Index of the last log entry applied "
-	    "on this node",
+	gauge(out, "raft_applied_index", "Index of the last Raft log entry "
+	    "applied on this node",
 	    (double)local->state.applied);
 	gauge(out, "raft_voters", "Number of voters",
 	    raft_voters(&raft->config));
 	if (leads)
-		gauge(out, "raft_voters_fresh", "Voters that responded "
-		    "recently, including the coordinator",
+		gauge(out, "raft_voters_fresh", "Number of voters that "
+		    "responded recently, including the coordinator",
 		    raft_fresh_voters(raft, local->now));
 	gauge(out, "links", "Number of other agents that this agent is "
 	    "connected to",
@@ -376,8 +378,9 @@ put_cluster(FILE *out, const struct coordinator *coordinator)
 	if (state_reign(state) == NULL)
 		return;
 	gauge(out, "members", "Number of cluster members", state->member_count);
-	gauge(out, "sync_standbys_needed", "Standbys that must acknowledge a "
-	    "commit; 0 = commits are not replicated synchronously",
+	gauge(out, "sync_standbys_needed", "Number of standbys that must "
+	    "acknowledge a commit; 0 if commits are not replicated "
+	    "synchronously",
 	    state->sync.k);
 	gauge(out, "sync_standbys_listed", "Standbys listed in "
 	    "synchronous_standby_names",
@@ -393,9 +396,9 @@ put_cluster(FILE *out, const struct coordinator *coordinator)
 		return;
 	copies = copies_count(state, &coordinator->view, monotime_now());
 	if (copies >= 0)
-		gauge(out, "copies", "Coordinator only: data directories that "
-		    "could be started on their own now and contain all "
-		    "acknowledged commits", copies);
+		gauge(out, "copies", "Coordinator only: number of data "
+		    "directories that contain all acknowledged commits and "
+		    "could be started on their own", copies);
 	family(out, "member_silence_seconds", "gauge",
 	    "Coordinator only: time since the member's last report");
 	for (i = 0; i < state->member_count; i++) {
@@ -429,9 +432,9 @@ put_verdict(FILE *out, const struct control_parts *parts)
 	}
 	curve_keeper_no_commit(parts->curves, &now_ms, &peak_ms);
 	if (now_ms >= 0)
-		gauge(out, "no_commit_seconds", "Coordinator only: time for "
-		    "which no commit could be acknowledged, because the "
-		    "primary or its synchronous standbys are missing",
+		gauge(out, "no_commit_seconds", "Coordinator only: how long "
+		    "commits have been blocked because the primary or its "
+		    "synchronous standbys are unavailable",
 		    (double)now_ms / 1e3);
 	if (peak_ms >= 0)
 		gauge(out, "no_commit_peak_seconds", "Highest value of "
@@ -473,8 +476,8 @@ put_tallies(FILE *out, const struct state *state)
 
 	family(out, "failover_phase_seconds", "histogram", "Duration of each "
 	    "phase in all failovers and switchovers since the cluster was "
-	    "created; the same on every node. The phase outage spans detect to "
-	    "first_commit");
+	    "created; the same on every node. The phase 'outage' covers the "
+	    "phases from 'detect' to 'first_commit'");
 	for (kind = 0; kind < 2; kind++)
 		for (phase = 0; phase < PHASE_COUNT; phase++)
 			put_tally(out, kinds[kind], phase,
@@ -505,8 +508,8 @@ put_failover(FILE *out, const struct local *local)
 			    "phase=\"%s\"} %.3f\n", phase_name(phase),
 			    (double)phase_ms(record, phase) / 1e3);
 	if (record->lost_bytes != BYTES_UNKNOWN)
-		gauge(out, "last_failover_lost_bytes", "WAL that the last "
-		    "failover may have lost; 0 = none",
+		gauge(out, "last_failover_lost_bytes", "Amount of WAL that the "
+		    "last failover may have lost; 0 if none",
 		    (double)record->lost_bytes);
 	gauge(out, "last_failover_loss_unknown", "1 if the last failover may "
 	    "have lost commits and the amount is unknown",

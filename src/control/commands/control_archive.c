@@ -20,7 +20,7 @@ refuse(struct request *r)
 		    "synchronous_standby_names on this node is not the value "
 		    "that failoverd set";
 	else if (fence_is_fresh(r->server->lease))
-		why = "the primary is changing";
+		why = "the primary role is moving to another node";
 	else if (r->server->armed)
 		why =
 		    "this node's lease has not been renewed by a majority "

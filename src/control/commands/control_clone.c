@@ -43,8 +43,9 @@ hindrance(const struct coordinator *coordinator, const struct member *member)
 		monotime_diff_ms(
 		    coordinator->local->now, coordinator->leader_since) <
 		    2 * coordinator->local->state.settings.detect_ms))
-		return "is not known to be down: its agent is responding, or "
-		    "the coordinator has not waited long enough for it";
+		return "is not known to be down: either its agent is "
+		    "responding, or the coordinator has not yet waited long "
+		    "enough to be sure";
 	return NULL;
 }
 
@@ -152,8 +153,9 @@ choose_source(struct request *r, json_t *copy)
 	if (strcmp(wanted, "command") == 0) {
 		if (state->settings.clone_command[0] != '\0')
 			return 0;
-		request_result(r, EXIT_REFUSED, "--source command requires the "
-		    "setting clone_command", "Set it with failoverctl config "
+		request_result(r, EXIT_REFUSED, "\"--source command\" requires "
+		    "the setting clone_command",
+		    "Set it with failoverctl config "
 		    "set clone_command=..., and set restore_command to fetch "
 		    "the WAL written since the backup.", NULL);
 		return -1;

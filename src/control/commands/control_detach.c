@@ -295,18 +295,20 @@ watch_silence(struct request *r)
 		snprintf(text, sizeof(text), "the cluster is not lost: the "
 		    "agent of data node %s is responding", alive);
 		request_result(r, EXIT_REFUSED, text, alive == r->local->conf.node ?
-		    "This node has data and a majority. Run failoverctl status." :
-		    "Run failoverctl status. If that node has lost its data, stop "
-		    "failoverd there first.", NULL);
+		    "This node has data and can reach a majority of the "
+		    "voters. Run failoverctl status." :
+		    "Run failoverctl status. If the responding node has lost "
+		    "its data, stop failoverd there first.", NULL);
 	} else if (request_flag_arg(r, "dry_run"))
 		request_result(r, EXIT_DONE, has_usable_data(r) ?
 		    "this node still has data, which may be newer than the "
 		    "backups: run failoverctl force-quorum to continue with "
 		    "that data\n"
-		    "would stop PostgreSQL, leave it as a standby, and stop "
-		    "the agent; nothing was changed" :
-		    "no data node is responding: would leave the cluster and "
-		    "stop the agent; nothing was changed", NULL, NULL);
+		    "this command would stop PostgreSQL, leave it as a "
+		    "standby, and stop the agent; nothing was changed" :
+		    "no data node is responding, so this node would leave the "
+		    "cluster and stop its agent; nothing was changed",
+		    NULL, NULL);
 	else
 		begin_detach(r);
 }
@@ -338,20 +340,22 @@ control_detach(struct request *r)
 		return;
 	}
 	if (state_handed_over(state) != NULL && is_member(r)) {
-		request_result(r, EXIT_REFUSED, "this node is being adopted or "
-		    "handed back", "Run this command again when that has "
-		    "finished.", NULL);
+		request_result(r, EXIT_REFUSED, "this node is being adopted, "
+		    "or handed back to its previous cluster manager",
+		    "Run this command again when the handover "
+		    "has finished.", NULL);
 		return;
 	}
 	if (request_flag_arg(r, "dry_run")) {
 		request_result(r, EXIT_DONE, is_managed(r) ?
-		    "would stop PostgreSQL, remove failoverd's line from its "
-		    "configuration, add any settings that it needs to start to "
-		    "postgresql.auto.conf, and stop the agent; nothing was "
-		    "changed" :
-		    r->server->watched.on ? "would stop the agent and leave "
-		    "PostgreSQL untouched; nothing was changed" :
-		    "would stop the agent of this witness; nothing was changed",
+		    "detaching would stop PostgreSQL, remove failoverd's line "
+		    "from its configuration, add any settings that it needs to "
+		    "start to postgresql.auto.conf, and stop the agent; "
+		    "nothing was changed" :
+		    r->server->watched.on ? "detaching would stop the agent "
+		    "and leave PostgreSQL untouched; nothing was changed" :
+		    "detaching would stop the agent of this witness; nothing "
+		    "was changed",
 		    NULL, NULL);
 		return;
 	}

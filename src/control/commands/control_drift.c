@@ -57,7 +57,8 @@ await_summary(struct request *r)
 	    (watch->ended == watch->begun &&
 		watch->ended >= r->comparing.round))
 		request_result(r, EXIT_CANNOT_TELL,
-		    "PostgreSQL is not responding, or the primary is changing",
+		    "could not compare the configuration: PostgreSQL is not "
+		    "responding, or the primary is changing",
 		    NULL, NULL);
 }
 

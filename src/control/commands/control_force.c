@@ -77,7 +77,8 @@ tell_position(struct request *r, struct loss *loss)
 	    state_name(reign->primary_id, state));
 	if (reign->primary_id == local_self(r->local) &&
 	    state_phase(state) == REIGN_OPEN)
-		snprintf(loss->risk, sizeof(loss->risk), "none of its own WAL");
+		snprintf(loss->risk, sizeof(loss->risk), "none that this node "
+		    "wrote");
 	else if (heard.epoch == reign->epoch) {
 		trace_add(&loss->trace, "the last contact with the primary was "
 		    "%lld s ago, at %s",
@@ -91,8 +92,8 @@ tell_position(struct request *r, struct loss *loss)
 		write_rate_risk(BYTES_UNKNOWN, (struct report_writing){ 0, 0 },
 		    loss->risk);
 	trace_add(&loss->trace, "acknowledged commits at risk: %s", loss->risk);
-	trace_add(&loss->trace, "unknown to this node: what was committed "
-	    "after its last contact with the others, and whether they have "
+	trace_add(&loss->trace, "this node cannot know what was committed "
+	    "after its last contact with the other nodes, or whether they have "
 	    "promoted another node since");
 }
 
@@ -181,8 +182,8 @@ watch_survivor(struct request *r)
 	    FORCE_DEADLINE_MS) {
 		r->waiting = NULL;
 		request_result(r, EXIT_BEGUN_FAILED, report.message[0] != '\0'
-		    ? report.message : "the new generation has started, but "
-		    "PostgreSQL does not accept writes yet",
+		    ? report.message : "this node is now the only member of "
+		    "the cluster, but PostgreSQL does not accept writes yet",
 		    "Run failoverctl status.", NULL);
 	}
 }
@@ -233,7 +234,7 @@ force(struct request *r)
 	log_warning("agree", "%s", command.why);
 	/* Nobody of the old generation is heard now that it is durable. */
 	links_drop_all(r->local,
-	    "this node continues alone after failoverctl force-quorum");
+	    "this node is the only member after \"failoverctl force-quorum\"");
 	r->waiting = watch_survivor;
 	local_ask_turn(r->local, TURN_CHANGE);
 }

@@ -190,9 +190,10 @@ joins_restore(struct request *r)
 		r->waiting = watch_restore;
 	else if (restore->outcome == NULL)
 		request_result(r, EXIT_REFUSED,
-		    "another init is restoring a backup on this node",
-		    "Run the same init command again to follow its progress. "
-		    "To stop it, restart failoverd.",
+		    "another \"failoverctl init\" is restoring a backup on "
+		    "this node",
+		    "Repeat that \"failoverctl init\" command to follow its "
+		    "progress. To stop the restore, restart failoverd.",
 		    NULL);
 	return same || restore->outcome == NULL;
 }

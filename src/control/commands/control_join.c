@@ -80,8 +80,8 @@ invited(void *arg, bool effect, const char *why)
 	else if (!effect)
 		request_not_agreed(r, why);
 	else if (token_format(&inviting->token, text) != 0)
-		request_result(r, EXIT_REFUSED, "the addresses of the cluster "
-		    "do not fit into a token", NULL, NULL);
+		request_result(r, EXIT_REFUSED, "the members' addresses are "
+		    "too long to fit into a join token", NULL, NULL);
 	else {
 		snprintf(line, sizeof(line), "%s can use this token once, "
 		    "within an hour", inviting->token.node);
@@ -140,8 +140,8 @@ control_invite(struct request *r)
 	    sizeof(command.u.invitation.name));
 	command.u.invitation.until_us = inviting->token.until_s * 1000000;
 	command.u.invitation.witness = inviting->token.witness;
-	snprintf(command.why, sizeof(command.why), "%s was invited by the "
-	    "operator", inviting->token.node);
+	snprintf(command.why, sizeof(command.why), "the operator created a "
+	    "join token for %s", inviting->token.node);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, invited, inviting);
 }

@@ -70,7 +70,9 @@ control_origin(struct request *r)
 	if (state_member_named(&r->local->state, r->remote_node) == NULL ||
 	    !origin_is_number(number)) {
 		request_result(r, EXIT_REFUSED,
-		    "not a valid address of a member", NULL, NULL);
+		    "the reported address is invalid, or the sender is not a "
+		    "member",
+		    NULL, NULL);
 		return;
 	}
 	origins_reported(&r->membership->origins, r->remote_node, number);

@@ -65,13 +65,14 @@ say_wal(const struct report *report, struct trace *trace)
 	char end[LSN_TEXT_MAX], begin[LSN_TEXT_MAX];
 
 	if (report->end_timeline == 0) {
-		trace_add(trace, "the end of its WAL is not known yet");
+		trace_add(trace, "the end of the node's WAL is not known yet");
 		return;
 	}
-	trace_add(trace, "its WAL ends at %s on timeline %u",
+	trace_add(trace, "the node's WAL ends at %s on timeline %u",
 	    lsn_format(report->end_lsn, end), report->end_timeline);
 	if (lsn_is_known(report->end_begin))
-		trace_add(trace, "on that node, the timeline began at %s",
+		trace_add(trace, "according to the node's own history, that "
+		    "timeline began at %s",
 		    lsn_format(report->end_begin, begin));
 }
 
@@ -95,7 +96,8 @@ say_ledger(const struct state *state, const struct report *report,
 		    (unsigned long long)epoch,
 		    lsn_format(reign->begin_lsn, begin));
 	if (lsn_is_known(report->fork_lsn))
-		trace_add(trace, "the cluster left that timeline at %s",
+		trace_add(trace, "the cluster's history branches off the "
+		    "node's timeline at %s",
 		    lsn_format(report->fork_lsn, begin));
 }
 
@@ -113,13 +115,14 @@ verdict_text(const struct report *report, uint8_t plan)
 {
 	switch (plan) {
 	case REJOIN_ATTACH:
-		return report->receiver_streaming ? "it is following the "
+		return report->receiver_streaming ? "the node is following the "
 		    "primary" :
-		    "it will follow the primary automatically";
+		    "the node will follow the primary automatically";
 	case REJOIN_REWIND:
-		return "it will be rewound automatically";
+		return "the node will be rewound automatically";
 	case REJOIN_WAIT:
-		return "it is waiting for more information";
+		return "the node needs more information to decide how to "
+		    "rejoin";
 	default:
 		return "";
 	}
@@ -168,7 +171,7 @@ ordered(void *arg, bool effect, const char *why)
 	}
 	if (effect)
 		request_result(r, EXIT_DONE, "the node is being cloned again; "
-		    "failoverctl status shows the progress", NULL, NULL);
+		    "\"failoverctl status\" shows the progress", NULL, NULL);
 	else
 		request_not_agreed(r, why);
 }
@@ -181,8 +184,8 @@ order_copy(struct request *r, const struct member *member)
 	request_new_command(&command, CMD_MEMBER_RECLONE);
 	command.based_on = r->judged_version = r->local->state.version;
 	command.u.reclone.id = member->id;
-	snprintf(command.why, sizeof(command.why), "%s is cloned again, under "
-	    "a new incarnation, at the operator's request", member->name);
+	snprintf(command.why, sizeof(command.why), "%s is cloned again at the "
+	    "operator's request, and gets a new incarnation", member->name);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, ordered, r);
 }

@@ -34,11 +34,11 @@ watch_removal(struct request *r)
 		return;
 	}
 	stage = member->voter ?
-	    "it is still a voter, and loses its vote once enough other members "
-	    "respond" :
+	    "the node is still a voter, and will lose its vote once enough "
+	    "other members respond" :
 	    state_counts_on(&r->local->state, member->id, member->incarnation) ?
-	    "the cluster still depends on commits that it acknowledged" :
-	    "it is being removed now";
+	    "the cluster still depends on commits that the node acknowledged" :
+	    "the node is being removed now";
 	snprintf(text, sizeof(text), "%s is leaving: %s", member->name, stage);
 	request_progress(r, text);
 	if (monotime_diff_ms(r->local->now, r->waiting_since) <

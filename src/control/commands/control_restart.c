@@ -149,9 +149,9 @@ choose_order(const struct coordinator *coordinator, struct restart *restart)
 	    &lowers);
 	there = raises && is_raised_there(coordinator, restart, primary);
 	if (there && restart->only != NULL)
-		return "the standbys must be restarted first, because a "
-		    "setting is being raised that must not be lower on a "
-		    "standby than on the primary";
+		return "the standbys must be restarted first: a setting is "
+		    "being increased, and PostgreSQL requires it to be at "
+		    "least as high on the standbys as on the primary";
 	restart->job.primary = lowers ? RESTART_IN_PLACE_FIRST :
 	    restart->only != NULL || raises != there ?
 	    RESTART_IN_PLACE : RESTART_HAND_OVER;

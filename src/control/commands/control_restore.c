@@ -38,8 +38,10 @@ begin(struct request *r)
 		return;
 	if (member == NULL || len == 0 || len > PLAN_MAX_LEN) {
 		request_result(r, EXIT_REFUSED,
-		    member == NULL ? "that node is not a member" :
-				     "the paths of the restore are too long",
+		    member == NULL ? "the node chosen for the restore is not a "
+				     "member" :
+				     "the directory paths for the restore are "
+				     "too long",
 		    NULL, NULL);
 		return;
 	}
@@ -59,7 +61,7 @@ cancel(struct request *r)
 	struct restore *restore = new_command(r, &command, RESTORE_CANCEL);
 
 	snprintf(command.why, sizeof(command.why),
-	    "the restored copy is removed, as requested by the operator");
+	    "the restored copy is being removed at the operator's request");
 	memcpy(restore->text, command.why, sizeof(restore->text));
 	request_agree(r, &command);
 }
@@ -73,15 +75,17 @@ why_not_promotable(const struct request *r, const struct member *member)
 	const struct state *state = &r->local->state;
 
 	if (state->restore.step != RESTORE_READY)
-		return "has not finished restoring the copy";
+		return "has not finished restoring the backup";
 	if (member == NULL ||
 	    liveness_of(state, &r->coordinator->view, member->id,
 		r->local->now) != LIVENESS_FRESH)
-		return "has the copy, but is not reporting";
+		return "has the restored copy, but is not reporting";
 	if (member->no_failover || member->apply_delay_ms != 0)
-		return "has the copy, but is tagged no_failover or apply_delay";
+		return "has the restored copy, but is tagged no_failover or "
+		       "apply_delay";
 	if (member->maintenance_us != 0 || member->leaving)
-		return "has the copy, but is in maintenance or leaving";
+		return "has the restored copy, but is in maintenance or being "
+		       "removed";
 	return NULL;
 }
 
@@ -106,8 +110,8 @@ take_at_once(struct request *r)
 	command.u.restore.stop_ms = MS_UNKNOWN;
 	command.u.restore.lost_bytes = BYTES_UNKNOWN;
 	snprintf(command.why, sizeof(command.why),
-	    "the cluster continues from the restored copy, as requested by the "
-	    "operator; data loss accepted");
+	    "the restored copy replaces the database at the operator's "
+	    "request; data loss accepted");
 	request_agree(r, &command);
 }
 
@@ -133,14 +137,13 @@ accept_copy(struct request *r)
 		return;
 	}
 	request_new_command(&command, CMD_JOB_START);
-	command.u.job = (struct job){
-		.kind = JOB_SWITCHOVER,
+	command.u.job = (struct job){ .kind = JOB_SWITCHOVER,
 		.step = JOB_STEP_PREPARE,
 		.member_id = member->id,
 		.args = RESTORE_JOB,
 		.text =
-		    "stopping the copy and running a checkpoint on the primary"
-	};
+		    "stopping the restored copy and running a checkpoint on "
+		    "the primary" };
 	snprintf(command.why, sizeof(command.why),
 	    "accepting the restored copy on %s", member->name);
 	request_start_job(r, &command);

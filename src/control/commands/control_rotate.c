@@ -81,7 +81,7 @@ watch_keys(struct request *r, const json_t *members, uint64_t entry)
 	request_progress(r, text);
 	if (monotime_diff_ms(r->local->now, r->waiting_since) > WATCH_MS)
 		finish(r, EXIT_BEGUN_FAILED, text, "The rotation continues in "
-		    "the background; failoverctl events shows when it is "
+		    "the background; \"failoverctl events\" shows when it is "
 		    "done.");
 }
 
@@ -214,7 +214,7 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark, uint64_t entry)
 	    "new %s yet, or a data directory is being copied; the old one "
 	    "stays in effect for now", secret_text(kind));
 	finish(r, EXIT_BEGUN_FAILED, text, "The rotation continues in the "
-	    "background; failoverctl events shows when it is done.");
+	    "background; \"failoverctl events\" shows when it is done.");
 }
 
 static void
@@ -253,8 +253,8 @@ begun(struct request *r, json_t *rotation)
 	if (request_awaits_end(r))
 		control_await_rotation(r, rotation);
 	else
-		request_result(r, EXIT_DONE, "rotation started; failoverctl "
-		    "events shows when it is done",
+		request_result(r, EXIT_DONE, "rotation started; \"failoverctl "
+		    "events\" shows when it is done",
 		    NULL, json_pack("{s:O}", "rotation",
 		    rotation));
 	json_decref(rotation);
@@ -659,8 +659,9 @@ control_secrets(struct request *r)
 	    r->remote_node);
 
 	if (member == NULL || member->id != local_coordinator(r->local)) {
-		request_result(r, EXIT_REFUSED, "secrets are sent only to a "
-		    "coordinator that is missing them", NULL,
+		request_result(r, EXIT_REFUSED, "refusing to send the "
+		    "cluster's secrets: only the coordinator may request them",
+		    NULL,
 		    NULL);
 		return;
 	}

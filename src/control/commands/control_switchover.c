@@ -104,11 +104,12 @@ add_estimate(const struct state *state, bool switchover, char *text,
 		    record->cause == CAUSE_FOUNDED)
 			continue;
 		snprintf(text + len, size - len,
-		    "; the last one took %u ms until the first commit", outage);
+		    "; last time, writes were interrupted for %u ms", outage);
 		return;
 	}
 	snprintf(text + len, size - len,
-	    "; its duration has not been measured in this cluster yet");
+	    "; the interruption of writes has not been measured in this "
+	    "cluster yet");
 }
 
 /*
@@ -130,8 +131,9 @@ add_pause(const struct coordinator *coordinator, char *text, size_t size)
 		if (hearing == NULL || !hearing->report.has_poolers)
 			continue;
 		snprintf(text + len, size - len,
-		    "; transactions through PgBouncer first get %lld ms to "
-		    "finish, while other clients continue",
+		    "; transactions running through PgBouncer are first given "
+		    "%lld ms to finish, and other clients can keep working "
+		    "meanwhile",
 		    wait_ms);
 		return;
 	}

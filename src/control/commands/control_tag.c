@@ -36,8 +36,9 @@ consequence(const struct state *state, unsigned tag, int64_t value)
 		    "there is no automatic failover, because too few standbys "
 		    "without that tag are left.";
 	if (value != 0 && tag == TAG_UPSTREAM)
-		return "The standby switches to that upstream once no commit "
-		    "waits for it; failoverctl status shows when.";
+		return "The standby will switch to the new upstream once "
+		    "commits no longer need its acknowledgement. Run "
+		    "failoverctl status to see when it has switched.";
 	return NULL;
 }
 
