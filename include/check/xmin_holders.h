@@ -43,7 +43,7 @@ struct xmin_holder {
 	char name[64]; /* slot name, or pid of the walsender */
 	enum xmin_kind kind;
 	bool active;
-	uint32_t xmin, catalog_xmin; /* 0 = none */
+	uint32_t xmin, catalog_xmin; /* transaction IDs; 0 if not set */
 	uint32_t horizon;	     /* ID of the oldest running transaction */
 
 	/* Set by the caller of xmin_holders_follow(). */
@@ -53,7 +53,10 @@ struct xmin_holder {
 	bool awaited;
 
 	/* Set by xmin_holders_follow(). */
-	/* the horizon as of held_ms ago, which the holder has not yet passed */
+	/*
+	 * ID of the oldest transaction that was running held_ms ago; the
+	 * holder's xmin has not passed this ID yet
+	 */
 	uint32_t mark;
 	int64_t held_ms, inactive_ms;
 };

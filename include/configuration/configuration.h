@@ -19,8 +19,9 @@
 #define CONFIGURATION_RULES_MAX	   10000
 #define CONFIGURATION_NAME_MAX	   127
 #define CONFIGURATION_VALUE_MAX	   4000
-#define CONFIGURATION_FILE_MAX	   3000000 /* bytes per file */
-/* bytes of a whole document */
+/* size limit for one file, in bytes */
+#define CONFIGURATION_FILE_MAX 3000000
+/* size limit for the whole configuration document, in bytes */
 #define CONFIGURATION_TEXT_MAX 32000000
 /*
  * A document is sent in pieces, each small enough to fit in one frame even if

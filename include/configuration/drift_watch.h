@@ -16,15 +16,17 @@
 struct drift_watch {
 	const struct configuration_keeper *keeper;
 	/*
-	 * Each round builds this node's summary and then compares it with the
-	 * primary's.  These are the numbers of the latest round to reach each
-	 * stage.
+	 * Each round builds this node's configuration summary and then compares
+	 * it with the primary's.  These members hold the number of the latest
+	 * round that was requested, started, summarized and finished.
 	 */
 	uint64_t wanted, begun, summarized, ended;
 	bool scan_wanted;
 	monotime_t due, scanned_at;
 	json_t *scanned; /* results of drift_scan_databases() */
-	/* this node's summary as JSON text, or NULL */
+	/*
+	 * this node's configuration summary (see drift.h) as JSON text, or NULL
+	 */
 	char *summary;
 	/* postmaster whose executable was replaced, or 0 */
 	pid_t replaced;

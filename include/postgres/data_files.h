@@ -13,12 +13,16 @@ struct postgres;
 
 /* The server's tablespaces and databases, up to DATA_CATALOG_MAX entries. */
 struct data_catalog {
-	/* when the query was sent; never = not read yet */
+	/* when the catalog was queried; "never" if it has not been read yet */
 	monotime_t read;
 	uint32_t count;
 	struct {
 		uint32_t tablespace;
-		uint32_t database; /* 0 = the tablespace itself */
+		/*
+		 * database OID, or 0 if the entry stands for the tablespace
+		 * itself
+		 */
+		uint32_t database;
 	} entries[DATA_CATALOG_MAX];
 };
 

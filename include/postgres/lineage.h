@@ -13,13 +13,14 @@
 
 #include "core/wal_file.h"
 
-#define LINEAGE_MAX	 4096 /* newest timelines that are kept */
+/* a lineage keeps only this many of the newest timelines */
+#define LINEAGE_MAX	 4096
 #define LINEAGE_MARK_MAX 128
 
 struct lineage_restore {
-	int64_t at_us; /* unix time; 0 = there was no restore */
+	int64_t at_us; /* Unix time of the restore; 0 if there was none */
 	uint32_t left; /* the timeline that the restore abandoned */
-	/* that timeline has no later commit; 0 = unknown */
+	/* LSN after which the abandoned timeline has no commit; 0 = unknown */
 	lsn_t left_end;
 };
 
@@ -27,7 +28,8 @@ struct lineage {
 	size_t count;
 	struct {
 		uint32_t timeline;
-		lsn_t begin;	     /* 0 for the first timeline */
+		/* LSN at which the timeline starts; 0 for the first timeline */
+		lsn_t begin;
 	} list[LINEAGE_MAX];	     /* oldest first */
 	struct lineage_restore turn; /* the most recent restore */
 };

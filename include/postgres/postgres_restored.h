@@ -15,7 +15,7 @@
 
 #define RESTORED_COPY "restore"	     /* marker of a copy for an operator */
 #define RESTORED_TEST "restore-test" /* marker of a restore test's copy */
-/* for the copy's socket in RUN_DIR/backup */
+/* port number in the name of the restored copy's socket in RUN_DIR/backup */
 #define RESTORED_PORT "15432"
 /* The status text of a finished restore.  Notes may follow, each after "; ". */
 #define RESTORED_READY "the copy is ready"

@@ -55,10 +55,14 @@ enum handshake_result {
 
 struct tls_server {
 	char name[NAME_MAX_LEN + 1], address[ADDRESS_MAX_LEN + 1];
-	bool must_answer; /* no answer counts as a failure */
+	bool must_answer; /* the check fails if this server does not answer */
 	enum handshake_result result;
-	char error[ERRMSG_MAX]; /* a sentence that names the server */
-	/* until the verified chain expires, else INT_MAX */
+	/* why the handshake failed, as a sentence that names the server */
+	char error[ERRMSG_MAX];
+	/*
+	 * days until the verified certificate chain expires, or INT_MAX if no
+	 * chain was verified
+	 */
 	int days_left;
 	/* the certificate is valid for this host too */
 	bool names_this_host;

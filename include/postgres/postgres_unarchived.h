@@ -22,12 +22,15 @@ struct unarchived_search {
 	struct wal_range after;
 	/* The search fills in the remaining members. */
 	struct wal_range first;
-	/* the first file that follows `after` */
+	/* the first unarchived WAL file that follows `after` */
 	struct wal_range next;
 	bool next_is_aside; /* `next` is set aside, not in pg_wal */
-	/* first wanted segment in pg_wal, or 0 */
+	/* first segment in pg_wal that the archive still needs, or 0 */
 	lsn_t needed;
-	/* some file is set aside, wanted or not */
+	/*
+	 * at least one WAL file is set aside, whether or not the archive needs
+	 * it
+	 */
 	bool has_aside;
 };
 

@@ -13,7 +13,8 @@
 struct tls_in_use {
 	/* settings that keep the same protection */
 	struct replication_tls tls;
-	char evidence[80]; /* "streams with sslmode=require" */
+	/* how the server uses TLS, such as "streams with sslmode=require" */
+	char evidence[80];
 	/* messages about protection that is lost */
 	json_t *not_kept;
 };
@@ -23,7 +24,7 @@ struct tls_in_use {
  * "verify-ca".
  */
 unsigned replication_tls_strength(const struct replication_tls *tls);
-/* Lowers the effective sslmode by one step. */
+/* Lowers the effective sslmode to the next weaker mode. */
 void replication_tls_weaken(struct replication_tls *tls);
 
 /*

@@ -26,7 +26,8 @@
 #define PATIENCE_MAX_MS 1000
 #define PAUSE_NS	10000000L
 #define SECOND_NS	1000000000L
-#define READ_BYTES	16384 /* larger than any file that the loop reads */
+/* size limit of a test read; larger than any file that the main loop reads */
+#define READ_BYTES 16384
 
 /*
  * A test read of a file by a worker.  It is allocated on the heap because the

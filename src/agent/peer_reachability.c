@@ -19,8 +19,8 @@ is_calm(const struct peer_reachability *watch)
 	if (state_phase(&watch->local->state) != REIGN_OPEN)
 		return false;
 	/*
-	 * A learner gets no lease requests from the primary, so it goes by
-	 * whether there is a coordinator.
+	 * A learner gets no lease requests from the primary, so it assumes that
+	 * the primary is healthy whenever there is a coordinator.
 	 */
 	if (!raft_is_voter(&raftio_raft(watch->local->raftio)->config,
 		local_self(watch->local)))

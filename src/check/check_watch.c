@@ -15,7 +15,10 @@
 #include "lib/json_text.h"
 #include "lib/log.h"
 
-/* `status` should show a new problem within a minute */
+/*
+ * interval between checks, short enough for "failoverctl status" to show a new
+ * problem within a minute
+ */
 #define ROUND_MS 15000
 /*
  * For this long after a promotion, slots that only the previous primary had are

@@ -85,8 +85,8 @@ postgres_read_activity(pid_t postmaster, uint64_t *cpu_ticks,
 	if (read_proc(postmaster, "status", text, sizeof(text)) <= 0)
 		return -1;
 	/*
-	 * One label is a suffix of the other, so match from the start of the
-	 * line.
+	 * "nonvoluntary_ctxt_switches" ends with the name of the other counter,
+	 * so match each name from the start of its line.
 	 */
 	*context_switches = proc_value(text, "\nvoluntary_ctxt_switches:", 10) +
 	    proc_value(text, "\nnonvoluntary_ctxt_switches:", 10);
@@ -322,7 +322,8 @@ postgres_terminate_walreceivers(pid_t postmaster, char *errmsg)
 	return count;
 }
 
-#define HANGUP	(UINT64_C(1) << (SIGHUP - 1)) /* signal mask bits in /proc */
+/* bits of the signal masks in /proc/PID/status */
+#define HANGUP	(UINT64_C(1) << (SIGHUP - 1))
 #define REQUEST (UINT64_C(1) << (SIGUSR1 - 1))
 
 static int
@@ -500,7 +501,10 @@ visit_any(const struct procfs_entry *entry, const char *title)
 	return 1;
 }
 
-/* start time limit for visit_accepted(); main loop only */
+/*
+ * visit_accepted() counts only processes that started after this time.  Only
+ * the main loop uses this variable.
+ */
 static uint64_t accepted_after;
 
 static int
@@ -544,7 +548,7 @@ postgres_is_restoring(pid_t postmaster)
 	return startup <= 0 ? startup : walk_children(startup, visit_any);
 }
 
-/* hex digits: timeline, log and segment number */
+/* length of a WAL file name: timeline, log and segment number in hexadecimal */
 #define WAL_NAME_LEN 24
 
 /* Returns the start LSN of the WAL file whose name ends the text, or 0. */

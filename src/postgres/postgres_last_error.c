@@ -12,7 +12,7 @@
 
 #include "core/shorten.h"
 
-/* "FATAL:" has the same length */
+/* length of the severity labels "PANIC:" and "FATAL:" */
 #define SEVERITY_LEN (sizeof("PANIC:") - 1)
 #define CODE_LEN     5
 #define DETAIL	     "DETAIL:"

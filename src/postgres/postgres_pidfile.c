@@ -19,7 +19,11 @@
 #include "postgres/postgres.h"
 
 #define LINK_NAME "pg-link"
-#define READS_MAX 20 /* a start rewrites the file about six times */
+/*
+ * limit on reads of postmaster.pid, which a starting server rewrites about six
+ * times
+ */
+#define READS_MAX 20
 
 /* The line numbers of postmaster.pid, from PostgreSQL's pidfile.h. */
 enum {

@@ -18,9 +18,9 @@
 #include "guard/procfs.h"
 #include "postgres/postgres.h"
 
-/* any further children wait for the next call */
+/* most child processes examined in one call; the rest wait for the next call */
 #define SENDERS_MOST 256
-/* a walsender that advances in this time is spared */
+/* a walsender that makes progress within this time is not terminated */
 #define STILL_MS 100
 
 struct children {

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The privilege that is needed to change a setting. */
+/* The privilege that a role needs in order to change a setting. */
 enum right {
 	ANYBODY,
 	SUPERUSER

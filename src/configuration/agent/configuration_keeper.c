@@ -23,7 +23,10 @@
 #include "postgres/postgres_good.h"
 
 #define RETRY_MS 1000
-/* Failures that clear up sooner than this are not reported. */
+/*
+ * A failure to install the configuration is not reported if it clears up within
+ * this time.
+ */
 #define REPORT_AFTER_MS 3000
 
 struct keeper_job {

@@ -19,8 +19,12 @@
 
 #define ROUND_MS 20000
 /* Delay until the next round after the result or the primary has changed. */
-#define SOON_MS	 5000
-#define SCAN_MS	 39000 /* databases are scanned every second round */
+#define SOON_MS 5000
+/*
+ * the databases are scanned for missing extensions in every second round of
+ * comparison
+ */
+#define SCAN_MS	 39000
 #define QUERY_MS 3000
 
 struct drift_round {
@@ -32,7 +36,10 @@ struct drift_round {
 	bool scan, hba_is_wrong, replaced;
 	uint64_t epoch, version;
 	json_t *summary;
-	/* this node's summary at first, then the primary's */
+	/*
+	 * JSON text of this node's configuration summary, later replaced by the
+	 * primary's
+	 */
 	char *text;
 	bool compared;
 	int64_t primary_edited_us;

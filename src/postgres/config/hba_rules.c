@@ -13,7 +13,7 @@
 #include "lib/fail.h"
 
 #define BLANKS " \t\r"
-/* further fields are merged into the last one */
+/* most fields in a rule; further fields are merged into the last one */
 #define FIELDS_MAX 64
 #define CIDR_SIZE  (INET6_ADDRSTRLEN + 16)
 

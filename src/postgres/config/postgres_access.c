@@ -17,7 +17,7 @@
 #include "lib/file.h"
 
 #define DEPTH_MAX 10 /* PostgreSQL's limit for nested includes */
-/* bytes in a line; 14 and later have no limit */
+/* longest line before PostgreSQL 14; later versions have no limit */
 #define LIST_MAX_13 4000
 
 struct reading {

@@ -170,8 +170,8 @@ read_file(const char *directory, const char *name)
 /* ---- the comparison ---- */
 
 struct texts {
-	char *owned;	/* owned.conf */
-	char *system;	/* postgresql.auto.conf */
+	char *owned;	/* contents of owned.conf */
+	char *system;	/* contents of postgresql.auto.conf */
 	char *before;	/* postgresql.auto.conf before failoverd edited it */
 	bool predicted; /* the server has not been adopted yet */
 };
@@ -313,7 +313,10 @@ void
 postgres_predict_overrides(const struct postgres *pg, bool standby,
     unsigned members, struct postgres_overrides *overrides)
 {
-	/* With new_timeline, the settings of a standby are included. */
+	/*
+	 * Setting new_timeline makes the prediction include the settings of a
+	 * standby.
+	 */
 	struct postgres_owned owned = { .self_name = "",
 		.max_members = members,
 		.new_timeline = true,

@@ -27,11 +27,11 @@
 #include "postgres/postgres_restored.h"
 #include "postgres/postgres_way_in.h"
 
-/* lower limit, however small the disk is */
+/* lowest wal_keep_size, however small the disk is */
 #define SLOT_KEEP_MIN_MB 64ul
 #define WAL_KEEP_MB	 256
 #define WAL_KEEP_MIN_MB	 64ul
-/* used unless the user has set a value */
+/* archive_timeout to use unless the user has set one */
 #define ARCHIVE_TIMEOUT "60s"
 #define SENDERS_MIN	10
 #define SENDERS_MAX	(2 * MEMBERS_MAX + 4)
@@ -302,8 +302,9 @@ put_floors(FILE *out, const struct postgres *pg,
 	if (senders > SENDERS_MAX)
 		senders = SENDERS_MAX;
 	/*
-	 * Replay needs no minimum number of slots, so this value does not
-	 * depend on pg_control, which is not read while the server runs.
+	 * A standby may have fewer replication slots than its primary, so
+	 * max_replication_slots does not depend on pg_control, which is not
+	 * read while the server runs.
 	 */
 	slots = pg->major < 18 && origins > senders ? origins : senders;
 	/*

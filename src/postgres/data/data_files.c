@@ -18,14 +18,17 @@
 #include "lib/log.h"
 #include "postgres/postgres.h"
 
-#define PATH_SIZE     (CONF_PATH_MAX + 384)
-#define RELATIVE_SIZE 320 /* of a path below the data directory */
+#define PATH_SIZE (CONF_PATH_MAX + 384)
+/* buffer size for a path relative to the data directory */
+#define RELATIVE_SIZE 320
 #define COUNT(array)  (sizeof(array) / sizeof((array)[0]))
 
 struct inspection {
 	const struct postgres *pg;
 	struct damage_finding *finding;
-	/* copied into a finding about the current file */
+	/*
+	 * flags to copy into the finding if the file being checked is damaged
+	 */
 	bool from_catalog, bars_sessions;
 };
 
@@ -151,7 +154,8 @@ check_cluster(const struct inspection *in)
 		if (!check_file(in, files[i], R_OK))
 			return false;
 	/*
-	 * With no database left, the catalog cannot be queried, so check here.
+	 * A server without any database cannot be queried for its list of
+	 * databases, so detect that case from the directories.
 	 */
 	if (find_entry(in, "base", "", entry) == ENOENT &&
 	    find_entry(in, "pg_tblspc", "", entry) == ENOENT)

@@ -28,7 +28,10 @@ static const char *const postgres_names[] = { "PG_VERSION", "base", "global",
 	"pg_commit_ts", "pg_dynshmem", "pg_logical", "pg_multixact",
 	"pg_notify", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat",
 	"pg_subtrans", "pg_tblspc", "pg_twophase", "pg_wal", "pg_xact",
-	/* These files say what state the database is in. */
+	/*
+	 * These files record the state of the database, such as whether it is
+	 * in recovery.
+	 */
 	"backup_label", "backup_label.old", "backup_manifest",
 	"backup_manifest.tmp", "tablespace_map", "tablespace_map.old",
 	"postmaster.opts", "postmaster.pid", "promote", "recovery.signal",

@@ -55,7 +55,9 @@ host_files_read_rule(const struct postgres *pg, struct data_rule *rule,
 	static const char *const libraries[] = { "shared_preload_libraries",
 		"session_preload_libraries" };
 	/*
-	 * These paths matter only if their directory is named like a library.
+	 * These settings name files of the host.  They are recorded so that a
+	 * directory that happens to be named like a preloaded library is not
+	 * mistaken for that library's data.
 	 */
 	static const char *const paths[] = { "log_directory", "ssl_ca_file",
 		"ssl_cert_file", "ssl_crl_dir", "ssl_crl_file",

@@ -58,7 +58,8 @@ restored_prepare(const struct postgres *pg, const struct restored *copy,
 
 struct move {
 	const char *to;
-	const struct data_rule *rule; /* NULL: everything is moved */
+	/* selects the entries to move; NULL moves all of them */
+	const struct data_rule *rule;
 };
 
 /*

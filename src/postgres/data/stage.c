@@ -72,7 +72,10 @@ stage_begin(struct stage_journal *journal, const char *data_dir, char *errmsg)
 		return -1;
 	path_of(data_dir, "", path);
 	stage_path(data_dir, "", tree);
-	/* Programs that write into the tree derive file modes from its mode. */
+	/*
+	 * Give the tree the data directory's permissions, because programs that
+	 * write into the tree derive their file modes from them.
+	 */
 	if (stat(data_dir, &st) != 0 || mkdir(path, 0700) != 0 ||
 	    mkdir(tree, 0700) != 0 || chmod(tree, st.st_mode & 0777) != 0)
 		return fail_errno("create directory", path, errmsg);

@@ -15,11 +15,14 @@
 #include "postgres/probe_sql.h"
 #include "postgres_timed.h"
 
-/* to connect to a database, which may be locked */
+/* timeout for connecting to a database, which may be locked */
 #define DATABASE_MS 2000
-/* JSON per kind; all kinds must fit into a frame */
+/*
+ * most bytes of JSON per kind of item, so that the whole list fits into one
+ * frame
+ */
 #define KIND_BYTES 10000
-#define RELATIONS  60 /* names listed per kind, over all databases */
+#define RELATIONS  60 /* most relations listed per kind, over all databases */
 
 /* Lists replication slots.  The columns are kind, name, database and detail. */
 static const char slots_sql[] =

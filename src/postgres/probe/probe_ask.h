@@ -18,7 +18,10 @@
 #include "probe_way.h"
 
 enum question {
-	/* also works on a primary, and shows the role */
+	/*
+	 * the standby's query; also works on a primary, and shows whether the
+	 * server is in recovery
+	 */
 	ASK_STANDBY,
 	ASK_PRIMARY,
 	ASK_NAMES,  /* application names of the walsenders */

@@ -31,8 +31,8 @@ struct clients { /* read-only outside probe_clients.c */
 void clients_init(struct clients *clients, uv_loop_t *loop,
     const struct postgres *pg);
 /*
- * Starts a round of test logins if one is due.  way and sample come from the
- * agent's own session.
+ * Starts a round of test logins if one is due.  The connection parameters (way)
+ * and the server's state (sample) come from the agent's own session.
  */
 void clients_poll(struct clients *clients, const struct session_way *way,
     const struct sample *sample, monotime_t now);

@@ -12,7 +12,7 @@
 #include "lib/workers.h"
 #include "postgres/postgres_way_in.h"
 
-/* between pg_hba.conf updates while logins fail */
+/* interval between updates of pg_hba.conf while logins fail */
 #define RETRY_HBA_MS 1000
 
 struct own_job {

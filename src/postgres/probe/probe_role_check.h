@@ -26,8 +26,8 @@ struct role_check { /* read-only for other files */
 void role_check_init(struct role_check *check, uv_loop_t *loop,
     const struct postgres *pg);
 /*
- * Records the result of a login.  way belongs to the session that the server
- * has just answered or refused.
+ * Records the result of a login.  "way" holds the connection parameters of the
+ * session that the server has just accepted or refused.
  */
 void role_check_update(struct role_check *check, const struct session_way *way,
     monotime_t now);

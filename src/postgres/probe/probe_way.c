@@ -68,8 +68,8 @@ count_of(const struct session_way *way, enum way_part part)
 }
 
 /*
- * Returns the part of the connection that an error is caused by, or WAY_PARTS
- * if the server itself is the cause.
+ * Returns which connection parameter (socket, role or database) caused an
+ * error, or WAY_PARTS if the server itself is the cause.
  */
 static enum way_part
 part_of(const struct session_way *way, const char *state)

@@ -25,7 +25,8 @@ enum way_part {
 	WAY_PARTS
 };
 
-#define WAY_NAME_MAX  64 /* PostgreSQL's limit for a database name */
+/* PostgreSQL's limit for the length of a database name */
+#define WAY_NAME_MAX  64
 #define WAY_NAMES_MAX 4
 #define WAY_NAME_END  '\x1e'
 
@@ -40,8 +41,9 @@ struct session_way { /* changed only by the way_*() functions */
 };
 
 /*
- * Starts over for a newly found server, with the given socket directory and the
- * agent's own.  Everything learned about the previous server is forgotten.
+ * Resets the connection choices for a newly found server, given the user's
+ * socket directory and the agent's.  Everything learned about the previous
+ * server is forgotten.
  */
 void way_found(struct session_way *way, const char *run_dir,
     const char *socket_dir, const char *port);
@@ -83,8 +85,9 @@ void way_leave(struct session_way *way);
 void way_try_own(struct session_way *way);
 
 /*
- * Copies a way for test logins.  These use the user's socket and each database
- * in turn, and fall back to the agent's socket if the user's is missing.
+ * Copies the connection choices for use by test logins.  Test logins use the
+ * user's socket and each database in turn, and fall back to the agent's socket
+ * if the user's is missing.
  */
 void way_as_client(struct session_way *client, const struct session_way *way);
 bool way_is_own_socket(const struct session_way *client);
