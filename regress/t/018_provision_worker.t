@@ -735,7 +735,7 @@ has_fail(work(check_job(conf => { listen => '192.0.2.77:7432' })),
 	like(join("\n", findings($result, 'warn')),
 	    qr/unused cluster .* will be set aside/, '... and that is said');
 	spew("$data/postgresql.auto.conf", "work_mem = '8MB'\n");
-	has_fail(work(check_job()), qr/is not empty: its postgresql.auto.conf/,
+	has_fail(work(check_job()), qr/is not empty: postgresql.auto.conf/,
 	    'one that somebody has set something in is');
 	$result = $other->();
 	done_ok($result, 'replace of what was never a member');

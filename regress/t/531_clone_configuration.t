@@ -100,7 +100,7 @@ for my $warning (qr/missing on n2 \(extension hstore\)/,
 $n1->postgres_ok('failoverctl --yes remove n2');
 ($exit, $out, $err) = $n2->postgres('failoverctl --yes detach');
 is($exit, 0, 'sent away') or diag($out, $err);
-like("$out$err", qr/added listen_addresses = .* none of those addresses/,
+like("$out$err", qr/added listen_addresses = .* none of the configured addresses/,
     'the address of n1 in its files would keep it from starting');
 $n2->root_ok("systemctl start postgresql\@$version-main");
 is($n2->sql('SELECT n FROM kept'), 42, 'it is a plain cluster of Debian');

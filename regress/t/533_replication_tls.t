@@ -97,7 +97,7 @@ subtest 'an adopted standby keeps its sslmode' => sub {
 	    'the dry run says when that is not possible');
 	certify('n2', $loopback);
 	like(said(@new_node, '--adopt', $data),
-	    qr/^0 .*verify-full, which is preserved.*channel_binding=require .*not kept/,
+	    qr/^0 .*verify-full, which is preserved.*channel_binding=require .*no longer be used/,
 	    'the adoption says what is kept');
 	streams_with($n2, 'verify-full', 'n2 verifies the primary');
 	like(slurp($_->state_dir . '/pg_hba.conf'),

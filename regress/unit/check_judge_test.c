@@ -345,7 +345,7 @@ static const struct {
 	{ "let in without password", let_in, CHECK_HBA, CHECK_FAIL,
 	    "log in without a password", "failoverctl reload n1" },
 	{ "another hba_file", other_hba, CHECK_HBA, CHECK_FAIL,
-	    "is not \"/state/pg_hba.conf\"", "failoverctl restart n1" },
+	    "is not using \"/state/pg_hba.conf\"", "failoverctl restart n1" },
 	{ "a line of trust", weak_hba, CHECK_HBA, CHECK_FAIL,
 	    "line 7 of \"/state/pg_hba.conf\" admits the replication role "
 	    "with method \"trust\"", "failoverctl reload n1" },
@@ -390,7 +390,7 @@ static const struct {
 	{ "no walsender to spare", tight_senders, CHECK_WALSENDERS,
 	    CHECK_WARN, "not for cloning", "RESET max_wal_senders;" },
 	{ "too few slots", few_slots, CHECK_SLOTS, CHECK_FAIL,
-	    "each of 2 other members", "RESET max_replication_slots;" },
+	    "each of the 2 other data nodes", "RESET max_replication_slots;" },
 	{ "a lost slot", lost_slot, CHECK_WAL_KEPT, CHECK_FAIL,
 	    "slot failoverd_n2 has lost WAL", "failoverctl reclone n2" },
 	{ "a slot about to be lost", late_slot, CHECK_WAL_KEPT, CHECK_WARN,
@@ -593,7 +593,7 @@ test_archive(void)
 	archived(CHECK_PASS, "", "");
 	facts.is_primary = true;
 	archived(CHECK_WARN, "000000010000000000000007 has been waiting for 45 "
-	    "s, 3 files", "PostgreSQL log");
+	    "s, and 3 files", "PostgreSQL log");
 	facts.unarchived_ms = 5000;
 	archived(CHECK_PASS, "", "");
 	facts.is_primary = false;
@@ -698,13 +698,15 @@ test_members(void)
 	judged(CHECK_CLOCK, CHECK_FAIL, "88.5 s ahead of", "chrony");
 	good_member();
 	member.server_version = 150019;
-	judged(CHECK_VERSION, CHECK_WARN, "15.19 here, 15.20 on the primary",
+	judged(CHECK_VERSION, CHECK_WARN, "15.19, but the primary runs 15.20",
 	    "standbys first");
 	member.server_version = 160001;
-	judged(CHECK_VERSION, CHECK_FAIL, "PostgreSQL 16 here, 15", "clone");
+	judged(CHECK_VERSION, CHECK_FAIL, "16 and cannot replicate from the "
+	    "primary, which runs version 15", "clone");
 	good_member();
 	strcpy(member.agent_version, "0.9");
-	judged(CHECK_VERSION, CHECK_WARN, "failoverd 0.9 here, 1.0",
+	judged(CHECK_VERSION, CHECK_WARN, "failoverd 0.9, but the node that "
+	    "ran this check has 1.0",
 	    "same version");
 	good_member();
 	member.limits[0] = 50;
@@ -745,13 +747,13 @@ static void
 test_vacuum(void)
 {
 	strcpy(node_with_holder("failoverd_n2", "p t 700 0 750")->member, "n2");
-	vacuum_says("the feedback of standby n2 has held back VACUUM for 10 "
+	vacuum_says("hot standby feedback from n2 has held back VACUUM for 10 "
 	    "min, by 50 transactions", "On n2, end the oldest transaction");
 	node_with_holder("4711", "w t 700 0 750");
 	vacuum_says("walsender 4711", "WHERE pid = 4711;");
 	node_with_holder("orders", "l t 0 700 9000");
 	vacuum_says("the logical replication slot orders has held back VACUUM "
-	    "of the system catalogs", "its consumer");
+	    "of the system catalogs", "slot's consumer");
 	node_with_holder("failoverd_n2", "p f 700 0 750")->kept = true;
 	vacuum_says("slot failoverd_n2", "could not clear");
 	node_with_holder("report", "p f 700 0 750");

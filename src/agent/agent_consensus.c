@@ -29,7 +29,9 @@ raft_applied(void *arg, const struct raft_entry *entry, uint64_t index,
 
 	if (entry->type == RAFT_ENTRY_COMMAND) {
 		if (!effect)
-			log_info("agree", "entry %llu had no effect: %s",
+			log_info("agree",
+			    "cluster log entry %llu had no "
+			    "effect: %s",
 			    (unsigned long long)index, why);
 		else if (state->event_count > 0) {
 			const struct event *event =
@@ -60,7 +62,7 @@ raft_restored(void *arg)
 {
 	struct agent *agent = arg;
 
-	log_info("agree", "loaded the cluster state as of entry %llu",
+	log_info("agree", "loaded the cluster state as of log entry %llu",
 	    (unsigned long long)agent->local.state.applied);
 	links_set_targets(&agent->links);
 	local_ask_turn(&agent->local, TURN_REPORT);
@@ -77,10 +79,10 @@ raft_role(void *arg)
 	if (raft->term != agent->coordinator.view_term ||
 	    monotime_is_never(agent->coordinator.leader_since) ==
 		(raft->role == RAFT_LEADER)) {
-		log_info("agree", "term %llu, coordinator %s",
+		log_info("agree", "the coordinator in election term %llu is %s",
 		    (unsigned long long)raft->term,
 		    raft->leader == local_self(local) && raft->leader != 0 ?
-			"is this node" :
+			"this node" :
 			name != NULL ? name :
 				       "unknown");
 		coordinate_reset(agent);
@@ -101,7 +103,9 @@ raft_promise_kept(void *arg, uint64_t promise)
 	struct agent *agent = arg;
 
 	agent->lease.voter.promise = promise;
-	log_info("seal", "promised to take no part in epochs before %llu",
+	log_info("seal",
+	    "this node is sealed and takes no further part in "
+	    "epochs before %llu",
 	    (unsigned long long)promise);
 	local_ask_turn(&agent->local, TURN_REPORT);
 }

@@ -31,7 +31,8 @@ proposed(void *arg, bool effect, const char *why)
 	if (effect)
 		agent->vain = 0;
 	else {
-		log_info("decide", "proposal had no effect: %s", why);
+		log_info("decide", "the coordinator's decision had no effect: "
+		    "%s", why);
 		if (agent->vain < VAIN_MOST)
 			agent->vain++;
 	}
@@ -101,8 +102,8 @@ follow_pace(struct agent *agent)
 	    &agent->lease.pace, &agent->local.state.settings, agent->local.now);
 
 	if (ms != agent->coordinator.view.detect_ms)
-		log_info("decide", "the primary is now suspected after %lld ms "
-		    "of silence", (long long)ms);
+		log_info("decide", "the timeout for detecting a failed primary "
+		    "is now %lld ms", (long long)ms);
 	agent->coordinator.view.detect_ms = ms;
 }
 

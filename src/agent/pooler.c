@@ -62,8 +62,8 @@ paused(struct pooler *pooler, const struct pooler_job *job)
 	memcpy(pooler->waits_for, work->blocked_by, sizeof(work->blocked_by));
 	if (work->blocked_by[0] != '\0') {
 		pooler->holding = !work->over;
-		log_info("pooler", "waiting for %s; other clients are resumed "
-		    "in the meantime",
+		log_info("pooler", "PgBouncer cannot pause until %s ends; "
+		    "other clients may continue in the meantime",
 		    work->blocked_by);
 		return;
 	}

@@ -148,7 +148,8 @@ frame(struct agent_services *table, const char *node, uint8_t type,
 	else if (type == FRAME_SECRET)
 		secrets_frame(&services->membership.secrets, node, data, len);
 	else
-		log_debug("join", "frame of type %u from %s", type, node);
+		log_debug("join", "ignoring a message of type %u from %s", type,
+		    node);
 }
 
 static void

@@ -112,9 +112,10 @@ handed_over(void *arg, json_t *line)
 	    EXIT_CANNOT_TELL;
 
 	if (exit_status == EXIT_DONE)
-		log_info("stop", "handed over: %s", text);
+		log_info("stop", "handed over before shutting down: %s", text);
 	else
-		log_warning("stop", "could not hand over: %s", text);
+		log_warning("stop", "could not hand over before shutting down: "
+		    "%s", text);
 	leave->answered = true;
 	leave->given_up = exit_status == EXIT_BEGUN_FAILED;
 }
@@ -132,8 +133,9 @@ ask_for_switchover(struct leave *leave)
 	if (!is_serving(agent) ||
 	    leave->switchovers + 1 >= state_data_members(&agent->local.state))
 		return;
-	log_info("stop", "asking for %s", leave->switchovers == 0 ?
-	    "a switchover first" : "a switchover to another standby");
+	log_info("stop", "requesting %s", leave->switchovers == 0 ?
+	    "a switchover before shutting down"
+	    : "a switchover to another standby");
 	leave->switchovers++;
 	leave->answered = false;
 	control_ask(leave->services->control, "switchover", json_object(),
@@ -160,8 +162,8 @@ look_at_hand_over(struct leave *leave)
 	    !is_late(leave, HAND_OVER_DEADLINE_MS))
 		ask_for_switchover(leave);
 	if (!leave->answered && unheard) {
-		log_warning("stop", "could not hand over: no majority of the "
-		    "voters is reachable");
+		log_warning("stop", "could not hand over before shutting down: "
+		    "a majority of the voters is not reachable");
 		leave->answered = true;
 	}
 	if (!leave->answered && !over &&
@@ -355,7 +357,7 @@ leave_begin(struct leave *leave, const char *why)
 
 	if (agent->local.leaving)
 		return;
-	log_info("stop", "asked to shut down (%s)", why);
+	log_info("stop", "shutdown of the agent requested (%s)", why);
 	agent->local.leaving = true;
 	agent->local.now = monotime_now();
 	local_ask_turn(&agent->local, TURN_REPORT);
@@ -394,7 +396,8 @@ leave_replace(struct leave *leave)
 	if (leave->agent->local.leaving || leave->phase != PHASE_NONE)
 		return;
 	leave->failure[0] = '\0';
-	log_info("start", "asked to restart as \"%s\"", leave->program);
+	log_info("start", "restart of the agent requested, using program "
+	    "\"%s\"", leave->program);
 	leave->agent->local.now = monotime_now();
 	if (has_hung_disk(leave->agent, errmsg, sizeof(errmsg))) {
 		give_up(leave, errmsg);

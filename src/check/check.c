@@ -458,7 +458,8 @@ tls_checked(void *arg, const struct tls_verdict *verdict)
 	look->checker->tls_busy = false;
 	check_note(look->checker, CHECK_TLS, verdict->level,
 	    verdict->level == CHECK_PASS ? "" : "Correct the problem and run "
-	    "failoverctl reload, or lower " SETTING_SSLMODE ". " TLS_HINT_PAGE,
+	    "\"failoverctl reload\", or lower " SETTING_SSLMODE ". "
+	    TLS_HINT_PAGE,
 	    "replication needs sslmode=%s, %s %s", sslmode_name(look->pg.tls.mode),
 	    verdict->level == CHECK_PASS ? "and" : "but", verdict->text);
 	part_done(look);
@@ -617,7 +618,8 @@ fill_node(struct look *look)
 	memcpy(facts->hba_file, look->server->pg.hba_file,
 	    sizeof(facts->hba_file));
 	shorten_format(facts->server_error, sizeof(facts->server_error),
-	    "it is %s", pg_state_name(guarded_state(look->server)));
+	    "the server's state is \"%s\"",
+	    pg_state_name(guarded_state(look->server)));
 	memset(&own, 0, sizeof(own));
 	execute_fill_report(look->server->execute, &own);
 	memcpy(facts->hba_user_error, own.hba_error,

@@ -294,8 +294,8 @@ judge_hba(const struct check_facts *f, struct check_finding *finding)
 	snprintf(restart, sizeof(restart), "failoverctl restart %s", f->node);
 	pass(finding, "the replication role requires a password");
 	if (!f->hba_file_is_ours)
-		say(finding, CHECK_FAIL, restart, "the hba_file in use is not "
-		    "\"%.180s\"", f->hba_file);
+		say(finding, CHECK_FAIL, restart, "PostgreSQL is not using "
+		    "\"%.180s\" as its hba_file", f->hba_file);
 	if (f->hba_weak.name[0] != '\0')
 		say(finding, CHECK_FAIL, fix, "line %.20s of \"%.100s\" admits "
 		    "the replication role with method \"%.40s\", without its "
@@ -380,7 +380,8 @@ judge_senders(const struct check_facts *f,
 	long needed = (long)f->other_data_members;
 	char text[TEXT_MAX_LEN + 1];
 
-	pass(finding, "max_wal_senders is %ld, %ld needed", senders,
+	pass(finding, "max_wal_senders is %ld, and this cluster needs %ld",
+	    senders,
 	    needed);
 	if (senders < needed || senders == 0) {
 		snprintf(text, sizeof(text), "max_wal_senders is %ld, but %ld "
@@ -395,11 +396,12 @@ judge_senders(const struct check_facts *f,
 		say_reset(f, finding, CHECK_WARN, "max_wal_senders", text);
 	}
 	finding = &findings[CHECK_SLOTS];
-	pass(finding, "max_replication_slots is %ld, %ld needed", slots,
+	pass(finding, "max_replication_slots is %ld, and this cluster needs "
+	    "%ld", slots,
 	    needed);
 	if (slots < needed || slots == 0) {
-		snprintf(text, sizeof(text), "max_replication_slots is %ld: a "
-		    "slot is needed for each of %ld other members", slots,
+		snprintf(text, sizeof(text), "max_replication_slots is %ld, "
+		    "but each of the %ld other data nodes needs a slot", slots,
 		    needed);
 		say_reset(f, finding, CHECK_FAIL, "max_replication_slots",
 		    text);
@@ -469,7 +471,7 @@ describe_holder(const struct xmin_holder *holder, char name[128],
 	    holder->kind == XMIN_LOGICAL ? "logical" : "physical",
 	    holder->name);
 	if (holder->kind == XMIN_WALSENDER) {
-		snprintf(name, 128, "the feedback to walsender %s",
+		snprintf(name, 128, "hot standby feedback sent to walsender %s",
 		    holder->name);
 		snprintf(fix, size, "End the oldest transaction on its "
 		    "standby, or turn hot_standby_feedback off there. To find "
@@ -477,7 +479,7 @@ describe_holder(const struct xmin_holder *holder, char name[128],
 		    "client_addr FROM pg_stat_replication WHERE pid = %s;",
 		    holder->name);
 	} else if (holder->active && holder->member[0] != '\0') {
-		snprintf(name, 128, "the feedback of standby %s",
+		snprintf(name, 128, "hot standby feedback from %s",
 		    holder->member);
 		snprintf(fix, size, "On %s, end the oldest transaction (see "
 		    "backend_xmin in pg_stat_activity), drop an unused slot "
@@ -485,12 +487,12 @@ describe_holder(const struct xmin_holder *holder, char name[128],
 		    holder->member);
 	} else if (holder->active)
 		snprintf(fix, size, "%s", holder->kind == XMIN_LOGICAL ?
-		    "Find out why its consumer is not catching up." :
-		    "End the oldest transaction on the standby that uses it, "
-		    "or turn hot_standby_feedback off there.");
+		    "Find out why the slot's consumer is not catching up." :
+		    "End the oldest transaction on the standby that uses the "
+		    "slot, or turn hot_standby_feedback off there.");
 	else if (holder->kept)
-		snprintf(fix, size, "failoverd could not clear its xmin; the "
-		    "log of this node's agent says why.");
+		snprintf(fix, size, "failoverd could not clear the slot's "
+		    "xmin; see the log of this node's agent for the reason.");
 	else
 		snprintf(fix, size, "Start its consumer; if that is gone for "
 		    "good, on this node: SELECT "
@@ -553,7 +555,8 @@ judge_archiver(const struct check_facts *f, struct check_finding *finding)
 		    f->archiver.name);
 	else if (f->unarchived_ms >= ARCHIVE_STILL_MS)
 		say(finding, CHECK_WARN, fix, "archiving is stalled: %s has "
-		    "been waiting for %lld s, %u files in all",
+		    "been waiting for %lld s, and %u files are not archived "
+		    "yet",
 		    f->unarchived_first, (long long)f->unarchived_ms / 1000,
 		    f->unarchived);
 	else if (f->archive_refuses)
@@ -882,7 +885,7 @@ check_judge(const struct check_facts *f,
 			    f->server_error);
 		else if (!f->server_answered)
 			say(server, CHECK_WARN, "Wait until the clone has "
-			    "finished (see failoverctl jobs), then check "
+			    "finished (see \"failoverctl jobs\"), then check "
 			    "again.",
 			    "this node is still being cloned");
 		else
@@ -903,12 +906,12 @@ judge_clock(const struct check_member *m, struct check_finding *finding)
 
 	/* What the way there and back may explain is not held against it. */
 	off = off > m->error_us ? off - m->error_us : 0;
-	pass(finding, "its clock is in sync");
+	pass(finding, "this node's clock is in sync");
 	if (off > CLOCK_WARN_US)
 		say(finding, off > CLOCK_FAIL_US ? CHECK_FAIL : CHECK_WARN,
 		    "On both hosts: timedatectl set-ntp true; or let chrony "
-		    "set their clocks.", "its clock is %lld.%lld s %s the "
-		    "clock of the node that ran this check",
+		    "set their clocks.", "this node's clock is %lld.%lld s %s "
+		    "the clock of the node that ran this check",
 		    (long long)(off / 1000000),
 		    (long long)(off / 100000 % 10), m->offset_us < 0 ?
 		    "behind" : "ahead of");
@@ -927,21 +930,23 @@ judge_version(const struct check_member *m, struct check_finding *finding)
 	if (mine != 0 && primary != 0 && mine / 10000 != primary / 10000)
 		say(finding, CHECK_FAIL, "Install the primary's major version "
 		    "on this host and clone the node again.",
-		    "PostgreSQL %u here, %u "
-		    "on the primary: this node cannot replicate from the "
-		    "primary", mine / 10000,
+		    "this node runs PostgreSQL %u and cannot replicate from "
+		    "the primary, which runs version %u", mine / 10000,
 		    primary / 10000);
 	else if (mine != 0 && primary != 0 && mine != primary)
 		say(finding, CHECK_WARN, "Bring every host to the same minor "
-		    "version: standbys first, then failoverctl switchover, "
-		    "then the former primary.", "PostgreSQL %u.%u here, "
-		    "%u.%u on the primary", mine / 10000, mine % 10000,
+		    "version: update the standbys first, run \"failoverctl "
+		    "switchover\", and then update the former primary.",
+		    "this node runs PostgreSQL "
+		    "%u.%u, but the primary runs %u.%u",
+		    mine / 10000, mine % 10000,
 		    primary / 10000, primary % 10000);
 	if (strcmp(m->agent_version, m->our_version) != 0)
 		say(finding, CHECK_WARN, "Install the same version of "
-		    "failoverd on every host, then: failoverctl agent-restart "
-		    "--rolling", "failoverd %s here, %s on the node that ran "
-		    "this check", m->agent_version,
+		    "failoverd on every host, then run \"failoverctl "
+		    "agent-restart --rolling\".",
+		    "this node runs failoverd %s, but the node "
+		    "that ran this check has %s", m->agent_version,
 		    m->our_version);
 }
 
@@ -983,9 +988,9 @@ judge_reached(const struct check_member *m, struct check_finding *finding)
 
 	if (!m->answers)
 		return;
-	pass(finding, "the other nodes can reach its PostgreSQL");
-	snprintf(fix, sizeof(fix), "Check that its listen_addresses covers %s, "
-	    "and that no firewall blocks the other nodes.",
+	pass(finding, "the other nodes can reach PostgreSQL on this node");
+	snprintf(fix, sizeof(fix), "Check that listen_addresses on this node "
+	    "covers %s, and that no firewall blocks the other nodes.",
 	    m->pg_address);
 	if (m->unreached_from[0] != '\0')
 		say(finding, CHECK_FAIL, fix, "PostgreSQL is running, but as "
@@ -1027,11 +1032,11 @@ check_judge_member(const struct check_member *m,
 		    "failoverd on the host of %s), or check the network; if "
 		    "the node is gone for good: failoverctl remove %s",
 		    m->name, m->name);
-		say(agent, CHECK_FAIL, fix, "its agent did not answer, so this "
-		    "node could not be checked");
+		say(agent, CHECK_FAIL, fix, "this node could not be checked "
+		    "because its agent did not answer");
 		return;
 	}
-	pass(agent, "its agent answers");
+	pass(agent, "this node's agent answers");
 	if (!m->is_self)
 		judge_clock(m, &findings[CHECK_CLOCK]);
 	judge_version(m, &findings[CHECK_VERSION]);

@@ -109,7 +109,7 @@ note_differences(struct checker *checker, const struct check_facts *facts,
 	    facts->node, 1, text);
 
 	check_note(checker, CHECK_DIFFERENCES, found ? CHECK_WARN : CHECK_NONE,
-	    "Run failoverctl config share with the name of the node whose "
+	    "Run \"failoverctl config share\" with the name of the node whose "
 	    "configuration is correct.",
 	    "%s", text);
 	found = drift_describe_missing(&more->differences, facts->node, text);

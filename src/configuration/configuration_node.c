@@ -177,7 +177,9 @@ check_rules(const struct postgres *pg, const json_t *document, bool ident,
 	if (result == 0 &&
 	    json_number_of(json_object_get(list, "replaces"), file.digest) !=
 		version)
-		result = fail(errmsg, "\"%s\" was edited in the meantime",
+		result = fail(errmsg,
+		    "\"%s\" was edited while this change was "
+		    "being prepared",
 		    file.path);
 	if (result == 0)
 		result = check_writable(file.path, errmsg);

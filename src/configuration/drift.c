@@ -174,7 +174,7 @@ drift_describe(const struct report_differences *found, const char *primary,
 	append(text, ERRMSG_MAX,
 	    found->rules == RULES_PRIMARY_ADMITS_MORE ?
 		". After a failover those clients would be locked out." :
-		". A failover would change this for your clients.");
+		". Clients would be affected by this after a failover.");
 	return true;
 }
 

@@ -54,7 +54,10 @@ read_one_version(const char *path, char *errmsg)
 		earlier = text;
 	}
 	free(earlier);
-	fail(errmsg, "file \"%.300s\" keeps changing", path);
+	fail(errmsg,
+	    "could not read file \"%.300s\": its contents keep "
+	    "changing",
+	    path);
 	return NULL;
 }
 

@@ -557,7 +557,8 @@ give_back_auto_conf(const struct postgres *pg, struct changes *changes,
 	if (out == NULL || fclose(out) != 0)
 		result = fail(errmsg, "out of memory");
 	else {
-		changes_add(changes, "%s: removed settings are restored", path);
+		changes_add(changes, "%s: restored the settings that failoverd "
+		    "had removed", path);
 		result = file_replace_saved(path, now, text, 0600, errmsg);
 	}
 	free(text);

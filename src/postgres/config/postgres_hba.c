@@ -302,7 +302,8 @@ postgres_write_ident(const struct postgres *pg, char *errmsg)
 	FILE *out;
 
 	if (self == NULL)
-		return fail(errmsg, "user %ld has no name", (long)geteuid());
+		return fail(errmsg, "operating system user ID %ld has no user "
+		    "name", (long)geteuid());
 	if (postgres_path(path, pg->state_dir, "pg_ident.conf", errmsg) != 0 ||
 	    postgres_access_read(pg->ident_file, pg->major, &user,
 	    errmsg) < 0 || (out = open_memstream(&text, &size)) == NULL) {

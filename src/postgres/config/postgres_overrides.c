@@ -289,15 +289,16 @@ describe_unknown(struct postgres_override *override, bool standby)
 		const char *name, *words;
 		bool standby_only;
 	} unknown[] = {
-		{ "primary_conninfo", "its own connection to the upstream",
+		{ "primary_conninfo",
+		    "a connection string for the upstream node", true },
+		{ "primary_slot_name", "the node's own replication slot",
 		    true },
-		{ "primary_slot_name", "its own slot", true },
 		{ "restore_command", "the cluster's restore_command", true },
-		{ "recovery_min_apply_delay", "the node's tag apply_delay",
-		    true },
-		{ "synchronous_standby_names", "its own list of standbys",
-		    false },
-		{ "synchronized_standby_slots", "its own list of slots",
+		{ "recovery_min_apply_delay",
+		    "the value of the node's apply_delay tag", true },
+		{ "synchronous_standby_names",
+		    "the synchronous standbys that it chooses", false },
+		{ "synchronized_standby_slots", "a list of the standbys' slots",
 		    false },
 	};
 	size_t i;

@@ -194,7 +194,8 @@ require_primarys_limits(struct repair *r,
 static void
 drop_recovery_target(struct repair *r)
 {
-	static const char why[] = "this standby is past that recovery target";
+	static const char why[] =
+	    "this standby has already passed the recovery target";
 	static const char *const names[] = { "recovery_target",
 		"recovery_target_lsn", "recovery_target_name",
 		"recovery_target_time", "recovery_target_xid" };
@@ -250,10 +251,10 @@ require_room_for_contents(struct repair *r)
 
 	require_number(r, "max_prepared_transactions", "0",
 	    count_entries(r->pg, "pg_twophase"),
-	    "the server has that many prepared transactions");
+	    "the server's existing prepared transactions require it");
 	require_number(r, "max_replication_slots", "10",
 	    slots > origins ? slots : origins,
-	    "the server has that many replication slots or origins");
+	    "the server's existing replication slots or origins require it");
 	if (slots > 0 ||
 	    rank("", next_value(r->pg, "max_wal_senders", "10", value)) > 0 ||
 	    !is_off(next_value(r->pg, "archive_mode", "off", value)))
@@ -267,7 +268,7 @@ static void
 keep_addresses(struct repair *r)
 {
 	static const char why[] =
-	    "clients have been connecting to this server there";
+	    "the server's clients already connect to that address";
 	const struct postgres *pg = r->pg;
 	char users[VALUE_MAX], ours[VALUE_MAX];
 
@@ -285,7 +286,7 @@ keep_addresses(struct repair *r)
 		ours, sizeof(ours)) &&
 	    strcmp(users, ours) != 0)
 		set_in_file(r, "listen_addresses", ours, users,
-		    "this host has none of those addresses");
+		    "this host has none of the configured addresses");
 }
 
 int

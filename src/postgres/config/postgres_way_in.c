@@ -309,7 +309,7 @@ postgres_connect(const struct postgres *pg, char *errmsg)
 	const struct passwd *self = getpwuid(geteuid());
 	const char *const users[] = { AGENT_ROLE, pg->superuser,
 		self != NULL ? self->pw_name : "" };
-	char first[ERRMSG_MAX] = "the server has no socket";
+	char first[ERRMSG_MAX] = "the server is not listening on any socket";
 	PGconn *conn;
 	unsigned i;
 	pid_t pid;

@@ -156,7 +156,7 @@ tls_in_use_read_hba(struct tls_in_use *use, const char *text)
 	if (with != NULL && use->tls.mode == SSLMODE_PREFER) {
 		use->tls.mode = SSLMODE_REQUIRE;
 		snprintf(use->evidence, sizeof(use->evidence),
-		    "accepts %sreplication connections only through hostssl",
+		    "accepts %sreplication connections only over TLS (hostssl)",
 		    without != NULL ? "some " : "");
 	}
 	hba_rules_free(&rules);
@@ -174,15 +174,20 @@ static const struct {
 	{ "sslcert", NULL,
 	    "members log in with a SCRAM password, not a client certificate" },
 	{ "sslcertmode", "require", "members need no client certificate" },
-	{ "sslcrl", NULL, "members read only ~/.postgresql/root.crl" },
-	{ "sslcrldir", NULL, "members read only ~/.postgresql/root.crl" },
+	{ "sslcrl", NULL,
+	    "members read revoked certificates only from "
+	    "~/.postgresql/root.crl" },
+	{ "sslcrldir", NULL,
+	    "members read revoked certificates only from "
+	    "~/.postgresql/root.crl" },
 	{ "channel_binding", "require", "members use channel_binding=prefer" },
 	{ "gssencmode", "require", "members use gssencmode=disable" },
 	{ "require_auth", NULL,
-	    "members accept the method that the server picks" },
+	    "members accept any authentication method that the server "
+	    "requests" },
 	{ "ssl_min_protocol_version", "TLSv1.3",
-	    "set the server parameter of that name instead" },
-	{ "service", NULL, "members read no options from a service file" },
+	    "set ssl_min_protocol_version in postgresql.conf instead" },
+	{ "service", NULL, "members do not read a connection service file" },
 };
 
 static json_t *
@@ -284,7 +289,8 @@ read_mode(struct tls_in_use *use, const struct postgres *pg,
 	 */
 	if (replication_tls_set_rootcert(tls,
 		relative != NULL ? relative : root, errmsg) != 0)
-		not_kept(use, "sslrootcert=%s is not kept: %s", root, errmsg);
+		not_kept(use, "sslrootcert=%s will no longer be used: %s", root,
+		    errmsg);
 	/* With sslmode=require, libpq ignores a missing root certificate. */
 	if (tls->mode == SSLMODE_REQUIRE &&
 	    access(postgres_tls_root(&standby, false, path), F_OK) != 0)
@@ -309,8 +315,8 @@ tls_in_use_read_conninfo(struct tls_in_use *use, const struct postgres *pg,
 
 	if (options == NULL) {
 		not_kept(use,
-		    "primary_conninfo cannot be parsed, so any sslmode in it "
-		    "is not kept");
+		    "primary_conninfo cannot be parsed, so failoverd will "
+		    "ignore any sslmode that it specifies");
 		return;
 	}
 	read_mode(use, pg, options);
@@ -320,7 +326,8 @@ tls_in_use_read_conninfo(struct tls_in_use *use, const struct postgres *pg,
 		    (lost_options[i].value == NULL ||
 			strcasecmp(value, lost_options[i].value) == 0))
 			not_kept(use,
-			    "%s=%s in primary_conninfo is not kept: %s",
+			    "%s=%s in primary_conninfo will no longer be used: "
+			    "%s",
 			    lost_options[i].name, value,
 			    lost_options[i].instead);
 	}

@@ -275,6 +275,8 @@ data_files_end(struct data_files *files, const struct data_files_look *look,
 	if (files->damage.certain.kind != DAMAGE_NONE)
 		log_error("look", "%s", files->damage.certain.text);
 	else
-		log_info("look", "no data files are missing any longer");
+		log_info("look",
+		    "the data files are no longer missing or "
+		    "unreadable");
 	return true;
 }

@@ -198,7 +198,8 @@ postgres_may_set_aside(const struct postgres *pg, const char *suffix,
 	uint64_t room;
 
 	if (has_elsewhere(pg)) {
-		fail(errmsg, "it has tablespaces or a separate WAL directory");
+		fail(errmsg, "the database has tablespaces or a separate WAL "
+		    "directory");
 		return false;
 	}
 	if (snprintf(aside, sizeof(aside), "%s.%s", pg->data_dir, suffix) >=
@@ -221,8 +222,8 @@ postgres_may_set_aside(const struct postgres *pg, const char *suffix,
 	}
 	room = (uint64_t)fs.f_bavail * fs.f_frsize;
 	if (room < seen.bytes + seen.bytes / 4 + ROOM_BYTES) {
-		fail(errmsg, "not enough space: it holds %llu bytes, and %llu "
-		    "bytes are free",
+		fail(errmsg, "not enough disk space to keep %llu bytes of old "
+		    "data: only %llu bytes are free",
 		    (unsigned long long)seen.bytes, (unsigned long long)room);
 		return false;
 	}
@@ -396,8 +397,9 @@ keep(const struct postgres *pg, struct postgres_divergence *d, char *errmsg)
 		    "\"%.300s\": %s", divergent, strerror(errno));
 	room = (uint64_t)fs.f_bavail * fs.f_frsize;
 	if (bytes > KEPT_BYTES_MAX || room < 2 * bytes + ROOM_BYTES)
-		return fail(errmsg, "it is too large (%llu bytes, with %llu "
-		    "bytes free)", (unsigned long long)bytes,
+		return fail(errmsg, "the WAL is too large to keep "
+		    "(%llu bytes, with %llu bytes free)",
+		    (unsigned long long)bytes,
 		    (unsigned long long)room);
 	snprintf(name, sizeof(name), "%08X-%016llX", d->timeline,
 	    (unsigned long long)d->from.value);

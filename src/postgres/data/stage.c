@@ -252,7 +252,7 @@ copy_range(struct stage_apply *apply, uint64_t at, uint64_t len, char *errmsg)
 	}
 	return len == 0 || len > UINT64_MAX / 2 ?
 	    0 :
-	    fail(errmsg, "file \"%.300s\" is too short in " STAGE_NAME,
+	    fail(errmsg, "the staged copy of file \"%.300s\" is too short",
 		apply->path);
 }
 

@@ -102,7 +102,9 @@ look_at_databases(const char *data_dir, struct timespec *made, char *why)
 	why[0] = '\0';
 	while (why[0] == '\0' && (entry = readdir(dir)) != NULL) {
 		if (strtoul(entry->d_name, NULL, 10) >= FIRST_OF_USERS)
-			fail(why, "it contains a user database");
+			fail(why,
+			    "the data directory contains a user "
+			    "database");
 		snprintf(file, sizeof(file), "%s/%s/PG_VERSION", path,
 		    entry->d_name);
 		if (stat(file, &st) == 0 && is_later(&st.st_mtim, made))
@@ -137,20 +139,21 @@ look_at_files(const char *data_dir, const struct timespec *made, char *why)
 	for (i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
 		snprintf(path, sizeof(path), "%s/%s", data_dir, files[i]);
 		if (stat(path, &st) == 0 && is_later(&st.st_mtim, made)) {
-			fail(why, "its %s was edited", files[i]);
+			fail(why, "%s was edited after initdb", files[i]);
 			return false;
 		}
 	}
 	for (i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
 		snprintf(path, sizeof(path), "%s/%s", data_dir, others[i]);
 		if (stat(path, &st) == 0) {
-			fail(why, "it contains a %s file", others[i]);
+			fail(why, "the data directory contains a %s file",
+			    others[i]);
 			return false;
 		}
 	}
 	snprintf(path, sizeof(path), "%s/pg_replslot", data_dir);
 	if (!first_entry(path, name, sizeof(name)) || name[0] != '\0') {
-		fail(why, "it has a replication slot");
+		fail(why, "the data directory contains a replication slot");
 		return false;
 	}
 	return true;
@@ -206,7 +209,7 @@ count_objects(const char *psql, const char *socket_dir, const char *port,
 	count = strtol(out, &end, 10);
 	if (status == 0 && end != out && *end == '\n')
 		return count;
-	return fail(why, "could not query its contents: %s",
+	return fail(why, "could not query the server for user objects: %s",
 	    errmsg[0] != '\0' ? errmsg : out);
 }
 
@@ -226,17 +229,17 @@ look_at_control(const char *data_dir, const char *bin_dir,
 	snprintf(program, sizeof(program), "%s/pg_controldata", bin_dir);
 	if (run(argv, out, sizeof(out), errmsg) != 0 ||
 	    (at = strstr(out, label)) == NULL) {
-		fail(why, "could not read its pg_control: %s", errmsg);
+		fail(why, "could not read pg_control: %s", errmsg);
 		return false;
 	}
 	/* After a crash, the latest OID is recorded only in the WAL. */
 	if (strstr(out, " shut down\n") == NULL) {
-		fail(why, "its server was not shut down cleanly");
+		fail(why, "the server was not shut down cleanly");
 		return false;
 	}
 	if (strtoul(at + sizeof(label) - 1, NULL, 10) <= FIRST_OF_USERS)
 		return true;
-	fail(why, "user objects have been created in it");
+	fail(why, "user objects have been created since initdb");
 	return false;
 }
 
@@ -260,7 +263,7 @@ untouched_look(const char *data_dir, const char *bin_dir, const char *superuser,
 		count = count_objects(psql, socket_dir, port, superuser,
 		    databases[i], run, why);
 	if (count > 0)
-		fail(why, "it contains %ld user object%s", count,
-		    count == 1 ? "" : "s");
+		fail(why, "the data directory contains %ld user object%s",
+		    count, count == 1 ? "" : "s");
 	return count == 0;
 }
