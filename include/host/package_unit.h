@@ -25,8 +25,8 @@ enum package_unit_state {
 	/* the unit starts a different data directory */
 	PACKAGE_UNIT_OTHER_DATA,
 	/*
-	 * cannot be disabled: the drop-in is missing, or the agent may not
-	 * write the record
+	 * The unit cannot be disabled, because the drop-in is missing or the
+	 * agent may not write the UNIT.disabled file.
 	 */
 	PACKAGE_UNIT_UNCONTROLLED,
 	/*

@@ -38,7 +38,10 @@ struct control_calls {
 	const char *(*replace_failure)(void *arg);
 	/* Makes the agent exit with status 0 at the given time. */
 	void (*stop_at)(void *arg, monotime_t when);
-	/* Calls control_ask() for the agent's control server. */
+	/*
+	 * Submits a request to the agent's own control server, through
+	 * control_ask().
+	 */
 	void (*ask)(void *arg, const char *cmd, struct json_t *args,
 	    control_answer_fn *answer, void *answer_arg);
 };

@@ -13,10 +13,12 @@
 #include "core/limits.h"
 
 enum task_kind {
-	/* Tasks for the Raft store. */
+	/* Tasks that read and write the Raft state on disk. */
 	TASK_LOAD_STORE, /* struct store_load_task */
 	TASK_SAVE_STORE, /* struct store_save_task */
-	/* struct store_save_task, without identity and body */
+	/*
+	 * struct store_save_task, with its members "identity" and "body" unused
+	 */
 	TASK_DISCARD_STORE,
 
 	/* Tasks for the PostgreSQL server and its guard. */
@@ -83,7 +85,7 @@ struct task {
 	void (*done)(struct task *task);
 	int result; /* return value of run */
 	char errmsg[ERRMSG_MAX];
-	/* private to the world while the task runs */
+	/* for use only by the implementation of world.h while the task runs */
 	void *handle;
 };
 

@@ -14,7 +14,8 @@ struct bootstrap {
 	struct server *server;
 	const char *provision_program; /* program that generates the SSH key */
 	/*
-	 * Called once the first log entry exists, so that links may be opened.
+	 * Called once the new cluster has its first Raft log entry, so that
+	 * links to other agents may be opened.
 	 */
 	void (*founded)(void *arg);
 	/*
@@ -23,7 +24,7 @@ struct bootstrap {
 	 */
 	void (*end_at)(void *arg, monotime_t when);
 	void *arg;
-	/* when init --adopt stopped PostgreSQL, or "never" */
+	/* time at which "init --adopt" stopped PostgreSQL, or "never" */
 	monotime_t adopt_stopped;
 	/* most recent restore from a repository, or NULL */
 	struct bootstrap_restore *restore;

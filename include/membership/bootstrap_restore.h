@@ -15,7 +15,10 @@
 struct bootstrap_restore {
 	pthread_mutex_t lock; /* protects lines */
 	json_t *lines;	      /* progress lines, appended by the worker */
-	/* The restore_summary; the worker owns it until outcome is set. */
+	/*
+	 * Summary of the restore.  Only the worker thread may access it until
+	 * the member "outcome" is set.
+	 */
 	json_t *result;
 	/* Only the main loop uses the remaining members. */
 	/* arguments of the request that started the restore */

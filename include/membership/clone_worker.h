@@ -22,7 +22,10 @@ struct clone_watch {
 	 * cleanup on the new host has failed, e.g. because it was unreachable
 	 */
 	bool undo_failed;
-	/* when the progress of the copy was last proposed as a log entry */
+	/*
+	 * when the progress of the copy was last submitted to the replicated
+	 * log
+	 */
 	monotime_t progress_said;
 	uint64_t progress_bytes, progress_index;
 	/* percentage at which the next progress event is recorded */
@@ -32,7 +35,10 @@ struct clone_watch {
 struct clones {
 	struct local *local;
 	const struct coordinator *coordinator;
-	/* queried for what its data requires of a new host */
+	/*
+	 * the local server, used to find out what the database requires of a
+	 * new host
+	 */
 	struct server *server;
 	const struct certificate *certificate;
 	const struct node_asker *asker;

@@ -23,8 +23,8 @@ struct former_manager {
 	bool foreign;	     /* the other manager still owns the server */
 	json_t *description; /* result of manager_describe(), or NULL */
 	/*
-	 * Both are {tag: value}: the tags derived from the other manager, and
-	 * the tags that were already committed or rejected.
+	 * Two objects of the form {tag: value}: the tags derived from the other
+	 * manager, and the tags that were already committed or rejected.
 	 */
 	json_t *wanted, *applied;
 	/*

@@ -35,15 +35,23 @@ struct links {
 	const struct links_callbacks *callbacks;
 	void *arg;
 
-	/* since when this node has applied the whole log */
+	/*
+	 * time since which this node has been caught up with the replicated log
+	 */
 	monotime_t current_since;
-	/* This node caught up with the log, and has had a coordinator since. */
+	/*
+	 * This node has caught up with the replicated log, and has not been
+	 * without a coordinator since then.
+	 */
 	bool follows;
 	monotime_t targets_set;
 	/* time of the last event about an expired peer certificate */
 	monotime_t expired_said;
 	uint32_t refused_by[MEMBERS_MAX];
-	/* a peer has seen a later generation of this node's store */
+	/*
+	 * a peer has seen a newer version of this node's state file, so the
+	 * file was rolled back
+	 */
 	bool went_back;
 };
 

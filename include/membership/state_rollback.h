@@ -28,15 +28,18 @@ struct standing {
 	const struct standing_callbacks *callbacks;
 	void *arg;
 
-	/* store generation last announced to all peers, and to the voters */
+	/*
+	 * write count of the state file that was last announced to all peers,
+	 * and to the voters
+	 */
 	uint64_t store_told, store_sworn;
 	monotime_t store_told_at;
 	lsn_t wal_told;
 };
 
 /*
- * Returns false and fills in refusal if the peer's store is older than a
- * generation that was seen before.
+ * Returns false and fills in refusal if the peer's state file has a lower write
+ * count than was seen before, which means that the file was rolled back.
  */
 bool standing_judge(const struct local *local, const struct peer_hello *hello,
     struct peer_refusal *refusal);
@@ -48,19 +51,20 @@ uint64_t standing_start(const struct local *local, uint32_t member_id);
 void standing_heard(struct local *local, uint32_t member_id,
     uint64_t agent_start, uint64_t generation);
 /*
- * Handles a FRAME_STORE, in which a peer announces its store generation and WAL
- * position.  link may be NULL.
+ * Handles a FRAME_STORE, in which a peer announces its WAL position and the
+ * write count (generation) of its state file.  link may be NULL.
  */
 void standing_frame(struct local *local, const struct agent_link *link,
     const uint8_t *data, size_t len);
 /*
- * Announces a new store generation to the voters.  Call this function before
- * sending any message that may depend on a write to the store.
+ * Announces the new write count of this node's state file to the voters.  Call
+ * this function before sending any message that may depend on a write to that
+ * file.
  */
 void standing_speak(struct standing *standing);
 /*
- * Announces this node's store generation and WAL position to the peers.
- * Discards the store if it was found to be rolled back.
+ * Announces this node's WAL position and the write count of its state file to
+ * the peers.  Discards the state if the file was found to be rolled back.
  */
 void standing_turn(struct standing *standing);
 

@@ -26,8 +26,8 @@ struct welcomer {
 };
 
 /*
- * Welcomes each connected member that has no identity yet.  Called in every
- * main loop iteration of the coordinator.
+ * Sends a member ID to each connected member that has no identity yet.  Called
+ * in every main loop iteration of the coordinator.
  */
 void welcome_members(const struct welcomer *welcomer);
 /*

@@ -23,7 +23,10 @@
 #define MANAGER_STATE_FILE "manager.json"
 
 struct manager {
-	/* rewrote and interrupted_ms are not filled in */
+	/*
+	 * The members "rewrote" and "interrupted_ms" of this struct are not
+	 * filled in.
+	 */
 	struct report_manager is;
 	pid_t pid; /* 0 if the manager is not running */
 	/* configuration file or directory; "" if unknown */
@@ -56,8 +59,8 @@ bool manager_environment(pid_t pid, const char *name, char *value, size_t size);
 void manager_how_to_stop(const struct report_manager *manager, char *text,
     size_t size);
 /*
- * Adds the findings that block an adoption only while the manager is running or
- * is not paused.
+ * Adds the findings that block an adoption only while the other manager is
+ * running or is not paused.
  */
 void manager_judge_now(const char *data_dir, const struct manager *manager,
     struct findings *findings);

@@ -50,7 +50,8 @@ struct manager_account_input {
 	enum manager_kind kind;
 	const json_t *description;
 	const struct conf *conf;
-	const struct settings *settings; /* NULL on a standby */
+	/* cluster settings; NULL when a standby is adopted */
+	const struct settings *settings;
 };
 
 /*

@@ -12,7 +12,7 @@ monotime_now(void)
 	struct timespec ts;
 
 	if (clock_gettime(CLOCK_BOOTTIME, &ts) != 0)
-		abort(); /* leases are unsafe without a clock */
+		abort(); /* leases are unsafe if the clock cannot be read */
 	return (monotime_t){ (int64_t)ts.tv_sec * 1000000000 + ts.tv_nsec };
 }
 

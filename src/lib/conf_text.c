@@ -30,13 +30,13 @@ static const struct {
 	{ "\xe2\x80\xaf", "a no-break space" },
 	{ "\xe2\x80\x8b", "an invisible space" },
 	{ "\xef\xbb\xbf", "a byte order mark" },
-	{ "\xe2\x80\x98", "a typographic quote" }, /* single */
+	{ "\xe2\x80\x98", "a typographic quote" }, /* single quotation marks */
 	{ "\xe2\x80\x99", "a typographic quote" },
 	{ "\xe2\x80\x9a", "a typographic quote" },
-	{ "\xe2\x80\x9c", "a typographic quote" }, /* double */
+	{ "\xe2\x80\x9c", "a typographic quote" }, /* double quotation marks */
 	{ "\xe2\x80\x9d", "a typographic quote" },
 	{ "\xe2\x80\x9e", "a typographic quote" },
-	{ "\xc2\xab", "a typographic quote" }, /* French */
+	{ "\xc2\xab", "a typographic quote" }, /* French quotation marks */
 	{ "\xc2\xbb", "a typographic quote" },
 	{ "\xe2\x80\x93", "a typographic dash instead of \"-\"" },
 	{ "\xe2\x80\x94", "a typographic dash instead of \"-\"" },

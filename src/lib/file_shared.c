@@ -22,7 +22,10 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 
-/* The suffix is not ".tmp", because other programs save under that name. */
+/*
+ * The suffix of our temporary file is not ".tmp", because other programs use
+ * that suffix when they save a file.
+ */
 #define NEW	 ".failoverd-new"
 #define CROSSED	 ".failoverd-crossed"
 #define PAUSE_MS 10u

@@ -20,8 +20,8 @@
 #include "lib/conf.h"
 #include "lib/workers.h"
 
-#define DEFAULT_PORT "8008" /* of both the agent and Patroni */
-/* ten times the size of the status of 64 members */
+#define DEFAULT_PORT "8008" /* used by both the agent and Patroni */
+/* ten times the size of the status response of a cluster with 64 members */
 #define ANSWER_MAX  1048576
 #define ANSWER_STEP 16384
 

@@ -85,8 +85,8 @@ resolve(struct worker_job *job, int more_flags)
 }
 
 /*
- * Reports a finished job to the event loop.  The caller holds the lock, so the
- * event loop cannot free the job too early.
+ * Reports a finished job to the event loop.  The caller holds the lock, which
+ * prevents the event loop from freeing the job too early.
  */
 static void
 end_job(struct worker_job *job, int status)

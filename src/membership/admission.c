@@ -71,7 +71,7 @@ add_member(struct admission *a)
 }
 
 /*
- * A job whose member is never added needs no cleanup here, because
+ * If the member is never added, its clone job needs no cleanup here, because
  * clone_worker.c ends such a job.
  */
 static void

@@ -179,8 +179,8 @@ was_started_by_others(const struct postgres *pg)
 }
 
 /*
- * A failed start of a half-recovered directory does not change its ownership,
- * because Debian attempts such a start after a reboot.
+ * A half-recovered directory still belongs to the restore after a failed
+ * attempt to start it, because Debian makes such an attempt after a reboot.
  */
 bool
 found_repository_owns_data(const struct postgres *pg)
@@ -219,8 +219,8 @@ found_repository_look(const struct found_source *source,
 }
 
 /*
- * The major version comes from the plan, because it is needed to find the
- * tablespaces and PG_VERSION may not have been restored yet.
+ * Take the major version from the restore plan.  The version is needed to find
+ * the tablespaces, and PG_VERSION may not have been restored yet.
  */
 static int
 remove_restored(const struct postgres *pg, const json_t *plan, char *errmsg)
@@ -236,8 +236,8 @@ remove_restored(const struct postgres *pg, const json_t *plan, char *errmsg)
 }
 
 /*
- * Sets *result if an earlier attempt completed the same plan.  Otherwise
- * removes the data of that attempt.
+ * Sets *result if an earlier attempt completed the same restore plan.
+ * Otherwise removes the data that the earlier attempt has left.
  */
 static int
 take_earlier_attempt(const struct found_source *source,
@@ -293,8 +293,8 @@ restore(const struct found_source *source, const struct postgres *pg,
 }
 
 /*
- * Stores the key and the credentials under their mark, where `backup setup`
- * will find them.
+ * Stores the backup's encryption key and credentials in a file named after
+ * their fingerprint, where `backup setup` will find them.
  */
 static int
 keep_secret(const struct found_source *source, const struct postgres *pg,

@@ -24,8 +24,12 @@
 struct collection {
 	const char *data_dir;
 	char config_dir[CONF_PATH_MAX];
-	json_t *sent, *needed; /* the arrays "config" and "files" of facts */
-	bool rules;	       /* pg_hba.conf or pg_ident.conf is being read */
+	/*
+	 * the arrays "config" and "files" in the facts that are sent to the new
+	 * host
+	 */
+	json_t *sent, *needed;
+	bool rules; /* pg_hba.conf or pg_ident.conf is being read */
 };
 
 static bool
@@ -159,7 +163,10 @@ clone_includes_fit(json_t *facts)
 
 	if (fits(files))
 		return;
-	/* The new agent fetches the cluster's shared rules by itself. */
+	/*
+	 * The cluster's shared pg_hba.conf rules are not sent, because the new
+	 * agent fetches them by itself.
+	 */
 	json_array_foreach(files, i, file)
 		if (strncmp(json_text(file, "text"), RULE_LIST_HEAD,
 			strlen(RULE_LIST_HEAD)) == 0)

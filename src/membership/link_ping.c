@@ -67,7 +67,10 @@ link_ping_beat(struct local *local)
 	for (i = 0; i < local->link_count; i++) {
 		struct agent_link *link = &local->links[i];
 
-		/* The first ping detects whether the peer supports pings. */
+		/*
+		 * The first ping on a link finds out whether the peer supports
+		 * pings.
+		 */
 		if (!link->pinged || (in_doubt && is_quiet(local, link)) ||
 		    (link->knows_pings &&
 			!monotime_is_never(link->unanswered_since)))

@@ -26,8 +26,8 @@
 #define ANCHORS_MAX ((size_t)4 * PEM_MAX)
 
 /*
- * The files of each kind of secret in STATE_DIR/secrets.  The mark that
- * identifies a secret is computed from its first file.
+ * The files of each kind of secret in STATE_DIR/secrets.  The fingerprint
+ * (mark) that identifies a secret is computed from its first file.
  */
 static const struct {
 	const char *file[SECRET_FILES];
@@ -152,8 +152,8 @@ authorize(const struct conf *conf, const char *new_key)
 
 /*
  * Replaces the files of a secret with their ".next" versions.  The file that
- * determines the mark is renamed last, so that an interrupted replacement is
- * repeated.
+ * determines the secret's fingerprint is renamed last, so that an interrupted
+ * replacement is repeated.
  */
 static void
 activate_next(const struct conf *conf, unsigned kind)

@@ -12,7 +12,10 @@
 #include "net/wire.h"
 
 struct secrets_found {
-	/* a current secret is missing; a new secret is missing */
+	/*
+	 * whether a current secret is missing, and whether a new secret is
+	 * missing
+	 */
 	bool missing, next_missing;
 	uint64_t password_mark;
 	/* replication password, or "" */
@@ -21,7 +24,7 @@ struct secrets_found {
 
 /*
  * Returns whether the secret has all required files and, unless mark is 0,
- * matches the mark.
+ * whether its fingerprint equals mark.
  */
 bool secrets_is_whole(const struct wire_secret *secret, uint64_t mark);
 
@@ -33,7 +36,7 @@ void secrets_files_read(const struct conf *conf, unsigned kind, bool next,
     struct wire_secret *secret);
 
 /*
- * Compares the secret files with the marks in the replicated state,
+ * Compares the secret files with the fingerprints in the replicated state,
  * agreed[SECRET_COUNT], and reports which secrets are missing.
  */
 void secrets_files_check(const struct conf *conf, const struct secret *agreed,
@@ -41,7 +44,7 @@ void secrets_files_check(const struct conf *conf, const struct secret *agreed,
 
 /*
  * Stores a secret received from node "from", unless the stored secret already
- * matches the mark.
+ * has the fingerprint given in mark.
  */
 void secrets_files_take(const struct conf *conf,
     const struct wire_secret *secret, bool next, uint64_t mark,

@@ -76,8 +76,8 @@ look_at_link(const struct welcomer *welcomer, struct agent_link *link,
 		.heard_start = standing_start(local, member->id),
 		.heard = hearing != NULL,
 		/*
-		 * A node that does not know its own identity yet would not
-		 * recognize the sender of the secrets either.
+		 * Send no secrets to a node that does not know its own identity
+		 * yet, because that node would not recognize the sender.
 		 */
 		.secrets_missing = hearing != NULL &&
 		    hearing->report.incarnation != 0 &&
@@ -93,7 +93,10 @@ look_at_link(const struct welcomer *welcomer, struct agent_link *link,
 		link->welcomed = local->now;
 		log_info("join", "welcoming %s as member %u", member->name,
 		    member->id);
-		/* The new member closes this link when it gets the welcome. */
+		/*
+		 * The new member closes this link when it receives its member
+		 * ID.
+		 */
 		send_welcome(local, member);
 	}
 	if (welcomer->callbacks != NULL && welcome_gives_secrets(&facts) &&

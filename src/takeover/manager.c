@@ -31,7 +31,10 @@ struct process {
 	pid_t pid;
 	char text[8192];
 	const char *words[WORDS_MAX];
-	/* number of words, and index of the first argument after the program */
+	/*
+	 * number of words on the command line, and index of the first argument
+	 * after the program
+	 */
 	size_t count, first;
 };
 
@@ -463,7 +466,7 @@ guess_unit(const char *data_dir, struct manager *manager)
 
 /*
  * Checks whether a process is a manager of data_dir.  Fills in *manager, unless
- * the result is NAMES_ANOTHER.
+ * the process manages another data directory (NAMES_ANOTHER).
  */
 static enum naming
 take_process(pid_t pid, const char *data_dir, struct manager *manager)

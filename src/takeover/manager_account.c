@@ -38,7 +38,11 @@ static const char *const fate_names[] = {
 struct account {
 	const struct manager_account_input *input;
 	const struct key_rule *rules;
-	json_t *notes[FATE_COUNT]; /* for each fate, {note: {key: true}} */
+	/*
+	 * for each outcome (enum fate), the keys grouped by note: {note: {key:
+	 * true}}
+	 */
+	json_t *notes[FATE_COUNT];
 	size_t bytes, unlisted;
 };
 

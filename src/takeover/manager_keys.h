@@ -34,22 +34,26 @@ enum key_place {
 
 struct manager_key {
 	const struct manager_account_input *input;
-	const json_t *section; /* the mapping that holds the key */
-	const char *name;      /* key name without its section prefix */
+	/* the configuration section that contains the key */
+	const json_t *section;
+	const char *name; /* key name without its section prefix */
 	const json_t *value;
 	enum fate fate;
 	char note[2 * ERRMSG_MAX];
 };
 
-/* The first rule that matches a key covers everything below that key. */
+/*
+ * A rule for configuration keys.  The first rule that matches a key also
+ * applies to all keys nested in that key.
+ */
 struct key_rule {
 	const char *pattern; /* FNM_EXTMATCH pattern for "section.name" */
 	enum key_place place;
 	enum fate fate;
 	const char *note;
 	/*
-	 * Optional function that overrides fate and note if they depend on the
-	 * values.
+	 * Optional function that overrides the rule's outcome (fate) and note
+	 * if they depend on the configured values.
 	 */
 	void (*judge)(struct manager_key *key);
 };

@@ -27,8 +27,8 @@
 #include "postgres/postgres_overrides.h"
 #include "postgres/postgres_way_in.h"
 
-#define ROOM_MIN_MB  64ul /* free space for some WAL */
-#define STATE_MIN_MB 8ul  /* free space for failoverd's own files */
+#define ROOM_MIN_MB  64ul /* free space required for some WAL */
+#define STATE_MIN_MB 8ul  /* free space required for failoverd's own files */
 
 /* ---- files ---- */
 

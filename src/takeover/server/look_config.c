@@ -2,9 +2,10 @@
  * look_config.c - checks whether PostgreSQL would restart with its current
  * configuration.
  *
- * A server that has run for a year last loaded some settings a year ago.  The
- * files are first tested with "postgres -C".  This file then checks the things
- * that PostgreSQL only examines during a real start.
+ * Some settings are read only at startup, so a running server can have errors
+ * in its configuration that nobody has noticed.  The files are first tested
+ * with "postgres -C".  This file then checks the things that PostgreSQL only
+ * examines during a real start.
  */
 #include <errno.h>
 #include <openssl/ssl.h>
@@ -247,7 +248,8 @@ look_at_memory(const struct postgres *pg, struct findings *look)
 	if (len == 0 ||
 	    ask_config(pg, "shared_buffers", value, sizeof(value), errmsg) != 0)
 		return;
-	buffers = strtoull(value, NULL, 10) * 8; /* pages of 8 kB */
+	/* shared_buffers is counted in pages of 8 kB */
+	buffers = strtoull(value, NULL, 10) * 8;
 	all = meminfo(text, "MemTotal:") + meminfo(text, "SwapTotal:");
 	if (all > 0 && buffers > all)
 		finding_fail(look,
