@@ -455,7 +455,7 @@ refused($host, work(job($host)), in_order('unknown host "127.0.0.1"',
     "--accept-host-key $ed25519"), qr/ssh-keygen -lf .*ssh-keyscan/,
     'unknown host');
 refused($host, work(job($host, @check, accept_host_key =>
-    'SHA256:' . 'A' x 43)), in_order($ed25519, 'is not the accepted',
+    'SHA256:' . 'A' x 43)), in_order($ed25519, 'not match the accepted',
     'SHA256:AAAA'),
     qr/Compare/, 'another fingerprint accepted');
 {

@@ -146,8 +146,8 @@ test_whose(void)
 	ok(look_at_yaml("postgresql:\n\tdata_dir: other"), "a broken file");
 	says("its configuration is unknown: could not parse");
 	says(
-	    "tags, REST port, watchdog, callbacks and other local keys (they "
-	    "are unknown");
+	    "tags, REST port, watchdog, callbacks and other local keys (these "
+	    "settings are unknown");
 }
 
 static void
@@ -192,13 +192,17 @@ test_account(void)
 	says(": kept: postgresql.parameters.{a, b, c, d} (");
 	says("not kept: restapi.listen (HTTPS health checks at [::1]:8443");
 	says("not kept: restapi.allowlist, restapi.authentication (");
-	says("not kept: watchdog.mode, watchdog.device (no watchdog");
-	says("not kept: ttl (set in the local file, where Patroni ignores it");
+	says(
+	    "not kept: watchdog.mode, watchdog.device (this host will have no "
+	    "watchdog");
+	says(
+	    "not kept: ttl (set in the local file, where Patroni itself "
+	    "ignores");
 	says("not kept: postgresql.bin_dir (");
 	says("not kept: new.thing (unknown");
 	says("not kept: permanent_slots.cdc, permanent_slots.bare (");
 	says(
-	    "(durability is preferred, unless you specify --set "
+	    "(durability will be preferred unless you specify --set "
 	    "durability=required)");
 	says("translated: maximum_lag_on_failover (max_lag_bytes=1048576)");
 	says("translated: tags.noloadbalance, tags.dc (");

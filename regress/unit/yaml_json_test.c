@@ -42,7 +42,7 @@ static const struct {
 	{ "an alias of itself", "a: &a [*a]",
 	    "line 1: an alias refers to an undefined anchor" },
 	{ "a template", "a: {{ dir }}",
-	    "line 1: a key is not a name; is this a template?" },
+	    "line 1: a key is not a plain string; the file may be a template" },
 	{ "aliases that multiply",
 	    "[&a [1,1,1,1,1,1,1,1], "
 	    "&b [*a,*a,*a,*a,*a,*a,*a,*a], &c [*b,*b,*b,*b,*b,*b,*b,*b], "

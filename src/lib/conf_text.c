@@ -376,7 +376,9 @@ scan_token(struct conf_scanner *s, char *what, size_t size)
 
 	if (*s->at == '"') {
 		if (!s->value && !s->text)
-			snprintf(what, size, "this string has no key");
+			snprintf(what, size,
+			    "a key name is missing before "
+			    "this string");
 		else if (!skip_text(s))
 			snprintf(what, size, "the string has no closing quote");
 		s->text = true;

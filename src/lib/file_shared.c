@@ -185,8 +185,8 @@ exchange_back(const char *path, const char *new, const char *text, char *errmsg)
 	}
 	snprintf(crossed, sizeof(crossed), "%s" CROSSED, path);
 	return fail(errmsg,
-	    "file \"%.300s\" was saved twice while it was being replaced; the "
-	    "other version is \"%.400s\"",
+	    "another program saved file \"%.300s\" twice while failoverd was "
+	    "replacing it; the other version is in \"%.400s\"",
 	    path, rename(new, crossed) == 0 ? crossed : new);
 }
 

@@ -65,7 +65,7 @@ add_member(struct admission *a)
 		return;
 	}
 	command.u.member = a->member;
-	snprintf(command.why, sizeof(command.why), "%s is added as a member",
+	snprintf(command.why, sizeof(command.why), "%s was added as a member",
 	    a->member.name);
 	raftio_propose(local->raftio, &command, member_added, a);
 }
@@ -95,7 +95,7 @@ begin_job(struct admission *a, const struct job *job)
 		.time_us = local_wall_us(local) };
 
 	command.u.job = *job;
-	snprintf(command.why, sizeof(command.why), "%s joins with a token",
+	snprintf(command.why, sizeof(command.why), "%s is joining with a token",
 	    job->name);
 	raftio_propose(local->raftio, &command, job_begun, a);
 }

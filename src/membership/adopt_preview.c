@@ -143,8 +143,10 @@ list_differences(const struct preview *p, const json_t *dynamic)
 	if (p->what.standby)
 		return list;
 	if (theirs != p->settings->durability)
-		add(list, "%s -> durability %s (--set durability=%s)", by,
-		    durability_name(p->settings->durability),
+		add(list,
+		    "%s is replaced by durability %s (to keep the "
+		    "current behavior, use --set durability=%s)",
+		    by, durability_name(p->settings->durability),
 		    durability_name(theirs));
 	if (theirs == DURABILITY_ASYNC)
 		return list;
@@ -152,10 +154,13 @@ list_differences(const struct preview *p, const json_t *dynamic)
 		&count) &&
 	    count > 0 && count != p->settings->sync_standbys)
 		add(list,
-		    "synchronous_node_count %lld -> sync_standbys %lld (--set "
+		    "synchronous_node_count %lld is replaced by sync_standbys "
+		    "%lld (to keep the current number, use --set "
 		    "sync_standbys=%lld)",
 		    count, (long long)p->settings->sync_standbys, count);
-	add(list, "commits do not wait for a standby until one is adopted");
+	add(list,
+	    "commits will not wait for any standby until a standby has "
+	    "been adopted");
 	return list;
 }
 

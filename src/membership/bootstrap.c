@@ -291,8 +291,8 @@ look(struct found *f)
 		snprintf(hint, sizeof(hint), "If that cluster is no longer in "
 		    "use, move the contents of \"%.300s\" elsewhere.",
 		    f->conf.state_dir);
-		finding_fail(&f->look, hint, "\"%.300s\" exists: this node "
-		    "already has a certificate from a cluster", path);
+		finding_fail(&f->look, hint, "this node already has a "
+		    "certificate from a cluster: \"%.300s\" exists", path);
 	}
 	/* The agent may have looked before anything was installed. */
 	if (postgres_locate(&f->pg, &f->conf, errmsg) != 0)

@@ -37,8 +37,9 @@ found_backup_check(const char *until, const struct settings *settings,
 		if ((unsigned char)*p < ' ')
 			break;
 	if (*p != '\0' || until[0] == '\0' || strlen(until) > RECOVER_MAX)
-		return fail(errmsg, "--from-backup takes end, immediate or a "
-		    "time such as \"2026-01-31 12:00:00+00\"");
+		return fail(errmsg, "--from-backup must be \"end\", "
+		    "\"immediate\" or a time such as \"2026-01-31 "
+		    "12:00:00+00\"");
 	return 0;
 }
 

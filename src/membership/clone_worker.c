@@ -134,7 +134,8 @@ admitted(void *arg, enum admission_result result, const char *text)
 		say_to_worker(worker, json_pack("{s:s,s:s}", "type", "refused",
 		    "text", text));
 	else {
-		log_info("clone", "job %u: %s is not a member yet: %s",
+		log_info("clone", "clone job %u: %s could not be added as a "
+		    "member yet: %s",
 		    worker->job.id, worker->job.name, text);
 		end_worker(watch);
 	}
@@ -548,7 +549,8 @@ start_child(struct clone_worker *worker, const json_t *facts)
 	json_t *request = worker_request(worker, facts);
 
 	if (request == NULL) {
-		worker_fails(worker, "the request for this job is incomplete");
+		worker_fails(worker, "could not build the request for the "
+		    "provision worker");
 		return;
 	}
 	spec.argv = argv;
@@ -565,7 +567,8 @@ start_child(struct clone_worker *worker, const json_t *facts)
 		worker_fails(worker, errmsg);
 		return;
 	}
-	log_info("clone", "job %u: worker for %s started", worker->job.id,
+	log_info("clone", "job %u: started the provision worker for %s",
+	    worker->job.id,
 	    worker->job.name);
 	say_to_worker(worker, request);
 }
@@ -757,7 +760,8 @@ follow(struct clone_watch *watch, const struct job *job)
 	struct clone_worker *worker = NULL;
 
 	if (watch->worker != NULL && is_outdated(watch->worker)) {
-		log_info("clone", "job %u: stopping its worker", job->id);
+		log_info("clone", "job %u: stopping the provision worker",
+		    job->id);
 		end_worker(watch);
 	}
 	note_progress(watch, job);

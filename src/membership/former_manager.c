@@ -249,8 +249,10 @@ follow_tag(struct former_manager *former, const struct member *self,
 	if (text[0] != '\0' &&
 	    (tag_parse(state, tag, text, &value, errmsg) != 0 ||
 		tag_check(state, self->id, tag, value, errmsg) != 0))
-		log_warning("adopt", "tag %s is not kept: %s", tag_name(tag),
-		    errmsg);
+		log_warning("adopt",
+		    "could not take over tag %s from the "
+		    "previous manager: %s",
+		    tag_name(tag), errmsg);
 	else if (tag_value(self, tag) != value) {
 		ask_for_tag(former, self, tag,
 		    text[0] != '\0' ? text : tag_format(state, tag, 0, unset),

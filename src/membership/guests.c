@@ -52,13 +52,14 @@ guests_up(struct guest_links *guests, const struct peer_hello *hello)
 	 */
 	if (guest == NULL) {
 		peers_drop(guests->local->peers, hello->node, REFUSED_OTHER,
-		    "too many hosts are connected with a token; try again in a "
+		    "too many hosts are joining with a token; try again in a "
 		    "moment");
 		return;
 	}
 	memcpy(guest->node, hello->node, sizeof(guest->node));
 	memcpy(guest->key_hash, hello->key_hash, KEY_HASH_LEN);
-	log_info("link", "%s is connected with a token", hello->node);
+	log_info("link", "new node %s has connected with a join token",
+	    hello->node);
 }
 
 void

@@ -121,8 +121,9 @@ refuse_other_id(const struct local *local, const struct peer_hello *hello,
 		refusal->code = REFUSED_WENT_BACK;
 		snprintf(refusal->text, sizeof(refusal->text),
 		    "the state of \"%s\" " WORDS_WENT_BACK
-		    ": it belongs to member %u, but the node has since become "
-		    "member %u; the node needs a new identity",
+		    ": its state file "
+		    "is an old copy (member ID %u instead of %u), so the node "
+		    "needs a new member ID",
 		    hello->node, hello->member_id, member->id);
 		return;
 	}
@@ -195,8 +196,9 @@ on_accept(void *arg, const struct peer_hello *hello,
 	}
 	if (hello->level < local->state.level) {
 		snprintf(errmsg, ERRMSG_MAX,
-		    "failoverd on \"%s\" supports format level %u, but cluster "
-		    "\"%s\" is at level %u; install a newer failoverd there",
+		    "failoverd on \"%s\" supports only format level %u, but "
+		    "cluster \"%s\" uses level %u; install a newer failoverd "
+		    "there",
 		    hello->node, hello->level, local->state.cluster,
 		    local->state.level);
 		return false;
@@ -225,8 +227,8 @@ say_expired(struct links *links, const char *node)
 	command.type = CMD_EVENT;
 	command.time_us = local_wall_us(local);
 	snprintf(command.why, sizeof(command.why),
-	    "the certificate of %s is not valid by the clock of %s; it stays "
-	    "connected; run failoverctl check",
+	    "the certificate of %s is not valid by the clock of %s, but the "
+	    "node stays connected; run \"failoverctl check\"",
 	    node, local->conf.node);
 	raftio_propose(local->raftio, &command, NULL, NULL);
 }

@@ -67,8 +67,9 @@ standing_judge(const struct local *local, const struct peer_hello *hello,
 		return true;
 	refusal->code = REFUSED_WENT_BACK;
 	snprintf(refusal->text, sizeof(refusal->text), "the state of \"%s\" "
-	    WORDS_WENT_BACK ": it is at write %llu, but was already at write "
-	    "%llu; the node needs a new identity", hello->node,
+	    WORDS_WENT_BACK ": its state file is an old copy (version %llu, "
+	    "but %llu was seen earlier), so the node needs a new member ID",
+	    hello->node,
 	    (unsigned long long)hello->store_generation,
 	    (unsigned long long)known);
 	return false;
@@ -191,9 +192,9 @@ give_up(struct standing *standing)
 	standing->links->went_back = false;
 	if (local_self(local) == 0)
 		return;
-	log_error("store", "the state in \"%s\" has gone back in time: another "
-	    "member has seen a newer state; this node stays inactive until the "
-	    "coordinator gives it a new identity",
+	log_error("store", "the state in \"%s\" has gone back in time: it is "
+	    "an old copy, so this node stays inactive until the coordinator "
+	    "admits it again as a new member",
 	    local->conf.state_dir);
 	if (local_lose_state(local, errmsg) != 0) {
 		log_error("store", "%s", errmsg);
@@ -203,7 +204,7 @@ give_up(struct standing *standing)
 	standing->links->follows = false;
 	standing->callbacks->forget(standing->arg);
 	links_set_targets(standing->links);
-	links_drop_all(local, "this node needs a new identity");
+	links_drop_all(local, "this node needs a new member ID");
 }
 
 void

@@ -50,7 +50,7 @@ renew(struct local *local, struct agent_link *link, const struct member *member)
 	command.u.renew.member_id = member->id;
 	command.u.renew.agent_start = link->agent_start;
 	snprintf(command.why, sizeof(command.why),
-	    "%s has lost its agent state and becomes a new member",
+	    "%s has lost its agent state and is added again as a new member",
 	    member->name);
 	raftio_propose(local->raftio, &command, NULL, NULL);
 }
@@ -91,7 +91,7 @@ look_at_link(const struct welcomer *welcomer, struct agent_link *link,
 		renew(local, link, member);
 	if (next == WELCOME_SEND && is_due(local, link->welcomed)) {
 		link->welcomed = local->now;
-		log_info("join", "welcoming %s as member %u", member->name,
+		log_info("join", "assigning %s the member ID %u", member->name,
 		    member->id);
 		/*
 		 * The new member closes this link when it receives its member
@@ -146,7 +146,7 @@ take_welcome(struct links *links, const char *from,
 		log_error("join", "%s", errmsg);
 		return;
 	}
-	log_info("join", "welcomed by %s as member %u", from,
+	log_info("join", "%s has assigned this node the member ID %u", from,
 	    welcome->member_id);
 	local->lost_state = false;
 	links_set_targets(links);
@@ -157,7 +157,7 @@ take_welcome(struct links *links, const char *from,
 	 */
 	for (i = local->link_count; i > 0; i--)
 		local->world->close_link(local->world, local->links[i - 1].node,
-		    "this node has a new identity");
+		    "this node has been given a new member ID");
 }
 
 void

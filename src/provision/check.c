@@ -557,8 +557,8 @@ check_adopted_port(const struct job *job, struct findings *findings)
 		return;
 	snprintf(hint, sizeof(hint), "Add --pg-advertise %s:%d.", host,
 	    running);
-	finding_fail(findings, hint, "the standby listens on port %d, not on "
-	    "%s", running, port);
+	finding_fail(findings, hint, "the standby listens on port %d, but its "
+	    "advertised port is %s", running, port);
 }
 
 static void

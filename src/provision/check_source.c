@@ -365,17 +365,19 @@ check_clock(const struct job *job, struct findings *findings)
 	clock_gettime(CLOCK_REALTIME, &now);
 	off = (int64_t)now.tv_sec - job->now_us / 1000000;
 	if (off <= CLOCK_WARN_S && off >= -CLOCK_WARN_S)
-		finding_pass(findings, "the clock agrees with the "
-		    "coordinator's");
+		finding_pass(findings, "this host's clock agrees with the "
+		    "coordinator's clock");
 	else if (off <= CLOCK_FAIL_S && off >= -CLOCK_FAIL_S)
 		finding_warn(findings, "Synchronize the clock with chrony or "
-		    "another NTP client.", "the clock is %" PRId64 " s %s the "
-		    "coordinator's", off > 0 ? off : -off, off > 0 ?
+		    "another NTP client.", "this host's clock is %" PRId64 " s "
+		    "%s the coordinator's clock",
+		    off > 0 ? off : -off, off > 0 ?
 		    "ahead of" : "behind");
 	else
 		finding_fail(findings, "Synchronize the clock with chrony or "
-		    "another NTP client.", "the clock is %" PRId64 " s %s the "
-		    "coordinator's: certificates would not be valid",
+		    "another NTP client.", "this host's clock is %" PRId64 " s "
+		    "%s the coordinator's clock, so certificates would not be "
+		    "valid",
 		    off > 0 ? off : -off, off > 0 ? "ahead of" : "behind");
 }
 

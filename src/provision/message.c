@@ -107,11 +107,11 @@ message_read_line(int fd, struct line_buffer *buffer, int timeout_ms,
 			return 1;
 		space = line_buffer_space(buffer, &room);
 		if (room == 0)
-			return problem_set(problem, "a message is longer than "
-			    "%d bytes", PROVISION_LINE_MAX);
+			return problem_set(problem, "a provisioning message is "
+			    "longer than %d bytes", PROVISION_LINE_MAX);
 		if (wait_ready(fd, POLLIN, deadline) == 0)
-			return problem_set(problem, "no message arrived "
-			    "within %d s", timeout_ms / 1000);
+			return problem_set(problem, "no provisioning message "
+			    "arrived within %d s", timeout_ms / 1000);
 		n = read(fd, space, room);
 		if (n == 0)
 			return 0;
@@ -119,7 +119,7 @@ message_read_line(int fd, struct line_buffer *buffer, int timeout_ms,
 			line_buffer_added(buffer, (size_t)n);
 		else if (errno != EINTR && errno != EAGAIN)
 			return problem_set(problem, "could not read a "
-			    "message: %s", strerror(errno));
+			    "provisioning message: %s", strerror(errno));
 	}
 }
 
@@ -130,13 +130,14 @@ message_parse(const char *line, struct problem *problem)
 	json_t *message = json_loads(line, JSON_REJECT_DUPLICATES, &error);
 
 	if (message == NULL) {
-		problem_set(problem, "a message is not valid JSON: %s at "
-		    "position %d", error.text, error.position);
+		problem_set(problem, "a provisioning message is not valid "
+		    "JSON: %s at position %d", error.text, error.position);
 		return NULL;
 	}
 	if (!json_is_object(message)) {
 		json_decref(message);
-		problem_set(problem, "a message is not a JSON object");
+		problem_set(problem, "a provisioning message is not a JSON "
+		    "object");
 		return NULL;
 	}
 	return message;

@@ -396,8 +396,8 @@ refuse_unknown(const struct ssh *ssh, enum hostkey_verdict verdict,
 	if (to->port != 22)
 		snprintf(port, sizeof(port), ", port %d", to->port);
 	if (to->accept_host_key[0] != '\0')
-		snprintf(note, sizeof(note), " (this key is not the accepted "
-		    "key %s)",
+		snprintf(note, sizeof(note), " (this key does not match the "
+		    "accepted key %s)",
 		    to->accept_host_key);
 	else if (verdict == HOSTKEY_OTHER_TYPE && hostkey_only_rsa(&ssh->known))
 		snprintf(note, sizeof(note), " (%s line %u has only an RSA key "

@@ -88,8 +88,8 @@ stop_agent(const char *run_dir, const char *conf_file,
 		rc = 0;
 	close(pfd.fd);
 	if (rc != 0)
-		problem_hint(problem, "Check the agent's log on the host; the "
-		    "undo can be repeated.");
+		problem_hint(problem, "Check the agent's log on the host, then "
+		    "try again.");
 	return rc;
 }
 
@@ -273,7 +273,8 @@ do_request(struct job *job, const json_t *request, struct findings *findings,
 		return NULL;
 	/* What it had to wait for may have been the undoing of this job. */
 	if (!job->by_person && is_abandoned()) {
-		problem_set(problem, "the request was abandoned by its sender");
+		problem_set(problem, "the request was abandoned because its "
+		    "sender disconnected");
 		return NULL;
 	}
 	job->resumed = marker_is_of(&job->marker, &job->owner);

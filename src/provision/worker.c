@@ -428,10 +428,11 @@ run_tunnel(struct worker *worker, struct problem *problem)
 	struct way way;
 
 	if (!wants_tunnel(worker, &way))
-		problem_set(problem, "the job does not specify a tunnel");
+		problem_set(problem, "the clone job does not specify an SSH "
+		    "tunnel");
 	else if (open_target(worker, problem) == 0 &&
 	    carry(worker, &way, problem) == 0)
-		return finish(worker, "the tunnel is closed");
+		return finish(worker, "the SSH tunnel was closed");
 	return give_up(worker, problem);
 }
 
@@ -471,7 +472,7 @@ run_job(struct worker *worker, const char *op, struct problem *problem)
 	snprintf(text, sizeof(text), "%s: %s", worker->to.host,
 	    worker->undoing ? message_text(answer, "text", "") :
 	    strcmp(op, "check") == 0 ? "ready for the new node" :
-	    "its agent is running");
+	    "the agent is running");
 	json_decref(answer);
 	return rc == 0 ? finish(worker, text) : give_up(worker, problem);
 }
@@ -494,7 +495,8 @@ worker_run(void)
 	rc = message_read_line(STDIN_FILENO, &worker->input, FIRST_MS, &line,
 	    &problem);
 	if (rc == 0)
-		problem_set(&problem, "no job was received");
+		problem_set(&problem, "the provision worker did not receive a "
+		    "job description");
 	if (rc == 1)
 		worker->steps.job = message_parse(line, &problem);
 	if (worker->steps.job != NULL) {

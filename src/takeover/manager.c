@@ -360,7 +360,7 @@ manager_read_config(const char *data_dir, const struct manager *manager,
 	if (manager->pid == 0 || kind_of(&process) != kind) {
 		fail(errmsg,
 		    "%s is not running, and no readable configuration in /etc "
-		    "or in its systemd unit names this data directory",
+		    "or in its systemd unit refers to this data directory",
 		    manager_name(kind));
 		return NULL;
 	}
@@ -371,7 +371,7 @@ manager_read_config(const char *data_dir, const struct manager *manager,
 		return config;
 	json_decref(config);
 	fail(errmsg,
-	    "%s of process %d does not name an existing data directory",
+	    "%s of process %d does not specify an existing data directory",
 	    path[0] != '\0' ? path : "the environment", (int)manager->pid);
 	return NULL;
 }

@@ -115,7 +115,7 @@ judge_key(struct manager_key *key, const struct key_rule *rule,
 		manager_key_decide(key, FATE_NOT_KEPT, "unknown to failoverd");
 	else if ((rule->place & place) == 0)
 		manager_key_decide(key, FATE_NOT_KEPT,
-		    "set in the %s, where Patroni ignores it too",
+		    "set in the %s, where Patroni itself ignores this key",
 		    place == IN_FILE ? "local file" : "dynamic configuration");
 	else {
 		manager_key_decide(key, rule->fate, "%s", rule->note);
@@ -181,8 +181,8 @@ add_file(struct account *account)
 		return;
 	}
 	snprintf(note, sizeof(note),
-	    "they are unknown: %s; if this node must never be promoted, run "
-	    "failoverctl set NODE no_failover=on",
+	    "these settings are unknown: %s; if this node must never be "
+	    "promoted, run failoverctl set NODE no_failover=on",
 	    problem[0] != '\0' ? problem :
 				 "the file was read by an older agent");
 	record(account,
@@ -205,13 +205,15 @@ add_patroni(struct account *account)
 	if (dynamic == NULL)
 		record(account, "Patroni's dynamic configuration",
 		    FATE_NOT_KEPT,
-		    "it is unknown: could not read " PATRONI_DYNAMIC);
+		    "unknown, because failoverd could not "
+		    "read " PATRONI_DYNAMIC);
 	json_decref(dynamic);
 	if (config == NULL)
 		return;
 	if (!json_is_true(json_object_get(input->description, "live")))
 		record(account, "any PATRONI_* variables", FATE_NOT_KEPT,
-		    "they are unknown, because Patroni was not seen running");
+		    "these variables are unknown, because Patroni was not seen "
+		    "running");
 	if (json_object_size(json_object_get(config, "watchdog")) == 0 &&
 	    input->conf->watchdog[0] == '\0' &&
 	    access(PATRONI_WATCHDOG, W_OK) == 0)
@@ -230,8 +232,9 @@ add_auto_failover(struct account *account)
 	record(account,
 	    "candidate-priority, replication-quorum and number-sync-standbys",
 	    FATE_NOT_KEPT,
-	    "they are stored in the monitor; see the tags priority, "
-	    "no_failover and no_sync, and the setting sync_standbys");
+	    "these settings are stored in the pg_auto_failover monitor; use "
+	    "the tags priority, no_failover and no_sync, and the setting "
+	    "sync_standbys instead");
 	if (manager_autoctl_file(conf->data_dir, conf->state_dir, path))
 		record(account, path, FATE_NOT_KEPT,
 		    "the file is renamed so that pg_autoctl cannot start");

@@ -88,8 +88,8 @@ manager_judge_now(const char *data_dir, const struct manager *manager,
 		    "remove \"%s/" PATRONI_DYNAMIC "\".",
 		    data_dir);
 		finding_fail(findings, hint,
-		    "Patroni managed this PostgreSQL and was not paused; it "
-		    "may promote one of its other nodes");
+		    "Patroni managed this PostgreSQL and was not paused, so it "
+		    "may promote another node");
 	}
 }
 

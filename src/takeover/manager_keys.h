@@ -78,12 +78,11 @@ void manager_key_judge_programs(struct manager_key *key);
 	"failoverd clones new standbys itself, or uses the "                   \
 	"setting clone_command"
 #define NOTE_RESTORE                                                           \
-	"standbys use only the cluster's setting: failoverctl "                \
-	"config set restore_command=COMMAND"
+	"standbys use only the cluster-wide setting; run failoverctl config "  \
+	"set restore_command=COMMAND"
 #define NOTE_DELAY                                                             \
-	"the delay of a running standby becomes its tag "                      \
-	"apply_delay"
-#define NOTE_IDENTITY "failoverd.conf has the names, addresses and paths"
+	"the replay delay of a running standby is kept in its tag apply_delay"
+#define NOTE_IDENTITY "names, addresses and paths are set in failoverd.conf"
 #define NOTE_ROLES                                                             \
 	"the roles remain, but failoverd connects with its "                   \
 	"own role"

@@ -32,7 +32,7 @@ compare_setting(struct manager_key *key, const char *name, const char *ours,
 		manager_key_decide(key, FATE_TRANSLATED, "%s=%s", name, ours);
 	else
 		manager_key_decide(key, FATE_NOT_KEPT,
-		    "%s is %s, unless you specify --set %s=%s", name, ours,
+		    "%s will be %s unless you specify --set %s=%s", name, ours,
 		    name, theirs);
 }
 
@@ -43,7 +43,7 @@ compare_number(struct manager_key *key, const char *name, long long ours)
 	long long theirs;
 
 	if (!patroni_integer(key->value, &theirs) || theirs < 0) {
-		manager_key_decide(key, FATE_NOT_KEPT, "%s is %lld", name,
+		manager_key_decide(key, FATE_NOT_KEPT, "%s will be %lld", name,
 		    ours);
 		return;
 	}
@@ -120,8 +120,8 @@ judge_watchdog(struct manager_key *key)
 		manager_key_decide(key, FATE_NOT_NEEDED, NOTE_NO_EFFECT);
 	else if (key->input->conf->watchdog[0] == '\0')
 		manager_key_decide(key, FATE_NOT_KEPT,
-		    "no watchdog resets this host, unless failoverd.conf has "
-		    "watchdog = \"%s\"",
+		    "this host will have no watchdog unless you set watchdog = "
+		    "\"%s\" in failoverd.conf",
 		    device[0] != '\0' ? device : PATRONI_WATCHDOG);
 	else if (strcmp(key->name, "device") == 0)
 		manager_key_decide(key, FATE_TRANSLATED,
@@ -163,7 +163,8 @@ judge_http_tag(struct manager_key *key)
 		if (strcmp(ours, item) == 0 ||
 		    (json_is_true(key->value) && strcmp(ours, key->name) == 0))
 			manager_key_decide(key, FATE_TRANSLATED,
-			    "tags in failoverd.conf, for health checks");
+			    "set in \"tags\" in failoverd.conf, for use by "
+			    "health checks");
 }
 
 const struct key_rule patroni_key_rules[] = {
@@ -184,7 +185,8 @@ const struct key_rule patroni_key_rules[] = {
 	{ "check_timeline", IN_DYNAMIC, FATE_NOT_NEEDED,
 	    "failoverd always compares timelines", NULL },
 	{ "failsafe_mode", IN_DYNAMIC, FATE_NOT_KEPT,
-	    "the primary needs a majority of the agents", judge_switched_off },
+	    "the primary must stay in contact with a majority of the voters",
+	    judge_switched_off },
 	{ "pause", IN_DYNAMIC, FATE_NOT_NEEDED,
 	    "Patroni stays paused, and failoverd handles failover", NULL },
 	{ "watchdog.*", IN_FILE, FATE_NOT_KEPT,
@@ -202,19 +204,23 @@ const struct key_rule patroni_key_rules[] = {
 	    "synchronous standbys have no priority order",
 	    manager_key_judge_tag },
 	{ "tags.replicatefrom", IN_FILE, FATE_NOT_KEPT,
-	    "afterwards, run failoverctl set NODE upstream=NODE",
+	    "after the adoption, run failoverctl set NODE upstream=NODE",
 	    judge_switched_off },
 	{ "tags.clonefrom", IN_FILE, FATE_NOT_KEPT,
-	    "clone-standby chooses which node to copy from",
+	    "\"failoverctl clone-standby\" chooses which node to copy from",
 	    judge_switched_off },
-	{ "tags.nostream", IN_FILE, FATE_NOT_KEPT, "every standby streams",
+	{ "tags.nostream", IN_FILE, FATE_NOT_KEPT,
+	    "all standbys use streaming "
+	    "replication",
 	    judge_switched_off },
 	{ "tags.*", IN_FILE, FATE_NOT_KEPT,
 	    "health checks use only the tags in failoverd.conf",
 	    judge_http_tag },
 
 	/* The REST API */
-	{ "restapi.listen", IN_FILE, FATE_TRANSLATED, "http in failoverd.conf",
+	{ "restapi.listen", IN_FILE, FATE_TRANSLATED,
+	    "set as \"http\" in "
+	    "failoverd.conf",
 	    judge_listen },
 	{ "restapi.@(certfile|keyfile*|cafile|ciphers|verify_client)", IN_FILE,
 	    FATE_NOT_KEPT, "the agent's HTTP port has no TLS", NULL },
@@ -251,29 +257,33 @@ const struct key_rule patroni_key_rules[] = {
 	    "failoverd writes the recovery settings of a standby", NULL },
 	{ "postgresql.authentication.replication.ssl@(mode|rootcert)", IN_FILE,
 	    FATE_TRANSLATED,
-	    "replication_sslmode and replication_sslrootcert follow a "
-	    "standby's primary_conninfo when it is adopted",
+	    "replication_sslmode and replication_sslrootcert are taken from a "
+	    "standby's primary_conninfo when the standby is adopted",
 	    NULL },
 	{ "postgresql.authentication.*.@(username|password)", IN_FILE,
 	    FATE_NOT_NEEDED, NOTE_ROLES, NULL },
 	{ "postgresql.authentication.*.*", IN_FILE, FATE_NOT_KEPT,
-	    "members connect with a password and replication_sslmode", NULL },
+	    "members authenticate with a password and use TLS as set by "
+	    "replication_sslmode",
+	    NULL },
 
 	/* PostgreSQL's configuration */
 	{ "postgresql.parameters.@(synchronous_standby_names|primary_*|"
 	  "synchronized_standby_slots|sync_replication_slots|recovery_target*|"
 	  "restart_after_crash|wal_receiver_status_interval|"
 	  "wal_retrieve_retry_interval|idle_replication_slot_timeout)",
-	    IN_BOTH, FATE_NOT_KEPT, "failoverd sets its own value", NULL },
+	    IN_BOTH, FATE_NOT_KEPT, "failoverd sets these parameters itself",
+	    NULL },
 	{ "postgresql.@(parameters.*|pg_hba|pg_ident|custom_conf|listen)",
 	    IN_BOTH, FATE_KEPT,
-	    "as Patroni wrote them to PostgreSQL's files, unless a note says "
-	    "that failoverd overrides one",
+	    "the values that Patroni wrote to PostgreSQL's files remain, "
+	    "unless a note says that failoverd overrides a value",
 	    NULL },
 	{ "postgresql.@(parameters|pg_hba|pg_ident)_@(primary|replica|standby*"
 	  ")",
 	    IN_BOTH, FATE_NOT_KEPT,
-	    "the current values do not change with the role of the node",
+	    "the current values remain and no longer change with the role of "
+	    "the node",
 	    NULL },
 
 	/* Keys that concern only Patroni itself */
@@ -295,7 +305,7 @@ const struct key_rule patroni_key_rules[] = {
 	    "such as vip-manager, will no longer find it",
 	    NULL },
 	{ "bootstrap.*", IN_FILE, FATE_NOT_NEEDED,
-	    "Patroni used them only to create the cluster", NULL },
-	{ "ctl.*", IN_FILE, FATE_NOT_NEEDED, "for patronictl only", NULL },
+	    "Patroni used these keys only to create the cluster", NULL },
+	{ "ctl.*", IN_FILE, FATE_NOT_NEEDED, "used only by patronictl", NULL },
 	{ "log.*", IN_FILE, FATE_NOT_KEPT, NOTE_LOG, NULL }, { 0 }
 };

@@ -20,10 +20,13 @@ judge_failover(struct manager_key *key)
 const struct key_rule repmgr_key_rules[] = {
 	{ "failover", IN_FILE, FATE_TRANSLATED, "failover is automatic",
 	    judge_failover },
-	{ "priority", IN_FILE, FATE_NOT_NEEDED, "it has the default value",
+	{ "priority", IN_FILE, FATE_NOT_NEEDED,
+	    "the priority has the default "
+	    "value",
 	    manager_key_judge_tag },
 	{ "location", IN_FILE, FATE_NOT_KEPT,
-	    "a majority of all agents may promote a standby in any location",
+	    "failoverd ignores locations and may promote a standby in any of "
+	    "them",
 	    NULL },
 	{ "@(node_id|node_name|@(data|config)_directory|repmgr_bindir)",
 	    IN_FILE, FATE_NOT_NEEDED, NOTE_IDENTITY, NULL },
@@ -37,11 +40,11 @@ const struct key_rule repmgr_key_rules[] = {
 	{ "recovery_min_apply_delay", IN_FILE, FATE_TRANSLATED, NOTE_DELAY,
 	    NULL },
 	{ "archive_cleanup_command", IN_FILE, FATE_NOT_KEPT,
-	    "failoverd does not set it on new standbys", NULL },
+	    "failoverd does not set this command on new standbys", NULL },
 	{ "@(service_*_command|pg_ctl_options)", IN_FILE, FATE_NOT_KEPT,
 	    "failoverd starts and stops PostgreSQL itself", NULL },
 	{ "repmgrd_@(service_*|pid_file|exit_on_inactive_node)", IN_FILE,
-	    FATE_NOT_NEEDED, "for repmgrd only", NULL },
+	    FATE_NOT_NEEDED, "used only by repmgrd", NULL },
 	{ "@(child_nodes_*|primary_visibility_consensus|"
 	  "standby_disconnect_on_failover)",
 	    IN_FILE, FATE_NOT_KEPT,
@@ -54,7 +57,9 @@ const struct key_rule repmgr_key_rules[] = {
 	    IN_FILE, FATE_NOT_KEPT, NOTE_CLONING, NULL },
 	{ "log_*", IN_FILE, FATE_NOT_KEPT, NOTE_LOG, NULL },
 	{ "@(monitoring_history|*_warning|*_critical)", IN_FILE, FATE_NOT_KEPT,
-	    "see lag_warn in failover-settings(7), and the metrics", NULL },
+	    "use the setting lag_warn (see failover-settings(7)) and the "
+	    "metrics instead",
+	    NULL },
 	{ "@(*_timeout|*_interval?(_secs)|reconnect_*|connection_check_*)",
 	    IN_FILE, FATE_NOT_KEPT, NOTE_TIMING, NULL },
 	{ 0 }

@@ -217,7 +217,7 @@ read_pair(struct yaml_reader *reader, unsigned depth, json_t *own,
 	}
 	if (key != NULL && !json_is_string(key))
 		(void)refuse(reader,
-		    "a key is not a name; is this a template?");
+		    "a key is not a plain string; the file may be a template");
 	else if (key != NULL && advance(reader))
 		value = read_value(reader, depth + 1);
 	if (value != NULL)
@@ -226,7 +226,8 @@ read_pair(struct yaml_reader *reader, unsigned depth, json_t *own,
 		    json_object_set(own, json_string_value(key), value) == 0;
 	if (value != NULL && merges && !good)
 		(void)refuse(reader,
-		    "\"<<\" needs a mapping or a list of them");
+		    "the merge key \"<<\" requires a mapping or a list of "
+		    "mappings");
 	json_decref(key);
 	json_decref(value);
 	return good;

@@ -127,8 +127,9 @@ look_at_config_file(const struct postgres *pg, PGconn *conn,
 			snprintf(hint, sizeof(hint),
 			    "Add --conf postgresql.config_file=%.500s.", file);
 			finding_fail(look, hint,
-			    "the server is using \"%.300s\", but would be "
-			    "restarted with \"%.300s\"",
+			    "the server is using the configuration file "
+			    "\"%.300s\", but would be restarted with "
+			    "\"%.300s\"",
 			    file, pg->config_file);
 		}
 	}
@@ -244,9 +245,9 @@ look_at_standbys(PGconn *conn, unsigned members, struct findings *look)
 	    standbys.names, standbys.count == 1 ? "it" : "they");
 	if (standbys.synchronous > 0)
 		finding_warn(look, NULL,
-		    "commits currently wait for %d of these standbys, but will "
-		    "wait for none until a standby is a member, because "
-		    "failoverd manages synchronous_standby_names",
+		    "commits currently wait for %d of these standbys, but "
+		    "failoverd manages synchronous_standby_names, so commits "
+		    "will not wait for any standby until one becomes a member",
 		    standbys.synchronous);
 }
 
