@@ -114,12 +114,12 @@ subtest 'what is refused' => sub {
 # This script kills the coordinator when the order to adopt a node is
 # committed, and again when the node has been adopted.
 my $killer = <<'END';
-role=$(journalctl -u failoverd -o cat -g '^raft: (leads|follows)' -n 1)
+role=$(journalctl -u failoverd -o cat -g '^raft: .*the coordinator in' -n 1)
 journalctl -u failoverd -f -n 0 -o cat | while read -r line; do
 	case $line in
-	'raft: leads'* | 'raft: follows'* | 'start: '*) role=$line ;;
+	'raft: '*'the coordinator in'* | 'start: '*) role=$line ;;
 	'event: '*' was adopted'* | 'event: '*' will be adopted'*)
-		[ "${role#raft: leads}" != "$role" ] || continue
+		[ "${role#raft: became}" != "$role" ] || continue
 		grep -qsxF "${line%%,*}" /tmp/killed && continue
 		pid=$(systemctl show -P MainPID failoverd)
 		[ "$pid" = 0 ] || kill -9 "$pid"
