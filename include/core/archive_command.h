@@ -8,8 +8,8 @@
 #include <stddef.h>
 
 /*
- * Shell variable that the cluster's commands use for a node's own
- * RUN_DIR/backup.
+ * Name of the shell variable that archive_command and restore_command use to
+ * find the local node's RUN_DIR/backup directory.
  */
 #define REPOSITORY_VARIABLE  "FAILOVERD_BACKUP"
 #define REPOSITORY_DIRECTORY "backup"
@@ -27,7 +27,10 @@ bool archive_program(const char *command, char *program, size_t size);
  */
 bool archive_tested_path(const char *command, char *path, size_t size);
 
-/* The functions below return false if the result does not fit. */
+/*
+ * Each of the following functions writes a command into the caller's buffer,
+ * and returns false if the buffer is too small.
+ */
 /* Copies the command, replacing %p with path and %f with name. */
 bool archive_fill_in(const char *command, const char *path, const char *name,
     char *filled, size_t size);

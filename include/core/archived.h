@@ -32,16 +32,20 @@ enum archive_trial {
  */
 struct archive_note {
 	struct wal_range wal;
-	/* the files were not pushed, and never will be */
+	/* the WAL files in this range were never archived, and never will be */
 	bool lost;
 };
 
 /* A node's report on archived files; also the body of CMD_ARCHIVED. */
 struct archive_notes {
-	uint32_t segment_bytes; /* 0 = not known */
+	uint32_t segment_bytes; /* WAL segment size; 0 = not known */
 	uint32_t count;
 	struct archive_note list[ARCHIVE_NOTES_MAX];
-	uint8_t trial; /* enum archive_trial */
+	/*
+	 * whether archive_command accepts the same file twice (enum
+	 * archive_trial)
+	 */
+	uint8_t trial;
 };
 
 struct archived_range {
@@ -67,7 +71,10 @@ struct archived {
 	uint64_t lost_files; /* total number of files declared lost */
 	uint32_t pusher_id;  /* member that pushes overdue files; 0 = none */
 	int64_t pusher_us;   /* unix time when pusher_id was set */
-	/* enum archive_trial, for the current archive_command */
+	/*
+	 * whether the current archive_command accepts the same file twice (enum
+	 * archive_trial)
+	 */
 	uint8_t trial;
 };
 
@@ -79,7 +86,11 @@ struct archive_gaps {
 		struct wal_range wal;
 		/* start of the range's timeline; 0 for the first timeline */
 		lsn_t begin;
-		bool exact; /* false: begin is accurate only to a segment */
+		/*
+		 * true if `begin` is the exact LSN, false if only its segment
+		 * is known
+		 */
+		bool exact;
 	} list[ARCHIVE_GAPS_MAX];
 };
 
@@ -100,8 +111,9 @@ bool archived_is_noted(const struct archive_notes *notes,
 lsn_t archived_due(const struct state *state);
 
 /*
- * Lists the overdue files.  During a promotion the list is empty, as is the
- * list from archived_missing().
+ * Lists the overdue WAL files, which the primary's archiver will never push.
+ * During a promotion this list is empty, as is the list from
+ * archived_missing().
  */
 void archived_overdue(const struct state *state, struct archive_gaps *lacks);
 /*

@@ -77,7 +77,7 @@ enum command_type {
 	CMD_COUNT
 };
 
-/* The marks that the coordinator can set on a member. */
+/* Status flags that the coordinator can set on a member, such as "lagging". */
 enum mark {
 	MARK_DIRECT = 1,
 	MARK_LAGGING
@@ -145,9 +145,9 @@ struct command {
 			uint32_t timeline; /* expected new timeline */
 			bool lossy;
 			/*
-			 * Position of the promoted node.  The node has every
-			 * commit that was acknowledged in the position's epoch
-			 * or earlier.
+			 * WAL position of the promoted node.  The node has
+			 * every commit that was acknowledged in the position's
+			 * epoch or earlier.
 			 */
 			struct position position;
 			uint32_t seal_ms;
@@ -166,8 +166,8 @@ struct command {
 			struct sync_list list;
 			/*
 			 * synchronous_standby_names was changed outside
-			 * failoverd; the cover has K = 0 until the new list is
-			 * in effect
+			 * failoverd, so no standby is assumed to have
+			 * acknowledged commits until the new value is in effect
 			 */
 			bool lost;
 		} sync_begin;
@@ -251,9 +251,10 @@ struct command {
 		struct invitation invitation;
 		struct {
 			uint32_t id;
-			uint8_t mark; /* enum mark */
+			uint8_t mark; /* which status flag to set (enum mark) */
 			/*
-			 * enum direct for MARK_DIRECT; 0 or 1 for MARK_LAGGING
+			 * new value of the flag: enum direct for MARK_DIRECT, 0
+			 * or 1 for MARK_LAGGING
 			 */
 			uint8_t value;
 		} mark;

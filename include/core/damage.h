@@ -15,12 +15,14 @@
 #include "core/report.h"
 
 /*
- * A finding must last this long, so that all other nodes check their files too.
+ * A file must stay missing for this long before it counts as damage, so that
+ * all other nodes have time to check their files too.
  */
 #define DAMAGE_CERTAIN_MS 3000
 
 struct damage_finding {
-	uint8_t kind;	    /* enum damage_kind, never DAMAGE_SUSPECTED */
+	/* kind of damage (enum damage_kind); never DAMAGE_SUSPECTED */
+	uint8_t kind;
 	bool bars_sessions; /* new sessions fail without the missing file */
 	/* the file is expected only because the catalog lists it */
 	bool from_catalog;

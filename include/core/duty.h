@@ -68,7 +68,10 @@ enum duty_role {
 	DUTY_ROLE_COUNT
 };
 
-/* Settings written to the files take effect well within this time. */
+/*
+ * PostgreSQL normally applies changed configuration files well within this
+ * time.
+ */
 #define DUTY_TAKEN_MS 5000
 /* Time within which a standby is expected to have WAL of its new timeline. */
 #define DUTY_SETTLED_MS 10000
@@ -85,7 +88,8 @@ enum duty_role {
 #define DUTY_FIRST_COMMIT_MS 1000
 
 /*
- * Inputs of the duty tables.  A duty named beside a fact determines that fact.
+ * The facts that the conditions of the duty tables test.  Where a member's
+ * comment names a duty, that duty sets the member.
  */
 struct duty_facts {
 	/* facts about the order */
@@ -161,10 +165,10 @@ struct duty_row {
 };
 
 /*
- * Returns the first row after `after` (or from the top, if `after` is NULL)
- * whose condition holds.  `after` must be the row of a "tried" duty.  A row is
- * always found, because each table ends with an unconditional row that is not
- * "tried".
+ * Returns the first row of the duty table after `after` (or from the top, if
+ * `after` is NULL) whose condition holds.  `after` must be the row of a "tried"
+ * duty, that is, a duty that may find nothing to do.  A row is always found,
+ * because each table ends with an unconditional row that is not "tried".
  */
 const struct duty_row *duty_next(enum duty_role role,
     const struct duty_facts *facts, const struct duty_row *after);

@@ -36,7 +36,11 @@ struct hand_facts {
 	 * to
 	 */
 	bool moving;
-	bool log_applied; /* the agent has applied its log; see step.h */
+	/*
+	 * the agent has caught up with its own copy of the consensus log; see
+	 * step.h
+	 */
+	bool log_applied;
 	bool guarded;
 	/* the node holds the lease of the order's epoch */
 	bool may_write;

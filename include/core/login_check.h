@@ -64,7 +64,10 @@ struct login_check {	/* all zero: nothing is known */
 	/* the current refusals are blamed on the client load */
 	bool excused;
 	bool lasting, barred;
-	lsn_t refused_lsn, admitted_lsn; /* see struct report_health */
+	/*
+	 * LSN at which the login result was obtained; see struct report_health
+	 */
+	lsn_t refused_lsn, admitted_lsn;
 };
 
 void login_note(struct login_check *check, const struct login_round *round,
@@ -72,8 +75,8 @@ void login_note(struct login_check *check, const struct login_round *round,
 /* Returns the time from the start of one round of logins to the next. */
 int64_t login_pause_ms(const struct login_check *check);
 /*
- * Called when the server has exited.  The last answer is kept for display, but
- * no longer counts as evidence.
+ * Called when the server has exited.  The last login result is kept for
+ * display, but no longer counts as evidence for replacing the primary.
  */
 void login_forget(struct login_check *check);
 void login_fill_report(const struct login_check *check,

@@ -28,7 +28,7 @@ struct pace {		  /* all zero: nothing is known */
 	int64_t longest_ms[PACE_MINUTES];
 };
 
-/* Records a gap of gap_ms that ended with a sign of life. */
+/* Records that gap_ms passed between two heartbeats or main loop iterations. */
 void pace_note(struct pace *pace, int64_t gap_ms, monotime_t now);
 /*
  * Records a heartbeat.  whom identifies the sender; when it changes, as with a

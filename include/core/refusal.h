@@ -17,28 +17,36 @@
 
 /* State of the check; all 0 while there is no problem. */
 struct refusal {
-	/* version of the list that is not yet in effect */
+	/* version of synchronous_standby_names that is not yet in effect */
 	uint64_t version;
-	monotime_t since; /* time since which the list has been pending */
+	/* time since which that setting has been waiting to take effect */
+	monotime_t since;
 	monotime_t asked;
 	/* at the last check, the server rejected its configuration */
 	bool refused;
-	/* the transaction that has been waiting for a standby since `waits` */
+	/*
+	 * the transaction that has been waiting for a standby since the time in
+	 * `waits`
+	 */
 	uint64_t waiter;
 	monotime_t waits;
-	monotime_t tried; /* time of the last workaround */
+	/* when the server was last restarted with its previous configuration */
+	monotime_t tried;
 };
 
 /* The result of asking the server about its configuration. */
 struct refusal_answer {
 	bool refused; /* the server rejects its configuration files */
-	bool shown;   /* the newly written list is in effect */
+	/* the newly written synchronous_standby_names is in effect */
+	bool shown;
 	/*
 	 * identifies the transaction that has waited longest for a standby; 0 =
 	 * none is waiting
 	 */
 	uint64_t waiter;
-	/* enough standbys stream to satisfy the new list */
+	/*
+	 * enough standbys stream to satisfy the new synchronous_standby_names
+	 */
 	bool enough;
 };
 
@@ -57,8 +65,8 @@ enum refusal_verdict {
 };
 
 /*
- * Called while the given version of the list is not in effect.  Returns true if
- * it is time to ask the server why.
+ * Called while the given version of synchronous_standby_names is not in effect.
+ * Returns true if it is time to ask the server why.
  */
 bool refusal_is_due(struct refusal *refusal, uint64_t version, monotime_t now);
 enum refusal_verdict refusal_judge(struct refusal *refusal,

@@ -13,7 +13,7 @@
 #include "core/state.h"
 #include "core/view.h"
 
-/* at least the number of rows in the table */
+/* Maximum number of events from one report: one for each row of the table. */
 #define REPORT_EVENTS_MAX 12
 
 /* An event older than this is assumed to be about an earlier incident. */
@@ -26,7 +26,7 @@
 
 struct report_events {
 	uint32_t count;
-	/* "NODE: what happened" */
+	/* event texts, each in the form "NODE: what happened" */
 	char texts[REPORT_EVENTS_MAX][TEXT_MAX_LEN + 1];
 };
 

@@ -33,15 +33,16 @@ struct repository_spec {
 };
 
 enum location_kind {
-	LOCATION_MOUNTED, /* /mnt/backups */
-	LOCATION_HOST,	  /* w1:/srv/backups */
-	LOCATION_STORE	  /* s3://bucket/path */
+	LOCATION_MOUNTED, /* a directory on every node, such as /mnt/backups */
+	LOCATION_HOST,	  /* a directory on one host, such as w1:/srv/backups */
+	LOCATION_STORE	  /* remote storage, such as s3://bucket/path */
 };
 
 struct repository_location {
 	enum location_kind kind;
-	char type[8];		      /* kind of store, such as "s3" */
-	char host[PLACE_MAX_LEN + 1]; /* host, or bucket of a store */
+	char type[8]; /* type of remote storage, such as "s3" */
+	/* host name, or bucket name for remote storage */
+	char host[PLACE_MAX_LEN + 1];
 	char path[PLACE_MAX_LEN + 1];
 };
 
@@ -58,7 +59,8 @@ enum backup_job {
 /* A backup job that is running. */
 struct backup_job_run {
 	uint32_t id;
-	uint8_t backup_job; /* kind of job; "none" if no job is running */
+	/* kind of backup job; "none" if no job is running */
+	uint8_t backup_job;
 	uint32_t runner_id; /* member whose agent runs the job */
 	uint32_t source_id; /* member whose data are copied */
 	uint64_t epoch;

@@ -68,7 +68,9 @@
  * struct member, name, the letters allowed after "%" (NULL if the command runs
  * without a shell), help text.
  */
-/* all these settings together must fit into one log entry */
+/*
+ * maximum length of a command; all command settings must fit into one log entry
+ */
 #define SETTING_LINE_MAX 263
 /* clang-format off */
 #define SETTING_LINE_LIST(X)						\
@@ -93,8 +95,9 @@ enum sslmode {
 	SSLMODE_VERIFY_FULL
 };
 struct replication_tls {
-	uint8_t mode;			 /* enum sslmode */
-	char rootcert[SETTING_LINE_MAX]; /* "" = libpq's default */
+	uint8_t mode; /* enum sslmode */
+	/* root certificate file; "" = libpq's default */
+	char rootcert[SETTING_LINE_MAX];
 };
 
 struct settings {
@@ -214,7 +217,10 @@ int replication_tls_set_rootcert(struct replication_tls *tls, const char *path,
     char *errmsg);
 /* Returns true if either TLS setting differs from its default. */
 bool replication_tls_is_set(const struct replication_tls *tls);
-/* Returns true if a connection that works now could fail with `wanted`. */
+/*
+ * Returns true if a connection that works with the current TLS settings could
+ * fail with the settings in `wanted`.
+ */
 bool replication_tls_asks_more(const struct replication_tls *now,
     const struct replication_tls *wanted);
 

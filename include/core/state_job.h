@@ -44,7 +44,10 @@ enum job_step {
 	JOB_STEP_PREPARE,
 	JOB_STEP_PAUSE, /* connection poolers are paused */
 	JOB_STEP_STOP,	/* the primary stops while it holds its lease */
-	/* from this step on, the job cannot be cancelled */
+	/*
+	 * a failover is in progress; from this step on, the job cannot be
+	 * cancelled
+	 */
 	JOB_STEP_SEAL,
 	JOB_STEP_PROMOTE,
 	JOB_STEP_NEXT, /* restart: choose the next node */

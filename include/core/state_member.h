@@ -57,8 +57,9 @@ struct member {
 	/* member to stream from; 0 = the current primary */
 	uint32_t upstream_id;
 	uint32_t apply_delay_ms;
-	/* marks set by the coordinator */
-	uint8_t direct; /* enum direct */
+	/* status flags set by the coordinator */
+	/* why the member bypasses its upstream, if it does (enum direct) */
+	uint8_t direct;
 	/* unix time when `direct` last changed */
 	int64_t direct_us;
 	bool lagging;
@@ -81,8 +82,8 @@ struct member {
 	 */
 	uint64_t renewed_for;
 	/*
-	 * last recorded generation of the member's state files; a lower
-	 * generation means that the disk was replaced or reverted
+	 * last recorded write counter of the member's state files; a lower
+	 * counter means that the disk was replaced or reverted
 	 */
 	uint64_t store_generation;
 	/*

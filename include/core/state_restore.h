@@ -2,10 +2,10 @@
  * state_restore.h - replicated state of a restored copy of the database, and of
  * switching the cluster to that copy.
  *
- * The copy gets a timeline that no failover will use, and is identified by that
- * number.  Accepting the copy adds an epoch that only the copy's node can prove
- * to hold, and a seal for the next epoch.  From there on it is an ordinary
- * promotion.
+ * The copy gets a timeline number that no failover will use, and is identified
+ * by that number.  Accepting the copy adds an epoch whose WAL only the copy's
+ * node has, and seals it.  That node is then promoted as in an ordinary
+ * failover.
  */
 #ifndef FAILOVERD_STATE_RESTORE_H
 #define FAILOVERD_STATE_RESTORE_H
@@ -29,7 +29,8 @@ enum restore_step {
 
 struct restore {
 	uint8_t step;
-	bool failed; /* with RESTORE_NONE: the last restore failed */
+	/* the last restore failed; meaningful only in the state RESTORE_NONE */
+	bool failed;
 	uint32_t member_id;
 	uint32_t timeline;
 	/* timeline from which the copy branched; set from RESTORE_READY on */
@@ -58,7 +59,11 @@ enum restore_change {
 	RESTORE_FAIL,
 	RESTORE_CLOSE,
 	RESTORE_CANCEL,
-	RESTORE_TAKE, /* applies only if state.version is unchanged */
+	/*
+	 * accept the copy; ignored if the cluster state has changed since the
+	 * decision
+	 */
+	RESTORE_TAKE,
 	RESTORE_END
 };
 

@@ -46,10 +46,13 @@ struct watch {
 struct seen_update {
 	/* true: the primary is gone; false: member_id is the primary */
 	bool missed;
-	/* if missed, the node that would be promoted, or 0 */
+	/* if the primary is gone, the node that would be promoted, or 0 */
 	uint32_t member_id;
 	uint32_t timeline;
-	/* set if missed, like the next two members; see struct outage */
+	/*
+	 * set only if the primary is gone, like the next two members; see
+	 * struct outage
+	 */
 	uint8_t cause;
 	uint32_t detect_ms;
 	uint64_t risk_bytes;

@@ -28,9 +28,9 @@ struct hearing {
 	monotime_t healthy_since;
 	monotime_t unhealthy_since;
 	/*
-	 * Time since which the primary has seen this standby flush none of the
-	 * available WAL, or has not seen it at all; never = the standby is
-	 * flushing.
+	 * Time since which the primary has seen no flush progress from this
+	 * standby although WAL is available, or has not seen the standby at
+	 * all.  The value is "never" while the standby keeps flushing.
 	 */
 	monotime_t stalled_since;
 	lsn_t flushed;	      /* flush LSN last seen by the primary */
@@ -100,7 +100,10 @@ void view_reset(struct view *view, monotime_t now);
 /* Drops the entries of nodes that are no longer members, to make room. */
 void view_keep_members(struct view *view, const struct state *state);
 void state_hear(struct view *view, const struct report *report, monotime_t now);
-/* Stores the additional part of a report.  Returns true if it has changed. */
+/*
+ * Stores the part of a member's report that is sent separately from the main
+ * report.  Returns true if that part has changed.
+ */
 bool state_hear_more(struct view *view, uint32_t member_id,
     const struct report_more *more);
 /*

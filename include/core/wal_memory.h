@@ -24,8 +24,8 @@ struct acknowledged {
 	struct position position;
 	bool promised; /* durability was not async at the time */
 	/*
-	 * incremented when the primary has to lower a position that it
-	 * announced in this epoch
+	 * incremented when the primary has to lower an acknowledged WAL
+	 * position that it announced in this epoch
 	 */
 	uint32_t revision;
 };
@@ -100,7 +100,10 @@ int acknowledged_compare(struct acknowledged a, struct acknowledged b);
  */
 bool wal_memory_measure(struct wal_memory *memory, const struct state *state,
     const struct report *primary);
-/* Stores an announced position if it is later than the stored position. */
+/*
+ * Stores an acknowledged WAL position that another agent has announced, if it
+ * is later than the stored position.
+ */
 void wal_memory_receive(struct wal_memory *memory, struct acknowledged heard);
 /*
  * Records how much of the acknowledged WAL this node has: all of it if the node
@@ -168,10 +171,10 @@ struct wal_comparison {
 };
 
 /*
- * Judges the comparisons of a primary that is about to start.  Returns the
- * comparison that forbids the start, or NULL.  A standby that differs does not
- * forbid it if another standby with at least as much WAL agrees with the
- * primary.
+ * Decides from the WAL comparisons with the standbys whether a primary may
+ * start.  Returns the comparison that forbids the start, or NULL.  A standby
+ * whose WAL differs does not forbid the start if another standby with at least
+ * as much WAL agrees with the primary.
  */
 const struct wal_comparison *wal_comparisons_judge(const struct wal_comparison
 						       *list,

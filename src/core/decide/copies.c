@@ -117,8 +117,8 @@ is_overwritten(const struct state *state, const struct member *member,
 }
 
 /*
- * Returns true if enough other standbys are current to survive the loss of the
- * primary without this member.
+ * Returns true if enough other standbys are up to date for the cluster to
+ * survive the loss of the primary without this member.
  */
 static bool
 can_be_spared(const struct state *state, const struct view *view,

@@ -12,7 +12,10 @@
 
 #include "core/mutant.h"
 
-/* limits log entries, each of which is a write on every member */
+/*
+ * Minimum interval for recording archived files, because each record causes a
+ * disk write on every member.
+ */
 #define NOTE_EVERY_US INT64_C(1000000)
 /* another node is tried after pushes have failed for this long */
 #define TRY_OTHER_US INT64_C(15000000)

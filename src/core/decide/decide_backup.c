@@ -69,7 +69,8 @@ list_sources(const struct facts *f, uint32_t ids[MEMBERS_MAX + 1])
 	if (successor_fits)
 		ids[count++] = successor;
 	/*
-	 * Skip a damaged primary: its backup would make a complete one expire.
+	 * Do not back up a damaged primary: the new backup would cause an
+	 * older, intact backup to expire.
 	 */
 	if (!damage_is_reported(&f->primary->report))
 		ids[count++] = f->reign->primary_id;
@@ -165,8 +166,8 @@ due_backup(const struct facts *f, const struct repository *repository)
 	    RETRY_STEPS;
 
 	/*
-	 * A backup is useless without its WAL, so wait until archiving was
-	 * tested.
+	 * A backup is useless without its WAL, so no backup starts until
+	 * archive_command has been tested.
 	 */
 	if (f->state->archived.trial == TRIAL_NOT_YET && last->good_us == 0)
 		return BACKUP_JOB_NONE;

@@ -40,8 +40,8 @@ decide_lost_bytes(const struct facts *f, bool likely,
 	uint64_t behind;
 
 	/*
-	 * Nothing is lost if the covers are met or the primary's WAL is
-	 * available.
+	 * No commit is lost if the sealed nodes provably have all acknowledged
+	 * commits, or if the primary's WAL is available.
 	 */
 	if (decide_has_last_open_primary(f, q, count) ||
 	    (!overridden && f->state->settings.durability != DURABILITY_ASYNC))

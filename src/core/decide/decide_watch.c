@@ -12,7 +12,10 @@
 #include "core/handover.h"
 #include "decide_internal.h"
 
-/* Makes every standby synchronous that would be so under failoverd. */
+/*
+ * Fills in, for a dry run, the synchronous standbys that failoverd would choose
+ * if it managed the cluster.
+ */
 static void
 assume_sync_list(struct state *state, const struct view *view)
 {

@@ -59,8 +59,9 @@ is_recorded(const struct report_context *h, const char *what, int64_t since_us)
 }
 
 /*
- * Returns true if no event records what happened on the member at at_us.  If
- * the events of that time have already been discarded, assumes that one did.
+ * Returns true if the event history has no event for what happened on the
+ * member at time at_us.  Returns false if the history no longer goes back that
+ * far.
  */
 static bool
 is_missing(const struct report_context *h, const char *what, int64_t at_us)

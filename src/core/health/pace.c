@@ -21,7 +21,10 @@ pace_note(struct pace *pace, int64_t gap_ms, monotime_t now)
 		memmove(&pace->longest_ms[1], &pace->longest_ms[0],
 		    sizeof(pace->longest_ms) - sizeof(pace->longest_ms[0]));
 		pace->longest_ms[0] = 0;
-		/* After a long pause, skip ahead: all gaps have expired. */
+		/*
+		 * After a long pause, all recorded gaps have expired, so skip
+		 * ahead.
+		 */
 		pace->minute = monotime_diff_ms(now, pace->minute) >=
 			(PACE_MINUTES + 1) * MINUTE_MS ?
 		    monotime_add_ms(now, -PACE_MINUTES * MINUTE_MS) :
@@ -89,7 +92,8 @@ pace_detect_ms(const struct pace *pace, const struct settings *settings,
 }
 
 /*
- * Scales `hang` like `detect`: on a steady host, a long delay is no accident.
+ * Shortens the `hang` timeout in proportion to `detect`: on a host that
+ * normally responds promptly, a long delay indicates a real fault.
  */
 int64_t
 pace_hang_ms(const struct pace *pace, const struct settings *settings,
@@ -100,7 +104,7 @@ pace_hang_ms(const struct pace *pace, const struct settings *settings,
 
 	if (settings->hang_ms != default_of("hang") || ms >= most)
 		return settings->hang_ms;
-	/* The result lies between two fifths of `hang` and all of it. */
+	/* The result lies between 40% and 100% of the `hang` setting. */
 	return settings->hang_ms * 2 / 5 +
 	    settings->hang_ms * 3 / 5 * (ms - least) / (most - least);
 }

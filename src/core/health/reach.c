@@ -130,7 +130,8 @@ reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer, bool calm,
 	if (look->vain < REACH_FAILURES || look->reach == REACH_NOT)
 		return false;
 	/*
-	 * The failure counts only if another node has answered in the meantime.
+	 * A failed probe counts only if another node has answered in the
+	 * meantime, which shows that this agent's own network works.
 	 */
 	look->reach = monotime_before(look->vain_since, log->answered) ||
 		RULE_OFF("reach-blind") ?
@@ -277,8 +278,9 @@ hears_primary(const struct state *state, const struct view *view,
 }
 
 /*
- * A stream counts as lost from STOPPED_MS after it stops until LOOKED_MS, by
- * which time the standby's agent has probed the primary itself.
+ * A stopped replication stream counts as evidence of an unreachable primary
+ * from STOPPED_MS after it stops until LOOKED_MS.  By then the standby's agent
+ * has probed the primary itself.
  */
 #define STOPPED_MS 500
 #define LOOKED_MS  20000
@@ -319,7 +321,10 @@ reach_is_shut(const struct state *state, const struct view *view,
 		reach = reach_from(&view_of(view, id)->report, member_id);
 		if (reach == REACH_NOT)
 			not ++;
-		/* A lost stream outweighs an answer, which may be older. */
+		/*
+		 * A lost replication stream outweighs a successful probe,
+		 * because the probe may be older.
+		 */
 		else if (reach == REACH_BLIND ||
 		    (leads && has_lost_stream(state, view, id, now)))
 			others++;

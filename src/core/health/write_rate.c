@@ -13,7 +13,10 @@
 
 #define KB UINT64_C(1024)
 #define MB (KB * KB)
-/* A shorter measurement says more about the heartbeat than about the load. */
+/*
+ * Minimum time over which the WAL rate is measured.  Over a shorter time, the
+ * result would depend more on the heartbeat timing than on the load.
+ */
 #define SHORTEST_MS 1000
 
 void
@@ -24,7 +27,10 @@ write_rate_note(struct write_rate *rate, struct position position,
 
 	if (!lsn_is_known(position.lsn) || position.epoch < rate->epoch)
 		return;
-	/* An average over a long silence would hide the present load. */
+	/*
+	 * A rate averaged over a long gap between samples would hide the
+	 * current load.
+	 */
 	if (position.epoch > rate->epoch ||
 	    monotime_diff_ms(now, rate->last.at) > WRITE_RATE_PERIOD_MS) {
 		rate->epoch = position.epoch;

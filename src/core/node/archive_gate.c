@@ -9,7 +9,10 @@
 
 #include "core/mutant.h"
 
-/* leaves time for the checkpoint that frees the space */
+/*
+ * Release WAL this long before the disk is full, to leave time for the
+ * checkpoint that frees the space.
+ */
 #define FULL_SOON_S 300
 /* this much free space is enough on any disk */
 #define ROOM_BYTES    (UINT64_C(20) << 30U)

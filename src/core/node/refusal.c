@@ -11,7 +11,10 @@
 
 #define PATIENCE_MS 500 /* time allowed for a reload */
 #define ASK_MS	    200
-/* a connected standby acknowledges a commit sooner */
+/*
+ * A commit that waits this long is stuck; a connected standby would answer
+ * sooner.
+ */
 #define STUCK_MS 1000
 #define AGAIN_MS 10000
 
@@ -21,8 +24,8 @@ refusal_is_due(struct refusal *refusal, uint64_t version, monotime_t now)
 	if (refusal->version != version) {
 		refusal->version = version;
 		/*
-		 * A server that rejected the last list will reject this one
-		 * too.
+		 * A server that rejected the last synchronous_standby_names
+		 * will reject the new value too.
 		 */
 		if (!refusal->refused)
 			refusal->since = now;

@@ -71,7 +71,10 @@ flushed_by(const struct report *primary, uint32_t member_id,
 		if (sender->member_id != member_id ||
 		    sender->incarnation != incarnation || !sender->streaming)
 			continue;
-		/* The primary's LSN was read earlier, so it may be lower. */
+		/*
+		 * The primary's LSN was read before the standbys' LSNs, so it
+		 * may be lower than theirs.
+		 */
 		if (sender->flush.value > primary->flush_lsn.value)
 			return if_record_end(primary->flush_lsn);
 		return lsn_max(if_record_end(sender->flush),
@@ -133,8 +136,8 @@ wal_memory_measure(struct wal_memory *memory, const struct state *state,
 	    primary->flush_lsn.value < known->position.lsn.value &&
 	    !RULE_OFF("position-lowered");
 	/*
-	 * Lower the position: one that no node can reach would block
-	 * promotions.
+	 * Lower the acknowledged position, because a position that no node can
+	 * reach would block all promotions.
 	 */
 	if (lacks) {
 		known->position.lsn = reign->begin_lsn;
@@ -247,9 +250,9 @@ wal_memory_may_send(const struct wal_memory *memory, const struct state *state,
 /* ---- WAL that must not be rewound ---- */
 
 /*
- * Returns true if the parent epoch's own primary started the next epoch at the
- * fork.  A standby receives only flushed WAL, so it can have records beyond
- * such a fork only if the primary had lost them.
+ * Returns true if the next epoch was started by the same primary as its parent
+ * epoch.  A standby receives only flushed WAL, so it can have records beyond
+ * the start of such an epoch only if the primary had lost them.
  */
 static bool
 primary_forked_at(const struct state *state, const struct reign *parent,

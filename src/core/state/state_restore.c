@@ -154,7 +154,10 @@ take(struct state *state, const struct command *command, uint64_t index,
 	if (member == NULL || member->leaving)
 		return state_ignored(why,
 		    "the node with the copy is not a member");
-	/* If the job has ended, the primary may have been restarted. */
+	/*
+	 * If the job that stopped the primary has ended, the primary may have
+	 * been restarted.
+	 */
 	if (lsn_is_known(update->restore.left_end) &&
 	    state_restore_job(state) == NULL && !RULE_OFF("restore-job-runs"))
 		return state_ignored(why, "the restore job has ended");

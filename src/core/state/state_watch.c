@@ -284,8 +284,8 @@ change_member(struct state *state, struct member *member,
 		begin_epoch(state, member, command->u.handover.timeline,
 		    command, index);
 		/*
-		 * The cluster has no record of files archived while it only
-		 * observed.
+		 * The cluster has no record of the WAL files that were archived
+		 * while it was in observed mode.
 		 */
 		memset(&state->archived, 0, sizeof(state->archived));
 		return;
