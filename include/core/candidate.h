@@ -14,9 +14,9 @@
 
 /* The node with the position of rule 3 has all once the covers are met. */
 #define CANDIDATE_RULE_LIST(X)						\
-	X(1, "eligible: a running standby with a position, not tagged "	\
-	    "no_failover, nor apply_delay unless requested, with free space " \
-	    "for WAL, whose last order has not failed")			\
+	X(1, "eligible: a running standby with a known WAL position and free " \
+	    "space for WAL, whose last order has not failed; not tagged " \
+	    "no_failover, nor apply_delay unless requested")		\
 	X(2, "clients can reach it, as far as is known")		\
 	X(3, "greatest position: epoch, then LSN")			\
 	X(4, "requested by the operator")				\

@@ -20,25 +20,26 @@
  */
 /* clang-format off */
 #define DUTY_TABLE(X)							\
-	X(DUTY_NONE, false, "nothing more")				\
-	X(DUTY_DONE, false, "the order is carried out")			\
+	X(DUTY_NONE, false, "nothing more to do")			\
+	X(DUTY_DONE, false, "the order has been carried out")		\
 	X(DUTY_DONE_WATCHING, false,					\
-	    "the order is carried out; probe often")			\
+	    "the order has been carried out; probe frequently")		\
 	X(DUTY_DONE_HALTED, false,					\
-	    "the order is carried out; report why replay has stopped")	\
+	    "the order has been carried out; report why replay has stopped") \
 	X(DUTY_WAIT, false, "wait")					\
 	X(DUTY_WAIT_HALTED, false, "wait; report why replay has stopped")	\
-	X(DUTY_FAIL, false, "cannot be carried out")			\
-	X(DUTY_REWRITE, false, "rewrite the files and reload")	\
+	X(DUTY_FAIL, false, "the order cannot be carried out")		\
+	X(DUTY_REWRITE, false, "rewrite the configuration files and reload") \
 	X(DUTY_CONFIGURE, false, "set the upstream and reload")		\
 	X(DUTY_OPEN_GATE, false, "open the restart gate")		\
 	X(DUTY_MAKE_ROLES, false, "create the roles and set the password") \
 	X(DUTY_MAKE_SLOTS, false, "create and drop replication slots")	\
-	X(DUTY_ADVANCE_SLOTS, false, "advance the unused slots")	\
+	X(DUTY_ADVANCE_SLOTS, false, "advance the unused replication slots") \
 	X(DUTY_LEARN_LIST, false, "read synchronous_standby_names") \
-	X(DUTY_CHANGE_LIST, false, "apply the synchronous list")	\
+	X(DUTY_CHANGE_LIST, false, "apply synchronous_standby_names")	\
 	X(DUTY_CHECKPOINT, false, "checkpoint")				\
-	X(DUTY_AWAIT_COPIES, false, "wait for the copies of logical slots") \
+	X(DUTY_AWAIT_COPIES, false, "wait for logical slots to be "	\
+	    "synchronized")						\
 	X(DUTY_CHECKPOINT_ASIDE, true, "checkpoint in the background")	\
 	X(DUTY_ASK_HOOKS, true, "wait for the hooks to approve")		\
 	X(DUTY_ASK_SUCCESSOR, true,					\
@@ -50,9 +51,9 @@
 	X(DUTY_RENEW_SLOTS, true, "recreate lost slots")		\
 	X(DUTY_KEEP_WAL, true, "release archived WAL")	\
 	X(DUTY_TRY_ARCHIVE, true, "switch WAL for a new archive_command") \
-	X(DUTY_EMPTY_ARCHIVE, true, "empty archive_command")		\
-	X(DUTY_REPAIR, true, "revert what ALTER SYSTEM has overridden")	\
-	X(DUTY_TAKE_HBA, true, "apply changes of pg_hba.conf")
+	X(DUTY_EMPTY_ARCHIVE, true, "clear archive_command")		\
+	X(DUTY_REPAIR, true, "revert overrides made with ALTER SYSTEM")	\
+	X(DUTY_TAKE_HBA, true, "apply changes to pg_hba.conf")
 /* clang-format on */
 
 enum duty {

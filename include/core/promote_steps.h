@@ -20,9 +20,10 @@
 	X(PROMOTE_NONE, "not started")					\
 	X(PROMOTE_LEASE, "ask for the lease")				\
 	X(PROMOTE_HOLD, "wait for the lease")				\
-	X(PROMOTE_FILES, "write the list and history files, reload")	\
-	X(PROMOTE_LIST, "verify the list in a session")			\
-	X(PROMOTE_CALL, "arm the guard, call pg_promote")		\
+	X(PROMOTE_FILES, "write the standby names and timeline history, then " \
+	    "reload")							\
+	X(PROMOTE_LIST, "verify synchronous_standby_names in a session") \
+	X(PROMOTE_CALL, "arm the guard and call pg_promote")		\
 	X(PROMOTE_POLL, "query the new timeline")			\
 	X(PROMOTE_FORK, "read where the timeline begins")		\
 	X(PROMOTE_OPEN, "read-write")					\
@@ -38,17 +39,17 @@ enum promote_step {
 
 #define PROMOTE_EVENT_LIST(X)						\
 	X(PROMOTE_ASKED, "a promotion is requested")			\
-	X(PROMOTE_UNSEALED, "it was not sealed here")			\
+	X(PROMOTE_UNSEALED, "this agent did not seal the epoch")	\
 	X(PROMOTE_SENT, "asked")					\
 	X(PROMOTE_GRANTED, "the lease is held")				\
-	X(PROMOTE_UNHEARD, "no answer for a while")			\
+	X(PROMOTE_UNHEARD, "the lease request is still unanswered")	\
 	X(PROMOTE_LOST, "the lease has expired")			\
 	X(PROMOTE_DONE, "done")						\
 	X(PROMOTE_ERROR, "error")					\
 	X(PROMOTE_NOT_YET, "not yet")					\
-	X(PROMOTE_EXPECTED, "the expected timeline")			\
-	X(PROMOTE_UNEXPECTED, "another timeline")			\
-	X(PROMOTE_VETOED, "a hook has refused it")
+	X(PROMOTE_EXPECTED, "the server is on the expected timeline")	\
+	X(PROMOTE_UNEXPECTED, "the server is on an unexpected timeline") \
+	X(PROMOTE_VETOED, "a hook has refused the promotion")
 
 enum promote_event {
 #define X(name, text) name,

@@ -38,15 +38,15 @@
 #define SEAL_STEP_LIST(X)						\
 	X(SEAL_NONE, "not started")					\
 	X(SEAL_END_RECEIVERS, "terminate every walreceiver")			\
-	X(SEAL_CUT, "write files without an upstream, reload")		\
+	X(SEAL_CUT, "remove the upstream settings and reload")		\
 	X(SEAL_SETTINGS, "verify the settings in a session")		\
 	X(SEAL_QUIET, "look for running or starting walreceivers")	\
 	X(SEAL_STILL, "look for walreceivers again")			\
-	X(SEAL_POSITION, "read the position")				\
+	X(SEAL_POSITION, "read the WAL position")			\
 	X(SEAL_WATCH, "sealed: watch for walreceivers")			\
 	X(SEAL_FETCH, "stream from the member with more WAL")		\
 	X(SEAL_RECEIVE, "wait for the missing WAL")			\
-	X(SEAL_JOIN, "set the next primary as upstream, reload")	\
+	X(SEAL_JOIN, "set the next primary as upstream and reload")	\
 	X(SEAL_JOINED, "stream from the next primary")			\
 	X(SEAL_KILL, "have the guard kill PostgreSQL")
 
@@ -59,21 +59,21 @@ enum seal_step {
 
 #define SEAL_EVENT_LIST(X)						\
 	X(SEAL_ASKED, "a seal is requested")				\
-	X(SEAL_STANDS, "the files already have no upstream")		\
-	X(SEAL_ENDED, "they were signalled")				\
+	X(SEAL_STANDS, "the configuration already names no upstream")	\
+	X(SEAL_ENDED, "the walreceivers were signalled")		\
 	X(SEAL_WRITTEN, "written")					\
 	X(SEAL_ERROR, "error")						\
-	X(SEAL_EMPTY, "no upstream, no restore_command")		\
-	X(SEAL_NOT_EMPTY, "not empty yet")				\
-	X(SEAL_FOUND, "there is one")					\
-	X(SEAL_FREE, "there is none")					\
-	X(SEAL_NOT_PARKED, "replay has not reached the end yet")	\
-	X(SEAL_PLACE, "the position is known")				\
+	X(SEAL_EMPTY, "no upstream or restore_command is set")		\
+	X(SEAL_NOT_EMPTY, "the upstream settings are still set")	\
+	X(SEAL_FOUND, "a walreceiver was found")			\
+	X(SEAL_FREE, "no walreceiver was found")			\
+	X(SEAL_NOT_PARKED, "replay has not reached the end of WAL yet")	\
+	X(SEAL_PLACE, "the WAL position is known")			\
 	X(SEAL_REST, "another member has more WAL")			\
-	X(SEAL_COMING, "still receiving")				\
-	X(SEAL_HERE, "all received")					\
+	X(SEAL_COMING, "WAL is still being received")			\
+	X(SEAL_HERE, "all WAL has been received")			\
 	X(SEAL_STOPS, "the stream has stalled")				\
-	X(SEAL_NAMED, "the next primary is named")			\
+	X(SEAL_NAMED, "the next primary has been chosen")		\
 	X(SEAL_LATE, "timeout")
 
 enum seal_event {

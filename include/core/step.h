@@ -16,10 +16,10 @@
 #include "core/rejoin.h"
 
 #define STEP_TABLE(X)							\
-	X(STEP_IDLE, "nothing is asked of this node")			\
-	X(STEP_DONE, "the order is carried out")			\
+	X(STEP_IDLE, "this node has nothing to do")			\
+	X(STEP_DONE, "the order has been carried out")			\
 	X(STEP_WAIT, "wait")						\
-	X(STEP_FAIL, "cannot be carried out")				\
+	X(STEP_FAIL, "the order cannot be carried out")			\
 	X(STEP_KILL, "kill PostgreSQL through its guard")		\
 	X(STEP_STOP, "stop PostgreSQL fast")				\
 	X(STEP_RELEASE, "release the lease")				\
@@ -27,20 +27,20 @@
 	X(STEP_START_PRIMARY, "start PostgreSQL read-write")		\
 	X(STEP_START_STANDBY, "start PostgreSQL as a standby")		\
 	X(STEP_START_ALONE, "start PostgreSQL as a standby without upstream") \
-	X(STEP_SEAL, "disconnect from older epochs, find the position")	\
-	X(STEP_SEAL_STOPPED, "read the position from pg_control")	\
+	X(STEP_SEAL, "disconnect from older epochs and find the WAL position") \
+	X(STEP_SEAL_STOPPED, "read the WAL position from pg_control")	\
 	X(STEP_PROMOTE, "become primary")				\
-	X(STEP_SERVE, "maintain role, slots and synchronous list")	\
+	X(STEP_SERVE, "maintain the role, slots and synchronous standbys") \
 	X(STEP_CONFIGURE, "set the upstream and reload")		\
 	X(STEP_FOLLOW, "stream")					\
-	X(STEP_RENEW, "wait for a new incarnation, to be rewound")	\
+	X(STEP_RENEW, "wait for permission to rewind")			\
 	X(STEP_REWIND, "pg_rewind")					\
 	X(STEP_JUDGE_REWIND, "check what the interrupted rewind changed") \
 	X(STEP_ASK_CLONE, "wait to be cloned again")			\
 	X(STEP_RECLONE, "copy the data directory again")		\
 	X(STEP_CLONE, "copy the data directory")			\
-	X(STEP_TAKE_RESTORED, "put the restored copy in place")		\
-	X(STEP_KEEP_CLONE, "keep the finished copy")			\
+	X(STEP_TAKE_RESTORED, "switch to the restored copy")		\
+	X(STEP_KEEP_CLONE, "keep the finished copy of the data directory") \
 	X(STEP_UNDO_CLONE, "remove the copy")
 
 enum step {

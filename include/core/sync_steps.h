@@ -22,13 +22,14 @@
 
 #define LIST_STEP_LIST(X)						\
 	X(LIST_NONE, "not started")					\
-	X(LIST_REPAIR, "revert the outside change, reload")		\
-	X(LIST_DUMMY, "write the dummy list, reload")			\
+	X(LIST_REPAIR, "revert the external change and reload")		\
+	X(LIST_DUMMY, "set a dummy synchronous standby and reload")	\
 	X(LIST_WAITER, "test whether a commit waits")			\
-	X(LIST_RISE, "write FIRST k (dummy, names), reload")		\
-	X(LIST_RISEN, "check walsenders for FIRST")			\
-	X(LIST_WRITE, "write the list, reload")				\
-	X(LIST_CONFIRM, "check walsenders for the list")		\
+	X(LIST_RISE, "set FIRST with a dummy and the real standbys, then " \
+	    "reload")							\
+	X(LIST_RISEN, "check that the walsenders have applied FIRST")	\
+	X(LIST_WRITE, "write synchronous_standby_names and reload")	\
+	X(LIST_CONFIRM, "check that the walsenders have applied the setting") \
 	X(LIST_IN_FORCE, "in effect")
 
 enum list_step {
@@ -39,17 +40,17 @@ enum list_step {
 };
 
 #define LIST_EVENT_LIST(X)						\
-	X(LIST_FOREIGN, "the list was changed outside failoverd")	\
-	X(LIST_UNSEEN, "no commit was seen to wait")			\
-	X(LIST_RISES, "its k is greater than before")			\
-	X(LIST_DIFFERS, "another list is in effect")			\
-	X(LIST_STANDS, "it is already in the files")			\
+	X(LIST_FOREIGN, "the standby names were changed outside failoverd") \
+	X(LIST_UNSEEN, "no commit has been seen waiting")		\
+	X(LIST_RISES, "more standbys must acknowledge than before")	\
+	X(LIST_DIFFERS, "different standby names are in effect")	\
+	X(LIST_STANDS, "the standby names are already configured")	\
 	X(LIST_WRITTEN, "written")					\
 	X(LIST_ERROR, "error")						\
-	X(LIST_NOT_TAKEN, "not applied by all yet")			\
-	X(LIST_TAKEN, "applied by all")					\
-	X(LIST_BEHIND, "too few of the list have caught up")		\
-	X(LIST_DONE, "k of the list have caught up")
+	X(LIST_NOT_TAKEN, "not all walsenders have applied the setting") \
+	X(LIST_TAKEN, "all walsenders have applied the setting")	\
+	X(LIST_BEHIND, "too few synchronous standbys have caught up")	\
+	X(LIST_DONE, "enough synchronous standbys have caught up")
 
 enum list_event {
 #define X(name, text) name,

@@ -117,7 +117,7 @@ ok($t->wait_until(sub {
 # then names no host.
 is_deeply([ grep { $_ ne 1 && !/error: FATAL: .* starting up/ } @answers ], [],
     'every client finds the primary');
-unlike(substr(slurp($log), $length), qr/restarting it to open its TCP port/,
+unlike(substr(slurp($log), $length), qr/restarting \w+ to open its TCP port/,
     'it has not had to recover twice for that');
 
 # A former primary whose agent cannot reach any other agent stays behind the

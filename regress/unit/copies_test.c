@@ -297,7 +297,8 @@ test_loss(void)
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2, "but by order");
 	ok(strstr(w.trace.text,
-	       "n2 missed epoch 3 on n3: the commits made there will be lost, "
+	       "n2 is missing the WAL of epoch 3 on n3: "
+	       "those commits will be lost, "
 	       "at least 4096 bytes of WAL (") != NULL,
 	    "which says what is lost");
 }

@@ -254,7 +254,8 @@ test_switchover(void)
 {
 	begin_switchover();
 	is_int(wanted(), CMD_NONE, "prepare: checkpoints first");
-	is_trace("switchover to n3: checkpoint on n1 running, on n3 running\n",
+	is_trace("switchover to n3: the checkpoint on n1 is running, "
+	    "and the one on n3 is running\n",
 	    "prepare: why it waits");
 	report_of(1)->order_result = report_of(3)->order_result = ORDER_DONE;
 	report_of(1)->order_index = job()->step_index - 1;
@@ -266,11 +267,13 @@ test_switchover(void)
 	say(3);
 	result_of(1, ORDER_DONE);
 	is_int(wanted(), CMD_NONE, "one checkpoint is not two");
-	is_trace("switchover to n3: checkpoint on n1 done, on n3 running\n",
+	is_trace("switchover to n3: the checkpoint on n1 is done, "
+	    "and the one on n3 is running\n",
 	    "prepare: which one is missing");
 	result_of(3, ORDER_DONE);
 	is_int(wanted(), CMD_JOB_STEP, "both: stop");
-	is_trace("switchover to n3: checkpoint on n1 done, on n3 done\n",
+	is_trace("switchover to n3: the checkpoint on n1 is done, "
+	    "and the one on n3 is done\n",
 	    "stop: why");
 	is_int(w.decision.command.u.job_step.step, JOB_STEP_STOP, "stop");
 	is_text(w.decision.command.u.job_step.text,
@@ -282,12 +285,14 @@ test_switchover(void)
 	stopped(HERE + 0x80);
 	is_int(wanted(), CMD_NONE, "the target lacks the shutdown "
 	    "checkpoint: no seal");
-	is_trace("switchover: n1 stopped at 0/3000080, n3 has 0/3000000\n",
+	is_trace("switchover: n1 stopped at 0/3000080, and n3 has "
+	    "received WAL up to 0/3000000\n",
 	    "why not yet");
 	report_of(3)->receive_lsn = LSN(HERE + 0x80);
 	say(3);
 	is_int(wanted(), CMD_SEAL, "it has it: seal");
-	is_trace("switchover: n1 stopped at 0/3000080, n3 has 0/3000080\n",
+	is_trace("switchover: n1 stopped at 0/3000080, and n3 has "
+	    "received WAL up to 0/3000080\n",
 	    "why now");
 	ok(apply(&w.decision.command), "the point of no return");
 	new_phase();

@@ -27,7 +27,8 @@ test_growing(void)
 	cluster_start(1);
 	id = add_member("n2", true);
 	is_int(decides(), DECIDE_ADD_LEARNER, "a new member: learner");
-	is_trace("n2 is a member -> learner\n", "why");
+	is_trace("member n2 is not in the consensus group -> "
+	    "add it as a learner\n", "why");
 	set_voters(1);
 	set_phase(id, MEMBER_READY, false);
 	be_well_all();
@@ -45,7 +46,8 @@ test_growing(void)
 	pass_ms(1);
 	say_all();
 	ok(acts(DECIDE_PROMOTE_VOTER, 2), "then the second becomes a voter");
-	is_trace("1 voters among 3 members that can vote -> n2 becomes a "
+	is_trace("too few voters: 1 of the 3 members that could vote "
+	    "-> n2 becomes a "
 	    "voter\n",
 	    "why");
 	change_voters(2);
@@ -278,7 +280,8 @@ test_removing(void)
 	remove_member(4);
 	w.input.config_since = w.now;
 	ok(acts(DECIDE_REMOVE_SERVER, 4), "a removed learner goes at once");
-	is_trace("server 4 is not a member -> removed\n", "why");
+	is_trace("server 4 is no longer a member -> remove it from the "
+	    "consensus group\n", "why");
 	remove_member(3);
 	ok(member_of(3)->leaving, "a voter is marked first");
 	w.config = before;

@@ -314,7 +314,8 @@ test_lost(void)
 	    "nobody is counted on");
 	is_trace("synchronous_standby_names on n1 was changed outside "
 	    "failoverd -> only that node is known to have all acknowledged "
-	    "commits until this is in effect: any 1 of n2, n3\n", "why");
+	    "commits until the correct setting is restored: "
+	    "any 1 of n2, n3\n", "why");
 	ok(apply(&w.decision.command), "committed");
 	ok(w.state.covers[0].k == 0 && w.state.covers[0].count == 2 &&
 	    w.state.sync.k == 1 && !w.state.sync_settled, "K = 0");

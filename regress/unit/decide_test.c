@@ -99,10 +99,10 @@ test_refusal(void)
 	    CANDIDATE(1, "n2") BEFORE(8) CANDIDATE(2, "n3")
 	    "cover of epoch 1: " ALONE ", so commits may exist only on n1 -> "
 	    "not met: that node is not sealed with its WAL\n"
-	    "no node could be promoted after a seal -> not sealed, epoch 1 "
-	    "stays open\n"
+	    "no node could be promoted after a seal -> epoch 1 is not "
+	    "sealed and stays open\n"
 	    "this coordinator cannot reach all nodes -> transfer its role to "
-	    "n3, which might\n", "refusal: why not");
+	    "n3, which may reach more\n", "refusal: why not");
 	be_well_all();
 	primary_dies();
 	ok(carry_out(CMD_SEAL), "its own death is another matter");
@@ -836,7 +836,7 @@ test_async(void)
 	async_cluster(1, HERE + 100);
 	is_int(wanted(), CMD_SEAL, "async: within max_lag_bytes");
 	ok(strstr(w.trace.text, "async: 100 bytes behind the primary's last "
-	    "known position, max_lag_bytes 100 -> allowed")
+	    "known position, and max_lag_bytes is 100 -> allowed")
 	    != NULL, "  and says so");
 	async_cluster(1, HERE + 101);
 	is_int(wanted(), CMD_NONE, "async: one byte more: refused");
@@ -844,8 +844,9 @@ test_async(void)
 	async_cluster(0, 0);
 	is_int(wanted(), CMD_NONE, "async: a position nobody heard is "
 	    "unknown, not zero");
-	ok(strstr(w.trace.text, "async: only 0 of 3 voters know how far epoch "
-	    "1 got -> too far behind") != NULL, "  and says so");
+	ok(strstr(w.trace.text, "async: only 0 of 3 voters know the last "
+	    "WAL position of epoch 1 -> assumed to be too far behind")
+	    != NULL, "  and says so");
 	async_cluster(1, HERE);
 	report_of(3)->primary_heard.epoch = 0;
 	report_of(3)->primary_heard.lsn = LSN(0);
@@ -1249,7 +1250,7 @@ test_waits_for_standbys(void)
 	is_int(wanted(), CMD_NONE, "a standby about to be sealed: a moment's "
 	    "wait");
 	ok(strstr(w.trace.text, "-> waiting briefly: 0 of 1 synchronous "
-	    "standbys are sealed, 1 more are running")
+	    "standbys are sealed, and 1 more are running")
 	    != NULL, "  and says so");
 	keep_seal(3, 1, HERE);
 	is_int(wanted(), CMD_PROMOTE, "it is sealed: promoted");

@@ -36,7 +36,7 @@ test_last_round(void)
 	vanish_together(heartbeat_ms);
 	is_int(wanted(), CMD_NONE,
 	    "a needed standby that vanished with the primary: no seal");
-	ok(strstr(w.trace.text, "not sealed, epoch 1 stays open") != NULL,
+	ok(strstr(w.trace.text, "epoch 1 is not sealed and stays open") != NULL,
 	    "... because no promotion could follow");
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 0,

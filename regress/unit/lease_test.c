@@ -106,18 +106,20 @@ test_voter_denies(void)
 	voter.promise = 3;
 	ok(asks(&m, 100000), "sealed for this epoch: grants it");
 	fresh_voter();
-	is_denied(message(LEASE_REQUEST, 4, 1), "no such promotion committed "
-	    "here", "an epoch no promotion names");
+	is_denied(message(LEASE_REQUEST, 4, 1), "this voter has not seen that "
+	    "promotion committed", "an epoch no promotion names");
 	voter.promise = 0;
-	is_denied(message(LEASE_REQUEST, 2, 1), "the epoch is over",
+	is_denied(message(LEASE_REQUEST, 2, 1), "the epoch has ended",
 	    "an older epoch");
 	m.holder_id = 5;
 	is_denied(m, "another node is the primary", "another node");
 	m.holder_id = 1;
 	m.config_index = 9;
-	is_denied(m, "the voters differ", "other voter configuration");
+	is_denied(m, "the primary and this voter have different lists of "
+	    "voters", "other voter configuration");
 	m.config_index = 11;
-	is_denied(m, "the voters differ", "newer voter configuration");
+	is_denied(m, "the primary and this voter have different lists of "
+	    "voters", "newer voter configuration");
 	ok(is_clear(100000), "what was denied was not promised");
 }
 
@@ -245,7 +247,8 @@ test_longer_lease(void)
 	ask.lease_ms = 100000;
 	ok(!asks(&ask, 100000), "a longer lease than the voter knows of is "
 	    "denied");
-	is_text(reply.why, "the lease is longer than the setting here", "why");
+	is_text(reply.why, "the requested lease is longer than this voter's "
+	    "lease setting", "why");
 	ok(is_clear(100000), "and is no promise");
 	longest = 100000;
 	ok(asks(&ask, 100000), "once it is agreed on, it is granted");

@@ -41,26 +41,32 @@ test_frozen(void)
 	seal(2);
 	/* Even if they were decided upon the present version. */
 	begin.based_on = done.based_on = drop.based_on = w.state.version;
-	is_ignored(apply(&begin), "the cover of epoch 1 is frozen",
+	is_ignored(apply(&begin), "the cover of epoch 1 can no longer be "
+	    "changed",
 	    "frozen from the seal on: \"async since\"");
 	begin.u.sync_begin.list = list_of(1, 2, 3);
-	is_ignored(apply(&begin), "the cover of epoch 1 is frozen",
+	is_ignored(apply(&begin), "the cover of epoch 1 can no longer be "
+	    "changed",
 	    "frozen from the seal on: a wider list");
-	is_ignored(apply(&done), "the cover of epoch 1 is frozen",
+	is_ignored(apply(&done), "the cover of epoch 1 can no longer be "
+	    "changed",
 	    "frozen from the seal on: a confirmation");
-	is_ignored(apply(&drop), "covers are frozen",
+	is_ignored(apply(&drop), "the covers cannot be dropped at this point",
 	    "frozen from the seal on: dropping");
 	begin.u.sync_begin.epoch = done.u.sync_done.epoch = 2;
-	is_ignored(apply(&begin), "the cover of epoch 2 is frozen",
+	is_ignored(apply(&begin), "the cover of epoch 2 can no longer be "
+	    "changed",
 	    "an epoch not promoted has no list");
 	ok(memcmp(newest(), &before, sizeof(before)) == 0,
 	    "the cover is what it was");
 	promote(2, 2, 1, 3, 0);
 	begin.based_on = done.based_on = w.state.version;
 	begin.u.sync_begin.epoch = done.u.sync_done.epoch = 1;
-	is_ignored(apply(&begin), "the cover of epoch 1 is frozen",
+	is_ignored(apply(&begin), "the cover of epoch 1 can no longer be "
+	    "changed",
 	    "frozen after the promotion too");
-	is_ignored(apply(&done), "the cover of epoch 1 is frozen",
+	is_ignored(apply(&done), "the cover of epoch 1 can no longer be "
+	    "changed",
 	    "and its confirmation");
 }
 
@@ -120,7 +126,8 @@ test_old_version(void)
 		c.based_on = 0;
 		ok(!apply(&c), "a decision that rests on nothing has no "
 		    "effect");
-		is_text(w.why, "decision was based on state version 0, now 3",
+		is_text(w.why, "the decision was based on state version 0, "
+	    "but the current version is 3",
 		    "  and says so");
 	}
 }
@@ -215,7 +222,8 @@ test_promote_whom(void)
 	id = add_member("n7", true);
 	c = promotion(2, id, 0, 0, 0);
 	remove_member(id);
-	is_ignored(apply(&c), "decision was based on state version 4, now 5",
+	is_ignored(apply(&c), "the decision was based on state version 4, "
+	    "but the current version is 5",
 	    "nor a member that was removed meanwhile");
 	c.based_on = w.state.version;
 	is_ignored(apply(&c), "the node to promote has changed in the meantime",
@@ -308,7 +316,7 @@ test_cover_of_epochs(void)
 	    "the burnt one too");
 	is_int((long long)w.state.covers[2].next_begin.value, 0,
 	    "the newest has no next");
-	is_ignored(drop_covers(3), "covers are frozen",
+	is_ignored(drop_covers(3), "the covers cannot be dropped at this point",
 	    "dropping the newest cover");
 	ok(drop_covers(2), "dropping the older ones");
 	is_int(w.state.cover_count, 1, "leaves the newest");
@@ -561,8 +569,8 @@ test_renew(void)
 	ok(!cover_has(newest(), member->id, member->incarnation),
 	    "it never counts in the old U");
 	is_cover(newest(), 1, 2, "which is what it was");
-	is_ignored(apply(&decided), "decision was based on state version 3, "
-	    "now 4",
+	is_ignored(apply(&decided), "the decision was based on state version "
+	    "3, but the current version is 4",
 	    "what was decided with the old one in mind");
 	is_ignored(apply(&c), "no member has id 3", "nobody twice");
 

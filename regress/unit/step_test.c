@@ -813,7 +813,7 @@ test_primary(void)
 	is_step(f, STEP_SERVE, "", "without a majority: its guard counts, "
 	    "not this table");
 	f.log_applied = false;
-	is_step(f, STEP_WAIT, "own log", "a primary whose agent has just "
+	is_step(f, STEP_WAIT, "consensus log", "a primary whose agent has just "
 	    "begun");
 	f.log_applied = true;
 	f.answering = false;
@@ -830,8 +830,8 @@ test_primary(void)
 	f.may_write = true;
 	is_step(f, STEP_START_PRIMARY, "", "the same with the lease");
 	f.log_applied = false;
-	is_step(f, STEP_WAIT, "own log", "the same, but its list may be older "
-	    "than the cover");
+	is_step(f, STEP_WAIT, "consensus log", "the same, but its list may be "
+	    "older than the cover");
 	f.log_applied = true;
 	f.control_known = false;
 	is_step(f, STEP_READ_CONTROL, "", "before its pg_control was read");
@@ -1005,7 +1005,7 @@ test_others(void)
 	f = primary(ORDER_PROMOTE);
 	is_step(f, STEP_DONE, "", "a promotion that is done");
 	f.armed_epoch = f.opened_epoch = EPOCH - 1;
-	is_step(f, STEP_KILL, "another epoch", "read-write for the epoch "
+	is_step(f, STEP_KILL, "different epoch", "read-write for the epoch "
 	    "before");
 	f = running(ORDER_PROMOTE);
 	f.guarded = f.answering = false;

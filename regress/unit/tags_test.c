@@ -134,7 +134,7 @@ test_enough(void)
 	    "24 days (576h)");
 	refused(2, TAG_PRIORITY, 1001, "priority must be between -1000 and "
 	    "1000");
-	refused(2, TAG_COUNT, 1, "there is no tag 5");
+	refused(2, TAG_COUNT, 1, "unrecognized tag number 5");
 }
 
 int

@@ -183,7 +183,7 @@ decide_seal(const struct facts *f, struct decision *d, struct trace *trace,
 	if (decide_rule(f, true, &ruling, trace) == RULING_REFUSED &&
 	    !RULE_OFF("last-round")) {
 		trace_add(trace, "no node could be promoted after a seal -> "
-		    "not sealed, epoch %llu stays open",
+		    "epoch %llu is not sealed and stays open",
 		    (unsigned long long)f->reign->epoch);
 		return false;
 	}
@@ -392,7 +392,7 @@ wait_for_standbys(const struct facts *f, uint32_t winner,
 	if (coming == 0 || sealed >= state->settings.sync_standbys)
 		return false;
 	trace_add(trace, "-> waiting briefly: %u of %lld synchronous standbys "
-	    "are sealed, %u more are running", sealed,
+	    "are sealed, and %u more are running but not sealed yet", sealed,
 	    (long long)state->settings.sync_standbys, coming);
 	return true;
 }
@@ -621,78 +621,86 @@ static const struct {
 	const char *what;
 } rows[] = {
 	{ CALM | IN(REIGN_PROMOTING) | IN(REIGN_SEALING), decide_late,
-	    "coordinator was stalled -> wait, or transfer its role" },
+	    "the coordinator was stalled -> wait, or transfer its role" },
 	{ IN(REIGN_SEALING), row_promote,
-	    "seal is complete -> fetch missing WAL, promote" },
+	    "the seal is complete -> fetch any missing WAL, then promote" },
 	{ IN(REIGN_PROMOTING), row_opened,
-	    "new primary is read-write -> record it" },
+	    "the new primary is read-write -> record that its epoch is open" },
 	{ IN(REIGN_PROMOTING), row_promotion_failed,
-	    "promotion failed -> seal again" },
-	{ IN(REIGN_OPEN), row_primary_died, "primary exited -> seal" },
+	    "the promotion failed -> start another failover" },
+	{ IN(REIGN_OPEN), row_primary_died, "the primary has exited -> start a "
+	    "failover" },
 	{ IN(REIGN_OPEN), row_primary_renewed,
-	    "primary lost its state -> seal" },
-	{ IN(REIGN_OPEN), row_primary_silent, "primary silent -> seal" },
-	{ IN(REIGN_OPEN), row_primary_idle, "primary does not start -> seal" },
+	    "the primary's agent has lost its state -> start a failover" },
+	{ IN(REIGN_OPEN), row_primary_silent, "the primary does not respond -> "
+	    "start a failover" },
+	{ IN(REIGN_OPEN), row_primary_idle, "the primary does not start -> "
+	    "start a failover" },
 	{ IN(REIGN_OPEN), row_failover_ordered,
-	    "operator ordered a failover -> seal" },
+	    "the operator ordered a failover -> start it" },
 	{ IN(REIGN_OPEN), decide_restore,
-	    "restored copy is accepted -> next step" },
+	    "a restored copy was accepted -> continue switching to it" },
 	{ IN(REIGN_OPEN), decide_switchover,
-	    "switchover in progress -> next step" },
+	    "a switchover is in progress -> take its next step" },
 	{ IN(REIGN_OPEN), decide_scheduled,
-	    "scheduled switchover is due -> start it" },
+	    "a scheduled switchover is due -> start it" },
 	{ CALM | IN(REIGN_PROMOTING) | IN(REIGN_SEALING),
-	    decide_clone, "clone in progress -> next step" },
+	    decide_clone, "a clone is in progress -> take its next step" },
 	{ IN(REIGN_OPEN), decide_sync,
-	    "standbys come or go -> update the synchronous set" },
+	    "a standby has joined or left -> update the synchronous standbys" },
 	{ IN(REIGN_OPEN), decide_cover_drop,
-	    "old cover no longer needed -> drop it" },
+	    "the cover of an old epoch is no longer needed -> drop it" },
 	{ IN(REIGN_OPEN), decide_upstream,
-	    "upstream lost or back -> redirect its standby" },
+	    "an upstream has failed or recovered -> redirect its standby" },
 	{ IN(REIGN_OPEN), decide_renewal,
-	    "node needs a rewind -> new incarnation" },
+	    "a node needs a rewind -> give it a new incarnation" },
 	{ IN(REIGN_OPEN), decide_reclone,
-	    "standby cannot rejoin -> clone it again" },
+	    "a standby cannot rejoin -> clone it again" },
 	{ CALM, decide_membership,
-	    "members changed -> adjust the voters" },
+	    "the membership has changed -> adjust the voters" },
 	{ CALM, decide_transfer,
-	    "coordinator is on the primary -> transfer its role" },
+	    "the coordinator runs on the primary's node -> transfer its role" },
 	{ IN(REIGN_OPEN) | IN(REIGN_SEALING), decide_pass_on,
-	    "no eligible candidate, a node unreachable -> transfer the "
-	    "coordinator" },
+	    "no node is eligible and one is unreachable -> transfer the "
+	    "coordinator role" },
 	{ CALM, decide_level,
-	    "all members upgraded -> raise the format level" },
+	    "all members are upgraded -> raise the format level" },
 	{ CALM, decide_store,
-	    "state files advanced -> record their numbers" },
+	    "a member's state files have a newer version -> record it" },
 	{ IN(REIGN_OPEN), decide_followed,
-	    "all standbys stream -> record the time" },
+	    "all standbys are streaming -> record how long that took" },
 	{ CALM, decide_secret,
 	    "all reachable members have a new secret -> activate it" },
 	{ CALM, decide_key,
-	    "member uses only its new key -> pin it" },
+	    "a member uses only its new key -> revoke its old key" },
 	{ IN(REIGN_OPEN), decide_lag,
-	    "standby lags or has caught up -> record an event" },
+	    "a standby is lagging or has caught up -> record an event" },
 	{ IN(REIGN_SEALING), decide_learner,
-	    "member unknown to the consensus -> add as a learner" },
+	    "a member is not in the consensus group -> add it as a learner" },
 	{ IN(REIGN_OPEN), decide_slots,
-	    "member absent too long -> drop its slots" },
-	{ IN(REIGN_OPEN), decide_restart, "restart in progress -> next step" },
+	    "a member has been absent too long -> drop its replication slots" },
+	{ IN(REIGN_OPEN), decide_restart, "a restart is in progress -> take "
+	    "its next step" },
 	{ IN(REIGN_OPEN), decide_stuck,
-	    "setting is higher on the primary -> restart the standby" },
+	    "a standby needs the primary's higher setting -> restart the "
+	    "standby" },
 	{ IN(REIGN_OPEN) | IN(REIGN_PROMOTING) | IN(REIGN_SEALING),
 	    decide_maintenance,
-	    "maintenance begins or expires -> switch over, or end it" },
+	    "maintenance begins or expires -> switch over, or end the "
+	    "maintenance" },
 	{ IN(REIGN_OPEN), decide_unreached,
-	    "clients cannot reach the primary -> hand over" },
+	    "clients cannot reach the primary -> replace the primary" },
 	{ IN(REIGN_OPEN), decide_archive,
-	    "WAL archived or overdue -> record it, or have a node push it" },
+	    "WAL was archived or is overdue -> record it, or have a node "
+	    "archive it" },
 	{ IN(REIGN_OPEN), decide_backup,
-	    "backup or test is due -> choose a node to run it" },
+	    "a backup or restore test is due -> choose a node to run it" },
 	{ CALM, decide_handover,
-	    "member is being adopted or handed back -> next step" },
-	{ IN(REIGN_WATCHED), decide_seen, "a primary is observed -> record it" },
+	    "a member is being adopted or handed back -> take the next step" },
+	{ IN(REIGN_WATCHED), decide_seen, "an observed node is the primary -> "
+	    "record it" },
 	{ IN(REIGN_WATCHED), decide_missed,
-	    "observed primary is gone -> record what would be done" },
+	    "the observed primary is gone -> record what failoverd would do" },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
 

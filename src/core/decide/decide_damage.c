@@ -76,7 +76,8 @@ why_wait(const struct facts *f, bool damaged)
 	if ((f->job != NULL && f->job->kind != JOB_CLONE) || f->restart != NULL)
 		return "waiting for the running job";
 	if (decide_has_just_begun(f))
-		return "waiting: the primary or the coordinator is new";
+		return "waiting: the primary or the coordinator has only just "
+		       "taken over";
 	if (standby_is_suspected(f))
 		return "waiting: files may be missing on a standby too";
 	if (!damaged && !refusal_is_local(f))

@@ -274,7 +274,8 @@ switchover_prepare(const struct facts *f, struct decision *d,
 	bool ready = at_primary == ORDER_DONE && at_target == ORDER_DONE &&
 	    target_flaw(f, job) == NULL;
 
-	trace_add(trace, "switchover to %s: checkpoint on %s %s, on %s %s",
+	trace_add(trace, "switchover to %s: the checkpoint on %s is %s, and "
+	    "the one on %s is %s",
 	    target, state_name(f->reign->primary_id, f->state),
 	    at_primary == ORDER_DONE ? "done" : "running", target,
 	    at_target == ORDER_DONE ? "done" : "running");
@@ -396,7 +397,8 @@ switchover_stop(const struct facts *f, struct decision *d,
 		if (there != NULL)
 			received = lsn_max(there->report.receive_lsn,
 			    there->report.replay_lsn);
-		trace_add(trace, "switchover: %s stopped at %s, %s has %s",
+		trace_add(trace, "switchover: %s stopped at %s, and %s has "
+		    "received WAL up to %s",
 		    old, lsn_format(end, need), target,
 		    lsn_format(received, has));
 		if (received.value >= end.value)

@@ -95,7 +95,8 @@ decide_explain_loss(const struct facts *f, const struct candidate *best,
 	list_later(f->state, best->position, later, sizeof(later));
 	if (later[0] != '\0')
 		trace_add(trace,
-		    "%s missed %s: the commits made there will be lost, %s",
+		    "%s is missing the WAL of %s: those commits will be lost, "
+		    "%s",
 		    name, later, risk);
 	else
 		trace_add(trace,

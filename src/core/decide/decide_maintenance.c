@@ -139,7 +139,7 @@ free_primary(const struct facts *f, struct decision *d,
 	    f->state->settings.hang_ms)
 		return false;
 	trace_add(trace, "%s is entering maintenance, but no standby can take "
-	    "over -> cancelled", member->name);
+	    "over -> maintenance is cancelled", member->name);
 	return end_maintenance(f, d, member, "it is the primary, and no "
 	    "standby can take over");
 }

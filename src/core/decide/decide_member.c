@@ -46,7 +46,8 @@ decide_learner(const struct facts *f, struct decision *d, struct trace *trace)
 	for (i = 0; i < state->member_count; i++)
 		if (raft_find_server(f->in->config, state->members[i].id) ==
 		    NULL) {
-			trace_add(trace, "%s is a member -> learner",
+			trace_add(trace, "member %s is not in the consensus "
+			    "group -> add it as a learner",
 			    state->members[i].name);
 			return server_action(d, DECIDE_ADD_LEARNER,
 			    state->members[i].id);
@@ -69,7 +70,8 @@ remove_strangers(const struct facts *f, struct decision *d, bool may_vote,
 	for (i = 0; i < config->count; i++)
 		if (state_member(state, config->servers[i].id) == NULL &&
 		    (may_vote || !config->servers[i].voter)) {
-			trace_add(trace, "server %u is not a member -> removed",
+			trace_add(trace, "server %u is no longer a member -> "
+			    "remove it from the consensus group",
 			    config->servers[i].id);
 			return server_action(d, config->servers[i].voter &&
 			    raft_voters(config) > 1 ? DECIDE_DEMOTE_VOTER :
@@ -302,8 +304,9 @@ decide_membership(const struct facts *f, struct decision *d,
 	}
 	if (voters < wanted && next != NULL &&
 	    raft_voters(f->in->config) < VOTERS_MAX) {
-		trace_add(trace, "%u voters among %u members that can vote -> "
-		    "%s becomes a voter", voters, possible, next->name);
+		trace_add(trace, "too few voters: %u of the %u members that "
+		    "could vote -> %s becomes a voter",
+		    voters, possible, next->name);
 		return server_action(d, DECIDE_PROMOTE_VOTER, next->id);
 	}
 	if (!may_vote)
@@ -693,6 +696,6 @@ decide_pass_on(const struct facts *f, struct decision *d, struct trace *trace)
 	    (next = next_in_turn(f)) == NULL)
 		return false;
 	trace_add(trace, "this coordinator cannot reach all nodes -> transfer "
-	    "its role to %s, which might", next->name);
+	    "its role to %s, which may reach more", next->name);
 	return server_action(d, DECIDE_TRANSFER, next->id);
 }

@@ -127,7 +127,8 @@ decide_unreached(const struct facts *f, struct decision *d, struct trace *trace)
 	}
 	if (decide_has_just_begun(f)) {
 		trace_add(trace,
-		    "-> waiting: the primary or the coordinator is new");
+		    "-> waiting: the primary or the coordinator has only just "
+		    "taken over");
 		return false;
 	}
 	return hand_over(f, d, trace);

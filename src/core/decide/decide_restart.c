@@ -207,8 +207,8 @@ restart_leave(const struct facts *f, struct decision *d,
 		    state_name(job->member_id, f->state));
 	if (s->durability != DURABILITY_ASYNC && !job->alone &&
 	    others < s->sync_standbys && !RULE_OFF("restart-keeps-k")) {
-		trace_add(trace, "restart of %s: %u other synchronous "
-		    "standbys, %lld needed -> waiting",
+		trace_add(trace, "restart of %s: there are %u other "
+		    "synchronous standbys, but %lld needed -> waiting",
 		    state_name(job->member_id, f->state), others,
 		    (long long)s->sync_standbys);
 		return decide_step_is_late(f, job, s->clone_timeout_ms) &&

@@ -315,14 +315,16 @@ lag_allowed(const struct facts *f, bool likely, struct position best,
 	heard = voters_that_heard(f, likely, last_open);
 	if (known.epoch < last_open || (heard < quorum_majority(voters) &&
 	    !RULE_OFF("heard-by-majority"))) {
-		trace_add(trace, "async: only %u of %u voters know how far "
-		    "epoch %llu got -> too far behind", heard, voters,
+		trace_add(trace, "async: only %u of %u voters know the last "
+		    "WAL position of epoch %llu -> assumed to be too far "
+		    "behind", heard, voters,
 		    (unsigned long long)last_open);
 		return false;
 	}
 	behind = rejoin_bytes_behind(state, best, known);
 	trace_add(trace, "async: %llu bytes behind the primary's last known "
-	    "position, max_lag_bytes %lld -> %s", (unsigned long long)behind,
+	    "position, and max_lag_bytes is %lld -> %s",
+	    (unsigned long long)behind,
 	    (long long)state->settings.max_lag_bytes,
 	    behind <= (uint64_t)state->settings.max_lag_bytes ? "allowed" :
 	    "too far behind");
@@ -528,7 +530,7 @@ tell_went_back(const struct facts *f, const struct sealed_set *q,
 		if (!q->nodes[i].went_back)
 			continue;
 		trace_add(trace, "the data directory of %s is older than it "
-		    "was, so it proves nothing",
+		    "was before, so its WAL position is not trusted",
 		    state_name(id, f->state));
 		primary = primary || is_last_primary(f->state,
 		    state_member(f->state, id));

@@ -368,7 +368,8 @@ decide_sync(const struct facts *f, struct decision *d, struct trace *trace)
 	if (is_lost(f)) {
 		trace_add(trace, "synchronous_standby_names on %s was changed "
 		    "outside failoverd -> only that node is known to have all "
-		    "acknowledged commits until this is in effect: %s",
+		    "acknowledged commits until the correct setting is "
+		    "restored: %s",
 		    state_name(f->reign->primary_id, f->state),
 		    text);
 		(void)begin_list(f, d, &want, text);

@@ -59,7 +59,7 @@ decide_as_if_adopted(const struct decide_input *input, struct trace *trace)
 			state.members[i].phase = MEMBER_READY;
 	assume_sync_list(&state, input->view);
 	imagined.state = &state;
-	trace_add(trace, "assuming that every node were adopted:");
+	trace_add(trace, "if all nodes were managed by failoverd:");
 	return decide_dry_run(&imagined, 0, false, trace);
 }
 

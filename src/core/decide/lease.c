@@ -46,13 +46,16 @@ deny_reason(const struct lease_voter *voter,
 		return "sealed";
 	if (named_epoch != request->epoch)
 		return request->epoch < named_epoch ?
-		    "the epoch is over" : "no such promotion committed here";
+		    "the epoch has ended" : "this voter has not seen that "
+		    "promotion committed";
 	if (named_id != request->holder_id && !RULE_OFF("lease-named"))
 		return "another node is the primary";
 	if (request->config_index != config_index && !RULE_OFF("lease-voters"))
-		return "the voters differ";
+		return "the primary and this voter have different lists of "
+		    "voters";
 	if (request->lease_ms > longest_ms && !RULE_OFF("lease-agreed"))
-		return "the lease is longer than the setting here";
+		return "the requested lease is longer than this voter's lease "
+		    "setting";
 	/* A late copy would make the release of that run count again. */
 	if (request->epoch == voter->granted_epoch &&
 	    request->holder_start_ns < voter->granted_start_ns &&

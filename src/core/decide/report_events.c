@@ -215,10 +215,14 @@ static const struct {
 } rows[] = {
 	{ stray_killed, "the member killed a PostgreSQL that had no guard" },
 	{ taken_back, "the member reverted an ALTER SYSTEM setting" },
-	{ diverged, "the member rewinds WAL that the new primary never had" },
+	{ diverged,
+	    "the member is discarding WAL that the new primary never "
+	    "received" },
 	{ wal_fault_found,
-	    "its data directory was reverted, or its WAL conflicts" },
-	{ hba_changed, "its pg_hba.conf has a new error, or is valid again" },
+	    "the member's data directory was reverted, or its WAL conflicts" },
+	{ hba_changed,
+	    "the member's pg_hba.conf has a new error, or is valid "
+	    "again" },
 #define X(symbol, name, words)                                                 \
 	{ disk_##symbol,                                                       \
 		"the disk for its " words                                      \
@@ -228,7 +232,7 @@ static const struct {
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
 _Static_assert(ROW_COUNT <= REPORT_EVENTS_MAX,
-    "there must be room for an event from every row");
+    "the event array must have room for one event per table row");
 
 void
 report_events_find(const struct state *state, const struct view *view,

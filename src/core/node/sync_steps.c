@@ -39,17 +39,17 @@ static const struct run_row rows[] = {
 	    "synchronous_standby_names was changed outside failoverd; "
 	    "reverting it" },
 	{ LIST_NONE, LIST_UNSEEN, LIST_DUMMY, 0,
-	    "no commit has been seen waiting yet; testing with a list that no "
-	    "standby matches" },
+	    "no commit has been seen waiting yet; testing with a standby name "
+	    "that matches no standby" },
 	{ LIST_NONE, LIST_RISES, LIST_RISE, 0,
-	    "a higher number of required standbys can be verified only with "
-	    "FIRST" },
+	    "an increase in the number of required standbys can be verified "
+	    "only with FIRST syntax" },
 	{ LIST_NONE, LIST_DIFFERS, LIST_WRITE, 0, "" },
 	{ LIST_NONE, LIST_STANDS, LIST_CONFIRM, 0, "" },
 
 	{ LIST_REPAIR, LIST_WRITTEN, LIST_NONE, 0, "" },
 	{ LIST_REPAIR, LIST_ERROR, LIST_REPAIR, 1000,
-	    "could not revert the outside change; retrying" },
+	    "could not revert synchronous_standby_names; retrying" },
 
 	{ LIST_DUMMY, LIST_WRITTEN, LIST_WAITER, 0, "" },
 	{ LIST_DUMMY, LIST_ERROR, LIST_NONE, 50,
@@ -57,8 +57,8 @@ static const struct run_row rows[] = {
 
 	{ LIST_WAITER, LIST_UNSEEN, LIST_WAITER, 5, "" },
 	{ LIST_WAITER, LIST_RISES, LIST_RISE, 0,
-	    "a higher number of required standbys can be verified only with "
-	    "FIRST" },
+	    "an increase in the number of required standbys can be verified "
+	    "only with FIRST syntax" },
 	{ LIST_WAITER, LIST_DIFFERS, LIST_WRITE, 0, "" },
 	{ LIST_WAITER, LIST_STANDS, LIST_CONFIRM, 0, "" },
 

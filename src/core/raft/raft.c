@@ -37,7 +37,7 @@ raft_strerror(int code)
 		return "another membership change or a leadership transfer is "
 		    "in progress";
 	case RAFT_E_TOO_LARGE:
-		return "the entry is too large";
+		return "the consensus log entry is too large";
 	case RAFT_E_UNKNOWN_SERVER:
 		return "that member does not exist or is not eligible";
 	case RAFT_E_NOT_CAUGHT_UP:
@@ -340,11 +340,12 @@ raft_become_follower(struct raft *raft, struct raft_effects *effects,
 {
 	assert(term >= raft->term);
 	if (raft->role == RAFT_LEADER)
-		trace_add(&raft->trace, "was leader in term %llu, now in term "
-		    "%llu -> follower", ull(raft->term), ull(term));
+		trace_add(&raft->trace, "this server was leader in term %llu, "
+		    "but term %llu has begun -> becoming a follower",
+		    ull(raft->term), ull(term));
 	else if (leader != RAFT_NOBODY)
-		trace_add(&raft->trace, "%u is leader of term %llu -> "
-		    "following it",
+		trace_add(&raft->trace, "server %u is the leader of term %llu "
+		    "-> following it",
 		    leader, ull(term));
 	if (term > raft->term) {
 		raft->term = term;
@@ -372,8 +373,8 @@ become_leader(struct raft *raft, struct raft_effects *effects)
 	if (!RULE_OFF("no-op"))
 		raft_log_append(raft, effects, raft->term, RAFT_ENTRY_NOOP,
 		    NULL, 0);
-	trace_add(&raft->trace, "elected by %u of %u voters -> leader of "
-	    "term %llu, which begins with entry %llu", raft_majority(raft),
+	trace_add(&raft->trace, "elected by %u of %u voters -> now leader of "
+	    "term %llu, starting at log entry %llu", raft_majority(raft),
 	    raft_voters(&raft->config), ull(raft->term),
 	    ull(raft->term_start_index));
 	raft_append_to_all(raft);
@@ -434,8 +435,8 @@ void
 raft_campaign(struct raft *raft, struct raft_effects *effects, bool transfer)
 {
 	if (!may_campaign(raft)) {
-		trace_add(&raft->trace, "not a voter, or the log is full -> "
-		    "not starting an election");
+		trace_add(&raft->trace, "this server is not a voter, or its "
+		    "log is full -> not starting an election");
 		raft_become_follower(raft, effects, raft->term, RAFT_NOBODY);
 		return;
 	}
@@ -443,9 +444,11 @@ raft_campaign(struct raft *raft, struct raft_effects *effects, bool transfer)
 	raft->term++;
 	raft->voted_for = raft->self;
 	effects->persist = true;
-	trace_add(&raft->trace, "candidate with log up to %llu/%llu%s -> "
-	    "requesting votes in term %llu", ull(raft_last_term(raft)),
-	    ull(raft_last_index(raft)), transfer ? ", by transfer" : "",
+	trace_add(&raft->trace, "starting an election with a log that ends at "
+	    "term %llu, entry %llu%s -> requesting votes in term %llu",
+	    ull(raft_last_term(raft)),
+	    ull(raft_last_index(raft)), transfer ? ", after a leadership "
+	    "transfer" : "",
 	    ull(raft->term));
 	ask_for_votes(raft, effects, false, transfer);
 	if (has_majority_of_votes(raft))
@@ -538,13 +541,13 @@ static const char *
 refusal(const struct raft *raft, const struct raft_message *m)
 {
 	if (m->term < raft->term || (m->pre && m->term == raft->term))
-		return "the term is not new";
+		return "the requested term is not newer than ours";
 	if (!is_up_to_date(raft, m) && !RULE_OFF("up-to-date"))
-		return "its log is behind ours";
+		return "the candidate's log is behind ours";
 	if (!m->pre && raft->voted_for != RAFT_NOBODY &&
 	    raft->voted_for != m->from && !RULE_OFF("one-vote") &&
 	    !(m->transfer && RULE_OFF("one-vote-transfer")))
-		return "already voted in this term";
+		return "this server has already voted in this term";
 	return NULL;
 }
 
@@ -571,10 +574,12 @@ on_vote(struct raft *raft, struct raft_effects *effects,
 			    RAFT_NOBODY);
 		raft_reset_election(raft);
 	}
-	trace_add(&raft->trace, "%u requests our %svote in term %llu%s, its "
-	    "log %llu/%llu, ours %llu/%llu -> %s%s", m->from,
+	trace_add(&raft->trace, "server %u requests our %svote in term %llu%s; "
+	    "its log ends at term %llu, entry %llu, and ours at term %llu, "
+	    "entry %llu -> %s%s", m->from,
 	    m->pre ? "pre-" : "", ull(m->term),
-	    m->transfer ? " by transfer" : "", ull(m->prev_term),
+	    m->transfer ? " after a leadership transfer"
+	    : "", ull(m->prev_term),
 	    ull(m->prev_index), ull(raft_last_term(raft)),
 	    ull(raft_last_index(raft)), why == NULL ? "granted" : "refused: ",
 	    why == NULL ? "" : why);
@@ -640,13 +645,14 @@ on_message(struct raft *raft, struct raft_effects *effects,
 
 	if (m->to != raft->self || m->from == raft->self ||
 	    m->from == RAFT_NOBODY || m->term > RAFT_MESSAGE_NUMBER_MAX) {
-		trace_add(&raft->trace, "message from %u to %u in term %llu "
-		    "-> ignored, not for us", m->from, m->to, ull(m->term));
+		trace_add(&raft->trace, "message from server %u to server %u "
+		    "in term %llu is misaddressed or invalid -> ignored",
+		    m->from, m->to, ull(m->term));
 		return;
 	}
 	if (is_reply && raft_find_server(&raft->config, m->from) == NULL) {
-		trace_add(&raft->trace, "reply from %u, which is not a member "
-		    "-> ignored", m->from);
+		trace_add(&raft->trace, "received a reply from server %u, "
+		    "which is not a member -> ignored", m->from);
 		return;
 	}
 	switch (m->type) {
@@ -669,8 +675,9 @@ on_message(struct raft *raft, struct raft_effects *effects,
 		raft_on_timeout_now(raft, effects, m);
 		break;
 	default:
-		trace_add(&raft->trace, "message of unknown type %u from %u "
-		    "-> ignored", (unsigned int)m->type, m->from);
+		trace_add(&raft->trace, "received a message of unknown type %u "
+		    "from server %u -> ignored",
+		    (unsigned int)m->type, m->from);
 		break;
 	}
 }
@@ -764,8 +771,8 @@ finish_leader(struct raft *raft, struct raft_effects *effects)
 	if (raft->config.index <= raft->commit &&
 	    !raft_is_voter(&raft->config, raft->self) &&
 	    !RULE_OFF("removed-leader")) {
-		trace_add(&raft->trace, "committed entry %llu removes our vote "
-		    "-> no longer leader",
+		trace_add(&raft->trace, "committed log entry %llu removes this "
+		    "server's vote -> no longer leader",
 		    ull(raft->config.index));
 		raft_become_follower(raft, effects, raft->term, RAFT_NOBODY);
 	}

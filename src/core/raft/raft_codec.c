@@ -20,7 +20,7 @@
 #define CONFIG_VERSION	1
 
 _Static_assert(RAFT_CONFIG_IMAGE_MAX <= ENTRY_DATA_MAX,
-    "a configuration fits in an entry");
+    "a member list must fit in one log entry");
 
 bool
 raft_config_is_sound(const struct raft_config *config)
@@ -182,8 +182,9 @@ read_snapshot(struct raft *raft, struct reader *reader, char *errmsg)
 	    is_first != (raft->snapshot_term == 0) ||
 	    is_first != (raft->snapshot_config.count == 0) ||
 	    (is_first && raft->snapshot_len != 0)) {
-		snprintf(errmsg, ERRMSG_MAX, "snapshot at entry %llu of term "
-		    "%llu contradicts the consensus state of term %llu",
+		snprintf(errmsg, ERRMSG_MAX, "snapshot at log entry %llu of "
+		    "term %llu is inconsistent with the current term %llu of "
+		    "the consensus state",
 		    (unsigned long long)raft->snapshot_index,
 		    (unsigned long long)raft->snapshot_term,
 		    (unsigned long long)raft->term);
@@ -213,8 +214,9 @@ read_log(struct raft *raft, struct reader *reader, char *errmsg)
 	uint32_t count = reader_get_u32(reader);
 
 	if (reader->failed || count > RAFT_LOG_MAX) {
-		snprintf(errmsg, ERRMSG_MAX, "number of entries in the "
-		    "consensus state is missing or above %d", RAFT_LOG_MAX);
+		snprintf(errmsg, ERRMSG_MAX, "number of log entries in the "
+		    "consensus state is missing or greater than %d",
+		    RAFT_LOG_MAX);
 		return -1;
 	}
 	while (raft->log_count < count)

@@ -170,8 +170,8 @@ raft_log_compact(struct raft *raft, struct raft_effects *effects,
 	if (config.count == 0)
 		return 0;
 	set_snapshot(raft, data, len);
-	trace_add(&raft->trace, "snapshot at entry %llu has %zu bytes, %u "
-	    "entries follow it -> log compacted",
+	trace_add(&raft->trace, "took a snapshot at log entry %llu (%zu bytes) "
+	    "-> log compacted to %u entries",
 	    (unsigned long long)raft->applied, len, raft->log_count -
 	    (uint32_t)(raft->applied - raft->snapshot_index));
 	fold(raft, raft->applied, last->term);

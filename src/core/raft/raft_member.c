@@ -140,9 +140,9 @@ change_text(uint8_t change)
 	case RAFT_ADD_LEARNER:
 		return "add as learner";
 	case RAFT_PROMOTE_VOTER:
-		return "make voter";
+		return "promote to voter";
 	case RAFT_DEMOTE_VOTER:
-		return "make learner";
+		return "demote to learner";
 	case RAFT_REMOVE:
 		return "remove";
 	default:
@@ -182,7 +182,8 @@ raft_on_change(struct raft *raft, struct raft_effects *effects,
 		rc = change_config(raft, &config, event->change,
 		    event->server_id);
 	if (rc != 0) {
-		trace_add(&raft->trace, "%u: %s -> refused: %s",
+		trace_add(&raft->trace, "membership change for server %u (%s) "
+		    "-> refused: %s",
 		    event->server_id, change_text(event->change),
 		    raft_strerror(rc));
 		return rc;
@@ -193,8 +194,9 @@ raft_on_change(struct raft *raft, struct raft_effects *effects,
 	raft_log_append(raft, effects, raft->term, RAFT_ENTRY_CONFIG,
 	    memory, buf.len);
 	effects->proposed_index = config.index;
-	trace_add(&raft->trace, "%u: %s -> entry %llu, %u members, %u of "
-	    "them voters", event->server_id, change_text(event->change),
+	trace_add(&raft->trace, "membership change for server %u (%s) -> "
+	    "written as log entry %llu, leaving %u members, of which %u are "
+	    "voters", event->server_id, change_text(event->change),
 	    (unsigned long long)config.index, config.count,
 	    raft_voters(&config));
 	raft_sync_progress(raft);
@@ -224,8 +226,8 @@ raft_on_transfer(struct raft *raft, struct raft_effects *effects,
 	raft->transfer_to = target;
 	raft->transfer_sent = false;
 	raft->transfer_due = monotime_add_ms(raft->now, raft->election_ms);
-	trace_add(&raft->trace, "transferring leadership to %u -> no decisions "
-	    "or proposals until then", target);
+	trace_add(&raft->trace, "transferring leadership to server %u -> no "
+	    "new changes are accepted in the meantime", target);
 	raft_append_to_all(raft);
 	raft_continue_transfer(raft, effects);
 	return 0;
@@ -243,8 +245,8 @@ raft_continue_transfer(struct raft *raft, struct raft_effects *effects)
 		return;
 	raft->transfer_sent = true;
 	raft_send(raft, effects, RAFT_MSG_TIMEOUT_NOW, raft->transfer_to);
-	trace_add(&raft->trace, "%u has all entries up to %llu -> told to take "
-	    "over", raft->transfer_to,
+	trace_add(&raft->trace, "server %u has all log entries up to %llu -> "
+	    "asking it to take over as leader", raft->transfer_to,
 	    (unsigned long long)raft_last_index(raft));
 }
 
@@ -252,13 +254,14 @@ void
 raft_abandon_transfer(struct raft *raft, struct raft_effects *effects)
 {
 	if (!raft->transfer_sent || RULE_OFF("transfer-ends-term")) {
-		trace_add(&raft->trace, "%u did not catch up in time -> "
-		    "transfer abandoned", raft->transfer_to);
+		trace_add(&raft->trace, "server %u did not catch up in time -> "
+		    "leadership transfer abandoned", raft->transfer_to);
 		raft->transfer_to = RAFT_NOBODY;
 		return;
 	}
-	trace_add(&raft->trace, "%u was told to take over but did not -> "
-	    "starting an election for the next term", raft->transfer_to);
+	trace_add(&raft->trace, "server %u was asked to take over as leader "
+	    "but did not -> starting an election for the next term",
+	    raft->transfer_to);
 	raft_campaign(raft, effects, true);
 }
 
@@ -268,13 +271,14 @@ raft_on_timeout_now(struct raft *raft, struct raft_effects *effects,
 {
 	if (m->term != raft->term || raft->role != RAFT_FOLLOWER ||
 	    (raft->leader != RAFT_NOBODY && raft->leader != m->from)) {
-		trace_add(&raft->trace, "%u asks us to take over from term "
-		    "%llu, but we are in term %llu -> ignored", m->from,
+		trace_add(&raft->trace, "server %u asks us to take over as "
+		    "leader from term %llu, but we are in term %llu -> ignored",
+		    m->from,
 		    (unsigned long long)m->term,
 		    (unsigned long long)raft->term);
 		return;
 	}
-	trace_add(&raft->trace, "%u transfers leadership to us -> requesting "
-	    "votes", m->from);
+	trace_add(&raft->trace, "server %u is transferring leadership to us -> "
+	    "requesting votes", m->from);
 	raft_campaign(raft, effects, true);
 }

@@ -14,9 +14,9 @@
 
 /* A frame holds the longest append and the longest snapshot. */
 _Static_assert(RAFT_BATCH_MAX * (ENTRY_DATA_MAX + 32) + 1024 <= FRAME_MAX,
-    "a full append fits in a frame");
+    "the largest append request must fit in one frame");
 _Static_assert(SNAPSHOT_MAX + RAFT_CONFIG_IMAGE_MAX + 1024 <= FRAME_MAX,
-    "a snapshot fits in a frame");
+    "a snapshot must fit in one frame");
 
 static unsigned long long
 ull(uint64_t value)
@@ -70,16 +70,18 @@ accept_leader(struct raft *raft, struct raft_effects *effects,
     const struct raft_message *m)
 {
 	if (m->term < raft->term) {
-		trace_add(&raft->trace, "append from %u has term %llu, but we "
-		    "are in term %llu -> refused", m->from, ull(m->term),
+		trace_add(&raft->trace, "append request from server %u has "
+		    "term %llu, but we are in term %llu -> refused",
+		    m->from, ull(m->term),
 		    ull(raft->term));
 		reply(raft, effects, m, false, 0);
 		return false;
 	}
 	if (m->term == raft->term && (raft->role == RAFT_LEADER ||
 	    (raft->leader != RAFT_NOBODY && raft->leader != m->from))) {
-		trace_add(&raft->trace, "%u claims to be leader of term %llu, "
-		    "but %u is -> ignored as impossible", m->from, ull(m->term),
+		trace_add(&raft->trace, "server %u claims to be the leader of "
+		    "term %llu, but server %u is the leader -> ignored as "
+		    "impossible", m->from, ull(m->term),
 		    raft->leader);
 		return false;
 	}
@@ -129,20 +131,23 @@ take_entries(struct raft *raft, struct raft_effects *effects,
 		    raft_log_has(raft, index, entry->term))
 			continue;
 		if (index <= raft->commit) {
-			trace_add(&raft->trace, "entry %llu of term %llu from "
-			    "%u conflicts with a committed entry -> refused",
+			trace_add(&raft->trace, "log entry %llu of term %llu "
+			    "from server %u conflicts with a committed entry "
+			    "-> refused",
 			    ull(index), ull(entry->term), m->from);
 			return -1;
 		}
 		if (index <= raft_last_index(raft)) {
-			trace_add(&raft->trace, "entry %llu from %u has term "
-			    "%llu, unlike ours -> our log is truncated there",
+			trace_add(&raft->trace, "log entry %llu from server %u "
+			    "has term %llu, which differs from ours -> our log "
+			    "is truncated at that entry",
 			    ull(index), m->from, ull(entry->term));
 			raft_log_truncate(raft, effects, index);
 		}
 		if (raft->log_count == RAFT_LOG_MAX) {
-			trace_add(&raft->trace, "log full at entry %llu -> "
-			    "accepted %u of %u entries", ull(index - 1), i,
+			trace_add(&raft->trace, "the consensus log is full at "
+			    "entry %llu -> accepted only %u of %u entries",
+			    ull(index - 1), i,
 			    m->entry_count);
 			break;
 		}
@@ -151,8 +156,9 @@ take_entries(struct raft *raft, struct raft_effects *effects,
 		appended++;
 	}
 	if (appended > 0)
-		trace_add(&raft->trace, "%u entries after %llu from %u -> "
-		    "%u appended, last is %llu", m->entry_count,
+		trace_add(&raft->trace, "received %u log entries following "
+		    "entry %llu from server %u -> %u appended, and our log now "
+		    "ends at entry %llu", m->entry_count,
 		    ull(m->prev_index), m->from, appended,
 		    ull(raft_last_index(raft)));
 	return i;
@@ -166,8 +172,9 @@ raft_on_append(struct raft *raft, struct raft_effects *effects,
 	int64_t taken;
 
 	if (!append_is_sound(m)) {
-		trace_add(&raft->trace, "append from %u after entry %llu is "
-		    "malformed -> ignored", m->from, ull(m->prev_index));
+		trace_add(&raft->trace, "append request from server %u after "
+		    "log entry %llu is malformed -> ignored",
+		    m->from, ull(m->prev_index));
 		return;
 	}
 	if (!accept_leader(raft, effects, m))
@@ -177,9 +184,10 @@ raft_on_append(struct raft *raft, struct raft_effects *effects,
 	if (m->prev_index >= raft->snapshot_index &&
 	    !raft_log_has(raft, m->prev_index, m->prev_term)) {
 		match = match_hint(raft, m->prev_index);
-		trace_add(&raft->trace, "append from %u needs entry %llu of "
-		    "term %llu, which we do not have -> refused, try after "
-		    "%llu", m->from, ull(m->prev_index), ull(m->prev_term),
+		trace_add(&raft->trace, "append request from server %u needs "
+		    "log entry %llu of term %llu, which we do not have -> "
+		    "refused, asking for the entries after %llu",
+		    m->from, ull(m->prev_index), ull(m->prev_term),
 		    ull(match));
 		reply(raft, effects, m, false, match);
 		return;
@@ -190,8 +198,9 @@ raft_on_append(struct raft *raft, struct raft_effects *effects,
 	match = m->prev_index + (uint64_t)taken;
 	if (m->commit > raft->commit && match > raft->commit) {
 		raft_log_commit(raft, m->commit < match ? m->commit : match);
-		trace_add(&raft->trace, "%u committed up to %llu, verified up "
-		    "to %llu -> committed up to %llu", m->from,
+		trace_add(&raft->trace, "server %u has committed up to log "
+		    "entry %llu, and our log matches up to entry %llu -> "
+		    "committed up to entry %llu", m->from,
 		    ull(m->commit), ull(match), ull(raft->commit));
 	}
 	if (raft->current_index == 0 && match >= m->commit)
@@ -213,15 +222,17 @@ raft_on_snapshot(struct raft *raft, struct raft_effects *effects,
 	    (m->snapshot_len > 0 && m->snapshot == NULL) || config == NULL ||
 	    config->count == 0 || config->count > MEMBERS_MAX ||
 	    !raft_config_is_sound(config) || config->index > m->prev_index) {
-		trace_add(&raft->trace, "snapshot from %u at entry %llu is "
-		    "malformed -> ignored", m->from, ull(m->prev_index));
+		trace_add(&raft->trace, "snapshot from server %u at log entry "
+		    "%llu is malformed -> ignored",
+		    m->from, ull(m->prev_index));
 		return;
 	}
 	if (!accept_leader(raft, effects, m))
 		return;
 	if (m->prev_index > raft->commit) {
-		trace_add(&raft->trace, "snapshot from %u at entry %llu, our "
-		    "log is committed up to %llu -> installed", m->from,
+		trace_add(&raft->trace, "server %u sent a snapshot at log "
+		    "entry %llu, and we have committed only up to entry %llu "
+		    "-> snapshot installed", m->from,
 		    ull(m->prev_index), ull(raft->commit));
 		raft_log_install(raft, effects, m);
 	}
@@ -257,8 +268,9 @@ send_snapshot(struct raft *raft, struct raft_effects *effects,
 	m->snapshot = raft->snapshot;
 	m->snapshot_len = raft->snapshot_len;
 	m->snapshot_config = &raft->snapshot_config;
-	trace_add(&raft->trace, "%u needs entry %llu, the log begins after "
-	    "%llu -> snapshot sent", progress->id, ull(progress->next),
+	trace_add(&raft->trace, "server %u needs log entry %llu, but our log "
+	    "begins after entry %llu -> snapshot sent",
+	    progress->id, ull(progress->next),
 	    ull(raft->snapshot_index));
 	return true;
 }
@@ -335,8 +347,8 @@ raft_advance_commit(struct raft *raft)
 		raft_log_commit(raft, index);
 		if (raft->current_index == 0)
 			raft->current_index = raft->term_start_index;
-		trace_add(&raft->trace, "entry %llu of term %llu is in the "
-		    "logs of %u of %u voters -> committed", ull(index),
+		trace_add(&raft->trace, "log entry %llu of term %llu is stored "
+		    "on %u of %u voters -> committed", ull(index),
 		    ull(raft->term), voters_with(raft, index),
 		    raft_voters(&raft->config));
 		/* At once: agents act on what they know to be committed. */
@@ -354,8 +366,9 @@ on_refusal(struct raft *raft, struct raft_progress *progress,
 	if (m->prev_index != progress->next - 1)
 		return;
 	if (m->prev_index <= progress->match) {
-		trace_add(&raft->trace, "%u rejects entry %llu, which it had "
-		    "acknowledged -> ignored; it may have lost its disk",
+		trace_add(&raft->trace, "server %u rejects log entry %llu, "
+		    "which it had acknowledged -> ignored; the server may have "
+		    "lost its disk",
 		    progress->id, ull(m->prev_index));
 		return;
 	}
@@ -394,8 +407,9 @@ raft_on_append_reply(struct raft *raft, struct raft_effects *effects,
 		return;
 	}
 	if (m->match > raft_last_index(raft)) {
-		trace_add(&raft->trace, "%u acknowledges entry %llu, but our "
-		    "last is %llu -> ignored as impossible", m->from,
+		trace_add(&raft->trace, "server %u acknowledges log entry "
+		    "%llu, but our log ends at entry %llu -> ignored as "
+		    "impossible", m->from,
 		    ull(m->match), ull(raft_last_index(raft)));
 		return;
 	}

@@ -13,7 +13,7 @@
 
 /* COVERS_MAX covers name two each, every member leads one at last. */
 _Static_assert(LEDGER_MAX > 3 + 2 * COVERS_MAX + MEMBERS_MAX,
-    "there is always an entry that can be folded");
+    "the epoch history must always have an entry that can be merged");
 
 static bool
 cover_names(const struct state *state, uint64_t epoch)

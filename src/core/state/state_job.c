@@ -103,7 +103,7 @@ cannot_start(const struct state *state, const struct job *job)
 		    "restart";
 	if (job->member_id != 0 && (member == NULL || !member->has_data ||
 	    member->phase != MEMBER_READY))
-		return "the target is not a member with data";
+		return "the target is not a member, or is a witness";
 	return NULL;
 }
 

@@ -252,8 +252,8 @@ state_apply_member_store(struct state *state, const struct command *command,
 		return state_ignored(why, "no member has id %u",
 		    command->u.member_store.id);
 	if (command->u.member_store.generation <= member->store_generation)
-		return state_ignored(why, "the state files of %s were already "
-		    "recorded at generation %llu", member->name,
+		return state_ignored(why, "the version of the state files of "
+		    "%s is already recorded as %llu", member->name,
 		    (unsigned long long)member->store_generation);
 	member->store_generation = command->u.member_store.generation;
 	return true;
@@ -277,8 +277,9 @@ state_apply_maintenance(struct state *state, const struct command *command,
 		    member->name);
 	/* Its time was up; meanwhile it may have been given more. */
 	if (command->based_on != 0 && command->based_on != state->version)
-		return state_ignored(why, "decision was based on state version "
-		    "%llu, now %llu", (unsigned long long)command->based_on,
+		return state_ignored(why, "the decision was based on state "
+		    "version %llu, but the current version is %llu",
+		    (unsigned long long)command->based_on,
 		    (unsigned long long)state->version);
 	member->maintenance_us = command->u.maintenance.until_us;
 	state->version++;
@@ -321,7 +322,8 @@ state_apply_member_reclone(struct state *state,
 	}
 	if (!member->has_data || member->phase != MEMBER_READY ||
 	    member->leaving)
-		return state_ignored(why, "%s is not a full member with data",
+		return state_ignored(why, "%s is a witness, or is not a full "
+		    "member",
 		    member->name);
 	if (state_phase(state) != REIGN_OPEN ||
 	    reign->primary_id == member->id)

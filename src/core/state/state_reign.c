@@ -82,8 +82,8 @@ state_apply_fetch(struct state *state, const struct command *command,
 		    (unsigned long long)command->u.fetch.epoch);
 	if (target == NULL || source == NULL || target == source ||
 	    !target->has_data || !source->has_data)
-		return state_ignored(why, "the nodes have changed in the "
-		    "meantime");
+		return state_ignored(why, "the nodes chosen for fetching WAL "
+		    "are no longer valid");
 	state->fetch.target_id = target->id;
 	state->fetch.source_id = source->id;
 	state->fetch.position = command->u.fetch.position;
@@ -231,7 +231,8 @@ state_apply_sync_begin(struct state *state, const struct command *command,
 	if (reign == NULL || (state->seal > reign->epoch &&
 	    !RULE_OFF("cover-frozen")) ||
 	    command->u.sync_begin.epoch != reign->epoch)
-		return state_ignored(why, "the cover of epoch %llu is frozen",
+		return state_ignored(why, "the cover of epoch %llu can no "
+		    "longer be changed",
 		    (unsigned long long)command->u.sync_begin.epoch);
 	cover = newest_cover(state, reign->epoch);
 	if (cover == NULL)
@@ -282,7 +283,8 @@ state_apply_sync_done(struct state *state, const struct command *command,
 	(void)index;
 	if (reign == NULL || state->seal > reign->epoch ||
 	    command->u.sync_done.epoch != reign->epoch)
-		return state_ignored(why, "the cover of epoch %llu is frozen",
+		return state_ignored(why, "the cover of epoch %llu can no "
+		    "longer be changed",
 		    (unsigned long long)command->u.sync_done.epoch);
 	if (command->u.sync_done.version != state->sync_version &&
 	    !RULE_OFF("list-version"))
@@ -318,7 +320,8 @@ state_apply_cover_drop(struct state *state, const struct command *command,
 	reign = &state->reigns[state->reign_count - 1];
 	if (state->seal > reign->epoch ||
 	    command->u.cover_drop.epoch >= reign->epoch)
-		return state_ignored(why, "covers are frozen");
+		return state_ignored(why, "the covers cannot be dropped at "
+		    "this point");
 	for (i = 0; i < state->cover_count; i++)
 		if (state->covers[i].epoch > command->u.cover_drop.epoch)
 			state->covers[kept++] = state->covers[i];
@@ -345,8 +348,8 @@ state_apply_followed(struct state *state, const struct command *command,
 	reign = &state->reigns[state->reign_count - 1];
 	if (reign->epoch != command->u.followed.epoch ||
 	    reign->record.followers_ms != MS_UNKNOWN)
-		return state_ignored(why, "epoch %llu is over, or already "
-		    "recorded",
+		return state_ignored(why, "epoch %llu has ended, or the time "
+		    "its standbys took to follow is already recorded",
 		    (unsigned long long)command->u.followed.epoch);
 	reign->record.followers_ms = command->u.followed.followers_ms;
 	count_phase(state, &reign->record, PHASE_FOLLOWERS);

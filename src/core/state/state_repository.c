@@ -196,7 +196,8 @@ state_apply_backup_job(struct state *state, const struct command *command,
 		if (update->number == 0 ||
 		    update->fed.epoch < repository->fed.epoch)
 			return state_ignored(why,
-			    "the position belongs to an older epoch");
+			    "the reported WAL position belongs to an older "
+			    "epoch");
 		repository->fed = update->fed;
 		memcpy(repository->feed_error, update->text,
 		    sizeof(update->text));

@@ -34,7 +34,7 @@ begin(struct state *state, const struct restore *wanted, char *why)
 	if (member == NULL || !member->has_data ||
 	    member->phase != MEMBER_READY)
 		return state_ignored(why,
-		    "that node is not a member with data");
+		    "that node is not a member, or is a witness");
 	for (i = 0; i < state->reign_count; i++)
 		if (state->reigns[i].timeline > newest)
 			newest = state->reigns[i].timeline;
@@ -153,7 +153,7 @@ take(struct state *state, const struct command *command, uint64_t index,
 		    "the cluster has changed in the meantime");
 	if (member == NULL || member->leaving)
 		return state_ignored(why,
-		    "the node with the copy is not a member");
+		    "the node with the restored copy is not a member");
 	/*
 	 * If the job that stopped the primary has ended, the primary may have
 	 * been restarted.
@@ -213,8 +213,8 @@ state_apply_restore(struct state *state, const struct command *command,
 	    !fits_step(restore, change))
 		return state_ignored(why,
 		    restore->step == RESTORE_TAKEN ?
-			"that copy has already been accepted" :
-			"that copy no longer exists");
+			"the restored copy has already been accepted" :
+			"the restored copy no longer exists");
 	if (change == RESTORE_TAKE)
 		return take(state, command, index, why);
 	if (change == RESTORE_CLOSE) {
@@ -224,7 +224,8 @@ state_apply_restore(struct state *state, const struct command *command,
 	if (change == RESTORE_MADE) {
 		if (!lsn_is_known(update->fork))
 			return state_ignored(why,
-			    "the start of the copy's timeline is not known");
+			    "the start of the restored copy's timeline is not "
+			    "known");
 		restore->step = RESTORE_READY;
 		restore->parent = update->parent;
 		restore->fork = update->fork;

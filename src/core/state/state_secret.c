@@ -42,7 +42,7 @@ state_apply_secret(struct state *state, const struct command *command,
 	struct secret *secret = &state->secrets[kind < SECRET_COUNT ? kind : 0];
 
 	if (kind >= SECRET_COUNT)
-		return state_ignored(why, "there is no secret %u", kind);
+		return state_ignored(why, "unrecognized secret type %u", kind);
 	switch (command->u.secret.change) {
 	case SECRET_OFFER:
 		if (secret->fading)
@@ -67,7 +67,8 @@ state_apply_secret(struct state *state, const struct command *command,
 		secret->fading = false;
 		break;
 	default:
-		return state_ignored(why, "unknown change of the %s",
+		return state_ignored(why, "unrecognized type of change to the "
+		    "%s",
 		    secret_text(kind));
 	}
 	secret->index = index;
@@ -168,7 +169,7 @@ state_apply_member_key(struct state *state, const struct command *command,
 		member->key_ordered = 0;
 		return true;
 	default:
-		return state_ignored(why, "unknown change of a key");
+		return state_ignored(why, "unrecognized type of key change");
 	}
 }
 

@@ -76,7 +76,7 @@ state_apply_member_mark(struct state *state, const struct command *command,
 	case MARK_LAGGING:
 		return mark_lagging(member, command, why);
 	default:
-		return state_ignored(why, "there is no mark %u",
+		return state_ignored(why, "unrecognized member status flag %u",
 		    command->u.mark.mark);
 	}
 }
@@ -114,7 +114,7 @@ state_follow_directly(struct state *state, const struct command *command)
 		    member->upstream_id == primary_id)
 			continue;
 		snprintf(text, sizeof(text), "%s streams directly from the new "
-		    "primary until its upstream %s does", member->name,
+		    "primary until its upstream %s does so too", member->name,
 		    state_name(member->upstream_id, state));
 		state_add_event(state, command->time_us, text);
 	}

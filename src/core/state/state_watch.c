@@ -327,7 +327,9 @@ state_apply_handover(struct state *state, const struct command *command,
 
 	if (member == NULL || state->level < LEVEL_WATCH ||
 	    state->reign_count == 0)
-		return state_ignored(why, "no observable member has id %u",
+		return state_ignored(why,
+		    "there is no member with id %u that "
+		    "can be observed",
 		    update->member_id);
 	cannot = state_cannot_hand_over(state, member, update->change);
 	if (cannot != NULL)

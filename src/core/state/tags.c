@@ -274,7 +274,7 @@ tag_check(const struct state *state, uint32_t member_id, unsigned tag,
 		}
 		return value != 0 ? check_enough(state, member, errmsg) : 0;
 	default:
-		snprintf(errmsg, ERRMSG_MAX, "there is no tag %u", tag);
+		snprintf(errmsg, ERRMSG_MAX, "unrecognized tag number %u", tag);
 		return -1;
 	}
 }
