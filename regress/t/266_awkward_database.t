@@ -162,6 +162,6 @@ $t->run({}, 'rm', '-rf', $n1->data_dir, $n1->dir . '/slow disk');
 my ($exit, $text) = $t->found($new, $repository, '--to', $time);
 is($exit, 0, 'a new cluster is made from the repository') or diag($text);
 is($new->psql($contents, 60), '200|100|14|t', '... with the data of that time');
-like($text, qr/$origins raised to 14/, '... and names the limit that it raised');
+like($text, qr/$origins was raised to 14/, '... and names the limit that it raised');
 
 done_testing();

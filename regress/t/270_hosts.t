@@ -105,7 +105,7 @@ $t->survives('an fsync takes 1000 ms on both standbys' => sub {
 	my @standbys = $t->standbys($before);
 	my $is_said = sub {
 		return grep { ($_->ctl('status'))[1] =~
-		    /"\S+state" takes \d+ ms/ } @standbys;
+		    /"\S+state"\s+takes\s+\d+\s+ms/ } @standbys;
 	};
 
 	$_->set_host(fsync_ms => 1000) for @standbys;

@@ -183,7 +183,7 @@ my @steps = Manual::steps($tutorial, 'THE FIRST HOUR');
 cmp_ok(scalar @steps, '>=', 8, 'the tutorial has a first hour');
 follow(@steps);
 
-# --- The page, opened as README says ----------------------------------------------
+# --- The web UI, opened as the manual says ----------------------------------------
 
 # What a browser on n1 is answered there; it sends the name that was typed.
 sub
@@ -196,13 +196,12 @@ page_of
 	    . q{cat <&3' 2>&1}))[1];
 }
 
-my ($file, $command, $opening) = Host::slurp("$FindBin::Bin/../../README") =~
-    /put this into (\S+) and run `([^`]+)`:\n\n +(.*)/ or die "README has changed\n";
+my ($opening) = Manual::displays('failover-page.7', 'ACCESS');
 like(page_of('127.0.0.1'), qr/"cluster":"sales"/, 'the page, on the host itself');
 like(page_of('n2.example.org'), qr/refused/, '... and for no other');
-$host{n2}->postgres_ok("echo '$opening' >>$file && " . $command =~ s/\n/ /r);
+$host{n2}->postgres_ok(join ' && ', split /\n/, $opening);
 ok($lan->wait_until(sub { page_of('n2.example.org') =~ /"health":"healthy"/ }, 60,
-    'the page'), "... until $opening");
+    'the page'), '... until the port is opened');
 
 # --- Real drivers, and backups ----------------------------------------------------
 

@@ -37,7 +37,7 @@ $n2->root_ok('systemctl kill repmgrd; systemctl stop repmgrd');
 $n1->postgres_ok('failoverctl --yes switchover n2');
 $lan->healthy($n1);
 like($page->said('n1', 'failoverctl --yes adopt --undo n3'),
-    qr/^3: .*name n1 as the primary.*switchover n1 first/, 'not with other roles');
+    qr/^3: .*n1 as the primary.*switchover n1 first/, 'not with other roles');
 $n1->postgres_ok('failoverctl --yes switchover n1');
 $lan->healthy($n1);
 

@@ -55,7 +55,7 @@ refused($ip, 77, 'needs CAP_NET_ADMIN', '+net_raw');
 refused($_, 78, 'already an address of this host') for "$net.1", "$net6:1";
 refused("$net.2", 78, 'an address of member n2');
 refused($_, 78, 'network or broadcast') for "$net.0", "$net.255", "$net6:";
-refused($_, 3, 'in no subnet') for '10.77.1.100', '127.0.0.2', 'fe80::5';
+refused($_, 3, 'not in any subnet') for '10.77.1.100', '127.0.0.2', 'fe80::5';
 refused($_, 3, 'another host, with the hardware') for "$net.254", "$net6:254";
 ok(!exists $t->agreed->{virtual_ip}, 'status knows of no virtual IP');
 

@@ -80,7 +80,7 @@ $t->run_ok(240, $t->sandbox_argv_on('n1', 'up', '--nodes', $t->{nodes} = 3));
 my $status = $t->wait_status(sub { $_[0]{health} eq 'healthy' &&
     $t->warnings_like($_[0], 'HAProxy') }, 30, 'the warning');
 is_deeply([ $t->warnings_like($status, 'HAProxy') ],
-    [ 'HAProxy at 10.77.0.254 does not know n3. failoverctl haproxy' ],
+    [ 'HAProxy at 10.77.0.254 is not configured for n3. failoverctl haproxy' ],
     'status names the new node once');
 run_haproxy();
 ok($t->commits_go_on, 'commits go on after HAProxy is restarted under load');
