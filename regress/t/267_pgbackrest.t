@@ -61,7 +61,7 @@ flip_byte
 }
 
 subtest 'a warning of a backup' => sub {
-	my $warning = qr/pgBackRest warns.*cannot alter compress-type/;
+	my $warning = qr/pgBackRest warn.*cannot alter compress-type/;
 
 	$t->done('another compression', qw(backup setup --yes --option
 	    compress-type=zst));

@@ -36,7 +36,7 @@ static const struct {
 	    "for profile \"default\"" },
 	{ "keys outside a profile too", NULL, MINE "[default]\n" OTHER,
 	    "before and after" },
-	{ "two values", NULL, MINE OTHER, "line 3 sets a key again" },
+	{ "two values", NULL, MINE OTHER, "line 3 sets the same key" },
 	{ "a fault in another profile", NULL,
 	    "[a]\n" MINE OTHER "[default]\n" MINE, RIGHT },
 	{ "comments, case, colon, BOM, CRLF", NULL,
@@ -67,7 +67,8 @@ static const struct {
 	    "Password;Access key ID;Secret access key\n"
 	    "\"a;\"\"b\";\"ID\";se/cr+et",
 	    RIGHT },
-	{ "CSV of two users", NULL, CSV "A,B\nC,D", "line 3 sets a key again" },
+	{ "CSV of two users", NULL, CSV "A,B\nC,D",
+	    "line 3 sets the same key" },
 	{ "JSON", NULL, "{\n\"type\": \"service_account\"}", "gcs-key=FILE" },
 	{ "an empty file", NULL, "", "no credentials" },
 };

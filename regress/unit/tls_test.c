@@ -324,7 +324,7 @@ test_context(void)
 	context_fails("no certificate", "ca.crt", "n1.key", "n1.key", "n1",
 	    "contains no certificate");
 	context_fails("a directory", "", "n1.crt", "n1.key", "n1",
-	    "is not a file");
+	    "is not a regular file");
 	chmod(at("n1.key"), 0640);
 	context_fails("key that others read", "ca.crt", "n1.crt", "n1.key",
 	    "n1", "chmod 0600");

@@ -53,7 +53,7 @@ read_answer(int fd, char line[ANSWER_MAX])
 	while (memchr(line, '\n', len) == NULL && len < ANSWER_MAX - 1) {
 		left = until - clock_now_ms();
 		if (left <= 0 || poll(&pfd, 1, (int)left) <= 0)
-			return "the agent does not answer";
+			return "the agent did not respond in time";
 		got = read(fd, line + len, ANSWER_MAX - 1 - len);
 		if (got <= 0)
 			return "the agent closed the connection";

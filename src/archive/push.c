@@ -203,8 +203,8 @@ lock_file(const char *path)
 	 */
 	if (result == -1 && errno != ENOENT)
 		complain(
-		    "could not lock \"%s\", so it is archived without the "
-		    "lock: %s",
+		    "could not lock \"%s\", archiving the file without a lock: "
+		    "%s",
 		    path, strerror(errno));
 	return fd;
 }

@@ -72,12 +72,13 @@ static void
 say_superseded(struct raftio *raftio)
 {
 	snprintf(raftio->halted, sizeof(raftio->halted), "this agent belongs "
-	    "to generation %llu, but the cluster is at generation %llu: it "
-	    "continued without this node after \"failoverctl force-quorum\"",
+	    "to generation %llu, but the cluster is at generation %llu: the "
+	    "cluster continued without this node after \"failoverctl "
+	    "force-quorum\"",
 	    ull(raftio->identity.generation), ull(raftio->superseded_by));
-	log_error("raft", "%s. PostgreSQL is stopped here and its data is "
-	    "kept; run \"failoverctl clone-standby\" on a member to bring this "
-	    "node back.", raftio->halted);
+	log_error("raft", "%s. PostgreSQL is stopped on this node, and its "
+	    "data is kept. To bring this node back, run \"failoverctl "
+	    "clone-standby\" on a current member.", raftio->halted);
 }
 
 void
@@ -158,13 +159,13 @@ drop_requests(struct raftio *raftio)
 
 	while ((item = raftio->pending) != NULL) {
 		raftio->pending = item->next;
-		refuse_later(raftio, item, "outcome unknown: the cluster's "
-		    "quorum was forced");
+		refuse_later(raftio, item, "outcome unknown: \"failoverctl "
+		    "force-quorum\" was run");
 	}
 	while ((item = raftio_dequeue(raftio)) != NULL)
 		if (item != raftio->tick)
 			refuse_later(raftio, item, "the change was not "
-			    "submitted: the cluster's quorum was forced");
+			    "submitted: \"failoverctl force-quorum\" was run");
 }
 
 int

@@ -359,8 +359,9 @@ read_file(int dir, const char *name, const char *path, void *body,
 	}
 	if (!S_ISREG(st.st_mode) || st.st_size < FIXED_LEN ||
 	    st.st_size > STORE_MAX) {
-		fail(errmsg, "\"%s\" is damaged: it is not a file of %d to %u "
-		    "bytes", path, FIXED_LEN, STORE_MAX);
+		fail(errmsg, "\"%s\" is damaged: it is not a regular file with "
+		    "a size between %d and %u bytes",
+		    path, FIXED_LEN, STORE_MAX);
 		rc = 1;
 		goto out;
 	}
@@ -416,8 +417,8 @@ check_head(struct reader *reader, const char *path, uint64_t generation,
 	}
 	if (version != STORE_VERSION)
 		return fail(errmsg, "\"%s\" has format version %u, but this "
-		    "failoverd reads version %d. Install the failoverd that "
-		    "wrote it, or a newer one.", path, version,
+		    "failoverd reads version %d. Install the failoverd release "
+		    "that wrote the file, or a newer release.", path, version,
 		    STORE_VERSION);
 	if (length != reader->size) {
 		fail(errmsg, "\"%s\" is damaged: it was written with %llu "

@@ -163,8 +163,8 @@ take_entry(struct hook_run *run, int directory, const char *name)
 		insert_name(run, name);
 	} else
 		snprintf(run->said, sizeof(run->said), "skipping "
-		    "\"%.300s/%.100s\": it is writable by users other than "
-		    "root and the agent's user",
+		    "\"%.300s/%.100s\": the file is writable by users other "
+		    "than root and the agent's user",
 		    run->directory, name);
 }
 
@@ -185,8 +185,8 @@ list(uv_work_t *work)
 	}
 	if (fstat(dirfd(dir), &st) == 0 && !is_ours(&st))
 		snprintf(run->said, sizeof(run->said), "skipping all programs "
-		    "in \"%.300s\": it is writable by users other than root "
-		    "and the agent's user",
+		    "in \"%.300s\": the directory is writable by users other "
+		    "than root and the agent's user",
 		    run->directory);
 	else
 		while ((entry = readdir(dir)) != NULL)

@@ -73,7 +73,7 @@ agent_call(const char *run_dir, const char *cmd, json_t *args, char *errmsg)
 		result = read_result(stream);
 		(void)fclose(stream);
 		if (result == NULL)
-			fail(errmsg, "the agent does not answer");
+			fail(errmsg, "the agent did not respond");
 	}
 	free(line);
 	return result;

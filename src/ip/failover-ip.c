@@ -246,7 +246,7 @@ require_capabilities(void)
 	    (sets[0].effective & needed) != needed)
 		QUIT(EXIT_NOT_PERMITTED,
 		    "failover-ip needs CAP_NET_ADMIN and CAP_NET_RAW; start it "
-		    "as the service failoverd-ip@");
+		    "through the systemd service failoverd-ip@");
 }
 
 /*
@@ -319,8 +319,9 @@ require_unused_address(struct ip_service *service)
 			return;
 		if (ours < 0) {
 			wait_because(service,
-			    "another host has the virtual IP, and there is no "
-			    "coordinator to confirm that the host is a member");
+			    "another host has the virtual IP, and no "
+			    "coordinator is available to confirm whether that "
+			    "host is a cluster member");
 			continue;
 		}
 		tries++;

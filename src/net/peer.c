@@ -431,9 +431,9 @@ on_hello(struct link *link, const uint8_t *data, size_t len)
 	if (link->hello.expired && peers_may_say(peers, link->node, "expired",
 	    10 * SAY_MINUTE_MS))
 		log_warning("peer", "the certificate of %s has expired or is "
-		    "not yet valid according to this host's clock; the link is "
-		    "kept because the node's key is known; run \"failoverctl "
-		    "check\"",
+		    "not yet valid according to this host's clock. The link is "
+		    "kept because that node's key is known. Run \"failoverctl "
+		    "check\" for details.",
 		    link->node);
 	raise_link(link);
 }

@@ -44,7 +44,7 @@ peer_judge_cluster(const struct peer_hello *own, const struct peer_hello *hello,
 		snprintf(errmsg, ERRMSG_MAX,
 		    "node \"%s\" is in generation %llu of this cluster, but "
 		    "node \"%s\" is in generation %llu; after \"failoverctl "
-		    "force-quorum\" the members of the older generation must "
+		    "force-quorum\", the members of the older generation must "
 		    "be removed and cloned again",
 		    hello->node, (unsigned long long)hello->generation,
 		    own->node, (unsigned long long)own->generation);

@@ -65,7 +65,8 @@ read_whole(const char *path, size_t *size, bool secret, char *errmsg)
 		goto failed;
 	}
 	if (!S_ISREG(st.st_mode) || st.st_size <= 0 || st.st_size > FILE_MAX) {
-		fail(errmsg, "\"%s\" is not a file of 1 to %d bytes", path,
+		fail(errmsg, "\"%s\" is not a regular file with a size between "
+		    "1 and %d bytes", path,
 		    FILE_MAX);
 		goto failed;
 	}

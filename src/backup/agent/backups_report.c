@@ -186,7 +186,7 @@ backups_announce(struct backups *backups, const char *warning)
 		return false;
 	*unused = (struct announcement){ kind_of(warning),
 		monotime_add_ms(local->now, QUIET_MS) };
-	shorten_format(text, sizeof(text), "pgBackRest warns on %s: %s",
+	shorten_format(text, sizeof(text), "pgBackRest warning on %s: %s",
 	    local->conf.node, warning);
 	update = backup_report_json(&(struct backup_report){ .event = text });
 	backups_send_report(backups, update);

@@ -115,7 +115,9 @@ set_secret(struct credentials_reader *reader, const char *name,
 
 	if (json_object_get(secrets, name) != NULL &&
 	    strcmp(json_text(secrets, name), value) != 0)
-		set_error(reader, "sets a key again to a different value");
+		set_error(reader,
+		    "sets the same key a second time, with a "
+		    "different value");
 	else if (len == 0 && strncmp(name, "s3-key", strlen("s3-key")) == 0)
 		set_error(reader, "has an empty key");
 	else if (len > 0 && !is_passphrase(name) &&
@@ -309,7 +311,7 @@ choose_profile(const struct credentials_reader *reader, const char *wanted,
 	else if (json_object_get(usable, NO_PROFILE) != NULL)
 		fail(errmsg,
 		    "the file has keys both before and after its first "
-		    "[profile] line");
+		    "[profile] line; put all keys under a profile");
 	else if (wanted == NULL)
 		fail(errmsg,
 		    "the file has several profiles and no [default]; set "

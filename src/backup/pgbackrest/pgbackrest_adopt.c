@@ -497,8 +497,9 @@ pgbackrest_adopt(const struct pgbackrest_conf *conf,
 	keep_defaults(&a);
 	if (find(&a, a.repo, "host") != NULL)
 		json_array_append_new(a.warnings,
-		    json_sprintf("the configuration on %s was not read; it may "
-				 "set the path, key and retention",
+		    json_sprintf("the pgBackRest configuration on %s was not "
+				 "read; that configuration may set the "
+				 "repository's path, key and retention",
 			value_of(&a, a.repo, "host")));
 	json_object_set_new(spec, "place", location_of(&a, a.repo));
 	json_object_set_new(spec, "stanza", control_text(a.stanza));

@@ -24,8 +24,8 @@ static const struct {
 	{ { "log-*" },
 	    "pgBackRest writes no log file; failoverd reports its errors" },
 	{ { "lock-path" },
-	    "failoverd uses its own locks, which a manually started pgbackrest "
-	    "does not see" },
+	    "failoverd uses its own lock directory, so a pgbackrest that is "
+	    "started manually does not see the locks" },
 	{ { "archive-async", "spool-path", "archive-get-queue-max" },
 	    "WAL files are transferred one at a time, which can be slower" },
 	{ { "archive-push-queue-max", "archive-queue-max" },
@@ -38,13 +38,15 @@ static const struct {
 	    "pages are checked whenever the database has checksums" },
 	{ { "start-fast" },
 	    "every backup starts with an immediate checkpoint" },
-	{ { "stop-auto" }, "only PostgreSQL before 9.6 needs it" },
+	{ { "stop-auto" },
+	    "only PostgreSQL versions before 9.6 need this "
+	    "option" },
 	{ { "backup-standby" },
 	    "backups are taken from a standby if possible, otherwise from the "
 	    "primary" },
 	{ { "delta" },
-	    "backups compare checksums only after a change of node or "
-	    "timeline, and restores copy every file" },
+	    "a backup compares checksums only after the node or the timeline "
+	    "has changed, and a restore always copies every file" },
 	{ { "annotation" },
 	    "new backups are annotated only with the name of "
 	    "their node" },

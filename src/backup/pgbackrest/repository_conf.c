@@ -261,8 +261,9 @@ check_type(const char *type, const struct repository_location *place,
 		(strcmp(type, "cifs") == 0 || strcmp(type, "posix") == 0)))
 		return 0;
 	return fail(errmsg,
-	    "option \"type\" can only be cifs or posix, for a directory; "
-	    "specify an object store as a URL such as s3://bucket/path");
+	    "option \"type\" can only be cifs or posix, and applies only to a "
+	    "directory; specify an object store as a URL such as "
+	    "s3://bucket/path");
 }
 
 static int

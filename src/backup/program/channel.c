@@ -105,7 +105,7 @@ check_member(struct backup_run *run, SSL *ssl, const char *node)
 	member = run_member(run, name);
 	if (node != NULL && strcmp(name, node) != 0)
 		return fail(run->errmsg,
-		    "a different node, %s, answers at that node's address",
+		    "the node's address is in use by a different node, %s",
 		    name);
 	if (strcmp(key, json_text(member, "key")) != 0 &&
 	    strcmp(key, json_text(member, "next_key")) != 0)

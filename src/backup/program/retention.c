@@ -261,8 +261,8 @@ warn_of_growth(const struct retention_policy *policy, int fulls_a_week)
 	if (!policy->automatic && policy->full_count + policy->full_days > 0)
 		return json_string(
 		    "with expire-auto=n nothing is ever deleted, and the "
-		    "repository will fill up; --option expire-auto=y applies "
-		    "the retention after each backup");
+		    "repository will fill up; use --option expire-auto=y to "
+		    "delete expired backups after each backup");
 	if (policy->full_count + policy->full_days == 0)
 		return json_string(
 		    "no retention is set for full backups, so the repository "
@@ -324,7 +324,8 @@ warn_of_schedule(const struct retention_policy *policy, int fulls_a_week,
 	return json_sprintf(
 	    "full backups were taken about every %lld days, so "
 	    "retention-full=%lld covered up to %lld days; with the new "
-	    "schedule it covers only %lld days, unless you use --keep",
+	    "schedule that setting covers only %lld days, unless you use "
+	    "--keep",
 	    days, policy->full_count, days * policy->full_count,
 	    policy->full_count * 7 / fulls_a_week);
 }

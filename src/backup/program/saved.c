@@ -554,9 +554,9 @@ note_archive_command(const struct postgres *pg, json_t *notes)
 	if (strcasecmp(mode, "off") != 0 && command[0] != '\0')
 		json_array_append_new(notes,
 		    json_string("The restored configuration has an "
-				"archive_command, which runs until "
-				"\"failoverctl backup setup\" replaces it. If "
-				"the old cluster is still running, the two "
+				"archive_command, which stays in effect until "
+				"you run \"failoverctl backup setup\". If the "
+				"old cluster is still running, the two "
 				"clusters must not archive to the same "
 				"location."));
 }

@@ -288,8 +288,8 @@ check_nodes(struct pgbackrest *repo, json_t *nodes)
 		return run_fail_hint(run,
 		    "Make that host a witness with \"failoverctl "
 		    "add-witness\", or mount its directory on every data node. "
-		    "If it is a member under another name, use that name in "
-		    "NODE:DIRECTORY.",
+		    "If the host is already a member under another name, use "
+		    "that name in NODE:DIRECTORY.",
 		    "%s is not a member of the cluster", repo->place.host);
 	if (probe_all(repo, "", false, nodes) != 0 ||
 	    check_versions(run, nodes) != 0 ||

@@ -24,7 +24,12 @@ bool archive_is_feeding(const struct execute *ex);
 bool archive_is_due(const struct execute *ex);
 void archive_fill(struct execute *ex, struct files *files,
     uint32_t upstream_id);
-/* Returns true if the primary has a lost slot that is worth recreating. */
+/*
+ * Returns true if the primary should now recreate a standby's replication slot.
+ * That is the case if the slot has lost WAL that the standby needs, and either
+ * the cluster has a restore_command or that standby is to be cloned again.
+ * Attempts are at least SLOTS_EVERY_MS apart.
+ */
 bool archive_slots_due(struct execute *ex);
 void archive_fill_report(const struct execute *ex, struct report *report);
 

@@ -232,7 +232,8 @@ guard_start(const struct guard_options *options, char *errmsg)
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
 		return 0;
 	snprintf(errmsg, ERRMSG_MAX, "could not start the guard: %s",
-	    line[0] != '\0' ? line : "it exited without a message");
+	    line[0] != '\0' ? line : "the guard exited without an error "
+	    "message");
 	return -1;
 }
 

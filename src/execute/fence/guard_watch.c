@@ -227,9 +227,9 @@ measure_kill(struct server *server)
 	    "the lease expires",
 	    took_ms, fence_margin_ms(server->lease));
 	if (3 * (uint64_t)server->kill_ms > fence_margin_ms(server->lease))
-		log_warning("guard", "a lease of %lld ms is too short for the "
-		    "time that killing PostgreSQL takes on this host; increase "
-		    "it with \"failoverctl config set lease\"",
+		log_warning("guard", "a lease of %lld ms is too short to kill "
+		    "PostgreSQL in time on this host; increase the lease with "
+		    "\"failoverctl config set lease\"",
 		    (long long)server->local->state.settings.lease_ms);
 	if (server->kill_ms != before)
 		keep_kill_time(server);
@@ -473,7 +473,8 @@ stop_looked(struct task *task)
 		server->checkpointed = local_clock(server->local);
 	if (work->holders > 0)
 		log_warning("guard", "terminated the walsenders of %d logical "
-		    "consumers or standbys that were delaying the shutdown",
+		    "replication clients or standbys that were delaying the "
+		    "shutdown",
 		    work->holders);
 	if (work->ended > 0)
 		log_warning("guard", "terminated the walsenders of %d "

@@ -175,8 +175,8 @@ pulse_beat(struct server *server)
 	hang_turn(&pulse->hang, &facts, settings, server->local->now);
 	why = hang_verdict(&pulse->hang, settings);
 	if (why != before)
-		log_warning("look", why == HANG_NOT ? "PostgreSQL no longer "
-		    "hangs: %s" : "PostgreSQL hangs: %s",
+		log_warning("look", why == HANG_NOT ? "PostgreSQL is no longer "
+		    "hung: %s" : "PostgreSQL hangs: %s",
 		    hang_text(why));
 }
 

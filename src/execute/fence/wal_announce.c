@@ -86,8 +86,8 @@ look_at_primary(struct server *server)
 	if (wal_memory_measure(&local->wal_memory, &local->state,
 		&server->looked))
 		log_error("look",
-		    "another node has a record of acknowledged commits that "
-		    "this primary does not have");
+		    "according to another node, this primary is missing "
+		    "commits that were acknowledged");
 }
 
 static void

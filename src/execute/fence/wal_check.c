@@ -40,7 +40,7 @@ wal_check_conflict(struct server *server, lsn_t end, const char *why)
 	server->wal.urgent = true;
 	log_error("act",
 	    "the WAL of this node, which ends at %s, conflicts with the "
-	    "cluster's: %s; the data directory is left unchanged",
+	    "cluster's WAL: %s; the data directory is left unchanged",
 	    lsn_format(end, text), why);
 	local_ask_turn(server->local, TURN_REPORT);
 }

@@ -250,8 +250,9 @@ wal_allows_start(struct execute *ex, bool standby, uint32_t upstream_id)
 
 	if (verdict == START_WAITS_FOR_MAJORITY)
 		execute_result(ex, ORDER_RUNNING, "not starting PostgreSQL "
-		    "until a majority of the agents is reachable, because its "
-		    "WAL must first be compared with that of the standbys");
+		    "until a majority of the agents is reachable, because this "
+		    "node's WAL must first be compared with the WAL of the "
+		    "standbys");
 	if (verdict == START_WAITS && error[0] != '\0')
 		execute_result(ex, ORDER_RUNNING,
 		    "could not start PostgreSQL: %s", error);

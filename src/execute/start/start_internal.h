@@ -69,7 +69,12 @@ void start_fill_addresses(const struct execute *ex,
  * again later.
  */
 bool gate_for_start(struct execute *ex, struct start_work *start);
-/* Records what the start task has decided about the restart gate. */
+/*
+ * Records the two decisions of the start task: whether PostgreSQL starts with
+ * the restart gate closed, which keeps clients out, and whether it also starts
+ * without a TCP port.  If the task failed or found the data directory at fault,
+ * the state of the gate is marked as unknown.
+ */
 void gate_started(struct execute *ex, const struct start_work *start);
 
 /* ---- execute_crash_loop.c ---- */

@@ -134,7 +134,7 @@ choose_place(const struct postgres *pg, uint64_t bytes,
 		return fail(errmsg,
 		    "\"%s\" does not have enough free space for the %llu bytes "
 		    "of logs and other host files in the data directory; move "
-		    "the large ones elsewhere",
+		    "large files out of the data directory",
 		    pg->state_dir, (unsigned long long)bytes);
 	return postgres_path(place, pg->state_dir, MARKER_HOST_FILES, errmsg);
 }

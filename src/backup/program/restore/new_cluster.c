@@ -69,10 +69,11 @@ explain_host(struct backup_run *run, const struct repository_location *place)
 		    place->path);
 	else
 		snprintf(run->hint, sizeof(run->hint),
-		    "A new host reaches the repository by SSH: \"ssh %s true\" "
-		    "must work for this user without a prompt, and both hosts "
-		    "need the same version of pgBackRest. Alternatively, mount "
-		    "or copy the directory; see failover-backup(7).",
+		    "A new host reaches the repository by SSH. On this host, "
+		    "\"ssh %s true\" must work for this user without a prompt. "
+		    "Both hosts need the same version of pgBackRest. "
+		    "Alternatively, mount or copy the directory; see "
+		    "failover-backup(7).",
 		    place->host);
 	return NULL;
 }
@@ -175,8 +176,8 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 		if (copy.blocked)
 			fail(run->hint,
 			    "A tablespace was created after the backup. Create "
-			    "its directory, empty and owned by this user, and "
-			    "run the same command again.");
+			    "an empty directory for the tablespace, owned by "
+			    "this user, and run the same command again.");
 		return -1;
 	}
 	if (copy_stop(&copy) != 0 ||

@@ -152,7 +152,7 @@ explain_failed_start(struct backup_run *run, const char *log)
 	fail(hint,
 	    "Provide what is missing, or change the setting in \"%s\" or in "
 	    "the .conf files of the data directory. Then run the same command "
-	    "again; it continues with the restored data.",
+	    "again; the restored data will be reused.",
 	    run->pg.config_file);
 	run_fail_hint(run, hint,
 	    "the database is restored, but PostgreSQL cannot start with its "

@@ -167,7 +167,8 @@ verb_plan(struct backup_run *run)
 	if (restore_plan_read(plan).damaged)
 		run_progress(run,
 		    "only a damaged backup can be restored to this point; run "
-		    "\"failoverctl backup list\" to see its corrupt files");
+		    "\"failoverctl backup list\" to see which files are "
+		    "corrupt");
 	if (choose_node(run, plan) == 0)
 		return plan;
 	run->nearest_us = 0;
