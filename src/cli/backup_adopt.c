@@ -67,9 +67,10 @@ warn_of_other_repos(const struct backup_adoption *adoption,
 		else
 			json_array_append_new(warnings,
 			    json_sprintf("%s will receive no more WAL or "
-					 "backups unless you then run: "
-					 "failoverctl backup setup --also "
-					 "--adopt %s --stanza %s %s",
+					 "backups. To keep using that "
+					 "repository, run this command "
+					 "afterwards: failoverctl backup setup "
+					 "--also --adopt %s --stanza %s %s",
 				name, file, json_text(adoption->spec, "stanza"),
 				typed_quote(place, quoted, sizeof(quoted))));
 	}

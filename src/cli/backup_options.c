@@ -140,8 +140,9 @@ use_credentials(const json_t *found, const char *path, json_t *spec)
 		    "and WAL archiving will fail when it expires");
 	if (key != NULL &&
 	    !json_equal(key, json_object_get(secrets, REPOSITORY_KEY)))
-		cli_note("the encryption key is the " REPOSITORY_KEY
-			 " in \"%s\"",
+		cli_note("using the " REPOSITORY_KEY
+			 " from \"%s\" as the "
+			 "encryption key",
 		    path);
 	/* A session token is valid only with the keys that it came with. */
 	if (json_object_get(given, "s3-key") != NULL)

@@ -409,7 +409,8 @@ static const struct driver drivers[] = {
 	    .advise = advise_pgx },
 	{ "asyncpg", " asyncpg ",
 	    .one_host =
-		"can spend its whole timeout on one failed host in a list",
+		"can use up its whole connection timeout on one failed host in "
+		"a host list",
 	    .print = put_uri, .advise = advise_asyncpg },
 	{ "SQLAlchemy", " sqlalchemy ", .print = print_sqlalchemy,
 	    .advise = advise_sqlalchemy },

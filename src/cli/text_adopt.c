@@ -55,7 +55,7 @@ text_adopt_running(json_t *previews, char *text, size_t size)
 		return false;
 	append(text, size,
 	    strncmp(json_text(first, "end"), "systemctl", 9) == 0 ?
-		"; run there as root: " :
+		"; to stop it, run as root on each node listed: " :
 		"; to stop it: ",
 	    json_text(first, "end"));
 	text_clean(text);
@@ -169,7 +169,8 @@ print_head(FILE *out, const char *node, json_t *previews)
 
 	snprintf(line, sizeof(line), "%s: %s", node,
 	    json_text(own, "manager")[0] != '\0' ? json_text(own, "manager") :
-						   "no manager was found");
+						   "no failover manager was "
+						   "found");
 	if (json_text(own, "version")[0] != '\0')
 		append(line, sizeof(line), " ", json_text(own, "version"));
 	if (text_adopt_unpaused(previews) != NULL)
@@ -193,13 +194,13 @@ text_adopt_preview(FILE *out, const char *node, json_t *previews, bool primary,
 
 	if (undo) {
 		fprintf(out,
-		    "%s: %sits original files will be restored, and PostgreSQL "
-		    "will be restarted without a guard, which interrupts %s; "
-		    "the agent will keep observing the node\n",
+		    "%s: %sits original files will be restored. PostgreSQL "
+		    "will be restarted without a guard, which interrupts %s. "
+		    "The agent will keep observing the node.\n",
 		    node,
 		    primary ? "" :
-			      "the node will stop being a synchronous "
-			      "standby, ",
+			      "the node will stop being a synchronous standby, "
+			      "and ",
 		    primary ? "writes" : "reads on that node");
 		fputs(
 		    "  any setting that PostgreSQL now needs to start is added "

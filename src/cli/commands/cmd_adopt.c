@@ -155,8 +155,8 @@ has_no_blockers(struct adopt_command *a, bool dry_run)
 			"Run \"patronictl pause --wait\" first." :
 			"Start Patroni on that node, then run \"patronictl "
 			"pause --wait\".",
-		    "Patroni on %s is not paused, so it would promote another "
-		    "node, and would stop PostgreSQL when Patroni exits",
+		    "Patroni on %s is not paused; it would promote another "
+		    "node, and stopping Patroni would also stop PostgreSQL",
 		    unpaused);
 	else
 		return true;

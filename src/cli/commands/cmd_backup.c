@@ -135,8 +135,8 @@ has_finished(json_t *outcome, const char *what, struct job_wait *waiting,
 		    "the %s failed: %s", what, text);
 	else if (outcome_had_no_room(text) && waiting->idle_polls > IDLE_POLLS)
 		answer_set(answer, EXIT_BEGUN_FAILED,
-		    "Free enough disk space for a second copy of the database "
-		    "on one data node.",
+		    "On one data node, free enough disk space to hold a second "
+		    "copy of the database.",
 		    "%s", text);
 	return answer->object != NULL;
 }
@@ -218,8 +218,8 @@ report_damage(struct answer *answer)
 		return;
 	outcome = take_data(answer);
 	answer_set(answer, EXIT_DEGRADED,
-	    "Another backup will be taken if a node has intact pages. Run "
-	    "failoverctl status.",
+	    "Another backup will be taken if there is a node without corrupt "
+	    "pages. Run failoverctl status.",
 	    "the backup is damaged: %s", json_text(outcome, "text"));
 	json_object_set_new(answer->object, "data", outcome);
 }
@@ -308,8 +308,8 @@ cmd_backup(struct cli *cli)
 	}
 	if (for_setup)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "a repository, its options and its schedule can be set "
-		    "only with \"backup setup\"");
+		    "only \"failoverctl backup setup\" accepts a repository, "
+		    "repository options or a schedule");
 	if (typed_is(action, "list"))
 		return backup_list(cli, NULL);
 	if (typed_is(action, "off"))

@@ -101,7 +101,7 @@ take_former(struct cli *cli, unsigned number, json_t *spec)
 		    json_object_get(one, "full") != NULL ?
 			"with the same schedule and retention" :
 			"with the default schedule and retention, because the "
-			"previous ones are unknown");
+			"lost cluster's settings are unknown");
 		json_object_del(one, "given_place");
 		json_object_update_missing(spec, one);
 		break;
@@ -356,7 +356,7 @@ print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 	if (predicted)
 		cli_note("%s", expiry.retention);
 	print_deletions(&expiry,
-	    before != NULL ? "the next full backup, at the latest," :
+	    before != NULL ? "the next full backup (or an earlier backup)" :
 			     "the next backup");
 	if (unchanged)
 		return "";
@@ -398,7 +398,7 @@ print_nodes(struct backup_setup *s, FILE *out)
 		json_array_foreach(facts.schedules, i, file)
 			fprintf(out,
 			    "pgBackRest is also run on %s by %s; remove that "
-			    "job if it is for this database\n",
+			    "job if it backs up this database\n",
 			    node, json_string_value(file));
 	}
 	fprintf(out,

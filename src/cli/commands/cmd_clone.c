@@ -393,9 +393,10 @@ ask_for_node(struct cli *cli, bool witness)
 		    "Give a name with --name, for example --name n2.", "%s",
 		    errmsg);
 	if (fingerprint != NULL && strncmp(fingerprint, "SHA256:", 7) != 0)
-		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"ssh-keygen -lf "
-		    "/etc/ssh/ssh_host_ed25519_key.pub\" on the new host to "
-		    "see it.", "--accept-host-key needs a fingerprint that "
+		return cli_fail(cli, EXIT_USAGE_ERROR, "To see the "
+		    "fingerprint, run \"ssh-keygen -lf "
+		    "/etc/ssh/ssh_host_ed25519_key.pub\" on the new host.",
+		    "--accept-host-key needs a fingerprint that "
 		    "starts with \"SHA256:\"");
 	if (cli_has(cli, "--adopt") && cli_has_any(cli, NO_COPY, NULL))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--adopt copies "

@@ -33,9 +33,9 @@ cmd_force_quorum(struct cli *cli)
 	if (cli_is_asking(cli)) {
 		if (cli_preview(cli, cmd, json_object(), &answer) == -1)
 			return cli_finish(cli, &answer);
-		if (cli_ask("Data may be lost, and any node that is still "
-		    "running would form a second cluster. Type the name of the "
-		    "cluster to continue:", typed, sizeof(typed)) != 0)
+		if (cli_ask("Data may be lost, and any abandoned node that is "
+		    "still running would form a second cluster. Type the name "
+		    "of the cluster to continue:", typed, sizeof(typed)) != 0)
 			return cli_fail(cli, EXIT_REFUSED, NULL,
 			    "not confirmed, nothing was changed");
 		name = typed_word(typed, word, sizeof(word));

@@ -126,7 +126,8 @@ read_listen(struct cli *cli, const char *typed, struct haproxy_endpoint *listen)
 	 */
 	if (listen->port == 1 || listen->port == UINT16_MAX)
 		return cli_fail(cli, EXIT_USAGE_ERROR,
-		    "The next port is used for the standbys.",
+		    "HAProxy also needs the following port number, for "
+		    "connections to the standbys.",
 		    "--listen: the port must be between 2 and 65534");
 	return EXIT_DONE;
 }
@@ -147,8 +148,9 @@ read_options(struct cli *cli, struct haproxy_file *file)
 		return status;
 	if (!is_loopback(file->listen.host) && file->network_count == 0)
 		return cli_fail(cli, EXIT_USAGE_ERROR,
-		    "Specify the clients, as in --allow 10.0.1.0/24, or change "
-		    "only the port, as in --listen 127.0.0.1:6000.",
+		    "Specify the clients' network, for example --allow "
+		    "10.0.1.0/24. To change only the port, use a loopback "
+		    "address, for example --listen 127.0.0.1:6000.",
 		    "--listen needs --allow, because pg_hba.conf will see only "
 		    "the address of HAProxy");
 	if (is_loopback(file->listen.host) && file->network_count > 0)
@@ -185,8 +187,8 @@ find_postgres(struct cli *cli, const char *host, bool shared,
 	}
 	return cli_fail(cli, EXIT_REFUSED,
 	    "pg_hba.conf would treat every client as local. Correct "
-	    "postgresql.advertise in that node's failoverd.conf, or the name "
-	    "in /etc/hosts.",
+	    "postgresql.advertise in that node's failoverd.conf, or correct "
+	    "the host name's entry in /etc/hosts.",
 	    "the address of %s, \"%s\", is a loopback address", server->name,
 	    host);
 }
@@ -206,8 +208,8 @@ find_http(struct cli *cli, const json_t *facts, struct haproxy_server *server)
 	} else if (bound[0] == '\0')
 		return cli_fail(cli, EXIT_REFUSED,
 		    "See that agent's log for the reason.",
-		    "HAProxy could not check %s: its agent is not listening on "
-		    "\"%s\"",
+		    "HAProxy would be unable to check %s: its agent is not "
+		    "listening on \"%s\"",
 		    server->name, http);
 	else if (is_loopback(bound))
 		fault = "listens on loopback only";
@@ -215,12 +217,12 @@ find_http(struct cli *cli, const json_t *facts, struct haproxy_server *server)
 		fault = "listens on IPv4 only";
 	if (fault != NULL) {
 		shorten_format(hint, sizeof(hint),
-		    "Put the line http = \"%s:%s\"; into failoverd.conf on %s, "
-		    "replacing any existing http line, and run failoverctl "
-		    "agent-restart there.",
+		    "Add the line http = \"%s:%s\"; to failoverd.conf on %s, "
+		    "replacing any existing http line. Then run \"failoverctl "
+		    "agent-restart\" on that node.",
 		    ipv6 ? "[::]" : "0.0.0.0", port, server->name);
 		return cli_fail(cli, EXIT_REFUSED, hint,
-		    "HAProxy could not check %s: its HTTP server %s",
+		    "HAProxy would be unable to check %s: its HTTP server %s",
 		    server->name, fault);
 	}
 	server->http.port = strtol(port, NULL, 10);

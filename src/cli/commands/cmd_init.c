@@ -262,7 +262,7 @@ resolve(struct init *init, const char *address)
 		return 0;
 	}
 	snprintf(errmsg, sizeof(errmsg), "could not resolve \"%.300s\", the "
-	    "address at which other nodes are to reach this node: %s", host,
+	    "advertised address of this node: %s", host,
 	    gai_strerror(error));
 	return fail(init, EXIT_REFUSED, "Use a host name that all hosts can "
 	    "resolve, or an IP address.", errmsg);
@@ -458,7 +458,8 @@ look_after(struct init *init)
 	if (json_is_object(answer_data(&now)))
 		answer_set(&init->answer, EXIT_BEGUN_FAILED, "Run failoverctl "
 		    "status.", "the agent exited while the cluster was being "
-		    "created; it was restarted and is resuming the work");
+		    "created; the agent was restarted and is resuming the "
+		    "work");
 	else
 		answer_set(&init->answer, EXIT_REFUSED, "Check the agent's "
 		    "log, then run the same command again.",
@@ -488,9 +489,9 @@ ask_agent(struct init *init, json_t *settings)
 	if (init->repository != NULL && init->answer.exit == EXIT_BEGUN_FAILED &&
 	    !cli_has(cli, "--external-ca"))
 		json_object_set_new(init->answer.object, "hint", json_string(
-		    "Run the same command again: it waits for a restore that "
-		    "is still running, or repeats a restore that was "
-		    "stopped."));
+		    "Run the same command again. If the restore is still "
+		    "running, the command waits for it to finish. If the "
+		    "restore was stopped, the command starts it again."));
 	else if (!dry_run)
 		look_after(init);
 	if (init->repository != NULL && init->answer.exit == EXIT_DONE && !dry_run)
@@ -596,18 +597,20 @@ print_steps_to_backups(struct cli *cli, const json_t *restored)
 		if (json_is_string(one) && argument_host_port(json_string_value(one),
 		    PORT_AGENT, host, sizeof(host), port, sizeof(port), errmsg) == 0)
 			printf("\n"
-			    "If the witness %s has survived, run the two "
-			    "commands above for a new host on it,\n"
-			    "and also \"failoverctl detach --cluster-lost\" "
-			    "unless you already have.\n"
+			    "If the host of witness %s has survived, log in to "
+			    "that host as postgres and\n"
+			    "run the \"install\" and \"echo\" commands shown "
+			    "above. Also run\n"
+			    "\"failoverctl detach --cluster-lost\" there, if "
+			    "you have not done so yet.\n"
 			    "Then, on this host:\n"
 			    "  failoverctl%s add-witness %s --name %s\n", name,
 			    cli->paste, typed_quote(host, quoted, sizeof(quoted)), name);
 	puts("\n"
-	    "This cluster is not being backed up yet. If the old cluster is "
-	    "permanently shut\n"
-	    "down, resume backups to its repository by running this on this "
-	    "host:");
+	    "This cluster is not being backed up yet. Once the old cluster is "
+	    "permanently\n"
+	    "shut down, you can resume backups to the same repository. On this "
+	    "host, run:");
 	json_array_foreach(json_object_get(restored, "repositories"), i, one)
 		printf("  failoverctl%s backup setup %s%s\n", cli->paste, i > 0 ?
 		    "--also " : "", typed_quote(json_text(one, "place"), quoted,

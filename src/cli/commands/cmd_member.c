@@ -248,9 +248,10 @@ cmd_rotate(struct cli *cli)
 	if (line == NULL || cli->json)
 		return cli_finish(cli, &answer);
 	printf("%s\n\n"
-	    "Every member replaces the old key in ~/.ssh/authorized_keys with "
-	    "the new one.\n"
-	    "A host that has not joined yet needs this line in that file:\n"
+	    "Every member updates the SSH key in its ~/.ssh/authorized_keys "
+	    "automatically.\n"
+	    "On a host that has not joined yet, add this line to "
+	    "~/.ssh/authorized_keys:\n"
 	    "  %s\n", answer_text(&answer), line);
 	answer_clear(&answer);
 	return EXIT_DONE;
@@ -274,8 +275,8 @@ cmd_invite(struct cli *cli)
 	/* The token alone on stdout, so that it can go into a file. */
 	printf("%s\n", token);
 	fflush(stdout);
-	cli_note("%s. Save the token above as FILE on the new host, and run "
-	    "this there as the PostgreSQL user:", answer_text(&answer));
+	cli_note("%s. Save the token above in a file on the new host. Then, on "
+	    "the new host, run as the PostgreSQL user:", answer_text(&answer));
 	cli_note("  failover-provision --target --token-file FILE");
 	if (!json_is_true(json_object_get(answer_data(&answer), "witness")))
 		cli_note("You can append the copy options of clone-standby, "

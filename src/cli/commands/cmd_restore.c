@@ -14,7 +14,9 @@
 #include "postgres/postgres_restored.h"
 #include "postgres/postgres_way_in.h"
 
-#define DECIDE	      "Run failoverctl restore --accept, or --cancel."
+#define DECIDE                                                                 \
+	"Run \"failoverctl restore --accept\" or \"failoverctl "               \
+	"restore --cancel\"."
 #define REMOVAL_POLLS 600
 
 static bool
@@ -56,13 +58,16 @@ print_last_commit(const json_t *plan)
 		cli_note("the last commit in the restored copy was made at %s",
 		    point_text(planned.commit_us.value, time));
 	else if (planned.commit_us.present)
-		cli_note("the last commit in the copy is older than backup %s",
+		cli_note(
+		    "the last commit in the restored copy is older than "
+		    "backup %s",
 		    planned.label);
 	if (planned.skipped != 0)
 		cli_note(
-		    "the copy ends before a DROP DATABASE or DROP TABLESPACE "
-		    "that was in progress; number of commits by other sessions "
-		    "that are left out as a result: %lld",
+		    "a DROP DATABASE or DROP TABLESPACE was in progress at the "
+		    "restore target, so the restored copy ends before that "
+		    "statement; commits of other sessions left out as a "
+		    "result: %lld",
 		    planned.skipped);
 }
 
@@ -362,7 +367,8 @@ act(struct cli *cli, json_t *restore)
 	if (!cli_has(cli, "--to"))
 		return is_at(restore, "none") ?
 		    cli_fail(cli, EXIT_REFUSED,
-			"Run failoverctl restore --to TIME to make one.",
+			"Run \"failoverctl restore --to TIME\" to make a "
+			"restored copy.",
 			"there is no restored copy") :
 		    show(cli, restore);
 	if (is_at(restore, "none") || cli_has(cli, "--dry-run"))

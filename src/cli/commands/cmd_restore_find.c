@@ -120,8 +120,8 @@ print_found(const json_t *data, bool has_name)
 		    "backup list.");
 	if (found.has_older)
 		puts(
-		    "The archive goes further back; use --since or --until to "
-		    "search there.");
+		    "Older WAL in the archive was not searched; use --since or "
+		    "--until to search it.");
 }
 
 static int

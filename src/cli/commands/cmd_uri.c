@@ -139,8 +139,8 @@ refuse_list(struct cli *cli, const struct driver *driver)
 		    "\"failoverctl haproxy\", and add --host 127.0.0.1:5433 to "
 		    "this command.";
 	return cli_fail(cli, EXIT_REFUSED, hint,
-	    "%s %s, so it needs one address for the cluster", driver->name,
-	    driver->one_host);
+	    "driver %s %s, so it needs one address for the whole cluster",
+	    driver->name, driver->one_host);
 }
 
 static int

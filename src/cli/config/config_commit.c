@@ -261,8 +261,8 @@ verify_rules(struct config_change *change, const char *node)
 		if (!json_equal(digest,
 			configuration_scope(facts, file, "digest"))) {
 			result = config_refuse(change, NULL,
-			    "the node's %s was edited in the meantime, so it "
-			    "was not overwritten",
+			    "the node's %s was edited in the meantime, so the "
+			    "file was not overwritten",
 			    file);
 			change->answer.exit = EXIT_BEGUN_FAILED;
 		}

@@ -159,7 +159,8 @@ config_tidy_rules(struct config_change *change, bool ident, char *text)
 
 	if (strstr(text, HBA_OWN_BEGIN) != NULL)
 		result = config_refuse(change,
-		    "Put node-specific rules directly into that node's file.",
+		    "Put node-specific rules directly into the pg_hba.conf or "
+		    "pg_ident.conf of the node concerned.",
 		    "node-specific rules cannot be part of the cluster-wide "
 		    "rules");
 	/*
@@ -294,8 +295,8 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
 		else if (same && changes && strcmp(present, first) != 0 &&
 		    strcmp(present, list) != 0)
 			config_note(change,
-			    "The comments in the rules on %s differ from those "
-			    "on %s; the old file is saved as "
+			    "The rules on %s have different comments from the "
+			    "rules on %s. The node's previous file is saved as "
 			    "%s" CONFIGURATION_PREVIOUS ".",
 			    node, change->reference, RULES_FILE(ident));
 		free(present);
@@ -391,8 +392,8 @@ config_share_restored(struct cli *cli)
 	if (shares && config_commit_document(&change) != 0)
 		cli_note(
 		    "WARNING: could not store the pg_hba.conf rules in the "
-		    "cluster, so change a rule with \"failoverctl hba\" before "
-		    "you clone a standby: %s",
+		    "cluster: %s. Before you clone a standby, change any rule "
+		    "with \"failoverctl hba\", which stores all the rules.",
 		    answer_text(&change.answer));
 	config_close(&change);
 }

@@ -56,8 +56,8 @@ print_windows(FILE *out, const json_t *repository,
 		    doubt != NULL ? doubt : "");
 	if (i > 0 && contents.estimated)
 		table_say(out, style, TONE_NONE, 2,
-		    "this period ends when the last WAL file was archived; the "
-		    "last commit may be earlier");
+		    "the end time shown is when the last WAL file was "
+		    "archived; the last commit may be earlier");
 }
 
 static void

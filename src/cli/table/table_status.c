@@ -373,8 +373,8 @@ print_condition(FILE *out, const json_t *data, const char *text,
 	if (json_is_true(json_object_get(data, "stale")))
 		table_say(out, style, TONE_ALARM, 2, "STALE: %s",
 		    text != NULL && text[0] != '\0' ? text :
-		    "no coordinator answers; showing this node's last known "
-		    "state.");
+		    "no coordinator is responding; showing this node's last "
+		    "known state.");
 	if (table_number(quorum, "voters", &voters) &&
 	    table_number(quorum, "reachable", &reachable) &&
 	    table_number(quorum, "needed", &needed) &&
@@ -420,9 +420,9 @@ print_pending(FILE *out, const struct table_style *style, const char *name,
 		pending_direction(pending, &raises, &lowers);
 	if (lowers) {
 		table_say(out, style, TONE_CARE, 2, "%s: restarting PostgreSQL "
-		    "would lower these settings: %s. To keep their current "
-		    "values, use ALTER SYSTEM SET on that node; otherwise run: "
-		    "failoverctl restart %s",
+		    "would lower these settings: %s. To keep the current "
+		    "values, use ALTER SYSTEM SET on that node. To accept the "
+		    "lower values, run: failoverctl restart %s",
 		    name, pending, name);
 		return;
 	}
