@@ -25,7 +25,8 @@ const char *status_linked_data_node(const struct local *local);
 json_t *status_backups_json(const struct state *state);
 /*
  * Returns true if a scheduled backup is an hour overdue and no backup job is
- * running for the repository.
+ * running for the repository.  While a backup to the other repository is
+ * running, the threshold is twelve hours instead of one.
  */
 bool status_backup_is_late(const struct state *state, unsigned number);
 

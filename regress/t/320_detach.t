@@ -50,7 +50,7 @@ subtest 'check names a setting that is overridden' => sub {
 subtest 'not while others count on it' => sub {
 	my ($exit, $out, $err) = $n2->ctl('detach', '--yes');
 	is($exit, 3, 'refused');
-	like($err, qr/n2 is one of 2 members/, 'it says why');
+	like($err, qr/n2 cannot be detached while the cluster has 2 members/, 'it says why');
 	like($err, qr/failoverctl remove n2/, '... and what to do');
 	like(($n1->ctl('detach', '--yes'))[2],
 	    qr/failoverctl switchover and then failoverctl remove n1/,

@@ -80,7 +80,7 @@ subtest 'Patroni fails over' => sub {
 
 	$n1->cut;
 	$n1->power_off;
-	$page->says('n3', qr/^2: .*primary n1 is gone/, 'the primary is missed');
+	$page->says('n3', qr/^2: .*primary n1 is unavailable/, 'the primary is missed');
 	is($n2->sql('SELECT pg_is_in_recovery()'), 't', 'we promote nobody');
 	$page->says('n3', qr/Primary n2/, 'its choice is seen');
 	$writer->goes_on('on n2');

@@ -122,7 +122,7 @@ subtest 'observed by a token' => sub {
 
 subtest 'two that are read-write' => sub {
 	$n1->cut;
-	$page->says('n2', qr/primary n1 is gone/, 'the primary is cut off');
+	$page->says('n2', qr/primary n1 is unavailable/, 'the primary is cut off');
 	$n2->sql('SELECT pg_promote()');
 	$page->says('n2', qr/Primary n2/, 'somebody promotes n2');
 	$n1->heal;

@@ -78,7 +78,7 @@ $t->{network}->rules('n1', ["ip daddr $ip drop"], []);
 $t->serve("$net.101", 'n3');
 degraded("n3: its virtual IP is $net.101, but n1 has $ip");
 degraded("but clients of the virtual IP use port $port");
-degraded("n2 gets no answer at the virtual IP $ip, although n1 has it");
+degraded("n2 gets no response from the virtual IP $ip, which is assigned to n1");
 $t->node('n1')->heal;
 ctl_ok(qw(set n3 no_failover=on));
 ok($t->wait_healthy, 'a node that is no candidate does not matter');

@@ -114,10 +114,10 @@ explain_tags(const struct local *local, const struct member *member,
 	    "commits need its acknowledgement"
 	    : member->direct == DIRECT_FAILED ?
 	    "  this node streams from the primary because streaming from %s "
-	    "failed; it tries again after ten minutes" :
-	    "  this node streams from the primary until %s has been healthy "
-	    "for a while and commits no longer need this node's "
-	    "acknowledgement", upstream);
+	    "failed; the upstream is retried after ten minutes" :
+	    "  this node streams directly from the primary until its upstream "
+	    "%s has been healthy for a while and commits no longer wait for "
+	    "this node", upstream);
 }
 
 /* What the coordinator knows of one node, and what it wants of it. */
@@ -161,8 +161,8 @@ explain_member(const struct coordinator *coordinator,
 		    (unsigned long long)local_reported_generation(local,
 		    member->id));
 	if (r->promise != 0)
-		trace_add(trace, "  this node has promised to take no part in "
-		    "epochs before %llu",
+		trace_add(trace, "  this node has promised not to participate "
+		    "in any epoch before %llu",
 		    (unsigned long long)r->promise);
 }
 

@@ -200,9 +200,9 @@ warn_of_virtual_ip(struct status *s, const struct cluster_ip *ip)
 		if (ip->holder != NULL && service->unanswered &&
 		    strcmp(service->address, ip->address.text) == 0)
 			status_warn(s, true, NULL,
-			    "%s gets no answer at the virtual IP %s, although "
-			    "%s has it. A firewall may be blocking the "
-			    "address, as most cloud networks do; see "
+			    "%s gets no response from the virtual IP %s, which "
+			    "is assigned to %s. A firewall may be blocking the "
+			    "address, as is usual in cloud networks; see "
 			    "failover-ip(8)",
 			    member->name, ip->address.text, ip->holder->name);
 	}

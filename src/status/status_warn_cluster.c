@@ -185,8 +185,8 @@ warn_of_two(struct status *s)
 			voter = config->servers[i].id;
 	if (voter != 0 && voter != s->reign->primary_id)
 		status_warn(s, false, "failoverctl add-witness HOST",
-		    "writes stop if the host of %s is lost, even though %s is "
-		    "the primary, because that host has the only vote; add a "
+		    "writes stop if the host of %s is lost, because that node "
+		    "is the only voter, even though %s is the primary. Add a "
 		    "third node or a witness",
 		    state_name(voter, s->state),
 		    state_name(s->reign->primary_id, s->state));
@@ -308,9 +308,10 @@ warn_of_secrets(struct status *s)
 		snprintf(command, sizeof(command), "failoverctl rotate %s",
 		    secret_name(i));
 		status_warn(s, false, command,
-		    "a new %s was requested, but no reachable node has it; the "
-		    "old one stays in effect until the node that generated the "
-		    "new one is back, or you rotate it again",
+		    "%s rotation is stalled because no reachable node has the "
+		    "new secret. The current secret stays in effect. Bring "
+		    "back the node that generated the new secret, or repeat "
+		    "the rotation",
 		    secret_text(i));
 	}
 }

@@ -84,8 +84,8 @@ warn_of_clients(struct status *s, const struct member *member,
 	    reach_is_shut(s->state, s->view, member->id, s->local->now))
 		status_warn(s, true, "failoverctl explain",
 		    "%s: clients cannot reach the primary: %s. Open the "
-		    "PostgreSQL port; otherwise a standby will take over if "
-		    "possible",
+		    "PostgreSQL port. If the port stays unreachable, a standby "
+		    "will take over if possible",
 		    member->name,
 		    reach_problem(s->state, s->view, member->id, s->local->now,
 			problem));
@@ -132,8 +132,8 @@ warn_of_damage(struct status *s, const struct member *member,
 		    member->name, health->damage_text, command);
 	else if (primary != NULL && damage_is_reported(&primary->report))
 		status_warn(s, true, NULL,
-		    "%s: %s; it cannot be cloned again while the primary is "
-		    "also missing files",
+		    "%s: %s. The node cannot be cloned again while the primary "
+		    "is also missing files",
 		    member->name, health->damage_text);
 	else
 		status_warn(s, true, command,
@@ -197,7 +197,7 @@ warn_of_standby(struct status *s, const struct member *member,
 		    member->name, report->message,
 		    s->state->paused_until_us > clock_wall_us() ?
 			", but not while failover is paused" :
-			" as soon as commits do not depend on it");
+			" as soon as commits no longer depend on this standby");
 		return;
 	}
 	if (report->replay_paused) {
@@ -350,8 +350,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 	}
 	if (hearing->report.watchdog_missing)
 		status_warn(s, true, NULL,
-		    "%s: could not open the watchdog device, so the host will "
-		    "not be reset if it hangs; the agent's user needs write "
+		    "%s: could not open the watchdog device, so a hung host "
+		    "will not be reset. The agent's user needs write "
 		    "permission on the device, and the watchdog timeout must "
 		    "fit within the lease",
 		    member->name);
@@ -413,9 +413,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 	if (hearing->report.sync_lost)
 		status_warn(s, true, NULL,
 		    "%s: synchronous_standby_names was changed outside "
-		    "failoverd; health checks turn clients away and no "
-		    "failover is safe until failoverd's value is in effect "
-		    "again",
+		    "failoverd. Until the change is reverted, health checks "
+		    "reject this node and no failover is safe",
 		    member->name);
 	if (status_warn_of_wal(s, member, &hearing->report))
 		return;

@@ -19,15 +19,15 @@ warn_of_conflict(struct status *s, const struct member *member,
 	lsn_format(wal->end, end);
 	if (has_primary)
 		status_warn(s, true, command,
-		    "%s has WAL up to %s that the primary does not have, which "
-		    "may contain acknowledged commits; it will not be rewound, "
-		    "so copy any rows that you need from it before you clone "
-		    "it again",
+		    "%s has WAL up to %s that the primary does not have. That "
+		    "WAL may contain acknowledged commits, so the node will "
+		    "not be rewound. Copy any rows that you need from the node "
+		    "before recloning it",
 		    member->name, end);
 	else
 		status_warn(s, true, "failoverctl explain",
-		    "%s: its WAL, which ends at %s, is not the WAL that the "
-		    "cluster wrote, so it cannot be the primary; its data "
+		    "%s cannot be the primary because its WAL, which ends at "
+		    "%s, differs from the WAL that the cluster wrote. The data "
 		    "directory is left unchanged",
 		    member->name, end);
 }
@@ -42,12 +42,12 @@ warn_of_going_back(struct status *s, const struct member *member,
 
 	status_warn(s, true, has_primary ? NULL : "failoverctl explain",
 	    "%s: its data directory is older than expected, as if restored "
-	    "from a snapshot or a backup: its WAL ends at %s instead of %s; %s",
+	    "from a snapshot or a backup. Its WAL ends at %s instead of %s. %s",
 	    member->name, lsn_format(wal->end, end),
 	    lsn_format(wal->expected, expected),
 	    has_primary ?
-		"a failover will not rely on it until it has caught up" :
-		"the missing commits must come from other nodes");
+		"A failover will not rely on this node until it has caught up" :
+		"The missing commits must come from other nodes");
 }
 
 bool

@@ -62,8 +62,8 @@ status_warn_of_manager(struct status *s, const struct member *member,
 	manager_how_to_stop(manager, command, sizeof(command));
 	if (manager->runs)
 		status_warn(s, true, manager->unit[0] != '\0' ? command : NULL,
-		    "%s: %s is running there although the node has been "
-		    "adopted; stop it",
+		    "%s: %s is running there, but failoverd now manages the "
+		    "node; stop the previous cluster manager",
 		    member->name, name);
 	else if (manager->enabled)
 		status_warn(s, false, command,
@@ -123,7 +123,8 @@ status_warn_of_watching(struct status *s)
 	    s->reign->name);
 	if (state_open_outage(state) != NULL)
 		status_warn(s, true, "failoverctl history",
-		    "primary %s is gone, and no new primary has been seen yet",
+		    "primary %s is unavailable, and no new primary has been "
+		    "detected yet",
 		    s->reign->name);
 	if (state->watch.on && manager.kind != MANAGER_NONE &&
 	    (manager.paused || !manager.runs) &&
@@ -140,13 +141,14 @@ status_warn_of_watching(struct status *s)
 		    member->name);
 		if (member->handover == HANDOVER_LEAVE)
 			status_warn(s, true, NULL,
-			    "%s will be handed back as soon as no commit "
-			    "depends on it",
+			    "%s will be handed back to its previous cluster "
+			    "manager as soon as no commit depends on the node",
 			    member->name);
 		else if (member->phase == MEMBER_WATCHED &&
 		    member->handover == HANDOVER_NONE)
 			status_warn(s, true, command,
-			    "no automatic failover to %s: it is only observed",
+			    "no automatic failover to %s, because failoverd "
+			    "only observes that node",
 			    member->name);
 	}
 }

@@ -438,7 +438,7 @@ no_such_path(struct MHD_Connection *connection)
 	json_array_append_new(list, json_pack("{s:s,s:s}", "path", "/ui",
 	    "help", "the web UI"));
 	return respond_json(connection, MHD_HTTP_NOT_FOUND,
-	    json_pack("{s:s,s:o}", "why", "there is no such path", "paths",
+	    json_pack("{s:s,s:o}", "why", "path not found", "paths",
 	    list));
 }
 

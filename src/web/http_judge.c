@@ -252,7 +252,7 @@ judge_path(const struct http_facts *f, enum http_path path,
 	case HTTP_HEALTH:
 		return answer(why, 200, "PostgreSQL is responding");
 	default:
-		return answer(why, 404, "there is no such path");
+		return answer(why, 404, "path not found");
 	}
 }
 

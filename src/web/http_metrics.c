@@ -230,8 +230,9 @@ put_archive(FILE *out, const struct control_parts *parts)
 		    "archived; it also grows while the database is idle",
 		    age_us > 0 ? (double)age_us / 1e6 : 0);
 	overdue = archiver_overdue(parts->server->execute, &still_ms);
-	gauge(out, "archive_overdue_files", "Number of WAL files missing from "
-	    "the archive that the primary's archiver will not supply",
+	gauge(out, "archive_overdue_files", "Number of WAL files that are "
+	    "missing from the archive and will not be archived by the "
+	    "primary's archiver",
 	    (double)archived_file_count(overdue));
 	gauge(out, "archive_overdue_seconds", "How long WAL files have been "
 	    "overdue for archiving without any progress",

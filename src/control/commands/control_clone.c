@@ -43,9 +43,8 @@ hindrance(const struct coordinator *coordinator, const struct member *member)
 		monotime_diff_ms(
 		    coordinator->local->now, coordinator->leader_since) <
 		    2 * coordinator->local->state.settings.detect_ms))
-		return "is not known to be down: either its agent is "
-		    "responding, or the coordinator has not yet waited long "
-		    "enough to be sure";
+		return "is not known to be down: its agent is still "
+		    "responding, or has not been silent for long enough";
 	return NULL;
 }
 
@@ -155,9 +154,9 @@ choose_source(struct request *r, json_t *copy)
 			return 0;
 		request_result(r, EXIT_REFUSED, "\"--source command\" requires "
 		    "the setting clone_command",
-		    "Set it with failoverctl config "
-		    "set clone_command=..., and set restore_command to fetch "
-		    "the WAL written since the backup.", NULL);
+		    "Run failoverctl config set clone_command=... first. Also "
+		    "set restore_command, which fetches the WAL written since "
+		    "the backup.", NULL);
 		return -1;
 	}
 	source = state_member_named(state, wanted);

@@ -155,9 +155,10 @@ give_back_done(uv_work_t *req, int status)
 			    "kept",
 			    g->conf.has_postgresql ? "To add this host to a "
 			    "restored cluster, run failoverctl clone-standby "
-			    "--replace." : "To add this "
-			    "host to a restored cluster, run failoverctl "
-			    "add-witness.", repositories_json(g));
+			    "--replace on a member of that cluster."
+			    : "To add this host to a restored "
+			    "cluster, run failoverctl add-witness on a member "
+			    "of that cluster.", repositories_json(g));
 		else if (!g->managed)
 			request_result(r, EXIT_DONE, "detached: failoverd will "
 			    "no longer start on this host",
@@ -326,13 +327,14 @@ control_detach(struct request *r)
 		return;
 	}
 	if (has_other_members(r)) {
-		snprintf(text, sizeof(text), "%s is one of %u members, and the "
-		    "others depend on it", r->local->conf.node,
+		snprintf(text, sizeof(text), "%s cannot be detached while the "
+		    "cluster has %u members", r->local->conf.node,
 		    state->member_count);
 		snprintf(hint, sizeof(hint), "%s failoverctl remove %s first; "
 		    "only the last member can be detached directly.%s",
 		    reign != NULL && reign->primary_id == local_self(r->local) ?
-		    "Remove the others, or run failoverctl switchover and then" :
+		    "Remove the other members, or run failoverctl switchover "
+		    "and then" :
 		    "Run", r->local->conf.node, find_live_node(r) != NULL ? "" :
 		    " If all data nodes are lost, run failoverctl detach "
 		    "--cluster-lost instead.");
@@ -349,8 +351,8 @@ control_detach(struct request *r)
 	if (request_flag_arg(r, "dry_run")) {
 		request_result(r, EXIT_DONE, is_managed(r) ?
 		    "detaching would stop PostgreSQL, remove failoverd's line "
-		    "from its configuration, add any settings that it needs to "
-		    "start to postgresql.auto.conf, and stop the agent; "
+		    "from the configuration, write any settings required for "
+		    "startup to postgresql.auto.conf, and stop the agent; "
 		    "nothing was changed" :
 		    r->server->watched.on ? "detaching would stop the agent "
 		    "and leave PostgreSQL untouched; nothing was changed" :

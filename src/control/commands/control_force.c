@@ -77,8 +77,8 @@ tell_position(struct request *r, struct loss *loss)
 	    state_name(reign->primary_id, state));
 	if (reign->primary_id == local_self(r->local) &&
 	    state_phase(state) == REIGN_OPEN)
-		snprintf(loss->risk, sizeof(loss->risk), "none that this node "
-		    "wrote");
+		snprintf(loss->risk, sizeof(loss->risk), "none of the commits "
+		    "made on this node");
 	else if (heard.epoch == reign->epoch) {
 		trace_add(&loss->trace, "the last contact with the primary was "
 		    "%lld s ago, at %s",

@@ -77,11 +77,10 @@ watch_init(struct request *r)
 		if (request_text_arg(r, "from_backup")[0] != '\0')
 			snprintf(text + strlen(text),
 			    sizeof(text) - strlen(text),
-			    "; it has the same system identifier as the "
-			    "database that was backed up: if that database is "
-			    "still in use, the two must never archive to the "
-			    "same location, and a standby of one must never "
-			    "follow the other");
+			    ". This cluster has the same system identifier as "
+			    "the original database. If the original is still "
+			    "in use, never let the two share a WAL archive or "
+			    "replicate from each other");
 		request_result(r, EXIT_DONE, text, NULL,
 		    json_pack("{s:o,s:O*}", "authorized_keys",
 			control_authorized_keys(r->local), "restored",
@@ -192,8 +191,9 @@ joins_restore(struct request *r)
 		request_result(r, EXIT_REFUSED,
 		    "another \"failoverctl init\" is restoring a backup on "
 		    "this node",
-		    "Repeat that \"failoverctl init\" command to follow its "
-		    "progress. To stop the restore, restart failoverd.",
+		    "To follow the restore, run the same \"failoverctl init\" "
+		    "command again. To stop the restore, restart failoverd on "
+		    "this node.",
 		    NULL);
 	return same || restore->outcome == NULL;
 }

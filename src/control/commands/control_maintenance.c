@@ -209,8 +209,8 @@ begin_maintenance(struct request *r, const struct member *member)
 	if (state->settings.durability == DURABILITY_REQUIRED &&
 	    leaves_too_few(state, member)) {
 		snprintf(text, sizeof(text), "commits would wait until %s is "
-		    "back: durability is required, and no other standby is "
-		    "left to acknowledge them", member->name);
+		    "back, because durability is set to \"required\" and no "
+		    "other standby can acknowledge them", member->name);
 		request_result(r, EXIT_REFUSED, text, "Add a standby, or run "
 		    "failoverctl config set durability=preferred.", NULL);
 		return;

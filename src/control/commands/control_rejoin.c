@@ -203,7 +203,7 @@ may_copy(struct request *r, const struct member *member,
 	char text[300], hold[COPIES_TEXT_MAX];
 
 	if (primary != NULL && damage_is_reported(&primary->report)) {
-		snprintf(text, sizeof(text), "the primary cannot be copied: "
+		snprintf(text, sizeof(text), "cannot clone from the primary: "
 		    "%.200s", primary->report.more.health.damage_text);
 		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
 		    "to see what can be done.", NULL);
@@ -221,8 +221,8 @@ may_copy(struct request *r, const struct member *member,
 		snprintf(text, sizeof(text), "the data of %s may be needed: %s",
 		    member->name, hold);
 		request_result(r, EXIT_REFUSED, text,
-		    "Run this command again when failoverctl status shows that "
-		    "this no longer applies.", NULL);
+		    "Check failoverctl status, and run this command again once "
+		    "the node's data is no longer needed.", NULL);
 		return false;
 	}
 	if (report->plan != REJOIN_REFUSE || (report->more.wal_state.fault ==
@@ -232,15 +232,16 @@ may_copy(struct request *r, const struct member *member,
 		snprintf(text, sizeof(text), "%s has WAL that the primary does "
 		    "not have, which may contain acknowledged commits",
 		    member->name);
-		snprintf(hold, sizeof(hold), "Copy the rows that you need from "
-		    "it, then run failoverctl reclone %s.", member->name);
+		snprintf(hold, sizeof(hold), "Copy any rows that you need from "
+		    "that node, then run failoverctl reclone %s.",
+		    member->name);
 		request_result(r, EXIT_REFUSED, text, hold, NULL);
 		return false;
 	}
 	snprintf(text, sizeof(text), "the data directory of %s belongs to "
 	    "another database system", member->name);
-	request_result(r, EXIT_REFUSED, text, "Move the directory out of the "
-	    "way on that host, then run this command again.", NULL);
+	request_result(r, EXIT_REFUSED, text, "On that node, move the data "
+	    "directory aside, then run this command again.", NULL);
 	return false;
 }
 

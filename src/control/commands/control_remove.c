@@ -157,8 +157,8 @@ wait_for_archive(struct request *r, const struct member *member,
 	}
 	request_result(r, EXIT_REFUSED, text,
 	    "Run this command again when failoverctl status no longer reports "
-	    "WAL missing from the archive. To accept the gap, stop failoverd "
-	    "on that node first.",
+	    "WAL missing from the archive. To accept the gap instead, first "
+	    "stop failoverd on the node being removed.",
 	    NULL);
 }
 

@@ -183,9 +183,9 @@ say_what(const struct state *state, const struct restart *restart, char *text,
 	if (len < size && restart->with_primary)
 		len += (size_t)snprintf(text + len, size - len,
 		    restart->job.primary != RESTART_HAND_OVER ?
-		    "; %s is the primary and is "
-		    "restarted in place: every connection to it is closed, "
-		    "and nothing can be written until it is back" :
+		    "; %s is the primary and is restarted in place: all its "
+		    "connections are closed, and writes are unavailable during "
+		    "the restart" :
 		    "; a standby takes over from %s first, which briefly "
 		    "interrupts writes", state_name(primary, state));
 	if (len < size && restart->job.alone)

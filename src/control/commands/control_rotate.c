@@ -210,9 +210,9 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark, uint64_t entry)
 	request_progress(r, text);
 	if (monotime_diff_ms(r->local->now, r->waiting_since) <= WATCH_MS)
 		return;
-	snprintf(text, sizeof(text), "some reachable members do not have the "
-	    "new %s yet, or a data directory is being copied; the old one "
-	    "stays in effect for now", secret_text(kind));
+	snprintf(text, sizeof(text), "the new %s is not in effect yet: either "
+	    "some reachable members have not received it, or a data directory "
+	    "is being copied", secret_text(kind));
 	finish(r, EXIT_BEGUN_FAILED, text, "The rotation continues in the "
 	    "background; \"failoverctl events\" shows when it is done.");
 }
@@ -625,8 +625,8 @@ control_rotate(struct request *r)
 	}
 	if (strcmp(what, "ca") == 0 &&
 	    certificate_is_external(r->local->conf.state_dir)) {
-		request_result(r, EXIT_REFUSED, "this cluster uses an external "
-		    "CA, so failoverd cannot replace it", NULL,
+		request_result(r, EXIT_REFUSED, "failoverd cannot rotate the "
+		    "CA because this cluster uses an external CA", NULL,
 		    NULL);
 		return;
 	}

@@ -457,8 +457,8 @@ refuse_while_healthy(struct request *r)
 		return;
 	}
 	snprintf(text, sizeof(text),
-	    "the primary still counts as healthy: its agent has been silent "
-	    "for %lld ms, and is considered lost after %lld ms",
+	    "the primary is still considered healthy: its agent has been "
+	    "silent for %lld ms, but the failure timeout is %lld ms",
 	    (long long)monotime_diff_ms(r->local->now,
 		view_of(view, primary)->at),
 	    (long long)state->settings.detect_ms);

@@ -37,8 +37,8 @@ consequence(const struct state *state, unsigned tag, int64_t value)
 		    "without that tag are left.";
 	if (value != 0 && tag == TAG_UPSTREAM)
 		return "The standby will switch to the new upstream once "
-		    "commits no longer need its acknowledgement. Run "
-		    "failoverctl status to see when it has switched.";
+		    "commits no longer wait for this standby. Run failoverctl "
+		    "status to follow the change.";
 	return NULL;
 }
 
