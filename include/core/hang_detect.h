@@ -23,11 +23,12 @@
 
 #define HANG_LIST(X)							\
 	X(HANG_NOT, "it answers")					\
-	X(HANG_SILENT, "it has answered no session and no new connection for " \
-	    "`hang`")							\
-	X(HANG_DOOR, "it has answered no new connection for `hang`, and its " \
-	    "postmaster has been inactive")				\
-	X(HANG_WAL, "sessions have been waiting for a WAL flush for `hang`")
+	X(HANG_SILENT, "it has answered neither sessions nor new connections " \
+	    "for the time set by `hang`")				\
+	X(HANG_DOOR, "it has answered no new connection for the time set by " \
+	    "`hang`, and its postmaster has been inactive")		\
+	X(HANG_WAL, "sessions have been waiting for a WAL flush for the time " \
+	    "set by `hang`")
 
 enum hang_why {
 #define X(name, text) name,

@@ -48,9 +48,9 @@ enum replay_pause {
 	X(PROBE_OK, "answered")						\
 	X(PROBE_NOT_TRIED, "not tried")					\
 	X(PROBE_SOCKET, "connection refused")				\
-	X(PROBE_CONNECT_TIMEOUT, "no answer to a connection")		\
-	X(PROBE_REFUSED, "refused by the server")	/* it lives */	\
-	X(PROBE_QUERY_TIMEOUT, "no answer to a query")			\
+	X(PROBE_CONNECT_TIMEOUT, "connection timed out")		\
+	X(PROBE_REFUSED, "rejected by the server")	/* it lives */	\
+	X(PROBE_QUERY_TIMEOUT, "query timed out")			\
 	X(PROBE_QUERY, "query failed")			/* it lives */
 
 enum probe_layer {

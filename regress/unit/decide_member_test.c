@@ -351,8 +351,8 @@ test_unheard(void)
 	is_int(decides(), DECIDE_NOTHING, "the primary is late: stays");
 	fall_silent(1, 1);
 	ok(acts(DECIDE_TRANSFER, 3), "silent here, heard by n3: moves there");
-	is_trace("this coordinator has no contact with primary n1, but n3 has "
-	    "-> transfer its role there\n", "why");
+	is_trace("this coordinator cannot reach primary n1, but n3 can "
+	    "-> make that node the coordinator\n", "why");
 	report_of(3)->primary_silence_ms = 1500;
 	say(3);
 	is_int(decides(), DECIDE_NOTHING, "not to one that does not hear it "

@@ -144,7 +144,7 @@ test_keeps_k(void)
 	carry_out(CMD_MEMBER_AWAY);
 	is_int(wanted(), CMD_NONE, "but n3 is away: it has to wait");
 	is_trace("restart of n2: there are 0 other synchronous standbys, "
-	    "but 1 needed -> "
+	    "but sync_standbys is 1 -> "
 	    "waiting\n", "and why");
 	is_int(w.state.sync.k, 1, "as long as it is there commits are on two "
 	    "nodes");

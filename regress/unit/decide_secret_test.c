@@ -88,7 +88,7 @@ test_away(void)
 	say(1);
 	say(2);
 	ok(takes(SECRET_PASSWORD, FIRST), "nobody waits for one that is away");
-	ok(strstr(w.decision.command.why, "1 of the members will get") != NULL,
+	ok(strstr(w.decision.command.why, "; 1 of the members") != NULL,
 	    "which the event says: %s", w.decision.command.why);
 	ok(change(SECRET_PASSWORD, SECRET_OFFER, SECOND), "ordered again");
 	ok(!change(SECRET_PASSWORD, SECRET_TAKE, FIRST),

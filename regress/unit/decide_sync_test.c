@@ -482,7 +482,7 @@ test_cover_drop(void)
 	set_flush(HERE + 1);
 	is_int(wanted(), CMD_COVER_DROP, "it holds the switch: the older "
 	    "cover goes");
-	is_trace("epoch 2 has 1 synchronous standbys of its own, 1 needed -> "
+	is_trace("epoch 2 has 1 synchronous standbys of its own and needs 1 -> "
 	    "covers of older epochs are dropped\n",
 	    "dropping: why");
 	report_of(2)->walsenders[1].streaming = false;

@@ -627,7 +627,7 @@ test_greatest_position(void)
 	is_int(wanted(), CMD_NONE, "never one that holds less than another "
 	    "of Q");
 	ok(strstr(w.trace.text, "n3 has more WAL than n2 but cannot be "
-	    "promoted, and the rest cannot be fetched from it -> refused") !=
+	    "promoted, and the missing WAL cannot be fetched -> refused") !=
 	    NULL, "  and says who");
 	keep_seal(2, 1, HERE + 1);
 	is_int(wanted(), CMD_PROMOTE, "as much as the other: promoted");

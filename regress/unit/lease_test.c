@@ -106,8 +106,8 @@ test_voter_denies(void)
 	voter.promise = 3;
 	ok(asks(&m, 100000), "sealed for this epoch: grants it");
 	fresh_voter();
-	is_denied(message(LEASE_REQUEST, 4, 1), "this voter has not seen that "
-	    "promotion committed", "an epoch no promotion names");
+	is_denied(message(LEASE_REQUEST, 4, 1), "this voter does not yet know "
+	    "of the promotion", "an epoch no promotion names");
 	voter.promise = 0;
 	is_denied(message(LEASE_REQUEST, 2, 1), "the epoch has ended",
 	    "an older epoch");

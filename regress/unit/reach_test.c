@@ -303,8 +303,8 @@ test_not_fetched(void)
 	is_int(wanted(), CMD_PROMOTE, "  what n2 has more was not");
 	is_int(w.decision.command.u.promote.primary_id, 3, "  so it is n3");
 	ok(strstr(w.trace.text,
-	       "n2 has more WAL, but clients cannot reach it, and the rule is "
-	       "met without it\n") != NULL,
+	       "n2 has more WAL but is unreachable for clients; the promotion "
+	       "rule is met without that node\n") != NULL,
 	    "  why");
 }
 

@@ -957,7 +957,7 @@ test_seal(void)
 	is_step(f, STEP_RELEASE, "", "the primary, when it is gone");
 	f = primary(ORDER_SEAL);
 	f.armed_epoch = f.order.seal_epoch = EPOCH + 1;
-	is_step(f, STEP_WAIT, "has not replayed", "its own promotion is not "
+	is_step(f, STEP_WAIT, "not yet applied", "its own promotion is not "
 	    "known again yet");
 	f = ordinary(ORDER_SEAL);
 	f.order.seal_epoch = EPOCH + 1;

@@ -79,8 +79,8 @@ test_accepted_loss(void)
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2, "a dry run");
 	ok(strstr(w.trace.text,
-	       "n2 may be missing the last commits of epoch 1, and what the "
-	       "primary committed after its last report is unknown; at risk: "
+	       "n2 may be missing the last commits of epoch 1; the primary's "
+	       "commits since its last report are unknown; at risk: "
 	       "an unknown amount of WAL (the primary was writing 100 "
 	       "kB/s)\n") != NULL,
 	    "... says what is unknown, and the rate");

@@ -661,14 +661,14 @@ static const struct {
 	{ CALM, decide_transfer,
 	    "the coordinator runs on the primary's node -> transfer its role" },
 	{ IN(REIGN_OPEN) | IN(REIGN_SEALING), decide_pass_on,
-	    "no node is eligible and one is unreachable -> transfer the "
+	    "no node can be promoted and a node is unreachable -> transfer the "
 	    "coordinator role" },
 	{ CALM, decide_level,
 	    "all members are upgraded -> raise the format level" },
 	{ CALM, decide_store,
 	    "a member's state files have a newer version -> record it" },
 	{ IN(REIGN_OPEN), decide_followed,
-	    "all standbys are streaming -> record how long that took" },
+	    "all standbys are streaming -> record their reconnection time" },
 	{ CALM, decide_secret,
 	    "all reachable members have a new secret -> activate it" },
 	{ CALM, decide_key,
@@ -682,8 +682,8 @@ static const struct {
 	{ IN(REIGN_OPEN), decide_restart, "a restart is in progress -> take "
 	    "its next step" },
 	{ IN(REIGN_OPEN), decide_stuck,
-	    "a standby needs the primary's higher setting -> restart the "
-	    "standby" },
+	    "a setting is lower on a standby than on the primary -> restart "
+	    "the standby" },
 	{ IN(REIGN_OPEN) | IN(REIGN_PROMOTING) | IN(REIGN_SEALING),
 	    decide_maintenance,
 	    "maintenance begins or expires -> switch over, or end the "
@@ -691,8 +691,8 @@ static const struct {
 	{ IN(REIGN_OPEN), decide_unreached,
 	    "clients cannot reach the primary -> replace the primary" },
 	{ IN(REIGN_OPEN), decide_archive,
-	    "WAL was archived or is overdue -> record it, or have a node "
-	    "archive it" },
+	    "WAL was archived or is overdue -> record the progress, or have a "
+	    "node archive the WAL" },
 	{ IN(REIGN_OPEN), decide_backup,
 	    "a backup or restore test is due -> choose a node to run it" },
 	{ CALM, decide_handover,

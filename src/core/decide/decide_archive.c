@@ -98,9 +98,9 @@ want_noted(const struct facts *f, struct decision *d,
 	for (i = 0; i < fresh->count; i++)
 		if (fresh->list[i].lost)
 			decide_command(f, d, CMD_ARCHIVED,
-			    "archive_command rejected %s and will not be "
-			    "retried; check whether the archive already has "
-			    "this file",
+			    "archive_command rejected %s, and the file will "
+			    "not be retried; check whether the archive already "
+			    "has this file",
 			    wal_name(fresh->list[i].wal, fresh->segment_bytes,
 				name));
 	d->command.based_on = 0;

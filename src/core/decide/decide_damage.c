@@ -81,8 +81,8 @@ why_wait(const struct facts *f, bool damaged)
 	if (standby_is_suspected(f))
 		return "waiting: files may be missing on a standby too";
 	if (!damaged && !refusal_is_local(f))
-		return "waiting for a standby that has replayed as far and "
-		       "accepts clients";
+		return "waiting for a standby that has replayed the same WAL "
+		       "and still accepts clients";
 	return NULL;
 }
 

@@ -100,8 +100,8 @@ decide_explain_loss(const struct facts *f, const struct candidate *best,
 		    name, later, risk);
 	else
 		trace_add(trace,
-		    "%s may be missing the last commits of epoch %llu, and "
-		    "what the primary committed after its last report is "
-		    "unknown; at risk: %s",
+		    "%s may be missing the last commits of epoch %llu; the "
+		    "primary's commits since its last report are unknown; at "
+		    "risk: %s",
 		    name, (unsigned long long)best->position.epoch, risk);
 }

@@ -486,15 +486,16 @@ reclone_member(const struct facts *f, struct decision *d,
 		return false;
 	if (!reclone_is_due(f, member)) {
 		trace_add(trace, "%s cannot rejoin by itself, but its last "
-		    "clone was ordered %lld s ago -> not yet cloned again",
+		    "clone was ordered only %lld s ago -> the next clone is "
+		    "postponed",
 		    member->name, (long long)(f->in->time_us -
 		    member->reclone_us) / 1000000);
 		return false;
 	}
 	if (copies_hold_copy(f->state, f->in->view, member, f->in->now,
 	    hold)[0] != '\0') {
-		trace_add(trace, "%s cannot rejoin by itself -> not yet cloned "
-		    "again: %s", member->name, hold);
+		trace_add(trace, "%s cannot rejoin by itself -> cloning is "
+		    "postponed: %s", member->name, hold);
 		return false;
 	}
 	trace_add(trace, "%s cannot rejoin by itself -> clone it again",
@@ -621,8 +622,8 @@ decide_transfer(const struct facts *f, struct decision *d,
 	const struct member *best;
 
 	if (is_unheard(f) && (best = next_coordinator(f, true)) != NULL) {
-		trace_add(trace, "this coordinator has no contact with primary "
-		    "%s, but %s has -> transfer its role there",
+		trace_add(trace, "this coordinator cannot reach primary %s, "
+		    "but %s can -> make that node the coordinator",
 		    state_name(f->reign->primary_id, f->state), best->name);
 		return server_action(d, DECIDE_TRANSFER, best->id);
 	}

@@ -208,7 +208,8 @@ restart_leave(const struct facts *f, struct decision *d,
 	if (s->durability != DURABILITY_ASYNC && !job->alone &&
 	    others < s->sync_standbys && !RULE_OFF("restart-keeps-k")) {
 		trace_add(trace, "restart of %s: there are %u other "
-		    "synchronous standbys, but %lld needed -> waiting",
+		    "synchronous standbys, but sync_standbys is %lld -> "
+		    "waiting",
 		    state_name(job->member_id, f->state), others,
 		    (long long)s->sync_standbys);
 		return decide_step_is_late(f, job, s->clone_timeout_ms) &&
@@ -463,7 +464,7 @@ decide_stuck(const struct facts *f, struct decision *d, struct trace *trace)
 		return false;
 	}
 	decide_command(f, d, CMD_JOB_START, "restarting %s: a setting is "
-	    "higher on its primary, and replay cannot continue without a "
+	    "higher on the primary, and replay cannot continue without a "
 	    "restart",
 	    member->name);
 	d->command.based_on = 0;

@@ -628,15 +628,15 @@ find_winner(const struct facts *f, const struct sealed_set *q,
 		return RULING_MET;
 	if (best->reached && !greatest->reached &&
 	    is_durable_without_unreached(f, q)) {
-		trace_add(trace, "%s has more WAL, but clients cannot reach "
-		    "it, and the rule is met without it",
+		trace_add(trace, "%s has more WAL but is unreachable for "
+		    "clients; the promotion rule is met without that node",
 		    state_name(greatest->member_id, state));
 		return RULING_MET;
 	}
 	if (is_better_than_none(f, greatest)) {
 		ruling->best = *greatest;
 		trace_add(trace, "only %s has all the WAL, and no other node "
-		    "can fetch it from there",
+		    "can fetch the missing part",
 		    state_name(greatest->member_id, state));
 		return RULING_MET;
 	}
@@ -654,7 +654,7 @@ find_winner(const struct facts *f, const struct sealed_set *q,
 		return RULING_FETCH;
 	}
 	trace_add(trace, "%s has more WAL than %s but cannot be promoted, and "
-	    "the rest cannot be fetched from it -> refused",
+	    "the missing WAL cannot be fetched -> refused",
 	    state_name(greatest->member_id, state),
 	    state_name(best->member_id, state));
 	return RULING_REFUSED;

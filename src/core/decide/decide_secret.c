@@ -108,7 +108,7 @@ decide_secret(const struct facts *f, struct decision *d, struct trace *trace)
 		    "activate it", away, secret_text(kind));
 		if (away > 0)
 			snprintf(later, sizeof(later), "; %d of the members "
-			    "will get it when they return", away);
+			    "are absent and will be updated later", away);
 		decide_command(f, d, CMD_SECRET, "the new %s is in effect%s",
 		    secret_text(kind), later);
 		return change_secret(d, kind, SECRET_TAKE, secret->next);

@@ -376,7 +376,8 @@ decide_sync(const struct facts *f, struct decision *d, struct trace *trace)
 		d->command.u.sync_begin.lost = true;
 		snprintf(d->command.why, sizeof(d->command.why),
 		    "synchronous_standby_names on %s was changed outside "
-		    "failoverd: no failover is safe until it is repaired",
+		    "failoverd: failover is unsafe until the setting is "
+		    "restored",
 		    state_name(f->reign->primary_id, f->state));
 		return true;
 	}
@@ -444,8 +445,8 @@ decide_cover_drop(const struct facts *f, struct decision *d,
 	}
 	if (hold < state->sync.k && !RULE_OFF("cover-drop"))
 		return false;
-	trace_add(trace, "epoch %llu has %u synchronous standbys of its own, "
-	    "%u needed -> covers of older epochs are dropped",
+	trace_add(trace, "epoch %llu has %u synchronous standbys of its own "
+	    "and needs %u -> covers of older epochs are dropped",
 	    (unsigned long long)f->reign->epoch, hold, state->sync.k);
 	decide_command(f, d, CMD_COVER_DROP, "%s", "");
 	d->command.u.cover_drop.epoch = f->reign->epoch - 1;

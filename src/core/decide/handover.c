@@ -76,8 +76,8 @@ is_free(const struct state *state, const struct member *member,
 		    member->name);
 	if (moving != NULL && moving != member)
 		return hinder(h, true,
-		    "Run this command again when that has finished.", "",
-		    "%s is being %s", moving->name,
+		    "Run this command again when that operation has finished.",
+		    "", "%s is being %s", moving->name,
 		    moving->handover == HANDOVER_TAKE ? "adopted" :
 							"handed back");
 	if (job != NULL)
@@ -114,8 +114,8 @@ permits_adoption(const struct decide_input *in, const struct member *other,
 	manager = &hearing->report.more.manager;
 	if (manager->runs && !managers_end && !RULE_OFF("taken-unmanaged"))
 		return hinder(h, true,
-		    "Stop it on that node; failoverctl adopt %s --dry-run "
-		    "shows how.",
+		    "Stop that cluster manager. For instructions, run "
+		    "failoverctl adopt %s --dry-run.",
 		    other->name, "%s is running on %s",
 		    manager_name(manager->kind), other->name);
 	return true;
@@ -160,8 +160,9 @@ is_the_primary(const struct decide_input *in, const struct member *member,
 		    lsn_is_known(own->shutdown_lsn))))
 		return true;
 	return hinder(h, true,
-	    "Start PostgreSQL there, or let its cluster manager start it.", "",
-	    "PostgreSQL on %s is neither read-write nor cleanly stopped",
+	    "Start PostgreSQL on that node, or let the node's cluster manager "
+	    "start PostgreSQL.",
+	    "", "PostgreSQL on %s is neither read-write nor cleanly stopped",
 	    member->name);
 }
 
@@ -173,8 +174,9 @@ is_a_standby(const struct decide_input *in, const struct member *member,
 
 	if (handover_is_read_write(in, member))
 		return hinder(h, false,
-		    "Stop that node, and replace its data using failoverctl "
-		    "remove and clone-standby.",
+		    "Stop PostgreSQL on the node that is being adopted. Then "
+		    "rebuild that node with failoverctl remove and failoverctl "
+		    "clone-standby.",
 		    "", "%s and %s are both read-write", reign->name,
 		    member->name);
 	if (!primary_is_healthy(in->state, in->view, in->now))

@@ -46,8 +46,8 @@ deny_reason(const struct lease_voter *voter,
 		return "sealed";
 	if (named_epoch != request->epoch)
 		return request->epoch < named_epoch ?
-		    "the epoch has ended" : "this voter has not seen that "
-		    "promotion committed";
+		    "the epoch has ended" : "this voter does not yet know of "
+		    "the promotion";
 	if (named_id != request->holder_id && !RULE_OFF("lease-named"))
 		return "another node is the primary";
 	if (request->config_index != config_index && !RULE_OFF("lease-voters"))

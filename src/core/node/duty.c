@@ -233,7 +233,9 @@ static const struct duty_row standby_rows[] = {
 	ROW(settled, DUTY_REWRITE, "the change of primary is complete"),
 	ROW(commands_changed, DUTY_CONFIGURE,
 	    "the archive commands have changed"),
-	ROW(streams_gated, DUTY_OPEN_GATE, "its upstream has all of its WAL"),
+	ROW(streams_gated, DUTY_OPEN_GATE,
+	    "the upstream has all of this "
+	    "node's WAL"),
 	ROW(streams_slots_changed, DUTY_MAKE_SLOTS, ""),
 	ROW(streams_slots_behind, DUTY_ADVANCE_SLOTS, ""),
 	ROW(always, DUTY_TAKE_HBA, ""),

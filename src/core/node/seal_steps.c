@@ -80,7 +80,7 @@ static const struct run_row rows[] = {
 	    "withdrawn" },
 
 	{ SEAL_WATCH, SEAL_NAMED, SEAL_JOIN, 0,
-	    "the next primary is chosen; following it at once" },
+	    "the next primary has been chosen; connecting to it immediately" },
 
 	{ SEAL_FETCH, SEAL_WRITTEN, SEAL_RECEIVE, 0, "" },
 	{ SEAL_FETCH, SEAL_ERROR, SEAL_NONE, 0,
@@ -95,8 +95,8 @@ static const struct run_row rows[] = {
 
 	{ SEAL_JOIN, SEAL_WRITTEN, SEAL_JOINED, 0, "" },
 	{ SEAL_JOIN, SEAL_ERROR, SEAL_NONE, 0,
-	    "could not write the configuration files; will follow the primary "
-	    "later" },
+	    "could not write the configuration files; this node will follow "
+	    "the primary later" },
 };
 
 const struct run_table run_seal_table = {

@@ -346,7 +346,7 @@ static const struct {
 	ROW(ORDER_PRIMARY, promised_more, STEP_WAIT,
 	    "this node has sealed a later epoch"),
 	ROW(ORDER_PRIMARY, mine_hung, STEP_KILL,
-	    "it has not answered for `hang`"),
+	    "PostgreSQL has not answered within the time set by `hang`"),
 	ROW(ORDER_PRIMARY, mine_unapplied, STEP_WAIT,
 	    "the agent is still replaying its consensus log"),
 	ROW(ORDER_PRIMARY, mine_answering, STEP_SERVE, ""),
@@ -398,7 +398,8 @@ static const struct {
 	    "not touched"),
 	ROW(ORDER_FOLLOW, to_reclone, STEP_RECLONE, ""),
 	ROW(ORDER_FOLLOW, conflicts_follows, STEP_STOP,
-	    "its WAL conflicts with the primary's, so it must not stream"),
+	    "this node must not stream, because its WAL conflicts with the "
+	    "primary's"),
 	ROW(ORDER_FOLLOW, conflicts_runs, STEP_FAIL,
 	    "its WAL conflicts with the primary's; its data is kept"),
 	ROW(ORDER_FOLLOW, starting_astray, STEP_CONFIGURE,
@@ -407,7 +408,7 @@ static const struct {
 	ROW(ORDER_FOLLOW, must_rewind_runs, STEP_STOP,
 	    "its WAL has diverged and needs a rewind"),
 	ROW(ORDER_FOLLOW, may_rewind_runs, STEP_WAIT,
-	    "its WAL may have diverged; checking again"),
+	    "this node's WAL may have diverged; checking again"),
 	ROW(ORDER_FOLLOW, must_reclone, STEP_ASK_CLONE, ""),
 	ROW(ORDER_FOLLOW, may_reclone, STEP_WAIT,
 	    "its timeline is not known yet"),
@@ -429,7 +430,7 @@ static const struct {
 	ROW(ORDER_FOLLOW, promised_more, STEP_START_ALONE,
 	    "this node has sealed a later epoch"),
 	ROW(ORDER_FOLLOW, conflicts, STEP_START_ALONE,
-	    "its WAL conflicts with the primary's; its data can be read"),
+	    "its WAL conflicts with the primary's; the data remains readable"),
 	ROW(ORDER_FOLLOW, must_renew, STEP_RENEW,
 	    "the cluster still relies on commits that this node acknowledged"),
 	ROW(ORDER_FOLLOW, must_rewind, STEP_REWIND,
@@ -440,13 +441,13 @@ static const struct {
 	    "PostgreSQL has just crashed, and the cluster continues without "
 	    "it"),
 	ROW(ORDER_FOLLOW, crashed, STEP_START_ALONE,
-	    "the end of its WAL is unknown because it crashed as a primary"),
+	    "this node crashed as a primary, so the end of its WAL is unknown"),
 	ROW(ORDER_FOLLOW, always, STEP_START_STANDBY, ""),
 
 	ROW(ORDER_SEAL, armed_below_seal, STEP_KILL, "its epoch is sealed"),
 	ROW(ORDER_SEAL, armed_runs, STEP_WAIT,
-	    "PostgreSQL is already read-write for the sealed epoch; the agent "
-	    "has not replayed that promotion yet"),
+	    "PostgreSQL is already read-write for the sealed epoch, but the "
+	    "promotion is not yet applied from the consensus log"),
 	ROW(ORDER_SEAL, armed_gone, STEP_RELEASE, ""),
 	ROW(ORDER_SEAL, to_restore_perhaps, STEP_WAIT,
 	    "the agent is still replaying its consensus log"),
@@ -484,8 +485,8 @@ static const struct {
 	    "PostgreSQL is not running on the candidate"),
 	ROW(ORDER_PROMOTE, always, STEP_PROMOTE, ""),
 
-	ROW(ORDER_STOP, guarded, STEP_STOP, "stopping while the lease is still "
-	    "held"),
+	ROW(ORDER_STOP, guarded, STEP_STOP, "stopping PostgreSQL while the "
+	    "lease is still held"),
 	ROW(ORDER_STOP, control_unknown, STEP_READ_CONTROL, ""),
 	ROW(ORDER_STOP, clean, STEP_DONE, ""),
 	ROW(ORDER_STOP, always, STEP_FAIL,

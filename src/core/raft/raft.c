@@ -541,9 +541,9 @@ static const char *
 refusal(const struct raft *raft, const struct raft_message *m)
 {
 	if (m->term < raft->term || (m->pre && m->term == raft->term))
-		return "the requested term is not newer than ours";
+		return "the requested term is not newer than the current term";
 	if (!is_up_to_date(raft, m) && !RULE_OFF("up-to-date"))
-		return "the candidate's log is behind ours";
+		return "the candidate's log is behind this server's log";
 	if (!m->pre && raft->voted_for != RAFT_NOBODY &&
 	    raft->voted_for != m->from && !RULE_OFF("one-vote") &&
 	    !(m->transfer && RULE_OFF("one-vote-transfer")))
@@ -574,9 +574,9 @@ on_vote(struct raft *raft, struct raft_effects *effects,
 			    RAFT_NOBODY);
 		raft_reset_election(raft);
 	}
-	trace_add(&raft->trace, "server %u requests our %svote in term %llu%s; "
-	    "its log ends at term %llu, entry %llu, and ours at term %llu, "
-	    "entry %llu -> %s%s", m->from,
+	trace_add(&raft->trace, "server %u requests a %svote in term %llu%s; "
+	    "its log ends at term %llu, entry %llu, and the local log at term "
+	    "%llu, entry %llu -> %s%s", m->from,
 	    m->pre ? "pre-" : "", ull(m->term),
 	    m->transfer ? " after a leadership transfer"
 	    : "", ull(m->prev_term),

@@ -139,8 +139,8 @@ take_entries(struct raft *raft, struct raft_effects *effects,
 		}
 		if (index <= raft_last_index(raft)) {
 			trace_add(&raft->trace, "log entry %llu from server %u "
-			    "has term %llu, which differs from ours -> our log "
-			    "is truncated at that entry",
+			    "has term %llu, which conflicts with the local log "
+			    "-> local log truncated at that entry",
 			    ull(index), m->from, ull(entry->term));
 			raft_log_truncate(raft, effects, index);
 		}
@@ -366,9 +366,9 @@ on_refusal(struct raft *raft, struct raft_progress *progress,
 	if (m->prev_index != progress->next - 1)
 		return;
 	if (m->prev_index <= progress->match) {
-		trace_add(&raft->trace, "server %u rejects log entry %llu, "
-		    "which it had acknowledged -> ignored; the server may have "
-		    "lost its disk",
+		trace_add(&raft->trace, "server %u rejected log entry %llu "
+		    "after acknowledging that entry -> ignored; the server may "
+		    "have lost its disk",
 		    progress->id, ull(m->prev_index));
 		return;
 	}

@@ -97,7 +97,7 @@ follow_chain(const struct state *state, const struct rejoin_wal *wal,
 	}
 	/* Its own epoch is on the chain, or lies beside it. */
 	found->why = child->epoch == epoch ? "it is on the cluster's timeline" :
-	    "the cluster has skipped the epoch of its timeline";
+	    "its timeline belongs to an epoch that the cluster has abandoned";
 	return child->epoch == epoch ? REJOIN_ATTACH : REJOIN_REWIND;
 }
 

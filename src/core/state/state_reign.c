@@ -348,8 +348,8 @@ state_apply_followed(struct state *state, const struct command *command,
 	reign = &state->reigns[state->reign_count - 1];
 	if (reign->epoch != command->u.followed.epoch ||
 	    reign->record.followers_ms != MS_UNKNOWN)
-		return state_ignored(why, "epoch %llu has ended, or the time "
-		    "its standbys took to follow is already recorded",
+		return state_ignored(why, "epoch %llu has ended, or its "
+		    "standbys' reconnection time is already recorded",
 		    (unsigned long long)command->u.followed.epoch);
 	reign->record.followers_ms = command->u.followed.followers_ms;
 	count_phase(state, &reign->record, PHASE_FOLLOWERS);

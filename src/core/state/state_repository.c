@@ -86,7 +86,9 @@ state_apply_repository(struct state *state, const struct command *command,
 		return state_ignored(why,
 		    "invalid repository location or stanza");
 	if (number > 0 && !repository_is_set(state, 0))
-		return state_ignored(why, "there is no first repository yet");
+		return state_ignored(why,
+		    "the first repository is not "
+		    "configured yet");
 	if (is_same(spec, &state->repositories[1 - number].spec))
 		return state_ignored(why,
 		    "the other repository already uses this location");

@@ -222,8 +222,8 @@ state_apply_invite(struct state *state, const struct command *command,
 		    state->invitations[i].until_us <= command->time_us)
 			room = &state->invitations[i];
 	if (room == NULL)
-		return state_ignored(why, "%d hosts are already invited; the "
-		    "first of these tokens expires within an hour",
+		return state_ignored(why, "%d hosts are already invited; at "
+		    "least one invitation will expire within an hour",
 		    INVITATIONS_MAX);
 	*room = *wanted;
 	return true;

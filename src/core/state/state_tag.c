@@ -114,7 +114,8 @@ state_follow_directly(struct state *state, const struct command *command)
 		    member->upstream_id == primary_id)
 			continue;
 		snprintf(text, sizeof(text), "%s streams directly from the new "
-		    "primary until its upstream %s does so too", member->name,
+		    "primary until its upstream %s is streaming again",
+		    member->name,
 		    state_name(member->upstream_id, state));
 		state_add_event(state, command->time_us, text);
 	}
