@@ -327,9 +327,11 @@ static const struct {
 	    "synchronous_commit=off for ROLE app",
 	    "ALTER ROLE app RESET synchronous_commit;" },
 	{ "wal_level", minimal, CHECK_WAL_LEVEL, CHECK_FAIL, "minimal",
-	    "RESET wal_level; Then: failoverctl restart n1" },
+	    "RESET wal_level\" on this node, then run "
+	    "\"failoverctl restart n1" },
 	{ "no rewind", no_rewind, CHECK_REWIND, CHECK_FAIL, "pg_rewind",
-	    "RESET wal_log_hints; Then: failoverctl restart n1" },
+	    "RESET wal_log_hints\" on this node, then run "
+	    "\"failoverctl restart n1" },
 	{ "status interval 0", status_zero, CHECK_STATUS_INTERVAL,
 	    CHECK_FAIL, "is 0", "RESET wal_receiver_status_interval;" },
 	{ "status interval long", status_long, CHECK_STATUS_INTERVAL,
@@ -382,15 +384,15 @@ static const struct {
 	    "pg_drop_replication_slot('report')" },
 	{ "what ALTER SYSTEM set was refused", refused_system,
 	    CHECK_CONF_ERROR, CHECK_WARN, "postgresql.auto.conf.refused",
-	    "remove that file" },
+	    "remove the file" },
 	{ "waiting for a restart", pending, CHECK_PENDING_RESTART,
 	    CHECK_WARN, "shared_buffers needs", "failoverctl restart n1" },
 	{ "too few walsenders", few_senders, CHECK_WALSENDERS, CHECK_FAIL,
-	    "max_wal_senders is 1, but 2 standbys", "RESET max_wal_senders;" },
+	    "max_wal_senders is 1, but 2 standbys", "RESET max_wal_senders\"" },
 	{ "no walsender to spare", tight_senders, CHECK_WALSENDERS,
-	    CHECK_WARN, "not for cloning", "RESET max_wal_senders;" },
+	    CHECK_WARN, "not for cloning", "RESET max_wal_senders\"" },
 	{ "too few slots", few_slots, CHECK_SLOTS, CHECK_FAIL,
-	    "each of the 2 other data nodes", "RESET max_replication_slots;" },
+	    "each of the 2 other data nodes", "RESET max_replication_slots\"" },
 	{ "a lost slot", lost_slot, CHECK_WAL_KEPT, CHECK_FAIL,
 	    "slot failoverd_n2 has lost WAL", "failoverctl reclone n2" },
 	{ "a slot about to be lost", late_slot, CHECK_WAL_KEPT, CHECK_WARN,
@@ -580,7 +582,8 @@ test_archive(void)
 	archived(CHECK_PASS, "", "");
 	facts.is_primary = true;
 	archived(CHECK_WARN, "archive_mode is off: nothing",
-	    "archive_mode = on; Then: failoverctl restart --rolling");
+	    "archive_mode = on\" on every node, then run "
+	    "\"failoverctl restart --rolling");
 	facts.is_primary = false;
 	set(SETTING_archive_mode, "on");
 	archived(CHECK_PASS, "", "");
@@ -711,7 +714,8 @@ test_members(void)
 	good_member();
 	member.limits[0] = 50;
 	judged(CHECK_LIMITS, CHECK_FAIL, "max_connections is 50 here and 100",
-	    "ALTER SYSTEM SET max_connections = 100; Then: failoverctl "
+	    "ALTER SYSTEM SET max_connections = 100\" on this node, then run "
+	    "\"failoverctl "
 	    "restart n2");
 	member.is_primary = true;
 	judged(CHECK_LIMITS, CHECK_NONE, "", "");
@@ -748,7 +752,8 @@ test_vacuum(void)
 {
 	strcpy(node_with_holder("failoverd_n2", "p t 700 0 750")->member, "n2");
 	vacuum_says("hot standby feedback from n2 has held back VACUUM for 10 "
-	    "min, by 50 transactions", "On n2, end the oldest transaction");
+	    "min (xmin age: 50 transactions)",
+	    "On n2, end the oldest transaction");
 	node_with_holder("4711", "w t 700 0 750");
 	vacuum_says("walsender 4711", "WHERE pid = 4711;");
 	node_with_holder("orders", "l t 0 700 9000");

@@ -104,8 +104,8 @@ raft_promise_kept(void *arg, uint64_t promise)
 
 	agent->lease.voter.promise = promise;
 	log_info("seal",
-	    "this node is sealed and takes no further part in "
-	    "epochs before %llu",
+	    "this node is now sealed: it will no longer take part in any epoch "
+	    "before epoch %llu",
 	    (unsigned long long)promise);
 	local_ask_turn(&agent->local, TURN_REPORT);
 }

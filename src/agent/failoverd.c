@@ -137,8 +137,8 @@ take_conf(const struct conf *conf)
 			    key);
 		else
 			log_warning("conf", "\"%s\" has changed and needs a "
-			    "restart of the agent: run systemctl kill -s USR2 "
-			    "failoverd", key);
+			    "restart of the agent; run \"systemctl kill -s "
+			    "USR2 failoverd\" on this host", key);
 	}
 	if (changes == 0)
 		log_info("conf", "reloaded \"%s\", nothing has changed",

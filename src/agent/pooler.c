@@ -114,9 +114,10 @@ note_findings(const struct pooler *pooler, const struct pooler_work *work)
 {
 	char fix[CHECK_FIX_MAX + 1];
 
-	shorten_format(fix, sizeof(fix), "Its configuration must load without "
-	    "errors and contain \"%%include %s\". See the logs of PgBouncer and "
-	    "of the agent, which keeps trying.", work->ini);
+	shorten_format(fix, sizeof(fix), "Make sure that PgBouncer's "
+	    "configuration has no errors and contains \"%%include %s\". See "
+	    "the PgBouncer log and the agent's log. The agent keeps retrying.",
+	    work->ini);
 	if (pooler->misdirected > 1 && pooler->pointed_epoch == 0)
 		check_note(pooler->checker, CHECK_PGBOUNCER, CHECK_FAIL, fix,
 		    "%s", work->misdirected);
@@ -130,8 +131,8 @@ note_findings(const struct pooler *pooler, const struct pooler_work *work)
 		    "every PgBouncer %s", work->ini[0] != '\0' &&
 		    work->databases[0] != '\0' ? "points at the primary" :
 		    "answers");
-	shorten_format(fix, sizeof(fix), "Set %s in its [pgbouncer] section, "
-	    "and restart PgBouncer.", work->settings);
+	shorten_format(fix, sizeof(fix), "Set %s in the [pgbouncer] section of "
+	    "pgbouncer.ini, then restart PgBouncer.", work->settings);
 	if (work->slow[0] != '\0')
 		check_note(pooler->checker, CHECK_PGBOUNCER_TIMEOUTS, CHECK_WARN,
 		    fix, "%s", work->slow);

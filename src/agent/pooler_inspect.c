@@ -93,7 +93,7 @@ pooler_inspect_timeouts(struct pooler_work *work, const struct console *shown)
 	}
 	if (work->settings[0] != '\0')
 		shorten_format(work->slow, sizeof(work->slow),
-		    "PgBouncer at %s would keep clients waiting long after the "
-		    "primary's host is lost",
+		    "PgBouncer at %s would keep clients waiting for a long "
+		    "time if the primary's host went down",
 		    shown->address);
 }

@@ -147,8 +147,8 @@ say_reset(const struct check_facts *f, struct check_finding *finding,
 {
 	char fix[CHECK_FIX_MAX + 1];
 
-	snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM RESET %s; "
-	    "Then: failoverctl restart %s", setting, f->node);
+	snprintf(fix, sizeof(fix), "Run \"ALTER SYSTEM RESET %s\" on this "
+	    "node, then run \"failoverctl restart %s\".", setting, f->node);
 	say(finding, level, fix, "%s", text);
 }
 
@@ -185,9 +185,10 @@ judge_commit(const struct check_facts *f, struct check_finding *finding)
 	pass(finding, "synchronous_commit is %s", value);
 	if (off || (low && !async)) {
 		snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM RESET "
-		    "synchronous_commit;" RELOAD_TOO " Also remove it from "
-		    "\"%.300s\" if it is set there. Sessions that can tolerate "
-		    "losing commits may still set it themselves.",
+		    "synchronous_commit;" RELOAD_TOO " Also remove any "
+		    "synchronous_commit line from \"%.300s\". Sessions that "
+		    "can tolerate losing commits may still lower the setting "
+		    "for themselves.",
 		    f->config_file);
 		say(finding, async ? CHECK_WARN : CHECK_FAIL, fix, async ?
 		    "synchronous_commit is %s: commits are acknowledged "
@@ -344,7 +345,8 @@ judge_conf(const struct check_facts *f,
 		    "effect", f->conf_error.value);
 	if (f->system_refused[0] != '\0') {
 		snprintf(fix, sizeof(fix), "Use ALTER SYSTEM to set the valid "
-		    "settings again, then remove that file.");
+		    "settings again, then remove the file that contains the "
+		    "rejected settings.");
 		say(finding, CHECK_WARN, fix, "PostgreSQL could not start with "
 		    "the ALTER SYSTEM settings, so they were moved to "
 		    "\"%.140s\"",
@@ -423,8 +425,9 @@ judge_wal_kept(const struct check_facts *f, struct check_finding *finding)
 		say(finding, CHECK_FAIL, fix, "slot %s has lost WAL that its "
 		    "standby needs", f->slot_lost.name);
 	} else if (f->slot_lost.name[0] != '\0') {
-		snprintf(fix, sizeof(fix), "Start the agent of %s, or on this "
-		    "node: ALTER SYSTEM SET max_slot_wal_keep_size = '...';"
+		snprintf(fix, sizeof(fix), "Start the agent of %s, or keep more "
+		    "WAL by running this SQL on this node: "
+		    "ALTER SYSTEM SET max_slot_wal_keep_size = '...';"
 		    RELOAD_TOO, member);
 		say(finding, CHECK_WARN, fix, "slot %s is about to lose WAL "
 		    "that its standby needs", f->slot_lost.name);
@@ -510,8 +513,8 @@ judge_vacuum(const struct check_facts *f, struct check_finding *finding)
 	if (holder == NULL || (!f->is_primary && !f->sends_feedback))
 		return;
 	describe_holder(holder, name, fix);
-	say(finding, CHECK_WARN, fix, "%s has held back VACUUM%s for %lld min, "
-	    "by %u transactions", name,
+	say(finding, CHECK_WARN, fix, "%s has held back VACUUM%s for %lld min "
+	    "(xmin age: %u transactions)", name,
 	    holder->xmin == 0 ? " of the system catalogs" : "",
 	    (long long)(holder->held_ms / 60000), xmin_holder_age(holder));
 }
@@ -526,12 +529,13 @@ judge_logical(const struct check_facts *f, struct check_finding *finding)
 		return;
 	say(finding, CHECK_WARN, f->pg_major >= 19 && !is_set_to(f,
 	    SETTING_wal_level, "logical") ? "Set wal_level = logical on every "
-	    "node and restart them; the slot also needs failover => true." :
+	    "node and restart PostgreSQL. The slot must also be created with "
+	    "failover => true." :
 	    f->pg_major >= 17 ? "Recreate the slot with failover => true (for "
 	    "a subscription: ALTER SUBSCRIPTION ... SET (failover = true))."
-	    : "After a failover, recreate the slot on "
-	    "the new primary and have its consumer copy the data again; "
-	    "PostgreSQL 17 and later can keep such slots.",
+	    : "After a failover, recreate the slot on the new primary and "
+	    "resynchronize the slot's consumer. PostgreSQL 17 and later can "
+	    "preserve logical slots across a failover.",
 	    "logical slot %s%s not "
 	    "survive a failover", f->logical.name, f->logical.count > 1 ?
 	    " and others do" : " does");
@@ -560,11 +564,12 @@ judge_archiver(const struct check_facts *f, struct check_finding *finding)
 		    f->unarchived_first, (long long)f->unarchived_ms / 1000,
 		    f->unarchived);
 	else if (f->archive_refuses)
-		say(finding, CHECK_WARN, "Make the command succeed if an "
-		    "identical file is already archived, as failoverd-archive "
-		    "-d does.", "archive_command "
-		    "fails for a file that is already archived, but the most "
-		    "recent files are archived again after a failover");
+		say(finding, CHECK_WARN, "Make archive_command succeed if an "
+		    "identical file is already archived, as "
+		    "\"failoverd-archive -d\" does.",
+		    "archive_command fails for a file that is "
+		    "already archived; this can block archiving after a "
+		    "failover, when recent WAL files are archived again");
 }
 
 static void
@@ -574,9 +579,10 @@ judge_archive(const struct check_facts *f, struct check_finding *finding)
 		pass(finding, "archive_mode is off");
 		/* The others are compared with the primary. */
 		if (f->archive_command[0] != '\0' && f->is_primary)
-			say(finding, CHECK_WARN, "On every node: ALTER SYSTEM "
-			    "SET archive_mode = on; Then: failoverctl restart "
-			    "--rolling", "archive_command is set, but "
+			say(finding, CHECK_WARN, "Run \"ALTER SYSTEM SET "
+			    "archive_mode = on\" on every node, then run "
+			    "\"failoverctl restart --rolling\".",
+			    "archive_command is set, but "
 			    "archive_mode is off: nothing is archived");
 		return;
 	}
@@ -746,13 +752,15 @@ describe_renewal(const struct check_facts *f, bool is_ca, bool is_over,
 	    "new nodes are refused." : "";
 
 	if (f->ca_elsewhere && is_ca)
-		snprintf(fix, CHECK_FIX_MAX + 1, "This is your own CA, so "
-		    "failoverd cannot replace it.%s", over);
+		snprintf(fix, CHECK_FIX_MAX + 1, "The cluster uses your own "
+		    "CA, so failoverd cannot replace the CA certificate.%s",
+		    over);
 	else if (f->ca_elsewhere)
-		snprintf(fix, CHECK_FIX_MAX + 1, "\"failoverctl rotate "
-		    "certificate %s\" prints a signing request for your CA; "
-		    "run it again with --certificate FILE to install the "
-		    "signed certificate.%s", f->node, over);
+		snprintf(fix, CHECK_FIX_MAX + 1, "The command \"failoverctl "
+		    "rotate certificate %s\" prints a signing request for your "
+		    "CA. Have the request signed, then repeat the command with "
+		    "--certificate FILE to install the certificate.%s",
+		    f->node, over);
 	else if (is_ca)
 		snprintf(fix, CHECK_FIX_MAX + 1, "failoverctl rotate ca%s%s",
 		    is_over ? ";" : "", over);
@@ -792,8 +800,8 @@ judge_certificate(const struct check_facts *f, struct check_finding *finding)
 	describe_renewal(f, is_ca, left <= 0, fix);
 	strftime(date, sizeof(date), "%Y-%m-%d", gmtime(&when));
 	if (f->certificate_begins_s > f->now_s)
-		say(finding, CHECK_FAIL, "On this node: timedatectl set-ntp "
-		    "true; or let chrony set its clock.",
+		say(finding, CHECK_FAIL, "Correct this host's clock: run "
+		    "\"timedatectl set-ntp true\" on the host, or use chrony.",
 		    "the certificate of this node is not valid yet");
 	else if (left <= 0)
 		say(finding, CHECK_FAIL, fix, "%s has expired", whose);
@@ -909,8 +917,9 @@ judge_clock(const struct check_member *m, struct check_finding *finding)
 	pass(finding, "this node's clock is in sync");
 	if (off > CLOCK_WARN_US)
 		say(finding, off > CLOCK_FAIL_US ? CHECK_FAIL : CHECK_WARN,
-		    "On both hosts: timedatectl set-ntp true; or let chrony "
-		    "set their clocks.", "this node's clock is %lld.%lld s %s "
+		    "Synchronize the clocks: run \"timedatectl set-ntp true\" "
+		    "on both hosts, or use chrony.",
+		    "this node's clock is %lld.%lld s %s "
 		    "the clock of the node that ran this check",
 		    (long long)(off / 1000000),
 		    (long long)(off / 100000 % 10), m->offset_us < 0 ?
@@ -970,8 +979,8 @@ judge_limits(const struct check_member *m, struct check_finding *finding)
 
 		if (m->limits[i] >= m->primary_limits[i])
 			continue;
-		snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM SET %s "
-		    "= %u; Then: failoverctl restart %s", name,
+		snprintf(fix, sizeof(fix), "Run \"ALTER SYSTEM SET %s = %u\" "
+		    "on this node, then run \"failoverctl restart %s\".", name,
 		    m->primary_limits[i], m->name);
 		say(finding, CHECK_FAIL, fix, "%s is %u here and %u on the "
 		    "primary: this standby will pause replay or fail to start",
@@ -993,8 +1002,8 @@ judge_reached(const struct check_member *m, struct check_finding *finding)
 	    "covers %s, and that no firewall blocks the other nodes.",
 	    m->pg_address);
 	if (m->unreached_from[0] != '\0')
-		say(finding, CHECK_FAIL, fix, "PostgreSQL is running, but as "
-		    "seen from %.80s, %.100s %s",
+		say(finding, CHECK_FAIL, fix, "PostgreSQL is running, but "
+		    "cannot be reached from %.80s: %.100s %s",
 		    m->unreached_from, m->pg_address,
 		    m->port_answer);
 }
@@ -1008,8 +1017,8 @@ judge_archives(const struct check_member *m, struct check_finding *finding)
 	    !m->primary_archives)
 		return;
 	pass(finding, "archive_mode is on, as on the primary");
-	snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM SET "
-	    "archive_mode = on; Then: failoverctl restart %s", m->name);
+	snprintf(fix, sizeof(fix), "Run \"ALTER SYSTEM SET archive_mode = on\" "
+	    "on this node, then run \"failoverctl restart %s\".", m->name);
 	if (!m->archives)
 		say(finding, CHECK_WARN, fix, "archive_mode is off here but "
 		    "enabled on the primary: after a failover to this node, no "
@@ -1028,9 +1037,10 @@ check_judge_member(const struct check_member *m,
 		if (checks[id].who == MEMBER)
 			memset(&findings[id], 0, sizeof(findings[id]));
 	if (!m->heard) {
-		snprintf(fix, sizeof(fix), "Start its agent (systemctl start "
-		    "failoverd on the host of %s), or check the network; if "
-		    "the node is gone for good: failoverctl remove %s",
+		snprintf(fix, sizeof(fix), "Start its agent by running "
+		    "\"systemctl start failoverd\" on the host of %s, or check "
+		    "the network. If the node is permanently lost, run "
+		    "\"failoverctl remove %s\".",
 		    m->name, m->name);
 		say(agent, CHECK_FAIL, fix, "this node could not be checked "
 		    "because its agent did not answer");

@@ -72,7 +72,7 @@ try_servers(struct tls_trial *trial, char *text)
 		return CHECK_WARN;
 	}
 	snprintf(text, ERRMSG_MAX,
-	    "this node supports that mode as both server and client");
+	    "this node supports that sslmode as both server and client");
 	return CHECK_PASS;
 }
 

@@ -136,8 +136,8 @@ read_setting(struct file_parser *p, const char *line)
 		sizeof(value)) ||
 	    strlen(name) != name_len)
 		return fail(p->errmsg,
-		    "write a setting as name = 'value', with single quotes and "
-		    "nothing but a comment after it");
+		    "write a setting as name = 'value', using single quotes; "
+		    "only a comment may follow the value");
 	return add_setting(p, typed_word(name, name, sizeof(name)), value);
 }
 

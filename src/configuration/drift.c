@@ -174,7 +174,8 @@ drift_describe(const struct report_differences *found, const char *primary,
 	append(text, ERRMSG_MAX,
 	    found->rules == RULES_PRIMARY_ADMITS_MORE ?
 		". After a failover those clients would be locked out." :
-		". Clients would be affected by this after a failover.");
+		". After a failover, clients would be affected by the "
+		"difference.");
 	return true;
 }
 
@@ -183,7 +184,7 @@ drift_describe_missing(const struct report_differences *found,
     const char *standbys, char text[ERRMSG_MAX])
 {
 	shorten_format(text, ERRMSG_MAX,
-	    "files that the databases use are missing on %s (%s), so queries "
+	    "files that the databases need are missing on %s (%s), so queries "
 	    "would fail after a failover. Install the same packages as on the "
 	    "primary.",
 	    standbys, found->missing);

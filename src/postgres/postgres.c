@@ -420,7 +420,8 @@ postgres_reload_pid(pid_t postmaster, char *errmsg)
 		    "does not exist", (int)postmaster);
 	if (!is_program_postgres(exe))
 		return fail(errmsg, "could not reload PostgreSQL: process %d "
-		    "is not a postmaster but \"%.200s\"", (int)postmaster, exe);
+		    "is not a postmaster (its executable is \"%.200s\")",
+		    (int)postmaster, exe);
 	if (procfs_signal(&entry, SIGHUP) != 0)
 		return fail(errmsg, "could not reload PostgreSQL: "
 		    "could not signal process %d: %s", (int)postmaster,

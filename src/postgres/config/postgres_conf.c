@@ -579,8 +579,9 @@ say_archive_command(const struct postgres *pg, struct changes *changes)
 		return;
 	postgres_user_value(pg, "archive_command", "", users, sizeof(users));
 	if (strcmp(ours, users) != 0)
-		changes_add(changes, "archive_command = '%s' was set by the "
-		    "cluster; to continue archiving, set it in %s", ours,
+		changes_add(changes, "archive_command = '%s' was set by "
+		    "failoverd; to continue archiving, add this setting to %s",
+		    ours,
 		    pg->config_file);
 }
 

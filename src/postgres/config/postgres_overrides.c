@@ -297,7 +297,7 @@ describe_unknown(struct postgres_override *override, bool standby)
 		{ "recovery_min_apply_delay",
 		    "the value of the node's apply_delay tag", true },
 		{ "synchronous_standby_names",
-		    "the synchronous standbys that it chooses", false },
+		    "its own choice of synchronous standbys", false },
 		{ "synchronized_standby_slots", "a list of the standbys' slots",
 		    false },
 	};

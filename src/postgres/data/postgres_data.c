@@ -588,8 +588,8 @@ aside_paths(const struct postgres *pg, const char *suffix,
 	if (strchr(suffix, '/') != NULL || suffix[0] == '\0' ||
 	    snprintf(aside, CONF_PATH_MAX, "%s.%s", path, suffix) >=
 	    CONF_PATH_MAX)
-		return fail(errmsg, "could not set \"%.200s\" aside "
-		    "as \"%.200s\"", path, suffix);
+		return fail(errmsg, "could not rename \"%.200s\": suffix "
+		    "\"%.200s\" is invalid or too long", path, suffix);
 	return 0;
 }
 

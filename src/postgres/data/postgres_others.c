@@ -31,13 +31,13 @@ tidy_one(const char *directory)
 		return;
 	if (rmdir(path) == 0)
 		log_info("act",
-		    "removed the empty directory \"%s\", which would prevent "
-		    "cloning; fsck recreates it when needed",
+		    "removed the empty directory \"%s\" to allow cloning; fsck "
+		    "will recreate the directory if needed",
 		    path);
 	else
 		log_warning("act",
-		    "could not remove \"%s\", which prevents cloning: %s; move "
-		    "it away as root",
+		    "could not remove directory \"%s\": %s; cloning is blocked "
+		    "until you move the directory elsewhere as root",
 		    path, strerror(errno));
 }
 

@@ -101,8 +101,8 @@ check_history(const struct postgres *pg, uint32_t timeline, lsn_t replay_lsn,
 	if (begin.value < replay_lsn.value)
 		return 0;
 	return fail(errmsg, "timeline %u forks off at %s, ahead of this node's "
-	    "replay position; PostgreSQL would follow it instead of starting a "
-	    "new timeline", timeline, lsn_format(begin, lsn));
+	    "replay position; PostgreSQL would follow that timeline instead of "
+	    "starting a new one", timeline, lsn_format(begin, lsn));
 }
 
 /*

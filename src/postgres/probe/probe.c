@@ -331,7 +331,7 @@ on_timer(uv_timer_t *timer)
 	}
 	if (state == SESSION_CLOSED || state == SESSION_OPENING) {
 		finish_look(probe, PROBE_CONNECT_TIMEOUT,
-		    "08006: no answer to a connection attempt");
+		    "08006: connection timed out");
 		return;
 	}
 	age_ms = monotime_diff_ms(monotime_now(), probe->session_opened);
@@ -339,7 +339,7 @@ on_timer(uv_timer_t *timer)
 	 * for a while. */
 	if (age_ms >= SESSION_KEEP_MS)
 		session_close(&probe->session);
-	finish_look(probe, PROBE_QUERY_TIMEOUT, "08006: no answer to a query");
+	finish_look(probe, PROBE_QUERY_TIMEOUT, "08006: query timed out");
 }
 
 void

@@ -209,8 +209,8 @@ on_timer(uv_timer_t *timer)
 	char error[96];
 
 	if (command != NULL) {
-		snprintf(error, sizeof(error), "08006: no answer within "
-		    "%u ms", command->timeout_ms);
+		snprintf(error, sizeof(error), "08006: timed out after %u ms",
+		    command->timeout_ms);
 		session_close(&lane->session);
 		finish(lane, error, 0, 0, NULL);
 		return;
