@@ -210,7 +210,7 @@ END
 	}, 60, 'another certificate'), 'it gets another one by itself');
 	ok($t->wait_until(sub { grep { /n3 has a new certificate/ } events() },
 	    30, 'the event'), 'which is an event');
-	is(scalar(grep { /certificate of n3 is not valid by the clock/ }
+	is(scalar(grep { /certificate of n3 is not valid according to the clock/ }
 	    events()), 1, 'and so is that its links were kept');
 	ok($t->wait_healthy(60), 'the cluster is well');
 }

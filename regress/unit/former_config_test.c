@@ -144,7 +144,7 @@ test_whose(void)
 		strstr(found.text, "no_sync") == NULL,
 	    "a directory that is missing");
 	ok(look_at_yaml("postgresql:\n\tdata_dir: other"), "a broken file");
-	says("its configuration is unknown: could not parse");
+	says("configuration is unknown: could not parse");
 	says(
 	    "tags, REST port, watchdog, callbacks and other local keys (these "
 	    "settings are unknown");

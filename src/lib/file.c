@@ -208,8 +208,8 @@ file_empty_directory(const char *path, char *errmsg)
 		return -1;
 	}
 	if (remove_below(fd, st.st_dev, TREE_DEPTH_MAX) != 0)
-		return fail(errmsg, "could not empty directory "
-		    "\"%.300s\": %s", path, strerror(errno));
+		return fail(errmsg, "could not remove the contents of "
+		    "directory \"%.300s\": %s", path, strerror(errno));
 	return file_sync_directory(path, errmsg);
 }
 

@@ -186,7 +186,7 @@ exchange_back(const char *path, const char *new, const char *text, char *errmsg)
 	snprintf(crossed, sizeof(crossed), "%s" CROSSED, path);
 	return fail(errmsg,
 	    "another program saved file \"%.300s\" twice while failoverd was "
-	    "replacing it; the other version is in \"%.400s\"",
+	    "replacing it; one of the saved versions is kept in \"%.400s\"",
 	    path, rename(new, crossed) == 0 ? crossed : new);
 }
 

@@ -58,7 +58,7 @@ told(void *arg, json_t *line)
 	(void)arg;
 	if (json_integer_value(json_object_get(line, "exit")) != EXIT_DONE)
 		log_warning("join", "the new address of this node was not "
-		    "accepted: %s", text != NULL ? text : "no answer");
+		    "accepted: %s", text != NULL ? text : "no response");
 }
 
 void

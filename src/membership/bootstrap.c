@@ -239,9 +239,9 @@ look_at_data(struct found *f)
 			snprintf(hint, sizeof(hint), "%sTo take over the "
 			    "existing PostgreSQL, run failoverctl init --adopt "
 			    "%s.", f->source.order == NULL ? "" :
-			    "To restore, stop its server and move the "
-			    "directory away, or choose another with "
-			    "--data-dir. ",
+			    "To restore a backup, stop PostgreSQL and move the "
+			    "data directory away, or choose another directory "
+			    "with --data-dir. ",
 			    f->conf.data_dir);
 			finding_fail(&f->look, hint,
 			    "data directory \"%.300s\" "
@@ -273,8 +273,8 @@ look_at_tls(struct found *f)
 		    &f->settings.tls, &f->look);
 	f->pg.tls = f->settings.tls;
 	if (postgres_tls_check_files(&f->pg, errmsg) != 0)
-		finding_fail(&f->look, "Omit the setting now and change it "
-		    "afterwards. "
+		finding_fail(&f->look, "Omit the setting now, and set it after "
+		    "the cluster has been created. "
 		    TLS_HINT_PAGE, SETTING_SSLMODE "=%s would not work: %s",
 		    sslmode_name(f->pg.tls.mode), errmsg);
 }
@@ -288,8 +288,9 @@ look(struct found *f)
 
 	conf_state_path(&f->conf, path, sizeof(path), "tls/node.crt");
 	if (access(path, F_OK) == 0 && !f->external_ca) {
-		snprintf(hint, sizeof(hint), "If that cluster is no longer in "
-		    "use, move the contents of \"%.300s\" elsewhere.",
+		snprintf(hint, sizeof(hint), "If this node's previous cluster "
+		    "is no longer in use, move the contents of \"%.300s\" "
+		    "elsewhere.",
 		    f->conf.state_dir);
 		finding_fail(&f->look, hint, "this node already has a "
 		    "certificate from a cluster: \"%.300s\" exists", path);

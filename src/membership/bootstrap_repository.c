@@ -250,14 +250,15 @@ take_earlier_attempt(const struct found_source *source,
 	if (json_object_get(record, "result") != NULL &&
 	    json_equal(plan, backup_request_read(source->order).plan)) {
 		report(source,
-		    "continuing with the data that were already restored");
+		    "continuing with the data that an earlier attempt already "
+		    "restored");
 		status = postgres_stop_alone(pg, STOP_MS, errmsg);
 		if (status == 0)
 			*result = json_incref(json_object_get(record,
 			    "result"));
 	} else {
 		report(source,
-		    "removing the data of an earlier restore attempt");
+		    "removing the data left by an earlier restore attempt");
 		status = remove_restored(pg, plan, errmsg);
 	}
 	json_decref(record);

@@ -272,8 +272,8 @@ take_signed(const struct certificate *own, const char *name, const char *text,
 	cert[0] = '\0';
 	if (strncmp(text, "-----BEGIN CERTIFICATE-----", 27) != 0) {
 		snprintf(errmsg, ERRMSG_MAX, "this cluster uses an external "
-		    "CA: on the host of %s, run failover-provision "
-		    "--make-request %s and have the request signed first", name,
+		    "CA: first run \"failover-provision --make-request %s\" on "
+		    "the host of %s and have the CA sign the request", name,
 		    name);
 		return -1;
 	}

@@ -283,7 +283,8 @@ add_remains(const struct clone_worker *worker, const struct job *job,
 	    job->text, (int)strcspn(worker->text, "\n") < 250 ?
 	    (int)strcspn(worker->text, "\n") : 250, worker->text,
 	    "\n"
-	    "Run the same command again; it removes the leftovers first.");
+	    "Run the same command again; the new attempt removes the leftover "
+	    "files first.");
 }
 
 static void
@@ -745,7 +746,7 @@ follow_token(struct clone_watch *watch, const struct job *job)
 	    monotime_diff_ms(clones->local->now, since) > TOKEN_JOB_MS)))
 		propose_end(clones, job->id, undo ? job->text : "the "
 		    "coordinator stopped before the node had joined\n"
-		    "Run the same command on that host again.");
+		    "Run the same command on the joining host again.");
 	else if (undo && job->member_id != 0 && may_undo(clones, job))
 		propose_removal(clones, job);
 	else

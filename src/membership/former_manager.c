@@ -250,8 +250,7 @@ follow_tag(struct former_manager *former, const struct member *self,
 	    (tag_parse(state, tag, text, &value, errmsg) != 0 ||
 		tag_check(state, self->id, tag, value, errmsg) != 0))
 		log_warning("adopt",
-		    "could not take over tag %s from the "
-		    "previous manager: %s",
+		    "could not import tag %s from the previous manager: %s",
 		    tag_name(tag), errmsg);
 	else if (tag_value(self, tag) != value) {
 		ask_for_tag(former, self, tag,

@@ -227,8 +227,8 @@ say_expired(struct links *links, const char *node)
 	command.type = CMD_EVENT;
 	command.time_us = local_wall_us(local);
 	snprintf(command.why, sizeof(command.why),
-	    "the certificate of %s is not valid by the clock of %s, but the "
-	    "node stays connected; run \"failoverctl check\"",
+	    "the certificate of %s is not valid according to the clock of %s, "
+	    "but the node stays connected; run \"failoverctl check\"",
 	    node, local->conf.node);
 	raftio_propose(local->raftio, &command, NULL, NULL);
 }

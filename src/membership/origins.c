@@ -50,9 +50,9 @@ note(struct origins *origins, const char *node, const char *number,
 	if (origin_note(origins->table, node, number, kind, now)) {
 		log_info("act", "%s may connect from %s, %s", node, number,
 		    kind == ORIGIN_NAME ?
-			"which is an address of its host name" :
-			"which is the source address of its "
-			"agent");
+			"an address that its host name resolves to" :
+			"which is the source address of its agent's "
+			"connections");
 		changed(origins);
 	}
 	if (origin_expire(origins->table, node, kind, now))

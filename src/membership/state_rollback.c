@@ -192,9 +192,9 @@ give_up(struct standing *standing)
 	standing->links->went_back = false;
 	if (local_self(local) == 0)
 		return;
-	log_error("store", "the state in \"%s\" has gone back in time: it is "
-	    "an old copy, so this node stays inactive until the coordinator "
-	    "admits it again as a new member",
+	log_error("store", "the state in \"%s\" has gone back in time: the "
+	    "state file is an old copy, so this node stays inactive until the "
+	    "coordinator readmits the node as a new member",
 	    local->conf.state_dir);
 	if (local_lose_state(local, errmsg) != 0) {
 		log_error("store", "%s", errmsg);

@@ -171,8 +171,9 @@ check_marker(const struct job *job, int agent, struct findings *findings)
 		return;
 	if (strcmp(owner->ca, job->owner.ca) != 0)
 		finding_fail(findings, "Check that this is the right host. If "
-		    "that cluster is lost, run \"failoverctl detach "
-		    "--cluster-lost\" on this host; its backups are kept.",
+		    "the other cluster is lost, run \"failoverctl detach "
+		    "--cluster-lost\" on this host. That cluster's backups are "
+		    "kept.",
 		    "\"%s\" belongs to node \"%s\" of another cluster, "
 		    "\"%s\"", job->conf.state_dir, owner->node,
 		    owner->cluster);
@@ -248,10 +249,10 @@ check_old_state(const struct job *job, struct findings *findings)
 		if (access(path, F_OK) != 0)
 			continue;
 		job_tls_path(job, "ca.crt", path);
-		finding_fail(findings, "If that node's cluster is lost and its "
-		    "agent is running, run \"failoverctl detach "
-		    "--cluster-lost\" on this host. Otherwise, if the node is "
-		    "gone for good, move the state directory away.",
+		finding_fail(findings, "If the earlier node's cluster is lost "
+		    "but its agent is still running, run \"failoverctl detach "
+		    "--cluster-lost\" on this host. Otherwise, if the earlier "
+		    "node is no longer needed, move the state directory away.",
 		    job_has_ca(job, path) ?
 		    "\"%s/tls\" contains the key of an earlier node of this "
 		    "cluster" : "\"%s/tls\" contains certificates of another "
@@ -261,8 +262,9 @@ check_old_state(const struct job *job, struct findings *findings)
 	snprintf(path, sizeof(path), "%.400s/incarnation",
 	    job->conf.state_dir);
 	if (access(path, F_OK) == 0)
-		finding_fail(findings, "If that node is gone for good, move "
-		    "the state directory away.", "\"%s\" contains the state of "
+		finding_fail(findings, "If the earlier node is no longer "
+		    "needed, move the state directory away.",
+		    "\"%s\" contains the state of "
 		    "an earlier node", job->conf.state_dir);
 }
 
@@ -625,7 +627,7 @@ check_parent(const char *data_dir, struct findings *findings)
 	    "postgres %s\".", typed_quote(parent, quoted, sizeof(quoted)));
 	if (access(dir, W_OK | X_OK) != 0)
 		finding_fail(findings, hint, "this user cannot write to "
-		    "\"%s\", which is to contain the data directory \"%s\"",
+		    "\"%s\", where the data directory \"%s\" would be created",
 		    dir,
 		    data_dir);
 }
@@ -647,8 +649,8 @@ check_occupied(struct job *job, struct findings *findings)
 	else if (job->replace)
 		check_replaced(job, findings);
 	else
-		finding_fail(findings, "Add --replace to set it aside, or "
-		    "specify another directory with --data-dir DIR.",
+		finding_fail(findings, "Add --replace to set the existing data "
+		    "aside, or specify another directory with --data-dir DIR.",
 		    "the data "
 		    "directory \"%s\" is not empty: %s", data_dir, why);
 }

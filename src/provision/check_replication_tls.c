@@ -136,9 +136,9 @@ report_to_token_holder(const json_t *use, const struct replication_tls *cluster,
 	    replication_tls_strength(cluster))
 		return;
 	snprintf(hint, sizeof(hint),
-	    "Join with --observe instead and then run \"failoverctl adopt\", "
-	    "or first run on a member: failoverctl config set " SETTING_SSLMODE
-	    "=%s%s%s",
+	    "Either join with --observe and then run \"failoverctl adopt\", or "
+	    "first run this command on a member: failoverctl config "
+	    "set " SETTING_SSLMODE "=%s%s%s",
 	    sslmode_name(used.mode),
 	    used.rootcert[0] != '\0' ? " " SETTING_SSLROOTCERT "=" : "",
 	    used.rootcert[0] != '\0' ?

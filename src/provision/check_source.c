@@ -344,8 +344,9 @@ check_spare(const struct job *job, struct findings *findings)
 
 	if (json_is_integer(senders) &&
 	    json_integer_value(senders) < COPY_SENDERS)
-		finding_fail(findings, "Raise max_wal_senders on the primary "
-		    "and restart it with a switchover.", "the primary has %d "
+		finding_fail(findings, "Raise max_wal_senders on the primary. "
+		    "The change requires a restart; use a switchover to "
+		    "restart the primary.", "the primary has %d "
 		    "free WAL senders, but the copy needs %d",
 		    (int)json_integer_value(senders), COPY_SENDERS);
 	if (json_is_integer(slots) && json_integer_value(slots) < 1)

@@ -190,9 +190,9 @@ config_check(const struct job *job, struct findings *findings)
 	    config_is_of_source(job)) {
 		file_directory_of(large, dir, sizeof(dir));
 		finding_fail(findings,
-		    "Copy that directory to this host. If pg_hba.conf is the "
-		    "large file, you can instead run \"failoverctl config "
-		    "share\".",
+		    "Copy the source's configuration directory to this host. "
+		    "If pg_hba.conf is the large file, you can instead run "
+		    "\"failoverctl config share\" on a member.",
 		    "the source's configuration in \"%s\" is larger than the "
 		    "%d kB that can be sent to a new host",
 		    dir, PROVISION_CONFIG_MAX / 1024);

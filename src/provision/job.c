@@ -87,10 +87,11 @@ compare_keys(const struct job *job, const json_t *keys,
 			    "keys.", "invalid setting \"%s\" = \"%s\"",
 			    key, text);
 		else if (memcmp(&copy, &job->conf, sizeof(copy)) != 0)
-			finding_fail(findings, "Move the file away, edit it, "
-			    "or specify the value that it contains.",
-			    "\"%s\" already exists, and its \"%s\" differs "
-			    "from the requested \"%s\"",
+			finding_fail(findings, "Move the file away, edit the "
+			    "file, or request the value that the file already "
+			    "contains.",
+			    "\"%s\" already exists, and its key \"%s\" differs "
+			    "from the requested value \"%s\"",
 			    job->conf.file, key, text);
 	}
 }
@@ -213,8 +214,9 @@ load_conf(struct job *job, const json_t *keys, struct findings *findings)
 	if (strcmp(found.cluster, job->conf.cluster) != 0 ||
 	    strcmp(found.node, job->conf.node) != 0) {
 		finding_fail(findings, "Check that this is the right host. If "
-		    "that cluster is lost, run \"failoverctl detach "
-		    "--cluster-lost\" on this host, or move the file away.",
+		    "the cluster named in the file is lost, run \"failoverctl "
+		    "detach --cluster-lost\" on this host, or move the file "
+		    "away.",
 		    "\"%s\" already "
 		    "exists and belongs to node \"%s\" of cluster \"%s\"", file,
 		    found.node, found.cluster);

@@ -153,8 +153,8 @@ take_lock(int fd, struct problem *problem)
 		if (clock_now_ms() >= deadline) {
 			problem_set(problem, "another failover-provision is "
 			    "running on this host");
-			return problem_hint(problem, "Wait until its job has "
-			    "finished (see \"failoverctl jobs\"), then try "
+			return problem_hint(problem, "Wait until the other job "
+			    "has finished (see \"failoverctl jobs\"), then try "
 			    "again.");
 		}
 		nanosleep(&pause, NULL);

@@ -309,10 +309,10 @@ handshake_problem(struct ssh *ssh, int rc, struct problem *problem)
 		problem_set(problem, "host \"%s\" has only RSA host keys "
 		    "(%.200s), and libssh2 1.10 cannot use RSA host keys",
 		    to->host, offered);
-		return problem_hint(problem, "As root on the host run "
-		    "\"ssh-keygen -A\" to create the missing Ed25519 host key, "
-		    "make sure that the HostKey lines of sshd_config do not "
-		    "exclude it, restart sshd, then try again.");
+		return problem_hint(problem, "As root on the host, run "
+		    "\"ssh-keygen -A\" to create the missing Ed25519 host key. "
+		    "Make sure that the HostKey lines of sshd_config do not "
+		    "exclude the new key. Then restart sshd and try again.");
 	}
 	problem_set(problem, "could not establish an SSH session with host "
 	    "\"%s\", port %d: %s",
@@ -615,7 +615,8 @@ check_user_key(const struct ssh_destination *to, struct problem *problem)
 		problem_set(problem, "could not open the SSH key \"%s\": %s",
 		    to->key_file, strerror(errno));
 		return problem_hint(problem, "The key is created by "
-		    "\"failoverctl init\"; the job must run on a voter.");
+		    "\"failoverctl init\". The job must run on a voter of the "
+		    "cluster.");
 	}
 	n = fstat(fd, &st) == 0 ? read(fd, text, sizeof(text) - 1) : -1;
 	close(fd);

@@ -72,7 +72,7 @@ stop_agent(const char *run_dir, const char *conf_file,
 		close(pfd.fd);
 		problem_set(problem, "process %d is listening on "
 		    "\"%s/control.sock\", but it is not a failoverd that uses "
-		    "\"%s\"; it was left alone", pid,
+		    "\"%s\"; the process was left alone", pid,
 		    run_dir, conf_file);
 		return problem_hint(problem, "Run \"ps -fp %d\" on the host to "
 		    "identify the process.", pid);
@@ -273,8 +273,8 @@ do_request(struct job *job, const json_t *request, struct findings *findings,
 		return NULL;
 	/* What it had to wait for may have been the undoing of this job. */
 	if (!job->by_person && is_abandoned()) {
-		problem_set(problem, "the request was abandoned because its "
-		    "sender disconnected");
+		problem_set(problem, "the request was abandoned because the "
+		    "client disconnected");
 		return NULL;
 	}
 	job->resumed = marker_is_of(&job->marker, &job->owner);
@@ -455,11 +455,12 @@ do_start(struct job *job, const json_t *request, struct findings *findings,
 			problem_set(problem, "the agent did not start: %s",
 			    errmsg);
 			launch_unit(job->conf.file, unit);
-			problem_hint(problem, managed ? "As root on the host "
-			    "run \"systemctl enable --now %s.path\"; if the "
-			    "agent started and then exited, its log shows why."
-			    : "Try starting it on "
-			    "the host with \"failoverd -c %s\".",
+			problem_hint(problem, managed ? "As root on the host, "
+			    "run \"systemctl enable --now %s.path\". If the "
+			    "agent started and then exited, see the agent's "
+			    "log for the reason."
+			    : "Try starting the agent on the host with "
+			    "\"failoverd -c %s\".",
 			    managed ? unit :
 			    job->conf.file);
 			return NULL;

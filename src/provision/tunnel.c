@@ -224,10 +224,10 @@ tunnel_open(const struct ssh_destination *to, const char *host_line,
 		return tunnel;
 	problem_set(problem, "could not open an SSH tunnel for the copy from "
 	    "port %d of host \"%s\": %s", way->port, to->host, why.text);
-	problem_hint(problem, "Check that ssh is installed on this node, that "
-	    "sshd on the new host does not set AllowTcpForwarding to \"no\" or "
-	    "\"local\", and that the line in authorized_keys includes "
-	    "\"port-forwarding\".");
+	problem_hint(problem, "Check that ssh is installed on this node. On "
+	    "the new host, check that sshd does not set AllowTcpForwarding to "
+	    "\"no\" or \"local\", and that the key's line in authorized_keys "
+	    "includes \"port-forwarding\".");
 	return NULL;
 }
 

@@ -168,8 +168,8 @@ no_hello(struct worker *worker, const char *line, struct problem *problem)
 		    "\"%s\"", to->host, copy);
 		return problem_hint(problem, "The key's line in "
 		    "~%s/.ssh/authorized_keys must begin with "
-		    "restrict,...,command=\"...failover-provision --target\", "
-		    "and that user's shell startup files must not print "
+		    "restrict,...,command=\"...failover-provision --target\". "
+		    "Also, the user's shell startup files must not print "
 		    "anything.", to->user);
 	}
 	status = ssh_exit_status(worker->ssh, said, sizeof(said));
@@ -350,8 +350,8 @@ give_up(struct worker *worker, struct problem *problem)
 		    json_string(problem->hint));
 	else if (worker->undoing)
 		json_object_set_new(message, "hint", json_string(
-		    "The job's files remain on the host until you cancel the "
-		    "job again with \"failoverctl jobs --cancel ID\"."));
+		    "The job's files remain on the host. To remove them, run "
+		    "\"failoverctl jobs --cancel ID\" again."));
 	tell(message);
 	return 1;
 }

@@ -241,7 +241,7 @@ add_auto_failover(struct account *account)
 	else
 		record(account, "pg_autoctl.cfg", FATE_NOT_KEPT,
 		    "the file was not found; rename it yourself, or pg_autoctl "
-		    "will stop this server if it starts again");
+		    "will stop this server the next time pg_autoctl starts");
 }
 
 static void

@@ -55,7 +55,7 @@ describe_doubt(const char *data_dir, const struct manager *manager, char *text,
 	config = manager_read_config(data_dir, manager, errmsg);
 	if (config == NULL)
 		snprintf(text, size,
-		    "; this is an assumption, because its configuration is "
+		    "; this is assumed because the manager's configuration is "
 		    "unknown: %.800s",
 		    errmsg);
 	json_decref(config);
@@ -83,9 +83,9 @@ manager_judge_now(const char *data_dir, const struct manager *manager,
 		    manager_name(manager->is.kind), (int)manager->pid, doubt);
 	} else if (patroni && !manager->is.paused) {
 		snprintf(hint, sizeof(hint),
-		    "Start Patroni, run \"patronictl pause --wait\" and stop "
-		    "Patroni on every node. If Patroni is no longer in use, "
-		    "remove \"%s/" PATRONI_DYNAMIC "\".",
+		    "Start Patroni, run \"patronictl pause --wait\", and then "
+		    "stop Patroni on every node. If Patroni is no longer in "
+		    "use, remove \"%s/" PATRONI_DYNAMIC "\".",
 		    data_dir);
 		finding_fail(findings, hint,
 		    "Patroni managed this PostgreSQL and was not paused, so it "
@@ -102,8 +102,8 @@ manager_judge_kind(const char *data_dir, const struct manager *manager,
 
 	if (patroni_is_standby_cluster(dynamic))
 		finding_fail(findings,
-		    "Make it an independent cluster first: patronictl "
-		    "edit-config --set standby_cluster=null.",
+		    "First make the Patroni cluster independent: run "
+		    "\"patronictl edit-config --set standby_cluster=null\".",
 		    "this is a Patroni standby_cluster: its primary is in "
 		    "another cluster");
 	json_decref(dynamic);

@@ -81,7 +81,8 @@ void manager_key_judge_programs(struct manager_key *key);
 	"standbys use only the cluster-wide setting; run failoverctl config "  \
 	"set restore_command=COMMAND"
 #define NOTE_DELAY                                                             \
-	"the replay delay of a running standby is kept in its tag apply_delay"
+	"the replay delay of a running standby is kept in the standby's "      \
+	"apply_delay tag"
 #define NOTE_IDENTITY "names, addresses and paths are set in failoverd.conf"
 #define NOTE_ROLES                                                             \
 	"the roles remain, but failoverd connects with its "                   \

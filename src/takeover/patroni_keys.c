@@ -163,8 +163,8 @@ judge_http_tag(struct manager_key *key)
 		if (strcmp(ours, item) == 0 ||
 		    (json_is_true(key->value) && strcmp(ours, key->name) == 0))
 			manager_key_decide(key, FATE_TRANSLATED,
-			    "set in \"tags\" in failoverd.conf, for use by "
-			    "health checks");
+			    "listed under \"tags\" in failoverd.conf, for use "
+			    "by health checks");
 }
 
 const struct key_rule patroni_key_rules[] = {
@@ -234,7 +234,7 @@ const struct key_rule patroni_key_rules[] = {
 	{ "?(permanent_|permanent_replication_)slots.*", IN_DYNAMIC,
 	    FATE_NOT_KEPT,
 	    "the slots remain, but failoverd neither creates nor advances them "
-	    "on other nodes, where they retain WAL",
+	    "on other nodes; existing copies on those nodes retain WAL",
 	    NULL },
 	{ "ignore_slots", IN_DYNAMIC, FATE_NOT_NEEDED,
 	    "failoverd leaves your own slots alone", NULL },
@@ -282,8 +282,8 @@ const struct key_rule patroni_key_rules[] = {
 	{ "postgresql.@(parameters|pg_hba|pg_ident)_@(primary|replica|standby*"
 	  ")",
 	    IN_BOTH, FATE_NOT_KEPT,
-	    "the current values remain and no longer change with the role of "
-	    "the node",
+	    "the current values remain in effect and no longer change when the "
+	    "node's role changes",
 	    NULL },
 
 	/* Keys that concern only Patroni itself */

@@ -210,9 +210,9 @@ look_at_state(const struct postgres *pg, bool standby, struct findings *look)
 		    0 &&
 		access(recovery, F_OK) == 0)) {
 		finding_fail(look,
-		    "Run this command on the primary, then add this standby "
-		    "with \"failoverctl clone-standby HOST --adopt DIR\" or "
-		    "--observe DIR.",
+		    "Run this command on the primary instead. Then add this "
+		    "standby with \"failoverctl clone-standby HOST --adopt "
+		    "DIR\" (or with --observe DIR).",
 		    "\"%.300s\" is a standby; a cluster must be created on the "
 		    "primary",
 		    pg->data_dir);

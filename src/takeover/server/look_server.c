@@ -188,8 +188,9 @@ static void
 unlimited_slots(struct findings *look, const char *const column[4])
 {
 	finding_note(look,
-	    "max_slot_wal_keep_size is %s by default, and failoverd sets it to "
-	    "half of the WAL disk: a slot that falls further behind is lost",
+	    "max_slot_wal_keep_size is %s by default, but failoverd sets it to "
+	    "half of the WAL disk's size; a slot that falls further behind is "
+	    "invalidated",
 	    column[0]);
 }
 
@@ -245,9 +246,9 @@ look_at_standbys(PGconn *conn, unsigned members, struct findings *look)
 	    standbys.names, standbys.count == 1 ? "it" : "they");
 	if (standbys.synchronous > 0)
 		finding_warn(look, NULL,
-		    "commits currently wait for %d of these standbys, but "
-		    "failoverd manages synchronous_standby_names, so commits "
-		    "will not wait for any standby until one becomes a member",
+		    "commits currently wait for %d of these standbys; once "
+		    "failoverd manages synchronous_standby_names, commits will "
+		    "not wait for any standby until a standby becomes a member",
 		    standbys.synchronous);
 }
 
