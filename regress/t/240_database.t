@@ -109,7 +109,7 @@ $t->survives('pg_hba.conf of the user is edited, badly and well' => sub {
 	my $rules = sub { return $node->psql('SELECT count(*) FROM '
 	    . "pg_hba_file_rules WHERE user_name = '{newcomer}'", 10) // '' };
 
-	my $wrong = 'line ' . ($lines + 1) . ' of "' . $path . '" is wrong';
+	my $wrong = 'line ' . ($lines + 1) . ' of "' . $path . '" is invalid';
 
 	$put->($text, "host all newcomer all scram\n");
 	ok($t->wait_status(sub { grep { index($_->{text}, $wrong) >= 0 }

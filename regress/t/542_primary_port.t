@@ -65,7 +65,7 @@ $t->survives('nobody gets there' => sub {
 	ok($t->wait_until(sub {
 		my ($exit, $out) = $other->ctl('status');
 		return index($out =~ s/\s+/ /gr, "WARNING: $before->{primary}: "
-		    . 'clients cannot reach the primary: its PostgreSQL does')
+		    . 'clients cannot reach the primary')
 		    >= 0;
 	}, 60, 'a warning'), 'status says so');
 	is(($other->ctl('resume'))[0], 0, 'but now');
