@@ -290,8 +290,8 @@ enum backup_verb {
 /*
  * The data of "plan", which also has the keys of a restore_location, and of a
  * dry run of "found", which adds the last three members.  kind and value give
- * the recovery target; a target_timeline of 0 means "current".  commit_us is the
- * time of the last restored commit, or 0 if that is older than the backup.
+ * the recovery target; a target_timeline of 0 means "current".  commit_us is
+ * the time of the last restored commit, or 0 if that is older than the backup.
  * missing_wal names the file at which a restore to the end has to stop early.
  */
 /* clang-format off */
@@ -340,8 +340,8 @@ enum backup_verb {
 /* clang-format on */
 
 /*
- * What an agent tells the coordinator with "backup-news": the result of a backup
- * job, a change of the restored copy, or an event.
+ * What an agent tells the coordinator with "backup-news": the result of a
+ * backup job, a change of the restored copy, or an event.
  */
 /* clang-format off */
 #define BACKUP_REPORT_FIELDS(X)                                                \
@@ -411,7 +411,9 @@ BACKUP_REPLIES(MESSAGE_FUNCTIONS)
 	name##_set(object, &(struct name){ .member = __VA_ARGS__ },            \
 	    offsetof(struct name, member))
 
-/* failover-backup marks each line of progress on its stdout with this prefix. */
+/*
+ * failover-backup marks each line of progress on its stdout with this prefix.
+ */
 #define BACKUP_PROGRESS_MARK '+'
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * configuration_file.h - the file that `config export` writes and `config apply`
- * reads.  failover-configuration(7) describes it.
+ * configuration_file.h - the file that `config export` writes and `config
+ * apply` reads.  failover-configuration(7) describes it.
  */
 #ifndef FAILOVERD_CONFIGURATION_FILE_H
 #define FAILOVERD_CONFIGURATION_FILE_H

@@ -1,8 +1,8 @@
 /*
  * drift_watch.h - a standby compares its configuration with the primary's.
  *
- * The standby keeps the result and reports it, so that the result is still known
- * when the primary and the coordinator are lost.
+ * The standby keeps the result and reports it, so that the result is still
+ * known when the primary and the coordinator are lost.
  */
 #ifndef FAILOVERD_DRIFT_WATCH_H
 #define FAILOVERD_DRIFT_WATCH_H

@@ -27,7 +27,7 @@
 	X(DUTY_DONE_HALTED, false,					\
 	    "the order has been carried out; report why replay has stopped") \
 	X(DUTY_WAIT, false, "wait")					\
-	X(DUTY_WAIT_HALTED, false, "wait; report why replay has stopped")	\
+	X(DUTY_WAIT_HALTED, false, "wait; report why replay has stopped") \
 	X(DUTY_FAIL, false, "the order cannot be carried out")		\
 	X(DUTY_REWRITE, false, "rewrite the configuration files and reload") \
 	X(DUTY_CONFIGURE, false, "set the upstream and reload")		\
@@ -35,21 +35,21 @@
 	X(DUTY_MAKE_ROLES, false, "create the roles and set the password") \
 	X(DUTY_MAKE_SLOTS, false, "create and drop replication slots")	\
 	X(DUTY_ADVANCE_SLOTS, false, "advance the unused replication slots") \
-	X(DUTY_LEARN_LIST, false, "read synchronous_standby_names") \
+	X(DUTY_LEARN_LIST, false, "read synchronous_standby_names")	\
 	X(DUTY_CHANGE_LIST, false, "apply synchronous_standby_names")	\
 	X(DUTY_CHECKPOINT, false, "checkpoint")				\
 	X(DUTY_AWAIT_COPIES, false, "wait for logical slots to be "	\
 	    "synchronized")						\
 	X(DUTY_CHECKPOINT_ASIDE, true, "checkpoint in the background")	\
-	X(DUTY_ASK_HOOKS, true, "wait for the hooks to approve")		\
+	X(DUTY_ASK_HOOKS, true, "wait for the hooks to approve")	\
 	X(DUTY_ASK_SUCCESSOR, true,					\
 	    "wait until the next primary confirms new WAL")		\
-	X(DUTY_WATCH_ARCHIVE, true, "check whether the archive is needed")	\
+	X(DUTY_WATCH_ARCHIVE, true, "check whether the archive is needed") \
 	X(DUTY_WATCH_PAUSE, true, "find out why replay is paused")	\
 	X(DUTY_WATCH_PROGRESS, true, "restart if no WAL arrives")	\
 	X(DUTY_WATCH_GATE, true, "check whether the restart gate may open") \
 	X(DUTY_RENEW_SLOTS, true, "recreate lost slots")		\
-	X(DUTY_KEEP_WAL, true, "release archived WAL")	\
+	X(DUTY_KEEP_WAL, true, "release archived WAL")			\
 	X(DUTY_TRY_ARCHIVE, true, "switch WAL for a new archive_command") \
 	X(DUTY_EMPTY_ARCHIVE, true, "clear archive_command")		\
 	X(DUTY_REPAIR, true, "revert overrides made with ALTER SYSTEM")	\

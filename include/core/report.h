@@ -91,7 +91,7 @@ enum reach {
 	REACH_NOT		/* it does not, though others do */
 };
 
-struct sight {
+struct peer_reach {
 	uint32_t member_id;
 	uint8_t reach;		/* enum reach */
 };
@@ -286,8 +286,8 @@ struct report_more {
 	/* FRAME_MORE carries these, and can take no further field. */
 	uint8_t clients;	/* enum client_answer */
 	char clients_error[TEXT_MAX_LEN + 1];	/* why they are refused */
-	uint32_t sight_count;	/* of others that were looked at */
-	struct sight sights[MEMBERS_MAX];
+	uint32_t reach_count;	/* of others that were looked at */
+	struct peer_reach reaches[MEMBERS_MAX];
 	uint8_t copy;		/* enum copy_state; but for COPY_BROKEN: */
 	struct position copy_end;	/* it has all up to there, 0 = not
 				 * known */

@@ -3,8 +3,9 @@
  *
  * Messages are wrapped as "outer: inner", so the cause stands at the end.  A
  * message that is too long keeps its beginning and its end, and "..." replaces
- * the middle.  No UTF-8 character is cut in two.  Use these instead of snprintf()
- * or a precision like "%.200s" wherever the text of an error is stored.
+ * the middle.  No UTF-8 character is cut in two.  Use these instead of
+ * snprintf() or a precision like "%.200s" wherever the text of an error is
+ * stored.
  */
 #ifndef FAILOVERD_SHORTEN_H
 #define FAILOVERD_SHORTEN_H

@@ -65,7 +65,10 @@ struct needs_work {
 	struct postgres_control control;
 };
 
-/* TASK_GO_BACK restores the previous configuration; see postgres_fall_back_conf(). */
+/*
+ * TASK_GO_BACK restores the previous configuration; see
+ * postgres_fall_back_conf().
+ */
 struct go_back_work {
 	struct work work;
 	char config_file[CONF_PATH_MAX + 64];

@@ -29,9 +29,9 @@ int http_get(uv_loop_t *loop, const char *address, const char *path,
 /*
  * Sends a GET request and blocks until the server has closed the connection.
  * Needs no event loop and may be called in any thread.  timeout_ms limits the
- * connection attempt and each wait for data.  The response is stored as a string
- * and is truncated to fit size.  Returns the body within response, whatever the
- * HTTP status is, or NULL if no HTTP response was received.
+ * connection attempt and each wait for data.  The response is stored as a
+ * string and is truncated to fit size.  Returns the body within response,
+ * whatever the HTTP status is, or NULL if no HTTP response was received.
  */
 const char *http_get_blocking(const char *address, const char *path,
     int timeout_ms, char *response, size_t size);

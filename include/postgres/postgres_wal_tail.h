@@ -1,8 +1,8 @@
 /*
  * postgres_wal_tail.h - finds the last record in pg_wal without PostgreSQL.
  *
- * Both functions read a few pages only, and may be called while the server runs.
- * They return 0, or -1 with errmsg if pg_wal cannot be read.  [worker]
+ * Both functions read a few pages only, and may be called while the server
+ * runs.  They return 0, or -1 with errmsg if pg_wal cannot be read.  [worker]
  */
 #ifndef FAILOVERD_POSTGRES_WAL_TAIL_H
 #define FAILOVERD_POSTGRES_WAL_TAIL_H

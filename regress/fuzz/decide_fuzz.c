@@ -274,10 +274,10 @@ hear_more(uint32_t member_id)
 	memset(&more, 0, sizeof(more));
 	more.clients = (uint8_t)pick(CLIENTS_NO_SOCKET + 1);
 	memset(more.clients_error, 'e', maybe() ? TEXT_MAX_LEN : 0);
-	more.sight_count = pick(4);
-	for (i = 0; i < more.sight_count; i++) {
-		more.sights[i].member_id = pick_member();
-		more.sights[i].reach = (uint8_t)pick(REACH_NOT + 1);
+	more.reach_count = pick(4);
+	for (i = 0; i < more.reach_count; i++) {
+		more.reaches[i].member_id = pick_member();
+		more.reaches[i].reach = (uint8_t)pick(REACH_NOT + 1);
 	}
 	more.copy = (uint8_t)pick(COPY_BROKEN + 1);
 	(void)state_hear_more(&view, member_id, &more);

@@ -659,7 +659,7 @@ test_reached(void)
 	strcpy(member.port_answer, "is silent");
 	judged(CHECK_REACHED, CHECK_NONE, "", "");
 	member.answers = true;
-	judged(CHECK_REACHED, CHECK_FAIL, "from n1, n3, 10.0.0.12:5432 is "
+	judged(CHECK_REACHED, CHECK_FAIL, "from n1, n3: 10.0.0.12:5432 is "
 	    "silent", "firewall");
 	member.unreached_from[0] = '\0';
 	judged(CHECK_REACHED, CHECK_PASS, "", "");

@@ -131,10 +131,10 @@ test_more(void)
 	is_int(wire_get_more(&reader, &m), 0, "more");
 	is_int(m.clients, 2, "clients: refused is number 2");
 	is_text(m.clients_error, "58P01: could not access file \"x\"", "why");
-	is_int(m.sight_count, 2, "others looked at");
-	is_int(m.sights[0].reach, 1, "reach: answers is number 1");
-	is_int(m.sights[1].member_id, 65, "of whom");
-	is_int(m.sights[1].reach, 3, "reach: not reached is number 3");
+	is_int(m.reach_count, 2, "others looked at");
+	is_int(m.reaches[0].reach, 1, "reach: answers is number 1");
+	is_int(m.reaches[1].member_id, 65, "of whom");
+	is_int(m.reaches[1].reach, 3, "reach: not reached is number 3");
 	is_int(m.copy, 2, "copy: kept is number 2");
 	is_int(m.copy_end.epoch, 66, "up to that epoch");
 	is_int(m.copy_end.lsn.value, 0x67, "and there");

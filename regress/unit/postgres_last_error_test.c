@@ -1,7 +1,7 @@
 /*
- * postgres_last_error_test.c - tests which log message explains a server's exit, and
- * whether the data or the host is the cause.  The log lines are real PostgreSQL
- * output.
+ * postgres_last_error_test.c - tests which log message explains a server's
+ * exit, and whether the data or the host is the cause.  The log lines are real
+ * PostgreSQL output.
  */
 #include "../../src/postgres/postgres_last_error.h"
 

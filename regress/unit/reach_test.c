@@ -23,7 +23,7 @@ look(uint8_t answer_2, uint8_t answer_3, bool calm)
 	(void)reach_note(&reach, id, id == 2 ? answer_2 : answer_3, calm,
 	    w.now);
 	reach_fill_report(&reach, w.now, &more);
-	return more.sight_count;
+	return more.reach_count;
 }
 
 static uint8_t
@@ -33,9 +33,9 @@ told(uint32_t id)
 	uint32_t i;
 
 	reach_fill_report(&reach, w.now, &more);
-	for (i = 0; i < more.sight_count; i++)
-		if (more.sights[i].member_id == id)
-			return more.sights[i].reach;
+	for (i = 0; i < more.reach_count; i++)
+		if (more.reaches[i].member_id == id)
+			return more.reaches[i].reach;
 	return REACH_UNKNOWN;
 }
 
@@ -101,13 +101,13 @@ sees(uint32_t who, uint32_t whom, uint8_t how)
 	struct report_more *more = &report_of(who)->more;
 	uint32_t i;
 
-	for (i = 0; i < more->sight_count; i++)
-		if (more->sights[i].member_id == whom)
+	for (i = 0; i < more->reach_count; i++)
+		if (more->reaches[i].member_id == whom)
 			break;
-	if (i == more->sight_count)
-		more->sight_count++;
-	more->sights[i].member_id = whom;
-	more->sights[i].reach = how;
+	if (i == more->reach_count)
+		more->reach_count++;
+	more->reaches[i].member_id = whom;
+	more->reaches[i].reach = how;
 	say(who);
 }
 

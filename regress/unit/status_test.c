@@ -134,7 +134,7 @@ compare(int phase)
 	cases++;
 	well_cases += well;
 	failover_differs += well !=
-	    answers_with(control_failover, "the primary is healthy");
+	    answers_with(control_failover, "healthy: it");
 	switchover_differs += well ==
 	    answers_with(control_switchover, "the primary is not healthy");
 	misnamed += primaries_shown(status) != (phase == OPEN ? 2 : 0);

@@ -395,13 +395,13 @@ test_more(void)
 	uint32_t i;
 
 	check_frame(MORE, "nothing more", &empty, bytes, sizeof(bytes), &len);
-	check_length(MORE, "count of sights", bytes, len, len - 66, 1, 0);
+	check_length(MORE, "count of reaches", bytes, len, len - 66, 1, 0);
 	memset(&more, 1, sizeof(more));
 	/* Cut before that it is a frame too; fixtures_test.c has it. */
 	memset(&more.manager, 0,
 	    sizeof(more) - offsetof(struct report_more, manager));
 	more.clients_error[TEXT_MAX_LEN] = more.waits_for[TEXT_MAX_LEN] = '\0';
-	more.sight_count = MEMBERS_MAX;
+	more.reach_count = MEMBERS_MAX;
 	more.archive.notes.count = ARCHIVE_NOTES_MAX;
 	more.archive.error[ARCHIVE_ERROR_MAX] = '\0';
 	more.archive.push_error[ARCHIVE_ERROR_MAX] = '\0';
@@ -413,16 +413,16 @@ test_more(void)
 		    ((const uint8_t *)&got.more)[at];
 	is_int(lost, MORE_PADDING, "every field comes back");
 	for (i = 0; i < MEMBERS_MAX; i++)
-		wrong += got.more.sights[i].reach != 1;
-	is_int(wrong, 0, "every sight comes back");
-	more.sights[2].reach = REACH_NOT + 1;
+		wrong += got.more.reaches[i].reach != 1;
+	is_int(wrong, 0, "every entry comes back");
+	more.reaches[2].reach = REACH_NOT + 1;
 	len = encode(MORE, &more, bytes, sizeof(bytes));
 	ok(judge(MORE, bytes, len) == 0, "a reach that is none is refused");
-	more.sights[2].reach = 1;
+	more.reaches[2].reach = 1;
 	more.copy = COPY_BROKEN + 1;
 	len = encode(MORE, &more, bytes, sizeof(bytes));
 	ok(judge(MORE, bytes, len) == 0, "nor is such a copy taken");
-	more.sight_count = MEMBERS_MAX + 1;
+	more.reach_count = MEMBERS_MAX + 1;
 	ok(encode(MORE, &more, bytes, sizeof(bytes)) == 0,
 	    "more than there can be is not written");
 }

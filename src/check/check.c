@@ -539,9 +539,9 @@ is_seen(const struct report_more *more, uint32_t member_id)
 {
 	uint32_t i;
 
-	for (i = 0; i < more->sight_count; i++)
-		if (more->sights[i].member_id == member_id)
-			return more->sights[i].reach == REACH_ANSWERS;
+	for (i = 0; i < more->reach_count; i++)
+		if (more->reaches[i].member_id == member_id)
+			return more->reaches[i].reach == REACH_ANSWERS;
 	return false;
 }
 

@@ -1,5 +1,6 @@
 /*
- * agent_call.c - sends a request to the control socket and waits for its result.
+ * agent_call.c - sends a request to the control socket and waits for its
+ * result.
  */
 #include "agent_call.h"
 

@@ -26,7 +26,8 @@
 #include "postgres/child.h"
 
 /*
- * The name starts with a dot so that bootstrap_forget() does not remove the file.
+ * The name starts with a dot so that bootstrap_forget() does not remove the
+ * file.
  */
 #define RECORD	".restoring"
 #define STOP_MS 3600000

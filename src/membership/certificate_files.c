@@ -215,7 +215,9 @@ certificate_files_import(const struct conf *conf, const char *cert,
 	return -1;
 }
 
-/* A new key is made only once, so that a repeated request is for the same key. */
+/*
+ * A new key is made only once, so that a repeated request is for the same key.
+ */
 int
 certificate_files_request(const struct conf *conf, bool new_key,
     char csr[PEM_MAX], char *errmsg)

@@ -52,7 +52,9 @@ is_listed(const json_t *list, const char *path)
 	return false;
 }
 
-/* Encodes as encode(..., 'escape') does in SQL.  The caller frees the result. */
+/*
+ * Encodes as encode(..., 'escape') does in SQL.  The caller frees the result.
+ */
 static char *
 escape(const char *text)
 {

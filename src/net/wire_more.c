@@ -12,10 +12,10 @@
 #define MORE_VERSION 1u
 
 static void
-format_sight(struct codec *codec, struct sight *sight)
+format_peer_reach(struct codec *codec, struct peer_reach *entry)
 {
-	codec_u32(codec, &sight->member_id);
-	codec_enum(codec, &sight->reach, REACH_NOT);
+	codec_u32(codec, &entry->member_id);
+	codec_enum(codec, &entry->reach, REACH_NOT);
 }
 
 static void
@@ -90,9 +90,9 @@ format_more(struct codec *codec, void *value)
 	codec_version(codec, MORE_VERSION);
 	codec_enum(codec, &more->clients, CLIENTS_NO_SOCKET);
 	codec_string(codec, more->clients_error, sizeof(more->clients_error));
-	count = codec_count(codec, &more->sight_count, 1, MEMBERS_MAX);
+	count = codec_count(codec, &more->reach_count, 1, MEMBERS_MAX);
 	for (i = 0; i < count; i++)
-		format_sight(codec, &more->sights[i]);
+		format_peer_reach(codec, &more->reaches[i]);
 	codec_enum(codec, &more->copy, COPY_BROKEN);
 	codec_position(codec, &more->copy_end);
 	codec_string(codec, more->waits_for, sizeof(more->waits_for));

@@ -1,5 +1,6 @@
 /*
- * postgres_last_error.c - finds the error with which PostgreSQL exited in its log.
+ * postgres_last_error.c - finds the error with which PostgreSQL exited in its
+ * log.
  *
  * This file only parses text.  Messages may be in any language and are passed
  * on unchanged; errors are classified by their SQLSTATE.

@@ -1,5 +1,6 @@
 /*
- * postgres_last_error.h - finds the error with which PostgreSQL exited in its log.
+ * postgres_last_error.h - finds the error with which PostgreSQL exited in its
+ * log.
  */
 #ifndef FAILOVERD_POSTGRES_LAST_ERROR_H
 #define FAILOVERD_POSTGRES_LAST_ERROR_H

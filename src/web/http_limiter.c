@@ -1,5 +1,6 @@
 /*
- * http_limiter.c - chooses which HTTP connection to close in favor of a new one.
+ * http_limiter.c - chooses which HTTP connection to close in favor of a new
+ * one.
  */
 #include "http_limiter.h"
 

@@ -25,8 +25,8 @@ struct ui_source {
 	/* cache lifetime; a change of the replicated state ends it early */
 	int64_t cache_ms;
 	/*
-	 * Builds the answer.  reply is a borrowed reference to the coordinator's
-	 * data, or NULL if this agent must use its own.
+	 * Builds the answer.  reply is a borrowed reference to the
+	 * coordinator's data, or NULL if this agent must use its own.
 	 */
 	json_t *(*make)(void *arg, json_t *reply);
 	void *arg;

@@ -146,18 +146,18 @@ reach_fill_report(const struct reach_log *log, monotime_t now,
 {
 	uint32_t i;
 
-	more->sight_count = 0;
+	more->reach_count = 0;
 	for (i = 0; i < MEMBERS_MAX; i++) {
-		struct sight *sight = &more->sights[more->sight_count];
+		struct peer_reach *entry = &more->reaches[more->reach_count];
 
 		if (log->looks[i].reach == REACH_UNKNOWN ||
 		    (log->looks[i].reach == REACH_ANSWERS &&
 			monotime_diff_ms(now, log->looks[i].at) >=
 			    REACH_FADES_MS))
 			continue;
-		sight->member_id = log->looks[i].member_id;
-		sight->reach = log->looks[i].reach;
-		more->sight_count++;
+		entry->member_id = log->looks[i].member_id;
+		entry->reach = log->looks[i].reach;
+		more->reach_count++;
 	}
 }
 
@@ -168,9 +168,9 @@ reach_from(const struct report *report, uint32_t member_id)
 {
 	uint32_t i;
 
-	for (i = 0; i < report->more.sight_count; i++)
-		if (report->more.sights[i].member_id == member_id)
-			return report->more.sights[i].reach;
+	for (i = 0; i < report->more.reach_count; i++)
+		if (report->more.reaches[i].member_id == member_id)
+			return report->more.reaches[i].reach;
 	return REACH_UNKNOWN;
 }
 

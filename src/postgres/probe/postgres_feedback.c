@@ -3,8 +3,9 @@
  *
  * No SQL function does this: a copy of a slot inherits its xmin, and a new slot
  * reserves WAL only from the last checkpoint on.  So this file streams from the
- * slot for a moment, and sends what a standby sends when hot_standby_feedback is
- * turned off.  Must never send a status update, which would advance the slot.
+ * slot for a moment, and sends what a standby sends when hot_standby_feedback
+ * is turned off.  Must never send a status update, which would advance the
+ * slot.
  */
 #include "postgres/postgres_feedback.h"
 

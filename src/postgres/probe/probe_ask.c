@@ -165,39 +165,39 @@ enum rare {
 	R_COUNT
 };
 
-#define SQL_RARE                                                                                                                                   \
-	"SELECT " SQL_CATALOG                                                                                                                      \
-	","                                                                                                                                        \
-	" CASE WHEN NOT pg_is_in_recovery() THEN"                                                                                                  \
-	"  (SELECT string_agg(substr(slot_name, 11), ' ')"                                                                                         \
-	"   FROM pg_replication_slots"                                                                                                             \
-	"   WHERE wal_status = 'lost' AND slot_name LIKE 'failoverd\\_%') "                                                                        \
-	"END," /* From 17 on, standbys keep a copy of slots with failover = true. */ /* Such a copy is a temporary slot until it has caught up. */ \
-	" (SELECT string_agg(slot_name, ', ' ORDER BY slot_name)"                                                                                  \
-	"   FROM pg_replication_slots s WHERE slot_type = 'logical'"                                                                               \
-	"    AND CASE WHEN pg_is_in_recovery() THEN to_jsonb(s) ->> 'synced'"                                                                      \
-	"      = 'true' AND (temporary"                                                                                                            \
-	"       OR to_jsonb(s) ->> 'invalidation_reason' IS NOT NULL)"                                                                             \
-	"     ELSE NOT temporary"                                                                                                                  \
-	"      AND NOT " PROBE_SQL_SLOT_IS_COPIED                                                                                                  \
-	" END),"                                                                                                                                   \
-	" (SELECT string_agg(datname, E'\\x1e') FROM (SELECT datname"                                                                              \
-	"   FROM pg_database WHERE datallowconn AND NOT datistemplate"                                                                             \
-	"   ORDER BY datname <> 'postgres', oid LIMIT 4) d),"                                                                                      \
-	" (SELECT current_setting('ident_file') FROM pg_roles"                                                                                     \
-	"   WHERE rolname = '" AGENT_ROLE                                                                                                          \
-	"' AND rolsuper AND rolcanlogin)," /* The privileges that pg_rewind and failover-copy need. */                                             \
-	" CASE WHEN NOT pg_is_in_recovery() THEN EXISTS (SELECT"                                                                                   \
-	"  FROM pg_roles r WHERE rolname = '" REPLICATION_ROLE                                                                                     \
-	"'"                                                                                                                                        \
-	"   AND rolcanlogin AND rolreplication"                                                                                                    \
-	"   AND has_database_privilege(r.oid, current_database(), 'CONNECT')"                                                                      \
-	"   AND has_function_privilege(r.oid,"                                                                                                     \
-	"    'pg_read_binary_file(text,bigint,bigint,boolean)', 'EXECUTE')"                                                                        \
-	"   AND has_function_privilege(r.oid,"                                                                                                     \
-	"    'pg_ls_dir(text,boolean,boolean)', 'EXECUTE')"                                                                                        \
-	"   AND has_function_privilege(r.oid,"                                                                                                     \
+/* clang-format off */
+#define SQL_RARE							\
+	"SELECT " SQL_CATALOG ","					\
+	" CASE WHEN NOT pg_is_in_recovery() THEN"			\
+	"  (SELECT string_agg(substr(slot_name, 11), ' ')"		\
+	"   FROM pg_replication_slots"					\
+	"   WHERE wal_status = 'lost' AND slot_name LIKE 'failoverd\\_%') END," \
+	/* From 17 on, standbys keep a copy of slots with failover = true. */ \
+	/* Such a copy is a temporary slot until it has caught up. */ \
+	" (SELECT string_agg(slot_name, ', ' ORDER BY slot_name)"	\
+	"   FROM pg_replication_slots s WHERE slot_type = 'logical'"	\
+	"    AND CASE WHEN pg_is_in_recovery() THEN to_jsonb(s) ->> 'synced'" \
+	"      = 'true' AND (temporary"					\
+	"       OR to_jsonb(s) ->> 'invalidation_reason' IS NOT NULL)"	\
+	"     ELSE NOT temporary"					\
+	"      AND NOT " PROBE_SQL_SLOT_IS_COPIED " END),"		\
+	" (SELECT string_agg(datname, E'\\x1e') FROM (SELECT datname"	\
+	"   FROM pg_database WHERE datallowconn AND NOT datistemplate"	\
+	"   ORDER BY datname <> 'postgres', oid LIMIT 4) d),"		\
+	" (SELECT current_setting('ident_file') FROM pg_roles"		\
+	"   WHERE rolname = '" AGENT_ROLE "' AND rolsuper AND rolcanlogin)," \
+	/* The privileges that pg_rewind and failover-copy need. */	\
+	" CASE WHEN NOT pg_is_in_recovery() THEN EXISTS (SELECT"	\
+	"  FROM pg_roles r WHERE rolname = '" REPLICATION_ROLE "'"	\
+	"   AND rolcanlogin AND rolreplication"				\
+	"   AND has_database_privilege(r.oid, current_database(), 'CONNECT')" \
+	"   AND has_function_privilege(r.oid,"				\
+	"    'pg_read_binary_file(text,bigint,bigint,boolean)', 'EXECUTE')" \
+	"   AND has_function_privilege(r.oid,"				\
+	"    'pg_ls_dir(text,boolean,boolean)', 'EXECUTE')"		\
+	"   AND has_function_privilege(r.oid,"				\
 	"    'pg_stat_file(text,boolean)', 'EXECUTE')) END"
+/* clang-format on */
 
 enum setting {
 	T_SYSTEM,
@@ -207,32 +207,37 @@ enum setting {
 	T_COUNT
 };
 
-#define SQL_SETTINGS                                                                                                                        \
-	"SELECT (pg_control_system()).system_identifier,"                                                                                   \
-	" (extract(epoch FROM pg_postmaster_start_time())"                                                                                  \
-	"  * 1000000)::bigint," /* PROBE_ALTERED_MAX holds eight names; later probes get the rest. */                                       \
-	" (SELECT string_agg(name, ' ') FROM (SELECT name FROM pg_settings"                                                                 \
-	"  WHERE sourcefile ~ '/postgresql[.]auto[.]conf$'"                                                                                 \
-	"  AND name IN ('primary_conninfo', 'primary_slot_name',"                                                                           \
-	"   'restore_command', 'archive_command', 'archive_library',"                                                                       \
-	"   'synchronous_standby_names', 'restart_after_crash',"                                                                            \
-	"   'recovery_target_timeline', 'wal_receiver_status_interval',"                                                                    \
-	"   'wal_retrieve_retry_interval', 'recovery_min_apply_delay',"                                                                     \
-	"   'promote_trigger_file', 'idle_replication_slot_timeout',"                                                                       \
-	"   'sync_replication_slots', 'synchronized_standby_slots')"                                                                        \
-	"  LIMIT 8) altered),"                                                                                                              \
-	" (SELECT string_agg(concat(s.name, ' ', s.setting, ' -> ',"                                                                        \
-	"   coalesce(f.setting, s.boot_val)), ', '"                                                                                         \
-	"   ORDER BY s.name NOT IN ('max_connections',"                                                                                     \
-	"    'max_worker_processes', 'max_wal_senders',"                                                                                    \
-	"    'max_prepared_transactions', 'max_locks_per_transaction'),"                                                                    \
-	"   s.name)"                                                                                                                        \
-	"  FROM pg_settings s LEFT JOIN LATERAL (SELECT setting"                                                                            \
-	"   FROM pg_file_settings WHERE pg_file_settings.name = s.name"                                                                     \
-	"   ORDER BY seqno DESC LIMIT 1) f ON true"                                                                                         \
-	"  WHERE s.pending_restart" /* Skip command-line settings and unchanged defaults, because a */ /* restart would not change them. */ \
-	"   AND s.source <> 'command line' AND (f.setting IS NOT NULL"                                                                      \
+/* clang-format off */
+#define SQL_SETTINGS							\
+	"SELECT (pg_control_system()).system_identifier,"		\
+	" (extract(epoch FROM pg_postmaster_start_time())"		\
+	"  * 1000000)::bigint,"						\
+	/* PROBE_ALTERED_MAX holds eight names; later probes get the rest. */ \
+	" (SELECT string_agg(name, ' ') FROM (SELECT name FROM pg_settings" \
+	"  WHERE sourcefile ~ '/postgresql[.]auto[.]conf$'"		\
+	"  AND name IN ('primary_conninfo', 'primary_slot_name',"	\
+	"   'restore_command', 'archive_command', 'archive_library',"	\
+	"   'synchronous_standby_names', 'restart_after_crash',"	\
+	"   'recovery_target_timeline', 'wal_receiver_status_interval',"	\
+	"   'wal_retrieve_retry_interval', 'recovery_min_apply_delay',"	\
+	"   'promote_trigger_file', 'idle_replication_slot_timeout',"	\
+	"   'sync_replication_slots', 'synchronized_standby_slots')"	\
+	"  LIMIT 8) altered),"						\
+	" (SELECT string_agg(concat(s.name, ' ', s.setting, ' -> ',"	\
+	"   coalesce(f.setting, s.boot_val)), ', '"			\
+	"   ORDER BY s.name NOT IN ('max_connections',"			\
+	"    'max_worker_processes', 'max_wal_senders',"		\
+	"    'max_prepared_transactions', 'max_locks_per_transaction')," \
+	"   s.name)"							\
+	"  FROM pg_settings s LEFT JOIN LATERAL (SELECT setting"	\
+	"   FROM pg_file_settings WHERE pg_file_settings.name = s.name"	\
+	"   ORDER BY seqno DESC LIMIT 1) f ON true"			\
+	"  WHERE s.pending_restart"					\
+	/* Skip command-line settings and unchanged defaults, because a */ \
+	/* restart would not change them. */				\
+	"   AND s.source <> 'command line' AND (f.setting IS NOT NULL"	\
 	"    OR s.boot_val IS DISTINCT FROM s.setting))"
+/* clang-format on */
 
 const struct ask_text ask_texts[QUESTIONS] = {
 	[ASK_STANDBY] = { "failoverd_standby", SQL_COMMON SQL_STANDBY,
@@ -534,7 +539,9 @@ take_primary(struct ask *ask, const PGresult *result)
 	struct sample *sample = &ask->next;
 
 	take_common(ask, result);
-	/* The last sample before a quick promotion may still show a receiver. */
+	/*
+	 * The last sample before a quick promotion may still show a receiver.
+	 */
 	sample->receiver_streaming = false;
 	sample->in_archive_recovery = false;
 	sample->replay_paused = false;

@@ -195,7 +195,9 @@ learn_logged(struct wal_rows *rows, const struct decoded_record *record,
 	    slice_number(header, 0, 2) & ROW_COLUMNS_MASK, record->major);
 }
 
-/* The offsets are those of xl_heap_insert, xl_heap_delete and xl_heap_update. */
+/*
+ * The offsets are those of xl_heap_insert, xl_heap_delete and xl_heap_update.
+ */
 void
 wal_rows_follow(struct wal_rows *rows, const struct decoded_record *record,
     struct catalog_row *removed, struct catalog_row *added)
