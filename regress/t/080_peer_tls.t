@@ -285,10 +285,10 @@ for my $node ($n1, $n2) {
 	    make_node($ours, $other, "impostor-$other");
 
 	stranger('a certificate of another CA', $node,
-	    qr/peer: could not set up.*(?:not signed by|another CA|issuer)/i,
+	    qr/peer: could not establish.*(?:not signed by|another CA|issuer)/i,
 	    hello($other), @foreign);
 	stranger('the same, with the chain', $node,
-	    qr/peer: could not set up/, hello($other), @foreign,
+	    qr/peer: could not establish/, hello($other), @foreign,
 	    '-cert_chain', $foreign->[0]);
 	stranger('no certificate', $node, qr/peer: .*sent no certificate/,
 	    hello($other));
@@ -358,9 +358,9 @@ plain('plain text', "GET / HTTP/1.0\r\n\r\n", 0, qr/peer: .*did not send TLS dat
 plain('a PostgreSQL client', pack('N N', 8, 80877103), 0,
     qr/peer: .*did not send TLS data/);
 plain('half a greeting', "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 0,
-    qr/peer: could not set up .*closed the connection/);
+    qr/peer: could not establish .*closed the connection/);
 plain('a record of nonsense', "\x16\x03\x01\x00\x20" . "\xff" x 32, 7,
-    qr/peer: could not set up .*TLS error/);
+    qr/peer: could not establish .*TLS error/);
 
 subtest 'many who say nothing' => sub {
 	my @sockets = map { IO::Socket::INET->new(PeerAddr =>

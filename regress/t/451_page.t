@@ -61,8 +61,8 @@ subtest 'a healthy cluster' => sub {
 	$browser->visit($t->origin('n3') . '/ui');
 	$t->shows('h1', qr/sandbox: healthy/, 'the verdict');
 	$browser->js('window.loadedOnce = true');
-	is($browser->text('h2'), 'Nodes Warnings If the primary died now The last day, '
-	    . 'the highest of each minute Last failovers and switchovers', 'its parts');
+	is($browser->text('h2'), 'Nodes Warnings If the primary died now '
+	    . 'Last 24 hours, maximum per minute Recent failovers and switchovers', 'its parts');
 	is(streams_from('n1'), 'n2 n3', 'who streams from whom');
 	$t->shows('#nodes', qr/Commits wait for 1 of: n2, n3\..*synchronous, lag 0 B/,
 	    'what commits wait for, and the lag');

@@ -13,7 +13,8 @@ use FailoverdTest qw(slurp);
 my $t = FailoverdTest->new(nodes => 3)->up;
 my ($psql) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin/psql';
 
-# Runs SQL in the given database, with the settings that ordinary users get.
+# Runs SQL in the given database, with the settings that ordinary users get,
+# except for a statement_timeout that would cancel the test's own commands.
 # Each command is a separate transaction.
 sub
 sql
@@ -22,7 +23,8 @@ sql
 	my $node = $t->node($name eq 'primary' ? $t->primary : $name);
 	my ($exit, $out, $err) = $t->run({ timeout => 30, user => 1 }, $psql,
 	    '-XAtq', '-v', 'ON_ERROR_STOP=1', '-d', 'host=' . $node->run_dir
-	    . ' port=' . $node->pg_port . " user=$t->{user} dbname=$database",
+	    . ' port=' . $node->pg_port . " user=$t->{user} dbname=$database "
+	    . "options='-c statement_timeout=0'",
 	    map { ('-c', $_) } @commands);
 
 	chomp $out;
