@@ -263,7 +263,7 @@ subtest 'init --external-ca' => sub {
 	    'n2', '--data-dir', $n2->data_dir, $n2->place);
 	($exit, $out, $err) = $ctl->(@init);
 	is($exit, 4, 'begun');
-	like($err, qr/node\.csr" signed by your CA/,
+	like($err, qr/your CA sign "\S+node\.csr"/,
 	    'a request is to be signed') or diag($err);
 	$sign->($n2, 'n2', 'clientAuth');
 	($exit, $out, $err) = $ctl->(@init);

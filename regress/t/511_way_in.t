@@ -79,7 +79,7 @@ subtest 'pg_hba.conf' => sub {
 	ok($t->wait_until(sub { $rule->() eq '1' }, 60, 'what was right'),
 	    'a file that is gone keeps no standby down');
 	is(incarnations(), $before, 'nor is it copied for that');
-	ok(warned(qr/line 2 of .*wrong/, 'the line'), 'status names the line');
+	ok(warned(qr/line 2 of .*invalid/, 'the line'), 'status names the line');
 };
 
 subtest 'the role of the agents' => sub {
