@@ -52,7 +52,11 @@ enum statement_kind {
 	/* returns whether the copies of logical slots are complete */
 	SQL_SLOTS_COPIED,
 
-	/* Statements for the list of synchronous standbys. */
+	/*
+	 * Statements that inspect synchronous_standby_names and the standbys
+	 * that it names, and that test the setting by committing a transaction.
+	 * None of these statements changes the setting.
+	 */
 	SQL_SHOW_LIST, /* returns synchronous_standby_names */
 	/* finishes when the synchronous standbys have acknowledged a commit */
 	SQL_COMMIT,

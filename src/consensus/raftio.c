@@ -96,8 +96,9 @@ decode_body(struct raftio *raftio, const void *body, size_t body_len,
 	if (raft_decode(&raftio->raft, &reader, errmsg) != 0)
 		return -1;
 	if (!reader_is_done(&reader)) {
-		snprintf(errmsg, ERRMSG_MAX, "%zu unexpected bytes follow the "
-		    "consensus state", reader.size - reader.pos);
+		snprintf(errmsg, ERRMSG_MAX, "the stored Raft state is "
+		    "followed by %zu unexpected bytes",
+		    reader.size - reader.pos);
 		return -1;
 	}
 	if (raftio->raft.self != raftio->identity.member_id) {
@@ -154,7 +155,8 @@ raftio_new(struct world *world, const char *state_dir, struct state *state,
 	raft_init(&raftio->raft, RAFT_NOBODY);
 	if ((identity->member_id != 0) != (body != NULL))
 		snprintf(errmsg, ERRMSG_MAX, "the stored state of member %u is "
-		    "inconsistent: it %s consensus data", identity->member_id,
+		    "inconsistent: the state file %s Raft data",
+		    identity->member_id,
 		    body != NULL ? "unexpectedly has" : "has no");
 	else if (body == NULL || decode_body(raftio, body, body_len,
 	    errmsg) == 0)
@@ -234,8 +236,9 @@ check_newcomer(const struct raftio *raftio,
 	}
 	if (identity->member_id == 0 ||
 	    memcmp(identity->cluster_id, none, sizeof(none)) == 0) {
-		snprintf(errmsg, ERRMSG_MAX, "a member's identity requires a "
-		    "member number and a cluster id");
+		snprintf(errmsg, ERRMSG_MAX, "this node's identity is "
+		    "incomplete: both a member number and a cluster id are "
+		    "required");
 		return -1;
 	}
 	return 0;

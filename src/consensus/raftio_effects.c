@@ -65,24 +65,25 @@ restore_state(struct raftio *raftio)
 	reader_init(&reader, raft->snapshot, raft->snapshot_len);
 	if (state_decode_at(
 		raftio->scratch, raftio->world->level, &reader, errmsg) != 0) {
-		shorten_format(why, sizeof(why), "could not load the snapshot "
-		    "at log index %llu: %s",
+		shorten_format(why, sizeof(why), "could not load the Raft "
+		    "snapshot at log index %llu: %s",
 		    ull(raft->snapshot_index), errmsg);
 		halt(raftio, why);
 		return;
 	}
 	if (raftio->scratch->applied != raft->snapshot_index) {
 		shorten_format(why, sizeof(why),
-		    "the snapshot for log index %llu contains the state at "
-		    "index %llu", ull(raft->snapshot_index),
+		    "the Raft snapshot is labeled with log index %llu, but "
+		    "contains the cluster state at index %llu",
+		    ull(raft->snapshot_index),
 		    ull(raftio->scratch->applied));
 		halt(raftio, why);
 		return;
 	}
 	*raftio->state = *raftio->scratch;
 	raftio_retime(raftio);
-	log_info("raft", "restored the cluster state from a snapshot at log "
-	    "index %llu",
+	log_info("raft", "restored the cluster state from a Raft snapshot at "
+	    "log index %llu",
 	    ull(raft->snapshot_index));
 	raftio->callbacks.restored(raftio->arg);
 }

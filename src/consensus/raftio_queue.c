@@ -87,8 +87,9 @@ raftio_receive(struct raftio *raftio, uint32_t from, const void *data,
 	    raftio->message_bytes + len > BYTES_QUEUED_MAX ||
 	    (item = raftio_item_new(ITEM_MESSAGE, data, len)) == NULL) {
 		if (raftio->dropped++ % 1000 == 0)
-			log_warning("raft", "the disk cannot keep up: %llu "
-			    "Raft messages have been dropped so far",
+			log_warning("raft", "writes to the state directory are "
+			    "too slow: %llu Raft messages have been dropped so "
+			    "far",
 			    raftio->dropped);
 		return;
 	}

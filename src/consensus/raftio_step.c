@@ -134,7 +134,7 @@ step_compact(struct raftio *raftio)
 	buf_init(&buf, raftio->snapshot, sizeof(raftio->snapshot));
 	state_encode(raftio->state, &buf);
 	if (buf.failed) {
-		log_error("raft", "the cluster state does not fit in a "
+		log_error("raft", "the cluster state does not fit in a Raft "
 		    "snapshot of %d bytes; the replicated log has %u entries, "
 		    "and the limit is %d",
 		    SNAPSHOT_MAX, raftio->raft.log_count, RAFT_LOG_MAX);

@@ -60,8 +60,9 @@ on_written(struct raftio *raftio)
 
 	raftio->write_ms = took_ms;
 	if (took_ms >= SLOW_WRITE_MS)
-		log_warning("store", "it took %lld ms to store %zu bytes in "
-		    "\"%s\"", (long long)took_ms, raftio->write.len,
+		log_warning("store", "slow write of the cluster state: it took "
+		    "%lld ms to store %zu bytes in \"%s\"",
+		    (long long)took_ms, raftio->write.len,
 		    raftio->state_dir);
 	raftio->store_generation++;
 	raftio->identity = raftio->write.identity;

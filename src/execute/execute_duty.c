@@ -245,8 +245,9 @@ take_turn(struct turn *turn)
 		row = duty_next(turn->role, &turn->facts, row);
 	while (duty_is_tried(row->duty) && !try_duty(turn, row->duty));
 	if (row != ex->dispatcher->last_duty)
-		log_debug("act", "duty: %s%s%s", duty_name(row->duty),
-		    row->why[0] != '\0' ? ": " : "", row->why);
+		log_debug("act", "background task: %s%s%s",
+		    duty_name(row->duty), row->why[0] != '\0' ? ": " : "",
+		    row->why);
 	ex->dispatcher->last_duty = row;
 	if (!duty_is_tried(row->duty))
 		do_duty(ex, turn->role == DUTY_OF_STANDBY, row);

@@ -304,7 +304,8 @@ next_program(struct hook_run *run)
 	    run->hooks->local->conf.file);
 	for (; run->at < run->count; run->at++) {
 		if (left_ms(run) <= 0) {
-			log_warning("hook", "%s: no time is left to run \"%s\"",
+			log_warning("hook", "%s: the hook's time limit has "
+			    "passed, so no time is left to run \"%s\"",
 			    kinds[run->hook].name, run->names[run->at]);
 			break;
 		}

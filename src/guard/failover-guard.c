@@ -112,9 +112,9 @@ parse(int argc, char **argv, struct guard_arguments *args)
 	    args->data_dir == NULL || optind >= argc)
 		usage();
 	if (args->agent.armed && args->agent.deadline_ns == 0)
-		refuse("a primary needs a lease (-d)", "-p");
+		refuse("a primary needs a lease deadline (option -d)", "-p");
 	if (args->watchdog != NULL && args->agent.lease_ms == 0)
-		refuse("a watchdog needs the length of the lease (-L)",
+		refuse("a watchdog needs the length of the lease (option -L)",
 		    args->watchdog);
 	args->postgres_argv = argv + optind;
 	absolute(args->postgres_argv[0], GUARD_PATH_MAX);

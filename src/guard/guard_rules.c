@@ -22,22 +22,24 @@ static const struct guard_rule rules[] = {
 { S(STARTING), E(STOP), A(INTERRUPT), S(STOPPING), R(NONE),
     "a fast shutdown was requested" },
 { S(STARTING), E(KILL), A(KILL), S(KILLING), R(ORDERED),
-    "a kill was requested" },
+    "killing PostgreSQL was requested" },
 { S(STARTING), E(DEADLINE), A(FENCE), S(KILLING), R(DEADLINE),
     "the lease expired" },
 { S(STARTING), E(SIGNAL_GONE), A(KILL), S(KILLING), R(STANDBY_SIGNAL),
-    "standby.signal was removed without a lease" },
+    "standby.signal was removed although this node has no lease to be the "
+    "primary" },
 { S(STARTING), E(EXITED), A(CLEAR), S(KILLING), R(EXITED),
     "the postmaster exited on its own" },
 
 { S(RUNNING), E(STOP), A(INTERRUPT), S(STOPPING), R(NONE),
     "a fast shutdown was requested" },
 { S(RUNNING), E(KILL), A(KILL), S(KILLING), R(ORDERED),
-    "a kill was requested" },
+    "killing PostgreSQL was requested" },
 { S(RUNNING), E(DEADLINE), A(FENCE), S(KILLING), R(DEADLINE),
     "the lease expired" },
 { S(RUNNING), E(SIGNAL_GONE), A(KILL), S(KILLING), R(STANDBY_SIGNAL),
-    "standby.signal was removed without a lease" },
+    "standby.signal was removed although this node has no lease to be the "
+    "primary" },
 { S(RUNNING), E(EXITED), A(CLEAR), S(KILLING), R(EXITED),
     "the postmaster exited on its own" },
 
@@ -46,11 +48,12 @@ static const struct guard_rule rules[] = {
 { S(STOPPING), E(STOP), A(NOTHING), S(STOPPING), R(NONE),
     "a fast shutdown is under way" },
 { S(STOPPING), E(KILL), A(KILL), S(KILLING), R(ORDERED),
-    "a kill was requested during the shutdown" },
+    "killing PostgreSQL was requested during the shutdown" },
 { S(STOPPING), E(DEADLINE), A(FENCE), S(KILLING), R(DEADLINE),
     "the lease expired during the shutdown" },
 { S(STOPPING), E(SIGNAL_GONE), A(KILL), S(KILLING), R(STANDBY_SIGNAL),
-    "standby.signal was removed without a lease" },
+    "standby.signal was removed although this node has no lease to be the "
+    "primary" },
 { S(STOPPING), E(EXITED), A(CLEAR), S(KILLING), R(STOPPED),
     "the requested fast shutdown is complete" },
 

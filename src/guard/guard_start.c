@@ -157,15 +157,15 @@ make_page(struct guard *guard, char *errmsg)
 	    MFD_CLOEXEC | MFD_ALLOW_SEALING);
 	if (guard->page_fd == -1 ||
 	    ftruncate(guard->page_fd, sizeof(*page)) == -1)
-		return fail(errmsg, "create shared page", "memfd");
+		return fail(errmsg, "create shared memory", "memfd");
 	/* Nobody who holds it can make it shorter under our feet. */
 	if (fcntl(guard->page_fd, F_ADD_SEALS,
 	    F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) == -1)
-		return fail(errmsg, "seal shared page", "memfd");
+		return fail(errmsg, "seal shared memory", "memfd");
 	page = mmap(NULL, sizeof(*page), PROT_READ | PROT_WRITE, MAP_SHARED,
 	    guard->page_fd, 0);
 	if (page == MAP_FAILED)
-		return fail(errmsg, "map shared page", "memfd");
+		return fail(errmsg, "map shared memory", "memfd");
 	page->version = GUARD_VERSION;
 	page->guard_pid = getpid();
 	real = realpath(guard->arguments->data_dir, NULL);

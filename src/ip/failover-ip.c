@@ -222,7 +222,7 @@ serve_once(struct ip_service *service)
 		log_error("ip", "%s", errmsg);
 	memcpy(service->error, errmsg, sizeof(errmsg));
 	if (held != (service->interface.held_on != 0))
-		log_info("ip", "this host %s has %s",
+		log_info("ip", "this host %s has %s (the virtual IP)",
 		    held ? "no longer" : "now", service->address.text);
 	json_decref(answer);
 }

@@ -124,12 +124,14 @@ send_packet(int fd, const struct ip_address *address, unsigned index,
 
 	if (ioctl(fd, SIOCGIFNAME, &device) != 0 ||
 	    ioctl(fd, SIOCGIFHWADDR, &device) != 0)
-		return fail(errmsg, "could not find the interface for %s: %s",
+		return fail(errmsg,
+		    "could not find the network interface for "
+		    "%s: %s",
 		    address->text, strerror(errno));
 	if (device.ifr_hwaddr.sa_family != ARPHRD_ETHER)
 		return fail(errmsg,
-		    "%s cannot be announced, because %s is not an Ethernet "
-		    "interface",
+		    "virtual IP %s cannot be announced, because %s is not an "
+		    "Ethernet interface",
 		    address->text, device.ifr_name);
 	memset(&packet, 0, sizeof(packet));
 	if (address->family == AF_INET) {
@@ -145,8 +147,10 @@ send_packet(int fd, const struct ip_address *address, unsigned index,
 	}
 	if (sendto(fd, &packet, size, 0, (struct sockaddr *)&to, sizeof(to)) <
 	    0)
-		return fail(errmsg, "could not send on %s: %s", device.ifr_name,
-		    strerror(errno));
+		return fail(errmsg,
+		    "could not send on network interface %s: "
+		    "%s",
+		    device.ifr_name, strerror(errno));
 	return 0;
 }
 

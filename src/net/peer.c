@@ -338,8 +338,8 @@ raise_link(struct link *link)
 	}
 	if (older != NULL && keeps_older(older, link)) {
 		link->logged = true;
-		link_close(link, "both nodes connected at once; keeping the "
-		    "other link");
+		link_close(link, "both nodes connected at once; closing the "
+		    "duplicate connection");
 		return;
 	}
 	if (!link->dialled && send_hello(link) != 0)
@@ -469,9 +469,11 @@ on_frame(struct link *link, uint8_t type, const uint8_t *data, size_t len)
 	else if (link->state == LINK_SECURE && type == FRAME_HELLO)
 		on_hello(link, data, len);
 	else if (link->state == LINK_SECURE)
-		refuse(link, "the first frame is not a hello message");
+		refuse(link, "protocol error: the first frame is not a hello "
+		    "message");
 	else if (type == FRAME_HELLO)
-		link_close(link, "the peer sent a second hello message");
+		link_close(link, "protocol error: the peer sent a second hello "
+		    "message");
 	else
 		peers->callbacks.frame(peers->arg, link->node, type, data,
 		    len);

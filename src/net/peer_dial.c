@@ -291,7 +291,8 @@ add_target(struct peers *peers, const struct peer_target *want)
 	struct target *target = calloc(1, sizeof(*target));
 
 	if (target == NULL) {
-		log_error("peer", "could not add an address: out of memory");
+		log_error("peer", "could not add the address of a peer: out of "
+		    "memory");
 		return;
 	}
 	target->peers = peers;

@@ -194,7 +194,7 @@ encrypt(struct link *link, const uint8_t *bytes, size_t len)
 	ERR_clear_error();
 	if (SSL_write(link->ssl, bytes, (int)len) <= 0) {
 		ERR_clear_error();
-		link_close(link, "could not encrypt a frame");
+		link_close(link, "could not encrypt a message to the peer");
 		return -1;
 	}
 	flush(link);
@@ -471,7 +471,8 @@ link_relay(struct link *link, int inner)
 
 	if (uv_fileno((uv_handle_t *)&link->tcp, &fd) == 0)
 		outer = fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-	link_close(link, "could not pass the stream to failover-backup");
+	link_close(link, "could not pass the backup connection to "
+	    "failover-backup");
 	if (outer == -1)
 		return -1;
 	if (peer_relay_start(ssl, outer, inner) != 0) {

@@ -333,8 +333,8 @@ load_certificate(SSL_CTX *ctx, const char *cert_file, const char *node,
 	    PEM_read_bio_X509(bio, NULL, tls_no_passphrase, NULL)) != NULL; i++) {
 		if (SSL_CTX_add0_chain_cert(ctx, extra) != 1) {
 			X509_free(extra);
-			rc = fail(errmsg, "could not use the chain in \"%s\": "
-			    "%s", cert_file, tls_reason());
+			rc = fail(errmsg, "could not use the certificate chain "
+			    "in \"%s\": %s", cert_file, tls_reason());
 		}
 	}
 	ERR_clear_error();

@@ -181,7 +181,7 @@ tls_check_server(const SSL *ssl, const char *ca_text,
 
 	if (ca == NULL) {
 		fail(errmsg, "the cluster's CA does not match the CA in the "
-		    "token");
+		    "token from \"failoverctl invite\"");
 	} else if (cert == NULL || store == NULL || check == NULL ||
 	    X509_STORE_add_cert(store, ca) != 1 ||
 	    X509_STORE_CTX_init(check, store, cert,
@@ -193,7 +193,7 @@ tls_check_server(const SSL *ssl, const char *ca_text,
 		X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
 		rc = X509_verify_cert(check) == 1 ? 0 : fail(errmsg,
 		    "the server's certificate was not issued by the CA in the "
-		    "token");
+		    "token from \"failoverctl invite\"");
 	}
 	ERR_clear_error();
 	X509_STORE_CTX_free(check);

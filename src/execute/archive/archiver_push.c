@@ -175,7 +175,9 @@ pushed(void *arg, const struct child_result *result)
 	if (result->ok) {
 		if (strstr(result->last_line, OUTCOME_WARNING) != NULL)
 			log_warning("archive", "%s", result->last_line);
-		log_info("archive", "archived overdue WAL file %s",
+		log_info("archive",
+		    "archived overdue WAL file %s, which no "
+		    "primary had archived",
 		    wal_name(archiver->push.file, bytes, name));
 		archiver->report.push_error[0] = '\0';
 		archiver_note(ex, bytes, archiver->push.file, false);

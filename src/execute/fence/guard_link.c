@@ -356,7 +356,8 @@ map_page(struct guard_link *link, int page_fd, char *errmsg)
 	page = mmap(NULL, sizeof(struct guard_page), PROT_READ | PROT_WRITE,
 	    MAP_SHARED, page_fd, 0);
 	if (page == MAP_FAILED)
-		return fail(errmsg, "map the shared page of", "failover-guard");
+		return fail(errmsg, "map the shared memory of",
+		    "failover-guard");
 	link->page = page;
 	return 0;
 }
@@ -374,7 +375,8 @@ identify_guard(struct guard_link *link, char *errmsg)
 	link->pidfd = (int)syscall(SYS_pidfd_open, link->guard_pid, 0);
 	if (link->pidfd == -1 && errno != ESRCH && errno != ENOSYS &&
 	    errno != EPERM)
-		return fail(errmsg, "open a pidfd for", "failover-guard");
+		return fail(errmsg, "open a process file descriptor for",
+		    "failover-guard");
 	if (procfs_read(link->guard_pid, &entry) == 0)
 		link->guard_start = entry.start;
 	if (link->guard_start != 0 && poll(&pfd, 1, 0) >= 0 &&

@@ -361,7 +361,8 @@ guard_lost(void *arg, bool ended)
 	work = calloc(1, sizeof(*work));
 	if (work == NULL)
 		return;
-	log_error("guard", "the guard died: killing PostgreSQL");
+	log_error("guard", "the guard died; killing PostgreSQL, which must not "
+	    "run without its guard process");
 	work->server = server;
 	server->killing = local_begin(
 	    server->local, &work->task, TASK_KILL_ALL, kill_run, kill_done);
@@ -406,8 +407,9 @@ guarded_find(struct server *server)
 	int found = guarded_attach(server, errmsg);
 
 	if (found == 0) {
-		log_info("guard", "found PostgreSQL %s under its guard, "
-		    "postmaster %d", guard_state_name(server->status.state),
+		log_info("guard", "found PostgreSQL %s under its guard process "
+		    "(postmaster PID %d)",
+		    guard_state_name(server->status.state),
 		    (int)server->status.postmaster_pid);
 		return;
 	}

@@ -113,7 +113,8 @@ fence_renew(struct lease_client *lease)
 	update_voters(lease);
 	if (lease->holder.epoch != epoch) {
 		if (epoch != 0)
-			log_info("lease", "requesting the lease of epoch %llu",
+			log_info("lease", "requesting the lease to run as the "
+			    "primary in epoch %llu",
 			    (unsigned long long)epoch);
 		lease_holder_begin(&lease->holder, epoch,
 		    lease->local->start_ns, local_clock(lease->local));
@@ -198,7 +199,8 @@ fence_message(struct lease_client *lease, const struct lease_message *message)
 		fence_check(lease);
 		break;
 	case LEASE_DENY:
-		log_debug("lease", "member %u denied the lease request: %s",
+		log_debug("lease", "member %u denied this node's request for "
+		    "the primary's lease: %s",
 		    message->voter_id, message->why);
 		break;
 	case LEASE_RELEASE:

@@ -225,7 +225,8 @@ judge_timeline(struct server *server, const struct order *order)
 		return;
 	if (server->wal.end.epoch == 0)
 		wal_check_conflict(server, tail->end,
-		    "this node's timeline is not in the cluster's history");
+		    "this node's timeline is not in the cluster's timeline "
+		    "history");
 	else if (position_compare(begin, local->wal_memory.needed) > 0)
 		local->wal_memory.needed = begin;
 }

@@ -172,8 +172,8 @@ moved(struct work *work)
 	ex->handover->retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
 	execute_result(ex, ORDER_RUNNING, "%s: %s",
 	    work->task.kind == TASK_GIVE_BACK ?
-		"could not hand PostgreSQL back yet" :
-		"could not complete the adoption yet",
+		"could not hand PostgreSQL back to run without failoverd yet" :
+		"could not complete the adoption of PostgreSQL yet",
 	    work->task.errmsg);
 }
 

@@ -21,7 +21,7 @@ found(struct task *task)
 	ex->handover->looking = false;
 	if (task->result == 0 && watched->on &&
 	    (!watched->known || watched->postmaster != work->pid)) {
-		log_info("look", "the observed PostgreSQL %s",
+		log_info("look", "PostgreSQL (monitored but not managed) %s",
 		    work->pid != 0 ? "is running" : "is not running");
 		if (watched->postmaster != 0) {
 			server->ended_at = local_clock(ex->local);

@@ -109,7 +109,8 @@ successor_answers(struct execute *ex, bool patient)
 	if (monotime_diff_ms(ex->local->now,
 		patient ? run->moved : run->begun) > limit_ms)
 		execute_result(ex, ORDER_FAILED,
-		    "%s did not confirm newly written WAL within %lld ms",
+		    "standby %s did not confirm newly written WAL within %lld "
+		    "ms",
 		    member->name, (long long)limit_ms);
 	else
 		ask(ex, member);

@@ -166,7 +166,8 @@ waiter_done(void *arg, const char *error, int row_count, int column_count,
 	ex->primary->waiter_pending = false;
 	/* It returned: fine once it has been seen waiting, a lie before. */
 	if (error != NULL)
-		log_debug("sync", "test commit failed: %s", error);
+		log_debug("sync", "test commit to check synchronous "
+		    "replication failed: %s", error);
 }
 
 static void

@@ -178,7 +178,10 @@ copy_failed(struct execute *ex, const struct child_result *result)
 
 	if (!clone->from_backup && is_early(clone, ex->local->now)) {
 		clone->refused++;
-		log_info("clone", "could not start the copy yet: %s", error);
+		log_info("clone",
+		    "could not start copying the data directory "
+		    "yet: %s",
+		    error);
 		note_refusal(ex, source_name(ex), error);
 	} else if (may_try_again(ex, error)) {
 		clone->attempt++;
@@ -284,7 +287,9 @@ address_of(struct execute *ex, const struct member *source, char *host,
 	if (source == NULL ||
 	    conf_split_address(source->pg_address, "5432", host, host_size,
 		port, port_size, errmsg) != 0) {
-		clone_fail(ex, "clone", "the source has no address");
+		clone_fail(ex, "clone",
+		    "the node to clone from has no valid "
+		    "PostgreSQL address");
 		return false;
 	}
 	return true;
@@ -378,7 +383,7 @@ verified(void *arg, const struct child_result *result)
 
 	clone_child_ended(ex);
 	if (!result->ok) {
-		clone_fail(ex, "the copy does not match its manifest",
+		clone_fail(ex, "the copy does not match its backup manifest",
 		    part->clone.error[0] != '\0' ? part->clone.error :
 						   result->error);
 		return;
@@ -404,6 +409,6 @@ clone_start_verify(struct execute *ex)
 	}
 	part->clone.step = CLONE_VERIFYING;
 	execute_result(ex, ORDER_RUNNING,
-	    "verifying the copy against its manifest%s",
+	    "verifying the copy against its backup manifest%s",
 	    part->clone.options.verify ? ", including all checksums" : "");
 }

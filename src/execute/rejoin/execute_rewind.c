@@ -92,7 +92,7 @@ judge(struct execute *ex)
 	guarded_forget_control(ex->server);
 	ex->history.known = false;
 	stage->stop = &ex->shutting_down;
-	execute_work(&stage->work, "install or discard the rewind's data",
+	execute_work(&stage->work, "install or discard the rewound files",
 	    judged);
 }
 

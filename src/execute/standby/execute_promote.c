@@ -128,7 +128,7 @@ fork_read(struct work *work)
 	run_sync_opened(&ex->in_force.sync, ex->order.sync_version,
 	    &ex->order.sync);
 	log_info("promote", "PostgreSQL is read-write in epoch %llu on "
-	    "timeline %u from %s, %lld ms after the order",
+	    "timeline %u from %s, %lld ms after the order to promote",
 	    (unsigned long long)run->opened_epoch,
 	    run->opened_timeline, lsn_format(run->opened_lsn, text),
 	    (long long)monotime_diff_ms(ex->local->now, ex->order_since));

@@ -215,8 +215,9 @@ position_read(struct execute *ex, const char *error, int row_count,
 	execute_row(ex, "seal", row);
 	if (row->next != SEAL_WATCH)
 		return;
-	log_info("seal", "sealed for epoch %llu; the local WAL ends in epoch "
-	    "%llu at %s (took %lld ms)",
+	log_info("seal", "sealed for epoch %llu: this node no longer receives "
+	    "WAL from the old primary; the local WAL ends in epoch %llu at %s "
+	    "(took %lld ms)",
 	    (unsigned long long)run->sealed_epoch,
 	    (unsigned long long)run->position.epoch,
 	    lsn_format(run->position.lsn, text),

@@ -108,7 +108,8 @@ gate_follow(struct execute *ex)
 	struct ssn ssn = ssn_of_standby();
 
 	ex->start->gate.closed = false;
-	log_info("act", "restart gate: open, streaming from %s",
+	log_info("act", "restart gate: open, clients are admitted; streaming "
+	    "from %s",
 	    state_name(ex->order.upstream_id, &ex->local->state));
 	start_rewrite(ex, ex->order.upstream_id, &ssn);
 }
@@ -136,5 +137,5 @@ gate_look(struct execute *ex)
 	    report.walsender_count, part->gate.recovered))
 		return;
 	part->gate.closed = false;
-	log_info("act", "restart gate: open");
+	log_info("act", "restart gate: open, clients are admitted");
 }

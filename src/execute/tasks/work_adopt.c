@@ -158,7 +158,7 @@ take(const struct postgres *pg, const struct files *files, char *errmsg)
 	    postgres_take_over(pg, false, changes, sizeof(changes), errmsg) !=
 		0)
 		return -1;
-	log_info("clone", "adopted: %s", changes);
+	log_info("clone", "PostgreSQL was adopted: %s", changes);
 	return 0;
 }
 

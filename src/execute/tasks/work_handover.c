@@ -55,8 +55,8 @@ check_primary(const struct postgres *pg, const struct take_work *take,
 		    pg->data_dir);
 	if (!control.shut_down || control.timeline != take->timeline)
 		return fail(errmsg,
-		    "PostgreSQL is \"%s\" on timeline %u, but should be shut "
-		    "down on timeline %u",
+		    "PostgreSQL is in state \"%s\" on timeline %u, but should "
+		    "be shut down on timeline %u",
 		    control.state, control.timeline, take->timeline);
 	return 0;
 }
@@ -181,7 +181,7 @@ give_files(const struct postgres *pg, const struct give_work *give,
 	if ((give->leads && postgres_set_standby(pg, false, errmsg) != 0) ||
 	    postgres_make_plain(pg, &plain, errmsg) != 0)
 		return -1;
-	log_info("adopt", "handed back: %s", plain.changes);
+	log_info("adopt", "PostgreSQL was handed back: %s", plain.changes);
 	if (!give->leads)
 		former_slots_recreate(pg, &give->servers);
 	return forget_files(pg, errmsg);
