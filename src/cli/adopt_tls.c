@@ -105,7 +105,7 @@ adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
 	struct replication_tls wanted = possible != NULL ?
 	    replication_tls_from_json(possible) :
 	    used;
-	char why[ERRMSG_MAX] = "that mode was chosen with --set";
+	char why[ERRMSG_MAX] = "that sslmode was chosen with --set";
 	size_t i;
 
 	json_object_set_new(report, "notes", json_array());
@@ -237,7 +237,8 @@ adopt_tls_clone(struct cli *cli, json_t *args, struct answer *answer)
 		cli_confirm(cli,
 		    plan.loses ? "Replication will be less protected than it "
 				 "is now. Continue?" :
-				 "These settings will not be kept. Continue?",
+				 "These TLS settings will not be kept. "
+				 "Continue?",
 		    answer) != 0) ||
 	    !adopt_tls_apply(cli, &plan, answer))
 		return answer->exit;

@@ -70,7 +70,8 @@ write_header(struct bundle *bundle, const char *name, size_t len)
 	unsigned sum = 0;
 	size_t i;
 
-	_Static_assert(sizeof(h) == BLOCK, "a header is one block");
+	_Static_assert(sizeof(h) == BLOCK, "a tar header must be exactly one "
+	    "block long");
 	memset(&h, 0, sizeof(h));
 	snprintf(h.name, sizeof(h.name), "%s/%s", bundle->directory, name);
 	snprintf(h.mode, sizeof(h.mode), "%07o", 0600);

@@ -273,8 +273,8 @@ static void
 advise_npgsql(const struct client_target *target)
 {
 	cli_say(stderr,
-	    "Timeout also limits how long to wait for a free connection when "
-	    "the pool is full.");
+	    "The Timeout parameter also limits how long to wait for a free "
+	    "connection when the pool is full.");
 	if (target->unacknowledged_ms > 0)
 		advise_kernel(target, false);
 }

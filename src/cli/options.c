@@ -29,7 +29,7 @@ const struct option_rule options_global[] = {
 	{ "--wait", .help = "wait until the work is done (default)" },
 	{ "--no-wait", .help = "return as soon as the job is accepted" },
 	{ "--timeout", "TIME",
-	    .help = "maximum time to wait, in seconds or as in 2min" },
+	    .help = "how long to wait, such as 30 (seconds) or 2min" },
 	{ "--help", .letter = "-h",
 	    .help = "show this help, or the help for a command" },
 	{ "--version", .letter = "-V", .help = "print the version" },

@@ -129,7 +129,9 @@ point_read(const char *text, int64_t now_us, char *errmsg)
 	rest = bare = typed_bare(copy);
 	if (bare[0] == '\0' || strlen(text) >= sizeof(copy) ||
 	    typed_is(bare, "name:")) {
-		fail(errmsg, "--to needs a time, or a name of up to 63 bytes");
+		fail(errmsg,
+		    "--to needs a time, or a restore point name of up "
+		    "to 63 bytes");
 		return NULL;
 	}
 	if (typed_is(bare, "latest") || typed_is(bare, "now"))

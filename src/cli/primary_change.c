@@ -48,7 +48,7 @@ end_preview(const struct cli *cli, const char *change, struct answer *answer)
 		    change,
 		    answer->exit == EXIT_DONE ||
 			    answer->exit == EXIT_USAGE_ERROR ?
-			"an agent runs an older version" :
+			"an agent runs an older version of failoverd" :
 			answer_text(answer));
 	answer_clear(answer);
 	return 0;

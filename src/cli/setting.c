@@ -6,7 +6,9 @@
 
 #include "core/settings.h"
 
-_Static_assert(SETTING_PLAIN_MAX >= SETTING_TEXT_MAX, "room for a value");
+_Static_assert(SETTING_PLAIN_MAX >= SETTING_TEXT_MAX,
+    "the output buffer must "
+    "be large enough for any setting value");
 
 const char *
 setting_plain(const char *name, const char *value, char out[SETTING_PLAIN_MAX])

@@ -211,8 +211,8 @@ await_managers(struct adopt_command *a)
 		    (a->cli->until_ms == 0 &&
 			clock_now_ms() - begun > MANAGER_MS)) {
 			answer_set(&a->answer, EXIT_REFUSED,
-			    "Run this command again once the previous manager "
-			    "has stopped.",
+			    "Run this command again once the previous failover "
+			    "manager has stopped.",
 			    "cannot adopt the node yet: still waiting for %s",
 			    text);
 			return false;
@@ -410,8 +410,10 @@ cmd_adopt(struct cli *cli)
 
 static const struct option_rule adopt_options[] = {
 	{ "--set", "SETTING=VALUE", .kind = VALUE_PAIR, .repeatable = true,
-	    .help = "change a cluster setting; not with --undo" },
-	{ "--undo", .help = "hand the node back, so that it is only observed" },
+	    .help = "change a cluster setting (cannot be used with --undo)" },
+	{ "--undo",
+	    .help = "hand the node back, so that it is only observed "
+		    "(monitored but not managed)" },
 	{ "--force",
 	    .help = "with --undo: continue even if another node is now the "
 		    "primary" },
@@ -426,8 +428,9 @@ const struct cli_command command_adopt = {
 	.about =
 	    "Adopt the primary first, then each standby; use the reverse order "
 	    "with --undo. The command shows which settings are kept, asks for "
-	    "confirmation, waits until the previous manager has stopped on all "
-	    "nodes, and restarts PostgreSQL once. See failover-takeover(7).",
+	    "confirmation, waits until the previous failover manager has "
+	    "stopped on all nodes, and restarts PostgreSQL once. See "
+	    "failover-takeover(7).",
 	.options = adopt_options,
 	.args_min = 1,
 	.args_max = 1,

@@ -160,8 +160,8 @@ await_complete(struct cli *cli, struct answer *answer)
 	}
 	answer_set(answer, EXIT_REFUSED, "Run failoverctl status to see which "
 	    "node is missing.",
-	    "not every agent is reporting to a coordinator, so "
-	    "the rolling restart cannot proceed");
+	    "not every agent is reporting to a coordinator, so the rolling "
+	    "restart cannot proceed");
 	return -1;
 }
 
@@ -333,7 +333,8 @@ complete_set(struct cli *cli)
 
 static const struct option_rule agent_restart_options[] = {
 	{ "--rolling",
-	    .help = "restart every agent in turn, the primary's last" },
+	    .help = "restart every agent in turn, ending with the primary's "
+	    "agent" },
 	{ 0 }
 };
 

@@ -401,12 +401,12 @@ ask_for_node(struct cli *cli, bool witness)
 	if (cli_has(cli, "--adopt") && cli_has_any(cli, NO_COPY, NULL))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--adopt copies "
 		    "nothing, so it cannot be used with options that control "
-		    "the copy");
+		    "the copy of the data directory");
 	if (cli_has(cli, "--observe") && cli_has_any(cli, NO_COPY,
 	    "--adopt", NULL))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--observe leaves "
 		    "the data untouched, so it cannot be used with --adopt or "
-		    "with options that control the copy");
+		    "with options that control the copy of the data directory");
 	if (cli_has(cli, "--observe") && is_too_old_to_observe(cli))
 		return cli_fail(cli, EXIT_REFUSED, "Run failoverctl status "
 		    "--verbose to see each member's version.",
@@ -457,7 +457,8 @@ static const struct option_rule clone_standby_options[] = {
 	{ "--accept-host-key", "SHA256:...",
 	    .help = "SSH host key to accept if known_hosts has none" },
 	{ "--advertise", "HOST[:PORT]",
-	    .help = "where other agents reach the standby (port 7432)" },
+	    .help = "address at which other agents reach the standby (default "
+	    "port: 7432)" },
 	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
 	    .help = "set a key in the standby's failoverd.conf" },
 	{ "--replace-node",
@@ -467,15 +468,15 @@ static const struct option_rule clone_standby_options[] = {
 	{ "--dry-run",
 	    .help = "only check whether the host can run a standby" },
 	{ "--pg-advertise", "HOST[:PORT]",
-	    .help = "where standbys and clients reach the new PostgreSQL "
-	    "(port 5432)" },
+	    .help = "address at which standbys and clients reach the new "
+	    "PostgreSQL server (default port: 5432)" },
 	{ "--data-dir", "DIR", .help = "the data directory on the new host" },
 	{ "--adopt", "DIR",
 	    .help = "copy nothing, and take over the standby in this "
 	    "directory" },
 	{ "--observe", "DIR",
-	    .help = "copy nothing, and only observe the standby in this "
-	    "directory" },
+	    .help = "copy nothing, and monitor the standby in this directory "
+	    "without managing it" },
 	{ "--replace",
 	    .help = "move an existing, stopped data directory aside" },
 	{ "--wal-dir", "DIR",
@@ -484,15 +485,17 @@ static const struct option_rule clone_standby_options[] = {
 	    .repeatable = true,
 	    .help = "relocate the tablespace in directory OLD to NEW" },
 	{ "--source", "auto|NODE|command", .kind = VALUE_WORD,
-	    .help = "where to copy from (default: a standby close to the "
-	    "primary, or else the primary)" },
+	    .help = "node to copy the data from (default: a standby close to "
+	    "the primary, or else the primary)" },
 	{ "--max-rate", "RATE",
 	    .help = "maximum transfer rate per second, such as 32M or 512k" },
 	{ "--compress", "zstd|gzip|none", .kind = VALUE_WORD,
-	    .help = "compress the copy in transit (default: none)" },
+	    .help = "compress the base backup in transit (default: none)" },
 	{ "--via", "direct|ssh", .kind = VALUE_WORD,
-	    .help = "send the copy directly (default) or through SSH" },
-	{ "--verify", .help = "verify every copied byte against the manifest" },
+	    .help = "transfer the base backup directly (default) or "
+	    "through SSH" },
+	{ "--verify", .help = "verify every copied byte against the backup "
+	    "manifest" },
 	{ 0 }
 };
 
@@ -515,7 +518,8 @@ static const struct option_rule add_witness_options[] = {
 	{ "--accept-host-key", "SHA256:...",
 	    .help = "SSH host key to accept if known_hosts has none" },
 	{ "--advertise", "HOST[:PORT]",
-	    .help = "where other agents reach the witness (port 7432)" },
+	    .help = "address at which other agents reach the witness (default "
+	    "port: 7432)" },
 	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
 	    .help = "set a key in the witness's failoverd.conf" },
 	{ "--replace-node",

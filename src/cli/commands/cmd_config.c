@@ -218,13 +218,13 @@ const struct cli_command command_config = {
 	.run = cmd_config,
 	.usage = "show|diff|set|unset|export|apply|share [ARGUMENT...]",
 	.help = "show or change failoverd and PostgreSQL settings",
-	.about = "set NAME=VALUE and unset NAME change one or more failoverd "
-	    "settings or PostgreSQL parameters. show lists all settings, or "
-	    "the named ones; diff lists those that have been changed. export "
-	    "prints the configuration as a file, and apply FILE applies such a "
-	    "file. share NODE copies the values and rules that were changed by "
-	    "hand on that node to all nodes. See failover-configuration(7) and "
-	    "failover-settings(7).",
+	.about = "\"set NAME=VALUE\" and \"unset NAME\" change one or more "
+	    "failoverd settings or PostgreSQL parameters. \"show\" lists all "
+	    "settings, or the named ones; \"diff\" lists those that have been "
+	    "changed. \"export\" prints the configuration as a file, and "
+	    "\"apply FILE\" applies such a file. \"share NODE\" copies the "
+	    "values and rules that were changed by hand on that node to all "
+	    "nodes. See failover-configuration(7) and failover-settings(7).",
 	.options = config_options,
 	.synonyms = (const struct synonym[]){
 		{ "edit-config", "config set NAME=VALUE" },

@@ -247,8 +247,8 @@ add_server(struct cli *cli, const json_t *node, struct haproxy_file *file)
 	if (json_is_true(json_object_get(node, "observed")))
 		return cli_fail(cli, EXIT_REFUSED,
 		    "Run failoverctl adopt first.",
-		    "%s is only observed, so its agent does not answer health "
-		    "checks",
+		    "%s is only observed (monitored but not managed), so its "
+		    "agent does not answer health checks",
 		    server->name);
 	status = find_postgres(cli, json_text(node, "host"), shared, server);
 	if (status != EXIT_DONE)
@@ -337,9 +337,11 @@ cmd_haproxy(struct cli *cli)
 
 static const struct option_rule haproxy_options[] = {
 	{ "--listen", "ADDRESS",
-	    .help = "where clients connect (default: 127.0.0.1:5432)" },
+	    .help = "address on which HAProxy accepts clients (default: "
+		    "127.0.0.1:5432)" },
 	{ "--allow", "NETWORK", .repeatable = true,
-	    .help = "the clients that may connect from other hosts" },
+	    .help = "network from which clients on other hosts may connect to "
+		    "HAProxy" },
 	{ 0 }
 };
 

@@ -741,27 +741,31 @@ static const struct option_rule init_options[] = {
 	    .help = "name of the new cluster" },
 	{ "--node", "NAME", .kind = VALUE_WORD, .help = "name of this node" },
 	{ "--advertise", "HOST[:PORT]",
-	    .help = "where other agents reach this agent (port 7432)" },
+	    .help = "address at which other agents reach this agent (default "
+	    "port: 7432)" },
 	{ "--pg-advertise", "HOST[:PORT]",
-	    .help = "where standbys and clients reach PostgreSQL (port 5432)" },
+	    .help = "address at which standbys and clients reach PostgreSQL "
+	    "(default port: 5432)" },
 	{ "--data-dir", "DIR", .help = "where to create the data directory" },
 	{ "--adopt", "DIR",
 	    .help = "take over the primary that runs in this directory" },
 	{ "--observe", "DIR",
-	    .help = "only observe the primary that runs in this directory" },
+	    .help = "monitor the primary that runs in this directory without "
+	    "managing it" },
 	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
 	    .help = "set a key in this node's failoverd.conf" },
 	{ "--set", "SETTING=VALUE", .kind = VALUE_PAIR, .repeatable = true,
 	    .help = "set a cluster setting" },
 	{ "--external-ca", .help = "use certificates from your own CA" },
 	{ "--from-backup", "end|immediate|TIME",
-	    .help = "restore with clone_command, and recover to this point" },
+	    .help = "restore a backup with clone_command, and recover to the "
+	    "given recovery target" },
 	{ "--from-repository", "REPOSITORY",
 	    .help = "restore a lost cluster's data and settings from its "
 	    "backups" },
 	{ "--to", "POINT", .kind = VALUE_PHRASE,
-	    .help = "with --from-repository: a time, latest, an LSN, a "
-	    "transaction id or a restore point" },
+	    .help = "with --from-repository: the recovery target, which is a "
+	    "time, \"latest\", an LSN, a transaction id or a restore point" },
 	{ "--key-file", "FILE",
 	    .help = "with --from-repository: the repository's encryption key" },
 	{ "--credentials", "FILE",
@@ -771,7 +775,8 @@ static const struct option_rule init_options[] = {
 	    .help = "with --from-repository: a pgBackRest option, such as "
 	    "endpoint, region or process-max" },
 	{ "--stanza", "NAME",
-	    .help = "with --from-repository: the stanza in the repository" },
+	    .help = "with --from-repository: the name of the pgBackRest stanza "
+	    "to restore from" },
 	{ "--dry-run", .help = "only show what would be done" },
 	{ 0 }
 };

@@ -330,9 +330,10 @@ const struct cli_command command_pause = {
 	.run = cmd_pause,
 	.usage = "[--for TIME]",
 	.help = "suspend automatic failover",
-	.about = "Everything that protects the data keeps working. The pause "
-	    "ends with \"failoverctl resume\", or automatically after two "
-	    "hours or the given time (at most 30 days).",
+	.about = "Only automatic failover is suspended; all safeguards against "
+	    "data loss stay active. The pause ends with \"failoverctl "
+	    "resume\", or automatically after two hours or the given time (at "
+	    "most 30 days).",
 	.options = pause_options,
 };
 
@@ -346,9 +347,10 @@ const struct cli_command command_resume = {
 
 static const struct option_rule maintenance_options[] = {
 	{ "--for", "TIME", .kind = VALUE_DURATION,
-	    .help = "on: how long the node is out of service: 90s, 30min, 1d "
-	    "(default: 2h)" },
-	{ "--dry-run", .help = "on: only show what would be done and lost" },
+	    .help = "with \"on\": how long the node is out of service, such as "
+	    "90s, 30min or 1d (default: 2h)" },
+	{ "--dry-run", .help = "with \"on\": only show what would be done and "
+	    "what would be lost" },
 	{ 0 }
 };
 
@@ -373,8 +375,8 @@ static const struct option_rule restart_options[] = {
 	{ "--rolling", .help = "restart PostgreSQL on every node in turn" },
 	{ "--pending",
 	    .help = "restart only where changed settings require it" },
-	{ "--switchover", .help = "with --rolling: switch over even if that "
-	    "loses slots or unlogged data" },
+	{ "--switchover", .help = "with --rolling: switch over even if "
+	    "replication slots or unlogged data would be lost" },
 	{ "--dry-run", .help = "only show what would be done" },
 	{ 0 }
 };
@@ -412,8 +414,8 @@ const struct cli_command command_remove = {
 
 static const struct option_rule rotate_options[] = {
 	{ "--certificate", "FILE",
-	    .help = "certificate NODE: install this certificate, which your "
-	    "own CA has signed" },
+	    .help = "with \"certificate NODE\": install this certificate, "
+	    "which your own CA has signed" },
 	{ 0 }
 };
 

@@ -80,7 +80,8 @@ static const struct option_rule promote_options[] = {
 	{ "--at", "TIME", .kind = VALUE_DATE,
 	    .help = "schedule the switchover: 02:30, \"2026-03-01 02:30\", "
 	    "or a delay such as 2h" },
-	{ "--force", .help = "accept a standby that clients cannot reach" },
+	{ "--force", .help = "allow promoting a standby that clients cannot "
+	    "reach" },
 	{ "--accept-data-loss",
 	    .help = "promote even if acknowledged commits may be lost" },
 	{ "--dry-run", .help = "only show what would be done" },
@@ -104,7 +105,8 @@ static const struct option_rule switchover_options[] = {
 	{ "--at", "TIME", .kind = VALUE_DATE,
 	    .help = "schedule the switchover: 02:30, \"2026-03-01 02:30\", "
 	    "or a delay such as 2h" },
-	{ "--force", .help = "accept a standby that clients cannot reach" },
+	{ "--force", .help = "allow switching over to a standby that clients "
+	    "cannot reach" },
 	{ "--dry-run", .help = "only show what would be done" },
 	{ 0 }
 };

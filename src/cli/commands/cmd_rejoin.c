@@ -72,8 +72,8 @@ const struct cli_command command_reclone = {
 	.usage = "NODE",
 	.help = "replace a standby's data directory with a new copy",
 	.about = "Asks for confirmation; without a terminal, --yes is "
-	    "required. Returns once the cluster has committed the request; the "
-	    "node gets a new incarnation. One copy of the old data is kept if "
+	    "required. Returns once the cluster has committed the request to "
+	    "replace the data directory. One copy of the old data is kept if "
 	    "there is enough free space.",
 	.synonyms = (const struct synonym[]){
 		{ "reinit", "reclone NODE" },

@@ -129,10 +129,11 @@ const struct cli_command command_reload = {
 	.run = cmd_reload,
 	.usage = "[NODE]",
 	.help = "make PostgreSQL reload its configuration",
-	.about = "Reloads on all nodes, or on NODE. Errors in postgresql.conf "
-	    "or pg_hba.conf are shown with their file and line, and the exit "
-	    "status is then 4. Changes to pg_hba.conf also take effect without "
-	    "this command, but it shows immediately whether they are valid.",
+	.about = "Reloads the configuration on all nodes, or on NODE. Errors "
+	    "in postgresql.conf or pg_hba.conf are shown with their file and "
+	    "line, and the exit status is then 4. Changes to pg_hba.conf also "
+	    "take effect without this command, but it shows immediately "
+	    "whether they are valid.",
 	.args_max = 1,
 	.first = "NODE",
 };

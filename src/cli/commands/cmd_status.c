@@ -187,7 +187,8 @@ cmd_status(struct cli *cli)
 static const struct option_rule status_options[] = {
 	{ "--watch", .help = "redraw every second until interrupted" },
 	{ "--verbose", .letter = "-v",
-	    .help = "show details of each node, and which would take over" },
+	    .help = "show details of each node, and which node would take over "
+	    "in a failover" },
 	{ 0 }
 };
 

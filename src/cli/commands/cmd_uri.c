@@ -226,8 +226,11 @@ static const struct option_rule uri_options[] = {
 	{ "--dbname", "NAME",
 	    .help = "the database to connect to (default: postgres)" },
 	{ "--user", "NAME", .help = "the role to connect as" },
-	{ "--read-only", .help = "prefer a standby" },
-	{ "--all-nodes", .help = "list the nodes instead of the virtual IP" },
+	{ "--read-only",
+	    .help = "make the connection string prefer a standby" },
+	{ "--all-nodes",
+	    .help = "list all data nodes in the connection string "
+		    "instead of the virtual IP" },
 	{ "--host", "HOST[:PORT]",
 	    .help = "the address of HAProxy, PgBouncer or a load balancer" },
 	{ "--bulk",

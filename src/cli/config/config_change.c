@@ -182,13 +182,13 @@ read_facts(struct config_change *change, json_t *member, bool with_rules)
 		return config_refuse(change,
 		    "Upgrade failoverd on every node first.",
 		    "%s runs an older failoverd, which cannot share "
-		    "PostgreSQL's configuration",
+		    "PostgreSQL's configuration between nodes",
 		    name);
 	if (json_is_true(json_object_get(member, "observed")))
 		return config_refuse(change,
 		    "Adopt every node first, with failoverctl adopt.",
-		    "%s is only observed, so failoverd does not manage its "
-		    "PostgreSQL configuration",
+		    "%s is only observed (monitored), so failoverd does not "
+		    "manage its PostgreSQL configuration",
 		    name);
 	if (!json_is_true(json_object_get(member, "running")))
 		return 0;

@@ -63,7 +63,9 @@ share_settings(struct config_change *change, const char *source)
 	json_object_foreach(differences, name, one) {
 		instead = config_reserved(change, name, json_text(one, "to"));
 		if (instead != NULL)
-			config_note(change, "WARNING: %s is not shared. %s",
+			config_note(change,
+			    "WARNING: %s is not shared with "
+			    "the other nodes. %s",
 			    name, instead);
 		else
 			json_object_set(values, name,

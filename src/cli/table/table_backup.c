@@ -69,7 +69,9 @@ print_test(FILE *out, const json_t *repository, const struct table_style *style)
 	char when[WHEN_TEXT_MAX], took[TEXT_NUMBER_MAX];
 
 	if (json_number_of(test, "failures") > 0)
-		table_say(out, style, TONE_ALARM, 2, "the last test failed: %s",
+		table_say(out, style, TONE_ALARM, 2,
+		    "the last restore test "
+		    "failed: %s",
 		    json_text(test, "text"));
 	else if (time > 0)
 		table_say(out, style, TONE_NONE, 2, "tested %s, %s",
@@ -80,7 +82,9 @@ print_test(FILE *out, const json_t *repository, const struct table_style *style)
 		table_say(out, style, TONE_CARE, 2, "never tested");
 	if (strcmp(json_text(running, "what"),
 		backup_job_name(BACKUP_JOB_TEST)) == 0)
-		table_say(out, style, TONE_NONE, 2, "a test is running on %s",
+		table_say(out, style, TONE_NONE, 2,
+		    "a restore test is running "
+		    "on %s",
 		    json_text(running, "node"));
 	else if (outcome_had_no_room(json_text(test, "text")))
 		table_say(out, style, TONE_CARE, 2, "%s",

@@ -151,8 +151,8 @@ print_phases(FILE *out, const json_t *item)
 		table_value(phases, rows[i].key, "?", number, sizeof(number));
 		fprintf(out, "  %-8s %6s ms  %s\n",
 		    i == 0 && ordered ? "stop" : rows[i].name, number,
-		    i == 0 && ordered ? "from the order to stop until the old "
-		    "primary had stopped" : rows[i].words);
+		    i == 0 && ordered ? "from the shutdown request until the "
+		    "old primary had stopped" : rows[i].words);
 	}
 }
 
