@@ -59,11 +59,11 @@ struct http_facts {
 	X(HTTP_READ_ONLY_SYNC, "/read-only-sync", "/read-only-quorum",	\
 	    "the primary or a synchronous standby")			\
 	X(HTTP_STANDBY_LEADER, "/standby-leader", "/standby_leader",	\
-	    "never 200: standby clusters are not supported")		\
+	    "never returns 200, because standby clusters are not supported") \
 	X(HTTP_HEALTH, "/health", "",					\
 	    "PostgreSQL is responding")					\
 	X(HTTP_PATRONI, "/patroni", "",					\
-	    "always 200: the state of this node")			\
+	    "always returns 200, with the state of this node")		\
 	X(HTTP_LIVENESS, "/liveness", "",				\
 	    "the agent is running")					\
 	X(HTTP_READINESS, "/readiness", "",				\

@@ -205,7 +205,8 @@ run(struct request *r)
 		return;
 	}
 	snprintf(text, sizeof(text),
-	    "%s is only observed, so failoverd makes no changes to it",
+	    "%s is only observed (monitored but not managed), so failoverd "
+	    "makes no changes to it",
 	    state->watch.on ? "the cluster" : member->name);
 	snprintf(hint, sizeof(hint),
 	    "Use its current cluster manager, or run failoverctl adopt %s "
@@ -364,8 +365,8 @@ request_awaits_level(struct request *r, uint32_t level)
 	if (!decide_level_is_understood(&r->local->state, &r->coordinator->view,
 		level)) {
 		request_result(r, EXIT_REFUSED,
-		    "for this command, all members must be reachable and run "
-		    "this version of failoverd",
+		    "all members must be reachable and run this version of "
+		    "failoverd before this command can be used",
 		    "Run failoverctl status --verbose to see the state and "
 		    "version of each member.",
 		    NULL);
@@ -463,7 +464,9 @@ control_dispatch(struct request *r, json_t *line)
 	if (strcmp(cmd, "join") != 0 && r->remote_node[0] != '\0' &&
 	    guests_find(&r->membership->guests, r->remote_node) != NULL) {
 		request_result(r, EXIT_NOT_PERMITTED,
-		    "a token can only be used to join the cluster", NULL, NULL);
+		    "a join token can only be used to join the cluster, not to "
+		    "run other commands",
+		    NULL, NULL);
 		return;
 	}
 	snprintf(r->cmd, sizeof(r->cmd), "%s", cmd);

@@ -19,7 +19,8 @@ watch_job(struct request *r)
 	if (job == NULL) {
 		if (monotime_diff_ms(r->local->now, r->waiting_since) > 5000)
 			request_result(r, EXIT_BEGUN_FAILED,
-			    "this node no longer has a record of the job",
+			    "this node no longer has a record of the job, so "
+			    "its result is unknown",
 			    "Run failoverctl jobs.", NULL);
 		return;
 	}

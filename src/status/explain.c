@@ -157,7 +157,7 @@ explain_member(const struct coordinator *coordinator,
 		    r->lease_left_ms);
 	if (local_reported_generation(local, member->id) != 0)
 		trace_add(trace, "  its agent last reported version %llu of "
-		    "its state file",
+		    "its state file, which stores the cluster state",
 		    (unsigned long long)local_reported_generation(local,
 		    member->id));
 	if (r->promise != 0)

@@ -166,7 +166,9 @@ warn_of_primary(struct status *s)
 			pg_state_name(primary->report.pg_state));
 	else if (health == PRIMARY_NO_LEASE)
 		status_warn(s, true, "failoverctl explain",
-		    "%s does not hold the lease of epoch %llu", name, epoch);
+		    "%s does not hold the lease of epoch %llu, which it needs "
+		    "to accept writes",
+		    name, epoch);
 }
 
 /*

@@ -142,13 +142,14 @@ status_warn_of_watching(struct status *s)
 		if (member->handover == HANDOVER_LEAVE)
 			status_warn(s, true, NULL,
 			    "%s will be handed back to its previous cluster "
-			    "manager as soon as no commit depends on the node",
+			    "manager as soon as commits no longer depend on "
+			    "that node",
 			    member->name);
 		else if (member->phase == MEMBER_WATCHED &&
 		    member->handover == HANDOVER_NONE)
 			status_warn(s, true, command,
-			    "no automatic failover to %s, because failoverd "
-			    "only observes that node",
+			    "no automatic failover to %s, because that node is "
+			    "monitored but not managed",
 			    member->name);
 	}
 }

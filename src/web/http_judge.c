@@ -110,8 +110,8 @@ judge_given_lag(const struct http_facts *f, const char *text, char *why)
 	int64_t limit;
 
 	if (typed_size(text, 1, &limit) != 0)
-		return answer(why, 400, "lag must be a number of bytes, "
-		    "optionally with the unit kB, MB or GB");
+		return answer(why, 400, "the URL parameter \"lag\" must be a "
+		    "number of bytes, optionally with the unit kB, MB or GB");
 	return judge_lag(f, limit, f->lag_bytes, why);
 }
 
@@ -173,7 +173,8 @@ judge_readiness(const struct http_facts *f, const struct http_query *query,
 	int64_t limit = (int64_t)f->max_lag_bytes;
 
 	if (query->mode != NULL && !write && !typed_is(query->mode, "apply"))
-		return answer(why, 400, "mode must be apply or write");
+		return answer(why, 400, "the URL parameter \"mode\" must be "
+		    "\"apply\" or \"write\"");
 	if (query->lag != NULL && typed_size(query->lag, 1, &limit) != 0)
 		return judge_given_lag(f, query->lag, why);
 	if (f->primary)

@@ -99,7 +99,7 @@ put_postgres(FILE *out, const struct server *server)
 	    "is in recovery",
 	    own.pg_role == PG_ROLE_PRIMARY);
 	if (own.timeline != 0)
-		gauge(out, "postgres_timeline", "Current timeline",
+		gauge(out, "postgres_timeline", "Current PostgreSQL timeline",
 		    (double)own.timeline);
 	gauge(out, "postgres_server_version", "Value of server_version_num",
 	    (double)own.server_version);
@@ -226,8 +226,9 @@ put_archive(FILE *out, const struct control_parts *parts)
 	if (state_reign(state) == NULL)
 		return;
 	if (archived_is_kept(state) && state->archived.noted_us != 0)
-		gauge(out, "archive_age_seconds", "Time since a file was last "
-		    "archived; it also grows while the database is idle",
+		gauge(out, "archive_age_seconds", "Time since a WAL file was "
+		    "last archived; the value also grows while the database is "
+		    "idle",
 		    age_us > 0 ? (double)age_us / 1e6 : 0);
 	overdue = archiver_overdue(parts->server->execute, &still_ms);
 	gauge(out, "archive_overdue_files", "Number of WAL files that are "
@@ -277,7 +278,8 @@ put_backups(FILE *out, const struct state *state)
 	gauge(out, "backup_test_failing", "1 if the last restore test failed",
 	    test_failing);
 	gauge(out, "backup_corrupt_pages", "1 if the last backup has corrupt "
-	    "pages, or a node still has corrupt pages that a backup found",
+	    "pages, or if corrupt pages found by a backup are still present on "
+	    "a node",
 	    corrupt);
 }
 
@@ -326,14 +328,15 @@ put_lease(FILE *out, const struct server *server)
 
 	flag(out, "lease_held", "1 if this node holds the lease and may accept "
 	    "writes", held);
-	gauge(out, "lease_left_seconds", "Time until the lease expires; 0 "
-	    "without a lease",
+	gauge(out, "lease_left_seconds", "Time until this node's lease to "
+	    "accept writes expires; 0 if it has no lease",
 	    held ? (double)monotime_diff_ms(server->lease->holder.deadline,
 	    now) / 1e3 : 0);
-	flag(out, "guard_present", "1 if PostgreSQL is running under its guard",
+	flag(out, "guard_present", "1 if PostgreSQL is running under the "
+	    "supervision of its guard process",
 	    server->guarded);
-	gauge(out, "guard_kill_seconds", "How long the guard took to kill "
-	    "PostgreSQL the last time",
+	gauge(out, "guard_kill_seconds", "Time that the guard process needed "
+	    "for its most recent kill of PostgreSQL",
 	    (double)server->status.kill_ms / 1e3);
 }
 
@@ -346,8 +349,8 @@ put_consensus(FILE *out, const struct local *local)
 	gauge(out, "raft_term", "Current Raft term", (double)raft->term);
 	flag(out, "raft_coordinator", "1 if this agent is the coordinator",
 	    leads);
-	flag(out, "raft_coordinator_known", "1 if this agent knows of a "
-	    "coordinator",
+	flag(out, "raft_coordinator_known", "1 if this agent knows which node "
+	    "is the coordinator",
 	    raft->leader != RAFT_NOBODY);
 	gauge(out, "raft_commit_index", "Index of the last committed Raft log "
 	    "entry",
@@ -355,10 +358,10 @@ put_consensus(FILE *out, const struct local *local)
 	gauge(out, "raft_applied_index", "Index of the last Raft log entry "
 	    "applied on this node",
 	    (double)local->state.applied);
-	gauge(out, "raft_voters", "Number of voters",
+	gauge(out, "raft_voters", "Number of voting members of the cluster",
 	    raft_voters(&raft->config));
 	if (leads)
-		gauge(out, "raft_voters_fresh", "Number of voters that "
+		gauge(out, "raft_voters_fresh", "Number of voting members that "
 		    "responded recently, including the coordinator",
 		    raft_fresh_voters(raft, local->now));
 	gauge(out, "links", "Number of other agents that this agent is "
@@ -383,7 +386,7 @@ put_cluster(FILE *out, const struct coordinator *coordinator)
 	    "acknowledge a commit; 0 if commits are not replicated "
 	    "synchronously",
 	    state->sync.k);
-	gauge(out, "sync_standbys_listed", "Standbys listed in "
+	gauge(out, "sync_standbys_listed", "Number of standbys listed in "
 	    "synchronous_standby_names",
 	    state->sync.count);
 	for (i = 0; i < state->job_count; i++) {
@@ -424,8 +427,8 @@ put_verdict(FILE *out, const struct control_parts *parts)
 	    status_json(parts, &exit_status) : NULL;
 
 	if (status != NULL) {
-		gauge(out, "health", "Coordinator only: 0 healthy, 1 degraded, 2 no "
-		    "primary", exit_status);
+		gauge(out, "health", "Coordinator only: cluster health (0 "
+		    "healthy, 1 degraded, 2 no primary)", exit_status);
 		gauge(out, "warnings", "Coordinator only: number of warnings "
 		    "in failoverctl status",
 		    (double)json_array_size(json_object_get(status, "warnings")));
@@ -509,8 +512,8 @@ put_failover(FILE *out, const struct local *local)
 			    "phase=\"%s\"} %.3f\n", phase_name(phase),
 			    (double)phase_ms(record, phase) / 1e3);
 	if (record->lost_bytes != BYTES_UNKNOWN)
-		gauge(out, "last_failover_lost_bytes", "Amount of WAL that the "
-		    "last failover may have lost; 0 if none",
+		gauge(out, "last_failover_lost_bytes", "Amount of WAL that may "
+		    "have been lost in the last failover; 0 if none",
 		    (double)record->lost_bytes);
 	gauge(out, "last_failover_loss_unknown", "1 if the last failover may "
 	    "have lost commits and the amount is unknown",

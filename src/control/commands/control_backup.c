@@ -197,7 +197,7 @@ repositories_for(struct request *r, const struct backup_request *work)
 	if (verb != VERB_LIST && verb != VERB_PLAN && verb != VERB_FIND &&
 	    verb != VERB_WEIGH) {
 		request_result(r, EXIT_USAGE_ERROR,
-		    "unknown kind of backup request", NULL, NULL);
+		    "unrecognized type of backup request", NULL, NULL);
 		return NULL;
 	}
 	if (request_lacks_repository(r))

@@ -199,8 +199,9 @@ minds_watching(struct request *r, bool witness)
 		return request_awaits_level(r, LEVEL_WATCH);
 	if (witness || !r->local->state.watch.on)
 		return false;
-	request_result(r, EXIT_REFUSED, "the cluster is only observed: no "
-	    "standby can be cloned or adopted until the primary is adopted",
+	request_result(r, EXIT_REFUSED, "the cluster is only observed "
+	    "(monitored but not managed): no standby can be cloned or adopted "
+	    "until the primary is adopted",
 	    "To add an "
 	    "existing standby, use --observe DIR.", NULL);
 	return true;
@@ -240,8 +241,10 @@ control_job_args(struct request *r, json_t *args)
 	json_decref(args);
 	if (dump != NULL && strlen(dump) <= JOB_ARGS_MAX)
 		return dump;
-	request_result(r, EXIT_REFUSED, dump == NULL ? "the request is missing "
-	    "host, port or user" : "the request is too long", NULL, NULL);
+	request_result(r, EXIT_REFUSED, dump == NULL ? "the request to add a "
+	    "node is missing host, port or user"
+	    : "the request to add a node is too long",
+	    NULL, NULL);
 	free(dump);
 	return NULL;
 }

@@ -111,7 +111,9 @@ await_worker(struct request *r)
 {
 	if (monotime_diff_ms(r->local->now, r->waiting_since) > WORKER_MS)
 		request_result(r, EXIT_CANNOT_TELL,
-		    "timed out waiting for disk access", NULL, NULL);
+		    "timed out waiting for disk access to the configuration "
+		    "files",
+		    NULL, NULL);
 }
 
 static void
@@ -276,7 +278,8 @@ control_config_commit(struct request *r)
 	request_new_command(&command, CMD_CONFIGURATION);
 	if (!read_change(r, &command.u.configuration)) {
 		request_result(r, EXIT_USAGE_ERROR,
-		    "the request does not specify a configuration", NULL, NULL);
+		    "the request does not specify a PostgreSQL configuration",
+		    NULL, NULL);
 		return;
 	}
 	if (request_awaits_level(r, LEVEL_CONFIGURATION))
@@ -304,7 +307,7 @@ await_install(struct request *r)
 		    keeper->error, NULL, NULL);
 	else if (monotime_diff_ms(r->local->now, r->waiting_since) > INSTALL_MS)
 		request_result(r, EXIT_BEGUN_FAILED,
-		    "timed out writing the configuration", NULL, NULL);
+		    "timed out writing the configuration files", NULL, NULL);
 }
 
 void

@@ -69,8 +69,8 @@ tell_position(struct request *r, struct loss *loss)
 		    report.replay_lsn), lsn_max(report.flush_lsn,
 		    report.shutdown_lsn));
 	}
-	trace_add(&loss->trace, "%s is at epoch %llu, %s; the newest epoch it "
-	    "knows is %llu, with primary %s", r->local->conf.node,
+	trace_add(&loss->trace, "%s is at epoch %llu, %s; the newest epoch "
+	    "known to this node is %llu, with primary %s", r->local->conf.node,
 	    (unsigned long long)own.epoch, lsn_is_known(own.lsn) ?
 	    lsn_format(own.lsn, here) : "LSN unknown",
 	    (unsigned long long)reign->epoch,

@@ -56,7 +56,8 @@ watch_init(struct request *r)
 	if (r->server->watched.on && guarded_state(r->server) == PG_RUNNING) {
 		r->waiting = NULL;
 		request_result(r, EXIT_DONE,
-		    "the cluster is now observed; PostgreSQL was not changed",
+		    "the cluster is now monitored but not managed (observe "
+		    "mode); PostgreSQL was not changed",
 		    NULL,
 		    json_pack("{s:o}", "authorized_keys",
 			control_authorized_keys(r->local)));

@@ -161,7 +161,7 @@ tell_facts(void *arg, const json_t *facts)
 	struct request *r = arg;
 	const struct invitation *invitation;
 	struct job job = { .id = 0 };
-	char errmsg[ERRMSG_MAX] = "the token has expired";
+	char errmsg[ERRMSG_MAX] = "the join token has expired";
 	json_t *data = NULL;
 
 	if (request_release(r))
@@ -214,11 +214,13 @@ control_join(struct request *r)
 {
 	const struct invitation *invitation = invitation_of(r);
 	struct job job = { .kind = JOB_CLONE, .step = JOB_STEP_JOIN,
-	    .text = "certificate signed, waiting for the agent to connect" };
+	    .text = "certificate signed, waiting for the new node's agent to "
+	    "connect" };
 	char *args;
 
 	if (invitation == NULL) {
-		request_result(r, EXIT_REFUSED, "joining requires a token",
+		request_result(r, EXIT_REFUSED, "joining the cluster requires "
+		    "a token",
 		    NULL, NULL);
 		return;
 	}

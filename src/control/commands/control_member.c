@@ -16,7 +16,8 @@ control_sign(struct request *r)
 
 	if (member == NULL) {
 		request_result(r, EXIT_REFUSED,
-		    "certificates are issued only to members", NULL, NULL);
+		    "certificates are issued only to members of the cluster",
+		    NULL, NULL);
 		return;
 	}
 	switch (certificate_renew(&r->membership->certificate, member,
@@ -70,8 +71,8 @@ control_origin(struct request *r)
 	if (state_member_named(&r->local->state, r->remote_node) == NULL ||
 	    !origin_is_number(number)) {
 		request_result(r, EXIT_REFUSED,
-		    "the reported address is invalid, or the sender is not a "
-		    "member",
+		    "the reported IP address is invalid, or the sender is not "
+		    "a member of the cluster",
 		    NULL, NULL);
 		return;
 	}

@@ -59,7 +59,9 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	if (error != NULL || row_count != 1 || column_count != 1 ||
 	    rows[0] == NULL) {
 		request_result(r, EXIT_CANNOT_TELL,
-		    error != NULL ? error : "PostgreSQL returned no result",
+		    error != NULL ? error :
+				    "PostgreSQL returned no result for "
+				    "the settings query",
 		    NULL, NULL);
 		return;
 	}

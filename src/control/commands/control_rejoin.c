@@ -71,8 +71,8 @@ say_wal(const struct report *report, struct trace *trace)
 	trace_add(trace, "the node's WAL ends at %s on timeline %u",
 	    lsn_format(report->end_lsn, end), report->end_timeline);
 	if (lsn_is_known(report->end_begin))
-		trace_add(trace, "according to the node's own history, that "
-		    "timeline began at %s",
+		trace_add(trace, "according to the node's own timeline "
+		    "history, that timeline began at %s",
 		    lsn_format(report->end_begin, begin));
 }
 
@@ -96,8 +96,8 @@ say_ledger(const struct state *state, const struct report *report,
 		    (unsigned long long)epoch,
 		    lsn_format(reign->begin_lsn, begin));
 	if (lsn_is_known(report->fork_lsn))
-		trace_add(trace, "the cluster's history branches off the "
-		    "node's timeline at %s",
+		trace_add(trace, "the cluster's timeline history branches off "
+		    "the node's timeline at %s",
 		    lsn_format(report->fork_lsn, begin));
 }
 
@@ -121,8 +121,8 @@ verdict_text(const struct report *report, uint8_t plan)
 	case REJOIN_REWIND:
 		return "the node will be rewound automatically";
 	case REJOIN_WAIT:
-		return "the node needs more information to decide how to "
-		    "rejoin";
+		return "the node does not have enough information yet to "
+		    "decide how to rejoin the cluster";
 	default:
 		return "";
 	}
@@ -185,7 +185,8 @@ order_copy(struct request *r, const struct member *member)
 	command.based_on = r->judged_version = r->local->state.version;
 	command.u.reclone.id = member->id;
 	snprintf(command.why, sizeof(command.why), "%s is cloned again at the "
-	    "operator's request, and gets a new incarnation", member->name);
+	    "operator's request, and gets a new copy of the data directory",
+	    member->name);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, ordered, r);
 }

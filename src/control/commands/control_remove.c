@@ -39,7 +39,8 @@ watch_removal(struct request *r)
 	    state_counts_on(&r->local->state, member->id, member->incarnation) ?
 	    "the cluster still depends on commits that the node acknowledged" :
 	    "the node is being removed now";
-	snprintf(text, sizeof(text), "%s is leaving: %s", member->name, stage);
+	snprintf(text, sizeof(text), "%s is leaving the cluster: %s",
+	    member->name, stage);
 	request_progress(r, text);
 	if (monotime_diff_ms(r->local->now, r->waiting_since) <
 	    REMOVAL_GRACE_MS + 3 * r->local->state.settings.lease_ms)
@@ -70,8 +71,8 @@ removal_begun(void *arg, bool effect, const char *why)
 		request_not_agreed(r, why);
 	else if (!request_awaits_end(r))
 		request_result(r, EXIT_DONE,
-		    "the node is leaving; \"failoverctl status\" shows when it "
-		    "has been removed",
+		    "the node is leaving the cluster; \"failoverctl status\" "
+		    "shows when it has been removed",
 		    NULL, json_pack("{s:i}", "leaving", (int)r->job_id));
 	else
 		control_await_removal(r, r->job_id);
@@ -145,7 +146,7 @@ wait_for_archive(struct request *r, const struct member *member,
 	char text[ERRMSG_MAX], name[WAL_NAME_MAX];
 
 	snprintf(text, sizeof(text),
-	    "the archive is missing %s, and only %s has that file",
+	    "the WAL archive is missing %s, and only %s has that file",
 	    wal_name(file, r->local->state.archived.segment_bytes, name),
 	    member->name);
 	if (monotime_is_never(r->waiting_since))

@@ -290,7 +290,7 @@ begin_restart(struct request *r, const struct restart *restart)
 		snprintf(command.u.job.name, sizeof(command.u.job.name), "%s",
 		    state_name(restart->job.left[0], &r->local->state));
 	snprintf(command.u.job.text, sizeof(command.u.job.text),
-	    "choosing the first node");
+	    "choosing the first node to restart");
 	snprintf(command.why, sizeof(command.why), "restart of %s started by "
 	    "the operator", command.u.job.name[0] != '\0' ?
 	    command.u.job.name : "one node at a time");

@@ -165,6 +165,7 @@ control_restore(struct request *r)
 		cancel(r);
 	else
 		request_result(r, EXIT_USAGE_ERROR,
-		    "the restore action must be begin, accept or cancel", NULL,
-		    NULL);
+		    "the restore action must be \"begin\", \"accept\" or "
+		    "\"cancel\"",
+		    NULL, NULL);
 }

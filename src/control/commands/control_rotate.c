@@ -641,8 +641,9 @@ control_rotate(struct request *r)
 		rotate_secret(r, kind);
 		return;
 	}
-	snprintf(text, sizeof(text), kind < SECRET_COUNT ? "the %s is the "
-	    "same on every node" : "cannot rotate \"%.64s\"",
+	snprintf(text, sizeof(text), kind < SECRET_COUNT ? "the %s is the same "
+	    "on every node and cannot be rotated for a single node"
+	    : "cannot rotate \"%.64s\"",
 	    kind < SECRET_COUNT ? secret_text(kind) : what);
 	request_result(r, EXIT_REFUSED, text, kind < SECRET_COUNT ?
 	    "Omit the node name." : "Specify certificate, ca, "

@@ -36,9 +36,9 @@ consequence(const struct state *state, unsigned tag, int64_t value)
 		    "there is no automatic failover, because too few standbys "
 		    "without that tag are left.";
 	if (value != 0 && tag == TAG_UPSTREAM)
-		return "The standby will switch to the new upstream once "
-		    "commits no longer wait for this standby. Run failoverctl "
-		    "status to follow the change.";
+		return "The standby will switch to its new upstream server "
+		    "once it is no longer a synchronous standby. Run "
+		    "failoverctl status to follow the change.";
 	return NULL;
 }
 
