@@ -52,7 +52,7 @@ void codec_version(struct codec *codec, uint8_t version);
 uint32_t codec_count(struct codec *codec, uint32_t *count, size_t width,
     uint32_t max);
 uint32_t codec_count8(struct codec *codec, uint8_t *count, uint8_t max);
-/* Encodes a string; size is the size of its buffer, including the NUL. */
+/* Encodes or decodes a string in a buffer of size bytes, including the NUL. */
 void codec_string(struct codec *codec, char *text, size_t size);
 void codec_bytes(struct codec *codec, void *bytes, size_t len);
 /* After reading, *bytes points into the reader's memory. */

@@ -39,7 +39,8 @@ enum promote_step {
 
 #define PROMOTE_EVENT_LIST(X)						\
 	X(PROMOTE_ASKED, "a promotion is requested")			\
-	X(PROMOTE_UNSEALED, "this agent did not seal the epoch")	\
+	X(PROMOTE_UNSEALED, "this agent did not seal the epoch for the " \
+	    "failover")							\
 	X(PROMOTE_SENT, "asked")					\
 	X(PROMOTE_GRANTED, "the lease is held")				\
 	X(PROMOTE_UNHEARD, "the lease request is still unanswered")	\

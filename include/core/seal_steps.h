@@ -58,7 +58,7 @@ enum seal_step {
 };
 
 #define SEAL_EVENT_LIST(X)						\
-	X(SEAL_ASKED, "a seal is requested")				\
+	X(SEAL_ASKED, "a failover asks this node to disconnect")	\
 	X(SEAL_STANDS, "the configuration already names no upstream")	\
 	X(SEAL_ENDED, "the walreceivers were signalled")		\
 	X(SEAL_WRITTEN, "written")					\

@@ -25,9 +25,10 @@
 	X(LIST_REPAIR, "revert the external change and reload")		\
 	X(LIST_DUMMY, "set a dummy synchronous standby and reload")	\
 	X(LIST_WAITER, "test whether a commit waits")			\
-	X(LIST_RISE, "set FIRST with a dummy and the real standbys, then " \
-	    "reload")							\
-	X(LIST_RISEN, "check that the walsenders have applied FIRST")	\
+	X(LIST_RISE, "list a dummy and the real standbys in FIRST syntax, " \
+	    "then reload")						\
+	X(LIST_RISEN, "check that the walsenders have applied the FIRST " \
+	    "syntax")							\
 	X(LIST_WRITE, "write synchronous_standby_names and reload")	\
 	X(LIST_CONFIRM, "check that the walsenders have applied the setting") \
 	X(LIST_IN_FORCE, "in effect")
@@ -41,10 +42,11 @@ enum list_step {
 
 #define LIST_EVENT_LIST(X)						\
 	X(LIST_FOREIGN, "the standby names were changed outside failoverd") \
-	X(LIST_UNSEEN, "no commit has been seen waiting")		\
+	X(LIST_UNSEEN, "no commit has been seen waiting for a standby")	\
 	X(LIST_RISES, "more standbys must acknowledge than before")	\
-	X(LIST_DIFFERS, "different standby names are in effect")	\
-	X(LIST_STANDS, "the standby names are already configured")	\
+	X(LIST_DIFFERS, "synchronous_standby_names has a different value") \
+	X(LIST_STANDS, "synchronous_standby_names already has the wanted " \
+	    "value")							\
 	X(LIST_WRITTEN, "written")					\
 	X(LIST_ERROR, "error")						\
 	X(LIST_NOT_TAKEN, "not all walsenders have applied the setting") \

@@ -425,7 +425,8 @@ static const struct {
 	    "backup_plan_test" },
 	{ "backup-no-gap", "a time whose WAL is missing is refused",
 	    "backup_plan_test" },
-	{ "restore-before-drop", "no restore ends inside a DROP DATABASE",
+	{ "restore-before-drop", "the LSN at which the restored copy's "
+	    "timeline starts is not known",
 	    "backup_plan_test" },
 	{ "backup-of-era", "a time before an accepted restore is of the old "
 	    "database", "backup_plan_test" },

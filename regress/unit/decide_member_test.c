@@ -418,8 +418,9 @@ test_renewal(void)
 	say(3);
 	is_int(wanted(), CMD_MEMBER_PHASE, "a standby that waits to be "
 	    "rewound: a new incarnation");
-	is_trace("n3 needs a rewind, but commits still depend on incarnation 3 "
-	    "-> new incarnation\n", "why");
+	is_trace("n3 needs a rewind, but commits still depend on copy 3 of its "
+	    "data directory -> treat the rewound data as a new "
+	    "copy\n", "why");
 	ok(apply(&w.decision.command), "agreed");
 	is_int(state_member(&w.state, 3)->incarnation, 4, "another one");
 	is_int(state_member(&w.state, 3)->phase, MEMBER_READY, "a member as "

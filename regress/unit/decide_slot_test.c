@@ -30,7 +30,8 @@ test_ttl(void)
 	w.input.time_us += 60000000;
 	fall_silent(3, 1000);
 	ok(carry_out(CMD_MEMBER_AWAY), "a minute: noted");
-	is_trace("n3 is absent -> recorded\n", "noted: why");
+	is_trace("n3 is absent -> the start of its absence is recorded\n",
+	    "noted: why");
 	ok(event()[0] == '\0', "without an event");
 	hours(3, 23);
 	is_int(wanted(), CMD_NONE, "23 hours: its slots are kept");

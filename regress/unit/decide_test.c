@@ -99,7 +99,8 @@ test_refusal(void)
 	    CANDIDATE(1, "n2") BEFORE(8) CANDIDATE(2, "n3")
 	    "cover of epoch 1: " ALONE ", so commits may exist only on n1 -> "
 	    "not met: that node is not sealed with its WAL\n"
-	    "no node could be promoted after a seal -> epoch 1 is not "
+	    "no standby could be promoted if a failover started now "
+	    "-> epoch 1 is not "
 	    "sealed and stays open\n"
 	    "this coordinator cannot reach all nodes -> transfer its role to "
 	    "n3, which may reach more\n", "refusal: why not");
@@ -1198,8 +1199,8 @@ test_no_candidates(void)
 	w.view.hearings[2].report.incarnation++;
 	trace_reset(&w.trace);
 	(void)decide_dry_run(&w.input, 0, false, &w.trace);
-	ok(said("not a candidate: n3: its new incarnation has not reported "
-	    "yet\n"), "  another life");
+	ok(said("not a candidate: n3: it has not reported since it was "
+	    "rewound or cloned\n"), "  another life");
 }
 
 static void

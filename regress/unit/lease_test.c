@@ -109,7 +109,7 @@ test_voter_denies(void)
 	is_denied(message(LEASE_REQUEST, 4, 1), "this voter does not yet know "
 	    "of the promotion", "an epoch no promotion names");
 	voter.promise = 0;
-	is_denied(message(LEASE_REQUEST, 2, 1), "the epoch has ended",
+	is_denied(message(LEASE_REQUEST, 2, 1), "the primary's epoch has ended",
 	    "an older epoch");
 	m.holder_id = 5;
 	is_denied(m, "another node is the primary", "another node");

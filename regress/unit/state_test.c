@@ -41,32 +41,33 @@ test_frozen(void)
 	seal(2);
 	/* Even if they were decided upon the present version. */
 	begin.based_on = done.based_on = drop.based_on = w.state.version;
-	is_ignored(apply(&begin), "the cover of epoch 1 can no longer be "
-	    "changed",
+	is_ignored(apply(&begin), "the synchronous standbys "
+	    "recorded for epoch 1 can no longer be changed",
 	    "frozen from the seal on: \"async since\"");
 	begin.u.sync_begin.list = list_of(1, 2, 3);
-	is_ignored(apply(&begin), "the cover of epoch 1 can no longer be "
-	    "changed",
+	is_ignored(apply(&begin), "the synchronous standbys "
+	    "recorded for epoch 1 can no longer be changed",
 	    "frozen from the seal on: a wider list");
-	is_ignored(apply(&done), "the cover of epoch 1 can no longer be "
-	    "changed",
+	is_ignored(apply(&done), "the synchronous standbys "
+	    "recorded for epoch 1 can no longer be changed",
 	    "frozen from the seal on: a confirmation");
-	is_ignored(apply(&drop), "the covers cannot be dropped at this point",
+	is_ignored(apply(&drop), "the records of earlier synchronous "
+	    "standbys cannot be dropped yet",
 	    "frozen from the seal on: dropping");
 	begin.u.sync_begin.epoch = done.u.sync_done.epoch = 2;
-	is_ignored(apply(&begin), "the cover of epoch 2 can no longer be "
-	    "changed",
+	is_ignored(apply(&begin), "the synchronous standbys "
+	    "recorded for epoch 2 can no longer be changed",
 	    "an epoch not promoted has no list");
 	ok(memcmp(newest(), &before, sizeof(before)) == 0,
 	    "the cover is what it was");
 	promote(2, 2, 1, 3, 0);
 	begin.based_on = done.based_on = w.state.version;
 	begin.u.sync_begin.epoch = done.u.sync_done.epoch = 1;
-	is_ignored(apply(&begin), "the cover of epoch 1 can no longer be "
-	    "changed",
+	is_ignored(apply(&begin), "the synchronous standbys "
+	    "recorded for epoch 1 can no longer be changed",
 	    "frozen after the promotion too");
-	is_ignored(apply(&done), "the cover of epoch 1 can no longer be "
-	    "changed",
+	is_ignored(apply(&done), "the synchronous standbys "
+	    "recorded for epoch 1 can no longer be changed",
 	    "and its confirmation");
 }
 
@@ -126,8 +127,8 @@ test_old_version(void)
 		c.based_on = 0;
 		ok(!apply(&c), "a decision that rests on nothing has no "
 		    "effect");
-		is_text(w.why, "the decision was based on state version 0, "
-	    "but the current version is 3",
+		is_text(w.why, "the decision was based on an "
+	    "outdated cluster state (version 0, now 3)",
 		    "  and says so");
 	}
 }
@@ -169,12 +170,15 @@ test_seal(void)
 	struct command c;
 
 	state_init(&w.state);
-	is_ignored(seal(1), "epoch 1 is not the next one to seal",
+	is_ignored(seal(1), "a failover cannot seal epoch 1, because that "
+	    "epoch is not the next one",
 	    "a seal without a cluster");
 	cluster_start(3);
-	is_ignored(seal(1), "epoch 1 is not the next one to seal",
+	is_ignored(seal(1), "a failover cannot seal epoch 1, because that "
+	    "epoch is not the next one",
 	    "a seal of the present epoch");
-	is_ignored(seal(3), "epoch 3 is not the next one to seal",
+	is_ignored(seal(3), "a failover cannot seal epoch 3, because that "
+	    "epoch is not the next one",
 	    "a seal that leaves one out");
 	is_int(state_phase(&w.state), REIGN_OPEN, "open so far");
 	ok(seal(2), "a seal of the next has effect");
@@ -182,18 +186,22 @@ test_seal(void)
 	is_text(w.state.seal_why, "sealed by a test", "with its reason");
 	is_int((long long)w.state.seal_index, (long long)w.state.applied,
 	    "and entry");
-	is_ignored(seal(2), "epoch 2 is not the next one to seal",
+	is_ignored(seal(2), "a failover cannot seal epoch 2, because that "
+	    "epoch is not the next one",
 	    "the same seal again");
-	is_ignored(seal(3), "epoch 3 is not the next one to seal",
+	is_ignored(seal(3), "a failover cannot seal epoch 3, because that "
+	    "epoch is not the next one",
 	    "the next before somebody was promoted");
 	c = promotion(3, 2, 1, 3, 0);
-	is_ignored(apply(&c), "there is no seal for epoch 3",
+	is_ignored(apply(&c), "no failover is in progress for epoch 3",
 	    "a promotion of another epoch");
 	ok(promote(2, 2, 1, 3, 0), "a promotion of the sealed one");
 	is_int(state_phase(&w.state), REIGN_PROMOTING, "is under way");
-	is_ignored(promote(2, 3, 1, 2, 0), "there is no seal for epoch 2",
+	is_ignored(promote(2, 3, 1, 2, 0),
+	    "no failover is in progress for epoch 2",
 	    "a second promotion in one epoch");
-	is_ignored(opened(1, 5), "epoch 1 is not the newest",
+	is_ignored(opened(1, 5), "epoch 1 is not the newest epoch of the "
+	    "cluster",
 	    "an opening of another epoch");
 	ok(seal(3), "a burnt promotion: the next is sealed");
 	is_ignored(opened(2, 5), "no promotion is in progress",
@@ -222,8 +230,8 @@ test_promote_whom(void)
 	id = add_member("n7", true);
 	c = promotion(2, id, 0, 0, 0);
 	remove_member(id);
-	is_ignored(apply(&c), "the decision was based on state version 4, "
-	    "but the current version is 5",
+	is_ignored(apply(&c), "the decision was based on an "
+	    "outdated cluster state (version 4, now 5)",
 	    "nor a member that was removed meanwhile");
 	c.based_on = w.state.version;
 	is_ignored(apply(&c), "the node to promote has changed in the meantime",
@@ -316,7 +324,8 @@ test_cover_of_epochs(void)
 	    "the burnt one too");
 	is_int((long long)w.state.covers[2].next_begin.value, 0,
 	    "the newest has no next");
-	is_ignored(drop_covers(3), "the covers cannot be dropped at this point",
+	is_ignored(drop_covers(3), "the records of earlier synchronous "
+	    "standbys cannot be dropped yet",
 	    "dropping the newest cover");
 	ok(drop_covers(2), "dropping the older ones");
 	is_int(w.state.cover_count, 1, "leaves the newest");
@@ -569,8 +578,8 @@ test_renew(void)
 	ok(!cover_has(newest(), member->id, member->incarnation),
 	    "it never counts in the old U");
 	is_cover(newest(), 1, 2, "which is what it was");
-	is_ignored(apply(&decided), "the decision was based on state version "
-	    "3, but the current version is 4",
+	is_ignored(apply(&decided), "the decision was based on an "
+	    "outdated cluster state (version 3, now 4)",
 	    "what was decided with the old one in mind");
 	is_ignored(apply(&c), "no member has id 3", "nobody twice");
 
@@ -1441,12 +1450,14 @@ test_state_bytes(void)
 	is_int((long long)taken, 0, "every truncation is refused");
 	copy[len] = 0;
 	ok(decode_state(copy, len + 1, errmsg) != 0, "a byte too many too");
-	ok(strncmp(errmsg, "the state is damaged near byte ", 31) == 0,
+	ok(strncmp(errmsg, "the stored cluster state is damaged near byte ",
+	    46) == 0,
 	    "with where it is damaged");
 	ok(back.member_count == 0, "and nothing half read is left");
 	copy[0] = 6;
 	ok(decode_state(copy, len, errmsg) != 0, "another format is refused");
-	is_text(errmsg, "the state has format level 6, but this failoverd "
+	is_text(errmsg, "the cluster state has format level 6, but this "
+	    "failoverd "
 	    "supports levels up to 5", "  with both numbers");
 }
 

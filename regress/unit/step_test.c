@@ -866,7 +866,8 @@ test_follow(void)
 	f.plan_age_ms = STEP_SETTLED_MS;
 	is_step(f, STEP_STOP, "needs a rewind", "a standby with WAL too much");
 	f.plan = REJOIN_WAIT;
-	is_step(f, STEP_WAIT, "not open", "a standby ahead of the ledger");
+	is_step(f, STEP_WAIT, "not accept writes",
+	    "a standby ahead of the ledger");
 	f = running(ORDER_FOLLOW);
 	f.clone_marker = f.newcomer = true;
 	is_step(f, STEP_FOLLOW, "", "a copy that is no member's yet");
@@ -957,7 +958,7 @@ test_seal(void)
 	is_step(f, STEP_RELEASE, "", "the primary, when it is gone");
 	f = primary(ORDER_SEAL);
 	f.armed_epoch = f.order.seal_epoch = EPOCH + 1;
-	is_step(f, STEP_WAIT, "not yet applied", "its own promotion is not "
+	is_step(f, STEP_WAIT, "not yet read", "its own promotion is not "
 	    "known again yet");
 	f = ordinary(ORDER_SEAL);
 	f.order.seal_epoch = EPOCH + 1;

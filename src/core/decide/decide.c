@@ -182,8 +182,8 @@ decide_seal(const struct facts *f, struct decision *d, struct trace *trace,
 	trace_add(trace, "%s", reason);
 	if (decide_rule(f, true, &ruling, trace) == RULING_REFUSED &&
 	    !RULE_OFF("last-round")) {
-		trace_add(trace, "no node could be promoted after a seal -> "
-		    "epoch %llu is not sealed and stays open",
+		trace_add(trace, "no standby could be promoted if a failover "
+		    "started now -> epoch %llu is not sealed and stays open",
 		    (unsigned long long)f->reign->epoch);
 		return false;
 	}
@@ -621,9 +621,11 @@ static const struct {
 	const char *what;
 } rows[] = {
 	{ CALM | IN(REIGN_PROMOTING) | IN(REIGN_SEALING), decide_late,
-	    "the coordinator was stalled -> wait, or transfer its role" },
+	    "the coordinator process was stalled -> wait, or move the "
+	    "coordinator role to another node" },
 	{ IN(REIGN_SEALING), row_promote,
-	    "the seal is complete -> fetch any missing WAL, then promote" },
+	    "enough nodes are cut off from the old primary -> fetch any "
+	    "missing WAL, then promote" },
 	{ IN(REIGN_PROMOTING), row_opened,
 	    "the new primary is read-write -> record that its epoch is open" },
 	{ IN(REIGN_PROMOTING), row_promotion_failed,
@@ -639,7 +641,8 @@ static const struct {
 	{ IN(REIGN_OPEN), row_failover_ordered,
 	    "the operator ordered a failover -> start it" },
 	{ IN(REIGN_OPEN), decide_restore,
-	    "a restored copy was accepted -> continue switching to it" },
+	    "a database restored from backup was accepted -> continue "
+	    "switching the cluster to it" },
 	{ IN(REIGN_OPEN), decide_switchover,
 	    "a switchover is in progress -> take its next step" },
 	{ IN(REIGN_OPEN), decide_scheduled,
@@ -649,11 +652,12 @@ static const struct {
 	{ IN(REIGN_OPEN), decide_sync,
 	    "a standby has joined or left -> update the synchronous standbys" },
 	{ IN(REIGN_OPEN), decide_cover_drop,
-	    "the cover of an old epoch is no longer needed -> drop it" },
+	    "failover no longer depends on the synchronous standbys of an old "
+	    "epoch -> forget them" },
 	{ IN(REIGN_OPEN), decide_upstream,
 	    "an upstream has failed or recovered -> redirect its standby" },
 	{ IN(REIGN_OPEN), decide_renewal,
-	    "a node needs a rewind -> give it a new incarnation" },
+	    "a node needs a rewind -> treat its data directory as a new copy" },
 	{ IN(REIGN_OPEN), decide_reclone,
 	    "a standby cannot rejoin -> clone it again" },
 	{ CALM, decide_membership,
@@ -666,11 +670,13 @@ static const struct {
 	{ CALM, decide_level,
 	    "all members are upgraded -> raise the format level" },
 	{ CALM, decide_store,
-	    "a member's state files have a newer version -> record it" },
+	    "a member has saved a newer version of its state files -> record "
+	    "that version" },
 	{ IN(REIGN_OPEN), decide_followed,
 	    "all standbys are streaming -> record their reconnection time" },
 	{ CALM, decide_secret,
-	    "all reachable members have a new secret -> activate it" },
+	    "all reachable members have received a new password, key or CA -> "
+	    "activate it" },
 	{ CALM, decide_key,
 	    "a member uses only its new key -> revoke its old key" },
 	{ IN(REIGN_OPEN), decide_lag,
@@ -697,10 +703,11 @@ static const struct {
 	    "a backup or restore test is due -> choose a node to run it" },
 	{ CALM, decide_handover,
 	    "a member is being adopted or handed back -> take the next step" },
-	{ IN(REIGN_WATCHED), decide_seen, "an observed node is the primary -> "
-	    "record it" },
+	{ IN(REIGN_WATCHED), decide_seen, "a monitored but unmanaged node is "
+	    "the primary -> record it" },
 	{ IN(REIGN_WATCHED), decide_missed,
-	    "the observed primary is gone -> record what failoverd would do" },
+	    "the monitored but unmanaged primary is gone -> record what "
+	    "failoverd would do" },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
 

@@ -121,7 +121,8 @@ decide_handover(const struct facts *f, struct decision *d, struct trace *trace)
 		if (report == NULL || report->order_result != ORDER_DONE)
 			return false;
 		decide_command(f, d, CMD_HANDOVER,
-		    "%s was handed back and is now only observed",
+		    "%s was handed back and is now only observed (monitored "
+		    "but not managed)",
 		    member->name);
 		return change(d, member, CHANGE_GIVEN);
 	}

@@ -597,7 +597,8 @@ clone_next(const struct facts *f, struct decision *d, const struct job *job,
 		return decide_job_end(f, d, job, JOB_FAILED, "%s", job->text);
 	if (member->phase == MEMBER_WATCHED)
 		return has_looked(f, job) && decide_job_end(f, d, job, JOB_DONE,
-		    "%s is observed; its PostgreSQL was not changed",
+		    "%s is observed; its PostgreSQL was not changed and is "
+		    "only monitored",
 		    job->name);
 	if (member->phase == MEMBER_READY)
 		return decide_job_end(f, d, job, JOB_DONE, member->has_data ?

@@ -127,8 +127,8 @@ decide_store(const struct facts *f, struct decision *d, struct trace *trace)
 		d->command.u.member_store.id = member->id;
 		d->command.u.member_store.generation =
 		    hearing->report.store_generation - STORE_SLACK;
-		trace_add(trace, "the state files of %s have reached version "
-		    "%llu -> recorded",
+		trace_add(trace, "%s has saved version %llu of its state files "
+		    "-> recorded",
 		    member->name, (unsigned long long)
 		    hearing->report.store_generation);
 		return true;

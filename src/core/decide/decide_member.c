@@ -397,10 +397,12 @@ decide_renewal(const struct facts *f, struct decision *d,
 		if (!waits_for_rewind(f, member) || is_held(f, member, trace))
 			continue;
 		trace_add(trace, "%s needs a rewind, but commits still depend "
-		    "on incarnation %u -> new incarnation", member->name,
+		    "on copy %u of its data directory -> treat the rewound "
+		    "data as a new copy", member->name,
 		    member->incarnation);
-		decide_command(f, d, CMD_MEMBER_PHASE, "%s is to be "
-		    "rewound under a new incarnation", member->name);
+		decide_command(f, d, CMD_MEMBER_PHASE, "%s is to be rewound; "
+		    "its data directory will count as a new copy",
+		    member->name);
 		d->command.u.phase.id = member->id;
 		d->command.u.phase.phase = MEMBER_READY;
 		d->command.u.phase.new_incarnation = true;
@@ -476,7 +478,7 @@ reclone_member(const struct facts *f, struct decision *d,
 		    !report->receiver_streaming ||
 		    report->timeline != f->reign->timeline)
 			return false;
-		trace_add(trace, "%s is streaming from its new clone -> done",
+		trace_add(trace, "%s was cloned again and is streaming -> done",
 		    member->name);
 		return want_reclone(f, d, member, report->cloned,
 		    "was cloned again and is streaming");

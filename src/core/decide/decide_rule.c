@@ -130,7 +130,7 @@ why_not_sealed(const struct facts *f, bool likely,
 	/* What an earlier life of it said is not its own. */
 	if (r->incarnation != member->incarnation &&
 	    !RULE_OFF("report-incarnation"))
-		return "its new incarnation has not reported yet";
+		return "it has not reported since it was rewound or cloned";
 	/* Its position says nothing about the WAL that the others have. */
 	if (r->more.wal_state.fault == WAL_FAULT_CONFLICT &&
 	    state_data_members(f->state) > 1 && !RULE_OFF("conflict-uncounted"))
@@ -177,7 +177,7 @@ why_not_counted(const struct facts *f, bool likely,
 	if (!member->has_data)
 		return "a witness has no data";
 	if (member->phase == MEMBER_WATCHED)
-		return "it is only observed";
+		return "it is only observed, not managed";
 	if (member->phase != MEMBER_READY)
 		return "it is not a full member yet";
 	if (hearing == NULL)

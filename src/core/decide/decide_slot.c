@@ -48,7 +48,8 @@ came_back(const struct facts *f, struct decision *d,
 	if (member->away_us == 0 || (member->slot == SLOT_REMADE &&
 	    !report->receiver_streaming))
 		return false;
-	trace_add(trace, "%s is present -> recorded", member->name);
+	trace_add(trace, "%s is reporting again -> its return is recorded",
+	    member->name);
 	return want(f, d, member, SLOT_KEPT, 0, "%s", "");
 }
 
@@ -65,7 +66,8 @@ is_away(const struct facts *f, struct decision *d,
 		if (silent_ms < (settings->slot_ttl_ms < NOTED_MS ?
 		    settings->slot_ttl_ms : NOTED_MS))
 			return false;
-		trace_add(trace, "%s is absent -> recorded", member->name);
+		trace_add(trace, "%s is absent -> the start of its absence is "
+		    "recorded", member->name);
 		return want(f, d, member, SLOT_KEPT, f->in->time_us -
 		    silent_ms * 1000, "%s", "");
 	}

@@ -46,7 +46,8 @@ deny_reason(const struct lease_voter *voter,
 		return "sealed";
 	if (named_epoch != request->epoch)
 		return request->epoch < named_epoch ?
-		    "the epoch has ended" : "this voter does not yet know of "
+		    "the primary's epoch has ended"
+		    : "this voter does not yet know of "
 		    "the promotion";
 	if (named_id != request->holder_id && !RULE_OFF("lease-named"))
 		return "another node is the primary";
@@ -60,7 +61,7 @@ deny_reason(const struct lease_voter *voter,
 	if (request->epoch == voter->granted_epoch &&
 	    request->holder_start_ns < voter->granted_start_ns &&
 	    monotime_before(now, voter->granted_until))
-		return "the request is from an older agent process";
+		return "the lease request is from an older agent process";
 	return NULL;
 }
 

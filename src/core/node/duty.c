@@ -281,7 +281,7 @@ static const struct duty_row primary_rows[] = {
 	ROW(checkpoint_due, DUTY_CHECKPOINT_ASIDE,
 	    "a checkpoint is needed to rewind the former primary"),
 	ROW(just_promoted, DUTY_DONE_WATCHING,
-	    "waiting for the first standby of the new epoch"),
+	    "waiting for the first standby to connect to the new primary"),
 	ROW(always, DUTY_KEEP_WAL, ""),
 	ROW(always, DUTY_TRY_ARCHIVE, ""),
 	ROW(always, DUTY_DONE, ""),

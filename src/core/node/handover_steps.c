@@ -111,7 +111,9 @@ static const struct {
 	    "the agent is still replaying its consensus log" },
 	{ to_give_runs, HAND_STOP, "stopping PostgreSQL to hand it back" },
 	{ to_give, HAND_GIVE, "" },
-	{ to_take_later, HAND_WAIT, "the adoption is waiting for a majority" },
+	{ to_take_later, HAND_WAIT,
+	    "the adoption is waiting for a majority of "
+	    "the voters" },
 	{ to_take, HAND_TAKE, "" },
 	{ taken, HAND_KEEP, "" },
 	{ always, HAND_PASS, "" },

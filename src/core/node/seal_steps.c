@@ -47,7 +47,8 @@ static const struct run_row rows[] = {
 	{ SEAL_CUT, SEAL_ERROR, SEAL_CUT, 50,
 	    "could not write the configuration files; retrying" },
 	{ SEAL_CUT, SEAL_LATE, SEAL_KILL, 0,
-	    "could not write the files for the seal in time" },
+	    "could not write the configuration files that disconnect the "
+	    "standby in time" },
 
 	{ SEAL_SETTINGS, SEAL_EMPTY, SEAL_QUIET, 0, "" },
 	{ SEAL_SETTINGS, SEAL_NOT_EMPTY, SEAL_SETTINGS, 2, "" },
@@ -74,10 +75,11 @@ static const struct run_row rows[] = {
 
 	{ SEAL_WATCH, SEAL_FREE, SEAL_WATCH, 0, "" },
 	{ SEAL_WATCH, SEAL_FOUND, SEAL_NONE, 0,
-	    "a walreceiver reappeared; the reported position is withdrawn" },
+	    "a walreceiver reappeared; the WAL position reported for the "
+	    "failover is withdrawn" },
 	{ SEAL_WATCH, SEAL_REST, SEAL_FETCH, 0,
-	    "another sealed member has more WAL; the reported position is "
-	    "withdrawn" },
+	    "another standby has more WAL; this node withdraws its reported "
+	    "WAL position to fetch the rest" },
 
 	{ SEAL_WATCH, SEAL_NAMED, SEAL_JOIN, 0,
 	    "the next primary has been chosen; connecting to it immediately" },

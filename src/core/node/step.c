@@ -342,9 +342,9 @@ static const struct {
 	ROW(ORDER_WITNESS, always, STEP_DONE, ""),
 
 	ROW(ORDER_PRIMARY, promised_starting, STEP_KILL,
-	    "this node has sealed a later epoch"),
+	    "this node has sealed a later epoch for a failover"),
 	ROW(ORDER_PRIMARY, promised_more, STEP_WAIT,
-	    "this node has sealed a later epoch"),
+	    "this node has sealed a later epoch for a failover"),
 	ROW(ORDER_PRIMARY, mine_hung, STEP_KILL,
 	    "PostgreSQL has not answered within the time set by `hang`"),
 	ROW(ORDER_PRIMARY, mine_unapplied, STEP_WAIT,
@@ -383,9 +383,10 @@ static const struct {
 	ROW(ORDER_FOLLOW, portless_wanted, STEP_STOP,
 	    "restarting PostgreSQL to open its TCP port"),
 	ROW(ORDER_FOLLOW, promised_runs, STEP_SEAL,
-	    "this node has sealed a later epoch"),
+	    "this node has sealed a later epoch for a failover"),
 	ROW(ORDER_FOLLOW, unmet, STEP_WAIT,
-	    "no contact with other agents yet: the state may be stale"),
+	    "no contact with other agents yet: the local cluster state may be "
+	    "stale"),
 	ROW(ORDER_FOLLOW, to_reclone_perhaps, STEP_WAIT,
 	    "the agent is still replaying its consensus log"),
 	ROW(ORDER_FOLLOW, to_reclone_runs, STEP_STOP,
@@ -413,7 +414,7 @@ static const struct {
 	ROW(ORDER_FOLLOW, may_reclone, STEP_WAIT,
 	    "its timeline is not known yet"),
 	ROW(ORDER_FOLLOW, chain_open, STEP_WAIT,
-	    "the next epoch is not open yet"),
+	    "the next primary does not accept writes yet"),
 	ROW(ORDER_FOLLOW, no_upstream_runs, STEP_CONFIGURE, ""),
 	ROW(ORDER_FOLLOW, kept_clone, STEP_KEEP_CLONE, ""),
 	ROW(ORDER_FOLLOW, guarded, STEP_FOLLOW, ""),
@@ -428,7 +429,7 @@ static const struct {
 	ROW(ORDER_FOLLOW, rewind_unfinished, STEP_ASK_CLONE,
 	    "a rewind of this data directory did not finish"),
 	ROW(ORDER_FOLLOW, promised_more, STEP_START_ALONE,
-	    "this node has sealed a later epoch"),
+	    "this node has sealed a later epoch for a failover"),
 	ROW(ORDER_FOLLOW, conflicts, STEP_START_ALONE,
 	    "its WAL conflicts with the primary's; the data remains readable"),
 	ROW(ORDER_FOLLOW, must_renew, STEP_RENEW,
@@ -446,8 +447,8 @@ static const struct {
 
 	ROW(ORDER_SEAL, armed_below_seal, STEP_KILL, "its epoch is sealed"),
 	ROW(ORDER_SEAL, armed_runs, STEP_WAIT,
-	    "PostgreSQL is already read-write for the sealed epoch, but the "
-	    "promotion is not yet applied from the consensus log"),
+	    "PostgreSQL is already read-write, but the agent has not yet read "
+	    "the promotion from the consensus log"),
 	ROW(ORDER_SEAL, armed_gone, STEP_RELEASE, ""),
 	ROW(ORDER_SEAL, to_restore_perhaps, STEP_WAIT,
 	    "the agent is still replaying its consensus log"),
@@ -480,7 +481,7 @@ static const struct {
 	ROW(ORDER_PROMOTE, failed, STEP_FAIL, ""),
 	ROW(ORDER_PROMOTE, opened, STEP_DONE, ""),
 	ROW(ORDER_PROMOTE, promised_more, STEP_FAIL,
-	    "this node has sealed a later epoch"),
+	    "this node has sealed a later epoch for a failover"),
 	ROW(ORDER_PROMOTE, not_answering, STEP_FAIL,
 	    "PostgreSQL is not running on the candidate"),
 	ROW(ORDER_PROMOTE, always, STEP_PROMOTE, ""),
@@ -495,7 +496,7 @@ static const struct {
 	ROW(ORDER_RESTART, armed_runs, STEP_KILL, "another node is primary"),
 	ROW(ORDER_RESTART, armed_gone, STEP_RELEASE, ""),
 	ROW(ORDER_RESTART, promised_more, STEP_WAIT,
-	    "this node has sealed a later epoch"),
+	    "this node has sealed a later epoch for a failover"),
 	ROW(ORDER_RESTART, guarded, STEP_STOP, "PostgreSQL is being restarted"),
 	ROW(ORDER_RESTART, always, STEP_DONE, ""),
 
@@ -503,7 +504,8 @@ static const struct {
 	ROW(ORDER_CLONE, guarded, STEP_FAIL, "PostgreSQL is running on this "
 	    "node"),
 	ROW(ORDER_CLONE, unmet, STEP_WAIT,
-	    "no contact with other agents yet: the state may be stale"),
+	    "no contact with other agents yet: the local cluster state may be "
+	    "stale"),
 	ROW(ORDER_CLONE, log_unapplied, STEP_WAIT,
 	    "the agent is still replaying its consensus log"),
 	ROW(ORDER_CLONE, always, STEP_CLONE, ""),

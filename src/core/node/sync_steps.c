@@ -39,8 +39,8 @@ static const struct run_row rows[] = {
 	    "synchronous_standby_names was changed outside failoverd; "
 	    "reverting it" },
 	{ LIST_NONE, LIST_UNSEEN, LIST_DUMMY, 0,
-	    "no commit has been seen waiting yet; testing with a standby name "
-	    "that matches no standby" },
+	    "no commit has been seen waiting for a standby yet; testing with a "
+	    "dummy synchronous standby" },
 	{ LIST_NONE, LIST_RISES, LIST_RISE, 0,
 	    "an increase in the number of required standbys can be verified "
 	    "only with FIRST syntax" },

@@ -32,20 +32,21 @@ raft_strerror(int code)
 	case RAFT_E_NOT_LEADER:
 		return "this node is not the coordinator";
 	case RAFT_E_FULL:
-		return "too many uncommitted log entries";
+		return "too many uncommitted Raft log entries";
 	case RAFT_E_BUSY:
 		return "another membership change or a leadership transfer is "
 		    "in progress";
 	case RAFT_E_TOO_LARGE:
 		return "the consensus log entry is too large";
 	case RAFT_E_UNKNOWN_SERVER:
-		return "that member does not exist or is not eligible";
+		return "the member does not exist or is not eligible for this "
+		    "Raft role";
 	case RAFT_E_NOT_CAUGHT_UP:
-		return "that member has not caught up";
+		return "the member has not caught up with the Raft log";
 	case RAFT_E_LAST_VOTER:
-		return "that member is the last voter";
+		return "the member is the last voter in the cluster";
 	case RAFT_E_NO_CHANGE:
-		return "that member already has this role";
+		return "the member already has the requested Raft role";
 	case RAFT_E_TOO_MANY:
 		return "the maximum number of members or voters is reached";
 	default:
@@ -436,7 +437,7 @@ raft_campaign(struct raft *raft, struct raft_effects *effects, bool transfer)
 {
 	if (!may_campaign(raft)) {
 		trace_add(&raft->trace, "this server is not a voter, or its "
-		    "log is full -> not starting an election");
+		    "Raft log is full -> not starting an election");
 		raft_become_follower(raft, effects, raft->term, RAFT_NOBODY);
 		return;
 	}
@@ -511,7 +512,7 @@ bound_by(const struct raft *raft, const struct raft_message *m)
 {
 	/* Perhaps a voter that lost its disk, and with it its last vote. */
 	if (raft->config.count == 0)
-		return "this server has no configuration";
+		return "this server has no Raft member list";
 	/* The leader itself has given up what this protects. */
 	if (m->transfer)
 		return NULL;
@@ -541,13 +542,14 @@ static const char *
 refusal(const struct raft *raft, const struct raft_message *m)
 {
 	if (m->term < raft->term || (m->pre && m->term == raft->term))
-		return "the requested term is not newer than the current term";
+		return "the requested Raft term is not newer than the current "
+		    "term";
 	if (!is_up_to_date(raft, m) && !RULE_OFF("up-to-date"))
-		return "the candidate's log is behind this server's log";
+		return "the candidate's Raft log is behind this server's log";
 	if (!m->pre && raft->voted_for != RAFT_NOBODY &&
 	    raft->voted_for != m->from && !RULE_OFF("one-vote") &&
 	    !(m->transfer && RULE_OFF("one-vote-transfer")))
-		return "this server has already voted in this term";
+		return "this server has already voted in this Raft term";
 	return NULL;
 }
 

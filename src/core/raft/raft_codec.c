@@ -20,7 +20,7 @@
 #define CONFIG_VERSION	1
 
 _Static_assert(RAFT_CONFIG_IMAGE_MAX <= ENTRY_DATA_MAX,
-    "a member list must fit in one log entry");
+    "a member list must fit in one Raft log entry");
 
 bool
 raft_config_is_sound(const struct raft_config *config)
@@ -137,7 +137,8 @@ read_head(struct raft *raft, struct reader *reader, char *errmsg)
 	raft->commit = reader_get_u64(reader);
 	if (reader->failed) {
 		snprintf(errmsg, ERRMSG_MAX,
-		    "consensus state is truncated before its term and vote");
+		    "consensus state is truncated: the Raft term and vote are "
+		    "missing");
 		return -1;
 	}
 	if (self == RAFT_NOBODY || raft->term > RAFT_NUMBER_MAX) {
@@ -182,9 +183,9 @@ read_snapshot(struct raft *raft, struct reader *reader, char *errmsg)
 	    is_first != (raft->snapshot_term == 0) ||
 	    is_first != (raft->snapshot_config.count == 0) ||
 	    (is_first && raft->snapshot_len != 0)) {
-		snprintf(errmsg, ERRMSG_MAX, "snapshot at log entry %llu of "
-		    "term %llu is inconsistent with the current term %llu of "
-		    "the consensus state",
+		snprintf(errmsg, ERRMSG_MAX, "consensus state is inconsistent: "
+		    "its snapshot at log entry %llu has term %llu, but the "
+		    "current term is %llu",
 		    (unsigned long long)raft->snapshot_index,
 		    (unsigned long long)raft->snapshot_term,
 		    (unsigned long long)raft->term);
@@ -221,7 +222,7 @@ read_log(struct raft *raft, struct reader *reader, char *errmsg)
 	}
 	while (raft->log_count < count)
 		if (!read_entry(raft, reader)) {
-			snprintf(errmsg, ERRMSG_MAX, "entry %llu of the "
+			snprintf(errmsg, ERRMSG_MAX, "log entry %llu of the "
 			    "consensus state is damaged or truncated",
 			    (unsigned long long)(raft_last_index(raft) + 1));
 			return -1;
@@ -233,8 +234,9 @@ read_log(struct raft *raft, struct reader *reader, char *errmsg)
 	}
 	if (raft->commit < raft->snapshot_index ||
 	    raft->commit > raft_last_index(raft)) {
-		snprintf(errmsg, ERRMSG_MAX, "consensus state is committed up "
-		    "to entry %llu but contains entries %llu to %llu",
+		snprintf(errmsg, ERRMSG_MAX, "consensus state is inconsistent: "
+		    "the last committed log entry is %llu, but the log holds "
+		    "entries %llu to %llu",
 		    (unsigned long long)raft->commit,
 		    (unsigned long long)raft->snapshot_index,
 		    (unsigned long long)raft_last_index(raft));

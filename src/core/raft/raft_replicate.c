@@ -14,9 +14,9 @@
 
 /* A frame holds the longest append and the longest snapshot. */
 _Static_assert(RAFT_BATCH_MAX * (ENTRY_DATA_MAX + 32) + 1024 <= FRAME_MAX,
-    "the largest append request must fit in one frame");
+    "the largest Raft append request must fit in one network frame");
 _Static_assert(SNAPSHOT_MAX + RAFT_CONFIG_IMAGE_MAX + 1024 <= FRAME_MAX,
-    "a snapshot must fit in one frame");
+    "a Raft snapshot must fit in one network frame");
 
 static unsigned long long
 ull(uint64_t value)
@@ -70,8 +70,8 @@ accept_leader(struct raft *raft, struct raft_effects *effects,
     const struct raft_message *m)
 {
 	if (m->term < raft->term) {
-		trace_add(&raft->trace, "append request from server %u has "
-		    "term %llu, but we are in term %llu -> refused",
+		trace_add(&raft->trace, "Raft append request from server %u "
+		    "has term %llu, but we are in term %llu -> refused",
 		    m->from, ull(m->term),
 		    ull(raft->term));
 		reply(raft, effects, m, false, 0);
@@ -172,8 +172,8 @@ raft_on_append(struct raft *raft, struct raft_effects *effects,
 	int64_t taken;
 
 	if (!append_is_sound(m)) {
-		trace_add(&raft->trace, "append request from server %u after "
-		    "log entry %llu is malformed -> ignored",
+		trace_add(&raft->trace, "Raft append request from server %u "
+		    "after log entry %llu is malformed -> ignored",
 		    m->from, ull(m->prev_index));
 		return;
 	}
@@ -222,8 +222,8 @@ raft_on_snapshot(struct raft *raft, struct raft_effects *effects,
 	    (m->snapshot_len > 0 && m->snapshot == NULL) || config == NULL ||
 	    config->count == 0 || config->count > MEMBERS_MAX ||
 	    !raft_config_is_sound(config) || config->index > m->prev_index) {
-		trace_add(&raft->trace, "snapshot from server %u at log entry "
-		    "%llu is malformed -> ignored",
+		trace_add(&raft->trace, "Raft snapshot from server %u at log "
+		    "entry %llu is malformed -> ignored",
 		    m->from, ull(m->prev_index));
 		return;
 	}
@@ -347,8 +347,8 @@ raft_advance_commit(struct raft *raft)
 		raft_log_commit(raft, index);
 		if (raft->current_index == 0)
 			raft->current_index = raft->term_start_index;
-		trace_add(&raft->trace, "log entry %llu of term %llu is stored "
-		    "on %u of %u voters -> committed", ull(index),
+		trace_add(&raft->trace, "Raft log entry %llu of term %llu is "
+		    "stored on %u of %u voters -> committed", ull(index),
 		    ull(raft->term), voters_with(raft, index),
 		    raft_voters(&raft->config));
 		/* At once: agents act on what they know to be committed. */

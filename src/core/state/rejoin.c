@@ -43,15 +43,17 @@ at_fork(lsn_t begin, lsn_t end, struct rejoin_found *found)
 {
 	found->fork = begin;
 	if (begin.value == 0) {
-		found->why = "the start of the next epoch is not known";
+		found->why = "the LSN at which the next primary took over is "
+		    "not known";
 		return REJOIN_WAIT;
 	}
 	if (end.value > begin.value && !RULE_OFF("fork-compared")) {
-		found->why = "its WAL extends beyond the start of the next "
-		    "epoch";
+		found->why = "its WAL extends beyond the point where the next "
+		    "primary took over";
 		return REJOIN_REWIND;
 	}
-	found->why = "its WAL ends before the start of the next epoch";
+	found->why = "its WAL ends before the point where the next primary "
+	    "took over";
 	return REJOIN_ATTACH;
 }
 
@@ -80,7 +82,7 @@ follow_chain(const struct state *state, const struct rejoin_wal *wal,
 		return off_chain(state, wal->timeline, found);
 	/* Where an epoch that is not open yet will begin is not known. */
 	if (!child->opened) {
-		found->why = "the next epoch is not open yet";
+		found->why = "the next primary does not accept writes yet";
 		return epoch == child->epoch ? REJOIN_ATTACH : REJOIN_WAIT;
 	}
 	while (child->epoch > epoch) {

@@ -270,8 +270,8 @@ too_old(char *why, bool *unknown, uint64_t index, uint32_t needed,
 		return state_ignored(why, "log entry %llu needs a failoverd of "
 		    "format level %u, but this one supports levels up to %u",
 		    (unsigned long long)index, needed, known);
-	return state_ignored(why, "log entry %llu needs a newer failoverd, or "
-	    "is damaged", (unsigned long long)index);
+	return state_ignored(why, "Raft log entry %llu needs a newer "
+	    "failoverd, or is damaged", (unsigned long long)index);
 }
 
 static bool
@@ -290,8 +290,8 @@ apply_command(struct state *state, const struct raft_entry *entry,
 		return too_old(why, unknown, index, command.u.level, known);
 	if (commands[command.type].is_decision &&
 	    command.based_on != state->version && !RULE_OFF("version-checked"))
-		return state_ignored(why, "the decision was based on state "
-		    "version %llu, but the current version is %llu",
+		return state_ignored(why, "the decision was based on an "
+		    "outdated cluster state (version %llu, now %llu)",
 		    (unsigned long long)command.based_on,
 		    (unsigned long long)state->version);
 	if (!commands[command.type].apply(state, &command, index, why))
@@ -310,8 +310,8 @@ apply_config(struct state *state, const struct raft_entry *entry,
 
 	reader_init(&reader, entry->data, entry->len);
 	if (raft_config_decode(&config, &reader) != 0)
-		return state_ignored(why, "the member list in log entry %llu "
-		    "is damaged",
+		return state_ignored(why, "the member list in Raft log entry "
+		    "%llu is damaged",
 		    (unsigned long long)index);
 	for (i = 0; i < state->member_count; i++)
 		state->members[i].voter = raft_is_voter(&config,

@@ -132,7 +132,7 @@ state_apply_archived(struct state *state, const struct command *command,
 
 	(void)index;
 	if (!archived_is_kept(state))
-		return state_ignored(why, "archiving is not configured");
+		return state_ignored(why, "WAL archiving is not configured");
 	for (i = 0; i < notes->count; i++) {
 		if (!state_takes_note(archived, notes->segment_bytes,
 			notes->list[i].wal))
@@ -147,7 +147,7 @@ state_apply_archived(struct state *state, const struct command *command,
 	}
 	if (!effect)
 		return state_ignored(why,
-		    "these archived files are already recorded");
+		    "these WAL files are already recorded as archived");
 	archived->noted_us = command->time_us;
 	return true;
 }
@@ -158,7 +158,7 @@ state_apply_pusher(struct state *state, const struct command *command,
 {
 	(void)index;
 	if (!archived_is_kept(state))
-		return state_ignored(why, "archiving is not configured");
+		return state_ignored(why, "WAL archiving is not configured");
 	state->archived.pusher_id = command->u.member_id;
 	state->archived.pusher_us = command->time_us;
 	return true;

@@ -405,8 +405,8 @@ state_decode_at(struct state *state, uint32_t known, struct reader *reader,
 	uint32_t level = reader_get_u8(reader);
 
 	if (level < LEVEL_FIRST || level > known) {
-		snprintf(errmsg, ERRMSG_MAX, "the state has format level %u, "
-		    "but this failoverd supports levels up to %u",
+		snprintf(errmsg, ERRMSG_MAX, "the cluster state has format "
+		    "level %u, but this failoverd supports levels up to %u",
 		    level, known);
 		memset(state, 0, sizeof(*state));
 		state->level = LEVEL_FIRST;
@@ -415,7 +415,8 @@ state_decode_at(struct state *state, uint32_t known, struct reader *reader,
 	if (codec_read(reader, format_of(level), state, sizeof(*state)) != 0 ||
 	    !is_sound(state)) {
 		snprintf(errmsg, ERRMSG_MAX,
-		    "the state is damaged near byte %zu", reader->pos);
+		    "the stored cluster state is damaged near byte %zu",
+		    reader->pos);
 		memset(state, 0, sizeof(*state));
 		return -1;
 	}

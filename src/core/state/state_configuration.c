@@ -74,7 +74,9 @@ state_apply_configuration(struct state *state, const struct command *command,
 	    (agreed->version == 0 || agreed->taken_back ||
 		memcmp(agreed->digest, change->id.digest,
 		    sizeof(agreed->digest)) != 0))
-		return state_ignored(why, "there is no change to revert");
+		return state_ignored(why,
+		    "there is no configuration change to "
+		    "revert");
 	*agreed = change->id;
 	for (i = 0; i < change->event_count; i++)
 		state_add_event(state, command->time_us, change->events[i]);

@@ -93,7 +93,8 @@ cannot_start(const struct state *state, const struct job *job)
 		return "the setting \"clones\" allows no more new nodes at "
 		    "once; wait for one to finish, or raise the setting";
 	if (state->watch.on && job->kind != JOB_CLONE)
-		return "the cluster is only observed";
+		return "the cluster is only observed (monitored but not "
+		    "managed)";
 	if (job->kind != JOB_SWITCHOVER && job->kind != JOB_RESTART)
 		return NULL;
 	if (state_phase(state) != REIGN_OPEN)
@@ -152,7 +153,8 @@ state_apply_job_start(struct state *state, const struct command *command,
 	}
 	job = state_free_job(state);
 	if (job == NULL)
-		return state_ignored(why, "%d jobs are running", JOBS_MAX);
+		return state_ignored(why, "%d jobs are running, which is the "
+		    "maximum", JOBS_MAX);
 	*job = command->u.job;
 	job->id = state->next_job_id++;
 	if (job->kind == JOB_SWITCHOVER && job->at_us != 0)
@@ -210,7 +212,7 @@ state_apply_job_step(struct state *state, const struct command *command,
 	member = state_member_by_id(state, job->member_id);
 	if (job->kind == JOB_CLONE && command->u.job_step.step != 0) {
 		if (job->step == JOB_STEP_UNDO)
-			return state_ignored(why, "job %u is being undone",
+			return state_ignored(why, "job %u is being rolled back",
 			    job->id);
 		if (command->u.job_step.step == JOB_STEP_UNDO &&
 		    member != NULL && member->phase >= MEMBER_READY)
@@ -304,7 +306,7 @@ end_all_jobs(struct state *state, uint64_t index)
 		job->step_index = index;
 		job->args[0] = '\0';
 		snprintf(job->text, sizeof(job->text), "cancelled: the cluster "
-		    "has a new generation");
+		    "has a new generation after force-quorum");
 	}
 }
 
@@ -382,7 +384,8 @@ state_apply_generation(struct state *state, const struct command *command,
 		    found->name);
 	if (found->phase != MEMBER_READY)
 		return state_ignored(why, "%s is %s", found->name,
-		    found->phase == MEMBER_WATCHED ? "only observed" :
+		    found->phase == MEMBER_WATCHED ? "only observed (monitored "
+		    "but not managed)" :
 		    "still being cloned");
 	for (i = 0; i < state->member_count; i++)
 		if (&state->members[i] != found)

@@ -81,7 +81,8 @@ state_apply_member_phase(struct state *state, const struct command *command,
 		return state_ignored(why, "no member has id %u",
 		    command->u.phase.id);
 	if (member->phase != MEMBER_READY && is_taken_back(state, member->id))
-		return state_ignored(why, "the clone of %s is being undone",
+		return state_ignored(why, "the clone of %s is being rolled "
+		    "back",
 		    member->name);
 	member->phase = command->u.phase.phase;
 	/* What was decided with its earlier life in mind is over. */
@@ -223,7 +224,8 @@ state_apply_member_renew(struct state *state, const struct command *command,
 	/* A coordinator that came later heard of the same loss. */
 	if (member->renewed_for == command->u.renew.agent_start &&
 	    command->u.renew.agent_start != 0)
-		return state_ignored(why, "\"%s\" already has its new identity",
+		return state_ignored(why, "\"%s\" already has a new member id "
+		    "after losing its state files",
 		    member->name);
 	member->renewed_for = command->u.renew.agent_start;
 	member->id = state->next_member_id++;
@@ -252,8 +254,8 @@ state_apply_member_store(struct state *state, const struct command *command,
 		return state_ignored(why, "no member has id %u",
 		    command->u.member_store.id);
 	if (command->u.member_store.generation <= member->store_generation)
-		return state_ignored(why, "the version of the state files of "
-		    "%s is already recorded as %llu", member->name,
+		return state_ignored(why, "the cluster has already recorded "
+		    "that %s is at state file version %llu", member->name,
 		    (unsigned long long)member->store_generation);
 	member->store_generation = command->u.member_store.generation;
 	return true;
@@ -277,8 +279,8 @@ state_apply_maintenance(struct state *state, const struct command *command,
 		    member->name);
 	/* Its time was up; meanwhile it may have been given more. */
 	if (command->based_on != 0 && command->based_on != state->version)
-		return state_ignored(why, "the decision was based on state "
-		    "version %llu, but the current version is %llu",
+		return state_ignored(why, "the decision was based on an "
+		    "outdated cluster state (version %llu, now %llu)",
 		    (unsigned long long)command->based_on,
 		    (unsigned long long)state->version);
 	member->maintenance_us = command->u.maintenance.until_us;
@@ -315,8 +317,9 @@ state_apply_member_reclone(struct state *state,
 		    command->u.reclone.id);
 	if (command->u.reclone.done != 0) {
 		if (member->reclone != command->u.reclone.done)
-			return state_ignored(why, "no clone of incarnation %u "
-			    "was requested", command->u.reclone.done);
+			return state_ignored(why, "no request is pending to "
+			    "replace copy %u of the data directory with a new "
+			    "clone", command->u.reclone.done);
 		member->reclone = 0;
 		return true;
 	}

@@ -42,12 +42,13 @@ state_apply_seal(struct state *state, const struct command *command,
 	const struct reign *reign = state_reign(state);
 
 	if (state->watch.on)
-		return state_ignored(why, "the cluster is only observed");
+		return state_ignored(why, "the cluster is only observed "
+		    "(monitored but not managed)");
 	if (reign == NULL || command->u.seal.epoch !=
 	    state_next_epoch(state) ||
 	    command->u.seal.epoch <= state->seal)
-		return state_ignored(why, "epoch %llu is not the next one to "
-		    "seal",
+		return state_ignored(why, "a failover cannot seal epoch %llu, "
+		    "because that epoch is not the next one",
 		    (unsigned long long)command->u.seal.epoch);
 	state->seal = command->u.seal.epoch;
 	state->seal_index = index;
@@ -78,7 +79,8 @@ state_apply_fetch(struct state *state, const struct command *command,
 
 	if (state_phase(state) != REIGN_SEALING ||
 	    command->u.fetch.epoch != state->seal)
-		return state_ignored(why, "there is no seal for epoch %llu",
+		return state_ignored(why, "no failover is in progress for "
+		    "epoch %llu",
 		    (unsigned long long)command->u.fetch.epoch);
 	if (target == NULL || source == NULL || target == source ||
 	    !target->has_data || !source->has_data)
@@ -114,7 +116,8 @@ state_apply_promote(struct state *state, const struct command *command,
 
 	if (last == NULL || command->u.promote.epoch != state->seal ||
 	    command->u.promote.epoch <= last->epoch)
-		return state_ignored(why, "there is no seal for epoch %llu",
+		return state_ignored(why, "no failover is in progress for "
+		    "epoch %llu",
 		    (unsigned long long)command->u.promote.epoch);
 	/* Whatever was decided: never somebody who is not there. */
 	if (member == NULL || !member->has_data || member->incarnation !=
@@ -192,7 +195,8 @@ state_apply_opened(struct state *state, const struct command *command,
 		return state_ignored(why, "no promotion is in progress");
 	reign = &state->reigns[state->reign_count - 1];
 	if (reign->epoch != command->u.opened.epoch)
-		return state_ignored(why, "epoch %llu is not the newest",
+		return state_ignored(why, "epoch %llu is not the newest epoch "
+		    "of the cluster",
 		    (unsigned long long)command->u.opened.epoch);
 	reign->opened = true;
 	reign->timeline = command->u.opened.timeline;
@@ -231,12 +235,13 @@ state_apply_sync_begin(struct state *state, const struct command *command,
 	if (reign == NULL || (state->seal > reign->epoch &&
 	    !RULE_OFF("cover-frozen")) ||
 	    command->u.sync_begin.epoch != reign->epoch)
-		return state_ignored(why, "the cover of epoch %llu can no "
-		    "longer be changed",
+		return state_ignored(why, "the synchronous standbys recorded "
+		    "for epoch %llu can no longer be changed",
 		    (unsigned long long)command->u.sync_begin.epoch);
 	cover = newest_cover(state, reign->epoch);
 	if (cover == NULL)
-		return state_ignored(why, "epoch %llu has no cover",
+		return state_ignored(why, "no synchronous standbys are "
+		    "recorded for epoch %llu",
 		    (unsigned long long)reign->epoch);
 	wide = *cover;
 	if (RULE_OFF("cover-is-union"))
@@ -283,8 +288,8 @@ state_apply_sync_done(struct state *state, const struct command *command,
 	(void)index;
 	if (reign == NULL || state->seal > reign->epoch ||
 	    command->u.sync_done.epoch != reign->epoch)
-		return state_ignored(why, "the cover of epoch %llu can no "
-		    "longer be changed",
+		return state_ignored(why, "the synchronous standbys recorded "
+		    "for epoch %llu can no longer be changed",
 		    (unsigned long long)command->u.sync_done.epoch);
 	if (command->u.sync_done.version != state->sync_version &&
 	    !RULE_OFF("list-version"))
@@ -292,7 +297,8 @@ state_apply_sync_done(struct state *state, const struct command *command,
 		    "changed again");
 	cover = newest_cover(state, reign->epoch);
 	if (cover == NULL)
-		return state_ignored(why, "epoch %llu has no cover",
+		return state_ignored(why, "no synchronous standbys are "
+		    "recorded for epoch %llu",
 		    (unsigned long long)reign->epoch);
 	/*
 	 * A list that can acknowledge nothing has been caught up with by
@@ -320,8 +326,8 @@ state_apply_cover_drop(struct state *state, const struct command *command,
 	reign = &state->reigns[state->reign_count - 1];
 	if (state->seal > reign->epoch ||
 	    command->u.cover_drop.epoch >= reign->epoch)
-		return state_ignored(why, "the covers cannot be dropped at "
-		    "this point");
+		return state_ignored(why, "the records of earlier synchronous "
+		    "standbys cannot be dropped yet");
 	for (i = 0; i < state->cover_count; i++)
 		if (state->covers[i].epoch > command->u.cover_drop.epoch)
 			state->covers[kept++] = state->covers[i];
@@ -348,8 +354,8 @@ state_apply_followed(struct state *state, const struct command *command,
 	reign = &state->reigns[state->reign_count - 1];
 	if (reign->epoch != command->u.followed.epoch ||
 	    reign->record.followers_ms != MS_UNKNOWN)
-		return state_ignored(why, "epoch %llu has ended, or its "
-		    "standbys' reconnection time is already recorded",
+		return state_ignored(why, "epoch %llu has ended, or the time "
+		    "that its standbys took to reconnect is already recorded",
 		    (unsigned long long)command->u.followed.epoch);
 	reign->record.followers_ms = command->u.followed.followers_ms;
 	count_phase(state, &reign->record, PHASE_FOLLOWERS);

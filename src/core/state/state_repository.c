@@ -77,7 +77,9 @@ state_apply_repository(struct state *state, const struct command *command,
 		return state_ignored(why, "a restore is in progress");
 	if (spec->place[0] == '\0') {
 		if (!repository_is_set(state, number))
-			return state_ignored(why, "there is no repository");
+			return state_ignored(why,
+			    "there is no backup "
+			    "repository");
 		remove_repository(state, number);
 		return true;
 	}
@@ -87,11 +89,10 @@ state_apply_repository(struct state *state, const struct command *command,
 		    "invalid repository location or stanza");
 	if (number > 0 && !repository_is_set(state, 0))
 		return state_ignored(why,
-		    "the first repository is not "
-		    "configured yet");
+		    "the first backup repository is not configured yet");
 	if (is_same(spec, &state->repositories[1 - number].spec))
 		return state_ignored(why,
-		    "the other repository already uses this location");
+		    "the other backup repository already uses this location");
 	if (is_same(spec, &repository->spec)) {
 		repository->spec = *spec;
 		repository->backup.failures = 0;
@@ -185,7 +186,7 @@ state_apply_backup_job(struct state *state, const struct command *command,
 	(void)index;
 	if (!repository_is_set(state, update->number) ||
 	    state->reign_count == 0)
-		return state_ignored(why, "there is no repository");
+		return state_ignored(why, "there is no backup repository");
 	switch (update->change) {
 	case BACKUP_JOB_WANT:
 		repository->wanted |= (uint8_t)(1U << update->run.backup_job);

@@ -34,7 +34,7 @@ begin(struct state *state, const struct restore *wanted, char *why)
 	if (member == NULL || !member->has_data ||
 	    member->phase != MEMBER_READY)
 		return state_ignored(why,
-		    "that node is not a member, or is a witness");
+		    "the chosen node is not a cluster member, or is a witness");
 	for (i = 0; i < state->reign_count; i++)
 		if (state->reigns[i].timeline > newest)
 			newest = state->reigns[i].timeline;
@@ -206,7 +206,7 @@ state_apply_restore(struct state *state, const struct command *command,
 	struct restore *restore = &state->restore;
 
 	if (state->level < LEVEL_BACKUP || state->reign_count == 0)
-		return state_ignored(why, "there is no repository");
+		return state_ignored(why, "there is no backup repository");
 	if (change == RESTORE_BEGIN)
 		return begin(state, update, why);
 	if (update->timeline != restore->timeline ||
@@ -214,7 +214,7 @@ state_apply_restore(struct state *state, const struct command *command,
 		return state_ignored(why,
 		    restore->step == RESTORE_TAKEN ?
 			"the restored copy has already been accepted" :
-			"the restored copy no longer exists");
+			"the restored copy of the database no longer exists");
 	if (change == RESTORE_TAKE)
 		return take(state, command, index, why);
 	if (change == RESTORE_CLOSE) {

@@ -54,15 +54,16 @@ state_apply_secret(struct state *state, const struct command *command,
 		break;
 	case SECRET_TAKE:
 		if (mark == 0 || mark != secret->next)
-			return state_ignored(why, "another %s is now being "
-			    "distributed", secret_text(kind));
+			return state_ignored(why, "a different %s is now being "
+			    "distributed to the members", secret_text(kind));
 		secret->mark = mark;
 		secret->next = 0;
 		secret->fading = kind == SECRET_CA;
 		break;
 	case SECRET_SETTLE:
 		if (!secret->fading || mark != secret->mark)
-			return state_ignored(why, "another %s is in effect",
+			return state_ignored(why, "a different %s is now in "
+			    "effect in the cluster",
 			    secret_text(kind));
 		secret->fading = false;
 		break;
@@ -146,22 +147,22 @@ state_apply_member_key(struct state *state, const struct command *command,
 	switch (command->u.key.change) {
 	case KEY_ORDER:
 		if (member->key_ordered != 0)
-			return state_ignored(why, "a new key has already been "
-			    "ordered for %s", member->name);
+			return state_ignored(why, "a key rotation has already "
+			    "been requested for %s", member->name);
 		member->key_ordered = index;
 		return true;
 	case KEY_OFFER:
 		if (member->key_ordered == 0 || is_zero(hash))
-			return state_ignored(why, "no new key was ordered for "
-			    "%s",
+			return state_ignored(why, "no key rotation was "
+			    "requested for %s",
 			    member->name);
 		memcpy(member->next_key, hash, sizeof(member->next_key));
 		return true;
 	case KEY_TAKE:
 		if (is_zero(hash) || memcmp(member->next_key, hash,
 		    sizeof(member->next_key)) != 0)
-			return state_ignored(why, "a different key is expected "
-			    "for %s", member->name);
+			return state_ignored(why, "the key does not match the "
+			    "new key expected for %s", member->name);
 		revoke(state, member->key_hash);
 		state_pardon_key(state, hash);
 		memcpy(member->key_hash, hash, sizeof(member->key_hash));

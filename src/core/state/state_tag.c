@@ -40,8 +40,8 @@ mark_direct(struct member *member, const struct command *command, char *why)
 {
 	if (command->u.mark.value > DIRECT_FAILED || member->upstream_id == 0 ||
 	    member->direct == command->u.mark.value)
-		return state_ignored(why, "%s already streams from the right "
-		    "node", member->name);
+		return state_ignored(why, "the upstream that %s streams from "
+		    "does not need to change", member->name);
 	member->direct = command->u.mark.value;
 	member->direct_us = command->time_us;
 	return true;

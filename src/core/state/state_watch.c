@@ -150,14 +150,13 @@ state_apply_seen(struct state *state, const struct command *command,
 	const struct reign *reign = state_reign(state);
 
 	if (!state->watch.on || state_handed_over(state) != NULL)
-		return state_ignored(why,
-		    "the cluster is not in observed mode");
+		return state_ignored(why, "the cluster is not in observe mode");
 	if (update->missed && state_open_outage(state) != NULL)
 		return state_ignored(why,
 		    "the loss of the primary is already recorded");
 	if (!update->missed &&
 	    (member == NULL || member->phase != MEMBER_WATCHED))
-		return state_ignored(why, "that node is not observed");
+		return state_ignored(why, "the node is not in observe mode");
 	state->version++;
 	if (update->missed) {
 		miss_primary(state, command);
@@ -234,7 +233,7 @@ state_cannot_hand_over(const struct state *state, const struct member *member,
 	case CHANGE_TAKE:
 		if (member->phase != MEMBER_WATCHED || moving != NULL ||
 		    member->leaving)
-			return "is not in observed mode";
+			return "is not in observe mode";
 		return (state->watch.on ? leads || RULE_OFF("taken-first") :
 					  state_phase(state) == REIGN_OPEN) ?
 		    NULL :
@@ -328,8 +327,7 @@ state_apply_handover(struct state *state, const struct command *command,
 	if (member == NULL || state->level < LEVEL_WATCH ||
 	    state->reign_count == 0)
 		return state_ignored(why,
-		    "there is no member with id %u that "
-		    "can be observed",
+		    "no member with id %u can be adopted or handed back",
 		    update->member_id);
 	cannot = state_cannot_hand_over(state, member, update->change);
 	if (cannot != NULL)

@@ -192,7 +192,8 @@ check_upstream(const struct state *state, const struct member *member,
 	if (upstream->phase != MEMBER_READY || upstream->leaving)
 		return refuse(errmsg, upstream->name, upstream->leaving ?
 		    "is leaving the cluster" : upstream->phase == MEMBER_WATCHED ?
-		    "is only observed" : "is still being cloned");
+		    "is only observed (monitored but not managed)"
+		    : "is still being cloned");
 	/* An older program may have made a circle further up: bounded. */
 	for (i = 0; above != NULL && i < MEMBERS_MAX; i++) {
 		if (above == member) {
