@@ -30,8 +30,8 @@ raft_applied(void *arg, const struct raft_entry *entry, uint64_t index,
 	if (entry->type == RAFT_ENTRY_COMMAND) {
 		if (!effect)
 			log_info("agree",
-			    "cluster log entry %llu had no "
-			    "effect: %s",
+			    "cluster log entry %llu had no effect on the "
+			    "cluster state: %s",
 			    (unsigned long long)index, why);
 		else if (state->event_count > 0) {
 			const struct event *event =
@@ -104,8 +104,8 @@ raft_promise_kept(void *arg, uint64_t promise)
 
 	agent->lease.voter.promise = promise;
 	log_info("seal",
-	    "this node is now sealed: it will no longer take part in any epoch "
-	    "before epoch %llu",
+	    "this node is now sealed for a change of primary: it will no "
+	    "longer replicate or accept writes in any epoch before epoch %llu",
 	    (unsigned long long)promise);
 	local_ask_turn(&agent->local, TURN_REPORT);
 }

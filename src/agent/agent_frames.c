@@ -56,7 +56,10 @@ on_report(struct agent *agent, const char *from, const uint8_t *data,
 
 	reader_init(&reader, data, len);
 	if (wire_get_report(&reader, &report) != 0) {
-		log_warning("say", "received a malformed report from %s", from);
+		log_warning("say",
+		    "received a malformed report from the agent "
+		    "of %s",
+		    from);
 		return;
 	}
 	if (member == NULL || member->id != report.member_id)

@@ -247,8 +247,8 @@ end_without_workers(void)
 	for (kind = 0; kind < WORKERS_KIND_COUNT; kind++)
 		if (workers_busy_ms(kind) > 0)
 			log_warning("stop",
-			    "abandoning an operation that has been waiting for "
-			    "%s for %lld s",
+			    "the agent is exiting and abandoning an operation "
+			    "that has been waiting for %s for %lld s",
 			    workers_resource(kind),
 			    (long long)(workers_busy_ms(kind) / 1000));
 	peers_flush(agent->local.peers);

@@ -63,7 +63,7 @@ paused(struct pooler *pooler, const struct pooler_job *job)
 	if (work->blocked_by[0] != '\0') {
 		pooler->holding = !work->over;
 		log_info("pooler", "PgBouncer cannot pause until %s ends; "
-		    "other clients may continue in the meantime",
+		    "other clients can keep working in the meantime",
 		    work->blocked_by);
 		return;
 	}
@@ -139,7 +139,8 @@ note_findings(const struct pooler *pooler, const struct pooler_work *work)
 	else
 		check_note(pooler->checker, CHECK_PGBOUNCER_TIMEOUTS,
 		    work->reached > 0 ? CHECK_PASS : CHECK_NONE, "",
-		    "PgBouncer would notice a lost host");
+		    "PgBouncer would notice a lost host quickly with its "
+		    "current timeout settings");
 }
 
 /*

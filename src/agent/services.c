@@ -148,8 +148,10 @@ frame(struct agent_services *table, const char *node, uint8_t type,
 	else if (type == FRAME_SECRET)
 		secrets_frame(&services->membership.secrets, node, data, len);
 	else
-		log_debug("join", "ignoring a message of type %u from %s", type,
-		    node);
+		log_debug("join",
+		    "ignoring a message of type %u from the "
+		    "agent of %s",
+		    type, node);
 }
 
 static void

@@ -112,10 +112,11 @@ handed_over(void *arg, json_t *line)
 	    EXIT_CANNOT_TELL;
 
 	if (exit_status == EXIT_DONE)
-		log_info("stop", "handed over before shutting down: %s", text);
+		log_info("stop", "handed over the primary role before shutting "
+		    "down: %s", text);
 	else
-		log_warning("stop", "could not hand over before shutting down: "
-		    "%s", text);
+		log_warning("stop", "could not hand over the primary role "
+		    "before shutting down: %s", text);
 	leave->answered = true;
 	leave->given_up = exit_status == EXIT_BEGUN_FAILED;
 }
@@ -162,8 +163,9 @@ look_at_hand_over(struct leave *leave)
 	    !is_late(leave, HAND_OVER_DEADLINE_MS))
 		ask_for_switchover(leave);
 	if (!leave->answered && unheard) {
-		log_warning("stop", "could not hand over before shutting down: "
-		    "a majority of the voters is not reachable");
+		log_warning("stop", "could not hand over the primary role "
+		    "before shutting down: a majority of the voters is not "
+		    "reachable");
 		leave->answered = true;
 	}
 	if (!leave->answered && !over &&
@@ -286,7 +288,8 @@ leave_execute(struct leave *leave)
 
 	if (leave->phase != PHASE_EXECUTE)
 		return;
-	log_info("start", "executing \"%s\" in place", leave->program);
+	log_info("start", "restarting the agent by executing \"%s\" in place",
+	    leave->program);
 	leave->argv[0] = leave->program;
 	/* Whatever some library has opened stays here. */
 	(void)close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);

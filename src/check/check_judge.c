@@ -418,19 +418,20 @@ judge_wal_kept(const struct check_facts *f, struct check_finding *finding)
 	    "NODE";
 	char fix[CHECK_FIX_MAX + 1];
 
-	pass(finding, "wal_keep_size is %ld MB, no slot has lost WAL", keep);
+	pass(finding, "wal_keep_size is %ld MB, and no replication slot has "
+	    "lost WAL", keep);
 	if (f->slot_lost.name[0] != '\0' &&
 	    strcmp(f->slot_lost.value, "lost") == 0) {
 		snprintf(fix, sizeof(fix), "failoverctl reclone %s", member);
-		say(finding, CHECK_FAIL, fix, "slot %s has lost WAL that its "
-		    "standby needs", f->slot_lost.name);
+		say(finding, CHECK_FAIL, fix, "replication slot %s has lost "
+		    "WAL that its standby needs", f->slot_lost.name);
 	} else if (f->slot_lost.name[0] != '\0') {
 		snprintf(fix, sizeof(fix), "Start the agent of %s, or keep more "
 		    "WAL by running this SQL on this node: "
 		    "ALTER SYSTEM SET max_slot_wal_keep_size = '...';"
 		    RELOAD_TOO, member);
-		say(finding, CHECK_WARN, fix, "slot %s is about to lose WAL "
-		    "that its standby needs", f->slot_lost.name);
+		say(finding, CHECK_WARN, fix, "replication slot %s is about to "
+		    "lose WAL that its standby needs", f->slot_lost.name);
 	}
 	if (keep < WAL_KEEP_MIN_MB)
 		say(finding, CHECK_WARN, "On this node: ALTER SYSTEM RESET "
@@ -524,7 +525,8 @@ judge_logical(const struct check_facts *f, struct check_finding *finding)
 {
 	if (f->other_data_members == 0)
 		return;
-	pass(finding, "no logical slot would be lost in a failover");
+	pass(finding, "no logical replication slot would be lost in a "
+	    "failover");
 	if (f->logical.name[0] == '\0')
 		return;
 	say(finding, CHECK_WARN, f->pg_major >= 19 && !is_set_to(f,
@@ -658,7 +660,8 @@ judge_host(const struct check_facts *f,
 	bool ours = f->has_data && f->files_known && f->server_expected;
 
 	if (ours && f->start_conf[0] != '\0') {
-		pass(finding, "start.conf is disabled");
+		pass(finding, "start.conf is set to \"disabled\", so the "
+		    "operating system does not start PostgreSQL");
 		snprintf(fix, sizeof(fix), "On this node: echo disabled > "
 		    "%.500s", f->start_conf);
 		if (strcmp(f->start_word, "disabled") != 0)
@@ -692,13 +695,13 @@ static const char *
 room_for(unsigned kind)
 {
 	if (kind == SPACE_STATE)
-		return "Free some space: an agent that cannot write the "
+		return "Free some disk space: an agent that cannot write the "
 		    "cluster state cannot vote.";
 	if (kind == SPACE_WAL)
 		return "Free some space, or find out what is retaining WAL: "
 		    "SELECT slot_name, active, wal_status FROM "
 		    "pg_replication_slots; SELECT * FROM pg_stat_archiver;";
-	return "Free some space: a full disk stops PostgreSQL.";
+	return "Free some disk space: a full disk stops PostgreSQL.";
 }
 
 static void
@@ -737,7 +740,7 @@ judge_disk(const struct check_facts *f, struct check_finding *finding)
 		    CHECK_DEADLINE_MS);
 		return;
 	}
-	pass(finding, "there is enough free space");
+	pass(finding, "there is enough free disk space");
 	for (i = 0; i < SPACE_COUNT; i++)
 		if (f->disk[i].path[0] != '\0')
 			judge_space(f, i, finding);

@@ -72,7 +72,8 @@ try_servers(struct tls_trial *trial, char *text)
 		return CHECK_WARN;
 	}
 	snprintf(text, ERRMSG_MAX,
-	    "this node supports that sslmode as both server and client");
+	    "this node supports the configured replication sslmode as both "
+	    "server and client");
 	return CHECK_PASS;
 }
 

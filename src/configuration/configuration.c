@@ -201,7 +201,8 @@ configuration_load(const char *text, const struct configuration_id *id,
 	SHA256((const unsigned char *)text, strlen(text), digest);
 	if (memcmp(digest, id->digest, sizeof(digest)) != 0) {
 		fail(errmsg,
-		    "the configuration is damaged: its digest does not match");
+		    "the configuration is damaged: its checksum does not match "
+		    "its contents");
 		return NULL;
 	}
 	document = json_loads(text, 0, NULL);

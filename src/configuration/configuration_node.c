@@ -178,7 +178,7 @@ check_rules(const struct postgres *pg, const json_t *document, bool ident,
 	    json_number_of(json_object_get(list, "replaces"), file.digest) !=
 		version)
 		result = fail(errmsg,
-		    "\"%s\" was edited while this change was "
+		    "file \"%s\" was edited while the configuration change was "
 		    "being prepared",
 		    file.path);
 	if (result == 0)

@@ -96,8 +96,8 @@ configuration_store_piece(const char *state_dir,
 	if (size > CONFIGURATION_TEXT_MAX || offset > size ||
 	    piece[0] == '\0' || strlen(piece) > size - offset)
 		return fail(errmsg,
-		    "received a piece of the configuration with an invalid "
-		    "offset or size");
+		    "received a chunk of the cluster's configuration with an "
+		    "invalid offset or size");
 	if (mkdir(directory_of(state_dir, path), 0700) == 0 &&
 	    file_sync_parent(path, errmsg) != 0)
 		return -1;

@@ -59,7 +59,9 @@ rule_file_prepare(struct rule_file *file, const json_t *list, char *errmsg)
 	char *shared = configuration_to_bytes(json_object_get(list, "text"));
 
 	if (shared == NULL)
-		return fail(errmsg, "the configuration has no contents for %s",
+		return fail(errmsg,
+		    "the cluster's configuration does not "
+		    "include the contents of %s",
 		    RULES_FILE(file->ident));
 	file->next = rule_list_merge(shared,
 	    file->text != NULL ? file->text : "", file->ident, errmsg);

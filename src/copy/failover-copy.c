@@ -154,7 +154,7 @@ write_label(struct copy *copy, lsn_t *from, char *errmsg)
 		    strlen(start), " "), at + strlen(start));
 	if (lsn_parse(text, from) != 0)
 		rc = fail(errmsg, "could not get the WAL start location of the "
-		    "backup from the source");
+		    "backup from the source server");
 	if (copy->stage != NULL) {
 		stage_path(copy->data_dir, "backup_label", path);
 		stage_file(copy->stage, "backup_label");
@@ -254,8 +254,8 @@ run(struct copy *copy, const char *slot, char *errmsg)
 	const lsn_t anywhere = { 0 };
 	lsn_t from;
 
-	if (check_slot(copy, slot, anywhere, "the source is not yet retaining "
-	    "WAL for this copy",
+	if (check_slot(copy, slot, anywhere, "the replication slot on the "
+	    "source server is not yet retaining WAL for this copy",
 	    errmsg) != 0 || begin_backup(copy, errmsg) != 0 ||
 	    tree_read(copy, errmsg) != 0 || (copy->stage != NULL &&
 	    stage_begin(copy->stage, copy->data_dir, errmsg) != 0) ||
@@ -389,7 +389,8 @@ main(int argc, char **argv)
 		    rewind_stage(&copy, conf, argv[optind], argv[optind + 1],
 		    errmsg) : run(&copy, slot, errmsg);
 	if (rc == 0 && conf == NULL)
-		fprintf(stderr, "%llu of %llu kB had to be sent\n",
+		fprintf(stderr, "%llu of %llu kB had to be sent by the source "
+		    "server\n",
 		    (unsigned long long)(copy.sent / 1024),
 		    (unsigned long long)(copy.total / 1024));
 	else if (rc != 0)

@@ -218,7 +218,9 @@ pass_copy(struct relay_session *s, const PGresult *res)
 		    PQputCopyData(s->conn, s->body, (int)s->len) != 1)
 			return copy_blame(s->conn, s->errmsg);
 	if (type != 'c' || read_body(s) != 0)
-		return fail(s->errmsg, "pg_rewind did not finish its COPY");
+		return fail(s->errmsg,
+		    "pg_rewind did not finish sending the "
+		    "data for its COPY command");
 	return PQputCopyEnd(s->conn, NULL) == 1 ?
 	    0 :
 	    copy_blame(s->conn, s->errmsg);
@@ -277,8 +279,8 @@ handle_parse(struct relay_session *s)
 
 	if (*sql != NULL && sql != &s->prepared[0])
 		return fail(s->errmsg,
-		    "pg_rewind prepared a second named statement, which is not "
-		    "supported");
+		    "pg_rewind created a second named prepared statement, but "
+		    "failover-copy supports only one");
 	free(*sql);
 	*sql = strdup(get_string(s));
 	put_head(s, '1', 0);
@@ -297,7 +299,8 @@ handle_bind(struct relay_session *s)
 	if (sql == NULL || get_is_binary(s) ||
 	    (count = get_number(s, 2)) > PARAMS_MAX)
 		return fail(s->errmsg,
-		    "pg_rewind sent parameters that cannot be forwarded");
+		    "pg_rewind sent query parameters that cannot be forwarded "
+		    "to the source server");
 	for (i = 0; i < count; i++) {
 		len = get_number(s, 4);
 		if (len == NULL_LENGTH)
@@ -335,7 +338,8 @@ handle_message(struct relay_session *s, int type)
 		return pass_statement(s, s->bound, s->binary);
 	if (type != 'Q' && type != 'S')
 		return fail(s->errmsg,
-		    "pg_rewind sent a message of unsupported type %d", type);
+		    "pg_rewind sent a protocol message of unsupported type %d",
+		    type);
 	if (type == 'Q' && pass_statement(s, s->body, false) != 0)
 		return -1;
 	put_ready(s);

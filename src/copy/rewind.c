@@ -529,7 +529,8 @@ note_new(struct rewind *rewind, const char *relative, const char *staged,
 		return 0;
 	if (exists && (local.st_mode & S_IFMT) != (st->st_mode & S_IFMT))
 		return fail(errmsg,
-		    "\"%.300s\" has a different file type on the source",
+		    "\"%.300s\" has a different file type on the source server "
+		    "than on this node",
 		    relative);
 	if (S_ISLNK(st->st_mode)) {
 		if (!exists)
@@ -632,8 +633,8 @@ rewind_stage(struct copy *copy, const char *conf, const char *conninfo,
 	 */
 	else if (rc == 0 && !rewind.saw_chunks)
 		rc = fail(errmsg,
-		    "pg_rewind did not report what it wrote; this version of "
-		    "pg_rewind is not supported");
+		    "pg_rewind did not report which files it wrote; this "
+		    "version of pg_rewind is not supported");
 	else if (rc == 0)
 		rc = copy_connect(copy, conninfo, errmsg) != 0 ||
 			wal_fetch(copy, from, errmsg) != 0 ||

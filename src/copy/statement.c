@@ -58,7 +58,9 @@ statement_fill(PGconn *conn, const char *sql, int param_count,
 	if (out != NULL && fclose(out) == 0 && good)
 		return text;
 	free(text);
-	fail(errmsg, "could not substitute the parameters of a statement");
+	fail(errmsg,
+	    "could not substitute the parameter values into an SQL "
+	    "statement from pg_rewind");
 	return NULL;
 }
 
@@ -112,7 +114,8 @@ statement_make_binary(PGresult *res, char *errmsg)
 			if (!PQgetisnull(res, row, column) &&
 			    !set_binary(res, row, column))
 				return fail(errmsg,
-				    "could not convert a value of type %u",
+				    "could not convert a query result value "
+				    "with type OID %u to binary format",
 				    PQftype(res, column));
 	return 0;
 }

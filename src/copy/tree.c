@@ -121,8 +121,8 @@ tree_read(struct copy *copy, char *errmsg)
 		if (!is_inside(PQgetvalue(res, i, 0)) ||
 		    PQgetlength(res, i, 3) >= CONF_PATH_MAX) {
 			PQclear(res);
-			return fail(errmsg, "the source has a file with an "
-			    "invalid name");
+			return fail(errmsg, "the source server's data "
+			    "directory contains a file with an invalid name");
 		}
 		entry->path = strdup(PQgetvalue(res, i, 0));
 		entry->size = strtoull(PQgetvalue(res, i, 1), NULL, 10);
@@ -293,7 +293,7 @@ prune_one(struct copy *copy, const char *relative, const char *name,
 	    entry->is_directory)
 		return copy->stage == NULL ? remove_one(path, errmsg) :
 		    fail(errmsg, "\"%.300s\" has a different file type on the "
-		    "source",
+		    "source server than on this node",
 		    inside);
 	return entry->is_directory ? prune(copy, inside, errmsg) : 0;
 }
@@ -407,7 +407,7 @@ make_staged(const struct copy *copy, const struct entry *entry,
 	if (lstat(path, &st) == 0 && !S_ISDIR(st.st_mode) &&
 	    (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)))
 		return fail(errmsg, "\"%.300s\" has a different file type on "
-		    "the source", entry->path);
+		    "the source server than on this node", entry->path);
 	stage_path(copy->data_dir, entry->path, staged);
 	return mkdir(staged, 0700) == 0 ? 0 : give_up("create directory",
 	    staged, errmsg);

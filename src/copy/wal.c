@@ -54,7 +54,7 @@ wal_ask_flushed(struct copy *copy, lsn_t *lsn, char *errmsg)
 	return lsn_parse(text, lsn) == 0 ?
 	    0 :
 	    fail(errmsg,
-		"could not get the current WAL position of the source");
+		"could not get the current WAL position of the source server");
 }
 
 /*
@@ -80,7 +80,8 @@ fetch_part(struct copy *copy, int fd, const char *name, uint64_t at,
 		return -1;
 	if ((uint64_t)PQgetlength(res, 0, 0) != len)
 		rc = fail(errmsg,
-		    "WAL file %s is no longer available on the source", name);
+		    "WAL file %s is no longer available on the source server",
+		    name);
 	else if (pwrite(fd, PQgetvalue(res, 0, 0), len, (off_t)at) !=
 	    (ssize_t)len)
 		rc = file_error("write file", name, errmsg);
@@ -158,7 +159,7 @@ wal_fetch(struct copy *copy, lsn_t from, char *errmsg)
 	segment = strtoull(text, NULL, 10);
 	if (segment == 0)
 		return fail(errmsg,
-		    "could not get the WAL segment size of the source");
+		    "could not get the WAL segment size of the source server");
 	for (at = from.value - from.value % WAL_PAGE; rc == 0 && at < to.value;
 	     at = end) {
 		end = at - at % segment + segment;

@@ -81,7 +81,7 @@ input_open(const char *text, char *errmsg)
 		fd = memfd_create("stdin", MFD_CLOEXEC);
 	if (fd == -1) {
 		snprintf(errmsg, ERRMSG_MAX, "could not open standard input "
-		    "for a program: %s", strerror(errno));
+		    "for a child process: %s", strerror(errno));
 		return -1;
 	}
 	len = text == NULL ? 0 : strlen(text);
@@ -90,8 +90,9 @@ input_open(const char *text, char *errmsg)
 		if (n == -1 && errno == EINTR)
 			continue;
 		if (n <= 0) {
-			snprintf(errmsg, ERRMSG_MAX, "could not write standard "
-			    "input for a program: %s", strerror(errno));
+			snprintf(errmsg, ERRMSG_MAX, "could not write the "
+			    "standard input of a child process: %s",
+			    strerror(errno));
 			close(fd);
 			return -1;
 		}

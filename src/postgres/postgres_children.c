@@ -308,7 +308,8 @@ postgres_end_copiers(const struct postgres *pg, char *errmsg)
 		(void)nanosleep(&pause, NULL);
 	}
 	return fail(errmsg,
-	    "could not terminate a program that is writing to \"%.300s\"",
+	    "could not terminate a program that is writing to data directory "
+	    "\"%.300s\"",
 	    pg->data_dir);
 }
 

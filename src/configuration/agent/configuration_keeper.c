@@ -73,7 +73,7 @@ queue(struct keeper_job *job, enum workers_kind kind, uv_work_cb run,
 	if (workers_queue(job->keeper->server->local->loop, kind, &job->work,
 		run, done) == 0)
 		return;
-	job->result = fail(job->errmsg, "could not start a thread");
+	job->result = fail(job->errmsg, "could not start a worker thread");
 	finish(job);
 }
 

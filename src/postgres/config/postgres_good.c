@@ -419,7 +419,9 @@ write_instead(const struct postgres *pg, const char *name, const char *because,
 		return -1;
 	if (postgres_quote_setting(includes, first, sizeof(first)) != 0 ||
 	    postgres_quote_setting(pg->owned_file, second, sizeof(second)) != 0)
-		return fail(errmsg, "path \"%.300s\" cannot be included",
+		return fail(errmsg,
+		    "path \"%.300s\" cannot be included in a "
+		    "PostgreSQL configuration file",
 		    includes);
 	snprintf(text, sizeof(text),
 	    "# Written by failoverd: PostgreSQL was started with this file, "
@@ -569,7 +571,9 @@ postgres_fall_back_conf(const struct postgres *pg, const char *config_file,
 	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) != 0)
 		return -1;
 	if (access(kept, F_OK) != 0)
-		return fail(errmsg, "no previous configuration has been saved");
+		return fail(errmsg,
+		    "no previous configuration has been saved "
+		    "for PostgreSQL");
 	if (write_started(pg, kept, path, errmsg) != 0)
 		return -1;
 	result = test_config(pg, path, words, sizeof(words), errmsg);

@@ -297,8 +297,10 @@ describe_unknown(struct postgres_override *override, bool standby)
 		{ "recovery_min_apply_delay",
 		    "the value of the node's apply_delay tag", true },
 		{ "synchronous_standby_names",
-		    "its own choice of synchronous standbys", false },
-		{ "synchronized_standby_slots", "a list of the standbys' slots",
+		    "the synchronous standbys that it chooses", false },
+		{ "synchronized_standby_slots",
+		    "a list of the standbys' "
+		    "replication slots",
 		    false },
 	};
 	size_t i;

@@ -173,15 +173,21 @@ static const struct {
 } lost_options[] = {
 	{ "sslcert", NULL,
 	    "members log in with a SCRAM password, not a client certificate" },
-	{ "sslcertmode", "require", "members need no client certificate" },
+	{ "sslcertmode", "require",
+	    "cluster members connect without a client "
+	    "certificate" },
 	{ "sslcrl", NULL,
-	    "members read revoked certificates only from "
+	    "members read the certificate revocation list only from "
 	    "~/.postgresql/root.crl" },
 	{ "sslcrldir", NULL,
-	    "members read revoked certificates only from "
+	    "members read the certificate revocation list only from "
 	    "~/.postgresql/root.crl" },
-	{ "channel_binding", "require", "members use channel_binding=prefer" },
-	{ "gssencmode", "require", "members use gssencmode=disable" },
+	{ "channel_binding", "require",
+	    "cluster members connect with "
+	    "channel_binding=prefer" },
+	{ "gssencmode", "require",
+	    "cluster members connect with "
+	    "gssencmode=disable" },
 	{ "require_auth", NULL,
 	    "members accept any authentication method that the server "
 	    "requests" },
@@ -407,7 +413,7 @@ tls_in_use_adopt_primary(const struct postgres *pg, bool mode_given,
     struct replication_tls *tls, struct findings *findings)
 {
 	json_t *use = tls_in_use_describe(pg), *line;
-	char why[ERRMSG_MAX] = "that mode was specified with --set";
+	char why[ERRMSG_MAX] = "that sslmode was specified with --set";
 	struct postgres adopted = *pg;
 	size_t i;
 

@@ -276,7 +276,7 @@ data_files_end(struct data_files *files, const struct data_files_look *look,
 		log_error("look", "%s", files->damage.certain.text);
 	else
 		log_info("look",
-		    "the data files are no longer missing or "
-		    "unreadable");
+		    "the files in the data directory are present and readable "
+		    "again");
 	return true;
 }

@@ -204,7 +204,8 @@ postgres_may_set_aside(const struct postgres *pg, const char *suffix,
 	}
 	if (snprintf(aside, sizeof(aside), "%s.%s", pg->data_dir, suffix) >=
 	    (int)sizeof(aside) || access(aside, F_OK) == 0) {
-		fail(errmsg, "an earlier copy already exists in \"%.300s\"",
+		fail(errmsg, "an earlier copy of the data directory already "
+		    "exists in \"%.300s\"",
 		    aside);
 		return false;
 	}
@@ -397,7 +398,7 @@ keep(const struct postgres *pg, struct postgres_divergence *d, char *errmsg)
 		    "\"%.300s\": %s", divergent, strerror(errno));
 	room = (uint64_t)fs.f_bavail * fs.f_frsize;
 	if (bytes > KEPT_BYTES_MAX || room < 2 * bytes + ROOM_BYTES)
-		return fail(errmsg, "the WAL is too large to keep "
+		return fail(errmsg, "the diverged WAL is too large to keep "
 		    "(%llu bytes, with %llu bytes free)",
 		    (unsigned long long)bytes,
 		    (unsigned long long)room);
@@ -462,8 +463,8 @@ postgres_keep_wal(const struct postgres *pg, struct postgres_divergence *d)
 	d->kept[0] = d->why_not[0] = '\0';
 	if (d->segment_bytes == 0 || !lsn_is_known(d->from) ||
 	    d->to.value <= d->from.value) {
-		snprintf(d->why_not, sizeof(d->why_not), "the point of "
-		    "divergence is unknown");
+		snprintf(d->why_not, sizeof(d->why_not), "the WAL position at "
+		    "which this node diverged is unknown");
 		return;
 	}
 	count_commits(pg, d);

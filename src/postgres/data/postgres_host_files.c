@@ -79,9 +79,11 @@ host_files_read_rule(const struct postgres *pg, struct data_rule *rule,
 		if (result == 0 &&
 		    find_setting(pg, paths[i], value, sizeof(value)))
 			result = add_host_path(pg, rule, value);
-	return result == 0 ?
-	    0 :
-	    fail(errmsg, "\"%s\" preloads too many libraries", pg->config_file);
+	return result == 0 ? 0 :
+			     fail(errmsg,
+				 "configuration file \"%s\" preloads too many "
+				 "libraries",
+				 pg->config_file);
 }
 
 /* ---- the host's entries ---- */

@@ -80,8 +80,8 @@ postgres_timeline_begin(const struct postgres *pg, uint32_t timeline,
 	    postgres_file_read(path, &text, errmsg) != 0)
 		return -1;
 	if (!parse_history(text, parent, begin))
-		result = fail(errmsg, "file \"%.300s\" does not name a parent "
-		    "timeline", path);
+		result = fail(errmsg, "timeline history file \"%.300s\" does "
+		    "not name a parent timeline", path);
 	free(text);
 	return result;
 }
@@ -125,8 +125,8 @@ planted_fork(const struct postgres *pg, uint32_t current, lsn_t replay_lsn,
 		if (!parse_history(*ancestors, &parent, fork)) {
 			free(*ancestors);
 			*ancestors = NULL;
-			return fail(errmsg, "file \"%.300s\" does not name a "
-			    "parent timeline", path);
+			return fail(errmsg, "timeline history file \"%.300s\" "
+			    "does not name a parent timeline", path);
 		}
 	}
 	if (fork->value >= replay_lsn.value)

@@ -252,7 +252,9 @@ copy_range(struct stage_apply *apply, uint64_t at, uint64_t len, char *errmsg)
 	}
 	return len == 0 || len > UINT64_MAX / 2 ?
 	    0 :
-	    fail(errmsg, "the staged copy of file \"%.300s\" is too short",
+	    fail(errmsg,
+		"the temporary copy of file \"%.300s\" fetched from "
+		"the source server is too short",
 		apply->path);
 }
 
@@ -353,7 +355,8 @@ do_step(struct stage_apply *apply, char step, uint64_t a, uint64_t b,
 		    fail_errno("truncate file", path, errmsg);
 	default:
 		return fail(errmsg,
-		    "the journal in " STAGE_NAME " contains an unknown step");
+		    "the list of pending file changes in " STAGE_NAME
+		    " contains an unknown operation");
 	}
 }
 
@@ -377,17 +380,20 @@ do_steps(struct stage_apply *apply, FILE *in, const char *letters, bool others,
 		line[strcspn(line, "\n")] = '\0';
 		if (sscanf(line, "%c %llu %llu %n", &step, &a, &b, &path) != 3)
 			return fail(errmsg,
-			    "could not parse the journal in " STAGE_NAME);
+			    "could not parse the list of pending file changes "
+			    "in " STAGE_NAME);
 		if ((strchr(letters, step) != NULL) == others)
 			continue;
 		if (apply->go_on != NULL && !apply->go_on(apply->arg))
 			return fail(errmsg,
-			    "interrupted while applying the staged changes");
+			    "interrupted while applying the staged changes to "
+			    "the data directory");
 		rc = do_step(apply, step, a, b, line + path, errmsg);
 	}
-	return rc != 0 ?
-	    rc :
-	    fail(errmsg, "the journal in " STAGE_NAME " is truncated");
+	return rc != 0 ? rc :
+			 fail(errmsg,
+			     "the list of pending file changes in " STAGE_NAME
+			     " is truncated");
 }
 
 /*
@@ -478,7 +484,8 @@ stage_forget(const char *data_dir, char *errmsg)
 		    -1 :
 		    fail(errmsg,
 			"the changes staged in \"%.200s/" STAGE_NAME
-			"\" must be applied first",
+			"\" must be applied first; they are part of an "
+			"unfinished clone or rewind",
 			data_dir);
 	path_of(data_dir, "", path);
 	if (file_empty_directory(path, errmsg) != 0)

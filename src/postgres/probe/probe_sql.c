@@ -37,8 +37,8 @@ probe_sql_replication_role(const char *verifier, char *sql, size_t size,
 	if (n > 0 && (size_t)n < size)
 		return 0;
 	sql[0] = '\0';
-	snprintf(errmsg, ERRMSG_MAX, "the verifier for role \"%s\" is too "
-	    "long", REPLICATION_ROLE);
+	snprintf(errmsg, ERRMSG_MAX, "the SCRAM password verifier for role "
+	    "\"%s\" is too long", REPLICATION_ROLE);
 	return -1;
 }
 
