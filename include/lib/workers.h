@@ -19,9 +19,10 @@
 #define WORKERS_TRIALS 8
 
 /*
- * The kinds of work.  Each entry has the kind, its maximum number of threads,
- * and the resource that a stuck call is waiting for.  A kind with one thread
- * runs its work in the order in which it was queued.
+ * The kinds of work, each done by its own pool of threads.  An entry and its
+ * comment describe the work of one pool: the kind, the maximum number of
+ * threads, and the resource that a stuck call is waiting for.  A pool with one
+ * thread runs its work in the order in which it was queued.
  */
 /* clang-format off */
 #define WORKERS_KINDS(X)						\
@@ -43,7 +44,7 @@
 	X(WORKERS_INSPECT,	8,	"a disk")			\
 	/* Name resolution. */						\
 	X(WORKERS_NAMES,	16,	"name resolution")		\
-	/* Blocking connections to PostgreSQL and PgBouncer. */		\
+	/* This pool of threads calls PostgreSQL and PgBouncer. */	\
 	X(WORKERS_NETWORK,	8,	"the network")
 /* clang-format on */
 

@@ -38,17 +38,18 @@ static const struct {
 	{ "Latin-1", "a: 1\n# f\xfcr\n",
 	    "line 2: invalid leading UTF-8 octet" },
 	{ "two documents", "a: 1\n---\nb: 2",
-	    "line 2: a second document is not allowed" },
+	    "line 2: a second YAML document in the same file is not allowed" },
 	{ "an alias of itself", "a: &a [*a]",
-	    "line 1: an alias refers to an undefined anchor" },
+	    "line 1: a YAML alias refers to an undefined anchor" },
 	{ "a template", "a: {{ dir }}",
-	    "line 1: a key is not a plain string; the file may be a template" },
+	    "line 1: a YAML key is not a plain string; the file may be a "
+	    "template" },
 	{ "aliases that multiply",
 	    "[&a [1,1,1,1,1,1,1,1], "
 	    "&b [*a,*a,*a,*a,*a,*a,*a,*a], &c [*b,*b,*b,*b,*b,*b,*b,*b], "
 	    "&d [*c,*c,*c,*c,*c,*c,*c,*c], &e [*d,*d,*d,*d,*d,*d,*d,*d], *e, "
 	    "*e]",
-	    "line 1: the aliases expand to too many values" },
+	    "line 1: the YAML aliases expand to too many values" },
 };
 
 static void
@@ -78,6 +79,6 @@ main(void)
 	check("UTF-16", "\xff\xfex\0:\0 \0z\0", 10, "{'x':'z'}");
 	memset(deep, '[', sizeof(deep));
 	check("deep nesting", deep, sizeof(deep),
-	    "line 1: the document is too large or too deeply nested");
+	    "line 1: the YAML document is too large or too deeply nested");
 	return done_testing();
 }

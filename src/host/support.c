@@ -102,7 +102,7 @@ learn_file(struct secrets *secrets, const char *path, bool fields,
 	explicit_bzero(text, len);
 	free(text);
 	return result == 0 ? 0 : fail(errmsg, "there are too many secrets in "
-	    "\"%.300s\"", path);
+	    "\"%.300s\" to omit them all from the output", path);
 }
 
 static int

@@ -72,13 +72,14 @@ static const struct conf_key keys[] = {
 	{ "node", TYPE_NAME, NULL, 1, NAME_MAX_LEN,
 	    "name of this node, as it appears in its certificate", AT(node) },
 	{ "listen", TYPE_AGENT, "0.0.0.0:7432", 1, ADDRESS_MAX_LEN,
-	    "address for other agents (mutual TLS); \"[::]:7432\" for IPv4 and "
-	    "IPv6", AT(listen) },
+	    "address to listen on for other agents (mutual TLS); \"[::]:7432\" "
+	    "for IPv4 and IPv6", AT(listen) },
 	{ "advertise", TYPE_AGENT, NULL, 1, ADDRESS_MAX_LEN,
 	    "address at which other agents reach this one; may be a host name",
 	    AT(advertise) },
 	{ "peers", TYPE_PEERS, "", 0, CONF_PEERS_MAX,
-	    "agents for the first contact only; later the member list is used",
+	    "agents to contact at first start; later the cluster's member list "
+	    "is used",
 	    AT(peers) },
 	{ "postgresql.advertise", TYPE_POSTGRES, NULL, 1, ADDRESS_MAX_LEN,
 	    "address at which standbys and clients reach PostgreSQL",
@@ -86,10 +87,12 @@ static const struct conf_key keys[] = {
 	{ "postgresql.data_dir", TYPE_PATH, NULL, 1, 400,
 	    "the data directory", AT(data_dir) },
 	{ "postgresql.config_file", TYPE_PATH, "", 0, FIT(config_file),
-	    "\"\" = /etc/postgresql/VERSION/NAME/postgresql.conf if data_dir "
-	    "is a Debian cluster, else the file in data_dir", AT(config_file) },
+	    "path of postgresql.conf; if empty, "
+	    "/etc/postgresql/VERSION/NAME/postgresql.conf for a Debian "
+	    "cluster, otherwise the file in data_dir", AT(config_file) },
 	{ "postgresql.bin_dir", TYPE_PATH, "", 0, 400,
-	    "\"\" = search by the version in data_dir/PG_VERSION, then in PATH",
+	    "directory of the PostgreSQL binaries; if empty, it is found from "
+	    "the version in data_dir/PG_VERSION, or else through PATH",
 	    AT(bin_dir) },
 	{ "postgresql.user", TYPE_TEXT, "postgres", 1, FIT(pg_user),
 	    "superuser role for the agent's sessions (Unix socket, peer "
@@ -99,34 +102,35 @@ static const struct conf_key keys[] = {
 	    "password file, if the Unix socket requires a password (mode 0600)",
 	    AT(passfile) },
 	{ "postgresql.log_file", TYPE_PATH, "", 0, FIT(log_file),
-	    "stdout and stderr of PostgreSQL; \"\" = "
-	    "/var/log/postgresql/postgresql-VERSION-NAME.log if data_dir is a "
-	    "Debian cluster, else state_dir/postgresql.log", AT(log_file) },
+	    "file for PostgreSQL's stdout and stderr; if empty, "
+	    "/var/log/postgresql/postgresql-VERSION-NAME.log for a Debian "
+	    "cluster, otherwise state_dir/postgresql.log", AT(log_file) },
 	{ "postgresql.listen_addresses", TYPE_TEXT, "", 0,
 	    FIT(listen_addresses),
-	    "\"\" = use the value in postgresql.conf", AT(listen_addresses) },
+	    "if empty, the value in postgresql.conf is used",
+	    AT(listen_addresses) },
 	{ "postgresql.socket_dir", TYPE_PATH, "", 0, FIT(socket_dir),
-	    "\"\" = use the value in postgresql.conf", AT(socket_dir) },
+	    "if empty, the value in postgresql.conf is used", AT(socket_dir) },
 	{ "state_dir", TYPE_PATH, "/var/lib/failoverd", 1, STATE_DIR_MAX,
-	    "consensus state, markers, secrets (mode 0700); never inside "
-	    "data_dir", AT(state_dir) },
+	    "directory for the agent's state and secrets (mode 0700); must not "
+	    "be inside data_dir", AT(state_dir) },
 	{ "run_dir", TYPE_PATH, "/run/failoverd", 1, FIT(run_dir),
-	    "holds control.sock and guard.sock; must survive a restart of the "
-	    "agent",
+	    "directory for control.sock and guard.sock; must survive a restart "
+	    "of the agent",
 	    AT(run_dir) },
 	{ "control_group", TYPE_WORD, "", 0, FIT(control_group),
 	    "group that may use failoverctl, besides root and the agent's user",
 	    AT(control_group) },
 	{ "http", TYPE_HTTP, "127.0.0.1:8008", 0, ADDRESS_MAX_LEN,
-	    "address for health checks, metrics and the web UI, read-only; "
-	    "\"\" = off",
+	    "address for health checks, metrics and the read-only web UI; "
+	    "empty disables them",
 	    AT(http) },
 	{ "http_names", TYPE_NAMES, "", 0, FIT(http_names),
 	    "additional host names under which browsers may request /ui",
 	    AT(http_names) },
 	{ "http_clusters", TYPE_CLUSTERS, "", 0, FIT(http_clusters),
-	    "clusters to list in the web UI, each as the http addresses of its "
-	    "agents",
+	    "clusters to list in the web UI; for each cluster, give the HTTP "
+	    "addresses of its agents",
 	    AT(http_clusters) },
 	{ "tags", TYPE_TAGS, "", 0, FIT(tags),
 	    "tags for health checks with ?tag_NAME=VALUE: \"region=eu, "
@@ -136,18 +140,20 @@ static const struct conf_key keys[] = {
 	    "the agent's user)",
 	    AT(watchdog) },
 	{ "log_level", TYPE_LEVEL, "info", 1, FIT(log_level),
-	    "error, warning, info or debug; change it at run time with "
-	    "failoverctl set",
+	    "log level: error, warning, info or debug; \"failoverctl set\" "
+	    "changes it at run time",
 	    AT(log_level) },
 	{ "known_hosts", TYPE_PATH, "/var/lib/failoverd/known_hosts", 1,
 	    FIT(known_hosts),
-	    "read in addition to ~/.ssh/known_hosts; by default in state_dir",
+	    "file of SSH host keys, read in addition to ~/.ssh/known_hosts; by "
+	    "default in state_dir",
 	    AT(known_hosts) },
 	{ "authorized_keys", TYPE_PATH, "", 0, FIT(authorized_keys),
-	    "file in which rotate ssh-key replaces the key; \"\" = "
-	    "~/.ssh/authorized_keys", AT(authorized_keys) },
+	    "file in which \"failoverctl rotate ssh-key\" replaces the SSH "
+	    "key; if empty, ~/.ssh/authorized_keys", AT(authorized_keys) },
 	{ "hooks", TYPE_PATH, "", 0, 400,
-	    "directory of programs to run on cluster events; \"\" = none",
+	    "directory of programs to run on cluster events; if empty, none "
+	    "are run",
 	    AT(hooks) },
 	{ "pgbouncer_admin", TYPE_TEXT, "", 0, FIT(pgbouncer_admin),
 	    "connection strings of PgBouncer admin consoles, separated by "
@@ -158,7 +164,7 @@ static const struct conf_key keys[] = {
 	    "pool_size=20\"",
 	    AT(pgbouncer_databases) },
 	{ "pgbouncer_ini", TYPE_PATH, "", 0, FIT(pgbouncer_ini),
-	    "the file that pgbouncer.ini includes, written by the agent",
+	    "file that the agent writes and pgbouncer.ini includes",
 	    AT(pgbouncer_ini) },
 };
 
@@ -202,7 +208,7 @@ refuse_key(const char *path, char *errmsg)
 		    "group: postgresql: { %s = \"...\"; };", path, path);
 	if (dot != NULL && find_key(dot + 1) != NULL)
 		return fail(errmsg, "unknown key \"%s\"; \"%s\" belongs "
-		    "outside the group", path, dot + 1);
+		    "outside the \"postgresql\" group", path, dot + 1);
 	return fail(errmsg, "unknown key \"%s\"; \"failoverd -T\" lists the "
 	    "node-local keys, and \"failoverctl config set\" changes cluster "
 	    "settings", path);

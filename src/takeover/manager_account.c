@@ -88,7 +88,7 @@ manager_key_judge_programs(struct manager_key *key)
 			FNM_EXTMATCH) == 0))
 		return;
 	manager_key_decide(key, FATE_NOT_KEPT,
-	    "different PostgreSQL binaries may be used unless "
+	    "failoverd may run different PostgreSQL binaries unless "
 	    "postgresql.bin_dir in failoverd.conf is \"%s\"",
 	    theirs);
 }
@@ -184,7 +184,8 @@ add_file(struct account *account)
 	    "these settings are unknown: %s; if this node must never be "
 	    "promoted, run failoverctl set NODE no_failover=on",
 	    problem[0] != '\0' ? problem :
-				 "the file was read by an older agent");
+				 "the configuration file was read by an older "
+				 "version of failoverd");
 	record(account,
 	    patroni ? "Patroni's tags, REST port, watchdog, callbacks and "
 		      "other local keys" :

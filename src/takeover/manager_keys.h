@@ -85,9 +85,8 @@ void manager_key_judge_programs(struct manager_key *key);
 	"apply_delay tag"
 #define NOTE_IDENTITY "names, addresses and paths are set in failoverd.conf"
 #define NOTE_ROLES                                                             \
-	"the roles remain, but failoverd connects with its "                   \
-	"own role"
+	"the database roles remain, but failoverd connects with its own role"
 #define NOTE_LOG   "the agent has its own log; see failoverd(8)"
-#define NOTE_SLOTS "failoverd creates a slot for every standby"
+#define NOTE_SLOTS "failoverd creates a replication slot for every standby"
 
 #endif

@@ -12,7 +12,7 @@
 #include "manager_keys.h"
 #include "takeover/patroni.h"
 
-#define NOTE_CLUSTER   "a standby uses the settings of the cluster"
+#define NOTE_CLUSTER   "standbys use failoverd's cluster-wide settings"
 #define NOTE_NO_EFFECT "has no effect in Patroni"
 
 static void
@@ -233,11 +233,11 @@ const struct key_rule patroni_key_rules[] = {
 	/* Replication */
 	{ "?(permanent_|permanent_replication_)slots.*", IN_DYNAMIC,
 	    FATE_NOT_KEPT,
-	    "the slots remain, but failoverd neither creates nor advances them "
-	    "on other nodes; existing copies on those nodes retain WAL",
+	    "the slots remain, but failoverd does not create or advance them "
+	    "on other nodes, where existing copies will retain WAL",
 	    NULL },
 	{ "ignore_slots", IN_DYNAMIC, FATE_NOT_NEEDED,
-	    "failoverd leaves your own slots alone", NULL },
+	    "failoverd leaves your own replication slots alone", NULL },
 	{ "member_slots_ttl", IN_DYNAMIC, FATE_NOT_KEPT,
 	    "see slot_ttl in failover-settings(7)", NULL },
 	{ "postgresql.use_slots", IN_DYNAMIC, FATE_TRANSLATED, NOTE_SLOTS,
@@ -282,8 +282,8 @@ const struct key_rule patroni_key_rules[] = {
 	{ "postgresql.@(parameters|pg_hba|pg_ident)_@(primary|replica|standby*"
 	  ")",
 	    IN_BOTH, FATE_NOT_KEPT,
-	    "the current values remain in effect and no longer change when the "
-	    "node's role changes",
+	    "the current parameter values remain in effect and no longer "
+	    "change when the node's role changes",
 	    NULL },
 
 	/* Keys that concern only Patroni itself */

@@ -21,12 +21,11 @@ const struct key_rule repmgr_key_rules[] = {
 	{ "failover", IN_FILE, FATE_TRANSLATED, "failover is automatic",
 	    judge_failover },
 	{ "priority", IN_FILE, FATE_NOT_NEEDED,
-	    "the priority has the default "
-	    "value",
+	    "the node's failover priority has the default value",
 	    manager_key_judge_tag },
 	{ "location", IN_FILE, FATE_NOT_KEPT,
-	    "failoverd ignores locations and may promote a standby in any of "
-	    "them",
+	    "failoverd ignores repmgr's locations and may promote a standby in "
+	    "any location",
 	    NULL },
 	{ "@(node_id|node_name|@(data|config)_directory|repmgr_bindir)",
 	    IN_FILE, FATE_NOT_NEEDED, NOTE_IDENTITY, NULL },
@@ -40,7 +39,8 @@ const struct key_rule repmgr_key_rules[] = {
 	{ "recovery_min_apply_delay", IN_FILE, FATE_TRANSLATED, NOTE_DELAY,
 	    NULL },
 	{ "archive_cleanup_command", IN_FILE, FATE_NOT_KEPT,
-	    "failoverd does not set this command on new standbys", NULL },
+	    "failoverd does not set archive_cleanup_command on new standbys",
+	    NULL },
 	{ "@(service_*_command|pg_ctl_options)", IN_FILE, FATE_NOT_KEPT,
 	    "failoverd starts and stops PostgreSQL itself", NULL },
 	{ "repmgrd_@(service_*|pid_file|exit_on_inactive_node)", IN_FILE,
@@ -48,7 +48,8 @@ const struct key_rule repmgr_key_rules[] = {
 	{ "@(child_nodes_*|primary_visibility_consensus|"
 	  "standby_disconnect_on_failover)",
 	    IN_FILE, FATE_NOT_KEPT,
-	    "failoverd fences a primary by means of its lease; see failover(7)",
+	    "failoverd fences a primary when the primary's lease expires; see "
+	    "failover(7)",
 	    NULL },
 	{ "@(*_command|event_notifications)", IN_FILE, FATE_NOT_KEPT,
 	    NOTE_HOOKS, NULL },

@@ -115,7 +115,7 @@ read_scalar(struct yaml_reader *reader)
 	if (tag != NULL && strcmp(tag, "!") != 0 &&
 	    strncmp(tag, STANDARD_TAG, strlen(STANDARD_TAG)) != 0)
 		return refuse(reader,
-		    "a value that begins with \"!\" needs quotes");
+		    "a YAML value that begins with \"!\" needs quotes");
 	if (tag != NULL ? strcmp(tag, YAML_STR_TAG) == 0 :
 			  !event->data.scalar.plain_implicit)
 		return json_string(text);
@@ -161,9 +161,13 @@ read_alias(struct yaml_reader *reader, unsigned depth)
 	    (const char *)reader->event.data.alias.anchor);
 
 	if (value == NULL)
-		return refuse(reader, "an alias refers to an undefined anchor");
+		return refuse(reader,
+		    "a YAML alias refers to an undefined "
+		    "anchor");
 	if (!fits_limits(reader, value, depth))
-		return refuse(reader, "the aliases expand to too many values");
+		return refuse(reader,
+		    "the YAML aliases expand to too many "
+		    "values");
 	return json_deep_copy(value);
 }
 
@@ -217,7 +221,8 @@ read_pair(struct yaml_reader *reader, unsigned depth, json_t *own,
 	}
 	if (key != NULL && !json_is_string(key))
 		(void)refuse(reader,
-		    "a key is not a plain string; the file may be a template");
+		    "a YAML key is not a plain string; the file may be a "
+		    "template");
 	else if (key != NULL && advance(reader))
 		value = read_value(reader, depth + 1);
 	if (value != NULL)
@@ -226,7 +231,7 @@ read_pair(struct yaml_reader *reader, unsigned depth, json_t *own,
 		    json_object_set(own, json_string_value(key), value) == 0;
 	if (value != NULL && merges && !good)
 		(void)refuse(reader,
-		    "the merge key \"<<\" requires a mapping or a list of "
+		    "the YAML merge key \"<<\" requires a mapping or a list of "
 		    "mappings");
 	json_decref(key);
 	json_decref(value);
@@ -260,7 +265,7 @@ read_value(struct yaml_reader *reader, unsigned depth)
 
 	if (!fits_limits(reader, NULL, depth))
 		return refuse(reader,
-		    "the document is too large or too deeply nested");
+		    "the YAML document is too large or too deeply nested");
 	if (event->type == YAML_ALIAS_EVENT)
 		return read_alias(reader, depth);
 	if (event->type == YAML_SCALAR_EVENT) {
@@ -273,7 +278,7 @@ read_value(struct yaml_reader *reader, unsigned depth)
 		anchor = json_string((char *)event->data.mapping_start.anchor);
 		value = read_mapping(reader, depth);
 	} else
-		return refuse(reader, "a value is missing");
+		return refuse(reader, "a YAML value is missing");
 	if (anchor != NULL && value != NULL)
 		json_object_set(reader->anchors, json_string_value(anchor),
 		    value);
@@ -293,7 +298,8 @@ read_stream(struct yaml_reader *reader)
 			continue;
 		if (document != NULL) {
 			(void)refuse(reader,
-			    "a second document is not allowed");
+			    "a second YAML document in the same file is not "
+			    "allowed");
 			break;
 		}
 		document = advance(reader) ? read_value(reader, 0) : NULL;

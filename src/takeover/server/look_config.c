@@ -161,7 +161,8 @@ look_at_tls(const struct postgres *pg, struct findings *look)
 		    value[0] != '\0' &&
 		    access(from_data_dir(pg, value, key), R_OK) != 0)
 			finding_fail(look,
-			    "Install the file, or reset the setting.",
+			    "Install the missing file, or reset the setting "
+			    "that names it.",
 			    "%s \"%.300s\" cannot be read: %s; PostgreSQL "
 			    "would not start again",
 			    optional[i], key, strerror(errno));
@@ -253,7 +254,7 @@ look_at_memory(const struct postgres *pg, struct findings *look)
 	all = meminfo(text, "MemTotal:") + meminfo(text, "SwapTotal:");
 	if (all > 0 && buffers > all)
 		finding_fail(look,
-		    "Set shared_buffers to a quarter of the memory.",
+		    "Set shared_buffers to a quarter of this host's memory.",
 		    "shared_buffers is %llu MB, but this host has only %llu MB "
 		    "of memory and swap; PostgreSQL would not start again",
 		    buffers / 1024, all / 1024);
