@@ -122,8 +122,8 @@ address_judge(const struct state *state, const char *node, const char *address,
 	    member->has_data != (pg_address[0] != '\0') ||
 	    (member->has_data && conf_split_address(pg_address, "5432", host,
 	    sizeof(host), port, sizeof(port), errmsg) != 0)) {
-		snprintf(errmsg, ERRMSG_MAX, "the member is unknown or its new "
-		    "address is invalid");
+		snprintf(errmsg, ERRMSG_MAX, "could not change the address: "
+		    "the member is unknown or its new address is invalid");
 		return NULL;
 	}
 	other = holder_of(state, member, address, pg_address);

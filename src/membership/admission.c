@@ -82,7 +82,7 @@ job_begun(void *arg, bool effect, const char *why)
 	if (!effect)
 		end(a, ADMISSION_REFUSED, why);
 	else if (guests_invitation(a->signer->guests, a->member.name) == NULL)
-		end(a, ADMISSION_REFUSED, "the token has expired");
+		end(a, ADMISSION_REFUSED, "the join token has expired");
 	else
 		add_member(a);
 }
@@ -95,7 +95,9 @@ begin_job(struct admission *a, const struct job *job)
 		.time_us = local_wall_us(local) };
 
 	command.u.job = *job;
-	snprintf(command.why, sizeof(command.why), "%s is joining with a token",
+	snprintf(command.why, sizeof(command.why),
+	    "%s is joining the cluster "
+	    "with a join token",
 	    job->name);
 	raftio_propose(local->raftio, &command, job_begun, a);
 }

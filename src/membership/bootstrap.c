@@ -474,7 +474,7 @@ list_changes(struct found *f)
 	    changes[0] != '\0' && changes[strlen(changes) - 1] != '\n' ?
 	    "\n" : "", f->restoring[0] != '\0' ? f->restoring :
 	    f->source.observe ?
-	    "would observe PostgreSQL without changing it\n" :
+	    "would monitor PostgreSQL in observe mode, without changing it\n" :
 	    f->until[0] != '\0' ? "would fill the data directory with "
 	    "clone_command and run recovery\n" :
 	    !f->adopt ? "would create the data directory\n" :

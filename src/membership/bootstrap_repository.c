@@ -332,14 +332,15 @@ take_settings(json_t *result, json_t *given, struct settings *settings)
 		    settings_set_text(&merged, name, json_string_value(value),
 			errmsg) != 0)
 			json_array_append_new(notes,
-			    json_sprintf("A cluster setting is not restored: "
-					 "%s.",
+			    json_sprintf("A cluster setting could not be "
+					 "restored from the backup: %s.",
 				errmsg));
 	if (settings_check(&merged, errmsg) == 0)
 		*settings = merged;
 	else
 		json_array_append_new(notes,
-		    json_sprintf("The cluster settings are not restored: %s.",
+		    json_sprintf("The cluster settings could not be restored "
+				 "from the backup: %s.",
 			errmsg));
 	MESSAGE_SET(restore_summary, result, settings, NULL);
 }

@@ -147,7 +147,8 @@ take_brought_done(struct certificate_job *job)
 {
 	if (job->result != 0)
 		log_error("join",
-		    "could not install the certificate in node.crt.next: %s",
+		    "could not install the certificate from file "
+		    "node.crt.next: %s",
 		    job->errmsg);
 }
 
@@ -187,9 +188,9 @@ certificate_bring(struct certificate *own, const char *cert,
 
 	snprintf(job.text, sizeof(job.text), "%s", cert);
 	if (own->local->peers == NULL)
-		done(arg, "this node is not a member yet");
+		done(arg, "this node is not a member of the cluster yet");
 	else if (strlen(cert) >= PEM_MAX)
-		done(arg, "the certificate is too long");
+		done(arg, "the node's TLS certificate is too long");
 	else if (!job_begin(own, &job))
 		done(arg, "out of memory");
 }
@@ -279,8 +280,8 @@ take_signed(const struct certificate *own, const char *name, const char *text,
 	}
 	path_of(own, ca, CA_OWN);
 	if (strlen(text) >= PEM_MAX) {
-		snprintf(errmsg, ERRMSG_MAX, "the certificates of %s are too "
-		    "long", name);
+		snprintf(errmsg, ERRMSG_MAX, "the TLS certificates of %s are "
+		    "too long", name);
 		return -1;
 	}
 	strcpy(cert, text);
@@ -369,8 +370,8 @@ certificate_renew(struct certificate *own, const struct member *member,
 	if (state_key_is_known(member, key_hash))
 		return SIGNED;
 	if (member->key_ordered == 0) {
-		snprintf(errmsg, ERRMSG_MAX, "no key rotation was requested "
-		    "for %s",
+		snprintf(errmsg, ERRMSG_MAX, "the certificate request has a "
+		    "new key, but no key rotation was requested for %s",
 		    member->name);
 		return SIGN_REFUSED;
 	}
@@ -511,7 +512,8 @@ renew_links(struct certificate *own)
 	    own->link_at))
 		return;
 	own->link_at = monotime_add_ms(own->local->now, LINK_MS);
-	peers_close(own->local->peers, link->node, "this node has a new key");
+	peers_close(own->local->peers, link->node, "this node has a new TLS "
+	    "key");
 }
 
 void

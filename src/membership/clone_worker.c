@@ -207,7 +207,7 @@ worker_line(void *arg, const char *text, bool is_error)
 	json_t *line;
 
 	if (is_error) {
-		log_info("clone", "worker: %s", text);
+		log_info("clone", "output of the provision worker: %s", text);
 		return;
 	}
 	line = json_loads(text, 0, NULL);

@@ -48,7 +48,8 @@ note(struct origins *origins, const char *node, const char *number,
 	monotime_t now = monotime_now();
 
 	if (origin_note(origins->table, node, number, kind, now)) {
-		log_info("act", "%s may connect from %s, %s", node, number,
+		log_info("act", "%s may connect to PostgreSQL from %s, %s",
+		    node, number,
 		    kind == ORIGIN_NAME ?
 			"an address that its host name resolves to" :
 			"which is the source address of its agent's "

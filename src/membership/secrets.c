@@ -299,8 +299,8 @@ secrets_frame(struct held_secrets *held, const char *from, const uint8_t *data,
 			held->local->conf.node, from))
 			take(held, from, &secret);
 		else
-			log_debug("join", "%s sent a secret that was not "
-			    "requested", from);
+			log_debug("join", "%s sent a cluster secret (a key or "
+			    "password) that this node did not request", from);
 	}
 	explicit_bzero(&secret, sizeof(secret));
 }

@@ -177,7 +177,8 @@ activate_next(const struct conf *conf, unsigned kind)
 	}
 	if (file_sync_parent(to, errmsg) != 0)
 		log_error("join", "%s", errmsg);
-	log_info("join", "the new %s is in use", secret_text(kind));
+	log_info("join", "this node now uses the cluster's new %s",
+	    secret_text(kind));
 }
 
 static void

@@ -188,7 +188,8 @@ check_marker(const struct job *job, int agent, struct findings *findings)
 		/* The cluster has no member of that name, or it would not come
 		 * with another job for one. */
 		finding_warn(findings, NULL, "the files that job %s left here "
-		    "for node \"%s\"%s will be removed first", owner->job,
+		    "for node \"%s\"%s will be removed first, before the new "
+		    "node is set up", owner->job,
 		    owner->node, agent != 0 ? ", and its running agent," : "");
 }
 
@@ -249,13 +250,15 @@ check_old_state(const struct job *job, struct findings *findings)
 		if (access(path, F_OK) != 0)
 			continue;
 		job_tls_path(job, "ca.crt", path);
-		finding_fail(findings, "If the earlier node's cluster is lost "
-		    "but its agent is still running, run \"failoverctl detach "
-		    "--cluster-lost\" on this host. Otherwise, if the earlier "
-		    "node is no longer needed, move the state directory away.",
+		finding_fail(findings, "If this host's previous cluster is "
+		    "lost but the agent is still running, run \"failoverctl "
+		    "detach --cluster-lost\" on this host. Otherwise, if the "
+		    "old node is no longer needed, move the state directory "
+		    "away.",
 		    job_has_ca(job, path) ?
 		    "\"%s/tls\" contains the key of an earlier node of this "
-		    "cluster" : "\"%s/tls\" contains certificates of another "
+		    "cluster that ran on this host"
+		    : "\"%s/tls\" contains certificates of another "
 		    "cluster", job->conf.state_dir);
 		return;
 	}
@@ -264,8 +267,8 @@ check_old_state(const struct job *job, struct findings *findings)
 	if (access(path, F_OK) == 0)
 		finding_fail(findings, "If the earlier node is no longer "
 		    "needed, move the state directory away.",
-		    "\"%s\" contains the state of "
-		    "an earlier node", job->conf.state_dir);
+		    "\"%s\" contains the state of an earlier node that ran on "
+		    "this host", job->conf.state_dir);
 }
 
 static int
@@ -307,8 +310,8 @@ check_postgres(const struct job *job, struct findings *findings)
 	    "\"dnf install postgresql%d-server\".", job->pg_major,
 	    job->pg_major, job->pg_major);
 	if (job->pg_major <= 0) {
-		finding_fail(findings, NULL, "the request does not specify the "
-		    "cluster's PostgreSQL version");
+		finding_fail(findings, NULL, "the provisioning request does "
+		    "not specify the cluster's PostgreSQL version");
 		return;
 	}
 	if (job_find_bin_dir(job, dir) != 0) {
@@ -602,8 +605,8 @@ check_adopted(const struct job *job, struct findings *findings)
 		    "\"%s\" is not a "
 		    "standby: it has no standby.signal", data_dir);
 	else {
-		finding_pass(findings, "\"%s\" is a standby of this database "
-		    "system", data_dir);
+		finding_pass(findings, "\"%s\" is a standby of this cluster's "
+		    "database system", data_dir);
 		check_adopted_port(job, findings);
 		check_manager(job, findings);
 	}
@@ -736,7 +739,8 @@ check_port(const char *key, const char *host, const char *port,
 	    "is using the port, or specify another port with --conf "
 	    "%s=ADDRESS:PORT.", key);
 	if (error == 0)
-		finding_pass(findings, "port %s of \"%s\" is free", port,
+		finding_pass(findings, "port %s is free on address \"%s\"",
+		    port,
 		    host == NULL ? "*" : host);
 	else if (error == EADDRINUSE)
 		finding_fail(findings, hint, "port %s (%s) is in use on this "
@@ -781,8 +785,8 @@ check_agent(const struct job *job, int agent, struct findings *findings)
 	if (agent == 0 || (job->marker.content != NULL && !job->resumed))
 		return;		/* check_marker() has said it */
 	if (job->resumed && agent_is_ours(agent, job->conf.file))
-		finding_pass(findings, "the agent of this job is already "
-		    "running (pid %d)", agent);
+		finding_pass(findings, "the agent that this clone job started "
+		    "is already running (pid %d)", agent);
 	else
 		finding_fail(findings, "Stop that agent first; with systemd, "
 		    "run \"systemctl stop failoverd\".", "an agent (pid %d) "

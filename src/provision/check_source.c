@@ -323,7 +323,8 @@ check_files(const struct job *job, struct findings *findings)
 		    "%.400s",
 		    typed_quote(path, quoted, sizeof(quoted)));
 		if (there)
-			finding_pass(findings, "\"%s\" (%s) can be used", path,
+			finding_pass(findings, "\"%s\" (%s) can be used on "
+			    "this host", path,
 			    name);
 		else
 			finding_fail(findings, hint, "the source's "
@@ -389,8 +390,8 @@ check_source(const struct job *job, struct findings *findings)
 
 	if (bytes_of(job->facts, "data_bytes") == 0)
 		finding_warn(findings, "Run \"failoverctl status\".",
-		    "the primary has not reported its size, so free space for "
-		    "the copy was not checked");
+		    "the primary has not reported its data size, so the free "
+		    "disk space for the new standby was not checked");
 	check_spare(job, findings);
 	check_mappings(job, findings);
 	check_space(job, findings);

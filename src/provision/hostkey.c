@@ -293,7 +293,8 @@ hostkey_list_read(struct hostkey_list *list, const char *path, char *errmsg)
 		rc = -1;
 	} else if (list->overflow) {
 		snprintf(errmsg, ERRMSG_MAX, "more than %d lines of \"%s\" "
-		    "match host \"%s\"", HOSTKEY_ENTRIES_MAX, path,
+		    "match host \"%s\": too many SSH host keys",
+		    HOSTKEY_ENTRIES_MAX, path,
 		    list->host);
 		rc = -1;
 	}

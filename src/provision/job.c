@@ -56,11 +56,11 @@ set_keys(struct job *job, const json_t *keys, struct findings *findings)
 
 	json_object_foreach((json_t *)(uintptr_t)keys, key, value) {
 		if (value_text(value, text, sizeof(text)) != 0)
-			finding_fail(findings, NULL, "key \"%s\" must be a "
-			    "string or a list of strings", key);
+			finding_fail(findings, NULL, "configuration key \"%s\" "
+			    "must be a string or a list of strings", key);
 		else if (conf_set(&job->conf, key, text, errmsg) != 0)
-			finding_fail(findings, "failoverd.conf(5) lists the "
-			    "keys.", "%s", errmsg);
+			finding_fail(findings, "See failoverd.conf(5) for the "
+			    "valid keys.", "%s", errmsg);
 	}
 }
 
@@ -83,8 +83,8 @@ compare_keys(const struct job *job, const json_t *keys,
 			continue;
 		if (value_text(value, text, sizeof(text)) != 0 ||
 		    conf_set(&copy, key, text, errmsg) != 0)
-			finding_fail(findings, "failoverd.conf(5) lists the "
-			    "keys.", "invalid setting \"%s\" = \"%s\"",
+			finding_fail(findings, "See failoverd.conf(5) for the "
+			    "valid keys.", "invalid setting \"%s\" = \"%s\"",
 			    key, text);
 		else if (memcmp(&copy, &job->conf, sizeof(copy)) != 0)
 			finding_fail(findings, "Move the file away, edit the "
@@ -281,8 +281,8 @@ job_load(struct job *job, const json_t *request, struct findings *findings)
 	job->adopt = json_is_true(json_object_get(facts, "adopt"));
 	job->observe = json_is_true(json_object_get(facts, "observe"));
 	if (job->owner.job[0] == '\0' || !json_is_object(keys)) {
-		finding_fail(findings, NULL, "the request is missing \"job\" "
-		    "or \"conf\"");
+		finding_fail(findings, NULL, "the provisioning request is "
+		    "missing the field \"job\" or \"conf\"");
 		return;
 	}
 	load_conf(job, keys, findings);

@@ -122,7 +122,8 @@ send_frame(struct visit *visit, uint8_t type, const struct buf *buf,
 	if (!buf->failed && SSL_write(visit->ssl, head, sizeof(head)) > 0 &&
 	    SSL_write(visit->ssl, buf->data, (int)buf->len) > 0)
 		return 0;
-	return problem_set(problem, buf->failed ? "the request is too long" :
+	return problem_set(problem, buf->failed ?
+		    "the join request is too long" :
 	    "the connection to the cluster was lost");
 }
 
@@ -162,8 +163,8 @@ read_frame(struct visit *visit, size_t *len, struct problem *problem)
 	size = (uint32_t)head[0] << 24 | (uint32_t)head[1] << 16 |
 	    (uint32_t)head[2] << 8 | head[3];
 	if (size == 0 || size - 1 > FRAME_MAX)
-		return problem_set(problem, "the cluster sent a frame with an "
-		    "invalid length of %u bytes", size);
+		return problem_set(problem, "the cluster sent a message with "
+		    "an invalid length of %u bytes", size);
 	*len = size - 1;
 	if (*len > 0 && read_bytes(visit, visit->frame, *len, problem) != 0)
 		return -1;

@@ -98,7 +98,9 @@ get_certificate(struct join_steps *steps, const json_t *checked,
 
 	if (answer == NULL)
 		return -1;
-	progress(steps, "key created, requesting its certificate");
+	progress(steps,
+	    "TLS key created, requesting a certificate for the new "
+	    "node");
 	request = json_pack("{s:s, s:s, s:s, s:s, s:s}", "node", node_of(steps),
 	    "csr", message_text(answer, "csr", ""), "advertise",
 	    message_text(checked, "advertise", ""), "pg_advertise",

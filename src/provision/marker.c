@@ -103,7 +103,7 @@ marker_load(struct marker *marker, const char *state_dir,
 	    !json_is_array(json_object_get(marker->content, "made"))) {
 		problem_set(problem, "could not read marker file \"%s\": %s",
 		    marker->path, marker->content == NULL ? error.text :
-		    "it has no list of created files");
+		    "the list of created files is missing");
 		return problem_hint(problem, "The file lists what an earlier "
 		    "job put on this host; review it before you move it away.");
 	}

@@ -503,7 +503,7 @@ read_known_hosts(struct ssh *ssh, struct problem *problem)
 	hostkey_list_init(&ssh->known, to->host, to->port);
 	if (to->known_host_line[0] != '\0')
 		hostkey_list_add(&ssh->known, to->known_host_line,
-		    "this job's saved known_hosts", 1);
+		    "the known_hosts entry saved by this job", 1);
 	for (unsigned i = 0; i < to->known_hosts_count; i++) {
 		if (hostkey_list_read(&ssh->known, to->known_hosts[i],
 		    errmsg) != 0) {

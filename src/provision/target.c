@@ -161,8 +161,9 @@ undo_marker(struct job *job, json_t *left, struct problem *problem)
 	    marker->conf_file, problem) != 0)
 		return -1;
 	if (guard_answers(marker->run_dir)) {
-		problem_set(problem, "the PostgreSQL server of this job is "
-		    "still running under its guard on this host");
+		problem_set(problem, "the PostgreSQL server that this clone "
+		    "job started is still running under its guard process on "
+		    "this host");
 		return problem_hint(problem, "Stop it with \"pg_ctl stop\" on "
 		    "the host, then try again.");
 	}
@@ -273,8 +274,8 @@ do_request(struct job *job, const json_t *request, struct findings *findings,
 		return NULL;
 	/* What it had to wait for may have been the undoing of this job. */
 	if (!job->by_person && is_abandoned()) {
-		problem_set(problem, "the request was abandoned because the "
-		    "client disconnected");
+		problem_set(problem, "the provisioning request was abandoned "
+		    "because the client disconnected");
 		return NULL;
 	}
 	job->resumed = marker_is_of(&job->marker, &job->owner);
@@ -284,7 +285,8 @@ do_request(struct job *job, const json_t *request, struct findings *findings,
 		if (strcmp(job->marker.owner.ca, job->owner.ca) != 0 ||
 		    job_is_of_member(job, agent_find(job->marker.run_dir))) {
 			problem_set(problem, "marker file \"%s\" belongs to "
-			    "another job", job->marker.path);
+			    "another job that started to set up this host",
+			    job->marker.path);
 			return NULL;
 		}
 		left = json_array();
@@ -299,8 +301,8 @@ do_request(struct job *job, const json_t *request, struct findings *findings,
 	    problem) != 0)
 		return NULL;
 	if (!marker_is_of(&job->marker, &job->owner)) {
-		problem_set(problem, "job %s has started on this host in the "
-		    "meantime", job->marker.owner.job);
+		problem_set(problem, "another clone job (job %s) has started "
+		    "on this host in the meantime", job->marker.owner.job);
 		return NULL;
 	}
 	if (make_request(job, csr, problem) != 0)
@@ -315,8 +317,8 @@ own_marker(struct job *job, struct problem *problem)
 		return -1;
 	if (marker_is_of(&job->marker, &job->owner))
 		return 0;
-	return problem_set(problem, "job %s has not started on this host, or "
-	    "was undone in the meantime", job->owner.job);
+	return problem_set(problem, "clone job %s has not started on this "
+	    "host, or was undone in the meantime", job->owner.job);
 }
 
 /* The certificate must fit the key and come from the CA, before it counts. */
@@ -417,8 +419,8 @@ do_install(struct job *job, const json_t *request, struct findings *findings,
 	if (own_marker(job, problem) != 0)
 		return NULL;
 	if (cert[0] == '\0' || job->ca[0] == '\0') {
-		problem_set(problem, "the request does not contain a "
-		    "certificate");
+		problem_set(problem, "the provisioning request does not "
+		    "contain a certificate");
 		return NULL;
 	}
 	if (install_tls(job, cert, problem) != 0 ||
@@ -587,7 +589,7 @@ target_serve(const json_t *request, bool plain, struct problem *problem)
 		free(job);
 		return answer;
 	}
-	problem_set(problem, "unknown request \"%.40s\"", op);
+	problem_set(problem, "unknown provisioning request \"%.40s\"", op);
 	problem_hint(problem, "Install the same version of failoverd on both "
 	    "hosts.");
 	return NULL;

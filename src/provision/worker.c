@@ -66,7 +66,8 @@ copy_key(const json_t *object, const char *key, char *to, size_t size,
 	const char *text = message_text(object, key, fallback);
 
 	if (strlen(text) >= size)
-		return problem_set(problem, "job field \"%s\" is too long",
+		return problem_set(problem, "provisioning job field \"%s\" is "
+		    "too long",
 		    key);
 	strcpy(to, text);
 	return 0;
@@ -128,15 +129,16 @@ read_destination(struct worker *worker, struct problem *problem)
 	if (to->user[0] == '\0' || to->key_file[0] == '\0' ||
 	    !conf_is_name(to->cluster) || !conf_is_name(node) ||
 	    message_text(job, "job", "")[0] == '\0')
-		return problem_set(problem, "the job is missing one of the "
-		    "fields job, user, ssh_key, conf.cluster, conf.node");
+		return problem_set(problem, "the provisioning job is missing "
+		    "one of the required fields (job, user, ssh_key, "
+		    "conf.cluster, conf.node)");
 	json_array_foreach(files, i, entry) {
 		const char *file = json_string_value(entry);
 
 		if (file == NULL || strlen(file) >= CONF_PATH_MAX ||
 		    i >= SSH_KNOWN_HOSTS_MAX)
-			return problem_set(problem, "job field \"known_hosts\" "
-			    "is too long");
+			return problem_set(problem, "provisioning job field "
+			    "\"known_hosts\" is too long");
 		strcpy(to->known_hosts[i], file);
 		to->known_hosts_count = (unsigned)i + 1;
 	}
@@ -181,8 +183,9 @@ no_hello(struct worker *worker, const char *line, struct problem *problem)
 		    "the host, and check that command=\"...\" in "
 		    "~%s/.ssh/authorized_keys has the correct path.", to->user);
 	}
-	problem_set(problem, "the program that host \"%s\" started for the "
-	    "cluster's SSH key exited immediately (exit status %d%s%s)",
+	problem_set(problem, "after the SSH login to host \"%s\", the command "
+	    "set for the cluster's SSH key exited immediately (exit status "
+	    "%d%s%s)",
 	    to->host,
 	    status, said[0] == '\0' ? "" : ": ", said);
 	return problem_hint(problem, "Check the key's line in "
@@ -220,7 +223,8 @@ read_hello(struct worker *worker, struct problem *problem)
 		rc = 0;
 		if (!json_is_true(json_object_get(hello, "forced")))
 			warn("the cluster's SSH key is not limited to "
-			    "failover-provision on that host", "Add "
+			    "failover-provision on that host: the key can run "
+			    "any command there", "Add "
 			    "command=\"...\" to the key's line in "
 			    "authorized_keys.");
 	}
@@ -257,7 +261,8 @@ take_error(struct worker *worker, const json_t *answer,
 {
 	problem_set(problem, "%s: %s", message_text(json_object_get(
 	    worker->steps.job, "conf"), "node", worker->to.host),
-	    message_text(answer, "text", "failed without an error message"));
+	    message_text(answer, "text", "failover-provision failed without an "
+	    "error message"));
 	problem_hint(problem, "%s", message_text(answer, "hint", ""));
 }
 
@@ -371,12 +376,12 @@ ask_admission(void *arg, json_t *request, struct problem *problem)
 	    problem);
 	if (rc == 0)
 		problem_set(problem, "the agent exited before it signed the "
-		    "certificate");
+		    "certificate of the new node");
 	answer = rc == 1 ? message_parse(line, problem) : NULL;
 	if (answer == NULL || message_text(answer, "cert", "")[0] != '\0')
 		return answer;
 	problem_set(problem, "%s", message_text(answer, "text",
-	    "the agent did not sign the certificate"));
+	    "the agent did not sign the certificate of the new node"));
 	problem_hint(problem, "%s", message_text(answer, "hint", ""));
 	json_decref(answer);
 	return NULL;
@@ -504,7 +509,8 @@ worker_run(void)
 		    message_text(worker->steps.job, "op", ""));
 		if (strcmp(op, "provision") != 0 && strcmp(op, "undo") != 0 &&
 		    strcmp(op, "check") != 0 && strcmp(op, "tunnel") != 0)
-			problem_set(&problem, "unknown job \"%.40s\"", op);
+			problem_set(&problem, "unknown type of provisioning "
+			    "job \"%.40s\"", op);
 		else
 			read_destination(worker, &problem);
 		worker->undoing = strcmp(op, "undo") == 0;
