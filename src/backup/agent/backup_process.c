@@ -65,7 +65,8 @@ on_done(void *arg, const struct child_result *ended)
 	struct backup_reply reply = backup_reply_read(result);
 
 	if (result == NULL)
-		reply.error = ended->ok ? "failover-backup returned no result" :
+		reply.error = ended->ok ? "the helper program failover-backup "
+					  "returned no result" :
 					  ended->error;
 	process->callbacks->done(process->arg, &reply);
 	json_decref(result);
@@ -163,8 +164,10 @@ backups_serve(void *arg, const char *node, const uint8_t key_hash[KEY_HASH_LEN],
 	if (member == NULL ||
 	    (memcmp(key_hash, member->key_hash, KEY_HASH_LEN) != 0 &&
 		memcmp(key_hash, member->next_key, KEY_HASH_LEN) != 0))
-		return "the node is not a member, or presented the wrong key";
+		return "the node is not a member of the cluster, or presented "
+		       "the wrong key";
 	if (backups->streams >= STREAMS_MAX)
-		return "too many streams are open";
+		return "too many streams are open for backup transfers between "
+		       "nodes";
 	return start_serving(backups, fd);
 }

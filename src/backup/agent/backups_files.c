@@ -385,6 +385,8 @@ backups_prepare(struct backups *backups, const char *argv[2], char *errmsg)
 		return 0;
 	if (backups->files_error[0] != '\0')
 		return fail(errmsg, "%s", backups->files_error);
-	return fail(errmsg, "the files in \"%s\" have not been written yet",
+	return fail(errmsg,
+	    "the files in \"%s\" have not been written yet, so "
+	    "pgBackRest cannot run",
 	    backups->dir);
 }

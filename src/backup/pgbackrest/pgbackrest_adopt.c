@@ -284,7 +284,9 @@ leave_out(const struct repo_adoption *a, const struct pgbackrest_option *o,
 		    "the option is for another "
 		    "stanza");
 	if (o->repo != 0 && o->repo != a->repo)
-		return set_outcome(entry, NOT_KEPT, "only repo%u is adopted",
+		return set_outcome(entry, NOT_KEPT,
+		    "only repo%u is adopted, "
+		    "and this option belongs to another repository",
 		    a->repo);
 	if (pgbackrest_replaced(o) != NULL)
 		return set_outcome(entry, NOT_KEPT, "%s",
@@ -307,8 +309,8 @@ leave_out(const struct repo_adoption *a, const struct pgbackrest_option *o,
 	used = find(a, o->repo, o->name);
 	if (used == NULL)
 		return set_outcome(entry, NOT_KEPT,
-		    "the default applies, because all commands share one set "
-		    "of options");
+		    "the default applies, because failoverd uses one set of "
+		    "options for all pgBackRest commands");
 	if (equals(used->stanza, o->stanza) &&
 	    equals(used->command, o->command))
 		return false;
@@ -407,11 +409,11 @@ keep(struct repo_adoption *a, const struct pgbackrest_option *o, json_t *entry)
 	json_object_set_new(entry, "kept_as", json_string(o->name));
 	if (equals(o->command, "expire"))
 		set_outcome(entry, TRANSLATED,
-		    "the option now applies to the expiry that follows each "
-		    "backup");
+		    "the option now applies to the expiry of old backups that "
+		    "follows each backup");
 	else if (o->command[0] != '\0' && !is_only_for_backup(o->name))
 		set_outcome(entry, TRANSLATED,
-		    "the option now applies to all commands");
+		    "the option now applies to all commands of pgBackRest");
 	else if (strstr(o->written, o->name) == NULL)
 		set_outcome(entry, TRANSLATED, "the option is now called %s",
 		    o->name);

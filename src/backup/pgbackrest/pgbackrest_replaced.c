@@ -13,14 +13,17 @@ static const struct {
 	const char *consequence;
 } replaced[] = {
 	{ { "pg[0-9]*-*", "db[0-9]*-*", "db-path", "db-port" },
-	    "failoverd tells pgBackRest where the servers are" },
+	    "failoverd tells pgBackRest where the servers are, so this option "
+	    "is not needed" },
 	{ { "db-host", "db-socket-path", "db-ssh-port", "db-user" },
-	    "failoverd tells pgBackRest where the servers are" },
+	    "failoverd tells pgBackRest where the servers are, so this option "
+	    "is not needed" },
 	{ { "cmd", "cmd-ssh", "db-cmd", "db-config" },
-	    "the agents run the pgbackrest found in their PATH, without SSH" },
+	    "each agent runs the pgbackrest program found in its PATH and does "
+	    "not use SSH" },
 	{ { "tls-server-*" },
-	    "the members connect through their agents, not a pgBackRest "
-	    "server" },
+	    "the nodes connect to each other through their agents, so no "
+	    "pgBackRest TLS server is used" },
 	{ { "log-*" },
 	    "pgBackRest writes no log file; failoverd reports its errors" },
 	{ { "lock-path" },
@@ -32,10 +35,11 @@ static const struct {
 	    "pgBackRest no longer drops WAL when its queue reaches this size; "
 	    "see failover-archive(7)" },
 	{ { "archive-check", "archive-header-check", "page-header-check" },
-	    "this check is always on" },
+	    "this check is always on when failoverd runs pgBackRest" },
 	{ { "archive-mode-check" }, "failoverd manages archive_mode" },
 	{ { "checksum-page" },
-	    "pages are checked whenever the database has checksums" },
+	    "data pages are checked during a backup whenever data checksums "
+	    "are enabled" },
 	{ { "start-fast" },
 	    "every backup starts with an immediate checkpoint" },
 	{ { "stop-auto" },
@@ -45,21 +49,23 @@ static const struct {
 	    "backups are taken from a standby if possible, otherwise from the "
 	    "primary" },
 	{ { "delta" },
-	    "a backup compares checksums only after the node or the timeline "
-	    "has changed, and a restore always copies every file" },
+	    "backups compare file checksums only if the source node or the "
+	    "timeline has changed; restores always copy every file" },
 	{ { "annotation" },
-	    "new backups are annotated only with the name of "
-	    "their node" },
-	{ { "db-include", "db-exclude" }, "a restore contains all databases" },
+	    "new backups are annotated only with the name of the node they "
+	    "were taken from" },
+	{ { "db-include", "db-exclude" },
+	    "a restore always includes all "
+	    "databases; single databases cannot be selected" },
 	{ { "link-all", "link-map", "tablespace-map*" },
 	    "failoverd chooses the directories during a restore; see "
 	    "failover-backup(7)" },
 	{ { "recovery-option", "archive-mode" },
 	    "failoverd writes the recovery settings" },
 	{ { "archive-missing-retry", "pg-version-force", "beta", "job-retry*" },
-	    "pgBackRest's default applies" },
+	    "pgBackRest's default applies instead of the configured value" },
 	{ { "stanza", "type", "repo", "config*" },
-	    "pgBackRest ignores this option in a file" },
+	    "pgBackRest ignores this option in a configuration file" },
 };
 
 const char *

@@ -110,7 +110,9 @@ check_member(struct backup_run *run, SSL *ssl, const char *node)
 	if (strcmp(key, json_text(member, "key")) != 0 &&
 	    strcmp(key, json_text(member, "next_key")) != 0)
 		return fail(run->errmsg,
-		    "%s is not a member, or presented the wrong key", name);
+		    "%s is not a member, or presented the wrong key when "
+		    "connecting",
+		    name);
 	return 0;
 }
 
@@ -188,7 +190,7 @@ channel_dial(struct backup_run *run, const char *node)
 	else if (fd != -1) {
 		fail(run->errmsg,
 		    "its agent is not responding, is too busy, or runs an "
-		    "older version");
+		    "older version of failoverd");
 		(void)close(fd);
 	}
 	if (channel == NULL) {

@@ -39,7 +39,9 @@ read_request(struct backup_run *run)
 		run->request = backup_request_read(json_loads(line, 0, NULL));
 	free(line);
 	if (!json_is_object(run->request.received))
-		return fail(run->errmsg, "the request is not a line of JSON");
+		return fail(run->errmsg,
+		    "the request is not a line of JSON, "
+		    "which failover-backup expects");
 	if (!run->request.stdin_closes &&
 	    pthread_create(&thread, NULL, watch_agent, NULL) != 0)
 		return fail(run->errmsg, "could not start a thread");

@@ -105,7 +105,9 @@ verify_file(struct backup_run *run, const char *name, struct geometry geometry)
 	int fd;
 
 	if (name[0] == '\0' || strstr(name, "..") != NULL)
-		return fail(run->errmsg, "\"%s\" is not a file of the database",
+		return fail(run->errmsg,
+		    "\"%s\" is not a file of the "
+		    "database, so its page checksums cannot be verified",
 		    name);
 	if (postgres_path(path, run->pg.data_dir, name, run->errmsg) != 0)
 		return -1;

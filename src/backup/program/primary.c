@@ -180,7 +180,7 @@ verb_feed(struct backup_run *run)
 	if (lsn_parse(run->request.from_lsn, &at) != 0 ||
 	    lsn_parse(run->request.to_lsn, &to) != 0) {
 		fail(run->errmsg,
-		    "the request does not contain a valid WAL "
+		    "the request to archive WAL does not contain a valid WAL "
 		    "range");
 		return NULL;
 	}

@@ -36,7 +36,8 @@ remote_call(struct backup_run *run, const char *host, const char *command)
 	if (answer == NULL || error != NULL)
 		result = fail(run->errmsg, "%s: %s", at != NULL ? at + 1 : host,
 		    answer != NULL ? error :
-				     "this node was not accepted as a member");
+				     "this node was not accepted as a member "
+				     "of the cluster");
 	else
 		channel_relay(channel, STDIN_FILENO, STDOUT_FILENO);
 	json_decref(answer);

@@ -172,7 +172,8 @@ check_directory(struct backup_run *run, const char *path, json_t *data)
 		return run_fail_hint(run,
 		    "Mount the directory on every data node, or store the "
 		    "backups on one member with NODE:DIRECTORY.",
-		    "\"%s\" is not the same directory as on the other nodes",
+		    "\"%s\" is not the same directory as on the other nodes; "
+		    "the backup directory must be shared",
 		    path);
 	MESSAGE_SET(backup_facts, data, free_bytes, { true, free_bytes(path) });
 	return 0;

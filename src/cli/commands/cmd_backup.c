@@ -332,23 +332,24 @@ complete_backup(struct cli *cli)
 
 static const struct option_rule backup_options[] = {
 	{ "--keep", "DAYS", .only = "setup",
-	    .help = "how far back a restore can go (default: 14d)" },
+	    .help = "how long backups are kept for restores (default: 14d)" },
 	{ "--full", "WHEN", .kind = VALUE_OPTIONAL,
-	    .help = "setup: when to take full backups (default: \"sun "
-		    "02:00\"), or off. Without setup: take one now" },
+	    .help = "with setup: schedule of full backups (default: \"sun "
+		    "02:00\"), or off. Otherwise: take a full backup now" },
 	{ "--incremental", "WHEN", .kind = VALUE_OPTIONAL,
-	    .help = "setup: when to take incremental backups (default: "
-		    "\"02:00\"), or off. Without setup: take one now" },
+	    .help = "with setup: schedule of incremental backups (default: "
+		    "\"02:00\"), or off. Otherwise: take an incremental backup "
+		    "now" },
 	{ "--test", "WHEN", .kind = VALUE_OPTIONAL,
-	    .help = "setup: when to test a restore (default: \"sun 05:00\"), "
-		    "or off. Without setup: test one now" },
+	    .help = "with setup: schedule of restore tests (default: \"sun "
+		    "05:00\"), or off. Otherwise: run a restore test now" },
 	{ "--test-query", "SQL", .only = "setup",
 	    .help = "a restore test fails unless this query returns true" },
 	{ "--dbname", "NAME", .only = "setup",
 	    .help = "the database in which --test-query runs" },
 	{ "--encrypt", .only = "setup",
-	    .help = "encrypt the repository, with a new key unless --key-file "
-		    "holds one" },
+	    .help = "encrypt the repository; a new key is generated unless "
+		    "--key-file provides one" },
 	{ "--key-file", "FILE", .only = "setup",
 	    .help = "the repository's encryption key" },
 	{ "--credentials", "FILE", .only = "setup",
@@ -359,9 +360,10 @@ static const struct option_rule backup_options[] = {
 	    .help = "a pgBackRest option, such as endpoint, region or "
 		    "process-max" },
 	{ "--stanza", "NAME", .only = "setup",
-	    .help = "the stanza (default: the name of the cluster)" },
+	    .help = "the pgBackRest stanza (default: the cluster name)" },
 	{ "--adopt", "FILE", .only = "setup",
-	    .help = "take over the repository of this pgbackrest.conf" },
+	    .help = "take over the backup repository defined in this "
+		    "pgbackrest.conf" },
 	{ "--dry-run", .only = "setup|off",
 	    .help = "only check, and show what would be done" },
 	{ "--also",

@@ -740,7 +740,7 @@ backup_off(struct cli *cli)
 		if (!last || primary_change_restart(cli, &answer) == 0)
 			answer_set(&answer, EXIT_DONE, NULL, "%s",
 			    last ? "backups are turned off" :
-				   "one repository remains");
+				   "one repository remains in use for backups");
 	}
 	json_decref(state);
 	return cli_finish(cli, &answer);

@@ -392,7 +392,8 @@ cmd_restore(struct cli *cli)
 			   "--accept-data-loss", NULL) ?
 		    restore_find(cli) :
 		    cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-			"--find accepts only a name, --since and --until");
+			"--find accepts only a name, --since and --until; no "
+			"other option can be combined with it");
 	if (cli_has_any(cli, "--since", "--until", NULL))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
 		    "--since and --until require --find");
@@ -418,23 +419,26 @@ cmd_restore(struct cli *cli)
 
 static const struct option_rule restore_options[] = {
 	{ "--find", "NAME", .kind = VALUE_OPTIONAL,
-	    .help = "list the commits that dropped or truncated something; "
-		    "NAME is optional" },
+	    .help = "list the commits that dropped or truncated a table or "
+		    "other object, optionally only those named NAME" },
 	{ "--since", "TIME", .kind = VALUE_PHRASE,
-	    .help = "with --find: search from this time on" },
+	    .help = "with --find: start of the period to search" },
 	{ "--until", "TIME", .kind = VALUE_PHRASE,
-	    .help = "with --find: search up to this time" },
+	    .help = "with --find: end of the period to search" },
 	{ "--to", "POINT", .kind = VALUE_PHRASE,
 	    .help = "make a copy of the database as it was at this point" },
 	{ "--node", "NODE", .kind = VALUE_WORD,
-	    .help = "with --to: the node on which the copy is made" },
+	    .help = "with --to: the node on which to restore the copy" },
 	{ "--data-dir", "DIR",
-	    .help = "with --to: an empty directory for the copy" },
-	{ "--accept", .help = "replace the cluster's database with the copy" },
+	    .help = "with --to: an empty directory for the restored copy" },
+	{ "--accept",
+	    .help = "replace the cluster's database with the "
+		    "restored copy" },
 	{ "--accept-data-loss",
 	    .help = "with --accept: discard the WAL that an unhealthy primary "
 		    "has not archived" },
-	{ "--cancel", .kind = VALUE_IGNORED, .help = "remove the copy" },
+	{ "--cancel", .kind = VALUE_IGNORED,
+	    .help = "remove the restored copy" },
 	{ "--dry-run",
 	    .help = "with --to or --accept: only show what would be done" },
 	{ 0 }

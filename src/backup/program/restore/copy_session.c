@@ -87,14 +87,14 @@ copy_inspect(struct restored_copy *copy)
 		  "pg_catalog.pg_database "
 		  "WHERE datconnlimit = -2",
 		    "databases that are invalid because DROP DATABASE had "
-		    "started" },
+		    "started but not finished" },
 		{ "SELECT nullif(count(*), 0) FROM "
 		  "pg_catalog.pg_prepared_xacts",
 		    "prepared transactions that still hold their locks" },
 		{ "SELECT nullif(count(*), 0) FROM pg_catalog.pg_subscription "
 		  "WHERE subenabled",
 		    "subscriptions that would miss later changes if this copy "
-		    "is accepted" },
+		    "is accepted as the new database" },
 	};
 	PGconn *conn = copy_open_session(copy, "");
 	int result = conn != NULL ? 0 : -1;

@@ -92,7 +92,9 @@ fetch(struct catalog *catalog, struct wal_range file)
 		return result != 1 ?
 		    -1 :
 		    fail(run->errmsg,
-			"WAL file %s was just removed from the archive", name);
+			"WAL file %s was removed from the archive while "
+			"the archive was being searched",
+			name);
 	slot->fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (slot->fd == -1)
 		return fail(run->errmsg, "could not open file \"%s\": %s", path,
