@@ -195,7 +195,7 @@ run(struct request *r)
 	const struct state *state = &r->local->state;
 	const struct member *member = state_member_named(state,
 	    request_text_arg(r, "node"));
-	char text[NAME_MAX_LEN + 80], hint[NAME_MAX_LEN + 80];
+	char text[NAME_MAX_LEN + 128], hint[NAME_MAX_LEN + 80];
 	size_t i = find_command(r->cmd);
 
 	if (!commands[i].acts ||
