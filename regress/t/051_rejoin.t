@@ -50,7 +50,7 @@ $t->survives('a standby promoted by hand' => sub {
 	ok($t->wait_until(sub { incarnation($standby) != $was }, 60,
 	    'another incarnation'), 'its agent has it cloned again');
 	$t->is_same_reign($before);
-	like(events(), qr/$standby->{name} is cloned again at the operator/,
+	like(events(), qr/$standby->{name} is cloned again, under a new /,
 	    'an event says so') if ok($t->wait_whole, 'whole');
 	ok(-d $standby->data_dir . '.before-reclone',
 	    'what it held is kept');
