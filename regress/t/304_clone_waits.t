@@ -68,7 +68,7 @@ begin_at_key
 
 	my $name = $t->wait_until(sub {
 		my ($at) = grep { substr(slurp($log{$_}), $before{$_}) =~
-		    /n4: pass: port \d+ of/ && worker_of($t->node($_))
+		    /n4: pass: port \d+ / && worker_of($t->node($_))
 		    } sort keys %log;
 		return $at;
 	}, 60, 'the host to be found fit');

@@ -18,7 +18,8 @@ struct backup_adoption {
 	 * command-line options are applied
 	 */
 	json_t *spec;
-	const char *taken; /* location of the other repository, or "" */
+	/* location of the repository that the cluster already has, or "" */
+	const char *taken;
 };
 
 /*

@@ -1,5 +1,6 @@
 /*
- * losses.h - determines what is lost when the primary is replaced or restarted.
+ * losses.h - lists the replication slots, unlogged data and sessions that are
+ * lost when the primary is replaced or restarted.
  */
 #ifndef FAILOVERD_LOSSES_H
 #define FAILOVERD_LOSSES_H
