@@ -880,7 +880,7 @@ sub test_help
 	    dsn => 'uri', query => 'uri', flush => 'jobs --cancel');
 	my $help = ctl(qw(help restore))->{out};
 
-	like($help, qr/^  $_  .*the copy/m, "help restore: $_ is about the copy")
+	like($help, qr/^  $_  .*the (?:restored )?copy/m, "help restore: $_ is about the copy")
 	    for '--node NODE', '--data-dir DIR', '--cancel';
 	like(ctl(qw(help backup))->{out}, qr/^  --adopt FILE +setup: /m,
 	    'help names the subcommand of an option');
