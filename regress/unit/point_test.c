@@ -115,8 +115,8 @@ main(void)
 		"Sat 26 Dec 2026 03:32:00 PM EST",
 		"Sat, 26 Dec 2026 21:32:00 +0100 (CET)",
 		"Sat 2026-12-26 21:32:00 CET",
-		"Sat Dec 26 2026 21:32:00 GMT+0100 (Central European Standard "
-		"Time)",
+		("Sat Dec 26 2026 21:32:00 GMT+0100 (Central European Standard "
+		 "Time)"),
 		"2026-12-26 21:32:00 +0100 CET", "[26/Dec/2026:21:32:00 +0100]",
 		"2026-12-26T21:32+01:00[Europe/Berlin]", "26-Dec-2026 21:32",
 		"20261226T203200Z", "20261226-213200", "@1798317120",
