@@ -120,7 +120,7 @@ void archived_overdue(const struct state *state, struct archive_gaps *lacks);
  * Lists all unarchived files, including those not yet due or not yet written.
  */
 void archived_missing(const struct state *state, struct archive_gaps *lacks);
-/* Returns a hash of the list of files, never 0. */
+/* Returns a nonzero hash that identifies a list of unarchived WAL files. */
 uint64_t archived_mark(const struct archive_gaps *lacks);
 uint64_t archived_file_count(const struct archive_gaps *lacks);
 

@@ -138,7 +138,7 @@ struct spawn {
 	/* for SPAWN_DELTA; see postgres_delta_child() */
 	const char *like;
 	bool every_byte; /* SPAWN_VERIFY reads every byte */
-	/* SPAWN_REWIND may fetch archived WAL */
+	/* If true, pg_rewind may fetch missing WAL with restore_command. */
 	bool restores;
 	const char *command; /* for SPAWN_BACKUP and SPAWN_PUSH */
 	const struct backup_order *order;

@@ -36,7 +36,7 @@
 #define RETURNING "returning"
 
 #define RECORD_MAX (DATA_RULE_MAX + 2 * CONF_PATH_MAX + 32)
-/* Space to leave free on another disk. */
+/* Free space that must remain on a disk to which the host's files are moved. */
 #define ROOM_BYTES (UINT64_C(64) << 20)
 
 struct host_files_record {
