@@ -1,0 +1,47 @@
+/*
+ * absence.h - the events for nodes and majorities that were lost and came back.
+ *
+ * These events are only recorded; no decision depends on them.
+ */
+#ifndef FAILOVERD_ABSENCE_H
+#define FAILOVERD_ABSENCE_H
+
+#include "core/last_service.h"
+#include "core/view.h"
+
+/* A node or a majority that is missing for less than this is not recorded. */
+int64_t absence_least_ms(const struct settings *settings);
+
+/* ---- nodes, as the coordinator sees them ---- */
+
+/* What this coordinator has found so far; all zero after an election. */
+struct node_absences {
+	uint32_t member_ids[MEMBERS_MAX];
+	bool absent[MEMBERS_MAX];
+};
+
+/*
+ * Finds a node that has become unreachable or reachable again, and writes the
+ * text of its event.  An event that an earlier coordinator has recorded is not
+ * repeated.  Returns false if there is nothing to record.
+ */
+bool absence_next_event(struct node_absences *known, const struct state *state,
+    const struct view *view, monotime_t now, char text[TEXT_MAX_LEN + 1]);
+
+/* ---- the majority, as each agent sees it ---- */
+
+struct majority_watch {
+	int64_t heard_ms; /* last contact with a coordinator; 0 = never */
+	bool lacked;	  /* no majority was reachable at some time since */
+	bool restarted;	  /* the agent was started since */
+};
+
+/*
+ * Notes contact with a coordinator at heard_ms.  Returns true, and fills in
+ * *gap, if that ends a time without a majority.
+ */
+bool majority_watch_hear(struct majority_watch *watch,
+    const struct settings *settings, int64_t heard_ms,
+    struct majority_gap *gap);
+
+#endif
