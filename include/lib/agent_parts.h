@@ -60,6 +60,7 @@ struct control_parts {
 	struct backups *backups;
 	struct http *const *http; /* *http is NULL while HTTP is off */
 	struct curve_keeper *curves;
+	struct outage_keeper *outages;
 	struct configuration_keeper *configuration;
 	struct drift_watch *drift;
 	const struct control_calls *calls;

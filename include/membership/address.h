@@ -13,6 +13,9 @@ struct own_address {
 	monotime_t said;
 };
 
+/* Returns true if the replicated state has the addresses of failoverd.conf. */
+bool address_is_agreed(const struct local *local);
+
 /*
  * Called on every heartbeat.  Asks the coordinator to record this node's
  * addresses if failoverd.conf differs from the replicated state.

@@ -44,7 +44,9 @@
 	/* its tagged parts, before each report */			\
 	X(FRAME_PARTS, 12, "parts")					\
 	X(FRAME_PING, 13, "ping")		/* struct wire_ping */	\
-	X(FRAME_WAL_CHECK, 14, "wal-check")	/* struct wal_message */
+	X(FRAME_WAL_CHECK, 14, "wal-check")	/* struct wal_message */ \
+	X(FRAME_SERVICE, 15, "service")		/* see wire_outage.h */	\
+	X(FRAME_OUTAGES, 16, "outages")		/* see wire_outage.h */
 
 enum frame_type {
 #define X(symbol, number, name) symbol = (number),

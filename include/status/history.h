@@ -6,13 +6,14 @@
 
 #include <jansson.h>
 
-#include "core/state.h"
+#include "outage/outage_keeper.h"
 
 /*
  * Returns the given epoch in detail.  If epoch is 0, returns a summary of the
- * newest epochs, limited by most.  The caller owns the result.
+ * newest epochs and outages, each limited by most, and the availability.  The
+ * caller owns the result.
  */
-json_t *control_history_json(const struct state *state, uint64_t epoch,
+json_t *control_history_json(const struct outage_keeper *keeper, uint64_t epoch,
     size_t most);
 
 #endif

@@ -13,17 +13,19 @@
 #include "backup/backups.h"
 #include "check/check.h"
 #include "configuration/configuration_keeper.h"
-#include "status/curves_keep.h"
 #include "configuration/drift_watch.h"
 #include "execute/execute.h"
 #include "fuzz.h"
 #include "host/provision.h"
 #include "lib/workers.h"
+#include "outage/outage_keeper.h"
+#include "status/curves_keep.h"
 
 static struct local local;
 static struct server server;
 static struct lease_client lease;
 static struct coordinator coordinator;
+static struct outage_keeper outages;
 static struct membership membership;
 static struct configuration_keeper keeper = { .server = &server };
 static struct drift_watch drift = { .keeper = &keeper };
@@ -339,11 +341,14 @@ start_once(void)
 	server.lease = &lease;
 	membership_init(&membership, &server, &coordinator);
 	membership.asker.ask = ask_node;
+	outages.parts = &control.parts;
 	control.parts = (struct control_parts){
 		.local = &local, .server = &server, .coordinator = &coordinator,
 		.membership = &membership, .calls = &calls,
 		.configuration = &keeper, .drift = &drift,
-		.curves = curve_keeper_new(&coordinator, &membership.asker),
+		.curves = curve_keeper_new(&coordinator, &membership.asker,
+		    &outages),
+		.outages = &outages,
 		.checker = checker_new(&server, &membership.asker, &calls)
 	};
 	local.now = monotime_now();

@@ -18,12 +18,12 @@ my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 
 # A subfolder that is not listed here is a part of its parent.
 my @layers = qw(core core/raft core/state core/health core/decide core/node
-    lib host takeover guard net consensus
+    core/outage lib host takeover guard net consensus
     postgres postgres/data postgres/config postgres/probe takeover/server
     configuration execute/fence execute/tasks execute execute/archive
     execute/start execute/primary execute/standby execute/rejoin
     execute/handover execute/dispatch configuration/agent backup/pgbackrest
-    membership backup/agent check status web control agent);
+    membership backup/agent check outage status web control agent);
 # These files call the parts of execute, which call the rest of src/execute.
 my $dispatch = qr{^src/execute/execute(?:_duty)?\.[ch]$};
 # Programs of their own: they may use every layer, and nothing may use them.

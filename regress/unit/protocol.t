@@ -15,7 +15,7 @@ my $build = $ENV{FAILOVERD_BUILD} || '.';
 my $source = $ENV{FAILOVERD_SRC} || '.';
 my %of_frame = map { $_ => tr/-/_/r } qw(hello refused raft
     report lease welcome secret control control-reply store more ping
-    wal-check);
+    wal-check service outages);
 
 # --- What the formats hold ----------------------------------------------------
 
@@ -28,7 +28,8 @@ for my $file (glob("$source/src/net/wire*.c"),
 }
 
 # The calls of codec.h that the page has another name for, or that are no field.
-my %type_of = (version => 'u8', enum => 'u8', count8 => 'u8');
+my %type_of = (version => 'u8', enum => 'u8', count8 => 'u8', ms => 'i64',
+    us => 'i64');
 my %no_field = map { $_ => 1 } qw(expect fail has_failed);
 
 sub

@@ -51,6 +51,7 @@ look(struct agent_services *table, bool beat)
 	secrets_turn(&services->membership.secrets);
 	configuration_keeper_turn(&services->configuration);
 	drift_watch_turn(&services->drift);
+	outage_keeper_turn(&services->outages, beat);
 }
 
 /*
@@ -147,6 +148,8 @@ frame(struct agent_services *table, const char *node, uint8_t type,
 		control_frame(services->control, node, type, data, len);
 	else if (type == FRAME_SECRET)
 		secrets_frame(&services->membership.secrets, node, data, len);
+	else if (type == FRAME_SERVICE || type == FRAME_OUTAGES)
+		outage_keeper_frame(&services->outages, node, type, data, len);
 	else
 		log_debug("join",
 		    "ignoring a message of type %u from the "
@@ -355,8 +358,10 @@ wire_control(struct services *services, struct control_parts *parts)
 		.backups = services->backups,
 		.http = &services->http,
 		.curves = curve_keeper_new(&agent->coordinator,
-		    &services->membership.asker),
+		    &services->membership.asker, &services->outages),
+		.outages = &services->outages,
 		.calls = &services->calls };
+	services->outages.parts = parts;
 	services->ui = ui_new(parts);
 	return services->checker != NULL && services->backups != NULL &&
 		parts->curves != NULL && services->ui != NULL ?
@@ -394,6 +399,7 @@ services_start(struct services *services, const struct conf *conf,
 	bootstrap_forget(conf);
 	if (agent_open(agent, errmsg) != 0)
 		return -1;
+	outage_keeper_load(&services->outages);
 	bootstrap_resume(&services->membership.bootstrap);
 	services->control = control_start(&services->parts, errmsg);
 	if (services->control == NULL)

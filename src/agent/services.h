@@ -12,6 +12,7 @@
 #include "control/virtual_ip.h"
 #include "host_world.h"
 #include "membership/membership.h"
+#include "outage/outage_keeper.h"
 #include "pooler.h"
 
 struct services {
@@ -23,6 +24,7 @@ struct services {
 	struct membership membership;
 	struct configuration_keeper configuration;
 	struct drift_watch drift;
+	struct outage_keeper outages;
 	struct control *control;
 	struct control_calls calls;
 	struct control_parts parts;

@@ -61,6 +61,19 @@ told(void *arg, json_t *line)
 		    "accepted: %s", text != NULL ? text : "no response");
 }
 
+bool
+address_is_agreed(const struct local *local)
+{
+	const struct member *self = state_member(&local->state,
+	    local_self(local));
+	const char *pg = local->conf.has_postgresql ?
+	    local->conf.pg_advertise : "";
+
+	return self == NULL || (is_same(self->address, local->conf.advertise,
+	    "7432") && (pg[0] == '\0' || is_same(self->pg_address, pg,
+	    "5432")));
+}
+
 void
 address_turn(struct own_address *own)
 {
@@ -72,9 +85,7 @@ address_turn(struct own_address *own)
 	    own->local->conf.pg_advertise : "";
 
 	if (self == NULL || own->local->removed || coordinator == NULL ||
-	    local_is_behind(own->local) || (is_same(self->address,
-	    own->local->conf.advertise, "7432") && (pg[0] == '\0' ||
-	    is_same(self->pg_address, pg, "5432"))))
+	    local_is_behind(own->local) || address_is_agreed(own->local))
 		return;
 	if (!monotime_is_never(own->said) && monotime_diff_ms(
 	    own->local->now, own->said) < AGAIN_MS)

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "curves_measure.h"
+#include "outage/outage_keeper.h"
 
 /*
  * Interval between fetches.  At most this much data is lost if the coordinator
@@ -26,6 +27,7 @@
 struct curve_keeper {
 	const struct coordinator *coordinator;
 	const struct node_asker *asker;
+	const struct outage_keeper *outages;
 	struct curve_meter meter;
 	/* how long commits had been blocked at the last heartbeat */
 	int64_t no_commit_ms;
@@ -55,7 +57,7 @@ this_minute(const struct curve_keeper *keeper)
 
 struct curve_keeper *
 curve_keeper_new(const struct coordinator *coordinator,
-    const struct node_asker *asker)
+    const struct node_asker *asker, const struct outage_keeper *outages)
 {
 	struct curve_keeper *keeper = calloc(1, sizeof(*keeper));
 
@@ -63,6 +65,7 @@ curve_keeper_new(const struct coordinator *coordinator,
 		return NULL;
 	keeper->coordinator = coordinator;
 	keeper->asker = asker;
+	keeper->outages = outages;
 	keeper->no_commit_ms = CURVE_UNKNOWN;
 	return keeper;
 }
@@ -165,13 +168,28 @@ curve_keeper_beat(struct curve_keeper *keeper)
 		fetch(keeper, coordinates);
 }
 
+/*
+ * Adds the recorded outages, which include the times in which no coordinator
+ * could measure anything.
+ */
+static void
+note_outages(struct curve_keeper *keeper, int64_t now)
+{
+	const struct outage_log *log = &keeper->outages->log;
+
+	curves_note_history(&keeper->curves, &keeper->coordinator->local->state,
+	    now);
+	for (uint32_t i = 0; i < log->count; i++)
+		curves_note_outage(&keeper->curves, now,
+		    log->entries[i].begun_us / 1000, log->entries[i].length_ms);
+}
+
 json_t *
 curve_keeper_json(struct curve_keeper *keeper, int64_t minutes)
 {
 	int64_t now = this_minute(keeper);
 
-	curves_note_history(&keeper->curves, &keeper->coordinator->local->state,
-	    now);
+	note_outages(keeper, now);
 	return curves_json(&keeper->curves, now, minutes);
 }
 
@@ -181,8 +199,7 @@ curve_keeper_no_commit(struct curve_keeper *keeper, int64_t *now_ms,
 {
 	int64_t now = this_minute(keeper), before;
 
-	curves_note_history(&keeper->curves, &keeper->coordinator->local->state,
-	    now);
+	note_outages(keeper, now);
 	*now_ms = keeper->no_commit_ms;
 	*peak_ms = curves_value(&keeper->curves, now, CURVE_NO_COMMIT_MS);
 	before = curves_value(&keeper->curves, now - 1, CURVE_NO_COMMIT_MS);

@@ -5,6 +5,11 @@
  */
 #include "status/history.h"
 
+#include <time.h>
+
+#include "consensus/local.h"
+#include "core/shorten.h"
+#include "history_outages.h"
 #include "lib/json_text.h"
 
 #define HISTORY_EVENTS_MAX 16
@@ -155,13 +160,76 @@ outages_json(const struct watch *watch)
 	return list;
 }
 
-json_t *
-control_history_json(const struct state *state, uint64_t epoch, size_t most)
+/* ---- restores ---- */
+
+static const char *
+time_text(int64_t at_us, char text[48])
 {
-	json_t *list = json_array(), *item;
+	const time_t seconds = (time_t)(at_us / 1000000);
+	struct tm tm;
+
+	if (localtime_r(&seconds, &tm) == NULL ||
+	    strftime(text, 48, "%Y-%m-%d %H:%M:%S %Z", &tm) == 0)
+		return "an unknown time";
+	return text;
+}
+
+/*
+ * Returns the epoch of the accepted copy that the given epoch went on from, or
+ * NULL.  A restore takes two epochs, because the copy is promoted like any
+ * standby, but it is one entry of the history.
+ */
+static const struct reign *
+accepted_copy(const struct state *state, const struct reign *reign)
+{
+	const struct reign *parent = state_reign_of(state, reign->parent);
+
+	return reign->record.cause == CAUSE_RESTORE && parent != NULL &&
+		parent != reign && parent->record.cause == CAUSE_RESTORE &&
+		parent->record.event_id == reign->record.event_id ?
+	    parent :
+	    NULL;
+}
+
+/* Says in a history entry what the copy went back to, and what was given up. */
+static void
+add_restore(json_t *item, const struct outage_keeper *keeper,
+    const struct reign *copy)
+{
+	const struct outage_entry *outage = outage_log_find_epoch(&keeper->log,
+	    copy->epoch);
+	const int64_t restored_us = outage != NULL ?
+	    outage->restored_us :
+	    outage_restored_us(&keeper->parts->local->state, copy->epoch - 1,
+		copy->epoch);
+	char target[48], stopped[48], text[TEXT_MAX_LEN + 1];
+
+	shorten_format(text, sizeof(text),
+	    "the database was restored to %s; the commits from then until %s "
+	    "were given up",
+	    restored_us != 0 ? time_text(restored_us, target) :
+			       lsn_format(copy->begin_lsn, target),
+	    time_text(copy->record.begun_us, stopped));
+	json_object_set_new(item, "loss", control_text(text));
+	json_object_set_new(item, "restored_to",
+	    restored_us != 0 ? json_real((double)restored_us / 1e6) :
+			       json_null());
+	json_object_set_new(item, "lost_bytes",
+	    json_bytes(copy->record.lost_bytes));
+	json_object_set_new(item, "lossy", json_true());
+}
+
+/* ---- the list ---- */
+
+json_t *
+control_history_json(const struct outage_keeper *keeper, uint64_t epoch,
+    size_t most)
+{
+	const struct state *state = &keeper->parts->local->state;
+	const struct reign *copy = NULL;
+	json_t *list = json_array(), *item, *data;
 	uint64_t end = UINT64_MAX;
 	bool newest = true;
-	uint32_t i;
 
 	if (state_reign(state) != NULL && state_phase(state) == REIGN_SEALING) {
 		if (epoch == 0 || epoch == state->seal) {
@@ -174,13 +242,21 @@ control_history_json(const struct state *state, uint64_t epoch, size_t most)
 		end = state->sealing.event_id;
 		newest = false;
 	}
-	for (i = state->reign_count; i > 0 && json_array_size(list) < most;
-	     i--) {
+	for (uint32_t i = state->reign_count;
+	     i > 0 && json_array_size(list) < most; i--) {
 		const struct reign *reign = &state->reigns[i - 1];
 
+		if (reign == copy)
+			continue;
+		copy = accepted_copy(state, reign);
 		if (reign->epoch != state->watch.epoch &&
-		    (epoch == 0 || epoch == reign->epoch)) {
+		    (epoch == 0 || epoch == reign->epoch ||
+			(copy != NULL && epoch == copy->epoch))) {
 			item = reign_json(state, reign);
+			if (copy != NULL ||
+			    reign->epoch == state->restore.epoch)
+				add_restore(item, keeper,
+				    copy != NULL ? copy : reign);
 			if (epoch != 0)
 				add_details(state, item, reign->record.event_id,
 				    end, newest);
@@ -189,6 +265,9 @@ control_history_json(const struct state *state, uint64_t epoch, size_t most)
 		end = reign->record.event_id;
 		newest = false;
 	}
-	return json_pack("{s:o,s:o}", "history", list, "observed",
+	data = json_pack("{s:o,s:o}", "history", list, "observed",
 	    outages_json(&state->watch));
+	if (epoch == 0)
+		history_add_outages(data, keeper, most);
+	return data;
 }

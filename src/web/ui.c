@@ -69,7 +69,7 @@ make_data(void *arg, json_t *reply)
 {
 	const struct control_parts *parts = ((struct ui *)arg)->parts;
 	const struct local *local = parts->local;
-	json_t *data = control_history_json(&local->state, 0, HISTORY_SHOWN);
+	json_t *data = control_history_json(parts->outages, 0, HISTORY_SHOWN);
 	json_t *more = json_pack("{s:s,s:s,s:I,s:o?,s:o,s:o,s:b}", "node",
 	    local->conf.node, "version", FAILOVERD_VERSION, "time",
 	    (json_int_t)(local_wall_us(local) / 1000000), "status",

@@ -1,5 +1,5 @@
 /*
- * cmd_history.c - failovers and switchovers: why, and how long each took.
+ * cmd_history.c - failovers, switchovers and outages: why, and how long.
  *
  * Read only.  Prints what the cluster remembers; computes nothing.
  */
@@ -41,6 +41,7 @@ cmd_history(struct cli *cli)
 			    "While the cluster was only observed:\n", stdout);
 			table_observed(stdout, observed, &style);
 		}
+		table_outages(stdout, answer_data(&answer), &style);
 	}
 	answer_clear(&answer);
 	return EXIT_DONE;
@@ -50,8 +51,10 @@ const struct cli_command command_history = {
 	.name = "history",
 	.run = cmd_history,
 	.usage = "[EPOCH]",
-	.help = "list failovers and switchovers, with cause and duration",
-	.about = "Lists the newest first. Times are in milliseconds, and \"?\" "
-	    "means not measured. With EPOCH, shows all details of that epoch.",
+	.help = "list failovers and outages, and the availability",
+	.about = "Lists the failovers and switchovers with their phases in "
+	    "milliseconds, where \"?\" means not measured. Then lists every "
+	    "time in which clients could not commit, and the availability over "
+	    "the last 30 days. With EPOCH, shows all details of that epoch.",
 	.args_max = 1,
 };

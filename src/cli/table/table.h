@@ -58,7 +58,11 @@ void	table_event(FILE *out, const json_t *event,
 void	table_history(FILE *out, const json_t *history,
 	    const struct table_style *style);
 
-/* One of them, with its evidence, decision and events. */
+/* The outages and the availability in the `data` of history. */
+void	table_outages(FILE *out, const json_t *data,
+	    const struct table_style *style);
+
+/* One epoch, with its evidence, decision and events. */
 void	table_epoch(FILE *out, const json_t *item,
 	    const struct table_style *style);
 

@@ -83,6 +83,10 @@ loss_of(const json_t *item, char *text, size_t size)
 	char bytes[TEXT_NUMBER_MAX];
 	int64_t lost;
 
+	if (table_text(item, "loss") != NULL) {
+		table_value(item, "loss", "?", text, size);
+		return text;
+	}
 	if (!json_is_true(json_object_get(item, "opened")))
 		return NULL;
 	if (!table_number(item, "lost_bytes", &lost)) {
@@ -105,7 +109,7 @@ table_history(FILE *out, const json_t *history,
 	    sizeof(*history_columns);
 	struct grid grid;
 	const json_t *item;
-	char epoch[TEXT_NUMBER_MAX], text[80];
+	char epoch[TEXT_NUMBER_MAX], text[TEXT_MAX_LEN + 1];
 	size_t i;
 
 	if (grid_init(&grid, history_columns, columns,
@@ -119,7 +123,8 @@ table_history(FILE *out, const json_t *history,
 		if (loss_of(item, text, sizeof(text)) != NULL)
 			table_say(out, style, TONE_ALARM, 2, "%s: %s%s", epoch,
 			    text,
-			    json_is_true(json_object_get(item, "lossy")) ?
+			    json_is_true(json_object_get(item, "lossy")) &&
+			    table_text(item, "loss") == NULL ?
 			    ", as accepted by the operator" : "");
 		if (!json_is_true(json_object_get(item, "opened")))
 			table_say(out, style, TONE_CARE, 2, "%s: never became "
@@ -172,7 +177,8 @@ void
 table_epoch(FILE *out, const json_t *item, const struct table_style *style)
 {
 	const json_t *events = json_object_get(item, "events"), *event;
-	char epoch[TEXT_NUMBER_MAX], from[NAME_MAX_LEN + 1], text[80];
+	char epoch[TEXT_NUMBER_MAX], from[NAME_MAX_LEN + 1];
+	char text[TEXT_MAX_LEN + 1];
 	char to[NAME_MAX_LEN + 1], why[128], stamp[64], number[32], lsn[32];
 	const char *loss = loss_of(item, text, sizeof(text));
 	bool opened = json_is_true(json_object_get(item, "opened"));

@@ -22,7 +22,8 @@ control_history(struct request *r)
 		control_without_coordinator(r);
 		return;
 	}
-	data = control_history_json(state, (uint64_t)epoch, SIZE_MAX);
+	data = control_history_json(r->parts->outages, (uint64_t)epoch,
+	    SIZE_MAX);
 	if (json_array_size(json_object_get(data, "history")) == 0 && epoch != 0) {
 		json_decref(data);
 		snprintf(text, sizeof(text), "epoch %lld is not in the history",

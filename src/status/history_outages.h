@@ -1,0 +1,18 @@
+/*
+ * history_outages.h - the outages of the cluster and its availability as JSON.
+ */
+#ifndef FAILOVERD_HISTORY_OUTAGES_H
+#define FAILOVERD_HISTORY_OUTAGES_H
+
+#include <jansson.h>
+
+#include "outage/outage_keeper.h"
+
+/*
+ * Adds "outages", with the newest outages limited by most, and "availability"
+ * to an object.
+ */
+void history_add_outages(json_t *data, const struct outage_keeper *keeper,
+    size_t most);
+
+#endif
