@@ -207,6 +207,25 @@ story
 	$self->accept_copy($rows{$name});
 }
 
+# The accepted restore is one entry, which says what was given up.
+sub
+history_has_restore
+{
+	my ($self) = @_;
+	my $data = $self->ctl_json('history')->{data};
+	my ($entry, @more) = grep { $_->{cause} eq 'restore' }
+	    @{$data->{history}};
+
+	is(scalar @more, 0, 'the history has one entry for the restore');
+	ok($entry->{restored_to} < $entry->{time} && $entry->{lossy},
+	    '... with the time that it went back to');
+	like(($self->ctl('history', $entry->{epoch}))[1] =~ s/\s+/ /gr,
+	    qr/Loss: the database was restored to \d{4}-.* were given up/,
+	    '... and with the commits that were given up');
+	is(scalar(grep { $_->{cause} eq 'restore' } @{$data->{outages}}), 1,
+	    'the restore is one outage');
+}
+
 sub
 accept_copy
 {
@@ -227,6 +246,7 @@ accept_copy
 	$self->wait_backup($backup, 'a backup is taken by itself');
 	unlike(($self->ctl('events'))[1] =~ s/\s+/ /gr,
 	    qr/has a hole|has a gap|backup failed/, 'nobody is alarmed');
+	$self->history_has_restore;
 	$self->copy_has('the database of before', $given_up, $before);
 	$self->cancel;
 	$self->copy_has('the latest', $present, 'latest');

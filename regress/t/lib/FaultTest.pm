@@ -4,7 +4,7 @@
 #
 # survives() is the judge: nothing acknowledged is lost, no two primaries, and
 # the cluster is whole again without a hand.  It never judges how long a thing
-# took.
+# took, only whether `history` tells the same length as the clients.
 
 package FaultTest;
 
@@ -17,6 +17,7 @@ use Test::More;
 
 use FailoverdTest qw(slurp);
 use Network;
+use Outages;
 use Outcome;
 
 our @ISA = ('FailoverdTest');
@@ -231,6 +232,9 @@ sub ledger
 	    %{$option // {}} }, [ 'beside', $self->{network}->enter('sw') ],
 	    map { [ "on-$_", $self->{network}->enter($_) ] }
 	    @{$self->{names}});
+	# This client has connections to spare while some hang at a lost host.
+	$self->{ledger}->start_client({ rate => 20, slots => 30 }, 'spare',
+	    $self->{network}->enter('sw')) if Outages::STRICT;
 	$self->{ledger}->wait_more(5, 60) or die "the clients cannot write\n";
 	return $self->{ledger};
 }
@@ -344,6 +348,7 @@ sub survives
 	subtest $what => sub {
 		my $before = $self->wait_settled;
 		my $since = FailoverdTest::now();
+		my $record = Outages->start($self, $self->{ledger});
 		$fault->($before);
 		ok($self->wait_whole, 'the cluster is whole again') or return;
 		ok($self->{ledger}->wait_more(3, HEAL),
@@ -354,6 +359,7 @@ sub survives
 		    @{$self->{names}};
 		is_deeply(\@writable, [ $self->agreed->{primary} ],
 		    'one node is read-write, the primary');
+		$record->agree_ok;
 		note(sprintf '%s: %.2f s without a commit, %.1f s in all',
 		    $what, $self->{ledger}->outage($since),
 		    FailoverdTest::now() - $since);
