@@ -112,7 +112,7 @@ outage_of('all down', 'all hosts are off' => sub {
 	wait_without_commit(6);
 	$_->boot for $t->nodes;
 });
-has_events(qr/^the majority was lost: the hosts were off/, 1,
+has_events(qr/^the majority was lost: voters were off/, 1,
     '... and is an event');
 my %kept = map { $_->{time} => $_ } Outages::recorded($t, $t->primary);
 is_deeply([ @kept{map { $_->{time} } @before} ], \@before,

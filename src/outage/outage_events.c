@@ -109,7 +109,7 @@ record_gap(struct outage_keeper *keeper)
 		return;
 	keeper->coordinator.gap_recorded = true;
 	propose(local, (gap.from_ms + outage_wall_offset_ms(keeper)) * 1000,
-	    gap.restarted ? "the majority was lost: the hosts were off, or "
+	    gap.restarted ? "the majority was lost: voters were off, or "
 			    "their agents were stopped" :
 			    "the majority was lost: too few voters could reach "
 			    "each other");

@@ -85,11 +85,13 @@ service_evidence_gap(const struct service_evidence *evidence,
 		const struct member *member = state_member(state,
 		    evidence->member_ids[i]);
 
-		if (member == NULL || !member->voter ||
-		    own->from_ms == own->to_ms || own->to_ms < since_ms)
+		if (member == NULL || own->from_ms == own->to_ms ||
+		    own->to_ms < since_ms)
+			continue;
+		gap->restarted = gap->restarted && own->restarted;
+		if (!member->voter)
 			continue;
 		count++;
-		gap->restarted = gap->restarted && own->restarted;
 		if (own->from_ms > gap->from_ms)
 			gap->from_ms = own->from_ms;
 		if (own->to_ms < gap->to_ms)
