@@ -14,29 +14,7 @@
 
 #include "cli.h"
 
-#define KEEPALIVE_COUNT 5
-#define UNRESERVED                                                             \
-	"abcdefghijklmnopqrstuvwxyz"                                           \
-	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~"
-
 /* ---- Parts of connection strings ---- */
-
-static const char *
-server_host(const struct client_target *target, size_t i)
-{
-	return json_string_value(json_object_get(json_array_get(target->servers,
-						     i),
-	    "host"));
-}
-
-static int
-server_port(const struct client_target *target, size_t i)
-{
-	return (int)
-	    json_integer_value(json_object_get(json_array_get(target->servers,
-						   i),
-		"port"));
-}
 
 static bool
 has_ipv6(const struct client_target *target)
@@ -44,48 +22,9 @@ has_ipv6(const struct client_target *target)
 	size_t i;
 
 	for (i = 0; i < json_array_size(target->servers); i++)
-		if (strchr(server_host(target, i), ':') != NULL)
+		if (strchr(client_server_host(target, i), ':') != NULL)
 			return true;
 	return false;
-}
-
-static bool
-is_unreserved(const char *text)
-{
-	return text[strspn(text, UNRESERVED)] == '\0';
-}
-
-/*
- * Prints text percent-encoded, except for unreserved characters and the
- * characters in keep.
- */
-static void
-put_escaped(const char *text, const char *keep)
-{
-	for (; *text != '\0'; text++)
-		if (strchr(UNRESERVED, *text) != NULL ||
-		    strchr(keep, *text) != NULL)
-			putchar(*text);
-		else
-			printf("%%%02X", (unsigned char)*text);
-}
-
-/*
- * Prints the server list, as in "a:5432,[::1]:5432".  The % of an IPv6 zone is
- * encoded only if escape_zone is true, because not every driver decodes it.
- */
-static void
-put_servers(const struct client_target *target, bool escape_zone)
-{
-	size_t i;
-
-	for (i = 0; i < json_array_size(target->servers); i++) {
-		bool ipv6 = strchr(server_host(target, i), ':') != NULL;
-
-		printf("%s%s", i > 0 ? "," : "", ipv6 ? "[" : "");
-		put_escaped(server_host(target, i), escape_zone ? ":" : ":%");
-		printf("%s:%d", ipv6 ? "]" : "", server_port(target, i));
-	}
 }
 
 /*
@@ -98,50 +37,11 @@ put_servers_as_query(const struct client_target *target)
 
 	for (i = 0; i < json_array_size(target->servers); i++) {
 		fputs(i > 0 ? "," : "?host=", stdout);
-		put_escaped(server_host(target, i), ":");
+		uri_put_escaped(stdout, client_server_host(target, i), ":");
 	}
 	for (i = 0; i < json_array_size(target->servers); i++)
-		printf("%s%d", i > 0 ? "," : "&port=", server_port(target, i));
-}
-
-static void
-put_scheme(const struct client_target *target, const char *scheme)
-{
-	printf("%s://", scheme);
-	if (target->user != NULL) {
-		put_escaped(target->user, "");
-		putchar('@');
-	}
-}
-
-static void
-put_uri(const struct client_target *target)
-{
-	put_scheme(target, "postgresql");
-	put_servers(target, true);
-	putchar('/');
-	put_escaped(target->dbname, "");
-}
-
-/*
- * Prints target_session_attrs and connect_timeout.  prefer-standby needs libpq
- * 14 or later; older versions report an error.
- */
-static void
-put_search(const struct client_target *target, char separator)
-{
-	printf("%ctarget_session_attrs=%s&connect_timeout=%d", separator,
-	    target->read_only ? "prefer-standby" : "read-write",
-	    target->connect_s);
-}
-
-static void
-put_keepalives(const struct client_target *target)
-{
-	printf("&keepalives_idle=%d&keepalives_interval=%d&keepalives_count=%d",
-	    target->probe_s, target->probe_s, KEEPALIVE_COUNT);
-	if (target->unacknowledged_ms > 0)
-		printf("&tcp_user_timeout=%d", target->unacknowledged_ms);
+		printf("%s%d",
+		    i > 0 ? "," : "&port=", client_server_port(target, i));
 }
 
 /* ---- Advice that several drivers share ---- */
@@ -180,7 +80,7 @@ advise_kernel(const struct client_target *target, bool keepalives)
 		    "    net.ipv4.tcp_keepalive_time = %d\n"
 		    "    net.ipv4.tcp_keepalive_intvl = %d\n"
 		    "    net.ipv4.tcp_keepalive_probes = %d\n",
-		    target->probe_s, target->probe_s, KEEPALIVE_COUNT);
+		    target->probe_s, target->probe_s, CLIENT_KEEPALIVE_COUNT);
 	/*
 	 * Linux retransmits after 200 ms at first, and doubles the delay with
 	 * each retry.
@@ -200,9 +100,7 @@ advise_kernel(const struct client_target *target, bool keepalives)
 static void
 print_libpq(const struct client_target *target)
 {
-	put_uri(target);
-	put_search(target, '?');
-	put_keepalives(target);
+	uri_put_libpq(stdout, target);
 }
 
 /*
@@ -213,9 +111,9 @@ static void
 print_jdbc(const struct client_target *target)
 {
 	printf("jdbc:postgresql://");
-	put_servers(target, false);
+	uri_put_servers(stdout, target, false);
 	putchar('/');
-	put_escaped(target->dbname, "");
+	uri_put_escaped(stdout, target->dbname, "");
 	printf("?targetServerType=%s&connectTimeout=%d&tcpKeepAlive=true",
 	    target->read_only ? "preferSecondary" : "primary",
 	    target->connect_s / 2);
@@ -223,7 +121,7 @@ print_jdbc(const struct client_target *target)
 		printf("&hostRecheckSeconds=2");
 	if (target->user != NULL) {
 		printf("&user=");
-		put_escaped(target->user, "");
+		uri_put_escaped(stdout, target->user, "");
 	}
 }
 
@@ -240,7 +138,7 @@ advise_jdbc(const struct client_target *target)
 static void
 put_ado_pair(const char *key, const char *value)
 {
-	const char *quote = is_unreserved(value) ? "" : "\"";
+	const char *quote = uri_is_unreserved(value) ? "" : "\"";
 
 	printf(";%s=%s", key, quote);
 	for (; *value != '\0'; value++) {
@@ -256,7 +154,7 @@ static void
 print_npgsql(const struct client_target *target)
 {
 	printf("Host=");
-	put_servers(target, false);
+	uri_put_servers(stdout, target, false);
 	put_ado_pair("Database", target->dbname);
 	if (target->user != NULL)
 		put_ado_pair("Username", target->user);
@@ -288,15 +186,15 @@ static void
 print_pgx(const struct client_target *target)
 {
 	if (!has_ipv6(target)) {
-		put_uri(target);
-		put_search(target, '?');
+		uri_put_base(stdout, target);
+		uri_put_search(stdout, target, '?');
 		return;
 	}
-	put_scheme(target, "postgresql");
+	uri_put_scheme(stdout, target, "postgresql");
 	putchar('/');
-	put_escaped(target->dbname, "");
+	uri_put_escaped(stdout, target->dbname, "");
 	put_servers_as_query(target);
-	put_search(target, '&');
+	uri_put_search(stdout, target, '&');
 }
 
 static void
@@ -317,6 +215,12 @@ advise_pgx(const struct client_target *target)
 	    "      }}).DialContext\n",
 	    target->probe_s, target->probe_s, target->unacknowledged_ms);
 	advise_bulk(target);
+}
+
+static void
+print_asyncpg(const struct client_target *target)
+{
+	uri_put_base(stdout, target);
 }
 
 /*
@@ -346,15 +250,15 @@ advise_asyncpg(const struct client_target *target)
 static void
 print_sqlalchemy(const struct client_target *target)
 {
-	put_scheme(target, "postgresql+psycopg2");
-	printf("/%s", is_unreserved(target->dbname) ? target->dbname : "");
+	uri_put_scheme(stdout, target, "postgresql+psycopg2");
+	printf("/%s", uri_is_unreserved(target->dbname) ? target->dbname : "");
 	put_servers_as_query(target);
-	if (!is_unreserved(target->dbname)) {
+	if (!uri_is_unreserved(target->dbname)) {
 		printf("&dbname=");
-		put_escaped(target->dbname, "");
+		uri_put_escaped(stdout, target->dbname, "");
 	}
-	put_search(target, '&');
-	put_keepalives(target);
+	uri_put_search(stdout, target, '&');
+	uri_put_keepalives(stdout, target);
 }
 
 static void
@@ -377,10 +281,10 @@ advise_sqlalchemy(const struct client_target *target)
 static void
 print_node_pg(const struct client_target *target)
 {
-	put_scheme(target, "postgresql");
-	put_servers(target, true);
+	uri_put_scheme(stdout, target, "postgresql");
+	uri_put_servers(stdout, target, true);
 	putchar('/');
-	put_escaped(target->dbname, ";/:@&=+$,");
+	uri_put_escaped(stdout, target->dbname, ";/:@&=+$,");
 	if (has_ipv6(target))
 		put_servers_as_query(target);
 }
@@ -411,7 +315,7 @@ static const struct driver drivers[] = {
 	    .one_host =
 		"can use up its whole connection timeout on one failed host in "
 		"a host list",
-	    .print = put_uri, .advise = advise_asyncpg },
+	    .print = print_asyncpg, .advise = advise_asyncpg },
 	{ "SQLAlchemy", " sqlalchemy ", .print = print_sqlalchemy,
 	    .advise = advise_sqlalchemy },
 	{ "node-pg", " nodepg nodepostgres node nodejs pg ",

@@ -4,27 +4,7 @@
 #ifndef FAILOVERCTL_DRIVER_H
 #define FAILOVERCTL_DRIVER_H
 
-#include <stdbool.h>
-
-#include <jansson.h>
-
-enum client_route {
-	ROUTE_NODES, /* the driver tries each node in a list */
-	ROUTE_VIRTUAL_IP,
-	/* a proxy or load balancer that forwards to the primary */
-	ROUTE_PROXY
-};
-
-struct client_target {
-	enum client_route route;
-	json_t *servers; /* non-empty array of {"host", "port"} */
-	const char *dbname;
-	const char *user; /* role to connect as; may be NULL */
-	bool read_only;
-	int connect_s;	       /* timeout for connecting to one server */
-	int probe_s;	       /* interval between TCP keepalives */
-	int unacknowledged_ms; /* TCP_USER_TIMEOUT, or 0 for no timeout */
-};
+#include "lib/client_uri.h"
 
 struct driver {
 	const char *name;

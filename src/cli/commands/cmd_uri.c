@@ -1,7 +1,7 @@
 /*
  * cmd_uri.c - failoverctl uri: prints a connection string for the cluster.
  *
- * This file chooses the servers and the timeouts; driver.c formats them for
+ * client_uri.c chooses the servers and the timeouts; driver.c formats them for
  * each driver.  Only the connection string is written to standard output.
  */
 #include <stdio.h>
@@ -16,14 +16,6 @@
 #include "lib/fail.h"
 #include "net/control.h"
 
-/*
- * Client timeouts are derived from the setting "detect", but never from a value
- * below this one, which is the setting's default.
- */
-#define DETECT_MIN_MS 1500
-/* HAProxy holds a new connection for 30 s while there is no primary. */
-#define PROXY_CONNECT_S 35
-
 static bool
 member_is(const json_t *object, const char *key, const char *word)
 {
@@ -33,10 +25,10 @@ member_is(const json_t *object, const char *key, const char *word)
 }
 
 /*
- * Returns the cluster's "detect" setting in milliseconds, but at least
- * DETECT_MIN_MS.  An observed cluster has no settings and gets that minimum.
+ * Returns the cluster's "detect" setting in milliseconds, or 0 for an observed
+ * cluster, which has no settings.
  */
-static int
+static int64_t
 ask_detect_ms(struct cli *cli)
 {
 	struct answer answer;
@@ -53,33 +45,7 @@ ask_detect_ms(struct cli *cli)
 			(void)typed_time(value, 1, &ms);
 	}
 	answer_clear(&answer);
-	return ms > DETECT_MIN_MS ? (int)ms : DETECT_MIN_MS;
-}
-
-static void
-choose_times(struct cli *cli, struct client_target *target)
-{
-	int detect_ms = ask_detect_ms(cli);
-
-	target->connect_s = (detect_ms + 999) / 1000;
-	if (target->route == ROUTE_PROXY && target->connect_s < PROXY_CONNECT_S)
-		target->connect_s = PROXY_CONNECT_S;
-	target->probe_s = (detect_ms + 3999) / 4000;
-	/*
-	 * tcp_user_timeout must span two keepalives, or a single lost packet
-	 * would terminate a session.  Clients that use a proxy or a virtual IP
-	 * need no such timeout, because the proxy or the next holder of the
-	 * address resets the connection.
-	 */
-	if (target->route == ROUTE_NODES && !cli_has(cli, "--bulk"))
-		target->unacknowledged_ms = detect_ms + 1000;
-}
-
-static void
-add_server(struct client_target *target, const char *host, json_int_t port)
-{
-	json_array_append_new(target->servers,
-	    json_pack("{s:s,s:I}", "host", host, "port", port));
+	return ms;
 }
 
 static int
@@ -95,31 +61,8 @@ choose_proxy(struct cli *cli, struct client_target *target)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--host: %s",
 		    errmsg);
 	target->route = ROUTE_PROXY;
-	add_server(target, host, strtol(port, NULL, 10));
+	client_add_server(target, host, strtol(port, NULL, 10));
 	return EXIT_DONE;
-}
-
-static void
-choose_servers(const struct cli *cli, const json_t *status,
-    struct client_target *target)
-{
-	const json_t *ip = json_object_get(status, "virtual_ip"), *node;
-	const char *host = json_string_value(json_object_get(ip, "address"));
-	size_t i;
-
-	if (host != NULL &&
-	    !cli_has_any(cli, "--read-only", "--all-nodes", NULL)) {
-		target->route = ROUTE_VIRTUAL_IP;
-		add_server(target, host,
-		    json_integer_value(json_object_get(ip, "port")));
-		return;
-	}
-	json_array_foreach(json_object_get(status, "nodes"), i, node) {
-		host = json_string_value(json_object_get(node, "host"));
-		if (host != NULL && !member_is(node, "role", "witness"))
-			add_server(target, host,
-			    json_integer_value(json_object_get(node, "port")));
-	}
 }
 
 static int
@@ -153,7 +96,8 @@ print_string(struct cli *cli, const struct driver *driver,
 		return EXIT_USAGE_ERROR;
 	cli_call(cli, "status", NULL, NULL, &answer);
 	if (target->route != ROUTE_PROXY)
-		choose_servers(cli, answer_data(&answer), target);
+		client_choose_servers(target, answer_data(&answer),
+		    cli_has_any(cli, "--read-only", "--all-nodes", NULL));
 	if (json_array_size(target->servers) == 0 ||
 	    json_array_size(json_object_get(answer_data(&answer), "nodes")) ==
 		0)
@@ -161,7 +105,7 @@ print_string(struct cli *cli, const struct driver *driver,
 	answer_clear(&answer);
 	if (target->route == ROUTE_NODES && driver->one_host != NULL)
 		return refuse_list(cli, driver);
-	choose_times(cli, target);
+	client_choose_times(target, ask_detect_ms(cli), cli_has(cli, "--bulk"));
 	driver->print(target);
 	putchar('\n');
 	/*
@@ -183,7 +127,7 @@ cmd_uri(struct cli *cli)
 	const char *dbname = cli_value(cli, "--dbname");
 	const struct driver *driver = driver_find(name);
 	struct client_target target = {
-		.dbname = dbname != NULL ? dbname : "postgres",
+		.dbname = dbname != NULL ? dbname : CLIENT_DEFAULT_DBNAME,
 		.user = cli_value(cli, "--user"),
 		.read_only = cli_has(cli, "--read-only"),
 	};
