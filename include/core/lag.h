@@ -23,7 +23,14 @@ struct lag_part {
 struct lag {
 	bool known;
 	struct lag_part write, flush, replay;
+	lsn_t flushed;		/* the standby has all WAL up to here */
 };
+
+/*
+ * Returns how much of the primary's WAL follows the position "here", which must
+ * be known.  The padding of a recent WAL switch is not counted.
+ */
+uint64_t lag_bytes_behind(const struct report *primary, lsn_t here);
 
 void	lag_of(const struct state *state, const struct view *view,
 	    uint32_t member_id, struct lag *lag);

@@ -256,6 +256,28 @@ struct report_counted {
 	int64_t strays_us, taken_back_us, divergences_us;
 };
 
+/* How clients use a node's PostgreSQL. */
+struct report_activity {
+	uint32_t connections;		/* the agent's own sessions included */
+	uint32_t max_connections;	/* 0 = not known */
+	uint32_t reserved_connections;	/* refused to ordinary roles */
+	uint32_t transactions;		/* primary: those that wrote ... */
+	uint32_t during_ms;		/* ... in this time; 0 = not known */
+	bool read_only;			/* new sessions start read-only */
+};
+
+#define PADDING_RANGES_MAX	4
+
+struct padding_range {
+	lsn_t begin, end;
+};
+
+/* WAL that the primary's latest switches have skipped; see wal_switch.h. */
+struct report_padding {
+	uint32_t range_count;
+	struct padding_range ranges[PADDING_RANGES_MAX];
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -275,7 +297,9 @@ struct report_counted {
 	X(10, program)							\
 	X(11, virtual_ip)						\
 	X(12, haproxy)							\
-	X(13, counted)
+	X(13, counted)							\
+	X(14, activity)							\
+	X(15, padding)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

@@ -153,6 +153,37 @@ test_standbys(void)
 }
 
 static void
+test_unacknowledged(void)
+{
+	struct report *primary = report_of(1);
+
+	start();
+	primary->walsenders[0].flush = primary->walsenders[0].replay = LSN(0);
+	primary->walsender_count = 1;
+	report_of(3)->replay_lsn = LSN(0);
+	say_all();
+	is_int(measured(CURVE_UNACKNOWLEDGED_BYTES), 0,
+	    "a standby that has just connected does not lack all WAL");
+	is_int(values[CURVE_LAG_BYTES], 0, "... and does not lag");
+
+	start();
+	write_on(9000, 9000, 0, 0);
+	measured(CURVE_UNACKNOWLEDGED_BYTES);
+	report_of(2)->pg_role = PG_ROLE_UNKNOWN;
+	write_on(9050, 9000, 0, 0);
+	is_int(measured(CURVE_UNACKNOWLEDGED_BYTES), 50,
+	    "WAL stays acknowledged while its standby restarts");
+
+	start();
+	primary->more.padding = (struct report_padding){ 1,
+		{ { LSN(HERE), LSN(HERE + 0x1000000) } } };
+	write_on(0x1000000 + 70, 0, 0, 0);
+	is_int(measured(CURVE_UNACKNOWLEDGED_BYTES), 70,
+	    "the padding of a WAL switch is not at risk");
+	is_int(values[CURVE_LAG_BYTES], 70, "... and is no lag");
+}
+
+static void
 test_primary(void)
 {
 	struct record *record = &w.state.reigns[0].record;
@@ -230,6 +261,7 @@ main(void)
 {
 	test_ring();
 	test_standbys();
+	test_unacknowledged();
 	test_primary();
 	test_terminal();
 	return done_testing();

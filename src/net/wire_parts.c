@@ -122,6 +122,35 @@ format_counted(struct codec *codec, struct report_counted *counted)
 	codec_i64(codec, &counted->divergences_us);
 }
 
+static void
+format_activity(struct codec *codec, struct report_activity *activity)
+{
+	codec_u32(codec, &activity->connections);
+	codec_u32(codec, &activity->max_connections);
+	codec_u32(codec, &activity->reserved_connections);
+	codec_u32(codec, &activity->transactions);
+	codec_u32(codec, &activity->during_ms);
+	codec_bool(codec, &activity->read_only);
+}
+
+static void
+format_padding_range(struct codec *codec, struct padding_range *range)
+{
+	codec_lsn(codec, &range->begin);
+	codec_lsn(codec, &range->end);
+}
+
+static void
+format_padding(struct codec *codec, struct report_padding *padding)
+{
+	uint32_t i, count;
+
+	count = codec_count(codec, &padding->range_count, 1,
+	    PADDING_RANGES_MAX);
+	for (i = 0; i < count; i++)
+		format_padding_range(codec, &padding->ranges[i]);
+}
+
 /* ---- the table of parts, generated from REPORT_PART_LIST ---- */
 
 #define X(tag, name)                                                           \

@@ -40,15 +40,41 @@ awaits_rest_of_record(const struct state *state, const struct view *view,
 }
 
 /*
- * Measures the largest standby lag, and the WAL that only the primary has.  A
- * standby that is not reporting is ignored for lag, but the WAL that it
- * acknowledged still counts as replicated.
+ * Returns how much WAL no standby has acknowledged.  WAL that a standby has
+ * acknowledged stays so while that standby restarts or is not reporting.
  */
+static int64_t
+measure_unacknowledged(struct curve_meter *meter, const struct state *state,
+    const struct view *view)
+{
+	const struct reign *reign = state_reign(state);
+	const struct report *primary =
+	    &view_of(view, reign->primary_id)->report;
+	struct lag lag;
+
+	if (meter->epoch != reign->epoch || state_data_members(state) < 2)
+		meter->acknowledged = (lsn_t){ 0 };
+	meter->epoch = reign->epoch;
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		lag_of(state, view, state->members[i].id, &lag);
+		if (lag.known)
+			meter->acknowledged = lsn_max(meter->acknowledged,
+			    lag.flushed);
+	}
+	if (!lsn_is_known(meter->acknowledged) ||
+	    !lsn_is_known(primary->flush_lsn))
+		return CURVE_UNKNOWN;
+	/* A former primary may have WAL beyond that of its successor. */
+	if (meter->acknowledged.value > primary->flush_lsn.value)
+		meter->acknowledged = primary->flush_lsn;
+	return (int64_t)lag_bytes_behind(primary, meter->acknowledged);
+}
+
+/* Measures the largest lag among the standbys that are reporting. */
 static void
 measure_lag(const struct state *state, const struct view *view, monotime_t now,
     int64_t values[CURVE_COUNT])
 {
-	int64_t *alone = &values[CURVE_UNACKNOWLEDGED_BYTES];
 	const struct lag_part *part;
 	const struct member *member;
 	struct lag lag;
@@ -57,12 +83,8 @@ measure_lag(const struct state *state, const struct view *view, monotime_t now,
 	for (i = 0; i < state->member_count; i++) {
 		member = &state->members[i];
 		lag_of(state, view, member->id, &lag);
-		if (!lag.known)
-			continue;
-		if (*alone == CURVE_UNKNOWN ||
-		    (int64_t)lag.flush.bytes < *alone)
-			*alone = (int64_t)lag.flush.bytes;
-		if (liveness_of(state, view, member->id, now) > LIVENESS_LATE)
+		if (!lag.known ||
+		    liveness_of(state, view, member->id, now) > LIVENESS_LATE)
 			continue;
 		part = member->apply_delay_ms != 0 ||
 			awaits_rest_of_record(state, view, &lag) ?
@@ -198,6 +220,8 @@ curves_measure(struct curve_meter *meter, const struct state *state,
 	if (health == PRIMARY_HEALTHY) {
 		measure_lag(state, view, now, values);
 		limit_lag(meter, now, values);
+		values[CURVE_UNACKNOWLEDGED_BYTES] =
+		    measure_unacknowledged(meter, state, view);
 		*stalled = wait_for_standbys(stall, state,
 		    view_of(view, state_reign(state)->primary_id));
 	} else if (health == PRIMARY_NOT_REPORTING)

@@ -32,6 +32,9 @@ struct curve_meter {
 	 * lagging
 	 */
 	monotime_t behind_since;
+	/* the highest LSN that any standby has flushed in this epoch */
+	uint64_t epoch;
+	lsn_t acknowledged;
 };
 
 /*

@@ -13,6 +13,7 @@
 #include "consensus/coordinator.h"
 #include "core/backup_outcome.h"
 #include "core/copies.h"
+#include "core/lag.h"
 #include "execute/archiver.h"
 #include "execute/execute.h"
 #include "execute/lease_client.h"
@@ -160,18 +161,17 @@ put_standbys(FILE *out, const struct server *server)
 	STANDBYS("standby_write_lag_bytes", "WAL that the standby has not "
 	    "written yet",
 	    "%llu", lsn_is_known(ws->write) && lsn_is_known(own.flush_lsn),
-	    own.flush_lsn.value > ws->write.value ? (unsigned long long)
-	    (own.flush_lsn.value - ws->write.value) : 0);
+	    (unsigned long long)lag_bytes_behind(&own,
+	    lsn_max(ws->write, ws->replay)));
 	STANDBYS("standby_flush_lag_bytes", "WAL that the standby has not "
 	    "flushed yet",
 	    "%llu", lsn_is_known(ws->flush) && lsn_is_known(own.flush_lsn),
-	    own.flush_lsn.value > ws->flush.value ? (unsigned long long)
-	    (own.flush_lsn.value - ws->flush.value) : 0);
+	    (unsigned long long)lag_bytes_behind(&own,
+	    lsn_max(ws->flush, ws->replay)));
 	STANDBYS("standby_replay_lag_bytes", "WAL that the standby has not "
 	    "replayed yet",
 	    "%llu", lsn_is_known(ws->replay) && lsn_is_known(own.flush_lsn),
-	    own.flush_lsn.value > ws->replay.value ? (unsigned long long)
-	    (own.flush_lsn.value - ws->replay.value) : 0);
+	    (unsigned long long)lag_bytes_behind(&own, ws->replay));
 	STANDBYS("standby_write_lag_seconds", "Write lag of the standby, as "
 	    "measured by the primary",
 	    "%.3f", ws->streaming, (double)ws->write_lag_ms / 1e3);

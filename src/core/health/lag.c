@@ -17,10 +17,31 @@ walsender_of(const struct hearing *sender, uint32_t member_id)
 	return NULL;
 }
 
-static void
-fill(struct lag_part *part, lsn_t end, lsn_t here, uint32_t ms)
+uint64_t
+lag_bytes_behind(const struct report *primary, lsn_t here)
 {
-	part->bytes = end.value > here.value ? end.value - here.value : 0;
+	const struct report_padding *padding = &primary->more.padding;
+	uint64_t bytes, skipped, begin;
+	uint32_t i;
+
+	if (here.value >= primary->flush_lsn.value)
+		return 0;
+	bytes = primary->flush_lsn.value - here.value;
+	for (i = 0; i < padding->range_count; i++) {
+		begin = lsn_max(padding->ranges[i].begin, here).value;
+		if (padding->ranges[i].end.value <= begin)
+			continue;
+		skipped = padding->ranges[i].end.value - begin;
+		bytes -= skipped < bytes ? skipped : bytes;
+	}
+	return bytes;
+}
+
+static void
+fill(struct lag_part *part, const struct report *primary, lsn_t here,
+    uint32_t ms)
+{
+	part->bytes = lag_bytes_behind(primary, here);
 	part->ms = part->bytes == 0 ? 0 : ms;
 }
 
@@ -34,7 +55,7 @@ lag_of(const struct state *state, const struct view *view,
 	const struct hearing *standby = view_of(view, member_id);
 	const struct walsender *ws, *measured;
 	int64_t still_ms;
-	lsn_t end;
+	lsn_t write, flush, replay;
 
 	memset(lag, 0, sizeof(*lag));
 	if (primary == NULL || standby == NULL || primary == standby ||
@@ -42,20 +63,30 @@ lag_of(const struct state *state, const struct view *view,
 	    !lsn_is_known(primary->report.flush_lsn) ||
 	    !lsn_is_known(standby->report.replay_lsn))
 		return;
-	end = primary->report.flush_lsn;
 	ws = measured = walsender_of(primary, member_id);
 	if (ws == NULL)
 		measured = walsender_of(view_of(view,
 		    standby->report.upstream_id), member_id);
-	fill(&lag->write, end, ws != NULL ? ws->write :
-	    lsn_max(standby->report.receive_lsn, standby->report.replay_lsn),
+	/* A new walsender has no positions until its standby has replied. */
+	if (ws != NULL && lsn_is_known(ws->flush) && lsn_is_known(ws->replay)) {
+		write = ws->write;
+		flush = ws->flush;
+		replay = ws->replay;
+	} else {
+		write = flush = standby->report.receive_lsn;
+		replay = standby->report.replay_lsn;
+	}
+	/*
+	 * A standby has all WAL that it has replayed, even while it receives a
+	 * segment again from its start, or the padding after a switch.
+	 */
+	lag->flushed = lsn_max(flush, replay);
+	fill(&lag->write, &primary->report, lsn_max(write, lag->flushed),
 	    measured != NULL ? measured->write_lag_ms : MS_UNKNOWN);
-	fill(&lag->flush, end, ws != NULL ? ws->flush :
-	    lsn_max(standby->report.receive_lsn, standby->report.replay_lsn),
+	fill(&lag->flush, &primary->report, lag->flushed,
 	    measured != NULL ? measured->flush_lag_ms : MS_UNKNOWN);
-	fill(&lag->replay, end, ws != NULL ? ws->replay :
-	    standby->report.replay_lsn, measured != NULL ?
-	    measured->replay_lag_ms : MS_UNKNOWN);
+	fill(&lag->replay, &primary->report, replay,
+	    measured != NULL ? measured->replay_lag_ms : MS_UNKNOWN);
 	still_ms = monotime_is_never(standby->replay_moved) ? 0 :
 	    monotime_diff_ms(primary->at, standby->replay_moved);
 	if (lag->replay.bytes > 0 && still_ms > 0 && still_ms < MS_UNKNOWN &&

@@ -74,6 +74,8 @@ leave_out_measures(struct report *r)
 	r->data_bytes = r->wal_needed = 0;
 	r->more.copy_end.lsn.value = r->more.wal_state.end.value = 0;
 	memset(&r->more.writing, 0, sizeof(r->more.writing));
+	memset(&r->more.activity, 0, sizeof(r->more.activity));
+	memset(&r->more.padding, 0, sizeof(r->more.padding));
 	for (i = 0; i < SPACE_COUNT; i++) {
 		uint8_t level = r->space[i].level;
 

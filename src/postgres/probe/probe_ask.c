@@ -155,8 +155,29 @@ enum primary {
 	"     ' \"', ''), ','))"                                               \
 	"  ORDER BY 2, 1) entries)"
 
+/*
+ * max_connections limits only client backends.  reserved_connections exists
+ * from version 16 on.
+ *
+ * Transactions are counted by their IDs, which only those that write receive.
+ * pg_stat_database would also count the agent's own queries, and before version
+ * 15 reading it can wait ten seconds for the statistics collector.
+ */
+#define SQL_ACTIVITY                                                           \
+	" (SELECT count(*) FROM pg_stat_activity"                              \
+	"  WHERE backend_type = 'client backend'),"                            \
+	" current_setting('max_connections'),"                                 \
+	" current_setting('superuser_reserved_connections')::int"              \
+	"  + coalesce(current_setting('reserved_connections', true)::int, 0)," \
+	" CASE WHEN NOT pg_is_in_recovery()"                                   \
+	"  THEN pg_snapshot_xmax(pg_current_snapshot()) END"
+
 enum rare {
 	R_CATALOG,
+	R_CONNECTIONS,
+	R_MAX_CONNECTIONS,
+	R_RESERVED,
+	R_XID_COUNT,
 	R_LOST_SLOTS,
 	R_LOGICAL,
 	R_DATABASES,
@@ -167,7 +188,7 @@ enum rare {
 
 /* clang-format off */
 #define SQL_RARE							\
-	"SELECT " SQL_CATALOG ","					\
+	"SELECT " SQL_CATALOG "," SQL_ACTIVITY ","			\
 	" CASE WHEN NOT pg_is_in_recovery() THEN"			\
 	"  (SELECT string_agg(substr(slot_name, 11), ' ')"		\
 	"   FROM pg_replication_slots"					\
@@ -201,6 +222,7 @@ enum rare {
 
 enum setting {
 	T_SYSTEM,
+	T_SEGMENT,
 	T_STARTED,
 	T_ALTERED,
 	T_PENDING,
@@ -210,6 +232,7 @@ enum setting {
 /* clang-format off */
 #define SQL_SETTINGS							\
 	"SELECT (pg_control_system()).system_identifier,"		\
+	" pg_size_bytes(current_setting('wal_segment_size')),"		\
 	" (extract(epoch FROM pg_postmaster_start_time())"		\
 	"  * 1000000)::bigint,"						\
 	/* PROBE_ALTERED_MAX holds eight names; later probes get the rest. */ \
@@ -549,6 +572,8 @@ take_primary(struct ask *ask, const PGresult *result)
 	sample->timeline = column_u32(result, P_TIMELINE, 16);
 	sample->insert_lsn = column_lsn(result, P_INSERT);
 	sample->flush_lsn = column_lsn(result, P_FLUSH);
+	wal_switch_note(&ask->switches, sample->flush_lsn,
+	    sample->segment_bytes, sample->sent);
 	/*
 	 * Wait events are queried only if the flush LSN has stopped advancing.
 	 */
@@ -577,6 +602,26 @@ take_files(struct ask *ask, const char *name)
 	ask->next.timeline = walend_timeline(&timelines);
 }
 
+/* Must be called while rare_asked is still the time of the previous query. */
+static void
+take_activity(struct ask *ask, const PGresult *result)
+{
+	struct report_activity *activity = &ask->next.activity;
+	const uint64_t before = ask->xid_count;
+
+	*activity = (struct report_activity){
+		.connections = column_u32(result, R_CONNECTIONS, 10),
+		.max_connections = column_u32(result, R_MAX_CONNECTIONS, 10),
+		.reserved_connections = column_u32(result, R_RESERVED, 10),
+	};
+	ask->xid_count = strtoull(column_text(result, R_XID_COUNT), NULL, 10);
+	if (before == 0 || ask->xid_count < before)
+		return;
+	activity->transactions = (uint32_t)(ask->xid_count - before);
+	activity->during_ms = (uint32_t)monotime_diff_ms(ask->next.sent,
+	    ask->rare_asked);
+}
+
 static void
 take_rare(struct ask *ask, const PGresult *result)
 {
@@ -587,6 +632,7 @@ take_rare(struct ask *ask, const PGresult *result)
 	    column_text(result, R_LOGICAL));
 	sample->roles_lack = sample->role == PG_ROLE_PRIMARY &&
 	    (PQgetisnull(result, 0, R_IDENT) || !column_bool(result, R_ROLE));
+	take_activity(ask, result);
 	ask->rare_asked = sample->sent;
 	data_catalog_parse(&ask->catalog, column_text(result, R_CATALOG),
 	    sample->sent);
@@ -604,6 +650,7 @@ take_settings(struct ask *ask, const PGresult *result)
 
 	sample->system_identifier = strtoull(column_text(result, T_SYSTEM),
 	    NULL, 10);
+	sample->segment_bytes = column_u32(result, T_SEGMENT, 10);
 	sample->postmaster_start_us = strtoll(column_text(result, T_STARTED),
 	    NULL, 10);
 	snprintf(sample->altered, sizeof(sample->altered), "%s",

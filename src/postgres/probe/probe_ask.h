@@ -14,6 +14,7 @@
 
 #include "core/monotime.h"
 #include "core/report.h"
+#include "core/wal_switch.h"
 #include "postgres/probe.h"
 #include "probe_way.h"
 
@@ -30,7 +31,7 @@ enum question {
 	ASK_FILES,  /* the WAL file with the highest timeline */
 	/* is the agent's database being dropped or copied? */
 	ASK_WANTED,
-	ASK_RARE, /* slots, databases, roles */
+	ASK_RARE, /* slots, databases, roles, activity */
 	ASK_SETTINGS,
 	QUESTIONS
 };
@@ -59,7 +60,8 @@ struct sample {
 	char logical[SLOTS_TEXT_MAX + 1];
 	/* a role or privilege of failoverd is missing */
 	bool roles_lack;
-	uint64_t system_identifier;
+	struct report_activity activity;
+	uint64_t system_identifier, segment_bytes;
 	bool pending_restart;
 	char pending[PENDING_MAX_LEN + 1];
 	int64_t postmaster_start_us;
@@ -83,6 +85,9 @@ struct ask {
 	/* bit mask of the queries still to run */
 	unsigned due;
 	monotime_t rare_asked;
+	/* a primary's count of transaction IDs at rare_asked */
+	uint64_t xid_count;
+	struct wal_switches switches;
 	/* highest timeline seen during recovery */
 	uint32_t timeline;
 	/* consecutive probes that found replay waiting for WAL, up to 2 */

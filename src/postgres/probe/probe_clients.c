@@ -31,6 +31,16 @@ reason_in(const char *error)
 	return at != NULL ? at + strlen(end) : error;
 }
 
+/* PostgreSQL reports this setting to a new session from version 14 on. */
+static bool
+is_read_only(const struct session *session)
+{
+	const char *value = PQparameterStatus(session->conn,
+	    "default_transaction_read_only");
+
+	return value != NULL && strcmp(value, "on") == 0;
+}
+
 static void
 on_session(void *arg, struct session *session, int layer,
     const PGresult *result, const char *error)
@@ -41,6 +51,8 @@ on_session(void *arg, struct session *session, int layer,
 	    login_classify(error, session->connected);
 
 	(void)result;
+	if (login == LOGIN_ADMITTED && is_read_only(session))
+		clients->read_only_count++;
 	session_close(session);
 	clients->round.count[login]++;
 	if (login == LOGIN_ADMITTED) {
@@ -50,10 +62,13 @@ on_session(void *arg, struct session *session, int layer,
 	} else if (login != LOGIN_OTHER)
 		snprintf(clients->error, sizeof(clients->error), "%.*s",
 		    TEXT_MAX_LEN, reason_in(error));
-	if (way_choose_database(&clients->way, ++clients->database))
+	if (way_choose_database(&clients->way, ++clients->database)) {
 		open_session(clients);
-	else
-		login_note(&clients->check, &clients->round, monotime_now());
+		return;
+	}
+	clients->read_only = clients->read_only_count > 0 &&
+	    clients->read_only_count == clients->round.count[LOGIN_ADMITTED];
+	login_note(&clients->check, &clients->round, monotime_now());
 }
 
 static bool
@@ -82,7 +97,7 @@ clients_poll(struct clients *clients, const struct session_way *way,
 	clients->round = (struct login_round){ .role = (uint8_t)sample->role,
 		.lsn = sample->role == PG_ROLE_PRIMARY ? sample->flush_lsn :
 							 sample->replay_lsn };
-	clients->database = 0;
+	clients->database = clients->read_only_count = 0;
 	way_as_client(&clients->way, way);
 	open_session(clients);
 }
@@ -92,6 +107,7 @@ clients_forget(struct clients *clients)
 {
 	session_close(&clients->session);
 	clients->round_began = monotime_never();
+	clients->read_only = false;
 	login_forget(&clients->check);
 }
 

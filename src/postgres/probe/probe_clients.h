@@ -21,6 +21,10 @@ struct clients { /* read-only outside probe_clients.c */
 	monotime_t round_began;
 	int64_t loaded_us; /* when the server loaded its configuration */
 	struct login_check check;
+	/* read-only sessions in the current round */
+	unsigned read_only_count;
+	/* all sessions of the last round were read-only */
+	bool read_only;
 	bool socket_missing;
 	/* directory of the user's socket */
 	char socket_dir[TEXT_MAX_LEN + 1];

@@ -62,6 +62,10 @@ probe_fill_report(const struct probe *probe, monotime_t now,
 	report->walsender_count = sample->walsender_count;
 	memcpy(report->walsenders, sample->walsenders,
 	    sizeof(report->walsenders));
+	report->more.activity = sample->activity;
+	report->more.activity.read_only = probe->clients.read_only;
+	wal_switch_fill_report(&probe->ask.switches, now,
+	    &report->more.padding);
 	login_fill_report(&probe->clients.check, &report->more.health);
 	report->more.clients = (uint8_t)probe_clients(probe, &error);
 	snprintf(report->more.clients_error, sizeof(report->more.clients_error),
