@@ -8,6 +8,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "check/check.h"
@@ -15,16 +16,28 @@
 #include "core/copies.h"
 #include "core/primary_health.h"
 #include "core/shorten.h"
+#include "lib/client_uri.h"
 #include "lib/json_text.h"
 #include "membership/link_ping.h"
 #include "net/control.h"
 #include "status_internal.h"
+
+/* failoverctl works on any node, whereas other commands act on their host. */
+static bool
+is_for_one_host(const char *command)
+{
+	static const char program[] = "failoverctl ";
+
+	return command != NULL && strncmp(command, program,
+	    sizeof(program) - 1) != 0;
+}
 
 void
 status_warn(struct status *s, bool degrades, const char *command,
     const char *format, ...)
 {
 	char text[TEXT_MAX_LEN + CHECK_FIX_MAX + NAME_MAX_LEN + 8];
+	const char *node = s->subject != NULL ? s->subject->name : NULL;
 	va_list ap;
 
 	va_start(ap, format);
@@ -35,9 +48,10 @@ status_warn(struct status *s, bool degrades, const char *command,
 		strcat(text, ".");
 	if (degrades)
 		s->degraded = true;
-	json_array_append_new(s->warnings, json_pack("{s:o,s:o}", "text",
-	    control_text(text), "command", command != NULL ?
-	    json_string(command) : json_null()));
+	json_array_append_new(s->warnings, json_pack("{s:o,s:s?,s:s?,s:s?,s:b}",
+	    "text", control_text(text), "command", command, "node", node,
+	    "run_on", is_for_one_host(command) ? node : NULL, "degrades",
+	    degrades));
 }
 
 bool
@@ -126,6 +140,30 @@ put_health(struct status *s, json_t *data, int *exit_status)
 	json_object_set_new(data, "health", json_string(health));
 }
 
+/* Returns the string that `failoverctl uri` prints without options. */
+static json_t *
+uri_json(const struct state *state, const json_t *status)
+{
+	struct client_target target = { .dbname = CLIENT_DEFAULT_DBNAME };
+	char *text = NULL;
+	size_t len = 0;
+	FILE *out = open_memstream(&text, &len);
+	json_t *uri;
+
+	if (out == NULL)
+		return json_null();
+	target.servers = json_array();
+	client_choose_servers(&target, status, false);
+	client_choose_times(&target, state->watch.on ? 0 :
+	    state->settings.detect_ms, false);
+	uri_put_libpq(out, &target);
+	uri = fclose(out) == 0 && json_array_size(target.servers) > 0 ?
+	    control_text(text) : json_null();
+	json_decref(target.servers);
+	free(text);
+	return uri;
+}
+
 /* What this node can see without a coordinator: itself. */
 static const struct view *
 own_view(const struct control_parts *parts)
@@ -202,5 +240,8 @@ status_json(const struct control_parts *parts, int *exit_status)
 	json_object_set_new(data, "stale", json_boolean(s.stale));
 	json_object_set_new(data, "warnings", s.warnings);
 	json_object_set_new(data, "nodes", nodes);
+	json_object_set_new(data, "writes", status_writes_json(&s,
+	    json_object_get(data, "virtual_ip")));
+	json_object_set_new(data, "uri", uri_json(state, data));
 	return data;
 }

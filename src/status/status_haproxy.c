@@ -29,7 +29,9 @@ warn_once(struct status *s, const struct haproxy_gap *gap, json_t *warned)
 	if (json_object_get(warned, text) != NULL)
 		return;
 	json_object_set_new(warned, text, json_true());
+	s->subject = member;
 	status_warn(s, false, "failoverctl haproxy", "%s", text);
+	s->subject = NULL;
 }
 
 void

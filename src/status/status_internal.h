@@ -19,11 +19,14 @@ struct status {
 	/* a warning has marked the cluster as degraded */
 	bool degraded;
 	json_t *warnings;
+	/* the member that new warnings are about, or NULL for the cluster */
+	const struct member *subject;
 };
 
 /* ---- status.c ---- */
 /*
  * Adds a warning.  "command" is the command suggested to the operator, or NULL.
+ * A command other than failoverctl is to be run on the host of s->subject.
  */
 __attribute__((format(printf, 4, 5))) void status_warn(struct status *s,
     bool degrades, const char *command, const char *format, ...);
@@ -84,6 +87,13 @@ void status_warn_of_watched(struct status *s, const struct member *member,
     const struct report *report);
 void status_warn_of_manager(struct status *s, const struct member *member,
     const struct report_manager *manager);
+
+/* ---- status_writes.c ---- */
+/*
+ * Returns the "writes" object.  virtual_ip is the status's object of that name,
+ * or NULL.
+ */
+json_t *status_writes_json(const struct status *s, const json_t *virtual_ip);
 
 /* ---- status_warn_cluster.c ---- */
 void status_warn_of_cluster(struct status *s);

@@ -166,7 +166,8 @@ add_unheard(json_t *node, bool reachable)
 	static const char *const keys[] = { "timeline", "lsn", "receive_lsn",
 		"replay_lsn", "lag", "lag_bytes", "lag_ms", "upstream",
 		"server_version", "agent_version", "age_ms", "message",
-		"pending_restart", "pending", "guard", "disks", "copy" };
+		"pending_restart", "pending", "guard", "disks", "copy",
+		"connections", "write_transactions_per_s" };
 	size_t i;
 
 	for (i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
@@ -245,6 +246,24 @@ copy_json(const struct report *r)
 	    json_known(end->epoch), "lsn", json_lsn(end->lsn));
 }
 
+/* Adds the load of a node.  "current" is false if the report is out of date. */
+static void
+add_activity(json_t *node, const struct report_activity *activity, bool current)
+{
+	json_t *connections = json_null(), *rate = json_null();
+
+	if (current && activity->max_connections > 0)
+		connections = json_pack("{s:I,s:I,s:I}", "used",
+		    (json_int_t)activity->connections, "max",
+		    (json_int_t)activity->max_connections, "reserved",
+		    (json_int_t)activity->reserved_connections);
+	if (current && activity->during_ms > 0)
+		rate = json_real(activity->transactions * 1000.0 /
+		    activity->during_ms);
+	json_object_set_new(node, "connections", connections);
+	json_object_set_new(node, "write_transactions_per_s", rate);
+}
+
 static void
 add_heard(struct status *s, json_t *node, const struct member *member,
     const struct hearing *hearing)
@@ -290,6 +309,8 @@ add_heard(struct status *s, json_t *node, const struct member *member,
 	json_object_set_new(node, "guard", guard_json(r));
 	json_object_set_new(node, "disks", disks_json(r));
 	json_object_set_new(node, "copy", copy_json(r));
+	add_activity(node, &r->more.activity,
+	    reachable && r->pg_state == PG_RUNNING);
 	json_object_set_new(node, "message",
 	    r->message[0] != '\0' ? control_text(r->message) : json_null());
 }
@@ -328,7 +349,9 @@ status_node_json(struct status *s, const struct member *member)
 		    s->stale && status_has_link(s->local, member));
 	else
 		add_heard(s, node, member, hearing);
+	s->subject = member;
 	if (!s->stale)
 		status_warn_of_node(s, member, hearing, node);
+	s->subject = NULL;
 	return node;
 }

@@ -182,6 +182,7 @@ warn_of_virtual_ip(struct status *s, const struct cluster_ip *ip)
 {
 	uint32_t i;
 
+	s->subject = state_member(s->state, s->reign->primary_id);
 	if (ip->holder == NULL && primary_is_settled(s))
 		status_warn(s, true, NULL,
 		    "the primary %s does not have the virtual IP %s, so "
@@ -193,6 +194,7 @@ warn_of_virtual_ip(struct status *s, const struct cluster_ip *ip)
 
 		if (service == NULL || !member->has_data)
 			continue;
+		s->subject = member;
 		if (member->id == s->reign->primary_id ||
 		    (!member->no_failover && member->apply_delay_ms == 0 &&
 			member->maintenance_us == 0))
@@ -206,6 +208,7 @@ warn_of_virtual_ip(struct status *s, const struct cluster_ip *ip)
 			    "failover-ip(8)",
 			    member->name, ip->address.text, ip->holder->name);
 	}
+	s->subject = NULL;
 }
 
 void

@@ -139,6 +139,7 @@ status_warn_of_watching(struct status *s)
 
 		snprintf(command, sizeof(command), "failoverctl adopt %s",
 		    member->name);
+		s->subject = member;
 		if (member->handover == HANDOVER_LEAVE)
 			status_warn(s, true, NULL,
 			    "%s will be handed back to its previous cluster "
@@ -152,4 +153,5 @@ status_warn_of_watching(struct status *s)
 			    "monitored but not managed",
 			    member->name);
 	}
+	s->subject = NULL;
 }
