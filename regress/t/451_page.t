@@ -61,12 +61,22 @@ subtest 'a healthy cluster' => sub {
 	$browser->visit($t->origin('n3') . '/ui');
 	$t->shows('h1', qr/sandbox: healthy/, 'the verdict');
 	$browser->js('window.loadedOnce = true');
-	is($browser->text('h2'), 'Nodes Warnings If the primary died now '
-	    . 'Last 24 hours, maximum per minute Recent failovers and switchovers', 'its parts');
+	is($browser->text('h2'), 'Can the application write? What is wrong? '
+	    . 'If the primary died now? Last backup? Nodes Last 24 hours, maximum per '
+	    . 'minute Failovers and outages Connection string', 'its parts');
+	$t->shows('#writes', qr/Yes n1 accepts/, 'the application can write');
+	$t->shows('#last-backup', qr/None .*backup setup/, 'there is no backup');
+	$t->shows('[data-node=n1]', qr/votes.* Connections [1-9]\d* of \d+ Writes 0 trans/,
+	    'the vote and the load of a node');
+	$t->shows('[data-node=n1]', qr/Disk \d+ % used.* PostgreSQL 1\d\.\d+, failoverd \d/,
+	    '... its disk and its versions');
+	is($browser->text('#uri p:first-child') . "\n", ($t->ctl('uri'))[1],
+	    'the connection string');
 	is(streams_from('n1'), 'n2 n3', 'who streams from whom');
 	$t->shows('#nodes', qr/Commits wait for 1 of: n2, n3\..*synchronous, lag 0 B/,
 	    'what commits wait for, and the lag');
-	$t->shows('#next', qr/^n[23], 0 bytes at risk/, 'who would take over');
+	$t->shows('#next', qr/Failover .*n[23]/, 'who would take over');
+	$t->answers_fit('healthy');
 	$t->is_tidy('healthy');
 	$browser->js('document.querySelector("h1").style.marginBottom = "-25px"');
 	ok(@{$t->overlaps}, 'an overlap would be found');
@@ -75,13 +85,13 @@ subtest 'a healthy cluster' => sub {
 	$browser->press($_) for qw(Tab Enter);
 	$t->shows('#explain', qr/if the primary died now:/, 'the keyboard opens "Why"');
 	$browser->press($_) for qw(Tab End);
-	$t->shows('[data-graph=lag_bytes] small', qr/^\S.* at \d\d:\d\d$/,
+	$t->shows('[data-graph=lag_bytes] small', qr/^\S.* at \d\d:\d\d UTC\S*$/,
 	    '... and reads a curve');
 	my $footer = $browser->text('footer');
 	$t->wait_until(sub { $browser->text('footer') ne $footer }, 20, 'a renewal');
 	is($browser->js('document.activeElement.ariaLabel'), 'Lag in bytes',
 	    '... whose focus outlives a renewal');
-	$browser->js('cursor = null');
+	$browser->js('cursor = null; document.getElementById("why").open = false');
 
 	$browser->prefer('prefers-color-scheme' => 'dark');
 	like($browser->js('getComputedStyle(document.body).backgroundColor'),
@@ -114,7 +124,8 @@ subtest 'what users name stays text' => sub {
 	    "string" && !words.test(key) ? value + "x".repeat(60) + '$TAG' : value);
 	const nodes = data.status.nodes;
 	nodes[2].upstream = nodes[1].name;
-	data.status.warnings.push({ text: '$TAG', command: '$TAG' });
+	data.status.warnings.unshift({ text: '$TAG', command: '$TAG', run_on: '$TAG',
+	    degrades: true });
 	showAll();
 	window.keepAll = showAll;
 	showAll = () => {};
@@ -127,8 +138,8 @@ END
 	    '... makes no element');
 	$browser->js('window.oldest = span().last - 1430; minutes.set(oldest, {}); '
 	    . 'showGraphs()');
-	like($browser->text('.axis'), qr/^(?:yesterday \d\d:\d\d|00:0\d 23:5\d)/,
-	    'a whole day says where it begins');
+	like($browser->text('[data-graph=lag_ms] .x-axis'),
+	    qr/^(?:(?:00|06|12|18):00 ?){3,4}$/, 'a whole day has a label every six hours');
 	$t->is_tidy('long names');
 	$browser->js('showAll = keepAll; minutes.delete(oldest)');
 };
@@ -164,7 +175,12 @@ subtest "the primary's host is lost" => sub {
 	$t->shows('[data-node=n1]', qr/not reporting/, 'the lost one, also without colour');
 	ok($t->wait_until(sub { streams_from($new) eq $other }, 20, 'the picture'),
 	    'the other standby streams from it');
-	$t->shows('#history', qr/^n1 \x{2192} $new, outage .* Cause: .* Nothing lost/,
+	$t->shows('#warnings',
+	    qr/Run on n1 \(127\.0\.0\.1\): systemctl start failoverd/,
+	    'the command names its host');
+	$t->shows('#writes', qr/Yes $new accepts/, 'the application can write again');
+	$t->answers_fit('degraded');
+	$t->shows('#history', qr/n1 \x{2192} $new, outage .* Cause: .* Nothing lost/,
 	    'the failover, with its reason');
 	my $phases = $t->ctl_json('history')->{data}{history}[0]{phases};
 	my @ms = grep { defined } @$phases{map { "${_}_ms" }
@@ -205,8 +221,11 @@ subtest 'the coordinator stands still' => sub {
 subtest 'its own agent stands still' => sub {
 	$t->shows('#stale', qr/^$/, 'the page is current');
 	$t->freeze('n3', 'agent');
-	$t->shows('#stale', qr/^OUT OF DATE\. Showing the state as of .* on n3/,
+	$t->shows('#stale', qr/^Showing the state as of .* on n3/,
 	    'it says that it is out of date');
+	like($browser->text('h1'), qr/OUT OF DATE/, '... instead of a verdict');
+	like($browser->text('#writes'), qr/Cannot tell/, '... and promises no writes');
+	$t->answers_fit('out of date');
 	like($browser->js('document.title'), qr/^OUT OF DATE/, '... also on its tab');
 	$t->thaw('n3');
 	$t->shows('#stale', qr/^$/, '... until the agent goes on');
@@ -217,9 +236,8 @@ subtest 'no majority' => sub {
 	$t->shows('header', qr/health unknown.* local view of n3/,
 	    'the page does not guess');
 	$t->shows('#warnings', qr/no majority/, '... and says why');
-	is($browser->js('data.status.primary = null; showAll(); document.querySelector('
-	    . '"header").innerText.match(/Primary \S+/)[0]'), 'Primary ?,',
-	    'a primary that it does not know of is not called none');
+	$t->shows('#writes', qr/Cannot tell n3 has no coordinator/, '... nor promises writes');
+	$t->answers_fit('no majority');
 };
 
 my $origin = $t->origin('n3');

@@ -64,6 +64,15 @@ own_status(const struct control_parts *parts)
 	return status;
 }
 
+static bool
+backup_is_late(const struct state *state)
+{
+	for (unsigned i = 0; repository_is_set(state, i); i++)
+		if (status_backup_is_late(state, i))
+			return true;
+	return false;
+}
+
 static json_t *
 make_data(void *arg, json_t *reply)
 {
@@ -80,6 +89,8 @@ make_data(void *arg, json_t *reply)
 	    "restorable", backups_restorable(parts->backups), "clusters",
 	    local->conf.http_clusters[0] != '\0');
 
+	json_object_set_new(more, "backup_is_late",
+	    json_boolean(backup_is_late(&local->state)));
 	json_object_update(data, more);
 	json_decref(more);
 	return data;

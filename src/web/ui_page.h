@@ -8,7 +8,8 @@
 #define UI_POLICY_MAX 512
 
 /*
- * The contents of ui.html, NUL-terminated.  The Makefile generates this array.
+ * ui.html with the style sheet and the scripts of page/, NUL-terminated.  The
+ * Makefile generates this array.
  */
 extern const unsigned char ui_page_bytes[];
 

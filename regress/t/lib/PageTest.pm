@@ -21,7 +21,8 @@ my $OVERLAPS = <<'END';
 	const found = [], texts = [];
 	const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
 	const compare = list => list.forEach((a, i) => list.slice(0, i).forEach(b => {
-		if (Math.min(a.box.right, b.box.right) - Math.max(a.box.left, b.box.left) > 2 &&
+		if (a.owner !== b.owner &&
+		    Math.min(a.box.right, b.box.right) - Math.max(a.box.left, b.box.left) > 2 &&
 		    Math.min(a.box.bottom, b.box.bottom) - Math.max(a.box.top, b.box.top) > 2)
 			found.push(`${a.name} / ${b.name}`);
 	}));
@@ -33,16 +34,22 @@ my $OVERLAPS = <<'END';
 			continue;
 		const room = parent.closest(".node, .edge, figure, section, header, body")
 		    .getBoundingClientRect();
+		const frame = parent.closest(".cut, h1 span, .one-line")?.getBoundingClientRect();
 		range.selectNode(text);
 		for (const box of range.getClientRects()) {
-			texts.push({ box, name: text.data });
+			// The part of a text that is cut off on purpose is not visible.
+			if (frame && box.top + box.height / 2 > frame.bottom)
+				continue;
+			if (frame)
+				box.width = Math.min(box.width, frame.right - box.left);
+			texts.push({ box, owner: text, name: text.data });
 			if (box.right > room.right + 1 || box.bottom > room.bottom + 1)
 				found.push(`${text.data} leaves its box`);
 		}
 	}
 	compare(texts);
 	compare([...document.querySelectorAll(".node, .edge, figure svg, .bar")].map(
-	    e => ({ box: e.getBoundingClientRect(), name: e.textContent })));
+	    e => ({ box: e.getBoundingClientRect(), owner: e, name: e.textContent })));
 	if (document.documentElement.scrollWidth > innerWidth)
 		found.push("the page is too wide");
 	return found;
@@ -109,6 +116,26 @@ sub is_tidy
 		$self->browser->width($width);
 		is(join("\n", @{$self->overlaps}), '',
 		    "$name: nothing overlaps at $width pixels");
+	}
+}
+
+# Tests that the four answers can be read without scrolling, on a desktop and on
+# a small phone.
+sub answers_fit
+{
+	my ($self, $name) = @_;
+
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	for my $size ([ 360, 640 ], [ 1400, 900 ]) {
+		$self->browser->width(@$size);
+		my $boxes = $self->browser->js('showAll(); scrollTo(0, 0); [...document'
+		    . '.querySelectorAll("#answers section")].map(e => '
+		    . 'e.getBoundingClientRect().toJSON())');
+
+		is(scalar(grep { $_->{height} > 0 && $_->{right} <= $size->[0] &&
+		    $_->{bottom} <= $size->[1] } @$boxes), 4,
+		    "$name: four answers within $size->[0] by $size->[1] pixels")
+		    or diag("they end at @{[ map { $_->{bottom} } @$boxes ]}");
 	}
 }
 

@@ -1,0 +1,148 @@
+/* nodes.js - the replication tree, and the connection string. */
+
+const SYNC_LABELS = {
+	sync: "synchronous", joining: "becoming synchronous", async: "asynchronous",
+};
+const DISK_LABELS = {
+	data: "Disk", wal: "WAL disk", tablespace: "Tablespace", state: "Agent's disk",
+};
+/* Connections are highlighted when this share of the usable ones is in use. */
+const MANY_CONNECTIONS = 0.9;
+
+function gauge(share, isHigh, ...text) {
+	return el(isHigh ? "span.mark.care" : "span", el("span.gauge", el("i",
+	    { style: { width: `${Math.min(100, Math.round(100 * share))}%` } })), text);
+}
+
+function connectionGauge({ used, max, reserved }) {
+	return gauge(used / max, used >= MANY_CONNECTIONS * (max - reserved),
+	    `${used} of ${max}`);
+}
+
+/* Returns a fact for each disk.  Directories on one disk are shown once. */
+function diskFacts(disks) {
+	const isSame = (a, b) => a.total_bytes === b.total_bytes &&
+	    a.level === b.level &&
+	    Math.abs(a.free_bytes - b.free_bytes) < a.total_bytes / 100;
+
+	return Object.entries(disks ?? {}).filter(([, disk], i, all) =>
+	    !all.slice(0, i).some(([, other]) => isSame(disk, other)))
+	    .map(([kind, disk]) => {
+		const share = 1 - disk.free_bytes / disk.total_bytes;
+
+		return [DISK_LABELS[kind] ?? kind, gauge(share, disk.level !== "enough",
+		    `${Math.round(100 * share)} % used, ${bytes(disk.free_bytes)} free`,
+		    disk.level !== "enough" && `, ${disk.level}`)];
+	    });
+}
+
+function versionText({ server_version: server, agent_version: agent }) {
+	return [server && `PostgreSQL ${Math.floor(server / 1e4)}.${server % 1e4}`,
+	    agent && `failoverd ${agent}`].filter(Boolean).join(", ");
+}
+
+function nodeFacts(node) {
+	const rate = node.write_transactions_per_s;
+
+	return el("dl.facts", [
+	    ["Connections", node.connections && connectionGauge(node.connections)],
+	    ["Writes", rate != null &&
+		`${rate.toFixed(rate > 0 && rate < 10 ? 1 : 0)} transactions a second`],
+	    ...diskFacts(node.reachable ? node.disks : null),
+	    ["WAL", node.lsn && `${node.lsn}, timeline ${node.timeline ?? "?"}`],
+	    ["Versions", versionText(node)],
+	].map(([name, value]) => value && [el("dt", name), el("dd", value)]));
+}
+
+function nodeCard(status, node) {
+	const tags = Object.entries(node.tags ?? {}).map(([name, value]) =>
+	    value === true ? name : `${name}=${value}`);
+	const maintenance = status.maintenance?.[node.name];
+
+	return el(`div.node.${node.reachable ? node.role : "alarm"}`,
+	    { "data-node": node.name },
+	    el("p", el("b", node.name), ` ${node.role}, ${node.state}`),
+	    !node.reachable && el("p.mark", "✕ not reporting",
+		node.age_ms != null && ` for ${duration(node.age_ms)}`),
+	    el("p.faint", el("small", `${node.host}:${node.port}`,
+		node.voter ? ", votes" : ", has no vote",
+		node.name === status.coordinator && ", coordinator",
+		node.observed && ", only observed")),
+	    nodeFacts(node),
+	    [tags.join(", "), node.message,
+		maintenance && `in maintenance until ${stamp(maintenance)}`,
+		node.pending_restart && `restart pending: ${node.pending ?? "?"}`,
+	    ].map(remark => remark && el("p", el("small", remark))));
+}
+
+function lagText(node) {
+	return `lag ${bytes(node.lag_bytes)}, ${duration(node.lag_ms)}`;
+}
+
+/*
+ * Draws a node and the standbys that stream from it.  Reports from different
+ * moments can form a cycle, so each node is drawn only once.
+ */
+function branch(status, node, drawn, depth) {
+	drawn.set(node, depth);
+	const below = status.nodes.filter(other => other.reachable &&
+	    other.upstream === node.name && !drawn.has(other));
+
+	return [nodeCard(status, node), below.length > 0 && el("ul",
+	    { "aria-label": `streaming from ${node.name}` },
+	    below.map(other => el("li", el(`p.edge.${other.sync ?? ""}`,
+		el("span", SYNC_LABELS[other.sync] ?? "streaming", ", "),
+		el("span", lagText(other))),
+		branch(status, other, drawn, depth + 1))))];
+}
+
+function syncText(status) {
+	const names = status.nodes.filter(node => node.sync === "sync" ||
+	    node.sync === "joining").map(node => node.name).join(", ");
+
+	if (status.observed)
+		return "The cluster's own manager controls synchronous replication.";
+	if (status.sync_needed === 0 || (!names && status.sync_needed == null))
+		return "Commits do not wait for a standby.";
+	return `Commits wait for ${status.sync_needed ?? "some"} of: ` +
+	    `${names || "no standby yet"}.`;
+}
+
+function voterText(status) {
+	const { voters, reachable, needed } = status.quorum;
+	const names = status.nodes.filter(node => node.voter).map(node => node.name);
+
+	return [`Voters: ${names.join(", ")}; `,
+	    el(reachable < voters ? "span.mark.care" : "span",
+		`${reachable} of ${voters} reachable, ${needed} needed`),
+	    `. Coordinator ${status.coordinator ?? "unknown"}, epoch ${status.epoch}.`];
+}
+
+function showNodes(status) {
+	const drawn = new Map(), trees = [];
+	const feeds = node => status.nodes.some(other => other.reachable &&
+	    other.upstream === node.name && !drawn.has(other));
+
+	for (const isRoot of [node => node.role === "primary",
+	    node => !node.upstream && feeds(node), feeds])
+		for (const node of status.nodes)
+			if (!drawn.has(node) && isRoot(node))
+				trees.push(el("li", branch(status, node, drawn, 0)));
+	const loose = status.nodes.filter(node => !drawn.has(node));
+
+	show("nodes", el("p", `Durability ${status.durability}. `, syncText(status)),
+	    el("p", voterText(status)),
+	    status.paused_until && el("p.mark.care", "Paused: no automatic failover ",
+		`until ${stamp(status.paused_until)}.`),
+	    trees.map(tree =>
+	    el(`ul.tree.${Math.max(...drawn.values()) < 2 ? "wide" : ""}`, tree)),
+	    loose.length > 0 && el("ul.loose", { "aria-label": "not streaming" },
+		loose.map(node => el("li", nodeCard(status, node),
+		    node.lag_bytes != null && el("p", el("small", lagText(node)))))));
+}
+
+function showUri({ uri }) {
+	show("uri", uri && [el("p", el("code", uri)), el("p.hint.faint",
+	    "This string follows the primary. For another database, role or driver, ",
+	    "run ", el("code", "failoverctl uri --help"), ".")]);
+}
