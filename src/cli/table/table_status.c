@@ -589,7 +589,7 @@ print_warnings(FILE *out, const json_t *data,
     const struct table_style *style)
 {
 	const json_t *warnings = json_object_get(data, "warnings"), *warning;
-	const char *text, *command;
+	const char *text, *command, *run_on;
 	size_t i;
 
 	if (json_array_size(warnings) > 0)
@@ -597,11 +597,15 @@ print_warnings(FILE *out, const json_t *data,
 	json_array_foreach(warnings, i, warning) {
 		text = table_text(warning, "text");
 		command = table_text(warning, "command");
+		run_on = table_text(warning, "run_on");
 		if (text == NULL)
 			continue;
 		if (command == NULL || command[0] == '\0')
 			table_say(out, style, TONE_CARE, 2, "WARNING: %s",
 			    text);
+		else if (run_on != NULL)
+			table_say(out, style, TONE_CARE, 2,
+			    "WARNING: %s Run on %s: %s", text, run_on, command);
 		else
 			table_say(out, style, TONE_CARE, 2,
 			    "WARNING: %s Run: %s",
