@@ -10,7 +10,7 @@ function measured(item) {
 /* Describes the length of an outage, of which only bounds may be known. */
 function outageLength({ outage_ms, least_ms, most_ms, ongoing }) {
 	if (ongoing)
-		return `${duration(outage_ms)} so far`;
+		return `${least_ms === 0 ? "possibly " : ""}${duration(outage_ms)} so far`;
 	if (most_ms == null)
 		return `at least ${duration(least_ms)}`;
 	return duration(least_ms) === duration(most_ms) ? duration(outage_ms) :
@@ -48,12 +48,14 @@ function phaseBar(item, longest) {
 function failoverRow(item, outage, longest) {
 	const length = outage ? outageLength(outage) :
 	    item.opened && item.outage_ms != null && duration(item.outage_ms);
+	/* The outage may have begun earlier or for another reason. */
+	const prolonged = outage && outage.cause !== item.cause;
 
 	return el("li", { "data-epoch": item.epoch },
 	    el("p", el("b", `${item.from ?? "none"} → ${item.to ?? "none"}`,
 		length && `, outage ${length}`),
 		el("span.faint", ` at ${stamp(item.time)}, epoch ${item.epoch}`)),
-	    el("p", `Cause: ${sentence(item.why)} `, lossText(item)),
+	    el("p", `Cause: ${sentence(prolonged ? outage.why : item.why)} `, lossText(item)),
 	    measured(item) > 0 && phaseBar(item, longest));
 }
 

@@ -66,7 +66,7 @@ function nodeCard(status, node) {
 		node.age_ms != null && ` for ${duration(node.age_ms)}`),
 	    el("p.faint", el("small", `${node.host}:${node.port}`,
 		node.voter ? ", votes" : ", has no vote",
-		node.name === status.coordinator && ", coordinator",
+		!status.stale && node.name === status.coordinator && ", coordinator",
 		node.observed && ", only observed")),
 	    nodeFacts(node),
 	    [tags.join(", "), node.message,
@@ -115,7 +115,8 @@ function voterText(status) {
 	return [`Voters: ${names.join(", ")}; `,
 	    el(reachable < voters ? "span.mark.care" : "span",
 		`${reachable} of ${voters} reachable, ${needed} needed`),
-	    `. Coordinator ${status.coordinator ?? "unknown"}, epoch ${status.epoch}.`];
+	    status.stale ? `. No coordinator, epoch ${status.epoch}.` :
+		`. Coordinator ${status.coordinator ?? "unknown"}, epoch ${status.epoch}.`];
 }
 
 function showNodes(status) {
