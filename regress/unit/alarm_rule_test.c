@@ -1,0 +1,218 @@
+/*
+ * alarm_rule_test.c - tests the identity of warnings, when an alarm is due, and
+ * which agent raises it.
+ */
+#include "core/alarm_rule.h"
+
+#include <string.h>
+
+#include "tap.h"
+
+static struct alarm_tracker tracker;
+static struct alarm_facts announced;
+static monotime_t now;
+static uint64_t epoch;
+
+static void
+reset(void)
+{
+	memset(&tracker, 0, sizeof(tracker));
+	epoch = 1;
+	announced = (struct alarm_facts){ .epoch = epoch };
+	now = monotime_from_ms(1000);
+}
+
+/*
+ * Shows the same status once a second, and returns the number of alarms.  Each
+ * letter of warnings is the key of one warning.
+ */
+static int
+show(int seconds, enum alarm_health health, const char *warnings)
+{
+	const bool local = health == ALARM_UNKNOWN;
+	struct alarm_facts current = { .health = health,
+		.epoch = local ? 0 : epoch };
+	struct alarm_facts next;
+	int alarms = 0;
+
+	for (; *warnings != '\0'; warnings++)
+		current.warnings[current.count++] = (struct alarm_warning){
+			.key = (unsigned char)*warnings, .local = local
+		};
+	for (; seconds > 0; seconds--) {
+		now = monotime_add_ms(now, 1000);
+		if (!alarm_is_due(&tracker, &announced, &current, now, &next))
+			continue;
+		alarm_note_announced(&tracker, &announced, &next, now);
+		announced = next;
+		alarms++;
+	}
+	return alarms;
+}
+
+static bool
+is_announced(char key)
+{
+	return alarm_facts_find(&announced, (unsigned char)key) != NULL;
+}
+
+static void
+test_keys(void)
+{
+	static const char *const same[][2] = {
+		{ "n2: its agent has not reported for 12 s; start it.",
+		    "n2: its agent has not reported to this coordinator." },
+		{ "n2: only 900 MB (9 %) are free.",
+		    "n2: only 1.1 GB (11 %) are free." },
+		{ "n2 has WAL up to 0/A0000F8 that the primary does not have.",
+		    "n2 has WAL up to AB/FF that the primary does not have." },
+		{ "1 file is missing, from 00000001000000000000000A.",
+		    "12 files are missing, from 000000020000000100000003." },
+		{ "it expires in 9 days, on 2027-01-07, and is not renewed.",
+		    "it expires in 1 day, on 2027-01-08, and is not renewed." },
+		{ "no majority: n1 reaches 1 of 5 voters: n2, n3, n4, n5.",
+		    "read-only: no majority: n2 reaches 2 of 5 voters: n3." },
+	};
+	static const char *const different[][2] = {
+		{ "n2: its agent has not reported for 12 s.",
+		    "n3: its agent has not reported for 12 s." },
+		{ "db-1 is not streaming.", "db-2 is not streaming." },
+		{ "a is not streaming.", "b is not streaming." },
+		{ "the last backup to /srv/b1 failed.",
+		    "the last backup to /srv/b2 failed." },
+		{ "n2 is not streaming.", "n2 is shutting down." },
+	};
+
+	for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++)
+		ok(alarm_warning_key(same[i][0]) ==
+			alarm_warning_key(same[i][1]),
+		    "the same warning: %s", same[i][1]);
+	for (size_t i = 0; i < sizeof(different) / sizeof(different[0]); i++)
+		ok(alarm_warning_key(different[i][0]) !=
+			alarm_warning_key(different[i][1]),
+		    "another warning: %s", different[i][1]);
+	ok(alarm_warning_key("job 3 is running: 40 % copied.") == 0,
+	    "a running job is no alarm");
+	ok(alarm_warning_key("job is not streaming.") != 0,
+	    "but a node may be called job");
+}
+
+static void
+test_changes(void)
+{
+	reset();
+	is_int(show(60, ALARM_HEALTHY, ""), 0, "a healthy cluster is no alarm");
+	is_int(show(4, ALARM_DEGRADED, "a") + show(60, ALARM_HEALTHY, ""), 0,
+	    "nor is a warning that lasts four seconds");
+	is_int(show(5, ALARM_DEGRADED, "a"), 0, "an alarm waits five seconds");
+	is_int(show(1, ALARM_DEGRADED, "a"), 1, "and no longer");
+	is_int(show(600, ALARM_DEGRADED, "a"), 0, "it is not repeated");
+	is_int(show(60, ALARM_DEGRADED, "ab"), 1, "a second warning");
+	is_int(show(60, ALARM_DEGRADED, "ba"), 0, "their order is no change");
+	is_int(show(60, ALARM_HEALTHY, ""), 1, "the all-clear");
+	is_int(announced.count, 0, "which has no warnings");
+	is_int(show(3, ALARM_DEGRADED, "c") + show(3, ALARM_DEGRADED, "d") +
+		show(60, ALARM_DEGRADED, "de"),
+	    1, "the stages of one incident are one alarm");
+
+	reset();
+	show(10, ALARM_HEALTHY, "");
+	epoch++;
+	is_int(show(60, ALARM_HEALTHY, ""), 1,
+	    "a failover between two statuses is an alarm");
+
+	reset();
+	show(4, ALARM_DEGRADED, "a");
+	now = monotime_add_ms(now, 60000);
+	is_int(show(4, ALARM_DEGRADED, "a"), 0,
+	    "the time as a former coordinator does not count");
+}
+
+static void
+test_lost_majority(void)
+{
+	reset();
+	show(60, ALARM_DEGRADED, "a");
+	is_int(show(60, ALARM_UNKNOWN, "m"), 1, "a lost majority is one alarm");
+	ok(is_announced('a'), "a warning that is out of sight has not ended");
+	is_int(show(60, ALARM_DEGRADED, "a"), 1, "the majority is back");
+	ok(is_announced('a') && !is_announced('m'),
+	    "and its warning has ended");
+}
+
+static void
+test_flapping(void)
+{
+	int alarms = 0;
+
+	reset();
+	for (int i = 0; i < 4; i++)
+		alarms += show(2, ALARM_HEALTHY, "af") +
+		    show(2, ALARM_HEALTHY, "a");
+	ok(alarms == 1 && is_announced('a') && !is_announced('f'),
+	    "a flickering warning delays another by ten seconds at most");
+
+	reset();
+	alarms = 0;
+	for (int i = 0; i < 100; i++)
+		alarms += show(4, ALARM_DEGRADED, "f") +
+		    show(1, ALARM_HEALTHY, "");
+	ok(alarms == 1 && is_announced('f'),
+	    "a warning that is present most of the time is announced once");
+
+	reset();
+	alarms = 0;
+	for (int i = 0; i < 100; i++)
+		alarms += show(20, ALARM_DEGRADED, "f") +
+		    show(20, ALARM_HEALTHY, "");
+	is_int(alarms, 7, "a slowly flapping warning begins only four times");
+	ok(announced.warnings[0].flapping, "and is marked");
+	is_int(show(6, ALARM_DEGRADED, "a"), 1, "other warnings do not wait");
+	is_int(show(6, ALARM_HEALTHY, ""), 1, "nor does their end");
+	is_int(show(240, ALARM_HEALTHY, ""), 0, "the flapping warning stays");
+	is_int(show(60, ALARM_HEALTHY, ""), 1, "for five minutes");
+	is_int(announced.count, 0, "and then ends");
+}
+
+static void
+test_reporter(void)
+{
+	struct alarm_group group = { .self_id = 2,
+		.reaches_majority = true,
+		.other_count = 2,
+		.other_ids = { 3, 1 } };
+
+	ok(!alarm_is_reporter(&group), "an agent leaves it to the coordinator");
+	group.coordinates = true;
+	ok(alarm_is_reporter(&group), "the coordinator reports");
+	group.coordinates = false;
+	group.other_count = 1;
+	group.without_coordinator_ms = ALARM_ELECTION_MS - 1;
+	ok(!alarm_is_reporter(&group), "an election is no alarm");
+	group.without_coordinator_ms++;
+	ok(alarm_is_reporter(&group), "unless it does not end");
+	group.reaches_majority = false;
+	group.without_coordinator_ms = 1000;
+	ok(alarm_is_reporter(&group), "without a majority, the lowest id does");
+	group.other_count = 2;
+	ok(!alarm_is_reporter(&group), "and no other agent");
+	group.other_count = 1;
+	group.without_coordinator_ms = 0;
+	ok(!alarm_is_reporter(&group), "nor one whose peer has a coordinator");
+	group.other_count = 0;
+	group.without_coordinator_ms = 1000;
+	ok(alarm_is_reporter(&group), "an agent that is cut off reports");
+	group.in_maintenance = true;
+	ok(!alarm_is_reporter(&group), "unless it is in maintenance");
+}
+
+int
+main(void)
+{
+	test_keys();
+	test_changes();
+	test_lost_majority();
+	test_flapping();
+	test_reporter();
+	return done_testing();
+}
