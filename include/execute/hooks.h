@@ -30,7 +30,9 @@
 	X(HOOK_NEW_PRIMARY, "new-primary", 60000,			\
 	    "any node has become the primary")				\
 	X(HOOK_EVENT, "event", 60000,					\
-	    "any event that failoverctl events shows")
+	    "any event that failoverctl events shows")			\
+	X(HOOK_ALARM, "alarm", 60000,					\
+	    "the health, the warnings or the primary have changed")
 
 enum hook {
 #define X(name, text, deadline_ms, help) name,
@@ -43,6 +45,7 @@ enum hook_answer { HOOK_ASKING, HOOK_GO, HOOK_VETO };
 
 struct event;
 struct hooks;
+struct json_t;
 struct local;
 
 /* NULL: out of memory; every function takes that as "there are none". */
@@ -73,6 +76,30 @@ enum hook_answer hooks_ask_ahead(struct hooks *hooks, uint64_t entry,
 
 /* Who refused and why, as long as that stands; else NULL. */
 const char *hooks_veto(const struct hooks *hooks);
+
+/*
+ * Receives the outcome of an alarm, as a borrowed array that has an object with
+ * "name", "ok", "error" and "output" for each program.  problem says why
+ * programs were left out or why there is none, or is "".
+ */
+typedef void hook_alarm_fn(void *arg, struct json_t *programs,
+	    const char *problem);
+
+/*
+ * Runs the alarm hook at once, without waiting for other hooks.  Takes over
+ * input, whose "subject", "body" and "health" are also put in the environment,
+ * and adds "text" to it.
+ * skip is an object whose keys name programs that are not to run, or NULL.
+ * done is called once, possibly before this function returns.
+ */
+void	hooks_run_alarm(struct hooks *hooks, struct json_t *input,
+	    struct json_t *skip, hook_alarm_fn *done, void *arg);
+
+/*
+ * Returns true if the alarm hook had a program when its directory was last
+ * read.  A call has the directory read again if that was a few seconds ago.
+ */
+bool	hooks_have_alarm(struct hooks *hooks);
 
 const char *hook_name(unsigned hook);
 const char *hook_help(unsigned hook);

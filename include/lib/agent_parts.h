@@ -59,6 +59,7 @@ struct control_parts {
 	struct virtual_ip *virtual_ip;
 	struct backups *backups;
 	struct http *const *http; /* *http is NULL while HTTP is off */
+	struct alarms *alarms;
 	struct curve_keeper *curves;
 	struct configuration_keeper *configuration;
 	struct drift_watch *drift;

@@ -261,6 +261,7 @@ my %released = (
 	'graph' => [],
 	'jobs' => [qw(--cancel=)],
 	'check' => [qw(--nagios -v --verbose)],
+	'alarm' => [],
 	'config' => [qw(--dry-run)],
 	'backup' => [qw(--adopt= --dry-run --dbname= --keep= --full=
 	    --incremental= --test= --test-query= --encrypt --key-file=
@@ -384,7 +385,8 @@ sub test_no_agent
 	is($r->{exit}, 5, 'a socket path that is too long');
 	$r = ctl('-S', "$dir/none", 'version');
 	is($r->{exit}, 0, 'version needs no agent');
-	like($r->{out}, qr/\Afailoverctl [0-9.]+\n\z/, 'one line');
+	like($r->{out}, qr/\Afailoverctl [0-9.]+(?: \(commit [0-9a-f]{8}\))?\n\z/,
+	    'one line');
 }
 
 sub test_configuration

@@ -45,6 +45,8 @@ my $query = "HOME=$dir rpm -qp $package";
 unlike(`$query --requires`, qr/postgresql/, 'it needs no server');
 unlike(`$query --list`, qr{^/(?:etc|var/lib|run)/failoverd}m,
     'it owns none of the directories of postgres');
+like(`$query --list --verbose`, qr{^-rwxr-xr-x .*/examples/alarm/$_$}m,
+    "it has the alarm hook $_") for qw(mail webhook);
 
 ($good, $output) = build(rhel => 8);
 ok(!$good, 'RHEL 8 is refused');

@@ -50,7 +50,7 @@ ok($lan->cluster(@hosts), 'a cluster');
 my $ip_unit = 'failoverd-ip@10.77.0.100';
 $_->root_ok("systemctl enable --now $ip_unit") for reverse @data;
 
-my ($version) = $n1->postgres_ok('failoverctl -V') =~ /(\S+)$/m;
+my ($version) = $n1->postgres_ok('failoverctl -V') =~ /^failoverd ([^ ,]+)/m;
 like($n1->root_ok('dpkg-query -W failoverd') =~ tr/~/-/r, qr/\t\Q$version\E-\d/,
     'the package has the version of the programs');
 like($n1->postgres_ok('man failoverctl | tail -n 1'),
@@ -101,7 +101,7 @@ for my $host (reverse @hosts) {
 	is(program($host), "/usr/sbin/failoverd\n", '... and runs what is new');
 	$client->goes_on('... and the client goes on');
 }
-($version) = $n1->postgres_ok('failoverctl -V') =~ /(\S+)$/m;
+($version) = $n1->postgres_ok('failoverctl -V') =~ /^failoverd ([^ ,]+)/m;
 is_deeply([ map { $_->{agent_version} } @{$n1->status->{nodes}} ],
     [ ($version) x 4 ], "every agent is $version");
 ok($lan->wait_until(sub {

@@ -22,6 +22,7 @@
 #include "lib/conf.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/version.h"
 #include "lib/workers.h"
 #include "loop_disk.h"
 #include "membership/bootstrap.h"
@@ -304,7 +305,7 @@ main(int argc, char **argv)
 		{ "version", no_argument, NULL, 'V' },
 		{ NULL, 0, NULL, 0 }
 	};
-	char errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX], version[VERSION_TEXT_MAX];
 	const char *file = NULL;
 	bool check = false, print = false;
 	enum log_level level;
@@ -330,7 +331,8 @@ main(int argc, char **argv)
 			debugging = true;
 			break;
 		case 'V':
-			printf("failoverd " FAILOVERD_VERSION "\n");
+			printf("failoverd %s\n", version_format(
+			    FAILOVERD_VERSION, version_commit, version));
 			return 0;
 		case 'h':
 			usage(stdout);

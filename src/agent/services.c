@@ -6,6 +6,7 @@
  */
 #include "services.h"
 
+#include <stdio.h>
 #include <unistd.h>
 
 #include "backup/backups.h"
@@ -15,6 +16,7 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/version.h"
 #include "location.h"
 #include "membership/bootstrap.h"
 #include "membership/certificate.h"
@@ -22,6 +24,7 @@
 #include "net/wire.h"
 #include "pooler.h"
 #include "shutdown.h"
+#include "status/alarm.h"
 #include "status/curves_keep.h"
 #include "web/http.h"
 #include "web/ui.h"
@@ -89,6 +92,7 @@ act(struct agent_services *table)
 	control_turn(services->control);
 	ui_turn(services->ui);
 	check_turn(services->checker);
+	alarms_turn(services->parts.alarms);
 	disks_turn(&agent->server.disks);
 	if (!monotime_is_never(services->stop_at) &&
 	    !monotime_before(agent->local.now, services->stop_at))
@@ -100,6 +104,10 @@ fill_report(struct agent_services *table, struct report *report)
 {
 	struct services *services = services_of(table);
 
+	/* The commit follows the version, as in "0.2.0+1a2b3c4d". */
+	if (version_commit[0] != '\0')
+		snprintf(report->agent_version, sizeof(report->agent_version),
+		    "%s+%.8s", FAILOVERD_VERSION, version_commit);
 	pooler_fill_report(&services->pooler, report);
 	http_fill_report(services->http, report);
 	secrets_fill_report(&services->membership.secrets, report);
@@ -354,12 +362,15 @@ wire_control(struct services *services, struct control_parts *parts)
 		.virtual_ip = &services->virtual_ip,
 		.backups = services->backups,
 		.http = &services->http,
+		.alarms = alarms_new(&agent->local, parts,
+		    &services->membership.asker),
 		.curves = curve_keeper_new(&agent->coordinator,
 		    &services->membership.asker),
 		.calls = &services->calls };
 	services->ui = ui_new(parts);
 	return services->checker != NULL && services->backups != NULL &&
-		parts->curves != NULL && services->ui != NULL ?
+		parts->alarms != NULL && parts->curves != NULL &&
+		services->ui != NULL ?
 	    0 :
 	    -1;
 }

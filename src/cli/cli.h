@@ -15,10 +15,6 @@
 #include "options.h"
 #include "table/table.h"
 
-#ifndef FAILOVERD_VERSION
-#define FAILOVERD_VERSION "0.1"
-#endif
-
 struct cli {
 	const struct cli_command *command;
 	struct options options;

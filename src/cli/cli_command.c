@@ -25,6 +25,7 @@
 	X(graph) \
 	X(jobs) \
 	X(check) \
+	X(alarm) \
 	X(config) \
 	X(hba) \
 	X(backup) \

@@ -144,6 +144,11 @@ void	control_status(struct request *r);
 void	control_curves(struct request *r);
 void	control_explain(struct request *r);
 
+/* ---- control_alarm.c ---- */
+void	control_alarm_test(struct request *r);
+void	control_alarm_send(struct request *r);
+void	control_alarm_state(struct request *r);
+
 /* ---- control_archive.c ---- */
 void	control_lease(struct request *r);
 void	control_archive(struct request *r);

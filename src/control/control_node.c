@@ -12,6 +12,7 @@
 #include "control_internal.h"
 #include "core/typed.h"
 #include "lib/log.h"
+#include "lib/version.h"
 #include "net/control.h"
 
 static const char *
@@ -78,10 +79,11 @@ control_ping(struct request *r)
 		return;
 	failure = r->parts->calls->replace_failure(r->parts->calls->arg);
 	request_result(r, EXIT_DONE, "", NULL, json_pack(
-	    "{s:s,s:s,s:i,s:b,s:s,s:I,s:o}", "node", r->local->conf.node,
+	    "{s:s,s:s,s:i,s:b,s:s,s:s?,s:I,s:o}", "node", r->local->conf.node,
 	    "cluster", r->local->conf.cluster, "pid", (int)getpid(),
 	    "initialized", local_self(r->local) != 0, "version",
-	    FAILOVERD_VERSION, "start", (json_int_t)r->local->start_ns,
+	    FAILOVERD_VERSION, "commit", version_commit[0] != '\0' ?
+	    version_commit : NULL, "start", (json_int_t)r->local->start_ns,
 	    "failure", failure[0] != '\0' ? control_text(failure) :
 	    json_null()));
 }

@@ -26,6 +26,14 @@
 #include "postgres/child.h"
 
 #define QUEUE_MAX	64
+#define SEARCH_MS	5000	/* between two searches for alarm programs */
+
+/* The parts of an alarm's input that its programs get in the environment. */
+static const char *const alarm_variables[][2] = {
+	{ "FAILOVERD_SUBJECT", "subject" }, { "FAILOVERD_BODY", "body" },
+	{ "FAILOVERD_HEALTH", "health" }
+};
+#define ALARM_VARIABLES	(sizeof(alarm_variables) / sizeof(alarm_variables[0]))
 
 /* One event, from its listing to its last program. */
 struct hook_run {
@@ -43,6 +51,13 @@ struct hook_run {
 	char said[ERRMSG_MAX];		/* what was left out, for the log */
 	struct child *child;
 	char veto[ERRMSG_MAX];		/* "" = nobody refused */
+
+	/* These members are used only for an alarm. */
+	char *variables[ALARM_VARIABLES];
+	json_t *skip, *outcomes;
+	char output[ERRMSG_MAX];	/* of the running program */
+	hook_alarm_fn *done;
+	void *done_arg;
 };
 
 struct hooks {
@@ -51,6 +66,10 @@ struct hooks {
 	struct hook_run *queue, **tail;	/* the rest; the first one runs */
 	unsigned queued;
 	bool full;			/* said */
+	struct hook_run *alarms;	/* these run side by side */
+	struct hook_run *search;	/* only lists the alarm programs */
+	monotime_t searched;
+	bool have_alarm;
 
 	uint64_t asked_epoch;		/* answered for this one ... */
 	uint64_t asked_entry;		/* ... ahead of this switchover, or 0 */
@@ -203,6 +222,10 @@ run_free(struct hook_run *run)
 {
 	child_free(run->child);
 	free(run->input);
+	for (size_t i = 0; i < ALARM_VARIABLES; i++)
+		free(run->variables[i]);
+	json_decref(run->skip);
+	json_decref(run->outcomes);
 	free(run);
 }
 
@@ -236,12 +259,36 @@ asked(struct hooks *hooks, struct hook_run *run)
 }
 
 static void
+end_alarm(struct hooks *hooks, struct hook_run *run)
+{
+	struct hook_run **link = &hooks->alarms;
+	char problem[ERRMSG_MAX] = "";
+
+	while (*link != run)
+		link = &(*link)->next;
+	*link = run->next;
+	if (run->listing)
+		shorten_format(problem, sizeof(problem), "could not read "
+		    "\"%s\" in time", run->directory);
+	else if (run->said[0] != '\0')
+		shorten_copy(problem, sizeof(problem), run->said);
+	else if (run->count == 0)
+		shorten_format(problem, sizeof(problem), "no alarm hook: "
+		    "\"%s\" has no executable file", run->directory);
+	run->done(run->done_arg, run->outcomes, problem);
+}
+
+static void
 end(struct hook_run *run)
 {
 	struct hooks *hooks = run->hooks;
 
 	if (run == hooks->asking) {
 		asked(hooks, run);
+	} else if (run == hooks->search) {
+		hooks->search = NULL;
+	} else if (run->hook == HOOK_ALARM) {
+		end_alarm(hooks, run);
 	} else {
 		hooks->queue = run->next;
 		hooks->queued--;
@@ -261,6 +308,31 @@ left_ms(const struct hook_run *run)
 }
 
 static void next_program(struct hook_run *run);
+
+static void
+collect_output(void *arg, const char *line, bool is_error)
+{
+	struct hook_run *run = arg;
+	size_t len = strlen(run->output);
+
+	(void)is_error;
+	if (len + 8 < sizeof(run->output))
+		shorten_format(run->output + len, sizeof(run->output) - len,
+		    "%s\n", line);
+}
+
+/* Records how the current program of an alarm ended; error is "" if well. */
+static void
+note_outcome(struct hook_run *run, const char *error)
+{
+	if (run->outcomes == NULL)
+		return;
+	json_array_append_new(run->outcomes, json_pack("{s:s,s:b,s:o,s:o}",
+	    "name", run->names[run->at], "ok", error[0] == '\0', "error",
+	    error[0] != '\0' ? control_text(error) : json_null(), "output",
+	    control_text(run->output)));
+	run->output[0] = '\0';
+}
 
 static void
 ended(void *arg, const struct child_result *result)
@@ -285,6 +357,7 @@ ended(void *arg, const struct child_result *result)
 	else
 		log_warning("hook", "%s: \"%s\": %s", kinds[run->hook].name,
 		    name, result->error);
+	note_outcome(run, result->error);
 	run->at++;
 	next_program(run);
 }
@@ -296,13 +369,17 @@ next_program(struct hook_run *run)
 	char errmsg[ERRMSG_MAX], config[CONF_PATH_MAX + 32];
 	const char *argv[] = { path, kinds[run->hook].name, NULL };
 	const char *env[] = { "PATH=/usr/local/bin:/usr/bin:/bin",
-		"LANG=C.UTF-8", config, NULL };
+		"LANG=C.UTF-8", config, run->variables[0], run->variables[1],
+		run->variables[2], NULL };
 	struct child_spec spec = { .argv = argv, .env = env,
-		.stdin_text = run->input, .done = ended, .arg = run };
+		.stdin_text = run->input, .done = ended, .arg = run,
+		.line = run->hook == HOOK_ALARM ? collect_output : NULL };
 
 	snprintf(config, sizeof(config), "FAILOVERD_CONFIG=%s",
 	    run->hooks->local->conf.file);
 	for (; run->at < run->count; run->at++) {
+		if (json_object_get(run->skip, run->names[run->at]) != NULL)
+			continue;
 		if (left_ms(run) <= 0) {
 			log_warning("hook", "%s: the hook's time limit has "
 			    "passed, so no time is left to run \"%s\"",
@@ -312,11 +389,16 @@ next_program(struct hook_run *run)
 		snprintf(path, sizeof(path), "%s/%s", run->directory,
 		    run->names[run->at]);
 		spec.timeout_ms = (uint32_t)left_ms(run);
+		/* A mail that hangs must leave time for the webhook. */
+		if (run->hook == HOOK_ALARM)
+			spec.timeout_ms = spec.timeout_ms /
+			    (run->count - run->at) + 1;
 		run->child = child_start(run->hooks->local->loop, &spec,
 		    errmsg);
 		if (run->child != NULL)
 			return;
 		log_warning("hook", "%s: %s", kinds[run->hook].name, errmsg);
+		note_outcome(run, errmsg);
 	}
 	end(run);
 }
@@ -330,6 +412,16 @@ listed(uv_work_t *work, int status)
 	run->listing = false;
 	if (run->hooks == NULL) {
 		run_free(run);
+		return;
+	}
+	/*
+	 * A program that is skipped for its permissions counts, so that the
+	 * alarms fail visibly.
+	 */
+	if (run->hook == HOOK_ALARM)
+		run->hooks->have_alarm = run->count > 0 || run->said[0] != '\0';
+	if (run == run->hooks->search) {
+		end(run);
 		return;
 	}
 	if (run->said[0] != '\0')
@@ -401,6 +493,57 @@ enqueue(struct hooks *hooks, enum hook hook, json_t *input)
 		begin(run);
 }
 
+/* ---- the alarm ---- */
+
+void
+hooks_run_alarm(struct hooks *hooks, json_t *input, json_t *skip,
+    hook_alarm_fn *done, void *arg)
+{
+	json_t *whole = json_copy(input);
+	struct hook_run *run = NULL;
+	const char *problem = "out of memory";
+
+	json_object_set_new(whole, "text", json_sprintf("%s\n\n%s",
+	    json_text(input, "subject"), json_text(input, "body")));
+	if (hooks != NULL && hooks->local->conf.hooks[0] == '\0')
+		problem = "no alarm hook: \"hooks\" is not set in "
+		    "failoverd.conf";
+	else if (hooks != NULL)
+		run = new_run(hooks, HOOK_ALARM, json_incref(whole));
+	json_decref(whole);
+	for (size_t i = 0; run != NULL && i < ALARM_VARIABLES; i++)
+		if (asprintf(&run->variables[i], "%s=%s", alarm_variables[i][0],
+		    json_text(input, alarm_variables[i][1])) < 0)
+			run->variables[i] = NULL;
+	json_decref(input);
+	if (run == NULL) {
+		done(arg, NULL, problem);
+		return;
+	}
+	run->skip = json_copy(skip);
+	run->outcomes = json_array();
+	run->done = done;
+	run->done_arg = arg;
+	run->next = hooks->alarms;
+	hooks->alarms = run;
+	begin(run);
+}
+
+bool
+hooks_have_alarm(struct hooks *hooks)
+{
+	if (hooks == NULL || hooks->local->conf.hooks[0] == '\0')
+		return false;
+	if (hooks->search == NULL && (monotime_is_never(hooks->searched) ||
+	    monotime_diff_ms(monotime_now(), hooks->searched) >= SEARCH_MS)) {
+		hooks->searched = monotime_now();
+		hooks->search = new_run(hooks, HOOK_ALARM, json_object());
+		if (hooks->search != NULL)
+			begin(hooks->search);
+	}
+	return hooks->have_alarm;
+}
+
 /* ---- what happened ---- */
 
 /* Epoch, who is primary now, who was before, and why. */
@@ -463,6 +606,7 @@ hooks_turn(struct hooks *hooks)
 		return;
 	look_at_deadline(hooks->asking);
 	look_at_deadline(hooks->queue);
+	look_at_deadline(hooks->alarms);
 	follow_primary(hooks);
 }
 
@@ -583,6 +727,12 @@ hooks_free(struct hooks *hooks)
 		return;
 	if (hooks->asking != NULL)
 		give_up(hooks->asking);
+	if (hooks->search != NULL)
+		give_up(hooks->search);
+	for (run = hooks->alarms; run != NULL; run = next) {
+		next = run->next;
+		give_up(run);
+	}
 	for (run = hooks->queue; run != NULL; run = next) {
 		next = run->next;
 		give_up(run);
