@@ -197,7 +197,7 @@ print_state(FILE *out, const char *cluster, const json_t *last,
 		fprintf(out, "The primary is %s.\n",
 		    json_text(last, "primary"));
 	if (writes[0] != '\0')
-		fprintf(out, "Writes: %s\n", writes);
+		fprintf(out, "%s\n", writes);
 }
 
 static json_t *
