@@ -41,6 +41,14 @@ start_of
 	return $out =~ /"start":(\d+)/ ? $1 : 0;
 }
 
+# --- Versions -----------------------------------------------------------------
+
+my $own = $t->ctl_json('version')->{data};
+is_deeply([ map { [ @$_{qw(agent_version agent_commit)} ] }
+    @{$t->wait_healthy->{nodes}} ],
+    [ ([ @$own{qw(version commit)} ]) x @{$before->{nodes}} ],
+    'status has the version and the commit of every agent');
+
 # --- Log level ----------------------------------------------------------------
 
 my $log = $t->node($second)->state_dir . '/failoverd.log';

@@ -263,6 +263,21 @@ test_remarks(void)
 	    "--verbose: voters");
 }
 
+static void
+test_versions(void)
+{
+	struct table_style style = plain(80);
+
+	style.verbose = true;
+	render("{\"nodes\":[{\"name\":\"n1\",\"agent_version\":\"0.9.0\"},"
+	    "{\"name\":\"n2\",\"agent_version\":\"0.10.0\","
+	    "\"agent_commit\":\"1a2b3c4d\"}]}", NULL, style);
+	ok(has(screen, "\nn1: agent 0.9.0 (older than 0.10.0)\n"),
+	    "--verbose marks an old agent");
+	ok(has(screen, "\nn2: agent 0.10.0 (commit 1a2b3c4d)\n"),
+	    "--verbose shows the commit");
+}
+
 /* Nonsense must not crash: the agent may be another version. */
 static void
 test_nonsense(void)
@@ -515,6 +530,7 @@ main(void)
 	test_narrow();
 	test_fits();
 	test_remarks();
+	test_versions();
 	test_nonsense();
 	test_jobs_events();
 	test_history();

@@ -20,6 +20,7 @@
 #include "lib/json_text.h"
 #include "membership/link_ping.h"
 #include "net/control.h"
+#include "status/alarm.h"
 #include "status_internal.h"
 
 /* failoverctl works on any node, whereas other commands act on their host. */
@@ -208,6 +209,10 @@ status_json(const struct control_parts *parts, int *exit_status)
 	status_warn_of_backups(&s);
 	status_warn_of_differences(&s);
 	status_warn_of_haproxy(&s);
+	if (alarms_failure(parts->alarms) != NULL)
+		status_warn(&s, false, ALARM_TEST_COMMAND,
+		    "an alarm could not be sent: %s",
+		    alarms_failure(parts->alarms));
 	json_object_set_new(data, "backups", status_backups_json(state));
 	json_object_del(json_object_get(data, "backups"), "applied");
 	status_add_virtual_ip(&s, data);

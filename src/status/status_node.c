@@ -160,6 +160,20 @@ add_lag(const struct status *s, json_t *node, const struct member *member,
 	json_object_set_new(node, "lag_ms", ms);
 }
 
+/* An agent that was built from git reports "VERSION+COMMIT". */
+static void
+add_agent_version(json_t *node, const char *reported)
+{
+	const char *plus = strchr(reported, '+');
+	char version[VERSION_MAX_LEN + 1];
+
+	snprintf(version, sizeof(version), "%.*s", (int)strcspn(reported, "+"),
+	    reported);
+	json_object_set_new(node, "agent_version", control_text(version));
+	json_object_set_new(node, "agent_commit",
+	    plus != NULL ? control_text(plus + 1) : json_null());
+}
+
 static void
 add_unheard(json_t *node, bool reachable)
 {
@@ -167,7 +181,7 @@ add_unheard(json_t *node, bool reachable)
 		"replay_lsn", "lag", "lag_bytes", "lag_ms", "upstream",
 		"server_version", "agent_version", "age_ms", "message",
 		"pending_restart", "pending", "guard", "disks", "copy",
-		"connections", "write_transactions_per_s" };
+		"connections", "write_transactions_per_s", "agent_commit" };
 	size_t i;
 
 	for (i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
@@ -292,8 +306,7 @@ add_heard(struct status *s, json_t *node, const struct member *member,
 				    json_null());
 	json_object_set_new(node, "server_version",
 	    json_known(r->server_version));
-	json_object_set_new(node, "agent_version",
-	    control_text(r->agent_version));
+	add_agent_version(node, r->agent_version);
 	/*
 	 * age_ms is the age of the PostgreSQL sample if there is one, and
 	 * otherwise the age of the report.

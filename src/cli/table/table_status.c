@@ -13,6 +13,8 @@
 
 #include "../text.h"
 #include "core/pending.h"
+#include "lib/json_text.h"
+#include "lib/version.h"
 
 enum { COL_NODE, COL_HOST, COL_ROLE, COL_STATE, COL_TL, COL_LSN, COL_LAG,
 	COL_SYNC, COL_SEEN };
@@ -498,6 +500,28 @@ put_lag(const json_t *lag, char *line, size_t size)
 	}
 }
 
+/* Appends the agent's version, and says if another node has a newer one. */
+static void
+put_agent(const json_t *node, const json_t *nodes, char *line, size_t size)
+{
+	const char *own = json_text(node, "agent_version"), *newest = own;
+	const size_t len = strlen(line);
+	char text[VERSION_TEXT_MAX];
+	const json_t *other;
+	size_t i;
+
+	if (own[0] == '\0')
+		return;
+	json_array_foreach(nodes, i, other)
+		if (strverscmp(json_text(other, "agent_version"), newest) > 0)
+			newest = json_text(other, "agent_version");
+	snprintf(line + len, size - len, "%s agent %s%s%.31s%s",
+	    line[len - 1] == ':' ? "" : ",",
+	    version_format(own, json_text(node, "agent_commit"), text),
+	    newest != own ? " (older than " : "", newest != own ? newest : "",
+	    newest != own ? ")" : "");
+}
+
 /* status --verbose: what the table has no column for. */
 static void
 print_details(FILE *out, const json_t *nodes,
@@ -507,7 +531,6 @@ print_details(FILE *out, const json_t *nodes,
 		{ "receive_lsn", "received" }, { "replay_lsn", "replayed" },
 		{ "upstream", "from" }, { "slot", "slot" },
 		{ "incarnation", "incarnation" },
-		{ "agent_version", "agent" },
 	};
 	char line[TABLE_LINE_MAX], value[ADDRESS_MAX_LEN + 1];
 	const json_t *node, *guard;
@@ -528,6 +551,8 @@ print_details(FILE *out, const json_t *nodes,
 				    line[len - 1] == ':' ? "" : ",",
 				    keys[k][1], value);
 		}
+		put_agent(node, nodes, line, sizeof(line));
+		len = (int)strlen(line);
 		if (table_number(node, "server_version", &version))
 			len += snprintf(line + len, sizeof(line) -
 			    (size_t)len, "%s PostgreSQL %" PRId64 ".%" PRId64,
