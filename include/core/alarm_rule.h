@@ -47,6 +47,8 @@ struct alarm_warning {
 struct alarm_facts {
 	enum alarm_health health;
 	uint64_t epoch; /* epoch of the primary; 0 = no primary is known */
+	/* start of the last outage of ALARM_SETTLE_MS or more; 0 = none */
+	int64_t outage_us;
 	unsigned count;
 	struct alarm_warning warnings[ALARM_WARNINGS_MAX];
 };

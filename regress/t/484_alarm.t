@@ -137,6 +137,16 @@ $t->start($_) for other_than($survivor), $survivor;
 ($alarm) = all_clear('all agents are restarted');
 is($alarm->{previous_health}, 'unknown', '... which remember the last alarm');
 
+# --- A power cut of all hosts -------------------------------------------------
+
+$t->kill9($_, 'host') for @nodes;
+my $off = FailoverdTest::now();
+$t->wait_until(sub { FailoverdTest::now() - $off > 12 }, 30, 'a long outage');
+$t->start($_) for @nodes;
+ok((grep { ($_->{outage}{cause} // '') eq 'all down' &&
+    $_->{body} =~ /no commit was possible/ } all_clear('all hosts are back')),
+    '... and the outage is reported');
+
 ok($t->wait_until(sub { $receiver->mails == $receiver->posts }, 30, 'the hook'),
     'each alarm was also one mail');
 

@@ -12,12 +12,14 @@ static struct alarm_tracker tracker;
 static struct alarm_facts announced;
 static monotime_t now;
 static uint64_t epoch;
+static int64_t outage_us;
 
 static void
 reset(void)
 {
 	memset(&tracker, 0, sizeof(tracker));
 	epoch = 1;
+	outage_us = 0;
 	announced = (struct alarm_facts){ .epoch = epoch };
 	now = monotime_from_ms(1000);
 }
@@ -31,7 +33,8 @@ show(int seconds, enum alarm_health health, const char *warnings)
 {
 	const bool local = health == ALARM_UNKNOWN;
 	struct alarm_facts current = { .health = health,
-		.epoch = local ? 0 : epoch };
+		.epoch = local ? 0 : epoch,
+		.outage_us = outage_us };
 	struct alarm_facts next;
 	int alarms = 0;
 
@@ -206,6 +209,18 @@ test_reporter(void)
 	ok(!alarm_is_reporter(&group), "unless it is in maintenance");
 }
 
+static void
+test_outage(void)
+{
+	reset();
+	outage_us = 2000000;
+	is_int(show(60, ALARM_HEALTHY, ""), 1,
+	    "an outage that no agent saw is one alarm afterwards");
+	outage_us = 1000000;
+	is_int(show(60, ALARM_HEALTHY, ""), 0,
+	    "an agent that knows only an earlier outage raises none");
+}
+
 int
 main(void)
 {
@@ -213,6 +228,7 @@ main(void)
 	test_changes();
 	test_lost_majority();
 	test_flapping();
+	test_outage();
 	test_reporter();
 	return done_testing();
 }

@@ -108,9 +108,11 @@ begin_record(struct alarms *alarms)
 	const struct reign *reign = state_reign(&alarms->local->state);
 
 	alarm_record_begin(alarms,
-	    json_pack("{s:s,s:I,s:s,s:[],s:I}", "health", "healthy", "epoch",
-		(json_int_t)reign->epoch, "primary", reign->name, "warnings",
-		"time_us", (json_int_t)local_wall_us(alarms->local)));
+	    json_pack("{s:s,s:I,s:s,s:[],s:o,s:I}", "health", "healthy",
+		"epoch", (json_int_t)reign->epoch, "primary", reign->name,
+		"warnings", "outage",
+		alarm_summary_outage(alarms->parts->outages), "time_us",
+		(json_int_t)local_wall_us(alarms->local)));
 }
 
 static void
@@ -121,7 +123,7 @@ compare_status(struct alarms *alarms)
 	struct alarm_facts announced, current, next;
 	int exit_status;
 	json_t *status = status_json(alarms->parts, &exit_status);
-	json_t *summary = alarm_summary_of(status, local);
+	json_t *summary = alarm_summary_of(status, alarms->parts);
 
 	alarm_summary_facts(last, &announced);
 	alarm_summary_facts(summary, &current);

@@ -18,6 +18,7 @@
 
 #include "consensus/local.h"
 #include "core/alarm_rule.h"
+#include "outage/outage_keeper.h"
 #include "status/alarm.h"
 
 #define ALARM_SUBJECT_MAX 200
@@ -94,7 +95,15 @@ void alarm_send_if_due(struct alarms *alarms);
 
 /* ---- alarm_summary.c ---- */
 /* Returns the summary of a status.  The caller owns the result. */
-json_t *alarm_summary_of(const json_t *status, const struct local *local);
+json_t *alarm_summary_of(const json_t *status,
+    const struct control_parts *parts);
+/*
+ * Returns the last outage that is long enough for an alarm, or JSON null.  The
+ * caller owns the result.
+ */
+json_t *alarm_summary_outage(const struct outage_keeper *keeper);
+/* Returns the start of a summary's outage, in whole seconds, or 0. */
+int64_t alarm_summary_outage_us(const json_t *summary);
 void alarm_summary_facts(const json_t *summary, struct alarm_facts *facts);
 /*
  * Returns the summary that announces these facts, with the texts of the current

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "history_outages.h"
 #include "lib/json_text.h"
 
 static const char *const health_names[] = {
@@ -56,20 +57,45 @@ alarming_warnings(const json_t *status, bool stale)
 }
 
 json_t *
-alarm_summary_of(const json_t *status, const struct local *local)
+alarm_summary_outage(const struct outage_keeper *keeper)
 {
+	for (uint32_t i = keeper->log.count; i > 0; i--) {
+		const struct outage_entry *entry = &keeper->log.entries[i - 1];
+
+		if (entry->length_ms >= ALARM_SETTLE_MS)
+			return history_outage_json(entry, false);
+	}
+	return json_null();
+}
+
+int64_t
+alarm_summary_outage_us(const json_t *summary)
+{
+	const double time =
+	    json_number_value(json_object_get(json_object_get(summary,
+						  "outage"),
+		"time"));
+
+	return time > 0 && time < 1e12 ? (int64_t)time * 1000000 : 0;
+}
+
+json_t *
+alarm_summary_of(const json_t *status, const struct control_parts *parts)
+{
+	const struct local *local = parts->local;
 	const json_t *quorum = json_object_get(status, "quorum");
 	const bool stale = json_is_true(json_object_get(status, "stale"));
 	const char *primary = json_text(status, "primary");
 
-	return json_pack("{s:s,s:I,s:s,s:s,s:O?,s:o,s:s,s:b}", "health",
+	return json_pack("{s:s,s:I,s:s,s:s,s:O?,s:o,s:o,s:s,s:b}", "health",
 	    json_text(status, "health"), "epoch",
 	    stale || primary[0] == '\0' ? 0 : json_number_of(status, "epoch"),
 	    "primary", primary, "why",
 	    record_cause_words(state_reign(&local->state)->record.cause),
 	    "writes", json_object_get(status, "writes"), "warnings",
-	    alarming_warnings(status, stale), "reporter", local->conf.node,
-	    "reaches_majority",
+	    alarming_warnings(status, stale), "outage",
+	    stale ? json_null() : alarm_summary_outage(parts->outages),
+	    "reporter", local->conf.node, "reaches_majority",
 	    json_number_of(quorum, "reachable") >=
 		json_number_of(quorum, "needed"));
 }
@@ -85,6 +111,7 @@ alarm_summary_facts(const json_t *summary, struct alarm_facts *facts)
 		if (strcmp(json_text(summary, "health"), health_names[i]) == 0)
 			facts->health = (enum alarm_health)i;
 	facts->epoch = (uint64_t)json_number_of(summary, "epoch");
+	facts->outage_us = alarm_summary_outage_us(summary);
 	facts->count = 0;
 	json_array_foreach(json_object_get(summary, "warnings"), i, warning)
 		if (facts->count < ALARM_WARNINGS_MAX && key_of(warning) != 0)
@@ -126,6 +153,9 @@ alarm_summary_next(const struct alarm_facts *facts, const json_t *last,
 	if (strcmp(json_text(current, "health"), health) != 0)
 		json_object_del(next, "writes");
 	json_object_set_new(next, "health", json_string(health));
+	if (facts->outage_us == alarm_summary_outage_us(last))
+		json_object_set(next, "outage",
+		    json_object_get(last, "outage"));
 	if (json_number_of(current, "epoch") == 0) {
 		json_object_set(next, "epoch", json_object_get(last, "epoch"));
 		json_object_set(next, "primary",

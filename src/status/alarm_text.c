@@ -75,19 +75,50 @@ describe_takeover(const json_t *last, const json_t *previous,
 	return true;
 }
 
+/* Returns the outage that has ended since the previous alarm, or NULL. */
+static json_t *
+new_outage(const json_t *last, const json_t *previous)
+{
+	return alarm_summary_outage_us(last) >
+		alarm_summary_outage_us(previous) ?
+	    json_object_get(last, "outage") :
+	    NULL;
+}
+
+/* Describes a new outage.  Returns false if there is none. */
+static bool
+describe_outage(const json_t *last, const json_t *previous,
+    char text[ALARM_SUBJECT_MAX])
+{
+	const json_t *outage = new_outage(last, previous);
+	char when[TIME_TEXT_MAX];
+
+	if (outage == NULL)
+		return false;
+	shorten_format(text, ALARM_SUBJECT_MAX,
+	    "no commit was possible for about %lld s from %s (%s)",
+	    (long long)(json_number_of(outage, "outage_ms") / 1000),
+	    format_time(alarm_summary_outage_us(last), when),
+	    json_text(outage, "why"));
+	return true;
+}
+
 void
 alarm_subject(const char *cluster, const json_t *last, const json_t *previous,
     char subject[ALARM_SUBJECT_MAX])
 {
 	json_t *begun = alarm_summary_difference(last, previous);
 	json_t *ended = alarm_summary_difference(previous, last);
-	char health[ALARM_SUBJECT_MAX], takeover[ALARM_SUBJECT_MAX];
+	char health[ALARM_SUBJECT_MAX], change[ALARM_SUBJECT_MAX];
 	const char *separator = "", *detail = "";
 
 	describe_health(cluster, last, previous, health);
-	if (describe_takeover(last, previous, takeover)) {
+	if (describe_takeover(last, previous, change)) {
 		separator = ": ";
-		detail = takeover;
+		detail = change;
+	} else if (describe_outage(last, previous, change)) {
+		separator = "; ";
+		detail = change;
 	} else if (json_array_size(begun) > 0) {
 		separator = has_health(last, "healthy") ? ", with a warning: " :
 							  ": ";
@@ -198,6 +229,8 @@ print_state(FILE *out, const char *cluster, const json_t *last,
 		    json_text(last, "primary"));
 	if (writes[0] != '\0')
 		fprintf(out, "%s\n", writes);
+	if (describe_outage(last, previous, text))
+		fprintf(out, "There was an outage: %s.\n", text);
 }
 
 static json_t *
@@ -265,6 +298,9 @@ alarm_input(const char *cluster, const json_t *record)
 	    public_warnings(alarm_summary_difference(previous, last), false),
 	    "reporter", json_text(last, "reporter"), "subject",
 	    control_text(subject));
+	json_object_set(input, "outage",
+	    new_outage(last, previous) != NULL ? new_outage(last, previous) :
+						 json_null());
 	json_object_set_new(input, "body", make_body(cluster, record, input));
 	return input;
 }
@@ -281,8 +317,9 @@ alarm_test_input(const struct local *local)
 	    "\" has sent this message.\n"
 	    "The message shows that %s can send the alarms of cluster %s.\n",
 	    local->conf.node, local->conf.cluster);
-	return json_pack("{s:s,s:n,s:n,s:n,s:n,s:n,s:[],s:[],s:[],s:s,s:s,s:s}",
+	return json_pack(
+	    "{s:s,s:n,s:n,s:n,s:n,s:n,s:n,s:[],s:[],s:[],s:s,s:s,s:s}",
 	    "health", "test", "previous_health", "primary", "previous_primary",
-	    "epoch", "writes", "warnings", "new", "ended", "reporter",
+	    "epoch", "writes", "outage", "warnings", "new", "ended", "reporter",
 	    local->conf.node, "subject", subject, "body", body);
 }

@@ -110,8 +110,8 @@ name_json(const char *name)
 	return name[0] != '\0' ? control_text(name) : json_null();
 }
 
-static json_t *
-entry_json(const struct outage_entry *entry, bool ongoing)
+json_t *
+history_outage_json(const struct outage_entry *entry, bool ongoing)
 {
 	const bool lacked_majority = entry->prolonged_by >= OUTAGE_ADDRESS;
 	char why[TEXT_MAX_LEN + 1];
@@ -153,7 +153,7 @@ availability_json(const struct outage_entry *ongoing, int64_t now_us)
 	    (json_int_t)sum.outage_ms, "longest",
 	    sum.longest == NULL ?
 		json_null() :
-		entry_json(sum.longest,
+		history_outage_json(sum.longest,
 		    ongoing != NULL &&
 			sum.longest->begun_us == ongoing->begun_us));
 }
@@ -172,11 +172,12 @@ history_add_outages(json_t *data, const struct outage_keeper *keeper,
 	    log->entries[log->count - 1].to_epoch > ongoing.from_epoch)
 		goes_on = false;
 	if (goes_on)
-		json_array_append_new(list, entry_json(&ongoing, true));
+		json_array_append_new(list,
+		    history_outage_json(&ongoing, true));
 	for (uint32_t i = log->count; i > 0 && json_array_size(list) < most;
 	     i--)
 		json_array_append_new(list,
-		    entry_json(&log->entries[i - 1], false));
+		    history_outage_json(&log->entries[i - 1], false));
 	json_object_set_new(data, "outages", list);
 	json_object_set_new(data, "availability",
 	    availability_json(goes_on ? &ongoing : NULL,

@@ -8,6 +8,9 @@
 
 #include "outage/outage_keeper.h"
 
+/* Describes one outage.  The caller owns the result. */
+json_t *history_outage_json(const struct outage_entry *entry, bool ongoing);
+
 /*
  * Adds "outages", with the newest outages limited by most, and "availability"
  * to an object.

@@ -187,12 +187,17 @@ alarm_is_due(struct alarm_tracker *tracker, const struct alarm_facts *announced,
 	    current->health :
 	    announced->health;
 	next->epoch = current->epoch != 0 ? current->epoch : announced->epoch;
+	/* No agent may have been there to report an outage while it lasted. */
+	next->outage_us = current->outage_us > announced->outage_us ?
+	    current->outage_us :
+	    announced->outage_us;
 	next->count = 0;
 	due = add_current(tracker, announced, current, next);
 	if (add_absent(tracker, announced, current, next, &holding))
 		due = true;
 	/* The health flaps together with a flapping warning. */
 	if (next->epoch != announced->epoch ||
+	    next->outage_us != announced->outage_us ||
 	    next->health > announced->health ||
 	    (next->health < announced->health && !holding))
 		due = true;
