@@ -24,6 +24,23 @@ enum decision_action {
 	DECIDE_TRANSFER		/* member_id: coordinator moves there */
 };
 
+/* What keeps a standby from taking over from a failed primary. */
+enum obstacle {
+	OBSTACLE_NONE,
+	OBSTACLE_PAUSED,
+	OBSTACLE_ON_CRASH,	/* the setting asks for a restart */
+	OBSTACLE_NO_CANDIDATE,	/* no standby is eligible */
+	OBSTACLE_UNPROVEN,	/* an acknowledged commit could be lost */
+	OBSTACLE_LAG,		/* async: further behind than max_lag_bytes */
+	OBSTACLE_NO_FETCH,	/* the best standby cannot get all the WAL */
+	/* Only a forecast finds these two. */
+	OBSTACLE_NO_MAJORITY,
+	OBSTACLE_NO_STANDBY,
+	OBSTACLE_COUNT
+};
+
+struct forecast_scratch;
+
 struct decide_input {
 	const struct state *state;
 	const struct view *view;
@@ -43,10 +60,14 @@ struct decide_input {
 					 * it; 0 = not known */
 	int64_t time_us;	/* wall clock, for stamps and schedules */
 	int32_t zone_s;		/* how far this host's is ahead of Greenwich */
+	/* For forecast_run(), which decide() uses in an observed cluster. */
+	struct forecast_scratch *scratch;
+	const struct raft *raft;	/* NULL = whoever reports can vote */
 };
 
 struct decision {
 	uint8_t action;
+	uint8_t obstacle;	/* enum obstacle, if a failover is held up */
 	uint32_t member_id;
 	struct command command;
 };
@@ -56,9 +77,10 @@ void	decide(const struct decide_input *input, struct decision *decision,
 
 /*
  * May a failover (named_id, or 0 for the best) succeed if the seal were
- * proposed now?  For --dry-run, explain and refusals.  Returns the best
- * candidate's id or 0; the trace says why, and its last line what is lost if
- * only accept_data_loss allows it.
+ * proposed now?  This previews an operator's order; forecast_run() says what
+ * the cluster would do by itself.  Returns the best candidate's id or 0; the
+ * trace says why, and its last line what is lost if only accept_data_loss
+ * allows it.
  */
 uint32_t decide_dry_run(const struct decide_input *input, uint32_t named_id,
 	    bool accept_data_loss, struct trace *trace);

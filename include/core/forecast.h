@@ -10,11 +10,11 @@
 
 #include "core/state.h"
 
-struct forecast {
+struct forecast_times {
 	uint32_t count;		/* reigns measured; 0 = nothing is known */
 	uint32_t failovers;	/* of these; 0 = all were switchovers */
-	uint32_t act_ms;	/* from the decision to the first commit:
-				 * their median */
+	uint32_t act_ms;	/* from the decision to the first commit,
+				 * without a wait for the lease: their median */
 	uint32_t notice_ms;	/* until the death of a PostgreSQL was acted
 				 * upon; MS_UNKNOWN = not measured yet */
 };
@@ -23,6 +23,7 @@ struct forecast {
  * From the reigns that the state remembers: the failovers among them, or,
  * where there was none yet, the switchovers.
  */
-void	forecast_make(const struct state *state, struct forecast *forecast);
+void	forecast_measure(const struct state *state,
+	    struct forecast_times *times);
 
 #endif

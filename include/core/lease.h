@@ -65,6 +65,9 @@ struct lease_voter {
 	struct position heard_position;
 };
 
+/* How long a voter is bound by its grant of a lease of that length. */
+int64_t	lease_voter_wait_ms(uint32_t lease_ms);
+
 void	lease_voter_init(struct lease_voter *voter, monotime_t now);
 /*
  * Does this agent vote now?  To be told before every answer of

@@ -288,6 +288,8 @@ uint64_t raft_current_index(const struct raft *raft);
 
 /* Voters answered within the time above, the leader itself included. */
 uint32_t raft_fresh_voters(const struct raft *raft, monotime_t now);
+/* Has that server answered this leader within an election timeout? */
+bool	raft_is_answering(const struct raft *raft, uint32_t id, monotime_t now);
 
 uint32_t raft_voters(const struct raft_config *config);
 bool	raft_is_voter(const struct raft_config *config, uint32_t id);

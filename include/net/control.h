@@ -39,8 +39,8 @@
  *                                                      node itself sees the cluster
  * status           {"verbose":bool}                   see failoverctl(1), JSON OUTPUT;
  *                                                      verbose: "next" = {"node","in_ms",
- *                                                      "lost_bytes","text"}, if the primary
- *                                                      died now
+ *                                                      "lost_bytes","text","crash",
+ *                                                      "host_lost"}, if the primary died now
  * explain          {"node":"n2"?}                     {"trace":["line",...],
  *                                                      "last":{"what","trace":[...]}|null}
  * events           {"after":N}                        {"events":[{"id","time","text"}...]}

@@ -17,10 +17,13 @@
  */
 json_t *explain_json(struct coordinator *coordinator, uint32_t member_id);
 /*
- * Predicts the failover that would follow if the primary failed now.  Returns
- * {"node","in_ms","lost_bytes","text"}, with null for unknown values.
+ * Predicts what would follow if the primary failed now.  Returns the object
+ * "next" of failoverctl(1).  If reasons_follow, its text leaves out why there
+ * would be no failover, because the caller prints the reasons.
  */
 json_t *explain_next(struct coordinator *coordinator, bool reasons_follow);
+/* Appends the forecast and its reasoning to an array of lines. */
+void explain_add_forecast(struct coordinator *coordinator, json_t *lines);
 /*
  * Returns the ID of the member that --accept-data-loss would promote, or 0 if
  * there is none.  Writes a sentence about the possible data loss to text.

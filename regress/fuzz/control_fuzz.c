@@ -18,6 +18,7 @@
 #include "execute/execute.h"
 #include "fuzz.h"
 #include "host/provision.h"
+#include "core/forecast_run.h"
 #include "lib/workers.h"
 
 static struct local local;
@@ -174,7 +175,10 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 void
 coordinator_input(const struct coordinator *a, struct decide_input *in)
 {
+	static struct forecast_scratch scratch;
+
 	memset(in, 0, sizeof(*in));
+	in->scratch = &scratch;
 	in->state = &local.state;
 	in->view = &a->view;
 	in->config = &raftio_raft(NULL)->snapshot_config;

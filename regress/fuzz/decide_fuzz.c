@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/decide.h"
+#include "core/forecast_run.h"
 #include "fuzz.h"
 #include "net/wire.h"
 
@@ -438,7 +439,9 @@ check_decision(const struct decide_input *in)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	static struct forecast_scratch scratch;
 	struct decide_input in;
+	struct forecast forecast;
 	int i;
 
 	input.data = data;
@@ -453,6 +456,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	in.state = &state;
 	in.view = &view;
 	in.config = &config;
+	in.scratch = &scratch;
 	in.self = pick_member();
 	in.now = monotime_from_ms(NOW_MS);
 	in.leader_since = pick_time();
@@ -473,5 +477,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	trace_reset(&trace);
 	(void)decide_dry_run(&in, pick_member(), maybe(), &trace);
+	if (state_reign(&state) != NULL) {
+		forecast_crash(&in, &forecast, &trace);
+		forecast_host_lost(&in, &forecast, &trace);
+	}
 	return 0;
 }

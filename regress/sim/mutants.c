@@ -543,6 +543,8 @@ static const struct {
 	{ "gate-k", "... until k standbys", "gate_test" },
 	{ "gate-flushed", "... have flushed what was recovered", "gate_test" },
 	{ "gate-recovered", "... which must be known", "gate_test" },
+	{ "forecast-majority", "a forecast does not count on a silent voter",
+	    "forecast_without_majority" },
 };
 #define RULES (sizeof(rules) / sizeof(rules[0]))
 

@@ -59,13 +59,15 @@ somebody(void)
 static void
 boots(struct sim_event *event)
 {
-	node_boot_host(event->node);
+	if (!sim.operator_left)
+		node_boot_host(event->node);
 }
 
 static void
 agent_starts(struct sim_event *event)
 {
-	node_start_agent(event->node);
+	if (!sim.operator_left)
+		node_start_agent(event->node);
 }
 
 static void
@@ -717,6 +719,8 @@ mend(struct sim_event *event)
 	uint32_t i;
 
 	(void)event;
+	if (sim.operator_left)
+		return;
 	sim_plan(2 * SECOND, mend, NULL, LAYER_WORLD);
 	if (who_may_not_lead() != NULL && sim.now - sim.calm_since >
 	    15 * SECOND)

@@ -102,6 +102,8 @@ run_random(const struct sim_options *wanted, struct sim_counts *counts,
 			check_end();
 		if (!sim.failed && sim.options.archives)
 			check_archive();
+		if (!sim.failed)
+			check_forecast();
 	}
 	good = !sim.failed;
 	snprintf(failure, size, "%s", sim.failure);

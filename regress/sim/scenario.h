@@ -137,6 +137,8 @@
 	X(vanished_together) X(target_seals_slowly)			\
 	X(target_lost_under_seal) X(silent_links)			\
 	X(links_of_older_agents) X(loss_after_last_heard)		\
+	/* scenario_forecast.c */					\
+	X(forecast_without_majority) X(forecast_timeouts)		\
 	/* scenario_copy.c */						\
 	X(copy_of_two) X(copies_of_three) X(copies_in_place)		\
 	X(copies_required)						\

@@ -20,6 +20,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "core/forecast_run.h"
+
 #ifdef MUTANTS
 const char *mutant;
 #endif
@@ -69,6 +71,8 @@ add(struct sim_counts *sum, const struct sim_counts *one)
 	sum->went_back += one->went_back;
 	sum->reverted += one->reverted;
 	sum->voter_changes += one->voter_changes;
+	for (int i = 0; i <= FORECAST_FAILOVER; i++)
+		sum->forecasts[i] += one->forecasts[i];
 	sum->virtual_ns += one->virtual_ns;
 }
 
@@ -171,6 +175,11 @@ say_tally(const struct summary *tally)
 	    (unsigned long long)c->went_back,
 	    (unsigned long long)c->voter_changes,
 	    (unsigned long long)c->reverted);
+	printf("# forecasts compared: %llu failovers, %llu restarts, %llu "
+	    "without a failover\n",
+	    (unsigned long long)c->forecasts[FORECAST_FAILOVER],
+	    (unsigned long long)c->forecasts[FORECAST_RESTART],
+	    (unsigned long long)c->forecasts[FORECAST_NO_FAILOVER]);
 }
 
 static int

@@ -85,6 +85,7 @@ struct sim_counts {
 	uint64_t shown;		/* commits that a crash made visible, read */
 	uint64_t joins, removals, renewals, voter_changes, went_back;
 	uint64_t reverted;	/* data directories */
+	uint64_t forecasts[3];	/* compared, by enum forecast_outcome */
 	int64_t virtual_ns;
 };
 
@@ -123,6 +124,7 @@ struct sim {
 	bool conflict_expected;	/* a scenario makes two histories of one epoch */
 	bool calm;		/* the faults are over */
 	int64_t calm_since;
+	bool operator_left;	/* nobody mends or starts anything any more */
 
 	struct commit *commits;
 	uint32_t commit_count, commit_room;
@@ -624,6 +626,15 @@ void	check_end(void);
 bool	check_is_healthy(void);
 void	check_say_sick(void);
 bool	check_is_stranded(const struct node *node);
+/* check_forecast.c */
+struct forecast;
+/* Ends a random run with a random condition and one fault of the primary. */
+void	check_forecast(void);
+/*
+ * Takes the forecast, injects the fault and compares.  Returns the milliseconds
+ * until a promotion was agreed.
+ */
+int64_t	check_forecast_of(bool host_lost, struct forecast *forecast);
 
 /* run.c: one seed from beginning to end; true when all held */
 bool	run_random(const struct sim_options *options,

@@ -63,9 +63,9 @@ shows
 
 my ($exit, $out, $err) = $t->ctl('explain');
 is($exit, 0, 'explain');
-like($out, qr/^  -> n\d, 0 bytes at risk; the time is unknown/m,
+like($out, qr/^ +-> n\d would take over, with 0 bytes at risk; the time is unknown/m,
     'nothing was measured yet, and it says so');
-my ($next) = $out =~ /^  -> (n\d)/m;
+my ($next) = $out =~ /^ +-> (n\d)/m;
 ($exit, $out) = $t->ctl('explain', $next);
 like($out, qr/^  \Q$next\E: member \d/m, 'explain of one node');
 like($out, qr/^    its agent reported \d+ ms ago: PostgreSQL running, stream/m,
@@ -118,17 +118,17 @@ for (1 .. 5) {
 	my $status = $t->wait_healthy or last;
 
 	($exit, $out) = $t->ctl('explain');
-	last if $out !~ /the time is unknown/;
+	last if $out !~ /the\s+time\s+is\s+unknown/;
 	$t->kill9($status->{primary}, 'postmaster');
 	$t->wait_status(sub { ($_[0]{epoch} // 0) > $status->{epoch} }, 60,
 	    'one more failover');
 }
-like($out, qr/^  -> n\d in about \d+\.\d s, 0 bytes at risk$/m,
+like($out, qr/^ +-> n\d would take over in about \d+\.\d s, with 0 bytes at risk$/m,
     'explain: who, how soon, at what risk');
-like($out, qr/^     \(median of \d failovers?; about \d+\.\d s if its whole host/m,
+like($out, qr/^ +\(median of \d failovers?, after timeouts of about \d+\.\d s\)$/m,
     '... and from what it knows');
 ($exit, $out) = $t->ctl('status', '--verbose');
-like($out, qr/^If n\d died now: n\d in about \d+\.\d s, 0 bytes at risk\.$/m,
+like($out, qr/^If n\d died now: n\d in about \d+\.\d s, 0 bytes at risk\. The loss of/m,
     'status --verbose says so, too');
 my $text = $t->scratch('watched');
 my $pid = fork // die "could not fork: $!\n";

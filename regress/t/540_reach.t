@@ -31,7 +31,7 @@ next_is
 	ok($t->wait_until(sub {
 		my $said = $t->explained('n1') =~ s/\s+/ /gr;
 		return $said =~ /candidate 1: $node .*? by rule $rule\b/ &&
-		    $said =~ /-> $node(?: in about|,)/;
+		    $said =~ /-> $node would take over/;
 	}, 60, "$node to be the next"), "$why: $node would be promoted") or
 	    diag($t->explained('n1'));
 }

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 
 #include "core/decide.h"
+#include "core/forecast_run.h"
 #include "core/liveness.h"
 #include "core/state.h"
 #include "tap.h"
@@ -32,6 +33,7 @@ static struct {
 	struct raft_config config;
 	struct report reports[MEMBERS_MAX + 1];	/* by id; said by say() */
 	struct decide_input input;
+	struct forecast_scratch scratch;
 	struct decision decision;
 	struct trace trace;
 	monotime_t now;
@@ -545,6 +547,7 @@ cluster_make(uint32_t count, bool witness_third)
 	w.input.state = &w.state;
 	w.input.view = &w.view;
 	w.input.config = &w.config;
+	w.input.scratch = &w.scratch;
 	w.input.self = count > 1 ? 2 : 1;
 	w.input.time_us = 1700000000000000;
 	/* It has been coordinator for a minute. */

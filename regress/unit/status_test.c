@@ -13,6 +13,7 @@
 #include "../../src/control/commands/control_switchover.c"
 #include "../../src/status/status.c"
 #include "../../src/status/status_warn_cluster.c"
+#include "../../src/status/status_warn_failover.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "cluster.h"
@@ -54,6 +55,7 @@ test_input(const struct coordinator *from, struct decide_input *input)
 	*input = (struct decide_input){ .state = &local.state,
 		.view = &from->view,
 		.config = &raft.config,
+		.scratch = &w.scratch,
 		.self = 3,
 		.now = local.now,
 		.phase_since = local.now };

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "core/forecast_run.h"
+
 void
 coordinator_reset(struct coordinator *coordinator)
 {
@@ -86,7 +88,12 @@ void
 coordinator_input(const struct coordinator *coordinator,
     struct decide_input *input)
 {
+	/* Forecasts run in the main loop, one at a time. */
+	static struct forecast_scratch scratch;
+
 	memset(input, 0, sizeof(*input));
+	input->scratch = &scratch;
+	input->raft = raftio_raft(coordinator->local->raftio);
 	input->state = &coordinator->local->state;
 	input->view = &coordinator->view;
 	input->config = &raftio_raft(coordinator->local->raftio)->config;

@@ -1,7 +1,7 @@
 /*
  * explain.c - why the coordinator does what it does, as JSON.
  *
- * What it knows of a node and wants of it, who would be next and how soon,
+ * What it knows of a node and wants of it, the forecast (explain_forecast.c),
  * and the trace of its last decision.  Only the coordinator can say.
  */
 #include "status/explain.h"
@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "core/copies.h"
-#include "core/forecast.h"
 #include "core/liveness.h"
 #include "core/reach.h"
 #include "core/tags.h"
@@ -183,95 +182,6 @@ decision_time(const struct state *state)
 	return json_null();
 }
 
-/* "0.6 s" */
-static const char *
-seconds_text(uint32_t ms, char text[16])
-{
-	snprintf(text, 16, "%u.%u s", (ms + 50) / 1000,
-	    (ms + 50) % 1000 / 100);
-	return text;
-}
-
-/*
- * What a failover could cost: the promotion rule lets no acknowledged commit
- * go, unless durability is async.
- */
-static uint64_t
-risk_bytes(const struct coordinator *coordinator, uint32_t best)
-{
-	const struct state *state = &coordinator->local->state;
-	const struct hearing *primary = view_of(&coordinator->view,
-	    state_reign(state)->primary_id);
-	const struct hearing *there = view_of(&coordinator->view, best);
-	lsn_t end, have;
-
-	if (state->settings.durability != DURABILITY_ASYNC)
-		return 0;
-	end = primary != NULL ? primary->report.flush_lsn : (lsn_t){ 0 };
-	have = there != NULL ? lsn_max(there->report.receive_lsn,
-	    there->report.replay_lsn) : (lsn_t){ 0 };
-	if (!lsn_is_known(end) || !lsn_is_known(have))
-		return BYTES_UNKNOWN;
-	return end.value > have.value ? end.value - have.value : 0;
-}
-
-/* Who, how soon, and what it could cost; the time only if it was measured. */
-struct next {
-	struct forecast forecast;
-	uint32_t ms;			/* MS_UNKNOWN: nothing was measured */
-	uint64_t risk;
-	char text[NAME_MAX_LEN + 160];
-};
-
-static void
-next_make(const struct coordinator *coordinator, uint32_t best,
-    struct next *next)
-{
-	const struct state *state = &coordinator->local->state;
-	const struct forecast *f = &next->forecast;
-	char risk[80], time[16];
-
-	forecast_make(state, &next->forecast);
-	next->risk = risk_bytes(coordinator, best);
-	next->ms = f->count == 0 ? MS_UNKNOWN : record_add_ms(f->act_ms,
-	    f->notice_ms != MS_UNKNOWN ? f->notice_ms : 0);
-	if (next->risk == BYTES_UNKNOWN)
-		snprintf(risk, sizeof(risk), "an unknown number of bytes at "
-		    "risk");
-	else
-		snprintf(risk, sizeof(risk), "%llu bytes at risk%s",
-		    (unsigned long long)next->risk,
-		    state->settings.durability == DURABILITY_ASYNC ?
-		    " as of the last reports" : "");
-	if (next->ms == MS_UNKNOWN)
-		snprintf(next->text, sizeof(next->text), "%s, %s; the time is "
-		    "unknown because no failover has been measured yet",
-		    state_name(best, state), risk);
-	else
-		snprintf(next->text, sizeof(next->text), "%s in about %s, %s",
-		    state_name(best, state), seconds_text(next->ms, time),
-		    risk);
-}
-
-static void
-explain_forecast(const struct coordinator *coordinator, uint32_t best,
-    struct trace *trace)
-{
-	const struct settings *settings = &coordinator->local->state.settings;
-	struct next next;
-	char host[16];
-
-	next_make(coordinator, best, &next);
-	trace_add(trace, "-> %s", next.text);
-	if (next.ms == MS_UNKNOWN)
-		return;
-	trace_add(trace, "   (median of %u %s%s; about %s if its whole host "
-	    "were lost)", next.forecast.count,
-	    next.forecast.failovers != 0 ? "failover" : "switchover",
-	    next.forecast.count > 1 ? "s" : "", seconds_text(record_add_ms(
-	    next.forecast.act_ms, (uint32_t)settings->detect_ms), host));
-}
-
 uint32_t
 explain_loss(const struct decide_input *input, uint32_t target,
     char text[TEXT_MAX_LEN + 1])
@@ -294,82 +204,34 @@ explain_loss(const struct decide_input *input, uint32_t target,
 }
 
 json_t *
-explain_next(struct coordinator *coordinator, bool reasons_follow)
-{
-	const struct local *local = coordinator->local;
-	struct decide_input input;
-	struct trace trace;
-	struct next next;
-	uint32_t best;
-
-	if (state_reign(&local->state) == NULL)
-		return json_null();
-	trace_reset(&trace);
-	coordinator_input(coordinator, &input);
-	best = decide_dry_run(&input, 0, false, &trace);
-	if (best == 0 || local->state.paused_until_us > clock_wall_us())
-		return json_pack("{s:n,s:n,s:n,s:s}", "node", "in_ms",
-		    "lost_bytes", "text", best != 0 ? "no standby would be "
-		    "promoted: automatic failover is paused" : reasons_follow ?
-		    "no standby would be promoted automatically, for the "
-		    "reasons below"
-		    : "no standby would be promoted automatically; "
-		    "\"failoverctl explain\" shows why");
-	next_make(coordinator, best, &next);
-	return json_pack("{s:s,s:o,s:o,s:s}", "node", state_name(best,
-	    &local->state), "in_ms", next.ms != MS_UNKNOWN ?
-	    json_integer(next.ms) : json_null(), "lost_bytes",
-	    next.risk != BYTES_UNKNOWN ? json_integer((json_int_t)next.risk) :
-	    json_null(), "text", next.text);
-}
-
-/* Nobody by itself; and by order of the operator? */
-static void
-explain_nobody(const struct local *local, const struct decide_input *input,
-    struct trace *trace)
-{
-	char loss[TEXT_MAX_LEN + 1];
-	uint32_t best = explain_loss(input, 0, loss);
-
-	trace_add(trace, "-> no standby would be promoted automatically");
-	if (best != 0)
-		trace_add(trace, "   \"failoverctl failover "
-		    "--accept-data-loss\" would promote %s: %s",
-		    state_name(best, &local->state), loss);
-}
-
-json_t *
 explain_json(struct coordinator *coordinator, uint32_t member_id)
 {
 	const struct local *local = coordinator->local;
 	const struct state *state = &local->state;
 	const struct member *member = state_member(state, member_id);
 	const struct reign *reign = state_reign(state);
-	struct decide_input input;
 	struct trace trace;
-	uint32_t best;
+	json_t *lines;
 
 	if (reign == NULL)
 		return NULL;
 	trace_reset(&trace);
-	coordinator_input(coordinator, &input);
 	trace_add(&trace, "epoch %llu, primary %s, timeline %u",
 	    (unsigned long long)reign->epoch,
 	    state_name(reign->primary_id, state), reign->timeline);
 	if (member != NULL)
 		explain_member(coordinator, member, &trace);
-	trace_add(&trace, "if the primary died now:");
-	best = decide_dry_run(&input, 0, false, &trace);
-	if (best != 0)
-		explain_forecast(coordinator, best, &trace);
-	else
-		explain_nobody(local, &input, &trace);
-	if (coordinator->trace.len > 0)
-		trace_add(&trace, "the coordinator's latest evaluation:\n"
-		    "%.*s", (int)(coordinator->trace.len < 1500 ?
-		    coordinator->trace.len - 1 : 1500),
-		    coordinator->trace.text);
-	return json_pack("{s:o,s:o}", "trace", control_lines(trace.text),
+	lines = control_lines(trace.text);
+	explain_add_forecast(coordinator, lines);
+	if (coordinator->trace.len > 0) {
+		json_t *latest = control_lines(coordinator->trace.text);
+
+		json_array_append_new(lines,
+		    json_string("the coordinator's latest evaluation:"));
+		json_array_extend(lines, latest);
+		json_decref(latest);
+	}
+	return json_pack("{s:o,s:o}", "trace", lines,
 	    "last", state->last_decision[0] != '\0' ? json_pack("{s:s,s:o,s:o}",
 	    "what", state->seal_why, "time", decision_time(state), "trace",
 	    control_lines(state->last_decision)) : json_null());

@@ -159,6 +159,7 @@ table_trace(FILE *out, const json_t *trace, size_t indent,
 		blanks = indent + strspn(text, " ");
 		fprintf(out, "%*s", (int)blanks, "");
 		text_wrap(out, style->width > 2 * blanks ?
-		    style->width - blanks : style->width, indent + 4, text);
+		    style->width - blanks : style->width,
+		    blanks > indent + 2 ? blanks + 2 : indent + 4, text);
 	}
 }

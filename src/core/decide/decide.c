@@ -71,8 +71,8 @@ primary_idle(const struct facts *f)
 	    !RULE_OFF("idle-is-over");
 }
 
-static void
-gather_facts(const struct decide_input *in, struct facts *f)
+void
+decide_gather_facts(const struct decide_input *in, struct facts *f)
 {
 	const struct state *state = in->state;
 	uint32_t i;
@@ -185,6 +185,7 @@ decide_seal(const struct facts *f, struct decision *d, struct trace *trace,
 		trace_add(trace, "no standby could be promoted if a failover "
 		    "started now -> epoch %llu is not sealed and stays open",
 		    (unsigned long long)f->reign->epoch);
+		d->obstacle = ruling.obstacle;
 		return false;
 	}
 	trace_add(trace, "-> seal epoch %llu",
@@ -212,6 +213,7 @@ row_primary_died(const struct facts *f, struct decision *d,
 	if (f->paused && (f->job == NULL || f->job->kind == JOB_CLONE)) {
 		trace_add(trace, "%s is down, but automatic failover is paused",
 		    state_name(f->reign->primary_id, f->state));
+		d->obstacle = OBSTACLE_PAUSED;
 		return false;
 	}
 	if (f->primary->report.more.wal_state.fault != WAL_FAULT_NONE)
@@ -239,6 +241,7 @@ row_primary_renewed(const struct facts *f, struct decision *d,
 	if (f->paused && (f->job == NULL || f->job->kind == JOB_CLONE)) {
 		trace_add(trace, "the primary's agent has lost its state, but "
 		    "automatic failover is paused");
+		d->obstacle = OBSTACLE_PAUSED;
 		return false;
 	}
 	return decide_seal(f, d, trace, CAUSE_LOST_STATE,
@@ -270,6 +273,7 @@ row_primary_silent(const struct facts *f, struct decision *d,
 	}
 	if (f->paused) {
 		trace_add(trace, "-> no action: automatic failover is paused");
+		d->obstacle = OBSTACLE_PAUSED;
 		return false;
 	}
 	return decide_seal(f, d, trace, CAUSE_SILENCE,
@@ -288,6 +292,7 @@ row_primary_idle(const struct facts *f, struct decision *d,
 	if (f->paused) {
 		trace_add(trace, "%s cannot start its PostgreSQL, but "
 		    "automatic failover is paused", name);
+		d->obstacle = OBSTACLE_PAUSED;
 		return false;
 	}
 	return decide_seal(f, d, trace, CAUSE_NOT_STARTED, "primary %s holds "
@@ -355,11 +360,30 @@ next_sync(const struct facts *f, const struct candidate *winner,
 }
 
 /*
+ * The first standby to answer a seal may satisfy the promotion rule, though
+ * another has more WAL or a higher priority.
+ */
+static bool
+wait_for_better(const struct facts *f, const struct candidate *best,
+    struct trace *trace)
+{
+	uint32_t better;
+
+	if (f->named_id != 0 || monotime_diff_ms(f->in->now,
+	    f->in->phase_since) > STANDBY_WAIT_MS)
+		return false;
+	better = decide_better_unsealed(f, best);
+	if (better != 0)
+		trace_add(trace, "-> waiting briefly: %s would rank above %s, "
+		    "but is not sealed yet", state_name(better, f->state),
+		    state_name(best->member_id, f->state));
+	return better != 0;
+}
+
+/*
  * A standby whose answer is a moment away is worth that moment: without it
  * the next epoch would begin with too few to acknowledge.
  */
-#define STANDBY_WAIT_MS 300
-
 static bool
 wait_for_standbys(const struct facts *f, uint32_t winner,
     struct trace *trace)
@@ -489,6 +513,7 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 	if (!decide_voters_sealed(f, false, trace))
 		return false;
 	kind = decide_rule(f, false, &ruling, trace);
+	d->obstacle = ruling.obstacle;
 	if ((kind != RULING_MET || !ruling.best.reached) &&
 	    decide_is_fetching(f)) {
 		trace_add(trace, "-> waiting: %s is fetching WAL from %s",
@@ -518,9 +543,12 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 		    state_name(f->named_id, f->state), f->crashed ?
 		    "which will be restarted (on_crash)" :
 		    "requested by the operator");
+		if (f->crashed)
+			d->obstacle = OBSTACLE_ON_CRASH;
 		return false;
 	}
-	if (wait_for_standbys(f, ruling.best.member_id, trace))
+	if (wait_for_standbys(f, ruling.best.member_id, trace) ||
+	    wait_for_better(f, &ruling.best, trace))
 		return false;
 	if (kind == RULING_FETCH)
 		return want_fetch(f, d, &ruling, trace);
@@ -736,7 +764,7 @@ decide(const struct decide_input *input, struct decision *decision,
 	size_t i;
 
 	memset(decision, 0, sizeof(*decision));
-	gather_facts(input, &facts);
+	decide_gather_facts(input, &facts);
 	if (facts.phase == REIGN_NONE)
 		return;
 	for (i = 0; i < ROW_COUNT; i++)
@@ -752,11 +780,9 @@ decide_dry_run(const struct decide_input *input, uint32_t named_id,
 	struct ruling ruling;
 	struct facts facts;
 
-	gather_facts(input, &facts);
+	decide_gather_facts(input, &facts);
 	if (facts.reign == NULL)
 		return 0;
-	if (facts.phase == REIGN_WATCHED)
-		return decide_as_if_adopted(input, trace);
 	facts.named_id = named_id;
 	facts.accept_loss = accept_data_loss;
 	decide_narrate_others(&facts, facts.phase != REIGN_SEALING, trace);

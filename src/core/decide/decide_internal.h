@@ -9,6 +9,9 @@
 #include "core/liveness.h"
 #include "core/write_rate.h"
 
+/* How long after a seal a promotion waits for a standby that it does not need. */
+#define STANDBY_WAIT_MS 300
+
 /* Few named facts, gathered once, before any row is read. */
 struct facts {
 	const struct decide_input *in;
@@ -31,6 +34,8 @@ struct facts {
 				 * seal began; nobody has ordered anything */
 	bool accept_loss;
 };
+
+void	decide_gather_facts(const struct decide_input *in, struct facts *f);
 
 /* True when the row has decided. */
 typedef bool decide_row_fn(const struct facts *f, struct decision *d,
@@ -58,9 +63,9 @@ decide_row_fn decide_seen, decide_missed;		/* decide_watch.c */
 decide_row_fn decide_handover;				/* decide_handover.c */
 
 /* ---- decide_watch.c ---- */
-/* decide_dry_run() of a watched cluster, with the list that it would have. */
-uint32_t decide_as_if_adopted(const struct decide_input *input,
-	    struct trace *trace);
+/* Changes a copy of an observed cluster's state as adopting all nodes would. */
+void	decide_assume_adopted(struct state *state, const struct view *view,
+	    monotime_t now);
 
 /* ---- decide_sync.c ---- */
 /* Has a switchover or a restart told it to stop? */
@@ -69,6 +74,8 @@ bool	decide_primary_stops(const struct facts *f);
 bool	decide_primary_serves(const struct facts *f);
 /* May commits wait for it?  Not when its data are to be copied over. */
 bool	decide_may_acknowledge(const struct member *member);
+/* Do two members hold the data, so that commits can wait for a standby? */
+bool	decide_has_second(const struct state *state);
 
 /* ---- decide_reach.c ---- */
 /* Does WAL reach the target, and has no switchover failed in this epoch? */
@@ -154,6 +161,7 @@ struct ruling {
 	uint32_t source_id;
 	struct position reach;	/* of best, when it is promoted */
 	bool overridden;	/* only because a loss is accepted */
+	uint8_t obstacle;	/* enum obstacle, if it is refused */
 };
 
 /*
@@ -177,6 +185,26 @@ uint32_t decide_collect_sealed(const struct facts *f, bool likely,
 /* Those that are no candidates at all; decide_rule() ranks the others. */
 void	decide_narrate_others(const struct facts *f, bool likely,
 	    struct trace *trace);
+/*
+ * Why a member is not in Q, and why it cannot be promoted; NULL if there is no
+ * such reason.  Before a seal, both assume that the member would answer it.
+ */
+const char *decide_why_not_counted(const struct facts *f,
+	    const struct member *member);
+const char *decide_why_not_promoted(const struct facts *f,
+	    const struct member *member);
+/*
+ * Under a seal: a running standby that has not answered yet, and would rank
+ * above best by more than its member id.  0 = there is none.
+ */
+uint32_t decide_better_unsealed(const struct facts *f,
+	    const struct candidate *best);
+/* Where a node stands, or would stand once it is sealed. */
+struct position decide_likely_position(const struct state *state,
+	    const struct report *report);
+/* Would a seal make this node start its stopped PostgreSQL, with its data? */
+bool	decide_would_be_started(const struct state *state,
+	    const struct report *report);
 /* Is somebody at it to fetch the rest, as far as has been heard? */
 bool	decide_is_fetching(const struct facts *f);
 /* Is the primary of the last open epoch itself among them? */

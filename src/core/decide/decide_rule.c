@@ -46,6 +46,12 @@ waits_whole(const struct state *state, const struct report *report)
 	    copy == COPY_KEPT))) && !RULE_OFF("waits-whole");
 }
 
+bool
+decide_would_be_started(const struct state *state, const struct report *report)
+{
+	return waits_whole(state, report);
+}
+
 /* A node with a fault in its WAL hides its position from older coordinators. */
 static bool
 has_position(const struct report *report)
@@ -62,8 +68,8 @@ has_wal_fault(const struct facts *f, uint32_t member_id)
 }
 
 /* Where a node that is not sealed yet would stand. */
-static struct position
-likely_position(const struct state *state, const struct report *report)
+struct position
+decide_likely_position(const struct state *state, const struct report *report)
 {
 	struct position position;
 
@@ -228,7 +234,7 @@ decide_collect_sealed(const struct facts *f, bool likely,
 			continue;
 		q[count].member_id = member->id;
 		q[count].incarnation = member->incarnation;
-		q[count].position = likely_position(state,
+		q[count].position = decide_likely_position(state,
 		    &view_of(f->in->view, member->id)->report);
 		q[count].went_back = has_wal_fault(f, member->id) &&
 		    !RULE_OFF("went-back-uncounted");
@@ -368,6 +374,22 @@ why_not_candidate(const struct facts *f, bool likely,
 	return NULL;
 }
 
+const char *
+decide_why_not_counted(const struct facts *f, const struct member *member)
+{
+	return why_not_counted(f, f->phase != REIGN_SEALING, member);
+}
+
+const char *
+decide_why_not_promoted(const struct facts *f, const struct member *member)
+{
+	const char *why = decide_why_not_counted(f, member);
+
+	return why != NULL ? why : why_not_candidate(f,
+	    f->phase != REIGN_SEALING, member,
+	    &view_of(f->in->view, member->id)->report);
+}
+
 static void
 fill_candidate(const struct facts *f, bool likely,
     const struct sealed_node *node, struct candidate *c)
@@ -388,6 +410,31 @@ fill_candidate(const struct facts *f, bool likely,
 	    c->position.lsn.value - report->replay_lsn.value : 0;
 	c->priority = member->priority;
 	c->differs = report->more.differences.epoch != 0;
+}
+
+uint32_t
+decide_better_unsealed(const struct facts *f, const struct candidate *best)
+{
+	struct sealed_node q[MEMBERS_MAX];
+	uint32_t i, count = decide_collect_sealed(f, true, q);
+	struct candidate other;
+	int rule;
+
+	for (i = 0; i < count; i++) {
+		const uint32_t id = q[i].member_id;
+
+		if (view_of(f->in->view, id)->report.sealed_epoch ==
+		    f->state->seal || id == best->member_id ||
+		    liveness_of(f->state, f->in->view, id, f->in->now) !=
+		    LIVENESS_FRESH)
+			continue;
+		fill_candidate(f, true, &q[i], &other);
+		/* The last rule only breaks a tie. */
+		if (candidate_compare(&other, best, &rule) < 0 &&
+		    candidate_rule(rule + 1) != NULL)
+			return id;
+	}
+	return 0;
 }
 
 /* Ranks Q; returns how many, best first, and narrates. */
@@ -694,12 +741,25 @@ decide_has_last_open_primary(const struct facts *f,
 	return false;
 }
 
+/* Names the obstacle, given that the promotion is refused. */
+static uint8_t
+obstacle_of(const struct facts *f, const struct sealed_set *q, bool durable)
+{
+	if (q->count == 0 || !q->ranked[0].eligible)
+		return OBSTACLE_NO_CANDIDATE;
+	if (durable)
+		return OBSTACLE_NO_FETCH;
+	return f->state->settings.durability == DURABILITY_ASYNC ?
+	    OBSTACLE_LAG : OBSTACLE_UNPROVEN;
+}
+
 enum ruling_kind
 decide_rule(const struct facts *f, bool likely, struct ruling *ruling,
     struct trace *trace)
 {
 	struct sealed_set q = { .likely = likely };
 	const struct state *state = f->state;
+	enum ruling_kind kind;
 	bool durable;
 
 	memset(ruling, 0, sizeof(*ruling));
@@ -719,11 +779,13 @@ decide_rule(const struct facts *f, bool likely, struct ruling *ruling,
 	    (f->died && !q.ranked[0].eligible && !(f->crashed &&
 	    state->settings.on_crash == ON_CRASH_FAILOVER)))) {
 		ruling->best = q.ranked[0];
-		return durable ? RULING_MET : RULING_REFUSED;
-	}
-	if (!durable)
-		return RULING_REFUSED;
-	return find_winner(f, &q, ruling, trace);
+		kind = durable ? RULING_MET : RULING_REFUSED;
+	} else
+		kind = durable ? find_winner(f, &q, ruling, trace) :
+		    RULING_REFUSED;
+	if (kind == RULING_REFUSED)
+		ruling->obstacle = obstacle_of(f, &q, durable);
+	return kind;
 }
 
 bool

@@ -149,8 +149,8 @@ belongs(const struct facts *f, const struct member *member, bool needed)
  * Is there a second one that holds the data?  One that is being copied does
  * not yet, and for one that leaves nobody waits.
  */
-static bool
-has_second(const struct state *state)
+bool
+decide_has_second(const struct state *state)
 {
 	uint32_t i, count = 0;
 
@@ -249,7 +249,7 @@ wanted_list(const struct facts *f, struct sync_list *list)
 	}
 	/* required, and nobody there: the dummy alone, commits wait */
 	if (list->count < k && state->settings.durability ==
-	    DURABILITY_REQUIRED && !has_second(state))
+	    DURABILITY_REQUIRED && !decide_has_second(state))
 		memset(list, 0, sizeof(*list));
 }
 

@@ -9,15 +9,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/forecast_run.h"
 #include "core/handover.h"
 #include "decide_internal.h"
 
 /*
- * Fills in, for a dry run, the synchronous standbys that failoverd would choose
- * if it managed the cluster.
+ * Fills in, for a forecast, the synchronous standbys that failoverd would
+ * choose if it managed the cluster.
  */
 static void
-assume_sync_list(struct state *state, const struct view *view)
+assume_sync_list(struct state *state, const struct view *view, monotime_t now)
 {
 	const struct reign *reign = state_reign(state);
 	struct sync_list *list = &state->sync;
@@ -30,6 +31,8 @@ assume_sync_list(struct state *state, const struct view *view)
 
 		if (!member->has_data || member->phase != MEMBER_READY ||
 		    member->id == reign->primary_id || hearing == NULL ||
+		    monotime_diff_ms(now, hearing->at) >
+			state->settings.sync_leave_ms ||
 		    !decide_may_acknowledge(member) ||
 		    hearing->report.pg_role != PG_ROLE_STANDBY)
 			continue;
@@ -46,21 +49,15 @@ assume_sync_list(struct state *state, const struct view *view)
 	state->cover_count = 1;
 }
 
-uint32_t
-decide_as_if_adopted(const struct decide_input *input, struct trace *trace)
+void
+decide_assume_adopted(struct state *state, const struct view *view,
+    monotime_t now)
 {
-	struct decide_input imagined = *input;
-	struct state state = *input->state;
-	uint32_t i;
-
-	state.watch.on = false;
-	for (i = 0; i < state.member_count; i++)
-		if (state.members[i].phase == MEMBER_WATCHED)
-			state.members[i].phase = MEMBER_READY;
-	assume_sync_list(&state, input->view);
-	imagined.state = &state;
-	trace_add(trace, "if all nodes were managed by failoverd:");
-	return decide_dry_run(&imagined, 0, false, trace);
+	state->watch.on = false;
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (state->members[i].phase == MEMBER_WATCHED)
+			state->members[i].phase = MEMBER_READY;
+	assume_sync_list(state, view, now);
 }
 
 bool
@@ -104,31 +101,22 @@ why_missed(const struct facts *f, uint32_t *detect_ms)
 	return CAUSE_UNKNOWN;
 }
 
-static uint64_t
-risk_of(const struct facts *f, uint32_t best)
-{
-	const struct report *report;
-
-	if (best == 0)
-		return BYTES_UNKNOWN;
-	if (f->state->settings.durability != DURABILITY_ASYNC)
-		return 0;
-	report = &view_of(f->in->view, best)->report;
-	return decide_bytes_behind(f,
-	    (struct position){ f->reign->epoch,
-		lsn_max(report->receive_lsn, report->replay_lsn) });
-}
-
 bool
 decide_missed(const struct facts *f, struct decision *d, struct trace *trace)
 {
 	uint32_t best, detect_ms = MS_UNKNOWN;
 	uint8_t cause = why_missed(f, &detect_ms);
+	struct forecast forecast;
 
 	if (cause == CAUSE_UNKNOWN || state_open_outage(f->state) != NULL ||
 	    state_handed_over(f->state) != NULL)
 		return false;
-	best = decide_as_if_adopted(f->in, trace);
+	trace_add(trace, "if all nodes were managed by failoverd:");
+	if (cause == CAUSE_SILENCE)
+		forecast_host_lost(f->in, &forecast, trace);
+	else
+		forecast_crash(f->in, &forecast, trace);
+	best = forecast.outcome == FORECAST_FAILOVER ? forecast.member_id : 0;
 	trace_add(trace, "primary %s is gone (%s) -> recorded, no action",
 	    f->reign->name, record_cause(cause));
 	decide_command(f, d, CMD_SEEN,
@@ -140,7 +128,7 @@ decide_missed(const struct facts *f, struct decision *d, struct trace *trace)
 		.member_id = best,
 		.cause = cause,
 		.detect_ms = detect_ms,
-		.risk_bytes = risk_of(f, best) };
+		.risk_bytes = best != 0 ? forecast.lost_bytes : BYTES_UNKNOWN };
 	return true;
 }
 

@@ -13,8 +13,8 @@
 #include "core/mutant.h"
 
 /* A voter waits a fifth longer than the holder: clocks may differ so much. */
-static int64_t
-voter_wait_ms(uint32_t lease_ms)
+int64_t
+lease_voter_wait_ms(uint32_t lease_ms)
 {
 	if (RULE_OFF("lease-margin"))
 		return (int64_t)lease_ms / 2;
@@ -86,7 +86,7 @@ lease_voter_request(struct lease_voter *voter,
 		return;
 	}
 	reply->type = LEASE_GRANT;
-	until = monotime_add_ms(now, voter_wait_ms(request->lease_ms));
+	until = monotime_add_ms(now, lease_voter_wait_ms(request->lease_ms));
 	/* Whoever releases a newer epoch does not release an older one. */
 	if (voter->granted_epoch != request->epoch) {
 		if (monotime_before(voter->older_until, voter->granted_until))
@@ -139,7 +139,7 @@ lease_voter_is_clear(const struct lease_voter *voter, uint64_t epoch,
 	 * behind a release: that could be a late copy from before it.
 	 */
 	return !monotime_before(now, monotime_add_ms(voter->started,
-	    voter_wait_ms(longest_ms))) || RULE_OFF("lease-silence");
+	    lease_voter_wait_ms(longest_ms))) || RULE_OFF("lease-silence");
 }
 
 void

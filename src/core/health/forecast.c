@@ -29,10 +29,17 @@ is_switchover(const struct reign *reign)
 	return reign->opened && reign->record.cause == CAUSE_SWITCHOVER;
 }
 
+/*
+ * The seal after a lost host may have lasted until the old lease expired.  A
+ * forecast adds that wait by itself, where it applies.
+ */
 static uint32_t
-act_ms(const struct record *record)
+act_ms(const struct state *state, const struct record *record)
 {
-	return record_add_ms(record->seal_ms,
+	bool waited = record->cause == CAUSE_SILENCE &&
+	    state_waits_for_lease(state);
+
+	return record_add_ms(waited ? 0 : record->seal_ms,
 	    record_add_ms(record->promote_ms, record->commit_ms));
 }
 
@@ -62,7 +69,7 @@ collect(const struct state *state, bool (*wanted)(const struct reign *),
 	for (i = 0; i < state->reign_count; i++) {
 		if (!wanted(&state->reigns[i]))
 			continue;
-		ms = act_ms(&state->reigns[i].record);
+		ms = act_ms(state, &state->reigns[i].record);
 		if (ms != MS_UNKNOWN)
 			insert(sorted, count++, ms);
 	}
@@ -70,21 +77,21 @@ collect(const struct state *state, bool (*wanted)(const struct reign *),
 }
 
 void
-forecast_make(const struct state *state, struct forecast *forecast)
+forecast_measure(const struct state *state, struct forecast_times *times)
 {
 	uint32_t sorted[LEDGER_MAX], i, count = 0;
 
-	memset(forecast, 0, sizeof(*forecast));
-	forecast->failovers = collect(state, is_failover, sorted);
-	forecast->count = forecast->failovers;
-	if (forecast->count == 0)
-		forecast->count = collect(state, is_switchover, sorted);
-	forecast->act_ms = median(sorted, forecast->count);
+	memset(times, 0, sizeof(*times));
+	times->failovers = collect(state, is_failover, sorted);
+	times->count = times->failovers;
+	if (times->count == 0)
+		times->count = collect(state, is_switchover, sorted);
+	times->act_ms = median(sorted, times->count);
 	for (i = 0; i < state->reign_count; i++)
 		if (is_failover(&state->reigns[i]) &&
 		    state->reigns[i].record.cause == CAUSE_CRASH &&
 		    state->reigns[i].record.detect_ms != MS_UNKNOWN)
 			insert(sorted, count++,
 			    state->reigns[i].record.detect_ms);
-	forecast->notice_ms = median(sorted, count);
+	times->notice_ms = median(sorted, count);
 }

@@ -270,6 +270,18 @@ raft_fresh_voters(const struct raft *raft, monotime_t now)
 }
 
 bool
+raft_is_answering(const struct raft *raft, uint32_t id, monotime_t now)
+{
+	uint32_t i;
+
+	for (i = 0; i < raft->progress_count; i++)
+		if (raft->progress[i].id == id)
+			return raft_is_fresh(&raft->progress[i], now,
+			    raft->election_ms);
+	return id == raft->self;
+}
+
+bool
 raft_may_decide(const struct raft *raft, monotime_t now)
 {
 	return raft->role == RAFT_LEADER &&

@@ -1,0 +1,53 @@
+/*
+ * forecast_internal.h - the imagined cluster that the files of the forecast
+ * share.
+ */
+#ifndef FAILOVERD_FORECAST_INTERNAL_H
+#define FAILOVERD_FORECAST_INTERNAL_H
+
+#include "core/forecast_run.h"
+
+/* An agent that is alive after the fault. */
+struct survivor {
+	uint32_t member_id;
+	/* The agent can store a log entry, a vote and a seal. */
+	bool stores;
+};
+
+struct imagined {
+	/* The input of decide(), which points to the state and view below. */
+	struct decide_input in;
+	struct state *state;
+	struct view *view;
+	uint32_t primary_id; /* the primary before the fault */
+	/* end of that primary's WAL, as far as any report shows it */
+	struct position primary_end;
+	uint32_t survivor_count;
+	struct survivor survivors[MEMBERS_MAX];
+	monotime_t began;	 /* time of the fault */
+	monotime_t silent_since; /* the primary's last request for a lease */
+	monotime_t clear_at;	 /* no voter is bound by that lease any more */
+	/* The primary's PostgreSQL is down, and its agent can start it. */
+	bool crashed;
+	bool recovered; /* that PostgreSQL runs again, as a standby */
+};
+
+/* ---- forecast_agents.c ---- */
+/* Decides who survives the fault, and changes the reports accordingly. */
+void forecast_inject(struct imagined *cluster,
+    const struct forecast_fault *fault);
+/* Every survivor carries out its order and reports, at the imagined time. */
+void forecast_hear_survivors(struct imagined *cluster);
+/* Returns true if the member survives the fault and can take part in it. */
+bool forecast_takes_part(const struct imagined *cluster, uint32_t member_id);
+/* Counts the voters that can still take part in a decision. */
+uint32_t forecast_voters_left(const struct imagined *cluster);
+
+/* ---- forecast_reason.c ---- */
+/* Sets the obstacle of the forecast, and puts the obstacle into words. */
+void forecast_give_reason(const struct imagined *cluster, uint8_t obstacle,
+    struct forecast *forecast);
+/* Adds a line for each member that does not count in the promotion. */
+void forecast_trace_absent(const struct imagined *cluster, struct trace *trace);
+
+#endif

@@ -1,0 +1,326 @@
+/*
+ * forecast_run.c - runs the coordinator's decisions on a copy of the cluster
+ * after a fault, until a node is promoted or nothing more can happen.
+ *
+ * Time jumps from one timeout to the next.  The wall clock stands still, so a
+ * pause or a maintenance that is in force now stays in force.
+ */
+#include "forecast_internal.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "core/forecast.h"
+#include "decide_internal.h"
+
+/* A failover needs three commands; the rest is room for running jobs. */
+#define COMMANDS_MAX 12
+/*
+ * A crashed primary is back only after the standbys have had their chance.
+ * This value sets that order, and is never part of a time that is shown.
+ */
+#define RECOVERY_MS 1000
+
+static void
+copy_cluster(const struct decide_input *input, struct imagined *cluster)
+{
+	struct forecast_scratch *scratch = input->scratch;
+
+	assert(scratch != NULL);
+	scratch->state = *input->state;
+	scratch->view = *input->view;
+	*cluster = (struct imagined){ .in = *input,
+		.state = &scratch->state,
+		.view = &scratch->view,
+		.primary_id = state_reign(input->state)->primary_id };
+	cluster->in.state = cluster->state;
+	cluster->in.view = cluster->view;
+	cluster->in.late = cluster->in.often_late = false;
+	if (cluster->state->watch.on)
+		decide_assume_adopted(cluster->state, cluster->view,
+		    input->now);
+}
+
+/* Every running member reports within `detect` of an election. */
+static bool
+awaits_reports(const struct decide_input *input)
+{
+	const struct state *state = input->state;
+
+	if (monotime_diff_ms(input->now, input->view->since) >=
+	    state->settings.detect_ms)
+		return false;
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (view_of(input->view, state->members[i].id) == NULL)
+			return true;
+	return false;
+}
+
+/* ---- time ---- */
+
+/*
+ * Each voter waits between one and two election timeouts, and the first to
+ * stop waiting is elected.  The imagined clock moves on by the mean.
+ */
+static void
+elect_coordinator(struct imagined *cluster)
+{
+	const struct raft_config *config = cluster->in.config;
+	int64_t election_ms = cluster->state->settings.election_ms;
+
+	for (uint32_t i = config->count; i > 0; i--)
+		if (config->servers[i - 1].voter &&
+		    forecast_takes_part(cluster, config->servers[i - 1].id))
+			cluster->in.self = config->servers[i - 1].id;
+	cluster->in.now = monotime_add_ms(cluster->in.now,
+	    election_ms + election_ms / (forecast_voters_left(cluster) + 1));
+	cluster->in.leader_since = cluster->in.phase_since = cluster->in.now;
+}
+
+/* Returns the time at which a silent primary is suspected. */
+static monotime_t
+suspected_at(const struct imagined *cluster)
+{
+	int64_t ms = liveness_detect_ms(cluster->state, cluster->view);
+	int64_t late_ms = 5 * cluster->state->settings.heartbeat_ms / 2 + 1;
+
+	return monotime_add_ms(cluster->silent_since,
+	    ms > late_ms ? ms : late_ms);
+}
+
+static monotime_t
+after(monotime_t time, int64_t ms)
+{
+	return monotime_is_never(time) ? time : monotime_add_ms(time, ms);
+}
+
+/* Moves on to the next timeout.  Returns false if there is none left. */
+static bool
+advance_time(struct imagined *cluster)
+{
+	const struct state *state = cluster->state;
+	const monotime_t sealed_at = state_phase(state) == REIGN_SEALING ?
+	    cluster->in.phase_since :
+	    monotime_never();
+	const monotime_t recovered_at = monotime_add_ms(cluster->began,
+	    RECOVERY_MS);
+	const monotime_t timeouts[] = { suspected_at(cluster),
+		cluster->clear_at,
+		cluster->crashed ? recovered_at : monotime_never(),
+		after(sealed_at, STANDBY_WAIT_MS + 1),
+		after(sealed_at, state->settings.promote_timeout_ms) };
+	monotime_t next = monotime_never();
+
+	for (size_t i = 0; i < sizeof(timeouts) / sizeof(timeouts[0]); i++)
+		if (monotime_before(cluster->in.now, timeouts[i]) &&
+		    (monotime_is_never(next) ||
+			monotime_before(timeouts[i], next)))
+			next = timeouts[i];
+	if (monotime_is_never(next))
+		return false;
+	cluster->in.now = next;
+	cluster->recovered = cluster->crashed &&
+	    !monotime_before(next, recovered_at);
+	return true;
+}
+
+/* ---- decisions ---- */
+
+/* Applies a command as if it were committed.  Returns true if it had effect. */
+static bool
+commit(struct imagined *cluster, const struct command *command)
+{
+	struct raft_entry entry = { .type = RAFT_ENTRY_COMMAND };
+	char why[TEXT_MAX_LEN + 1];
+	struct buf buf;
+	bool unknown;
+
+	buf_init(&buf, entry.data, sizeof(entry.data));
+	command_encode(command, &buf);
+	entry.len = (uint16_t)buf.len;
+	if (buf.failed ||
+	    !state_apply(cluster->state, &entry, cluster->state->applied + 1,
+		why, &unknown))
+		return false;
+	if (command->type == CMD_SEAL)
+		cluster->in.phase_since = cluster->in.phase_seen =
+		    cluster->in.now;
+	view_see_steps(cluster->view, cluster->state, cluster->in.now);
+	return true;
+}
+
+/*
+ * Decides and commits until the coordinator has to wait.  Returns true if the
+ * last decision is a promotion, which is not applied.
+ */
+static bool
+decide_until_idle(struct imagined *cluster, struct decision *decision,
+    struct trace *trace)
+{
+	for (int i = 0; i < COMMANDS_MAX; i++) {
+		forecast_hear_survivors(cluster);
+		trace_reset(trace);
+		decide(&cluster->in, decision, trace);
+		if (decision->action != DECIDE_PROPOSE)
+			return false;
+		if (decision->command.type == CMD_PROMOTE)
+			return true;
+		if (!commit(cluster, &decision->command))
+			return false;
+	}
+	return false;
+}
+
+/*
+ * Returns true if a promotion is decided.  The forecast keeps the obstacle that
+ * held the standbys back while a crashed primary was still down.
+ */
+static bool
+run_to_promotion(struct imagined *cluster, struct decision *decision,
+    struct forecast *forecast, struct trace *trace)
+{
+	if (!forecast_takes_part(cluster, cluster->in.self))
+		elect_coordinator(cluster);
+	/* The coordinator does nothing about a loss before it notices. */
+	if (!forecast_takes_part(cluster, cluster->primary_id) &&
+	    !cluster->crashed &&
+	    monotime_before(cluster->in.now, suspected_at(cluster)))
+		cluster->in.now = suspected_at(cluster);
+	do {
+		if (decide_until_idle(cluster, decision, trace))
+			return true;
+		if (!cluster->recovered)
+			forecast_give_reason(cluster, decision->obstacle,
+			    forecast);
+	} while (advance_time(cluster));
+	return false;
+}
+
+/* ---- the result ---- */
+
+/* A crashed primary comes back as a standby, and can acknowledge then. */
+static bool
+would_commits_wait(const struct imagined *cluster,
+    const struct command *promotion)
+{
+	const struct state *state = cluster->state;
+	uint32_t standbys = 0;
+
+	for (uint32_t i = 0; i < cluster->survivor_count; i++) {
+		uint32_t id = cluster->survivors[i].member_id;
+
+		standbys += id != promotion->u.promote.primary_id &&
+		    decide_may_acknowledge(state_member(state, id)) &&
+		    !state_member(state, id)->leaving &&
+		    (view_of(cluster->view, id)->report.has_position ||
+			(id == cluster->primary_id && cluster->crashed));
+	}
+	return standbys < promotion->u.promote.sync.k &&
+	    decide_has_second(state);
+}
+
+/* Nobody has measured how long the crash recovery of this primary takes. */
+static uint32_t
+time_to_commit_ms(const struct imagined *cluster,
+    const struct forecast *forecast)
+{
+	struct forecast_times times;
+	uint32_t ms;
+
+	if (forecast->needs_recovery || forecast->commits_wait)
+		return MS_UNKNOWN;
+	forecast_measure(cluster->state, &times);
+	ms = record_add_ms(forecast->waited_ms, times.act_ms);
+	return cluster->crashed && times.notice_ms != MS_UNKNOWN ?
+	    record_add_ms(ms, times.notice_ms) :
+	    ms;
+}
+
+static void
+take_promotion(const struct imagined *cluster, const struct command *promotion,
+    struct forecast *forecast)
+{
+	struct facts facts;
+
+	decide_gather_facts(&cluster->in, &facts);
+	forecast->member_id = promotion->u.promote.primary_id;
+	forecast->outcome = forecast->member_id == cluster->primary_id ?
+	    FORECAST_RESTART :
+	    FORECAST_FAILOVER;
+	forecast->needs_recovery = cluster->recovered;
+	forecast->commits_wait = would_commits_wait(cluster, promotion);
+	forecast->waited_ms = record_elapsed_ms(cluster->in.now,
+	    cluster->began);
+	forecast->in_ms = time_to_commit_ms(cluster, forecast);
+	forecast->lost_bytes = promotion->u.promote.lost_bytes == 0 ?
+	    0 :
+	    decide_bytes_behind(&facts, promotion->u.promote.position);
+	if (forecast->outcome == FORECAST_FAILOVER && !cluster->recovered) {
+		forecast->obstacle = OBSTACLE_NONE;
+		forecast->reason[0] = '\0';
+	} else if (forecast->reason[0] == '\0')
+		forecast_give_reason(cluster, OBSTACLE_NONE, forecast);
+}
+
+/*
+ * The evaluation of a sealed epoch begins by announcing the failover.  That
+ * line is left out for an imagined seal, where it would only alarm the reader.
+ */
+static void
+trace_result(const struct imagined *cluster, const struct state *real,
+    const char *lines, struct trace *trace)
+{
+	forecast_trace_absent(cluster, trace);
+	if (cluster->state->seal != real->seal && strchr(lines, '\n') != NULL)
+		lines = strchr(lines, '\n') + 1;
+	if (lines[0] != '\0')
+		trace_add(trace, "%.*s", (int)strlen(lines) - 1, lines);
+}
+
+void
+forecast_run(const struct decide_input *input,
+    const struct forecast_fault *fault, struct forecast *forecast,
+    struct trace *trace)
+{
+	struct trace *evaluation = &input->scratch->trace;
+	uint32_t voters = raft_voters(input->config);
+	struct imagined cluster;
+	struct decision decision;
+
+	*forecast = (struct forecast){ .in_ms = MS_UNKNOWN,
+		.lost_bytes = BYTES_UNKNOWN,
+		.incomplete = awaits_reports(input) };
+	copy_cluster(input, &cluster);
+	forecast_inject(&cluster, fault);
+	if (forecast_voters_left(&cluster) < quorum_majority(voters)) {
+		forecast_give_reason(&cluster, OBSTACLE_NO_MAJORITY, forecast);
+		trace_add(trace,
+		    "voters left %u of %u -> no majority, so "
+		    "nothing can be decided",
+		    forecast_voters_left(&cluster), voters);
+		return;
+	}
+	if (run_to_promotion(&cluster, &decision, forecast, evaluation))
+		take_promotion(&cluster, &decision.command, forecast);
+	if (trace != NULL)
+		trace_result(&cluster, input->state, evaluation->text, trace);
+}
+
+void
+forecast_crash(const struct decide_input *input, struct forecast *forecast,
+    struct trace *trace)
+{
+	const struct forecast_fault fault = { .crash = true };
+
+	forecast_run(input, &fault, forecast, trace);
+}
+
+void
+forecast_host_lost(const struct decide_input *input, struct forecast *forecast,
+    struct trace *trace)
+{
+	const struct forecast_fault fault = { .lost_count = 1,
+		.lost = { state_reign(input->state)->primary_id } };
+
+	forecast_run(input, &fault, forecast, trace);
+}
