@@ -17,6 +17,7 @@
 #include "execute/execute.h"
 #include "fuzz.h"
 #include "host/provision.h"
+#include "core/forecast_run.h"
 #include "lib/workers.h"
 #include "outage/outage_keeper.h"
 #include "status/curves_keep.h"
@@ -176,7 +177,10 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 void
 coordinator_input(const struct coordinator *a, struct decide_input *in)
 {
+	static struct forecast_scratch scratch;
+
 	memset(in, 0, sizeof(*in));
+	in->scratch = &scratch;
 	in->state = &local.state;
 	in->view = &a->view;
 	in->config = &raftio_raft(NULL)->snapshot_config;
