@@ -89,7 +89,8 @@ my %by_hand = (
 
 			return ($s->{primary} // $on) ne $on &&
 			    $s->{health} ne 'no-primary' &&
-			    @{$s->{warnings}} == 1 &&
+			    @{$s->{warnings}} == 2 &&
+			    $s->{warnings}[1]{text} =~ /no automatic failover/ &&
 			    $s->{warnings}[0]{text} =~ /has not reported/ &&
 			    $s->{quorum}{reachable} == 2 &&
 			    (grep { $_->{state} eq 'streaming' &&

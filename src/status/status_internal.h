@@ -98,6 +98,10 @@ json_t *status_writes_json(const struct status *s, const json_t *virtual_ip);
 /* ---- status_warn_cluster.c ---- */
 void status_warn_of_cluster(struct status *s);
 
+/* ---- status_warn_failover.c ---- */
+/* Only the coordinator of a cluster that is not observed may call this. */
+void status_warn_of_failover(struct status *s);
+
 /* ---- status_warn_wal.c ---- */
 /*
  * Warns if a member's WAL is not what the cluster expected.  Returns true if

@@ -172,8 +172,8 @@ warn_of_primary(struct status *s)
 }
 
 /*
- * Warns about a two-node cluster.  Its only voter is a majority by itself, so
- * the cluster depends on that voter's host.
+ * Warns about a two-node cluster whose only voter is not the primary.  The
+ * primary then depends on the other host for its lease.
  */
 static void
 warn_of_two(struct status *s)
@@ -192,22 +192,6 @@ warn_of_two(struct status *s)
 		    "third node or a witness",
 		    state_name(voter, s->state),
 		    state_name(s->reign->primary_id, s->state));
-	else
-		status_warn(s, false, "failoverctl add-witness HOST",
-		    "no automatic failover if the host of %s is lost: its vote "
-		    "is needed; add a third node or a witness",
-		    voter != 0 ? state_name(voter, s->state) : "either node");
-}
-
-/*
- * Warns that there is only one data node: witnesses can vote, but there is no
- * standby to promote.
- */
-static void
-warn_of_single_copy(struct status *s)
-{
-	status_warn(s, false, "failoverctl clone-standby HOST",
-	    "no automatic failover: no other node has the data; add a standby");
 }
 
 /* Warns while recent commits exist only on the primary. */
@@ -356,9 +340,8 @@ status_warn_of_cluster(struct status *s)
 	}
 	warn_of_primary(s);
 	warn_of_lost_data_nodes(s);
-	if (state->member_count > 1 && state_data_members(state) == 1)
-		warn_of_single_copy(s);
-	else if (state->member_count == 2)
+	status_warn_of_failover(s);
+	if (state->member_count == 2 && state_data_members(state) == 2)
 		warn_of_two(s);
 	warn_of_voters(s);
 	warn_of_last_copy(s);
