@@ -46,6 +46,10 @@ mask
 		s/echo '[^']*'/echo KEY/g;
 		s/SHA256:\S+/FINGERPRINT/g;
 		s/\d{4}-\d\d-\d\d(?: \d\d:\d\d(?::\d\d)?)?/DATE/g;
+		# On a busy machine, commits also wait at other times.
+		s/(?:^DATE .* n\d: .*\n)+/OUTAGES\n/mg;
+		s/ [\d.]+%, with \d+ outages .*/ AVAILABILITY/;
+		s/ and lasted .*/ and lasted LENGTH/;
 		s{\b[0-9A-F]+/[0-9A-F]+\b}{LSN}g;
 		s/\b\d+(?:\.\d+)? (?:ms|s|[kMGT]?B)\b/AMOUNT/g;
 		s/coordinator n\d/coordinator NODE/g;
