@@ -27,6 +27,8 @@ my %fixtures = (
 	'src/net/wire.c REPORT_VERSION' => [ 'frame-report' ],
 	'src/net/wire_more.c MORE_VERSION' => [ 'frame-more' ],
 	'src/net/wire_parts.c PARTS_VERSION' => [ 'frame-parts' ],
+	'src/net/wire_outage.c OUTAGE_VERSION' => [ 'frame-service',
+	    'frame-outages', 'last-service' ],
 	'src/net/wire.c LEASE_VERSION' => [ 'frame-lease' ],
 	'src/net/wire_control.c CONTROL_FRAME_VERSION' => [ 'frame-control' ],
 	'src/net/wire_control.c REPLY_VERSION' => [ 'frame-control-reply' ],
