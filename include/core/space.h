@@ -73,13 +73,21 @@ bool	space_takes_wal(const struct space *wal, uint64_t needed);
 /* How fast a file system fills, over the last ten minutes. */
 #define SPACE_POINTS	21u
 #define SPACE_POINT_MS	30000
+struct space_point {
+	monotime_t at;
+	uint64_t free_bytes;
+};
 struct space_meter {
 	uint32_t count, first;
-	struct { monotime_t at; uint64_t free_bytes; } points[SPACE_POINTS];
+	struct space_point points[SPACE_POINTS];
 };
 void	space_meter_add(struct space_meter *meter, monotime_t now,
 	    uint64_t free_bytes);
-/* Bytes a second; 0 also while too little is known. */
+/*
+ * Bytes a second; 0 also while too little is known.  This is the rate of the
+ * slowest third of that time, so that a burst of writes is not extrapolated,
+ * unless the burst has taken a large part of the free space.
+ */
 uint64_t space_meter_rate(const struct space_meter *meter, monotime_t now,
 	    uint64_t free_bytes);
 

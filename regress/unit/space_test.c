@@ -100,14 +100,53 @@ test_rate(void)
 		space_meter_add(&meter, now, left);
 		left -= 2 * MB;
 	}
+	is_int((long long)space_meter_rate(&meter, now, left), 0,
+	    "80 s may be a burst");
+	for (i = 0; i < 120; i++, now = monotime_add_ms(now, 2000)) {
+		space_meter_add(&meter, now, left);
+		left -= 2 * MB;
+	}
 	is_int((long long)space_meter_rate(&meter, now, left), MB,
-	    "80 s at 1 MB a second");
+	    "320 s at 1 MB a second are a trend");
 	for (i = 0; i < 400; i++, now = monotime_add_ms(now, 2000))
 		space_meter_add(&meter, now, left);
 	is_int((long long)space_meter_rate(&meter, now, left), 0,
 	    "what was before the last ten minutes is forgotten");
 	is_int((long long)space_meter_rate(&meter, now, left + GB), 0,
 	    "one that gets emptier does not fill");
+}
+
+/*
+ * Returns the highest rate that is measured when a disk with 71 GB free loses
+ * burst_bytes within 80 s, beginning at second begin_s.
+ */
+static uint64_t
+highest_rate(int begin_s, uint64_t burst_bytes)
+{
+	struct space_meter meter = { 0 };
+	monotime_t now = monotime_from_ms(1000000);
+	uint64_t left = 71 * GB, highest = 0, rate;
+	int second;
+
+	for (second = 0; second < 1500; second += 2) {
+		if (second >= begin_s && second < begin_s + 80)
+			left -= burst_bytes / 40;
+		rate = space_meter_rate(&meter, now, left);
+		highest = rate > highest ? rate : highest;
+		space_meter_add(&meter, now, left);
+		now = monotime_add_ms(now, 2000);
+	}
+	return highest;
+}
+
+static void
+test_burst(void)
+{
+	is_int((long long)highest_rate(0, 5 * GB), 0,
+	    "a burst right after the start is not extrapolated");
+	is_int((long long)highest_rate(700, 5 * GB), 0, "nor is a later one");
+	ok(highest_rate(700, 30 * GB) >= 30 * GB / 630,
+	    "a burst that takes much of the free space is");
 }
 
 static void
@@ -154,6 +193,7 @@ main(void)
 	test_level();
 	test_wal();
 	test_rate();
+	test_burst();
 	test_words();
 	return done_testing();
 }

@@ -17,6 +17,9 @@
 #define OUT_BYTES	(UINT64_C(1024) * MB)
 /* Less than two points apart a rate is chance. */
 #define RATE_SPAN_MS	(2 * SPACE_POINT_MS)
+/* Writes that last less than this are a burst, not a trend. */
+#define TREND_SPAN_MS	(10 * SPACE_POINT_MS)
+#define BURSTS_LEFT	4u
 
 const char *
 space_name(unsigned kind)
@@ -135,18 +138,47 @@ space_meter_add(struct space_meter *meter, monotime_t now,
 	meter->points[next].free_bytes = free_bytes;
 }
 
+/* Returns the bytes per second that were lost between two measurements. */
+static uint64_t
+rate_between(const struct space_point *from, const struct space_point *to)
+{
+	int64_t ms = monotime_diff_ms(to->at, from->at);
+
+	return to->free_bytes >= from->free_bytes || ms < 1000 ? 0 :
+	    (from->free_bytes - to->free_bytes) / ((uint64_t)ms / 1000);
+}
+
+static const struct space_point *
+point_of(const struct space_meter *meter, uint32_t number)
+{
+	return &meter->points[(meter->first + number) % SPACE_POINTS];
+}
+
 uint64_t
 space_meter_rate(const struct space_meter *meter, monotime_t now,
     uint64_t free_bytes)
 {
-	uint64_t before = meter->points[meter->first].free_bytes;
-	int64_t ms;
+	const struct space_point present = { now, free_bytes };
+	const struct space_point *ends[] = { point_of(meter, 0),
+		point_of(meter, meter->count / 3),
+		point_of(meter, 2 * meter->count / 3), &present };
+	int64_t ms = monotime_diff_ms(now, ends[0]->at);
+	uint64_t least = UINT64_MAX, rate;
+	unsigned i;
 
-	if (meter->count == 0 || free_bytes >= before)
+	if (meter->count == 0 || free_bytes >= ends[0]->free_bytes ||
+	    ms < RATE_SPAN_MS)
 		return 0;
-	ms = monotime_diff_ms(now, meter->points[meter->first].at);
-	return ms < RATE_SPAN_MS ? 0 :
-	    (before - free_bytes) / ((uint64_t)ms / 1000);
+	/* A burst counts if a few more of its size would fill the disk. */
+	if (ends[0]->free_bytes - free_bytes > free_bytes / BURSTS_LEFT)
+		return rate_between(ends[0], &present);
+	if (ms < TREND_SPAN_MS)
+		return 0;
+	for (i = 0; i < 3; i++) {
+		rate = rate_between(ends[i], ends[i + 1]);
+		least = rate < least ? rate : least;
+	}
+	return least;
 }
 
 /* "3 min": a number with its largest unit that leaves two of it. */
