@@ -412,6 +412,26 @@ gives_up_for(const char *words)
 	    strstr(w.decision.command.u.job_step.text, words) != NULL;
 }
 
+static void
+test_shutdowns(void)
+{
+	begin_switchover();
+	report_of(3)->leaving = true;
+	say(3);
+	ok(gives_up_for("its agent is shutting down; nothing was changed"),
+	    "a target that begins to shut down ends the switchover at once");
+
+	begin_switchover();
+	report_of(1)->leaving = true;
+	say(1);
+	ok(!ends(JOB_FAILED), "a primary that shuts down alone hands over");
+	report_of(2)->leaving = true;
+	say(2);
+	ok(gives_up_for("no majority"),
+	    "but not if the target would be left without a majority");
+	is_int(decide_successor(&w.input), 0, "and it has no other successor");
+}
+
 /* Nothing is stopped for one that does not answer at that very moment. */
 static void
 test_target_must_answer(void)
@@ -834,6 +854,7 @@ main(void)
 	test_poolers();
 	test_scheduled();
 	test_switchover_fails();
+	test_shutdowns();
 	test_target_must_answer();
 	test_target_gone_in_pause();
 	test_another_goes_on();

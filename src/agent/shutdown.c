@@ -27,6 +27,8 @@
 #include "services.h"
 
 #define LOOK_MS			20
+#define OTHERS_MS		500	/* to learn who else is shutting down */
+#define PROMOTION_DEADLINE_MS	5000	/* of this node's own promotion */
 #define HAND_OVER_DEADLINE_MS	45000	/* of the switchover */
 #define SET_DEADLINE_MS		5000	/* to leave the synchronous set */
 #define POOLER_DEADLINE_MS	5000	/* to lead PgBouncers on */
@@ -35,8 +37,8 @@
 #define IDLE_DEADLINE_MS	10000	/* for a step under way */
 #define CHECK_DEADLINE_MS	5000	/* of the new binary with -t */
 
-enum phase { PHASE_NONE, PHASE_HAND_OVER, PHASE_SET, PHASE_STOP,
-	PHASE_CHECK, PHASE_IDLE, PHASE_EXECUTE };
+enum phase { PHASE_NONE, PHASE_ANNOUNCE, PHASE_HAND_OVER, PHASE_SET,
+	PHASE_STOP, PHASE_CHECK, PHASE_IDLE, PHASE_EXECUTE };
 
 struct leave {
 	struct services *services;
@@ -79,6 +81,20 @@ is_serving(const struct agent *agent)
 	    state_phase(&agent->local.state) == REIGN_OPEN &&
 	    guarded_is_running(&agent->server) && agent->server.armed &&
 	    fence_may_write(&agent->lease, reign->epoch);
+}
+
+/*
+ * A node that stopped in the middle of its promotion would cost another epoch,
+ * and would have to be rewound.
+ */
+static bool
+awaits_own_promotion(const struct leave *leave)
+{
+	const struct local *local = &leave->agent->local;
+
+	return state_phase(&local->state) == REIGN_PROMOTING &&
+	    state_reign(&local->state)->primary_id == local_self(local) &&
+	    !is_late(leave, PROMOTION_DEADLINE_MS);
 }
 
 /* Does the primary wait for this node's acknowledgements, or may it? */
@@ -143,6 +159,25 @@ ask_for_switchover(struct leave *leave)
 	    handed_over, leave);
 }
 
+/*
+ * When all hosts are rebooted, their agents are asked to stop at about the same
+ * time, so a primary waits a moment before it chooses a successor.
+ */
+static void
+look_at_announcement(struct leave *leave)
+{
+	const struct local *local = &leave->agent->local;
+
+	if (awaits_own_promotion(leave))
+		return;
+	if (is_serving(leave->agent) && state_data_members(&local->state) > 1 &&
+	    !is_late(leave, OTHERS_MS))
+		return;
+	leave->answered = true;
+	ask_for_switchover(leave);
+	enter(leave, PHASE_HAND_OVER);
+}
+
 static void
 look_at_hand_over(struct leave *leave)
 {
@@ -181,7 +216,8 @@ look_at_set(struct leave *leave)
 {
 	struct agent *agent = leave->agent;
 
-	if (is_in_set(agent) && !is_late(leave, SET_DEADLINE_MS))
+	if (awaits_own_promotion(leave) ||
+	    (is_in_set(agent) && !is_late(leave, SET_DEADLINE_MS)))
 		return;
 	if (is_in_set(agent))
 		log_warning("stop", "this node is still a synchronous standby; "
@@ -309,6 +345,9 @@ on_look(uv_timer_t *timer)
 
 	leave->agent->local.now = monotime_now();
 	switch (leave->phase) {
+	case PHASE_ANNOUNCE:
+		look_at_announcement(leave);
+		break;
 	case PHASE_HAND_OVER:
 		look_at_hand_over(leave);
 		break;
@@ -364,9 +403,7 @@ leave_begin(struct leave *leave, const char *why)
 	agent->local.leaving = true;
 	agent->local.now = monotime_now();
 	local_ask_turn(&agent->local, TURN_REPORT);
-	leave->answered = true;
-	ask_for_switchover(leave);
-	enter(leave, PHASE_HAND_OVER);
+	enter(leave, PHASE_ANNOUNCE);
 	uv_timer_start(&leave->timer, on_look, 0, LOOK_MS);
 }
 

@@ -13,6 +13,7 @@
 #include "../control_losses.h"
 #include "check/check_tls.h"
 #include "core/damage.h"
+#include "core/decide_maintenance.h"
 #include "core/liveness.h"
 #include "core/primary_health.h"
 #include "core/reach.h"
@@ -174,16 +175,23 @@ check_target(const struct coordinator *coordinator, uint32_t target,
 	const struct local *local = coordinator->local;
 	const struct hearing *there = view_of(&coordinator->view, target);
 	const char *name = state_name(target, &local->state);
+	struct decide_input input;
 
+	coordinator_input(coordinator, &input);
 	snprintf(hint, hint_size, "Run failoverctl status to see why.");
 	text[0] = '\0';
-	if (target == 0)
+	if (decide_majority_is_leaving(&input))
+		snprintf(text, ERRMSG_MAX, MAJORITY_IS_LEAVING);
+	else if (target == 0)
 		snprintf(text, ERRMSG_MAX,
 		    "cannot switch over because no standby is streaming");
 	else if (there == NULL ||
 	    liveness_of(&local->state, &coordinator->view, target, local->now) >
 		LIVENESS_LATE)
 		snprintf(text, ERRMSG_MAX, "the agent of %s is not reporting",
+		    name);
+	else if (there->report.leaving && at_once)
+		snprintf(text, ERRMSG_MAX, "the agent of %s is shutting down",
 		    name);
 	else if (damage_is_reported(&there->report))
 		snprintf(text, ERRMSG_MAX, "%s cannot take over: %.200s", name,

@@ -9,12 +9,14 @@
 #include <string.h>
 
 #include "core/damage.h"
+#include "core/decide_maintenance.h"
 #include "core/mutant.h"
 #include "core/reach.h"
 #include "core/shorten.h"
 #include "decide_internal.h"
 
 #define WAITS	"waits up to "		/* begins the text of a job */
+#define TARGET_IS_LEAVING	"its agent is shutting down"
 
 bool
 decide_job_step(const struct facts *f, struct decision *d,
@@ -104,6 +106,8 @@ target_flaw(const struct facts *f, const struct job *job)
 	if (there == NULL || liveness_of(f->state, f->in->view,
 	    job->member_id, f->in->now) != LIVENESS_FRESH)
 		return "its agent is not reporting";
+	if (there->report.leaving)
+		return TARGET_IS_LEAVING;
 	if (there->report.pg_state != PG_RUNNING ||
 	    there->report.sample_age_ms > f->state->settings.detect_ms)
 		return "its PostgreSQL does not answer";
@@ -401,6 +405,8 @@ switchover_stop(const struct facts *f, struct decision *d,
 		    "received WAL up to %s",
 		    old, lsn_format(end, need), target,
 		    lsn_format(received, has));
+		if (there != NULL && there->report.leaving)
+			return go_on_without_it(f, d, trace);
 		if (received.value >= end.value)
 			return seal_for_target(f, d, trace);
 		if (last_word_is_over(f))
@@ -431,6 +437,17 @@ switchover_over(const struct facts *f, struct decision *d)
 	return decide_job_end(f, d, job, JOB_DONE, "%s is primary", primary);
 }
 
+/* Returns why a shutdown makes the switchover pointless, or NULL. */
+static const char *
+shutdown_in_the_way(const struct facts *f, const struct job *job)
+{
+	const struct hearing *there = view_of(f->in->view, job->member_id);
+
+	if (there != NULL && there->report.leaving)
+		return TARGET_IS_LEAVING;
+	return decide_majority_is_leaving(f->in) ? MAJORITY_IS_LEAVING : NULL;
+}
+
 bool
 decide_switchover(const struct facts *f, struct decision *d,
     struct trace *trace)
@@ -454,6 +471,10 @@ decide_switchover(const struct facts *f, struct decision *d,
 		return decide_job_end(f, d, job, JOB_FAILED, "%s is %s",
 		    target->name, target->no_failover ?
 		    "tagged no_failover" : "in maintenance");
+	if (job->step < JOB_STEP_STOP && shutdown_in_the_way(f, job) != NULL)
+		return decide_job_end(f, d, job, JOB_FAILED, "switchover to %s "
+		    "abandoned: %s; nothing was changed", target->name,
+		    shutdown_in_the_way(f, job));
 	if (job->step == JOB_STEP_PREPARE)
 		return switchover_prepare(f, d, trace);
 	if (job->step == JOB_STEP_PAUSE)

@@ -7,10 +7,33 @@
 #include <stdio.h>
 
 #include "core/damage.h"
+#include "core/decide_maintenance.h"
 #include "core/mutant.h"
 #include "core/reach.h"
 #include "core/space.h"
 #include "decide_internal.h"
+
+bool
+decide_majority_is_leaving(const struct decide_input *input)
+{
+	const struct state *state = input->state;
+	const struct hearing *hearing = view_of(input->view,
+	    state_reign(state)->primary_id);
+	uint32_t i, voters = 0, staying = 0;
+
+	if (hearing == NULL || !hearing->report.leaving)
+		return false;
+	for (i = 0; i < state->member_count; i++) {
+		if (!state->members[i].voter)
+			continue;
+		voters++;
+		hearing = view_of(input->view, state->members[i].id);
+		staying += hearing == NULL || (!hearing->report.leaving &&
+		    liveness_of(state, input->view, hearing->member_id,
+		    input->now) != LIVENESS_SILENT);
+	}
+	return staying < quorum_majority(voters);
+}
 
 /* May it lead at all, and is it there to do so? */
 static bool
@@ -25,7 +48,8 @@ may_succeed(const struct decide_input *input, const struct member *member,
 	    !hearing->report.leaving && !damage_is_reported(&hearing->report) &&
 	    space_takes_wal(&hearing->report.space[SPACE_WAL],
 	    hearing->report.wal_needed) && liveness_of(input->state,
-	    input->view, member->id, input->now) <= LIVENESS_LATE;
+	    input->view, member->id, input->now) <= LIVENESS_LATE &&
+	    !decide_majority_is_leaving(input);
 }
 
 uint32_t

@@ -1,0 +1,61 @@
+# 247: all agents are told to end at about the same time, as when every host is
+# rebooted.  The primary is not handed to a node that is going down, and the
+# cluster comes back without a rewind.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+use Time::HiRes qw(sleep);
+
+use FailoverdTest qw(slurp);
+
+my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
+my @nodes = map { $t->node($_) } qw(n1 n2 n3);
+my $ledger = $t->ledger;
+
+sub incarnations { return [ map { $_->{incarnation} } @{$_[0]{nodes}} ] }
+
+sub rewinds
+{
+	return scalar map { slurp($_->state_dir . '/failoverd.log') =~
+	    /rewinding: /g } @nodes;
+}
+
+# The primary's agent gets the signal first, and the others follow, each $gap_s
+# seconds after the previous one.
+sub reboot
+{
+	my ($gap_s, $most_epochs) = @_;
+	my $primary = $t->primary;
+	my @standbys = grep { $_ ne $primary } map { $_->name } @nodes;
+
+	$t->wait_sync(@standbys);
+	my $before = $t->wait_coordinator_moved;
+	my @agents = map { $t->node($_)->pids('agent') } $primary, @standbys;
+
+	ok($ledger->wait_more(5, 60), 'a client writes');
+	for my $pid (@agents) {
+		kill TERM => $pid;
+		sleep $gap_s;
+	}
+	ok($t->wait_until(sub { !grep { $_->pids('agent') } @nodes }, 60,
+	    'the agents to end'), 'all agents end');
+	$t->node($_)->start for $primary, @standbys;
+	my $after = $t->wait_healthy(90);
+
+	ok($ledger->wait_more(5, 60), 'the client writes again');
+	cmp_ok($after->{epoch} - $before->{epoch}, '<=', $most_epochs,
+	    "at most $most_epochs changes of primary");
+	is(rewinds(), 0, 'no node is rewound');
+	is_deeply(incarnations($after), incarnations($before),
+	    'every node keeps its data');
+	is_deeply([ $ledger->lost($t->primary) ], [], 'no commit is lost');
+}
+
+subtest 'all at once' => sub { reboot(0, 0) };
+subtest "$_ s apart" => sub { reboot($_, 1) } for 0.3, 0.6, 0.8, 1.1;
+
+done_testing;
