@@ -107,13 +107,37 @@ do_done(struct execute *ex, const char *why)
 		execute_result(ex, ORDER_DONE, "%s", why);
 }
 
+/*
+ * Returns why a PostgreSQL that counts as starting rejects the agent's session,
+ * or NULL if the server only says that it is not ready yet.
+ */
+static const char *
+rejection_at_start(const struct execute *ex)
+{
+	const struct server *server = ex->server;
+	const char *error;
+
+	if (server->probe == NULL || server->looked.probe != PROBE_REFUSED ||
+	    guarded_state(server) != PG_STARTING)
+		return NULL;
+	error = probe_error(server->probe);
+	/* 57P03 is the SQLSTATE cannot_connect_now. */
+	return error[0] != '\0' && strstr(error, "57P03") == NULL ? error : NULL;
+}
+
 static void
 do_wait(struct execute *ex, const char *why)
 {
+	const char *rejection = rejection_at_start(ex);
+
 	/* Nobody else can be promoted, so every moment counts. */
 	if (ex->order.restore != 0 && guarded_is_running(ex->server))
 		execute_look_often(ex);
-	execute_result(ex, ORDER_RUNNING, "%s", why);
+	if (rejection != NULL)
+		execute_result(ex, ORDER_RUNNING, "%s; it rejects the agent's "
+		    "connection: %s", why, rejection);
+	else
+		execute_result(ex, ORDER_RUNNING, "%s", why);
 }
 
 static void

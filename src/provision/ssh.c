@@ -420,6 +420,9 @@ refuse_unknown(const struct ssh *ssh, enum hostkey_verdict verdict,
 	    path, to->port, to->host);
 }
 
+/* This text stands in place of a file name for a key that is in no file. */
+#define SAVED_ENTRY	"the known_hosts entry saved by this job"
+
 static int
 refuse_changed(const struct ssh *ssh, const struct hostkey_entry *which,
     struct problem *problem)
@@ -437,6 +440,12 @@ refuse_changed(const struct ssh *ssh, const struct hostkey_entry *which,
 	    "intercepting this connection, so nothing was sent", to->host,
 	    to->port, ssh->type, ssh->fingerprint, which->file, which->line,
 	    old);
+	if (strcmp(which->file, SAVED_ENTRY) == 0)
+		return problem_hint(problem, "The key changed while this job "
+		    "was running. Only if the host was reinstalled: verify the "
+		    "fingerprint with \"ssh-keygen -lf\" on its console, then "
+		    "run \"%s --accept-host-key %s\".", to->command,
+		    ssh->fingerprint);
 	return problem_hint(problem, "Only if the host was reinstalled: verify "
 	    "the fingerprint with \"ssh-keygen -lf\" on its console, remove "
 	    "the old line with \"ssh-keygen -f %s -R '%s'\", then run \"%s "
@@ -503,7 +512,7 @@ read_known_hosts(struct ssh *ssh, struct problem *problem)
 	hostkey_list_init(&ssh->known, to->host, to->port);
 	if (to->known_host_line[0] != '\0')
 		hostkey_list_add(&ssh->known, to->known_host_line,
-		    "the known_hosts entry saved by this job", 1);
+		    SAVED_ENTRY, 1);
 	for (unsigned i = 0; i < to->known_hosts_count; i++) {
 		if (hostkey_list_read(&ssh->known, to->known_hosts[i],
 		    errmsg) != 0) {
