@@ -27,7 +27,7 @@ add_window(json_t *windows, const struct recovery_window *window)
 
 /*
  * Returns the epochs whose WAL lies between a backup and the next backup, or
- * the present.
+ * the present.  A backup from before the cluster was created has none.
  */
 static json_t *
 epochs_json(const struct backup_run *run, const struct backup *backup,
@@ -38,6 +38,9 @@ epochs_json(const struct backup_run *run, const struct backup *backup,
 	size_t i;
 
 	json_array_foreach(json_object_get(run->cluster, "ledger"), i, reign) {
+		if (json_number_of(reign, "epoch") == 1 &&
+		    json_number_of(reign, "time_us") > backup->ready_us)
+			break;
 		timeline = json_number_of(reign, "timeline");
 		if (timeline >= backup->timeline &&
 		    (is_last || timeline <= backup[1].timeline))
