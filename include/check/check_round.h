@@ -47,6 +47,11 @@ void check_watch_slots(struct checker *checker, const json_t *primary,
  */
 json_t *check_watch_orders(const struct checker *checker, bool primary);
 /*
+ * Returns true if the stored findings of the named check may no longer hold,
+ * because the primary has changed or PostgreSQL was restarted since.
+ */
+bool check_watch_is_outdated(const struct checker *checker, const char *check);
+/*
  * Returns the latest findings for a member, or NULL.  Only the coordinator has
  * any.
  */

@@ -26,6 +26,8 @@ struct coordinator {
 	struct late late;
 	monotime_t leader_since, phase_since;
 	uint64_t phase_index;
+	/* since when the synchronous standbys have been changing, or never */
+	monotime_t sync_changing_since;
 	/*
 	 * When this agent applied the log entry of the current phase.  Every
 	 * agent records this.  The value is "never" if the entry was applied

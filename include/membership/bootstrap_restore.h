@@ -28,4 +28,7 @@ struct bootstrap_restore {
 	bool reported; /* a client has been given the outcome */
 };
 
+/* The restore leaves this file in the data directory; see check_backups.h. */
+#define NO_BACKUPS_FILE "failoverd.no-backups"
+
 #endif

@@ -492,9 +492,9 @@ sub test_status
 sub test_results
 {
 	agent(sub {
-		my ($c) = @_;
+		my ($c, $request) = @_;
 		say_to($c, { type => 'progress', text => "n2: copied $_ %" })
-		    for 10, 20;
+		    for $request->{cmd} eq 'status' ? () : (10, 20);
 		say_to($c, { type => 'novelty', text => 'from the future' });
 		say_to($c, { type => 'result', exit => 0, text => 'n2 streams',
 		    hint => 'Add a third.', data => { job => 12 } });
@@ -529,6 +529,34 @@ sub test_results
 		is($r->{err}, "failoverctl: because\n", 'and why');
 		stop_agents();
 	}
+}
+
+# An agent whose status shows work that began so many milliseconds ago.
+sub agent_in_progress
+{
+	my ($elapsed_ms) = @_;
+	my $busy = result(1, 'degraded', data => { warnings => [ { text =>
+	    'n1 is rewinding.', in_progress => { elapsed_ms => $elapsed_ms } } ] });
+	my $done = result(0, 'n2 is primary');
+
+	agent(sub { ($_[1]{cmd} eq 'status' ? $busy : $done)->(@_) });
+}
+
+sub test_waiting_for_status
+{
+	agent_in_progress(0);
+	my $r = here('switchover', '--yes', '--timeout', '2');
+	is($r->{exit}, 0, 'work that outlasts the wait is no failure');
+	is($r->{out}, "n2 is primary\n", 'the result is printed');
+	like($r->{err}, qr/^still in progress: n1 is rewinding/m,
+	    'and what is still going on');
+	is(here('switchover', '--yes', '--no-wait')->{err}, '',
+	    '--no-wait does not wait');
+	stop_agents();
+	agent_in_progress(3600000);
+	is(here('switchover', '--yes')->{err}, '',
+	    'work that is older than the command is not awaited');
+	stop_agents();
 }
 
 sub test_not_permitted
@@ -619,7 +647,10 @@ sub sent
 	unlink $requests;
 	my $r = here(@args);
 	is($r->{exit}, 0, "@args") or diag $r->{err};
-	return (requests())[-1];
+	# A command that changes the cluster asks for the status afterwards.
+	my @sent = requests();
+	pop @sent if @sent > 1 && $sent[-1]{cmd} eq 'status';
+	return $sent[-1];
 }
 
 sub test_requests
@@ -687,7 +718,7 @@ sub test_typed
 	    "postgresql.listen_addresses='*'", '--compress', 'ZSTD')->{args}
 	    {conf}, { 'postgresql.listen_addresses' => '*' },
 	    'quotes are quotes');
-	is((requests())[-1]{args}{copy}{compress}, 'zstd', 'a word');
+	is((requests())[0]{args}{copy}{compress}, 'zstd', 'a word');
 	is(sent('clone-standby', 'n2', '--max-rate', $_->[0])->{args}{copy}
 	    {max_rate}, $_->[1], "--max-rate $_->[0]") for [ '32M', '32M' ],
 	    [ '32MB', '32768k' ], [ '1.5 g', '1572864k' ], [ '512', '512' ];
@@ -936,8 +967,9 @@ sub test_confirmation
 	syswrite $master, "yes\n";
 	is(terminal_end($pid, $master, \$seen), 0, 'yes');
 	like($seen, qr/n2 is primary/, 'done');
-	is_deeply([map { $_->{args}{dry_run} ? 1 : 0 } requests()], [1, 0],
-	    'a dry run, then the order');
+	is_deeply([map { $_->{args}{dry_run} ? 'dry run' : $_->{cmd} }
+	    requests()], ['dry run', 'promote', 'status'],
+	    'a dry run, the order, and a look at its effect');
 
 	for my $case (["n\n", 'no'], ["\n", 'just return'], ["\004", '^D'],
 	    ["\003", '^C']) {
@@ -1106,7 +1138,8 @@ sub test_init
 	    'listens on the advertised port');
 	like(slurp($conf), qr/advertise = "127\.0\.0\.1:5432"/,
 	    'PostgreSQL is advertised on the same host');
-	is_deeply(decode_json(slurp("$base/requests"))->{args}, { settings =>
+	my ($request) = split /\n/, slurp("$base/requests");
+	is_deeply(decode_json($request)->{args}, { settings =>
 	    { lease => '3s', detect => '1s' }, adopt => JSON::PP::false,
 	    dry_run => JSON::PP::false }, 'the request');
 
@@ -1152,6 +1185,7 @@ test_no_agent();
 test_configuration();
 test_status();
 test_results();
+test_waiting_for_status();
 test_not_permitted();
 test_no_result();
 test_interrupted();

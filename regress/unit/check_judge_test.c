@@ -613,6 +613,8 @@ test_archive(void)
 	set(SETTING_archive_mode, "on");
 	archived(CHECK_WARN, "that is already archived", "identical file");
 	facts.archive_refuses = false;
+	set(SETTING_archive_command, "");
+	archived(CHECK_PASS, "", "");
 	facts.archive_command[0] = '\0';
 	set(SETTING_archive_command, "push %p");
 	archived(CHECK_WARN, "not cluster-wide", "config set");

@@ -41,6 +41,7 @@ struct asker {
 };
 
 struct look {
+	bool backups_settled, lacks_backups;	/* see check_backups.h */
 	struct checker *checker;
 	struct local *local;
 	struct server *server;
@@ -293,6 +294,8 @@ files_run(uv_work_t *work)
 
 	check_look_at_files(&look->pg, look->facts.has_data, look->state_dir,
 	    look->files);
+	look->lacks_backups = look->facts.has_data &&
+	    check_backups_look(look->pg.data_dir, look->backups_settled);
 }
 
 /* How fast they fill only whoever looks all the time knows. */
@@ -344,6 +347,7 @@ files_done(uv_work_t *work, int status)
 	struct check_facts *facts = &look->facts, *from = look->files;
 
 	look->checker->files_busy = false;
+	look->checker->lacks_backups = look->lacks_backups;
 	if (status == 0 && !look->told) {
 		facts->files_known = from->files_known;
 		take_disks(look->server, facts, from);
@@ -419,6 +423,7 @@ start_workers(struct look *look, bool server, bool often)
 {
 	struct checker *checker = look->checker;
 
+	look->backups_settled = check_backups_are_settled(checker);
 	look->pg = look->server->pg;
 	look->pg.tls = look->local->state.settings.tls;
 	memcpy(look->state_dir, look->local->conf.state_dir,

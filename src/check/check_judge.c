@@ -589,7 +589,9 @@ judge_archive(const struct check_facts *f, struct check_finding *finding)
 		return;
 	}
 	pass(finding, "archive_mode is %s", f->setting[SETTING_archive_mode]);
-	if (f->setting[SETTING_archive_command][0] == '\0' &&
+	/* The agent suspends the cluster's command while the primary changes. */
+	if (f->archive_command[0] == '\0' &&
+	    f->setting[SETTING_archive_command][0] == '\0' &&
 	    f->setting[SETTING_archive_library][0] == '\0')
 		say(finding, CHECK_WARN, "failoverctl config set "
 		    "archive_command='...'; or set archive_mode to off.",

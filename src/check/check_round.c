@@ -160,6 +160,8 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 	    facts->server_answered ? other_slots_answer(facts) : json_null());
 	json_object_set_new(data, "overrides",
 	    overrides_json(&facts->overrides));
+	if (checker->lacks_backups)
+		json_object_set_new(data, "lacks_backups", json_true());
 	if (facts->server_answered) {
 		json_object_set_new(data, "limits", limits_json(facts));
 		json_object_set_new(data, "archives",
@@ -186,6 +188,7 @@ struct round {
 	void *arg;
 	unsigned count, waiting;
 	bool starting;
+	bool lacks_backups; /* a member has said so; see check_backups.h */
 	struct member_check asked[MEMBERS_MAX];
 };
 
@@ -250,6 +253,8 @@ take_answer(struct member_check *asked, json_t *line)
 	if (!json_is_array(checks) || version == NULL)
 		return;
 	asked->member.heard = true;
+	if (json_is_true(json_object_get(data, "lacks_backups")))
+		asked->round->lacks_backups = true;
 	asked->checks = json_incref(checks);
 	asked->unreached = json_incref(json_object_get(data, "unreached"));
 	asked->slots = json_incref(json_object_get(data, "slots"));
@@ -396,6 +401,7 @@ round_end(struct round *round)
 		json_decref(round->asked[i].slots);
 		json_decref(round->asked[i].overrides);
 	}
+	round->checker->any_lacks_backups = round->lacks_backups;
 	check_watch_take(round->checker, nodes);
 	round->done(round->arg, nodes);
 	free(round);
@@ -478,8 +484,9 @@ check_round(struct checker *checker, bool often, check_round_fn *done,
 			check_node(checker, often, self_done, asked);
 		else
 			node_ask(checker->asker, asked->member.name, "check",
-			    json_pack("{s:b,s:b,s:o}", "local", 1, "often",
-				(int)often, "orders",
+			    json_pack("{s:b,s:b,s:b,s:o}", "local", 1, "often",
+				(int)often, "no_backups",
+				(int)checker->backups_declined, "orders",
 				check_watch_orders(checker,
 				    asked->member.is_primary)),
 			    round_answered, asked);

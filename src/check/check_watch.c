@@ -20,6 +20,8 @@
  * problem within a minute
  */
 #define ROUND_MS 15000
+/* time that the nodes are given to reconfigure themselves for a new primary */
+#define NEW_PRIMARY_MS 2000
 /*
  * For this long after a promotion, slots that only the previous primary had are
  * recreated on the new primary.
@@ -28,7 +30,12 @@
 
 struct check_watch {
 	bool asking;
-	bool restarting; /* a restart job was seen running */
+	/* the findings are older than a change of roles or a restart */
+	bool outdated;
+	/* the running round overlaps such a change */
+	bool disturbed;
+	uint64_t epoch;
+	monotime_t promoted; /* last time that a promotion was seen */
 	monotime_t asked;
 	json_t *nodes; /* last result of check_round() */
 	struct other_slots slots;
@@ -100,6 +107,9 @@ check_watch_take(struct checker *checker, const json_t *nodes)
 
 	if (watch == NULL || !raftio_may_decide(checker->local->raftio))
 		return;
+	if (watch->disturbed)
+		return;
+	watch->outdated = false;
 	log_new_findings(watch->nodes, nodes);
 	json_decref(watch->nodes);
 	watch->nodes = json_deep_copy(nodes);
@@ -144,19 +154,31 @@ round_done(void *arg, json_t *nodes)
 }
 
 /*
- * Checks again as soon as a restart job ends.  The restart may have turned
- * archive_mode on, and `status` must not keep asking for a restart.
+ * A round that overlaps a promotion, a switchover or a restart sees servers
+ * that are half configured.  Its findings are discarded, and the round is
+ * repeated as soon as the change is over.
  */
 static void
-recheck_after_restart(struct check_watch *watch, const struct state *state)
+follow_changes(struct check_watch *watch, const struct local *local)
 {
-	const bool restarting = state_running_job(state, JOB_RESTART) != NULL;
+	const struct state *state = &local->state;
+	const struct reign *reign = state_reign(state);
 
-	if (watch->restarting && !restarting &&
-	    is_known(checks_of(watch->nodes, state_reign(state)->name),
-		"archive"))
+	if (reign == NULL)
+		return;
+	if (state_phase(state) == REIGN_PROMOTING ||
+	    (watch->epoch != 0 && watch->epoch != reign->epoch))
+		watch->promoted = local->now;
+	watch->epoch = reign->epoch;
+	if (state_running_job(state, JOB_RESTART) != NULL ||
+	    state_running_job(state, JOB_SWITCHOVER) != NULL ||
+	    (!monotime_is_never(watch->promoted) &&
+		monotime_diff_ms(local->now, watch->promoted) < NEW_PRIMARY_MS))
+		watch->outdated = watch->disturbed = true;
+	else if (watch->disturbed && !watch->asking) {
+		watch->disturbed = false;
 		watch->asked = monotime_never();
-	watch->restarting = restarting;
+	}
 }
 
 void
@@ -174,8 +196,8 @@ check_watch_turn(struct checker *checker)
 	}
 	if (watch == NULL)
 		watch = checker->rounds = calloc(1, sizeof(*watch));
-	if (watch != NULL && !watch->asking)
-		recheck_after_restart(watch, &checker->local->state);
+	if (watch != NULL)
+		follow_changes(watch, checker->local);
 	if (watch == NULL || watch->asking ||
 	    (!monotime_is_never(watch->asked) &&
 		monotime_diff_ms(checker->local->now, watch->asked) < ROUND_MS))
@@ -183,6 +205,21 @@ check_watch_turn(struct checker *checker)
 	watch->asking = true;
 	watch->asked = checker->local->now;
 	check_round(checker, true, round_done, checker);
+}
+
+void
+check_watch_hurry(struct checker *checker)
+{
+	if (checker->rounds != NULL)
+		checker->rounds->asked = monotime_never();
+}
+
+bool
+check_watch_is_outdated(const struct checker *checker, const char *check)
+{
+	return checker->rounds != NULL && checker->rounds->outdated &&
+	    (strcmp(check, check_name(CHECK_ARCHIVE)) == 0 ||
+		strcmp(check, check_name(CHECK_ARCHIVES)) == 0);
 }
 
 const json_t *

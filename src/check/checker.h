@@ -59,6 +59,11 @@ struct checker {
 	monotime_t unarchived_since;
 	uint32_t unarchived_count;
 
+	/* State of check_backups.c. */
+	bool lacks_backups;	/* this node has the record */
+	bool any_lacks_backups; /* some node had it in the last round */
+	bool backups_declined;
+
 	/* State of check_xmin.c. */
 	/* holders found by the last check */
 	struct xmin_holders xmin_holders;
@@ -72,5 +77,18 @@ struct checker {
 	/* when the reply times were sampled */
 	monotime_t replies_seen;
 };
+
+/* ---- check_backups.c ---- */
+/* Returns true if the record of missing backups is no longer needed. */
+bool check_backups_are_settled(const struct checker *checker);
+/*
+ * Returns true if the data directory has the record, and removes the record
+ * instead if "settled" is true.  Runs in a worker.
+ */
+bool check_backups_look(const char *data_dir, bool settled);
+
+/* ---- check_watch.c ---- */
+/* Begins the next periodic round at once. */
+void check_watch_hurry(struct checker *checker);
 
 #endif

@@ -27,6 +27,7 @@ struct cli {
 	bool wait;
 	bool completes_file;	/* the shell is told to offer file names */
 	int timeout_ms;		/* 0 = the command's own */
+	int64_t begun_ms;	/* when failoverctl was started */
 	int64_t until_ms;	/* when --timeout is over; 0 = never */
 	char socket[CONF_PATH_MAX + 16];	/* "" until cli_call() */
 	char unit[UNIT_NAME_MAX];
@@ -147,6 +148,16 @@ struct table_style cli_style(const struct cli *cli, FILE *out);
 
 /* Cancels the job that --cancel names, and returns the exit status. */
 int	cli_cancel(struct cli *cli);
+
+/* ---- cli_settle.c ---- */
+/*
+ * After a change has succeeded: settle_wait() through the local agent, unless
+ * --no-wait or --dry-run is given.  node may be NULL.
+ */
+json_t *cli_settled_status(struct cli *cli, const char *node);
+/* Like cli_finish(), but first waits in that way if the answer is a success. */
+int	cli_finish_settled(struct cli *cli, const char *node,
+	    struct answer *answer);
 
 /* ---- cmd_help.c ---- */
 void	help_overview(FILE *out);

@@ -100,6 +100,7 @@ main(int argc, char **argv)
 
 	/* Characters only: numbers and messages stay as they are. */
 	setlocale(LC_CTYPE, "");
+	cli.begun_ms = clock_now_ms();
 	paste_line(argc, argv, cli.line, sizeof(cli.line));
 	status = run(&cli, argc, argv);
 	options_free(&cli.options);

@@ -19,6 +19,7 @@ coordinator_reset(struct coordinator *coordinator)
 	    monotime_never();
 	coordinator->phase_since = now;
 	coordinator->phase_index = 0;
+	coordinator->sync_changing_since = monotime_never();
 }
 
 static uint64_t
@@ -71,6 +72,10 @@ follow_times(struct coordinator *coordinator)
 		coordinator->phase_index = phase;
 		coordinator->phase_since = coordinator->local->now;
 	}
+	if (state->sync_settled)
+		coordinator->sync_changing_since = monotime_never();
+	else if (monotime_is_never(coordinator->sync_changing_since))
+		coordinator->sync_changing_since = coordinator->local->now;
 	view_see_steps(&coordinator->view, state, coordinator->local->now);
 }
 

@@ -316,6 +316,19 @@ keep_secret(const struct found_source *source, const struct postgres *pg,
 	    file_write_text(path, secret, errmsg);
 }
 
+static int
+record_missing_backups(const struct postgres *pg, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+
+	if (postgres_path(path, pg->data_dir, NO_BACKUPS_FILE, errmsg) != 0)
+		return -1;
+	return file_write_text(path,
+	    "This cluster was restored, and its backups have not been set up "
+	    "again.\n",
+	    errmsg);
+}
+
 /* A setting that this version rejects must not prevent the restore. */
 static void
 take_settings(json_t *result, json_t *given, struct settings *settings)
@@ -360,5 +373,7 @@ found_repository(const struct found_source *source, const struct postgres *pg,
 	if (started == NULL)
 		return -1;
 	json_decref(started);
+	if (record_missing_backups(pg, errmsg) != 0)
+		return -1;
 	return keep_secret(source, pg, errmsg);
 }

@@ -24,6 +24,7 @@
 #include "lib/conf.h"
 #include "message.h"
 #include "net/control.h"
+#include "net/settle.h"
 #include "target.h"
 
 #define ROUND_MS	30000	/* until a coordinator must have answered */
@@ -304,11 +305,32 @@ await_member(struct joining *j, const char *run_dir, struct problem *problem)
 	return state != NULL ? 0 : -1;
 }
 
+static json_t *
+ask_status(void *run_dir)
+{
+	json_t *answer = ask_here(run_dir, "status");
+	json_t *status = json_incref(json_object_get(answer, "data"));
+
+	json_decref(answer);
+	return status;
+}
+
+static bool
+pause_between_polls(void *run_dir, int64_t ms)
+{
+	(void)run_dir;
+	pause_ms((long)ms);
+	return true;
+}
+
 static int
 join_cluster(struct joining *j, struct problem *problem)
 {
 	json_t *look = ask(j, json_pack("{s:O,s:b}", "copy", j->options.copy,
 	    "observe", j->options.observe), problem), *checked;
+	struct settle settle = { .begun_ms = clock_now_ms(), .ask = ask_status,
+		.pause = pause_between_polls, .say = say };
+	char run_dir[CONF_PATH_MAX];
 	int rc;
 
 	if (look == NULL)
@@ -317,9 +339,14 @@ join_cluster(struct joining *j, struct problem *problem)
 	json_decref(look);
 	if (rc != 0 || (checked = join_check(&j->steps, problem)) == NULL)
 		return -1;
+	snprintf(run_dir, sizeof(run_dir), "%s", message_text(checked,
+	    "run_dir", ""));
 	rc = join_install(&j->steps, checked, problem) != 0 ? -1 :
-	    await_member(j, message_text(checked, "run_dir", ""), problem);
+	    await_member(j, run_dir, problem);
 	json_decref(checked);
+	settle.arg = run_dir;
+	if (rc == 0)
+		json_decref(settle_wait(&settle));
 	return rc;
 }
 

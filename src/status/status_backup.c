@@ -6,10 +6,11 @@
 #include <string.h>
 
 #include "backup/repository_conf.h"
+#include "check/check_backups.h"
 #include "core/backup_outcome.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
-#include "status_internal.h"
+#include "status_progress.h"
 
 /* A backup is late if it has not started this long after it was due. */
 #define LATE_US INT64_C(3600000000)
@@ -18,6 +19,8 @@
  * to the other repository is running.
  */
 #define QUEUED_US (12 * LATE_US)
+/* The first restore test is late if it has not started after this long. */
+#define FIRST_TEST_US INT64_C(60000000)
 
 static json_t *
 time_json(int64_t at_us)
@@ -129,6 +132,11 @@ warn_of_test(struct status *s, const struct repository *repository)
 	const struct backup_job_outcome *test = &repository->test;
 	const char *place = repository->spec.place;
 	const bool running = repository->run.backup_job == BACKUP_JOB_TEST;
+	/* The first test starts by itself when the first backup has ended. */
+	const bool due = repository->spec.test.days != 0 &&
+	    clock_wall_us() - repository->backup.ended_us < FIRST_TEST_US;
+	const struct status_progress first = { running || due, NOT_AWAITED,
+		NULL };
 
 	if (outcome_test_failed(test))
 		status_warn(s, false, "failoverctl backup test",
@@ -140,8 +148,7 @@ warn_of_test(struct status *s, const struct repository *repository)
 		    test->good_us == 0 ? "never tested" : "not tested again",
 		    test->text);
 	else if (test->good_us == 0 && repository->backup.good_us != 0)
-		status_warn(s, false,
-		    running ? NULL : "failoverctl backup test",
+		status_warn_if_late(s, first, false, "failoverctl backup test",
 		    "the backups in %s were never tested%s", place,
 		    running ? "; the first test is running" : "");
 }
@@ -220,6 +227,8 @@ status_warn_of_backups(struct status *s)
 	const struct state *state = s->state;
 	unsigned i;
 
+	if (check_backups_are_missing(s->parts->checker))
+		status_warn(s, false, NO_BACKUPS_COMMAND, NO_BACKUPS_TEXT);
 	for (i = 0; repository_is_set(state, i); i++)
 		warn_of_repository(s, i);
 	if (state->restore.step == RESTORE_READY)

@@ -2,38 +2,62 @@
  * status_warn_cluster.c - the `status` warnings about the cluster as a whole:
  * majority, primary, redundancy and jobs.
  */
-#include "status_internal.h"
+#include "status_progress.h"
 
 #include <stdio.h>
 
+#include "consensus/coordinator.h"
 #include "core/copies.h"
 #include "core/liveness.h"
 #include "core/primary_health.h"
 #include "core/tags.h"
 #include "membership/membership.h"
 
+/* A change of synchronous_standby_names is late after this long. */
+#define SYNC_CHANGE_MS 5000
+
 /*
- * Warns while the cluster has fewer voters than it should.  Voters are added
- * one at a time, one lease period apart.
+ * Returns the progress of a change of the voters.  The coordinator changes them
+ * one at a time, about a lease period apart, and needs the members to report.
  */
+static struct status_progress
+progress_of_voters(const struct status *s)
+{
+	struct status_progress progress = { .on_time = true };
+	uint32_t i;
+
+	for (i = 0; i < s->state->member_count; i++)
+		if (s->state->members[i].phase >= MEMBER_READY &&
+		    !s->state->members[i].leaving &&
+		    (view_of(s->view, s->state->members[i].id) == NULL ||
+			liveness_of(s->state, s->view, s->state->members[i].id,
+			    s->local->now) > LIVENESS_LATE))
+			progress.on_time = false;
+	progress.on_time &= state_phase(s->state) == REIGN_OPEN;
+	return progress;
+}
+
+/* Warns while the cluster has fewer voters than it should. */
 static void
 warn_of_voters(struct status *s)
 {
 	uint32_t i, ready = 0, voters = 0, wanted;
 
 	for (i = 0; i < s->state->member_count; i++) {
-		if (s->state->members[i].phase >= MEMBER_READY)
+		if (s->state->members[i].phase >= MEMBER_READY &&
+		    !s->state->members[i].leaving)
 			ready++;
 		if (s->state->members[i].voter)
 			voters++;
 	}
 	wanted = ready > VOTERS_MAX ? VOTERS_MAX : ready;
-	wanted -= wanted % 2 == 0 ? 1 : 0;
+	wanted -= wanted % 2 == 0 && wanted > 0 ? 1 : 0;
 	if (voters < wanted)
-		status_warn(s, true, NULL,
-		    "only %u of %u voters so far: no automatic failover until "
-		    "the remaining nodes have become voters",
-		    voters, wanted);
+		status_warn_if_late(s, progress_of_voters(s), true, NULL,
+		    "only %u of %u voters so far%s", voters, wanted,
+		    voters >= 3 ? "" :
+				  ": no automatic failover until the remaining "
+				  "nodes have become voters");
 }
 
 /* Lists the agents that this node cannot reach, for example "n2, n3". */
@@ -93,6 +117,14 @@ warn_of_own_disks(struct status *s)
 	}
 }
 
+/* An election is late after a few rounds without a coordinator. */
+static struct status_progress
+progress_of_election(const struct status *s)
+{
+	return status_progress_since(s, s->parts->coordinator->current_at,
+	    5 * s->state->settings.election_ms);
+}
+
 static void
 warn_of_missing(struct status *s)
 {
@@ -114,7 +146,7 @@ warn_of_missing(struct status *s)
 		if (s->parts->server->disks.space[SPACE_STATE].level ==
 		    SPACE_STUCK)
 			return;
-		status_warn(s, true, NULL,
+		status_warn_if_late(s, progress_of_election(s), true, NULL,
 		    "%s reaches %d of %u voters, but there is no coordinator "
 		    "yet: an election is in progress",
 		    s->local->conf.node, linked, voters);
@@ -142,6 +174,8 @@ warn_of_primary(struct status *s)
 {
 	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
 	const char *name = state_name(s->reign->primary_id, s->state);
+	const struct status_progress planned =
+	    status_progress_of_interruption(s);
 	unsigned long long epoch = s->reign->epoch;
 	enum primary_health health = primary_health(s->state, s->view,
 	    s->local->now);
@@ -155,17 +189,17 @@ warn_of_primary(struct status *s)
 	if (health == PRIMARY_NOT_REPORTING && primary != NULL)
 		health = primary_health_reported(&primary->report, epoch);
 	if (health == PRIMARY_PROMOTING)
-		status_warn(s, true, "failoverctl explain",
+		status_warn_if_late(s, planned, true, "failoverctl explain",
 		    "%s is being promoted to primary of epoch %llu", name,
 		    epoch);
 	else if (health == PRIMARY_NOT_WRITING && primary != NULL)
-		status_warn(s, true, "failoverctl explain",
+		status_warn_if_late(s, planned, true, "failoverctl explain",
 		    "PostgreSQL on %s does not accept writes (%s)", name,
 		    primary->report.pg_state == PG_RUNNING ?
 			"read-only" :
 			pg_state_name(primary->report.pg_state));
 	else if (health == PRIMARY_NO_LEASE)
-		status_warn(s, true, "failoverctl explain",
+		status_warn_if_late(s, planned, true, "failoverctl explain",
 		    "%s does not hold the lease of epoch %llu, which it needs "
 		    "to accept writes",
 		    name, epoch);
@@ -185,8 +219,10 @@ warn_of_two(struct status *s)
 	for (i = 0; i < config->count && raft_voters(config) == 1; i++)
 		if (config->servers[i].voter)
 			voter = config->servers[i].id;
+	/* After a switchover, the vote moves to the new primary. */
 	if (voter != 0 && voter != s->reign->primary_id)
-		status_warn(s, false, "failoverctl add-witness HOST",
+		status_warn_if_late(s, status_progress_of_primary(s), false,
+		    "failoverctl add-witness HOST",
 		    "writes stop if the host of %s is lost, because that node "
 		    "is the only voter, even though %s is the primary. Add a "
 		    "third node or a witness",
@@ -214,7 +250,8 @@ warn_of_single_copy(struct status *s)
 static void
 warn_of_last_copy(struct status *s)
 {
-	char command[NAME_MAX_LEN + 32];
+	const struct status_progress progress = status_progress_of_standbys(s,
+	    false);
 	uint32_t i;
 
 	if (copies_count(s->state, s->view, s->local->now) != 1)
@@ -225,24 +262,64 @@ warn_of_last_copy(struct status *s)
 		if (!member->has_data || member->phase != MEMBER_READY ||
 		    member->id == s->reign->primary_id)
 			continue;
-		snprintf(command, sizeof(command), "failoverctl rejoin %s",
-		    member->name);
-		status_warn(s, false, command,
+		status_warn_if_late(s, progress, false, NULL,
 		    "recent commits exist only on %s until %s has caught up",
-		    state_name(s->reign->primary_id, s->state), member->name);
+		    state_name(s->reign->primary_id, s->state),
+		    progress.on_time ? progress.node : member->name);
 		return;
 	}
+}
+
+static struct status_progress
+progress_of_sync_change(const struct status *s)
+{
+	const monotime_t since = s->parts->coordinator->sync_changing_since;
+
+	return status_progress_since(s,
+	    monotime_is_never(since) ? s->local->now : since, SYNC_CHANGE_MS);
+}
+
+/*
+ * Reports a change of the synchronous standbys.  A change that is on time does
+ * not degrade the cluster if commits are synchronous before and after it.
+ */
+static void
+warn_of_sync_change(struct status *s)
+{
+	const struct status_progress progress = progress_of_sync_change(s);
+	const struct cover *cover = state_cover(s->state);
+
+	status_warn_if_late(s, progress,
+	    !progress.on_time || s->state->cover_count != 1 || cover == NULL ||
+		cover->k == 0,
+	    NULL, "the synchronous standbys are changing");
+}
+
+/* Counts the managed data nodes, without those being added or removed. */
+static uint32_t
+count_ready_data_nodes(const struct state *state)
+{
+	uint32_t i, count = 0;
+
+	for (i = 0; i < state->member_count; i++)
+		count += state->members[i].has_data &&
+		    state->members[i].phase == MEMBER_READY &&
+		    !state->members[i].leaving;
+	return count;
 }
 
 static void
 warn_of_degraded(struct status *s)
 {
+	const struct status_progress progress = status_progress_of_standbys(s,
+	    true);
 	const struct hearing *hearing;
 	int64_t streaming = 0;
 	uint32_t i, tagged = 0;
 
 	if (!s->state->sync_settled) {
-		status_warn(s, true, "failoverctl check",
+		status_warn_if_late(s, progress_of_sync_change(s), true,
+		    "failoverctl check",
 		    "commits may still wait for an unavailable standby: "
 		    "PostgreSQL on %s has not yet applied the new "
 		    "synchronous_standby_names",
@@ -261,17 +338,18 @@ warn_of_degraded(struct status *s)
 			streaming++;
 	}
 	if (tagged > 0 && streaming < s->state->settings.sync_standbys)
-		status_warn(s, true, "failoverctl status --verbose",
+		status_warn_if_late(s, progress, true,
+		    "failoverctl status --verbose",
 		    "commits are not replicated synchronously: %u standbys are "
 		    "tagged no_sync or apply_delay, and too few others are "
 		    "streaming",
 		    tagged);
 	else if (streaming < s->state->settings.sync_standbys)
-		status_warn(s, true, NULL,
+		status_warn_if_late(s, progress, true, NULL,
 		    "commits are not replicated synchronously: too few "
 		    "standbys are streaming");
 	else
-		status_warn(s, true, NULL,
+		status_warn_if_late(s, progress, true, NULL,
 		    "commits are not replicated synchronously yet: a standby "
 		    "becomes synchronous once it has streamed for %lld ms",
 		    (long long)s->state->settings.sync_join_ms);
@@ -280,13 +358,15 @@ warn_of_degraded(struct status *s)
 static void
 warn_of_jobs(struct status *s)
 {
+	/* A job has its own time limits, and fails when one is exceeded. */
+	const struct status_progress progress = { true, NOT_AWAITED, NULL };
 	uint32_t i;
 
 	for (i = 0; i < s->state->job_count; i++) {
 		const struct job *job = &s->state->jobs[i];
 
 		if (job->status == JOB_RUNNING)
-			status_warn(s, false, "failoverctl jobs",
+			status_warn_if_late(s, progress, false, NULL,
 			    "job %u is running: %s", job->id, job->text);
 	}
 }
@@ -363,19 +443,18 @@ status_warn_of_cluster(struct status *s)
 	warn_of_voters(s);
 	warn_of_last_copy(s);
 	if (state->settings.durability == DURABILITY_PREFERRED &&
-	    state_data_members(state) > 1 + state_watched_members(state) &&
-	    state->sync.k == 0)
+	    count_ready_data_nodes(state) > 1 && state->sync.k == 0)
 		warn_of_degraded(s);
 	else if (!state->sync_settled)
-		status_warn(s, true, NULL,
-		    "the synchronous standbys are changing");
+		warn_of_sync_change(s);
 	if (state->paused_until_us > clock_wall_us())
 		status_warn(s, true, "failoverctl resume",
 		    "automatic failover is paused");
 	warn_of_jobs(s);
 	warn_of_secrets(s);
 	if (state_phase(state) == REIGN_SEALING)
-		status_warn(s, true, "failoverctl explain",
+		status_warn_if_late(s, status_progress_of_interruption(s), true,
+		    "failoverctl explain",
 		    "no primary: epoch %llu is sealed (%s)",
 		    (unsigned long long)state->seal, state->seal_why);
 }

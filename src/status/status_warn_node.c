@@ -2,7 +2,7 @@
  * status_warn_node.c - the `status` warnings about a single member, each with
  * the command that helps.
  */
-#include "status_internal.h"
+#include "status_progress.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -53,7 +53,8 @@ warn_of_findings(struct status *s, const struct member *member)
 		text = json_string_value(json_object_get(check, "text"));
 		fix = json_string_value(json_object_get(check, "fix"));
 		if (name == NULL || level == NULL || text == NULL ||
-		    !check_is_shown(name, level))
+		    !check_is_shown(name, level) ||
+		    check_watch_is_outdated(s->parts->checker, name))
 			continue;
 		snprintf(command, sizeof(command), "%s",
 		    fix != NULL ? fix : "");
@@ -186,6 +187,7 @@ warn_of_standby(struct status *s, const struct member *member,
     const struct report *report, const char *state)
 {
 	char command[NAME_MAX_LEN + 64], delay[TAG_TEXT_MAX];
+	struct status_progress progress = status_progress_of_standby(s, member);
 	bool says = report->message[0] != '\0';
 	const char *lacks;
 
@@ -210,10 +212,16 @@ warn_of_standby(struct status *s, const struct member *member,
 	if (report->receiver_streaming &&
 	    report->timeline < s->reign->timeline &&
 	    state_phase(s->state) == REIGN_OPEN) {
-		status_warn(s, true, NULL,
+		status_warn_if_late(s, progress, true, NULL,
 		    "%s is still on timeline %u, but the cluster is on "
 		    "timeline %u",
 		    member->name, report->timeline, s->reign->timeline);
+		return;
+	}
+	if (member->reclone != 0 && report->cloned != member->reclone &&
+	    !says) {
+		status_warn_if_late(s, progress, true, NULL,
+		    "%s is being cloned again", member->name);
 		return;
 	}
 	if (report->receiver_streaming && !says)
@@ -230,7 +238,7 @@ warn_of_standby(struct status *s, const struct member *member,
 	}
 	lacks = rejoin_lacks_wal(s->state, s->view, member, s->local->now,
 	    clock_wall_us());
-	if (lacks != NULL) {
+	if (lacks != NULL && member->reclone == 0) {
 		snprintf(command, sizeof(command), "failoverctl reclone %s",
 		    member->name);
 		status_warn(s, true,
@@ -240,16 +248,17 @@ warn_of_standby(struct status *s, const struct member *member,
 	}
 	snprintf(command, sizeof(command), "failoverctl rejoin %s --dry-run",
 	    member->name);
-	if (says)
-		status_warn(s, true,
-		    report->receiver_streaming ||
-			    strstr(report->message, "failoverctl") != NULL ?
-			NULL :
-			command,
-		    "%s: %s", member->name, report->message);
+	/* A message that names a command asks the operator to act. */
+	if (strstr(report->message, "failoverctl") != NULL)
+		status_warn(s, true, NULL, "%s: %s", member->name,
+		    report->message);
+	else if (says)
+		status_warn_if_late(s, progress, true,
+		    report->receiver_streaming ? NULL : command, "%s: %s",
+		    member->name, report->message);
 	else
-		status_warn(s, true, command, "%s is not streaming (%s)",
-		    member->name, state);
+		status_warn_if_late(s, progress, true, command,
+		    "%s is not streaming (%s)", member->name, state);
 }
 
 /*
@@ -259,13 +268,16 @@ warn_of_standby(struct status *s, const struct member *member,
 static void
 warn_of_following(struct status *s, const struct member *member)
 {
+	struct status_progress progress = status_progress_of_standby(s, member);
 	char command[NAME_MAX_LEN + 32];
 
 	snprintf(command, sizeof(command), "failoverctl explain %s",
 	    member->name);
+	progress.on_time &= member->direct == DIRECT_UPSTREAM;
+	progress.elapsed_ms = NOT_AWAITED;
 	if (member->upstream_id != 0 && member->direct != DIRECT_NOT &&
 	    member->upstream_id != s->reign->primary_id)
-		status_warn(s, false, command,
+		status_warn_if_late(s, progress, false, command,
 		    "%s is temporarily streaming from the primary instead of "
 		    "its upstream %s",
 		    member->name, state_name(member->upstream_id, s->state));
@@ -277,6 +289,40 @@ warn_of_following(struct status *s, const struct member *member)
 }
 
 #define IF_UP "; if its host is up, start the agent there"
+
+/* Warns if a member's agent is not reporting, and returns true in that case. */
+static bool
+warn_of_silence(struct status *s, const struct member *member,
+    const struct hearing *hearing, const json_t *node)
+{
+	const struct status_progress election = status_progress_since(s,
+	    s->view->since, s->state->settings.detect_ms);
+	char start[UNIT_NAME_MAX + 32], unit[UNIT_NAME_MAX];
+
+	if (hearing != NULL &&
+	    !json_is_false(json_object_get(node, "reachable")))
+		return false;
+	/* The job that adds a node starts the node's agent. */
+	if (hearing == NULL && member->phase == MEMBER_JOINING)
+		return true;
+	/*
+	 * Assume that the systemd unit has the same name on the member's host
+	 * as on this host.
+	 */
+	launch_unit(s->local->conf.file, unit);
+	snprintf(start, sizeof(start), "systemctl start %s", unit);
+	if (hearing != NULL)
+		status_warn(s, true, start,
+		    "%s: its agent has not reported for %lld s" IF_UP,
+		    member->name,
+		    (long long)(monotime_diff_ms(s->local->now, hearing->at) /
+			1000));
+	else
+		status_warn_if_late(s, election, true, start,
+		    "%s: its agent has not reported to this coordinator%s",
+		    member->name, election.on_time ? " yet" : IF_UP);
+	return true;
+}
 
 static bool
 is_restarted(const struct state *state, const struct member *member)
@@ -319,7 +365,6 @@ status_warn_of_node(struct status *s, const struct member *member,
     const struct hearing *hearing, json_t *node)
 {
 	const char *state = json_string_value(json_object_get(node, "state"));
-	char start[UNIT_NAME_MAX + 32], unit[UNIT_NAME_MAX];
 
 	/*
 	 * Do not warn about a standby that is in maintenance or is being
@@ -328,26 +373,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 	if (member->id != s->reign->primary_id &&
 	    (member->maintenance_us != 0 || is_restarted(s->state, member)))
 		return;
-	/*
-	 * Assume that the systemd unit has the same name on the member's host
-	 * as on this host.
-	 */
-	launch_unit(s->local->conf.file, unit);
-	snprintf(start, sizeof(start), "systemctl start %s", unit);
-	if (hearing == NULL) {
-		status_warn(s, true, start,
-		    "%s: its agent has not reported to this coordinator" IF_UP,
-		    member->name);
+	if (warn_of_silence(s, member, hearing, node))
 		return;
-	}
-	if (json_is_false(json_object_get(node, "reachable"))) {
-		status_warn(s, true, start,
-		    "%s: its agent has not reported for %lld s" IF_UP,
-		    member->name,
-		    (long long)(monotime_diff_ms(s->local->now, hearing->at) /
-			1000));
-		return;
-	}
 	if (hearing->report.watchdog_missing)
 		status_warn(s, true, NULL,
 		    "%s: could not open the watchdog device, so a hung host "
@@ -374,6 +401,9 @@ status_warn_of_node(struct status *s, const struct member *member,
 		status_warn_of_watched(s, member, &hearing->report);
 		return;
 	}
+	/* A node that is being added is described by its job. */
+	if (member->phase < MEMBER_READY)
+		return;
 	status_warn_of_manager(s, member, &hearing->report.more.manager);
 	if (warn_of_damage(s, member, &hearing->report))
 		return;
@@ -419,7 +449,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 	if (status_warn_of_wal(s, member, &hearing->report))
 		return;
 	if (hearing->report.gated && member->id != s->reign->primary_id)
-		status_warn(s, true, NULL,
+		status_warn_if_late(s, status_progress_of_standby(s, member),
+		    true, NULL,
 		    "%s crashed while it was the primary: read-only clients "
 		    "are refused until it is streaming again",
 		    member->name);
@@ -432,6 +463,6 @@ status_warn_of_node(struct status *s, const struct member *member,
 		warn_of_standby(s, member, &hearing->report, state);
 		warn_of_following(s, member);
 	} else if (hearing->report.message[0] != '\0')
-		status_warn(s, true, NULL, "%s: %s", member->name,
-		    hearing->report.message);
+		status_warn_if_late(s, status_progress_of_interruption(s), true,
+		    NULL, "%s: %s", member->name, hearing->report.message);
 }

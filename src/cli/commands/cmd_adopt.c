@@ -405,7 +405,7 @@ cmd_adopt(struct cli *cli)
 	json_decref(settings);
 	json_decref(a.previews);
 	json_decref(a.state);
-	return cli_finish(cli, &a.answer);
+	return cli_finish_settled(cli, NULL, &a.answer);
 }
 
 static const struct option_rule adopt_options[] = {

@@ -254,7 +254,7 @@ cmd_agent_restart(struct cli *cli)
 		answer_set(&answer, EXIT_DONE, NULL, "%s", !cli->wait ?
 		    "requested" : rolling ? "every agent was restarted" :
 		    "done");
-	return cli_finish(cli, &answer);
+	return cli_finish_settled(cli, NULL, &answer);
 }
 
 /* "priority 5" and "priority = 5", as others write it. */

@@ -682,6 +682,7 @@ backup_setup(struct cli *cli)
 		if (second != NULL)
 			backup_await_first_test(cli, 0);
 		backup_await_first_test(cli, also);
+		json_decref(cli_settled_status(cli, NULL));
 		status = backup_list(cli, previews);
 	}
 	json_decref(previews);
@@ -735,7 +736,8 @@ backup_off(struct cli *cli)
 	    confirm_off(cli, json_array_get(all, number), last, &answer) == 0 &&
 	    cli_call(cli, "backup-set",
 		json_pack("{s:i}", "number", (int)number), "backup list",
-		&answer) == EXIT_DONE) {
+		&answer) == EXIT_DONE &&
+	    json_array_size(all) > 0) {
 		answer_clear(&answer);
 		if (!last || primary_change_restart(cli, &answer) == 0)
 			answer_set(&answer, EXIT_DONE, NULL, "%s",
@@ -743,5 +745,5 @@ backup_off(struct cli *cli)
 				   "one repository remains in use for backups");
 	}
 	json_decref(state);
-	return cli_finish(cli, &answer);
+	return cli_finish_settled(cli, NULL, &answer);
 }

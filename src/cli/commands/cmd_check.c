@@ -51,6 +51,8 @@ cmd_check(struct cli *cli)
 	else {
 		table_check(stdout, data, &style);
 		printf("%s\n", answer_text(&answer));
+		if (answer_hint(&answer) != NULL)
+			printf("HINT: %s\n", answer_hint(&answer));
 	}
 	answer_clear(&answer);
 	return status;

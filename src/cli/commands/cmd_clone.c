@@ -336,6 +336,20 @@ call_once(struct cli *cli, json_t *args, struct answer *answer)
 	    cli_has(cli, "--dry-run") ? NULL : "jobs", answer);
 }
 
+/* Whether a witness votes depends on the number of members. */
+static int
+finish_witness(struct cli *cli, struct answer *answer)
+{
+	struct table_style style = cli_style(cli, stdout);
+	json_t *status = cli_settled_status(cli, NULL);
+	int exit_status = cli_finish(cli, answer);
+
+	if (!cli->json)
+		table_voters(stdout, status, &style);
+	json_decref(status);
+	return exit_status;
+}
+
 /* Takes args over. */
 static int
 call(struct cli *cli, const struct target *target, json_t *args,
@@ -353,7 +367,10 @@ call(struct cli *cli, const struct target *target, json_t *args,
 		say_as_typed(answer, "hint", command);
 	}
 	free(command);
-	return cli_finish(cli, answer);
+	if (answer->exit == EXIT_DONE &&
+	    strcmp(cli->command->name, "add-witness") == 0)
+		return finish_witness(cli, answer);
+	return cli_finish_settled(cli, NULL, answer);
 }
 
 /* A coordinator of before would pass over the option. */

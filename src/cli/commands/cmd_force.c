@@ -42,7 +42,7 @@ cmd_force_quorum(struct cli *cli)
 	}
 	cli_call(cli, cmd, json_pack("{s:s}", "cluster", name), "status",
 	    &answer);
-	return cli_finish(cli, &answer);
+	return cli_finish_settled(cli, NULL, &answer);
 }
 
 static const struct option_rule force_quorum_options[] = {

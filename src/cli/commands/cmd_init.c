@@ -496,6 +496,8 @@ ask_agent(struct init *init, json_t *settings)
 		look_after(init);
 	if (init->repository != NULL && init->answer.exit == EXIT_DONE && !dry_run)
 		config_share_restored(cli);
+	if (init->answer.exit == EXIT_DONE)
+		json_decref(cli_settled_status(cli, NULL));
 }
 
 /* "n1" -> "n2": the name a reader expects next. */

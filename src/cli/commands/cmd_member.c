@@ -30,7 +30,7 @@ cmd_remove(struct cli *cli)
 		cli_call(cli, "remove", json_pack("{s:s,s:b}", "node",
 		    node, "wait", cli->wait),
 		    "status", &answer);
-	return cli_finish(cli, &answer);
+	return cli_finish_settled(cli, NULL, &answer);
 }
 
 /* The time of --for in seconds, 0 = not given; -1 = it is none. */
@@ -126,7 +126,7 @@ cmd_maintenance(struct cli *cli)
 	    true), &answer) == 0)
 		cli_call(cli, "maintenance", maintenance_args(cli, node, on,
 		    false), "status", &answer);
-	return cli_finish(cli, &answer);
+	return cli_finish_settled(cli, node, &answer);
 }
 
 static json_t *
@@ -166,7 +166,7 @@ cmd_restart(struct cli *cli)
 	    &answer) == 0)
 		cli_call(cli, "restart", restart_args(cli, node, false),
 		    "jobs", &answer);
-	return cli_finish(cli, &answer);
+	return cli_finish_settled(cli, node, &answer);
 }
 
 /*

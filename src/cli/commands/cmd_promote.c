@@ -73,7 +73,8 @@ cmd_promote(struct cli *cli)
 	if (cli_confirm(cli, question, &answer) == 0)
 		cli_call(cli, cmd, request_args(cli, node, at_us), "jobs",
 		    &answer);
-	return cli_finish(cli, &answer);
+	return at_us != 0 ? cli_finish(cli, &answer) :
+	    cli_finish_settled(cli, NULL, &answer);
 }
 
 static const struct option_rule promote_options[] = {

@@ -2,10 +2,32 @@
  * cmd_rejoin.c - rejoin, reclone: how a node gets back to the primary.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "../cli.h"
 #include "../table/table.h"
+#include "lib/json_text.h"
 #include "net/control.h"
+
+/*
+ * Waits for the node to follow the primary.  An answer without a plan says that
+ * a copy has begun, which is out of date once the node streams.
+ */
+static void
+await_streaming(struct cli *cli, const char *node, struct answer *answer)
+{
+	json_t *status = cli_settled_status(cli, node), *line;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "nodes"), i, line)
+		if (strcmp(json_text(line, "name"), node) == 0 &&
+		    strcmp(json_text(line, "state"), "streaming") == 0 &&
+		    json_object_get(answer_data(answer), "plan") == NULL)
+			json_object_set_new(answer->object, "text",
+			    json_sprintf("%s was cloned again and is a "
+			    "streaming standby", node));
+	json_decref(status);
+}
 
 static int
 cmd_rejoin(struct cli *cli)
@@ -18,7 +40,9 @@ cmd_rejoin(struct cli *cli)
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
 	if (cli_call(cli, "rejoin", json_pack("{s:s,s:b}", "node", node,
-	    "dry_run", dry_run), "status", &answer) != EXIT_DONE || cli->json)
+	    "dry_run", dry_run), "status", &answer) == EXIT_DONE)
+		await_streaming(cli, node, &answer);
+	if (answer.exit != EXIT_DONE || cli->json)
 		return cli_finish(cli, &answer);
 	printf("%s\n", answer_text(&answer));
 	table_trace(stdout, json_object_get(answer_data(&answer), "trace"),
@@ -39,9 +63,10 @@ cmd_reclone(struct cli *cli)
 	snprintf(question, sizeof(question), "Stop %s and replace its data "
 	    "directory with a new copy of the primary? Replication slots that "
 	    "you have created on it will be lost. Continue?", node);
-	if (cli_confirm(cli, question, &answer) == 0)
-		cli_call(cli, "reclone", json_pack("{s:s}", "node", node),
-		    "status", &answer);
+	if (cli_confirm(cli, question, &answer) == 0 &&
+	    cli_call(cli, "reclone", json_pack("{s:s}", "node", node),
+	    "status", &answer) == EXIT_DONE)
+		await_streaming(cli, node, &answer);
 	return cli_finish(cli, &answer);
 }
 
@@ -72,9 +97,9 @@ const struct cli_command command_reclone = {
 	.usage = "NODE",
 	.help = "replace a standby's data directory with a new copy",
 	.about = "Asks for confirmation; without a terminal, --yes is "
-	    "required. Returns once the cluster has committed the request to "
-	    "replace the data directory. One copy of the old data is kept if "
-	    "there is enough free space.",
+	    "required. Waits briefly for the node to stream again; a longer "
+	    "copy continues after the command has returned. One copy of the "
+	    "old data is kept if there is enough free space.",
 	.synonyms = (const struct synonym[]){
 		{ "reinit", "reclone NODE" },
 		{ 0 }

@@ -345,7 +345,7 @@ accept_copy(struct cli *cli, const json_t *before)
 		1000,
 	    time);
 	json_object_set_new(restore, "before", json_string(time));
-	if (cli_finish(cli, &answer) != EXIT_DONE)
+	if (cli_finish_settled(cli, NULL, &answer) != EXIT_DONE)
 		return EXIT_BEGUN_FAILED;
 	if (!cli->json)
 		printf(

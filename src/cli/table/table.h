@@ -28,6 +28,10 @@ struct table_style {
 void	table_status(FILE *out, const json_t *data, const char *text,
 	    const struct table_style *style);
 
+/* From the same data: which nodes vote, and which do not.  data may be NULL. */
+void	table_voters(FILE *out, const json_t *data,
+	    const struct table_style *style);
+
 /* The `data` of curves, each as a line. */
 void	table_curves(FILE *out, const json_t *curves,
 	    const struct table_style *style);

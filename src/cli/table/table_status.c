@@ -362,13 +362,51 @@ print_maintenance(FILE *out, const json_t *data,
 	}
 }
 
+/* Returns the names of the nodes that have a vote, or that have none. */
+static json_t *
+names_by_vote(const json_t *data, bool votes)
+{
+	json_t *names = json_array(), *node, *voter;
+	size_t i;
+
+	json_array_foreach(json_object_get(data, "nodes"), i, node) {
+		voter = json_object_get(node, "voter");
+		if (votes ? json_is_true(voter) : json_is_false(voter))
+			json_array_append(names, json_object_get(node, "name"));
+	}
+	return names;
+}
+
+void
+table_voters(FILE *out, const json_t *data, const struct table_style *style)
+{
+	json_t *voters = names_by_vote(data, true);
+	json_t *others = names_by_vote(data, false);
+	const size_t count = json_array_size(voters);
+	char with[TABLE_LINE_MAX], without[TABLE_LINE_MAX];
+
+	join_names(voters, with, sizeof(with));
+	join_names(others, without, sizeof(without));
+	if (count > 0 && json_array_size(others) == 0)
+		table_say(out, style, TONE_NONE, 2, "Voting: %s.", with);
+	else if (count > 0)
+		table_say(out, style, TONE_NONE, 2, "Voting: %s. Not voting: "
+		    "%s%s.", with, without, count == VOTERS_MAX ?
+		    ", because no more voters are possible" :
+		    count % 2 == 1 && json_array_size(others) == 1 ?
+		    ", because the number of voters is kept odd" : "");
+	json_decref(voters);
+	json_decref(others);
+}
+
 /* Stale, quorum, pause, maintenance: only what is out of the ordinary. */
 static void
 print_condition(FILE *out, const json_t *data, const char *text,
     const struct table_style *style)
 {
 	const json_t *quorum = json_object_get(data, "quorum");
-	int64_t voters, reachable, needed;
+	const size_t members = json_array_size(json_object_get(data, "nodes"));
+	int64_t voters = 0, reachable, needed;
 
 	if (json_is_true(json_object_get(data, "stale")))
 		table_say(out, style, TONE_ALARM, 2, "STALE: %s",
@@ -383,6 +421,9 @@ print_condition(FILE *out, const json_t *data, const char *text,
 		    reachable < voters ? TONE_CARE : TONE_NONE, 2,
 		    "Voters: %" PRId64 " of %" PRId64 " reachable, %" PRId64
 		    " needed.", reachable, voters, needed);
+	/* In a cluster of two, a warning names the only voter. */
+	if (members > 2 && (size_t)voters < members)
+		table_voters(out, data, style);
 	if (is_said(json_object_get(data, "paused")))
 		print_pause(out, data, style);
 	print_maintenance(out, data, style);
@@ -599,7 +640,10 @@ print_warnings(FILE *out, const json_t *data,
 		command = table_text(warning, "command");
 		if (text == NULL)
 			continue;
-		if (command == NULL || command[0] == '\0')
+		if (json_is_object(json_object_get(warning, "in_progress")))
+			table_say(out, style, TONE_NONE, 2, "In progress: %s",
+			    text);
+		else if (command == NULL || command[0] == '\0')
 			table_say(out, style, TONE_CARE, 2, "WARNING: %s",
 			    text);
 		else

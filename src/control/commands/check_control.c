@@ -1,6 +1,7 @@
 /*
  * check_control.c - the command `check`, and what this node answers to it.
  */
+#include "check/check_backups.h"
 #include "check/check_round.h"
 
 #include <stdio.h>
@@ -44,6 +45,8 @@ check_local(struct request *r)
 	}
 	asked->request = r;
 	asked->received_us = clock_wall_us();
+	if (request_flag_arg(r, "no_backups"))
+		check_backups_decline(r->parts->checker);
 	r->pending++;
 	check_node(r->parts->checker, request_flag_arg(r, "often"), local_done,
 	    asked);
@@ -85,7 +88,10 @@ round_done(void *arg, json_t *nodes)
 	    total[CHECK_FAIL], total[CHECK_WARN],
 	    total[CHECK_PASS]);
 	request_result(r, total[CHECK_FAIL] > 0 ? 2 : total[CHECK_WARN] > 0 ?
-	    1 : 0, text, NULL, json_pack("{s:o,s:i,s:i,s:i}", "nodes", shown,
+	    1 : 0, text, check_backups_are_missing(r->parts->checker) ?
+	    "Note that " NO_BACKUPS_TEXT ". To set up backups, run \""
+	    NO_BACKUPS_COMMAND "\"." : NULL,
+	    json_pack("{s:o,s:i,s:i,s:i}", "nodes", shown,
 	    "passed", total[CHECK_PASS], "warnings", total[CHECK_WARN],
 	    "failures", total[CHECK_FAIL]));
 }

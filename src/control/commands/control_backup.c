@@ -12,6 +12,7 @@
 
 #include "../control_internal.h"
 #include "backup/backups.h"
+#include "check/check_backups.h"
 #include "net/control.h"
 #include "status/status.h"
 
@@ -282,6 +283,13 @@ control_backup_set(struct request *r)
 
 	request_new_command(&command, CMD_REPOSITORY);
 	command.u.repository.number = (uint8_t)number;
+	if (given == NULL && check_backups_are_missing(r->parts->checker)) {
+		check_backups_decline(r->parts->checker);
+		request_result(r, EXIT_DONE,
+		    "backups stay off, and status no longer warns about that",
+		    NULL, NULL);
+		return;
+	}
 	if (given == NULL && request_lacks_repository(r))
 		return;
 	if (given != NULL && repository_spec_read(given, spec, errmsg) != 0) {

@@ -7,6 +7,7 @@
 
 #include "../control_internal.h"
 #include "backup/backups.h"
+#include "check/check_backups.h"
 #include "execute/execute.h"
 #include "host/provision.h"
 #include "lib/log.h"
@@ -43,6 +44,7 @@ restored_json(const struct request *r)
 	    json_object_get(r->args, "from_repository") == NULL)
 		return NULL;
 	restore->reported = true;
+	check_backups_note_restore(r->parts->checker);
 	return restore->result;
 }
 
