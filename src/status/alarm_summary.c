@@ -44,7 +44,9 @@ alarming_warnings(const json_t *status, bool stale)
 	json_array_foreach(json_object_get(status, "warnings"), i, warning) {
 		const uint64_t key = key_of(warning);
 
-		if (key == 0 || find_warning(warnings, key) != NULL ||
+		if (key == 0 ||
+		    json_object_get(warning, "in_progress") != NULL ||
+		    find_warning(warnings, key) != NULL ||
 		    strcmp(json_text(warning, "command"), ALARM_TEST_COMMAND) ==
 			0 ||
 		    json_array_size(warnings) == ALARM_WARNINGS_MAX)

@@ -310,7 +310,7 @@ put_disks(FILE *out, const struct server *server)
 	    "uses", true,
 	    space->total_bytes);
 	DISKS("disk_fill_bytes_per_second", "Rate at which the file system is "
-	    "filling, averaged over ten minutes", true, space->fill_rate);
+	    "filling, sustained over ten minutes", true, space->fill_rate);
 	DISKS("disk_full_in_seconds", "Time until the file system is full at "
 	    "the current rate; absent if it is not filling",
 	    space_full_in_s(space) != SPACE_NEVER,

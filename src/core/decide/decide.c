@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/decide_maintenance.h"
 #include "core/liveness.h"
 #include "core/mutant.h"
 #include "core/rejoin.h"
@@ -214,6 +215,10 @@ row_primary_died(const struct facts *f, struct decision *d,
 		trace_add(trace, "%s is down, but automatic failover is paused",
 		    state_name(f->reign->primary_id, f->state));
 		d->obstacle = OBSTACLE_PAUSED;
+		return false;
+	}
+	if (decide_majority_is_leaving(f->in)) {
+		trace_add(trace, "-> no failover: " MAJORITY_IS_LEAVING);
 		return false;
 	}
 	if (f->primary->report.more.wal_state.fault != WAL_FAULT_NONE)

@@ -82,10 +82,11 @@ function showWrites({ writes, health }, isOld) {
 
 /*
  * Warnings that degrade the cluster come first.  Among those, a warning about
- * the whole cluster or its primary precedes one about another node.
+ * the whole cluster or its primary precedes one about another node.  Work that
+ * is under way and on time comes last.
  */
 function mostSeriousFirst({ warnings, primary }) {
-	const rank = ({ degrades, node }) => !degrades ? 2 :
+	const rank = ({ degrades, node, in_progress }) => in_progress ? 3 : !degrades ? 2 :
 	    node && node !== primary ? 1 : 0;
 
 	return [...warnings].sort((a, b) => rank(a) - rank(b));
@@ -101,16 +102,19 @@ function commandLine(status, { command, run_on }) {
 
 function warningRows(status, warnings, paragraph) {
 	return rows(warnings, warning => el(warning.degrades ? "li.degrades" : "li",
-	    paragraph(el("span.mark", warning.degrades ? "▲ " : "● "), warning.text),
+	    paragraph(warning.in_progress ? el("b", "In progress: ") :
+		el("span.mark", warning.degrades ? "▲ " : "● "), warning.text),
 	    warning.command && paragraph(commandLine(status, warning))));
 }
 
 function showWarnings(status) {
 	const warnings = mostSeriousFirst(status);
 	const rest = warnings.splice(WIDE_SCREEN.matches ? 3 : 1);
+	const problems = status.warnings.filter(warning => !warning.in_progress);
 
 	if (warnings.length > 0)
-		showAnswer("warnings", "care", counted(status.warnings.length, "warning"),
+		showAnswer("warnings", problems.length > 0 ? "care" : "",
+		    problems.length > 0 ? counted(problems.length, "warning") : "In progress",
 		    warningRows(status, warnings, (...text) => cutText("", text)));
 	else if (status.writes?.possible === false)
 		showAnswer("warnings", "alarm", "Writes fail",
