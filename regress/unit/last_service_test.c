@@ -55,7 +55,7 @@ test_no_outage(void)
 	(void)knows(2, SERVICE_PORT_SILENT, 20000, 200);
 	ok(!has_outage(), "whatever a node says that was cut off long before");
 	(void)knows(3, SERVICE_PORT_SILENT, 97100, 200);
-	ok(has_outage() && entry.length_ms == 2800 &&
+	ok(has_outage() && entry.length_ms == 2900 &&
 		entry.cause == OUTAGE_SILENCE,
 	    "but a host that stood still with its agent had an outage");
 
@@ -71,7 +71,7 @@ test_lengths(void)
 	start(2);
 	(void)knows(1, SERVICE_OWN_AGENT, 52500, 1000);
 	(void)knows(2, SERVICE_UNHEARD, 10000, 1000);
-	(void)knows(3, SERVICE_PORT_SILENT, 52900, 200);
+	(void)knows(3, SERVICE_PORT_SILENT, 53000, 200);
 	ok(has_outage() && entry.length_ms == 47000 &&
 		entry.least_ms == 47000 && entry.most_ms == 47000,
 	    "a node that stayed up knows the length");

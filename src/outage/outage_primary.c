@@ -112,7 +112,10 @@ follow_period(struct outage_keeper *keeper, const struct report *own)
 	struct last_service *last = &keeper->memory.last;
 
 	if (watch->accepts) {
-		last_service_extend(last, settings, outage_now_ms(keeper),
+		/* Commits that wait without progress may be in an outage. */
+		last_service_extend(last, settings,
+		    watch->progressed ? outage_now_ms(keeper) :
+					watch->before_wait_ms,
 		    settings->heartbeat_ms);
 		last->virtual_ip = ip->held && !ip->no_listener;
 	} else if (keeper->primary.has_period) {

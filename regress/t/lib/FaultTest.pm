@@ -233,7 +233,7 @@ sub ledger
 	    map { [ "on-$_", $self->{network}->enter($_) ] }
 	    @{$self->{names}});
 	# This client has connections to spare while some hang at a lost host.
-	$self->{ledger}->start_client({ rate => 20, slots => 30 }, 'spare',
+	$self->{ledger}->start_client({ rate => 50, slots => 60 }, 'spare',
 	    $self->{network}->enter('sw')) if Outages::STRICT;
 	$self->{ledger}->wait_more(5, 60) or die "the clients cannot write\n";
 	return $self->{ledger};

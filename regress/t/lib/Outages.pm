@@ -116,10 +116,13 @@ sub differences
 sub agree_ok
 {
 	my ($self) = @_;
+	my $deadline = Time::HiRes::time + 2;
 	my @found;
 
-	$self->{t}->wait_until(sub { !(@found = $self->differences) },
-	    STRICT ? 2 : 10, 'the record of the outage');
+	$self->{t}->wait_until(sub {
+		@found = $self->differences;
+		return !@found || (STRICT && Time::HiRes::time > $deadline);
+	}, 10, 'the record of the outage');
 	note("outage: $self->{summary}");
 	# A measurement goes on to the next fault.
 	return map { note("DIFFERS: $_") } @found if STRICT;

@@ -46,16 +46,18 @@ void
 last_service_note_port(struct last_service *last,
     const struct settings *settings, uint8_t answer, int64_t now_ms)
 {
-	if (last->end == SERVICE_STOPPED || answer == PORT_NOT_TRIED)
+	/* The port is probed once in a heartbeat. */
+	const int64_t answered_ms = now_ms - settings->heartbeat_ms;
+
+	if (last->end >= SERVICE_PORT_SILENT || answer == PORT_NOT_TRIED)
 		return;
-	if (answer == PORT_ANSWERS && last->end != SERVICE_PORT_SILENT)
-		last_service_extend(last, settings, now_ms,
-		    settings->heartbeat_ms);
-	else if (answer != PORT_ANSWERS && last->end != SERVICE_PORT_SILENT) {
+	if (answer != PORT_ANSWERS) {
 		last->end = SERVICE_PORT_SILENT;
 		last->until.latest = 2 * last->until.likely -
 		    last->until.earliest;
-	}
+	} else if (answered_ms > last->until.earliest)
+		last_service_extend(last, settings, answered_ms,
+		    settings->heartbeat_ms);
 }
 
 void
@@ -84,12 +86,11 @@ service_evidence_gap(const struct service_evidence *evidence,
 		const struct majority_gap *own = &evidence->memories[i].gap;
 		const struct member *member = state_member(state,
 		    evidence->member_ids[i]);
+		const bool counts = own->from_ms != own->to_ms &&
+		    own->to_ms >= since_ms;
 
-		if (member == NULL || own->from_ms == own->to_ms ||
-		    own->to_ms < since_ms)
-			continue;
-		gap->restarted = gap->restarted && own->restarted;
-		if (!member->voter)
+		gap->restarted = gap->restarted && counts && own->restarted;
+		if (!counts || member == NULL || !member->voter)
 			continue;
 		count++;
 		if (own->from_ms > gap->from_ms)
@@ -212,10 +213,12 @@ set_length(struct outage_entry *entry, const struct time_bounds *begin,
 	entry->length_ms = end->likely - begin->likely;
 	if (entry->least_ms < 0)
 		entry->least_ms = 0;
-	if (entry->length_ms <= 0)
-		entry->length_ms = entry->most_ms / 2;
+	/* Clients also have to reconnect, so the earlier start fits better. */
 	if (entry->most_ms - entry->least_ms <= EXACT_MS)
-		entry->least_ms = entry->most_ms = entry->length_ms;
+		entry->least_ms = entry->most_ms = entry->length_ms =
+		    end->likely - begin->earliest;
+	else if (entry->length_ms <= 0)
+		entry->length_ms = entry->most_ms / 2;
 }
 
 /* Keeps `history` from showing two nearly equal lengths for one failover. */
@@ -224,7 +227,7 @@ prefer_record(struct outage_entry *entry, const struct record *record)
 {
 	const int64_t ms = record_outage_ms(record);
 
-	if (ms == MS_UNKNOWN || ms < entry->least_ms - RECORD_MS ||
+	if (ms == MS_UNKNOWN || ms < entry->least_ms - RECORD_MS / 2 ||
 	    ms > entry->most_ms + RECORD_MS)
 		return;
 	entry->begun_us += (entry->length_ms - ms) * 1000;
