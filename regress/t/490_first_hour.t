@@ -260,6 +260,8 @@ my %night = (
 	    [ sub { }, 0, qr/n\d is primary of epoch 3/ ],
 	'Why was there a failover, and how long did it take?' =>
 	    [ sub { }, 0, qr{Cause: its agent, host or network did not respond} ],
+	'When could the application not commit, and for how long?' =>
+	    [ sub { }, 0, qr/n2: .*failover\s+to\s+n\d.*^Availability since /ms ],
 	'Who would be next, how soon, and would anything be lost?' =>
 	    [ sub { }, 0, qr/\AIf n\d died now: n\d in about .*, 0 bytes at\s+risk\./ ],
 	'Why is it not n3?' =>
