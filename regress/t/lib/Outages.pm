@@ -36,10 +36,22 @@ sub start
 {
 	my ($class, $t, $ledger) = @_;
 
+	# An earlier gap must not reach into the time that is compared.
+	$ledger->wait_more(1, 120) or die "the clients cannot write\n";
 	return bless { t => $t, ledger => $ledger, since => Time::HiRes::time,
 	    epoch => $t->agreed->{epoch},
 	    known => { map { $_->{time} => 1 } recorded($t, $t->primary) } },
 	    $class;
+}
+
+# An outage that ended just before the start is recorded only after it.
+sub is_earlier
+{
+	my ($self, $outage) = @_;
+	my $began = $outage->{time} - $self->{since};
+
+	return $began < -0.5 && $began > -600 &&
+	    $began + $outage->{outage_ms} / 1000 < AGENT_DELAY;
 }
 
 # Returns the outages that have been recorded since the start.
@@ -49,7 +61,8 @@ sub added
 	my $t = $self->{t};
 
 	return grep { !$self->{known}{$_->{time}} &&
-	    ($_->{epoch} // ~0) > $self->{epoch} } recorded($t, $t->primary);
+	    (defined $_->{epoch} ? $_->{epoch} > $self->{epoch} :
+	    !$self->is_earlier($_)) } recorded($t, $t->primary);
 }
 
 # Returns the times between two acknowledged commits, as [FROM, TO] in Unix time.
