@@ -129,7 +129,7 @@ subtest 'the page' => sub {
 	my $window = $t->ctl_json(qw(backup list))->{data}{repositories}[0]{windows}[0];
 	my $from = strftime('%F %T', gmtime POSIX::ceil($window->{from_us} / 1e6));
 
-	$t->shows('#backups', qr/^\Q$place\E Any point in time from $from to \d.* 1 backup,/,
+	$t->shows('#backups', qr/^\Q$place\E Any point in time from $from UTC to \d.* 1 backup,/,
 	    'what can be restored, as backup list has it');
 	$t->shows('#backups', qr/Last successful restore test: \d/, '... and its test');
 	$t->is_tidy('with backups');
