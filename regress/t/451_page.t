@@ -78,8 +78,8 @@ subtest 'a healthy cluster' => sub {
 	$t->shows('#next', qr/Failover .*n[23]/, 'who would take over');
 	$t->answers_fit('healthy');
 	$t->is_tidy('healthy');
-	$browser->js('document.querySelector("h1").style.marginBottom = "-25px"');
-	ok(@{$t->overlaps}, 'an overlap would be found');
+	ok(@{$t->overlaps('document.querySelector("h1").style.marginBottom = '
+	    . '"-25px";')}, 'an overlap would be found');
 	$browser->js('document.querySelector("h1").style.marginBottom = ""');
 
 	$browser->press($_) for qw(Tab Enter);

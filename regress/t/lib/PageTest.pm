@@ -103,7 +103,8 @@ sub shows
 	return like($text, $pattern, $name);
 }
 
-sub overlaps { return $_[0]->browser->js($OVERLAPS) }
+# A script that is given runs first, with no refresh of the page in between.
+sub overlaps { return $_[0]->browser->js(($_[1] // '') . $OVERLAPS) }
 
 # Tests the layout at three widths.  At 900 pixels the diagram of the nodes has
 # the least space on its right.
