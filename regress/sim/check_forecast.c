@@ -157,6 +157,16 @@ is_as_good(const struct forecast *forecast, uint32_t before, uint32_t promoted)
 	const struct member *named = state_member(sim.truth,
 	    forecast->member_id);
 
+	/*
+	 * The forecast assumes that the release of the lease clears every voter.
+	 * If the lease has to expire instead, the crashed primary is back in time
+	 * to be a candidate.  failover(7) names this limit.
+	 */
+	if (named != NULL && promoted == before &&
+	    state_waits_for_lease(sim.truth) &&
+	    state_reign(sim.truth)->record.seal_ms >=
+		sim.truth->settings.lease_ms)
+		return true;
 	if (member == NULL || named == NULL || promoted == before ||
 	    member->no_failover || member->maintenance_us != 0)
 		return false;
