@@ -7,7 +7,10 @@
 #include "net/control.h"
 #include "net/settle.h"
 
-/* An agent that stands still must not hold up a command that has succeeded. */
+/*
+ * Timeout for one status request, so that a hung agent cannot block a command
+ * that has already succeeded.
+ */
 #define ANSWER_MS 3000
 
 static json_t *

@@ -19,7 +19,10 @@
 #define QUIET_MS  1000 /* shortest time before each line of progress */
 #define LINE_SIZE 1024
 
-/* Returns the text of the first warning that is to be awaited, or NULL. */
+/*
+ * Returns the text of the first warning about work in progress that began with
+ * the command or concerns its node, or NULL if there is none.
+ */
 static const char *
 find_awaited(const struct settle *settle, const json_t *status)
 {

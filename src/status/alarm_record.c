@@ -95,7 +95,10 @@ alarm_record_load(struct alarms *alarms)
 	start_io(alarms, NULL);
 }
 
-/* The file is not written before it has been read, as it may be newer. */
+/*
+ * Writes alarm.json, but only after the agent has read that file, which may
+ * hold a newer record than the one in memory.
+ */
 static void
 save(struct alarms *alarms)
 {

@@ -32,7 +32,10 @@ struct status_progress status_progress_since(const struct status *s,
  * restart causes, or of the moment in which any interruption ends.
  */
 struct status_progress status_progress_of_interruption(const struct status *s);
-/* Returns the progress of work that follows every start of a primary. */
+/*
+ * Tells whether the primary started so recently that standbys may still be
+ * connecting.
+ */
 struct status_progress status_progress_of_primary(const struct status *s);
 /* Returns the progress of a standby on its way to following the primary. */
 struct status_progress status_progress_of_standby(const struct status *s,

@@ -127,7 +127,7 @@ forecast_give_reason(const struct imagined *cluster, uint8_t obstacle,
 	const size_t size = sizeof(forecast->reason);
 	char list[LIST_MAX];
 
-	/* Without a standby, removing any other obstacle would not help. */
+	/* If there is no standby at all, that is the reason to give the user. */
 	if (!has_standby(cluster) && obstacle != OBSTACLE_PAUSED)
 		obstacle = OBSTACLE_NO_STANDBY;
 	forecast->obstacle = obstacle;
