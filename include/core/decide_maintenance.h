@@ -17,5 +17,10 @@
  * keep its lease then.
  */
 bool decide_majority_is_leaving(const struct decide_input *input);
+/*
+ * The same, but a voter that has not reported since the election does not count
+ * as staying.  It may have shut down before the election.
+ */
+bool decide_majority_may_be_leaving(const struct decide_input *input);
 
 #endif

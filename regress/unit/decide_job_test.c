@@ -432,6 +432,21 @@ test_shutdowns(void)
 	is_int(decide_successor(&w.input), 0, "and it has no other successor");
 }
 
+/* n1 and n2 have reported to a new coordinator, and n1 is shutting down. */
+static void
+test_shutdown_after_election(void)
+{
+	cluster_start(3);
+	view_reset(&w.view, w.now);
+	report_of(1)->leaving = true;
+	say(2);
+	primary_dies();
+	ok(wanted() != CMD_SEAL,
+	    "a primary that shuts down is not replaced while n3 may be gone");
+	say(3);
+	is_int(wanted(), CMD_SEAL, "but it is once n3 has reported");
+}
+
 /* Nothing is stopped for one that does not answer at that very moment. */
 static void
 test_target_must_answer(void)
@@ -855,6 +870,7 @@ main(void)
 	test_scheduled();
 	test_switchover_fails();
 	test_shutdowns();
+	test_shutdown_after_election();
 	test_target_must_answer();
 	test_target_gone_in_pause();
 	test_another_goes_on();

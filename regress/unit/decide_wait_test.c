@@ -1,8 +1,9 @@
 /*
  * decide_wait_test.c - which nodes the coordinator counts before a seal, and
- * how long it waits for a requested node during a seal.
+ * how long it waits for a requested or a better node during a seal.
  */
 #include "cluster.h"
+#include "core/tags.h"
 
 /* Cuts off n1 and n3 of five nodes; n3 last reports later_ms after n1. */
 static void
@@ -144,6 +145,33 @@ test_named_given_up(void)
 	is_int(promoted(), 1, "nor any after a failed promotion");
 }
 
+/* n2 and n4 are enough for a promotion, but n3 has the higher priority. */
+static void
+test_better_awaited(void)
+{
+	cluster_start(4);
+	set_tag(3, TAG_PRIORITY, 5);
+	sync_begin(1, 2, 0);
+	sync_done();
+	primary_dies();
+	carry_out(CMD_SEAL);
+	new_phase();
+	pass_ms(150);
+	keep_seal(2, 1, HERE);
+	keep_seal(4, 1, HERE);
+	report_of(3)->promise = 2;
+	report_of(3)->receive_lsn = report_of(3)->replay_lsn = LSN(HERE);
+	say(3);
+	ok(wanted() == CMD_NONE &&
+		strstr(w.trace.text, "n3 would rank above n2") != NULL,
+	    "a standby that would rank higher is waited for");
+	pass_ms(151);
+	say(2);
+	say(3);
+	say(4);
+	is_int(promoted(), 2, "but only briefly");
+}
+
 int
 main(void)
 {
@@ -151,5 +179,6 @@ main(void)
 	test_ordered_early();
 	test_named_awaited();
 	test_named_given_up();
+	test_better_awaited();
 	return done_testing();
 }

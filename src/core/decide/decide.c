@@ -217,7 +217,7 @@ row_primary_died(const struct facts *f, struct decision *d,
 		d->obstacle = OBSTACLE_PAUSED;
 		return false;
 	}
-	if (decide_majority_is_leaving(f->in)) {
+	if (decide_majority_may_be_leaving(f->in)) {
 		trace_add(trace, "-> no failover: " MAJORITY_IS_LEAVING);
 		return false;
 	}
@@ -375,7 +375,7 @@ wait_for_better(const struct facts *f, const struct candidate *best,
 	uint32_t better;
 
 	if (f->named_id != 0 || monotime_diff_ms(f->in->now,
-	    f->in->phase_since) > STANDBY_WAIT_MS)
+	    f->in->phase_since) > STANDBY_WAIT_MS || RULE_OFF("better-awaited"))
 		return false;
 	better = decide_better_unsealed(f, best);
 	if (better != 0)

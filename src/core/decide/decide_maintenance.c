@@ -13,8 +13,8 @@
 #include "core/space.h"
 #include "decide_internal.h"
 
-bool
-decide_majority_is_leaving(const struct decide_input *input)
+static bool
+leaves_no_majority(const struct decide_input *input, bool unknown_stays)
 {
 	const struct state *state = input->state;
 	const struct hearing *hearing = view_of(input->view,
@@ -28,11 +28,28 @@ decide_majority_is_leaving(const struct decide_input *input)
 			continue;
 		voters++;
 		hearing = view_of(input->view, state->members[i].id);
-		staying += hearing == NULL || (!hearing->report.leaving &&
-		    liveness_of(state, input->view, hearing->member_id,
-		    input->now) != LIVENESS_SILENT);
+		if (hearing == NULL)
+			staying += unknown_stays;
+		else
+			staying += !hearing->report.leaving &&
+			    liveness_of(state, input->view, hearing->member_id,
+			    input->now) != LIVENESS_SILENT;
 	}
 	return staying < quorum_majority(voters);
+}
+
+bool
+decide_majority_is_leaving(const struct decide_input *input)
+{
+	/* Every running member reports within `detect` of an election. */
+	return leaves_no_majority(input, monotime_diff_ms(input->now,
+	    input->view->since) < input->state->settings.detect_ms);
+}
+
+bool
+decide_majority_may_be_leaving(const struct decide_input *input)
+{
+	return leaves_no_majority(input, false);
 }
 
 /* May it lead at all, and is it there to do so? */
