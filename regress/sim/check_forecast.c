@@ -158,9 +158,9 @@ is_as_good(const struct forecast *forecast, uint32_t before, uint32_t promoted)
 	    forecast->member_id);
 
 	/*
-	 * The forecast assumes that the release of the lease clears every voter.
-	 * If the lease has to expire instead, the crashed primary is back in time
-	 * to be a candidate.  failover(7) names this limit.
+	 * The modelled network lets a release overtake the last renewal, and that
+	 * voter then waits for the lease to expire.  The crashed primary is back
+	 * by then, and is a candidate.
 	 */
 	if (named != NULL && promoted == before &&
 	    state_waits_for_lease(sim.truth) &&
