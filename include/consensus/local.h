@@ -60,6 +60,8 @@ struct wal_link {
 	/* the peer was told not to follow this node */
 	bool rejected;
 	bool compare_due;
+	/* tail arrived before this node was the primary, and awaits that */
+	bool postponed;
 	/* result of comparing tail with the local WAL (enum wal_match) */
 	uint8_t match;
 

@@ -131,6 +131,12 @@ bool wal_memory_went_back(const struct wal_memory *memory,
  */
 bool wal_memory_may_send(const struct wal_memory *memory,
     const struct state *state, struct position end);
+/*
+ * Returns true if a running standby must have its WAL compared before it streams.
+ * end is 0 if the agent was restarted and does not know where the WAL ends.
+ */
+bool wal_memory_needs_verdict(const struct wal_memory *memory,
+    const struct state *state, struct position end);
 
 /*
  * Returns true if this node must compare its WAL with the standbys' WAL even

@@ -101,6 +101,12 @@ static const struct {
 	    "standby_machine_reverted" },
 	{ "late-standby-kept", "a standby with other WAL does not stream",
 	    "late_standby" },
+	{ "early-record-compared", "... also if the primary is not ready to tell",
+	    "replaced_asks_early" },
+	{ "primary-link-awaited", "... or cannot be reached for a moment",
+	    "replaced_asks_early" },
+	{ "unknown-end-compared", "... or if its own agent has just restarted",
+	    "replaced_asks_early" },
 	{ "acknowledged-kept", "acknowledged commits are not rewound",
 	    "late_standby" },
 	{ "beyond-primary-kept", "... nor is WAL that the primary itself lost",
@@ -490,7 +496,7 @@ static const struct {
 	{ "accepted-when-heard", "a caller's link does not undo a removal",
 	    "removed_returns" },
 	{ "follow-when-met", "nobody is followed before the others were met",
-	    "seal_forgotten" },
+	    "replaced_asks_early" },
 
 	{ "lacks-wal", "a copy is replaced when the primary has none of the "
 	    "WAL that it needs", "rejoin_test" },
@@ -543,6 +549,8 @@ static const struct {
 	{ "gate-k", "... until k standbys", "gate_test" },
 	{ "gate-flushed", "... have flushed what was recovered", "gate_test" },
 	{ "gate-recovered", "... which must be known", "gate_test" },
+	{ "better-awaited", "a promotion waits briefly for a better standby",
+	    "forecast_slow_preferred" },
 	{ "forecast-majority", "a forecast does not count on a silent voter",
 	    "forecast_without_majority" },
 };

@@ -76,7 +76,7 @@
 	X(primary_reverted) X(primary_reverted_a_little)		\
 	X(witness_remembers) X(async_primary_reverted)			\
 	X(primary_replaced) X(deposed_replaced)				\
-	X(running_primary_reverted)					\
+	X(running_primary_reverted) X(replaced_asks_early)		\
 	X(standby_reverted) X(standby_half_restored)			\
 	X(reverted_standby_is_closed) X(primary_on_another_timeline)	\
 	X(standby_machine_reverted) X(all_reverted) X(late_standby)	\
@@ -139,6 +139,7 @@
 	X(links_of_older_agents) X(loss_after_last_heard)		\
 	/* scenario_forecast.c */					\
 	X(forecast_without_majority) X(forecast_timeouts)		\
+	X(forecast_slow_preferred)					\
 	/* scenario_copy.c */						\
 	X(copy_of_two) X(copies_of_three) X(copies_in_place)		\
 	X(copies_required)						\

@@ -71,3 +71,25 @@ scenario_forecast_timeouts(void)
 {
 	sweep(3, timeouts);
 }
+
+/*
+ * With async durability, the first standby to answer the seal could be promoted
+ * at once.  The forecast names the one with the higher priority, which is slower.
+ */
+void
+scenario_forecast_slow_preferred(void)
+{
+	struct forecast forecast;
+	struct node *preferred;
+
+	world(3, DURABILITY_ASYNC, FAILOVER_WAIT_SEAL);
+	preferred = spare_standby();
+	tag(preferred, TAG_PRIORITY, 5);
+	sim.clients_rest = true;
+	run_ms(3000);
+	node_freeze_agent(preferred, 60 * MS);
+	(void)check_forecast_of(false, &forecast);
+	expect(primary() == preferred, "the higher priority is promoted");
+	sim.clients_rest = false;
+	end_well();
+}

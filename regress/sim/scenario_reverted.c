@@ -262,6 +262,80 @@ scenario_primary_replaced(void)
 }
 
 /*
+ * Leaves the primary off, with a little WAL of its own, and returns at the
+ * moment when the successor is read-write.
+ */
+static struct node *
+replace_during_failover(struct node *successor, bool stopped_cleanly)
+{
+	struct node *old = primary();
+
+	sim.conflict_expected = true;
+	tag(successor, TAG_PRIORITY, 5);
+	snapshot_take(old);
+	run_ms(STORED_MS);
+	sim.clients_rest = true;
+	run_ms(500);
+	node_crash_host(old);
+	snapshot_revert_data(old);
+	write_by_hand(&old->pgdisk, 0);
+	if (stopped_cleanly) {
+		old->pgdisk.shut_down = true;
+		old->pgdisk.shutdown_lsn = wal_lsn(old->pgdisk.flushed);
+	}
+	while (!sim.failed && sim.now < 90 * SECOND &&
+	    successor->pg.run != PG_OPEN)
+		run_ms(1);
+	return old;
+}
+
+/* The subject's PostgreSQL can reach the primary, but its agent cannot. */
+static bool
+passes_unless_between_agents(struct net_message *m)
+{
+	const uint32_t a = subject->index, b = primary()->index;
+
+	return m->kind > NET_RESET ||
+	    !((m->from == a && m->to == b) || (m->from == b && m->to == a));
+}
+
+enum {
+	PRIMARY_UNAWARE, /* it has not heard that its epoch is open */
+	PRIMARY_UNREACHABLE,
+	OWN_AGENT_RESTARTS, /* before it has stored the verdict */
+	EARLY_WAYS
+};
+
+/* The replaced node could stream before the primary has compared its WAL. */
+static void
+replaced_asks_early(uint32_t way)
+{
+	struct node *old, *successor;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	successor = spare_standby();
+	old = replace_during_failover(successor, way != OWN_AGENT_RESTARTS);
+	subject = old;
+	if (way == PRIMARY_UNREACHABLE)
+		sim.script = passes_unless_between_agents;
+	else
+		deafen(successor);
+	node_boot_host(old);
+	until(is_open, 2000, "the epoch to open");
+	/* A new agent waits two seconds for its peers in any case. */
+	run_ms(way == PRIMARY_UNREACHABLE ? 3000 : 200);
+	sim.script = NULL;
+	expect_kept(old);
+	end_well();
+}
+
+void
+scenario_replaced_asks_early(void)
+{
+	sweep(EARLY_WAYS, replaced_asks_early);
+}
+
+/*
  * The primary can no longer start read-write, because its epoch is sealed or it
  * has released its lease.  It is then reverted and run by hand until it has the
  * most WAL.  It boots before, with or after one standby.

@@ -84,6 +84,10 @@ test_went_back(void)
 	ok(!wal_memory_may_send(&memory, &w.state, AT(1, EARLY)) &&
 		wal_memory_may_send(&memory, &w.state, AT(1, LATE)),
 	    "nobody streams from a node that went back");
+	ok(wal_memory_needs_verdict(&memory, &w.state, AT(1, EARLY)) &&
+		wal_memory_needs_verdict(&memory, &w.state, AT(0, 0)) &&
+		!wal_memory_needs_verdict(&memory, &w.state, AT(1, LATE)),
+	    "WAL that went back, or whose end is unknown, is compared first");
 	memory.conflict_end = LSN(LATE);
 	ok(!wal_memory_may_send(&memory, &w.state, AT(1, LATE)),
 	    "nor from one whose WAL conflicts");

@@ -247,6 +247,14 @@ wal_memory_may_send(const struct wal_memory *memory, const struct state *state,
 		!wal_memory_went_back(memory, state, end));
 }
 
+bool
+wal_memory_needs_verdict(const struct wal_memory *memory,
+    const struct state *state, struct position end)
+{
+	return wal_memory_went_back(memory, state, end) ||
+	    (end.epoch == 0 && !RULE_OFF("unknown-end-compared"));
+}
+
 /* ---- WAL that must not be rewound ---- */
 
 /*

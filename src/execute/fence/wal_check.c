@@ -103,6 +103,15 @@ may_still_greet(const struct server *server, const struct agent_link *link)
 	    GREETING_WAIT_MS;
 }
 
+/* Returns true if the primary's agent may yet compare this node's WAL. */
+static bool
+may_get_verdict(const struct server *server, const struct agent_link *primary)
+{
+	if (primary == NULL || may_still_greet(server, primary))
+		return !RULE_OFF("primary-link-awaited");
+	return primary->wal.understands;
+}
+
 static bool
 is_patient(const struct server *server)
 {
@@ -304,6 +313,9 @@ judge_standby(struct server *server, const struct order *order, bool follows)
 	    (may_still_greet(server, primary) ||
 		(primary->wal.understands && primary->wal.verdict_due)))
 		return START_WAITS;
+	if (is_patient(server) && follows && primary == NULL &&
+	    wal_check_went_back(server) && may_get_verdict(server, primary))
+		return START_WAITS;
 	if (note_going_back(server))
 		server->wal.went_back = true;
 	return START_ALLOWED;
@@ -377,9 +389,12 @@ wal_check_may_follow(struct server *server, const struct order *order,
 {
 	const struct agent_link *primary = wal_compare_primary_link(server);
 
-	return !wal_check_went_back(server) || primary == NULL ||
-	    !primary->wal.understands || order_age_ms >= ANSWER_WAIT_MS ||
-	    (primary->wal.agreed && primary->wal.sent_epoch == order->epoch);
+	return !wal_memory_needs_verdict(&server->local->wal_memory,
+		   &server->local->state, server->wal.end) ||
+	    !may_get_verdict(server, primary) ||
+	    order_age_ms >= ANSWER_WAIT_MS ||
+	    (primary != NULL && primary->wal.agreed &&
+		primary->wal.sent_epoch == order->epoch);
 }
 
 /* ---- the report ---- */

@@ -340,6 +340,22 @@ ask_for_tails(struct server *server)
 	}
 }
 
+static void
+plan_comparison(struct server *server, struct agent_link *link)
+{
+	link->wal.compare_due = should_contain(server, &link->wal.tail);
+	link->wal.postponed = !link->wal.compare_due && !has_resumed(server) &&
+	    !RULE_OFF("early-record-compared");
+	/*
+	 * A standby may learn that the epoch is open before its primary does.
+	 * Any verdict would let that standby stream, so it gets none yet.
+	 */
+	if (link->wal.postponed && server->order->kind == ORDER_PROMOTE)
+		return;
+	if (!link->wal.compare_due)
+		send_verdict(server, link, WAL_MATCH_UNKNOWN);
+}
+
 void
 wal_compare_turn(struct server *server)
 {
@@ -354,10 +370,12 @@ wal_compare_turn(struct server *server)
 	    !start->read)
 		begin_read(server, NULL, false);
 	for (i = 0; i < local->link_count && !server->wal.reading; i++) {
-		const struct agent_link *link = &local->links[i];
+		struct agent_link *link = &local->links[i];
 
 		if (link->member_id == 0)
 			continue;
+		if (link->wal.postponed && has_resumed(server))
+			plan_comparison(server, link);
 		if (link->wal.compare_due)
 			begin_read(server, link, true);
 		else if (link->wal.question != 0 ||
@@ -377,9 +395,7 @@ take_tail(struct server *server, struct agent_link *link,
 	link->wal.tail = message->tail;
 	link->wal.tail_known = true;
 	link->wal.match = WAL_MATCH_UNKNOWN;
-	link->wal.compare_due = should_contain(server, &message->tail);
-	if (!link->wal.compare_due)
-		send_verdict(server, link, WAL_MATCH_UNKNOWN);
+	plan_comparison(server, link);
 }
 
 static void
