@@ -152,6 +152,21 @@ call
 	return ($out, $err);
 }
 
+# For a moment after each log entry, an agent takes an unknown name for a member
+# that it has not heard of yet.  This repeats the call until that has passed.
+sub
+call_when_current
+{
+	my @arguments = @_;
+	my @answer;
+
+	$t->wait_until(sub {
+		@answer = call(@arguments);
+		return 1 == (() = frames($answer[0]));
+	}, 10, 'an agent that is up to date');
+	return @answer;
+}
+
 sub log_of { return slurp($_[0]->state_dir . '/failoverd.log') }
 
 # Everything that nobody outside may learn, to be looked for.
@@ -261,7 +276,9 @@ refused
 
 	subtest "$what, at " . $node->name => sub {
 		my $before = length log_of($node);
-		my ($bytes, $err) = call($node, $said, @options);
+		my ($bytes, $err) = $what =~ /no member/ ?
+		    call_when_current($node, $said, @options) :
+		    call($node, $said, @options);
 		my @frames = frames($bytes);
 		is_deeply([ map { $_->[0] } @frames ], [ REFUSED ],
 		    'the refusal is the only frame') or diag($err);
@@ -367,7 +384,7 @@ subtest 'many who say nothing' => sub {
 	    "127.0.0.1:$n1->{agent_port}") } 1 .. 200;
 	is(scalar(grep { defined } @sockets), 200, '200 connections');
 	ok($ledger->wait_more(20, 20), 'the client goes on');
-	my ($bytes) = call($n1, hello('n9'), @outsider);
+	my ($bytes) = call_when_current($n1, hello('n9'), @outsider);
 	is_deeply([ map { $_->[0] } frames($bytes) ], [ REFUSED ],
 	    'who introduces itself is still answered');
 };
