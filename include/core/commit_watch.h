@@ -56,6 +56,11 @@ struct commit_watch {
 	int64_t before_wait_ms, wait_ms;
 	uint8_t wait_cause;
 	uint8_t standbys_needed; /* by the setting that is in effect */
+
+	lsn_t replicated; /* highest position that any standby has flushed */
+	/* last sample at which WAL reached a standby or none was waiting */
+	int64_t replicating_ms;
+	int64_t reconnected_ms; /* when WAL last flowed again after a stall */
 };
 
 struct time_bounds time_bounds_between(int64_t earliest, int64_t latest);

@@ -121,6 +121,28 @@ test_barriers(void)
 	    "refusals began after the primary began to serve");
 }
 
+static void
+test_port(void)
+{
+	uint64_t lsn = 300;
+
+	start();
+	facts.unreachable = true;
+	ok(sample(200, 200) && watch.cause == OUTAGE_UNREACHABLE,
+	    "a port that turns new connections away is an outage");
+	ok(!sample(300, 300), "even while the standbys go on streaming");
+
+	start();
+	(void)(sample(200, 100) || sample(200, 100) || sample(200, 100));
+	facts.unreachable = true;
+	ok(!sample(200, 100) && sample(300, 300) && watch.accepts,
+	    "a cut ends when the standbys are back, before the next probe");
+	while (watch.accepts && lsn++ < 1000)
+		(void)sample(lsn, lsn);
+	is_int(watch.cause, OUTAGE_UNREACHABLE,
+	    "probes that go on failing count again");
+}
+
 int
 main(void)
 {
@@ -128,5 +150,6 @@ main(void)
 	test_standbys();
 	test_stop();
 	test_barriers();
+	test_port();
 	return done_testing();
 }

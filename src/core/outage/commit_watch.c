@@ -12,6 +12,8 @@
 
 /* The age of a sample is rounded, so its time can differ by this much. */
 #define ROUNDING_MS 3
+/* The other nodes take up to this long to notice a change of the port. */
+#define PORT_DELAY_MS (REACH_CALM_MS + 2 * REACH_PROBE_MS)
 
 /* A reason why clients cannot commit, and the time since when. */
 struct obstacle {
@@ -87,6 +89,25 @@ follow_sync_setting(struct commit_watch *watch,
 		watch->standbys_needed = state->sync.k;
 }
 
+/* Notes when WAL reaches a standby again after it has reached none for a time. */
+static void
+follow_replication(struct commit_watch *watch, const struct report *own,
+    int64_t sample_ms)
+{
+	lsn_t flushed = { 0 };
+
+	for (uint32_t i = 0; i < own->walsender_count; i++)
+		if (own->walsenders[i].streaming)
+			flushed = lsn_max(flushed, own->walsenders[i].flush);
+	if (flushed.value <= watch->replicated.value &&
+	    flushed.value < own->flush_lsn.value)
+		return;
+	if (watch->sample_ms - watch->replicating_ms >= COMMIT_STALL_MS)
+		watch->reconnected_ms = sample_ms;
+	watch->replicated = lsn_max(watch->replicated, flushed);
+	watch->replicating_ms = sample_ms;
+}
+
 static void
 take_sample(struct commit_watch *watch, const struct commit_facts *facts,
     int64_t sample_ms)
@@ -95,6 +116,7 @@ take_sample(struct commit_watch *watch, const struct commit_facts *facts,
 	bool for_standby, advanced;
 
 	follow_sync_setting(watch, facts);
+	follow_replication(watch, facts->own, sample_ms);
 	acknowledged = acknowledged_by(facts, watch->standbys_needed);
 	for_standby = acknowledged.value < facts->own->flush_lsn.value;
 	advanced = acknowledged.value > watch->acknowledged.value;
@@ -177,7 +199,7 @@ find_stop(const struct commit_watch *watch, const struct commit_facts *facts)
  * tested only now and then, so such a fault may have begun a while ago.
  */
 static struct obstacle
-find_barrier(const struct commit_facts *facts)
+find_barrier(const struct commit_watch *watch, const struct commit_facts *facts)
 {
 	const struct report *own = facts->own;
 	const struct report_virtual_ip *ip = &own->more.virtual_ip;
@@ -186,9 +208,12 @@ find_barrier(const struct commit_facts *facts)
 		return obstacle_within(OUTAGE_STANDBY, facts, 0);
 	if (own->more.health.barred)
 		return obstacle_within(OUTAGE_REFUSED, facts, LOGIN_ROUND_MS);
-	if (facts->unreachable)
+	/* A standby that is back is newer evidence than a failed probe. */
+	if (facts->unreachable &&
+	    (watch->reconnected_ms == 0 ||
+		facts->now_ms - watch->reconnected_ms > PORT_DELAY_MS))
 		return obstacle_within(OUTAGE_UNREACHABLE, facts,
-		    REACH_CALM_MS + 2 * REACH_PROBE_MS);
+		    PORT_DELAY_MS);
 	if (facts->virtual_ip_used && ip->address[0] != '\0' &&
 	    (!ip->held || ip->no_listener))
 		return obstacle_within(OUTAGE_VIRTUAL_IP, facts, 0);
@@ -251,7 +276,7 @@ commit_watch_turn(struct commit_watch *watch, const struct commit_facts *facts)
 		watch->progressed = false;
 		return block(watch, obstacle, facts->now_ms);
 	}
-	obstacle = find_barrier(facts);
+	obstacle = find_barrier(watch, facts);
 	if (obstacle.cause != OUTAGE_UNKNOWN)
 		return block(watch, obstacle, facts->now_ms);
 	obstacle = find_wait(watch);
