@@ -60,7 +60,7 @@ struct wal_link {
 	/* the peer was told not to follow this node */
 	bool rejected;
 	bool compare_due;
-	/* tail arrived before this node was the primary, and awaits that */
+	/* compare the tail as soon as this node runs as the primary */
 	bool postponed;
 	/* result of comparing tail with the local WAL (enum wal_match) */
 	uint8_t match;

@@ -58,9 +58,9 @@ struct commit_watch {
 	uint8_t standbys_needed; /* by the setting that is in effect */
 
 	lsn_t replicated; /* highest position that any standby has flushed */
-	/* last sample at which WAL reached a standby or none was waiting */
+	/* time of the last sample that showed replication to be working */
 	int64_t replicating_ms;
-	int64_t reconnected_ms; /* when WAL last flowed again after a stall */
+	int64_t reconnected_ms; /* when stalled replication last resumed */
 };
 
 struct time_bounds time_bounds_between(int64_t earliest, int64_t latest);

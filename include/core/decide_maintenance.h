@@ -18,8 +18,8 @@
  */
 bool decide_majority_is_leaving(const struct decide_input *input);
 /*
- * The same, but a voter that has not reported since the election does not count
- * as staying.  It may have shut down before the election.
+ * Like decide_majority_is_leaving(), but assumes that a voter has shut down if
+ * it has not reported since the coordinator was elected.
  */
 bool decide_majority_may_be_leaving(const struct decide_input *input);
 

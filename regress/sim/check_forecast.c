@@ -158,9 +158,9 @@ is_as_good(const struct forecast *forecast, uint32_t before, uint32_t promoted)
 	    forecast->member_id);
 
 	/*
-	 * The modelled network lets a release overtake the last renewal, and that
-	 * voter then waits for the lease to expire.  The crashed primary is back
-	 * by then, and is a candidate.
+	 * The simulated network reorders messages, so a voter can receive the
+	 * last renewal of a lease after its release, and then waits for the lease
+	 * to expire.  By then the crashed primary is a candidate again.
 	 */
 	if (named != NULL && promoted == before &&
 	    state_waits_for_lease(sim.truth) &&

@@ -262,8 +262,8 @@ scenario_primary_replaced(void)
 }
 
 /*
- * Leaves the primary off, with a little WAL of its own, and returns at the
- * moment when the successor is read-write.
+ * Powers off the primary, reverts its data and adds one WAL record by hand.
+ * Returns the old primary as soon as the successor is read-write.
  */
 static struct node *
 replace_during_failover(struct node *successor, bool stopped_cleanly)
@@ -300,9 +300,9 @@ passes_unless_between_agents(struct net_message *m)
 }
 
 enum {
-	PRIMARY_UNAWARE, /* it has not heard that its epoch is open */
+	PRIMARY_UNAWARE, /* the new primary learns late that its epoch is open */
 	PRIMARY_UNREACHABLE,
-	OWN_AGENT_RESTARTS, /* before it has stored the verdict */
+	OWN_AGENT_RESTARTS, /* the old primary's agent forgets the verdict */
 	EARLY_WAYS
 };
 

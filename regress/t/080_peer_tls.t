@@ -152,8 +152,8 @@ call
 	return ($out, $err);
 }
 
-# For a moment after each log entry, an agent takes an unknown name for a member
-# that it has not heard of yet.  This repeats the call until that has passed.
+# For a moment after each log entry, an agent accepts a peer with an unknown name,
+# because that peer may be a new member.  This calls until the agent refuses.
 sub
 call_when_current
 {

@@ -41,7 +41,10 @@ leaves_no_majority(const struct decide_input *input, bool unknown_stays)
 bool
 decide_majority_is_leaving(const struct decide_input *input)
 {
-	/* Every running member reports within `detect` of an election. */
+	/*
+	 * A new coordinator has no reports at first.  A voter that has not
+	 * reported yet is assumed to be running until the detect timeout ends.
+	 */
 	return leaves_no_majority(input, monotime_diff_ms(input->now,
 	    input->view->since) < input->state->settings.detect_ms);
 }

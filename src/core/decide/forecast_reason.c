@@ -127,7 +127,7 @@ forecast_give_reason(const struct imagined *cluster, uint8_t obstacle,
 	const size_t size = sizeof(forecast->reason);
 	char list[LIST_MAX];
 
-	/* If there is no standby at all, that is the reason to give the user. */
+	/* The lack of any standby is reported in place of other obstacles. */
 	if (!has_standby(cluster) && obstacle != OBSTACLE_PAUSED)
 		obstacle = OBSTACLE_NO_STANDBY;
 	forecast->obstacle = obstacle;

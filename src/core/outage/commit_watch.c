@@ -12,7 +12,10 @@
 
 /* The age of a sample is rounded, so its time can differ by this much. */
 #define ROUNDING_MS 3
-/* The other nodes take up to this long to notice a change of the port. */
+/*
+ * The other nodes probe the primary's port only now and then.  They take up to
+ * this long to notice that the port has become unreachable, or reachable again.
+ */
 #define PORT_DELAY_MS (REACH_CALM_MS + 2 * REACH_PROBE_MS)
 
 /* A reason why clients cannot commit, and the time since when. */
@@ -89,7 +92,7 @@ follow_sync_setting(struct commit_watch *watch,
 		watch->standbys_needed = state->sync.k;
 }
 
-/* Notes when WAL reaches a standby again after it has reached none for a time. */
+/* Records when replication resumes after it had stalled for all standbys. */
 static void
 follow_replication(struct commit_watch *watch, const struct report *own,
     int64_t sample_ms)
@@ -208,7 +211,10 @@ find_barrier(const struct commit_watch *watch, const struct commit_facts *facts)
 		return obstacle_within(OUTAGE_STANDBY, facts, 0);
 	if (own->more.health.barred)
 		return obstacle_within(OUTAGE_REFUSED, facts, LOGIN_ROUND_MS);
-	/* A standby that is back is newer evidence than a failed probe. */
+	/*
+	 * If replication has just resumed, the primary's port works again, even
+	 * though the other nodes still report their earlier failed probes.
+	 */
 	if (facts->unreachable &&
 	    (watch->reconnected_ms == 0 ||
 		facts->now_ms - watch->reconnected_ms > PORT_DELAY_MS))

@@ -348,7 +348,8 @@ plan_comparison(struct server *server, struct agent_link *link)
 	    !RULE_OFF("early-record-compared");
 	/*
 	 * A standby may learn that the epoch is open before its primary does.
-	 * Any verdict would let that standby stream, so it gets none yet.
+	 * Even the verdict "unknown" would let that standby stream, so the
+	 * primary does not answer until its promotion is complete.
 	 */
 	if (link->wal.postponed && server->order->kind == ORDER_PROMOTE)
 		return;
