@@ -131,12 +131,27 @@ bool wal_memory_went_back(const struct wal_memory *memory,
  */
 bool wal_memory_may_send(const struct wal_memory *memory,
     const struct state *state, struct position end);
+
+/* How long a node waits for another agent that is connected and silent. */
+#define WAL_ANSWER_WAIT_MS 2000
+
+/* What the primary's agent has said about a standby's last WAL record. */
+enum wal_answer {
+	WAL_ANSWER_NO_LINK, /* the two agents are not connected */
+	WAL_ANSWER_PENDING,
+	WAL_ANSWER_SAME,     /* the primary has that record too */
+	WAL_ANSWER_OLD_AGENT /* the primary's agent is too old to compare */
+};
+
 /*
- * Returns true if a running standby must have its WAL compared before it streams.
- * end is 0 if the agent was restarted and does not know where the WAL ends.
+ * Returns true if a standby may be given its upstream.  A reverted standby may
+ * have WAL of its own, which streaming would overwrite, so the primary must
+ * compare that WAL first.  end is 0 if the standby's agent was restarted and
+ * does not know where the WAL ends.
  */
-bool wal_memory_needs_verdict(const struct wal_memory *memory,
-    const struct state *state, struct position end);
+bool wal_memory_may_follow(const struct wal_memory *memory,
+    const struct state *state, struct position end, enum wal_answer answer,
+    int64_t waited_ms);
 
 /*
  * Returns true if this node must compare its WAL with the standbys' WAL even

@@ -103,11 +103,16 @@ void wal_check_started(struct server *server);
 bool wal_check_went_back(const struct server *server);
 /*
  * Returns true if the running standby may be given its upstream.  A node whose
- * WAL has become shorter may also have accepted writes, so it briefly waits for
- * the primary's verdict on its WAL.
+ * WAL has become shorter may also have accepted writes, so it waits for the
+ * primary's verdict on its WAL.
  */
 bool wal_check_may_follow(struct server *server, const struct order *order,
     int64_t order_age_ms);
+/*
+ * Returns true if this standby was reverted and must stay without an upstream,
+ * because its agent has no link to the primary's agent.
+ */
+bool wal_check_awaits_link(struct server *server, const struct order *order);
 /* Forgets this node's WAL position before a deliberate rewind or clone. */
 void wal_check_forget(struct server *server);
 /*

@@ -103,7 +103,7 @@ static const struct {
 	    "late_standby" },
 	{ "early-record-compared", "... also if the primary is not ready to tell",
 	    "replaced_asks_early" },
-	{ "primary-link-awaited", "... or cannot be reached for a moment",
+	{ "primary-link-awaited", "... or cannot be reached",
 	    "replaced_asks_early" },
 	{ "unknown-end-compared", "... or if its own agent has just restarted",
 	    "replaced_asks_early" },
@@ -496,7 +496,7 @@ static const struct {
 	{ "accepted-when-heard", "a caller's link does not undo a removal",
 	    "removed_returns" },
 	{ "follow-when-met", "nobody is followed before the others were met",
-	    "replaced_asks_early" },
+	    "standby_half_restored" },
 
 	{ "lacks-wal", "a copy is replaced when the primary has none of the "
 	    "WAL that it needs", "rejoin_test" },

@@ -322,8 +322,7 @@ replaced_asks_early(uint32_t way)
 		deafen(successor);
 	node_boot_host(old);
 	until(is_open, 2000, "the epoch to open");
-	/* A new agent waits two seconds for its peers in any case. */
-	run_ms(way == PRIMARY_UNREACHABLE ? 3000 : 200);
+	run_ms(way == PRIMARY_UNREACHABLE ? 20000 : 200);
 	sim.script = NULL;
 	expect_kept(old);
 	end_well();

@@ -69,6 +69,33 @@ test_measure(void)
 	    "without synchronous standbys, the primary's own");
 }
 
+static bool
+may_follow(struct position end, enum wal_answer answer, int64_t waited_ms)
+{
+	return wal_memory_may_follow(&memory, &w.state, end, answer, waited_ms);
+}
+
+static void
+test_may_follow(void)
+{
+	start(1);
+	hear(1, LATE);
+	wal_memory_note_own(&memory, &w.state, 1, report_of(1));
+	ok(may_follow(AT(1, LATE), WAL_ANSWER_NO_LINK, 0),
+	    "a standby with all its WAL streams without the primary's answer");
+	ok(!may_follow(AT(1, EARLY), WAL_ANSWER_PENDING, 1999) &&
+		may_follow(AT(1, EARLY), WAL_ANSWER_SAME, 0),
+	    "a reverted standby waits until the primary has compared its WAL");
+	ok(!may_follow(AT(1, EARLY), WAL_ANSWER_NO_LINK, 3600000),
+	    "a reverted standby never streams while it cannot ask the primary");
+	ok(may_follow(AT(1, EARLY), WAL_ANSWER_PENDING, 2000) &&
+		may_follow(AT(1, EARLY), WAL_ANSWER_OLD_AGENT, 0),
+	    "a reverted standby streams if the primary cannot compare");
+	ok(!may_follow(AT(0, 0), WAL_ANSWER_NO_LINK, 1999) &&
+		may_follow(AT(0, 0), WAL_ANSWER_NO_LINK, 2000),
+	    "a standby whose end of WAL is unknown waits for two seconds");
+}
+
 static void
 test_went_back(void)
 {
@@ -84,10 +111,6 @@ test_went_back(void)
 	ok(!wal_memory_may_send(&memory, &w.state, AT(1, EARLY)) &&
 		wal_memory_may_send(&memory, &w.state, AT(1, LATE)),
 	    "nobody streams from a node that went back");
-	ok(wal_memory_needs_verdict(&memory, &w.state, AT(1, EARLY)) &&
-		wal_memory_needs_verdict(&memory, &w.state, AT(0, 0)) &&
-		!wal_memory_needs_verdict(&memory, &w.state, AT(1, LATE)),
-	    "WAL that went back, or whose end is unknown, is compared first");
 	memory.conflict_end = LSN(LATE);
 	ok(!wal_memory_may_send(&memory, &w.state, AT(1, LATE)),
 	    "nor from one whose WAL conflicts");
@@ -253,6 +276,7 @@ main(void)
 #endif
 	test_measure();
 	test_went_back();
+	test_may_follow();
 	test_rewind();
 	test_comparisons();
 	test_promotion();

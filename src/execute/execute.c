@@ -229,6 +229,10 @@ do_configure(struct execute *ex, const char *why)
 	if (wal_check_may_follow(ex->server, &ex->order,
 	    monotime_diff_ms(ex->local->now, ex->order_since)))
 		execute_configure(ex);
+	else if (wal_check_awaits_link(ex->server, &ex->order))
+		execute_result(ex, ORDER_RUNNING, "not streaming until the "
+		    "primary's agent is reachable and has compared this "
+		    "node's WAL with its own");
 }
 
 static void do_follow(struct execute *ex, const char *why)

@@ -248,11 +248,19 @@ wal_memory_may_send(const struct wal_memory *memory, const struct state *state,
 }
 
 bool
-wal_memory_needs_verdict(const struct wal_memory *memory,
-    const struct state *state, struct position end)
+wal_memory_may_follow(const struct wal_memory *memory,
+    const struct state *state, struct position end, enum wal_answer answer,
+    int64_t waited_ms)
 {
-	return wal_memory_went_back(memory, state, end) ||
-	    (end.epoch == 0 && !RULE_OFF("unknown-end-compared"));
+	const bool went_back = wal_memory_went_back(memory, state, end);
+
+	if (!went_back && (end.epoch != 0 || RULE_OFF("unknown-end-compared")))
+		return true;
+	if (went_back && answer == WAL_ANSWER_NO_LINK)
+		return RULE_OFF("primary-link-awaited");
+	/* The primary cannot compare a record whose segment it has recycled. */
+	return answer == WAL_ANSWER_SAME || answer == WAL_ANSWER_OLD_AGENT ||
+	    waited_ms >= WAL_ANSWER_WAIT_MS;
 }
 
 /* ---- WAL that must not be rewound ---- */

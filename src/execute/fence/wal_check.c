@@ -13,8 +13,6 @@
 #include "execute/lease_client.h"
 #include "lib/log.h"
 
-/* How long a start waits for another agent that is connected and silent. */
-#define ANSWER_WAIT_MS 2000
 /*
  * An agent that sends no WAL announcement within this time is assumed to run an
  * older release.
@@ -103,21 +101,12 @@ may_still_greet(const struct server *server, const struct agent_link *link)
 	    GREETING_WAIT_MS;
 }
 
-/* Returns true if the primary's agent may yet compare this node's WAL. */
-static bool
-may_get_verdict(const struct server *server, const struct agent_link *primary)
-{
-	if (primary == NULL || may_still_greet(server, primary))
-		return !RULE_OFF("primary-link-awaited");
-	return primary->wal.understands;
-}
-
 static bool
 is_patient(const struct server *server)
 {
 	return server->wal.start.asks &&
 	    monotime_diff_ms(server->local->now, server->wal.start.begun) <
-	    ANSWER_WAIT_MS;
+	    WAL_ANSWER_WAIT_MS;
 }
 
 static bool
@@ -313,9 +302,6 @@ judge_standby(struct server *server, const struct order *order, bool follows)
 	    (may_still_greet(server, primary) ||
 		(primary->wal.understands && primary->wal.verdict_due)))
 		return START_WAITS;
-	if (is_patient(server) && follows && primary == NULL &&
-	    wal_check_went_back(server) && may_get_verdict(server, primary))
-		return START_WAITS;
 	if (note_going_back(server))
 		server->wal.went_back = true;
 	return START_ALLOWED;
@@ -383,18 +369,40 @@ wal_check_went_back(const struct server *server)
 	    &server->local->state, server->wal.end);
 }
 
+static enum wal_answer
+answer_of(const struct server *server, const struct agent_link *primary,
+    uint64_t epoch)
+{
+	if (primary == NULL)
+		return WAL_ANSWER_NO_LINK;
+	if (primary->wal.agreed && primary->wal.sent_epoch == epoch)
+		return WAL_ANSWER_SAME;
+	return primary->wal.understands || may_still_greet(server, primary) ?
+	    WAL_ANSWER_PENDING :
+	    WAL_ANSWER_OLD_AGENT;
+}
+
 bool
 wal_check_may_follow(struct server *server, const struct order *order,
     int64_t order_age_ms)
 {
+	const struct local *local = server->local;
 	const struct agent_link *primary = wal_compare_primary_link(server);
+	const int64_t link_age_ms = primary == NULL ?
+	    order_age_ms :
+	    monotime_diff_ms(local->now, primary->up_since);
 
-	return !wal_memory_needs_verdict(&server->local->wal_memory,
-		   &server->local->state, server->wal.end) ||
-	    !may_get_verdict(server, primary) ||
-	    order_age_ms >= ANSWER_WAIT_MS ||
-	    (primary != NULL && primary->wal.agreed &&
-		primary->wal.sent_epoch == order->epoch);
+	return wal_memory_may_follow(&local->wal_memory, &local->state,
+	    server->wal.end, answer_of(server, primary, order->epoch),
+	    link_age_ms < order_age_ms ? link_age_ms : order_age_ms);
+}
+
+bool
+wal_check_awaits_link(struct server *server, const struct order *order)
+{
+	return order->kind == ORDER_FOLLOW &&
+	    wal_compare_primary_link(server) == NULL &&
+	    !wal_check_may_follow(server, order, WAL_ANSWER_WAIT_MS);
 }
 
 /* ---- the report ---- */

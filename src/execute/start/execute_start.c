@@ -320,6 +320,8 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 	start = execute_work_new(ex, TASK_START, sizeof(*start));
 	if (start == NULL)
 		return;
+	if (wal_check_awaits_link(ex->server, &ex->order))
+		upstream_id = 0;
 	start_fill(&start->work, &start->files, upstream_id, ssn);
 	start->files.standby = start->files.new_timeline = standby;
 	start->work.outlasts_order = true;
