@@ -84,7 +84,4 @@ struct store_save_task {
 	size_t len;
 };
 
-/* CRC-32C (Castagnoli), as in the file's header. */
-uint32_t store_crc(const void *bytes, size_t len);
-
 #endif

@@ -43,6 +43,12 @@ struct rejoin_found {
 
 enum rejoin rejoin_plan(const struct state *state,
 	    const struct rejoin_wal *wal, struct rejoin_found *found);
+/*
+ * Returns true if a crashed primary, whose WAL on disk ends there, needs no crash
+ * recovery before its plan is made.
+ */
+bool	rejoin_skips_recovery(const struct state *state,
+	    const struct rejoin_wal *wal);
 
 /*
  * The epoch whose WAL that is; 0 = none of the ledger: another timeline, or

@@ -197,6 +197,13 @@ struct report_stall {
 	bool lease_ran_out;	/* and therefore the guard killed PostgreSQL */
 };
 
+/* How far a node is on its way back to streaming. */
+struct report_rejoin {
+	uint8_t phase;		/* enum rejoin_phase */
+	uint64_t done_bytes, total_bytes;	/* of this phase; 0 = not known */
+	uint32_t elapsed_ms;
+};
+
 /* How much WAL the primary wrote just before this node last heard from it. */
 struct report_writing {
 	uint64_t bytes;
@@ -289,7 +296,7 @@ struct report_padding {
 	X(4, health)							\
 	/* 5: disks */							\
 	X(5, stall)							\
-	/* 6: rewinds and copies */					\
+	X(6, rejoin)							\
 	/* 7 and above: everything else */				\
 	X(7, writing)							\
 	X(8, configuration)						\

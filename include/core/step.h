@@ -34,7 +34,7 @@
 	X(STEP_CONFIGURE, "set the upstream and reload")		\
 	X(STEP_FOLLOW, "stream")					\
 	X(STEP_RENEW, "wait for permission to rewind")			\
-	X(STEP_REWIND, "pg_rewind")					\
+	X(STEP_REWIND, "rewind")					\
 	X(STEP_JUDGE_REWIND, "check what the interrupted rewind changed") \
 	X(STEP_ASK_CLONE, "wait to be cloned again")			\
 	X(STEP_RECLONE, "copy the data directory again")		\

@@ -86,9 +86,8 @@ struct rewind_work {
 	struct unarchived_keep keep;
 	/* Results of the task.  If any is set, no marker was written. */
 	bool unasked; /* the source did not answer */
-	/* the source's pg_control has another timeline */
+	/* the source is on another timeline */
 	bool early;
-	char foreign[CONF_PATH_MAX]; /* a directory that prevents a rewind */
 };
 
 /*
@@ -137,9 +136,7 @@ struct spawn {
 	bool staged;
 	/* for SPAWN_DELTA; see postgres_delta_child() */
 	const char *like;
-	bool every_byte; /* SPAWN_VERIFY reads every byte */
-	/* If true, pg_rewind may fetch missing WAL with restore_command. */
-	bool restores;
+	bool every_byte;     /* SPAWN_VERIFY reads every byte */
 	const char *command; /* for SPAWN_BACKUP and SPAWN_PUSH */
 	const struct backup_order *order;
 	const char *archive_program; /* for SPAWN_PUSH */

@@ -21,6 +21,10 @@
 const char *progress_format(uint64_t done_bytes, uint64_t total_bytes,
 	    int64_t elapsed_ms, char text[PROGRESS_TEXT_MAX]);
 
+/* Returns -1 until the time follows from the rate so far. */
+int64_t	progress_seconds_left(uint64_t done_bytes, uint64_t total_bytes,
+	    int64_t elapsed_ms);
+
 /* 0 to 100, -1 while the total is not known. */
 int	progress_percent(uint64_t done_bytes, uint64_t total_bytes);
 

@@ -129,6 +129,8 @@ struct postgres_control {
 	lsn_t checkpoint_lsn, redo_lsn, min_recovery_lsn;
 	lsn_t shutdown_end_lsn;		/* end of a shutdown checkpoint record
 					 * of a primary; 0 otherwise */
+	lsn_t crash_end_lsn;		/* end of a crashed primary's WAL, if
+					 * postgres_read_crash_end() found it */
 	bool checksums, wal_log_hints;
 	uint64_t segment_bytes, page_bytes;	/* of WAL */
 	/* settings of the primary that wrote the WAL; a standby with less
@@ -139,6 +141,10 @@ struct postgres_control {
 /* No pg_control: 0 with exists = false. */
 int	postgres_read_control(const struct postgres *pg,
 	    struct postgres_control *control, char *errmsg);
+
+/* Reads from pg_wal where the WAL of a crashed primary ends.  [worker] */
+void	postgres_read_crash_end(const struct postgres *pg,
+	    struct postgres_control *control);
 
 /* initdb with checksums, SCRAM, UTF-8, -U superuser.  [worker] */
 int	postgres_initdb(const struct postgres *pg, char *errmsg);
@@ -443,7 +449,7 @@ int	postgres_timeline_begin(const struct postgres *pg, uint32_t timeline,
 
 /*
  * argv of the children that take long: pg_basebackup with the passfile in its
- * environment (env is a NULL-terminated list), pg_rewind, pg_verifybackup.
+ * environment (env is a NULL-terminated list), a rewind, pg_verifybackup.
  * Progress lines are parsed by postgres_parse_progress().  What a copy leaves
  * behind when it fails is the caller's to remove.
  */
@@ -488,24 +494,24 @@ int	postgres_delta_child(const struct postgres *pg, const char *program,
 int	postgres_verify_child(const struct postgres *pg, bool every_byte,
 	    struct postgres_child *child, char *errmsg);
 /*
- * The timeline of the last checkpoint of another server, which pg_rewind takes
- * for that of all its WAL.  Needs the passfile.  [worker]
+ * The timeline on which another server writes; 0 if it is in recovery.  Needs
+ * the passfile.  [worker]
  */
 int	postgres_source_timeline(const struct postgres *pg, const char *host,
 	    const char *port, uint32_t *timeline, char *errmsg);
 /*
  * WAL that is no longer in the data directory comes by restore_command, "" =
- * from nowhere; every file has a deadline.  For pg_rewind alone it is written
- * to STATE_DIR/rewind.conf; before PostgreSQL 14 nothing is.  [worker]
+ * from nowhere; every file has a deadline.  For rewinds alone it is written
+ * to STATE_DIR/rewind.conf.  [worker]
  */
 int	postgres_write_rewind_conf(const struct postgres *pg,
 	    const char *restore_command, char *errmsg);
-/* restores: there is such a file. */
-int	postgres_rewind_child(const struct postgres *pg, const char *host,
-	    const char *port, bool restores, struct postgres_child *child,
+/* program is the path of failover-copy, which stages the rewind; stage.h. */
+int	postgres_rewind_child(const struct postgres *pg, const char *program,
+	    const struct postgres_copy *copy, struct postgres_child *child,
 	    char *errmsg);
-bool	postgres_rewind_restores(const struct postgres *pg,
-	    const char *restore_command);
+/* Changes a command from postgres_delta_child() to use the staging area. */
+int	postgres_stage_copy(struct postgres_child *child, char *errmsg);
 bool	postgres_parse_progress(const char *line, uint64_t *done_bytes,
 	    uint64_t *total_bytes);
 

@@ -27,7 +27,6 @@ struct wal_page_header {
 };
 
 struct wal_walk {
-	uint32_t table[256];
 	uint32_t left; /* unread bytes of the current record */
 	/*
 	 * header bytes read; UINT32_MAX if the record started before the first

@@ -5,7 +5,6 @@
  * records without page headers or padding.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/backup/program/wal/wal_decode.c"
 #include "../../src/backup/program/wal/wal_drops.c"
 #include "../../src/backup/program/wal/wal_image.c"
 #include "../../src/backup/program/wal/wal_rows.c"

@@ -245,6 +245,8 @@ fetched(struct sim_event *event)
 	else
 		memset(disk, 0, sizeof(*disk));
 	take_from(disk, &child->source->pgdisk);
+	/* A rewind leaves a stopped standby, unless it has compared all files. */
+	disk->shut_down = rewinds && disk->flushed % 4 != 0;
 	if (disk == &node->pgdisk)
 		model_archive_replaced(node);
 	node->pgdisk.broken = true;
@@ -277,7 +279,8 @@ connected(struct sim_event *event)
 		check_overwritten(node);
 	}
 	plan(node, sim_delay(400 * MS, 4 * SECOND), fetched);
-	spawn->line(spawn->arg, "need to copy 1 MB", true);
+	spawn->line(spawn->arg, "failover-copy: fetching data from the source",
+	    true);
 }
 
 static void

@@ -302,6 +302,8 @@ read_control(const struct pg_disk *disk, struct postgres_control *control)
 	control->min_recovery_timeline = disk->min_recovery_timeline;
 	control->min_recovery_lsn = lsn_of(disk->min_recovery);
 	control->shutdown_end_lsn.value = disk->shutdown_lsn;
+	if (!disk->shut_down && !disk->standby_signal && !disk->backup_label)
+		control->crash_end_lsn.value = lsn_of(disk->flushed).value;
 	snprintf(control->state, sizeof(control->state), "%s",
 	    disk->shut_down ?
 		(disk->standby_signal ? "shut down in recovery" : "shut down") :
@@ -332,6 +334,9 @@ model_server_task(struct node *node, struct task *task)
 	case TASK_READ_CONTROL:
 		read_control(&node->pgdisk,
 		    &((struct control_work *)task)->control);
+		if (node->hides_crash_end)
+			((struct control_work *)task)->control.crash_end_lsn =
+			    (lsn_t){ 0 };
 		break;
 	case TASK_KEEP_KILL_TIME:
 		memcpy(node->kill_time, ((struct kill_time_work *)task)->text,

@@ -116,6 +116,7 @@
 	/* scenario_rejoin.c */						\
 	X(cloned_once) X(promoted_by_hand) X(same_number) X(same_number_sealed)	\
 	X(rewind_loses_source) X(rewind_agent_dies)			\
+	X(rewind_without_recovery)					\
 	X(reclone_breaks_off) X(reclone_ask) X(reclone_sealed)		\
 	X(rejoin_rules) X(damaged_standby) X(damaged_copy)		\
 	X(archive_goes_beyond) X(archive_helps)				\

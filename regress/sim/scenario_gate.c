@@ -34,7 +34,8 @@ has_its_port(void)
 /*
  * The primary of a pair is cut off with waiting commits and loses power.  It
  * returns when the other node is primary without a synchronous standby, which
- * proves nothing about the returning node's commits.
+ * proves nothing about the returning node's commits.  The agent cannot find the
+ * end of its WAL, so the node is recovered before it is rewound.
  */
 static void
 come_back_with_more(int durability)
@@ -48,6 +49,7 @@ come_back_with_more(int durability)
 	node_crash_host(lost);
 	until(is_led_alone, 15000, "the other one leads, and waits for nobody");
 	isolate(lost, false);
+	lost->hides_crash_end = true;
 	node_boot_host(lost);
 	until(is_gated, 30000, "it starts behind the gate");
 	expect(lost->pg.portless, "where clients find nobody, and go on");

@@ -229,6 +229,17 @@ is_rewound(void)
 	    lost->pg.receiver == RECEIVER_STREAMING;
 }
 
+/* A crash recovery would have left the data directory as that of a standby. */
+void
+scenario_rewind_without_recovery(void)
+{
+	come_back_diverged();
+	expect(!lost->pgdisk.shut_down && !lost->pgdisk.standby_signal,
+	    "the crashed primary is rewound without having been started");
+	until(is_rewound, 30000, "it streams");
+	end_well();
+}
+
 void
 scenario_rewind_agent_dies(void)
 {

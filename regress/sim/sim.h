@@ -442,7 +442,7 @@ struct node {
 	struct pg pg;
 	struct guard guard;
 	bool rewind_marker, clone_marker;	/* outside PGDATA, durable */
-	struct pg_disk stage;	/* exists: fetched by pg_rewind, and being put
+	struct pg_disk stage;	/* exists: fetched by a rewind, and being put
 				 * in place */
 	bool gate_marker;
 	bool hba_without_members;
@@ -457,6 +457,7 @@ struct node {
 	bool configured_differently;	/* from the first primary */
 	bool rewinds_in_place;		/* as a program of before: half a rewind
 					 * is nothing, and it says nothing */
+	bool hides_crash_end;	/* only a recovery finds the end of its WAL */
 	bool store_lost;		/* its files are damaged or absent */
 	bool disk_full;			/* every write of its store fails */
 	bool to_mend;			/* removed, to be cloned again */

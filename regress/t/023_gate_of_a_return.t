@@ -75,8 +75,9 @@ ok($t->wait_until(sub { ($old->status // {})->{state} eq 'streaming' &&
     looks(1) > $seen }, 60, 'a reader of the old primary'),
     'it is back and streams, and is read again');
 is(looks(2), 0, 'nobody has ever read what waited');
-like(substr(slurp($log), $length), qr/started as standby behind the restart gate/,
-    'clients were kept out');
+like(substr(slurp($log), $length),
+    qr/\A(?:(?!started as standby, postmaster).)*: rewound$/ms,
+    'clients were kept out until it was rewound');
 kill KILL => -$reader;
 waitpid $reader, 0;
 unlike(slurp($t->scratch('read')), qr/pg_hba/,

@@ -1,6 +1,6 @@
-# 050: another order comes, or the agent ends, while pg_rewind hangs, or it has to
+# 050: another order comes, or the agent ends, while a rewind hangs, or it has to
 # wait for its source: the node is a standby again by itself as soon as
-# pg_rewind can be run.
+# the rewind can be run.
 
 use strict;
 use warnings;
@@ -14,13 +14,12 @@ use RewindTest;
 
 # It hangs, before it reads or writes anything, as long as hold is there.
 my $t = RewindTest->new(settings => { clone_timeout => '5s' },
-    pg_rewind => <<'SCRIPT', psql => <<'PSQL');
+    rewind => <<'SCRIPT', psql => <<'PSQL');
 echo began >> "@DIR@/began"
 while [ -e "@DIR@/hold" ]; do sleep 0.1; done
-[ -e "@DIR@/idle" ] && { echo "pg_rewind: no rewind required" >&2; exit; }
-exec "@REAL@/pg_rewind" "$@"
+exec "@COPY@" "$@"
 SCRIPT
-[ -e "@DIR@/early" ] && { echo "1|postgres"; exit; }
+[ -e "@DIR@/early" ] && { echo 00000001; exit; }
 [ -e "@DIR@/deaf" ] && { echo "connection to server failed" >&2; exit 2; }
 exec "@REAL@/psql" "$@"
 PSQL
@@ -35,7 +34,7 @@ count_began
 	return scalar @lines;
 }
 
-# The node is back, and its pg_rewind hangs.
+# The node is back, and its rewind hangs.
 sub
 hang
 {
@@ -47,7 +46,7 @@ hang
 	my $status = $t->another_epoch($before) or return;
 	$old->start;
 	ok($t->wait_until(sub { count_began() > $began }, 40,
-	    'pg_rewind to begin'), 'pg_rewind is run');
+	    'the rewind to begin'), 'the rewind is run');
 	return ($old, $status);
 }
 
@@ -88,12 +87,12 @@ subtest 'the source hangs' => sub {
 	my $began = count_began();
 
 	ok($t->wait_until(sub { count_began() > $began }, 90,
-	    'pg_rewind to be run again'), 'it is ended and run again');
+	    'the rewind to be run again'), 'it is ended and run again');
 	is_well($old);
 };
 
-# pg_rewind would take the timeline of its last checkpoint for that of its WAL.
-subtest 'the new primary has yet to write a checkpoint' => sub {
+# The rewind would take the node to that other timeline.
+subtest 'the source is on another timeline' => sub {
 	my $before = $t->wait_healthy or die "not healthy\n";
 	my $began = count_began();
 	my $old = $t->lose_diverged($before, 'early');
@@ -103,17 +102,16 @@ subtest 'the new primary has yet to write a checkpoint' => sub {
 	$old->start;
 	ok($t->wait_status(sub {
 		($old->status($_[0])->{message} // '') =~
-		    /until \w+ has written a checkpoint/;
+		    /until \w+ is on the cluster's timeline/;
 	}, 40, 'the reason in status'), 'status says what it waits for');
-	is(count_began(), $began, 'pg_rewind is not run');
+	is(count_began(), $began, 'the rewind is not run');
 	unlink $t->path('early') or die;
 	ok($t->wait_healthy(90), 'healthy, without a hand') or return;
 	ok($t->has_given_up($old, 'early'),
 	    'a standby with nothing of its own');
 };
 
-# Nor does it know better when the question was not answered.
-subtest 'the new primary does not say what it has written' => sub {
+subtest 'the new primary does not say which timeline it is on' => sub {
 	my $before = $t->wait_healthy or die "not healthy\n";
 	my $began = count_began();
 	my $old = $t->lose_diverged($before, 'deaf');
@@ -125,25 +123,11 @@ subtest 'the new primary does not say what it has written' => sub {
 		($old->status($_[0])->{message} // '') =~
 		    /the timeline of \w+ is known/;
 	}, 40, 'the reason in status'), 'status says what it waits for');
-	is(count_began(), $began, 'pg_rewind is not run');
+	is(count_began(), $began, 'the rewind is not run');
 	unlink $t->path('deaf') or die;
 	ok($t->wait_healthy(90), 'healthy, without a hand') or return;
 	ok($t->has_given_up($old, 'deaf'),
 	    'a standby with nothing of its own');
-};
-
-# It does so before version 16, if the target has no checkpoint on its timeline.
-subtest 'pg_rewind finds nothing to do' => sub {
-	my $before = $t->wait_healthy or die "not healthy\n";
-	my $old = $t->lose_diverged($before, 'idle');
-
-	$t->put('idle', '', 0644);
-	$t->another_epoch($before) or return fail('a failover');
-	$old->start;
-	ok($t->wait_healthy(90), 'healthy, without a hand') or return;
-	like(slurp($old->state_dir . '/failoverd.log'),
-	    qr/did not remove the diverged WAL/, 'its log says why it is copied');
-	ok($t->has_given_up($old, 'idle'), 'a standby with nothing of its own');
 };
 
 done_testing;

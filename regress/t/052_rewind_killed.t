@@ -1,6 +1,5 @@
-# 052: pg_rewind is killed at random moments, before it has fetched anything
-# and after: the node is a standby again without a hand, and rewound after all.
-# REWIND_KILLS says how often, SEED when.
+# 052: a rewind is killed in each of its phases, one attempt after the other.
+# The node must become a standby again without an operator, and by a rewind.
 
 use strict;
 use warnings;
@@ -12,54 +11,41 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use RewindTest;
 
-my $kills = $ENV{REWIND_KILLS} // 4;
-my $seed = $ENV{SEED} // 1 + int rand 1_000_000;
+my @phases = ('reading', 'listing', 'comparing', 'fetching data',
+    'fetching WAL', 'syncing');
 
-srand $seed;
-diag("SEED=$seed");
-
-# pg_rewind lives, once, for as many seconds as the file named after says.
-my $t = RewindTest->new(pg_rewind => <<'SCRIPT');
-if [ -s "@DIR@/after" ]; then
-	after=$(cat "@DIR@/after")
-	: > "@DIR@/after"
-	timeout -s KILL "$after" "@REAL@/pg_rewind" "$@"
-	status=$?
-	echo "$status" >> "@DIR@/killed"
-	[ "$status" = 137 ] && kill -KILL $$
-	exit "$status"
+# Each attempt is killed in the first phase that the file "phases" still names.
+my $t = RewindTest->new(rewind => <<'SCRIPT');
+phase=$(head -n 1 "@DIR@/phases")
+[ -n "$phase" ] || exec "@COPY@" "$@"
+rest=$(tail -n +2 "@DIR@/phases")
+echo "$rest" > "@DIR@/phases"
+pipe=$(mktemp -u) && mkfifo "$pipe" || exit 1
+"@COPY@" "$@" > "$pipe" 2>&1 &
+if grep -q "^failover-copy: $phase" "$pipe"; then
+	kill -KILL $!
+	echo "$phase" >> "@DIR@/killed"
 fi
-exec "@REAL@/pg_rewind" "$@"
+rm -f "$pipe"
+wait
+kill -KILL $$
 SCRIPT
 $t->put('killed', '', 0666);
+$t->put('phases', join('', map { "$_\n" } @phases), 0666);
 $t->up;
 my $ledger = $t->ledger;
+my $before = $t->wait_healthy or die "not healthy\n";
+my $old = $t->lose_diverged($before, 'lost');
 
-for my $round (1 .. $kills) {
-	my $after = sprintf '%.3f', 0.005 + 0.35 * $round / $kills * rand;
-
-	subtest "pg_rewind killed after $after s" => sub {
-		my $before = $t->wait_healthy or die "not healthy\n";
-		my $old = $t->lose_diverged($before, "lost$round");
-
-		ok($t->another_epoch($before), 'a failover') or return;
-		$t->put('after', $after, 0666);
-		$old->start;
-		ok($t->wait_until(sub { !-s $t->path('after') }, 60,
-		    'pg_rewind to run'), 'pg_rewind is run');
-		ok($t->wait_healthy(200), 'healthy, without a hand') or
-		    return;
-		ok($t->has_given_up($old, "lost$round"),
-		    'a standby with nothing of its own');
-		my ($events) = ($t->ctl('events'))[1];
-		unlike($events, qr/was cloned again/, 'it was rewound');
-	} or last;
-}
+ok($t->another_epoch($before), 'a failover');
+$old->start;
+ok($t->wait_until(sub { slurp($t->path('phases')) !~ /\w/ }, 90,
+    'every attempt') && $t->wait_healthy(200), 'healthy, without a hand');
+is_deeply([ split /\n/, slurp($t->path('killed')) ], \@phases,
+    'an attempt was killed in every phase');
+ok($t->has_given_up($old, 'lost'), 'a standby with nothing of its own');
+unlike(($t->ctl('events'))[1], qr/was cloned again/, 'it was rewound');
 $ledger->stop;
-is_deeply([ $ledger->lost($t->primary) ], [],
-    'no acknowledged row is lost');
-my @status = split /\n/, slurp($t->path('killed'));
-diag(sprintf '%d of %d were killed in time',
-    scalar(grep { $_ == 137 } @status), scalar @status);
+is_deeply([ $ledger->lost($t->primary) ], [], 'no acknowledged row is lost');
 
 done_testing;

@@ -13,16 +13,16 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use RewindTest;
 
-# While the file "hold" exists, this wrapper pauses pg_rewind as soon as
-# pg_rewind has written some data.
-my $t = RewindTest->new(nodes => 2, pg_rewind => <<'SCRIPT');
-[ -e "@DIR@/hold" ] || exec "@REAL@/pg_rewind" "$@"
+# While the file "hold" exists, this wrapper pauses the rewind as soon as
+# the rewind has begun to fetch data.
+my $t = RewindTest->new(nodes => 2, rewind => <<'SCRIPT');
+[ -e "@DIR@/hold" ] || exec "@COPY@" "$@"
 pipe=$(mktemp -u) && mkfifo "$pipe" || exit 1
-"@REAL@/pg_rewind" "$@" > "$pipe" 2>&1 &
+"@COPY@" "$@" > "$pipe" 2>&1 &
 while read -r line; do
-	printf '%s\n' "$line"
+	printf '%s\n' "$line" >&2
 	case $line in
-	*"received chunk"*)
+	*"fetching data"*)
 		[ -e "@DIR@/hold" ] || continue
 		kill -STOP $!
 		echo > "@DIR@/began"
@@ -80,8 +80,16 @@ defined $t->psql('primary', "UPDATE shared SET repeat = 'x'; CREATE TABLE "
     die "$t->{psql_error}\n";
 
 $old->start;
-ok($t->wait_until(sub { -s $t->path('began') }, 60, 'pg_rewind to write'),
+ok($t->wait_until(sub { -s $t->path('began') }, 60, 'the rewind to write'),
     'the rewind is in the middle');
+ok($t->wait_status(sub {
+	my $node = $old->status($_[0]);
+
+	return $node->{state} eq 'rewinding' &&
+	    ($node->{rejoin}{phase} // '') eq 'fetching';
+}, 60, 'the phase in status'), 'status has the phase');
+like(($t->ctl($_))[1], qr/$old->{name}\b.* fetching data from the source: \d/,
+    "$_ says what the node is doing") for qw(status jobs);
 $source->kill9('host');
 unlink $t->path('hold') or die;
 

@@ -12,12 +12,12 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use RewindTest;
 
-# While the file "hold" exists, this wrapper waits before it runs pg_rewind.
+# While the file "hold" exists, this wrapper waits before it runs the rewind.
 my $t = RewindTest->new(settings => { durability => 'required' },
-    pg_rewind => <<'SCRIPT');
+    rewind => <<'SCRIPT');
 [ -e "@DIR@/hold" ] && echo began >> "@DIR@/began"
 while [ -e "@DIR@/hold" ]; do sleep 0.1; done
-exec "@REAL@/pg_rewind" "$@"
+exec "@COPY@" "$@"
 SCRIPT
 $t->put('began', '', 0666);
 $t->up('--witnesses', 2);

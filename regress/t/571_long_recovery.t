@@ -76,8 +76,20 @@ my $host = $t->bare_host('n2');
 my $begun = FailoverdTest::now();
 ($exit, $out, $err) = $t->ctl('clone-standby', $host->ssh_target, '--name',
     'n2', '--data-dir', $host->data_dir, $host->place, '--source', 'command',
-    '--yes');
-is($exit, 0, 'a standby is made of it') or diag("$out$err");
+    '--yes', '--no-wait');
+is($exit, 0, 'a standby is begun from it') or diag("$out$err");
+ok($t->wait_status(sub {
+	my ($rejoin) = map { $_->{rejoin} // () } @{$_[0]{nodes}};
+
+	return $rejoin && $rejoin->{phase} eq 'replay' &&
+	    $rejoin->{seconds_left} && $rejoin->{done_bytes} > 0 &&
+	    $rejoin->{text} =~ /^replaying WAL: .* of .*, \d+ %, .* s left$/;
+}, 60, 'the replay in status'), 'status has its progress and the time left');
+is($t->wait_until(sub {
+	my $state = $t->ctl_json('jobs')->{data}{jobs}[-1]{state};
+
+	return $state ne 'running' && $state;
+}, 120, 'the end of the job'), 'done', 'the standby is made');
 cmp_ok(FailoverdTest::now() - $begun, '>', 6, '... in more than '
     . 'clone_timeout');
 is($host->psql('SELECT pg_is_in_recovery()', 20), 't', 'it serves readers');

@@ -329,7 +329,7 @@ static const struct {
 	{ "wal_level", minimal, CHECK_WAL_LEVEL, CHECK_FAIL, "minimal",
 	    "RESET wal_level\" on this node, then run "
 	    "\"failoverctl restart n1" },
-	{ "no rewind", no_rewind, CHECK_REWIND, CHECK_FAIL, "pg_rewind",
+	{ "no rewind", no_rewind, CHECK_REWIND, CHECK_FAIL, "a rewind",
 	    "RESET wal_log_hints\" on this node, then run "
 	    "\"failoverctl restart n1" },
 	{ "status interval 0", status_zero, CHECK_STATUS_INTERVAL,

@@ -1601,14 +1601,11 @@ test_children(void)
 		    strcmp(child.env[i], "LC_ALL=C") == 0 ||
 		    strncmp(child.env[i], "GLIBC_TUNABLES=", 15) == 0;
 	is_int(found, 3, "environment");
-	is_int(postgres_rewind_child(&pg, "10.0.0.12", "5432", false, &child,
-	    errmsg), 0, "pg_rewind");
-	ok(strstr(child.args.argv[3], "--source-server=service=source host=") !=
-	    NULL && strstr(child.args.argv[3], "dbname=") == NULL,
-	    "its source");
-	for (i = 0; child.args.argv[i] != NULL; i++)
-		ok(strstr(child.args.argv[i], "restore") == NULL,
-		    "no archive: %s", child.args.argv[i]);
+	is_int(postgres_rewind_child(&pg, "/lib/failover-copy", &how, &child,
+	    errmsg), 0, "a rewind");
+	is_text(child.args.argv[3], "-w", "is staged by failover-copy");
+	ok(strstr(child.args.argv[5], "host=") != NULL &&
+	    child.args.argv[6] == NULL, "its source");
 }
 
 /* A child of this program, which busies itself or waits for a client. */
@@ -1664,7 +1661,7 @@ test_rewind_conf(void)
 	reset_scratch();
 	fake(&pg, 15);
 	is_int(postgres_write_rewind_conf(&pg, "get '%f' \"%p\"", errmsg), 0,
-	    "a restore_command for pg_rewind");
+	    "a restore_command for a rewind");
 	ok(postgres_find_setting(at("state/rewind.conf"), "restore_command",
 	    NULL, value, sizeof(value)), "set");
 	is_text(value, "timeout -k 5 300 sh -c 'get '\\''%f'\\'' \"%p\"'",
@@ -1673,7 +1670,7 @@ test_rewind_conf(void)
 	ok(!is_there("state/rewind.conf"), "no file");
 	pg.major = 13;
 	is_int(postgres_write_rewind_conf(&pg, "get %f", errmsg), 0, "13");
-	ok(!is_there("state/rewind.conf"), "has no use for one");
+	ok(is_there("state/rewind.conf"), "has one as well");
 }
 
 static void

@@ -24,12 +24,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "postgres/child.h"
-#include "host/postgres_file.h"
 #include "../../src/postgres/probe/probe_session.h"
-#include "lib/clock.h"
-#include "postgres/probe_sql.h"
 #include "guard/procfs.h"
+#include "host/postgres_file.h"
+#include "lib/clock.h"
+#include "postgres/child.h"
+#include "postgres/probe_sql.h"
+#include "postgres/stage.h"
 #include "tap.h"
 
 #define PATIENCE_MS	120000	/* nothing here should take that long */
@@ -1344,7 +1345,7 @@ archive_away(const struct server *server, uint32_t timeline, lsn_t lsn)
 	ok(rename(from, to) == 0, "%s is in the archive alone", name);
 }
 
-/* Runs crash recovery in single-user mode, which pg_rewind needs first. */
+/* Runs crash recovery in single-user mode, which ends with a checkpoint. */
 static int
 recover(const struct postgres *pg)
 {
@@ -1357,9 +1358,25 @@ recover(const struct postgres *pg)
 	return child_run(argv, env, NULL, PATIENCE_MS, NULL, 0, errmsg);
 }
 
+static char copy_program[64];
+
+/* The user postgres may be unable to enter the build directory. */
+static void
+open_copy_program(void)
+{
+	char path[CONF_PATH_MAX] = "";
+
+	if (readlink("/proc/self/exe", path, sizeof(path) - 32) > 0)
+		strcpy(strrchr(path, '/'), "/../../../failover-copy");
+	snprintf(copy_program, sizeof(copy_program), "/proc/%d/fd/%d",
+	    (int)getpid(), open(path, O_RDONLY | O_CLOEXEC));
+}
+
 static void
 test_rewind(void)
 {
+	const struct postgres_copy source = { .host = "127.0.0.1",
+	    .port = n1.port, .places = "" };
 	char archive[CONF_PATH_MAX + 64];
 	uint32_t timeline;
 	struct postgres_control control;
@@ -1377,6 +1394,10 @@ test_rewind(void)
 	    "pg_control");
 	ok(!control.shut_down && control.shutdown_end_lsn.value == 0,
 	    "of a crash: %s", control.state);
+	postgres_read_crash_end(&n2.pg, &control);
+	ok(control.crash_end_lsn.value > control.checkpoint_lsn.value &&
+	    control.crash_end_lsn.value % control.segment_bytes == 0,
+	    "its WAL is found to end with the switch");
 	write_owned(&n2, NULL, "ANY 1 (failoverd_nobody)");
 	is_int(recover(&n2.pg), 0, "crash recovery");
 	is_int(postgres_read_control(&n2.pg, &control, errmsg), 0,
@@ -1397,22 +1418,23 @@ test_rewind(void)
 
 	snprintf(archive, sizeof(archive), "cp '%s/archive of %%f' '%%p'",
 	    n2.pg.state_dir);
-	if (postgres_rewind_restores(&n2.pg, archive))
-		archive_away(&n2, 4, fork);
+	archive_away(&n2, 4, fork);
 	if (postgres_write_passfile(&n2.pg, PASSWORD, errmsg) != 0 ||
 	    postgres_source_timeline(&n2.pg, "127.0.0.1", n1.port, &timeline,
 	    errmsg) != 0)
 		bail_out("the timeline of the source");
 	is_int(timeline, 5, "the timeline of the source");
 	if (postgres_write_rewind_conf(&n2.pg, archive, errmsg) != 0 ||
-	    postgres_rewind_child(&n2.pg, "127.0.0.1", n1.port,
-	    postgres_rewind_restores(&n2.pg, archive), &what, errmsg) != 0 ||
+	    postgres_rewind_child(&n2.pg, copy_program, &source, &what,
+	    errmsg) != 0 ||
 	    postgres_write_passfile(&n2.pg, PASSWORD, errmsg) != 0)
-		bail_out("pg_rewind");
+		bail_out("the rewind");
 	copy_run(&copy, &what);
-	ok(copy.result.ok, "pg_rewind as the replication role: %s",
+	ok(copy.result.ok, "a rewind as the replication role: %s",
 	    copy.result.error);
 	ok(copy.progress > 0, "with progress");
+	is_int(stage_put_in_place(n2.pg.data_dir, NULL, NULL, errmsg), 0,
+	    "its stage is installed");
 	write_owned(&n2, &n1, "");
 	prepare(&n2);
 	if (postgres_set_standby(&n2.pg, true, errmsg) != 0)
@@ -1491,6 +1513,7 @@ become_postgres(void)
 int
 main(void)
 {
+	open_copy_program();
 	become_postgres();
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGALRM, on_alarm);

@@ -251,6 +251,25 @@ test_lacks(void)
 	ok(lacks(), "nor has the archive");
 }
 
+static void
+test_crash_recovery(void)
+{
+	struct rejoin_wal wal = { 2, LSN(1000), LSN(2001), false };
+
+	make_ledger();
+	ok(!rejoin_skips_recovery(&w.state, &wal),
+	    "a crashed primary recovers while the fork is not known");
+	opened(4, 2000);
+	ok(rejoin_skips_recovery(&w.state, &wal),
+	    "with WAL beyond the fork it is rewound at once");
+	wal.no_rewind = true;
+	ok(!rejoin_skips_recovery(&w.state, &wal),
+	    "it is never cloned again without a recovery");
+	wal = (struct rejoin_wal){ 2, LSN(1000), LSN(2000), false };
+	ok(!rejoin_skips_recovery(&w.state, &wal),
+	    "nor does it follow without one");
+}
+
 int
 main(void)
 {
@@ -297,5 +316,6 @@ main(void)
 	same_number();
 	without_rewind();
 	test_lacks();
+	test_crash_recovery();
 	return done_testing();
 }

@@ -156,8 +156,7 @@ test_connections(void)
 	static struct postgres_child child;
 
 	pg.tls = (struct replication_tls){ SSLMODE_VERIFY_FULL, "it's" };
-	ok(postgres_rewind_child(&pg, "n1", "5432", false, &child, errmsg) ==
-		    0 &&
+	ok(postgres_rewind_child(&pg, "/copy", &copy, &child, errmsg) == 0 &&
 		has_argument(&child, "sslrootcert='/data/it\\'s'"),
 	    "a rewind verifies");
 	ok(postgres_basebackup_child(&pg, "/copy", &copy, &child, errmsg) ==

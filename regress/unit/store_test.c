@@ -16,6 +16,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "lib/crc32c.h"
 #include "tap.h"
 
 static char dir[64];
@@ -202,15 +203,15 @@ test_crc(void)
 	uint8_t bytes[32];
 	int i;
 
-	is_int(store_crc("123456789", 9), 0xe3069283, "CRC of 123456789");
+	is_int(crc32c_of("123456789", 9), 0xe3069283, "CRC of 123456789");
 	memset(bytes, 0, sizeof(bytes));
-	is_int(store_crc(bytes, 32), 0x8a9136aa, "CRC of zeroes");
+	is_int(crc32c_of(bytes, 32), 0x8a9136aa, "CRC of zeroes");
 	memset(bytes, 0xff, sizeof(bytes));
-	is_int(store_crc(bytes, 32), 0x62a8ab43, "CRC of ones");
+	is_int(crc32c_of(bytes, 32), 0x62a8ab43, "CRC of ones");
 	for (i = 0; i < 32; i++)
 		bytes[i] = (uint8_t)i;
-	is_int(store_crc(bytes, 32), 0x46dd794e, "CRC of 0 to 31");
-	is_int(store_crc(bytes, 0), 0, "CRC of nothing");
+	is_int(crc32c_of(bytes, 32), 0x46dd794e, "CRC of 0 to 31");
+	is_int(crc32c_of(bytes, 0), 0, "CRC of nothing");
 }
 
 static void
@@ -457,7 +458,7 @@ test_newer_format(void)
 		bail_out(errmsg);
 	len = get("state.1", file, sizeof(file));
 	file[15] = 2;		/* the version, with a checksum that fits */
-	crc = store_crc(file + 12, len - 12);
+	crc = crc32c_of(file + 12, len - 12);
 	file[8] = (uint8_t)(crc >> 24);
 	file[9] = (uint8_t)(crc >> 16);
 	file[10] = (uint8_t)(crc >> 8);

@@ -230,7 +230,7 @@ judge_rewind(const struct check_facts *f, struct check_finding *finding)
 	if (!checksums && !is_set_to(f, SETTING_wal_log_hints, "on"))
 		say_reset(f, finding, CHECK_FAIL, "wal_log_hints",
 		    "neither wal_log_hints nor data checksums are on: "
-		    "pg_rewind cannot be used, so a former primary has to be "
+		    "a rewind is not possible, so a former primary has to be "
 		    "cloned again");
 }
 
@@ -854,7 +854,7 @@ judge_server(const struct check_facts *f,
 	judge_on(f, SETTING_fsync, "fsync", "acknowledged commits can be lost "
 	    "if the host crashes", &findings[CHECK_FSYNC]);
 	judge_on(f, SETTING_full_page_writes, "full_page_writes",
-	    "a host crash can leave torn pages, and pg_rewind cannot be used",
+	    "a host crash can leave torn pages, and a rewind must read all files",
 	    &findings[CHECK_FULL_PAGE_WRITES]);
 	judge_on(f, SETTING_hot_standby, "hot_standby", "a standby cannot be "
 	    "queried for its WAL position", &findings[CHECK_HOT_STANDBY]);

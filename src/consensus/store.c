@@ -29,6 +29,7 @@
 #include <unistd.h>
 
 #include "core/codec.h"
+#include "lib/crc32c.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 
@@ -43,34 +44,6 @@
 #define WITNESS		"incarnation"
 #define TMP_SUFFIX	".tmp"	/* of file_write() */
 #define FILE_NAME_MAX	48	/* "state.", 20 digits, ".tmp" */
-
-/* ---- CRC-32C ---- */
-
-static uint32_t
-crc_add(uint32_t crc, const void *bytes, size_t len)
-{
-	/* What four bits do to the reflected polynomial 0x1edc6f41. */
-	static const uint32_t four_bits[16] = {
-		0x00000000u, 0x105ec76fu, 0x20bd8edeu, 0x30e349b1u,
-		0x417b1dbcu, 0x5125dad3u, 0x61c69362u, 0x7198540du,
-		0x82f63b78u, 0x92a8fc17u, 0xa24bb5a6u, 0xb21572c9u,
-		0xc38d26c4u, 0xd3d3e1abu, 0xe330a81au, 0xf36e6f75u,
-	};
-	const uint8_t *p = bytes;
-
-	while (len-- > 0) {
-		crc ^= *p++;
-		crc = crc >> 4 ^ four_bits[crc & 15];
-		crc = crc >> 4 ^ four_bits[crc & 15];
-	}
-	return crc;
-}
-
-uint32_t
-store_crc(const void *bytes, size_t len)
-{
-	return ~crc_add(~0u, bytes, len);
-}
 
 /* ---- the identity ---- */
 
@@ -118,8 +91,8 @@ set_crc(uint8_t *head, size_t head_len, const void *body, size_t body_len)
 	uint32_t crc;
 	struct buf at;
 
-	crc = crc_add(~0u, head + CRC_END, head_len - CRC_END);
-	crc = ~crc_add(crc, body, body_len);
+	crc = crc32c_add(~0u, head + CRC_END, head_len - CRC_END);
+	crc = ~crc32c_add(crc, body, body_len);
 	buf_init(&at, head + MAGIC_LEN, sizeof(crc));
 	buf_put_u32(&at, crc);
 }
@@ -401,7 +374,7 @@ check_head(struct reader *reader, const char *path, uint64_t generation,
 
 	reader_get_bytes(reader, magic, sizeof(magic));
 	crc = reader_get_u32(reader);
-	found = store_crc(reader->data + CRC_END, reader->size - CRC_END);
+	found = crc32c_of(reader->data + CRC_END, reader->size - CRC_END);
 	version = reader_get_u32(reader);
 	length = reader_get_u64(reader);
 	written_as = reader_get_u64(reader);

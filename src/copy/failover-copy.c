@@ -19,10 +19,8 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
-#include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-#include "lib/progress.h"
 #include "net/control.h"
 #include "postgres/postgres_session.h"
 
@@ -34,8 +32,8 @@ usage(void)
 	    "                      [-k FILE] [-r KB] [-ag] CONNINFO\n"
 	    "       failover-copy -b -P FILE CONNINFO PROGRAM "
 	    "[ARGUMENT ...]\n"
-	    "       failover-copy -D DIRECTORY [-k FILE] -w FILE CONNINFO "
-	    "PROGRAM\n");
+	    "       failover-copy -D DIRECTORY [-k FILE] [-P FILE] -w FILE "
+	    "CONNINFO\n");
 	exit(EXIT_USAGE_ERROR);
 }
 
@@ -44,6 +42,47 @@ copy_blame(const PGconn *conn, char *errmsg)
 {
 	shorten_line(errmsg, ERRMSG_MAX, PQerrorMessage(conn));
 	return -1;
+}
+
+int
+copy_file_error(const char *what, const char *path, char *errmsg)
+{
+	return fail(errmsg, "could not %s \"%.300s\": %s", what, path,
+	    strerror(errno));
+}
+
+unsigned
+copy_major(const struct copy *copy)
+{
+	return (unsigned)PQserverVersion(copy->conn) / 10000;
+}
+
+void
+copy_output_path(const struct copy *copy, const char *relative, char *path)
+{
+	if (copy->stage != NULL)
+		stage_path(copy->data_dir, relative, path);
+	else
+		tree_path(copy->data_dir, relative, path);
+}
+
+int
+copy_write_file(const struct copy *copy, const char *relative,
+    const void *bytes, size_t len, char *errmsg)
+{
+	char path[2 * CONF_PATH_MAX];
+	int fd, rc = 0;
+
+	copy_output_path(copy, relative, path);
+	if (copy->stage != NULL)
+		stage_file(copy->stage, relative);
+	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
+	    0600);
+	if (fd < 0 || file_write_all(fd, bytes, len) != 0)
+		rc = copy_file_error("write file", path, errmsg);
+	if (fd >= 0)
+		close(fd);
+	return rc;
 }
 
 PGresult *
@@ -113,7 +152,7 @@ connect_to_any(struct copy *copy, const char *conninfo, char *errmsg)
 }
 
 /* Replication connections count against max_wal_senders, not max_connections. */
-int
+static int
 copy_connect(struct copy *copy, const char *conninfo, char *errmsg)
 {
 	char ignored[ERRMSG_MAX];
@@ -132,19 +171,19 @@ copy_connect(struct copy *copy, const char *conninfo, char *errmsg)
 
 /*
  * Nothing of it is taken for a backup by anybody before this is written.
- * *from is where its WAL begins.
+ * *from and *to are where its WAL begins and ends.
  */
 static int
-write_label(struct copy *copy, lsn_t *from, char *errmsg)
+write_label(struct copy *copy, lsn_t *from, lsn_t *to, char *errmsg)
 {
 	static const char start[] = "START WAL LOCATION: ";
 	PGresult *res = copy_ask(copy, PQserverVersion(copy->conn) >= 150000 ?
-	    "SELECT labelfile FROM pg_backup_stop(false)" :
-	    "SELECT labelfile FROM pg_stop_backup(false, false)", 0, NULL,
+	    "SELECT labelfile, lsn FROM pg_backup_stop(false)" :
+	    "SELECT labelfile, lsn FROM pg_stop_backup(false, false)", 0, NULL,
 	    false, errmsg);
-	char path[2 * CONF_PATH_MAX], text[LSN_TEXT_MAX] = "";
+	char text[LSN_TEXT_MAX] = "";
 	const char *at;
-	int fd, rc = 0;
+	int rc;
 
 	if (res == NULL)
 		return -1;
@@ -152,22 +191,13 @@ write_label(struct copy *copy, lsn_t *from, char *errmsg)
 	if (at != NULL)
 		snprintf(text, sizeof(text), "%.*s", (int)strcspn(at +
 		    strlen(start), " "), at + strlen(start));
-	if (lsn_parse(text, from) != 0)
-		rc = fail(errmsg, "could not get the WAL start location of the "
+	if (lsn_parse(text, from) != 0 ||
+	    lsn_parse(PQgetvalue(res, 0, 1), to) != 0)
+		rc = fail(errmsg, "could not get the WAL locations of the "
 		    "backup from the source server");
-	if (copy->stage != NULL) {
-		stage_path(copy->data_dir, "backup_label", path);
-		stage_file(copy->stage, "backup_label");
-	} else
-		tree_path(copy->data_dir, "backup_label", path);
-	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
-	    0600);
-	if (fd < 0 || file_write_all(fd, PQgetvalue(res, 0, 0),
-	    (size_t)PQgetlength(res, 0, 0)) != 0)
-		rc = fail(errmsg, "could not write file \"%.300s\": %s", path,
-		    strerror(errno));
-	if (fd >= 0)
-		close(fd);
+	else
+		rc = copy_write_file(copy, "backup_label", PQgetvalue(res, 0, 0),
+		    (size_t)PQgetlength(res, 0, 0), errmsg);
 	PQclear(res);
 	return rc;
 }
@@ -186,12 +216,12 @@ sync_one(const char *path, char *errmsg)
 }
 
 static int
-sync_all(const struct copy *copy, char *errmsg)
+sync_all(struct copy *copy, char *errmsg)
 {
 	char path[2 * CONF_PATH_MAX];
 	size_t i;
 
-	fprintf(stderr, "failover-copy: " PROGRESS_SYNCING "\n");
+	copy_begin_phase(copy, REJOINING_SYNCING, 0);
 	for (i = 0; i < copy->count; i++) {
 		if (copy->entries[i].location == NULL)
 			continue;
@@ -203,14 +233,20 @@ sync_all(const struct copy *copy, char *errmsg)
 }
 
 /* The data directory is what it was until the last step. */
-static int
-end_stage(struct copy *copy, lsn_t from, char *errmsg)
+int
+copy_end_stage(struct copy *copy, char *errmsg)
 {
-	if (wal_fetch(copy, from, errmsg) != 0 ||
-	    tree_prune(copy, errmsg) != 0)
-		return -1;
-	fprintf(stderr, "failover-copy: " PROGRESS_SYNCING "\n");
-	return stage_end(copy->stage, errmsg);
+	copy_begin_phase(copy, REJOINING_SYNCING, 0);
+	return tree_prune(copy, errmsg) != 0 ? -1 :
+	    stage_end(copy->stage, errmsg);
+}
+
+static int
+stage_wal(struct copy *copy, lsn_t from, lsn_t to, char *errmsg)
+{
+	from = wal_segment_begin(from, copy->segment_bytes);
+	return room_check(copy, false, wal_room(copy, from, to), errmsg) != 0 ?
+	    -1 : wal_fetch(copy, from, to, errmsg);
 }
 
 /* A slot that was lost and made anew begins later; from 0: wherever. */
@@ -221,12 +257,17 @@ check_slot(struct copy *copy, const char *slot, lsn_t from, const char *error,
 	char text[LSN_TEXT_MAX];
 	const char *const params[] = { slot, lsn_is_known(from) ?
 	    lsn_format(from, text) : "FFFFFFFF/FFFFFFFF" };
-	PGresult *res = copy_ask(copy, "SELECT 1 FROM pg_replication_slots "
+	PGresult *res;
+	int rows;
+
+	/* A rewind fetches its WAL, and fails by itself if that is gone. */
+	if (slot == NULL)
+		return 0;
+	res = copy_ask(copy, "SELECT 1 FROM pg_replication_slots "
 	    "WHERE slot_name = $1::name AND restart_lsn <= $2::pg_lsn AND "
 	    "wal_status IS DISTINCT FROM 'lost' AND NOT pg_is_in_recovery()", 2,
 	    params, false, errmsg);
-	int rows = res != NULL ? PQntuples(res) : 0;
-
+	rows = res != NULL ? PQntuples(res) : 0;
 	if (res != NULL && rows == 0)
 		fail(errmsg, "%s", error);
 	PQclear(res);
@@ -246,31 +287,74 @@ begin_backup(struct copy *copy, char *errmsg)
 	return rc;
 }
 
+/* Finds the differences.  With a stage, no data are written before the check. */
+static int
+compare(struct copy *copy, char *errmsg)
+{
+	lsn_t begun, now;
+
+	if (copy->stage == NULL)
+		return tree_read(copy, errmsg) != 0 ||
+		    tree_shape(copy, errmsg) != 0 ||
+		    tree_prune(copy, errmsg) != 0 ||
+		    content_measure(copy, errmsg) != 0 ? -1 :
+		    content_compare(copy, errmsg);
+	if (wal_read_history(copy, errmsg) != 0 ||
+	    wal_ask_flushed(copy, &begun, errmsg) != 0 ||
+	    tree_read(copy, errmsg) != 0 ||
+	    stage_begin(copy->stage, copy->data_dir, errmsg) != 0 ||
+	    tree_shape(copy, errmsg) != 0 ||
+	    content_measure(copy, errmsg) != 0 ||
+	    content_compare(copy, errmsg) != 0 ||
+	    wal_ask_flushed(copy, &now, errmsg) != 0)
+		return -1;
+	return room_check(copy, true, wal_room(copy, begun, now), errmsg);
+}
+
 static int
 run(struct copy *copy, const char *slot, char *errmsg)
 {
 	static const char lost[] = "the source has removed WAL that this copy "
 	    "needs: max_slot_wal_keep_size is too small";
 	const lsn_t anywhere = { 0 };
-	lsn_t from;
+	lsn_t from, to;
 
+	copy_begin_phase(copy, REJOINING_CHECKPOINT, 0);
 	if (check_slot(copy, slot, anywhere, "the replication slot on the "
 	    "source server is not yet retaining WAL for this copy",
 	    errmsg) != 0 || begin_backup(copy, errmsg) != 0 ||
-	    tree_read(copy, errmsg) != 0 || (copy->stage != NULL &&
-	    stage_begin(copy->stage, copy->data_dir, errmsg) != 0) ||
-	    tree_shape(copy, errmsg) != 0 || (copy->stage == NULL &&
-	    tree_prune(copy, errmsg) != 0))
-		return -1;
-	copy->begun_ms = clock_now_ms();
-	if (content_copy(copy, errmsg) != 0 ||
-	    content_copy_last(copy, "global/pg_control", errmsg) != 0 ||
-	    write_label(copy, &from, errmsg) != 0 || (copy->stage == NULL &&
+	    compare(copy, errmsg) != 0 ||
+	    fetch_differences(copy, errmsg) != 0 ||
+	    fetch_small_file(copy, "global/pg_control", errmsg) != 0 ||
+	    write_label(copy, &from, &to, errmsg) != 0 || (copy->stage == NULL &&
 	    sync_all(copy, errmsg) != 0) ||
 	    check_slot(copy, slot, copy->archived ? anywhere : from, lost,
 	    errmsg) != 0)
 		return -1;
-	return copy->stage != NULL ? end_stage(copy, from, errmsg) : 0;
+	if (copy->stage == NULL)
+		return 0;
+	return stage_wal(copy, from, to, errmsg) != 0 ? -1 :
+	    copy_end_stage(copy, errmsg);
+}
+
+static int
+run_rewind(struct copy *copy, const char *conf, char *errmsg)
+{
+	const int rc = rewind_stage(copy, conf, errmsg);
+
+	return rc == REWIND_MUST_COMPARE ? run(copy, NULL, errmsg) : rc;
+}
+
+static void
+print_summary(const struct copy *copy)
+{
+	fprintf(stderr, "%llu of %llu kB had to be sent by the source server",
+	    (unsigned long long)(copy->sent / 1024),
+	    (unsigned long long)(copy->total / 1024));
+	if (copy->stage != NULL)
+		fprintf(stderr, ", and %llu kB of WAL",
+		    (unsigned long long)(copy->wal_sent / 1024));
+	fputc('\n', stderr);
 }
 
 /* ---- what pg_basebackup has to be told ---- */
@@ -369,9 +453,10 @@ main(int argc, char **argv)
 		else
 			usage();
 	}
+	/* An older agent names pg_rewind after the CONNINFO of a rewind. */
 	if (whole ? argc - optind < 2 || places == NULL :
-	    copy.data_dir == NULL || (conf != NULL ? optind != argc - 2 :
-	    slot == NULL || optind != argc - 1))
+	    copy.data_dir == NULL || (conf != NULL ? optind == argc ||
+	    optind < argc - 2 : slot == NULL || optind != argc - 1))
 		usage();
 	signal(SIGPIPE, SIG_IGN);
 	umask(077);
@@ -386,16 +471,13 @@ main(int argc, char **argv)
 	if (rc == 0)
 		rc = whole ? execute_basebackup(&copy, argv + optind + 1,
 		    argc - optind - 1, errmsg) : conf != NULL ?
-		    rewind_stage(&copy, conf, argv[optind], argv[optind + 1],
-		    errmsg) : run(&copy, slot, errmsg);
-	if (rc == 0 && conf == NULL)
-		fprintf(stderr, "%llu of %llu kB had to be sent by the source "
-		    "server\n",
-		    (unsigned long long)(copy.sent / 1024),
-		    (unsigned long long)(copy.total / 1024));
-	else if (rc != 0)
+		    run_rewind(&copy, conf, errmsg) : run(&copy, slot, errmsg);
+	if (rc == 0)
+		print_summary(&copy);
+	else
 		fprintf(stderr, "failover-copy: error: %s\n", errmsg);
 	PQfinish(copy.conn);
 	tree_free(&copy);
+	free(copy.history_text);
 	return rc == 0 ? 0 : 1;
 }

@@ -60,7 +60,7 @@ statement_fill(PGconn *conn, const char *sql, int param_count,
 	free(text);
 	fail(errmsg,
 	    "could not substitute the parameter values into an SQL "
-	    "statement from pg_rewind");
+	    "statement");
 	return NULL;
 }
 

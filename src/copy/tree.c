@@ -7,6 +7,7 @@
  */
 #include "copy.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -18,39 +19,42 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 
+#define DIGITS		"0123456789"
 #define TABLESPACES	"pg_tblspc"
 #define LOST_FOUND	"lost+found"	/* of a file system, and root's */
 
 /*
  * Directories whose content is a server's own are listed without it, that of
- * the WAL with the histories of timelines alone; files that every server makes
- * anew, or that say that this is no backup, are not listed, nor what is of the
+ * the WAL with the histories of timelines alone; nor is listed what is of the
  * disk and not of the database.
  */
 static const char list_sql[] =
-    "WITH RECURSIVE tree (path, name, size, isdir) AS ("
-    " SELECT n, n, s.size, s.isdir"
+    "WITH RECURSIVE tree (path, size, isdir) AS ("
+    " SELECT n, s.size, s.isdir"
     "  FROM unnest(string_to_array($1::text, '/')) AS n,"
     "  pg_stat_file(n, true) AS s"
     " WHERE n !~ '^[.]' AND n <> '" LOST_FOUND "'"
     " UNION ALL"
-    " SELECT t.path || '/' || n, n, s.size, s.isdir FROM tree AS t,"
-    "  pg_ls_dir(t.path, true, false) AS n,"
-    "  pg_stat_file(t.path || '/' || n, true) AS s"
-    " WHERE t.isdir AND n <> '" LOST_FOUND "'"
+    /* OFFSET 0 has pg_stat_file() called once, and without a tuplestore. */
+    " SELECT p, (s).size, (s).isdir FROM (SELECT t.path || '/' || n AS p,"
+    "  pg_stat_file(t.path || '/' || n, true) AS s FROM tree AS t,"
+    "  pg_ls_dir(t.path, true, false) AS n"
+    " WHERE t.isdir AND n <> '" LOST_FOUND "' AND n NOT LIKE 'pgsql\\_tmp%'"
+    "  AND (t.path <> 'pg_wal' OR"
+    "  n ~ '^([0-9A-F]{8}[.]history|archive_status)$')"
     "  AND t.path NOT IN ('pg_wal/archive_status',"
     "  'pg_replslot',"
     "  'pg_dynshmem', 'pg_notify', 'pg_serial', 'pg_snapshots',"
-    "  'pg_stat_tmp', 'pg_subtrans')) "
-    "SELECT path, size, isdir, CASE WHEN path ~ '^" TABLESPACES "/[0-9]+$'"
-    " THEN pg_tablespace_location(name::oid) END"
-    " FROM tree WHERE size IS NOT NULL AND name !~ '^pgsql_tmp' AND"
-    " name !~ '^[.]s[.]PGSQL[.]' AND"
-    " (path !~ '^pg_wal/' OR name ~ '^[0-9A-F]{8}[.]history$') AND"
-    " path !~ '/pgsql_tmp/' AND name !~ '^pg_internal.init' AND path NOT IN"
-    " ('postmaster.pid', 'postmaster.opts', 'backup_label', 'tablespace_map',"
-    " 'backup_manifest', 'current_logfiles', 'standby.signal',"
-    " 'recovery.signal', 'global/pg_control') ORDER BY path COLLATE \"C\"";
+    "  'pg_stat_tmp', 'pg_subtrans') OFFSET 0) AS e) "
+    "SELECT path, size, isdir, CASE WHEN isdir AND"
+    " path ~ '^" TABLESPACES "/[0-9]+$'"
+    " THEN pg_tablespace_location(split_part(path, '/', 2)::oid) END"
+    " FROM tree WHERE size IS NOT NULL";
+
+/* Every server makes these files anew, or they say that this is no backup. */
+static const char *const unlisted[] = { "postmaster.pid", "postmaster.opts",
+	"backup_label", "tablespace_map", "backup_manifest", "current_logfiles",
+	"standby.signal", "recovery.signal", "global/pg_control" };
 
 void
 tree_path(const char *directory, const char *relative, char *path)
@@ -106,12 +110,141 @@ is_inside(const char *path)
 	    strcmp(path + strlen(path) - 3, "/..") != 0);
 }
 
+size_t
+tree_position(const struct copy *copy, const char *path)
+{
+	size_t low = 0, high = copy->count, middle;
+
+	while (low < high) {
+		middle = (low + high) / 2;
+		if (strcmp(copy->entries[middle].path, path) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+struct entry *
+tree_find(const struct copy *copy, const char *path)
+{
+	const size_t i = tree_position(copy, path);
+
+	return i < copy->count && strcmp(copy->entries[i].path, path) == 0 ?
+	    &copy->entries[i] : NULL;
+}
+
+static bool
+has_prefix(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Returns the name of a file in a directory of relations, or else NULL. */
+static const char *
+name_among_relations(const char *path)
+{
+	const char *p;
+	int slashes = 0;
+
+	for (p = path; *p != '\0'; p++)
+		slashes += *p == '/';
+	return (slashes == 1 && has_prefix(path, "global/")) ||
+	    (slashes == 2 && has_prefix(path, "base/")) ||
+	    (slashes == 4 && has_prefix(path, TABLESPACES "/")) ?
+	    strrchr(path, '/') + 1 : NULL;
+}
+
+/* Skips "NUMBER"; returns NULL unless a fork and a segment number follow. */
+static const char *
+after_relation_number(const char *name)
+{
+	static const char *const forks[] = { "_fsm", "_vm", "_init", "" };
+	const char *suffix = name + strspn(name, DIGITS), *rest;
+	size_t i = 0;
+
+	while (!has_prefix(suffix, forks[i]))
+		i++;
+	rest = suffix + strlen(forks[i]);
+	if (rest[0] == '.' && rest[1] != '\0')
+		rest += 1 + strspn(rest + 1, DIGITS);
+	return suffix != name && *rest == '\0' ? suffix : NULL;
+}
+
+const char *
+tree_relation_suffix(const char *path)
+{
+	const char *name = name_among_relations(path);
+
+	return name != NULL ? after_relation_number(name) : NULL;
+}
+
+/* Recovery removes the files of temporary and of unlogged relations. */
+static bool
+is_left_out(const struct copy *copy, const char *path)
+{
+	const char *name = name_among_relations(path), *suffix;
+	char init[CONF_PATH_MAX + 8];
+	size_t i;
+
+	if (name == NULL || !isdigit((unsigned char)name[name[0] == 't'])) {
+		for (i = 0; i < sizeof(unlisted) / sizeof(unlisted[0]); i++)
+			if (strcmp(path, unlisted[i]) == 0)
+				return true;
+		return strstr(path, "/pg_internal.init") != NULL ||
+		    strstr(path, "/.s.PGSQL.") != NULL;
+	}
+	if (name[0] == 't') {
+		name += 1 + strspn(name + 1, DIGITS);
+		return name[0] == '_' && after_relation_number(name + 1) != NULL;
+	}
+	suffix = after_relation_number(name);
+	if (suffix == NULL || has_prefix(suffix, "_init"))
+		return false;
+	strcpy(mempcpy(init, path, (size_t)(suffix - path)), "_init");
+	return tree_find(copy, init) != NULL;
+}
+
+static int
+by_path(const void *a, const void *b)
+{
+	return strcmp(((const struct entry *)a)->path,
+	    ((const struct entry *)b)->path);
+}
+
+static int
+sort_and_filter(struct copy *copy, char *errmsg)
+{
+	bool *left_out = calloc(copy->count + 1, sizeof(*left_out));
+	size_t i, kept = 0;
+
+	if (left_out == NULL)
+		return fail(errmsg, "out of memory");
+	qsort(copy->entries, copy->count, sizeof(*copy->entries), by_path);
+	for (i = 0; i < copy->count; i++)
+		left_out[i] = is_left_out(copy, copy->entries[i].path);
+	for (i = 0; i < copy->count; i++) {
+		if (left_out[i]) {
+			free(copy->entries[i].path);
+			continue;
+		}
+		copy->total += copy->entries[i].size;
+		copy->entries[kept++] = copy->entries[i];
+	}
+	copy->count = kept;
+	free(left_out);
+	return 0;
+}
+
 int
 tree_read(struct copy *copy, char *errmsg)
 {
-	PGresult *res = list_files(copy, errmsg);
-	int i, rows = res != NULL ? PQntuples(res) : 0;
+	PGresult *res;
+	int i, rows;
 
+	copy_begin_phase(copy, REJOINING_LISTING, 0);
+	res = list_files(copy, errmsg);
+	rows = res != NULL ? PQntuples(res) : 0;
 	if (res == NULL)
 		return -1;
 	copy->entries = calloc((size_t)rows + 1, sizeof(*copy->entries));
@@ -125,18 +258,18 @@ tree_read(struct copy *copy, char *errmsg)
 			    "directory contains a file with an invalid name");
 		}
 		entry->path = strdup(PQgetvalue(res, i, 0));
-		entry->size = strtoull(PQgetvalue(res, i, 1), NULL, 10);
 		entry->is_directory = PQgetvalue(res, i, 2)[0] == 't';
+		if (!entry->is_directory)
+			entry->size = strtoull(PQgetvalue(res, i, 1), NULL, 10);
 		if (!PQgetisnull(res, i, 3) && PQgetvalue(res, i, 3)[0] == '/')
 			entry->location = strdup(PQgetvalue(res, i, 3));
 		if (entry->path == NULL)
 			break;
-		copy->total += entry->is_directory ? 0 : entry->size;
 		copy->count++;
 	}
 	PQclear(res);
-	return copy->entries != NULL && i == rows ? 0 :
-	    fail(errmsg, "out of memory");
+	return copy->entries != NULL && i == rows ?
+	    sort_and_filter(copy, errmsg) : fail(errmsg, "out of memory");
 }
 
 void
@@ -147,30 +280,12 @@ tree_free(struct copy *copy)
 	for (i = 0; i < copy->count; i++) {
 		free(copy->entries[i].path);
 		free(copy->entries[i].location);
+		free(copy->entries[i].pages);
 	}
 	free(copy->entries);
 	copy->entries = NULL;
 	copy->count = 0;
-}
-
-static int
-by_path(const void *key, const void *entry)
-{
-	return strcmp(key, ((const struct entry *)entry)->path);
-}
-
-static const struct entry *
-find(const struct copy *copy, const char *path)
-{
-	return bsearch(path, copy->entries, copy->count,
-	    sizeof(*copy->entries), by_path);
-}
-
-static int
-give_up(const char *what, const char *path, char *errmsg)
-{
-	return fail(errmsg, "could not %s \"%.300s\": %s", what, path,
-	    strerror(errno));
+	copy->total = 0;
 }
 
 /* ---- what goes ---- */
@@ -183,12 +298,13 @@ remove_one(const char *path, char *errmsg)
 	struct stat st;
 
 	if (lstat(path, &st) != 0)
-		return errno == ENOENT ? 0 : give_up("stat", path, errmsg);
+		return errno == ENOENT ? 0 :
+		    copy_file_error("stat", path, errmsg);
 	if (S_ISDIR(st.st_mode) && (file_empty_directory(path, errmsg) != 0 ||
 	    rmdir(path) != 0))
-		return give_up("remove directory", path, errmsg);
+		return copy_file_error("remove directory", path, errmsg);
 	if (!S_ISDIR(st.st_mode) && unlink(path) != 0)
-		return give_up("remove", path, errmsg);
+		return copy_file_error("remove", path, errmsg);
 	return 0;
 }
 
@@ -277,10 +393,12 @@ prune_one(struct copy *copy, const char *relative, const char *name,
 	if (snprintf(inside, sizeof(inside), "%s%s%s", relative,
 	    relative[0] != '\0' ? "/" : "", name) >= (int)sizeof(inside))
 		return fail(errmsg, "path \"%.300s\" is too long", inside);
+	entry = tree_find(copy, inside);
+	if (entry != NULL && entry->is_here)
+		return 0;
 	tree_path(copy->data_dir, inside, path);
-	entry = find(copy, inside);
 	if (entry == NULL && (is_others(relative, name) ||
-	    tree_is_hosts(copy, inside) ||
+	    tree_is_hosts(copy, inside) || wal_is_kept(copy, inside) ||
 	    is_foreign(copy, relative, path) || is_staged(copy, inside)))
 		return 0;
 	if (entry == NULL && strcmp(relative, TABLESPACES) == 0 &&
@@ -309,8 +427,8 @@ prune(struct copy *copy, const char *relative, char *errmsg)
 	tree_path(copy->data_dir, relative, path);
 	dir = opendir(path);
 	if (dir == NULL)
-		return errno == ENOENT ? 0 : give_up("open directory", path,
-		    errmsg);
+		return errno == ENOENT ? 0 :
+		    copy_file_error("open directory", path, errmsg);
 	while (rc == 0 && (entry = readdir(dir)) != NULL)
 		if (strcmp(entry->d_name, ".") != 0 &&
 		    strcmp(entry->d_name, "..") != 0)
@@ -353,15 +471,15 @@ make_link(const struct copy *copy, const char *path, const char *target,
 	ssize_t n = readlink(path, now, sizeof(now) - 1);
 
 	if (mkdir(target, 0700) != 0 && errno != EEXIST)
-		return give_up("create directory", target, errmsg);
+		return copy_file_error("create directory", target, errmsg);
 	now[n > 0 ? n : 0] = '\0';
 	if (strcmp(now, target) == 0)
 		return 0;
 	if ((!is_ours && check_free(copy, target, errmsg) != 0) ||
 	    remove_one(path, errmsg) != 0)
 		return -1;
-	return symlink(target, path) == 0 ? 0 : give_up("create link", path,
-	    errmsg);
+	return symlink(target, path) == 0 ? 0 :
+	    copy_file_error("create link", path, errmsg);
 }
 
 static int
@@ -375,8 +493,8 @@ make_directory(const char *path, char *errmsg)
 		if (remove_one(path, errmsg) != 0)
 			return -1;
 	}
-	return mkdir(path, 0700) == 0 ? 0 : give_up("create directory", path,
-	    errmsg);
+	return mkdir(path, 0700) == 0 ? 0 :
+	    copy_file_error("create directory", path, errmsg);
 }
 
 /* Where a directory is that is no part of the data directory; false: it is
@@ -409,8 +527,8 @@ make_staged(const struct copy *copy, const struct entry *entry,
 		return fail(errmsg, "\"%.300s\" has a different file type on "
 		    "the source server than on this node", entry->path);
 	stage_path(copy->data_dir, entry->path, staged);
-	return mkdir(staged, 0700) == 0 ? 0 : give_up("create directory",
-	    staged, errmsg);
+	return mkdir(staged, 0700) == 0 ? 0 :
+	    copy_file_error("create directory", staged, errmsg);
 }
 
 /* Links first: what is behind them is looked through as well. */
@@ -433,6 +551,9 @@ tree_shape(struct copy *copy, char *errmsg)
 			return -1;
 		if (copy->stage != NULL && access(path, F_OK) == 0)
 			continue;
+		/* The stage syncs every directory that its journal names. */
+		if (copy->stage != NULL)
+			stage_directory(copy->stage, entry->path);
 		if (is_elsewhere(copy, entry, place, &is_ours))
 			rc = make_link(copy, path, place, is_ours, errmsg);
 		else

@@ -7,165 +7,256 @@
  */
 #include "copy.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/fail.h"
+#include "lib/file.h"
 
-#define WAL_PAGE 8192
 /* bytes fetched per query */
-#define WAL_PART ((uint64_t)4 * 1024 * 1024)
+#define WAL_PART	 ((uint64_t)4 * 1024 * 1024)
+#define STATUS_DIRECTORY "pg_wal/archive_status/"
 
+/* Runs a query that returns a single LSN. */
 static int
-file_error(const char *what, const char *path, char *errmsg)
-{
-	return fail(errmsg, "could not %s \"%.300s\": %s", what, path,
-	    strerror(errno));
-}
-
-/* Runs a query that returns a single value, and stores the value as text. */
-static int
-query_value(struct copy *copy, const char *sql, char *value, size_t size,
-    char *errmsg)
+ask_lsn(struct copy *copy, const char *sql, lsn_t *lsn, char *errmsg)
 {
 	PGresult *res = copy_ask(copy, sql, 0, NULL, false, errmsg);
+	int rc = res != NULL ? 0 : -1;
 
-	if (res == NULL)
-		return -1;
-	snprintf(value, size, "%s",
-	    PQntuples(res) == 1 ? PQgetvalue(res, 0, 0) : "");
+	if (rc == 0 &&
+	    (PQntuples(res) != 1 || lsn_parse(PQgetvalue(res, 0, 0), lsn) != 0))
+		rc = fail(errmsg,
+		    "could not get the current WAL position of the source "
+		    "server");
 	PQclear(res);
-	return 0;
+	return rc;
 }
 
 int
 wal_ask_flushed(struct copy *copy, lsn_t *lsn, char *errmsg)
 {
-	char text[64];
-
-	if (query_value(copy, "SELECT pg_current_wal_flush_lsn()", text,
-		sizeof(text), errmsg) != 0)
-		return -1;
-	return lsn_parse(text, lsn) == 0 ?
-	    0 :
-	    fail(errmsg,
-		"could not get the current WAL position of the source server");
+	return ask_lsn(copy, "SELECT pg_current_wal_flush_lsn()", lsn, errmsg);
 }
 
 /*
- * Fetches len bytes at offset "at" of a WAL file on the source, and writes them
- * to fd at the same offset.
- */
-static int
-fetch_part(struct copy *copy, int fd, const char *name, uint64_t at,
-    uint64_t len, char *errmsg)
-{
-	char offset[32], length[32];
-	const char *const params[] = { name, offset, length };
-	PGresult *res;
-	int rc = 0;
-
-	snprintf(offset, sizeof(offset), "%llu", (unsigned long long)at);
-	snprintf(length, sizeof(length), "%llu", (unsigned long long)len);
-	res = copy_ask(copy,
-	    "SELECT pg_read_binary_file('pg_wal/' || "
-	    "$1::text, $2::bigint, $3::bigint, true)",
-	    3, params, true, errmsg);
-	if (res == NULL)
-		return -1;
-	if ((uint64_t)PQgetlength(res, 0, 0) != len)
-		rc = fail(errmsg,
-		    "WAL file %s is no longer available on the source server",
-		    name);
-	else if (pwrite(fd, PQgetvalue(res, 0, 0), len, (off_t)at) !=
-	    (ssize_t)len)
-		rc = file_error("write file", name, errmsg);
-	PQclear(res);
-	return rc;
-}
-
-/*
- * Fetches the WAL between the LSNs "from" and "to", which lie in one segment.
- * The staged file is extended to the full segment size.
- */
-static int
-fetch_file(struct copy *copy, uint64_t segment, uint64_t from, uint64_t to,
-    char *errmsg)
-{
-	const uint64_t begin = from - from % segment;
-	char sql[128], text[LSN_TEXT_MAX], name[64], relative[80];
-	char path[2 * CONF_PATH_MAX];
-	struct stat st = { 0 };
-	uint64_t len;
-	int fd, rc;
-
-	snprintf(sql, sizeof(sql), "SELECT pg_walfile_name('%s')",
-	    lsn_format((lsn_t){ begin + 1 }, text));
-	if (query_value(copy, sql, name, sizeof(name), errmsg) != 0)
-		return -1;
-	snprintf(relative, sizeof(relative), "pg_wal/%s", name);
-	stage_path(copy->data_dir, relative, path);
-	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	rc = fd >= 0 && fstat(fd, &st) == 0 &&
-		((uint64_t)st.st_size >= segment ||
-		    ftruncate(fd, (off_t)segment) == 0) ?
-	    0 :
-	    file_error("create file", path, errmsg);
-	/*
-	 * Fetch a new file from its start, because PostgreSQL validates the
-	 * first page of every WAL segment.
-	 */
-	if (rc == 0 && st.st_size == 0)
-		from = begin;
-	for (; rc == 0 && from < to; from += len) {
-		len = to - from < WAL_PART ? to - from : WAL_PART;
-		rc = fetch_part(copy, fd, name, from - begin, len, errmsg);
-	}
-	if (fd >= 0)
-		close(fd);
-	stage_file(copy->stage, relative);
-	return rc;
-}
-
-/*
- * Fetches WAL from the given LSN up to the source's current insert position.  A
- * small transaction is committed on the source first, which flushes all earlier
- * WAL to disk.
+ * The message's transaction commits, which flushes all earlier WAL.  The flush
+ * position is the second choice, because it may lie inside a record.
  */
 int
-wal_fetch(struct copy *copy, lsn_t from, char *errmsg)
+wal_mark_end(struct copy *copy, lsn_t *lsn, char *errmsg)
 {
-	char text[32], ignored[ERRMSG_MAX];
-	uint64_t at, segment, end;
-	lsn_t to;
+	PQclear(PQexec(copy->conn, "SET synchronous_commit = local"));
+	return ask_lsn(copy,
+		   "SELECT pg_logical_emit_message(true, 'failoverd', '')", lsn,
+		   errmsg) == 0 ?
+	    0 :
+	    wal_ask_flushed(copy, lsn, errmsg);
+}
+
+int
+wal_read_history(struct copy *copy, char *errmsg)
+{
+	static const char sql[] =
+	    "SELECT t, encode(pg_read_binary_file('pg_wal/' || t || "
+	    "'.history', 0, 100000000, t = '00000001'), 'escape'), "
+	    "pg_size_bytes(current_setting('wal_segment_size')), "
+	    "current_setting('archive_mode') = 'always' "
+	    "FROM left(pg_walfile_name(pg_current_wal_flush_lsn()), 8) AS t";
+	PGresult *res = copy_ask(copy, sql, 0, NULL, false, errmsg);
+
+	if (res == NULL)
+		return -1;
+	if (PQntuples(res) == 1) {
+		free(copy->history_text);
+		copy->history_text = strdup(PQgetvalue(res, 0, 1));
+		copy->history = (struct timeline_history){
+			(uint32_t)strtoul(PQgetvalue(res, 0, 0), NULL, 16),
+			copy->history_text
+		};
+		copy->segment_bytes = (uint32_t)strtoul(PQgetvalue(res, 0, 2),
+		    NULL, 10);
+		copy->standbys_archive = PQgetvalue(res, 0, 3)[0] == 't';
+	}
+	PQclear(res);
+	return copy->history_text != NULL &&
+		wal_is_segment_size(copy->segment_bytes) ?
+	    0 :
+	    fail(errmsg, "could not get the timeline of the source server");
+}
+
+uint64_t
+wal_room(const struct copy *copy, lsn_t from, lsn_t to)
+{
+	const uint64_t size = copy->segment_bytes;
+
+	return to.value <= from.value ?
+	    size :
+	    ((to.value - 1) / size - from.value / size + 1) * size;
+}
+
+static void
+source_path(const struct copy *copy, lsn_t lsn, char path[WAL_PATH_MAX])
+{
+	char name[WAL_NAME_MAX];
+
+	snprintf(path, WAL_PATH_MAX, "pg_wal/%s",
+	    wal_name(timeline_history_file(&copy->history, lsn,
+			 copy->segment_bytes),
+		copy->segment_bytes, name));
+}
+
+int
+wal_source_has(struct copy *copy, lsn_t lsn, char *errmsg)
+{
+	char path[WAL_PATH_MAX];
+	struct entry entry = { .path = path };
+	const struct file_part part = { &entry, 0, 1 };
+	PGresult *res;
+	int found;
+
+	source_path(copy, lsn, path);
+	res = fetch_ask(copy, "", &part, 1, errmsg);
+	found = res == NULL ? -1 : PQgetlength(res, 0, 0);
+	PQclear(res);
+	return found;
+}
+
+/*
+ * Marks a staged file as archived, as a walreceiver would.  Otherwise the node
+ * would archive the file again after a promotion.
+ */
+static int
+mark_archived(struct copy *copy, const char *path, char *errmsg)
+{
+	char status[CONF_PATH_MAX];
+
+	if (copy->standbys_archive)
+		return 0;
+	snprintf(status, sizeof(status), STATUS_DIRECTORY "%s.done",
+	    strchr(path, '/') + 1);
+	return copy_write_file(copy, status, "", 0, errmsg);
+}
+
+static int
+fetch_part(struct copy *copy, int fd, const struct file_part *part,
+    char *errmsg)
+{
+	const char *path = part->entry->path;
+	PGresult *res = fetch_ask(copy, "", part, 1, errmsg);
 	int rc = 0;
 
-	PQclear(PQexec(copy->conn, "SET synchronous_commit = local"));
-	(void)query_value(copy,
-	    "SELECT pg_logical_emit_message(true, "
-	    "'failoverd', '')",
-	    text, sizeof(text), ignored);
-	if (wal_ask_flushed(copy, &to, errmsg) != 0 ||
-	    query_value(copy,
-		"SELECT setting FROM pg_settings WHERE name "
-		"= 'wal_segment_size'",
-		text, sizeof(text), errmsg) != 0)
+	if (res == NULL)
 		return -1;
-	segment = strtoull(text, NULL, 10);
-	if (segment == 0)
-		return fail(errmsg,
-		    "could not get the WAL segment size of the source server");
-	for (at = from.value - from.value % WAL_PAGE; rc == 0 && at < to.value;
-	     at = end) {
-		end = at - at % segment + segment;
-		if (end > to.value)
-			end = to.value;
-		rc = fetch_file(copy, segment, at, end, errmsg);
-	}
+	if ((uint64_t)PQgetlength(res, 0, 0) != part->len)
+		rc = fail(errmsg,
+		    "WAL file %s is no longer available on the source server",
+		    strchr(path, '/') + 1);
+	else if (lseek(fd, (off_t)part->at, SEEK_SET) < 0 ||
+	    file_write_all(fd, PQgetvalue(res, 0, 0), part->len) != 0)
+		rc = copy_file_error("write file", path, errmsg);
+	PQclear(res);
+	copy->wal_sent += part->len;
+	copy_advance(copy, part->len);
 	return rc;
+}
+
+/* Fetches the WAL between two LSNs of one segment into a full-sized file. */
+static int
+fetch_segment(struct copy *copy, uint64_t from, uint64_t to, char *errmsg)
+{
+	char relative[WAL_PATH_MAX], path[2 * CONF_PATH_MAX];
+	struct entry entry = { .path = relative };
+	int fd, rc = 0;
+
+	source_path(copy, (lsn_t){ from }, relative);
+	stage_path(copy->data_dir, relative, path);
+	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0 || ftruncate(fd, (off_t)copy->segment_bytes) != 0)
+		rc = copy_file_error("create file", path, errmsg);
+	for (; rc == 0 && from < to; from += WAL_PART)
+		rc = fetch_part(copy, fd,
+		    &(struct file_part){ &entry, from % copy->segment_bytes,
+			to - from < WAL_PART ? to - from : WAL_PART },
+		    errmsg);
+	if (fd >= 0) {
+		(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+		close(fd);
+	}
+	stage_file(copy->stage, relative);
+	return rc == 0 && to % copy->segment_bytes == 0 ?
+	    mark_archived(copy, relative, errmsg) :
+	    rc;
+}
+
+int
+wal_begin_segment(struct copy *copy, int own_fd, lsn_t common_end, char *errmsg)
+{
+	static char bytes[COPY_CHUNK];
+	const uint64_t len = common_end.value % copy->segment_bytes;
+	char relative[WAL_PATH_MAX], path[2 * CONF_PATH_MAX];
+	int fd, rc = 0;
+
+	source_path(copy, common_end, relative);
+	stage_path(copy->data_dir, relative, path);
+	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return copy_file_error("create file", path, errmsg);
+	for (uint64_t at = 0; at < len && rc == 0; at += COPY_CHUNK) {
+		const size_t size = len - at < COPY_CHUNK ? len - at :
+							    COPY_CHUNK;
+
+		if (pread(own_fd, bytes, size, (off_t)at) != (ssize_t)size ||
+		    file_write_all(fd, bytes, size) != 0)
+			rc = copy_file_error("copy this node's WAL to", path,
+			    errmsg);
+	}
+	close(fd);
+	return rc;
+}
+
+int
+wal_fetch(struct copy *copy, lsn_t from, lsn_t to, char *errmsg)
+{
+	int rc = 0;
+
+	copy_begin_phase(copy, REJOINING_FETCHING_WAL, to.value - from.value);
+	for (uint64_t at = from.value; rc == 0 && at < to.value;) {
+		const uint64_t end = at - at % copy->segment_bytes +
+		    copy->segment_bytes;
+
+		rc = fetch_segment(copy, at, end < to.value ? end : to.value,
+		    errmsg);
+		at = end;
+	}
+	/* The history files are the only files of pg_wal that are listed. */
+	for (size_t i = 0; rc == 0 && i < copy->count; i++)
+		if (!copy->entries[i].is_directory &&
+		    !copy->entries[i].is_here &&
+		    strncmp(copy->entries[i].path, "pg_wal/", 7) == 0)
+			rc = mark_archived(copy, copy->entries[i].path, errmsg);
+	return rc;
+}
+
+bool
+wal_is_kept(const struct copy *copy, const char *relative)
+{
+	const bool is_status = strncmp(relative, STATUS_DIRECTORY,
+				   strlen(STATUS_DIRECTORY)) == 0;
+	char path[WAL_PATH_MAX], *dot;
+	struct wal_range file;
+
+	if (copy->stage == NULL || strncmp(relative, "pg_wal/", 7) != 0)
+		return false;
+	snprintf(path, sizeof(path), "pg_wal/%.40s",
+	    relative + (is_status ? strlen(STATUS_DIRECTORY) : 7));
+	dot = strrchr(path, '.');
+	if (is_status && dot != NULL)
+		*dot = '\0';
+	if (wal_parse_name(path + 7, copy->segment_bytes, &file) != WAL_SEGMENT)
+		return tree_find(copy, path) != NULL;
+	return timeline_history_keeps(&copy->history, file, copy->common_end);
 }

@@ -497,6 +497,7 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	    ex->dispatcher->last_step == STEP_RECLONE)
 		report->pg_state = PG_CLONING;
 	plan_fill_report(ex, ex->dispatcher->last_step, report);
+	rejoin_fill_progress(ex, report);
 	/* The coordinator gives it a new incarnation before. */
 	if (ex->dispatcher->last_step == STEP_RENEW)
 		report->pg_state = PG_REWINDING;

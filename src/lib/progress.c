@@ -50,6 +50,19 @@ progress_percent(uint64_t done_bytes, uint64_t total_bytes)
 	return share > 100 ? 100 : (int)share;
 }
 
+int64_t
+progress_seconds_left(uint64_t done_bytes, uint64_t total_bytes,
+    int64_t elapsed_ms)
+{
+	double seconds;
+
+	if (elapsed_ms < 1000 || done_bytes == 0 || total_bytes <= done_bytes)
+		return -1;
+	seconds = (double)(total_bytes - done_bytes) * (double)elapsed_ms /
+	    (double)done_bytes / 1000 + 1;
+	return seconds < 9e18 ? (int64_t)seconds : INT64_MAX;
+}
+
 const char *
 progress_format(uint64_t done_bytes, uint64_t total_bytes,
     int64_t elapsed_ms, char text[PROGRESS_TEXT_MAX])
@@ -70,8 +83,8 @@ progress_format(uint64_t done_bytes, uint64_t total_bytes,
 		    size_text((uint64_t)(per_ms * 1000), rate));
 		if (total_bytes > done_bytes)
 			snprintf(remains, sizeof(remains), ", %s left",
-			    left_text((uint64_t)((double)(total_bytes -
-			    done_bytes) / per_ms / 1000 + 1), left));
+			    left_text((uint64_t)progress_seconds_left(
+			    done_bytes, total_bytes, elapsed_ms), left));
 	}
 	snprintf(text, PROGRESS_TEXT_MAX, "%s%s%s%s",
 	    size_text(done_bytes, done), share, speed, remains);

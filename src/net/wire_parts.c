@@ -53,6 +53,15 @@ format_stall(struct codec *codec, struct report_stall *stall)
 }
 
 static void
+format_rejoin(struct codec *codec, struct report_rejoin *rejoin)
+{
+	codec_u8(codec, &rejoin->phase);
+	codec_u64(codec, &rejoin->done_bytes);
+	codec_u64(codec, &rejoin->total_bytes);
+	codec_u32(codec, &rejoin->elapsed_ms);
+}
+
+static void
 format_writing(struct codec *codec, struct report_writing *writing)
 {
 	codec_u64(codec, &writing->bytes);

@@ -21,6 +21,7 @@
 #include "core/shorten.h"
 #include "execute/server.h"
 #include "guard/procfs.h"
+#include "lib/crc32c.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -106,7 +107,7 @@ begin_write(struct outage_keeper *keeper, struct outage_file *file,
 	if (job == NULL)
 		return;
 	buf_init(&buf, job->bytes, HEAD_BYTES + body->len);
-	buf_put_u32(&buf, store_crc(body->data, body->len));
+	buf_put_u32(&buf, crc32c_of(body->data, body->len));
 	buf_put_blob(&buf, body->data, body->len);
 	job->len = buf.len;
 	job->work.data = job;
@@ -218,7 +219,7 @@ read_body(const struct local *local, const char *name, struct reader *reader)
 	reader_init(reader, memory, size > 0 ? (size_t)size : 0);
 	crc = reader_get_u32(reader);
 	body = reader_get_blob(reader, &len);
-	if (body == NULL || crc != store_crc(body, len)) {
+	if (body == NULL || crc != crc32c_of(body, len)) {
 		log_warning("store", "ignoring the damaged file \"%s\"", path);
 		return false;
 	}

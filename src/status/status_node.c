@@ -11,9 +11,11 @@
 
 #include "core/lag.h"
 #include "core/liveness.h"
+#include "core/rejoin_phase.h"
 #include "core/tags.h"
 #include "guard/guard.h"
 #include "lib/json_text.h"
+#include "lib/progress.h"
 
 /* Returns the tags that the member has, such as {"priority":5}. */
 static json_t *
@@ -74,6 +76,8 @@ state_word(const struct status *s, const struct member *member,
 		return "rewinding";
 	case PG_STOPPED:
 	case PG_ABSENT:
+		if (r->more.rejoin.phase != REJOINING_NONE)
+			return "rewinding";
 		return r->released ? "fenced" : "stopped";
 	case PG_HUNG:
 	case PG_FAILED:
@@ -81,7 +85,8 @@ state_word(const struct status *s, const struct member *member,
 	case PG_RUNNING:
 		break;
 	default:
-		return "unknown";
+		return r->more.rejoin.phase != REJOINING_NONE ? "rewinding" :
+								"unknown";
 	}
 	if (r->pg_role == PG_ROLE_PRIMARY)
 		return is_primary ? "running" : "failed";
@@ -181,7 +186,8 @@ add_unheard(json_t *node, bool reachable)
 		"replay_lsn", "lag", "lag_bytes", "lag_ms", "upstream",
 		"server_version", "agent_version", "age_ms", "message",
 		"pending_restart", "pending", "guard", "disks", "copy",
-		"connections", "write_transactions_per_s", "agent_commit" };
+		"connections", "write_transactions_per_s", "agent_commit",
+		"rejoin" };
 	size_t i;
 
 	for (i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
@@ -260,6 +266,33 @@ copy_json(const struct report *r)
 	    json_known(end->epoch), "lsn", json_lsn(end->lsn));
 }
 
+/* Describes the phase that a rejoining node is in, and its progress. */
+static json_t *
+rejoin_json(const struct report_rejoin *rejoin)
+{
+	const int64_t left = progress_seconds_left(rejoin->done_bytes,
+	    rejoin->total_bytes, rejoin->elapsed_ms);
+	const bool measured = rejoin->total_bytes != 0;
+	char figures[PROGRESS_TEXT_MAX];
+
+	if (rejoin->phase == REJOINING_NONE)
+		return json_null();
+	if (measured)
+		progress_format(rejoin->done_bytes, rejoin->total_bytes,
+		    rejoin->elapsed_ms, figures);
+	else
+		snprintf(figures, sizeof(figures), "%u s so far",
+		    rejoin->elapsed_ms / 1000);
+	return json_pack("{s:s,s:s++,s:o,s:o,s:I,s:o}", "phase",
+	    rejoin_phase_name(rejoin->phase), "text",
+	    rejoin_phase_text(rejoin->phase), ": ", figures, "done_bytes",
+	    measured ? json_integer((json_int_t)rejoin->done_bytes) :
+		       json_null(),
+	    "total_bytes", json_known(rejoin->total_bytes), "elapsed_ms",
+	    (json_int_t)rejoin->elapsed_ms, "seconds_left",
+	    left >= 0 ? json_integer(left) : json_null());
+}
+
 /* Adds the load of a node.  "current" is false if the report is out of date. */
 static void
 add_activity(json_t *node, const struct report_activity *activity, bool current)
@@ -322,6 +355,8 @@ add_heard(struct status *s, json_t *node, const struct member *member,
 	json_object_set_new(node, "guard", guard_json(r));
 	json_object_set_new(node, "disks", disks_json(r));
 	json_object_set_new(node, "copy", copy_json(r));
+	json_object_set_new(node, "rejoin",
+	    reachable ? rejoin_json(&r->more.rejoin) : json_null());
 	add_activity(node, &r->more.activity,
 	    reachable && r->pg_state == PG_RUNNING);
 	json_object_set_new(node, "message",

@@ -10,6 +10,7 @@
 #include "core/damage.h"
 #include "core/liveness.h"
 #include "core/rejoin.h"
+#include "core/rejoin_phase.h"
 #include "core/shorten.h"
 #include "core/tags.h"
 
@@ -159,6 +160,8 @@ status_progress_of_standby(const struct status *s, const struct member *member)
 	progress.on_time = ms < FOLLOW_MS || member->reclone != 0 ||
 	    (ms < RECOVER_MS &&
 		(report->pg_state == PG_REWINDING ||
+		    (report->more.rejoin.phase != REJOINING_NONE &&
+			report->pg_state != PG_RUNNING) ||
 		    report->pg_state == PG_STARTING)) ||
 	    (!report->receiver_streaming &&
 		age_ms(s, hearing->advanced) < FOLLOW_MS);

@@ -12,12 +12,16 @@
  * that path take so many milliseconds longer, or wait for as long as the number
  * is -1.  If such a call hangs in the main thread of failoverd, it is recorded
  * in the file $HOST_SHIM.loop.
+ *
+ * With $HOST_SHIM_KILL_AT, the process is killed when it has made so many calls
+ * on files.
  */
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -149,6 +153,16 @@ record_loop(const char *call, const char *path)
 	next_syscall(SYS_close, fd);
 }
 
+static void
+count_call(void)
+{
+	static long calls;
+	const char *limit = getenv("HOST_SHIM_KILL_AT");
+
+	if (limit != NULL && ++calls > strtol(limit, NULL, 10))
+		raise(SIGKILL);
+}
+
 /* The file is name in the directory fd, or fd itself if name is "". */
 static void
 delay(const char *call, int fd, const char *name)
@@ -157,6 +171,7 @@ delay(const char *call, int fd, const char *name)
 	const int saved_errno = errno;
 	ssize_t len = 0;
 
+	count_call();
 	if (host->delay_ms == 0)
 		return;
 	if (fd == AT_FDCWD)

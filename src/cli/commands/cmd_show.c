@@ -132,6 +132,29 @@ cli_cancel(struct cli *cli)
 	return cli_finish(cli, &answer);
 }
 
+/*
+ * A rejoin is no job, because nobody orders or cancels it.  Only the coordinator
+ * knows of rejoins, so the list is empty while there is no coordinator.
+ */
+static json_t *
+list_rejoins(struct cli *cli)
+{
+	json_t *list = json_array(), *node, *rejoin;
+	struct answer answer;
+	size_t i;
+
+	(void)cli_call(cli, "status", NULL, NULL, &answer);
+	json_array_foreach(json_object_get(answer_data(&answer), "nodes"), i,
+	    node) {
+		rejoin = json_object_get(node, "rejoin");
+		if (json_object_set(rejoin, "node", json_object_get(node,
+		    "name")) == 0)
+			json_array_append(list, rejoin);
+	}
+	answer_clear(&answer);
+	return list;
+}
+
 static int
 cmd_jobs(struct cli *cli)
 {
@@ -140,8 +163,10 @@ cmd_jobs(struct cli *cli)
 
 	if (cli_has(cli, "--cancel"))
 		return cli_cancel(cli);
-	if (cli_call(cli, "jobs", NULL, NULL, &answer) != EXIT_DONE ||
-	    cli->json)
+	if (cli_call(cli, "jobs", NULL, NULL, &answer) != EXIT_DONE)
+		return cli_finish(cli, &answer);
+	json_object_set_new(answer_data(&answer), "rejoins", list_rejoins(cli));
+	if (cli->json)
 		return cli_finish(cli, &answer);
 	table_jobs(stdout, answer_data(&answer), &style);
 	answer_clear(&answer);

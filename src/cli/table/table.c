@@ -19,20 +19,37 @@ static const struct column setting_columns[] = {
 	{ .title = "Lowest" }, { .title = "Highest" },
 };
 
+static void
+print_rejoins(FILE *out, const json_t *rejoins, const struct table_style *style)
+{
+	const json_t *rejoin;
+	size_t i;
+
+	json_array_foreach(rejoins, i, rejoin)
+		if (table_text(rejoin, "node") != NULL &&
+		    table_text(rejoin, "text") != NULL)
+			table_say(out, style, TONE_NONE, 2, "%s is rejoining; %s",
+			    table_text(rejoin, "node"),
+			    table_text(rejoin, "text"));
+}
+
 void
 table_jobs(FILE *out, const json_t *data, const struct table_style *style)
 {
 	static const char *const keys[] = { "id", "kind", "node", "state",
 		"step" };
 	const json_t *jobs = json_object_get(data, "jobs"), *job;
+	const json_t *rejoins = json_object_get(data, "rejoins");
 	const size_t columns = sizeof(keys) / sizeof(*keys);
 	struct grid grid;
 	const char *text;
 	char id[TEXT_NUMBER_MAX];
 	size_t i, k, line;
 
+	print_rejoins(out, rejoins, style);
 	if (json_array_size(jobs) == 0) {
-		fputs("No jobs.\n", out);
+		if (json_array_size(rejoins) == 0)
+			fputs("No jobs.\n", out);
 		return;
 	}
 	if (grid_init(&grid, job_columns, columns, json_array_size(jobs),

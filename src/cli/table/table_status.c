@@ -480,7 +480,7 @@ print_remarks(FILE *out, const json_t *data,
     const struct table_style *style)
 {
 	const json_t *nodes = json_object_get(data, "nodes"), *node;
-	const char *message;
+	const char *message, *progress;
 	char name[NAME_MAX_LEN + 1];
 	size_t i;
 
@@ -491,6 +491,12 @@ print_remarks(FILE *out, const json_t *data,
 		    !is_warned(data, name, message))
 			table_say(out, style, TONE_NONE, 2, "%s: %s", name,
 			    message);
+		/* The message of a copy has the same figures. */
+		progress = table_text(json_object_get(node, "rejoin"), "text");
+		if (progress != NULL && (message == NULL ||
+		    strstr(message, " %") == NULL))
+			table_say(out, style, TONE_NONE, 2, "%s: %s", name,
+			    progress);
 		if (json_is_true(json_object_get(node, "pending_restart")))
 			print_pending(out, style, name,
 			    table_text(node, "pending"));

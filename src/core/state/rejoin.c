@@ -111,9 +111,18 @@ rejoin_plan(const struct state *state, const struct rejoin_wal *wal,
 
 	if (plan != REJOIN_REWIND || !wal->no_rewind)
 		return plan;
-	found->why = "its WAL has diverged, and pg_rewind needs data "
+	found->why = "its WAL has diverged, and a rewind needs data "
 	    "checksums or wal_log_hints";
 	return REJOIN_RECLONE;
+}
+
+bool
+rejoin_skips_recovery(const struct state *state, const struct rejoin_wal *wal)
+{
+	struct rejoin_found found;
+
+	return rejoin_plan(state, wal, &found) == REJOIN_REWIND ||
+	    RULE_OFF("recovery-proves-end");
 }
 
 bool

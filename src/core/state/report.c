@@ -73,6 +73,7 @@ leave_out_measures(struct report *r)
 	r->replay_time_us = 0;
 	r->data_bytes = r->wal_needed = 0;
 	r->more.copy_end.lsn.value = r->more.wal_state.end.value = 0;
+	memset(&r->more.rejoin, 0, sizeof(r->more.rejoin));
 	memset(&r->more.writing, 0, sizeof(r->more.writing));
 	memset(&r->more.activity, 0, sizeof(r->more.activity));
 	memset(&r->more.padding, 0, sizeof(r->more.padding));

@@ -80,8 +80,10 @@ control_run(struct task *task)
 {
 	struct control_work *work = (struct control_work *)task;
 
-	return postgres_read_control(&work->pg, &work->control,
-	    task->errmsg);
+	if (postgres_read_control(&work->pg, &work->control, task->errmsg) != 0)
+		return -1;
+	postgres_read_crash_end(&work->pg, &work->control);
+	return 0;
 }
 
 static void

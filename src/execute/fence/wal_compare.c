@@ -70,7 +70,7 @@ has_resumed(const struct server *server)
 
 /*
  * Returns true if this node's WAL should contain the given record.  A record
- * beyond a fork point is left to pg_rewind.  Before a start, only records of
+ * beyond a fork point is left to the rewind.  Before a start, only records of
  * the newest epoch are compared.
  */
 static bool

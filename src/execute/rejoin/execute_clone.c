@@ -46,7 +46,7 @@ clone_interrupt(struct execute *ex)
 	} else if (!part->rewind.copying || ex->local->leaving ||
 	    ex->order.kind != ORDER_FOLLOW ||
 	    ex->order.source_id != part->clone.source_id) {
-		log_info("rejoin", "stopping pg_rewind; the data directory is "
+		log_info("rejoin", "stopping the rewind; the data directory is "
 		    "unchanged");
 		clone_stop_child(ex);
 	}

@@ -73,11 +73,12 @@ say_progress(struct execute *ex)
 	struct rejoin_part *part = ex->rejoin;
 	char text[PROGRESS_TEXT_MAX];
 
-	snprintf(ex->message, sizeof(ex->message), "copying from %s: %s",
+	snprintf(ex->message, sizeof(ex->message), "%s %s: %s",
+	    part->progress.phase == REJOINING_COMPARING ? "comparing with" :
+							  "copying from",
 	    state_name(part->clone.source_id, &ex->local->state),
 	    progress_format(part->clone.done_bytes, part->clone.total_bytes,
-		monotime_diff_ms(local_clock(ex->local),
-		    part->clone.copying_since),
+		monotime_diff_ms(local_clock(ex->local), part->progress.since),
 		text));
 	local_ask_turn(ex->local, TURN_REPORT);
 }
@@ -101,17 +102,17 @@ copy_line(void *arg, const char *line, bool is_error)
 {
 	struct execute *ex = arg;
 	struct rejoin_part *part = ex->rejoin;
-	uint64_t done, total;
 
 	part->clone.heard = local_clock(ex->local);
 	if (strstr(line, PROGRESS_SYNCING) != NULL)
 		part->clone.syncing = true;
-	if (postgres_parse_progress(line, &done, &total)) {
-		part->clone.done_bytes = done;
-		part->clone.total_bytes = total;
-		if (done != 0)
+	if (rejoin_note_line(ex, line)) {
+		if (part->progress.done_bytes != 0)
+			part->clone.done_bytes = part->progress.done_bytes;
+		part->clone.total_bytes = part->progress.total_bytes;
+		if (part->progress.done_bytes != 0)
 			say_progress(ex);
-	} else if (is_error) {
+	} else if (is_error && rejoin_phase_of_line(line) == REJOINING_NONE) {
 		log_info("clone", "%s: %s",
 		    part->clone.delta ? "failover-copy" : "pg_basebackup",
 		    line);
@@ -245,6 +246,7 @@ copy_done(void *arg, const struct child_result *result)
 	struct rejoin_part *part = ex->rejoin;
 
 	clone_child_ended(ex);
+	rejoin_begin_phase(ex, REJOINING_NONE);
 	if (!result->ok) {
 		copy_failed(ex, result);
 		return;
@@ -357,7 +359,7 @@ clone_start_copy(struct execute *ex)
 		clone_fail(ex, "clone", errmsg);
 		return;
 	}
-	clone->copying_since = ex->local->now;
+	rejoin_begin_phase(ex, REJOINING_FETCHING);
 	clone->step = CLONE_COPYING;
 	execute_result(ex, ORDER_RUNNING, "copying from %s",
 	    state_name(clone->source_id, &ex->local->state));

@@ -34,6 +34,30 @@ known_end(const struct execute *ex, uint32_t *timeline, lsn_t *end)
 	return walend_find(&facts, timeline, end);
 }
 
+/*
+ * A crashed primary whose WAL on disk goes beyond the fork is rewound without
+ * crash recovery, whose work the rewind would undo.  For any other plan only
+ * recovery proves how far the WAL can be replayed.
+ */
+static bool
+diverged_at_crash(struct execute *ex, struct rejoin_wal *wal)
+{
+	const struct postgres_control *control = &ex->server->control;
+	const struct walend_timelines timelines = {
+	    .checkpoint = control->timeline,
+	    .min_recovery = control->min_recovery_timeline };
+	struct rejoin_wal crashed = { .timeline = walend_timeline(&timelines),
+	    .end = control->crash_end_lsn, .no_rewind = wal->no_rewind };
+
+	if (ex->server->guarded || !ex->server->control_known ||
+	    ex->order.kind != ORDER_FOLLOW || !lsn_is_known(crashed.end) ||
+	    !execute_timeline_begin(ex, crashed.timeline, &crashed.begin) ||
+	    !rejoin_skips_recovery(&ex->local->state, &crashed))
+		return false;
+	*wal = crashed;
+	return true;
+}
+
 void
 plan_make(struct execute *ex, struct step_facts *f)
 {
@@ -42,11 +66,12 @@ plan_make(struct execute *ex, struct step_facts *f)
 	const struct postgres_control *control = &server->control;
 
 	memset(&part->end, 0, sizeof(part->end));
-	f->end_known = known_end(ex, &part->end.timeline, &part->end.end) &&
-	    execute_timeline_begin(ex, part->end.timeline, &part->end.begin);
-	part->end_known = f->end_known;
 	part->end.no_rewind = !server->guarded && server->control_known &&
 	    !control->checksums && !control->wal_log_hints;
+	f->end_known = known_end(ex, &part->end.timeline, &part->end.end) ?
+	    execute_timeline_begin(ex, part->end.timeline, &part->end.begin) :
+	    diverged_at_crash(ex, &part->end);
+	part->end_known = f->end_known;
 	memset(&part->found, 0, sizeof(part->found));
 	f->plan = f->end_known ? rejoin_plan(&ex->local->state, &part->end,
 	    &part->found) : REJOIN_WAIT;

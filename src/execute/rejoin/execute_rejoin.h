@@ -37,6 +37,10 @@ void rejoin_forget_errors(struct execute *ex);
 void plan_fill_report(const struct execute *ex, enum step step,
     struct report *report);
 
+/* ---- rejoin_progress.c ---- */
+/* The report must already have the server's state and replay position. */
+void rejoin_fill_progress(const struct execute *ex, struct report *report);
+
 /* ---- execute_clone.c ---- */
 void clone_turn(struct execute *ex);
 /* Stops the child process, if any, and discards the state of the clone. */
@@ -62,7 +66,7 @@ void restored_take(struct execute *ex);
 void rewind_begin(struct execute *ex);
 /* Completes or cleans up an earlier rewind whose marker file still exists. */
 void rewind_judge(struct execute *ex);
-/* Stops a running pg_rewind if its source has been silent for too long. */
+/* Stops a running rewind if its source has been silent for too long. */
 void rewind_watch(struct execute *ex);
 
 #endif

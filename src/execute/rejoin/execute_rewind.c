@@ -14,11 +14,13 @@
 #include "core/mutant.h"
 #include "core/shorten.h"
 #include "lib/log.h"
-#include "lib/progress.h"
+#include "postgres/disks.h"
 #include "rejoin_internal.h"
 
 #define REWIND_AGAIN_MS	2000
-#define ROOM_AGAIN_MS	30000	/* after the disk was full */
+#define ROOM_AGAIN_MS	30000	/* when there was not enough room ... */
+#define ROOM_LONGEST_MS	600000	/* ... and nothing has been freed since */
+#define ROOM_FREED_BYTES	((uint64_t)16 * 1024 * 1024)
 #define REWIND_ERRORS	5	/* in a row, with a source that answers */
 
 bool
@@ -51,8 +53,7 @@ judged(struct work *work)
 	}
 	if (work->task.result == 0 && stage->whole) {
 		log_info("rejoin", "rewound");
-		part->rewind.errors = 0;
-		part->rewind.done = part->rewind.kept;
+		part->rewind.errors = part->rewind.short_of_room = 0;
 		clone_finish(ex, "configure the rewound data directory");
 		return;
 	}
@@ -63,20 +64,41 @@ judged(struct work *work)
 		    "could not clean up after an interrupted rewind",
 		    work->task.errmsg);
 	else
-		execute_result(ex, ORDER_RUNNING, "pg_rewind: %s; nothing was "
+		execute_result(ex, ORDER_RUNNING, "rewind: %s; nothing was "
 		    "changed, retrying", error[0] != '\0' ?
 		    error : "interrupted");
 }
 
+static uint64_t
+free_bytes(const struct execute *ex)
+{
+	struct report report;
+	uint64_t sum = 0;
+	unsigned i;
+
+	memset(&report, 0, sizeof(report));
+	disks_fill_report(&ex->server->disks, &report);
+	for (i = 0; i < SPACE_COUNT; i++)
+		sum += report.space[i].free_bytes;
+	return sum;
+}
+
+/*
+ * Working out the room may cost the source a checkpoint and a read of all its
+ * files, so that is repeated ever more rarely until space is freed.
+ */
 static bool
 is_too_early(const struct execute *ex)
 {
-	const struct rejoin_part *part = ex->rejoin;
-	bool full = strstr(part->rewind.error, strerror(ENOSPC)) != NULL;
+	const struct rewind_run *run = &ex->rejoin->rewind;
+	int64_t wait_ms = (int64_t)ROOM_AGAIN_MS * run->short_of_room;
 
-	return !monotime_is_never(part->rewind.ended) && monotime_diff_ms(
-	    ex->local->now, part->rewind.ended) < (full ? ROOM_AGAIN_MS :
-	    REWIND_AGAIN_MS);
+	if (run->short_of_room == 0 ||
+	    free_bytes(ex) > run->free_bytes + ROOM_FREED_BYTES)
+		wait_ms = REWIND_AGAIN_MS;
+	return !monotime_is_never(run->ended) &&
+	    monotime_diff_ms(ex->local->now, run->ended) <
+	    (wait_ms < ROOM_LONGEST_MS ? wait_ms : ROOM_LONGEST_MS);
 }
 
 /* Once it has ended, or broken off, in whatever life of the agent. */
@@ -92,6 +114,8 @@ judge(struct execute *ex)
 	guarded_forget_control(ex->server);
 	ex->history.known = false;
 	stage->stop = &ex->shutting_down;
+	rejoin_begin_phase(ex, ex->rejoin->rewind.error[0] == '\0' ?
+	    REJOINING_INSTALLING : REJOINING_NONE);
 	execute_work(&stage->work, "install or discard the rewound files",
 	    judged);
 }
@@ -103,7 +127,7 @@ rewind_judge(struct execute *ex)
 		judge(ex);
 }
 
-/* ---- pg_rewind ---- */
+/* ---- the rewind itself ---- */
 
 static bool
 is_absence(const char *error)
@@ -133,9 +157,13 @@ rewound(void *arg, const struct child_result *result)
 	ex->busy = NULL;
 	said = said != NULL ? said + strlen("error: ") : result->error;
 	shorten_copy(part->rewind.error, sizeof(part->rewind.error),
-	    part->clone.error[0] != '\0' ? part->clone.error : said);
-	if (result->exit_status > 0 && !is_absence(result->error))
+	    result->ok ? "" : part->clone.error[0] != '\0' ? part->clone.error :
+	    said);
+	if (result->exit_status > 0 && !is_absence(part->rewind.error))
 		part->rewind.errors++;
+	part->rewind.short_of_room = strstr(part->rewind.error,
+	    strerror(ENOSPC)) != NULL ? part->rewind.short_of_room + 1 : 0;
+	part->rewind.free_bytes = free_bytes(ex);
 	part->rewind.judged = false;
 	ex->markers_known = false;
 	judge(ex);
@@ -144,23 +172,21 @@ rewound(void *arg, const struct child_result *result)
 static void
 rewind_line(void *arg, const char *line, bool is_error)
 {
+	static const char error[] = "failover-copy: error: ";
 	struct execute *ex = arg;
 	struct rejoin_part *part = ex->rejoin;
 
 	(void)is_error;
-	log_info("rejoin", "%s", line);
 	part->clone.heard = local_clock(ex->local);
-	/* A warning of the server says nothing about the progress. */
-	if (strncmp(line, "WARNING: ", 9) == 0 ||
-	    strncmp(line, "DETAIL: ", 8) == 0 || strncmp(line, "HINT: ", 6) == 0)
-		return;
-	if (strstr(line, "need to copy") != NULL)
-		part->rewind.copying = true;
-	/* What it does next here: looks for the last common checkpoint, reads
-	 * the target's files and WAL, has all on the disk. */
-	part->clone.syncing = strstr(line, "servers diverged") != NULL ||
-	    strstr(line, "target") != NULL ||
-	    strstr(line, PROGRESS_SYNCING) != NULL;
+	if (!rejoin_note_line(ex, line))
+		log_info("rejoin", "%s", line);
+	if (strncmp(line, error, strlen(error)) == 0)
+		shorten_copy(part->clone.error, sizeof(part->clone.error),
+		    line + strlen(error));
+	part->rewind.copying = part->progress.phase >= REJOINING_COMPARING;
+	/* These phases do not depend on the source, and may be silent. */
+	part->clone.syncing = part->progress.phase == REJOINING_READING_WAL ||
+	    part->progress.phase == REJOINING_SYNCING;
 }
 
 /* A source that hangs keeps its connection open. */
@@ -180,12 +206,12 @@ rewind_watch(struct execute *ex)
 }
 
 static void
-start_child(struct execute *ex, bool restores)
+start_child(struct execute *ex)
 {
 	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
 	const struct postgres_copy from = { .host = host, .port = port };
 	struct spawn spawn = { .kind = SPAWN_REWIND, .copy = &from,
-	    .source_id = ex->order.source_id, .restores = restores,
+	    .source_id = ex->order.source_id,
 	    .staged = !RULE_OFF("rewind-fetched-first"),
 	    .line = rewind_line, .done = rewound };
 
@@ -197,7 +223,7 @@ start_child(struct execute *ex, bool restores)
 		return;
 	}
 	ex->rejoin->rewind.running = true;
-	ex->busy = "pg_rewind";
+	ex->busy = "rewind";
 	ex->busy_since = ex->local->now;
 }
 
@@ -259,19 +285,6 @@ source_is_silent(struct execute *ex, const struct rewind_work *rewind)
 	    &ex->local->state), errmsg);
 }
 
-/* Copying what differs leaves it alone; the operator may rather move it. */
-static void
-cannot_pass(struct execute *ex, const char *directory)
-{
-	struct rejoin_part *part = ex->rejoin;
-
-	shorten_format(part->rewind.error, sizeof(part->rewind.error),
-	    "cannot rewind because \"%s\" does not belong to PostgreSQL",
-	    directory);
-	log_warning("rejoin", "%s", part->rewind.error);
-	part->rewind.errors = REWIND_ERRORS;
-}
-
 static void
 marked(struct work *work)
 {
@@ -291,13 +304,9 @@ marked(struct work *work)
 		part->rewind.ended = ex->local->now;
 		return;
 	}
-	if (rewind->foreign[0] != '\0') {
-		cannot_pass(ex, rewind->foreign);
-		return;
-	}
 	if (rewind->early) {
 		execute_result(ex, ORDER_RUNNING, "waiting to rewind until %s "
-		    "has written a checkpoint on its timeline",
+		    "is on the cluster's timeline",
 		    state_name(ex->order.source_id, &ex->local->state));
 		part->rewind.ended = ex->local->now;
 		if (!rewind->again)
@@ -308,31 +317,7 @@ marked(struct work *work)
 	if (!rewind->again)
 		note_divergence(ex, &rewind->divergence);
 	part->rewind.judged = part->rewind.changed = false;
-	start_child(ex, postgres_rewind_restores(&work->pg,
-	    rewind->restore_command));
-}
-
-/*
- * Before version 16 pg_rewind takes the timeline of its target from the last
- * checkpoint.  It then finds nothing to do for a primary that crashed right after
- * its promotion, if the cluster went on from the timeline before.
- */
-static bool
-gives_up_unchanged(struct execute *ex)
-{
-	struct rejoin_part *part = ex->rejoin;
-	struct rewind_run *run = &part->rewind;
-
-	if (run->done.timeline != part->end.timeline ||
-	    run->done.end.value != part->end.end.value)
-		return false;
-	run->done.timeline = 0;
-	snprintf(run->error, sizeof(run->error), "pg_rewind reported success, "
-	    "but did not remove the diverged WAL");
-	log_warning("rejoin", "%s", run->error);
-	run->errors = REWIND_ERRORS;
-	execute_again(ex, 0);
-	return true;
+	start_child(ex);
 }
 
 void
@@ -342,7 +327,7 @@ rewind_begin(struct execute *ex)
 	struct rewind_work *rewind;
 	char errmsg[ERRMSG_MAX];
 
-	if (is_too_early(ex) || gives_up_unchanged(ex))
+	if (is_too_early(ex))
 		return;
 	rewind = execute_work_new(ex, TASK_PREPARE_REWIND, sizeof(*rewind));
 	if (rewind == NULL)
@@ -370,5 +355,6 @@ rewind_begin(struct execute *ex)
 		free(rewind);
 		return;
 	}
+	rejoin_begin_phase(ex, REJOINING_PREPARING);
 	execute_work(&rewind->work, "prepare the rewind", marked);
 }

@@ -5,6 +5,7 @@
 #define FAILOVERD_REJOIN_INTERNAL_H
 
 #include "core/rejoin.h"
+#include "core/rejoin_phase.h"
 #include "execute/clone_options.h"
 #include "execute/work_copy.h"
 #include "execute_rejoin.h"
@@ -28,7 +29,6 @@ struct clone_run {
 	struct child *child;
 	uint64_t done_bytes, total_bytes;
 	uint32_t source_id;
-	monotime_t copying_since;
 	monotime_t heard; /* time of the child's last output */
 	bool syncing;	  /* the child is not using the source */
 	unsigned attempt; /* copies that were interrupted */
@@ -42,10 +42,10 @@ struct clone_run {
 	struct clone_options options;
 };
 
-/* The running pg_rewind, and the outcome of the last one. */
+/* The running rewind, and the outcome of the last one. */
 struct rewind_run {
-	bool running;	 /* clone.child is pg_rewind */
-	bool copying;	 /* pg_rewind has started to fetch data */
+	bool running;	 /* clone.child is the rewind */
+	bool copying;	 /* the rewind has started to fetch data */
 	bool judged;	 /* the existing rewind marker was examined */
 	bool changed;	 /* an interrupted rewind has modified data */
 	unsigned errors; /* failures although the source was reachable */
@@ -53,7 +53,9 @@ struct rewind_run {
 	monotime_t ended;
 	char error[TEXT_MAX_LEN + 1];
 	struct rejoin_wal kept; /* the diverged WAL that was last saved */
-	struct rejoin_wal done; /* the WAL that was last rewound successfully */
+	/* These attempts in a row lacked room; the last saw so much free. */
+	unsigned short_of_room;
+	uint64_t free_bytes;
 	/*
 	 * Statistics on diverged WAL, from which the coordinator makes events.
 	 */
@@ -73,7 +75,16 @@ struct marker_cache {
 	char error[ERRMSG_MAX]; /* why the markers are unreadable, or "" */
 };
 
+struct rejoin_progress {
+	enum rejoin_phase phase;
+	monotime_t since;
+	uint64_t done_bytes, total_bytes;
+	uint64_t replay_start; /* the first LSN that the server was seen at */
+	bool caught_up;	       /* the server has caught up since its start */
+};
+
 struct rejoin_part {
+	struct rejoin_progress progress;
 	struct clone_run clone;
 	struct rewind_run rewind;
 	struct marker_cache markers;
@@ -84,6 +95,14 @@ struct rejoin_part {
 	struct rejoin_found found; /* fork point and reason for the plan */
 	monotime_t plan_since;	   /* when the plan last changed */
 };
+
+/* ---- rejoin_progress.c ---- */
+void rejoin_begin_phase(struct execute *ex, enum rejoin_phase phase);
+/*
+ * Takes the phase or the progress from a line of a child process.  Returns true
+ * if the line holds nothing but figures.
+ */
+bool rejoin_note_line(struct execute *ex, const char *line);
 
 /* ---- execute_plan.c ---- */
 /* Decides how this node can get back to following the primary. */

@@ -11,7 +11,6 @@
 
 #include "core/archive_command.h"
 #include "lib/fail.h"
-#include "postgres/postgres_stage.h"
 #include "postgres/tablespaces.h"
 #include "work_host_files.h"
 #include "work_internal.h"
@@ -24,6 +23,9 @@ fill_copy(const struct spawn *spawn, struct postgres_child *child, char *errmsg)
 
 	marker_path(spawn->pg, PLACES_FILE, places);
 	copy.places = access(places, F_OK) == 0 ? places : "";
+	if (spawn->kind == SPAWN_REWIND)
+		return postgres_rewind_child(spawn->pg, spawn->copy_program,
+		    &copy, child, errmsg);
 	if ((spawn->kind == SPAWN_DELTA ?
 		    postgres_delta_child(spawn->pg, spawn->copy_program, &copy,
 			spawn->like, child, errmsg) :
@@ -40,14 +42,7 @@ fill_child(const struct spawn *spawn, struct postgres_child *child,
 	if (spawn->kind == SPAWN_VERIFY)
 		return postgres_verify_child(spawn->pg, spawn->every_byte,
 		    child, errmsg);
-	if (spawn->kind != SPAWN_REWIND)
-		return fill_copy(spawn, child, errmsg);
-	if (postgres_rewind_child(spawn->pg, spawn->copy->host,
-		spawn->copy->port, spawn->restores, child, errmsg) != 0)
-		return -1;
-	return spawn->staged ? postgres_stage_child(spawn->pg,
-				   spawn->copy_program, child, errmsg) :
-			       0;
+	return fill_copy(spawn, child, errmsg);
 }
 
 /* Inserts "-k FILE" after "failover-copy -D DIRECTORY". */

@@ -24,7 +24,6 @@
 #include "lib/log.h"
 #include "postgres/postgres_host_files.h"
 #include "postgres/postgres_others.h"
-#include "postgres/postgres_stage.h"
 #include "postgres/stage.h"
 #include "postgres/tablespaces.h"
 #include "work_host_files.h"

@@ -1,5 +1,5 @@
 /*
- * work_rewind.c - prepares and finishes a run of pg_rewind on a real host.
+ * work_rewind.c - prepares and finishes a rewind on a real host.
  *
  * A marker outside PGDATA exists from before any data is fetched until all of
  * it is in place.
@@ -7,8 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "postgres/postgres_others.h"
-#include "postgres/postgres_stage.h"
 #include "postgres/stage.h"
 #include "work_host_files.h"
 #include "work_internal.h"
@@ -16,9 +14,8 @@
 /* ---- before the rewind: saving the WAL and writing the marker ---- */
 
 /*
- * Until its first checkpoint after the promotion, the new primary still has the
- * previous timeline in pg_control, and pg_rewind would rewind this node to that
- * timeline.
+ * A rewind takes this node to whatever timeline the source is on, which must be
+ * the timeline that the order names.
  */
 static int
 ask_source(const struct postgres *pg, struct rewind_work *rewind, char *errmsg)
@@ -38,9 +35,8 @@ int
 work_prepare_rewind(const struct postgres *pg, struct rewind_work *rewind,
     char *errmsg)
 {
-	char look[POSTGRES_LOOK_MAX], text[2 * POSTGRES_LOOK_MAX];
-
-	if (postgres_write_passfile(pg, rewind->password, errmsg) != 0 ||
+	if (postgres_check_stopped(pg, errmsg) != 0 ||
+	    postgres_write_passfile(pg, rewind->password, errmsg) != 0 ||
 	    postgres_write_rewind_conf(pg, rewind->restore_command, errmsg) !=
 		0)
 		return -1;
@@ -48,25 +44,19 @@ work_prepare_rewind(const struct postgres *pg, struct rewind_work *rewind,
 		return -1;
 	if (rewind->early)
 		return 0;
-	postgres_remove_lost_found(pg);
-	if (postgres_look_of(pg, look, rewind->foreign, errmsg) != 0)
-		return -1;
-	if (rewind->foreign[0] != '\0')
-		return 0;
 	if (host_files_write_rule(pg, errmsg) != 0)
 		return -1;
 	postgres_keep_unarchived(pg, &rewind->keep);
 	if (!rewind->again)
 		postgres_keep_wal(pg, &rewind->divergence);
-	snprintf(text, sizeof(text), STAGE_MARK "\n%s\n", look);
-	return marker_write(pg, MARKER_REWIND, text, errmsg);
+	return marker_write(pg, MARKER_REWIND, STAGE_MARK "\n", errmsg);
 }
 
 /* ---- after the rewind: installing or discarding the result ---- */
 
 /*
- * Returns true if the data directory is unchanged.  The marker's second line is
- * a fingerprint of the directory from before the rewind.
+ * Returns true if the data directory is unchanged.  In the marker of an older
+ * release, the second line is a fingerprint from before the rewind.
  */
 static bool
 is_as_before(const struct postgres *pg, const char *marker, char *errmsg)

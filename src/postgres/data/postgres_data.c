@@ -27,11 +27,8 @@
 #include "postgres/postgres_conninfo.h"
 #include "postgres/postgres_others.h"
 #include "postgres/postgres_session.h"
-#include "postgres/postgres_stage.h"
 #include "postgres_timeline.h"
 
-#define SERVICE		"source"	/* in a file of libpq's services */
-#define SERVICE_FILE	"source.service"
 #define CONTROL_TIMEOUT_MS	10000
 #define INITDB_TIMEOUT_MS	300000
 #define SOURCE_TIMEOUT_MS	10000
@@ -275,15 +272,12 @@ fill_child(const struct postgres *pg, const char *program,
     const char *const *arguments, struct postgres_child *child, char *errmsg)
 {
 	char path[CONF_PATH_MAX], options[PGOPTIONS_MAX];
-	char service[CONF_PATH_MAX];
 	unsigned count = 0, i;
 
 	/* One of PostgreSQL's own has no path. */
 	if (program[0] == '/')
 		snprintf(path, sizeof(path), "%s", program);
 	else if (postgres_path(path, pg->bin_dir, program, errmsg) != 0)
-		return -1;
-	if (postgres_path(service, pg->state_dir, SERVICE_FILE, errmsg) != 0)
 		return -1;
 	memset(child, 0, sizeof(*child));
 	if (!add_argument(&child->args, &count, path))
@@ -297,8 +291,7 @@ fill_child(const struct postgres *pg, const char *program,
 		add_environment(child, i, "", plain_env[i]);
 	/* For the second connection, which streams WAL, as well. */
 	add_environment(child, i++, "PGPASSFILE=", pg->passfile);
-	add_environment(child, i++, "", session_options(pg, options));
-	add_environment(child, i, "PGSERVICEFILE=", service);
+	add_environment(child, i, "", session_options(pg, options));
 	return 0;
 }
 
@@ -391,21 +384,6 @@ postgres_verify_child(const struct postgres *pg, bool every_byte,
 	    child, errmsg);
 }
 
-/*
- * The database that is found now is the one that pg_rewind connects to, later:
- * it reads the name from a file, as libpq does of a service.
- */
-static int
-note_database(const struct postgres *pg, const char *database, char *errmsg)
-{
-	char path[CONF_PATH_MAX], text[128];
-
-	if (postgres_path(path, pg->state_dir, SERVICE_FILE, errmsg) != 0)
-		return -1;
-	snprintf(text, sizeof(text), "[" SERVICE "]\ndbname=%.63s\n", database);
-	return postgres_file_show(path, text, 0600, errmsg);
-}
-
 static int
 ask_source(const struct postgres *pg, const char *host, const char *port,
     const char *database, bool replication, char *output, size_t size,
@@ -415,8 +393,9 @@ ask_source(const struct postgres *pg, const char *host, const char *port,
 	char options[PGOPTIONS_MAX], target[POSTGRES_CONNINFO_MAX + 32];
 	const char *const argv[] = { program, "--no-psqlrc", "--no-align",
 	    "--tuples-only", "--no-password", "--command",
-	    "SELECT timeline_id, (" POSTGRES_SQL_DATABASE ")"
-	    " FROM pg_control_checkpoint()", target, NULL };
+	    "SELECT CASE WHEN pg_is_in_recovery() THEN '0' ELSE"
+	    " left(pg_walfile_name(pg_current_wal_flush_lsn()), 8) END", target,
+	    NULL };
 	const char *const env[] = { plain_env[0], plain_env[1], plain_env[2],
 	    session_options(pg, options), NULL };
 
@@ -434,13 +413,13 @@ int
 postgres_source_timeline(const struct postgres *pg, const char *host,
     const char *port, uint32_t *timeline, char *errmsg)
 {
-	char output[256], ignored[ERRMSG_MAX], *database;
+	char output[256], ignored[ERRMSG_MAX], *rest;
 	int status = 1, way;
 
 	*timeline = 0;
 	errmsg[0] = '\0';
 	/*
-	 * Where "postgres" was dropped template1 knows what else there is.  A
+	 * Where "postgres" was dropped template1 answers.  A
 	 * replication connection gets in when max_connections is reached.
 	 */
 	for (way = 0; way < 4 && status > 0 &&
@@ -451,22 +430,11 @@ postgres_source_timeline(const struct postgres *pg, const char *host,
 	if (status != 0)
 		return -1;
 	errmsg[0] = '\0';
-	*timeline = (uint32_t)strtoul(output, &database, 10);
-	if (*timeline == 0 || *database != '|')
+	*timeline = (uint32_t)strtoul(output, &rest, 16);
+	if (rest == output)
 		return fail(errmsg, "could not parse the response \"%.100s\" "
 		    "from host \"%.100s\"", output, host);
-	database++;
-	database[strcspn(database, "\n")] = '\0';
-	return note_database(pg, database, errmsg);
-}
-
-/* Before 14 pg_rewind takes no configuration but that of the data directory,
- * which is a primary's. */
-bool
-postgres_rewind_restores(const struct postgres *pg,
-    const char *restore_command)
-{
-	return pg->major >= 14 && restore_command[0] != '\0';
+	return 0;
 }
 
 int
@@ -479,7 +447,7 @@ postgres_write_rewind_conf(const struct postgres *pg,
 
 	if (postgres_path(path, pg->state_dir, "rewind.conf", errmsg) != 0)
 		return -1;
-	if (!postgres_rewind_restores(pg, restore_command))
+	if (restore_command[0] == '\0')
 		return postgres_file_remove(path, errmsg);
 	if (archive_with_run_dir(restore_command, pg->run_dir, here,
 	    sizeof(here)))
@@ -504,42 +472,23 @@ postgres_write_rewind_conf(const struct postgres *pg,
 }
 
 int
-postgres_rewind_child(const struct postgres *pg, const char *host,
-    const char *port, bool restores, struct postgres_child *child,
+postgres_rewind_child(const struct postgres *pg, const char *program,
+    const struct postgres_copy *copy, struct postgres_child *child,
     char *errmsg)
 {
-	char conninfo[POSTGRES_CONNINFO_MAX],
-	    source[POSTGRES_CONNINFO_MAX + 32], config[CONF_PATH_MAX + 32];
-	/* Crash recovery is ours: before 15 it would not find a
-	 * postgresql.conf that is outside the data directory. */
-	const char *const arguments[] = { "-D", pg->data_dir, source,
-	    "--progress", "--no-ensure-shutdown", restores ?
-	    "--restore-target-wal" : NULL, config, NULL };
+	char conninfo[POSTGRES_CONNINFO_MAX], config[CONF_PATH_MAX];
+	const char *arguments[8] = { "-D", pg->data_dir, "-w", config };
+	unsigned count = 4;
 
-	snprintf(config, sizeof(config), "--config-file=%s/rewind.conf",
-	    pg->state_dir);
-	if (postgres_conninfo(pg, host, NULL, port, "failoverd_rewind",
-	    NULL, conninfo, errmsg) != 0)
+	if (postgres_path(config, pg->state_dir, "rewind.conf", errmsg) != 0 ||
+	    postgres_conninfo(pg, copy->host, NULL, copy->port,
+	    "failoverd_rewind", "postgres", conninfo, errmsg) != 0)
 		return -1;
-	snprintf(source, sizeof(source), "--source-server=service=" SERVICE
-	    " %s", conninfo);
-	return fill_child(pg, "pg_rewind", arguments, child, errmsg);
-}
-
-int
-postgres_stage_child(const struct postgres *pg, const char *program,
-    struct postgres_child *child, char *errmsg)
-{
-	char rewind[2 * CONF_PATH_MAX], source[2 * CONF_PATH_MAX];
-	char config[CONF_PATH_MAX];
-	const char *const arguments[] = { "-D", pg->data_dir, "-w", config,
-	    source, rewind, NULL };
-
-	if (postgres_path(config, pg->state_dir, "rewind.conf", errmsg) != 0)
-		return -1;
-	memcpy(rewind, child->args.argv[0], strlen(child->args.argv[0]) + 1);
-	snprintf(source, sizeof(source), "%s", strchr(child->args.argv[3],
-	    '=') + 1);
+	if (copy->places[0] != '\0') {
+		arguments[count++] = "-P";
+		arguments[count++] = copy->places;
+	}
+	arguments[count] = conninfo;
 	return fill_child(pg, program, arguments, child, errmsg);
 }
 

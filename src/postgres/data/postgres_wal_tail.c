@@ -293,3 +293,21 @@ postgres_find_wal_record(const struct postgres *pg, uint64_t system_identifier,
 		find_record(&pages, last_byte.value, limit, tail);
 	return close_pages(&pages, pg, tail, errmsg);
 }
+
+void
+postgres_read_crash_end(const struct postgres *pg,
+    struct postgres_control *control)
+{
+	const bool promoted = control->min_recovery_timeline >
+	    control->timeline;
+	char ignored[ERRMSG_MAX];
+	struct wal_tail tail;
+
+	if (control->exists && !control->backup_label &&
+	    strcmp(control->state, "in production") == 0 &&
+	    postgres_find_wal_tail(pg, control->system_identifier,
+		promoted ? control->min_recovery_timeline : control->timeline,
+		promoted ? control->min_recovery_lsn : control->checkpoint_lsn,
+		&tail, ignored) == 0)
+		control->crash_end_lsn = tail.end;
+}

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "lib/conf.h"
+#include "lib/crc32c.h"
 
 #define PAGE_BYTES_MIN	1024U
 #define SHORT_HEADER	24U
@@ -23,29 +24,11 @@
 #define RECORD_MANAGER	17U
 #define RECORD_CRC	20U
 #define INFO_SWITCH	0x40U
-#define CRC_POLYNOMIAL	0x82F63B78U
 
 void
 wal_walk_begin(struct wal_walk *walk)
 {
-	uint32_t i, bit, crc;
-
 	memset(walk, 0, sizeof(*walk));
-	for (i = 0; i < 256; i++) {
-		for (crc = i, bit = 0; bit < 8; bit++)
-			crc = (crc >> 1U) ^ ((crc & 1U) * CRC_POLYNOMIAL);
-		walk->table[i] = crc;
-	}
-}
-
-static void
-add_to_crc(struct wal_walk *walk, const uint8_t *bytes, size_t len)
-{
-	uint32_t crc = walk->crc;
-
-	while (len-- > 0)
-		crc = walk->table[(crc ^ *bytes++) & 0xffU] ^ (crc >> 8U);
-	walk->crc = crc;
 }
 
 /*
@@ -62,12 +45,12 @@ take(struct wal_walk *walk, const uint8_t *bytes, uint32_t len)
 		return true;
 	for (; len > 0 && walk->read < WAL_RECORD_HEADER; len--)
 		walk->header[walk->read++] = *bytes++;
-	add_to_crc(walk, bytes, len);
+	walk->crc = crc32c_add(walk->crc, bytes, len);
 	if (walk->on_bytes != NULL)
 		walk->on_bytes(walk->arg, bytes, len);
 	if (walk->left > 0)
 		return true;
-	add_to_crc(walk, walk->header, RECORD_CRC);
+	walk->crc = crc32c_add(walk->crc, walk->header, RECORD_CRC);
 	memcpy(&crc, walk->header + RECORD_CRC, sizeof(crc));
 	walk->switched = walk->header[RECORD_MANAGER] == 0 &&
 	    (walk->header[RECORD_INFO] & 0xf0U) == INFO_SWITCH;

@@ -16,6 +16,7 @@
 
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "stage_sync.h"
 
 #define JOURNAL	   "journal"
 #define UNFINISHED "journal.new"
@@ -42,20 +43,6 @@ stage_path(const char *data_dir, const char *relative, char *path)
 {
 	snprintf(path, PATH_SIZE, "%s/" STAGE_NAME "/" STAGE_TREE "%s%s",
 	    data_dir, relative[0] != '\0' ? "/" : "", relative);
-}
-
-/* Flushes the whole file system of a directory, following a symbolic link. */
-static int
-sync_all(const char *directory, char *errmsg)
-{
-	int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = fd >= 0 && syncfs(fd) == 0 ?
-	    0 :
-	    fail_errno("sync the file system of", directory, errmsg);
-
-	if (fd >= 0)
-		close(fd);
-	return rc;
 }
 
 /* ---- writing ---- */
@@ -170,8 +157,8 @@ stage_end(struct stage_journal *journal, char *errmsg)
 	path_of(journal->data_dir, UNFINISHED, path);
 	if (failed)
 		return fail_errno("write file", path, errmsg);
-	path_of(journal->data_dir, "", name);
-	if (sync_all(name, errmsg) != 0)
+	if (stage_sync(journal->data_dir, STAGE_NAME "/" STAGE_TREE, path,
+		errmsg) != 0)
 		return -1;
 	path_of(journal->data_dir, JOURNAL, name);
 	if (rename(path, name) != 0)
@@ -396,38 +383,6 @@ do_steps(struct stage_apply *apply, FILE *in, const char *letters, bool others,
 			     " is truncated");
 }
 
-/*
- * Flushes the data directory, and also pg_wal and the tablespaces if the
- * journal names them, since they may be on other file systems.
- */
-static int
-sync_places(const char *data_dir, FILE *in, char *errmsg)
-{
-	char line[CONF_PATH_MAX + 64], path[2 * CONF_PATH_MAX];
-	char last[CONF_PATH_MAX] = "";
-	unsigned long long a, b;
-	size_t len;
-	int at;
-	char step;
-
-	rewind(in);
-	while (fgets(line, sizeof(line), in) != NULL) {
-		if (sscanf(line, "%c %llu %llu %n", &step, &a, &b, &at) != 3)
-			continue;
-		len = strncmp(line + at, "pg_tblspc/", 10) == 0 ?
-		    10 + strcspn(line + at + 10, "/\n") :
-		    strncmp(line + at, "pg_wal/", 7) == 0 ? 6 :
-							    0;
-		if (len == 0 || strncmp(last, line + at, len + 1) == 0)
-			continue;
-		snprintf(last, sizeof(last), "%.*s/", (int)len, line + at);
-		snprintf(path, sizeof(path), "%s/%s", data_dir, last);
-		if (access(path, F_OK) == 0 && sync_all(path, errmsg) != 0)
-			return -1;
-	}
-	return sync_all(data_dir, errmsg);
-}
-
 int
 stage_is_complete(const char *data_dir, char *errmsg)
 {
@@ -455,12 +410,12 @@ stage_put_in_place(const char *data_dir, bool (*go_on)(void *arg), void *arg,
 		return rc;
 	}
 	/*
-	 * Create directories and links first, since other steps write into
-	 * them.
+	 * Directories and links come first, since other steps write into them.
+	 * Removals come with them, to make room.
 	 */
-	rc = do_steps(&apply, in, "dl", false, errmsg) != 0 ||
-		do_steps(&apply, in, "dl", true, errmsg) != 0 ||
-		sync_places(data_dir, in, errmsg) != 0 ?
+	rc = do_steps(&apply, in, "dlr", false, errmsg) != 0 ||
+		do_steps(&apply, in, "dlr", true, errmsg) != 0 ||
+		stage_sync(data_dir, "", path, errmsg) != 0 ?
 	    -1 :
 	    0;
 	(void)close_files(&apply, ignored);

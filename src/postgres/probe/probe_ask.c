@@ -207,7 +207,7 @@ enum rare {
 	"   ORDER BY datname <> 'postgres', oid LIMIT 4) d),"		\
 	" (SELECT current_setting('ident_file') FROM pg_roles"		\
 	"   WHERE rolname = '" AGENT_ROLE "' AND rolsuper AND rolcanlogin)," \
-	/* The privileges that pg_rewind and failover-copy need. */	\
+	/* The privileges that failover-copy and pg_rewind need. */	\
 	" CASE WHEN NOT pg_is_in_recovery() THEN EXISTS (SELECT"	\
 	"  FROM pg_roles r WHERE rolname = '" REPLICATION_ROLE "'"	\
 	"   AND rolcanlogin AND rolreplication"				\

@@ -73,7 +73,7 @@ static const struct exception {
 	{ "log_line_prefix", NULL },
 	{ "log_error_verbosity", NULL },
 	{ "lc_messages", "C" },
-	/* An accepted copy becomes a member, which may later need pg_rewind. */
+	/* An accepted copy becomes a member, which may later need a rewind. */
 	{ "wal_log_hints", "on" },
 	/*
 	 * Accepting the copy waits for its shutdown, which starts a new WAL

@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "wal_decode.h"
+#include "wal_image.h"
 
 /* ---- wal_rows.c ---- */
 enum row_catalog {

@@ -7,7 +7,7 @@
 #include <dlfcn.h>
 #include <string.h>
 
-#include "wal_decode.h"
+#include "wal_image.h"
 
 #define PAGE_LOWER	12
 #define PAGE_SPECIAL	16

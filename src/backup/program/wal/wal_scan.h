@@ -7,7 +7,7 @@
 #define FAILOVER_BACKUP_WAL_SCAN_H
 
 #include "../catalog.h"
-#include "wal_decode.h"
+#include "wal_image.h"
 
 /* The WAL records that start at or after "from" and before "to". */
 struct wal_span {

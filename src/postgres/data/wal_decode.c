@@ -4,7 +4,7 @@
  * Lengths in the WAL are never trusted: all bytes are read through a
  * bounds-checked slice.
  */
-#include "wal_decode.h"
+#include "postgres/wal_decode.h"
 
 #include <string.h>
 
@@ -13,6 +13,7 @@
 enum {
 	RM_XLOG,
 	RM_XACT,
+	RM_SMGR,
 	RM_DBASE = 4,
 	RM_TBLSPC,
 	RM_RELMAP = 7,
@@ -27,6 +28,7 @@ enum {
 	ID_DATA_SHORT
 };
 
+#define SPECIAL_REL_UPDATE  0x01U
 #define BLOCK_FORK	    0x0fU
 #define BLOCK_HAS_IMAGE	    0x10U
 #define BLOCK_SAME_RELATION 0x80U
@@ -59,6 +61,10 @@ static const struct {
 	{ RM_XLOG, 0xf0, 0x10, RECORD_CHECKPOINT },
 	{ RM_XLOG, 0xf0, 0x70, RECORD_RESTORE_POINT },
 	{ RM_XLOG, 0xf0, 0x90, RECORD_END_OF_RECOVERY },
+	{ RM_XLOG, 0xf0, 0x60, RECORD_PARAMETER_CHANGE },
+	{ RM_XLOG, 0xf0, 0x80, RECORD_FULL_PAGE_WRITES },
+	{ RM_SMGR, 0xf0, 0x10, RECORD_CREATE_FILE },
+	{ RM_SMGR, 0xf0, 0x20, RECORD_TRUNCATE_FILE },
 	{ RM_STANDBY, 0xf0, 0x10, RECORD_RUNNING_XACTS },
 	{ RM_TBLSPC, 0xf0, 0x00, RECORD_CREATE_TABLESPACE },
 	{ RM_TBLSPC, 0xf0, 0x10, RECORD_DROP_TABLESPACE },
@@ -119,6 +125,8 @@ type_of(uint32_t manager, uint32_t info, unsigned major)
 	/* PostgreSQL 15 added a second record for CREATE DATABASE. */
 	if (manager == RM_DBASE && (info & 0xf0U) == (major < 15 ? 0x10 : 0x20))
 		return RECORD_DROP_DATABASE;
+	if (manager == RM_DBASE)
+		return RECORD_CREATE_DATABASE;
 	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
 		if (types[i].manager == manager &&
 		    (info & types[i].mask) == types[i].info)
@@ -181,6 +189,7 @@ wal_decode(struct slice header, struct slice body,
 	record->type = type_of(manager, record->info, record->major);
 	record->may_touch_heap = manager == RM_XLOG || manager == RM_HEAP ||
 	    manager == RM_HEAP2;
+	record->changes_files = (record->info & SPECIAL_REL_UPDATE) != 0;
 	record->block_count = 0;
 	record->blocks[0] = (struct record_block){ 0 };
 	while (body.len > payload && main_len == 0) {

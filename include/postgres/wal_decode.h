@@ -5,8 +5,8 @@
  * in this host's byte order.  pg_waldump cannot be used instead: it prints no
  * catalog rows, and its output differs between versions.
  */
-#ifndef FAILOVER_BACKUP_WAL_DECODE_H
-#define FAILOVER_BACKUP_WAL_DECODE_H
+#ifndef FAILOVERD_WAL_DECODE_H
+#define FAILOVERD_WAL_DECODE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -15,9 +15,7 @@
 #include "core/lsn.h"
 
 #define WAL_BLOCKS_MAX	  33
-#define HEAP_PAGE_MAX	  32768
 #define GLOBAL_TABLESPACE 1664
-#define ROW_COLUMNS_MASK  0x07ffU /* applies to t_infomask2 */
 
 enum record_type {
 	RECORD_OTHER,
@@ -30,6 +28,11 @@ enum record_type {
 	RECORD_END_OF_RECOVERY,
 	RECORD_RESTORE_POINT,
 	RECORD_RUNNING_XACTS,
+	RECORD_PARAMETER_CHANGE,
+	RECORD_FULL_PAGE_WRITES,
+	RECORD_CREATE_FILE,
+	RECORD_TRUNCATE_FILE,
+	RECORD_CREATE_DATABASE,
 	RECORD_DROP_DATABASE,
 	RECORD_CREATE_TABLESPACE,
 	RECORD_DROP_TABLESPACE,
@@ -69,6 +72,8 @@ struct decoded_record {
 	uint32_t xid, info;
 	enum record_type type;
 	bool may_touch_heap;
+	/* The record changes relation files without naming their blocks. */
+	bool changes_files;
 	size_t block_count;
 	struct record_block blocks[WAL_BLOCKS_MAX];
 	struct slice main;
@@ -85,12 +90,6 @@ struct transaction_end {
 	 * directory.
 	 */
 	bool changes_directories;
-};
-
-struct heap_page {
-	size_t size;
-	uint32_t row_count;
-	uint8_t bytes[HEAP_PAGE_MAX];
 };
 
 /* Removes len bytes from the front of *from and returns them. */
@@ -117,18 +116,5 @@ bool wal_decode_end(const struct decoded_record *record,
     struct transaction_end *end);
 /* Returns the TimestampTz at an offset as Unix time, in microseconds. */
 int64_t wal_decode_time(struct slice slice, size_t offset);
-
-/* ---- wal_image.c ---- */
-/*
- * Expands a block's full-page image.  Returns false unless it is a readable
- * heap page.
- */
-bool wal_image_read(const struct record_block *block, struct heap_page *page);
-/*
- * Returns the column data of a row, or an empty slice if there is no such row.
- * Rows are numbered from 1.
- */
-struct slice wal_image_row(const struct heap_page *page, uint32_t number,
-    uint32_t *columns);
 
 #endif

@@ -1,0 +1,222 @@
+# 065: tests failover-copy's rewind on two servers without agents.  Both sides
+# of a fork run random statements.  The rewound server must then be consistent
+# without its source, and have exactly the source's rows and pages.  ROUNDS sets
+# the number of random forks, and SEED chooses the statements.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use DivergedPair;
+use FailoverdTest qw(slurp);
+
+my $seed = $ENV{SEED} // 1;
+my $t = DivergedPair->new;
+my ($old, $new) = qw(a b);
+my $major = int($t->sql($old, 'SHOW server_version_num') / 10000);
+
+srand $seed;
+note("SEED=$seed");
+
+sub table { return 't' . int rand 4 }
+sub some_rows { return 'n % ' . (2 + int rand 40) . ' = 1' }
+
+sub make_table
+{
+	my ($name) = @_;
+
+	return "CREATE TABLE $name AS SELECT n, md5(n::text) AS t FROM "
+	    . 'generate_series(1, ' . (2000 + int rand 8000) . ') AS n; '
+	    . "CREATE INDEX ON $name (n)";
+}
+
+my @changes = (
+	sub { 'UPDATE ' . table() . ' SET t = random() WHERE ' . some_rows() },
+	sub { 'DELETE FROM ' . table() . ' WHERE ' . some_rows() },
+	sub { 'INSERT INTO ' . table() . ' SELECT generate_series(1, 3000)' },
+	sub { 'SELECT count(*) FROM ' . table() },
+	sub { 'VACUUM (FREEZE) ' . table() },
+	sub { 'VACUUM FULL ' . (rand() < 0.5 ? table() : 'pg_class') },
+	sub { my $n = table(); ("DROP TABLE $n; " . make_table($n)) },
+	# The file is truncated, and then grows again.
+	sub { my $n = table(); ("DELETE FROM $n WHERE ctid > '(5,0)'",
+	    "VACUUM $n", "INSERT INTO $n SELECT generate_series(1, 500)") },
+	sub { ('BEGIN', 'SELECT FROM ' . table() . ' LIMIT 9 FOR SHARE',
+	    'SAVEPOINT s', 'DELETE FROM ' . table() . ' WHERE n < 5',
+	    'ROLLBACK') },
+	sub { ('DROP DATABASE IF EXISTS other', 'CREATE DATABASE other'
+	    . ($major >= 15 ? ' STRATEGY file_copy' : '')) },
+	sub { 'INSERT INTO unlogged SELECT generate_series(1, 50000)' },
+	sub { 'CHECKPOINT' },
+);
+
+sub change
+{
+	my ($name, $count) = @_;
+
+	$t->sql($name, map { $changes[rand @changes]->() } 1 .. $count);
+}
+
+# Hint bits differ between any two servers, but a page's LSN does not.
+sub page_lsns
+{
+	my ($name, @paths) = @_;
+
+	$t->sql($name, 'CHECKPOINT');
+	return { map { $_ => join ' ', map { unpack 'H16', $_ }
+	    unpack '(a8192)*', slurp($t->data($name) . "/$_") } @paths };
+}
+
+# Installs the stage, checks the result, and swaps the roles of the servers.
+sub finish
+{
+	my $rows = $t->dump($new);
+
+	is($t->install($old), 0, 'the stage is installed');
+	$t->follow($old);
+	ok($t->dump($old) eq $rows, 'without its source, the node has all rows');
+	$t->control($old, 'stop');
+	$t->follow($old, $new);
+	# This query may set hint bits, so it comes before the checkpoint.
+	my @paths = split ' ', $t->sql($new, 'SELECT pg_relation_filepath(oid) '
+	    . "FROM pg_class WHERE relkind IN ('r', 'i', 't') AND "
+	    . "relpersistence = 'p'");
+	my $pages = page_lsns($new, @paths);
+	ok($t->catch_up($old, $new), 'the node streams');
+	is_deeply(page_lsns($old, @paths), $pages, "its pages are the source's");
+	($old, $new) = ($new, $old);
+}
+
+sub rewind
+{
+	my (%option) = @_;
+	my ($exit, $said) = $t->stage_rewind($old, $new, %option);
+
+	is($exit, 0, 'the rewind is staged') or diag($said);
+	finish();
+	return $said;
+}
+
+sub data_kb { return $_[0] =~ /^(\d+) of \d+ kB had to be sent/m ? $1 : 1e9 }
+
+$t->sql($old, (map { make_table("t$_") } 0 .. 3),
+    'CREATE UNLOGGED TABLE unlogged (n int)');
+
+for my $round (1 .. $ENV{ROUNDS} // 3) {
+	subtest "random statements, round $round" => sub {
+		change($old, 6);
+		$t->fork_timelines($old, $new);
+		change($_, 8) for $old, $new;
+		$t->control($old, '-m', $round % 3 ? 'immediate' : 'fast', 'stop');
+		unlike(rewind(), qr/because (?!the WAL since the fork is larger)/,
+		    'the WAL tells what has changed');
+	} or last;
+}
+
+subtest 'a rewind that is killed at any step' => sub {
+	$t->sql($old, 'CHECKPOINT', 'UPDATE t0 SET t = n');
+	$t->fork_timelines($old, $new);
+	$t->sql($old, 'UPDATE t1 SET t = 1 WHERE n = 2', 'DROP TABLE t2');
+	$t->sql($new, 'INSERT INTO unlogged SELECT generate_series(1, 100000)');
+	$t->control($old, '-m', 'immediate', 'stop');
+	my $before = $t->checksums($old);
+	my $journal = $t->data($old) . '/pg_failoverd_stage/journal';
+	my ($calls, $steps, $exit, $said) = (0, 0);
+
+	do {
+		($exit, $said) = $t->stage_rewind($old, $new, env => {
+		    LD_PRELOAD => "$t->{home}/host.so",
+		    HOST_SHIM_KILL_AT => $calls += 1 + $calls / 6 });
+	} while ($exit == 137 && !-e $journal);
+	ok(-e $journal && $calls > 20, 'a stage is complete after many kills')
+	    or diag($said);
+	is_deeply($t->checksums($old), $before, 'no file has been touched');
+	$steps++ while $t->install($old, $steps) == 137 &&
+	    $steps + 1 < (() = slurp($journal) =~ /\n/g) - 1;
+	cmp_ok($steps, '>', 10, 'the installation is killed after each step');
+	finish();
+};
+
+subtest 'only the differences are fetched' => sub {
+	$t->sql($old, make_table('t2')) if $t->sql($old,
+	    "SELECT to_regclass('t2')") eq '';
+	$t->sql($old, 'VACUUM', 'CHECKPOINT', 'UPDATE t0 SET t = n + 1');
+	$t->fork_timelines($old, $new);
+	$t->sql($old, 'UPDATE t1 SET t = 2 WHERE ctid = (SELECT min(ctid) FROM t1)');
+	$t->sql($new, 'INSERT INTO unlogged SELECT generate_series(1, 100000)');
+	$t->control($old, '-m', 'immediate', 'stop');
+	my $said = rewind();
+	cmp_ok(data_kb($said), '<', 200, 'a few pages') or diag($said);
+	cmp_ok($said =~ /(\d+) kB of WAL/ ? $1 : 1e9, '<', 400,
+	    'and none of the WAL from before the fork');
+};
+
+# Moves the WAL from before the last checkpoint away, as PostgreSQL may.
+sub remove_old_wal
+{
+	my ($archive) = @_;
+
+	$t->sql($old, 'UPDATE t0 SET t = 3', 'SELECT pg_switch_wal()',
+	    'CHECKPOINT');
+	my $first = $t->sql($old,
+	    'SELECT redo_wal_file FROM pg_control_checkpoint()');
+	$t->control($old, 'stop');
+	$t->must('mkdir', '-p', $archive);
+	$t->must('mv', (grep { m{/(\w{24})$} && $1 lt $first }
+	    glob $t->data($old) . '/pg_wal/*'), $archive);
+}
+
+subtest 'WAL that only the archive has' => sub {
+	my $conf = $t->scratch('rewind.conf');
+
+	$t->sql($old, 'CHECKPOINT', 'SELECT pg_switch_wal()', 'UPDATE t1 SET t = 3');
+	$t->fork_timelines($old, $new);
+	remove_old_wal("$t->{home}/archive");
+	open my $file, '>', $conf or die "$conf: $!\n";
+	print $file "restore_command = 'cp $t->{home}/archive/%f %p'\n";
+	close $file or die "$conf: $!\n";
+	unlike(rewind(conf => $conf), qr/all files are compared/, 'is restored');
+};
+
+subtest 'WAL that nobody has' => sub {
+	$t->fork_timelines($old, $new);
+	remove_old_wal("$t->{home}/lost");
+	like(rewind(), qr/compared, because this node no longer has the WAL/,
+	    'all files are compared');
+};
+
+subtest 'more WAL since the fork than data' => sub {
+	$t->fork_timelines($old, $new);
+	$t->sql($old, 'DELETE FROM t0');
+	$t->control($old, '-m', 'immediate', 'stop');
+	$t->sql($new, (q{SELECT pg_logical_emit_message(true, 'x', 'x'), }
+	    . 'pg_switch_wal()') x 60);
+	my $said = rewind();
+	like($said, qr/because the WAL since the fork is larger/,
+	    'all files are compared');
+	cmp_ok($said =~ /(\d+) kB of WAL/ ? $1 : 1e9, '<', 2048,
+	    'and that WAL is not fetched');
+};
+
+subtest 'a disk with little room' => sub {
+	$t->sql($old, 'INSERT INTO t0 SELECT generate_series(1, 9)', 'CHECKPOINT');
+	$t->fork_timelines($old, $new);
+	$t->sql($old, 'DELETE FROM t0');
+	$t->control($old, '-m', 'immediate', 'stop');
+	$t->sql($new, (q{SELECT pg_logical_emit_message(true, 'x', 'x'), }
+	    . 'pg_switch_wal()') x 18);
+	$t->leave_free($old, 2);
+	my ($exit, $said) = $t->stage_rewind($old, $new);
+	is($exit, 1, 'with 2 MB free, the rewind is refused');
+	like($said, qr/No space left on device: [34] MB more must be free/,
+	    'with the room that is missing');
+	unlike($said, qr/fetching/, 'before anything is fetched');
+	$t->leave_free($old, 12);
+	like(rewind(), qr/because there is no room for the WAL since the fork/,
+	    'room for the differences is enough');
+};
+
+done_testing;

@@ -1,0 +1,196 @@
+/*
+ * changed_pages.c - chooses what a rewind fetches or compares.
+ *
+ * A relation's file is trusted, and never read, unless the diverged WAL names
+ * the relation or the file's size differs from the source's.  All other files
+ * are compared.  rewind_rule.h explains why that is enough.
+ */
+#include "rewind.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DEFAULT_TABLESPACE 1663
+#define MAIN_FORK	   0
+
+struct relation_name {
+	uint32_t tablespace, database, file;
+};
+
+static bool
+is_main_fork(const char *after_number)
+{
+	return *after_number != '_';
+}
+
+int
+changed_pages_by_size(struct rewind *rewind, char *errmsg)
+{
+	const struct copy *copy = rewind->copy;
+	int rc = 0;
+
+	for (size_t i = 0; i < copy->count && rc == 0; i++) {
+		struct entry *entry = &copy->entries[i];
+		const char *suffix = tree_relation_suffix(entry->path);
+
+		if (entry->is_directory || suffix == NULL || !entry->is_here)
+			continue;
+		entry->is_trusted = is_main_fork(suffix) ||
+		    entry->size == entry->size_here;
+		if (entry->is_trusted)
+			rc = content_mark(entry, entry->size_here, UINT64_MAX,
+			    PAGE_FROM_SOURCE, errmsg);
+	}
+	return rc;
+}
+
+/* Builds the path of a relation's first file, as relpath.c does. */
+static void
+relation_path(const struct rewind *rewind, struct relation_name name,
+    char path[WAL_PATH_MAX])
+{
+	if (name.tablespace == GLOBAL_TABLESPACE)
+		snprintf(path, WAL_PATH_MAX, "global/%u", name.file);
+	else if (name.tablespace == DEFAULT_TABLESPACE)
+		snprintf(path, WAL_PATH_MAX, "base/%u/%u", name.database,
+		    name.file);
+	else
+		snprintf(path, WAL_PATH_MAX, "pg_tblspc/%u/PG_%u_%u/%u/%u",
+		    name.tablespace, copy_major(rewind->copy),
+		    rewind->own.catalog_version, name.database, name.file);
+}
+
+/* Has every file compared whose path is the relation's path and a separator. */
+static void
+distrust_files(const struct copy *copy, const char *relation, char separator)
+{
+	char prefix[WAL_PATH_MAX + 1];
+	const size_t len = (size_t)snprintf(prefix, sizeof(prefix), "%s%c",
+	    relation, separator);
+
+	for (size_t i = tree_position(copy, prefix); i < copy->count &&
+	     strncmp(copy->entries[i].path, prefix, len) == 0;
+	     i++)
+		copy->entries[i].is_trusted = false;
+}
+
+/*
+ * Fetches one block of the main fork, or all blocks from that one on.  Changes
+ * to the free space map and the visibility map do not always name their blocks,
+ * so the other forks are compared.
+ */
+static int
+mark_blocks(const struct rewind *rewind, struct relation_name name,
+    uint32_t block, bool to_end, char *errmsg)
+{
+	const uint64_t size = rewind->own.block_bytes;
+	uint64_t at = block % rewind->own.blocks_per_file * size;
+	uint32_t number = block / rewind->own.blocks_per_file;
+	char relation[WAL_PATH_MAX], path[WAL_PATH_MAX + 16];
+
+	relation_path(rewind, name, relation);
+	distrust_files(rewind->copy, relation, '_');
+	do {
+		struct entry *entry;
+
+		snprintf(path, sizeof(path), "%s%s%.0u", relation,
+		    number > 0 ? "." : "", number);
+		entry = tree_find(rewind->copy, path);
+		if (entry == NULL)
+			break;
+		if (content_mark(entry, at, to_end ? UINT64_MAX : size,
+			PAGE_FROM_SOURCE, errmsg) != 0)
+			return -1;
+		number++;
+		at = 0;
+	} while (to_end);
+	return 0;
+}
+
+static struct relation_name
+relation_at(struct slice data, size_t offset)
+{
+	return (struct relation_name){ slice_number(data, offset, 4),
+		slice_number(data, offset + 4, 4),
+		slice_number(data, offset + 8, 4) };
+}
+
+/* Creating, moving or dropping a database changes its files in bulk. */
+static void
+distrust_database(const struct copy *copy, uint32_t database)
+{
+	char part[16];
+
+	snprintf(part, sizeof(part), "/%u/", database);
+	for (size_t i = 0; i < copy->count; i++)
+		if (strstr(copy->entries[i].path, part) != NULL)
+			copy->entries[i].is_trusted = false;
+}
+
+static void
+note_transaction_end(struct rewind *rewind, const struct decoded_record *record)
+{
+	struct transaction_end end;
+
+	if (wal_decode_end(record, &end) && record->type != RECORD_ABORT &&
+	    (int32_t)(end.xid - rewind->checkpoint.next_xid) < 0)
+		rewind->facts.ends_old_transaction = true;
+}
+
+/* Handles the effects of a record that its block references do not show. */
+static int
+mark_by_type(struct rewind *rewind, const struct decoded_record *record,
+    char *errmsg)
+{
+	switch (record->type) {
+	case RECORD_CREATE_FILE:
+		return mark_blocks(rewind, relation_at(record->main, 0), 0,
+		    slice_number(record->main, 12, 4) == MAIN_FORK, errmsg);
+	case RECORD_TRUNCATE_FILE:
+		/* The file may have grown again by pages that no record names. */
+		return mark_blocks(rewind, relation_at(record->main, 4),
+		    slice_number(record->main, 0, 4), true, errmsg);
+	case RECORD_CREATE_DATABASE:
+	case RECORD_DROP_DATABASE:
+		distrust_database(rewind->copy,
+		    slice_number(record->main, 0, 4));
+		return 0;
+	case RECORD_COMMIT:
+	case RECORD_ABORT:
+	case RECORD_ABORT_PREPARED:
+		/* The files that a transaction has removed differ in size. */
+		note_transaction_end(rewind, record);
+		return 0;
+	case RECORD_PARAMETER_CHANGE:
+		rewind->facts.hints_logged = rewind->own.checksums;
+		return 0;
+	default:
+		rewind->facts.unknown_record = rewind->facts.unknown_record ||
+		    record->changes_files;
+		return 0;
+	}
+}
+
+int
+changed_pages_by_record(struct rewind *rewind,
+    const struct decoded_record *record, char *errmsg)
+{
+	char relation[WAL_PATH_MAX];
+	int rc = mark_by_type(rewind, record, errmsg);
+
+	for (size_t i = 0; i < record->block_count && rc == 0; i++) {
+		const struct record_block *block = &record->blocks[i];
+		const struct relation_name name = { block->tablespace,
+			block->database, block->file };
+
+		if (block->fork == MAIN_FORK) {
+			rc = mark_blocks(rewind, name, block->number, false,
+			    errmsg);
+			continue;
+		}
+		relation_path(rewind, name, relation);
+		distrust_files(rewind->copy, relation, '_');
+	}
+	return rc;
+}
