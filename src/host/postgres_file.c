@@ -193,6 +193,9 @@ postgres_parse_setting(const char *line, char *name, size_t name_size,
 	size_t len;
 
 	line += strspn(line, " \t\r");
+	/* Most lines end here, and strspn() is slow with the long set below. */
+	if (*line == '#' || *line == '\0')
+		return false;
 	len = strspn(line, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVW"
 	    "XYZ0123456789_.$");
 	if (len == 0 || len >= name_size)
