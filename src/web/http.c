@@ -540,15 +540,33 @@ run_daemon(struct http *http)
 	    1 : wait_ms, 0);
 }
 
+static bool
+has_connections(const struct http *http)
+{
+	const union MHD_DaemonInfo *info = MHD_get_daemon_info(http->daemon,
+	    MHD_DAEMON_INFO_CURRENT_CONNECTIONS);
+
+	return info == NULL || info->num_connections > 0;
+}
+
 static void
 on_timer(uv_timer_t *timer)
 {
 	struct http *http = timer->data;
+	bool was_unused;
 
-	if (http->daemon == NULL)
+	if (http->daemon == NULL) {
 		begin(http);
-	else
-		run_daemon(http);
+		return;
+	}
+	was_unused = !has_connections(http);
+	run_daemon(http);
+	/*
+	 * A library that had too many connections listens again only in the run
+	 * after they were closed.  From then on, the socket wakes the loop.
+	 */
+	if (was_unused && !has_connections(http))
+		uv_timer_stop(timer);
 }
 
 static void
