@@ -191,7 +191,6 @@ flush(struct link *link)
 static int
 encrypt(struct link *link, const uint8_t *bytes, size_t len)
 {
-	ERR_clear_error();
 	if (SSL_write(link->ssl, bytes, (int)len) <= 0) {
 		ERR_clear_error();
 		link_close(link, "could not encrypt a message to the peer");
@@ -281,6 +280,8 @@ link_set_up(struct link *link)
 {
 	uv_timer_stop(&link->timer);
 	link->state = LINK_UP;
+	/* Every heartbeat would allocate and free the record buffers. */
+	SSL_clear_mode(link->ssl, SSL_MODE_RELEASE_BUFFERS);
 }
 
 static void
