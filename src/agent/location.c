@@ -22,6 +22,7 @@
 #include "lib/workers.h"
 
 #define PATIENCE_S 2
+#define COMPARE_MS 2000
 
 struct location_copy {
 	int64_t program_inode, program_changed_s;
@@ -163,12 +164,27 @@ save_done(uv_work_t *work, int status)
 	is_saving = false;
 }
 
+/*
+ * The configuration is large and seldom changes.  An outdated copy of it is
+ * harmless, because read_copy() then rejects the cache file.
+ */
+static bool
+has_new_conf(const struct local *local)
+{
+	static monotime_t compared;
+
+	if (monotime_diff_ms(local->now, compared) < COMPARE_MS)
+		return false;
+	compared = local->now;
+	return !is_same(&copy.conf, &local->conf, sizeof(copy.conf));
+}
+
 void
 location_beat(const struct server *server)
 {
 	if (is_saving || copy_path[0] == '\0' ||
 	    (is_same(&copy.pg, &server->pg, sizeof(copy.pg)) &&
-		is_same(&copy.conf, &server->local->conf, sizeof(copy.conf))))
+		!has_new_conf(server->local)))
 		return;
 	copy.conf = server->local->conf;
 	copy.pg = server->pg;

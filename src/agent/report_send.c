@@ -4,7 +4,6 @@
  * Collects what probe, guard, lease and execute know into one report and
  * sends it to the coordinator.  Judges nothing.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "agent.h"
@@ -99,7 +98,7 @@ say_report(struct agent *agent, struct report *report)
 	report->agent_start_ns = local->start_ns;
 	report->store_generation = raftio_store_generation(local->raftio);
 	report->level = local->world->level;
-	snprintf(report->agent_version, sizeof(report->agent_version), "%s",
+	shorten_copy(report->agent_version, sizeof(report->agent_version),
 	    FAILOVERD_VERSION);
 	report->applied_index = local->state.applied;
 	report->leaving = local->leaving;

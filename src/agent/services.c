@@ -7,6 +7,7 @@
 #include "services.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "backup/backups.h"
@@ -105,10 +106,8 @@ fill_report(struct agent_services *table, struct report *report)
 {
 	struct services *services = services_of(table);
 
-	/* The commit follows the version, as in "0.2.0+1a2b3c4d". */
-	if (version_commit[0] != '\0')
-		snprintf(report->agent_version, sizeof(report->agent_version),
-		    "%s+%.8s", FAILOVERD_VERSION, version_commit);
+	memcpy(report->agent_version, services->version,
+	    sizeof(report->agent_version));
 	pooler_fill_report(&services->pooler, report);
 	http_fill_report(services->http, report);
 	secrets_fill_report(&services->membership.secrets, report);
@@ -397,6 +396,10 @@ services_start(struct services *services, const struct conf *conf,
 		.retire = retire,
 		.applied = applied,
 		.frame = frame };
+	/* The commit follows the version, as in "0.2.0+1a2b3c4d". */
+	snprintf(services->version, sizeof(services->version), "%s%s%.8s",
+	    FAILOVERD_VERSION, version_commit[0] != '\0' ? "+" : "",
+	    version_commit);
 	host_world_init(&services->host, loop);
 	agent_init(agent, conf, &services->host.world, &services->table);
 	agent->local.loop = loop;

@@ -35,6 +35,7 @@ struct services {
 	struct http *http;
 	struct ui *ui;
 	struct pooler pooler;
+	char version[VERSION_MAX_LEN + 1]; /* as the reports name it */
 	/* shutdown state; NULL until startup is complete */
 	struct leave *leave;
 	/* when the agent is to exit, as after `detach`; or "never" */

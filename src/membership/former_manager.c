@@ -289,6 +289,15 @@ is_due(const struct former_manager *former, const struct member *self)
 	    INSPECT_MS;
 }
 
+/* Returns true if a tag is to be imported, or an imported tag may be unset. */
+static bool
+has_tags(const struct former_manager *former)
+{
+	return former->wanted != NULL &&
+	    (json_object_size(former->wanted) > 0 ||
+		json_object_size(former->applied) > 0);
+}
+
 void
 former_beat(struct former_manager *former)
 {
@@ -302,7 +311,7 @@ former_beat(struct former_manager *former)
 	if (!local->conf.has_postgresql)
 		return;
 	former->foreign = former->foreign && !former->server->guarded;
-	if (self != NULL && former->wanted != NULL && !local_is_behind(local) &&
+	if (self != NULL && has_tags(former) && !local_is_behind(local) &&
 	    monotime_diff_ms(local->now, former->asked) >= ASK_MS)
 		for (tag = 0; tag < TAG_COUNT; tag++)
 			follow_tag(former, self, tag);

@@ -68,8 +68,8 @@ probe_fill_report(const struct probe *probe, monotime_t now,
 	    &report->more.padding);
 	login_fill_report(&probe->clients.check, &report->more.health);
 	report->more.clients = (uint8_t)probe_clients(probe, &error);
-	snprintf(report->more.clients_error, sizeof(report->more.clients_error),
-	    "%s", error);
+	*stpncpy(report->more.clients_error, error,
+	    sizeof(report->more.clients_error) - 1) = '\0';
 }
 
 monotime_t
