@@ -4,23 +4,26 @@
  * intervals.  A failed transaction is retried on a new connection until it
  * commits.
  *
- * Usage: waiting_client FILE CLIENTS RATE CONNINFO
+ * Usage: waiting_client FILE CLIENTS RATE CONNINFO [ACCOUNTS]
  *
- * RATE is the number of transactions per second of all clients together.  Each
+ * RATE is the number of transactions per second of all clients together, which
+ * are spread evenly so that some client notices an outage from its start.  Each
  * commit adds a line "START WAIT FAILED REFUSED CLIENT WORDS" to FILE.  START
  * is when the transaction was due, in microseconds of CLOCK_REALTIME, and WAIT
  * is the time from then until the commit.  FAILED counts errors on an
  * established connection, and REFUSED counts failed connection attempts.
  * WORDS holds the distinct error messages.
  *
- * The table "visits" needs a row for each client, numbered from 0.  This
- * program must never ask more of libpq than an application does: only CONNINFO
- * decides which server is used.
+ * The table "visits" needs a row for each client, numbered from 0.  If ACCOUNTS
+ * is given, the transaction is pgbench's simple-update instead, on that many
+ * rows of pgbench_accounts.  This program must never ask more of libpq than an
+ * application does: only CONNINFO decides which server is used.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <libpq-fe.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -33,6 +36,8 @@
 
 #define CLIENTS_MAX 500
 #define AGAIN_US    10000 /* pause before a retry, as in connection pools */
+
+static long accounts; /* 0 if the clients use the table "visits" */
 
 static int64_t
 now_us(void)
@@ -69,27 +74,59 @@ keep_words(char *words, size_t size, const char *error)
 		words[len] = '\0';
 }
 
-static bool
-commit_one(PGconn *conn, unsigned client)
+static bool __attribute__((format(printf, 2, 3)))
+execute(PGconn *conn, const char *format, ...)
 {
-	char sql[96];
+	char sql[192];
 	PGresult *result;
+	va_list ap;
 	bool done;
 
-	snprintf(sql, sizeof(sql),
-	    "UPDATE visits SET n = n + 1 WHERE client = %u", client);
+	va_start(ap, format);
+	vsnprintf(sql, sizeof(sql), format, ap);
+	va_end(ap);
 	result = PQexec(conn, sql);
-	done = PQresultStatus(result) == PGRES_COMMAND_OK;
+	done = PQresultStatus(result) == PGRES_COMMAND_OK ||
+	    PQresultStatus(result) == PGRES_TUPLES_OK;
 	PQclear(result);
 	return done;
 }
 
-static void
-run(int out, unsigned client, int64_t period, const char *conninfo)
+static bool
+simple_update(PGconn *conn)
 {
-	int64_t due = now_us() + period * client / CLIENTS_MAX;
+	const long aid = 1 + random() % accounts;
+	const long delta = random() % 10001 - 5000;
+
+	return execute(conn, "BEGIN") &&
+	    execute(conn,
+		"UPDATE pgbench_accounts SET abalance = abalance + %ld "
+		"WHERE aid = %ld",
+		delta, aid) &&
+	    execute(conn,
+		"SELECT abalance FROM pgbench_accounts WHERE aid = %ld", aid) &&
+	    execute(conn,
+		"INSERT INTO pgbench_history (tid, bid, aid, delta, mtime) "
+		"VALUES (1, 1, %ld, %ld, CURRENT_TIMESTAMP)",
+		aid, delta) &&
+	    execute(conn, "END");
+}
+
+static bool
+commit_one(PGconn *conn, unsigned client)
+{
+	if (accounts > 0)
+		return simple_update(conn);
+	return execute(conn, "UPDATE visits SET n = n + 1 WHERE client = %u",
+	    client);
+}
+
+static void
+run(int out, unsigned client, int64_t due, int64_t period, const char *conninfo)
+{
 	PGconn *conn = NULL;
 
+	srandom((unsigned)getpid());
 	for (;; due += period) {
 		unsigned failed = 0, refused = 0;
 		char words[2000] = "";
@@ -122,15 +159,18 @@ run(int out, unsigned client, int64_t period, const char *conninfo)
 int
 main(int argc, char **argv)
 {
+	const bool enough = argc == 5 || argc == 6;
+	const int64_t begun = now_us();
 	long clients, rate, i;
 	int out;
 
-	clients = argc == 5 ? strtol(argv[2], NULL, 10) : 0;
-	rate = argc == 5 ? strtol(argv[3], NULL, 10) : 0;
+	clients = enough ? strtol(argv[2], NULL, 10) : 0;
+	rate = enough ? strtol(argv[3], NULL, 10) : 0;
+	accounts = argc == 6 ? strtol(argv[5], NULL, 10) : 0;
 	if (clients < 1 || clients > CLIENTS_MAX || rate < 1 || rate > 10000) {
 		fprintf(stderr,
 		    "usage: waiting_client FILE CLIENTS RATE "
-		    "CONNINFO\n");
+		    "CONNINFO [ACCOUNTS]\n");
 		return 64;
 	}
 	out = open(argv[1], O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
@@ -143,8 +183,8 @@ main(int argc, char **argv)
 	for (i = 0; i < clients; i++)
 		if (fork() == 0) {
 			(void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-			run(out, (unsigned)i, clients * 1000000 / rate,
-			    argv[4]);
+			run(out, (unsigned)i, begun + i * 1000000 / rate,
+			    clients * 1000000 / rate, argv[4]);
 		}
 	while (wait(NULL) > 0 || errno == EINTR)
 		;
