@@ -263,7 +263,6 @@ mark_wal(struct node *node, struct sql_answer *answer)
 	struct pg *pg = &node->pg;
 
 	add_lsn(answer, pg->inserted);
-	add(answer, "1");
 	pg->inserted = wal_append(pg->inserted, wal_get(pg->inserted)->timeline,
 	    40, 0, pg->epoch);
 	node->pgdisk.flushed = pg->inserted;

@@ -1,9 +1,9 @@
 /*
  * execute_successor.c - checks the next primary just before a switchover.
  *
- * The primary commits an empty transaction and waits until the next primary has
- * flushed it.  This one test detects a broken connection, a stopped server and
- * a hung server.  Nothing is stopped here.
+ * The primary commits a transaction that changes no data, and waits until the
+ * next primary has flushed it.  This one test detects a broken connection, a
+ * stopped server and a hung server.  Nothing is stopped here.
  */
 #include <string.h>
 
@@ -12,12 +12,20 @@
 
 #define POLL_MS	  10
 #define ANSWER_MS 1500 /* minimum timeout, to allow for a busy host */
+/*
+ * Paused clients wait for this test, so the primary polls more often during the
+ * time in which a healthy standby answers.
+ */
+#define EARLY_MS      30
+#define EARLY_POLL_MS 1
 
 /*
- * Taking a transaction ID makes PostgreSQL write a commit record after the
- * returned LSN.  The agent's sessions do not wait for standbys at commit.
+ * The commit record follows the returned LSN.  The transaction writes a message
+ * because PostgreSQL would not flush the commit of an empty transaction, but
+ * leave it to the WAL writer for up to wal_writer_delay.  The agent's sessions
+ * do not wait for standbys at commit.
  */
-#define MARK_SQL "SELECT pg_current_wal_insert_lsn(), pg_current_xact_id()"
+#define MARK_SQL "SELECT pg_logical_emit_message(true, 'failoverd', '')"
 
 static const struct member *
 successor_of(const struct execute *ex)
@@ -36,7 +44,7 @@ marked(struct execute *ex, const char *error, int row_count, int column_count,
 {
 	struct successor_run *run = &ex->primary->successor;
 
-	if (error != NULL || row_count != 1 || column_count != 2 ||
+	if (error != NULL || row_count != 1 || column_count != 1 ||
 	    rows[0] == NULL || lsn_parse(rows[0], &run->mark) != 0)
 		run->mark = (lsn_t){ 0 };
 	execute_again(ex, error != NULL ? POLL_MS : 0);
@@ -47,6 +55,8 @@ flushed_read(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
 	struct successor_run *run = &ex->primary->successor;
+	const bool early = monotime_diff_ms(ex->local->now, run->begun) <
+	    EARLY_MS;
 	lsn_t flush;
 
 	if (error == NULL && row_count == 1 && column_count == 1 &&
@@ -56,7 +66,7 @@ flushed_read(struct execute *ex, const char *error, int row_count,
 		run->moved = ex->local->now;
 	}
 	if (run->flushed.value <= run->mark.value)
-		execute_again(ex, POLL_MS);
+		execute_again(ex, early ? EARLY_POLL_MS : POLL_MS);
 }
 
 static void
