@@ -173,17 +173,43 @@ resume_all(const struct pooler_work *work, char *admin,
 	return count;
 }
 
+/* Returns true if a connection string names a single Unix socket. */
+static bool
+is_on_this_host(const char *conninfo)
+{
+	PQconninfoOption *options = PQconninfoParse(conninfo, NULL), *option;
+	bool has_socket = false, has_other = false;
+
+	for (option = options; option != NULL && option->keyword != NULL;
+	     option++) {
+		if (option->val == NULL)
+			continue;
+		if (strcmp(option->keyword, "host") == 0)
+			has_socket = option->val[0] == '/' &&
+			    strchr(option->val, ',') == NULL;
+		else if (strcmp(option->keyword, "hostaddr") == 0 ||
+		    strcmp(option->keyword, "service") == 0)
+			has_other = true;
+	}
+	PQconninfoFree(options);
+	return has_socket && !has_other;
+}
+
 /*
  * Writes the paused databases to the marker file, omitting those whose command
  * has succeeded if without_done is set.  Removes the file when none is left.
+ *
+ * The file is synced only if it lists a PgBouncer on another host.  A crash of
+ * this host ends the pause of a local PgBouncer anyway, and the clients of
+ * other agents' PgBouncers may already be waiting.
  */
 static int
 write_marker(struct pooler_work *work, const struct console *consoles,
     unsigned count, bool without_done)
 {
+	struct file_writing how = { .mode = 0600, .sync = FILE_SYNC_NONE };
 	char *text = NULL;
-	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = open_memstream(&text, &how.len);
 	unsigned i, left = 0;
 	int rc = -1;
 
@@ -205,12 +231,15 @@ write_marker(struct pooler_work *work, const struct console *consoles,
 		}
 		fprintf(out, "%s\t%.*s\n", consoles[i].conninfo,
 		    (int)strcspn(name + 1, "\""), name + 1);
+		if (!is_on_this_host(consoles[i].conninfo))
+			how.sync = FILE_SYNC_ALL;
 		left++;
 	}
-	if (fclose(out) == 0)
-		rc = left > 0 ?
-		    file_write_text(work->marker, text, work->errmsg) :
-		    unlink(work->marker);
+	if (fclose(out) == 0) {
+		how.bytes = text;
+		rc = left > 0 ? file_write(work->marker, &how, work->errmsg) :
+				unlink(work->marker);
+	}
 	free(text);
 	return rc;
 }
