@@ -34,7 +34,7 @@ gather(struct execute *ex, struct duty_facts *f)
 	f->done = ex->result == ORDER_DONE;
 	f->failed = ex->result == ORDER_FAILED;
 	f->checkpoint_ordered = ex->order.checkpoint;
-	f->checkpoint_made = ex->checkpoint.done_index == ex->order.index;
+	f->checkpoint_made = execute_checkpoint_is_made(ex);
 	f->checkpoint_broke = ex->checkpoint.failed &&
 	    ex->checkpoint.asked_index == ex->order.index;
 	f->gate_closed = gate_is_closed(ex);

@@ -52,6 +52,9 @@ struct in_force {
 struct checkpoint_run {
 	bool running;
 	bool failed;			/* the last checkpoint failed */
+	bool repeated;			/* run again for the same order */
+	monotime_t begun;
+	int64_t previous_ms;		/* duration of the last checkpoint */
 	monotime_t retry_at;		/* earliest retry after a failure */
 	uint64_t asked_index;		/* order index at the last request */
 	uint64_t done_index;		/* asked_index of the last success */
@@ -117,6 +120,8 @@ void	execute_say_step(struct execute *ex, const struct run_table *table,
 /* ---- execute_checkpoint.c ---- */
 /* Starts a CHECKPOINT in the background, unless one is already running. */
 void	execute_checkpoint(struct execute *ex);
+/* Returns true if a switchover need not wait for a checkpoint on this node. */
+bool	execute_checkpoint_is_made(const struct execute *ex);
 /* Returns true if a checkpoint has completed since the epoch was opened. */
 bool	execute_is_checkpointed(const struct execute *ex);
 
