@@ -44,8 +44,8 @@ struct rejoin_found {
 enum rejoin rejoin_plan(const struct state *state,
 	    const struct rejoin_wal *wal, struct rejoin_found *found);
 /*
- * Returns true if a crashed primary, whose WAL on disk ends there, needs no crash
- * recovery before its plan is made.
+ * Returns true if a crashed primary needs no crash recovery before its plan is
+ * made.  wal is the end of the WAL on its disk.
  */
 bool	rejoin_skips_recovery(const struct state *state,
 	    const struct rejoin_wal *wal);

@@ -4,7 +4,10 @@
 #ifndef FAILOVERD_REJOIN_PHASE_H
 #define FAILOVERD_REJOIN_PHASE_H
 
-/* X(constant, name in JSON, text).  Reports carry the numbers, so only append. */
+/*
+ * The rows are X(constant, name in JSON, text).  Reports carry the numbers, so
+ * new phases are appended.
+ */
 #define REJOIN_PHASE_LIST(X)                                                   \
 	X(REJOINING_NONE, "", "")                                              \
 	X(REJOINING_PREPARING, "preparing", "saving the diverged WAL")         \
@@ -30,7 +33,7 @@ enum rejoin_phase {
 
 const char *rejoin_phase_name(unsigned phase);
 const char *rejoin_phase_text(unsigned phase);
-/* Returns the phase that a line of failover-copy announces, or REJOINING_NONE. */
+/* Returns the phase that a line of failover-copy announces, if any. */
 enum rejoin_phase rejoin_phase_of_line(const char *line);
 
 #endif

@@ -36,7 +36,7 @@ int	probe_sql_replication_role(const char *verifier, char *sql,
 	" current_database(), 'CONNECT')"
 /* REPLICATION_ROLE may connect, whatever PUBLIC may.  -1: does not fit. */
 int	probe_sql_grant_connect(const char *database, char *sql, size_t size);
-/* What failover-copy, and the pg_rewind of older agents, call, in this database. */
+/* failover-copy and an older agent's pg_rewind call these functions. */
 #define PROBE_SQL_GRANT_COPY(backup)					\
 	"GRANT EXECUTE ON FUNCTION " backup ","				\
 	" pg_catalog.pg_ls_dir(text, boolean, boolean),"		\

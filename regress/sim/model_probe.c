@@ -334,7 +334,8 @@ model_server_task(struct node *node, struct task *task)
 	case TASK_READ_CONTROL:
 		read_control(&node->pgdisk,
 		    &((struct control_work *)task)->control);
-		if (node->hides_crash_end)
+		/* An agent that rewinds in place does not look for the end. */
+		if (node->hides_crash_end || node->rewinds_in_place)
 			((struct control_work *)task)->control.crash_end_lsn =
 			    (lsn_t){ 0 };
 		break;

@@ -28,7 +28,8 @@ sub make_table
 {
 	my ($name) = @_;
 
-	return "CREATE TABLE $name AS SELECT n, md5(n::text) AS t FROM "
+	return "CREATE TABLE $name " . ($name eq 't1' ? 'TABLESPACE space' : '')
+	    . ' AS SELECT n, md5(n::text) AS t FROM '
 	    . 'generate_series(1, ' . (2000 + int rand 8000) . ') AS n; '
 	    . "CREATE INDEX ON $name (n)";
 }
@@ -119,7 +120,8 @@ for my $round (1 .. $ENV{ROUNDS} // 3) {
 subtest 'a rewind that is killed at any step' => sub {
 	$t->sql($old, 'CHECKPOINT', 'UPDATE t0 SET t = n');
 	$t->fork_timelines($old, $new);
-	$t->sql($old, 'UPDATE t1 SET t = 1 WHERE n = 2', 'DROP TABLE t2');
+	$t->sql($old, 'UPDATE t1 SET t = 1 WHERE n % 9 = 2', 'DROP TABLE t2',
+	    'CHECKPOINT');
 	$t->sql($new, 'INSERT INTO unlogged SELECT generate_series(1, 100000)');
 	$t->control($old, '-m', 'immediate', 'stop');
 	my $before = $t->checksums($old);

@@ -7,7 +7,6 @@
 
 #include "lib/crc32c.h"
 
-
 /* These are offsets in ControlFileData. */
 enum {
 	AT_SYSTEM_IDENTIFIER = 0,

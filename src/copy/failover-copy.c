@@ -260,7 +260,7 @@ check_slot(struct copy *copy, const char *slot, lsn_t from, const char *error,
 	PGresult *res;
 	int rows;
 
-	/* A rewind fetches its WAL, and fails by itself if that is gone. */
+	/* A rewind fetches its WAL, and fails by itself if the WAL is gone. */
 	if (slot == NULL)
 		return 0;
 	res = copy_ask(copy, "SELECT 1 FROM pg_replication_slots "
@@ -287,7 +287,7 @@ begin_backup(struct copy *copy, char *errmsg)
 	return rc;
 }
 
-/* Finds the differences.  With a stage, no data are written before the check. */
+/* Finds the differences, and checks that a stage has room for them. */
 static int
 compare(struct copy *copy, char *errmsg)
 {

@@ -19,7 +19,7 @@
 #include "lib/clock.h"
 #include "lib/fail.h"
 
-/* A new primary starts a checkpoint at once; the rewind waits so long for it. */
+/* A rewind waits this long for the source's checkpoint after its promotion. */
 #define CHECKPOINT_WAIT_MS 300000
 #define CHECKPOINT_POLL_MS 50
 /* A pg_control that is read while it is written has a wrong checksum. */

@@ -34,7 +34,7 @@ struct disk_needs {
 	size_t count;
 };
 
-/* Finds the disk of a directory; one that is missing will be on the first. */
+/* Finds a directory's disk.  A missing directory counts for the first disk. */
 static struct disk_need *
 disk_of(struct disk_needs *needs, const char *relative)
 {

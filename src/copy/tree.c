@@ -25,8 +25,8 @@
 
 /*
  * Directories whose content is a server's own are listed without it, that of
- * the WAL with the histories of timelines alone; nor is listed what is of the
- * disk and not of the database.
+ * the WAL with the histories of timelines alone.  Entries that belong to the
+ * disk, such as lost+found, are not listed.
  */
 static const char list_sql[] =
     "WITH RECURSIVE tree (path, size, isdir) AS ("
@@ -51,7 +51,7 @@ static const char list_sql[] =
     " THEN pg_tablespace_location(split_part(path, '/', 2)::oid) END"
     " FROM tree WHERE size IS NOT NULL";
 
-/* Every server makes these files anew, or they say that this is no backup. */
+/* A backup must not contain these files, which each server writes itself. */
 static const char *const unlisted[] = { "postmaster.pid", "postmaster.opts",
 	"backup_label", "tablespace_map", "backup_manifest", "current_logfiles",
 	"standby.signal", "recovery.signal", "global/pg_control" };
@@ -155,7 +155,7 @@ name_among_relations(const char *path)
 	    strrchr(path, '/') + 1 : NULL;
 }
 
-/* Skips "NUMBER"; returns NULL unless a fork and a segment number follow. */
+/* Like tree_relation_suffix(), but for a file's name without its directory. */
 static const char *
 after_relation_number(const char *name)
 {

@@ -18,7 +18,7 @@ my $build = $ENV{FAILOVERD_BUILD} // '.';
 my @pairs;
 
 # The servers are named "a" and "b", and have only Unix sockets.  "a" starts as
-# the primary, and "b" is its standby.
+# the primary, and "b" is its standby.  Each has the tablespace "space".
 sub new
 {
 	my ($class) = @_;
@@ -39,8 +39,11 @@ sub new
 	    'wal_keep_size = 1GB', 'wal_retrieve_retry_interval = 20ms',
 	    'shared_buffers = 1MB', 'checkpoint_completion_target = 0.1');
 	$t->start_server('a');
+	my ($space, $copy) = map { $t->data($_) . '.space' } qw(a b);
+	$t->must('mkdir', $space);
+	$t->sql('a', "CREATE TABLESPACE space LOCATION '$space'");
 	$t->must("$bin/pg_basebackup", '-N', '-c', 'fast', '-D', $t->data('b'),
-	    '-d', $t->conninfo('a'));
+	    '-T', "$space=$copy", '-d', $t->conninfo('a'));
 	$t->follow('b', 'a');
 	return $t;
 }
@@ -187,7 +190,7 @@ sub dump
 	my ($t, $name) = @_;
 
 	return $t->must("$bin/pg_dumpall", '--no-unlogged-table-data',
-	    '--no-sync', '-d', $t->conninfo($name)) =~
+	    '--no-sync', '--no-tablespaces', '-d', $t->conninfo($name)) =~
 	    s/^(?:\\(?:un)?restrict|SELECT pg_catalog.setval).*\n//mgr;
 }
 

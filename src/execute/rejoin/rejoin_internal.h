@@ -53,9 +53,8 @@ struct rewind_run {
 	monotime_t ended;
 	char error[TEXT_MAX_LEN + 1];
 	struct rejoin_wal kept; /* the diverged WAL that was last saved */
-	/* These attempts in a row lacked room; the last saw so much free. */
-	unsigned short_of_room;
-	uint64_t free_bytes;
+	unsigned short_of_room; /* attempts in a row that lacked disk space */
+	uint64_t free_bytes;	/* free disk space after the last attempt */
 	/*
 	 * Statistics on diverged WAL, from which the coordinator makes events.
 	 */

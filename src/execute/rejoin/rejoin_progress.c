@@ -92,7 +92,7 @@ rejoin_fill_progress(const struct execute *ex, struct report *report)
 	const bool replays = progress->caught_up ||
 	    progress->phase >= REJOINING_CRASH_RECOVERY;
 
-	/* A phase ends with the server, the child or the task that it is of. */
+	/* A phase is over when its server, child process or task has ended. */
 	if (ex->server->guarded ?
 		!replays && progress->phase != REJOINING_NONE :
 		replays || (ex->busy == NULL && !rejoin_has_child(ex)))
