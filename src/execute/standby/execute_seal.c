@@ -120,18 +120,25 @@ is_unsettled(const struct execute *ex)
 }
 
 /*
- * The second look waits until the postmaster has acted on all that it had been
- * told by the first.
+ * Returns how long the second look must still wait.  It follows the first by
+ * SEAL_QUIET_MS, and waits until the postmaster has acted on all that it had
+ * been told by then.  A turn that comes early does not begin the wait anew.
  */
-static bool
-is_too_early(const struct execute *ex)
+static uint32_t
+second_look_wait_ms(const struct execute *ex)
 {
 	const struct run_seal *run = &ex->server->seal;
 	struct postmaster_look ask = { .since = run->quiet_since };
+	int64_t quiet_ms;
 
-	return run->step == SEAL_STILL && monotime_diff_ms(ex->local->now,
-	    run->begun) < SETTLE_MS && (execute_ask_postmaster(ex,
-	    TASK_HAS_ACTED, &ask) != 0 || !ask.acted);
+	if (run->step != SEAL_STILL)
+		return 0;
+	quiet_ms = monotime_diff_ms(ex->local->now, run->quiet_since);
+	if (quiet_ms < SEAL_QUIET_MS)
+		return (uint32_t)(SEAL_QUIET_MS - quiet_ms);
+	return monotime_diff_ms(ex->local->now, run->begun) < SETTLE_MS &&
+	    (execute_ask_postmaster(ex, TASK_HAS_ACTED, &ask) != 0 ||
+	    !ask.acted) ? 2 : 0;
 }
 
 static void
@@ -139,10 +146,11 @@ look_for_receivers(struct execute *ex)
 {
 	struct run_seal *run = &ex->server->seal;
 	bool watching = run->step == SEAL_WATCH, unsettled;
+	uint32_t wait_ms = second_look_wait_ms(ex);
 	const struct run_row *row;
 
-	if (is_too_early(ex)) {
-		execute_again(ex, 2);
+	if (wait_ms > 0) {
+		execute_again(ex, wait_ms);
 		return;
 	}
 	/* First, or it could become one between the two looks. */
