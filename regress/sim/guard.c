@@ -197,8 +197,13 @@ guard_child_ended(struct node *node)
 	if (node->guard.run != GUARD_RUNNING &&
 	    node->guard.run != GUARD_STOPPING)
 		return;
+	node->guard.decided = sim.now;
 	step(node, GUARD_EV_EXITED);
-	step(node, GUARD_EV_NONE_LEFT);
+	if (node->guard.stuck)
+		sim_plan(50 * MS, killed, node, LAYER_HOST)->a =
+		    node->guard.life;
+	else
+		step(node, GUARD_EV_NONE_LEFT);
 }
 
 /* ---- its entries in the agent's world ---- */

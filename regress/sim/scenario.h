@@ -29,7 +29,7 @@
 	/* scenario_fail.c */						\
 	X(primary_dies) X(host_vanishes) X(standby_then_primary)	\
 	X(primary_hangs) X(hangs_while_writing) X(port_answers_for_ever) \
-	X(stuck_disk) X(starved_primary)				\
+	X(stuck_disk) X(backend_lingers) X(starved_primary)		\
 	X(degraded_primary_vanishes) X(two_nodes) X(vote_follows)	\
 	X(pair_and_witness) X(pair_unheard)				\
 	X(async_position_kept) X(async_position_forgotten)		\

@@ -199,6 +199,25 @@ scenario_stuck_disk(void)
 	end_well();
 }
 
+/* The postmaster dies, and a backend that waits for the disk outlives it. */
+void
+scenario_backend_lingers(void)
+{
+	struct node *old;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	run_ms(300);
+	old->guard.stuck = true;
+	kill_postgres(old);
+	until(is_sealing, 200, "a seal that does not wait for the backend");
+	until(is_serving, 1000, "a failover");
+	expect(primary() != old, "a standby is the primary");
+	expect(old->guard.run == GUARD_KILLING, "the backend is still there");
+	old->guard.stuck = false;
+	end_well();
+}
+
 /* A proxy answers for a host that is gone: until the lease is over. */
 void
 scenario_port_answers_for_ever(void)

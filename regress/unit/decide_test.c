@@ -905,6 +905,64 @@ test_died(void)
 	is_int(wanted(), CMD_NONE, "nobody who could follow: not sealed");
 }
 
+/* The postmaster of n1 is dead, but some of its backends are left. */
+static void
+primary_is_dying(void)
+{
+	report_of(1)->pg_state = PG_STOPPING;
+	report_of(1)->postmaster_died = true;
+	report_of(1)->ended_ms = 3;
+	say(1);
+}
+
+static void
+test_dying(void)
+{
+	cluster_start(3);
+	primary_is_dying();
+	is_int(wanted(), CMD_SEAL, "dying: the standbys are sealed at once");
+	ok(w.decision.command.u.seal.cause == CAUSE_CRASH &&
+	    w.decision.command.u.seal.detect_ms == 3,
+	    "dying: the record shows a crash and its time");
+	report_of(1)->postmaster_died = false;
+	say(1);
+	ok(wanted() != CMD_SEAL, "dying: a requested stop is no crash");
+	primary_is_dying();
+	report_of(1)->lease_epoch = 0;
+	say(1);
+	ok(wanted() != CMD_SEAL, "dying: the report must be of this epoch");
+
+	cluster_start(3);
+	sync_begin(0, 0, 0);
+	sync_done();
+	primary_is_dying();
+	ok(wanted() != CMD_SEAL, "dying: the primary's own WAL does not count");
+
+	cluster_start(3);
+	set_setting("on_crash", ON_CRASH_RESTART);
+	primary_is_dying();
+	ok(wanted() != CMD_SEAL, "dying: a restart waits for the last process");
+
+	cluster_start(3);
+	set_setting("failover_wait", FAILOVER_WAIT_LEASE);
+	primary_is_dying();
+	ok(wanted() != CMD_SEAL, "dying: so does a wait for the lease");
+}
+
+static void
+test_role_stays_for_seal(void)
+{
+	cluster_start(3);
+	primary_vanishes(60000, PORT_SILENT);
+	ok(carry_out(CMD_SEAL), "a lost primary is sealed off");
+	new_phase();
+	is_int(decides(), DECIDE_NOTHING,
+	    "the coordinator waits for the standbys' answers");
+	fall_silent(1, w.state.settings.detect_ms);
+	is_int(decides(), DECIDE_TRANSFER,
+	    "the coordinator transfers its role if no answer comes");
+}
+
 static void
 test_on_crash(void)
 {
@@ -1331,6 +1389,8 @@ main(void)
 	test_lease_ran_out();
 	test_stuck();
 	test_idle();
+	test_dying();
+	test_role_stays_for_seal();
 	test_on_crash();
 	test_answer_without_lease();
 	test_unknown();

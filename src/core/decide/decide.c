@@ -41,6 +41,23 @@ primary_died(const struct facts *f)
 }
 
 /*
+ * The postmaster has died, and its guard is killing the remaining processes.
+ * The lease shows that the report is about this epoch.
+ */
+static bool
+primary_dying(const struct facts *f)
+{
+	const struct report *report;
+
+	if (f->primary == NULL || f->primary_liveness != LIVENESS_FRESH)
+		return false;
+	report = &f->primary->report;
+	return report->postmaster_died && report->pg_state == PG_STOPPING &&
+	    report->lease_epoch == f->reign->epoch &&
+	    report->incarnation == f->reign->primary_incarnation;
+}
+
+/*
  * Its agent lives and is killing it for hanging, and asks for no lease any
  * more: a disk that is stuck may hold the kill up for ever.
  */
@@ -195,7 +212,8 @@ decide_seal(const struct facts *f, struct decision *d, struct trace *trace,
 	d->command.u.seal.epoch = state_next_epoch(f->state);
 	d->command.u.seal.cause = cause;
 	d->command.u.seal.detect_ms = cause == CAUSE_BURNT ?
-	    decide_phase_ms(f) : f->died ? decide_ended_ms(f) :
+	    decide_phase_ms(f) : f->died || cause == CAUSE_CRASH ?
+	    decide_ended_ms(f) :
 	    cause == CAUSE_NOT_STARTED ? record_elapsed_ms(f->in->now,
 	    f->primary->idle_since) : decide_silence_ms(f);
 	decide_copy_trace(d->command.u.seal.trace,
@@ -205,12 +223,37 @@ decide_seal(const struct facts *f, struct decision *d, struct trace *trace,
 
 /* ---- rows: phase OPEN ---- */
 
+/*
+ * Hundreds of backends, or one that waits for the disk, take long to exit.  The
+ * standbys can be sealed meanwhile if they allow a promotion by themselves, as
+ * for a primary that is cut off.  Every other case waits for the last process.
+ */
+static bool
+seal_while_dying(const struct facts *f, struct decision *d,
+    struct trace *trace)
+{
+	struct ruling ruling;
+	struct trace unsaid;
+
+	if (!primary_dying(f) || decide_death_cause(f) != CAUSE_CRASH ||
+	    f->primary->report.more.wal_state.fault != WAL_FAULT_NONE ||
+	    f->paused || f->job != NULL || state_waits_for_lease(f->state) ||
+	    f->state->settings.on_crash == ON_CRASH_RESTART ||
+	    decide_majority_may_be_leaving(f->in))
+		return false;
+	trace_reset(&unsaid);
+	return decide_rule(f, true, &ruling, &unsaid) == RULING_MET &&
+	    decide_seal(f, d, trace, CAUSE_CRASH,
+	    "PostgreSQL on primary %s has exited, and its remaining processes "
+	    "are being killed", state_name(f->reign->primary_id, f->state));
+}
+
 static bool
 row_primary_died(const struct facts *f, struct decision *d,
     struct trace *trace)
 {
 	if (!f->died)
-		return false;
+		return seal_while_dying(f, d, trace);
 	if (f->paused && (f->job == NULL || f->job->kind == JOB_CLONE)) {
 		trace_add(trace, "%s is down, but automatic failover is paused",
 		    state_name(f->reign->primary_id, f->state));

@@ -694,6 +694,11 @@ decide_pass_on(const struct facts *f, struct decision *d, struct trace *trace)
 	    !misses_somebody(f) || RULE_OFF("passed-on"))
 		return false;
 	trace_reset(&unsaid);
+	/* The nodes that it does hear need a moment to answer a new seal. */
+	if (sealing && monotime_diff_ms(f->in->now, f->in->phase_since) <
+	    f->state->settings.detect_ms &&
+	    decide_rule(f, true, &ruling, &unsaid) != RULING_REFUSED)
+		return false;
 	if (decide_rule(f, !sealing, &ruling, &unsaid) != RULING_REFUSED ||
 	    (sealing && f->state->fetch.target_id != 0) ||
 	    (next = next_in_turn(f)) == NULL)

@@ -281,6 +281,8 @@ note_end(struct server *server, uint32_t before)
 
 	if (before != GUARD_RUNNING || !server->was_answering)
 		return;
+	/* The coordinator need not wait until the backends are gone too. */
+	server->died = server->status.reason == GUARD_REASON_EXITED;
 	server->ended_hung = pulse_is_hung(server, &hung_ms);
 	server->ended_at = monotime_add_ms(server->local->now, -hung_ms);
 }
