@@ -321,6 +321,8 @@ static const struct {
 	    "copies_in_place" },
 	{ "rewound-whole", "... unless it is never without a copy",
 	    "copies_test" },
+	{ "own-wait-counts", "a rewind waits its turn, however long ago its node "
+	    "last streamed", "copies_in_place" },
 	{ "half-rewind-judged", "what a rewind has left is looked at before it "
 	    "is given up", "copy_of_two" },
 	{ "timeline-begin", "a timeline is its number and its beginning",

@@ -118,6 +118,15 @@ test_rewind(void)
 	is_int(allowed(), 2, "a whole one (clone_timeout): no longer");
 
 	both_come_back();
+	report_of(2)->plan = REJOIN_ATTACH;
+	say(2);
+	pass_ms(120000);
+	report_of(2)->plan = REJOIN_REWIND;
+	say_all();
+	is_int(allowed(), 1, "the first one");
+	is_int(allowed(), 0, "the other waits, however long it has been down");
+
+	both_come_back();
 	report_of(3)->pg_state = PG_STOPPED;
 	say(3);
 	is_int(allowed(), 0, "nobody to be rewound to: nobody is");

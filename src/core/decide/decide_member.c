@@ -355,12 +355,18 @@ waits_for_rewind(const struct facts *f, const struct member *member)
 	    state_counts_on(f->state, member->id, member->incarnation);
 }
 
-/* The other one may never come to its end, and this one is needed. */
+/*
+ * The other one may never come to its end, and this one is needed.  The time in
+ * which the member was primary, or was down, is no part of its wait.
+ */
 static bool
 has_waited(const struct facts *f, const struct member *member)
 {
-	return monotime_diff_ms(f->in->now, view_of(f->in->view,
-	    member->id)->unhealthy_since) >= f->state->settings.clone_timeout_ms;
+	const struct hearing *hearing = view_of(f->in->view, member->id);
+
+	return monotime_diff_ms(f->in->now, RULE_OFF("own-wait-counts") ?
+	    hearing->unhealthy_since : hearing->diverged.since) >=
+	    f->state->settings.clone_timeout_ms;
 }
 
 /* Does it hold its data back, for the sake of others? */

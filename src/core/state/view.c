@@ -222,6 +222,10 @@ static void
 note_diverged(struct hearing *slot, const struct report *report, monotime_t now)
 {
 	if (report->plan == REJOIN_REWIND) {
+		if (monotime_is_never(slot->diverged.at) ||
+		    slot->member_id == 0 ||
+		    slot->report.agent_start_ns != report->agent_start_ns)
+			slot->diverged.since = now;
 		slot->diverged.at = now;
 		slot->diverged.timeline = report->end_timeline;
 		slot->diverged.begin = report->end_begin;
