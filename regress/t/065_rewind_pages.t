@@ -150,6 +150,12 @@ subtest 'only the differences are fetched' => sub {
 	$t->sql($old, 'UPDATE t1 SET t = 2 WHERE ctid = (SELECT min(ctid) FROM t1)');
 	$t->sql($new, 'INSERT INTO unlogged SELECT generate_series(1, 100000)');
 	$t->control($old, '-m', 'immediate', 'stop');
+	for my $path (map { $t->data($_) . "/base/two\nlines" } $old, $new) {
+		$t->must('touch', $path);
+		like(($t->stage_rewind($old, $new))[1], qr/contains a line break/,
+		    'a name that the journal cannot hold is refused');
+		unlink $path or die "$path: $!\n";
+	}
 	my $said = rewind();
 	cmp_ok(data_kb($said), '<', 200, 'a few pages') or diag($said);
 	cmp_ok($said =~ /(\d+) kB of WAL/ ? $1 : 1e9, '<', 400,

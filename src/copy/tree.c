@@ -100,6 +100,15 @@ list_files(struct copy *copy, char *errmsg)
 	return res;
 }
 
+/* The journal of a stage has one line for each file. */
+static int
+check_name(const char *path, char *errmsg)
+{
+	return strchr(path, '\n') == NULL ? 0 : fail(errmsg, "the file name "
+	    "that begins with \"%.*s\" contains a line break; rename that file",
+	    (int)strcspn(path, "\n"), path);
+}
+
 /* Comes from another host: never a way out of the data directory. */
 static bool
 is_inside(const char *path)
@@ -257,6 +266,11 @@ tree_read(struct copy *copy, char *errmsg)
 			return fail(errmsg, "the source server's data "
 			    "directory contains a file with an invalid name");
 		}
+		if (copy->stage != NULL &&
+		    check_name(PQgetvalue(res, i, 0), errmsg) != 0) {
+			PQclear(res);
+			return -1;
+		}
 		entry->path = strdup(PQgetvalue(res, i, 0));
 		entry->is_directory = PQgetvalue(res, i, 2)[0] == 't';
 		if (!entry->is_directory)
@@ -315,6 +329,8 @@ drop(const struct copy *copy, const char *relative, const char *path,
 {
 	if (copy->stage == NULL)
 		return remove_one(path, errmsg);
+	if (check_name(relative, errmsg) != 0)
+		return -1;
 	stage_remove(copy->stage, relative);
 	return 0;
 }
