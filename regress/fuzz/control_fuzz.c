@@ -14,10 +14,11 @@
 #include "check/check.h"
 #include "configuration/configuration_keeper.h"
 #include "configuration/drift_watch.h"
+#include "core/forecast_run.h"
+#include "execute/archiver.h"
 #include "execute/execute.h"
 #include "fuzz.h"
 #include "host/provision.h"
-#include "core/forecast_run.h"
 #include "lib/workers.h"
 #include "outage/outage_keeper.h"
 #include "status/curves_keep.h"
@@ -201,6 +202,25 @@ execute_fill_report(const struct execute *execute, struct report *report)
 {
 	(void)execute;
 	golden_report(report);
+}
+
+enum archive_verdict
+archiver_ask(struct execute *ex, const char *name, uint64_t bytes, bool *twice)
+{
+	(void)ex;
+	*twice = bytes != 0;
+	return name[0] != '\0' ? ARCHIVE_PUSH : ARCHIVE_WAIT;
+}
+
+void
+archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
+    const char *error, enum archive_trial trial)
+{
+	(void)ex;
+	(void)name;
+	(void)bytes;
+	(void)error;
+	(void)trial;
 }
 
 const struct order *
