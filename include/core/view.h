@@ -72,7 +72,7 @@ struct hearing {
 		monotime_t at;
 		uint32_t timeline;
 		lsn_t begin, end;
-		monotime_t since;	/* its agent first reported that plan */
+		monotime_t since; /* its agent first reported that plan */
 	} diverged;
 	struct report report;
 };

@@ -776,7 +776,7 @@ sub test_shown
 	like(here('jobs')->{out},
 	    qr/^Job .*\n3 +clone +n2 +running +copy\n3: 22 %\n\z/, 'jobs');
 	my $pid = ctl_start({}, '-S', $socket, 'events', '--follow');
-	eventually(sub { (my @sent = requests()) >= 5 },
+	eventually(sub { (my @sent = requests()) >= 6 },
 	    'events --follow asks again');
 	kill 'INT', $pid;
 	my $r = ctl_wait($pid);

@@ -56,6 +56,8 @@ sub reboot
 }
 
 subtest 'all at once' => sub { reboot(0, 0) };
-subtest "$_ s apart" => sub { reboot($_, 1) } for 0.3, 0.6, 0.8, 1.1;
+subtest "$_ s apart" => sub { reboot($_, 1) } for 0.3, 0.6;
+# The second primary has time for a handover before the third node is told.
+subtest "$_ s apart" => sub { reboot($_, 2) } for 0.8, 1.1;
 
 done_testing;
