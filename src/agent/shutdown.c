@@ -30,6 +30,7 @@
 #define OTHERS_MS		500	/* to learn who else is shutting down */
 #define PROMOTION_DEADLINE_MS	5000	/* of this node's own promotion */
 #define HAND_OVER_DEADLINE_MS	45000	/* of the switchover */
+#define RESUME_DEADLINE_MS	3000	/* to stream again after it has failed */
 #define SET_DEADLINE_MS		5000	/* to leave the synchronous set */
 #define POOLER_DEADLINE_MS	5000	/* to lead PgBouncers on */
 #define TRANSFER_DEADLINE_MS	1000	/* of the coordinator's office */
@@ -50,6 +51,7 @@ struct leave {
 	monotime_t since;		/* of the phase */
 	bool answered;			/* the switchover has ended or not begun */
 	bool given_up;			/* it was begun, and has failed */
+	monotime_t answered_at;
 	uint32_t switchovers;		/* how many were asked for */
 	struct child *child;
 	char failure[ERRMSG_MAX];	/* of the last replacement */
@@ -134,6 +136,7 @@ handed_over(void *arg, json_t *line)
 		log_warning("stop", "could not hand over the primary role "
 		    "before shutting down: %s", text);
 	leave->answered = true;
+	leave->answered_at = leave->agent->local.now;
 	leave->given_up = exit_status == EXIT_BEGUN_FAILED;
 }
 
@@ -178,6 +181,33 @@ look_at_announcement(struct leave *leave)
 	enter(leave, PHASE_HAND_OVER);
 }
 
+/*
+ * An abandoned switchover starts the primary again.  If that server were stopped
+ * before a standby has reconnected, no other node would get its shutdown
+ * checkpoint, and the node would have to be rewound.
+ */
+static bool
+awaits_resumption(const struct leave *leave)
+{
+	const struct agent *agent = leave->agent;
+	struct report report;
+	uint32_t i;
+
+	if (state_reign(&agent->local.state)->primary_id !=
+	    local_self(&agent->local) || monotime_diff_ms(agent->local.now,
+	    leave->answered_at) > RESUME_DEADLINE_MS)
+		return false;
+	if (!is_serving(agent))
+		return true;
+	memset(&report, 0, sizeof(report));
+	probe_fill_report(agent->server.probe, agent->local.now, &report);
+	for (i = 0; i < report.walsender_count; i++)
+		if (report.walsenders[i].member_id != 0 &&
+		    report.walsenders[i].streaming)
+			return false;
+	return true;
+}
+
 static void
 look_at_hand_over(struct leave *leave)
 {
@@ -194,6 +224,8 @@ look_at_hand_over(struct leave *leave)
 	    agent->lease.holder.majority_heard) >
 	    agent->local.state.settings.detect_ms;
 
+	if (leave->given_up && !unheard && awaits_resumption(leave))
+		return;
 	if (leave->given_up && !unheard &&
 	    !is_late(leave, HAND_OVER_DEADLINE_MS))
 		ask_for_switchover(leave);
