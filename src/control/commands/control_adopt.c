@@ -55,8 +55,9 @@ ordered(void *arg, bool effect, const char *why)
 void
 control_adopt(struct request *r)
 {
+	const bool dry_run = request_flag_arg(r, "dry_run");
+	/* This call answers and frees the request if it finds no member. */
 	const struct member *member = requested_member(r);
-	bool dry_run = request_flag_arg(r, "dry_run");
 	struct decide_input input;
 	struct hindrance hindrance;
 	struct command command;
