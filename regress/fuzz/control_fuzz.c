@@ -223,6 +223,20 @@ archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
 	(void)trial;
 }
 
+int64_t
+local_wall_us(const struct local *a)
+{
+	(void)a;
+	return clock_wall_us();
+}
+
+bool
+execute_list_is_lost(const struct execute *execute)
+{
+	(void)execute;
+	return false;
+}
+
 const struct order *
 execute_order(const struct execute *execute)
 {
@@ -363,6 +377,7 @@ start_once(void)
 	    sizeof(local.conf.state_dir), "/nowhere");
 	coordinator.local = server.local = &local;
 	server.lease = &lease;
+	lease.server = &server;
 	membership_init(&membership, &server, &coordinator);
 	membership.asker.ask = ask_node;
 	outages.parts = &control.parts;
