@@ -23,7 +23,7 @@ struct rewind_facts {
 	bool hints_logged;
 	/* The node and the source either both have checksums or both do not. */
 	bool same_checksums;
-	/* This setting is on at the source, and was on since the checkpoint. */
+	/* Both nodes have had full_page_writes on since the checkpoint. */
 	bool full_page_writes;
 	/* The node has been a standby since the checkpoint. */
 	bool was_standby;

@@ -21,7 +21,7 @@
 const char *progress_format(uint64_t done_bytes, uint64_t total_bytes,
 	    int64_t elapsed_ms, char text[PROGRESS_TEXT_MAX]);
 
-/* Returns -1 until the time follows from the rate so far. */
+/* Returns -1 if the progress so far is too little for an estimate. */
 int64_t	progress_seconds_left(uint64_t done_bytes, uint64_t total_bytes,
 	    int64_t elapsed_ms);
 

@@ -61,7 +61,7 @@ relation_path(const struct rewind *rewind, struct relation_name name,
 		    rewind->own.catalog_version, name.database, name.file);
 }
 
-/* Has every file compared whose path is the relation's path and a separator. */
+/* Marks for comparison the files whose paths begin with relation + separator. */
 static void
 distrust_files(const struct copy *copy, const char *relation, char separator)
 {
@@ -159,7 +159,7 @@ mark_by_type(struct rewind *rewind, const struct decoded_record *record,
 	case RECORD_COMMIT:
 	case RECORD_ABORT:
 	case RECORD_ABORT_PREPARED:
-		/* The files that a transaction has removed differ in size. */
+		/* The comparison of sizes already finds dropped relations. */
 		note_transaction_end(rewind, record);
 		return 0;
 	case RECORD_PARAMETER_CHANGE:

@@ -29,7 +29,7 @@
 #define COPY_PAGE	8192		/* is compared and fetched as a whole */
 #define WAL_PATH_MAX	96		/* of a WAL file or a relation's file */
 
-/* These are bits.  A page with both is fetched from the source. */
+/* A page marked with both origins is fetched from the source. */
 enum page_origin { PAGE_STAYS, PAGE_FROM_SOURCE, PAGE_FROM_LIKE };
 
 struct entry {
@@ -147,7 +147,7 @@ uint64_t wal_room(const struct copy *copy, lsn_t from, lsn_t to);
 /* Stages the part of a segment before common_end from this node's own file. */
 int	wal_begin_segment(struct copy *copy, int own_fd, lsn_t common_end,
 	    char *errmsg);
-/* Stages WAL from the start of a segment, or of the rest of a begun one. */
+/* Stages WAL.  `from` starts a segment, unless wal_begin_segment() was called. */
 int	wal_fetch(struct copy *copy, lsn_t from, lsn_t to, char *errmsg);
 /* Returns true for a file below pg_wal that stays although it is not listed. */
 bool	wal_is_kept(const struct copy *copy, const char *relative);

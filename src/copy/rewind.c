@@ -244,7 +244,7 @@ find_changes(struct rewind *rewind, char *errmsg)
 	    facts->fork.value - facts->redo.value);
 	if (own_wal_read(rewind, facts->redo, note_record, errmsg) != 0)
 		return -1;
-	/* A record that was cut off may have begun the next segment. */
+	/* The next segment does not count: a torn record may reach into it. */
 	facts->wal_after_end = own_wal_is_begun(rewind,
 	    (lsn_t){ facts->wal_end.value + 2ULL * copy->segment_bytes });
 	obstacle = rewind_rule_obstacle(facts);

@@ -22,7 +22,7 @@ struct rewind {
 
 struct own_record {
 	lsn_t start, end;
-	/* This is NULL unless the record is diverged or belongs to XLOG. */
+	/* Only XLOG's records and those after the fork are decoded. */
 	const struct decoded_record *decoded;
 };
 

@@ -17,7 +17,7 @@
 #include "lib/fail.h"
 
 #define MB ((uint64_t)1024 * 1024)
-/* This is left for the journal, for directories and for PostgreSQL's start. */
+/* This much must stay free for the journal and for PostgreSQL's start. */
 #define RESERVE_BYTES (4 * MB)
 /* A file system allocates whole blocks, which are rarely larger than this. */
 #define BLOCK_BYTES 4096

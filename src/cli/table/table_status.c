@@ -491,7 +491,7 @@ print_remarks(FILE *out, const json_t *data,
 		    !is_warned(data, name, message))
 			table_say(out, style, TONE_NONE, 2, "%s: %s", name,
 			    message);
-		/* The message of a copy has the same figures. */
+		/* A clone's message already shows its progress. */
 		progress = table_text(json_object_get(node, "rejoin"), "text");
 		if (progress != NULL && (message == NULL ||
 		    strstr(message, " %") == NULL))
