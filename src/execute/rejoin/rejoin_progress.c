@@ -73,7 +73,8 @@ follow_replay(const struct execute *ex, const struct report *report)
 	else if (control->backup_label ||
 	    (at != 0 && at + CAUGHT_UP_BYTES < target))
 		progress->phase = REJOINING_REPLAY;
-	if (progress->replay_start == 0) {
+	if (progress->replay_start == 0 &&
+	    (at != 0 || monotime_is_never(progress->since))) {
 		progress->replay_start = at;
 		progress->since = ex->local->now;
 	}
