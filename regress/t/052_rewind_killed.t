@@ -28,6 +28,8 @@ if grep -q "^failover-copy: $phase" "$pipe"; then
 fi
 rm -f "$pipe"
 wait
+# On a busy machine the kill may come too late, and the next phase needs a turn.
+[ -z "$rest" ] || rm -f "$2/pg_failoverd_stage/journal"
 kill -KILL $$
 SCRIPT
 $t->put('killed', '', 0666);
