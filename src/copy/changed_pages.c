@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/mutant.h"
+
 #define DEFAULT_TABLESPACE 1663
 #define MAIN_FORK	   0
 
@@ -90,7 +92,8 @@ mark_blocks(const struct rewind *rewind, struct relation_name name,
 	char relation[WAL_PATH_MAX], path[WAL_PATH_MAX + 16];
 
 	relation_path(rewind, name, relation);
-	distrust_files(rewind->copy, relation, '_');
+	if (!RULE_OFF("maps-compared"))
+		distrust_files(rewind->copy, relation, '_');
 	do {
 		struct entry *entry;
 
@@ -150,11 +153,13 @@ mark_by_type(struct rewind *rewind, const struct decoded_record *record,
 	case RECORD_TRUNCATE_FILE:
 		/* The file may have grown again by pages that no record names. */
 		return mark_blocks(rewind, relation_at(record->main, 4),
-		    slice_number(record->main, 0, 4), true, errmsg);
+		    slice_number(record->main, 0, 4),
+		    !RULE_OFF("truncation-fetched"), errmsg);
 	case RECORD_CREATE_DATABASE:
 	case RECORD_DROP_DATABASE:
-		distrust_database(rewind->copy,
-		    slice_number(record->main, 0, 4));
+		if (!RULE_OFF("database-compared"))
+			distrust_database(rewind->copy,
+			    slice_number(record->main, 0, 4));
 		return 0;
 	case RECORD_COMMIT:
 	case RECORD_ABORT:
