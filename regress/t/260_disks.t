@@ -123,6 +123,35 @@ $t->survives('the WAL disk of a standby is full' => sub {
 	$standby->free_disk('wal');
 });
 
+$t->survives('a rewind has too little room' => sub {
+	my ($before) = @_;
+	my $old = $t->node($before->{primary});
+	my $ballast = $old->data_dir . '/ballast';
+	my $missing;
+
+	$old->answer('CREATE TABLE wide WITH (fillfactor = 10) AS SELECT '
+	    . "repeat('x', 800) FROM generate_series(1, 1000)");
+	$old->cut;
+	ok(defined $old->psql('SET synchronous_commit = local; DELETE FROM wide'),
+	    '8 MB of pages diverge');
+	$old->kill9('host');
+	ok($t->wait_moved($before), 'another primary');
+	$old->heal;
+	$old->fill_disk('data');
+	truncate $ballast, (-s $ballast) - 20 * 2**20 or die "$ballast: $!\n";
+	$old->start;
+	ok($t->wait_status(sub {
+		($missing) = ($old->status($_[0])->{message} // '') =~
+		    /(\d+) MB more must be free in "\Q${\ $old->data_dir}\E/;
+	}, 60, 'the reason in status'), 'status says how much is missing')
+	    or return;
+	truncate $ballast, (-s $ballast) - $missing * 2**20 or
+	    die "$ballast: $!\n";
+	ok($t->wait_whole, 'that much is enough');
+	is($old->answer('SELECT count(*) FROM wide'), 1000, 'it was rewound');
+	$old->free_disk('data');
+});
+
 # Whoever were promoted could not write either: no epoch is burnt for it.
 $t->survives('every WAL disk is full' => sub {
 	my ($before) = @_;

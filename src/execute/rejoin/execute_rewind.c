@@ -20,7 +20,8 @@
 #define REWIND_AGAIN_MS	2000
 #define ROOM_AGAIN_MS	30000	/* when there was not enough room ... */
 #define ROOM_LONGEST_MS	600000	/* ... and nothing has been freed since */
-#define ROOM_FREED_BYTES	((uint64_t)16 * 1024 * 1024)
+#define MB		((uint64_t)1024 * 1024)
+#define ROOM_FREED_MB	16	/* is worth a try, however much was missing */
 #define REWIND_ERRORS	5	/* in a row, with a source that answers */
 
 bool
@@ -83,6 +84,19 @@ free_bytes(const struct execute *ex)
 	return sum;
 }
 
+/* Returns how much must be freed before a rewind is tried again at once. */
+static uint64_t
+bytes_worth_a_try(const char *error)
+{
+	const char *said = strstr(error, strerror(ENOSPC));
+	const uint64_t missing_mb = said == NULL ? 0 :
+	    strtoull(said + strcspn(said, "0123456789"), NULL, 10);
+
+	/* The message rounds up, and the disks are measured a little later. */
+	return missing_mb == 0 || missing_mb > ROOM_FREED_MB ?
+	    ROOM_FREED_MB * MB : missing_mb * MB - MB / 2;
+}
+
 /*
  * Working out the room may cost the source a checkpoint and a read of all its
  * files, so that is repeated ever more rarely until space is freed.
@@ -94,7 +108,7 @@ is_too_early(const struct execute *ex)
 	int64_t wait_ms = (int64_t)ROOM_AGAIN_MS * run->short_of_room;
 
 	if (run->short_of_room == 0 ||
-	    free_bytes(ex) > run->free_bytes + ROOM_FREED_BYTES)
+	    free_bytes(ex) > run->free_bytes + bytes_worth_a_try(run->error))
 		wait_ms = REWIND_AGAIN_MS;
 	return !monotime_is_never(run->ended) &&
 	    monotime_diff_ms(ex->local->now, run->ended) <
