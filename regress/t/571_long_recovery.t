@@ -1,6 +1,6 @@
 # 571: a standby is created from a backup and needs longer than clone_timeout
 # to replay the WAL from the archive. The clone must not time out as long as
-# recovery makes progress.
+# recovery makes progress.  Status shows that progress, also after a crash.
 
 use strict;
 use warnings;
@@ -93,5 +93,16 @@ is($t->wait_until(sub {
 cmp_ok(FailoverdTest::now() - $begun, '>', 6, '... in more than '
     . 'clone_timeout');
 is($host->psql('SELECT pg_is_in_recovery()', 20), 't', 'it serves readers');
+
+# A crash recovery asks the slow restore_command for every file as well.
+$n1->answer(q{SELECT pg_logical_emit_message(true, 'x', 'x'), pg_switch_wal()})
+    for 1 .. 3;
+ok($t->wait_healthy, 'the standby has more WAL');
+$host->kill9('postmaster');
+ok($t->wait_status(sub {
+	my ($rejoin) = map { $_->{rejoin} // () } @{$_[0]{nodes}};
+
+	return $rejoin && $rejoin->{text} =~ /^crash recovery: .* of .*, \d+ %/;
+}, 60, 'the crash recovery in status'), 'status shows a crash recovery');
 
 done_testing;
