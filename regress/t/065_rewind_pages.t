@@ -1,7 +1,8 @@
 # 065: tests failover-copy's rewind on two servers without agents.  Both sides
 # of a fork run random statements.  The rewound server must then be consistent
 # without its source, and have exactly the source's rows and pages.  ROUNDS sets
-# the number of random forks, and SEED chooses the statements.
+# the number of random forks, and SEED chooses the statements.  With
+# EVERY_CALL=1, the rewind is killed at each of its calls instead of at a sample.
 
 use strict;
 use warnings;
@@ -129,12 +130,14 @@ subtest 'a rewind that is killed at any step' => sub {
 	my ($calls, $steps, $exit, $said) = (0, 0);
 
 	do {
+		$calls += $ENV{EVERY_CALL} ? 1 : 1 + int($calls / 6);
 		($exit, $said) = $t->stage_rewind($old, $new, env => {
 		    LD_PRELOAD => "$t->{home}/host.so",
-		    HOST_SHIM_KILL_AT => $calls += 1 + $calls / 6 });
+		    HOST_SHIM_KILL_AT => $calls });
 	} while ($exit == 137 && !-e $journal);
 	ok(-e $journal && $calls > 20, 'a stage is complete after many kills')
 	    or diag($said);
+	note("the last attempt was allowed $calls calls");
 	is_deeply($t->checksums($old), $before, 'no file has been touched');
 	$steps++ while $t->install($old, $steps) == 137 &&
 	    $steps + 1 < (() = slurp($journal) =~ /\n/g) - 1;
