@@ -204,13 +204,32 @@ count_results(const struct state *state, const struct view *view,
 	return count;
 }
 
+/*
+ * The coordinator asks this about every standby after every report, so the
+ * search ends at the first agent that has reached the port.
+ */
 bool
 reach_port_answers(const struct state *state, const struct view *view,
     uint32_t member_id, monotime_t now)
 {
-	return count_results(state, view, now, member_id, REACH_ANSWERS, NULL,
-		   0) > 0 ||
-	    count_results(state, view, now, member_id, REACH_NOT, NULL, 0) == 0;
+	bool has_failed = false;
+
+	for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+		const uint32_t id = view->hearings[i].member_id;
+		uint8_t reach;
+
+		if (id == 0 || id == member_id)
+			continue;
+		reach = reach_from(&view->hearings[i].report, member_id);
+		if ((reach != REACH_ANSWERS && reach != REACH_NOT) ||
+		    state_member(state, id) == NULL ||
+		    liveness_of(state, view, id, now) > LIVENESS_LATE)
+			continue;
+		if (reach == REACH_ANSWERS)
+			return true;
+		has_failed = true;
+	}
+	return !has_failed;
 }
 
 static bool
