@@ -21,7 +21,7 @@
 #define ROOM_AGAIN_MS	30000	/* when there was not enough room ... */
 #define ROOM_LONGEST_MS	600000	/* ... and nothing has been freed since */
 #define MB		((uint64_t)1024 * 1024)
-#define ROOM_FREED_MB	16	/* is worth a try, however much was missing */
+#define ROOM_FREED_MB	16	/* freeing this much is always worth a try */
 #define REWIND_ERRORS	5	/* in a row, with a source that answers */
 
 bool
@@ -92,7 +92,7 @@ bytes_worth_a_try(const char *error)
 	const uint64_t missing_mb = said == NULL ? 0 :
 	    strtoull(said + strcspn(said, "0123456789"), NULL, 10);
 
-	/* The message rounds up, and the disks are measured a little later. */
+	/* A little less counts too, because other files grow meanwhile. */
 	return missing_mb == 0 || missing_mb > ROOM_FREED_MB ?
 	    ROOM_FREED_MB * MB : missing_mb * MB - MB / 2;
 }
