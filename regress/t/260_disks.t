@@ -148,7 +148,9 @@ $t->survives('a rewind has too little room' => sub {
 	truncate $ballast, (-s $ballast) - $missing * 2**20 or
 	    die "$ballast: $!\n";
 	ok($t->wait_whole, 'that much is enough');
-	is($old->answer('SELECT count(*) FROM wide'), 1000, 'it was rewound');
+	like(slurp($old->state_dir . '/failoverd.log'),
+	    qr/MB more must be free.*: rewound$/ms, 'the node was then rewound');
+	is($old->answer('SELECT count(*) FROM wide'), 1000, 'the DELETE is undone');
 	$old->free_disk('data');
 });
 
