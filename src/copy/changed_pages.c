@@ -164,7 +164,10 @@ mark_by_type(struct rewind *rewind, const struct decoded_record *record,
 	case RECORD_COMMIT:
 	case RECORD_ABORT:
 	case RECORD_ABORT_PREPARED:
-		/* The comparison of sizes already finds dropped relations. */
+		/*
+		 * A relation that the transaction dropped needs no mark here:
+		 * changed_pages_by_size() sees that its file is empty or gone.
+		 */
 		note_transaction_end(rewind, record);
 		return 0;
 	case RECORD_PARAMETER_CHANGE:

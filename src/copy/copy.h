@@ -147,7 +147,10 @@ uint64_t wal_room(const struct copy *copy, lsn_t from, lsn_t to);
 /* Stages the part of a segment before common_end from this node's own file. */
 int	wal_begin_segment(struct copy *copy, int own_fd, lsn_t common_end,
 	    char *errmsg);
-/* Stages WAL.  `from` starts a segment, unless wal_begin_segment() was called. */
+/*
+ * Fetches the source's WAL between two LSNs into the stage.  If `from` lies
+ * inside a segment, wal_begin_segment() must have staged the part before it.
+ */
 int	wal_fetch(struct copy *copy, lsn_t from, lsn_t to, char *errmsg);
 /* Returns true for a file below pg_wal that stays although it is not listed. */
 bool	wal_is_kept(const struct copy *copy, const char *relative);

@@ -124,7 +124,7 @@ note_checkpoint(struct rewind *rewind, const struct own_record *record,
 	const struct decoded_record *decoded = record->decoded;
 
 	(void)errmsg;
-	/* facts.wal_end is where the previous search began. */
+	/* find_checkpoint() has already searched from facts.wal_end on. */
 	if (record->start.value >= rewind->facts.wal_end.value ||
 	    record->end.value > rewind->facts.fork.value)
 		return 1;
@@ -244,7 +244,10 @@ find_changes(struct rewind *rewind, char *errmsg)
 	    facts->fork.value - facts->redo.value);
 	if (own_wal_read(rewind, facts->redo, note_record, errmsg) != 0)
 		return -1;
-	/* The next segment does not count: a torn record may reach into it. */
+	/*
+	 * WAL two segments after the last readable record means that there is a
+	 * gap.  The segment between may hold just the rest of a torn record.
+	 */
 	facts->wal_after_end = own_wal_is_begun(rewind,
 	    (lsn_t){ facts->wal_end.value + 2ULL * copy->segment_bytes });
 	obstacle = rewind_rule_obstacle(facts);

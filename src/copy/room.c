@@ -17,7 +17,7 @@
 #include "lib/fail.h"
 
 #define MB ((uint64_t)1024 * 1024)
-/* This much must stay free for the journal and for PostgreSQL's start. */
+/* The stage's journal and PostgreSQL's start need this much more room. */
 #define RESERVE_BYTES (4 * MB)
 /* A file system allocates whole blocks, which are rarely larger than this. */
 #define BLOCK_BYTES 4096

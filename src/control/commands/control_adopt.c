@@ -56,7 +56,7 @@ void
 control_adopt(struct request *r)
 {
 	const bool dry_run = request_flag_arg(r, "dry_run");
-	/* This call answers and frees the request if it finds no member. */
+	/* requested_member() frees the request if the node is unknown. */
 	const struct member *member = requested_member(r);
 	struct decide_input input;
 	struct hindrance hindrance;

@@ -84,7 +84,7 @@ free_bytes(const struct execute *ex)
 	return sum;
 }
 
-/* Returns how much must be freed before a rewind is tried again at once. */
+/* Returns how much space must be freed to end the wait for the next attempt. */
 static uint64_t
 bytes_worth_a_try(const char *error)
 {

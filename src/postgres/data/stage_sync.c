@@ -19,7 +19,7 @@
 #include "lib/conf.h"
 #include "lib/fail.h"
 
-/* At most this many paths get an fsync() each; the rest get a syncfs(). */
+/* After this many fsync() calls, the whole file system is flushed instead. */
 #define SINGLY_MAX  2000
 #define DEVICES_MAX 64
 #define PATH_SIZE   ((size_t)3 * CONF_PATH_MAX)
