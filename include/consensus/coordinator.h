@@ -48,6 +48,14 @@ void coordinator_reset(struct coordinator *coordinator);
  */
 void coordinator_keep_time(struct coordinator *coordinator);
 /*
+ * These return when the current phase, or the current step of a running job,
+ * began.  A request can arrive between a log entry and the next iteration of
+ * the main loop; a phase or step that has no recorded time yet begins now.
+ */
+monotime_t coordinator_phase_since(const struct coordinator *coordinator);
+monotime_t coordinator_step_since(const struct coordinator *coordinator,
+    const struct job *job);
+/*
  * Fills in the current input for decide().  The input points into the
  * coordinator's memory.
  */

@@ -89,6 +89,29 @@ coordinator_keep_time(struct coordinator *coordinator)
 		follow_times(coordinator);
 }
 
+monotime_t
+coordinator_phase_since(const struct coordinator *coordinator)
+{
+	const struct local *local = coordinator->local;
+
+	return raftio_is_leader(local->raftio) &&
+		phase_index(&local->state) != coordinator->phase_index ?
+	    local->now :
+	    coordinator->phase_since;
+}
+
+monotime_t
+coordinator_step_since(const struct coordinator *coordinator,
+    const struct job *job)
+{
+	const struct local *local = coordinator->local;
+	const monotime_t since = view_step_since(&coordinator->view, job);
+
+	return raftio_is_leader(local->raftio) && monotime_is_never(since) ?
+	    local->now :
+	    since;
+}
+
 void
 coordinator_input(const struct coordinator *coordinator,
     struct decide_input *input)
@@ -107,7 +130,7 @@ coordinator_input(const struct coordinator *coordinator,
 	input->leader_since = coordinator->leader_since;
 	input->leader_index =
 	    raftio_raft(coordinator->local->raftio)->term_start_index;
-	input->phase_since = coordinator->phase_since;
+	input->phase_since = coordinator_phase_since(coordinator);
 	input->phase_seen = coordinator->phase_seen;
 	input->config_since =
 	    raftio_raft(coordinator->local->raftio)->config_since;

@@ -85,7 +85,8 @@ status_progress_of_interruption(const struct status *s)
 	    restart->member_id == s->reign->primary_id)
 		job = restart;
 	if (job != NULL && job->step >= JOB_STEP_STOP)
-		return status_progress_since(s, view_step_since(s->view, job),
+		return status_progress_since(s,
+		    coordinator_step_since(s->parts->coordinator, job),
 		    INTERRUPTION_MS);
 	/* The epoch opens before the new primary's next probe is reported. */
 	if (state_phase(s->state) == REIGN_OPEN && primary != NULL &&
@@ -93,7 +94,7 @@ status_progress_of_interruption(const struct status *s)
 	    primary->report.pg_role != PG_ROLE_PRIMARY &&
 	    primary->report.opened_epoch == s->reign->epoch)
 		return status_progress_since(s,
-		    s->parts->coordinator->phase_since,
+		    coordinator_phase_since(s->parts->coordinator),
 		    s->state->settings.detect_ms);
 	/* The agent's message about a start outlasts the start for a moment. */
 	return status_progress_since(s, serving_since(s),
