@@ -20,6 +20,7 @@ my $archive = $t->scratch('archive');
 my $backup = $t->scratch('backup');
 my $restore = $t->scratch('restore');
 my $sql = $t->scratch('sql');
+my $fast = $t->scratch('fast');	# once it exists, the archive is fast
 
 sub
 write_file
@@ -42,7 +43,7 @@ ok(defined $n1->psql('ALTER SYSTEM SET archive_mode = on'), 'archive_mode');
 is(($t->ctl('restart', 'n1', '--yes'))[0], 0, '... takes a start');
 my ($exit, $out, $err) = $t->ctl('config', 'set',
     "archive_command=cp %p $archive/%f",
-    "restore_command=sleep 1; cp $archive/%f %p",
+    "restore_command=test -e $fast || sleep 1; cp $archive/%f %p",
     "clone_command=$restore");
 is($exit, 0, 'an archive and a backup to come') or diag("$out$err");
 
@@ -71,6 +72,8 @@ END2
     '-v', 'ON_ERROR_STOP=1', '-h', $n1->run_dir, '-p', $n1->pg_port, '-d',
     'postgres', '-f', $sql));
 is($exit, 0, 'a backup, with much WAL') or diag("$out$err");
+$n1->answer(q{SELECT pg_logical_emit_message(true, 'x', 'x'), pg_switch_wal()})
+    for 1 .. FILES;
 
 my $host = $t->bare_host('n2');
 my $begun = FailoverdTest::now();
@@ -85,24 +88,28 @@ ok($t->wait_status(sub {
 	    $rejoin->{seconds_left} && $rejoin->{done_bytes} > 0 &&
 	    $rejoin->{text} =~ /^replaying WAL: .* of .*, \d+ %, .* s left$/;
 }, 60, 'the replay in status'), 'status has its progress and the time left');
-is($t->wait_until(sub {
-	my $state = $t->ctl_json('jobs')->{data}{jobs}[-1]{state};
-
-	return $state ne 'running' && $state;
-}, 120, 'the end of the job'), 'done', 'the standby is made');
-cmp_ok(FailoverdTest::now() - $begun, '>', 6, '... in more than '
+is($host->answer('SELECT pg_is_in_recovery()'), 't', 'it serves readers');
+cmp_ok(FailoverdTest::now() - $begun, '>', 6, '... after more than '
     . 'clone_timeout');
-is($host->psql('SELECT pg_is_in_recovery()', 20), 't', 'it serves readers');
+is($t->ctl_json('jobs')->{data}{jobs}[-1]{state}, 'running',
+    '... and the clone has not timed out');
 
-# A crash recovery asks the slow restore_command for every file as well.
-$n1->answer(q{SELECT pg_logical_emit_message(true, 'x', 'x'), pg_switch_wal()})
-    for 1 .. 3;
-ok($t->wait_healthy, 'the standby has more WAL');
+# A standby has a restore_command only until it streams.  It is still reading
+# the archive here, so its crash recovery also takes a second for every file.
+# A crash counts as a lack of progress, so the clone needs more time.
+is(($t->ctl('config', 'set', 'clone_timeout=5min'))[0], 0,
+    'clone_timeout is raised');
 $host->kill9('postmaster');
 ok($t->wait_status(sub {
 	my ($rejoin) = map { $_->{rejoin} // () } @{$_[0]{nodes}};
 
 	return $rejoin && $rejoin->{text} =~ /^crash recovery: .* of .*, \d+ %/;
 }, 60, 'the crash recovery in status'), 'status shows a crash recovery');
+write_file($fast, 0644, '');
+is($t->wait_until(sub {
+	my $state = $t->ctl_json('jobs')->{data}{jobs}[-1]{state};
+
+	return $state ne 'running' && $state;
+}, 120, 'the end of the job'), 'done', 'the standby is made');
 
 done_testing;
