@@ -127,9 +127,12 @@ like($out, qr/^ +-> n\d would take over in about \d+\.\d s, with 0 bytes at risk
     'explain: who, how soon, at what risk');
 like($out, qr/^ +\(median of \d failovers?, after timeouts of about \d+\.\d s\)$/m,
     '... and from what it knows');
-($exit, $out) = $t->ctl('status', '--verbose');
-like($out, qr/^If n\d died now: n\d in about \d+\.\d s, 0 bytes at risk\. The loss of/m,
-    'status --verbose says so, too');
+# Until every agent has probed the port of the node that came back, a crash and
+# a lost host can lead to different nodes, which takes a longer sentence.
+my $forecast = qr/^If n\d died now: n\d in about \d+\.\d s, 0 bytes at risk\. The loss of/m;
+$t->wait_until(sub { ($out = ($t->ctl('status', '--verbose'))[1]) =~ $forecast },
+    30, 'the same forecast for both faults');
+like($out, $forecast, 'status --verbose says so, too');
 my $text = $t->scratch('watched');
 my $pid = fork // die "could not fork: $!\n";
 if ($pid == 0) {

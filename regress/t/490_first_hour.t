@@ -263,7 +263,10 @@ my %night = (
 	'When could the application not commit, and for how long?' =>
 	    [ sub { }, 0, qr/n2: .*failover\s+to\s+n\d.*^Availability since /ms ],
 	'Who would be next, how soon, and would anything be lost?' =>
-	    [ sub { }, 0, qr/\AIf n\d died now: n\d in about .*, 0 bytes at\s+risk\./ ],
+	    [ sub { $lan->wait_until(sub { ($host{$primary}->postgres(
+	    'failoverctl explain'))[1] =~ /\AIf n\d died now: n\d in/ }, 30,
+	    'the same forecast for both faults') }, 0,
+	    qr/\AIf n\d died now: n\d in about .*, 0 bytes at\s+risk\./ ],
 	'Why is it not n3?' =>
 	    [ sub { }, 0, qr/n3: member \d.*its agent reported/s ],
 	# t/507 has a repository.
