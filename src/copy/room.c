@@ -17,7 +17,10 @@
 #include "lib/fail.h"
 
 #define MB ((uint64_t)1024 * 1024)
-/* The stage's journal and PostgreSQL's start need this much more room. */
+/*
+ * Disk space that must stay free beyond the fetched files, for the list of
+ * staged changes and for starting PostgreSQL afterwards.
+ */
 #define RESERVE_BYTES (4 * MB)
 /* A file system allocates whole blocks, which are rarely larger than this. */
 #define BLOCK_BYTES 4096

@@ -21,7 +21,7 @@
 #define ROOM_AGAIN_MS	30000	/* when there was not enough room ... */
 #define ROOM_LONGEST_MS	600000	/* ... and nothing has been freed since */
 #define MB		((uint64_t)1024 * 1024)
-#define ROOM_FREED_MB	16	/* freeing this much is always worth a try */
+#define ROOM_FREED_MB	16	/* freeing this much always ends the delay */
 #define REWIND_ERRORS	5	/* in a row, with a source that answers */
 
 bool
@@ -84,7 +84,10 @@ free_bytes(const struct execute *ex)
 	return sum;
 }
 
-/* Returns how much space must be freed to end the wait for the next attempt. */
+/*
+ * A rewind that failed for lack of disk space is retried after a delay.  Returns
+ * how many bytes must be freed for the rewind to be retried at once.
+ */
 static uint64_t
 bytes_worth_a_try(const char *error)
 {
@@ -92,7 +95,10 @@ bytes_worth_a_try(const char *error)
 	const uint64_t missing_mb = said == NULL ? 0 :
 	    strtoull(said + strcspn(said, "0123456789"), NULL, 10);
 
-	/* A little less counts too, because other files grow meanwhile. */
+	/*
+	 * Ask for half a megabyte less than is missing, because logs and other
+	 * files grow while the operator frees the space.
+	 */
 	return missing_mb == 0 || missing_mb > ROOM_FREED_MB ?
 	    ROOM_FREED_MB * MB : missing_mb * MB - MB / 2;
 }

@@ -19,7 +19,10 @@
 #include "lib/conf.h"
 #include "lib/fail.h"
 
-/* After this many fsync() calls, the whole file system is flushed instead. */
+/*
+ * Up to this many files are flushed one by one with fsync().  For any further
+ * files, one syncfs() of their file system is cheaper.
+ */
 #define SINGLY_MAX  2000
 #define DEVICES_MAX 64
 #define PATH_SIZE   ((size_t)3 * CONF_PATH_MAX)
