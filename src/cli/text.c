@@ -1,15 +1,12 @@
 /*
  * text.c - text as a terminal shows it.
  *
- * Owns how a size, a duration and a long name look, and that nothing an
- * agent or a server says can send control sequences to the terminal.  It
- * must never turn "unknown" into a number: its callers print "?" for that.
+ * Owns how a long name looks, and that nothing an agent or a server says can
+ * send control sequences to the terminal.
  */
 #include "text.h"
 
 #include <string.h>
-
-#define WORD_MAX 32		/* text_distance() */
 
 /*
  * The length of the UTF-8 sequence at text, 0 if there is none; *control
@@ -113,70 +110,6 @@ text_shorten(char *out, size_t size, const char *text, size_t columns,
 	return out;
 }
 
-char *
-text_bytes(char out[TEXT_NUMBER_MAX], int64_t bytes)
-{
-	static const char *const unit[] = { "kB", "MB", "GB", "TB", "PB" };
-	const size_t last = sizeof(unit) / sizeof(unit[0]) - 1;
-	double value = (double)bytes / 1024;
-	size_t i = 0;
-
-	if (bytes < 1024) {
-		snprintf(out, TEXT_NUMBER_MAX, "%lld B", (long long)bytes);
-		return out;
-	}
-	while (value >= 1023.5 && i < last) {
-		value /= 1024;
-		i++;
-	}
-	snprintf(out, TEXT_NUMBER_MAX, value < 9.95 ? "%.1f %s" : "%.0f %s",
-	    value, unit[i]);
-	return out;
-}
-
-/* One second and longer. */
-static char *
-long_duration(char out[TEXT_NUMBER_MAX], int64_t ms)
-{
-	long long s = ms / 1000;
-
-	if (ms < 10000)
-		snprintf(out, TEXT_NUMBER_MAX, "%lld.%lld s", s,
-		    (long long)(ms % 1000 / 100));
-	else if (s < 120)
-		snprintf(out, TEXT_NUMBER_MAX, "%lld s", s);
-	else if (s < 120 * 60)
-		snprintf(out, TEXT_NUMBER_MAX, "%lld min", s / 60);
-	else if (s < 48 * 3600)
-		snprintf(out, TEXT_NUMBER_MAX, "%lld h", s / 3600);
-	else
-		snprintf(out, TEXT_NUMBER_MAX, "%lld d", s / 86400);
-	return out;
-}
-
-char *
-text_duration(char out[TEXT_NUMBER_MAX], int64_t ms)
-{
-	if (ms >= 1000)
-		return long_duration(out, ms);
-	snprintf(out, TEXT_NUMBER_MAX, "%lld ms", (long long)ms);
-	return out;
-}
-
-char *
-text_age(char out[TEXT_NUMBER_MAX], int64_t ms)
-{
-	if (ms >= 1000)
-		return long_duration(out, ms);
-	if (ms < 0)
-		ms = 0;
-	/* Rounded up: a sample is never shown fresher than it is. */
-	ms = (ms + 99) / 100;
-	snprintf(out, TEXT_NUMBER_MAX, "%lld.%lld s", (long long)(ms / 10),
-	    (long long)(ms % 10));
-	return out;
-}
-
 void
 text_wrap(FILE *out, size_t width, size_t indent, const char *text)
 {
@@ -206,36 +139,4 @@ text_wrap(FILE *out, size_t width, size_t indent, const char *text)
 			word++;
 	}
 	fputc('\n', out);
-}
-
-static unsigned
-least(unsigned a, unsigned b)
-{
-	return a < b ? a : b;
-}
-
-unsigned
-text_distance(const char *a, const char *b)
-{
-	unsigned cost[WORD_MAX + 1][WORD_MAX + 1];
-	size_t m = strlen(a), n = strlen(b), i, j;
-	unsigned best;
-
-	if (m > WORD_MAX || n > WORD_MAX)
-		return 99;
-	for (i = 0; i <= m; i++)
-		for (j = 0; j <= n; j++) {
-			if (i == 0 || j == 0) {
-				cost[i][j] = (unsigned)(i + j);
-				continue;
-			}
-			best = cost[i - 1][j - 1] + (a[i - 1] != b[j - 1]);
-			best = least(best, cost[i - 1][j] + 1);
-			best = least(best, cost[i][j - 1] + 1);
-			if (i > 1 && j > 1 && a[i - 1] == b[j - 2] &&
-			    a[i - 2] == b[j - 1])
-				best = least(best, cost[i - 2][j - 2] + 1);
-			cost[i][j] = best;
-		}
-	return cost[m][n];
 }
