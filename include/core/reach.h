@@ -53,8 +53,9 @@ struct reach_log {
 
 /*
  * Finds a member that the coordinator's agent should probe at once: one that
- * another agent cannot reach, or the primary if all streams from it have
- * stopped.  Schedules that member next and returns its id, or returns 0.
+ * another agent cannot reach, one that has started since its last probe failed,
+ * or the primary if all streams from it have stopped.  Schedules that member next
+ * and returns its id, or returns 0.
  */
 uint32_t reach_suspect(struct reach_log *log, const struct state *state,
     const struct view *view, monotime_t now);

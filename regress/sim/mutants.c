@@ -184,6 +184,8 @@ static const struct {
 	{ "successor-reached", "no switchover where clients do not get in",
 	    "reach_test" },
 	{ "shut-for-two", "one node's view moves no primary", "reach_test" },
+	{ "started-is-probed", "a probe from before a start moves no primary",
+	    "reach_test" },
 	{ "seen-instead", "none is moved to where clients get no better",
 	    "all_ports_shut" },
 	{ "handover-rests", "... nor back and forth", "reach_test" },

@@ -175,6 +175,15 @@ test_suspect(void)
 	(void)reach_note(&reach, 3, PORT_ANSWERS, true, w.now);
 	is_int(reach_suspect(&reach, &w.state, &w.view, w.now), 0,
 	    "  once, and not without end");
+
+	looks(6, PORT_ANSWERS, PORT_REFUSED, true);
+	is_int(told(3), REACH_NOT, "n3 was not running");
+	report_of(3)->pg_state = PG_STARTING;
+	say_all();
+	pass_ms(100);
+	be_well_all();
+	is_int(reach_suspect(&reach, &w.state, &w.view, w.now), 3,
+	    "  it is probed as soon as it runs");
 }
 
 /* ---- the resulting decisions ---- */

@@ -372,6 +372,30 @@ is_suspect(const struct state *state, const struct view *view,
 	return lost > 0 && lost == healthy;
 }
 
+/*
+ * All agents may have failed to reach a server that was not running yet.  Their
+ * next probes of that server can be later than SETTLED_MS.
+ */
+static bool
+failed_before_start(const struct reach_probe *look, const struct view *view)
+{
+	const struct hearing *hearing = view_of(view, look->member_id);
+
+	return (look->reach == REACH_NOT || look->reach == REACH_BLIND) &&
+	    hearing != NULL && !monotime_is_never(hearing->running_since) &&
+	    monotime_before(look->at, hearing->running_since) &&
+	    !RULE_OFF("started-is-probed");
+}
+
+static bool
+is_doubted(const struct reach_probe *look, const struct state *state,
+    const struct view *view, monotime_t now)
+{
+	return look->reach == REACH_ANSWERS &&
+	    monotime_diff_ms(now, look->at) >= REACH_PROBE_MS &&
+	    is_suspect(state, view, look->member_id, now);
+}
+
 uint32_t
 reach_suspect(struct reach_log *log, const struct state *state,
     const struct view *view, monotime_t now)
@@ -383,10 +407,9 @@ reach_suspect(struct reach_log *log, const struct state *state,
 		return 0;
 	for (i = 0; i < MEMBERS_MAX; i++) {
 		look = &log->looks[i];
-		if (look->member_id == 0 || look->reach != REACH_ANSWERS ||
-		    look->suspect ||
-		    monotime_diff_ms(now, look->at) < REACH_PROBE_MS ||
-		    !is_suspect(state, view, look->member_id, now))
+		if (look->member_id == 0 || look->suspect ||
+		    !(failed_before_start(look, view) ||
+			is_doubted(look, state, view, now)))
 			continue;
 		look->suspect = true;
 		return look->member_id;
