@@ -80,7 +80,9 @@
 	X(EXTENSIONS, "extensions", NODE, NEVER, NULL)			\
 	X(PROGRAM, "program", NODE, NEVER, NULL)			\
 	X(TLS, "replication_tls", NODE, WARN, NULL)			\
-	X(PAGES, "page_checksums", NODE, NEVER, NULL)
+	X(PAGES, "page_checksums", NODE, NEVER, NULL)			\
+	X(BACKUP_SITE, "backup_site", NODE, NEVER, NULL)		\
+	X(ARCHIVE_TIMEOUT, "archive_timeout", NODE, NEVER, NULL)
 
 enum check_id {
 #define X(symbol, name, who, shown, danger) CHECK_##symbol,
@@ -121,6 +123,7 @@ struct check_finding {
 	X(archive_mode)							\
 	X(archive_command)						\
 	X(archive_library)						\
+	X(archive_timeout)		/* seconds */			\
 	X(max_replication_slots)					\
 	/* a standby needs as much as its primary has of: */		\
 	X(max_connections)						\
@@ -346,6 +349,9 @@ void	check_node(struct checker *checker, bool often, check_done_fn *done,
 __attribute__((format(printf, 5, 6)))
 void	check_note(struct checker *checker, enum check_id id,
 	    enum check_level level, const char *fix, const char *format, ...);
+/* Notes the findings about sites. */
+void	check_sites_note(struct checker *checker,
+	    const struct check_facts *facts);
 /* Puts these among the findings of a look. */
 void	check_put_notes(struct checker *checker,
 	    struct check_finding findings[CHECK_COUNT]);

@@ -14,6 +14,7 @@
 
 #include "consensus/raftio.h"
 #include "consensus/world.h"
+#include "core/site_wait.h"
 #include "core/state.h"
 #include "core/wal_memory.h"
 #include "lib/clock.h"
@@ -87,6 +88,8 @@ struct agent_link {
 	bool heard;
 	/* the peer reports that it has lost its stored state */
 	bool lost;
+	/* the peer knows the cluster's generation, even without a member id */
+	bool has_generation;
 	/* when a new identity was last proposed for the peer */
 	monotime_t renewed;
 	monotime_t secrets_sent;
@@ -104,6 +107,14 @@ struct heard_store {
 	uint64_t agent_start, generation;
 	/* end of the member's WAL; 0 = unknown */
 	lsn_t wal;
+	/* the last frame on a link that has ended since */
+	monotime_t last_frame;
+};
+
+/* A node of another site on which force-quorum was run as well. */
+struct rival {
+	char node[NAME_MAX_LEN + 1];
+	monotime_t heard; /* never = there is none */
 };
 
 struct local {
@@ -134,6 +145,8 @@ struct local {
 	/* a majority reports that this node is not a member */
 	bool removed;
 	struct wal_memory wal_memory;
+	struct site_wait site_wait;
+	struct rival rival;
 	/* secrets_mark() of the password file in effect */
 	uint64_t password_mark;
 	/* replication password as last read from its file */
@@ -161,6 +174,14 @@ int local_open_store(struct local *local,
  * Returns -1 if out of memory; local->raftio is then NULL.
  */
 int local_lose_state(struct local *local, char *errmsg);
+
+/*
+ * Gives up this node's identity for a later generation, and never takes part in
+ * an earlier one again.  Returns RAFT_E_BUSY during a write, or -1 with errmsg;
+ * local->raftio is NULL only if memory has run out.  Blocks.
+ */
+int local_enter_generation(struct local *local, uint64_t generation,
+    char *errmsg);
 
 /* Requests another main loop iteration.  There is no other way to get one. */
 void local_ask_turn(struct local *local, enum turn_cause cause);
@@ -205,5 +226,9 @@ bool local_has_met_peers(const struct local *local);
  * this node has already given.
  */
 bool local_is_behind(const struct local *local);
+/* Returns true while this node must not start a primary; see site_wait.h. */
+bool local_waits_for_site(const struct local *local);
+/* Returns a node of a site that was also forced and is there now, or NULL. */
+const char *local_rival(const struct local *local);
 
 #endif

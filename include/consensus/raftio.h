@@ -87,7 +87,8 @@ int	raftio_join(struct raftio *raftio,
 
 /*
  * force-quorum: this node becomes the only member of a new generation of the
- * cluster.  command is CMD_GENERATION; it stands in the log, and the identity
+ * cluster.  command is CMD_GENERATION or CMD_SITE_GENERATION, which leaves the
+ * others in the state for later; it stands in the log, and the identity
  * has its generation, in one write, before this returns 0; it is applied as
  * soon as the loop runs.  All queued messages and requests are dropped; the
  * caller must have ended, or end at once, every link.  [blocking, as above]
@@ -102,6 +103,13 @@ int	raftio_force(struct raftio *raftio, const struct command *command,
  * restart, until it joins anew with an empty store.
  */
 void	raftio_supersede(struct raftio *raftio, uint64_t generation);
+/*
+ * Replaces what is stored by an identity that belongs to that generation but has
+ * no member id, and returns it.  The caller then replaces the raftio as well.
+ * Results as of raftio_force().  [blocking]
+ */
+int	raftio_store_successor(struct raftio *raftio, uint64_t generation,
+	    struct store_identity *identity, char *errmsg);
 /* That generation; 0 = none was heard of. */
 uint64_t raftio_superseded_by(const struct raftio *raftio);
 

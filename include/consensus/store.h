@@ -25,7 +25,13 @@
 struct store_identity {
 	uint8_t cluster_id[16];		/* zero: no member of anything yet */
 	uint64_t generation;		/* of the cluster */
-	uint32_t member_id;		/* 0: not yet told */
+	/*
+	 * The member whose force-quorum began that generation and kept the
+	 * members; otherwise 0.  It tells two sides apart that were both forced.
+	 */
+	uint32_t forced_by;
+	uint32_t member_id;		/* 0: not yet told; with a cluster_id:
+					 * it waits for one of that generation */
 	uint64_t promise;		/* highest epoch this node has sealed */
 	uint64_t superseded_by;		/* generation the cluster went on with,
 					 * without this node; 0 = none */

@@ -12,29 +12,34 @@
 
 #include "core/lsn.h"
 
-/* The node with the position of rule 3 has all once the covers are met. */
+/* The node with the position of rule 4 has all once the covers are met. */
 #define CANDIDATE_RULE_LIST(X)						\
 	X(1, "eligible: a running standby with a known WAL position and free " \
 	    "space for WAL, whose last order has not failed; not tagged " \
 	    "no_failover, nor apply_delay unless requested")		\
 	X(2, "clients can reach it, as far as is known")		\
-	X(3, "greatest position: epoch, then LSN")			\
-	X(4, "requested by the operator")				\
-	X(5, "least WAL still to replay")				\
-	X(6, "higher priority")						\
-	X(7, "configured like the last primary, as far as is known")	\
-	X(8, "lower member id: the node that joined first")
+	X(3, "in the last primary's site, or requested: only with sites, " \
+	    "and at most 16 MB behind")					\
+	X(4, "greatest position: epoch, then LSN")			\
+	X(5, "requested by the operator")				\
+	X(6, "least WAL still to replay")				\
+	X(7, "higher priority")						\
+	X(8, "configured like the last primary, as far as is known")	\
+	X(9, "not streaming from the upstream of its site")		\
+	X(10, "lower member id: the node that joined first")
 
 struct candidate {
 	uint32_t member_id;
 	bool eligible;
 	const char *why_not;	/* when not eligible */
 	bool reached;		/* by clients, see reach.h; or it is named */
+	bool local;		/* rule 3 holds */
 	struct position position;
 	bool named;
 	uint64_t backlog_bytes;
 	int32_t priority;
 	bool differs;		/* from the primary's configuration */
+	bool cascaded;		/* the coordinator has given it an upstream */
 };
 
 /* < 0 when a ranks before b; *rule is the number that decided. */

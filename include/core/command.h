@@ -66,7 +66,12 @@
 	X(CMD_RESTORE, "restore")					\
 	X(CMD_SEEN, "seen while watching")				\
 	X(CMD_HANDOVER, "handover")					\
-	X(CMD_CONFIGURATION, "PostgreSQL configuration")
+	X(CMD_CONFIGURATION, "PostgreSQL configuration")		\
+	X(CMD_MEMBER_SITE, "site of a member")				\
+	X(CMD_SITE_UPSTREAM, "upstream within a site")			\
+	X(CMD_SITE_GENERATION, "new generation with all members")	\
+	X(CMD_MEMBER_RETURNED, "return of a member")			\
+	X(CMD_DISCARD_COMMITS, "discard late commits")
 /* clang-format on */
 
 enum command_type {
@@ -118,7 +123,10 @@ struct command {
 			char address[ADDRESS_MAX_LEN + 1];
 			char pg_address[ADDRESS_MAX_LEN + 1];
 		} address;
-		/* CMD_MEMBER_REMOVE, CMD_PUSHER */
+		/*
+		 * CMD_MEMBER_REMOVE, CMD_PUSHER, CMD_MEMBER_RETURNED and
+		 * CMD_DISCARD_COMMITS
+		 */
 		uint32_t member_id;
 		struct {
 			uint32_t member_id; /* the member's previous id */
@@ -212,9 +220,21 @@ struct command {
 		int64_t paused_until_us;
 		struct {
 			uint64_t generation; /* the new generation */
-			/* the only member that remains */
+			/* the only member that keeps its identity */
 			uint32_t survivor_id;
+			/* The rest belongs to CMD_SITE_GENERATION alone. */
+			int64_t last_heard_us;
+			uint32_t lost_count;
+			uint32_t lost[MEMBERS_MAX];
 		} generation;
+		struct {
+			uint32_t id;
+			char name[NAME_MAX_LEN + 1]; /* "" = no site */
+		} site;
+		struct {
+			uint32_t id;
+			uint32_t upstream_id; /* 0 = the primary */
+		} site_upstream;
 		uint32_t level;
 		struct {
 			uint32_t id;

@@ -56,6 +56,7 @@ struct decide_input {
 	monotime_t config_since;	/* the present voters are agreed on */
 	bool late;		/* a turn came far too late just now ... */
 	bool often_late;	/* ... and does time and again (scheduling_stall.h) */
+	bool site_waits;	/* for another site; see site_wait.h */
 	struct position acknowledged;	/* the next primary must have reached
 					 * it; 0 = not known */
 	int64_t time_us;	/* wall clock, for stamps and schedules */
@@ -101,6 +102,9 @@ uint32_t decide_heir(const struct decide_input *input, lsn_t end);
 
 /* Are there too few others to acknowledge commits while a standby restarts? */
 bool	decide_is_alone(const struct state *state);
+
+/* How many voters the cluster is to have with its sites, which are in effect. */
+uint32_t decide_voters_for_sites(const struct decide_input *input);
 
 /* The table itself, for `failoverd -D rules` and the tests. */
 struct decide_row {

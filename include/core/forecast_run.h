@@ -65,4 +65,15 @@ void forecast_crash(const struct decide_input *input, struct forecast *forecast,
 void forecast_host_lost(const struct decide_input *input,
     struct forecast *forecast, struct trace *trace);
 
+/* What follows when hosts other than the primary's are lost. */
+struct forecast_commits {
+	bool has_majority; /* without one, the primary stops */
+	uint32_t wait_ms;  /* for which commits wait, until the list changes */
+	struct sync_list list; /* the synchronous standbys afterwards */
+};
+
+/* Needs input->scratch, and a healthy primary that is not among the lost. */
+void forecast_others_lost(const struct decide_input *input,
+    const struct forecast_fault *fault, struct forecast_commits *forecast);
+
 #endif

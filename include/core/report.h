@@ -285,6 +285,22 @@ struct report_padding {
 	struct padding_range ranges[PADDING_RANGES_MAX];
 };
 
+/* Does a member that was given up have late commits?  See late_commits.h. */
+enum late_commits {
+	LATE_COMMITS_UNKNOWN,
+	LATE_COMMITS_NONE,
+	LATE_COMMITS_HELD
+};
+
+#define COMMITS_UNCOUNTED	UINT64_MAX
+
+/* What a node reports only in a cluster with sites. */
+struct report_site {
+	uint32_t round_trip_us;	/* to the primary's agent; 0 = not known */
+	uint8_t late;		/* enum late_commits */
+	uint64_t late_commits;	/* if they are held; or COMMITS_UNCOUNTED */
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -306,7 +322,8 @@ struct report_padding {
 	X(12, haproxy)							\
 	X(13, counted)							\
 	X(14, activity)							\
-	X(15, padding)
+	X(15, padding)							\
+	X(16, site)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

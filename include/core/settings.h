@@ -100,6 +100,16 @@ struct replication_tls {
 	char rootcert[SETTING_LINE_MAX];
 };
 
+/*
+ * Which standbys commits wait for, from LEVEL_SITES on.  This setting is also
+ * listed and changed as a line of text.
+ */
+#define SETTING_SYNC_SITE "sync_site"
+enum sync_site {
+	SYNC_SITE_ANY,
+	SYNC_SITE_REMOTE
+};
+
 struct settings {
 #define X(field, name, def, min, max, unit, help) int64_t field;
 	SETTING_LIST(X)
@@ -108,6 +118,7 @@ struct settings {
 	SETTING_LINE_LIST(X)
 #undef X
 	struct replication_tls tls;
+	uint8_t sync_site; /* enum sync_site */
 };
 
 enum durability {

@@ -34,11 +34,12 @@
  * The cluster's own level (struct state) is what is written; it rises by an
  * entry once every member understands more, and never falls.
  */
-#define LEVEL_NEWEST	5u
+#define LEVEL_NEWEST	6u
 #define LEVEL_ARCHIVE	2u	/* from here on there is a struct archived */
 #define LEVEL_BACKUP	3u	/* ... and repositories, and a restore */
 #define LEVEL_WATCH	4u	/* ... and members that are only watched */
 #define LEVEL_CONFIGURATION 5u	/* ... and PostgreSQL's configuration */
+#define LEVEL_SITES	6u	/* ... and sites */
 
 /*
  * So many epochs and timelines a survivor of force-quorum leaves out: those
@@ -69,6 +70,15 @@ struct fetch {
 	uint32_t source_id;
 	struct position position;	/* up to there */
 	uint64_t index;		/* entry that says so */
+};
+
+/* The last force-quorum that kept the members.  All 0: there was none. */
+struct forced {
+	uint32_t survivor_id;	/* the member on which it ran */
+	/* Every other member with a lower id has yet to get a new identity. */
+	uint32_t first_member_id;
+	/* Unix time of the last contact with the lost nodes; 0 = not known. */
+	int64_t last_heard_us;
 };
 
 struct event {
@@ -126,6 +136,7 @@ struct state {
 	struct restore restore;
 	struct watch watch;
 	struct configuration_id configuration;
+	struct forced forced;
 
 	uint32_t job_count;
 	struct job jobs[JOBS_MAX];

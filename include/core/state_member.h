@@ -115,6 +115,16 @@ struct member {
 	uint8_t handover; /* enum handover */
 	/* log index of the last handover step */
 	uint64_t handover_index;
+	char site[NAME_MAX_LEN + 1]; /* "" = the member has no site */
+	/*
+	 * standby of the same site that the coordinator chose as upstream, or 0;
+	 * always 0 while upstream_id is set
+	 */
+	uint32_t site_upstream_id;
+	/* force-quorum went on without the member, which is not back yet */
+	bool given_up;
+	/* the operator lets a rewind discard the member's late commits */
+	bool discards_commits;
 };
 
 /* Why a member with an upstream streams from the primary for now. */

@@ -54,6 +54,7 @@ struct invitation {
 	uint8_t key_hash[32];
 	bool witness;
 	int64_t until_us; /* expiry, unix time */
+	char site[NAME_MAX_LEN + 1];
 };
 
 enum secret_change {

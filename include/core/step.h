@@ -33,6 +33,7 @@
 	X(STEP_SERVE, "maintain the role, slots and synchronous standbys") \
 	X(STEP_CONFIGURE, "set the upstream and reload")		\
 	X(STEP_FOLLOW, "stream")					\
+	X(STEP_FIND_LATE_COMMITS, "look for commits from after force-quorum") \
 	X(STEP_RENEW, "wait for permission to rewind")			\
 	X(STEP_REWIND, "rewind")					\
 	X(STEP_JUDGE_REWIND, "check what the interrupted rewind changed") \
@@ -103,6 +104,7 @@ struct step_facts {
 	bool rewind_marked;	/* a rewind broke off, nobody has looked yet
 				 * what it has changed */
 	bool rewind_unfinished;	/* it has begun to write, or is hopeless */
+	bool late_unsearched;	/* it may have late commits; see late_commits.h */
 	bool relapsed;		/* PostgreSQL ends again and again, for what is
 				 * in its data, and is to rest */
 	bool reclone_wanted;	/* the order asks for a copy that is not made */

@@ -59,6 +59,8 @@ void	tag_set(struct member *member, unsigned tag, int64_t value);
 
 /* By its tags; another matter is whether it streams. */
 bool	tag_may_acknowledge(const struct member *member);
+/* The upstream of the tag, or else the one chosen for its site; 0 = none. */
+uint32_t tag_wanted_upstream(const struct member *member);
 /*
  * The member that this one is to stream from: its upstream, or the primary
  * where it has none, or while it is marked `direct`.  Upstreams never make a

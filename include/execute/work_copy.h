@@ -5,6 +5,7 @@
 #ifndef FAILOVERD_WORK_COPY_H
 #define FAILOVERD_WORK_COPY_H
 
+#include "core/late_commits.h"
 #include "execute/backup.h"
 #include "execute/work_start.h"
 #include "postgres/child.h"
@@ -88,6 +89,13 @@ struct rewind_work {
 	bool unasked; /* the source did not answer */
 	/* the source is on another timeline */
 	bool early;
+};
+
+/* TASK_FIND_LATE_COMMITS reads the WAL, and changes nothing. */
+struct late_work {
+	struct work work;
+	struct late_search search;
+	struct late_found found;
 };
 
 /*

@@ -34,7 +34,8 @@ typedef void found_done_fn(void *arg, int exit_status, const char *text,
     const char *hint);
 /* The source of a new cluster's data, if the data does not come from initdb. */
 struct found_source {
-	bool observe; /* the existing server is only observed */
+	bool observe;		     /* the existing server is only observed */
+	char site[NAME_MAX_LEN + 1]; /* of the first member; "" = none */
 	/*
 	 * the user has set replication_sslmode, so an adoption must not raise
 	 * it

@@ -53,6 +53,8 @@ struct links {
 	 * file was rolled back
 	 */
 	bool went_back;
+	/* the latest generation that a peer has named to a node without an id */
+	uint64_t next_generation;
 };
 
 /* Callbacks for the connection layer.  Their arg is the struct links. */

@@ -50,6 +50,12 @@ bool standing_judge(const struct local *local, const struct peer_hello *hello,
 uint64_t standing_start(const struct local *local, uint32_t member_id);
 void standing_heard(struct local *local, uint32_t member_id,
     uint64_t agent_start, uint64_t generation);
+/* Remembers the time of the last frame on a link that has ended. */
+void standing_link_ended(struct local *local, const struct agent_link *link);
+/* Returns when this agent last received a frame from the member, or never. */
+monotime_t standing_last_frame(const struct local *local, uint32_t member_id);
+/* Drops the links and all else that rested on an identity that was given up. */
+void standing_start_anew(struct standing *standing);
 /*
  * Handles a FRAME_STORE, in which a peer announces its WAL position and the
  * write count (generation) of its state file.  link may be NULL.

@@ -32,6 +32,7 @@ struct peer_hello {
 	char cluster[NAME_MAX_LEN + 1];
 	uint8_t cluster_id[16];		/* zero = no member yet */
 	uint64_t generation;
+	uint32_t forced_by;		/* see struct store_identity */
 	uint32_t level;			/* highest it understands */
 	uint32_t member_id;		/* 0 = no member yet */
 	uint64_t agent_start;		/* boottime ns: another start, another agent */
@@ -74,7 +75,10 @@ struct peer_refusal {
 /* Rules about the cluster, once the name is sure.  -1 with the reason. */
 int	peer_judge_cluster(const struct peer_hello *own,
 	    const struct peer_hello *hello, char *errmsg);
-/* Of this very cluster, but from before or after a force-quorum. */
+/*
+ * Returns true if the peer is of this cluster, but from before or after a
+ * force-quorum, or from a site on which force-quorum was run as well.
+ */
 bool	peer_is_other_generation(const struct peer_hello *own,
 	    const struct peer_hello *hello);
 

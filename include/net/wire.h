@@ -46,7 +46,8 @@
 	X(FRAME_PING, 13, "ping")		/* struct wire_ping */	\
 	X(FRAME_WAL_CHECK, 14, "wal-check")	/* struct wal_message */ \
 	X(FRAME_SERVICE, 15, "service")		/* see wire_outage.h */	\
-	X(FRAME_OUTAGES, 16, "outages")		/* see wire_outage.h */
+	X(FRAME_OUTAGES, 16, "outages")		/* see wire_outage.h */	\
+	X(FRAME_SITE, 17, "site-wait")		/* struct wire_site */
 
 enum frame_type {
 #define X(symbol, number, name) symbol = (number),
@@ -59,6 +60,7 @@ struct wire_welcome {
 	uint8_t cluster_id[16];
 	uint64_t generation;
 	uint32_t member_id;
+	uint32_t forced_by;	/* see struct store_identity */
 };
 
 /* Only ever inside a link to the pinned key of that member. */
@@ -82,6 +84,13 @@ struct wire_control {
 /* Asks whether the other agent is still there, or answers that it is. */
 struct wire_ping {
 	bool is_answer;
+};
+
+/* Asks whether the other agent waits for another site; see site_wait.h. */
+struct wire_site {
+	bool is_answer;
+	int64_t stamp_ns;	/* of the question, repeated in its answer */
+	uint32_t age_ms;	/* of an answer: site_wait_age_ms() */
 };
 
 enum wal_message_type {
@@ -143,6 +152,8 @@ int	wire_get_store(struct reader *reader, uint64_t *store_generation,
 	    lsn_t *wal);
 void	wire_put_ping(struct buf *buf, const struct wire_ping *ping);
 int	wire_get_ping(struct reader *reader, struct wire_ping *ping);
+void	wire_put_site_wait(struct buf *buf, const struct wire_site *site);
+int	wire_get_site_wait(struct reader *reader, struct wire_site *site);
 void	wire_put_secret(struct buf *buf, const struct wire_secret *secret);
 int	wire_get_secret(struct reader *reader, struct wire_secret *secret);
 void	wire_put_control(struct buf *buf, const struct wire_control *control);

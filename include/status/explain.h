@@ -10,6 +10,9 @@
 #include <jansson.h>
 
 #include "consensus/coordinator.h"
+#include "core/site_forecast.h"
+
+#define SITE_SENTENCE_MAX (TEXT_MAX_LEN + 120)
 
 /*
  * Returns the output of `failoverctl explain`, with details on one member
@@ -30,5 +33,14 @@ void explain_add_forecast(struct coordinator *coordinator, json_t *lines);
  */
 uint32_t explain_loss(const struct decide_input *input, uint32_t target,
     char text[TEXT_MAX_LEN + 1]);
+
+/* Returns the forecast as a sentence without a capital or a full stop. */
+const char *explain_site_loss(const struct state *state,
+    const struct site_forecast *forecast, char text[SITE_SENTENCE_MAX]);
+/* Returns the command that the operator would have to run, or NULL. */
+const char *explain_site_command(const struct site_forecast *forecast);
+/* Returns the output of `explain --site`, and writes its conclusion to text. */
+json_t *explain_site_json(struct coordinator *coordinator, const char *site,
+    char text[SITE_SENTENCE_MAX]);
 
 #endif

@@ -45,4 +45,8 @@ bool virtual_ip_covers(const struct server *server, const struct member *member,
 /* Returns the member's PostgreSQL port, or 0 for a witness. */
 int virtual_ip_port(const struct member *member);
 
+/* Says how many late commits the member holds, and returns text. */
+const char *status_describe_late_commits(const struct member *member,
+    const struct report *report, char text[TEXT_MAX_LEN + 1]);
+
 #endif

@@ -8,6 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "scenario.h"
+#include "site.h"
+
 #define PROMOTIONS_MAX	512
 #define KILL_TAKES	(100 * MS)
 
@@ -30,11 +33,21 @@ check_data_reset(void)
 		abort();
 }
 
+static struct state *
+truth_of(const struct node *node)
+{
+	/* A node that has lost its state belongs to no later generation. */
+	const uint64_t generation = node_generation(node) != 0 ?
+	    node_generation(node) : sim.generation - 1;
+
+	return sim.bygone[generation] != NULL ? sim.bygone[generation] :
+	    sim.truth;
+}
+
 const struct state *
 check_truth_of(const struct node *node)
 {
-	return node_generation(node) == sim.generation || sim.bygone == NULL ?
-	    sim.truth : sim.bygone;
+	return truth_of(node);
 }
 
 static bool
@@ -123,7 +136,9 @@ check_no_false_alarm(const char *event)
 	const size_t name_len = strcspn(event, ":");
 	uint32_t i;
 
-	if (strstr(event, "WAL conflicts") != NULL && !sim.conflict_expected)
+	/* A job also fails with these words on a node with late commits. */
+	if (strstr(event, "WAL conflicts") != NULL &&
+	    strncmp(event, "job ", 4) != 0 && !sim.conflict_expected)
 		sim_fail("false alarm", "%s", event);
 	for (i = 0; i < sim.node_count; i++)
 		if (strstr(event, "older than it was") != NULL &&
@@ -136,8 +151,7 @@ check_no_false_alarm(const char *event)
 void
 check_truth(struct node *node)
 {
-	struct state *before = node_generation(node) == sim.generation ?
-	    sim.truth : sim.bygone;
+	struct state *before = truth_of(node);
 	const struct state *now = node->state;
 	const struct reign *reign = state_reign(now);
 	uint32_t i;
@@ -268,6 +282,13 @@ check_promoted(const struct node *node, uint32_t timeline, uint32_t record)
 
 /* ---- generations ---- */
 
+static bool
+was_just_frozen(const struct node *node)
+{
+	return sim.now - node->host_frozen < 2 * SECOND ||
+	    sim.now - node->agent_frozen < 2 * SECOND;
+}
+
 /* Everybody was to hear of it, and had all the time that is asked for. */
 static bool
 could_have_heard(const struct node *node)
@@ -280,9 +301,11 @@ could_have_heard(const struct node *node)
 	for (i = 0; i < sim.node_count; i++) {
 		const struct node *other = sim.nodes[i];
 
-		if (node_generation(other) > node_generation(node) &&
+		if (node_stored_generation(other) >
+		    node_stored_generation(node) &&
 		    node_agent_runs(other) && sim.now - other->started_at >
-		    2 * SECOND && !net_is_cut(other, node) &&
+		    2 * SECOND && !was_just_frozen(other) &&
+		    !net_is_cut(other, node) &&
 		    !net_is_cut(node, other))
 			return true;
 	}
@@ -317,13 +340,17 @@ check_not_over(const struct node *node, const char *what)
 void
 check_forced(struct node *node)
 {
-	if (sim.bygone == NULL)
-		sim.bygone = calloc(1, sizeof(*sim.bygone));
-	if (sim.bygone == NULL)
+	const struct store_identity *identity =
+	    raftio_identity(node->agent->local.raftio);
+	struct state *bygone = malloc(sizeof(*bygone));
+
+	if (bygone == NULL || sim.generation == GENERATIONS_MAX)
 		abort();
-	*sim.bygone = *sim.truth;
+	*bygone = *sim.truth;
+	sim.bygone[sim.generation++] = bygone;
+	sim.forced[sim.generation].number = identity->generation;
+	sim.forced[sim.generation].forced_by = identity->forced_by;
 	*sim.truth = *node->state;
-	sim.generation = node_generation(node);
 	sim.forced_at = sim.now;
 	/* What the others had besides cannot be known here. */
 	forgive(node->pgdisk.flushed);
@@ -398,10 +425,12 @@ epoch_of_standby(const struct node *node, const struct commit *c)
 void
 check_read(const struct node *node)
 {
+	const struct member *member = member_of_node(node);
 	uint32_t i, crashed = node->pgdisk.crashed;
 	struct commit *c;
 
-	if (crashed == 0 || is_async())
+	/* Late commits stay readable until the node is rewound. */
+	if (crashed == 0 || is_async() || (member != NULL && member->given_up))
 		return;
 	if (node->pg.run == PG_RECOVERY)
 		crashed = wal_common(crashed, node->pg.replayed);
@@ -514,6 +543,7 @@ check_acknowledged(struct node *node, uint32_t number, bool waited)
 	/* Nobody was there to keep it for, if the survivor goes on already. */
 	c->lost_allowed = is_async() || c->generation < sim.generation;
 	check_not_over(node, "acknowledges");
+	check_site_acknowledged(node, c);
 	sim.counts.acks++;
 	if (!waited)
 		sim_say(node, "acknowledges commit %u, which did not wait",
@@ -567,6 +597,7 @@ check_overwritten(const struct node *node)
 {
 	uint32_t i, j;
 
+	check_site_discards(node);
 	for (i = sim.commit_count; i > 0; i--) {
 		const struct commit *c = &sim.commits[i - 1];
 
@@ -631,6 +662,10 @@ check_archived(const struct node *standby, uint32_t tip)
 void
 check_joins(const struct node *standby, const struct node *next)
 {
+	/* A slow agent may obey the order of a promotion that has failed. */
+	if (state_reign(standby->state)->epoch <
+	    state_reign(check_truth_of(standby))->epoch)
+		return;
 	if (!wal_contains(next->pg.written, standby->pgdisk.flushed))
 		sim_fail("joined", "n%u follows n%u, which is to be primary, "
 		    "with WAL that n%u does not have", standby->id, next->id,

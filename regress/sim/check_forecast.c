@@ -49,8 +49,8 @@ is_any_thought_unreachable(const struct node *leader)
 }
 
 /* Waits until no decision has been made for longer than any would take. */
-static bool
-settle(void)
+bool
+check_forecast_settle(void)
 {
 	const struct settings *settings = &sim.truth->settings;
 	const int64_t quiet = MS *
@@ -256,6 +256,6 @@ check_forecast(void)
 	run_ms(500);
 	stop_some();
 	sim.clients_rest = sim_chance(600);
-	if (settle() && primary()->pg.run == PG_OPEN)
+	if (check_forecast_settle() && primary()->pg.run == PG_OPEN)
 		(void)check_forecast_of(sim_chance(500), &forecast);
 }

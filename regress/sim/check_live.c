@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "core/sites.h"
 #include "core/tags.h"
 
 /*
@@ -42,8 +43,9 @@ waits_by_rule(const struct state *state)
 	for (i = 0; i < state->member_count; i++)
 		count += state->members[i].has_data &&
 		    state->members[i].phase == MEMBER_READY &&
-		    !state->members[i].leaving && (tag_may_acknowledge(
-		    &state->members[i]) || state->members[i].id ==
+		    !state->members[i].leaving && ((tag_may_acknowledge(
+		    &state->members[i]) && sites_prefer_to_list(state,
+		    &state->members[i])) || state->members[i].id ==
 		    state_reign(state)->primary_id);
 	return state->settings.durability == DURABILITY_REQUIRED &&
 	    state_data_members(state) > 1 &&
@@ -85,7 +87,8 @@ check_is_healthy(void)
 	if (stranded > 0 && sim.truth->settings.durability ==
 	    DURABILITY_REQUIRED)
 		return true;
-	if (!sim.options.plain && waits_by_rule(sim.truth))
+	if ((!sim.options.plain || sim.options.sites) &&
+	    waits_by_rule(sim.truth))
 		return true;
 	return sim.last_ack != 0 && sim.now - sim.last_ack <= SECOND;
 }

@@ -33,6 +33,7 @@ check_changed(const struct node *node)
 
 	if (raft->role != RAFT_LEADER || index != raft_last_index(raft) ||
 	    index <= raft->term_start_index ||
+	    node_generation(node) < sim.generation ||
 	    (seen.changed[slot].index == index &&
 	    seen.changed[slot].term == raft->term))
 		return;
@@ -154,7 +155,8 @@ check_voters(const struct node *node, const struct raft_config *now,
 		sim_fail("voters", "entry %llu changes the voters %lld ms "
 		    "after the last change", (unsigned long long)now->index,
 		    (long long)((at - seen.voters_at) / MS));
-	if (!sim.options.quiet)		/* scripts change them by hand */
+	/* Scripts change them by hand, and sites exchange one for another. */
+	if (!sim.options.quiet && sim.options.layout[0] == '\0')
 		check_odd(now);
 	seen.voters_at = at != 0 ? at : sim.now;
 	sim.counts.voter_changes++;
@@ -175,12 +177,17 @@ check_config(const struct node *node, const struct raft_entry *entry,
 	}
 	config.index = index;
 	/* Who was given up is judged no more; force-quorum leaves one. */
-	if (node_generation(node) < seen.generation)
+	if (node_generation(node) < sim.generation)
 		return;
-	if (node_generation(node) > 1 &&
-	    node_generation(node) > seen.generation)
+	/* A new member applies the entries from before force-quorum again. */
+	if (seen.generation == sim.generation && index < seen.last.index)
+		return;
+	if (node->state->generation < node_stored_generation(node) &&
+	    sim.generation > 1) {
+		check_member_reset();
 		seen.last = config;
-	seen.generation = node_generation(node);
+	}
+	seen.generation = sim.generation;
 	if (seen.last.count == 0)	/* what it was founded with */
 		seen.last = node_raft(node)->snapshot_config;
 	if (seen.last.count != 0 && difference(&seen.last, &config) > 0)

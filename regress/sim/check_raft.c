@@ -10,7 +10,7 @@
 #define TERMS_MAX	8192
 #define ENTRIES_MAX	65536
 #define SLOTS		(1u << 15)
-#define LIVES		3		/* generations in one run */
+#define LIVES		GENERATIONS_MAX
 
 struct committed {
 	uint64_t term, hash, state;

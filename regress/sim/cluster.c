@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/sites.h"
+
 static void
 apply(struct state *state, uint8_t type, const uint8_t *data, size_t len)
 {
@@ -90,6 +92,7 @@ name_member(struct member *member, uint32_t id)
 	memcpy(member->name, node->name, sizeof(node->name));
 	memcpy(member->address, node->address, sizeof(node->address));
 	memcpy(member->key_hash, node->key_hash, KEY_HASH_LEN);
+	memcpy(member->site, node->site, sizeof(node->site));
 	member->has_data = node->has_data;
 	if (member->has_data)
 		snprintf(member->pg_address, sizeof(member->pg_address),
@@ -116,6 +119,16 @@ add_members(struct state *state)
 }
 
 static void
+commit_remotely(struct state *state)
+{
+	struct command c = { .type = CMD_SETTING,
+	    .u.setting = { .name = SETTING_SYNC_SITE, .line = "remote" } };
+
+	if (sim.options.remote && state->settings.durability != DURABILITY_ASYNC)
+		apply_command(state, &c);
+}
+
+static void
 set_first_list(struct state *state)
 {
 	struct command c;
@@ -126,7 +139,8 @@ set_first_list(struct state *state)
 	c.type = CMD_SYNC_BEGIN;
 	c.u.sync_begin.epoch = 1;
 	for (i = 1; i < sim.options.nodes; i++)
-		if (sim.nodes[i]->has_data) {
+		if (sim.nodes[i]->has_data &&
+		    sites_prefer_to_list(state, state_member(state, i + 1))) {
 			list->names[list->count].member_id = i + 1;
 			list->names[list->count++].incarnation =
 			    state_member(state, i + 1)->incarnation;
@@ -152,6 +166,7 @@ new_node(uint32_t index, bool has_data)
 		abort();
 	node->index = index;
 	node->has_data = has_data;
+	node->site[0] = sim.options.layout[index];
 	node->level = LEVEL_NEWEST;
 	snprintf(node->name, sizeof(node->name), "n%u", (uint8_t)(index + 1));
 	snprintf(node->address, sizeof(node->address), "10.0.0.%u:8632",
@@ -235,6 +250,7 @@ cluster_found(void)
 	apply_command(state, &c);
 	add_members(state);
 	apply_config(state, &config, count, voters);
+	commit_remotely(state);
 	set_first_list(state);
 	member_learn(state);
 	sim.generation = state->generation;

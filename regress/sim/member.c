@@ -58,7 +58,8 @@ member_learn(const struct state *state)
 {
 	uint32_t i;
 
-	if (state->next_member_id <= sim.ids_known)
+	/* Two sides that were both forced count their numbers apart. */
+	if (state->next_member_id <= sim.ids_known && sim.generation <= 2)
 		return;
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
@@ -145,6 +146,7 @@ fill_member(struct command *c, const struct node *host)
 	c->type = CMD_MEMBER_ADD;
 	c->u.member.has_data = host->has_data;
 	memcpy(c->u.member.name, host->name, sizeof(host->name));
+	memcpy(c->u.member.site, host->site, sizeof(host->site));
 	memcpy(c->u.member.address, host->address, sizeof(host->address));
 	memcpy(c->u.member.key_hash, &key, sizeof(key));
 	if (host->has_data)

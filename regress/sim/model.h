@@ -51,6 +51,8 @@ struct model_host {
 	bool manager_runs;
 	/* set by a scenario: every copy fails partway */
 	bool copies_break;
+	/* set by a scenario: pg_wal lacks the WAL from the fork on */
+	bool wal_recycled;
 	/* the previous synchronous_standby_names in the files */
 	struct ssn list_before;
 	bool restores; /* restore_command is set */

@@ -13,6 +13,7 @@
 #include "model.h"
 #include "model_archive.h"
 #include "model_restore.h"
+#include "site.h"
 
 #define NO_SOURCE    "connection to server failed"
 #define BROKE_OFF    "server closed the connection unexpectedly"
@@ -63,6 +64,7 @@ prepare_clone(struct node *node, struct clone_work *clone, char *errmsg)
 	if (has_own && !clone->again && !clone->replace)
 		return fail(errmsg, "the data directory is not empty");
 	check_copied_over(node);
+	check_site_discards(node);
 	if (has_own && clone->again && !clone->aside && !clone->send_all) {
 		clone->delta = true;
 		memcpy(clone->like, clone->work.pg.data_dir,
@@ -123,8 +125,25 @@ prepare_rewind(struct node *node, struct rewind_work *rewind, char *errmsg)
 	rewind->early = source->pgdisk.timeline != rewind->timeline;
 	if (rewind->early)
 		return 0;
+	check_site_discards(node);
 	model_archive_keep(node, &rewind->keep);
 	node->rewind_marker = true;
+	return 0;
+}
+
+static int
+find_late_commits(const struct node *node, struct late_work *late)
+{
+	const struct wal_record *record = wal_get(node->pgdisk.flushed);
+
+	late->found.is_complete = !model_host(node)->wal_recycled;
+	for (; late->found.is_complete && lsn_is_known(late->search.from) &&
+	     record->timeline >= late->search.timeline &&
+	     record->lsn > late->search.from.value && record->depth > 1;
+	     record = wal_get(record->parent))
+		late->found.commits += record->commit != 0 &&
+		    sim.commits[record->commit - 1].written_us >
+			late->search.after_us;
 	return 0;
 }
 
@@ -155,6 +174,8 @@ model_copy_task(struct node *node, struct task *task)
 		return finish_copy(node, work);
 	case TASK_END_CLONE:
 		return end_clone(node, work, task->errmsg);
+	case TASK_FIND_LATE_COMMITS:
+		return find_late_commits(node, work);
 	case TASK_PREPARE_REWIND:
 		return prepare_rewind(node, work, task->errmsg);
 	case TASK_PLACE_STAGE:

@@ -129,6 +129,8 @@ partition(void)
 	uint32_t i, j, sides = 0;
 
 	sim_say(NULL, "network splits");
+	/* A split also mends the links that were cut within each side. */
+	sim.healed_at = sim.now;
 	for (i = 0; i < sim.node_count; i++)
 		sides |= (uint32_t)sim_chance(500) << i;
 	for (i = 0; i < sim.node_count; i++)

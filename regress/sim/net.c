@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "site.h"
+
 static void
 arrive(struct sim_event *event)
 {
@@ -17,6 +19,8 @@ arrive(struct sim_event *event)
 
 	if (!to->host_up || sim.cut[m->from][m->to])
 		return;
+	if (m->kind == NET_FRAME && m->b == FRAME_SITE)
+		check_site_contact(sim.nodes[m->from], to);
 	switch (m->kind) {
 	case NET_DIAL:
 	case NET_ANSWER:
@@ -71,6 +75,8 @@ arrival(const struct net_message *m)
 	int64_t *last = &sim.last_at[m->from][m->to];
 	int64_t at = sim.now + latency();
 
+	if (sim.nodes[m->from]->site[0] != sim.nodes[m->to]->site[0])
+		at += sim.options.link_ns;
 	if (m->kind > NET_RESET)
 		return at;
 	if (at < *ordered)

@@ -23,11 +23,28 @@ node_raft(const struct node *node)
 }
 
 uint64_t
-node_generation(const struct node *node)
+node_stored_generation(const struct node *node)
 {
 	const struct raftio *raftio = node->agent->local.raftio;
 
 	return raftio != NULL ? raftio_identity(raftio)->generation : 0;
+}
+
+uint64_t
+node_generation(const struct node *node)
+{
+	const uint64_t number = node_stored_generation(node);
+	uint32_t forced_by;
+	uint64_t i;
+
+	if (number <= 1)
+		return number;
+	forced_by = raftio_identity(node->agent->local.raftio)->forced_by;
+	for (i = sim.generation; i > 1; i--)
+		if (sim.forced[i].number == number &&
+		    (forced_by == 0 || forced_by == sim.forced[i].forced_by))
+			return i;
+	return number;
 }
 
 bool
@@ -66,7 +83,7 @@ consensus_observe(struct node *node)
 		sim.counts.elections++;
 	}
 	superseded_by = raftio_superseded_by(local->raftio);
-	if (node->joined && local->lost_state)
+	if (node->joined && local->lost_state && node_generation(node) == 0)
 		sim.counts.went_back++;
 	node->id = local_self(local);
 	node->joined = node->id != 0;
@@ -263,7 +280,7 @@ consensus_force(struct node *node)
 	struct command c = { .type = CMD_GENERATION };
 	char errmsg[ERRMSG_MAX];
 
-	c.u.generation.generation = node_generation(node) + 1;
+	c.u.generation.generation = node_stored_generation(node) + 1;
 	c.u.generation.survivor_id = node->id;
 	snprintf(c.why, sizeof(c.why), "force-quorum");
 	if (!node->agent_up ||

@@ -169,6 +169,9 @@ finish_promotion(struct sim_event *event)
 	    pg->epoch);
 	pg->replayed = pg->written;
 	disk->flushed = pg->written;
+	/* The end-of-recovery record is noted in pg_control. */
+	disk->min_recovery = pg->written;
+	disk->min_recovery_timeline = timeline;
 	disk->standby_signal = false;
 	disk->shut_down = false;
 	pg->run = PG_OPEN;
@@ -653,6 +656,7 @@ pg_commit(struct node *node, bool probe)
 		commit->node = node->index;
 		commit->epoch = pg->epoch;
 		commit->calm = sim.calm;
+		commit->written_us = node->world.wall_us(&node->world);
 		number = sim.commit_count;
 		sim.counts.commits++;
 	}

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "model_archive.h"
+#include "site.h"
 
 #define STEP		(250 * MS)
 
@@ -59,15 +60,29 @@ check_archive(void)
 		    model_archive_lacks(false));
 }
 
-bool
-run_random(const struct sim_options *wanted, struct sim_counts *counts,
-    char *failure, size_t size)
+void
+run_await_health(void)
 {
-	struct sim_options options = *wanted;
-	int64_t end, calm_at;
-	bool good;
+	const int64_t end = sim.now + bound();
 
-	sim_reset(&options);
+	while (!sim.failed && sim.now < end && !check_is_healthy())
+		sim_run_until(sim.now + STEP);
+	if (!sim.failed && !check_is_healthy()) {
+		if (member_coordinator() != NULL)
+			sim_say(NULL, "the last decision: %s",
+			    member_coordinator()->agent->coordinator.trace.text);
+		check_say_sick();
+	}
+	if (!sim.failed)
+		check_end();
+}
+
+static void
+run_without_sites(void)
+{
+	const struct sim_options options = sim.options;
+	int64_t calm_at;
+
 	if (options.nodes == 0) {
 		static const uint32_t sizes[] = { 1, 2, 3, 3, 3, 3, 3, 4, 5,
 			5, 7, 9 };
@@ -93,18 +108,26 @@ run_random(const struct sim_options *wanted, struct sim_counts *counts,
 	sim_run_until(calm_at);
 	if (!sim.failed) {
 		nemesis_end();
-		end = sim.now + bound();
-		while (!sim.failed && sim.now < end && !check_is_healthy())
-			sim_run_until(sim.now + STEP);
-		if (!sim.failed && !check_is_healthy())
-			check_say_sick();
-		if (!sim.failed)
-			check_end();
+		run_await_health();
 		if (!sim.failed && sim.options.archives)
 			check_archive();
 		if (!sim.failed)
 			check_forecast();
 	}
+}
+
+bool
+run_random(const struct sim_options *wanted, struct sim_counts *counts,
+    char *failure, size_t size)
+{
+	struct sim_options options = *wanted;
+	bool good;
+
+	sim_reset(&options);
+	if (options.sites)
+		site_run();
+	else
+		run_without_sites();
 	good = !sim.failed;
 	snprintf(failure, size, "%s", sim.failure);
 	sim.counts.virtual_ns = sim.now;

@@ -157,6 +157,22 @@
 	X(primary_store_went_back) X(list_of_an_old_store)		\
 	X(store_forgets_last_write) X(seal_forgotten)			\
 	X(given_up_and_restarted)					\
+	/* scenario_site.c */						\
+	X(site_kept) X(site_first_list) X(site_switchover)		\
+	X(site_short_cut) X(site_left_after_lease) X(site_lost)		\
+	X(site_fallback) X(site_upstream) X(site_restart) X(site_votes)	\
+	X(site_cut_during_move) X(site_required_waits)			\
+	/* scenario_site_force.c */					\
+	X(site_force_refused) X(site_force_primary_answers)		\
+	X(site_power_before_link) X(site_switch_returns)		\
+	X(site_waits_are_not_renewed) X(site_forgetful_visitor)		\
+	X(site_forced_while_waiting) X(site_runs_on_alone)		\
+	X(site_greatest_survivor) X(site_forced_claims_nothing)		\
+	X(site_forced_beside_required) X(site_ran_on)			\
+	X(site_foreign_timeline) X(site_both_forced)			\
+	X(site_forced_twice) X(site_waits_without_primary)		\
+	X(site_forced_before_state)					\
+	X(site_return_interrupted) X(site_last_node_required)		\
 	/* scenario_promote.c */					\
 	X(burnt_twice) X(no_room_for_wal) X(burnt_for_nobody)
 

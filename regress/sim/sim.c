@@ -6,6 +6,7 @@
  *	sim --runs N [--from N] [--nodes N]	many, on both cores, with rates
  *	sim --scenario NAME	one scripted schedule, with its trace
  *	... --plain	members stay, stores are whole
+ *	... --sites	clusters over several sites, and faults of whole sites
  *	sim --mutants [RULE]	rules switched off, in the build for that
  *
  * There, MUTANT=RULE in the environment switches one off for the others.
@@ -26,6 +27,9 @@
 const char *mutant;
 #endif
 
+/* What kind of world a seed makes. */
+enum variety { VARIETY_FULL, VARIETY_PLAIN, VARIETY_SITES };
+
 struct result {
 	uint64_t seed;
 	bool good;
@@ -43,12 +47,13 @@ seconds(void)
 }
 
 static struct sim_options
-options_of(uint64_t seed, uint32_t nodes, bool plain)
+options_of(uint64_t seed, uint32_t nodes, enum variety variety)
 {
 	struct sim_options options = { 0 };
 
 	options.seed = seed;
-	options.plain = plain;
+	options.plain = variety == VARIETY_PLAIN;
+	options.sites = variety == VARIETY_SITES;
 	options.nodes = nodes;
 	options.durability = options.failover_wait = -1;
 	return options;
@@ -73,19 +78,22 @@ add(struct sim_counts *sum, const struct sim_counts *one)
 	sum->voter_changes += one->voter_changes;
 	for (int i = 0; i <= FORECAST_FAILOVER; i++)
 		sum->forecasts[i] += one->forecasts[i];
+	sum->site_forecasts += one->site_forecasts;
+	sum->forces += one->forces;
+	sum->held += one->held;
 	sum->virtual_ns += one->virtual_ns;
 }
 
 /* One process; writes a struct result for every seed. */
 static void
 work(uint64_t first, uint64_t step, uint64_t end, double until,
-    uint32_t nodes, bool plain, int fd)
+    uint32_t nodes, enum variety variety, int fd)
 {
 	struct result result;
 	uint64_t seed;
 
 	for (seed = first; seed < end && seconds() < until; seed += step) {
-		struct sim_options options = options_of(seed, nodes, plain);
+		struct sim_options options = options_of(seed, nodes, variety);
 
 		memset(&result, 0, sizeof(result));
 		result.seed = seed;
@@ -106,7 +114,7 @@ struct summary {
 /* Failures are printed as they come; `until` in seconds of our clock. */
 static void
 run_many(uint64_t from, uint64_t runs, double until, uint32_t nodes,
-    bool plain, struct summary *tally)
+    enum variety variety, struct summary *tally)
 {
 	long cores = sysconf(_SC_NPROCESSORS_ONLN);
 	uint64_t i, workers = cores > 1 ? (uint64_t)cores : 1;
@@ -122,7 +130,7 @@ run_many(uint64_t from, uint64_t runs, double until, uint32_t nodes,
 		if (fork() == 0) {
 			close(fds[0]);
 			work(from + i, workers, from + runs, until, nodes,
-			    plain, fds[1]);
+			    variety, fds[1]);
 		}
 	close(fds[1]);
 	while (read(fds[0], &result, sizeof(result)) == sizeof(result)) {
@@ -180,12 +188,17 @@ say_tally(const struct summary *tally)
 	    (unsigned long long)c->forecasts[FORECAST_FAILOVER],
 	    (unsigned long long)c->forecasts[FORECAST_RESTART],
 	    (unsigned long long)c->forecasts[FORECAST_NO_FAILOVER]);
+	if (c->site_forecasts > 0)
+		printf("# %llu sites lost as forecast, %llu times force-quorum, "
+		    "%llu nodes kept their late commits\n",
+		    (unsigned long long)c->site_forecasts,
+		    (unsigned long long)c->forces, (unsigned long long)c->held);
 }
 
 static int
-replay(uint64_t seed, uint32_t nodes, bool plain)
+replay(uint64_t seed, uint32_t nodes, enum variety variety)
 {
-	struct sim_options options = options_of(seed, nodes, plain);
+	struct sim_options options = options_of(seed, nodes, variety);
 	struct sim_counts counts;
 	char failure[1024];
 	bool good;
@@ -246,7 +259,7 @@ open_seeds(void)
 	return fopen(path, "r");
 }
 
-/* "seed nodes [plain]  what it found", # comments. */
+/* "seed nodes [plain|sites]  what it found", # comments. */
 static int
 rerun_kept(int *failed)
 {
@@ -260,13 +273,15 @@ rerun_kept(int *failed)
 		struct sim_options options;
 		struct sim_counts counts;
 		char failure[1024], word[8] = "";
-		bool good, plain;
+		enum variety variety;
+		bool good;
 
 		if (line[0] == '#' || sscanf(line, "%llu %u %7s", &seed,
 		    &nodes, word) < 2)
 			continue;
-		plain = strcmp(word, "plain") == 0;
-		options = options_of(seed, nodes, plain);
+		variety = strcmp(word, "plain") == 0 ? VARIETY_PLAIN :
+		    strcmp(word, "sites") == 0 ? VARIETY_SITES : VARIETY_FULL;
+		options = options_of(seed, nodes, variety);
 		good = run_random(&options, &counts, failure,
 		    sizeof(failure));
 		*failed += !good;
@@ -282,21 +297,26 @@ rerun_kept(int *failed)
 static int
 test(void)
 {
-	static const uint32_t sizes[] = { 3, 5, 0 };
+	static const struct {
+		uint32_t nodes;
+		enum variety variety;
+		const char *name;
+	} parts[] = { { 3, VARIETY_FULL, "3 nodes" },
+	    { 5, VARIETY_FULL, "5 nodes" }, { 0, VARIETY_FULL, "1 to 9 nodes" },
+	    { 0, VARIETY_SITES, "sites" } };
 	struct summary tally;
 	int failed = 0, count;
 	size_t i;
 
 	count = rerun_kept(&failed);
 	count = run_scenarios(&failed, count);
-	for (i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
-		run_many(1, 1000000, seconds() + 12, sizes[i], false,
-		    &tally);
+	for (i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+		run_many(1, 1000000, seconds() + 9, parts[i].nodes,
+		    parts[i].variety, &tally);
 		say_tally(&tally);
 		failed += tally.failed > 0;
 		printf("%sok %d - random seeds, %s\n", tally.failed > 0 ?
-		    "not " : "", ++count, sizes[i] == 3 ? "3 nodes" :
-		    sizes[i] == 5 ? "5 nodes" : "1 to 9 nodes");
+		    "not " : "", ++count, parts[i].name);
 		fflush(stdout);
 	}
 	printf("1..%d\n", count);
@@ -313,13 +333,14 @@ main(int argc, char **argv)
 		{ "nodes", required_argument, NULL, 'n' },
 		{ "mutants", no_argument, NULL, 'm' },
 		{ "plain", no_argument, NULL, 'p' },
+		{ "sites", no_argument, NULL, 'i' },
 		{ "scenario", required_argument, NULL, 'c' },
 		{ NULL, 0, NULL, 0 }
 	};
 	uint64_t seed = 0, runs = 0, from = 1;
 	struct summary tally;
 	uint32_t nodes = 0;
-	bool plain = false;
+	enum variety variety = VARIETY_FULL;
 	int c;
 
 #ifdef MUTANTS
@@ -334,7 +355,9 @@ main(int argc, char **argv)
 		else if (c == 'c')
 			return replay_scenario(optarg);
 		else if (c == 'p')
-			plain = true;
+			variety = VARIETY_PLAIN;
+		else if (c == 'i')
+			variety = VARIETY_SITES;
 		else if (c == 's')
 			seed = value;
 		else if (c == 'r')
@@ -346,19 +369,20 @@ main(int argc, char **argv)
 		else {
 			fprintf(stderr, "usage: %s [--seed N | --runs N "
 			    "[--from N] | --scenario NAME | --mutants "
-			    "[RULE]] [--nodes 1..9] [--plain]\n", argv[0]);
+			    "[RULE]] [--nodes 1..9] [--plain | --sites]\n",
+			    argv[0]);
 			return 2;
 		}
 	}
 	if (seed != 0)
-		return replay(seed, nodes, plain);
+		return replay(seed, nodes, variety);
 	if (runs == 0) {
 		/* Beside it run tests that keep time. */
 		if (nice(10) == -1)
 			perror("nice");
 		return test();
 	}
-	run_many(from, runs, 1e18, nodes, plain, &tally);
+	run_many(from, runs, 1e18, nodes, variety, &tally);
 	say_tally(&tally);
 	return tally.failed > 0;
 }

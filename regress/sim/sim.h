@@ -20,6 +20,7 @@
  *	pgmodel.c, pgsync.c, pgstream.c  PostgreSQL
  *	snapshot.c     disks and machines that are reverted
  *	nemesis.c      faults and clients
+ *	site_*.c       sites, their faults and force-quorum; see site.h
  *	check_*.c      invariants
  */
 #ifndef FAILOVERD_SIM_H
@@ -41,9 +42,10 @@
 #define MS		INT64_C(1000000)
 #define SECOND		(1000 * MS)
 #define WAITERS_MAX	512
-#define HISTORIES_MAX	64
+#define HISTORIES_MAX	192
 #define LIFE_ANY	UINT64_MAX
-#define IDS_MAX		1024	/* member numbers given in one run */
+#define IDS_MAX		2048	/* member numbers given in one run */
+#define GENERATIONS_MAX	5	/* in one run */
 
 /* ---- world.c ---- */
 
@@ -77,6 +79,10 @@ struct sim_options {
 	bool plain;		/* members stay, stores and clocks are whole */
 	bool archives;		/* see model_archive.h */
 	uint32_t hosts;		/* with those that are no members yet */
+	bool sites;		/* a random run has sites; see site.h */
+	char layout[NODES_MAX + 1];	/* the site of each host; "" = none */
+	bool remote;		/* sync_site */
+	int64_t link_ns;	/* from one site to another */
 };
 
 struct sim_counts {
@@ -86,6 +92,7 @@ struct sim_counts {
 	uint64_t joins, removals, renewals, voter_changes, went_back;
 	uint64_t reverted;	/* data directories */
 	uint64_t forecasts[3];	/* compared, by enum forecast_outcome */
+	uint64_t site_forecasts, forces, held;
 	int64_t virtual_ns;
 };
 
@@ -94,6 +101,7 @@ struct commit {
 	uint32_t node;		/* index of the primary it was given to */
 	uint64_t epoch, generation;
 	int64_t acked_at;	/* 0 = never */
+	int64_t written_us;	/* by the wall clock of that primary */
 	bool calm;		/* of the final phase */
 	bool lost_allowed;	/* acknowledged under `async` */
 	int64_t read_at;	/* made visible by a crash, and read; 0 = not */
@@ -138,7 +146,11 @@ struct sim {
 	uint64_t generation;	/* ... of this generation, the newest */
 	int64_t forced_at;	/* it began */
 	int64_t healed_at;	/* a link was mended, by script or chance */
-	struct state *bygone;	/* the truth of those who were given up */
+	/* by node_generation(): the truth of those who were given up ... */
+	struct state *bygone[GENERATIONS_MAX + 1];
+	/* ... and what their stores say */
+	struct { uint64_t number; uint32_t forced_by; } forced[GENERATIONS_MAX + 1];
+	bool split_excused;	/* failover-sites(7) allows two primaries now */
 };
 
 extern struct sim sim;
@@ -426,6 +438,7 @@ struct peer_end {		/* an agent's side of what leads to another */
 struct node {
 	struct world world;		/* first: see world_node() */
 	char name[8], address[24];
+	char site[2];			/* "" = none */
 	uint8_t key_hash[KEY_HASH_LEN];
 	uint32_t index;
 	uint32_t id;			/* member number; 0 = none (yet) */
@@ -547,7 +560,10 @@ void	consensus_free(struct node *node);	/* and so is its memory */
 void	consensus_observe(struct node *node);
 /* Of its agent, or of the last one it had. */
 const struct raft *node_raft(const struct node *node);
-uint64_t node_generation(const struct node *node);	/* 0 = no member */
+/* Counts every force-quorum, also one beside another; 0 = no member. */
+uint64_t node_generation(const struct node *node);
+/* The number that the agent itself goes by. */
+uint64_t node_stored_generation(const struct node *node);
 bool	node_is_halted(const struct node *node);
 bool	consensus_is_leader(const struct node *node);
 bool	consensus_may_decide(const struct node *node);
@@ -637,9 +653,14 @@ void	check_forecast(void);
  */
 int64_t	check_forecast_of(bool host_lost, struct forecast *forecast);
 
+/* Waits until the cluster is at rest; false: it is not. */
+bool	check_forecast_settle(void);
+
 /* run.c: one seed from beginning to end; true when all held */
 bool	run_random(const struct sim_options *options,
 	    struct sim_counts *counts, char *failure, size_t size);
+/* Waits for a healthy cluster after nemesis_end(), and checks its commits. */
+void	run_await_health(void);
 
 /* scenario.c: scripted schedules; how many, and one of them */
 uint32_t scenario_count(void);

@@ -125,7 +125,8 @@ may_revert(const struct node *node)
 static void
 boots(struct sim_event *event)
 {
-	node_boot_host(event->node);
+	if (!sim.operator_left)
+		node_boot_host(event->node);
 }
 
 static void

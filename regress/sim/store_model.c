@@ -96,7 +96,7 @@ load(const struct node *node, struct store_load_task *read)
 	const struct disk_image *disk = &node->disk;
 
 	read->generation = disk->generation;
-	if (disk->identity.member_id != 0) {
+	if (disk->identity.generation != 0) {
 		read->found = STORE_WHOLE;
 		read->identity = disk->identity;
 		read->len = disk->len;

@@ -229,7 +229,8 @@ sim_free(void)
 		free_node(sim.nodes[i]);
 	free(sim.commits);
 	free(sim.truth);
-	free(sim.bygone);
+	for (i = 0; i <= GENERATIONS_MAX; i++)
+		free(sim.bygone[i]);
 	memset(&sim, 0, sizeof(sim));
 	queue.order = 0;
 }

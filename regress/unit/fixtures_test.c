@@ -85,6 +85,7 @@ test_version(const struct golden *golden)
 	bytes[0] =
 	    golden->frame == 0 && strncmp(golden->file, "guard", 5) != 0 ?
 	    LEVEL_NEWEST + 1 :
+	    golden->frame == FRAME_HELLO || golden->frame == FRAME_WELCOME ? 3 :
 	    2;
 	buf_init(&buf, again, sizeof(again));
 	reader_init(&reader, bytes, len);
@@ -357,7 +358,7 @@ main(void)
 	for (i = 0; i < GOLDEN_COUNT; i++) {
 		test_bytes(&goldens[i]);
 		if (strcmp(goldens[i].file, "raft-image.v1") != 0 &&
-		    strcmp(goldens[i].file, "store.v1") != 0)
+		    strncmp(goldens[i].file, "store.", 6) != 0)
 			test_version(&goldens[i]);
 	}
 	test_report();

@@ -14,10 +14,10 @@ my $source = $ENV{FAILOVERD_SRC} || '.';
 
 # What shows the format; .vN is added.
 my %fixtures = (
-	'src/net/wire_link.c HELLO_VERSION' => [ 'frame-hello' ],
+	'src/net/wire_link.c FORCED_VERSION' => [ 'frame-hello', 'frame-welcome' ],
 	'src/net/wire_refused.c REFUSED_VERSION' => [ 'frame-refused',
 	    'frame-refused-code' ],
-	'src/net/wire_link.c WELCOME_VERSION' => [ 'frame-welcome' ],
+	'src/net/wire_link.c SITE_VERSION' => [ 'frame-site' ],
 	'src/net/wire_link.c PING_VERSION' => [ 'frame-ping' ],
 	'src/net/wire_wal.c WAL_VERSION' => [ 'frame-wal-check' ],
 	'src/execute/fence/wal_memory_file.c FILE_VERSION' => [ 'wal-position' ],
@@ -35,6 +35,7 @@ my %fixtures = (
 	'include/net/control.h CONTROL_VERSION' => [ 'frame-control' ],
 	'include/guard/guard.h GUARD_VERSION' => [ 'guard-page', 'guard-message' ],
 	'src/consensus/store.c STORE_VERSION' => [ 'store' ],
+	'src/consensus/store.c FORCED_VERSION' => [ 'store' ],
 	'src/core/raft/raft_codec.c IMAGE_VERSION' => [ 'raft-image' ],
 	'src/core/raft/raft_codec.c CONFIG_VERSION' => [ 'raft-image',
 	    'frame-raft-append' ],

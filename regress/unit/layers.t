@@ -18,7 +18,7 @@ my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 
 # A subfolder that is not listed here is a part of its parent.
 my @layers = qw(core core/raft core/state core/health core/decide core/node
-    core/outage lib host takeover guard net consensus
+    core/sites core/outage lib host takeover guard net consensus
     postgres postgres/data postgres/config postgres/probe takeover/server
     configuration execute/fence execute/tasks execute execute/archive
     execute/start execute/primary execute/standby execute/rejoin

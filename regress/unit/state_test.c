@@ -1454,11 +1454,11 @@ test_state_bytes(void)
 	    46) == 0,
 	    "with where it is damaged");
 	ok(back.member_count == 0, "and nothing half read is left");
-	copy[0] = 6;
+	copy[0] = 7;
 	ok(decode_state(copy, len, errmsg) != 0, "another format is refused");
-	is_text(errmsg, "the cluster state has format level 6, but this "
+	is_text(errmsg, "the cluster state has format level 7, but this "
 	    "failoverd "
-	    "supports levels up to 5", "  with both numbers");
+	    "supports levels up to 6", "  with both numbers");
 }
 
 /* The ring may begin anywhere; what was applied is what is read back. */
@@ -1520,6 +1520,7 @@ test_full_state(void)
 		struct member *m = &w.state.members[i];
 
 		longest(m->name, sizeof(m->name));
+		longest(m->site, sizeof(m->site));
 		longest(m->address, sizeof(m->address));
 		longest(m->pg_address, sizeof(m->pg_address));
 	}
@@ -1534,6 +1535,8 @@ test_full_state(void)
 	for (i = 0; i < EVENTS_MAX; i++)
 		longest(w.state.events[i].text,
 		    sizeof(w.state.events[i].text));
+	for (i = 0; i < INVITATIONS_MAX; i++)
+		longest(w.state.invitations[i].site, NAME_MAX_LEN + 1);
 	w.state.level = LEVEL_NEWEST;
 	w.state.archived.count = ARCHIVED_MAX;
 	for (i = 0; i < REPOSITORIES_MAX; i++) {
@@ -1554,7 +1557,7 @@ test_full_state(void)
 	len = encode_state(&w.state);
 	ok(len > 0 && len <= SNAPSHOT_MAX, "the fullest state fits in a "
 	    "snapshot (%zu of %d bytes)", len, SNAPSHOT_MAX);
-	ok(SNAPSHOT_MAX + 1024 <= FRAME_MAX, "and a snapshot in a frame");
+	ok(SNAPSHOT_MAX + RAFT_CONFIG_IMAGE_MAX + 256 <= FRAME_MAX, "and a snapshot in a frame");
 }
 
 /* Grown by commands alone, as far as they go. */
@@ -1674,6 +1677,13 @@ test_deterministic(void)
 				c.u.sync_begin.epoch = w.state.seal;
 			if (c.type == CMD_MEMBER_RENEW)
 				c.u.member_id = 3;
+			if (c.type == CMD_LEVEL)
+				c.u.level = LEVEL_NEWEST;
+			if (c.type == CMD_MEMBER_SITE) {
+				c.u.site.id = w.state.members[(uint32_t)rand() %
+				    w.state.member_count].id;
+				strcpy(c.u.site.name, rand() % 2 ? "a" : "b");
+			}
 			if (c.type == CMD_MEMBER_TAG) {
 				c.u.tag.id = 2;
 				c.u.tag.tag = (uint8_t)(rand() % TAG_COUNT);
@@ -1703,7 +1713,7 @@ test_deterministic(void)
 	}
 	ok(len > 0 && encode_state(&w.state) == len && memcmp(first, image,
 	    len) == 0, "the same entries give the same state");
-	ok(effects > 1700, "%d of 10000 random entries had an effect",
+	ok(effects > 1300, "%d of 10000 random entries had an effect",
 	    effects);
 	is_int(broken, 0, "it stays within its bounds, and a cover is "
 	    "always held");

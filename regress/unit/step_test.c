@@ -595,6 +595,9 @@ look_at_standby(struct step_facts *f)
 	f->relapsed = true;
 	look_at(f);
 	f->relapsed = false;
+	f->late_unsearched = true;
+	look_at(f);
+	f->late_unsearched = false;
 }
 
 /*

@@ -457,7 +457,7 @@ test_newer_format(void)
 	if (save(1) != 0)
 		bail_out(errmsg);
 	len = get("state.1", file, sizeof(file));
-	file[15] = 2;		/* the version, with a checksum that fits */
+	file[15] = 3;		/* the version, with a checksum that fits */
 	crc = crc32c_of(file + 12, len - 12);
 	file[8] = (uint8_t)(crc >> 24);
 	file[9] = (uint8_t)(crc >> 16);
@@ -465,7 +465,7 @@ test_newer_format(void)
 	file[11] = (uint8_t)crc;
 	put("state.1", file, len);
 	load();
-	ok(got.rc == -1 && strstr(errmsg, "version 2") != NULL,
+	ok(got.rc == -1 && strstr(errmsg, "version 3") != NULL,
 	    "a newer format is refused, not damage: %s", errmsg);
 	remove_dir();
 }

@@ -11,6 +11,7 @@
 #include "execute/execute.h"
 #include "execute/hooks.h"
 #include "lib/fail.h"
+#include "membership/site_force.h"
 
 #define TURN_MS		50	/* between turns, unless is_calm() */
 #define LIVELY_MS	1000	/* something is, so long after news */
@@ -63,6 +64,26 @@ look(struct agent *agent)
 }
 
 static void
+follow_sites(struct agent *agent, bool beat)
+{
+	const struct server *server = &agent->server;
+	struct lease_client *lease = &agent->lease;
+	const monotime_t now = agent->local.now;
+
+	if (site_force_follow(&agent->standing, !server->guarded &&
+	    !server->armed && execute_busy(server->execute) == NULL)) {
+		lease_voter_init(&lease->voter, now);
+		lease_holder_begin(&lease->holder, 0, agent->local.start_ns,
+		    now);
+		execute_forget_epochs(server->execute);
+	}
+	site_contact_turn(&agent->site_contact, beat, server->guarded &&
+	    server->armed && lease_holder_is_valid(&lease->holder, now) ?
+	    monotime_add_ms(lease->holder.deadline,
+	    -agent->local.state.settings.lease_ms) : monotime_never());
+}
+
+static void
 agent_turn(struct agent *agent)
 {
 	struct local *local = &agent->local;
@@ -75,6 +96,7 @@ agent_turn(struct agent *agent)
 	    raft_is_voter(&raftio_raft(local->raftio)->config,
 		local_self(local)),
 	    local->now);
+	follow_sites(agent, beat);
 	if (beat) {
 		agent->beaten = local->now;
 		agent->next_beat = monotime_add_ms(local->now,
@@ -268,6 +290,7 @@ agent_init(struct agent *agent, const struct conf *conf, struct world *world,
 	    .arg = agent };
 	agent->welcomer = (struct welcomer){ .local = local,
 	    .coordinator = &agent->coordinator, .arg = agent };
+	agent->site_contact.local = local;
 	agent->primary.local = local;
 	agent->primary.lease = &agent->lease;
 	agent->reachability.local = local;

@@ -23,6 +23,7 @@
 #include "execute/lease_client.h"
 #include "execute/server.h"
 #include "membership/links.h"
+#include "membership/site_contact.h"
 #include "membership/state_rollback.h"
 #include "membership/welcome.h"
 #include "peer_reachability.h"
@@ -58,6 +59,7 @@ struct agent {
 	struct links links;
 	struct standing standing;
 	struct welcomer welcomer;
+	struct site_contact site_contact;
 
 	monotime_t turned;		/* the last turn came to its end */
 

@@ -111,6 +111,9 @@ agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 	case FRAME_PING:
 		link_ping_frame(local, link, data, len);
 		break;
+	case FRAME_SITE:
+		site_contact_frame(&agent->site_contact, link, data, len);
+		break;
 	case FRAME_WELCOME:
 		welcome_frame(&agent->links, node, data, len);
 		break;

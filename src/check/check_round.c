@@ -150,6 +150,7 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 	check_judge(facts, findings);
 	note_differences(checker, facts, &report.more);
 	note_corrupt_pages(checker, facts->node);
+	check_sites_note(checker, facts);
 	check_put_notes(checker, findings);
 	data = json_pack("{s:o,s:I,s:I,s:s,s:I,s:o,s:o}", "checks",
 	    findings_json(findings), "received_us", (json_int_t)received_us,

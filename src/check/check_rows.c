@@ -27,7 +27,7 @@
 	"  'hot_standby', 'wal_log_hints', 'data_checksums',"                  \
 	"  'wal_receiver_status_interval', 'restart_after_crash',"             \
 	"  'wal_keep_size', 'archive_mode', 'archive_command',"                \
-	"  'archive_library', 'max_replication_slots',"                        \
+	"  'archive_library', 'archive_timeout', 'max_replication_slots',"     \
 	"  'max_connections', 'max_prepared_transactions',"                    \
 	"  'max_locks_per_transaction', 'max_wal_senders',"                    \
 	"  'max_worker_processes')"                                            \

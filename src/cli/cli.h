@@ -74,6 +74,11 @@ cli_argument(const struct cli *cli, unsigned number)
  */
 bool	cli_node(struct cli *cli, unsigned number, const char **node);
 
+/* Returns false after reporting that the value of --site is no site name. */
+bool	cli_check_site(struct cli *cli);
+/* Adds the value of --site, if it is given, to args.  Returns args. */
+json_t *cli_add_site(const struct cli *cli, json_t *args);
+
 /*
  * One request; args is taken over and may be NULL.  Progress goes to stderr.
  * look: see struct client_request; NULL for a request that changes nothing,

@@ -137,6 +137,7 @@ coordinator_input(const struct coordinator *coordinator,
 	input->late = late_is_holding(&coordinator->late,
 	    coordinator->local->now);
 	input->often_late = late_is_often(&coordinator->late);
+	input->site_waits = local_waits_for_site(coordinator->local);
 	input->acknowledged =
 	    wal_memory_required(&coordinator->local->wal_memory, input->state);
 	input->time_us = local_wall_us(coordinator->local);

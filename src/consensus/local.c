@@ -11,6 +11,8 @@
  * refuse this node
  */
 #define MEET_PEERS_MS 2000
+/* Agents that refuse each other try again well within this time. */
+#define RIVAL_MS 15000
 
 void
 local_ask_turn(struct local *local, enum turn_cause cause)
@@ -95,6 +97,22 @@ local_has_met_peers(const struct local *local)
 	    local->link_count + 1 >= local->state.member_count ||
 	    local->now.ns - (int64_t)local->start_ns >
 	    (int64_t)MEET_PEERS_MS * 1000000;
+}
+
+bool
+local_waits_for_site(const struct local *local)
+{
+	return site_wait_holds(&local->site_wait, &local->state,
+	    local_self(local), local_clock(local));
+}
+
+const char *
+local_rival(const struct local *local)
+{
+	return !monotime_is_never(local->rival.heard) &&
+		monotime_diff_ms(local->now, local->rival.heard) < RIVAL_MS ?
+	    local->rival.node :
+	    NULL;
 }
 
 lsn_t

@@ -44,10 +44,15 @@ start_with(struct local *local, struct store_load_task *read, char *errmsg)
 		    "specifies \"%s\"",
 		    local->conf.state_dir, read->identity.cluster,
 		    local->conf.cluster);
+	/* The node has left its generation, and waits for a new member id. */
+	if (read->found == STORE_WHOLE && read->identity.member_id == 0 &&
+	    read->len == 0)
+		local->lost_state = true;
 	local->raftio = raftio_new(local->world, local->conf.state_dir,
 	    &local->state, &read->identity, read->generation,
-	    read->found == STORE_WHOLE ? read->body : NULL, read->len,
-	    local->raft_callbacks, local->raft_arg, errmsg);
+	    read->found == STORE_WHOLE && !local->lost_state ? read->body :
+							       NULL,
+	    read->len, local->raft_callbacks, local->raft_arg, errmsg);
 	if (local->raftio == NULL)
 		return -1;
 	local->log_at_start = raft_last_index(raftio_raft(local->raftio));
@@ -124,4 +129,24 @@ local_lose_state(struct local *local, char *errmsg)
 	local->log_at_start = 0;
 	raftio_promise(local->raftio, promise);
 	return 0;
+}
+
+int
+local_enter_generation(struct local *local, uint64_t generation, char *errmsg)
+{
+	struct store_identity identity;
+	uint64_t store_generation;
+	const int result = raftio_store_successor(local->raftio, generation,
+	    &identity, errmsg);
+
+	if (result != 0)
+		return result;
+	store_generation = raftio_store_generation(local->raftio);
+	raftio_free(local->raftio);
+	local->raftio = raftio_new(local->world, local->conf.state_dir,
+	    &local->state, &identity, store_generation, NULL, 0,
+	    local->raft_callbacks, local->raft_arg, errmsg);
+	local->lost_state = true;
+	local->log_at_start = 0;
+	return local->raftio != NULL ? 0 : -1;
 }

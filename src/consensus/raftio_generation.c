@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/sites.h"
 #include "lib/log.h"
 #include "raftio_internal.h"
 
@@ -76,9 +77,14 @@ say_superseded(struct raftio *raftio)
 	    "cluster continued without this node after \"failoverctl "
 	    "force-quorum\"",
 	    ull(raftio->identity.generation), ull(raftio->superseded_by));
-	log_error("raft", "%s. PostgreSQL is stopped on this node, and its "
-	    "data is kept. To bring this node back, run \"failoverctl "
-	    "clone-standby\" on a current member.", raftio->halted);
+	if (sites_in_effect(raftio->state))
+		log_warning("raft", "%s. PostgreSQL is stopped on this node, "
+		    "which then rejoins with a new member ID.", raftio->halted);
+	else
+		log_error("raft", "%s. PostgreSQL is stopped on this node, and "
+		    "its data is kept. To bring this node back, run "
+		    "\"failoverctl clone-standby\" on a current member.",
+		    raftio->halted);
 }
 
 void
@@ -103,6 +109,30 @@ raftio_supersede(struct raftio *raftio, uint64_t generation)
 	}
 	/* Once more if the disk has refused it. */
 	raftio_wake(raftio);
+}
+
+int
+raftio_store_successor(struct raftio *raftio, uint64_t generation,
+    struct store_identity *identity, char *errmsg)
+{
+	struct store_save_task *write = &raftio->write;
+
+	if (raftio->writing || raftio->stepping || raftio->closed) {
+		snprintf(errmsg, ERRMSG_MAX, "%s", raft_strerror(RAFT_E_BUSY));
+		return RAFT_E_BUSY;
+	}
+	*identity = raftio->identity;
+	identity->generation = generation;
+	identity->forced_by = identity->member_id = 0;
+	/* The epochs of another generation mean nothing in this one. */
+	identity->promise = identity->superseded_by = 0;
+	raftio_prepare_write(raftio, identity, NULL);
+	if (raftio->world->perform(raftio->world, &write->task) != 0) {
+		snprintf(errmsg, ERRMSG_MAX, "%s", write->task.errmsg);
+		return -1;
+	}
+	raftio->store_generation++;
+	return 0;
 }
 
 uint64_t
@@ -203,6 +233,8 @@ raftio_force(struct raftio *raftio, const struct command *command,
 	if (rc != 0)
 		goto out;
 	mine.generation = command->u.generation.generation;
+	mine.forced_by = command->type == CMD_SITE_GENERATION ?
+	    mine.member_id : 0;
 	mine.promise = raftio->promise_wanted;
 	rc = raftio_store(raftio, &mine, forced, errmsg);
 	if (rc != 0)

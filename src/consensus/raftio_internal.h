@@ -185,5 +185,8 @@ void	raftio_notify(struct raftio *raftio);
 void	raftio_store_superseded(struct raftio *raftio);
 /* Started with a store that says so: shows its state, and does no more. */
 void	raftio_begin_superseded(struct raftio *raftio);
+/* Fills in raftio->write.  raft is NULL for a node that has no member id. */
+struct task *raftio_prepare_write(struct raftio *raftio,
+	    const struct store_identity *identity, const struct raft *raft);
 
 #endif

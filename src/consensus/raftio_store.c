@@ -29,8 +29,8 @@ save(struct task *task)
 	    write->body, write->len, task->errmsg);
 }
 
-static struct task *
-prepare_write(struct raftio *raftio, const struct store_identity *identity,
+struct task *
+raftio_prepare_write(struct raftio *raftio, const struct store_identity *identity,
     const struct raft *raft)
 {
 	struct store_save_task *write = &raftio->write;
@@ -38,7 +38,8 @@ prepare_write(struct raftio *raftio, const struct store_identity *identity,
 
 	assert(!raftio->writing);
 	buf_init(&buf, raftio->image, sizeof(raftio->image));
-	raft_encode(raft, &buf);
+	if (raft != NULL)
+		raft_encode(raft, &buf);
 	assert(!buf.failed);
 	write->task.kind = TASK_SAVE_STORE;
 	write->task.run = save;
@@ -114,7 +115,7 @@ after_write(struct task *task)
 void
 raftio_start_write(struct raftio *raftio)
 {
-	struct task *task = prepare_write(raftio, &raftio->identity,
+	struct task *task = raftio_prepare_write(raftio, &raftio->identity,
 	    &raftio->raft);
 
 	raftio->write.identity.promise = raftio->promise_wanted;
@@ -140,7 +141,7 @@ int
 raftio_store(struct raftio *raftio, const struct store_identity *identity,
     const struct raft *raft, char *errmsg)
 {
-	struct task *task = prepare_write(raftio, identity, raft);
+	struct task *task = raftio_prepare_write(raftio, identity, raft);
 
 	if (raftio->world->perform(raftio->world, task) != 0) {
 		snprintf(errmsg, ERRMSG_MAX, "%s", task->errmsg);

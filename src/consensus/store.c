@@ -13,6 +13,7 @@
  *	4	format version
  *	8	length of the whole file
  *	8	store generation, equal to N
+ *	4	only in version 2: forced_by of the identity
  *	...	identity, then the body as u32 length and bytes
  * The first three fields stay where they are in every version, so that a
  * file of a newer program is told from a damaged one.
@@ -38,8 +39,9 @@
 #define CRC_END		12	/* the checksum covers what follows it */
 #define FIXED_LEN	32	/* up to the identity */
 #define STORE_VERSION	1
+#define FORCED_VERSION	2	/* has forced_by before the identity */
 /* The most that stands before the body, its length included. */
-#define HEAD_MAX	(FIXED_LEN + 16 + 8 + 4 + 8 + 8 + 2 * (2 + NAME_MAX_LEN) + 4)
+#define HEAD_MAX	(FIXED_LEN + 4 + 16 + 8 + 4 + 8 + 8 + 2 * (2 + NAME_MAX_LEN) + 4)
 
 #define WITNESS		"incarnation"
 #define TMP_SUFFIX	".tmp"	/* of file_write() */
@@ -73,9 +75,12 @@ put_head(struct buf *buf, const struct store_identity *identity,
 
 	buf_put_bytes(buf, STORE_MAGIC, MAGIC_LEN);
 	buf_put_u32(buf, 0);
-	buf_put_u32(buf, STORE_VERSION);
+	buf_put_u32(buf, identity->forced_by != 0 ? FORCED_VERSION :
+	    STORE_VERSION);
 	buf_put_u64(buf, 0);
 	buf_put_u64(buf, store_generation);
+	if (identity->forced_by != 0)
+		buf_put_u32(buf, identity->forced_by);
 	codec_write(buf, format_identity, identity);
 	buf_put_u32(buf, (uint32_t)body_len);
 	if (buf->failed)
@@ -366,7 +371,7 @@ out:
 
 static int
 check_head(struct reader *reader, const char *path, uint64_t generation,
-    char *errmsg)
+    uint32_t *forced_by, char *errmsg)
 {
 	uint64_t length, written_as;
 	uint32_t crc, found, version;
@@ -388,11 +393,12 @@ check_head(struct reader *reader, const char *path, uint64_t generation,
 		    "but the calculated checksum is %08x", path, crc, found);
 		return 1;
 	}
-	if (version != STORE_VERSION)
+	if (version != STORE_VERSION && version != FORCED_VERSION)
 		return fail(errmsg, "\"%s\" has format version %u, but this "
-		    "failoverd reads version %d. Install the failoverd release "
-		    "that wrote the file, or a newer release.", path, version,
-		    STORE_VERSION);
+		    "failoverd reads versions up to %d. Install the failoverd "
+		    "release that wrote the file, or a newer release.", path,
+		    version, FORCED_VERSION);
+	*forced_by = version == FORCED_VERSION ? reader_get_u32(reader) : 0;
 	if (length != reader->size) {
 		fail(errmsg, "\"%s\" is damaged: it was written with %llu "
 		    "bytes but now has %zu", path, (unsigned long long)length,
@@ -418,7 +424,8 @@ parse_file(const char *path, uint64_t generation, void *body, size_t len,
 	int rc;
 
 	reader_init(&reader, body, len);
-	rc = check_head(&reader, path, generation, errmsg);
+	rc = check_head(&reader, path, generation, &identity->forced_by,
+	    errmsg);
 	if (rc != 0)
 		return rc;
 	format_identity(&(struct codec){ .reader = &reader }, identity);

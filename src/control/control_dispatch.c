@@ -14,6 +14,7 @@
 #include "control_pending.h"
 #include "lib/log.h"
 #include "net/control.h"
+#include "sites/control_sites.h"
 #include "status/status.h"
 
 typedef void command_fn(struct request *r);
@@ -102,6 +103,8 @@ static const struct {
 	{ "restore", control_restore, true, true },
 	{ "restore-losses", control_restore_losses, true, true },
 	{ "force-quorum", control_force_quorum, false, true },
+	{ "force-look", control_force_look, false, false },
+	{ "force-run", control_force_run, false, true },
 };
 
 const char *

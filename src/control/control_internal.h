@@ -81,6 +81,8 @@ bool	request_release(struct request *r);
 /* An argument of the request; "" or false when it is missing. */
 const char *request_text_arg(const struct request *r, const char *key);
 bool	request_flag_arg(const struct request *r, const char *key);
+/* Returns the member that "node" names, or else the one that was asked. */
+const struct member *request_member(const struct request *r);
 /* Whether the client is of this node and waits for the end of the work. */
 bool	request_awaits_end(const struct request *r);
 void	request_new_command(struct command *command, uint8_t type);

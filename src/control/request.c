@@ -21,6 +21,17 @@ request_flag_arg(const struct request *r, const char *key)
 	return json_is_true(json_object_get(r->args, key));
 }
 
+const struct member *
+request_member(const struct request *r)
+{
+	const char *node = request_text_arg(r, "node");
+
+	if (node[0] == '\0')
+		node = r->remote_node[0] != '\0' ? r->remote_node :
+						   r->local->conf.node;
+	return state_member_named(&r->local->state, node);
+}
+
 bool
 request_awaits_end(const struct request *r)
 {

@@ -247,6 +247,8 @@ static void do_serve(struct execute *ex, const char *why)
     { (void)why; primary_turn(ex); }
 static void do_judge_rewind(struct execute *ex, const char *why)
     { (void)why; rewind_judge(ex); }
+static void do_find_late(struct execute *ex, const char *why)
+    { (void)why; late_search(ex); }
 static void do_rewind(struct execute *ex, const char *why)
     { (void)why; wal_check_forget(ex->server); rewind_begin(ex); }
 static void do_clone(struct execute *ex, const char *why)
@@ -285,6 +287,7 @@ static void (*const steps[STEP_COUNT])(struct execute *, const char *why) = {
 	[STEP_SERVE] = do_serve,
 	[STEP_CONFIGURE] = do_configure,
 	[STEP_FOLLOW] = do_follow,
+	[STEP_FIND_LATE_COMMITS] = do_find_late,
 	[STEP_RENEW] = do_wait,
 	[STEP_REWIND] = do_rewind,
 	[STEP_JUDGE_REWIND] = do_judge_rewind,
@@ -541,6 +544,21 @@ execute_forget(struct execute *ex)
 	archive_forget(ex);
 	start_forget(ex);
 	primary_forget(ex);
+}
+
+void
+execute_forget_epochs(struct execute *ex)
+{
+	struct server *server = ex->server;
+
+	memset(&server->seal, 0, sizeof(server->seal));
+	memset(&server->promote, 0, sizeof(server->promote));
+	memset(&server->wal.end, 0, sizeof(server->wal.end));
+	memset(&server->wal.primary_flush, 0,
+	    sizeof(server->wal.primary_flush));
+	server->wal.went_back = false;
+	server->released_epoch = server->released_index = 0;
+	server->armed_epoch = 0;
 }
 
 void

@@ -92,6 +92,8 @@ struct execute {
 	struct in_force in_force;
 	struct checkpoint_run checkpoint;
 	struct history_cache history;
+	/* the verdict on this node's late commits; see execute_late.c */
+	struct report_site late;
 	/* false forces a reread of the markers */
 	bool markers_known;
 

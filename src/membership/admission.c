@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/json_text.h"
 #include "membership/guests.h"
 
 struct admission {
@@ -114,6 +115,15 @@ take_address(const json_t *request, const char *key,
 	    sizeof(host), port, sizeof(port), errmsg);
 }
 
+static void
+take_site(const struct job *job, char site[NAME_MAX_LEN + 1])
+{
+	json_t *args = json_loads(job->args, 0, NULL);
+
+	snprintf(site, NAME_MAX_LEN + 1, "%s", json_text(args, "site"));
+	json_decref(args);
+}
+
 void
 admission_ask(const struct certificate *signer, const struct job *job,
     const json_t *request, admission_done_fn *done, void *arg)
@@ -131,6 +141,7 @@ admission_ask(const struct certificate *signer, const struct job *job,
 		.arg = arg,
 		.member.has_data = !job->witness };
 	memcpy(a->member.name, job->name, sizeof(a->member.name));
+	take_site(job, a->member.site);
 	if (take_address(request, "advertise", a->member.address, errmsg) !=
 		0 ||
 	    (!job->witness &&

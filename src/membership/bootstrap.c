@@ -533,6 +533,7 @@ fill_bootstrap(const struct found *f, struct command *command,
 	if (f->source.observe)
 		first->phase = MEMBER_WATCHED;
 	memcpy(first->name, f->conf.node, sizeof(first->name));
+	memcpy(first->site, f->source.site, sizeof(first->site));
 	memcpy(first->address, f->conf.advertise, sizeof(first->address));
 	memcpy(first->pg_address, f->conf.pg_advertise,
 	    sizeof(first->pg_address));

@@ -262,6 +262,7 @@ on_up(void *arg, const struct peer_hello *hello)
 	link->agent_start = hello->agent_start;
 	memcpy(link->key_hash, hello->key_hash, KEY_HASH_LEN);
 	link->lost = hello->lost;
+	link->has_generation = hello->generation != 0;
 	link->up_since = local->now;
 	standing_heard(local, hello->member_id, hello->agent_start,
 	    hello->store_generation);
@@ -329,10 +330,23 @@ on_generation(void *arg, const struct peer_hello *hello,
 	struct local *local = links->local;
 	const struct member *member = state_member_named(&local->state,
 	    hello->node);
+	const uint64_t own = raftio_identity(local->raftio)->generation;
 
-	if (member == NULL || !state_key_is_known(member, key_hash))
+	/* A node that knows no members trusts any certificate from the CA. */
+	if (local->state.member_count == 0 &&
+	    (local->lost_state ||
+		raftio_identity(local->raftio)->forced_by != 0)) {
+		if (hello->generation > links->next_generation)
+			links->next_generation = hello->generation;
+	} else if (member == NULL || !state_key_is_known(member, key_hash))
 		return;
-	raftio_supersede(local->raftio, hello->generation);
+	else if (hello->generation == own) {
+		memcpy(local->rival.node, hello->node,
+		    sizeof(local->rival.node));
+		local->rival.heard = local_clock(local);
+		return;
+	} else
+		raftio_supersede(local->raftio, hello->generation);
 	local_ask_turn(local, TURN_CHANGE);
 }
 
@@ -344,8 +358,10 @@ on_down(void *arg, const char *node, const char *reason)
 	struct agent_link *link = links_find(local, node);
 
 	log_info("link", "%s is disconnected: %s", node, reason);
-	if (link != NULL)
+	if (link != NULL) {
+		standing_link_ended(local, link);
 		*link = local->links[--local->link_count];
+	}
 	if (links->callbacks != NULL)
 		links->callbacks->down(links->arg, node);
 	local_ask_turn(local, TURN_CHANGE);
@@ -384,6 +400,7 @@ links_make_hello(const struct local *local, struct peer_hello *hello)
 	memcpy(hello->cluster_id, identity->cluster_id,
 	    sizeof(hello->cluster_id));
 	hello->generation = identity->generation;
+	hello->forced_by = identity->forced_by;
 	hello->level = local->world->level;
 	hello->member_id = identity->member_id;
 	hello->agent_start = local->start_ns;

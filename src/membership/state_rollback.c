@@ -114,11 +114,38 @@ standing_heard(struct local *local, uint32_t member_id, uint64_t agent_start,
 	if (heard->member_id != member_id) {
 		heard->generation = 0;
 		heard->wal.value = 0;
+		heard->last_frame = monotime_never();
 	}
 	heard->member_id = member_id;
 	heard->agent_start = agent_start;
 	if (generation > heard->generation)
 		heard->generation = generation;
+}
+
+void
+standing_link_ended(struct local *local, const struct agent_link *link)
+{
+	unsigned i;
+
+	for (i = 0; i < MEMBERS_MAX && link->member_id != 0; i++)
+		if (local->stores[i].member_id == link->member_id &&
+		    monotime_before(local->stores[i].last_frame,
+		    link->last_frame))
+			local->stores[i].last_frame = link->last_frame;
+}
+
+monotime_t
+standing_last_frame(const struct local *local, uint32_t member_id)
+{
+	const struct heard_store *heard = store_of(local, member_id);
+	monotime_t last = heard != NULL ? heard->last_frame : monotime_never();
+	unsigned i;
+
+	for (i = 0; i < local->link_count; i++)
+		if (local->links[i].member_id == member_id &&
+		    monotime_before(last, local->links[i].last_frame))
+			last = local->links[i].last_frame;
+	return last;
 }
 
 void
@@ -182,6 +209,16 @@ standing_speak(struct standing *standing)
 	tell(standing, true);
 }
 
+void
+standing_start_anew(struct standing *standing)
+{
+	standing->links->current_since = monotime_never();
+	standing->links->follows = false;
+	standing->callbacks->forget(standing->arg);
+	links_set_targets(standing->links);
+	links_drop_all(standing->local, "this node needs a new member ID");
+}
+
 /* As with a damaged store, but found out while running. */
 static void
 give_up(struct standing *standing)
@@ -200,11 +237,7 @@ give_up(struct standing *standing)
 		log_error("store", "%s", errmsg);
 		abort();	/* without a store there is nothing to do */
 	}
-	standing->links->current_since = monotime_never();
-	standing->links->follows = false;
-	standing->callbacks->forget(standing->arg);
-	links_set_targets(standing->links);
-	links_drop_all(local, "this node needs a new member ID");
+	standing_start_anew(standing);
 }
 
 void

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "core/member_identity.h"
+#include "core/mutant.h"
+#include "core/sites.h"
 #include "lib/log.h"
 #include "membership/state_rollback.h"
 #include "net/wire.h"
@@ -26,6 +28,7 @@ send_welcome(struct local *local, const struct member *member)
 	memcpy(welcome.cluster_id, identity->cluster_id,
 	    sizeof(welcome.cluster_id));
 	welcome.generation = identity->generation;
+	welcome.forced_by = identity->forced_by;
 	welcome.member_id = member->id;
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_welcome(&buf, &welcome);
@@ -50,7 +53,10 @@ renew(struct local *local, struct agent_link *link, const struct member *member)
 	command.u.renew.member_id = member->id;
 	command.u.renew.agent_start = link->agent_start;
 	snprintf(command.why, sizeof(command.why),
-	    "%s has lost its agent state and is added again as a new member",
+	    sites_awaits_identity(&local->state, member) ?
+		"%s has heard of force-quorum and gets a new member ID" :
+		"%s has lost its agent state and is added again as a new "
+		"member",
 	    member->name);
 	raftio_propose(local->raftio, &command, NULL, NULL);
 }
@@ -106,6 +112,20 @@ look_at_link(const struct welcomer *welcomer, struct agent_link *link,
 	}
 }
 
+/*
+ * A node of another site that has lost its state may have been forced before.
+ * As a member, it would end this site's wait although it knows nothing.
+ */
+static bool
+could_end_wait(const struct local *local, const struct agent_link *link,
+    const struct member *member)
+{
+	return !link->has_generation && local_waits_for_site(local) &&
+	    !site_has(member->site,
+		state_member(&local->state, local_self(local))) &&
+	    !RULE_OFF("waiting-admits-nobody");
+}
+
 void
 welcome_members(const struct welcomer *welcomer)
 {
@@ -117,7 +137,7 @@ welcome_members(const struct welcomer *welcomer)
 		struct agent_link *link = &local->links[i];
 
 		member = state_member_named(&local->state, link->node);
-		if (member != NULL)
+		if (member != NULL && !could_end_wait(local, link, member))
 			look_at_link(welcomer, link, member);
 	}
 }
@@ -139,6 +159,7 @@ take_welcome(struct links *links, const char *from,
 	memcpy(identity.cluster_id, welcome->cluster_id,
 	    sizeof(identity.cluster_id));
 	identity.generation = welcome->generation;
+	identity.forced_by = welcome->forced_by;
 	identity.member_id = welcome->member_id;
 	memcpy(identity.cluster, local->conf.cluster, sizeof(identity.cluster));
 	memcpy(identity.node, local->conf.node, sizeof(identity.node));

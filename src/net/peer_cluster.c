@@ -19,6 +19,15 @@ is_zero(const uint8_t id[16])
 	return memcmp(id, zero, sizeof(zero)) == 0;
 }
 
+/* Returns true if force-quorum has started this generation in two places. */
+static bool
+is_rival(const struct peer_hello *own, const struct peer_hello *hello)
+{
+	return hello->generation == own->generation && own->forced_by != 0 &&
+	    hello->forced_by != 0 && hello->forced_by != own->forced_by &&
+	    !RULE_OFF("rival-refused");
+}
+
 int
 peer_judge_cluster(const struct peer_hello *own, const struct peer_hello *hello,
     char *errmsg)
@@ -44,10 +53,20 @@ peer_judge_cluster(const struct peer_hello *own, const struct peer_hello *hello,
 		snprintf(errmsg, ERRMSG_MAX,
 		    "node \"%s\" is in generation %llu of this cluster, but "
 		    "node \"%s\" is in generation %llu; after \"failoverctl "
-		    "force-quorum\", the members of the older generation must "
-		    "be removed and cloned again",
+		    "force-quorum\", the members of the older generation %s",
 		    hello->node, (unsigned long long)hello->generation,
-		    own->node, (unsigned long long)own->generation);
+		    own->node, (unsigned long long)own->generation,
+		    own->forced_by != 0 || hello->forced_by != 0 || own->lost ||
+			    hello->lost ?
+			"rejoin with a new member ID" :
+			"must be removed and cloned again");
+		return -1;
+	}
+	if (is_rival(own, hello)) {
+		snprintf(errmsg, ERRMSG_MAX,
+		    "\"failoverctl force-quorum\" was run both on the side of "
+		    "node \"%s\" and on the side of node \"%s\"",
+		    hello->node, own->node);
 		return -1;
 	}
 	return 0;
@@ -59,5 +78,5 @@ peer_is_other_generation(const struct peer_hello *own,
 {
 	return !is_zero(own->cluster_id) &&
 	    memcmp(hello->cluster_id, own->cluster_id, 16) == 0 &&
-	    hello->generation != own->generation;
+	    (hello->generation != own->generation || is_rival(own, hello));
 }

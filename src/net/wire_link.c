@@ -11,18 +11,36 @@
 
 #include "core/codec.h"
 
-#define HELLO_VERSION	1u
-#define WELCOME_VERSION	1u
 #define SECRET_VERSION	1u
 #define PING_VERSION	1u
 #define STORE_VERSION	1u
+#define SITE_VERSION	1u
+#define FORCED_VERSION	2u	/* of hello and welcome */
+
+/*
+ * Version 2 of hello and welcome begins with forced_by.  It is written only if
+ * that is set, and then every member runs a program that can read it.
+ */
+static void
+format_forced_by(struct codec *codec, uint32_t *forced_by)
+{
+	uint8_t version = codec->reader == NULL && *forced_by != 0 ?
+	    FORCED_VERSION : 1;
+
+	codec_u8(codec, &version);
+	if (version == FORCED_VERSION)
+		codec_u32(codec, forced_by);
+	else if (codec->reader != NULL)
+		*forced_by = 0;
+	codec_expect(codec, version == (*forced_by != 0 ? FORCED_VERSION : 1));
+}
 
 static void
 format_hello(struct codec *codec, void *value)
 {
 	struct peer_hello *hello = value;
 
-	codec_version(codec, HELLO_VERSION);
+	format_forced_by(codec, &hello->forced_by);
 	codec_string(codec, hello->node, sizeof(hello->node));
 	codec_string(codec, hello->cluster, sizeof(hello->cluster));
 	codec_bytes(codec, hello->cluster_id, sizeof(hello->cluster_id));
@@ -52,7 +70,7 @@ format_welcome(struct codec *codec, void *value)
 {
 	struct wire_welcome *welcome = value;
 
-	codec_version(codec, WELCOME_VERSION);
+	format_forced_by(codec, &welcome->forced_by);
 	codec_bytes(codec, welcome->cluster_id, sizeof(welcome->cluster_id));
 	codec_u64(codec, &welcome->generation);
 	codec_u32(codec, &welcome->member_id);
@@ -123,6 +141,29 @@ int
 wire_get_ping(struct reader *reader, struct wire_ping *ping)
 {
 	return codec_read(reader, format_ping, ping, sizeof(*ping));
+}
+
+static void
+format_site_wait(struct codec *codec, void *value)
+{
+	struct wire_site *site = value;
+
+	codec_version(codec, SITE_VERSION);
+	codec_bool(codec, &site->is_answer);
+	codec_i64(codec, &site->stamp_ns);
+	codec_u32(codec, &site->age_ms);
+}
+
+void
+wire_put_site_wait(struct buf *buf, const struct wire_site *site)
+{
+	codec_write(buf, format_site_wait, site);
+}
+
+int
+wire_get_site_wait(struct reader *reader, struct wire_site *site)
+{
+	return codec_read(reader, format_site_wait, site, sizeof(*site));
 }
 
 static void

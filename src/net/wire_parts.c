@@ -47,6 +47,14 @@ format_health(struct codec *codec, struct report_health *health)
 }
 
 static void
+format_site(struct codec *codec, struct report_site *site)
+{
+	codec_u32(codec, &site->round_trip_us);
+	codec_enum(codec, &site->late, LATE_COMMITS_HELD);
+	codec_u64(codec, &site->late_commits);
+}
+
+static void
 format_stall(struct codec *codec, struct report_stall *stall)
 {
 	codec_bool(codec, &stall->lease_ran_out);

@@ -13,6 +13,7 @@
 #include "core/copies.h"
 #include "core/liveness.h"
 #include "core/reach.h"
+#include "core/sites.h"
 #include "core/tags.h"
 #include "lib/json_text.h"
 
@@ -80,7 +81,7 @@ explain_tags(const struct local *local, const struct member *member,
     const struct report *r, struct trace *trace)
 {
 	const struct state *state = &local->state;
-	const char *upstream = state_name(member->upstream_id, state);
+	const char *upstream = state_name(tag_wanted_upstream(member), state);
 	char text[TAG_TEXT_MAX];
 	int64_t value;
 	unsigned tag;
@@ -94,6 +95,9 @@ explain_tags(const struct local *local, const struct member *member,
 	}
 	if (member->id == state_reign(state)->primary_id)
 		return;
+	if (member->site_upstream_id != 0)
+		trace_add(trace, "  its upstream is %s, so that WAL is sent to "
+		    "site %s only once", upstream, member->site);
 	if (!tag_may_acknowledge(member))
 		trace_add(trace, "  this node is never a synchronous standby, "
 		    "because it is tagged %s",
@@ -103,10 +107,13 @@ explain_tags(const struct local *local, const struct member *member,
 		trace_add(trace, "  this node is not a synchronous standby, "
 		    "because it streams from %s instead of the primary",
 		    upstream);
+	else if (!sites_prefer_to_list(state, member))
+		trace_add(trace, "  sync_site is remote, so commits wait for "
+		    "this node only as a fallback");
 	else if (r->replay_paused)
 		trace_add(trace, "  replay is paused, so this node is a "
 		    "synchronous standby only if there are too few others");
-	if (member->upstream_id == 0 || member->direct == DIRECT_NOT)
+	if (tag_wanted_upstream(member) == 0 || member->direct == DIRECT_NOT)
 		return;
 	trace_add(trace, member->direct == DIRECT_NEEDED ?
 	    "  this node streams from the primary, not from %s, because "

@@ -165,6 +165,15 @@ uri_json(const struct state *state, const json_t *status)
 	return uri;
 }
 
+static void
+add_sites(struct status *s, json_t *data)
+{
+	status_warn_of_sites(s);
+	json_object_set_new(data, "sites", status_sites_json(s));
+	json_object_set_new(data, "sync_site", json_string(settings_line_named(
+	    &s->state->settings, SETTING_SYNC_SITE)));
+}
+
 /* What this node can see without a coordinator: itself. */
 static const struct view *
 own_view(const struct control_parts *parts)
@@ -203,6 +212,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 		json_array_append_new(nodes, status_node_json(&s,
 		    &state->members[i]));
 	status_warn_of_cluster(&s);
+	add_sites(&s, data);
 	json_object_set_new(data, "observed", status_watch_json(&s));
 	json_object_set_new(data, "archive", state->watch.on ? json_null() :
 	    status_archive_json(&s));

@@ -5,6 +5,7 @@
 #ifndef FAILOVERD_STATUS_INTERNAL_H
 #define FAILOVERD_STATUS_INTERNAL_H
 
+#include "core/decide.h"
 #include "core/view.h"
 #include "status/status.h"
 
@@ -59,6 +60,19 @@ void status_warn_of_haproxy(struct status *s);
  */
 json_t *status_node_json(struct status *s, const struct member *member);
 
+/* ---- status_sites.c ---- */
+/*
+ * Returns the array "sites", which is empty unless every member has a site.  Warns
+ * about each site whose loss would stop writes.
+ */
+json_t *status_sites_json(struct status *s);
+
+/* ---- status_warn_sites.c ---- */
+void status_warn_of_sites(struct status *s);
+/* Returns true if other warnings about the member should be omitted. */
+bool status_warn_of_given_up(struct status *s, const struct member *member,
+    const struct hearing *hearing);
+
 /* ---- status_warn_node.c ---- */
 /*
  * Adds the warnings about a member.  hearing is NULL if the member has never
@@ -101,6 +115,9 @@ void status_warn_of_cluster(struct status *s);
 /* ---- status_warn_failover.c ---- */
 /* Only the coordinator of a cluster that is not observed may call this. */
 void status_warn_of_failover(struct status *s);
+/* Returns true if roles are changing, so that a forecast will soon be outdated. */
+bool status_is_changing(const struct status *s,
+    const struct decide_input *input);
 
 /* ---- status_warn_wal.c ---- */
 /*

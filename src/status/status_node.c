@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/lag.h"
+#include "core/late_commits.h"
 #include "core/liveness.h"
 #include "core/rejoin_phase.h"
 #include "core/tags.h"
@@ -63,6 +64,8 @@ state_word(const struct status *s, const struct member *member,
 
 	if (!member->has_data)
 		return "running";
+	if (r->pg_state == PG_RUNNING && late_commits_are_held(member, r))
+		return "read-only";
 	if (r->order_result == ORDER_FAILED)
 		return "failed";
 	switch (r->pg_state) {
@@ -363,6 +366,28 @@ add_heard(struct status *s, json_t *node, const struct member *member,
 	    r->message[0] != '\0' ? control_text(r->message) : json_null());
 }
 
+static void
+add_site(json_t *node, const struct member *member,
+    const struct hearing *hearing)
+{
+	const bool holds = hearing != NULL &&
+	    late_commits_are_held(member, &hearing->report);
+	const uint64_t count = holds ? hearing->report.more.site.late_commits :
+				       0;
+
+	json_object_set_new(node, "site",
+	    member->site[0] != '\0' ? json_string(member->site) : json_null());
+	json_object_set_new(node, "given_up", json_boolean(member->given_up));
+	json_object_set_new(node, "late_commits",
+	    count == COMMITS_UNCOUNTED ||
+		    (member->given_up &&
+			(hearing == NULL ||
+			    hearing->report.more.site.late ==
+				LATE_COMMITS_UNKNOWN)) ?
+		json_null() :
+		json_integer((json_int_t)count));
+}
+
 json_t *
 status_node_json(struct status *s, const struct member *member)
 {
@@ -392,6 +417,7 @@ status_node_json(struct status *s, const struct member *member)
 	json_object_set_new(node, "incarnation",
 	    json_integer(member->incarnation));
 	json_object_set_new(node, "voter", json_boolean(member->voter));
+	add_site(node, member, hearing);
 	if (hearing == NULL)
 		add_unheard(node,
 		    s->stale && status_has_link(s->local, member));

@@ -10,6 +10,7 @@
 #include "core/copies.h"
 #include "core/liveness.h"
 #include "core/primary_health.h"
+#include "core/sites.h"
 #include "core/tags.h"
 #include "membership/membership.h"
 
@@ -42,6 +43,7 @@ static void
 warn_of_voters(struct status *s)
 {
 	uint32_t i, ready = 0, voters = 0, wanted;
+	struct decide_input input;
 
 	for (i = 0; i < s->state->member_count; i++) {
 		if (s->state->members[i].phase >= MEMBER_READY &&
@@ -52,6 +54,10 @@ warn_of_voters(struct status *s)
 	}
 	wanted = ready > VOTERS_MAX ? VOTERS_MAX : ready;
 	wanted -= wanted % 2 == 0 && wanted > 0 ? 1 : 0;
+	if (sites_in_effect(s->state)) {
+		coordinator_input(s->parts->coordinator, &input);
+		wanted = decide_voters_for_sites(&input);
+	}
 	if (voters < wanted)
 		status_warn_if_late(s, progress_of_voters(s), true, NULL,
 		    "only %u of %u voters so far%s", voters, wanted,

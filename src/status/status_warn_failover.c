@@ -59,6 +59,12 @@ is_settling(const struct decide_input *input)
 	return is_recent(input, input->phase_since);
 }
 
+bool
+status_is_changing(const struct status *s, const struct decide_input *input)
+{
+	return is_in_transition(s) || is_settling(input);
+}
+
 /* Returns true if more voters are about to be added, which has its own warning. */
 static bool
 awaits_voters(const struct decide_input *input)

@@ -373,7 +373,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 	if (member->id != s->reign->primary_id &&
 	    (member->maintenance_us != 0 || is_restarted(s->state, member)))
 		return;
-	if (warn_of_silence(s, member, hearing, node))
+	if (status_warn_of_given_up(s, member, hearing) ||
+	    warn_of_silence(s, member, hearing, node))
 		return;
 	if (hearing->report.watchdog_missing)
 		status_warn(s, true, NULL,

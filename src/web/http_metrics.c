@@ -14,10 +14,12 @@
 #include "core/backup_outcome.h"
 #include "core/copies.h"
 #include "core/lag.h"
+#include "core/sites.h"
 #include "execute/archiver.h"
 #include "execute/execute.h"
 #include "execute/lease_client.h"
 #include "lib/agent_parts.h"
+#include "lib/json_text.h"
 #include "membership/membership.h"
 #include "postgres/disks.h"
 #include "status/curves_keep.h"
@@ -417,6 +419,42 @@ put_cluster(FILE *out, const struct coordinator *coordinator)
 	}
 }
 
+static void
+put_own_site(FILE *out, const struct local *local)
+{
+	const struct member *self = state_member(&local->state,
+	    local_self(local));
+
+	if (self == NULL || self->site[0] == '\0')
+		return;
+	family(out, "site_info", "gauge", "Always 1; the label is the site of "
+	    "this node");
+	/* No character of a site's name needs escaping. */
+	fprintf(out, "failoverd_site_info{site=\"%s\"} 1\n", self->site);
+	flag(out, "commits_wait_for_other_site", "1 if all synchronous "
+	    "standbys are in other sites than the primary",
+	    sites_list_is_remote(&local->state));
+}
+
+/* Writes one flag of the forecast for each site whose forecast is known. */
+static void
+put_site_losses(FILE *out, const json_t *sites, const char *name,
+    const char *help, const char *key)
+{
+	const json_t *site, *forecast;
+	size_t i;
+
+	if (json_array_size(sites) > 0)
+		family(out, name, "gauge", help);
+	json_array_foreach(sites, i, site) {
+		forecast = json_object_get(site, "if_lost");
+		if (json_is_boolean(json_object_get(forecast, key)))
+			fprintf(out, "failoverd_%s{site=\"%s\"} %d\n", name,
+			    json_text(site, "name"),
+			    json_is_true(json_object_get(forecast, key)));
+	}
+}
+
 /* The verdict of status, and what the curves of the page have. */
 static void
 put_verdict(FILE *out, const struct control_parts *parts)
@@ -432,6 +470,14 @@ put_verdict(FILE *out, const struct control_parts *parts)
 		gauge(out, "warnings", "Coordinator only: number of warnings "
 		    "in failoverctl status",
 		    (double)json_array_size(json_object_get(status, "warnings")));
+		put_site_losses(out, json_object_get(status, "sites"),
+		    "site_loss_stops_writes", "Coordinator only: 1 if writes "
+		    "would not resume by themselves after the loss of the site",
+		    "stops_writes");
+		put_site_losses(out, json_object_get(status, "sites"),
+		    "site_loss_loses_commits", "Coordinator only: 1 if the loss "
+		    "of the site could lose acknowledged commits",
+		    "loses_commits");
 		json_decref(status);
 	}
 	curve_keeper_no_commit(parts->curves, &now_ms, &peak_ms);
@@ -533,6 +579,7 @@ http_put_metrics(FILE *out, const struct control_parts *parts)
 	put_lease(out, parts->server);
 	put_consensus(out, parts->local);
 	put_cluster(out, parts->coordinator);
+	put_own_site(out, parts->local);
 	put_verdict(out, parts);
 	put_failover(out, parts->local);
 }

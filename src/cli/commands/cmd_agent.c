@@ -12,6 +12,7 @@
 #include "../cli.h"
 #include "../interrupt.h"
 #include "core/limits.h"
+#include "core/sites.h"
 #include "core/tags.h"
 #include "core/typed.h"
 #include "net/control.h"
@@ -295,7 +296,7 @@ cmd_set(struct cli *cli)
 	if (named && !cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
 	value = argument_split(word, key, sizeof(key));
-	is_tag = tag_find(key) < TAG_COUNT;
+	is_tag = tag_find(key) < TAG_COUNT || strcmp(key, SITE_TAG) == 0;
 	if (strcmp(key, "log_level") == 0)
 		value = typed_word(value, level, sizeof(level));
 	args = node_args(node);
@@ -317,6 +318,7 @@ complete_set(struct cli *cli)
 	if (strcmp(cli->options.argument[count - 1], "=") != 0) {
 		for (tag = 0; tag < TAG_COUNT; tag++)
 			puts(tag_name(tag));
+		puts(SITE_TAG);
 		complete_choices(cli, count == 1 ? "log_level|NODE" :
 		    "log_level");
 		return;
@@ -327,6 +329,8 @@ complete_set(struct cli *cli)
 		complete_choices(cli, "on|off");
 	else if (tag == TAG_UPSTREAM)
 		complete_choices(cli, "primary|NODE");
+	else if (strcmp(key, SITE_TAG) == 0)
+		complete_names(cli, "status", "sites");
 	else if (strcmp(key, "log_level") == 0)
 		complete_choices(cli, "error|warning|info|debug");
 }
@@ -364,6 +368,8 @@ const struct cli_command command_set = {
 	    "no_sync=on|off keeps commits from waiting for the node. "
 	    "upstream=NODE|primary chooses the node to stream from. "
 	    "apply_delay=TIME delays WAL replay. "
+	    "site=NAME says in which data centre the node is; see "
+	    "failover-sites(7). "
 	    "log_level=error|warning|info|debug lasts until the agent is "
 	    "restarted or reloads its configuration (SIGHUP).",
 	.args_min = 1,

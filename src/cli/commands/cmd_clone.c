@@ -402,6 +402,8 @@ ask_for_node(struct cli *cli, bool witness)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
 		    "command \"%s\" needs an argument: %s", cli->command->name,
 		    cli->command->usage);
+	if (!cli_check_site(cli))
+		return EXIT_USAGE_ERROR;
 	if (parse_target(cli_argument(cli, 1), &target, errmsg) == -1)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
 	if (choose_name(cli, &target, name, errmsg) == -1)
@@ -453,7 +455,7 @@ ask_for_node(struct cli *cli, bool witness)
 	if (fingerprint != NULL)
 		json_object_set_new(args, "accept_host_key",
 		    json_string(fingerprint));
-	return call(cli, &target, args, &answer);
+	return call(cli, &target, cli_add_site(cli, args), &answer);
 }
 
 static int
@@ -478,6 +480,7 @@ static const struct option_rule clone_standby_options[] = {
 	    "port: 7432)" },
 	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
 	    .help = "set a key in the standby's failoverd.conf" },
+	{ "--site", "NAME", .help = "the site of the standby" },
 	{ "--replace-node",
 	    .help = "replace a permanently lost member of the same name" },
 	{ "--cancel", "JOB",
@@ -539,6 +542,7 @@ static const struct option_rule add_witness_options[] = {
 	    "port: 7432)" },
 	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
 	    .help = "set a key in the witness's failoverd.conf" },
+	{ "--site", "NAME", .help = "the site of the witness" },
 	{ "--replace-node",
 	    .help = "replace a permanently lost member of the same name" },
 	{ "--cancel", "JOB",

@@ -29,8 +29,7 @@ say_changes(struct cli *cli, struct answer *answer)
 		    json_string_value(json_object_get(change, "name")),
 		    json_string_value(json_object_get(change, "from")),
 		    json_string_value(json_object_get(change, "to")));
-	answer_clear(answer);
-	return EXIT_DONE;
+	return cli_finish(cli, answer);
 }
 
 /* "detect 2s" and "detect = 2s", as others write it. */

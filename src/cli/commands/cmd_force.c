@@ -28,7 +28,7 @@ cmd_force_quorum(struct cli *cli)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Add --yes --cluster "
 		    "NAME to confirm, or --dry-run to see which members would "
 		    "be abandoned.",
-		    "\"%s\" abandons members permanently and needs "
+		    "\"%s\" abandons members and needs "
 		    "confirmation, but there is no terminal to ask on", cmd);
 	if (cli_is_asking(cli)) {
 		if (cli_preview(cli, cmd, json_object(), &answer) == -1)
@@ -40,8 +40,8 @@ cmd_force_quorum(struct cli *cli)
 			    "not confirmed, nothing was changed");
 		name = typed_word(typed, word, sizeof(word));
 	}
-	cli_call(cli, cmd, json_pack("{s:s}", "cluster", name), "status",
-	    &answer);
+	cli_call(cli, cmd, json_pack("{s:s,s:o*}", "cluster", name, "shown",
+	    cli_is_asking(cli) ? json_true() : NULL), "status", &answer);
 	return cli_finish_settled(cli, NULL, &answer);
 }
 
@@ -56,11 +56,12 @@ const struct cli_command command_force_quorum = {
 	.name = "force-quorum",
 	.run = cmd_force_quorum,
 	.usage = "[--cluster NAME] [--dry-run]",
-	.help = "continue with this node alone, after a disaster",
+	.help = "continue without a majority, after a disaster",
 	.about = "Run this on a surviving node after a majority of the agents "
 	    "has been lost. It shows which members will be abandoned and asks "
 	    "for the name of the cluster; without a terminal, --yes and "
-	    "--cluster are required. Acknowledged commits may be lost, and an "
-	    "abandoned member can only be added back with clone-standby.",
+	    "--cluster are required. Acknowledged commits may be lost. In a "
+	    "cluster with sites, the abandoned members rejoin by themselves. "
+	    "Otherwise they can only be added back with clone-standby.",
 	.options = force_quorum_options,
 };

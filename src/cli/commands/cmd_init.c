@@ -435,7 +435,7 @@ request_args(const struct init *init, json_t *settings)
 		    control_text(cli_value(cli, "--to")));
 	if (cli_has(cli, "--external-ca"))
 		json_object_set_new(args, "external_ca", json_true());
-	return args;
+	return cli_add_site(cli, args);
 }
 
 /*
@@ -698,6 +698,10 @@ cmd_init(struct cli *cli)
 
 	if (settings == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
+	if (!cli_check_site(cli)) {
+		json_decref(settings);
+		return EXIT_USAGE_ERROR;
+	}
 	if (check_options(&init) == -1) {
 		json_decref(settings);
 		json_decref(init.repository);
@@ -758,6 +762,7 @@ static const struct option_rule init_options[] = {
 	    .help = "set a key in this node's failoverd.conf" },
 	{ "--set", "SETTING=VALUE", .kind = VALUE_PAIR, .repeatable = true,
 	    .help = "set a cluster setting" },
+	{ "--site", "NAME", .help = "the site of this node" },
 	{ "--external-ca", .help = "use certificates from your own CA" },
 	{ "--from-backup", "end|immediate|TIME",
 	    .help = "restore a backup with clone_command, and recover to the "

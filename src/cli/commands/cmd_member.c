@@ -263,10 +263,10 @@ cmd_invite(struct cli *cli)
 	const char *name, *token;
 	struct answer answer;
 
-	if (!cli_node(cli, 1, &name))
+	if (!cli_node(cli, 1, &name) || !cli_check_site(cli))
 		return EXIT_USAGE_ERROR;
-	cli_call(cli, "invite", json_pack("{s:s,s:b}", "name", name != NULL ?
-	    name : "", "witness", cli_has(cli, "--witness")),
+	cli_call(cli, "invite", cli_add_site(cli, json_pack("{s:s,s:b}", "name",
+	    name != NULL ? name : "", "witness", cli_has(cli, "--witness"))),
 	    "events", &answer);
 	token = json_string_value(json_object_get(answer_data(&answer),
 	    "token"));
@@ -302,13 +302,14 @@ complete_rotate(struct cli *cli)
 static const struct option_rule invite_options[] = {
 	{ "--witness",
 	    .help = "add a witness, which votes but has no PostgreSQL" },
+	{ "--site", "NAME", .help = "the site of the new node" },
 	{ 0 }
 };
 
 const struct cli_command command_invite = {
 	.name = "invite",
 	.run = cmd_invite,
-	.usage = "[NAME] [--witness]",
+	.usage = "[NAME] [--witness] [--site NAME]",
 	.help = "print a token that lets a new host join without SSH",
 	.about = "The token can be used once, within an hour. On the new host, "
 	    "as the PostgreSQL user, save it in a file and run "

@@ -29,6 +29,22 @@ await_streaming(struct cli *cli, const char *node, struct answer *answer)
 	json_decref(status);
 }
 
+/* Returns -1 with the answer set if the operator wants to keep late commits. */
+static int
+confirm_discard(struct cli *cli, const char *node, struct answer *answer)
+{
+	char question[512] = "";
+
+	cli_call(cli, "rejoin", json_pack("{s:s,s:b}", "node", node, "dry_run",
+	    1), NULL, answer);
+	if (json_is_true(json_object_get(answer_data(answer), "holds_commits")))
+		snprintf(question, sizeof(question), "%s. Discard those "
+		    "commits?", json_string_value(json_array_get(json_object_get(
+		    answer_data(answer), "trace"), 0)));
+	answer_clear(answer);
+	return question[0] != '\0' ? cli_confirm(cli, question, answer) : 0;
+}
+
 static int
 cmd_rejoin(struct cli *cli)
 {
@@ -39,6 +55,9 @@ cmd_rejoin(struct cli *cli)
 
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
+	if (!dry_run && cli_is_asking(cli) && confirm_discard(cli, node,
+	    &answer) != 0)
+		return cli_finish(cli, &answer);
 	if (cli_call(cli, "rejoin", json_pack("{s:s,s:b}", "node", node,
 	    "dry_run", dry_run), "status", &answer) == EXIT_DONE)
 		await_streaming(cli, node, &answer);
@@ -84,7 +103,8 @@ const struct cli_command command_rejoin = {
 	    "the end of the node's WAL, and the cluster's epoch history. Plans "
 	    "are carried out automatically, except for a re-clone when the "
 	    "setting reclone is not \"automatic\". This command then starts "
-	    "the re-clone, unless --dry-run is given.",
+	    "the re-clone, unless --dry-run is given. It also lets a node "
+	    "discard what it committed after force-quorum had given it up.",
 	.options = rejoin_options,
 	.args_min = 1,
 	.args_max = 1,

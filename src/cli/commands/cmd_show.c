@@ -22,9 +22,12 @@ cmd_explain(struct cli *cli)
 	const char *node;
 	json_t *args;
 
-	if (!cli_node(cli, 1, &node))
+	if (!cli_node(cli, 1, &node) || !cli_check_site(cli))
 		return EXIT_USAGE_ERROR;
-	args = json_object();
+	if (node != NULL && cli_has(cli, "--site"))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--site cannot be "
+		    "used with node \"%s\"", node);
+	args = cli_add_site(cli, json_object());
 	if (node != NULL)
 		json_object_set_new(args, "node", json_string(node));
 	if (cli_call(cli, "explain", args, NULL, &answer) != EXIT_DONE ||
@@ -173,13 +176,20 @@ cmd_jobs(struct cli *cli)
 	return EXIT_DONE;
 }
 
+static const struct option_rule explain_options[] = {
+	{ "--site", "NAME",
+	    .help = "explain what would happen if this site were lost" },
+	{ 0 }
+};
+
 const struct cli_command command_explain = {
 	.name = "explain",
 	.run = cmd_explain,
-	.usage = "[NODE]",
+	.usage = "[NODE | --site NAME]",
 	.help = "explain what the coordinator is doing or waiting for",
 	.about = "With NODE, explains why that node is or is not a candidate "
 	    "for promotion.",
+	.options = explain_options,
 	.args_max = 1,
 	.first = "NODE",
 };

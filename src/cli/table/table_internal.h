@@ -12,7 +12,7 @@
 #include "core/limits.h"
 #include "table.h"
 
-#define GRID_COLUMNS	9
+#define GRID_COLUMNS	10
 #define CELL_MAX	(ADDRESS_MAX_LEN + 25)	/* "[host]:port" */
 #define TABLE_LINE_MAX	4096
 
@@ -62,5 +62,9 @@ void	table_stamp(const json_t *object, char *out, size_t size);
 void	table_say(FILE *out, const struct table_style *style,
 	    enum tone tone, size_t indent, const char *format, ...)
 	    __attribute__((format(printf, 5, 6)));
+
+/* Prints the table "If it is lost", unless the status has no sites. */
+void	table_sites(FILE *out, const json_t *sites,
+	    const struct table_style *style);
 
 #endif

@@ -17,7 +17,7 @@
 #include "lib/version.h"
 
 enum { COL_NODE, COL_HOST, COL_ROLE, COL_STATE, COL_TL, COL_LSN, COL_LAG,
-	COL_SYNC, COL_SEEN };
+	COL_SYNC, COL_SEEN, COL_SITE };
 
 /* Cut in the order host, node, state: an address can be looked up. */
 static const struct column status_columns[] = {
@@ -30,6 +30,7 @@ static const struct column status_columns[] = {
 	[COL_LAG] = { .title = "Lag" },
 	[COL_SYNC] = { .title = "Sync" },
 	[COL_SEEN] = { .title = "Seen", .right = true },
+	[COL_SITE] = { .title = "Site" },
 };
 
 static enum tone
@@ -122,6 +123,7 @@ fill_node(struct cell row[GRID_COLUMNS], const json_t *node, bool with_port)
 	for (i = 0; i < sizeof(plain) / sizeof(*plain); i++)
 		table_value(node, plain[i].key, "?", row[plain[i].column].text,
 		    CELL_MAX);
+	table_value(node, "site", "-", row[COL_SITE].text, CELL_MAX);
 	fill_host(&row[COL_HOST], node, with_port);
 	fill_lag(&row[COL_LAG], node);
 	fill_seen(&row[COL_SEEN], node);
@@ -232,13 +234,15 @@ static void
 print_nodes(FILE *out, const json_t *nodes, const struct table_style *style)
 {
 	struct grid grid;
-	bool with_port = false;
+	bool with_port = false, with_site = false;
 	const json_t *node;
 	size_t i;
 	int64_t port;
 
+	json_array_foreach(nodes, i, node)
+		with_site = with_site || table_text(node, "site") != NULL;
 	if (json_array_size(nodes) == 0 || grid_init(&grid, status_columns,
-	    GRID_COLUMNS, json_array_size(nodes), style) == -1)
+	    COL_SITE + with_site, json_array_size(nodes), style) == -1)
 		return;
 	json_array_foreach(nodes, i, node)
 		if (table_number(node, "port", &port) && port != 0 &&
@@ -395,6 +399,8 @@ table_voters(FILE *out, const json_t *data, const struct table_style *style)
 		table_say(out, style, TONE_NONE, 2, "Voting: %s. Not voting: "
 		    "%s%s.", with, without, count == VOTERS_MAX ?
 		    ", because no more voters are possible" :
+		    json_array_size(json_object_get(data, "sites")) > 1 ?
+		    ", because the votes are placed by site" :
 		    count % 2 == 1 && json_array_size(others) == 1 ?
 		    ", because the number of voters is kept odd" : "");
 	json_decref(voters);
@@ -699,6 +705,7 @@ table_status(FILE *out, const json_t *data, const char *text,
 	print_virtual_ip(out, data, style);
 	print_next(out, data, style);
 	print_nodes(out, nodes, style);
+	table_sites(out, json_object_get(data, "sites"), style);
 	print_remarks(out, data, style);
 	if (style->verbose)
 		print_details(out, nodes, style);

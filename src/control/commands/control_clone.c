@@ -8,8 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../control_internal.h"
+#include "../sites/control_sites.h"
 #include "core/liveness.h"
+#include "core/sites.h"
 #include "execute/clone_options.h"
 #include "net/control.h"
 
@@ -91,9 +92,10 @@ check_newcomer(struct request *r, const char *name, bool witness)
 /*
  * A standby that is close to the primary, so that the primary goes on in
  * peace: the one with the most WAL, the smallest id among equals; 0 = none.
+ * Unless site is "", the standby must be in that site.
  */
 static const struct member *
-close_standby(const struct coordinator *coordinator)
+close_standby(const struct coordinator *coordinator, const char *site)
 {
 	const struct reign *reign = state_reign(&coordinator->local->state);
 	const struct hearing *primary = reign != NULL ?
@@ -112,6 +114,7 @@ close_standby(const struct coordinator *coordinator)
 		h = view_of(&coordinator->view, m->id);
 		if (!m->has_data || m->phase != MEMBER_READY || m->leaving ||
 		    m->id == reign->primary_id || h == NULL ||
+		    (site[0] != '\0' && !site_has(site, m)) ||
 		    !h->report.receiver_streaming || h->report.leaving ||
 		    liveness_of(&coordinator->local->state, &coordinator->view,
 			m->id, coordinator->local->now) > LIVENESS_LATE ||
@@ -123,6 +126,20 @@ close_standby(const struct coordinator *coordinator)
 		best_lsn = h->report.replay_lsn;
 	}
 	return best;
+}
+
+/* A copy should not cross the link between sites.  NULL = the primary. */
+static const struct member *
+nearest_source(const struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const char *site = request_text_arg(r, "site");
+	const struct member *source = close_standby(r->coordinator, site);
+
+	if (source != NULL || site_has(site, state_member(state,
+	    state_reign(state)->primary_id)))
+		return source;
+	return close_standby(r->coordinator, "");
 }
 
 /* "" for the primary; -1: the request has been refused. */
@@ -144,7 +161,7 @@ choose_source(struct request *r, json_t *copy)
 		    TUNNEL_PORTS));
 	if (wanted == NULL || strcmp(wanted, "auto") == 0) {
 		/* Through SSH it has to follow the primary, whoever that is. */
-		source = via_ssh ? NULL : close_standby(r->coordinator);
+		source = via_ssh ? NULL : nearest_source(r);
 		json_object_set_new(copy, "source", json_string(source !=
 		    NULL ? source->name : ""));
 		return 0;
@@ -210,11 +227,12 @@ minds_watching(struct request *r, bool witness)
 json_t *
 control_copy_options(struct request *r, bool witness)
 {
-	char errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX], site[NAME_MAX_LEN + 1];
 	json_t *copy;
 
-	if (minds_watching(r, witness))
+	if (minds_watching(r, witness) || !request_new_site(r, site))
 		return NULL;
+	json_object_set_new(r->args, "site", json_string(site));
 	copy = json_deep_copy(json_object_get(r->args, "copy"));
 	if (!json_is_object(copy)) {
 		json_decref(copy);
@@ -234,6 +252,8 @@ control_job_args(struct request *r, json_t *args)
 {
 	char *dump;
 
+	if (request_text_arg(r, "site")[0] != '\0')
+		json_object_set(args, "site", json_object_get(r->args, "site"));
 	/* Last: by that job_observes() knows it. */
 	if (request_flag_arg(r, "observe"))
 		json_object_set_new(args, "observe", json_true());

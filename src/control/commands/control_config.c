@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../control_internal.h"
+#include "../sites/control_sites.h"
 #include "check/check_round.h"
 #include "configuration/configuration.h"
 #include "core/archive_command.h"
@@ -192,6 +192,12 @@ next_line(const struct settings *now, const struct settings *wanted,
 	    settings_line(wanted, i, &after); i++) {
 		if (strcmp(before.value, after.value) == 0)
 			continue;
+		/* Remote commits wait for the durability that allows them. */
+		if (strcmp(after.name, SETTING_SYNC_SITE) == 0 &&
+		    wanted->sync_site == SYNC_SITE_REMOTE &&
+		    (wanted->durability != now->durability ||
+		    wanted->sync_standbys != now->sync_standbys))
+			continue;
 		/* A stricter mode waits for its root certificate. */
 		if (strcmp(after.name, SETTING_SSLMODE) == 0 &&
 		    wanted->tls.mode > now->tls.mode &&
@@ -204,7 +210,8 @@ next_line(const struct settings *now, const struct settings *wanted,
 		/* Not the text: it may be long, or name what is secret. */
 		snprintf(command->why, sizeof(command->why), "setting %s is "
 		    "%s", after.name, after.value[0] == '\0' ? "unset" :
-		    strcmp(after.name, SETTING_SSLMODE) == 0 ? after.value :
+		    strcmp(after.name, SETTING_SSLMODE) == 0 ||
+		    strcmp(after.name, SETTING_SYNC_SITE) == 0 ? after.value :
 		    before.value[0] == '\0' ? "now set" : "changed");
 		return true;
 	}
@@ -333,7 +340,8 @@ change_next(struct request *r)
 		request_result(r, step == 0 ? EXIT_DONE : EXIT_BEGUN_FAILED,
 		    step < 0 ? "the settings were changed concurrently by "
 		    "another command" : r->committed == 0 ?
-		    "nothing to change" : "changed", NULL, NULL);
+		    "nothing to change" : sync_site_cost(r)[0] != '\0' ?
+		    sync_site_cost(r) : "changed", sync_site_warning(r), NULL);
 		return;
 	}
 	/* First, so that an archive_command never runs without the gate. */
@@ -354,12 +362,12 @@ control_config_set(struct request *r)
 		    "config show to list the settings and their limits.", NULL);
 		return;
 	}
-	if (request_awaits_tls(r, &wanted.tls))
+	if (!sync_site_allows(r, &wanted) || request_awaits_tls(r, &wanted.tls))
 		return;
 	if (json_is_true(json_object_get(r->args, "dry_run"))) {
-		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o}",
-		    "changes", changes_json(&r->local->state.settings,
-		    &wanted)));
+		request_result(r, EXIT_DONE, sync_site_cost(r),
+		    sync_site_warning(r), json_pack("{s:o}", "changes",
+		    changes_json(&r->local->state.settings, &wanted)));
 		return;
 	}
 	change_next(r);

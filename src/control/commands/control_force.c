@@ -5,12 +5,14 @@
  * and, where that is known, how much is at risk; refuses while a majority is
  * there.  What the new generation means for the state is the core's to say
  * (CMD_GENERATION); that it is durable before anything is answered is
- * raftio_force()'s.
+ * raftio_force()'s.  A cluster with sites keeps its members instead; see
+ * control_site_force.c.
  */
 #include <stdio.h>
 #include <string.h>
 
-#include "../control_internal.h"
+#include "../sites/control_sites.h"
+#include "core/sites.h"
 #include "core/write_rate.h"
 #include "execute/execute.h"
 #include "lib/log.h"
@@ -239,18 +241,37 @@ force(struct request *r)
 	local_ask_turn(r->local, TURN_CHANGE);
 }
 
+/* Returns false after refusing a request with a wrong confirmation. */
+static bool
+names_cluster(struct request *r)
+{
+	char text[ERRMSG_MAX];
+
+	if (strcmp(request_text_arg(r, "cluster"), r->local->conf.cluster) == 0)
+		return true;
+	snprintf(text, sizeof(text), "\"%.64s\" is not the name of this cluster",
+	    request_text_arg(r, "cluster"));
+	refuse(r, text, "Specify the cluster's name with --cluster NAME.");
+	return false;
+}
+
 /* Goes on once every link has answered its ping or is known to be silent. */
 static void
 await_pings(struct request *r)
 {
-	const char *cluster = json_string_value(json_object_get(r->args,
-	    "cluster"));
 	char text[ERRMSG_MAX];
 	struct loss loss;
 
 	if (link_ping_is_pending(r->local))
 		return;
 	r->waiting = NULL;
+	if (sites_in_effect(&r->local->state) &&
+	    raftio_halted(r->local->raftio) == NULL &&
+	    state_member(&r->local->state, local_self(r->local)) != NULL) {
+		if (request_flag_arg(r, "dry_run") || names_cluster(r))
+			control_site_force(r);
+		return;
+	}
 	if (check_survivor(r) != 0)
 		return;
 	if (json_is_true(json_object_get(r->args, "dry_run"))) {
@@ -265,13 +286,8 @@ await_pings(struct request *r)
 		    control_trace(&loss.trace));
 		return;
 	}
-	if (cluster == NULL || strcmp(cluster, r->local->conf.cluster) != 0) {
-		snprintf(text, sizeof(text), "\"%.64s\" is not the name of "
-		    "this cluster", cluster != NULL ? cluster : "");
-		refuse(r, text, "Specify the cluster's name with --cluster "
-		    "NAME.");
+	if (!names_cluster(r))
 		return;
-	}
 	r->waiting_since = r->local->now;
 	force(r);
 }

@@ -8,6 +8,7 @@
 #include "../control_internal.h"
 #include "backup/backups.h"
 #include "check/check_backups.h"
+#include "core/sites.h"
 #include "execute/execute.h"
 #include "host/provision.h"
 #include "lib/log.h"
@@ -241,6 +242,12 @@ read_settings(struct request *r, struct settings *settings, char *errmsg)
 			errmsg) != 0)
 			return -1;
 	}
+	if (settings->sync_site == SYNC_SITE_REMOTE) {
+		snprintf(errmsg, ERRMSG_MAX,
+		    "sync_site cannot be remote until another site has a "
+		    "standby; set it later with failoverctl config set");
+		return -1;
+	}
 	return settings_check(settings, errmsg);
 }
 
@@ -306,7 +313,8 @@ control_init(struct request *r)
 		    NULL);
 		return;
 	}
-	if (read_settings(r, &settings, errmsg) != 0) {
+	if (read_settings(r, &settings, errmsg) != 0 ||
+	    site_parse(request_text_arg(r, "site"), source.site, errmsg) != 0) {
 		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
 		return;
 	}

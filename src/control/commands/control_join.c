@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../control_internal.h"
+#include "../sites/control_sites.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "membership/admission.h"
@@ -123,11 +123,14 @@ fill_token(struct request *r, struct token *token, char *errmsg)
 void
 control_invite(struct request *r)
 {
-	struct inviting *inviting = calloc(1, sizeof(*inviting));
+	struct inviting *inviting;
 	struct command command;
 	char errmsg[ERRMSG_MAX] = "out of memory";
 
 	request_new_command(&command, CMD_INVITE);
+	if (!request_new_site(r, command.u.invitation.site))
+		return;
+	inviting = calloc(1, sizeof(*inviting));
 	if (inviting == NULL || fill_token(r, &inviting->token, errmsg) != 0 ||
 	    tls_guest_hash(inviting->token.secret, inviting->token.node,
 	    command.u.invitation.key_hash, errmsg) != 0) {
@@ -224,6 +227,7 @@ control_join(struct request *r)
 		    NULL, NULL);
 		return;
 	}
+	json_object_set_new(r->args, "site", json_string(invitation->site));
 	/* Also at its first question, before anything is put there. */
 	args = job_args(r, invitation->witness);
 	if (args == NULL)

@@ -7,9 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../control_internal.h"
+#include "../sites/control_sites.h"
 #include "core/copies.h"
 #include "core/damage.h"
+#include "core/late_commits.h"
 #include "core/liveness.h"
 #include "core/rejoin.h"
 #include "net/control.h"
@@ -226,8 +227,9 @@ may_copy(struct request *r, const struct member *member,
 		    "the node's data is no longer needed.", NULL);
 		return false;
 	}
-	if (report->plan != REJOIN_REFUSE || (report->more.wal_state.fault ==
-	    WAL_FAULT_CONFLICT && strcmp(r->cmd, "reclone") == 0))
+	if (report->plan != REJOIN_REFUSE || ((report->more.wal_state.fault ==
+	    WAL_FAULT_CONFLICT || late_commits_are_held(member, report)) &&
+	    strcmp(r->cmd, "reclone") == 0))
 		return true;
 	if (report->more.wal_state.fault == WAL_FAULT_CONFLICT) {
 		snprintf(text, sizeof(text), "%s has WAL that the primary does "
@@ -263,6 +265,8 @@ control_rejoin(struct request *r)
 		request_result(r, EXIT_DONE, text, NULL, NULL);
 		return;
 	}
+	if (control_rejoin_late(r, member, report))
+		return;
 	lacks = rejoin_lacks_wal(&r->local->state, &r->coordinator->view,
 	    member, r->local->now, clock_wall_us());
 	plan = plan_of(report, lacks);

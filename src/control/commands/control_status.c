@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "../control_internal.h"
+#include "core/sites.h"
 #include "net/control.h"
 #include "status/curves_keep.h"
 #include "status/explain.h"
@@ -35,6 +36,33 @@ control_status(struct request *r)
 	}
 }
 
+static void
+explain_site(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	char site[NAME_MAX_LEN + 1], names[SITE_TEXT_MAX], errmsg[ERRMSG_MAX];
+	char text[SITE_SENTENCE_MAX];
+	json_t *data;
+
+	if (site_parse(request_text_arg(r, "site"), site, errmsg) != 0 ||
+	    site_member_count(state, site) == 0)
+		snprintf(errmsg, sizeof(errmsg),
+		    "no member is in site \"%.64s\"",
+		    request_text_arg(r, "site"));
+	else if (!sites_in_effect(state))
+		snprintf(errmsg, sizeof(errmsg),
+		    "sites take effect when every member has one; still "
+		    "without a site: %s",
+		    sites_missing(state, names));
+	else {
+		data = explain_site_json(r->coordinator, site, text);
+		request_result(r, EXIT_DONE, text, NULL, data);
+		return;
+	}
+	request_result(r, EXIT_REFUSED, errmsg,
+	    "Run failoverctl status to list the sites.", NULL);
+}
+
 void
 control_explain(struct request *r)
 {
@@ -44,6 +72,10 @@ control_explain(struct request *r)
 	char text[ERRMSG_MAX] = "";
 	json_t *data, *next;
 
+	if (request_text_arg(r, "site")[0] != '\0') {
+		explain_site(r);
+		return;
+	}
 	if (node[0] != '\0' && member == NULL) {
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member", node);
 		request_result(r, EXIT_REFUSED, text,

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../control_internal.h"
 #include "../control_losses.h"
+#include "../sites/control_sites.h"
 #include "check/check_tls.h"
 #include "core/damage.h"
 #include "core/decide_maintenance.h"
@@ -22,6 +22,8 @@
 #include "status/explain.h"
 
 #define AHEAD_MAX_S (30 * 24 * 3600)
+/* A standby takes at most this long to change to the upstream of its site. */
+#define RECONNECT_MS 3000
 
 static bool
 is_primary_healthy(const struct request *r)
@@ -288,6 +290,36 @@ preview_switchover(struct request *r, uint32_t target,
 	request_answer_dry_run(r, text, control_trace(trace));
 }
 
+static void
+ask_again(struct request *r)
+{
+	r->waiting = NULL;
+	if (request_starts_over(r))
+		return;
+	if (strcmp(r->cmd, "promote") == 0)
+		control_promote(r);
+	else
+		control_switchover(r);
+}
+
+/*
+ * Returns true if the request waits for a target that is reconnecting.  After a
+ * move to another site, the coordinator gives the old primary a new upstream.
+ */
+static bool
+awaits_reconnection(struct request *r, uint32_t target)
+{
+	const struct hearing *there = view_of(&r->coordinator->view, target);
+
+	if (there == NULL || there->report.receiver_streaming ||
+	    state_member(&r->local->state, target)->site_upstream_id == 0 ||
+	    monotime_diff_ms(r->local->now, there->unhealthy_since) >=
+		RECONNECT_MS)
+		return false;
+	r->waiting = ask_again;
+	return true;
+}
+
 /*
  * Checks and starts a switchover.  again is the command's handler, which is
  * called once more when the possible losses are known.
@@ -304,7 +336,7 @@ do_switchover(struct request *r, uint32_t target,
 	char named[NAME_MAX_LEN + 1] = "";
 	int64_t at_us = time_arg(r);
 
-	if (at_us < 0)
+	if (at_us < 0 || (target != 0 && awaits_reconnection(r, target)))
 		return;
 	trace_reset(&trace);
 	if (target != 0)
@@ -376,6 +408,7 @@ refuse_failover(struct request *r, const struct decide_input *input,
 		    control_trace(trace));
 		return;
 	}
+	site_loss_of_failover(r->coordinator, best, trace);
 	snprintf(text, sizeof(text),
 	    "no reachable node can be promoted without risking acknowledged "
 	    "commits; %s could be promoted with data loss: %s",
@@ -404,6 +437,10 @@ do_failover(struct request *r, uint32_t target)
 		return;
 	}
 	(void)request_awaits_losses(r, LOSSES_FAILOVER, best, NULL);
+	if (!request_flag_arg(r, "dry_run"))
+		trace_reset(&trace);
+	if (accept)
+		site_loss_of_failover(r->coordinator, best, &trace);
 	if (request_flag_arg(r, "dry_run")) {
 		snprintf(text, sizeof(text),
 		    "would perform a failover: %s would be promoted; nothing "
@@ -413,6 +450,7 @@ do_failover(struct request *r, uint32_t target)
 		request_answer_dry_run(r, text, control_trace(&trace));
 		return;
 	}
+	site_loss_announce(r, &trace);
 	request_announce_losses(r);
 	request_new_command(&command, CMD_JOB_START);
 	command.u.job.kind = JOB_FAILOVER;

@@ -7,7 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../control_internal.h"
+#include "../sites/control_sites.h"
+#include "core/sites.h"
 #include "core/tags.h"
 #include "net/control.h"
 
@@ -42,18 +43,6 @@ consequence(const struct state *state, unsigned tag, int64_t value)
 	return NULL;
 }
 
-/* The node that was named, else the one whose agent was asked. */
-static const struct member *
-member_asked(struct request *r)
-{
-	const char *node = request_text_arg(r, "node");
-
-	if (node[0] == '\0')
-		node = r->remote_node[0] != '\0' ? r->remote_node :
-		    r->local->conf.node;
-	return state_member_named(&r->local->state, node);
-}
-
 static void
 tagged(void *arg, bool effect, const char *why)
 {
@@ -65,7 +54,7 @@ tagged(void *arg, bool effect, const char *why)
 
 	if (request_release(r))
 		return;
-	member = member_asked(r);
+	member = request_member(r);
 	if (!effect || member == NULL) {
 		request_not_agreed(r, why);
 		return;
@@ -99,7 +88,7 @@ void
 control_tag(struct request *r)
 {
 	const struct state *state = &r->local->state;
-	const struct member *member = member_asked(r);
+	const struct member *member = request_member(r);
 	unsigned tag = tag_find(request_text_arg(r, "tag"));
 	char errmsg[ERRMSG_MAX];
 	int64_t value;
@@ -109,6 +98,10 @@ control_tag(struct request *r)
 		    request_text_arg(r, "node"));
 		request_result(r, EXIT_REFUSED, errmsg, "Run failoverctl "
 		    "status to list the members.", NULL);
+		return;
+	}
+	if (strcmp(request_text_arg(r, "tag"), SITE_TAG) == 0) {
+		control_site(r);
 		return;
 	}
 	if (tag == TAG_COUNT) {

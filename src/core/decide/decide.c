@@ -18,6 +18,7 @@
 #include "core/mutant.h"
 #include "core/rejoin.h"
 #include "core/shorten.h"
+#include "core/sites.h"
 #include "core/tags.h"
 #include "decide_internal.h"
 
@@ -324,6 +325,8 @@ row_primary_silent(const struct facts *f, struct decision *d,
 		d->obstacle = OBSTACLE_PAUSED;
 		return false;
 	}
+	if (decide_site_awaits_lease(f, trace))
+		return false;
 	return decide_seal(f, d, trace, CAUSE_SILENCE,
 	    "a majority has lost contact with primary %s, and its PostgreSQL "
 	    "does not answer", name);
@@ -374,23 +377,23 @@ row_failover_ordered(const struct facts *f, struct decision *d,
 
 /*
  * S of the next epoch: the sealed, reachable data nodes without N, nor those
- * that will have to be rewound, under another incarnation.
+ * that will have to be rewound, under another incarnation, nor those of the
+ * site "except".
  */
 static void
-next_sync(const struct facts *f, const struct candidate *winner,
-    struct sync_list *list)
+list_sealed(const struct facts *f, const struct candidate *winner,
+    const char *except, struct sync_list *list)
 {
 	struct sealed_node q[MEMBERS_MAX];
 	uint32_t count = decide_collect_sealed(f, false, q), i;
-	uint8_t k = (uint8_t)f->state->settings.sync_standbys;
+	const struct member *member;
 
 	memset(list, 0, sizeof(*list));
-	if (f->state->settings.durability == DURABILITY_ASYNC)
-		return;
 	for (i = 0; i < count && list->count < SYNC_MAX; i++) {
-		if (q[i].member_id == winner->member_id || q[i].went_back ||
-		    !decide_may_acknowledge(state_member(f->state,
-		    q[i].member_id)) || (rejoin_has_left(f->state,
+		member = state_member(f->state, q[i].member_id);
+		if (member->id == winner->member_id || q[i].went_back ||
+		    !decide_may_acknowledge(member) || member->given_up ||
+		    site_has(except, member) || (rejoin_has_left(f->state,
 		    q[i].position, winner->position) &&
 		    !RULE_OFF("rewound-unlisted")))
 			continue;
@@ -398,6 +401,22 @@ next_sync(const struct facts *f, const struct candidate *winner,
 		list->names[list->count].incarnation = q[i].incarnation;
 		list->count++;
 	}
+}
+
+static void
+next_sync(const struct facts *f, const struct candidate *winner,
+    struct sync_list *list)
+{
+	uint8_t k = (uint8_t)f->state->settings.sync_standbys;
+
+	memset(list, 0, sizeof(*list));
+	if (f->state->settings.durability == DURABILITY_ASYNC)
+		return;
+	list_sealed(f, winner, decide_unlisted_site(f->state,
+	    winner->member_id), list);
+	if (list->count < k &&
+	    f->state->settings.durability == DURABILITY_PREFERRED)
+		list_sealed(f, winner, "", list);
 	if (list->count >= k)
 		list->k = k;
 	else if (f->state->settings.durability == DURABILITY_REQUIRED) {
@@ -437,6 +456,7 @@ wait_for_standbys(const struct facts *f, uint32_t winner,
     struct trace *trace)
 {
 	const struct state *state = f->state;
+	const char *unlisted = decide_unlisted_site(f->state, winner);
 	const struct hearing *hearing;
 	uint32_t i, sealed = 0, coming = 0;
 
@@ -457,7 +477,7 @@ wait_for_standbys(const struct facts *f, uint32_t winner,
 			continue;
 		if (hearing->report.sealed_epoch == state->seal &&
 		    hearing->report.has_position)
-			sealed++;
+			sealed += !site_has(unlisted, member);
 		else
 			coming++;
 	}
@@ -595,7 +615,8 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 			d->obstacle = OBSTACLE_ON_CRASH;
 		return false;
 	}
-	if (wait_for_standbys(f, ruling.best.member_id, trace) ||
+	if (decide_site_delays_promotion(f, &ruling.best, trace) ||
+	    wait_for_standbys(f, ruling.best.member_id, trace) ||
 	    wait_for_better(f, &ruling.best, trace))
 		return false;
 	if (kind == RULING_FETCH)
@@ -699,6 +720,9 @@ static const struct {
 	{ CALM | IN(REIGN_PROMOTING) | IN(REIGN_SEALING), decide_late,
 	    "the coordinator process was stalled -> wait, or move the "
 	    "coordinator role to another node" },
+	{ IN(REIGN_OPEN) | IN(REIGN_PROMOTING) | IN(REIGN_SEALING),
+	    decide_site_waits,
+	    "the coordinator's site has resumed without another site -> wait" },
 	{ IN(REIGN_SEALING), row_promote,
 	    "enough nodes are cut off from the old primary -> fetch any "
 	    "missing WAL, then promote" },
@@ -730,6 +754,11 @@ static const struct {
 	{ IN(REIGN_OPEN), decide_cover_drop,
 	    "failover no longer depends on the synchronous standbys of an old "
 	    "epoch -> forget them" },
+	{ IN(REIGN_OPEN), decide_returned,
+	    "a member that force-quorum gave up is streaming -> count it again" },
+	{ IN(REIGN_OPEN), decide_site_upstream,
+	    "another site has several standbys -> let one stream from the "
+	    "primary, and the rest from that one" },
 	{ IN(REIGN_OPEN), decide_upstream,
 	    "an upstream has failed or recovered -> redirect its standby" },
 	{ IN(REIGN_OPEN), decide_renewal,

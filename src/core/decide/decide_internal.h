@@ -62,6 +62,33 @@ decide_row_fn decide_damaged;				/* decide_damage.c */
 decide_row_fn decide_seen, decide_missed;		/* decide_watch.c */
 decide_row_fn decide_handover;				/* decide_handover.c */
 
+/* decide_site.c */
+decide_row_fn decide_site_waits, decide_site_upstream, decide_returned;
+
+/* ---- decide_site.c ---- */
+/* Candidate rule 3, for a candidate that would have to reach "greatest". */
+bool	decide_is_local(const struct facts *f, const struct candidate *candidate,
+	    struct position greatest);
+/* Sets "local" of every candidate. */
+void	decide_mark_local(const struct facts *f, struct candidate *candidates,
+	    uint32_t count);
+/* The site whose standbys that primary's commits should not wait for, or "". */
+const char *decide_unlisted_site(const struct state *state, uint32_t primary_id);
+/* Is the seal for a silent primary put off until its lease has ended? */
+bool	decide_site_awaits_lease(const struct facts *f, struct trace *trace);
+/* Under a seal: does a rule about sites put off the promotion of best? */
+bool	decide_site_delays_promotion(const struct facts *f,
+	    const struct candidate *best, struct trace *trace);
+/* Is the present seal that of a force-quorum that kept the members? */
+bool	decide_is_forced_with_sites(const struct facts *f);
+
+/* ---- decide_voters.c ---- */
+/* The next change towards the voters that the sites call for; NULL = none. */
+struct voter_changes {
+	const struct member *add, *remove;
+};
+void	decide_place_voters(const struct facts *f, struct voter_changes *changes);
+
 /* ---- decide_watch.c ---- */
 /* Changes a copy of an observed cluster's state as adopting all nodes would. */
 void	decide_assume_adopted(struct state *state, const struct view *view,
@@ -84,6 +111,12 @@ bool	decide_may_switch_over(const struct facts *f, uint32_t target);
 bool	decide_has_just_begun(const struct facts *f);
 
 /* ---- decide_upstream.c ---- */
+/* Has that standby streamed the current timeline for sync_join? */
+bool	decide_has_streamed_long(const struct facts *f,
+	    const struct member *standby);
+/* Has that standby been missing for sync_leave, or is it leaving? */
+bool	decide_upstream_is_away(const struct facts *f,
+	    const struct member *upstream);
 /*
  * Could that member stream from its upstream, and has that been well for long
  * enough?  Never, where it has none or that is the primary.
@@ -141,6 +174,8 @@ bool	decide_step_is_late(const struct facts *f, const struct job *job,
 uint32_t decide_poolers_left(const struct facts *f, const struct job *job);
 
 /* ---- decide_sync.c ---- */
+/* The synchronous standbys that are wanted now; needs a primary that reports. */
+void	decide_wanted_list(const struct facts *f, struct sync_list *list);
 /* Is the list that is wanted now in force, and alone in the cover? */
 bool	decide_sync_stands(const struct facts *f);
 

@@ -10,6 +10,7 @@
 #include "core/decide_maintenance.h"
 #include "core/mutant.h"
 #include "core/reach.h"
+#include "core/sites.h"
 #include "core/space.h"
 #include "decide_internal.h"
 
@@ -89,12 +90,15 @@ decide_successor(const struct decide_input *input)
 		    !hearing->report.receiver_streaming)
 			continue;
 		flaws = hearing->report.more.differences.epoch != 0;
+		if (!site_has(sites_of_primary(state), member) &&
+		    !RULE_OFF("successor-in-site"))
+			flaws += 2;
 		/* One that is paused may have much to replay first. */
 		if (hearing->report.replay_paused != REPLAY_GOES_ON)
-			flaws += 2;
+			flaws += 4;
 		if (!reach_is_settled(state, input->view, member->id,
 		    input->now) && !RULE_OFF("successor-reached"))
-			flaws += 4;
+			flaws += 8;
 		if (best == 0 || flaws < best_flaws || (flaws == best_flaws &&
 		    hearing->report.receive_lsn.value > most.value)) {
 			best = member->id;
@@ -109,6 +113,7 @@ uint32_t
 decide_heir(const struct decide_input *input, lsn_t end)
 {
 	const struct state *state = input->state;
+	const char *site = sites_of_primary(state);
 	uint32_t i, best = 0;
 
 	for (i = 0; i < state->member_count; i++) {
@@ -126,8 +131,9 @@ decide_heir(const struct decide_input *input, lsn_t end)
 		    lsn_max(report->receive_lsn, report->replay_lsn).value <
 		    end.value)
 			continue;
-		if (best == 0 || reach_is_settled(state, input->view,
-		    member->id, input->now))
+		if (best == 0 || (reach_is_settled(state, input->view,
+		    member->id, input->now) && (site_has(site, member) ||
+		    !site_has(site, state_member(state, best)))))
 			best = member->id;
 	}
 	return best;

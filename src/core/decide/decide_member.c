@@ -2,7 +2,8 @@
  * decide_member.c - who votes, and where the coordinator lives.
  *
  * Voters are kept odd in number: of two members only the first votes, a
- * third one makes both others voters, one right after the other.
+ * third one makes both others voters, one right after the other.  With sites,
+ * decide_voters.c chooses them.
  */
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 #include "core/quorum.h"
 #include "core/rejoin.h"
 #include "core/shorten.h"
+#include "core/sites.h"
 #include "decide_internal.h"
 
 static bool
@@ -45,7 +47,7 @@ decide_learner(const struct facts *f, struct decision *d, struct trace *trace)
 
 	for (i = 0; i < state->member_count; i++)
 		if (raft_find_server(f->in->config, state->members[i].id) ==
-		    NULL) {
+		    NULL && !sites_awaits_identity(state, &state->members[i])) {
 			trace_add(trace, "member %s is not in the consensus "
 			    "group -> add it as a learner",
 			    state->members[i].name);
@@ -256,29 +258,39 @@ primary_to_vote(const struct facts *f, uint32_t voters, uint32_t wanted)
 	    !RULE_OFF("vote-follows") ? primary : NULL;
 }
 
-bool
-decide_membership(const struct facts *f, struct decision *d,
+/* A new voter comes before an old one goes, so no majority gets smaller. */
+static bool
+follow_sites(const struct facts *f, struct decision *d, bool may_remove,
+    struct trace *trace)
+{
+	struct voter_changes changes;
+
+	if (is_beginning(f) || monotime_diff_ms(f->in->now,
+	    f->in->view->since) < f->state->settings.detect_ms)
+		return false;
+	decide_place_voters(f, &changes);
+	if (changes.add != NULL && raft_voters(f->in->config) < VOTERS_MAX) {
+		if (!answers_now(f, changes.add->id))
+			return false;
+		trace_add(trace, "site %s needs another vote -> %s becomes a "
+		    "voter", changes.add->site, changes.add->name);
+		return server_action(d, DECIDE_PROMOTE_VOTER, changes.add->id);
+	}
+	if (changes.remove == NULL || !may_remove)
+		return false;
+	trace_add(trace, "site %s has a vote too many -> %s loses its vote",
+	    changes.remove->site, changes.remove->name);
+	return vote_no_more(f, d, changes.remove, trace);
+}
+
+static bool
+keep_voters_odd(const struct facts *f, struct decision *d, bool may_vote,
     struct trace *trace)
 {
 	const struct state *state = f->state;
 	uint32_t i, voters = 0, possible = 0, wanted;
 	const struct member *next = NULL, *gone, *primary;
-	/* Two majorities a voter apart must not both be granting leases. */
-	bool may_vote = monotime_diff_ms(f->in->now, f->in->config_since) >=
-	    state->lease_longest_ms * 6 / 5 || RULE_OFF("voters-apart");
-	/*
-	 * An even number is left at once by one more: a new voter calls nothing
-	 * clear for 1.2 leases, and the others are no majority without one that
-	 * has granted.  With one less they could be, so that has to wait.
-	 */
-	bool may_join = may_vote || raft_voters(f->in->config) % 2 == 0;
 
-	if (decide_learner(f, d, trace) ||
-	    remove_strangers(f, d, may_vote, trace) ||
-	    remove_leaving(f, d, trace))
-		return true;
-	if (!may_join)
-		return false;
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
@@ -325,6 +337,32 @@ decide_membership(const struct facts *f, struct decision *d,
 	    "vote",
 	    voters, next != NULL ? next->name : "the coordinator");
 	return vote_no_more(f, d, next, trace);
+}
+
+bool
+decide_membership(const struct facts *f, struct decision *d,
+    struct trace *trace)
+{
+	const struct state *state = f->state;
+	/* Two majorities a voter apart must not both be granting leases. */
+	bool may_vote = monotime_diff_ms(f->in->now, f->in->config_since) >=
+	    state->lease_longest_ms * 6 / 5 || RULE_OFF("voters-apart");
+	/*
+	 * An even number is left at once by one more: a new voter calls nothing
+	 * clear for 1.2 leases, and the others are no majority without one that
+	 * has granted.  With one less they could be, so that has to wait.
+	 */
+	bool may_join = may_vote || raft_voters(f->in->config) % 2 == 0;
+
+	if (decide_learner(f, d, trace) ||
+	    remove_strangers(f, d, may_vote, trace) ||
+	    remove_leaving(f, d, trace))
+		return true;
+	if (!may_join)
+		return false;
+	if (sites_in_effect(state) && !RULE_OFF("voters-by-site"))
+		return follow_sites(f, d, may_vote, trace);
+	return keep_voters_odd(f, d, may_vote, trace);
 }
 
 /* Until then somebody's old data may be all there is. */
@@ -492,6 +530,13 @@ reclone_member(const struct facts *f, struct decision *d,
 	if ((report->plan != REJOIN_RECLONE && lacks == NULL) ||
 	    f->state->settings.reclone != RECLONE_AUTOMATIC || f->paused)
 		return false;
+	if (member->given_up && !member->discards_commits &&
+	    report->more.site.late != LATE_COMMITS_NONE &&
+	    !RULE_OFF("late-not-recloned")) {
+		trace_add(trace, "%s may have commits from after it was given "
+		    "up -> it is not cloned again", member->name);
+		return false;
+	}
 	if (!reclone_is_due(f, member)) {
 		trace_add(trace, "%s cannot rejoin by itself, but its last "
 		    "clone was ordered only %lld s ago -> the next clone is "

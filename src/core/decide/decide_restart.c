@@ -13,6 +13,8 @@
 #include "core/primary_health.h"
 #include "core/shorten.h"
 #include "core/tags.h"
+#include "core/sites.h"
+#include "core/tags.h"
 #include "decide_internal.h"
 
 #define RECONNECT_MS	10000
@@ -176,7 +178,7 @@ awaits_lowered_setting(const struct facts *f, const struct job *job)
 	uint32_t i;
 
 	if (job->primary != RESTART_IN_PLACE_FIRST || f->primary == NULL ||
-	    member == NULL || member->upstream_id != 0 ||
+	    member == NULL || tag_wanted_upstream(member) != 0 ||
 	    decide_step_is_late(f, job, RECONNECT_MS))
 		return false;
 	for (i = 0; i < f->primary->report.walsender_count; i++)
@@ -286,7 +288,8 @@ is_to_acknowledge(const struct facts *f, const struct member *member)
 {
 	return member->id != f->reign->primary_id &&
 	    member->maintenance_us == 0 && decide_may_acknowledge(member) &&
-	    (member->upstream_id == 0 ||
+	    sites_prefer_to_list(f->state, member) &&
+	    (tag_wanted_upstream(member) == 0 ||
 	    member->upstream_id == f->reign->primary_id) &&
 	    !view_of(f->in->view, member->id)->report.replay_paused &&
 	    f->state->settings.durability != DURABILITY_ASYNC &&
@@ -419,6 +422,8 @@ decide_is_alone(const struct state *state)
 		standbys += state->members[i].has_data &&
 		    state->members[i].phase == MEMBER_READY &&
 		    state->members[i].maintenance_us == 0 &&
+		    (state->settings.durability != DURABILITY_REQUIRED ||
+		    sites_prefer_to_list(state, &state->members[i])) &&
 		    state->members[i].id != state_reign(state)->primary_id;
 	return state->settings.durability != DURABILITY_ASYNC &&
 	    standbys < state->settings.sync_standbys + 1;

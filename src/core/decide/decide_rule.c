@@ -13,6 +13,7 @@
 #include "core/mutant.h"
 #include "core/reach.h"
 #include "core/rejoin.h"
+#include "core/sites.h"
 
 /* It is copied anew, into a stage beside its old data; or that has broken off. */
 static bool
@@ -410,6 +411,7 @@ fill_candidate(const struct facts *f, bool likely,
 	    c->position.lsn.value - report->replay_lsn.value : 0;
 	c->priority = member->priority;
 	c->differs = report->more.differences.epoch != 0;
+	c->cascaded = member->site_upstream_id != 0;
 }
 
 uint32_t
@@ -429,6 +431,7 @@ decide_better_unsealed(const struct facts *f, const struct candidate *best)
 		    LIVENESS_FRESH)
 			continue;
 		fill_candidate(f, true, &q[i], &other);
+		other.local = decide_is_local(f, &other, best->position);
 		/* The last rule only breaks a tie. */
 		if (candidate_compare(&other, best, &rule) < 0 &&
 		    candidate_rule(rule + 1) != NULL)
@@ -449,6 +452,7 @@ rank_candidates(const struct facts *f, bool likely,
 
 	for (i = 0; i < count; i++)
 		fill_candidate(f, likely, &q[i], &ranked[i]);
+	decide_mark_local(f, ranked, count);
 	candidate_rank(ranked, count);
 	for (i = 0; i < count; i++) {
 		if (i + 1 < count)
@@ -689,14 +693,24 @@ find_winner(const struct facts *f, const struct sealed_set *q,
 	}
 	fetcher = can_send(f, greatest) && !RULE_OFF("rest-fetched") ?
 	    find_fetcher(f, q->ranked, q->count, greatest) : NULL;
+	/* Preferring a site must never prevent a promotion. */
+	if (best->local && greatest->eligible && greatest->reached &&
+	    (fetcher == NULL || !fetcher->local)) {
+		ruling->best = *greatest;
+		trace_add(trace, "%s cannot fetch the WAL that it lacks from %s",
+		    state_name(best->member_id, state),
+		    state_name(greatest->member_id, state));
+		return RULING_MET;
+	}
 	if (fetcher != NULL) {
 		ruling->best = *fetcher;
 		ruling->source_id = greatest->member_id;
 		trace_add(trace, "%s has more WAL but %s -> %s fetches the "
 		    "rest from it first",
 		    state_name(greatest->member_id, state),
-		    greatest->eligible ? "clients cannot reach it" :
-		    "cannot be promoted",
+		    !greatest->eligible ? "cannot be promoted" :
+		    !greatest->reached ? "clients cannot reach it" :
+		    fetcher->named ? "was not requested" : "is in another site",
 		    state_name(fetcher->member_id, state));
 		return RULING_FETCH;
 	}
@@ -766,7 +780,9 @@ decide_rule(const struct facts *f, bool likely, struct ruling *ruling,
 	q.count = decide_collect_sealed(f, likely, q.nodes);
 	rank_candidates(f, likely, q.nodes, q.count, q.ranked, trace);
 	durable = is_durable(f, &q, trace);
-	ruling->overridden = !durable && f->accept_loss;
+	/* The lost site may have changed the cover after it was cut off. */
+	ruling->overridden = f->accept_loss && (!durable ||
+	    (decide_is_forced_with_sites(f) && !RULE_OFF("forced-is-lossy")));
 	if (ruling->overridden) {
 		trace_add(trace, "overridden by --accept-data-loss");
 		durable = true;

@@ -11,6 +11,7 @@
 
 #include "core/mutant.h"
 #include "core/reach.h"
+#include "core/sites.h"
 #include "core/tags.h"
 #include "decide_internal.h"
 
@@ -147,7 +148,7 @@ belongs(const struct facts *f, const struct member *member, bool needed)
 
 /*
  * Is there a second one that holds the data?  One that is being copied does
- * not yet, and for one that leaves nobody waits.
+ * not yet, and nobody waits for one that leaves or that was given up.
  */
 bool
 decide_has_second(const struct state *state)
@@ -157,7 +158,8 @@ decide_has_second(const struct state *state)
 	for (i = 0; i < state->member_count; i++)
 		count += state->members[i].has_data &&
 		    state->members[i].phase == MEMBER_READY &&
-		    !state->members[i].leaving;
+		    !state->members[i].leaving && (!state->members[i].given_up ||
+		    RULE_OFF("given-up-not-required"));
 	return count >= 2;
 }
 
@@ -180,11 +182,23 @@ is_away(const struct facts *f, const struct member *member, bool needed)
 }
 
 /*
+ * Is the member left out of a list of remote standbys?  For a restart, commits
+ * that may fall back to local standbys do so rather than wait.
+ */
+static bool
+is_not_remote(const struct facts *f, const struct member *member)
+{
+	return !sites_prefer_to_list(f->state, member) ||
+	    (f->state->settings.durability == DURABILITY_PREFERRED &&
+	    is_away(f, member, false));
+}
+
+/*
  * Which of those that belong there.  Whoever is in the list stays, whoever is
  * in the cover costs no room in it, and at most `room` others come.
  */
 static void
-choose(const struct facts *f, uint32_t room, bool needed,
+choose(const struct facts *f, uint32_t room, bool needed, bool remote,
     struct sync_list *list)
 {
 	const struct state *state = f->state;
@@ -200,6 +214,7 @@ choose(const struct facts *f, uint32_t room, bool needed,
 			if (taken[i] || count == SYNC_MAX ||
 			    !belongs(f, member, needed) ||
 			    is_away(f, member, needed) ||
+			    (remote && is_not_remote(f, member)) ||
 			    (pass == 0 && !list_has(&state->sync, member)) ||
 			    (pass == 1 && !cover_has(cover, member->id,
 			    member->incarnation)) || (pass == 2 && room == 0))
@@ -219,26 +234,38 @@ choose(const struct facts *f, uint32_t room, bool needed,
 		}
 }
 
+/*
+ * Chooses only as many standbys as the cover has room for beside the old ones,
+ * unless too few would then be left to acknowledge.
+ */
 static void
-wanted_list(const struct facts *f, struct sync_list *list)
+choose_enough(const struct facts *f, bool remote, struct sync_list *list)
+{
+	const struct state *state = f->state;
+
+	choose(f, SYNC_MAX - state->covers[state->cover_count - 1].count,
+	    false, remote, list);
+	if (list->count < state->settings.sync_standbys)
+		choose(f, SYNC_MAX, false, remote, list);
+	if (list->count < state->settings.sync_standbys)
+		choose(f, SYNC_MAX, true, remote, list);
+}
+
+void
+decide_wanted_list(const struct facts *f, struct sync_list *list)
 {
 	const struct state *state = f->state;
 	uint8_t k = (uint8_t)state->settings.sync_standbys;
+	bool remote = sites_commit_remotely(state, sites_of_primary(state));
 
 	memset(list, 0, sizeof(*list));
 	if (state->settings.durability == DURABILITY_ASYNC ||
 	    state->cover_count == 0)
 		return;
-	/*
-	 * A union that has room in the cover, and the rest when those that
-	 * left are out of it; unless too few are left to acknowledge.
-	 */
-	choose(f, SYNC_MAX - state->covers[state->cover_count - 1].count,
-	    false, list);
-	if (list->count < k)
-		choose(f, SYNC_MAX, false, list);
-	if (list->count < k)
-		choose(f, SYNC_MAX, true, list);
+	choose_enough(f, remote, list);
+	if (remote && list->count < k && (state->settings.durability ==
+	    DURABILITY_PREFERRED || RULE_OFF("required-stays-remote")))
+		choose_enough(f, false, list);
 	list->k = k;
 	if (list->count < k && state->settings.durability ==
 	    DURABILITY_PREFERRED) {
@@ -351,7 +378,7 @@ decide_sync_stands(const struct facts *f)
 
 	if (!decide_primary_serves(f) || f->primary->report.sync_lost)
 		return false;
-	wanted_list(f, &want);
+	decide_wanted_list(f, &want);
 	return same_list(&want, &f->state->sync) && f->state->sync_settled;
 }
 
@@ -363,7 +390,7 @@ decide_sync(const struct facts *f, struct decision *d, struct trace *trace)
 
 	if (!decide_primary_serves(f))
 		return false;
-	wanted_list(f, &want);
+	decide_wanted_list(f, &want);
 	describe(f, &want, text, sizeof(text));
 	if (is_lost(f)) {
 		trace_add(trace, "synchronous_standby_names on %s was changed "

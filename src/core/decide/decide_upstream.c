@@ -8,6 +8,7 @@
  */
 #include "core/lag.h"
 #include "core/mutant.h"
+#include "core/sites.h"
 #include "core/tags.h"
 #include "decide_internal.h"
 
@@ -42,14 +43,20 @@ is_well(const struct facts *f, const struct member *upstream)
 }
 
 bool
+decide_has_streamed_long(const struct facts *f, const struct member *standby)
+{
+	return is_well(f, standby) && lasts(f, view_of(f->in->view,
+	    standby->id)->healthy_since, f->state->settings.sync_join_ms);
+}
+
+bool
 decide_upstream_is_ready(const struct facts *f, const struct member *member)
 {
 	const struct member *upstream = state_member(f->state,
-	    member->upstream_id);
+	    tag_wanted_upstream(member));
 
 	return upstream != NULL && upstream->id != f->reign->primary_id &&
-	    is_well(f, upstream) && lasts(f, view_of(f->in->view,
-	    upstream->id)->healthy_since, f->state->settings.sync_join_ms) &&
+	    decide_has_streamed_long(f, upstream) &&
 	    (member->direct != DIRECT_FAILED ||
 	    f->in->time_us - member->direct_us >= AGAIN_US ||
 	    f->in->time_us < member->direct_us);
@@ -59,16 +66,20 @@ decide_upstream_is_ready(const struct facts *f, const struct member *member)
 static bool
 is_needed(const struct facts *f, const struct member *member)
 {
-	const struct settings *s = &f->state->settings;
+	const struct state *state = f->state;
+	const char *site = sites_of_primary(state);
+	const uint32_t listed = sites_commit_remotely(state, site) &&
+	    !site_has(site, member) ? sites_listed_elsewhere(state) :
+	    state->sync.count;
 
-	return s->durability != DURABILITY_ASYNC &&
-	    f->state->sync.count < s->sync_standbys &&
+	return state->settings.durability != DURABILITY_ASYNC &&
+	    listed < state->settings.sync_standbys &&
 	    tag_may_acknowledge(member);
 }
 
 /* The upstream is away for as long as a standby may be, or for good. */
-static bool
-is_away(const struct facts *f, const struct member *upstream)
+bool
+decide_upstream_is_away(const struct facts *f, const struct member *upstream)
 {
 	const struct hearing *hearing = view_of(f->in->view, upstream->id);
 	int64_t leave_ms = f->state->settings.sync_leave_ms;
@@ -102,7 +113,7 @@ static enum direct
 why_direct(const struct facts *f, const struct member *member,
     const struct member *upstream)
 {
-	if (is_away(f, upstream))
+	if (decide_upstream_is_away(f, upstream))
 		return RULE_OFF("upstream-replaced") ? DIRECT_NOT :
 		    DIRECT_UPSTREAM;
 	if (is_needed(f, member))
@@ -137,7 +148,8 @@ static bool
 mark_direct(const struct facts *f, struct decision *d,
     const struct member *member, enum direct direct, struct trace *trace)
 {
-	const char *upstream = state_name(member->upstream_id, f->state);
+	const char *upstream = state_name(tag_wanted_upstream(member),
+	    f->state);
 
 	if (direct == DIRECT_NOT)
 		decide_command(f, d, CMD_MEMBER_MARK, "%s now streams from its "
@@ -169,7 +181,7 @@ decide_upstream(const struct facts *f, struct decision *d,
 	for (i = 0; i < f->state->member_count; i++) {
 		const struct member *member = &f->state->members[i];
 
-		upstream = state_member(f->state, member->upstream_id);
+		upstream = state_member(f->state, tag_wanted_upstream(member));
 		if (upstream == NULL || member->phase != MEMBER_READY ||
 		    member->id == f->reign->primary_id ||
 		    upstream->id == f->reign->primary_id)

@@ -79,6 +79,28 @@ align_with_primary(struct report *report, const struct report *primary,
 	}
 }
 
+/* A standby that keeps up gets all WAL from the upstream of its site. */
+static void
+align_with_upstreams(struct imagined *cluster)
+{
+	for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+		struct report *report = &cluster->view->hearings[i].report;
+		const struct member *member = state_member(cluster->state,
+		    cluster->view->hearings[i].member_id);
+		const struct hearing *upstream = member == NULL ?
+		    NULL :
+		    view_of(cluster->view, member->site_upstream_id);
+
+		if (upstream == NULL || member->direct != DIRECT_NOT ||
+		    member->lagging || !report->receiver_streaming ||
+		    !upstream->report.receiver_streaming)
+			continue;
+		report->receive_lsn = upstream->report.receive_lsn;
+		if (!report->replay_paused && member->apply_delay_ms == 0)
+			report->replay_lsn = upstream->report.replay_lsn;
+	}
+}
+
 static void
 align_positions(struct imagined *cluster)
 {
@@ -107,6 +129,8 @@ align_positions(struct imagined *cluster)
 		if (report->primary_heard.epoch == end->epoch)
 			end->lsn = lsn_max(end->lsn, report->primary_heard.lsn);
 	}
+	if (writes)
+		align_with_upstreams(cluster);
 	/* The acknowledged position may be newer than every report. */
 	if (state_phase(cluster->state) != REIGN_SEALING)
 		cluster->in.acknowledged = (struct position){ 0 };
@@ -275,5 +299,24 @@ forecast_hear_survivors(struct imagined *cluster)
 				obey_seal(cluster, &report);
 		}
 		state_hear(cluster->view, &report, cluster->in.now);
+	}
+}
+
+void
+forecast_keep_survivors(struct imagined *cluster)
+{
+	const int64_t passed_ms = monotime_diff_ms(cluster->in.now,
+	    cluster->began);
+
+	for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+		struct hearing *hearing = &cluster->view->hearings[i];
+
+		if (!forecast_takes_part(cluster, hearing->member_id))
+			continue;
+		hearing->at = monotime_add_ms(hearing->at, passed_ms);
+		/* Under load, a standby seems to stall between two reports. */
+		if (monotime_diff_ms(cluster->began, hearing->stalled_since) <
+		    cluster->state->settings.sync_leave_ms)
+			hearing->stalled_since = monotime_never();
 	}
 }

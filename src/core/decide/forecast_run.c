@@ -11,6 +11,8 @@
 #include <string.h>
 
 #include "core/forecast.h"
+#include "core/sites.h"
+#include "core/tags.h"
 #include "decide_internal.h"
 
 /* A failover needs three commands; the rest is room for running jobs. */
@@ -108,6 +110,7 @@ advance_time(struct imagined *cluster)
 		cluster->clear_at,
 		cluster->crashed ? recovered_at : monotime_never(),
 		after(sealed_at, STANDBY_WAIT_MS + 1),
+		after(sealed_at, state->settings.detect_ms),
 		after(sealed_at, state->settings.promote_timeout_ms) };
 	monotime_t next = monotime_never();
 
@@ -204,6 +207,10 @@ would_commits_wait(const struct imagined *cluster,
     const struct command *promotion)
 {
 	const struct state *state = cluster->state;
+	const char *unlisted = state->settings.durability ==
+		DURABILITY_REQUIRED ?
+	    decide_unlisted_site(state, promotion->u.promote.primary_id) :
+	    "";
 	uint32_t standbys = 0;
 
 	for (uint32_t i = 0; i < cluster->survivor_count; i++) {
@@ -212,6 +219,7 @@ would_commits_wait(const struct imagined *cluster,
 		standbys += id != promotion->u.promote.primary_id &&
 		    decide_may_acknowledge(state_member(state, id)) &&
 		    !state_member(state, id)->leaving &&
+		    !site_has(unlisted, state_member(state, id)) &&
 		    (view_of(cluster->view, id)->report.has_position ||
 			(id == cluster->primary_id && cluster->crashed));
 	}
@@ -323,4 +331,63 @@ forecast_host_lost(const struct decide_input *input, struct forecast *forecast,
 		.lost = { state_reign(input->state)->primary_id } };
 
 	forecast_run(input, &fault, forecast, trace);
+}
+
+/* ---- the loss of other nodes ---- */
+
+static uint32_t
+count_surviving(const struct imagined *cluster, const struct sync_list *list)
+{
+	uint32_t count = 0;
+
+	for (uint8_t i = 0; i < list->count; i++)
+		count += forecast_takes_part(cluster, list->names[i].member_id);
+	return count;
+}
+
+/* A cascading standby is moved to the primary when commits need it. */
+static void
+add_cascading(const struct imagined *cluster, struct sync_list *list)
+{
+	const struct state *state = cluster->state;
+
+	for (uint32_t i = 0; i < state->member_count && list->count < list->k;
+	     i++) {
+		const struct member *member = &state->members[i];
+
+		if (member->has_data && member->phase == MEMBER_READY &&
+		    forecast_takes_part(cluster, member->id) &&
+		    tag_upstream_of(state, member) != cluster->primary_id &&
+		    member->id != cluster->primary_id &&
+		    tag_may_acknowledge(member) &&
+		    sites_prefer_to_list(state, member))
+			list->names[list->count++].member_id = member->id;
+	}
+}
+
+void
+forecast_others_lost(const struct decide_input *input,
+    const struct forecast_fault *fault, struct forecast_commits *forecast)
+{
+	struct imagined cluster;
+	struct facts facts;
+
+	copy_cluster(input, &cluster);
+	forecast_inject(&cluster, fault);
+	*forecast = (struct forecast_commits){ .list = input->state->sync,
+		.has_majority = forecast_voters_left(&cluster) >=
+		    quorum_majority(raft_voters(input->config)) };
+	if (!forecast->has_majority ||
+	    !forecast_takes_part(&cluster, cluster.primary_id) ||
+	    count_surviving(&cluster, &forecast->list) >= forecast->list.k)
+		return;
+	if (!forecast_takes_part(&cluster, cluster.in.self))
+		elect_coordinator(&cluster);
+	cluster.in.now = monotime_add_ms(cluster.in.now,
+	    cluster.state->settings.sync_leave_ms + 1);
+	forecast_keep_survivors(&cluster);
+	decide_gather_facts(&cluster.in, &facts);
+	decide_wanted_list(&facts, &forecast->list);
+	add_cascading(&cluster, &forecast->list);
+	forecast->wait_ms = record_elapsed_ms(cluster.in.now, cluster.began);
 }

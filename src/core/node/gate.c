@@ -12,7 +12,7 @@
 bool
 gate_is_needed(const struct gate_end *end)
 {
-	if (RULE_OFF("gate-needed"))
+	if (end->held || RULE_OFF("gate-needed"))
 		return false;
 	/* Nothing is here that the next primary has not. */
 	if (end->copied || ((lsn_is_known(end->fork) ||

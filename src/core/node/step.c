@@ -257,6 +257,7 @@ rewind_marked(F *f)
 }
 
 static bool rewind_unfinished(F *f) { return f->rewind_unfinished; }
+static bool late_unsearched(F *f) { return f->late_unsearched; }
 static bool relapsed(F *f) { return f->relapsed; }
 static bool
 crashed(F *f)
@@ -398,6 +399,7 @@ static const struct {
 	    "the data directory belongs to another database system; it is "
 	    "not touched"),
 	ROW(ORDER_FOLLOW, to_reclone, STEP_RECLONE, ""),
+	ROW(ORDER_FOLLOW, late_unsearched, STEP_FIND_LATE_COMMITS, ""),
 	ROW(ORDER_FOLLOW, conflicts_follows, STEP_STOP,
 	    "this node must not stream, because its WAL conflicts with the "
 	    "primary's"),

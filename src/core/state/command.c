@@ -245,7 +245,8 @@ format_command(struct codec *codec, void *value)
 		codec_expect(codec, false);
 	else if (!format_about_member(codec, command) &&
 	    !format_about_epoch(codec, command) &&
-	    !format_about_cluster(codec, command))
+	    !format_about_cluster(codec, command) &&
+	    !format_about_site(codec, command))
 		codec_fail(codec);
 }
 
@@ -259,9 +260,35 @@ format_command_with_tls(struct codec *codec, void *value)
 		format_replication_tls(codec, &command->u.bootstrap.settings.tls);
 }
 
+/* Returns the site of the node that the command brings in, or NULL. */
+static char *
+site_of_newcomer(struct command *command)
+{
+	switch (command->type) {
+	case CMD_BOOTSTRAP:
+		return command->u.bootstrap.first.site;
+	case CMD_MEMBER_ADD:
+		return command->u.member.site;
+	case CMD_INVITE:
+		return command->u.invitation.site;
+	default:
+		return NULL;
+	}
+}
+
+static void
+format_command_with_site(struct codec *codec, void *value)
+{
+	format_command_with_tls(codec, value);
+	if (site_of_newcomer(value) != NULL)
+		format_site(codec, site_of_newcomer(value));
+}
+
 static codec_format_fn *
 format_at(uint32_t level)
 {
+	if (level >= LEVEL_SITES)
+		return format_command_with_site;
 	return level >= LEVEL_CONFIGURATION ? format_command_with_tls :
 	    format_command;
 }
@@ -269,6 +296,11 @@ format_at(uint32_t level)
 static uint32_t
 lowest_level(const struct command *command)
 {
+	const char *site = site_of_newcomer(codec_source(command));
+
+	if (command->type >= CMD_MEMBER_SITE ||
+	    (site != NULL && site[0] != '\0'))
+		return LEVEL_SITES;
 	if (command->type >= CMD_CONFIGURATION ||
 	    (command->type == CMD_BOOTSTRAP &&
 	    replication_tls_is_set(&command->u.bootstrap.settings.tls)))

@@ -229,6 +229,7 @@ rejoin_lacks_wal(const struct state *state, const struct view *view,
 	    standby->report.pg_role != PG_ROLE_STANDBY ||
 	    standby->report.receiver_streaming ||
 	    standby->report.more.wal_state.fault == WAL_FAULT_CONFLICT ||
+	    standby->report.more.site.late == LATE_COMMITS_HELD ||
 	    standby->report.pg_state != PG_RUNNING)
 		return NULL;
 	/* The archive may have what its upstream has no more. */

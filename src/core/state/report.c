@@ -77,6 +77,7 @@ leave_out_measures(struct report *r)
 	memset(&r->more.writing, 0, sizeof(r->more.writing));
 	memset(&r->more.activity, 0, sizeof(r->more.activity));
 	memset(&r->more.padding, 0, sizeof(r->more.padding));
+	r->more.site.round_trip_us = 0;
 	for (i = 0; i < SPACE_COUNT; i++) {
 		uint8_t level = r->space[i].level;
 

@@ -1,6 +1,6 @@
 /*
  * settings_line.c - the replicated settings that are a line of text: the
- * commands of backup tools, and those of settings_tls.c.
+ * commands of backup tools, sync_site, and those of settings_tls.c.
  *
  * What PostgreSQL would refuse or misread is refused here, on whatever version
  * it runs: an unknown "%x" is an error from 16 on and stays as it is before.
@@ -48,6 +48,11 @@ settings_line(const struct settings *settings, unsigned number,
 		*line = (struct setting_line){ SETTING_SSLROOTCERT,
 			"root certificate file for replication_sslmode",
 			settings->tls.rootcert, "" };
+	else if (number == ROW_COUNT + 2)
+		*line = (struct setting_line){ SETTING_SYNC_SITE,
+			"any or remote: the site of the standbys that commits "
+			"wait for", settings->sync_site == SYNC_SITE_REMOTE ?
+			"remote" : "any", "any" };
 	else
 		return false;
 	return true;
@@ -117,6 +122,21 @@ check_line(const struct line_row *row, const char *value, char *errmsg)
 	    check_words(row, value, errmsg);
 }
 
+static int
+set_sync_site(struct settings *settings, const char *value, char *errmsg)
+{
+	if (value[0] == '\0' || typed_is(value, "any"))
+		settings->sync_site = SYNC_SITE_ANY;
+	else if (typed_is(value, "remote"))
+		settings->sync_site = SYNC_SITE_REMOTE;
+	else {
+		snprintf(errmsg, ERRMSG_MAX, "setting \"" SETTING_SYNC_SITE
+		    "\" cannot be \"%.64s\"; expected any or remote", value);
+		return -1;
+	}
+	return 0;
+}
+
 int
 settings_set_line(struct settings *settings, const char *name,
     const char *value, char *errmsg)
@@ -124,6 +144,8 @@ settings_set_line(struct settings *settings, const char *name,
 	char *field;
 	size_t i;
 
+	if (strcmp(name, SETTING_SYNC_SITE) == 0)
+		return set_sync_site(settings, value, errmsg);
 	if (strcmp(name, SETTING_SSLMODE) == 0)
 		return replication_tls_set_mode(&settings->tls, value, errmsg);
 	if (strcmp(name, SETTING_SSLROOTCERT) == 0)
@@ -152,6 +174,13 @@ settings_check_lines(const struct settings *settings, char *errmsg)
 		if (check_line(&rows[i], value_of(settings, &rows[i]),
 		    errmsg) != 0)
 			return -1;
+	if (settings->sync_site == SYNC_SITE_REMOTE &&
+	    settings->durability == DURABILITY_ASYNC) {
+		snprintf(errmsg, ERRMSG_MAX, "sync_site cannot be remote while "
+		    "durability is async, because commits then wait for no "
+		    "standby");
+		return -1;
+	}
 	return 0;
 }
 

@@ -14,6 +14,7 @@
 
 #include "core/mutant.h"
 #include "core/shorten.h"
+#include "core/sites.h"
 
 void
 state_init(struct state *state)
@@ -103,6 +104,8 @@ apply_bootstrap(struct state *state, const struct command *command,
 		first->phase = MEMBER_READY;
 	if (replication_tls_is_set(&state->settings.tls))
 		state->level = LEVEL_CONFIGURATION;
+	if (first->site[0] != '\0')
+		state->level = LEVEL_SITES;
 	first->ready_index = index;
 	first->voter = true;
 	state->member_count = 1;
@@ -172,6 +175,9 @@ apply_setting(struct state *state, const struct command *command,
 		return state_ignored(why, "the cluster is not at format level "
 		    "%u",
 		    LEVEL_CONFIGURATION);
+	if (settings.sync_site > state->settings.sync_site &&
+	    sites_check_remote(state, settings.sync_standbys, errmsg) != 0)
+		return state_ignored(why, "%s", errmsg);
 	archives_alike = strcmp(settings.archive_command,
 	    state->settings.archive_command) == 0;
 	if (repository_is_set(state, 0) && (!archives_alike ||
@@ -259,6 +265,11 @@ static const struct {
 	[CMD_SEEN] = { state_apply_seen, true },
 	[CMD_HANDOVER] = { state_apply_handover, true },
 	[CMD_CONFIGURATION] = { state_apply_configuration, false },
+	[CMD_MEMBER_SITE] = { state_apply_member_site, false },
+	[CMD_SITE_UPSTREAM] = { state_apply_site_upstream, true },
+	[CMD_SITE_GENERATION] = { state_apply_generation, false },
+	[CMD_MEMBER_RETURNED] = { state_apply_member_returned, true },
+	[CMD_DISCARD_COMMITS] = { state_apply_discard_commits, false },
 };
 
 static bool

@@ -344,9 +344,18 @@ format_with_configuration(struct codec *codec, void *value)
 	format_replication_tls(codec, &state->settings.tls);
 }
 
+static void
+format_with_sites(struct codec *codec, void *value)
+{
+	format_with_configuration(codec, value);
+	format_sites(codec, value);
+}
+
 static codec_format_fn *
 format_of(uint32_t level)
 {
+	if (level >= LEVEL_SITES)
+		return format_with_sites;
 	if (level >= LEVEL_CONFIGURATION)
 		return format_with_configuration;
 	if (level >= LEVEL_WATCH)

@@ -36,4 +36,11 @@ void	format_configuration_id(struct codec *codec,
 void	format_configuration_change(struct codec *codec,
 	    struct configuration_change *change);
 
+/* ---- state_site.c ---- */
+void	format_site(struct codec *codec, char site[NAME_MAX_LEN + 1]);
+void	format_sites(struct codec *codec, struct state *state);
+/* Returns false if the command is not about sites. */
+struct command;
+bool	format_about_site(struct codec *codec, struct command *command);
+
 #endif

@@ -36,6 +36,9 @@ apply_fn state_apply_repository, state_apply_backup_job, state_apply_restore;
 apply_fn state_apply_seen, state_apply_handover;
 /* state_configuration.c */
 apply_fn state_apply_configuration;
+/* state_site.c */
+apply_fn state_apply_member_site, state_apply_site_upstream,
+    state_apply_member_returned, state_apply_discard_commits;
 /* state_tag.c */
 apply_fn state_apply_member_tag, state_apply_member_mark;
 /* state_reign.c */
@@ -74,6 +77,15 @@ void	state_replace_upstream(struct state *state, uint32_t old_id,
  */
 void	state_follow_directly(struct state *state,
 	    const struct command *command);
+
+/* ---- state_site.c ---- */
+/*
+ * Forgets the upstream that the coordinator chose for the member, and the choice
+ * of the member as an upstream.  0 means every member.
+ */
+void	state_clear_site_upstreams(struct state *state, uint32_t member_id);
+/* Carries out what CMD_SITE_GENERATION does with the other members. */
+void	state_keep_members(struct state *state, const struct command *command);
 
 /* ---- state_job.c ---- */
 /*

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/sites.h"
 
 bool
 job_observes(const struct job *job)
@@ -336,7 +337,7 @@ seal_for_survivor(struct state *state, const struct command *command,
 	job->kind = JOB_FAILOVER;
 	job->status = JOB_RUNNING;
 	job->step = JOB_STEP_SEAL;
-	job->member_id = state->members[0].id;
+	job->member_id = command->u.generation.survivor_id;
 	job->epoch = reign->epoch;
 	job->accept_data_loss = true;
 	job->step_index = index;
@@ -363,15 +364,28 @@ leave_out(struct state *state)
 	state->least_timeline = timeline + FORCED_STEP;
 }
 
+static void
+drop_others(struct state *state, const struct member *found)
+{
+	const struct member survivor = *found;
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++)
+		if (&state->members[i] != found)
+			state_revoke_keys(state, &state->members[i]);
+	memset(state->members, 0, sizeof(state->members));
+	state->members[0] = survivor;
+	state->member_count = 1;
+}
+
 bool
 state_apply_generation(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
 	const struct reign *reign = state_reign(state);
-	const struct member *found = state_member(state,
+	struct member *found = state_member_by_id(state,
 	    command->u.generation.survivor_id);
-	struct member survivor;
-	uint32_t i;
+	bool stays_primary;
 
 	if (reign == NULL || command->u.generation.generation !=
 	    state->generation + 1)
@@ -387,29 +401,29 @@ state_apply_generation(struct state *state, const struct command *command,
 		    found->phase == MEMBER_WATCHED ? "only observed (monitored "
 		    "but not managed)" :
 		    "still being cloned");
-	for (i = 0; i < state->member_count; i++)
-		if (&state->members[i] != found)
-			state_revoke_keys(state, &state->members[i]);
-	survivor = *found;
-	survivor.voter = true;
-	survivor.leaving = false;
-	survivor.handover = HANDOVER_NONE;
-	survivor.maintenance_us = 0;
+	if (command->type == CMD_SITE_GENERATION && !sites_in_effect(state))
+		return state_ignored(why, "not every member has a site");
+	stays_primary = state_phase(state) == REIGN_OPEN &&
+	    reign->primary_id == found->id &&
+	    reign->primary_incarnation == found->incarnation;
+	found->voter = true;
+	found->leaving = false;
+	found->handover = HANDOVER_NONE;
+	found->maintenance_us = 0;
 	/* There is nobody else to become primary, or to stream from. */
-	survivor.no_failover = false;
-	survivor.upstream_id = 0;
-	survivor.direct = DIRECT_NOT;
-	memset(state->members, 0, sizeof(state->members));
-	state->members[0] = survivor;
-	state->member_count = 1;
+	found->no_failover = false;
+	found->upstream_id = found->site_upstream_id = 0;
+	found->direct = DIRECT_NOT;
 	state->generation = command->u.generation.generation;
 	state->version++;
 	end_all_jobs(state, index);
 	leave_out(state);
+	if (command->type == CMD_SITE_GENERATION)
+		state_keep_members(state, command);
+	else
+		drop_others(state, found);
 	/* A newer entry: what it gave up it may begin again. */
-	if (state_phase(state) == REIGN_OPEN &&
-	    reign->primary_id == survivor.id &&
-	    reign->primary_incarnation == survivor.incarnation)
+	if (stays_primary)
 		state->opened_index = index;
 	else
 		seal_for_survivor(state, command, index);

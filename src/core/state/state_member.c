@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/sites.h"
 
 /*
  * In the same entry: no coordinator ever finds the job without its member, or
@@ -41,6 +42,9 @@ state_apply_member_add(struct state *state, const struct command *command,
 		return state_ignored(why, "a cluster can have at most %d "
 		    "members",
 		    MEMBERS_MAX);
+	if (sites_in_effect(state) && command->u.member.site[0] == '\0')
+		return state_ignored(why, "every member of this cluster has a "
+		    "site, but \"%s\" has none", command->u.member.name);
 	member = &state->members[state->member_count++];
 	*member = command->u.member;
 	member->id = state->next_member_id++;
@@ -335,6 +339,7 @@ state_apply_member_reclone(struct state *state,
 	if (!RULE_OFF("reclone-renewed"))
 		member->incarnation = state->next_incarnation++;
 	member->reclone = member->incarnation;
+	state_clear_site_upstreams(state, member->id);
 	if (member->upstream_id != 0)
 		member->direct = DIRECT_UPSTREAM;
 	count_reclone(member, command->time_us);

@@ -27,6 +27,7 @@ state_apply_member_tag(struct state *state, const struct command *command,
 	tag_set(member, command->u.tag.tag, command->u.tag.value);
 	/* First it has to leave the synchronous set. */
 	if (command->u.tag.tag == TAG_UPSTREAM) {
+		state_clear_site_upstreams(state, member->id);
 		member->direct = member->upstream_id != 0 ? DIRECT_UPSTREAM :
 		    DIRECT_NOT;
 		member->direct_us = command->time_us;
@@ -38,7 +39,8 @@ state_apply_member_tag(struct state *state, const struct command *command,
 static bool
 mark_direct(struct member *member, const struct command *command, char *why)
 {
-	if (command->u.mark.value > DIRECT_FAILED || member->upstream_id == 0 ||
+	if (command->u.mark.value > DIRECT_FAILED ||
+	    tag_wanted_upstream(member) == 0 ||
 	    member->direct == command->u.mark.value)
 		return state_ignored(why, "the upstream that %s streams from "
 		    "does not need to change", member->name);
@@ -86,6 +88,9 @@ state_replace_upstream(struct state *state, uint32_t old_id, uint32_t new_id)
 {
 	uint32_t i;
 
+	state_clear_site_upstreams(state, old_id);
+	if (new_id != 0)
+		state_clear_site_upstreams(state, new_id);
 	for (i = 0; i < state->member_count; i++) {
 		struct member *member = &state->members[i];
 
@@ -103,6 +108,7 @@ state_follow_directly(struct state *state, const struct command *command)
 	uint32_t i, primary_id = command->u.promote.primary_id;
 	char text[EVENT_TEXT_MAX + 1];
 
+	state_clear_site_upstreams(state, 0);
 	for (i = 0; i < state->member_count; i++) {
 		struct member *member = &state->members[i];
 

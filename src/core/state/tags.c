@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/sites.h"
 #include "core/state.h"
 #include "core/typed.h"
 
@@ -220,7 +221,8 @@ check_enough(const struct state *state, const struct member *member,
 	uint32_t i;
 
 	if (state->settings.durability != DURABILITY_REQUIRED ||
-	    member->phase == MEMBER_WATCHED || !tag_may_acknowledge(member))
+	    member->phase == MEMBER_WATCHED || !tag_may_acknowledge(member) ||
+	    !sites_prefer_to_list(state, member))
 		return 0;
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *other = &state->members[i];
@@ -228,7 +230,8 @@ check_enough(const struct state *state, const struct member *member,
 		left += other != member && other->has_data &&
 		    other->phase == MEMBER_READY && !other->leaving &&
 		    (reign == NULL || other->id != reign->primary_id) &&
-		    tag_may_acknowledge(other);
+		    tag_may_acknowledge(other) &&
+		    sites_prefer_to_list(state, other);
 	}
 	if (left >= state->settings.sync_standbys || (reign != NULL &&
 	    member->id == reign->primary_id))
@@ -294,10 +297,17 @@ tag_may_acknowledge(const struct member *member)
 }
 
 uint32_t
+tag_wanted_upstream(const struct member *member)
+{
+	return member->upstream_id != 0 ? member->upstream_id :
+	    member->site_upstream_id;
+}
+
+uint32_t
 tag_upstream_of(const struct state *state, const struct member *member)
 {
 	const struct member *upstream = state_member(state,
-	    member->upstream_id);
+	    tag_wanted_upstream(member));
 	const struct reign *reign = state_reign(state);
 
 	if (reign == NULL || member->id == reign->primary_id)

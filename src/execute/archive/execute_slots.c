@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "archive_internal.h"
+#include "core/sites.h"
 #include "core/tags.h"
 #include "lib/log.h"
 
@@ -239,6 +240,7 @@ timelines_pile_up(const struct execute *ex)
  * After a WAL switch, commits wait until a standby has the whole segment, and
  * this is the moment at which all clients come back.  So the new primary only
  * switches to end such a pile, or to get its timeline into the archive at once.
+ * The archive is not worth the wait if the segment has to cross to another site.
  */
 static bool
 is_switch_due(const struct execute *ex)
@@ -248,7 +250,8 @@ is_switch_due(const struct execute *ex)
 	    ex->server->promote.opened_epoch == ex->order.epoch &&
 	    ex->archive->slots.switched_epoch != ex->order.epoch &&
 	    (timelines_pile_up(ex) ||
-	    ex->local->state.settings.archive_command[0] != '\0');
+	    (ex->local->state.settings.archive_command[0] != '\0' &&
+	    !sites_list_is_remote(&ex->local->state)));
 }
 
 bool

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/sites.h"
 #include "execute/lease_client.h"
 #include "lib/log.h"
 #include "net/wire.h"
@@ -30,6 +31,9 @@ wanted_epoch(const struct lease_client *lease)
 	    order.index <= lease->server->released_index)
 		return 0;
 	if (raftio_kept_promise(lease->local->raftio) > order.epoch)
+		return 0;
+	if (!(lease->server->guarded && lease->server->armed) && !order.leads &&
+	    local_waits_for_site(lease->local))
 		return 0;
 	return order.epoch;
 }
@@ -215,7 +219,8 @@ bool
 fence_may_write(const struct lease_client *lease, uint64_t epoch)
 {
 	return lease->holder.epoch == epoch &&
-	    (lease->server->armed || local_has_met_peers(lease->local)) &&
+	    (lease->server->armed || (local_has_met_peers(lease->local) &&
+	    !local_waits_for_site(lease->local))) &&
 	    lease_holder_is_valid(&lease->holder, local_clock(lease->local));
 }
 
@@ -288,10 +293,15 @@ fence_check(struct lease_client *lease)
 	if (lease->holder.epoch != server->armed_epoch ||
 	    monotime_is_never(lease->holder.deadline))
 		return;
-	/* Half of what was granted: the setting may be another by now. */
+	/*
+	 * Stop when half of what was granted is left; the setting may be another
+	 * by now.  With sites, wait until an eighth is left: after a cut of 2 s
+	 * between them, TCP may take another 2 s to send again.
+	 */
 	left_ms = monotime_diff_ms(lease->holder.deadline, now);
 	if (left_ms < monotime_diff_ms(lease->holder.deadline,
-	    lease->holder.majority_heard) / 2) {
+	    lease->holder.majority_heard) /
+	    (sites_in_effect(&lease->local->state) ? 8 : 2)) {
 		log_warning("fence", "no majority has renewed the lease of "
 		    "epoch %llu, which expires in %lld ms: stopping PostgreSQL",
 		    (unsigned long long)server->armed_epoch,

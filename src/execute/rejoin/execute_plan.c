@@ -125,7 +125,11 @@ plan_fill_report(const struct execute *ex, enum step step,
 
 	fill_copy(ex, step, &report->more);
 	report->plan = (uint8_t)part->plan;
-	if (step == STEP_ASK_CLONE || step == STEP_RECLONE ||
+	report->more.site.late = ex->late.late;
+	report->more.site.late_commits = ex->late.late_commits;
+	if (ex->late.late == LATE_COMMITS_HELD)
+		report->plan = REJOIN_REFUSE;
+	else if (step == STEP_ASK_CLONE || step == STEP_RECLONE ||
 	    relapse_needs_clone(ex))
 		report->plan = REJOIN_RECLONE;
 	else if (wal_check_has_conflict(ex->server))

@@ -69,6 +69,7 @@ rejoin_gather(struct execute *ex, struct step_facts *f)
 {
 	plan_make(ex, f);
 	gather_markers(ex, f);
+	late_gather(ex, f);
 	ex->rejoin->foreign = f->data_foreign;
 }
 

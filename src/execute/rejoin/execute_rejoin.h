@@ -69,4 +69,8 @@ void rewind_judge(struct execute *ex);
 /* Stops a running rewind if its source has been silent for too long. */
 void rewind_watch(struct execute *ex);
 
+/* ---- execute_late.c ---- */
+/* Starts to look for late commits in this node's WAL; see late_commits.h. */
+void late_search(struct execute *ex);
+
 #endif

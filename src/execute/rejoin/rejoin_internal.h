@@ -4,6 +4,7 @@
 #ifndef FAILOVERD_REJOIN_INTERNAL_H
 #define FAILOVERD_REJOIN_INTERNAL_H
 
+#include "core/late_commits.h"
 #include "core/rejoin.h"
 #include "core/rejoin_phase.h"
 #include "execute/clone_options.h"
@@ -82,7 +83,14 @@ struct rejoin_progress {
 	bool caught_up;	       /* the server has caught up since its start */
 };
 
+/* The search for late commits, which is made once for each incarnation. */
+struct late_run {
+	struct late_search search;
+	uint32_t incarnation; /* for which ex->late holds; 0 = none */
+};
+
 struct rejoin_part {
+	struct late_run late;
 	struct rejoin_progress progress;
 	struct clone_run clone;
 	struct rewind_run rewind;
@@ -106,6 +114,10 @@ bool rejoin_note_line(struct execute *ex, const char *line);
 /* ---- execute_plan.c ---- */
 /* Decides how this node can get back to following the primary. */
 void plan_make(struct execute *ex, struct step_facts *f);
+
+/* ---- execute_late.c ---- */
+/* Adds what follows from late commits to the facts, after all others. */
+void late_gather(struct execute *ex, struct step_facts *f);
 
 /* ---- execute_clone.c ---- */
 /* Removes the clone marker, and unless keep is true the copied data as well. */

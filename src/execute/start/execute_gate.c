@@ -77,6 +77,7 @@ gate_for_start(struct execute *ex, struct start_work *start)
 		return true;
 	/* A copy, or a standby that crashed, never was read-write. */
 	end->copied = control->backup_label;
+	end->held = ex->late.late == LATE_COMMITS_HELD;
 	/* A conflicting node stays open, so that its rows can be saved. */
 	end->went_back = wal_check_went_back(server) &&
 	    !wal_check_has_conflict(server);

@@ -15,6 +15,7 @@
 #include "execute/guard_link.h"
 #include "lib/fail.h"
 #include "postgres/postgres_good.h"
+#include "postgres/postgres_late_commits.h"
 #include "work_internal.h"
 
 #define KILL_MS 5000
@@ -127,6 +128,10 @@ work_run(struct task *task)
 		return work_keep_taken(pg, work, errmsg);
 	case TASK_GIVE_BACK:
 		return work_give_back(pg, work, errmsg);
+	case TASK_FIND_LATE_COMMITS:
+		return postgres_find_late_commits(pg,
+		    &((struct late_work *)work)->search,
+		    &((struct late_work *)work)->found, errmsg);
 	case TASK_PREPARE_REWIND:
 		return work_prepare_rewind(pg, work, errmsg);
 	case TASK_PLACE_STAGE:

@@ -79,21 +79,26 @@ function lagText(node) {
 	return `lag ${bytes(node.lag_bytes)}, ${duration(node.lag_ms)}`;
 }
 
+function edge(node, source) {
+	return el(`p.edge.${node.sync ?? ""}`,
+	    el("span", SYNC_LABELS[node.sync] ?? "streaming",
+		source && ` from ${source}`, ", "),
+	    el("span", lagText(node)));
+}
+
 /*
- * Draws a node and the standbys that stream from it.  Reports from different
- * moments can form a cycle, so each node is drawn only once.
+ * Draws a node and those of "nodes" that stream from it.  Reports from
+ * different moments can form a cycle, so each node is drawn only once.
  */
-function branch(status, node, drawn, depth) {
+function branch(status, nodes, node, drawn, depth) {
 	drawn.set(node, depth);
-	const below = status.nodes.filter(other => other.reachable &&
+	const below = nodes.filter(other => other.reachable &&
 	    other.upstream === node.name && !drawn.has(other));
 
 	return [nodeCard(status, node), below.length > 0 && el("ul",
 	    { "aria-label": `streaming from ${node.name}` },
-	    below.map(other => el("li", el(`p.edge.${other.sync ?? ""}`,
-		el("span", SYNC_LABELS[other.sync] ?? "streaming", ", "),
-		el("span", lagText(other))),
-		branch(status, other, drawn, depth + 1))))];
+	    below.map(other => el("li", edge(other),
+		branch(status, nodes, other, drawn, depth + 1))))];
 }
 
 function syncText(status) {
@@ -119,27 +124,44 @@ function voterText(status) {
 		`. Coordinator ${status.coordinator ?? "unknown"}, epoch ${status.epoch}.`];
 }
 
-function showNodes(status) {
+/* Draws some of the nodes.  A tree may begin with a standby of another site. */
+function forest(status, nodes) {
 	const drawn = new Map(), trees = [];
-	const feeds = node => status.nodes.some(other => other.reachable &&
+	const feeds = node => nodes.some(other => other.reachable &&
 	    other.upstream === node.name && !drawn.has(other));
+	const isFedFromOutside = node => node.reachable && node.upstream &&
+	    nodes !== status.nodes && !nodes.some(other => other.name === node.upstream);
 
-	for (const isRoot of [node => node.role === "primary",
+	for (const isRoot of [node => node.role === "primary", isFedFromOutside,
 	    node => !node.upstream && feeds(node), feeds])
-		for (const node of status.nodes)
+		for (const node of nodes)
 			if (!drawn.has(node) && isRoot(node))
-				trees.push(el("li", branch(status, node, drawn, 0)));
-	const loose = status.nodes.filter(node => !drawn.has(node));
+				trees.push([isFedFromOutside(node) && edge(node, node.upstream),
+				    el("li", branch(status, nodes, node, drawn, 0))]);
+	const loose = nodes.filter(node => !drawn.has(node));
 
+	return [trees.map(([above, tree]) => [above,
+		el(`ul.tree.${Math.max(...drawn.values()) < 2 ? "wide" : ""}`, tree)]),
+	    loose.length > 0 && el("ul.loose", { "aria-label": "not streaming" },
+		loose.map(node => el("li", nodeCard(status, node),
+		    node.lag_bytes != null && el("p", el("small", lagText(node))))))];
+}
+
+function siteGroup(status, { name, votes, if_lost: lost }) {
+	return el("div.site", { "data-site": name },
+	    el("h3", `Site ${name}, ${votes} ${votes === 1 ? "vote" : "votes"}`),
+	    el(lost.stops_writes || lost.loses_commits ? "p.mark.care" : "p",
+		`If it is lost: ${lost.text}.`),
+	    forest(status, status.nodes.filter(node => node.site === name)));
+}
+
+function showNodes(status) {
 	show("nodes", el("p", `Durability ${status.durability}. `, syncText(status)),
 	    el("p", voterText(status)),
 	    status.paused_until && el("p.mark.care", "Paused: no automatic failover ",
 		`until ${stamp(status.paused_until)}.`),
-	    trees.map(tree =>
-	    el(`ul.tree.${Math.max(...drawn.values()) < 2 ? "wide" : ""}`, tree)),
-	    loose.length > 0 && el("ul.loose", { "aria-label": "not streaming" },
-		loose.map(node => el("li", nodeCard(status, node),
-		    node.lag_bytes != null && el("p", el("small", lagText(node)))))));
+	    status.sites?.length > 0 ? status.sites.map(site => siteGroup(status, site)) :
+		forest(status, status.nodes));
 }
 
 function showUri({ uri }) {

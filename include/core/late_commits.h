@@ -1,0 +1,41 @@
+/*
+ * late_commits.h - commits that a site made after force-quorum gave it up.  Pure.
+ *
+ * The operator who runs force-quorum accepts the loss of the last moments of the
+ * lost site.  A commit that is later than one lease after the last contact shows
+ * that the site was not lost, but ran on by itself.  A node with such a commit is
+ * neither rewound nor cloned again until the operator says so.
+ */
+#ifndef FAILOVERD_LATE_COMMITS_H
+#define FAILOVERD_LATE_COMMITS_H
+
+#include "core/rejoin.h"
+
+/* The WAL of a node that is not part of the cluster's history. */
+struct late_search {
+	uint32_t timeline;
+	lsn_t from;	  /* 0 = the node has no such WAL */
+	int64_t after_us; /* a commit after this Unix time is late */
+	/* The timeline was opened by a promotion that the cluster never knew. */
+	bool is_foreign;
+};
+
+/* What the search has found. */
+struct late_found {
+	uint64_t commits;
+	bool is_complete; /* none of that WAL was missing */
+};
+
+/* Returns true if the member must look for late commits before it rejoins. */
+bool late_commits_matter(const struct member *member);
+/* Returns true if the member keeps such commits until the operator decides. */
+bool late_commits_are_held(const struct member *member,
+    const struct report *report);
+/* Says where to look on a timeline that began at "begin" (0 = not known). */
+void late_commits_plan(const struct state *state, uint32_t timeline,
+    lsn_t begin, struct late_search *search);
+/* Sets "late" and "late_commits" of the report. */
+void late_commits_judge(const struct late_search *search,
+    const struct late_found *found, struct report_site *report);
+
+#endif

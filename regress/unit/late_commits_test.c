@@ -1,0 +1,76 @@
+/*
+ * late_commits_test.c - when a node that was given up keeps its data.
+ */
+#include "core/late_commits.h"
+
+#include "site_cluster.h"
+
+static struct late_search search;
+static struct report_site verdict;
+
+static uint8_t
+judge(uint64_t commits, bool is_complete)
+{
+	late_commits_judge(&search,
+	    &(struct late_found){ commits, is_complete }, &verdict);
+	return verdict.late;
+}
+
+static void
+begin(void)
+{
+	uint64_t epoch;
+
+	sites_start("eew");
+	force(3, 2);
+	epoch = w.state.seal;
+	ok(promote(epoch, 3, 0, 0, 0) && opened(epoch, HERE), "n3 is primary");
+	w.state.reigns[w.state.reign_count - 1].parent = 1;
+}
+
+static void
+test_search(void)
+{
+	begin();
+	late_commits_plan(&w.state, 1, LSN(0), &search);
+	is_int(search.from.value, HERE, "the search begins at the fork");
+	is_int(search.after_us,
+	    LAST_HEARD_US + w.state.settings.lease_ms * 1000,
+	    "commits are late one lease after the last contact");
+	is_int(judge(0, true), LATE_COMMITS_NONE, "without any, it rejoins");
+	is_int(judge(7, true), LATE_COMMITS_HELD, "with some, it is kept");
+	is_int(verdict.late_commits, 7, "... and they are counted");
+	ok(judge(0, false) == LATE_COMMITS_HELD &&
+		verdict.late_commits == COMMITS_UNCOUNTED,
+	    "WAL that cannot be read may have such commits");
+	late_commits_plan(&w.state, 2, LSN(HERE + 100), &search);
+	is_int(judge(0, true), LATE_COMMITS_HELD,
+	    "so may a timeline that the cluster never knew");
+}
+
+static void
+test_discard(void)
+{
+	struct command command;
+
+	begin();
+	ok(late_commits_matter(member_of(1)) &&
+		!late_commits_matter(member_of(3)),
+	    "only a member that was given up searches");
+	command = command_of(CMD_DISCARD_COMMITS);
+	command.u.member_id = 1;
+	ok(apply(&command) && !late_commits_matter(member_of(1)) &&
+		late_commits_matter(member_of(2)),
+	    "the operator discards the commits of one node");
+	force(3, 2);
+	ok(late_commits_matter(member_of(1)),
+	    "that consent does not outlast another force-quorum");
+}
+
+int
+main(void)
+{
+	test_search();
+	test_discard();
+	return done_testing();
+}

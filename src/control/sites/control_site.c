@@ -1,0 +1,117 @@
+/*
+ * control_site.c - gives a member its site, at its creation or later.
+ */
+#include "control_sites.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/shorten.h"
+#include "core/sites.h"
+#include "net/control.h"
+
+/* Writes the names of all sites except one, and returns text. */
+static const char *
+other_sites(const struct state *state, const char *except,
+    char text[SITE_TEXT_MAX])
+{
+	const char *names[MEMBERS_MAX];
+	const uint32_t count = sites_list(state, names);
+
+	memset(text, 0, SITE_TEXT_MAX);
+	for (uint32_t i = 0; i < count; i++)
+		if (strcmp(names[i], except) != 0)
+			site_text_add(text, names[i]);
+	return text;
+}
+
+bool
+request_new_site(struct request *r, char site[NAME_MAX_LEN + 1])
+{
+	const struct state *state = &r->local->state;
+	char errmsg[ERRMSG_MAX], names[SITE_TEXT_MAX];
+
+	if (site_parse(request_text_arg(r, "site"), site, errmsg) != 0) {
+		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		return false;
+	}
+	if (site[0] != '\0')
+		return !request_awaits_level(r, LEVEL_SITES);
+	if (!sites_in_effect(state))
+		return true;
+	snprintf(errmsg, sizeof(errmsg),
+	    "Add --site NAME%s. The cluster has these sites: %s.",
+	    strcmp(r->cmd, "join") == 0 ? " to failoverctl invite" : "",
+	    other_sites(state, "", names));
+	request_result(r, EXIT_REFUSED,
+	    "every member of this cluster has a site, so the new node needs "
+	    "one too",
+	    errmsg, NULL);
+	return false;
+}
+
+static void
+describe_result(const struct state *state, const struct member *member,
+    char hint[ERRMSG_MAX])
+{
+	char names[SITE_TEXT_MAX];
+
+	hint[0] = '\0';
+	if (member->site[0] != '\0' && sites_missing(state, names)[0] != '\0')
+		snprintf(hint, ERRMSG_MAX,
+		    "Sites take effect when every member has one. Still "
+		    "without a site: %s.",
+		    names);
+	else if (site_member_count(state, member->site) == 1 &&
+	    other_sites(state, member->site, names)[0] != '\0')
+		snprintf(hint, ERRMSG_MAX,
+		    "%s is the only member of site %s. Other sites: %s.",
+		    member->name, member->site, names);
+}
+
+static void
+site_agreed(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+	char text[ERRMSG_MAX], hint[ERRMSG_MAX];
+	const struct member *member;
+
+	if (request_release(r))
+		return;
+	member = request_member(r);
+	if (!effect || member == NULL) {
+		request_not_agreed(r, why);
+		return;
+	}
+	snprintf(text, sizeof(text), "%s: site is now %s", member->name,
+	    member->site[0] != '\0' ? member->site : "unset");
+	describe_result(&r->local->state, member, hint);
+	request_result(r, EXIT_DONE, text, hint, NULL);
+}
+
+void
+control_site(struct request *r)
+{
+	const struct member *member = request_member(r);
+	char site[NAME_MAX_LEN + 1], errmsg[ERRMSG_MAX];
+	struct command command;
+
+	if (site_parse(request_text_arg(r, "value"), site, errmsg) != 0 ||
+	    sites_check_move(&r->local->state, member, site, errmsg) != 0) {
+		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		return;
+	}
+	if (strcmp(member->site, site) == 0) {
+		request_result(r, EXIT_DONE, "nothing to change", NULL, NULL);
+		return;
+	}
+	if (request_awaits_level(r, LEVEL_SITES))
+		return;
+	request_new_command(&command, CMD_MEMBER_SITE);
+	command.u.site.id = member->id;
+	memcpy(command.u.site.name, site, sizeof(site));
+	shorten_format(command.why, sizeof(command.why), "site of %s is now %s",
+	    member->name, site[0] != '\0' ? site : "unset");
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, site_agreed, r);
+}

@@ -1,0 +1,394 @@
+/*
+ * control_site_force.c - force-quorum in a cluster with sites.
+ *
+ * The agent that was asked collects an answer from every member that it reaches
+ * ("force-look"), lets force_plan.c judge the answers, and has the chosen member
+ * begin the new generation ("force-run").
+ */
+#include "control_sites.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/shorten.h"
+#include "core/sites.h"
+#include "membership/link_ping.h"
+#include "membership/links.h"
+#include "membership/site_force.h"
+#include "net/control.h"
+
+/* keys in the request's args */
+#define ANSWERS "answers"
+#define ROUNDS	"rounds"
+#define ORDER	"order"
+
+#define ASK_AGAIN_MS 250
+#define DEADLINE_MS  120000
+#define STATUS_HINT  "Run failoverctl status."
+
+static bool
+can_take_part(const struct local *local)
+{
+	return raftio_halted(local->raftio) == NULL &&
+	    state_member(&local->state, local_self(local)) != NULL &&
+	    sites_in_effect(&local->state);
+}
+
+static bool
+is_overdue(const struct request *r)
+{
+	return monotime_diff_ms(r->local->now, r->waiting_since) > DEADLINE_MS;
+}
+
+static void
+finish(struct request *r, int exit_status, const char *text, const char *hint)
+{
+	r->waiting = NULL;
+	request_result(r, exit_status, text, hint, NULL);
+}
+
+/* ---- the chosen member ---- */
+
+void
+control_force_look(struct request *r)
+{
+	if (can_take_part(r->local))
+		request_result(r, EXIT_DONE, "", NULL, force_answer_json(r));
+	else
+		request_not_member(r);
+}
+
+static json_t *
+order_json(const struct command *command)
+{
+	json_t *lost = json_array();
+
+	for (uint32_t i = 0; i < command->u.generation.lost_count; i++)
+		json_array_append_new(lost,
+		    json_integer(command->u.generation.lost[i]));
+	return json_pack("{s:I,s:I,s:o,s:o}", "generation",
+	    (json_int_t)command->u.generation.generation, "last_heard_us",
+	    (json_int_t)command->u.generation.last_heard_us, "lost", lost,
+	    "why", control_text(command->why));
+}
+
+static int
+run_order(struct local *local, const json_t *order, char *errmsg)
+{
+	const json_t *lost = json_object_get(order, "lost");
+	struct command command;
+
+	request_new_command(&command, CMD_SITE_GENERATION);
+	command.u.generation.generation = (uint64_t)json_number_of(order,
+	    "generation");
+	command.u.generation.survivor_id = local_self(local);
+	command.u.generation.last_heard_us = json_number_of(order,
+	    "last_heard_us");
+	for (size_t i = 0; i < json_array_size(lost) && i < MEMBERS_MAX; i++)
+		command.u.generation.lost[command.u.generation.lost_count++] =
+		    (uint32_t)json_integer_value(json_array_get(lost, i));
+	shorten_copy(command.why, sizeof(command.why), json_text(order, "why"));
+	if (can_take_part(local) &&
+	    command.u.generation.generation == local->state.generation + 1)
+		return site_force_run(local, &command, errmsg);
+	snprintf(errmsg, ERRMSG_MAX,
+	    "another force-quorum has been run in the meantime");
+	return -1;
+}
+
+static void
+drop_links(struct local *local)
+{
+	links_drop_all(local, "force-quorum has begun a new generation");
+}
+
+void
+control_force_run(struct request *r)
+{
+	struct local *local = r->local;
+	char errmsg[ERRMSG_MAX];
+	int result;
+
+	if (r->remote_node[0] == '\0') {
+		finish(r, EXIT_NOT_PERMITTED,
+		    "only another agent can send this request",
+		    "Run failoverctl force-quorum.");
+		return;
+	}
+	result = run_order(local, r->args, errmsg);
+	if (result == RAFT_E_BUSY) {
+		r->waiting = control_force_run;
+		return;
+	}
+	finish(r, result == 0 ? EXIT_DONE : EXIT_REFUSED,
+	    result == 0 ? "" : errmsg, NULL);
+	if (result == 0)
+		drop_links(local);
+}
+
+/* ---- waiting for the new primary ---- */
+
+/* This agent may give up its state and get a new identity meanwhile. */
+static void
+watch_generation(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const json_t *order = json_object_get(r->args, ORDER);
+	char text[ERRMSG_MAX];
+
+	if (state->generation ==
+		(uint64_t)json_number_of(order, "generation") &&
+	    state_phase(state) == REIGN_OPEN) {
+		snprintf(text, sizeof(text),
+		    "%s is primary of epoch %llu. The lost nodes stay members, "
+		    "and rejoin by themselves when they are back",
+		    state_reign(state)->name,
+		    (unsigned long long)state_reign(state)->epoch);
+		finish(r, EXIT_DONE, text,
+		    "Run failoverctl remove NODE for each host that will never "
+		    "be back.");
+	} else if (is_overdue(r))
+		finish(r, EXIT_BEGUN_FAILED,
+		    "force-quorum was started, but this node has not seen a "
+		    "new primary yet",
+		    STATUS_HINT);
+}
+
+/* The chosen agent closes its links at once, so its answer may be lost. */
+static void
+order_answered(void *arg, json_t *line)
+{
+	struct request *r = arg;
+
+	if (!request_release(r) && line != NULL &&
+	    json_number_of(line, "exit") != EXIT_DONE)
+		finish(r, EXIT_REFUSED, json_text(line, "text"), STATUS_HINT);
+}
+
+static void
+run_here(struct request *r)
+{
+	char errmsg[ERRMSG_MAX];
+	const int result = run_order(r->local, json_object_get(r->args, ORDER),
+	    errmsg);
+
+	if (result == RAFT_E_BUSY && !is_overdue(r)) {
+		r->waiting = run_here;
+	} else if (result != 0) {
+		finish(r, EXIT_REFUSED, errmsg, NULL);
+	} else {
+		r->waiting = watch_generation;
+		drop_links(r->local);
+	}
+}
+
+static void
+carry_out(struct request *r, const struct force_plan *plan)
+{
+	const struct state *state = &r->local->state;
+	const char *chosen = state_name(plan->chosen->member_id, state);
+	char lost[SITE_TEXT_MAX] = "";
+	struct command command;
+
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (plan->is_lost[i])
+			site_text_add(lost, state->members[i].name);
+	force_plan_command(state, plan, &command);
+	shorten_format(command.why, sizeof(command.why),
+	    "force-quorum: %s begins generation %llu; given up: %s", chosen,
+	    (unsigned long long)command.u.generation.generation,
+	    lost[0] != '\0' ? lost : "no member");
+	json_object_set_new(r->args, ORDER, order_json(&command));
+	r->waiting_since = r->local->now;
+	if (plan->chosen->member_id == local_self(r->local)) {
+		run_here(r);
+		return;
+	}
+	r->waiting = watch_generation;
+	r->pending++;
+	control_ask_node(r->control, chosen, "force-run", order_json(&command),
+	    order_answered, r);
+}
+
+/* ---- judging the answers ---- */
+
+static void
+refuse_plan(struct request *r, const struct force_plan *plan)
+{
+	const struct state *state = &r->local->state;
+	const char *name = plan->chosen != NULL ?
+	    state_name(plan->chosen->member_id, state) :
+	    "";
+	const char *hint = STATUS_HINT;
+	char text[ERRMSG_MAX];
+
+	if (plan->verdict == FORCE_HAS_COORDINATOR)
+		snprintf(text, sizeof(text),
+		    "a majority is available: %s still hears a coordinator",
+		    name);
+	else if (plan->verdict == FORCE_HAS_MAJORITY)
+		snprintf(text, sizeof(text),
+		    "a majority is available: enough voters have answered to "
+		    "elect a coordinator");
+	else if (plan->verdict == FORCE_PRIMARY_ANSWERS) {
+		snprintf(text, sizeof(text),
+		    "the primary is not lost: %s still gets an answer from "
+		    "PostgreSQL on %s",
+		    name, state_reign(state)->name);
+		hint =
+		    "Start the agents of that site, or repair the network "
+		    "to them. To go on without the site, switch it off.";
+	} else {
+		snprintf(text, sizeof(text),
+		    "no reachable member has a complete data directory on a "
+		    "timeline that its agent knows");
+		hint =
+		    "If no node with data is left, follow ALL DATA NODES ARE "
+		    "LOST in failover-backup(7).";
+	}
+	finish(r, EXIT_REFUSED, text, hint);
+}
+
+static void
+ask_again(struct request *r)
+{
+	if (monotime_diff_ms(r->local->now, r->waiting_since) >= ASK_AGAIN_MS)
+		control_site_force(r);
+}
+
+static void
+wait_for_silence(struct request *r, int64_t wait_ms)
+{
+	char text[TEXT_MAX_LEN + 1];
+
+	snprintf(text, sizeof(text),
+	    "waiting %lld s, until the lost nodes can no longer start a "
+	    "primary "
+	    "by themselves",
+	    (long long)(wait_ms + 999) / 1000);
+	request_progress(r, text);
+	r->waiting = ask_again;
+	r->waiting_since = r->local->now;
+}
+
+/*
+ * An agent believes in a coordinator that has just died for up to an election
+ * timeout.  Returns true if the members will be asked again.
+ */
+static bool
+doubts_coordinator(struct request *r, const struct force_plan *plan)
+{
+	const struct state *state = &r->local->state;
+	const json_int_t rounds = json_number_of(r->args, ROUNDS);
+	bool lacks_voter = false;
+
+	for (uint32_t i = 0; i < state->member_count; i++)
+		lacks_voter = lacks_voter ||
+		    (plan->is_lost[i] && state->members[i].voter);
+	if (plan->verdict != FORCE_HAS_COORDINATOR || !lacks_voter ||
+	    rounds * ASK_AGAIN_MS > 2 * state->settings.election_ms)
+		return false;
+	json_object_set_new(r->args, ROUNDS, json_integer(rounds + 1));
+	r->waiting = ask_again;
+	r->waiting_since = r->local->now;
+	return true;
+}
+
+static void
+follow_plan(struct request *r, const struct force_plan *plan)
+{
+	const struct state *state = &r->local->state;
+	char text[ERRMSG_MAX];
+	struct trace trace;
+
+	if (doubts_coordinator(r, plan))
+		return;
+	if (plan->verdict != FORCE_ALLOWED &&
+	    plan->verdict != FORCE_TOO_EARLY) {
+		refuse_plan(r, plan);
+		return;
+	}
+	trace_reset(&trace);
+	site_loss_of_force(state, plan, &trace);
+	if (request_flag_arg(r, "dry_run")) {
+		snprintf(text, sizeof(text),
+		    "would make %s the primary, and keep all members; nothing "
+		    "was changed",
+		    state_name(plan->chosen->member_id, state));
+		request_result(r, EXIT_DONE, text, NULL, control_trace(&trace));
+		return;
+	}
+	site_loss_announce(r, &trace);
+	json_object_set_new(r->args, "shown", json_true());
+	if (plan->verdict == FORCE_TOO_EARLY)
+		wait_for_silence(r, plan->wait_ms);
+	else
+		carry_out(r, plan);
+}
+
+static void
+judge_answers(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	json_t *list = json_object_get(r->args, ANSWERS);
+	struct force_answer *answers;
+	struct force_plan plan;
+	uint32_t count = 0;
+
+	if (r->pending > 0)
+		return;
+	r->waiting = NULL;
+	if (!can_take_part(r->local)) {
+		finish(r, EXIT_REFUSED,
+		    "another force-quorum has been run in the meantime",
+		    STATUS_HINT);
+		return;
+	}
+	json_array_append_new(list, force_answer_json(r));
+	answers = calloc(json_array_size(list), sizeof(*answers));
+	if (answers == NULL) {
+		finish(r, EXIT_REFUSED, "out of memory", NULL);
+		return;
+	}
+	for (size_t i = 0; i < json_array_size(list); i++)
+		count += force_answer_read(state, json_array_get(list, i),
+		    &answers[count]);
+	force_plan_make(state, answers, count, clock_wall_us(), &plan);
+	follow_plan(r, &plan);
+	free(answers);
+}
+
+/* ---- asking the members ---- */
+
+static void
+member_answered(void *arg, json_t *line)
+{
+	struct request *r = arg;
+
+	if (line != NULL && json_number_of(line, "exit") == EXIT_DONE)
+		json_array_append(json_object_get(r->args, ANSWERS),
+		    json_object_get(line, "data"));
+	if (!request_release(r))
+		local_ask_turn(r->local, TURN_CHANGE);
+}
+
+void
+control_site_force(struct request *r)
+{
+	const struct state *state = &r->local->state;
+
+	json_object_set_new(r->args, ANSWERS, json_array());
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const struct member *member = &state->members[i];
+
+		if (member->id == local_self(r->local) ||
+		    !link_ping_reaches(r->local, member->name))
+			continue;
+		r->pending++;
+		control_ask_node(r->control, member->name, "force-look",
+		    json_object(), member_answered, r);
+	}
+	r->waiting = judge_answers;
+	judge_answers(r);
+}

@@ -1,0 +1,61 @@
+/*
+ * late_commits.c - decides whether a node that was given up keeps its data.
+ *
+ * When in doubt, the data is kept.
+ */
+#include "core/late_commits.h"
+
+#include "core/mutant.h"
+
+bool
+late_commits_matter(const struct member *member)
+{
+	return member != NULL && member->given_up &&
+	    !member->discards_commits && member->reclone == 0 &&
+	    !RULE_OFF("late-commits-kept");
+}
+
+bool
+late_commits_are_held(const struct member *member, const struct report *report)
+{
+	return late_commits_matter(member) &&
+	    report->more.site.late == LATE_COMMITS_HELD;
+}
+
+void
+late_commits_plan(const struct state *state, uint32_t timeline, lsn_t begin,
+    struct late_search *search)
+{
+	/* The node's WAL may go on beyond what pg_control says. */
+	const struct rejoin_wal wal = { timeline, begin, { UINT64_MAX },
+		false };
+	struct rejoin_found found;
+	const enum rejoin plan = rejoin_plan(state, &wal, &found);
+
+	*search = (struct late_search){ .timeline = timeline,
+		.after_us = state->forced.last_heard_us +
+		    state->settings.lease_ms * 1000,
+		.is_foreign = plan == REJOIN_RECLONE };
+	if (plan != REJOIN_ATTACH)
+		search->from = lsn_is_known(found.fork) ?
+		    found.fork :
+		    lsn_max(begin, (lsn_t){ 1 });
+}
+
+void
+late_commits_judge(const struct late_search *search,
+    const struct late_found *found, struct report_site *report)
+{
+	const bool held = found->commits > 0 ||
+	    (!found->is_complete && !RULE_OFF("unread-wal-kept")) ||
+	    (search->is_foreign && !RULE_OFF("foreign-timeline-kept"));
+
+	report->late = held ? LATE_COMMITS_HELD : LATE_COMMITS_NONE;
+	report->late_commits = 0;
+	/* The parent of a foreign timeline has not been searched. */
+	if (held)
+		report->late_commits = found->is_complete &&
+			!search->is_foreign ?
+		    found->commits :
+		    COMMITS_UNCOUNTED;
+}

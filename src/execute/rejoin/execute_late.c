@@ -1,0 +1,112 @@
+/*
+ * execute_late.c - keeps a node with late commits from being rewound.
+ *
+ * The verdict is not stored.  A restarted agent reads the WAL again, and keeps
+ * the data if PostgreSQL has recycled that WAL in the meantime.
+ */
+#include "core/wal_end.h"
+#include "lib/log.h"
+#include "rejoin_internal.h"
+
+static const struct member *
+own_member(const struct execute *ex)
+{
+	return state_member(&ex->local->state, local_self(ex->local));
+}
+
+/* Returns false while this node's timeline is not known. */
+static bool
+plan_search(struct execute *ex, const struct step_facts *f)
+{
+	const struct postgres_control *control = &ex->server->control;
+	const struct walend_timelines timelines = {
+		.checkpoint = control->timeline,
+		.min_recovery = control->min_recovery_timeline
+	};
+	struct rejoin_wal wal = ex->rejoin->end;
+
+	ex->rejoin->late.search.timeline = 0;
+	if (!f->end_known) {
+		if (f->guarded || !f->control_known)
+			return false;
+		wal.timeline = walend_timeline(&timelines);
+		if (!execute_timeline_begin(ex, wal.timeline, &wal.begin))
+			return false;
+	}
+	late_commits_plan(&ex->local->state, wal.timeline, wal.begin,
+	    &ex->rejoin->late.search);
+	return true;
+}
+
+/* Such a data directory has no commits of this cluster that could be read. */
+static bool
+is_unusable(const struct step_facts *f)
+{
+	return !f->guarded && f->control_known &&
+	    (!f->data_exists || f->data_foreign || f->clone_half);
+}
+
+void
+late_gather(struct execute *ex, struct step_facts *f)
+{
+	struct late_run *run = &ex->rejoin->late;
+	const struct member *self = own_member(ex);
+
+	if (!late_commits_matter(self) ||
+	    run->incarnation != self->incarnation) {
+		ex->late = (struct report_site){ 0 };
+		run->incarnation = 0;
+	}
+	if (!late_commits_matter(self) || f->order.kind != ORDER_FOLLOW)
+		return;
+	if (is_unusable(f))
+		ex->late = (struct report_site){ .late = LATE_COMMITS_NONE };
+	else if (run->incarnation == 0)
+		/* Without pg_control, the next step is to read that file. */
+		f->late_unsearched = plan_search(ex, f) ||
+		    (!f->guarded && f->control_known);
+	if (ex->late.late != LATE_COMMITS_HELD)
+		return;
+	f->plan = REJOIN_REFUSE;
+	/* A restart takes an upstream away, and opens the restart gate. */
+	f->upstream_other = f->upstream_other || f->gated ||
+	    !ex->in_force.sync.known;
+}
+
+static void
+searched(struct work *work)
+{
+	const struct late_work *late = (struct late_work *)work;
+	struct execute *ex = work->ex;
+	const struct late_found unread = { 0, false };
+
+	if (work->task.result != 0)
+		log_warning("rejoin", "%s", work->task.errmsg);
+	late_commits_judge(&late->search,
+	    work->task.result == 0 ? &late->found : &unread, &ex->late);
+	ex->rejoin->late.incarnation = ex->order.target_incarnation;
+	if (ex->late.late == LATE_COMMITS_HELD)
+		log_error("rejoin",
+		    "this node ran on after force-quorum had given it up, so "
+		    "its data is kept; run \"failoverctl rejoin %s\" to "
+		    "discard what it committed since",
+		    ex->local->conf.node);
+	local_ask_turn(ex->local, TURN_REPORT);
+}
+
+void
+late_search(struct execute *ex)
+{
+	const struct late_run *run = &ex->rejoin->late;
+	struct late_work *late;
+
+	/* The timeline's history file is still being read. */
+	if (run->search.timeline == 0)
+		return;
+	late = execute_work_new(ex, TASK_FIND_LATE_COMMITS, sizeof(*late));
+	if (late == NULL)
+		return;
+	late->search = run->search;
+	execute_work(&late->work, "look for commits from after force-quorum",
+	    searched);
+}
