@@ -145,6 +145,21 @@ END
 };
 
 my $lag;
+subtest 'nodes are grouped by site' => sub {
+	my %site = map { $_->{name} => $_->{name} eq 'n1' ? 'east' : 'west' }
+	    @{$t->agreed->{nodes}};
+
+	$t->ctl('set', $_, "site=$site{$_}") for sort keys %site;
+	$t->shows('[data-site=east]', qr/^Site east, \d votes? If it is lost: .* n1 primary/,
+	    "the primary's site");
+	$t->shows('[data-site=west]', qr/synchronous from n1.* n2 standby/,
+	    'the other site, and where it streams from');
+	$t->ctl('set', $_, 'site=') for sort keys %site;
+	ok($t->wait_until(sub { streams_from('n1') eq 'n2 n3' }, 60, 'one tree'),
+	    'without sites, there is one tree again');
+	$t->wait_sync('n2', 'n3');
+};
+
 subtest 'lag is drawn' => sub {
 	$t->psql('n2', 'SELECT pg_wal_replay_pause()');
 	$t->psql('n1', 'CREATE TABLE t AS SELECT generate_series(1, 100000)');

@@ -60,6 +60,8 @@ sub run_ok
 	return $out;
 }
 
+sub new_network { return Network->new($_[1], @{$_[0]{names}}) }
+
 # Every host is made from within its network, the rest from within the first.
 sub up
 {
@@ -69,7 +71,7 @@ sub up
 	my $conf = $self->{conf};
 	local $ENV{SANDBOX_INITDB} = $self->initdb_copy;
 
-	$self->{network} = Network->new($tag, @{$self->{names}});
+	$self->{network} = $self->new_network($tag);
 	$self->run_ok(30, $self->sandbox_argv_on($_, 'host', $_, '--address',
 	    $self->{network}->address($_))) for @{$self->{names}};
 	$self->share_port if $self->{same_port};

@@ -239,11 +239,12 @@ sub loss
 }
 
 # Numbers acknowledged on a timeline though they were sent after a row of a
-# later one had been acknowledged: two primaries at once.
+# later one had been acknowledged: two primaries at once.  Rows whose numbers
+# are keys of the optional hash are left out.
 sub of_two_primaries
 {
-	my ($self) = @_;
-	my @acknowledged = $self->acknowledged;
+	my ($self, $except) = @_;
+	my @acknowledged = grep { !$except->{$_->{n}} } $self->acknowledged;
 	my (%first, @found);
 
 	for my $row (@acknowledged) {

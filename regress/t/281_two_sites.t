@@ -1,0 +1,141 @@
+# 281: two sites alone, 40 ms apart, with a writer in each.  force-quorum keeps
+# the members, and the lost site comes back without a command.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use SiteTest;
+
+my $t = SiteTest->new(sites => { east => [qw(n1 n2)], west => [qw(n3 n4)] })->up;
+my $ledger = $t->ledger;
+my @force = ('force-quorum', '--yes', '--cluster', $t->agreed->{cluster});
+
+# Waits until the primary's site has two of the three votes.
+sub
+settle_in
+{
+	my ($site) = @_;
+
+	$t->wait_status(sub {
+		my %votes = map { $_->{name} => $_->{votes} } @{$_[0]{sites}};
+
+		return $_[0]{quorum}{voters} == 3 && $votes{$site} == 2;
+	}, 60, "the majority in $site");
+	return $t->settle($site => 'force-quorum');
+}
+
+sub
+acknowledged_in
+{
+	my ($site, $since) = @_;
+	my %port = map { $_->pg_port => 1 } $t->members($site);
+
+	return grep { $port{$_->{port}} && $_->{start} > $since } $ledger->acknowledged;
+}
+
+$t->row('the manual: setting up' => sub {
+	$t->type('Two sites alone');
+	$t->says('n1', qr/no automatic failover if site east is lost/, 'a warning');
+	like($t->said('n4', @force), qr/^3: .*a majority is available/,
+	    'force-quorum is refused beside a coordinator');
+	like($t->said('n1', qw(config set durability=required --dry-run)),
+	    qr/^0: .*the loss of either site stops commits/, 'a warning about required');
+});
+
+$t->row("the primary's host" => sub {
+	my $before = settle_in('east');
+	my $old = $t->node($before->{primary});
+
+	$old->lose_power;
+	is($t->wait_moved($before)->{primary}, 'n2', 'the failover stays in the site');
+	$old->boot;
+});
+
+$t->row('the other site' => sub {
+	my $before = settle_in('east');
+
+	$t->power_off('west');
+	$t->says('n1', qr/^1: .*commits do not wait for another site/, 'a fallback');
+	ok($ledger->wait_more(10, 60, 'east'), 'the primary goes on');
+	$t->power_on('west');
+	$t->heal('west');
+	$t->is_same_reign($before);
+});
+
+$t->row("the primary's site, which gets its power before its link" => sub {
+	settle_in('east');
+	$t->power_off('east');
+	$t->says('n4', qr/no member of site east answers.*force-quorum/, 'status');
+	$t->type('If no majority is left');
+	ok($ledger->wait_more(10, 60, 'west'), 'west writes');
+	is(scalar @{$t->wait_primary_in('west')->{nodes}}, 4, 'the members stay');
+
+	my $since = FailoverdTest::now();
+	$t->power_on('east');
+	$t->says('n1', qr/site east starts no primary until it reaches another site/,
+	    'east has a majority, and waits');
+	ok($ledger->wait_more(60, 60, 'west'), 'time passes');
+	is(scalar acknowledged_in('east', $since), 0, 'east acknowledges nothing');
+	$t->heal('east');
+});
+
+$t->row("the primary's site runs on, with sync_site = any" => sub {
+	$t->configure('sync_site=any');
+	settle_in('west');
+	my $since = FailoverdTest::now();
+
+	$t->cut('west');
+	like($t->said('n1', @force), qr/^0: .*two primaries/, 'force-quorum warns');
+	ok($ledger->wait_more(10, 60), 'both sides write');
+	$t->heal('west');
+	$t->says('n1', qr/$_ ran on after force-quorum gave it up, and holds \d+ commits/,
+	    "$_ is not rewound") for qw(n3 n4);
+	my ($held) = sort { $b <=> $a } map { $_->{late_commits} } @{$t->agreed->{nodes}};
+	my @lost = $t->give_up_second_primary($since - 1);
+	my $late = grep { $_->{end} > $since + 3 } @lost;
+	ok($late > 0 && $held >= $late && $held <= @lost + 3,
+	    "$held commits are counted: $late were late, and ${\scalar @lost} are missing");
+	is($t->node('n3')->answer('SELECT count(*) FROM ledger WHERE n IN ('
+	    . join(',', map { $_->{n} } @lost) . ') AND pg_is_in_recovery()'),
+	    scalar @lost, 'n3 shows them, read-only');
+	$t->type('If the site ran on');
+	like($t->said('n1', qw(rejoin n4)), qr/^0: n4 discards/, 'rejoin n4');
+});
+
+$t->row('both sides are forced' => sub {
+	settle_in('east');
+	my $since = FailoverdTest::now();
+
+	$t->power_off('east');
+	like($t->said('n3', @force), qr/^0: /, 'west is forced at once');
+	$t->power_on('east');
+	$t->says('n1', qr/site east starts no primary/, 'east waits');
+	like($t->said('n1', @force), qr/^0: .*may have taken over/, '... and is forced too');
+	$t->heal('east');
+	$t->says($_, qr/force-quorum was also run on the side of/, "$_ says so")
+	    for qw(n1 n3);
+	like($t->said('n1', @force), qr/^0: .*other side was forced/, 'east is kept');
+	$t->says('n1', qr/$_ (?:may have run|ran) on after force-quorum/, "$_ is not rewound")
+	    for qw(n3 n4);
+	$t->give_up_second_primary($since - 1);
+	like($t->said('n1', 'rejoin', $_), qr/^0: $_ discards/, "rejoin $_") for qw(n3 n4);
+});
+
+$t->row("the primary's site, with async" => sub {
+	$t->configure('durability=async');
+	settle_in('east');
+	my $since = FailoverdTest::now();
+
+	$t->power_off('east');
+	like($t->said('n3', @force), qr/^0: /, 'force-quorum');
+	$t->heal('east');
+	$t->power_on('east');
+	$t->settle;
+	$t->give_up_since($since - 1);
+});
+
+done_testing;
