@@ -9,7 +9,7 @@
 #include "core/report.h"
 #include "core/state.h"
 
-/* What a member that can still be reached says about itself. */
+/* One surviving member's answer to force-quorum. */
 struct force_answer {
 	uint32_t member_id;
 	bool has_copy; /* its data directory could be started */

@@ -65,7 +65,7 @@ void forecast_crash(const struct decide_input *input, struct forecast *forecast,
 void forecast_host_lost(const struct decide_input *input,
     struct forecast *forecast, struct trace *trace);
 
-/* What follows when hosts other than the primary's are lost. */
+/* The forecast for commits if some hosts are lost but the primary survives. */
 struct forecast_commits {
 	bool has_majority; /* without one, the primary stops */
 	uint32_t wait_ms;  /* for which commits wait, until the list changes */

@@ -72,7 +72,7 @@ struct fetch {
 	uint64_t index;		/* entry that says so */
 };
 
-/* The last force-quorum that kept the members.  All 0: there was none. */
+/* The last force-quorum in a cluster with sites; all zero if there was none. */
 struct forced {
 	uint32_t survivor_id;	/* the member on which it ran */
 	/* Every other member with a lower id has yet to get a new identity. */

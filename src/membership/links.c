@@ -332,7 +332,10 @@ on_generation(void *arg, const struct peer_hello *hello,
 	    hello->node);
 	const uint64_t own = raftio_identity(local->raftio)->generation;
 
-	/* A node that knows no members trusts any certificate from the CA. */
+	/*
+	 * Without the cluster state, this node cannot compare the peer's key with
+	 * a member's.  The peer's certificate has been checked against the CA.
+	 */
 	if (local->state.member_count == 0 &&
 	    (local->lost_state ||
 		raftio_identity(local->raftio)->forced_by != 0)) {

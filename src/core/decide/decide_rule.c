@@ -693,7 +693,7 @@ find_winner(const struct facts *f, const struct sealed_set *q,
 	}
 	fetcher = can_send(f, greatest) && !RULE_OFF("rest-fetched") ?
 	    find_fetcher(f, q->ranked, q->count, greatest) : NULL;
-	/* Preferring a site must never prevent a promotion. */
+	/* If the preferred standby cannot fetch the missing WAL, promote its holder. */
 	if (best->local && greatest->eligible && greatest->reached &&
 	    (fetcher == NULL || !fetcher->local)) {
 		ruling->best = *greatest;
