@@ -109,7 +109,8 @@ $t->row('the link is cut during a switchover' => sub {
 	like($t->said($before->{primary}, 'switchover', first_of($far), '--yes',
 	    '--no-wait'), qr/^0/, 'it begins');
 	$t->cut($far);
-	$t->wait_until(sub { $t->said('w1', 'jobs') !~ /running/ }, 60, 'its end');
+	ok($t->wait_until(sub { $t->said('w1', 'jobs') !~ /running/ }, 60, 'its end'),
+	    'the switchover ends');
 	$t->heal($far);
 });
 

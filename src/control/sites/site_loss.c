@@ -135,6 +135,17 @@ say_side_effects(const struct state *state, const struct force_plan *plan,
 
 	if (chosen->no_failover)
 		trace_add(trace, "%s loses its tag no_failover.", chosen->name);
+	if (chosen->upstream_id != 0)
+		trace_add(trace, "%s loses its tag upstream.", chosen->name);
+	if (chosen->maintenance_us != 0)
+		trace_add(trace, "The maintenance of %s ends.", chosen->name);
+	if (chosen->leaving)
+		trace_add(trace, "The removal of %s is cancelled.",
+		    chosen->name);
+	for (uint32_t i = 0; i < state->job_count; i++)
+		if (state->jobs[i].status == JOB_RUNNING)
+			trace_add(trace, "Job %u is cancelled.",
+			    state->jobs[i].id);
 	for (uint32_t i = 0; i < state->member_count; i++)
 		if (state->members[i].phase < MEMBER_READY)
 			trace_add(trace,
