@@ -393,6 +393,15 @@ int	postgres_count_walreceivers(pid_t postmaster);
 int	postgres_end_walsenders(pid_t postmaster);
 
 /*
+ * Sends SIGTERM to every child that still waits for its client's first message.
+ * Before version 18, the postmaster does not signal a child that it started
+ * during a shutdown, but waits for it until authentication_timeout.  Call this
+ * only after the shutdown checkpoint.  Returns their number, or -1 on error.
+ * [worker]
+ */
+int	postgres_end_silent_connections(pid_t postmaster);
+
+/*
  * For every timeline between the replayed one and `expected` that has no
  * history file in pg_wal, writes one with a fork point below replay_lsn, so
  * that PostgreSQL, which takes the newest contiguous one plus one, chooses

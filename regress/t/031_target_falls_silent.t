@@ -1,13 +1,15 @@
 # 031: the target of a switchover stops receiving WAL. If that happens just
 # before the primary is stopped, the cluster stays unchanged. If it happens
 # during the shutdown, another node becomes primary at once. In neither case is
-# the cluster left without a primary until a timeout expires.
+# the cluster left without a primary until a timeout expires.  A client that
+# connects during the shutdown and sends nothing does not delay it either.
 
 use strict;
 use warnings;
 
 use FindBin;
 use lib "$FindBin::Bin/lib";
+use IO::Socket::UNIX;
 use Test::More;
 
 use FailoverdTest qw(slurp);
@@ -79,15 +81,14 @@ for my $what (sort keys %before_it) {
 	});
 }
 
-# A frozen backend delays the primary's shutdown until the test has cut the
-# link.
-$t->survives('its WAL link is cut while the primary stops' => sub {
-	my ($before) = @_;
-	my $old = $t->node($before->{primary});
-	my ($target, $other) = $t->standbys($before);
+# Orders a switchover, and calls $meanwhile while a frozen backend delays the
+# primary's shutdown.  Returns the exit status and the output of the command.
+sub
+switch_slowly
+{
+	my ($old, $target, $meanwhile) = @_;
 	my $length = length log_of($old);
 	my ($client, $backend) = $old->sleeper;
-	my $since;
 
 	kill STOP => $backend;
 	my $operator = fork // die "could not fork: $!\n";
@@ -102,18 +103,51 @@ $t->survives('its WAL link is cut while the primary stops' => sub {
 	}
 	ok($t->wait_until(sub { substr(log_of($old), $length) =~
 	    /PostgreSQL stopping/ }, 60, 'the stop'), 'the primary stops');
-	cut_wal($target, $old);
-	$since = FailoverdTest::now();
+	$meanwhile->();
 	kill CONT => $backend;
 	waitpid $client, 0;
 	waitpid $operator, 0;
-	isnt($?, 0, 'it is not done as ordered');
-	my $said = slurp($t->dir . '/said') =~ s/\s+/ /gr;
+	return ($?, slurp($t->dir . '/said') =~ s/\s+/ /gr);
+}
+
+$t->survives('its WAL link is cut while the primary stops' => sub {
+	my ($before) = @_;
+	my $old = $t->node($before->{primary});
+	my ($target, $other) = $t->standbys($before);
+	my $since;
+	my ($exit, $said) = switch_slowly($old, $target, sub {
+		cut_wal($target, $old);
+		$since = FailoverdTest::now();
+	});
+
+	isnt($exit, 0, 'it is not done as ordered');
 	like($said, qr/$other->{name} is primary instead of $target->{name}: /,
 	    'which it says');
 	is($t->agreed->{primary}, $other->name, 'another one has taken over');
 	goes_on($since);
 	$t->{network}->heal($target->name);
+});
+
+$t->survives('a client connects while the primary stops, and is silent' => sub {
+	my ($before) = @_;
+	my $old = $t->node($before->{primary});
+	my ($target) = $t->standbys($before);
+	my $path = $old->run_dir . '/.s.PGSQL.' . $old->pg_port;
+	my $log = $old->state_dir . '/postgresql.log';
+	my $length = length slurp($log);
+	my ($since, $silent);
+	my ($exit, $said) = switch_slowly($old, $target, sub {
+		ok($t->wait_until(sub { substr(slurp($log), $length) =~
+		    /received fast shutdown request/ }, 60, 'the request'),
+		    'the postmaster has the request');
+		$silent = IO::Socket::UNIX->new(Peer => $path);
+		ok($silent, 'the client connects');
+		$since = FailoverdTest::now();
+	});
+
+	is($exit, 0, 'it is done as ordered') or diag($said);
+	is($t->agreed->{primary}, $target->name, 'the target has taken over');
+	goes_on($since);
 });
 
 done_testing;

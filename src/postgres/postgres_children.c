@@ -466,6 +466,19 @@ is_untitled(const char *title)
 }
 
 static int
+visit_end_silent(const struct procfs_entry *entry, const char *title)
+{
+	return is_untitled(title) &&
+	    procfs_signal_child(entry->pid, entry->ppid, SIGTERM) == 0;
+}
+
+int
+postgres_end_silent_connections(pid_t postmaster)
+{
+	return walk_children(postmaster, visit_end_silent);
+}
+
+static int
 visit_unsettled(const struct procfs_entry *entry, const char *title)
 {
 	if (is_untitled(title))

@@ -460,6 +460,8 @@ stop_run(struct task *task)
 
 	work->checkpointed = postgres_read_control(&work->pg, &control,
 	    errmsg) == 0 && control.shut_down;
+	if (work->checkpointed)
+		(void)postgres_end_silent_connections(work->postmaster);
 	if (work->checkpointed && work->end)
 		work->ended = postgres_end_walsenders(work->postmaster);
 	else if (!work->checkpointed && work->end_holders)
