@@ -61,6 +61,9 @@ subtest 'backups are declined' => sub {
 	like(said($first, qw(switchover n8 --yes)), qr/^exit 0/, 'a switchover');
 	like(said($second, 'status'), $warning, 'the warning stays');
 	like(said($second, qw(backup off)), qr/^exit 0/, 'backup off');
+	ok($t->ask_agent($_, 'check', 30, { local => JSON::PP::true })->{no_backups},
+	    '... which ' . $_->name . ' knows at once, should it coordinate next')
+	    for $first, $second;
 	unlike(said($second, 'status'), $warning, '... ends the warning');
 	ok($t->wait_until(sub { !has_record($first) && !has_record($second) },
 	    30, 'the removal of the records'), '... on every node');

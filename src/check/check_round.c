@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "check/check_backups.h"
 #include "check/other_slots.h"
 #include "checker.h"
 #include "configuration/drift.h"
@@ -163,6 +164,8 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 	    overrides_json(&facts->overrides));
 	if (checker->lacks_backups)
 		json_object_set_new(data, "lacks_backups", json_true());
+	if (checker->backups_declined)
+		json_object_set_new(data, "no_backups", json_true());
 	if (facts->server_answered) {
 		json_object_set_new(data, "limits", limits_json(facts));
 		json_object_set_new(data, "archives",
@@ -256,6 +259,9 @@ take_answer(struct member_check *asked, json_t *line)
 	asked->member.heard = true;
 	if (json_is_true(json_object_get(data, "lacks_backups")))
 		asked->round->lacks_backups = true;
+	/* This node may have been down when the user declined backups. */
+	if (json_is_true(json_object_get(data, "no_backups")))
+		check_backups_decline(asked->round->checker);
 	asked->checks = json_incref(checks);
 	asked->unreached = json_incref(json_object_get(data, "unreached"));
 	asked->slots = json_incref(json_object_get(data, "slots"));

@@ -284,17 +284,18 @@ sub ctl_json
 	return eval { decode_json($out) };
 }
 
-# The data with which a node's agent answers a command that has no arguments,
+# The data with which a node's agent answers a command and its arguments,
 # without the cost of a process; undef without an answer in time.
 sub ask_agent
 {
-	my ($self, $node, $command, $timeout) = @_;
+	my ($self, $node, $command, $timeout, $args) = @_;
 	my $deadline = now() + $timeout;
 	my $socket = IO::Socket::UNIX->new(Timeout => $timeout,
 	    Peer => $node->run_dir . '/control.sock') or return undef;
 	my $text = '';
 
-	send $socket, qq({"v":1,"cmd":"$command","args":{}}\n),
+	$args = JSON::PP::encode_json($args // {});
+	send $socket, qq({"v":1,"cmd":"$command","args":$args}\n),
 	    Socket::MSG_NOSIGNAL;
 	while ($text !~ /\n/) {
 		my $left = $deadline - now();

@@ -13,6 +13,7 @@
 #include "../control_internal.h"
 #include "backup/backups.h"
 #include "check/check_backups.h"
+#include "check/check_round.h"
 #include "net/control.h"
 #include "status/status.h"
 
@@ -271,6 +272,30 @@ request_agree(struct request *r, const struct command *command)
 	raftio_propose(r->local->raftio, command, agreed, r);
 }
 
+static void
+declined(void *arg, json_t *nodes)
+{
+	struct request *r = arg;
+
+	json_decref(nodes);
+	if (!request_release(r))
+		request_result(r, EXIT_DONE,
+		    "backups stay off, and status no longer warns about that",
+		    NULL, NULL);
+}
+
+/*
+ * Answers only when the members have been told, because another one may be the
+ * coordinator a moment later.
+ */
+static void
+decline(struct request *r)
+{
+	check_backups_decline(r->parts->checker);
+	r->pending++;
+	check_round(r->parts->checker, true, declined, r);
+}
+
 void
 control_backup_set(struct request *r)
 {
@@ -284,10 +309,7 @@ control_backup_set(struct request *r)
 	request_new_command(&command, CMD_REPOSITORY);
 	command.u.repository.number = (uint8_t)number;
 	if (given == NULL && check_backups_are_missing(r->parts->checker)) {
-		check_backups_decline(r->parts->checker);
-		request_result(r, EXIT_DONE,
-		    "backups stay off, and status no longer warns about that",
-		    NULL, NULL);
+		decline(r);
 		return;
 	}
 	if (given == NULL && request_lacks_repository(r))
