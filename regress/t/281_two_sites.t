@@ -70,7 +70,9 @@ $t->row("the primary's site, which gets its power before its link" => sub {
 	settle_in('east');
 	$t->power_off('east');
 	$t->says('n4', qr/no member of site east answers.*force-quorum/, 'status');
-	$t->type('If no majority is left');
+	my ($chosen) = $t->type('If no majority is left') =~ /(n\d) is primary of epoch/;
+	is($t->node($chosen)->answer('CREATE TABLE forced (); SELECT 1'), 1,
+	    'the new primary commits as soon as the command has returned');
 	ok($ledger->wait_more(10, 60, 'west'), 'west writes');
 	is(scalar @{$t->wait_primary_in('west')->{nodes}}, 4, 'the members stay');
 
@@ -127,11 +129,14 @@ $t->row('both sides are forced' => sub {
 
 $t->row("the primary's site, with async" => sub {
 	$t->configure('durability=async');
+	like($t->said('n1', 'set', $_, 'upstream=n2'), qr/^0: /, "$_ is tagged")
+	    for qw(n3 n4);
 	settle_in('east');
 	my $since = FailoverdTest::now();
 
 	$t->power_off('east');
-	like($t->said('n3', @force), qr/^0: /, 'force-quorum');
+	like($t->said('n3', @force), qr/^0: .*n[34] loses its tag upstream/,
+	    'force-quorum names the tag that it overrides');
 	$t->heal('east');
 	$t->power_on('east');
 	$t->settle;

@@ -50,6 +50,16 @@ subtest 'three zones' => sub {
 	    30, 'the finding'), 'check names the cost of archive_timeout');
 };
 
+subtest 'backups in one site' => sub {
+	my $place = $t->scratch('backups');
+
+	chown +(getpwnam $t->{user})[2, 3], $t->{scratch};
+	unlike(said('check'), qr/all backups are in/, 'no warning without backups');
+	like(said(qw(backup setup --yes --test off), "n2:$place"), qr/^0: /, 'set up');
+	like(said('check'), qr/all backups are in site zone-b/, 'check names the site');
+	like(said(qw(backup off --yes)), qr/^0: /, 'backup off');
+};
+
 subtest 'metrics' => sub {
 	my $node = $t->node($t->wait_healthy->{coordinator});
 	my (undef, $text) = $t->run({}, 'curl', '-s', '--noproxy', '*',
