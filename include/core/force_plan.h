@@ -42,7 +42,7 @@ struct force_plan {
 	const struct force_answer *chosen;
 	bool is_lost[MEMBERS_MAX]; /* by the index of each member */
 	bool primary_is_lost;
-	bool waits, has_rival; /* as any answer says */
+	bool waits, has_rival; /* true if any member says so */
 	int64_t wait_ms;
 	int64_t last_heard_us; /* Unix time; 0 = not known */
 	/* the most WAL that is left, and the most that the primary was heard with */
@@ -50,6 +50,9 @@ struct force_plan {
 	struct report_writing writing;
 };
 
+/* Returns true if the node that gave this report could become the primary. */
+bool force_could_promote(const struct state *state,
+    const struct report *report);
 /* The plan points into the answers.  now_us is the Unix time. */
 void force_plan_make(const struct state *state,
     const struct force_answer *answers, uint32_t count, int64_t now_us,

@@ -162,6 +162,7 @@
 	X(site_short_cut) X(site_left_after_lease) X(site_lost)		\
 	X(site_fallback) X(site_upstream) X(site_restart) X(site_votes)	\
 	X(site_cut_during_move) X(site_required_waits)			\
+	X(site_longer_cut) X(site_standby_heard_first)			\
 	/* scenario_site_force.c */					\
 	X(site_force_refused) X(site_force_primary_answers)		\
 	X(site_power_before_link) X(site_switch_returns)		\
@@ -171,7 +172,7 @@
 	X(site_forced_beside_required) X(site_ran_on)			\
 	X(site_foreign_timeline) X(site_both_forced)			\
 	X(site_forced_twice) X(site_waits_without_primary)		\
-	X(site_forced_before_state)					\
+	X(site_forced_before_state) X(site_unknown_timeline)		\
 	X(site_return_interrupted) X(site_last_node_required)		\
 	/* scenario_promote.c */					\
 	X(burnt_twice) X(no_room_for_wal) X(burnt_for_nobody)

@@ -176,6 +176,43 @@ scenario_site_short_cut(void)
 	sweep(5, short_cut);
 }
 
+/* The link is back when more than half of the lease has passed. */
+void
+scenario_site_longer_cut(void)
+{
+	site_world("eewwt", DURABILITY_PREFERRED, true);
+	set("lease", 5000);
+	coordinate_from(N(3));
+	run_ms(500);
+	site_cut('e', true);
+	run_ms(3000);
+	expect(N(1)->pg.run == PG_OPEN, "the primary to run on");
+	site_cut('e', false);
+	run_ms(3000);
+	expect(sim.truth->seal == 0, "no failover");
+	end_well();
+}
+
+/* After a short cut, the local standby is heard a second before the primary. */
+void
+scenario_site_standby_heard_first(void)
+{
+	site_world("eewwt", DURABILITY_PREFERRED, true);
+	set("lease", 5000);
+	coordinate_from(N(3));
+	run_ms(500);
+	site_cut('e', true);
+	run_ms(1000);
+	site_cut('e', false);
+	for (uint32_t far = 3; far <= 5; far++)
+		cut_link(N(1), N(far));
+	run_ms(1500);
+	net_heal();
+	run_ms(3000);
+	expect(sim.truth->seal == 0, "no failover");
+	end_well();
+}
+
 /* The local standby answers the last round, and is then cut off as well. */
 void
 scenario_site_left_after_lease(void)

@@ -267,6 +267,26 @@ scenario_site_greatest_survivor(void)
 	sweep(2, greatest_survivor);
 }
 
+/* n4 streams from n3 through a failover, of which its agent hears nothing. */
+void
+scenario_site_unknown_timeline(void)
+{
+	struct force_plan plan;
+
+	site_world("eeww", DURABILITY_PREFERRED, true);
+	deafen(N(4));
+	kill_postgres(N(1));
+	until_serves(N(2), 8000);
+	run_ms(3000);
+	site_power_off('e');
+	node_crash_host(N(3));
+	run_ms(8000);
+	expect(!site_force(N(4), &plan) && plan.verdict == FORCE_NO_DATA,
+	    "a refusal on the node that cannot be promoted");
+	sim.script = NULL;
+	end_well();
+}
+
 /* The forecast cannot know what the lost site did after it was cut off. */
 void
 scenario_site_forced_claims_nothing(void)

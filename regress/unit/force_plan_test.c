@@ -78,10 +78,29 @@ test_choice(void)
 	is_int(plan.chosen->member_id, 4, "no_failover is obeyed if possible");
 }
 
+static void
+test_timeline(void)
+{
+	static struct report report;
+
+	begin();
+	ok(force_could_promote(&w.state, &report),
+	    "a node that reports no timeline may be tried");
+	report.timeline = state_reign(&w.state)->timeline;
+	ok(force_could_promote(&w.state, &report), "the timeline is known");
+	report.end_timeline = report.timeline + 1;
+	ok(!force_could_promote(&w.state, &report),
+	    "its WAL ends on a timeline that its agent does not know");
+	report.end_timeline = 0;
+	report.more.copy = COPY_BROKEN;
+	ok(!force_could_promote(&w.state, &report), "its data is damaged");
+}
+
 int
 main(void)
 {
 	test_refusals();
 	test_choice();
+	test_timeline();
 	return done_testing();
 }

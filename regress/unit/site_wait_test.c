@@ -69,6 +69,21 @@ test_age(void)
 	    "force-quorum waits for longer than that");
 }
 
+static void
+test_renewal(void)
+{
+	monotime_t renewed;
+
+	begin("eew");
+	renewed = w.now;
+	pass_ms(2 * w.state.settings.lease_ms - 1);
+	site_wait_confirm(&wait_of_n1, renewed);
+	ok(!waits(), "a primary whose lease was renewed need not wait");
+	pass_ms(1);
+	site_wait_confirm(&wait_of_n1, renewed);
+	ok(waits(), "... until two leases after that renewal");
+}
+
 int
 main(void)
 {
@@ -77,5 +92,6 @@ main(void)
 #endif
 	test_start();
 	test_age();
+	test_renewal();
 	return done_testing();
 }

@@ -30,20 +30,6 @@ site_force_position(const struct state *state, const struct report *report)
 	    position;
 }
 
-/*
- * A cascading standby follows a new timeline even if its agent has missed the
- * failover.  Such a node could never be promoted.
- */
-static bool
-is_on_unknown_timeline(const struct state *state, const struct report *report)
-{
-	const uint32_t timeline = report->end_timeline > report->timeline ?
-	    report->end_timeline :
-	    report->timeline;
-
-	return timeline != 0 && state_epoch_of_timeline(state, timeline) == 0;
-}
-
 void
 site_force_answer(const struct local *local, const struct report *report,
     struct force_answer *answer)
@@ -53,8 +39,7 @@ site_force_answer(const struct local *local, const struct report *report,
 
 	*answer = (struct force_answer){ .member_id = local_self(local),
 		.has_copy = local->conf.has_postgresql &&
-		    report->more.copy != COPY_BROKEN &&
-		    !is_on_unknown_timeline(state, report),
+		    force_could_promote(state, report),
 		.position = site_force_position(state, report),
 		.hears_coordinator = site_contact_hears_coordinator(local),
 		.primary_answers = report->primary_port == PORT_ANSWERS,

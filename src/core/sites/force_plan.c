@@ -15,6 +15,22 @@ struct survivors {
 	uint32_t count;
 };
 
+/*
+ * A cascading standby follows a new timeline even if its agent has missed the
+ * failover.  Such a node could never be promoted.
+ */
+bool
+force_could_promote(const struct state *state, const struct report *report)
+{
+	const uint32_t timeline = report->end_timeline > report->timeline ?
+	    report->end_timeline :
+	    report->timeline;
+
+	return report->more.copy != COPY_BROKEN &&
+	    (timeline == 0 || state_epoch_of_timeline(state, timeline) != 0 ||
+		RULE_OFF("force-knows-timeline"));
+}
+
 static bool
 has_answered(const struct survivors *s, uint32_t member_id)
 {

@@ -301,7 +301,8 @@ fence_check(struct lease_client *lease)
 	left_ms = monotime_diff_ms(lease->holder.deadline, now);
 	if (left_ms < monotime_diff_ms(lease->holder.deadline,
 	    lease->holder.majority_heard) /
-	    (sites_in_effect(&lease->local->state) ? 8 : 2)) {
+	    (sites_in_effect(&lease->local->state) &&
+	    !RULE_OFF("site-stops-late") ? 8 : 2)) {
 		log_warning("fence", "no majority has renewed the lease of "
 		    "epoch %llu, which expires in %lld ms: stopping PostgreSQL",
 		    (unsigned long long)server->armed_epoch,
