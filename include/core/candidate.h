@@ -12,7 +12,7 @@
 
 #include "core/lsn.h"
 
-/* The node with the position of rule 4 has all once the covers are met. */
+/* Once the covers are met, the node of rule 4 has every acknowledged commit. */
 #define CANDIDATE_RULE_LIST(X)						\
 	X(1, "eligible: a running standby with a known WAL position and free " \
 	    "space for WAL, whose last order has not failed; not tagged " \

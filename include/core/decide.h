@@ -103,7 +103,7 @@ uint32_t decide_heir(const struct decide_input *input, lsn_t end);
 /* Are there too few others to acknowledge commits while a standby restarts? */
 bool	decide_is_alone(const struct state *state);
 
-/* How many voters the cluster is to have with its sites, which are in effect. */
+/* Returns how many voters the cluster should have.  Sites must be in effect. */
 uint32_t decide_voters_for_sites(const struct decide_input *input);
 
 /* The table itself, for `failoverd -D rules` and the tests. */

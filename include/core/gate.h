@@ -30,7 +30,7 @@ struct gate_end {
 	bool waited;		/* the list that it ran with was not empty */
 	bool clean;		/* it holds nothing that crashed with a
 				 * primary */
-	bool held;		/* the operator is to save its late commits */
+	bool held;		/* the node keeps its late commits */
 	bool copied;		/* rewound or copied since */
 	lsn_t fork;		/* where the next primary went on from its
 				 * timeline; 0 = not known */

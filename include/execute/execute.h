@@ -62,7 +62,7 @@ const char *execute_busy(const struct execute *execute);
 
 /* Does the primary here still hold WAL for somebody who is no member? */
 bool	execute_slots_pending(const struct execute *execute);
-/* Forgets seals and promotions of an earlier generation; nothing may run. */
+/* Forgets an earlier generation's epochs.  PostgreSQL must have stopped. */
 void	execute_forget_epochs(struct execute *ex);
 
 #endif

@@ -54,7 +54,7 @@ void standing_heard(struct local *local, uint32_t member_id,
 void standing_link_ended(struct local *local, const struct agent_link *link);
 /* Returns when this agent last received a frame from the member, or never. */
 monotime_t standing_last_frame(const struct local *local, uint32_t member_id);
-/* Drops the links and all else that rested on an identity that was given up. */
+/* Drops the links and other state that belong to this node's old member ID. */
 void standing_start_anew(struct standing *standing);
 /*
  * Handles a FRAME_STORE, in which a peer announces its WAL position and the

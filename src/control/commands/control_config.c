@@ -192,7 +192,7 @@ next_line(const struct settings *now, const struct settings *wanted,
 	    settings_line(wanted, i, &after); i++) {
 		if (strcmp(before.value, after.value) == 0)
 			continue;
-		/* Remote commits wait for the durability that allows them. */
+		/* Set sync_site=remote after a durability that allows it. */
 		if (strcmp(after.name, SETTING_SYNC_SITE) == 0 &&
 		    wanted->sync_site == SYNC_SITE_REMOTE &&
 		    (wanted->durability != now->durability ||

@@ -258,7 +258,7 @@ primary_to_vote(const struct facts *f, uint32_t voters, uint32_t wanted)
 	    !RULE_OFF("vote-follows") ? primary : NULL;
 }
 
-/* A new voter comes before an old one goes, so no majority gets smaller. */
+/* Adds a voter before it removes one, so that no majority gets smaller. */
 static bool
 follow_sites(const struct facts *f, struct decision *d, bool may_remove,
     struct trace *trace)

@@ -153,7 +153,7 @@ decide_site_awaits_lease(const struct facts *f, struct trace *trace)
 	return true;
 }
 
-/* A standby of the primary's site may have answered at first, and then not. */
+/* A standby of the primary's site may have fallen silent after the seal. */
 static bool
 leaves_site_too_early(const struct facts *f, const struct candidate *best,
     struct trace *trace)

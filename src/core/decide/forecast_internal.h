@@ -38,7 +38,7 @@ void forecast_inject(struct imagined *cluster,
     const struct forecast_fault *fault);
 /* Every survivor carries out its order and reports, at the imagined time. */
 void forecast_hear_survivors(struct imagined *cluster);
-/* Every survivor goes on as it is, and reports at the imagined time. */
+/* Makes every surviving node report its present state at the simulated time. */
 void forecast_keep_survivors(struct imagined *cluster);
 /* Returns true if the member survives the fault and can take part in it. */
 bool forecast_takes_part(const struct imagined *cluster, uint32_t member_id);
