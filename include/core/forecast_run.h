@@ -67,8 +67,8 @@ void forecast_host_lost(const struct decide_input *input,
 
 /* The forecast for commits if some hosts are lost but the primary survives. */
 struct forecast_commits {
-	bool has_majority; /* without one, the primary stops */
-	uint32_t wait_ms;  /* how long commits wait for a new list */
+	bool has_majority;     /* without one, the primary stops */
+	uint32_t wait_ms;      /* how long commits wait for a new list */
 	struct sync_list list; /* the synchronous standbys afterwards */
 };
 
