@@ -155,13 +155,20 @@ scenario_site_switchover(void)
 
 /* ---- leaving the site waits for the lease ---- */
 
+/* The lease lasts 5 s, and the coordinator is in the other site. */
 static void
-short_cut(uint32_t point)
+world_with_long_lease(void)
 {
 	site_world("eewwt", DURABILITY_PREFERRED, true);
 	set("lease", 5000);
 	coordinate_from(N(3));
 	run_ms(500);
+}
+
+static void
+short_cut(uint32_t point)
+{
+	world_with_long_lease();
 	site_cut('e', true);
 	run_ms(700 + 300 * (int64_t)point);
 	site_cut('e', false);
@@ -180,10 +187,7 @@ scenario_site_short_cut(void)
 void
 scenario_site_longer_cut(void)
 {
-	site_world("eewwt", DURABILITY_PREFERRED, true);
-	set("lease", 5000);
-	coordinate_from(N(3));
-	run_ms(500);
+	world_with_long_lease();
 	site_cut('e', true);
 	run_ms(3000);
 	expect(N(1)->pg.run == PG_OPEN, "the primary to run on");
@@ -197,10 +201,7 @@ scenario_site_longer_cut(void)
 void
 scenario_site_standby_heard_first(void)
 {
-	site_world("eewwt", DURABILITY_PREFERRED, true);
-	set("lease", 5000);
-	coordinate_from(N(3));
-	run_ms(500);
+	world_with_long_lease();
 	site_cut('e', true);
 	run_ms(1000);
 	site_cut('e', false);
@@ -217,10 +218,7 @@ scenario_site_standby_heard_first(void)
 void
 scenario_site_left_after_lease(void)
 {
-	site_world("eewwt", DURABILITY_PREFERRED, true);
-	set("lease", 5000);
-	coordinate_from(N(3));
-	run_ms(500);
+	world_with_long_lease();
 	isolate(N(1), true);
 	until(is_sealing, 3000, "a seal");
 	isolate(N(2), true);
