@@ -12,7 +12,10 @@
 
 #include "core/lsn.h"
 
-/* Once the covers are met, the node of rule 4 has every acknowledged commit. */
+/*
+ * Once enough synchronous standbys have stopped receiving WAL, the node with the
+ * greatest position (rule 4) has every acknowledged commit.
+ */
 #define CANDIDATE_RULE_LIST(X)						\
 	X(1, "eligible: a running standby with a known WAL position and free " \
 	    "space for WAL, whose last order has not failed; not tagged " \

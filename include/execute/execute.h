@@ -62,7 +62,10 @@ const char *execute_busy(const struct execute *execute);
 
 /* Does the primary here still hold WAL for somebody who is no member? */
 bool	execute_slots_pending(const struct execute *execute);
-/* Forgets an earlier generation's epochs.  PostgreSQL must have stopped. */
+/*
+ * Forgets the seals and promotions that this node carried out before a
+ * force-quorum.  PostgreSQL must have stopped.
+ */
 void	execute_forget_epochs(struct execute *ex);
 
 #endif

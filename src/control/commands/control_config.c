@@ -192,7 +192,10 @@ next_line(const struct settings *now, const struct settings *wanted,
 	    settings_line(wanted, i, &after); i++) {
 		if (strcmp(before.value, after.value) == 0)
 			continue;
-		/* Set sync_site=remote after a durability that allows it. */
+		/*
+		 * Change durability and sync_standbys first, because their old
+		 * values may not allow sync_site=remote.
+		 */
 		if (strcmp(after.name, SETTING_SYNC_SITE) == 0 &&
 		    wanted->sync_site == SYNC_SITE_REMOTE &&
 		    (wanted->durability != now->durability ||

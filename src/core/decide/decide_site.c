@@ -153,7 +153,10 @@ decide_site_awaits_lease(const struct facts *f, struct trace *trace)
 	return true;
 }
 
-/* A standby of the primary's site may have fallen silent after the seal. */
+/*
+ * A failover begins before the lease has ended if a standby of the primary's
+ * site answers.  If another site gets the promotion after all, it has to wait.
+ */
 static bool
 leaves_site_too_early(const struct facts *f, const struct candidate *best,
     struct trace *trace)
