@@ -367,9 +367,10 @@ sub settle
 {
 	my ($self) = @_;
 
-	# An RSA key of the default length would take seconds to make.
-	$self->root_ok(q{rm -f /etc/ssh/ssh_host_*
-	    ssh-keygen -q -t rsa -b 2048 -N '' -f /etc/ssh/ssh_host_rsa_key &&
+	# All hosts share the image's RSA key, because a new one would take a
+	# second.  OpenSSH's default key exchange is expensive too.
+	$self->root_ok(q{rm -f /etc/ssh/ssh_host_e*
+	    echo 'KexAlgorithms -sntrup*' >/etc/ssh/sshd_config.d/tests.conf &&
 	    ssh-keygen -A && systemctl restart ssh});
 	$self->root_ok('pg_createcluster -u postgres --no-status \
 	    $(ls /usr/lib/postgresql) main && systemctl daemon-reload &&

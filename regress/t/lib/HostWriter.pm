@@ -24,7 +24,7 @@ sub start
 {
 	my ($class, $lan, $on, @nodes) = @_;
 	my @servers = map { "'host=" . $_->address . " user=app dbname=postgres "
-	    . "target_session_attrs=read-write'" } @nodes;
+	    . "sslmode=disable target_session_attrs=read-write'" } @nodes;
 	my $run = 'systemd-run -q -E LEDGER_PATIENCE_MS=2000 /tmp/ledger_client';
 
 	$nodes[0]->sql('CREATE TABLE ledger (n bigint); CREATE ROLE app LOGIN;
