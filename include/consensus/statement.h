@@ -99,6 +99,11 @@ enum statement_kind {
 	SQL_MAKE_SLOTS,
 	SQL_ADVANCE_SLOTS,
 	/*
+	 * Drops the inactive slots that the file $1 lists as copies.  Returns a
+	 * row with the name of each.
+	 */
+	SQL_DROP_SLOT_COPIES,
+	/*
 	 * Advances the archive's slot to the LSN $1.  Returns a row if the slot
 	 * exists and is usable.
 	 */

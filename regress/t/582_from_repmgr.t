@@ -47,8 +47,7 @@ like($page->said('n1', 'repmgr cluster show && repmgr node check'), qr/^0: /,
     'repmgr is content');
 $page->says('n1', qr/^0: sales: observed, run by repmgrd/, '... and runs');
 $page->type('REMOVING THE AGENTS');
-is($page->snapshot($nodes[$_], 1), $before[$_], "$nodes[$_]{name} is as it was")
-    for 0 .. $#nodes;
+$page->is_unchanged($nodes[$_], $before[$_]) for 0 .. $#nodes;
 $writer->goes_on('under repmgr');
 $writer->finish($n1, 2);
 

@@ -28,8 +28,7 @@ sub
 as_before
 {
 	Managed::streaming($lan, $n1, 2);
-	is($page->snapshot($nodes[$_], 1), $before[$_], "$nodes[$_]{name} is as it was")
-	    for 0 .. $#nodes;
+	$page->is_unchanged($nodes[$_], $before[$_]) for 0 .. $#nodes;
 }
 
 subtest 'without watching first' => sub {
@@ -81,11 +80,43 @@ subtest 'one that fails is taken back' => sub {
 	as_before();
 };
 
-subtest 'from watching' => sub {
+# Runs a round of checks, which makes the copies of slots, and returns the slots
+# of a node that do not belong to failoverd.
+sub slots_after_check
+{
+	my ($node) = @_;
+
+	said('n1', 'failoverctl check');
+	return $node->sql(q{SELECT string_agg(slot_name, ' ' ORDER BY slot_name)
+	    FROM pg_replication_slots WHERE slot_name !~ '^failoverd_'}) // 'no answer';
+}
+
+subtest 'from watching, with the slot of a backup tool' => sub {
 	$page->says('n1', qr/^0: sales: observed/, 'observed');
 	$page->type('FROM MANUALLY CONFIGURED REPLICATION');
 	$lan->healthy($n1);
-	$page->type('Back to manually configured replication');
+	$n1->sql(q{SELECT pg_create_physical_replication_slot('tool', true)});
+	ok($lan->wait_until(sub { slots_after_check($_) eq 'tool' }, 90, 'a copy'),
+	    "$_->{name} has a copy of that slot only") for $n2, $n3;
+	$n3->sql(q{SELECT pg_create_physical_replication_slot('own', true)});
+	$n2->postgres_ok('mkdir wal; pg_receivewal -D wal -S tool >/dev/null 2>&1 & '
+	    . 'echo $! >/tmp/pid');
+	$lan->wait_until(sub { $n2->sql('SELECT bool_or(active) FROM pg_replication_slots')
+	    eq 't' }, 30, 'the tool on n2');
+
+	$n1->postgres_ok('failoverctl --yes adopt --undo n3');
+	is(slots_after_check($n3), 'own', 'n3 drops the copy, and gets no new one');
+	$n1->postgres_ok("failoverctl --yes adopt --undo $_") for 'n2', 'n1';
+	is(slots_after_check($n2), 'tool', 'n2 keeps the copy that is in use');
+
+	$n2->postgres_ok('kill -9 $(cat /tmp/pid)');
+	for ([ $n1, 'tool' ], [ $n2, 'tool' ], [ $n3, 'own' ]) {
+		my ($node, $slot) = @$_;
+
+		$lan->wait_until(sub {
+			defined $node->sql("SELECT pg_drop_replication_slot('$slot')");
+		}, 30, "dropping $slot on $node->{name}");
+	}
 	as_before();
 };
 

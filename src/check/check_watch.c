@@ -36,6 +36,8 @@ struct check_watch {
 	bool disturbed;
 	uint64_t epoch;
 	monotime_t promoted; /* last time that a promotion was seen */
+	/* last time that a member was observed, adopted or handed back */
+	monotime_t unmanaged;
 	monotime_t asked;
 	json_t *nodes; /* last result of check_round() */
 	struct other_slots slots;
@@ -116,19 +118,29 @@ check_watch_take(struct checker *checker, const json_t *nodes)
 	watch->asked = checker->local->now;
 }
 
+/*
+ * Slots are not copied while any member is observed, because the slot of an
+ * observed standby is dropped when that standby is adopted.  The standby drops
+ * the slot just after its adoption has been recorded, hence the extra round.
+ */
+static bool
+copies_slots(const struct checker *checker)
+{
+	const struct check_watch *watch = checker->rounds;
+
+	return watch != NULL && raftio_may_decide(checker->local->raftio) &&
+	    (monotime_is_never(watch->unmanaged) ||
+		monotime_diff_ms(checker->local->now, watch->unmanaged) >=
+		    ROUND_MS);
+}
+
 void
 check_watch_slots(struct checker *checker, const json_t *primary,
     const json_t *left)
 {
 	const struct reign *reign = state_reign(&checker->local->state);
 
-	/*
-	 * Do not copy slots while any standby is observed: the slots of such
-	 * standbys are dropped when the standbys are adopted.
-	 */
-	if (checker->rounds != NULL && reign != NULL && reign->opened &&
-	    state_watched_members(&checker->local->state) == 0 &&
-	    raftio_may_decide(checker->local->raftio))
+	if (copies_slots(checker) && reign != NULL && reign->opened)
 		other_slots_update(&checker->rounds->slots, reign->epoch,
 		    primary, left,
 		    reign->record.cause != CAUSE_FOUNDED &&
@@ -138,8 +150,7 @@ check_watch_slots(struct checker *checker, const json_t *primary,
 json_t *
 check_watch_orders(const struct checker *checker, bool primary)
 {
-	if (checker->rounds == NULL ||
-	    !raftio_may_decide(checker->local->raftio))
+	if (!copies_slots(checker))
 		return json_null();
 	return other_slots_orders(&checker->rounds->slots, primary);
 }
@@ -164,6 +175,9 @@ follow_changes(struct check_watch *watch, const struct local *local)
 	const struct state *state = &local->state;
 	const struct reign *reign = state_reign(state);
 
+	if (state_watched_members(state) > 0 ||
+	    state_handed_over(state) != NULL)
+		watch->unmanaged = local->now;
 	if (reign == NULL)
 		return;
 	if (state_phase(state) == REIGN_PROMOTING ||

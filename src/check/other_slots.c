@@ -265,6 +265,20 @@ put_names(const json_t *object, char *names, char *lsns, size_t size)
 		snprintf(lsns + l, size - l, "}");
 }
 
+/*
+ * Returns whether this node may change slots.  The coordinator's orders can be
+ * older than the start of a hand-back, so the node has to check this itself.
+ */
+static bool
+is_managed(const struct server *server)
+{
+	const struct local *local = server->local;
+	const struct member *moving = state_handed_over(&local->state);
+
+	return !server->watched.on &&
+	    (moving == NULL || moving->id != local_self(local));
+}
+
 void
 other_slots_follow(struct server *server, const struct check_facts *facts,
     const json_t *orders)
@@ -277,7 +291,7 @@ other_slots_follow(struct server *server, const struct check_facts *facts,
 
 	if (!facts->has_data || !facts->server_answered ||
 	    !facts->files_known || server->probe == NULL ||
-	    (f = calloc(1, sizeof(*f))) == NULL)
+	    !is_managed(server) || (f = calloc(1, sizeof(*f))) == NULL)
 		return;
 	f->loop = server->local->loop;
 	snprintf(f->path, sizeof(f->path), "%.*s/" CHECK_SLOT_FILE,

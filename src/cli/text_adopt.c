@@ -206,6 +206,11 @@ text_adopt_preview(FILE *out, const char *node, json_t *previews, bool primary,
 		    "  any setting that PostgreSQL now needs to start is added "
 		    "to postgresql.auto.conf and logged\n",
 		    out);
+		if (!primary)
+			fputs(
+			    "  this standby's inactive copies of the primary's "
+			    "replication slots are dropped\n",
+			    out);
 		return;
 	}
 	print_head(out, node, previews);

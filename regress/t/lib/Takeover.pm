@@ -126,6 +126,19 @@ sub type
 	return $seen;
 }
 
+# Waits until a standby has replayed the WAL that it has received so far, since
+# roles reach it that way.
+sub wait_for_replay
+{
+	my ($self, $host) = @_;
+	my $received = $host->sql('SELECT pg_last_wal_receive_lsn() WHERE pg_is_in_recovery()')
+	    or return;
+
+	$self->{lan}->wait_until(sub {
+		($host->sql("SELECT pg_last_wal_replay_lsn() >= '$received'") // '') eq 't';
+	}, 30, "replay on $host->{name}");
+}
+
 # Returns the files, roles, slots and settings of a node's PostgreSQL that an
 # agent could change.  With LASTING, files are described by their contents
 # only, and the times of the server's start and last reload are left out.
@@ -134,6 +147,7 @@ sub snapshot
 	my ($self, $host, $lasting) = @_;
 	my $dir = $self->{words}{DIR};
 
+	$self->wait_for_replay($host);
 	return $host->postgres_ok("cd $dir; echo *.signal; for f in *.conf* /etc/postgresql/"
 	    . '*/*/*; do [ ! -f "$f" ] || ' . ($lasting ? 'md5sum' :
 	    'stat -c "%n %i %z"') . ' "$f"; done') . $host->sql(
@@ -141,6 +155,20 @@ sub snapshot
 	    SELECT slot_name FROM pg_replication_slots ORDER BY 1;
 	    SELECT name, setting FROM pg_settings WHERE source = 'configuration file';"
 	    . ($lasting ? '' : 'SELECT pg_postmaster_start_time(), pg_conf_load_time()'));
+}
+
+# Tests that a node is as an earlier LASTING snapshot describes it, and names the
+# lines that differ.
+sub is_unchanged
+{
+	my ($self, $host, $before) = @_;
+	my %count;
+
+	$count{$_}++ for split /\n/, $self->snapshot($host, 1);
+	$count{$_}-- for split /\n/, $before;
+	my @different = map { ($count{$_} > 0 ? 'new: ' : 'gone: ') . $_ }
+	    grep { $count{$_} } sort keys %count;
+	return is(join('; ', @different), '', "$host->{name} is as it was");
 }
 
 1;

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "../rejoin/execute_rejoin.h"
+#include "check/check.h"
 #include "core/handover_steps.h"
 #include "core/mutant.h"
 #include "execute/work_handover.h"
@@ -23,6 +24,7 @@
 #define SERVE_MS 60000
 #define AGAIN_MS 5000
 #define FLUSH_MS 600000
+#define DROP_MS	 5000
 
 static bool
 read_markers(struct execute *ex)
@@ -210,16 +212,57 @@ flushed(struct execute *ex, const char *error, int row_count, int column_count,
 }
 
 static void
+copies_dropped(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	if (error != NULL)
+		log_warning("adopt",
+		    "could not drop the copies of the primary's replication "
+		    "slots: %s",
+		    error);
+	for (int i = 0; i < row_count; i++, rows += column_count)
+		log_info("adopt", "dropped the copy of replication slot \"%s\"",
+		    rows[0]);
+	execute_again(ex, 0);
+}
+
+/*
+ * Nothing advances a standby's copies of the primary's slots once it has been
+ * handed back, so they would retain WAL forever.  Only the running server knows
+ * whether a consumer streams from one of them, in which case that slot stays.
+ */
+static void
+drop_slot_copies(struct execute *ex)
+{
+	char record[CONF_PATH_MAX + sizeof("/" CHECK_SLOT_FILE)];
+	const char *const params[] = { record };
+
+	snprintf(record, sizeof(record), "%s/" CHECK_SLOT_FILE,
+	    ex->local->conf.state_dir);
+	execute_sql(ex, "drop the copies of replication slots",
+	    SQL_DROP_SLOT_COPIES,
+	    "SELECT slot_name, pg_drop_replication_slot(slot_name) "
+	    "FROM pg_replication_slots WHERE slot_type = 'physical' "
+	    "AND NOT active AND pg_is_in_recovery() AND slot_name::text = ANY "
+	    "(string_to_array(pg_read_file($1, 0, 65536, true), chr(10)))",
+	    1, params, DROP_MS, copies_dropped);
+}
+
+static void
 stop(struct execute *ex, const char *why)
 {
 	execute_result(ex, ORDER_RUNNING, "%s", why);
-	if (ex->order.leads && ex->handover->flushed != ex->order.index &&
-	    guarded_state(ex->server) == PG_RUNNING) {
-		ex->handover->flushed = ex->order.index;
+	if (ex->handover->prepared == ex->order.index ||
+	    guarded_state(ex->server) != PG_RUNNING) {
+		guarded_stop(ex->server);
+		return;
+	}
+	ex->handover->prepared = ex->order.index;
+	if (ex->order.leads)
 		execute_sql(ex, "checkpoint", SQL_CHECKPOINT,
 		    PROBE_SQL_CHECKPOINT, 0, NULL, FLUSH_MS, flushed);
-	} else
-		guarded_stop(ex->server);
+	else
+		drop_slot_copies(ex);
 }
 
 static void

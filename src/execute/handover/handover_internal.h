@@ -22,8 +22,8 @@ struct handover_part {
 	bool ran, served;
 	uint32_t interrupted_ms; /* downtime caused by the adoption */
 
-	/* Index of the last order whose stop was preceded by a checkpoint. */
-	uint64_t flushed;
+	/* Index of the last order for whose stop the server was prepared. */
+	uint64_t prepared;
 	monotime_t retry_at;
 
 	/* The periodic check of an observed server's postmaster.pid. */

@@ -182,6 +182,12 @@ give_files(const struct postgres *pg, const struct give_work *give,
 	    postgres_make_plain(pg, &plain, errmsg) != 0)
 		return -1;
 	log_info("adopt", "PostgreSQL was handed back: %s", plain.changes);
+	if (!give->leads && plain.slots[0] != '\0')
+		log_warning("adopt",
+		    "these replication slots remain on this standby, and "
+		    "retain "
+		    "WAL as long as they are unused: %s",
+		    plain.slots);
 	if (!give->leads)
 		former_slots_recreate(pg, &give->servers);
 	return forget_files(pg, errmsg);
