@@ -163,8 +163,6 @@ struct check_other {
 	lsn_t from;			/* it holds WAL from there on ... */
 	uint64_t kept_bytes;		/* ... so much */
 };
-/* In the state directory: those of whoever is primary, a line each. */
-#define CHECK_SLOT_FILE		"markers/slots"
 #define CHECK_SLOT_RECORD	4608	/* CHECK_SLOTS_MAX names fit */
 
 struct check_port {

@@ -19,6 +19,12 @@
 #include "postgres/postgres.h"
 #include "postgres/probe.h"
 
+/*
+ * This file in the state directory lists the replication slots that follow the
+ * primary's, one per line; see check/other_slots.h.
+ */
+#define SLOT_COPIES_FILE "markers/slots"
+
 struct execute;
 struct hooks;
 struct lease_client;

@@ -18,6 +18,7 @@
 #include "core/archive_command.h"
 #include "core/monotime.h"
 #include "core/shorten.h"
+#include "execute/server.h"
 #include "host/postgres_file.h"
 #include "membership/certificate.h"
 #include "net/tls.h"
@@ -114,7 +115,7 @@ look_at_slots(const struct postgres *pg, struct check_facts *facts)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text;
 
-	if (postgres_path(path, pg->state_dir, CHECK_SLOT_FILE,
+	if (postgres_path(path, pg->state_dir, SLOT_COPIES_FILE,
 	    errmsg) != 0 || postgres_file_read(path, &text, errmsg) != 0)
 		return;
 	snprintf(facts->slot_record, sizeof(facts->slot_record), "%s", text);

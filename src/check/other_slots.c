@@ -294,7 +294,7 @@ other_slots_follow(struct server *server, const struct check_facts *facts,
 	    !is_managed(server) || (f = calloc(1, sizeof(*f))) == NULL)
 		return;
 	f->loop = server->local->loop;
-	snprintf(f->path, sizeof(f->path), "%.*s/" CHECK_SLOT_FILE,
+	snprintf(f->path, sizeof(f->path), "%.*s/" SLOT_COPIES_FILE,
 	    CONF_PATH_MAX - 32, server->local->conf.state_dir);
 	/*
 	 * On the primary every slot is recorded.  A standby keeps only the

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "../rejoin/execute_rejoin.h"
-#include "check/check.h"
 #include "core/handover_steps.h"
 #include "core/mutant.h"
 #include "execute/work_handover.h"
@@ -234,10 +233,10 @@ copies_dropped(struct execute *ex, const char *error, int row_count,
 static void
 drop_slot_copies(struct execute *ex)
 {
-	char record[CONF_PATH_MAX + sizeof("/" CHECK_SLOT_FILE)];
+	char record[CONF_PATH_MAX + sizeof("/" SLOT_COPIES_FILE)];
 	const char *const params[] = { record };
 
-	snprintf(record, sizeof(record), "%s/" CHECK_SLOT_FILE,
+	snprintf(record, sizeof(record), "%s/" SLOT_COPIES_FILE,
 	    ex->local->conf.state_dir);
 	execute_sql(ex, "drop the copies of replication slots",
 	    SQL_DROP_SLOT_COPIES,
