@@ -198,7 +198,13 @@ sub freeze_if_any
 sub postgres_pids
 {
 	my ($self) = @_;
-	my ($postmaster) = $self->pids('postmaster') or return ();
+
+	return map { with_children($_) } $self->pids('postmaster');
+}
+
+sub with_children
+{
+	my ($postmaster) = @_;
 	my @pids = $postmaster;
 
 	for my $stat (glob '/proc/[0-9]*/stat') {
@@ -325,6 +331,15 @@ sub wait_frozen
 	    die "$self->{name} does not stand still\n";
 }
 
+sub freeze_pids
+{
+	my ($self, @pids) = @_;
+
+	push @{$self->{frozen}}, @pids;
+	kill STOP => @pids;
+	$self->wait_frozen;
+}
+
 # snapshot('data'[, 'state']): copies those directories as they are at one moment.
 sub snapshot
 {
@@ -339,16 +354,18 @@ sub try_snapshot
 {
 	my ($self, @directories) = @_;
 	my $snapshot = $self->dir . '/snapshot';
-	my $postmaster = join ' ', $self->pids('postmaster');
+	my @postmaster = $self->pids('postmaster');
 	my @agent = $self->pids('agent');
+	my $priority = getpriority 0, 0;
 
 	system('rm', '-rf', $snapshot) == 0 && mkdir $snapshot or
 	    die "could not make $snapshot\n";
-	# The postmaster first, so that it starts no further process.
-	$self->freeze_if_any('postmaster');
-	$self->wait_frozen;
-	$self->freeze_postgres;
-	$self->wait_frozen;
+	# The agent kills a PostgreSQL that is frozen for the time of "hang", so
+	# the copy must not wait for other tests.
+	setpriority 0, 0, -19;
+	# The postmaster is frozen first, so that it starts no further process.
+	$self->freeze_pids(@postmaster);
+	$self->freeze_pids(map { with_children($_) } @postmaster);
 	my $status = 0;
 	for my $directory (@directories) {
 		# An agent that stood still for long would cause a failover.
@@ -359,7 +376,8 @@ sub try_snapshot
 		kill CONT => @stopped;
 	}
 	$self->thaw;
-	return $status == 0 && $postmaster eq join ' ', $self->pids('postmaster');
+	setpriority 0, 0, $priority;
+	return $status == 0 && "@postmaster" eq join ' ', $self->pids('postmaster');
 }
 
 # Puts the snapshot in place of those directories; the host has to be off.
