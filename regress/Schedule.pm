@@ -2,8 +2,10 @@
 #
 # The unit tests run before all others, because they are short and some have
 # deadlines of a few seconds.  A test in t/ mostly waits and needs a quarter of
-# a processor, so three more of those tests run than there are processors.  The
-# remaining tests are CPU-bound and run one at a time on the spare capacity.
+# a processor, so three more of those tests run than there are processors.  On a
+# slow machine they need more, and one fewer runs while they keep the processors
+# busy.  The remaining tests are CPU-bound and run one at a time on the spare
+# capacity.
 # The expected durations come from regress/durations.
 
 package Schedule;
@@ -12,10 +14,13 @@ use strict;
 use warnings;
 
 use File::Basename qw(basename dirname);
+use List::Util qw(sum0);
 use TAP::Parser::Scheduler::Job;
 
 use constant {
 	EXTRA_WAITING => 3,
+	BUSY_SHARE => 0.75,		# of the processors' time
+	SAMPLE_SECONDS => 10,
 	NEW_TEST_SECONDS => 60,		# assumed for an unlisted test in t/
 };
 
@@ -57,6 +62,31 @@ sub new
 
 sub get_all { return @{$_[0]{pending}} }
 
+# Returns the processors' ticks so far: those spent on work that is not niced, and
+# all of them.  proc(5) describes the columns.
+sub read_ticks
+{
+	open my $file, '<', '/proc/stat' or return (0, 0);
+	my (undef, @ticks) = split ' ', <$file>;
+	my $all = sum0(@ticks[0 .. 7]);
+
+	return ($all - sum0(@ticks[1, 3, 4]), $all);
+}
+
+# Returns true if work that is not niced kept the processors busy of late.
+sub is_overloaded
+{
+	my ($self) = @_;
+	my $last = $self->{sample};
+
+	return $self->{overloaded}
+	    if $last && time - $last->{at} < SAMPLE_SECONDS;
+	my ($busy, $all) = read_ticks();
+	$self->{sample} = { at => time, busy => $busy, all => $all };
+	return $self->{overloaded} = $last &&
+	    $busy - $last->{busy} > BUSY_SHARE * ($all - $last->{all});
+}
+
 sub has_room
 {
 	my ($self, $kind) = @_;
@@ -64,7 +94,8 @@ sub has_room
 
 	return $running->{unit} <= $processors if $kind eq 'unit';
 	return 0 if grep { kind($_->filename) eq 'unit' } $self->get_all;
-	return $running->{waiting} < $processors + EXTRA_WAITING
+	return $running->{waiting} <
+	    $processors + EXTRA_WAITING - ($self->is_overloaded ? 1 : 0)
 	    if $kind eq 'waiting';
 	return $running->{computing} <
 	    ($running->{waiting} > $processors ? 1 : $processors);
