@@ -100,13 +100,16 @@ sub ledger
 sub cut { $_[0]{network}->cut_site($_[1]) }
 sub heal { $_[0]{network}->heal_site($_[1]) }
 
-# The link goes first, so that no other site sees one host outlive another.
+# The processes freeze at once, so that none commits behind the cut link or
+# outlives another.  They die after the cut, so that no peer sees a socket close.
 sub power_off
 {
 	my ($self, $site) = @_;
+	my @pids = map { $_->pids } $self->members($site);
 
+	kill STOP => @pids;
 	$self->cut($site);
-	kill KILL => map { $_->pids } $self->members($site);
+	kill KILL => @pids;
 	$_->kill9('host') for $self->members($site);
 }
 
