@@ -120,8 +120,9 @@ check_watch_take(struct checker *checker, const json_t *nodes)
 
 /*
  * Slots are not copied while any member is observed, because the slot of an
- * observed standby is dropped when that standby is adopted.  The standby drops
- * the slot just after its adoption has been recorded, hence the extra round.
+ * observed standby is dropped when that standby is adopted.  That happens just
+ * after the adoption has been recorded, so copying resumes one round of checks
+ * later.
  */
 static bool
 copies_slots(const struct checker *checker)

@@ -216,11 +216,13 @@ copies_dropped(struct execute *ex, const char *error, int row_count,
 {
 	if (error != NULL)
 		log_warning("adopt",
-		    "could not drop the copies of the primary's replication "
-		    "slots: %s",
+		    "could not drop this standby's copies of the primary's "
+		    "replication slots: %s",
 		    error);
 	for (int i = 0; i < row_count; i++, rows += column_count)
-		log_info("adopt", "dropped the copy of replication slot \"%s\"",
+		log_info("adopt",
+		    "dropped this standby's copy of the primary's replication "
+		    "slot \"%s\"",
 		    rows[0]);
 	execute_again(ex, 0);
 }
@@ -238,7 +240,7 @@ drop_slot_copies(struct execute *ex)
 
 	snprintf(record, sizeof(record), "%s/" SLOT_COPIES_FILE,
 	    ex->local->conf.state_dir);
-	execute_sql(ex, "drop the copies of replication slots",
+	execute_sql(ex, "drop this standby's copies of the primary's slots",
 	    SQL_DROP_SLOT_COPIES,
 	    "SELECT slot_name, pg_drop_replication_slot(slot_name) "
 	    "FROM pg_replication_slots WHERE slot_type = 'physical' "

@@ -22,7 +22,11 @@ struct handover_part {
 	bool ran, served;
 	uint32_t interrupted_ms; /* downtime caused by the adoption */
 
-	/* Index of the last order for whose stop the server was prepared. */
+	/*
+	 * Before PostgreSQL stops, a primary runs a checkpoint and a standby
+	 * drops its copies of the primary's slots.  This is the log index of
+	 * the order for which that has been started, so that it happens once.
+	 */
 	uint64_t prepared;
 	monotime_t retry_at;
 

@@ -184,9 +184,8 @@ give_files(const struct postgres *pg, const struct give_work *give,
 	log_info("adopt", "PostgreSQL was handed back: %s", plain.changes);
 	if (!give->leads && plain.slots[0] != '\0')
 		log_warning("adopt",
-		    "these replication slots remain on this standby, and "
-		    "retain "
-		    "WAL as long as they are unused: %s",
+		    "these replication slots remain on this standby, "
+		    "and retain WAL as long as they are unused: %s",
 		    plain.slots);
 	if (!give->leads)
 		former_slots_recreate(pg, &give->servers);
