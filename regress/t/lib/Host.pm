@@ -202,13 +202,14 @@ sub hosts
 
 # Creates a cluster from running hosts, as in the tutorial, and waits until the
 # cluster is healthy.  A last argument { more => OPTIONS } adds options to
-# every failoverctl command.
+# every failoverctl command, and { init => OPTIONS } to init alone.
 sub cluster
 {
 	my ($self, $first, @others) = @_;
-	my $more = ref $others[-1] eq 'HASH' ? pop(@others)->{more} : '';
+	my %option = ref $others[-1] eq 'HASH' ? %{pop @others} : ();
+	my ($more, $init) = map { $_ // '' } @option{qw(more init)};
 	my $said = $first->postgres_ok('failoverctl init --cluster sales --node '
-	    . "$first->{name} --advertise $first->{name}.example.org $more");
+	    . "$first->{name} --advertise $first->{name}.example.org $more $init");
 	my ($line) = $said =~ /^ +(echo 'restrict.*)$/m;
 
 	for my $host (@others) {

@@ -12,13 +12,16 @@ use warnings;
 
 use constant CACHE => '/var/cache/failoverd-regress';
 
+# A test of a major upgrade sets this to the version that it starts with.
+our $version = '*';
+
 # Returns the template directory, which the newest installed server creates
 # with the options of postgres_initdb().  Returns undef for a user who cannot
 # write to the cache.  The arguments are additional options for initdb.
 sub template
 {
 	my (@options) = @_;
-	my ($initdb) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin/initdb';
+	my ($initdb) = sort { $b cmp $a } glob "/usr/lib/postgresql/$version/bin/initdb";
 
 	return undef if $> != 0 || !defined $initdb;
 	my ($major) = $initdb =~ /(\d+)/;

@@ -10,12 +10,12 @@ use warnings;
 use Host;
 
 # section(PAGE, TITLE) returns the mdoc source of a section, up to the next
-# heading of the same level.
+# heading of the same or a higher level.
 sub section
 {
 	my ($page, $title) = @_;
 	my $source = Host::slurp("$ENV{FAILOVERD_SRC}/doc/$page") =~ s/\\&//gr;
-	my (undef, $text) = $source =~ /^(\.S[hs]) \Q$title\E\n(.*?)^\1 /ms or
+	my (undef, $text) = $source =~ /^(\.S[hs]) \Q$title\E\n(.*?)^(?:\1|\.Sh) /ms or
 	    die "$page has no section \"$title\"\n";
 
 	return $text =~ s/\\e/\\/gr =~ s/\b10\.0\.0\./10.77.0./gr;
