@@ -23,6 +23,7 @@
 #include "core/state_member.h"
 #include "core/state_restore.h"
 #include "core/state_secret.h"
+#include "core/state_upgrade.h"
 #include "core/state_watch.h"
 
 /* The types of replicated commands, with their names for the log. */
@@ -71,7 +72,8 @@
 	X(CMD_SITE_UPSTREAM, "upstream within a site")			\
 	X(CMD_SITE_GENERATION, "new generation with all members")	\
 	X(CMD_MEMBER_RETURNED, "return of a member")			\
-	X(CMD_DISCARD_COMMITS, "discard late commits")
+	X(CMD_DISCARD_COMMITS, "discard late commits")			\
+	X(CMD_UPGRADE, "major upgrade")
 /* clang-format on */
 
 enum command_type {
@@ -285,6 +287,7 @@ struct command {
 		} repository;
 		struct backup_job_update backup_job;
 		struct restore_update restore;
+		struct upgrade_update upgrade;
 		struct seen_update seen;
 		struct handover_update handover;
 		struct configuration_change configuration;

@@ -19,6 +19,9 @@ enum liveness {
 
 enum liveness liveness_of(const struct state *state, const struct view *view,
 	    uint32_t member_id, monotime_t now);
+/* Returns true if this coordinator has heard the member within `detect`. */
+bool	liveness_is_reporting(const struct state *state,
+	    const struct view *view, uint32_t member_id, monotime_t now);
 const char *liveness_name(enum liveness liveness);
 /*
  * Has the primary fallen silent, and that member not been heard since?  Then

@@ -78,6 +78,7 @@ struct order {
 				 * made under this incarnation; 0 = any */
 	uint32_t restore;	/* SEAL: the restored copy of this timeline is to
 				 * be the data directory; 0 = none is */
+	bool new_version;	/* SEAL: the major version has just changed */
 	uint8_t handover;	/* enum handover */
 	bool leads;		/* WATCH: it is the primary, as far as was seen,
 				 * and asks for a lease that nothing enforces */

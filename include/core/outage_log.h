@@ -46,7 +46,8 @@
 	X(OUTAGE_ADDRESS, "address", "the primary's address changed")	\
 	X(OUTAGE_NO_MAJORITY, "no majority", "there was no majority")	\
 	X(OUTAGE_ALL_DOWN, "all down",					\
-	    "the hosts were off or their agents were stopped")
+	    "the hosts were off or their agents were stopped")		\
+	X(OUTAGE_UPGRADE, "upgrade", "the major version was being changed")
 /* clang-format on */
 
 enum outage_cause {

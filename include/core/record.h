@@ -34,7 +34,10 @@
 	X(CAUSE_FORCED, "forced", "force-quorum, by order of the operator") \
 	X(CAUSE_NOT_STARTED, "not started", "its agent could not start its " \
 	    "PostgreSQL")						\
-	X(CAUSE_RESTORE, "restore", "restore, by order of the operator")
+	X(CAUSE_RESTORE, "restore", "restore, by order of the operator") \
+	X(CAUSE_UPGRADE, "upgrade", "major upgrade, by order of the operator") \
+	X(CAUSE_ROLLBACK, "rollback", "rollback of a major upgrade, by order " \
+	    "of the operator")
 
 enum cause {
 #define X(name, code, words) name,
@@ -42,6 +45,13 @@ enum cause {
 #undef X
 	CAUSE_COUNT
 };
+
+static inline bool
+cause_replaces_database(unsigned cause)
+{
+	return cause == CAUSE_RESTORE || cause == CAUSE_UPGRADE ||
+	    cause == CAUSE_ROLLBACK;
+}
 
 struct record {
 	uint8_t cause;		/* enum cause */

@@ -301,6 +301,19 @@ struct report_site {
 	uint64_t late_commits;	/* if they are held; or COMMITS_UNCOUNTED */
 };
 
+/* How far a node has come in a major upgrade; see upgrade_phase.h. */
+struct report_upgrade {
+	uint32_t job_id;	/* the job that all but the last member are about */
+	uint8_t phase;		/* enum upgrade_phase */
+	char error[TEXT_MAX_LEN + 1];	/* why the node cannot go on, or "" */
+	uint32_t catalog_version;	/* of the old cluster */
+	lsn_t checkpoint;	/* its last checkpoint, once it has stopped */
+	uint32_t next_catalog_version;	/* These three are of the new cluster. */
+	uint64_t next_identifier;
+	lsn_t next_checkpoint;
+	uint64_t analyzed_epoch;	/* the upgrade that it has analyzed after */
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -323,7 +336,8 @@ struct report_site {
 	X(13, counted)							\
 	X(14, activity)							\
 	X(15, padding)							\
-	X(16, site)
+	X(16, site)							\
+	X(17, upgrade)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

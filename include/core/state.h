@@ -27,6 +27,7 @@
 #include "core/state_member.h"
 #include "core/state_restore.h"
 #include "core/state_secret.h"
+#include "core/state_upgrade.h"
 #include "core/state_watch.h"
 
 /*
@@ -34,12 +35,13 @@
  * The cluster's own level (struct state) is what is written; it rises by an
  * entry once every member understands more, and never falls.
  */
-#define LEVEL_NEWEST	6u
+#define LEVEL_NEWEST	7u
 #define LEVEL_ARCHIVE	2u	/* from here on there is a struct archived */
 #define LEVEL_BACKUP	3u	/* ... and repositories, and a restore */
 #define LEVEL_WATCH	4u	/* ... and members that are only watched */
 #define LEVEL_CONFIGURATION 5u	/* ... and PostgreSQL's configuration */
 #define LEVEL_SITES	6u	/* ... and sites */
+#define LEVEL_UPGRADE	7u	/* ... and major upgrades */
 
 /*
  * So many epochs and timelines a survivor of force-quorum leaves out: those
@@ -137,6 +139,7 @@ struct state {
 	struct watch watch;
 	struct configuration_id configuration;
 	struct forced forced;
+	struct upgrade upgrade;
 
 	uint32_t job_count;
 	struct job jobs[JOBS_MAX];

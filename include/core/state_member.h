@@ -125,6 +125,11 @@ struct member {
 	bool given_up;
 	/* the operator lets a rewind discard the member's late commits */
 	bool discards_commits;
+	/*
+	 * The member stays stopped on the version that the cluster has left, and
+	 * has_data is false meanwhile.
+	 */
+	bool kept;
 };
 
 /* Why a member with an upstream streams from the primary for now. */

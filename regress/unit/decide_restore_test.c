@@ -122,6 +122,11 @@ test_stopping(void)
 	fall_silent(3, 4000);
 	is_int(wanted(), CMD_JOB_END,
 	    "so it does if the copy's node is silent");
+	view_reset(&w.view, w.now);
+	view_see_steps(&w.view, &w.state, w.now);
+	fall_silent(3, 4000);
+	is_int(wanted(), CMD_JOB_END,
+	    "or if a new coordinator has never heard that node");
 
 	stop_primary();
 	note(segments(1, 4, 5), false);

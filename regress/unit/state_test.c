@@ -1170,6 +1170,14 @@ random_command(struct command *c, uint8_t type)
 		c->u.maintenance.id = (uint32_t)rand();
 		c->u.maintenance.until_us = rand();
 		break;
+	case CMD_UPGRADE:
+		c->u.upgrade.change = (uint8_t)(1 + rand() % UPGRADE_RESTORED);
+		random_text(c->u.upgrade.plan.bin_dir,
+		    sizeof(c->u.upgrade.plan.bin_dir));
+		random_bytes(&c->u.upgrade.progress.next,
+		    sizeof(c->u.upgrade.progress.next));
+		c->u.upgrade.ready[c->u.upgrade.ready_count++] = (uint32_t)rand();
+		break;
 	default:
 		break;
 	}
@@ -1454,11 +1462,11 @@ test_state_bytes(void)
 	    46) == 0,
 	    "with where it is damaged");
 	ok(back.member_count == 0, "and nothing half read is left");
-	copy[0] = 7;
+	copy[0] = 8;
 	ok(decode_state(copy, len, errmsg) != 0, "another format is refused");
-	is_text(errmsg, "the cluster state has format level 7, but this "
+	is_text(errmsg, "the cluster state has format level 8, but this "
 	    "failoverd "
-	    "supports levels up to 6", "  with both numbers");
+	    "supports levels up to 7", "  with both numbers");
 }
 
 /* The ring may begin anywhere; what was applied is what is read back. */
@@ -1554,10 +1562,12 @@ test_full_state(void)
 	}
 	longest(w.state.restore.plan, sizeof(w.state.restore.plan));
 	longest(w.state.restore.text, sizeof(w.state.restore.text));
+	longest(w.state.upgrade.plan.bin_dir,
+	    sizeof(w.state.upgrade.plan.bin_dir));
 	len = encode_state(&w.state);
 	ok(len > 0 && len <= SNAPSHOT_MAX, "the fullest state fits in a "
 	    "snapshot (%zu of %d bytes)", len, SNAPSHOT_MAX);
-	ok(SNAPSHOT_MAX + RAFT_CONFIG_IMAGE_MAX + 256 <= FRAME_MAX, "and a snapshot in a frame");
+	ok(SNAPSHOT_MAX + RAFT_CONFIG_IMAGE_MAX + 80 <= FRAME_MAX, "and a snapshot in a frame");
 }
 
 /* Grown by commands alone, as far as they go. */

@@ -25,6 +25,7 @@
 #include <string.h>
 
 #include "core/codec.h"
+#include "core/upgrade_phase.h"
 
 #define PARTS_VERSION 1U
 
@@ -52,6 +53,20 @@ format_site(struct codec *codec, struct report_site *site)
 	codec_u32(codec, &site->round_trip_us);
 	codec_enum(codec, &site->late, LATE_COMMITS_HELD);
 	codec_u64(codec, &site->late_commits);
+}
+
+static void
+format_upgrade(struct codec *codec, struct report_upgrade *upgrade)
+{
+	codec_u32(codec, &upgrade->job_id);
+	codec_enum(codec, &upgrade->phase, UPGRADE_PHASE_COUNT - 1);
+	codec_string(codec, upgrade->error, sizeof(upgrade->error));
+	codec_u32(codec, &upgrade->catalog_version);
+	codec_lsn(codec, &upgrade->checkpoint);
+	codec_u32(codec, &upgrade->next_catalog_version);
+	codec_u64(codec, &upgrade->next_identifier);
+	codec_lsn(codec, &upgrade->next_checkpoint);
+	codec_u64(codec, &upgrade->analyzed_epoch);
 }
 
 static void

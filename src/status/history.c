@@ -176,7 +176,7 @@ time_text(int64_t at_us, char text[48])
 
 /*
  * Returns the epoch of the accepted copy that the given epoch went on from, or
- * NULL.  A restore takes two epochs, because the copy is promoted like any
+ * NULL.  A restore or an upgrade takes two epochs, because the copy is promoted like any
  * standby, but it is one entry of the history.
  */
 static const struct reign *
@@ -184,8 +184,9 @@ accepted_copy(const struct state *state, const struct reign *reign)
 {
 	const struct reign *parent = state_reign_of(state, reign->parent);
 
-	return reign->record.cause == CAUSE_RESTORE && parent != NULL &&
-		parent != reign && parent->record.cause == CAUSE_RESTORE &&
+	return cause_replaces_database(reign->record.cause) && parent != NULL &&
+		parent != reign &&
+		parent->record.cause == reign->record.cause &&
 		parent->record.event_id == reign->record.event_id ?
 	    parent :
 	    NULL;
@@ -216,6 +217,15 @@ add_restore(json_t *item, const struct outage_keeper *keeper,
 			       json_null());
 	json_object_set_new(item, "lost_bytes",
 	    json_bytes(copy->record.lost_bytes));
+	json_object_set_new(item, "lossy", json_true());
+}
+
+static void
+add_rollback(json_t *item)
+{
+	json_object_set_new(item, "loss",
+	    json_string("the commits since the major upgrade were given up"));
+	json_object_set_new(item, "lost_bytes", json_null());
 	json_object_set_new(item, "lossy", json_true());
 }
 
@@ -253,8 +263,11 @@ control_history_json(const struct outage_keeper *keeper, uint64_t epoch,
 		    (epoch == 0 || epoch == reign->epoch ||
 			(copy != NULL && epoch == copy->epoch))) {
 			item = reign_json(state, reign);
-			if (copy != NULL ||
-			    reign->epoch == state->restore.epoch)
+			if (reign->record.cause == CAUSE_ROLLBACK)
+				add_rollback(item);
+			else if (reign->record.cause == CAUSE_RESTORE &&
+			    (copy != NULL ||
+				reign->epoch == state->restore.epoch))
 				add_restore(item, keeper,
 				    copy != NULL ? copy : reign);
 			if (epoch != 0)

@@ -87,7 +87,8 @@ status_progress_of_interruption(const struct status *s)
 	if (job != NULL && job->step >= JOB_STEP_STOP)
 		return status_progress_since(s,
 		    coordinator_step_since(s->parts->coordinator, job),
-		    INTERRUPTION_MS);
+		    job_is_upgrade(job) ? s->state->upgrade.plan.max_pause_ms :
+					  INTERRUPTION_MS);
 	/* The epoch opens before the new primary's next probe is reported. */
 	if (state_phase(s->state) == REIGN_OPEN && primary != NULL &&
 	    primary->report.pg_state == PG_RUNNING &&

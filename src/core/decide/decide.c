@@ -605,6 +605,10 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 	    !lsn_is_known(f->state->restore.left_end) &&
 	    !RULE_OFF("restore-waits") && !decide_voters_sealed(f, true, trace))
 		return false;
+	/* A rollback does not wait for the newer version's primary to stop. */
+	if (f->state->sealing.cause == CAUSE_ROLLBACK &&
+	    !RULE_OFF("rollback-waits") && !decide_voters_sealed(f, true, trace))
+		return false;
 	if (f->named_id != 0 && ruling.best.member_id != f->named_id &&
 	    decide_awaits_named(f)) {
 		trace_add(trace, "-> waiting for %s, %s",
@@ -616,6 +620,7 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 		return false;
 	}
 	if (decide_site_delays_promotion(f, &ruling.best, trace) ||
+	    decide_upgrade_delays_promotion(f, trace) ||
 	    wait_for_standbys(f, ruling.best.member_id, trace) ||
 	    wait_for_better(f, &ruling.best, trace))
 		return false;
@@ -743,6 +748,8 @@ static const struct {
 	{ IN(REIGN_OPEN), decide_restore,
 	    "a database restored from backup was accepted -> continue "
 	    "switching the cluster to it" },
+	{ IN(REIGN_OPEN), decide_upgrade,
+	    "a major upgrade is in progress -> take its next step" },
 	{ IN(REIGN_OPEN), decide_switchover,
 	    "a switchover is in progress -> take its next step" },
 	{ IN(REIGN_OPEN), decide_scheduled,

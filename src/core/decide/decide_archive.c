@@ -257,7 +257,7 @@ decide_archive(const struct facts *f, struct decision *d, struct trace *trace)
 	if (collect_notes(f, &fresh))
 		return (has_passed(f, state->archived.noted_us,
 			    NOTE_EVERY_US) ||
-			   state_restore_job(state) != NULL) &&
+			   state_replacing_job(state) != NULL) &&
 		    want_noted(f, d, &fresh);
 	archived_overdue(state, &overdue);
 	if (overdue.count == 0)

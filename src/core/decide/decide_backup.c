@@ -322,7 +322,7 @@ displaces_test(const struct facts *f, const struct repository *repository)
 
 	if (repository->run.backup_job != BACKUP_JOB_TEST)
 		return NULL;
-	if (state_restore_job(f->state) != NULL ||
+	if (state_replacing_job(f->state) != NULL ||
 	    (restore->step == RESTORE_MAKING &&
 		restore->member_id == repository->run.runner_id))
 		return "a restore takes priority";

@@ -57,6 +57,7 @@ decide_row_fn decide_slots;				/* decide_slot.c */
 decide_row_fn decide_archive;				/* decide_archive.c */
 decide_row_fn decide_backup;				/* decide_backup.c */
 decide_row_fn decide_restore;				/* decide_restore.c */
+decide_row_fn decide_upgrade;				/* decide_upgrade.c */
 decide_row_fn decide_unreached;				/* decide_reach.c */
 decide_row_fn decide_damaged;				/* decide_damage.c */
 decide_row_fn decide_seen, decide_missed;		/* decide_watch.c */
@@ -64,6 +65,15 @@ decide_row_fn decide_handover;				/* decide_handover.c */
 
 /* decide_site.c */
 decide_row_fn decide_site_waits, decide_site_upstream, decide_returned;
+
+/* ---- decide_restore.c ---- */
+/* Are all commits archived of a primary whose WAL ends there? */
+bool	decide_all_is_archived(const struct state *state, lsn_t end);
+
+/* ---- decide_upgrade.c ---- */
+/* Under the seal of an upgrade: is an upgraded node about to be sealed too? */
+bool	decide_upgrade_delays_promotion(const struct facts *f,
+	    struct trace *trace);
 
 /* ---- decide_site.c ---- */
 /* Candidate rule 3, for a candidate that would have to reach "greatest". */

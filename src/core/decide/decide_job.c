@@ -223,10 +223,16 @@ decide_scheduled(const struct facts *f, struct decision *d,
 	if (job == NULL || f->in->time_us < job->at_us)
 		return false;
 	trace_add(trace, "job %u is due", job->id);
+	if (job_is_upgrade(job) && f->job == NULL && f->restart == NULL) {
+		decide_job_step(f, d, job, JOB_STEP_PREPARE, "",
+		    "preparing the upgrade on every node");
+		d->command.u.job_step.member_id = f->reign->primary_id;
+		return true;
+	}
 	if (state_member(f->state, job->member_id) == NULL)
 		return decide_job_end(f, d, job, JOB_FAILED,
 		    "the target is no longer a member");
-	if (job->member_id == f->reign->primary_id)
+	if (!job_is_upgrade(job) && job->member_id == f->reign->primary_id)
 		return decide_job_end(f, d, job, JOB_DONE, "%s is already the "
 		    "primary", state_name(job->member_id, f->state));
 	if (f->job != NULL || f->restart != NULL)
@@ -456,7 +462,7 @@ decide_switchover(const struct facts *f, struct decision *d,
 	const struct member *target;
 
 	if (job == NULL || job->kind == JOB_CLONE ||
-	    job == state_restore_job(f->state))
+	    job == state_replacing_job(f->state))
 		return false;
 	if (job->epoch != f->reign->epoch)
 		return switchover_over(f, d);

@@ -68,6 +68,9 @@ is_free(const struct state *state, const struct member *member,
 	const struct member *moving = state_handed_over(state);
 	const struct job *job = state_running_job(state, 0);
 
+	if (member->kept)
+		return hinder(h, false, "Finish the upgrade first.", "",
+		    "%s %s", member->name, member_why_no_data(member));
 	if (!member->has_data)
 		return hinder(h, false, "No action is needed for a witness.",
 		    "",

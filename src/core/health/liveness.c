@@ -39,6 +39,15 @@ liveness_of(const struct state *state, const struct view *view,
 	    LIVENESS_SILENT;
 }
 
+bool
+liveness_is_reporting(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now)
+{
+	const enum liveness liveness = liveness_of(state, view, member_id, now);
+
+	return liveness == LIVENESS_FRESH || liveness == LIVENESS_LATE;
+}
+
 /*
  * Two agents that are cut off together were last heard up to a heartbeat apart.
  * Half a heartbeat more allows for the time that their reports took.

@@ -304,7 +304,13 @@ to_restore_perhaps(F *f)
 	return to_restore(f) && !f->log_applied;
 }
 
-static bool restored(F *f) { return f->order.restore != 0 && clean(f); }
+
+static bool
+restored(F *f)
+{
+	return (f->order.restore != 0 || f->order.new_version) && clean(f);
+}
+
 static bool half_copy(F *f) { return f->clone_half; }
 
 static bool

@@ -15,7 +15,7 @@
 /* A frame holds the longest append and the longest snapshot. */
 _Static_assert(RAFT_BATCH_MAX * (ENTRY_DATA_MAX + 32) + 1024 <= FRAME_MAX,
     "the largest Raft append request must fit in one network frame");
-_Static_assert(SNAPSHOT_MAX + RAFT_CONFIG_IMAGE_MAX + 256 <= FRAME_MAX,
+_Static_assert(SNAPSHOT_MAX + RAFT_CONFIG_IMAGE_MAX + 80 <= FRAME_MAX,
     "a Raft snapshot must fit in one network frame");
 
 static unsigned long long

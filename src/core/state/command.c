@@ -217,6 +217,9 @@ format_about_cluster(struct codec *codec, struct command *command)
 	case CMD_RESTORE:
 		format_restore_update(codec, &command->u.restore);
 		return true;
+	case CMD_UPGRADE:
+		format_upgrade_update(codec, &command->u.upgrade);
+		return true;
 	case CMD_CONFIGURATION:
 		format_configuration_change(codec, &command->u.configuration);
 		return true;
@@ -298,6 +301,8 @@ lowest_level(const struct command *command)
 {
 	const char *site = site_of_newcomer(codec_source(command));
 
+	if (command->type >= CMD_UPGRADE)
+		return LEVEL_UPGRADE;
 	if (command->type >= CMD_MEMBER_SITE ||
 	    (site != NULL && site[0] != '\0'))
 		return LEVEL_SITES;

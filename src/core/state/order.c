@@ -89,7 +89,7 @@ order_open(const struct state *state, const struct member *member,
 		job = restart_in(state, JOB_STEP_PREPARE, member->id);
 	if (job != NULL && (member->id == reign->primary_id ||
 	    (member->id == job->member_id &&
-	    state_restore_job(state) == NULL))) {
+	    state_replacing_job(state) == NULL))) {
 		order->checkpoint = true;
 		order->index = job->step_index;
 	}
@@ -222,6 +222,7 @@ state_order(const struct state *state, uint32_t member_id,
 	    state->restore.epoch == reign->epoch &&
 	    state->restore.member_id == member->id)
 		order->restore = state->restore.timeline;
+	order->new_version = state->upgrade.epoch == reign->epoch;
 	if (state->fetch.target_id != member->id)
 		return;
 	order->index = state->fetch.index;

@@ -131,8 +131,9 @@ record_sentence(const struct record *record, const char *to, char *text,
 {
 	uint32_t total = record_outage_ms(record);
 	char took[32] = "an unknown time", part[4][16];
-	const char *ordered = record->cause == CAUSE_SWITCHOVER ? "switchover" :
-	    record->cause == CAUSE_RESTORE ? "restore" : NULL;
+	const char *ordered = record->cause == CAUSE_SWITCHOVER ||
+	    cause_replaces_database(record->cause) ? record_cause(record->cause) :
+	    NULL;
 
 	if (total != MS_UNKNOWN)
 		snprintf(took, sizeof(took), "%u.%02u s", total / 1000,

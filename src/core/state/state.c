@@ -270,6 +270,7 @@ static const struct {
 	[CMD_SITE_GENERATION] = { state_apply_generation, false },
 	[CMD_MEMBER_RETURNED] = { state_apply_member_returned, true },
 	[CMD_DISCARD_COMMITS] = { state_apply_discard_commits, false },
+	[CMD_UPGRADE] = { state_apply_upgrade, false },
 };
 
 static bool

@@ -351,9 +351,18 @@ format_with_sites(struct codec *codec, void *value)
 	format_sites(codec, value);
 }
 
+static void
+format_with_upgrade(struct codec *codec, void *value)
+{
+	format_with_sites(codec, value);
+	format_upgrade(codec, value);
+}
+
 static codec_format_fn *
 format_of(uint32_t level)
 {
+	if (level >= LEVEL_UPGRADE)
+		return format_with_upgrade;
 	if (level >= LEVEL_SITES)
 		return format_with_sites;
 	if (level >= LEVEL_CONFIGURATION)

@@ -36,6 +36,11 @@ void	format_configuration_id(struct codec *codec,
 void	format_configuration_change(struct codec *codec,
 	    struct configuration_change *change);
 
+/* ---- state_codec_upgrade.c ---- */
+void	format_upgrade(struct codec *codec, struct state *state);
+void	format_upgrade_update(struct codec *codec,
+	    struct upgrade_update *update);
+
 /* ---- state_site.c ---- */
 void	format_site(struct codec *codec, char site[NAME_MAX_LEN + 1]);
 void	format_sites(struct codec *codec, struct state *state);

@@ -32,6 +32,8 @@ void	state_archive_command_changed(struct state *state);
 bool	state_archived_is_sound(const struct archived *archived);
 /* state_repository.c, state_restore.c */
 apply_fn state_apply_repository, state_apply_backup_job, state_apply_restore;
+/* state_upgrade.c */
+apply_fn state_apply_upgrade;
 /* state_watch.c */
 apply_fn state_apply_seen, state_apply_handover;
 /* state_configuration.c */

@@ -331,6 +331,9 @@ seal_for_survivor(struct state *state, const struct command *command,
 	snprintf(state->last_decision, sizeof(state->last_decision),
 	    "force-quorum\n-> seal epoch %llu\n",
 	    (unsigned long long)state->seal);
+	/* The previous version is promoted only by a rollback. */
+	if (state_member(state, command->u.generation.survivor_id)->kept)
+		return;
 	assert(job != NULL);	/* none is running */
 	memset(job, 0, sizeof(*job));
 	job->id = state->next_job_id++;
@@ -393,9 +396,9 @@ state_apply_generation(struct state *state, const struct command *command,
 		    (unsigned long long)state->generation);
 	if (found == NULL)
 		return state_ignored(why, "this node is no longer a member");
-	if (!found->has_data)
-		return state_ignored(why, "%s is a witness and holds no data",
-		    found->name);
+	if (!found->has_data && !state_can_roll_back_to(state, found))
+		return state_ignored(why, "%s %s", found->name,
+		    member_why_no_data(found));
 	if (found->phase != MEMBER_READY)
 		return state_ignored(why, "%s is %s", found->name,
 		    found->phase == MEMBER_WATCHED ? "only observed (monitored "

@@ -179,7 +179,8 @@ static void
 count_phase(struct state *state, const struct record *record,
     enum record_phase phase)
 {
-	if (record->cause != CAUSE_FOUNDED && record->cause != CAUSE_RESTORE)
+	if (record->cause != CAUSE_FOUNDED &&
+	    !cause_replaces_database(record->cause))
 		tally_add(&state->tallies[record->cause == CAUSE_SWITCHOVER]
 		    [phase], phase_ms(record, phase));
 }

@@ -188,8 +188,9 @@ check_upstream(const struct state *state, const struct member *member,
 		return refuse(errmsg, member->name,
 		    "cannot stream from itself");
 	if (!upstream->has_data)
-		return refuse(errmsg, upstream->name, "is a witness: it has "
-		    "no data to stream");
+		return refuse(errmsg, upstream->name, upstream->kept ?
+		    member_why_no_data(upstream) :
+		    "is a witness: it has no data to stream");
 	if (upstream->phase != MEMBER_READY || upstream->leaving)
 		return refuse(errmsg, upstream->name, upstream->leaving ?
 		    "is leaving the cluster" : upstream->phase == MEMBER_WATCHED ?
@@ -252,7 +253,7 @@ tag_check(const struct state *state, uint32_t member_id, unsigned tag,
 	if (member == NULL)
 		return refuse(errmsg, state_name(member_id, state),
 		    "is not a member");
-	if (!member->has_data)
+	if (!member_has_postgresql(member))
 		return refuse(errmsg, member->name, "is a witness, and "
 		    "witnesses have no tags");
 	switch (tag) {

@@ -331,6 +331,23 @@ view_step_since(const struct view *view, const struct job *job)
 	return monotime_never();
 }
 
+/*
+ * A restore or an upgrade can keep the primary stopped for long.  If the job
+ * fails, that time must not count as a failure to start.
+ */
+static void
+restart_idle_time(struct view *view, const struct state *state, monotime_t now)
+{
+	const struct job *job = state_replacing_job(state);
+	uint32_t i;
+
+	if (job == NULL || job->step != JOB_STEP_STOP)
+		return;
+	for (i = 0; i < MEMBERS_MAX; i++)
+		if (!monotime_is_never(view->hearings[i].idle_since))
+			view->hearings[i].idle_since = now;
+}
+
 void
 view_see_steps(struct view *view, const struct state *state, monotime_t now)
 {
@@ -348,4 +365,5 @@ view_see_steps(struct view *view, const struct state *state, monotime_t now)
 		steps[i].since = monotime_is_never(since) ? now : since;
 	}
 	memcpy(view->steps, steps, sizeof(steps));
+	restart_idle_time(view, state, now);
 }

@@ -2,15 +2,13 @@
  * state_restore.c - applies the commands that create, discard or accept a
  * restored copy.
  *
- * A timeline must never be assigned twice, and no cover may remain that would
- * allow a node with the previous database to be promoted automatically.
+ * A timeline must never be assigned twice.
  */
-#include "state_internal.h"
+#include "state_replace.h"
 
 #include <string.h>
 
 #include "core/mutant.h"
-#include "ledger.h"
 
 const struct job *
 state_restore_job(const struct state *state)
@@ -53,90 +51,34 @@ begin(struct state *state, const struct restore *wanted, char *why)
 
 /* ---- accepting the copy ---- */
 
+/* A copy of the previous version continues none of the recorded epochs. */
 static void
-add_reign(struct state *state, const struct restore_update *update,
-    const struct member *member)
-{
-	struct restore *restore = &state->restore;
-	const uint64_t parent = state_epoch_of_timeline(state, restore->parent);
-	struct reign *reign;
-
-	restore->epoch = state->seal >= state_next_epoch(state) ?
-	    state->seal + 1 :
-	    state_next_epoch(state);
-	ledger_fold(state);
-	reign = &state->reigns[state->reign_count++];
-	*reign = (struct reign){ .epoch = restore->epoch,
-		.primary_id = member->id,
-		.primary_incarnation = member->incarnation,
-		.timeline = restore->timeline,
-		.parent = parent,
-		.begin_lsn = restore->fork,
-		.opened = true,
-		.lossy = true,
-		.record = state->sealing };
-	memcpy(reign->name, member->name, sizeof(reign->name));
-	reign->record.lost_bytes = update->lost_bytes;
-}
-
-/*
- * Gives every data node a new incarnation, so that its old WAL no longer
- * counts.
- */
-static void
-renew_members(struct state *state)
-{
-	struct member *member;
-	uint32_t i;
-
-	for (i = 0; i < state->member_count; i++) {
-		member = &state->members[i];
-		if (!member->has_data || member->phase != MEMBER_READY)
-			continue;
-		member->incarnation = state->next_incarnation++;
-		member->reclone = member->id == state->restore.member_id ||
-			RULE_OFF("restore-others-copied") ?
-		    0 :
-		    member->incarnation;
-	}
-}
-
-static void
-seal_for_copy(struct state *state, const struct command *command,
+replace_by_copy(struct state *state, const struct command *command,
     uint64_t index)
 {
-	const struct restore *restore = &state->restore;
+	struct restore *restore = &state->restore;
+	const bool goes_back = state->upgrade.restored_timeline ==
+	    restore->timeline;
+	const struct replacement replacement = { .cause = CAUSE_RESTORE,
+		.stop_ms = command->u.restore.stop_ms,
+		.lossy = true,
+		.lost_bytes = command->u.restore.lost_bytes,
+		.holder_id = restore->member_id,
+		.timeline = restore->timeline,
+		.parent = goes_back ?
+		    0 :
+		    state_epoch_of_timeline(state, restore->parent),
+		.begin = restore->fork,
+		.archive_from = restore->fork,
+		.backup_job = goes_back ? BACKUP_JOB_FULL :
+					  BACKUP_JOB_INCREMENTAL };
 
-	memset(&state->sync, 0, sizeof(state->sync));
-	state->sync_version++;
-	state->sync_settled = true;
-	state->sync_since_us = command->time_us;
-	state->cover_count = RULE_OFF("restore-covered") ? 0 : 1;
-	cover_from_list(&state->covers[0], restore->epoch, restore->member_id,
-	    &state->sync);
-	state->promote_index = state->opened_index = state->seal_index = index;
-	state->seal = state_next_epoch(state);
-	memset(&state->fetch, 0, sizeof(state->fetch));
-	memcpy(state->seal_why, command->why, sizeof(state->seal_why));
-	state->evidence[0] = state->last_decision[0] = '\0';
-}
-
-/*
- * Restarts the tracking of archived WAL at the point where the copy branched.
- */
-static void
-restart_archive(struct state *state)
-{
-	struct archived *archived = &state->archived;
-	uint32_t i;
-
-	archived->count = archived->pusher_id = 0;
-	memset(archived->ranges, 0, sizeof(archived->ranges));
-	if (lsn_is_known(archived->from))
-		archived->from = wal_segment_begin(state->restore.fork,
-		    archived->segment_bytes);
-	for (i = 0; repository_is_set(state, i); i++)
-		state->repositories[i].wanted |= 1U << BACKUP_JOB_INCREMENTAL;
+	if (goes_back)
+		state_return_to_previous(state, command->time_us);
+	restore->epoch = state_replace_database(state, command, index,
+	    &replacement);
+	if (goes_back)
+		state->upgrade.epoch = restore->epoch;
 }
 
 static bool
@@ -167,12 +109,7 @@ take(struct state *state, const struct command *command, uint64_t index,
 	for (i = 0; i < state->reign_count; i++)
 		if (state->reigns[i].opened)
 			restore->left_timeline = state->reigns[i].timeline;
-	state_record_begin(state, command, CAUSE_RESTORE, update->stop_ms);
-	renew_members(state);
-	add_reign(state, update, member);
-	seal_for_copy(state, command, index);
-	restart_archive(state);
-	state->version++;
+	replace_by_copy(state, command, index);
 	return true;
 }
 

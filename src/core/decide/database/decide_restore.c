@@ -5,7 +5,7 @@
  * The current database must never be abandoned before the archive has all of
  * its commits.  Until then, any failure ends with the primary being restarted.
  */
-#include "decide_internal.h"
+#include "../decide_internal.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -74,12 +74,11 @@ prepare(const struct facts *f, struct decision *d)
 }
 
 /*
- * Returns true if all commits of the stopped primary are archived.  The segment
- * with the shutdown checkpoint is not needed, because a server that archives
- * switches segments before that checkpoint.
+ * The segment with the shutdown checkpoint is not needed, because a server that
+ * archives switches segments before that checkpoint.
  */
-static bool
-is_archived(const struct state *state, lsn_t end)
+bool
+decide_all_is_archived(const struct state *state, lsn_t end)
 {
 	struct archive_gaps overdue;
 
@@ -105,15 +104,19 @@ stop(const struct facts *f, struct decision *d, struct trace *trace)
 	if (result != ORDER_DONE || !f->primary->report.stopped_clean)
 		return is_late(f) && give_up(f, d, "the primary did not stop");
 	end = f->primary->report.shutdown_lsn;
-	if (!is_archived(f->state, end))
+	if (!decide_all_is_archived(f->state, end))
 		return (is_late(f) ||
 			   f->primary->report.more.archive.error[0] != '\0') &&
 		    give_up(f, d,
 			"the primary's last WAL did not reach the archive");
-	if (liveness_of(f->state, f->in->view, restore->member_id, f->in->now) >
-		LIVENESS_LATE &&
+	/* A new coordinator may not have heard that node yet. */
+	if (!liveness_is_reporting(f->state, f->in->view, restore->member_id,
+		f->in->now) &&
 	    !RULE_OFF("restore-node-heard"))
-		return give_up(f, d, "the node with the copy is not reporting");
+		return (view_of(f->in->view, restore->member_id) != NULL ||
+			   decide_step_is_late(f, f->job,
+			       f->state->settings.detect_ms)) &&
+		    give_up(f, d, "the node with the copy is not reporting");
 	trace_add(trace,
 	    "the primary has stopped and all its commits are archived -> the "
 	    "copy replaces the database");

@@ -1,0 +1,19 @@
+/*
+ * end_of_life.h - when a major version of PostgreSQL gets its last release.
+ */
+#ifndef FAILOVERD_END_OF_LIFE_H
+#define FAILOVERD_END_OF_LIFE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/*
+ * Returns the Unix time of the start of that day.  By PostgreSQL's versioning
+ * policy, it is the second Thursday in November, five years after the version's
+ * first release.
+ */
+int64_t end_of_life_s(uint32_t major);
+/* Returns true from six months before that day on. */
+bool end_of_life_is_near(uint32_t major, int64_t now_s);
+
+#endif

@@ -1,0 +1,114 @@
+/*
+ * state_upgrade.h - replicated state of a major upgrade of PostgreSQL.
+ *
+ * A switchover job stops the primary, which then runs pg_upgrade.  One command,
+ * UPGRADE_TAKE, is the point of no return: it changes the cluster's version and
+ * system identifier, and adds a sealed epoch whose WAL only the upgraded nodes
+ * have.  One of them is then promoted as in an ordinary failover.
+ */
+#ifndef FAILOVERD_STATE_UPGRADE_H
+#define FAILOVERD_STATE_UPGRADE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/limits.h"
+#include "core/lsn.h"
+
+/* The args of the switchover job that stops the primary for an upgrade. */
+#define UPGRADE_JOB	    "upgrade"
+#define UPGRADE_BIN_DIR_MAX 127
+
+/* A database system of one major version. */
+struct upgrade_database {
+	uint32_t major;
+	uint32_t catalog_version;
+	uint64_t system_identifier;
+};
+
+/* What the operator has asked for. */
+struct upgrade_plan {
+	uint32_t major;
+	uint32_t keep_id; /* the standby that stays behind; 0 = none */
+	uint32_t max_pause_ms;
+	char bin_dir[UPGRADE_BIN_DIR_MAX + 1]; /* "" = each node finds it */
+};
+
+/* How far the primary has come in one job. */
+struct upgrade_progress {
+	uint32_t job_id;
+	/* the start and the end of its shutdown checkpoint */
+	lsn_t checkpoint, end;
+	/* the new cluster; all zero until pg_upgrade has finished */
+	struct upgrade_database next;
+	lsn_t next_checkpoint;
+};
+
+struct upgrade {
+	struct upgrade_plan plan;
+	struct upgrade_progress progress;
+	/* the epoch that the last change of version added; 0 = there was none */
+	uint64_t epoch;
+	int64_t taken_us; /* unix time of that change */
+	bool went_back;	  /* that change was to the older version */
+	bool analyzed;	  /* the new version has its statistics */
+	uint32_t catalog_version;
+	/* Only this database system may be overwritten by a delta copy. */
+	struct upgrade_database previous;
+	/* The timeline on which it ended, where that began, and the end. */
+	uint32_t left_timeline;
+	lsn_t left_begin, left_end;
+	/* The restored copy with this timeline is of the previous system. */
+	uint32_t restored_timeline;
+};
+
+enum upgrade_change {
+	UPGRADE_PLAN = 1,
+	UPGRADE_STOPPED,
+	UPGRADE_CONVERTED,
+	UPGRADE_CANCEL,
+	/* From here on, a change is ignored if the state is not as it was. */
+	UPGRADE_TAKE,
+	UPGRADE_ANALYZED,
+	UPGRADE_FINISH,
+	UPGRADE_ROLL_BACK,
+	UPGRADE_RESTORED /* sets restored_timeline to that of the present copy */
+};
+
+/* Body of CMD_UPGRADE.  Each change sets only the members that it needs. */
+struct upgrade_update {
+	uint8_t change; /* enum upgrade_change */
+	struct upgrade_plan plan;
+	struct upgrade_progress progress;
+	/* The rest belongs to UPGRADE_TAKE. */
+	uint32_t catalog_version; /* of the old cluster */
+	uint32_t stop_ms;
+	uint32_t ready_count;
+	uint32_t
+	    ready[MEMBERS_MAX]; /* the standbys that have the new catalogs */
+};
+
+struct job;
+struct member;
+struct state;
+
+bool job_is_upgrade(const struct job *job);
+/* Returns the running switchover job if it is an upgrade, or else NULL. */
+const struct job *state_upgrade_job(const struct state *state);
+/* Returns that job as long as it can still reach the point of no return. */
+const struct job *state_open_upgrade(const struct state *state);
+/* Returns the running job that accepts a restore or upgrades, or else NULL. */
+const struct job *state_replacing_job(const struct state *state);
+/* Returns the member that has stayed on the previous version, or NULL. */
+const struct member *state_kept_member(const struct state *state);
+/* Returns true if the member has stayed behind as the way back. */
+bool state_can_roll_back_to(const struct state *state,
+    const struct member *member);
+/* Returns false only for a witness.  A kept member's PostgreSQL is stopped. */
+bool member_has_postgresql(const struct member *member);
+/* Returns the words that follow the name of a witness or a kept member. */
+const char *member_why_no_data(const struct member *member);
+/* Returns true if the member is upgraded or kept without needing a copy. */
+bool upgrade_takes_part(const struct member *member);
+
+#endif

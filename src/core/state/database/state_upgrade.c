@@ -1,0 +1,313 @@
+/*
+ * state_upgrade.c - applies the commands of a major upgrade.
+ *
+ * The version must never change once the job has ended or its epoch has been
+ * sealed, because the old version may then accept writes again.  A member that
+ * stays behind counts as a witness, so nothing can promote it or wait for it.
+ */
+#include "state_replace.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/mutant.h"
+
+/* pg_upgrade begins again at this timeline, which is never written to. */
+#define FIRST_TIMELINE 1
+
+bool
+job_is_upgrade(const struct job *job)
+{
+	return job != NULL && job->kind == JOB_SWITCHOVER &&
+	    strcmp(job->args, UPGRADE_JOB) == 0;
+}
+
+const struct job *
+state_upgrade_job(const struct state *state)
+{
+	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
+
+	return job_is_upgrade(job) ? job : NULL;
+}
+
+const struct job *
+state_open_upgrade(const struct state *state)
+{
+	const struct job *job = state_upgrade_job(state);
+
+	return job != NULL && state_phase(state) == REIGN_OPEN &&
+		job->epoch == state_reign(state)->epoch ?
+	    job :
+	    NULL;
+}
+
+const struct job *
+state_replacing_job(const struct state *state)
+{
+	const struct job *job = state_upgrade_job(state);
+
+	return job != NULL ? job : state_restore_job(state);
+}
+
+const struct member *
+state_kept_member(const struct state *state)
+{
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (state->members[i].kept)
+			return &state->members[i];
+	return NULL;
+}
+
+bool
+state_can_roll_back_to(const struct state *state, const struct member *member)
+{
+	return member->kept && !state->upgrade.went_back;
+}
+
+bool
+member_has_postgresql(const struct member *member)
+{
+	return member->has_data || member->kept;
+}
+
+const char *
+member_why_no_data(const struct member *member)
+{
+	return member->kept ?
+	    "is stopped on another major version until \"failoverctl upgrade "
+	    "--finish\"" :
+	    "is a witness and holds no data";
+}
+
+bool
+upgrade_takes_part(const struct member *member)
+{
+	return member->has_data && member->phase == MEMBER_READY &&
+	    member->apply_delay_ms == 0 && member->maintenance_us == 0 &&
+	    member->reclone == 0 && !member->leaving;
+}
+
+/* ---- before the point of no return ---- */
+
+static bool
+plan(struct state *state, const struct upgrade_plan *wanted, char *why)
+{
+	for (uint32_t i = 0; i < state->job_count; i++)
+		if (state->jobs[i].status == JOB_RUNNING &&
+		    job_is_upgrade(&state->jobs[i]))
+			return state_ignored(why,
+			    "job %u is already an upgrade", state->jobs[i].id);
+	if (state_kept_member(state) != NULL)
+		return state_ignored(why, "the last upgrade is not finished");
+	if (wanted->major <= state->pg_major)
+		return state_ignored(why, "the cluster runs PostgreSQL %u",
+		    state->pg_major);
+	state->upgrade.plan = *wanted;
+	return true;
+}
+
+static bool
+note_progress(struct state *state, const struct command *command, char *why)
+{
+	const struct upgrade_progress *progress = &command->u.upgrade.progress;
+	const struct job *open = state_open_upgrade(state);
+	struct job *job;
+
+	if (open == NULL || open->id != progress->job_id ||
+	    open->step != JOB_STEP_STOP)
+		return state_ignored(why, "the upgrade has ended");
+	if (command->u.upgrade.change == UPGRADE_STOPPED &&
+	    state->upgrade.progress.job_id == open->id)
+		return state_ignored(why, "the primary's stop is known");
+	state->upgrade.progress = *progress;
+	job = &state->jobs[open - state->jobs];
+	snprintf(job->text, sizeof(job->text), "%s", command->why);
+	return true;
+}
+
+static bool
+cancel(struct state *state, const struct command *command, uint64_t index,
+    char *why)
+{
+	const struct job *job = state_job(state,
+	    command->u.upgrade.progress.job_id);
+	struct command end = { .type = CMD_JOB_END };
+
+	if (!job_is_upgrade(job) ||
+	    (job->step != JOB_STEP_AT && state->upgrade.epoch > job->epoch))
+		return state_ignored(why,
+		    "the upgrade is past the point of no return");
+	end.u.job_step.id = job->id;
+	end.u.job_step.status = JOB_FAILED;
+	snprintf(end.u.job_step.text, sizeof(end.u.job_step.text), "%s",
+	    command->why);
+	return state_apply_job_end(state, &end, index, why);
+}
+
+/* ---- changing the version ---- */
+
+static void
+keep(struct member *member)
+{
+	if (member == NULL)
+		return;
+	member->kept = true;
+	member->has_data = RULE_OFF("upgrade-kept-apart");
+	member->reclone = 0;
+}
+
+static void
+take_back(struct member *member)
+{
+	member->kept = false;
+	member->has_data = true;
+	member->slot = SLOT_KEPT;
+	member->away_us = 0;
+}
+
+/* Makes next the cluster's database system, and remembers the one before. */
+static void
+change_version(struct state *state, struct upgrade_database next,
+    int64_t time_us)
+{
+	struct upgrade *upgrade = &state->upgrade;
+
+	upgrade->went_back = upgrade->analyzed = next.major < state->pg_major;
+	upgrade->previous = (struct upgrade_database){ state->pg_major,
+		upgrade->catalog_version, state->system_identifier };
+	upgrade->catalog_version = next.catalog_version;
+	upgrade->taken_us = time_us;
+	state->pg_major = next.major;
+	state->system_identifier = next.system_identifier;
+}
+
+void
+state_return_to_previous(struct state *state, int64_t time_us)
+{
+	const struct member *kept = state_kept_member(state);
+
+	if (kept != NULL)
+		take_back(state_member_by_id(state, kept->id));
+	change_version(state, state->upgrade.previous, time_us);
+	state->upgrade.plan.bin_dir[0] = '\0';
+}
+
+static bool
+take(struct state *state, const struct command *command, uint64_t index,
+    char *why)
+{
+	const struct upgrade_update *update = &command->u.upgrade;
+	const struct job *job = state_open_upgrade(state);
+	const struct reign *reign = state_reign(state);
+	struct upgrade *upgrade = &state->upgrade;
+	const struct replacement replacement = { .cause = CAUSE_UPGRADE,
+		.stop_ms = update->stop_ms,
+		.holder_id = reign->primary_id,
+		.also_held = update->ready,
+		.also_held_count = update->ready_count,
+		.timeline = FIRST_TIMELINE,
+		.archive_from = upgrade->progress.next_checkpoint,
+		.backup_job = BACKUP_JOB_FULL };
+
+	if ((job == NULL || job->id != update->progress.job_id) &&
+	    !RULE_OFF("upgrade-job-runs"))
+		return state_ignored(why, "the upgrade has ended");
+	if (upgrade->progress.job_id != update->progress.job_id ||
+	    upgrade->progress.next.major <= state->pg_major ||
+	    state_member(state, reign->primary_id) == NULL)
+		return state_ignored(why, "the primary has not been upgraded");
+	upgrade->left_timeline = reign->timeline;
+	upgrade->left_begin = reign->begin_moved ? (lsn_t){ 0 } :
+						   reign->begin_lsn;
+	upgrade->left_end = upgrade->progress.end;
+	upgrade->catalog_version = update->catalog_version;
+	if (state->least_timeline <= reign->timeline)
+		state->least_timeline = reign->timeline + 1;
+	change_version(state, upgrade->progress.next, command->time_us);
+	keep(state_member_by_id(state, upgrade->plan.keep_id));
+	upgrade->epoch = state_replace_database(state, command, index,
+	    &replacement);
+	return true;
+}
+
+/* The last primary stays behind, so that its newer rows can still be read. */
+static bool
+roll_back(struct state *state, const struct command *command, uint64_t index,
+    char *why)
+{
+	const struct member *kept = state_kept_member(state);
+	struct upgrade *upgrade = &state->upgrade;
+	const struct replacement replacement = { .cause = CAUSE_ROLLBACK,
+		.stop_ms = MS_UNKNOWN,
+		.lossy = true,
+		.lost_bytes = BYTES_UNKNOWN,
+		.holder_id = kept != NULL ? kept->id : 0,
+		.timeline = upgrade->left_timeline,
+		.begin = upgrade->left_begin,
+		.archive_from = upgrade->left_end,
+		.backup_job = BACKUP_JOB_FULL };
+	uint32_t last_id = 0;
+
+	if (kept == NULL || kept->leaving || upgrade->went_back)
+		return state_ignored(why, "no node has the previous version");
+	for (uint32_t i = 0; i < state->reign_count; i++)
+		if (state->reigns[i].opened)
+			last_id = state->reigns[i].primary_id;
+	state_return_to_previous(state, command->time_us);
+	keep(state_member_by_id(state, last_id));
+	upgrade->epoch = state_replace_database(state, command, index,
+	    &replacement);
+	return true;
+}
+
+static bool
+finish(struct state *state, char *why)
+{
+	const struct member *kept = state_kept_member(state);
+	struct member *member;
+
+	if (kept == NULL)
+		return state_ignored(why, "no node has the previous version");
+	if (state_phase(state) != REIGN_OPEN)
+		return state_ignored(why, "there is no primary at the moment");
+	member = state_member_by_id(state, kept->id);
+	take_back(member);
+	member->reclone = member->incarnation = state->next_incarnation++;
+	state->version++;
+	return true;
+}
+
+bool
+state_apply_upgrade(struct state *state, const struct command *command,
+    uint64_t index, char *why)
+{
+	const struct upgrade_update *update = &command->u.upgrade;
+
+	if (state->level < LEVEL_UPGRADE || state->reign_count == 0 ||
+	    state->watch.on)
+		return state_ignored(why, "the cluster cannot be upgraded yet");
+	if (update->change >= UPGRADE_TAKE &&
+	    command->based_on != state->version)
+		return state_ignored(why,
+		    "the cluster has changed in the meantime");
+	switch (update->change) {
+	case UPGRADE_PLAN:
+		return plan(state, &update->plan, why);
+	case UPGRADE_CANCEL:
+		return cancel(state, command, index, why);
+	case UPGRADE_TAKE:
+		return take(state, command, index, why);
+	case UPGRADE_ANALYZED:
+		state->upgrade.analyzed = true;
+		return true;
+	case UPGRADE_FINISH:
+		return finish(state, why);
+	case UPGRADE_ROLL_BACK:
+		return roll_back(state, command, index, why);
+	case UPGRADE_RESTORED:
+		state->upgrade.restored_timeline = state->restore.timeline;
+		return true;
+	default:
+		return note_progress(state, command, why);
+	}
+}
