@@ -82,5 +82,8 @@ void	postgres_each_setting(const char *file, const char *skip,
 void	postgres_each_include(const char *file, const char *skip,
 	    void (*needed)(void *arg, const char *path, bool is_directory),
 	    void *arg);
+/* Calls visit for each of the files, after those that the file includes. */
+void	postgres_each_file(const char *file,
+	    void (*visit)(void *arg, const char *file), void *arg);
 
 #endif

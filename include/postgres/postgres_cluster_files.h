@@ -19,6 +19,8 @@
  * This comment ends the line in postgresql.conf that includes the cluster file.
  */
 #define POSTGRES_CLUSTER_MARK "# failoverd: the cluster's settings"
+/* A major upgrade puts this, a version and ": " before an unknown setting. */
+#define POSTGRES_UNKNOWN_MARK "# not in PostgreSQL "
 
 /*
  * Writes the cluster file and the node file.  Returns 1 if either has changed,

@@ -226,6 +226,7 @@ struct search {
 	int depth;
 	void (*visit)(void *arg, const char *name, const char *value);
 	void (*needed)(void *arg, const char *path, bool is_directory);
+	void (*file_read)(void *arg, const char *file);
 	void *arg;
 };
 
@@ -322,6 +323,8 @@ search_file(struct search *search, const char *file)
 	}
 	search->depth--;
 	free(text);
+	if (search->file_read != NULL)
+		search->file_read(search->arg, file);
 }
 
 bool
@@ -356,6 +359,15 @@ postgres_each_include(const char *file, const char *skip,
 {
 	struct search search = { .name = "", .skip = skip, .needed = needed,
 	    .arg = arg };
+
+	search_file(&search, file);
+}
+
+void
+postgres_each_file(const char *file,
+    void (*visit)(void *arg, const char *file), void *arg)
+{
+	struct search search = { .name = "", .file_read = visit, .arg = arg };
 
 	search_file(&search, file);
 }

@@ -23,6 +23,53 @@
 static const char *const names[] = { POSTGRES_CLUSTER_CONF,
 	POSTGRES_NODE_CONF };
 
+/* Returns the length of the comment mark that the line has in before, or 0. */
+static size_t
+find_mark(const char *before, const char *line, const char **mark)
+{
+	const size_t name_len = strcspn(line, " =\n") + 1;
+
+	for (; (*mark = strstr(before, "\n" POSTGRES_UNKNOWN_MARK)) != NULL;
+	     before = *mark) {
+		const size_t len = strcspn(++*mark, ":") + strlen(": ");
+
+		if (len < strcspn(*mark, "\n") &&
+		    strncmp(*mark + len, line, name_len) == 0)
+			return len;
+	}
+	return 0;
+}
+
+/*
+ * Returns the text of a file, for the caller to free.  A setting that a major
+ * upgrade has commented out stays a comment, or PostgreSQL would not start.
+ */
+static char *
+compose(const char *before, const char *lines, const char *tail)
+{
+	char *text = NULL;
+	size_t size, len;
+	FILE *out = open_memstream(&text, &size);
+
+	if (out == NULL)
+		return NULL;
+	fputs(HEAD, out);
+	for (; *lines != '\0'; lines += len) {
+		const char *mark = "";
+		const size_t mark_len = find_mark(before, lines, &mark);
+
+		len = strcspn(lines, "\n");
+		len += lines[len] == '\n';
+		fprintf(out, "%.*s%.*s", (int)mark_len,
+		    mark_len > 0 ? mark : "", (int)len, lines);
+	}
+	fputs(tail, out);
+	if (fclose(out) == 0)
+		return text;
+	free(text);
+	return NULL;
+}
+
 static int
 write_one(const struct postgres *pg, const char *name, const char *lines,
     const char *tail, char *errmsg)
@@ -32,10 +79,13 @@ write_one(const struct postgres *pg, const char *name, const char *lines,
 
 	if (postgres_path(path, pg->data_dir, name, errmsg) != 0)
 		return -1;
-	if (lines == NULL || asprintf(&text, HEAD "%s%s", lines, tail) < 0)
-		return fail(errmsg, "out of memory");
-	if (postgres_file_read(path, &before, errmsg) != 0 ||
-	    strcmp(before, text) != 0)
+	(void)postgres_file_read(path, &before, errmsg);
+	text = lines != NULL ?
+	    compose(before != NULL ? before : "", lines, tail) :
+	    NULL;
+	if (text == NULL)
+		result = fail(errmsg, "out of memory");
+	else if (before == NULL || strcmp(before, text) != 0)
 		result = postgres_file_write(path, text, 0640, NULL, errmsg) ==
 			0 ?
 		    1 :

@@ -3,7 +3,7 @@
  *
  * An original must never be removed before its copy is flushed to disk.
  */
-#include "postgres_entries.h"
+#include "postgres/postgres_entries.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -16,8 +16,8 @@
 #include "lib/file.h"
 #include "lib/log.h"
 #include "postgres/child.h"
+#include "postgres/postgres_entries.h"
 #include "postgres/postgres_others.h"
-#include "postgres_entries.h"
 
 #define SMALL_BYTES (UINT64_C(1) << 20)
 

@@ -19,10 +19,10 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "postgres/postgres_entries.h"
 #include "postgres/postgres_host_files.h"
 #include "postgres/postgres_others.h"
 #include "postgres/tablespaces.h"
-#include "postgres_entries.h"
 
 /* These state files are kept in the directory of the restored copy. */
 #define RULE	  "data-rule" /* the host's rule; see data_rule.h */

@@ -1,0 +1,13 @@
+/*
+ * pgbackrest_version.h - which version of pgBackRest knows which PostgreSQL.
+ */
+#ifndef FAILOVERD_PGBACKREST_VERSION_H
+#define FAILOVERD_PGBACKREST_VERSION_H
+
+/*
+ * Returns NULL if that version of pgBackRest knows the major version of
+ * PostgreSQL, or else the first version that does.
+ */
+const char *pgbackrest_required_version(const char *version, unsigned major);
+
+#endif

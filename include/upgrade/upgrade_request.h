@@ -1,0 +1,71 @@
+/*
+ * upgrade_request.h - what an agent asks of failover-upgrade, and how it starts
+ * that program.
+ *
+ * The request is one line of JSON on the program's stdin.  Each line that the
+ * program prints on stdout is a JSON object: a finding, or the result of a dry
+ * run.  An error is the last line on stderr, and the exit status is then 1.
+ */
+#ifndef FAILOVERD_UPGRADE_REQUEST_H
+#define FAILOVERD_UPGRADE_REQUEST_H
+
+#include <jansson.h>
+
+#include "core/lsn.h"
+#include "core/settings.h"
+#include "core/upgrade_phase.h"
+#include "lib/conf.h"
+#include "postgres/child.h"
+
+/* Before version 15, pg_upgrade gives the files of tables new names. */
+#define UPGRADE_TARGET_MIN 15
+/* The number in the name of the socket of a rehearsed copy. */
+#define REHEARSAL_PORT "15433"
+
+struct upgrade_request {
+	enum upgrade_work work;
+	uint32_t job_id;
+	uint32_t major; /* the version to go to */
+	/* that version's programs; "" = find them */
+	char bin_dir[CONF_PATH_MAX];
+	bool is_primary;
+	bool reindex_later;
+	bool has_backups; /* pgBackRest must know the version */
+	/* rehearse: the directory for the copy; "" = next to the data */
+	char directory[CONF_PATH_MAX];
+	lsn_t checkpoint; /* settle: the primary's shutdown checkpoint */
+	/* fetch and adapt: the database system to go to */
+	uint64_t system_identifier;
+	uint32_t catalog_version;
+	/* adapt: the only database system that may be overwritten */
+	uint64_t previous_identifier;
+	char source[ADDRESS_MAX_LEN + 1]; /* fetch: the primary's PostgreSQL */
+	struct replication_tls tls;
+	/* The cluster's own commands, which cannot follow a renamed path. */
+	char commands[3 * SETTING_LINE_MAX + 3];
+};
+
+struct state;
+
+/* Sets the members that follow from the cluster's state alone. */
+void upgrade_request_from_state(const struct state *state, uint32_t self_id,
+    struct upgrade_request *request);
+
+/*
+ * Parses a request, and the parts of the node's configuration that come with
+ * it.  Returns 0, or -1 with errmsg.
+ */
+int upgrade_request_read(const json_t *object, struct upgrade_request *request,
+    struct conf *conf, char *errmsg);
+
+/*
+ * Starts the program.  spec needs only its callbacks.  Returns the same as
+ * child_start().
+ */
+struct child *upgrade_request_start(uv_loop_t *loop, const char *program,
+    const struct upgrade_request *request, const struct conf *conf,
+    struct child_spec spec, char *errmsg);
+
+const char *upgrade_work_name(enum upgrade_work work);
+
+#endif

@@ -1,0 +1,312 @@
+/*
+ * base_copy.c - takes a base backup of the node's own server, from its files.
+ *
+ * In a sparse copy, the large files of tables and indexes have their size but no
+ * contents.  pg_upgrade only links those files, and recovery writes whole pages
+ * into them.  The copy must never have a link to a tablespace of the node.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "core/wal_file.h"
+#include "lib/file.h"
+#include "lib/quantity.h"
+#include "postgres/postgres_entries.h"
+#include "postgres/postgres_host_files.h"
+#include "postgres/stage.h"
+#include "upgrade_run.h"
+
+/* Extensions keep their own catalogs in small tables, so those are copied. */
+#define SPARSE_FROM_BYTES (1024L * 1024)
+/* The copy must leave this much room for the node's own server. */
+#define RESERVE_BYTES (UINT64_C(512) * 1024 * 1024)
+#define BLOCK_BYTES   ((size_t)256 * 1024)
+#define CONTROL	      "global/pg_control"
+
+struct base_copy {
+	struct upgrade_run *run;
+	const struct cluster_pair *pair;
+	struct data_rule rule;
+	json_t *sparse; /* The keys are the relations' paths. */
+	bool measuring; /* The files are only counted. */
+	uint64_t bytes;
+	char first_wal[WAL_NAME_MAX], last_wal[WAL_NAME_MAX];
+};
+
+/* ---- files ---- */
+
+static int
+copy_bytes(int in, int out)
+{
+	static char block[BLOCK_BYTES];
+	ssize_t len;
+
+	while ((len = read(in, block, sizeof(block))) > 0)
+		if (file_write_all(out, block, (size_t)len) != 0)
+			return -1;
+	return len == 0 ? 0 : -1;
+}
+
+static bool
+stays_sparse(const struct base_copy *copy, const char *relative, off_t size)
+{
+	const char *name = strrchr(relative, '/');
+	char relation[LONG_PATH_MAX];
+
+	if (name == NULL || size < SPARSE_FROM_BYTES)
+		return false;
+	snprintf(relation, sizeof(relation), "%.*s",
+	    (int)((size_t)(name - relative) + strcspn(name, "._")), relative);
+	return json_object_get(copy->sparse, relation) != NULL;
+}
+
+/* A file that has been dropped meanwhile is dropped by recovery too. */
+static int
+copy_file(struct base_copy *copy, const char *relative, off_t size)
+{
+	const bool sparse = stays_sparse(copy, relative, size);
+	char from[LONG_PATH_MAX], to[LONG_PATH_MAX];
+	int in, out, result;
+
+	copy->bytes += sparse ? 0 : (uint64_t)size;
+	if (copy->measuring)
+		return 0;
+	in = open(path_join(from, copy->run->pg.data_dir, relative),
+	    O_RDONLY | O_CLOEXEC);
+	if (in < 0)
+		return errno == ENOENT ? 0 :
+					 path_error(copy->run, "open", from);
+	out = open(path_join(to, copy->pair->old.data_dir, relative),
+	    O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+	result = out < 0 ? -1 :
+	    sparse	 ? ftruncate(out, size) :
+			   copy_bytes(in, out);
+	if (result != 0)
+		path_error(copy->run, "copy file", from);
+	(void)close(in);
+	if (out >= 0)
+		(void)close(out);
+	return result;
+}
+
+/* ---- directories ---- */
+
+/* These are left out as by pg_basebackup; see PostgreSQL's basebackup.c. */
+static bool
+is_left_out(const char *relative, const char *name)
+{
+	static const char *const prefixes[] = { "pg_wal/", "pg_replslot/",
+		"pg_dynshmem/", "pg_notify/", "pg_serial/", "pg_snapshots/",
+		"pg_subtrans/", "pg_stat/", "postmaster.", "backup_",
+		"tablespace_map", "standby.signal", "recovery.signal",
+		STAGE_NAME, CONTROL };
+
+	for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
+		if (strncmp(relative, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	return strncmp(name, "pgsql_tmp", 9) == 0 ||
+	    strncmp(name, "pg_internal.init", 16) == 0;
+}
+
+/* A tablespace may also hold the directory of another version's cluster. */
+static bool
+is_of_other_version(const struct base_copy *copy, const char *relative,
+    const char *name)
+{
+	char own[32];
+
+	return strncmp(relative, "pg_tblspc/", 10) == 0 &&
+	    strchr(relative + 10, '/') == name - 1 &&
+	    strcmp(name,
+		file_list_version_name(&copy->run->marker.from, own)) != 0;
+}
+
+static int
+make_directory(struct base_copy *copy, const char *relative, bool is_link)
+{
+	char path[LONG_PATH_MAX], location[LONG_PATH_MAX];
+
+	path_join(path, copy->pair->old.data_dir, relative);
+	if (!is_link || strncmp(relative, "pg_tblspc/", 10) != 0)
+		return path_make(copy->run, path);
+	snprintf(location, sizeof(location), "%s/tablespace-%s",
+	    copy->pair->dir, relative + 10);
+	if (path_make(copy->run, location) != 0)
+		return -1;
+	return symlink(location, path) == 0 ?
+	    0 :
+	    path_error(copy->run, "create symbolic link", path);
+}
+
+static int
+copy_entry(const char *directory, const char *name, void *arg, char *errmsg)
+{
+	struct base_copy *copy = arg;
+	char path[LONG_PATH_MAX];
+	const char *relative = path_join(path, directory, name) +
+	    strlen(copy->run->pg.data_dir) + 1;
+	struct stat st, link;
+
+	if (!data_rule_is_database(&copy->rule, relative) ||
+	    is_left_out(relative, name) ||
+	    is_of_other_version(copy, relative, strrchr(path, '/') + 1))
+		return 0;
+	if (lstat(path, &link) != 0 || stat(path, &st) != 0)
+		return errno == ENOENT ? 0 :
+					 path_error(copy->run, "stat", path);
+	if (!S_ISDIR(st.st_mode))
+		return S_ISREG(st.st_mode) ?
+		    copy_file(copy, relative, st.st_size) :
+		    0;
+	if (!copy->measuring &&
+	    make_directory(copy, relative, S_ISLNK(link.st_mode)) != 0)
+		return -1;
+	return entry_each(path, copy_entry, copy, errmsg);
+}
+
+static int
+check_room(struct base_copy *copy)
+{
+	struct upgrade_run *run = copy->run;
+	char needed[TEXT_NUMBER_MAX], left[TEXT_NUMBER_MAX];
+	struct statvfs fs;
+	uint64_t free_bytes;
+
+	copy->measuring = true;
+	if (entry_each(run->pg.data_dir, copy_entry, copy, run->errmsg) != 0)
+		return -1;
+	copy->measuring = false;
+	if (statvfs(copy->pair->dir, &fs) != 0)
+		return path_error(run, "measure", copy->pair->dir);
+	free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	if (free_bytes >= copy->bytes + RESERVE_BYTES)
+		return 0;
+	finding_obstacle(run,
+	    run->request.work == UPGRADE_WORK_REHEARSE ?
+		"Free space there, or choose another place with --data-dir." :
+		"Free space there.",
+	    "the copy in %s needs %s, but only %s are free", copy->pair->dir,
+	    text_bytes(needed, (int64_t)(copy->bytes + RESERVE_BYTES)),
+	    text_bytes(left, (int64_t)free_bytes));
+	return -1;
+}
+
+/* ---- WAL ---- */
+
+static int
+copy_wal(const char *directory, const char *name, void *arg, char *errmsg)
+{
+	struct base_copy *copy = arg;
+	const size_t digits = strspn(name, "0123456789ABCDEF");
+	char relative[LONG_PATH_MAX];
+
+	(void)directory;
+	(void)errmsg;
+	/* The first eight digits of a segment's name are its timeline. */
+	if (!(digits == 8 && strcmp(name + 8, ".history") == 0) &&
+	    !(digits == 24 && name[24] == '\0' &&
+		strcmp(name + 8, copy->first_wal + 8) >= 0 &&
+		strcmp(name + 8, copy->last_wal + 8) <= 0))
+		return 0;
+	return copy_file(copy, path_join(relative, "pg_wal", name), 0);
+}
+
+/* Ends the backup, and copies its label and its WAL. */
+static int
+finish(struct base_copy *copy, PGconn *conn, uint32_t segment_bytes)
+{
+	struct upgrade_run *run = copy->run;
+	PGresult *end = session_ask(run, conn,
+	    run->pg.major >= 15 ?
+		"SELECT labelfile, lsn FROM pg_backup_stop(false)" :
+		"SELECT labelfile, lsn FROM pg_stop_backup(false, false)",
+	    NULL);
+	struct wal_range last = { .timeline = 1 };
+	char path[LONG_PATH_MAX];
+	int result;
+
+	if (end == NULL)
+		return -1;
+	if (sscanf(PQgetvalue(end, 0, 0), "START WAL LOCATION: %*s (file %24s",
+		copy->first_wal) != 1 ||
+	    lsn_parse(PQgetvalue(end, 0, 1), &last.from) != 0)
+		result = fail(run->errmsg, "could not read the backup's label");
+	else
+		result = file_write_text(path_join(path,
+					     copy->pair->old.data_dir,
+					     "backup_label"),
+		    PQgetvalue(end, 0, 0), run->errmsg);
+	PQclear(end);
+	(void)wal_name(last, segment_bytes, copy->last_wal);
+	if (result != 0 ||
+	    path_make(run,
+		path_join(path, copy->pair->old.data_dir,
+		    "pg_wal/archive_status")) != 0)
+		return -1;
+	return entry_each(path_join(path, run->pg.data_dir, "pg_wal"), copy_wal,
+	    copy, run->errmsg);
+}
+
+/* ---- the backup ---- */
+
+static void
+remember_relation(void *sparse, const char *database, const PGresult *rows,
+    int row)
+{
+	(void)database;
+	json_object_set_new(sparse, PQgetvalue(rows, row, 0), json_true());
+}
+
+static int
+begin(struct base_copy *copy, PGconn *conn, bool sparse)
+{
+	struct upgrade_run *run = copy->run;
+
+	/* Without a free slot, the copy fails only if its WAL is removed. */
+	(void)session_do(run, conn,
+	    "SELECT pg_create_physical_replication_slot('upgrade_dry_run', "
+	    "true, true)");
+	if (session_do(run, conn,
+		run->pg.major >= 15 ?
+		    "SELECT pg_backup_start('upgrade', true)" :
+		    "SELECT pg_start_backup('upgrade', true, false)") != 0)
+		return -1;
+	if (!sparse)
+		return 0;
+	/* OID 2613 is pg_largeobject, and 2683 is its index. */
+	return session_each_database(run, conn,
+	    "SELECT path FROM (SELECT pg_relation_filepath(oid) AS path "
+	    "FROM pg_class WHERE oid >= 16384 OR oid IN (2613, 2683)) AS r "
+	    "WHERE path IS NOT NULL",
+	    remember_relation, copy->sparse);
+}
+
+int
+base_copy_take(struct upgrade_run *run, PGconn *conn,
+    const struct cluster_pair *pair, bool sparse)
+{
+	struct base_copy copy = {
+		.run = run, .pair = pair, .sparse = json_object()
+	};
+	struct postgres_control control;
+	int result = -1;
+
+	/* A standby's pg_control says where its backup ends, so it comes last. */
+	if (postgres_read_control(&run->pg, &control, run->errmsg) == 0 &&
+	    host_files_read_rule(&run->pg, &copy.rule, run->errmsg) == 0 &&
+	    begin(&copy, conn, sparse) == 0 && check_room(&copy) == 0 &&
+	    path_make(run, pair->old.data_dir) == 0 &&
+	    make_directory(&copy, "pg_stat_tmp", false) == 0 &&
+	    entry_each(run->pg.data_dir, copy_entry, &copy, run->errmsg) == 0 &&
+	    copy_file(&copy, CONTROL, 0) == 0)
+		result = finish(&copy, conn, (uint32_t)control.segment_bytes);
+	json_decref(copy.sparse);
+	return result;
+}

@@ -1,0 +1,225 @@
+/*
+ * convert.c - the steps of an upgrade up to the primary's pg_upgrade.
+ *
+ * None of them changes a file of a table, so the old cluster can be used again
+ * until the upgrade has been committed.
+ */
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "host/postgres_file.h"
+#include "lib/clock.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "postgres/postgres_entries.h"
+#include "upgrade_run.h"
+
+#define SOCKET_NAME "upgrade"
+/* This file in WORK_NAME holds the name of the role that pg_upgrade runs as. */
+#define SUPERUSER_NAME "superuser"
+#define POLL_US	       5000
+
+int
+cluster_pair_of_node(struct upgrade_run *run, struct cluster_pair *pair)
+{
+	char dir[LONG_PATH_MAX];
+
+	return cluster_pair_init(run, pair,
+	    path_join(dir, run->pg.data_dir, WORK_NAME), run->pg.data_dir,
+	    SOCKET_NAME);
+}
+
+int
+marker_advance(struct upgrade_run *run, enum upgrade_phase phase)
+{
+	run->marker.phase = (uint8_t)phase;
+	return upgrade_marker_write(run->conf.state_dir, &run->marker,
+	    run->errmsg);
+}
+
+static int
+sync_file_system(const char *directory, const char *name, void *run,
+    char *errmsg)
+{
+	char path[LONG_PATH_MAX];
+	const int fd = open(path_join(path, directory, name),
+	    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const int result = fd >= 0 && syncfs(fd) == 0 ?
+	    0 :
+	    path_error(run, "flush the file system of", path);
+
+	(void)errmsg;
+	if (fd >= 0)
+		(void)close(fd);
+	return result;
+}
+
+int
+cluster_sync(struct upgrade_run *run, const char *data_dir)
+{
+	char links[LONG_PATH_MAX];
+
+	if (entry_each(path_join(links, data_dir, "pg_tblspc"),
+		sync_file_system, run, run->errmsg) != 0)
+		return -1;
+	return sync_file_system(data_dir, ".", run, run->errmsg);
+}
+
+/* ---- while clients write ---- */
+
+/* Undoing the upgrade removes such a directory, so it must not exist before. */
+static int
+find_other_cluster(const char *directory, const char *name, void *arg,
+    char *errmsg)
+{
+	const struct upgrade_run *run = arg;
+	char prefix[32], path[LONG_PATH_MAX];
+
+	snprintf(prefix, sizeof(prefix), "PG_%" PRIu32 "_",
+	    run->marker.to.major);
+	if (strncmp(name, prefix, strlen(prefix)) == 0)
+		return fail(errmsg,
+		    "the tablespace directory %s/%s belongs to another cluster",
+		    directory, name);
+	return name[0] >= '0' && name[0] <= '9' ?
+	    entry_each(path_join(path, directory, name), find_other_cluster,
+		arg, errmsg) :
+	    0;
+}
+
+static int
+prepare_primary(struct upgrade_run *run, struct cluster_pair *pair,
+    PGconn *conn)
+{
+	char path[LONG_PATH_MAX];
+
+	if (obstacles_on_node(run, conn) != 0 || run->obstacles > 0 ||
+	    cluster_pair_describe(run, pair, conn) != 0 ||
+	    file_write_text(path_join(path, pair->dir, SUPERUSER_NAME),
+		pair->superuser, run->errmsg) != 0 ||
+	    new_cluster_create(run, pair) != 0)
+		return -1;
+	return obstacles_revoke_grants(run, conn);
+}
+
+/* The checkpoint and the flush leave little to write while clients wait. */
+int
+work_prepare(struct upgrade_run *run)
+{
+	struct cluster_pair pair;
+	char links[LONG_PATH_MAX];
+	PGconn *conn;
+	int result = -1;
+
+	if (paths_plan(run) != 0 || run->obstacles > 0 ||
+	    entry_each(path_join(links, run->pg.data_dir, "pg_tblspc"),
+		find_other_cluster, run, run->errmsg) != 0 ||
+	    marker_advance(run, UPGRADING_PREPARING) != 0 ||
+	    cluster_pair_of_node(run, &pair) != 0 ||
+	    leftovers_stop(run, &pair) != 0 ||
+	    entry_remove(run->pg.data_dir, WORK_NAME, run->errmsg) != 0 ||
+	    path_make(run, pair.dir) != 0 || settings_read(run, pair.dir) != 0)
+		return -1;
+	settings_check_files(run);
+	if (run->obstacles > 0 || paths_clear(run) != 0)
+		return -1;
+	conn = session_to_node(run);
+	if (conn != NULL && physical_slots_note(run, conn) == 0 &&
+	    (!run->request.is_primary ||
+		prepare_primary(run, &pair, conn) == 0))
+		result = session_do(run, conn, "CHECKPOINT");
+	PQfinish(conn);
+	if (result != 0 || cluster_sync(run, run->pg.data_dir) != 0)
+		return -1;
+	return marker_advance(run, UPGRADING_PREPARED);
+}
+
+/* ---- while the primary is stopped ---- */
+
+/* Returns 1 if a query of one value gives true, 0 if it does not, or -1. */
+static int
+is_true(struct upgrade_run *run, PGconn *conn, const char *sql,
+    const char *parameter)
+{
+	PGresult *row = session_ask(run, conn, sql, parameter);
+	const int result = row == NULL ? -1 : PQgetvalue(row, 0, 0)[0] == 't';
+
+	PQclear(row);
+	return result;
+}
+
+/*
+ * The standby's files equal the primary's only if its last restartpoint is the
+ * primary's shutdown checkpoint.  The agent ends this wait if it takes too long.
+ */
+int
+work_settle(struct upgrade_run *run)
+{
+	PGconn *conn = session_to_node(run);
+	char checkpoint[LSN_TEXT_MAX], own[LSN_TEXT_MAX];
+	struct postgres_control control;
+	int replayed = conn != NULL ? 0 : -1;
+
+	lsn_format(run->request.checkpoint, checkpoint);
+	while (replayed == 0 &&
+	    (replayed = is_true(run, conn,
+		 "SELECT pg_last_wal_replay_lsn() > $1::pg_lsn", checkpoint)) ==
+		0)
+		(void)usleep(POLL_US);
+	if (replayed > 0)
+		replayed = session_do(run, conn, "CHECKPOINT");
+	PQfinish(conn);
+	if (replayed != 0 ||
+	    postgres_read_control(&run->pg, &control, run->errmsg) != 0)
+		return -1;
+	if (control.checkpoint_lsn.value != run->request.checkpoint.value)
+		return fail(run->errmsg,
+		    "its last restartpoint is at %s, and not at the primary's "
+		    "shutdown checkpoint at %s",
+		    lsn_format(control.checkpoint_lsn, own), checkpoint);
+	return marker_advance(run, UPGRADING_SETTLED);
+}
+
+static int
+run_timed(struct upgrade_run *run, const struct cluster_pair *pair)
+{
+	const int64_t begun_ms = clock_now_ms();
+
+	if (pg_upgrade_run(run, pair) != 0)
+		return -1;
+	finding_remark("pg_upgrade took %" PRId64 " ms",
+	    clock_now_ms() - begun_ms);
+	return 0;
+}
+
+/* The new cluster is left running as a standby, for the standbys to read. */
+int
+work_convert(struct upgrade_run *run)
+{
+	char stamp[LONG_PATH_MAX], path[LONG_PATH_MAX];
+	struct cluster_pair pair;
+
+	if (cluster_pair_of_node(run, &pair) != 0 ||
+	    postgres_check_stopped(&run->pg, run->errmsg) != 0 ||
+	    leftovers_stop(run, &pair) != 0 ||
+	    file_read_text(path_join(path, pair.dir, SUPERUSER_NAME),
+		pair.superuser, sizeof(pair.superuser), run->errmsg) != 0 ||
+	    postgres_file_show(path_join(stamp, pair.dir, "stopped"), "", 0600,
+		run->errmsg) != 0 ||
+	    marker_advance(run, UPGRADING_CONVERTING) != 0 ||
+	    settings_read(run, pair.dir) != 0 || run->obstacles > 0 ||
+	    run_timed(run, &pair) != 0 ||
+	    file_list_write(run, &pair, stamp) != 0 ||
+	    postgres_set_standby(&pair.new, true, run->errmsg) != 0 ||
+	    postgres_file_show(path_join(path, pair.new.data_dir,
+				   "postgresql.auto.conf"),
+		"", 0600, run->errmsg) != 0 ||
+	    cluster_sync(run, pair.new.data_dir) != 0 ||
+	    server_start(run, &pair, &pair.new, SERVER_FOR_STANDBYS) != 0)
+		return -1;
+	return marker_advance(run, UPGRADING_READY);
+}

@@ -1,0 +1,202 @@
+/*
+ * explain_failure.c - says why pg_upgrade has failed.
+ *
+ * pg_upgrade stops at the first object that the new version rejects, and leaves
+ * the reason in one of its many files.  So that a dry run can list all such
+ * objects, the schema is loaded into an empty cluster, which goes on after errors.
+ */
+#include <ctype.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/shorten.h"
+#include "postgres/postgres_entries.h"
+#include "upgrade_run.h"
+
+#define OBJECTS_MAX   30
+#define RESTORE_ERROR "pg_restore: error: "
+
+/* Appends text to a message, with single blanks for all white space. */
+static void
+append_words(char *message, const char *text, size_t most)
+{
+	size_t len = strlen(message);
+	const size_t end = len + most < ERRMSG_MAX - 1 ? len + most :
+							 ERRMSG_MAX - 1;
+
+	for (; *text != '\0' && len < end; text++)
+		if (!isspace((unsigned char)*text))
+			message[len++] = *text;
+		else if (len > 0 && message[len - 1] != ' ')
+			message[len++] = ' ';
+	message[len] = '\0';
+}
+
+/* Appends the first of pg_upgrade's files that contains the word, from there. */
+static bool
+append_file(const struct cluster_pair *pair, const char *pattern,
+    const char *word, char *message)
+{
+	char files[LONG_PATH_MAX];
+	bool found = false;
+	glob_t names;
+
+	snprintf(files, sizeof(files), "%s/pg_upgrade_output.d/*/%s",
+	    pair->new.data_dir, pattern);
+	if (glob(files, 0, NULL, &names) != 0)
+		return false;
+	for (size_t i = 0; !found && i < names.gl_pathc; i++) {
+		char *text = programs_read_log(names.gl_pathv[i]);
+		const char *at = text != NULL ? strstr(text, word) : NULL;
+
+		found = at != NULL && at[0] != '\0';
+		if (found)
+			append_words(message, at, 400);
+		free(text);
+	}
+	globfree(&names);
+	return found;
+}
+
+/* Returns what pg_upgrade printed after the last step that it completed. */
+static char *
+after_last_step(char *log)
+{
+	char *last = log, *end;
+
+	for (char *at = log; (at = strstr(at, " ok\n")) != NULL; at++)
+		last = at + strlen(" ok\n");
+	if ((end = strstr(last, " fatal\n")) != NULL)
+		last = end + strlen(" fatal\n");
+	if ((end = strstr(last, "Failure, exiting")) != NULL)
+		*end = '\0';
+	/* The path of a file that is about to be removed is of no use. */
+	if ((end = strstr(last, "A list of")) != NULL)
+		*end = '\0';
+	return last;
+}
+
+int
+failure_describe(struct upgrade_run *run, const struct cluster_pair *pair)
+{
+	char path[LONG_PATH_MAX], message[ERRMSG_MAX] = "pg_upgrade failed: ";
+	char *log = programs_read_log(path_join(path, pair->dir,
+	    "pg_upgrade.log"));
+
+	if (log == NULL || log[0] == '\0' ||
+	    strstr(run->errmsg, "terminated by signal") != NULL) {
+		free(log);
+		return -1;
+	}
+	if (!append_file(pair, "log/pg_upgrade_dump_*.log", RESTORE_ERROR,
+		message) &&
+	    (strstr(log, "postmaster") == NULL ||
+		!append_file(pair, "log/pg_upgrade_server*.log",
+		    "FATAL:", message))) {
+		append_words(message, after_last_step(log), 600);
+		if (!append_file(pair, "*.txt", "", message))
+			(void)append_file(pair, "log/*.log", "error:", message);
+	}
+	free(log);
+	while (message[strlen(message) - 1] == ' ')
+		message[strlen(message) - 1] = '\0';
+	return fail(run->errmsg, "%s", message);
+}
+
+/* ---- all objects that the new version rejects ---- */
+
+/*
+ * The superuser can be neither dropped nor created, and other errors only follow
+ * from the failure to create an object.
+ */
+static bool
+is_consequence(const char *sqlstate, const char *statement, unsigned count)
+{
+	return strncmp(sqlstate, "42710", 5) == 0 ||
+	    strncmp(statement, "DROP ", 5) == 0 ||
+	    (count > 0 && strncmp(statement, "CREATE ", 7) != 0 &&
+		strncmp(statement, "ALTER DATABASE ", 15) != 0 &&
+		strncmp(statement, "ALTER ROLE ", 11) != 0 &&
+		strstr(statement, " pg_catalog.") == NULL);
+}
+
+/* Each line of the log starts with "SQLSTATE:DATABASE:". */
+static unsigned
+report_errors(struct upgrade_run *run, char *log)
+{
+	const char *line, *error = NULL, *statement, *message;
+	unsigned count = 0;
+
+	while (count < OBJECTS_MAX && (line = strsep(&log, "\n")) != NULL) {
+		if (line[0] != '\t' && strstr(line, ":ERROR:  ") != NULL)
+			error = line;
+		statement = strstr(line, ":STATEMENT:  ");
+		if (error == NULL || statement == NULL)
+			continue;
+		statement += strlen(":STATEMENT:  ");
+		message = strstr(error, ":ERROR:  ");
+		if (!is_consequence(error, statement, count) &&
+		    message > error + 5) {
+			finding_obstacle(run,
+			    "Drop or change that object or setting before the "
+			    "upgrade, and create it again afterwards.",
+			    "PostgreSQL %u rejects \"%.160s\" in database "
+			    "%.*s: "
+			    "%s",
+			    run->marker.to.major, statement,
+			    (int)(message - error - 6), error + 6,
+			    message + strlen(":ERROR:  "));
+			count++;
+		}
+		error = NULL;
+	}
+	return count;
+}
+
+/*
+ * The dump has no passwords, because a failed statement is reported.  Only with
+ * --clean does it have the settings of the databases postgres and template1.
+ */
+static unsigned
+report_objects(struct upgrade_run *run, struct cluster_pair *pair)
+{
+	char dump[LONG_PATH_MAX], log[LONG_PATH_MAX], *text;
+	const char *const dumping[] = { "pg_dumpall", "--schema-only",
+		"--clean", "--if-exists", "--no-tablespaces",
+		"--no-subscriptions", "--no-role-passwords", "-h",
+		pair->socket_dir, "-p", REHEARSAL_PORT, "-U", pair->superuser,
+		"-f", path_join(dump, pair->dir, "schema.sql"), NULL };
+	const char *const loading[] = { "psql", "-Xq", "-h", pair->socket_dir,
+		"-p", REHEARSAL_PORT, "-U", pair->superuser, "-d", "postgres",
+		"-f", dump, NULL };
+	unsigned count;
+
+	path_join(log, pair->dir, "schema.log");
+	if (leftovers_stop(run, pair) != 0 ||
+	    server_start(run, pair, &pair->old, SERVER_ISOLATED) != 0 ||
+	    programs_run(run, pair->new.bin_dir, dumping, log) != 0 ||
+	    server_stop(run, &pair->old, true) != 0 ||
+	    entry_remove(pair->dir, "data", run->errmsg) != 0 ||
+	    new_cluster_create(run, pair) != 0 ||
+	    server_start(run, pair, &pair->new, SERVER_ISOLATED) != 0 ||
+	    programs_run(run, pair->new.bin_dir, loading, log) != 0)
+		return 0;
+	text = programs_read_log(server_log(pair, &pair->new, log));
+	count = report_errors(run, text);
+	free(text);
+	return count;
+}
+
+void
+failure_report(struct upgrade_run *run, struct cluster_pair *pair)
+{
+	char reason[ERRMSG_MAX];
+
+	shorten_copy(reason, sizeof(reason), run->errmsg);
+	if (report_objects(run, pair) == 0 ||
+	    strstr(reason, RESTORE_ERROR) == NULL)
+		finding_obstacle(run,
+		    "Remove that cause, and repeat the dry run.", "%s", reason);
+}

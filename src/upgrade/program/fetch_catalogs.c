@@ -1,0 +1,305 @@
+/*
+ * fetch_catalogs.c - builds a standby's new cluster from its own tables and the
+ * primary's new catalogs.
+ *
+ * The files of tables and indexes are only linked, and are never written here.
+ */
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/shorten.h"
+#include "postgres/postgres_conninfo.h"
+#include "postgres/postgres_entries.h"
+#include "postgres/postgres_session.h"
+#include "upgrade/upgrade_files.h"
+#include "upgrade_run.h"
+
+/* Returns each file in parts of 8 MB, without the zeros at the end of a part. */
+#define SQL_FETCH                                                              \
+	"SELECT path, at, rtrim(pg_read_binary_file(CASE path "                \
+	"WHEN 'global/pg_control' THEN '" CONTROL_COPY_NAME                    \
+	"' ELSE path END, "                                                    \
+	"at, 8388608, false), '\\x00') FROM (SELECT split_part(line, ' ', 3) " \
+	"AS path, split_part(line, ' ', 2)::bigint AS size FROM "              \
+	"string_to_table(convert_from(pg_read_binary_file('" FILE_LIST_NAME    \
+	"'), 'SQL_ASCII'), chr(10)) AS line WHERE line LIKE 'f %') AS f, "     \
+	"generate_series(0::bigint, size - 1, 8388608) AS at"
+
+struct fetch_catalogs {
+	struct upgrade_run *run;
+	struct cluster_pair pair;
+	json_t *linked;	     /* The keys are the paths of relations. */
+	json_t *directories; /* The keys are the directories that hold them. */
+	json_t *files;	     /* The keys are the files to fetch. */
+	const char *directory; /* the one whose files are being linked */
+};
+
+static int
+blame(struct upgrade_run *run, const PGconn *conn)
+{
+	char line[ERRMSG_MAX];
+
+	shorten_line(line, sizeof(line), PQerrorMessage(conn));
+	return fail(run->errmsg, "could not fetch the new catalogs: %s", line);
+}
+
+static PGconn *
+connect_to(struct upgrade_run *run, const char *database)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16], text[POSTGRES_CONNINFO_MAX];
+	char options[POSTGRES_SESSION_OPTIONS_MAX];
+	const char *const keys[] = { "dbname", "dbname", "options", NULL };
+	const char *const values[] = { text, database, options, NULL };
+	PGconn *conn;
+
+	if (conf_split_address(run->request.source, "5432", host, sizeof(host),
+		port, sizeof(port), run->errmsg) != 0 ||
+	    postgres_conninfo(&run->pg, host, NULL, port, "failoverd_upgrade",
+		NULL, text, run->errmsg) != 0)
+		return NULL;
+	postgres_session_options(run->marker.to.major, SESSION_REPLICATION,
+	    options);
+	conn = PQconnectdbParams(keys, values, 1);
+	if (PQstatus(conn) == CONNECTION_OK)
+		return conn;
+	blame(run, conn);
+	PQfinish(conn);
+	return NULL;
+}
+
+/* The replication role has its privileges in the database that this finds. */
+static PGconn *
+connect_to_primary(struct upgrade_run *run)
+{
+	PGconn *conn = connect_to(run, "postgres"), *first;
+	PGresult *name;
+
+	if (conn != NULL || (first = connect_to(run, "template1")) == NULL)
+		return conn;
+	name = session_ask(run, first, POSTGRES_SQL_DATABASE, NULL);
+	if (PQntuples(name) == 1)
+		conn = connect_to(run, PQgetvalue(name, 0, 0));
+	PQclear(name);
+	PQfinish(first);
+	return conn;
+}
+
+/* ---- the directories, and the standby's own files ---- */
+
+static int
+link_tablespace(struct fetch_catalogs *fetch, const char *relative,
+    const char *path)
+{
+	char own[LONG_PATH_MAX], location[CONF_PATH_MAX] = "";
+
+	if (readlink(path_join(own, fetch->run->pg.data_dir, relative),
+		location, sizeof(location) - 1) < 0)
+		return path_error(fetch->run, "read symbolic link", own);
+	return symlink(location, path) == 0 ?
+	    0 :
+	    path_error(fetch->run, "create symbolic link", path);
+}
+
+/* The room is allocated, because PostgreSQL expects that of a WAL segment. */
+static int
+create_file(struct upgrade_run *run, const char *path, uint64_t size)
+{
+	const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+	    0666);
+
+	if (fd < 0)
+		return path_error(run, "create file", path);
+	errno = size > 0 ? posix_fallocate(fd, 0, (off_t)size) : 0;
+	if (errno != 0) {
+		path_error(run, "create file", path);
+		(void)close(fd);
+		return -1;
+	}
+	return close(fd) == 0 ? 0 : path_error(run, "close file", path);
+}
+
+static int
+take_entry(struct fetch_catalogs *fetch, struct upgrade_file *file)
+{
+	char path[LONG_PATH_MAX], *slash = strrchr(file->path, '/');
+
+	path_join(path, fetch->pair.new.data_dir, file->path);
+	switch (file->kind) {
+	case UPGRADE_FILE_DIRECTORY:
+		return path_make(fetch->run, path);
+	case UPGRADE_FILE_TABLESPACE:
+		return link_tablespace(fetch, file->path, path);
+	case UPGRADE_FILE_NEW:
+		json_object_set_new(fetch->files, file->path, json_true());
+		return create_file(fetch->run, path, file->size);
+	default:
+		json_object_set_new(fetch->linked, file->path, json_true());
+		if (slash != NULL)
+			*slash = '\0';
+		json_object_set_new(fetch->directories, file->path,
+		    json_true());
+		return 0;
+	}
+}
+
+/* The standby's own free space and visibility maps are linked too. */
+static int
+link_file(const char *directory, const char *name, void *arg, char *errmsg)
+{
+	struct fetch_catalogs *fetch = arg;
+	char relation[LONG_PATH_MAX], from[LONG_PATH_MAX];
+	char to[2 * LONG_PATH_MAX];
+
+	(void)errmsg;
+	snprintf(relation, sizeof(relation), "%s/%.*s", fetch->directory,
+	    (int)strcspn(name, "._"), name);
+	if (json_object_get(fetch->linked, relation) == NULL)
+		return 0;
+	snprintf(to, sizeof(to), "%s/%s/%s", fetch->pair.new.data_dir,
+	    fetch->directory, name);
+	return link(path_join(from, directory, name), to) == 0 ?
+	    0 :
+	    path_error(fetch->run, "link file", from);
+}
+
+static int
+link_own_files(struct fetch_catalogs *fetch)
+{
+	struct upgrade_run *run = fetch->run;
+	char old[LONG_PATH_MAX], path[LONG_PATH_MAX];
+	const char *relation;
+	json_t *unused;
+
+	json_object_foreach(fetch->directories, fetch->directory, unused) {
+		upgrade_files_old_path(&run->marker, fetch->directory, old,
+		    sizeof(old));
+		if (entry_each(path_join(path, run->pg.data_dir, old),
+			link_file, fetch, run->errmsg) != 0)
+			return -1;
+	}
+	json_object_foreach(fetch->linked, relation, unused)
+		if (!entry_exists(fetch->pair.new.data_dir, relation))
+			return fail(run->errmsg,
+			    "this standby lacks the file %s, which the primary "
+			    "has",
+			    relation);
+	return 0;
+}
+
+static int
+follow_list(struct fetch_catalogs *fetch, PGconn *conn)
+{
+	struct upgrade_run *run = fetch->run;
+	PGresult *list = PQexecParams(conn,
+	    "SELECT pg_read_binary_file('" FILE_LIST_NAME "')", 0, NULL, NULL,
+	    NULL, NULL, 1);
+	const char *rest = PQntuples(list) == 1 ? PQgetvalue(list, 0, 0) : NULL;
+	int result = rest != NULL ? 0 : blame(run, conn), more = 0;
+	struct upgrade_file file;
+
+	while (result == 0 && (more = upgrade_files_next(&rest, &file)) > 0)
+		result = take_entry(fetch, &file);
+	PQclear(list);
+	if (more < 0)
+		return fail(run->errmsg,
+		    "the primary's list of files is invalid");
+	return result;
+}
+
+/* ---- the primary's files ---- */
+
+static int
+write_part(struct fetch_catalogs *fetch, const PGresult *row)
+{
+	const char *relative = PQgetvalue(row, 0, 0);
+	const size_t len = (size_t)PQgetlength(row, 0, 2);
+	char path[LONG_PATH_MAX];
+	uint64_t at;
+	int fd, result;
+
+	if (json_object_get(fetch->files, relative) == NULL ||
+	    PQgetlength(row, 0, 1) != sizeof(at) || PQgetisnull(row, 0, 2))
+		return fail(fetch->run->errmsg,
+		    "the primary has sent a file that it had not listed");
+	memcpy(&at, PQgetvalue(row, 0, 1), sizeof(at));
+	fd = open(path_join(path, fetch->pair.new.data_dir, relative),
+	    O_WRONLY | O_CLOEXEC);
+	errno = fd >= 0 ? ENOSPC : errno;
+	result = fd >= 0 &&
+		pwrite(fd, PQgetvalue(row, 0, 2), len, (off_t)be64toh(at)) ==
+		    (ssize_t)len ?
+	    0 :
+	    path_error(fetch->run, "write file", path);
+	if (fd >= 0)
+		(void)close(fd);
+	return result;
+}
+
+static int
+receive_files(struct fetch_catalogs *fetch, PGconn *conn)
+{
+	PGresult *row;
+	int result = 0;
+
+	while (result == 0 && (row = PQgetResult(conn)) != NULL) {
+		if (PQresultStatus(row) == PGRES_SINGLE_TUPLE)
+			result = write_part(fetch, row);
+		else if (PQresultStatus(row) != PGRES_TUPLES_OK)
+			result = blame(fetch->run, conn);
+		PQclear(row);
+	}
+	return result;
+}
+
+/* The primary already sends its files while the standby's own are linked. */
+static int
+build_cluster(struct fetch_catalogs *fetch, PGconn *conn)
+{
+	struct upgrade_run *run = fetch->run;
+	struct postgres_control control;
+
+	if (path_make(run, fetch->pair.new.data_dir) != 0 ||
+	    follow_list(fetch, conn) != 0)
+		return -1;
+	if (!PQsendQueryParams(conn, SQL_FETCH, 0, NULL, NULL, NULL, NULL, 1) ||
+	    !PQsetSingleRowMode(conn))
+		return blame(run, conn);
+	if (link_own_files(fetch) != 0 || receive_files(fetch, conn) != 0 ||
+	    postgres_read_control(&fetch->pair.new, &control, run->errmsg) != 0)
+		return -1;
+	if (control.system_identifier != run->marker.to.system_identifier)
+		return fail(run->errmsg,
+		    "the fetched catalogs belong to another database system");
+	if (postgres_set_standby(&fetch->pair.new, true, run->errmsg) != 0)
+		return -1;
+	return cluster_sync(run, fetch->pair.new.data_dir);
+}
+
+int
+work_fetch(struct upgrade_run *run)
+{
+	struct fetch_catalogs fetch = { .run = run };
+	PGconn *conn;
+	int result;
+
+	run->marker.to.system_identifier = run->request.system_identifier;
+	run->marker.to.catalog_version = run->request.catalog_version;
+	if (cluster_pair_of_node(run, &fetch.pair) != 0 ||
+	    marker_advance(run, UPGRADING_CONVERTING) != 0 ||
+	    (conn = connect_to_primary(run)) == NULL)
+		return -1;
+	fetch.linked = json_object();
+	fetch.directories = json_object();
+	fetch.files = json_object();
+	result = build_cluster(&fetch, conn);
+	PQfinish(conn);
+	json_decref(fetch.linked);
+	json_decref(fetch.directories);
+	json_decref(fetch.files);
+	return result != 0 ? -1 : marker_advance(run, UPGRADING_READY);
+}

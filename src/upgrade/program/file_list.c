@@ -1,0 +1,173 @@
+/*
+ * file_list.c - lists the new cluster's files, for the standbys.
+ *
+ * A standby links its own files of the relations that pg_upgrade has linked, and
+ * fetches all other files.  That is right only if no linked file has changed
+ * since the primary stopped, so this is checked for each of them.
+ * upgrade_files.h describes the list.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/wal_file.h"
+#include "host/postgres_file.h"
+#include "postgres/data_rule.h"
+#include "postgres/postgres_entries.h"
+#include "upgrade/upgrade_files.h"
+#include "upgrade_run.h"
+
+struct file_list {
+	struct upgrade_run *run;
+	const struct cluster_pair *pair;
+	struct timespec stopped;
+	char wal[WAL_NAME_MAX]; /* the segment with the last checkpoint */
+	FILE *out;
+};
+
+const char *
+file_list_version_name(const struct upgrade_side *side, char name[32])
+{
+	snprintf(name, 32, "PG_%" PRIu32 "_%" PRIu32, side->major,
+	    side->catalog_version);
+	return name;
+}
+
+static bool
+starts_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool
+is_left_out(const struct file_list *list, const char *relative,
+    const char *name)
+{
+	static const struct data_rule rule;
+	const char *below = strchr(relative, '/');
+	char own[32];
+
+	if (starts_with(relative, "pg_tblspc/") &&
+	    strchr(below + 1, '/') == name - 1)
+		return strcmp(name,
+			   file_list_version_name(&list->run->marker.to,
+			       own)) != 0;
+	if (starts_with(relative, "pg_wal/"))
+		return strcmp(name, list->wal) != 0 &&
+		    strcmp(name, "archive_status") != 0 &&
+		    strcmp(name, "summaries") != 0;
+	return !data_rule_is_database(&rule, relative) ||
+	    starts_with(relative, "postmaster.") ||
+	    starts_with(relative, "pg_replslot/") ||
+	    starts_with(relative, "pg_stat/") ||
+	    starts_with(name, "pg_internal.init") ||
+	    starts_with(name, "pgsql_tmp");
+}
+
+/* Recovery keeps only the init fork of an unlogged relation. */
+static bool
+is_unlogged_data(const char *directory, const char *name)
+{
+	const size_t digits = strspn(name, "0123456789");
+	char init[64];
+
+	snprintf(init, sizeof(init), "%.*s_init", (int)digits, name);
+	return digits > 0 && strcmp(name, init) != 0 &&
+	    entry_exists(directory, init);
+}
+
+static int
+list_linked(struct file_list *list, const char *relative, const char *name,
+    const struct stat *st)
+{
+	struct upgrade_run *run = list->run;
+	char before[LONG_PATH_MAX], path[LONG_PATH_MAX];
+	struct stat old;
+
+	upgrade_files_old_path(&run->marker, relative, before, sizeof(before));
+	if (lstat(path_join(path, list->pair->old.data_dir, before), &old) !=
+		0 ||
+	    old.st_ino != st->st_ino)
+		return fail(run->errmsg,
+		    "pg_upgrade has given the file %s another name than it had",
+		    relative);
+	if (st->st_mtim.tv_sec != list->stopped.tv_sec ?
+		st->st_mtim.tv_sec > list->stopped.tv_sec :
+		st->st_mtim.tv_nsec > list->stopped.tv_nsec)
+		return fail(run->errmsg,
+		    "the file %s of a table or index changed while pg_upgrade "
+		    "ran, so the standbys would differ from the primary",
+		    relative);
+	if (name[strspn(name, "0123456789")] == '\0')
+		fprintf(list->out, "%c 0 %s\n", UPGRADE_FILE_LINKED, relative);
+	return 0;
+}
+
+static int
+list_entry(const char *directory, const char *name, void *arg, char *errmsg)
+{
+	struct file_list *list = arg;
+	char path[LONG_PATH_MAX];
+	const char *relative = path_join(path, directory, name) +
+	    strlen(list->pair->new.data_dir) + 1;
+	struct stat st;
+
+	if (is_left_out(list, relative, strrchr(path, '/') + 1))
+		return 0;
+	if (lstat(path, &st) != 0)
+		return path_error(list->run, "stat", path);
+	if (!S_ISREG(st.st_mode)) {
+		fprintf(list->out, "%c 0 %s\n",
+		    S_ISLNK(st.st_mode) ? UPGRADE_FILE_TABLESPACE :
+					  UPGRADE_FILE_DIRECTORY,
+		    relative);
+		return entry_each(path, list_entry, list, errmsg);
+	}
+	if (is_unlogged_data(directory, name))
+		return 0;
+	if (st.st_nlink > 1)
+		return list_linked(list, relative, name, &st);
+	fprintf(list->out, "%c %jd %s\n", UPGRADE_FILE_NEW,
+	    (intmax_t)st.st_size, relative);
+	return 0;
+}
+
+int
+file_list_write(struct upgrade_run *run, const struct cluster_pair *pair,
+    const char *stamp)
+{
+	const char *dir = pair->new.data_dir;
+	struct file_list list = { .run = run, .pair = pair };
+	char path[LONG_PATH_MAX], copy[LONG_PATH_MAX];
+	struct postgres_control control;
+	struct stat st;
+	int result;
+
+	if (stat(stamp, &st) != 0)
+		return path_error(run, "stat", stamp);
+	list.stopped = st.st_mtim;
+	if (postgres_read_control(&pair->new, &control, run->errmsg) != 0)
+		return -1;
+	if (!control.shut_down)
+		return fail(run->errmsg,
+		    "pg_upgrade did not shut the new cluster down");
+	run->marker.to.system_identifier = control.system_identifier;
+	run->marker.to.checkpoint = control.checkpoint_lsn;
+	(void)wal_name((struct wal_range){ control.timeline, control.redo_lsn,
+			   control.redo_lsn },
+	    (uint32_t)control.segment_bytes, list.wal);
+	list.out = fopen(path_join(path, dir, FILE_LIST_NAME), "we");
+	if (list.out == NULL)
+		return path_error(run, "create", path);
+	result = entry_each(dir, list_entry, &list, run->errmsg);
+	if (fclose(list.out) != 0 && result == 0)
+		result = path_error(run, "write", path);
+	/* The pg_control of a running server would cost an fsync of each file. */
+	return result != 0 ?
+	    -1 :
+	    postgres_file_copy(path_join(path, dir, "global/pg_control"),
+		path_join(copy, dir, CONTROL_COPY_NAME), run->errmsg);
+}

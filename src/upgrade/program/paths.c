@@ -1,0 +1,280 @@
+/*
+ * paths.c - decides which paths change with the version.
+ *
+ * A path that names the version gets the new number, because purging Debian's
+ * package of the old version deletes that version's clusters.  A data directory
+ * keeps its path if it could not be renamed, or if something depends on the path
+ * that this node cannot change.
+ */
+#include <ctype.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "host/postgres_file.h"
+#include "lib/file.h"
+#include "postgres/postgres_cluster_files.h"
+#include "postgres/postgres_entries.h"
+#include "upgrade_run.h"
+
+/* ---- paths in text ---- */
+
+static bool
+is_name_character(char c)
+{
+	return isalnum((unsigned char)c) || c == '_' || c == '-' || c == '.';
+}
+
+/* Finds path in text, where it is not just a part of a longer name. */
+static const char *
+find_path(const char *text, const char *path)
+{
+	const size_t len = strlen(path);
+
+	for (const char *at = text; len > 0 && (at = strstr(at, path)) != NULL;
+	     at++)
+		if ((at == text || !is_name_character(at[-1])) &&
+		    !is_name_character(at[len]))
+			return at;
+	return NULL;
+}
+
+/* Replaces every from in text, and frees text.  Returns NULL without memory. */
+static char *
+replace(char *text, const char *from, const char *to)
+{
+	char *result = NULL;
+	const char *rest = text, *at;
+	size_t size;
+	FILE *out = text != NULL ? open_memstream(&result, &size) : NULL;
+
+	for (; out != NULL && (at = find_path(rest, from)) != NULL;
+	     rest = at + strlen(from))
+		fprintf(out, "%.*s%s", (int)(at - rest), rest, to);
+	if (out != NULL) {
+		fputs(rest, out);
+		(void)fclose(out);
+	}
+	free(text);
+	return result;
+}
+
+/* Debian also names the version in cluster_name, a pid file and a unit. */
+static char *
+replace_debian_names(char *text, const struct upgrade_marker *marker)
+{
+	static const char *const forms[][3] = { { "'", "/", "'" },
+		{ "", "-", ".pid" }, { "postgresql@", "-", ".service" },
+		{ "postgresql-", "-", ".log" } };
+	const char *name = strrchr(marker->from.debian_dir, '/');
+	char from[CONF_PATH_MAX + 32], to[CONF_PATH_MAX + 32];
+
+	for (size_t i = 0; name != NULL && i < sizeof(forms) / sizeof(forms[0]);
+	     i++) {
+		snprintf(from, sizeof(from), "%s%u%s%s%s", forms[i][0],
+		    marker->from.major, forms[i][1], name + 1, forms[i][2]);
+		snprintf(to, sizeof(to), "%s%u%s%s%s", forms[i][0],
+		    marker->to.major, forms[i][1], name + 1, forms[i][2]);
+		text = replace(text, from, to);
+	}
+	return text;
+}
+
+char *
+paths_rewrite(const struct upgrade_marker *marker, const char *text)
+{
+	const struct upgrade_side *from = &marker->from, *to = &marker->to;
+	char *result = replace(strdup(text), from->data_dir, to->data_dir);
+	char ignored[CONF_PATH_MAX];
+
+	result = replace(result, from->debian_dir, to->debian_dir);
+	/* A directory such as /usr/bin holds other programs too. */
+	if (upgrade_renumber_path(from->bin_dir, from->major, to->major,
+		ignored))
+		result = replace(result, from->bin_dir, to->bin_dir);
+	return replace_debian_names(result, marker);
+}
+
+/* ---- whether the data directory can be renamed ---- */
+
+/* Returns true if a value that all nodes share names the path. */
+static bool
+is_named_by_cluster(const struct upgrade_run *run, const char *path)
+{
+	char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+	bool named = true;
+
+	if (out == NULL)
+		return true;
+	fprintf(out, "%s\n%s\n", run->request.commands,
+	    run->request.tls.rootcert);
+	(void)cluster_files_put_values(&run->pg, out);
+	if (fclose(out) == 0)
+		named = find_path(text, path) != NULL;
+	free(text);
+	return named;
+}
+
+static int
+points_inside(const char *directory, const char *name, void *arg, char *errmsg)
+{
+	char link[LONG_PATH_MAX], target[CONF_PATH_MAX] = "";
+
+	(void)errmsg;
+	return readlink(path_join(link, directory, name), target,
+		   sizeof(target) - 1) > 0 &&
+	    find_path(target, arg) == target;
+}
+
+/* Only a rename tells a bind mount from a plain directory. */
+static bool
+can_move_to(const char *data_dir, const char *target)
+{
+	char parent[CONF_PATH_MAX], above[CONF_PATH_MAX];
+	char inside[LONG_PATH_MAX], outside[LONG_PATH_MAX];
+	bool moved;
+
+	file_directory_of(data_dir, parent, sizeof(parent));
+	if (access(parent, W_OK) != 0)
+		return false;
+	file_directory_of(target, parent, sizeof(parent));
+	while (access(parent, F_OK) != 0 && strlen(parent) > 1) {
+		file_directory_of(parent, above, sizeof(above));
+		memcpy(parent, above, sizeof(parent));
+	}
+	(void)close(open(path_join(inside, data_dir, WORK_NAME ".probe"),
+	    O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+	moved = rename(inside,
+		    path_join(outside, parent, "." WORK_NAME ".probe")) == 0;
+	(void)unlink(moved ? outside : inside);
+	return moved;
+}
+
+/* Returns why the data directory keeps its path, or NULL if it does not. */
+static const char *
+why_data_stays(struct upgrade_run *run, const char *target)
+{
+	char *data_dir = run->marker.from.data_dir, links[LONG_PATH_MAX];
+	struct stat st;
+
+	if (lstat(data_dir, &st) != 0 || S_ISLNK(st.st_mode))
+		return "it is a symbolic link";
+	if (strpbrk(data_dir, "'\"\\") != NULL)
+		return "its name contains a quote or a backslash";
+	if (is_named_by_cluster(run, data_dir))
+		return "a setting of the whole cluster names it";
+	if (find_path(run->conf.state_dir, data_dir) == run->conf.state_dir ||
+	    entry_each(data_dir, points_inside, data_dir, run->errmsg) != 0 ||
+	    entry_each(path_join(links, data_dir, "pg_tblspc"), points_inside,
+		data_dir, run->errmsg) != 0)
+		return "a symbolic link or state_dir points into it";
+	if (!can_move_to(data_dir, target))
+		return "it is on a file system of its own, or its parent "
+		       "directory is not writable";
+	return NULL;
+}
+
+/* ---- the plan ---- */
+
+static void
+plan_directories(struct upgrade_run *run)
+{
+	const struct upgrade_side *from = &run->marker.from;
+	struct upgrade_side *to = &run->marker.to;
+	const char *why = upgrade_renumber_path(from->data_dir, from->major,
+			      to->major, to->data_dir) ?
+	    why_data_stays(run, to->data_dir) :
+	    NULL;
+
+	if (why != NULL) {
+		memcpy(to->data_dir, from->data_dir, sizeof(to->data_dir));
+		finding_remark("the data directory stays at %s, because %s",
+		    from->data_dir, why);
+	}
+	if (upgrade_renumber_path(from->debian_dir, from->major, to->major,
+		to->debian_dir) &&
+	    is_named_by_cluster(run, from->debian_dir))
+		finding_obstacle(run,
+		    "Move the file to a directory that does not name the "
+		    "version, and change the setting with failoverctl config "
+		    "set.",
+		    "a setting of the whole cluster names a file in %s, which "
+		    "becomes %s",
+		    from->debian_dir, to->debian_dir);
+	if (strcmp(from->data_dir, to->data_dir) != 0)
+		finding_remark("%s becomes %s", from->data_dir, to->data_dir);
+	if (to->debian_dir[0] != '\0')
+		finding_remark("%s becomes %s", from->debian_dir,
+		    to->debian_dir);
+}
+
+static void
+rewrite_path(const struct upgrade_marker *marker, const char *from,
+    char to[CONF_PATH_MAX])
+{
+	char *text = paths_rewrite(marker, from);
+
+	snprintf(to, CONF_PATH_MAX, "%s", text != NULL ? text : from);
+	free(text);
+}
+
+static int
+describe_node(struct upgrade_run *run, struct upgrade_side *from)
+{
+	const struct postgres *pg = &run->pg;
+	struct postgres_control control;
+	size_t len = strlen(pg->data_dir);
+
+	if (postgres_read_control(pg, &control, run->errmsg) != 0)
+		return -1;
+	if (!control.exists)
+		return fail(run->errmsg, "there is no database in \"%s\"",
+		    pg->data_dir);
+	from->major = pg->major;
+	from->catalog_version = control.catalog_version;
+	from->system_identifier = control.system_identifier;
+	while (len > 1 && pg->data_dir[len - 1] == '/')
+		len--;
+	memcpy(from->data_dir, pg->data_dir, len);
+	memcpy(from->bin_dir, pg->bin_dir, sizeof(from->bin_dir));
+	if (pg->start_conf[0] != '\0')
+		file_directory_of(pg->start_conf, from->debian_dir,
+		    sizeof(from->debian_dir));
+	memcpy(from->conf_bin_dir, run->conf.bin_dir, CONF_PATH_MAX);
+	memcpy(from->conf_config_file, run->conf.config_file, CONF_PATH_MAX);
+	memcpy(from->conf_log_file, run->conf.log_file, CONF_PATH_MAX);
+	return 0;
+}
+
+int
+paths_plan(struct upgrade_run *run)
+{
+	struct upgrade_marker *marker = &run->marker;
+	char remedy[ERRMSG_MAX];
+
+	*marker = (struct upgrade_marker){ .job_id = run->request.job_id,
+		.to.major = run->request.major };
+	if (describe_node(run, &marker->from) != 0)
+		return -1;
+	if (programs_find(run) != 0) {
+		snprintf(remedy, sizeof(remedy),
+		    "Install PostgreSQL %u and the same extensions, for "
+		    "example with apt install postgresql-%u, or name its "
+		    "programs with --bin-dir.",
+		    marker->to.major, marker->to.major);
+		finding_obstacle(run, remedy, "%s", run->errmsg);
+		return -1;
+	}
+	plan_directories(run);
+	rewrite_path(marker, marker->from.conf_config_file,
+	    marker->to.conf_config_file);
+	rewrite_path(marker, marker->from.conf_log_file,
+	    marker->to.conf_log_file);
+	paths_check_vacant(run);
+	return 0;
+}

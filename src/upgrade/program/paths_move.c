@@ -1,0 +1,291 @@
+/*
+ * paths_move.c - moves a node's directories to the paths of the other version,
+ * and updates failoverd.conf.
+ *
+ * A cluster that occupies those paths is never removed.  It is set aside if a
+ * package created it and nobody has used it, and is an obstacle otherwise.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "host/postgres_file.h"
+#include "lib/file.h"
+#include "postgres/postgres_entries.h"
+#include "postgres/untouched.h"
+#include "upgrade_run.h"
+
+#define UNUSED_SUFFIX ".unused"
+#define LOOK_MS	      60000
+
+static bool
+moves(const char *from, const char *to)
+{
+	return strcmp(from, to) != 0;
+}
+
+static bool
+data_is_occupied(const struct upgrade_marker *marker)
+{
+	return moves(marker->from.data_dir, marker->to.data_dir) &&
+	    !postgres_is_empty(marker->to.data_dir);
+}
+
+static bool
+configuration_is_occupied(const struct upgrade_marker *marker)
+{
+	return moves(marker->from.debian_dir, marker->to.debian_dir) &&
+	    access(marker->to.debian_dir, F_OK) == 0;
+}
+
+/* ---- a cluster that is in the way ---- */
+
+/* Finds the cluster at the new paths.  Returns false if there is none. */
+static bool
+find_occupant(const struct upgrade_run *run, struct postgres *occupant)
+{
+	const struct upgrade_side *to = &run->marker.to;
+	char file[LONG_PATH_MAX];
+
+	*occupant = run->pg;
+	memcpy(occupant->data_dir, to->data_dir, sizeof(occupant->data_dir));
+	if (data_is_occupied(&run->marker))
+		return true;
+	return configuration_is_occupied(&run->marker) &&
+	    postgres_find_setting(path_join(file, to->debian_dir,
+				      "postgresql.conf"),
+		"data_directory", NULL, occupant->data_dir,
+		sizeof(occupant->data_dir)) &&
+	    !postgres_is_empty(occupant->data_dir);
+}
+
+static int
+run_for_look(const char *const argv[], char *out, size_t size, char *errmsg)
+{
+	return child_run(argv, (const char *const *)environ, NULL, LOOK_MS, out,
+	    size, errmsg);
+}
+
+static void
+check_writable(struct upgrade_run *run, const char *path)
+{
+	char directory[CONF_PATH_MAX];
+
+	file_directory_of(path, directory, sizeof(directory));
+	if (access(directory, W_OK) != 0 && errno != ENOENT)
+		finding_obstacle(run,
+		    "Give PostgreSQL's operating system user write access to "
+		    "that directory.",
+		    "%s has to change, but directory %s is not writable", path,
+		    directory);
+}
+
+void
+paths_check_vacant(struct upgrade_run *run)
+{
+	const struct upgrade_side *from = &run->marker.from;
+	const struct upgrade_side *to = &run->marker.to;
+	char why[ERRMSG_MAX], parent[CONF_PATH_MAX];
+	struct postgres occupant;
+
+	if (moves(from->data_dir, to->data_dir) ||
+	    moves(from->conf_bin_dir, to->conf_bin_dir) ||
+	    moves(from->conf_config_file, to->conf_config_file) ||
+	    moves(from->conf_log_file, to->conf_log_file))
+		check_writable(run, run->conf.file);
+	if (moves(from->debian_dir, to->debian_dir)) {
+		check_writable(run, from->debian_dir);
+		file_directory_of(to->debian_dir, parent, sizeof(parent));
+		check_writable(run,
+		    access(parent, F_OK) == 0 ? to->debian_dir : parent);
+	}
+	if (!find_occupant(run, &occupant))
+		return;
+	if (untouched_look(occupant.data_dir, to->bin_dir, "postgres",
+		run_for_look, why))
+		finding_remark(
+		    "the unused cluster in %s is stopped and renamed "
+		    "to %s" UNUSED_SUFFIX,
+		    occupant.data_dir, occupant.data_dir);
+	else
+		finding_obstacle(run,
+		    "Move that cluster elsewhere, or remove it if nobody needs "
+		    "it. Debian has pg_renamecluster and pg_dropcluster.",
+		    "%s holds a cluster that is in use: %s", occupant.data_dir,
+		    why);
+}
+
+/* Renames path to the first free name of path.unused, path.unused2 and so on. */
+static int
+set_aside(struct upgrade_run *run, const char *path, const char *beside)
+{
+	char aside[LONG_PATH_MAX];
+
+	snprintf(aside, sizeof(aside), "%s" UNUSED_SUFFIX, beside);
+	for (unsigned i = 2; access(aside, F_OK) == 0; i++)
+		snprintf(aside, sizeof(aside), "%s" UNUSED_SUFFIX "%u", beside,
+		    i);
+	return file_move_directory(path, aside, run->errmsg);
+}
+
+/*
+ * The caller has checked that the occupant is unused.  Its configuration leaves
+ * /etc/postgresql/NN, where Debian's tools would take it for a cluster.
+ */
+int
+paths_clear(struct upgrade_run *run)
+{
+	const struct upgrade_side *to = &run->marker.to;
+	char parent[CONF_PATH_MAX], beside[LONG_PATH_MAX];
+	struct postgres occupant;
+
+	if (find_occupant(run, &occupant) &&
+	    (postgres_stop_alone(&occupant, POSTGRES_ALONE_MS, run->errmsg) !=
+		    0 ||
+		set_aside(run, occupant.data_dir, occupant.data_dir) != 0))
+		return -1;
+	if (!configuration_is_occupied(&run->marker))
+		return 0;
+	file_directory_of(to->debian_dir, parent, sizeof(parent));
+	snprintf(beside, sizeof(beside), "%s-%s", parent,
+	    strrchr(to->debian_dir, '/') + 1);
+	return set_aside(run, to->debian_dir, beside);
+}
+
+/* ---- moving the directories ---- */
+
+static int
+make_parents(struct upgrade_run *run, const char *path)
+{
+	char parent[CONF_PATH_MAX];
+
+	for (const char *slash = strchr(path + 1, '/'); slash != NULL;
+	     slash = strchr(slash + 1, '/')) {
+		snprintf(parent, sizeof(parent), "%.*s", (int)(slash - path),
+		    path);
+		if (access(parent, F_OK) == 0)
+			continue;
+		/* Debian's tools read these directories as any user. */
+		if (path_make(run, parent) != 0 || chmod(parent, 0755) != 0 ||
+		    file_sync_parent(parent, run->errmsg) != 0)
+			return path_error(run, "create directory", parent);
+	}
+	return 0;
+}
+
+static int
+move_directory(struct upgrade_run *run, const char *from, const char *to)
+{
+	if (!moves(from, to) || access(from, F_OK) != 0)
+		return 0;
+	if (make_parents(run, to) != 0 ||
+	    file_move_directory(from, to, run->errmsg) != 0 ||
+	    file_sync_parent(to, run->errmsg) != 0)
+		return -1;
+	return file_sync_parent(from, run->errmsg);
+}
+
+/* ---- failoverd.conf ---- */
+
+static bool
+has_paths(const struct conf *conf, const struct upgrade_side *side)
+{
+	return file_is_same(conf->data_dir, side->data_dir) &&
+	    strcmp(conf->bin_dir, side->conf_bin_dir) == 0 &&
+	    strcmp(conf->config_file, side->conf_config_file) == 0 &&
+	    strcmp(conf->log_file, side->conf_log_file) == 0;
+}
+
+/* Returns the text with a line for bin_dir, which it did not have, or NULL. */
+static char *
+add_bin_dir(const char *text, const char *bin_dir)
+{
+	const char *line = text;
+	char *result = NULL;
+	size_t indent;
+
+	for (;; line = strchr(line, '\n') + 1) {
+		indent = strspn(line, " \t");
+		if (strncmp(line + indent, "data_dir", strlen("data_dir")) == 0)
+			break;
+		if (strchr(line, '\n') == NULL)
+			return NULL;
+	}
+	return asprintf(&result, "%.*sbin_dir = \"%s\";\n%s",
+		   (int)(line + indent - text), text, bin_dir, line) < 0 ?
+	    NULL :
+	    result;
+}
+
+/* Edits the text of failoverd.conf, so that its comments and layout stay. */
+static int
+edit_conf(struct upgrade_run *run, const struct conf *before, const char *path)
+{
+	const char *bin_dir = run->marker.to.conf_bin_dir;
+	char *text, *edited;
+	int result;
+
+	if (postgres_file_read(run->conf.file, &text, run->errmsg) != 0)
+		return -1;
+	edited = paths_rewrite(&run->marker, text);
+	free(text);
+	if (edited != NULL && before->bin_dir[0] == '\0' &&
+	    bin_dir[0] != '\0') {
+		text = edited;
+		edited = add_bin_dir(text, bin_dir);
+		free(text);
+	}
+	result = edited != NULL ? file_write_text(path, edited, run->errmsg) :
+				  -1;
+	free(edited);
+	return result;
+}
+
+/*
+ * If the edited text does not give the right values, the file is written anew,
+ * and the original is kept next to it.
+ */
+static int
+update_conf(struct upgrade_run *run)
+{
+	static struct conf conf, edited;
+	const char *file = run->conf.file;
+	char trial[LONG_PATH_MAX], original[LONG_PATH_MAX], *text = NULL;
+	int result = -1;
+
+	if (conf_read(&conf, file, run->errmsg) != 0)
+		return -1;
+	if (has_paths(&conf, &run->marker.to))
+		return 0;
+	snprintf(trial, sizeof(trial), "%s.upgrade", file);
+	snprintf(original, sizeof(original), "%s.before-upgrade", file);
+	if (edit_conf(run, &conf, trial) != 0 ||
+	    conf_read(&edited, trial, run->errmsg) != 0 ||
+	    !has_paths(&edited, &run->marker.to)) {
+		upgrade_side_apply(&run->marker.to, &conf);
+		if (postgres_file_copy(file, original, run->errmsg) != 0 ||
+		    conf_write(&conf, trial, run->errmsg) != 0)
+			return -1;
+	}
+	if (postgres_file_read(trial, &text, run->errmsg) == 0)
+		result = postgres_file_write(file, text, 0600, NULL,
+		    run->errmsg);
+	(void)unlink(trial);
+	free(text);
+	return result;
+}
+
+int
+paths_move(struct upgrade_run *run)
+{
+	const struct upgrade_side *from = &run->marker.from;
+	const struct upgrade_side *to = &run->marker.to;
+
+	if (move_directory(run, from->data_dir, to->data_dir) != 0 ||
+	    move_directory(run, from->debian_dir, to->debian_dir) != 0)
+		return -1;
+	return update_conf(run);
+}

@@ -1,0 +1,140 @@
+/*
+ * remove.c - removes the new cluster of an upgrade that has failed, or the old
+ * cluster of one that has succeeded.
+ *
+ * The two clusters share the files of tables as hard links, so removing either
+ * leaves the other whole.  The node's own server must never be stopped here.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "lib/clock.h"
+#include "lib/file.h"
+#include "postgres/postgres_entries.h"
+#include "upgrade_run.h"
+
+#define POLL_US	    20000
+#define LEFTOVER_MS 60000
+
+/* A server in the node's data directory is pg_upgrade's only by its socket. */
+static bool
+is_private(const struct upgrade_run *run, const struct cluster_pair *pair)
+{
+	char host[CONF_PATH_MAX], port[16], errmsg[ERRMSG_MAX];
+	pid_t pid;
+
+	return strcmp(pair->old.data_dir, run->pg.data_dir) != 0 ||
+	    (postgres_read_pidfile(&pair->old, &pid, host, sizeof(host), port,
+		 sizeof(port), errmsg) == 0 &&
+		file_is_same(host, pair->socket_dir));
+}
+
+/*
+ * A pg_ctl of an earlier run may still start a server, so the servers are looked
+ * for until nothing holds the lock.  The lock is reopened, because this run's
+ * own programs share the one that it already has.
+ */
+int
+leftovers_stop(struct upgrade_run *run, const struct cluster_pair *pair)
+{
+	const bool is_copy = strcmp(pair->old.data_dir, run->pg.data_dir) != 0;
+	const int64_t until_ms = clock_now_ms() + LEFTOVER_MS;
+	char path[LONG_PATH_MAX];
+
+	if (run->lock_fd >= 0)
+		(void)close(run->lock_fd);
+	run->lock_fd = open(path_join(path, pair->socket_dir, "lock"),
+	    O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (run->lock_fd < 0)
+		return path_error(run, "open", path);
+	while (server_stop(run, &pair->new, true) == 0 &&
+	    (!is_private(run, pair) ||
+		server_stop(run, &pair->old, is_copy) == 0)) {
+		if (flock(run->lock_fd, LOCK_EX | LOCK_NB) == 0)
+			return 0;
+		if (clock_now_ms() > until_ms)
+			return fail(run->errmsg,
+			    "programs of an earlier upgrade are still running "
+			    "in \"%s\"",
+			    pair->dir);
+		(void)usleep(POLL_US);
+	}
+	return -1;
+}
+
+/* Removes the entries of a tablespace whose names start with the prefix. */
+static int
+remove_version(const char *directory, const char *name, void *prefix,
+    char *errmsg)
+{
+	char path[LONG_PATH_MAX];
+
+	if (strncmp(name, prefix, strlen(prefix)) == 0)
+		return entry_remove(directory, name, errmsg);
+	return name[0] >= '0' && name[0] <= '9' ?
+	    entry_each(path_join(path, directory, name), remove_version, prefix,
+		errmsg) :
+	    0;
+}
+
+static int
+remove_cluster(struct upgrade_run *run, char *version_prefix)
+{
+	const char *data_dir = run->pg.data_dir;
+	char path[LONG_PATH_MAX];
+
+	if (entry_each(path_join(path, data_dir, "pg_tblspc"), remove_version,
+		version_prefix, run->errmsg) != 0 ||
+	    entry_remove(path_join(path, data_dir, "pg_wal"), WORK_NAME,
+		run->errmsg) != 0 ||
+	    entry_remove(data_dir, WORK_NAME, run->errmsg) != 0 ||
+	    entry_remove(run->pg.run_dir, "upgrade", run->errmsg) != 0)
+		return -1;
+	return upgrade_marker_remove(run->conf.state_dir, run->errmsg);
+}
+
+/*
+ * pg_upgrade renames the old pg_control before it links any file.  Once that is
+ * undone, the old server may start, so the files are removed by a second run.
+ */
+int
+work_undo(struct upgrade_run *run)
+{
+	char control[LONG_PATH_MAX], renamed[LONG_PATH_MAX], prefix[32];
+	struct cluster_pair pair;
+
+	if (cluster_pair_of_node(run, &pair) != 0 ||
+	    leftovers_stop(run, &pair) != 0)
+		return -1;
+	path_join(control, run->pg.data_dir, "global/pg_control");
+	path_join(renamed, run->pg.data_dir, "global/pg_control.old");
+	if (access(control, F_OK) != 0 && access(renamed, F_OK) == 0) {
+		if (rename(renamed, control) != 0)
+			return path_error(run, "rename", renamed);
+		if (file_sync_parent(control, run->errmsg) != 0)
+			return -1;
+	}
+	if (run->marker.phase >= UPGRADING_CONVERTING)
+		return marker_advance(run, UPGRADING_PREPARING);
+	snprintf(prefix, sizeof(prefix), "PG_%" PRIu32 "_",
+	    run->marker.to.major);
+	return remove_cluster(run, prefix);
+}
+
+int
+work_clean(struct upgrade_run *run)
+{
+	char name[32];
+
+	if (run->request.is_primary && !run->marker.needs_copy &&
+	    run->marker.to.major == run->request.major &&
+	    physical_slots_create(run) != 0)
+		return -1;
+	(void)file_list_version_name(&run->marker.from, name);
+	return remove_cluster(run, name);
+}

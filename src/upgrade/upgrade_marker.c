@@ -1,0 +1,120 @@
+/*
+ * upgrade_marker.c - reads and writes the marker of a major upgrade.
+ *
+ * A marker that cannot be understood is an error, and never counts as absent.
+ */
+#include "upgrade/upgrade_marker.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "upgrade_fields.h"
+
+#define MARKER "markers/upgrade"
+
+#define TEXT(member)   UPGRADE_TEXT(struct upgrade_side, member)
+#define NUMBER(member) UPGRADE_NUMBER(struct upgrade_side, member)
+
+static const struct upgrade_field side_fields[] = { NUMBER(major),
+	NUMBER(catalog_version), NUMBER(system_identifier), NUMBER(checkpoint),
+	TEXT(data_dir), TEXT(bin_dir), TEXT(debian_dir), TEXT(conf_bin_dir),
+	TEXT(conf_config_file), TEXT(conf_log_file), { 0 } };
+
+static const struct upgrade_field marker_fields[] = {
+	UPGRADE_NUMBER(struct upgrade_marker, job_id),
+	UPGRADE_NUMBER(struct upgrade_marker, needs_copy), { 0 }
+};
+
+static const char *const phase_names[] = {
+#define X(name, text) text,
+	UPGRADE_PHASE_LIST(X)
+#undef X
+};
+
+static int
+parse(const json_t *object, struct upgrade_marker *marker, char *errmsg)
+{
+	for (unsigned i = 1; i < UPGRADE_PHASE_COUNT; i++)
+		if (strcmp(json_text(object, "phase"), phase_names[i]) == 0)
+			marker->phase = (uint8_t)i;
+	if (marker->phase == UPGRADING_NOT)
+		return fail(errmsg, "\"phase\" is missing or invalid");
+	if (upgrade_fields_read(marker_fields, object, marker, errmsg) != 0 ||
+	    upgrade_fields_read(side_fields, json_object_get(object, "from"),
+		&marker->from, errmsg) != 0)
+		return -1;
+	return upgrade_fields_read(side_fields, json_object_get(object, "to"),
+	    &marker->to, errmsg);
+}
+
+int
+upgrade_marker_read(const char *state_dir, struct upgrade_marker *marker,
+    char *errmsg)
+{
+	char path[CONF_PATH_MAX], why[ERRMSG_MAX], *text;
+	json_t *object;
+	int result;
+
+	memset(marker, 0, sizeof(*marker));
+	if (postgres_path(path, state_dir, MARKER, errmsg) != 0)
+		return -1;
+	result = postgres_file_read(path, &text, errmsg);
+	if (result != 0)
+		return result < 0 ? -1 : 0;
+	object = json_loads(text, 0, NULL);
+	if (parse(object, marker, why) != 0)
+		result = fail(errmsg, "file \"%s\" is damaged: %s", path, why);
+	json_decref(object);
+	free(text);
+	return result;
+}
+
+int
+upgrade_marker_write(const char *state_dir, const struct upgrade_marker *marker,
+    char *errmsg)
+{
+	json_t *object = upgrade_fields_write(marker_fields, marker);
+	char path[CONF_PATH_MAX], *text;
+	int result = -1;
+
+	json_object_set_new(object, "phase",
+	    json_string(phase_names[marker->phase]));
+	json_object_set_new(object, "from",
+	    upgrade_fields_write(side_fields, &marker->from));
+	json_object_set_new(object, "to",
+	    upgrade_fields_write(side_fields, &marker->to));
+	text = json_line(object);
+	if (postgres_path(path, state_dir, "markers", errmsg) == 0)
+		(void)mkdir(path, 0700);
+	if (text == NULL)
+		fail(errmsg, "out of memory");
+	else if (postgres_path(path, state_dir, MARKER, errmsg) == 0)
+		result = file_write_text(path, text, errmsg);
+	free(text);
+	return result;
+}
+
+int
+upgrade_marker_remove(const char *state_dir, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+
+	if (postgres_path(path, state_dir, MARKER, errmsg) != 0)
+		return -1;
+	return postgres_file_remove(path, errmsg);
+}
+
+void
+upgrade_side_apply(const struct upgrade_side *side, struct conf *conf)
+{
+	memcpy(conf->data_dir, side->data_dir, sizeof(conf->data_dir));
+	memcpy(conf->bin_dir, side->conf_bin_dir, sizeof(conf->bin_dir));
+	memcpy(conf->config_file, side->conf_config_file,
+	    sizeof(conf->config_file));
+	memcpy(conf->log_file, side->conf_log_file, sizeof(conf->log_file));
+}
