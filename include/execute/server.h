@@ -79,7 +79,7 @@ struct server {
 	 */
 	struct origin refused_from;
 	char guard_program[CONF_PATH_MAX], copy_program[CONF_PATH_MAX];
-	char archive_program[CONF_PATH_MAX];
+	char archive_program[CONF_PATH_MAX], upgrade_program[CONF_PATH_MAX];
 
 	struct postgres pg;
 	struct probe *probe;  /* NULL on a witness */
@@ -94,6 +94,8 @@ struct server {
 	struct reach_log reach; /* reachability of the other nodes */
 	/* error from creating the roles, or "" */
 	char role_error[ERRMSG_MAX];
+
+	bool trying_upgrade; /* a dry run or a rehearsal is running */
 
 	struct watched watched;
 	bool reading_control;

@@ -119,6 +119,8 @@ struct restored_work {
 
 /* ---- child processes ---- */
 
+struct upgrade_request;
+
 enum spawn_kind {
 	SPAWN_BASEBACKUP,
 	/* failover-copy, which sends only differences. */
@@ -126,7 +128,8 @@ enum spawn_kind {
 	SPAWN_BACKUP, /* clone_command */
 	SPAWN_VERIFY,
 	SPAWN_REWIND,
-	SPAWN_PUSH /* archive_command, for an overdue file */
+	SPAWN_UPGRADE, /* failover-upgrade */
+	SPAWN_PUSH     /* archive_command, for an overdue file */
 };
 
 /*
@@ -136,6 +139,8 @@ enum spawn_kind {
 struct spawn {
 	enum spawn_kind kind;
 	const struct postgres *pg;
+	/* the version whose programs make or verify a copy; 0 = those of pg */
+	unsigned major;
 	const char *copy_program;
 	uint32_t source_id;
 	/* Includes the source's host and port. */
@@ -150,6 +155,10 @@ struct spawn {
 	const char *archive_program; /* for SPAWN_PUSH */
 	const char *wal_name;
 	bool wal_is_aside;
+	/* The next three are for SPAWN_UPGRADE. */
+	const char *upgrade_program;
+	const struct upgrade_request *upgrade;
+	const struct conf *conf;
 	uint32_t timeout_ms; /* 0 for no timeout */
 	child_line_fn *line;
 	child_done_fn *done;

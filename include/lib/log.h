@@ -56,7 +56,8 @@
 	X("start", "agent start and upgrade")				\
 	X("stop", "agent shutdown")					\
 	X("store", "the state file")					\
-	X("sync", "the list of synchronous standbys")
+	X("sync", "the list of synchronous standbys")			\
+	X("upgrade", "this node's part in a major upgrade")
 
 enum log_level { LOG_LEVEL_ERROR, LOG_LEVEL_WARNING, LOG_LEVEL_INFO,
 	LOG_LEVEL_DEBUG };

@@ -55,6 +55,7 @@ enum task_kind {
 	TASK_KEEP_TAKEN,
 	TASK_GIVE_BACK,
 	TASK_READ_HANDOVER,
+	TASK_READ_UPGRADE, /* see work_upgrade.h */
 	/* Tasks for WAL archiving; see work_archive.h. */
 	TASK_FIND_UNARCHIVED,
 	TASK_GIVE_UP_WAL,

@@ -21,6 +21,7 @@ static struct {
 	uint64_t newest_generation;	/* of an acknowledged commit, */
 	uint64_t newest_acked;		/* its epoch */
 	uint32_t newest_node;
+	uint32_t newest_upgraded_in;	/* its database system */
 } seen;
 
 void
@@ -129,6 +130,29 @@ give_up_commits(void)
 		sim.commits[i].lost_allowed = true;
 }
 
+/*
+ * The kept node must hold every commit of the old version, and a rollback may
+ * lose only those of the new.
+ */
+static void
+check_version_changes(const struct state *now)
+{
+	const struct node *kept = node_of(now->upgrade.plan.keep_id);
+	uint32_t i;
+
+	for (i = 0; kept != NULL && i < sim.commit_count; i++) {
+		struct commit *c = &sim.commits[i];
+
+		if (wal_contains(kept->pgdisk.flushed, c->wal))
+			continue;
+		if (now->upgrade.went_back)
+			c->lost_allowed = true;
+		else if (c->acked_at != 0 && !c->lost_allowed)
+			sim_fail("upgrade", "n%u stays behind without commit %u",
+			    kept->index + 1, i + 1);
+	}
+}
+
 /* Only a node that was reverted may be said to have gone back. */
 static void
 check_no_false_alarm(const char *event)
@@ -161,9 +185,10 @@ check_truth(struct node *node)
 			sim_fail("epochs", "epoch %llu stands before %llu",
 			    (unsigned long long)now->reigns[i].epoch,
 			    (unsigned long long)now->reigns[i + 1].epoch);
-		/* An adoption opens no timeline. */
+		/* An adoption or a change of version opens no timeline. */
 		if (now->reigns[i].timeline == reign->timeline &&
-		    reign->record.cause != CAUSE_FOUNDED)
+		    reign->record.cause != CAUSE_FOUNDED &&
+		    reign->epoch != now->upgrade.epoch)
 			sim_fail("timelines", "timeline %u belongs to epoch "
 			    "%llu and %llu", reign->timeline,
 			    (unsigned long long)now->reigns[i].epoch,
@@ -177,8 +202,11 @@ check_truth(struct node *node)
 		    state_reign(before)->timeline, reign->timeline);
 	if (now->restore.epoch > before->restore.epoch)
 		give_up_commits();
+	if (now->upgrade.epoch > before->upgrade.epoch)
+		check_version_changes(now);
 	if (reign != NULL && now->promote_index > before->promote_index &&
-	    reign->record.cause != CAUSE_FOUNDED)
+	    reign->record.cause != CAUSE_FOUNDED &&
+	    reign->epoch != now->upgrade.epoch)
 		check_sealed_in_fact(before, now);
 	if (before->seal < now->seal)
 		sim.counts.seals++;
@@ -522,6 +550,9 @@ check_one_at_a_time(const struct node *node, const struct commit *c)
 		seen.newest_generation = c->generation;
 		seen.newest_acked = 0;
 	}
+	/* Two versions never both accept writes. */
+	if (node->pgdisk.upgraded_in != seen.newest_upgraded_in)
+		by_clock = true;
 	if (by_clock && !sim.clocks_lie && c->epoch < seen.newest_acked)
 		sim_fail("lease", "n%u acknowledges a commit in epoch %llu "
 		    "after n%u did in epoch %llu", node->id,
@@ -530,6 +561,7 @@ check_one_at_a_time(const struct node *node, const struct commit *c)
 	if (c->epoch > seen.newest_acked) {
 		seen.newest_acked = c->epoch;
 		seen.newest_node = node->id;
+		seen.newest_upgraded_in = node->pgdisk.upgraded_in;
 	}
 }
 
@@ -541,7 +573,8 @@ check_acknowledged(struct node *node, uint32_t number, bool waited)
 	c->acked_at = sim.now;
 	c->generation = node_generation(node);
 	/* Nobody was there to keep it for, if the survivor goes on already. */
-	c->lost_allowed = is_async() || c->generation < sim.generation;
+	c->lost_allowed = is_async() || c->generation < sim.generation ||
+	    (sim.truth->upgrade.went_back && c->epoch < sim.truth->upgrade.epoch);
 	check_not_over(node, "acknowledges");
 	check_site_acknowledged(node, c);
 	sim.counts.acks++;

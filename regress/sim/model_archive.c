@@ -285,7 +285,7 @@ model_archive_drain(const struct node *node)
 {
 	struct archive_host *host = &hosts[node->index];
 
-	if (!model_archive.on || state_restore_job(sim.truth) == NULL)
+	if (!model_archive.on || state_replacing_job(sim.truth) == NULL)
 		return;
 	do
 		run_archiver(node, host);

@@ -13,6 +13,7 @@
 #include "model.h"
 #include "model_archive.h"
 #include "model_restore.h"
+#include "model_upgrade.h"
 #include "site.h"
 
 #define NO_SOURCE    "connection to server failed"
@@ -226,6 +227,7 @@ take_from(struct pg_disk *disk, const struct pg_disk *source)
 {
 	disk->flushed = disk->min_recovery = source->flushed;
 	disk->timeline = source->timeline;
+	disk->upgraded_in = source->upgraded_in;
 	disk->min_recovery_timeline = wal_get(disk->flushed)->timeline;
 	disk->history_count = source->history_count;
 	memcpy(disk->histories, source->histories, sizeof(disk->histories));
@@ -329,6 +331,8 @@ model_spawn(struct node *node, const struct spawn *spawn, char *errmsg)
 
 	if (spawn->kind == SPAWN_PUSH)
 		return model_archive_spawn(node, spawn);
+	if (spawn->kind == SPAWN_UPGRADE)
+		return model_upgrade_spawn(node, spawn);
 	if (spawn->kind == SPAWN_BACKUP) {
 		(void)fail(errmsg, "the model has no backups");
 		return NULL;
@@ -346,7 +350,8 @@ model_stop(struct node *node, struct child *child, bool forget)
 {
 	struct model_child *own = (struct model_child *)child;
 
-	if (model_archive_stop(node, child))
+	if (model_archive_stop(node, child) ||
+	    model_upgrade_stop(node, child, forget))
 		return;
 	own->number = forget ? 0 : ++model_host(node)->numbers;
 	if (!forget)

@@ -11,6 +11,7 @@
 #include "../../src/execute/fence/server_tasks.h"
 #include "../../src/postgres/probe/probe_internal.h"
 #include "model_handover.h"
+#include "model_upgrade.h"
 
 #define AGAIN (25 * MS) /* how often a frozen server is polled */
 
@@ -294,7 +295,7 @@ read_control(const struct pg_disk *disk, struct postgres_control *control)
 	control->exists = disk->exists;
 	if (!disk->exists)
 		return;
-	control->system_identifier = sim.truth->system_identifier;
+	control->system_identifier = model_upgrade_identifier(disk);
 	control->checksums = true;
 	control->shut_down = disk->shut_down;
 	control->backup_label = disk->backup_label;
@@ -334,6 +335,10 @@ model_server_task(struct node *node, struct task *task)
 	case TASK_READ_CONTROL:
 		read_control(&node->pgdisk,
 		    &((struct control_work *)task)->control);
+		/* Only an upgrade asks where the last checkpoint begins. */
+		if (model_upgrade(node)->marker.phase == UPGRADING_PREPARED)
+			((struct control_work *)task)->control.checkpoint_lsn =
+			    (lsn_t){ wal_lsn(node->pgdisk.flushed) - 1 };
 		/* An agent that rewinds in place does not look for the end. */
 		if (node->hides_crash_end || node->rewinds_in_place)
 			((struct control_work *)task)->control.crash_end_lsn =

@@ -10,6 +10,7 @@
 #include "lib/fail.h"
 #include "model_archive.h"
 #include "model_handover.h"
+#include "model_upgrade.h"
 #include "snapshot.h"
 
 #define RESTORE_EVERY (50 * MS)
@@ -21,6 +22,7 @@ model_reset(void)
 {
 	memset(hosts, 0, sizeof(hosts));
 	model_archive_reset();
+	model_upgrade_reset();
 	snapshot_reset();
 }
 
@@ -228,6 +230,7 @@ start(struct node *node, struct start_work *work, char *errmsg)
 		return -1;
 	if (!disk->exists)
 		return fail(errmsg, "there is no data directory");
+	model_upgrade_check_start(node);
 	if (model_slips(20))
 		return fail(errmsg, "a file could not be written");
 	work->blamed = work->suspected && disk->damaged;
@@ -396,10 +399,16 @@ carry_out(struct node *node, struct task *task)
 	case TASK_KEEP_TAKEN:
 	case TASK_GIVE_BACK:
 		return model_handover_task(node, task);
+	case TASK_READ_UPGRADE:
+		*((struct upgrade_look *)work)->marker =
+		    model_upgrade(node)->marker;
+		return 0;
+	case TASK_LOCATE:
+		node->agent->server.pg.major = model_upgrade_major(node);
+		return 0;
 	case TASK_RESTORE_HBA:
 	case TASK_READ_NEEDS:
 	case TASK_MAKE_VERIFIER:
-	case TASK_LOCATE:
 		/* The results of these tasks are used only as text. */
 		return 0;
 	default:

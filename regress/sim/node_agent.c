@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "model.h"
+#include "model_upgrade.h"
 #include "net/password.h"
 
 /* ---- what is seen ---- */
@@ -208,7 +208,7 @@ consensus_start(struct node *node)
 	strcpy(node->agent->server.archive_program, "failoverd-archive");
 	snprintf(agent->server.pg.data_dir, sizeof(agent->server.pg.data_dir),
 	    "data");
-	agent->server.pg.major = 15;
+	agent->server.pg.major = model_upgrade_major(node);
 	agent->local.password_mark = secrets_mark(MODEL_PASSWORD);
 	if (agent_open(agent, errmsg) != 0) {
 		sim_fail("store", "%s cannot read what it stored: %.200s",

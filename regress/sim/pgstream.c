@@ -257,6 +257,7 @@ take_connection(struct node *node, const struct net_message *m)
 	uint32_t from = (uint32_t)m->b;
 
 	if ((node->pg.run != PG_OPEN && node->pg.run != PG_RECOVERY) ||
+	    node->pgdisk.upgraded_in != standby->pgdisk.upgraded_in ||
 	    node->pg.refuses_members || !may_follow(node, from, (uint32_t)m->d)) {
 		net_send(node, standby, NET_REFUSE, NULL, 0, m->a, 0, 0, 0);
 		return;

@@ -127,6 +127,14 @@
 	/* scenario_restore.c */					\
 	X(restore_accepted) X(restore_interrupted)			\
 	X(restore_archive_away) X(restore_outlives_failover)		\
+	/* scenario_upgrade.c */					\
+	X(upgrade_succeeds) X(upgrade_interrupted) X(upgrade_work_fails) \
+	X(upgrade_standby_lags) X(upgrade_kept_lags)			\
+	X(upgrade_entry_too_late) X(upgrade_ready_nodes_die)		\
+	X(upgrade_only_kept_is_left)					\
+	X(upgrade_node_away) X(upgrade_archive_away)			\
+	X(upgrade_under_faults)						\
+	X(rollback_beside_primary) X(rollback_interrupted)		\
 	/* scenario_watch.c */						\
 	X(watch_agents_die) X(watch_their_failover)			\
 	X(take_beside_manager) X(take_without_majority)			\

@@ -14,6 +14,7 @@
  *	  store_model.c, peers_model.c   disk and connections
  *	  model_*.c                      tasks, statements, looks, copies
  *	  model_archive.c                WAL files, the archiver, the archive
+ *	  model_upgrade.c                failover-upgrade
  *	  guard.c                        the guard's process
  *	member.c       the worker that brings up a host; the operator
  *	wal.c          the tree of all WAL ever written
@@ -260,6 +261,7 @@ struct pg_disk {		/* survives everything but a clone */
 	bool slip;		/* in its configuration: no change is taken */
 	bool full;		/* no room for another file of WAL */
 	bool damaged;		/* PostgreSQL ends at every start */
+	uint32_t upgraded_in;	/* the job whose pg_upgrade made it; 0 = none */
 };
 
 enum pg_run { PG_OFF, PG_BOOTING, PG_RECOVERY, PG_OPEN, PG_CLOSING };

@@ -20,14 +20,14 @@ my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 my @layers = qw(core core/raft core/state core/health core/decide core/node
     core/sites core/outage lib host takeover guard net consensus
     postgres postgres/data postgres/config postgres/probe takeover/server
-    configuration execute/fence execute/tasks execute execute/archive
+    configuration upgrade execute/fence execute/tasks execute execute/archive
     execute/start execute/primary execute/standby execute/rejoin
-    execute/handover execute/dispatch configuration/agent backup/pgbackrest
+    execute/handover execute/upgrade execute/dispatch configuration/agent backup/pgbackrest
     membership backup/agent check outage status web control agent);
 # These files call the parts of execute, which call the rest of src/execute.
 my $dispatch = qr{^src/execute/execute(?:_duty)?\.[ch]$};
 # Programs of their own: they may use every layer, and nothing may use them.
-my @programs = qw(provision cli copy archive backup/program ip);
+my @programs = qw(provision cli copy archive backup/program ip upgrade/program);
 
 # The first release had two structs of each of these names, and its names stay.
 my %first_release = map { $_ => 1 }

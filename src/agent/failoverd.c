@@ -392,6 +392,9 @@ main(int argc, char **argv)
 	    sizeof(services.membership.provision_program));
 	find_program(FAILOVERD_PKGLIBDIR, "failover-copy",
 	    agent->server.copy_program, sizeof(agent->server.copy_program));
+	find_program(FAILOVERD_PKGLIBDIR, "failover-upgrade",
+	    agent->server.upgrade_program,
+	    sizeof(agent->server.upgrade_program));
 	find_program(FAILOVERD_PKGLIBDIR, "failover-backup",
 	    services.backup_program, sizeof(services.backup_program));
 	(void)cgroup_enter();

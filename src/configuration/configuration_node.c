@@ -22,6 +22,19 @@
 #include "takeover/patroni.h"
 #include "trial_start.h"
 
+/* A setting that a major upgrade has commented out still counts as present. */
+static const char *
+without_mark(const char *line)
+{
+	const char *end = strstr(line, ": ");
+
+	return end != NULL &&
+		strncmp(line, POSTGRES_UNKNOWN_MARK,
+		    strlen(POSTGRES_UNKNOWN_MARK)) == 0 ?
+	    end + strlen(": ") :
+	    line;
+}
+
 /* Returns the settings in one file of the data directory, as {name: value}. */
 static json_t *
 values_in(const struct postgres *pg, const char *file)
@@ -35,8 +48,8 @@ values_in(const struct postgres *pg, const char *file)
 	if (postgres_path(path, pg->data_dir, file, errmsg) == 0)
 		(void)postgres_file_read(path, &text, errmsg);
 	for (rest = text; (line = strsep(&rest, "\n")) != NULL;)
-		if (postgres_parse_setting(line, name, sizeof(name), value,
-			sizeof(value)) &&
+		if (postgres_parse_setting(without_mark(line), name,
+			sizeof(name), value, sizeof(value)) &&
 		    configuration_check_syntax(typed_word(name, name,
 						   sizeof(name)),
 			value, errmsg) == 0)

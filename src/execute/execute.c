@@ -19,6 +19,7 @@
 #include "rejoin/execute_rejoin.h"
 #include "standby/execute_standby.h"
 #include "start/execute_start.h"
+#include "upgrade/execute_upgrade.h"
 
 #define BUSY_SAID_MS	2000	/* a step that takes longer is named in status */
 
@@ -131,7 +132,8 @@ do_wait(struct execute *ex, const char *why)
 	const char *rejection = rejection_at_start(ex);
 
 	/* Nobody else can be promoted, so every moment counts. */
-	if (ex->order.restore != 0 && guarded_is_running(ex->server))
+	if ((ex->order.restore != 0 || ex->order.new_version) &&
+	    guarded_is_running(ex->server))
 		execute_look_often(ex);
 	if (rejection != NULL)
 		execute_result(ex, ORDER_RUNNING, "%s; it rejects the agent's "
@@ -387,6 +389,12 @@ execute_turn(struct execute *ex)
 		raftio_promise(ex->local->raftio, order.seal_epoch);
 	if (handover_turn(ex))
 		return;
+	if (upgrade_turn(ex)) {
+		/* The primary's last WAL is archived while pg_upgrade runs. */
+		if (order.kind == ORDER_STOP)
+			archiver_turn(ex);
+		return;
+	}
 	stray_turn(ex);
 	rewind_watch(ex);
 	archiver_turn(ex);
@@ -432,6 +440,7 @@ new_parts(struct execute *ex)
 	    (ex->standby = standby_part_new()) != NULL &&
 	    (ex->rejoin = rejoin_part_new()) != NULL &&
 	    (ex->handover = handover_part_new()) != NULL &&
+	    (ex->upgrade = upgrade_part_new()) != NULL &&
 	    (ex->dispatcher = calloc(1, sizeof(*ex->dispatcher))) != NULL;
 }
 
@@ -444,6 +453,7 @@ free_with_parts(struct execute *ex)
 	free(ex->standby);
 	free(ex->rejoin);
 	free(ex->handover);
+	free(ex->upgrade);
 	free(ex->dispatcher);
 	free(ex);
 }
@@ -480,6 +490,7 @@ execute_free(struct execute *ex)
 		return;
 	clone_forget(ex);
 	archiver_end(ex);
+	upgrade_end(ex);
 	ex->local->world->drop_alarm(ex->local->world, &ex->again);
 	free_with_parts(ex);
 }
@@ -494,6 +505,7 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	archive_fill_report(ex, report);
 	start_fill_report(ex, report);
 	handover_fill_report(ex, report);
+	upgrade_fill_report(ex, report);
 	if (report->replay_paused && pause_needs_restart(ex))
 		report->replay_paused = REPLAY_NEEDS_RESTART;
 	if ((ex->order.kind == ORDER_CLONE && ex->result == ORDER_RUNNING) ||

@@ -72,9 +72,13 @@ gather_primary(const struct execute *ex, struct duty_facts *f)
 	f->list_confirmed = in_force->sync.confirmed == ex->order.sync_version;
 	f->addresses_changed = in_force->hba_hash != start_hba_hash(ex);
 	primary_gather_roles(ex, f);
-	/* A restored database may be older than the cluster's password. */
+	/*
+	 * A restored database may be older than the cluster's password.  A major
+	 * upgrade revokes privileges, even if it is abandoned later.
+	 */
 	f->password_agreed = local->state.secrets[SECRET_PASSWORD].mark != 0 ||
-	    local->state.restore.epoch != 0;
+	    local->state.restore.epoch != 0 ||
+	    local->state.upgrade.plan.major != 0;
 	f->promoted = ex->server->promote.opened_epoch == ex->order.epoch;
 	f->committed = reign != NULL && reign->record.commit_ms != MS_UNKNOWN;
 	f->checkpointed = execute_is_checkpointed(ex);

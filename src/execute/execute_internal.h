@@ -12,6 +12,7 @@
  *	standby/	seal and promotion
  *	rejoin/		rewind and clone
  *	handover/	a PostgreSQL that failoverd does not manage
+ *	upgrade/	a major upgrade
  *	execute.c	chooses the next step, together with execute_duty.c
  *
  * From archive/ to handover/, each folder has its interface in execute_NAME.h
@@ -96,6 +97,8 @@ struct execute {
 	struct report_site late;
 	/* false forces a reread of the markers */
 	bool markers_known;
+	/* a major upgrade keeps the order from being carried out */
+	bool upgrade_holds;
 
 	struct archive_part *archive;
 	struct start_part *start;
@@ -103,6 +106,7 @@ struct execute {
 	struct standby_part *standby;
 	struct rejoin_part *rejoin;
 	struct handover_part *handover;
+	struct upgrade_part *upgrade;
 	struct dispatcher *dispatcher;
 };
 

@@ -130,8 +130,8 @@ address_judge(const struct state *state, const char *node, const char *address,
 
 	if (member == NULL || conf_split_address(address, "7432", host,
 	    sizeof(host), port, sizeof(port), errmsg) != 0 ||
-	    member->has_data != (pg_address[0] != '\0') ||
-	    (member->has_data && conf_split_address(pg_address, "5432", host,
+	    member_has_postgresql(member) != (pg_address[0] != '\0') ||
+	    (pg_address[0] != '\0' && conf_split_address(pg_address, "5432", host,
 	    sizeof(host), port, sizeof(port), errmsg) != 0)) {
 		snprintf(errmsg, ERRMSG_MAX, "could not change the address: "
 		    "the member is unknown or its new address is invalid");

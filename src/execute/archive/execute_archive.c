@@ -145,9 +145,9 @@ is_to_stop(const struct execute *ex)
 
 	if (job == NULL)
 		job = state_running_job(state, JOB_RESTART);
-	/* Before a restore that is just what it is to do. */
+	/* Before a restore or an upgrade that is just what it is to do. */
 	return archived_is_kept(state) && job != NULL &&
-	    job != state_restore_job(state) &&
+	    job != state_replacing_job(state) &&
 	    (ex->order.kind == ORDER_PRIMARY || ex->order.kind == ORDER_STOP) &&
 	    job->epoch == ex->order.epoch && job->step >= JOB_STEP_PREPARE &&
 	    job->step <= JOB_STEP_STOP;
@@ -164,11 +164,23 @@ archive_line(const struct execute *ex, const char **line)
 	return wanted[0] != '\0';
 }
 
+/*
+ * An upgraded standby begins on timeline 1 again.  Until it has left that, it
+ * would fail on the previous version's history files in the archive.
+ */
+static bool
+is_on_first_timeline(const struct execute *ex)
+{
+	return ex->local->state.upgrade.epoch != 0 &&
+	    (ex->server->guarded ? ex->server->looked.timeline :
+	    ex->server->control.timeline) <= 1;
+}
+
 static const char *
 restore_line(const struct execute *ex, uint32_t upstream_id)
 {
 	return upstream_id != 0 && ex->order.kind == ORDER_FOLLOW &&
-	    ex->archive->run.feeds ?
+	    ex->archive->run.feeds && !is_on_first_timeline(ex) ?
 	    ex->local->state.settings.restore_command : "";
 }
 

@@ -34,6 +34,12 @@ primary_forget(struct execute *ex)
 }
 
 void
+primary_renew_roles(struct execute *ex)
+{
+	ex->primary->roles.made = false;
+}
+
+void
 primary_gather_roles(const struct execute *ex, struct duty_facts *f)
 {
 	const struct roles_run *roles = &ex->primary->roles;

@@ -21,6 +21,8 @@ void primary_forget(struct execute *ex);
  */
 void primary_gather_roles(const struct execute *ex, struct duty_facts *f);
 void primary_make_roles(struct execute *ex);
+/* Has the roles and their privileges set up again at the next turn. */
+void primary_renew_roles(struct execute *ex);
 /* Completes the order once the logical slots have been synchronized. */
 void primary_await_copies(struct execute *ex);
 

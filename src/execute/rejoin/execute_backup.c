@@ -27,9 +27,9 @@ backup_is_wanted(const struct execute *ex)
 	if (ex->order.kind == ORDER_CLONE)
 		return strcmp(ex->rejoin->clone.options.source,
 		    COMMAND_SOURCE) == 0;
-	/* The last backup is of the database that a restore has given up. */
+	/* The last backup is of the database that has been replaced. */
 	return state->settings.clone_command[0] != '\0' &&
-	    state_reign(state)->record.cause != CAUSE_RESTORE &&
+	    !cause_replaces_database(state_reign(state)->record.cause) &&
 	    ex->rejoin->clone.attempt == 0 && self != NULL &&
 	    self->reclone_tries <= 1;
 }

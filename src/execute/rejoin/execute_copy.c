@@ -38,6 +38,8 @@ clone_spawn(struct execute *ex, struct spawn *spawn, char *errmsg)
 
 	ex->server->pg.tls = ex->local->state.settings.tls;
 	spawn->pg = &ex->server->pg;
+	if (ex->local->conf.bin_dir[0] == '\0')
+		spawn->major = ex->local->state.pg_major;
 	spawn->copy_program = ex->server->copy_program;
 	spawn->arg = ex;
 	clone->error[0] = '\0';

@@ -1,8 +1,8 @@
 /*
  * work_child.c - starts child processes on a real host.
  *
- * They copy, verify or rewind a data directory, or archive one of its WAL
- * files.
+ * They copy, verify, rewind or upgrade a data directory, or archive one of its
+ * WAL files.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,8 +10,10 @@
 #include <unistd.h>
 
 #include "core/archive_command.h"
+#include "host/layout.h"
 #include "lib/fail.h"
 #include "postgres/tablespaces.h"
+#include "upgrade/upgrade_request.h"
 #include "work_host_files.h"
 #include "work_internal.h"
 
@@ -35,14 +37,25 @@ fill_copy(const struct spawn *spawn, struct postgres_child *child, char *errmsg)
 	return spawn->staged ? postgres_stage_copy(child, errmsg) : 0;
 }
 
+/*
+ * A node with an empty data directory has found the newest programs on its host,
+ * which may be unable to read a backup of the cluster's version.  The child may
+ * point into pg.
+ */
 static int
-fill_child(const struct spawn *spawn, struct postgres_child *child,
-    char *errmsg)
+fill_child(struct spawn spawn, struct postgres *pg,
+    struct postgres_child *child, char *errmsg)
 {
-	if (spawn->kind == SPAWN_VERIFY)
-		return postgres_verify_child(spawn->pg, spawn->every_byte,
-		    child, errmsg);
-	return fill_copy(spawn, child, errmsg);
+	char bin_dir[CONF_PATH_MAX];
+
+	*pg = *spawn.pg;
+	spawn.pg = pg;
+	if (spawn.major != 0 && layout_find_programs("", spawn.major, bin_dir))
+		memcpy(pg->bin_dir, bin_dir, sizeof(pg->bin_dir));
+	if (spawn.kind == SPAWN_VERIFY)
+		return postgres_verify_child(pg, spawn.every_byte, child,
+		    errmsg);
+	return fill_copy(&spawn, child, errmsg);
 }
 
 /* Inserts "-k FILE" after "failover-copy -D DIRECTORY". */
@@ -110,12 +123,16 @@ work_spawn(uv_loop_t *loop, const struct spawn *spawn, char *errmsg)
 		.done = spawn->done,
 		.arg = spawn->arg };
 	struct postgres_child program = { 0 };
+	struct postgres pg;
 
 	if (spawn->kind == SPAWN_BACKUP)
 		return start_backup(loop, spawn, spec, errmsg);
+	if (spawn->kind == SPAWN_UPGRADE)
+		return upgrade_request_start(loop, spawn->upgrade_program,
+		    spawn->upgrade, spawn->conf, spec, errmsg);
 	if (spawn->kind == SPAWN_PUSH)
 		return start_push(loop, spawn, spec, errmsg);
-	if (fill_child(spawn, &program, errmsg) != 0 ||
+	if (fill_child(*spawn, &pg, &program, errmsg) != 0 ||
 	    (spawn->staged &&
 		add_data_rule(spawn->pg, &program.args, errmsg) != 0))
 		return NULL;

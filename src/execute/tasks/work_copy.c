@@ -148,7 +148,13 @@ remove_old(const struct postgres *pg, char *errmsg)
 static int
 clear_away(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 {
-	if (!clone->aside || !postgres_may_set_aside(pg, ASIDE, errmsg) ||
+	char disabled[CONF_PATH_MAX + 32];
+
+	/* A major upgrade has left the tables there for the copy to reuse. */
+	snprintf(disabled, sizeof(disabled), "%s/global/pg_control.old",
+	    pg->data_dir);
+	if (!clone->aside || access(disabled, F_OK) == 0 ||
+	    !postgres_may_set_aside(pg, ASIDE, errmsg) ||
 	    host_files_note(pg, ASIDE, errmsg) != 0 ||
 	    postgres_set_aside(pg, ASIDE, errmsg) != 0) {
 		if (errmsg[0] != '\0')

@@ -8,6 +8,7 @@
 
 #include "execute/work.h"
 #include "execute/work_handover.h"
+#include "execute/work_upgrade.h"
 #include "lib/fail.h"
 #include "net/password.h"
 #include "work_marker.h"
@@ -121,6 +122,8 @@ work_look(struct task *task)
 		return read_gate(look->pg, found, task->errmsg);
 	case TASK_READ_HANDOVER:
 		return read_handover(look->pg, found, task->errmsg);
+	case TASK_READ_UPGRADE:
+		return work_read_upgrade(look->pg, found, task->errmsg);
 	case TASK_READ_PASSWORD:
 	case TASK_READ_CLONE_ARGS:
 		return read_text(found, task->errmsg);
