@@ -139,6 +139,7 @@ enum backup_verb {
 	X(JSON, spec, "spec", IF_SET)                                          \
 	X(JSON, repositories, "repositories", IF_SET)                          \
 	X(OPTIONAL_FLAG, no_data_node, "no_data_node", IF_SET)                 \
+	X(FLAG, new_version, "new_version", IF_SET)                            \
 	X(FLAG, needs_server, "server", IF_SET)                                \
 	X(TEXT, shared_file, "witness", IF_SET)                                \
 	X(FLAG, reads_repository, "read", ONLY(PROBE))                         \
@@ -313,6 +314,7 @@ enum backup_verb {
 	X(NUMBER, number, "number", IF_SET)                                    \
 	X(NUMBER, major, "major", IF_SET)                                      \
 	X(NUMBER, system_identifier, "system_identifier", IF_SET)              \
+	X(NUMBER, database, "database", IF_SET)                                \
 	X(NUMBER, archive_end, "archive_end", IF_SET)
 /* clang-format on */
 

@@ -344,12 +344,28 @@ is_due(const struct backups *backups)
 		!local_is_behind(backups->local));
 }
 
+static void
+follow_paths(struct backups *backups)
+{
+	const struct conf *conf = &backups->local->conf;
+
+	if (backups->writing ||
+	    (strcmp(backups->data_dir, conf->data_dir) == 0 &&
+		strcmp(backups->bin_dir, conf->bin_dir) == 0))
+		return;
+	memcpy(backups->data_dir, conf->data_dir, sizeof(backups->data_dir));
+	memcpy(backups->bin_dir, conf->bin_dir, sizeof(backups->bin_dir));
+	memset(backups->written, 0, sizeof(backups->written));
+	backups->prepared = false;
+}
+
 bool
 backups_files_follow(struct backups *backups)
 {
 	struct files_update *u;
 	int error;
 
+	follow_paths(backups);
 	if (backups->writing || !is_due(backups) ||
 	    (u = calloc(1, sizeof(*u))) == NULL)
 		return !backups->writing;

@@ -58,7 +58,9 @@ struct backups {
 	uint64_t applied;	/* log entry that the files reflect */
 	monotime_t files_again; /* next attempt to write the files */
 	bool prepared;		/* the directory exists */
-	bool writing;		/* a worker is writing the files */
+	/* The files name these two paths, which a major upgrade changes. */
+	char data_dir[CONF_PATH_MAX], bin_dir[CONF_PATH_MAX];
+	bool writing; /* a worker is writing the files */
 	/* error of the last attempt to write the files, or "" */
 	char files_error[ERRMSG_MAX];
 	char *cluster; /* text of cluster.json */

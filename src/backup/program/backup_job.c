@@ -12,10 +12,12 @@
 #define MB (INT64_C(1024) * 1024)
 
 static json_t *
-ask_server(struct pgbackrest *repo, const char *node, enum backup_verb verb)
+ask_server(struct catalog *catalog, const char *node, enum backup_verb verb)
 {
+	struct pgbackrest *repo = &catalog->repo;
 	const struct backup_request request = { .verb = verb,
 		.needs_server = true,
+		.new_version = catalog_is_of_other_version(catalog),
 		.repositories = json_pack("[O]", repo->given) };
 	json_t *facts = verbs_ask(repo->run, node, &request);
 
@@ -64,12 +66,12 @@ verb_backup(struct backup_run *run)
 	last = catalog.count > 0 ? &catalog.backups[catalog.count - 1] : NULL;
 	how.delta = last != NULL &&
 	    (last->damaged || strcmp(last->node, source) != 0);
-	how.primary = servers[0] = ask_server(repo, primary, VERB_PREPARE);
+	how.primary = servers[0] = ask_server(&catalog, primary, VERB_PREPARE);
 	if (how.primary == NULL)
 		return NULL;
 	if (strcmp(source, primary) != 0 &&
-	    (how.standby = servers[1] = ask_server(repo, source, VERB_FACTS)) ==
-		NULL)
+	    (how.standby = servers[1] = ask_server(&catalog, source,
+		 VERB_FACTS)) == NULL)
 		return NULL;
 	if (pgbackrest_backup(repo, &how) != 0 || catalog_read(&catalog) != 0)
 		return NULL;

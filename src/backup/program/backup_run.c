@@ -40,12 +40,8 @@ clean_environment(void)
 	}
 }
 
-/*
- * Disables any session timeouts that the user has configured, because a backup
- * holds a long, idle session.
- */
-static void
-disable_timeouts(unsigned major)
+void
+run_disable_timeouts(unsigned major)
 {
 	char options[256];
 
@@ -83,7 +79,7 @@ run_init(struct backup_run *run, const char *dir)
 	    conf_read(&run->conf, path, run->errmsg) != 0 ||
 	    read_cluster(run) != 0)
 		return -1;
-	disable_timeouts((unsigned)json_number_of(run->cluster, "major"));
+	run_disable_timeouts((unsigned)json_number_of(run->cluster, "major"));
 	return 0;
 }
 

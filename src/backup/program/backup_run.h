@@ -53,6 +53,11 @@ struct backup_run {
 int run_init(struct backup_run *run, const char *dir);
 /* Removes the scratch directory. */
 void run_end(struct backup_run *run);
+/*
+ * Disables any session timeouts that the user has configured, because a backup
+ * holds a long, idle session.  major is the version of the server.
+ */
+void run_disable_timeouts(unsigned major);
 /* Sends a line of progress to the caller. */
 void run_progress(struct backup_run *run, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

@@ -84,17 +84,27 @@ read_backup(const json_t *one, uint32_t segment_bytes, struct backup *backup)
 	return true;
 }
 
-/*
- * Reads the backups of the stanza's newest database only; each stanza-upgrade
- * adds a database.
- */
+/* Returns the database that repo.database asks for, or NULL. */
+static const json_t *
+choose_database(struct catalog *catalog, const json_t *list)
+{
+	const json_t *db = NULL;
+
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		catalog->previous_database = json_number_of(db, "id");
+		db = json_array_get(list, i);
+		catalog->database = json_number_of(db, "id");
+		if (catalog->database == catalog->repo.database)
+			return db;
+	}
+	return catalog->repo.database == 0 ? db : NULL;
+}
+
 static int
 read_stanza(struct catalog *catalog, const json_t *stanza)
 {
-	const json_t *list = below(stanza, "db"),
-		     *backups = below(stanza, "backup");
-	const json_t *db = json_array_get(list, json_array_size(list) - 1),
-		     *one;
+	const json_t *db = choose_database(catalog, below(stanza, "db"));
+	const json_t *backups = below(stanza, "backup"), *one;
 	struct backup_run *run = catalog->repo.run;
 	size_t i;
 
@@ -213,4 +223,22 @@ catalog_open(struct backup_run *run, size_t number, struct catalog *catalog)
 		"emptied, run \"failoverctl backup setup\" again.",
 		"%s has no stanza \"%s\"", catalog->repo.spec.place,
 		catalog->repo.spec.stanza);
+}
+
+int
+catalog_read_previous(struct catalog *catalog)
+{
+	if (catalog->previous_database == 0)
+		return 0;
+	catalog->repo.database = catalog->previous_database;
+	return catalog_read(catalog) == 0 ? catalog->exists : -1;
+}
+
+bool
+catalog_is_of_other_version(const struct catalog *catalog)
+{
+	const json_int_t major = json_number_of(catalog->repo.run->cluster,
+	    "major");
+
+	return catalog->exists && major != 0 && major != catalog->major;
 }

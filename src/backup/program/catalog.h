@@ -34,6 +34,8 @@ struct catalog {
 	char directory[32]; /* archive directory, such as "15-1" */
 	uint64_t system_identifier;
 	unsigned major;
+	/* the IDs of this database and of the one before it, which may be 0 */
+	json_int_t database, previous_database;
 	size_t count;
 	struct backup *backups; /* oldest first */
 	/* archived WAL and history files */
@@ -77,6 +79,16 @@ int catalog_read(struct catalog *catalog);
  */
 int catalog_open(struct backup_run *run, size_t number,
     struct catalog *catalog);
+/*
+ * Reads the catalog of the database from before the last change of version.
+ * Returns 1, 0 if there is none, or -1.
+ */
+int catalog_read_previous(struct catalog *catalog);
+/*
+ * Returns true if the catalog is of another version than the cluster runs.
+ * pgBackRest fetches such WAL only for a data directory of that version.
+ */
+bool catalog_is_of_other_version(const struct catalog *catalog);
 
 /* ---- timeline_branch.c ---- */
 /*

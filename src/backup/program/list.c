@@ -138,6 +138,30 @@ find_windows(struct catalog *catalog, json_t *backups, json_t *windows)
 	return more;
 }
 
+/* Adds the backups and windows of the catalog's database and of earlier ones. */
+static int
+add_databases(struct catalog *catalog, struct repository_contents *contents)
+{
+	int more = 1;
+
+	for (; more == 1; more = catalog_read_previous(catalog)) {
+		json_t *backups = backups_json(catalog), *backup;
+		size_t i;
+
+		if (find_windows(catalog, backups, contents->windows) != 0) {
+			json_decref(backups);
+			return -1;
+		}
+		json_array_foreach(backups, i, backup) {
+			json_object_set_new(backup, "major",
+			    json_integer(catalog->major));
+			json_array_insert(contents->backups, i, backup);
+		}
+		json_decref(backups);
+	}
+	return more;
+}
+
 static json_t *
 repository_json(struct backup_run *run, size_t number)
 {
@@ -147,12 +171,11 @@ repository_json(struct backup_run *run, size_t number)
 
 	run->warnings[0] = '\0';
 	if (catalog_open(run, number, &catalog) == 0) {
-		contents.backups = backups_json(&catalog);
+		contents.backups = json_array();
 		contents.windows = json_array();
 		contents.warnings = warnings_json(run);
 		contents.estimated = !branch_can_measure(run);
-		if (find_windows(&catalog, contents.backups,
-			contents.windows) == 0)
+		if (add_databases(&catalog, &contents) == 0)
 			one = repository_contents_json(&contents);
 		json_decref(contents.backups);
 		json_decref(contents.windows);

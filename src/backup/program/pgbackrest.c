@@ -107,6 +107,8 @@ int
 pgbackrest_open(struct backup_run *run, size_t number, struct pgbackrest *repo)
 {
 	repo->run = run;
+	repo->database = 0;
+	repo->data_dir = NULL;
 	repo->given = json_array_get(run->request.repositories, number);
 	if (repo->given == NULL)
 		return fail(run->errmsg,
@@ -136,18 +138,6 @@ pgbackrest_version(struct backup_run *run, char version[VERSION_SIZE])
 		"Install the pgbackrest package on every data node, and on any "
 		"member that stores backups.",
 		"could not run " PGBACKREST " on %s", run->conf.node);
-}
-
-const char *
-pgbackrest_required_version(const char *version, unsigned major)
-{
-	static const char *const first[] = { "2.41", "2.46", "2.53.1", "2.55",
-		"2.59.1" };
-	const size_t since = major > 15 ? major - 15 : 0;
-	const size_t last = sizeof(first) / sizeof(first[0]) - 1;
-	const char *needed = first[since < last ? since : last];
-
-	return strverscmp(version, needed) >= 0 ? NULL : needed;
 }
 
 /* ---- reading the repository ---- */
@@ -287,6 +277,16 @@ pgbackrest_create(struct pgbackrest *repo)
 }
 
 int
+pgbackrest_upgrade(struct pgbackrest *repo)
+{
+	struct command_line words;
+
+	begin(&words, repo, "stanza-upgrade");
+	add(&words, "--no-online");
+	return finish(repo, &words);
+}
+
+int
 pgbackrest_push(struct pgbackrest *repo, const char *path)
 {
 	struct command_line words;
@@ -303,6 +303,8 @@ pgbackrest_get(struct pgbackrest *repo, const char *name, const char *path)
 	int status;
 
 	begin(&words, repo, "archive-get");
+	if (repo->data_dir != NULL)
+		add(&words, "--pg1-path=%s", repo->data_dir);
 	add(&words, "%s", name);
 	add(&words, "%s", path);
 	status = program_run(repo->run, words.argv, NULL);

@@ -18,6 +18,13 @@ struct pgbackrest {
 	/* the repository's entry in the request */
 	const json_t *given;
 	char config[PATH_SIZE]; /* "--config=FILE" */
+	/*
+	 * The ID of the stanza's database that is read; 0 = the newest.  Each
+	 * change of the major version adds a database.
+	 */
+	json_int_t database;
+	/* WAL is fetched for this data directory; NULL = the node's own. */
+	const char *data_dir;
 };
 
 /* Opens the request's repository with the given index. */
@@ -28,11 +35,6 @@ int pgbackrest_configure(struct pgbackrest *repo);
 
 /* Gets the version of pgBackRest on this host, such as "2.45". */
 int pgbackrest_version(struct backup_run *run, char version[VERSION_SIZE]);
-/*
- * Returns NULL if this pgBackRest version supports the PostgreSQL major
- * version, or else the first version that does.
- */
-const char *pgbackrest_required_version(const char *version, unsigned major);
 /*
  * Checks that the installed pgBackRest accepts the repository's options,
  * without contacting the repository or PostgreSQL.  Returns -1 and sets errmsg
@@ -53,6 +55,8 @@ char *pgbackrest_read(struct pgbackrest *repo, const char *directory,
 json_t *pgbackrest_corrupt_files(struct pgbackrest *repo, const char *label);
 
 int pgbackrest_create(struct pgbackrest *repo);
+/* Adds the node's database to the stanza, after a change of the major version. */
+int pgbackrest_upgrade(struct pgbackrest *repo);
 int pgbackrest_push(struct pgbackrest *repo, const char *path);
 /* Fetches a WAL file.  Returns 1 if the archive does not have the file. */
 int pgbackrest_get(struct pgbackrest *repo, const char *name, const char *path);

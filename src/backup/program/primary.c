@@ -80,6 +80,7 @@ verb_prepare(struct backup_run *run)
 	if (ask_timeline(run, "CHECKPOINT", &timeline) != 0 ||
 	    saved_write(run) != 0 || copy_settings_save(run) != 0 ||
 	    pgbackrest_open(run, 0, &repo) != 0 ||
+	    (run->request.new_version && pgbackrest_upgrade(&repo) != 0) ||
 	    push_history(&repo, timeline) != 0)
 		return NULL;
 	return verb_facts(run);

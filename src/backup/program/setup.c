@@ -16,6 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/pgbackrest_version.h"
 #include "catalog.h"
 #include "core/mutant.h"
 #include "core/typed.h"

@@ -116,6 +116,53 @@ take_at_once(struct request *r)
 }
 
 static void
+previous_noted(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (!effect)
+		request_not_agreed(r, why);
+	else if (!request_starts_over(r))
+		control_restore(r);
+}
+
+/*
+ * Accepting a copy from before a major upgrade changes the version too, which the
+ * state must know first.  Returns true if the request is refused or has to wait.
+ */
+static bool
+awaits_other_version(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	json_t *plan = json_loads(state->restore.plan, 0, NULL);
+	const uint64_t system =
+	    (uint64_t)restore_plan_read(plan).system_identifier;
+	struct command command;
+
+	json_decref(plan);
+	if (system == 0 || system == state->system_identifier ||
+	    state->upgrade.restored_timeline == state->restore.timeline)
+		return false;
+	if (system != state->upgrade.previous.system_identifier) {
+		request_result(r, EXIT_REFUSED,
+		    "the copy is not of the version that the cluster ran last "
+		    "before this one, so it cannot be accepted",
+		    "Extract what you need with pg_dump, and run failoverctl "
+		    "restore --cancel.",
+		    NULL);
+		return true;
+	}
+	request_new_command(&command, CMD_UPGRADE);
+	command.based_on = state->version;
+	command.u.upgrade.change = UPGRADE_RESTORED;
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, previous_noted, r);
+	return true;
+}
+
+static void
 accept_copy(struct request *r)
 {
 	const struct state *state = &r->local->state;
@@ -131,6 +178,8 @@ accept_copy(struct request *r)
 		request_result(r, EXIT_REFUSED, text, NULL, NULL);
 		return;
 	}
+	if (awaits_other_version(r))
+		return;
 	if (request_flag_arg(r, "accept_data_loss") ||
 	    !primary_is_healthy(state, &r->coordinator->view, r->local->now)) {
 		take_at_once(r);

@@ -16,6 +16,7 @@
 #include "../catalog.h"
 #include "core/shorten.h"
 #include "host/postgres_file.h"
+#include "upgrade/upgrade_programs.h"
 
 const char *
 copy_path(char path[PATH_SIZE], const char *directory, const char *name)
@@ -93,6 +94,26 @@ init_copy(struct backup_run *run, struct restored_copy *copy)
 	copy->place.timeline = (uint32_t)run->request.timeline;
 }
 
+/* A backup from before a change of version needs that version's programs. */
+static int
+choose_programs(struct restored_copy *copy)
+{
+	struct backup_run *run = copy->run;
+	const unsigned major =
+	    (unsigned)restore_plan_read(run->request.plan).major;
+
+	if (major == 0)
+		return 0;
+	copy->place.pg.major = major;
+	run_disable_timeouts(major);
+	if (upgrade_find_programs(&run->pg, major, copy->place.pg.bin_dir))
+		return 0;
+	return fail(run->errmsg,
+	    "the backup is of PostgreSQL %u, whose programs are not installed "
+	    "on %s",
+	    major, run->conf.node);
+}
+
 json_t *
 verb_make(struct backup_run *run)
 {
@@ -108,7 +129,11 @@ verb_make(struct backup_run *run)
 		&repo) != 0 ||
 	    copy_create(&copy, RESTORED_COPY, restore_location_read(plan).dir,
 		restore_plan_read(plan).bytes) != 0 ||
-	    copy_restore(&copy, &repo, plan) != 0 ||
+	    choose_programs(&copy) != 0)
+		return NULL;
+	repo.database = restore_plan_read(plan).database;
+	repo.data_dir = copy.place.pg.data_dir;
+	if (copy_restore(&copy, &repo, plan) != 0 ||
 	    postgres_timeline_begin(&copy.place.pg, copy.place.timeline,
 		&parent, &fork, run->errmsg) != 0 ||
 	    copy_inspect(&copy) != 0)
@@ -130,7 +155,7 @@ find_copy(struct backup_run *run, struct restored_copy *copy)
 	found = restored_find(&run->pg, RESTORED_COPY, &copy->place,
 	    run->errmsg);
 	if (found == 1 && copy->place.timeline == run->request.timeline)
-		return 0;
+		return choose_programs(copy);
 	return found < 0 ? -1 :
 			   fail(run->errmsg,
 			       "the restored copy no longer "

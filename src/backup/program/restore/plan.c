@@ -19,6 +19,7 @@
 #include "../wal/wal_scan.h"
 #include "core/mutant.h"
 #include "lib/clock.h"
+#include "new_cluster.h"
 
 #define SEE_LIST "Run \"failoverctl backup list\"."
 
@@ -194,6 +195,16 @@ try_time(struct plan_search *s)
 		s->later_us = window->first->ready_us;
 		return 0;
 	}
+	/* The last WAL of a version was archived while the primary stopped. */
+	if (s->blind && catalog_is_of_other_version(s->branch.catalog)) {
+		if (branch_measure_or_estimate(&s->branch, window) != 0)
+			return -1;
+		if (s->time_us > window->to_us + SECOND_US) {
+			s->earlier_us = s->earlier_us != 0 ? s->earlier_us :
+							     window->to_us;
+			return 0;
+		}
+	}
 	if (s->blind)
 		return plan_without_wal(s);
 	if (s->earlier_us != 0)
@@ -289,8 +300,13 @@ try_window(struct plan_search *s)
 		return try_latest(s);
 	if (s->blind)
 		return fail(s->run->errmsg,
-		    "a new cluster can be restored only to a time, an LSN, a "
-		    "backup label or \"latest\"");
+		    catalog_is_of_other_version(s->branch.catalog) ?
+			"another version can be restored only to a time, an "
+			"LSN "
+			"or a backup label" :
+			"a new cluster can be restored only to a time, an LSN, "
+			"a "
+			"backup label or \"latest\"");
 	if (xid[0] != '\0')
 		return try_xid(s, &span, (uint32_t)strtoull(xid, NULL, 10));
 	found = wal_find_name(&span, name, &record);

@@ -88,6 +88,59 @@ archive_current_wal(struct backup_run *run)
 	json_decref(done);
 }
 
+static json_t *
+plan_in(struct catalog *catalog, const json_t *to)
+{
+	const bool other = catalog_is_of_other_version(catalog);
+	json_t *plan = plan_restore(catalog, to, other);
+
+	if (plan != NULL && catalog->repo.database != 0)
+		MESSAGE_SET(restore_plan, plan, database, catalog->database);
+	if (plan != NULL && other) {
+		MESSAGE_SET(restore_plan, plan, major, catalog->major);
+		MESSAGE_SET(restore_plan, plan, system_identifier,
+		    (json_int_t)catalog->system_identifier);
+	}
+	return plan;
+}
+
+/* Returns true if the target is a time or a label from before the catalog. */
+static bool
+may_be_earlier(const struct catalog *catalog, const json_t *to)
+{
+	const int64_t time_us = json_number_of(to, "time_us");
+
+	return json_object_get(to, "label") != NULL ||
+	    (time_us != 0 &&
+		(catalog->count == 0 ||
+		    time_us < catalog->backups[0].ready_us));
+}
+
+/* Plans a restore, from before a change of the major version if need be. */
+static json_t *
+plan_any_version(struct catalog *catalog, const json_t *to)
+{
+	struct backup_run *run = catalog->repo.run;
+	json_t *plan = plan_in(catalog, to);
+
+	while (plan == NULL && may_be_earlier(catalog, to) &&
+	    catalog_read_previous(catalog) == 1) {
+		const int64_t later_us = run->nearest_us;
+
+		plan = plan_in(catalog, to);
+		if (plan != NULL || may_be_earlier(catalog, to))
+			continue;
+		run_fail_hint(run, "Run \"failoverctl backup list\".",
+		    "the requested time is in a gap: it is after the last "
+		    "archived WAL of PostgreSQL %u, and before the first "
+		    "backup "
+		    "of the next version",
+		    catalog->major);
+		run->nearest_us = later_us != 0 ? later_us : run->nearest_us;
+	}
+	return plan;
+}
+
 /*
  * Plans a restore from one repository.  The primary is asked to archive its
  * current WAL file only if the archive does not yet cover the target.
@@ -103,13 +156,14 @@ plan_from(struct backup_run *run, size_t number, bool *marked)
 	if (catalog_open(run, number, &catalog) != 0)
 		return NULL;
 	if (time_us != 0 || *marked)
-		plan = plan_restore(&catalog, to, false);
-	if (plan != NULL || *marked || time_us > clock_wall_us() ||
+		plan = plan_any_version(&catalog, to);
+	if (plan != NULL || *marked || catalog.repo.database != 0 ||
+	    time_us > clock_wall_us() ||
 	    (time_us != 0 && run->nearest_us > time_us))
 		return plan;
 	*marked = true;
 	archive_current_wal(run);
-	return catalog_read(&catalog) == 0 ? plan_restore(&catalog, to, false) :
+	return catalog_read(&catalog) == 0 ? plan_any_version(&catalog, to) :
 					     NULL;
 }
 

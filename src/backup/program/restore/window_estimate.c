@@ -55,7 +55,8 @@ branch_measure_or_estimate(const struct timeline_branch *branch,
 	const lsn_t last = { window->reach.value - bytes };
 	char name[WAL_NAME_MAX];
 
-	if (branch_can_measure(branch->catalog->repo.run))
+	if (branch_can_measure(branch->catalog->repo.run) &&
+	    !catalog_is_of_other_version(branch->catalog))
 		return branch_measure(branch, window);
 	window->from_us = window->first->ready_us > begin_us ?
 	    window->first->ready_us :
