@@ -600,7 +600,7 @@ fill_node(struct look *look)
 		snprintf(facts->primary, sizeof(facts->primary), "%s",
 		    state_name(reign->primary_id, state));
 	facts->has_data = look->local->conf.has_postgresql &&
-	    !look->server->watched.on;
+	    !look->server->watched.on && (self == NULL || !self->kept);
 	facts->is_primary = reign != NULL &&
 	    reign->primary_id == local_self(look->local);
 	facts->other_data_members = state_data_members(state);

@@ -180,6 +180,7 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 struct member_check {
 	struct round *round;
 	struct check_member member;
+	bool kept; /* The member has stayed behind in a major upgrade. */
 	/* the member's findings, or NULL if it did not answer */
 	json_t *checks;
 	json_t *unreached, *slots, *overrides;
@@ -370,7 +371,8 @@ node_json(struct member_check *asked)
 					 CHECK_PASS;
 	return json_pack("{s:s,s:s,s:s,s:o,s:o}", "name", asked->member.name,
 	    "role",
-	    !asked->member.has_data	 ? "witness" :
+	    asked->kept			 ? "kept" :
+		!asked->member.has_data	 ? "witness" :
 		asked->member.is_primary ? "primary" :
 					   "standby",
 	    "level", check_level_name(worst), "checks", checks, "overrides",
@@ -453,6 +455,7 @@ fill_member(struct member_check *asked, const struct local *local,
 	memcpy(m->pg_address, member->pg_address, sizeof(m->pg_address));
 	m->is_self = member->id == local_self(local);
 	m->has_data = member->has_data;
+	asked->kept = member->kept;
 	m->is_primary = reign != NULL && reign->primary_id == member->id;
 	snprintf(m->our_version, sizeof(m->our_version), "%s",
 	    FAILOVERD_VERSION);

@@ -30,6 +30,7 @@
 	X(hba) \
 	X(backup) \
 	X(restore) \
+	X(upgrade) \
 	X(uri) \
 	X(haproxy) \
 	X(pause) \

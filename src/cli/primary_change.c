@@ -77,6 +77,7 @@ restart_all_args(struct cli *cli)
 	json_array_foreach(json_object_get(answer_data(&status), "nodes"), i,
 	    node)
 		if (strcmp(json_text(node, "role"), "witness") != 0 &&
+		    strcmp(json_text(node, "role"), "kept") != 0 &&
 		    count++ == 0)
 			json_object_set(args, "node",
 			    json_object_get(node, "name"));

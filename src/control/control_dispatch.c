@@ -16,6 +16,7 @@
 #include "net/control.h"
 #include "sites/control_sites.h"
 #include "status/status.h"
+#include "upgrade/control_upgrade.h"
 
 typedef void command_fn(struct request *r);
 
@@ -102,6 +103,8 @@ static const struct {
 	{ "backup-news", control_backup_news, false, false },
 	{ "restore", control_restore, true, true },
 	{ "restore-losses", control_restore_losses, true, true },
+	{ "upgrade", control_upgrade, true, true },
+	{ "upgrade-work", control_upgrade_work, false, true },
 	{ "force-quorum", control_force_quorum, false, true },
 	{ "force-look", control_force_look, false, false },
 	{ "force-run", control_force_run, false, true },

@@ -114,6 +114,8 @@ job_kind_name(const struct job *job)
 		return job->witness ? "witness" : "clone";
 	if (job->kind == JOB_RESTART)
 		return "restart";
+	if (job_is_upgrade(job))
+		return "upgrade";
 	if (strcmp(job->args, RESTORE_JOB) == 0)
 		return "restore";
 	return job->kind == JOB_SWITCHOVER ? "switchover" : "failover";

@@ -140,7 +140,7 @@ explain_member(const struct coordinator *coordinator,
 	state_order(&local->state, member->id, &order);
 	trace_add(trace, "%s: member %u, incarnation %u, %s%s", member->name,
 	    member->id, member->incarnation, member->has_data ? "" :
-	    "witness, ", member->voter ? "voter" : "learner");
+	    member->kept ? "kept, " : "witness, ", member->voter ? "voter" : "learner");
 	if (r == NULL) {
 		trace_add(trace, "  its agent has not reported to this "
 		    "coordinator");

@@ -216,6 +216,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 	json_object_set_new(data, "observed", status_watch_json(&s));
 	json_object_set_new(data, "archive", state->watch.on ? json_null() :
 	    status_archive_json(&s));
+	json_object_set_new(data, "postgresql", status_version_json(&s));
 	status_warn_of_backups(&s);
 	status_warn_of_differences(&s);
 	status_warn_of_haproxy(&s);

@@ -81,6 +81,10 @@ bool status_warn_of_given_up(struct status *s, const struct member *member,
 void status_warn_of_node(struct status *s, const struct member *member,
     const struct hearing *hearing, json_t *node);
 
+/* ---- status_upgrade.c ---- */
+/* Returns the "postgresql" object, and warns of a node that has stayed behind. */
+json_t *status_version_json(struct status *s);
+
 /* ---- status_virtual_ip.c ---- */
 /* Adds "virtual_ip" and its warnings, if any node runs failover-ip. */
 void status_add_virtual_ip(struct status *s, json_t *data);

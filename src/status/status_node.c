@@ -63,7 +63,7 @@ state_word(const struct status *s, const struct member *member,
 	bool is_primary = member->id == s->reign->primary_id;
 
 	if (!member->has_data)
-		return "running";
+		return member->kept ? "stopped" : "running";
 	if (r->pg_state == PG_RUNNING && late_commits_are_held(member, r))
 		return "read-only";
 	if (r->order_result == ORDER_FAILED)
@@ -112,7 +112,7 @@ static const char *
 role_word(const struct status *s, const struct member *member)
 {
 	if (!member->has_data)
-		return "witness";
+		return member->kept ? "kept" : "witness";
 	return member->id == s->reign->primary_id &&
 		state_phase(s->state) >= REIGN_OPEN ?
 	    "primary" :
@@ -396,8 +396,9 @@ status_node_json(struct status *s, const struct member *member)
 	char errmsg[ERRMSG_MAX], slot[80];
 	json_t *node = json_object();
 
-	(void)conf_split_address(member->has_data ? member->pg_address :
-						    member->address,
+	(void)conf_split_address(member_has_postgresql(member) ?
+		member->pg_address :
+		member->address,
 	    "5432", host, sizeof(host), port, sizeof(port), errmsg);
 	postgres_slot_name(member->name, slot, sizeof(slot));
 	json_object_set_new(node, "name", json_string(member->name));

@@ -78,7 +78,8 @@ http_add_members(json_t *status)
 		if (strcmp(json_text(node, "role"), "primary") == 0)
 			end = json_text(node, "lsn");
 	json_array_foreach(nodes, i, node)
-		if (strcmp(json_text(node, "role"), "witness") != 0)
+		if (strcmp(json_text(node, "role"), "witness") != 0 &&
+		    strcmp(json_text(node, "role"), "kept") != 0)
 			json_array_append_new(members, member_json(node,
 			    end));
 	json_object_set_new(status, "members", members);

@@ -41,7 +41,8 @@ is_witness(const json_t *node)
 {
 	const char *role = json_string_value(json_object_get(node, "role"));
 
-	return role != NULL && strcmp(role, "witness") == 0;
+	return role != NULL &&
+	    (strcmp(role, "witness") == 0 || strcmp(role, "kept") == 0);
 }
 
 /* Of an observed primary the refusal is to be heard. */

@@ -145,7 +145,9 @@ config_check_node(struct config_change *change, const char *node, bool running)
 			continue;
 		if (!json_is_true(json_object_get(member, "data")))
 			return config_refuse(change, hint,
-			    "%s is a witness and runs no PostgreSQL", node);
+			    "%s runs no PostgreSQL: it is a witness, or has "
+			    "stayed behind in an upgrade",
+			    node);
 		if (running && json_object_get(change->facts, node) == NULL)
 			return config_refuse(change, hint,
 			    "PostgreSQL on %s is not running or not reachable",

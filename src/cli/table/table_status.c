@@ -135,7 +135,8 @@ fill_node(struct cell row[GRID_COLUMNS], const json_t *node, bool with_port)
 		snprintf(row[COL_LAG].text, CELL_MAX, "-");
 		if (table_text(node, "sync") == NULL)
 			snprintf(row[COL_SYNC].text, CELL_MAX, "-");
-	} else if (role != NULL && strcmp(role, "witness") == 0) {
+	} else if (role != NULL && (strcmp(role, "witness") == 0 ||
+	    strcmp(role, "kept") == 0)) {
 		for (i = COL_TL; i <= COL_SYNC; i++)
 			snprintf(row[i].text, CELL_MAX, "-");
 	}
@@ -694,6 +695,20 @@ print_warnings(FILE *out, const json_t *data,
 	}
 }
 
+static void
+print_end_of_life(FILE *out, const json_t *data, const struct table_style *style)
+{
+	const json_t *version = json_object_get(data, "postgresql");
+	const json_t *end = json_object_get(version, "end_of_life");
+
+	if (table_text(end, "date") != NULL)
+		table_say(out, style, TONE_NONE, 2, "PostgreSQL %d %s its end "
+		    "of life on %s; see failover-upgrade(7).",
+		    (int)json_integer_value(json_object_get(version, "major")),
+		    json_is_true(json_object_get(end, "passed")) ? "reached" :
+		    "reaches", table_text(end, "date"));
+}
+
 void
 table_status(FILE *out, const json_t *data, const char *text,
     const struct table_style *style)
@@ -707,6 +722,7 @@ table_status(FILE *out, const json_t *data, const char *text,
 	print_nodes(out, nodes, style);
 	table_sites(out, json_object_get(data, "sites"), style);
 	print_remarks(out, data, style);
+	print_end_of_life(out, data, style);
 	if (style->verbose)
 		print_details(out, nodes, style);
 	print_warnings(out, data, style);

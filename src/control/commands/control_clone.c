@@ -65,7 +65,7 @@ check_newcomer(struct request *r, const char *name, bool witness)
 		    "letters, digits and \"-\"", name);
 	} else if (known != NULL && !request_flag_arg(r, "replace_node")) {
 		snprintf(text, sizeof(text), "\"%s\" is already a member%s",
-		    name, known->has_data ? "" : " (a witness)");
+		    name, member_has_postgresql(known) ? "" : " (a witness)");
 		hint = "If that node is permanently lost, add --replace-node; "
 		    "otherwise run failoverctl remove first.";
 	} else if (known != NULL && hindrance(r->coordinator, known) != NULL) {
@@ -532,7 +532,10 @@ control_cancel(struct request *r)
 	else if (job->step == JOB_STEP_AT || job->kind == JOB_RESTART) {
 		end_job(r, job);
 		return;
-	} else if (job->kind != JOB_CLONE)
+	} else if (job_is_upgrade(job))
+		snprintf(text, sizeof(text), "job %u is an upgrade, which "
+		    "failoverctl upgrade --cancel cancels", job->id);
+	else if (job->kind != JOB_CLONE)
 		snprintf(text, sizeof(text), "job %u is not a clone and cannot "
 		    "be cancelled; it is rolled back automatically if it fails",
 		    job->id);

@@ -30,6 +30,23 @@ struct loss {
 	char risk[WRITE_RISK_MAX];
 };
 
+/* Returns true if this node has stayed behind in a major upgrade. */
+static bool
+is_kept(const struct local *local)
+{
+	const struct member *self = state_member(&local->state,
+	    local_self(local));
+
+	return self != NULL && state_can_roll_back_to(&local->state, self);
+}
+
+/* No other node in reach has the data, so only a rollback can bring it back. */
+static bool
+is_last_way_back(const struct local *local)
+{
+	return is_kept(local) && status_linked_data_node(local) == NULL;
+}
+
 static void
 tell_gone(const struct local *local, struct loss *loss)
 {
@@ -63,6 +80,14 @@ tell_position(struct request *r, struct loss *loss)
 	char here[LSN_TEXT_MAX], there[LSN_TEXT_MAX];
 	struct report report;
 
+	if (is_kept(r->local)) {
+		snprintf(loss->risk, sizeof(loss->risk),
+		    "every commit since the upgrade to PostgreSQL %u",
+		    state->pg_major);
+		trace_add(&loss->trace, "acknowledged commits at risk: %s",
+		    loss->risk);
+		return;
+	}
 	r->parts->calls->report(r->parts->calls->arg, &report);
 	own = report.position;
 	if (!report.has_position) {
@@ -130,10 +155,9 @@ check_survivor(struct request *r)
 	else if (self == NULL || state_reign(&r->local->state) == NULL)
 		refuse(r, "this node is not a member of a cluster",
 		    "Run failoverctl force-quorum on a surviving member.");
-	else if (!self->has_data) {
-		snprintf(text, sizeof(text), "%s is a witness and holds no "
-		    "data, so it cannot form a cluster on its own",
-		    self->name);
+	else if (!self->has_data && !is_last_way_back(r->local)) {
+		snprintf(text, sizeof(text), "%s %s, so it cannot form a "
+		    "cluster on its own", self->name, member_why_no_data(self));
 		refuse(r, text, "Run failoverctl force-quorum on a node with "
 		    "data; if none is left, follow ALL DATA NODES ARE LOST "
 		    "in failover-backup(7).");
@@ -166,6 +190,16 @@ watch_survivor(struct request *r)
 	char text[ERRMSG_MAX];
 
 	execute_fill_report(r->server->execute, &report);
+	if (is_kept(r->local) && r->local->state.generation ==
+	    raftio_identity(r->local->raftio)->generation) {
+		r->waiting = NULL;
+		snprintf(text, sizeof(text), "%s is the only member, and is "
+		    "still stopped on PostgreSQL %u", r->local->conf.node,
+		    r->local->state.upgrade.previous.major);
+		request_result(r, EXIT_DONE, text, "Run failoverctl upgrade "
+		    "--rollback to make it primary.", NULL);
+		return;
+	}
 	if (execute_order(r->server->execute)->kind == ORDER_PRIMARY &&
 	    report.order_result == ORDER_DONE && r->local->state.generation ==
 	    raftio_identity(r->local->raftio)->generation &&
@@ -265,7 +299,7 @@ await_pings(struct request *r)
 	if (link_ping_is_pending(r->local))
 		return;
 	r->waiting = NULL;
-	if (sites_in_effect(&r->local->state) &&
+	if (sites_in_effect(&r->local->state) && !is_last_way_back(r->local) &&
 	    raftio_halted(r->local->raftio) == NULL &&
 	    state_member(&r->local->state, local_self(r->local)) != NULL) {
 		if (request_flag_arg(r, "dry_run") || names_cluster(r))

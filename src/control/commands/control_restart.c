@@ -306,6 +306,7 @@ may_restart(struct request *r, const char *node)
 
 	if (node[0] != '\0' && (only == NULL || !only->has_data))
 		refuse(r, node, only == NULL ? "is not a member" :
+		    only->kept ? member_why_no_data(only) :
 		    "is a witness and runs no PostgreSQL",
 		    "Run failoverctl status to list the nodes.");
 	else if (state_phase(state) != REIGN_OPEN)

@@ -60,8 +60,8 @@ resolve_target(struct request *r, uint32_t *target)
 		    "\"%.64s\" is not a member of cluster \"%s\"", node,
 		    state->cluster);
 	else if (!member->has_data)
-		snprintf(text, sizeof(text),
-		    "%s is a witness and holds no data", node);
+		snprintf(text, sizeof(text), "%s %s", node,
+		    member_why_no_data(member));
 	else if (member->id == reign->primary_id &&
 	    state_phase(state) == REIGN_OPEN)
 		snprintf(text, sizeof(text), "%s is already the primary", node);

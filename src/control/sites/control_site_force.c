@@ -243,7 +243,8 @@ refuse_plan(struct request *r, const struct force_plan *plan)
 		snprintf(text, sizeof(text),
 		    "no reachable member has a complete data directory on a "
 		    "timeline that its agent knows");
-		hint =
+		hint = state_kept_member(state) != NULL ?
+		    "See IF SOMETHING FAILS in failover-upgrade(7)." :
 		    "If no node with data is left, follow ALL DATA NODES ARE "
 		    "LOST in failover-backup(7).";
 	}

@@ -1,0 +1,33 @@
+/*
+ * control_upgrade.h - what the requests about major upgrades share.
+ */
+#ifndef FAILOVERD_CONTROL_UPGRADE_H
+#define FAILOVERD_CONTROL_UPGRADE_H
+
+#include "../control_internal.h"
+
+/* ---- control_upgrade.c ---- */
+void control_upgrade(struct request *r);
+
+/* ---- upgrade_plan.c ---- */
+/*
+ * Checks what the replicated state and the reports say against the request, and
+ * chooses the standby that stays behind.  Returns false if it has refused r.
+ */
+bool upgrade_make_plan(struct request *r, struct upgrade_plan *plan);
+/* Returns what becomes of each node, as an object that the caller owns. */
+json_t *upgrade_describe_plan(const struct request *r,
+    const struct upgrade_plan *plan);
+
+/* ---- upgrade_round.c ---- */
+/*
+ * Has the data nodes, or only the one that "on" names, do the work.  Answers r
+ * with data and their findings.  data is taken over.
+ */
+void upgrade_round(struct request *r, const char *work, json_t *data);
+
+/* ---- upgrade_work.c ---- */
+/* The request that a node answers for such a round. */
+void control_upgrade_work(struct request *r);
+
+#endif

@@ -1,0 +1,53 @@
+/*
+ * status_upgrade.c - what the status says about PostgreSQL's major version.
+ */
+#include <time.h>
+
+#include "core/end_of_life.h"
+#include "lib/clock.h"
+#include "status_internal.h"
+
+static void
+warn_of_kept(struct status *s, const struct member *kept)
+{
+	const struct upgrade *upgrade = &s->state->upgrade;
+
+	status_warn(s, false, "failoverctl upgrade --finish",
+	    upgrade->went_back ?
+		"%s is stopped on PostgreSQL %u, with the commits that the "
+		"rollback has left out; it is no standby until the upgrade is "
+		"finished" :
+		"%s is stopped on PostgreSQL %u as the way back; it is no "
+		"standby until the upgrade is finished",
+	    kept->name, upgrade->previous.major);
+}
+
+/* The date is no warning, because an alarm about it would last for months. */
+static json_t *
+end_of_life_json(uint32_t major)
+{
+	const time_t end = (time_t)end_of_life_s(major);
+	char date[16];
+	struct tm tm;
+
+	if (!end_of_life_is_near(major, clock_wall_us() / 1000000) ||
+	    gmtime_r(&end, &tm) == NULL ||
+	    strftime(date, sizeof(date), "%Y-%m-%d", &tm) == 0)
+		return json_null();
+	return json_pack("{s:s,s:b}", "date", date, "passed",
+	    clock_wall_us() / 1000000 > end);
+}
+
+json_t *
+status_version_json(struct status *s)
+{
+	const struct member *kept = state_kept_member(s->state);
+
+	if (kept != NULL)
+		warn_of_kept(s, kept);
+	return json_pack("{s:i,s:o,s:o}", "major", (int)s->state->pg_major,
+	    "end_of_life", end_of_life_json(s->state->pg_major), "kept",
+	    kept == NULL ? json_null() :
+			   json_pack("{s:s,s:i}", "node", kept->name, "major",
+			       (int)s->state->upgrade.previous.major));
+}
