@@ -1,0 +1,128 @@
+# 701: every obstacle to a major upgrade is named with its remedy, and changes
+# nothing.  A rehearsal leaves an upgraded copy running.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use UpgradeTest qw(step);
+
+my ($old, $new) = ($UpgradeTest::old, $UpgradeTest::new);
+my $t = UpgradeTest->new(nodes => 2)->up->fill;
+my @upgrade = ('upgrade', '--yes', '--to', $new, '--keep', 'none');
+
+sub since { return $t->answer('n1', 'SELECT pg_postmaster_start_time()') }
+sub icu_of { return `ldd /usr/lib/postgresql/$_[0]/bin/postgres` =~ /libicui18n\.so\.(\d+)/ ? $1 : 0 }
+
+$t->done('room for obstacles', qw(config set wal_level=logical max_prepared_transactions=2));
+# From 17 on, the standby reconnects when wal_level becomes logical.
+$t->wait_healthy;
+$t->done('... is made', qw(restart --rolling --yes));
+$t->done('n1 is primary', qw(switchover n1 --yes)) if $t->wait_healthy->{primary} ne 'n1';
+$t->wait_healthy;
+my $since = since();
+
+step('what the command line and the cluster say', sub {
+	$t->refused('no action', qr/give one of --to/, 'upgrade');
+	$t->refused('a minor version', qr/major version, such as/, 'upgrade', '--to', "$new.1");
+	$t->refused('the same version', qr/is not newer/, 'upgrade', '--to', $old);
+	$t->refused('no way back', qr/no way back.*--keep none/, 'upgrade', '--to', $new);
+	$t->refused('the primary as the way back', qr/cannot stay behind/,
+	    'upgrade', '--to', $new, '--keep', 'n1');
+	$t->refused('missing programs', qr/programs of PostgreSQL 98 are not installed.*--bin-dir/,
+	    qw(upgrade --to 98 --keep none));
+	$t->refused('other programs', qr/are of PostgreSQL $old\.\d+, not of $new/,
+	    @upgrade, '--bin-dir', "/usr/lib/postgresql/$old/bin");
+	$t->refused("nothing to $_", qr/no node has stayed behind/, 'upgrade', "--$_")
+	    for 'finish', 'rollback';
+	$t->done('a pause', qw(pause --yes));
+	$t->refused('while paused', qr/is paused.*resume/, @upgrade);
+	$t->done('... ends', 'resume');
+	$t->node('n2')->kill9('host');
+	$t->wait_status(sub { $_[0]{health} eq 'degraded' }, 60, 'the loss of n2');
+	$t->refused('without n2', qr/n2 is not (?:reporting|streaming)/, @upgrade);
+	$t->node('n2')->start;
+	ok($t->wait_healthy, 'n2 is back');
+	$since = since();
+});
+
+step('what the database holds', sub {
+	# The first two pass "pg_upgrade --check".  Each needs another pair of versions.
+	my @cases = (
+		[ $old < 17 && $new >= 17,
+		    'CREATE VIEW timed AS SELECT checkpoints_timed FROM pg_stat_bgwriter',
+		    'DROP VIEW timed', qr/rejects "CREATE VIEW public.timed .*checkpoints_timed/ ],
+		[ $old < 16 && $new >= 16, 'ALTER DATABASE postgres SET force_parallel_mode = off',
+		    'ALTER DATABASE postgres RESET ALL', qr/rejects "ALTER DATABASE postgres SET force_/ ],
+		[ $old < 15, 'GRANT EXECUTE ON FUNCTION pg_is_in_backup() TO pg_monitor',
+		    'REVOKE ALL ON FUNCTION pg_is_in_backup() FROM pg_monitor', qr/pg_is_in_backup/ ],
+		[ 1, "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')",
+		    "SELECT pg_drop_replication_slot('feed')", qr/logical replication slot feed/ ],
+		[ 1, "BEGIN; CREATE TABLE held (); PREPARE TRANSACTION 'held'",
+		    "ROLLBACK PREPARED 'held'", qr/prepared transaction 'held' End it with/ ],
+		[ $old < 17, "CREATE SUBSCRIPTION far CONNECTION '' PUBLICATION p "
+		    . 'WITH (connect = off, slot_name = NONE)', 'DROP SUBSCRIPTION far',
+		    qr/subscription far of database postgres would lose/ ]);
+
+	@cases = grep { $_->[0] } @cases;
+	$t->sql('n1', $_->[1]) for @cases;
+	my $said = $t->refused('all at once', qr/obstacles; nothing was changed/, @upgrade);
+	like($said, $_->[3], "... $_->[1]") for @cases;
+	$t->sql('n1', $_->[2]) for @cases;
+	$t->is_tidy;
+});
+
+step('a collation whose version changes', sub {
+	$t->sql('n1', 'CREATE INDEX sorted ON large (t COLLATE "de-x-icu") WHERE id < 9');
+	$t->refused('its index', qr/collation "de-x-icu" changes from .* such as \S*sorted.*--reindex-later/,
+	    @upgrade);
+	like($t->done('--reindex-later', @upgrade, qw(--reindex-later --dry-run)),
+	    qr/for you afterwards: REINDEX/, '... leaves that to the operator');
+	$t->sql('n1', 'DROP INDEX sorted');
+}) if icu_of($old) && icu_of($new) && icu_of($old) != icu_of($new);
+
+step('the rehearsal', sub {
+	my $digest = $t->digest('n1');
+	my $said = $t->done('it succeeds', 'upgrade', '--to', $new, qw(--rehearse --node n2));
+	my ($psql) = $said =~ /(psql -h .*? postgres) Then/;
+	my (undef, $out, $err) = $t->run({ user => 1 }, 'sh', '-c', "/usr/lib/postgresql/$new/bin/"
+	    . qq{$psql -XAtq -c 'SHOW server_version_num' -c 'UPDATE large SET t = 1'}
+	    . q{ -c 'SELECT count(*) FROM large'});
+
+	like("$out$err", qr/\A$new\d{4}\n30000\n\z/, 'the copy has the new version and all rows');
+	is($t->digest($_), $digest, "a change of the copy does not reach $_") for 'n1', 'n2';
+	$t->refused('an upgrade beside it', qr/n2: the copy of an earlier rehearsal.*--cancel/, @upgrade);
+	like($t->done('it is cancelled', qw(upgrade --cancel)), qr/on n2 was removed/, '... and named');
+	ok(!-e $t->node('n2')->data_dir . '.rehearsal', '... and gone');
+	$t->is_tidy;
+});
+
+step('a scheduled upgrade', sub {
+	$t->done('it is scheduled', @upgrade, '--at', '2h');
+	$t->refused('a second one', qr/job \d+ has not ended/, @upgrade);
+	like($t->done('it is cancelled', qw(upgrade --cancel)), qr/was cancelled/, '... and says so');
+});
+
+is(since(), $since, 'the primary was never restarted');
+
+step('a pause that takes too long', sub {
+	my ($exit, undef, $err) = $t->ctl(@upgrade, '--max-pause', '200ms');
+
+	is($exit, 4, 'the upgrade fails');
+	like($err =~ s/\s+/ /gr, qr/stays on PostgreSQL $old: after --max-pause/, '... and says why');
+	ok($t->wait_healthy, 'the cluster is whole again');
+	is($t->version_of('n1'), $old, '... on the old version');
+	$t->is_tidy;
+});
+
+step('two nodes, and no way back', sub {
+	$t->done('the upgrade is scheduled', @upgrade, '--at', '1s');
+	ok($t->wait_status(sub { $_[0]{postgresql}{major} == $new && $_[0]{health} eq 'healthy' },
+	    FaultTest::HEAL, 'the upgrade'), 'it happens');
+	is($t->version_of($_), $new, "$_ runs the new version") for 'n1', 'n2';
+});
+
+done_testing();
