@@ -75,6 +75,15 @@ step('what the database holds', sub {
 	$t->is_tidy;
 });
 
+step('a library that only the old version has', sub {
+	$t->sql('n1', "CREATE FUNCTION next_id() RETURNS trigger LANGUAGE C "
+	    . "AS '/usr/lib/postgresql/$old/lib/autoinc', 'autoinc'");
+	$t->sql('n1', 'CREATE TRIGGER numbering BEFORE INSERT ON cache FOR EACH ROW EXECUTE FUNCTION next_id()');
+	unlike($t->refused('its function', qr/autoinc.*Install that extension or library/, @upgrade),
+	    qr/Drop or change/, '... and nothing is to be dropped');
+	$t->sql('n1', 'DROP FUNCTION next_id CASCADE');
+});
+
 step('a collation whose version changes', sub {
 	$t->sql('n1', 'CREATE INDEX sorted ON large (t COLLATE "de-x-icu") WHERE id < 9');
 	$t->refused('its index', qr/collation "de-x-icu" changes from .* such as \S*sorted.*--reindex-later/,

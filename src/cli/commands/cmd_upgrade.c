@@ -222,7 +222,7 @@ report_success(struct cli *cli, const json_t *plan, struct answer *answer)
 		    " Writes paused for %s.", text_duration(pause, pause_ms));
 	if (json_text(plan, "kept")[0] != '\0')
 		snprintf(text + len, sizeof(text) - len,
-		    "\nRun \"failoverctl%.600s upgrade --finish\" when you are "
+		    " Run \"failoverctl%.600s upgrade --finish\" when you are "
 		    "satisfied, or \"--rollback\".",
 		    cli->paste);
 	json_object_set_new(answer_data(answer), "pause_ms",

@@ -15,6 +15,9 @@
 #include "postgres/postgres_entries.h"
 #include "upgrade_run.h"
 
+#define INSTALL_REMEDY                                                         \
+	"Install that extension or library for the new version, on every "     \
+	"node."
 #define OBJECTS_MAX   30
 #define RESTORE_ERROR "pg_restore: error: "
 
@@ -122,11 +125,45 @@ is_consequence(const char *sqlstate, const char *statement, unsigned count)
 		strstr(statement, " pg_catalog.") == NULL);
 }
 
+/* Returns true for SQLSTATEs that say a type, table or function is missing. */
+static bool
+is_undefined(const char *sqlstate)
+{
+	return strncmp(sqlstate, "42704", 5) == 0 ||
+	    strncmp(sqlstate, "42P01", 5) == 0 ||
+	    strncmp(sqlstate, "42883", 5) == 0;
+}
+
+static bool
+lacks_extension(const char *error, const char *statement)
+{
+	return strncmp(statement, "CREATE EXTENSION ", 17) == 0 ||
+	    strncmp(error, "58P01", 5) == 0 ||
+	    strstr(error, " library \"") != NULL;
+}
+
+/* Nobody must be told to drop a table that only needs an extension. */
+static void
+report_error(struct upgrade_run *run, const char *error, const char *statement)
+{
+	const char *message = strstr(error, ":ERROR:  ");
+
+	finding_obstacle(run,
+	    lacks_extension(error, statement) ?
+		INSTALL_REMEDY :
+		"Drop or change that object or setting before the "
+		"upgrade, and create it again afterwards.",
+	    "PostgreSQL %u rejects \"%.160s\" in database %.*s: %s",
+	    run->marker.to.major, statement, (int)(message - error - 6),
+	    error + 6, message + strlen(":ERROR:  "));
+}
+
 /* Each line of the log starts with "SQLSTATE:DATABASE:". */
 static unsigned
 report_errors(struct upgrade_run *run, char *log)
 {
-	const char *line, *error = NULL, *statement, *message;
+	const char *line, *error = NULL, *statement;
+	bool incomplete = false;
 	unsigned count = 0;
 
 	while (count < OBJECTS_MAX && (line = strsep(&log, "\n")) != NULL) {
@@ -136,18 +173,11 @@ report_errors(struct upgrade_run *run, char *log)
 		if (error == NULL || statement == NULL)
 			continue;
 		statement += strlen(":STATEMENT:  ");
-		message = strstr(error, ":ERROR:  ");
 		if (!is_consequence(error, statement, count) &&
-		    message > error + 5) {
-			finding_obstacle(run,
-			    "Drop or change that object or setting before the "
-			    "upgrade, and create it again afterwards.",
-			    "PostgreSQL %u rejects \"%.160s\" in database "
-			    "%.*s: "
-			    "%s",
-			    run->marker.to.major, statement,
-			    (int)(message - error - 6), error + 6,
-			    message + strlen(":ERROR:  "));
+		    !(incomplete && is_undefined(error)) &&
+		    strstr(error, ":ERROR:  ") > error + 5) {
+			report_error(run, error, statement);
+			incomplete |= lacks_extension(error, statement);
 			count++;
 		}
 		error = NULL;
@@ -198,5 +228,8 @@ failure_report(struct upgrade_run *run, struct cluster_pair *pair)
 	if (report_objects(run, pair) == 0 ||
 	    strstr(reason, RESTORE_ERROR) == NULL)
 		finding_obstacle(run,
-		    "Remove that cause, and repeat the dry run.", "%s", reason);
+		    strstr(reason, "loadable libraries") != NULL ?
+			INSTALL_REMEDY :
+			"Remove that cause, and repeat the dry run.",
+		    "%s", reason);
 }
