@@ -27,10 +27,9 @@ $t->done('... and one that is removed', 'config', 'set', "$removed=notice") if $
 # This file has CRLF, Latin-1, capitals, no equals signs and no final newline.
 my $typed_file = $t->node('n2')->data_dir . '/typed.conf';
 my $typed = "# caf\xe9\r\n  OLD_SNAPSHOT_THRESHOLD -1\r\nmax_parallel_workers 3";
-if ($removed) {
-	$t->run({ user => 1, stdin => $typed }, 'sh', '-c', "cat >$typed_file && chmod 644 $typed_file"
-	    . " && echo \"include 'typed.conf'\" >>" . $t->node('n2')->data_dir . '/postgresql.conf');
-}
+$t->run({ user => 1 }, 'sh', '-c', 'printf %s "$1" >"$2" && chmod 644 "$2" && '
+    . q{echo "include 'typed.conf'" >>"${2%/*}/postgresql.conf"}, 'sh', $typed, $typed_file)
+    if $removed;
 $t->wait_settled;
 
 step('the dry run', sub {
