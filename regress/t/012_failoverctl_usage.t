@@ -828,6 +828,8 @@ sub test_spellings
 	    ['backup test --also', 'backup --test --also'],
 	    ['backup list', 'backup list --also'],
 	    ['restore --cancel', 'restore --cancel=1', '--cancel 1 restore'],
+	    ['upgrade --cancel', '--cancel upgrade'],
+	    ['jobs --cancel 1', '--cancel 1 jobs'],
 	    ['restore --to 10 min ago --yes'],
 	    ['config set a=b --dry-run', '--dry-run config SET a=b'],
 	    ['clone-standby h --name=backup', '--name Backup clone-standby h'],
@@ -868,7 +870,8 @@ sub test_tables
 			    $valued{$_} && !$3 } $1 // (), $2;
 		}
 	}
-	is_deeply(\@wrong, ['restore --cancel'],
+	# The value of --cancel is a job's number, and never the name of a command.
+	is_deeply(\@wrong, ['restore --cancel', 'upgrade --cancel'],
 	    'no option is defined twice, and no other has lost its value');
 	my @read = map { /"(-[^"]*)"/g } map { slurp($_) =~
 	    /\b(?:cli_has|cli_value|argument_object)\w*\(([^()]*)\)/g }
