@@ -13,7 +13,7 @@
  * first release.
  */
 int64_t end_of_life_s(uint32_t major);
-/* Returns true from six months before that day on. */
+/* Returns true if the end of life is within six months, or has passed. */
 bool end_of_life_is_near(uint32_t major, int64_t now_s);
 
 #endif

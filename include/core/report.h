@@ -303,7 +303,7 @@ struct report_site {
 
 /* How far a node has come in a major upgrade; see upgrade_phase.h. */
 struct report_upgrade {
-	uint32_t job_id;	/* the job that all but the last member are about */
+	uint32_t job_id;	/* The fields up to next_checkpoint describe it. */
 	uint8_t phase;		/* enum upgrade_phase */
 	char error[TEXT_MAX_LEN + 1];	/* why the node cannot go on, or "" */
 	uint32_t catalog_version;	/* of the old cluster */
@@ -311,7 +311,7 @@ struct report_upgrade {
 	uint32_t next_catalog_version;	/* These three are of the new cluster. */
 	uint64_t next_identifier;
 	lsn_t next_checkpoint;
-	uint64_t analyzed_epoch;	/* the upgrade that it has analyzed after */
+	uint64_t analyzed_epoch;	/* ANALYZE is done for this upgrade. */
 };
 
 /*

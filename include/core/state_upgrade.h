@@ -34,7 +34,7 @@ struct upgrade_plan {
 	char bin_dir[UPGRADE_BIN_DIR_MAX + 1]; /* "" = each node finds it */
 };
 
-/* How far the primary has come in one job. */
+/* What the primary has reported since it stopped for an upgrade. */
 struct upgrade_progress {
 	uint32_t job_id;
 	/* the start and the end of its shutdown checkpoint */
@@ -55,7 +55,7 @@ struct upgrade {
 	uint32_t catalog_version;
 	/* Only this database system may be overwritten by a delta copy. */
 	struct upgrade_database previous;
-	/* The timeline on which it ended, where that began, and the end. */
+	/* The previous system's last timeline, and its first and last LSN. */
 	uint32_t left_timeline;
 	lsn_t left_begin, left_end;
 	/* The restored copy with this timeline is of the previous system. */
@@ -67,7 +67,7 @@ enum upgrade_change {
 	UPGRADE_STOPPED,
 	UPGRADE_CONVERTED,
 	UPGRADE_CANCEL,
-	/* From here on, a change is ignored if the state is not as it was. */
+	/* The changes below are void if the state's version has changed. */
 	UPGRADE_TAKE,
 	UPGRADE_ANALYZED,
 	UPGRADE_FINISH,
@@ -97,7 +97,7 @@ bool job_is_upgrade(const struct job *job);
 const struct job *state_upgrade_job(const struct state *state);
 /* Returns that job as long as it can still reach the point of no return. */
 const struct job *state_open_upgrade(const struct state *state);
-/* Returns the running job that accepts a restore or upgrades, or else NULL. */
+/* Returns the running job of "restore --accept" or of "upgrade", or NULL. */
 const struct job *state_replacing_job(const struct state *state);
 /* Returns the member that has stayed on the previous version, or NULL. */
 const struct member *state_kept_member(const struct state *state);
@@ -106,7 +106,7 @@ bool state_can_roll_back_to(const struct state *state,
     const struct member *member);
 /* Returns false only for a witness.  A kept member's PostgreSQL is stopped. */
 bool member_has_postgresql(const struct member *member);
-/* Returns the words that follow the name of a witness or a kept member. */
+/* Says why a witness or kept member cannot serve; the text follows its name. */
 const char *member_why_no_data(const struct member *member);
 /* Returns true if the member is upgraded or kept without needing a copy. */
 bool upgrade_takes_part(const struct member *member);

@@ -17,14 +17,14 @@
 struct upgrade_facts {
 	uint8_t phase;	 /* enum upgrade_phase, of the marker */
 	uint8_t working; /* the enum upgrade_work that is running */
-	/* The marker or the running work belongs to a job that ... */
-	bool job_open; /* ... can still reach the point of no return */
-	bool job_over; /* ... is known to be past that, one way or the other */
-	/* The marker's new cluster is the cluster's database system. */
+	/* These two describe the job of the marker or of the running work. */
+	bool job_open; /* It can still reach the point of no return. */
+	bool job_over; /* It has passed that point, or has been abandoned. */
+	/* The entry that switches to this node's new catalogs is committed. */
 	bool committed;
 	bool needs_copy; /* The marker's node has no new catalogs. */
 
-	/* The open job, if this node takes part in it and has not failed. */
+	/* This node takes part in the running upgrade, and has not failed. */
 	bool takes_part;
 	bool is_primary, stays_behind;
 	bool primary_stopped, primary_converted;
@@ -56,7 +56,8 @@ enum upgrade_action {
 struct upgrade_step {
 	enum upgrade_action action;
 	enum upgrade_work work; /* for UPGRADE_DO_WORK */
-	bool holds_order; /* The node's order is not carried out for now. */
+	/* The coordinator's order must wait, so PostgreSQL is not started. */
+	bool holds_order;
 	const char *why;
 };
 

@@ -17,7 +17,7 @@
 
 /* The marker of the copy of a dry run or rehearsal; see postgres_restored.h. */
 #define REHEARSAL_MARKER "rehearsal"
-/* That marker's number tells which of the two made the copy. */
+/* The number in that marker says whether a dry run or a rehearsal made it. */
 #define REHEARSAL_DRY_RUN 0
 #define REHEARSAL_KEPT	  1
 

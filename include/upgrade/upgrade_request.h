@@ -19,7 +19,7 @@
 
 /* Before version 15, pg_upgrade gives the files of tables new names. */
 #define UPGRADE_TARGET_MIN 15
-/* The number in the name of the socket of a rehearsed copy. */
+/* The port of a rehearsal's server, which listens only on a Unix socket. */
 #define REHEARSAL_PORT "15433"
 
 struct upgrade_request {
@@ -41,7 +41,7 @@ struct upgrade_request {
 	uint64_t previous_identifier;
 	char source[ADDRESS_MAX_LEN + 1]; /* fetch: the primary's PostgreSQL */
 	struct replication_tls tls;
-	/* The cluster's own commands, which cannot follow a renamed path. */
+	/* Commands that all nodes share; a path named in them must not move. */
 	char commands[3 * SETTING_LINE_MAX + 3];
 };
 

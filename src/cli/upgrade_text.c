@@ -40,7 +40,7 @@ print_clean(FILE *out, const char *indent, const char *prefix, const char *text)
 	fprintf(out, "%s%s\n", indent, line);
 }
 
-/* A finding names its nodes, unless all nodes that were asked have it. */
+/* The names of the nodes are left out if every node has reported the finding. */
 static void
 print_findings(FILE *out, json_t *data, const char *key)
 {

@@ -97,7 +97,7 @@ struct execute {
 	struct report_site late;
 	/* false forces a reread of the markers */
 	bool markers_known;
-	/* a major upgrade keeps the order from being carried out */
+	/* The coordinator's order waits for a step of a major upgrade. */
 	bool upgrade_holds;
 
 	struct archive_part *archive;

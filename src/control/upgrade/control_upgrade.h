@@ -15,7 +15,7 @@ void control_upgrade(struct request *r);
  * chooses the standby that stays behind.  Returns false if it has refused r.
  */
 bool upgrade_make_plan(struct request *r, struct upgrade_plan *plan);
-/* Returns what becomes of each node, as an object that the caller owns. */
+/* Lists the nodes that are upgraded, kept or copied.  The caller frees it. */
 json_t *upgrade_describe_plan(const struct request *r,
     const struct upgrade_plan *plan);
 
@@ -27,7 +27,7 @@ json_t *upgrade_describe_plan(const struct request *r,
 void upgrade_round(struct request *r, const char *work, json_t *data);
 
 /* ---- upgrade_work.c ---- */
-/* The request that a node answers for such a round. */
+/* Runs this node's dry run or rehearsal, or removes its copy. */
 void control_upgrade_work(struct request *r);
 
 #endif

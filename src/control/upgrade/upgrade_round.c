@@ -14,7 +14,7 @@
 /* Besides pg_upgrade, a pause includes a stop, a fetch and a promotion. */
 #define OVERHEAD_MS	 1500
 #define OVERHEAD_PERCENT 15
-/* By default, a pause may last this many times its estimate, or this long. */
+/* --max-pause defaults to PAUSE_FACTOR estimates, and at least PAUSE_LEAST_MS. */
 #define PAUSE_FACTOR   3
 #define PAUSE_LEAST_MS 60000
 
@@ -74,7 +74,7 @@ take_answer(json_t *data, const char *node, json_t *line)
 	json_object_set_new(json_object_get(data, "nodes"), node, result);
 }
 
-/* Only the primary runs pg_upgrade in earnest, so its time counts. */
+/* The real upgrade runs pg_upgrade only on the primary, so its time counts. */
 static void
 add_estimate(const struct request *r, json_t *data)
 {

@@ -7,7 +7,7 @@
 #include "../execute_internal.h"
 
 struct upgrade_part *upgrade_part_new(void);
-/* Takes the next step.  Returns true if the order must not be carried out now. */
+/* Takes the next step.  Returns true if the coordinator's order must wait. */
 bool upgrade_turn(struct execute *ex);
 void upgrade_fill_report(const struct execute *ex, struct report *report);
 /* Kills the running work, for an agent that exits. */

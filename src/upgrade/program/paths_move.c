@@ -168,7 +168,7 @@ make_parents(struct upgrade_run *run, const char *path)
 		    path);
 		if (access(parent, F_OK) == 0)
 			continue;
-		/* Debian's tools read these directories as any user. */
+		/* Any user may run pg_lsclusters, which reads them. */
 		if (path_make(run, parent) != 0 || chmod(parent, 0755) != 0 ||
 		    file_sync_parent(parent, run->errmsg) != 0)
 			return path_error(run, "create directory", parent);
