@@ -23,7 +23,10 @@ typedef int entry_fn(const char *directory, const char *name, void *arg,
 int entry_each(const char *directory, entry_fn *visit, void *arg, char *errmsg);
 bool entry_exists(const char *directory, const char *name);
 uint64_t entry_bytes(const char *directory, const char *name);
-/* Removes an entry.  It is not an error if the entry does not exist. */
+/*
+ * Removes an entry.  It is not an error if the entry does not exist.  The removal
+ * of a directory is synced, and that of a file is not.
+ */
 int entry_remove(const char *directory, const char *name, char *errmsg);
 /*
  * Copies an entry.  The copy gets its final name only when it is complete and

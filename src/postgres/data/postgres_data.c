@@ -622,6 +622,8 @@ empty_tablespace(const char *path, unsigned major, char *errmsg)
 			result = fail(errmsg, "could not remove "
 			    "directory \"%.300s\": %s", inside,
 			    strerror(errno));
+		if (result == 0)
+			result = file_sync_directory(path, errmsg);
 	}
 	closedir(dir);
 	return result;

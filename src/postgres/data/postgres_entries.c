@@ -97,7 +97,7 @@ entry_remove(const char *directory, const char *name, char *errmsg)
 		if (file_empty_directory(path, errmsg) != 0)
 			return -1;
 		if (rmdir(path) == 0)
-			return 0;
+			return file_sync_directory(directory, errmsg);
 	}
 	return fail(errmsg, "could not remove \"%s\": %s", path,
 	    strerror(errno));

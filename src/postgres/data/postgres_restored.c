@@ -97,7 +97,9 @@ restored_discard(const struct postgres *pg, const char *marker, char *errmsg)
 		postgres_is_running(&copy.pg, NULL)) ||
 	    file_empty_directory(copy.dir, errmsg) != 0)
 		return -1;
-	(void)rmdir(copy.dir);
+	/* The directory must not return after a power cut without its marker. */
+	if (rmdir(copy.dir) == 0 && file_sync_parent(copy.dir, errmsg) != 0)
+		return -1;
 	return marker_file(pg, marker, path, errmsg) != 0 ?
 	    -1 :
 	    postgres_file_remove(path, errmsg);
