@@ -1,5 +1,6 @@
-# 702: an agent or a host is killed at a step of a major upgrade, while clients
-# write.  No commit is lost, and the cluster ends whole on one version.
+# 702: an agent is killed, or hosts lose their power and all unsynced writes, at a
+# step of a major upgrade while clients write.  No commit is lost, and the cluster
+# ends whole on one version.
 #
 # By default a few of the faults run.  UPGRADE_FAULTS=all tries each node at each
 # step, which regress/upgrade-matrix does.
@@ -15,19 +16,22 @@ use FailoverdTest qw(slurp);
 use UpgradeTest qw(step);
 
 my ($old, $new) = ($UpgradeTest::old, $UpgradeTest::new);
-# Each step is known by a line of the log.  Only the last two come after the point
-# of no return.
+# Each step is known by a line of the log.  Only the last three come after the
+# point of no return.
 my %line = (
 	prepare => qr/is being prepared on every node/,
 	convert => qr/has stopped, and runs pg_upgrade/,
 	fetch => qr/the standbys fetch the new catalogs/,
 	switch => qr/switching the cluster from PostgreSQL/,
-	promote => qr/event: promoting \w+ to primary/);
+	promote => qr/event: promoting \w+ to primary/,
+	analyze => qr/the statistics for PostgreSQL \d+ are complete/);
+my %is_past_return = map { $_ => 1 } qw(switch promote analyze);
 my @faults = ($ENV{UPGRADE_FAULTS} // '') eq 'all' ? map {
 	my $at = $_;
-	map { ([ $at, $_, 'agent' ], [ $at, $_, 'host' ]) } qw(primary standby kept);
-} qw(prepare convert fetch switch promote) :
-    ([qw(convert primary agent)], [qw(fetch primary host)], [qw(switch primary host)]);
+	[ $at, 'cluster', 'host' ],
+	    map { ([ $at, $_, 'agent' ], [ $at, $_, 'host' ]) } qw(primary standby kept);
+} qw(prepare convert fetch switch promote analyze) :
+    ([qw(convert primary agent)], [qw(fetch primary host)], [qw(promote cluster host)]);
 # Before version 15, an upgrade revokes this privilege.
 my $may_copy_sql = q{SELECT has_function_privilege('failoverd_replication', oid, 'EXECUTE') FROM pg_proc
     WHERE proname IN ('pg_start_backup', 'pg_backup_start')};
@@ -36,16 +40,18 @@ my $t;
 sub make_cluster
 {
 	$t->{ledger}->stop, $t->down if $t;
-	$t = UpgradeTest->new(nodes => 3)->up->fill;
+	$t = UpgradeTest->new(nodes => 3, volatile => 1,
+	    disks => { data => 2048, state => 256 })->up->fill;
 	$t->ledger({ rate => 10 });
 }
 
-# Starts the upgrade, and kills the victim as soon as its log has the line.
+# Starts the upgrade, and kills the victims as soon as the first one's log has the
+# line.
 sub upgrade_and_kill
 {
-	my ($kept, $pattern, $victim, $what) = @_;
-	my $log = $victim->state_dir . '/failoverd.log';
-	my @pids = $victim->pids($what eq 'agent' ? 'agent' : ());
+	my ($kept, $pattern, $what, @victims) = @_;
+	my $log = $victims[0]->state_dir . '/failoverd.log';
+	my @pids = map { $_->pids($what eq 'agent' ? 'agent' : ()) } @victims;
 	my $from = -s $log;
 	my $until = FailoverdTest::now() + 300;
 
@@ -56,7 +62,7 @@ sub upgrade_and_kill
 		select undef, undef, undef, 0.005;
 	}
 	kill STOP => @pids;
-	$victim->kill9($what);
+	$what eq 'agent' ? $_->kill9($what) : $_->lose_power for @victims;
 }
 
 sub has_ended
@@ -78,24 +84,29 @@ for my $fault (grep { index("@$_", $ENV{FAULT} // '') >= 0 } @faults) {
 		my $digest = $t->digest('primary');
 
 		@node{qw(kept standby)} = $t->standbys($before);
-		upgrade_and_kill($node{kept}, $line{$at}, $node{$role}, $what);
+		my @victims = @node{$role eq 'cluster' ? qw(primary standby kept) : $role};
+
+		upgrade_and_kill($node{kept}, $line{$at}, $what, @victims);
 		# The others must manage without a host that stays away.
 		ok($t->wait_status(\&has_ended, FaultTest::HEAL, 'the end of the job'),
-		    'the job ends without that host') if $what eq 'host';
-		$node{$role}->start;
+		    'the job ends without that host') if $what eq 'host' && @victims == 1;
+		$_->boot for @victims;
 		my $after = $t->wait_status(\&has_ended, FaultTest::HEAL, 'the end of the job');
 		my $major = $after->{postgresql}{major};
 
 		note("the cluster is on $major");
-		is($major, $new, 'the upgrade stands') if $at eq 'switch' || $at eq 'promote';
+		is($major, $new, 'the upgrade stands') if $is_past_return{$at};
 		$t->done('it is finished', qw(upgrade --finish --yes))
 		    if $major == $new && $t->wait_kept($node{kept}->name);
 		ok($t->wait_whole, 'the cluster is whole again') or return;
 		ok($t->{ledger}->wait_more(3, 60), 'the clients write again');
 		$t->is_nothing_lost;
+		$t->sql('primary', 'SET synchronous_commit = remote_apply; ALTER EXTENSION amcheck UPDATE')
+		    if $major == $new;
 		for my $name (@{$t->{names}}) {
 			is($t->version_of($name), $major, "$name runs version $major");
 			is($t->digest($name), $digest, '... with the same rows');
+			$t->is_sound($name) if $major == $new;
 		}
 		is($t->answer('primary', $may_copy_sql), 't', 'the replication role can make copies');
 		$t->is_tidy;

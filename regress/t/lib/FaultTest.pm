@@ -19,6 +19,7 @@ use FailoverdTest qw(slurp);
 use Network;
 use Outages;
 use Outcome;
+use VolatileDisk;
 
 our @ISA = ('FailoverdTest');
 
@@ -34,7 +35,7 @@ sub new
 	$option{conf}{log_level} //= 'debug';
 	$option{settings}{hang} //= '2s' if !$option{defaults};
 	my $self = $class->SUPER::new(%option);
-	$self->{$_} = $option{$_} for qw(disks connections same_port);
+	$self->{$_} = $option{$_} for qw(disks volatile connections same_port);
 	$self->{settings} = $option{settings} // {} if $option{defaults};
 	$self->{names} = [ map { "n$_" } 1 .. $self->{nodes} ];
 	return $self;
@@ -125,7 +126,8 @@ sub own_hosts
 	return $self;
 }
 
-# disks => { state => MIB, data => MIB }: small ones, on every host.
+# disks => { state => MIB, data => MIB }: small ones, on every host.  With
+# volatile => 1, Node::lose_power() loses their unsynced writes.
 sub mount_disks
 {
 	my ($self) = @_;
@@ -135,10 +137,16 @@ sub mount_disks
 		for my $disk (sort keys %{$self->{disks}}) {
 			my $path = $node->dir . "/$disk";
 			mkdir $path;
+			push @{$self->{mounted}}, $path;
+			if ($self->{volatile}) {
+				push @{$self->{volatile_disks}{$node->name}},
+				    VolatileDisk->new($self, $path,
+				    $self->{disks}{$disk});
+				next;
+			}
 			$self->run_ok(10, 'mount', '-t', 'tmpfs', '-o',
 			    "size=$self->{disks}{$disk}m,mode=0700,uid=$uid,"
 			    . "gid=$gid", 'tmpfs', $path);
-			push @{$self->{mounted}}, $path;
 		}
 	}
 }
@@ -159,6 +167,7 @@ sub unmount_disks
 		}
 		system('umount', $path);
 	}
+	delete $self->{volatile_disks};
 }
 
 sub down

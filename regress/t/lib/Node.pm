@@ -314,6 +314,8 @@ sub lose_power
 
 	$self->cut;
 	$self->kill9('host');
+	$_->lose_unsynced_writes
+	    for @{$self->{cluster}{volatile_disks}{$self->{name}} // []};
 }
 
 # A process that was sent SIGSTOP first finishes the system call that it is in.
