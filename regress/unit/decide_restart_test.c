@@ -399,6 +399,23 @@ test_lowered(void)
 	steps(JOB_STEP_DOWN, 2, "n2 is stopped once it streams");
 }
 
+/* The restart would otherwise be ordered of a node that may be down. */
+static void
+test_never_heard(void)
+{
+	cluster_start(3);
+	begin(RESTART_HAND_OVER, 2, 0, 0);
+	steps(JOB_STEP_LEAVE, 2, "n2 is next");
+	settle();
+	view_reset(&w.view, w.now);
+	see_step();
+	fall_silent(2, 100);
+	ok(wanted() != CMD_JOB_STEP,
+	    "a new coordinator does not stop a node that it has never heard");
+	say_all();
+	steps(JOB_STEP_DOWN, 2, "the node is stopped once it reports");
+}
+
 int
 main(void)
 {
@@ -407,6 +424,7 @@ main(void)
 	test_rolling();
 	test_paused();
 	test_keeps_k();
+	test_never_heard();
 	test_fails();
 	test_failed_start();
 	test_lowered();

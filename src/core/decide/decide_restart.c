@@ -202,8 +202,8 @@ restart_leave(const struct facts *f, struct decision *d,
 		    job->member_id) ? "%s will be restarted later: too few "
 		    "other standbys acknowledge commits"
 		    : "%s is replaying again", job->name);
-	if (liveness_of(f->state, f->in->view, job->member_id, f->in->now) >
-	    LIVENESS_LATE)
+	if (!liveness_is_reporting(f->state, f->in->view, job->member_id,
+	    f->in->now))
 		return decide_step_is_late(f, job, s->clone_timeout_ms) &&
 		    give_up(f, d, job, "the agent of %s is not reporting",
 		    state_name(job->member_id, f->state));
