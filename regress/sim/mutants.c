@@ -441,6 +441,10 @@ static const struct {
 	    "after the job's end", "upgrade_succeeds" },
 	{ "upgrade-kept-apart", "no failover promotes the kept standby",
 	    "upgrade_ready_nodes_die" },
+	{ "upgrade-force-keeps", "... nor does force-quorum",
+	    "upgrade_only_kept_is_left" },
+	{ "upgrade-never-heard", "an upgrade does not wait for a node that the "
+	    "coordinator has never heard", "decide_upgrade_test" },
 	{ "upgrade-old-version-stops", "servers of the other version stop",
 	    "upgrade_node_away" },
 	{ "rollback-waits", "a rollback waits for the primary's lease",

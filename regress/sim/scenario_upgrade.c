@@ -330,7 +330,9 @@ scenario_upgrade_only_kept_is_left(void)
 	run_ms(10000);
 	expect(consensus_force(kept), "the kept node goes on alone");
 	run_ms(10000);
-	expect(kept->pg.run == PG_OFF, "but it is not promoted unasked");
+	expect(kept->pg.run == PG_OFF &&
+		state_running_job(sim.truth, JOB_FAILOVER) == NULL,
+	    "but no promotion of it is begun unasked");
 	order(UPGRADE_ROLL_BACK);
 	until(is_rolled_back, 30000, "it serves after the rollback");
 }

@@ -124,7 +124,8 @@ test_never_heard(void)
 	view_reset(&w.view, w.now);
 	view_see_steps(&w.view, &w.state, w.now);
 	fall_silent(3, 6000);
-	for (int i = 0; i < 5 && wanted() != CMD_JOB_END; i++)
+	for (int i = 0;
+	     i < 5 && wanted() != CMD_JOB_END && wanted() != CMD_NONE; i++)
 		apply(&w.decision.command);
 	ok(carry_out(CMD_JOB_END) && job()->status == JOB_FAILED,
 	    "a new coordinator does not wait for a node that it has never "
@@ -206,6 +207,9 @@ test_force_quorum(void)
 int
 main(void)
 {
+#ifdef MUTANTS
+	mutant = getenv("MUTANT");
+#endif
 	test_conditions();
 	test_never_heard();
 	test_entry();

@@ -332,7 +332,8 @@ seal_for_survivor(struct state *state, const struct command *command,
 	    "force-quorum\n-> seal epoch %llu\n",
 	    (unsigned long long)state->seal);
 	/* The previous version is promoted only by a rollback. */
-	if (state_member(state, command->u.generation.survivor_id)->kept)
+	if (state_member(state, command->u.generation.survivor_id)->kept &&
+	    !RULE_OFF("upgrade-force-keeps"))
 		return;
 	assert(job != NULL);	/* none is running */
 	memset(job, 0, sizeof(*job));

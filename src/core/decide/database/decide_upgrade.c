@@ -57,6 +57,9 @@ failure_of(const struct facts *f, uint32_t member_id)
 
 	if (report != NULL && report->error[0] != '\0')
 		return report->error;
+	if (view_of(f->in->view, member_id) == NULL &&
+	    RULE_OFF("upgrade-never-heard"))
+		return NULL;
 	if (!liveness_is_reporting(f->state, f->in->view, member_id,
 		f->in->now) &&
 	    decide_step_is_late(f, f->job, f->state->settings.detect_ms))
