@@ -71,6 +71,7 @@ step('the upgrade', sub {
 	ok($t->wait_until(sub {
 		$t->answer('n1', "SELECT count(*) FROM pg_stats WHERE tablename = 'large'") == 2;
 	}, 60, 'statistics'), 'the tables are analyzed');
+	$t->has_same_pages('n1', 'n2');
 	$t->is_tidy;
 	$t->refused('another upgrade', qr/not finished/, 'upgrade', '--to', $new + 1);
 });
@@ -90,6 +91,9 @@ step('the rollback', sub {
 	    if $removed;
 	is(slurp($typed_file), $typed, "... and the user's file is as it was") if $removed;
 	ok(-e $t->node('n1')->data_dir . '/standby.signal', 'n1 can only start as a standby');
+	like($t->done('a dry run of --finish', qw(upgrade --finish --dry-run)),
+	    qr/on n1 will be overwritten.*commits that the rollback has left out are lost/,
+	    '... says what it would destroy');
 	$t->done('n1 follows', qw(upgrade --finish --yes));
 	ok($t->wait_whole, 'the cluster is whole again');
 	is($t->version_of('n1'), $old, '... on the old version');

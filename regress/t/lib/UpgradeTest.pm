@@ -58,6 +58,7 @@ sub done
 our $fill_sql = <<'END';
 CREATE EXTENSION pg_trgm;
 CREATE EXTENSION amcheck;
+CREATE EXTENSION pageinspect;
 CREATE TABLE large AS SELECT g AS id, md5(g::text) AS t FROM generate_series(1, 30000) g;
 ALTER TABLE large ADD PRIMARY KEY (id);
 CREATE INDEX ON large USING gin (t gin_trgm_ops) WHERE id < 500;
@@ -105,6 +106,31 @@ sub is_sound
 
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 	return is("$exit$out$err", '0', "pg_amcheck finds nothing on $name");
+}
+
+# This gives a digest of the items in the pages of each table and catalog, without
+# their hint bits.  The clients' table is left out, because it changes all the time.
+my $pages_sql = q{SELECT oid::regclass, (SELECT md5(string_agg(concat_ws(' ', page, lp, lp_off,
+    lp_flags, lp_len, t_xmin, t_data), ',' ORDER BY page, lp))
+    FROM generate_series(0, pg_relation_size(oid) / 8192 - 1) AS page,
+    heap_page_items(get_raw_page(oid::regclass::text, page::int)))
+    FROM pg_class WHERE relkind IN ('r', 't', 'm') AND relpersistence = 'p'
+    AND relname <> 'ledger' ORDER BY oid};
+
+# The standby may lag behind ANALYZE, so the pages are compared until they agree.
+sub has_same_pages
+{
+	my ($self, $primary, $standby) = @_;
+	my (@expected, @found);
+
+	$self->wait_until(sub {
+		@expected = split /\n/, $self->answer($primary, $pages_sql);
+		@found = split /\n/, $self->answer($standby, $pages_sql);
+		return "@expected" eq "@found";
+	}, 60, 'equal pages');
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	ok(scalar(grep { /^(?:large|pg_class)\|\w+$/ } @found) == 2, 'the pages can be read');
+	return is_deeply(\@found, \@expected, "$standby has the same pages as $primary");
 }
 
 # Returns what an upgrade or a dry run has left on the nodes.

@@ -337,9 +337,12 @@ finish(struct cli *cli)
 		return cli_finish(cli, &answer);
 	snprintf(question, sizeof(question),
 	    "The data of PostgreSQL %lld on %s will be overwritten by a copy "
-	    "of "
-	    "the primary's.",
-	    json_number_of(kept, "previous"), json_text(kept, "kept"));
+	    "of the primary's.%s",
+	    json_number_of(kept, "previous"), json_text(kept, "kept"),
+	    json_number_of(kept, "previous") > json_number_of(kept, "major") ?
+		" The commits that the rollback has left out are lost with "
+		"it." :
+		"");
 	snprintf(done, sizeof(done), "%s is being copied to PostgreSQL %lld",
 	    json_text(kept, "kept"), json_number_of(kept, "major"));
 	if (confirm_and_send(cli, action("finish"), question, &answer))
@@ -396,9 +399,8 @@ roll_back(struct cli *cli)
 		return cli_finish(cli, &answer);
 	snprintf(loss, sizeof(loss),
 	    "%s will become primary on PostgreSQL %lld, without any commit "
-	    "made "
-	    "since %s. %s stays behind with those commits. Until a standby has "
-	    "been copied, commits %s.",
+	    "made since %s. %s stays behind with those commits. Until a "
+	    "standby has been copied, commits %s.",
 	    json_text(kept, "kept"), json_number_of(kept, "previous"),
 	    point_text(json_number_of(kept, "taken_us"), time),
 	    json_text(kept, "primary"),

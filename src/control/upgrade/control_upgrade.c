@@ -105,8 +105,7 @@ cancel(struct request *r)
 		    job->id;
 		snprintf(command.why, sizeof(command.why),
 		    "the upgrade was cancelled by the operator, and the "
-		    "cluster "
-		    "stays on PostgreSQL %u",
+		    "cluster stays on PostgreSQL %u",
 		    state->pg_major);
 		request_agree(r, &command);
 		return;
@@ -142,6 +141,9 @@ static json_t *
 describe_kept(const struct state *state, const struct member *kept)
 {
 	const struct repository *first = &state->repositories[0];
+	const bool lacks_backup = repository_is_set(state, 0) &&
+	    first->full_us < state->upgrade.taken_us;
+	const bool backup_failed = first->backup.failures > 0;
 
 	return json_pack("{s:s,s:s,s:i,s:i,s:I,s:b,s:b,s:s}", "kept",
 	    kept->name, "primary", state_reign(state)->name, "major",
@@ -149,11 +151,8 @@ describe_kept(const struct state *state, const struct member *kept)
 	    (int)state->upgrade.previous.major, "taken_us",
 	    (json_int_t)state->upgrade.taken_us, "required",
 	    state->settings.durability == DURABILITY_REQUIRED, "lacks_backup",
-	    repository_is_set(state, 0) &&
-		    first->full_us<state->upgrade.taken_us, "backup_error",
-			first->backup.failures> 0 ?
-		first->backup.text :
-		"");
+	    lacks_backup, "backup_error",
+	    backup_failed ? first->backup.text : "");
 }
 
 static void
