@@ -29,6 +29,8 @@ step('what the command line and the cluster say', sub {
 	$t->refused('no action', qr/give one of --to/, 'upgrade');
 	$t->refused('a minor version', qr/major version, such as/, 'upgrade', '--to', "$new.1");
 	$t->refused('the same version', qr/is not newer/, 'upgrade', '--to', $old);
+	$t->refused('a target before 15', qr/renames the files of tables.*15 or later/,
+	    qw(upgrade --to 14)) if $old < 14;
 	$t->refused('no way back', qr/no way back.*--keep none/, 'upgrade', '--to', $new);
 	$t->refused('the primary as the way back', qr/cannot stay behind/,
 	    'upgrade', '--to', $new, '--keep', 'n1');

@@ -71,6 +71,8 @@ step('restores', sub {
 	restores(1, $old);
 	$t->cancel;
 	restores(2, $old);
+	$t->refused('an upgrade beside the copy', qr/restored copy on n2/,
+	    'upgrade', '--to', $new + 1);
 });
 
 step('the way back', sub {

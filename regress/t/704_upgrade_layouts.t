@@ -49,6 +49,21 @@ if ($has_slot) {
 $n1->sql('CREATE TABLE fed (word text); INSERT INTO fed VALUES ($$before$$)');
 my $digest = $n1->sql($digest_sql);
 
+step('too little room, and a cluster that is in use at the new path', sub {
+	$n2->root_ok("mount -o remount,size=400m /var/lib/postgresql/$old/main");
+	UpgradeHosts::create_cluster($n3, $new, '--port 5433');
+	succeeds($n3, "$bin/createdb -h /run/postgresql -p 5433 precious");
+	my $said = said($n1, "failoverctl upgrade --to $new --yes");
+
+	like($said, qr/^3: /, 'the upgrade is refused');
+	like($said, qr/n2: the copy in \S+ needs \d+ MB, but only \d+ MB are free/, '... for the room');
+	like($said, qr{n3: /var/lib/postgresql/$new/main holds a cluster that is in use},
+	    '... and for that cluster');
+	succeeds($n3, 'psql -h /run/postgresql -p 5433 precious -c "SELECT 1"');
+	$n3->root_ok("pg_dropcluster --stop $new main");
+	$n2->root_ok("mount -o remount,size=4g /var/lib/postgresql/$old/main");
+});
+
 step('the upgrade', sub {
 	my $said = succeeds($n1, "failoverctl upgrade --to $new --yes");
 
