@@ -9,14 +9,16 @@
 # LINT_CHANGED set it takes only those that regress/changed-files lists too.
 #
 # The checks are in .clang-tidy.  Each tool is first shown a known fault, so that
-# it cannot pass by looking at nothing.  One file at a time: tests that keep time
-# run beside it.
+# it cannot pass by looking at nothing.  Tests with deadlines run beside this one,
+# so a second file is checked at the same time only on a processor that is idle.
 
 use strict;
 use warnings;
+use feature 'state';
 use Cwd qw(abs_path);
 use File::Basename qw(basename dirname);
 use File::Temp qw(tempdir);
+use POSIX ();
 use Test::More;
 
 my $released = '1f9e58d';
@@ -101,6 +103,35 @@ sub shellcheck
 	return run($source, qw(shellcheck --norc --external-sources), $path);
 }
 
+# Starts a tool on a file.  Returns a function that waits and reports the result.
+sub start_check
+{
+	my ($tool, $path) = @_;
+	my $pid = open(my $pipe, '-|') // die "could not fork: $!\n";
+
+	if ($pid == 0) {
+		my ($good, $output) = $tool->("$source/$path");
+
+		print $output;
+		close STDOUT;
+		POSIX::_exit($good ? 0 : 1);
+	}
+	return sub {
+		my $output = join '', <$pipe>;
+
+		ok(close($pipe), $path) or diag($output =~ s/^\d+ \w+ generated\.\n//mgr);
+	};
+}
+
+# The load of the last minute includes the checks that are running.
+sub has_idle_processor
+{
+	state $processors = output_of('nproc');
+	open my $file, '<', '/proc/loadavg' or return 0;
+
+	return (split ' ', <$file>)[0] < $processors + 1;
+}
+
 # finds TOOL, NAME, TEXT, FINDING...: it refuses a file with that text.
 sub finds
 {
@@ -131,12 +162,14 @@ for my $path (grep { /\.[ch]$/ } @files) {
 
 	ok($good, "$path is formatted") or diag($output, 'Run "make format".');
 }
+my @running;
 for my $path (@files) {
 	my $tool = $path =~ /\.c$/ ? \&tidy : is_script($path) ? \&shellcheck :
 	    next;
-	my ($good, $output) = $tool->("$source/$path");
 
-	ok($good, $path) or diag($output =~ s/^\d+ \w+ generated\.\n//mgr);
+	(shift @running)->() while @running > (has_idle_processor() ? 1 : 0);
+	push @running, start_check($tool, $path);
 }
+$_->() for @running;
 
 done_testing();
