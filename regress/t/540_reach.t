@@ -12,7 +12,6 @@ use Test::More;
 use FaultTest;
 
 my $t = FaultTest->new(nodes => 3)->up;
-my $ledger = $t->ledger;
 my $net = $t->{network};
 my $n2 = $t->node('n2');
 
@@ -50,7 +49,9 @@ $t->psql('n3', $_) // diag($t->{psql_error}) for
 ok($t->wait_until(sub { ($t->psql('n3', 'SHOW ssl') // '') eq 'on' }, 30,
     'TLS'), 'n3 offers TLS');
 
-next_is('n2', 6, 'all is well');
+# The priority decides only between equal positions, so no client writes yet.
+next_is('n2', 7, 'all is well');
+my $ledger = $t->ledger;
 $net->rules('n2', [ 'tcp dport ' . $n2->pg_port . ' drop' ], []);
 next_is('n3', 2, 'no client gets to n2');
 my $said = $t->explained('n1') =~ s/\s+/ /gr;
