@@ -8,9 +8,9 @@
 #include <stdint.h>
 
 /*
- * Returns the Unix time of the start of that day.  By PostgreSQL's versioning
- * policy, it is the second Thursday in November, five years after the version's
- * first release.
+ * Returns the Unix time at which the day of the version's last release begins.
+ * By PostgreSQL's versioning policy, that day is the second Thursday in November,
+ * five years after the version's first release.
  */
 int64_t end_of_life_s(uint32_t major);
 /* Returns true if the end of life is within six months, or has passed. */

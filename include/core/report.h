@@ -303,15 +303,17 @@ struct report_site {
 
 /* How far a node has come in a major upgrade; see upgrade_phase.h. */
 struct report_upgrade {
-	uint32_t job_id;	/* The fields up to next_checkpoint describe it. */
+	/* All members but analyzed_epoch are about the job with this id. */
+	uint32_t job_id;
 	uint8_t phase;		/* enum upgrade_phase */
 	char error[TEXT_MAX_LEN + 1];	/* why the node cannot go on, or "" */
 	uint32_t catalog_version;	/* of the old cluster */
-	lsn_t checkpoint;	/* its last checkpoint, once it has stopped */
+	lsn_t checkpoint;	/* the stopped old cluster's last checkpoint */
 	uint32_t next_catalog_version;	/* These three are of the new cluster. */
 	uint64_t next_identifier;
 	lsn_t next_checkpoint;
-	uint64_t analyzed_epoch;	/* ANALYZE is done for this upgrade. */
+	/* the epoch of the last upgrade after which this node has run ANALYZE */
+	uint64_t analyzed_epoch;
 };
 
 /*

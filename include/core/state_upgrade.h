@@ -37,7 +37,7 @@ struct upgrade_plan {
 /* What the primary has reported since it stopped for an upgrade. */
 struct upgrade_progress {
 	uint32_t job_id;
-	/* the start and the end of its shutdown checkpoint */
+	/* the start and the end of the primary's shutdown checkpoint record */
 	lsn_t checkpoint, end;
 	/* the new cluster; all zero until pg_upgrade has finished */
 	struct upgrade_database next;
@@ -58,7 +58,7 @@ struct upgrade {
 	/* The previous system's last timeline, and its first and last LSN. */
 	uint32_t left_timeline;
 	lsn_t left_begin, left_end;
-	/* The restored copy with this timeline is of the previous system. */
+	/* A restored copy with this timeline has the previous major version. */
 	uint32_t restored_timeline;
 };
 
@@ -67,7 +67,10 @@ enum upgrade_change {
 	UPGRADE_STOPPED,
 	UPGRADE_CONVERTED,
 	UPGRADE_CANCEL,
-	/* The changes below are void if the state's version has changed. */
+	/*
+	 * The following changes are ignored if the replicated state has changed
+	 * since they were proposed; see based_on in struct command.
+	 */
 	UPGRADE_TAKE,
 	UPGRADE_ANALYZED,
 	UPGRADE_FINISH,
@@ -95,7 +98,7 @@ struct state;
 bool job_is_upgrade(const struct job *job);
 /* Returns the running switchover job if it is an upgrade, or else NULL. */
 const struct job *state_upgrade_job(const struct state *state);
-/* Returns that job as long as it can still reach the point of no return. */
+/* Returns the upgrade job if it can still reach the point of no return. */
 const struct job *state_open_upgrade(const struct state *state);
 /* Returns the running job of "restore --accept" or of "upgrade", or NULL. */
 const struct job *state_replacing_job(const struct state *state);
@@ -106,9 +109,15 @@ bool state_can_roll_back_to(const struct state *state,
     const struct member *member);
 /* Returns false only for a witness.  A kept member's PostgreSQL is stopped. */
 bool member_has_postgresql(const struct member *member);
-/* Says why a witness or kept member cannot serve; the text follows its name. */
+/*
+ * Returns why a witness or a kept member has no usable data, as the rest of a
+ * sentence that begins with the member's name.
+ */
 const char *member_why_no_data(const struct member *member);
-/* Returns true if the member is upgraded or kept without needing a copy. */
+/*
+ * Returns true if the member takes part in the steps of an upgrade.  Any other
+ * data node gets a delta copy afterwards.
+ */
 bool upgrade_takes_part(const struct member *member);
 
 #endif

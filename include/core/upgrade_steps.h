@@ -2,9 +2,9 @@
  * upgrade_steps.h - from a node's marker and the replicated state to its next
  * step in a major upgrade.
  *
- * This table is read before that of step.h, and can keep that table from being
- * read.  Nothing is remembered between turns but the marker, so an agent that is
- * restarted goes on where it was.
+ * The agent consults this table before the table of step.h, and skips that table
+ * while a step sets holds_order.  Only the marker is remembered between turns, so
+ * an agent that is restarted goes on where it was.
  */
 #ifndef FAILOVERD_UPGRADE_STEPS_H
 #define FAILOVERD_UPGRADE_STEPS_H
@@ -17,12 +17,13 @@
 struct upgrade_facts {
 	uint8_t phase;	 /* enum upgrade_phase, of the marker */
 	uint8_t working; /* the enum upgrade_work that is running */
-	/* These two describe the job of the marker or of the running work. */
-	bool job_open; /* It can still reach the point of no return. */
-	bool job_over; /* It has passed that point, or has been abandoned. */
+	/* The job that this node works on can still reach the point of no return. */
+	bool job_open;
+	/* That job has passed the point of no return, or has been abandoned. */
+	bool job_over;
 	/* The entry that switches to this node's new catalogs is committed. */
 	bool committed;
-	bool needs_copy; /* The marker's node has no new catalogs. */
+	bool needs_copy; /* This node has no new catalogs. */
 
 	/* This node takes part in the running upgrade, and has not failed. */
 	bool takes_part;
@@ -31,15 +32,15 @@ struct upgrade_facts {
 
 	/* The data directory is of the version that the cluster has left. */
 	bool other_version;
-	bool kept;	  /* The member stays on that version. */
-	bool kept_safely; /* Its server can only start as a standby. */
-	bool copy_wanted; /* Its order is to replace its data. */
+	bool kept;	  /* This node stays on that version. */
+	bool kept_safely; /* The kept data directory has a standby.signal. */
+	bool copy_wanted; /* This node is ordered to replace its data. */
 	/* The replicated state is as new as any that this node has acted on. */
 	bool state_current;
 	bool has_primary; /* The cluster accepts writes. */
 
 	bool guarded, armed; /* as in struct step_facts */
-	bool analysis_due;   /* It is the primary, and lacks statistics. */
+	bool analysis_due;   /* This primary has yet to run ANALYZE. */
 	bool dry_run_left;   /* An earlier agent has left a dry run's copy. */
 };
 

@@ -19,7 +19,10 @@
  * This comment ends the line in postgresql.conf that includes the cluster file.
  */
 #define POSTGRES_CLUSTER_MARK "# failoverd: the cluster's settings"
-/* A major upgrade puts this, a version and ": " before an unknown setting. */
+/*
+ * A major upgrade comments out a setting that the new version does not know, as
+ * in "# not in PostgreSQL 18: old_snapshot_threshold = -1".
+ */
 #define POSTGRES_UNKNOWN_MARK "# not in PostgreSQL "
 
 /*

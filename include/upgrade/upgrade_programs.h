@@ -18,8 +18,9 @@ int upgrade_remember_programs(const struct postgres *pg, unsigned major,
     const char *bin_dir, char *errmsg);
 
 /*
- * Looks where they were recorded, then where the node's own are but for the
- * version number, and then where packages install them.  [worker]
+ * Finds a version's programs.  It tries the recorded directory, then the node's
+ * own bin_dir with the other version number, and then the directories of
+ * packages.  [worker]
  */
 bool upgrade_find_programs(const struct postgres *pg, unsigned major,
     char bin_dir[CONF_PATH_MAX]);

@@ -176,8 +176,8 @@ time_text(int64_t at_us, char text[48])
 
 /*
  * Returns the epoch of the accepted copy that the given epoch went on from, or
- * NULL.  A restore or an upgrade takes two epochs, because the copy is promoted like any
- * standby, but it is one entry of the history.
+ * NULL.  A restore or an upgrade takes two epochs, because the copy is promoted
+ * like any standby, but it is one entry of the history.
  */
 static const struct reign *
 accepted_copy(const struct state *state, const struct reign *reign)

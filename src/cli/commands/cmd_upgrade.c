@@ -399,8 +399,8 @@ roll_back(struct cli *cli)
 		return cli_finish(cli, &answer);
 	snprintf(loss, sizeof(loss),
 	    "%s will become primary on PostgreSQL %lld, without any commit "
-	    "made since %s. %s stays behind with those commits. Until a "
-	    "standby has been copied, commits %s.",
+	    "made since %s. %s will be stopped, and keeps those commits in its "
+	    "data directory. Until a standby has been copied, new commits %s.",
 	    json_text(kept, "kept"), json_number_of(kept, "previous"),
 	    point_text(json_number_of(kept, "taken_us"), time),
 	    json_text(kept, "primary"),

@@ -40,7 +40,7 @@ is_kept(const struct local *local)
 	return self != NULL && state_can_roll_back_to(&local->state, self);
 }
 
-/* No other node in reach has the data, so only a rollback can bring it back. */
+/* Returns true if this kept node is the only reachable node with a database. */
 static bool
 is_last_way_back(const struct local *local)
 {

@@ -21,8 +21,8 @@ json_t *upgrade_describe_plan(const struct request *r,
 
 /* ---- upgrade_round.c ---- */
 /*
- * Has the data nodes, or only the one that "on" names, do the work.  Answers r
- * with data and their findings.  data is taken over.
+ * Asks all data nodes to do the work, or only the node in the request's argument
+ * "on".  Adds their findings to data, answers r with it, and frees it.
  */
 void upgrade_round(struct request *r, const char *work, json_t *data);
 

@@ -605,7 +605,7 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 	    !lsn_is_known(f->state->restore.left_end) &&
 	    !RULE_OFF("restore-waits") && !decide_voters_sealed(f, true, trace))
 		return false;
-	/* A rollback does not wait for the newer version's primary to stop. */
+	/* After a rollback, the newer version's primary may still hold a lease. */
 	if (f->state->sealing.cause == CAUSE_ROLLBACK &&
 	    !RULE_OFF("rollback-waits") && !decide_voters_sealed(f, true, trace))
 		return false;

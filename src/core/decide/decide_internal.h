@@ -67,11 +67,11 @@ decide_row_fn decide_handover;				/* decide_handover.c */
 decide_row_fn decide_site_waits, decide_site_upstream, decide_returned;
 
 /* ---- decide_restore.c ---- */
-/* Are all commits archived of a primary whose WAL ends there? */
+/* Returns true if the archive has all commits of a primary that stopped at end. */
 bool	decide_all_is_archived(const struct state *state, lsn_t end);
 
 /* ---- decide_upgrade.c ---- */
-/* Under the seal of an upgrade: is an upgraded node about to be sealed too? */
+/* Returns true if the promotion should wait for a node to switch its version. */
 bool	decide_upgrade_delays_promotion(const struct facts *f,
 	    struct trace *trace);
 

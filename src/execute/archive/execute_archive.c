@@ -145,7 +145,7 @@ is_to_stop(const struct execute *ex)
 
 	if (job == NULL)
 		job = state_running_job(state, JOB_RESTART);
-	/* Before a restore or an upgrade that is just what it is to do. */
+	/* A restore or an upgrade needs the primary's last WAL in the archive. */
 	return archived_is_kept(state) && job != NULL &&
 	    job != state_replacing_job(state) &&
 	    (ex->order.kind == ORDER_PRIMARY || ex->order.kind == ORDER_STOP) &&

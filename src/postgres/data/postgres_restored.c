@@ -97,7 +97,10 @@ restored_discard(const struct postgres *pg, const char *marker, char *errmsg)
 		postgres_is_running(&copy.pg, NULL)) ||
 	    file_empty_directory(copy.dir, errmsg) != 0)
 		return -1;
-	/* The directory must not return after a power cut without its marker. */
+	/*
+	 * The removal is synced before the marker is removed.  Otherwise a power
+	 * cut could bring the directory back, and nothing would remove it.
+	 */
 	if (rmdir(copy.dir) == 0 && file_sync_parent(copy.dir, errmsg) != 0)
 		return -1;
 	return marker_file(pg, marker, path, errmsg) != 0 ?

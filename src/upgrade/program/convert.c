@@ -71,7 +71,10 @@ cluster_sync(struct upgrade_run *run, const char *data_dir)
 
 /* ---- while clients write ---- */
 
-/* Undoing the upgrade removes such a directory, so it must not exist before. */
+/*
+ * Fails if a tablespace already has a directory of the new version, because
+ * undoing the upgrade would remove that directory.
+ */
 static int
 find_other_cluster(const char *directory, const char *name, void *arg,
     char *errmsg)

@@ -72,7 +72,7 @@ connect_to(struct upgrade_run *run, const char *database)
 	return NULL;
 }
 
-/* The replication role has its privileges in the database that this finds. */
+/* Connects to the database in which the replication role has its privileges. */
 static PGconn *
 connect_to_primary(struct upgrade_run *run)
 {

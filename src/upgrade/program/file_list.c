@@ -165,7 +165,10 @@ file_list_write(struct upgrade_run *run, const struct cluster_pair *pair,
 	result = entry_each(dir, list_entry, &list, run->errmsg);
 	if (fclose(list.out) != 0 && result == 0)
 		result = path_error(run, "write", path);
-	/* The pg_control of a running server would cost an fsync of each file. */
+	/*
+	 * The standbys get pg_control as pg_upgrade left it.  With that of a
+	 * running server, they would sync every file at their first start.
+	 */
 	return result != 0 ?
 	    -1 :
 	    postgres_file_copy(path_join(path, dir, "global/pg_control"),

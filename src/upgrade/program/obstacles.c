@@ -14,7 +14,7 @@
 
 /* From this version on, pg_upgrade carries logical slots and subscriptions. */
 #define CARRIES_LOGICAL 17
-/* A consumer must receive this much WAL at most while the primary stops. */
+/* The primary's shutdown waits for a slot's consumer, so its lag is limited. */
 #define CONSUMER_LAG_MAX "16777216"
 #define VERSION_MS	 30000
 

@@ -131,7 +131,7 @@ points_inside(const char *directory, const char *name, void *arg, char *errmsg)
 	    find_path(target, arg) == target;
 }
 
-/* Only a rename tells a bind mount from a plain directory. */
+/* A file is renamed as a test, because stat() cannot detect a bind mount. */
 static bool
 can_move_to(const char *data_dir, const char *target)
 {

@@ -168,7 +168,7 @@ make_parents(struct upgrade_run *run, const char *path)
 		    path);
 		if (access(parent, F_OK) == 0)
 			continue;
-		/* Any user may run pg_lsclusters, which reads them. */
+		/* pg_lsclusters reads these directories as any user. */
 		if (path_make(run, parent) != 0 || chmod(parent, 0755) != 0 ||
 		    file_sync_parent(parent, run->errmsg) != 0)
 			return path_error(run, "create directory", parent);

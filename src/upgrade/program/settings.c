@@ -55,7 +55,7 @@ settings_write(struct upgrade_run *run, json_t *settings, const char *path)
 	return result;
 }
 
-/* Returns the name in the first quotes of a message that is one of a setting. */
+/* Returns the name of a setting that the message mentions, or NULL. */
 static const char *
 find_setting(json_t *settings, const char *message)
 {
