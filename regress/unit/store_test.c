@@ -447,10 +447,45 @@ test_modes(void)
 }
 
 static void
+put_with_checksum(const char *name, uint8_t *file, size_t len)
+{
+	const uint32_t crc = crc32c_of(file + 12, len - 12);
+
+	file[8] = (uint8_t)(crc >> 24);
+	file[9] = (uint8_t)(crc >> 16);
+	file[10] = (uint8_t)(crc >> 8);
+	file[11] = (uint8_t)crc;
+	put(name, file, len);
+}
+
+/* Version 2 is written only with a member ID, so a zero there is damage. */
+static void
+test_forced_by_nobody(void)
+{
+	const struct store_identity forced = { .member_id = 1, .forced_by = 2,
+	    .cluster = "sales", .node = "n1" };
+	static uint8_t file[4096];
+	size_t len;
+
+	fresh_dir();
+	if (store_save(dir, &forced, 1, "", 0, errmsg) != 0)
+		bail_out(errmsg);
+	load();
+	ok(got.rc == 0 && got.found == STORE_WHOLE &&
+	    got.identity.forced_by == 2, "the forcing member is loaded");
+	len = get("state.1", file, sizeof(file));
+	memset(file + 32, 0, 4);
+	put_with_checksum("state.1", file, len);
+	load();
+	ok(is_damaged() && strstr(errmsg, "quorum was forced") != NULL,
+	    "a file of version 2 without that member is damaged: %s", errmsg);
+	remove_dir();
+}
+
+static void
 test_newer_format(void)
 {
 	static uint8_t file[4096];
-	uint32_t crc;
 	size_t len;
 
 	fresh_dir();
@@ -458,12 +493,7 @@ test_newer_format(void)
 		bail_out(errmsg);
 	len = get("state.1", file, sizeof(file));
 	file[15] = 3;		/* the version, with a checksum that fits */
-	crc = crc32c_of(file + 12, len - 12);
-	file[8] = (uint8_t)(crc >> 24);
-	file[9] = (uint8_t)(crc >> 16);
-	file[10] = (uint8_t)(crc >> 8);
-	file[11] = (uint8_t)crc;
-	put("state.1", file, len);
+	put_with_checksum("state.1", file, len);
 	load();
 	ok(got.rc == -1 && strstr(errmsg, "version 3") != NULL,
 	    "a newer format is refused, not damage: %s", errmsg);
@@ -595,6 +625,7 @@ main(void)
 	test_no_way_back();
 	test_leftovers();
 	test_modes();
+	test_forced_by_nobody();
 	test_newer_format();
 	test_full_disk();
 	test_order();

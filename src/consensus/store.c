@@ -399,6 +399,11 @@ check_head(struct reader *reader, const char *path, uint64_t generation,
 		    "release that wrote the file, or a newer release.", path,
 		    version, FORCED_VERSION);
 	*forced_by = version == FORCED_VERSION ? reader_get_u32(reader) : 0;
+	if (version == FORCED_VERSION && *forced_by == 0) {
+		fail(errmsg, "\"%s\" is damaged: its header does not name the "
+		    "member on which the quorum was forced", path);
+		return 1;
+	}
 	if (length != reader->size) {
 		fail(errmsg, "\"%s\" is damaged: it was written with %llu "
 		    "bytes but now has %zu", path, (unsigned long long)length,
