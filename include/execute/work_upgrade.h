@@ -12,10 +12,14 @@
 struct upgrade_look {
 	struct work_look look;
 	struct upgrade_marker *marker;
+	bool at_start;	   /* The agent reads the markers for the first time. */
 	bool dry_run_left; /* The copy of a dry run exists. */
 };
 
-/* May block.  Returns 0, or -1 with errmsg. */
+/*
+ * Must not be called while failover-upgrade works on the marker.  May block.
+ * Returns 0, or -1 with errmsg.
+ */
 int work_read_upgrade(const struct postgres *pg, struct upgrade_look *found,
     char *errmsg);
 

@@ -64,6 +64,12 @@ int	file_write(const char *path, const struct file_writing *how,
 	    char *errmsg);
 /* The same with mode 0600 and FILE_SYNC_ALL. */
 int	file_write_text(const char *path, const char *text, char *errmsg);
+/*
+ * Removes the temporary file that file_write_text() leaves when its process is
+ * killed.  Nobody may be writing path.  A failure is ignored, because nothing
+ * reads that file.
+ */
+void	file_remove_unfinished(const char *path);
 
 /* All of it; -1 with errno. */
 int	file_write_all(int fd, const void *bytes, size_t len);

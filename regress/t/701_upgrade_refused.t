@@ -17,6 +17,17 @@ my @upgrade = ('upgrade', '--yes', '--to', $new, '--keep', 'none');
 sub since { return $t->answer('n1', 'SELECT pg_postmaster_start_time()') }
 sub icu_of { return `ldd /usr/lib/postgresql/$_[0]/bin/postgres` =~ /libicui18n\.so\.(\d+)/ ? $1 : 0 }
 
+# Leaves the file that a kill leaves while a marker is being written.
+sub interrupt_marker
+{
+	my ($name, $marker) = @_;
+	my $path = $t->node($name)->state_dir . "/markers/$marker.tmp";
+
+	open(my $file, '>', $path) or die "could not create $path: $!";
+	close($file);
+	return;
+}
+
 $t->done('room for obstacles', qw(config set wal_level=logical max_prepared_transactions=2));
 # From 17 on, the standby reconnects when wal_level becomes logical.
 $t->wait_healthy;
@@ -46,8 +57,10 @@ step('what the command line and the cluster say', sub {
 	$t->node('n2')->kill9('host');
 	$t->wait_status(sub { $_[0]{health} eq 'degraded' }, 60, 'the loss of n2');
 	$t->refused('without n2', qr/n2 is not (?:reporting|streaming)/, @upgrade);
+	interrupt_marker('n2', $_) for 'upgrade', 'rehearsal';
 	$t->node('n2')->start;
 	ok($t->wait_healthy, 'n2 is back');
+	$t->is_tidy;
 	$since = since();
 });
 

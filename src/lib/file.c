@@ -351,3 +351,12 @@ file_write_text(const char *path, const char *text, char *errmsg)
 
 	return file_write(path, &how, errmsg);
 }
+
+void
+file_remove_unfinished(const char *path)
+{
+	char temporary[PATH_MAX];
+
+	if (snprintf(temporary, sizeof(temporary), "%s.tmp", path) < PATH_MAX)
+		(void)unlink(temporary);
+}

@@ -15,7 +15,7 @@
 #include "lib/json_text.h"
 #include "upgrade_fields.h"
 
-#define MARKER "markers/upgrade"
+#define MARKER "markers/" UPGRADE_MARKER
 
 #define TEXT(member)   UPGRADE_TEXT(struct upgrade_side, member)
 #define NUMBER(member) UPGRADE_NUMBER(struct upgrade_side, member)

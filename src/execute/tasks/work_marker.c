@@ -61,6 +61,7 @@ marker_remove(const struct postgres *pg, const char *name, char *errmsg)
 	char path[MARKER_PATH_MAX];
 
 	marker_path(pg, name, path);
+	file_remove_unfinished(path);
 	if (unlink(path) == 0 || errno == ENOENT || errno == ENOTDIR)
 		return 0;
 	return fail(errmsg, "could not remove file \"%s\": %s", path,

@@ -75,7 +75,8 @@ read_marker(struct execute *ex)
 {
 	struct upgrade_part *part = ex->upgrade;
 	const uint8_t before = part->marker.phase;
-	struct upgrade_look found = { .marker = &part->marker };
+	struct upgrade_look found = { .marker = &part->marker,
+		.at_start = !part->started };
 	char *errmsg = found.look.task.errmsg;
 
 	if (part->known)

@@ -88,8 +88,11 @@ restored_discard(const struct postgres *pg, const char *marker, char *errmsg)
 	pid_t pid = 0;
 	const int found = restored_find(pg, marker, &copy, errmsg);
 
-	if (found != 1)
-		return found;
+	if (found < 0 || marker_file(pg, marker, path, errmsg) != 0)
+		return -1;
+	file_remove_unfinished(path);
+	if (found == 0)
+		return 0;
 	/* The copy is discarded, so stop its server without a checkpoint. */
 	if (postgres_is_running(&copy.pg, &pid) && pid > 1)
 		(void)kill(pid, SIGQUIT);
@@ -103,9 +106,7 @@ restored_discard(const struct postgres *pg, const char *marker, char *errmsg)
 	 */
 	if (rmdir(copy.dir) == 0 && file_sync_parent(copy.dir, errmsg) != 0)
 		return -1;
-	return marker_file(pg, marker, path, errmsg) != 0 ?
-	    -1 :
-	    postgres_file_remove(path, errmsg);
+	return postgres_file_remove(path, errmsg);
 }
 
 int
