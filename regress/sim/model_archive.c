@@ -220,6 +220,10 @@ run_archiver(const struct node *node, struct archive_host *host)
 			wal_lsn(node->pgdisk.flushed));
 		host->offered.content = 0;
 	}
+	if (model_archive.archiver_dead) {
+		host->offered.content = 0;
+		return;
+	}
 	if (host->offered.content != 0 && host->offered_life == node->pg.life)
 		end_command(node, host);
 	offer(node, host);

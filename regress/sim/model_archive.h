@@ -13,9 +13,10 @@
 
 struct model_archive {
 	bool on;
-	bool away;	  /* every push fails */
-	uint32_t pushes;  /* pushes that added a new file */
-	uint32_t repeats; /* pushes of a file that was already archived */
+	bool away;	    /* every push fails */
+	bool archiver_dead; /* PostgreSQL archives nothing */
+	uint32_t pushes;    /* pushes that added a new file */
+	uint32_t repeats;   /* pushes of a file that was already archived */
 	/* pushes of files from an abandoned branch of the WAL */
 	uint32_t strays;
 };

@@ -118,6 +118,28 @@ test_conditions(void)
 }
 
 static void
+test_last_wal(void)
+{
+	struct report_archive *archive = &report_of(1)->more.archive;
+	struct archive_gaps overdue;
+
+	get_ready(1);
+	archived_overdue(&w.state, &overdue);
+	ok(archived_file_count(&overdue) == 1 &&
+		overdue.list[0].wal.from.value == AT(4),
+	    "the file that the stopped primary did not archive is overdue");
+	archive->looked_for = archived_mark(&overdue);
+	archive->offer = segments(1, 4, 5);
+	say_all();
+	ok(carry_out(CMD_PUSHER) && w.state.archived.pusher_id == 1,
+	    "a node is chosen to archive it");
+	order(UPGRADE_CANCEL);
+	archived_overdue(&w.state, &overdue);
+	is_int(overdue.count, 0,
+	    "after the job, it is left to the primary again");
+}
+
+static void
 test_never_heard(void)
 {
 	start();
@@ -211,6 +233,7 @@ main(void)
 	mutant = getenv("MUTANT");
 #endif
 	test_conditions();
+	test_last_wal();
 	test_never_heard();
 	test_entry();
 	test_rollback();

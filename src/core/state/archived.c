@@ -188,6 +188,26 @@ archived_due(const struct state *state)
 	return due_of(&state->archived, &line.spans[0]);
 }
 
+/*
+ * Returns where the WAL begins that the primary's archiver will still archive.
+ * A primary that was stopped for an upgrade archives nothing more, and its
+ * archiver may have failed during the shutdown.  Once pg_upgrade has finished,
+ * everything that the archiver did push has been recorded.
+ */
+static lsn_t
+left_to_archiver(const struct state *state, const struct timeline_span *newest)
+{
+	const struct upgrade_progress *progress = &state->upgrade.progress;
+	const struct job *job = state_open_upgrade(state);
+	const lsn_t due = due_of(&state->archived, newest);
+
+	if (job == NULL || progress->job_id != job->id ||
+	    progress->next.major == 0 || RULE_OFF("upgrade-last-wal-overdue"))
+		return due;
+	return lsn_max(due,
+	    wal_segment_begin(progress->end, state->archived.segment_bytes));
+}
+
 static void
 add_gaps(const struct archived *archived, const struct timeline_span *span,
     struct wal_range wal, struct archive_gaps *lacks)
@@ -224,7 +244,7 @@ find_lacks(const struct state *state, bool overdue, struct archive_gaps *lacks)
 		wal = segments_of(span, archived->segment_bytes);
 		wal.from = lsn_max(wal.from, archived->from);
 		if (archivers)
-			wal.to = due_of(archived, span);
+			wal.to = left_to_archiver(state, span);
 		if (has_history(span, archived->from) &&
 		    (!archivers ||
 			lsn_is_known(pushed_up_to(archived, wal.timeline))))
