@@ -11,6 +11,7 @@
 
 #include "archive_internal.h"
 #include "core/archive.h"
+#include "core/mutant.h"
 #include "lib/log.h"
 
 #define RELOADS_RESTORE	14	/* before, restore_command takes a start */
@@ -102,6 +103,25 @@ doubt_end(struct execute *ex)
 	probe_forget_parked(ex->server->probe);
 }
 
+/* Returns the switchover or restart that is running, or NULL. */
+static const struct job *
+stopping_job(const struct state *state)
+{
+	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
+
+	return job != NULL ? job : state_running_job(state, JOB_RESTART);
+}
+
+/* A standby cannot stream then, although it lacks no WAL. */
+static bool
+is_primary_stopped_by_job(const struct execute *ex)
+{
+	const struct job *job = stopping_job(&ex->local->state);
+
+	return job != NULL && job->epoch == ex->order.epoch &&
+	    job->step == JOB_STEP_STOP && !RULE_OFF("archive-primary-stopped");
+}
+
 bool
 archive_turn(struct execute *ex, const struct report *report)
 {
@@ -113,7 +133,7 @@ archive_turn(struct execute *ex, const struct report *report)
 	note_progress(run, report, ex->local->now);
 	facts.streams = monotime_is_never(run->broken) || monotime_diff_ms(
 	    ex->local->now, run->broken) >= ARCHIVE_STEADY_MS;
-	if (facts.streams)
+	if (facts.streams || is_primary_stopped_by_job(ex))
 		run->moved = ex->local->now;
 	facts.still_ms = monotime_diff_ms(ex->local->now, run->moved);
 	fill_facts(ex, report->timeline, &facts);
@@ -141,10 +161,8 @@ static bool
 is_to_stop(const struct execute *ex)
 {
 	const struct state *state = &ex->local->state;
-	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
+	const struct job *job = stopping_job(state);
 
-	if (job == NULL)
-		job = state_running_job(state, JOB_RESTART);
 	/* A restore or an upgrade needs the primary's last WAL in the archive. */
 	return archived_is_kept(state) && job != NULL &&
 	    job != state_replacing_job(state) &&
