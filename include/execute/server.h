@@ -135,6 +135,7 @@ struct server {
 	/* when the shutdown checkpoint was seen */
 	monotime_t checkpointed;
 	bool reading_stop;
+	bool stops_for_job; /* A job has ordered the current fast shutdown. */
 	/* epoch whose lease was last released */
 	uint64_t released_epoch;
 	/* log index of the order when the lease was released */

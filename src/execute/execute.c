@@ -162,6 +162,8 @@ do_stop(struct execute *ex, const char *why)
 	if (ex->order.kind == ORDER_STOP && guarded_is_running(ex->server) &&
 	    !successor_answers(ex, false))
 		return;
+	if (ex->order.kind == ORDER_STOP)
+		ex->server->stops_for_job = true;
 	guarded_stop(ex->server);
 	execute_result(ex, ORDER_RUNNING, "%s", why);
 }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/mutant.h"
 #include "execute/lease_client.h"
 #include "guard/watchdog.h"
 #include "lib/file.h"
@@ -237,6 +238,20 @@ measure_kill(struct server *server)
 		keep_kill_time(server);
 }
 
+/*
+ * A primary that was stopped for a job keeps its lease until the seal.  If the
+ * job was abandoned during the shutdown, the primary needs the lease to restart.
+ */
+static bool
+keeps_lease(const struct server *server)
+{
+	return server->status.reason == GUARD_REASON_STOPPED &&
+	    (server->order->kind == ORDER_STOP ||
+	    (server->order->kind == ORDER_PRIMARY && server->stops_for_job &&
+	    !server->local->leaving && !RULE_OFF("abandoned-stop-restarts")) ||
+	    server->callbacks->restarts(server->execute));
+}
+
 /* Every process of the cluster is gone. */
 static void
 none_left(struct server *server)
@@ -261,11 +276,9 @@ none_left(struct server *server)
 	run_promote_forget(&server->promote);
 	server->callbacks->gone(server->execute);
 	server_look(server);
-	/* An ordered hand-over keeps its lease until the seal. */
-	if (epoch != 0 && !(server->status.reason == GUARD_REASON_STOPPED &&
-	    (server->order->kind == ORDER_STOP ||
-	    server->callbacks->restarts(server->execute))))
+	if (epoch != 0 && !keeps_lease(server))
 		fence_release(server->lease, epoch);
+	server->stops_for_job = false;
 	guarded_read_control(server);
 	local_ask_turn(server->local, TURN_REPORT);
 }
