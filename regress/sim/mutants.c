@@ -435,6 +435,12 @@ static const struct {
 	    "upgrade_work_fails" },
 	{ "upgrade-all-archived", "... nor before the last WAL is archived",
 	    "upgrade_archive_away" },
+	{ "upgrade-last-wal-overdue", "a node archives what the stopped "
+	    "primary has left", "upgrade_archiver_dead" },
+	{ "abandoned-stop-restarts", "a primary restarts if its job ended "
+	    "during the shutdown", "upgrade_stop_is_slow" },
+	{ "archive-primary-stopped", "a standby does not turn to the archive "
+	    "while a job stops the primary", "upgrade_archive_away" },
 	{ "upgrade-settles-first", "a standby links its tables only at the "
 	    "shutdown checkpoint", "upgrade_standby_lags" },
 	{ "upgrade-no-undo-alone", "the primary returns to its old files only "

@@ -475,7 +475,8 @@ pg_stop_fast(struct node *node)
 		node->pgdisk.flushed = pg->inserted;
 		pgstream_push(node);
 	}
-	event = sim_plan(sim_delay(30 * MS, SECOND), closed, node, LAYER_PG);
+	event = sim_plan(sim_delay(30 * MS, SECOND) + node->stop_slow, closed,
+	    node, LAYER_PG);
 	event->a = pg->inserted != 0;
 }
 

@@ -133,6 +133,7 @@
 	X(upgrade_entry_too_late) X(upgrade_ready_nodes_die)		\
 	X(upgrade_only_kept_is_left)					\
 	X(upgrade_node_away) X(upgrade_archive_away)			\
+	X(upgrade_archiver_dead) X(upgrade_stop_is_slow)		\
 	X(upgrade_under_faults)						\
 	X(rollback_beside_primary) X(rollback_interrupted)		\
 	/* scenario_watch.c */						\

@@ -68,6 +68,8 @@ order(enum upgrade_change change)
 		    .keep_id = kept != NULL ? kept->id : 0,
 		    .max_pause_ms = MAX_PAUSE_MS },
 		.progress = sim.truth->upgrade.progress };
+	if (change == UPGRADE_CANCEL)
+		c.u.upgrade.progress.job_id = state_upgrade_job(sim.truth)->id;
 	propose(&c);
 }
 
@@ -287,14 +289,53 @@ scenario_upgrade_entry_too_late(void)
 	is_abandoned();
 }
 
+static bool
+is_shutting_down(void)
+{
+	return old->pg.run == PG_CLOSING;
+}
+
+/* The job ends before the primary's shutdown does.  No failover follows. */
+void
+scenario_upgrade_stop_is_slow(void)
+{
+	begin();
+	old->stop_slow = 2 * SECOND;
+	order_upgrade();
+	until(is_shutting_down, 10000, "the shutdown of the primary");
+	order(UPGRADE_CANCEL);
+	run_ms(1000);
+	expect(!has_job() && is_shutting_down(), "the job has ended first");
+	old->stop_slow = 0;
+	run_ms(3000);
+	is_abandoned();
+}
+
 void
 scenario_upgrade_archive_away(void)
 {
 	begin();
+	set_line("restore_command", "cp /archive/%f %p");
 	model_archive.away = true;
 	run_ms(300);
 	order_upgrade();
+	run_ms(MAX_PAUSE_MS / 2);
+	expect(has_job(), "the upgrade waits for the archive");
+	expect(!model_host(follower)->restores && !model_host(kept)->restores,
+	    "no standby turns to the archive while the primary is stopped");
 	is_abandoned();
+}
+
+/* PostgreSQL stops cleanly even if its archiver has left files behind. */
+void
+scenario_upgrade_archiver_dead(void)
+{
+	begin();
+	model_archive.archiver_dead = true;
+	run_ms(300);
+	upgrade_well();
+	model_archive.archiver_dead = false;
+	ends_alike();
 }
 
 /* Only the operator may return to the old version. */

@@ -476,6 +476,7 @@ struct node {
 	bool store_lost;		/* its files are damaged or absent */
 	bool disk_full;			/* every write of its store fails */
 	bool to_mend;			/* removed, to be cloned again */
+	int64_t stop_slow;		/* added to every fast shutdown */
 	int64_t disk_slow;		/* every write of its store takes */
 	bool port_shut;			/* nobody new gets to its PostgreSQL */
 	bool port_cut;			/* ... and who is there is cut off */

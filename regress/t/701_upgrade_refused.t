@@ -8,6 +8,7 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
 
+use FailoverdTest qw(slurp);
 use UpgradeTest qw(step);
 
 my ($old, $new) = ($UpgradeTest::old, $UpgradeTest::new);
@@ -28,10 +29,16 @@ sub interrupt_marker
 	return;
 }
 
+my $archive = $t->node('n1')->dir . '/archive';
+$t->run({ user => 1 }, 'mkdir', $archive);
+$t->sql($_, 'ALTER SYSTEM SET archive_mode = on') for 'n1', 'n2';
 $t->done('room for obstacles', qw(config set wal_level=logical max_prepared_transactions=2));
 # From 17 on, the standby reconnects when wal_level becomes logical.
 $t->wait_healthy;
 $t->done('... is made', qw(restart --rolling --yes));
+# The command fails during a shutdown, so the primary leaves its last WAL behind.
+$t->done('an archive', qw(config set), 'archive_command=! grep -qs ^stopping postmaster.pid && '
+    . "{ cmp -s %p $archive/%f || { test ! -f $archive/%f && cp %p $archive/%f; }; }");
 $t->done('n1 is primary', qw(switchover n1 --yes)) if $t->wait_healthy->{primary} ne 'n1';
 $t->wait_healthy;
 my $since = since();
@@ -137,16 +144,22 @@ step('a pause that takes too long', sub {
 
 	is($exit, 4, 'the upgrade fails');
 	like($err =~ s/\s+/ /gr, qr/stays on PostgreSQL $old: after --max-pause/, '... and says why');
-	ok($t->wait_healthy, 'the cluster is whole again');
+	is($t->wait_healthy->{primary}, 'n1', 'the cluster is whole again, with the same primary');
 	is($t->version_of('n1'), $old, '... on the old version');
 	$t->is_tidy;
 });
 
 step('two nodes, and no way back', sub {
+	my $last = $t->sql('n1', 'SELECT pg_walfile_name(pg_current_wal_insert_lsn()) '
+	    . q{FROM pg_logical_emit_message(true, 'upgrade', 'last')});
+
 	$t->done('the upgrade is scheduled', @upgrade, '--at', '1s');
 	ok($t->wait_status(sub { $_[0]{postgresql}{major} == $new && $_[0]{health} eq 'healthy' },
 	    FaultTest::HEAL, 'the upgrade'), 'it happens');
 	is($t->version_of($_), $new, "$_ runs the new version") for 'n1', 'n2';
+	ok(-f "$archive/$last", "the old version's last WAL is in the archive");
+	like(slurp($t->node('n1')->state_dir . '/failoverd.log') . slurp($t->node('n2')->state_dir
+	    . '/failoverd.log'), qr/archived overdue WAL file/, '... because an agent put it there');
 });
 
 done_testing();
