@@ -393,7 +393,7 @@ int	postgres_count_walreceivers(pid_t postmaster);
 int	postgres_end_walsenders(pid_t postmaster);
 
 /*
- * Sends SIGTERM to every child that still waits for its client's first message.
+ * Sends SIGTERM to every child that waits in vain for its client's first message.
  * Before version 18, the postmaster does not signal a child that it started
  * during a shutdown, but waits for it until authentication_timeout.  Call this
  * only after the shutdown checkpoint.  Returns their number, or -1 on error.

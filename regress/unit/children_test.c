@@ -217,6 +217,30 @@ test_crowd(void)
 	close(listener);
 }
 
+static void
+test_silent(void)
+{
+	const struct timespec moment = { 0, 1000000 };
+	const pid_t busy = fork_busy(true);
+	const monotime_t begun = boot_time();
+	const pid_t silent = start("postgres -D data", "");
+	int ended = 0, status = 0;
+
+	for (int i = 0; i < 20000 && ended == 0; i++) {
+		ended = postgres_end_silent_connections(getpid());
+		nanosleep(&moment, NULL);
+	}
+	ok(monotime_diff_ms(boot_time(), begun) >= 150,
+	    "a new connection is given time for its handshake");
+	ok(ended == 1 && waitpid(silent, &status, 0) == silent &&
+		WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM,
+	    "then a silent connection is terminated");
+	ok(postgres_end_silent_connections(getpid()) == 0 &&
+		waitpid(busy, NULL, WNOHANG) == 0,
+	    "a child that is still computing is not interrupted");
+	end(busy);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -225,5 +249,6 @@ main(int argc, char **argv)
 	test_replay();
 	test_walreceiver();
 	test_crowd();
+	test_silent();
 	return done_testing();
 }

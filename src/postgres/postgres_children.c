@@ -18,9 +18,12 @@
 #include <unistd.h>
 
 #include "guard/procfs.h"
+#include "lib/clock.h"
 #include "lib/fail.h"
 
 #define SEGMENT_BYTES_DEFAULT (UINT64_C(16) << 20)
+/* A client is given this long to send its startup message during a shutdown. */
+#define HANDSHAKE_MS 200
 
 /*
  * Reads a file in /proc/PID as text, replacing NULs by blanks.  Returns its
@@ -465,10 +468,25 @@ is_untitled(const char *title)
 	return title[0] != '\0' && strncmp(title, "postgres: ", 10) != 0;
 }
 
+/*
+ * Returns true if a child sleeps, and is too old for a handshake in progress.
+ * PostgreSQL 13 exits from its signal handler here.  If SIGTERM interrupts the
+ * TLS library, that can crash the child, and with it the whole shutdown.
+ */
+static bool
+is_silent(pid_t pid)
+{
+	const int64_t tick_ms = 1000 / sysconf(_SC_CLK_TCK);
+	struct procfs_entry child;
+
+	return procfs_read(pid, &child) == 0 && child.state == 'S' &&
+	    clock_now_ms() - (int64_t)child.start * tick_ms >= HANDSHAKE_MS;
+}
+
 static int
 visit_end_silent(const struct procfs_entry *entry, const char *title)
 {
-	return is_untitled(title) &&
+	return is_untitled(title) && is_silent(entry->pid) &&
 	    procfs_signal_child(entry->pid, entry->ppid, SIGTERM) == 0;
 }
 
