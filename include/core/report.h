@@ -303,7 +303,7 @@ struct report_site {
 
 /* How far a node has come in a major upgrade; see upgrade_phase.h. */
 struct report_upgrade {
-	/* All members but analyzed_epoch are about the job with this id. */
+	/* Every field except analyzed_epoch describes the job with this ID. */
 	uint32_t job_id;
 	uint8_t phase;		/* enum upgrade_phase */
 	char error[TEXT_MAX_LEN + 1];	/* why the node cannot go on, or "" */

@@ -58,7 +58,10 @@ struct upgrade {
 	/* The previous system's last timeline, and its first and last LSN. */
 	uint32_t left_timeline;
 	lsn_t left_begin, left_end;
-	/* A restored copy with this timeline has the previous major version. */
+	/*
+	 * The timeline of a copy that was restored from a backup of the
+	 * previous major version.
+	 */
 	uint32_t restored_timeline;
 };
 

@@ -66,8 +66,8 @@ int	file_write(const char *path, const struct file_writing *how,
 int	file_write_text(const char *path, const char *text, char *errmsg);
 /*
  * Removes the temporary file that file_write_text() leaves when its process is
- * killed.  Nobody may be writing path.  A failure is ignored, because nothing
- * reads that file.
+ * killed.  The caller must know that no process is writing the file.  A failure
+ * is ignored, because nothing reads the temporary file.
  */
 void	file_remove_unfinished(const char *path);
 

@@ -189,10 +189,10 @@ archived_due(const struct state *state)
 }
 
 /*
- * Returns where the WAL begins that the primary's archiver will still archive.
- * A primary that was stopped for an upgrade archives nothing more, and its
- * archiver may have failed during the shutdown.  Once pg_upgrade has finished,
- * everything that the archiver did push has been recorded.
+ * Returns the LSN from which on the WAL is left to the primary's archiver.  Any
+ * earlier file that is not archived is overdue.  A primary that was stopped for
+ * an upgrade archives nothing more, so its last files become overdue too.  They
+ * do so only after pg_upgrade, when every file that it did archive is recorded.
  */
 static lsn_t
 left_to_archiver(const struct state *state, const struct timeline_span *newest)

@@ -112,7 +112,10 @@ stopping_job(const struct state *state)
 	return job != NULL ? job : state_running_job(state, JOB_RESTART);
 }
 
-/* A standby cannot stream then, although it lacks no WAL. */
+/*
+ * While a job keeps the primary stopped, no standby can stream.  That is no sign
+ * that the primary has removed WAL which the standby needs.
+ */
 static bool
 is_primary_stopped_by_job(const struct execute *ex)
 {

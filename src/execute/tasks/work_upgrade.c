@@ -24,7 +24,7 @@ work_read_upgrade(const struct postgres *pg, struct upgrade_look *found,
 	struct restored copy;
 
 	remove_unfinished(pg, UPGRADE_MARKER);
-	/* Later, a dry run may be in progress. */
+	/* After the agent's start, a dry run may be writing this marker. */
 	if (found->at_start)
 		remove_unfinished(pg, REHEARSAL_MARKER);
 	found->dry_run_left = restored_find(pg, REHEARSAL_MARKER, &copy,
