@@ -51,7 +51,7 @@ sub missing
 sub new
 {
 	my ($class, $tool) = @_;
-	my $self = $class{$tool}->SUPER::new(nodes => NODES, defaults => 1);
+	my $self = $class{$tool}->SUPER::new(nodes => NODES, timers => 'product');
 
 	($self->{bin}) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin';
 	return $self;

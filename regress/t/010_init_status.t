@@ -1,5 +1,8 @@
 # 010: the first node, what `status` says of it, and what is refused before
 # anything is touched.
+#
+# Group: quick
+# With --all: every-version
 
 use strict;
 use warnings;

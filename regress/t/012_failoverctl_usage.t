@@ -5,6 +5,8 @@
 # The fake agent is a small socket server that notes each request and gives
 # a canned answer, so that every exit status, every way of not answering and
 # the exact bytes of a request are seen without a cluster.
+#
+# Group: quick
 
 use strict;
 use warnings;

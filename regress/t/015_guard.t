@@ -4,6 +4,9 @@
 # Real PostgreSQL as user postgres, and small programs in its place where the
 # odd moment is wanted.  guard_client is the agent's side (guard_link.c).
 # Times are printed and never decide.
+#
+# Group: faults
+# Needs: root
 use strict;
 use warnings;
 

@@ -1,5 +1,7 @@
 # 016: the life of the agent: read again, replaced, stopped, killed; and the
 # guard beside it.  PostgreSQL notices as little as can be.
+#
+# Group: faults
 
 use strict;
 use warnings;

@@ -5,6 +5,8 @@
 # sshd on a high port; in the place of failoverd stands a small program with
 # a control socket, but for the last part.  Nothing of it needs root: started
 # as root it drops to postgres.
+#
+# Group: rejoin
 use strict;
 use warnings;
 

@@ -2,6 +2,8 @@
 # and is restarted in place because nobody else could be promoted: clients
 # stay out, and nobody sees the row that was never acknowledged, until a
 # standby has it.
+#
+# Group: main
 
 use strict;
 use warnings;

@@ -1,5 +1,8 @@
 # 020: clone-standby over a real sshd; what it refuses leaves the host as it
 # was; the password goes by no way that others can see.
+#
+# Group: main
+# With --all: every-version
 
 use strict;
 use warnings;
@@ -13,7 +16,7 @@ use Time::HiRes qw(sleep);
 
 use FailoverdTest qw(one_line slurp tree);
 
-my $t = FailoverdTest->new(nodes => 1, default_times => 1)->up;
+my $t = FailoverdTest->new(nodes => 1)->up;
 my $n1 = $t->node('n1');
 my $n2 = $t->bare_host('n2');
 my $known_hosts = $t->dir . '/known_hosts';

@@ -1,6 +1,10 @@
 # 021: both hosts have clusters made by Debian's pg_createcluster, with their
 # configuration in /etc/postgresql.  The running one is adopted, the other one
 # is replaced by a standby; afterwards only failoverd starts them.
+#
+# Group: rejoin
+# Needs: root
+# With --all: every-version
 
 use strict;
 use warnings;

@@ -1,5 +1,7 @@
 # 022: failoverd-archive.  Two nodes archive to one directory: only the one
 # with the lease gets anything into it, and nothing in it is ever replaced.
+#
+# Group: main
 
 use strict;
 use warnings;

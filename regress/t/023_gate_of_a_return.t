@@ -2,6 +2,9 @@
 # failover. No client may read a commit that was waiting there for a standby
 # and was never acknowledged, even though the new primary has no synchronous
 # standby. Meanwhile, clients that list all hosts move on to the next host.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

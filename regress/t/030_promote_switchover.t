@@ -1,5 +1,7 @@
 # 030: promote on a healthy cluster is a switchover: nothing is lost, and the
 # old primary becomes a standby by itself, with the data it has.
+#
+# Group: quick
 
 use strict;
 use warnings;

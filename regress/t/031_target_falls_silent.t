@@ -3,6 +3,9 @@
 # during the shutdown, another node becomes primary at once. In neither case is
 # the cluster left without a primary until a timeout expires.  A client that
 # connects during the shutdown and sends nothing does not delay it either.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

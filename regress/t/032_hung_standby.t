@@ -1,6 +1,9 @@
 # 032: a standby that is connected and hangs does not hold up what stops the
 # primary: a switchover to another one, and an agent that is told to end.  Nor
 # does a backend that hears nothing, for ever.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

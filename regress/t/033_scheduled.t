@@ -1,5 +1,7 @@
 # 033: a switchover that is ordered for later: listed, called off, begun in its
 # time, whoever is coordinator then; and what a dry run says.
+#
+# Group: operations
 
 use strict;
 use warnings;
@@ -10,7 +12,7 @@ use Test::More;
 
 use FailoverdTest qw(one_line);
 
-my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
+my $t = FailoverdTest->new(nodes => 3)->up;
 my $primary = $t->primary;
 my ($target) = grep { $_ ne $primary } qw(n1 n2 n3);
 

@@ -4,6 +4,9 @@
 # PgBouncer leads to, after a failover as well; one that is not there holds
 # nothing up; an agent that comes back leads nobody to who was primary when it
 # went.
+#
+# Group: operations
+# Needs: pgbouncer
 
 use strict;
 use warnings;

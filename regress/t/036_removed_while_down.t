@@ -1,6 +1,8 @@
 # 036: a member that is removed while it is down learns of it when it comes
 # back: its PostgreSQL is stopped and stays so, its data are kept, and the
 # cluster goes on as if it were not there.
+#
+# Group: rejoin
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 040: kill -9 of what runs the primary, and of what runs the coordinator.
 # Without a human hand a standby takes over, nothing acknowledged is lost, and
 # the deposed one never comes back read-write.
+#
+# Group: quick
+# With --all: every-version
 
 use strict;
 use warnings;

@@ -1,6 +1,8 @@
 # 041: faults that leave something alive: the primary's agent is killed and
 # nobody restarts it; its PostgreSQL hangs; an agent loses its state.  Another
 # node takes over where it must, and nothing acknowledged is lost.
+#
+# Group: faults
 
 use strict;
 use warnings;

@@ -1,5 +1,7 @@
 # 042: k = 2: the list rises by way of FIRST, an agent that has just begun
 # confirms what it finds, and what two standbys acknowledged survives.
+#
+# Group: faults
 
 use strict;
 use warnings;

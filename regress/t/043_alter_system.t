@@ -1,5 +1,7 @@
 # 043: ALTER SYSTEM beats every file of ours.  What stands there is taken back
 # by itself and said; what was acknowledged meanwhile is not lost.
+#
+# Group: main
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 050: another order comes, or the agent ends, while a rewind hangs, or it has to
 # wait for its source: the node is a standby again by itself as soon as
 # the rewind can be run.
+#
+# Group: rejoin
+# With --all: every-version
 
 use strict;
 use warnings;

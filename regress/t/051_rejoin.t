@@ -1,5 +1,8 @@
 # 051: nodes that find their way back by themselves: promoted by hand, with a
 # wiped or a foreign data directory, with WAL that the new primary never had.
+#
+# Group: rejoin
+# Needs: root
 
 use strict;
 use warnings;

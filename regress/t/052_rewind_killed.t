@@ -1,5 +1,7 @@
 # 052: a rewind is killed in each of its phases, one attempt after the other.
 # The node must become a standby again without an operator, and by a rewind.
+#
+# Group: main
 
 use strict;
 use warnings;

@@ -1,5 +1,7 @@
 # 053: a standby of a standby, which the primary stands in for while that is
 # away, and one that replays an hour late.
+#
+# Group: rejoin
 
 use strict;
 use warnings;

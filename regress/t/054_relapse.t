@@ -1,6 +1,9 @@
 # 054: standbys that do not get well: whose data are damaged, so that PostgreSQL
 # ends at every start, whose configuration is wrong, who may not read their files,
 # and whose walreceiver hangs.  Only the first is cloned again, and it says why.
+#
+# Group: rejoin
+# Needs: root
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 055: planned work under load: a node in maintenance is missed by nobody;
 # settings that wait for a restart get it on one node after the other, though
 # the coordinator is killed in the middle; a reload says what is wrong.
+#
+# Group: main
+# With --all: every-version
 
 use strict;
 use warnings;

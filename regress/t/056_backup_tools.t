@@ -1,5 +1,8 @@
 # 056: a real pgBackRest: WAL goes to its archive and comes back from there, a
 # standby is made from its backup, and so is another cluster.
+#
+# Group: backup
+# Needs: pgbackrest
 
 use strict;
 use warnings;
@@ -11,7 +14,7 @@ use Test::More;
 
 use FailoverdTest qw(one_line slurp);
 
-my $t = FailoverdTest->new(nodes => 1, default_times => 1)->up;
+my $t = FailoverdTest->new(nodes => 1)->up;
 my $n1 = $t->node('n1');
 my $conf = $t->scratch('pgbackrest.conf');
 my $script = $t->scratch('restore');

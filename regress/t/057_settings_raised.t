@@ -3,6 +3,9 @@
 # after the other, and a switchover works the first time.  When the primary
 # dies before that, the only standby is restarted first and then promoted.
 # Standbys of 13 exit instead, all at once, and are started again with as much.
+#
+# Group: rejoin
+# With --all: every-version
 
 use strict;
 use warnings;

@@ -4,6 +4,9 @@
 # consumer that confirms nothing holds up no planned stop of the primary, and
 # loses nothing by that.  Commands name the slots and unlogged rows that they lose,
 # and a rolling restart keeps them.
+#
+# Group: operations
+# With --all: every-version
 
 use strict;
 use warnings;

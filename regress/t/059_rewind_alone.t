@@ -2,6 +2,9 @@
 # when the source node is lost for good. The commits that both nodes had
 # acknowledged must still exist on the remaining node, and the cluster must be
 # able to continue from that node.
+#
+# Group: rejoin
+# With --all: every-version
 
 use strict;
 use warnings;
@@ -63,7 +66,7 @@ fail_over_with_loss
 	is($exit, 0, "@failover") or diag($out, $err);
 	return if ok($t->another_epoch($before), 'there is a primary');
 	diag(($t->ctl('status'))[1], ($t->ctl('explain'))[1]);
-	Outcome::stop("there is no primary\n");
+	die "there is no primary\n";
 }
 
 my $before = $t->wait_healthy or die "not healthy\n";

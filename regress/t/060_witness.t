@@ -1,6 +1,8 @@
 # 060: two data nodes and a witness: how it is made over a real sshd, what is
 # refused to it, that every single failure is survived, and how the witness
 # goes and comes back.
+#
+# Group: faults
 
 use strict;
 use warnings;

@@ -1,6 +1,8 @@
 # 061: two former primaries are being rewound at the same time when their
 # source, the third node, is lost for good. One of the two has every
 # acknowledged commit, can prove it, and becomes primary without an operator.
+#
+# Group: rejoin
 
 use strict;
 use warnings;

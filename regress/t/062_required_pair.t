@@ -2,6 +2,8 @@
 # primary crashes, commits on the new primary wait until the crashed node is a
 # standby. That node must become synchronous as soon as it streams, however
 # long sync_join is.
+#
+# Group: main
 
 use strict;
 use warnings;

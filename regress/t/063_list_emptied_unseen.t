@@ -1,6 +1,8 @@
 # 063: synchronous_standby_names is emptied while the primary's agent is down.
 # When the agent starts again, it makes the cluster stop relying on the
 # synchronous standbys and then repairs the setting.
+#
+# Group: faults
 
 use strict;
 use warnings;

@@ -1,6 +1,8 @@
 # 064: a node is rewound and cloned again while the application occupies every
 # connection slot of the primary and every new session gets a warning. The
 # host-specific files in the node's data directory must stay unchanged.
+#
+# Group: rejoin
 
 use strict;
 use warnings;

@@ -3,6 +3,10 @@
 # without its source, and have exactly the source's rows and pages.  ROUNDS sets
 # the number of random forks, and SEED chooses the statements.  With
 # EVERY_CALL=1, the rewind is killed at each of its calls instead of at a sample.
+#
+# Group: rejoin
+# Needs: root
+# With --all: every-version
 
 use strict;
 use warnings;

@@ -2,6 +2,9 @@
 # with the defaults of its own initdb: checksums, version-specific settings,
 # files included by pg_hba.conf, and the replication slot of a node that is
 # down. regress/matrix runs this test with each version.
+#
+# Group: operations
+# With --all: every-version
 
 use strict;
 use warnings;
@@ -13,7 +16,7 @@ use Test::More;
 
 use FailoverdTest qw(slurp);
 
-my $t = FailoverdTest->new(default_times => 1);
+my $t = FailoverdTest->new;
 my ($n1, $n2) = map { $t->bare_host($_) } qw(n1 n2);
 my ($major) = sort { $b <=> $a } map { m{/(\d+)/bin} }
     glob '/usr/lib/postgresql/*/bin/postgres';

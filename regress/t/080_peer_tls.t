@@ -4,6 +4,8 @@
 #
 # In TLS 1.3 a client's handshake is done before the server has judged its
 # certificate, so what counts here are the bytes that came after it.
+#
+# Group: operations
 
 use strict;
 use warnings;

@@ -1,6 +1,8 @@
 # 090: what keeps different lives of a cluster apart.  A survivor is made to
 # go on alone, a dead majority that returns accepts nothing; and an agent
 # whose state directory went back in time gets a new identity.
+#
+# Group: main
 
 use strict;
 use warnings;

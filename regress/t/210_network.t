@@ -2,6 +2,9 @@
 # beside it and on each of its hosts.  Whatever is cut, for whom and in which
 # direction: nothing acknowledged is lost, nobody else writes meanwhile, and
 # the cluster is whole once the network is.
+#
+# Group: main
+# Needs: root
 
 use strict;
 use warnings;

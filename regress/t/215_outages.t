@@ -1,5 +1,8 @@
 # 215: every time in which clients cannot commit is in `history`, whether or not
 # the primary changes, and lost nodes and majorities are events.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;
@@ -12,7 +15,7 @@ use FailoverdTest qw(slurp);
 use FaultTest;
 use Outages;
 
-my $t = FaultTest->new(nodes => 3, default_times => 1)->up;
+my $t = FaultTest->new(nodes => 3)->up;
 my $ledger = $t->ledger;
 
 # Waits until the clients have been without a commit for that many seconds.

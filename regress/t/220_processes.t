@@ -1,5 +1,8 @@
 # 220: what can happen to the processes of a cluster: killed, stopped, ended,
 # alone and together, with a backend that commits without a client.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 222: a PostgreSQL that lives and does not work: all of it stopped, only the
 # postmaster with every session alive, only a process that others can do
 # without, and one that holds up everybody's commits.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 225: the primary's postmaster dies, and hundreds of clients search for the
 # new primary every 10 ms, as connection pools do. The load must not affect the
 # standbys: no standby is restarted while it is sealed.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

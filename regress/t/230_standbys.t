@@ -1,6 +1,9 @@
 # 230: standbys that go and come back, one after the other, and a primary that
 # dies while the list of the synchronous ones changes, while replay is paused
 # or waits for readers, or when nobody but itself has the newest commits.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

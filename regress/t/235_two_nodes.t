@@ -1,6 +1,8 @@
 # 235: two nodes and nobody else.  The primary has the only vote: losing the
 # other one costs redundancy, losing the primary needs a hand, and neither costs
 # a row that was acknowledged or makes a second primary.
+#
+# Group: faults
 
 use strict;
 use warnings;

@@ -2,6 +2,9 @@
 # connections taken, the agent refused by pg_hba.conf, the replication password
 # changed, a timeout that no statement meets.  An answer of the server is life:
 # nobody is deposed.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 245: a primary that is only busy stays primary, with the times that a new
 # cluster has: sessions that come and go by the thousand, every connection
 # taken, one checkpoint after the other, a host without CPU to give.
+#
+# Group: faults
+# Needs: root machine
 
 use strict;
 use warnings;
@@ -20,7 +23,7 @@ use constant {
 	BUSY => 8,		# processes for each processor
 };
 
-my $t = FaultTest->new(nodes => 3, defaults => 1,
+my $t = FaultTest->new(nodes => 3, timers => 'product',
     settings => { hang => HANG . 's' })->up;
 $t->ledger({ slots => 1 });
 

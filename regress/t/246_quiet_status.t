@@ -1,6 +1,8 @@
 # 246: with the times that a new cluster has, `status` agrees with a command the
 # moment that the command returns, and gives no advice about work that is under
 # way and on time.
+#
+# Group: operations
 
 use strict;
 use warnings;
@@ -14,7 +16,7 @@ use Time::HiRes qw(sleep);
 
 use FailoverdTest qw(slurp);
 
-my $t = FailoverdTest->new(nodes => 1, default_times => 1,
+my $t = FailoverdTest->new(nodes => 1,
     settings => { sync_join => '5s' })->up;
 my $n1 = $t->node('n1');
 chown +(getpwnam $t->{user})[2, 3], $t->{scratch};

@@ -1,6 +1,8 @@
 # 247: all agents are told to end at about the same time, as when every host is
 # rebooted.  The primary is not handed to a node that is going down, and the
 # cluster comes back without a rewind.
+#
+# Group: faults
 
 use strict;
 use warnings;
@@ -12,7 +14,7 @@ use Time::HiRes qw(sleep);
 
 use FailoverdTest qw(slurp);
 
-my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
+my $t = FailoverdTest->new(nodes => 3)->up;
 my @nodes = map { $t->node($_) } qw(n1 n2 n3);
 my $ledger = $t->ledger;
 

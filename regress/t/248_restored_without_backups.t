@@ -1,5 +1,8 @@
 # 248: a cluster that was restored from a repository says that it has no backups
 # until the user sets them up or declines them.  Other clusters do not say so.
+#
+# Group: backup
+# Needs: pgbackrest
 
 use strict;
 use warnings;
@@ -11,7 +14,7 @@ use Test::More;
 
 use BackupTest;
 
-my $t = BackupTest->new(nodes => 1, default_times => 1)->up;
+my $t = BackupTest->new(nodes => 1)->up;
 my $place = $t->scratch('backups');
 my $warning = qr/WARNING: [^:]* has no backups .* Run: failoverctl backup setup/;
 

@@ -1,6 +1,9 @@
 # 250: the current fails everywhere, and the hosts come back in every order.
 # Nobody is primary by being first, one alone does not write, and all that was
 # acknowledged is there.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

@@ -2,6 +2,9 @@
 # one, because a disk or a whole machine was reverted to a snapshot or a backup
 # was put in its place. Such a node must not become primary, and the commits
 # that it is missing must not be destroyed on other nodes.
+#
+# Group: rejoin
+# Needs: root
 
 use strict;
 use warnings;
@@ -13,7 +16,7 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use FaultTest;
 
-my $t = FaultTest->new(nodes => 3, default_times => 1)->up;
+my $t = FaultTest->new(nodes => 3)->up;
 my $rows = 0;
 
 $t->wait_settled;
@@ -67,8 +70,7 @@ sub
 is_complete
 {
 	ok($t->wait_whole, 'the cluster is whole again') or
-	    Outcome::stop("the cluster does not heal\n");
-	Outcome::suspect('acknowledged rows are lost');
+	    die "the cluster does not heal\n";
 	is($t->primary_node->answer('SELECT count(*) FROM t'), $rows,
 	    'the primary has every row');
 }
@@ -84,7 +86,7 @@ case
 		my $before = $t->wait_settled;
 
 		$code->($t->node($before->{primary}), $t->standbys($before));
-	} or Outcome::stop("stopped after: $what\n");
+	} or die "stopped after: $what\n";
 }
 
 # Checks that the node keeps the given number of rows until an operator has the
@@ -97,7 +99,6 @@ is_kept
 
 	ok(wait_warning(qr/^$name has WAL up to \S+ that the primary does not have/),
 	    'status says what it holds');
-	Outcome::suspect('acknowledged rows are destroyed');
 	is($node->answer('SELECT count(*) FROM t'), $count, 'its rows can be read');
 	is($node->answer('SHOW primary_conninfo'), '', 'it follows nobody');
 	ok($t->wait_until(sub { ($node->answer('SELECT count(*) FROM '

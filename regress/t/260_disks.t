@@ -1,5 +1,8 @@
 # 260: disks that are full and files that are damaged: of PostgreSQL's data, of
 # its WAL and of the agents' state, on the primary and beside it.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

@@ -1,5 +1,9 @@
 # 261: files of a backup are damaged in the repository. A restore test reports
 # the damage, and a restore reaches the same target from another backup.
+#
+# Group: backup
+# Needs: pgbackrest
+# With: installed new-pgbackrest
 
 use strict;
 use warnings;

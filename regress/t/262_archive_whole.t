@@ -1,6 +1,10 @@
 # 262: the WAL archive is unavailable while primaries are lost, rewound and
 # cloned again. Afterwards, a backup taken before these faults must recover up
 # to the last row.
+#
+# Group: backup
+# Needs: root
+# With --all: every-version
 
 use strict;
 use warnings;

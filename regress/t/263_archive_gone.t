@@ -1,6 +1,9 @@
 # 263: a WAL archive that stays unavailable does not stop the database, and the
 # resulting gap is reported. An archive_command that cannot archive the same
 # file twice is reported too. The standbys also run an archiver.
+#
+# Group: backup
+# Needs: root
 
 use strict;
 use warnings;

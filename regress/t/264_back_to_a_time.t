@@ -2,6 +2,9 @@
 # failovers and an outage of the archive. The database is then restored to five
 # points in time, and one of the restored copies is accepted. Finally, all data
 # nodes are lost and the database is restored on a new host.
+#
+# Group: main
+# Needs: pgbackrest
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 265: the cluster has an encrypted backup repository on a mounted directory,
 # and a second repository. The test covers refused commands, restore tests, the
 # effects of a gap in the archive, and which node continues when a node dies.
+#
+# Group: backup
+# Needs: pgbackrest
 
 use strict;
 use warnings;

@@ -2,6 +2,10 @@
 # backup, restore test, restore, accepting the restore, returning to the
 # previous database, and the loss of its host. regress/run repeats this test
 # with a newer pgBackRest.
+#
+# Group: backup
+# Needs: pgbackrest
+# With: installed new-pgbackrest
 
 use strict;
 use warnings;
@@ -15,7 +19,7 @@ use BackupTest;
 # This time zone is east of UTC, and its offset is not a whole number of hours.
 $ENV{TZ} = 'Asia/Kolkata';
 
-my $t = BackupTest->new(nodes => 1, default_times => 1,
+my $t = BackupTest->new(nodes => 1,
     initdb_options => ['--wal-segsize=64'])->up;
 my $n1 = $t->node('n1');
 my $repository = $t->node('w1')->dir . '/backups';

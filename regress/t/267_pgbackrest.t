@@ -1,5 +1,9 @@
 # 267: tests behavior that depends on the pgBackRest version: warnings and
 # errors, corrupt pages, time zones and archive-async.
+#
+# Group: backup
+# Needs: pgbackrest
+# With: installed new-pgbackrest
 
 use strict;
 use warnings;

@@ -1,5 +1,8 @@
 # 268: "restore --find" lists what was dropped, and a restore to just before
 # DROP DATABASE contains the dropped database, even on a new host.
+#
+# Group: backup
+# Needs: pgbackrest
 
 use strict;
 use warnings;

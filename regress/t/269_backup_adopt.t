@@ -1,6 +1,10 @@
 # 269: "backup setup --adopt" accounts for every option of an existing
 # pgBackRest configuration, has pgBackRest check the options, and deletes
 # exactly what it announced.
+#
+# Group: backup
+# Needs: pgbackrest
+# With: installed new-pgbackrest
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 270: hosts whose wall clock is wrong, or is set while they are at work, hosts
 # whose disk takes seconds to write something down, and an old kernel.  A wall
 # clock decides nothing; a slow disk delays, but no seal is left hanging.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

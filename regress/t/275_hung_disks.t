@@ -1,6 +1,9 @@
 # 275: the disk under each directory of a node becomes slow or hangs. The agent
 # keeps its lease and its vote as long as the disks needed for them respond,
 # its main loop never waits for a disk, and status names the hung disk.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

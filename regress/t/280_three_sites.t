@@ -1,5 +1,8 @@
 # 280: two data sites and a witness, 40 ms apart, with a writer in each data
 # site.  Each loss that failover-sites(7) lists happens as it was forecast.
+#
+# Group: rejoin
+# Needs: root
 
 use strict;
 use warnings;

@@ -1,5 +1,8 @@
 # 281: two sites alone, 40 ms apart, with a writer in each.  force-quorum keeps
 # the members, and the lost site comes back without a command.
+#
+# Group: rejoin
+# Needs: root
 
 use strict;
 use warnings;

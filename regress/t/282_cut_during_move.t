@@ -1,5 +1,8 @@
 # 282: the link between two sites is cut at each step of a move to the other
 # site, and of the change of voters that follows the move.
+#
+# Group: rejoin
+# Needs: root
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 290: faults at random for a minute; `make torture MINUTES=n SEED=s MODE=m`
 # goes on for longer, with another durability.  TORTURE_SECONDS, TORTURE_SEED
 # and TORTURE_MODE are for that.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

@@ -2,6 +2,9 @@
 # each the cluster is whole without a hand.  MARATHON_N says how many;
 # `make marathon N=100` is for that.  MARATHON_POWER=1 takes the power of the
 # whole host every other time.
+#
+# Group: faults
+# Needs: root
 
 use strict;
 use warnings;

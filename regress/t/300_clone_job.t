@@ -1,6 +1,8 @@
 # 300: a clone is a job of the cluster: looked at before, followed while it
 # runs, beside another one, called off, and finished without the terminal and
 # without its sshd.
+#
+# Group: rejoin
 
 use strict;
 use warnings;

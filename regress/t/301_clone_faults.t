@@ -1,6 +1,8 @@
 # 301: clones of a cluster of three while its nodes fail: a copy from a
 # standby with its WAL elsewhere, the coordinator killed half way; the source
 # killed half way; the primary dead when the copy has just ended.
+#
+# Group: rejoin
 
 use strict;
 use warnings;

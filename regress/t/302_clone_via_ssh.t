@@ -1,6 +1,9 @@
 # 302: a copy that goes through SSH, and what ends it half way: a coordinator,
 # the sshd that carries it, a disk that is full.  Each ends in one event, and
 # everything is as it was.
+#
+# Group: rejoin
+# Needs: root
 
 use strict;
 use warnings;
@@ -13,7 +16,7 @@ use Test::More;
 use CloneTest;
 use FailoverdTest qw(slurp);
 
-my $t = CloneTest->new(nodes => 1, default_times => 1)->up;
+my $t = CloneTest->new(nodes => 1)->up;
 my $n1 = $t->node('n1');
 my $n2 = $t->bare_host('n2');
 $t->make_large;

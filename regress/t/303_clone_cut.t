@@ -1,5 +1,8 @@
 # 303: the network of a new host fails while it copies: for good, which ends the
 # clone, and for a moment, which it gets over.
+#
+# Group: rejoin
+# Needs: root
 
 use strict;
 use warnings;

@@ -1,6 +1,8 @@
 # 304: between the key of a new node and its certificate the coordinator
 # changes, or its worker is killed, with the other half still at work; and a
 # source that hangs with its connection open.
+#
+# Group: rejoin
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 305: a host is added during a rolling upgrade. A coordinator of the first
 # release clones to a host with the current programs, and vice versa. In both
 # cases, a cancelled clone leaves nothing behind.
+#
+# Group: releases
+# Needs: root history
 
 use strict;
 use warnings;
@@ -64,7 +67,7 @@ brings_up
 	is($n2->status($t->agreed)->{state}, 'streaming', 'n2 streams');
 }
 
-my $today = CloneTest->new(nodes => 1, default_times => 1)->up;
+my $today = CloneTest->new(nodes => 1)->up;
 
 subtest 'a host of the first release' => sub {
 	brings_up($today, $today->bin_dir, $released);
@@ -73,7 +76,7 @@ subtest 'a host of the first release' => sub {
 subtest 'a coordinator of the first release' => sub {
 	local $ENV{FAILOVERD_BINDIR} = $released;
 
-	brings_up(CloneTest->new(nodes => 1, default_times => 1)->up,
+	brings_up(CloneTest->new(nodes => 1)->up,
 	    $released, $today->bin_dir);
 };
 

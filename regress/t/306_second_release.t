@@ -2,6 +2,9 @@
 # client writes. The primary moves between old and new agents in both
 # directions, no acknowledged row is lost, and a backup taken by the old
 # release is restored.
+#
+# Group: releases
+# Needs: root history pgbackrest
 
 use strict;
 use warnings;
@@ -13,7 +16,7 @@ use Test::More;
 use BackupTest;
 use Host;
 
-my $t = BackupTest->new(nodes => 2, default_times => 1);
+my $t = BackupTest->new(nodes => 2);
 my $bin = $t->scratch('bin');
 
 # Installs the programs as a package does: running processes keep the files

@@ -1,6 +1,8 @@
 # 310: a member that is gone for good is replaced, under its name and on
 # another host; one that has moved is found under its new address; a name that
 # was removed is given again.
+#
+# Group: rejoin
 
 use strict;
 use warnings;

@@ -1,5 +1,7 @@
 # 320: the way back: a node that was removed, and the last one, go on as a plain
 # PostgreSQL without anything of failoverd's.
+#
+# Group: rejoin
 
 use strict;
 use warnings;

@@ -1,5 +1,7 @@
 # 330: every secret is changed under load while a node is away; a node joins by
 # a token; and no secret is anywhere to be found but in its file.
+#
+# Group: operations
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 450: the HTTP health checks.  A real HAProxy, configured as people have it
 # for Patroni, finds the primary by GET /primary and follows a failover; in a
 # switchover it sends nobody to the one that was.
+#
+# Group: operations
+# Needs: haproxy prometheus
 
 use strict;
 use warnings;

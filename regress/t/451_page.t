@@ -1,6 +1,9 @@
 # 451: tests the web UI in a real browser, with a healthy cluster, text that
 # looks like markup, a lost primary and a lost agent. The graphs of the last
 # day must survive the loss of any agent.
+#
+# Group: operations
+# Needs: chromium-headless-shell
 
 use strict;
 use warnings;

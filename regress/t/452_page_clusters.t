@@ -1,5 +1,8 @@
 # 452: tests a web UI that shows several clusters, and what another web site
 # can read from the web UI.
+#
+# Group: operations
+# Needs: chromium-headless-shell
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 453: a real Prometheus scrapes a cluster that has backups and has had a
 # failover. Every query of the Grafana dashboard must return data, and only for
 # that cluster. The web UI must show what can be restored.
+#
+# Group: operations
+# Needs: chromium-headless-shell prometheus pgbackrest
 
 use strict;
 use warnings;

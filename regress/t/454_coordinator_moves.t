@@ -3,6 +3,8 @@
 # "failoverctl status", both wait for the next coordinator instead of telling a
 # monitor that the cluster has none. A command that is waiting for other nodes
 # at that moment is not refused; the new coordinator runs it again.
+#
+# Group: operations
 
 use strict;
 use warnings;
@@ -17,7 +19,7 @@ use Time::HiRes ();
 
 use FailoverdTest qw(slurp);
 
-my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
+my $t = FailoverdTest->new(nodes => 3)->up;
 my @names = qw(n1 n2 n3);
 
 # Requests the path from a node and returns the coordinator named in the

@@ -1,5 +1,7 @@
 # 455: failoverctl history.  A failover and a switchover leave a record with
 # its cause and its phases, which every agent has and a restart keeps.
+#
+# Group: operations
 
 use strict;
 use warnings;

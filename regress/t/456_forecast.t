@@ -1,6 +1,8 @@
 # 456: the forecast says what then happens.  With one of three voters off,
 # "explain" and "status" promise a failover for a crash of PostgreSQL, and none
 # for the loss of the primary's host.  Both faults are then injected.
+#
+# Group: operations
 
 use strict;
 use warnings;
@@ -12,7 +14,7 @@ use Test::More;
 use FailoverdTest;
 
 # A long lease keeps a busy machine from stopping the primary.
-my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
+my $t = FailoverdTest->new(nodes => 3)->up;
 
 sub
 forecast

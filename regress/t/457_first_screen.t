@@ -1,6 +1,9 @@
 # 457: tests the first screen of the web UI, and its history, with data that a
 # cluster seldom has: long names, many warnings, outages and older agents.
 # t/451 tests the same screen through real faults.
+#
+# Group: operations
+# Needs: chromium-headless-shell
 
 use strict;
 use warnings;

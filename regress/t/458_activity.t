@@ -1,5 +1,7 @@
 # 458: compares what the status says about writes, load and lag with what
 # PostgreSQL and its clients do.
+#
+# Group: operations
 
 use strict;
 use warnings;

@@ -1,5 +1,8 @@
 # 460: the settings of a living cluster: shown, changed together, refused with
 # the reason; a change is no reason for a failover.  And `uri`, `pause --for`.
+#
+# Group: operations
+# Needs: zsh
 
 use strict;
 use warnings;

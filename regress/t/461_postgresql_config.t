@@ -1,6 +1,9 @@
 # 461: tests "config set", "hba", "config export", "config apply" and "config
 # share". What a command reports must be in effect on every node at once, and
 # bad input must change nothing.
+#
+# Group: main
+# With --all: every-version
 
 use strict;
 use warnings;

@@ -1,6 +1,8 @@
 # 462: tests the cluster-wide configuration across restarts and faults: a value
 # with which PostgreSQL does not start, a killed coordinator, a node that
 # missed changes, a clone, and detach.
+#
+# Group: operations
 
 use strict;
 use warnings;

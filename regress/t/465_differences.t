@@ -1,6 +1,9 @@
 # 465: a manual change on one node is in effect when "failoverctl reload" says
 # so, and is reported as a difference between nodes before a failover could
 # lose it.
+#
+# Group: operations
+# With --all: every-version
 
 use strict;
 use warnings;

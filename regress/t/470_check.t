@@ -1,6 +1,8 @@
 # 470: a fresh cluster of ours passes every check; what is broken is found on
 # its node, named with its fix, and gone when the fix is done.  What makes the
 # promise void is said by `status`, too.
+#
+# Group: operations
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 480: what an operator looks at, in a real terminal of 80 columns and 24 lines:
 # status --watch and events --follow through a failover, and what explain says
 # of the next one before and after.
+#
+# Group: operations
+# Needs: tmux
 
 use strict;
 use warnings;

@@ -1,6 +1,8 @@
 # 481: programs of the user.  One of them refuses a promotion, so the next best
 # node is promoted; one hangs, and nothing waits for it beyond its deadline;
 # those of the other events are told what happened.
+#
+# Group: operations
 
 use strict;
 use warnings;

@@ -2,6 +2,8 @@
 # after the other, the log level changed while they run, a support bundle
 # without any secret; and another cluster on the same host that notices none
 # of it.
+#
+# Group: operations
 
 use strict;
 use warnings;

@@ -2,6 +2,9 @@
 # failoverctl(1) lists, and nothing is changed: every command with wrong
 # arguments, names that are none, states that do not allow it, requests that are
 # no requests, and somebody who may not ask.
+#
+# Group: operations
+# Needs: root
 
 use strict;
 use warnings;
@@ -15,7 +18,7 @@ use Test::More;
 
 use FailoverdTest qw(one_line);
 
-my $t = FailoverdTest->new(nodes => 3, default_times => 1,
+my $t = FailoverdTest->new(nodes => 3,
     conf => { control_group => 'users' })->up;
 my $status = $t->wait_healthy or BAIL_OUT('not healthy');
 my $primary = $status->{primary};

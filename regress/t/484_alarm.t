@@ -1,6 +1,8 @@
 # 484: the alarm hook runs once for the cluster, through the examples of
 # contrib/alarm: for a stopped standby, a failover, a lost majority and the
 # all-clear, and not again when the coordinator changes.
+#
+# Group: operations
 
 use strict;
 use warnings;
@@ -12,7 +14,7 @@ use Test::More;
 use AlarmReceiver;
 use FailoverdTest;
 
-my $t = FailoverdTest->new(nodes => 3, default_times => 1);
+my $t = FailoverdTest->new(nodes => 3);
 my $receiver = AlarmReceiver->new($t);
 my @nodes = qw(n1 n2 n3);
 

@@ -1,5 +1,7 @@
 # 485: an alarm is not lost when a hook fails, and only one of two agents
 # without a majority sends it.
+#
+# Group: operations
 
 use strict;
 use warnings;
@@ -11,7 +13,7 @@ use Test::More;
 use AlarmReceiver;
 use FailoverdTest qw(slurp);
 
-my $t = FailoverdTest->new(nodes => 5, default_times => 1);
+my $t = FailoverdTest->new(nodes => 5);
 my $receiver = AlarmReceiver->new($t);
 my @nodes = map { "n$_" } 1 .. 5;
 

@@ -10,6 +10,9 @@
 # with the package; on the others it is there, and its own cluster runs.
 # Dates, durations, positions and keys are compared as such, not by
 # value.  FIRST_HOUR=print in the environment prints the transcript as it is now.
+#
+# Group: packages
+# Needs: root hosts build-essential debhelper
 
 use strict;
 use warnings;

@@ -2,6 +2,8 @@
 # on one host" in failover-tutorial(7) says: by way of the same sshd, with a
 # configuration, directories and ports of its own.  Neither notices what becomes
 # of the other.
+#
+# Group: operations
 
 use strict;
 use warnings;

@@ -2,6 +2,9 @@
 # works without changes, even on a witness without PostgreSQL. A killed agent
 # is restarted while PostgreSQL keeps running. A second cluster, created as
 # failover-tutorial(7) describes, comes back after a reboot like the first.
+#
+# Group: packages
+# Needs: root hosts
 
 use strict;
 use warnings;

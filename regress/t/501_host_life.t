@@ -4,6 +4,9 @@
 # including the primary's. No acknowledged row may be lost or duplicated, and
 # the new agents must read the state of the old ones. The upgrade must neither
 # restart PostgreSQL nor cause a write to be refused.
+#
+# Group: releases
+# Needs: root hosts history
 
 use strict;
 use warnings;

@@ -2,6 +2,9 @@
 # stopped before the guard starts PostgreSQL, so that its ExecStop cannot stop
 # the new server, and the unit must not start again at a reboot. The test
 # covers Debian's postgresql@15-main and a custom unit.
+#
+# Group: takeover
+# Needs: root hosts
 
 use strict;
 use warnings;

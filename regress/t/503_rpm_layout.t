@@ -2,6 +2,9 @@
 # RHEL's RPM packages. Programs and data directories are found without options.
 # While failoverd manages the data directory, the package's unit starts
 # nothing, either at boot or on request. After detach, the unit works again.
+#
+# Group: packages
+# Needs: root hosts
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 503: the RPM spec file packages exactly what "make install" installs, and
 # refuses RHEL 8. rpmbuild is given the programs of this build, so nothing is
 # compiled; regress/rpm-life builds and tests the real package.
+#
+# Group: packages
+# Needs: rpm
 
 use strict;
 use warnings;

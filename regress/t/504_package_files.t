@@ -1,6 +1,9 @@
 # 504: tests what packagers rely on: configure accepts their usual options,
 # "make uninstall" removes everything that "make install" installed, and
 # lintian finds no problem in the Debian package.
+#
+# Group: packages
+# Needs: build-essential debhelper lintian
 
 use strict;
 use warnings;

@@ -3,6 +3,9 @@
 # client writes, first host by host and then on all hosts at once. Its removal
 # is refused, and succeeds after the commands that the refusal suggests.
 # Finally, the package is purged.
+#
+# Group: packages
+# Needs: root hosts build-essential debhelper
 
 use strict;
 use warnings;

@@ -2,6 +2,9 @@
 # the Debian package host by host while a client writes. Afterwards no program
 # of the old installation runs, even after a reboot, and whatever referred to
 # the old paths still works.
+#
+# Group: releases
+# Needs: root hosts history build-essential debhelper
 
 use strict;
 use warnings;

@@ -2,6 +2,9 @@
 # existing repository adopted, recovers a dropped table exactly as
 # failover-backup(7) describes, creates a tablespace, and finally loses every
 # host except the one with the repository.
+#
+# Group: backup
+# Needs: root hosts
 
 use strict;
 use warnings;

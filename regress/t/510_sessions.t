@@ -1,5 +1,8 @@
 # 510: the agents' sessions keep working when users change the default settings
 # of all sessions or drop the database "postgres".
+#
+# Group: operations
+# With --all: every-version
 
 use strict;
 use warnings;

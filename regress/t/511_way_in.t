@@ -1,6 +1,8 @@
 # 511: tests who can still connect when something is missing: a file of names
 # that pg_hba.conf refers to, the agents' role, a library on one host, or the
 # socket files.
+#
+# Group: operations
 
 use strict;
 use warnings;

@@ -1,5 +1,8 @@
 # 520: databases with realistic setups are adopted, run as a cluster, and are
 # handed back in their original state. Test 521 has more such setups.
+#
+# Group: takeover
+# Needs: root hosts
 
 use strict;
 use warnings;

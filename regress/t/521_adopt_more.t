@@ -1,5 +1,8 @@
 # 521: more databases with realistic setups are adopted and handed back, as in
 # test 520.
+#
+# Group: takeover
+# Needs: root hosts
 
 use strict;
 use warnings;

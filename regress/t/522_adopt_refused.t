@@ -2,6 +2,9 @@
 # with a helpful hint, both in a dry run and in a real run. If the adoption
 # fails after PostgreSQL was stopped, for any reason including the death of the
 # agent, PostgreSQL runs again as it did before.
+#
+# Group: takeover
+# Needs: root hosts
 
 use strict;
 use warnings;

@@ -1,5 +1,8 @@
 # 523: databases whose files are spread over the host are adopted and handed
 # back, as in test 520.
+#
+# Group: takeover
+# Needs: root hosts
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 530: the first standby is cloned as in the tutorial, on freshly installed
 # hosts. The PostgreSQL package has created an unused cluster, the host names
 # have no reverse DNS entries, and no SSH host key is known yet.
+#
+# Group: packages
+# Needs: root hosts
 
 use strict;
 use warnings;

@@ -2,6 +2,9 @@
 # Debian, and the new host has no configuration. The configuration is sent
 # before the data is copied, and the paths that it refers to are checked on the
 # new host before the copy too.
+#
+# Group: packages
+# Needs: root hosts
 
 use strict;
 use warnings;

@@ -1,6 +1,9 @@
 # 532: tests hosts whose outgoing connections come from a different address
 # than the one they are reached at (a second interface, or a floating address),
 # and host names that no longer resolve.
+#
+# Group: packages
+# Needs: root hosts
 
 use strict;
 use warnings;

@@ -1,6 +1,8 @@
 # 533: the TLS settings for connections between members are taken over from
 # adopted servers, are checked before TLS is required, and are used for
 # streaming, clones and rewinds.
+#
+# Group: rejoin
 
 use strict;
 use warnings;
@@ -12,7 +14,7 @@ use Test::More;
 use ConfigTest;
 use FailoverdTest qw(slurp);
 
-my $t = ConfigTest->new(nodes => 1, default_times => 1)->up;
+my $t = ConfigTest->new(nodes => 1)->up;
 my ($n1, $n2) = ($t->node('n1'), $t->bare_host('n2'));
 my $dir = $n1->dir;
 my $root = "$dir/root ca.crt";

@@ -1,6 +1,9 @@
 # 540: a firewall blocks the PostgreSQL port of the preferred standby. The
 # standby is otherwise healthy: it streams, and its agent reports. It must not
 # be promoted while clients can reach another standby.
+#
+# Group: operations
+# Needs: root
 
 use strict;
 use warnings;

@@ -1,6 +1,8 @@
 # 541: the preferred standby refuses all clients, because a library that every
 # session loads is missing on its host. The standby still streams, sends WAL
 # and answers its agent, but it must not be promoted.
+#
+# Group: operations
 
 use strict;
 use warnings;
@@ -11,7 +13,7 @@ use Test::More;
 
 use FailoverdTest qw(slurp);
 
-my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
+my $t = FailoverdTest->new(nodes => 3)->up;
 $t->wait_healthy or BAIL_OUT('not healthy');
 my $ledger = $t->ledger;
 my $n3 = $t->node('n3');

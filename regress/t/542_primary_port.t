@@ -1,5 +1,8 @@
 # 542: the primary is healthy, but a firewall blocks its PostgreSQL port: for
 # one node only, for new connections only, or for all connections.
+#
+# Group: operations
+# Needs: root
 
 use strict;
 use warnings;

@@ -1,6 +1,8 @@
 # 543: files of a database are removed while the primary is running, and a
 # standby loses the permission to read its files. PostgreSQL itself notices
 # neither fault.
+#
+# Group: faults
 
 use strict;
 use warnings;

@@ -1,5 +1,7 @@
 # 550: status reports an error in a standby's configuration with file and line.
 # Despite the error, the standby can start and can be promoted.
+#
+# Group: operations
 
 use strict;
 use warnings;

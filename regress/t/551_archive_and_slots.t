@@ -1,5 +1,7 @@
 # 551: "config set" and "status" report WAL archiving that cannot work or is
 # stuck. The replication slot of a backup tool moves with the primary.
+#
+# Group: backup
 
 use strict;
 use warnings;
@@ -10,7 +12,7 @@ use Test::More;
 
 use FailoverdTest;
 
-my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
+my $t = FailoverdTest->new(nodes => 3)->up;
 my $primary = ($t->wait_healthy or BAIL_OUT('not healthy'))->{primary};
 my ($n2, $n3) = grep { $_ ne $primary } qw(n1 n2 n3);
 

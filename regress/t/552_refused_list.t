@@ -2,6 +2,8 @@
 # reload, including a change of synchronous_standby_names. Even so, commits
 # must not keep waiting for a lost standby, and a corrected file must take
 # effect without a command.
+#
+# Group: operations
 
 use strict;
 use warnings;

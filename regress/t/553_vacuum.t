@@ -2,6 +2,8 @@
 # and no xmin, once its standby has disconnected. Status names any other slot
 # that holds back VACUUM. The user's wal_sender_timeout stays unchanged
 # throughout.
+#
+# Group: operations
 
 use strict;
 use warnings;

@@ -1,6 +1,8 @@
 # 560: a running cluster handles input as people type it: names in capitals,
 # values with and without units, quotes left over from a shell, and a
 # configuration file saved by a Windows editor.
+#
+# Group: operations
 
 use strict;
 use warnings;
@@ -11,7 +13,7 @@ use Test::More;
 
 use FailoverdTest qw(slurp one_line);
 
-my $t = FailoverdTest->new(nodes => 2, default_times => 1)->up;
+my $t = FailoverdTest->new(nodes => 2)->up;
 my $status = $t->wait_healthy or BAIL_OUT('not healthy');
 my ($standby) = grep { $_ ne $status->{primary} } qw(n1 n2);
 

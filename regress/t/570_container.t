@@ -2,6 +2,9 @@
 # agent reaps orphaned processes, PostgreSQL is restarted at once when its
 # guard dies, and the node works again after the container restarts with the
 # same process ids.
+#
+# Group: rejoin
+# Needs: root procps
 
 use strict;
 use warnings;

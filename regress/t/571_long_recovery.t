@@ -1,6 +1,8 @@
 # 571: a standby is created from a backup and needs longer than clone_timeout
 # to replay the WAL from the archive. The clone must not time out as long as
 # recovery makes progress.  Status shows that progress, also after a crash.
+#
+# Group: rejoin
 
 use strict;
 use warnings;
@@ -13,7 +15,7 @@ use FailoverdTest;
 
 use constant FILES => 14;	# of WAL, a second each
 
-my $t = FailoverdTest->new(nodes => 1, default_times => 1, settings => {
+my $t = FailoverdTest->new(nodes => 1, settings => {
     clone_timeout => '6s' })->up;
 my $n1 = $t->node('n1');
 my $archive = $t->scratch('archive');

@@ -2,6 +2,9 @@
 # observes the nodes during a Patroni failover, and adopts them while
 # coordinators are killed. Patroni is then started again beside failoverd, and
 # finally the nodes are handed back to Patroni.
+#
+# Group: takeover
+# Needs: root hosts
 
 use strict;
 use warnings;

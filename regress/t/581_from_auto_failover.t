@@ -1,5 +1,8 @@
 # 581: a cluster migrates from a real pg_auto_failover to failoverd and back,
 # following the manual, while a client writes.
+#
+# Group: takeover
+# Needs: root hosts
 
 use strict;
 use warnings;

@@ -1,5 +1,8 @@
 # 582: a cluster migrates from a real repmgr to failoverd and back, following
 # the manual, while a client writes. Then the agents are removed.
+#
+# Group: takeover
+# Needs: root hosts
 
 use strict;
 use warnings;

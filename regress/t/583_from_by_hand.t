@@ -1,6 +1,9 @@
 # 583: manually configured replication is adopted as the manual describes, with
 # and without observing it first. The test also covers conditions that prevent
 # an adoption, and an adoption that fails.
+#
+# Group: takeover
+# Needs: root hosts
 
 use strict;
 use warnings;

@@ -1,5 +1,8 @@
 # 584: a database moves in from a primary that failoverd never manages, by the
 # recipe of failover-takeover(7).
+#
+# Group: takeover
+# Needs: root hosts
 
 use strict;
 use warnings;

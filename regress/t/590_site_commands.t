@@ -1,5 +1,8 @@
 # 590: the commands that give nodes their sites, and what they refuse.  Types the
 # layout with three zones from failover-sites(7).
+#
+# Group: rejoin
+# Needs: root
 
 use strict;
 use warnings;
@@ -10,7 +13,7 @@ use Test::More;
 
 use SiteTest;
 
-my $t = SiteTest->new(sites => { one => [qw(n1 n2 n3)] }, default_times => 1);
+my $t = SiteTest->new(sites => { one => [qw(n1 n2 n3)] });
 
 # These commands need no slow link, and so no network of their own.
 $t->FailoverdTest::up;

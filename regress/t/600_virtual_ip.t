@@ -1,5 +1,8 @@
 # 600: clients that know only the virtual IP find the primary after every kind
 # of failover, and restarting the agent or failover-ip interrupts no client.
+#
+# Group: operations
+# Needs: root
 
 use strict;
 use warnings;
@@ -12,8 +15,7 @@ use Test::More;
 use VirtualIpTest;
 
 my $ip = Network::NET . '.100';
-my $t = VirtualIpTest->new(nodes => 3, same_port => [qw(n2 n3)],
-    default_times => 1, settings => { hang => '30s' })->up;
+my $t = VirtualIpTest->new(nodes => 3, same_port => [qw(n2 n3)], settings => { hang => '30s' })->up;
 
 # The client "all" knows every node; its pauses are printed for comparison.
 sub fails_over

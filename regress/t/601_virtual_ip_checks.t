@@ -1,6 +1,9 @@
 # 601: tests the addresses that failover-ip refuses, every status warning about
 # the virtual IP, and IPv6. PostgreSQL on n3 uses a different port than on the
 # other nodes.
+#
+# Group: operations
+# Needs: root
 
 use strict;
 use warnings;

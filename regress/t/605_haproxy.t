@@ -2,6 +2,9 @@
 # keeps clients that know a single address working through every kind of
 # failover. The command refuses to print a configuration that would not work or
 # would admit unauthorized clients.
+#
+# Group: operations
+# Needs: root haproxy
 
 use strict;
 use warnings;
@@ -13,7 +16,7 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use ProxyTest;
 
-my $t = ProxyTest->new(nodes => 3, default_times => 1,
+my $t = ProxyTest->new(nodes => 3,
     settings => { hang => '60s' });
 $t->{nodes} = 2;
 $t->up;

@@ -2,6 +2,9 @@
 # lost. A PgBouncer that is down, points at the wrong server or has no timeouts
 # is reported, and the agent points it at the primary again as soon as
 # possible.
+#
+# Group: operations
+# Needs: root pgbouncer
 
 use strict;
 use warnings;
@@ -13,7 +16,7 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use ProxyTest;
 
-my $t = ProxyTest->new(nodes => 3, default_times => 1,
+my $t = ProxyTest->new(nodes => 3,
     settings => { hang => '60s' });
 my $dir = $t->scratch('pgbouncer');
 my $sample = slurp("$FindBin::Bin/../../contrib/pgbouncer/pgbouncer.ini");

@@ -1,6 +1,8 @@
 # 610: tests what "failoverctl uri" prints for each driver, and what it
 # refuses. A mock agent describes the cluster. Test 490 tries the connection
 # strings with real drivers.
+#
+# Group: quick
 
 use strict;
 use warnings;

@@ -1,5 +1,10 @@
 # 700: a cluster goes to a newer major version while clients write, is rolled
 # back, and is then upgraded for good.
+#
+# Group: upgrade
+# Needs: root
+# With: 15,18
+# With --all: 14,16 16,17
 
 use strict;
 use warnings;

@@ -1,5 +1,9 @@
 # 701: every obstacle to a major upgrade is named with its remedy, and changes
 # nothing.  A rehearsal leaves an upgraded copy running.
+#
+# Group: upgrade
+# Needs: root
+# With: 15,18
 
 use strict;
 use warnings;

@@ -4,6 +4,10 @@
 #
 # By default a few of the faults run.  UPGRADE_FAULTS=all tries each node at each
 # step, which regress/upgrade-matrix does.
+#
+# Group: upgrade
+# Needs: root
+# With: 13,18
 
 use strict;
 use warnings;

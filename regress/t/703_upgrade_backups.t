@@ -1,5 +1,9 @@
 # 703: backups go on across a major upgrade.  A time before it and a time after it
 # are restored, and accepting the earlier copy returns to the old version.
+#
+# Group: upgrade
+# Needs: root pgbackrest
+# With: 13,15
 
 use strict;
 use warnings;
@@ -12,7 +16,7 @@ use BackupTest;
 use UpgradeTest qw(step);
 
 my ($old, $new) = ($UpgradeTest::old, $UpgradeTest::new);
-my $t = BackupTest->new(nodes => 2, default_times => 1)->up;
+my $t = BackupTest->new(nodes => 2)->up;
 my $second = $t->node('w1')->dir . '/second';
 my %moment;
 

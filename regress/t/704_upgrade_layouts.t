@@ -1,5 +1,9 @@
 # 704: a major upgrade and its rollback on hosts with tablespaces, a mount point, a
 # linked pg_wal, replication slots, two sites and a virtual IP.
+#
+# Group: upgrade
+# Needs: root hosts
+# With: 17,18
 
 use strict;
 use warnings;

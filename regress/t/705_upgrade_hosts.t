@@ -1,6 +1,10 @@
 # 705: a DBA on Debian types failover-upgrade(7), on hosts with the package,
 # backups and PgBouncer.  The cluster then fails over, and a time before and a time
 # after the upgrade are restored.
+#
+# Group: upgrade
+# Needs: root hosts build-essential debhelper
+# With: 13,15
 
 use strict;
 use warnings;

@@ -187,10 +187,10 @@ add_unheard(json_t *node, bool reachable)
 {
 	static const char *const keys[] = { "timeline", "lsn", "receive_lsn",
 		"replay_lsn", "lag", "lag_bytes", "lag_ms", "upstream",
-		"server_version", "agent_version", "age_ms", "message",
-		"pending_restart", "pending", "guard", "disks", "copy",
-		"connections", "write_transactions_per_s", "agent_commit",
-		"rejoin" };
+		"server_version", "agent_version", "age_ms", "applied_index",
+		"message", "pending_restart", "pending", "guard", "disks",
+		"copy", "connections", "write_transactions_per_s",
+		"agent_commit", "rejoin" };
 	size_t i;
 
 	for (i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
@@ -350,6 +350,8 @@ add_heard(struct status *s, json_t *node, const struct member *member,
 	if (r->sample_age_ms != UINT32_MAX)
 		age += r->sample_age_ms;
 	json_object_set_new(node, "age_ms", json_integer(age));
+	json_object_set_new(node, "applied_index",
+	    json_integer((json_int_t)r->applied_index));
 	json_object_set_new(node, "reachable", json_boolean(reachable));
 	json_object_set_new(node, "pending_restart",
 	    json_boolean(r->pending_restart));

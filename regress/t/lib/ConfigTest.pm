@@ -23,7 +23,7 @@ use constant RULE => 'host postgres shop 127.0.0.1/32 trust';
 sub start_cluster
 {
 	my ($class) = @_;
-	my $t = $class->new(nodes => 3, default_times => 1)->up;
+	my $t = $class->new(nodes => 3)->up;
 
 	$t->wait_healthy or BAIL_OUT('not healthy');
 	# These tests need no failover, so use longer timeouts to keep a busy

@@ -22,17 +22,20 @@ use Socket ();
 use Test::More;
 use Time::HiRes qw(clock_gettime sleep CLOCK_MONOTONIC);
 
+use Barrier;
 use Initdb;
 use Ledger;
 use Node;
-use Outcome;
 use Secrets;
 
 our @EXPORT_OK = qw(one_line slurp tree);
 
 # Seconds on top of every deadline for something that has to happen: a machine
 # with more to do than it can makes nothing fail, it takes longer.
-use constant PATIENCE => 120;
+use constant PATIENCE => $ENV{FAILOVERD_PATIENCE} // 120;
+
+# JSON::PP needs more processor time for a status than the whole cluster does.
+my $decode = eval { require JSON::XS } ? \&JSON::XS::decode_json : \&decode_json;
 
 my $top = $ENV{FAILOVERD_SRC} // abs_path(dirname(__FILE__) . '/../../..');
 my $serial = 0;
@@ -40,21 +43,38 @@ my @assertions;			# that failed in an agent, which goes on
 my %living;			# clusters to take down
 my $owner = $$;
 
+# The long timers are those of profile=cloud, and twice the default election and
+# sync_leave, so that a busy machine causes no failover.  The product's defaults
+# are short too: agents learn to suspect a primary after 0.7 s.
+our %TIMERS = (
+	long => { detect => '4s', lease => '15s', hang => '20s', election => '2s',
+	    sync_leave => '4s', sync_join => '300ms' },
+	short => { detect => '500ms', lease => '2s', hang => '2s',
+	    sync_join => '300ms' },
+	product => {},
+);
+
+sub timers
+{
+	my ($name) = @_;
+
+	die "$name timers require \"Needs: machine\" in the head of $0\n"
+	    if $name ne 'long' && $0 =~ /\.t\z/ &&
+	    slurp($0) !~ /^# Needs:.* machine\b/m;
+	return %{$TIMERS{$name} // die "there are no timers \"$name\"\n"};
+}
+
 # new(nodes => N, settings => {...}, conf => {...}): nothing runs yet.
-# Detection and lease are short, so that failovers are quick.  A test that does
-# not wait for them says default_times => 1, and a busy machine then causes no
-# failover in it.  With initdb => 1 the agent runs initdb itself.
+# A test of timers says timers => 'short' or 'product', and then runs alone.
+# With initdb => 1 the agent runs initdb itself.
 sub new
 {
 	my ($class, %option) = @_;
 	my $test = basename($0) =~ /^(\d+)/ ? $1 : 'x';
-	# For faults, of which a disk that stands still is none: see regress/run.
-	my $top = $test =~ /^2/ ? $ENV{FAILOVERD_TEST_DIR} : undef;
-	my $dir = ($top // '/tmp') . "/fo$test-$$-" . ++$serial;
+	my $dir = ($ENV{FAILOVERD_TEST_DIR} // '/tmp') . "/fo$test-$$-" . ++$serial;
 	my $self = bless {
 		nodes => $option{nodes} // 3,
-		settings => { sync_join => '300ms', $option{default_times} ? () :
-		    (detect => '500ms', lease => '2s'),
+		settings => { timers($option{timers} // 'long'),
 		    %{$option{settings} // {}} },
 		initdb => $option{initdb},
 		initdb_options => $option{initdb_options} // [],
@@ -90,7 +110,7 @@ sub dir { return $_[0]{dir} }
 sub run
 {
 	my ($self, $option, @argv) = @_;
-	my $deadline = now() + ($option->{timeout} // PATIENCE);
+	my $deadline = now() + ($option->{timeout} // 120);
 	my $base = $self->scratch('run-' . ++$self->{runs});
 	my ($exit, $pid);
 
@@ -306,7 +326,7 @@ sub ask_agent
 	}
 	$self->{secrets}->watch;
 	$self->{secrets}->hear("$command of " . $node->name, $text);
-	return eval { decode_json($text)->{data} };
+	return eval { $decode->($text)->{data} };
 }
 
 # What the first agent says that hears a coordinator; frozen ones are not
@@ -456,34 +476,33 @@ sub wait_status
 	return $status;
 }
 
-# After a wait has timed out: whether a second try would hide nothing.  The test
-# may end before its own checks of the data, so they are made here.
-sub has_kept_promises
+# Like wait_status(), but for a status behind a barrier: see Barrier.pm.
+sub wait_fresh_status
 {
-	my ($self) = @_;
-	my @ledgers = grep { defined } @{$self->{ledgers} // []};
-	my @writable = grep {
-		($self->psql($_, 'SELECT pg_is_in_recovery()', 15) // '') eq 'f'
-	} grep { !/^w/ } sort keys %{$self->box->{nodes}};
-	my $doubt = @writable > 1 ? "@writable are all read-write" :
-	    @ledgers && !@writable ? 'no primary shows the acknowledged rows' :
-	    (grep { $_->of_two_primaries || $_->lost(@writable) } @ledgers) ?
-	    'the ledger and the primary disagree' : return 1;
+	my ($self, $fits, $timeout, $what) = @_;
+	my $barrier = Barrier->new;
 
-	Outcome::forbid_second_try($doubt);
-	return 0;
+	return $self->wait_status(sub {
+		return $barrier->is_passed($_[0]) && $fits->($_[0]);
+	}, $timeout, $what);
 }
 
-# The next waits ask for the cluster's state alone.  A test in which only such
-# waits time out may be tried again: see Outcome.pm.
+# Returns the first status behind a barrier.
+sub barrier
+{
+	my ($self) = @_;
+
+	return $self->wait_fresh_status(sub { 1 }, 30, 'a report of every agent') //
+	    die "not every agent has applied the log and reported\n";
+}
 
 # Every node as it should be, nobody else's node in it.
 sub wait_healthy
 {
 	my ($self, $timeout) = @_;
 
-	return $self->wait_status(sub { $_[0]{health} eq 'healthy' },
-	    $timeout // 60, 'a healthy cluster') // Outcome::timed_out($self);
+	return $self->wait_fresh_status(sub { $_[0]{health} eq 'healthy' },
+	    $timeout // 60, 'a healthy cluster');
 }
 
 # Waits for a healthy cluster whose coordinator has left the primary's node.
@@ -491,7 +510,7 @@ sub wait_coordinator_moved
 {
 	my ($self) = @_;
 
-	return $self->wait_status(sub {
+	return $self->wait_fresh_status(sub {
 		return $_[0]{health} eq 'healthy' &&
 		    $_[0]{coordinator} ne $_[0]{primary};
 	}, 60, 'a coordinator on a standby') // die "the coordinator stays\n";
@@ -507,7 +526,7 @@ sub wait_sync
 		    join(' ', sort map { $_->{name} }
 		    grep { ($_->{sync} // '') eq 'sync' } @{$_[0]{nodes}});
 	}, 120, 'commits to wait for ' . (join(' and ', @names) ||
-	    'nobody')) // Outcome::timed_out($self);
+	    'nobody'));
 }
 
 # True once the primary holds a lease of so many seconds: the setting is agreed
@@ -524,19 +543,14 @@ sub lengthen_lease
 	}, 30, 'the longer lease');
 }
 
-# Kills the agent of the primary and starts another one.  On a busy machine that
-# takes longer than a short lease, so the lease is longer meanwhile.
+# Kills an agent and starts another one.  A short lease may run out meanwhile.
 sub replace_agent
 {
 	my ($self, $node) = @_;
-	my $lease = $self->{settings}{lease} // '5s';
 
-	$self->lengthen_lease(12) or die "the lease does not get longer\n";
 	$node->kill9('agent');
 	$node->start;
-	$self->wait_until(sub {
-		($node->ctl('config', 'set', "lease=$lease", '--yes'))[0] == 0;
-	}, 60, 'the former lease') or die "the lease does not get shorter\n";
+	$self->barrier;
 }
 
 # --- Small things for tests -----------------------------------------------
@@ -622,7 +636,6 @@ END {
 		$_->{secrets}->search for values %living;
 		if (my @leaks = Secrets::found()) {
 			diag("a secret is where it must not be: $_") for @leaks;
-			Outcome::broken('a secret is where it must not be');
 			$status ||= 1;
 		}
 		my $failed = $status != 0 || !Test::More->builder->is_passing;

@@ -18,14 +18,13 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use Network;
 use Outages;
-use Outcome;
 use VolatileDisk;
 
 our @ISA = ('FailoverdTest');
 
 use constant HEAL => 120;	# seconds until a cluster must be whole
 
-# Short times, unless settings are given; log_level debug.  connections: that
+# The agents log at level debug.  connections: that
 # max_connections, on every node.  same_port: the nodes that get the PostgreSQL
 # port of n1.
 sub new
@@ -33,10 +32,8 @@ sub new
 	my ($class, %option) = @_;
 
 	$option{conf}{log_level} //= 'debug';
-	$option{settings}{hang} //= '2s' if !$option{defaults};
 	my $self = $class->SUPER::new(%option);
 	$self->{$_} = $option{$_} for qw(disks volatile connections same_port);
-	$self->{settings} = $option{settings} // {} if $option{defaults};
 	$self->{names} = [ map { "n$_" } 1 .. $self->{nodes} ];
 	return $self;
 }
@@ -281,8 +278,8 @@ sub wait_whole
 {
 	my ($self, $timeout) = @_;
 
-	return $self->wait_status(sub { $self->is_whole($_[0]) },
-	    $timeout // HEAL, 'a whole cluster') // Outcome::timed_out($self);
+	return $self->wait_fresh_status(sub { $self->is_whole($_[0]) },
+	    $timeout // HEAL, 'a whole cluster');
 }
 
 # The same, and the coordinator elsewhere, so that one fault is one fault.
@@ -290,12 +287,12 @@ sub wait_settled
 {
 	my ($self) = @_;
 
-	return $self->wait_status(sub {
+	return $self->wait_fresh_status(sub {
 		return $self->is_whole($_[0]) &&
 		    ($_[0]{coordinator} // $_[0]{primary}) ne
 		    $_[0]{primary};
 	}, HEAL, 'a coordinator beside the primary') //
-	    Outcome::timed_out($self) // die "the cluster does not settle\n";
+	    die "the cluster does not settle\n";
 }
 
 # Those that are not primary, the coordinator last.
@@ -320,8 +317,7 @@ sub wait_moved
 		return !$_[0]{stale} && defined $_[0]{primary} &&
 		    $_[0]{primary} ne $before->{primary} &&
 		    $_[0]{epoch} > $before->{epoch};
-	}, $timeout // HEAL, "another primary than $before->{primary}") //
-	    Outcome::timed_out($self);
+	}, $timeout // HEAL, "another primary than $before->{primary}");
 }
 
 # Whatever happened, nobody was deposed.
@@ -374,7 +370,7 @@ sub survives
 		note(sprintf '%s: %.2f s without a commit, %.1f s in all',
 		    $what, $self->{ledger}->outage($since),
 		    FailoverdTest::now() - $since);
-	} or Outcome::stop("stopped after: $what\n");
+	} or die "stopped after: $what\n";
 }
 
 1;

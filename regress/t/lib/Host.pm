@@ -71,9 +71,12 @@ use POSIX ();
 use Test::More ();
 use Time::HiRes qw(clock_gettime sleep CLOCK_MONOTONIC);
 
+use Barrier;
+
 use constant {
 	CACHE => '/var/cache/failoverd-regress',
-	PATIENCE => 120,	# seconds added to timeouts, for slow machines
+	# Seconds added to timeouts, for slow machines.
+	PATIENCE => $ENV{FAILOVERD_PATIENCE} // 120,
 };
 
 my $lib = abs_path(dirname(__FILE__));
@@ -229,16 +232,32 @@ sub cluster
 sub healthy
 {
 	my ($self, $host) = @_;
+	my $barrier = Barrier->new;
 	my $status;
 
 	$self->wait_until(sub {
 		$status = $host->status or return 0;
-		return $status->{health} eq 'healthy' &&
+		return $barrier->is_passed($status) &&
+		    $status->{health} eq 'healthy' &&
 		    !grep { $_->{role} eq 'standby' &&
 		    ($_->{sync} // '') ne 'sync' } @{$status->{nodes}};
 	}, 60, 'a cluster in which all is well') or
 	    die "not healthy:\n", ($host->postgres('failoverctl status'))[1];
 	return $status;
+}
+
+# Returns the first status of HOST behind a barrier: see Barrier.pm.
+sub barrier
+{
+	my ($self, $host) = @_;
+	my $barrier = Barrier->new;
+
+	return $self->wait_until(sub {
+		my $status = $host->status;
+
+		return $status && $barrier->is_passed($status) && $status;
+	}, 30, 'a report of every agent') //
+	    die "not every agent has applied the log and reported\n";
 }
 
 sub add

@@ -12,9 +12,6 @@ use warnings;
 
 use File::Copy ();
 use POSIX ();
-use Scalar::Util qw(weaken);
-
-use Outcome;
 
 use constant {
 	RATE => 50,		# rows a second of one client
@@ -38,8 +35,6 @@ sub start
 	    die "could not copy ledger_client to $program: $!\n";
 	$self->start_client($option, @$_)
 	    for @clients ? @clients : [ 'beside' ];
-	push @{$cluster->{ledgers}}, $self;
-	weaken($cluster->{ledgers}[-1]);
 	return $self;
 }
 
@@ -131,8 +126,7 @@ sub wait_more
 
 	return $self->{cluster}->wait_until(sub {
 		return !grep { $count->($_) < $wanted{$_->{name}} } @clients;
-	}, $timeout, "$more more rows of the ledger") //
-	    Outcome::timed_out($self->{cluster});
+	}, $timeout, "$more more rows of the ledger");
 }
 
 sub stop
@@ -189,7 +183,6 @@ sub rows_that_are
 
 	$there{$_}++ for split ' ', $self->ask($node, 'SELECT n FROM ledger');
 	my @found = grep { $fits->($there{$_->{n}} // 0) } @acknowledged;
-	Outcome::suspect('acknowledged rows are lost or doubled') if @found;
 	return @found;
 }
 
@@ -256,7 +249,6 @@ sub of_two_primaries
 		push @found, $row->{n} if grep { $_ > $row->{timeline} &&
 		    $first{$_} < $row->{start} } keys %first;
 	}
-	Outcome::suspect('two primaries acknowledged commits') if @found;
 	return @found;
 }
 

@@ -56,15 +56,6 @@ my $OVERLAPS = <<'END';
 })()
 END
 
-# The cluster gets longer timeouts, so that the browser's CPU load does not
-# cause a failover.
-sub new
-{
-	my ($class, %option) = @_;
-
-	return $class->SUPER::new(%option, settings => { detect => '2s', lease => '5s' });
-}
-
 # stranger.example stands for a foreign web site whose DNS name points to the
 # agent.
 sub browser { return $_[0]{browser} //= Browser->new(names => ['stranger.example']) }

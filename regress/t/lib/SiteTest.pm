@@ -172,7 +172,7 @@ sub settle
 		    !grep { forecast($status, $_)->{outcome} ne $outcome{$_} }
 		    keys %outcome;
 	}, 60, "a healthy cluster with @{[%outcome]}") //
-	    Outcome::timed_out($self) // die "the cluster does not settle\n";
+	    die "the cluster does not settle\n";
 }
 
 # Returns the status of a coordinator with a primary in the site.
@@ -276,7 +276,7 @@ sub row
 		    'every acknowledged row is there once');
 		is_deeply([ $self->{ledger}->of_two_primaries($self->{of_second}) ], [],
 		    'no two primaries acknowledged');
-	} or Outcome::stop("stopped after: $what\n");
+	} or die "stopped after: $what\n";
 }
 
 1;

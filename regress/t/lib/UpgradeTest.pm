@@ -31,14 +31,14 @@ sub step
 {
 	my ($what, $code) = @_;
 
-	subtest($what => $code) or Outcome::stop("stopped after: $what\n");
+	subtest($what => $code) or die "stopped after: $what\n";
 }
 
 sub new
 {
 	my ($class, %option) = @_;
 
-	return $class->SUPER::new(default_times => 1, %option,
+	return $class->SUPER::new(%option,
 	    settings => { hang => '30s', %{$option{settings} // {}} });
 }
 
@@ -51,7 +51,7 @@ sub done
 	my ($self, $name, @args) = @_;
 	my $said = BackupTest::done($self, $name, @args);
 
-	Test::More->builder->is_passing or Outcome::stop("stopped after: $name\n");
+	Test::More->builder->is_passing or die "stopped after: $name\n";
 	return $said;
 }
 
