@@ -49,6 +49,11 @@
 #				can read; the sources and the build are always
 #				mounted at their usual paths
 #
+# In a test, $lan->cluster sets the long timers of FailoverdTest.pm.  Other
+# programs, such as benchmarks, get the product's.  The option "timers" of
+# Host::lan() overrides that.  A test that runs "failoverctl init" itself adds
+# $lan->timer_options to the command, or calls $lan->set_timers($n1) afterwards.
+#
 # Every host has its own keys, machine-id and system identifier.  The root file
 # systems are created once, from this machine's package mirror, and kept in
 # CACHE.  They have this machine's version of Debian, or the version that
@@ -72,6 +77,7 @@ use Test::More ();
 use Time::HiRes qw(clock_gettime sleep CLOCK_MONOTONIC);
 
 use Barrier;
+use FailoverdTest ();
 
 use constant {
 	CACHE => '/var/cache/failoverd-regress',
@@ -135,6 +141,7 @@ sub layers
 
 sub first_release { return release('1f9e58d') }
 sub second_release { return release('292a987') }
+sub third_release { return release('c45ce670') }
 
 # Builds a released commit, unless it is cached.  Returns a directory with the
 # subdirectories "source" and "build".
@@ -157,7 +164,7 @@ sub release
 	mv "$1.part" "$1"
 END
 	    'sh', $old, $source, $released) == 0 or
-	    Test::More::BAIL_OUT("could not build $released, see $old.log");
+	    die "could not build $released, see $old.log\n";
 	return $old;
 }
 
@@ -167,7 +174,9 @@ sub lan
 {
 	my (%option) = @_;
 	my $top = $ENV{FAILOVERD_TEST_DIR} // '/tmp';
+	my $timers = delete $option{timers} // ($0 =~ /\.t\z/ ? 'long' : 'product');
 	my $self = bless { option => \%option, owner => $$, hosts => {},
+	    settings => { FailoverdTest::timers($timers) },
 	    tag => "fohosts-$$-" . @lans }, 'Host::Lan';
 
 	remove_left_behind($top);
@@ -203,6 +212,25 @@ sub hosts
 	return map { $_->ready } map { $self->add($_, %$option) } @names;
 }
 
+sub timer_assignments
+{
+	my ($self) = @_;
+
+	return map { "$_=$self->{settings}{$_}" } sort keys %{$self->{settings}};
+}
+
+# Returns the options with which "failoverctl init" sets the timers.
+sub timer_options { return join ' ', map { "--set $_" } $_[0]->timer_assignments }
+
+# Sets the timers in the cluster of HOST.  OPTIONS are passed to failoverctl.
+sub set_timers
+{
+	my ($self, $host, @options) = @_;
+	my @timers = $self->timer_assignments or return;
+
+	$host->postgres_ok("failoverctl @options --yes config set @timers");
+}
+
 # Creates a cluster from running hosts, as in the tutorial, and waits until the
 # cluster is healthy.  A last argument { more => OPTIONS } adds options to
 # every failoverctl command, and { init => OPTIONS } to init alone.
@@ -212,7 +240,8 @@ sub cluster
 	my %option = ref $others[-1] eq 'HASH' ? %{pop @others} : ();
 	my ($more, $init) = map { $_ // '' } @option{qw(more init)};
 	my $said = $first->postgres_ok('failoverctl init --cluster sales --node '
-	    . "$first->{name} --advertise $first->{name}.example.org $more $init");
+	    . "$first->{name} --advertise $first->{name}.example.org "
+	    . $self->timer_options . " $more $init");
 	my ($line) = $said =~ /^ +(echo 'restrict.*)$/m;
 
 	for my $host (@others) {

@@ -40,7 +40,7 @@ sub build
 	echo "$sum" >sum
 END
 	    'sh', $dir, $ENV{FAILOVERD_SRC}) == 0 or
-	    Test::More::BAIL_OUT("could not build the package, see $dir.log");
+	    die "could not build the package, see $dir.log\n";
 	return $dir;
 }
 
