@@ -15,6 +15,7 @@ use Exporter 'import';
 use File::Basename qw(basename dirname);
 use File::Path ();
 use IO::Select;
+use IO::Socket::INET;
 use IO::Socket::UNIX;
 use JSON::PP;
 use POSIX ();
@@ -76,6 +77,7 @@ sub new
 		nodes => $option{nodes} // 3,
 		settings => { timers($option{timers} // 'long'),
 		    %{$option{settings} // {}} },
+		timers => $option{timers} // 'long',
 		initdb => $option{initdb},
 		initdb_options => $option{initdb_options} // [],
 		conf => $option{conf} // {},
@@ -459,6 +461,27 @@ sub wait_until
 	}
 }
 
+# Returns, in seconds, a timer that the cluster was created with.
+sub seconds
+{
+	my ($self, $name) = @_;
+	my ($number, $unit) = ($self->{settings}{$name} // '') =~ /^(\d+)(m?s)\z/ or
+	    die "the test has not set the timer \"$name\"\n";
+
+	return $unit eq 'ms' ? $number / 1000 : $number;
+}
+
+# Lets the named timers run out one after the other, counted from now.  This is
+# only for showing that something does not happen when they expire.
+sub outlast
+{
+	my ($self, @timers) = @_;
+	my $until = now();
+
+	$until += $self->seconds($_) for @timers;
+	sleep 0.1 while now() < $until;
+}
+
 # wait_status(sub { $_[0] is the status }, timeout, what): the first status
 # that fits, or undef and the last one in a diag.
 sub wait_status
@@ -554,6 +577,16 @@ sub replace_agent
 }
 
 # --- Small things for tests -----------------------------------------------
+
+# Returns a port of 127.0.0.1 that refuses connections, and keeps it reserved.
+sub closed_port
+{
+	my ($self) = @_;
+
+	$self->{closed} //= IO::Socket::INET->new(LocalAddr => '127.0.0.1',
+	    Proto => 'tcp') // die "could not reserve a port: $!\n";
+	return $self->{closed}->sockport;
+}
 
 sub slurp
 {

@@ -320,6 +320,17 @@ sub wait_moved
 	}, $timeout // HEAL, "another primary than $before->{primary}");
 }
 
+# Waits for a primary of a later epoch, which may be the same node.
+sub wait_next_epoch
+{
+	my ($self, $before) = @_;
+
+	return $self->wait_status(sub {
+		return !$_[0]{stale} && defined $_[0]{primary} &&
+		    $_[0]{epoch} > $before->{epoch};
+	}, HEAL, 'a primary of another epoch');
+}
+
 # Whatever happened, nobody was deposed.
 sub is_same_reign
 {
@@ -331,6 +342,20 @@ sub is_same_reign
 }
 
 # --- Judging --------------------------------------------------------------
+
+# The clients that can reach the new primary write; the old one is fenced, as
+# seen from its own host.
+sub is_deposed
+{
+	my ($self, $before) = @_;
+	my $old = $self->node($before->{primary});
+
+	ok($self->wait_moved($before), 'another primary');
+	ok($self->{ledger}->wait_more(10, 60, 'beside'),
+	    'the client beside writes');
+	ok($self->wait_until(sub { $old->in_recovery ne 'f' }, 60,
+	    'the old primary to be fenced'), 'the old primary is not read-write');
+}
 
 sub is_nothing_lost
 {

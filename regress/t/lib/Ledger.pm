@@ -124,6 +124,7 @@ sub wait_more
 	    (!@names || grep { $_ eq $name } @names) } @{$self->{client}};
 	my %wanted = map { $_->{name} => $count->($_) + $more } @clients;
 
+	@clients or die "no such client of the ledger is running\n";
 	return $self->{cluster}->wait_until(sub {
 		return !grep { $count->($_) < $wanted{$_->{name}} } @clients;
 	}, $timeout, "$more more rows of the ledger");

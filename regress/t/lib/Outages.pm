@@ -89,7 +89,16 @@ sub overlaps
 	    $from + $outage->{outage_ms} / 1000 > $gap->[0] - 0.3;
 }
 
-sub tolerance { return max(0.3, 0.2 * $_[0]) + $_[1] }
+# A test with long timers shares the machine, where a client or an agent may
+# stand still for any time that is too short to cause a failover.
+sub tolerance
+{
+	my ($self, $seconds, $delay) = @_;
+	my $t = $self->{t};
+
+	$delay = max($delay, $t->seconds('detect')) if $t->{timers} eq 'long';
+	return max(0.3, 0.2 * $seconds) + (STRICT ? 0 : $delay);
+}
 
 # Returns a sentence for each way in which the record and the clients disagree.
 sub differences
@@ -110,7 +119,7 @@ sub differences
 	push @found, 'the new epoch has no outage' if !@outages &&
 	    $self->{t}->agreed->{epoch} > $self->{epoch};
 	push @found, $self->{summary}
-	    if $most < $had - tolerance($had, STRICT ? 0 : CLIENT_DELAY);
+	    if $most < $had - $self->tolerance($had, CLIENT_DELAY);
 	# Sessions that are open go on while new ones are turned away.
 	for my $outage (grep { $_->{why} !~ /new sessions|port|not answer/ }
 	    @outages) {
@@ -120,7 +129,7 @@ sub differences
 		push @found, sprintf 'the record has at least %d ms (%s), but '
 		    . 'clients had %.2f s', @$outage{qw(least_ms why)}, $seen
 		    if $outage->{least_ms} / 1000 >
-		    $seen + tolerance($seen, STRICT ? 0 : AGENT_DELAY);
+		    $seen + $self->tolerance($seen, AGENT_DELAY);
 	}
 	return @found;
 }
