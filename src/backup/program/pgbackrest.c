@@ -17,6 +17,7 @@
 #include "core/typed.h"
 #include "host/postgres_file.h"
 #include "lib/clock.h"
+#include "lib/stop_point.h"
 
 #define WORDS_MAX    32
 #define IO_TIMEOUT_S 10
@@ -424,6 +425,7 @@ pgbackrest_backup(struct pgbackrest *repo,
 		add(&words, "--backup-standby");
 		add_server(&words, repo->run, 2, how->standby);
 	}
+	STOP_POINT(repo->run->conf.state_dir, "backup-prepared");
 	return run_backup(repo, &words);
 }
 
@@ -535,6 +537,7 @@ pgbackrest_restore(struct pgbackrest *repo, const char *label,
 	status = program_run(repo->run, words.argv, NULL);
 	if (status != 0)
 		return means_damage(status) ? 1 : -1;
+	STOP_POINT(repo->run->conf.state_dir, "restore-fetched");
 	return remove_recovery_settings(data_dir, repo->run->errmsg);
 }
 

@@ -17,6 +17,7 @@
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"
+#include "lib/stop_point.h"
 #include "postgres/postgres_good.h"
 #include "postgres/postgres_others.h"
 #include "postgres/postgres_tls.h"
@@ -168,6 +169,7 @@ work_prepare_promotion(const struct postgres *pg,
 	    postgres_plant_histories(pg, promotion->timeline,
 		promotion->expected, promotion->replayed, errmsg) != 0)
 		return -1;
+	STOP_POINT(pg->data_dir, "promotion-prepared");
 	return postgres_reload(pg, errmsg);
 }
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/stop_point.h"
 #include "postgres/postgres_session.h"
 #include "upgrade_run.h"
 
@@ -38,6 +39,7 @@ work_analyze(struct upgrade_run *run)
 	if (run->pg.agent_passfile[0] != '\0')
 		(void)setenv("PGPASSFILE", run->pg.agent_passfile, 1);
 	PQfinish(conn);
+	STOP_POINT(run->conf.state_dir, "upgrade-analyzing");
 	return programs_run(run, run->pg.bin_dir, argv,
 	    path_join(log, run->pg.run_dir, "analyze.log"));
 }

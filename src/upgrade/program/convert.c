@@ -15,6 +15,7 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
+#include "lib/stop_point.h"
 #include "postgres/postgres_entries.h"
 #include "upgrade_run.h"
 
@@ -138,6 +139,7 @@ work_prepare(struct upgrade_run *run)
 	PQfinish(conn);
 	if (result != 0 || cluster_sync(run, run->pg.data_dir) != 0)
 		return -1;
+	STOP_POINT(run->conf.state_dir, "upgrade-preparing");
 	return marker_advance(run, UPGRADING_PREPARED);
 }
 
@@ -196,6 +198,7 @@ run_timed(struct upgrade_run *run, const struct cluster_pair *pair)
 		return -1;
 	finding_remark("pg_upgrade took %" PRId64 " ms",
 	    clock_now_ms() - begun_ms);
+	STOP_POINT(run->conf.state_dir, "upgrade-converting");
 	return 0;
 }
 

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
+#include "lib/stop_point.h"
 #include "postgres/postgres_conninfo.h"
 #include "postgres/postgres_entries.h"
 #include "postgres/postgres_session.h"
@@ -266,6 +267,7 @@ build_cluster(struct fetch_catalogs *fetch, PGconn *conn)
 	if (path_make(run, fetch->pair.new.data_dir) != 0 ||
 	    follow_list(fetch, conn) != 0)
 		return -1;
+	STOP_POINT(run->conf.state_dir, "upgrade-fetching");
 	if (!PQsendQueryParams(conn, SQL_FETCH, 0, NULL, NULL, NULL, NULL, 1) ||
 	    !PQsetSingleRowMode(conn))
 		return blame(run, conn);

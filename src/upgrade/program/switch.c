@@ -14,6 +14,7 @@
 
 #include "host/postgres_file.h"
 #include "lib/file.h"
+#include "lib/stop_point.h"
 #include "postgres/data_rule.h"
 #include "postgres/postgres_entries.h"
 #include "postgres/stage.h"
@@ -92,6 +93,7 @@ install_new_cluster(struct upgrade_run *run, const struct cluster_pair *pair)
 		if (disable_old_cluster(run) != 0 ||
 		    move_cluster(run, data_dir, wal, aside, other_wal) != 0)
 			return -1;
+		STOP_POINT(run->conf.state_dir, "upgrade-switching");
 		if (rename(pair->new.data_dir, incoming) != 0)
 			return path_error(run, "rename", pair->new.data_dir);
 		if (file_sync_directory(pair->dir, run->errmsg) != 0)
