@@ -13,7 +13,7 @@ use Test::More;
 use FailoverdTest qw(one_line slurp);
 
 my $t = FailoverdTest->new(nodes => 3)->up;
-my $status = $t->wait_healthy or die "not healthy\n";
+my $status = $t->wait_coordinator_moved;
 my $primary = $t->node($status->{primary});
 my ($standby, $third) = map { $t->node($_->{name}) }
     grep { $_->{name} ne $primary->name } @{$status->{nodes}};
@@ -104,8 +104,6 @@ subtest 'a standby' => sub {
 };
 
 subtest 'a primary that no majority hears' => sub {
-	my ($postmaster) = $primary->pids('postmaster');
-
 	$standby->freeze('agent');
 	$third->freeze('agent');
 	my $refused = $t->wait_until(sub {
@@ -123,6 +121,7 @@ subtest 'a primary that no majority hears' => sub {
 };
 
 subtest 'after a failover' => sub {
+	$t->wait_coordinator_moved;
 	my $old = $t->node($t->primary);
 
 	$old->kill9('postmaster');

@@ -55,7 +55,8 @@ incarnation
 {
 	my ($node) = @_;
 
-	return ($node->status // {})->{incarnation} // 0;
+	return ($node->status // {})->{incarnation} //
+	    die $node->name . " has no incarnation\n";
 }
 
 chown +(getpwnam $t->{user})[2, 3], $t->{scratch} if $> == 0;
@@ -131,7 +132,9 @@ subtest 'a standby from the backup' => sub {
 	my $order = eval { decode_json(slurp($n2->data_dir . '.order')) } // {};
 	is($order->{purpose}, 'clone', 'the command was told what for');
 	is($order->{primary}{port}, $n1->pg_port, '... and who is primary');
-	is($n2->psql('SELECT count(*) FROM ledger'), '1', 'it has the row');
+	ok($t->wait_until(sub {
+		($n2->psql('SELECT count(*) FROM ledger') // '') eq '1'
+	}, 60, 'the row'), 'it has the row');
 	ok($t->wait_until(sub {
 		($n2->psql('SHOW restore_command') // 'x') eq ''
 	}, 60, 'an empty restore_command'), 'it streams, and needs no archive');
@@ -157,7 +160,7 @@ subtest 'a standby that lost its slot' => sub {
 	}, 90, 'WAL to be removed'), 'the WAL that it needs is gone');
 	ok(defined $n1->psql('INSERT INTO ledger VALUES (2)', 20), 'a row');
 	$n2->start;
-	ok($t->wait_status(sub {
+	ok($t->wait_fresh_status(sub {
 		return ($n2->status($_[0])->{state} // '') eq 'streaming';
 	}, 90, 'n2 streaming'), 'it streams again');
 	ok($t->wait_until(sub {
@@ -174,7 +177,7 @@ subtest 'cloned again, without a backup' => sub {
 	write_file("$script.broken", 0644, '');
 	my ($exit, $out, $err) = $t->ctl('reclone', 'n2', '--yes');
 	is($exit, 0, 'by order') or diag($out, $err);
-	ok($t->wait_status(sub {
+	ok($t->wait_fresh_status(sub {
 		my $line = $n2->status($_[0]);
 		return ($line->{state} // '') eq 'streaming' &&
 		    $line->{incarnation} != $was;

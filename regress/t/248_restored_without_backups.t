@@ -17,6 +17,7 @@ use BackupTest;
 my $t = BackupTest->new(nodes => 1)->up;
 my $place = $t->scratch('backups');
 my $warning = qr/WARNING: [^:]* has no backups .* Run: failoverctl backup setup/;
+my $no_warning = qr/^exit [01]: (?!.*$warning)/;
 
 sub said
 {
@@ -43,7 +44,7 @@ sub restore_on
 	return $node;
 }
 
-unlike(said($t->node('n1'), 'status'), $warning,
+like(said($t->node('n1'), 'status'), $no_warning,
     'a cluster that never had backups is left alone');
 $t->done('backups are set up', qw(backup setup --yes --test off), $place);
 $t->sql('primary', 'CREATE TABLE t AS SELECT 1');
@@ -67,7 +68,7 @@ subtest 'backups are declined' => sub {
 	ok($t->ask_agent($_, 'check', 30, { local => JSON::PP::true })->{no_backups},
 	    '... which ' . $_->name . ' knows at once, should it coordinate next')
 	    for $first, $second;
-	unlike(said($second, 'status'), $warning, '... ends the warning');
+	like(said($second, 'status'), $no_warning, '... ends the warning');
 	ok($t->wait_until(sub { !has_record($first) && !has_record($second) },
 	    30, 'the removal of the records'), '... on every node');
 	$_->kill9('host') for $first, $second;
@@ -78,7 +79,7 @@ subtest 'backups are set up again' => sub {
 
 	like(said($node, qw(backup setup --stanza sandbox --yes), $place),
 	    qr/^exit 0/, 'backup setup');
-	unlike(said($node, 'status'), $warning, '... ends the warning');
+	like(said($node, 'status'), $no_warning, '... ends the warning');
 	my $list = decode_json(($node->ctl(qw(backup list --format json)))[1]);
 	is_deeply([ map { $_->{epochs} }
 	    @{$list->{data}{repositories}[0]{backups}} ], [ [], [ 1 ] ],

@@ -49,7 +49,7 @@ subtest 'no backup of the first repository can be read' => sub {
 		my ($one, $two) = map { $_->{windows}[-1]{to_us} } @{$t->listed};
 
 		return $one == $two;
-	}, 60, 'the WAL in the second repository');
+	}, 60, 'the WAL in the second repository') or die "it lags behind\n";
 	rename directory($older), "$place/older" or die "$older: $!\n";
 	like($t->done('a copy', qw(restore --to), $newer),
 	    qr/of the second repository/, '... comes from the second');

@@ -33,7 +33,7 @@ copy_again
 	my ($exit, $out, $err) = $t->ctl('reclone', $node->name, '--yes');
 
 	is($exit, 0, $node->name . ' is cloned again') or diag($out, $err);
-	return $t->wait_whole;
+	return ok($t->wait_whole, '... and streams');
 }
 
 $t->survives('the primary is lost with files that only it was to push' => sub {
@@ -54,7 +54,8 @@ $t->survives('the primary is lost with files that only it was to push' => sub {
 	    'if=' . $old->data_dir . "/pg_wal/$files[0]"));
 	$t->back;
 	ok($t->wait_complete, 'they are pushed without it');
-	ok(slurp("$archive/$_") eq slurp($old->data_dir . "/pg_wal/$_"),
+	ok(-s "$archive/$_" &&
+	    slurp("$archive/$_") eq slurp($old->data_dir . "/pg_wal/$_"),
 	    "$_ is as it was written") for @files;
 	$old->boot;
 });
@@ -99,7 +100,9 @@ $t->survives('a switchover with a slow archive' => sub {
 	my ($target) = $t->standbys($before);
 	my $hold = $t->scratch('hold');
 
-	$t->set_command("{ test ! -e $hold || sleep 2; } && "
+	# The command takes until the primary shuts down.
+	$t->set_command("while test -e $hold && ! grep -qs ^stopping "
+	    . 'postmaster.pid; do sleep 0.2; done; '
 	    . $t->bin_dir . "/failoverd-archive -d $archive %p %f");
 	ok($t->wait_complete, 'another command goes on') or return;
 	open my $file, '>', $hold or die "$hold: $!\n";

@@ -113,7 +113,7 @@ ok($t->wait_until(sub {
 $t->sql($standby->name, "ALTER SYSTEM RESET $_")
     for qw(max_slot_wal_keep_size wal_keep_size);
 $t->sql($standby->name, 'SELECT pg_reload_conf()');
-unlike(($standby->ctl('check'))[1], qr/has lost WAL/,
+like(($standby->ctl('check'))[1], qr/\A(?!.*has lost WAL).+/s,
     'which is no reason to clone anybody');
 ok($t->wait_until(sub { $t->sql($standby->name, $lost) eq '0' }, 60,
     'new slots'), 'and they are made anew');

@@ -3,7 +3,7 @@
 # points in time, and one of the restored copies is accepted. Finally, all data
 # nodes are lost and the database is restored on a new host.
 #
-# Group: main
+# Group: backup
 # Needs: pgbackrest
 
 use strict;

@@ -15,6 +15,7 @@ use Test::More;
 
 use BackupTest;
 use FailoverdTest qw(slurp);
+use StopPoint;
 
 my $t = BackupTest->new(nodes => 2)->up;
 my ($place, $second) = map { $t->scratch($_) } qw(first second);
@@ -31,7 +32,8 @@ wait_archived
 {
 	my ($where, $name) = @_;
 
-	return $t->wait_until(sub { (archived($where, $name))[0] }, 60, $name);
+	return $t->wait_until(sub { (archived($where, $name))[0] }, 60, $name) //
+	    die "$name does not reach $where\n";
 }
 
 # Creates an unrelated database with a manually configured pgBackRest
@@ -86,6 +88,7 @@ subtest 'the key' => sub {
 	my $secret = slurp($key) =~ s/\n//r;
 	my ($exit, $out) = $t->run({}, 'grep', '-rlF', '--', $secret, $t->dir);
 
+	is($exit, 0, 'is stored');
 	is_deeply([grep { !m{/(secrets/repository-\w+|run/backup/repository1.conf)$} }
 	    split /\n/, $out], [], 'is in no state, log or data directory');
 	like(slurp("$place/backup/sandbox/backup.info"), qr/^Salted__/, 'is used');
@@ -124,7 +127,7 @@ subtest 'points that are no times' => sub {
 	    $t->scratch('a copy'));
 	$t->node('n2')->kill9('agent');
 	$t->node('n2')->start;
-	$t->wait_healthy;
+	$t->wait_healthy or die "not healthy\n";
 	is($t->in_copy, $kept, 'it outlives its agent');
 	$t->cancel;
 	ok(!-e $t->scratch('a copy'), '... with its directory');
@@ -176,25 +179,29 @@ subtest 'a gap' => sub {
 subtest 'the node that copies dies' => sub {
 	my $backup = $t->last_backup;
 	my $standby = $t->node($t->primary eq 'n1' ? 'n2' : 'n1');
+	my $point = StopPoint->on_node($standby, 'backup-prepared');
 
 	$t->done('a backup is ordered', qw(backup full --no-wait));
-	$t->wait_status(sub { $_[0]{backups}{repositories}[0]{running} }, 30, 'it');
+	$point->wait_reached;
 	$standby->kill9('host');
+	$point->release;
 	$t->wait_backup($backup, 'a backup');
 	my $primary = $t->primary;
 	like($t->agreed->{backups}{repositories}[0]{backup}{text}, qr/ from $primary,/,
 	    '... from the node that is left');
 	$standby->start;
-	$t->wait_healthy;
+	$t->wait_healthy or die "not healthy\n";
 };
 
 subtest 'the node that restores dies' => sub {
 	my $standby = $t->node($t->primary eq 'n1' ? 'n2' : 'n1');
+	my $point = StopPoint->on_node($standby, 'restore-fetched');
 
 	$t->done('a copy is ordered', qw(restore --to latest --no-wait --node),
 	    $standby->name);
-	$t->wait_until(sub { -e $standby->data_dir . '.restore/data/base' }, 30, 'it');
+	$point->wait_reached;
 	$standby->kill9('host');
+	$point->release;
 	$standby->start;
 	ok($t->wait_status(sub { $_[0]{backups}{restore}{step} eq 'ready' }, 90,
 	    'the copy'), 'it is made anew');
@@ -202,7 +209,7 @@ subtest 'the node that restores dies' => sub {
 	$t->cancel;
 };
 
-$t->wait_healthy;
+$t->wait_healthy or die "not healthy\n";
 like($t->done('a dry run of the end', qw(backup off --dry-run --yes)),
     qr/rolling restart.*Nothing was changed/, '... only announces the restart');
 $t->done('no backups any more', qw(backup off --yes));

@@ -103,7 +103,7 @@ subtest 'corrupt pages on every node, after a backup east of UTC' => sub {
 subtest 'corrupt pages on the standby alone' => sub {
 	flip_byte($_) for $primary, $standby;
 	$t->done('both are repaired, and a backup replaces the file', 'backup');
-	comes_to('status', qr/^(?!.*corrupt)/, 'the warnings end');
+	comes_to('status', qr/^[01] (?!.*corrupt)/, 'the warnings end');
 	flip_byte($standby);
 	like(said(qw(backup full)), qr/^1 .*damaged/, 'a backup is damaged again');
 	ok($t->wait_until(sub { repository()->{backup}{text} =~ /I from $good,/ },

@@ -47,7 +47,7 @@ sql('ALTER SYSTEM SET max_prepared_transactions = 2', 'CREATE DATABASE shop',
 $t->done('set up', qw(backup setup), $place, qw(--test off --yes));
 my ($repository) = @{$t->listed};
 $t->wait_until(sub { $repository->{windows}[0]{from_us} < 1e6 * time }, 30,
-    'the first second that can be restored');
+    'the first second that can be restored') or die "the window does not begin\n";
 
 sql('CREATE TEMP TABLE scratch (t text PRIMARY KEY); TRUNCATE scratch',
     'CREATE TABLE brief (t text); DROP TABLE brief',
@@ -70,7 +70,8 @@ my $checkpointer = sql('SELECT pid FROM pg_stat_activity WHERE '
 kill 'STOP', $checkpointer or die "checkpointer: $!\n";
 open my $drop, '-|', $t->sandbox_argv(qw(psql n1 -XAtqc), 'DROP DATABASE shop')
     or die "psql: $!\n";
-$t->wait_until(sub { sql($shop) == -2 }, 60, 'the database is invalid');
+ok($t->wait_until(sub { sql($shop) == -2 }, 60, 'an invalid database'),
+    'DROP DATABASE is half finished');
 sql('INSERT INTO kept VALUES (2)');
 kill 'CONT', $checkpointer;
 ok(close $drop, 'another session commits during DROP DATABASE');

@@ -4,7 +4,7 @@
 # host except the one with the repository.
 #
 # Group: backup
-# Needs: root hosts
+# Needs: root hosts pgbackrest
 
 use strict;
 use warnings;
@@ -15,6 +15,7 @@ use Test::More;
 
 use Host;
 use Manual;
+use StopPoint;
 
 my $page = 'failover-backup.7';
 my $lan = Host::lan();
@@ -80,7 +81,8 @@ my $long_ago = now($n1);
 shop($n1, 'INSERT INTO orders VALUES (101)');
 
 my ($line) = $n1->postgres_ok('failoverctl init --cluster sales --node n1 --yes '
-    . '--advertise n1.example.org --adopt /var/lib/postgresql/*/main') =~
+    . $lan->timer_options
+    . ' --advertise n1.example.org --adopt /var/lib/postgresql/*/main') =~
     /^ +(echo 'restrict.*)$/m;
 for my $host ($n2, $w1) {
 	$host->postgres_ok("install -d -m 700 ~/.ssh; $line");
@@ -89,6 +91,7 @@ for my $host ($n2, $w1) {
 	    . $host->fingerprint);
 }
 
+$lan->healthy($n1);
 like(clerk_at('n2'), qr/^0: clerk/, 'the standby has the file that pg_hba.conf names');
 
 subtest 'his repository is adopted' => sub {
@@ -205,7 +208,7 @@ END
 	shop($n1, "UPDATE hot SET word = 'last'");
 	my $wal = $n1->sql('SELECT pg_walfile_name(pg_switch_wal())');
 	$lan->wait_until(sub { $w1->root_ok("find /srv/backups -name '$wal-*zst'") },
-	    60, 'the last WAL file');
+	    60, 'the last WAL file') or die "$wal is not archived\n";
 	$last = now($n1);
 	$_->remove for $n1, $n2;
 	$w1->reboot;
@@ -237,12 +240,13 @@ subtest 'the database is restored' => sub {
 	my ($mend) = said($n1, $init) =~ m{^3: .*tablespaces.*as root: (.*/srv/fast)};
 	$_->root_ok($mend // 'false') for $n1, $n2;
 
+	my $point = StopPoint->on_host($n1, 'restore-fetched');
 	$n1->postgres_ok("$init >first 2>&1 &");
-	$lan->wait_until(sub { ($n1->postgres('ls /srv/fast/*'))[0] == 0 }, 60,
-	    'the restore to begin');
+	$point->wait_reached;
 	$n1->power_off;
 	$n1->power_on;
-	like(said($n1, $init), qr/^3:\ .*(restoring\ backup.*replaying|already)
+	$point->release;
+	like(said($n1, $init), qr/^3:\ .*restoring\ backup.*replaying
 	    .*is\ restored,\ but\ .*ca\.pem.*same\ command/x,
 	    'after a power cut it is restored, and a missing file is named');
 	$_->postgres_ok('cp /etc/ssl/certs/ssl-cert-snakeoil.pem ca.pem') for $n1, $n2;

@@ -13,7 +13,7 @@ use Test::More;
 use FailoverdTest;
 
 my $t = FailoverdTest->new(nodes => 3)->up;
-my $primary = ($t->wait_healthy or BAIL_OUT('not healthy'))->{primary};
+my $primary = ($t->wait_healthy or die "not healthy\n")->{primary};
 my ($n2, $n3) = grep { $_ ne $primary } qw(n1 n2 n3);
 
 sub sql
@@ -60,7 +60,8 @@ sub archive_with
 	$t->wait_until(sub { index(sql($primary, 'SHOW archive_command') // '',
 	    $command) >= 0 }, 60, 'the reload') or die "no reload\n";
 	sql($primary, 'SELECT txid_current()');
-	return sql($primary, 'SELECT pg_walfile_name(pg_switch_wal())');
+	return sql($primary, 'SELECT pg_walfile_name(pg_switch_wal())') //
+	    die "no segment\n";
 }
 
 # Archive a file successfully first, or status would still report the previous
@@ -79,7 +80,7 @@ sub slots
 
 	return sql($node, q{SELECT coalesce(string_agg(slot_name, ' ' ORDER BY
 	    slot_name), '') FROM pg_replication_slots
-	    WHERE slot_name !~ '^failoverd_'});
+	    WHERE slot_name !~ '^failoverd_'}) // 'no answer';
 }
 
 sub has_slots
@@ -106,10 +107,11 @@ has_slots($n3, 'own tool', '... beside one of its own');
 
 warned(qr/^$primary: archiving is stalled: \w+(?:\.\w+)? has been waiting for/,
     'archiving stands still');
-$t->ctl('config', 'set', 'archive_command=true');
-ok($t->wait_status(sub { !grep { $_->{text} =~ /archiv/ }
+is(($t->ctl('config', 'set', 'archive_command=true'))[0], 0, 'a good command');
+ok($t->wait_fresh_status(sub { !grep { $_->{text} =~ /archiv/ }
     @{$_[0]{warnings}} }, 90, 'it goes on'), '... until it goes on');
 
+$t->wait_healthy or die "not healthy\n";
 is(($t->ctl('switchover', $n2, '--yes'))[0], 0, 'another primary');
 has_slots($n2, 'tool', 'which has the slot');
 sql($n2, 'CREATE TABLE later AS SELECT generate_series(1, 1000)');

@@ -142,6 +142,8 @@ wait_backup
 
 sub last_backup { return $_[0]->agreed->{backups}{repositories}[0]{backup}{run} }
 
+sub wait_commits { $_[0]->wait_more(3, 60) or die "the clients do not write\n" }
+
 sub
 replace_primary
 {
@@ -155,8 +157,8 @@ replace_primary
 	}, 60, $name), $name);
 	my $moment = moment();
 	$mend->($old) if $mend;
-	$self->wait_healthy;
-	$ledger->wait_more(3, 60);
+	$self->wait_healthy or die "the cluster does not recover: $name\n";
+	wait_commits($ledger);
 	return $moment;
 }
 
@@ -172,16 +174,17 @@ story
 
 	$self->wait_until(sub {
 		return $self->listed->[0]{windows}[0]{from_us} < 1e6 * gettimeofday;
-	}, 30, 'the first second that can be restored');
-	$ledger->wait_more(3, 60);
+	}, 30, 'the first second that can be restored') or
+	    die "nothing can be restored\n";
+	wait_commits($ledger);
 	$time{'before any failover'} = moment();
 	$time{'at a switchover'} = $self->replace_primary($ledger, 'a switchover',
 	    sub { $self->done('ordered', 'switchover', '--yes') });
 	$archive{away}->();
 	$self->sql('primary', 'SELECT pg_switch_wal()');
-	$ledger->wait_more(3, 60);
+	wait_commits($ledger);
 	$time{'while the archive is away'} = moment();
-	$ledger->wait_more(3, 60);
+	wait_commits($ledger);
 	$time{'just after a host is lost'} = $self->replace_primary($ledger,
 	    'a host is lost', sub { $_[0]->kill9('host') }, sub {
 		$archive{back}->();
@@ -216,7 +219,7 @@ history_has_restore
 	my ($entry, @more) = grep { $_->{cause} eq 'restore' }
 	    @{$data->{history}};
 
-	is(scalar @more, 0, 'the history has one entry for the restore');
+	ok($entry && !@more, 'the history has one entry for the restore');
 	ok($entry->{restored_to} < $entry->{time} && $entry->{lossy},
 	    '... with the time that it went back to');
 	like(($self->ctl('history', $entry->{epoch}))[1] =~ s/\s+/ /gr,
@@ -241,10 +244,12 @@ accept_copy
 	$self->sql('primary', 'INSERT INTO ledger VALUES (-1)');
 	ok($self->wait_healthy, 'all nodes follow');
 	my $present = $self->sql('primary', $rows);
-	is($self->answer($_, $rows), $present, "$_ has the same")
-	    for $self->data_nodes;
+	for my $node ($self->data_nodes) {
+		ok($self->wait_until(sub { $self->answer($node, $rows) eq $present },
+		    30, "the last row on $node"), "$node has the same");
+	}
 	$self->wait_backup($backup, 'a backup is taken by itself');
-	unlike(($self->ctl('events'))[1] =~ s/\s+/ /gr,
+	unlike($self->done('the events', 'events'),
 	    qr/has a hole|has a gap|backup failed/, 'nobody is alarmed');
 	$self->history_has_restore;
 	$self->copy_has('the database of before', $given_up, $before);
