@@ -13,13 +13,14 @@ use lib "$FindBin::Bin/lib";
 use Test::More;
 
 use FailoverdTest qw(slurp);
+use StopPoint;
 use UpgradeTest qw(step);
 
 my ($old, $new) = ($UpgradeTest::old, $UpgradeTest::new);
 my $t = UpgradeTest->new(nodes => 2)->up->fill;
 my @upgrade = ('upgrade', '--yes', '--to', $new, '--keep', 'none');
 
-sub since { return $t->answer('n1', 'SELECT pg_postmaster_start_time()') }
+sub since { return $t->answer('n1', 'SELECT pg_postmaster_start_time()') // die "no answer\n" }
 sub icu_of { return `ldd /usr/lib/postgresql/$_[0]/bin/postgres` =~ /libicui18n\.so\.(\d+)/ ? $1 : 0 }
 
 # Leaves the file that a kill leaves while a marker is being written.
@@ -38,13 +39,13 @@ $t->run({ user => 1 }, 'mkdir', $archive);
 $t->sql($_, 'ALTER SYSTEM SET archive_mode = on') for 'n1', 'n2';
 $t->done('room for obstacles', qw(config set wal_level=logical max_prepared_transactions=2));
 # From 17 on, the standby reconnects when wal_level becomes logical.
-$t->wait_healthy;
+$t->wait_healthy or die "not healthy\n";
 $t->done('... is made', qw(restart --rolling --yes));
 # The command fails during a shutdown, so the primary leaves its last WAL behind.
 $t->done('an archive', qw(config set), 'archive_command=! grep -qs ^stopping postmaster.pid && '
     . "{ cmp -s %p $archive/%f || { test ! -f $archive/%f && cp %p $archive/%f; }; }");
 $t->done('n1 is primary', qw(switchover n1 --yes)) if $t->wait_healthy->{primary} ne 'n1';
-$t->wait_healthy;
+$t->wait_healthy or die "not healthy\n";
 my $since = since();
 
 step('what the command line and the cluster say', sub {
@@ -66,7 +67,7 @@ step('what the command line and the cluster say', sub {
 	$t->refused('while paused', qr/is paused.*resume/, @upgrade);
 	$t->done('... ends', 'resume');
 	$t->node('n2')->kill9('host');
-	$t->wait_status(sub { $_[0]{health} eq 'degraded' }, 60, 'the loss of n2');
+	is($t->barrier->{health}, 'degraded', 'n2 is lost');
 	$t->refused('without n2', qr/n2 is not (?:reporting|streaming)/, @upgrade);
 	interrupt_marker('n2', $_) for 'upgrade', 'rehearsal';
 	$t->node('n2')->start;
@@ -144,8 +145,10 @@ step('a scheduled upgrade', sub {
 is(since(), $since, 'the primary was never restarted');
 
 step('a pause that takes too long', sub {
+	my $point = StopPoint->on_node($t->node('n1'), 'upgrade-converting');
 	my ($exit, undef, $err) = $t->ctl(@upgrade, '--max-pause', '200ms');
 
+	$point->release;
 	is($exit, 4, 'the upgrade fails');
 	like($err =~ s/\s+/ /gr, qr/stays on PostgreSQL $old: after --max-pause/, '... and says why');
 	is($t->wait_healthy->{primary}, 'n1', 'the cluster is whole again, with the same primary');
@@ -158,7 +161,7 @@ step('two nodes, and no way back', sub {
 	    . q{FROM pg_logical_emit_message(true, 'upgrade', 'last')});
 
 	$t->done('the upgrade is scheduled', @upgrade, '--at', '1s');
-	ok($t->wait_status(sub { $_[0]{postgresql}{major} == $new && $_[0]{health} eq 'healthy' },
+	ok($t->wait_fresh_status(sub { $_[0]{postgresql}{major} == $new && $_[0]{health} eq 'healthy' },
 	    FaultTest::HEAL, 'the upgrade'), 'it happens');
 	is($t->version_of($_), $new, "$_ runs the new version") for 'n1', 'n2';
 	ok(-f "$archive/$last", "the old version's last WAL is in the archive");

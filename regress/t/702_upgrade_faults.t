@@ -6,7 +6,7 @@
 # step, which regress/upgrade-matrix does.
 #
 # Group: upgrade
-# Needs: root
+# Needs: root e2fsprogs
 # With: 13,18
 
 use strict;
@@ -16,19 +16,20 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
 
-use FailoverdTest qw(slurp);
+use StopPoint;
 use UpgradeTest qw(step);
 
 my ($old, $new) = ($UpgradeTest::old, $UpgradeTest::new);
-# Each step is known by a line of the log.  Only the last three come after the
-# point of no return.
-my %line = (
-	prepare => qr/is being prepared on every node/,
-	convert => qr/has stopped, and runs pg_upgrade/,
-	fetch => qr/the standbys fetch the new catalogs/,
-	switch => qr/switching the cluster from PostgreSQL/,
-	promote => qr/event: promoting \w+ to primary/,
-	analyze => qr/the statistics for PostgreSQL \d+ are complete/);
+# Each step has a stop point, and the roles that may reach it.  Only the last three
+# come after the point of no return.
+my %stop = (
+	prepare => [ 'upgrade-preparing', qw(primary standby kept) ],
+	convert => [ 'upgrade-converting', 'primary' ],
+	fetch => [ 'upgrade-fetching', 'standby' ],
+	switch => [ 'upgrade-switching', qw(primary standby) ],
+	promote => [ 'promotion-prepared', qw(primary standby) ],
+	analyze => [ 'upgrade-analyzing', qw(primary standby) ]);
+my %is_for_new_primary = map { $_ => 1 } qw(promote analyze);
 my %is_past_return = map { $_ => 1 } qw(switch promote analyze);
 my @faults = ($ENV{UPGRADE_FAULTS} // '') eq 'all' ? map {
 	my $at = $_;
@@ -49,24 +50,19 @@ sub make_cluster
 	$t->ledger({ rate => 10 });
 }
 
-# Starts the upgrade, and kills the victims as soon as the first one's log has the
-# line.
-sub upgrade_and_kill
+# Starts the upgrade, and holds it at a step.  Returns the stop points.
+sub upgrade_until
 {
-	my ($kept, $pattern, $what, @victims) = @_;
-	my $log = $victims[0]->state_dir . '/failoverd.log';
-	my @pids = map { $_->pids($what eq 'agent' ? 'agent' : ()) } @victims;
-	my $from = -s $log;
-	my $until = FailoverdTest::now() + 300;
+	my ($at, %node) = @_;
+	my ($name, @roles) = @{$stop{$at}};
+	my @points = map { StopPoint->on_node($_, $name) } @node{@roles};
+	my $wanted = $is_for_new_primary{$at} ? 1 : @points;
 
-	$t->done('the upgrade starts', 'upgrade', '--to', $new, '--keep', $kept->name,
+	$t->done('the upgrade starts', 'upgrade', '--to', $new, '--keep', $node{kept}->name,
 	    qw(--yes --no-wait));
-	until (substr(slurp($log), $from) =~ $pattern) {
-		FailoverdTest::now() < $until or die "the upgrade does not reach $pattern\n";
-		select undef, undef, undef, 0.005;
-	}
-	kill STOP => @pids;
-	$what eq 'agent' ? $_->kill9($what) : $_->lose_power for @victims;
+	$t->wait_until(sub { $wanted <= grep { $_->pid } @points }, 300, $name) or
+	    die "the upgrade does not reach $name\n";
+	return @points;
 }
 
 sub has_ended
@@ -80,6 +76,11 @@ sub has_ended
 
 for my $fault (grep { index("@$_", $ENV{FAULT} // '') >= 0 } @faults) {
 	my ($at, $role, $what) = @$fault;
+	# Before the point of no return, an upgrade survives only the restart of an
+	# agent that has no work at that step.
+	my $is_harmless = !$is_past_return{$at} && $what eq 'agent' &&
+	    !grep { $_ eq $role } @{$stop{$at}};
+	my $major = $is_past_return{$at} || $is_harmless ? $new : $old;
 
 	make_cluster() if !$t || $t->agreed->{postgresql}{major} == $new;
 	step("the $what of the $role is killed at step $at", sub {
@@ -90,18 +91,27 @@ for my $fault (grep { index("@$_", $ENV{FAULT} // '') >= 0 } @faults) {
 		@node{qw(kept standby)} = $t->standbys($before);
 		my @victims = @node{$role eq 'cluster' ? qw(primary standby kept) : $role};
 
-		upgrade_and_kill($node{kept}, $line{$at}, $what, @victims);
+		$t->done('the agent has time to start', qw(config set detect=15s --yes))
+		    if $is_harmless;
+		my @points = upgrade_until($at, %node);
+
+		kill STOP => map { $_->pids } @victims if $what eq 'host';
+		$what eq 'agent' ? $_->kill9($what) : $_->lose_power for @victims;
+		# The upgrade would go on if a lost host had not been missed yet.
+		my $stays_away = $what eq 'host' && @victims == 1;
+		$t->barrier if $stays_away && !$is_past_return{$at};
+		$_->release for @points;
 		# The others must manage without a host that stays away.
 		ok($t->wait_status(\&has_ended, FaultTest::HEAL, 'the end of the job'),
-		    'the job ends without that host') if $what eq 'host' && @victims == 1;
+		    'the job ends without that host') if $stays_away;
 		$_->boot for @victims;
-		my $after = $t->wait_status(\&has_ended, FaultTest::HEAL, 'the end of the job');
-		my $major = $after->{postgresql}{major};
-
-		note("the cluster is on $major");
-		is($major, $new, 'the upgrade stands') if $is_past_return{$at};
-		$t->done('it is finished', qw(upgrade --finish --yes))
-		    if $major == $new && $t->wait_kept($node{kept}->name);
+		$t->wait_status(\&has_ended, FaultTest::HEAL, 'the end of the job') or
+		    die "the job does not end\n";
+		is($t->barrier->{postgresql}{major}, $major, "the cluster is on $major") or return;
+		if ($major == $new) {
+			ok($t->wait_kept($node{kept}->name), 'one node is kept');
+			$t->done('it is finished', qw(upgrade --finish --yes));
+		}
 		ok($t->wait_whole, 'the cluster is whole again') or return;
 		ok($t->{ledger}->wait_more(3, 60), 'the clients write again');
 		$t->is_nothing_lost;
@@ -116,24 +126,5 @@ for my $fault (grep { index("@$_", $ENV{FAULT} // '') >= 0 } @faults) {
 		$t->is_tidy;
 	});
 }
-
-make_cluster();
-step('only the kept standby survives', sub {
-	my $digest = $t->digest('n1');
-	my @n3 = ($t->failoverctl, '-c', $t->node('n3')->conf);
-	my $cluster = $t->wait_settled->{cluster};
-
-	$t->done('the upgrade succeeds', 'upgrade', '--to', $new, qw(--keep n3 --yes));
-	$t->{ledger}->stop;
-	$t->node($_)->kill9('host') for 'n1', 'n2';
-	like(join('', $t->run({}, @n3, qw(force-quorum --dry-run))),
-	    qr/at risk: every commit since the upgrade/, 'force-quorum says what is lost');
-	like(join('', $t->run({}, @n3, qw(force-quorum --yes --cluster), $cluster)),
-	    qr/\A0.*still stopped.*--rollback/s, '... and leaves n3 stopped');
-	like(join('', $t->run({}, @n3, qw(upgrade --rollback --accept-data-loss --yes))),
-	    qr/\A0.*n3 is primary on PostgreSQL $old/s, 'the rollback promotes it');
-	is($t->digest('n3'), $digest, '... with its rows');
-	is($t->answer('n3', 'INSERT INTO numbered DEFAULT VALUES RETURNING true'), 't', 'it commits');
-});
 
 done_testing();

@@ -66,7 +66,7 @@ step('the upgrade', sub {
 	my $name = $t->answer('primary', 'SELECT pg_walfile_name(pg_switch_wal())');
 	ok($t->wait_until(sub { () = glob "$second/archive/*/$new-*/*/$name-*" }, 60, $name),
 	    'new WAL reaches the second repository');
-	$t->wait_healthy;
+	ok($t->wait_healthy, 'the cluster is healthy');
 });
 
 step('restores', sub {
@@ -81,7 +81,7 @@ step('restores', sub {
 
 step('the way back', sub {
 	$t->done('the copy is accepted', qw(restore --accept --yes));
-	$t->wait_healthy;
+	ok($t->wait_healthy, 'the cluster is healthy');
 	is($t->answer($_, q{SELECT current_setting('server_version_num')::int / 10000, max(n) FROM t}),
 	    "$old|2", "$_ is as it was before the upgrade") for 'n1', 'n2';
 	wait_backup($old);

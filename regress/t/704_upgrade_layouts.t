@@ -48,10 +48,11 @@ if ($has_slot) {
 	$n1->root_ok("systemd-run -q --uid postgres $bin/pg_recvlogical -h /run/postgresql "
 	    . '-d postgres --slot feed --start -s 1 -F 1 -f /tmp/feed');
 	$lan->wait_until(sub { $n1->sql("SELECT active FROM pg_replication_slots
-	    WHERE slot_name = 'feed'") eq 't' }, 30, 'the consumer');
+	    WHERE slot_name = 'feed'") eq 't' }, 30, 'the consumer') or die "no consumer\n";
 }
 $n1->sql('CREATE TABLE fed (word text); INSERT INTO fed VALUES ($$before$$)');
-my $digest = $n1->sql($digest_sql);
+my $digest = $n1->sql($digest_sql) // die "no digest\n";
+$lan->healthy($n1);
 
 step('too little room, and a cluster that is in use at the new path', sub {
 	$n2->root_ok("mount -o remount,size=400m /var/lib/postgresql/$old/main");

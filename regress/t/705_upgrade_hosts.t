@@ -73,7 +73,7 @@ END
 	$n2->postgres_ok('failoverctl agent-restart n2 --yes');
 	$n2->write('/tmp/insert.sql', "INSERT INTO pooled VALUES (1);\n");
 	$lan->wait_until(sub { said($n2, 'psql -h 127.0.0.1 -p 6432 -U app postgres -c ""') =~ /^0/ },
-	    60, 'PgBouncer');
+	    60, 'PgBouncer') or die "PgBouncer does not lead to the primary\n";
 	$n2->root_ok('systemd-run -q --unit pooled pgbench -n -h 127.0.0.1 -p 6432 -U app '
 	    . '-c 2 -R 10 -T 3000 -f /tmp/insert.sql postgres');
 }
@@ -127,7 +127,7 @@ step('a failover, and a reboot', sub {
 	$n1->power_cut;
 	$writer->goes_on('without n1');
 	$n1->power_on;
-	$lan->wait_until(sub { version_of($n1) }, 60, 'n1');
+	$lan->wait_until(sub { version_of($n1) }, 60, 'n1') or die "n1 does not start\n";
 	isnt(primary(), $n1, 'another node is primary');
 	is(version_of($n1), $new, 'n1 is back on the new version');
 	is_deeply([ $writer->lost(primary()) ], [], 'no acknowledged row is lost');

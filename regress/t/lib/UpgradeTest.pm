@@ -19,7 +19,7 @@ our @ISA = ('FaultTest');
 our @EXPORT_OK = qw(step);
 our ($old, $new) = (sort map { m{(\d+)/bin} } glob '/usr/lib/postgresql/*/bin/postgres')[0, -1];
 
-BAIL_OUT('this test needs two versions of PostgreSQL; see regress/matrix-server')
+die "this test needs two versions of PostgreSQL; see regress/matrix-server\n"
     if $old eq $new;
 $Initdb::version = $old;
 
@@ -32,14 +32,6 @@ sub step
 	my ($what, $code) = @_;
 
 	subtest($what => $code) or die "stopped after: $what\n";
-}
-
-sub new
-{
-	my ($class, %option) = @_;
-
-	return $class->SUPER::new(%option,
-	    settings => { hang => '30s', %{$option{settings} // {}} });
 }
 
 # Without the template, a test's second cluster would begin on the new version.
@@ -84,7 +76,7 @@ sub fill
 	return $self;
 }
 
-sub digest { return $_[0]->answer($_[1], $digest_sql) }
+sub digest { return $_[0]->answer($_[1], $digest_sql) // die "$_[1] gives no digest\n" }
 
 sub version_of
 {
@@ -158,10 +150,10 @@ sub wait_kept
 {
 	my ($self, $name) = @_;
 
-	return $self->wait_status(sub {
+	return $self->wait_fresh_status(sub {
 		my ($status) = @_;
 
-		return !$status->{stale} && $status->{health} eq 'healthy' &&
+		return $status->{health} eq 'healthy' &&
 		    ($status->{postgresql}{kept}{node} // '') eq $name;
 	}, FaultTest::HEAL, "a healthy cluster without $name");
 }
