@@ -51,7 +51,7 @@ incarnations
 
 	return join ' ', map { "$_->{name} $_->{incarnation}" }
 	    grep { $_->{name} ne ($but // '') }
-	    @{ ($t->status // return '')->{nodes} };
+	    @{ $t->barrier->{nodes} };
 }
 
 $t->wait_sync('n2', 'n3') or die "not whole\n";
@@ -72,7 +72,8 @@ subtest 'defaults of every session' => sub {
 		$t->node($name)->kill9('host');
 		$t->start($name);
 	}
-	ok($t->wait_sync('n2', 'n3'), 'a standby that starts is judged');
+	ok($t->wait_healthy && $t->wait_sync('n2', 'n3'),
+	    'a standby that starts is judged');
 	$before = incarnations('n1');
 	is(($t->ctl('rotate', 'replication-password'))[0], 0,
 	    'the password is changed');
@@ -105,9 +106,10 @@ subtest 'the database "postgres"' => sub {
 	    'the replication role among them');
 
 	# Give the old primary WAL that no other node has.
-	$t->wait_healthy;
-	$before = incarnations();
+	$t->wait_coordinator_moved;
+	$before = incarnations($old->name);
 	is(($t->ctl('config', 'set', 'sync_leave=60s'))[0], 0, 'patience');
+	$t->barrier;
 	$_->freeze_postgres for @standbys;
 	is(sql($old->name, 'app', 'SET synchronous_commit = local; '
 	    . "CREATE TABLE only_here AS SELECT repeat('x', 1000) AS x "
@@ -116,13 +118,15 @@ subtest 'the database "postgres"' => sub {
 	$_->thaw for @standbys;
 	ok($t->wait_status(sub { ($_[0]{primary} // $old->name) ne
 	    $old->name }, 60, 'another primary'), 'another one takes over');
-	is(($t->ctl('config', 'unset', 'sync_leave'))[0], 0, 'as it was');
+	is(($t->ctl('config', 'set', "sync_leave=$t->{settings}{sync_leave}"))[0],
+	    0, 'as it was');
 	$t->start($old->name);
 	ok($t->wait_healthy, 'the old one is back');
 	is(sql($old->name, 'app', 'SELECT count(*) FROM pg_class '
 	    . "WHERE relname = 'only_here'"), '0', 'without them');
 	like(slurp($old->state_dir . '/failoverd.log'),
 	    qr/rewound/, 'rewound, not copied');
+	is(incarnations($old->name), $before, 'nor was another node copied');
 
 	is(sql('primary', 'template1',
 	    'CREATE DATABASE postgres TEMPLATE template0'), '',

@@ -13,9 +13,7 @@ use Test::More;
 
 use FailoverdTest qw(slurp);
 
-use constant HANG => 2;		# seconds
-
-my $t = FailoverdTest->new(nodes => 3, settings => { hang => HANG . 's' })->up;
+my $t = FailoverdTest->new(nodes => 3)->up;
 my ($psql) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin/psql';
 
 # Runs SQL in the given database. Each command is a separate transaction.
@@ -38,7 +36,7 @@ sub
 incarnations
 {
 	return join ' ', map { "$_->{name} $_->{incarnation}" }
-	    @{ ($t->status // return '')->{nodes} };
+	    @{ $t->barrier->{nodes} };
 }
 
 sub
@@ -110,19 +108,22 @@ subtest 'a library that is missing' => sub {
 subtest 'the socket files' => sub {
 	my $primary = $t->primary;
 	my ($postmaster) = $t->node($primary)->pids('postmaster');
-	my $until = FailoverdTest::now() + 4 * HANG;
+	my ($hang_s) = $t->{settings}{hang} =~ /^(\d+)s$/ or die "no seconds\n";
+	# A server whose port answers may be silent for three times "hang".
+	my $until = FailoverdTest::now() + 3.5 * $hang_s;
 
 	for my $name (qw(n1 n2 n3)) {
 		ok(unlink(glob $t->node($name)->run_dir . '/.s.PGSQL.*'),
 		    "$name: removed");
 	}
 	ok(warned(qr/$primary.*socket/, 'the warning'), 'status says so');
-	$t->wait_until(sub { FailoverdTest::now() > $until }, 30, 'a while');
+	$t->wait_until(sub { FailoverdTest::now() > $until }, 4 * $hang_s,
+	    'a while');
 	is(($t->node($primary)->pids('postmaster'))[0], $postmaster,
 	    'the primary goes on');
 	is($t->primary, $primary, 'and stays what it is');
 	ok(!(grep { $_->{state} !~ /^(?:running|streaming)$/ }
-	    @{ $t->status->{nodes} }), 'nor does a standby fail');
+	    @{ $t->barrier->{nodes} }), 'nor does a standby fail');
 };
 
 done_testing;

@@ -14,7 +14,7 @@ use Test::More;
 use FailoverdTest qw(slurp);
 
 my $t = FailoverdTest->new(nodes => 3)->up;
-$t->wait_healthy or BAIL_OUT('not healthy');
+$t->wait_healthy or die "not healthy\n";
 my $ledger = $t->ledger;
 my $n3 = $t->node('n3');
 
@@ -55,7 +55,7 @@ close $out or die;
 kill HUP => $n3->pids('postmaster');
 ok($t->wait_until(sub { ($t->psql('n3', 'SELECT 1') // '') eq '1' }, 30,
     'n3 to let clients in'), 'n3 lets clients in again');
-ok($t->wait_until(sub { said() !~ /refuses all clients/ }, 60,
+ok($t->wait_until(sub { said() =~ /^(?!.*refuses all clients).+/ }, 60,
     'that to be known'), 'which is seen');
 $t->start('n1');
 ok($t->wait_healthy, 'and all is well');

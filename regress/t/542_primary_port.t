@@ -33,13 +33,18 @@ $t->survives('one node does not get there' => sub {
 	my ($before) = @_;
 	my $node = $t->node($before->{primary});
 	my ($other) = $t->standbys($before);
+	my $log = $other->state_dir . '/failoverd.log';
+	my $from = -s $log;
+	my ($lease_s) = $t->{settings}{lease} =~ /^(\d+)s$/ or die "no seconds\n";
 
 	$net->rules($node->name, [ 'ip saddr ' . $other->address
 	    . ' tcp dport ' . $node->pg_port . ' drop' ], []);
-	ok($t->wait_until(sub { slurp($other->state_dir . '/failoverd.log') =~
-	    /PostgreSQL on $before->{primary} / }, 60, 'it to look'),
+	ok($t->wait_until(sub { substr(slurp($log), $from) =~
+	    /PostgreSQL on $before->{primary} is silent/ }, 60, 'it to look'),
 	    'it has looked');
-	my $until = FailoverdTest::now() + 10;
+	# The others probe the port within ten seconds, and a failover might
+	# then wait for the lease.
+	my $until = FailoverdTest::now() + 10 + $lease_s;
 	$t->wait_until(sub { FailoverdTest::now() > $until }, 60, 'a while');
 	$t->is_same_reign($before);
 	$net->heal($node->name);

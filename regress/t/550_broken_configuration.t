@@ -13,7 +13,7 @@ use Test::More;
 use FailoverdTest qw(slurp);
 
 my $t = FailoverdTest->new(nodes => 3)->up;
-my $before = $t->wait_healthy or BAIL_OUT('not healthy');
+my $before = $t->wait_healthy or die "not healthy\n";
 my $primary = $before->{primary};
 my ($n2, $n3) = grep { $_ ne $primary } qw(n1 n2 n3);
 
@@ -50,7 +50,7 @@ sub content
 	my ($what) = @_;
 
 	look(1);
-	ok($t->wait_status(sub { !grep { $_->{text} =~ /onfiguration|wrong|invalid|SYSTEM/ }
+	ok($t->wait_fresh_status(sub { !grep { $_->{text} =~ /onfiguration|wrong|invalid|SYSTEM/ }
 	    @{$_[0]{warnings}} }, 60, $what), $what);
 }
 
@@ -92,7 +92,7 @@ my ($exit, undef, $err) = $t->ctl('restart', $n2, '--yes');
 is($exit, 3, 'nobody restarts it for nothing');
 like($err, qr/syntax error/, '... and is told why');
 my $started = q{SELECT pg_postmaster_start_time()};
-my $first = $t->psql($n2, $started, 15);
+my $first = $t->psql($n2, $started, 15) // die "$t->{psql_error}\n";
 $t->kill9($n2, 'postmaster');
 ok($t->wait_until(sub {
 	my $now = $t->psql($n2, $started, 5);

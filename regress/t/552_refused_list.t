@@ -15,7 +15,7 @@ use Test::More;
 use FailoverdTest qw(slurp);
 
 my $t = FailoverdTest->new(nodes => 2)->up;
-$t->wait_sync('n2') or BAIL_OUT('n2 does not count');
+$t->wait_sync('n2') or die "n2 does not count\n";
 my ($n1, $n2) = map { $t->node($_) } qw(n1 n2);
 my $conf = $n1->data_dir . '/postgresql.conf';
 my $good = slurp($conf);
@@ -47,7 +47,11 @@ sub shows
 	}, 60, $what), $what);
 }
 
-sub started { return $t->answer('n1', 'SELECT pg_postmaster_start_time()') }
+sub started
+{
+	return $t->answer('n1', 'SELECT pg_postmaster_start_time()') //
+	    die "n1 does not answer\n";
+}
 
 sub warned
 {

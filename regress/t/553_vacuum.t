@@ -15,10 +15,8 @@ use Test::More;
 
 use FailoverdTest;
 
-# The lease is not under test, and the waits below are long.
-my $t = FailoverdTest->new(nodes => 3,
-    settings => { detect => '2s', lease => '10s' })->up;
-my $old = ($t->wait_healthy or BAIL_OUT('not healthy'))->{primary};
+my $t = FailoverdTest->new(nodes => 3)->up;
+my $old = ($t->wait_healthy or die "not healthy\n")->{primary};
 my ($new, $third) = grep { $_ ne $old } qw(n1 n2 n3);
 
 sub sql
@@ -96,7 +94,7 @@ sql($new, "SELECT pg_copy_physical_replication_slot('failoverd_$third', "
 sql($new, 'INSERT INTO t SELECT generate_series(1, 1000)');
 sql($new, 'DELETE FROM t');
 becomes($old, $holding, '', 'no slot on the former primary keeps an xmin');
-is_deeply([ vacuum_warnings($t->status) ], [], 'nothing is named early');
+is_deeply([ vacuum_warnings($t->barrier) ], [], 'nothing is named early');
 
 is(($t->ctl('set', $third, "upstream=$old"))[0], 0, 'a standby cascades');
 becomes($old, $holding, ours($third), 'its feedback goes to its upstream');

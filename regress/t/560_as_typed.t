@@ -14,7 +14,7 @@ use Test::More;
 use FailoverdTest qw(slurp one_line);
 
 my $t = FailoverdTest->new(nodes => 2)->up;
-my $status = $t->wait_healthy or BAIL_OUT('not healthy');
+my $status = $t->wait_healthy or die "not healthy\n";
 my ($standby) = grep { $_ ne $status->{primary} } qw(n1 n2);
 
 sub

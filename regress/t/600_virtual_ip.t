@@ -15,7 +15,7 @@ use Test::More;
 use VirtualIpTest;
 
 my $ip = Network::NET . '.100';
-my $t = VirtualIpTest->new(nodes => 3, same_port => [qw(n2 n3)], settings => { hang => '30s' })->up;
+my $t = VirtualIpTest->new(nodes => 3, same_port => [qw(n2 n3)])->up;
 
 # The client "all" knows every node; its pauses are printed for comparison.
 sub fails_over
@@ -48,7 +48,9 @@ sub fails_over
 $t->serve($ip, qw(n1 n2 n3));
 ok($t->wait_on_primary($ip), 'the primary takes the address');
 
-fails_over('a switchover', '', sub { $t->ctl('switchover', '--yes') });
+fails_over('a switchover', '', sub {
+	is(($t->ctl('switchover', '--yes'))[0], 0, 'it is ordered');
+});
 fails_over('the postmaster is killed', '', sub { $_[0]->kill9('postmaster') });
 
 # If the virtual IP moves before the old connection is closed, the client
@@ -73,9 +75,12 @@ subtest 'the agent and failover-ip are killed and started' => sub {
 	my $name = $t->wait_settled->{primary};
 	my $lifetime = sub { ($t->ip($name, qw(address show to), $ip) =~
 	    /valid_lft (\d+)sec/)[0] // 0 };
+	my ($lease_s) = $t->{settings}{lease} =~ /^(\d+)s$/ or die "no seconds\n";
+	my $left_s = $lifetime->();
 
-	like($lifetime->(), qr/^[1-5]$/, 'the lifetime ends with the lease');
-	ok($t->lengthen_lease(60), 'a longer lease');
+	ok($left_s > 0 && $left_s <= $lease_s, 'the lifetime ends with the lease')
+	    or diag("$left_s s are left");
+	is(($t->ctl(qw(config set lease=60s --yes)))[0], 0, 'a longer lease');
 	ok($t->wait_until(sub { $lifetime->() > 50 }, 20, 'a longer lifetime'),
 	    '... gives a longer lifetime');
 	$t->busy_client('one', "host=$ip");

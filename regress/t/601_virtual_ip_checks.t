@@ -16,8 +16,7 @@ use VirtualIpTest;
 
 my ($net, $net6) = (Network::NET, VirtualIpTest::NET6);
 my ($ip, $ip6) = ("$net.100", "$net6:100");
-my $t = VirtualIpTest->new(nodes => 3, same_port => ['n2'],
-    settings => { detect => '5s', lease => '30s', hang => '30s' })->up;
+my $t = VirtualIpTest->new(nodes => 3, same_port => ['n2'])->up;
 my $port = $t->node('n1')->pg_port;
 
 sub refused
@@ -60,7 +59,7 @@ refused("$net.2", 78, 'an address of member n2');
 refused($_, 78, 'network or broadcast') for "$net.0", "$net.255", "$net6:";
 refused($_, 3, 'not in any subnet') for '10.77.1.100', '127.0.0.2', 'fe80::5';
 refused($_, 3, 'another host, with the hardware') for "$net.254", "$net6:254";
-ok(!exists $t->agreed->{virtual_ip}, 'status knows of no virtual IP');
+ok(!exists $t->barrier->{virtual_ip}, 'status knows of no virtual IP');
 
 $t->serve($ip, 'n2');
 degraded("the primary n1 does not have the virtual IP $ip");

@@ -16,20 +16,17 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use ProxyTest;
 
-my $t = ProxyTest->new(nodes => 3,
-    settings => { hang => '60s' });
+my $t = ProxyTest->new(nodes => 3);
 $t->{nodes} = 2;
 $t->up;
 
 sub run_haproxy
 {
 	my (@options) = @_;
-	my ($exit, $file);
 
-	$t->wait_until(sub {
-		($exit, $file) = $t->ctl('haproxy', @options);
-		return $exit == 0;
-	}, 30, 'the file') or die "haproxy @options: exit $exit\n";
+	$t->barrier;
+	my ($exit, $file, $err) = $t->ctl('haproxy', @options);
+	die "haproxy @options: exit $exit\n$err" if $exit != 0;
 	$t->put($t->scratch('haproxy.cfg'), $file);
 	$t->end('haproxy');
 	$t->spawn('haproxy', 'haproxy', '-db', '-f', $t->scratch('haproxy.cfg'));
@@ -46,17 +43,12 @@ sub leads_to
 	}, 30, "a session on the $role");
 }
 
-# Checks that "failoverctl haproxy" is refused. It retries because an agent
-# that was just started may not have reported yet.
+# Checks that "failoverctl haproxy" is refused.
 sub refused
 {
 	my ($wanted, $reason, @options) = @_;
-	my ($exit, $out, $err);
+	my ($exit, $out, $err) = $t->ctl('haproxy', @options);
 
-	$t->wait_until(sub {
-		($exit, $out, $err) = $t->ctl('haproxy', @options);
-		return $exit == $wanted && $err =~ $reason;
-	}, 30, 'the refusal');
 	like("$exit [$out] $err", qr/^$wanted \[\] .*$reason/s,
 	    "refused: $reason");
 }
@@ -69,6 +61,7 @@ sub set_http
 	$t->put($node->conf, slurp($node->conf) =~
 	    s/^\s*http\s*=.*/http = "$address";/mr);
 	$node->start;
+	$t->wait_whole or die "the agent does not come back\n";
 }
 
 # --- A node is added --------------------------------------------------------
@@ -91,8 +84,7 @@ ok($t->commits_go_on, 'commits go on after HAProxy is restarted under load');
 # --- Failovers --------------------------------------------------------------
 
 $t->carries('switchover', sub {
-	$t->wait_until(sub { ($t->ctl('switchover', '--yes'))[0] == 0 }, 30,
-	    'a switchover');
+	is(($t->ctl('switchover', '--yes'))[0], 0, 'a switchover is ordered');
 });
 $t->carries('postmaster killed', sub { $_[0]->kill9('postmaster') });
 $t->carries('host lost', sub { $_[0]->lose_power })->boot;
@@ -106,11 +98,8 @@ ok($t->wait_status(sub { !$_[0]{stale} && !$t->warnings_like($_[0], 'HAProxy') }
 
 # The timeouts in the HAProxy configuration grow with the setting "detect", so
 # raising it makes a slow start of the agent harmless.
-$t->lengthen_lease(120) or die "the lease is still short\n";
-$t->wait_until(sub { ($t->ctl('config', 'set', 'detect=60s'))[0] == 0 &&
-    ($t->ctl('haproxy'))[1] =~ /fastinter 12000ms/ }, 30, 'longer times')
-    or die "the times of the file do not grow\n";
-run_haproxy();
+is(($t->ctl(qw(config set lease=120s detect=60s --yes)))[0], 0, 'longer timers');
+like(run_haproxy(), qr/fastinter 12000ms/, '... give longer timeouts in the file');
 $status = $t->wait_settled;
 my $primary = $t->node($status->{primary});
 my ($standby, $other) = $t->standbys($status);
@@ -150,7 +139,7 @@ my $hba = $standby->data_dir . '/pg_hba.conf';
 my $rules = slurp($hba);
 for my $rule ('samehost trust', '10.77.0.0 255.255.255.0 ident') {
 	$t->put($hba, $rules, "host all app $rule\n");
-	$standby->ctl('reload', $name);
+	is(($standby->ctl('reload', $name))[0], 0, "a rule for $rule");
 	refused(3, qr/pg_hba.conf on $name .*: host all app $rule/, @shared);
 }
 $t->put($hba, $rules, map { "host all app $_ trust\n" } '127.0.0.1/32', '::1/128');

@@ -16,8 +16,7 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use ProxyTest;
 
-my $t = ProxyTest->new(nodes => 3,
-    settings => { hang => '60s' });
+my $t = ProxyTest->new(nodes => 3);
 my $dir = $t->scratch('pgbouncer');
 my $sample = slurp("$FindBin::Bin/../../contrib/pgbouncer/pgbouncer.ini");
 
@@ -62,27 +61,25 @@ ok(check_says(qr/PgBouncer at \Q$dir\E:5432: could not connect/),
 unlike(join('', $t->ctl('check'), slurp($t->node('n1')->state_dir
     . '/failoverd.log')), qr/console-secret/, '... without its password');
 
+my ($detect_s) = $t->{settings}{detect} =~ /^(\d+)s$/ or die "no seconds\n";
+my $advised_ms = 1000 * ($detect_s + 1);
 my $careless = $sample =~ s/^tcp_.*//mgr;
 run_pgbouncer($careless);
-ok(check_says(qr/Set tcp_user_timeout = 2500, tcp_keepidle = 1, tcp_keepintvl = 1 in/),
+ok(check_says(qr/Set tcp_user_timeout = $advised_ms, tcp_keepidle = 1, tcp_keepintvl = 1 in/),
     'check names the timeouts that are missing');
 
 run_pgbouncer($sample);
 $t->start_busy_client;
 $t->carries('host lost', sub { $_[0]->lose_power })->boot;
 ok(check_says(qr/PgBouncer would notice a lost host/), 'the sample passes');
-$t->wait_settled;
-$t->lengthen_lease(60) or die "the lease is still short\n";
 my ($next) = $t->standbys($t->wait_settled);
 $t->commits_go_on or die "PgBouncer does not lead to the primary\n";
 
 # PgBouncer stops reading its file at an error above the %include line, but
 # RELOAD may still report success.
 $t->put("$dir/pgbouncer.ini", "[databases]\nmistake\n$sample");
-$t->wait_until(sub {
-	$t->ctl('switchover', $next->name, '--yes');
-	return $next->in_recovery eq 'f';
-}, 30, 'a switchover');
+note($t->ctl('switchover', $next->name, '--yes'));
+is($next->in_recovery, 'f', 'a switchover');
 ok(check_says(qr/points "\w+" at \S+, but the primary is at/),
     'check reports a RELOAD that had no effect');
 ok($t->wait_status(sub { $_[0]{health} eq 'degraded' &&

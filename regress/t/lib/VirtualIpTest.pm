@@ -146,7 +146,7 @@ sub wait_on_primary
 {
 	my ($self, $address) = @_;
 
-	return $self->wait_status(sub {
+	return $self->wait_fresh_status(sub {
 		my ($primary, $ip) = @{$_[0]}{qw(primary virtual_ip)};
 
 		return $primary && ($ip->{holder} // '') eq $primary &&
