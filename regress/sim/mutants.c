@@ -866,6 +866,7 @@ mutants_run(const char *only)
 	long cores = sysconf(_SC_NPROCESSORS_ONLN);
 	uint32_t i, workers = cores > 1 ? (uint32_t)cores : 1;
 	struct verdict verdict;
+	const int planned = only != NULL ? 1 : (int)RULES;
 	int fds[2], count = 0, failed = 0;
 
 	if (pipe(fds) != 0)
@@ -891,8 +892,9 @@ mutants_run(const char *only)
 	}
 	while (wait(NULL) > 0)
 		;
-	printf("1..%d\n# %d rules, %d not caught\n", count, count, failed);
-	return failed > 0 || count == 0;
+	/* A worker that died has left rules untried. */
+	printf("1..%d\n# %d rules, %d not caught\n", planned, count, failed);
+	return failed > 0 || count != planned;
 }
 
 #else

@@ -86,13 +86,13 @@ add(struct sim_counts *sum, const struct sim_counts *one)
 
 /* One process; writes a struct result for every seed. */
 static void
-work(uint64_t first, uint64_t step, uint64_t end, double until,
-    uint32_t nodes, enum variety variety, int fd)
+work(uint64_t first, uint64_t step, uint64_t end, uint32_t nodes,
+    enum variety variety, int fd)
 {
 	struct result result;
 	uint64_t seed;
 
-	for (seed = first; seed < end && seconds() < until; seed += step) {
+	for (seed = first; seed < end; seed += step) {
 		struct sim_options options = options_of(seed, nodes, variety);
 
 		memset(&result, 0, sizeof(result));
@@ -111,9 +111,9 @@ struct summary {
 	double took;
 };
 
-/* Failures are printed as they come; `until` in seconds of our clock. */
+/* Failures are printed as they come. */
 static void
-run_many(uint64_t from, uint64_t runs, double until, uint32_t nodes,
+run_many(uint64_t from, uint64_t runs, uint32_t nodes,
     enum variety variety, struct summary *tally)
 {
 	long cores = sysconf(_SC_NPROCESSORS_ONLN);
@@ -129,7 +129,7 @@ run_many(uint64_t from, uint64_t runs, double until, uint32_t nodes,
 	for (i = 0; i < workers; i++)
 		if (fork() == 0) {
 			close(fds[0]);
-			work(from + i, workers, from + runs, until, nodes,
+			work(from + i, workers, from + runs, nodes,
 			    variety, fds[1]);
 		}
 	close(fds[1]);
@@ -291,6 +291,10 @@ rerun_kept(int *failed)
 	}
 	if (file != NULL)
 		fclose(file);
+	if (count == 0) {
+		printf("not ok %d - no kept seeds; set FAILOVERD_SRC\n", ++count);
+		(*failed)++;
+	}
 	return count;
 }
 
@@ -304,6 +308,8 @@ test(void)
 	} parts[] = { { 3, VARIETY_FULL, "3 nodes" },
 	    { 5, VARIETY_FULL, "5 nodes" }, { 0, VARIETY_FULL, "1 to 9 nodes" },
 	    { 0, VARIETY_SITES, "sites" } };
+	/* A count, not a time, so that every machine tries the same seeds. */
+	const uint64_t seeds = getenv("SIM_SPARSE") != NULL ? 10 : 40;
 	struct summary tally;
 	int failed = 0, count;
 	size_t i;
@@ -311,8 +317,7 @@ test(void)
 	count = rerun_kept(&failed);
 	count = run_scenarios(&failed, count);
 	for (i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
-		run_many(1, 1000000, seconds() + 9, parts[i].nodes,
-		    parts[i].variety, &tally);
+		run_many(1, seeds, parts[i].nodes, parts[i].variety, &tally);
 		say_tally(&tally);
 		failed += tally.failed > 0;
 		printf("%sok %d - random seeds, %s\n", tally.failed > 0 ?
@@ -376,13 +381,9 @@ main(int argc, char **argv)
 	}
 	if (seed != 0)
 		return replay(seed, nodes, variety);
-	if (runs == 0) {
-		/* Beside it run tests that keep time. */
-		if (nice(10) == -1)
-			perror("nice");
+	if (runs == 0)
 		return test();
-	}
-	run_many(from, runs, 1e18, nodes, variety, &tally);
+	run_many(from, runs, nodes, variety, &tally);
 	say_tally(&tally);
 	return tally.failed > 0;
 }

@@ -86,8 +86,9 @@ main(void)
 	is_int(heard_alive(1, 100), 0, "one for somebody else");
 	snprintf(pid, sizeof(pid), "%d", (int)getpid());
 	setenv("WATCHDOG_PID", pid, 1);
-	notify_alive(&loop);
 	begun = uv_hrtime();
+	uv_update_time(&loop);
+	notify_alive(&loop);
 	is_int(heard_alive(4, PATIENCE_MS), 4, "one for this process");
 	ok(uv_hrtime() - begun >= 85000000, "three times in its limit");
 	ok(uv_loop_alive(&loop) != 0 && uv_timer_stop(&beat) == 0 &&

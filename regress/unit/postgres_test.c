@@ -1323,14 +1323,14 @@ test_pid_of_another_user(void)
 
 	reset_scratch();
 	fake(&pg, 15);
-	snprintf(text, sizeof(text), "%d\n", (int)getpid());
+	snprintf(text, sizeof(text), "%d\n", geteuid() == 0 ? (int)getpid() : 1);
 	put("data/postmaster.pid", text);
-	if (geteuid() != 0 || chmod(scratch, 0755) != 0 ||
-	    chmod(pg.data_dir, 0755) != 0)
-		return;
+	ok(chmod(scratch, 0755) == 0 && chmod(pg.data_dir, 0755) == 0,
+	    "every user can read the data directory");
 	pid = fork();
 	if (pid == 0)
-		_exit(setuid(65534) != 0 ? 2 : postgres_is_running(&pg, NULL));
+		_exit(geteuid() == 0 && setuid(65534) != 0 ? 2 :
+		    postgres_is_running(&pg, NULL));
 	waitpid(pid, &status, 0);
 	is_int(WIFEXITED(status) ? WEXITSTATUS(status) : -1, 0,
 	    "another user's process is no postmaster of ours");
