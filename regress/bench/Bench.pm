@@ -39,6 +39,8 @@ sub build
 	    '-C', $build, $target // 'bench');
 
 	die "could not build in $build:\n$out$err" if $exit != 0;
+	warn "$build is not optimized; run configure there before you measure\n"
+	    if FailoverdTest::slurp("$build/Makefile") =~ /^CFLAGS\s*=.*-O0/m;
 	return $build;
 }
 
