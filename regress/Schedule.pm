@@ -1,11 +1,8 @@
 # Schedule.pm - decides which test starts next: the longest first.
 #
-# The unit tests run before all others, because they are short and some have
-# deadlines of a few seconds.  A test in t/ mostly waits and needs a quarter of
-# a processor, so three more of those tests run than there are processors.  On a
-# slow machine they need more, and one fewer runs while they keep the processors
-# busy.  The remaining tests are CPU-bound and run one at a time on the spare
-# capacity.
+# A test in t/ mostly waits, so several run on each processor.  The other tests
+# compute, and one runs on each processor beside them.  A test that needs the
+# machine runs alone, after all others.
 # The expected durations come from regress/durations.
 
 package Schedule;
@@ -14,21 +11,23 @@ use strict;
 use warnings;
 
 use File::Basename qw(basename dirname);
-use List::Util qw(sum0);
+use List::Util qw(min sum0);
 use TAP::Parser::Scheduler::Job;
 
+use Suite;
+
 use constant {
-	EXTRA_WAITING => 3,
-	BUSY_SHARE => 0.75,		# of the processors' time
-	SAMPLE_SECONDS => 10,
+	WAITING_PER_PROCESSOR => 3,
+	WAITING_MAX => 8,		# more clusters would need too much memory
 	NEW_TEST_SECONDS => 60,		# assumed for an unlisted test in t/
 };
 
 sub kind
 {
-	my ($folder) = $_[0] =~ m{([^/]*)/[^/]+\z};
+	my $path = $_[0] =~ s{\@[^/]*\z}{}r;
 
-	return { unit => 'unit', t => 'waiting' }->{$folder // ''} // 'computing';
+	return 'alone' if Suite::needs(Suite::head($path), 'machine');
+	return $path =~ m{(?:^|/)t/[^/]+\z} ? 'waiting' : 'computing';
 }
 
 sub read_durations
@@ -40,21 +39,23 @@ sub read_durations
 }
 
 # Returns how many tests can run at once on the given number of processors.
-sub most { return 2 * $_[0] + EXTRA_WAITING }
+sub most { return $_[0] + WAITING_MAX }
 
 # new(PROCESSORS, [FILE, DESCRIPTION]...)
 sub new
 {
 	my ($class, $processors, @tests) = @_;
 	my %listed = read_durations();
+	my %kind = map { $_->[0] => kind($_->[0]) } @tests;
 	my %seconds = map {
 		$_->[0] => $listed{basename($_->[0])} //
-		    (kind($_->[0]) eq 'waiting' ? NEW_TEST_SECONDS : 0)
+		    ($kind{$_->[0]} eq 'waiting' ? NEW_TEST_SECONDS : 0)
 	} @tests;
 
 	return bless {
 		processors => $processors,
-		running => { unit => 0, waiting => 0, computing => 0 },
+		kind => \%kind,
+		running => { alone => 0, waiting => 0, computing => 0 },
 		pending => [ map { TAP::Parser::Scheduler::Job->new(@$_) }
 		    sort { $seconds{$b->[0]} <=> $seconds{$a->[0]} } @tests ],
 	}, $class;
@@ -62,43 +63,16 @@ sub new
 
 sub get_all { return @{$_[0]{pending}} }
 
-# Returns the processors' ticks so far: those spent on work that is not niced, and
-# all of them.  proc(5) describes the columns.
-sub read_ticks
-{
-	open my $file, '<', '/proc/stat' or return (0, 0);
-	my (undef, @ticks) = split ' ', <$file>;
-	my $all = sum0(@ticks[0 .. 7]);
-
-	return ($all - sum0(@ticks[1, 3, 4]), $all);
-}
-
-# Returns true if work that is not niced kept the processors busy of late.
-sub is_overloaded
-{
-	my ($self) = @_;
-	my $last = $self->{sample};
-
-	return $self->{overloaded}
-	    if $last && time - $last->{at} < SAMPLE_SECONDS;
-	my ($busy, $all) = read_ticks();
-	$self->{sample} = { at => time, busy => $busy, all => $all };
-	return $self->{overloaded} = $last &&
-	    $busy - $last->{busy} > BUSY_SHARE * ($all - $last->{all});
-}
-
 sub has_room
 {
 	my ($self, $kind) = @_;
 	my ($running, $processors) = @$self{qw(running processors)};
 
-	return $running->{unit} <= $processors if $kind eq 'unit';
-	return 0 if grep { kind($_->filename) eq 'unit' } $self->get_all;
+	return 0 if $running->{alone};
+	return sum0(values %$running) == 0 if $kind eq 'alone';
+	return $running->{computing} < $processors if $kind eq 'computing';
 	return $running->{waiting} <
-	    $processors + EXTRA_WAITING - ($self->is_overloaded ? 1 : 0)
-	    if $kind eq 'waiting';
-	return $running->{computing} <
-	    ($running->{waiting} > $processors ? 1 : $processors);
+	    min(WAITING_PER_PROCESSOR * $processors, WAITING_MAX);
 }
 
 # Returns the next test to start, or nothing if no test can start before a
@@ -108,9 +82,8 @@ sub get_job
 	my ($self) = @_;
 	my $pending = $self->{pending};
 
-	return if $self->{stopped};
-	for my $kind (grep { $self->has_room($_) } qw(unit waiting computing)) {
-		my ($at) = grep { kind($pending->[$_]->filename) eq $kind }
+	for my $kind (grep { $self->has_room($_) } qw(waiting computing alone)) {
+		my ($at) = grep { $self->{kind}{$pending->[$_]->filename} eq $kind }
 		    0 .. $#$pending or next;
 		my $job = splice @$pending, $at, 1;
 
@@ -120,8 +93,5 @@ sub get_job
 	}
 	return;
 }
-
-# Stops starting tests.  get_all() then returns the tests that never started.
-sub stop { $_[0]{stopped} = 1 }
 
 1;

@@ -1,13 +1,13 @@
 # Summary.pm - prove's own formatter, with some things before its closing lines,
 # which stay the last: the ten slowest tests, those that failed while this
-# machine stood still, and the servers that were tried.
+# machine stood still, and what did not run.
 #
 #   PERL5LIB=regress prove --formatter Summary ...
 #
 # A cluster whose host gives no CPU for seconds has to fail over: where to look
 # first.  It is no excuse, since nothing may be lost then either.
 #
-# FAILOVERD_SERVERS names a file that says which PostgreSQL ran which tests.
+# FAILOVERD_NOTES has the lines about what did not run.
 
 package Summary;
 
@@ -64,21 +64,13 @@ sub stood_still
 	}
 }
 
-sub servers
-{
-	my ($self) = @_;
-
-	open my $file, '<', $ENV{FAILOVERD_SERVERS} // return or return;
-	$self->_output($_) while <$file>;
-}
-
 sub summary
 {
 	my ($self, $aggregate, @rest) = @_;
 
 	$self->slowest($aggregate);
 	$self->stood_still($aggregate);
-	$self->servers;
+	$self->_output("$ENV{FAILOVERD_NOTES}\n") if $ENV{FAILOVERD_NOTES};
 	return $self->SUPER::summary($aggregate, @rest);
 }
 

@@ -1,32 +1,30 @@
 #!/usr/bin/perl
 #
-# lint.t - clang-tidy, clang-format and shellcheck find nothing in new files.
+# lint.t - the linters find nothing in new files.
 #
 #   make lint [FILES='src/lib/file.c ...']
 #
-# Without FILES it takes the C files, headers and shell scripts that were added
-# after the first release; regress/new-files says which those are.  With
-# LINT_CHANGED set it takes only those that regress/changed-files lists too.
+# Without FILES it takes all files that are not in regress/lint-spared.  Each
+# linter is first shown a known fault, so that it cannot pass by looking at nothing.
 #
-# The checks are in .clang-tidy.  Each tool is first shown a known fault, so that
-# it cannot pass by looking at nothing.  Tests with deadlines run beside this one,
-# so a second file is checked at the same time only on a processor that is idle.
+# Group: analysis
+# Needs: linters
 
 use strict;
 use warnings;
-use feature 'state';
 use Cwd qw(abs_path);
 use File::Basename qw(basename dirname);
 use File::Temp qw(tempdir);
 use POSIX ();
 use Test::More;
 
-my $released = '1f9e58d';
+use lib dirname(__FILE__);
+use Lint;
+
 my $source = abs_path($ENV{FAILOVERD_SRC} // dirname($0) . '/..');
 my $build = abs_path($ENV{FAILOVERD_BUILD} // "$source/build");
 
 delete @ENV{qw(MAKEFLAGS MFLAGS MAKELEVEL SHELLCHECK_OPTS)};
-setpriority 0, 0, 10;
 
 # run DIRECTORY, COMMAND...: whether it succeeded, and both its streams.
 sub run
@@ -52,65 +50,62 @@ sub output_of
 	return $output;
 }
 
-sub is_script
-{
-	my ($path) = @_;
-
-	open my $file, '<', "$source/$path"
-	    or die "could not open \"$path\": $!\n";
-	return $path =~ /\.(?:ba)?sh$/ ||
-	    (<$file> // '') =~ m{^#!.*[/ ](?:ba|da)?sh\b};
-}
-
-my @files = @ARGV ? @ARGV :
-    split /\n/, output_of("$source/regress/new-files", $source, $released);
+my @new = Lint::new_files($source);
+my @files = @ARGV ? @ARGV : @new;
 my @flags = split ' ', output_of(qw(make -s lint-flags));
+my $processors = output_of('nproc');
 # A header is looked at with the files that include it.
-my $headers = join '|', 'NONE',
-    map { basename($_) =~ s/\./[.]/gr } grep { /\.h$/ } @files;
+my $headers = join '|', map { basename($_) =~ s/\./[.]/gr } grep { /\.h$/ } @new;
 
-if ($ENV{LINT_CHANGED}) {
-	my %changed = map { $_ => 1 }
-	    split /\n/, output_of("$source/regress/changed-files", $source);
+# The options stand before a file's path, and "after" behind it.  "fault" is a
+# file name, a text, and what the linter must find in that text.
+my %linters = (
+	'clang-format' => {
+		options => [ qw(--dry-run --Werror),
+		    "--style=file:$source/.clang-format" ],
+		fault => [ 'fault.c', "int f(void) { return 0; }\n",
+		    'clang-format-violations' ],
+		hint => 'Run "make format".',
+	},
+	'clang-tidy' => {
+		directory => $build,
+		options => [ '--quiet', "--config-file=$source/.clang-tidy",
+		    "--header-filter=/($headers)\$" ],
+		after => [ '--', @flags ],
+		fault => [ 'fault.c', "#define TWICE(x) x * 2\n" .
+		    "int f(void) { int *p = 0; return TWICE(*p); }\n",
+		    'bugprone-macro-parentheses', 'core.NullDereference' ],
+	},
+	perlcritic => {
+		options => ["--profile=$source/.perlcriticrc"],
+		fault => [ 'fault.t', "print 1;\n", 'RequireUseStrict' ],
+	},
+	pyflakes3 => {
+		options => [],
+		fault => [ 'fault.py', "print(x)\n", 'undefined name' ],
+	},
+	shellcheck => {
+		options => [qw(--norc --external-sources)],
+		fault => [ 'fault', "#!/bin/sh\nls \$1\n", 'SC2086' ],
+	},
+);
 
-	@files = grep { $changed{$_} } @files;
-}
-
-sub tidy
+sub lint
 {
-	my ($path) = @_;
+	my ($linter, $path) = @_;
 
-	return run($build, 'clang-tidy', '--quiet',
-	    "--config-file=$source/.clang-tidy",
-	    "--header-filter=/($headers)\$", $path, '--', @flags);
+	return run($linter->{directory} // $source, $linter->{program},
+	    @{$linter->{options}}, $path, @{$linter->{after} // []});
 }
 
-my ($formatter) = grep { (run($source, $_, '--version'))[0] }
-    qw(clang-format-14 clang-format) or die "clang-format is not installed\n";
-
-sub formatted
-{
-	my ($path) = @_;
-
-	return run($source, $formatter, '--dry-run', '--Werror',
-	    "--style=file:$source/.clang-format", $path);
-}
-
-sub shellcheck
-{
-	my ($path) = @_;
-
-	return run($source, qw(shellcheck --norc --external-sources), $path);
-}
-
-# Starts a tool on a file.  Returns a function that waits and reports the result.
+# Starts a linter on a file.  Returns a function that waits and reports the result.
 sub start_check
 {
-	my ($tool, $path) = @_;
+	my ($linter, $path) = @_;
 	my $pid = open(my $pipe, '-|') // die "could not fork: $!\n";
 
 	if ($pid == 0) {
-		my ($good, $output) = $tool->("$source/$path");
+		my ($good, $output) = lint($linter, "$source/$path");
 
 		print $output;
 		close STDOUT;
@@ -119,57 +114,49 @@ sub start_check
 	return sub {
 		my $output = join '', <$pipe>;
 
-		ok(close($pipe), $path) or diag($output =~ s/^\d+ \w+ generated\.\n//mgr);
+		ok(close($pipe), "$linter->{program} $path") or
+		    diag($output =~ s/^\d+ \w+ generated\.\n//mgr,
+		    $linter->{hint} // '');
 	};
 }
 
-# The load of the last minute includes the checks that are running.
-sub has_idle_processor
+sub finds_known_fault
 {
-	state $processors = output_of('nproc');
-	open my $file, '<', '/proc/loadavg' or return 0;
-
-	return (split ' ', <$file>)[0] < $processors + 1;
-}
-
-# finds TOOL, NAME, TEXT, FINDING...: it refuses a file with that text.
-sub finds
-{
-	my ($tool, $name, $text, @findings) = @_;
+	my ($linter) = @_;
+	my ($name, $text, @findings) = @{$linter->{fault}};
 	my $path = tempdir(CLEANUP => 1) . "/$name";
 
 	open my $file, '>', $path or die "could not create \"$path\": $!\n";
 	print $file $text;
 	close $file or die "could not write \"$path\": $!\n";
-	my ($good, $output) = $tool->($path);
+	my ($good, $output) = lint($linter, $path);
 	ok(!$good && $output =~ /\Q$_\E/, "a known fault is found: $_")
 	    or diag($output) for @findings;
 }
 
-finds(\&tidy, 'fault.c', "#define TWICE(x) x * 2\n" .
-    "int f(void) { int *p = 0; return TWICE(*p); }\n",
-    'bugprone-macro-parentheses', 'clang-analyzer-core.NullDereference')
-    if grep { /\.c$/ } @files;
-finds(\&formatted, 'fault.c', "int f(void) { return 0; }\n", 'clang-format-violations');
-finds(\&shellcheck, 'fault', "#!/bin/sh\nls \$1\n", 'SC2086');
-
-# The format is that of version 14, which Debian 12 has.  Other versions break a
-# few lines differently, so their findings are shown but do not fail the test.
-my $other = output_of($formatter, '--version') !~ /version 14\./;
-for my $path (grep { /\.[ch]$/ } @files) {
-	local $TODO = $other ? 'this is not clang-format 14' : undef;
-	my ($good, $output) = formatted("$source/$path");
-
-	ok($good, "$path is formatted") or diag($output, 'Run "make format".');
-}
-my @running;
+my %paths;
 for my $path (@files) {
-	my $tool = $path =~ /\.c$/ ? \&tidy : is_script($path) ? \&shellcheck :
-	    next;
-
-	(shift @running)->() while @running > (has_idle_processor() ? 1 : 0);
-	push @running, start_check($tool, $path);
+	push @{$paths{$_}}, $path for Lint::programs($source, $path);
 }
-$_->() for @running;
+for my $name (sort keys %paths) {
+	my $linter = $linters{$name};
+	my @running;
+
+	($linter->{program}) = grep { (run($source, $_, '--version'))[0] }
+	    "$name-14", $name or die "$name is not installed\n";
+	finds_known_fault($linter);
+
+	# The rules are those of clang 14, which Debian 12 has.  Other versions
+	# break lines differently and have other checks.
+	local $TODO = $name =~ /^clang/ &&
+	    output_of($linter->{program}, '--version') !~ /version 14\./ ?
+	    "$name is not version 14, so its findings are only logged" : undef;
+	print STDERR "# $TODO\n" if $TODO;
+	for my $path (@{$paths{$name}}) {
+		(shift @running)->() if @running >= 2 * $processors;
+		push @running, start_check($linter, $path);
+	}
+	$_->() for @running;
+}
 
 done_testing();

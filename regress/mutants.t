@@ -15,6 +15,4 @@ sub bail_out { print "Bail out! $_[0]\n"; exit 255 }
 chdir $build or bail_out("could not enter $build: $!");
 -x 'obj/mutants/sim' or bail_out("there is no $build/obj/mutants/sim: "
     . 'make tests');
-# Beside it run tests that keep time.
-setpriority 0, 0, 10;
 exec 'obj/mutants/sim', '--mutants' or bail_out("could not run it: $!");

@@ -6,6 +6,8 @@
 # They run in BUILD/sanitize, which is built first; each is one run of prove
 # there.  Any report of a sanitizer ends the program that it is
 # about, so it is a failed test.
+#
+# Group: analysis
 
 use strict;
 use warnings;
@@ -27,8 +29,6 @@ $ENV{UBSAN_OPTIONS} = 'print_stacktrace=1';
 # The other build tries every point of a sweep; here that takes minutes.
 $ENV{SIM_SPARSE} = 1;
 
-# Beside it run tests that keep time.
-setpriority 0, 0, 10;
 system("$FindBin::Bin/build-part", 'sanitize-build') == 0 or
     die "could not build with sanitizers\n";
 plan tests => scalar @stages;

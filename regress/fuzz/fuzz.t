@@ -9,6 +9,9 @@
 # Without F the seed is fixed.
 # With F, what was found stays in obj/fuzz/found/NAME and is begun with the
 # next time.  An input that breaks something is kept and named.
+#
+# Group: analysis
+# Needs: clang libclang-rt-dev
 
 use strict;
 use warnings;
@@ -26,8 +29,6 @@ my @names = map { m{([a-z0-9]+)_fuzz\.c$} ? $1 : () }
 @names = grep { $_ eq $only } @names if $only ne '';
 BAIL_OUT("there is no fuzz target \"$only\" in $source/regress/fuzz")
     if !@names;
-# Beside it run tests that keep time.
-setpriority 0, 0, 10;
 system("$source/regress/build-part", "F=$only", 'fuzzers') == 0 or
     die "could not build the fuzzers\n";
 plan tests => scalar @names;

@@ -1,13 +1,17 @@
 #!/usr/bin/perl
 #
-# new_files.t - tests that regress/new-files tells new files from moved files.
+# lint_files.t - the lint finds its files in a clone, a shallow clone and a tarball.
 
 use strict;
 use warnings;
 use File::Temp qw(tempdir);
+use FindBin;
+use lib "$FindBin::Bin/..";
 use Test::More;
 
-my $program = ($ENV{FAILOVERD_SRC} || '.') . '/regress/new-files';
+use Lint;
+
+my $source = "$FindBin::Bin/../..";
 my $top = tempdir(CLEANUP => 1);
 
 delete @ENV{ grep { /^GIT_|^SUDO_UID$/ } keys %ENV };
@@ -21,47 +25,38 @@ sub shell
 	system('sh', '-ec', "cd '$top'\n$script") == 0 or die "failed: $script";
 }
 
-sub new_files
-{
-	my ($directory) = @_;
-	my $output = `'$program' '$top/$directory' base 2>&1`;
-
-	return ($? == 0 ? '' : 'failed: ') . join ' ', split /\n/, $output;
-}
+sub new_files { return join ',', Lint::new_files("$top/$_[0]") }
+sub changed_files { return join ',', Lint::changed_files("$top/$_[0]") }
 
 shell(<<'END');
-	git init -q -b main full && cd full
+	git init -q -b main full && cd full && mkdir src regress
 	commit() { git add -A && git commit -qm "$1"; }
-	seq 100 >kept; seq 200 300 >moved; seq 400 500 >gone; seq 600 700 >staged
-	echo ignored >.gitignore
-	commit base && git tag base
-	git mv moved 'moved on' && seq 1000 1100 >added && commit move
-	seq 2000 2100 >'moved on' && git rm -q gone && commit rewrite
-	seq 3000 3100 >gone && seq 4000 4100 >moved && commit 'old names'
-	git mv added added2 && commit 'move a new one'
-	git mv staged staged2
-	touch untracked ignored
-	cd ..
-	git clone -q --depth 1 "file://$PWD/full" shallow
-	mkdir full/inner
+	printf '# A comment\nsrc/old.c\n' >regress/lint-spared
+	touch src/old.c src/early.c src/notes && commit first
+	echo 1 >src/old.c && echo '#!/bin/sh' >src/last && commit second
+	git archive --prefix=tarball/ HEAD | tar -x
+	git clone -q --depth 1 "file://$PWD" ../shallow
+	touch 'src/un tracked.h'
 END
-my $new = 'added2 gone moved untracked';
-
-is(new_files('full'), $new, 'added and untracked files are new, moved ones not');
-like(new_files('shallow'), qr/^failed: .*git fetch --unshallow/,
-    'a shallow clone fails, and says what helps');
-like(new_files('full/inner'), qr/^failed: .*no git checkout/,
-    'so does a tree without .git, even inside another checkout');
-
-my $changed = $program =~ s/new-files\z/changed-files/r;
-is(join(' ', split /\n/, `'$changed' '$top/full'`),
-    'added2 staged staged2 untracked',
+is(new_files('full'), 'src/early.c,src/last,src/un tracked.h',
+    'a file is new if it has a linter and is not spared');
+is(changed_files('full'), 'src/last,src/un tracked.h',
     'changed files are those of the last commit and those not committed');
+for my $tree (qw(shallow full/tarball)) {
+	is(new_files($tree), 'src/early.c,src/last', "$tree has the new files");
+	is(changed_files($tree), '', '... and no changed ones');
+}
+shell('echo 1 >shallow/src/early.c');
+is(changed_files('shallow'), 'src/early.c', 'an edit in a shallow clone counts');
 
 # This test switch makes git treat every checkout as owned by another user.
 $ENV{GIT_TEST_ASSUME_DIFFERENT_OWNER} = 1;
-shell('touch -d 2001-01-01 full/kept; cp full/.git/index index');
-is(new_files('full'), $new, 'the checkout of another user is read');
+shell('touch -d 2001-01-01 full/src/early.c; cp full/.git/index index');
+is(changed_files('full'), 'src/last,src/un tracked.h',
+    'the checkout of another user is read');
 is(system('cmp', "$top/index", "$top/full/.git/index"), 0, '... not written');
+
+is_deeply([ grep { !-f "$source/$_" } Lint::spared_files($source) ], [],
+    'every file in regress/lint-spared exists');
 
 done_testing();

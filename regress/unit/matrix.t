@@ -86,35 +86,7 @@ like(said('matrix-server 97'),
 is_deeply([ grep { -d } glob "$dir/cache/postgresql-97*" ], [],
     'nothing of it stays');
 
-# --- The oldest and the newest ----------------------------------------------
-
-my @installed = sort map { m{/(\d+)/bin} }
-    glob '/usr/lib/postgresql/*/bin/postgres';
-
-# Tests which versions "matrix --ends" selects besides the newest installed
-# server, when the given versions can be downloaded.
-sub is_tried
-{
-	my ($has, $name) = @_;
-	my @all = sort grep { $_ <= 18 } @installed, split ' ', $has;
-	my %want = map { $_ => 1 } grep { $_ != $installed[-1] } @all[0, -1];
-	my $said = said('matrix --ends', HAS => $has,
-	    FAILOVERD_CACHE => tempdir(DIR => $dir));
-
-	like($said, qr/\A0 .*PostgreSQL $installed[-1]\.\d+: every test$/ms,
-	    "$name: it says what runs every test");
-	is_deeply({ map { $_ => 1 } $said =~ /\.t@(\d+)$/mg }, \%want,
-	    '... which others are tried');
-	is_deeply({ map { $_ => 1 } $said =~ /L (\d+)\.\d+: tests /g }, \%want,
-	    '... and says so');
-}
-
-is_tried('13 14 15 16 17 18', 'all can be had');
-is_tried('14 17', 'some');
-is_tried('', 'none');
-said('matrix --ends', HAS => '', FAILS => 124, FAILOVERD_CACHE => "$dir/slow");
-cmp_ok((-s "$dir/slow/asked") // 0, '<=', length "13\n",
-    'a network that does not answer is waited for once');
+# --- Choosing tests ---------------------------------------------------------
 
 like(said('matrix 13 --tests 500'), qr/^1 .*500_units\.t has hosts with a /,
     'a test that would not see the server is refused');

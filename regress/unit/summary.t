@@ -44,10 +44,10 @@ is(said(sprintf("%f %f\n", $now - 60, $now - 50), $bad), '1',
     'one before it began');
 is(said($long, $good), '0', 'nothing has failed');
 
-$ENV{FAILOVERD_SERVERS} = put('servers', "PostgreSQL 15.1: every test\n");
+$ENV{FAILOVERD_NOTES} = 'Groups that did not run: backup';
 $ENV{PERL5LIB} = "$FindBin::Bin/..";
 like(`prove --formatter Summary $good`,
-    qr/^PostgreSQL 15\.1: every test\nAll tests successful/m,
-    'the servers are named, also when all is well');
+    qr/^Groups that did not run: backup\nAll tests successful/m,
+    'what did not run is named, also when all is well');
 
 done_testing;
