@@ -46,25 +46,10 @@ sub agent_log { return slurp($primary->state_dir . '/failoverd.log') }
 is(app('SELECT count(*) FROM t'), '1', 'the application is let in');
 
 # Both standbys stop where they are, guard included; their agents vote on.
-sub family
-{
-	my ($root) = @_;
-	my (%children, @all);
-
-	for my $path (glob '/proc/[0-9]*/stat') {
-		my ($pid, $rest) = slurp($path) =~ /^(\d+) .*\) . (\d+) / or
-		    next;
-		push @{$children{$rest}}, $pid;
-	}
-	my @todo = ($root);
-	while (defined(my $pid = shift @todo)) {
-		push @all, $pid;
-		push @todo, @{$children{$pid} // []};
-	}
-	return @all;
+for my $standby (@standbys) {
+	$standby->freeze_pids($standby->pids('guard', 'postmaster'));
+	$standby->freeze_pids($standby->postgres_pids);
 }
-my @frozen = map { family($_->pids('guard')) } @standbys;
-kill STOP => @frozen;
 
 # A commit that waits; its client has to be gone before the crash is judged.
 my $waiting = fork // die "fork: $!\n";
@@ -117,22 +102,28 @@ like($answer, qr{^HTTP/1\.\d 503 }, '/primary is 503');
 like($answer, qr/restart gate/, '... and says why');
 
 # The agent starts again: the gate stays.
-$t->replace_agent($primary);
+$primary->kill9('agent');
+$primary->start;
 ok($t->wait_until(sub { substr(agent_log(), $before) =~
     /found PostgreSQL running.*restart gate: rejecting clients/s }, 30,
     'the gate after a restart of the agent'),
     'a restarted agent keeps it closed');
+$t->barrier;
 like(app('SELECT count(*) FROM t'), qr/no pg_hba.conf entry/,
     'clients are still refused');
 unlike(substr(agent_log(), $before), qr/restart gate: open/,
     'it has not been open');
+my $marker = $primary->state_dir . '/markers/gate';
+ok(-e $marker, 'a marker records the gate');
 
 # A standby comes back, and with it the clients.
-kill CONT => @frozen;
+$_->thaw for @standbys;
 ok($t->wait_until(sub { app('SELECT count(*) FROM t') eq '2' }, 60,
     'the application'), 'once a standby has it, clients are let in');
-like(substr(agent_log(), $before), qr/restart gate: open/, 'the log says so');
-ok(!-e $primary->state_dir . '/markers/gate', 'the marker is gone');
+ok($t->wait_until(sub { substr(agent_log(), $before) =~ /restart gate: open/ },
+    30, 'the line in the log'), 'the log says so');
+ok($t->wait_until(sub { !-e $marker }, 30, 'the removal of the marker'),
+    'the marker is gone');
 is(app('INSERT INTO t VALUES (3) RETURNING n'), '3', 'commits go on');
 is($t->primary, $primary->name, 'same primary');
 

@@ -29,10 +29,7 @@ ok($ledger->wait_more(20, 30), 'a client writes');
 sub
 reign
 {
-	# A new coordinator has to hear of every node first.
-	my $status = $t->wait_status(sub {
-		return !grep { !defined $_->{timeline} } @{$_[0]{nodes}};
-	}, 20, 'a word of every node') // return 'none';
+	my $status = $t->barrier;
 
 	return join ' ', $status->{primary} // '-', $status->{epoch},
 	    map { "$_->{name}:$_->{role}:" . ($_->{timeline} // '?') }
@@ -85,7 +82,7 @@ move
 	is($exit, 0, "@args") or diag($out, $err);
 	ok($ledger->wait_more(20, 60), 'the client writes again');
 
-	my $status = $t->wait_status(sub {
+	my $status = $t->wait_fresh_status(sub {
 		my %line = map { $_->{name} => $_ } @{$_[0]{nodes}};
 		return ($_[0]{primary} // '') eq $to &&
 		    $_[0]{health} eq 'healthy' &&
@@ -108,16 +105,16 @@ move
 
 subtest 'promote n2' => sub { move('n1', 'n2', 'promote', 'n2', '--yes') };
 ok(-e $mark, 'n1 was not cloned again');
-diag(sprintf 'longest time without a commit: %.2f s', $ledger->outage);
+note(sprintf 'longest time without a commit: %.2f s', $ledger->outage);
 subtest 'and back' => sub { move('n2', 'n1', 'switchover', 'n1', '--yes') };
 
 $ledger->stop;
 is_deeply([ $ledger->lost('n1') ], [], 'no acknowledged row is lost');
-my $rows = $node{n1}->psql('SELECT count(*) FROM ledger');
+# The client's last row may be committed after the client has gone.
 for my $name (qw(n2 n3)) {
 	ok($t->wait_until(sub {
 		($node{$name}->psql('SELECT count(*) FROM ledger') // '') eq
-		    $rows
+		    $node{n1}->answer('SELECT count(*) FROM ledger')
 	}, 20, "all rows on $name"), "$name has them too");
 }
 

@@ -35,6 +35,7 @@ take_over
 	my $old = $t->node($before->{primary});
 	my %found;
 
+	ok($ledger->wait_more(20, 60), 'the client writes');
 	note($t->sandbox_ok('kill', 'primary', $what));
 	my $status = $t->wait_status(sub {
 		look_at_deposed($old, \%found);
@@ -63,7 +64,7 @@ take_over
 	    }, 10, 'the table on ' . $third->name), '1', 'it gets new rows');
 	is_deeply([ $ledger->lost($new->name) ], [],
 	    'no acknowledged row is lost');
-	diag(sprintf '%s of the primary killed: %.2f s without a commit',
+	note(sprintf '%s of the primary killed: %.2f s without a commit',
 	    $what, $ledger->outage);
 
 	my $explain = $t->ctl_json('explain');
@@ -83,26 +84,20 @@ take_over
 	return $old;
 }
 
-# The deposed node is up again: it ends as a standby, or it does not run and
-# status has a reason; all the while it must not be read-write.
+# The deposed node is up again: it ends as a standby, and all the while it must
+# not be read-write.
 sub
 ends_deposed
 {
 	my ($t, $old) = @_;
 	my $primary = $t->primary;
-	my (%found, $answer);
+	my %found;
 
-	my $status = $t->wait_status(sub {
-		$answer = look_at_deposed($old, \%found);
-		my $line = $old->status($_[0]);
-		return 0 if !$line->{reachable};
-		return 1 if $line->{state} eq 'streaming';
-		return $line->{state} =~ /^(?:stopped|fenced|failed)$/ &&
-		    ($line->{message} // '') ne '';
-	}, 60, $old->name . ' as standby, or stopped with a reason');
-	ok($status, 'it is a standby, or status says why not');
-	note($old->name . ": $answer, ", explain($old->status($status)));
-	isnt(look_at_deposed($old, \%found), 'f', 'it is not read-write');
+	ok($t->wait_status(sub {
+		look_at_deposed($old, \%found);
+		return $old->status($_[0])->{state} eq 'streaming';
+	}, 60, $old->name . ' as standby'), 'it is a standby');
+	is($old->in_recovery, 't', 'it is not read-write');
 	is($found{f}, undef, 'and was not at any time')
 	    or diag(explain(\%found));
 	is($t->primary, $primary, 'the new primary stays');
@@ -113,17 +108,12 @@ subtest 'the coordinator, then the postmaster' => sub {
 	my $ledger = $t->ledger;
 
 	subtest 'kill -9 of the coordinator' => sub {
-		my $before = $t->wait_status(sub {
-			return $_[0]{health} eq 'healthy' &&
-			    defined $_[0]{coordinator} &&
-			    $_[0]{coordinator} ne $_[0]{primary};
-		}, 60, 'a coordinator beside the primary')
-		    or die "no coordinator beside the primary\n";
-		my $started = $t->psql('primary',
-		    'SELECT pg_postmaster_start_time()');
+		my $before = $t->wait_coordinator_moved;
+		my $started = $t->answer('primary',
+		    'SELECT pg_postmaster_start_time()') // die "no answer\n";
 
 		note($t->sandbox_ok('kill', 'coordinator', 'agent'));
-		my $status = $t->wait_status(sub {
+		my $status = $t->wait_fresh_status(sub {
 			return defined $_[0]{coordinator} &&
 			    $_[0]{coordinator} ne $before->{coordinator};
 		}, 30, 'another coordinator');
@@ -144,6 +134,7 @@ subtest 'the coordinator, then the postmaster' => sub {
 		ends_deposed($t, $old);
 	};
 	$ledger->stop;
+	$t->down(!Test::More->builder->is_passing);
 };
 
 subtest 'kill -9 of the whole host' => sub {

@@ -33,8 +33,7 @@ sub auto_conf
 {
 	my ($node) = @_;
 
-	return $t->psql($node,
-	    "SELECT pg_read_file('postgresql.auto.conf')") // '';
+	return slurp($t->node($node)->data_dir . '/postgresql.auto.conf');
 }
 
 sub events
@@ -55,7 +54,9 @@ sub alter
 }
 
 $t->wait_until(sub { show('n1', 'synchronous_standby_names') =~
-	/^ANY 1 \((?:"[^"]+",?){2}\)$/ }, 60, 'both standbys in the list');
+	/^ANY 1 \((?:"[^"]+",?){2}\)$/ }, 60, 'both standbys in the list') or
+    die "the standbys do not count\n";
+$t->barrier;
 
 my $ledger = $t->ledger;
 ok($ledger->wait_more(20, 30), 'a client writes');
@@ -74,8 +75,8 @@ subtest 'the synchronous list of the primary' => sub {
 	ok($t->wait_until(sub { events() =~
 		/synchronous_standby_names on n1 was changed outside/ }, 20,
 	    'an event'), 'an event says that no failover was safe');
-	like(events(), qr/n1: what was set by ALTER SYSTEM/,
-	    'and one that it was taken back');
+	ok($t->wait_until(sub { events() =~ /n1: what was set by ALTER SYSTEM/ },
+	    20, 'another event'), 'and one that it was taken back');
 	ok($t->wait_healthy, 'the cluster is healthy again');
 	is($t->agreed->{primary}, 'n1', 'n1 is still the primary');
 	ok($ledger->wait_more(20, 30), 'the client goes on');
@@ -83,6 +84,8 @@ subtest 'the synchronous list of the primary' => sub {
 
 subtest 'a list that nobody can acknowledge' => sub {
 	alter('n1', 'synchronous_standby_names', 'nowhere');
+	ok($t->wait_until(sub { auto_conf('n1') !~ /nowhere/ }, 60,
+	    'it is repaired'), 'it is repaired');
 	ok($ledger->wait_more(20, 60), 'the client goes on when it is taken '
 	    . 'back');
 	ok($t->wait_healthy, 'the cluster is healthy again');
@@ -92,7 +95,7 @@ subtest 'the upstream of a standby' => sub {
 	my $conninfo = show('n2', 'primary_conninfo');
 
 	like($conninfo, qr/host/, 'n2 has an upstream');
-	alter('n2', 'primary_conninfo', 'host=127.0.0.1 port=1');
+	alter('n2', 'primary_conninfo', 'host=127.0.0.1 port=' . $t->closed_port);
 	ok($t->wait_until(sub { show('n2', 'primary_conninfo') eq $conninfo &&
 		auto_conf('n2') !~ /primary_conninfo/ }, 60,
 	    'it is repaired'), 'it is repaired');
@@ -108,8 +111,10 @@ subtest 'postgresql.conf without our line' => sub {
 		my $path = $t->node($name)->data_dir . '/postgresql.conf';
 		my $text = slurp($path);
 
+		$text =~ s/^include .*owned\.conf.*\n//m or
+		    die "$path does not include owned.conf\n";
 		open my $file, '>', $path or die "$path: $!\n";
-		print $file $text =~ s/^include .*\n//mr;
+		print $file $text;
 		close $file or die "$path: $!\n";
 		kill HUP => $t->node($name)->pids('postmaster');
 		ok($t->wait_until(sub { slurp($path) =~
@@ -131,9 +136,8 @@ subtest 'the primary dies right after' => sub {
 	alter('n1', 'synchronous_standby_names', '');
 	$t->kill9('n1', 'postmaster');
 	my $until = FailoverdTest::now();
-	$t->wait_status(sub { ($_[0]{primary} // '') ne '' &&
-		$_[0]{epoch} > 1 || $_[0]{health} eq 'healthy' }, 60,
-	    'a primary');
+	ok($t->wait_status(sub { $_[0]{primary} && $_[0]{epoch} > 1 }, 60,
+	    'another epoch'), 'a primary of another epoch');
 	ok($ledger->wait_more(20, 60), 'the client goes on');
 	ok($t->wait_healthy(120), 'the cluster is healthy again');
 	$ledger->stop;
@@ -159,6 +163,8 @@ subtest 'found when PostgreSQL is started' => sub {
 	my @standbys = grep { $_ ne $status->{primary} } qw(n1 n2 n3);
 	my $told = () = events() =~ /what was set by ALTER SYSTEM/g;
 
+	$t->wait_sync(@standbys) or die "the standbys do not count\n";
+	$t->barrier;
 	# The primary last: else another one may lead before they are all down.
 	$t->kill9($_, 'host') for @standbys, $status->{primary};
 	my %before = map { $_ => length log_of($_) } @standbys;

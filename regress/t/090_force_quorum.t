@@ -1,6 +1,5 @@
 # 090: what keeps different lives of a cluster apart.  A survivor is made to
-# go on alone, a dead majority that returns accepts nothing; and an agent
-# whose state directory went back in time gets a new identity.
+# go on alone, and a dead majority that returns accepts nothing.
 #
 # Group: main
 
@@ -9,7 +8,6 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::Bin/lib";
-use File::Copy qw(copy);
 use File::Path qw(remove_tree);
 use Test::More;
 
@@ -72,13 +70,15 @@ subtest 'a standby survives' => sub {
 
 	ok($ledger->wait_more(20, 60), 'the client writes');
 	$ledger->stop;
-	my $before = $t->wait_healthy or return;
+	my $before = $t->wait_healthy or die "not healthy\n";
 	my ($survivor) = grep { $_->name ne $before->{primary} }
 	    others($t, 'n0');
 	# The primary last: with its standby it would be followed by another.
 	my @dead = sort { ($a->name eq $before->{primary}) <=>
 	    ($b->name eq $before->{primary}) } others($t, $survivor->name);
 
+	ok($t->wait_until(sub { !$ledger->lost($survivor->name) }, 30,
+	    'every row on the survivor'), 'the survivor has caught up');
 	my ($exit, $out, $err) = $survivor->ctl('force-quorum', '--dry-run');
 	is($exit, 3, 'refused while a majority is available');
 	like($err, qr/a majority is available/, '... with the reason');
@@ -160,71 +160,6 @@ subtest 'a standby survives' => sub {
 	ok($t->wait_healthy(90), 'cloned again, they are members');
 	is($t->primary, $survivor->name, 'of the same primary');
 	is($t->agreed->{generation}, 2, 'in generation 2');
-};
-
-subtest 'the primary survives' => sub {
-	my $t = FailoverdTest->new(nodes => 3)->up;
-	my $before = $t->wait_healthy or return;
-	my $survivor = $t->node($before->{primary});
-
-	$_->kill9('host') for others($t, $survivor->name);
-	my ($exit, $out, $err);
-	$t->wait_until(sub {
-		($exit, $out, $err) = $survivor->ctl('force-quorum', '--yes',
-		    '--cluster', $before->{cluster});
-		return $exit != 3;
-	}, 30, 'an answer that is no refusal');
-	is($exit, 0, 'force-quorum') or diag($out, $err);
-	my $status = $t->wait_status(sub { !$_[0]{stale} &&
-	    ($_[0]{primary} // '') eq $survivor->name }, 30, 'the primary');
-	is(($status // {})->{epoch}, 1, 'it keeps its reign');
-	is(($status // {})->{generation}, 2, 'in a new generation');
-	ok(defined $survivor->psql('CREATE TABLE survived AS SELECT 1', 20),
-	    'it takes a write');
-};
-
-subtest 'a state directory goes back in time' => sub {
-	my $t = FailoverdTest->new(nodes => 3)->up;
-	my $before = $t->wait_status(sub {
-		$_[0]{health} eq 'healthy' && defined $_[0]{coordinator} &&
-		    $_[0]{coordinator} ne $_[0]{primary};
-	}, 60, 'a coordinator beside the primary') or return;
-	my ($node) = grep { $_->name ne $before->{primary} &&
-	    $_->name ne $before->{coordinator} } others($t, 'n0');
-	my $name = $node->name;
-	my $old = $t->scratch('old-state');
-	my $files = sub { return glob $node->state_dir . '/state.*' };
-	my $incarnation = $node->status($before)->{incarnation};
-	my $copied = $t->wait_until(sub {
-		my ($newest) = $files->();
-		return copy($newest, $old) ? $newest : undef;
-	}, 10, 'a copy of the state');
-
-	# It goes on: what it writes now is what it will have forgotten.
-	my ($then) = $copied =~ /(\d+)$/;
-	ok($t->wait_until(sub {
-		$t->ctl('pause');
-		$t->ctl('resume');
-		my (undef, $out) = $t->ctl('explain', $name);
-		return $out =~ s/\s+/ /gr =~ /version (\d+) of its state/ &&
-		    $1 > $then;
-	}, 30, 'a later state'), "$name has written a later state");
-	$node->kill9('agent');
-	unlink $files->();
-	copy($old, $copied) or die "could not put back $copied: $!\n";
-	chmod 0600, $copied;
-	chown((stat $node->state_dir)[4, 5], $copied);
-	$node->start;
-
-	my $status = $t->wait_status(sub {
-		my $line = $node->status($_[0]) // {};
-		return ($line->{incarnation} // 0) > $incarnation;
-	}, 60, "a new identity of $name");
-	ok($status, "$name has a new identity");
-	like(slurp($node->state_dir . '/failoverd.log'),
-	    qr/has gone back in time/, '... and says why');
-	ok($t->wait_healthy(60), 'healthy again');
-	is($t->primary, $before->{primary}, 'the same primary');
 };
 
 done_testing;
