@@ -12,125 +12,114 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
 
-use FailoverdTest qw(slurp);
 use RewindTest;
+use StopPoint;
 
-# It hangs, before it reads or writes anything, as long as hold is there.
-my $t = RewindTest->new(settings => { clone_timeout => '5s' },
-    rewind => <<'SCRIPT', psql => <<'PSQL');
-echo began >> "@DIR@/began"
-while [ -e "@DIR@/hold" ]; do sleep 0.1; done
-exec "@COPY@" "$@"
-SCRIPT
-[ -e "@DIR@/early" ] && { echo 00000001; exit; }
-[ -e "@DIR@/deaf" ] && { echo "connection to server failed" >&2; exit 2; }
-exec "@REAL@/psql" "$@"
-PSQL
-$t->put('began', '', 0666);
+my $t = RewindTest->new;
+my $bin = $t->{conf}{'postgresql.bin_dir'} = $t->scratch('bin');
+my ($real) = sort { $b cmp $a }
+    grep { -x "$_/postgres" } glob '/usr/lib/postgresql/*/bin';
+
+# An agent asks its source for the timeline with psql.  From now on, these shell
+# commands run before the real program.
+sub
+before_psql
+{
+	my ($commands) = @_;
+
+	open my $file, '>', "$bin/new" or die "$bin/new: $!\n";
+	print $file qq{#!/bin/sh\n$commands\nexec "$real/psql" "\$\@"\n};
+	close $file and chmod 0755, "$bin/new" and rename "$bin/new", "$bin/psql"
+	    or die "$bin/psql: $!\n";
+}
+
+mkdir $bin and chmod 0755, $bin or die "$bin: $!\n";
+symlink $_, "$bin/" . s{.*/}{}r for glob "$real/*";
+before_psql('');
 $t->up;
 
+# Brings a former primary back.  Returns that node, the stop point at which its
+# rewind will wait, and the status after the failover.
 sub
-count_began
-{
-	my @lines = split /\n/, slurp($t->path('began'));
-
-	return scalar @lines;
-}
-
-# The node is back, and its rewind hangs.
-sub
-hang
+return_diverged
 {
 	my $before = $t->wait_healthy or die "not healthy\n";
-
-	$t->put('hold', '', 0644);
-	my $began = count_began();
 	my $old = $t->lose_diverged($before, 'lost');
-	my $status = $t->another_epoch($before) or return;
+	my $point = StopPoint->on_node($old, 'rewind-begun');
+	my $status = $t->another_epoch($before) or die "no failover\n";
+
 	$old->start;
-	ok($t->wait_until(sub { count_began() > $began }, 40,
-	    'the rewind to begin'), 'the rewind is run');
-	return ($old, $status);
+	return ($old, $point, $status);
 }
 
 sub
-is_well
+says
 {
-	my ($old) = @_;
+	my ($node, $pattern, $what) = @_;
 
-	unlink $t->path('hold') or die;
+	ok($t->wait_fresh_status(sub {
+		($node->status($_[0])->{message} // '') =~ $pattern;
+	}, 40, $what), $what);
+}
+
+sub
+is_rewound
+{
+	my ($old, $point) = @_;
+
+	$point->release;
 	ok($t->wait_healthy(90), 'healthy, without a hand') or return;
 	ok($t->has_given_up($old, 'lost'), 'a standby with nothing of its own');
+	unlike(($t->ctl('events'))[1], qr/cloned\s+again/, 'it was not cloned again');
 }
 
 subtest 'the primary is another one meanwhile' => sub {
-	my ($old, $status) = hang() or return;
+	my ($old, $point, $status) = return_diverged();
 
+	$point->wait_reached;
 	$t->kill9($status->{primary}, 'postmaster');
-	ok($t->another_epoch($status), 'another failover') or return;
-	ok($t->wait_status(sub {
-		($old->status($_[0])->{message} // '') =~ /rewind/;
-	}, 30, 'the rewind in status'), 'status says what it is at');
-	is_well($old);
+	ok($t->another_epoch($status), 'another failover');
+	says($old, qr/rewind/, 'status says what it is at');
+	is_rewound($old, $point);
 };
 
 subtest 'the agent is ended meanwhile' => sub {
-	my ($old) = hang() or return;
+	my ($old, $point) = return_diverged();
 
+	$point->wait_reached;
 	$old->stop('agent');
 	ok($t->wait_until(sub { !$old->pids('agent') }, 20,
 	    'the agent to end'), 'it ends');
 	$old->start;
-	is_well($old);
+	is_rewound($old, $point);
 };
 
-# One whose source hangs looks like that: nobody lets it go on.
+# To the agent, a rewind at a stop point looks like one whose source hangs.
 subtest 'the source hangs' => sub {
-	my ($old) = hang() or return;
-	my $began = count_began();
+	my ($old, $point) = return_diverged();
+	my $pid = $point->wait_reached;
 
-	ok($t->wait_until(sub { count_began() > $began }, 90,
-	    'the rewind to be run again'), 'it is ended and run again');
-	is_well($old);
+	is(($t->ctl(qw(config set clone_timeout=5s)))[0], 0, 'patience of 25 s');
+	ok($t->wait_until(sub { !kill 0, $pid }, 90, 'the end of the rewind'),
+	    'the agent ends the rewind');
+	is(($t->ctl(qw(config unset clone_timeout)))[0], 0, 'the usual patience');
+	is_rewound($old, $point);
 };
 
-# The rewind would take the node to that other timeline.
-subtest 'the source is on another timeline' => sub {
-	my $before = $t->wait_healthy or die "not healthy\n";
-	my $began = count_began();
-	my $old = $t->lose_diverged($before, 'early');
+# The rewind would take the node to whichever timeline the source is on.
+subtest 'the source is on another timeline, or does not say on which' => sub {
+	before_psql('echo 00000001; exit');
+	my ($old, $point) = return_diverged();
 
-	$t->put('early', '', 0644);
-	$t->another_epoch($before) or return fail('a failover');
-	$old->start;
-	ok($t->wait_status(sub {
-		($old->status($_[0])->{message} // '') =~
-		    /until \w+ is on the cluster's timeline/;
-	}, 40, 'the reason in status'), 'status says what it waits for');
-	is(count_began(), $began, 'the rewind is not run');
-	unlink $t->path('early') or die;
-	ok($t->wait_healthy(90), 'healthy, without a hand') or return;
-	ok($t->has_given_up($old, 'early'),
-	    'a standby with nothing of its own');
-};
-
-subtest 'the new primary does not say which timeline it is on' => sub {
-	my $before = $t->wait_healthy or die "not healthy\n";
-	my $began = count_began();
-	my $old = $t->lose_diverged($before, 'deaf');
-
-	$t->put('deaf', '', 0644);
-	$t->another_epoch($before) or return fail('a failover');
-	$old->start;
-	ok($t->wait_status(sub {
-		($old->status($_[0])->{message} // '') =~
-		    /the timeline of \w+ is known/;
-	}, 40, 'the reason in status'), 'status says what it waits for');
-	is(count_began(), $began, 'the rewind is not run');
-	unlink $t->path('deaf') or die;
-	ok($t->wait_healthy(90), 'healthy, without a hand') or return;
-	ok($t->has_given_up($old, 'deaf'),
-	    'a standby with nothing of its own');
+	says($old, qr/until \w+ is on the cluster's timeline/,
+	    'status says that it waits for the timeline');
+	before_psql('echo "connection to server failed" >&2; exit 2');
+	says($old, qr/the timeline of \w+ is known/,
+	    'status says that it waits for an answer');
+	is($point->pid, undef, 'the rewind is not run');
+	before_psql('');
+	$point->wait_reached;
+	is_rewound($old, $point);
 };
 
 done_testing;

@@ -13,31 +13,10 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
 
-use FailoverdTest qw(slurp);
 use RewindTest;
+use StopPoint;
 
-# While the file "hold" exists, this wrapper pauses the rewind as soon as
-# the rewind has begun to fetch data.
-my $t = RewindTest->new(nodes => 2, rewind => <<'SCRIPT');
-[ -e "@DIR@/hold" ] || exec "@COPY@" "$@"
-pipe=$(mktemp -u) && mkfifo "$pipe" || exit 1
-"@COPY@" "$@" > "$pipe" 2>&1 &
-while read -r line; do
-	printf '%s\n' "$line" >&2
-	case $line in
-	*"fetching data"*)
-		[ -e "@DIR@/hold" ] || continue
-		kill -STOP $!
-		echo > "@DIR@/began"
-		while [ -e "@DIR@/hold" ]; do sleep 0.1; done
-		kill -CONT $! ;;
-	esac
-done < "$pipe"
-rm -f "$pipe"
-wait $!
-SCRIPT
-$t->put('began', '', 0666);
-$t->up('--witnesses', 1);
+my $t = RewindTest->new(nodes => 2)->up('--witnesses', 1);
 
 # Waits until the cluster has noticed the loss of the primary. Before that,
 # "failoverctl failover" considers the primary healthy and refuses to run.
@@ -74,7 +53,6 @@ my $wide = q{SELECT g, repeat(md5(g::text), 30)};
 
 defined $t->psql('primary', "CREATE TABLE shared AS $wide "
     . 'FROM generate_series(1, 20000) AS g') or die "$t->{psql_error}\n";
-$t->put('hold', '', 0644);
 my $old = $t->lose_diverged($before, 'lost');
 my $status = $t->another_epoch($before) or die "no failover\n";
 my $source = $t->node($status->{primary});
@@ -82,9 +60,9 @@ defined $t->psql('primary', "UPDATE shared SET repeat = 'x'; CREATE TABLE "
     . "alone AS $wide FROM generate_series(1, 100000) AS g", 120) or
     die "$t->{psql_error}\n";
 
+my $point = StopPoint->on_node($old, 'copy-fetching');
 $old->start;
-ok($t->wait_until(sub { -s $t->path('began') }, 60, 'the rewind to write'),
-    'the rewind is in the middle');
+$point->wait_reached;
 ok($t->wait_status(sub {
 	my $node = $old->status($_[0]);
 
@@ -94,7 +72,7 @@ ok($t->wait_status(sub {
 like(($t->ctl($_))[1], qr/$old->{name}\b.* fetching data from the source: \d/,
     "$_ says what the node is doing") for qw(status jobs);
 $source->kill9('host');
-unlink $t->path('hold') or die;
+$point->release;
 
 ok($t->wait_status(sub { ($old->status($_[0])->{message} // '') =~
     /nothing was changed|cannot rewind until the timeline/ }, 60, 'the reason in status'),
@@ -105,52 +83,23 @@ is($t->primary, $old->name, 'it is the one that was to be rewound');
 is($t->answer('primary', 'SELECT count(*), min(length(repeat)) FROM shared'),
     '20000|960', 'with all that both had');
 
-# Freezes the node's failover-copy process in the middle of a copy and returns
-# its pid. Only the differences are copied, which is quick, so the caller
-# retries until the process is caught.
-sub
-catch_copy
-{
-	my ($node) = @_;
-	my $stage = $node->data_dir . '/pg_failoverd_stage/tree/base';
-	my $end = FailoverdTest::now() + 20;
-
-	while (FailoverdTest::now() < $end) {
-		for my $pid (-d $stage ? map { m{(\d+)} } glob '/proc/[0-9]*' :
-		    ()) {
-			my $argv = eval { slurp("/proc/$pid/cmdline") } // '';
-
-			return $pid if $argv =~ m{^\S*/failover-copy\0} &&
-			    index($argv, $node->data_dir) >= 0 &&
-			    kill STOP => $pid;
-		}
-		select undef, undef, undef, 0.005;
-	}
-	return;
-}
-
 $source->start;
 $before = $t->wait_healthy(120) or die "not healthy\n";
 like(($t->ctl('reclone', $source->name))[2], qr/slots .* will be lost/,
     'reclone says beforehand that slots are lost');
-my $copier;
-for (1 .. 10) {
-	my ($exit, $out, $err) = $t->ctl('reclone', $source->name, '--yes',
-	    '--no-wait');
-	is($exit, 0, 'reclone') or diag($out, $err);
-	$copier = catch_copy($source) and -d $source->data_dir
-	    . '/pg_failoverd_stage' and last;
-	kill CONT => $copier if $copier;
-	$t->wait_healthy(120) or die "not healthy\n";
-}
-ok($copier, 'the copy is in the middle');
+$point = StopPoint->on_node($source, 'copy-fetching');
+my ($exit, $out, $err) = $t->ctl('reclone', $source->name, '--yes', '--no-wait');
+is($exit, 0, 'reclone') or diag($out, $err);
+$point->wait_reached;
+ok(-d $source->data_dir . '/pg_failoverd_stage', 'the copy goes into a stage');
 $old->kill9('host');
-kill CONT => $copier;
+$point->release;
 wait_lost($old);
 # The agent soon abandons the copy, before an operator could react, so the test
 # waits for that.
 my $ended = $t->wait_status(sub { $source->status($_[0])->{state} =~
     /^(?:failed|catching-up)$/ }, 60, 'the end of the copy');
+ok($ended, 'the copy is abandoned');
 note('it is ', $source->status($ended)->{state}) if $ended;
 fail_over_with_loss($before);
 is($t->primary, $source->name, 'it is the one that was to be copied');

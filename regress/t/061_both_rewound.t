@@ -11,17 +11,10 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
 
-use FailoverdTest qw(slurp);
 use RewindTest;
+use StopPoint;
 
-# While the file "hold" exists, this wrapper waits before it runs the rewind.
-my $t = RewindTest->new(settings => { durability => 'required' },
-    rewind => <<'SCRIPT');
-[ -e "@DIR@/hold" ] && echo began >> "@DIR@/began"
-while [ -e "@DIR@/hold" ]; do sleep 0.1; done
-exec "@COPY@" "$@"
-SCRIPT
-$t->put('began', '', 0666);
+my $t = RewindTest->new(settings => { durability => 'required' });
 $t->up('--witnesses', 2);
 
 sub
@@ -42,19 +35,19 @@ for my $epoch (qw(first second)) {
 	push @old, $t->lose_diverged($status, "${epoch}_alone");
 	$status = $t->another_epoch($status) or die "no failover\n";
 }
-$t->put('hold', '', 0644);
+my @points = map { StopPoint->on_node($_, 'rewind-begun') } @old;
 $_->start for @old;
-ok($t->wait_until(sub { (() = slurp($t->path('began')) =~ /began/g) == 2 },
-    60, 'two rewinds'), 'both are rewound at the same time');
-is($t->status->{copies}, 1, 'status counts one copy with everything');
-like(join("\n", map { $_->{text} } @{$t->status->{warnings}}),
+$_->wait_reached for @points;
+my $during = $t->barrier;
+is($during->{copies}, 1, 'status counts one copy with everything');
+like(join("\n", map { $_->{text} } @{$during->{warnings}}),
     qr/commits exist only on $status->{primary}/, 'and says so');
 
 $t->node($status->{primary})->kill9('host');
 my $after = $t->another_epoch($status);
 ok($after, 'its loss is survived without a hand') or
     diag(($t->ctl('explain'))[1]);
-unlink $t->path('hold') or die;
+$_->release for @points;
 is($after->{primary}, $old[1]->name, 'the one that led last leads again')
     if $after;
 is($t->answer('primary', "SELECT (SELECT count(*) FROM $_)"), 1000,

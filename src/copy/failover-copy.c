@@ -21,6 +21,7 @@
 #include "core/shorten.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/stop_point.h"
 #include "net/control.h"
 #include "postgres/postgres_session.h"
 
@@ -237,8 +238,11 @@ int
 copy_end_stage(struct copy *copy, char *errmsg)
 {
 	copy_begin_phase(copy, REJOINING_SYNCING, 0);
-	return tree_prune(copy, errmsg) != 0 ? -1 :
-	    stage_end(copy->stage, errmsg);
+	if (tree_prune(copy, errmsg) != 0 ||
+	    stage_end(copy->stage, errmsg) != 0)
+		return -1;
+	STOP_POINT(copy->data_dir, "copy-staged");
+	return 0;
 }
 
 static int

@@ -15,6 +15,7 @@
 
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/stop_point.h"
 
 #define BATCH_PARTS 1024
 #define BATCH_BYTES ((uint64_t)16 * COPY_CHUNK)
@@ -190,6 +191,7 @@ flush_batch(struct fetcher *f, char *errmsg)
 	for (size_t i = 0; i < f->count && rc == 0; i++)
 		rc = take_part(f, &f->parts[i], res, (int)i, errmsg);
 	PQclear(res);
+	STOP_POINT(f->copy->data_dir, "copy-fetching");
 	f->count = 0;
 	f->bytes = 0;
 	return rc == 0 ? close_file(f, errmsg) : rc;

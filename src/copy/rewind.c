@@ -18,6 +18,7 @@
 #include "host/postgres_file.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
+#include "lib/stop_point.h"
 
 /* A rewind waits this long for the source's checkpoint after its promotion. */
 #define CHECKPOINT_WAIT_MS 300000
@@ -368,6 +369,7 @@ rewind_stage(struct copy *copy, const char *conf, char *errmsg)
 	char *history_text = NULL;
 	int rc;
 
+	STOP_POINT(copy->data_dir, "rewind-begun");
 	rewind.copy = copy;
 	if (!postgres_find_setting(conf, "restore_command", NULL,
 		rewind.restore_command, sizeof(rewind.restore_command)))
