@@ -130,16 +130,22 @@ sub quietly {
 	system(@_) == 0 or die "@_ failed: $?\n";
 }
 
-my %used;
-sub free_port {
-	for (1 .. 100) {
-		my $socket = IO::Socket::INET->new(LocalAddr => '127.0.0.1',
-		    Listen => 1) or next;
-		my $port = $socket->sockport;
-		return $port if !$used{$port}++;
-	}
-	die "no free port\n";
+# A socket that is bound and does not listen keeps other tests from being given
+# its port, while a server can still take it.  Returns undef if the port is in use.
+my @reserved;
+sub reserve_port {
+	my ($port) = @_;
+	my $socket = IO::Socket::INET->new(LocalAddr => '127.0.0.1',
+	    LocalPort => $port, Proto => 'tcp') or return undef;
+
+	$socket->sockopt(SO_REUSEADDR, 1);
+	push @reserved, $socket;
+	return $socket->sockport;
 }
+
+sub free_port { return reserve_port(0) // die "no free port\n" }
+
+my @peers = map { '127.0.0.1:' . free_port() } 1, 2;
 
 sub fingerprint {
 	my ($file) = @_;
@@ -260,7 +266,7 @@ sub job {
 		cluster => 'sales', node => 'n2',
 		listen => "127.0.0.1:$host->{agent_port}",
 		advertise => "127.0.0.1:$host->{agent_port}",
-		peers => ['127.0.0.1:7001', '127.0.0.1:7002'],
+		peers => \@peers,
 		'postgresql.advertise' => "127.0.0.1:$host->{pg_port}",
 		'postgresql.data_dir' => "$root/pg/main",
 		state_dir => "$root/state", run_dir => "$root/run/fo",
@@ -610,36 +616,35 @@ refused(undef, work({ op => 'provision' }), qr/invalid host|missing/, qr//,
 
 # Its first port is held by somebody else, as by a coordinator that vanished.
 {
-	my ($server, $held) = map { IO::Socket::INET->new(Listen => 4,
-	    LocalAddr => '127.0.0.1') or die } 1, 2;
-	my $reached;
+	my ($server, $held, $next, $reached);
+
+	until ($next) {
+		($server, $held) = map { IO::Socket::INET->new(Listen => 4,
+		    LocalAddr => '127.0.0.1') or die } 1, 2;
+		$next = reserve_port($held->sockport + 1);
+	}
 	my $result = work(job($host, op => 'tunnel', tunnel => {
 	    port => $held->sockport, host => '127.0.0.1',
 	    host_port => $server->sockport . '' }), tunnel => sub {
-		for my $port (map { $held->sockport + $_ } 1 .. 3) {
-			my $client = IO::Socket::INET->new(
-			    PeerAddr => '127.0.0.1', PeerPort => $port) or
-			    next;
-			print $client "through\n";
-			$client->flush;
-			IO::Select->new($server)->can_read(5) or next;
-			my $there = $server->accept;
-			$reached = $port if <$there> eq "through\n";
-			last;
-		}
+		my $client = IO::Socket::INET->new(PeerAddr => '127.0.0.1',
+		    PeerPort => $next) or return 'kill';
+
+		print $client "through\n";
+		$reached = IO::Select->new($server)->can_read($PATIENCE) &&
+		    readline($server->accept) eq "through\n";
 		return 'kill';
 	});
 	ok($reached, 'tunnel: from the next port of the host to the source') or
 	    show($result);
 	ok(wait_until(sub { !IO::Socket::INET->new(PeerAddr => '127.0.0.1',
-	    PeerPort => $reached // 1) }), 'tunnel: ends with its worker');
+	    PeerPort => $next) }), 'tunnel: ends with its worker');
 }
 {
 	my $other = new_host(authorized => default_line() =~
 	    s/port-forwarding,//r);
 	know($other, name_of($other) . ' ' . public("$dir/host_ed25519"));
 	refused($other, work(job($other, op => 'tunnel', tunnel => {
-	    port => free_port(), host => '127.0.0.1', host_port => '1' })),
+	    port => free_port(), host => '127.0.0.1', host_port => free_port() . '' })),
 	    qr/could not open an SSH tunnel .*forwarding failed/,
 	    qr/"port-forwarding"/, 'tunnel: not permitted');
 	stop_host($other);
@@ -653,7 +658,7 @@ sub check_job { return job($host, @check, @_) }
 
 {
 	my $busy = IO::Socket::INET->new(LocalAddr => '127.0.0.1',
-	    LocalPort => $host->{pg_port}, Listen => 1) or die;
+	    LocalPort => $host->{pg_port}, Listen => 1, ReuseAddr => 1) or die;
 	make_path("$host->{root}/pg/main/base");
 	my $before = tree_of($host);
 	my $result = work(check_job(conf => { nonsense => 'x',
@@ -866,7 +871,7 @@ my ($first_csr, $pid);
 	    'the state directory cannot');
 	is(slurp("$state/tls/ca.crt"), slurp("$dir/ca/ca.crt"), 'the CA');
 	my $conf = slurp("$host->{root}/etc/failoverd.conf");
-	like($conf, qr/peers = \[ "127\.0\.0\.1:7001", "127\.0\.0\.1:7002" \]/,
+	like($conf, qr/peers = \[ "\Q$peers[0]\E", "\Q$peers[1]\E" \]/,
 	    'configuration: peers');
 	like($conf, qr/node = "n2"/, 'configuration: name');
 	is_deeply([glob "$host->{root}/pg/main/{*,.[!.]*}"], [],
@@ -950,11 +955,12 @@ unlink "$dir/refuse-start";
 	is_deeply(tree_of($host), $before, 'nothing is left');
 }
 for my $word ('key created', 'configuration and certificate', 'agent started') {
+	# The stop point 'join-started' keeps the worker from ending by itself.
+	spew("$host->{root}/stop-join-started", '');
 	my $result = work(job($host), progress => sub {
 	    $_[0]{text} =~ /$word/ ? 'kill' : undef });
-	# After its last word it may be at its end sooner than it is killed.
-	ok($result->{signal} == 9 || $word eq 'agent started',
-	    "killed after \"$word\"");
+	is($result->{signal}, 9, "killed after \"$word\"");
+	unlink "$host->{root}/stop-join-started" or die "unlink: $!\n";
 	$result = work(job($host, op => 'undo'));
 	done_ok($result, "undo after \"$word\"");
 	# The other half may have been at its last step when it was cut.

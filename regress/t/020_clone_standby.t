@@ -11,10 +11,12 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use File::Find;
 use File::Path ();
+use IO::Socket::INET;
 use Test::More;
 use Time::HiRes qw(sleep);
 
 use FailoverdTest qw(one_line slurp tree);
+use StopPoint;
 
 my $t = FailoverdTest->new(nodes => 1)->up;
 my $n1 = $t->node('n1');
@@ -77,7 +79,7 @@ refused
 		is(host_files($n2), $files, 'nothing is left on the host');
 		ok($t->wait_until(sub { join(' ', $n2->pids) eq $processes },
 		    10, 'the processes of before'), 'no process either');
-		my $status = $t->status;
+		my $status = $t->barrier;
 		is_deeply([ map { $_->{name} } @{$status->{nodes}} ],
 		    [ 'n1' ], 'no member either');
 		is($n1->psql('SELECT count(*) FROM pg_replication_slots'),
@@ -89,8 +91,11 @@ my @place = ('--name', 'n2', '--data-dir', $n2->data_dir, $n2->place);
 
 # --- What is refused ------------------------------------------------------
 
+# Nobody listens on a port that is only bound.
+my $closed = IO::Socket::INET->new(LocalAddr => '127.0.0.1', Proto => 'tcp') or
+    die "could not bind a port: $!\n";
 refused('a host that does not answer', qr/127\.0\.0\.1.*(?:connect|refused)/i,
-    "$t->{user}\@127.0.0.1:1", @place);
+    "$t->{user}\@127.0.0.1:" . $closed->sockport, @place);
 
 my $known = slurp($known_hosts);
 my $port = $n2->ssh_port;
@@ -161,29 +166,44 @@ subtest 'names that cannot be' => sub {
 
 # --- What works -----------------------------------------------------------
 
-# Everything that any process on this machine shows to others: arguments and
-# environments, as often as can be.
+# Returns the arguments and environments that the processes of the servers' user
+# show to others.
+sub
+shown_by_processes
+{
+	my $uid = getpwnam $t->{user};
+
+	return map { slurp("$_/cmdline"), slurp("$_/environ") }
+	    grep { ((stat)[4] // -1) == $uid } glob '/proc/[0-9]*';
+}
+
+# The clone is watched all the time, and held twice until the watcher has seen
+# it: while SSH is in use, and while pg_basebackup waits for its checkpoint.
 my $seen_file = $t->scratch('processes');
+my $copier = qr/pg_basebackup\0-D\0\Q${\ $n2->data_dir}\E\0/;
+my $point = StopPoint->on_node($n2, 'join-started');
+my $checkpointer = $n1->answer('SELECT pid FROM pg_stat_activity '
+    . "WHERE backend_type = 'checkpointer'") or die "no checkpointer\n";
+kill STOP => $checkpointer;
 my $watcher = fork // die $!;
 if ($watcher == 0) {
-	my %seen;
+	my (%seen, $released, $ended);
 	my $parent = getppid;
+
 	$t->forget;
-	# Behind the other tests on the processor it would miss short processes.
-	POSIX::setsid();
-	setpriority 0, 0, -10;
-	$SIG{TERM} = sub {
-		write_file($seen_file, join "\n", keys %seen);
-		POSIX::_exit(0);
-	};
-	while (getppid == $parent) {
-		for my $file (glob '/proc/[0-9]*/{cmdline,environ}') {
-			my $text = slurp($file);
-			$seen{$text} = 1 if $text ne '';
-		}
-		sleep 0.02;
+	$SIG{TERM} = sub { $ended = 1 };
+	while (!$ended && getppid == $parent) {
+		my $reached = !$released && $point->pid;
+		my @new = grep { !$seen{$_}++ } shown_by_processes();
+
+		$point->release if $reached;
+		$released ||= $reached;
+		kill CONT => $checkpointer if grep { /$copier/ } @new;
+		sleep 0.05;
 	}
-	POSIX::_exit(0);
+	kill CONT => $checkpointer;
+	write_file($seen_file, join "\n", keys %seen);
+	POSIX::_exit($released ? 0 : 1);
 }
 
 $n1->psql('CREATE TABLE before_clone AS SELECT 42 AS n') // die;
@@ -194,6 +214,7 @@ my ($exit, $out, $err) = clone($n2, '--format', 'json',
 push @said, $out, $err;
 kill TERM => $watcher;
 waitpid $watcher, 0;
+is($?, 0, 'the clone has waited for the watcher');
 is($exit, 0, 'clone-standby with --accept-host-key') or diag($out, $err);
 write_file($known_hosts, $known);
 
@@ -216,7 +237,7 @@ ok($t->wait_until(sub {
 }, 10, 'the new row on n2'), 'it follows');
 
 subtest 'two nodes' => sub {
-	my $status = $t->status;
+	my $status = $t->barrier;
 	is($status->{quorum}{voters}, 1, 'the second is no voter yet');
 	ok(scalar(grep { $_->{text} =~ /no automatic failover/ }
 	    @{$status->{warnings}}), 'status warns')
@@ -255,7 +276,7 @@ subtest 'the password is nowhere' => sub {
 
 	# Not like(), which would print the environment of every process.
 	my $shown = slurp($seen_file);
-	ok(scalar($shown =~ /pg_basebackup/), 'the clone was watched');
+	ok(scalar($shown =~ $copier), 'the clone was watched');
 	ok(scalar($shown =~ /failover-provision\0--target/), 'all of it');
 	ok($shown !~ /$any/, 'no process showed a secret');
 

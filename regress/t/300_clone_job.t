@@ -75,8 +75,10 @@ subtest 'called off half way, beside another' => sub {
 	my $files = $t->host_files($n2);
 	my $processes = join ' ', $n2->pids;
 	my $n3 = $t->bare_host('n3');
-	my $beside = $t->clone_begin($n3, '--max-rate', '6M');
-	my $job = $t->clone_begin($n2, '--max-rate', '4M');
+	my $beside = $t->clone_begin($n3, '--max-rate', '4M');
+	$t->hold($beside);
+	my $job = $t->clone_begin($n2, '--max-rate', '3M');
+	my $text = $t->hold($job, 40);
 	my ($refused, undef, $why) = $t->ctl('clone-standby',
 	    $n2->ssh_target, '--name', 'n4', $n2->place);
 	is($refused, 3, 'two at a time');
@@ -85,7 +87,6 @@ subtest 'called off half way, beside another' => sub {
 	ok($t->wait_status(sub { 2 == grep { $_->{text} =~
 	    /^job \d+ is running: n[23]: copying/ } @{$_[0]{warnings}} }, 30,
 	    'both copies'), 'status shows how far both are');
-	my $text = $t->half_way($job) or return;
 	like($text, qr{n2: copying from n1: .+ of .+, \d+ %, .+/s, .+ left},
 	    'bytes, share, rate and time left');
 	my $line = $n2->status // {};
@@ -93,6 +94,8 @@ subtest 'called off half way, beside another' => sub {
 	like($line->{message} // '', qr/\d+ %/, '... and how far it is');
 	my ($exit, $out, $err) = $t->ctl('jobs', '--cancel', $job);
 	is($exit, 0, 'called off') or diag($out, $err);
+	$t->job_end($job);
+	$t->release;
 	is(($t->job_end($beside) // {})->{state}, 'done', 'the other one goes '
 	    . 'on to its end');
 	$t->is_as_before($n2, $files, $processes, 'n1', 'n3');
@@ -106,17 +109,18 @@ subtest 'called off half way, beside another' => sub {
 # --- Without terminal and sshd --------------------------------------------
 
 subtest 'the terminal and the sshd are gone' => sub {
-	my $command = $t->clone_in_terminal($n2, '--max-rate', '8M',
+	my $command = $t->clone_in_terminal($n2, '--max-rate', '4M',
 	    '--verify');
 	my $job = $t->wait_until(sub {
 		my ($running) = grep { $_->{state} eq 'running' } $t->jobs;
 		return $running ? $running->{id} : undef;
 	}, 30, 'the job') or return;
 
-	ok($t->half_way($job), 'half way');
+	$t->hold($job);
 	kill KILL => -$command;
 	waitpid $command, 0;
 	$n2->kill9_sshd;
+	$t->release;
 	my $end = $t->job_end($job, 90) or return;
 	is($end->{state}, 'done', 'the clone came to its end')
 	    or diag($end->{text});

@@ -13,9 +13,10 @@ use Test::More;
 
 use CloneTest;
 use FailoverdTest qw(slurp);
+use StopPoint;
 
 my $t = CloneTest->new(nodes => 3)->up;
-$t->wait_healthy or die "not healthy\n";
+$t->wait_coordinator_moved;
 my $primary = $t->node($t->primary);
 my $wal = $t->dir . '/n4/wal';
 my $ledger = $t->ledger;
@@ -34,9 +35,9 @@ $t->make_large;
 
 subtest 'from a standby, unless told otherwise' => sub {
 	my $n4 = $t->bare_host('n4');
-	my $job = $t->clone_begin($n4, '--max-rate', '6M', '--wal-dir',
+	my $job = $t->clone_begin($n4, '--max-rate', '4M', '--wal-dir',
 	    $wal);
-	my $text = $t->half_way($job) or return;
+	my $text = $t->hold($job);
 	my ($source) = $text =~ /copying from (\S+):/;
 
 	isnt($source, $primary->name, 'the primary is left in peace');
@@ -46,6 +47,8 @@ subtest 'from a standby, unless told otherwise' => sub {
 	# The next coordinator goes on where this one was.
 	my $coordinator = $t->coordinator;
 	$t->node($coordinator)->kill9('agent');
+	isnt($t->barrier->{coordinator}, $coordinator, 'another coordinator');
+	$t->release;
 	my $end = $t->job_end($job, 120) or return;
 	is($end->{state}, 'done', "coordinator $coordinator killed half way: "
 	    . 'the clone came to its end') or diag($end->{text});
@@ -61,11 +64,12 @@ subtest 'the source is killed half way' => sub {
 	$t->wait_healthy(90) or die "not healthy\n";
 	my $n5 = $t->bare_host('n5');
 	my $old = $t->primary;
-	my $job = $t->clone_begin($n5, '--max-rate', '6M', '--source', $old);
-	my $text = $t->half_way($job) or return;
+	my $job = $t->clone_begin($n5, '--max-rate', '4M', '--source', $old);
+	my $text = $t->hold($job);
 
 	like($text, qr/copying from \Q$old\E:/, 'from the one that was named');
 	$t->node($old)->kill9('host');
+	$t->release;
 	ok($t->wait_status(sub {
 		defined $_[0]{primary} && $_[0]{primary} ne $old;
 	}, 60, 'another primary'), 'another one takes over');
@@ -83,11 +87,12 @@ subtest 'the primary dies when the copy has come to its end' => sub {
 	$t->wait_healthy(90) or die "not healthy\n";
 	my $n6 = $t->bare_host('n6');
 	my $log = $n6->state_dir . '/failoverd.log';
+	my $point = StopPoint->on_node($n6, 'clone-copied');
 	my $job = $t->clone_begin($n6);
 
-	$t->wait_until(sub { -e $log && slurp($log) =~ /verifying the copy/ },
-	    60, 'the copy to end') or return;
+	$point->wait_reached;
 	$t->node($t->primary)->kill9('postmaster');
+	$point->release;
 	my $end = $t->job_end($job, 90) or return;
 	is($end->{state}, 'done', 'it is a standby of the next one') or
 	    diag($end->{text});

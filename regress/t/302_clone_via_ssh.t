@@ -15,6 +15,7 @@ use Test::More;
 
 use CloneTest;
 use FailoverdTest qw(slurp);
+use StopPoint;
 
 my $t = CloneTest->new(nodes => 1)->up;
 my $n1 = $t->node('n1');
@@ -48,11 +49,18 @@ sub copied_from
 	return 'nowhere';
 }
 
+sub tunnel_workers
+{
+	return grep { slurp("/proc/$_/cmdline") =~ /failover-provision\0--worker/ }
+	    map { Node::with_children($_) } $n1->pids('agent');
+}
+
 subtest 'the coordinator vanishes, then its sshd is killed' => sub {
 	my $files = $t->host_files($n2);
-	my $job = $t->clone_begin($n2, '--via', 'ssh', '--max-rate', '6M',
+	my $job = $t->clone_begin($n2, '--via', 'ssh', '--max-rate', '4M',
 	    @places);
-	$t->half_way($job, 20) or return;
+	$t->hold($job);
+	is(scalar tunnel_workers(), 1, 'a worker holds the tunnel');
 
 	my $port = $n1->pg_port;
 	my ($way) = copied_from($n2) =~ /^127\.0\.0\.1:(\d+) pg_base/;
@@ -60,29 +68,28 @@ subtest 'the coordinator vanishes, then its sshd is killed' => sub {
 	    or return;
 	# The new host still believes in the old connection.
 	my $held;
+	my $point = StopPoint->on_node($n2, 'copy-fetching');
 	$n1->kill9('agent');
+	$t->release;
 	$t->wait_until(sub {
 		$held = IO::Socket::INET->new(LocalAddr => '127.0.0.1',
 		    LocalPort => $way, Listen => 5, ReuseAddr => 1,
 		    Blocking => 0)
-	}, 20, "port $way") or return;
+	}, 20, "port $way") or die "port $way stays in use\n";
 	$n1->start;
-	my $told;		# what was known before: more has to come
 	ok($t->wait_until(sub {
 		while (my $client = $held->accept) {
 			close $client;
 		}
-		my ($now) = copied_from($n2) =~ /:(\d+) failover-copy$/;
-		my $text = ($t->job($job) // return 0)->{text};
-		$told //= $text;
-		return $now && $now != $way && $text ne $told &&
-		    $text =~ /, \d+ %/;
-	}, 60, 'another way'), 'the next coordinator opens another way, and '
-	    . 'the copy goes on with what is there');
+		return $point->pid;
+	}, 60, 'another way'), 'the copy goes on with what is there');
+	like(copied_from($n2), qr/:(?!(?:$way|$port) )\d+ failover-copy$/,
+	    'the next coordinator has opened another way');
 	close $held;
 	$n2->kill9_sshd;
 	ok($t->wait_until(sub { $t->job($job)->{step} eq 'undo' }, 30,
 	    'the job to be undone'), 'it is undone');
+	$point->release;
 	$t->sandbox_ok('host', 'n2');
 	my $end = $t->job_end($job) or return;
 	is($end->{state}, 'failed', 'it has failed');
@@ -94,7 +101,6 @@ subtest 'the coordinator vanishes, then its sshd is killed' => sub {
 };
 
 subtest 'a disk that is full half way' => sub {
-	plan skip_all => 'only root can mount a small disk' if $> != 0;
 	my $disk = $n2->dir . '/disk';
 	my ($uid, $gid) = (getpwnam $t->{user})[2, 3];
 	mkdir $disk;
@@ -103,13 +109,14 @@ subtest 'a disk that is full half way' => sub {
 	    'a small disk') or return;
 	eval {
 		my $files = $t->host_files($n2);
-		my $job = $t->clone_begin($n2, '--max-rate', '6M',
+		my $job = $t->clone_begin($n2, '--max-rate', '4M',
 		    '--data-dir', "$disk/data", @places);
-		$t->half_way($job) or die "not half way\n";
+		$t->hold($job);
 		open my $ballast, '>', "$disk/ballast" or die $!;
 		my $zeros = "\0" x 65536;
 		1 while syswrite $ballast, $zeros;
 		close $ballast;
+		$t->release;
 		my $end = $t->job_end($job) or die "no end\n";
 		is($end->{state}, 'failed', 'it has failed');
 		like($end->{text}, qr/No space left on device/,
@@ -143,12 +150,8 @@ subtest 'through SSH to the end' => sub {
 	is($n2->psql("SELECT pg_tablespace_location(oid) FROM pg_tablespace "
 	    . "WHERE spcname = 'space'"), $elsewhere, '... which is elsewhere');
 	is(readlink $n2->data_dir . '/pg_wal', $wal, 'its WAL, too');
-	ok($t->wait_until(sub {
-		!grep { slurp($_) =~ /failover-provision\0--worker/ &&
-		    slurp($_ =~ s/cmdline/environ/r) =~ /LC_ALL=C/ &&
-		    readlink($_ =~ s/cmdline/cwd/r) =~ /^\Q@{[$t->dir]}\E/ }
-		    glob '/proc/[0-9]*/cmdline';
-	}, 20, 'the tunnel to be closed'), 'the tunnel is closed');
+	ok($t->wait_until(sub { !tunnel_workers() }, 20,
+	    'the tunnel to be closed'), 'the tunnel is closed');
 };
 
 subtest 'cloned again, it keeps its places, and what is the same' => sub {

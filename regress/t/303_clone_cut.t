@@ -18,8 +18,7 @@ use FaultTest;
 
 our @ISA = ('FaultTest', 'CloneTest');
 
-my $t = __PACKAGE__->new(nodes => 2, settings => { clone_timeout => '5s' })
-    ->up;
+my $t = __PACKAGE__->new(nodes => 2)->up;
 my ($n1, $n2) = $t->nodes;
 $t->make_large;
 
@@ -39,7 +38,7 @@ begin
 {
 	my $address = $n2->address;
 
-	return $t->clone_begin($n2, '--max-rate', '5M',
+	return $t->clone_begin($n2, '--max-rate', '4M',
 	    map { s/127\.0\.0\.1/$address/r } $n2->place);
 }
 
@@ -56,10 +55,13 @@ clone_args
 subtest 'cut off for good' => sub {
 	my $files = $t->host_files($n2);
 	my $job = begin();
-	$t->half_way($job) or return;
+	$t->hold($job);
 	$n2->cut;
+	$t->release;
+	is(($n1->ctl(qw(config set clone_timeout=5s)))[0], 0, 'patience of 25 s');
 	ok($t->wait_until(sub { $t->job($job)->{step} eq 'undo' }, 90,
 	    'the clone to be given up'), 'it is given up');
+	is(($n1->ctl(qw(config unset clone_timeout)))[0], 0, 'the usual patience');
 	# It is back, too late.
 	$n2->heal;
 	my $end = $t->job_end($job, 90) or return;
@@ -71,8 +73,9 @@ subtest 'cut off for good' => sub {
 
 subtest 'the same again, cut off for a moment' => sub {
 	my $job = begin();
-	$t->half_way($job) or return;
+	$t->hold($job);
 	$n2->cut;
+	$t->release;
 	ok($t->wait_until(sub { log_of($n2) =~ /the copy from n1 failed/ },
 	    60, 'the copy to break off'), 'the copy breaks off');
 	$n2->heal;

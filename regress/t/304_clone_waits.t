@@ -17,7 +17,7 @@ use CloneTest;
 use FailoverdTest qw(slurp);
 
 my $t = CloneTest->new(nodes => 3)->up;
-$t->wait_healthy or die "not healthy\n";
+$t->wait_coordinator_moved;
 $t->make_large;
 my $n4 = $t->bare_host('n4');
 my $key = $n4->state_dir . '/tls/node.key';
@@ -137,23 +137,24 @@ old_copier
 }
 
 subtest 'the source hangs' => sub {
-	my ($exit, $out, $err) = $t->ctl('config', 'set', 'clone_timeout=5s');
-	is($exit, 0, 'patience of 25 s') or diag($out, $err);
 	my $n5 = $t->bare_host('n5');
-	my $job = $t->clone_begin($n5, '--max-rate', '6M', '--source', 'n4',
+	my $job = $t->clone_begin($n5, '--max-rate', '4M', '--source', 'n4',
 	    '--conf', 'postgresql.bin_dir=' . old_copier());
-	$t->half_way($job, 20) or return;
+	$t->hold($job);
 
 	my @senders = split /\n/, $n4->psql('SELECT pid FROM '
 	    . "pg_stat_replication WHERE application_name = 'failoverd_clone'");
 	is(kill(STOP => @senders), 2, 'both senders of the copy stand still');
+	is(($t->ctl(qw(config set clone_timeout=5s)))[0], 0, 'patience of 25 s');
+	ok($t->wait_until(sub { slurp($n5->state_dir . '/failoverd.log') =~
+	    /the copy from n4 failed: the source has sent nothing for 25 s/ }, 60,
+	    'the copy to fail'), 'n4 is given up');
+	is(($t->ctl(qw(config unset clone_timeout)))[0], 0, 'the usual patience');
 	my $end = $t->job_end($job, 120);
 	kill CONT => @senders;
+	$t->release;
 	is(($end // {})->{state}, 'done', 'the clone comes to its end') or
 	    diag($end->{text});
-	like(slurp($n5->state_dir . '/failoverd.log'),
-	    qr/the copy from n4 failed: the source has sent nothing for 25 s/,
-	    'n4 was given up');
 	my $primary = $t->node($t->primary);
 	is($n5->answer('SELECT count(*) FROM large'),
 	    $primary->psql('SELECT count(*) FROM large'), 'all data');

@@ -15,7 +15,7 @@ use CloneTest;
 use FailoverdTest qw(one_line slurp);
 
 my $t = CloneTest->new(nodes => 3)->up;
-$t->wait_healthy or die "not healthy\n";
+$t->wait_coordinator_moved;
 my %node = map { $_ => $t->node($_) } qw(n1 n2 n3);
 my $n4 = $t->bare_host('n4');
 my $ledger = $t->ledger;

@@ -13,10 +13,11 @@ use Test::More;
 
 use FailoverdTest;
 
-use constant FILES => 14;	# of WAL, a second each
+use constant FILES => 14;	# of WAL, two seconds each
+use constant TIMEOUT_S => 20;
 
 my $t = FailoverdTest->new(nodes => 1, settings => {
-    clone_timeout => '6s' })->up;
+    clone_timeout => TIMEOUT_S . 's' })->up;
 my $n1 = $t->node('n1');
 my $archive = $t->scratch('archive');
 my $backup = $t->scratch('backup');
@@ -45,7 +46,7 @@ ok(defined $n1->psql('ALTER SYSTEM SET archive_mode = on'), 'archive_mode');
 is(($t->ctl('restart', 'n1', '--yes'))[0], 0, '... takes a start');
 my ($exit, $out, $err) = $t->ctl('config', 'set',
     "archive_command=cp %p $archive/%f",
-    "restore_command=test -e $fast || sleep 1; cp $archive/%f %p",
+    "restore_command=test -e $fast || sleep 2; cp $archive/%f %p",
     "clone_command=$restore");
 is($exit, 0, 'an archive and a backup to come') or diag("$out$err");
 
@@ -78,7 +79,6 @@ $n1->answer(q{SELECT pg_logical_emit_message(true, 'x', 'x'), pg_switch_wal()})
     for 1 .. FILES;
 
 my $host = $t->bare_host('n2');
-my $begun = FailoverdTest::now();
 ($exit, $out, $err) = $t->ctl('clone-standby', $host->ssh_target, '--name',
     'n2', '--data-dir', $host->data_dir, $host->place, '--source', 'command',
     '--yes', '--no-wait');
@@ -91,13 +91,14 @@ ok($t->wait_status(sub {
 	    $rejoin->{text} =~ /^replaying WAL: .* of .*, \d+ %, .* s left$/;
 }, 60, 'the replay in status'), 'status has its progress and the time left');
 is($host->answer('SELECT pg_is_in_recovery()'), 't', 'it serves readers');
-cmp_ok(FailoverdTest::now() - $begun, '>', 6, '... after more than '
-    . 'clone_timeout');
+cmp_ok($host->answer('SELECT extract(epoch FROM now() - '
+    . 'pg_postmaster_start_time())'), '>', TIMEOUT_S,
+    '... after more than clone_timeout');
 is($t->ctl_json('jobs')->{data}{jobs}[-1]{state}, 'running',
     '... and the clone has not timed out');
 
 # A standby has a restore_command only until it streams.  It is still reading
-# the archive here, so its crash recovery also takes a second for every file.
+# the archive here, so its crash recovery also takes two seconds for each file.
 # A crash counts as a lack of progress, so the clone needs more time.
 is(($t->ctl('config', 'set', 'clone_timeout=5min'))[0], 0,
     'clone_timeout is raised');

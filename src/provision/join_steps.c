@@ -11,6 +11,7 @@
 
 #include "core/shorten.h"
 #include "lib/clock.h"
+#include "lib/stop_point.h"
 #include "target.h"
 
 #define CHECK_MS   60000
@@ -50,6 +51,13 @@ static const char *
 node_of(const struct join_steps *steps)
 {
 	return message_text(json_object_get(steps->job, "conf"), "node", "");
+}
+
+static const char *
+state_dir_of(const struct join_steps *steps)
+{
+	return message_text(json_object_get(steps->job, "conf"), "state_dir",
+	    "");
 }
 
 json_t *
@@ -139,6 +147,7 @@ join_install(struct join_steps *steps, const json_t *checked,
 	progress(steps, "agent started, pid %d",
 	    (int)json_integer_value(json_object_get(answer, "pid")));
 	json_decref(answer);
+	STOP_POINT(state_dir_of(steps), "join-started");
 	return 0;
 }
 

@@ -1,7 +1,8 @@
 # CloneTest.pm - clones that take long enough to do something to them.
 #
 # half_way() waits for a copy to have half of its data, whatever time that
-# takes; is_as_before() is the judge of everything that was given up.
+# takes, and hold() keeps it there; is_as_before() is the judge of everything
+# that was given up.
 
 package CloneTest;
 
@@ -127,6 +128,29 @@ sub half_way
 	$text ? note("job $id: $text") : fail("job $id comes so far");
 	return $text;
 }
+
+my @held;
+
+# Like half_way(), but then freezes the source's sender until release(), so that
+# the copy cannot end before the test has acted.  pg_basebackup cannot have a
+# stop point.
+sub hold
+{
+	my ($self, $id, $percent) = @_;
+	my $text = $self->half_way($id, $percent // 10) or die "no copy\n";
+	my ($source) = $text =~ /copying from (\S+):/;
+	my @senders = split ' ', $self->answer($source, 'SELECT pid FROM '
+	    . "pg_stat_replication WHERE state = 'backup' AND pid NOT IN ("
+	    . join(',', 0, @held) . ')');
+
+	kill STOP => @senders or die "job $id has no sender on $source\n";
+	push @held, @senders;
+	return $text;
+}
+
+sub release { kill CONT => splice @held }
+
+END { release() }
 
 sub job_end
 {
