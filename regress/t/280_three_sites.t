@@ -26,7 +26,8 @@ expect
 	my ($outcome) = @_;
 	my $site = $t->site_of($t->settle->{primary});
 
-	$t->wait_status(sub { $_[0]{quorum}{voters} == 5 }, 60, 'five voters');
+	$t->wait_status(sub { $_[0]{quorum}{voters} == 5 }, 60, 'five voters') or
+	    die "not all members vote\n";
 	return ($t->settle($site => $outcome), $site, $other{$site});
 }
 
@@ -40,7 +41,8 @@ wait_without_primary
 
 	$t->says(first_of($site), qr/^2: /, 'there is no primary');
 	$t->wait_until(sub { $t->said(first_of($site), 'failover', '--dry-run') =~
-	    /could be promoted with data loss/ }, 30, 'the refusal of a failover');
+	    /could be promoted with data loss/ }, 30, 'the refusal of a failover') or
+	    die "the failover is not refused\n";
 }
 
 $t->row('the manual: setting up, and the planned move' => sub {
@@ -87,10 +89,12 @@ $t->row('the link to the other site' => sub {
 	$t->configure('durability=required');
 	$t->settle($far => 'commits-stop');
 	$t->cut($far);
-	$t->says($before->{primary}, qr/${\first_of($far)}: its agent has not reported for ([4-9]|\d\d+) s/,
-	    'the site is cut off for longer than a fallback takes');
-	is(scalar(grep { $_->{start} > FailoverdTest::now() - 3 } $ledger->acknowledged),
-	    0, 'required lets commits wait');
+	my $cut = FailoverdTest::now();
+	$t->says($before->{primary}, qr/${\first_of($far)}: its agent has not reported/,
+	    'the site is missed');
+	$t->outlast(qw(detect election sync_leave));
+	is(scalar(grep { $_->{start} > $cut } $ledger->acknowledged), 0,
+	    'required lets commits wait');
 	$t->heal($far);
 	$t->settle;
 	$t->configure('durability=preferred');
@@ -112,8 +116,8 @@ $t->row('the link is cut during a switchover' => sub {
 	like($t->said($before->{primary}, 'switchover', first_of($far), '--yes',
 	    '--no-wait'), qr/^0/, 'it begins');
 	$t->cut($far);
-	ok($t->wait_until(sub { $t->said('w1', 'jobs') !~ /running/ }, 60, 'its end'),
-	    'the switchover ends');
+	ok($t->wait_until(sub { $t->said('w1', 'jobs') =~ /^0(?!.*running)/ }, 60,
+	    'its end'), 'the switchover ends');
 	$t->heal($far);
 });
 
@@ -123,7 +127,7 @@ $t->row("the primary's site, with sync_site = any" => sub {
 	my ($before) = expect('accept-data-loss');
 
 	$t->says('n1', qr/no automatic failover if site east is lost/, 'a warning');
-	my $since = FailoverdTest::now();
+	my $since = $t->replicated_until;
 	$t->cut('east');
 	wait_without_primary('west');
 	like($t->type('If a majority is left'), qr/committed later cannot be known/,
@@ -131,7 +135,7 @@ $t->row("the primary's site, with sync_site = any" => sub {
 	$t->wait_primary_in('west');
 	$t->heal('east');
 	$t->settle;
-	$t->give_up_since($since - 1);
+	$t->give_up_since($since);
 });
 
 $t->row("the primary's site, after a fallback" => sub {
@@ -144,6 +148,7 @@ $t->row("the primary's site, after a fallback" => sub {
 	$t->power_off($site);
 	$t->heal($far);
 	wait_without_primary($far);
+	$t->outlast(qw(detect lease));
 	is($t->agreed->{epoch}, $before->{epoch}, 'nobody is promoted');
 	$t->power_on($site);
 	$t->heal($site);
@@ -152,14 +157,14 @@ $t->row("the primary's site, after a fallback" => sub {
 $t->row("the primary's site, with async" => sub {
 	$t->configure('sync_site=any', 'durability=async');
 	my (undef, $site, $far) = expect('failover');
-	my $since = FailoverdTest::now();
+	my $since = $t->replicated_until;
 
 	$t->power_off($site);
 	$t->wait_primary_in($far);
 	$t->power_on($site);
 	$t->heal($site);
 	$t->settle;
-	$t->give_up_since($since - 1);
+	$t->give_up_since($since);
 });
 
 done_testing;

@@ -27,7 +27,7 @@ settle_in
 		my %votes = map { $_->{name} => $_->{votes} } @{$_[0]{sites}};
 
 		return $_[0]{quorum}{voters} == 3 && $votes{$site} == 2;
-	}, 60, "the majority in $site");
+	}, 60, "the majority in $site") or die "$site has no majority\n";
 	return $t->settle($site => 'force-quorum');
 }
 
@@ -83,7 +83,8 @@ $t->row("the primary's site, which gets its power before its link" => sub {
 	$t->power_on('east');
 	$t->says('n1', qr/site east starts no primary until it reaches another site/,
 	    'east has a majority, and waits');
-	ok($ledger->wait_more(60, 60, 'west'), 'time passes');
+	$t->outlast(qw(detect lease sync_leave));
+	ok($ledger->wait_more(10, 60, 'west'), 'west goes on');
 	is(scalar acknowledged_in('east', $since), 0, 'east acknowledges nothing');
 	$t->heal('east');
 });
@@ -91,17 +92,18 @@ $t->row("the primary's site, which gets its power before its link" => sub {
 $t->row("the primary's site runs on, with sync_site = any" => sub {
 	$t->configure('sync_site=any');
 	settle_in('west');
-	my $since = FailoverdTest::now();
+	my $since = $t->replicated_until;
 
 	$t->cut('west');
 	like($t->said('n1', @force), qr/^0: .*two primaries/, 'force-quorum warns');
+	my $forced = FailoverdTest::now();
 	ok($ledger->wait_more(10, 60), 'both sides write');
 	$t->heal('west');
 	$t->says('n1', qr/$_ ran on after force-quorum gave it up, and holds \d+ commits/,
 	    "$_ is not rewound") for qw(n3 n4);
 	my ($held) = sort { $b <=> $a } map { $_->{late_commits} } @{$t->agreed->{nodes}};
-	my @lost = $t->give_up_second_primary($since - 1);
-	my $late = grep { $_->{end} > $since + 3 } @lost;
+	my @lost = $t->give_up_second_primary($since);
+	my $late = grep { $_->{end} > $forced } @lost;
 	ok($late > 0 && $held >= $late && $held <= @lost + 3,
 	    "$held commits are counted: $late were late, and ${\scalar @lost} are missing");
 	is($t->node('n3')->answer('SELECT count(*) FROM ledger WHERE n IN ('
@@ -113,7 +115,7 @@ $t->row("the primary's site runs on, with sync_site = any" => sub {
 
 $t->row('both sides are forced' => sub {
 	settle_in('east');
-	my $since = FailoverdTest::now();
+	my $since = $t->replicated_until;
 
 	$t->power_off('east');
 	like($t->said('n3', @force), qr/^0: /, 'west is forced at once');
@@ -126,7 +128,7 @@ $t->row('both sides are forced' => sub {
 	like($t->said('n1', @force), qr/^0: .*other side was forced/, 'east is kept');
 	$t->says('n1', qr/$_ (?:may have run|ran) on after force-quorum/, "$_ is not rewound")
 	    for qw(n3 n4);
-	$t->give_up_second_primary($since - 1);
+	$t->give_up_second_primary($since);
 	like($t->said('n1', 'rejoin', $_), qr/^0: $_ discards/, "rejoin $_") for qw(n3 n4);
 });
 
@@ -135,7 +137,7 @@ $t->row("the primary's site, with async" => sub {
 	like($t->said('n1', 'set', $_, 'upstream=n2'), qr/^0: /, "$_ is tagged")
 	    for qw(n3 n4);
 	settle_in('east');
-	my $since = FailoverdTest::now();
+	my $since = $t->replicated_until;
 
 	$t->power_off('east');
 	like($t->said('n3', @force), qr/^0: .*n[34] loses its tag upstream/,
@@ -143,7 +145,7 @@ $t->row("the primary's site, with async" => sub {
 	$t->heal('east');
 	$t->power_on('east');
 	$t->settle;
-	$t->give_up_since($since - 1);
+	$t->give_up_since($since);
 });
 
 done_testing;

@@ -10,41 +10,23 @@ use warnings;
 use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
-use Time::HiRes ();
 
-use FailoverdTest qw(slurp);
 use SiteTest;
+use StopPoint;
 
 my $t = SiteTest->new(sites => { east => [qw(n1 n2)], west => [qw(n3 n4)] })->up;
 my %other = (east => 'west', west => 'east');
 my @nodes = map { $t->members($_) } qw(east west);
 
-# What an agent logs as each step begins.
+# The stop point at which each step begins.
 my @steps = (
-	[ 'the checkpoints run' => qr/switchover from \w+ to \w+ started/ ],
-	[ 'the primary stops' => qr/order: stop fast and hand over/ ],
-	[ 'the nodes are sealed' => qr/is stopped and \w+ has its last WAL/ ],
-	[ 'the target is promoted' => qr/event: promoting \w+ to primary/ ],
-	[ 'a member gains a vote' => qr/needs another vote/ ],
-	[ 'a member loses its vote' => qr/has a vote too many/ ],
+	[ 'the checkpoints run' => 'checkpoint-ordered' ],
+	[ 'the primary stops' => 'stop-ordered' ],
+	[ 'the nodes are sealed' => 'seal-ordered' ],
+	[ 'the target is promoted' => 'promotion-ordered' ],
+	[ 'a member gains a vote' => 'voter-adding' ],
+	[ 'a member loses its vote' => 'voter-removing' ],
 );
-
-sub log_of { return slurp($_[0]->state_dir . '/failoverd.log') }
-
-# Waits until a log has such a line after the given length.  A step may be over
-# within one round trip, so the logs are read more often than that.
-sub
-wait_logged
-{
-	my ($line, %length) = @_;
-	my $deadline = FailoverdTest::now() + 60;
-
-	until (grep { substr(log_of($_), $length{$_->name}) =~ $line } @nodes) {
-		return 0 if FailoverdTest::now() > $deadline;
-		Time::HiRes::sleep(0.01);
-	}
-	return 1;
-}
 
 # Waits until the primary's site has two of the three votes.  Returns the status.
 sub
@@ -63,19 +45,20 @@ $t->type('Two sites alone');
 $t->ledger;
 
 for (@steps) {
-	my ($step, $logged) = @$_;
+	my ($step, $name) = @$_;
 
 	$t->row("the link is cut while $step" => sub {
 		my $primary = settle_votes()->{primary};
 		my $far = $other{$t->site_of($primary)};
 		my ($target) = grep { $_->{upstream} && $_->{upstream} eq $primary &&
 		    $t->site_of($_->{name}) eq $far } @{$t->agreed->{nodes}};
-		my %length = map { $_->name => length log_of($_) } @nodes;
+		my @points = map { StopPoint->on_node($_, $name) } @nodes;
 
 		like($t->said($primary, 'switchover', $target->{name}, '--yes',
 		    '--no-wait'), qr/^0/, 'the move begins');
-		ok(wait_logged($logged, %length), $step);
+		ok($t->wait_until(sub { grep { $_->pid } @points }, 60, $name), $step);
 		$t->cut($far);
+		$_->release for @points;
 		$t->says($_, qr/has not reported|no coordinator|not answer/,
 		    "$_ misses the other site") for qw(n1 n3);
 		$t->heal($far);

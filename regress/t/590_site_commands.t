@@ -2,7 +2,7 @@
 # layout with three zones from failover-sites(7).
 #
 # Group: rejoin
-# Needs: root
+# Needs: curl pgbackrest
 
 use strict;
 use warnings;
@@ -20,8 +20,14 @@ $t->FailoverdTest::up;
 
 sub said { return $t->said('n1', @_) }
 
+sub change
+{
+	like(said(@_), qr/^0: /, "@_");
+	$t->barrier;
+}
+
 subtest 'before every member has a site' => sub {
-	$t->wait_healthy;
+	$t->wait_healthy or die "not healthy\n";
 	unlike(said('status'), qr/Site/, 'a cluster without sites shows none');
 	like(said('set', 'n1', 'site=a b'), qr/^3: .*not a valid site name/, 'a bad name');
 	like(said('set', 'n1', 'site= East '), qr/^0: n1: site is now east.*n2, n3/,
@@ -29,11 +35,11 @@ subtest 'before every member has a site' => sub {
 	like(said('status'), qr/^0: .*still without a site: n2, n3/, '... also by status');
 	like(said(qw(config set sync_site=remote)), qr/^3: .*without one: n2, n3/,
 	    'remote commits are refused');
-	said(qw(set n2 site=east));
-	said(qw(set n3 site=esat));
+	change(qw(set n2 site=east));
+	change(qw(set n3 site=esat));
 	like(said('status'), qr/n3 is alone in site esat.*failoverctl set n3 site=east/,
 	    'a misspelt name is pointed out');
-	said(qw(set n3 site=east));
+	change(qw(set n3 site=east));
 	like(said(qw(config set sync_site=remote)), qr/^3: .*none could acknowledge/,
 	    'remote commits need another site');
 };
@@ -44,11 +50,11 @@ subtest 'three zones' => sub {
 	    'an unknown site');
 	like(said(qw(config set sync_site=remote durability=async)),
 	    qr/^3: .*cannot be remote while durability is async/, 'remote with async');
-	said(qw(config set durability=async));
+	change(qw(config set durability=async));
 	like(said(qw(config set sync_site=remote durability=preferred)),
 	    qr/^0: Commits will wait for site zone-[bc]/, 'both settings at once');
 	like(said(qw(set n2 site=)), qr/^3: .*must have a site/, 'a site is kept');
-	said(qw(config set archive_timeout=60));
+	change(qw(config set archive_timeout=60));
 	ok($t->wait_until(sub { said('check') =~ /archive_timeout switches .* every 60 s/ },
 	    30, 'the finding'), 'check names the cost of archive_timeout');
 };

@@ -8,6 +8,7 @@
 #include "agent.h"
 #include "core/mutant.h"
 #include "lib/log.h"
+#include "lib/stop_point.h"
 #include "report_hear.h"
 
 void
@@ -80,9 +81,11 @@ act_on(struct agent *agent, const struct decision *decision)
 		change = RAFT_ADD_LEARNER;
 		break;
 	case DECIDE_PROMOTE_VOTER:
+		STOP_POINT(local->conf.state_dir, "voter-adding");
 		change = RAFT_PROMOTE_VOTER;
 		break;
 	case DECIDE_DEMOTE_VOTER:
+		STOP_POINT(local->conf.state_dir, "voter-removing");
 		change = RAFT_DEMOTE_VOTER;
 		break;
 	case DECIDE_REMOVE_SERVER:

@@ -15,6 +15,7 @@
 #include "execute_duty.h"
 #include "handover/execute_handover.h"
 #include "lib/log.h"
+#include "lib/stop_point.h"
 #include "primary/execute_primary.h"
 #include "rejoin/execute_rejoin.h"
 #include "standby/execute_standby.h"
@@ -314,6 +315,19 @@ same_order(const struct order *a, const struct order *b)
 }
 
 static void
+pass_stop_points(const struct execute *ex, const struct order *order)
+{
+	if (order->checkpoint)
+		STOP_POINT(ex->local->conf.state_dir, "checkpoint-ordered");
+	if (order->kind == ORDER_STOP)
+		STOP_POINT(ex->local->conf.state_dir, "stop-ordered");
+	if (order->kind == ORDER_SEAL)
+		STOP_POINT(ex->local->conf.state_dir, "seal-ordered");
+	if (order->kind == ORDER_PROMOTE)
+		STOP_POINT(ex->local->conf.state_dir, "promotion-ordered");
+}
+
+static void
 take_up(struct execute *ex, const struct order *order)
 {
 	if (same_order(&ex->order, order)) {
@@ -325,6 +339,7 @@ take_up(struct execute *ex, const struct order *order)
 		    order_name(order->kind),
 		    (unsigned long long)order->epoch,
 		    (unsigned long long)order->index);
+	pass_stop_points(ex, order);
 	if (ex->order.upstream_id != order->upstream_id)
 		rejoin_forget_errors(ex);
 	ex->order = *order;

@@ -163,7 +163,7 @@ sub settle
 {
 	my ($self, %outcome) = @_;
 
-	return $self->wait_status(sub {
+	return $self->wait_fresh_status(sub {
 		my ($status) = @_;
 
 		return !$status->{stale} && $status->{health} eq 'healthy' &&
@@ -187,6 +187,32 @@ sub wait_primary_in
 		return !$status->{stale} && defined $status->{primary} &&
 		    $self->site_of($status->{primary}) eq $site && $status;
 	}, 60, "a primary in $site") // die "site $site has no primary\n";
+}
+
+# Returns a time before which no row was acknowledged that a standby still lacks.
+sub replicated_until
+{
+	my ($self) = @_;
+	my $time = FailoverdTest::now();
+	my $primary = $self->primary;
+	my $lsn = $self->answer($primary, 'SELECT pg_current_wal_flush_lsn()');
+
+	for my $name (grep { $_ ne $primary } @{$self->{names}}) {
+		$self->wait_until(sub { ($self->psql($name,
+		    "SELECT pg_last_wal_replay_lsn() >= '$lsn'") // '') eq 't' },
+		    60, "$name to catch up") or die "$name does not catch up\n";
+	}
+	return $time;
+}
+
+# Waits for as long as these timers take one after the other.  Only then does it
+# mean something that a failover or a fallback has not happened.
+sub outlast
+{
+	my ($self, @timers) = @_;
+
+	sleep($self->{settings}{$_} =~ /^(\d+)s\z/ ? $1 :
+	    die "$_ is not set in seconds\n") for @timers;
 }
 
 # --- The manual ---------------------------------------------------------------
