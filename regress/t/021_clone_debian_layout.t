@@ -20,7 +20,6 @@ use FailoverdTest qw(slurp tree);
 my $t = FailoverdTest->new;
 my $n1 = $t->bare_host('n1');
 my $n2 = $t->bare_host('n2');
-my @root = $> == 0 ? () : ('sudo', '-n');
 my ($version) = sort { $b <=> $a } map { m{/(\d+)/bin} }
     glob '/usr/lib/postgresql/*/bin/postgres';
 my %name = map { $_ => 'fo' . $$ . $_ } qw(n1 n2);
@@ -68,7 +67,7 @@ create
 {
 	my ($node) = @_;
 
-	must(@root, 'pg_createcluster', '-u', $t->{user}, '-p',
+	must('pg_createcluster', '-u', $t->{user}, '-p',
 	    $t->node($node)->pg_port, $version, $name{$node}, '--', '-k');
 }
 
@@ -115,7 +114,7 @@ END {
 			    . "$version-$name{$node}.log",
 			    $t->scratch("$node.log")) if $failed;
 			my ($exit, $out, $err) = $t->run({ timeout => 60 },
-			    @root, 'pg_dropcluster', '--stop', $version,
+			    'pg_dropcluster', '--stop', $version,
 			    $name{$node});
 			diag("pg_dropcluster: $out$err") if $exit != 0;
 		}
@@ -124,7 +123,7 @@ END {
 }
 
 create($_) for qw(n1 n2);
-must(@root, 'pg_ctlcluster', $version, $name{n1}, 'start');
+must('pg_ctlcluster', $version, $name{n1}, 'start');
 is(psql('n1', 'SHOW server_version_num') // 'no answer',
     psql('n1', "SELECT current_setting('server_version_num')"),
     'a Debian cluster runs');
@@ -224,7 +223,7 @@ for my $node (qw(n1 n2)) {
 		like(slurp(etc($node) . '/start.conf'), qr/^\s*disabled\s*$/m,
 		    'start.conf says disabled');
 		for my $force ([], ['--force']) {
-			my ($exit, $out, $err) = $t->run({}, @root,
+			my ($exit, $out, $err) = $t->run({},
 			    'pg_ctlcluster', @$force, $version, $name{$node},
 			    'start');
 			isnt($exit, 0, "pg_ctlcluster @$force refuses");

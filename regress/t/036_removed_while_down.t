@@ -63,12 +63,11 @@ ok($t->wait_until(sub {
 	$role{$answer}++ if defined $answer;
 	return $said->() && !$gone->is_running;
 }, 60, 'n3 to be stopped again'), 'started once more it is stopped again');
-ok(!$role{f}, 'it was never read-write');
+ok(!$role{f}, 'no client found it read-write');
+ok(-e $gone->data_dir . '/standby.signal', 'it was never promoted');
 ok(-e $mark, 'and its data are kept');
 
-my $after = $t->wait_status(sub {
-	return $_[0]{health} eq 'healthy';
-}, 30, 'the cluster of two healthy');
+my $after = $t->wait_healthy;
 ok($after, 'the cluster of two is healthy');
 is($after->{primary}, 'n1', 'under the same primary') if $after;
 is($after->{epoch}, $before->{epoch}, 'in the same epoch') if $after;

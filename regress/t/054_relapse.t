@@ -15,11 +15,10 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use FaultTest;
 
-my $t = FaultTest->new(nodes => 3, settings => { sync_join => '1s',
-    clone_timeout => '8s' })->up;
+my $t = FaultTest->new(nodes => 3)->up;
 my $ledger = $t->ledger;
 
-sub incarnation { return $_[0]->status->{incarnation} }
+sub incarnation { return $_[0]->status->{incarnation} // die "no incarnation\n" }
 sub events { return ($t->ctl('events'))[1] =~ s/\s+/ /gr }
 sub log_of { return slurp($_[0]->state_dir . '/failoverd.log') }
 
@@ -67,9 +66,11 @@ $t->survives('the same, and the operator wants to be asked' => sub {
 	my $was = incarnation($standby);
 
 	is(($t->ctl('config', 'set', 'reclone=ask'))[0], 0, 'reclone=ask');
+	$t->barrier;
 	damage($standby);
 	says($standby, qr/failoverctl reclone $standby->{name}/,
 	    'status names the command');
+	$t->barrier;
 	is(incarnation($standby), $was, 'it is left as it is');
 	is(($t->ctl('reclone', $standby->name, '--yes'))[0], 0,
 	    'the operator runs it');
@@ -94,6 +95,7 @@ $t->survives('a standby whose configuration is wrong' => sub {
 	ok($t->wait_until(sub { log_of($standby) =~
 	    /data directory is not the cause/ }, 90, 'the verdict'),
 	    'its data are not to blame');
+	$t->barrier;
 	is(incarnation($standby), $was, 'it is not cloned again');
 	open $file, '>', $conf or die "$conf: $!\n";
 	print $file $right;
@@ -130,9 +132,11 @@ $t->survives('a walreceiver that hangs' => sub {
 	my $pid = $standby->psql('SELECT pid FROM pg_stat_wal_receiver', 10);
 
 	kill STOP => $pid or die "no walreceiver\n";
+	is(($t->ctl(qw(config set clone_timeout=8s)))[0], 0, 'patience of 8 s');
 	ok($t->wait_until(sub { log_of($standby) =~
 	    /received no WAL for \d+ s; restarting PostgreSQL/ }, 90,
 	    'a start'), 'PostgreSQL is started again');
+	is(($t->ctl(qw(config unset clone_timeout)))[0], 0, 'the usual patience');
 	ok($t->wait_whole, 'it streams');
 	is(incarnation($standby), $was, 'with the data it had');
 	$t->is_same_reign($before);

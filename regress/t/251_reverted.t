@@ -16,7 +16,8 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use FaultTest;
 
-my $t = FaultTest->new(nodes => 3)->up;
+# No agent is to replace a PostgreSQL that the test has frozen.
+my $t = FaultTest->new(nodes => 3, settings => { hang => '60s' })->up;
 my $rows = 0;
 
 $t->wait_settled;
@@ -233,6 +234,7 @@ case 'a backup that is written to in the middle of a failover' => sub {
 	$t->wait_until(sub { substr(slurp($log), $length) =~ /sealed for epoch/ },
 	    60, 'the seal') or die "no failover begins\n";
 	power_off;
+	$second->thaw;
 	write_by_hand($primary, 20000);
 	$_->boot for $primary, $first;
 	is_waiting(qr/conflicts.*not met/s, $primary, $first);

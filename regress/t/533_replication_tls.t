@@ -67,7 +67,7 @@ as_postgres(qw(openssl req -x509 -subj /CN=ca -days 100), -key => "$dir/ca.key",
     -out => $root);
 certify($_, $loopback) for qw(n1 n2);
 certify('other', 'DNS:other');
-$t->succeeds(qw(config set profile=cloud on_crash=failover durability=async));
+$t->succeeds(qw(config set durability=async));
 
 subtest 'settings that would not work are refused' => sub {
 	$t->refuses(qr/expected prefer, require/, qw(config set replication_sslmode=on));
@@ -136,7 +136,8 @@ subtest 'a new clone' => sub {
 	    qr/^3 .*lacks the host name "127.0.0.3"/, 'is refused with the cause');
 	$t->succeeds(@clone);
 	streams_with($n3, 'verify-full', 'or works');
-	$t->wait_status(sub { $_[0]{quorum}{voters} == 3 }, 120, 'three voters');
+	ok($t->wait_fresh_status(sub { $_[0]{quorum}{voters} == 3 }, 120,
+	    'three voters'), 'all three vote');
 };
 
 # The host of n2 stays off during the failover; otherwise the new primary would
@@ -147,7 +148,7 @@ subtest 'a rewind' => sub {
 	my @senders = split ' ', $n2->answer(
 	    "SELECT string_agg(pid::text, ' ') FROM pg_stat_replication");
 
-	kill STOP => @senders;
+	is(kill(STOP => @senders), 2, 'no standby gets any more WAL');
 	$n2->answer('CREATE TABLE diverged ()');
 	$n2->kill9('host');
 	ok($t->wait_until(sub { ($n1->psql('SELECT pg_is_in_recovery()') // '') eq 'f' },
@@ -155,7 +156,8 @@ subtest 'a rewind' => sub {
 	$n2->start;
 	ok($t->wait_until(sub { ($n2->psql("SELECT to_regclass('diverged') IS NULL")
 	    // '') eq 't' }, 120, 'the rewind'), 'n2 gives up its own commit');
-	like(slurp($n2->state_dir . '/failoverd.log'), qr/rewound/, '... by a rewind');
+	like(slurp($n2->state_dir . '/failoverd.log'), qr/: rewound$/m,
+	    '... by a rewind');
 	streams_with($n2, 'verify-full', '... and follows n1');
 	$n3->kill9('host');
 };

@@ -4,7 +4,7 @@
 # same process ids.
 #
 # Group: rejoin
-# Needs: root procps
+# Needs: root
 
 use strict;
 use warnings;
@@ -51,6 +51,7 @@ inside
 	my ($exit, $out) = $t->run({ timeout => 20 }, 'nsenter', '--target',
 	    $first, '--pid', '--mount', @command);
 
+	die "@command: exit $exit\n" if $exit != 0;
 	return $out;
 }
 
@@ -58,12 +59,16 @@ sub zombies { return scalar grep { /^Z/ } split /\n/, inside(qw(ps -eo stat=)) }
 
 $t->kill9('n1', 'host');
 run_container();
-inside('sh', '-c', '(sleep 0.1; exit 2) & (sleep 0.1; exit 3) & exit 0');
-ok($t->wait_until(sub { zombies() == 0 }, 20, 'no zombies'),
-    'orphans of others are reaped');
+# Each of these ends once its parent is gone.
+my @orphans = split ' ', inside('sh', '-c', 'for code in 2 3; do '
+    . '(while kill -0 $$; do sleep 0.1; done; exit $code) & echo $!; done');
+is(scalar @orphans, 2, 'two processes lose their parent');
+ok($t->wait_until(sub { !grep { -e "/proc/$first/root/proc/$_" } @orphans }, 20,
+    'the orphans to be gone'), 'orphans of others are reaped');
 
 my $postmaster = slurp($node->data_dir . '/postmaster.pid');
-inside('pkill', '-KILL', '-x', 'failover-guard');
+is(kill(KILL => grep { slurp("/proc/$_/comm") eq "failover-guard\n" }
+    children($first)), 1, 'the guard is killed');
 ok($t->wait_until(sub {
 	(eval { slurp($node->data_dir . '/postmaster.pid') } // $postmaster)
 	    ne $postmaster && ($t->psql('n1', 'SELECT 1') // '') eq '1';
@@ -75,10 +80,12 @@ kill KILL => $first;
 waitpid $runner, 0;
 run_container();
 
+my $log = $node->state_dir . '/postgresql.log';
+my $logged = length slurp($log);
 kill TERM => $first;
 waitpid $runner, 0;
 is($?, 0, 'SIGTERM, as `docker stop` sends it: left in order');
-like(slurp($node->state_dir . '/postgresql.log'),
-    qr/database system is shut down.*\z/s, 'PostgreSQL was shut down');
+like(substr(slurp($log), $logged), qr/database system is shut down/,
+    'PostgreSQL was shut down');
 
 done_testing;
