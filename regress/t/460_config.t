@@ -12,9 +12,11 @@ use lib "$FindBin::Bin/lib";
 use Test::More;
 
 use FailoverdTest;
+use StopPoint;
 
 my $t = FailoverdTest->new(nodes => 3)->up;
-my $before = $t->wait_healthy or BAIL_OUT('not healthy');
+my $before = $t->wait_coordinator_moved;
+my ($detect, $lease, $hang) = @{$t->{settings}}{qw(detect lease hang)};
 
 sub
 value_of
@@ -29,37 +31,48 @@ value_of
 
 my ($exit, $out, $err) = $t->ctl('config', 'show');
 is($exit, 0, 'config show');
-like($out, qr/^lease +2s +5s +2s +120s$/m, 'value, default and bounds');
+like($out, qr/^lease +$lease +5s +2s +120s$/m, 'value, default and bounds');
 like($out, qr/^ *lease: how long/m, '... and what it means');
 unlike($out, qr/.{81}/, '... in 80 columns');
 ($exit, $out) = $t->ctl('config', 'diff');
 like($out, qr/^lease\b/m, 'config diff shows what is not the default');
-unlike($out, qr/^hang\b/m, '... and nothing else');
+unlike($out, qr/^heartbeat\b/m, '... and nothing else');
 
-# Together they are right; neither detect nor lease alone would be.
-my @cloud = qw(detect=4s lease=15s hang=20s);
-($exit, $out) = $t->ctl('config', 'set', '--dry-run', @cloud);
+# Together they are right.  Alone, the longer detect would be refused, and then
+# the shorter lease.
+my @longer = qw(detect=20s lease=40s hang=50s);
+my @shorter = ("lease=$lease", "detect=$detect", "hang=$hang");
+($exit, $out) = $t->ctl('config', 'set', '--dry-run', @longer);
 is($exit, 0, 'set --dry-run');
-like($out, qr/^lease would change from 2s to 15s\.$/m, '... says what');
-is(value_of('lease'), '2s', '... and changes nothing');
+like($out, qr/^lease would change from $lease to 40s\.$/m, '... says what');
+is(value_of('lease'), $lease, '... and changes nothing');
 
 my $ledger = $t->ledger;
 ok($ledger->wait_more(20, 30), 'a client writes');
-($exit, $out, $err) = $t->ctl('config', 'set', @cloud);
+($exit, $out, $err) = $t->ctl('config', 'set', @longer);
 is($exit, 0, 'set') or diag($err);
-is_deeply([ map { value_of($_) } qw(detect lease hang) ], [qw(4s 15s 20s)],
+is_deeply([ map { value_of($_) } qw(detect lease hang) ], [qw(20s 40s 50s)],
     'all three have changed');
-($exit) = $t->ctl('config', 'unset', qw(detect lease hang));
+$t->barrier;
+($exit) = $t->ctl('config', 'set', @shorter, qw(pause_wait=9s clones=3));
+is($exit, 0, 'set them back, and two others');
+is_deeply([ map { value_of($_) } qw(detect lease hang pause_wait clones) ],
+    [ $detect, $lease, $hang, '9s', 3 ], 'all five have changed');
+($exit) = $t->ctl(qw(config unset pause_wait clones));
 is($exit, 0, 'unset');
-is_deeply([ map { value_of($_) } qw(detect lease hang) ],
-    [qw(1500ms 5s 5s)], 'they have their defaults');
+is_deeply([ map { value_of($_) } qw(pause_wait clones) ], [ '5s', 2 ],
+    'they have their defaults');
+# The default timers are too short for a busy machine.
+($exit, $out) = $t->ctl(qw(config unset --dry-run detect lease hang));
+is_deeply({ $out =~ /^(\w+) would change from \S+ to (\S+)\.$/mg },
+    { detect => '1500ms', lease => '5s', hang => '5s' }, 'so would the timers');
 ok($ledger->wait_more(20, 30), 'the client goes on');
-is($t->agreed->{epoch}, $before->{epoch},
+is($t->barrier->{epoch}, $before->{epoch},
     'longer and shorter leases: the same epoch');
 
 for my $case (
     [ [qw(set detect=1ms)], qr/"detect" must be between 200 and/ ],
-    [ [qw(set detect=6s)], qr/lease \(5000 ms\) must not be shorter than/ ],
+    [ [qw(set detect=50s)], qr/lease \(\d+ ms\) must not be shorter than/ ],
     [ [qw(set durability=some)], qr/expected required, preferred or async/ ],
     [ [qw(set nonsense=1)], qr/unrecognized configuration parameter "nonsense"/ ],
     [ [qw(unset nonsense)], qr/unrecognized configuration parameter "nonsense"/ ],
@@ -75,7 +88,7 @@ for my $case ([qw(set lease)], [qw(set =1)], [qw(unset lease=1)], [qw(set)],
 	($exit) = $t->ctl('config', @$case);
 	is($exit, 64, "config @$case: usage");
 }
-is(value_of('detect'), '1500ms', 'nothing was changed by these');
+is(value_of('detect'), $detect, 'nothing was changed by these');
 
 # --- uri --------------------------------------------------------------------
 
@@ -148,37 +161,27 @@ is_deeply([ complete('status', '--acc') ], [], '... and of no other');
 is_deeply([ complete('--format', 'j') ], [ 'json' ], '... values');
 
 # The coordinator leaves the host of a new primary, whoever is asking for what.
-my $office = $t->wait_status(sub { !$_[0]{stale} &&
-    $_[0]{coordinator} ne $_[0]{primary} }, 30, 'a coordinator beside it')->
-    {coordinator};
+my $office = $t->wait_coordinator_moved->{coordinator};
 ($exit) = $t->ctl('switchover', $office, '--yes', '--no-wait');
 is($exit, 0, 'a switchover to the coordinator');
 my (@refused, $rounds);
-while (@refused == 0 && $rounds++ < 200) {
-	my @to = $rounds % 2 ? @cloud : qw(detect=1500ms lease=5s hang=5s);
+ok($t->wait_until(sub {
+	for my $settings (\@longer, \@shorter) {
+		($exit, undef, $err) = $t->ctl('config', 'set', @$settings);
+		push @refused, "$exit: $err" if $exit != 0;
+		$rounds++;
+	}
+	return ($t->coordinator // $office) ne $office;
+}, 60, 'another coordinator'), 'the coordinator moves');
+is("@refused", '', "... while settings are changed, $rounds times");
 
-	($exit, undef, $err) = $t->ctl('config', 'set', @to);
-	# 5: a disk that stands still may leave them without a coordinator.
-	push @refused, "$exit: $err" if $exit != 0 && $exit != 5;
-	last if $t->agreed->{coordinator} ne $office;
-}
-is_deeply(\@refused, [], "it moves while settings are changed, $rounds times");
-isnt($t->agreed->{coordinator}, $office, '... and it has moved');
-
-# It may have done some of what it was asked for.  Where this is slow the others
-# have the next one before they are asked; then once more.
-for (1 .. 10) {
-	my $status = $t->wait_status(sub { !$_[0]{stale} &&
-	    $_[0]{coordinator} ne $_[0]{primary} }, 30,
-	    'a coordinator beside it');
-	my ($frozen) = $t->node($status->{coordinator})->pids('agent');
-
-	kill STOP => $frozen;
-	($exit, undef, $err) = $t->node($status->{primary})->ctl('config',
-	    'set', @cloud);
-	kill CONT => $frozen;
-	last if $err =~ /^HINT: Some/m;
-}
+# A coordinator that does not answer may have done some of what it was asked for.
+my $status = $t->wait_coordinator_moved;
+my $point = StopPoint->on_node($t->node($status->{coordinator}),
+    'settings-accepted');
+($exit, undef, $err) = $t->node($status->{primary})->ctl('config', 'set', @longer);
+$point->wait_reached;
+$point->release;
 is($exit, 5, 'its coordinator is frozen: cannot tell') or diag($err);
 like($err, qr/^HINT: Some of the settings may have been changed/m,
     '... and says what to look at');

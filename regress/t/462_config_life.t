@@ -13,13 +13,14 @@ use Test::More;
 
 use ConfigTest qw(RULE spew);
 use FailoverdTest qw(slurp);
+use StopPoint;
 
 my $t = ConfigTest->start_cluster;
 my @rolling = qw(restart --rolling --pending --yes);
 
 sub standby
 {
-	my $status = $t->agreed;
+	my $status = $t->wait_coordinator_moved;
 
 	return (grep { $_ ne $status->{primary} && $_ ne $status->{coordinator} }
 	    qw(n3 n2 n1))[0];
@@ -62,28 +63,22 @@ subtest 'a setting that does not start' => sub {
 	$t->wait_healthy or BAIL_OUT('not healthy');
 };
 
-# Runs a command, and kills the coordinator's agent as soon as the first node
-# has stored the new configuration.
+# Runs a command, and kills the coordinator's agent at a stop point.
 sub with_killed_coordinator
 {
-	my @args = @_;
-	my $victim = $t->node($t->coordinator);
+	my ($place, @args) = @_;
+	my $victim = $t->node($t->wait_coordinator_moved->{coordinator});
 	my ($asked) = grep { $_ ne $victim->name } qw(n1 n2);
-	my ($agent) = $victim->pids('agent');
-	my $texts = $t->dir . '/n?/state/configuration/*.json';
-	my %old = map { $_ => 1 } glob $texts;
+	my $point = StopPoint->on_node($victim, $place);
 	my $killer = fork // die "could not fork: $!\n";
 
 	if ($killer == 0) {
 		FailoverdTest::forget();
-		alarm 120;
-		select undef, undef, undef, 0.001
-		    until grep { !$old{$_} } glob $texts;
-		POSIX::_exit(kill(KILL => $agent) ? 0 : 1);
+		POSIX::_exit(eval { $point->kill9; 1 } ? 0 : 1);
 	}
 	my ($exit, $out, $err) = $t->node($asked)->ctl(@args);
 	waitpid $killer, 0;
-	is($?, 0, "the coordinator is killed during @args[0, 1]");
+	is($?, 0, "the coordinator is killed during @args[0, 1], at $place");
 	is($exit, 0, '... and the command succeeds') or diag("$out$err");
 	$victim->start;
 	$t->wait_healthy or BAIL_OUT('not healthy');
@@ -100,15 +95,15 @@ sub all_get
 subtest 'the coordinator dies' => sub {
 	my $file = spew($t->scratch('all'), $t->succeeds(qw(config export)));
 
-	with_killed_coordinator(qw(config set work_mem=11MB));
+	with_killed_coordinator('configuration-stored', qw(config set work_mem=11MB));
 	all_get('11MB');
-	with_killed_coordinator(qw(hba remove), RULE);
+	with_killed_coordinator('configuration-committed', qw(hba remove), RULE);
 	all_get('refused');
-	with_killed_coordinator(qw(config apply), $file);
+	with_killed_coordinator('configuration-accepted', qw(config apply), $file);
 	all_get('6MB');
 	$t->node('n3')->psql(q{ALTER SYSTEM SET work_mem = '12MB'}) // die;
 	$t->succeeds(qw(reload n3));
-	with_killed_coordinator(qw(config share n3 --yes));
+	with_killed_coordinator('configuration-stored', qw(config share n3 --yes));
 	all_get('12MB');
 };
 

@@ -25,10 +25,7 @@ sub start_cluster
 	my ($class) = @_;
 	my $t = $class->new(nodes => 3)->up;
 
-	$t->wait_healthy or BAIL_OUT('not healthy');
-	# These tests need no failover, so use longer timeouts to keep a busy
-	# machine from causing one.
-	$t->succeeds(qw(config set profile=cloud));
+	$t->wait_coordinator_moved;
 	$t->node('n1')->psql('CREATE ROLE shop LOGIN IN ROLE pg_read_all_settings')
 	    // die "could not create the role\n";
 	return $t;

@@ -14,6 +14,7 @@
 #include "core/archive_command.h"
 #include "core/decide.h"
 #include "lib/json_text.h"
+#include "lib/stop_point.h"
 #include "net/control.h"
 
 static void	change_next(struct request *r);
@@ -373,5 +374,6 @@ control_config_set(struct request *r)
 		    changes_json(&r->local->state.settings, &wanted)));
 		return;
 	}
+	STOP_POINT(r->local->conf.state_dir, "settings-accepted");
 	change_next(r);
 }

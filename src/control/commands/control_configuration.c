@@ -19,6 +19,7 @@
 #include "core/liveness.h"
 #include "core/shorten.h"
 #include "lib/fail.h"
+#include "lib/stop_point.h"
 #include "lib/workers.h"
 #include "net/control.h"
 
@@ -207,6 +208,7 @@ store_piece(struct file_request *f)
 
 	if (result <= 0)
 		return result == 0 ? json_object() : NULL;
+	STOP_POINT(f->state_dir, "configuration-stored");
 	data = check_stored(f);
 	if (data == NULL || json_is_true(json_object_get(f->args, "dry_run")))
 		configuration_store_discard(f->state_dir, &f->id);
@@ -264,6 +266,7 @@ committed(void *arg, bool effect, const char *why)
 
 	if (request_release(r))
 		return;
+	STOP_POINT(r->local->conf.state_dir, "configuration-committed");
 	if (effect || is_committed(r))
 		request_result(r, EXIT_DONE, "", NULL, NULL);
 	else
@@ -288,6 +291,7 @@ control_config_commit(struct request *r)
 		request_result(r, EXIT_DONE, "", NULL, NULL);
 		return;
 	}
+	STOP_POINT(r->local->conf.state_dir, "configuration-accepted");
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, committed, r);
 }
