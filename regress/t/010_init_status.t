@@ -17,6 +17,7 @@ use FailoverdTest qw(one_line slurp tree);
 my $t = FailoverdTest->new(nodes => 1, initdb => 1)->up;
 my $n1 = $t->node('n1');
 my $failoverd = $t->bin_dir . '/failoverd';
+$t->barrier;
 
 # As its user, in the foreground; a good configuration would stay there.
 sub
@@ -29,8 +30,7 @@ agent_says
 }
 
 subtest 'failoverd checks its configuration' => sub {
-	my $ask = sub { $t->run({ timeout => 10 }, $t->as_user($failoverd,
-	    @_)) };
+	my $ask = sub { $t->run({}, $t->as_user($failoverd, @_)) };
 	my ($exit, $out) = $ask->('-n', '-c', $n1->conf);
 	is($exit, 0, 'failoverd -n');
 	like($out, qr/^\Q${\$n1->conf}\E: no errors$/, '... says so');
@@ -46,10 +46,11 @@ subtest 'init' => sub {
 	my $mode = sub { sprintf '%o', (stat $_[0])[2] & 07777 };
 	is($mode->($n1->state_dir), '700', 'only its user enters state_dir');
 	is($mode->($n1->state_dir . '/secrets'), '700', 'nor secrets');
-	my @open = grep { -f && ((stat _)[2] & 077) }
-	    glob($n1->state_dir . '/secrets/*'),
+	my @secrets = grep { -f } glob($n1->state_dir . '/secrets/*'),
 	    glob($n1->state_dir . '/tls/*.key');
-	is_deeply(\@open, [], 'no secret is readable to others');
+	cmp_ok(scalar @secrets, '>=', 4, 'there are secrets');
+	is_deeply([ grep { (stat)[2] & 077 } @secrets ], [],
+	    'no secret is readable to others');
 	like(slurp($t->dir . '/authorized_keys'), qr/^restrict,port-forwarding,
 	    permitopen="127\.0\.0\.1:1",
 	    command="\S+\/failover-provision\ --target"
@@ -94,6 +95,7 @@ subtest 'status, JSON' => sub {
 	is_deeply($status->{quorum}, { voters => 1, reachable => 1,
 	    needed => 1 }, 'quorum');
 	ok(!$status->{paused}, 'not paused');
+	ok(scalar @{$status->{warnings}}, 'a single node gets a warning');
 	is_deeply([ grep { !defined $_->{text} || !exists $_->{command} }
 	    @{$status->{warnings}} ], [], 'warnings have text and command');
 
@@ -182,7 +184,7 @@ subtest 'second init' => sub {
 
 	($exit, $out, $err) = $t->run({}, $t->as_user($t->failoverctl, '-c',
 	    $n1->conf, 'init', '--cluster', 'other'));
-	isnt($exit, 0, 'nor under another name');
+	is($exit, 64, 'nor under another name');
 	is(($t->status // {})->{cluster}, 'sandbox', 'it keeps its name');
 };
 
@@ -223,7 +225,7 @@ subtest 'missing certificate, wrong modes' => sub {
 	}
 
 	$n1->start;
-	ok($t->wait_status(sub { ($_[0]{primary} // '') eq 'n1' &&
+	ok($t->wait_fresh_status(sub { ($_[0]{primary} // '') eq 'n1' &&
 	    $_[0]{nodes}[0]{state} eq 'running' }, 60,
 	    'the primary after the agent came back'), 'it starts again');
 	# Its lease may run out just now, and it is promoted again.
@@ -263,7 +265,9 @@ subtest 'init --external-ca' => sub {
 	is($exit, 0, 'a CA') or diag($err);
 
 	my @init = ('init', '--external-ca', '--cluster', 'own', '--node',
-	    'n2', '--data-dir', $n2->data_dir, $n2->place);
+	    'n2', '--data-dir', $n2->data_dir, $n2->place,
+	    map { ('--set', "$_=$t->{settings}{$_}") }
+	    sort keys %{$t->{settings}});
 	($exit, $out, $err) = $ctl->(@init);
 	is($exit, 4, 'begun');
 	like($err, qr/your CA sign "\S+node\.csr"/,

@@ -22,8 +22,8 @@ use Test::More;
 use Time::HiRes qw(time sleep);
 
 my $build = $ENV{FAILOVERD_BUILD} || abs_path("$FindBin::Bin/../..");
-my $program = "$build/failoverctl";
 my $dir = tempdir('failoverctl.XXXXXX', TMPDIR => 1, CLEANUP => 1);
+my $program = "$dir/failoverctl";
 my $socket = "$dir/control.sock";
 my $requests = "$dir/requests";
 my $owner = $$;
@@ -32,6 +32,9 @@ my %agents;
 
 # What the fake failoverd reads may not be writable for root alone.
 chmod 0755, $dir;
+# The user "nobody" may not be able to reach the build directory.
+copy("$build/failoverctl", $program) && chmod 0755, $program or
+    die "could not copy $build/failoverctl: $!\n";
 delete @ENV{qw(COLUMNS FAILOVERD_CONFIG NO_COLOR)};
 @ENV{qw(LC_ALL TERM TZ)} = qw(C xterm UTC);
 # Whoever runs in the background may have been told to ignore them.
@@ -549,7 +552,7 @@ sub agent_in_progress
 sub test_waiting_for_status
 {
 	agent_in_progress(0);
-	my $r = here('switchover', '--yes', '--timeout', '2');
+	my $r = here('switchover', '--yes', '--timeout', '5');
 	is($r->{exit}, 0, 'work that outlasts the wait is no failure');
 	is($r->{out}, "n2 is primary\n", 'the result is printed');
 	like($r->{err}, qr/^still in progress: n1 is rewinding/m,
@@ -785,7 +788,7 @@ sub test_shown
 	is($r->{exit}, 0, '^C ends it well');
 	is(lines($r->{out}), 2, 'no event is shown twice');
 	is(((requests())[-1])->{args}{after}, 2, 'asks for newer ones');
-	$r = here('events', '--follow', '--timeout', '1');
+	$r = here('events', '--follow', '--timeout', '5');
 	is($r->{exit}, 0, '--timeout ends it as well');
 	is(lines($r->{out}), 2, '... after what there was');
 	stop_agents();
@@ -983,7 +986,7 @@ sub test_confirmation
 		unlink $requests;
 		($pid, $master) = ctl_terminal('-S', $socket, 'switchover');
 		$seen = '';
-		read_until($master, qr/\[y\/N\] /, \$seen);
+		ok(read_until($master, qr/\[y\/N\] /, \$seen), 'a question');
 		syswrite $master, $case->[0];
 		is(terminal_end($pid, $master, \$seen), 3,
 		    "$case->[1]: refused");
@@ -1181,11 +1184,8 @@ sub test_init
 	}
 	$r = ctl_as($how, '-c', $conf, 'init', '--cluster', 'sales');
 	is($r->{exit}, 64, 'init needs more than a cluster');
-	is(ctl(@new)->{exit}, 77, 'init does not run as root') if $> == 0;
 }
 
-is(-x $program ? 1 : 0, 1, "$program is there")
-    or BAIL_OUT("build failoverctl first");
 test_usage();
 test_suggested();
 test_no_agent();

@@ -13,8 +13,9 @@ use Test::More;
 use FailoverdTest qw(one_line);
 
 my $t = FailoverdTest->new(nodes => 3)->up;
-my $primary = $t->primary;
-my ($target) = grep { $_ ne $primary } qw(n1 n2 n3);
+my ($primary, $coordinator) =
+    @{$t->wait_coordinator_moved}{qw(primary coordinator)};
+my ($target) = grep { $_ ne $primary && $_ ne $coordinator } qw(n1 n2 n3);
 
 sub
 job
@@ -49,13 +50,16 @@ is(job($id)->{state}, 'failed', 'it is over');
 is($exit, 3, 'once');
 like($err, qr/has already ended/, 'and says why');
 
-$answer = $t->ctl_json('switchover', $target, '--at', '3s', '--yes');
+$answer = $t->ctl_json('switchover', $target, '--at', '20s', '--yes');
 is($answer->{exit}, 0, 'ordered for soon');
 $id = $answer->{data}{job};
 # It is the cluster that remembers, not this coordinator.
-my $coordinator = $t->coordinator;
-$t->kill9($coordinator, 'agent') if $coordinator ne $primary;
-$t->start($coordinator) if $coordinator ne $primary;
+$t->kill9($coordinator, 'agent');
+is($t->answer($target, 'SELECT pg_is_in_recovery()'), 't',
+    'the coordinator is killed before the switchover');
+ok($t->wait_status(sub { !$_[0]{stale} && $_[0]{coordinator} ne $coordinator },
+    60, 'another coordinator'), 'another one takes over');
+$t->start($coordinator);
 ok($t->wait_status(sub { ($_[0]{primary} // '') eq $target }, 60,
     'the switchover'), 'it is done');
 ok($t->wait_until(sub { (job($id)->{state} // '') eq 'done' }, 30,

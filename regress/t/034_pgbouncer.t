@@ -34,7 +34,7 @@ put
 	close $file or die "$path: $!\n";
 }
 
-# As the user of the servers; killed by pid at the end.
+# Starts a program in the background.  It is killed at the end.
 sub
 start
 {
@@ -47,7 +47,7 @@ start
 		    open STDIN, '<', '/dev/null';
 		open STDOUT, '>', $output;
 		open STDERR, '>&', \*STDOUT;
-		exec $t->as_user(@argv) or POSIX::_exit(127);
+		exec @argv or POSIX::_exit(127);
 	}
 	push @children, $pid;
 	return $pid;
@@ -84,7 +84,7 @@ shown
 }
 
 sub leads_to { return (shown('postgres'))[2] }
-sub is_paused { return (shown($_[0]))[11] }
+sub is_paused { return (shown($_[0]))[-2] }
 
 mkdir $dir;
 chown +(getpwnam $t->{user})[2, 3], $dir if $> == 0;
@@ -109,12 +109,13 @@ put("$dir/users", qq("$t->{user}" "secret"\n));
 put("$dir/failoverd.ini", '');
 $ENV{PGPASSWORD} = 'secret';
 chown +(getpwnam $t->{user})[2, 3], "$dir/users", glob "$dir/*.ini" if $> == 0;
-start("$dir/log", undef, 'pgbouncer', "$dir/pgbouncer.ini");
+$ENV{PATH} .= ':/usr/sbin';
+start("$dir/log", undef, $t->as_user('pgbouncer', "$dir/pgbouncer.ini"));
 $t->up;
 # The others get it with the data.
 my $hba = $t->node('n1')->data_dir . '/pg_hba.conf';
 put($hba, "host postgres $t->{user} 127.0.0.1/32 trust\n" . slurp($hba));
-$t->sandbox({ timeout => 240 }, 'up', '--nodes', 3);
+$t->sandbox_ok('up', '--nodes', 3);
 
 sub
 wait_for_leading
@@ -130,7 +131,7 @@ wait_for_leading
 sub
 settled
 {
-	return $t->wait_status(sub {
+	return $t->wait_fresh_status(sub {
 		return $_[0]{health} eq 'healthy' &&
 		    2 == grep { ($_->{sync} // '') eq 'sync' }
 		    @{$_[0]{nodes}};
@@ -147,7 +148,7 @@ defined psql('postgres', 'CREATE TABLE bounced (n int)') or
 put("$dir/script.sql", "INSERT INTO bounced VALUES (:client_id);\n");
 my $pgbench = (sort glob '/usr/lib/postgresql/*/bin/pgbench')[-1];
 my $bench = start("$dir/pgbench", undef, $pgbench, '-n', '-h', $dir, '-p',
-    $port, '-U', $t->{user}, '-c', 8, '-j', 2, '-T', 30, '-R', 200, '-f',
+    $port, '-U', $t->{user}, '-c', 8, '-j', 2, '-T', 3600, '-R', 200, '-f',
     "$dir/script.sql", 'postgres');
 ok($t->wait_until(sub { (psql('postgres', 'SELECT count(*) FROM bounced')
     // 0) > 100 }, 30, 'rows of pgbench'), 'clients write');
@@ -188,6 +189,8 @@ is(is_paused('closed'), 1, 'what somebody else has paused does not');
 $rows = psql('postgres', 'SELECT count(*) FROM bounced') // 0;
 ok($t->wait_until(sub { (psql('postgres', 'SELECT count(*) FROM bounced')
     // 0) > $rows }, 30, 'more rows'), 'clients write on');
+# For pgbench, this signal means that its time is up.
+kill ALRM => $bench;
 ok($t->wait_until(sub { waitpid($bench, POSIX::WNOHANG) != 0 }, 60,
     'the end of pgbench'), 'pgbench ends');
 my $text = slurp("$dir/pgbench");
@@ -209,7 +212,8 @@ my $visits = "$dir/visits";
 my $visitors = start("$dir/visitors", undef, ($ENV{FAILOVERD_BUILD} // '.')
     . '/obj/regress/t/waiting_client', $visits, 4, 40,
     "$uri&user=$t->{user}");
-$t->wait_until(sub { slurp($visits) =~ tr/\n// > 40 }, 30, 'visits');
+$t->wait_until(sub { slurp($visits) =~ tr/\n// > 40 }, 30, 'visits') or
+    die "the clients do not write\n";
 $t->kill9($before->{primary}, 'postmaster');
 my $moved = $t->wait_status(sub { ($_[0]{primary} // '') ne
     $before->{primary} && defined $_[0]{primary} }, 60,
@@ -230,6 +234,7 @@ $before = settled();
 my ($away, $next) = grep { $_ ne $before->{primary} } qw(n1 n2 n3);
 my $log = $t->node($away)->state_dir . '/failoverd.log';
 $t->kill9($away, 'agent');
+$t->barrier;
 my $conf = slurp($t->node($away)->conf);
 $conf =~ s/^(\s*pgbouncer_admin\s*=\s*"[^;"]*);[^"]*"/$1"/m or
     die "no pgbouncer_admin: $conf";

@@ -15,6 +15,7 @@ use Test::More;
 use FailoverdTest qw(slurp);
 
 my $t = FailoverdTest->new->up;
+$t->wait_coordinator_moved;
 $t->wait_sync(qw(n2 n3)) or die "no synchronous standbys\n";
 my $ledger = $t->ledger;
 ok($ledger->wait_more(20, 30), 'a client writes');
@@ -39,8 +40,9 @@ subtest 'maintenance' => sub {
 	is($exit, 0, 'a standby: nothing is asked') or diag("$out$err");
 	like($out, qr/^n3 is in maintenance: it may be stopped/, 'it is free');
 	$t->node('n3')->stop('agent');
-	$t->wait_until(sub { !$t->node('n3')->pids('postmaster') }, 60, 'n3 to be down');
-	my $status = $t->wait_status(sub { grep { $_->{name} eq 'n3' &&
+	ok($t->wait_until(sub { !$t->node('n3')->pids(qw(postmaster agent)) }, 60,
+	    'n3 to be down'), 'it is stopped');
+	my $status = $t->wait_fresh_status(sub { grep { $_->{name} eq 'n3' &&
 	    !$_->{reachable} } @{$_[0]{nodes}} }, 60, 'n3 to be missed');
 	is($status->{health}, 'healthy', 'without alarm');
 	is_deeply([ keys %{$status->{maintenance}} ], [ 'n3' ],
@@ -63,7 +65,22 @@ sub restart_job
 	    @{($t->ctl_json('jobs') // {})->{data}{jobs}})[0] // {};
 }
 
+# Freezes a backend on each standby, so that a rolling restart stays at the step
+# "down" of its first node.  Returns the process IDs of their clients.
+sub hold_standbys
+{
+	my ($primary) = @_;
+
+	return map {
+		my ($client, $backend) = $t->node($_)->sleeper;
+
+		$t->node($_)->freeze_pids($backend);
+		$client;
+	} grep { $_ ne $primary } @names;
+}
+
 subtest 'rolling restart' => sub {
+	$t->wait_coordinator_moved;
 	configure($_, 'max_connections = 123') for @names;
 	my ($exit, $out, $err) = $t->ctl('reload');
 	is($exit, 0, 'reloaded everywhere') or diag("$out$err");
@@ -73,15 +90,15 @@ subtest 'rolling restart' => sub {
 	($exit, $out, $err) = $t->ctl('restart', '--rolling', '--pending');
 	is($exit, 64, 'it interrupts writes, so it needs --yes');
 
+	my @clients = hold_standbys('n1');
 	($exit, $out, $err) = $t->ctl('restart', '--rolling', '--pending',
 	    '--yes', '--no-wait');
 	is($exit, 0, 'begun') or diag("$out$err");
-	ok($t->wait_until(sub { (restart_job()->{step} // '') =~
-	    /^(?:down|back)$/ }, 60, 'the first node to be restarted'),
-	    'a standby is being restarted');
+	ok($t->wait_until(sub { (restart_job()->{step} // '') eq 'down' }, 60,
+	    'the first node to be stopped'), 'a standby is being restarted');
 	my $coordinator = $t->coordinator;
 	$t->kill9($coordinator, 'agent');
-	pass("the agent of coordinator $coordinator is killed");
+	$t->thaw($_) for @names;
 	$t->start($coordinator);
 	ok($t->wait_until(sub { (restart_job()->{state} // '') =~
 	    /^(?:done|failed)$/ }, 120, 'the end of the restart'), 'it ends');
@@ -89,13 +106,14 @@ subtest 'rolling restart' => sub {
 	    'as it was meant');
 	is($t->psql($_, 'SHOW max_connections', 20), 123, "$_ has it")
 	    for @names;
-	isnt($t->primary, 'n1', 'another one leads');
+	like($t->primary, qr/^n[23]$/, 'another one leads');
+	waitpid $_, 0 for @clients;
 	ok($ledger->wait_more(20, 60), 'the client goes on');
 };
 
 # Standbys must not have less than their primary, so that one is the first.
 subtest 'lowered on the primary, and restarted at once' => sub {
-	my $primary = $t->primary;
+	my $primary = $t->wait_coordinator_moved->{primary};
 
 	ok(defined $t->answer($primary, 'ALTER SYSTEM SET '
 	    . 'max_worker_processes = 7'), 'less for the primary alone');
@@ -122,10 +140,7 @@ subtest 'a rolling restart that is called off' => sub {
 	is(($t->ctl('reload'))[0], 0, 'reloaded everywhere');
 	ok($t->wait_status(sub { 3 == grep { $_->{pending_restart} }
 	    @{$_[0]{nodes}} }, 60, 'a setting that waits'), 'it waits');
-	# Whichever is the first does not end before it is let go on.
-	my %sleeper = map { $_ => [ $t->node($_)->sleeper ] }
-	    grep { $_ ne $primary } @names;
-	kill STOP => map { $_->[1] } values %sleeper;
+	my @clients = hold_standbys($primary);
 	is(($t->ctl('restart', '--rolling', '--pending', '--yes',
 	    '--no-wait'))[0], 0, 'begun');
 	ok($t->wait_until(sub { (restart_job()->{step} // '') eq 'down' }, 60,
@@ -133,8 +148,8 @@ subtest 'a rolling restart that is called off' => sub {
 	my ($exit, $out, $err) = $t->ctl('jobs', '--cancel',
 	    restart_job()->{id});
 	is($exit, 0, 'called off') or diag("$out$err");
-	kill CONT => map { $_->[1] } values %sleeper;
-	isnt(restart_job()->{state}, 'running', 'the job has ended');
+	$t->thaw($_) for @names;
+	is(restart_job()->{state}, 'failed', 'the job has ended');
 	ok($t->wait_healthy(90), 'every node is well');
 	is($t->primary, $primary, 'the same one leads');
 	is($t->psql($primary, 'SHOW max_connections', 20), 123,
@@ -144,10 +159,11 @@ subtest 'a rolling restart that is called off' => sub {
 	is($exit, 0, 'another one does the rest') or diag("$out$err");
 	is($t->psql($_, 'SHOW max_connections', 20), 124, "$_ has it")
 	    for @names;
-	waitpid $_->[0], 0 for values %sleeper;
+	waitpid $_, 0 for @clients;
 };
 
 subtest 'what is wrong is named' => sub {
+	$t->wait_coordinator_moved;
 	my $line = configure('n2', "work_mem = 'much'");
 	my ($exit, $out, $err) = $t->ctl('reload');
 

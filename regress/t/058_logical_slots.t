@@ -77,13 +77,10 @@ slot_on
 sub
 warnings_of
 {
-	return join ' ', map { $_->{text} } @{$t->agreed->{warnings}};
+	return join ' ', map { $_->{text} } @{$t->barrier->{warnings}};
 }
 
 # --- A consumer that stands still -----------------------------------------
-
-# Far below wal_sender_timeout and promote_timeout, which it would wait for.
-use constant LONG => 12;
 
 my $pipe = $t->scratch('changes');
 my ($wide, %got) = (0);
@@ -99,6 +96,7 @@ start_consumer
 		$t->forget;
 		setpgrp;
 		open STDERR, '>', '/dev/null';
+		$ENV{PGOPTIONS} = '-c wal_sender_timeout=1h';
 		exec $t->as_user('pg_recvlogical', '-h', $node->run_dir, '-p',
 		    $node->pg_port, '-d', 'postgres', '--slot', 'slow',
 		    '--start', '-f', $pipe) or POSIX::_exit(127);
@@ -131,7 +129,11 @@ read_changes
 	return keys %got >= $wide;
 }
 
+# With wal_sender_timeout and promote_timeout at an hour, a stop that waited for
+# the consumer would not end during this test.
 subtest 'a consumer stands still while the primary is stopped' => sub {
+	is(($t->ctl(qw(config set promote_timeout=1h)))[0], 0,
+	    'no timeout ends a stop');
 	POSIX::mkfifo($pipe, 0666) or die "$pipe: $!\n";
 	chmod 0666, $pipe;
 	sysopen my $changes, $pipe, O_RDWR | O_NONBLOCK or die "$pipe: $!\n";
@@ -150,8 +152,10 @@ subtest 'a consumer stands still while the primary is stopped' => sub {
 	is($exit, 0, 'the primary is restarted in place') or
 	    diag("$out$err");
 	ok($ledger->wait_more(10, 60), 'clients write');
-	cmp_ok($ledger->outage($since), '<', LONG, 'which they soon did');
 	note(sprintf '%.2f s without a commit', $ledger->outage($since));
+	like(FailoverdTest::slurp($t->node($t->primary)->state_dir
+	    . '/failoverd.log'), qr/terminated the walsenders of \d+ logical/,
+	    'the agent has disconnected the consumer');
 	ok($t->wait_until(sub { read_changes($changes) }, 90,
 	    'every change'), 'it goes on and has missed nothing');
 
@@ -163,12 +167,13 @@ subtest 'a consumer stands still while the primary is stopped' => sub {
 	like($err, qr/slots will be lost.*: slow in database "postgres"/,
 	    'which names the slot that it loses, also with --yes');
 	ok($ledger->wait_more(10, 60), 'clients write');
-	cmp_ok($ledger->outage($since), '<', LONG, 'which they soon did');
 	note(sprintf '%.2f s without a commit', $ledger->outage($since));
 	$ledger->stop;
 	is_deeply([ $ledger->lost($t->primary) ], [], 'nothing is lost');
 	kill KILL => -$consumer;
 	waitpid $consumer, 0;
+	is(($t->ctl(qw(config unset promote_timeout)))[0], 0,
+	    'the usual timeout again');
 	$t->wait_healthy or fail('healthy');
 };
 
@@ -353,11 +358,14 @@ subtest 'a switchover' => sub {
 subtest 'a switchover there and back at once' => sub {
 	my $first = $t->primary;
 	my ($second) = grep { $_ ne $first } @names;
+	my $parent = $$;
 	my $reader = fork // die "could not fork: $!\n";
 
 	if ($reader == 0) {
 		$t->forget;
-		while (getppid != 1) {
+		# The parent's commands must not use the same output files.
+		mkdir($t->{scratch} = $t->scratch('reader'));
+		while (getppid == $parent) {
 			$t->psql('primary', $_, 5) for
 			    'INSERT INTO orders VALUES (0)', 'SELECT '
 			    . "pg_replication_slot_advance('orders', "
@@ -366,9 +374,8 @@ subtest 'a switchover there and back at once' => sub {
 		POSIX::_exit(0);
 	}
 	for my $to ($second, $first) {
-		# Refused until it streams.
-		ok($t->wait_until(sub { ($t->ctl('switchover', $to,
-		    '--yes'))[0] == 0 }, 60, "$to"), "$to is primary");
+		($exit, $out, $err) = $t->ctl('switchover', $to, '--yes');
+		is($exit, 0, "$to is primary") or diag("$out$err");
 	}
 	kill KILL => $reader;
 	waitpid $reader, 0;

@@ -14,8 +14,10 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use IO::Select;
 use IO::Socket::INET;
+use IPC::Open3;
 use POSIX qw(mkfifo);
 use Socket qw(SHUT_WR);
+use Symbol qw(gensym);
 use Test::More;
 
 use FailoverdTest qw(slurp tree);
@@ -154,6 +156,23 @@ call
 	return ($out, $err);
 }
 
+# Like call(), but hangs up as soon as a whole frame has arrived.
+sub
+first_frame
+{
+	my ($node, $said, @options) = @_;
+	my $pid = open3(my $in, my $out, my $err = gensym,
+	    qw(timeout 120 openssl s_client -brief -quiet -connect),
+	    "127.0.0.1:$node->{agent_port}", @options);
+
+	syswrite $in, $said;
+	read $out, my $bytes, 4;
+	read $out, $bytes, unpack('N', $bytes) // 0, 4;
+	kill TERM => $pid;
+	waitpid $pid, 0;
+	return $bytes;
+}
+
 # For a moment after each log entry, an agent accepts a peer with an unknown name,
 # because that peer may be a new member.  This calls until the agent refuses.
 sub
@@ -214,11 +233,11 @@ leaks
 
 # n3's agent is away; this is its certificate, its key, its name.
 note($t->sandbox_ok('kill', 'n3', 'agent'));
+# The agent of n3 is killed again below, so it must not be the coordinator.
+$t->wait_fresh_status(sub { $_[0]{coordinator} eq 'n2' }, 60,
+    'n2 to coordinate') or die "n2 is not the coordinator\n";
 subtest 'a member gets a HELLO' => sub {
-	my $say = write_file($t->scratch('say-member'), hello('n3'));
-	my (undef, $bytes) = $t->run({ timeout => 3, stdin => $say },
-	    qw(openssl s_client -brief -quiet -connect),
-	    "127.0.0.1:$n1->{agent_port}", own($n3));
+	my $bytes = first_frame($n1, hello('n3'), own($n3));
 	my $heard = write_file($t->scratch('heard'), $bytes);
 	my ($exit, $out) = $t->run({ stdin => $heard }, $hello);
 	is($exit, 0, 'a HELLO is the first frame') or
@@ -614,7 +633,7 @@ subtest 'a removed member' => sub {
 		substr(log_of($n1), $own_before) =~
 		    /this node was refused by n[23] .*"n1" is not a member/
 	}, 20, 'the refusal on n1'), 'it is told so');
-	my ($bytes) = call($n2, hello('n1'), own($n1));
+	my ($bytes) = call_when_current($n2, hello('n1'), own($n1));
 	is_deeply([ map { $_->[0] } frames($bytes) ], [ REFUSED ],
 	    'its certificate opens nothing any more');
 	is_deeply([ leaks($bytes) ], [], 'and nothing leaks');

@@ -1,6 +1,5 @@
-# 246: with the times that a new cluster has, `status` agrees with a command the
-# moment that the command returns, and gives no advice about work that is under
-# way and on time.
+# 246: `status` agrees with a command the moment that the command returns, and
+# gives no advice about work that is under way and on time.
 #
 # Group: operations
 
@@ -16,8 +15,9 @@ use Time::HiRes qw(sleep);
 
 use FailoverdTest qw(slurp);
 
+# sync_join has its default.  Other tests may be filling the disk.
 my $t = FailoverdTest->new(nodes => 1,
-    settings => { sync_join => '5s' })->up;
+    settings => { sync_join => '5s', disk_warn => 0 })->up;
 my $n1 = $t->node('n1');
 chown +(getpwnam $t->{user})[2, 3], $t->{scratch};
 
@@ -39,15 +39,17 @@ sub warnings_during
 {
 	my ($code) = @_;
 	my $path = $t->scratch('seen');
-	my $pid = fork // die "could not fork: $!\n";
+	my $parent = $$;
 
+	unlink $path;
+	my $pid = fork // die "could not fork: $!\n";
 	if ($pid == 0) {
 		my %seen;
 
 		$t->forget;
 		open my $file, '>', $path or POSIX::_exit(1);
 		$file->autoflush(1);
-		while (getppid != 1) {
+		while (getppid == $parent) {
 			my $status = $t->ask_agent($n1, 'status', 10) // {};
 
 			print $file "$_\n" for grep { !$seen{$_}++ }
@@ -56,9 +58,12 @@ sub warnings_during
 		}
 		POSIX::_exit(0);
 	}
+	$t->wait_until(sub { -e $path }, 30, 'the child') or
+	    die "nobody polls the status\n";
 	$code->();
 	kill KILL => $pid;
 	waitpid $pid, 0;
+	die "the child has stopped polling too early\n" if $? != POSIX::SIGKILL;
 	my @seen = split /\n/, slurp($path);
 	note($_) for @seen;
 	return @seen;
@@ -130,9 +135,10 @@ is_quiet('backup setup', qw(backup setup --yes), $t->scratch('backups'));
 
 # --- A crash --------------------------------------------------------------
 
-$t->ctl(qw(config set on_crash=failover));
+is(($t->ctl(qw(config set on_crash=failover)))[0], 0, 'a crash fails over');
 my $crashing = $t->primary;
-my $before = $t->wait_sync(grep { $_ ne $crashing } qw(n1 n2 n3));
+my $before = $t->wait_sync(grep { $_ ne $crashing } qw(n1 n2 n3)) or
+    die "no synchronous standbys\n";
 my @seen = warnings_during(sub {
 	$t->kill9($before->{primary}, 'postmaster');
 	ok($t->wait_status(sub {
@@ -150,7 +156,8 @@ my $primary = $t->primary;
 my ($down) = grep { $_ ne $primary } qw(n3 n2);
 my ($target) = grep { $_ ne $primary && $_ ne $down } qw(n1 n2 n3);
 $t->kill9($down, 'host');
-$t->wait_sync($target);
+$t->barrier;
+ok($t->wait_sync($target), 'commits wait for the remaining standby');
 my ($exit, undef, $err) = $t->ctl('switchover', $target, '--yes');
 is($exit, 0, 'a switchover while a node is down');
 unlike($err, qr/still in progress/, '... does not wait for that node');

@@ -47,6 +47,7 @@ events
 	    @{$t->ctl_json('events')->{data}{events} // []};
 }
 
+$t->wait_coordinator_moved;
 $secrets->learn;
 my %before = map { my $kind = $_;
     ($kind => secret($n1, $files{$kind}[0])) } keys %files;
@@ -57,6 +58,7 @@ ok($ledger->wait_more(20, 30), 'a client writes');
 # --- One node is away -----------------------------------------------------
 
 $n3->kill9('host');
+$t->barrier;
 ok($t->wait_sync('n2'), 'commits wait for n2 alone');
 my $since = () = $ledger->rows;
 my $epoch = $t->agreed->{epoch};
@@ -81,6 +83,7 @@ let_in
 is(let_in($_), let_in($n1), $_->name . ' lets the old SSH key in')
     for $n1, $n2, $n3;
 my $old_key = let_in($n1);
+like($old_key, qr/\AAAAA\S+\z/, '... and no other');
 my $line = rotate('ssh-key');
 my ($new_key) = $line =~
     /^  restrict,.*command="\S+ --target" ssh-ed25519 (\S+) /m;
@@ -104,6 +107,7 @@ for my $file (qw(tls/node.key tls/node.crt)) {
 	close $out or die;
 }
 rotate('certificate', $_) for qw(n1 n2);
+$t->barrier;
 isnt(secret($_, 'tls/node.key'), $key{$_->name}, $_->name . ' has a new key')
     for $n1, $n2;
 for my $kind (sort keys %files) {
@@ -125,6 +129,7 @@ ok($t->wait_until(sub {
 is(let_in($n3), $new_key, 'and its sshd lets the new key in');
 ok($t->wait_until(sub { grep { /CA is no longer trusted/ } events() }, 60,
     'the end of the old CA'), 'and a certificate: the old CA is over');
+$t->barrier;
 for my $node ($n1, $n2, $n3) {
 	my ($exit, $out, $err) = $t->run({}, qw(openssl verify -CAfile),
 	    $node->state_dir . '/secrets/ca.crt',
@@ -319,7 +324,7 @@ is_deeply([ $secrets->in_text('what was said',
 	is($exit, 1, 'the same token again: refused');
 	like($err, qr/does not know this token: .*used/, 'it was used')
 	    or diag($err);
-	is($n4->status($t->agreed)->{state}, 'streaming', 'n4 does not mind');
+	is($n4->status($t->barrier)->{state}, 'streaming', 'n4 does not mind');
 }
 
 # --- Nowhere else ---------------------------------------------------------

@@ -3,7 +3,7 @@
 # switchover it sends nobody to the one that was.
 #
 # Group: operations
-# Needs: haproxy prometheus
+# Needs: haproxy
 
 use strict;
 use warnings;
@@ -54,6 +54,7 @@ free_port
 
 my $t = FailoverdTest->new(nodes => 3,
     conf => { tags => 'region=eu' })->up;
+$t->wait_sync(qw(n2 n3)) or die "no synchronous standbys\n";
 my $status = $t->wait_coordinator_moved;
 my %nodes = map { $_ => $t->node($_) } qw(n1 n2 n3);
 my $primary = $nodes{$status->{primary}};
@@ -148,6 +149,7 @@ is(code_of($standbys[0], '/liveness'), 0, '... and of a frozen one: no answer');
 $standbys[0]->thaw;
 ok($t->wait_until(sub { code_of($standbys[0], '/liveness') == 200 }, 20,
     '/liveness'), '... until it goes on');
+$t->wait_coordinator_moved;
 
 # Whoever holds connections open keeps nobody else from an answer.
 my @idle = map { IO::Socket::INET->new(PeerAddr => '127.0.0.1', LocalAddr =>
@@ -158,6 +160,7 @@ push @idle, map { IO::Socket::INET->new(PeerAddr => '127.0.0.1', LocalAddr =>
     Timeout => 5) } 1 .. 100;
 is(code_of($primary, '/primary'), 200,
     '... and beside 100 more from five hosts, its own among them');
+is(scalar(grep { defined } @idle), 170, '... all of which had connected');
 close $_ for grep { defined } @idle;
 
 # --- Metrics ----------------------------------------------------------------
@@ -224,6 +227,7 @@ my $haproxy = fork // die "could not fork: $!\n";
 if ($haproxy == 0) {
 	open STDOUT, '>', $t->scratch('haproxy.out');
 	open STDERR, '>&', \*STDOUT;
+	$ENV{PATH} .= ':/usr/sbin';
 	exec 'haproxy', '-db', '-f', $conf or POSIX::_exit(127);
 }
 END
@@ -272,12 +276,12 @@ if ($clients == 0) {
 	    . 'user=app password=app') or POSIX::_exit(127);
 }
 sub visits { return slurp($visits) =~ tr/\n// }
-$t->wait_until(sub { visits() > 200 }, 30, 'visits');
+ok($t->wait_until(sub { visits() > 200 }, 30, 'visits'), 'clients write');
 is(($t->ctl('switchover', '--yes'))[0], 0, 'switchover');
 my $so_far = visits();
 ok($t->wait_until(sub { visits() > $so_far + 400 }, 60, 'more visits'),
     'clients write on through the proxy');
-$t->wait_healthy;
+$t->wait_coordinator_moved;
 kill TERM => $clients;
 waitpid $clients, 0;
 unlike(slurp($visits), qr/read-only/, 'nobody is sent to who was primary');
@@ -290,7 +294,8 @@ ok($t->wait_status(sub { defined $_[0]{primary} &&
     'the host of the primary is lost');
 my $port = $t->wait_until(sub { through_proxy($who) }, 30,
     'HAProxy finds the new primary');
-isnt($port, $primary->pg_port, 'HAProxy has followed the failover');
+is($port, $nodes{$t->barrier->{primary}}->pg_port,
+    'HAProxy has followed the failover');
 is($t->wait_until(sub { defined through_proxy('INSERT INTO seen VALUES (1)')
     ? 1 : undef }, 20, 'a write'), 1, 'writes go on through the proxy');
 
@@ -308,6 +313,8 @@ ok($t->wait_until(sub {
 	return $history && !grep { !defined $_->{phases}{first_commit_ms} &&
 	    $_->{cause} ne 'founded' } @$history;
 }, 60, 'the end of the failover'), 'the failover is measured');
+$t->barrier;
+$history = $t->ctl_json('history')->{data}{history};
 my (@histograms, %metrics);
 @histograms = map {
 	my $all = metrics_of($_);
@@ -351,20 +358,21 @@ $back->kill9('host');
 
 # A primary that is read-write, but whose agents are gone one by one: the
 # light must go off before the lease ends.
-my $now = $t->wait_status(sub { defined $_[0]{primary} }, 20, 'a primary');
+my $now = $t->barrier;
 $primary = $nodes{$now->{primary}};
 my ($last) = grep { $_ != $primary && $_->pids('agent') } values %nodes;
+is(code_of($primary, '/primary'), 200, 'with two of three agents, it is 200');
 ok($last, 'one more agent beside the primary') and $last->freeze('agent');
 my @seen;
-$t->wait_until(sub {
-	my $http = code_of($primary, '/primary');
-	my $writes = $primary->in_recovery eq 'f' ? 'open' : 'closed';
+ok($t->wait_until(sub {
+	my $state = $primary->in_recovery eq 'f' ? 'open' : 'closed';
 
-	push @seen, "$http $writes" if !@seen || $seen[-1] ne "$http $writes";
-	return $http == 503;
-}, 30, '503');
-like("@seen", qr/503/, 'without a majority /primary is 503: '
-    . join ', then ', @seen);
+	$state .= ' ' . code_of($primary, '/primary');
+	push @seen, $state if !@seen || $seen[-1] ne $state;
+	return $state =~ /503/;
+}, 30, '503'), 'without a majority /primary is 503');
+unlike("@seen", qr/closed 200/, '... no later than the end of writes');
+note(join ', then ', @seen);
 $last->thaw;
 
 done_testing;

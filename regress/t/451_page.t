@@ -19,6 +19,7 @@ use PageTest;
 my $TAG = '</script><img src=//x onerror=alert(1)>';
 my $t = PageTest->new(nodes => 3)->up;
 my $status = $t->wait_sync(qw(n2 n3)) or BAIL_OUT('not healthy');
+$t->wait_coordinator_moved;
 my $browser = $t->browser;
 
 sub streams_from
@@ -91,7 +92,8 @@ subtest 'a healthy cluster' => sub {
 	$t->shows('[data-graph=lag_bytes] small', qr/^\S.* at \d\d:\d\d UTC\S*$/,
 	    '... and reads a curve');
 	my $footer = $browser->text('footer');
-	$t->wait_until(sub { $browser->text('footer') ne $footer }, 20, 'a renewal');
+	$t->wait_until(sub { $browser->text('footer') ne $footer }, 20, 'a renewal')
+	    or die "the page is not renewed\n";
 	is($browser->js('document.activeElement.ariaLabel'), 'Lag in bytes',
 	    '... whose focus outlives a renewal');
 	$browser->js('cursor = null; document.getElementById("why").open = false');
@@ -160,7 +162,7 @@ subtest 'nodes are grouped by site' => sub {
 	$t->ctl('set', $_, 'site=') for sort keys %site;
 	ok($t->wait_until(sub { streams_from('n1') eq 'n2 n3' }, 60, 'one tree'),
 	    'without sites, there is one tree again');
-	$t->wait_sync('n2', 'n3');
+	ok($t->wait_sync('n2', 'n3'), '... and both standbys are synchronous');
 };
 
 subtest 'lag is drawn' => sub {
@@ -171,7 +173,7 @@ subtest 'lag is drawn' => sub {
 	$t->shows('h1', qr/degraded/, '... and the verdict');
 	$t->shows('#nodes', qr/lag [\d.]+ MB/, 'the lag, on the way to that node');
 	$t->psql('n2', 'SELECT pg_wal_replay_resume()');
-	$t->wait_healthy;
+	ok($t->wait_healthy, 'the standby catches up');
 	$lag = highest(host_of($t->coordinator), 'lag_bytes');
 	cmp_ok($lag, '>', 3e6, 'the coordinator has it in its curve');
 	$t->shows('[data-graph=lag_bytes] small', qr/^highest [\d.]+ MB, at/,
@@ -200,11 +202,11 @@ subtest "the primary's host is lost" => sub {
 	$t->answers_fit('degraded');
 	$t->shows('#history', qr/n1 \x{2192} $new, outage .* Cause: .* Nothing lost/,
 	    'the failover, with its reason');
+	$t->shows('.phases', qr/^detect .* seal .* promote \d.* first commit \d/,
+	    '... and its phases');
 	my $phases = $t->ctl_json('history')->{data}{history}[0]{phases};
 	my @ms = grep { defined } @$phases{map { "${_}_ms" }
 	    qw(detect seal promote first_commit)};
-	$t->shows('.phases', qr/^detect .* seal .* promote \d.* first commit/,
-	    '... and its phases');
 	ok($t->wait_until(sub { "@ms" eq $browser->js('[...document.querySelectorAll('
 	    . '".bar i")].map(e => e.style.flexGrow).join(" ")') }, 10, 'the bars'),
 	    "... as bars of the history's @ms ms");
@@ -219,7 +221,7 @@ subtest "the primary's host is lost" => sub {
 };
 
 subtest 'the coordinator stands still' => sub {
-	my $frozen = $t->wait_healthy->{coordinator};
+	my $frozen = $t->wait_coordinator_moved->{coordinator};
 	my ($node) = grep { $_ ne $frozen } qw(n1 n2 n3);
 	my $failed = 0;
 

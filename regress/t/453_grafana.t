@@ -93,10 +93,11 @@ my $place = $t->scratch('back<b>ups');
 chown +(getpwnam $t->{user})[2, 3], $t->scratch('');
 done(qw(backup setup --yes), $place);
 done(qw(backup test));
-$t->wait_sync(grep { $_ ne $t->primary } qw(n1 n2 n3));
-my $epoch = $t->agreed->{epoch};
+$t->wait_sync(grep { $_ ne $t->primary } qw(n1 n2 n3)) or
+    die "no synchronous standbys\n";
+my $epoch = $t->wait_coordinator_moved->{epoch};
 $t->sandbox_ok(qw(kill primary postmaster));
-my $status = $t->wait_status(sub { $_[0]{epoch} > $epoch &&
+my $status = $t->wait_fresh_status(sub { $_[0]{epoch} > $epoch &&
     $_[0]{health} eq 'healthy' }, 60, 'a failover') or BAIL_OUT('no failover');
 start_prometheus();
 
@@ -124,8 +125,8 @@ is((query(first_query('Primary')))[0]{metric}{node}, $status->{primary},
     'the primary');
 comes_to(first_query('Phases', 2), $last->{phases}{promote_ms} / 1000,
     'a phase is that of the history');
-cmp_ok((query(first_query('Archive')))[0]{value}[1], '<', time - $^T + 1,
-    'the archive has got a file during this test');
+cmp_ok((query(first_query('Archive')))[0]{value}[1] // 'Inf', '<',
+    time - $^T + 1, 'the archive has got a file during this test');
 
 subtest 'the page' => sub {
 	$t->browser->visit($t->origin('n2') . '/ui');
@@ -144,7 +145,7 @@ subtest 'commits wait for standbys that stand still' => sub {
 	my @standbys = grep { $_ ne $status->{primary} } qw(n1 n2 n3);
 
 	done(qw(config set durability=required));
-	$t->wait_sync(@standbys);
+	ok($t->wait_sync(@standbys), 'both standbys are synchronous');
 	comes_to(first_query('Time without', 1), 0, 'no commit waits');
 	my @receivers = map { $t->psql($_, 'SELECT pid FROM pg_stat_wal_receiver') }
 	    @standbys;

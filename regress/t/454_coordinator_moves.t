@@ -12,6 +12,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::Bin/lib";
 use HTTP::Tiny;
+use IO::Select;
 use IO::Socket::UNIX;
 use POSIX ();
 use Test::More;
@@ -63,8 +64,9 @@ sub wait_until_seen
 {
 	my ($monitor, $coordinator) = @_;
 
-	return $t->wait_until(sub { slurp($monitor->{file}) =~ /$coordinator\n\z/ },
-	    30, "$monitor->{what} to name $coordinator");
+	$t->wait_until(sub { slurp($monitor->{file}) =~ /$coordinator\n\z/ },
+	    30, "$monitor->{what} to name $coordinator") or
+	    die "$monitor->{what} does not name $coordinator\n";
 }
 
 # A restart first asks every node for its pending settings. This function
@@ -76,18 +78,20 @@ sub restart_during_election
 	my $old = $t->node($status->{coordinator});
 	my ($late) = map { $t->node($_) }
 	    grep { $_ ne $old->name && $_ ne $status->{primary} } @names;
+	my @agent = $old->pids('agent');
 
-	$late->freeze('agent');
+	$late->freeze_pids($late->pids('agent'));
 	my $socket = IO::Socket::UNIX->new(
 	    Peer => $old->run_dir . '/control.sock') or die "no socket: $!\n";
 	syswrite $socket, '{"v":1,"cmd":"restart","args":' .
 	    qq({"node":"$status->{primary}","dry_run":true}}\n);
 	$t->ask_agent($old, 'ping', 30);
-	$old->freeze('agent');
+	$old->freeze_pids(@agent);
+	ok(!IO::Select->new($socket)->can_read(0), 'a restart is under way');
 	$late->thaw;
 	$t->wait_status(sub {
 		return !$_[0]{stale} && $_[0]{coordinator} eq $late->name;
-	}, 60, 'another coordinator');
+	}, 60, 'another coordinator') or die "the coordinator stays\n";
 	$old->thaw;
 	return join '', <$socket>;
 }
@@ -101,6 +105,7 @@ $status = $t->wait_coordinator_moved;
 # be too short on a busy machine.
 is(($t->ctl('config', 'set', 'election=5s', '--yes'))[0], 0,
     'the election timeout is raised');
+$t->barrier;
 
 for my $path (qw(/cluster /ui/data)) {
 	my @monitors = map { start_monitor($_, $path) } @names;

@@ -13,7 +13,10 @@ use Test::More;
 
 use FailoverdTest;
 
-my $t = FailoverdTest->new(nodes => 3);
+# PostgreSQL must outlive a restart of all agents, one after the other.
+use constant LEASE_S => 30;
+
+my $t = FailoverdTest->new(nodes => 3, settings => { lease => LEASE_S . 's' });
 $t->up;
 
 # history([NODE]): the newest first, as that node answers; [] on failure.
@@ -64,13 +67,13 @@ check
 	    grep { defined $phases->{$_} } sort keys %$phases);
 }
 
-my $before = $t->wait_healthy or die "not healthy\n";
+my $before = $t->wait_coordinator_moved;
 is(scalar @{history()}, 1, 'at first it is founded only');
 is(history()->[0]{cause}, 'founded', '... and says so');
 
 note($t->sandbox_ok('kill', 'primary', 'postmaster'));
 my $crash = complete($before->{epoch} + 1) or BAIL_OUT('no record');
-my $after = $t->wait_healthy or die "not healthy after the failover\n";
+my $after = $t->wait_coordinator_moved;
 check($crash, $before->{primary}, $after->{primary}, 'crash');
 
 my ($exit, $out, $err) = $t->ctl('switchover', '--yes');
@@ -95,12 +98,10 @@ like($out, qr/failover to \Q$crash->{to}\E took /, '... and its events');
 is($exit, 3, 'an epoch that is not remembered');
 
 # The same on every node, and after every agent was gone.
-$t->wait_until(sub { @{history($t->node("n$_"))} == 3 }, 30,
-    "the history of n$_") for 1 .. 3;
+$t->barrier;
+is(scalar @{history($t->node("n$_"))}, 3, "n$_ has the history") for 1 .. 3;
 my @kept = map { { %$_{qw(epoch from to cause outage_ms time)} } }
     @{history()};
-# PostgreSQL must outlive them, also on a busy machine.
-ok($t->lengthen_lease(15), 'a lease that lasts');
 $t->kill9("n$_", 'agent') for 1 .. 3;
 $t->start("n$_") for 1 .. 3;
 ok($t->wait_healthy, 'all agents are back');
@@ -111,8 +112,8 @@ is_deeply([ map { { %$_{qw(epoch from to cause outage_ms time)} } }
 subtest 'the agent of the primary dies and stays dead' => sub {
 	my $ledger = $t->ledger;
 
-	ok($t->lengthen_lease(20), 'a long lease');
-	$before = $t->wait_healthy or return fail('healthy');
+	$before = $t->wait_coordinator_moved;
+	ok($ledger->wait_more(5, 60), 'clients write');
 	my $since = FailoverdTest::now();
 	$t->kill9($before->{primary}, 'agent');
 	my $item = complete($before->{epoch} + 1) or return fail('a record');
@@ -121,7 +122,8 @@ subtest 'the agent of the primary dies and stays dead' => sub {
 	check($item, $before->{primary}, $item->{to}, 'silence');
 	note(sprintf 'clients were without a commit for %.2f s',
 	    $ledger->outage($since));
-	cmp_ok($item->{outage_ms}, '<', 10_000,
+	# A record that began at the kill would be longer by nearly a lease.
+	cmp_ok($item->{outage_ms} / 1000 - $ledger->outage($since), '<', LEASE_S / 2,
 	    'the record begins where clients missed it');
 	$t->start($before->{primary});
 };

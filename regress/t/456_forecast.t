@@ -13,7 +13,6 @@ use Test::More;
 
 use FailoverdTest;
 
-# A long lease keeps a busy machine from stopping the primary.
 my $t = FailoverdTest->new(nodes => 3)->up;
 
 sub
@@ -55,10 +54,11 @@ subtest 'all voters are up' => sub {
 		return $next->{crash}{fails_over} &&
 		    $next->{host_lost}{fails_over} && $next->{node};
 	}, 60, 'two failovers'), 'both cases would fail over');
-	is_deeply([ failover_warnings($t->agreed) ], [], 'status does not warn');
+	is_deeply([ failover_warnings($t->barrier) ], [], 'status does not warn');
 };
 
 $t->kill9($off, 'host');
+$t->barrier;
 
 subtest 'one voter is off' => sub {
 	my $next = expects_only_crash($second);
@@ -78,7 +78,7 @@ subtest 'one voter is off' => sub {
 	like($out, qr/crash of its PostgreSQL:.*-> $second would take over.*loss of its host:.*-> there would be no failover, because only 1 of 3 voters/,
 	    'explain gives the reasons for both cases');
 
-	my @warnings = failover_warnings($t->agreed);
+	my @warnings = failover_warnings($t->barrier);
 	is(scalar @warnings, 1, 'status has one warning about failover');
 	like($warnings[0], qr/if the host of $first is lost: only 1 of 3 voters.*$off/,
 	    '... which names the case and the missing voter');
@@ -102,6 +102,12 @@ subtest 'the host is lost' => sub {
 		return $_[0]{stale} &&
 		    grep { $_->{text} =~ /no majority/ } @{$_[0]{warnings}};
 	}, 60, 'the loss of the majority'), 'the last node has no majority');
+	# A failover would be due once the loss is detected and the lease is over.
+	my $due = FailoverdTest::now();
+	$due += s/s\z//r for @{$t->{settings}}{qw(detect lease)};
+	$t->wait_until(sub {
+		return FailoverdTest::now() > $due || $t->status->{epoch} != $epoch;
+	}, 60, 'the end of the lease');
 	is($t->status->{epoch}, $epoch, 'there is no new epoch');
 	is($t->answer($first, 'SELECT pg_is_in_recovery()'), 't',
 	    'the standby is not promoted');

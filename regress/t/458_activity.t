@@ -14,8 +14,7 @@ use Test::More;
 use FailoverdTest;
 
 my $MB = 1024 * 1024;
-my $t = FailoverdTest->new(nodes => 2,
-    settings => { detect => '5s', lease => '10s' })->up;
+my $t = FailoverdTest->new(nodes => 2)->up;
 $t->wait_sync('n2') or BAIL_OUT('not healthy');
 
 sub node_is
@@ -44,7 +43,8 @@ sub highest
 {
 	my $curves = $t->ask_agent($t->node($t->coordinator), 'curves', 30);
 
-	return max(grep { defined } @{$curves->{$_[0]}});
+	return max(grep { defined } @{$curves->{$_[0]}}) //
+	    die "the graph $_[0] is empty\n";
 }
 
 sub set_read_only
@@ -94,10 +94,13 @@ subtest 'a WAL switch is no lag' => sub {
 		return hex($lsn =~ s{.*/}{}r) >= hex($end =~ s{.*/}{}r);
 	}, 30, 'the switch');
 	kill CONT => $receiver;
-	cmp_ok($t->node('n2')->status($status)->{lag_bytes}, '<', $MB,
+	ok($status, 'the coordinator sees the switch');
+	cmp_ok($t->node('n2')->status($status)->{lag_bytes} // 'Inf', '<', $MB,
 	    'the status shows no padding as lag');
 	$t->wait_until(sub { $t->answer('n2',
-	    "SELECT pg_last_wal_replay_lsn() >= '$end'") eq 't' }, 30, 'replay');
+	    "SELECT pg_last_wal_replay_lsn() >= '$end'") eq 't' }, 30, 'replay') or
+	    die "the standby does not replay the switch\n";
+	$t->barrier;
 	cmp_ok(highest($_), '<', 4 * $MB, "nor does the graph $_")
 	    for qw(lag_bytes unacknowledged_bytes);
 
@@ -116,16 +119,22 @@ subtest 'can the application write?' => sub {
 	if ($t->answer('n1', 'SHOW server_version_num') >= 140000) {
 		set_read_only('on');
 		writes_are(0, qr/default_transaction_read_only/, 'not if read-only');
-		is($t->psql('n1', $insert), undef, '... and indeed an INSERT fails');
+		like($t->psql('n1', $insert) // $t->{psql_error}, qr/read-only/,
+		    '... and indeed an INSERT fails');
 		set_read_only('off');
 		writes_are(1, qr/n1/, '... until that is undone');
 	}
 	is(($t->ctl(qw(config set durability=required --yes)))[0], 0,
 	    'every commit needs the standby');
-	$t->wait_sync('n2');
+	$t->barrier;
+	ok($t->wait_sync('n2'), '... which is synchronous');
 	$t->kill9('n2', 'host');
 	writes_are(0, qr/wait for a synchronous standby/, 'not without the standby');
-	is($t->psql('n1', $insert, 2), undef, '... and indeed a commit waits');
+	open my $client, '-|', $t->sandbox_argv(qw(psql n1 -Xqc), $insert) or
+	    die "could not start psql: $!\n";
+	ok($t->wait_until(sub { $t->psql('n1', 'SELECT pid FROM pg_stat_activity '
+	    . "WHERE wait_event = 'SyncRep' AND query = '$insert'") }, 30,
+	    'a commit that waits'), '... and indeed a commit waits');
 	$t->start('n2');
 	writes_are(1, qr/n1/, '... until the standby is back');
 	is($t->psql('n1', $insert), '', '... and indeed a commit succeeds');

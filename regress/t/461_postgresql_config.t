@@ -148,7 +148,7 @@ subtest 'config share' => sub {
 	like($t->file('n3', 'pg_hba.conf'), qr/\Q$own\E.*# mine$/s,
 	    'the rule is shared, and own rules stay');
 	is($t->succeeds(qw(config share n3)), "no change\n", 'nothing is left');
-	ok($t->wait_status(sub { JSON::PP::encode_json($_[0]{warnings}) !~
+	ok($t->wait_fresh_status(sub { JSON::PP::encode_json($_[0]{warnings}) !~
 	    /config share/ }, 60, 'no warning'), 'the warning is gone');
 };
 
@@ -160,6 +160,7 @@ subtest 'passwords' => sub {
 	    radiusservers=127.0.0.1), 'radiussecrets="hunter2"');
 	$said .= join '', $t->ctl(@$_, qw(--format json)) for [ 'events' ],
 	    [ 'status' ], [ qw(hba list) ], [ qw(config diff) ];
+	$t->barrier;
 	my @logs = grep { slurp($_) =~ /changed shop\.password/ }
 	    glob $t->dir . '/n?/{.,state}/*.log';
 	cmp_ok(scalar @logs, '>=', 3, 'each agent logs the change');

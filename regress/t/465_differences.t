@@ -29,7 +29,7 @@ sub warns
 	my ($pattern, $name) = @_;
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 
-	ok($t->wait_status(sub { !$_[0]{stale} && differences($_[0]) =~ $pattern },
+	ok($t->wait_fresh_status(sub { differences($_[0]) =~ $pattern },
 	    60, $name), $name);
 }
 

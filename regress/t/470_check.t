@@ -13,10 +13,9 @@ use Test::More;
 
 use FailoverdTest qw(slurp);
 
-my $t = FailoverdTest->new(nodes => 3)->up;
-my $before = $t->wait_healthy or BAIL_OUT('not healthy');
 # Whoever else writes to this disk is no concern of the cluster.
-$t->ctl('config', 'set', 'disk_warn=0');
+my $t = FailoverdTest->new(nodes => 3, settings => { disk_warn => 0 })->up;
+my $before = $t->wait_coordinator_moved;
 my $primary = $before->{primary};
 my ($n2, $n3) = grep { $_ ne $primary } qw(n1 n2 n3);
 
@@ -219,7 +218,9 @@ put_cert($cert_kept);
 
 $t->freeze($n3, 'agent');
 check_says($n3, 'agent', 'fail', qr/did not answer/, qr/failoverctl remove $n3/);
-is_deeply([ grep { /^$n3 / } keys %{findings('pass')} ], [],
+$t->barrier;
+my %passing = map { (split)[0] => 1 } keys %{findings('pass')};
+is_deeply([ sort keys %passing ], [ sort +($primary, $n2) ],
     'nothing is said to be right there');
 $t->thaw($n3);
 all_pass('it goes on');

@@ -15,7 +15,8 @@ use Test::More;
 use FailoverdTest;
 
 my $t = FailoverdTest->new(nodes => 3)->up;
-my $before = $t->wait_healthy or BAIL_OUT('not healthy');
+$t->wait_sync(qw(n2 n3)) or die "no synchronous standbys\n";
+my $before = $t->wait_coordinator_moved;
 my $primary = $before->{primary};
 my ($watcher) = grep { $_ ne $primary } map { $_->{name} }
     @{$before->{nodes}};
@@ -116,16 +117,8 @@ shows($_, qr/^ended with 0$/m, "^C ends $_") for qw(status events);
 
 # --- After -------------------------------------------------------------------
 
-# A coordinator that changes on the way has not measured all of it: again.
-for (1 .. 5) {
-	my $status = $t->wait_healthy or last;
-
-	($exit, $out) = $t->ctl('explain');
-	last if $out !~ /the\s+time\s+is\s+unknown/;
-	$t->kill9($status->{primary}, 'postmaster');
-	$t->wait_status(sub { ($_[0]{epoch} // 0) > $status->{epoch} }, 60,
-	    'one more failover');
-}
+$t->wait_coordinator_moved;
+($exit, $out) = $t->ctl('explain');
 like($out, qr/^ +-> n\d would take over in about \d+\.\d s, with 0 bytes at risk$/m,
     'explain: who, how soon, at what risk');
 like($out, qr/^ +\(median of \d failovers?, after timeouts of about \d+\.\d s\)$/m,
@@ -144,7 +137,7 @@ if ($pid == 0) {
 	exec @ctl, 'status', '--watch';
 }
 $t->wait_until(sub { (() = FailoverdTest::slurp($text) =~ /Primary/g) > 1 },
-    20, 'two pictures');
+    20, 'two pictures') or fail('status --watch writes two pictures');
 kill INT => $pid;
 waitpid $pid, 0;
 is($?, 0, 'status --watch into a file');

@@ -49,7 +49,8 @@ hook($_, 'note', "echo \"\$(cat)\" >>$out/\$1")
     for qw(after-promote after-demote new-primary event);
 $t->{conf} = { hooks => $hooks };
 $t->up;
-my $before = $t->wait_healthy or BAIL_OUT('not healthy');
+$t->wait_sync(qw(n2 n3)) or die "no synchronous standbys\n";
+my $before = $t->wait_coordinator_moved;
 my $primary = $before->{primary};
 my $ledger = $t->ledger;
 ok($ledger->wait_more(20, 30), 'a client writes');
@@ -63,8 +64,8 @@ my $no = hook('before-promote', '50-no', "mkdir $out/refused 2>/dev/null || "
 $t->kill9($primary, 'postmaster');
 my $status = $t->wait_status(sub { ($_[0]{epoch} // 0) >=
     $before->{epoch} + 2 && $_[0]{health} ne 'no-primary' }, 60,
-    'another primary');
-my ($asked) = told('asked');
+    'another primary') or die "no failover\n";
+my ($asked) = told('asked') or die "no hook was asked\n";
 my ($next, $other) = ($asked->{node}, $status->{primary});
 isnt($other, $next, "$next is best, but refuses: $other is promoted");
 isnt($other, $primary, 'one that was a standby');
@@ -79,16 +80,19 @@ ok($t->wait_until(sub { (told('after-promote', $other))[0] }, 30,
 my ($said) = told('after-promote', $other);
 is($said->{primary}, $other, '... with its name');
 is($said->{cluster}, $before->{cluster}, '... and the cluster');
-ok($t->wait_until(sub { told('new-primary') >= 3 }, 60, 'new-primary'),
-    'new-primary on every node');
+for my $node (qw(n1 n2 n3)) {
+	ok($t->wait_until(sub { grep { $_->{primary} eq $other }
+	    told('new-primary', $node) }, 60, 'new-primary'),
+	    "new-primary on $node");
+}
 ok($t->wait_until(sub { told('after-demote', $primary) }, 60,
     'after-demote'), 'after-demote of the old primary');
 is(scalar told('after-promote'), 1, 'nobody else was promoted');
-ok((grep { ($_->{text} // '') =~ /is primary of epoch/ } told('event')),
-    'events are told, too');
+ok($t->wait_until(sub { grep { ($_->{text} // '') =~ /$other is primary of epoch/ }
+    told('event') }, 60, 'the event'), 'events are told, too');
 
 # A switchover to who refuses: asked before anything is interrupted.
-$before = $t->wait_healthy or BAIL_OUT('not healthy');
+$before = $t->wait_coordinator_moved;
 $next = (grep { $_ ne $before->{primary} } map { $_->{name} }
     @{$before->{nodes}})[0];
 hook('before-promote', '50-no', "grep -q '\"cause\":\"switchover\"' || "
@@ -96,7 +100,7 @@ hook('before-promote', '50-no', "grep -q '\"cause\":\"switchover\"' || "
 my ($exit, $stdout, $stderr) = $t->ctl('switchover', $next, '--yes');
 is($exit, 4, "a switchover to $next is refused");
 like($stderr, qr/50-no.*not at noon; nothing was changed/, '... and says why');
-$status = $t->status;
+$status = $t->barrier;
 is($status->{epoch}, $before->{epoch}, 'the primary has gone on all the time');
 hook('before-promote', '50-no', "echo asked >>$out/ahead");
 is(($t->ctl('switchover', $next, '--yes'))[0], 0, 'one that is allowed');
@@ -108,7 +112,7 @@ ok($ledger->wait_more(20, 60), 'the client goes on');
 unlink $no;
 hook('before-promote', '10-hangs', "echo \$\$ >>$out/hung\n"
     . "trap '' TERM\nwhile :; do sleep 1; done");
-$before = $t->wait_healthy or BAIL_OUT('not healthy');
+$before = $t->wait_coordinator_moved;
 $t->kill9($before->{primary}, 'postmaster');
 $status = $t->wait_status(sub { $_[0]{epoch} > $before->{epoch} &&
     $_[0]{health} ne 'no-primary' }, 60, 'another epoch');

@@ -16,7 +16,7 @@ use FailoverdTest qw(one_line slurp);
 
 my $t = FailoverdTest->new(nodes => 3)->up;
 my $beside = FailoverdTest->new(nodes => 2)->up;
-my $before = $t->wait_healthy or BAIL_OUT('not healthy');
+my $before = $t->wait_coordinator_moved;
 my $neighbour = $beside->wait_status(sub { $_[0]{health} ne 'no-primary' }, 60,
     'a primary beside') or BAIL_OUT('no cluster beside');
 my @names = map { $_->{name} } @{$before->{nodes}};
@@ -40,7 +40,15 @@ start_of
 	my ($node) = @_;
 	my (undef, $out) = $t->node($node)->ctl('--format', 'json', 'version');
 
-	return $out =~ /"start":(\d+)/ ? $1 : 0;
+	return $out =~ /"start":(\d+)/ ? $1 : undef;
+}
+
+sub
+began_anew
+{
+	my ($node, $start) = @_;
+
+	return (start_of($node) // $start) != $start;
 }
 
 # --- Versions -----------------------------------------------------------------
@@ -81,31 +89,37 @@ like($err, qr/^HINT: .*: failoverctl config set durability=async$/m,
 # --- Restarts ------------------------------------------------------------------
 
 my $processes = processes($t, @names);
-my %start = map { $_ => start_of($_) } @names;
+my %start = map { $_ => start_of($_) // die "$_ does not answer\n" } @names;
 ($exit, $out, $err) = $t->node('n2')->ctl('agent-restart', $second);
 is($exit, 0, "agent-restart $second") or diag($err);
-isnt(start_of($second), $start{$second}, '... it began anew');
-ok($t->wait_status(sub { !grep { !$_->{reachable} } @{$_[0]{nodes}} }, 30,
+ok(began_anew($second, $start{$second}), '... it began anew');
+ok($t->wait_fresh_status(sub { !grep { !$_->{reachable} } @{$_[0]{nodes}} }, 30,
     'all agents'), 'every agent is heard');
 # The coordinator hands its office over: nobody is told that there is none.
-my $coordinator = $t->coordinator;
+my $coordinator = $t->wait_coordinator_moved->{coordinator};
 my ($asked) = grep { $_ ne $coordinator } @names;
-$t->node($asked)->ctl('agent-restart', $coordinator, '--no-wait');
-is_deeply([ grep { $_ == 5 } map { ($t->node($asked)->ctl('status'))[0] }
-    1 .. 20 ], [], 'status while the office changes hands');
-ok($t->wait_status(sub { !grep { !$_->{reachable} } @{$_[0]{nodes}} }, 30,
+my ($old_start, @exits) = start_of($coordinator);
+is(($t->node($asked)->ctl('agent-restart', $coordinator, '--no-wait'))[0], 0,
+    'agent-restart of the coordinator');
+ok($t->wait_until(sub {
+	push @exits, map { ($t->node($asked)->ctl('status'))[0] } 1 .. 20;
+	return began_anew($coordinator, $old_start);
+}, 60, 'the new agent'), '... it began anew');
+is_deeply([ grep { $_ == 5 } @exits ], [],
+    'status while the office changes hands');
+ok($t->wait_fresh_status(sub { !grep { !$_->{reachable} } @{$_[0]{nodes}} }, 30,
     'all agents'), 'every agent is heard');
-%start = map { $_ => start_of($_) } @names;
+%start = map { $_ => start_of($_) // die "$_ does not answer\n" } @names;
 ($exit, $out, $err) = $t->run({ timeout => 120 }, $t->failoverctl, '-c',
     $t->node('n1')->conf, 'agent-restart', '--rolling');
 is($exit, 0, 'agent-restart --rolling') or diag($err);
 my @order = $err =~ /^(n\d): the agent was restarted$/mg;
 is_deeply([ sort @order ], [ sort @names ], 'every agent, once');
 is($order[-1], $before->{primary}, "the primary's last");
-isnt(start_of($_), $start{$_}, "$_ began anew") for @names;
+ok(began_anew($_, $start{$_}), "$_ began anew") for @names;
 is_deeply(processes($t, @names), $processes,
     'every process is the one it was: agents in place, PostgreSQL untouched');
-is($t->agreed->{epoch}, $before->{epoch}, 'the same epoch');
+is($t->barrier->{epoch}, $before->{epoch}, 'the same epoch');
 ok($ledger->wait_more(20, 30), 'the client goes on');
 
 # What cannot be restarted is said, and nothing is touched.
@@ -188,9 +202,7 @@ like(slurp($bundle), qr{failoverd-support/\Q$second\E/recent.log},
 
 # --- A coordinator that stands still -----------------------------------------
 
-my $led = $t->wait_status(sub { !$_[0]{stale} && $_[0]{health} eq 'healthy' &&
-    $_[0]{coordinator} ne $_[0]{primary} }, 90, 'a coordinator elsewhere') or
-    BAIL_OUT('no coordinator beside the primary');
+my $led = $t->wait_coordinator_moved;
 $t->node($led->{coordinator})->freeze('agent');
 ($exit, $out, $err) = $t->node($led->{primary})->ctl('explain');
 $t->node($led->{coordinator})->thaw('agent');
@@ -201,12 +213,13 @@ is($exit, 0, 'whoever only looks is answered by the next one') or
 
 my @beside = map { $_->{name} } @{$neighbour->{nodes}};
 my $theirs = processes($beside, @beside);
+$t->wait_coordinator_moved;
 $t->kill9($before->{primary}, 'host');
 ok($t->wait_status(sub { ($_[0]{epoch} // 0) > $before->{epoch} &&
     $_[0]{health} ne 'no-primary' }, 60, 'a failover'),
     'one cluster fails over');
 is_deeply(processes($beside, @beside), $theirs, 'the other notices nothing');
-is($beside->agreed->{epoch}, $neighbour->{epoch}, '... and has its epoch');
+is($beside->barrier->{epoch}, $neighbour->{epoch}, '... and has its epoch');
 ok($ledger->wait_more(20, 30), 'the client goes on');
 is_deeply([ $ledger->lost($t->primary) ], [], 'nothing was lost');
 

@@ -12,6 +12,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::Bin/lib";
 use IO::Select;
+use IO::Socket::INET;
 use IO::Socket::UNIX;
 use JSON::PP;
 use Test::More;
@@ -20,7 +21,7 @@ use FailoverdTest qw(one_line);
 
 my $t = FailoverdTest->new(nodes => 3,
     conf => { control_group => 'users' })->up;
-my $status = $t->wait_healthy or BAIL_OUT('not healthy');
+my $status = $t->wait_coordinator_moved;
 my $primary = $status->{primary};
 my ($standby) = grep { $_ ne $primary } map { $_->{name} }
     @{$status->{nodes}};
@@ -30,7 +31,7 @@ my $socket = $t->node($standby)->run_dir . '/control.sock';
 sub
 agreed
 {
-	my $s = $t->agreed;
+	my $s = $t->barrier;
 	my @data = map { $t->ctl_json(@$_) } [ qw(config show) ], [ 'jobs' ];
 
 	return JSON::PP->new->canonical->encode([ $s->{epoch}, $s->{primary},
@@ -73,6 +74,10 @@ refused(64, '--format', 'xml', 'status');
 
 # --- Names and states -------------------------------------------------------------
 
+# This port is taken, so nobody listens on it.
+my $bound = IO::Socket::INET->new(LocalAddr => '127.0.0.1', Proto => 'tcp');
+my $nowhere = '127.0.0.1:' . $bound->sockport;
+
 refused(3, @$_) for
     [ qw(explain n9) ], [ qw(check n9) ], [ qw(remove n9 --yes) ],
     [ qw(switchover n9 --yes) ], [ qw(promote n9 --yes) ],
@@ -84,8 +89,8 @@ refused(3, @$_) for
     [ qw(config set lease=1s detect=9s) ], [ qw(config unset nonsense) ],
     [ qw(pause --for 40d) ], [ qw(set n9 log_level=info) ],
     [ qw(agent-restart n9) ],
-    [ qw(clone-standby 127.0.0.1:1 --name), $standby ],
-    [ qw(add-witness 127.0.0.1:1 --name), $standby ],
+    [ 'clone-standby', $nowhere, '--name', $standby ],
+    [ 'add-witness', $nowhere, '--name', $standby ],
     [ 'force-quorum', '--yes', '--cluster', 'another' ];
 refused(64, @$_) for
     [ qw(explain n_9) ], [ 'explain', '' ], [ 'switchover' ], [ 'promote' ],
@@ -96,7 +101,7 @@ refused(64, @$_) for
     [ qw(completion tcsh) ], [ qw(check --nagios --format json) ],
     [ qw(status --watch --format json) ], [ 'clone-standby' ],
     [ qw(clone-standby h:99999) ],
-    [ qw(clone-standby 127.0.0.1:1 --name), 'x' x 40 ], [ qw(set loud) ],
+    [ 'clone-standby', $nowhere, '--name', 'x' x 40 ], [ qw(set loud) ],
     [ qw(help nonsense) ];
 
 # --- Requests ------------------------------------------------------------------------
@@ -161,8 +166,7 @@ for my $cmd (qw(explain remove failover history config-set set check
 
 # --- Somebody else ----------------------------------------------------------------
 
-SKIP: {
-	skip 'needs root to be somebody else', 4 if $> != 0;
+subtest 'other users' => sub {
 	# /run/failoverd can be reached by everybody; the directories here not.
 	chmod 0711, $t->dir, $t->node($standby)->dir;
 	my ($exit, $out, $err) = $t->run({}, 'runuser', '-u', 'nobody', '--',
@@ -176,7 +180,8 @@ SKIP: {
 	    '--regid=nogroup', '--groups=users', $t->failoverctl, '-S',
 	    $socket, 'jobs');
 	is($exit, 0, 'a member of control_group') or diag($err);
-}
+	is(($t->node($standby)->ctl('init'))[0], 77, 'init does not run as root');
+};
 
 is(agreed(), $before, 'nothing was changed by any of it');
 ok($t->wait_healthy(20), 'all is well');

@@ -2,7 +2,11 @@
 # contrib/alarm: for a stopped standby, a failover, a lost majority and the
 # all-clear, and not again when the coordinator changes.
 #
-# Group: operations
+# A state that lasts five seconds is an alarm of its own, so the number of alarms
+# depends on how long an election and a failover take.
+#
+# Group: timers
+# Needs: machine curl
 
 use strict;
 use warnings;
@@ -14,7 +18,7 @@ use Test::More;
 use AlarmReceiver;
 use FailoverdTest;
 
-my $t = FailoverdTest->new(nodes => 3);
+my $t = FailoverdTest->new(nodes => 3, timers => 'product');
 my $receiver = AlarmReceiver->new($t);
 my @nodes = qw(n1 n2 n3);
 
@@ -62,7 +66,7 @@ like($out, qr/^$_: no alarm hook/m, "... and names $_") for @nodes;
 
 $receiver->enable($standby);
 $t->wait_until(sub { ($t->ctl(qw(alarm test), $standby))[0] == 0 }, 30,
-    'the reloaded configuration');
+    'the reloaded configuration') or die "the hook is not in use\n";
 is(one_alarm('a test of one node', 'test')->{node}, $standby, '... from it');
 ($exit, $out) = $t->ctl(qw(alarm test));
 is($exit, 0, 'alarm test succeeds if one node has the hook');
@@ -89,11 +93,11 @@ $receiver->enable($primary, $coordinator);
 
 $t->kill9($coordinator, 'agent');
 $t->wait_status(sub { !$_[0]{stale} && $_[0]{coordinator} ne $coordinator },
-    60, 'another coordinator');
+    60, 'another coordinator') or die "the coordinator stays\n";
 $t->start($coordinator);
 $t->wait_status(sub { !$_[0]{stale} &&
     !grep { !defined $_->{age_ms} } @{$_[0]{nodes}} }, 60,
-    'the return of the former coordinator');
+    'the return of the former coordinator') or die "it does not return\n";
 $t->kill9($coordinator, 'host');
 $alarm = one_alarm('a new coordinator, then a stopped standby', 'degraded');
 isnt($alarm->{reporter}, $coordinator, '... from the new coordinator');
@@ -133,7 +137,8 @@ is($alarm->{subject}, "$status->{cluster}: $survivor cannot reach a majority",
 is($alarm->{primary}, undef, '... and names no primary');
 
 $t->wait_until(sub { FailoverdTest::slurp($t->node($survivor)->state_dir
-    . '/alarm.json') =~ /"unknown".*"unsent":\[\]/ }, 30, 'the stored alarm');
+    . '/alarm.json') =~ /"unknown".*"unsent":\[\]/ }, 30, 'the stored alarm') or
+    die "the alarm is not stored\n";
 $t->kill9($survivor, 'agent');
 $t->start($_) for other_than($survivor), $survivor;
 ($alarm) = all_clear('all agents are restarted');

@@ -2,6 +2,7 @@
 # without a majority sends it.
 #
 # Group: operations
+# Needs: curl
 
 use strict;
 use warnings;
@@ -40,7 +41,7 @@ like($out, qr/the mail server is down.*\b403\b/s, '... and says why');
 
 $t->ctl('resume');
 $t->wait_until(sub { slurp($coordinator->state_dir . '/alarm.json') =~
-    /healthy again/ }, 60, 'the all-clear');
+    /healthy again/ }, 60, 'the all-clear') or die "there is no all-clear\n";
 $receiver->come_up;
 my @alarms = $receiver->take('a later attempt', sub { 1 });
 is_deeply([ map { $_->{health} } @alarms ], ['healthy'],

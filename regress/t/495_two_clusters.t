@@ -74,7 +74,7 @@ query
 sub
 first
 {
-	my $s = $t->agreed;
+	my $s = $t->barrier;
 
 	# An agent may write its password file again, as it was.
 	return join "\n", $s->{epoch}, $s->{primary}, (map { $_->{name} }
@@ -84,7 +84,8 @@ first
 }
 
 ok($t->wait_sync('n2'), 'the first cluster');
-$t->psql('n1', 'CREATE TABLE whose AS SELECT 1 AS n');
+$t->psql('n1', 'CREATE TABLE whose AS SELECT 1 AS n') //
+    die "no table: $t->{psql_error}\n";
 my $before = first();
 
 # --- The second one ---------------------------------------------------------
@@ -97,8 +98,8 @@ my $before = first();
 	is($exit, 0, 'its directories');
 }
 my ($exit, $out, $err) = hr($host[0], qw(init --cluster hr --node n1),
-    place($host[0]), qw(--set detect=500ms --set lease=2s
-    --set sync_join=300ms));
+    place($host[0]), map { ('--set', "$_=$t->{settings}{$_}") }
+    sort keys %{$t->{settings}});
 is($exit, 0, 'init of another cluster') or BAIL_OUT($out . $err);
 my ($line) = $out =~ /echo '(.*)' >>/;
 my $conf = below($host[1], '.conf');
