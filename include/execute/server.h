@@ -136,6 +136,8 @@ struct server {
 	monotime_t checkpointed;
 	bool reading_stop;
 	bool stops_for_job; /* A job has ordered the current fast shutdown. */
+	/* A fast shutdown has ended PostgreSQL, and no start has followed. */
+	bool was_stopped;
 	/* epoch whose lease was last released */
 	uint64_t released_epoch;
 	/* log index of the order when the lease was released */

@@ -95,6 +95,8 @@ struct start_work {
 	struct guard_page_agent page;
 	char guard_program[CONF_PATH_MAX], watchdog[CONF_PATH_MAX];
 	struct configuration_id configuration; /* installed before the start */
+	/* the previous server ended because it was asked to */
+	bool was_stopped;
 	/* Arguments that the task also updates. */
 	bool portless;
 	/* log file offset at the server's start */

@@ -43,6 +43,13 @@ int postgres_keep_conf(const struct postgres *pg, const char *lines,
 int postgres_restore_conf(const struct postgres *pg, char *errmsg);
 
 /*
+ * Keeps postgres_pick_conf() from blaming the configuration for the end of the
+ * previous server.  Call this after a requested stop, which may have come
+ * before the server read its data.  Returns 0 or -1.
+ */
+int postgres_forget_attempt(const struct postgres *pg, char *errmsg);
+
+/*
  * Chooses the configuration for the next start; call this before
  * postgres_note_start().  *started becomes a copy of *pg with the chosen
  * config_file.  words gets the reason why the user's files are not used, or "".

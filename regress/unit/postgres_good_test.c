@@ -172,6 +172,18 @@ test_gone(void)
 	    "so is a link to nowhere");
 }
 
+/* PostgreSQL is asked to stop before it reads the data. */
+static void
+test_stopped(void)
+{
+	put("user.conf", "max_connections = 123\n");
+	is_text(pick(), pg.config_file, "new files are tried");
+	is_int(postgres_forget_attempt(&pg, errmsg), 0, "a requested stop");
+	is_int(postgres_forget_attempt(&pg, errmsg), 0, "... and another");
+	is_text(pick(), pg.config_file, "... do not count against them");
+	is_text(pick(), at("state/started.conf"), "an exit of its own does");
+}
+
 /* PostgreSQL accepts the files, but exits before it reads the data. */
 static void
 test_refused(void)
@@ -200,6 +212,7 @@ main(void)
 	test_broken();
 	test_system();
 	test_gone();
+	test_stopped();
 	test_refused();
 	snprintf(command, sizeof(command), "rm -rf %s", scratch);
 	ok(system(command) == 0, "cleared up");

@@ -263,6 +263,7 @@ none_left(struct server *server)
 	server->gone_at = server->local->now;
 	server->died = server->status.reason != GUARD_REASON_STOPPED &&
 	    server->status.reason != GUARD_REASON_ORDERED;
+	server->was_stopped = server->status.reason == GUARD_REASON_STOPPED;
 	measure_kill(server);
 	server->local->world->detach_guard(
 	    server->local->world, &server->guard);

@@ -204,6 +204,7 @@ start_done(struct work *work)
 		part->taken_back_us = local_wall_us(ex->local);
 	}
 	gate_started(ex, start);
+	ex->server->was_stopped = false;
 	part->restarting = 0;
 	part->refusal.refused = false;
 	if (work->task.result != 0) {
@@ -328,6 +329,7 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 	start->configuration = ex->local->state.configuration;
 	start->suspected = standby && relapse_is_suspected(ex);
 	start->log_from = ex->start->relapse.log_from;
+	start->was_stopped = ex->server->was_stopped;
 	if (cut != NULL) {
 		start->cut_timeline = cut->timeline;
 		start->cut = cut->lsn;

@@ -330,6 +330,8 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	char socket_path[CONF_PATH_MAX + 32];
 	bool standby = start->files.standby;
 
+	if (start->was_stopped && postgres_forget_attempt(pg, errmsg) != 0)
+		log_warning("act", "%s", errmsg);
 	/*
 	 * A server that this agent does not know about could be streaming into
 	 * the files that are about to be changed.

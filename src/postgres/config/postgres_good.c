@@ -516,6 +516,19 @@ find_way(const struct postgres *pg, const char *kept, unsigned first,
 }
 
 int
+postgres_forget_attempt(const struct postgres *pg, char *errmsg)
+{
+	char tried[CONF_PATH_MAX];
+
+	if (postgres_path(tried, pg->state_dir, TRIED, errmsg) != 0)
+		return -1;
+	if (unlink(tried) != 0 && errno != ENOENT)
+		return fail(errmsg, "could not remove \"%.300s\": %s", tried,
+		    strerror(errno));
+	return 0;
+}
+
+int
 postgres_pick_conf(const struct postgres *pg, int64_t log_from,
     struct postgres *started, char *words, size_t size, char *errmsg)
 {
