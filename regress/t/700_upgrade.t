@@ -3,7 +3,7 @@
 #
 # Group: upgrade
 # Needs: root
-# With: 15,18
+# With: 14,18
 # With --all: 14,16 16,17
 
 use strict;

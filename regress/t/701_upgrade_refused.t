@@ -3,7 +3,7 @@
 #
 # Group: upgrade
 # Needs: root
-# With: 15,18
+# With: 13,18
 
 use strict;
 use warnings;
