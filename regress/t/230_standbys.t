@@ -1,6 +1,6 @@
 # 230: standbys that go and come back, one after the other, and a primary that
-# dies while the list of the synchronous ones changes, while replay is paused
-# or waits for readers, or when nobody but itself has the newest commits.
+# dies while replay is paused or waits for readers, or when nobody but itself
+# has the newest commits.
 #
 # Group: faults
 # Needs: root
@@ -80,40 +80,12 @@ $t->survives('the primary, when commits waited for nobody' => sub {
 	ok($t->wait_status(sub {
 		return !$_[0]{stale} && $_[0]{health} eq 'no-primary';
 	}, 60, 'no primary'), 'there is no primary');
+	$t->outlast(qw(lease detect));
 	for my $standby (@standbys) {
 		is($standby->answer('SELECT pg_is_in_recovery()'), 't',
 		    $standby->name . ' was not promoted');
 	}
 	$old->boot;
-});
-
-# At several moments around the change of the list; each has to end well.
-for my $ms (0, 400, 1500, 2100, 2400) {
-	$t->survives("a standby, and $ms ms later the primary" => sub {
-		my ($before) = @_;
-		my ($standby) = $t->standbys($before);
-
-		$standby->lose_power;
-		select undef, undef, undef, $ms / 1000;
-		$t->node($before->{primary})->kill9('postmaster');
-		$standby->boot;
-	});
-}
-
-$t->survives('the primary, as a standby joins' => sub {
-	my ($before) = @_;
-	my ($standby) = $t->standbys($before);
-
-	$standby->kill9('host');
-	ok($t->wait_sync(map { $_->name } grep { $_ != $standby }
-	    $t->standbys($before)), 'commits wait for the other');
-	$standby->boot;
-	ok($t->wait_status(sub {
-		return ($standby->status($_[0])->{state} // '') eq 'streaming';
-	}, 60, $standby->name . ' streaming'), 'it streams');
-	$t->node($before->{primary})->lose_power;
-	ok($t->wait_moved($before), 'another primary');
-	$t->node($before->{primary})->boot;
 });
 
 $t->survives('the primary, while replay is paused' => sub {

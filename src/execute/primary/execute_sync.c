@@ -11,6 +11,7 @@
 #include "../start/execute_start.h"
 #include "core/mutant.h"
 #include "lib/log.h"
+#include "lib/stop_point.h"
 #include "postgres/probe_sql.h"
 #include "primary_internal.h"
 
@@ -119,6 +120,7 @@ written(struct work *work)
 {
 	struct execute *ex = work->ex;
 
+	STOP_POINT(ex->local->conf.state_dir, "sync-list-written");
 	if (work->task.result == 0)
 		start_wrote(ex, &((struct files_work *)work)->files);
 	else
@@ -147,6 +149,7 @@ write_list(struct execute *ex)
 	struct files_work *rewrite;
 	struct ssn ssn;
 
+	STOP_POINT(ex->local->conf.state_dir, "sync-list-ordered");
 	run_sync_setting(&ex->in_force.sync, &ssn);
 	rewrite = start_rewrite_new(ex, 0, &ssn);
 	if (rewrite != NULL)
