@@ -1,5 +1,6 @@
-# 220: what can happen to the processes of a cluster: killed, stopped, ended,
-# alone and together, with a backend that commits without a client.
+# 220: what can happen to the processes of a cluster: killed alone and
+# together, with a backend that commits without a client, started by hand, or
+# started without their state.
 #
 # Group: faults
 # Needs: root
@@ -13,8 +14,6 @@ use Test::More;
 
 use FailoverdTest qw(slurp);
 use FaultTest;
-
-use constant LEASE => 2;	# seconds, as FailoverdTest sets it
 
 my $t = FaultTest->new(nodes => 3)->up;
 my $ledger = $t->ledger;
@@ -75,8 +74,8 @@ processes
 {
 	my ($node) = @_;
 
-	return map { [ $_, (stat_of($_))[19] // 'gone' ] }
-	    $node->postgres_pids;
+	my @pids = $node->postgres_pids or die "PostgreSQL does not run\n";
+	return map { [ $_, (stat_of($_))[19] // 'gone' ] } @pids;
 }
 
 # A zombie has nothing left but its number.
@@ -100,7 +99,8 @@ primary_of
 sub
 empty_loop
 {
-	$t->psql('primary', 'TRUNCATE loop_rows', 20);
+	defined $t->psql('primary', 'TRUNCATE loop_rows', 20) or
+	    die "could not empty the table: $t->{psql_error}\n";
 }
 
 # --- Killed ---------------------------------------------------------------
@@ -157,6 +157,7 @@ $t->survives('the agent is killed and back at once' => sub {
 	my ($postmaster) = $old->pids('postmaster');
 
 	$t->replace_agent($old);
+	$t->outlast('lease');
 	ok($t->wait_whole, 'the cluster is whole');
 	is(($old->pids('postmaster'))[0], $postmaster,
 	    'PostgreSQL was not even restarted');
@@ -171,56 +172,12 @@ $t->survives('the agent is killed and stays away' => sub {
 	ok($t->wait_until(sub { !$old->is_running }, 60,
 	    'the guard to end PostgreSQL'), 'its guard ends PostgreSQL');
 	ok($t->wait_moved($before), 'another primary');
+	ok($ledger->wait_more(20, 60), 'the clients write');
+	$t->is_nothing_lost;
+	ok(!$old->is_running, 'the old one stays down');
 	$old->start;
-});
-
-# --- Stopped --------------------------------------------------------------
-
-# frozen(WHAT, sub { freeze the node }, EXPECTED): for twice the lease, or
-# until another is primary.
-sub
-frozen
-{
-	my ($before, $moves, $freeze) = @_;
-	my $old = primary_of($before);
-	my $until = FailoverdTest::now() + 2 * LEASE;
-
-	$freeze->($old);
-	ok($t->wait_moved($before), 'another primary') if $moves;
-	$t->wait_until(sub { FailoverdTest::now() > $until }, 60,
-	    'twice the lease');
-	$old->thaw;
-}
-
-$t->survives('the agent of the primary stops' => sub {
-	frozen($_[0], 1, sub { $_[0]->freeze('agent') });
-});
-
-# Nobody is left on the host to end PostgreSQL; only the seal protects.
-$t->survives('agent and guard of the primary stop' => sub {
-	frozen($_[0], 1, sub {
-		$_[0]->freeze('agent', 'guard');
-	});
-});
-
-$t->survives('the whole host of the primary stops' => sub {
-	frozen($_[0], 1, sub { $_[0]->freeze });
-});
-
-$t->survives('the whole host of the coordinator stops' => sub {
-	my ($before) = @_;
-	my $node = $t->node($before->{coordinator});
-	my $until = FailoverdTest::now() + 2 * LEASE;
-
-	$node->freeze;
-	ok($t->wait_status(sub {
-		return !$_[0]{stale} &&
-		    $_[0]{coordinator} ne $before->{coordinator};
-	}, 60, 'another coordinator'), 'another coordinator');
-	$t->wait_until(sub { FailoverdTest::now() > $until }, 60,
-	    'twice the lease');
-	is($t->agreed->{primary}, $before->{primary}, 'the same primary');
-	$node->thaw;
+	ok($t->wait_whole, 'its agent is back');
+	is($old->in_recovery, 't', 'as a standby');
 });
 
 # --- Started by somebody else ---------------------------------------------
@@ -303,39 +260,48 @@ $t->survives('guard, agent and postmaster are killed, a backend is not' => sub {
 	    'an event says so');
 });
 
-# --- Ended ----------------------------------------------------------------
+# --- Started without its state --------------------------------------------
 
-for my $name (@{$t->{names}}) {
-	$t->survives("the agent of $name is told to end" => sub {
-		my ($before) = @_;
-		my $node = $t->node($name);
+sub
+is_new_incarnation
+{
+	my ($node, $before) = @_;
 
-		$node->stop('agent');
-		ok($t->wait_until(sub { !$node->pids('agent') }, 60,
-		    'the agent to end'), 'it ends');
-		ok($t->wait_until(sub { !$node->is_running }, 60,
-		    'PostgreSQL to end'), 'its PostgreSQL with it');
-		isnt($t->agreed->{primary}, $name, 'it is not primary');
-		ok($ledger->wait_more(3, 60, 'beside'), 'a client writes');
-		$node->start;
-	});
+	ok($t->wait_status(sub {
+		my $line = $node->status($_[0]) // return 0;
+
+		return $t->is_whole($_[0]) &&
+		    $line->{incarnation} > $node->status($before)->{incarnation};
+	}, 60, 'a new incarnation'), 'it comes back under a new incarnation');
 }
 
-# Whoever was to take over may be the one that is gone.
-$t->survives('the primary is told to end, the coordinator is cut off' => sub {
+$t->survives('one byte of the state of a standby is changed' => sub {
+	my ($before) = @_;
+	my ($standby) = $t->standbys($before);
+
+	$standby->kill9('agent');
+	my ($path) = glob $standby->state_dir . '/state.*';
+	open my $file, '+<', $path or die "$path: $!\n";
+	seek $file, -40, 2;
+	read $file, my $byte, 1;
+	seek $file, -40, 2;
+	print $file chr(ord($byte) ^ 1);
+	close $file or die "$path: $!\n";
+	$standby->start;
+	is_new_incarnation($standby, $before);
+	$t->is_same_reign($before);
+});
+
+$t->survives('the state of the primary is removed' => sub {
 	my ($before) = @_;
 	my $old = primary_of($before);
-	my $lost = $t->node($before->{coordinator});
 
-	$old->stop('agent');
-	ok($t->wait_until(sub { slurp($old->state_dir . '/failoverd.log') =~
-	    /.*event: switchover from \S+ to \S+ started/s }, 30,
-	    'the hand-over to begin'), 'it begins to hand over');
-	$lost->cut;
-	ok($t->wait_until(sub { !$old->pids('agent') }, 60,
-	    'the agent to end'), 'it ends');
-	$lost->heal;
+	$old->kill9('agent');
+	unlink glob $old->state_dir . '/state.*' or die "there is no state\n";
 	$old->start;
+	# With the most WAL of all it may well be chosen again.
+	ok($t->wait_next_epoch($before), 'a primary of another epoch');
+	is_new_incarnation($old, $before);
 });
 
 done_testing;

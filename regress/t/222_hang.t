@@ -16,8 +16,6 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use FaultTest;
 
-use constant HANG => 2;		# seconds, as FaultTest sets it
-
 my $t = FaultTest->new(nodes => 3)->up->own_hosts;
 my $ledger = $t->ledger;
 
@@ -42,6 +40,8 @@ frozen
 
 	$freeze->($old);
 	ok($t->wait_moved($before), 'another primary');
+	ok($t->wait_whole, 'the frozen server is replaced without its help');
+	is($old->in_recovery, 't', 'by a standby');
 	$old->thaw;
 	my $answer = $t->ctl_json('history', $before->{epoch} + 1);
 	is($answer->{data}{history}[0]{cause}, 'hang', 'for that reason');
@@ -52,10 +52,9 @@ sub
 outlast
 {
 	my ($before) = @_;
-	my $until = FailoverdTest::now() + 2 * HANG;
 
+	$t->outlast(qw(hang detect detect));
 	ok($ledger->wait_more(10, 60), 'clients write');
-	$t->wait_until(sub { FailoverdTest::now() > $until }, 60, 'a while');
 	$t->is_same_reign($before);
 }
 
