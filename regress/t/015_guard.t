@@ -3,16 +3,17 @@
 #
 # Real PostgreSQL as user postgres, and small programs in its place where the
 # odd moment is wanted.  guard_client is the agent's side (guard_link.c).
-# Times are printed and never decide.
+# The test needs the machine because the guard gives a logger only 100 ms.
 #
-# Group: faults
-# Needs: root
+# Group: timers
+# Needs: root machine
 use strict;
 use warnings;
 
 use Cwd qw(abs_path);
 use Fcntl qw(O_NONBLOCK O_RDONLY);
-use File::Basename qw(dirname);
+use File::Basename qw(basename dirname);
+use File::Copy qw(cp);
 use File::Path qw(make_path remove_tree);
 use File::Temp qw(tempdir);
 use IO::Select;
@@ -46,6 +47,14 @@ my (@started, @clients);
 my ($uid, $gid) = (getpwnam('postgres'))[2, 3];
 chown $uid, $gid, $dir or die;
 chmod 0755, $dir or die;
+
+# Other users may not reach the place where the programs were built.
+for my $program ($guard_program, $client_program) {
+	my $copy = "$dir/" . basename($program);
+
+	cp($program, $copy) && chmod 0755, $copy or die "$copy: $!\n";
+	$program = $copy;
+}
 
 sub now { return clock_gettime(CLOCK_MONOTONIC) }
 
@@ -374,8 +383,9 @@ like(slurp("/proc/$postmaster/status"), qr/^SigBlk:\s*0+$/m,
 is(slurp("/proc/$postmaster/oom_score_adj") + 0, 0, 'its OOM score is 0');
 is((split ' ', (slurp("/proc/$postmaster/stat") =~ /.*\)(.*)/s)[0])[3],
     $postmaster, 'it has a session of its own');
-is_deeply([grep { !m{^(/dev/null|\Q$log\E)$} } map { readlink }
-    grep { /guard|memfd|inotify|timerfd/ } glob "/proc/$postmaster/fd/*"], [],
+my @descriptors = map { readlink($_) // () } glob "/proc/$postmaster/fd/*";
+cmp_ok(scalar @descriptors, '>', 3, 'its descriptors are known');
+is_deeply([grep { /guard\.sock|memfd|inotify|timerfd/ } @descriptors], [],
     'no descriptor of the guard is left in it');
 
 refused_ok(1, qr/^failover-guard: another guard is running on socket/,
@@ -462,8 +472,10 @@ sub lease {
 	my $m = members($data);
 	ok(keys %$m > 20, "$name: all processes known");
 	$prepare->(field($l, 'pid'));
-	ask($agent, 'arm 600 150 5', qr/^written/);
+	ask($agent, 'arm 600000 150 5', qr/^written/);
 	like(poke($agent), qr/armed=1/, "$name: armed");
+	ask($agent, 'deadline 600', qr/^written/);
+	ask($agent, 'poke', qr/^sent/);
 	$l = hear($agent, qr/^status state=killing/);
 	is(field($l, 'fenced'), 1, "$name: the page is marked fenced");
 	ask($agent, 'deadline 600000', qr/^written/);
@@ -494,10 +506,10 @@ is(begin($agent, armed => 1, ms => 20000, margin => 100, epoch => 8),
 $line = attach($agent);
 like($line, qr/armed=1 epoch=8/, 'armed from the start');
 ok(answers(), 'answers');
-ask($agent, 'deadline 1000', qr/^written/);
+ask($agent, 'deadline 3000', qr/^written/);
 poke($agent);
 ask($agent, 'deadline 600000', qr/^written/);
-my $passed = now() + 1.5;
+my $passed = now() + 3.5;
 my $well = 1;
 wait_until(sub {
 	$well &&= (psql('SELECT 1') // '') eq '1';
@@ -608,18 +620,14 @@ leave($privileged);
 chown $uid, $gid, $log, "$socket.lock";
 
 # A logger ends only after its postmaster; there is a moment for it when the
-# postmaster ended in order.  One round of five is enough on a busy host.
-my $rounds = 0;
-wait_until(sub {
-	begin($agent, data => $fake_data, argv => fake('
-	    pipe my $r, my $w; unlink "last";
-	    if (!fork) { close $w; <$r>; system "/bin/true" for 1 .. 3;
-		open my $f, ">", "last"; exit 0 }
-	    exit 0')) eq 'started' or return;
-	attach($agent);
-	hear($agent, qr/^(status|attached) .*state=gone/);
-	return -e "$fake_data/last" || ++$rounds == 5;
-});
+# postmaster ended in order.
+is(begin($agent, data => $fake_data, argv => fake('
+    pipe my $r, my $w;
+    if (!fork) { close $w; <$r>; system "/bin/true" for 1 .. 3;
+	open my $f, ">", "last"; exit 0 }
+    exit 0')), 'started', 'started one with a logger');
+ok(attach($agent) =~ /state=gone/ || hear($agent, qr/^status state=gone/),
+    'it ends');
 ok(-e "$fake_data/last", 'the logger had time for its last line');
 unlink "$fake_data/last";
 
@@ -800,7 +808,7 @@ for my $how ('ordered', 'deadline') {
 	cmp_ok(field($line, 'reaped'), '>=', 500,
 	    "500 connections, $how: all reaped");
 	like(field($line, 'kill_ms'), qr/^\d+$/, '... and the time measured');
-	diag('a kill with 500 connections took ', field($line, 'kill_ms'),
+	note('a kill with 500 connections took ', field($line, 'kill_ms'),
 	    ' ms');
 }
 
@@ -820,7 +828,7 @@ sub dog_heard {
 	return $bytes;
 }
 
-ask($agent, "watchdog $dog_path 2000", qr/^noted/);
+ask($agent, "watchdog $dog_path 20000", qr/^noted/);
 is(begin($agent), 'started', 'watchdog: started, not armed');
 $line = attach($agent);
 ok(answers(), 'watchdog: answers');
@@ -835,6 +843,8 @@ $members = members($data);
 
 # Nobody moves: neither the guard nor (in its place) this test.
 kill STOP => $guard_pid;
+ok(wait_until(sub { slurp("/proc/$guard_pid/stat") =~ /\) T / }),
+    'watchdog: guard stopped');
 dog_heard();
 ok(!IO::Select->new($dog)->can_read(1.2),
     'watchdog: a guard that is stopped feeds nothing, the host is reset');
@@ -842,21 +852,14 @@ cmp_ok(scalar(survivors($members)), '>', 0, '... because PostgreSQL lives');
 kill CONT => $guard_pid;
 ok(dog_heard(1) ne '', 'watchdog: fed again');
 
-# Less of the lease is left than the device needs: 1000 - 2000 / 5 ms.
-ask($agent, 'deadline 4000', qr/^written/);
+# Less of the lease is left than the device needs: 10000 - 20000 / 5 ms.  The
+# new epoch in the guard's answer shows that it has read the page.
+ask($agent, 'arm 4000 300 8', qr/^written/);
 ask($agent, 'poke', qr/^sent/);
-my ($last_fed, $first_gone, $bytes) = (now(), undef, '');
-my $deadline_at = now() + 4;
-wait_until(sub {
-	my $n = sysread $dog, my $more, 4096;
-	if ($n) { $bytes .= $more; $last_fed = now() if $more !~ /V/ }
-	return $bytes =~ /V/;
-});
-like($bytes, qr/^\n+V\z/, 'watchdog: the magic close is the last byte');
-cmp_ok($last_fed, '<', $deadline_at - 0.3,
-    'watchdog: not fed any more in the last part of the lease');
-note(sprintf 'last fed %.2f s before the deadline',
-    $deadline_at - $last_fed);
+ok(hear($agent, qr/^status .*epoch=8\b/), 'watchdog: the lease is nearly over');
+like(dog_heard(), qr/^\n*\z/, 'watchdog: still armed');
+my $bytes = dog_heard(1);
+is($bytes, 'V', 'watchdog: not fed any more, and the magic close is the last byte');
 gone_ok($agent, $members, 'deadline', 'watchdog');
 is(sysread($dog, $bytes, 16), 0, 'watchdog: closed');
 
@@ -868,9 +871,9 @@ ok(answers(), 'watchdog: answers');
 like(dog_heard(2), qr/^\n+\z/, 'watchdog: fed from the start');
 $members = members($data);
 kill 9, field($line, 'guard');
-hear($agent, qr/^closed/);
-wait_until(sub { !grep { slurp("/proc/$_/stat") !~ /\) Z / }
-    survivors($members) });
+ok(hear($agent, qr/^closed/), 'watchdog: guard killed');
+ok(wait_until(sub { !grep { slurp("/proc/$_/stat") !~ /\) Z / }
+    survivors($members) }), 'watchdog: PostgreSQL ends');
 unlike(dog_heard(), qr/V/, 'watchdog: a guard that dies disarms nothing');
 
 # A device that is not there: PostgreSQL runs, and the guard says so.
@@ -885,7 +888,7 @@ sysopen(my $late, "$dir/nodog", O_RDONLY | O_NONBLOCK) or die;
 ok(wait_until(sub { field(poke($agent), 'features') & 32 }),
     'watchdog: it is used when it comes later');
 ask($agent, 'stop', qr/^sent/);
-hear($agent, qr/state=gone/);
+ok(hear($agent, qr/state=gone/), 'watchdog: stopped');
 ok(wait_until(sub { sysread $late, $bytes, 4096, length $bytes;
     $bytes =~ /V\z/ }), 'watchdog: disarmed after an ordinary stop');
 ask($agent, 'watchdog - 0', qr/^noted/);

@@ -2,8 +2,8 @@
 # new primary every 10 ms, as connection pools do. The load must not affect the
 # standbys: no standby is restarted while it is sealed.
 #
-# Group: faults
-# Needs: root
+# Group: timers
+# Needs: root machine
 
 use strict;
 use warnings;
@@ -17,7 +17,8 @@ use FaultTest;
 
 use constant CLIENTS => 200;
 
-my $t = FaultTest->new(nodes => 3, connections => CLIENTS + 100)->up;
+my $t = FaultTest->new(nodes => 3, timers => 'short',
+    connections => CLIENTS + 100)->up;
 $t->ledger;
 my $crowd = Crowd::look_for_primary($t, CLIENTS);
 
@@ -37,10 +38,9 @@ $t->survives('postmaster killed before a crowd' => sub {
 	ok($t->wait_until(sub { is_full($before->{primary}) }, 60,
 	    'the crowd'), 'all of them have found the primary');
 	my @pids = map { $_->pids('postmaster') } @standbys;
+	is(scalar @pids, 2, 'both standbys run');
 	$t->node($before->{primary})->kill9('postmaster');
-	ok($t->wait_status(sub { !$_[0]{stale} && defined $_[0]{primary} &&
-	    $_[0]{epoch} > $before->{epoch} }, 60, 'a later epoch'),
-	    'somebody takes over');
+	ok($t->wait_next_epoch($before), 'somebody takes over');
 	ok($t->wait_until(sub { is_full($t->agreed->{primary}) }, 60,
 	    'the crowd'), 'all of them have found the next one');
 	is_deeply([ map { $_->pids('postmaster') } @standbys ], \@pids,

@@ -3,8 +3,8 @@
 # changed, a timeout that no statement meets.  An answer of the server is life:
 # nobody is deposed.
 #
-# Group: faults
-# Needs: root
+# Group: timers
+# Needs: root machine
 
 use strict;
 use warnings;
@@ -17,9 +17,7 @@ use Crowd;
 use FailoverdTest qw(slurp);
 use FaultTest;
 
-use constant HANG => 2;		# seconds, as FaultTest sets it
-
-my $t = FaultTest->new(nodes => 3)->up;
+my $t = FaultTest->new(nodes => 3, timers => 'short')->up;
 $t->ledger;
 
 # A client of the network: what is done to the agents' way in is not done to
@@ -55,9 +53,8 @@ sub
 outlast
 {
 	my ($before) = @_;
-	my $until = FailoverdTest::now() + 3 * HANG;
 
-	$t->wait_until(sub { FailoverdTest::now() > $until }, 60, 'a while');
+	$t->outlast(('hang') x 3);
 	$t->is_same_reign($before);
 }
 
@@ -73,8 +70,9 @@ $t->survives('every connection is taken' => sub {
 	    $t->{psql_error} =~ /too many clients/ }, 60,
 	    'the last connection to be taken'), 'nobody gets in any more');
 	# The crowd takes their places.
-	kill TERM => grep { slurp("/proc/$_/cmdline") =~
+	my @sessions = grep { slurp("/proc/$_/cmdline") =~
 	    /^postgres: .*\bpostgres \[local\]/ } $node->postgres_pids;
+	ok(kill(TERM => @sessions), 'the sessions of the agent are ended');
 	outlast($before);
 	Crowd::leave($crowd);
 });
@@ -146,21 +144,21 @@ $t->survives('the replication password is another one' => sub {
 	    'standbys that do not stream'), 'it is seen');
 	outlast($before);
 	# By a session that waits for nobody: nobody is there.
-	$t->wait_until(sub { defined client_psql($node,
+	ok($t->wait_until(sub { defined client_psql($node,
 	    'SET synchronous_commit = local; ALTER ROLE failoverd_replication '
-	    . "PASSWORD '$verifier'") }, 20, 'the old password');
+	    . "PASSWORD '$verifier'") }, 20, 'the old password'), 'changed back');
 });
 
 $t->survives('a statement timeout of a millisecond' => sub {
 	my ($before) = @_;
 	my $node = $t->node($before->{primary});
 
-	ok(defined client_psql($node,
-	    'ALTER ROLE postgres SET statement_timeout = 1'), 'set');
+	ok(defined client_psql($node, "ALTER ROLE $_ SET statement_timeout = 1"),
+	    "set for $_") for qw(postgres failoverd_agent);
 	drop_agent_sessions($node);
 	outlast($before);
-	ok(defined client_psql($node,
-	    'ALTER ROLE postgres RESET statement_timeout'), 'reset');
+	ok(defined client_psql($node, "ALTER ROLE $_ RESET statement_timeout"),
+	    "reset for $_") for qw(postgres failoverd_agent);
 });
 
 $t->survives('PostgreSQL is stopped by hand' => sub {

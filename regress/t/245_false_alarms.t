@@ -2,7 +2,7 @@
 # cluster has: sessions that come and go by the thousand, every connection
 # taken, one checkpoint after the other, a host without CPU to give.
 #
-# Group: faults
+# Group: timers
 # Needs: root machine
 
 use strict;

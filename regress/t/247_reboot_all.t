@@ -2,7 +2,8 @@
 # rebooted.  The primary is not handed to a node that is going down, and the
 # cluster comes back without a rewind.
 #
-# Group: faults
+# Group: timers
+# Needs: machine
 
 use strict;
 use warnings;
@@ -14,7 +15,8 @@ use Time::HiRes qw(sleep);
 
 use FailoverdTest qw(slurp);
 
-my $t = FailoverdTest->new(nodes => 3)->up;
+my $t = FailoverdTest->new(nodes => 3, timers => 'product',
+    settings => { sync_join => '300ms' })->up;
 my @nodes = map { $t->node($_) } qw(n1 n2 n3);
 my $ledger = $t->ledger;
 
@@ -34,7 +36,7 @@ sub reboot
 	my $primary = $t->primary;
 	my @standbys = grep { $_ ne $primary } map { $_->name } @nodes;
 
-	$t->wait_sync(@standbys);
+	$t->wait_sync(@standbys) or die "the standbys do not count\n";
 	my $before = $t->wait_coordinator_moved;
 	my @agents = map { $t->node($_)->pids('agent') } $primary, @standbys;
 
@@ -46,7 +48,7 @@ sub reboot
 	ok($t->wait_until(sub { !grep { $_->pids('agent') } @nodes }, 60,
 	    'the agents to end'), 'all agents end');
 	$t->node($_)->start for $primary, @standbys;
-	my $after = $t->wait_healthy(90);
+	my $after = $t->wait_healthy(90) or die "not healthy\n";
 
 	ok($ledger->wait_more(5, 60), 'the client writes again');
 	cmp_ok($after->{epoch} - $before->{epoch}, '<=', $most_epochs,

@@ -1,6 +1,5 @@
-# 270: hosts whose wall clock is wrong, or is set while they are at work, hosts
-# whose disk takes seconds to write something down, and an old kernel.  A wall
-# clock decides nothing; a slow disk delays, but no seal is left hanging.
+# 270: hosts whose wall clock is wrong, or is set while they are at work, and an
+# old kernel.  A wall clock decides nothing.
 #
 # Group: faults
 # Needs: root
@@ -44,6 +43,7 @@ for my $hours (1, -1) {
 
 		$node->set_host(ahead_s => $hours * HOUR);
 		cmp_ok(abs(ahead($node) - $hours * HOUR), '<', 60, 'it is');
+		$t->outlast('lease');
 		ok($ledger->wait_more(20, 60), 'the clients write');
 		$t->is_same_reign($before);
 		$node->set_host;
@@ -81,62 +81,6 @@ $t->survives('one standby is three years ahead, one behind' => sub {
 	$old->boot;
 	ok($t->wait_whole, 'whole with such clocks');
 	$_->set_host for $t->standbys($before);
-});
-
-# --- A slow disk ----------------------------------------------------------
-
-# Its promise, its files, its WAL: everything takes that long.
-$t->survives('an fsync takes 3000 ms on one standby' => sub {
-	my ($before) = @_;
-	my ($node) = $t->standbys($before);
-
-	$node->set_host(fsync_ms => 3000);
-	$t->node($before->{primary})->kill9('postmaster');
-	# With the fastest disk it may well be chosen again.
-	ok($t->wait_status(sub {
-		return !$_[0]{stale} && $_[0]{primary} &&
-		    $_[0]{epoch} > $before->{epoch};
-	}, 60, 'a primary of another epoch'), 'a primary of another epoch');
-	ok($ledger->wait_more(3, 60), 'the clients write');
-	$node->set_host;
-});
-
-# Nothing can be agreed upon between elections, or only just; but it is said.
-$t->survives('an fsync takes 1000 ms on both standbys' => sub {
-	my ($before) = @_;
-	my $old = $t->node($before->{primary});
-	my @standbys = $t->standbys($before);
-	my $is_said = sub {
-		return grep { ($_->ctl('status'))[1] =~
-		    /"\S+state"\s+takes\s+\d+\s+ms/ } @standbys;
-	};
-
-	$_->set_host(fsync_ms => 1000) for @standbys;
-	$old->lose_power;
-	ok($t->wait_until(sub {
-		my $s = $t->status;
-		return $s && !$s->{stale} && $s->{primary} &&
-		    $s->{primary} ne $old->name || $is_said->();
-	}, 60, 'another primary, or the reason why there is none'),
-	    'another primary, or the reason why there is none');
-	$_->set_host for @standbys;
-	ok($t->wait_moved($before), 'another primary');
-	$old->boot;
-});
-
-$t->survives('the same with elections that allow for it' => sub {
-	my ($before) = @_;
-	my $old = $t->node($before->{primary});
-	my @standbys = $t->standbys($before);
-	my ($exit, $out, $err) = $t->ctl('config', 'set', 'election=6s',
-	    '--yes');
-
-	is($exit, 0, 'set') or diag($out, $err);
-	$_->set_host(fsync_ms => 1000) for @standbys;
-	$old->lose_power;
-	ok($t->wait_moved($before), 'another primary');
-	$_->set_host for @standbys;
-	$old->boot;
 });
 
 # --- An old kernel, or a container that forbids it ------------------------

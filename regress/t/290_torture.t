@@ -2,8 +2,8 @@
 # goes on for longer, with another durability.  TORTURE_SECONDS, TORTURE_SEED
 # and TORTURE_MODE are for that.
 #
-# Group: faults
-# Needs: root
+# Group: timers
+# Needs: root machine
 
 use strict;
 use warnings;

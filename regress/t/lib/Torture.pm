@@ -54,7 +54,6 @@ my %fault = (
 my @only_sync = ('agent and guard stopped', 'host stopped');
 
 use constant {
-	LEASE => 2,		# seconds, as FailoverdTest sets it
 	MAX_LAG => 65536,	# bytes; small, so that it does forbid something
 	CLIENT => 1,		# seconds for which a client waits for an answer
 };
@@ -76,8 +75,9 @@ sub undone
 sub new
 {
 	my ($class, $seed, $mode) = @_;
-	my $t = FaultTest->new(nodes => 3, settings => { durability => $mode,
-	    max_lag_bytes => MAX_LAG })->up;
+	# A fault lasts at most four seconds, which must be enough for a failover.
+	my $t = FaultTest->new(nodes => 3, timers => 'short',
+	    settings => { durability => $mode, max_lag_bytes => MAX_LAG })->up;
 	my %without = map { $_ => 1 } $mode eq 'async' ? @only_sync : ();
 
 	srand $seed;
@@ -133,8 +133,8 @@ sub revert_round
 	$_->lose_power for @off;
 	$node->revert;
 	$t->wait_status(sub { !$_[0]{stale} && defined $_[0]{primary} &&
-	    $_[0]{primary} ne $node->name }, FaultTest::HEAL, 'another primary')
-	    if $self->{mode} eq 'async';
+	    $_[0]{primary} ne $node->name }, FaultTest::HEAL, 'another primary') or
+	    $self->stop_with('nobody takes over') if $self->{mode} eq 'async';
 	undone($_) for @off;
 	$self->heal;
 	$self->judge;
@@ -236,7 +236,7 @@ sub judge_loss
 	$self->stop_with("there twice: @repeated") if @repeated;
 	$self->stop_with("lost $loss->{bytes} bytes, of which more than "
 	    . MAX_LAG . " were written for $loss->{unheard} s")
-	    if $loss->{unheard} > LEASE + CLIENT;
+	    if $loss->{unheard} > $self->{t}->seconds('lease') + CLIENT;
 }
 
 # run(SECONDS): dies at the first thing that is wrong.
