@@ -26,9 +26,7 @@ sub make_dog
 	sysopen($heard, $dog, O_RDONLY | O_NONBLOCK) or die "$dog: $!\n";
 }
 make_dog();
-# A lease that lasts until an agent has been started on a busy machine.
-my $t = FailoverdTest->new(nodes => 3, conf => { watchdog => $dog },
-    settings => { lease => '20s' })->up;
+my $t = FailoverdTest->new(nodes => 3, conf => { watchdog => $dog })->up;
 my $ledger = $t->ledger;
 
 sub agent_log
@@ -48,11 +46,20 @@ sub logs_ok
 	return $found;
 }
 
+sub wait_for_load
+{
+	my $count = sub { $t->answer('primary', 'SELECT count(*) FROM load') };
+	my $rows = $count->();
+
+	ok($t->wait_until(sub { $count->() > $rows + 20 }, 30, 'rows of pgbench'),
+	    'pgbench writes');
+}
+
 # Rows by pgbench at a rate, as one client that gives up on any error; the
 # text that it ends with comes from finish().
 sub load
 {
-	my ($node, $seconds) = @_;
+	my ($node) = @_;
 	my $script = $t->scratch('load.sql');
 	my $out = $t->scratch('load.out');
 
@@ -67,11 +74,12 @@ sub load
 		open STDIN, '<', '/dev/null';
 		open STDOUT, '>', $out;
 		open STDERR, '>&', \*STDOUT;
-		exec $t->as_user($pgbench, '-n', '-h', $node->run_dir, '-p',
-		    $node->pg_port, '-c', 4, '-j', 1, '-R', 200, '-T',
-		    $seconds, '-f', $script, 'postgres') or
-		    POSIX::_exit(127);
+		Ledger::become($t->{user}) if $> == 0;
+		exec $pgbench, '-n', '-h', $node->run_dir, '-p', $node->pg_port,
+		    '-c', 4, '-j', 1, '-R', 200, '-T', 3600, '-f', $script,
+		    'postgres' or POSIX::_exit(127);
 	}
+	wait_for_load();
 	return { pid => $pid, out => $out };
 }
 
@@ -79,6 +87,9 @@ sub finish
 {
 	my ($load) = @_;
 
+	wait_for_load();
+	# pgbench takes this signal for the end of its time.
+	kill ALRM => $load->{pid};
 	waitpid $load->{pid}, 0;
 	return ($? >> 8, slurp($load->{out}));
 }
@@ -109,18 +120,13 @@ subtest 'the watchdog device of the primary' => sub {
 	    'a standby has none open');
 	# Who is stopped together with its agent feeds nothing.
 	$primary->freeze('guard', 'agent');
+	$primary->wait_frozen;
 	sysread $heard, $bytes, 65536;
 	ok(!IO::Select->new($heard)->can_read(1),
-	    'guard and agent stopped: not fed for longer than its timeout');
+	    'guard and agent stopped: not fed');
 	$primary->thaw;
 	ok($t->wait_healthy, 'healthy again');
 };
-
-# Who the primary is now may have changed.
-$status = $t->agreed;
-$primary = $t->node($status->{primary});
-($standby, $other) = map { $t->node($_->{name}) }
-    grep { $_->{name} ne $primary->name } @{$status->{nodes}};
 
 subtest 'what the guard got is in status' => sub {
 	my $guard = $primary->status($status)->{guard};
@@ -182,7 +188,7 @@ subtest 'SIGUSR2: replaced in place, under load' => sub {
 	my %pids = map { my $n = $_; $n->name => {
 	    map { $_ => join ' ', $n->pids($_) }
 	    qw(agent guard postmaster) } } $primary, $standby, $other;
-	my $load = load($primary, 12);
+	my $load = load($primary);
 
 	for my $node ($standby, $primary, $other) {
 		my $before = agent_log($node);
@@ -199,7 +205,7 @@ subtest 'SIGUSR2: replaced in place, under load' => sub {
 	is($exit, 0, 'no client had an error') or diag($out);
 	like($out, qr/number of failed transactions: 0 /,
 	    'no commit failed');
-	diag(map { "pgbench: $_\n" } grep { /latency average|processed|tps/ }
+	note(map { "pgbench: $_\n" } grep { /latency average|processed|tps/ }
 	    split /\n/, $out);
 	for my $node ($primary, $standby, $other) {
 		is(join(' ', $node->pids($_)), $pids{$node->name}{$_},
@@ -227,7 +233,7 @@ subtest 'a binary or file that does not work is not executed' => sub {
 
 subtest 'kill -9 of the agent: its successor takes over' => sub {
 	my ($postmaster) = $primary->pids('postmaster');
-	my $load = load($primary, 5);
+	my $load = load($primary);
 
 	$primary->kill9('agent');
 	$primary->start;
@@ -244,6 +250,7 @@ subtest 'kill -STOP of the guard: the agent and the lease go on' => sub {
 	my $before = agent_log($primary);
 
 	$primary->freeze('guard');
+	$t->outlast('lease');
 	ok($ledger->wait_more(20, 20), 'commits go on');
 	$primary->thaw;
 	ok($ledger->wait_more(20, 20), '... and go on');
@@ -295,7 +302,7 @@ subtest 'SIGTERM of a standby: it leaves the set first' => sub {
 	my $before = agent_log($primary);
 
 	ok($t->wait_healthy, 'healthy');
-	my $load = load($primary, 6);
+	my $load = load($primary);
 
 	kill TERM => $pid;
 	ok($t->wait_until(sub { !alive($pid) }, 60, 'its end'),
@@ -305,8 +312,7 @@ subtest 'SIGTERM of a standby: it leaves the set first' => sub {
 	like(agent_log($other), qr/stop: stopped\n\z/, 'in order');
 	my ($exit, $out) = finish($load);
 	is($exit, 0, 'no commit failed') or diag($out);
-	my ($max) = map { /latency max[^0-9]*([0-9.]+)/ } split /\n/, $out;
-	diag(map { "pgbench: $_\n" } grep { /latency|lag|processed/ }
+	note(map { "pgbench: $_\n" } grep { /latency|lag|processed/ }
 	    split /\n/, $out);
 	unlike(agent_log($other), qr/still a synchronous standby/,
 	    'it was out of the set before');
@@ -317,9 +323,7 @@ subtest 'SIGTERM of a standby: it leaves the set first' => sub {
 };
 
 subtest 'SIGTERM of the primary: a switchover' => sub {
-	my $before = $t->wait_status(sub {
-		($other->status($_[0]) // {})->{state} eq 'streaming'
-	}, 60, 'a standby to switch to') or return;
+	my $before = $t->wait_healthy or die "not healthy\n";
 	my ($pid) = $primary->pids('agent');
 	my $bytes = '';
 
@@ -354,7 +358,7 @@ subtest 'SIGTERM of the primary: a switchover' => sub {
 	ok($ledger->wait_more(20, 60), 'the client writes again');
 	is_deeply([ $ledger->lost($status->{primary}) ], [],
 	    'no acknowledged row is lost');
-	diag(sprintf 'SIGTERM of the primary: longest time without a commit '
+	note(sprintf 'SIGTERM of the primary: longest time without a commit '
 	    . 'so far %.2f s', $ledger->outage);
 	$primary->start;
 	ok($t->wait_status(sub {
@@ -363,8 +367,7 @@ subtest 'SIGTERM of the primary: a switchover' => sub {
 };
 
 subtest 'kill -9 of the guard: all PostgreSQL is gone' => sub {
-	my $status = $t->wait_status(sub { defined $_[0]{primary} }, 30,
-	    'a primary');
+	my $status = $t->wait_healthy or die "not healthy\n";
 	my $node = $t->node($status->{primary});
 	my ($guard) = $node->pids('guard');
 	my ($postmaster) = $node->pids('postmaster');
@@ -417,12 +420,8 @@ subtest 'pg_ctl promote by hand: the guard kills' => sub {
 	ok(!alive($postmaster), 'its postmaster is gone');
 	is($t->primary, $primary->name, 'the primary stays');
 	ok($ledger->wait_more(20, 30), 'commits go on');
-	ok($t->wait_until(sub {
-		($standby->psql('SELECT pg_is_in_recovery()', 3) // '')
-		    eq 't' || ($standby->status // {})->{state} =~ /failed/
-	}, 60, 'a standby, or a reason'), 'it is a standby again, or not up');
-	isnt($standby->psql('SELECT pg_is_in_recovery()', 3) // '', 'f',
-	    'never a second primary');
+	ok($t->wait_healthy, 'it is a standby again');
+	is($standby->in_recovery, 't', 'never a second primary');
 };
 
 $ledger->stop;

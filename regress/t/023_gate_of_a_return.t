@@ -18,11 +18,11 @@ use FailoverdTest qw(slurp);
 use FaultTest;
 
 # n3 votes but is never a synchronous standby, so the cluster behaves like two
-# nodes and a witness. The lease is long enough that the primary is not stopped
-# before the test cuts its power.
-my $t = FaultTest->new(nodes => 3, settings => { lease => '12s' })->up;
+# nodes and a witness.
+my $t = FaultTest->new(nodes => 3)->up;
 is(($t->ctl('set', 'n3', 'no_sync=on'))[0], 0, 'no commit waits for n3');
 my $before = $t->wait_sync('n2') or die "n2 does not count\n";
+$t->barrier;
 my $old = $t->node($before->{primary});
 my ($psql) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin/psql';
 my @psql = ($psql, '-XAtq', '-d', 'hostaddr=' . $old->address . ' port='
@@ -50,9 +50,10 @@ sub beside
 
 # The reader queries the old primary in a loop, whether or not it gets an
 # answer.
+my $test = $$;
 my $reader = beside('read', sub {
 	system $t->{network}->enter($old->name), @psql,
-	    'SELECT \'rows \' || count(*) FROM ledger' while 1;
+	    'SELECT \'rows \' || count(*) FROM ledger' while getppid == $test;
 });
 sub looks { return scalar(() = slurp($t->scratch('read')) =~ /^rows $_[0]$/mg) }
 ok($t->wait_until(sub { looks(1) > 2 }, 30, 'a reader'), 'a reader reads');

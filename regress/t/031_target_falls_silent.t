@@ -18,11 +18,14 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use FaultTest;
 
-# This limit in seconds is well below promote_timeout (30 s), which a stuck
-# switchover would wait for.
-use constant LONG => 12;
-
-my $t = FaultTest->new(nodes => 3)->up;
+# A switchover that waited for one of these timeouts would fail the test.
+my $t = FaultTest->new(nodes => 3,
+    settings => { promote_timeout => '3600s' })->up;
+for my $node ($t->nodes) {
+	defined $node->psql($_) or die $t->{psql_error}
+	    for 'ALTER SYSTEM SET authentication_timeout = 600',
+	    'SELECT pg_reload_conf()';
+}
 my $ledger = $t->ledger;
 
 sub log_of { return slurp($_[0]->state_dir . '/failoverd.log') }
@@ -39,19 +42,19 @@ cut_wal
 	    [ "ip daddr $address tcp dport $port drop" ]);
 }
 
-sub
-goes_on
-{
-	my ($since) = @_;
+sub goes_on { ok($ledger->wait_more(10, 60, 'beside'), 'clients write') }
 
-	ok($ledger->wait_more(10, 60, 'beside'), 'clients write');
-	cmp_ok($ledger->outage($since), '<', LONG, 'and did all the time');
-}
-
+# The guard is frozen so that PostgreSQL is not back in time for the switchover.
 my %before_it = (
 	'its WAL link is cut' => sub { cut_wal(@_) },
-	'its PostgreSQL stands still' => sub { $_[0]->freeze_postgres },
-	'its PostgreSQL is killed' => sub { $_[0]->kill9('postmaster') },
+	'its PostgreSQL stands still' => sub {
+		$_[0]->freeze('guard');
+		$_[0]->freeze_postgres;
+	},
+	'its PostgreSQL is killed' => sub {
+		$_[0]->freeze('guard');
+		kill KILL => $_[0]->postgres_pids;
+	},
 );
 
 for my $what (sort keys %before_it) {
@@ -59,25 +62,17 @@ for my $what (sort keys %before_it) {
 		my ($before) = @_;
 		my $old = $t->node($before->{primary});
 		my ($target) = $t->standbys($before);
-		my $since = FailoverdTest::now();
 		my $length = length log_of($old);
 
 		$before_it{$what}->($target, $old);
 		my ($exit, $out, $err) = $t->ctl('switchover', $target->name,
 		    '--yes');
 		my $said = "$out$err" =~ s/\s+/ /gr;
-		# A target whose PostgreSQL was killed may be back in time for
-		# the switchover.
-		if ($exit == 0 && $what =~ /killed/) {
-			is($t->agreed->{primary}, $target->name,
-			    'it was started again, and has taken over');
-		} else {
-			isnt($exit, 0, 'it does not succeed') or diag($said);
-			$t->is_same_reign($before);
-			unlike(substr(log_of($old), $length),
-			    qr/PostgreSQL stopping/, 'the primary was not stopped');
-		}
-		goes_on($since);
+		like($exit, qr/^[34]\z/, 'it does not succeed') or diag($said);
+		$t->is_same_reign($before);
+		unlike(substr(log_of($old), $length), qr/PostgreSQL stopping/,
+		    'the primary was not stopped');
+		goes_on();
 		note($said);
 		$target->thaw;
 		$t->{network}->heal($target->name);
@@ -117,17 +112,19 @@ $t->survives('its WAL link is cut while the primary stops' => sub {
 	my ($before) = @_;
 	my $old = $t->node($before->{primary});
 	my ($target, $other) = $t->standbys($before);
-	my $since;
+	my $log = $old->state_dir . '/postgresql.log';
+	my $length = -s $log;
 	my ($exit, $said) = switch_slowly($old, $target, sub {
 		cut_wal($target, $old);
-		$since = FailoverdTest::now();
 	});
 
 	isnt($exit, 0, 'it is not done as ordered');
 	like($said, qr/$other->{name} is primary instead of $target->{name}: /,
 	    'which it says');
 	is($t->agreed->{primary}, $other->name, 'another one has taken over');
-	goes_on($since);
+	unlike(substr(slurp($log), $length), qr/replication timeout/,
+	    'the shutdown did not wait for wal_sender_timeout');
+	goes_on();
 	$t->{network}->heal($target->name);
 });
 
@@ -138,19 +135,18 @@ $t->survives('a client connects while the primary stops, and is silent' => sub {
 	my $path = $old->run_dir . '/.s.PGSQL.' . $old->pg_port;
 	my $log = $old->state_dir . '/postgresql.log';
 	my $length = length slurp($log);
-	my ($since, $silent);
+	my $silent;
 	my ($exit, $said) = switch_slowly($old, $target, sub {
 		ok($t->wait_until(sub { substr(slurp($log), $length) =~
 		    /received fast shutdown request/ }, 60, 'the request'),
 		    'the postmaster has the request');
 		$silent = IO::Socket::UNIX->new(Peer => $path);
 		ok($silent, 'the client connects');
-		$since = FailoverdTest::now();
 	});
 
 	is($exit, 0, 'it is done as ordered') or diag($said);
 	is($t->agreed->{primary}, $target->name, 'the target has taken over');
-	goes_on($since);
+	goes_on();
 });
 
 done_testing;

@@ -51,6 +51,8 @@ subtest 'the agent is told to end, and its successor hangs' => sub {
 	ok($t->wait_status(sub {
 		$hung->status($_[0])->{lsn} eq $t->node('n3')->status($_[0])->{lsn};
 	}, 60, 'equal standbys'), 'the standbys are equal');
+	# Its guard would replace it just when the primary gives up on it.
+	$hung->freeze('guard');
 	$hung->freeze_postgres;
 	$old->stop('agent');
 	ok($t->wait_until(sub { !$old->pids('agent') }, 60, 'the agent to end'),
@@ -77,20 +79,20 @@ $t->survives('a switchover while another standby hangs' => sub {
 
 # Its walsender is stuck with what it has to send, and does not hear of a stop.
 $t->survives('... and has more WAL to take than its connection holds' => sub {
-	my $since = FailoverdTest::now();
+	my $log = $t->node($_[0]{primary})->state_dir . '/postgresql.log';
+	my $length = -s $log;
 
 	with_frozen($_[0], sub {
 		my ($old, $target) = @_;
 		ok(defined $t->psql('primary', 'CREATE TABLE much AS SELECT n, '
 		    . "repeat('x', 500) FROM generate_series(1, 60000) n", 60),
 		    'much is written') or diag($t->{psql_error});
-		$since = FailoverdTest::now();
 		my ($exit, $out, $err) = $t->ctl('switchover', $target->name,
 		    '--yes');
 		is($exit, 0, 'done') or diag($out, $err);
 	});
 	ok($ledger->wait_more(10, 60), 'clients write');
-	cmp_ok($ledger->outage($since), '<', 12,
+	unlike(substr(slurp($log), $length), qr/replication timeout/,
 	    'and did not wait for wal_sender_timeout');
 });
 
@@ -111,7 +113,7 @@ $t->survives('a switchover while a backend hangs' => sub {
 	my $old = $t->node($before->{primary});
 	my ($target) = $t->standbys($before);
 	my ($exit, $out, $err) = $t->ctl('config', 'set',
-	    'promote_timeout=5s', '--yes');
+	    'promote_timeout=15s', '--yes');
 
 	is($exit, 0, 'a short patience') or diag($out, $err);
 	my ($client, $backend) = $old->sleeper;

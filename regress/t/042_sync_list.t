@@ -79,8 +79,8 @@ subtest 'the agent begins anew' => sub {
 # standbys all the same.
 subtest 'no slot is free' => sub {
 	$t->kill9('n4', 'host');
-	ok($t->wait_until(sub { $list->() !~ /n4/ }, 60, 'n4 to leave'),
-	    'n4 leaves the list');
+	ok($t->wait_until(sub { $list->() =~ /^ANY (?!.*n4)/ }, 60,
+	    'n4 to leave'), 'n4 leaves the list');
 	ok(defined $t->psql('primary', q{
 		SELECT pg_drop_replication_slot('failoverd_n4');
 		SELECT pg_create_physical_replication_slot('theirs' || i)
@@ -106,12 +106,13 @@ subtest 'no slot is free' => sub {
 };
 
 subtest 'the primary dies' => sub {
+	$t->barrier;
 	$t->kill9('n1', 'postmaster');
-	$t->wait_status(sub {
+	ok($t->wait_status(sub {
 		return ($_[0]{primary} // 'n1') ne 'n1' || $_[0]{epoch} > 1;
-	}, 30, 'another epoch');
+	}, 30, 'another epoch'), 'another epoch');
 	ok($ledger->wait_more(20, 30), 'the client goes on');
-	$t->wait_healthy;
+	ok($t->wait_healthy, 'the cluster is healthy again');
 	my $primary = $t->primary;
 	like(log_of($primary), qr/promote: .*read-write in epoch/,
 	    "$primary was promoted");

@@ -48,7 +48,7 @@ sub
 three_voters
 {
 	my ($what) = @_;
-	my $status = $t->wait_status(sub {
+	my $status = $t->wait_fresh_status(sub {
 		return !$_[0]{stale} && $_[0]{health} eq 'healthy' &&
 		    $_[0]{quorum}{voters} == 3 &&
 		    $_[0]{quorum}{reachable} == 3;
@@ -73,7 +73,7 @@ goes_on
 
 # --- How it is made -------------------------------------------------------
 
-my ($two) = @{$t->agreed->{warnings}};
+my ($two) = @{$t->barrier->{warnings}};
 like($two->{text}, qr/no automatic failover.*third node or a witness/,
     'two nodes: status says what is missing');
 is($two->{command}, 'failoverctl add-witness HOST', 'and how it is had');
@@ -81,8 +81,8 @@ is($two->{command}, 'failoverctl add-witness HOST', 'and how it is had');
 my @place = ($w1->ssh_target, '--name', 'w1', $w1->witness_place);
 refused(qr/"n2" is already a member/, 'add-witness', $w1->ssh_target,
     '--name', 'n2', $w1->witness_place);
-refused(qr/connect|refused/i, 'add-witness', "$t->{user}\@127.0.0.1:1",
-    @place[1 .. $#place]);
+refused(qr/connect|refused/i, 'add-witness',
+    "$t->{user}\@127.0.0.1:" . $t->closed_port, @place[1 .. $#place]);
 mkdir $w1->dir . '/state/tls', 0700;
 chown +(getpwnam $t->{user})[2, 3], $w1->dir . '/state/tls' if $> == 0;
 {
@@ -149,6 +149,7 @@ subtest 'the witness dies' => sub {
 	my $seen = $t->wait_status(sub { !$_[0]{stale} &&
 	    $_[0]{quorum}{reachable} == 2 }, 60, 'two of three voters');
 	ok($seen, 'status sees it');
+	$t->outlast('lease');
 	goes_on($ledger);
 	ok($t->wait_sync('n2'), 'commits wait for n2');
 	is($t->primary, 'n1', 'the same primary');
@@ -161,7 +162,7 @@ subtest 'the standby dies' => sub {
 	$n2->kill9('host');
 	ok($t->wait_sync, 'commits wait for nobody');
 	goes_on($ledger);
-	my $alone = $t->agreed;
+	my $alone = $t->barrier;
 	is($alone->{health}, 'degraded', 'status says so');
 	ok(scalar(grep { $_->{text} =~ /not replicated synchronously/ }
 	    @{$alone->{warnings}}), 'and why');
@@ -181,7 +182,7 @@ subtest 'the primary dies' => sub {
 	goes_on($ledger);
 	ok(scalar(grep { $_->{text} =~ /not replicated synchronously/ }
 	    @{$t->agreed->{warnings}}), 'status says that it is alone');
-	is($n2->psql('SHOW synchronous_standby_names') =~ /n1/ ? 1 : 0, 0,
+	is($n2->psql('SHOW synchronous_standby_names'), '',
 	    'it waits for nobody');
 	$n1->start;
 	three_voters('the old one is back');
@@ -211,7 +212,7 @@ subtest 'a witness that has lost a secret' => sub {
 subtest 'removed and added again' => sub {
 	my ($exit, $out, $err) = $t->ctl('remove', 'w1', '--yes');
 	is($exit, 0, 'remove w1') or diag($out, $err);
-	my $left = $t->wait_status(sub { !$_[0]{stale} &&
+	my $left = $t->wait_fresh_status(sub { !$_[0]{stale} &&
 	    2 == @{$_[0]{nodes}} && $_[0]{quorum}{voters} == 1 }, 60,
 	    'two members, one voter');
 	ok($left, 'one voter is left: an even number would be none better');

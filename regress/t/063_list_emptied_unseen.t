@@ -15,12 +15,11 @@ use FailoverdTest qw(slurp);
 
 my $t = FailoverdTest->new(nodes => 3)->up;
 $t->wait_sync(qw(n2 n3)) or die "the standbys do not count\n";
-ok($t->lengthen_lease(30),
-    'the lease outlasts the absence of an agent, on a slow machine too');
 is(($t->ctl('pause'))[0], 0, 'no failover for want of an agent');
 my $n1 = $t->node('n1');
 my $list = sub { $n1->psql('SHOW synchronous_standby_names') // 'no answer' };
 
+$t->barrier;
 $n1->kill9('agent');
 $n1->psql("ALTER SYSTEM SET synchronous_standby_names = ''");
 $n1->psql('SELECT pg_reload_conf()');

@@ -94,12 +94,12 @@ $outage = outage_of('no majority', 'one host is off, and then the primary' => su
 	has_events(qr/^$name is unreachable: /, 1, 'a lost host is an event');
 	ok($t->wait_sync($left->name), 'commits no longer wait for it');
 	$primary->lose_power;
-	wait_without_commit(6);
+	wait_without_commit(4 * $t->seconds('detect'));
 	my ($ongoing) = Outages::recorded($t, $left->name);
 	ok($ongoing->{ongoing}, 'the node that is left shows the outage');
 	is($ongoing->{least_ms}, 0, '... but cannot be certain of it');
 	$first->boot;
-	$t->wait_moved($_[0]);
+	ok($t->wait_moved($_[0]), 'another primary');
 	$primary->boot;
 	has_events(qr/^$name is reachable again$/, 1, 'so is its return');
 });
@@ -112,7 +112,7 @@ my @before = Outages::recorded($t, $t->primary);
 outage_of('all down', 'all hosts are off' => sub {
 	$_->cut for $t->nodes;
 	$_->lose_power for $t->nodes;
-	wait_without_commit(6);
+	wait_without_commit(4 * $t->seconds('detect'));
 	$_->boot for $t->nodes;
 });
 has_events(qr/^the majority was lost: voters were off/, 1,
@@ -142,6 +142,7 @@ outage_of('address', 'the primary gets another address' => sub {
 subtest 'all nodes tell the same' => sub {
 	my @times = map { $_->{time} } Outages::recorded($t, $t->primary);
 
+	cmp_ok(scalar @times, '>=', 5, 'the primary has the outages');
 	for my $name (qw(n1 n2 n3)) {
 		ok($t->wait_until(sub {
 			my %has = map { $_->{time} => 1 }

@@ -37,8 +37,8 @@ nothing_lost
 sub
 both_well
 {
-	my $status = $t->wait_status(sub {
-		return !$_[0]{stale} && $_[0]{health} eq 'healthy' &&
+	my $status = $t->wait_fresh_status(sub {
+		return $_[0]{health} eq 'healthy' &&
 		    2 == grep { $_->{role} eq 'primary' ||
 		    ($_->{sync} // '') eq 'sync' } @{$_[0]{nodes}};
 	}, 120, 'two nodes, one of them a synchronous standby');
@@ -134,7 +134,7 @@ subtest 'both are lost, and come back the other way round' => sub {
 	$other->start;
 	ok($t->wait_status(sub { $_[0]{stale} }, 60, 'it is alone'),
 	    'the other one knows that it is alone');
-	isnt($other->in_recovery, 'f', 'it does not write');
+	is($other->answer('SELECT pg_is_in_recovery()'), 't', 'it does not write');
 	$primary->start;
 	ok($ledger->wait_more(20, 60), 'the client writes again');
 	both_well();

@@ -17,17 +17,21 @@ use FaultTest;
 my $t = FaultTest->new(nodes => 3)->up;
 my $ledger = $t->ledger;
 
-# Until it knows that it is alone, and for some turns after that.
+# Until it knows that it is alone, and has got as far as it can: a standby
+# answers queries, and the primary waits for its lease.
 sub
 does_not_write
 {
-	my ($node) = @_;
-	my %found = (silent => 0, t => 0);
+	my ($node, $was_primary) = @_;
+	my (%found, $turns);
 
 	ok($t->wait_status(sub {
 		$found{$node->psql('SELECT pg_is_in_recovery()') //
 		    'silent'}++;
-		return $_[0]{stale} && $found{silent} + $found{t} > 5;
+		my $message = $node->status($_[0])->{message} // '';
+		my $has_arrived = $was_primary ?
+		    $message =~ /waiting for the lease/ : $found{t};
+		return $_[0]{stale} && $has_arrived && ++$turns > 5;
 	}, 60, $node->name . ' to know that it is alone'),
 	    $node->name . ' knows that it is alone');
 	is($found{f}, undef, 'and was not read-write') or
@@ -53,7 +57,7 @@ for my $order (qw(pab apb abp pba bpa bap)) {
 		$host{$_}->lose_power for @go;
 		my @back = map { $host{$_} } split //, $order;
 		$back[0]->boot;
-		does_not_write($back[0]);
+		does_not_write($back[0], $back[0] == $host{p});
 		$_->boot for @back[1, 2];
 	});
 }

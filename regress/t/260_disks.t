@@ -74,10 +74,12 @@ $t->survives('the data disk of the primary is full' => sub {
 $t->survives('the data disk of a standby is full' => sub {
 	my ($before) = @_;
 	my ($standby) = $t->standbys($before);
+	my $writes = 0;
 
 	$standby->fill_disk('data');
+	# More would fill the other disks before the standby is missed.
 	ok($t->wait_until(sub {
-		write_much($t->node($before->{primary}));
+		write_much($t->node($before->{primary})) if $writes++ < 4;
 		my $status = $t->status or return 0;
 		return !$t->is_whole($status);
 	}, 60, 'the standby to fall behind'), 'the standby falls behind');
@@ -169,13 +171,14 @@ $t->survives('every WAL disk is full' => sub {
 	    /disk for its WAL is nearly full/ && $_->{command} =~
 	    /failoverctl check/ } @{ $_[0]{warnings} } }, 60,
 	    'two warnings'), 'status says whose');
+	$t->barrier;
 	like(($t->ctl('events'))[1], qr/disk for its\s+WAL\s+is\s+nearly\s+full/,
 	    'so do the events');
 	$old->fill_disk('wal');
 	# Disks are measured every few seconds; until then it seems to have room.
-	$t->wait_status(sub { 3 == grep { $_->{text} =~
+	ok($t->wait_status(sub { 3 == grep { $_->{text} =~
 	    /disk for its WAL is nearly full/ } @{ $_[0]{warnings} } }, 60,
-	    'the third warning');
+	    'the third warning'), 'and the disk of the primary');
 	ok($t->wait_until(sub {
 		write_much($old);
 		return !-e "/proc/$postmaster";

@@ -60,9 +60,10 @@ my $turn = 0;
 sub commands_work
 {
 	my ($node) = @_;
+	my $hang_ms = 1000 * $t->seconds('hang') + ++$turn;
 
 	succeeds($node, @$_) for ['history'], ['events'],
-	    ['config', 'set', 'hang=' . (2000 + ++$turn) . 'ms', '--yes'];
+	    ['config', 'set', "hang=${hang_ms}ms", '--yes'];
 	like(($node->ctl('status'))[1], qr/Primary n\d, coordinator n\d/,
 	    $node->name . ': status');
 }
@@ -101,6 +102,7 @@ $t->survives('the disks of run, log and configuration hang' => sub {
 		hang($_, $disk) for $t->nodes;
 		kill HUP => $_->pids('agent') for $t->nodes;
 		commands_work($primary);
+		$t->outlast('lease');
 	}
 	$t->is_same_reign($before);
 	hang($standbys[0], 'run');
@@ -121,6 +123,7 @@ $t->survives('the state disk of the primary hangs, then its WAL disk' => sub {
 	commands_work($standby);
 	warns($_, qr/$name: the disk for its agent's state does not respond/)
 	    for $standby, $primary;
+	$t->outlast('lease');
 	ok($ledger->wait_more(3, 20), 'the clients write');
 	heal;
 	$t->is_same_reign($before);
