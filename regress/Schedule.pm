@@ -11,23 +11,29 @@ use strict;
 use warnings;
 
 use File::Basename qw(basename dirname);
-use List::Util qw(min sum0);
+use List::Util qw(sum0);
 use TAP::Parser::Scheduler::Job;
 
 use Suite;
 
+# Agents and clients use the processors while a test waits, so more tests at once
+# would finish later.  Loads are in percent of a processor.
 use constant {
-	WAITING_PER_PROCESSOR => 3,
-	WAITING_MAX => 8,		# more clusters would need too much memory
+	CLUSTER_LOAD => 40,
+	HOSTS_LOAD => 60,
+	LOAD_MAX => 320,		# more clusters would need too much memory
 	NEW_TEST_SECONDS => 60,		# assumed for an unlisted test in t/
 };
 
-sub kind
+# Returns a test's kind and its load.
+sub weigh
 {
 	my $path = $_[0] =~ s{\@[^/]*\z}{}r;
+	my $head = Suite::head($path);
 
-	return 'alone' if Suite::needs(Suite::head($path), 'machine');
-	return $path =~ m{(?:^|/)t/[^/]+\z} ? 'waiting' : 'computing';
+	return ('alone', 100) if Suite::needs($head, 'machine');
+	return ('computing', 100) if $path !~ m{(?:^|/)t/[^/]+\z};
+	return ('waiting', Suite::needs($head, 'hosts') ? HOSTS_LOAD : CLUSTER_LOAD);
 }
 
 sub read_durations
@@ -39,14 +45,16 @@ sub read_durations
 }
 
 # Returns how many tests can run at once on the given number of processors.
-sub most { return $_[0] + WAITING_MAX }
+sub most { return $_[0] + LOAD_MAX / CLUSTER_LOAD }
 
 # new(PROCESSORS, [FILE, DESCRIPTION]...)
 sub new
 {
 	my ($class, $processors, @tests) = @_;
 	my %listed = read_durations();
-	my %kind = map { $_->[0] => kind($_->[0]) } @tests;
+	my (%kind, %load);
+
+	($kind{$_}, $load{$_}) = weigh($_) for map { $_->[0] } @tests;
 	my %seconds = map {
 		$_->[0] => $listed{basename($_->[0])} //
 		    ($kind{$_->[0]} eq 'waiting' ? NEW_TEST_SECONDS : 0)
@@ -55,6 +63,7 @@ sub new
 	return bless {
 		processors => $processors,
 		kind => \%kind,
+		load => \%load,
 		running => { alone => 0, waiting => 0, computing => 0 },
 		pending => [ map { TAP::Parser::Scheduler::Job->new(@$_) }
 		    sort { $seconds{$b->[0]} <=> $seconds{$a->[0]} } @tests ],
@@ -65,14 +74,13 @@ sub get_all { return @{$_[0]{pending}} }
 
 sub has_room
 {
-	my ($self, $kind) = @_;
+	my ($self, $kind, $load) = @_;
 	my ($running, $processors) = @$self{qw(running processors)};
 
 	return 0 if $running->{alone};
 	return sum0(values %$running) == 0 if $kind eq 'alone';
-	return $running->{computing} < $processors if $kind eq 'computing';
-	return $running->{waiting} <
-	    min(WAITING_PER_PROCESSOR * $processors, WAITING_MAX);
+	return 0 if $kind eq 'waiting' && $running->{waiting} + $load > LOAD_MAX;
+	return $running->{$kind} + $load <= 100 * $processors;
 }
 
 # Returns the next test to start, or nothing if no test can start before a
@@ -82,13 +90,15 @@ sub get_job
 	my ($self) = @_;
 	my $pending = $self->{pending};
 
-	for my $kind (grep { $self->has_room($_) } qw(waiting computing alone)) {
+	for my $kind (qw(waiting computing alone)) {
 		my ($at) = grep { $self->{kind}{$pending->[$_]->filename} eq $kind }
 		    0 .. $#$pending or next;
-		my $job = splice @$pending, $at, 1;
+		my $load = $self->{load}{$pending->[$at]->filename};
 
-		$self->{running}{$kind}++;
-		$job->on_finish(sub { $self->{running}{$kind}-- });
+		next if !$self->has_room($kind, $load);
+		my $job = splice @$pending, $at, 1;
+		$self->{running}{$kind} += $load;
+		$job->on_finish(sub { $self->{running}{$kind} -= $load });
 		return $job;
 	}
 	return;

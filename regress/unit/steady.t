@@ -89,7 +89,7 @@ while (my @jobs = map { $schedule->get_job } 1 .. 9) {
 	push @rounds, join ' ', map { $_->description } @jobs;
 	$_->finish for @jobs;
 }
-is_deeply(\@rounds, [ '1.t 2.t 3.t sim', '4.t one_test', 'timer1.t', 'timer2.t' ],
+is_deeply(\@rounds, [ '1.t 2.t sim', '3.t 4.t one_test', 'timer1.t', 'timer2.t' ],
     'the longest tests start first, and a test of timers runs alone');
 
 done_testing;
