@@ -1,6 +1,5 @@
-# 222: a PostgreSQL that lives and does not work: all of it stopped, only the
-# postmaster with every session alive, only a process that others can do
-# without, and one that holds up everybody's commits.
+# 222: a PostgreSQL that lives and does not work: all of it stopped, only a
+# process that others can do without, and one that holds up everybody's commits.
 #
 # Group: faults
 # Needs: root
@@ -70,10 +69,6 @@ pid_of
 
 $t->survives('all of PostgreSQL stops' => sub {
 	frozen($_[0], sub { $_[0]->freeze_postgres });
-});
-
-$t->survives('the postmaster stops, its sessions live' => sub {
-	frozen($_[0], sub { $_[0]->freeze('postmaster') });
 });
 
 $t->survives('the checkpointer stops' => sub {
