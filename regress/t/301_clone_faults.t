@@ -87,11 +87,14 @@ subtest 'the primary dies when the copy has come to its end' => sub {
 	$t->wait_healthy(90) or die "not healthy\n";
 	my $n6 = $t->bare_host('n6');
 	my $log = $n6->state_dir . '/failoverd.log';
-	my $point = StopPoint->on_node($n6, 'clone-copied');
+	my $point = StopPoint->on_node($n6, 'copy-configured');
 	my $job = $t->clone_begin($n6);
 
 	$point->wait_reached;
 	$t->node($t->primary)->kill9('postmaster');
+	ok($t->wait_until(sub { slurp($log) =~
+	    /copying from .*order: nothing to do/s }, 60, 'the failover'),
+	    'the failover withdraws the order to copy');
 	$point->release;
 	my $end = $t->job_end($job, 90) or return;
 	is($end->{state}, 'done', 'it is a standby of the next one') or

@@ -12,7 +12,6 @@
 #include "core/archive_command.h"
 #include "host/layout.h"
 #include "lib/fail.h"
-#include "lib/stop_point.h"
 #include "postgres/tablespaces.h"
 #include "upgrade/upgrade_request.h"
 #include "work_host_files.h"
@@ -53,11 +52,9 @@ fill_child(struct spawn spawn, struct postgres *pg,
 	spawn.pg = pg;
 	if (spawn.major != 0 && layout_find_programs("", spawn.major, bin_dir))
 		memcpy(pg->bin_dir, bin_dir, sizeof(pg->bin_dir));
-	if (spawn.kind == SPAWN_VERIFY) {
-		STOP_POINT(pg->state_dir, "clone-copied");
+	if (spawn.kind == SPAWN_VERIFY)
 		return postgres_verify_child(pg, spawn.every_byte, child,
 		    errmsg);
-	}
 	return fill_copy(&spawn, child, errmsg);
 }
 

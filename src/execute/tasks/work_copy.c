@@ -22,6 +22,7 @@
 
 #include "lib/fail.h"
 #include "lib/log.h"
+#include "lib/stop_point.h"
 #include "postgres/postgres_host_files.h"
 #include "postgres/postgres_others.h"
 #include "postgres/stage.h"
@@ -364,6 +365,7 @@ work_finish_copy(const struct postgres *pg, const struct finish_work *finish,
 		    (unsigned long long)control.system_identifier);
 	if (configure(pg, finish, errmsg) != 0)
 		return -1;
+	STOP_POINT(pg->state_dir, "copy-configured");
 	/* The clone marker stays until the node is a full member. */
 	if (finish->cloned) {
 		snprintf(text, sizeof(text), CLONE_WHOLE "%u\n",
