@@ -175,6 +175,19 @@ sub settle
 	    die "the cluster does not settle\n";
 }
 
+# Waits until the primary's site has two of the three votes.
+sub settle_in
+{
+	my ($self, $site) = @_;
+
+	$self->wait_status(sub {
+		my %votes = map { $_->{name} => $_->{votes} } @{$_[0]{sites}};
+
+		return $_[0]{quorum}{voters} == 3 && $votes{$site} == 2;
+	}, 60, "the majority in $site") or die "$site has no majority\n";
+	return $self->settle($site => 'force-quorum');
+}
+
 # Returns the status of a coordinator with a primary in the site.
 sub wait_primary_in
 {
