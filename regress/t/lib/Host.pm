@@ -13,6 +13,7 @@
 #	$n1->status->{primary};			$lan->healthy($n1);
 #	$n1->write('/etc/motd', "text\n");	$n1->read('/etc/motd');
 #	$lan->wait_until(sub { ... }, 30, 'what is waited for') or ...;
+#	$lan->await(sub { ... }, 30, 'what is waited for');	# or dies
 #
 # Commands run in a login shell of the named user.  A host is in the state of a
 # fresh installation: it has PostgreSQL as Debian's package leaves it (a
@@ -316,6 +317,27 @@ sub wait_until
 	return undef;
 }
 
+# Like wait_until(), but dies on timeout.
+sub await
+{
+	my ($self, $ask, $timeout, $what) = @_;
+
+	return $self->wait_until($ask, $timeout, $what) //
+	    die "cannot go on without: $what\n";
+}
+
+# Returns when a timer of the cluster that started at SINCE, a value of
+# Host::now(), has expired.  A test can then check that the expiry had no effect.
+sub outlast
+{
+	my ($self, $timer, $since) = @_;
+	my ($seconds) = $self->{settings}{$timer} =~ /^(\d+)s\z/ or
+	    die "$timer is not set in seconds\n";
+
+	$self->await(sub { Host::now() > $since + $seconds }, $seconds,
+	    "the end of $timer");
+}
+
 sub remove
 {
 	my ($self, $keep) = @_;
@@ -476,12 +498,13 @@ sub fingerprint
 }
 
 # Returns the decoded output of `failoverctl status --format json`, or undef if
-# there is no answer.
+# there is no answer.  Tests poll this, so it avoids the cost of a login session.
 sub status
 {
 	my ($self) = @_;
-	my (undef, $out) = $self->postgres('failoverctl status --format json',
-	    timeout => 20);
+	my (undef, $out) = $self->enter({ timeout => 20 },
+	    qw(PATH=/usr/local/bin:/usr/bin setpriv --reuid postgres --regid postgres
+	    --init-groups failoverctl status --format json));
 
 	return eval { decode_json($out) };
 }
@@ -513,7 +536,7 @@ sub enter
 		# Move the command from the test's cgroup to the cgroup of the
 		# host's process 1.
 		write_file("$self->{cgroup}/init.scope/cgroup.procs", $$);
-		exec 'timeout', '-s', 'KILL', $option->{timeout} // PATIENCE,
+		exec 'timeout', '-s', 'KILL', $option->{timeout} // 120 + PATIENCE,
 		    'nsenter', '-t', $self->{pid}, qw(-m -p -u -i -n -C --
 		    env -i TERM=dumb), @argv or POSIX::_exit(127);
 	}

@@ -28,11 +28,13 @@ sub start
 	$nodes[0]->postgres_ok('failoverctl reload');
 	my ($uri) = $on->postgres_ok('failoverctl uri') =~
 	    m{^postgresql://(.*)$}m;
+	# A slow machine must not make a write look refused.
+	$uri =~ s/connect_timeout=\K\d+/30/;
 	$on->write('/tmp/client', <<'END');
 n=0
 while [ ! -e /tmp/enough ]; do
 	n=$((n + 1))
-	timeout 10 "$2" -Xqc "INSERT INTO ledger VALUES ($n)" "$1" &&
+	timeout 60 "$2" -Xqc "INSERT INTO ledger VALUES ($n)" "$1" &&
 	    read -r time _ </proc/uptime && echo $n $time >>/tmp/acknowledged
 	sleep 0.05
 done

@@ -33,7 +33,7 @@ sub build
 	cd "$1"
 	exec >"$1.log" 2>&1
 	DEB_BUILD_OPTIONS='noopt noautodbgsym' DEB_CFLAGS_APPEND=-g0 \
-	    nice "$2/contrib/debian/build"
+	    "$2/contrib/debian/build"
 	dpkg-deb -R failoverd_*.deb files
 	sed -i 's/^Version: .*/&.1/' files/DEBIAN/control
 	dpkg-deb -Zgzip --root-owner-group -b files next
