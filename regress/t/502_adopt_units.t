@@ -17,18 +17,19 @@ use Host;
 
 my $lan = Host::lan();
 my ($n1, $n2) = $lan->hosts('n1', 'n2');
+my ($major) = $n1->root_ok('ls /usr/lib/postgresql') =~ /(\d+)/;
 
 # The custom unit serves one data directory and starts at boot. Its stop
 # command is slow, and stops whichever server is running in that directory.
 # Only root can disable a unit with such a name.
-my $data = '/var/lib/pgsql/15/data';
-my $bin = '/usr/lib/postgresql/15/bin';
-$n2->root_ok('pg_dropcluster --stop 15 main &&
-    install -d -o postgres -m 700 /var/lib/pgsql/15/data');
+my $data = "/var/lib/pgsql/$major/data";
+my $bin = "/usr/lib/postgresql/$major/bin";
+$n2->root_ok("pg_dropcluster --stop $major main &&
+    install -d -o postgres -m 700 $data");
 $n2->postgres_ok("$bin/initdb -D $data -A peer");
 $n2->write('/etc/systemd/system/database.service', <<END);
 [Unit]
-Description=PostgreSQL 15 database server
+Description=PostgreSQL $major database server
 [Service]
 Type=notify
 User=postgres
@@ -43,8 +44,8 @@ END
 $n2->root_ok('systemctl daemon-reload &&
     systemctl enable --now database.service');
 
-my %unit = (n1 => 'postgresql@15-main', n2 => 'database');
-my %data = (n1 => '/var/lib/postgresql/15/main', n2 => $data);
+my %unit = (n1 => "postgresql\@$major-main", n2 => 'database');
+my %data = (n1 => "/var/lib/postgresql/$major/main", n2 => $data);
 for my $host ($n1, $n2) {
 	my $name = $host->name;
 	my $old = $unit{$name};
@@ -52,11 +53,11 @@ for my $host ($n1, $n2) {
 	$host->sql('CREATE TABLE kept AS SELECT 42 AS n');
 	my ($exit, $out, $err) = $host->postgres('failoverctl init --cluster '
 	    . "$name --node $name --advertise $name.example.org --adopt "
-	    . "$data{$name} --yes");
+	    . "$data{$name} --yes " . $lan->timer_options);
 	is($exit, 0, "$old is taken over") or diag($out, $err);
 	ok($lan->wait_until(sub {
-		return ($host->root("systemctl is-active $old"))[1] !~
-		    /^(?:de)?activating/;
+		return ($host->root("systemctl is-active $old"))[1] =~
+		    /^(?:inactive|failed)$/;
 	}, 30, 'the end of the old unit'), '... its unit has ended');
 	my ($ended) = $host->root_ok('systemctl show --timestamp=us -P '
 	    . "InactiveEnterTimestamp $old") =~ /^\w+ (.*)$/;

@@ -15,6 +15,7 @@ use Test::More;
 
 use Host;
 use RpmHost;
+use StopPoint;
 
 my $lan = Host::lan(main => 0);
 my ($n1, $n2, $n3) = $lan->hosts('n1', 'n2', 'n3');
@@ -36,7 +37,14 @@ sub unit_runs
 	    == 0;
 }
 
-sub check_of { return ($_[0]->postgres('failoverctl check'))[1] =~ s/\s+/ /gr }
+sub check_of
+{
+	my ($host) = @_;
+	my (undef, $out, $err) = $host->postgres('failoverctl check');
+
+	$out =~ /\d+ failed/ or die "check has no result: $out$err";
+	return $out =~ s/\s+/ /gr;
+}
 
 # --- init, clone-standby, and a token -------------------------------------
 
@@ -54,22 +62,20 @@ sub join_command
 	$n3->postgres_ok('umask 077; cat >token',
 	    stdin => $n1->postgres_ok('failoverctl invite n3'));
 	return '/usr/local/lib/failoverd/failover-provision --target '
-	    . "--token-file token @_ advertise=n3.example.org";
+	    . "--token-file token advertise=n3.example.org";
 }
 
 # The agent records the disabled unit between the end of the copy and the end
-# of the job. That interval is too short to cancel the job in, so the test
-# writes the record itself.
-my $record = "/etc/failoverd/$pg{n3}{unit}.disabled";
-$n3->postgres_ok(join_command('--max-rate', '64k')
-    . ' >join.log 2>&1 & echo $! >join.pid');
-$lan->wait_until(sub {
-	return ($n3->root('test -e /var/lib/failoverd/markers/clone'))[0] == 0;
-}, 30, 'the copy to begin');
-$n3->postgres_ok("printf '#\\n%s\\n' $pg{n3}{data} >$record");
+# of the job.
+my $point = StopPoint->on_host($n3, 'copy-configured');
+$n3->postgres_ok(join_command() . ' >join.log 2>&1 & echo $! >join.pid');
+$point->wait_reached;
+is($n3->root_ok('find /etc/failoverd -name "*.disabled"'),
+    "/etc/failoverd/$pg{n3}{unit}.disabled\n", 'a join disables the unit');
 my ($job) = $n1->postgres_ok('failoverctl jobs') =~ /^ *(\d+) .*\bn3\b/m;
-$n1->postgres_ok("failoverctl jobs --cancel $job");
-$lan->wait_until(sub { ($n3->postgres('kill -0 $(cat join.pid)'))[0] != 0 },
+$n1->postgres_ok("failoverctl jobs --cancel $job --no-wait");
+$point->release;
+$lan->await(sub { ($n3->postgres('kill -0 $(cat join.pid)'))[0] != 0 },
     30, 'the end of the join');
 is($n3->root_ok('find /etc/failoverd -name "*.disabled"'), '',
     'a join that is cancelled gives the unit back')

@@ -15,6 +15,7 @@ use Test::More;
 
 use Adoption;
 use Host;
+use StopPoint;
 
 my $lan = Host::lan(main => 0);
 my $n1 = $lan->host('n1');
@@ -28,11 +29,10 @@ $n1->root_ok('install -d -o postgres -g postgres /srv/pg
     done');
 $n1->postgres_ok("initdb -N -A trust -D $dir >/dev/null; MINE=1 $start");
 
-sub init
-{
-	return $n1->postgres("failoverctl --yes init --adopt $dir --cluster "
-	    . 'sales --node n1 --advertise ' . $n1->address . " @_");
-}
+my $init = "failoverctl --yes init --adopt $dir --cluster sales --node n1 "
+    . '--advertise ' . $n1->address . ' ' . $lan->timer_options;
+
+sub init { return $n1->postgres("$init @_") }
 
 # Returns the start time of the postmaster, which shows whether PostgreSQL was
 # restarted.
@@ -68,7 +68,8 @@ my @cases = (
 	[ 'Patroni runs', "printf 'data_dir: $dir\\n' >/tmp/p.yml; "
 	    . "cp /bin/sleep /tmp/patroni; (exec -a /tmp/patroni sh -c "
 	    . "'while :; do sleep 1; done' patroni /tmp/p.yml) >/dev/null "
-	    . '2>&1 & echo $! >/tmp/patroni.pid; sleep 0.2',
+	    . '2>&1 & echo $! >/tmp/patroni.pid; '
+	    . 'until grep -qzx /tmp/patroni /proc/$!/cmdline; do sleep 0.05; done',
 	    'kill $(cat /tmp/patroni.pid)', qr/Patroni manages this/ ],
 );
 my $running = since();
@@ -143,11 +144,12 @@ subtest 'sockets in every place, and files named on the command line' => sub {
 # during the adoption.
 my $n2 = $lan->host('n2');
 my $mock = q(use IO::Socket::INET; my $s = IO::Socket::INET->new(LocalPort =>
-    8008, Listen => 5, ReuseAddr => 1) or die; while (my $c = $s->accept) {
+    8008, Listen => 5, ReuseAddr => 1) or die; exit if fork;
+    while (my $c = $s->accept) {
     sysread $c, my $line, 4096; print $c qq(HTTP/1.0 200 OK\r\n\r\n)
     . qq({"state": "running", "patroni": {"version": "3.0.2"}}); close $c });
 $n2->write('/tmp/patroni.pl', $mock);
-$n2->root_ok('setsid perl /tmp/patroni.pl >/dev/null 2>&1 </dev/null &
+$n2->root_ok('setsid -w perl /tmp/patroni.pl >/dev/null 2>&1 </dev/null &&
     install -d -o postgres -g postgres /srv/pg');
 $n1->postgres_ok("echo '{\"pause\": true}' >$dir/patroni.dynamic.json
     echo 'host replication all samenet trust' >>$dir/pg_hba.conf
@@ -193,18 +195,17 @@ $n1->root_ok("mv $guard.away $guard");
 
 # Kill the agent right after PostgreSQL has stopped, before the next step of
 # the adoption.
-$n1->write('/tmp/kill-agent', <<'END');
-while [ ! -e /var/lib/failoverd/markers/adopting ] ||
-    [ -e /srv/pg/data/postmaster.pid ]; do sleep 0.005; done
-kill -9 $(pidof failoverd)
-END
-$n1->root_ok('setsid sh /tmp/kill-agent >/dev/null 2>&1 &');
-($exit, $out, $err) = init();
-if ($exit == 0) {
-	pass('the agent was killed when the adoption was over');
-} else {
-	ok($lan->wait_until(sub { since() =~ /^\d/ }, 60, 'the server'),
-	    'the agent was killed in between: the server runs');
-}
+my $point = StopPoint->on_host($n1, 'adopt-stopped');
+$n1->postgres_ok(": >exit; ($init; echo \$? >exit) >init.log 2>&1 &");
+$point->wait_reached;
+is(since(), '', 'the adoption has stopped PostgreSQL');
+$point->kill9;
+isnt($lan->await(sub { $n1->postgres_ok('cat exit') }, 60, 'the end of init'),
+    "0\n", 'init fails when the agent is killed then');
+note($n1->postgres_ok('cat init.log'));
+ok($lan->wait_until(sub {
+	($n1->root('test -e /var/lib/failoverd/markers/adopting'))[0] == 1;
+}, 60, 'the end of the adoption'), 'the next agent undoes the adoption');
+is_as_before('the agent was killed');
 
 done_testing;

@@ -12,11 +12,13 @@ use warnings;
 use FindBin;
 use lib "$FindBin::Bin/lib";
 use JSON::PP qw(decode_json);
+use List::Util qw(first);
 use Test::More;
 
 use Host;
 use HostWriter;
 use Managed;
+use StopPoint;
 use Takeover;
 
 my $lan = Host::lan(main => 0, managers => 1);
@@ -31,7 +33,19 @@ my @swapped = (n1 => 'n2', n2 => 'n1');
 
 sub said { return $page->said(@_) }
 sub snapshots { return [ map { $page->snapshot($_) } @nodes ] }
+sub signal_patroni { $_[0]->root_ok("systemctl kill --kill-who=main -s $_[1] $unit") }
 sub kill_agent { $_[0]->root_ok('kill -9 $(systemctl show -P MainPID failoverd)') }
+
+# Returns the PID and start time of a running postmaster.  Debian's psql is
+# avoided because it reads postgresql.conf, which Patroni may be rewriting.
+sub
+started
+{
+	my ($host) = @_;
+
+	return $host->root_ok("cd $dir; kill -0 \$(head -n 1 postmaster.pid) && "
+	    . 'head -n 3 postmaster.pid');
+}
 
 sub
 outages
@@ -54,7 +68,7 @@ subtest 'observed, and nothing is touched' => sub {
 	# Patroni backs up a standby's configuration files in its first cycle
 	# after the standby starts.
 	for my $node ($n2, $n3) {
-		$lan->wait_until(sub {
+		$lan->await(sub {
 			$page->snapshot($node) =~ /pg_ident\.conf\.backup/;
 		}, 30, 'Patroni to settle');
 	}
@@ -67,10 +81,11 @@ subtest 'observed, and nothing is touched' => sub {
 	    'status says whose it is');
 	like(said('n1', "failoverctl --yes $_"), qr/^3: .*only observed.*adopt n1/, $_)
 	    for 'switchover n2', 'restart n2', 'failover', 'reload';
-	$lan->wait_until(sub { $n1->status->{quorum}{voters} == 3 }, 30, 'votes');
+	$lan->await(sub { $n1->status->{quorum}{voters} == 3 }, 30, 'votes');
 	kill_agent($_) for @nodes;
 	$page->says('n2', qr/^0: sales: observed/, 'the agents were killed and are back');
 	$n1->root_ok('systemctl stop failoverd');
+	$lan->outlast('detect', Host::now());
 	$page->says('n2', qr/Primary n1.*n1: its agent/, 'an agent is not its server');
 	$n1->root_ok('systemctl start failoverd');
 	$page->says('n2', qr/^0: /, 'it is back');
@@ -81,20 +96,34 @@ subtest 'observed, and nothing is touched' => sub {
 subtest 'Patroni fails over' => sub {
 	my $mark = $writer->goes_on('before');
 
+	# The outage begins with the primary's last report.
+	my $before_outage = Host::now();
+	$lan->barrier($n3);
+	# Patroni must not promote n2 before failoverd has had its chance.
+	signal_patroni($n2, 'STOP');
 	$n1->cut;
 	$n1->power_off;
 	$page->says('n3', qr/^2: .*primary n1 is unavailable/, 'the primary is missed');
+	$lan->await(sub { @{outages()} }, 30, 'the record of the outage');
+	my $missed = Host::now();
+	$lan->outlast('lease', $missed);
 	is($n2->sql('SELECT pg_is_in_recovery()'), 't', 'we promote nobody');
+	my $shortest = Host::now() - $missed;
+	signal_patroni($n2, 'CONT');
 	$page->says('n3', qr/Primary n2/, 'its choice is seen');
+	my $longest = Host::now() - $before_outage;
 	$writer->goes_on('on n2');
-	my $gap = $writer->longest_gap($mark);
+	note($writer->longest_gap($mark), ' s without a commit');
 	$n1->power_on;
 	$page->says('n3', qr/^0: /, 'it has brought n1 back');
 	my @outages = @{outages()};
 	is(scalar @outages, 1, 'one line');
-	cmp_ok(abs($outages[0]{gone_ms} / 1000 - $gap), '<', 3, "... of about $gap s");
+	my $length = $outages[0]{gone_ms} / 1000;
+	note("an outage of $length s is recorded");
+	cmp_ok($length, '>', $shortest, '... that covers the time without a primary');
+	cmp_ok($length, '<', $longest, '... and lies between the sightings of n1 and n2');
 	like(said('n1', 'failoverctl history'),
-	    qr/n1 -> n2 [\d.]+ s started promoting n2 after \d\.\d s, 0 bytes at risk/,
+	    qr/n1 -> n2 [\d.]+ s started promoting n2 after [\d.]+ s, 0 bytes at risk/,
 	    '... with what would have been');
 	# Patroni replicates asynchronously here, so rows lost in its failover
 	# are not counted against failoverd.
@@ -114,31 +143,38 @@ subtest 'what is refused' => sub {
 	    qr/^3: .*only observed.*--observe DIR/, 'a copy');
 };
 
-# This script kills the coordinator when the order to adopt a node is
-# committed, and again when the node has been adopted.
-my $killer = <<'END';
-role=$(journalctl -u failoverd -o cat -g '^raft: .*the coordinator in' -n 1)
-journalctl -u failoverd -f -n 0 -o cat | while read -r line; do
-	case $line in
-	'raft: '*'the coordinator in'* | 'start: '*) role=$line ;;
-	'event: '*' was adopted'* | 'event: '*' will be adopted'*)
-		[ "${role#raft: became}" != "$role" ] || continue
-		grep -qsxF "${line%%,*}" /tmp/killed && continue
-		pid=$(systemctl show -P MainPID failoverd)
-		[ "$pid" = 0 ] || kill -9 "$pid"
-		echo "${line%%,*}" >>/tmp/killed ;;
-	esac
-done
-END
+# Any node may be the coordinator, so a stop point is set on all of them.
+sub stop_points { my ($name) = @_; return [ map { StopPoint->on_host($_, $name) } @nodes ] }
+
+# Kills the agent that reaches one of the stop points, and removes them all.
+sub
+kill_coordinator
+{
+	my ($points) = @_;
+	my $reached = $lan->await(sub { first { $_->pid } @$points }, 60,
+	    "a coordinator at $points->[0]{name}");
+
+	$_->release for grep { $_ != $reached } @$points;
+	$reached->kill9;
+}
 
 subtest 'adopted, while coordinators are killed' => sub {
 	my $mark = $writer->goes_on('before');
+	my $timeline = 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)';
+	my $before = $n2->sql($timeline) // die;
+	my %started;
 
-	for my $node (@nodes) {
-		$node->write('/tmp/killer', $killer);
-		$node->root_ok('touch /tmp/killed; systemd-run -q -u killer sh /tmp/killer');
-	}
-	my $seen = $page->type('FROM PATRONI', @swapped, each => sub {
+	# The coordinator is killed when the order to adopt a node is committed,
+	# and again when the node has been adopted.
+	$page->type('FROM PATRONI', @swapped, adopting => sub {
+		my ($name, $begin) = @_;
+		my @points = map { stop_points($_) } 'handover-ordered',
+		    'handover-recorded';
+
+		$begin->();
+		kill_coordinator($_) for @points;
+		$started{$name} = started($page->host($name));
+	}, each => sub {
 		if ($_[0] =~ /pause/) {
 			$page->says('n3', qr/no automatic failover: Patroni is paused/, 'said');
 			like(said('n1', 'failoverctl --yes adopt n2 --timeout 10s'),
@@ -148,17 +184,12 @@ subtest 'adopted, while coordinators are killed' => sub {
 		$page->says('n3', qr/^(?!.*its agent).*Primary n2/, 'all agents are there')
 		    if $_[0] =~ /adopt n\d$/;
 	});
-	my $kills;
-	$lan->wait_until(sub {
-		($kills = join '', map { $_->read('/tmp/killed') } @nodes) =~ /n3 was adopted/;
-	}, 10, 'the last kill');
-	$_->root_ok('systemctl stop killer') for @nodes;
-	like($kills, qr/$_ adopted/, "killed when $_ adopted")
-	    for map { ("$_ will be", "$_ was") } qw(n2 n1 n3);
 	my $status = $lan->healthy($n3);
 	$writer->goes_on('under failoverd');
-	cmp_ok($writer->longest_gap($mark), '<', 2, 'seconds without a commit');
-	note($writer->longest_gap($mark), " s without a commit; killed at:\n$kills");
+	is($n2->sql($timeline), $before, 'the kills have caused no failover');
+	is_deeply({ map { $_->name => started($_) } @nodes }, \%started,
+	    '... and no server was restarted after its adoption');
+	note($writer->longest_gap($mark), ' s without a commit');
 	ok($status->{nodes}[2]{tags}{no_failover}, 'the tag is kept');
 	is(join(' ', map { health_check($_) } @nodes), '503 200 503', '... and the port');
 	is($n2->sql('SELECT string_agg(slot_name, \' \' ORDER BY slot_name) FROM '
@@ -170,6 +201,11 @@ subtest 'adopted, while coordinators are killed' => sub {
 
 subtest 'Patroni comes back' => sub {
 	my $mark = $writer->goes_on('before');
+	my $sleeper = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+
+	$n2->postgres_ok('psql -c "SELECT pg_sleep(3600)" >/dev/null 2>&1 &');
+	my $session = $lan->await(sub { $n2->sql($sleeper) }, 30, 'a session');
+	my @started = map { started($_) } @nodes;
 
 	# Move Patroni to another port. On its old port, which is now in use,
 	# Patroni would exit at once.
@@ -181,14 +217,18 @@ subtest 'Patroni comes back' => sub {
 	$writer->goes_on('beside it');
 	is($n2->sql("SELECT count(*) FROM pg_stat_replication WHERE sync_state = "
 	    . "'quorum'"), 2, 'both standbys stay synchronous');
-	cmp_ok($writer->longest_gap($mark), '<', 2, 'no client has noticed');
+	is_deeply([ map { started($_) } @nodes ], \@started, 'no server was restarted');
+	is($n2->sql("SELECT pg_terminate_backend($session)"), 't',
+	    '... and a client has kept its session');
+	note($writer->longest_gap($mark), ' s without a commit');
 	$_->root_ok("systemctl stop $unit; sed -i s/:8009/:8008/ /etc/patroni/*-main.yml")
 	    for $n1, $n3, $n2;
 	$n3->postgres_ok('failoverctl reload');
-	$page->says('n3', qr/^(?!.*Patroni)/, 'it is gone');
+	$page->says('n3', qr/^[01]: sales: (?!.*Patroni)/, 'it is gone');
 };
 
 subtest 'back to Patroni, with another primary' => sub {
+	$lan->healthy($n3);
 	$n2->postgres_ok('kill -9 $(head -n 1 ' . "$dir/postmaster.pid)");
 	$page->says('n3', qr/^0: sales: healthy. Primary n1/, 'we have failed over');
 	like(said('n1', 'failoverctl --yes adopt --undo n1'),

@@ -35,11 +35,11 @@ note($writer->longest_gap($mark), ' s without a commit');
 is($n1->sql("SELECT count(*) FROM pg_replication_slots WHERE slot_name ~ 'auto'"), 0,
     '... and gone');
 
-my $since = $n1->sql('SELECT pg_postmaster_start_time()');
+my $since = $n1->sql('SELECT pg_postmaster_start_time()') // die "n1 is down\n";
 $n1->root_ok('systemctl enable --now pgautofailover');
 $page->says('n2', qr/n1: (pg_auto_failover is running|pgautofailover is still enabled)/,
     'it comes back, and is named');
-$lan->wait_until(sub { $n1->root_ok('systemctl show -P NRestarts pgautofailover') > 0 },
+$lan->await(sub { $n1->root_ok('systemctl show -P NRestarts pgautofailover') > 0 },
     30, 'it to give up');
 is($n1->sql('SELECT pg_postmaster_start_time()'), $since, '... and stops nothing');
 $n1->root_ok('systemctl disable --now pgautofailover; systemctl reset-failed');

@@ -25,7 +25,7 @@ my @before = map { $page->snapshot($_, 1) } @nodes;
 my $adopt = 'failoverctl --yes adopt n1';
 
 sub said { return $page->said(@_) }
-sub since { return $n1->sql('SELECT pg_postmaster_start_time()') }
+sub since { return $n1->sql('SELECT pg_postmaster_start_time()') // die }
 
 sub
 as_before
@@ -63,6 +63,9 @@ subtest 'refused' => sub {
 	$n1->postgres_ok("rm $dynamic /etc/postgresql/*/main/conf.d/citus.conf");
 	$n1->postgres_ok('KUBERNETES_SERVICE_HOST=10.77.0.1 bash -c "exec -a patroni '
 	    . 'sleep 600" >/dev/null 2>&1 & echo $! >/tmp/pid');
+	$lan->await(sub {
+		($n1->postgres('grep -qzx patroni /proc/$(cat /tmp/pid)/cmdline'))[0] == 0;
+	}, 30, 'a process named patroni');
 	like(said('n1', $adopt), qr/^3: .*runs in Kubernetes.*move the/, 'Kubernetes');
 	$n1->postgres_ok('kill $(cat /tmp/pid)');
 
@@ -104,7 +107,7 @@ subtest 'from watching, with the slot of a backup tool' => sub {
 	$n3->sql(q{SELECT pg_create_physical_replication_slot('own', true)});
 	$n2->postgres_ok('mkdir wal; pg_receivewal -D wal -S tool >/dev/null 2>&1 & '
 	    . 'echo $! >/tmp/pid');
-	$lan->wait_until(sub { $n2->sql('SELECT bool_or(active) FROM pg_replication_slots')
+	$lan->await(sub { $n2->sql('SELECT bool_or(active) FROM pg_replication_slots')
 	    eq 't' }, 30, 'the tool on n2');
 
 	$n1->postgres_ok('failoverctl --yes adopt --undo n3');
@@ -116,7 +119,7 @@ subtest 'from watching, with the slot of a backup tool' => sub {
 	for ([ $n1, 'tool' ], [ $n2, 'tool' ], [ $n3, 'own' ]) {
 		my ($node, $slot) = @$_;
 
-		$lan->wait_until(sub {
+		$lan->await(sub {
 			defined $node->sql("SELECT pg_drop_replication_slot('$slot')");
 		}, 30, "dropping $slot on $node->{name}");
 	}
@@ -149,7 +152,7 @@ subtest 'observed by a token' => sub {
 	    stdin => $n1->postgres_ok('failoverctl invite n3'));
 	like(said('n3', '/usr/local/lib/failoverd/failover-provision --target --token-file '
 	    . "token --observe $dir advertise=n3"), qr/^0: /, 'it joins again');
-	$lan->wait_until(sub { $n1->status->{quorum}{voters} == 3 }, 30, 'its vote');
+	$lan->await(sub { $n1->status->{quorum}{voters} == 3 }, 30, 'its vote');
 	$page->says('n1', qr/^0: .* n3 n3 standby streaming/, '... and is seen');
 	is($page->snapshot($n3), $before, '... untouched');
 };

@@ -40,6 +40,16 @@ proposed(void *arg, bool effect, const char *why)
 	local_ask_turn(&agent->local, TURN_CHANGE);
 }
 
+static void
+handover_proposed(void *arg, bool effect, const char *why)
+{
+	const struct agent *agent = arg;
+
+	if (effect)
+		STOP_POINT(agent->local.conf.state_dir, "handover-recorded");
+	proposed(arg, effect, why);
+}
+
 static bool
 may_propose(const struct agent *agent)
 {
@@ -71,8 +81,10 @@ act_on(struct agent *agent, const struct decision *decision)
 	switch (decision->action) {
 	case DECIDE_PROPOSE:
 		agent->proposal_pending = true;
-		raftio_propose(
-		    local->raftio, &decision->command, proposed, agent);
+		raftio_propose(local->raftio, &decision->command,
+		    decision->command.type == CMD_HANDOVER ? handover_proposed :
+							     proposed,
+		    agent);
 		return;
 	case DECIDE_TRANSFER:
 		raftio_transfer(local->raftio, decision->member_id);

@@ -21,6 +21,7 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/stop_point.h"
 #include "lib/workers.h"
 #include "membership/bootstrap_backup.h"
 #include "membership/certificate.h"
@@ -371,6 +372,7 @@ make_data(struct found *f)
 		take_commands(f);
 		if (adopt_stop(&f->pg, &f->stopped_at, f->errmsg) != 0)
 			return -1;
+		STOP_POINT(f->conf.state_dir, "adopt-stopped");
 	}
 	if (postgres_read_control(&f->pg, &f->control, f->errmsg) != 0)
 		return -1;

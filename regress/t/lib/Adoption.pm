@@ -103,7 +103,7 @@ sub init
 
 	return $n1->postgres(join ' ', 'failoverctl --yes init --adopt',
 	    $case->{dir} // DIR, '--cluster sales --node n1 --advertise',
-	    $n1->address, $case->{init} // '', @more);
+	    $n1->address, $self->{lan}->timer_options, $case->{init} // '', @more);
 }
 
 sub follows
@@ -124,7 +124,6 @@ sub cluster
 	my ($self, $case, $said) = @_;
 	my ($n1, $n2) = @$self{qw(n1 n2)};
 	my ($key) = $said =~ /^ +(echo 'restrict.*)$/m;
-	my $streams = qr/"streaming"/;
 
 	$n2->postgres_ok("install -d -m 700 ~/.ssh; rm -f "
 	    . "~/.ssh/authorized_keys; $key");
@@ -145,10 +144,10 @@ sub cluster
 		    . "CREATE TABLE public.by_$to AS SELECT 1 AS a; "
 		    . "SELECT count(*) FROM public.by_$to"), '1',
 		    '... and takes writes where its clients are');
-		$self->{lan}->wait_until(sub {
-			($n1->postgres('failoverctl status --format json'))[1]
-			    =~ $streams
-		}, 60, 'the other one to follow') or last;
+		$self->{lan}->await(sub {
+			grep { $_->{name} ne $to && $_->{state} eq 'streaming' }
+			    @{$self->{lan}->barrier($n1)->{nodes}};
+		}, 60, 'the other one to follow');
 	}
 	($exit, $out, $err) = $n1->postgres('failoverctl --yes remove n2');
 	Test::More::is($exit, 0, 'n2 leaves') or Test::More::diag($out, $err);
@@ -206,6 +205,7 @@ sub whole
 		sql(\%case, $n1, 'SET default_transaction_read_only = off; '
 		    . 'CREATE TABLE public.mine AS SELECT generate_series(1, 3) a');
 		my $before = snapshot(\%case, $n1);
+		die $1 if $before =~ /(no answer: .*)/s;
 		my ($exit, $out, $err) = $self->init(\%case, '--dry-run');
 		Test::More::is($exit, 0, 'a dry run') or
 		    Test::More::diag($out, $err);
@@ -220,6 +220,8 @@ sub whole
 			    $time == 2 ? '2>&1 | head -n 1' : ());
 			Test::More::is($exit, 0, "adopted, time $time") or
 			    Test::More::diag($out, $err);
+			Test::More::is(($n1->status // {})->{primary}, 'n1',
+			    '... as the primary of a cluster');
 			Test::More::is(sql(\%case, $n1, 'SELECT count(*) '
 			    . 'FROM public.mine'), '3', 'its clients find it');
 			$case{adopted}->($n1) if $case{adopted};

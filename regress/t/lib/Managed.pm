@@ -61,7 +61,7 @@ sub patroni
 		    . "patroni\@$version-main", stdin => $more->{$node->name} // '');
 		$node->write('/etc/profile.d/patroni.sh',
 		    "export PATRONICTL_CONFIG_FILE=$file\n");
-		$lan->wait_until(sub { leader($node) }, 60, 'a leader')
+		$lan->await(sub { leader($node) }, 60, 'a leader')
 		    if $node == $nodes[0];
 	}
 	streaming($lan, $nodes[0], $#nodes);

@@ -6,11 +6,14 @@
 #	$page->type('FROM PATRONI', n1 => 'n2', n2 => 'n1');
 #	# Call a function after each command.
 #	$page->type('FROM PATRONI', each => sub { my ($line) = @_; ... });
+#	# Let a function start each adoption in the background, with $begin->().
+#	$page->type('FROM PATRONI', adopting => sub { my ($name, $begin) = @_ });
 #	like($page->said('n1', 'failoverctl adopt n2'), qr/^3: .../);
 #	$page->says('n1', qr/.../, 'what');	# waits for a matching status
 #
 # Commands that ask for confirmation run on a terminal and get the answer "y".
-# type() returns the output of all commands.
+# type() returns the output of all commands.  A new cluster gets the timers of
+# Host.pm right after init.
 
 package Takeover;
 
@@ -37,8 +40,9 @@ sub lines
 	my ($title) = @_;
 	my ($text) = Host::slurp("$ENV{FAILOVERD_SRC}/doc/failover-takeover.7")
 	    =~ /^\.S[hs] \Q$title\E$(.*?)^\.S[hs] /ms or die "no section $title\n";
+	my @lines = $text =~ /^(\w+[\$#] .*)/mg or die "no commands in $title\n";
 
-	return $text =~ /^(\w+[\$#] .*)/mg;
+	return @lines;
 }
 
 # Runs a command as postgres and returns "EXIT STATUS: output" on one line.
@@ -55,21 +59,21 @@ sub says
 	my ($self, $name, $pattern, $what) = @_;
 	my $said;
 
+	$self->{lan}->barrier($self->host($name));
 	$self->{lan}->wait_until(sub {
 		($said = $self->said($name, 'failoverctl status')) =~ $pattern;
 	}, 30, $what);
 	return like($said, $pattern, $what);
 }
 
-# Starts a command in the background, as if in a second terminal, and returns
-# once the command prints "waiting for".
+# Starts a command in the background, as if in a second terminal.
 sub begin
 {
 	my ($self, $host, $line) = @_;
 
-	$host->postgres_ok("($line; echo \"exit \$?\") >/tmp/second 2>&1 &");
+	$host->postgres_ok(": >/tmp/second
+	    ($line; echo \"exit \$?\") >/tmp/second 2>&1 &");
 	$self->{second} = $host;
-	return $self->second(qr/^waiting for /m);
 }
 
 sub second
@@ -85,21 +89,31 @@ sub second
 
 sub type_line
 {
-	my ($self, $host, $prompt, $line) = @_;
+	my ($self, $host, $prompt, $line, $adopting) = @_;
 	my @answer;
 
-	return $self->begin($host, $line) if $line =~ s/ &$//;
+	if ($line =~ s/ &$//) {
+		$self->begin($host, $line);
+		return $self->second(qr/^waiting for /m);
+	}
+	if ($adopting && (my ($name) = $line =~ /^failoverctl adopt (\w+)$/)) {
+		$adopting->($name, sub { $self->begin($host, "$line --yes") });
+		@answer = $self->second(qr/^exit 0$/m);
+		delete $self->{second};
+		return @answer;
+	}
 	if ($line =~ /clone-standby (\w+)/) {
 		$self->host($1)->postgres_ok("install -d -m 700 ~/.ssh; $self->{key}");
 	}
 	# Retry a failed pg_autoctl, because its monitor accepts one change at
-	# a time.  Retry other commands on exit status 5, which means that no
-	# agent answered.
+	# a time.
 	$self->{lan}->wait_until(sub {
 		@answer = $host->typed($prompt eq '#' ? 'root' : 'postgres', $line,
 		    $line =~ $asks ? (terminal => 1, stdin => "y\n") : ());
-		return $line =~ /^pg_autoctl/ ? $answer[0] == 0 : $answer[0] != 5;
+		return $answer[0] == 0 || $line !~ /^pg_autoctl/;
 	}, 30, $line);
+	$self->{lan}->set_timers($host)
+	    if $answer[0] == 0 && $line =~ /^failoverctl init/;
 	$self->{key} = $1 if $answer[1] =~ /^ +(echo 'restrict.*)$/m;
 	return @answer if !$self->{second};
 	@answer = $self->second(qr/^exit 0$/m) if $answer[0] == 0;
@@ -116,7 +130,8 @@ sub type
 	for my $printed (lines($title)) {
 		my $typed = $printed =~ s/\b(DIR|UNIT|n\d)\b/$words{$1} \/\/ $1/ger;
 		my ($name, $prompt, $line) = $typed =~ /^(\w+)(.) (.*)/;
-		my ($exit, @said) = $self->type_line($self->host($name), $prompt, $line);
+		my ($exit, @said) = $self->type_line($self->host($name), $prompt, $line,
+		    $option{adopting});
 		my $out = join '', @said;
 
 		is($exit, 0, $typed) or diag($out);
@@ -134,7 +149,7 @@ sub wait_for_replay
 	my $received = $host->sql('SELECT pg_last_wal_receive_lsn() WHERE pg_is_in_recovery()')
 	    or return;
 
-	$self->{lan}->wait_until(sub {
+	$self->{lan}->await(sub {
 		($host->sql("SELECT pg_last_wal_replay_lsn() >= '$received'") // '') eq 't';
 	}, 30, "replay on $host->{name}");
 }
@@ -150,11 +165,12 @@ sub snapshot
 	$self->wait_for_replay($host);
 	return $host->postgres_ok("cd $dir; echo *.signal; for f in *.conf* /etc/postgresql/"
 	    . '*/*/*; do [ ! -f "$f" ] || ' . ($lasting ? 'md5sum' :
-	    'stat -c "%n %i %z"') . ' "$f"; done') . $host->sql(
+	    'stat -c "%n %i %z"') . ' "$f"; done') . ($host->sql(
 	    "SELECT rolname FROM pg_roles ORDER BY 1;
 	    SELECT slot_name FROM pg_replication_slots ORDER BY 1;
 	    SELECT name, setting FROM pg_settings WHERE source = 'configuration file';"
-	    . ($lasting ? '' : 'SELECT pg_postmaster_start_time(), pg_conf_load_time()'));
+	    . ($lasting ? '' : 'SELECT pg_postmaster_start_time(), pg_conf_load_time()'))
+	    // die "PostgreSQL on $host->{name} does not answer\n");
 }
 
 # Tests that a node is as an earlier LASTING snapshot describes it, and names the

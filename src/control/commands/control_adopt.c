@@ -10,6 +10,7 @@
 
 #include "../control_internal.h"
 #include "core/handover.h"
+#include "lib/stop_point.h"
 #include "net/control.h"
 
 /*
@@ -43,9 +44,10 @@ ordered(void *arg, bool effect, const char *why)
 
 	if (request_release(r))
 		return;
-	if (effect)
+	if (effect) {
+		STOP_POINT(r->local->conf.state_dir, "handover-ordered");
 		request_result(r, EXIT_DONE, "begun", NULL, NULL);
-	else if (r->judged_version != r->local->state.version)
+	} else if (r->judged_version != r->local->state.version)
 		request_result(r, EXIT_REFUSED, why, NULL,
 		    json_pack("{s:b}", "passes", 1));
 	else
