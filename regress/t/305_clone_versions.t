@@ -55,7 +55,7 @@ brings_up
 	my $files = $t->host_files($n2);
 
 	runs($t->node('n1'), $own);
-	my $job = $t->clone_begin($n2, '--max-rate', '1M');
+	my $job = $t->clone_begin($n2, '--max-rate', '128k');
 	$t->half_way($job, 1) or return;
 	my ($exit, $out, $err) = $t->ctl('jobs', '--cancel', $job);
 	is($exit, 0, 'a clone is called off') or diag($out, $err);

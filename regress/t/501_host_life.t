@@ -1,12 +1,14 @@
-# 501: an administrator maintains the hosts while a client writes. The programs
-# are upgraded from the first release agent by agent, so both versions run side
-# by side for a while. Then agents are restarted and hosts are rebooted,
-# including the primary's. No acknowledged row may be lost or duplicated, and
-# the new agents must read the state of the old ones. The upgrade must neither
-# restart PostgreSQL nor cause a write to be refused.
+# 501: an administrator maintains the hosts while a client writes. A cluster of
+# the first release is upgraded host by host, one by "make install" and the
+# others by the Debian package, so both versions run side by side for a while.
+# That must neither restart PostgreSQL nor cause a write to be refused. When all
+# hosts have moved to the package, no program of the old installation runs, and
+# whatever referred to the old paths still works. Then agents are restarted and
+# hosts are rebooted, including the primary's. No acknowledged row may be lost
+# or duplicated.
 #
 # Group: releases
-# Needs: root hosts history
+# Needs: root hosts history build-essential debhelper
 
 use strict;
 use warnings;
@@ -17,64 +19,153 @@ use Test::More;
 
 use Host;
 use HostClient;
+use Package;
 
 # --- A cluster of the first release -----------------------------------------
 
-my $old = Host::first_release();
-my $lan = Host::lan(main => 0, installed => 0, sees => [$old]);
+my ($old, $deb) = (Host::first_release(), Package::current());
+my $lan = Host::lan(main => 0, apt => 1, sees => [$old]);
 my @hosts = my ($n1, $n2, $n3) = $lan->hosts(qw(n1 n2 n3));
-for my $host (@hosts) {
-	$host->root_ok("make -sC $old/build install && systemctl enable --now \\
-	    failoverd.path && systemctl enable failoverd");
-}
-# With the first release, PostgreSQL accepts remote connections only if
+$_->root_ok("make -sC $old/build install && systemctl enable --now \\
+    failoverd.path && systemctl enable failoverd") for @hosts;
+# In the first release, PostgreSQL accepts remote connections only if
 # listen_addresses is set explicitly.
 $lan->cluster(@hosts, { more => "--conf postgresql.listen_addresses='*'" });
+my $archive = '/var/lib/postgresql/archive';
+$_->postgres_ok("mkdir $archive"), $_->sql('ALTER SYSTEM SET archive_mode = on')
+    for @hosts;
 
-my $client = HostClient->start($lan, $n3, @hosts);
+# Waits until the coordinator role has moved away from the primary's node,
+# because the first release refuses commands during that move. Returns the
+# primary.
+sub settle
+{
+	my $status;
+
+	$lan->wait_until(sub {
+		$status = $lan->healthy($n1);
+		return ($status->{coordinator} // $status->{primary}) ne
+		    $status->{primary};
+	}, 60, 'a coordinator on a standby') or die "the coordinator stays\n";
+	return $status->{primary};
+}
+
+settle();
+$n1->postgres_ok('failoverctl restart --rolling --yes');
+my $restarted = settle();
+$n1->postgres_ok('failoverctl config set '
+    . "archive_command='/usr/local/bin/failoverd-archive -d $archive %p %f'");
+$n1->postgres_ok('failoverctl switchover n1 --yes') if $restarted ne 'n1';
+my $client = HostClient->start($lan, $n1, @hosts);
 $client->goes_on('a cluster of the first release');
 
 # --- The upgrade ------------------------------------------------------------
 
-my $main = 'systemctl show -P MainPID failoverd';
-my %before = map { $_->name => $_->root_ok($main) . $_->sql(
-    'SELECT pg_postmaster_start_time()') } @hosts;
-my $mark = $client->mark;
-for my $host (@hosts) {
-	my $name = $host->name;
+sub agent { return 0 + $_[0]->root_ok('systemctl show -P MainPID failoverd') }
+sub program { return $_[0]->root_ok('readlink /proc/' . agent($_[0]) . '/exe') }
 
-	$host->root_ok("make -sC $ENV{FAILOVERD_BUILD} install &&
-	    systemctl daemon-reload");
-	$host->postgres_ok('failoverctl agent-restart');
-	my $pid = $host->root_ok($main) + 0;
-	unlike($host->root_ok("readlink /proc/$pid/exe"), qr/deleted/,
-	    "$name runs the new program");
-	$client->goes_on("$name is upgraded");
-	is($host->root_ok($main) . $host->sql(
-	    'SELECT pg_postmaster_start_time()'), $before{$name},
-	    '... in place, and its PostgreSQL noticed nothing');
-	next if $host == $n3;
-	my ($exit, undef, $err) = $n1->postgres('failoverctl clone-standby n4 --observe /x');
-	like("$exit: $err", qr/^3: .*(?:not every member|all members must)/, '... and nothing is observed yet');
+sub
+lives
+{
+	return [ $lan->healthy($n1)->{epoch}, map { (agent($_),
+	    $_->sql('SELECT pg_postmaster_start_time()')) } @hosts ];
 }
+
+sub
+move_to_package
+{
+	my ($host) = @_;
+	my $sum = $host->root_ok('cksum </usr/local/sbin/failoverd');
+
+	Package::bring($host, $deb);
+	my ($exit, $seen) = Package::apt($host, 'apt install ./failoverd_*.deb');
+	is($exit, 0, $host->name . ': apt install') or diag($seen);
+	my ($saved) = $seen =~ /are kept in (\S+)/;
+	is($host->root_ok("cksum <$saved/sbin/failoverd"), $sum,
+	    '... says where the old files are');
+	is(program($host), "/usr/sbin/failoverd\n", '... and the package runs');
+	is($host->postgres_ok('readlink -f $(command -v failoverctl);
+	    man -w failoverctl; systemctl show -P FragmentPath failoverd')
+	    =~ s{^/usr}{}mgr, "/bin/failoverctl\n/share/man/man1/"
+	    . "failoverctl.1.gz\n/lib/systemd/system/failoverd.service\n",
+	    '... with its command, manual and unit');
+	$client->goes_on('... and the client goes on');
+}
+
+my ($before, $mark) = (lives(), $client->mark);
+$n1->root_ok("make -sC $ENV{FAILOVERD_BUILD} install && systemctl daemon-reload");
+like(program($n1), qr/deleted/, 'n1: make install leaves the old agent running');
+$n1->postgres_ok('failoverctl agent-restart');
+is(program($n1), "/usr/local/sbin/failoverd\n", '... until agent-restart');
+$client->goes_on('... and the client goes on');
+for my $host ($n3, $n2) {
+	my ($exit, undef, $err) =
+	    $n1->postgres('failoverctl clone-standby n4 --observe /x');
+
+	like("$exit: $err", qr/^3: .*(?:not every member|all members must)/,
+	    'nothing is observed beside an old agent');
+	move_to_package($host);
+}
+move_to_package($n1);
+$lan->outlast('lease', Host::now());
+is_deeply(lives(), $before, 'no failover, and no process is another');
 $client->none_refused($mark, 'during the upgrade');
+ok($lan->wait_until(sub { (($n1->status // {})->{archive} // {})->{lsn} }, 60,
+    'a file in the archive'), 'its archive_command goes on, behind the gate');
 
 # --- Restarts and reboots ---------------------------------------------------
 
+sub
+switch_to
+{
+	my ($name) = @_;
+
+	$n1->postgres_ok("failoverctl switchover $name --yes")
+	    if $lan->healthy($n1)->{primary} ne $name;
+	$client->goes_on("$name is the primary");
+}
+
+sub
+has_handed_over
+{
+	my ($name) = @_;
+	my ($primary, $epoch) = @{$lan->healthy($n1)}{qw(primary epoch)};
+
+	isnt($primary, $name, '... and another node is the primary');
+	like($n1->postgres_ok('failoverctl history'),
+	    qr/ $name -> $primary +$epoch switchover /, '... after a switchover');
+}
+
 $n2->root_ok('systemctl restart failoverd');
 $client->goes_on('the agent of a standby was restarted');
+$n2->reboot;
+$client->goes_on('a standby was rebooted');
+is(program($n2), "/usr/sbin/failoverd\n", '... and the package has started');
+
+# The authorized_keys file of n3 still names the program under /usr/local.
+$n1->postgres_ok('failoverctl remove n3 --yes');
+my ($exit, $out, $err) = $n1->postgres('failoverctl clone-standby '
+    . 'n3.example.org --name n3 --replace --accept-host-key '
+    . $n3->fingerprint);
+is($exit, 0, 'a host is cloned again over SSH') or diag($out, $err);
+$lan->healthy($n1);
+
 $n1->root_ok('systemctl restart failoverd');
-$client->goes_on('that of the primary');
-my $primary = $lan->healthy($n3)->{primary};
-isnt($primary, 'n1', '... after a switchover');
-$n1->reboot;
-$client->goes_on("the host of a standby was rebooted");
-$n3->postgres_ok('failoverctl switchover n2 --yes') if $primary ne 'n2';
-$lan->healthy($n3);
+$client->goes_on('the agent of the primary was restarted');
+has_handed_over('n1');
+switch_to('n2');
 $n2->reboot;
 $client->goes_on('the host of the primary was rebooted');
-isnt($lan->healthy($n3)->{primary}, 'n2', '... after a switchover');
-
+has_handed_over('n2');
+switch_to('n2');
 $client->finish;
+
+$n2->postgres_ok('failoverctl remove n3 --yes');
+($exit, $out, $err) = $n3->postgres('failoverctl detach --yes');
+is($exit, 0, 'one is detached') or diag($out, $err);
+($exit, $out) = Package::apt($n3, 'apt purge failoverd');
+is($exit, 0, '... and purged') or diag($out);
+is($n3->root_ok('find /etc /usr -name "failover*"'), '',
+    '... with the links that stood in for the old programs');
 
 done_testing;
