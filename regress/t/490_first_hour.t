@@ -102,7 +102,7 @@ my %by_hand = (
 			    $s->{quorum}{reachable} == 2 &&
 			    (grep { $_->{state} eq 'streaming' &&
 			    ($_->{lag_bytes} // 1) == 0 } @{$s->{nodes}}) == 1;
-		}, 60, 'another primary') or BAIL_OUT('no failover');
+		}, 60, 'another primary') or die "no failover\n";
 	},
 	'(it is back)' => sub {
 		my ($on) = @_;
@@ -129,6 +129,7 @@ type_in
 	my ($exit, $out) = $host{$on}->postgres($line, terminal => 1,
 	    stdin => $answers, timeout => 600);
 	ok($exit <= 1, "$on: $line") or diag("exit $exit\n$out");
+	$lan->set_timers($host{$on}) if $line =~ /^failoverctl init/;
 	$key = $1 if $out =~ /^ +(echo 'restrict,.*)$/m;
 	$uri = $1 if $out =~ /^(postgresql:.*)$/m;
 	# It was typed before it was asked for, and seen then.
@@ -280,7 +281,7 @@ my %night = (
 	'Network maintenance is planned: no failover now' =>
 	    [ sub { }, 0, qr/automatic failover is paused until \d/ ],
 	'status says: automatic failover is paused' =>
-	    [ sub { $lan->wait_until(sub { $host{$primary}->status->{paused} },
+	    [ sub { $lan->await(sub { $host{$primary}->status->{paused} },
 	    20, 'a pause') }, 0, qr/automatic failover is enabled again/ ],
 	'Is anything misconfigured?' =>
 	    [ sub { }, undef, qr/\d+ failed, \d+ with a warning/ ],

@@ -67,6 +67,7 @@ my $started = 'SELECT pg_postmaster_start_time()';
 my ($killed, $server) = (agent(), $n1->sql($started));
 ok($server, 'psql finds the server without being told where');
 $n1->root_ok("kill -9 $killed");
+my $killed_at = Host::now();
 ok($lan->wait_until(sub { agent() != 0 && agent() != $killed }, 20,
     'another agent'), 'an agent that was killed is started again');
 $lan->healthy($n1);
@@ -91,6 +92,7 @@ sub here
 $_->root_ok($once) for $n1, $n2;
 my ($exit, $out, $err) = $n1->postgres(here($init, $n1));
 is($exit, 0, 'a second cluster, as the manual says') or diag($out, $err);
+$lan->set_timers($n1, '-c', '/etc/failoverd/hr.conf');
 my ($key) = $out =~ /^ +(echo 'restrict.*)$/m;
 $n2->postgres_ok($key);
 my ($options) = here($init, $n2) =~ /(--advertise.*)/s;
@@ -112,6 +114,10 @@ ok($lan->wait_until(sub {
 	scalar $w1->root_ok('journalctl FAILOVERD_TAG=ip') =~
 	    /w1 is a witness/;
 }, 20, 'the reason'), '... and the journal has the reason');
+
+$lan->outlast('lease', $killed_at);
+$lan->barrier($n1);
+is($n1->sql($started), $server, 'PostgreSQL outlives the lease of the killed agent');
 
 $_->reboot for $n2, $n1;
 for my $cluster ('failoverctl', $hr) {

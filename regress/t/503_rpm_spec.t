@@ -45,6 +45,7 @@ my ($package) = grep { !/\.src\.rpm$/ } glob "$dir/failoverd-$version-1.*.rpm";
 ok($package, "the package has configure's version");
 
 my $query = "HOME=$dir rpm -qp $package";
+like(`$query --requires`, qr/^libpq\.so/m, 'it needs libpq');
 unlike(`$query --requires`, qr/postgresql/, 'it needs no server');
 unlike(`$query --list`, qr{^/(?:etc|var/lib|run)/failoverd}m,
     'it owns none of the directories of postgres');

@@ -1,6 +1,6 @@
 # 504: tests what packagers rely on: configure accepts their usual options,
-# "make uninstall" removes everything that "make install" installed, and
-# lintian finds no problem in the Debian package.
+# "make uninstall" removes everything that "make install" installed, lintian
+# finds no problem in the Debian package, and its programs have no stop points.
 #
 # Group: packages
 # Needs: build-essential debhelper lintian
@@ -62,5 +62,30 @@ is((run("make -sC $build uninstall DESTDIR=$dir/stage &&
 ($exit, $said) = run('lintian --allow-root --fail-on error,warning '
     . Package::current());
 is($exit, 0, 'lintian has no error and no warning') or diag($said);
+
+# Returns the programs below a directory as name => whether the program has a
+# stop point.  Such a program contains the pattern for the point's file name.
+sub
+stop_points
+{
+	my ($top) = @_;
+	my %has;
+
+	for my $path (split /\n/, (run("find $top -type f"))[1]) {
+		my $bytes = Host::slurp("$dir/$path");
+
+		$has{$path =~ s{.*/}{}r} = $bytes =~ m{/stop-%s\0} ? 1 : 0
+		    if $bytes =~ /\A\x7fELF/;
+	}
+	return \%has;
+}
+
+($exit, $said) = run("make -sC $build install DESTDIR=$dir/tested && dpkg-deb -x "
+    . Package::current() . ' packaged');
+$exit == 0 or die $said;
+my $tested = stop_points('tested');
+is($tested->{failoverd}, 1, 'the agent of the test build has stop points');
+is_deeply(stop_points('packaged'), { map { $_ => 0 } keys %$tested },
+    'the package has the same programs, and none has a stop point');
 
 done_testing;

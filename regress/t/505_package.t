@@ -122,6 +122,7 @@ for my $host (@hosts) {
 	    . ': installed again, on all at once');
 	is(program($host), "/usr/sbin/failoverd\n", '... and runs what is new');
 }
+my $upgraded = Host::now();
 $client->goes_on('... and the client goes on');
 
 # Replace libssl under the running agent, as an upgrade of OpenSSL does.
@@ -131,6 +132,7 @@ like(join('', ($n1->root('needrestart -l -r a'))[1, 2]),
     qr/deferred:\n(?: .*\n)*? systemctl restart failoverd\.service/,
     'needrestart leaves the service alone');
 
+$lan->outlast('lease', $upgraded);
 is_deeply(lives(), $before, 'no failover, and no process is another');
 $client->none_refused($mark, 'in all this');
 

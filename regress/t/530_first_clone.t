@@ -22,13 +22,14 @@ sub status_has
 {
 	my ($pattern, $what) = @_;
 
+	$lan->barrier($n1);
 	return ok($lan->wait_until(sub {
 		($n1->postgres('failoverctl status'))[1] =~ $pattern;
 	}, 60, $what), $what);
 }
 
 $n1->postgres_ok('failoverctl init --cluster sales --node n1 --advertise '
-    . 'n1.example.org');
+    . 'n1.example.org ' . $lan->timer_options);
 my $key = $n1->postgres_ok('cat /var/lib/failoverd/secrets/ssh_key.pub');
 $n2->postgres_ok(q{install -d -m 700 ~/.ssh && cat >> ~/.ssh/authorized_keys},
     stdin => 'restrict,port-forwarding,permitopen="127.0.0.1:1",command='
@@ -42,7 +43,7 @@ my ($exit, $out, $err) = $n1->postgres("$clone --dry-run --max-rate 1M "
 
 isnt($exit, 0, 'a host that nobody has met is not believed');
 my ($suggested) = $err =~ /run "(failoverctl [^"]*)"/;
-BAIL_OUT("nothing is suggested: $err") if !defined $suggested;
+die "nothing is suggested: $err" if !defined $suggested;
 like($suggested, qr/--dry-run/, 'what is suggested is a dry run, too');
 like($suggested, qr/ --max-rate 1M --tablespace-mapping '\/srv\/a b=/,
     'and has every option, quoted');
@@ -63,7 +64,7 @@ is($exit, 0, 'it is called off') or diag($out, $err);
 ok($lan->wait_until(sub { ($n2->sql('SELECT pg_is_in_recovery()') // '')
     eq 'f' }, 30, 'the cluster of the package'),
     'the cluster of the package runs again');
-like($n2->root_ok('ls /var/lib/postgresql/*'), qr/^main\n\z/m,
+is($n2->root_ok('ls -A /var/lib/postgresql/*'), "main\n",
     'and nothing lies beside it');
 like($n2->root_ok('pg_lsclusters'), qr/^\d+ +main +5432 online/m,
     'with its configuration');
@@ -84,8 +85,7 @@ unlike($n1->root_ok('journalctl -u failoverd') .
     $n2->root_ok('journalctl -u failoverd'), qr/WARN .*identity/,
     'nobody is warned of a newcomer');
 
-($exit, $out, $err) = $n1->postgres('failoverctl --yes switchover n2',
-    timeout => 60);
+($exit, $out, $err) = $n1->postgres('failoverctl --yes switchover n2');
 is($exit, 0, 'it can become the primary') or diag($out, $err);
 status_has(qr/^n1 .* streaming .* sync /m, 'and the other one follows it');
 

@@ -33,8 +33,8 @@ $n1->root_ok("chown postgres $etc/conf.d/own.conf;
     systemctl restart postgresql");
 $n1->sql('CREATE TABLE kept AS SELECT 42 AS n');
 $n1->postgres_ok("failoverctl --yes init --adopt /var/lib/postgresql/$version/"
-    . 'main --cluster sales --node n1 --advertise n1.example.org',
-    timeout => 60);
+    . 'main --cluster sales --node n1 --advertise n1.example.org '
+    . $lan->timer_options);
 # This list of pg_hba.conf rules is too long to be sent with the other
 # configuration files.
 $n1->postgres_ok('failoverctl config apply -', stdin => join '',

@@ -31,13 +31,14 @@ sub status_has
 {
 	my ($pattern, $what) = @_;
 
+	$lan->barrier($n1);
 	return ok($lan->wait_until(sub {
 		($n1->postgres('failoverctl status'))[1] =~ $pattern;
 	}, 60, $what), $what);
 }
 
 $n1->postgres_ok('failoverctl init --cluster sales --node n1 --advertise '
-    . 'n1.example.org');
+    . 'n1.example.org ' . $lan->timer_options);
 my $key = $n1->postgres_ok('cat /var/lib/failoverd/secrets/ssh_key.pub');
 $n2->postgres_ok(q{install -d -m 700 ~/.ssh && cat >> ~/.ssh/authorized_keys},
     stdin => 'restrict,port-forwarding,permitopen="127.0.0.1:1",command='
@@ -52,15 +53,18 @@ is($exit, 0, 'a standby that comes from another address') or
 is($n1->sql('SELECT client_addr FROM pg_stat_replication'), $second{n2},
     'it does');
 status_has(qr/^n2 .* streaming .* sync /m, 'it is synchronous');
-($exit, $out, $err) = $n1->postgres('failoverctl --yes switchover n2',
-    timeout => 60);
+($exit, $out, $err) = $n1->postgres('failoverctl --yes switchover n2');
 is($exit, 0, 'the other way round') or diag($out, $err);
 status_has(qr/^n1 .* streaming .* sync /m, 'it follows, too');
 
 # On the primary's host, the names of the nodes no longer resolve.
 $n2->root_ok('grep -v example.org /etc/hosts > /tmp/hosts;
     cat /tmp/hosts > /etc/hosts');
-$n2->sql('SELECT pg_terminate_backend(pid) FROM pg_stat_replication');
+my $sender = $n2->sql('SELECT pid FROM pg_stat_replication');
+is($n2->sql("SELECT pg_terminate_backend($sender)"), 't', 'n1 is disconnected');
+ok($lan->wait_until(sub {
+	$n2->sql("SELECT count(*) FROM pg_stat_replication WHERE pid <> $sender");
+}, 60, 'a new connection'), '... and connects again');
 status_has(qr/^n1 .* streaming .* sync /m,
     'who was let in before is let in again');
 done_testing();

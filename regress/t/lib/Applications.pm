@@ -26,7 +26,8 @@ use Manual;
 use Package;
 
 # A long query must run for this many seconds without an error.  That is longer
-# than tcp_user_timeout and than all keepalive probes of a connection string.
+# than tcp_user_timeout and than all keepalive probes of a connection string,
+# with the product's timers and with the long ones.
 use constant LONG_QUERY_S => 7;
 
 my $programs = "$ENV{FAILOVERD_SRC}/regress/t/drivers";
