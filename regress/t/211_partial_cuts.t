@@ -11,6 +11,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
+use Time::HiRes qw(sleep);
 
 use FaultTest;
 
@@ -101,9 +102,9 @@ $t->survives('the cable of the primary is loose' => sub {
 
 	for my $turn (1 .. 50) {
 		$t->{network}->link_set($old, 'down');
-		select undef, undef, undef, 0.02 * ($turn % 6);
+		sleep 0.02 * ($turn % 6);
 		$t->{network}->link_set($old, 'up');
-		select undef, undef, undef, 0.02 * ($turn % 5);
+		sleep 0.02 * ($turn % 5);
 	}
 	ok($t->wait_fresh_status(sub { $_[0]{primary} }, 60, 'a primary'),
 	    'there is a primary');
