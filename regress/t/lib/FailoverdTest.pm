@@ -40,7 +40,7 @@ my $decode = eval { require JSON::XS } ? \&JSON::XS::decode_json : \&decode_json
 
 my $top = $ENV{FAILOVERD_SRC} // abs_path(dirname(__FILE__) . '/../../..');
 my $serial = 0;
-my @assertions;			# that failed in an agent, which goes on
+my @problems;			# found while clusters were taken down
 my %living;			# clusters to take down
 my $owner = $$;
 
@@ -640,7 +640,7 @@ sub down
 	# Interrupted in run(): it would go on starting things.
 	kill KILL => -$self->{running} if $self->{running};
 	$self->{secrets}->search if !$keep;
-	push @assertions, grep { /assertion failed/ }
+	push @problems, map { "an agent has logged: $_" } grep { /assertion failed/ }
 	    map { split /\n/, slurp($_) // '' }
 	    glob "$self->{dir}/*/state/failoverd.log";
 	for my $node (values %{$self->{node}}) {
@@ -649,7 +649,7 @@ sub down
 	if (-e $self->{dir}) {
 		($exit, $out, $err) = $self->sandbox({ timeout => 60 },
 		    'down', $keep ? '--keep' : ());
-		diag("sandbox down: exit $exit\n$err") if $exit != 0;
+		push @problems, "sandbox down: exit $exit\n$err" if $exit != 0;
 	}
 	if ($keep) {
 		diag("kept for a look: $self->{dir} and $self->{scratch}");
@@ -673,8 +673,8 @@ END {
 		}
 		my $failed = $status != 0 || !Test::More->builder->is_passing;
 		$_->down($failed) for values %living;
-		diag("an agent has logged: $_") for @assertions;
-		$? = $status || (@assertions ? 1 : 0);
+		diag($_) for @problems;
+		$? = $status || (@problems ? 1 : 0);
 	}
 }
 
