@@ -100,6 +100,16 @@ struct archive_gaps {
 bool archived_is_kept(const struct state *state);
 /* Returns a hash of archive_command, never 0. */
 uint64_t archived_command_mark(const struct state *state);
+/* Returns a hash of the text, which is never 0. */
+uint64_t archived_text_mark(const char *text);
+/*
+ * Tells whether PostgreSQL ran the cluster's current archive_command for the
+ * named file; it runs the previous one until it has reloaded its configuration.
+ * mark is archived_text_mark() of the line that it ran, or 0 from the
+ * failoverd-archive of an earlier release, which is taken to be current.
+ */
+bool archived_command_is_current(const struct state *state, const char *run_dir,
+    const char *name, uint64_t mark);
 /* Returns true if the whole range is already recorded as archived or lost. */
 bool archived_knows(const struct archived *archived, struct wal_range wal);
 bool archived_is_noted(const struct archive_notes *notes,

@@ -27,10 +27,11 @@ enum archive_verdict archiver_ask(struct execute *ex, const char *name,
     uint64_t bytes, bool *twice);
 /*
  * Records the result of archiving a file; error is "" on success.  trial is
- * TRIAL_NOT_YET unless the file was pushed twice.
+ * TRIAL_NOT_YET unless the file was pushed twice, and counts only if
+ * command_mark passes archived_command_is_current().
  */
 void archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
-    const char *error, enum archive_trial trial);
+    const char *error, enum archive_trial trial, uint64_t command_mark);
 
 /*
  * Returns the WAL files that this node knows to be overdue.  Sets *still_ms to

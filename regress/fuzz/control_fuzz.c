@@ -214,13 +214,14 @@ archiver_ask(struct execute *ex, const char *name, uint64_t bytes, bool *twice)
 
 void
 archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
-    const char *error, enum archive_trial trial)
+    const char *error, enum archive_trial trial, uint64_t command_mark)
 {
 	(void)ex;
 	(void)name;
 	(void)bytes;
 	(void)error;
 	(void)trial;
+	(void)command_mark;
 }
 
 int64_t

@@ -172,7 +172,8 @@ end_command(const struct node *node, struct archive_host *host)
 	if (node_agent_runs(node))
 		archiver_tell(node->agent->server.execute,
 		    wal_name(host->offered.name, MODEL_SEGMENT, name),
-		    MODEL_SEGMENT, stored_it ? "" : "it is away", TRIAL_PASSED);
+		    MODEL_SEGMENT, stored_it ? "" : "it is away", TRIAL_PASSED,
+		    0);
 	if (stored_it)
 		is_done(host);
 	host->offered.content = 0;

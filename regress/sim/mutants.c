@@ -493,6 +493,8 @@ static const struct {
 	    "backup_plan_test" },
 	{ "fallback-has-wal", "... and only if the archive has all its WAL",
 	    "backup_plan_test" },
+	{ "trial-of-current-command", "an archive_command is not judged by the "
+	    "one before it", "archive_command_changes" },
 	{ "archive-in-turn", "no two processes of a host push one file at once",
 	    "archive_push_test" },
 	{ "tls-tried-first", "stricter TLS is tried before it is required",

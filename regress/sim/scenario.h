@@ -122,6 +122,7 @@
 	X(archive_goes_beyond) X(archive_helps)				\
 	/* scenario_archive.c */					\
 	X(archive_primary_lost) X(archive_switchover)			\
+	X(archive_command_changes)					\
 	X(archive_copied_over) X(archive_rewound)			\
 	X(archive_awaits_node) X(archive_hole) X(archive_cut_off)	\
 	/* scenario_restore.c */					\

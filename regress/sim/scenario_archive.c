@@ -4,6 +4,7 @@
  */
 #include "scenario.h"
 
+#include "execute/archiver.h"
 #include "model_archive.h"
 
 static struct node *old, *other;
@@ -82,6 +83,35 @@ scenario_archive_switchover(void)
 	until(has_failed_over, 20000, "a switchover");
 	run_ms(3000);
 	expect(model_archive.repeats == 0, "no file is pushed twice");
+	ends_whole();
+}
+
+static void
+refuse_second_push(const char *line)
+{
+	archiver_tell(old->agent->server.execute, "file", MODEL_SEGMENT, "",
+	    TRIAL_REFUSED, archived_text_mark(line));
+	run_ms(3000);
+}
+
+/*
+ * The previous command ends after the change.  If its refusal of a duplicate
+ * counted, files that the new command fails to archive would be given up.
+ */
+void
+scenario_archive_command_changes(void)
+{
+	archiving_world(3, 0);
+	model_archive.archiver_dead = true;
+	set_line("archive_command", "copy %p");
+	run_ms(1000);
+	refuse_second_push("push pg_wal/file");
+	expect(sim.truth->archived.trial == TRIAL_NOT_YET,
+	    "the new command is still to be tried");
+	refuse_second_push("copy pg_wal/file");
+	expect(sim.truth->archived.trial == TRIAL_REFUSED,
+	    "its own refusal counts");
+	model_archive.archiver_dead = false;
 	ends_whole();
 }
 

@@ -181,6 +181,25 @@ test_any_order(void)
 	is_int(wrong, 0, "notes in any order, and overlapping");
 }
 
+static void
+test_current_command(void)
+{
+	static struct state changed;
+	const uint64_t mark = archived_text_mark(
+	    "FAILOVERD_BACKUP='/5%'/backup; cp pg_wal/F $FAILOVERD_BACKUP/F");
+
+	snprintf(changed.settings.archive_command,
+	    sizeof(changed.settings.archive_command), "%s",
+	    "cp %p $FAILOVERD_BACKUP/%f");
+	ok(archived_command_is_current(&changed, "/5%", "F", mark),
+	    "the current command is known as PostgreSQL runs it");
+	changed.settings.archive_command[0] = 'x';
+	ok(!archived_command_is_current(&changed, "/5%", "F", mark),
+	    "the previous command is not current");
+	ok(archived_command_is_current(&changed, "/5%", "F", 0),
+	    "a program that names no command is believed");
+}
+
 int
 main(void)
 {
@@ -189,5 +208,6 @@ main(void)
 	test_restored();
 	test_forgetting();
 	test_any_order();
+	test_current_command();
 	return done_testing();
 }

@@ -20,6 +20,7 @@
 
 #include "archive_program.h"
 #include "core/archive_command.h"
+#include "core/archived.h"
 #include "core/backup_outcome.h"
 #include "core/mutant.h"
 #include "core/shorten.h"
@@ -257,6 +258,8 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 		again = push(path, command);
 		json_object_set_new(file, "again",
 		    json_boolean(again.status == 0));
+		json_object_set_new(file, "command",
+		    json_integer((json_int_t)archived_text_mark(command)));
 		forward_stderr(again, last);
 	}
 	agent_tell(socket_path, "archived", file);

@@ -7,6 +7,7 @@
 #include "core/backup_outcome.h"
 #include "execute/archiver.h"
 #include "execute/execute.h"
+#include "lib/json_text.h"
 #include "lib/log.h"
 #include "net/control.h"
 
@@ -78,6 +79,7 @@ control_archived(struct request *r)
 	if (json_is_boolean(again))
 		trial = json_is_true(again) ? TRIAL_PASSED : TRIAL_REFUSED;
 	archiver_tell(r->server->execute, request_text_arg(r, "file"),
-	    bytes_of(r), request_text_arg(r, "error"), trial);
+	    bytes_of(r), request_text_arg(r, "error"), trial,
+	    (uint64_t)json_number_of(r->args, "command"));
 	request_result(r, EXIT_DONE, "", NULL, NULL);
 }

@@ -8,8 +8,10 @@
  */
 #include "core/archived.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include "core/archive_command.h"
 #include "core/mutant.h"
 #include "core/state.h"
 
@@ -94,14 +96,34 @@ archived_is_kept(const struct state *state)
 }
 
 uint64_t
-archived_command_mark(const struct state *state)
+archived_text_mark(const char *text)
 {
-	const char *text = state->settings.archive_command;
 	uint64_t mark = 0;
 
 	for (; *text != '\0'; text++)
 		mark = (mark + (uint8_t)*text) * PRIME;
 	return mark != 0 ? mark : 1;
+}
+
+uint64_t
+archived_command_mark(const struct state *state)
+{
+	return archived_text_mark(state->settings.archive_command);
+}
+
+bool
+archived_command_is_current(const struct state *state, const char *run_dir,
+    const char *name, uint64_t mark)
+{
+	char path[64], here[2048], line[8192];
+
+	if (mark == 0 || RULE_OFF("trial-of-current-command"))
+		return true;
+	snprintf(path, sizeof(path), "pg_wal/%s", name);
+	return archive_with_run_dir(state->settings.archive_command, run_dir,
+		   here, sizeof(here)) &&
+	    archive_fill_in(here, path, name, line, sizeof(line)) &&
+	    archived_text_mark(line) == mark;
 }
 
 /*

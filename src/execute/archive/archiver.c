@@ -150,7 +150,7 @@ archiver_ask(struct execute *ex, const char *name, uint64_t bytes, bool *twice)
 
 void
 archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
-    const char *error, enum archive_trial trial)
+    const char *error, enum archive_trial trial, uint64_t command_mark)
 {
 	struct report_archive *report = &ex->archive->archiver.report;
 	struct wal_range file;
@@ -159,7 +159,9 @@ archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
 	shorten_copy(report->error, sizeof(report->error), error);
 	if (error[0] != '\0' || !archived_is_kept(&ex->local->state))
 		return;
-	if (trial != TRIAL_NOT_YET)
+	if (trial != TRIAL_NOT_YET &&
+	    archived_command_is_current(&ex->local->state,
+		ex->local->conf.run_dir, name, command_mark))
 		report->notes.trial = (uint8_t)trial;
 	if (kind == WAL_SEGMENT || kind == WAL_HISTORY)
 		archiver_note(ex, (uint32_t)bytes, file, false);
