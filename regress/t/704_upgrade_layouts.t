@@ -52,7 +52,12 @@ if ($has_slot) {
 }
 $n1->sql('CREATE TABLE fed (word text); INSERT INTO fed VALUES ($$before$$)');
 my $digest = $n1->sql($digest_sql) // die "no digest\n";
-$lan->healthy($n1);
+$lan->wait_until(sub {
+	my $status = $lan->barrier($n1);
+
+	return $status->{health} eq 'healthy' &&
+	    join(' ', map { $_->{sync} // '-' } @{$status->{nodes}}) eq '- sync async';
+}, 60, 'commits to wait for the other site') or die "the cluster is not ready\n";
 
 step('too little room, and a cluster that is in use at the new path', sub {
 	$n2->root_ok("mount -o remount,size=400m /var/lib/postgresql/$old/main");
