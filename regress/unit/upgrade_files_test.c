@@ -34,8 +34,9 @@ test_lines(void)
 static void
 test_old_paths(void)
 {
-	static const struct upgrade_marker marker = { .from = {
-							  13, 202007201 } };
+	static const struct upgrade_marker marker = {
+		.from = { .major = 13, .catalog_version = 202007201 },
+	};
 	char path[256];
 
 	upgrade_files_old_path(&marker, "base/5", path, sizeof(path));

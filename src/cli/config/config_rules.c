@@ -101,8 +101,9 @@ tidy_line(struct config_change *change, char *at)
 	static const char *const keywords[] = {
 		" local host hostssl hostnossl hostgssenc hostnogssenc ",
 		" all sameuser samerole replication ", " all ",
-		" all samehost samenet trust reject scram-sha-256 md5 password "
-		"gss sspi ident peer ldap radius cert pam bsd oauth "
+		(" all samehost samenet trust reject scram-sha-256 md5 "
+		 "password gss sspi ident peer ldap radius cert pam bsd "
+		 "oauth ")
 	};
 	bool capitals = false;
 	unsigned field = 0;
