@@ -191,6 +191,9 @@ sub box
 	$self->{box} = decode_json($text)
 	    if !$self->{box} || $text ne $self->{box_text};
 	$self->{box_text} = $text;
+	# While all hosts are down, another sandbox would find their ports free.
+	$self->{ports_lock} //= IO::Socket::UNIX->new(Listen => 1,
+	    Local => "\0failoverd-sandbox-$self->{box}{port_base}");
 	return $self->{box};
 }
 
