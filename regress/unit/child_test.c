@@ -98,6 +98,8 @@ be(const char *what)
 	if (strcmp(what, "environment") == 0) {
 		char **at;
 
+		/* A program that is built for coverage sets this itself. */
+		unsetenv("__LLVM_PROFILE_RT_INIT_ONCE");
 		for (at = environ; *at != NULL; at++)
 			printf("%s\n", *at);
 		printf("tty %s\n", open("/dev/tty", O_RDWR) == -1 ? "no" :

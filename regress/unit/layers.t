@@ -148,6 +148,7 @@ while (<$pipe>) {
 	my ($object, $type, $name) = /^(.*):[0-9a-f ]* (\w) (\S+)$/ or next;
 	my $path = $source_of{$object};
 
+	next if $name =~ /^__/;		# These are the compiler's own.
 	if ($type =~ /^[Uwv]$/) {
 		push @{ $wanted{$path} }, $name;
 	} else {

@@ -229,6 +229,9 @@ describe(struct server *server, const char *name, uint32_t id,
 	find_port(server->port, sizeof(server->port));
 	conf_init(conf);
 	conf->has_postgresql = true;
+	/* Peer authentication admits only the role of our own name. */
+	snprintf(conf->pg_user, sizeof(conf->pg_user), "%s",
+	    getpwuid(geteuid())->pw_name);
 	snprintf(conf->pg_advertise, sizeof(conf->pg_advertise),
 	    "127.0.0.1:%s", server->port);
 	snprintf(conf->data_dir, sizeof(conf->data_dir), "%s/%s", scratch,

@@ -30,6 +30,7 @@ sub lines
 # The symbols of libc that neither block, allocate nor remember.
 my $pure = qr/^(?: mem(?!align)\w+
     | (?:__isoc\d+_)? str(?!n?dup|tok$|error|signal)\w+
+    | bcmp
     | v?snprintf
     | __assert_fail
     | __stack_chk_fail
