@@ -151,6 +151,8 @@
 	/* scenario_forecast.c */					\
 	X(forecast_without_majority) X(forecast_timeouts)		\
 	X(forecast_slow_preferred)					\
+	/* scenario_change.c */						\
+	X(change_stops_writes) X(change_takes_last_copy)		\
 	/* scenario_copy.c */						\
 	X(copy_of_two) X(copies_of_three) X(copies_in_place)		\
 	X(copies_required)						\

@@ -13,13 +13,21 @@
 
 /* ---- the fault ---- */
 
-static bool
-is_lost(const struct forecast_fault *fault, uint32_t member_id)
+bool
+forecast_is_lost(const struct forecast_fault *fault, uint32_t member_id)
 {
 	for (uint32_t i = 0; i < fault->lost_count; i++)
 		if (fault->lost[i] == member_id)
 			return true;
 	return false;
+}
+
+void
+forecast_add_lost(struct forecast_fault *fault, uint32_t member_id)
+{
+	if (!forecast_is_lost(fault, member_id) &&
+	    fault->lost_count < MEMBERS_MAX)
+		fault->lost[fault->lost_count++] = member_id;
 }
 
 /* An agent goes on reporting while its state disk is full or hangs. */
@@ -190,7 +198,7 @@ forecast_inject(struct imagined *cluster, const struct forecast_fault *fault)
 		    !RULE_OFF("forecast-majority")) {
 			if (id == cluster->primary_id)
 				cluster->silent_since = hearing->at;
-		} else if (is_lost(fault, id))
+		} else if (forecast_is_lost(fault, id))
 			hearing->at = cluster->began;
 		else {
 			cluster->survivors[cluster->survivor_count++] =

@@ -5,7 +5,7 @@
 #ifndef FAILOVERD_FORECAST_INTERNAL_H
 #define FAILOVERD_FORECAST_INTERNAL_H
 
-#include "core/forecast_run.h"
+#include "core/forecast_change.h"
 
 /* An agent that is alive after the fault. */
 struct survivor {
@@ -32,7 +32,37 @@ struct imagined {
 	bool recovered; /* that PostgreSQL runs again, as a standby */
 };
 
+/* The cluster once it has come to rest after a planned change. */
+struct outlook {
+	uint32_t missing_voters;	 /* for a majority */
+	char minority[TEXT_MAX_LEN + 1]; /* the same in words */
+	bool has_majority_at_once;	 /* even before any vote has moved */
+	bool has_primary;
+	struct sync_list list;
+	bool is_remote; /* commits wait for other sites */
+};
+
+/* ---- forecast_run.c ---- */
+void forecast_copy_cluster(const struct decide_input *input,
+    struct imagined *cluster);
+void forecast_elect_coordinator(struct imagined *cluster);
+/* Applies a command as if it were committed.  Returns true if it had effect. */
+bool forecast_commit(struct imagined *cluster, const struct command *command);
+/* Runs a failover up to the promotion.  Returns the chosen node, or 0. */
+uint32_t forecast_next_primary(struct imagined *cluster);
+
+/* ---- forecast_outlook.c ---- */
+/*
+ * With maintenance_stops, the nodes in maintenance are switched off.  Returns
+ * false if the command of the change would have no effect.
+ */
+bool forecast_outlook(const struct decide_input *input,
+    const struct change *change, bool maintenance_stops,
+    struct outlook *outlook);
+
 /* ---- forecast_agents.c ---- */
+bool forecast_is_lost(const struct forecast_fault *fault, uint32_t member_id);
+void forecast_add_lost(struct forecast_fault *fault, uint32_t member_id);
 /* Decides who survives the fault, and changes the reports accordingly. */
 void forecast_inject(struct imagined *cluster,
     const struct forecast_fault *fault);
@@ -49,6 +79,9 @@ uint32_t forecast_voters_left(const struct imagined *cluster);
 /* Sets the obstacle of the forecast, and puts the obstacle into words. */
 void forecast_give_reason(const struct imagined *cluster, uint8_t obstacle,
     struct forecast *forecast);
+/* Says how many voters are left, and names the missing ones. */
+void forecast_describe_minority(const struct imagined *cluster, char *text,
+    size_t size);
 /* Adds a line for each member that does not count in the promotion. */
 void forecast_trace_absent(const struct imagined *cluster, struct trace *trace);
 

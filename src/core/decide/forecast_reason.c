@@ -66,8 +66,9 @@ list_unfit(const struct imagined *cluster, char list[LIST_MAX])
 	return list;
 }
 
-static void
-describe_minority(const struct imagined *cluster, char *text, size_t size)
+void
+forecast_describe_minority(const struct imagined *cluster, char *text,
+    size_t size)
 {
 	const struct raft_config *config = cluster->in.config;
 	uint32_t voters = raft_voters(config);
@@ -132,7 +133,7 @@ forecast_give_reason(const struct imagined *cluster, uint8_t obstacle,
 		obstacle = OBSTACLE_NO_STANDBY;
 	forecast->obstacle = obstacle;
 	if (obstacle == OBSTACLE_NO_MAJORITY)
-		describe_minority(cluster, forecast->reason, size);
+		forecast_describe_minority(cluster, forecast->reason, size);
 	else if (obstacle == OBSTACLE_UNPROVEN)
 		describe_unproven(cluster, forecast->reason, size);
 	else if (obstacle == OBSTACLE_NO_CANDIDATE)

@@ -23,8 +23,9 @@
  */
 #define RECOVERY_MS 1000
 
-static void
-copy_cluster(const struct decide_input *input, struct imagined *cluster)
+void
+forecast_copy_cluster(const struct decide_input *input,
+    struct imagined *cluster)
 {
 	struct forecast_scratch *scratch = input->scratch;
 
@@ -64,8 +65,8 @@ awaits_reports(const struct decide_input *input)
  * Each voter waits between one and two election timeouts, and the first to
  * stop waiting is elected.  The imagined clock moves on by the mean.
  */
-static void
-elect_coordinator(struct imagined *cluster)
+void
+forecast_elect_coordinator(struct imagined *cluster)
 {
 	const struct raft_config *config = cluster->in.config;
 	int64_t election_ms = cluster->state->settings.election_ms;
@@ -129,9 +130,8 @@ advance_time(struct imagined *cluster)
 
 /* ---- decisions ---- */
 
-/* Applies a command as if it were committed.  Returns true if it had effect. */
-static bool
-commit(struct imagined *cluster, const struct command *command)
+bool
+forecast_commit(struct imagined *cluster, const struct command *command)
 {
 	struct raft_entry entry = { .type = RAFT_ENTRY_COMMAND };
 	char why[TEXT_MAX_LEN + 1];
@@ -168,7 +168,7 @@ decide_until_idle(struct imagined *cluster, struct decision *decision,
 			return false;
 		if (decision->command.type == CMD_PROMOTE)
 			return true;
-		if (!commit(cluster, &decision->command))
+		if (!forecast_commit(cluster, &decision->command))
 			return false;
 	}
 	return false;
@@ -183,7 +183,7 @@ run_to_promotion(struct imagined *cluster, struct decision *decision,
     struct forecast *forecast, struct trace *trace)
 {
 	if (!forecast_takes_part(cluster, cluster->in.self))
-		elect_coordinator(cluster);
+		forecast_elect_coordinator(cluster);
 	/* The coordinator does nothing about a loss before it notices. */
 	if (!forecast_takes_part(cluster, cluster->primary_id) &&
 	    !cluster->crashed &&
@@ -197,6 +197,18 @@ run_to_promotion(struct imagined *cluster, struct decision *decision,
 			    forecast);
 	} while (advance_time(cluster));
 	return false;
+}
+
+uint32_t
+forecast_next_primary(struct imagined *cluster)
+{
+	struct decision decision;
+	struct forecast forecast;
+
+	return run_to_promotion(cluster, &decision, &forecast,
+		   &cluster->in.scratch->trace) ?
+	    decision.command.u.promote.primary_id :
+	    0;
 }
 
 /* ---- the result ---- */
@@ -298,7 +310,7 @@ forecast_run(const struct decide_input *input,
 	*forecast = (struct forecast){ .in_ms = MS_UNKNOWN,
 		.lost_bytes = BYTES_UNKNOWN,
 		.incomplete = awaits_reports(input) };
-	copy_cluster(input, &cluster);
+	forecast_copy_cluster(input, &cluster);
 	forecast_inject(&cluster, fault);
 	if (forecast_voters_left(&cluster) < quorum_majority(voters)) {
 		forecast_give_reason(&cluster, OBSTACLE_NO_MAJORITY, forecast);
@@ -372,7 +384,7 @@ forecast_others_lost(const struct decide_input *input,
 	struct imagined cluster;
 	struct facts facts;
 
-	copy_cluster(input, &cluster);
+	forecast_copy_cluster(input, &cluster);
 	forecast_inject(&cluster, fault);
 	*forecast = (struct forecast_commits){ .list = input->state->sync,
 		.has_majority = forecast_voters_left(&cluster) >=
@@ -382,7 +394,7 @@ forecast_others_lost(const struct decide_input *input,
 	    count_surviving(&cluster, &forecast->list) >= forecast->list.k)
 		return;
 	if (!forecast_takes_part(&cluster, cluster.in.self))
-		elect_coordinator(&cluster);
+		forecast_elect_coordinator(&cluster);
 	cluster.in.now = monotime_add_ms(cluster.in.now,
 	    cluster.state->settings.sync_leave_ms + 1);
 	forecast_keep_survivors(&cluster);
