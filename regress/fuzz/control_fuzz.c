@@ -60,14 +60,14 @@ take_answer(const char *text, size_t len, bool last)
 	json_decref(line);
 }
 
-int
-peers_send(struct peers *peers, const char *node, uint8_t type,
+static int
+send_frame(struct world *world, const char *node, uint8_t type,
     const void *data, size_t len)
 {
 	struct wire_control message;
 	struct reader reader;
 
-	(void)peers;
+	(void)world;
 	assert(len <= FRAME_MAX);
 	reader_init(&reader, data, len);
 	if (type == FRAME_CONTROL) {
@@ -359,6 +359,7 @@ static const struct control_calls calls = { .report = own_report,
 static void
 start_once(void)
 {
+	static struct world world = { .send = send_frame };
 	static bool started;
 	struct report report;
 	uint32_t i;
@@ -373,6 +374,7 @@ start_once(void)
 	golden_text(local.conf.node, sizeof(local.conf.node), "n2");
 	golden_text(local.conf.cluster, sizeof(local.conf.cluster),
 	    "sales");
+	local.world = &world;
 	local.peers = (struct peers *)&local;	/* asked for NULL only */
 	golden_text(local.conf.state_dir,
 	    sizeof(local.conf.state_dir), "/nowhere");

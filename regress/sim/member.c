@@ -357,7 +357,12 @@ may_clone(const struct state *state, const char *name)
 bool
 member_order_clone(struct node *host)
 {
-	struct node *leader = member_coordinator();
+	return member_order_clone_at(member_coordinator(), host);
+}
+
+bool
+member_order_clone_at(struct node *leader, struct node *host)
+{
 	char name[NAME_MAX_LEN + 1];
 	struct command c;
 

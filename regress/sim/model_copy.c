@@ -118,7 +118,7 @@ end_clone(struct node *node, const struct end_work *end, char *errmsg)
 static int
 prepare_rewind(struct node *node, struct rewind_work *rewind, char *errmsg)
 {
-	const struct node *source = node_of(rewind->source_id);
+	const struct node *source = node_seen_by(node, rewind->source_id);
 
 	rewind->unasked = !is_readable(source, node);
 	if (rewind->unasked)
@@ -339,7 +339,7 @@ model_spawn(struct node *node, const struct spawn *spawn, char *errmsg)
 	}
 	host->child.number = ++host->numbers;
 	host->child.spawn = *spawn;
-	host->child.source = node_of(spawn->source_id);
+	host->child.source = node_seen_by(node, spawn->source_id);
 	plan(node, sim_delay(2 * MS, 50 * MS),
 	    spawn->kind == SPAWN_VERIFY ? verified : connected);
 	return (struct child *)&host->child;

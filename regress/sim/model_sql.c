@@ -107,7 +107,6 @@ model_sync_text(struct node *node, const struct ssn *ssn, char *text,
 	size_t len;
 	uint8_t i;
 
-	(void)node;
 	if (ssn->kind != SSN_ANY && ssn->kind != SSN_FIRST) {
 		snprintf(text, size, "%s",
 		    ssn->kind == SSN_EMPTY     ? "" :
@@ -121,7 +120,7 @@ model_sync_text(struct node *node, const struct ssn *ssn, char *text,
 				   "FIRST %u (\"" SSN_DUMMY_NAME "\",",
 	    ssn->list.k);
 	for (i = 0; i < ssn->list.count && len < size; i++) {
-		quote_name(node_of(ssn->list.names[i].member_id),
+		quote_name(node_seen_by(node, ssn->list.names[i].member_id),
 		    ssn->list.names[i].incarnation, name);
 		len += (size_t)snprintf(text + len, size - len, "%s%s",
 		    i > 0 ? "," : "", name);

@@ -97,14 +97,14 @@ begin_restoring(struct node *node)
 
 /* Returns the list as written, in which a former member has a dummy name. */
 static struct ssn
-as_written(const struct files *files)
+as_written(const struct node *node, const struct files *files)
 {
 	struct ssn ssn = files->ssn;
 	char name[NAME_MAX_LEN + 16];
 	uint8_t i;
 
 	for (i = 0; ssn.kind >= SSN_ANY && i < ssn.list.count; i++) {
-		const struct node *named = node_of(ssn.list.names[i].member_id);
+		const struct node *named = node_seen_by(node, ssn.list.names[i].member_id);
 
 		snprintf(name, sizeof(name), "\"%s.%u\"",
 		    named != NULL ? named->name : "",
@@ -123,7 +123,7 @@ as_written(const struct files *files)
 static struct ssn
 list_of(struct node *node, const struct files *files)
 {
-	const struct ssn lists[] = { as_written(files), node->pg.session_ssn,
+	const struct ssn lists[] = { as_written(node, files), node->pg.session_ssn,
 		node->pgdisk.ssn, model_host(node)->list_before,
 		node->pgdisk.altered.list };
 	char text[SYNC_TEXT_MAX];
@@ -178,7 +178,7 @@ rewrite(struct node *node, struct files_work *work, char *errmsg)
 	 */
 	if (files->new_timeline && files->upstream_id != 0 &&
 	    files->slot[0] != '\0')
-		check_joins(node, node_of(files->upstream_id));
+		check_joins(node, node_seen_by(node, files->upstream_id));
 	model_write_files(node, files);
 	return reload(node, errmsg);
 }

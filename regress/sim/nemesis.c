@@ -853,6 +853,6 @@ nemesis_end(void)
 		sim.nodes[i]->port_shut = sim.nodes[i]->bars_clients = false;
 		pg_set_replay(sim.nodes[i], false, 0);
 	}
-	if (!sim.options.plain && !sim.options.quiet)
+	if (!sim.options.plain && !sim.options.quiet && !sim.options.has_operator)
 		sim_plan(2 * SECOND, mend, NULL, LAYER_WORLD);
 }

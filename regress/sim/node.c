@@ -33,11 +33,25 @@ node_agent_runs(const struct node *node)
 	    node->host_frozen <= sim.now && node->agent_frozen <= sim.now;
 }
 
+static struct node *
+node_in(const struct state *state, uint32_t member_id)
+{
+	if (sim.generation > 1 && state_member(state, member_id) != NULL)
+		return member_node(state_member(state, member_id)->name);
+	return member_id < IDS_MAX && sim.owners[member_id] != 0 ?
+	    sim.nodes[sim.owners[member_id] - 1] : NULL;
+}
+
 struct node *
 node_of(uint32_t member_id)
 {
-	return member_id < IDS_MAX && sim.owners[member_id] != 0 ?
-	    sim.nodes[sim.owners[member_id] - 1] : NULL;
+	return node_in(sim.truth, member_id);
+}
+
+struct node *
+node_seen_by(const struct node *node, uint32_t member_id)
+{
+	return node_in(node->state, member_id);
 }
 
 /* ---- life and death ---- */

@@ -10,6 +10,7 @@
 
 #include "model_upgrade.h"
 #include "net/password.h"
+#include "operator.h"
 
 /* ---- what is seen ---- */
 
@@ -155,10 +156,20 @@ static void
 other_frame(struct agent_services *services, const char *name, uint8_t type,
     const uint8_t *data, size_t len)
 {
-	(void)data;
+	if (type == FRAME_CONTROL || type == FRAME_CONTROL_REPLY) {
+		model_control_frame(node_served(services), name, type, data,
+		    len);
+		return;
+	}
 	sim_fail("peers", "%s gets %zu bytes of type %u from %s, which no "
 	    "simulated agent sends", node_served(services)->name, len, type,
 	    name);
+}
+
+static void
+answer_requests(struct agent_services *services)
+{
+	model_control_turn(node_served(services));
 }
 
 static void
@@ -199,12 +210,13 @@ consensus_start(struct node *node)
 	agent_world_init(node);
 	memset(agent, 0, sizeof(*agent));
 	node->services = (struct agent_services){
-		.look = look_at_disks, .act = nothing_to_do,
+		.look = look_at_disks, .act = answer_requests,
 		.fill_report = fill_report, .coordinate = decides,
 		.retire = nothing_to_do, .frame = other_frame,
 		.applied = applied
 	};
 	agent_init(agent, &conf, &node->world, &node->services);
+	model_control_start(node);
 	strcpy(node->agent->server.archive_program, "failoverd-archive");
 	snprintf(agent->server.pg.data_dir, sizeof(agent->server.pg.data_dir),
 	    "data");
@@ -238,6 +250,7 @@ consensus_free(struct node *node)
 	node->agent_up = false;
 	node->writing = NULL;
 	raftio_free(node->agent->local.raftio);
+	model_control_free(node);
 	execute_free(node->agent->server.execute);
 	free(node->agent->server.probe);
 	node->agent->local.raftio = NULL;

@@ -91,7 +91,7 @@ receiver_silence(struct sim_event *event)
 
 	if (pg->session != event->a || pg->receiver != RECEIVER_STREAMING)
 		return;
-	upstream = node_of(pg->receiver_from);
+	upstream = node_seen_by(node, pg->receiver_from);
 	/* A host that lives resets a connection it does not know. */
 	if (upstream == NULL || sim.now - pg->receiver_heard >
 	    RECEIVER_TIMEOUT || (!net_is_cut(upstream, node) &&
@@ -109,7 +109,7 @@ receiver_runs(struct sim_event *event)
 {
 	struct node *node = event->node;
 	struct pg *pg = &node->pg;
-	struct node *upstream = node_of(pg->receiver_from);
+	struct node *upstream = node_seen_by(node, pg->receiver_from);
 
 	if (pg->receiver != RECEIVER_FORKING || pg->session != event->a)
 		return;
@@ -306,7 +306,7 @@ static void
 send_reply(struct node *node)
 {
 	struct pg *pg = &node->pg;
-	struct node *upstream = node_of(pg->receiver_from);
+	struct node *upstream = node_seen_by(node, pg->receiver_from);
 
 	if (upstream != NULL)
 		net_send(node, upstream, NET_REPLY, NULL, 0, pg->session,

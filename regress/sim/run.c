@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "model_archive.h"
+#include "operator.h"
 #include "site.h"
 
 #define STEP		(250 * MS)
@@ -77,6 +78,16 @@ run_await_health(void)
 		check_end();
 }
 
+void
+run_with_operator(void)
+{
+	operator_work_at_random(sim_between(5 * SECOND, 35 * SECOND));
+	if (sim.failed)
+		return;
+	nemesis_end();
+	operator_follow_advice();
+}
+
 static void
 run_without_sites(void)
 {
@@ -105,6 +116,10 @@ run_without_sites(void)
 	nemesis_start();
 	calm_at = sim.now + sim_between(10 * SECOND,
 	    sim.options.plain ? 40 * SECOND : 60 * SECOND);
+	if (options.has_operator) {
+		run_with_operator();
+		return;
+	}
 	sim_run_until(calm_at);
 	if (!sim.failed) {
 		nemesis_end();

@@ -7,6 +7,7 @@
  *	sim --scenario NAME	one scripted schedule, with its trace
  *	... --plain	members stay, stores are whole
  *	... --sites	clusters over several sites, and faults of whole sites
+ *	... --operator	any command at any time, then only what status advises
  *	sim --mutants [RULE]	rules switched off, in the build for that
  *
  * There, MUTANT=RULE in the environment switches one off for the others.
@@ -28,7 +29,8 @@ const char *mutant;
 #endif
 
 /* What kind of world a seed makes. */
-enum variety { VARIETY_FULL, VARIETY_PLAIN, VARIETY_SITES };
+enum variety { VARIETY_FULL, VARIETY_PLAIN, VARIETY_SITES,
+	VARIETY_OPERATOR = 4 /* beside one of the others */ };
 
 struct result {
 	uint64_t seed;
@@ -52,8 +54,9 @@ options_of(uint64_t seed, uint32_t nodes, enum variety variety)
 	struct sim_options options = { 0 };
 
 	options.seed = seed;
-	options.plain = variety == VARIETY_PLAIN;
-	options.sites = variety == VARIETY_SITES;
+	options.plain = (variety & VARIETY_PLAIN) != 0;
+	options.sites = (variety & VARIETY_SITES) != 0;
+	options.has_operator = (variety & VARIETY_OPERATOR) != 0;
 	options.nodes = nodes;
 	options.durability = options.failover_wait = -1;
 	return options;
@@ -81,6 +84,10 @@ add(struct sim_counts *sum, const struct sim_counts *one)
 	sum->site_forecasts += one->site_forecasts;
 	sum->forces += one->forces;
 	sum->held += one->held;
+	sum->typed += one->typed;
+	sum->advised += one->advised;
+	sum->lost_disks += one->lost_disks;
+	sum->without_data += one->without_data;
 	sum->virtual_ns += one->virtual_ns;
 }
 
@@ -188,6 +195,14 @@ say_tally(const struct summary *tally)
 	    (unsigned long long)c->forecasts[FORECAST_FAILOVER],
 	    (unsigned long long)c->forecasts[FORECAST_RESTART],
 	    (unsigned long long)c->forecasts[FORECAST_NO_FAILOVER]);
+	if (c->typed > 0)
+		printf("# %llu commands, %llu of them advised; %llu times "
+		    "force-quorum; %llu disks lost; %llu runs left no member "
+		    "with data\n", (unsigned long long)c->typed,
+		    (unsigned long long)c->advised,
+		    (unsigned long long)c->forces,
+		    (unsigned long long)c->lost_disks,
+		    (unsigned long long)c->without_data);
 	if (c->site_forecasts > 0)
 		printf("# %llu sites lost as forecast, %llu times force-quorum, "
 		    "%llu nodes kept their late commits\n",
@@ -339,6 +354,7 @@ main(int argc, char **argv)
 		{ "mutants", no_argument, NULL, 'm' },
 		{ "plain", no_argument, NULL, 'p' },
 		{ "sites", no_argument, NULL, 'i' },
+		{ "operator", no_argument, NULL, 'o' },
 		{ "scenario", required_argument, NULL, 'c' },
 		{ NULL, 0, NULL, 0 }
 	};
@@ -360,9 +376,11 @@ main(int argc, char **argv)
 		else if (c == 'c')
 			return replay_scenario(optarg);
 		else if (c == 'p')
-			variety = VARIETY_PLAIN;
+			variety |= VARIETY_PLAIN;
 		else if (c == 'i')
-			variety = VARIETY_SITES;
+			variety |= VARIETY_SITES;
+		else if (c == 'o')
+			variety |= VARIETY_OPERATOR;
 		else if (c == 's')
 			seed = value;
 		else if (c == 'r')
@@ -374,8 +392,8 @@ main(int argc, char **argv)
 		else {
 			fprintf(stderr, "usage: %s [--seed N | --runs N "
 			    "[--from N] | --scenario NAME | --mutants "
-			    "[RULE]] [--nodes 1..9] [--plain | --sites]\n",
-			    argv[0]);
+			    "[RULE]] [--nodes 1..9] [--plain | --sites] "
+			    "[--operator]\n", argv[0]);
 			return 2;
 		}
 	}

@@ -22,6 +22,7 @@
  *	snapshot.c     disks and machines that are reverted
  *	nemesis.c      faults and clients
  *	site_*.c       sites, their faults and force-quorum; see site.h
+ *	operator_*.c   commands at random, and the advice of status
  *	check_*.c      invariants
  */
 #ifndef FAILOVERD_SIM_H
@@ -80,6 +81,7 @@ struct sim_options {
 	bool plain;		/* members stay, stores and clocks are whole */
 	bool archives;		/* see model_archive.h */
 	uint32_t hosts;		/* with those that are no members yet */
+	bool has_operator;	/* types any command; see operator.h */
 	bool sites;		/* a random run has sites; see site.h */
 	char layout[NODES_MAX + 1];	/* the site of each host; "" = none */
 	bool remote;		/* sync_site */
@@ -94,6 +96,7 @@ struct sim_counts {
 	uint64_t reverted;	/* data directories */
 	uint64_t forecasts[3];	/* compared, by enum forecast_outcome */
 	uint64_t site_forecasts, forces, held;
+	uint64_t typed, advised, lost_disks, without_data;
 	int64_t virtual_ns;
 };
 
@@ -516,6 +519,8 @@ int64_t	node_local(const struct node *node);
 int64_t	node_until(const struct node *node, int64_t local);
 bool	node_agent_runs(const struct node *node);
 struct node *node_of(uint32_t member_id);
+/* Two sides of a force-quorum may give one number to different hosts. */
+struct node *node_seen_by(const struct node *node, uint32_t member_id);
 void	node_start_agent(struct node *node);
 void	node_kill_agent(struct node *node);
 void	node_crash_host(struct node *node);
@@ -590,6 +595,7 @@ struct node *member_coordinator(void);
  * a host without data is `add-witness`.
  */
 bool	member_order_clone(struct node *node);
+bool	member_order_clone_at(struct node *coordinator, struct node *node);
 bool	member_order_remove(struct node *node);
 bool	member_order_failover(void);
 bool	member_cancel_clone(void);
@@ -664,6 +670,8 @@ bool	run_random(const struct sim_options *options,
 	    struct sim_counts *counts, char *failure, size_t size);
 /* Waits for a healthy cluster after nemesis_end(), and checks its commits. */
 void	run_await_health(void);
+/* Takes a world whose faults have begun to its end; see operator.h. */
+void	run_with_operator(void);
 
 /* scenario.c: scripted schedules; how many, and one of them */
 uint32_t scenario_count(void);

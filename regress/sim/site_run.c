@@ -156,6 +156,10 @@ site_run(void)
 	clients_start();
 	nemesis_start();
 	site_faults_start();
+	if (sim.options.has_operator) {
+		run_with_operator();
+		return;
+	}
 	sim_run_until(sim.now + sim_between(8 * SECOND, 30 * SECOND));
 	if (sim.failed)
 		return;

@@ -86,8 +86,8 @@ send_text(struct local *local, const char *node, uint8_t type, uint32_t id,
 		wire_put_control(&buf, &control);
 	else
 		wire_put_control_reply(&buf, &control);
-	if (!buf.failed && local->peers != NULL)
-		sent = peers_send(local->peers, node, type, buf.data,
+	if (!buf.failed)
+		sent = local->world->send(local->world, node, type, buf.data,
 		    buf.len);
 	free(memory);
 	return sent;

@@ -1,0 +1,162 @@
+/*
+ * model_control.c - gives each simulated agent the control server that ships,
+ * without its socket.
+ *
+ * The linker sends the calls that would leave the simulated world to the
+ * functions at the end of this file; see SIM_WRAPPED in Makefile.in.
+ */
+#include "operator.h"
+
+/* NOLINTNEXTLINE(bugprone-suspicious-include) */
+#include "../../src/control/control.c"
+
+#include "../../src/control/control_losses.h"
+#include "../../src/control/control_pending.h"
+#include "check/check.h"
+
+static struct control_host {
+	struct control control;
+	struct membership membership;
+	struct control_calls calls;
+} hosts[NODES_MAX];
+
+/* Only the answer to the latest request is kept. */
+static struct {
+	char requests[256];
+	uint8_t latest;
+	json_t *answer;
+} client;
+
+static void
+make_report(void *agent, struct report *report)
+{
+	say_report(agent, report);
+}
+
+static void
+link_down(void *arg, const char *name)
+{
+	const struct agent *agent = arg;
+
+	control_link_down(&hosts[world_node(agent->local.world)->index].control,
+	    name);
+}
+
+void
+model_control_start(struct node *node)
+{
+	static const struct links_callbacks callbacks = { .down = link_down };
+	struct control_host *host = &hosts[node->index];
+	struct agent *agent = node->agent;
+
+	agent->links.callbacks = &callbacks;
+	host->calls = (struct control_calls){ .arg = agent,
+		.report = make_report };
+	host->control.parts = (struct control_parts){ .local = &agent->local,
+		.server = &agent->server,
+		.coordinator = &agent->coordinator,
+		.membership = &host->membership,
+		.checker = checker_new(&agent->server, NULL, &host->calls),
+		.calls = &host->calls };
+}
+
+void
+model_control_free(const struct node *node)
+{
+	struct control *control = &hosts[node->index].control;
+
+	for (struct request *r = control->requests, *next; r != NULL;
+	     r = next) {
+		next = r->next;
+		request_free(r);
+	}
+	free(control->parts.checker);
+	memset(control, 0, sizeof(*control));
+}
+
+void
+model_control_turn(const struct node *node)
+{
+	control_turn(&hosts[node->index].control);
+}
+
+void
+model_control_frame(const struct node *node, const char *from, uint8_t type,
+    const uint8_t *data, size_t len)
+{
+	control_frame(&hosts[node->index].control, from, type, data, len);
+}
+
+static void
+take_answer(void *request, json_t *line)
+{
+	if (request == &client.requests[client.latest] && client.answer == NULL)
+		client.answer = json_incref(line);
+}
+
+const json_t *
+model_control_ask(struct node *node, const char *cmd, json_t *args,
+    int64_t patience_ms)
+{
+	const int64_t end = sim.now + patience_ms * MS;
+
+	json_decref(client.answer);
+	client.answer = NULL;
+	if (!node_agent_runs(node)) {
+		json_decref(args);
+		return NULL;
+	}
+	sim.running = node;
+	node->agent->local.now = local_clock(&node->agent->local);
+	control_ask(&hosts[node->index].control, cmd, args, take_answer,
+	    &client.requests[++client.latest]);
+	consensus_observe(node);
+	sim.running = NULL;
+	while (!sim.failed && client.answer == NULL && sim.now < end)
+		sim_run_until(sim.now + 5 * MS);
+	return client.answer;
+}
+
+/* ---- calls that would leave the simulated world ---- */
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+__typeof__(clock_wall_us) __wrap_clock_wall_us;
+__typeof__(request_awaits_losses) __wrap_request_awaits_losses;
+__typeof__(request_names_differences) __wrap_request_names_differences;
+__typeof__(pending_ask) __wrap_pending_ask;
+
+int64_t
+__wrap_clock_wall_us(void)
+{
+	struct node *node = sim.running != NULL ? sim.running : sim.nodes[0];
+
+	return node->world.wall_us(&node->world);
+}
+
+/* The model of PostgreSQL has no slots, unlogged tables or settings. */
+bool
+__wrap_request_awaits_losses(struct request *r, enum losses_method method,
+    uint32_t target, void (*again)(struct request *))
+{
+	(void)r;
+	(void)method;
+	(void)target;
+	(void)again;
+	return false;
+}
+
+bool
+__wrap_request_names_differences(struct request *r,
+    void (*again)(struct request *))
+{
+	(void)r;
+	(void)again;
+	return false;
+}
+
+void
+__wrap_pending_ask(struct request *r)
+{
+	(void)r;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

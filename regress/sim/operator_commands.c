@@ -1,0 +1,176 @@
+/*
+ * operator_commands.c - turns a command line into the request that failoverctl
+ * would send, or into a call of the model.
+ */
+#include "operator.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/json_text.h"
+
+/* Among the faults, the operator does not wait long for a command. */
+#define HURRIED_MS 300
+#define PATIENT_MS 20000
+
+/* Adds a host, after moving away what an earlier member has left there. */
+static void
+add_host(struct node *node, const json_t *args)
+{
+	struct node *host = member_node(json_text(args, "node"));
+
+	if (host == NULL)
+		return;
+	if (member_order_clone_at(node, host) &&
+	    host->guard.run == GUARD_RUNNING)
+		guard_stop(host);
+}
+
+static void
+rotate(struct node *node, const json_t *args)
+{
+	struct command command = { .type = CMD_SECRET };
+
+	(void)args;
+	command.u.secret.kind = (uint8_t)(sim_random() % SECRET_COUNT);
+	command.u.secret.change = SECRET_OFFER;
+	command.u.secret.mark = sim_random();
+	consensus_propose(node, &command, NULL);
+}
+
+static const struct typed_command {
+	const char *words;
+	const char *request; /* NULL = the model runs it on the coordinator */
+	void (*model)(struct node *coordinator, const json_t *args);
+} commands[] = {
+	{ "cancel", "cancel", NULL },
+	{ "config set", "config-set", NULL },
+	{ "failover", "failover", NULL },
+	{ "force-quorum", "force-quorum", NULL },
+	{ "maintenance", "maintenance", NULL },
+	{ "pause", "pause", NULL },
+	{ "reclone", "reclone", NULL },
+	{ "rejoin", "rejoin", NULL },
+	{ "remove", "remove", NULL },
+	{ "restart", "restart", NULL },
+	{ "resume", "resume", NULL },
+	{ "set", "tag", NULL },
+	{ "switchover", "switchover", NULL },
+	{ "add-witness", NULL, add_host },
+	{ "clone-standby", NULL, add_host },
+	{ "rotate", NULL, rotate },
+};
+
+static const struct typed_command *
+find_command(const char *line)
+{
+	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+		const size_t len = strlen(commands[i].words);
+
+		if (strncmp(line, commands[i].words, len) == 0 &&
+		    (line[len] == '\0' || line[len] == ' '))
+			return &commands[i];
+	}
+	return NULL;
+}
+
+bool
+operator_can_type(const char *line)
+{
+	return find_command(line) != NULL;
+}
+
+/* Returns false for a word that is no argument: the sentence goes on there. */
+static bool
+add_argument(json_t *args, char *word)
+{
+	char *value = strchr(word, '=');
+
+	if (strncmp(word, "--", 2) == 0) {
+		for (char *dash; (dash = strchr(word + 2, '-')) != NULL;)
+			*dash = '_';
+		json_object_set_new(args, word + 2, json_true());
+	} else if (value != NULL) {
+		*value++ = '\0';
+		json_object_set_new(args, "tag", json_string(word));
+		json_object_set_new(args, "value", json_string(value));
+		json_object_set_new(json_object_get(args, "set"), word,
+		    json_string(value));
+	} else if (member_node(word) != NULL)
+		json_object_set_new(args, "node", json_string(word));
+	else if (word[0] >= '1' && word[0] <= '9')
+		json_object_set_new(args, "job",
+		    json_integer(strtol(word, NULL, 10)));
+	else {
+		json_object_set_new(args, "on",
+		    json_boolean(strcmp(word, "on") == 0));
+		return json_object_get(args, "node") != NULL &&
+		    strcmp(word, "on") == 0;
+	}
+	return true;
+}
+
+static json_t *
+parse_arguments(char *text)
+{
+	json_t *args = json_pack("{s:s,s:i,s:{}}", "cluster", "c", "for", 3600,
+	    "set");
+	char *word;
+
+	while ((word = strtok_r(text, " ", &text)) != NULL &&
+	    add_argument(args, word))
+		;
+	/* Whoever is sent to a dry run goes on to the command itself. */
+	json_object_del(args, "dry_run");
+	return args;
+}
+
+static struct node *
+coordinator_of(const struct node *node)
+{
+	struct node *leader = node_agent_runs(node) ?
+	    node_seen_by(node, local_coordinator(&node->agent->local)) :
+	    NULL;
+
+	return leader != NULL && node_agent_runs(leader) &&
+		consensus_may_decide(leader) && !net_is_cut(node, leader) ?
+	    leader :
+	    NULL;
+}
+
+const json_t *
+operator_type(struct node *node, const char *format, ...)
+{
+	const struct typed_command *command;
+	char line[OPERATOR_LINE_MAX];
+	const json_t *answer;
+	json_t *args;
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(line, sizeof(line), format, ap);
+	va_end(ap);
+	command = find_command(line);
+	if (command == NULL) {
+		sim_fail("operator", "there is no command \"%s\"", line);
+		return NULL;
+	}
+	sim_say(node, "operator: failoverctl %s", line);
+	sim.counts.typed++;
+	args = parse_arguments(line + strlen(command->words));
+	if (command->request == NULL) {
+		if (coordinator_of(node) != NULL)
+			command->model(coordinator_of(node), args);
+		json_decref(args);
+		return NULL;
+	}
+	answer = model_control_ask(node, command->request, args,
+	    sim.calm || sim.options.quiet ? PATIENT_MS : HURRIED_MS);
+	if (answer != NULL)
+		sim_say(node, "operator reads (%d): %s. %s",
+		    (int)json_number_of(answer, "exit"),
+		    json_text(answer, "text"), json_text(answer, "hint"));
+	return answer;
+}
