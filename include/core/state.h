@@ -35,13 +35,14 @@
  * The cluster's own level (struct state) is what is written; it rises by an
  * entry once every member understands more, and never falls.
  */
-#define LEVEL_NEWEST	7u
+#define LEVEL_NEWEST	8u
 #define LEVEL_ARCHIVE	2u	/* from here on there is a struct archived */
 #define LEVEL_BACKUP	3u	/* ... and repositories, and a restore */
 #define LEVEL_WATCH	4u	/* ... and members that are only watched */
 #define LEVEL_CONFIGURATION 5u	/* ... and PostgreSQL's configuration */
 #define LEVEL_SITES	6u	/* ... and sites */
 #define LEVEL_UPGRADE	7u	/* ... and major upgrades */
+#define LEVEL_RECOVERY	8u	/* ... and more ways to recover */
 
 /*
  * So many epochs and timelines a survivor of force-quorum leaves out: those

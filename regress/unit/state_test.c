@@ -1462,11 +1462,11 @@ test_state_bytes(void)
 	    46) == 0,
 	    "with where it is damaged");
 	ok(back.member_count == 0, "and nothing half read is left");
-	copy[0] = 8;
+	copy[0] = 9;
 	ok(decode_state(copy, len, errmsg) != 0, "another format is refused");
-	is_text(errmsg, "the cluster state has format level 8, but this "
+	is_text(errmsg, "the cluster state has format level 9, but this "
 	    "failoverd "
-	    "supports levels up to 7", "  with both numbers");
+	    "supports levels up to 8", "  with both numbers");
 }
 
 /* The ring may begin anywhere; what was applied is what is read back. */
