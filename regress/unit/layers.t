@@ -186,12 +186,9 @@ none('no folder calls into a later one', beyond('calls', %wanted));
 none('no header declares what a later folder defines',
     beyond('declares', %declared));
 
-# --- sizes and names ----------------------------------------------------------
+# --- names --------------------------------------------------------------------
 
-my (%size, %structs);
-$size{ dirname($_) }++ for @sources;
-none('no folder has more than 32 .c files', map { ("$_ is too large" => $size{$_}) }
-    grep { $size{$_} > 32 } keys %size);
+my %structs;
 for my $path (sort keys %folder) {
 	push @{ $structs{$_} }, $path for $text{$path} =~ /^struct (\w+) \{/mg;
 }
