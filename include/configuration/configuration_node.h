@@ -65,4 +65,11 @@ json_t *configuration_node_facts(const struct postgres *pg, bool with_rules,
 json_t *configuration_node_check(const struct postgres *pg, const char *node,
     const json_t *document, char *errmsg);
 
+/*
+ * Checks that the running server could start again with its present files.
+ * lines are as for postgres_keep_conf().  Returns 0, or -1 with errmsg.
+ */
+int configuration_node_check_start(const struct postgres *pg, const char *lines,
+    char *errmsg);
+
 #endif

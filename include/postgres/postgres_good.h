@@ -27,6 +27,13 @@ struct postgres;
 #define POSTGRES_REFUSED ".refused"
 
 /*
+ * Returns true if the running server has only reloaded its present files, and
+ * they are not the saved ones.  A reload survives errors that a start does not,
+ * so such files must pass a trial start before they are saved.
+ */
+bool postgres_conf_is_untried(const struct postgres *pg, const char *lines);
+
+/*
  * Saves a working configuration.  lines holds the settings from the user's
  * files, as reported by a running server that found no error in them.  proven
  * means that all of them are in effect and none is pending a restart.  asked_us

@@ -203,6 +203,20 @@ test_refused(void)
 	    "and so are others at once");
 }
 
+/* "postgres -C" accepts all of these files. */
+static void
+test_log_file(void)
+{
+	put("user.conf", "log_directory = 'no/such'\n");
+	is_text(pick(), pg.config_file, "an unused log_directory is no error");
+	put("user.conf", "logging_collector = on\nlog_directory = 'new/'\n");
+	is_text(pick(), pg.config_file, "PostgreSQL creates one directory");
+	put("user.conf", "logging_collector = on\nlog_directory = 'no/such'\n");
+	is_text(pick(), at("state/started.conf"), "but not its parent");
+	put("user.conf", "logging_collector = on\nlog_filename = '%Y/log'\n");
+	is_text(pick(), at("state/started.conf"), "nor one in log_filename");
+}
+
 int
 main(void)
 {
@@ -214,6 +228,7 @@ main(void)
 	test_gone();
 	test_stopped();
 	test_refused();
+	test_log_file();
 	snprintf(command, sizeof(command), "rm -rf %s", scratch);
 	ok(system(command) == 0, "cleared up");
 	return done_testing();

@@ -13,6 +13,8 @@
 #include <string.h>
 
 #include "checker.h"
+#include "configuration/configuration_node.h"
+#include "core/shorten.h"
 #include "execute/execute.h"
 #include "lib/log.h"
 #include "lib/workers.h"
@@ -36,8 +38,12 @@ run(uv_work_t *work)
 	struct conf_run *r = work->data;
 
 	if (r->lines != NULL) {
-		r->result = postgres_keep_conf(&r->pg, r->lines, r->proven,
-		    r->asked_us, r->errmsg);
+		if (configuration_node_check_start(&r->pg, r->lines,
+			r->errmsg) != 0)
+			shorten_copy(r->words, sizeof(r->words), r->errmsg);
+		else
+			r->result = postgres_keep_conf(&r->pg, r->lines,
+			    r->proven, r->asked_us, r->errmsg);
 		return;
 	}
 	r->result = postgres_return_conf(&r->pg, r->words, sizeof(r->words),
@@ -68,6 +74,15 @@ done(uv_work_t *work, int status)
 		    "PostgreSQL rejected its configuration and was started "
 		    "with the previous one: %.180s",
 		    r->words);
+	else if (r->words[0] != '\0')
+		check_note(r->checker, CHECK_CONF_ERROR, CHECK_WARN,
+		    "Correct the error, and run failoverctl reload.",
+		    "PostgreSQL would not start again with its configuration: "
+		    "%.180s",
+		    r->words);
+	else
+		check_note(r->checker, CHECK_CONF_ERROR, CHECK_NONE, "", "%s",
+		    "");
 	free(r->lines);
 	free(r);
 }
@@ -79,7 +94,8 @@ check_conf_take(struct checker *checker, const struct check_facts *facts,
 	struct conf_run *r;
 
 	execute_conf_seen(checker->server->execute, facts->conf_blocked);
-	if (!facts->runs_with_kept)
+	if (!facts->runs_with_kept &&
+	    (facts->conf_error.count > 0 || lines == NULL))
 		check_note(checker, CHECK_CONF_ERROR, CHECK_NONE, "", "%s", "");
 	if (checker->conf_run != NULL ||
 	    (!facts->runs_with_kept &&

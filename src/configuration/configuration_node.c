@@ -18,6 +18,8 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_cluster_files.h"
+#include "postgres/postgres_good.h"
+#include "postgres/postgres_log_file.h"
 #include "rule_file.h"
 #include "takeover/patroni.h"
 #include "trial_start.h"
@@ -216,4 +218,29 @@ configuration_node_check(const struct postgres *pg, const char *node,
 		return digests;
 	json_decref(digests);
 	return NULL;
+}
+
+int
+configuration_node_check_start(const struct postgres *pg, const char *lines,
+    char *errmsg)
+{
+	char value[CONFIGURATION_VALUE_MAX + 1];
+	json_t *values;
+	int result;
+
+	if (postgres_check_log_file(pg, NULL, errmsg) != 0)
+		return -1;
+	if (!postgres_conf_is_untried(pg, lines))
+		return 0;
+	/* Naming ssl has the key loaded, which must not prompt anybody. */
+	values = json_object();
+	postgres_user_value(pg, "ssl_passphrase_command", "", value,
+	    sizeof(value));
+	if (value[0] == '\0') {
+		postgres_user_value(pg, "ssl", "off", value, sizeof(value));
+		json_object_set_new(values, "ssl", control_text(value));
+	}
+	result = trial_start_settings(pg, values, errmsg);
+	json_decref(values);
+	return result;
 }

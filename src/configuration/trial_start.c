@@ -26,6 +26,7 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "postgres/child.h"
+#include "postgres/postgres_log_file.h"
 
 #define TRIAL_MS 20000
 /* Enough for one error message for each of 10,000 rules. */
@@ -403,6 +404,12 @@ trial_start_settings(const struct postgres *pg, json_t *values, char *errmsg)
 {
 	char before[ERRMSG_MAX];
 
+	/* The trial postmaster must not write to the real log. */
+	if ((has_name_with(values, "log_directory") ||
+		has_name_with(values, "log_filename") ||
+		has_name_with(values, "logging_collector")) &&
+	    postgres_check_log_file(pg, values, errmsg) != 0)
+		return -1;
 	if (has_name_with(values, ".") || has_name_with(values, "_librar")) {
 		if (try_settings(pg, values, true, errmsg) == 0)
 			return 0;

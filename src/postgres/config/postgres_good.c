@@ -27,6 +27,7 @@
 #include "lib/log.h"
 #include "postgres/child.h"
 #include "postgres/postgres.h"
+#include "postgres/postgres_log_file.h"
 #include "takeover/manager.h"
 
 #define KEPT_AUTO "kept.auto.conf"
@@ -38,6 +39,11 @@
 #define TEST_MS	   5000
 #define STAMP_US   20000 /* file timestamps may lag by this much */
 #define OUTPUT_MAX 4096
+
+#define KEPT_HEAD                                                              \
+	"# Written by failoverd: the last working configuration, which is "    \
+	"used\n"                                                               \
+	"# while PostgreSQL rejects its own files.\n"
 
 /* ---- hashing the user's files ---- */
 
@@ -195,12 +201,7 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 		return -1;
 	if (sum.changed_us + STAMP_US >= asked_us || sum.written_to)
 		return 0;
-	if (asprintf(&text,
-		"# %016" PRIx64 "\n"
-		"# Written by failoverd: the last working configuration, which "
-		"is used\n"
-		"# while PostgreSQL rejects its own files.\n"
-		"%s",
+	if (asprintf(&text, "# %016" PRIx64 "\n" KEPT_HEAD "%s",
 		proven ? sum.hash : 0, lines) < 0)
 		return fail(errmsg, "out of memory");
 	/*
@@ -270,15 +271,22 @@ test_config(const struct postgres *pg, const char *config_file, char *words,
 	const char *const argv[] = { program, "-D", pg->data_dir, "-c", config,
 		"-C", "data_directory", NULL };
 	char errors[OUTPUT_MAX];
+	struct postgres tested = *pg;
 	int result;
 
 	snprintf(program, sizeof(program), "%s/postgres", pg->bin_dir);
 	snprintf(config, sizeof(config), "config_file=%s", config_file);
 	result = child_run_with_stderr(argv, env, NULL, TEST_MS, NULL, 0,
 	    errors, sizeof(errors), errmsg);
-	if (result <= 0)
+	if (result > 0) {
+		find_words(errors, words, size);
+		return 1;
+	}
+	shorten_copy(tested.config_file, sizeof(tested.config_file),
+	    config_file);
+	if (postgres_check_log_file(&tested, NULL, errors) == 0)
 		return result;
-	find_words(errors, words, size);
+	shorten_copy(words, size, errors);
 	return 1;
 }
 
@@ -402,6 +410,36 @@ is_same(const char *path, const char *other)
 	free(a);
 	free(b);
 	return same;
+}
+
+bool
+postgres_conf_is_untried(const struct postgres *pg, const char *lines)
+{
+	char path[CONF_PATH_MAX], other[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	char *text = NULL;
+	const char *head;
+	struct conf_digest sum;
+	struct stat st;
+	bool is_saved;
+
+	/* The postmaster writes postmaster.opts when it starts. */
+	if (sum_up(pg, false, &sum, errmsg) == 0 &&
+	    postgres_path(path, pg->data_dir, "postmaster.opts", errmsg) == 0 &&
+	    stat(path, &st) == 0 &&
+	    sum.changed_us < st.st_mtim.tv_sec * INT64_C(1000000) +
+		    st.st_mtim.tv_nsec / 1000)
+		return false;
+	if (postgres_path(path, pg->data_dir, AUTO_CONF, errmsg) != 0 ||
+	    postgres_path(other, pg->state_dir, KEPT_AUTO, errmsg) != 0 ||
+	    !is_same(path, other) ||
+	    postgres_path(path, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) !=
+		0 ||
+	    postgres_file_read(path, &text, errmsg) != 0)
+		return true;
+	head = strstr(text, KEPT_HEAD);
+	is_saved = head != NULL && strcmp(head + strlen(KEPT_HEAD), lines) == 0;
+	free(text);
+	return !is_saved;
 }
 
 /*

@@ -1,0 +1,83 @@
+/*
+ * postgres_log_file.c - checks that the logging collector can open its file.
+ *
+ * PostgreSQL's SysLogger_Start() creates log_directory, but not its parents, and
+ * opens the file for appending.  This check creates nothing.
+ */
+#include "postgres/postgres_log_file.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "lib/fail.h"
+#include "lib/json_text.h"
+#include "postgres/postgres.h"
+
+static void
+read_value(const struct postgres *pg, const json_t *values, const char *name,
+    const char *builtin, char value[CONF_PATH_MAX])
+{
+	if (json_object_get(values, name) != NULL)
+		snprintf(value, CONF_PATH_MAX, "%s", json_text(values, name));
+	else
+		postgres_user_value(pg, name, builtin, value, CONF_PATH_MAX);
+}
+
+/* Returns 0 if the file could be opened, or else an errno. */
+static int
+try_file(const char *path, bool parent_is_created)
+{
+	char copy[3 * CONF_PATH_MAX], *parent;
+	struct stat st;
+
+	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
+		return EISDIR;
+	if (access(path, W_OK) == 0)
+		return 0;
+	if (errno != ENOENT)
+		return errno;
+	snprintf(copy, sizeof(copy), "%s", path);
+	parent = dirname(copy);
+	if (parent_is_created && lstat(parent, &st) != 0)
+		parent = dirname(parent);
+	return access(parent, W_OK) == 0 ? 0 : errno;
+}
+
+int
+postgres_check_log_file(const struct postgres *pg, const json_t *values,
+    char *errmsg)
+{
+	char value[CONF_PATH_MAX], name[CONF_PATH_MAX], path[3 * CONF_PATH_MAX];
+	const time_t now = time(NULL);
+	struct tm local;
+	bool is_relative;
+	int error;
+
+	read_value(pg, values, "logging_collector", "off", value);
+	if (strspn(value, "tTyY1") == 0 && strcasecmp(value, "on") != 0)
+		return 0;
+	read_value(pg, values, "log_filename", "postgresql-%Y-%m-%d_%H%M%S.log",
+	    value);
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wformat-nonliteral"
+	name[strftime(name, sizeof(name), value, localtime_r(&now, &local))] =
+	    '\0';
+#pragma GCC diagnostic pop
+	read_value(pg, values, "log_directory", "log", value);
+	is_relative = value[0] != '/' && value[0] != '\0';
+	snprintf(path, sizeof(path), "%s%s%s/%s",
+	    is_relative ? pg->data_dir : "", is_relative ? "/" : "", value,
+	    name);
+	error = try_file(path, strchr(name, '/') == NULL);
+	return error == 0 ?
+	    0 :
+	    fail(errmsg,
+		"could not open log_filename in log_directory \"%.300s\": %s",
+		value, strerror(error));
+}
