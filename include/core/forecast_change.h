@@ -54,5 +54,8 @@ struct consequence {
  */
 void forecast_change(const struct decide_input *input,
     const struct change *change, struct consequence *consequence);
+/* Returns false, with the reason, if state_apply() would ignore the entry. */
+bool forecast_has_effect(const struct decide_input *input,
+    const struct command *command, char why[TEXT_MAX_LEN + 1]);
 
 #endif

@@ -181,6 +181,22 @@ test_required(void)
 }
 
 static void
+test_scheduled(void)
+{
+	struct command command;
+
+	cluster_start(3);
+	set_setting("durability", DURABILITY_REQUIRED);
+	set_tag(1, TAG_NO_SYNC, 1);
+	command = switchover(2);
+	command.u.job.at_us = w.input.time_us;
+	apply(&command);
+	is_int(wanted(), CMD_JOB_STEP, "a scheduled switchover begins");
+	fall_silent(3, 10000);
+	is_int(wanted(), CMD_JOB_END, "unless commits would wait by then");
+}
+
+static void
 test_last_copy(void)
 {
 	cluster_start(5);
@@ -210,6 +226,7 @@ main(void)
 	test_majority();
 	test_votes_move();
 	test_required();
+	test_scheduled();
 	test_last_copy();
 	return done_testing();
 }

@@ -424,6 +424,17 @@ leave_new(struct services *services, char **argv)
 	return leave;
 }
 
+/* A signal cannot be refused, but the log can say what follows from it. */
+static void
+log_forecast(void *arg, json_t *line)
+{
+	(void)arg;
+	if (json_number_of(line, "exit") == EXIT_DONE &&
+	    json_text(line, "text")[0] != '\0')
+		log_warning("stop", "without this node, %s",
+		    json_text(line, "text"));
+}
+
 void
 leave_begin(struct leave *leave, const char *why)
 {
@@ -435,6 +446,10 @@ leave_begin(struct leave *leave, const char *why)
 	agent->local.leaving = true;
 	agent->local.now = monotime_now();
 	local_ask_turn(&agent->local, TURN_REPORT);
+	if (leave->services->control != NULL &&
+	    agent->local.state.member_count > 1)
+		control_ask(leave->services->control, "stop-forecast",
+		    json_object(), log_forecast, NULL);
 	enter(leave, PHASE_ANNOUNCE);
 	uv_timer_start(&leave->timer, on_look, 0, LOOK_MS);
 }

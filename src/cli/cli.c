@@ -32,6 +32,7 @@
 
 /* Progress on a terminal: lines that differ in numbers overwrite. */
 struct progress {
+	struct cli *cli;
 	bool terminal;
 	size_t width;
 	char last[LINE_SIZE];
@@ -164,6 +165,13 @@ progress_line(void *context, const char *text)
 	struct progress *progress = context;
 	char line[LINE_SIZE];
 
+	/* A command repeats the warning of its dry run. */
+	if (strncmp(text, "WARNING: ", 9) == 0) {
+		if (strcmp(text, progress->cli->last_warning) == 0)
+			return;
+		snprintf(progress->cli->last_warning,
+		    sizeof(progress->cli->last_warning), "%s", text);
+	}
 	snprintf(line, sizeof(line), "%s", text);
 	text_clean(line);
 	if (!progress->terminal) {
@@ -282,6 +290,7 @@ cli_call(struct cli *cli, const char *cmd, json_t *args, const char *look,
     struct answer *answer)
 {
 	struct progress progress = {
+		.cli = cli,
 		.terminal = isatty(STDERR_FILENO) == 1,
 		.width = terminal_width(STDERR_FILENO),
 	};
@@ -293,6 +302,8 @@ cli_call(struct cli *cli, const char *cmd, json_t *args, const char *look,
 	};
 
 	memset(answer, 0, sizeof(*answer));
+	if (args != NULL && cli_has(cli, "--force"))
+		json_object_set_new(args, "force", json_true());
 	if (request.timeout_ms == 0 && look == NULL)
 		request.timeout_ms = json_is_true(json_object_get(args,
 		    "dry_run")) ? CHECK_TIMEOUT_MS : LOOK_TIMEOUT_MS;
@@ -514,6 +525,31 @@ cli_confirm(struct cli *cli, const char *what, struct answer *answer)
 	answer_set(answer, EXIT_REFUSED, NULL,
 	    "not confirmed, nothing was changed");
 	return -1;
+}
+
+int
+cli_call_confirmed(struct cli *cli, const char *cmd, json_t *args,
+    const char *question, struct answer *answer)
+{
+	char dry_run[32];
+
+	snprintf(dry_run, sizeof(dry_run), "%s-dry-run", cmd);
+	if (cli_has(cli, "--dry-run") || cli_is_asking(cli)) {
+		json_t *copy = json_copy(args);
+
+		json_object_set_new(copy, "dry_run", json_true());
+		cli_call(cli, dry_run, copy, NULL, answer);
+		/* An older agent does not know the dry run. */
+		if (cli_has(cli, "--dry-run") || (answer->exit != EXIT_DONE &&
+		    answer->exit != EXIT_USAGE_ERROR))
+			goto out;
+		answer_clear(answer);
+	}
+	if (cli_confirm(cli, question, answer) == 0)
+		cli_call(cli, cmd, json_incref(args), "status", answer);
+out:
+	json_decref(args);
+	return answer->exit;
 }
 
 bool

@@ -32,6 +32,7 @@ struct cli {
 					 * pasted needs, or "" */
 	char line[1024];		/* what the user has typed */
 	json_t *losses;			/* see primary_change.h; or NULL */
+	char last_warning[ERRMSG_MAX];	/* among the lines of progress */
 };
 
 /* Options are read by the name in their table: "--dry-run", "-c". */
@@ -40,6 +41,13 @@ cli_has(const struct cli *cli, const char *name)
 {
 	return json_object_get(cli->options.values, name) != NULL;
 }
+
+/*
+ * Makes the request cmd after confirmation, or with --dry-run the request
+ * "cmd-dry-run".  Returns the exit status of the answer.
+ */
+int	cli_call_confirmed(struct cli *cli, const char *cmd, json_t *args,
+	    const char *question, struct answer *answer);
 
 /* Whether any of these options is given; the list ends with NULL. */
 bool	cli_has_any(const struct cli *cli, ...) __attribute__((sentinel));

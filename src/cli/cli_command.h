@@ -52,6 +52,9 @@ struct option_rule {
 	void (*complete)(struct cli *cli);
 };
 
+/* cli_call() passes --force on with every request. */
+#define FORCE_HELP "go on even if writes would stop or commits could be lost"
+
 /* A patronictl command and the failoverctl command to suggest in its place. */
 struct synonym {
 	const char *patronictl, *failoverctl;

@@ -216,6 +216,11 @@ request_result(struct request *r, int exit_status, const char *text,
 		data = data != NULL ? data : json_object();
 		json_object_set(data, "losses", r->losses.report);
 	}
+	if (r->forecast.warning[0] != '\0') {
+		data = data != NULL ? data : json_object();
+		json_object_set_new(data, "warning",
+		    control_text(r->forecast.warning));
+	}
 	if (data != NULL)
 		json_object_set_new(line, "data", data);
 	if (r->done != NULL)

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control_forecast.h"
 #include "control_internal.h"
 #include "control_losses.h"
 #include "control_pending.h"
@@ -77,6 +78,11 @@ static const struct {
 	{ "pause", control_pause, true, true },
 	{ "resume", control_resume, true, false },
 	{ "maintenance", control_maintenance, true, true },
+	{ "stop-forecast", control_stop_forecast, true, false },
+	/* Older agents would ignore "dry_run" in these three, and act. */
+	{ "remove-dry-run", control_remove, true, false },
+	{ "reclone-dry-run", control_reclone, true, true },
+	{ "tag-dry-run", control_tag, true, false },
 	{ "restart", control_restart, true, true },
 	{ "pending", control_pending, false, false },
 	{ "inventory", control_inventory, false, false },
@@ -244,17 +250,17 @@ may_change_primary(const struct request *r)
 	    strcmp(r->cmd, "promote") == 0;
 }
 
-static void
-run_at_coordinator(struct request *r)
+void
+request_run_at_coordinator(struct request *r)
 {
 	r->waiting = NULL;
 	if (!raftio_may_decide(r->local->raftio)) {
 		if (request_forward(r) != 0)
 			control_await_coordinator(r);
 	} else if (awaits_reports(r->coordinator)) {
-		r->waiting = run_at_coordinator;
+		r->waiting = request_run_at_coordinator;
 	} else if (!may_change_primary(r) ||
-	    !request_names_differences(r, run_at_coordinator)) {
+	    !request_names_differences(r, request_run_at_coordinator)) {
 		run(r);
 	}
 }
@@ -266,7 +272,7 @@ request_starts_over(struct request *r)
 	    !awaits_reports(r->coordinator))
 		return false;
 	r->waiting_since = monotime_never();
-	run_at_coordinator(r);
+	request_run_at_coordinator(r);
 	return true;
 }
 
@@ -297,7 +303,7 @@ watch_coordinator(struct request *r)
 
 	r->waiting = NULL;
 	if (raftio_may_decide(r->local->raftio))
-		run_at_coordinator(r);
+		request_run_at_coordinator(r);
 	else if ((!late || !was_asked(r)) && request_forward(r) == 0)
 		return;
 	else if (late)
@@ -359,7 +365,7 @@ level_raised(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	if (effect || r->local->state.level >= r->job_id)
-		run_at_coordinator(r);
+		request_run_at_coordinator(r);
 	else
 		request_not_agreed(r, why);
 }
@@ -479,10 +485,12 @@ control_dispatch(struct request *r, json_t *line)
 		return;
 	}
 	snprintf(r->cmd, sizeof(r->cmd), "%s", cmd);
+	if (strstr(cmd, "-dry-run") != NULL)
+		json_object_set_new(r->args, "dry_run", json_true());
 	log_debug("control", "%s%s%s", cmd,
 	    r->remote_node[0] != '\0' ? ", forwarded by " : "", r->remote_node);
 	if (commands[i].coordinator && !control_rotates_here(r))
-		run_at_coordinator(r);
+		request_run_at_coordinator(r);
 	else
 		run(r);
 }

@@ -66,6 +66,13 @@ struct request {
 		monotime_t asked_at;
 		void (*again)(struct request *r);
 	} losses;
+	struct {		/* see control_forecast.c */
+		char warning[ERRMSG_MAX];	/* is added to the answer */
+		char danger[ERRMSG_MAX];
+		bool is_final;
+		monotime_t ask_at;
+		void (*then)(struct request *r, const char *danger);
+	} forecast;
 };
 
 /* ---- control.c ---- */
@@ -95,6 +102,8 @@ json_t	*control_trace(const struct trace *trace);
 void	control_dispatch(struct request *r, json_t *line);
 void	control_forward_answered(struct request *r, json_t *line);
 void	control_without_coordinator(struct request *r);
+/* Runs the command from its start, on whichever node coordinates now. */
+void	request_run_at_coordinator(struct request *r);
 /* Asks the next coordinator, or answers without one after a moment. */
 void	control_await_coordinator(struct request *r);
 /*

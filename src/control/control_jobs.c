@@ -4,10 +4,52 @@
  * The node that received the request follows the job in its own copy of the
  * replicated state, so the answer is not lost when the coordinator changes.
  */
+#include <stdio.h>
 #include <string.h>
 
-#include "control_internal.h"
+#include "control_forecast.h"
+#include "core/sites.h"
 #include "net/control.h"
+
+static void
+answer_switchover(struct request *r, const char *danger)
+{
+	const json_t *hosts = json_object_get(r->args, "hosts");
+	const struct job *job = state_job(&r->local->state, r->job_id);
+	const char *site = json_text(hosts, "site");
+	char hint[ERRMSG_MAX];
+
+	snprintf(hint, sizeof(hint), "Do not switch off %s%s: %s.",
+	    site[0] != '\0' ? "site " : "",
+	    site[0] != '\0' ? site : json_text(hosts, "node"), danger);
+	request_result(r, EXIT_DONE, job != NULL ? job->text : "done",
+	    danger[0] != '\0' ? hint : NULL,
+	    json_pack("{s:i}", "job", (int)r->job_id));
+}
+
+/*
+ * After a switchover, an operator expects that the old primary, or the site that
+ * was left, may be switched off.  Returns true if the request waits for that.
+ */
+static bool
+awaits_votes(struct request *r, const struct job *job)
+{
+	const struct state *state = &r->local->state;
+	const struct member *old = state_member(state,
+	    state_reign(state)->record.from_id);
+
+	if (job->status != JOB_DONE || job->kind != JOB_SWITCHOVER ||
+	    r->done != NULL || old == NULL ||
+	    (strcmp(r->cmd, "switchover") != 0 &&
+		strcmp(r->cmd, "promote") != 0))
+		return false;
+	request_await_votes(r,
+	    sites_in_effect(state) && !site_has(sites_of_primary(state), old) ?
+		json_pack("{s:s}", "site", old->site) :
+		json_pack("{s:s}", "node", old->name),
+	    answer_switchover);
+	return true;
+}
 
 static void
 watch_job(struct request *r)
@@ -33,6 +75,8 @@ watch_job(struct request *r)
 		request_progress(r, text);
 		return;
 	}
+	if (awaits_votes(r, job))
+		return;
 	r->waiting = NULL;
 	data = json_pack("{s:i}", "job", (int)job->id);
 	request_result(r,

@@ -299,11 +299,17 @@ cmd_set(struct cli *cli)
 	is_tag = tag_find(key) < TAG_COUNT || strcmp(key, SITE_TAG) == 0;
 	if (strcmp(key, "log_level") == 0)
 		value = typed_word(value, level, sizeof(level));
+	if (!is_tag && cli_has(cli, "--dry-run"))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--dry-run can "
+		    "only be used with a tag");
 	args = node_args(node);
 	json_object_set_new(args, is_tag ? "tag" : "key", json_string(key));
 	json_object_set_new(args, "value", json_string(value));
-	cli_call(cli, is_tag ? "tag" : "set", args, "status --verbose",
-	    &answer);
+	if (cli_has(cli, "--dry-run"))
+		cli_call(cli, "tag-dry-run", args, NULL, &answer);
+	else
+		cli_call(cli, is_tag ? "tag" : "set", args, "status --verbose",
+		    &answer);
 	return cli_finish(cli, &answer);
 }
 
@@ -357,6 +363,12 @@ const struct cli_command command_agent_restart = {
 	.first = "NODE",
 };
 
+static const struct option_rule set_options[] = {
+	{ "--force", .help = FORCE_HELP },
+	{ "--dry-run", .help = "only show what would follow from the command" },
+	{ 0 }
+};
+
 const struct cli_command command_set = {
 	.name = "set",
 	.run = cmd_set,
@@ -372,6 +384,7 @@ const struct cli_command command_set = {
 	    "failover-sites(7). "
 	    "log_level=error|warning|info|debug lasts until the agent is "
 	    "restarted or reloads its configuration (SIGHUP).",
+	.options = set_options,
 	.args_min = 1,
 	.args_max = 4,
 	.complete = complete_set,

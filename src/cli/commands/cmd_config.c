@@ -207,6 +207,8 @@ complete_config(struct cli *cli)
 static const struct option_rule config_options[] = {
 	{ "--node", "NODE", .kind = VALUE_WORD, .only = "set|unset",
 	    .help = "change a PostgreSQL parameter only on the given node" },
+	{ "--force", .only = "set|unset|apply",
+	    .help = "change the settings even if commits would wait" },
 	{ "--dry-run", .only = "set|unset|apply|share",
 	    .help = "only show what would change" },
 	{ 0 }

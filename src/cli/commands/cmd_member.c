@@ -26,10 +26,8 @@ cmd_remove(struct cli *cli)
 	snprintf(question, sizeof(question), "Remove %s from the cluster? Its "
 	    "key will no longer be accepted; its data is kept. Continue?",
 	    node);
-	if (cli_confirm(cli, question, &answer) == 0)
-		cli_call(cli, "remove", json_pack("{s:s,s:b}", "node",
-		    node, "wait", cli->wait),
-		    "status", &answer);
+	cli_call_confirmed(cli, "remove", json_pack("{s:s,s:b}", "node", node,
+	    "wait", cli->wait), question, &answer);
 	return cli_finish_settled(cli, NULL, &answer);
 }
 
@@ -350,6 +348,7 @@ static const struct option_rule maintenance_options[] = {
 	{ "--for", "TIME", .kind = VALUE_DURATION,
 	    .help = "with \"on\": how long the node is out of service, such as "
 	    "90s, 30min or 1d (default: 2h)" },
+	{ "--force", .help = FORCE_HELP },
 	{ "--dry-run", .help = "with \"on\": only show what would be done and "
 	    "what would be lost" },
 	{ 0 }
@@ -378,6 +377,7 @@ static const struct option_rule restart_options[] = {
 	    .help = "restart only where changed settings require it" },
 	{ "--switchover", .help = "with --rolling: switch over even if "
 	    "replication slots or unlogged data would be lost" },
+	{ "--force", .help = FORCE_HELP },
 	{ "--dry-run", .help = "only show what would be done" },
 	{ 0 }
 };
@@ -399,6 +399,12 @@ const struct cli_command command_restart = {
 	.first = "NODE",
 };
 
+static const struct option_rule remove_options[] = {
+	{ "--force", .help = FORCE_HELP },
+	{ "--dry-run", .help = "only show what would follow from the command" },
+	{ 0 }
+};
+
 const struct cli_command command_remove = {
 	.name = "remove",
 	.run = cmd_remove,
@@ -408,6 +414,7 @@ const struct cli_command command_remove = {
 	    "required. Returns once the node is no longer a member: it has no "
 	    "vote, and the cluster no longer relies on its acknowledgements. "
 	    "The node's data is kept.",
+	.options = remove_options,
 	.args_min = 1,
 	.args_max = 1,
 	.first = "NODE",

@@ -26,8 +26,6 @@ request_args(const struct cli *cli, const char *node, int64_t at_us)
 	if (options_find(cli->command, "--accept-data-loss") != NULL)
 		json_object_set_new(args, "accept_data_loss", json_boolean(
 		    cli_has(cli, "--accept-data-loss")));
-	if (cli_has(cli, "--force"))
-		json_object_set_new(args, "force", json_true());
 	if (at_us != 0)
 		json_object_set_new(args, "at", json_integer(at_us));
 	/* Nobody waits here for what begins tomorrow. */
@@ -82,7 +80,7 @@ static const struct option_rule promote_options[] = {
 	    .help = "schedule the switchover: 02:30, \"2026-03-01 02:30\", "
 	    "or a delay such as 2h" },
 	{ "--force", .help = "allow promoting a standby that clients cannot "
-	    "reach" },
+	    "reach, or whose commits would wait" },
 	{ "--accept-data-loss",
 	    .help = "promote even if acknowledged commits may be lost" },
 	{ "--dry-run", .help = "only show what would be done" },
@@ -107,7 +105,7 @@ static const struct option_rule switchover_options[] = {
 	    .help = "schedule the switchover: 02:30, \"2026-03-01 02:30\", "
 	    "or a delay such as 2h" },
 	{ "--force", .help = "allow switching over to a standby that clients "
-	    "cannot reach" },
+	    "cannot reach, or whose commits would wait" },
 	{ "--dry-run", .help = "only show what would be done" },
 	{ 0 }
 };

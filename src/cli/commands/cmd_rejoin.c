@@ -82,14 +82,14 @@ cmd_reclone(struct cli *cli)
 	snprintf(question, sizeof(question), "Stop %s and replace its data "
 	    "directory with a new copy of the primary? Replication slots that "
 	    "you have created on it will be lost. Continue?", node);
-	if (cli_confirm(cli, question, &answer) == 0 &&
-	    cli_call(cli, "reclone", json_pack("{s:s}", "node", node),
-	    "status", &answer) == EXIT_DONE)
+	if (cli_call_confirmed(cli, "reclone", json_pack("{s:s}", "node", node),
+	    question, &answer) == EXIT_DONE)
 		await_streaming(cli, node, &answer);
 	return cli_finish(cli, &answer);
 }
 
 static const struct option_rule rejoin_options[] = {
+	{ "--force", .help = FORCE_HELP },
 	{ "--dry-run", .help = "only show the plan" },
 	{ 0 }
 };
@@ -111,6 +111,12 @@ const struct cli_command command_rejoin = {
 	.first = "NODE",
 };
 
+static const struct option_rule reclone_options[] = {
+	{ "--force", .help = FORCE_HELP },
+	{ "--dry-run", .help = "only show what would follow from the command" },
+	{ 0 }
+};
+
 const struct cli_command command_reclone = {
 	.name = "reclone",
 	.run = cmd_reclone,
@@ -124,6 +130,7 @@ const struct cli_command command_reclone = {
 		{ "reinit", "reclone NODE" },
 		{ 0 }
 	},
+	.options = reclone_options,
 	.args_min = 1,
 	.args_max = 1,
 	.first = "NODE",

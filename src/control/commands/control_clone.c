@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../control_forecast.h"
 #include "../sites/control_sites.h"
 #include "core/liveness.h"
 #include "core/sites.h"
@@ -400,10 +401,14 @@ control_clone(struct request *r)
 {
 	const char *name = request_text_arg(r, "name");
 	bool witness = strcmp(r->cmd, "add-witness") == 0;
+	const struct member *known = state_member_named(&r->local->state, name);
 	struct command command;
 	char *args;
 
 	if (check_newcomer(r, name, witness) != 0)
+		return;
+	if (known != NULL && !request_may_propose(r, &(struct command){
+	    .type = CMD_MEMBER_REMOVE, .u.member_id = known->id }))
 		return;
 	args = make_args(r, witness);
 	if (args == NULL)
@@ -421,7 +426,7 @@ control_clone(struct request *r)
 	free(args);
 	if (request_flag_arg(r, "dry_run"))
 		check_only(r, &command.u.job, check_done);
-	else if (state_member_named(&r->local->state, name) != NULL)
+	else if (known != NULL)
 		check_only(r, &command.u.job, replace_checked);
 	else
 		request_start_job(r, &command);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../control_forecast.h"
 #include "../sites/control_sites.h"
 #include "check/check_round.h"
 #include "configuration/configuration.h"
@@ -366,7 +367,8 @@ control_config_set(struct request *r)
 		    "config show to list the settings and their limits.", NULL);
 		return;
 	}
-	if (!sync_site_allows(r, &wanted) || request_awaits_tls(r, &wanted.tls))
+	if (!sync_site_allows(r, &wanted) || request_awaits_tls(r, &wanted.tls) ||
+	    !request_may_change(r, &(struct change){ .settings = &wanted }))
 		return;
 	if (json_is_true(json_object_get(r->args, "dry_run"))) {
 		request_result(r, EXIT_DONE, sync_site_cost(r),

@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "../control_forecast.h"
 #include "../control_internal.h"
 #include "../control_losses.h"
 #include "net/control.h"
@@ -32,22 +33,12 @@ is_counted_on(const struct state *state, const struct member *member)
 	return !state->sync_settled;
 }
 
-/* Would fewer standbys be left than a commit needs? */
+/* A required standby stays listed while no other can take its place. */
 static bool
-leaves_too_few(const struct state *state, const struct member *member)
+stays_listed(const struct state *state)
 {
-	uint32_t i, others = 0;
-
-	if (state->settings.durability == DURABILITY_ASYNC ||
-	    !member->has_data)
-		return false;
-	for (i = 0; i < state->member_count; i++)
-		others += state->members[i].has_data &&
-		    state->members[i].phase == MEMBER_READY &&
-		    state->members[i].id != member->id &&
-		    state->members[i].maintenance_us == 0;
-	/* One of them is the primary, or will be. */
-	return others < state->settings.sync_standbys + 1;
+	return state->settings.durability == DURABILITY_REQUIRED &&
+	    state->sync_settled && state->sync.count <= state->sync.k;
 }
 
 static void
@@ -62,6 +53,21 @@ say_time(int64_t seconds, char *text, size_t size)
 }
 
 /* ---- until it may be stopped ---- */
+
+static void
+answer_maintenance(struct request *r, const char *danger)
+{
+	const bool is_safe = danger[0] == '\0';
+	char text[ERRMSG_MAX];
+
+	snprintf(text, sizeof(text), "%s is in maintenance%s%s",
+	    state_name(r->job_id, &r->local->state), is_safe ?
+	    ": it may be stopped and rebooted" :
+	    ", but it is not safe to stop it: ", danger);
+	request_result(r, is_safe || request_flag_arg(r, "force") ? EXIT_DONE :
+	    EXIT_BEGUN_FAILED, text, is_safe ? NULL :
+	    "Run failoverctl status to see which nodes are missing.", NULL);
+}
 
 static void
 watch_maintenance(struct request *r)
@@ -83,11 +89,10 @@ watch_maintenance(struct request *r)
 		return;
 	r->committed = 1;
 	if (!is_primary(state, member) && state_phase(state) == REIGN_OPEN &&
-	    !is_counted_on(state, member)) {
-		r->waiting = NULL;
-		snprintf(text, sizeof(text), "%s is in maintenance: it may be "
-		    "stopped and rebooted", member->name);
-		request_result(r, EXIT_DONE, text, NULL, NULL);
+	    (!is_counted_on(state, member) ||
+	    (request_flag_arg(r, "force") && stays_listed(state)))) {
+		request_await_votes(r, json_pack("{s:s}", "node", member->name),
+		    answer_maintenance);
 		return;
 	}
 	snprintf(text, sizeof(text), is_primary(state, member) ?
@@ -179,16 +184,14 @@ answer_preview(struct request *r, const struct member *member,
     const char *time)
 {
 	const struct state *state = &r->local->state;
-	bool few = leaves_too_few(state, member);
 	char text[ERRMSG_MAX];
 
-	snprintf(text, sizeof(text), "%s would be in maintenance for %s%s%s",
+	snprintf(text, sizeof(text), "%s would be in maintenance for %s%s",
 	    member->name, time, is_primary(state, member) ? "; a standby takes "
 	    "over from it first, which briefly interrupts writes" :
-	    "", few ? "; commits would exist on only one node until it is "
-	    "back" : "");
+	    "");
 	request_answer_dry_run(r, text, json_pack("{s:b}", "asks",
-	    few || is_primary(state, member)));
+	    r->forecast.warning[0] != '\0' || is_primary(state, member)));
 }
 
 static void
@@ -197,7 +200,7 @@ begin_maintenance(struct request *r, const struct member *member)
 	const struct state *state = &r->local->state;
 	int64_t seconds = json_integer_value(json_object_get(r->args, "for"));
 	struct command command;
-	char time[32], text[ERRMSG_MAX];
+	char time[32];
 
 	if (seconds <= 0)
 		seconds = MAINTENANCE_S;
@@ -206,29 +209,22 @@ begin_maintenance(struct request *r, const struct member *member)
 		    "longer than 30 days", NULL, NULL);
 		return;
 	}
-	if (state->settings.durability == DURABILITY_REQUIRED &&
-	    leaves_too_few(state, member)) {
-		snprintf(text, sizeof(text), "commits would wait until %s is "
-		    "back, because durability is set to \"required\" and no "
-		    "other standby can acknowledge them", member->name);
-		request_result(r, EXIT_REFUSED, text, "Add a standby, or run "
-		    "failoverctl config set durability=preferred.", NULL);
-		return;
-	}
 	if (is_primary(state, member) && (!may_hand_over(r, member) ||
 	    request_awaits_losses(r, LOSSES_SWITCHOVER, 0, control_maintenance)))
 		return;
 	say_time(seconds, time, sizeof(time));
-	if (request_flag_arg(r, "dry_run")) {
-		answer_preview(r, member, time);
-		return;
-	}
-	request_announce_losses(r);
 	request_new_command(&command, CMD_MEMBER_MAINTENANCE);
 	command.u.maintenance.id = member->id;
 	command.u.maintenance.until_us = clock_wall_us() + seconds * 1000000;
 	snprintf(command.why, sizeof(command.why), "%s was put into "
 	    "maintenance for %s by the operator", member->name, time);
+	if (!request_may_propose(r, &command))
+		return;
+	if (request_flag_arg(r, "dry_run")) {
+		answer_preview(r, member, time);
+		return;
+	}
+	request_announce_losses(r);
 	r->job_id = member->id;
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, maintenance_begun, r);

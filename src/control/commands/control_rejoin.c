@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../control_forecast.h"
 #include "../sites/control_sites.h"
 #include "core/copies.h"
 #include "core/damage.h"
@@ -177,8 +178,8 @@ ordered(void *arg, bool effect, const char *why)
 		request_not_agreed(r, why);
 }
 
-static void
-order_copy(struct request *r, const struct member *member)
+static struct command
+reclone_command(struct request *r, const struct member *member)
 {
 	struct command command;
 
@@ -188,8 +189,15 @@ order_copy(struct request *r, const struct member *member)
 	snprintf(command.why, sizeof(command.why), "%s is cloned again at the "
 	    "operator's request, and gets a new copy of the data directory",
 	    member->name);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, ordered, r);
+	return command;
+}
+
+static void
+order_copy(struct request *r, const struct member *member)
+{
+	const struct command command = reclone_command(r, member);
+
+	request_propose_checked(r, &command, ordered);
 }
 
 /*
@@ -229,7 +237,7 @@ may_copy(struct request *r, const struct member *member,
 	}
 	if (report->plan != REJOIN_REFUSE || ((report->more.wal_state.fault ==
 	    WAL_FAULT_CONFLICT || late_commits_are_held(member, report)) &&
-	    strcmp(r->cmd, "reclone") == 0))
+	    strcmp(r->cmd, "rejoin") != 0))
 		return true;
 	if (report->more.wal_state.fault == WAL_FAULT_CONFLICT) {
 		snprintf(text, sizeof(text), "%s has WAL that the primary does "
@@ -271,6 +279,12 @@ control_rejoin(struct request *r)
 	    member, r->local->now, clock_wall_us());
 	plan = plan_of(report, lacks);
 	verdict = verdict_text(report, plan);
+	if (request_flag_arg(r, "dry_run") && plan == REJOIN_RECLONE) {
+		const struct command command = reclone_command(r, member);
+
+		if (!request_may_propose(r, &command))
+			return;
+	}
 	if (request_flag_arg(r, "dry_run") || verdict[0] != '\0') {
 		snprintf(text, sizeof(text), "plan for %s: %s%s%s",
 		    member->name, rejoin_name(plan),

@@ -4,6 +4,7 @@
  */
 #include <stdio.h>
 
+#include "../control_forecast.h"
 #include "../control_internal.h"
 #include "core/liveness.h"
 #include "net/control.h"
@@ -206,6 +207,5 @@ control_remove(struct request *r)
 	snprintf(command.why, sizeof(command.why),
 	    "removal of %s requested by the operator", member->name);
 	r->job_id = member->id;
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, removal_begun, r);
+	request_propose_checked(r, &command, removal_begun);
 }

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../control_forecast.h"
 #include "../control_internal.h"
 #include "../control_losses.h"
 #include "../control_pending.h"
@@ -280,8 +281,8 @@ static void
 begin_restart(struct request *r, const struct restart *restart)
 {
 	struct command command;
+	char text[ERRMSG_MAX];
 
-	request_announce_losses(r);
 	request_new_command(&command, CMD_JOB_START);
 	command.u.job = restart->job;
 	command.u.job.kind = JOB_RESTART;
@@ -294,6 +295,15 @@ begin_restart(struct request *r, const struct restart *restart)
 	snprintf(command.why, sizeof(command.why), "restart of %s started by "
 	    "the operator", command.u.job.name[0] != '\0' ?
 	    command.u.job.name : "one node at a time");
+	if (!request_may_propose(r, &command))
+		return;
+	if (request_flag_arg(r, "dry_run")) {
+		say_what(&r->local->state, restart, text, sizeof(text));
+		request_answer_dry_run(r, text, json_pack("{s:b}", "asks",
+		    restart->with_primary || restart->job.alone));
+		return;
+	}
+	request_announce_losses(r);
 	request_start_job(r, &command);
 }
 
@@ -324,7 +334,6 @@ restart_told(struct request *r)
 	const struct state *state = &r->local->state;
 	const char *node = request_text_arg(r, "node");
 	struct restart restart;
-	char text[ERRMSG_MAX];
 
 	if (request_starts_over(r) || !pending_is_done(r))
 		return;
@@ -335,15 +344,8 @@ restart_told(struct request *r)
 	if (node[0] != '\0')
 		restart.only = state_member_named(state, node);
 	/* Much may have happened since they were asked. */
-	if (!may_restart(r, node) || !find_nodes(r, &restart))
-		return;
-	if (!request_flag_arg(r, "dry_run")) {
+	if (may_restart(r, node) && find_nodes(r, &restart))
 		begin_restart(r, &restart);
-		return;
-	}
-	say_what(state, &restart, text, sizeof(text));
-	request_answer_dry_run(r, text, json_pack("{s:b}", "asks",
-	    restart.with_primary || restart.job.alone));
 }
 
 void

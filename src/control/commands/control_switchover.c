@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../control_forecast.h"
 #include "../control_losses.h"
 #include "../sites/control_sites.h"
 #include "check/check_tls.h"
@@ -364,11 +365,6 @@ do_switchover(struct request *r, uint32_t target,
 		at_us != 0 ? LOSSES_SCHEDULED : LOSSES_SWITCHOVER,
 		named[0] != '\0' ? target : 0, again))
 		return;
-	if (request_flag_arg(r, "dry_run")) {
-		preview_switchover(r, target, &trace);
-		return;
-	}
-	request_announce_losses(r);
 	request_new_command(&command, CMD_JOB_START);
 	command.u.job.kind = JOB_SWITCHOVER;
 	command.u.job.step = JOB_STEP_PREPARE;
@@ -386,6 +382,13 @@ do_switchover(struct request *r, uint32_t target,
 	    state_name(reign->primary_id, &r->local->state),
 	    state_name(target, &r->local->state),
 	    at_us != 0 ? "scheduled" : "started");
+	if (!request_may_propose(r, &command))
+		return;
+	if (request_flag_arg(r, "dry_run")) {
+		preview_switchover(r, target, &trace);
+		return;
+	}
+	request_announce_losses(r);
 	request_start_job(r, &command);
 }
 

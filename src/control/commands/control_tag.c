@@ -7,35 +7,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../control_forecast.h"
 #include "../sites/control_sites.h"
 #include "core/sites.h"
 #include "core/tags.h"
 #include "net/control.h"
 
-/* By the tags alone: do enough standbys acknowledge commits? */
-static bool
-enough_acknowledge(const struct state *state)
-{
-	const struct reign *reign = state_reign(state);
-	int64_t count = 0;
-	uint32_t i;
-
-	for (i = 0; i < state->member_count; i++)
-		count += state->members[i].has_data &&
-		    state->members[i].id != reign->primary_id &&
-		    tag_may_acknowledge(&state->members[i]);
-	return state->settings.durability == DURABILITY_ASYNC ||
-	    count >= state->settings.sync_standbys;
-}
-
 static const char *
-consequence(const struct state *state, unsigned tag, int64_t value)
+consequence(unsigned tag, int64_t value)
 {
-	if (value != 0 && (tag == TAG_NO_SYNC || tag == TAG_APPLY_DELAY) &&
-	    !enough_acknowledge(state))
-		return "Commits are no longer replicated synchronously and "
-		    "there is no automatic failover, because too few standbys "
-		    "without that tag are left.";
 	if (value != 0 && tag == TAG_UPSTREAM)
 		return "The standby will switch to its new upstream server "
 		    "once it is no longer a synchronous standby. Run "
@@ -62,7 +42,7 @@ tagged(void *arg, bool effect, const char *why)
 	snprintf(text, sizeof(text), "%s: %s is now %s", member->name,
 	    tag_name(tag), tag_format(state, tag, tag_value(member, tag),
 	    value));
-	request_result(r, EXIT_DONE, text, consequence(state, tag,
+	request_result(r, EXIT_DONE, text, consequence(tag,
 	    tag_value(member, tag)), NULL);
 }
 
@@ -80,8 +60,7 @@ propose(struct request *r, const struct member *member, unsigned tag,
 	snprintf(command.why, sizeof(command.why), "tag %s of %s is now %s",
 	    tag_name(tag), member->name, tag_format(&r->local->state, tag,
 	    value, text));
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, tagged, r);
+	request_propose_checked(r, &command, tagged);
 }
 
 void

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../control_forecast.h"
 #include "core/shorten.h"
 #include "core/sites.h"
 #include "net/control.h"
@@ -107,11 +108,15 @@ control_site(struct request *r)
 	}
 	if (request_awaits_level(r, LEVEL_SITES))
 		return;
+	/* The level has yet to rise, so no other member has a site. */
+	if (r->local->state.level < LEVEL_SITES) {
+		request_result(r, EXIT_DONE, DRY_RUN_ACCEPTED, NULL, NULL);
+		return;
+	}
 	request_new_command(&command, CMD_MEMBER_SITE);
 	command.u.site.id = member->id;
 	memcpy(command.u.site.name, site, sizeof(site));
 	shorten_format(command.why, sizeof(command.why), "site of %s is now %s",
 	    member->name, site[0] != '\0' ? site : "unset");
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, site_agreed, r);
+	request_propose_checked(r, &command, site_agreed);
 }

@@ -10,6 +10,7 @@
 
 #include "core/damage.h"
 #include "core/decide_maintenance.h"
+#include "core/forecast_change.h"
 #include "core/mutant.h"
 #include "core/reach.h"
 #include "core/shorten.h"
@@ -209,6 +210,28 @@ is_out_of_reach(const struct facts *f, const struct job *job)
 	    reach_is_settled(f->state, f->in->view, other, f->in->now);
 }
 
+/* Nodes may have failed since the forecast accepted the schedule. */
+static bool
+begin_scheduled(const struct facts *f, struct decision *d,
+    const struct job *job)
+{
+	const char *target = state_name(job->member_id, f->state);
+	struct consequence consequence;
+
+	decide_job_step(f, d, job, JOB_STEP_PREPARE, "",
+	    "running checkpoints on %s and %s", state_name(f->reign->primary_id,
+	    f->state), target);
+	/* A forecast cannot run inside another. */
+	if (job->alone || f->in->scratch == NULL ||
+	    f->state == &f->in->scratch->state)
+		return true;
+	forecast_change(f->in, &(struct change){ .command = &d->command },
+	    &consequence);
+	return consequence.harm == HARM_NONE || decide_job_end(f, d, job,
+	    JOB_FAILED, "switchover to %s abandoned: %s", target,
+	    consequence.text);
+}
+
 /*
  * Its time has come: with checkpoints, in whatever epoch it is now.  The wall
  * clock decides nothing but when that is.
@@ -245,9 +268,7 @@ decide_scheduled(const struct facts *f, struct decision *d,
 		    "reach %s: %s", state_name(job->member_id, f->state),
 		    reach_problem(f->state, f->in->view, job->member_id,
 		    f->in->now, problem));
-	return decide_job_step(f, d, job, JOB_STEP_PREPARE, "",
-	    "running checkpoints on %s and %s", state_name(f->reign->primary_id,
-	    f->state), state_name(job->member_id, f->state));
+	return begin_scheduled(f, d, job);
 }
 
 /*

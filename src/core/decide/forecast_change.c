@@ -150,9 +150,9 @@ judge_writes(const struct change *change, const struct outlook *before,
 	    (change->settings == NULL ||
 		change->settings->durability != DURABILITY_ASYNC))
 		conclude(consequence, HARM_NONE,
-		    "commits would exist on only one node when they are "
-		    "acknowledged%s, because too few synchronous standbys "
-		    "would be left",
+		    "too few synchronous standbys would be left%s: a commit "
+		    "could exist on only one node, and there would be no "
+		    "automatic failover if that host were lost",
 		    condition);
 }
 
@@ -216,4 +216,17 @@ forecast_change(const struct decide_input *input, const struct change *change,
 	    describe_maintenance(input->state, maintenance,
 		sizeof(maintenance)))
 		(void)compare(input, &whole, maintenance, consequence);
+}
+
+bool
+forecast_has_effect(const struct decide_input *input,
+    const struct command *command, char why[TEXT_MAX_LEN + 1])
+{
+	struct imagined cluster;
+
+	forecast_copy_cluster(input, &cluster);
+	if (forecast_commit(&cluster, command))
+		return true;
+	memcpy(why, cluster.why_ignored, sizeof(cluster.why_ignored));
+	return false;
 }

@@ -30,6 +30,7 @@ struct imagined {
 	/* The primary's PostgreSQL is down, and its agent can start it. */
 	bool crashed;
 	bool recovered; /* that PostgreSQL runs again, as a standby */
+	char why_ignored[TEXT_MAX_LEN + 1]; /* of the last forecast_commit() */
 };
 
 /* The cluster once it has come to rest after a planned change. */

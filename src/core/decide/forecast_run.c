@@ -134,7 +134,6 @@ bool
 forecast_commit(struct imagined *cluster, const struct command *command)
 {
 	struct raft_entry entry = { .type = RAFT_ENTRY_COMMAND };
-	char why[TEXT_MAX_LEN + 1];
 	struct buf buf;
 	bool unknown;
 
@@ -143,7 +142,7 @@ forecast_commit(struct imagined *cluster, const struct command *command)
 	entry.len = (uint16_t)buf.len;
 	if (buf.failed ||
 	    !state_apply(cluster->state, &entry, cluster->state->applied + 1,
-		why, &unknown))
+		cluster->why_ignored, &unknown))
 		return false;
 	if (command->type == CMD_SEAL)
 		cluster->in.phase_since = cluster->in.phase_seen =

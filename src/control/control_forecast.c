@@ -1,0 +1,213 @@
+/*
+ * control_forecast.c - refuses a command that would stop writes or lose the last
+ * copy of a commit, and tells when a host may be switched off.
+ *
+ * The judgement is that of forecast_change(); this file adds no rule.
+ */
+#include "control_forecast.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/shorten.h"
+#include "core/sites.h"
+#include "lib/log.h"
+#include "net/control.h"
+
+#define POLL_MS 100
+/* The votes move one at a time, a little more than a lease apart. */
+#define VOTES_LEASES   8
+#define VOTES_GRACE_MS 30000
+
+static const struct {
+	const char *name, *remedy;
+} harms[] = {
+	[HARM_NO_MAJORITY] = { "no_majority",
+	    "First bring back the other voters and end their maintenance, or "
+	    "run failoverctl remove for those that are permanently lost." },
+	[HARM_NO_PRIMARY] = { "no_primary",
+	    "Wait until failoverctl status shows a healthy primary and a "
+	    "standby that can take over." },
+	[HARM_COMMITS_WAIT] = { "commits_wait",
+	    "First bring back or add a standby, or run failoverctl config set "
+	    "durability=preferred." },
+	[HARM_LAST_COPY] = { "last_copy",
+	    "Run failoverctl status to see how the commits can be kept." },
+};
+
+/* ---- before a change ---- */
+
+/* Two commands that are each harmless may not be so together. */
+static bool
+has_unapplied_entries(const struct request *r)
+{
+	const struct raft *raft = raftio_raft(r->local->raftio);
+
+	return raft->applied < raft_last_index(raft);
+}
+
+static void
+await_entries(struct request *r)
+{
+	if (!request_starts_over(r) && !has_unapplied_entries(r))
+		request_run_at_coordinator(r);
+}
+
+static void
+refuse(struct request *r, const struct consequence *consequence)
+{
+	char hint[ERRMSG_MAX];
+
+	snprintf(hint, sizeof(hint), "%s To go on regardless, add --force.",
+	    harms[consequence->harm].remedy);
+	request_result(r, EXIT_REFUSED, consequence->text, hint,
+	    json_pack("{s:s}", "harm", harms[consequence->harm].name));
+}
+
+bool
+request_may_change(struct request *r, const struct change *change)
+{
+	struct consequence consequence;
+	struct decide_input input;
+	char line[ERRMSG_MAX];
+
+	if (has_unapplied_entries(r)) {
+		r->waiting = await_entries;
+		return false;
+	}
+	coordinator_input(r->coordinator, &input);
+	forecast_change(&input, change, &consequence);
+	/* With --replace-node, the operator has declared the node lost. */
+	if (consequence.harm != HARM_NONE && !request_flag_arg(r, "force") &&
+	    !request_flag_arg(r, "replace_node")) {
+		refuse(r, &consequence);
+		return false;
+	}
+	shorten_copy(r->forecast.warning, sizeof(r->forecast.warning),
+	    consequence.text);
+	if (consequence.text[0] == '\0')
+		return true;
+	if (!request_flag_arg(r, "dry_run"))
+		log_info("control", "%s: %s", r->cmd, consequence.text);
+	snprintf(line, sizeof(line), "WARNING: %s.", consequence.text);
+	request_progress(r, line);
+	/* The warning is not to be repeated as a keepalive. */
+	r->last_progress[0] = '\0';
+	return true;
+}
+
+bool
+request_may_propose(struct request *r, const struct command *command)
+{
+	return request_may_change(r, &(struct change){ .command = command });
+}
+
+void
+request_propose_checked(struct request *r, const struct command *command,
+    void (*done)(void *arg, bool effect, const char *why))
+{
+	char why[TEXT_MAX_LEN + 1];
+	struct decide_input input;
+
+	if (!request_may_propose(r, command))
+		return;
+	if (!request_flag_arg(r, "dry_run")) {
+		r->pending++;
+		raftio_propose(r->local->raftio, command, done, r);
+		return;
+	}
+	coordinator_input(r->coordinator, &input);
+	if (forecast_has_effect(&input, command, why))
+		request_result(r, EXIT_DONE, DRY_RUN_ACCEPTED, NULL, NULL);
+	else
+		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+}
+
+/* ---- before a host is switched off ---- */
+
+void
+control_stop_forecast(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const char *site = request_text_arg(r, "site");
+	struct consequence consequence;
+	struct change change = { 0 };
+	struct decide_input input;
+
+	if (has_unapplied_entries(r)) {
+		r->waiting = await_entries;
+		return;
+	}
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const struct member *member = &state->members[i];
+
+		if (site[0] != '\0' ? site_has(site, member) :
+				      member == request_member(r))
+			change.stopped.lost[change.stopped.lost_count++] =
+			    member->id;
+	}
+	coordinator_input(r->coordinator, &input);
+	forecast_change(&input, &change, &consequence);
+	request_result(r, EXIT_DONE,
+	    consequence.harm != HARM_NONE ?
+		consequence.text :
+		consequence.awaits_votes ?
+		"all writes would stop, because the votes have not moved to "
+		"other nodes" :
+		"",
+	    NULL, json_pack("{s:b}", "awaits_votes", consequence.awaits_votes));
+}
+
+static void
+votes_answered(void *arg, json_t *line)
+{
+	struct request *r = arg;
+	const json_int_t status = line != NULL ? json_number_of(line, "exit") :
+						 EXIT_CANNOT_TELL;
+
+	if (request_release(r))
+		return;
+	/* The coordinator of an older release does not know the request. */
+	r->forecast.is_final = status == EXIT_USAGE_ERROR ||
+	    (status == EXIT_DONE &&
+		!json_is_true(json_object_get(json_object_get(line, "data"),
+		    "awaits_votes")));
+	shorten_copy(r->forecast.danger, sizeof(r->forecast.danger),
+	    status == EXIT_USAGE_ERROR ? "" : json_text(line, "text"));
+	local_ask_turn(r->local, TURN_STEP);
+}
+
+static void
+watch_votes(struct request *r)
+{
+	const monotime_t now = r->local->now;
+
+	if (r->pending > 0)
+		return;
+	if (r->forecast.is_final ||
+	    monotime_diff_ms(now, r->waiting_since) > VOTES_GRACE_MS +
+		    VOTES_LEASES * r->local->state.lease_longest_ms) {
+		r->waiting = NULL;
+		r->forecast.then(r, r->forecast.danger);
+		return;
+	}
+	if (r->forecast.danger[0] != '\0')
+		request_progress(r, "waiting for the votes to move");
+	if (monotime_before(now, r->forecast.ask_at))
+		return;
+	r->forecast.ask_at = monotime_add_ms(now, POLL_MS);
+	r->pending++;
+	control_ask(r->control, "stop-forecast",
+	    json_copy(json_object_get(r->args, "hosts")), votes_answered, r);
+}
+
+void
+request_await_votes(struct request *r, json_t *hosts,
+    void (*then)(struct request *r, const char *danger))
+{
+	json_object_set_new(r->args, "hosts", hosts);
+	r->forecast.then = then;
+	r->waiting = watch_votes;
+	r->waiting_since = r->forecast.ask_at = r->local->now;
+	watch_votes(r);
+}
