@@ -14,6 +14,7 @@
 
 #include "consensus/raftio.h"
 #include "consensus/world.h"
+#include "core/log_mark.h"
 #include "core/site_wait.h"
 #include "core/state.h"
 #include "core/wal_memory.h"
@@ -77,6 +78,13 @@ struct wal_link {
 	bool agreed;
 };
 
+/* The comparison of the replicated logs on one link; see log_compare.h. */
+struct history_link {
+	struct log_mark mark;  /* the peer's latest */
+	uint64_t told_applied; /* in the mark that was last sent to the peer */
+	bool differs;	       /* the peer's frames are therefore ignored */
+};
+
 /* an established link to another agent */
 struct agent_link {
 	char node[NAME_MAX_LEN + 1];
@@ -98,6 +106,8 @@ struct agent_link {
 	monotime_t unanswered_since; /* never = no ping is unanswered */
 	bool pinged, knows_pings;
 	struct wal_link wal;
+	struct history_link history;
+	struct peer_hello hello;
 };
 
 /* the progress that a member last reported */
@@ -115,6 +125,15 @@ struct heard_store {
 struct rival {
 	char node[NAME_MAX_LEN + 1];
 	monotime_t heard; /* never = there is none */
+};
+
+/* A refused agent calls again well within this time. */
+#define SHUT_OUT_MS 10000
+
+/* The peers doubt that this agent is the member; see callers.h. */
+struct shut_out {
+	monotime_t refused;
+	bool is_copy; /* another agent has answered as this member */
 };
 
 struct local {
@@ -144,6 +163,9 @@ struct local {
 	bool lost_state;
 	/* a majority reports that this node is not a member */
 	bool removed;
+	/* the majority has another history, so this node must give up its state */
+	bool history_lost;
+	struct shut_out shut_out;
 	struct wal_memory wal_memory;
 	struct site_wait site_wait;
 	struct rival rival;
@@ -226,6 +248,8 @@ bool local_has_met_peers(const struct local *local);
  * this node has already given.
  */
 bool local_is_behind(const struct local *local);
+/* Returns true while the peers keep this agent out as a possible copy. */
+bool local_is_shut_out(const struct local *local);
 /* Returns true while this node must not start a primary; see site_wait.h. */
 bool local_waits_for_site(const struct local *local);
 /* Returns a node of a site that was also forced and is there now, or NULL. */

@@ -130,6 +130,8 @@ bool	raftio_outcome_is_unknown(const char *why);
 void	raftio_change(struct raftio *raftio, enum raft_change change,
 	    uint32_t member_id);
 void	raftio_transfer(struct raftio *raftio, uint32_t member_id);
+/* This node starts no election within the next election timeout. */
+void	raftio_defer_election(struct raftio *raftio);
 
 /*
  * Raises the durable promise (never lowers it); promise_kept follows, also

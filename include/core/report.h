@@ -192,6 +192,20 @@ struct report_haproxy {
 	struct haproxy_gap gaps[HAPROXY_GAPS_MAX];
 };
 
+#define CALLERS_MAX	8
+
+/* An agent that calls for a member and is kept out; see caller_rule.h. */
+struct report_caller {
+	char host[48];		/* numeric */
+	uint32_t member_id;
+	bool is_copy;		/* for certain, because the member has answered */
+};
+
+struct report_callers {
+	uint32_t count;
+	struct report_caller list[CALLERS_MAX];
+};
+
 /* What follows when an agent stalls, for example because of a disk. */
 struct report_stall {
 	bool lease_ran_out;	/* and therefore the guard killed PostgreSQL */
@@ -323,6 +337,7 @@ struct report_upgrade {
  */
 #define REPORT_PART_LIST(X)						\
 	X(1, wal_state)						\
+	X(2, callers)							\
 	/* 3: replication slots */					\
 	X(4, health)							\
 	/* 5: disks */							\

@@ -52,6 +52,13 @@ struct wal_memory {
 	 * otherwise 0
 	 */
 	lsn_t conflict_end;
+	/*
+	 * The WAL was written in a history that the cluster has lost, so it may
+	 * hold the only copy of acknowledged commits.  It is neither continued nor
+	 * discarded unless the primary has its last record.  This outlasts the
+	 * incarnation.
+	 */
+	bool in_doubt;
 };
 
 /* The last complete record in a node's WAL. */

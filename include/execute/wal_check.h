@@ -141,5 +141,10 @@ int wal_memory_parse(const char *text, struct wal_memory *memory);
 void wal_memory_load(struct server *server);
 /* Starts to write WAL_MEMORY_FILE if a write is due. */
 void wal_memory_save(struct server *server);
+/*
+ * Replaces all positions, which belong to a lost history, by the mark in_doubt.
+ * Returns true once that is on disk.
+ */
+bool wal_memory_save_doubt(struct server *server);
 
 #endif

@@ -20,6 +20,8 @@ enum task_kind {
 	 * struct store_save_task, with its members "identity" and "body" unused
 	 */
 	TASK_DISCARD_STORE,
+	TASK_LOAD_MEMBER_HOSTS, /* struct member_hosts_work */
+	TASK_SAVE_MEMBER_HOSTS,
 
 	/* Tasks for the PostgreSQL server and its guard. */
 	TASK_READ_CONTROL, /* see server_tasks.h */

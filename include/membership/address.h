@@ -13,6 +13,8 @@ struct own_address {
 	monotime_t said;
 };
 
+/* Compares two addresses as text, either of which may omit the port. */
+bool address_is_same(const char *a, const char *b, const char *default_port);
 /* Returns true if the replicated state has the addresses of failoverd.conf. */
 bool address_is_agreed(const struct local *local);
 

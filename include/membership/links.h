@@ -7,6 +7,7 @@
 #define FAILOVERD_LINKS_H
 
 #include "consensus/local.h"
+#include "membership/callers.h"
 
 /*
  * After this node has been caught up with the log for this long, its state
@@ -53,6 +54,11 @@ struct links {
 	 * file was rolled back
 	 */
 	bool went_back;
+	/* when this agent first had a coordinator under its present member ID */
+	monotime_t first_followed;
+	/* a peer without a coordinator that has found this node rolled back */
+	char remembers_more[NAME_MAX_LEN + 1];
+	struct callers callers;
 	/* the latest generation that a peer has named to a node without an id */
 	uint64_t next_generation;
 };
@@ -75,6 +81,8 @@ void links_beat(struct links *links);
  * the replicated state has changed.
  */
 void links_set_targets(struct links *links);
+/* Calls the address of a member that has no link, without the usual delay. */
+void links_call_now(struct links *links, const char *node);
 void links_make_hello(const struct local *local, struct peer_hello *hello);
 /* Updates the hello message that describes this node on new links. */
 void links_set_hello(struct local *local);

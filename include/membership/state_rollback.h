@@ -56,6 +56,8 @@ void standing_link_ended(struct local *local, const struct agent_link *link);
 monotime_t standing_last_frame(const struct local *local, uint32_t member_id);
 /* Drops the links and other state that belong to this node's old member ID. */
 void standing_start_anew(struct standing *standing);
+/* Discards this node's state, after which it waits for a new member ID. */
+void standing_discard(struct standing *standing);
 /*
  * Handles a FRAME_STORE, in which a peer announces its WAL position and the
  * write count (generation) of its state file.  link may be NULL.

@@ -3,7 +3,7 @@
  *
  * One link per pair of nodes.  Of two members the one with the smaller name
  * dials; a node that is no member yet dials the seed addresses.  When a
- * second link to the same node comes up the newer one wins (the older may be
+ * second link to the same node is accepted, the newer one wins (the older may be
  * half open).  A link counts as up only after the peer's HELLO frame: in TLS
  * 1.3 a client that the server is about to reject still sees a finished
  * handshake and a successful first write.
@@ -25,6 +25,7 @@
 #include "net/tls.h"
 
 #define PEER_QUEUE_MAX	(4u * FRAME_MAX)
+#define PEER_HOST_SIZE	48	/* an IP address as text */
 
 /* First frame in both directions, checked before anything else. */
 struct peer_hello {
@@ -45,6 +46,9 @@ struct peer_hello {
 	bool expired;
 	uint8_t key_hash[KEY_HASH_LEN];	/* not sent either: of its key */
 	bool guest;			/* nor this: it comes with a token */
+	/* Nor these: whether we made the connection, and the peer's address. */
+	bool dialled;
+	char host[PEER_HOST_SIZE];
 	/* Was a member, and its state is gone or damaged: it takes no part
 	 * until it has been given a new identity. */
 	bool lost;
@@ -56,7 +60,11 @@ enum peer_refusal_code {
 	REFUSED_OTHER = 1,		/* nothing to act upon */
 	REFUSED_NOT_A_MEMBER = 2,	/* no member has its name */
 	REFUSED_ANOTHER_MEMBER = 3,	/* its name has another member id now */
-	REFUSED_WENT_BACK = 4		/* its store was further once */
+	REFUSED_WENT_BACK = 4,		/* its store was further once */
+	REFUSED_UNCONFIRMED = 5,	/* it has yet to answer at its address */
+	REFUSED_COPY = 6,		/* another agent answers as that member */
+	REFUSED_WENT_BACK_ALONE = 7,	/* as 4, by a node without a coordinator */
+	REFUSED_OTHER_HISTORY = 8	/* the majority has lost its history */
 };
 
 /*

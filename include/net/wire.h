@@ -11,6 +11,7 @@
 
 #include "core/buf.h"
 #include "core/lease.h"
+#include "core/log_mark.h"
 #include "core/raft.h"
 #include "core/report.h"
 #include "core/state.h"
@@ -47,7 +48,8 @@
 	X(FRAME_WAL_CHECK, 14, "wal-check")	/* struct wal_message */ \
 	X(FRAME_SERVICE, 15, "service")		/* see wire_outage.h */	\
 	X(FRAME_OUTAGES, 16, "outages")		/* see wire_outage.h */	\
-	X(FRAME_SITE, 17, "site-wait")		/* struct wire_site */
+	X(FRAME_SITE, 17, "site-wait")		/* struct wire_site */	\
+	X(FRAME_LOG_MARK, 18, "log-mark")	/* struct log_news */
 
 enum frame_type {
 #define X(symbol, number, name) symbol = (number),
@@ -154,6 +156,8 @@ void	wire_put_ping(struct buf *buf, const struct wire_ping *ping);
 int	wire_get_ping(struct reader *reader, struct wire_ping *ping);
 void	wire_put_site_wait(struct buf *buf, const struct wire_site *site);
 int	wire_get_site_wait(struct reader *reader, struct wire_site *site);
+void	wire_put_log_mark(struct buf *buf, const struct log_news *news);
+int	wire_get_log_mark(struct reader *reader, struct log_news *news);
 void	wire_put_secret(struct buf *buf, const struct wire_secret *secret);
 int	wire_get_secret(struct reader *reader, struct wire_secret *secret);
 void	wire_put_control(struct buf *buf, const struct wire_control *control);

@@ -109,8 +109,9 @@ begin(struct world *world, struct task *task)
 	if (task->kind == TASK_SAVE_STORE)
 		store_model_begin(node, (struct store_save_task *)task);
 	else
-		sim_plan(model_task_ns(node, task), task_ends, node,
-		    LAYER_AGENT)
+		sim_plan(node->data_disk_hangs ? INT64_MAX / 2 :
+						 model_task_ns(node, task),
+		    task_ends, node, LAYER_AGENT)
 		    ->data = task;
 	return 0;
 }

@@ -81,6 +81,16 @@ check_reset(void)
 }
 
 void
+check_history_lost(const struct state *earlier, struct node *remaining)
+{
+	free(sim.commits);
+	sim.commit_count = 0;
+	check_reset();
+	*sim.truth = *earlier;
+	remaining->lost_id = remaining->id;
+}
+
+void
 check_leader(const struct node *node)
 {
 	uint64_t term = node_raft(node)->term;
@@ -160,6 +170,8 @@ check_entries(struct node *node)
 	const struct raft *raft = node_raft(node);
 	uint64_t index, last = raft_last_index(raft);
 
+	if (node->original != NULL || raft->self == node->lost_id)
+		return;
 	check_vote(node);
 	index = raft->snapshot_index + 1;
 	if (last > index + 20)

@@ -157,8 +157,8 @@ set_first_list(struct state *state)
 	apply_command(state, &c);
 }
 
-static struct node *
-new_node(uint32_t index, bool has_data)
+struct node *
+cluster_new_node(uint32_t index, bool has_data)
 {
 	struct node *node = calloc(1, sizeof(*node));
 
@@ -171,6 +171,7 @@ new_node(uint32_t index, bool has_data)
 	snprintf(node->name, sizeof(node->name), "n%u", (uint8_t)(index + 1));
 	snprintf(node->address, sizeof(node->address), "10.0.0.%u:8632",
 	    (uint8_t)(index + 1));
+	memcpy(node->advertise, node->address, sizeof(node->advertise));
 	node->key_hash[0] = (uint8_t)(index + 1);
 	node->agent = calloc(1, sizeof(*node->agent));
 	if (node->agent == NULL)
@@ -231,7 +232,7 @@ cluster_found(void)
 	struct command c;
 
 	for (i = 0; i < count; i++)
-		sim.nodes[sim.node_count++] = new_node(i,
+		sim.nodes[sim.node_count++] = cluster_new_node(i,
 		    i < count - sim.options.witnesses);
 	voters = count - (count % 2 == 0 ? 1 : 0);
 	if (voters > VOTERS_MAX)
@@ -260,7 +261,7 @@ cluster_found(void)
 	}
 	/* Hosts that may become members later. */
 	for (; i < sim.options.hosts && i < NODES_MAX; i++) {
-		sim.nodes[sim.node_count++] = new_node(i,
+		sim.nodes[sim.node_count++] = cluster_new_node(i,
 		    sim.options.quiet || !sim_chance(200));
 		pg_no_data(&sim.nodes[i]->pgdisk);
 	}

@@ -104,7 +104,8 @@ as_written(const struct node *node, const struct files *files)
 	uint8_t i;
 
 	for (i = 0; ssn.kind >= SSN_ANY && i < ssn.list.count; i++) {
-		const struct node *named = node_seen_by(node, ssn.list.names[i].member_id);
+		const struct node *named = node_seen_by(node,
+		    ssn.list.names[i].member_id);
 
 		snprintf(name, sizeof(name), "\"%s.%u\"",
 		    named != NULL ? named->name : "",
@@ -123,9 +124,9 @@ as_written(const struct node *node, const struct files *files)
 static struct ssn
 list_of(struct node *node, const struct files *files)
 {
-	const struct ssn lists[] = { as_written(node, files), node->pg.session_ssn,
-		node->pgdisk.ssn, model_host(node)->list_before,
-		node->pgdisk.altered.list };
+	const struct ssn lists[] = { as_written(node, files),
+		node->pg.session_ssn, node->pgdisk.ssn,
+		model_host(node)->list_before, node->pgdisk.altered.list };
 	char text[SYNC_TEXT_MAX];
 	size_t i;
 
@@ -330,6 +331,7 @@ model_task_ns(struct node *node, const struct task *task)
 		model_take_begins(node);
 		return 200 * MS;
 	case TASK_SAVE_WAL_MEMORY:
+	case TASK_SAVE_MEMBER_HOSTS:
 	case TASK_READ_WAL_TAIL:
 	case TASK_FIND_UNARCHIVED:
 		return 5 * MS;

@@ -74,7 +74,7 @@ consensus_observe(struct node *node)
 	const struct local *local = &node->agent->local;
 	uint64_t superseded_by;
 
-	if (!node->agent_up)
+	if (!node->agent_up || node->original != NULL)
 		return;
 	member_learn(node->state);
 	if (consensus_is_leader(node) &&
@@ -138,6 +138,8 @@ fill_report(struct agent_services *services, struct report *report)
 static void
 decides(struct agent_services *services)
 {
+	if (node_served(services)->original != NULL)
+		return;
 	check_decides(node_served(services));
 	member_turn(node_served(services));
 }
@@ -148,6 +150,8 @@ applied(struct agent_services *services, const struct raft_entry *entry,
 {
 	struct node *node = node_served(services);
 
+	if (node->original != NULL || node_raft(node)->self == node->lost_id)
+		return;
 	member_learn(node->state);
 	check_applied(node, entry, index);
 }
@@ -189,11 +193,12 @@ configure(const struct node *node, struct conf *conf)
 	memset(conf, 0, sizeof(*conf));
 	snprintf(conf->cluster, sizeof(conf->cluster), "c");
 	snprintf(conf->node, sizeof(conf->node), "%s", node->name);
-	snprintf(conf->advertise, sizeof(conf->advertise), "%s", node->address);
+	snprintf(conf->advertise, sizeof(conf->advertise), "%s",
+	    node->advertise);
 	snprintf(conf->state_dir, sizeof(conf->state_dir), "state");
 	conf->has_postgresql = node->has_data;
 	for (i = 0; i < sim.node_count; i++)
-		if (i != node->index)
+		if (strcmp(sim.nodes[i]->name, node->name) != 0)
 			snprintf(conf->peers[conf->peer_count++],
 			    sizeof(conf->peers[0]), "%s",
 			    sim.nodes[i]->address);

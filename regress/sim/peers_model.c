@@ -14,6 +14,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "machine_copy.h"
+
 #define SYN_AGAIN   SECOND
 #define CONNECT	    (2 * SECOND)
 #define BACKOFF_MIN (100 * MS)
@@ -316,6 +318,11 @@ raise_link(struct node *node, struct node *other, uint64_t connection,
 	struct peer_end *end = end_of(node, other);
 	bool dialled = connection == end->call;
 
+	if (other->original != NULL) {
+		sim_fail("copy", "%s links with a copy of %s", node->name,
+		    other->name);
+		return;
+	}
 	if ((dialled && end->greeted_as != node->peers.hello.member_id) ||
 	    keeps_older(node, other, dialled, hello)) {
 		reset(node, other, connection, "");
@@ -350,6 +357,11 @@ take_hello(struct node *node, struct node *other, const struct net_message *m)
 		return;
 	}
 	memcpy(hello.key_hash, other->key_hash, KEY_HASH_LEN);
+	hello.dialled = m->c == 0;
+	snprintf(hello.host, sizeof(hello.host), "%.*s",
+	    (int)strcspn(other->address, ":"), other->address);
+	if (machine_copy_is_hidden(node, other, &hello))
+		return;
 	if (peer_judge_cluster(own, &hello, refusal.text) != 0) {
 		if (peer_is_other_generation(own, &hello)) {
 			if (m->c != 0)

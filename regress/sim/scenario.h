@@ -153,6 +153,10 @@
 	X(forecast_slow_preferred)					\
 	/* scenario_change.c */						\
 	X(change_stops_writes) X(change_takes_last_copy)		\
+	/* scenario_identity.c */					\
+	X(copied_machine) X(copied_while_away) X(copied_beside_lease)	\
+	X(moved_machine) X(majority_reverted)				\
+	X(majority_reverted_in_time)					\
 	/* scenario_copy.c */						\
 	X(copy_of_two) X(copies_of_three) X(copies_in_place)		\
 	X(copies_required)						\

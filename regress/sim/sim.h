@@ -20,6 +20,7 @@
  *	wal.c          the tree of all WAL ever written
  *	pgmodel.c, pgsync.c, pgstream.c  PostgreSQL
  *	snapshot.c     disks and machines that are reverted
+ *	machine_copy.c a machine that is copied
  *	nemesis.c      faults and clients
  *	site_*.c       sites, their faults and force-quorum; see site.h
  *	operator_*.c   commands at random, and the advice of status
@@ -443,6 +444,12 @@ struct peer_end {		/* an agent's side of what leads to another */
 struct node {
 	struct world world;		/* first: see world_node() */
 	char name[8], address[24];
+	char advertise[24];		/* in its failoverd.conf */
+	struct node *original;		/* of a copy; see machine_copy.h */
+	/* A copy that hears nobody would start a PostgreSQL that the models and
+	 * checkers take for the original's. */
+	bool data_disk_hangs;
+	uint32_t lost_id;		/* see check_history_lost() */
 	char site[2];			/* "" = none */
 	uint8_t key_hash[KEY_HASH_LEN];
 	uint32_t index;
@@ -492,6 +499,7 @@ struct node {
 	bool was_reverted;		/* to a snapshot, at any time */
 	char kill_time[32];		/* the file of that name */
 	char wal_position[WAL_MEMORY_TEXT_MAX];	/* and this one */
+	char member_hosts[MEMBER_HOSTS_TEXT_MAX];	/* and this one */
 
 	/* the agent; all of it is lost with the process */
 	struct agent *agent;		/* to be looked at until the next starts */
@@ -605,6 +613,7 @@ const struct member *member_of_node(const struct node *node);
 
 /* cluster.c: the world's beginning */
 void	cluster_found(void);
+struct node *cluster_new_node(uint32_t index, bool has_data);
 
 /* nemesis.c */
 void	nemesis_start(void);
@@ -615,6 +624,11 @@ void	clients_start(void);
 void	check_reset(void);
 void	check_data_reset(void);
 void	check_truth(struct node *node);
+/*
+ * A majority goes on from that earlier state.  What the remaining node does under
+ * its present member ID is no longer compared with the others.
+ */
+void	check_history_lost(const struct state *earlier, struct node *remaining);
 /* The node goes on alone; what it does not hold is given up. */
 void	check_forced(struct node *node);
 /* What was agreed in the generation that the node belongs to. */

@@ -66,7 +66,8 @@ store_model_begin(struct node *node, struct store_save_task *write)
 	int64_t takes = sim_delay(MS, 30 * MS);
 
 	assert(node->writing == NULL);
-	check_changed(node);
+	if (node->original == NULL)
+		check_changed(node);
 	if (fickle && sim_chance(2))
 		takes = sim_between(SECOND / 2, 2 * SECOND);
 	if (node->disk_slow > takes)
@@ -110,9 +111,21 @@ load(const struct node *node, struct store_load_task *read)
 	return 0;
 }
 
+static int
+keep_hosts(struct node *node, struct member_hosts_work *file)
+{
+	if (file->task.kind == TASK_LOAD_MEMBER_HOSTS)
+		memcpy(file->text, node->member_hosts, sizeof(file->text));
+	else if (!node->disk_full)
+		memcpy(node->member_hosts, file->text, sizeof(file->text));
+	return 0;
+}
+
 int
 store_model_perform(struct node *node, struct task *task)
 {
+	if (task->kind >= TASK_LOAD_MEMBER_HOSTS)
+		return keep_hosts(node, (struct member_hosts_work *)task);
 	if (task->kind == TASK_LOAD_STORE)
 		return load(node, (struct store_load_task *)task);
 	assert(node->writing == NULL);

@@ -225,8 +225,9 @@ sim_free(void)
 		free(event->data);
 		free(event);
 	}
-	for (i = 0; i < sim.node_count; i++)
-		free_node(sim.nodes[i]);
+	for (i = 0; i < NODES_MAX; i++)
+		if (sim.nodes[i] != NULL)
+			free_node(sim.nodes[i]);
 	free(sim.commits);
 	free(sim.truth);
 	for (i = 0; i <= GENERATIONS_MAX; i++)

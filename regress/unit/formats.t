@@ -18,6 +18,7 @@ my %fixtures = (
 	'src/net/wire_refused.c REFUSED_VERSION' => [ 'frame-refused',
 	    'frame-refused-code' ],
 	'src/net/wire_link.c SITE_VERSION' => [ 'frame-site' ],
+	'src/net/wire_link.c MARK_VERSION' => [ 'frame-log-mark' ],
 	'src/net/wire_link.c PING_VERSION' => [ 'frame-ping' ],
 	'src/net/wire_wal.c WAL_VERSION' => [ 'frame-wal-check' ],
 	'src/execute/fence/wal_memory_file.c FILE_VERSION' => [ 'wal-position' ],

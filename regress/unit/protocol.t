@@ -15,7 +15,7 @@ my $build = $ENV{FAILOVERD_BUILD} || '.';
 my $source = $ENV{FAILOVERD_SRC} || '.';
 my %of_frame = map { $_ => tr/-/_/r } qw(hello refused raft
     report lease welcome secret control control-reply store more ping
-    wal-check service outages site-wait);
+    wal-check service outages site-wait log-mark);
 
 # --- What the formats hold ----------------------------------------------------
 

@@ -63,15 +63,28 @@ look(struct agent *agent)
 	pulse_beat(&agent->server);
 }
 
+/* Returns true when this node has just given up a history that the cluster lost. */
+static bool
+leave_history(struct agent *agent, bool is_stopped)
+{
+	if (!agent->local.history_lost ||
+	    !wal_memory_save_doubt(&agent->server) || !is_stopped)
+		return false;
+	standing_discard(&agent->standing);
+	return true;
+}
+
 static void
 follow_sites(struct agent *agent, bool beat)
 {
 	const struct server *server = &agent->server;
 	struct lease_client *lease = &agent->lease;
 	const monotime_t now = agent->local.now;
+	const bool is_stopped = !server->guarded && !server->armed &&
+	    execute_busy(server->execute) == NULL;
 
-	if (site_force_follow(&agent->standing, !server->guarded &&
-	    !server->armed && execute_busy(server->execute) == NULL)) {
+	if (leave_history(agent, is_stopped) ||
+	    site_force_follow(&agent->standing, is_stopped)) {
 		lease_voter_init(&lease->voter, now);
 		lease_holder_begin(&lease->holder, 0, agent->local.start_ns,
 		    now);
@@ -305,6 +318,7 @@ agent_open(struct agent *agent, char *errmsg)
 	if (local_open_store(&agent->local, &agent_raft_callbacks, agent,
 	    errmsg) != 0)
 		return -1;
+	member_hosts_load(&agent->links.callers.hosts, &agent->local);
 	agent->lease.voter.promise = raftio_kept_promise(agent->local.raftio);
 	agent->server.execute = execute_new(&agent->server);
 	return agent->server.execute != NULL ? 0 :

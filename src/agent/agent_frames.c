@@ -6,6 +6,7 @@
 
 #include "lib/log.h"
 #include "membership/link_ping.h"
+#include "membership/log_compare.h"
 #include "net/wire.h"
 #include "report_hear.h"
 
@@ -83,7 +84,13 @@ agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 		return;
 	if (link != NULL)
 		link_ping_received(local, link);
+	if (link != NULL && link->history.differs && type != FRAME_LOG_MARK &&
+	    type != FRAME_PING)
+		return;
 	switch (type) {
+	case FRAME_LOG_MARK:
+		log_compare_frame(local, link, data, len);
+		break;
 	case FRAME_RAFT:
 		raftio_receive(local->raftio, sender_of(agent, link, node),
 		    data, len);

@@ -139,7 +139,8 @@ coordinate(struct agent *agent)
 	coordinator_keep_time(&agent->coordinator);
 	if (!raftio_is_leader(local->raftio))
 		agent->services->retire(agent->services);
-	if (!raftio_is_leader(local->raftio) || local->stopping)
+	if (!raftio_is_leader(local->raftio) || local->stopping ||
+	    local_is_shut_out(local))
 		return;
 	welcome_members(&agent->welcomer);
 	/* "I am leader" is no permission: a majority must have answered. */

@@ -203,6 +203,7 @@ workers_for(enum task_kind kind)
 		return WORKERS_KILL;
 	case TASK_KEEP_KILL_TIME:
 	case TASK_SAVE_WAL_MEMORY:
+	case TASK_SAVE_MEMBER_HOSTS:
 		return WORKERS_STATE;
 	default:
 		return WORKERS_DATA;

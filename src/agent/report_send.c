@@ -119,6 +119,7 @@ say_report(struct agent *agent, struct report *report)
 		    raftio_halted(local->raftio));
 	report->more.site.round_trip_us =
 	    site_contact_round_trip_us(&agent->site_contact);
+	callers_fill_report(&agent->links, &report->more.callers);
 	disks_fill_report(&agent->server.disks, report);
 	reach_fill_report(&agent->server.reach, local->now, &report->more);
 	report->more.stall.lease_ran_out = report->postmaster_died &&

@@ -100,6 +100,15 @@ local_has_met_peers(const struct local *local)
 }
 
 bool
+local_is_shut_out(const struct local *local)
+{
+	return local->shut_out.is_copy ||
+	    (!monotime_is_never(local->shut_out.refused) &&
+		monotime_diff_ms(local->now, local->shut_out.refused) <
+		    SHUT_OUT_MS);
+}
+
+bool
 local_waits_for_site(const struct local *local)
 {
 	return site_wait_holds(&local->site_wait, &local->state,

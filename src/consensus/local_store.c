@@ -127,7 +127,9 @@ local_lose_state(struct local *local, char *errmsg)
 		return -1;
 	local->lost_state = true;
 	local->log_at_start = 0;
-	raftio_promise(local->raftio, promise);
+	/* The epochs of a lost history mean nothing in the cluster's. */
+	raftio_promise(local->raftio, local->history_lost ? 0 : promise);
+	local->history_lost = false;
 	return 0;
 }
 

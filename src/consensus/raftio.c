@@ -302,6 +302,13 @@ raftio_retime(struct raftio *raftio)
 	raftio->raft.heartbeat_ms = (uint32_t)settings->heartbeat_ms;
 }
 
+void
+raftio_defer_election(struct raftio *raftio)
+{
+	raftio->raft.election_due = monotime_add_ms(raftio_now(raftio),
+	    raftio->raft.election_ms);
+}
+
 uint64_t
 raftio_kept_promise(const struct raftio *raftio)
 {

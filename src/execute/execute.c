@@ -374,6 +374,30 @@ note_first_answer(struct execute *ex)
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 
+/*
+ * Returns true if the orders in this node's state are not meant for it.  While that
+ * is only suspected, a running PostgreSQL is left alone, but none is started.
+ */
+static bool
+stands_aside(struct execute *ex)
+{
+	const struct local *local = ex->local;
+	struct server *server = ex->server;
+
+	if (!local->history_lost && RULE_OFF("caller-stays-down"))
+		return false;
+	if (!local->history_lost && !local->shut_out.is_copy)
+		return local_is_shut_out(local) && !server->guarded;
+	clone_interrupt(ex);
+	if (server->guarded && server->armed)
+		guarded_kill(server, "the cluster goes on without this server");
+	else if (server->guarded)
+		guarded_stop(server);
+	else if (server->armed)
+		fence_release(ex->lease, server->armed_epoch);
+	return true;
+}
+
 void
 execute_turn(struct execute *ex)
 {
@@ -382,7 +406,7 @@ execute_turn(struct execute *ex)
 	const char *why;
 	enum step step;
 
-	if (local_self(ex->local) == 0 || ex->shutting_down)
+	if (local_self(ex->local) == 0 || ex->shutting_down || stands_aside(ex))
 		return;
 	note_first_answer(ex);
 	state_order(&ex->local->state, local_self(ex->local), &order);
@@ -396,7 +420,8 @@ execute_turn(struct execute *ex)
 		order.index = ex->local->state.applied;
 	}
 	/* Streaming would overwrite WAL that is to be kept. */
-	if (wal_check_has_conflict(ex->server) || wal_check_went_back(ex->server))
+	if (wal_check_has_conflict(ex->server) || wal_check_went_back(ex->server) ||
+	    ex->local->wal_memory.in_doubt)
 		order.join_id = 0;
 	take_up(ex, &order);
 	/* The promise is written while the rest goes on; the answer waits. */

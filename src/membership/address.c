@@ -15,8 +15,8 @@
 
 #define AGAIN_MS	3000
 
-static bool
-is_same(const char *a, const char *b, const char *default_port)
+bool
+address_is_same(const char *a, const char *b, const char *default_port)
 {
 	char host[2][ADDRESS_MAX_LEN + 1], port[2][16], errmsg[ERRMSG_MAX];
 
@@ -69,9 +69,9 @@ address_is_agreed(const struct local *local)
 	const char *pg = local->conf.has_postgresql ?
 	    local->conf.pg_advertise : "";
 
-	return self == NULL || (is_same(self->address, local->conf.advertise,
-	    "7432") && (pg[0] == '\0' || is_same(self->pg_address, pg,
-	    "5432")));
+	return self == NULL || (address_is_same(self->address,
+	    local->conf.advertise, "7432") && (pg[0] == '\0' ||
+	    address_is_same(self->pg_address, pg, "5432")));
 }
 
 void
@@ -113,8 +113,8 @@ holder_of(const struct state *state, const struct member *but,
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *m = &state->members[i];
 
-		if (m->id != but->id && (is_same(m->address, address,
-		    "7432") || (pg_address[0] != '\0' && is_same(
+		if (m->id != but->id && (address_is_same(m->address, address,
+		    "7432") || (pg_address[0] != '\0' && address_is_same(
 		    m->pg_address, pg_address, "5432"))))
 			return m;
 	}

@@ -148,6 +148,7 @@ link_ping_reaches(const struct local *local, const char *node)
 
 	for (i = 0; i < local->link_count; i++)
 		if (strcmp(local->links[i].node, node) == 0)
-			return !is_silent(local, &local->links[i]);
+			return !is_silent(local, &local->links[i]) &&
+			    !local->links[i].history.differs;
 	return false;
 }

@@ -10,6 +10,7 @@
 #include "core/mutant.h"
 #include "lib/log.h"
 #include "membership/link_ping.h"
+#include "membership/log_compare.h"
 #include "membership/state_rollback.h"
 
 /* interval for refreshing the connection targets while a member has no link */
@@ -58,6 +59,9 @@ follow_currency(struct links *links)
 		links->current_since = local->now;
 	links->follows = raft->leader != RAFT_NOBODY &&
 	    (links->follows || is_current(links));
+	if (raft->leader != RAFT_NOBODY &&
+	    monotime_is_never(links->first_followed))
+		links->first_followed = local->now;
 }
 
 /*
@@ -101,6 +105,8 @@ links_beat(struct links *links)
 	follow_currency(links);
 	drop_strangers(links);
 	link_ping_beat(links->local);
+	log_compare_beat(links->local);
+	member_hosts_save(&links->callers.hosts, links->local);
 	if (local->link_count + 1 < local->state.member_count &&
 	    monotime_diff_ms(local->now, links->targets_set) > TARGETS_MS)
 		links_set_targets(links);
@@ -135,18 +141,14 @@ refuse_other_id(const struct local *local, const struct peer_hello *hello,
 }
 
 static bool
-on_accept(void *arg, const struct peer_hello *hello,
+judge_member(const struct links *links, const struct peer_hello *hello,
     const uint8_t key_hash[KEY_HASH_LEN], struct peer_refusal *refusal)
 {
-	struct links *links = arg;
 	struct local *local = links->local;
 	char *errmsg = refusal->text;
 	const struct member *member;
 	bool sure;
 
-	if (hello->guest)
-		return links->callbacks != NULL &&
-		    links->callbacks->accepts_guest(links->arg, hello, errmsg);
 	if (local->state.member_count == 0)
 		/* not a member yet, so trust any certificate from the CA */
 		return true;
@@ -204,6 +206,22 @@ on_accept(void *arg, const struct peer_hello *hello,
 		return false;
 	}
 	return standing_judge(local, hello, refusal);
+}
+
+static bool
+on_accept(void *arg, const struct peer_hello *hello,
+    const uint8_t key_hash[KEY_HASH_LEN], struct peer_refusal *refusal)
+{
+	struct links *links = arg;
+
+	if (hello->guest)
+		return links->callbacks != NULL &&
+		    links->callbacks->accepts_guest(links->arg, hello,
+			refusal->text);
+	/* A copy has an old state, and must not be sent to get a new member ID. */
+	return callers_judge(links, hello, refusal) &&
+	    log_compare_judge(links, hello,
+		judge_member(links, hello, key_hash, refusal), refusal);
 }
 
 #define EXPIRED_MS 3600000
@@ -264,6 +282,8 @@ on_up(void *arg, const struct peer_hello *hello)
 	link->lost = hello->lost;
 	link->has_generation = hello->generation != 0;
 	link->up_since = local->now;
+	link->hello = *hello;
+	log_compare_greet(local, link);
 	standing_heard(local, hello->member_id, hello->agent_start,
 	    hello->store_generation);
 	if (RULE_OFF("accepted-when-heard"))
@@ -288,6 +308,8 @@ on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 	const struct state *state = &local->state;
 	uint32_t i, voters = 0, refusing = 0;
 
+	callers_refused(local, node, refusal);
+	log_compare_refused(links, node, refusal);
 	if (refusal->code == REFUSED_WENT_BACK &&
 	    state_member_named(state, node) != NULL) {
 		links->went_back = true;
@@ -331,7 +353,11 @@ on_generation(void *arg, const struct peer_hello *hello,
 	const struct member *member = state_member_named(&local->state,
 	    hello->node);
 	const uint64_t own = raftio_identity(local->raftio)->generation;
+	struct peer_refusal refusal;
 
+	/* force-quorum on a copy must not stop the cluster that it was copied from. */
+	if (!callers_judge(links, hello, &refusal))
+		return;
 	/*
 	 * Without the cluster state, this node cannot compare the peer's key with
 	 * a member's.  The peer's certificate has been checked against the CA.
@@ -384,6 +410,7 @@ on_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 	 */
 	if (link != NULL && !link->heard) {
 		link->heard = true;
+		callers_link_heard(links, link);
 		forget_refusals(links);
 	}
 	links->frame(links->arg, node, type, data, len);
@@ -422,8 +449,8 @@ links_set_hello(struct local *local)
 	local->world->set_hello(local->world, &hello);
 }
 
-void
-links_set_targets(struct links *links)
+static void
+set_targets_except(struct links *links, const char *node)
 {
 	struct local *local = links->local;
 	struct peer_target targets[MEMBERS_MAX];
@@ -438,6 +465,7 @@ links_set_targets(struct links *links)
 		 * other member may have lost its state and know no peers.
 		 */
 		if (strcmp(local->conf.node, state->members[i].name) == 0 ||
+		    strcmp(node, state->members[i].name) == 0 ||
 		    (strcmp(local->conf.node, state->members[i].name) > 0 &&
 			links_find(local, state->members[i].name) != NULL))
 			continue;
@@ -454,6 +482,20 @@ links_set_targets(struct links *links)
 	links->targets_set = local_clock(local);
 	local->world->set_targets(local->world, targets, count);
 	links_set_hello(local);
+}
+
+void
+links_set_targets(struct links *links)
+{
+	set_targets_except(links, "");
+}
+
+/* A new target is called at once. */
+void
+links_call_now(struct links *links, const char *node)
+{
+	set_targets_except(links, node);
+	links_set_targets(links);
 }
 
 void

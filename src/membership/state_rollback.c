@@ -214,9 +214,22 @@ standing_start_anew(struct standing *standing)
 {
 	standing->links->current_since = monotime_never();
 	standing->links->follows = false;
+	standing->links->first_followed = monotime_never();
 	standing->callbacks->forget(standing->arg);
 	links_set_targets(standing->links);
 	links_drop_all(standing->local, "this node needs a new member ID");
+}
+
+void
+standing_discard(struct standing *standing)
+{
+	char errmsg[ERRMSG_MAX];
+
+	if (local_lose_state(standing->local, errmsg) != 0) {
+		log_error("store", "%s", errmsg);
+		abort();	/* without a store there is nothing to do */
+	}
+	standing_start_anew(standing);
 }
 
 /* As with a damaged store, but found out while running. */
@@ -224,20 +237,15 @@ static void
 give_up(struct standing *standing)
 {
 	struct local *local = standing->local;
-	char errmsg[ERRMSG_MAX];
 
 	standing->links->went_back = false;
-	if (local_self(local) == 0)
+	if (local_self(local) == 0 || local->history_lost)
 		return;
 	log_error("store", "the state in \"%s\" has gone back in time: the "
 	    "state file is an old copy, so this node stays inactive until the "
 	    "coordinator readmits the node as a new member",
 	    local->conf.state_dir);
-	if (local_lose_state(local, errmsg) != 0) {
-		log_error("store", "%s", errmsg);
-		abort();	/* without a store there is nothing to do */
-	}
-	standing_start_anew(standing);
+	standing_discard(standing);
 }
 
 void

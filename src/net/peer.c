@@ -361,24 +361,29 @@ raise_link(struct link *link)
 	peers->callbacks.up(peers->arg, &link->hello);
 }
 
-/*
- * Of two links to one node one goes, but each says something of the way:
- * "10.0.0.1:5000", "[::ffff:10.0.0.1]:5000", "[fe80::1%eth0]:5000".
- */
+/* From "10.0.0.1:5000", "[::ffff:10.0.0.1]:5000" or "[fe80::1%eth0]:5000". */
+static void
+host_of(const struct link *link, char *number, size_t size)
+{
+	const char *at = link->address + (link->address[0] == '[');
+
+	if (strncmp(at, "::ffff:", 7) == 0 && strchr(at, '.') != NULL)
+		at += 7;
+	snprintf(number, size, "%.*s",
+	    (int)strcspn(at, link->address[0] == '[' ? "]%" : ":"), at);
+}
+
+/* Of two links to one node one goes, but each says something of the way. */
 static void
 remember_caller(struct peers *peers, const struct link *link)
 {
-	const char *at = link->address + (link->address[0] == '[');
 	struct caller *caller = peers->callers;
 
 	while (caller->node[0] != '\0' && strcmp(caller->node,
 	    link->node) != 0 && caller < peers->callers + MEMBERS_MAX - 1)
 		caller++;
 	memcpy(caller->node, link->node, sizeof(caller->node));
-	if (strncmp(at, "::ffff:", 7) == 0 && strchr(at, '.') != NULL)
-		at += 7;
-	snprintf(caller->number, sizeof(caller->number), "%.*s",
-	    (int)strcspn(at, link->address[0] == '[' ? "]%" : ":"), at);
+	host_of(link, caller->number, sizeof(caller->number));
 }
 
 static void
@@ -397,6 +402,8 @@ on_hello(struct link *link, const uint8_t *data, size_t len)
 	}
 	link->hello.expired = tls_peer_expired(link->ssl);
 	link->hello.guest = tls_peer_is_guest(link->ssl);
+	link->hello.dialled = link->dialled;
+	host_of(link, link->hello.host, sizeof(link->hello.host));
 	memcpy(link->hello.key_hash, link->key_hash, KEY_HASH_LEN);
 	if (!link->dialled && strcmp(link->node, peers->hello.node) == 0 &&
 	    link->hello.agent_start == peers->hello.agent_start) {

@@ -15,6 +15,7 @@
 #define PING_VERSION	1u
 #define STORE_VERSION	1u
 #define SITE_VERSION	1u
+#define MARK_VERSION	1u
 #define FORCED_VERSION	2u	/* of hello and welcome */
 
 /*
@@ -164,6 +165,37 @@ int
 wire_get_site_wait(struct reader *reader, struct wire_site *site)
 {
 	return codec_read(reader, format_site_wait, site, sizeof(*site));
+}
+
+static void
+format_log_mark(struct codec *codec, void *value)
+{
+	struct log_news *news = value;
+
+	codec_version(codec, MARK_VERSION);
+	codec_u64(codec, &news->mark.generation);
+	codec_u64(codec, &news->mark.applied);
+	codec_u64(codec, &news->mark.applied_term);
+	codec_u64(codec, &news->mark.epoch);
+	codec_u64(codec, &news->mark.event_id);
+	codec_i64(codec, &news->mark.event_us);
+	codec_u64(codec, &news->mark.command_index);
+	codec_u64(codec, &news->mark.command_term);
+	codec_i64(codec, &news->mark.command_us);
+	codec_bool(codec, &news->differs);
+	codec_bool(codec, &news->decides);
+}
+
+void
+wire_put_log_mark(struct buf *buf, const struct log_news *news)
+{
+	codec_write(buf, format_log_mark, news);
+}
+
+int
+wire_get_log_mark(struct reader *reader, struct log_news *news)
+{
+	return codec_read(reader, format_log_mark, news, sizeof(*news));
 }
 
 static void

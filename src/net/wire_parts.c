@@ -38,6 +38,24 @@ format_wal_state(struct codec *codec, struct report_wal_state *wal)
 }
 
 static void
+format_caller(struct codec *codec, struct report_caller *caller)
+{
+	codec_string(codec, caller->host, sizeof(caller->host));
+	codec_u32(codec, &caller->member_id);
+	codec_bool(codec, &caller->is_copy);
+}
+
+static void
+format_callers(struct codec *codec, struct report_callers *callers)
+{
+	const uint32_t count = codec_count(codec, &callers->count, 1,
+	    CALLERS_MAX);
+
+	for (uint32_t i = 0; i < count; i++)
+		format_caller(codec, &callers->list[i]);
+}
+
+static void
 format_health(struct codec *codec, struct report_health *health)
 {
 	codec_enum(codec, &health->damage, DAMAGE_INACCESSIBLE);

@@ -33,7 +33,7 @@ static const char *const agent_files[] = {
 	"state.[0-9]*", "incarnation*", "failoverd.log", "postgresql.log",
 	"events.log*", "pg_hba.conf*", "pg_ident.conf*", "owned.conf*",
 	"known_hosts", "kill_time*", "wal_position*", "outages*",
-	"last_service", "alarm.json*",
+	"last_service", "alarm.json*", "member_hosts*",
 	"*.lock", "lock", "*.pid", "control.sock", "guard.sock",
 	"location", "location.tmp"
 };

@@ -165,7 +165,7 @@ alarms_turn(struct alarms *alarms)
 		return;
 	alarms->checked_at = local->now;
 	self = state_member(&local->state, local_self(local));
-	if (self == NULL || local->removed ||
+	if (self == NULL || local->removed || local->shut_out.is_copy ||
 	    state_reign(&local->state) == NULL)
 		return;
 	set_flag(alarms, &alarms->has_hook,

@@ -211,7 +211,8 @@ status_json(const struct control_parts *parts, int *exit_status)
 	for (i = 0; i < state->member_count; i++)
 		json_array_append_new(nodes, status_node_json(&s,
 		    &state->members[i]));
-	status_warn_of_cluster(&s);
+	if (!status_warn_if_shut_out(&s))
+		status_warn_of_cluster(&s);
 	add_sites(&s, data);
 	json_object_set_new(data, "observed", status_watch_json(&s));
 	json_object_set_new(data, "archive", state->watch.on ? json_null() :
@@ -220,6 +221,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 	status_warn_of_backups(&s);
 	status_warn_of_differences(&s);
 	status_warn_of_haproxy(&s);
+	status_warn_of_identities(&s);
 	if (alarms_failure(parts->alarms) != NULL)
 		status_warn(&s, false, ALARM_TEST_COMMAND,
 		    "an alarm could not be sent: %s",

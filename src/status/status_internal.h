@@ -123,6 +123,11 @@ void status_warn_of_failover(struct status *s);
 bool status_is_changing(const struct status *s,
     const struct decide_input *input);
 
+/* ---- status_warn_identity.c ---- */
+void status_warn_of_identities(struct status *s);
+/* Returns true if this host may be a copy, which must get no other advice. */
+bool status_warn_if_shut_out(struct status *s);
+
 /* ---- status_warn_wal.c ---- */
 /*
  * Warns if a member's WAL is not what the cluster expected.  Returns true if

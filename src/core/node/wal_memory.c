@@ -21,6 +21,7 @@ wal_memory_forget_own(struct wal_memory *memory)
 	memset(&memory->own, 0, sizeof(memory->own));
 	memory->needed = nowhere;
 	memory->conflict_end.value = 0;
+	memory->in_doubt = false;
 }
 
 void
@@ -37,7 +38,8 @@ wal_memory_belongs_to(struct wal_memory *memory, const uint8_t cluster_id[16],
 	 * An agent that is still replaying its log sees an older incarnation.
 	 */
 	if (incarnation > memory->incarnation) {
-		wal_memory_forget_own(memory);
+		if (!memory->in_doubt)
+			wal_memory_forget_own(memory);
 		memory->incarnation = incarnation;
 	}
 }
@@ -254,6 +256,8 @@ wal_memory_may_follow(const struct wal_memory *memory,
 {
 	const bool went_back = wal_memory_went_back(memory, state, end);
 
+	if (memory->in_doubt)
+		return false;
 	if (!went_back && (end.epoch != 0 || RULE_OFF("unknown-end-compared")))
 		return true;
 	if (went_back && answer == WAL_ANSWER_NO_LINK)
@@ -289,6 +293,24 @@ primary_forked_at(const struct state *state, const struct reign *parent,
 	return false;
 }
 
+/*
+ * Returns true if this node had acknowledged commits in an epoch whose timeline
+ * begins elsewhere in the cluster.  A reverted majority has then used the numbers of
+ * that epoch and timeline again.
+ */
+static bool
+is_epoch_reused(const struct wal_memory *memory, const struct state *state,
+    const struct rejoin_wal *wal)
+{
+	const uint64_t epoch =
+	    unless_given_up(state, memory->own.position).epoch;
+
+	return memory->own.promised && epoch != 0 &&
+	    state_epoch_of_timeline(state, wal->timeline) == epoch &&
+	    rejoin_epoch(state, wal->timeline, wal->begin) == 0 &&
+	    !RULE_OFF("history-epoch-reused");
+}
+
 bool
 wal_memory_forbids_rewind(const struct wal_memory *memory,
     const struct state *state, const struct rejoin_wal *wal, lsn_t replayed)
@@ -300,6 +322,13 @@ wal_memory_forbids_rewind(const struct wal_memory *memory,
 	struct rejoin_wal rewindable = *wal;
 	struct rejoin_found found;
 
+	if (memory->in_doubt) {
+		const enum rejoin plan = rejoin_plan(state, wal, &found);
+
+		return plan == REJOIN_REWIND || plan == REJOIN_RECLONE;
+	}
+	if (is_epoch_reused(memory, state, wal))
+		return true;
 	rewindable.no_rewind = false;
 	if (reign == NULL || unless_given_up(state, end).epoch == 0 ||
 	    state->settings.durability == DURABILITY_ASYNC ||

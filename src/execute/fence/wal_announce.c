@@ -83,6 +83,7 @@ look_at_primary(struct server *server)
 	struct local *local = server->local;
 
 	server->wal.end = flush_position(server);
+	local->wal_memory.in_doubt = false;
 	if (wal_memory_measure(&local->wal_memory, &local->state,
 		&server->looked))
 		log_error("look",
@@ -132,7 +133,7 @@ refresh_owner(struct local *local)
 	const struct member *self = state_member(&local->state,
 	    local_self(local));
 
-	if (local_self(local) == 0)
+	if (local_self(local) == 0 || local->history_lost)
 		return false;
 	wal_memory_belongs_to(&local->wal_memory,
 	    raftio_identity(local->raftio)->cluster_id,

@@ -298,6 +298,12 @@ judge_standby(struct server *server, const struct order *order, bool follows)
 	wal_check_rewind(server, order, &wal, tail->end);
 	if (follows && wal_check_has_conflict(server))
 		return START_REFUSED;
+	if (follows && server->local->wal_memory.in_doubt) {
+		/* A new check asks the primary again. */
+		if (!is_patient(server))
+			server->wal.start.begun = monotime_never();
+		return START_WAITS;
+	}
 	if (is_patient(server) && primary != NULL &&
 	    (may_still_greet(server, primary) ||
 		(primary->wal.understands && primary->wal.verdict_due)))

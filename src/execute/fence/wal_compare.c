@@ -412,6 +412,14 @@ take_verdict(struct server *server, struct agent_link *link,
 	    !RULE_OFF("late-standby-kept"))
 		wal_check_conflict(server, message->tail.end,
 		    "the primary does not have this node's last WAL record");
+	if (!server->local->wal_memory.in_doubt ||
+	    wal_check_has_conflict(server))
+		return;
+	if (link->wal.agreed)
+		server->local->wal_memory.in_doubt = false;
+	else if (message->flush.epoch != 0)
+		wal_check_conflict(server, message->tail.end,
+		    "the primary cannot confirm this node's last WAL record");
 }
 
 void

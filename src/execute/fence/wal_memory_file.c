@@ -88,6 +88,8 @@ wal_memory_format(const struct wal_memory *memory,
 #define X(name) put_line(text, #name, fields.name);
 	FIELD_LIST(X)
 #undef X
+	if (memory->in_doubt)
+		put_line(text, "in_doubt", 1);
 }
 
 /*
@@ -114,6 +116,7 @@ int
 wal_memory_parse(const char *text, struct wal_memory *memory)
 {
 	struct fields fields = { 0 };
+	uint64_t in_doubt = 0;
 
 	memset(memory, 0, sizeof(*memory));
 	/* A later release may append more lines. */
@@ -137,6 +140,8 @@ wal_memory_parse(const char *text, struct wal_memory *memory)
 	memory->needed = (struct position){ fields.needed_epoch,
 		{ fields.needed_lsn } };
 	memory->conflict_end.value = fields.conflict_lsn;
+	(void)get_line(text, "in_doubt", &in_doubt);
+	memory->in_doubt = in_doubt != 0;
 	return 0;
 }
 
@@ -223,4 +228,20 @@ wal_memory_save(struct server *server)
 	    save_run, save_done);
 	if (!wal->writing)
 		free(work);
+}
+
+bool
+wal_memory_save_doubt(struct server *server)
+{
+	struct local *local = server->local;
+	struct wal_memory doubt = { .in_doubt = local->conf.has_postgresql &&
+		    !RULE_OFF("history-wal-kept") };
+	char text[WAL_MEMORY_TEXT_MAX];
+
+	memcpy(doubt.cluster_id, raftio_identity(local->raftio)->cluster_id,
+	    sizeof(doubt.cluster_id));
+	local->wal_memory = doubt;
+	wal_memory_save(server);
+	wal_memory_format(&doubt, text);
+	return !server->wal.writing && strcmp(text, server->wal.written) == 0;
 }

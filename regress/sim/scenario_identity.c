@@ -1,0 +1,304 @@
+/*
+ * scenario_identity.c - machines that are copied or moved, and majorities that are
+ * reverted together with their agents' state.
+ */
+#include "scenario.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "machine_copy.h"
+#include "snapshot.h"
+
+static struct node *subject;
+
+static void
+restart_agent(struct node *node)
+{
+	node_kill_agent(node);
+	node_start_agent(node);
+}
+
+/* ---- copied and moved machines ---- */
+
+static void
+advertise_own_address(struct node *node)
+{
+	memcpy(node->advertise, node->address, sizeof(node->advertise));
+	restart_agent(node);
+}
+
+static bool
+is_subject_reported(void)
+{
+	for (uint32_t i = 0; has_coordinator() && i < sim.node_count; i++) {
+		const struct hearing *hearing = view_of(coordinator()->view,
+		    sim.nodes[i]->id);
+
+		if (hearing != NULL &&
+		    hearing->report.more.callers.count == 1 &&
+		    hearing->report.more.callers.list[0].member_id ==
+			subject->id)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Copies the primary, the standby or the witness, or else the only voter of two
+ * nodes.  At the odd points the copy advertises its own address.
+ */
+static void
+copied_machine(uint32_t point)
+{
+	struct node *copy;
+	uint64_t life;
+
+	world_with(point < 6 ? 3 : 2, point < 6, DURABILITY_PREFERRED,
+	    FAILOVER_WAIT_SEAL);
+	run_ms(1000);
+	subject = sim.nodes[point / 2 % 3];
+	life = primary()->pg.life;
+	copy = machine_copy_boot(subject);
+	copy->data_disk_hangs = false;
+	if (point % 2 == 1)
+		advertise_own_address(copy);
+	until(is_subject_reported, 5000,
+	    "the coordinator to learn of the copy");
+	run_ms(5000);
+	expect(copy->agent->local.shut_out.is_copy && copy->pg.run == PG_OFF,
+	    "the copy knows what it is, and runs no PostgreSQL");
+	expect(epoch_now() == 1 && primary()->pg.life == life,
+	    "the primary is undisturbed");
+	node_crash_host(subject);
+	run_ms(10000);
+	end_well();
+}
+
+void
+scenario_copied_machine(void)
+{
+	sweep(8, copied_machine);
+}
+
+/* The original is cut off, or off, or off while the other agents restart. */
+static void
+copied_while_away(uint32_t point)
+{
+	struct node *copy;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	run_ms(1000);
+	subject = sim.nodes[point % 3];
+	if (point < 3)
+		isolate(subject, true);
+	else
+		node_crash_host(subject);
+	for (uint32_t i = 0; point >= 6 && i < sim.node_count; i++)
+		restart_agent(sim.nodes[i]);
+	copy = machine_copy_boot(subject);
+	copy->data_disk_hangs = false;
+	until(is_subject_reported, 10000,
+	    "the coordinator to learn of the copy");
+	run_ms(10000);
+	expect(copy->pg.run == PG_OFF, "the copy runs no PostgreSQL");
+	end_well();
+}
+
+void
+scenario_copied_while_away(void)
+{
+	sweep(9, copied_while_away);
+}
+
+/* A copy that looks like a move must not get the lease beside its original. */
+void
+scenario_copied_beside_lease(void)
+{
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_LEASE);
+	set("lease", 20000);
+	run_ms(1000);
+	subject = primary();
+	isolate(subject, true);
+	advertise_own_address(machine_copy_boot(subject));
+	run_ms(9000);
+	expect(subject->pg.run == PG_OPEN,
+	    "the original still holds the lease");
+	machine_copy_switch_off();
+	end_well();
+}
+
+static void
+moved_machine(uint32_t point)
+{
+	uint32_t id;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	run_ms(1000);
+	subject = sim.nodes[point];
+	id = subject->id;
+	node_crash_host(subject);
+	snprintf(subject->address, sizeof(subject->address), "10.0.9.9:8632");
+	advertise_own_address(subject);
+	node_boot_host(subject);
+	run_ms(10000);
+	expect(subject->agent->local.link_count == 2 && subject->id == id,
+	    "the node is back as the same member");
+	end_well();
+}
+
+void
+scenario_moved_machine(void)
+{
+	sweep(3, moved_machine);
+}
+
+/* ---- a reverted majority ---- */
+
+static bool
+is_subject_primary(void)
+{
+	return primary() == subject && is_serving();
+}
+
+static bool
+is_subject_following(void)
+{
+	const struct member *member = member_of_node(subject);
+
+	return member->id == subject->id && member->voter &&
+	    subject->state->applied == sim.truth->applied;
+}
+
+static void
+add_entries(uint32_t count)
+{
+	struct command event = { .type = CMD_EVENT, .why = "an event" };
+
+	for (uint32_t i = 0; i < count && has_coordinator(); i++) {
+		event.time_us = sim.now / 1000;
+		consensus_propose(coordinator(), &event, NULL);
+		run_ms(10);
+	}
+}
+
+struct reversion {
+	uint32_t lost_entries, new_entries;
+	bool switches; /* n3 becomes the primary after the snapshots */
+	bool is_idle;  /* nothing is committed after the snapshots */
+	bool
+	    is_long_ago; /* the majority has a new epoch, and no common event */
+};
+
+/* Switches all hosts off, and reverts n1 and n2.  n3 is the subject. */
+static void
+revert_majority(const struct reversion *how, struct state *earlier)
+{
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	subject = sim.nodes[2];
+	sim.clients_rest = how->is_idle;
+	run_ms(2000);
+	*earlier = *sim.truth;
+	snapshot_take(sim.nodes[0]);
+	snapshot_take(sim.nodes[1]);
+	if (how->switches) {
+		order_switchover(subject->id);
+		until(is_subject_primary, 20000, "the switchover");
+	}
+	add_entries(how->lost_entries);
+	run_ms(2500);
+	sim.clients_rest = true;
+	run_ms(200);
+	for (uint32_t i = 0; i < sim.node_count; i++)
+		node_crash_host(sim.nodes[i]);
+	run_ms(200);
+	snapshot_revert_machine(sim.nodes[0]);
+	snapshot_revert_machine(sim.nodes[1]);
+	sim.clients_rest = false;
+}
+
+/* n3 returns after the other two have gone on. */
+static void
+majority_reverted(uint32_t point)
+{
+	static const struct reversion ways[] = {
+		{ .lost_entries = 3, .new_entries = 20 },
+		{ .lost_entries = 20 },
+		{ .lost_entries = 20, .new_entries = 130 },
+		{ .lost_entries = 600, .new_entries = 3 },
+		{ .new_entries = 40, .switches = true },
+		{ .lost_entries = 40, .switches = true },
+		{ .new_entries = 400, .switches = true },
+		{ .new_entries = 400, .switches = true, .is_long_ago = true },
+		{ .lost_entries = 3, .new_entries = 20, .is_idle = true },
+	};
+	static struct state earlier;
+	struct command clone = { .type = CMD_MEMBER_RECLONE };
+	uint32_t flushed;
+	uint64_t life;
+
+	revert_majority(&ways[point], &earlier);
+	flushed = subject->pgdisk.flushed;
+	check_history_lost(&earlier, subject);
+	sim.conflict_expected = !ways[point].is_idle;
+	node_boot_host(sim.nodes[0]);
+	node_boot_host(sim.nodes[1]);
+	run_ms(8000);
+	if (ways[point].is_long_ago) {
+		order_switchover(sim.nodes[1]->id);
+		run_ms(8000);
+	}
+	add_entries(ways[point].new_entries);
+	life = primary()->pg.life;
+	node_boot_host(subject);
+	run_ms(3000);
+	restart_agent(subject);
+	run_ms(10000);
+	until(is_subject_following, 20000, "n3 to follow the majority's log");
+	expect(subject->id > 3 || ways[point].is_long_ago,
+	    "n3 has given up its own history");
+	expect(epoch_now() == 1U + ways[point].is_long_ago &&
+		primary()->pg.life == life,
+	    "the primary is undisturbed");
+	if (!ways[point].is_idle) {
+		expect(subject->pgdisk.flushed == flushed &&
+			subject->pg.run == PG_RECOVERY &&
+			wal_check_has_conflict(&subject->agent->server),
+		    "the commits that only n3 has are kept, and can be read");
+		clone.based_on = sim.truth->version;
+		clone.u.reclone.id = subject->id;
+		propose(&clone);
+	}
+	end_well();
+	order_switchover(subject->id);
+	until(is_subject_primary, 20000, "n3 to take over");
+}
+
+void
+scenario_majority_reverted(void)
+{
+	sweep(9, majority_reverted);
+}
+
+/* n3 returns together with the other two, so no commit is lost. */
+static void
+majority_reverted_in_time(uint32_t point)
+{
+	static struct state earlier;
+
+	revert_majority(&(struct reversion){ .lost_entries = 5,
+			    .switches = point % 2 == 1 },
+	    &earlier);
+	for (uint32_t i = 0; i < sim.node_count; i++) {
+		node_boot_host(sim.nodes[(point + i) % 3]);
+		run_ms(100);
+	}
+	run_ms(2000);
+	end_well();
+}
+
+void
+scenario_majority_reverted_in_time(void)
+{
+	sweep(6, majority_reverted_in_time);
+}
