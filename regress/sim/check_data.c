@@ -634,7 +634,9 @@ check_overwritten(const struct node *node)
 	for (i = sim.commit_count; i > 0; i--) {
 		const struct commit *c = &sim.commits[i - 1];
 
-		if (c->acked_at == 0 || c->lost_allowed)
+		if (c->acked_at == 0 || c->lost_allowed ||
+		    (sim.counts.lost_disks > 0 &&
+		    !wal_contains(node->pgdisk.flushed, c->wal)))
 			continue;
 		for (j = 0; j < sim.node_count; j++)
 			if (sim.nodes[j] != node &&

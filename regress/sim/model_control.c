@@ -13,6 +13,7 @@
 #include "../../src/control/control_losses.h"
 #include "../../src/control/control_pending.h"
 #include "check/check.h"
+#include "site.h"
 
 static struct control_host {
 	struct control control;
@@ -124,6 +125,22 @@ __typeof__(clock_wall_us) __wrap_clock_wall_us;
 __typeof__(request_awaits_losses) __wrap_request_awaits_losses;
 __typeof__(request_names_differences) __wrap_request_names_differences;
 __typeof__(pending_ask) __wrap_pending_ask;
+__typeof__(raftio_force) __wrap_raftio_force, __real_raftio_force;
+
+/* The checkers have to learn of a force-quorum that a request has run. */
+int
+__wrap_raftio_force(struct raftio *raftio, const struct command *command,
+    char *errmsg)
+{
+	const int result = __real_raftio_force(raftio, command, errmsg);
+
+	if (result == 0 && sim.running != NULL) {
+		sim.counts.forces++;
+		check_site_forced(sim.running);
+		check_forced(sim.running);
+	}
+	return result;
+}
 
 int64_t
 __wrap_clock_wall_us(void)

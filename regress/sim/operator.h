@@ -31,8 +31,9 @@ const json_t *model_control_ask(struct node *node, const char *cmd,
  * Runs a command line, without "failoverctl", on the node.  Returns the answer as
  * model_control_ask() does; a modelled command has none.
  */
-__attribute__((format(printf, 2, 3))) const json_t *
-operator_type(struct node *node, const char *format, ...);
+__attribute__((format(printf, 2, 3))) const json_t *operator_type(struct node
+								      *node,
+    const char *format, ...);
 /* Returns true if the command would change something, and can be simulated. */
 bool operator_can_type(const char *line);
 

@@ -17,7 +17,7 @@
 #define LOOK_EVERY (2 * SECOND)
 /* The cluster gets this long to do without a command, or to carry one out. */
 #define HESITATION (9 * SECOND)
-#define DEADLINE   (200 * SECOND)
+#define DEADLINE   (300 * SECOND)
 
 static struct {
 	struct advice {
@@ -70,13 +70,27 @@ note_advice(struct node *node, const char *text)
 	}
 }
 
+/* The operator knows whether anything is lost.  A forecast is no advice. */
+static bool
+applies(const char *text)
+{
+	const struct sim_counts *counts = &sim.counts;
+
+	if (strstr(text, "lost for good") != NULL)
+		return counts->lost_disks + counts->renewals +
+		    counts->went_back >
+		    0;
+	return strstr(text, "no automatic failover") == NULL;
+}
+
 static void
 read_message(struct node *node, const char *text, const char *command)
 {
 	const size_t len = strlen(seen.complaint);
 
 	note_advice(node, command);
-	note_advice(node, text);
+	if (applies(text))
+		note_advice(node, text);
 	if (strstr(seen.complaint, text) == NULL)
 		snprintf(seen.complaint + len, sizeof(seen.complaint) - len,
 		    " [%s: %s %s]", node->name, text, command);

@@ -115,7 +115,7 @@ add_argument(json_t *args, char *word)
 static json_t *
 parse_arguments(char *text)
 {
-	json_t *args = json_pack("{s:s,s:i,s:{}}", "cluster", "c", "for", 3600,
+	json_t *args = json_pack("{s:s,s:i,s:{}}", "cluster", "c", "for", 100,
 	    "set");
 	char *word;
 

@@ -88,7 +88,9 @@ split_and_force(void)
 	sim_say(NULL, "network splits in up to four");
 	for (uint32_t i = 0; i < sim.node_count; i++)
 		side[i] = sides >> 2 *
-			(sim.options.sites ? (uint8_t)sim.nodes[i]->site[0] % 16U : i) &
+			    (sim.options.sites ?
+				    (uint8_t)sim.nodes[i]->site[0] % 16U :
+				    i) &
 		    3;
 	sim.healed_at = sim.now;
 	for (uint32_t i = 0; i < sim.node_count; i++)

@@ -160,6 +160,9 @@
 	/* scenario_copy.c */						\
 	X(copy_of_two) X(copies_of_three) X(copies_in_place)		\
 	X(copies_required)						\
+	/* scenario_way_on.c */						\
+	X(way_on_without_majority) X(way_on_without_last_copy)		\
+	X(way_on_past_a_tag) X(way_on_with_fewer_standbys)		\
 	/* scenario_late.c */						\
 	X(late_coordinator) X(always_late) X(new_name)			\
 	X(uneven_host) X(even_host)					\

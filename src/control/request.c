@@ -50,6 +50,16 @@ request_new_command(struct command *command, uint8_t type)
 void
 request_not_member(struct request *r)
 {
+	/* `init` beside the other members would create a second cluster. */
+	if (r->local->lost_state || r->local->link_count > 0) {
+		request_result(r, EXIT_CANNOT_TELL,
+		    "this node is not a member of a cluster yet: it has no "
+		    "usable state, and waits for a coordinator to admit it",
+		    "Run failoverctl status on another node. If no node with "
+		    "data has its state, see AFTER A DISASTER in failover(7).",
+		    NULL);
+		return;
+	}
 	request_result(r, EXIT_CANNOT_TELL,
 	    "this node is not a member of a cluster yet",
 	    "Run failoverctl init on the first node, or failoverctl "

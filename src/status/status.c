@@ -61,6 +61,16 @@ status_has_link(const struct local *local, const struct member *member)
 	return link_ping_reaches(local, member->name);
 }
 
+bool
+status_reaches_member(const struct local *local, const struct member *member)
+{
+	for (unsigned i = 0; i < local->link_count; i++)
+		if (local->links[i].member_id == member->id &&
+		    strcmp(local->links[i].node, member->name) == 0)
+			return status_has_link(local, member);
+	return false;
+}
+
 const char *
 status_linked_data_node(const struct local *local)
 {
@@ -87,7 +97,7 @@ status_linked_voters(const struct local *local)
 		member = state_member(&local->state, config->servers[i].id);
 		if (config->servers[i].voter && member != NULL &&
 		    (member->id == local_self(local) ||
-		    status_has_link(local, member)))
+		    status_reaches_member(local, member)))
 			count++;
 	}
 	return count;

@@ -36,6 +36,9 @@ __attribute__((format(printf, 4, 5))) void status_warn(struct status *s,
  * Used when there is no coordinator.
  */
 bool status_has_link(const struct local *local, const struct member *member);
+/* The same, unless that agent has lost its state and with it its member ID. */
+bool status_reaches_member(const struct local *local,
+    const struct member *member);
 
 /* ---- status_archive.c ---- */
 /*
@@ -105,6 +108,10 @@ void status_warn_of_watched(struct status *s, const struct member *member,
     const struct report *report);
 void status_warn_of_manager(struct status *s, const struct member *member,
     const struct report_manager *manager);
+
+/* ---- status_way_on.c ---- */
+/* Only the coordinator of a cluster that is not observed may call this. */
+void status_advise_way_on(struct status *s);
 
 /* ---- status_writes.c ---- */
 /*

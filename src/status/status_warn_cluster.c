@@ -78,7 +78,7 @@ list_missing(const struct status *s, char *text, size_t size)
 		const struct member *member = &s->state->members[i];
 
 		if (member->id != local_self(s->local) &&
-		    !status_has_link(s->local, member) && len < size)
+		    !status_reaches_member(s->local, member) && len < size)
 			len += (size_t)snprintf(text + len, size - len, "%s%s",
 			    len > 0 ? ", " : "", member->name);
 	}
@@ -131,6 +131,18 @@ progress_of_election(const struct status *s)
 	    5 * s->state->settings.election_ms);
 }
 
+/* Such an agent gets its vote back only from a majority of the others. */
+static void
+warn_of_forgetful(struct status *s)
+{
+	for (unsigned i = 0; i < s->local->link_count; i++)
+		if (s->local->links[i].member_id == 0)
+			status_warn(s, true, NULL,
+			    "%s answers, but cannot vote: its state directory "
+			    "is empty, damaged or outdated",
+			    s->local->links[i].node);
+}
+
 static void
 warn_of_missing(struct status *s)
 {
@@ -162,13 +174,15 @@ warn_of_missing(struct status *s)
 	list_missing(s, missing, sizeof(missing));
 	status_warn(s, true, NULL,
 	    "%sno majority: %s reaches %d of %u voters, %u needed; start the "
-	    "missing agents or repair the network to them: %s",
+	    "missing agents or repair the network to them: %s. If they are "
+	    "lost for good, run failoverctl force-quorum --dry-run",
 	    own != NULL && own->report.pg_state == PG_RUNNING &&
 		    own->report.pg_role == PG_ROLE_STANDBY ?
 		"read-only: " :
 		"",
 	    s->local->conf.node, linked, voters, quorum_majority(voters),
 	    missing);
+	warn_of_forgetful(s);
 }
 
 /*
@@ -323,6 +337,7 @@ warn_of_degraded(struct status *s)
 		}
 		hearing = view_of(s->view, s->state->members[i].id);
 		if (hearing != NULL && hearing->report.receiver_streaming &&
+		    s->state->members[i].maintenance_us == 0 &&
 		    liveness_of(s->state, s->view, hearing->member_id,
 			s->local->now) <= LIVENESS_LATE)
 			streaming++;
@@ -446,4 +461,5 @@ status_warn_of_cluster(struct status *s)
 		    "failoverctl explain",
 		    "no primary: epoch %llu is sealed (%s)",
 		    (unsigned long long)state->seal, state->seal_why);
+	status_advise_way_on(s);
 }

@@ -288,7 +288,8 @@ warn_of_following(struct status *s, const struct member *member)
 		    member->name);
 }
 
-#define IF_UP "; if its host is up, start the agent there"
+#define IF_UP	"; if its host is up, start the agent there"
+#define IF_LOST "; if it is lost for good, use failoverctl remove "
 
 /* Warns if a member's agent is not reporting, and returns true in that case. */
 static bool
@@ -298,6 +299,7 @@ warn_of_silence(struct status *s, const struct member *member,
 	const struct status_progress election = status_progress_since(s,
 	    s->view->since, s->state->settings.detect_ms);
 	char start[UNIT_NAME_MAX + 32], unit[UNIT_NAME_MAX];
+	char advice[sizeof(IF_LOST IF_UP) + NAME_MAX_LEN] = IF_UP;
 
 	if (hearing != NULL &&
 	    !json_is_false(json_object_get(node, "reachable")))
@@ -311,16 +313,40 @@ warn_of_silence(struct status *s, const struct member *member,
 	 */
 	launch_unit(s->local->conf.file, unit);
 	snprintf(start, sizeof(start), "systemctl start %s", unit);
+	if (member->id != s->reign->primary_id && !member->leaving)
+		snprintf(advice, sizeof(advice), IF_LOST "%s" IF_UP,
+		    member->name);
 	if (hearing != NULL)
 		status_warn(s, true, start,
-		    "%s: its agent has not reported for %lld s" IF_UP,
-		    member->name,
+		    "%s: its agent has not reported for %lld s%s", member->name,
 		    (long long)(monotime_diff_ms(s->local->now, hearing->at) /
-			1000));
+			1000),
+		    advice);
 	else
 		status_warn_if_late(s, election, true, start,
 		    "%s: its agent has not reported to this coordinator%s",
-		    member->name, election.on_time ? " yet" : IF_UP);
+		    member->name, election.on_time ? " yet" : advice);
+	return true;
+}
+
+/* A job can fail while the entry that adds its member is still on its way. */
+static bool
+warn_of_half_added(struct status *s, const struct member *member)
+{
+	char command[NAME_MAX_LEN + 32];
+
+	if (member->phase >= MEMBER_READY)
+		return false;
+	for (uint32_t i = 0; i < s->state->job_count; i++)
+		if (s->state->jobs[i].status == JOB_RUNNING &&
+		    s->state->jobs[i].member_id == member->id)
+			return false;
+	snprintf(command, sizeof(command), "failoverctl remove %s",
+	    member->name);
+	status_warn(s, true, command,
+	    "%s is only half added, and no job is finishing it. Remove the "
+	    "node, and add it again",
+	    member->name);
 	return true;
 }
 
@@ -373,7 +399,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 	if (member->id != s->reign->primary_id &&
 	    (member->maintenance_us != 0 || is_restarted(s->state, member)))
 		return;
-	if (status_warn_of_given_up(s, member, hearing) ||
+	if (warn_of_half_added(s, member) ||
+	    status_warn_of_given_up(s, member, hearing) ||
 	    warn_of_silence(s, member, hearing, node))
 		return;
 	if (hearing->report.watchdog_missing)

@@ -1,0 +1,70 @@
+/*
+ * scenario_way_on.c - states that the cluster cannot leave by itself.  An operator
+ * who does only what `status` says must get a healthy cluster back.
+ */
+#include "operator.h"
+#include "scenario.h"
+
+static void
+follow_advice(void)
+{
+	nemesis_end();
+	operator_follow_advice();
+	expect(sim.counts.without_data == 0, "a member has data");
+	expect(sim.counts.advised > 0, "a command was needed");
+}
+
+static void
+lose_majority(uint32_t point)
+{
+	struct node *lost[2];
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	lost[0] = standby(0);
+	lost[1] = point % 2 == 0 ? standby(1) : primary();
+	for (int i = 0; i < 2; i++)
+		operator_lose_disk(lost[i], LOSS_OF_STATE + point / 2);
+	follow_advice();
+}
+
+/* Agents that answer without their state are no majority. */
+void
+scenario_way_on_without_majority(void)
+{
+	sweep(6, lose_majority);
+}
+
+void
+scenario_way_on_without_last_copy(void)
+{
+	world_with(3, 1, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	node_crash_host(standby(0));
+	until(is_degraded, 10000, "commits wait for no standby");
+	run_ms(1000);
+	operator_lose_disk(primary(), LOSS_OF_DATA);
+	follow_advice();
+	expect(state_reign(sim.truth)->lossy, "the loss is on record");
+}
+
+void
+scenario_way_on_past_a_tag(void)
+{
+	world_with(3, 1, DURABILITY_REQUIRED, FAILOVER_WAIT_SEAL);
+	tag(standby(0), TAG_NO_FAILOVER, 1);
+	run_ms(500);
+	operator_lose_disk(primary(), LOSS_OF_DATA);
+	follow_advice();
+	expect(!state_reign(sim.truth)->lossy, "no loss had to be accepted");
+}
+
+void
+scenario_way_on_with_fewer_standbys(void)
+{
+	world(3, DURABILITY_REQUIRED, FAILOVER_WAIT_SEAL);
+	set("sync_standbys", 2);
+	run_ms(2000);
+	operator_lose_disk(standby(0), LOSS_OF_HOST);
+	follow_advice();
+	expect(sim.truth->settings.durability == DURABILITY_REQUIRED,
+	    "commits still have to wait for a standby");
+}
