@@ -84,7 +84,10 @@ $t->row('the link to the other site' => sub {
 	$t->says($before->{primary}, qr/^1: .*commits do not wait for another site/,
 	    'preferred falls back, and status says so');
 	ok($ledger->wait_more(10, 60, $site), 'the primary goes on');
+	like($t->said($before->{primary}, qw(config set durability=required)),
+	    qr/^3: .*--force/, 'required is refused while the site is missing');
 	$t->heal($far);
+	$t->settle($site => 'failover');
 
 	$t->configure('durability=required');
 	$t->settle($far => 'commits-stop');

@@ -142,10 +142,10 @@ judge_writes(const struct change *change, const struct outlook *before,
 	else if (commits_wait)
 		conclude(consequence, HARM_COMMITS_WAIT,
 		    "all writes would stop%s: commits would wait, because "
-		    "durability is \"required\" and only %u of the %u needed "
-		    "standbys%s could acknowledge them",
-		    condition, after->list.count, after->list.k,
-		    after->is_remote ? " in other sites" : "");
+		    "durability is \"required\" and too few standbys%s could "
+		    "acknowledge them (%u of %u)",
+		    condition, after->is_remote ? " in other sites" : "",
+		    after->list.count, after->list.k);
 	else if (before->list.k > 0 && after->list.k == 0 &&
 	    (change->settings == NULL ||
 		change->settings->durability != DURABILITY_ASYNC))
