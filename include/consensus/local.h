@@ -115,16 +115,33 @@ struct heard_store {
 	uint32_t member_id;
 	/* the member's agent start time and the generation of its store */
 	uint64_t agent_start, generation;
+	uint32_t level; /* the highest format level that it understands */
 	/* end of the member's WAL; 0 = unknown */
 	lsn_t wal;
 	/* the last frame on a link that has ended since */
 	monotime_t last_frame;
 };
 
-/* A node of another site on which force-quorum was run as well. */
-struct rival {
+/* A node that is kept apart from this one by a force-quorum. */
+struct other_side {
 	char node[NAME_MAX_LEN + 1];
 	monotime_t heard; /* never = there is none */
+};
+
+/* What this agent knows of other generations; see membership/generations.h. */
+struct generations {
+	/* This node was forced to the same generation. */
+	struct other_side rival;
+	/* This one goes on in a later generation, and does not admit the agent. */
+	struct other_side successor;
+	/* This one claims either, but is not believed. */
+	struct other_side stranger;
+	bool yields; /* this side stops writing beside the rival */
+	/* the generation in which the agent asks for a member ID; 0 = none */
+	uint64_t awaited;
+	/* when it began to ask, or last made progress in joining */
+	monotime_t since;
+	bool has_changed; /* the identity, since the last main loop iteration */
 };
 
 /* A refused agent calls again well within this time. */
@@ -168,7 +185,7 @@ struct local {
 	struct shut_out shut_out;
 	struct wal_memory wal_memory;
 	struct site_wait site_wait;
-	struct rival rival;
+	struct generations generations;
 	/* secrets_mark() of the password file in effect */
 	uint64_t password_mark;
 	/* replication password as last read from its file */
@@ -252,7 +269,11 @@ bool local_is_behind(const struct local *local);
 bool local_is_shut_out(const struct local *local);
 /* Returns true while this node must not start a primary; see site_wait.h. */
 bool local_waits_for_site(const struct local *local);
-/* Returns a node of a site that was also forced and is there now, or NULL. */
+/* Returns the name of that node if it is there now, or NULL. */
+const char *local_other_side(const struct local *local,
+    const struct other_side *side);
+/* Returns true while this side must not write because it sees a rival. */
+bool local_yields(const struct local *local);
 const char *local_rival(const struct local *local);
 
 #endif

@@ -93,10 +93,19 @@ int	raftio_join(struct raftio *raftio,
  * soon as the loop runs.  All queued messages and requests are dropped; the
  * caller must have ended, or end at once, every link.  [blocking, as above]
  * RAFT_E_BUSY: a step is under way, ask again.  Another negative: refused or
- * not stored, errmsg says why; nothing has changed.
+ * not stored, errmsg says why; nothing has changed.  A node that has been
+ * superseded can begin a still later generation, and must then open its store anew.
  */
 int	raftio_force(struct raftio *raftio, const struct command *command,
 	    char *errmsg);
+/*
+ * Leaves the state file of an earlier generation in place until this raftio has a
+ * state in which it is a member.  Until then it has no vote and gives no promise,
+ * and after a restart it needs another member ID.
+ */
+void	raftio_keep_former_store(struct raftio *raftio);
+/* Replaces that file once it can.  Returns true while it is there.  [blocking] */
+bool	raftio_replace_former_store(struct raftio *raftio);
 /*
  * A later generation than this node's own was heard of: the cluster goes on
  * without it.  It takes no part in anything from now on, also after a

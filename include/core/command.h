@@ -224,6 +224,8 @@ struct command {
 			uint64_t generation; /* the new generation */
 			/* the only member that keeps its identity */
 			uint32_t survivor_id;
+			/* not encoded: raftio_force() first raises the level to it */
+			uint32_t level;
 			/* The rest belongs to CMD_SITE_GENERATION alone. */
 			int64_t last_heard_us;
 			uint32_t lost_count;

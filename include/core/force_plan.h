@@ -1,6 +1,6 @@
 /*
- * force_plan.h - force-quorum in a cluster with sites: whether it is allowed, and
- * on which node it runs.  Pure.
+ * force_plan.h - whether force-quorum is allowed, on which node it runs, and what
+ * it gives up.  Pure.
  */
 #ifndef FAILOVERD_FORCE_PLAN_H
 #define FAILOVERD_FORCE_PLAN_H
@@ -12,6 +12,13 @@
 /* One surviving member's answer to force-quorum. */
 struct force_answer {
 	uint32_t member_id;
+	/* the generation of its state, and the member that began that one */
+	uint64_t generation;
+	uint32_t forced_by;
+	uint64_t superseded_by; /* a later generation; 0 = it knows of none */
+	bool hears_successor;	/* a member of that one can go on */
+	int64_t unsure_ms;	/* such a member may yet connect for so long */
+	bool has_unknown_timeline;
 	bool has_copy; /* its data directory could be started */
 	struct position position;
 	bool hears_coordinator;
@@ -33,7 +40,9 @@ enum force_verdict {
 	FORCE_HAS_COORDINATOR,
 	FORCE_HAS_MAJORITY,
 	FORCE_PRIMARY_ANSWERS,
-	FORCE_NO_DATA
+	FORCE_NO_DATA,
+	FORCE_HAS_SUCCESSOR, /* it must be run in the later generation */
+	FORCE_NO_STATE	     /* the node is not a member, or cannot tell */
 };
 
 struct force_plan {
@@ -42,7 +51,11 @@ struct force_plan {
 	const struct force_answer *chosen;
 	bool is_lost[MEMBERS_MAX]; /* by the index of each member */
 	bool primary_is_lost;
-	bool waits, has_rival; /* true if any member says so */
+	bool drops_others; /* the chosen node becomes the only member */
+	/* members that have answered, but whose WAL is of no known epoch */
+	bool has_unknown_timeline[MEMBERS_MAX];
+	uint64_t superseded_by; /* the latest that any member has heard of */
+	bool waits, has_rival;	/* true if any member says so */
 	int64_t wait_ms;
 	int64_t last_heard_us; /* Unix time; 0 = not known */
 	/* the most WAL that is left, and the most that the primary was heard with */
@@ -50,6 +63,9 @@ struct force_plan {
 	struct report_writing writing;
 };
 
+/* Returns true if the node is on a timeline that is not in the state. */
+bool force_timeline_is_unknown(const struct state *state,
+    const struct report *report);
 /* Returns true if the node that gave this report could become the primary. */
 bool force_could_promote(const struct state *state,
     const struct report *report);
@@ -57,6 +73,18 @@ bool force_could_promote(const struct state *state,
 void force_plan_make(const struct state *state,
     const struct force_answer *answers, uint32_t count, int64_t now_us,
     struct force_plan *plan);
+/*
+ * The same for a node that goes on alone: one without a site, or the last way back
+ * from a major upgrade.
+ */
+void force_plan_alone(const struct state *state, const struct force_answer *own,
+    bool has_majority, struct force_plan *plan);
+/* Returns the first epoch of which the survivors have nothing, or NULL. */
+const struct reign *force_plan_missing_epoch(const struct state *state,
+    const struct force_plan *plan);
+/* Returns true if the lost nodes, once off, could start a primary on their own. */
+bool force_plan_lost_could_resume(const struct state *state,
+    const struct force_plan *plan);
 /* Fills in the command of an allowed plan, except for its time and text. */
 void force_plan_command(const struct state *state,
     const struct force_plan *plan, struct command *command);

@@ -16,14 +16,15 @@ struct late_search {
 	uint32_t timeline;
 	lsn_t from;	  /* 0 = the node has no such WAL */
 	int64_t after_us; /* a commit after this Unix time is late */
-	/* The timeline was opened by a promotion that the cluster never knew. */
+	/* The timeline was opened, but the cluster's history does not lead there. */
 	bool is_foreign;
 };
 
 /* What the search has found. */
 struct late_found {
 	uint64_t commits;
-	bool is_complete; /* none of that WAL was missing */
+	bool is_complete;	  /* none of that WAL was missing */
+	uint32_t newest_timeline; /* of any segment in pg_wal */
 };
 
 /* Returns true if the member must look for late commits before it rejoins. */

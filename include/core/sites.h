@@ -71,6 +71,12 @@ int sites_check_remote(const struct state *state, int64_t needed, char *errmsg);
 int sites_check_move(const struct state *state, const struct member *member,
     const char *site, char *errmsg);
 
+/*
+ * Returns how many more timelines the first promotion after force-quorum skips.
+ * Two nodes may be forced at the same LSN without knowing of each
+ * other, and the same timeline would make their histories look alike.
+ */
+uint32_t sites_timeline_offset(const struct state *state);
 /* Returns true if the member has not been heard of since a force-quorum. */
 bool sites_awaits_identity(const struct state *state,
     const struct member *member);

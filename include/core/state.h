@@ -84,6 +84,18 @@ struct forced {
 	int64_t last_heard_us;
 };
 
+/*
+ * A member that force-quorum has dropped.  It may still run, so it is called and
+ * told of the new generation until it is replaced or removed.
+ */
+#define DROPPED_MAX	8
+struct dropped {
+	uint32_t id;
+	char name[NAME_MAX_LEN + 1];
+	char address[ADDRESS_MAX_LEN + 1];
+	uint8_t keys[2][32];	/* its key, and the one that it was changing to */
+};
+
 struct event {
 	uint64_t id;
 	int64_t time_us;	/* unix time on the coordinator */
@@ -140,6 +152,8 @@ struct state {
 	struct watch watch;
 	struct configuration_id configuration;
 	struct forced forced;
+	uint32_t dropped_count;
+	struct dropped dropped[DROPPED_MAX];	/* oldest first */
 	struct upgrade upgrade;
 
 	uint32_t job_count;
@@ -195,6 +209,9 @@ bool	state_key_is_known(const struct member *member,
  */
 bool	state_key_is_revoked(const struct state *state,
 	    const uint8_t key_hash[32]);
+/* Returns the dropped member of that name, or NULL. */
+const struct dropped *state_dropped_named(const struct state *state,
+	    const char *name);
 /* The newest reign, or NULL before bootstrap. */
 const struct reign *state_reign(const struct state *state);
 const struct reign *state_reign_of(const struct state *state,

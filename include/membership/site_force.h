@@ -1,5 +1,5 @@
 /*
- * site_force.h - an agent's part in a force-quorum that keeps the members.
+ * site_force.h - an agent's part in force-quorum.
  */
 #ifndef FAILOVERD_SITE_FORCE_H
 #define FAILOVERD_SITE_FORCE_H
@@ -19,11 +19,21 @@ void site_force_answer(const struct local *local, const struct report *report,
  */
 int site_force_run(struct local *local, const struct command *command,
     char *errmsg);
+/* Returns true if this node has a state from which a generation can begin. */
+bool site_force_has_state(const struct local *local);
+/* Returns true if a force-quorum on this node would keep the other members. */
+bool site_force_keeps_members(const struct local *local);
+/* Makes the plan of one that would not.  The plan points to *own. */
+void site_force_plan_alone(const struct local *local,
+    const struct report *report, struct force_answer *own,
+    struct force_plan *plan);
+/* Returns the format level that the cluster has after such a force-quorum. */
+uint32_t site_force_level_alone(const struct local *local);
 /*
- * Gives up this node's identity once it has heard of a later generation and its
- * PostgreSQL has stopped, so that the node can rejoin.  Must be called in every
- * main loop iteration.  Returns true if the identity was given up just now.
+ * Returns true if the answer of that node can go into this node's plan.  A node
+ * that could go on from a later state is noted as the successor.
  */
-bool site_force_follow(struct standing *standing, bool is_stopped);
+bool site_force_takes_answer(struct local *local, const char *node,
+    const struct force_answer *answer);
 
 #endif

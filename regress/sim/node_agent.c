@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "membership/site_force.h"
 #include "model_upgrade.h"
 #include "net/password.h"
 #include "operator.h"
@@ -302,7 +303,7 @@ consensus_force(struct node *node)
 	c.u.generation.survivor_id = node->id;
 	snprintf(c.why, sizeof(c.why), "force-quorum");
 	if (!node->agent_up ||
-	    raftio_force(node->agent->local.raftio, &c, errmsg) != 0)
+	    site_force_run(&node->agent->local, &c, errmsg) != 0)
 		return false;
 	sim_say(node, "operator: force-quorum");
 	check_forced(node);

@@ -192,6 +192,9 @@
 	X(site_foreign_timeline) X(site_both_forced)			\
 	X(site_forced_twice) X(site_waits_without_primary)		\
 	X(site_forced_before_state) X(site_unknown_timeline)		\
+	X(forced_new_keys) X(forced_node_lost) X(forced_back)		\
+	X(forced_in_one_site) X(forced_beside_unknown_timeline)		\
+	X(forced_rivals_alone) X(forced_survivor_lost)			\
 	X(site_return_interrupted) X(site_last_node_required)		\
 	/* scenario_promote.c */					\
 	X(burnt_twice) X(no_room_for_wal) X(burnt_for_nobody)

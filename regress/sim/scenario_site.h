@@ -24,5 +24,9 @@ bool is_listed(const struct node *node);
 void until_serves(struct node *node, int64_t ms);
 /* Counts the commits that the node has acknowledged since that time. */
 uint32_t acknowledged_by(const struct node *node, int64_t since);
+/* Runs force-quorum there, which must be allowed. */
+void force_on(struct node *node);
+/* Ends all faults, and waits until no member is given up any more. */
+void end_whole(void);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include "model.h"
 
-static void
+void
 force_on(struct node *node)
 {
 	expect(site_force_patiently(node) == FORCE_ALLOWED,
@@ -24,7 +24,7 @@ all_count_again(void)
 	return sim.truth->member_count == sim.node_count;
 }
 
-static void
+void
 end_whole(void)
 {
 	end_well();
@@ -470,11 +470,13 @@ both_forced(uint32_t point)
 	run_ms(8000);
 	site_cut('e', false);
 	until(both_know, 8000, "each side to know of the other");
+	run_ms(sim.truth->settings.lease_ms);
 	since = sim.now;
 	run_ms(5000);
 	expect(acknowledged_by(N(3), since) > 0 &&
-		acknowledged_by(N(1), since) + acknowledged_by(N(2), since) > 0,
-	    "both sides to go on");
+		acknowledged_by(N(1), since) + acknowledged_by(N(2), since) ==
+		    0,
+	    "only one side to go on");
 	expect(N(1)->state->least_timeline != N(3)->state->least_timeline,
 	    "timelines of their own");
 	force_on(N(kept));

@@ -26,9 +26,12 @@ void site_cut_inside(char site, bool cut);
 void site_faults_start(void);
 
 /* ---- site_operator.c ---- */
+/* Runs force-quorum --dry-run.  *plan is valid until the next call. */
+void site_force_plan(struct node *asked, struct force_plan *plan);
 /*
- * Runs force-quorum on a node, as the command does.  *plan is valid until the
- * next call.  Returns true if a new generation has begun.
+ * Runs force-quorum on any node at any time, with or without sites.  Returns true
+ * if a new generation has begun.  The command would try again after the verdicts
+ * FORCE_TOO_EARLY and FORCE_ALLOWED.  A run has at most GENERATIONS_MAX.
  */
 bool site_force(struct node *asked, struct force_plan *plan);
 /* The same, waiting as long as the command would.  Returns the last verdict. */

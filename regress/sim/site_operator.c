@@ -14,59 +14,75 @@
 static bool
 is_member_now(const struct node *node)
 {
-	return node_agent_runs(node) && node->joined && !node_is_halted(node) &&
-	    state_member(node->state, node->id) != NULL;
+	return node_agent_runs(node) &&
+	    site_force_has_state(&node->agent->local);
 }
 
-static bool
-answers(struct node *asked, const struct node *node)
+static struct local *
+report_of(struct node *node, struct report *report)
 {
-	return is_member_now(node) &&
-	    (node == asked ||
-		(links_find(&asked->agent->local, node->name) != NULL &&
-		    !net_is_cut(asked, node) && !net_is_cut(node, asked) &&
-		    state_member(asked->state, node->id) != NULL));
+	struct local *local = &node->agent->local;
+
+	local->now = local_clock(local);
+	say_report(node->agent, report);
+	return local;
 }
 
-static void
-make_plan(struct node *asked, struct force_plan *plan)
+void
+site_force_plan(struct node *asked, struct force_plan *plan)
 {
 	static struct force_answer list[NODES_MAX];
+	struct local *local = &asked->agent->local;
 	struct report report;
 	uint32_t count = 0;
 
+	*plan = (struct force_plan){ .verdict = FORCE_NO_STATE };
+	if (!is_member_now(asked) || asked->state->watch.on)
+		return;
+	if (!site_force_keeps_members(local)) {
+		site_force_plan_alone(report_of(asked, &report), &report, list,
+		    plan);
+		return;
+	}
 	for (uint32_t i = 0; i < sim.node_count; i++) {
 		struct node *node = sim.nodes[i];
 
-		if (!answers(asked, node))
+		if (!is_member_now(node) ||
+		    links_find(local, node->name) == NULL ||
+		    net_is_cut(asked, node) || net_is_cut(node, asked))
 			continue;
-		node->agent->local.now = local_clock(&node->agent->local);
-		say_report(node->agent, &report);
-		site_force_answer(&node->agent->local, &report, &list[count++]);
+		site_force_answer(report_of(node, &report), &report,
+		    &list[count]);
+		count += site_force_takes_answer(local, node->name,
+		    &list[count]);
 	}
-	force_plan_make(asked->state, list, count,
-	    local_wall_us(&asked->agent->local), plan);
+	site_force_answer(report_of(asked, &report), &report, &list[count++]);
+	force_plan_make(asked->state, list, count, local_wall_us(local), plan);
 }
 
 bool
 site_force(struct node *asked, struct force_plan *plan)
 {
+	static struct state before;
 	struct command command;
 	char errmsg[ERRMSG_MAX];
 	struct node *chosen;
 
-	make_plan(asked, plan);
-	if (plan->verdict != FORCE_ALLOWED)
+	site_force_plan(asked, plan);
+	if (plan->verdict != FORCE_ALLOWED || sim.generation == GENERATIONS_MAX)
 		return false;
-	chosen = node_of(plan->chosen->member_id);
+	chosen = member_node(state_name(plan->chosen->member_id, asked->state));
 	force_plan_command(asked->state, plan, &command);
 	snprintf(command.why, sizeof(command.why), "force-quorum");
+	/* A node that was superseded reads its state anew. */
+	before = *chosen->state;
 	if (site_force_run(&chosen->agent->local, &command, errmsg) != 0)
 		return false;
 	sim_say(chosen, "operator: force-quorum");
 	sim.counts.forces++;
 	check_site_forced(chosen);
 	check_forced(chosen);
+	*sim.truth = before;
 	links_drop_all(&chosen->agent->local, "a new generation has begun");
 	return true;
 }
@@ -94,7 +110,7 @@ site_survivor(char site)
 		struct node *node = sim.nodes[(first + i) % sim.node_count];
 
 		if (node->site[0] != site && is_member_now(node) &&
-		    member_of_node(node) != NULL)
+		    !node_is_halted(node) && member_of_node(node) != NULL)
 			return node;
 	}
 	return NULL;

@@ -79,6 +79,40 @@ test_choice(void)
 }
 
 static void
+test_forced_again(void)
+{
+	struct command command;
+
+	begin();
+	answers[0].superseded_by = 2;
+	is_int(judge(3), FORCE_ALLOWED,
+	    "members that have stopped are no majority");
+	force_plan_command(&w.state, &plan, &command);
+	is_int(command.u.generation.generation, 3,
+	    "their successor is outdone");
+	is_int(command.u.generation.last_heard_us, 0,
+	    "... and its commits are kept");
+	answers[1].hears_successor = true;
+	is_int(judge(3), FORCE_HAS_SUCCESSOR, "... unless it answers");
+
+	begin();
+	answers[1].has_copy = false;
+	answers[1].has_unknown_timeline = true;
+	judge(2);
+	force_plan_command(&w.state, &plan, &command);
+	is_int(command.u.generation.lost_count, 4,
+	    "a survivor on an unknown timeline is given up, to keep its data");
+	ok(!force_plan_lost_could_resume(&w.state, &plan),
+	    "one lost site waits");
+	set_site(3, "third");
+	ok(force_plan_lost_could_resume(&w.state, &plan),
+	    "two lost sites do not");
+	force(5, 3);
+	ok(sites_timeline_offset(&w.state) > 0,
+	    "the second node of a site skips the timeline of the first");
+}
+
+static void
 test_timeline(void)
 {
 	static struct report report;
@@ -101,6 +135,7 @@ main(void)
 {
 	test_refusals();
 	test_choice();
+	test_forced_again();
 	test_timeline();
 	return done_testing();
 }

@@ -12,7 +12,7 @@ static uint8_t
 judge(uint64_t commits, bool is_complete)
 {
 	late_commits_judge(&search,
-	    &(struct late_found){ commits, is_complete }, &verdict);
+	    &(struct late_found){ commits, is_complete, 0 }, &verdict);
 	return verdict.late;
 }
 
@@ -49,6 +49,23 @@ test_search(void)
 }
 
 static void
+test_abandoned_epoch(void)
+{
+	uint32_t timeline;
+	uint64_t epoch;
+
+	begin();
+	timeline = state_reign(&w.state)->timeline;
+	force(1, 3);
+	epoch = w.state.seal;
+	ok(promote(epoch, 1, 0, 0, 0) && opened(epoch, HERE), "n1 is primary");
+	w.state.reigns[w.state.reign_count - 1].parent = 1;
+	late_commits_plan(&w.state, timeline, LSN(HERE), &search);
+	is_int(judge(0, true), LATE_COMMITS_HELD,
+	    "an epoch of which the primary has nothing is kept");
+}
+
+static void
 test_discard(void)
 {
 	struct command command;
@@ -71,6 +88,7 @@ int
 main(void)
 {
 	test_search();
+	test_abandoned_epoch();
 	test_discard();
 	return done_testing();
 }

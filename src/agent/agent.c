@@ -11,7 +11,7 @@
 #include "execute/execute.h"
 #include "execute/hooks.h"
 #include "lib/fail.h"
-#include "membership/site_force.h"
+#include "membership/generations.h"
 
 #define TURN_MS		50	/* between turns, unless is_calm() */
 #define LIVELY_MS	1000	/* something is, so long after news */
@@ -84,8 +84,9 @@ follow_sites(struct agent *agent, bool beat)
 	    execute_busy(server->execute) == NULL;
 
 	if (leave_history(agent, is_stopped) ||
-	    site_force_follow(&agent->standing, is_stopped)) {
+	    generations_turn(&agent->standing, is_stopped)) {
 		lease_voter_init(&lease->voter, now);
+		lease->voter.promise = raftio_kept_promise(agent->local.raftio);
 		lease_holder_begin(&lease->holder, 0, agent->local.start_ns,
 		    now);
 		execute_forget_epochs(server->execute);
@@ -124,7 +125,8 @@ agent_turn(struct agent *agent)
 		links_beat(&agent->links);
 	}
 	standing_turn(&agent->standing);
-	wal_announce_turn(&agent->server);
+	if (local->generations.awaited == 0)
+		wal_announce_turn(&agent->server);
 	agent->services->look(agent->services, beat);
 	if (primary_watch_turn(&agent->primary))
 		agent->say_at_once = true;

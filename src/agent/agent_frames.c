@@ -87,6 +87,11 @@ agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 	if (link != NULL && link->history.differs && type != FRAME_LOG_MARK &&
 	    type != FRAME_PING)
 		return;
+	/* The IDs and epochs of a later generation do not fit this node's state. */
+	if (local->generations.awaited != 0 && type != FRAME_PING &&
+	    type != FRAME_WELCOME && type != FRAME_CONTROL &&
+	    type != FRAME_CONTROL_REPLY)
+		return;
 	switch (type) {
 	case FRAME_LOG_MARK:
 		log_compare_frame(local, link, data, len);

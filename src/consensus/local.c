@@ -53,7 +53,9 @@ local_self(const struct local *local)
 uint32_t
 local_coordinator(const struct local *local)
 {
-	return local->raftio != NULL ? raftio_raft(local->raftio)->leader : 0;
+	if (local->raftio == NULL || raftio_superseded_by(local->raftio) != 0)
+		return 0;
+	return raftio_raft(local->raftio)->leader;
 }
 
 const char *
@@ -111,17 +113,30 @@ local_is_shut_out(const struct local *local)
 bool
 local_waits_for_site(const struct local *local)
 {
-	return site_wait_holds(&local->site_wait, &local->state,
-	    local_self(local), local_clock(local));
+	return local_yields(local) ||
+	    site_wait_holds(&local->site_wait, &local->state, local_self(local),
+		local_clock(local));
+}
+
+const char *
+local_other_side(const struct local *local, const struct other_side *side)
+{
+	return !monotime_is_never(side->heard) &&
+		monotime_diff_ms(local->now, side->heard) < RIVAL_MS ?
+	    side->node :
+	    NULL;
 }
 
 const char *
 local_rival(const struct local *local)
 {
-	return !monotime_is_never(local->rival.heard) &&
-		monotime_diff_ms(local->now, local->rival.heard) < RIVAL_MS ?
-	    local->rival.node :
-	    NULL;
+	return local_other_side(local, &local->generations.rival);
+}
+
+bool
+local_yields(const struct local *local)
+{
+	return local->generations.yields && local_rival(local) != NULL;
 }
 
 lsn_t

@@ -135,6 +135,43 @@ raftio_store_successor(struct raftio *raftio, uint64_t generation,
 	return 0;
 }
 
+void
+raftio_keep_former_store(struct raftio *raftio)
+{
+	if (!RULE_OFF("former-state-kept"))
+		raftio->former_store = raftio->store_generation;
+}
+
+static bool
+has_former_store(const struct raftio *raftio)
+{
+	return raftio->former_store != 0 &&
+	    raftio->former_store == raftio->store_generation;
+}
+
+bool
+raftio_defers_store(const struct raftio *raftio)
+{
+	const struct raft *raft = &raftio->raft;
+
+	return has_former_store(raftio) &&
+	    state_member(raftio->state, raft->self) == NULL &&
+	    !raft_is_voter(&raft->config, raft->self);
+}
+
+bool
+raftio_replace_former_store(struct raftio *raftio)
+{
+	char errmsg[ERRMSG_MAX];
+
+	/* The next ordinary write reports a disk that fails. */
+	if (has_former_store(raftio) && !raftio_defers_store(raftio) &&
+	    !raftio->writing && !raftio->stepping && !raftio->disk_failing)
+		(void)raftio_store(raftio, &raftio->identity, &raftio->raft,
+		    errmsg);
+	return has_former_store(raftio);
+}
+
 uint64_t
 raftio_superseded_by(const struct raftio *raftio)
 {
@@ -198,33 +235,68 @@ drop_requests(struct raftio *raftio)
 			    "submitted: \"failoverctl force-quorum\" was run");
 }
 
+static int
+append_forced(struct raft *forced, const struct command *command,
+    uint32_t level)
+{
+	uint8_t data[ENTRY_DATA_MAX];
+	struct buf buf;
+
+	buf_init(&buf, data, sizeof(data));
+	command_encode_at(command, level, &buf);
+	return buf.failed ? RAFT_E_TOO_LARGE :
+	    raft_force_alone(forced, buf.data, buf.len);
+}
+
+/* An entry raises the generation by one, so each that was heard of needs one. */
+static int
+append_generations(const struct raftio *raftio, struct raft *forced,
+    const struct command *command, uint32_t level)
+{
+	struct command step = { .type = CMD_LEVEL, .u.level = level };
+	uint64_t generation = raftio->identity.generation;
+	int rc = 0;
+
+	if (level > raftio->state->level)
+		rc = append_forced(forced, &step, raftio->state->level);
+	step = *command;
+	step.why[0] = '\0';
+	while (rc == 0 && generation < raftio->superseded_by) {
+		step.u.generation.generation = ++generation;
+		rc = append_forced(forced, &step, level);
+	}
+	return rc != 0 ? rc : append_forced(forced, command, level);
+}
+
 int
 raftio_force(struct raftio *raftio, const struct command *command,
     char *errmsg)
 {
+	const uint32_t level = command->u.generation.level > raftio->state->level ?
+	    command->u.generation.level : raftio->state->level;
 	struct store_identity mine = raftio->identity;
+	const bool runs = raftio->superseded_by == 0;
 	struct raft *forced = NULL;
-	uint8_t data[ENTRY_DATA_MAX];
-	struct buf buf;
 	int rc = -1;
 
 	snprintf(errmsg, ERRMSG_MAX, "%s", raftio->halted[0] != '\0' ?
 	    raftio->halted : "this node is not a member of a cluster yet");
-	if (!raftio->is_member || raftio->halted[0] != '\0' || raftio->closed)
+	if (!raftio->is_member || raftio->closed ||
+	    (runs ? raftio->halted[0] != '\0' :
+	    command->u.generation.generation <= raftio->superseded_by))
 		return -1;
-	if (raftio->writing || raftio->stepping || raftio->disk_failing ||
-	    raftio->raft.applied != raftio->state->applied) {
+	if (raftio->writing || raftio->stepping || (runs &&
+	    (raftio->disk_failing ||
+	    raftio->raft.applied != raftio->state->applied))) {
 		snprintf(errmsg, ERRMSG_MAX, "%s",
 		    raft_strerror(RAFT_E_BUSY));
 		return RAFT_E_BUSY;
 	}
-	buf_init(&buf, data, sizeof(data));
-	command_encode_at(command, raftio->state->level, &buf);
 	forced = malloc(sizeof(*forced));
-	if (forced == NULL || buf.failed)
+	if (forced == NULL)
 		goto out;
 	*forced = raftio->raft;
-	rc = raft_force_alone(forced, buf.data, buf.len);
+	rc = append_generations(raftio, forced, command, level);
 	if (rc != 0) {
 		snprintf(errmsg, ERRMSG_MAX, "%s", raft_strerror(rc));
 		goto out;
@@ -233,8 +305,9 @@ raftio_force(struct raftio *raftio, const struct command *command,
 	if (rc != 0)
 		goto out;
 	mine.generation = command->u.generation.generation;
-	mine.forced_by = command->type == CMD_SITE_GENERATION ?
-	    mine.member_id : 0;
+	mine.forced_by = command->type == CMD_SITE_GENERATION ||
+	    level >= LEVEL_RECOVERY ? mine.member_id : 0;
+	mine.superseded_by = 0;
 	mine.promise = raftio->promise_wanted;
 	rc = raftio_store(raftio, &mine, forced, errmsg);
 	if (rc != 0)

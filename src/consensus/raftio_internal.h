@@ -75,6 +75,7 @@ struct raftio {
 	uint64_t store_generation;
 	uint64_t promise_wanted;
 	uint64_t superseded_by;		/* to be stored, when above it */
+	uint64_t former_store;		/* see raftio_keep_former_store() */
 
 	/* the write under way: the world's, as is image, until it is done */
 	struct store_save_task write;
@@ -181,6 +182,8 @@ void	raftio_notify(struct raftio *raftio);
 
 /* ---- raftio_generation.c ---- */
 
+/* Returns true if a write would replace the former state by an unusable one. */
+bool	raftio_defers_store(const struct raftio *raftio);
 /* Has it on the disk that this generation is over, if that is so. */
 void	raftio_store_superseded(struct raftio *raftio);
 /* Started with a store that says so: shows its state, and does no more. */

@@ -46,8 +46,8 @@ step(struct raftio *raftio, const struct raft_event *event,
 	if (request != NULL)
 		raftio_settle_request(raftio, request);
 	raftio_send(raftio, true);
-	if ((raftio->effects.persist && !RULE_OFF("stored-first")) ||
-	    must_store)
+	if ((raftio->effects.persist && !RULE_OFF("stored-first") &&
+	    !raftio_defers_store(raftio)) || must_store)
 		raftio_start_write(raftio);
 	else
 		raftio_carry_out(raftio);

@@ -143,6 +143,10 @@ raftio_store(struct raftio *raftio, const struct store_identity *identity,
 {
 	struct task *task = raftio_prepare_write(raftio, identity, raft);
 
+	if (raftio_defers_store(raftio)) {
+		raftio->identity = *identity;
+		return 0;
+	}
 	if (raftio->world->perform(raftio->world, task) != 0) {
 		snprintf(errmsg, ERRMSG_MAX, "%s", task->errmsg);
 		return -1;

@@ -415,7 +415,7 @@ execute_turn(struct execute *ex)
 		order.index = ex->local->state.applied;
 	}
 	if (raftio_superseded_by(ex->local->raftio) != 0 &&
-	    !RULE_OFF("superseded-stops")) {
+	    ex->local->conf.has_postgresql && !RULE_OFF("superseded-stops")) {
 		order.kind = ORDER_RETIRE;
 		order.index = ex->local->state.applied;
 	}

@@ -9,6 +9,7 @@
 
 #include "core/mutant.h"
 #include "lib/log.h"
+#include "membership/generations.h"
 #include "membership/link_ping.h"
 #include "membership/log_compare.h"
 #include "membership/state_rollback.h"
@@ -19,6 +20,17 @@
 #define OTHER_KEY                                                              \
 	"the key of \"%s\" is not the one pinned for that "                    \
 	"member"
+
+#define SUPERSEDED                                                             \
+	"this node has stopped, because force-quorum was run elsewhere"
+
+/* A link to such a node would count towards a majority that does not exist. */
+static bool
+takes_no_links(const struct local *local)
+{
+	return raftio_superseded_by(local->raftio) != 0 &&
+	    local->generations.awaited == 0 && !RULE_OFF("halted-silent");
+}
 
 struct agent_link *
 links_find(struct local *local, const char *node)
@@ -52,12 +64,12 @@ follow_currency(struct links *links)
 	struct local *local = links->local;
 	const struct raft *raft = raftio_raft(local->raftio);
 
-	if (raft->leader == RAFT_NOBODY ||
+	if (local_coordinator(local) == RAFT_NOBODY ||
 	    local->state.applied != raft_last_index(raft))
 		links->current_since = monotime_never();
 	else if (monotime_is_never(links->current_since))
 		links->current_since = local->now;
-	links->follows = raft->leader != RAFT_NOBODY &&
+	links->follows = local_coordinator(local) != RAFT_NOBODY &&
 	    (links->follows || is_current(links));
 	if (raft->leader != RAFT_NOBODY &&
 	    monotime_is_never(links->first_followed))
@@ -104,6 +116,8 @@ links_beat(struct links *links)
 
 	follow_currency(links);
 	drop_strangers(links);
+	if (takes_no_links(local) && local->link_count > 0)
+		links_drop_all(links->local, SUPERSEDED);
 	link_ping_beat(links->local);
 	log_compare_beat(links->local);
 	member_hosts_save(&links->callers.hosts, links->local);
@@ -149,6 +163,12 @@ judge_member(const struct links *links, const struct peer_hello *hello,
 	const struct member *member;
 	bool sure;
 
+	if (takes_no_links(local)) {
+		snprintf(errmsg, ERRMSG_MAX, SUPERSEDED);
+		return false;
+	}
+	if (local->generations.awaited != 0)
+		return !state_key_is_revoked(&local->state, key_hash);
 	if (local->state.member_count == 0)
 		/* not a member yet, so trust any certificate from the CA */
 		return true;
@@ -286,6 +306,9 @@ on_up(void *arg, const struct peer_hello *hello)
 	log_compare_greet(local, link);
 	standing_heard(local, hello->member_id, hello->agent_start,
 	    hello->store_generation);
+	for (unsigned i = 0; i < MEMBERS_MAX; i++)
+		if (local->stores[i].member_id == hello->member_id)
+			local->stores[i].level = hello->level;
 	if (RULE_OFF("accepted-when-heard"))
 		forget_refusals(links);
 	log_info("link", "%s is connected", hello->node);
@@ -308,6 +331,15 @@ on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 	const struct state *state = &local->state;
 	uint32_t i, voters = 0, refusing = 0;
 
+	if (local->generations.awaited != 0) {
+		const struct agent_link *link = links_find(local, node);
+
+		/* A member that has spoken to this node is only changing its ID. */
+		if (link == NULL || (link->member_id != 0 && !link->heard))
+			generations_note(local, &local->generations.successor,
+			    node);
+		return;
+	}
 	callers_refused(local, node, refusal);
 	log_compare_refused(links, node, refusal);
 	if (refusal->code == REFUSED_WENT_BACK &&
@@ -337,45 +369,6 @@ on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 	    "this node was removed from cluster \"%s\": its PostgreSQL is "
 	    "stopped and its data is kept",
 	    state->cluster);
-	local_ask_turn(local, TURN_CHANGE);
-}
-
-/*
- * Handles a peer that reports another cluster generation.  Only a known member
- * with a known key is believed.
- */
-static void
-on_generation(void *arg, const struct peer_hello *hello,
-    const uint8_t key_hash[KEY_HASH_LEN])
-{
-	struct links *links = arg;
-	struct local *local = links->local;
-	const struct member *member = state_member_named(&local->state,
-	    hello->node);
-	const uint64_t own = raftio_identity(local->raftio)->generation;
-	struct peer_refusal refusal;
-
-	/* force-quorum on a copy must not stop the cluster that it was copied from. */
-	if (!callers_judge(links, hello, &refusal))
-		return;
-	/*
-	 * Without the cluster state, this node cannot compare the peer's key with
-	 * a member's.  The peer's certificate has been checked against the CA.
-	 */
-	if (local->state.member_count == 0 &&
-	    (local->lost_state ||
-		raftio_identity(local->raftio)->forced_by != 0)) {
-		if (hello->generation > links->next_generation)
-			links->next_generation = hello->generation;
-	} else if (member == NULL || !state_key_is_known(member, key_hash))
-		return;
-	else if (hello->generation == own) {
-		memcpy(local->rival.node, hello->node,
-		    sizeof(local->rival.node));
-		local->rival.heard = local_clock(local);
-		return;
-	} else
-		raftio_supersede(local->raftio, hello->generation);
 	local_ask_turn(local, TURN_CHANGE);
 }
 
@@ -417,7 +410,7 @@ on_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 }
 
 const struct peer_callbacks links_peer_callbacks = { on_accept, on_up, on_down,
-	on_frame, on_refused, on_generation };
+	on_frame, on_refused, generations_hear };
 
 void
 links_make_hello(const struct local *local, struct peer_hello *hello)
@@ -436,6 +429,11 @@ links_make_hello(const struct local *local, struct peer_hello *hello)
 	hello->agent_start = local->start_ns;
 	hello->store_generation = raftio_store_generation(local->raftio);
 	hello->lost = local->lost_state;
+	if (local->generations.awaited != 0) {
+		hello->generation = local->generations.awaited;
+		hello->forced_by = hello->member_id = 0;
+		hello->lost = true;
+	}
 	memcpy(hello->advertise, local->conf.advertise,
 	    sizeof(hello->advertise));
 }
@@ -475,6 +473,9 @@ set_targets_except(struct links *links, const char *node)
 		    sizeof(targets[count].address));
 		count++;
 	}
+	for (i = 0; i < state->dropped_count && count < MEMBERS_MAX; i++)
+		memcpy(targets[count++].address, state->dropped[i].address,
+		    sizeof(targets[0].address));
 	if (state->member_count == 0)
 		for (i = 0; i < local->conf.peer_count; i++)
 			memcpy(targets[count++].address, local->conf.peers[i],

@@ -1,19 +1,17 @@
 /*
- * site_force.c - begins a generation that keeps the members, and takes every
- * other member into that generation.
- *
- * A member never carries a vote, a promise or a running PostgreSQL from one
- * generation into the next.
+ * site_force.c - gathers the facts for force_plan.c, and begins the generation.
  */
 #include "membership/site_force.h"
-
-#include <stdlib.h>
-#include <string.h>
 
 #include "core/mutant.h"
 #include "core/sites.h"
 #include "lib/log.h"
+#include "membership/generations.h"
+#include "membership/link_ping.h"
 #include "membership/site_contact.h"
+
+/* Within this time an agent has called each of its peers twice. */
+#define CALLS_MS 5000
 
 struct position
 site_force_position(const struct state *state, const struct report *report)
@@ -30,15 +28,68 @@ site_force_position(const struct state *state, const struct report *report)
 	    position;
 }
 
+bool
+site_force_has_state(const struct local *local)
+{
+	return (raftio_halted(local->raftio) == NULL ||
+		   raftio_superseded_by(local->raftio) != 0) &&
+	    state_reign(&local->state) != NULL &&
+	    state_member(&local->state, local_self(local)) != NULL;
+}
+
+/* Returns true if this kept node is the only reachable node with a database. */
+static bool
+is_last_way_back(const struct local *local)
+{
+	const struct state *state = &local->state;
+
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (state->members[i].has_data &&
+		    link_ping_reaches(local, state->members[i].name))
+			return false;
+	return state_can_roll_back_to(state,
+	    state_member(state, local_self(local)));
+}
+
+bool
+site_force_keeps_members(const struct local *local)
+{
+	return site_force_has_state(local) && sites_in_effect(&local->state) &&
+	    !is_last_way_back(local);
+}
+
+static void
+answer_of_generations(const struct local *local, struct force_answer *answer)
+{
+	const struct generations *known = &local->generations;
+	const struct store_identity *own = raftio_identity(local->raftio);
+
+	answer->generation = own->generation;
+	answer->forced_by = own->forced_by;
+	answer->superseded_by = raftio_superseded_by(local->raftio);
+	if (answer->superseded_by == 0 || RULE_OFF("force-beside-successor"))
+		return;
+	answer->hears_successor = local_other_side(local, &known->successor) !=
+	    NULL;
+	answer->unsure_ms = CALLS_MS;
+	if (known->awaited == answer->superseded_by)
+		answer->unsure_ms -= monotime_diff_ms(local->now, known->since);
+	else if (!sites_in_effect(&local->state))
+		answer->unsure_ms -= answer->running_ms;
+}
+
 void
 site_force_answer(const struct local *local, const struct report *report,
     struct force_answer *answer)
 {
 	const struct state *state = &local->state;
 	const monotime_t now = local_clock(local);
+	const struct member *self = state_member(state, local_self(local));
 
 	*answer = (struct force_answer){ .member_id = local_self(local),
-		.has_copy = local->conf.has_postgresql &&
+		.has_unknown_timeline = self->has_data &&
+		    force_timeline_is_unknown(state, report),
+		.has_copy = self->has_data && self->phase == MEMBER_READY &&
 		    force_could_promote(state, report),
 		.position = site_force_position(state, report),
 		.hears_coordinator = site_contact_hears_coordinator(local),
@@ -50,6 +101,11 @@ site_force_answer(const struct local *local, const struct report *report,
 		.replay_time_us = report->replay_time_us,
 		.running_ms = monotime_diff_ms(now,
 		    (monotime_t){ (int64_t)local->start_ns }) };
+	answer_of_generations(local, answer);
+	/* A primary that has crashed does not know the end of its WAL. */
+	if (answer->position.epoch == 0 && state_reign(state)->opened &&
+	    state_reign(state)->primary_id == self->id)
+		answer->position.epoch = state_reign(state)->epoch;
 	for (uint32_t i = 0; i < state->member_count; i++) {
 		const monotime_t last = standing_last_frame(local,
 		    state->members[i].id);
@@ -60,68 +116,81 @@ site_force_answer(const struct local *local, const struct report *report,
 	}
 }
 
+bool
+site_force_takes_answer(struct local *local, const char *node,
+    const struct force_answer *answer)
+{
+	const struct store_identity *own = raftio_identity(local->raftio);
+
+	if (answer->generation > own->generation &&
+	    (answer->has_copy || answer->hears_coordinator))
+		generations_note(local, &local->generations.successor, node);
+	/* An older agent does not say who began its generation. */
+	return answer->generation == own->generation &&
+	    (answer->forced_by == 0 || answer->forced_by == own->forced_by) &&
+	    state_member(&local->state, answer->member_id) != NULL;
+}
+
+/* An agent that has lost its state answers, but has no vote. */
+static bool
+reaches_majority(const struct local *local)
+{
+	const struct raft_config *config = &raftio_raft(local->raftio)->config;
+	uint32_t count = raft_is_voter(config, local_self(local));
+
+	for (unsigned i = 0; i < local->link_count; i++)
+		count += raft_is_voter(config, local->links[i].member_id) &&
+		    link_ping_reaches(local, local->links[i].node);
+	return count >= quorum_majority(raft_voters(config));
+}
+
+void
+site_force_plan_alone(const struct local *local, const struct report *report,
+    struct force_answer *own, struct force_plan *plan)
+{
+	const struct member *self = state_member(&local->state,
+	    local_self(local));
+
+	*plan = (struct force_plan){ .verdict = FORCE_NO_STATE };
+	if (!site_force_has_state(local))
+		return;
+	site_force_answer(local, report, own);
+	/* The end of this node's log may name a timeline that its state lacks. */
+	own->has_copy = (self->has_data || is_last_way_back(local)) &&
+	    self->phase == MEMBER_READY && report->more.copy != COPY_BROKEN;
+	force_plan_alone(&local->state, own, reaches_majority(local), plan);
+}
+
+/* Hosts that are known to run an older release must be able to join again. */
+uint32_t
+site_force_level_alone(const struct local *local)
+{
+	const struct state *state = &local->state;
+
+	for (unsigned i = 0; i < MEMBERS_MAX; i++)
+		if (state_member(state, local->stores[i].member_id) != NULL &&
+		    local->stores[i].level != 0 &&
+		    local->stores[i].level < LEVEL_RECOVERY)
+			return state->level;
+	return state->level > LEVEL_RECOVERY ? state->level : LEVEL_RECOVERY;
+}
+
 int
 site_force_run(struct local *local, const struct command *command, char *errmsg)
 {
-	const int result = raftio_force(local->raftio, command, errmsg);
+	struct command forced = *command;
+	int result;
 
+	if (command->type == CMD_GENERATION)
+		forced.u.generation.level = site_force_level_alone(local);
+	result = raftio_force(local->raftio, &forced, errmsg);
 	if (result != 0)
 		return result;
 	log_warning("agree", "%s", command->why);
+	if (raftio_superseded_by(local->raftio) != 0)
+		generations_reopen(local);
 	site_wait_confirm(&local->site_wait, local_clock(local));
-	local->rival.heard = monotime_never();
+	local->generations.rival.heard = monotime_never();
 	local_ask_turn(local, TURN_CHANGE);
 	return 0;
-}
-
-/* Returns the generation that this node is to enter, or 0. */
-static uint64_t
-next_generation(const struct standing *standing, bool is_stopped)
-{
-	const struct local *local = standing->local;
-	const struct store_identity *identity = raftio_identity(local->raftio);
-	const uint64_t own = identity->generation;
-
-	/* A node may have its new member ID, but not the state yet. */
-	if (local->lost_state ||
-	    (local->state.member_count == 0 && identity->forced_by != 0))
-		return own != 0 && standing->links->next_generation > own ?
-		    standing->links->next_generation :
-		    0;
-	if (!is_stopped && !RULE_OFF("stopped-before-rejoining"))
-		return 0;
-	return (identity->forced_by != 0 || sites_in_effect(&local->state)) &&
-		!RULE_OFF("given-up-rejoins") ?
-	    raftio_superseded_by(local->raftio) :
-	    0;
-}
-
-bool
-site_force_follow(struct standing *standing, bool is_stopped)
-{
-	struct local *local = standing->local;
-	const uint64_t generation = next_generation(standing, is_stopped);
-	char errmsg[ERRMSG_MAX];
-
-	/* The remembered positions may belong to epochs that were given up. */
-	if (local->lost_state &&
-	    raftio_identity(local->raftio)->generation != 0)
-		memset(&local->wal_memory, 0, sizeof(local->wal_memory));
-	if (generation == 0)
-		return false;
-	/* A write that fails is repeated; the agent stays halted meanwhile. */
-	if (local_enter_generation(local, generation, errmsg) != 0) {
-		if (local->raftio != NULL)
-			return false;
-		log_error("store", "%s", errmsg);
-		abort();
-	}
-	log_info("join",
-	    "this node has given up its agent state, and waits for a member ID "
-	    "of generation %llu",
-	    (unsigned long long)generation);
-	local->site_wait = (struct site_wait){ 0 };
-	local->rival.heard = monotime_never();
-	standing_start_anew(standing);
-	return true;
 }

@@ -11,6 +11,7 @@
 #include "core/mutant.h"
 #include "core/sites.h"
 #include "lib/log.h"
+#include "membership/generations.h"
 #include "membership/state_rollback.h"
 #include "net/wire.h"
 
@@ -153,6 +154,9 @@ take_welcome(struct links *links, const char *from,
 	char errmsg[ERRMSG_MAX];
 	unsigned i;
 
+	if (local->generations.awaited != 0 &&
+	    welcome->generation == raftio_superseded_by(local->raftio))
+		generations_leave(local);
 	if (local_self(local) != 0)
 		return; /* this node already has an identity */
 	identity = *raftio_identity(local->raftio);

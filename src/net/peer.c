@@ -152,12 +152,16 @@ refuse(struct link *link, const char *reason)
 static int
 send_hello(struct link *link)
 {
+	struct peer_hello hello = link->peers->hello;
 	uint8_t memory[HELLO_SIZE];
 	struct buf buf;
 
 	link->greeted_as = link->peers->hello.member_id;
 	buf_init(&buf, memory, sizeof(memory));
-	wire_put_hello(&buf, &link->peers->hello);
+	/* An agent from before sites must be able to read the generation. */
+	if (!link->dialled && link->hello.level < LEVEL_SITES)
+		hello.forced_by = 0;
+	wire_put_hello(&buf, &hello);
 	if (buf.failed) {
 		link_close(link, "this node's hello message is too long");
 		return -1;

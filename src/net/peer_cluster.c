@@ -53,13 +53,10 @@ peer_judge_cluster(const struct peer_hello *own, const struct peer_hello *hello,
 		snprintf(errmsg, ERRMSG_MAX,
 		    "node \"%s\" is in generation %llu of this cluster, but "
 		    "node \"%s\" is in generation %llu; after \"failoverctl "
-		    "force-quorum\", the members of the older generation %s",
+		    "force-quorum\", the members of the older generation "
+		    "must join the cluster again",
 		    hello->node, (unsigned long long)hello->generation,
-		    own->node, (unsigned long long)own->generation,
-		    own->forced_by != 0 || hello->forced_by != 0 || own->lost ||
-			    hello->lost ?
-			"rejoin with a new member ID" :
-			"must be removed and cloned again");
+		    own->node, (unsigned long long)own->generation);
 		return -1;
 	}
 	if (is_rival(own, hello)) {

@@ -22,10 +22,13 @@ static const char *
 describe_loss(const struct state *state, const struct site_forecast *forecast,
     char text[PHRASE_MAX])
 {
+	const struct member *member = state_member(state, forecast->member_id);
 	char bytes[TEXT_NUMBER_MAX], time[TEXT_NUMBER_MAX] = "an unknown time";
 
 	if (forecast->loses_nothing)
 		return "no commit is lost";
+	if (member != NULL && member->given_up)
+		return "all commits since the last force-quorum are lost";
 	if (forecast->lag_bytes == BYTES_UNKNOWN)
 		return "the last commits are lost";
 	if (forecast->lag_ms != MS_UNKNOWN)

@@ -75,6 +75,8 @@ void status_warn_of_sites(struct status *s);
 /* Returns true if other warnings about the member should be omitted. */
 bool status_warn_of_given_up(struct status *s, const struct member *member,
     const struct hearing *hearing);
+/* Warns of the other side of a force-quorum. */
+void status_warn_of_generations(struct status *s);
 
 /* ---- status_warn_node.c ---- */
 /*

@@ -139,7 +139,8 @@ warn_of_standstill(struct status *s)
 	const bool has_majority = status_linked_voters(s->local) >=
 	    (int)quorum_majority(voters);
 
-	if (self == NULL || raftio_halted(s->local->raftio) != NULL)
+	if (self == NULL || local_yields(s->local) ||
+	    raftio_halted(s->local->raftio) != NULL)
 		return;
 	if (s->stale && !has_majority && find_silent_site(s) != NULL)
 		status_warn(s, true, "failoverctl force-quorum --dry-run",
@@ -158,16 +159,10 @@ warn_of_standstill(struct status *s)
 void
 status_warn_of_sites(struct status *s)
 {
+	status_warn_of_generations(s);
 	warn_of_names(s);
 	if (!sites_in_effect(s->state) || s->state->watch.on)
 		return;
-	if (local_rival(s->local) != NULL)
-		status_warn(s, true, "failoverctl force-quorum",
-		    "force-quorum was also run on the side of %s, so there are "
-		    "two primaries. The sides refuse each other, and nothing "
-		    "is rewound. Run force-quorum once more on the side to "
-		    "keep",
-		    local_rival(s->local));
 	warn_of_standstill(s);
 	if (!s->stale)
 		warn_of_fallback(s);

@@ -12,12 +12,11 @@
 #include <string.h>
 
 #include "../sites/control_sites.h"
-#include "core/sites.h"
 #include "core/write_rate.h"
 #include "execute/execute.h"
-#include "lib/log.h"
 #include "membership/link_ping.h"
 #include "membership/links.h"
+#include "membership/site_force.h"
 #include "net/control.h"
 #include "status/status.h"
 
@@ -25,6 +24,8 @@
 
 /* What is printed, and what the event says. */
 struct loss {
+	struct force_answer own;
+	struct force_plan plan;
 	struct trace trace;
 	char gone[96];		/* "n1, n2" */
 	char risk[WRITE_RISK_MAX];
@@ -38,13 +39,6 @@ is_kept(const struct local *local)
 	    local_self(local));
 
 	return self != NULL && state_can_roll_back_to(&local->state, self);
-}
-
-/* Returns true if this kept node is the only reachable node with a database. */
-static bool
-is_last_way_back(const struct local *local)
-{
-	return is_kept(local) && status_linked_data_node(local) == NULL;
 }
 
 static void
@@ -89,20 +83,17 @@ tell_position(struct request *r, struct loss *loss)
 		return;
 	}
 	r->parts->calls->report(r->parts->calls->arg, &report);
-	own = report.position;
-	if (!report.has_position) {
-		own.epoch = state_epoch_of_timeline(state, report.timeline);
-		own.lsn = lsn_max(lsn_max(report.receive_lsn,
-		    report.replay_lsn), lsn_max(report.flush_lsn,
-		    report.shutdown_lsn));
-	}
+	own = loss->own.position;
 	trace_add(&loss->trace, "%s is at epoch %llu, %s; the newest epoch "
 	    "known to this node is %llu, with primary %s", r->local->conf.node,
 	    (unsigned long long)own.epoch, lsn_is_known(own.lsn) ?
 	    lsn_format(own.lsn, here) : "LSN unknown",
 	    (unsigned long long)reign->epoch,
 	    state_name(reign->primary_id, state));
-	if (reign->primary_id == local_self(r->local) &&
+	if (loss->plan.superseded_by != 0 || loss->plan.has_rival)
+		snprintf(loss->risk, sizeof(loss->risk), "every commit that "
+		    "followed the other force-quorum");
+	else if (reign->primary_id == local_self(r->local) &&
 	    state_phase(state) == REIGN_OPEN)
 		snprintf(loss->risk, sizeof(loss->risk), "none of the commits "
 		    "made on this node");
@@ -130,32 +121,58 @@ refuse(struct request *r, const char *text, const char *hint)
 	request_result(r, EXIT_REFUSED, text, hint, NULL);
 }
 
-/* Data that could be started, as far as is known. */
-static bool
-has_copy(struct request *r)
+static void
+tell_loss(struct request *r, struct loss *loss)
 {
-	struct report report;
+	const struct local *local = r->local;
 
-	r->parts->calls->report(r->parts->calls->arg, &report);
-	return report.more.copy != COPY_BROKEN;
+	tell_gone(local, loss);
+	tell_position(r, loss);
+	site_loss_of_history(&local->state, &loss->plan, &loss->trace);
+	if (!loss->plan.has_rival)
+		trace_add(&loss->trace, "the lost nodes must stay off unless they "
+		    "can reach %s; otherwise they can run a second primary",
+		    local->conf.node);
+	if (site_force_level_alone(local) > local->state.level)
+		trace_add(&loss->trace, "the format level rises to %u, so hosts "
+		    "with an older failoverd must be upgraded before they are "
+		    "added", site_force_level_alone(local));
 }
 
-/* 0, or the request has been refused. */
+/* Fills in the loss.  0, or the request has been refused. */
 static int
-check_survivor(struct request *r)
+check_survivor(struct request *r, struct loss *loss)
 {
 	const struct member *self = state_member(&r->local->state,
 	    local_self(r->local));
 	uint32_t voters = raft_voters(&raftio_raft(r->local->raftio)->config);
-	int linked = status_linked_voters(r->local);
+	enum force_verdict verdict;
 	char text[ERRMSG_MAX];
+	struct report report;
 
-	if (raftio_halted(r->local->raftio) != NULL)
-		refuse(r, raftio_halted(r->local->raftio), NULL);
-	else if (self == NULL || state_reign(&r->local->state) == NULL)
-		refuse(r, "this node is not a member of a cluster",
+	memset(loss, 0, sizeof(*loss));
+	r->parts->calls->report(r->parts->calls->arg, &report);
+	site_force_plan_alone(r->local, &report, &loss->own, &loss->plan);
+	verdict = loss->plan.verdict;
+	if (verdict == FORCE_ALLOWED || verdict == FORCE_TOO_EARLY) {
+		tell_loss(r, loss);
+		return 0;
+	}
+	r->waiting = NULL;
+	if (verdict == FORCE_HAS_SUCCESSOR)
+		control_force_refuse_superseded(r);
+	else if (verdict == FORCE_HAS_MAJORITY) {
+		snprintf(text, sizeof(text), "a majority is available: %s can "
+		    "reach %d of %u voters, and %u are needed", self->name,
+		    status_linked_voters(r->local), voters,
+		    quorum_majority(voters));
+		refuse(r, text, "Run failoverctl status.");
+	} else if (verdict == FORCE_NO_STATE)
+		refuse(r, raftio_halted(r->local->raftio) != NULL ?
+		    raftio_halted(r->local->raftio) :
+		    "this node is not a member of a cluster",
 		    "Run failoverctl force-quorum on a surviving member.");
-	else if (!self->has_data && !is_last_way_back(r->local)) {
+	else if (!self->has_data && report.more.copy != COPY_BROKEN) {
 		snprintf(text, sizeof(text), "%s %s, so it cannot form a "
 		    "cluster on its own", self->name, member_why_no_data(self));
 		refuse(r, text, "Run failoverctl force-quorum on a node with "
@@ -166,20 +183,14 @@ check_survivor(struct request *r)
 		    "no complete copy of the data", self->name);
 		refuse(r, text, "Run failoverctl force-quorum on another "
 		    "node.");
-	} else if (!has_copy(r)) {
+	} else {
 		snprintf(text, sizeof(text),
 		    "the data directory of %s is missing or incomplete, so "
 		    "PostgreSQL cannot start from it",
 		    self->name);
 		refuse(r, text, "Run failoverctl force-quorum on a node with a "
 		    "complete data directory.");
-	} else if (linked >= (int)quorum_majority(voters)) {
-		snprintf(text, sizeof(text), "a majority is available: %s can "
-		    "reach %d of %u voters, and %u are needed", self->name,
-		    linked, voters, quorum_majority(voters));
-		refuse(r, text, "Run failoverctl status.");
-	} else
-		return 0;
+	}
 	return -1;
 }
 
@@ -210,7 +221,8 @@ watch_survivor(struct request *r)
 		    (unsigned long long)state_reign(&r->local->state)->epoch,
 		    (unsigned long long)r->local->state.generation);
 		request_result(r, EXIT_DONE, text, "Run failoverctl "
-		    "clone-standby HOST to add standbys again.", NULL);
+		    "clone-standby HOST to add standbys again, and failoverctl "
+		    "remove NODE for each host that will never be back.", NULL);
 		return;
 	}
 	request_progress(r, report.message);
@@ -228,12 +240,8 @@ static void
 fill_command(struct local *local, const struct loss *loss,
     struct command *command)
 {
-	memset(command, 0, sizeof(*command));
-	command->type = CMD_GENERATION;
+	force_plan_command(&local->state, &loss->plan, command);
 	command->time_us = clock_wall_us();
-	command->u.generation.generation =
-	    raftio_identity(local->raftio)->generation + 1;
-	command->u.generation.survivor_id = local_self(local);
 	snprintf(command->why, sizeof(command->why), "force-quorum: %s "
 	    "continues alone in generation %llu; at risk: %.84s; dropped: "
 	    "%.55s",
@@ -250,24 +258,20 @@ force(struct request *r)
 	struct loss loss;
 	int rc;
 
-	if (check_survivor(r) != 0)
+	r->waiting = force;
+	if (check_survivor(r, &loss) != 0 ||
+	    loss.plan.verdict == FORCE_TOO_EARLY)
 		return;
-	memset(&loss, 0, sizeof(loss));
-	tell_gone(r->local, &loss);
-	tell_position(r, &loss);
 	fill_command(r->local, &loss, &command);
-	rc = raftio_force(r->local->raftio, &command, errmsg);
+	rc = site_force_run(r->local, &command, errmsg);
 	if (rc == RAFT_E_BUSY && monotime_diff_ms(r->local->now,
-	    r->waiting_since) < FORCE_DEADLINE_MS) {
-		r->waiting = force;
+	    r->waiting_since) < FORCE_DEADLINE_MS)
 		return;
-	}
 	r->waiting = NULL;
 	if (rc != 0) {
 		refuse(r, errmsg, NULL);
 		return;
 	}
-	log_warning("agree", "%s", command.why);
 	/* Nobody of the old generation is heard now that it is durable. */
 	links_drop_all(r->local,
 	    "this node is the only member after \"failoverctl force-quorum\"");
@@ -299,29 +303,28 @@ await_pings(struct request *r)
 	if (link_ping_is_pending(r->local))
 		return;
 	r->waiting = NULL;
-	if (sites_in_effect(&r->local->state) && !is_last_way_back(r->local) &&
-	    raftio_halted(r->local->raftio) == NULL &&
-	    state_member(&r->local->state, local_self(r->local)) != NULL) {
+	if (site_force_keeps_members(r->local)) {
 		if (request_flag_arg(r, "dry_run") || names_cluster(r))
 			control_site_force(r);
 		return;
 	}
-	if (check_survivor(r) != 0)
+	if (check_survivor(r, &loss) != 0)
 		return;
 	if (json_is_true(json_object_get(r->args, "dry_run"))) {
-		memset(&loss, 0, sizeof(loss));
-		tell_gone(r->local, &loss);
-		tell_position(r, &loss);
+		struct command command;
+
+		fill_command(r->local, &loss, &command);
 		snprintf(text, sizeof(text), "would make %s the only member "
 		    "of generation %llu; nothing was changed",
 		    r->local->conf.node, (unsigned long long)
-		    raftio_identity(r->local->raftio)->generation + 1);
+		    command.u.generation.generation);
 		request_result(r, EXIT_DONE, text, NULL,
 		    control_trace(&loss.trace));
 		return;
 	}
 	if (!names_cluster(r))
 		return;
+	site_loss_announce(r, &loss.trace);
 	r->waiting_since = r->local->now;
 	force(r);
 }

@@ -164,6 +164,19 @@ wait_for_archive(struct request *r, const struct member *member,
 	    NULL);
 }
 
+static void
+propose_removal(struct request *r, uint32_t id, const char *name)
+{
+	struct command command;
+
+	request_new_command(&command, CMD_MEMBER_REMOVE);
+	command.u.member_id = id;
+	snprintf(command.why, sizeof(command.why),
+	    "removal of %s requested by the operator", name);
+	r->job_id = id;
+	request_propose_checked(r, &command, removal_begun);
+}
+
 void
 control_remove(struct request *r)
 {
@@ -171,10 +184,15 @@ control_remove(struct request *r)
 	const struct reign *reign = state_reign(state);
 	const struct member *member = state_member_named(state,
 	    request_text_arg(r, "node"));
-	struct command command;
+	const struct dropped *dropped = state_dropped_named(state,
+	    request_text_arg(r, "node"));
 	struct wal_range file;
 	char text[ERRMSG_MAX];
 
+	if (member == NULL && dropped != NULL) {
+		propose_removal(r, dropped->id, dropped->name);
+		return;
+	}
 	if (member == NULL) {
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
 		    request_text_arg(r, "node"));
@@ -202,10 +220,5 @@ control_remove(struct request *r)
 		wait_for_archive(r, member, file);
 		return;
 	}
-	request_new_command(&command, CMD_MEMBER_REMOVE);
-	command.u.member_id = member->id;
-	snprintf(command.why, sizeof(command.why),
-	    "removal of %s requested by the operator", member->name);
-	r->job_id = member->id;
-	request_propose_checked(r, &command, removal_begun);
+	propose_removal(r, member->id, member->name);
 }

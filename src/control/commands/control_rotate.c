@@ -191,7 +191,10 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark, uint64_t entry)
 		snprintf(text, sizeof(text), "the new %s is in effect",
 		    secret_text(kind));
 		r->waiting = NULL;
-		request_result(r, EXIT_DONE, text, NULL, kind ==
+		request_result(r, EXIT_DONE, text, kind == SECRET_CA &&
+		    r->local->state.dropped_count > 0 ? "The previous CA stays "
+		    "trusted until you remove the nodes that force-quorum has "
+		    "dropped. Run failoverctl status to list them." : NULL, kind ==
 		    SECRET_SSH_KEY ? json_pack("{s:o}", "authorized_keys",
 		    control_authorized_keys(r->local)) : NULL);
 		return;

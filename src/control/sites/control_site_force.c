@@ -30,9 +30,7 @@
 static bool
 can_take_part(const struct local *local)
 {
-	return raftio_halted(local->raftio) == NULL &&
-	    state_member(&local->state, local_self(local)) != NULL &&
-	    sites_in_effect(&local->state);
+	return site_force_has_state(local) && sites_in_effect(&local->state);
 }
 
 static bool
@@ -53,7 +51,7 @@ finish(struct request *r, int exit_status, const char *text, const char *hint)
 void
 control_force_look(struct request *r)
 {
-	if (can_take_part(r->local))
+	if (site_force_has_state(r->local))
 		request_result(r, EXIT_DONE, "", NULL, force_answer_json(r));
 	else
 		request_not_member(r);
@@ -90,7 +88,9 @@ run_order(struct local *local, const json_t *order, char *errmsg)
 		    (uint32_t)json_integer_value(json_array_get(lost, i));
 	shorten_copy(command.why, sizeof(command.why), json_text(order, "why"));
 	if (can_take_part(local) &&
-	    command.u.generation.generation == local->state.generation + 1)
+	    command.u.generation.generation > local->state.generation &&
+	    command.u.generation.generation >
+		raftio_superseded_by(local->raftio))
 		return site_force_run(local, &command, errmsg);
 	snprintf(errmsg, ERRMSG_MAX,
 	    "another force-quorum has been run in the meantime");
@@ -213,6 +213,25 @@ carry_out(struct request *r, const struct force_plan *plan)
 
 /* ---- judging the answers ---- */
 
+void
+control_force_refuse_superseded(struct request *r)
+{
+	const char *node = local_other_side(r->local,
+	    &r->local->generations.successor);
+	char text[ERRMSG_MAX];
+
+	snprintf(text, sizeof(text),
+	    "the cluster has continued in a later generation, in which %s "
+	    "still "
+	    "answers",
+	    node != NULL && node[0] != '\0' ? node : "a member");
+	finish(r, EXIT_REFUSED, text,
+	    "Run failoverctl status there. To go on from this node instead, "
+	    "stop "
+	    "the agents of that generation, and repeat this command after 15 "
+	    "seconds.");
+}
+
 static void
 refuse_plan(struct request *r, const struct force_plan *plan)
 {
@@ -245,8 +264,12 @@ refuse_plan(struct request *r, const struct force_plan *plan)
 		    "timeline that its agent knows");
 		hint = state_kept_member(state) != NULL ?
 		    "See IF SOMETHING FAILS in failover-upgrade(7)." :
-		    "If no node with data is left, follow ALL DATA NODES ARE "
-		    "LOST in failover-backup(7).";
+		    "Try another node. To run a node's data without its agent, "
+		    "see "
+		    "WHEN FAILOVERD ITSELF IS BROKEN in failover(7). If no "
+		    "node "
+		    "with data is left, follow ALL DATA NODES ARE LOST in "
+		    "failover-backup(7).";
 	}
 	finish(r, EXIT_REFUSED, text, hint);
 }
@@ -305,6 +328,10 @@ follow_plan(struct request *r, const struct force_plan *plan)
 
 	if (doubts_coordinator(r, plan))
 		return;
+	if (plan->verdict == FORCE_HAS_SUCCESSOR) {
+		control_force_refuse_superseded(r);
+		return;
+	}
 	if (plan->verdict != FORCE_ALLOWED &&
 	    plan->verdict != FORCE_TOO_EARLY) {
 		refuse_plan(r, plan);
@@ -335,6 +362,7 @@ judge_answers(struct request *r)
 	json_t *list = json_object_get(r->args, ANSWERS);
 	struct force_answer *answers;
 	struct force_plan plan;
+	struct report report;
 	uint32_t count = 0;
 
 	if (r->pending > 0)
@@ -346,15 +374,16 @@ judge_answers(struct request *r)
 		    STATUS_HINT);
 		return;
 	}
-	json_array_append_new(list, force_answer_json(r));
-	answers = calloc(json_array_size(list), sizeof(*answers));
+	answers = calloc(json_array_size(list) + 1, sizeof(*answers));
 	if (answers == NULL) {
 		finish(r, EXIT_REFUSED, "out of memory", NULL);
 		return;
 	}
 	for (size_t i = 0; i < json_array_size(list); i++)
-		count += force_answer_read(state, json_array_get(list, i),
+		count += force_answer_read(r->local, json_array_get(list, i),
 		    &answers[count]);
+	r->parts->calls->report(r->parts->calls->arg, &report);
+	site_force_answer(r->local, &report, &answers[count++]);
 	force_plan_make(state, answers, count, clock_wall_us(), &plan);
 	follow_plan(r, &plan);
 	free(answers);
@@ -377,18 +406,15 @@ member_answered(void *arg, json_t *line)
 void
 control_site_force(struct request *r)
 {
-	const struct state *state = &r->local->state;
-
 	json_object_set_new(r->args, ANSWERS, json_array());
-	for (uint32_t i = 0; i < state->member_count; i++) {
-		const struct member *member = &state->members[i];
+	for (unsigned i = 0; i < r->local->link_count; i++) {
+		const char *node = r->local->links[i].node;
 
-		if (member->id == local_self(r->local) ||
-		    !link_ping_reaches(r->local, member->name))
+		if (!link_ping_reaches(r->local, node))
 			continue;
 		r->pending++;
-		control_ask_node(r->control, member->name, "force-look",
-		    json_object(), member_answered, r);
+		control_ask_node(r->control, node, "force-look", json_object(),
+		    member_answered, r);
 	}
 	r->waiting = judge_answers;
 	judge_answers(r);

@@ -30,7 +30,10 @@ const char *sync_site_warning(const struct request *r);
 /* Adds the lines that tell the operator what an allowed plan gives up. */
 void site_loss_of_force(const struct state *state,
     const struct force_plan *plan, struct trace *trace);
-/* The same for a failover to that member.  Adds nothing without sites. */
+/* Those of the lines that do not depend on sites. */
+void site_loss_of_history(const struct state *state,
+    const struct force_plan *plan, struct trace *trace);
+/* The lines for a failover to that member.  Adds nothing without sites. */
 void site_loss_of_failover(const struct coordinator *coordinator,
     uint32_t member_id, struct trace *trace);
 /* Sends such lines to a client that has not shown them already. */
@@ -40,7 +43,7 @@ void site_loss_announce(struct request *r, const struct trace *trace);
 /* Returns this node's answer to force-quorum.  The caller owns it. */
 json_t *force_answer_json(const struct request *r);
 /* Returns false if the answer is not from a member of this generation. */
-bool force_answer_read(const struct state *state, const json_t *json,
+bool force_answer_read(struct local *local, const json_t *json,
     struct force_answer *answer);
 
 /* ---- control_site_force.c ---- */
@@ -48,6 +51,8 @@ bool force_answer_read(const struct state *state, const json_t *json,
 void control_site_force(struct request *r);
 void control_force_look(struct request *r);
 void control_force_run(struct request *r);
+/* Answers a request whose plan has the verdict FORCE_HAS_SUCCESSOR. */
+void control_force_refuse_superseded(struct request *r);
 
 /* ---- control_late.c ---- */
 /* Returns true if the node holds late commits, and then answers "rejoin". */

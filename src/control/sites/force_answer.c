@@ -40,9 +40,14 @@ force_answer_json(const struct request *r)
 		json_object_set_new(silence, state->members[i].name,
 		    json_integer(a.silence_ms[i]));
 	return json_pack(
-	    "{s:I,s:I,s:b,s:o,s:b,s:b,s:b,s:b,s:o,s:o,s:I,s:I,s:o}",
-	    "generation", (json_int_t)state->generation, "member",
-	    (json_int_t)a.member_id, "has_copy", a.has_copy, "position",
+	    "{s:s,s:I,s:I,s:I,s:b,s:b,"
+	    "s:I,s:I,s:b,s:o,s:b,s:b,s:b,s:b,s:o,s:o,s:I,s:I,s:o}",
+	    "node", r->local->conf.node, "forced_by", (json_int_t)a.forced_by,
+	    "superseded_by", (json_int_t)a.superseded_by, "unsure_ms",
+	    (json_int_t)a.unsure_ms, "hears_successor", a.hears_successor,
+	    "has_unknown_timeline", a.has_unknown_timeline, "generation",
+	    (json_int_t)a.generation, "member", (json_int_t)a.member_id,
+	    "has_copy", a.has_copy, "position",
 	    pair_json(a.position.epoch, a.position.lsn.value),
 	    "hears_coordinator", a.hears_coordinator, "primary_answers",
 	    a.primary_answers, "waits", a.waits, "has_rival", a.has_rival,
@@ -54,10 +59,21 @@ force_answer_json(const struct request *r)
 }
 
 bool
-force_answer_read(const struct state *state, const json_t *json,
+force_answer_read(struct local *local, const json_t *json,
     struct force_answer *answer)
 {
+	const struct state *state = &local->state;
+
 	*answer = (struct force_answer){
+		.generation = (uint64_t)json_number_of(json, "generation"),
+		.forced_by = (uint32_t)json_number_of(json, "forced_by"),
+		.superseded_by = (uint64_t)json_number_of(json,
+		    "superseded_by"),
+		.unsure_ms = json_number_of(json, "unsure_ms"),
+		.hears_successor = json_is_true(json_object_get(json,
+		    "hears_successor")),
+		.has_unknown_timeline = json_is_true(json_object_get(json,
+		    "has_unknown_timeline")),
 		.member_id = (uint32_t)json_number_of(json, "member"),
 		.has_copy = json_is_true(json_object_get(json, "has_copy")),
 		.position = read_position(json, "position"),
@@ -81,7 +97,5 @@ force_answer_read(const struct state *state, const json_t *json,
 		answer->silence_ms[i] = ms != NULL ? json_integer_value(ms) :
 						     -1;
 	}
-	return (uint64_t)json_number_of(json, "generation") ==
-	    state->generation &&
-	    state_member(state, answer->member_id) != NULL;
+	return site_force_takes_answer(local, json_text(json, "node"), answer);
 }

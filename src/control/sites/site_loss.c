@@ -84,11 +84,13 @@ say_who_takes_over(const struct state *state, const struct force_plan *plan,
 	const struct position *heard = &plan->primary_heard;
 	char bytes[TEXT_NUMBER_MAX], lacks[NAME_MAX_LEN + 80] = "";
 
-	if (plan->primary_is_lost && heard->epoch > plan->greatest.epoch)
+	if (plan->primary_is_lost && heard->epoch != plan->greatest.epoch &&
+	    force_plan_missing_epoch(state, plan) == NULL &&
+	    !site_survivors_have_commits(state, plan->is_lost))
 		snprintf(lacks, sizeof(lacks),
-		    " It lacks all that %s committed in epoch %llu.", old,
-		    (unsigned long long)heard->epoch);
+		    " How far it was behind %s is not known.", old);
 	else if (plan->primary_is_lost &&
+	    heard->epoch == plan->greatest.epoch &&
 	    position_compare(*heard, plan->greatest) > 0)
 		snprintf(lacks, sizeof(lacks), " It lacks %s that %s had then.",
 		    text_bytes(bytes,
@@ -118,7 +120,9 @@ say_what_is_unknown(const struct state *state, const struct force_plan *plan,
 		    text_bytes(bytes,
 			(int64_t)((double)plan->writing.bytes * 60000 /
 			    plan->writing.during_ms)));
-	if (site_survivors_have_commits(state, plan->is_lost))
+	if (site_survivors_have_commits(state, plan->is_lost) &&
+	    plan->superseded_by == 0 &&
+	    force_plan_missing_epoch(state, plan) == NULL)
 		trace_add(trace,
 		    "As far as these nodes know, commits waited for them, so "
 		    "they have every commit that was acknowledged until then.");
@@ -155,18 +159,74 @@ say_side_effects(const struct state *state, const struct force_plan *plan,
 }
 
 void
+site_loss_of_history(const struct state *state, const struct force_plan *plan,
+    struct trace *trace)
+{
+	const struct reign *missing = force_plan_missing_epoch(state, plan);
+	const char *chosen = state_name(plan->chosen->member_id, state);
+
+	if (missing != NULL)
+		trace_add(trace,
+		    "%s lacks all that was committed since %s became primary "
+		    "in "
+		    "epoch %llu.",
+		    chosen, missing->name, (unsigned long long)missing->epoch);
+	if (plan->superseded_by != 0)
+		trace_add(trace,
+		    "%s lacks all that was committed in generation %llu, which "
+		    "an earlier force-quorum began.",
+		    chosen, (unsigned long long)plan->superseded_by);
+	if (plan->has_rival)
+		trace_add(trace,
+		    "The other side was forced as well, and %s lacks all that "
+		    "it "
+		    "has committed since. Its primary will stop, and its nodes "
+		    "keep their commits until you %s.",
+		    chosen,
+		    plan->drops_others ?
+			"clone them again" :
+			"run failoverctl rejoin for each of them");
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (plan->has_unknown_timeline[i] && !plan->drops_others)
+			trace_add(trace,
+			    "%s is on a timeline that its agent does not know. "
+			    "It "
+			    "keeps the commits that %s lacks until you run "
+			    "failoverctl rejoin.",
+			    state->members[i].name, chosen);
+}
+
+static void
+say_what_stays_off(const struct state *state, const struct force_plan *plan,
+    struct trace *trace)
+{
+	char lost[SITE_TEXT_MAX] = "";
+
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (plan->is_lost[i])
+			site_text_add(lost, state->members[i].name);
+	trace_add(trace,
+	    "%s must stay off until the network to %s works again. What is "
+	    "started earlier can form a majority and run a second primary.",
+	    lost, state_name(plan->chosen->member_id, state));
+}
+
+void
 site_loss_of_force(const struct state *state, const struct force_plan *plan,
     struct trace *trace)
 {
 	say_who_is_lost(state, plan, trace);
 	say_who_takes_over(state, plan, trace);
+	if (plan->primary_is_lost &&
+	    position_compare(plan->chosen->position, plan->greatest) < 0)
+		trace_add(trace,
+		    "If that node fails first, the WAL that only it has is "
+		    "lost.");
+	site_loss_of_history(state, plan, trace);
 	say_side_effects(state, plan, trace);
 	if (plan->has_rival)
-		trace_add(trace,
-		    "The other side was forced as well. Its primary will stop, "
-		    "and its nodes keep their commits until you run "
-		    "failoverctl rejoin for each of them.");
-	else if (plan->primary_is_lost) {
+		return;
+	if (plan->primary_is_lost) {
 		say_what_is_unknown(state, plan, trace);
 		trace_add(trace,
 		    "If %s still runs, there will be two primaries. Switch it "
@@ -176,6 +236,8 @@ site_loss_of_force(const struct state *state, const struct force_plan *plan,
 		trace_add(trace,
 		    "The lost nodes may have taken over. If they still run, "
 		    "there will be two primaries. Switch them off first.");
+	if (force_plan_lost_could_resume(state, plan))
+		say_what_stays_off(state, plan, trace);
 }
 
 /* Adds a member's last report to the plan, as force_plan_make() would. */
@@ -223,6 +285,7 @@ site_loss_of_failover(const struct coordinator *coordinator, uint32_t member_id,
 		return;
 	say_who_is_lost(state, &plan, trace);
 	say_who_takes_over(state, &plan, trace);
+	site_loss_of_history(state, &plan, trace);
 	say_what_is_unknown(state, &plan, trace);
 }
 

@@ -514,8 +514,8 @@ next_timeline(const struct facts *f)
 		if (report->opened_timeline > newest)
 			newest = report->opened_timeline;
 	}
-	return newest + 1 > state->least_timeline ? newest + 1 :
-	    state->least_timeline;
+	return newest >= state->least_timeline ? newest + 1 :
+	    state->least_timeline + sites_timeline_offset(state);
 }
 
 /* The best candidate lacks WAL that another sealed node has. */

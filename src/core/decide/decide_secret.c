@@ -94,7 +94,9 @@ decide_secret(const struct facts *f, struct decision *d, struct trace *trace)
 
 	for (kind = 0; kind < SECRET_COUNT; kind++) {
 		secret = &f->state->secrets[kind];
-		if (secret->fading && all_have_new_certificates(f)) {
+		/* A dropped member can be told to stop only under the old CA. */
+		if (secret->fading && f->state->dropped_count == 0 &&
+		    all_have_new_certificates(f)) {
 			trace_add(trace, "every member has a certificate from "
 			    "the new CA -> stop trusting the old CA");
 			decide_command(f, d, CMD_SECRET, "the previous CA is "

@@ -79,7 +79,8 @@ judge_commits(const struct decide_input *input, uint32_t member_id,
 	const struct hearing *own = view_of(input->view, member_id);
 	struct facts facts;
 
-	if (!member->has_data || member->phase != MEMBER_READY ||
+	if (member == NULL || !member->has_data ||
+	    member->phase != MEMBER_READY ||
 	    (own != NULL &&
 		(own->report.pg_state == PG_ABSENT ||
 		    own->report.more.copy == COPY_BROKEN)) ||

@@ -533,6 +533,7 @@ static const struct {
 	ROW(ORDER_RETIRE, guarded, STEP_STOP,
 	    "the cluster has continued in a later generation without this "
 	    "node"),
+	ROW(ORDER_RETIRE, control_unknown, STEP_READ_CONTROL, ""),
 	ROW(ORDER_RETIRE, always, STEP_DONE,
 	    "this node belongs to an obsolete generation; its data is kept; "
 	    "clone it again"),

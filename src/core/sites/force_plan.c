@@ -20,15 +20,22 @@ struct survivors {
  * failover.  Such a node could never be promoted.
  */
 bool
-force_could_promote(const struct state *state, const struct report *report)
+force_timeline_is_unknown(const struct state *state,
+    const struct report *report)
 {
 	const uint32_t timeline = report->end_timeline > report->timeline ?
 	    report->end_timeline :
 	    report->timeline;
 
+	return timeline != 0 && state_epoch_of_timeline(state, timeline) == 0 &&
+	    !RULE_OFF("force-knows-timeline");
+}
+
+bool
+force_could_promote(const struct state *state, const struct report *report)
+{
 	return report->more.copy != COPY_BROKEN &&
-	    (timeline == 0 || state_epoch_of_timeline(state, timeline) != 0 ||
-		RULE_OFF("force-knows-timeline"));
+	    !force_timeline_is_unknown(state, report);
 }
 
 static bool
@@ -53,7 +60,16 @@ sum_up(const struct survivors *s, struct force_plan *plan)
 	    !has_answered(s, primary->id);
 	for (uint32_t i = 0; i < s->count; i++) {
 		const struct force_answer *answer = &s->answers[i];
+		const struct member *member = state_member(state,
+		    answer->member_id);
 
+		if (member != NULL)
+			plan->has_unknown_timeline[member - state->members] =
+			    answer->has_unknown_timeline;
+		if (answer->superseded_by > plan->superseded_by)
+			plan->superseded_by = answer->superseded_by;
+		if (answer->unsure_ms > plan->wait_ms)
+			plan->wait_ms = answer->unsure_ms;
 		plan->waits = plan->waits || answer->waits;
 		plan->has_rival = plan->has_rival || answer->has_rival;
 		if (answer->has_copy &&
@@ -86,10 +102,13 @@ has_majority(const struct survivors *s)
 static enum force_verdict
 find_sign_of_life(const struct survivors *s, struct force_plan *plan)
 {
-	const bool may_have_majority = plan->waits || plan->has_rival;
+	const bool may_have_majority = plan->waits || plan->has_rival ||
+	    plan->superseded_by != 0;
 
 	for (uint32_t i = 0; i < s->count; i++) {
 		plan->chosen = &s->answers[i];
+		if (plan->chosen->hears_successor)
+			return FORCE_HAS_SUCCESSOR;
 		if (plan->chosen->hears_coordinator && !may_have_majority &&
 		    !RULE_OFF("force-beside-coordinator"))
 			return FORCE_HAS_COORDINATOR;
@@ -217,6 +236,48 @@ last_heard_us(const struct survivors *s, const struct force_plan *plan,
 	return latest;
 }
 
+/* ---- what is given up ---- */
+
+const struct reign *
+force_plan_missing_epoch(const struct state *state,
+    const struct force_plan *plan)
+{
+	for (uint32_t i = 0; i < state->reign_count; i++) {
+		const struct reign *reign = &state->reigns[i];
+
+		if (plan->greatest.epoch != 0 &&
+		    reign->epoch > plan->greatest.epoch &&
+		    (reign->opened ||
+			reign->epoch <= plan->primary_heard.epoch))
+			return reign;
+	}
+	return NULL;
+}
+
+/*
+ * Two sites that start while a third is silent cannot tell that it was forced.  To
+ * wait for it would give up the very recovery that a third site is for.
+ */
+bool
+force_plan_lost_could_resume(const struct state *state,
+    const struct force_plan *plan)
+{
+	const char *site = NULL;
+
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const struct member *member = &state->members[i];
+
+		if (!plan->is_lost[i])
+			continue;
+		if (plan->superseded_by != 0 ||
+		    !site_wait_applies(state, member->id) ||
+		    (site != NULL && !site_has(site, member)))
+			return true;
+		site = member->site;
+	}
+	return false;
+}
+
 /* ---- the plan ---- */
 
 void
@@ -234,25 +295,51 @@ force_plan_make(const struct state *state, const struct force_answer *answers,
 	plan->chosen = choose(&survivors);
 	plan->last_heard_us = last_heard_us(&survivors, plan, now_us);
 	silent_ms = shortest_silence_ms(&survivors, plan);
+	if (site_wait_silence_ms(state) - silent_ms > plan->wait_ms &&
+	    !RULE_OFF("force-after-silence"))
+		plan->wait_ms = site_wait_silence_ms(state) - silent_ms;
 	if (plan->chosen == NULL)
 		plan->verdict = FORCE_NO_DATA;
-	else if (silent_ms < site_wait_silence_ms(state) &&
-	    !RULE_OFF("force-after-silence")) {
+	else if (plan->wait_ms > 0)
 		plan->verdict = FORCE_TOO_EARLY;
-		plan->wait_ms = site_wait_silence_ms(state) - silent_ms;
-	}
+}
+
+void
+force_plan_alone(const struct state *state, const struct force_answer *own,
+    bool has_majority, struct force_plan *plan)
+{
+	*plan = (struct force_plan){ .chosen = own, .drops_others = true };
+	sum_up(&(struct survivors){ state, own, 1 }, plan);
+	if (own->hears_successor)
+		plan->verdict = FORCE_HAS_SUCCESSOR;
+	else if (!own->has_copy)
+		plan->verdict = FORCE_NO_DATA;
+	else if (has_majority && !own->has_rival && own->superseded_by == 0)
+		plan->verdict = FORCE_HAS_MAJORITY;
+	else if (plan->wait_ms > 0)
+		plan->verdict = FORCE_TOO_EARLY;
 }
 
 void
 force_plan_command(const struct state *state, const struct force_plan *plan,
     struct command *command)
 {
-	*command = (struct command){ .type = CMD_SITE_GENERATION };
-	command->u.generation.generation = state->generation + 1;
+	*command = (struct command){ .type = CMD_GENERATION };
+	command->u.generation.generation = 1 +
+	    (plan->superseded_by != 0 ? plan->superseded_by :
+					state->generation);
 	command->u.generation.survivor_id = plan->chosen->member_id;
-	command->u.generation.last_heard_us = plan->last_heard_us;
+	if (plan->drops_others)
+		return;
+	command->type = CMD_SITE_GENERATION;
+	/* If more than the last moments is missing, every such commit is late. */
+	if (force_plan_missing_epoch(state, plan) == NULL &&
+	    plan->superseded_by == 0 && !plan->has_rival)
+		command->u.generation.last_heard_us = plan->last_heard_us;
 	for (uint32_t i = 0; i < state->member_count; i++)
-		if (plan->is_lost[i])
+		if (plan->is_lost[i] ||
+		    (plan->has_unknown_timeline[i] &&
+			!RULE_OFF("unknown-timeline-kept")))
 			command->u.generation
 			    .lost[command->u.generation.lost_count++] =
 			    state->members[i].id;

@@ -49,6 +49,8 @@ find_least_lag(const struct decide_input *input, const char *site,
 		if (!survives_with_data(input, site, member))
 			continue;
 		lag_of(input->state, input->view, member->id, &lag);
+		/* The LSNs of a node that has not rejoined are of another history. */
+		lag.known = lag.known && !member->given_up;
 		if (forecast->member_id != 0 &&
 		    (!lag.known || lag.flush.bytes >= forecast->lag_bytes))
 			continue;

@@ -31,11 +31,16 @@ late_commits_plan(const struct state *state, uint32_t timeline, lsn_t begin,
 		false };
 	struct rejoin_found found;
 	const enum rejoin plan = rejoin_plan(state, &wal, &found);
+	const struct reign *reign = state_reign_of(state,
+	    rejoin_epoch(state, timeline, begin));
+	const bool is_abandoned = plan == REJOIN_REWIND &&
+	    !lsn_is_known(found.fork) && reign != NULL && reign->opened &&
+	    !RULE_OFF("abandoned-epoch-kept");
 
 	*search = (struct late_search){ .timeline = timeline,
 		.after_us = state->forced.last_heard_us +
 		    state->settings.lease_ms * 1000,
-		.is_foreign = plan == REJOIN_RECLONE };
+		.is_foreign = plan == REJOIN_RECLONE || is_abandoned };
 	if (plan != REJOIN_ATTACH)
 		search->from = lsn_is_known(found.fork) ?
 		    found.fork :

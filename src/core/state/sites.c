@@ -128,6 +128,25 @@ sites_of_primary(const struct state *state)
 	return primary != NULL ? primary->site : "";
 }
 
+uint32_t
+sites_timeline_offset(const struct state *state)
+{
+	const struct member *survivor = state_member(state,
+	    state->forced.survivor_id);
+	uint32_t rank = 0;
+
+	if (state->sealing.cause != CAUSE_FORCED ||
+	    RULE_OFF("survivor-timelines"))
+		return 0;
+	for (uint32_t i = 0; i < state->dropped_count; i++)
+		rank += state->dropped[i].id < state->members[0].id;
+	for (uint32_t i = 0; survivor != NULL && i < state->member_count; i++)
+		rank += site_has(survivor->site, &state->members[i]) &&
+		    strcmp(state->members[i].name, survivor->name) < 0;
+	/* The step leaves room for promotions that fail. */
+	return 3 * rank % FORCED_STEP;
+}
+
 bool
 sites_awaits_identity(const struct state *state, const struct member *member)
 {

@@ -358,9 +358,18 @@ format_with_upgrade(struct codec *codec, void *value)
 	format_upgrade(codec, value);
 }
 
+static void
+format_with_recovery(struct codec *codec, void *value)
+{
+	format_with_upgrade(codec, value);
+	format_dropped(codec, value);
+}
+
 static codec_format_fn *
 format_of(uint32_t level)
 {
+	if (level >= LEVEL_RECOVERY)
+		return format_with_recovery;
 	if (level >= LEVEL_UPGRADE)
 		return format_with_upgrade;
 	if (level >= LEVEL_SITES)

@@ -44,6 +44,7 @@ void	format_upgrade_update(struct codec *codec,
 /* ---- state_site.c ---- */
 void	format_site(struct codec *codec, char site[NAME_MAX_LEN + 1]);
 void	format_sites(struct codec *codec, struct state *state);
+void	format_dropped(struct codec *codec, struct state *state);
 /* Returns false if the command is not about sites. */
 struct command;
 bool	format_about_site(struct codec *codec, struct command *command);

@@ -86,6 +86,10 @@ void	state_follow_directly(struct state *state,
  * of the member as an upstream.  0 means every member.
  */
 void	state_clear_site_upstreams(struct state *state, uint32_t member_id);
+/* These keep the list of dropped members; see state_dropped.c. */
+void	state_remember_dropped(struct state *state, uint32_t survivor_id);
+bool	state_forget_dropped(struct state *state, uint32_t id);
+void	state_replace_dropped(struct state *state, const struct member *added);
 /* Carries out what CMD_SITE_GENERATION does with the other members. */
 void	state_keep_members(struct state *state, const struct command *command);
 

@@ -374,6 +374,7 @@ drop_others(struct state *state, const struct member *found)
 	const struct member survivor = *found;
 	uint32_t i;
 
+	state_remember_dropped(state, found->id);
 	for (i = 0; i < state->member_count; i++)
 		if (&state->members[i] != found)
 			state_revoke_keys(state, &state->members[i]);

@@ -54,6 +54,7 @@ state_apply_member_add(struct state *state, const struct command *command,
 	member->ready_index = 0;
 	state_end_invitation(state, member->name);
 	state_pardon_key(state, member->key_hash);
+	state_replace_dropped(state, member);
 	name_in_job(state, member);
 	return true;
 }
@@ -160,6 +161,8 @@ state_apply_member_remove(struct state *state, const struct command *command,
 	const struct reign *reign = state_reign(state);
 
 	(void)index;
+	if (state_forget_dropped(state, command->u.member_id))
+		return true;
 	if (member == NULL)
 		return state_ignored(why, "no member has id %u",
 		    command->u.member_id);

@@ -22,6 +22,8 @@ wanted_epoch(const struct lease_client *lease)
 	if (raftio_superseded_by(lease->local->raftio) != 0 &&
 	    !RULE_OFF("superseded-stops"))
 		return 0;
+	if (local_yields(lease->local))
+		return 0;
 	state_order(&lease->local->state, local_self(lease->local), &order);
 	if (order.kind != ORDER_PRIMARY && order.kind != ORDER_PROMOTE &&
 	    order.kind != ORDER_STOP && !order.leads)
@@ -145,7 +147,7 @@ voter_requested(struct lease_client *lease, const struct lease_message *request)
 	    /* Whoever takes no part in the log has no vote here either. */
 	    (raftio_halted(lease->local->raftio) == NULL ||
 		RULE_OFF("halted-silent")) &&
-		    reign != NULL ?
+		    !local_yields(lease->local) && reign != NULL ?
 		reign->epoch :
 		0,
 	    (uint32_t)lease->local->state.lease_longest_ms,

@@ -26,7 +26,11 @@ plan_search(struct execute *ex, const struct step_facts *f)
 	struct rejoin_wal wal = ex->rejoin->end;
 
 	ex->rejoin->late.search.timeline = 0;
-	if (!f->end_known) {
+	if (ex->rejoin->late.next_timeline != 0) {
+		wal = (struct rejoin_wal){
+			.timeline = ex->rejoin->late.next_timeline
+		};
+	} else if (!f->end_known) {
 		if (f->guarded || !f->control_known)
 			return false;
 		wal.timeline = walend_timeline(&timelines);
@@ -78,18 +82,27 @@ searched(struct work *work)
 {
 	const struct late_work *late = (struct late_work *)work;
 	struct execute *ex = work->ex;
-	const struct late_found unread = { 0, false };
+	const struct late_found unread = { .is_complete = false };
 
 	if (work->task.result != 0)
 		log_warning("rejoin", "%s", work->task.errmsg);
 	late_commits_judge(&late->search,
 	    work->task.result == 0 ? &late->found : &unread, &ex->late);
+	ex->rejoin->late.next_timeline = 0;
+	/* A standby's pg_control names a timeline only long after its WAL does. */
+	if (ex->late.late == LATE_COMMITS_NONE &&
+	    late->found.newest_timeline > late->search.timeline) {
+		ex->late.late = LATE_COMMITS_UNKNOWN;
+		ex->rejoin->late.next_timeline = late->found.newest_timeline;
+		local_ask_turn(ex->local, TURN_STEP);
+		return;
+	}
 	ex->rejoin->late.incarnation = ex->order.target_incarnation;
 	if (ex->late.late == LATE_COMMITS_HELD)
 		log_error("rejoin",
-		    "this node ran on after force-quorum had given it up, so "
-		    "its data is kept; run \"failoverctl rejoin %s\" to "
-		    "discard what it committed since",
+		    "force-quorum went on without commits that this node may "
+		    "hold, so its data is kept; run \"failoverctl rejoin %s\" "
+		    "to discard them",
 		    ex->local->conf.node);
 	local_ask_turn(ex->local, TURN_REPORT);
 }

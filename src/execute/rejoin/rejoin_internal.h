@@ -87,6 +87,8 @@ struct rejoin_progress {
 struct late_run {
 	struct late_search search;
 	uint32_t incarnation; /* for which ex->late holds; 0 = none */
+	/* a later timeline that is to be searched next; 0 = none */
+	uint32_t next_timeline;
 };
 
 struct rejoin_part {

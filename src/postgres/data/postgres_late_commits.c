@@ -12,6 +12,7 @@
 
 #include "host/postgres_file.h"
 #include "lib/fail.h"
+#include "postgres/postgres_entries.h"
 #include "postgres/postgres_wal_walk.h"
 #include "postgres/wal_decode.h"
 
@@ -139,6 +140,25 @@ read_timeline(struct commit_reader *r, const char *directory,
 		strerror(error));
 }
 
+struct segment_list {
+	uint64_t segment_bytes;
+	uint32_t newest_timeline;
+};
+
+static int
+note_timeline(const char *directory, const char *name, void *arg, char *errmsg)
+{
+	struct segment_list *list = arg;
+	struct wal_range file;
+
+	(void)directory;
+	(void)errmsg;
+	if (wal_parse_name(name, list->segment_bytes, &file) == WAL_SEGMENT &&
+	    file.timeline > list->newest_timeline)
+		list->newest_timeline = file.timeline;
+	return 0;
+}
+
 int
 postgres_find_late_commits(const struct postgres *pg,
     const struct late_search *search, struct late_found *found, char *errmsg)
@@ -146,16 +166,21 @@ postgres_find_late_commits(const struct postgres *pg,
 	struct commit_reader reader = { .search = search, .found = found };
 	struct postgres_control control;
 	char directory[CONF_PATH_MAX];
+	struct segment_list list = { 0 };
 	lsn_t reached;
 
 	*found = (struct late_found){ .is_complete = true };
-	if (!lsn_is_known(search->from))
-		return 0;
 	if (postgres_read_control(pg, &control, errmsg) != 0 ||
 	    postgres_path(directory, pg->data_dir, "pg_wal", errmsg) != 0)
 		return -1;
 	if (!wal_is_segment_size(control.segment_bytes))
 		return fail(errmsg, "pg_control has no valid WAL segment size");
+	list.segment_bytes = control.segment_bytes;
+	if (entry_each(directory, note_timeline, &list, errmsg) != 0)
+		return -1;
+	found->newest_timeline = list.newest_timeline;
+	if (!lsn_is_known(search->from))
+		return 0;
 	wal_walk_begin(&reader.walk);
 	reader.walk.on_bytes = on_bytes;
 	reader.walk.on_record = on_record;

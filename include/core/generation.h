@@ -1,0 +1,29 @@
+/*
+ * generation.h - whether a peer is believed that says that force-quorum has begun
+ * another generation.  Pure.
+ */
+#ifndef FAILOVERD_GENERATION_H
+#define FAILOVERD_GENERATION_H
+
+#include "core/state.h"
+
+/* The peer has a certificate from the cluster's CA, and knows the cluster's ID. */
+struct generation_claim {
+	const char *node;
+	const uint8_t *key_hash;
+	uint32_t
+	    forced_by;	 /* the member on which the command ran; 0 = not said */
+	bool is_expired; /* its certificate */
+	/* by the index of each member: it is this node, or answers this node */
+	bool is_present[MEMBERS_MAX];
+};
+
+bool generation_is_believed(const struct state *state,
+    const struct generation_claim *claim);
+/*
+ * Returns true if the side that was forced on own_id stops writing when it meets
+ * a side of the same generation.  That is so for exactly one of the two.
+ */
+bool generation_yields(uint32_t own_id, uint32_t other_id);
+
+#endif
