@@ -93,6 +93,8 @@ uint32_t decide_dry_run(const struct decide_input *input, uint32_t named_id,
  * 0: there is none.
  */
 uint32_t decide_successor(const struct decide_input *input);
+/* The same, but 0 if that standby refuses clients while the primary does not. */
+uint32_t decide_planned_successor(const struct decide_input *input);
 
 /*
  * Who could take over at once from a primary that has stopped cleanly, because

@@ -49,6 +49,8 @@ struct login_round {
 	 * began
 	 */
 	lsn_t lsn;
+	/* Not every database has been opened since the server started. */
+	bool after_start;
 	unsigned count[LOGIN_RESULTS];
 };
 

@@ -91,6 +91,9 @@ bool reach_is_given(const struct state *state, const struct view *view,
  */
 bool reach_port_answers(const struct state *state, const struct view *view,
     uint32_t member_id, monotime_t now);
+/* Returns true if the member refuses clients while the primary does not. */
+bool reach_refuses_unlike_primary(const struct state *state,
+    const struct view *view, uint32_t member_id);
 /*
  * Like reach_is_given(), for planned operations.  A PostgreSQL that has just
  * started counts as reachable, because it may not have been probed since.

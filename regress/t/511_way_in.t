@@ -101,7 +101,7 @@ subtest 'a library that is missing' => sub {
 	is(sql($name, 'postgres',
 	    "ALTER SYSTEM SET session_preload_libraries = 'nowhere'",
 	    'SELECT pg_reload_conf()'), 't', 'on one standby');
-	ok(warned(qr/$name.*rejects all client/, 'the warning'),
+	ok(warned(qr/$name.*rejects client/, 'the warning'),
 	    'status says that it lets no client in');
 };
 

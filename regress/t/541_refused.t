@@ -34,7 +34,7 @@ defined $t->psql('n3', $_) or diag($t->{psql_error}) for
     'SELECT pg_reload_conf()';
 ok($t->wait_until(sub { !defined $t->psql('n3', 'SELECT 1') }, 30,
     'sessions to be refused'), 'n3 lets nobody in');
-ok($t->wait_until(sub { said() =~ /its PostgreSQL refuses all clients: \S.*nosuch/ },
+ok($t->wait_until(sub { said() =~ /its PostgreSQL refuses clients: \S.*nosuch/ },
     60, 'that to be known'), 'explain says so, and why');
 like(said(), qr/above the next by rule 2: clients can reach it/,
     '... and by which rule others go first');
@@ -55,7 +55,7 @@ close $out or die;
 kill HUP => $n3->pids('postmaster');
 ok($t->wait_until(sub { ($t->psql('n3', 'SELECT 1') // '') eq '1' }, 30,
     'n3 to let clients in'), 'n3 lets clients in again');
-ok($t->wait_until(sub { said() =~ /^(?!.*refuses all clients).+/ }, 60,
+ok($t->wait_until(sub { said() =~ /^(?!.*refuses clients).+/ }, 60,
     'that to be known'), 'which is seen');
 $t->start('n1');
 ok($t->wait_healthy, 'and all is well');

@@ -244,7 +244,7 @@ test_out_of_reach(void)
 		}
 		ok(ends(JOB_FAILED), "no client gets into the target");
 		is_text(w.decision.command.u.job_step.text, "clients cannot "
-		    "reach n3: its PostgreSQL refuses all clients: no entry",
+		    "reach n3: its PostgreSQL refuses clients: no entry",
 		    "in words");
 	}
 }

@@ -105,6 +105,22 @@ test_promoted(void)
 	ok(lsn_is_known(check.refused_lsn), "a later shortage is the host's");
 }
 
+static void
+test_rejoined(void)
+{
+	struct login_round round = { .role = PG_ROLE_STANDBY,
+		.after_start = true };
+
+	check = (struct login_check){ 0 };
+	round.count[LOGIN_ADMITTED] = 4;
+	round
+	    .count[login_classify("22023: not a valid data directory", true)]++;
+	login_note(&check, &round, now);
+	is_int(check.answer, CLIENTS_REFUSED,
+	    "an empty database on a standby that has just started counts at "
+	    "once");
+}
+
 int
 main(void)
 {
@@ -114,5 +130,6 @@ main(void)
 	test_errors();
 	test_primary();
 	test_promoted();
+	test_rejoined();
 	return done_testing();
 }

@@ -151,8 +151,7 @@ test_verdict(void)
 	refuse_clients(3);
 	ok(!given(3), "one that lets no client in");
 	is_text(reach_problem(&w.state, &w.view, 3, w.now, text),
-	    "its PostgreSQL refuses all clients: 58P01: no such library",
-	    "why");
+	    "its PostgreSQL refuses clients: 58P01: no such library", "why");
 	ok(reach_port_answers(&w.state, &w.view, 3, w.now),
 	    "has a port all the same");
 }

@@ -83,7 +83,7 @@ test_clients(void)
 	start();
 	more->clients = CLIENTS_REFUSED;
 	say_all();
-	answers("no", "refuses all clients", "refused logins");
+	answers("no", "refuses clients", "refused logins");
 
 	start();
 	pass_ms(60000);

@@ -712,8 +712,9 @@ note_clients(struct checker *checker)
 	    checker->local->conf.node);
 	if (answer == CLIENTS_REFUSED)
 		check_note(checker, CHECK_CLIENTS, CHECK_FAIL, "Install the "
-		    "same packages as on the primary, or revert the setting.",
-		    "PostgreSQL rejects all client connections: %s", error);
+		    "same packages as on the primary, or revert the setting. "
+		    "If a standby's files are damaged, run failoverctl reclone.",
+		    "PostgreSQL rejects client connections: %s", error);
 	else
 		check_note(checker, CHECK_CLIENTS, CHECK_NONE, "", "%s", "");
 	if (answer == CLIENTS_NO_SOCKET)

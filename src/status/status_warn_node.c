@@ -90,9 +90,15 @@ warn_of_clients(struct status *s, const struct member *member,
 		    member->name,
 		    reach_problem(s->state, s->view, member->id, s->local->now,
 			problem));
-	if (report->more.clients == CLIENTS_REFUSED)
+	if (report->more.clients == CLIENTS_REFUSED &&
+	    member->id != s->reign->primary_id)
 		status_warn(s, true, NULL,
-		    "%s: PostgreSQL rejects all client connections: %s",
+		    "%s: PostgreSQL rejects client connections: %s. If its "
+		    "files are damaged, run failoverctl reclone %s",
+		    member->name, report->more.clients_error, member->name);
+	else if (report->more.clients == CLIENTS_REFUSED)
+		status_warn(s, true, NULL,
+		    "%s: PostgreSQL rejects client connections: %s",
 		    member->name, report->more.clients_error);
 	else if (report->more.clients == CLIENTS_NO_SOCKET)
 		status_warn(s, false, command,

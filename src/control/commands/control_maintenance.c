@@ -169,7 +169,7 @@ may_hand_over(struct request *r, const struct member *member)
 		    "see its progress.", NULL);
 		return false;
 	}
-	if (decide_successor(&input) != 0)
+	if (decide_planned_successor(&input) != 0)
 		return true;
 	snprintf(text, sizeof(text), "%s is the primary, and no standby can "
 	    "take over", member->name);

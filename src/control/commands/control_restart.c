@@ -267,7 +267,7 @@ find_nodes(struct request *r, struct restart *restart)
 		return false;
 	coordinator_input(r->coordinator, &input);
 	if (restart->job.primary == RESTART_HAND_OVER &&
-	    decide_successor(&input) == 0) {
+	    decide_planned_successor(&input) == 0) {
 		refuse(r, "", "no standby can take over from the primary",
 		    "Run failoverctl restart NODE to restart it in place.");
 		return false;

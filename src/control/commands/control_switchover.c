@@ -219,8 +219,8 @@ check_target(const struct coordinator *coordinator, uint32_t target,
 
 /*
  * Writes a refusal into text if clients cannot reach the target but can reach
- * another standby.  Such a switchover would needlessly leave them without a
- * primary.
+ * another standby, or if only the target refuses them.  Such a switchover would
+ * needlessly leave them without a primary.
  */
 static void
 check_reachable(struct coordinator *coordinator, uint32_t target, char *text,
@@ -234,18 +234,28 @@ check_reachable(struct coordinator *coordinator, uint32_t target, char *text,
 
 	coordinator_input(coordinator, &input);
 	other = decide_successor(&input);
-	if (reach_is_settled(&local->state, &coordinator->view, target,
-		local->now) ||
-	    other == 0 ||
+	if (other != 0 &&
 	    !reach_is_settled(&local->state, &coordinator->view, other,
 		local->now))
+		other = 0;
+	if (reach_is_settled(&local->state, &coordinator->view, target,
+		local->now) ||
+	    (other == 0 &&
+		!reach_refuses_unlike_primary(&local->state, &coordinator->view,
+		    target)))
 		return;
 	snprintf(text, ERRMSG_MAX, "clients cannot reach %s: %s", name,
 	    reach_problem(&local->state, &coordinator->view, target, local->now,
 		problem));
-	snprintf(hint, hint_size,
-	    "Run failoverctl switchover %s, or add --force.",
-	    state_name(other, &local->state));
+	if (other == 0)
+		snprintf(hint, hint_size,
+		    "Correct that, run failoverctl reclone %s if files are "
+		    "damaged, or add --force.",
+		    name);
+	else
+		snprintf(hint, hint_size,
+		    "Run failoverctl switchover %s, or add --force.",
+		    state_name(other, &local->state));
 }
 
 /*

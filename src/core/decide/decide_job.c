@@ -205,6 +205,9 @@ is_out_of_reach(const struct facts *f, const struct job *job)
 {
 	uint32_t other = decide_successor(f->in);
 
+	if (!job->alone && reach_refuses_unlike_primary(f->state, f->in->view,
+	    job->member_id))
+		return true;
 	return !job->alone && other != 0 && !reach_is_settled(f->state,
 	    f->in->view, job->member_id, f->in->now) &&
 	    reach_is_settled(f->state, f->in->view, other, f->in->now);

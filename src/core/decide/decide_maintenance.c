@@ -110,6 +110,15 @@ decide_successor(const struct decide_input *input)
 }
 
 uint32_t
+decide_planned_successor(const struct decide_input *input)
+{
+	const uint32_t id = decide_successor(input);
+
+	return id != 0 && !reach_refuses_unlike_primary(input->state,
+	    input->view, id) ? id : 0;
+}
+
+uint32_t
 decide_heir(const struct decide_input *input, lsn_t end)
 {
 	const struct state *state = input->state;
@@ -175,7 +184,7 @@ static bool
 free_primary(const struct facts *f, struct decision *d,
     const struct member *member, struct trace *trace)
 {
-	uint32_t target = decide_successor(f->in);
+	uint32_t target = decide_planned_successor(f->in);
 
 	if (f->job != NULL || f->restart != NULL)
 		return false;

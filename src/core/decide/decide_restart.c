@@ -364,7 +364,7 @@ restart_hand_over(const struct facts *f, struct decision *d,
 		    "", " is rejoining as a standby");
 	if (f->job != NULL)
 		return false;
-	target = decide_successor(f->in);
+	target = decide_planned_successor(f->in);
 	if (target != 0 && decide_sync_stands(f)) {
 		trace_add(trace, "all standbys have been restarted -> "
 		    "switchover to %s", state_name(target, f->state));

@@ -243,6 +243,14 @@ refuses_clients(const struct view *view, uint32_t member_id)
 }
 
 bool
+reach_refuses_unlike_primary(const struct state *state, const struct view *view,
+    uint32_t member_id)
+{
+	return refuses_clients(view, member_id) &&
+	    !refuses_clients(view, state_reign(state)->primary_id);
+}
+
+bool
 reach_is_given(const struct state *state, const struct view *view,
     uint32_t member_id, monotime_t now)
 {
@@ -494,7 +502,7 @@ reach_problem(const struct state *state, const struct view *view,
 		    hearing->report.more.health.damage_text);
 	else if (refuses_clients(view, member_id))
 		shorten_format(text, TEXT_MAX_LEN + 1,
-		    "its PostgreSQL refuses all clients: %s",
+		    "its PostgreSQL refuses clients: %s",
 		    hearing->report.more.clients_error);
 	else if (member != NULL &&
 	    (!reach_port_answers(state, view, member_id, now) ||

@@ -28,7 +28,9 @@ begins(const char *error, const char *code)
 enum login_result
 login_classify(const char *error, bool connected)
 {
-	if (begins(error, "58") || begins(error, "XX"))
+	/* A database without a valid PG_VERSION file gives 22023. */
+	if (begins(error, "58") || begins(error, "XX") ||
+	    begins(error, "22023"))
 		return LOGIN_BROKEN;
 	if (begins(error, "53000") || begins(error, "53100") ||
 	    begins(error, "53200"))
@@ -69,7 +71,11 @@ note_refusal(struct login_check *check, const struct login_round *round,
 		note_shortage(check, now);
 	if (monotime_is_never(check->refused_since)) {
 		check->refused_since = now;
-		return;
+		/* A node that has just rejoined gets no benefit of the doubt. */
+		if (!round->after_start || round->role != PG_ROLE_STANDBY ||
+		    round->count[LOGIN_BROKEN] == 0 ||
+		    RULE_OFF("rejoined-opens-all"))
+			return;
 	}
 	check->answer = CLIENTS_REFUSED;
 	check->lasting = monotime_diff_ms(now, check->refused_since) >=

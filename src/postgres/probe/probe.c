@@ -274,6 +274,8 @@ take_answer(struct probe *probe, const PGresult *result)
 		    "result");
 		return false;
 	}
+	if (probe->question == ASK_RARE)
+		clients_learn(&probe->clients, ask_standby_databases(result));
 	ask->next.server_version =
 	    (uint32_t)session_server_version(&probe->session);
 	probe->question = ask_next(ask);
@@ -442,7 +444,7 @@ probe_free(struct probe *probe)
 	probe->freed = true;
 	probe->look = LOOK_NONE;
 	session_close(&probe->session);
-	session_close(&probe->clients.session);
+	clients_forget(&probe->clients);
 	for (i = 0; i < PROBE_LANES; i++)
 		lane_close(&probe->lanes[i], on_closed);
 	uv_timer_stop(&probe->timer);

@@ -181,6 +181,7 @@ enum rare {
 	R_LOST_SLOTS,
 	R_LOGICAL,
 	R_DATABASES,
+	R_ALL_DATABASES,
 	R_IDENT,
 	R_ROLE,
 	R_COUNT
@@ -205,6 +206,11 @@ enum rare {
 	" (SELECT string_agg(datname, E'\\x1e') FROM (SELECT datname"	\
 	"   FROM pg_database WHERE datallowconn AND NOT datistemplate"	\
 	"   ORDER BY datname <> 'postgres', oid LIMIT 4) d),"		\
+	/* A name has no fixed encoding, and must not be converted. */	\
+	" CASE WHEN pg_is_in_recovery() THEN (SELECT string_agg(concat(oid," \
+	"   ' ', encode(replace(datname, chr(92), repeat(chr(92), 2))::bytea," \
+	"   'hex')), ' ' ORDER BY oid) FROM pg_database"		\
+	"  WHERE datallowconn AND datconnlimit <> -2) END,"		\
 	" (SELECT current_setting('ident_file') FROM pg_roles"		\
 	"   WHERE rolname = '" AGENT_ROLE "' AND rolsuper AND rolcanlogin)," \
 	/* The privileges that failover-copy and pg_rewind need. */	\
@@ -641,6 +647,12 @@ take_rare(struct ask *ask, const PGresult *result)
 	    column_text(result, R_DATABASES));
 	snprintf(ask->ident_file, sizeof(ask->ident_file), "%s",
 	    column_text(result, R_IDENT));
+}
+
+const char *
+ask_standby_databases(const PGresult *result)
+{
+	return column_text(result, R_ALL_DATABASES);
 }
 
 static void

@@ -130,5 +130,10 @@ void ask_begin(struct ask *ask, bool is_home, monotime_t now);
 enum question ask_next(struct ask *ask);
 /* Processes a query result.  Returns -1 if it does not fit the query. */
 int ask_take(struct ask *ask, enum question question, const PGresult *result);
+/*
+ * Returns a standby's databases from the result of ASK_RARE, and "" for a
+ * primary: each OID, in ascending order, and then the name in hexadecimal.
+ */
+const char *ask_standby_databases(const PGresult *result);
 
 #endif

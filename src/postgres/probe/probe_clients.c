@@ -5,9 +5,13 @@
 #include "probe_clients.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "core/shorten.h"
 #include "lib/clock.h"
+
+#define PASS_LOGINS_PER_ROUND 16
 
 static void
 open_session(struct clients *clients)
@@ -41,6 +45,77 @@ is_read_only(const struct session *session)
 	return value != NULL && strcmp(value, "on") == 0;
 }
 
+void
+clients_learn(struct clients *clients, const char *databases)
+{
+	/* A round that began without the list is repeated at once. */
+	if (clients->pass.list == NULL)
+		clients->round_began = monotime_never();
+	free(clients->pass.list);
+	clients->pass.list = strdup(databases);
+}
+
+/* Moves on to the database with the next OID.  Returns false after the last. */
+static bool
+advance_pass(struct database_pass *pass)
+{
+	for (char *at = pass->list; *at != '\0';) {
+		const unsigned long oid = strtoul(at, &at, 10);
+		const char *hex = at + strspn(at, " ");
+
+		at = strchrnul(hex, ' ');
+		if (oid <= pass->oid)
+			continue;
+		pass->oid = oid;
+		memset(pass->name, 0, sizeof(pass->name));
+		for (size_t i = 0; hex < at && i + 1 < WAY_NAME_MAX; hex += 2) {
+			const char digits[] = { hex[0], hex[1], '\0' };
+
+			pass->name[i++] = (char)strtoul(digits, NULL, 16);
+		}
+		return true;
+	}
+	pass->oid = 0;
+	pass->completed = true;
+	return false;
+}
+
+/* Chooses the database of the next login.  Returns false if the round is over. */
+static bool
+choose_next(struct clients *clients)
+{
+	struct database_pass *pass = &clients->pass;
+
+	if (pass->count == 0 &&
+	    way_choose_database(&clients->way, ++clients->database))
+		return true;
+	if (pass->list == NULL || clients->round.count[LOGIN_BROKEN] > 0 ||
+	    clients->round.count[LOGIN_ADMITTED] == 0 ||
+	    (pass->completed && pass->count >= PASS_LOGINS_PER_ROUND) ||
+	    (!pass->failed && !advance_pass(pass)))
+		return false;
+	pass->count++;
+	way_name_database(&clients->way, pass->name);
+	return true;
+}
+
+static void
+count_login(struct clients *clients, enum login_result login, const char *error)
+{
+	clients->round.count[login]++;
+	if (login == LOGIN_ADMITTED) {
+		clients->read_only_count += is_read_only(&clients->session);
+		clients->socket_missing = way_is_own_socket(&clients->way);
+		snprintf(clients->socket_dir, sizeof(clients->socket_dir),
+		    "%.*s", TEXT_MAX_LEN, clients->way.sockets[1]);
+	} else if (login == LOGIN_BROKEN)
+		shorten_format(clients->error, sizeof(clients->error),
+		    "database \"%s\": %s", way_database(&clients->way), error);
+	else if (login == LOGIN_SHORTAGE)
+		snprintf(clients->error, sizeof(clients->error), "%.*s",
+		    TEXT_MAX_LEN, reason_in(error));
+}
+
 static void
 on_session(void *arg, struct session *session, int layer,
     const PGresult *result, const char *error)
@@ -51,18 +126,14 @@ on_session(void *arg, struct session *session, int layer,
 	    login_classify(error, session->connected);
 
 	(void)result;
-	if (login == LOGIN_ADMITTED && is_read_only(session))
-		clients->read_only_count++;
+	if (clients->pass.count > 0)
+		clients->pass.failed = login == LOGIN_BROKEN;
+	if (clients->pass.count == 0 || clients->pass.failed)
+		count_login(clients, login, error);
 	session_close(session);
-	clients->round.count[login]++;
-	if (login == LOGIN_ADMITTED) {
-		clients->socket_missing = way_is_own_socket(&clients->way);
-		snprintf(clients->socket_dir, sizeof(clients->socket_dir),
-		    "%.*s", TEXT_MAX_LEN, clients->way.sockets[1]);
-	} else if (login != LOGIN_OTHER)
-		snprintf(clients->error, sizeof(clients->error), "%.*s",
-		    TEXT_MAX_LEN, reason_in(error));
-	if (way_choose_database(&clients->way, ++clients->database)) {
+	/* Without a server, each further login would fail within this call. */
+	if ((session->connected || clients->pass.count == 0) &&
+	    choose_next(clients)) {
 		open_session(clients);
 		return;
 	}
@@ -97,7 +168,8 @@ clients_poll(struct clients *clients, const struct session_way *way,
 	clients->round = (struct login_round){ .role = (uint8_t)sample->role,
 		.lsn = sample->role == PG_ROLE_PRIMARY ? sample->flush_lsn :
 							 sample->replay_lsn };
-	clients->database = clients->read_only_count = 0;
+	clients->round.after_start = !clients->pass.completed;
+	clients->database = clients->read_only_count = clients->pass.count = 0;
 	way_as_client(&clients->way, way);
 	open_session(clients);
 }
@@ -108,6 +180,8 @@ clients_forget(struct clients *clients)
 	session_close(&clients->session);
 	clients->round_began = monotime_never();
 	clients->read_only = false;
+	free(clients->pass.list);
+	clients->pass = (struct database_pass){ 0 };
 	login_forget(&clients->check);
 }
 

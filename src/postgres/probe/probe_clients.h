@@ -12,11 +12,26 @@
 #include "probe_ask.h"
 #include "probe_session.h"
 
+/*
+ * After the usual few databases, a standby's round goes on with the others: all
+ * of them after a start, and later some in each round.  A database that fails
+ * is tried in every round, even after a promotion.
+ */
+struct database_pass {
+	char *list;		 /* from ask_standby_databases(), or NULL */
+	unsigned long oid;	 /* of the database that was tried last */
+	char name[WAY_NAME_MAX]; /* of that database */
+	bool failed;		 /* that database could not be opened */
+	bool completed;		 /* all were tried since the server's start */
+	unsigned count;		 /* logins in the current round */
+};
+
 struct clients { /* read-only outside probe_clients.c */
 	const struct postgres *pg;
 	struct session session;
 	struct session_way way;
 	unsigned database; /* index of the database being tested */
+	struct database_pass pass;
 	struct login_round round;
 	monotime_t round_began;
 	int64_t loaded_us; /* when the server loaded its configuration */
@@ -34,6 +49,8 @@ struct clients { /* read-only outside probe_clients.c */
 
 void clients_init(struct clients *clients, uv_loop_t *loop,
     const struct postgres *pg);
+/* Copies the result of ask_standby_databases(). */
+void clients_learn(struct clients *clients, const char *databases);
 /*
  * Starts a round of test logins if one is due.  The connection parameters (way)
  * and the server's state (sample) come from the agent's own session.

@@ -178,6 +178,20 @@ poll_for(struct session *session, int events)
 	return uv_poll_start(session->poll, events, on_poll);
 }
 
+/*
+ * A database without its directory has the SQLSTATE of a dropped one.  Only the
+ * detail differs, which has the path in every language.
+ */
+static bool
+lacks_directory(const char *state)
+{
+	const char *detail = state != NULL ? strchr(state, '\n') : NULL;
+
+	return detail != NULL && strncmp(state, "3D000", 5) == 0 &&
+	    (strstr(detail, "base/") != NULL ||
+	    strstr(detail, "pg_tblspc/") != NULL);
+}
+
 /* By another way, if there is one and the server may answer there. */
 static void
 opening_failed(struct session *session)
@@ -186,7 +200,9 @@ opening_failed(struct session *session)
 	const char *state = find_sqlstate(message);
 	int layer = opening_layer(message);
 
-	if ((state != NULL || layer == PROBE_SOCKET) &&
+	if (session->way->client && lacks_directory(state))
+		fail(session, layer, "FATAL:  58P01: its directory is missing");
+	else if ((state != NULL || layer == PROBE_SOCKET) &&
 	    way_next(session->way, state, session->tried))
 		open_now(session);
 	else

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/login_check.h"
 #include "postgres/postgres_way_in.h"
 
 #define HOME	    "postgres"
@@ -87,10 +88,10 @@ part_of(const struct session_way *way, const char *state)
 	    strncmp(state, "55000", 5) == 0 || strncmp(state, "42501", 5) == 0)
 		return WAY_DATABASE;
 	/*
-	 * The database needs a locale or library that this host does not have.
+	 * The database needs a locale or library that this host does not have,
+	 * or its files are damaged.
 	 */
-	if (!way->client &&
-	    (strncmp(state, "XX", 2) == 0 || strncmp(state, "58", 2) == 0))
+	if (!way->client && login_classify(state, false) == LOGIN_BROKEN)
 		return WAY_DATABASE;
 	return WAY_PARTS;
 }
@@ -192,4 +193,12 @@ way_choose_database(struct session_way *client, unsigned number)
 	client->at[WAY_SOCKET] = 1;
 	client->at[WAY_DATABASE] = (uint8_t)number;
 	return true;
+}
+
+void
+way_name_database(struct session_way *client, const char *name)
+{
+	snprintf(client->names[0], sizeof(client->names[0]), "%s", name);
+	client->name_count = 1;
+	(void)way_choose_database(client, 1);
 }

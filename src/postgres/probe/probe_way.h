@@ -96,5 +96,7 @@ bool way_is_own_socket(const struct session_way *client);
  * one.
  */
 bool way_choose_database(struct session_way *client, unsigned number);
+/* Selects any database, in place of those that way_learn() has listed. */
+void way_name_database(struct session_way *client, const char *name);
 
 #endif
