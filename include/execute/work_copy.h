@@ -53,7 +53,8 @@ struct finish_work {
 	/* for locating the configuration files again */
 	struct conf conf;
 	uint64_t system_identifier;
-	bool cloned; /* mark the clone as complete */
+	bool cloned;  /* mark the clone as complete */
+	bool spoiled; /* result: the copy must be made again */
 };
 
 /* TASK_ADOPT takes over an existing standby. */

@@ -86,4 +86,7 @@ void	postgres_each_include(const char *file, const char *skip,
 void	postgres_each_file(const char *file,
 	    void (*visit)(void *arg, const char *file), void *arg);
 
+/* Returns the mode that PostgreSQL gives to the files of this data directory. */
+mode_t	postgres_file_mode(const char *data_dir);
+
 #endif

@@ -33,6 +33,7 @@ enum record_type {
 	RECORD_CREATE_FILE,
 	RECORD_TRUNCATE_FILE,
 	RECORD_CREATE_DATABASE,
+	RECORD_COPY_DATABASE, /* creates or moves one by copying its files */
 	RECORD_DROP_DATABASE,
 	RECORD_CREATE_TABLESPACE,
 	RECORD_DROP_TABLESPACE,
@@ -72,7 +73,7 @@ struct decoded_record {
 	uint32_t xid, info;
 	enum record_type type;
 	bool may_touch_heap;
-	/* The record changes relation files without naming their blocks. */
+	/* The record may change relation files without naming their blocks. */
 	bool changes_files;
 	size_t block_count;
 	struct record_block blocks[WAL_BLOCKS_MAX];
@@ -102,6 +103,11 @@ uint32_t slice_number(struct slice slice, size_t offset, size_t width);
 uint64_t slice_number64(struct slice slice, size_t offset);
 uint32_t slice_take_number(struct slice *from, size_t width);
 
+/*
+ * Returns true for the header of a record about whole files, databases,
+ * tablespaces or the WAL itself, such as a checkpoint.
+ */
+bool wal_is_about_files(struct slice header);
 /*
  * Decodes a record, whose lsn and major the caller has set.  Returns false if
  * the record is malformed.

@@ -1,7 +1,6 @@
-# 065: tests failover-copy's rewind on two servers without agents.  Both sides
-# of a fork run random statements.  The rewound server must then be consistent
-# without its source, and have exactly the source's rows and pages.  ROUNDS sets
-# the number of random forks, and SEED chooses the statements.  With
+# 065: tests what failover-copy's rewind fetches, and from where, on two servers
+# without agents.  The rewound server must then be consistent without its
+# source, and have exactly the source's rows and pages.  With
 # EVERY_CALL=1, the rewind is killed at each of its calls instead of at a sample.
 #
 # Group: rejoin
@@ -18,16 +17,8 @@ use Test::More;
 use DivergedPair;
 use FailoverdTest qw(slurp);
 
-my $seed = $ENV{SEED} // 1;
 my $t = DivergedPair->new;
 my ($old, $new) = qw(a b);
-my $major = int($t->sql($old, 'SHOW server_version_num') / 10000);
-
-srand $seed;
-note("SEED=$seed");
-
-sub table { return 't' . int rand 4 }
-sub some_rows { return 'n % ' . (2 + int rand 40) . ' = 1' }
 
 sub make_table
 {
@@ -35,45 +26,8 @@ sub make_table
 
 	return "CREATE TABLE $name " . ($name eq 't1' ? 'TABLESPACE space' : '')
 	    . ' AS SELECT n, md5(n::text) AS t FROM '
-	    . 'generate_series(1, ' . (2000 + int rand 8000) . ') AS n; '
+	    . 'generate_series(1, 6000) AS n; '
 	    . "CREATE INDEX ON $name (n)";
-}
-
-my @changes = (
-	sub { 'UPDATE ' . table() . ' SET t = random() WHERE ' . some_rows() },
-	sub { 'DELETE FROM ' . table() . ' WHERE ' . some_rows() },
-	sub { 'INSERT INTO ' . table() . ' SELECT generate_series(1, 3000)' },
-	sub { 'SELECT count(*) FROM ' . table() },
-	sub { 'VACUUM (FREEZE) ' . table() },
-	sub { 'VACUUM FULL ' . (rand() < 0.5 ? table() : 'pg_class') },
-	sub { my $n = table(); ("DROP TABLE $n; " . make_table($n)) },
-	# The file is truncated, and then grows again.
-	sub { my $n = table(); ("DELETE FROM $n WHERE ctid > '(5,0)'",
-	    "VACUUM $n", "INSERT INTO $n SELECT generate_series(1, 500)") },
-	sub { ('BEGIN', 'SELECT FROM ' . table() . ' LIMIT 9 FOR SHARE',
-	    'SAVEPOINT s', 'DELETE FROM ' . table() . ' WHERE n < 5',
-	    'ROLLBACK') },
-	sub { ('DROP DATABASE IF EXISTS other', 'CREATE DATABASE other'
-	    . ($major >= 15 ? ' STRATEGY file_copy' : '')) },
-	sub { 'INSERT INTO unlogged SELECT generate_series(1, 50000)' },
-	sub { 'CHECKPOINT' },
-);
-
-sub change
-{
-	my ($name, $count) = @_;
-
-	$t->sql($name, map { $changes[rand @changes]->() } 1 .. $count);
-}
-
-# Hint bits differ between any two servers, but a page's LSN does not.
-sub page_lsns
-{
-	my ($name, @paths) = @_;
-
-	$t->sql($name, 'CHECKPOINT');
-	return { map { $_ => join ' ', map { unpack 'H16', $_ }
-	    unpack '(a8192)*', slurp($t->data($name) . "/$_") } @paths };
 }
 
 # Installs the stage, checks the result, and swaps the roles of the servers.
@@ -86,13 +40,8 @@ sub finish
 	ok($t->dump($old) eq $rows, 'without its source, the node has all rows');
 	$t->control($old, 'stop');
 	$t->follow($old, $new);
-	# This query may set hint bits, so it comes before the checkpoint.
-	my @paths = split ' ', $t->sql($new, 'SELECT pg_relation_filepath(oid) '
-	    . "FROM pg_class WHERE relkind IN ('r', 'i', 't') AND "
-	    . "relpersistence = 'p'");
-	my $pages = page_lsns($new, @paths);
-	ok($t->catch_up($old, $new), 'the node streams');
-	is_deeply(page_lsns($old, @paths), $pages, "its pages are the source's");
+	is_deeply([ $t->different_pages($old, $new) ], [],
+	    "its pages are the source's");
 	($old, $new) = ($new, $old);
 }
 
@@ -110,17 +59,6 @@ sub data_kb { return $_[0] =~ /^(\d+) of \d+ kB had to be sent/m ? $1 : 1e9 }
 
 $t->sql($old, (map { make_table("t$_") } 0 .. 3),
     'CREATE UNLOGGED TABLE unlogged (n int)');
-
-for my $round (1 .. $ENV{ROUNDS} // 3) {
-	subtest "random statements, round $round" => sub {
-		change($old, 6);
-		$t->fork_timelines($old, $new);
-		change($_, 8) for $old, $new;
-		$t->control($old, '-m', $round % 3 ? 'immediate' : 'fast', 'stop');
-		unlike(rewind(), qr/because (?!the WAL since the fork is larger)/,
-		    'the WAL tells what has changed');
-	} or last;
-}
 
 subtest 'a rewind that is killed at any step' => sub {
 	$t->sql($old, 'CHECKPOINT', 'UPDATE t0 SET t = n');

@@ -126,8 +126,14 @@ test_sizes(void)
 	entries[2].size_here = PAGES(7);
 	entries[4].size_here = PAGES(2);
 	is_int(changed_pages_by_size(&subject, errmsg), 0, "sizes are read");
-	is_text(choice(), ".FFF ? . . ? . . . ..",
+	is_text(choice(), ".FFF ? F ? ? . . . ..",
 	    "a missing end is fetched; a missing file and a map are compared");
+
+	reset();
+	entries[1].size_here = PAGES(3);
+	is_int(changed_pages_by_size(&subject, errmsg), 0, "sizes are read");
+	is_text(choice(), "F... .. . . ? ? . . ..",
+	    "a relation that gets shorter loses its first page and its maps");
 }
 
 static void
@@ -137,13 +143,13 @@ test_blocks(void)
 		.tablespace = 1663, .database = 5, .file = 100, .number = 2
 	};
 
-	is_text(after_block(block), "..F. .. . . ? ? . . ..",
-	    "a block is fetched, and the maps of its relation are compared");
+	is_text(after_block(block), "F.F. .. . . ? ? . . ..",
+	    "a block and the first one are fetched, and the maps are compared");
 	block.number = PAGES_PER_FILE + 1;
-	is_text(after_block(block), ".... .F . . ? ? . . ..",
+	is_text(after_block(block), "F... .F . . ? ? . . ..",
 	    "a block in the second segment");
 	block.number = 3 * PAGES_PER_FILE;
-	is_text(after_block(block), ".... .. . . ? ? . . ..",
+	is_text(after_block(block), "F... .. . . ? ? . . ..",
 	    "a block that the source does not have");
 	block.number = 0;
 	block.fork = VISIBILITY_MAP;
@@ -153,7 +159,7 @@ test_blocks(void)
 	    ".... .. . . ... . . F ..", "a shared catalog");
 	is_text(after_block((struct record_block){
 		    .tablespace = 9, .database = 5, .file = 200, .number = 1 }),
-	    ".... .. . . ... . . . .F", "a relation in a tablespace");
+	    ".... .. . . ... . . . FF", "a relation in a tablespace");
 }
 
 static void
@@ -161,7 +167,7 @@ test_whole_files(void)
 {
 	is_text(after_numbers(RECORD_TRUNCATE_FILE,
 		    (const uint32_t[]){ 3, 1663, 5, 100 }),
-	    "...F FF . . ? ? . . ..",
+	    "F..F FF . . ? ? . . ..",
 	    "all blocks after a truncation are fetched, in every segment");
 	is_text(after_numbers(RECORD_CREATE_FILE,
 		    (const uint32_t[]){ 1663, 5, 100, 0 }),
@@ -170,7 +176,7 @@ test_whole_files(void)
 	is_text(after_numbers(RECORD_CREATE_FILE,
 		    (const uint32_t[]){ 1663, 5, 100, INIT_FORK }),
 	    "F... .. . . ? ? . . ..", "a new fork is compared");
-	is_text(after_numbers(RECORD_CREATE_DATABASE,
+	is_text(after_numbers(RECORD_COPY_DATABASE,
 		    (const uint32_t[]){ 5, 1663, 1, 1663 }),
 	    "? ? ? ? ? ? . . ?",
 	    "a created database is compared in every tablespace");
@@ -202,6 +208,22 @@ test_facts(void)
 	ok(subject.facts.unknown_record, "an unknown change of files is noted");
 }
 
+static void
+test_source(void)
+{
+	static const uint32_t file[] = { 1663, 5, 100, 0 };
+	const struct decoded_record creation = { .type = RECORD_CREATE_FILE,
+		.main = { (const uint8_t *)file, sizeof(file) } };
+
+	(void)after(creation);
+	changed_pages_check_source(&subject, &creation);
+	ok(!subject.facts.file_name_reused, "both nodes may create a file");
+	(void)after((struct decoded_record){ 0 });
+	changed_pages_check_source(&subject, &creation);
+	ok(subject.facts.file_name_reused,
+	    "unless this node has lost its record");
+}
+
 int
 main(void)
 {
@@ -212,5 +234,6 @@ main(void)
 	test_blocks();
 	test_whole_files();
 	test_facts();
+	test_source();
 	return done_testing();
 }

@@ -74,6 +74,12 @@ test_obstacles(void)
 	is_obstacle(&f, NULL);
 	f.ends_old_transaction = f.was_standby = true;
 	is_obstacle(&f, "older than the last common checkpoint");
+	f.file_name_reused = true;
+	is_obstacle(&f, "leftover file");
+	f.commit_timestamps_differ = true;
+	is_obstacle(&f, "track_commit_timestamp");
+	f.replay_hazard = "a database was moved";
+	is_obstacle(&f, "was moved");
 	f.source_redo = LSN(299);
 	is_obstacle(&f, "has not completed a checkpoint");
 }

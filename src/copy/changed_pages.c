@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "core/mutant.h"
 
@@ -24,27 +25,6 @@ static bool
 is_main_fork(const char *after_number)
 {
 	return *after_number != '_';
-}
-
-int
-changed_pages_by_size(struct rewind *rewind, char *errmsg)
-{
-	const struct copy *copy = rewind->copy;
-	int rc = 0;
-
-	for (size_t i = 0; i < copy->count && rc == 0; i++) {
-		struct entry *entry = &copy->entries[i];
-		const char *suffix = tree_relation_suffix(entry->path);
-
-		if (entry->is_directory || suffix == NULL || !entry->is_here)
-			continue;
-		entry->is_trusted = is_main_fork(suffix) ||
-		    entry->size == entry->size_here;
-		if (entry->is_trusted)
-			rc = content_mark(entry, entry->size_here, UINT64_MAX,
-			    PAGE_FROM_SOURCE, errmsg);
-	}
-	return rc;
 }
 
 /* Builds the path of a relation's first file, as relpath.c does. */
@@ -78,10 +58,69 @@ distrust_files(const struct copy *copy, const char *relation, char separator)
 }
 
 /*
- * Fetches one block of the main fork, or all blocks from that one on.  Changes
- * to the free space map and the visibility map do not always name their blocks,
- * so the other forks are compared.
+ * Marks what may have changed in a relation although no record names it: the
+ * maps, and the first page if the relation is an SP-GiST index.
  */
+static int
+mark_unlogged(const struct copy *copy, const char *relation, char *errmsg)
+{
+	struct entry *first = tree_find(copy, relation);
+
+	if (!RULE_OFF("maps-compared"))
+		distrust_files(copy, relation, '_');
+	return first == NULL || RULE_OFF("first-page-fetched") ?
+	    0 :
+	    content_mark(first, 0, 1, PAGE_FROM_SOURCE, errmsg);
+}
+
+/* The maps and first page of a longer relation may name the pages that it loses. */
+static int
+mark_if_longer_here(const struct rewind *rewind, const struct entry *entry,
+    const char *suffix, char *errmsg)
+{
+	const int len = (int)(suffix - entry->path);
+	char path[WAL_PATH_MAX];
+
+	if (entry->size_here <= entry->size) {
+		/* A full file may be followed by one that only this node has. */
+		if (entry->size_here < (uint64_t)rewind->own.block_bytes *
+			rewind->own.blocks_per_file)
+			return 0;
+		snprintf(path, sizeof(path), "%.*s.%lu", len, entry->path,
+		    strtoul(suffix + (*suffix == '.'), NULL, 10) + 1);
+		if (tree_find(rewind->copy, path) != NULL)
+			return 0;
+	}
+	snprintf(path, sizeof(path), "%.*s", len, entry->path);
+	return mark_unlogged(rewind->copy, path, errmsg);
+}
+
+/* The loop goes backwards, because a relation's maps follow its main fork. */
+int
+changed_pages_by_size(struct rewind *rewind, char *errmsg)
+{
+	const struct copy *copy = rewind->copy;
+	int rc = 0;
+
+	for (size_t i = copy->count; i > 0 && rc == 0; i--) {
+		struct entry *entry = &copy->entries[i - 1];
+		const char *suffix = tree_relation_suffix(entry->path);
+
+		if (entry->is_directory || suffix == NULL || !entry->is_here)
+			continue;
+		entry->is_trusted = is_main_fork(suffix) ||
+		    entry->size == entry->size_here;
+		if (!is_main_fork(suffix))
+			continue;
+		rc = content_mark(entry, entry->size_here, UINT64_MAX,
+		    PAGE_FROM_SOURCE, errmsg);
+		if (rc == 0)
+			rc = mark_if_longer_here(rewind, entry, suffix, errmsg);
+	}
+	return rc;
+}
+
+/* Fetches one block of the main fork, or all blocks from that one on. */
 static int
 mark_blocks(const struct rewind *rewind, struct relation_name name,
     uint32_t block, bool to_end, char *errmsg)
@@ -92,8 +131,8 @@ mark_blocks(const struct rewind *rewind, struct relation_name name,
 	char relation[WAL_PATH_MAX], path[WAL_PATH_MAX + 16];
 
 	relation_path(rewind, name, relation);
-	if (!RULE_OFF("maps-compared"))
-		distrust_files(rewind->copy, relation, '_');
+	if (mark_unlogged(rewind->copy, relation, errmsg) != 0)
+		return -1;
 	do {
 		struct entry *entry;
 
@@ -131,6 +170,26 @@ distrust_database(const struct copy *copy, uint32_t database)
 			copy->entries[i].is_trusted = false;
 }
 
+/*
+ * Both nodes may have given one OID to tablespaces in different directories.
+ * This node's is then removed, and replay creates the source's.
+ */
+static void
+note_new_tablespace(struct copy *copy, struct slice data)
+{
+	char path[WAL_PATH_MAX];
+	struct entry *entry;
+
+	snprintf(path, sizeof(path), "pg_tblspc/%u",
+	    slice_take_number(&data, 4));
+	entry = tree_find(copy, path);
+	if (entry == NULL || entry->location == NULL || data.len == 0 ||
+	    strncmp(entry->location, (const char *)data.data, data.len) == 0)
+		return;
+	(void)mkdir(entry->location, COPY_DIRECTORY_MODE);
+	tree_leave_out(copy, entry);
+}
+
 static void
 note_transaction_end(struct rewind *rewind, const struct decoded_record *record)
 {
@@ -155,7 +214,11 @@ mark_by_type(struct rewind *rewind, const struct decoded_record *record,
 		return mark_blocks(rewind, relation_at(record->main, 4),
 		    slice_number(record->main, 0, 4),
 		    !RULE_OFF("truncation-fetched"), errmsg);
+	case RECORD_CREATE_TABLESPACE:
+		note_new_tablespace(rewind->copy, record->main);
+		return 0;
 	case RECORD_CREATE_DATABASE:
+	case RECORD_COPY_DATABASE:
 	case RECORD_DROP_DATABASE:
 		if (!RULE_OFF("database-compared"))
 			distrust_database(rewind->copy,
@@ -201,4 +264,23 @@ changed_pages_by_record(struct rewind *rewind,
 		distrust_files(rewind->copy, relation, '_');
 	}
 	return rc;
+}
+
+void
+changed_pages_check_source(struct rewind *rewind,
+    const struct decoded_record *record)
+{
+	char relation[WAL_PATH_MAX];
+	const struct entry *entry;
+
+	if (record->type == RECORD_FULL_PAGE_WRITES)
+		rewind->facts.full_page_writes = false;
+	if (record->type != RECORD_CREATE_FILE ||
+	    slice_number(record->main, 12, 4) != MAIN_FORK)
+		return;
+	relation_path(rewind, relation_at(record->main, 0), relation);
+	entry = tree_find(rewind->copy, relation);
+	if (entry != NULL && entry->is_trusted &&
+	    content_bytes(entry) < entry->size)
+		rewind->facts.file_name_reused = true;
 }

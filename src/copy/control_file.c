@@ -19,6 +19,7 @@ enum {
 	AT_MIN_RECOVERY_TIMELINE = 144,
 	AT_BACKUP_START = 152,
 	AT_WAL_LOG_HINTS = 176,
+	AT_COMMIT_TIMESTAMPS = 200,
 	AT_FLOAT_FORMAT = 208,
 	AT_BLOCK_BYTES = 216,
 	AT_BLOCKS_PER_FILE = 220,
@@ -80,6 +81,8 @@ control_file_parse(struct control_file *control)
 	control->min_recovery_timeline = slice_number(file,
 	    AT_MIN_RECOVERY_TIMELINE, 4);
 	control->wal_log_hints = slice_number(file, AT_WAL_LOG_HINTS, 1) != 0;
+	control->commit_timestamps = slice_number(file, AT_COMMIT_TIMESTAMPS,
+					 1) != 0;
 	control->checksums = slice_number(file, AT_CHECKSUM_VERSION, 4) != 0;
 	control->block_bytes = slice_number(file, AT_BLOCK_BYTES, 4);
 	control->blocks_per_file = slice_number(file, AT_BLOCKS_PER_FILE, 4);

@@ -33,7 +33,7 @@ struct control_file {
 	struct checkpoint_record checkpoint;
 	lsn_t min_recovery;
 	uint32_t min_recovery_timeline;
-	bool wal_log_hints, checksums;
+	bool wal_log_hints, checksums, commit_timestamps;
 	uint32_t block_bytes, blocks_per_file;
 };
 

@@ -28,6 +28,10 @@
 #define COPY_CHUNK	((size_t)1024 * 1024)	/* is read as a whole */
 #define COPY_PAGE	8192		/* is compared and fetched as a whole */
 #define WAL_PATH_MAX	96		/* of a WAL file or a relation's file */
+#define CATALOG_DIGEST_SIZE	65
+/* The umask removes the group's permissions unless it is to have access. */
+#define COPY_DIRECTORY_MODE	0750
+#define COPY_FILE_MODE		0640
 
 /* A page marked with both origins is fetched from the source. */
 enum page_origin { PAGE_STAYS, PAGE_FROM_SOURCE, PAGE_FROM_LIKE };
@@ -72,6 +76,10 @@ struct copy {
 	bool standbys_archive;	/* archive_mode is "always" */
 	lsn_t common_end;	/* a rewind keeps this node's WAL up to here */
 
+	/* These two belong to backup_check.c. */
+	char catalog_digest[CATALOG_DIGEST_SIZE];	/* before the backup */
+	lsn_t prepares_redo;	/* pg_twophase is listed as of this checkpoint */
+
 	struct entry *entries;	/* sorted by path */
 	size_t count;
 	uint64_t total;		/* size of all entries */
@@ -92,6 +100,8 @@ struct entry *tree_find(const struct copy *copy, const char *path);
  * or "_vm.1".  Returns NULL for any other file.
  */
 const char *tree_relation_suffix(const char *path);
+/* Takes an entry, and all entries below it, off the list. */
+void	tree_leave_out(struct copy *copy, struct entry *entry);
 /* Makes directories and links. */
 int	tree_shape(struct copy *copy, char *errmsg);
 /* Removes what the source does not have; with a stage, once all is in that. */
@@ -152,8 +162,31 @@ int	wal_begin_segment(struct copy *copy, int own_fd, lsn_t common_end,
  * inside a segment, wal_begin_segment() must have staged the part before it.
  */
 int	wal_fetch(struct copy *copy, lsn_t from, lsn_t to, char *errmsg);
+/* Opens the staged segment that contains lsn.  Returns -1 if there is none. */
+int	wal_open_staged(const struct copy *copy, lsn_t lsn);
+/*
+ * Fetches the segment that contains lsn, up to `to` at most, into memory.  *fd
+ * is -1 if the source no longer has it.
+ */
+int	wal_open_at_source(struct copy *copy, lsn_t lsn, lsn_t to, int *fd,
+	    char *errmsg);
 /* Returns true for a file below pg_wal that stays although it is not listed. */
 bool	wal_is_kept(const struct copy *copy, const char *relative);
+
+/* ---- backup_check.c ---- */
+/* Must precede the start of the backup. */
+void	backup_check_begin(struct copy *copy);
+/* Like tree_read(), but without the files that would mislead replay. */
+int	backup_list_files(struct copy *copy, char *errmsg);
+/* Leaves out of pg_twophase what is newer than a checkpoint's next XID. */
+void	backup_leave_out_prepares(struct copy *copy, uint32_t next_xid);
+/* Sets *hazard to why the backup with this WAL is of no use, or to NULL. */
+int	backup_check_end(struct copy *copy, lsn_t from, lsn_t to,
+	    const char **hazard, char *errmsg);
+
+/* ---- copy_sync.c ---- */
+/* Flushes the copy or, with a stage, the compared files that stay. */
+int	copy_sync(struct copy *copy, char *errmsg);
 
 /* ---- rewind.c ---- */
 #define REWIND_MUST_COMPARE	1

@@ -19,11 +19,14 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
+#include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/stop_point.h"
 #include "net/control.h"
 #include "postgres/postgres_session.h"
+
+#define COMPARISONS_MAX	3
 
 static void
 usage(void)
@@ -78,7 +81,7 @@ copy_write_file(const struct copy *copy, const char *relative,
 	if (copy->stage != NULL)
 		stage_file(copy->stage, relative);
 	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
-	    0600);
+	    COPY_FILE_MODE);
 	if (fd < 0 || file_write_all(fd, bytes, len) != 0)
 		rc = copy_file_error("write file", path, errmsg);
 	if (fd >= 0)
@@ -203,42 +206,11 @@ write_label(struct copy *copy, lsn_t *from, lsn_t *to, char *errmsg)
 	return rc;
 }
 
-static int
-sync_one(const char *path, char *errmsg)
-{
-	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = fd >= 0 && syncfs(fd) == 0 ? 0 : fail(errmsg,
-	    "could not fsync the files in \"%.300s\": %s", path,
-	    strerror(errno));
-
-	if (fd >= 0)
-		close(fd);
-	return rc;
-}
-
-static int
-sync_all(struct copy *copy, char *errmsg)
-{
-	char path[2 * CONF_PATH_MAX];
-	size_t i;
-
-	copy_begin_phase(copy, REJOINING_SYNCING, 0);
-	for (i = 0; i < copy->count; i++) {
-		if (copy->entries[i].location == NULL)
-			continue;
-		tree_path(copy->data_dir, copy->entries[i].path, path);
-		if (sync_one(path, errmsg) != 0)
-			return -1;
-	}
-	return sync_one(copy->data_dir, errmsg);
-}
-
 /* The data directory is what it was until the last step. */
 int
 copy_end_stage(struct copy *copy, char *errmsg)
 {
-	copy_begin_phase(copy, REJOINING_SYNCING, 0);
-	if (tree_prune(copy, errmsg) != 0 ||
+	if (copy_sync(copy, errmsg) != 0 || tree_prune(copy, errmsg) != 0 ||
 	    stage_end(copy->stage, errmsg) != 0)
 		return -1;
 	STOP_POINT(copy->data_dir, "copy-staged");
@@ -298,14 +270,14 @@ compare(struct copy *copy, char *errmsg)
 	lsn_t begun, now;
 
 	if (copy->stage == NULL)
-		return tree_read(copy, errmsg) != 0 ||
+		return backup_list_files(copy, errmsg) != 0 ||
 		    tree_shape(copy, errmsg) != 0 ||
 		    tree_prune(copy, errmsg) != 0 ||
 		    content_measure(copy, errmsg) != 0 ? -1 :
 		    content_compare(copy, errmsg);
 	if (wal_read_history(copy, errmsg) != 0 ||
 	    wal_ask_flushed(copy, &begun, errmsg) != 0 ||
-	    tree_read(copy, errmsg) != 0 ||
+	    backup_list_files(copy, errmsg) != 0 ||
 	    stage_begin(copy->stage, copy->data_dir, errmsg) != 0 ||
 	    tree_shape(copy, errmsg) != 0 ||
 	    content_measure(copy, errmsg) != 0 ||
@@ -315,23 +287,52 @@ compare(struct copy *copy, char *errmsg)
 	return room_check(copy, true, wal_room(copy, begun, now), errmsg);
 }
 
+/* Repeats the backup until its WAL, from *from to *to, can be replayed. */
+static int
+take_backup(struct copy *copy, lsn_t *from, lsn_t *to, char *errmsg)
+{
+	const char *hazard;
+	int count;
+
+	for (count = 1;; count++) {
+		backup_check_begin(copy);
+		if (begin_backup(copy, errmsg) != 0)
+			return -1;
+		STOP_POINT(copy->data_dir, "copy-backup-begun");
+		if (compare(copy, errmsg) != 0 ||
+		    fetch_differences(copy, errmsg) != 0 ||
+		    fetch_small_file(copy, "global/pg_control", errmsg) != 0 ||
+		    write_label(copy, from, to, errmsg) != 0 ||
+		    backup_check_end(copy, *from, *to, &hazard, errmsg) != 0)
+			return -1;
+		if (hazard == NULL)
+			return 0;
+		if (count == COMPARISONS_MAX)
+			return fail(errmsg, "the copy was spoiled %d times, "
+			    "last because %s; avoid that until the copy is "
+			    "complete", count, hazard);
+		fprintf(stderr, "failover-copy: the files are compared again, "
+		    "because %s\n", hazard);
+		if (copy->stage != NULL)
+			stage_close(copy->stage);
+		tree_free(copy);
+		copy_begin_phase(copy, REJOINING_CHECKPOINT, 0);
+	}
+}
+
 static int
 run(struct copy *copy, const char *slot, char *errmsg)
 {
 	static const char lost[] = "the source has removed WAL that this copy "
 	    "needs: max_slot_wal_keep_size is too small";
 	const lsn_t anywhere = { 0 };
-	lsn_t from, to;
+	lsn_t from = { 0 }, to = { 0 };
 
 	copy_begin_phase(copy, REJOINING_CHECKPOINT, 0);
 	if (check_slot(copy, slot, anywhere, "the replication slot on the "
 	    "source server is not yet retaining WAL for this copy",
-	    errmsg) != 0 || begin_backup(copy, errmsg) != 0 ||
-	    compare(copy, errmsg) != 0 ||
-	    fetch_differences(copy, errmsg) != 0 ||
-	    fetch_small_file(copy, "global/pg_control", errmsg) != 0 ||
-	    write_label(copy, &from, &to, errmsg) != 0 || (copy->stage == NULL &&
-	    sync_all(copy, errmsg) != 0) ||
+	    errmsg) != 0 || take_backup(copy, &from, &to, errmsg) != 0 ||
+	    (copy->stage == NULL && copy_sync(copy, errmsg) != 0) ||
 	    check_slot(copy, slot, copy->archived ? anywhere : from, lost,
 	    errmsg) != 0)
 		return -1;
@@ -347,6 +348,24 @@ run_rewind(struct copy *copy, const char *conf, char *errmsg)
 	const int rc = rewind_stage(copy, conf, errmsg);
 
 	return rc == REWIND_MUST_COMPARE ? run(copy, NULL, errmsg) : rc;
+}
+
+/*
+ * New files get group access if the data directory has it.  A new copy also
+ * takes it from the source, as one by pg_basebackup does.
+ */
+static void
+set_umask(struct copy *copy)
+{
+	char ignored[ERRMSG_MAX];
+	PGresult *res = copy->stage != NULL ? NULL : copy_ask(copy, "SELECT "
+	    "WHERE current_setting('data_directory_mode') = '0750'", 0, NULL,
+	    false, ignored);
+
+	if (PQntuples(res) == 1 || (postgres_file_mode(copy->data_dir) &
+	    S_IRGRP) != 0)
+		umask(027);
+	PQclear(res);
 }
 
 static void
@@ -472,6 +491,8 @@ main(int argc, char **argv)
 	}
 	if (rc == 0)
 		rc = copy_connect(&copy, argv[optind], errmsg);
+	if (rc == 0 && !whole)
+		set_umask(&copy);
 	if (rc == 0)
 		rc = whole ? execute_basebackup(&copy, argv + optind + 1,
 		    argc - optind - 1, errmsg) : conf != NULL ?

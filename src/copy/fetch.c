@@ -88,6 +88,21 @@ close_file(struct fetcher *f, char *errmsg)
 				copy_file_error("write file", f->path, errmsg);
 }
 
+/* Any other file may be a private key, which the group must not read. */
+static mode_t
+mode_of(const struct copy *copy, const char *path)
+{
+	static const struct data_rule no_extensions;
+	const char *dot = strrchr(path, '.');
+
+	return data_rule_is_database(copy->rule != NULL ? copy->rule :
+							  &no_extensions,
+		   path) ||
+		(dot != NULL && strcmp(dot, ".conf") == 0) ?
+	    COPY_FILE_MODE :
+	    0600;
+}
+
 static int
 open_file(struct fetcher *f, const struct entry *entry, char *errmsg)
 {
@@ -97,7 +112,7 @@ open_file(struct fetcher *f, const struct entry *entry, char *errmsg)
 		return -1;
 	copy_output_path(f->copy, entry->path, f->path);
 	f->fd = open(f->path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
-	    0600);
+	    mode_of(f->copy, entry->path));
 	if (f->fd < 0)
 		return copy_file_error("open file", f->path, errmsg);
 	f->open_entry = entry;

@@ -22,20 +22,6 @@
 
 /* This directory is relative to the data directory. */
 #define RESTORED STAGE_NAME "/restored"
-/* This is the offset of the resource manager in a record's header. */
-#define AT_MANAGER 17
-
-struct own_reader {
-	struct rewind *rewind;
-	own_record_fn *visit;
-	char *errmsg;
-	int result; /* of the last call of visit */
-	struct wal_walk walk;
-	/* The body belongs to the record that starts at body_start. */
-	uint8_t *body;
-	size_t body_len, body_capacity;
-	uint64_t body_start;
-};
 
 /* ---- finding a segment ---- */
 
@@ -152,127 +138,28 @@ own_wal_keep_restored(const struct rewind *rewind, char *errmsg)
 
 /* ---- reading records ---- */
 
-/*
- * Before the fork only the records of XLOG, such as checkpoints, matter.  The
- * fork lies between two records, or else the WAL is not relied on.
- */
-static bool
-is_wanted(const struct own_reader *r)
+/* Replay needs this WAL, which a crash may have left unsynced. */
+static int
+open_synced(void *arg, lsn_t lsn, int *fd, char *errmsg)
 {
-	return r->walk.start >= r->rewind->facts.fork.value ||
-	    r->walk.header[AT_MANAGER] == 0;
-}
-
-static void
-on_bytes(void *arg, const uint8_t *bytes, size_t len)
-{
-	struct own_reader *r = arg;
-
-	if (r->body_start != r->walk.start)
-		r->body_len = 0;
-	r->body_start = r->walk.start;
-	if (len == 0 || r->result != 0 || !is_wanted(r))
-		return;
-	if (r->body_len + len > r->body_capacity) {
-		uint8_t *more = realloc(r->body, 2 * (r->body_len + len));
-
-		if (more == NULL) {
-			r->result = fail(r->errmsg, "out of memory");
-			return;
-		}
-		r->body = more;
-		r->body_capacity = 2 * (r->body_len + len);
-	}
-	memcpy(r->body + r->body_len, bytes, len);
-	r->body_len += len;
-}
-
-static void
-on_record(void *arg)
-{
-	static struct decoded_record decoded;
-	struct own_reader *r = arg;
-	struct own_record record = { { r->walk.start }, { r->walk.last_end },
-		NULL };
-
-	if (r->result != 0)
-		return;
-	if (is_wanted(r)) {
-		decoded.lsn = record.start;
-		decoded.major = copy_major(r->rewind->copy);
-		if (wal_decode((struct slice){ r->walk.header,
-				   WAL_RECORD_HEADER },
-			(struct slice){ r->body, r->body_len }, &decoded))
-			record.decoded = &decoded;
-		else
-			r->rewind->facts.unknown_record = true;
-	}
-	r->result = r->visit(r->rewind, &record, r->errmsg);
-}
-
-/* Returns true if the WAL may continue in the next segment. */
-static bool
-read_segment(struct own_reader *r, int fd, uint64_t address,
-    const struct wal_page_header *first)
-{
-	static uint8_t bytes[COPY_CHUNK];
-	const uint64_t end = first->address + first->segment_bytes;
-
-	address -= address % first->page_bytes;
-	while (address < end) {
-		const ssize_t got = pread(fd, bytes, sizeof(bytes),
-		    (off_t)(address - first->address));
-
-		if (got < 0)
-			r->result = fail(r->errmsg,
-			    "could not read this node's WAL: %s",
-			    strerror(errno));
-		if (got < (ssize_t)first->page_bytes)
-			return false;
-		for (size_t at = 0; at + first->page_bytes <= (size_t)got;
-		     at += first->page_bytes, address += first->page_bytes) {
-			if (!wal_walk_page(&r->walk, bytes + at, address,
-				first) ||
-			    r->result != 0)
-				return false;
-			if (r->walk.switched)
-				return true;
-		}
-		copy_advance(r->rewind->copy, (uint64_t)got);
-	}
-	return true;
-}
-
-int
-own_wal_read(struct rewind *rewind, lsn_t from, own_record_fn *visit,
-    char *errmsg)
-{
-	struct own_reader r = { rewind, visit, errmsg, 0, { 0 }, NULL, 0, 0,
-		0 };
+	const struct rewind *rewind = arg;
+	const uint32_t size = rewind->copy->segment_bytes;
 	struct wal_page_header first;
-	bool goes_on = true;
 
-	wal_walk_begin(&r.walk);
-	r.walk.checks_links = true;
-	r.walk.on_bytes = on_bytes;
-	r.walk.on_record = on_record;
-	r.walk.arg = &r;
-	while (goes_on) {
-		const int fd = open_begun(rewind, from, &first);
+	*fd = open_begun(rewind, lsn, &first);
+	copy_advance(rewind->copy, lsn.value % size == 0 ? size : 0);
+	return *fd < 0 || fdatasync(*fd) == 0 ?
+	    0 :
+	    fail(errmsg, "could not sync this node's WAL: %s", strerror(errno));
+}
 
-		if (fd < 0)
-			break;
-		goes_on = read_segment(&r, fd, from.value, &first);
-		/* Replay needs this WAL, which a crash may have left unsynced. */
-		if (fdatasync(fd) != 0 && r.result >= 0) {
-			r.result = fail(errmsg,
-			    "could not sync this node's WAL: %s",
-			    strerror(errno));
-			goes_on = false;
-		}
-		close(fd);
-		from.value = first.address + first.segment_bytes;
-	}
-	free(r.body);
-	return r.result < 0 ? -1 : 0;
+struct wal_reader
+own_wal_reader(struct rewind *rewind)
+{
+	return (struct wal_reader){ .open = open_synced,
+		.arg = rewind,
+		.major = copy_major(rewind->copy),
+		.segment_bytes = rewind->copy->segment_bytes,
+		.checks_links = true,
+		.decode_from = rewind->facts.fork };
 }

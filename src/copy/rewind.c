@@ -119,9 +119,10 @@ find_fork(struct rewind *rewind, char **text)
 /* ---- the last common checkpoint ---- */
 
 static int
-note_checkpoint(struct rewind *rewind, const struct own_record *record,
-    char *errmsg)
+note_checkpoint(struct wal_reader *reader,
+    const struct wal_reader_record *record, char *errmsg)
 {
+	struct rewind *rewind = reader->arg;
 	const struct decoded_record *decoded = record->decoded;
 
 	(void)errmsg;
@@ -142,7 +143,9 @@ static int
 find_checkpoint(struct rewind *rewind, char *errmsg)
 {
 	lsn_t *const searched = &rewind->facts.wal_end;
+	struct wal_reader reader = own_wal_reader(rewind);
 
+	reader.visit = note_checkpoint;
 	if (rewind->own.checkpoint.lsn.value < rewind->facts.fork.value)
 		rewind->checkpoint = rewind->own.checkpoint;
 	for (*searched = rewind->facts.fork;
@@ -155,7 +158,7 @@ find_checkpoint(struct rewind *rewind, char *errmsg)
 			return must_compare(
 			    "this node no longer has the WAL "
 			    "since the last common checkpoint");
-		if (own_wal_read(rewind, from, note_checkpoint, errmsg) != 0)
+		if (wal_reader_run(&reader, from, errmsg) != 0)
 			return -1;
 		*searched = from;
 	}
@@ -185,9 +188,10 @@ await_source_checkpoint(struct rewind *rewind, char *errmsg)
 /* ---- what has changed ---- */
 
 static int
-note_record(struct rewind *rewind, const struct own_record *record,
+note_record(struct wal_reader *reader, const struct wal_reader_record *record,
     char *errmsg)
 {
+	struct rewind *rewind = reader->arg;
 	struct rewind_facts *facts = &rewind->facts;
 
 	facts->wal_end = record->end;
@@ -197,9 +201,11 @@ note_record(struct rewind *rewind, const struct own_record *record,
 		return 0;
 	if (record->decoded->type == RECORD_FULL_PAGE_WRITES)
 		facts->full_page_writes = false;
-	return record->start.value < facts->fork.value ?
-	    0 :
-	    changed_pages_by_record(rewind, record->decoded, errmsg);
+	if (record->start.value >= facts->fork.value)
+		return changed_pages_by_record(rewind, record->decoded, errmsg);
+	if (record->start.value >= facts->redo.value)
+		replay_check_note(&rewind->replay, reader, record->decoded);
+	return 0;
 }
 
 static int
@@ -222,6 +228,8 @@ gather_settings(struct rewind *rewind, char *errmsg)
 	facts->inconsistent = own->inconsistent || access(label, F_OK) == 0;
 	facts->hints_logged = own->checksums || own->wal_log_hints;
 	facts->same_checksums = own->checksums == rewind->source.checksums;
+	facts->commit_timestamps_differ = own->commit_timestamps !=
+	    rewind->source.commit_timestamps;
 	facts->was_standby = own->is_standby ||
 	    rewind->checkpoint.timeline != rewind->history.timeline;
 	facts->flushed_to = lsn_max(own->min_recovery,
@@ -229,12 +237,25 @@ gather_settings(struct rewind *rewind, char *errmsg)
 	return 0;
 }
 
+/* Applies the rule to what is known once the reader has run. */
+static int
+apply_rule(struct rewind *rewind, const struct wal_reader *reader)
+{
+	struct rewind_facts *facts = &rewind->facts;
+	const char *obstacle;
+
+	facts->unknown_record = facts->unknown_record || reader->malformed;
+	facts->replay_hazard = rewind->replay.hazard;
+	obstacle = rewind_rule_obstacle(facts);
+	return obstacle != NULL ? must_compare(obstacle) : 0;
+}
+
 static int
 find_changes(struct rewind *rewind, char *errmsg)
 {
 	struct copy *copy = rewind->copy;
 	struct rewind_facts *facts = &rewind->facts;
-	const char *obstacle;
+	struct wal_reader reader = own_wal_reader(rewind);
 
 	if (gather_settings(rewind, errmsg) != 0 ||
 	    tree_read(copy, errmsg) != 0 ||
@@ -243,21 +264,15 @@ find_changes(struct rewind *rewind, char *errmsg)
 		return -1;
 	copy_begin_phase(copy, REJOINING_READING_WAL,
 	    facts->fork.value - facts->redo.value);
-	if (own_wal_read(rewind, facts->redo, note_record, errmsg) != 0)
+	reader.visit = note_record;
+	if (wal_reader_run(&reader, facts->redo, errmsg) != 0)
 		return -1;
-	/*
-	 * WAL two segments after the last readable record means that there is a
-	 * gap.  The segment between may hold just the rest of a torn record.
-	 */
-	facts->wal_after_end = own_wal_is_begun(rewind,
-	    (lsn_t){ facts->wal_end.value + 2ULL * copy->segment_bytes });
-	obstacle = rewind_rule_obstacle(facts);
-	if (obstacle != NULL)
-		return must_compare(obstacle);
+	facts->wal_after_end = own_wal_is_damaged(rewind, &reader);
+	backup_leave_out_prepares(copy, rewind->checkpoint.next_xid);
 	copy->common_end = facts->wal_end.value < facts->fork.value ?
 	    facts->wal_end :
 	    facts->fork;
-	return 0;
+	return apply_rule(rewind, &reader);
 }
 
 /*
@@ -339,6 +354,51 @@ stage_wal(struct rewind *rewind, lsn_t end, char *errmsg)
 	    wal_fetch(copy, copy->common_end, end, errmsg);
 }
 
+static int
+open_staged(void *arg, lsn_t lsn, int *fd, char *errmsg)
+{
+	const struct rewind *rewind = arg;
+
+	(void)errmsg;
+	copy_advance(rewind->copy, 0);
+	*fd = wal_open_staged(rewind->copy, lsn);
+	return 0;
+}
+
+static int
+note_source_record(struct wal_reader *reader,
+    const struct wal_reader_record *record, char *errmsg)
+{
+	struct rewind *rewind = reader->arg;
+
+	(void)errmsg;
+	if (record->decoded != NULL &&
+	    record->start.value >= rewind->copy->common_end.value) {
+		replay_check_note(&rewind->replay, reader, record->decoded);
+		changed_pages_check_source(rewind, record->decoded);
+	}
+	return 0;
+}
+
+static int
+check_staged_wal(struct rewind *rewind, lsn_t end, char *errmsg)
+{
+	struct wal_reader reader = { .open = open_staged,
+		.visit = note_source_record,
+		.arg = rewind,
+		.major = copy_major(rewind->copy),
+		.segment_bytes = rewind->copy->segment_bytes };
+
+	if (rewind->replay.template_count == 0)
+		reader.decode_from = WAL_DECODE_NONE;
+	if (wal_reader_run(&reader, rewind->copy->common_end, errmsg) != 0)
+		return -1;
+	return reader.end.value < end.value ?
+	    must_compare(
+		"the source's WAL since the fork cannot be read to its end") :
+	    apply_rule(rewind, &reader);
+}
+
 /*
  * The fetched pages may hold any change that the source has made so far.  The
  * node is therefore consistent only after it has replayed the WAL up to a point
@@ -349,12 +409,16 @@ fill_stage(struct rewind *rewind, char *errmsg)
 {
 	struct copy *copy = rewind->copy;
 	lsn_t end;
+	int rc;
 
 	if (fetch_differences(copy, errmsg) != 0 ||
 	    wal_mark_end(copy, &end, errmsg) != 0 ||
 	    stage_wal(rewind, end, errmsg) != 0 ||
 	    write_label(rewind, errmsg) != 0)
 		return -1;
+	rc = check_staged_wal(rewind, end, errmsg);
+	if (rc != 0)
+		return rc;
 	control_file_set_standby(&rewind->source, end, copy->history.timeline);
 	if (copy_write_file(copy, CONTROL_FILE_PATH, rewind->source.bytes,
 		CONTROL_FILE_BYTES, errmsg) != 0)

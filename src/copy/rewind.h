@@ -7,6 +7,7 @@
 #include "control_file.h"
 #include "copy.h"
 #include "core/rewind_rule.h"
+#include "postgres/replay_check.h"
 
 struct rewind {
 	struct copy *copy;
@@ -16,26 +17,13 @@ struct rewind {
 	/* This is the last checkpoint before the fork; replay begins there. */
 	struct checkpoint_record checkpoint;
 	struct rewind_facts facts;
+	struct replay_check replay;
 };
 
 /* ---- own_wal.c: reading this node's WAL ---- */
 
-struct own_record {
-	lsn_t start, end;
-	/* Only XLOG's records and those after the fork are decoded. */
-	const struct decoded_record *decoded;
-};
-
-/* Returns 0 to go on reading, 1 to stop, or -1 with errmsg. */
-typedef int own_record_fn(struct rewind *rewind,
-    const struct own_record *record, char *errmsg);
-
-/*
- * Calls visit for every record, from the first one that starts on the page of
- * `from` to the end of the WAL.  Returns 0, or -1 with errmsg.
- */
-int own_wal_read(struct rewind *rewind, lsn_t from, own_record_fn *visit,
-    char *errmsg);
+/* Returns a reader that lacks only its visit function.  Its arg is rewind. */
+struct wal_reader own_wal_reader(struct rewind *rewind);
 /*
  * Opens the segment that contains lsn.  A segment that PostgreSQL has removed
  * is restored from the archive.  Returns -1 if there is no such segment.
@@ -46,6 +34,12 @@ bool own_wal_is_begun(const struct rewind *rewind, lsn_t lsn);
 /* Stages the restored segments that replay will need. */
 int own_wal_keep_restored(const struct rewind *rewind, char *errmsg);
 
+/* ---- own_wal_end.c ---- */
+
+/* Returns true if more WAL was written than the reader has been able to read. */
+bool own_wal_is_damaged(const struct rewind *rewind,
+    const struct wal_reader *reader);
+
 /* ---- changed_pages.c: what the diverged WAL has changed ---- */
 
 /* Chooses the files to compare and the pages to fetch by the files' sizes. */
@@ -53,5 +47,8 @@ int changed_pages_by_size(struct rewind *rewind, char *errmsg);
 /* Adds the files and pages that a diverged record has changed. */
 int changed_pages_by_record(struct rewind *rewind,
     const struct decoded_record *record, char *errmsg);
+/* Notes the facts that a record of the source's WAL since the fork shows. */
+void changed_pages_check_source(struct rewind *rewind,
+    const struct decoded_record *record);
 
 #endif

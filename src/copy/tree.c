@@ -18,6 +18,7 @@
 
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "postgres/postgres_entries.h"
 
 #define DIGITS		"0123456789"
 #define TABLESPACES	"pg_tblspc"
@@ -287,6 +288,25 @@ tree_read(struct copy *copy, char *errmsg)
 }
 
 void
+tree_leave_out(struct copy *copy, struct entry *entry)
+{
+	const struct entry *const end = copy->entries + copy->count;
+	struct entry *next = entry + 1, *gone;
+
+	while (next < end && has_prefix(next->path, entry->path) &&
+	    next->path[strlen(entry->path)] == '/')
+		next++;
+	for (gone = entry; gone < next; gone++) {
+		copy->total -= gone->size;
+		copy->count--;
+		free(gone->path);
+		free(gone->location);
+		free(gone->pages);
+	}
+	memmove(entry, next, (size_t)(end - next) * sizeof(*entry));
+}
+
+void
 tree_free(struct copy *copy)
 {
 	size_t i;
@@ -300,6 +320,23 @@ tree_free(struct copy *copy)
 	copy->entries = NULL;
 	copy->count = 0;
 	copy->total = 0;
+}
+
+/* Returns the source's tablespace that this node has in a directory, or NULL. */
+static const struct entry *
+tablespace_in(const struct copy *copy, const char *directory)
+{
+	char link[2 * CONF_PATH_MAX];
+	size_t i;
+
+	for (i = 0; i < copy->count; i++) {
+		if (copy->entries[i].location == NULL)
+			continue;
+		tree_path(copy->data_dir, copy->entries[i].path, link);
+		if (file_is_same(link, directory))
+			return &copy->entries[i];
+	}
+	return NULL;
 }
 
 /* ---- what goes ---- */
@@ -418,6 +455,7 @@ prune_one(struct copy *copy, const char *relative, const char *name,
 	    is_foreign(copy, relative, path) || is_staged(copy, inside)))
 		return 0;
 	if (entry == NULL && strcmp(relative, TABLESPACES) == 0 &&
+	    tablespace_in(copy, path) == NULL &&
 	    empty_tablespace(copy, inside, path, errmsg) != 0)
 		return -1;
 	if (entry == NULL)
@@ -486,7 +524,7 @@ make_link(const struct copy *copy, const char *path, const char *target,
 	char now[CONF_PATH_MAX];
 	ssize_t n = readlink(path, now, sizeof(now) - 1);
 
-	if (mkdir(target, 0700) != 0 && errno != EEXIST)
+	if (mkdir(target, COPY_DIRECTORY_MODE) != 0 && errno != EEXIST)
 		return copy_file_error("create directory", target, errmsg);
 	now[n > 0 ? n : 0] = '\0';
 	if (strcmp(now, target) == 0)
@@ -509,8 +547,42 @@ make_directory(const char *path, char *errmsg)
 		if (remove_one(path, errmsg) != 0)
 			return -1;
 	}
-	return mkdir(path, 0700) == 0 ? 0 :
+	return mkdir(path, COPY_DIRECTORY_MODE) == 0 ? 0 :
 	    copy_file_error("create directory", path, errmsg);
+}
+
+static int
+links_to(const char *directory, const char *name, void *target, char *errmsg)
+{
+	char link[3 * CONF_PATH_MAX];
+
+	(void)errmsg;
+	snprintf(link, sizeof(link), "%s/%s", directory, name);
+	return file_is_same(link, target);
+}
+
+/*
+ * Returns true if the files in a new tablespace's directory are those of a
+ * tablespace that only this node still has.  A source with a leftover link has
+ * two names for one directory.
+ */
+static bool
+is_inherited(const struct copy *copy, char *location)
+{
+	const struct entry *user = tablespace_in(copy, location);
+	char name[PLACE_NAME_MAX], path[2 * CONF_PATH_MAX], ignored[ERRMSG_MAX];
+	char link[WAL_PATH_MAX];
+	const char *rest = copy->places;
+
+	if (user != NULL)
+		return strcmp(user->location, location) == 0;
+	while ((rest = places_next(rest, name, path)) != NULL) {
+		snprintf(link, sizeof(link), TABLESPACES "/%s", name);
+		if (strcmp(name, PLACES_WAL) != 0 && file_is_same(path, location))
+			return tree_find(copy, link) == NULL;
+	}
+	tree_path(copy->data_dir, TABLESPACES, path);
+	return entry_each(path, links_to, location, ignored) > 0;
 }
 
 /* Where a directory is that is no part of the data directory; false: it is
@@ -525,8 +597,10 @@ is_elsewhere(const struct copy *copy, const struct entry *entry,
 	*is_ours = (entry->location != NULL ||
 	    strcmp(name, PLACES_WAL) == 0) &&
 	    places_find(copy->places, name, place);
-	if (!*is_ours && entry->location != NULL)
+	if (!*is_ours && entry->location != NULL) {
 		strcpy(place, entry->location);
+		*is_ours = is_inherited(copy, place);
+	}
 	return *is_ours || entry->location != NULL;
 }
 
@@ -543,7 +617,7 @@ make_staged(const struct copy *copy, const struct entry *entry,
 		return fail(errmsg, "\"%.300s\" has a different file type on "
 		    "the source server than on this node", entry->path);
 	stage_path(copy->data_dir, entry->path, staged);
-	return mkdir(staged, 0700) == 0 ? 0 :
+	return mkdir(staged, COPY_DIRECTORY_MODE) == 0 ? 0 :
 	    copy_file_error("create directory", staged, errmsg);
 }
 

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "lib/fail.h"
@@ -166,26 +167,66 @@ fetch_part(struct copy *copy, int fd, const struct file_part *part,
 
 /* Fetches the WAL between two LSNs of one segment into a full-sized file. */
 static int
-fetch_segment(struct copy *copy, uint64_t from, uint64_t to, char *errmsg)
+fill_segment(struct copy *copy, int fd, uint64_t from, uint64_t to,
+    char *errmsg)
 {
-	char relative[WAL_PATH_MAX], path[2 * CONF_PATH_MAX];
+	char relative[WAL_PATH_MAX];
 	struct entry entry = { .path = relative };
-	int fd, rc = 0;
+	int rc = 0;
 
 	source_path(copy, (lsn_t){ from }, relative);
-	stage_path(copy->data_dir, relative, path);
-	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	if (fd < 0 || ftruncate(fd, (off_t)copy->segment_bytes) != 0)
-		rc = copy_file_error("create file", path, errmsg);
+	if (ftruncate(fd, (off_t)copy->segment_bytes) != 0)
+		return copy_file_error("extend file", relative, errmsg);
 	for (; rc == 0 && from < to; from += WAL_PART)
 		rc = fetch_part(copy, fd,
 		    &(struct file_part){ &entry, from % copy->segment_bytes,
 			to - from < WAL_PART ? to - from : WAL_PART },
 		    errmsg);
-	if (fd >= 0) {
-		(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
-		close(fd);
-	}
+	return rc;
+}
+
+int
+wal_open_at_source(struct copy *copy, lsn_t lsn, lsn_t to, int *fd,
+    char *errmsg)
+{
+	const uint64_t from = wal_segment_begin(lsn, copy->segment_bytes).value;
+	const uint64_t end = from + copy->segment_bytes;
+	const int found = wal_source_has(copy, lsn, errmsg);
+
+	*fd = -1;
+	if (found <= 0)
+		return found;
+	*fd = memfd_create("wal", MFD_CLOEXEC);
+	return *fd < 0 ?
+	    fail(errmsg, "could not allocate memory for a WAL file") :
+	    fill_segment(copy, *fd, from, end < to.value ? end : to.value,
+		errmsg);
+}
+
+int
+wal_open_staged(const struct copy *copy, lsn_t lsn)
+{
+	char relative[WAL_PATH_MAX], path[2 * CONF_PATH_MAX];
+
+	source_path(copy, lsn, relative);
+	stage_path(copy->data_dir, relative, path);
+	return open(path, O_RDONLY | O_CLOEXEC);
+}
+
+static int
+fetch_segment(struct copy *copy, uint64_t from, uint64_t to, char *errmsg)
+{
+	char relative[WAL_PATH_MAX], path[2 * CONF_PATH_MAX];
+	int fd, rc;
+
+	source_path(copy, (lsn_t){ from }, relative);
+	stage_path(copy->data_dir, relative, path);
+	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, COPY_FILE_MODE);
+	if (fd < 0)
+		return copy_file_error("create file", path, errmsg);
+	rc = fill_segment(copy, fd, from, to, errmsg);
+	(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+	close(fd);
 	stage_file(copy->stage, relative);
 	return rc == 0 && to % copy->segment_bytes == 0 ?
 	    mark_archived(copy, relative, errmsg) :
@@ -202,7 +243,8 @@ wal_begin_segment(struct copy *copy, int own_fd, lsn_t common_end, char *errmsg)
 
 	source_path(copy, common_end, relative);
 	stage_path(copy->data_dir, relative, path);
-	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
+	    COPY_FILE_MODE);
 	if (fd < 0)
 		return copy_file_error("create file", path, errmsg);
 	for (uint64_t at = 0; at < len && rc == 0; at += COPY_CHUNK) {

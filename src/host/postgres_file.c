@@ -87,6 +87,15 @@ fail:
 	return -1;
 }
 
+mode_t
+postgres_file_mode(const char *data_dir)
+{
+	struct stat st;
+
+	return stat(data_dir, &st) == 0 && (st.st_mode & 0750) == 0750 ? 0640 :
+	    0600;
+}
+
 static int
 write_file(const char *path, const char *text, mode_t mode,
     const char *temporary, enum file_sync sync, char *errmsg)

@@ -6,6 +6,7 @@ package DivergedPair;
 use strict;
 use warnings;
 
+use Cwd ();
 use Digest::MD5;
 use File::Find ();
 
@@ -19,9 +20,10 @@ my @pairs;
 
 # The servers are named "a" and "b", and have only Unix sockets.  "a" starts as
 # the primary, and "b" is its standby.  Each has the tablespace "space".
+# Options: checksums, which is true by default, and group_access.
 sub new
 {
-	my ($class) = @_;
+	my ($class, %option) = @_;
 	my $t = $class->SUPER::new;
 
 	$t->{home} = $t->scratch('pair');
@@ -32,9 +34,13 @@ sub new
 	$t->run({}, 'cp', (map { "$build/$_" } 'failover-copy',
 	    'obj/regress/t/stage_install', 'obj/regress/t/shim/host.so'),
 	    $t->{home});
-	$t->must("$bin/initdb", '-Nk', '--wal-segsize=1', '--locale=C',
+	$t->must("$bin/initdb", '-Nk', $option{group_access} ? '-g' : (),
+	    '--wal-segsize=1', '--locale=C',
 	    '--auth=trust', '-D', $t->data('a'));
+	$t->must("$bin/pg_checksums", '-Nd', $t->data('a'))
+	    if !($option{checksums} // 1);
 	$t->configure('a', 'listen_addresses = \'\'', 'fsync = off',
+	    'wal_log_hints = on', 'track_commit_timestamp = on',
 	    'autovacuum = off', 'max_prepared_transactions = 4',
 	    'wal_keep_size = 1GB', 'wal_retrieve_retry_interval = 20ms',
 	    'shared_buffers = 1MB', 'checkpoint_completion_target = 0.1');
@@ -79,12 +85,14 @@ sub configure
 }
 
 # Runs each statement in a transaction of its own, and returns the output.
+# The name may be SERVER/DATABASE.
 sub sql
 {
 	my ($t, $name, @statements) = @_;
 
 	return $t->must("$bin/psql", '-XAtq', '-v', 'ON_ERROR_STOP=1',
-	    (map { ('-c', $_) } @statements), $t->conninfo($name)) =~ s/\n\z//r;
+	    (map { ('-c', $_) } @statements),
+	    $t->conninfo(split m{/}, $name)) =~ s/\n\z//r;
 }
 
 sub control
@@ -115,7 +123,8 @@ sub follow
 sub catch_up
 {
 	my ($t, $name, $upstream) = @_;
-	my $lsn = $t->sql($upstream, 'SELECT pg_current_wal_flush_lsn()');
+	my $lsn = $t->sql($upstream,
+	    q{SELECT pg_logical_emit_message(true, 'test', '')});
 
 	return $t->wait_until(sub {
 		$t->sql($name, "SELECT pg_last_wal_replay_lsn() >= '$lsn'") eq 't';
@@ -138,6 +147,7 @@ sub stage_rewind
 {
 	my ($t, $name, $source, %option) = @_;
 	my ($exit, undef, $err) = $t->run({ user => 1, env => $option{env} },
+	    'env', '-C', $t->data($name),
 	    "$t->{home}/failover-copy", '-D', $t->data($name), '-w',
 	    $option{conf} // "$t->{home}/none", $t->conninfo($source));
 
@@ -148,8 +158,8 @@ sub install
 {
 	my ($t, $name, @steps) = @_;
 
-	return ($t->run({ user => 1 }, "$t->{home}/stage_install",
-	    $t->data($name), @steps))[0];
+	return ($t->run({ user => 1 }, 'env', '-C', $t->data($name),
+	    "$t->{home}/stage_install", $t->data($name), @steps))[0];
 }
 
 # Moves the data directory to a file system with only so many megabytes free.
@@ -184,6 +194,52 @@ sub checksums
 	return \%sums;
 }
 
+# Returns the LSN of each page, by file and block, and the tablespaces' links.
+# Hint bits differ between any two servers, but a page's LSN does not.  Only a
+# primary has unlogged rows, and pages that were never used.
+sub page_lsns
+{
+	my ($t, $name) = @_;
+	my ($before, %lsns) = Cwd::getcwd();
+
+	chdir $t->data($name) or die "$name: $!\n";
+	$lsns{$_} = 'a link' for glob 'pg_tblspc/*';
+	for my $path (glob 'global/* base/*/* pg_tblspc/*/*/*/*') {
+		my $block = 0;
+
+		next if $path !~ m{/\d+$} || -e "${path}_init";
+		for my $lsn (unpack '(H16 x8184)*', slurp($path)) {
+			$lsns{"$path, block $block"} = $lsn if $lsn =~ /[^0]/;
+			$block++;
+		}
+	}
+	chdir $before or die "$before: $!\n";
+	return \%lsns;
+}
+
+# Describes the first pages in which a standby differs from its idle primary.
+sub different_pages
+{
+	my ($t, $name, $upstream) = @_;
+
+	# A session's first use of a catalog may set hint bits.
+	$t->catch_up($name, $upstream) or die "$name does not stream\n";
+	$t->sql($upstream, 'CHECKPOINT');
+	$t->catch_up($name, $upstream) or die "$name does not stream\n";
+	$t->sql($name, 'CHECKPOINT');
+	my ($here, $there) = map { $t->page_lsns($_) } $name, $upstream;
+	my @found;
+
+	for my $page (sort keys %{{ %$here, %$there }}) {
+		my @lsns = map { $_->{$page} // 'nothing' } $here, $there;
+
+		# The build of a GiST index leaves LSN 0/1 on the primary.
+		push @found, "$page has $lsns[0] instead of $lsns[1]"
+		    if $lsns[0] ne $lsns[1] && !grep { $_ eq '0000000001000000' } @lsns;
+	}
+	return splice @found, 0, 5;
+}
+
 # Returns all rows and definitions.  Unlogged tables have no rows on a standby.
 sub dump
 {
@@ -194,13 +250,21 @@ sub dump
 	    s/^(?:\\(?:un)?restrict|SELECT pg_catalog.setval).*\n//mgr;
 }
 
+# Stops the servers, and unmounts their disks.
+sub shut_down
+{
+	my ($t) = @_;
+
+	$t->run({ user => 1 }, "$bin/pg_ctl", '-D', $t->data($_), '-m',
+	    'immediate', 'stop') for qw(a b);
+	system 'umount', $_ for $t->{mounted} // (),
+	    map { $_->{path} } @{delete $t->{disks} // []};
+	@pairs = grep { $_ != $t } @pairs;
+}
+
 END {
 	local $?;
-	for my $t (@pairs) {
-		$t->run({ user => 1 }, "$bin/pg_ctl", '-D', $t->data($_), '-m',
-		    'immediate', 'stop') for qw(a b);
-		system 'umount', $t->{mounted} if $t->{mounted};
-	}
+	$pairs[0]->shut_down while @pairs;
 }
 
 1;

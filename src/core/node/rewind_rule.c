@@ -47,7 +47,10 @@ unlogged_change(const struct rewind_facts *facts)
 	if (!facts->full_page_writes)
 		return "full_page_writes has been off";
 	if (facts->unknown_record)
-		return "the diverged WAL has a record of an unknown kind";
+		return "the WAL has a record of an unknown kind";
+	if (facts->file_name_reused)
+		return "the source has created a file with the name of a "
+		       "leftover file on this node";
 	/* A standby sets hint bits without writing WAL. */
 	if (facts->was_standby && facts->ends_old_transaction)
 		return "the diverged WAL ends a transaction that is older than "
@@ -62,6 +65,10 @@ rewind_rule_obstacle(const struct rewind_facts *facts)
 
 	if (why == NULL)
 		why = unlogged_change(facts);
+	if (why == NULL)
+		why = facts->replay_hazard;
+	if (why == NULL && facts->commit_timestamps_differ)
+		why = "only one of the two nodes has track_commit_timestamp";
 	if (why == NULL && !rewind_rule_source_is_flushed(facts))
 		why = "the source has not completed a checkpoint";
 	return why;

@@ -60,8 +60,10 @@ clone_give_up(struct execute *ex)
 
 	if (ex->order.kind == ORDER_CLONE)
 		return;
-	if (run->tries < 6)
+	if (run->tries < 9)
 		run->tries++;
+	if (run->tries > 6 && !run->cost_wal)
+		run->tries = 6;
 	run->attempt = 0;
 	run->step = CLONE_BEGIN;
 	run->retry_at = monotime_add_ms(ex->local->now, 1000 << run->tries);
@@ -179,11 +181,12 @@ prepare(struct execute *ex)
 
 /* What came from a backup may be somebody else's. */
 static void
-finish_failed(struct execute *ex, const char *error)
+finish_failed(struct execute *ex, const char *error, bool spoiled)
 {
 	struct child_result result = { 0 };
 
-	if (!ex->rejoin->clone.from_backup || ex->rejoin->rewind.running) {
+	if ((!ex->rejoin->clone.from_backup && !spoiled) ||
+	    ex->rejoin->rewind.running) {
 		clone_fail(ex, "clone", error);
 		return;
 	}
@@ -198,7 +201,8 @@ finish_done(struct work *work)
 	struct work_look locate = { 0 };
 
 	if (work->task.result != 0) {
-		finish_failed(ex, work->task.errmsg);
+		finish_failed(ex, work->task.errmsg,
+		    ((struct finish_work *)work)->spoiled);
 		return;
 	}
 	/* The host's own configuration may have replaced the copy's. */

@@ -45,7 +45,7 @@ clone_spawn(struct execute *ex, struct spawn *spawn, char *errmsg)
 	clone->error[0] = '\0';
 	clone->source_id = spawn->source_id;
 	clone->heard = ex->local->now;
-	clone->syncing = false;
+	clone->syncing = clone->cost_wal = false;
 	clone->child = ex->local->world->spawn(ex->local->world, spawn, errmsg);
 	return clone->child != NULL ? 0 : -1;
 }
@@ -108,6 +108,8 @@ copy_line(void *arg, const char *line, bool is_error)
 	part->clone.heard = local_clock(ex->local);
 	if (strstr(line, PROGRESS_SYNCING) != NULL)
 		part->clone.syncing = true;
+	if (rejoin_phase_of_line(line) == REJOINING_LISTING)
+		part->clone.cost_wal = true;
 	if (rejoin_note_line(ex, line)) {
 		if (part->progress.done_bytes != 0)
 			part->clone.done_bytes = part->progress.done_bytes;
@@ -178,6 +180,9 @@ copy_failed(struct execute *ex, const struct child_result *result)
 	struct clone_run *clone = &ex->rejoin->clone;
 	const char *error = clone->error[0] != '\0' ? clone->error :
 						      result->error;
+	const uint32_t pause_ms = clone->cost_wal && clone->done_bytes == 0 ?
+	    5000 :
+	    500;
 
 	if (!clone->from_backup && is_early(clone, ex->local->now)) {
 		clone->refused++;
@@ -208,10 +213,10 @@ copy_failed(struct execute *ex, const struct child_result *result)
 		clone_give_up(ex);
 		return;
 	}
-	clone->retry_at = monotime_add_ms(ex->local->now, 500);
+	clone->retry_at = monotime_add_ms(ex->local->now, pause_ms);
 	clone->done_bytes = clone->total_bytes = 0;
 	clone->step = CLONE_BEGIN;
-	execute_again(ex, 500);
+	execute_again(ex, pause_ms);
 }
 
 int64_t

@@ -32,6 +32,8 @@ struct clone_run {
 	uint32_t source_id;
 	monotime_t heard; /* time of the child's last output */
 	bool syncing;	  /* the child is not using the source */
+	/* The child has begun a backup, for which the source switches WAL files. */
+	bool cost_wal;
 	unsigned attempt; /* copies that were interrupted */
 	unsigned refused; /* copies that could not start */
 	bool from_backup; /* clone_command makes the copy */

@@ -25,6 +25,7 @@
 #include "lib/stop_point.h"
 #include "postgres/postgres_host_files.h"
 #include "postgres/postgres_others.h"
+#include "postgres/replay_check.h"
 #include "postgres/stage.h"
 #include "postgres/tablespaces.h"
 #include "work_host_files.h"
@@ -348,8 +349,42 @@ configure(const struct postgres *pg, const struct finish_work *finish,
 	    errmsg);
 }
 
+/*
+ * The copied files have the source's group access, but PostgreSQL goes by the
+ * mode of the data directory, which existed before them.
+ */
+static void
+take_group_access(const struct postgres *pg)
+{
+	char path[CONF_PATH_MAX + 8];
+	struct stat base, top;
+
+	snprintf(path, sizeof(path), "%s/base", pg->data_dir);
+	if (stat(path, &base) == 0 && (base.st_mode & 0777) == 0750 &&
+	    stat(pg->data_dir, &top) == 0 && (top.st_mode & 0777) == 0700 &&
+	    chmod(pg->data_dir, (top.st_mode & S_ISGID) | 0750) == 0)
+		log_info("clone",
+		    "the data directory allows group access, as the source's "
+		    "does");
+}
+
+static int
+check_new_copy(const struct postgres *pg, struct finish_work *finish,
+    const struct postgres_control *control, char *errmsg)
+{
+	const char *hazard;
+
+	if (replay_check_backup(pg, control, &hazard, errmsg) != 0)
+		return -1;
+	finish->spoiled = hazard != NULL;
+	if (finish->spoiled)
+		return fail(errmsg, "the copy is spoiled, because %s", hazard);
+	take_group_access(pg);
+	return 0;
+}
+
 int
-work_finish_copy(const struct postgres *pg, const struct finish_work *finish,
+work_finish_copy(const struct postgres *pg, struct finish_work *finish,
     char *errmsg)
 {
 	struct postgres_control control;
@@ -363,7 +398,9 @@ work_finish_copy(const struct postgres *pg, const struct finish_work *finish,
 		    "the copy belongs to another database system (identifier "
 		    "%llu)",
 		    (unsigned long long)control.system_identifier);
-	if (configure(pg, finish, errmsg) != 0)
+	if ((finish->cloned && staged == 0 &&
+		check_new_copy(pg, finish, &control, errmsg) != 0) ||
+	    configure(pg, finish, errmsg) != 0)
 		return -1;
 	STOP_POINT(pg->state_dir, "copy-configured");
 	/* The clone marker stays until the node is a full member. */

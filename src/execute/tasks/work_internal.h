@@ -34,8 +34,8 @@ int work_give_up_wal(const struct postgres *pg, const struct give_up_work *work,
 /* ---- work_copy.c ---- */
 int work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
     char *errmsg);
-int work_finish_copy(const struct postgres *pg,
-    const struct finish_work *finish, char *errmsg);
+int work_finish_copy(const struct postgres *pg, struct finish_work *finish,
+    char *errmsg);
 int work_end_clone(const struct postgres *pg, const struct end_work *end,
     char *errmsg);
 

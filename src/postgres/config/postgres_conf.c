@@ -619,7 +619,8 @@ postgres_set_standby(const struct postgres *pg, bool standby, char *errmsg)
 	if (postgres_path(path, pg->data_dir, "standby.signal", errmsg) != 0)
 		return -1;
 	if (standby && access(path, F_OK) != 0 &&
-	    postgres_file_write(path, "", 0600, NULL, errmsg) != 0)
+	    postgres_file_write(path, "", postgres_file_mode(pg->data_dir),
+	    NULL, errmsg) != 0)
 		return -1;
 	if (!standby && postgres_file_remove(path, errmsg) != 0)
 		return -1;

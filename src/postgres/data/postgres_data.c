@@ -556,6 +556,7 @@ postgres_set_aside(const struct postgres *pg, const char *suffix,
     char *errmsg)
 {
 	char path[PATH_MAX], aside[CONF_PATH_MAX], parent[CONF_PATH_MAX];
+	struct stat st;
 
 	if (postgres_check_stopped(pg, errmsg) != 0)
 		return -1;
@@ -571,6 +572,10 @@ postgres_set_aside(const struct postgres *pg, const char *suffix,
 	if (mkdir(path, 0700) == -1)
 		return fail(errmsg, "could not create directory "
 		    "\"%.300s\": %s", path, strerror(errno));
+	/* The group that could read the old directory may read the new one. */
+	if (stat(aside, &st) == 0 && (st.st_mode & 0777) == 0750 &&
+	    chown(path, (uid_t)-1, st.st_gid) == 0)
+		(void)chmod(path, st.st_mode & 02750);
 	file_directory_of(aside, parent, sizeof(parent));
 	return file_sync_directory(parent, errmsg);
 }

@@ -157,7 +157,8 @@ plant_one(const struct postgres *pg, uint32_t timeline, uint32_t current,
 	    ancestors == NULL ? "" : ancestors,
 	    len > 0 && ancestors[len - 1] != '\n' ? "\n" : "", current,
 	    lsn_format(fork, lsn));
-	result = postgres_file_write(path, text, 0600, temporary, errmsg);
+	result = postgres_file_write(path, text,
+	    postgres_file_mode(pg->data_dir), temporary, errmsg);
 	free(text);
 	return result;
 }

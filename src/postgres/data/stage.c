@@ -312,9 +312,10 @@ remove_one(struct stage_apply *apply, const char *relative, char *errmsg)
 		return errno == ENOENT ? 0 : fail_errno("stat", path, errmsg);
 	if (S_ISDIR(st.st_mode) && file_empty_directory(path, errmsg) != 0)
 		return -1;
-	return (S_ISDIR(st.st_mode) ? rmdir(path) : unlink(path)) == 0 ?
-	    0 :
-	    fail_errno("remove", path, errmsg);
+	if ((S_ISDIR(st.st_mode) ? rmdir(path) : unlink(path)) != 0)
+		return fail_errno("remove", path, errmsg);
+	/* A tablespace cannot be flushed once its link has been removed too. */
+	return S_ISDIR(st.st_mode) ? file_sync_parent(path, errmsg) : 0;
 }
 
 static int

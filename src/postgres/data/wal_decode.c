@@ -19,7 +19,8 @@ enum {
 	RM_RELMAP = 7,
 	RM_STANDBY,
 	RM_HEAP2,
-	RM_HEAP
+	RM_HEAP,
+	RM_LAST_BUILTIN = 21
 };
 enum {
 	ID_TOPLEVEL_XID = 252,
@@ -126,7 +127,8 @@ type_of(uint32_t manager, uint32_t info, unsigned major)
 	if (manager == RM_DBASE && (info & 0xf0U) == (major < 15 ? 0x10 : 0x20))
 		return RECORD_DROP_DATABASE;
 	if (manager == RM_DBASE)
-		return RECORD_CREATE_DATABASE;
+		return (info & 0xf0U) == 0 ? RECORD_COPY_DATABASE :
+					     RECORD_CREATE_DATABASE;
 	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
 		if (types[i].manager == manager &&
 		    (info & types[i].mask) == types[i].info)
@@ -178,6 +180,15 @@ read_block_header(struct slice *body, struct decoded_record *record)
 }
 
 bool
+wal_is_about_files(struct slice header)
+{
+	const uint32_t manager = slice_number(header, 17, 1);
+
+	return manager == RM_XLOG || manager == RM_SMGR ||
+	    manager == RM_DBASE || manager == RM_TBLSPC;
+}
+
+bool
 wal_decode(struct slice header, struct slice body,
     struct decoded_record *record)
 {
@@ -189,7 +200,8 @@ wal_decode(struct slice header, struct slice body,
 	record->type = type_of(manager, record->info, record->major);
 	record->may_touch_heap = manager == RM_XLOG || manager == RM_HEAP ||
 	    manager == RM_HEAP2;
-	record->changes_files = (record->info & SPECIAL_REL_UPDATE) != 0;
+	record->changes_files = (record->info & SPECIAL_REL_UPDATE) != 0 ||
+	    manager > RM_LAST_BUILTIN;
 	record->block_count = 0;
 	record->blocks[0] = (struct record_block){ 0 };
 	while (body.len > payload && main_len == 0) {
