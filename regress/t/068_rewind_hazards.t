@@ -138,4 +138,21 @@ subtest 'one wrong bit in the diverged WAL' => sub {
 	finish();
 };
 
+subtest 'a new copy beside the files of a dropped tablespace' => sub {
+	my ($copy, $places) = ($t->data('b'), "$t->{home}/places");
+	my $recorded = $t->must('find', "$copy/pg_tblspc", '-type', 'l', '-printf',
+	    '%f %l\n');
+
+	$t->control('b', 'stop');
+	$t->must('sh', '-c', 'printf %s "$1" >"$2"; rm -r "$0"/*', $copy, $recorded,
+	    $places);
+	$t->sql('a', 'ALTER TABLE t0 SET TABLESPACE space', 'DROP TABLESPACE again',
+	    new_tablespace('third', 1, 't0'),
+	    q{SELECT pg_create_physical_replication_slot('b', true)});
+	$t->must('env', '-C', $copy, "$t->{home}/failover-copy", '-D', $copy, '-S',
+	    'b', '-P', $places, $t->conninfo('a'));
+	$t->follow('b', 'a');
+	is(join("\n", $t->different_pages('b', 'a')), '', "has the source's pages");
+};
+
 done_testing;
