@@ -330,6 +330,15 @@ struct report_upgrade {
 	uint64_t analyzed_epoch;
 };
 
+/* The last check of data that a change of the major version has left behind. */
+struct report_way_back {
+	uint64_t applied_index;	/* when the check began; 0 = there was none */
+	char error[TEXT_MAX_LEN + 1];	/* why it cannot be started, or "" */
+	uint64_t system_identifier;
+	uint32_t timeline;
+	lsn_t lsn;		/* Its WAL reaches at least this far. */
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -354,7 +363,8 @@ struct report_upgrade {
 	X(14, activity)							\
 	X(15, padding)							\
 	X(16, site)							\
-	X(17, upgrade)
+	X(17, upgrade)							\
+	X(18, way_back)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

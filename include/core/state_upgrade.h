@@ -16,7 +16,9 @@
 #include "core/lsn.h"
 
 /* The args of the switchover job that stops the primary for an upgrade. */
-#define UPGRADE_JOB	    "upgrade"
+#define UPGRADE_JOB "upgrade"
+/* The args of the switchover job that stops the primary for a rollback. */
+#define ROLLBACK_JOB	    "rollback"
 #define UPGRADE_BIN_DIR_MAX 127
 
 /* A database system of one major version. */
@@ -78,7 +80,20 @@ enum upgrade_change {
 	UPGRADE_ANALYZED,
 	UPGRADE_FINISH,
 	UPGRADE_ROLL_BACK,
-	UPGRADE_RESTORED /* sets restored_timeline to that of the present copy */
+	UPGRADE_RESTORED, /* sets restored_timeline to that of the present copy */
+	/*
+	 * From LEVEL_RECOVERY on, this replaces UPGRADE_ROLL_BACK.  It works in
+	 * both directions, and with any member that the last change left behind.
+	 */
+	UPGRADE_RETURN
+};
+
+/* The member whose data directory becomes the cluster's database. */
+struct upgrade_holder {
+	uint32_t member_id;
+	uint64_t system_identifier;
+	uint32_t timeline;
+	lsn_t lsn; /* Its WAL reaches at least this far. */
 };
 
 /* Body of CMD_UPGRADE.  Each change sets only the members that it needs. */
@@ -86,6 +101,7 @@ struct upgrade_update {
 	uint8_t change; /* enum upgrade_change */
 	struct upgrade_plan plan;
 	struct upgrade_progress progress;
+	struct upgrade_holder holder; /* for UPGRADE_RETURN */
 	/* The rest belongs to UPGRADE_TAKE. */
 	uint32_t catalog_version; /* of the old cluster */
 	uint32_t stop_ms;
@@ -103,12 +119,22 @@ bool job_is_upgrade(const struct job *job);
 const struct job *state_upgrade_job(const struct state *state);
 /* Returns the upgrade job if it can still reach the point of no return. */
 const struct job *state_open_upgrade(const struct state *state);
-/* Returns the running job of "restore --accept" or of "upgrade", or NULL. */
+/* Returns the running switchover job if it is a rollback, or else NULL. */
+const struct job *state_rollback_job(const struct state *state);
+/* Returns the running job of a restore, an upgrade or a rollback, or NULL. */
 const struct job *state_replacing_job(const struct state *state);
 /* Returns the member that has stayed on the previous version, or NULL. */
 const struct member *state_kept_member(const struct state *state);
 /* Returns true if the member has stayed behind as the way back. */
 bool state_can_roll_back_to(const struct state *state,
+    const struct member *member);
+/* Returns the primary of the last epoch that has opened, or NULL if it is gone. */
+const struct member *state_last_primary(const struct state *state);
+/*
+ * Returns true if the member has to be copied because a restore or a change of
+ * version has replaced the database, and not for a fault of its own.
+ */
+bool state_has_left_behind(const struct state *state,
     const struct member *member);
 /* Returns false only for a witness.  A kept member's PostgreSQL is stopped. */
 bool member_has_postgresql(const struct member *member);

@@ -36,6 +36,7 @@ enum upgrade_phase {
 	X(UPGRADE_WORK_NONE, "")                                               \
 	X(UPGRADE_WORK_TRY, "try")                                             \
 	X(UPGRADE_WORK_REHEARSE, "rehearse")                                   \
+	X(UPGRADE_WORK_VERIFY, "verify")                                       \
 	X(UPGRADE_WORK_DISCARD, "discard")                                     \
 	X(UPGRADE_WORK_PREPARE, "prepare")                                     \
 	X(UPGRADE_WORK_SETTLE, "settle")                                       \

@@ -33,7 +33,7 @@ struct upgrade_facts {
 	/* The data directory is of the version that the cluster has left. */
 	bool other_version;
 	bool kept;	  /* This node stays on that version. */
-	bool kept_safely; /* The kept data directory has a standby.signal. */
+	bool checked;	  /* Such a data directory has been checked lately. */
 	bool copy_wanted; /* This node is ordered to replace its data. */
 	/* The replicated state is as new as any that this node has acted on. */
 	bool state_current;

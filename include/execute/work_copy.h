@@ -116,6 +116,7 @@ struct stage_work {
 struct restored_work {
 	struct work work;
 	struct restore restore;
+	bool gone; /* The copy is lost, and the old data is untouched. */
 };
 
 /* ---- child processes ---- */

@@ -61,5 +61,11 @@ int restored_prepare(const struct postgres *pg, const struct restored *copy,
     const struct lineage_restore *turn, char *errmsg);
 int restored_put_in_place(const struct postgres *pg,
     const struct restored *copy, char *errmsg);
+/*
+ * Finds the copy that is to be accepted.  Returns 1, or 0 with errmsg if it is
+ * gone or lacks files, or -1.
+ */
+int restored_find_whole(const struct postgres *pg, uint32_t timeline,
+    struct restored *copy, char *errmsg);
 
 #endif

@@ -13,12 +13,11 @@
 
 #include "core/lsn.h"
 #include "core/settings.h"
+#include "core/state_configuration.h"
 #include "core/upgrade_phase.h"
 #include "lib/conf.h"
 #include "postgres/child.h"
 
-/* Before version 15, pg_upgrade gives the files of tables new names. */
-#define UPGRADE_TARGET_MIN 15
 /* The port of a rehearsal's server, which listens only on a Unix socket. */
 #define REHEARSAL_PORT "15433"
 
@@ -29,6 +28,7 @@ struct upgrade_request {
 	/* that version's programs; "" = find them */
 	char bin_dir[CONF_PATH_MAX];
 	bool is_primary;
+	bool is_way_back; /* verify: a rollback would promote this node */
 	bool reindex_later;
 	bool has_backups; /* pgBackRest must know the version */
 	/* rehearse: the directory for the copy; "" = next to the data */
@@ -39,7 +39,11 @@ struct upgrade_request {
 	uint32_t catalog_version;
 	/* adapt: the only database system that may be overwritten */
 	uint64_t previous_identifier;
-	char source[ADDRESS_MAX_LEN + 1]; /* fetch: the primary's PostgreSQL */
+	uint32_t previous_major, previous_catalog_version;
+	/* the restored copy that this node is to serve; 0 = none */
+	uint32_t restored_timeline;
+	struct configuration_id configuration; /* verify: that of the cluster */
+	char source[ADDRESS_MAX_LEN + 1];      /* the primary's PostgreSQL */
 	struct replication_tls tls;
 	/* Commands that all nodes share; a path named in them must not move. */
 	char commands[3 * SETTING_LINE_MAX + 3];
@@ -47,7 +51,7 @@ struct upgrade_request {
 
 struct state;
 
-/* Sets the members that follow from the cluster's state alone. */
+/* Sets the members that follow from the state, the work and the version. */
 void upgrade_request_from_state(const struct state *state, uint32_t self_id,
     struct upgrade_request *request);
 

@@ -137,7 +137,9 @@ give_up_commits(void)
 static void
 check_version_changes(const struct state *now)
 {
-	const struct node *kept = node_of(now->upgrade.plan.keep_id);
+	const bool returns = now->sealing.cause == CAUSE_ROLLBACK;
+	const struct node *kept = node_of(returns ?
+	    state_reign(now)->primary_id : now->upgrade.plan.keep_id);
 	uint32_t i;
 
 	for (i = 0; kept != NULL && i < sim.commit_count; i++) {
@@ -145,9 +147,10 @@ check_version_changes(const struct state *now)
 
 		if (wal_contains(kept->pgdisk.flushed, c->wal))
 			continue;
-		if (now->upgrade.went_back)
+		if (returns)
 			c->lost_allowed = true;
-		else if (c->acked_at != 0 && !c->lost_allowed)
+		else if (c->acked_at != 0 && !c->lost_allowed &&
+		    kept->pgdisk.exists)
 			sim_fail("upgrade", "n%u stays behind without commit %u",
 			    kept->index + 1, i + 1);
 	}
@@ -574,7 +577,9 @@ check_acknowledged(struct node *node, uint32_t number, bool waited)
 	c->generation = node_generation(node);
 	/* Nobody was there to keep it for, if the survivor goes on already. */
 	c->lost_allowed = is_async() || c->generation < sim.generation ||
-	    (sim.truth->upgrade.went_back && c->epoch < sim.truth->upgrade.epoch);
+	    c->epoch < sim.truth->restore.epoch ||
+	    (is_lossy(node, sim.truth->upgrade.epoch) &&
+	    c->epoch < sim.truth->upgrade.epoch);
 	check_not_over(node, "acknowledges");
 	check_site_acknowledged(node, c);
 	sim.counts.acks++;

@@ -12,6 +12,7 @@
 
 #include "../../src/control/control_losses.h"
 #include "../../src/control/control_pending.h"
+#include "../../src/control/upgrade/control_upgrade.h"
 #include "check/check.h"
 #include "site.h"
 
@@ -124,6 +125,7 @@ model_control_ask(struct node *node, const char *cmd, json_t *args,
 __typeof__(clock_wall_us) __wrap_clock_wall_us;
 __typeof__(request_awaits_losses) __wrap_request_awaits_losses;
 __typeof__(request_names_differences) __wrap_request_names_differences;
+__typeof__(upgrade_awaits_trial) __wrap_upgrade_awaits_trial;
 __typeof__(pending_ask) __wrap_pending_ask;
 __typeof__(raftio_force) __wrap_raftio_force, __real_raftio_force;
 
@@ -167,6 +169,17 @@ __wrap_request_names_differences(struct request *r,
     void (*again)(struct request *))
 {
 	(void)r;
+	(void)again;
+	return false;
+}
+
+bool
+__wrap_upgrade_awaits_trial(struct request *r, uint32_t major,
+    const struct member *holder, void (*again)(struct request *))
+{
+	(void)r;
+	(void)major;
+	(void)holder;
 	(void)again;
 	return false;
 }

@@ -29,6 +29,7 @@ model_restore_make(const struct node *node, uint32_t record, uint32_t timeline)
 	copy->flushed = wal_append(record, timeline, CHECKPOINT_BYTES, 0, 0);
 	copy->shutdown_lsn = wal_lsn(copy->flushed);
 	copy->timeline = timeline;
+	copy->upgraded_in = source->upgraded_in;
 	copy->exists = copy->shut_down = true;
 }
 
@@ -39,12 +40,13 @@ model_restore_tip(const struct node *node)
 }
 
 int
-model_restore_take(struct node *node, const struct restored_work *work,
-    char *errmsg)
+model_restore_take(struct node *node, struct restored_work *work, char *errmsg)
 {
 	struct model_host *host = model_host(node);
 
-	if (!host->copy.exists || host->copy.timeline != work->restore.timeline)
+	work->gone = !host->copy.exists ||
+	    host->copy.timeline != work->restore.timeline;
+	if (work->gone)
 		return fail(errmsg, "the copy is not on this node any more");
 	if (model_check_stopped(node, errmsg) != 0)
 		return -1;

@@ -15,7 +15,7 @@ void model_restore_make(const struct node *node, uint32_t record,
 /* Returns the last WAL record of the restored copy. */
 uint32_t model_restore_tip(const struct node *node);
 /* Carries out TASK_TAKE_RESTORED. */
-int model_restore_take(struct node *node, const struct restored_work *work,
+int model_restore_take(struct node *node, struct restored_work *work,
     char *errmsg);
 
 #endif

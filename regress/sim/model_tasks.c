@@ -231,6 +231,8 @@ start(struct node *node, struct start_work *work, char *errmsg)
 		return -1;
 	if (!disk->exists)
 		return fail(errmsg, "there is no data directory");
+	if (model_upgrade(node)->lost_major == model_upgrade_major(node))
+		return fail(errmsg, "the programs are missing");
 	model_upgrade_check_start(node);
 	if (model_slips(20))
 		return fail(errmsg, "a file could not be written");

@@ -135,6 +135,18 @@ undo(struct node *node, struct model_upgrade *host)
 	return NULL;
 }
 
+static bool
+has_replacement(const struct node *node, const struct model_upgrade *host)
+{
+	const struct node *source =
+	    node_of(state_reign(node->state)->primary_id);
+
+	if (host->child.request.restored_timeline != 0)
+		return model_host(node)->copy.exists;
+	return source != NULL && pg_answers(source) &&
+	    !net_is_cut(source, node);
+}
+
 static const char *
 switch_version(struct node *node, struct model_upgrade *host)
 {
@@ -142,10 +154,16 @@ switch_version(struct node *node, struct model_upgrade *host)
 
 	if (node->pg.run != PG_OFF)
 		return "the data directory is in use";
+	/* The new cluster lies in the data directory, and is lost with it. */
+	if (host->marker.phase != UPGRADING_NOT && !disk->exists &&
+	    has_replacement(node, host))
+		host->marker.needs_copy = true;
+	if (host->marker.phase == UPGRADING_NOT ||
+	    (!disk->exists && !host->marker.needs_copy))
+		return "the primary does not answer, or the programs are "
+		       "missing";
 	if (host->marker.needs_copy) {
-		check_overwritten(node);
-		pg_no_data(disk);
-		node->stage.exists = node->rewind_marker = false;
+		node->rewind_marker = false;
 	} else {
 		if (host->tables != wal_get(host->next.flushed)->parent)
 			sim_fail("upgrade",
@@ -165,8 +183,22 @@ switch_version(struct node *node, struct model_upgrade *host)
 static const char *
 keep(struct node *node, struct model_upgrade *host)
 {
-	(void)host;
-	node->pgdisk.standby_signal = true;
+	struct pg_disk *disk = &node->pgdisk;
+	const uint64_t system = model_upgrade_identifier(disk);
+	char line[128];
+
+	if (!disk->exists || disk->broken ||
+	    (system != host->child.request.previous_identifier &&
+		system != host->child.request.system_identifier))
+		return "there is no database";
+	if (host->lost_major == model_upgrade_major(node))
+		return "the programs are missing";
+	disk->standby_signal = true;
+	snprintf(line, sizeof(line),
+	    "{\"system\":%llu,\"timeline\":%u,\"lsn\":%llu}",
+	    (unsigned long long)system, wal_get(disk->flushed)->timeline,
+	    (unsigned long long)wal_lsn(disk->flushed));
+	host->child.line(host->child.arg, line, false);
 	return NULL;
 }
 
@@ -228,6 +260,14 @@ begin_work(struct node *node, struct model_upgrade *host)
 	const struct upgrade_request *request = &host->child.request;
 	struct upgrade_marker *marker = &host->marker;
 
+	if (request->work == UPGRADE_WORK_ADAPT) {
+		if (!has_replacement(node, host) ||
+		    host->lost_major == request->major)
+			return;
+		check_overwritten(node);
+		pg_no_data(&node->pgdisk);
+		node->stage.exists = false;
+	}
 	if (request->work == UPGRADE_WORK_PREPARE ||
 	    request->work == UPGRADE_WORK_ADAPT)
 		*marker = (struct upgrade_marker){ .phase = UPGRADING_PREPARING,
@@ -256,6 +296,7 @@ model_upgrade_spawn(struct node *node, const struct spawn *spawn)
 	struct model_upgrade *host = model_upgrade(node);
 
 	host->child.request = *spawn->upgrade;
+	host->child.line = spawn->line;
 	host->child.done = spawn->done;
 	host->child.arg = spawn->arg;
 	begin_work(node, host);

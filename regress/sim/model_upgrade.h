@@ -15,6 +15,8 @@
 struct model_upgrade {
 	struct upgrade_marker marker;
 	bool has_new_programs;
+	unsigned
+	    lost_major; /* set by a scenario: these programs were removed */
 	bool control_renamed; /* pg_upgrade has disabled the old cluster */
 	struct pg_disk next;  /* the new cluster */
 	uint32_t tables; /* the last WAL record in the files that it links */
@@ -22,6 +24,7 @@ struct model_upgrade {
 	struct {
 		uint64_t number; /* events with another number are ignored */
 		struct upgrade_request request;
+		child_line_fn *line;
 		child_done_fn *done;
 		void *arg;
 	} child;

@@ -128,6 +128,10 @@
 	/* scenario_restore.c */					\
 	X(restore_accepted) X(restore_interrupted)			\
 	X(restore_archive_away) X(restore_outlives_failover)		\
+	/* scenario_replace.c */					\
+	X(replace_loses_nodes) X(rollback_node_unusable)			\
+	X(rollback_is_undone) X(finish_without_primary)			\
+	X(restored_node_dies) X(restored_node_barred)			\
 	/* scenario_upgrade.c */					\
 	X(upgrade_succeeds) X(upgrade_interrupted) X(upgrade_work_fails) \
 	X(upgrade_standby_lags) X(upgrade_kept_lags)			\

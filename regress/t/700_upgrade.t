@@ -43,7 +43,7 @@ step('the dry run', sub {
 	like($said, qr/can go from $old\.\d+ to $new\.\d+\. pg_upgrade was tried on n1, n2 and n3/,
 	    '... on every node');
 	like($said, qr/n1 and n2 are upgraded; n3 stays on $old/, '... and names the way back');
-	like($said, qr/unlogged tables of database postgres \(1, such as public.cache/,
+	like($said, qr/unlogged tables will be lost: public.cache in database "postgres"/,
 	    '... and what is emptied');
 	like($said, qr/setting $removed is commented out/, '... and the removed setting')
 	    if $removed;

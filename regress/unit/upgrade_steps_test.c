@@ -81,7 +81,7 @@ test_other_version(void)
 	    "a standby is stopped");
 	f.guarded = false;
 	ok(does(f, UPGRADE_WORK_KEEP, true), "a kept node becomes a standby");
-	f.kept_safely = true;
+	f.checked = true;
 	ok(does(f, UPGRADE_WORK_NONE, true),
 	    "and then its data are left alone");
 	f.kept = false;

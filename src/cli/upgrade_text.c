@@ -113,6 +113,7 @@ upgrade_print_plan(FILE *out, json_t *data)
 	char names[NAMES_SIZE], pause[TEXT_NUMBER_MAX], most[TEXT_NUMBER_MAX];
 	const char *node;
 	json_t *result;
+	size_t i;
 
 	json_object_foreach(nodes, node, result) {
 		size_t at = 0;
@@ -135,6 +136,11 @@ upgrade_print_plan(FILE *out, json_t *data)
 		"all sessions are closed");
 	print_nodes(out, data);
 	upgrade_print_notes(out, data);
+	json_array_foreach(json_object_get(json_object_get(data, "losses"),
+			       "messages"),
+	    i, result)
+		if (json_is_string(result))
+			print_clean(out, "  ", "", json_string_value(result));
 	if (json_is_true(json_object_get(data, "own_archive")))
 		fputs(
 		    "  for you afterwards: tell your archive about the new "

@@ -158,7 +158,7 @@ job_kind_name(const struct job *job)
 		return job->witness ? "witness" : "clone";
 	if (job->kind == JOB_RESTART)
 		return "restart";
-	if (job_is_upgrade(job))
+	if (job_is_upgrade(job) || strcmp(job->args, ROLLBACK_JOB) == 0)
 		return "upgrade";
 	if (strcmp(job->args, RESTORE_JOB) == 0)
 		return "restore";

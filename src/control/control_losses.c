@@ -202,19 +202,25 @@ ask_nodes(struct request *r, enum losses_method method, const char *primary,
 {
 	const struct state *state = &r->local->state;
 	const struct member *member;
+	const bool all = losses_replace_standbys(method);
 	bool asked = false;
 
 	if (ask_once(r, primary, method != LOSSES_IN_PLACE,
-		method == LOSSES_SCHEDULED))
+		method == LOSSES_SCHEDULED || method == LOSSES_UPGRADE))
 		return true;
-	if (method == LOSSES_IN_PLACE || method == LOSSES_RESTORE ||
-	    !losses_depend_on_standbys(json_object_get(r->losses.inventories,
-		primary)))
+	if (method == LOSSES_IN_PLACE ||
+	    (!all &&
+		!losses_depend_on_standbys(json_object_get(r->losses
+							       .inventories,
+		    primary))))
 		return false;
 	for (member = state->members;
 	     member < state->members + state->member_count; member++)
-		if (target != 0 ? member->id == target :
-				  may_take_over(r, member))
+		if (all ? member->has_data &&
+			    liveness_is_reporting(state, &r->coordinator->view,
+				member->id, r->local->now) :
+			target != 0 ? member->id == target :
+				      may_take_over(r, member))
 			asked = ask_once(r, member->name, false, false) ||
 			    asked;
 	return asked;

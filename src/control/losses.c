@@ -22,6 +22,7 @@ static const char *const method_names[] = { [LOSSES_SWITCHOVER] = "switchover",
 	[LOSSES_SCHEDULED] = "switchover",
 	[LOSSES_FAILOVER] = "failover",
 	[LOSSES_RESTORE] = "restore",
+	[LOSSES_UPGRADE] = "upgrade",
 	[LOSSES_IN_PLACE] = "in-place",
 	[LOSSES_RESTART] = "in-place" };
 
@@ -86,6 +87,12 @@ losses_depend_on_standbys(const json_t *inventory)
 	return false;
 }
 
+bool
+losses_replace_standbys(enum losses_method method)
+{
+	return method == LOSSES_RESTORE || method == LOSSES_UPGRADE;
+}
+
 static bool
 has_item(const json_t *inventory, const json_t *wanted)
 {
@@ -105,9 +112,13 @@ has_item(const json_t *inventory, const json_t *wanted)
 static json_t *
 judge_item(enum losses_method method, const json_t *item, json_t *inventories)
 {
-	json_t *lost = json_deep_copy(item), *inventory;
+	json_t *lost, *inventory;
 	const char *node;
 
+	if (method == LOSSES_UPGRADE &&
+	    (is_kind(item, "logical_slot") || is_kind(item, "physical_slot")))
+		return NULL;
+	lost = json_deep_copy(item);
 	/*
 	 * A backup contains no replication slots at all, so omit the detail of
 	 * why this particular slot is lost.
@@ -130,6 +141,25 @@ judge_item(enum losses_method method, const json_t *item, json_t *inventories)
 	return NULL;
 }
 
+/* A standby loses its own logical slots when its database is replaced. */
+static void
+add_standby_slots(json_t *lost, json_t *inventories)
+{
+	json_t *inventory, *item;
+	const char *node;
+	size_t i;
+
+	json_object_foreach(inventories, node, inventory)
+		json_array_foreach(json_object_get(inventory, "items"), i, item)
+			if (is_kind(item, "standby_slot"))
+				json_array_append_new(lost,
+				    json_pack("{s:s,s:s,s:s,s:s+}", "kind",
+					"logical_slot", "name",
+					json_text(item, "name"), "database",
+					json_text(item, "database"), "detail",
+					"on standby ", node));
+}
+
 static json_t *
 judge_kind(enum losses_method method, const struct item_kind *kind,
     const json_t *primary, json_t *inventories)
@@ -144,6 +174,9 @@ judge_kind(enum losses_method method, const struct item_kind *kind,
 		if (judged != NULL)
 			json_array_append_new(lost, judged);
 	}
+	if (losses_replace_standbys(method) &&
+	    strcmp(kind->name, "logical_slot") == 0)
+		add_standby_slots(lost, inventories);
 	return lost;
 }
 

@@ -12,7 +12,8 @@ enum losses_method {
 	LOSSES_SWITCHOVER,
 	LOSSES_SCHEDULED, /* a switchover scheduled for later */
 	LOSSES_FAILOVER,
-	LOSSES_RESTORE,	 /* a restored copy becomes the primary */
+	LOSSES_RESTORE,	 /* a restore or a rollback replaces the database */
+	LOSSES_UPGRADE,	 /* the dry run itself judges the primary's slots */
 	LOSSES_IN_PLACE, /* the primary is restarted and stays primary */
 	/* a restart that is done in place if a switchover would lose data */
 	LOSSES_RESTART
@@ -23,6 +24,8 @@ enum losses_method {
  * copy of them.
  */
 bool losses_depend_on_standbys(const json_t *inventory);
+/* Returns true if every standby gets another database too. */
+bool losses_replace_standbys(enum losses_method method);
 
 /*
  * Builds the JSON object "losses" of failoverctl(1), which the caller owns.

@@ -547,13 +547,13 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	archive_fill_report(ex, report);
 	start_fill_report(ex, report);
 	handover_fill_report(ex, report);
-	upgrade_fill_report(ex, report);
 	if (report->replay_paused && pause_needs_restart(ex))
 		report->replay_paused = REPLAY_NEEDS_RESTART;
 	if ((ex->order.kind == ORDER_CLONE && ex->result == ORDER_RUNNING) ||
 	    ex->dispatcher->last_step == STEP_RECLONE)
 		report->pg_state = PG_CLONING;
 	plan_fill_report(ex, ex->dispatcher->last_step, report);
+	upgrade_fill_report(ex, report);
 	rejoin_fill_progress(ex, report);
 	/* The coordinator gives it a new incarnation before. */
 	if (ex->dispatcher->last_step == STEP_RENEW)

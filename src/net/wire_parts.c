@@ -88,6 +88,16 @@ format_upgrade(struct codec *codec, struct report_upgrade *upgrade)
 }
 
 static void
+format_way_back(struct codec *codec, struct report_way_back *way_back)
+{
+	codec_u64(codec, &way_back->applied_index);
+	codec_string(codec, way_back->error, sizeof(way_back->error));
+	codec_u64(codec, &way_back->system_identifier);
+	codec_u32(codec, &way_back->timeline);
+	codec_lsn(codec, &way_back->lsn);
+}
+
+static void
 format_stall(struct codec *codec, struct report_stall *stall)
 {
 	codec_bool(codec, &stall->lease_ran_out);

@@ -3,23 +3,30 @@
  */
 #include <time.h>
 
+#include "consensus/coordinator.h"
+#include "core/database_commands.h"
 #include "core/end_of_life.h"
 #include "lib/clock.h"
 #include "status_internal.h"
 
 static void
-warn_of_kept(struct status *s, const struct member *kept)
+give_advice(struct status *s, const struct member *kept)
 {
-	const struct upgrade *upgrade = &s->state->upgrade;
+	struct database_advice advice;
+	struct decide_input in;
 
-	status_warn(s, false, "failoverctl upgrade --finish",
-	    upgrade->went_back ?
-		"%s is stopped on PostgreSQL %u, with the commits that the "
-		"rollback has left out; it is no standby until the upgrade is "
-		"finished" :
-		"%s is stopped on PostgreSQL %u as the way back; it is no "
-		"standby until the upgrade is finished",
-	    kept->name, upgrade->previous.major);
+	if (s->stale) {
+		if (kept != NULL)
+			status_warn(s, false, NULL,
+			    "%s has stayed behind on PostgreSQL %u", kept->name,
+			    s->state->upgrade.previous.major);
+		return;
+	}
+	coordinator_input(s->parts->coordinator, &in);
+	if (database_advise(&in, &advice))
+		status_warn(s, advice.remedy >= REMEDY_ROLL_BACK,
+		    advice.remedy != REMEDY_NONE ? advice.command : NULL, "%s",
+		    advice.text);
 }
 
 /* The date is no warning, because an alarm about it would last for months. */
@@ -43,8 +50,7 @@ status_version_json(struct status *s)
 {
 	const struct member *kept = state_kept_member(s->state);
 
-	if (kept != NULL)
-		warn_of_kept(s, kept);
+	give_advice(s, kept);
 	return json_pack("{s:i,s:o,s:o}", "major", (int)s->state->pg_major,
 	    "end_of_life", end_of_life_json(s->state->pg_major), "kept",
 	    kept == NULL ? json_null() :

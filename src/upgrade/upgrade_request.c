@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "configuration/configuration.h"
 #include "core/shorten.h"
 #include "core/state.h"
 #include "lib/fail.h"
@@ -27,6 +28,11 @@ static const struct upgrade_field request_fields[] = { NUMBER(job_id),
 	NUMBER(system_identifier), NUMBER(catalog_version),
 	NUMBER(previous_identifier), TEXT(source), NUMBER(tls.mode),
 	TEXT(tls.rootcert), TEXT(commands), { 0 } };
+
+/* An agent that was started before an update of the package leaves these out. */
+static const struct upgrade_field optional_fields[] = { NUMBER(previous_major),
+	NUMBER(previous_catalog_version), NUMBER(restored_timeline),
+	NUMBER(is_way_back), { 0 } };
 
 static const struct upgrade_field conf_fields[] = { CONF(file), CONF(node),
 	CONF(pg_advertise), CONF(data_dir), CONF(config_file), CONF(bin_dir),
@@ -50,9 +56,27 @@ upgrade_request_from_state(const struct state *state, uint32_t self_id,
     struct upgrade_request *request)
 {
 	const struct settings *settings = &state->settings;
+	const struct member *kept = state_kept_member(state);
 
 	request->is_primary = state_reign(state)->primary_id == self_id;
+	request->is_way_back = kept != NULL && kept->id == self_id &&
+	    request->major != state->pg_major;
 	request->has_backups = repository_is_set(state, 0);
+	request->configuration = state->configuration;
+	request->system_identifier = state->system_identifier;
+	request->catalog_version = state->upgrade.catalog_version;
+	request->previous_identifier =
+	    state->upgrade.previous.system_identifier;
+	request->previous_major = state->upgrade.previous.major;
+	request->previous_catalog_version =
+	    state->upgrade.previous.catalog_version;
+	if (state->restore.step != RESTORE_NONE &&
+	    state->restore.member_id == self_id)
+		request->restored_timeline = state->restore.timeline;
+	if (request->work >= UPGRADE_WORK_VERIFY &&
+	    request->major == state->upgrade.plan.major)
+		shorten_copy(request->bin_dir, sizeof(request->bin_dir),
+		    state->upgrade.plan.bin_dir);
 	request->tls = settings->tls;
 	shorten_format(request->commands, sizeof(request->commands),
 	    "%s\n%s\n%s", settings->archive_command, settings->restore_command,
@@ -71,6 +95,9 @@ upgrade_request_read(const json_t *object, struct upgrade_request *request,
 			request->work = i;
 	if (request->work == UPGRADE_WORK_NONE)
 		return fail(errmsg, "unrecognized request \"%s\"", work);
+	(void)upgrade_fields_read(optional_fields, object, request, errmsg);
+	(void)configuration_id_parse(json_object_get(object, "configuration"),
+	    &request->configuration);
 	conf_init(conf);
 	conf->has_postgresql = true;
 	if (upgrade_fields_read(request_fields, object, request, errmsg) != 0)
@@ -93,6 +120,10 @@ upgrade_request_start(uv_loop_t *loop, const char *program,
 	    json_string(upgrade_work_name(request->work)));
 	json_object_set_new(object, "conf",
 	    upgrade_fields_write(conf_fields, conf));
+	json_object_update_new(object,
+	    upgrade_fields_write(optional_fields, request));
+	json_object_set_new(object, "configuration",
+	    configuration_id_json(&request->configuration));
 	line = json_line(object);
 	spec.argv = argv;
 	spec.env = (const char *const *)environ;

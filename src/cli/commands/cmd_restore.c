@@ -293,12 +293,20 @@ cancel(struct cli *cli)
 static int
 confirm(struct cli *cli, const json_t *restore, struct answer *answer)
 {
+	const long long major =
+	    restore_plan_read(json_object_get(restore, "plan")).major;
 	char point[ERRMSG_MAX], question[2 * ERRMSG_MAX];
 
 	if (primary_change_preview_restore(cli, answer) != 0)
 		return -1;
 	print_last_commit(json_object_get(restore, "plan"));
 	print_copy_notes(restore);
+	if (major != 0)
+		cli_note(
+		    "WARNING: the copy is of another major version, so every "
+		    "node returns to PostgreSQL %lld, and a node that an "
+		    "upgrade has kept is overwritten",
+		    major);
 	snprintf(question, sizeof(question),
 	    "%s will become primary, with the database %s; all later commits "
 	    "will be discarded, and the other nodes will be cloned from it. "

@@ -7,6 +7,7 @@
 
 #include "../backup_cli.h"
 #include "../point.h"
+#include "../primary_change.h"
 #include "../text.h"
 #include "../upgrade_text.h"
 #include "../when.h"
@@ -371,6 +372,9 @@ await_rollback(struct cli *cli, const json_t *kept, struct answer *answer)
 	const char *node = json_text(kept, "kept");
 	char text[ERRMSG_MAX];
 
+	/* The end of the job says whether the last WAL was archived. */
+	if (cli->wait && !cli->json && answer_text(answer)[0] != '\0')
+		cli_note("%s", answer_text(answer));
 	snprintf(text, sizeof(text), "%s %s primary on PostgreSQL %lld", node,
 	    cli->wait ? "is" : "is to become",
 	    json_number_of(kept, "previous"));
@@ -378,7 +382,7 @@ await_rollback(struct cli *cli, const json_t *kept, struct answer *answer)
 		if (clock_now_ms() > until_ms ||
 		    !cli_look_again(cli, POLL_MS)) {
 			answer_set(answer, EXIT_BEGUN_FAILED,
-			    "Run failoverctl explain.",
+			    "Run failoverctl status.",
 			    "the rollback is decided, but %s is not primary "
 			    "yet",
 			    node);
@@ -397,20 +401,31 @@ roll_back(struct cli *cli)
 
 	if (kept == NULL)
 		return cli_finish(cli, &answer);
+	primary_change_show(cli);
 	snprintf(loss, sizeof(loss),
 	    "%s will become primary on PostgreSQL %lld, without any commit "
-	    "made since %s. %s will be stopped, and keeps those commits in its "
-	    "data directory. Until a standby has been copied, new commits %s.",
+	    "made since %s%s. %s %s.%s Until a standby has been copied, new "
+	    "commits %s.",
 	    json_text(kept, "kept"), json_number_of(kept, "previous"),
 	    point_text(json_number_of(kept, "taken_us"), time),
+	    flag(kept, "may_lag") ?
+		", and without earlier ones that it had not received" :
+		"",
 	    json_text(kept, "primary"),
+	    flag(kept, "primary_is_lost") ?
+		"may have lost those commits, and they are overwritten on all "
+		"other nodes" :
+		"will be stopped, and keeps those commits in its data "
+		"directory",
+	    flag(kept, "skips_archive") ? " Its last WAL may not be archived." :
+					  "",
 	    flag(kept, "required") ? "wait" : "are not replicated");
 	if (!cli_has_any(cli, "--accept-data-loss", "--dry-run", NULL))
 		answer_set(&answer, EXIT_REFUSED,
 		    "Add --accept-data-loss to continue.", "%s", loss);
 	else if (confirm_and_send(cli,
-		     json_pack("{s:s,s:b}", "what", "rollback",
-			 "accept_data_loss", true),
+		     json_pack("{s:s,s:b,s:b}", "what", "rollback",
+			 "accept_data_loss", true, "wait", cli->wait),
 		     loss, &answer))
 		await_rollback(cli, kept, &answer);
 	status = cli_finish_settled(cli, NULL, &answer);

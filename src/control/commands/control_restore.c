@@ -6,10 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../control_internal.h"
+#include "../upgrade/control_upgrade.h"
 #include "backup/messages.h"
-#include "core/liveness.h"
-#include "core/primary_health.h"
 #include "net/control.h"
 
 static struct restore *
@@ -66,55 +64,6 @@ cancel(struct request *r)
 	request_agree(r, &command);
 }
 
-/*
- * Returns why the node with the copy cannot become primary, or NULL if it can.
- */
-static const char *
-why_not_promotable(const struct request *r, const struct member *member)
-{
-	const struct state *state = &r->local->state;
-
-	if (state->restore.step != RESTORE_READY)
-		return "has not finished restoring the backup";
-	if (member == NULL ||
-	    liveness_of(state, &r->coordinator->view, member->id,
-		r->local->now) != LIVENESS_FRESH)
-		return "has the restored copy, but is not reporting";
-	if (member->no_failover || member->apply_delay_ms != 0)
-		return "has the restored copy, but is tagged no_failover or "
-		       "apply_delay";
-	if (member->maintenance_us != 0 || member->leaving)
-		return "has the restored copy, but is in maintenance or being "
-		       "removed";
-	return NULL;
-}
-
-/*
- * Accepts the copy without a switchover, and so without first archiving the
- * primary's last commits.
- */
-static void
-take_at_once(struct request *r)
-{
-	struct command command;
-
-	if (!request_flag_arg(r, "accept_data_loss")) {
-		request_result(r, EXIT_REFUSED,
-		    "the primary is not healthy, so its last commits cannot be "
-		    "archived before the database is replaced",
-		    "Add --accept-data-loss to continue without those commits.",
-		    NULL);
-		return;
-	}
-	(void)new_command(r, &command, RESTORE_TAKE);
-	command.u.restore.stop_ms = MS_UNKNOWN;
-	command.u.restore.lost_bytes = BYTES_UNKNOWN;
-	snprintf(command.why, sizeof(command.why),
-	    "the restored copy replaces the database at the operator's "
-	    "request; data loss accepted");
-	request_agree(r, &command);
-}
-
 static void
 previous_noted(void *arg, bool effect, const char *why)
 {
@@ -133,7 +82,7 @@ previous_noted(void *arg, bool effect, const char *why)
  * state must know first.  Returns true if the request is refused or has to wait.
  */
 static bool
-awaits_other_version(struct request *r)
+awaits_other_version(struct request *r, const struct member *holder)
 {
 	const struct state *state = &r->local->state;
 	json_t *plan = json_loads(state->restore.plan, 0, NULL);
@@ -142,8 +91,7 @@ awaits_other_version(struct request *r)
 	struct command command;
 
 	json_decref(plan);
-	if (system == 0 || system == state->system_identifier ||
-	    state->upgrade.restored_timeline == state->restore.timeline)
+	if (system == 0 || system == state->system_identifier)
 		return false;
 	if (system != state->upgrade.previous.system_identifier) {
 		request_result(r, EXIT_REFUSED,
@@ -154,6 +102,11 @@ awaits_other_version(struct request *r)
 		    NULL);
 		return true;
 	}
+	if (upgrade_awaits_trial(r, state->upgrade.previous.major, holder,
+		control_restore))
+		return true;
+	if (state->upgrade.restored_timeline == state->restore.timeline)
+		return false;
 	request_new_command(&command, CMD_UPGRADE);
 	command.based_on = state->version;
 	command.u.upgrade.change = UPGRADE_RESTORED;
@@ -162,40 +115,27 @@ awaits_other_version(struct request *r)
 	return true;
 }
 
+/* The job starts the copy once more, so only the direct way needs a trial. */
 static void
 accept_copy(struct request *r)
 {
-	const struct state *state = &r->local->state;
-	const struct member *member = state_member(state,
-	    state->restore.member_id);
-	const char *why = why_not_promotable(r, member);
-	char text[ERRMSG_MAX];
-	struct command command;
+	struct database_verdict verdict;
+	struct decide_input in;
 
-	if (why != NULL) {
-		snprintf(text, sizeof(text), "%s %s",
-		    state_name(state->restore.member_id, state), why);
-		request_result(r, EXIT_REFUSED, text, NULL, NULL);
+	coordinator_input(r->coordinator, &in);
+	if (!restore_judge_accept(&in, request_flag_arg(r, "accept_data_loss"),
+		&verdict)) {
+		request_result(r, EXIT_REFUSED, verdict.text, verdict.hint,
+		    NULL);
 		return;
 	}
-	if (awaits_other_version(r))
+	if (awaits_other_version(r, verdict.member))
 		return;
-	if (request_flag_arg(r, "accept_data_loss") ||
-	    !primary_is_healthy(state, &r->coordinator->view, r->local->now)) {
-		take_at_once(r);
-		return;
-	}
-	request_new_command(&command, CMD_JOB_START);
-	command.u.job = (struct job){ .kind = JOB_SWITCHOVER,
-		.step = JOB_STEP_PREPARE,
-		.member_id = member->id,
-		.args = RESTORE_JOB,
-		.text =
-		    "stopping the restored copy and running a checkpoint on "
-		    "the primary" };
-	snprintf(command.why, sizeof(command.why),
-	    "accepting the restored copy on %s", member->name);
-	request_start_job(r, &command);
+	if (verdict.command.type == CMD_JOB_START)
+		request_start_job(r, &verdict.command);
+	else if (!upgrade_awaits_trial(r, in.state->pg_major, verdict.member,
+		     control_restore))
+		request_agree(r, &verdict.command);
 }
 
 void

@@ -5,16 +5,14 @@
 #define FAILOVERD_CONTROL_UPGRADE_H
 
 #include "../control_internal.h"
+#include "core/database_commands.h"
 
 /* ---- control_upgrade.c ---- */
 void control_upgrade(struct request *r);
 
 /* ---- upgrade_plan.c ---- */
-/*
- * Checks what the replicated state and the reports say against the request, and
- * chooses the standby that stays behind.  Returns false if it has refused r.
- */
-bool upgrade_make_plan(struct request *r, struct upgrade_plan *plan);
+/* Gives the entry UPGRADE_PLAN.  Returns false if it has refused r. */
+bool upgrade_make_plan(struct request *r, struct database_verdict *verdict);
 /* Lists the nodes that are upgraded, kept or copied.  The caller frees it. */
 json_t *upgrade_describe_plan(const struct request *r,
     const struct upgrade_plan *plan);
@@ -25,6 +23,14 @@ json_t *upgrade_describe_plan(const struct request *r,
  * "on".  Adds their findings to data, answers r with it, and frees it.
  */
 void upgrade_round(struct request *r, const char *work, json_t *data);
+/*
+ * Has the nodes verify that they could run the major version, with holder as the
+ * primary or, if the version stays, only that member.  Returns true if r has to
+ * wait; it is then refused, or again is called.  Nothing is verified without a
+ * healthy primary, since there is no service to protect then.
+ */
+bool upgrade_awaits_trial(struct request *r, uint32_t major,
+    const struct member *holder, void (*again)(struct request *r));
 
 /* ---- upgrade_work.c ---- */
 /* Runs this node's dry run or rehearsal, or removes its copy. */

@@ -9,6 +9,9 @@
 #include <string.h>
 
 #include "control_upgrade.h"
+#include "core/liveness.h"
+#include "core/primary_health.h"
+#include "core/shorten.h"
 #include "net/control.h"
 
 /* Besides pg_upgrade, a pause includes a stop, a fetch and a promotion. */
@@ -22,6 +25,7 @@ struct trial_round {
 	struct request *request;
 	json_t *data;
 	unsigned waiting;
+	void (*again)(struct request *r); /* see upgrade_awaits_trial() */
 };
 
 struct trial_answer {
@@ -96,6 +100,40 @@ add_estimate(const struct request *r, json_t *data)
 	json_object_set_new(data, "max_pause_ms", json_integer(most_ms));
 }
 
+static const char *
+format_finding(const json_t *finding, char text[ERRMSG_MAX])
+{
+	const json_t *nodes = json_object_get(finding, "nodes");
+
+	shorten_format(text, ERRMSG_MAX, "%s%s: %s",
+	    json_string_value(json_array_get(nodes, 0)),
+	    json_array_size(nodes) > 1 ? " and others" : "",
+	    json_text(finding, "text"));
+	return text;
+}
+
+static void
+conclude_trial(const struct trial_round *round)
+{
+	struct request *r = round->request;
+	json_t *finding = json_array_get(json_object_get(round->data,
+					     "obstacles"),
+	    0);
+	char text[ERRMSG_MAX];
+	size_t i;
+
+	if (finding != NULL) {
+		request_result(r, EXIT_REFUSED, format_finding(finding, text),
+		    json_text(finding, "remedy"), round->data);
+		return;
+	}
+	json_array_foreach(json_object_get(round->data, "notes"), i, finding)
+		request_progress(r, format_finding(finding, text));
+	json_decref(round->data);
+	if (!request_starts_over(r))
+		round->again(r);
+}
+
 static void
 release_round(struct trial_round *round)
 {
@@ -105,6 +143,8 @@ release_round(struct trial_round *round)
 		return;
 	if (request_release(r))
 		json_decref(round->data);
+	else if (round->again != NULL)
+		conclude_trial(round);
 	else {
 		add_estimate(r, round->data);
 		request_result(r, EXIT_DONE, "", NULL, round->data);
@@ -145,22 +185,33 @@ ask(struct trial_round *round, const struct member *member, const char *work)
 		    answered, answer);
 }
 
+/* Returns NULL if it has refused r. */
+static struct trial_round *
+begin_round(struct request *r, json_t *data, void (*again)(struct request *r))
+{
+	struct trial_round *round = calloc(1, sizeof(*round));
+
+	if (round == NULL) {
+		request_result(r, EXIT_REFUSED, "out of memory", NULL, data);
+		return NULL;
+	}
+	*round = (struct trial_round){ r, data, 1, again };
+	json_object_update_new(data,
+	    json_pack("{s:{},s:[],s:[]}", "nodes", "obstacles", "notes"));
+	r->pending++;
+	return round;
+}
+
 void
 upgrade_round(struct request *r, const char *work, json_t *data)
 {
 	const struct state *state = &r->local->state;
 	const char *only = request_text_arg(r, "on");
 	const bool discards = strcmp(work, "discard") == 0;
-	struct trial_round *round = calloc(1, sizeof(*round));
+	struct trial_round *round = begin_round(r, data, NULL);
 
-	if (round == NULL) {
-		request_result(r, EXIT_REFUSED, "out of memory", NULL, data);
+	if (round == NULL)
 		return;
-	}
-	*round = (struct trial_round){ r, data, 1 };
-	json_object_update_new(data,
-	    json_pack("{s:{},s:[],s:[]}", "nodes", "obstacles", "notes"));
-	r->pending++;
 	for (uint32_t i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
@@ -170,4 +221,47 @@ upgrade_round(struct request *r, const char *work, json_t *data)
 			ask(round, member, work);
 	}
 	release_round(round);
+}
+
+/* Older agents do not know that work. */
+static bool
+can_verify(const struct request *r, const struct member *member)
+{
+	const struct view *view = &r->coordinator->view;
+
+	return liveness_is_reporting(&r->local->state, view, member->id,
+		   r->local->now) &&
+	    view_of(view, member->id)->report.level >= LEVEL_RECOVERY;
+}
+
+bool
+upgrade_awaits_trial(struct request *r, uint32_t major,
+    const struct member *holder, void (*again)(struct request *r))
+{
+	const struct state *state = &r->local->state;
+	/* In a rollback, the primary stays on its version. */
+	const struct member *stays = holder->kept ? state_last_primary(state) :
+						    NULL;
+	struct trial_round *round;
+
+	if (request_flag_arg(r, "verified") ||
+	    !primary_is_healthy(state, &r->coordinator->view, r->local->now))
+		return false;
+	json_object_update_new(r->args,
+	    json_pack("{s:b,s:i,s:b}", "verified", true, "to", (int)major,
+		"restores", !holder->kept));
+	round = begin_round(r, json_object(), again);
+	if (round == NULL)
+		return true;
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const struct member *member = &state->members[i];
+
+		if (can_verify(r, member) &&
+		    (member == holder ||
+			(major != state->pg_major && member != stays &&
+			    upgrade_takes_part(member))))
+			ask(round, member, "verify");
+	}
+	release_round(round);
+	return true;
 }

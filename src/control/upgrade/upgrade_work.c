@@ -64,6 +64,8 @@ read_request(const struct request *r, struct upgrade_request *request)
 	    request_text_arg(r, "dir"));
 	upgrade_request_from_state(&r->local->state, local_self(r->local),
 	    request);
+	if (!request_flag_arg(r, "restores"))
+		request->restored_timeline = 0;
 	return request->work != UPGRADE_WORK_NONE;
 }
 
@@ -106,7 +108,9 @@ control_upgrade_work(struct request *r)
 	else if (r->server->trying_upgrade)
 		why = "another dry run or rehearsal is still running";
 	else if (!read_request(r, &request))
-		why = "the work must be \"try\", \"rehearse\" or \"discard\"";
+		why =
+		    "the work must be \"try\", \"rehearse\", \"verify\" or "
+		    "\"discard\"";
 	else
 		why = start(r, &request, errmsg);
 	if (why != NULL)

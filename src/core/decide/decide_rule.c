@@ -328,6 +328,12 @@ lag_allowed(const struct facts *f, bool likely, struct position best,
 		    (unsigned long long)last_open);
 		return false;
 	}
+	if (best.epoch < state->restore.epoch &&
+	    !RULE_OFF("restore-not-undone")) {
+		trace_add(trace, "async: the best node has the database from "
+		    "before the restore -> too far behind");
+		return false;
+	}
 	behind = rejoin_bytes_behind(state, best, known);
 	trace_add(trace, "async: %llu bytes behind the primary's last known "
 	    "position, and max_lag_bytes is %lld -> %s",

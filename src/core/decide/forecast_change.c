@@ -79,8 +79,18 @@ judge_commits(const struct decide_input *input, uint32_t member_id,
 	const struct hearing *own = view_of(input->view, member_id);
 	struct facts facts;
 
-	if (member == NULL || !member->has_data ||
-	    member->phase != MEMBER_READY ||
+	if (member == NULL)
+		return;
+	if (member->kept &&
+	    (own == NULL || own->report.more.way_back.error[0] == '\0'))
+		conclude(consequence,
+		    primary_is_healthy(input->state, input->view, input->now) ?
+			HARM_NONE :
+			HARM_LAST_COPY,
+		    "%s has the last data of PostgreSQL %u, to which the "
+		    "cluster could then no longer return",
+		    member->name, input->state->upgrade.previous.major);
+	if (!member->has_data || member->phase != MEMBER_READY ||
 	    (own != NULL &&
 		(own->report.pg_state == PG_ABSENT ||
 		    own->report.more.copy == COPY_BROKEN)) ||

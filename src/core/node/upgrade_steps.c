@@ -40,7 +40,8 @@ static bool
 is_outdated(F *f)
 {
 	return to_switch(f) ||
-	    (f->other_version && !RULE_OFF("upgrade-old-version-stops"));
+	    ((f->other_version || f->kept) &&
+		!RULE_OFF("upgrade-old-version-stops"));
 }
 
 static bool
@@ -86,7 +87,8 @@ to_clean(F *f)
 static bool
 to_keep(F *f)
 {
-	return f->other_version && f->kept && !f->kept_safely;
+	return (f->other_version || f->kept) && !f->checked &&
+	    f->phase == UPGRADING_NOT;
 }
 
 static bool
@@ -171,7 +173,7 @@ static const struct {
 	{ to_switch, WORK(SWITCH), "switching to the other version" },
 	{ to_undo, WORK(UNDO), "removing the new cluster" },
 	{ to_clean, WORK(CLEAN), "removing the previous version's files" },
-	{ to_keep, WORK(KEEP), "staying on the previous version" },
+	{ to_keep, WORK(KEEP), "" },
 	{ to_adapt, WORK(ADAPT), "switching to the other version" },
 	{ was_interrupted, DO(FAIL), "its agent was restarted" },
 	{ to_prepare, WORK(PREPARE), "preparing the upgrade" },
@@ -192,6 +194,7 @@ holds_order(F *f, enum upgrade_work next)
 	return is_outdated(f) || f->working == UPGRADE_WORK_CONVERT ||
 	    next == UPGRADE_WORK_CONVERT || f->working == UPGRADE_WORK_SWITCH ||
 	    f->working == UPGRADE_WORK_ADAPT ||
+	    f->working == UPGRADE_WORK_KEEP ||
 	    (f->phase == UPGRADING_SWITCHED && f->needs_copy) ||
 	    (is_undoable(f) && f->phase >= UPGRADING_CONVERTING && !f->guarded);
 }

@@ -163,7 +163,7 @@ why_stopped(const struct commit_facts *facts)
 		return OUTAGE_CRASH;
 	if (state_restore_job(facts->state) != NULL)
 		return OUTAGE_RESTORE;
-	if (state_upgrade_job(facts->state) != NULL)
+	if (state_replacing_job(facts->state) != NULL)
 		return OUTAGE_UPGRADE;
 	if (job != NULL && job->step >= JOB_STEP_STOP)
 		return OUTAGE_SWITCHOVER;

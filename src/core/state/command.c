@@ -301,6 +301,9 @@ lowest_level(const struct command *command)
 {
 	const char *site = site_of_newcomer(codec_source(command));
 
+	if (command->type == CMD_UPGRADE &&
+	    command->u.upgrade.change == UPGRADE_RETURN)
+		return LEVEL_RECOVERY;
 	if (command->type >= CMD_UPGRADE)
 		return LEVEL_UPGRADE;
 	if (command->type >= CMD_MEMBER_SITE ||

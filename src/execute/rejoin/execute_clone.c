@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "../archive/execute_archive.h"
+#include "core/mutant.h"
 #include "lib/log.h"
 #include "rejoin_internal.h"
 
@@ -78,12 +79,18 @@ clone_fail(struct execute *ex, const char *what, const char *detail)
 
 /*
  * With two data nodes the old data may be all that there is when the source is
- * lost, and so they are there until the copy needs it no more.
+ * lost, and so they are there until the copy needs it no more.  The same holds
+ * after a restore or a rollback, when all standbys are copied at once.
  */
 bool
 clone_may_be_last(const struct execute *ex)
 {
-	return state_data_members(&ex->local->state) <= 2;
+	const struct state *state = &ex->local->state;
+	const struct member *self = state_member(state, local_self(ex->local));
+
+	return state_data_members(state) <= 2 || (self != NULL &&
+	    state_has_left_behind(state, self) && ex->server->control.exists &&
+	    !RULE_OFF("replaced-stays-whole"));
 }
 
 /* ---- before ---- */

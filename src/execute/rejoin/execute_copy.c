@@ -209,7 +209,10 @@ copy_failed(struct execute *ex, const struct child_result *result)
 		 * The old data directory may be what prevents the copy from
 		 * succeeding.
 		 */
-		clone->whole = clone_is_staged(ex) && !clone_may_be_last(ex);
+		clone->whole = clone_is_staged(ex) &&
+		    (!clone_may_be_last(ex) ||
+			(state_data_members(&ex->local->state) > 2 &&
+			    strstr(error, strerror(ENOSPC)) != NULL));
 		clone_give_up(ex);
 		return;
 	}

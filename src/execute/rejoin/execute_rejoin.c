@@ -56,6 +56,7 @@ gather_markers(struct execute *ex, struct step_facts *f)
 	f->rewind_unfinished = rewind_is_hopeless(ex) ||
 	    (part->markers.rewind && !f->guarded);
 	f->restore_wanted = ex->order.restore != 0 &&
+	    ex->order.restore != part->lost_restore &&
 	    (part->markers.clone_half ||
 		part->markers.restored != ex->order.restore);
 	f->relapsed = relapse_is_resting(ex);

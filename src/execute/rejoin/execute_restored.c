@@ -11,6 +11,7 @@
 static void
 taken(struct work *work)
 {
+	const struct restored_work *restored = (struct restored_work *)work;
 	struct execute *ex = work->ex;
 	struct work_look locate = { 0 };
 
@@ -19,6 +20,11 @@ taken(struct work *work)
 	run_seal_forget(&ex->server->seal);
 	relapse_forget(ex);
 	ex->markers_known = ex->history.known = false;
+	/* The node is then sealed with its old data, which may be the last. */
+	if (restored->gone) {
+		log_error("backup", "%s", work->task.errmsg);
+		ex->rejoin->lost_restore = restored->restore.timeline;
+	}
 	if (work->task.result != 0) {
 		start_note_failure(ex);
 		execute_result(ex, ORDER_RUNNING,

@@ -94,6 +94,7 @@ struct late_run {
 };
 
 struct rejoin_part {
+	uint32_t lost_restore; /* timeline of an accepted copy that is gone */
 	struct late_run late;
 	struct rejoin_progress progress;
 	struct clone_run clone;

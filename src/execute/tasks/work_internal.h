@@ -40,8 +40,8 @@ int work_end_clone(const struct postgres *pg, const struct end_work *end,
     char *errmsg);
 
 /* ---- work_restored.c ---- */
-int work_take_restored(const struct postgres *pg,
-    const struct restored_work *work, char *errmsg);
+int work_take_restored(const struct postgres *pg, struct restored_work *work,
+    char *errmsg);
 
 /* ---- work_handover.c ---- */
 int work_find_postmaster(const struct postgres *pg,

@@ -7,7 +7,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "lib/fail.h"
 #include "postgres/postgres_restored.h"
 #include "work_host_files.h"
 #include "work_internal.h"
@@ -40,7 +39,7 @@ return_host_files(const struct postgres *pg, char *errmsg)
 }
 
 int
-work_take_restored(const struct postgres *pg, const struct restored_work *work,
+work_take_restored(const struct postgres *pg, struct restored_work *work,
     char *errmsg)
 {
 	const struct restore *restore = &work->restore;
@@ -48,13 +47,12 @@ work_take_restored(const struct postgres *pg, const struct restored_work *work,
 		restore->left_timeline, restore->left_end };
 	struct restored copy;
 	char text[16];
-	const int found = restored_find(pg, RESTORED_COPY, &copy, errmsg);
+	const int found = restored_find_whole(pg, restore->timeline, &copy,
+	    errmsg);
 
-	if (found < 0)
+	work->gone = found == 0;
+	if (found != 1)
 		return -1;
-	if (found == 0 || copy.timeline != restore->timeline)
-		return fail(errmsg,
-		    "the restored copy is no longer on this node");
 	snprintf(text, sizeof(text), "%" PRIu32 "\n", restore->timeline);
 	if (postgres_end_copiers(pg, errmsg) != 0 ||
 	    postgres_check_stopped(pg, errmsg) != 0 ||

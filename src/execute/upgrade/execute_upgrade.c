@@ -21,12 +21,22 @@
 /* Work that has failed is repeated after these times. */
 #define AGAIN_MS	 1000
 #define ANALYZE_AGAIN_MS 60000
+/* Data that is left behind is checked this often, and within this time. */
+#define CHECK_EVERY_MS 5000
+#define CHECK_MOST_MS  30000
 
 struct upgrade_part {
 	bool known;   /* The marker has been read since it may have changed. */
 	bool started; /* The marker has been read once by this agent. */
 	struct upgrade_marker marker;
-	bool dry_run_left, kept_safely;
+	bool dry_run_left;
+
+	/* The last check of left-behind data, and the one that is running. */
+	struct report_way_back way_back, checking;
+	uint64_t checked_epoch; /* the change of version that they are about */
+	monotime_t check_at;
+	/* The programs of an empty data directory suit this change of version. */
+	uint64_t adapted_epoch;
 
 	struct child *child;
 	enum upgrade_work working;
@@ -136,7 +146,11 @@ note_success(struct execute *ex, enum upgrade_work work)
 
 	log_info("upgrade", "%s took %lld ms", upgrade_work_name(work),
 	    (long long)monotime_diff_ms(ex->local->now, part->begun));
-	part->kept_safely = work == UPGRADE_WORK_KEEP;
+	if (work == UPGRADE_WORK_ADAPT) {
+		part->adapted_epoch = part->checked_epoch;
+		/* An empty directory may need no switch, which would read this anew. */
+		ex->server->pg.major = 0;
+	}
 	if (work == UPGRADE_WORK_ANALYZE)
 		part->analyzed_epoch = ex->local->state.upgrade.epoch;
 	/* Preparing has revoked some privileges of the replication role. */
@@ -149,30 +163,54 @@ note_success(struct execute *ex, enum upgrade_work work)
 }
 
 static void
+note_check(struct execute *ex, const char *error)
+{
+	struct upgrade_part *part = ex->upgrade;
+
+	shorten_copy(part->checking.error, sizeof(part->checking.error), error);
+	if (error[0] != '\0' &&
+	    strcmp(part->checking.error, part->way_back.error) != 0)
+		log_warning("upgrade",
+		    "the previous version cannot be started: %s", error);
+	part->way_back = part->checking;
+	part->check_at = monotime_add_ms(ex->local->now, CHECK_EVERY_MS);
+}
+
+static void
 work_done(void *arg, const struct child_result *result)
 {
 	struct execute *ex = arg;
 	struct upgrade_part *part = ex->upgrade;
 	const enum upgrade_work work = part->working;
+	const char *error = result->exit_status == EXIT_FAILURE ?
+	    result->last_line :
+	    result->error;
 
 	ex->local->now = local_clock(ex->local);
-	if (result->ok)
+	if (work == UPGRADE_WORK_KEEP)
+		note_check(ex, result->ok ? "" : error);
+	else if (result->ok)
 		note_success(ex, work);
 	else if (!part->cancelled)
-		note_failure(ex, work,
-		    result->exit_status == EXIT_FAILURE ? result->last_line :
-							  result->error);
+		note_failure(ex, work, error);
 	upgrade_end(ex);
 	part->known = false;
 	local_ask_turn(ex->local, TURN_STEP);
 }
 
 static void
-log_note(void *arg, const char *line, bool from_stderr)
+read_line(void *arg, const char *line, bool from_stderr)
 {
 	json_t *finding = from_stderr ? NULL : json_loads(line, 0, NULL);
+	struct report_way_back *check =
+	    &((struct execute *)arg)->upgrade->checking;
 
-	(void)arg;
+	if (json_object_get(finding, "timeline") != NULL) {
+		check->system_identifier = (uint64_t)json_number_of(finding,
+		    "system");
+		check->timeline = (uint32_t)json_number_of(finding, "timeline");
+		check->lsn.value = (uint64_t)json_number_of(finding, "lsn");
+	}
 	if (json_text(finding, "note")[0] != '\0')
 		log_info("upgrade", "%s", json_text(finding, "note"));
 	json_decref(finding);
@@ -186,21 +224,19 @@ fill_request(const struct execute *ex, struct upgrade_request *request)
 	const struct job *job = state_open_upgrade(state);
 	const struct member *primary = state_member(state,
 	    state_reign(state)->primary_id);
-	const struct upgrade_database next = is_for_job(request->work) ?
-	    upgrade->progress.next :
-	    (struct upgrade_database){ state->pg_major,
-		    upgrade->catalog_version, state->system_identifier };
 
-	upgrade_request_from_state(state, local_self(ex->local), request);
 	request->job_id = job != NULL ? job->id : 0;
 	request->major = is_for_job(request->work) ? upgrade->plan.major :
 						     state->pg_major;
-	shorten_copy(request->bin_dir, sizeof(request->bin_dir),
-	    upgrade->plan.bin_dir);
+	upgrade_request_from_state(state, local_self(ex->local), request);
+	request->restored_timeline = ex->order.restore;
 	request->checkpoint = upgrade->progress.checkpoint;
-	request->system_identifier = next.system_identifier;
-	request->catalog_version = next.catalog_version;
-	request->previous_identifier = upgrade->previous.system_identifier;
+	if (is_for_job(request->work)) {
+		request->system_identifier =
+		    upgrade->progress.next.system_identifier;
+		request->catalog_version =
+		    upgrade->progress.next.catalog_version;
+	}
 	if (primary != NULL)
 		memcpy(request->source, primary->pg_address,
 		    sizeof(request->source));
@@ -216,7 +252,7 @@ begin_work(struct execute *ex, const struct upgrade_step *step)
 		.upgrade_program = ex->server->upgrade_program,
 		.upgrade = &request,
 		.conf = &ex->local->conf,
-		.line = log_note,
+		.line = read_line,
 		.done = work_done,
 		.arg = ex };
 	char errmsg[ERRMSG_MAX];
@@ -231,7 +267,12 @@ begin_work(struct execute *ex, const struct upgrade_step *step)
 	}
 	if (step->work == UPGRADE_WORK_DISCARD)
 		part->dry_run_left = false;
-	log_info("upgrade", "%s", step->why);
+	if (step->work == UPGRADE_WORK_KEEP)
+		part->checking = (struct report_way_back){
+			.applied_index = ex->local->state.applied
+		};
+	else
+		log_info("upgrade", "%s", step->why);
 	part->begun = ex->local->now;
 	part->child = ex->local->world->spawn(ex->local->world, &spawn, errmsg);
 	if (part->child == NULL)
@@ -278,24 +319,63 @@ gather_job(const struct execute *ex, const struct member *self,
 	    state->upgrade.progress.next.major != 0;
 }
 
+/* Without a data directory, failoverd.conf may still name the old programs. */
+static bool
+has_other_version(const struct execute *ex)
+{
+	const struct state *state = &ex->local->state;
+	const struct member *self = state_member(state, local_self(ex->local));
+
+	if (state->upgrade.epoch == 0 || self == NULL ||
+	    self->phase != MEMBER_READY)
+		return false;
+	if (ex->server->pg.major != 0)
+		return ex->server->pg.major != state->pg_major;
+	return ex->order.reclone != 0 && !ex->server->guarded &&
+	    ex->upgrade->adapted_epoch != state->upgrade.epoch;
+}
+
+/* Each step of a rollback needs a check that has begun during that step. */
+static bool
+is_checked(const struct execute *ex)
+{
+	const struct upgrade_part *part = ex->upgrade;
+	const struct job *job = state_rollback_job(&ex->local->state);
+
+	return monotime_before(ex->local->now, part->check_at) &&
+	    part->way_back.applied_index >= (job != NULL ? job->step_index : 1);
+}
+
+static void
+expire_check(struct execute *ex)
+{
+	struct upgrade_part *part = ex->upgrade;
+
+	if (part->checked_epoch != ex->local->state.upgrade.epoch ||
+	    part->marker.phase != UPGRADING_NOT)
+		part->way_back.applied_index = part->checking.applied_index = 0;
+	part->checked_epoch = ex->local->state.upgrade.epoch;
+	if (part->working == UPGRADE_WORK_KEEP &&
+	    monotime_diff_ms(ex->local->now, part->begun) > CHECK_MOST_MS)
+		note_check(ex,
+		    "the disk of its data directory is not responding");
+}
+
 static void
 gather(const struct execute *ex, struct upgrade_facts *f)
 {
 	const struct upgrade_part *part = ex->upgrade;
 	const struct state *state = &ex->local->state;
 	const struct member *self = state_member(state, local_self(ex->local));
-	const unsigned major = ex->server->pg.major;
 
 	*f = (struct upgrade_facts){ .phase = part->marker.phase,
 		.working = (uint8_t)part->working,
 		.committed = part->marker.to.system_identifier ==
 		    state->system_identifier,
 		.needs_copy = part->marker.needs_copy,
-		.other_version = state->upgrade.epoch != 0 && self != NULL &&
-		    self->phase == MEMBER_READY && major != 0 &&
-		    major != state->pg_major,
+		.other_version = has_other_version(ex),
 		.kept = self != NULL && self->kept,
-		.kept_safely = part->kept_safely,
+		.checked = is_checked(ex),
 		.copy_wanted = ex->order.reclone != 0 || ex->order.restore != 0,
 		.state_current = !local_is_behind(ex->local) &&
 		    local_has_met_peers(ex->local),
@@ -376,6 +456,7 @@ upgrade_turn(struct execute *ex)
 	/* A server that is running must still be stopped when it is told to. */
 	if (!read_marker(ex))
 		return !ex->server->guarded;
+	expire_check(ex);
 	gather(ex, &facts);
 	step = upgrade_next(&facts);
 	take_step(ex, &step);
@@ -399,6 +480,15 @@ upgrade_fill_report(const struct execute *ex, struct report *report)
 	/* A position in the WAL of another version must never be counted. */
 	if (ex->upgrade_holds)
 		report->has_position = false;
+	if (ex->upgrade_holds && part->way_back.applied_index != 0 &&
+	    part->checked_epoch == ex->local->state.upgrade.epoch) {
+		report->more.way_back = part->way_back;
+		/* A disk that was reverted has brought the other version back. */
+		if (ex->order.kind == ORDER_FOLLOW && ex->order.reclone == 0)
+			report->plan = REJOIN_RECLONE;
+		report->more.copy_end = (struct position){ 0 };
+		report->end_timeline = 0;
+	}
 	if (job == NULL)
 		return;
 	if (part->job_id == job->id && part->error[0] != '\0') {

@@ -27,14 +27,14 @@ static const char *const names[] = { POSTGRES_CLUSTER_CONF,
 static size_t
 find_mark(const char *before, const char *line, const char **mark)
 {
-	const size_t name_len = strcspn(line, " =\n") + 1;
+	const size_t line_len = strcspn(line, "\n") + 1;
 
 	for (; (*mark = strstr(before, "\n" POSTGRES_UNKNOWN_MARK)) != NULL;
 	     before = *mark) {
 		const size_t len = strcspn(++*mark, ":") + strlen(": ");
 
 		if (len < strcspn(*mark, "\n") &&
-		    strncmp(*mark + len, line, name_len) == 0)
+		    strncmp(*mark + len, line, line_len) == 0)
 			return len;
 	}
 	return 0;
@@ -42,7 +42,8 @@ find_mark(const char *before, const char *line, const char **mark)
 
 /*
  * Returns the text of a file, for the caller to free.  A setting that a major
- * upgrade has commented out stays a comment, or PostgreSQL would not start.
+ * upgrade has commented out stays a comment until it gets another value, or
+ * PostgreSQL would not start.
  */
 static char *
 compose(const char *before, const char *lines, const char *tail)

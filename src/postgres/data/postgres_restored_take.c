@@ -19,6 +19,7 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "postgres/data_files.h"
 #include "postgres/postgres_entries.h"
 #include "postgres/postgres_host_files.h"
 #include "postgres/postgres_others.h"
@@ -30,6 +31,28 @@
 #define CLEARED	  "cleared"   /* the old data has been removed */
 
 /* ---- preparation ---- */
+
+int
+restored_find_whole(const struct postgres *pg, uint32_t timeline,
+    struct restored *copy, char *errmsg)
+{
+	static const struct data_catalog no_catalog;
+	struct damage_finding finding = { 0 };
+	const int found = restored_find(pg, RESTORED_COPY, copy, errmsg);
+
+	if (found < 0)
+		return -1;
+	if (found == 0 || copy->timeline != timeline) {
+		fail(errmsg, "the restored copy is no longer on this node");
+		return 0;
+	}
+	if (!entry_exists(copy->dir, CLEARED))
+		data_files_check(&copy->pg, &no_catalog, &finding);
+	if (finding.kind == DAMAGE_NONE)
+		return 1;
+	fail(errmsg, "the restored copy is not usable: %s", finding.text);
+	return 0;
+}
 
 /*
  * The host's data rule is read once and saved, because a later retry may find

@@ -26,7 +26,9 @@
 
 /* Lists replication slots.  The columns are kind, name, database and detail. */
 static const char slots_sql[] =
-    "SELECT slot_type || '_slot', slot_name, database,"
+    "SELECT CASE WHEN slot_type = 'logical' AND pg_is_in_recovery()"
+    "   AND to_jsonb(s) ->> 'synced' IS DISTINCT FROM 'true' THEN 'standby'"
+    "  ELSE slot_type END || '_slot', slot_name, database,"
     " CASE WHEN slot_type = 'physical' OR " PROBE_SQL_SLOT_IS_COPIED
     " THEN ''"
     "  WHEN current_setting('server_version_num')::int < 170000"
@@ -37,9 +39,7 @@ static const char slots_sql[] =
     " FROM pg_replication_slots s"
     " WHERE NOT temporary AND wal_status IS DISTINCT FROM 'lost'"
     "  AND to_jsonb(s) ->> 'invalidation_reason' IS NULL"
-    "  AND CASE WHEN slot_type = 'physical'"
-    "   THEN slot_name NOT LIKE 'failoverd\\_%'"
-    "   ELSE NOT pg_is_in_recovery() OR to_jsonb(s) ->> 'synced' = 'true' END"
+    "  AND (slot_type = 'logical' OR slot_name NOT LIKE 'failoverd\\_%')"
     " ORDER BY 4 DESC, 2";
 
 /*

@@ -23,6 +23,8 @@ static const struct {
 } works[UPGRADE_WORK_COUNT] = {
 	[UPGRADE_WORK_TRY] = { work_try, UPGRADING_NOT, UPGRADING_NOT },
 	[UPGRADE_WORK_REHEARSE] = { work_try, UPGRADING_NOT, UPGRADING_NOT },
+	[UPGRADE_WORK_VERIFY] = { work_verify, UPGRADING_NOT,
+	    UPGRADING_SWITCHED },
 	[UPGRADE_WORK_DISCARD] = { work_discard, UPGRADING_NOT,
 	    UPGRADING_SWITCHED },
 	[UPGRADE_WORK_PREPARE] = { work_prepare, UPGRADING_NOT, UPGRADING_NOT },
@@ -84,6 +86,24 @@ follow_group_access(const char *data_dir)
 									 077);
 }
 
+/*
+ * A node can leave a version whose programs were removed.  postgres_locate()
+ * looks for them last, after ident_file.
+ */
+static int
+locate(struct upgrade_run *run)
+{
+	const enum upgrade_work work = run->request.work;
+
+	if (postgres_locate(&run->pg, &run->conf, run->errmsg) == 0)
+		return 0;
+	return run->pg.ident_file[0] != '\0' &&
+		(work == UPGRADE_WORK_VERIFY || work == UPGRADE_WORK_ADAPT ||
+		    work == UPGRADE_WORK_SWITCH || work == UPGRADE_WORK_UNDO) ?
+	    0 :
+	    -1;
+}
+
 static int
 serve(struct upgrade_run *run)
 {
@@ -96,7 +116,7 @@ serve(struct upgrade_run *run)
 	if (read != 0 ||
 	    upgrade_marker_read(run->conf.state_dir, &run->marker,
 		run->errmsg) != 0 ||
-	    postgres_locate(&run->pg, &run->conf, run->errmsg) != 0)
+	    locate(run) != 0)
 		return -1;
 	if (run->marker.phase < works[work].first ||
 	    run->marker.phase > works[work].last)

@@ -174,16 +174,6 @@ compare_collation(void *arg, const char *database, const PGresult *rows,
 /* ---- the copy of the old cluster ---- */
 
 static void
-note_unlogged(void *arg, const char *database, const PGresult *rows, int row)
-{
-	(void)arg;
-	finding_remark(
-	    "emptied, as in a switchover: the unlogged tables of "
-	    "database %s (%s, such as %s)",
-	    database, PQgetvalue(rows, row, 0), PQgetvalue(rows, row, 1));
-}
-
-static void
 judge_subscription(void *arg, const char *database, const PGresult *rows,
     int row)
 {
@@ -224,11 +214,6 @@ obstacles_in_old(struct upgrade_run *run, PGconn *conn, json_t *collations)
 		"SELECT subname FROM pg_subscription s JOIN pg_database d "
 		"ON d.oid = s.subdbid WHERE datname = current_database()",
 		judge_subscription, &visitor) != 0 ||
-	    session_each_database(run, conn,
-		"SELECT count(*), min(oid::regclass::text COLLATE \"C\") "
-		"FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r' "
-		"HAVING count(*) > 0",
-		note_unlogged, NULL) != 0 ||
 	    session_each_database(run, conn, sql_collations(conn),
 		remember_collation, &visitor) != 0)
 		return -1;

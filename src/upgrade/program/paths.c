@@ -7,6 +7,7 @@
  * that this node cannot change.
  */
 #include <ctype.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -223,21 +224,65 @@ rewrite_path(const struct upgrade_marker *marker, const char *from,
 	free(text);
 }
 
+/*
+ * A node that gets a copy may have lost its data or its programs.  In every
+ * version, pg_control begins with the system identifier.
+ */
+static int
+identify_remains(struct upgrade_run *run, struct upgrade_side *from)
+{
+	char path[LONG_PATH_MAX], version[32];
+	FILE *in = fopen(path_join(path, run->pg.data_dir, "global/pg_control"),
+	    "re");
+
+	if (in == NULL && errno != ENOENT)
+		return path_error(run, "open", path);
+	if (in == NULL ||
+	    fread(&from->system_identifier, sizeof(from->system_identifier), 1,
+		in) != 1)
+		from->system_identifier = 0;
+	if (in != NULL)
+		(void)fclose(in);
+	from->catalog_version = run->request.previous_catalog_version;
+	if (from->major != 0)
+		return 0;
+	/* Without PG_VERSION, only the paths show what the node is set up for. */
+	from->major = run->request.previous_major;
+	if (!upgrade_renumber_path(run->pg.data_dir, from->major,
+		run->request.major, path) &&
+	    strtoul(programs_version(run->pg.bin_dir, version), NULL, 10) ==
+		run->request.major)
+		from->major = run->request.major;
+	return 0;
+}
+
+static int
+identify_database(struct upgrade_run *run, struct upgrade_side *from)
+{
+	struct postgres_control control;
+	const int read = postgres_read_control(&run->pg, &control, run->errmsg);
+
+	from->major = run->pg.major;
+	from->catalog_version = control.catalog_version;
+	from->system_identifier = control.system_identifier;
+	if (control.exists)
+		return 0;
+	if (run->request.work == UPGRADE_WORK_ADAPT ||
+	    run->request.work == UPGRADE_WORK_VERIFY)
+		return identify_remains(run, from);
+	return read != 0 ? -1 :
+			   fail(run->errmsg, "there is no database in \"%s\"",
+			       run->pg.data_dir);
+}
+
 static int
 describe_node(struct upgrade_run *run, struct upgrade_side *from)
 {
 	const struct postgres *pg = &run->pg;
-	struct postgres_control control;
 	size_t len = strlen(pg->data_dir);
 
-	if (postgres_read_control(pg, &control, run->errmsg) != 0)
+	if (identify_database(run, from) != 0)
 		return -1;
-	if (!control.exists)
-		return fail(run->errmsg, "there is no database in \"%s\"",
-		    pg->data_dir);
-	from->major = pg->major;
-	from->catalog_version = control.catalog_version;
-	from->system_identifier = control.system_identifier;
 	while (len > 1 && pg->data_dir[len - 1] == '/')
 		len--;
 	memcpy(from->data_dir, pg->data_dir, len);

@@ -287,5 +287,10 @@ paths_move(struct upgrade_run *run)
 	if (move_directory(run, from->data_dir, to->data_dir) != 0 ||
 	    move_directory(run, from->debian_dir, to->debian_dir) != 0)
 		return -1;
+	/* Purging a package removes its data directory. */
+	if (run->marker.needs_copy &&
+	    (make_parents(run, to->data_dir) != 0 ||
+		path_make(run, to->data_dir) != 0))
+		return -1;
 	return update_conf(run);
 }

@@ -14,12 +14,15 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "upgrade_run.h"
 
 #define POLL_US 5000
 #define STOP_MS 600000
+/* A kept standby has nothing to replay, but would wait for missing WAL for ever. */
+#define KEPT_START_MS 20000
 
 /* The node's settings that these servers do not get. */
 static const char *const dropped[] = { "primary_*", "recovery_*",
@@ -116,7 +119,7 @@ write_rules(struct upgrade_run *run, enum server_use use, const char *path)
 		result = postgres_file_read(run->pg.hba_file, &rules,
 		    run->errmsg);
 	for (rest = rules; (line = strsep(&rest, "\n")) != NULL;)
-		if (use == SERVER_USERS_FILES ||
+		if (use != SERVER_FOR_STANDBYS ||
 		    (sscanf(line, "%*s %*s %63s", role) == 1 &&
 			strcmp(role, "\"" REPLICATION_ROLE "\"") == 0))
 			fprintf(out, "%s\n", line);
@@ -170,6 +173,9 @@ forced_settings(const struct cluster_pair *pair, const struct postgres *pg,
 	set(settings, "hba_file", file_of(pair, pg, "hba", path));
 	if (use != SERVER_USERS_FILES)
 		set(settings, "ident_file", "/dev/null");
+	/* A standby needs as many as its primary had, and none of them can write. */
+	if (use == SERVER_KEPT)
+		json_object_del(settings, "max_worker_processes");
 	if (use == SERVER_ISOLATED)
 		set(settings, "ssl", "off");
 	return settings;
@@ -301,6 +307,7 @@ server_start(struct upgrade_run *run, const struct cluster_pair *pair,
 	char log[LONG_PATH_MAX];
 	const char *const argv[] = { "postgres", "-D", pg->data_dir, option,
 		NULL };
+	const int64_t begun_ms = clock_now_ms();
 	pid_t pid;
 
 	snprintf(option, sizeof(option), "--config_file=%s",
@@ -308,10 +315,16 @@ server_start(struct upgrade_run *run, const struct cluster_pair *pair,
 	if (server_configure(run, pair, pg, use, NULL) != 0)
 		return -1;
 	pid = programs_launch(run, pg->bin_dir, argv, server_log(pair, pg, log),
-	    true);
+	    use != SERVER_KEPT);
 	while (pid > 0 && !is_ready(pg, pid)) {
 		if (waitpid(pid, NULL, WNOHANG) != 0)
 			return explain_exit(run, pg, log);
+		if (use == SERVER_KEPT &&
+		    clock_now_ms() - begun_ms > KEPT_START_MS)
+			return fail(run->errmsg,
+			    "PostgreSQL %u did not finish its recovery; see "
+			    "\"%s\"",
+			    pg->major, log);
 		(void)usleep(POLL_US);
 	}
 	return pid > 0 ? 0 : -1;

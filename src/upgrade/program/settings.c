@@ -83,9 +83,9 @@ remove_rejected(struct upgrade_run *run, char *log)
 		message = strstr(line, ":  ");
 		if (name == NULL || message == NULL)
 			continue;
-		if (strstr(line, UNKNOWN) != NULL)
-			json_object_set_new(run->unknown, name, json_true());
-		else
+		json_object_set_new(run->unknown, name,
+		    json_boolean(strstr(line, UNKNOWN) != NULL));
+		if (strstr(line, UNKNOWN) == NULL)
 			finding_obstacle(run,
 			    "Give the setting a value that both versions "
 			    "accept.",

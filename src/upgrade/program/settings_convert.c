@@ -1,7 +1,7 @@
 /*
  * settings_convert.c - edits a node's configuration files for another version.
  *
- * A setting that the version does not know becomes a comment, and a path that
+ * A setting that the version rejects becomes a comment, and a path that
  * changes with the version is replaced.  No line is ever removed, and a rollback
  * turns those comments into settings again.
  */
@@ -42,8 +42,7 @@ put_line(const struct upgrade_run *run, const char *line, FILE *out)
 	const size_t len = (size_t)snprintf(left, sizeof(left), COMMENT_FORMAT,
 	    marker->from.major);
 
-	if (marker->to.major < marker->from.major &&
-	    strncmp(line, left, len) == 0)
+	if (strncmp(line, left, len) == 0)
 		line += len;
 	if (is_unknown(run, line))
 		fprintf(out, COMMENT_FORMAT, marker->to.major);
@@ -130,7 +129,7 @@ settings_check_files(struct upgrade_run *run)
 	size_t i;
 
 	json_object_foreach(run->unknown, name, value)
-		if (is_set_by_user(&run->pg, name))
+		if (json_is_true(value) && is_set_by_user(&run->pg, name))
 			finding_remark(
 			    "setting %s is commented out, because "
 			    "PostgreSQL %u does not know it",

@@ -87,9 +87,6 @@ install_new_cluster(struct upgrade_run *run, const struct cluster_pair *pair)
 	if (access(incoming, F_OK) != 0) {
 		path_join(aside, pair->dir, "old");
 		path_join(other_wal, wal, WORK_NAME);
-		if (access(pair->new.data_dir, F_OK) != 0)
-			return path_error(run, "find the new cluster in",
-			    pair->new.data_dir);
 		if (disable_old_cluster(run) != 0 ||
 		    move_cluster(run, data_dir, wal, aside, other_wal) != 0)
 			return -1;
@@ -150,6 +147,9 @@ adapt_old_cluster(struct upgrade_run *run)
 	    file_empty_directory(path_join(path, data_dir, "pg_replslot"),
 		run->errmsg) != 0)
 		return -1;
+	/* A directory that has lost its data gets a full copy. */
+	if (run->pg.major == 0)
+		return 0;
 	return file_write_text(path_join(path, data_dir, "PG_VERSION"), version,
 	    run->errmsg);
 }
@@ -163,8 +163,16 @@ switch_data(struct upgrade_run *run)
 
 	if (cluster_pair_of_node(run, &pair) != 0 ||
 	    postgres_check_stopped(&run->pg, run->errmsg) != 0 ||
-	    server_stop(run, &pair.new, false) != 0 ||
-	    marker_advance(run, UPGRADING_DATA) != 0)
+	    server_stop(run, &pair.new, false) != 0)
+		return -1;
+	/* A node that has lost the new cluster has to be copied after all. */
+	if (!run->marker.needs_copy && access(pair.new.data_dir, F_OK) != 0 &&
+	    !entry_exists(pair.dir, INCOMING_NAME)) {
+		if (replacement_check(run) != 0)
+			return -1;
+		run->marker.needs_copy = true;
+	}
+	if (marker_advance(run, UPGRADING_DATA) != 0)
 		return -1;
 	if (run->marker.needs_copy)
 		return paths_clear(run) != 0 ? -1 : adapt_old_cluster(run);
@@ -172,8 +180,8 @@ switch_data(struct upgrade_run *run)
 }
 
 /*
- * A value that the other version rejects is left as it is, because only the
- * operator can choose another.  The server's start then reports it.
+ * A value that the other version rejects becomes a comment too.  The command
+ * refuses such a value beforehand, unless it could not ask this node.
  */
 static int
 switch_settings(struct upgrade_run *run)
@@ -183,6 +191,7 @@ switch_settings(struct upgrade_run *run)
 	if (cluster_pair_of_node(run, &pair) != 0 ||
 	    settings_read(run, pair.socket_dir) != 0)
 		return -1;
+	settings_check_files(run);
 	return settings_convert(run);
 }
 
@@ -195,6 +204,9 @@ take_over_new_paths(struct upgrade_run *run)
 	upgrade_side_apply(&run->marker.to, &run->conf);
 	if (postgres_locate(&run->pg, &run->conf, run->errmsg) != 0)
 		return -1;
+	if (run->marker.needs_copy &&
+	    (run->pg.major == 0 || access(run->pg.config_file, F_OK) != 0))
+		return 0;
 	return postgres_take_over(&run->pg, false, changes, sizeof(changes),
 	    run->errmsg);
 }
@@ -224,19 +236,17 @@ work_adapt(struct upgrade_run *run)
 
 	if (paths_plan(run) != 0 || run->obstacles > 0)
 		return -1;
-	if (marker->from.system_identifier != run->request.previous_identifier)
+	if (marker->from.major == marker->to.major && run->pg.major == 0)
+		return 0;
+	if (marker->from.system_identifier != 0 &&
+	    marker->from.system_identifier != run->request.previous_identifier)
 		return fail(run->errmsg,
 		    "the data directory belongs to another database system; it "
 		    "is not touched");
+	if (replacement_check(run) != 0)
+		return -1;
 	marker->needs_copy = true;
 	marker->to.system_identifier = run->request.system_identifier;
 	marker->to.catalog_version = run->request.catalog_version;
 	return work_switch(run);
-}
-
-/* Whoever starts this server by hand must not get a second primary. */
-int
-work_keep(struct upgrade_run *run)
-{
-	return postgres_set_standby(&run->pg, true, run->errmsg);
 }

@@ -35,7 +35,7 @@ struct upgrade_run {
 	struct upgrade_marker marker;
 	/* The node's settings that the new version accepts, by name. */
 	json_t *settings;
-	json_t *unknown; /* The keys are the settings that it does not know. */
+	json_t *unknown; /* The keys are the settings that it rejects. */
 	unsigned obstacles;
 	int lock_fd;
 	char errmsg[ERRMSG_MAX];
@@ -115,6 +115,7 @@ int settings_convert(struct upgrade_run *run);
 enum server_use {
 	SERVER_ISOLATED,    /* only this program connects, through a socket */
 	SERVER_USERS_FILES, /* the same, but it loads the user's rules and TLS */
+	SERVER_KEPT, /* the same, briefly, on the data of a kept standby */
 	SERVER_FOR_STANDBYS /* the standbys connect to its TCP port */
 };
 int cluster_pair_init(struct upgrade_run *run, struct cluster_pair *pair,
@@ -205,9 +206,14 @@ int work_fetch(struct upgrade_run *run);   /* fetch_catalogs.c */
 int work_undo(struct upgrade_run *run);	   /* remove.c */
 int work_clean(struct upgrade_run *run);   /* remove.c */
 int work_switch(struct upgrade_run *run);  /* switch.c */
-int work_keep(struct upgrade_run *run);	   /* switch.c */
+int work_keep(struct upgrade_run *run);	   /* verify.c */
+int work_verify(struct upgrade_run *run);  /* verify.c */
 int work_adapt(struct upgrade_run *run);   /* switch.c */
 int work_analyze(struct upgrade_run *run); /* analyze.c */
+
+/* ---- verify.c ---- */
+/* Fails unless the data that is to replace the node's own is there. */
+int replacement_check(struct upgrade_run *run);
 
 /* ---- convert.c ---- */
 /* Sets up the pair that consists of the node's data directory and WORK_NAME. */

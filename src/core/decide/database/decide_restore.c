@@ -5,13 +5,70 @@
  * The current database must never be abandoned before the archive has all of
  * its commits.  Until then, any failure ends with the primary being restarted.
  */
-#include "../decide_internal.h"
+#include "database_internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/primary_health.h"
 #include "core/shorten.h"
+
+static bool
+check_holder(const struct state *state, struct database_verdict *verdict)
+{
+	const char *name = state_name(state->restore.member_id, state);
+
+	verdict->member = state_member(state, state->restore.member_id);
+	if (state->restore.step == RESTORE_TAKEN)
+		return verdict_refuse(verdict, "Run failoverctl status.",
+		    "the restored copy has already been accepted");
+	if (state->restore.step != RESTORE_READY)
+		return verdict_refuse(verdict, "",
+		    "%s has not finished restoring the backup", name);
+	if (verdict->member == NULL || verdict->member->leaving)
+		return verdict_refuse(verdict, "",
+		    "%s has the restored copy, but is being removed", name);
+	return verdict_needs_candidate(verdict->member, verdict);
+}
+
+bool
+restore_judge_accept(const struct decide_input *in, bool accept_data_loss,
+    struct database_verdict *verdict)
+{
+	const struct state *state = in->state;
+
+	if (!check_holder(state, verdict))
+		return false;
+	if (liveness_of(state, in->view, verdict->member->id, in->now) !=
+	    LIVENESS_FRESH)
+		return verdict_refuse(verdict, "",
+		    "%s has the restored copy, but is not reporting",
+		    verdict->member->name);
+	if (accept_data_loss) {
+		(void)verdict_command(in, verdict, CMD_RESTORE,
+		    "the restored copy replaces the database at the operator's "
+		    "request; data loss accepted");
+		verdict->command.u.restore = (struct restore_update){
+			.change = RESTORE_TAKE,
+			.stop_ms = MS_UNKNOWN,
+			.lost_bytes = BYTES_UNKNOWN,
+			.restore.timeline = state->restore.timeline
+		};
+		return true;
+	}
+	if (!primary_is_healthy(state, in->view, in->now))
+		return verdict_refuse(verdict,
+		    "Add --accept-data-loss to continue without those commits.",
+		    "the primary is not healthy, so its last commits cannot be "
+		    "archived before the database is replaced");
+	(void)verdict_command(in, verdict, CMD_JOB_START,
+	    "accepting the restored copy on %s", verdict->member->name);
+	verdict_job(verdict, RESTORE_JOB, verdict->member->id);
+	return true;
+}
+
+/* ---- the job ---- */
 
 static struct restore_update *
 propose(const struct facts *f, struct decision *d, enum restore_change change,
@@ -161,6 +218,7 @@ bool
 decide_restore(const struct facts *f, struct decision *d, struct trace *trace)
 {
 	const struct restore *restore = &f->state->restore;
+	struct database_verdict verdict;
 
 	if (restore->step == RESTORE_TAKEN)
 		return end_restore(f, d);
@@ -177,6 +235,9 @@ decide_restore(const struct facts *f, struct decision *d, struct trace *trace)
 		return give_up(f, d, "the copy has been removed");
 	if (f->job->epoch != f->reign->epoch)
 		return give_up(f, d, "a failover occurred in the meantime");
+	if (!check_holder(f->state, &verdict) &&
+	    !RULE_OFF("restore-holder-stays"))
+		return give_up(f, d, verdict.text);
 	if (f->job->step == JOB_STEP_PREPARE)
 		return prepare(f, d);
 	if (f->job->step == JOB_STEP_STOP)

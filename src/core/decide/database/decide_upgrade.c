@@ -5,11 +5,12 @@
  * version must never change unless every commit is in the archive, on the standby
  * that stays behind, and on as many upgraded standbys as a commit waits for.
  */
-#include "../decide_internal.h"
+#include "database_internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "core/damage.h"
 #include "core/mutant.h"
 #include "core/upgrade_phase.h"
 
@@ -54,11 +55,15 @@ static const char *
 failure_of(const struct facts *f, uint32_t member_id)
 {
 	const struct report_upgrade *report = report_of(f, member_id);
+	const struct hearing *hearing = view_of(f->in->view, member_id);
 
 	if (report != NULL && report->error[0] != '\0')
 		return report->error;
-	if (view_of(f->in->view, member_id) == NULL &&
-	    RULE_OFF("upgrade-never-heard"))
+	if (hearing != NULL &&
+	    (damage_is_reported(&hearing->report) ||
+		hearing->report.more.copy == COPY_BROKEN))
+		return "files are missing from its data directory";
+	if (hearing == NULL && RULE_OFF("upgrade-never-heard"))
 		return NULL;
 	if (!liveness_is_reporting(f->state, f->in->view, member_id,
 		f->in->now) &&
@@ -355,18 +360,16 @@ note_statistics(const struct facts *f, struct decision *d)
 bool
 decide_upgrade(const struct facts *f, struct decision *d, struct trace *trace)
 {
-	const uint32_t keep_id = f->state->upgrade.plan.keep_id;
-	const struct member *kept = state_member(f->state, keep_id);
+	struct database_verdict verdict;
 
+	if (state_rollback_job(f->state) != NULL)
+		return decide_rollback(f, d, trace);
 	if (!job_is_upgrade(f->job))
 		return note_statistics(f, d);
 	if (f->job->epoch != f->reign->epoch)
 		return end_job(f, d);
-	if (keep_id != 0 &&
-	    (kept == NULL || !upgrade_takes_part(kept) ||
-		keep_id == f->reign->primary_id))
-		return give_up(f, d, state_name(keep_id, f->state),
-		    "it can no longer stay behind as a standby");
+	if (!upgrade_plan_holds(f->state, &f->state->upgrade.plan, &verdict))
+		return give_up(f, d, "", verdict.text);
 	if (f->job->step == JOB_STEP_PREPARE)
 		return prepare(f, d);
 	if (f->job->step == JOB_STEP_STOP)

@@ -57,7 +57,7 @@ format_upgrade_update(struct codec *codec, struct upgrade_update *update)
 {
 	uint32_t count;
 
-	codec_enum(codec, &update->change, UPGRADE_RESTORED);
+	codec_enum(codec, &update->change, UPGRADE_RETURN);
 	codec_expect(codec, update->change != 0);
 	format_plan(codec, &update->plan);
 	format_progress(codec, &update->progress);
@@ -66,4 +66,10 @@ format_upgrade_update(struct codec *codec, struct upgrade_update *update)
 	count = codec_count(codec, &update->ready_count, 1, MEMBERS_MAX);
 	for (uint32_t i = 0; i < count; i++)
 		codec_u32(codec, &update->ready[i]);
+	if (update->change != UPGRADE_RETURN)
+		return;
+	codec_u32(codec, &update->holder.member_id);
+	codec_u64(codec, &update->holder.system_identifier);
+	codec_u32(codec, &update->holder.timeline);
+	codec_lsn(codec, &update->holder.lsn);
 }

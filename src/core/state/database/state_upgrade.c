@@ -42,10 +42,20 @@ state_open_upgrade(const struct state *state)
 }
 
 const struct job *
+state_rollback_job(const struct state *state)
+{
+	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
+
+	return job != NULL && strcmp(job->args, ROLLBACK_JOB) == 0 ? job : NULL;
+}
+
+const struct job *
 state_replacing_job(const struct state *state)
 {
 	const struct job *job = state_upgrade_job(state);
 
+	if (job == NULL)
+		job = state_rollback_job(state);
 	return job != NULL ? job : state_restore_job(state);
 }
 
@@ -61,7 +71,27 @@ state_kept_member(const struct state *state)
 bool
 state_can_roll_back_to(const struct state *state, const struct member *member)
 {
-	return member->kept && !state->upgrade.went_back;
+	return member->kept &&
+	    (!state->upgrade.went_back || state->level >= LEVEL_RECOVERY);
+}
+
+const struct member *
+state_last_primary(const struct state *state)
+{
+	for (uint32_t i = state->reign_count; i > 0; i--)
+		if (state->reigns[i - 1].opened)
+			return state_member(state,
+			    state->reigns[i - 1].primary_id);
+	return NULL;
+}
+
+/* Replacing the database orders the copies without setting reclone_us. */
+bool
+state_has_left_behind(const struct state *state, const struct member *member)
+{
+	return member->reclone != 0 &&
+	    (member->reclone_us < state->restore.taken_us ||
+		member->reclone_us < state->upgrade.taken_us);
 }
 
 bool
@@ -126,22 +156,30 @@ note_progress(struct state *state, const struct command *command, char *why)
 }
 
 static bool
+end_job(struct state *state, const struct command *command, uint8_t status,
+    uint64_t index, char *why)
+{
+	struct command end = { .type = CMD_JOB_END };
+
+	end.u.job_step.id = command->u.upgrade.progress.job_id;
+	end.u.job_step.status = status;
+	snprintf(end.u.job_step.text, sizeof(end.u.job_step.text), "%s",
+	    command->why);
+	return state_apply_job_end(state, &end, index, why);
+}
+
+static bool
 cancel(struct state *state, const struct command *command, uint64_t index,
     char *why)
 {
 	const struct job *job = state_job(state,
 	    command->u.upgrade.progress.job_id);
-	struct command end = { .type = CMD_JOB_END };
 
 	if (!job_is_upgrade(job) ||
 	    (job->step != JOB_STEP_AT && state->upgrade.epoch > job->epoch))
 		return state_ignored(why,
 		    "the upgrade is past the point of no return");
-	end.u.job_step.id = job->id;
-	end.u.job_step.status = JOB_FAILED;
-	snprintf(end.u.job_step.text, sizeof(end.u.job_step.text), "%s",
-	    command->why);
-	return state_apply_job_end(state, &end, index, why);
+	return end_job(state, command, JOB_FAILED, index, why);
 }
 
 /* ---- changing the version ---- */
@@ -189,7 +227,9 @@ state_return_to_previous(struct state *state, int64_t time_us)
 	if (kept != NULL)
 		take_back(state_member_by_id(state, kept->id));
 	change_version(state, state->upgrade.previous, time_us);
-	state->upgrade.plan.bin_dir[0] = '\0';
+	/* From that level on, the cluster may return to the newer version. */
+	if (state->level < LEVEL_RECOVERY)
+		state->upgrade.plan.bin_dir[0] = '\0';
 }
 
 static bool
@@ -230,33 +270,71 @@ take(struct state *state, const struct command *command, uint64_t index,
 	return true;
 }
 
-/* The last primary stays behind, so that its newer rows can still be read. */
+/*
+ * The last primary stays behind, so that its newer rows can still be read.  If
+ * it had not switched yet, it is kept although it has the cluster's version, and
+ * a later return to it changes no version.
+ */
+static void
+go_on_from(struct state *state, const struct command *command, uint64_t index,
+    const struct upgrade_holder *holder, lsn_t begin)
+{
+	const struct member *last = state_last_primary(state);
+	const struct replacement replacement = { .cause = CAUSE_ROLLBACK,
+		.stop_ms = MS_UNKNOWN,
+		.lossy = true,
+		.lost_bytes = BYTES_UNKNOWN,
+		.holder_id = holder->member_id,
+		.timeline = holder->timeline,
+		.begin = begin,
+		.archive_from = holder->lsn,
+		.backup_job = BACKUP_JOB_FULL };
+
+	if (holder->system_identifier ==
+	    state->upgrade.previous.system_identifier) {
+		state_return_to_previous(state, command->time_us);
+		if (last != NULL && last->id != holder->member_id)
+			keep(state_member_by_id(state, last->id));
+	} else
+		take_back(state_member_by_id(state, holder->member_id));
+	state->upgrade.epoch = state_replace_database(state, command, index,
+	    &replacement);
+}
+
 static bool
 roll_back(struct state *state, const struct command *command, uint64_t index,
     char *why)
 {
 	const struct member *kept = state_kept_member(state);
-	struct upgrade *upgrade = &state->upgrade;
-	const struct replacement replacement = { .cause = CAUSE_ROLLBACK,
-		.stop_ms = MS_UNKNOWN,
-		.lossy = true,
-		.lost_bytes = BYTES_UNKNOWN,
-		.holder_id = kept != NULL ? kept->id : 0,
-		.timeline = upgrade->left_timeline,
-		.begin = upgrade->left_begin,
-		.archive_from = upgrade->left_end,
-		.backup_job = BACKUP_JOB_FULL };
-	uint32_t last_id = 0;
+	const struct upgrade *upgrade = &state->upgrade;
 
 	if (kept == NULL || kept->leaving || upgrade->went_back)
 		return state_ignored(why, "no node has the previous version");
-	for (uint32_t i = 0; i < state->reign_count; i++)
-		if (state->reigns[i].opened)
-			last_id = state->reigns[i].primary_id;
-	state_return_to_previous(state, command->time_us);
-	keep(state_member_by_id(state, last_id));
-	upgrade->epoch = state_replace_database(state, command, index,
-	    &replacement);
+	go_on_from(state, command, index,
+	    &(struct upgrade_holder){ kept->id,
+		upgrade->previous.system_identifier, upgrade->left_timeline,
+		upgrade->left_end },
+	    upgrade->left_begin);
+	return true;
+}
+
+/* The entry ends the job that has stopped the primary, and is void without it. */
+static bool
+return_to(struct state *state, const struct command *command, uint64_t index,
+    char *why)
+{
+	const struct upgrade_holder *holder = &command->u.upgrade.holder;
+	struct member *member = state_member_by_id(state, holder->member_id);
+
+	if (state->level < LEVEL_RECOVERY || state->upgrade.epoch == 0 ||
+	    member == NULL || !member_has_postgresql(member) ||
+	    member->phase != MEMBER_READY)
+		return state_ignored(why, "no node has the previous version");
+	if (command->u.upgrade.progress.job_id != 0 &&
+	    !end_job(state, command, JOB_DONE, index, why))
+		return false;
+	member->leaving = false;
+	go_on_from(state, command, index, holder, (lsn_t){ 0 });
 	return true;
 }
 
@@ -304,6 +382,8 @@ state_apply_upgrade(struct state *state, const struct command *command,
 		return finish(state, why);
 	case UPGRADE_ROLL_BACK:
 		return roll_back(state, command, index, why);
+	case UPGRADE_RETURN:
+		return return_to(state, command, index, why);
 	case UPGRADE_RESTORED:
 		state->upgrade.restored_timeline = state->restore.timeline;
 		return true;
