@@ -80,7 +80,8 @@ step('restores', sub {
 });
 
 step('the way back', sub {
-	$t->done('the copy is accepted', qw(restore --accept --yes));
+	like($t->done('the copy is accepted', qw(restore --accept --yes)),
+	    qr/every node returns to PostgreSQL $old/, '... with a word about the version');
 	ok($t->wait_healthy, 'the cluster is healthy');
 	is($t->answer($_, q{SELECT current_setting('server_version_num')::int / 10000, max(n) FROM t}),
 	    "$old|2", "$_ is as it was before the upgrade") for 'n1', 'n2';

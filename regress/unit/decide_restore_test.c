@@ -194,6 +194,21 @@ test_beside_primary(void)
 	is_int(wanted(), CMD_PROMOTE, "until it has run out");
 }
 
+static void
+test_holder(void)
+{
+	stop_primary();
+	note(segments(1, 4, 5), false);
+	w.state.members[2].leaving = true;
+	ok(carry_out(CMD_JOB_END) && w.state.restore.epoch == 0,
+	    "the primary is restarted if the copy's node is being removed");
+	make_copy();
+	say_of_copy(RESTORE_TAKE, (struct restore){ 0 });
+	ok(state_has_left_behind(&w.state, member_of(2)) &&
+		!state_has_left_behind(&w.state, member_of(3)),
+	    "the other nodes keep their data until it is copied");
+}
+
 int
 main(void)
 {
@@ -202,6 +217,7 @@ main(void)
 #endif
 	test_copy();
 	test_stopping();
+	test_holder();
 	test_taken();
 	test_beside_primary();
 	return done_testing();

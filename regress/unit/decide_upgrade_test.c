@@ -3,6 +3,8 @@
  * in which n3 stays behind.
  */
 #include "archive_cluster.h"
+#include "core/database_commands.h"
+#include "core/forecast_change.h"
 #include "core/upgrade_phase.h"
 
 #define END	 (AT(5) + 0x98)
@@ -226,6 +228,63 @@ test_force_quorum(void)
 	    "a rollback does");
 }
 
+static void
+has_checked(uint32_t id, uint64_t system, const char *error)
+{
+	struct report *report = report_of(id);
+
+	report->incarnation = member_of(id)->incarnation;
+	report->pg_state = PG_STOPPED;
+	report->more.way_back = (struct report_way_back){ w.state.applied, "",
+		system, 1, { END } };
+	snprintf(report->more.way_back.error, TEXT_MAX_LEN, "%s", error);
+	say_all();
+	(void)wanted();
+}
+
+static void
+test_way_back(void)
+{
+	struct command c = command_of(CMD_LEVEL);
+	struct database_verdict verdict;
+	struct database_advice advice;
+	struct consequence consequence;
+
+	get_ready(0);
+	carry_out(CMD_UPGRADE);
+	c.u.level = LEVEL_RECOVERY;
+	apply(&c);
+	has_checked(3, 0, "no data");
+	ok(!upgrade_judge_rollback(&w.input, &verdict),
+	    "a rollback needs a kept node that can start");
+	has_checked(3, 42, "");
+	ok(!upgrade_judge_finish(&w.input, &verdict),
+	    "without a primary, that node is not overwritten");
+	c = command_of(CMD_MEMBER_REMOVE);
+	c.u.member_id = 3;
+	forecast_change(&w.input, &(struct change){ .command = &c },
+	    &consequence);
+	is_int(consequence.harm, HARM_LAST_COPY, "nor removed");
+	ok(upgrade_judge_rollback(&w.input, &verdict) &&
+		apply(&verdict.command) && w.state.pg_major == 15,
+	    "but it can be promoted");
+	new_phase();
+	has_checked(1, 43, "");
+	has_checked(2, 43, "");
+	ok(!upgrade_judge_rollback(&w.input, &verdict),
+	    "that is not undone while it may still start");
+	has_checked(1, 0, "no data");
+	fall_silent(3, 6000);
+	(void)wanted();
+	ok(database_advise(&w.input, &advice) &&
+		advice.remedy == REMEDY_ROLL_BACK && advice.member->id == 2,
+	    "once it is lost, the last node with data is advised");
+	ok(upgrade_judge_rollback(&w.input, &verdict) &&
+		apply(&verdict.command) && w.state.system_identifier == 43 &&
+		member_of(2)->reclone == 0 && member_of(3)->kept,
+	    "and the cluster returns to the newer version");
+}
+
 int
 main(void)
 {
@@ -237,6 +296,7 @@ main(void)
 	test_never_heard();
 	test_entry();
 	test_rollback();
+	test_way_back();
 	test_force_quorum();
 	return done_testing();
 }

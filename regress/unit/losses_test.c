@@ -146,6 +146,22 @@ test_shown(void)
 	json_decref(shown);
 }
 
+static void
+test_standby_slots(void)
+{
+	static const char members[] = HAS("n1", PLAIN_SLOT) "," HAS("n2",
+	    "{'kind':'standby_slot','name':'own','database':'d'}");
+
+	judge(LOSSES_UPGRADE, members);
+	ok(count("lost") == 1 && says("on standby n2"),
+	    "an upgrade loses only the standby's own slot");
+	judge(LOSSES_RESTORE, members);
+	ok(count("lost") == 2, "a restore loses the primary's too");
+	judge(LOSSES_SWITCHOVER, members);
+	ok(count("lost") == 1 && !says("on standby"),
+	    "a switchover loses only the primary's");
+}
+
 int
 main(void)
 {
@@ -153,6 +169,7 @@ main(void)
 	test_restart();
 	test_messages();
 	test_shown();
+	test_standby_slots();
 	json_decref(report);
 	return done_testing();
 }

@@ -123,6 +123,38 @@ check_links(struct upgrade_run *run)
 
 /* ---- the copy ---- */
 
+static void
+note_row(void *found, const char *database, const PGresult *rows, int row)
+{
+	(void)database;
+	(void)rows;
+	(void)row;
+	*(bool *)found = true;
+}
+
+/*
+ * Recovery resets an unlogged sequence from a file that it may not have written
+ * yet, and pg_dump then fails.  A second recovery, after a checkpoint, mends that.
+ */
+static int
+reset_sequences(struct upgrade_run *run, const struct cluster_pair *pair,
+    PGconn *conn)
+{
+	bool found = false;
+
+	if (session_each_database(run, conn,
+		"SELECT FROM pg_class WHERE relpersistence = 'u' AND relkind = "
+		"'S' LIMIT 1",
+		note_row, &found) != 0)
+		return -1;
+	if (!found)
+		return 0;
+	if (session_do(run, conn, "CHECKPOINT") != 0 ||
+	    server_stop(run, &pair->old, true) != 0)
+		return -1;
+	return server_start(run, pair, &pair->old, SERVER_ISOLATED);
+}
+
 /*
  * While pg_tblspc is read-only, WAL that creates a tablespace cannot link the
  * copy to the node's own files.  A prepared transaction has been reported by
@@ -142,6 +174,8 @@ recover(struct upgrade_run *run, const struct cluster_pair *pair,
 		conn = session_to_copy(run, pair, &pair->old);
 	(void)chmod(path, 0700);
 	result = conn != NULL ? obstacles_in_old(run, conn, collations) : -1;
+	if (result == 0)
+		result = reset_sequences(run, pair, conn);
 	PQfinish(conn);
 	if (result != 0 || server_stop(run, &pair->old, false) != 0)
 		return -1;

@@ -10,7 +10,7 @@
 
 #define SEE_STATUS "Run failoverctl status, and try again when it is healthy."
 
-/* ---- database_verdict.c ---- */
+/* ---- database_commands.c ---- */
 /* Returns false. */
 bool verdict_refuse(struct database_verdict *verdict, const char *hint,
     const char *format, ...) __attribute__((format(printf, 3, 4)));

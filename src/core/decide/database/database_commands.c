@@ -1,5 +1,5 @@
 /*
- * database_verdict.c - builds the verdict on a command that replaces the database.
+ * database_commands.c - builds the verdict on a command that replaces the database.
  */
 #include "database_internal.h"
 

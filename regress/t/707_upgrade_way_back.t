@@ -1,0 +1,69 @@
+# 707: a rollback is refused while the kept standby could not serve, and is undone
+# when the older version's data is lost afterwards.
+#
+# Group: upgrade
+# Needs: root
+# With: 17,18
+
+use strict;
+use warnings;
+
+use File::Path qw(remove_tree);
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use UpgradeTest qw(step);
+
+my $new = $UpgradeTest::new;
+my $t = UpgradeTest->new(nodes => 3)->up;
+my $kept = $t->node('n3')->data_dir;
+my @rollback = qw(upgrade --rollback --accept-data-loss --yes);
+
+sub warns
+{
+	my ($key, $pattern) = @_;
+
+	return $t->wait_fresh_status(sub {
+		return grep { ($_->{$key} // '') =~ $pattern } @{ $_[0]{warnings} };
+	}, FaultTest::HEAL, "the warning $pattern");
+}
+
+sub edit_kept { return $t->run({ user => 1 }, 'sed', '-i', $_[0], "$kept/postgresql.auto.conf") }
+
+$t->sql('n1', 'CREATE UNLOGGED SEQUENCE ticket');
+like($t->done('the upgrade succeeds', 'upgrade', '--to', $new, qw(--keep n3 --yes)),
+    qr/sequences will be reset: public.ticket/, '... and names the unlogged sequence');
+ok($t->wait_kept('n3'), 'n3 is kept');
+$t->sql('n1', 'CREATE TABLE later AS SELECT 7');
+
+step('refusals', sub {
+	$t->done('a value of the new version', qw(config set log_connections=authentication));
+	$t->refused('the rollback with it', qr/log_connections/, @rollback);
+	$t->done('it is removed', qw(config unset log_connections));
+	edit_kept('$a shared_preload_libraries = absent');
+	$t->refused('without a library', qr/n3: .*"absent"/, @rollback);
+	edit_kept('$d');
+	rename "$kept/pg_xact", "$kept/away" or die "rename: $!\n";
+	ok(warns(text => qr/no rollback is possible.*pg_xact/), 'status notices missing files');
+	$t->refused('without them', qr/n3 cannot start/, @rollback);
+	rename "$kept/away", "$kept/pg_xact" or die "rename: $!\n";
+	ok(warns(text => qr/as the way back/), '... and their return');
+});
+
+step('the rollback is undone', sub {
+	$t->done('the rollback succeeds', @rollback);
+	ok($t->wait_kept('n1'), 'n1 is kept');
+	$t->refused('a second one', qr/already been rolled back/, @rollback);
+	$t->node($_)->kill9('host') for 'n2', 'n3';
+	remove_tree($t->node($_)->data_dir, { keep_root => 1 }) for 'n2', 'n3';
+	$t->node($_)->start for 'n2', 'n3';
+	ok(warns(command => qr/upgrade --rollback/), 'without their data, status names the way on');
+	$t->done('it is taken', @rollback);
+	$t->done('the empty kept node follows', qw(upgrade --finish --yes));
+	ok($t->wait_whole, 'the cluster is whole again');
+	is($t->version_of($_) . '/' . $t->answer($_, 'TABLE later'), "$new/7",
+	    "$_ has the newer version with its rows") for 'n1', 'n2', 'n3';
+});
+
+done_testing();
