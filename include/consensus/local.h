@@ -182,6 +182,8 @@ struct local {
 	bool removed;
 	/* the majority has another history, so this node must give up its state */
 	bool history_lost;
+	/* on the coordinator: the primary last reported that it runs read-write */
+	bool has_primary;
 	struct shut_out shut_out;
 	struct wal_memory wal_memory;
 	struct site_wait site_wait;

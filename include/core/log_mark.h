@@ -29,7 +29,9 @@ struct log_mark {
 struct log_news {
 	struct log_mark mark;
 	bool differs; /* the sender knows that the two histories differ */
-	bool decides; /* and it is the coordinator of a majority */
+	bool decides; /* and it coordinates a majority with a primary */
+	/* from a leader: its term, and the last entry that the peer acknowledged */
+	uint64_t term, acknowledged;
 };
 
 void log_mark_of(const struct raft *raft, const struct state *state,
@@ -47,5 +49,11 @@ bool log_mark_differs(const struct raft *raft, const struct state *state,
  */
 bool log_mark_prevails(const struct raft *raft, const struct state *state,
     uint32_t sender_id, const struct log_news *news);
+/*
+ * Returns true if this member lacks an entry that it has acknowledged.  Only this
+ * reveals a machine that was reverted with its memory, whose agent did not restart.
+ */
+bool log_mark_is_forgotten(const struct raft *raft,
+    const struct log_news *news);
 
 #endif

@@ -11,7 +11,7 @@
 /* Sends this node's mark.  It must be the first frame on a new link. */
 void log_compare_greet(struct local *local, struct agent_link *link);
 /* Handles a FRAME_LOG_MARK. */
-void log_compare_frame(struct local *local, struct agent_link *link,
+void log_compare_frame(struct links *links, struct agent_link *link,
     const uint8_t *data, size_t len);
 /* Called on every heartbeat. */
 void log_compare_beat(struct local *local);

@@ -159,8 +159,8 @@
 	X(change_stops_writes) X(change_takes_last_copy)		\
 	/* scenario_identity.c */					\
 	X(copied_machine) X(copied_while_away) X(copied_beside_lease)	\
-	X(moved_machine) X(majority_reverted)				\
-	X(majority_reverted_in_time)					\
+	X(moved_machine) X(majority_reverted) X(memory_reverted)	\
+	X(majority_reverted_in_time) X(majority_reverted_without_data)	\
 	/* scenario_copy.c */						\
 	X(copy_of_two) X(copies_of_three) X(copies_in_place)		\
 	X(copies_required)						\

@@ -183,6 +183,7 @@ add_entries(uint32_t count)
 }
 
 struct reversion {
+	bool keeps_data; /* only the state directories are reverted */
 	uint32_t lost_entries, new_entries;
 	bool switches; /* n3 becomes the primary after the snapshots */
 	bool is_idle;  /* nothing is committed after the snapshots */
@@ -212,8 +213,13 @@ revert_majority(const struct reversion *how, struct state *earlier)
 	for (uint32_t i = 0; i < sim.node_count; i++)
 		node_crash_host(sim.nodes[i]);
 	run_ms(200);
-	snapshot_revert_machine(sim.nodes[0]);
-	snapshot_revert_machine(sim.nodes[1]);
+	for (uint32_t i = 0; i < 2; i++) {
+		const struct pg_disk data = sim.nodes[i]->pgdisk;
+
+		snapshot_revert_machine(sim.nodes[i]);
+		if (how->keeps_data)
+			sim.nodes[i]->pgdisk = data;
+	}
 	sim.clients_rest = false;
 }
 
@@ -301,4 +307,49 @@ void
 scenario_majority_reverted_in_time(void)
 {
 	sweep(6, majority_reverted_in_time);
+}
+
+/* Only n3 still knows the timeline that all three nodes are on. */
+void
+scenario_majority_reverted_without_data(void)
+{
+	static struct state earlier;
+
+	revert_majority(&(struct reversion){ .keeps_data = true,
+			    .switches = true },
+	    &earlier);
+	check_history_lost(&earlier, subject);
+	sim.conflict_expected = true;
+	node_boot_host(sim.nodes[0]);
+	node_boot_host(sim.nodes[1]);
+	run_ms(8000);
+	node_boot_host(subject);
+	run_ms(10000);
+	expect(subject->id == 3 && state_reign(subject->state)->epoch == 2,
+	    "n3 keeps its history");
+	for (uint32_t i = 0; i < sim.node_count; i++)
+		expect(sim.nodes[i]->pg.run != PG_OPEN &&
+			wal_get(sim.nodes[i]->pgdisk.flushed)->timeline == 2,
+		    "every node keeps its data, and none accepts writes");
+}
+
+/* The snapshot includes the memory, so the peers meet the same agent again. */
+void
+scenario_memory_reverted(void)
+{
+	uint64_t start_ns;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	run_ms(3000);
+	subject = spare_standby();
+	start_ns = subject->agent->local.start_ns;
+	store_model_back_up(subject);
+	add_entries(5);
+	node_kill_agent(subject);
+	store_model_roll_back(subject);
+	node_start_agent(subject);
+	subject->agent->local.start_ns = start_ns;
+	links_set_hello(&subject->agent->local);
+	until(is_subject_following, 20000, "the node to follow the log again");
+	end_well();
 }

@@ -127,6 +127,20 @@ test_who_prevails(void)
 }
 
 static void
+test_forgotten(void)
+{
+	const struct log_news news = { .term = 2, .acknowledged = 2 };
+
+	begin();
+	ok(!log_mark_is_forgotten(&a.raft, &news),
+	    "an acknowledged entry is there");
+	ok(log_mark_is_forgotten(&b.raft, &news), "... or has been forgotten");
+	b.raft.term = 3;
+	ok(!log_mark_is_forgotten(&b.raft, &news),
+	    "... or a later leader removed it");
+}
+
+static void
 test_wal_of_lost_history(void)
 {
 	const struct rejoin_wal wal = { 2, { 500 }, { 900 }, false };
@@ -156,6 +170,7 @@ main(void)
 	test_one_history();
 	test_two_histories();
 	test_who_prevails();
+	test_forgotten();
 	test_wal_of_lost_history();
 	return done_testing();
 }

@@ -94,7 +94,7 @@ agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 		return;
 	switch (type) {
 	case FRAME_LOG_MARK:
-		log_compare_frame(local, link, data, len);
+		log_compare_frame(&agent->links, link, data, len);
 		break;
 	case FRAME_RAFT:
 		raftio_receive(local->raftio, sender_of(agent, link, node),

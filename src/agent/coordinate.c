@@ -122,6 +122,16 @@ follow_pace(struct agent *agent)
 	agent->coordinator.view.detect_ms = ms;
 }
 
+static bool
+has_primary(const struct agent *agent)
+{
+	const struct reign *reign = state_reign(&agent->local.state);
+	const struct hearing *primary = reign == NULL ? NULL :
+	    view_of(&agent->coordinator.view, reign->primary_id);
+
+	return primary != NULL && primary->report.pg_role == PG_ROLE_PRIMARY;
+}
+
 void
 coordinate(struct agent *agent)
 {
@@ -137,6 +147,7 @@ coordinate(struct agent *agent)
 	late_turn(&agent->coordinator.late, &local->state.settings,
 	    local->now);
 	coordinator_keep_time(&agent->coordinator);
+	local->has_primary = has_primary(agent);
 	if (!raftio_is_leader(local->raftio))
 		agent->services->retire(agent->services);
 	if (!raftio_is_leader(local->raftio) || local->stopping ||

@@ -3,6 +3,8 @@
  *
  * A node gives up its history only at the word of a coordinator that has a
  * majority, because only such a coordinator can admit the node again.
+ * That majority must also have a primary.  Otherwise the node's history may be the
+ * only one that fits the data, and force-quorum can still go on with it.
  */
 #include "membership/log_compare.h"
 
@@ -24,8 +26,9 @@ could_admit(const struct local *local, const struct peer_hello *hello)
 	const struct member *member = state_member_named(&local->state,
 	    hello->node);
 
-	return raftio_may_decide(local->raftio) && member != NULL &&
-	    state_key_is_known(member, hello->key_hash);
+	return raftio_may_decide(local->raftio) &&
+	    (local->has_primary || RULE_OFF("history-needs-primary")) &&
+	    member != NULL && state_key_is_known(member, hello->key_hash);
 }
 
 static void
@@ -39,6 +42,12 @@ send_mark(struct local *local, struct agent_link *link)
 	struct buf buf;
 
 	log_mark_of(raft, &local->state, &news.mark);
+	for (uint32_t i = 0; i < raft->progress_count; i++)
+		if (raft->role == RAFT_LEADER &&
+		    raft->progress[i].id == link->member_id) {
+			news.term = raft->term;
+			news.acknowledged = raft->progress[i].match;
+		}
 	link->history.told_applied = news.mark.applied;
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_log_mark(&buf, &news);
@@ -99,9 +108,10 @@ compare(struct local *local, struct agent_link *link, bool peer_differs)
 }
 
 void
-log_compare_frame(struct local *local, struct agent_link *link,
+log_compare_frame(struct links *links, struct agent_link *link,
     const uint8_t *data, size_t len)
 {
+	struct local *local = links->local;
 	struct log_news news;
 	struct reader reader;
 
@@ -115,6 +125,9 @@ log_compare_frame(struct local *local, struct agent_link *link,
 	    log_mark_prevails(raftio_raft(local->raftio), &local->state,
 		link->member_id, &news))
 		give_up_history(local, link->node);
+	if (!link->history.differs &&
+	    log_mark_is_forgotten(raftio_raft(local->raftio), &news))
+		links->went_back = true;
 }
 
 /*

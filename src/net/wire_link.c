@@ -184,6 +184,8 @@ format_log_mark(struct codec *codec, void *value)
 	codec_i64(codec, &news->mark.command_us);
 	codec_bool(codec, &news->differs);
 	codec_bool(codec, &news->decides);
+	codec_u64(codec, &news->term);
+	codec_u64(codec, &news->acknowledged);
 }
 
 void

@@ -38,6 +38,25 @@ warn_of_caller(struct status *s, const struct report_caller *caller,
 	s->subject = NULL;
 }
 
+/* Returns true if every data node is on a timeline later than the cluster's. */
+static bool
+is_state_older_than_data(const struct status *s)
+{
+	if (state_phase(s->state) != REIGN_SEALING)
+		return false;
+	for (uint32_t i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+		const struct hearing *hearing = view_of(s->view, member->id);
+
+		if (member->has_data &&
+		    (hearing == NULL ||
+			hearing->report.timeline <= s->reign->timeline))
+			return false;
+	}
+	return state_replacing_job(s->state) == NULL &&
+	    state_data_members(s->state) > 1;
+}
+
 void
 status_warn_of_identities(struct status *s)
 {
@@ -58,15 +77,21 @@ status_warn_of_identities(struct status *s)
 			    warned);
 	}
 	json_decref(warned);
+	if (is_state_older_than_data(s))
+		status_warn(s, true, NULL,
+		    "every node is on a timeline that the agents do not know, "
+		    "as if "
+		    "their state directories had been restored. The data is "
+		    "unchanged; follow WHEN FAILOVERD ITSELF IS BROKEN in "
+		    "failover(7)");
 	for (unsigned i = 0; i < local->link_count; i++)
 		if (local->links[i].history.differs)
 			status_warn(s, true, NULL,
 			    "%s and %s have different histories of the "
-			    "cluster, "
-			    "because nodes were reverted to snapshots. The "
-			    "side "
-			    "without a majority rejoins the other, and keeps "
-			    "its data",
+			    "cluster, because "
+			    "nodes were reverted to snapshots. If neither side "
+			    "gets a primary, run \"failoverctl force-quorum\" "
+			    "on a node that was not reverted",
 			    local->conf.node, local->links[i].node);
 }
 

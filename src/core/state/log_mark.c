@@ -141,3 +141,12 @@ log_mark_prevails(const struct raft *raft, const struct state *state,
 	    news->mark.epoch > epoch_of(state) :
 	    sender_id < raft->leader;
 }
+
+bool
+log_mark_is_forgotten(const struct raft *raft, const struct log_news *news)
+{
+	/* The leader of a later term may have truncated the log. */
+	return raft->term <= news->term &&
+	    raft_last_index(raft) < news->acknowledged &&
+	    !RULE_OFF("history-forgotten");
+}

@@ -103,6 +103,19 @@ read_as_primary(struct wal_tail_work *work, char *errmsg)
 
 	if (postgres_read_control(&work->pg, &control, errmsg) != 0)
 		return -1;
+	/*
+	 * A standby's pg_control lags behind a change of timeline.  If the agent's
+	 * state was reverted, a start on the old timeline would drop the new one.
+	 */
+	if (strcmp(control.state, "in archive recovery") == 0 ||
+	    strcmp(control.state, "shut down in recovery") == 0) {
+		if (postgres_find_wal_tail(&work->pg, work->system_identifier,
+			0, (lsn_t){ 0 }, &work->tail, errmsg) != 0)
+			return -1;
+		if (work->tail.timeline > work->timeline)
+			return 0;
+		memset(&work->tail, 0, sizeof(work->tail));
+	}
 	timeline = control.min_recovery_timeline > control.timeline ?
 	    control.min_recovery_timeline :
 	    control.timeline;
