@@ -565,7 +565,7 @@ static const struct {
 	{ "level-of-cluster", "nothing is written above the level", "levels" },
 	{ "unknown-stops", "an unknown entry is no empty one", "levels" },
 	{ "store-went-back", "whose store went back takes no part",
-	    "newcomer_goes_back" },
+	    "store_went_back_unseen" },
 	{ "store-noted", "how far it was is noted", "store_went_back_unseen" },
 	{ "store-sworn", "the voters hear of a write before anybody counts on "
 	    "it", "store_forgets_last_write" },
@@ -574,7 +574,7 @@ static const struct {
 	{ "accepted-when-heard", "a caller's link does not undo a removal",
 	    "removed_returns" },
 	{ "follow-when-met", "nobody is followed before the others were met",
-	    "standby_half_restored" },
+	    "standby_looks_around" },
 
 	{ "lacks-wal", "a copy is replaced when the primary has none of the "
 	    "WAL that it needs", "rejoin_test" },

@@ -612,6 +612,8 @@ last_write_forgotten_at(uint32_t point)
 		sim_run_until(sim.now + MS / 10);
 	expect(is_last_agreed(), "one more entry is agreed on");
 	roll_back();
+	expect(local_reported_generation(&leader->agent->local, old->id) >
+	    old->disk.generation, "the leader was told of that write");
 	sim.script = leader_is_deaf;
 	run_ms(3000);
 	sim.script = NULL;

@@ -128,6 +128,20 @@ scenario_copied_beside_lease(void)
 	end_well();
 }
 
+/* The peers must have time to refuse a node before its PostgreSQL streams. */
+void
+scenario_standby_looks_around(void)
+{
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	subject = spare_standby();
+	node_crash_host(subject);
+	isolate(subject, true);
+	node_boot_host(subject);
+	run_ms(1500);
+	expect(subject->pg.run == PG_OFF, "PostgreSQL is not started yet");
+	end_well();
+}
+
 static void
 moved_machine(uint32_t point)
 {

@@ -239,6 +239,7 @@ scenario_removal_under_seal(void)
 void
 scenario_removed_returns(void)
 {
+	struct peer_target target = { 0 };
 	struct node *gone;
 
 	begin(3, 3);
@@ -250,6 +251,12 @@ scenario_removed_returns(void)
 	run_ms(6000);
 	expect(gone->agent->local.removed && gone->pg.run == PG_OFF &&
 	    gone->pgdisk.exists, "it stops, and keeps its data");
+	memcpy(target.address, gone->address, sizeof(gone->address));
+	peers_model_set_targets(&primary()->world, &target, 1);
+	for (int ms = 0; ms < 100; ms++) {
+		run_ms(1);
+		expect(gone->agent->local.removed, "a call does not undo that");
+	}
 	add(gone);
 	until(has_three_voters, 10000, "three voters again");
 	end_well();
