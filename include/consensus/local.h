@@ -137,6 +137,8 @@ struct generations {
 	/* This one claims either, but is not believed. */
 	struct other_side stranger;
 	bool yields; /* this side stops writing beside the rival */
+	bool
+	    is_removed; /* ... which has removed this node, in any generation */
 	/* the generation in which the agent asks for a member ID; 0 = none */
 	uint64_t awaited;
 	/* when it began to ask, or last made progress in joining */

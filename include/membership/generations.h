@@ -17,6 +17,13 @@ void generations_note(const struct local *local, struct other_side *side,
 /* The callback "generation" of peer.h.  Its arg is the struct links. */
 void generations_hear(void *arg, const struct peer_hello *hello,
     const uint8_t key_hash[KEY_HASH_LEN]);
+/*
+ * A side with a majority does not stop for a node that it has removed.  The first
+ * function is the callback that tells that node, which then calls the second.
+ */
+bool generations_has_removed(void *arg, const struct peer_hello *hello,
+    struct peer_refusal *refusal);
+void generations_yield_to(struct local *local, const char *node);
 /* Sets the old state aside, in memory only, before a member ID is taken. */
 void generations_leave(struct local *local);
 /* Goes on with what is stored, as after a restart of the agent.  Blocks. */

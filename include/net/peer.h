@@ -64,7 +64,8 @@ enum peer_refusal_code {
 	REFUSED_UNCONFIRMED = 5,	/* it has yet to answer at its address */
 	REFUSED_COPY = 6,		/* another agent answers as that member */
 	REFUSED_WENT_BACK_ALONE = 7,	/* as 4, by a node without a coordinator */
-	REFUSED_OTHER_HISTORY = 8	/* the majority has lost its history */
+	REFUSED_OTHER_HISTORY = 8,	/* the majority has lost its history */
+	REFUSED_FORCED_REMOVED = 9	/* it was forced, but also removed */
 };
 
 /*
@@ -125,6 +126,12 @@ struct peer_callbacks {
 	 */
 	void (*generation)(void *arg, const struct peer_hello *hello,
 	    const uint8_t key_hash[KEY_HASH_LEN]);
+	/*
+	 * Returns true if such a caller is to get this refusal instead of a
+	 * hello.  May be NULL.
+	 */
+	bool (*has_removed)(void *arg, const struct peer_hello *hello,
+	    struct peer_refusal *refusal);
 };
 
 /*

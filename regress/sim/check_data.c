@@ -332,6 +332,10 @@ could_have_heard(const struct node *node)
 	for (i = 0; i < sim.node_count; i++) {
 		const struct node *other = sim.nodes[i];
 
+		/* A node that was removed is not believed, and stops instead. */
+		if (state_key_is_revoked(node->state, other->key_hash) &&
+		    state_dropped_named(node->state, other->name) == NULL)
+			continue;
 		if (node_stored_generation(other) >
 		    node_stored_generation(node) &&
 		    node_agent_runs(other) && sim.now - other->started_at >

@@ -364,7 +364,8 @@ take_hello(struct node *node, struct node *other, const struct net_message *m)
 		return;
 	if (peer_judge_cluster(own, &hello, refusal.text) != 0) {
 		if (peer_is_other_generation(own, &hello)) {
-			if (m->c != 0)
+			if (m->c != 0 &&
+			    !tell->has_removed(links, &hello, &refusal))
 				greet(node, other, m->a, false);
 			tell->generation(links, &hello, hello.key_hash);
 		}

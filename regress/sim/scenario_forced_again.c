@@ -35,7 +35,7 @@ expect_only_writer(const struct node *writer)
 		    "one node to acknowledge commits");
 }
 
-static void
+void
 end_with_rejoin(void)
 {
 	sim.clients_rest = false;
@@ -86,6 +86,9 @@ scenario_forced_new_keys(void)
 static uint32_t
 progress_of_n4(void)
 {
+	expect(N(4)->agent->local.generations.awaited == 0 ||
+		N(4)->pg.run == PG_OFF,
+	    "PostgreSQL to stop before its node asks for a member ID");
 	if (N(4)->disk.identity.generation == 2 && N(4)->state->generation == 2)
 		return 3;
 	if (node_stored_generation(N(4)) == 2)
@@ -254,5 +257,23 @@ scenario_forced_survivor_lost(void)
 	force_on(N(1));
 	until_serves(N(1), 15000);
 	node_boot_host(N(3));
+	expect_only_writer(N(1));
+}
+
+/* The majority removes the node that was forced, and then does not believe it. */
+void
+scenario_forced_and_removed(void)
+{
+	struct command remove = { .type = CMD_MEMBER_REMOVE };
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	remove.u.member_id = N(3)->id;
+	isolate(N(3), true);
+	run_ms(5000);
+	propose(&remove);
+	run_ms(15000);
+	force_on(N(3));
+	until_serves(N(3), 15000);
+	isolate(N(3), false);
 	expect_only_writer(N(1));
 }

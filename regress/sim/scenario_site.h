@@ -28,5 +28,7 @@ uint32_t acknowledged_by(const struct node *node, int64_t since);
 void force_on(struct node *node);
 /* Ends all faults, and waits until no member is given up any more. */
 void end_whole(void);
+/* The same, with "failoverctl rejoin" for the nodes that keep their commits. */
+void end_with_rejoin(void);
 
 #endif

@@ -271,8 +271,6 @@ scenario_site_greatest_survivor(void)
 void
 scenario_site_unknown_timeline(void)
 {
-	struct force_plan plan;
-
 	site_world("eeww", DURABILITY_PREFERRED, true);
 	deafen(N(4));
 	kill_postgres(N(1));
@@ -281,10 +279,12 @@ scenario_site_unknown_timeline(void)
 	site_power_off('e');
 	node_crash_host(N(3));
 	run_ms(8000);
-	expect(!site_force(N(4), &plan) && plan.verdict == FORCE_NO_DATA,
-	    "a refusal on the node that cannot be promoted");
 	sim.script = NULL;
-	end_well();
+	force_on(N(4));
+	until_serves(N(4), 8000);
+	expect(state_reign(sim.truth)->parent == 0,
+	    "an epoch of unknown origin");
+	end_with_rejoin();
 }
 
 /* The forecast cannot know what the lost site did after it was cut off. */

@@ -42,7 +42,7 @@ $t->row("the primary's site runs on, with sync_site = any" => sub {
 	    . join(',', map { $_->{n} } @lost) . ') AND pg_is_in_recovery()'),
 	    scalar @lost, 'n3 shows them, read-only');
 	$t->type('If the site ran on');
-	like($t->said('n1', qw(rejoin n4)), qr/^0: n4 discards/, 'rejoin n4');
+	like($t->said('n1', qw(rejoin n4)), qr/^0: .*n4 discards/, 'rejoin n4');
 });
 
 $t->row('both sides are forced' => sub {
@@ -61,7 +61,7 @@ $t->row('both sides are forced' => sub {
 	$t->says('n1', qr/$_ (?:may have run|ran) on after force-quorum/, "$_ is not rewound")
 	    for qw(n3 n4);
 	$t->give_up_second_primary($since);
-	like($t->said('n1', 'rejoin', $_), qr/^0: $_ discards/, "rejoin $_") for qw(n3 n4);
+	like($t->said('n1', 'rejoin', $_), qr/^0: .*$_ discards/, "rejoin $_") for qw(n3 n4);
 });
 
 $t->row("the primary's site, with async" => sub {

@@ -96,8 +96,43 @@ generations_hear(void *arg, const struct peer_hello *hello,
 		if (!yields && local_yields(local))
 			return;
 		known->yields = yields;
+		known->is_removed = false;
 		generations_note(local, &known->rival, hello->node);
 	}
+	local_ask_turn(local, TURN_CHANGE);
+}
+
+bool
+generations_has_removed(void *arg, const struct peer_hello *hello,
+    struct peer_refusal *refusal)
+{
+	const struct local *local = ((struct links *)arg)->local;
+
+	if (hello->generation < raftio_identity(local->raftio)->generation ||
+	    !site_contact_hears_coordinator(local) || local_yields(local) ||
+	    is_believed(local, hello, hello->key_hash) ||
+	    (state_member(&local->state, hello->forced_by) != NULL &&
+		!state_key_is_revoked(&local->state, hello->key_hash)) ||
+	    RULE_OFF("removed-side-yields"))
+		return false;
+	refusal->code = REFUSED_FORCED_REMOVED;
+	shorten_format(refusal->text, sizeof(refusal->text),
+	    "the majority around \"%s\" does not accept the key of \"%s\", and "
+	    "goes on in spite of force-quorum",
+	    local->conf.node, hello->node);
+	return true;
+}
+
+void
+generations_yield_to(struct local *local, const char *node)
+{
+	const struct member *member = state_member_named(&local->state, node);
+
+	if (local->state.dropped_count == 0 &&
+	    (member == NULL || !member->given_up))
+		return;
+	local->generations.yields = local->generations.is_removed = true;
+	generations_note(local, &local->generations.rival, node);
 	local_ask_turn(local, TURN_CHANGE);
 }
 

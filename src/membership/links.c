@@ -340,6 +340,8 @@ on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 			    node);
 		return;
 	}
+	if (refusal->code == REFUSED_FORCED_REMOVED)
+		generations_yield_to(local, node);
 	callers_refused(local, node, refusal);
 	log_compare_refused(links, node, refusal);
 	if (refusal->code == REFUSED_WENT_BACK &&
@@ -410,7 +412,7 @@ on_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 }
 
 const struct peer_callbacks links_peer_callbacks = { on_accept, on_up, on_down,
-	on_frame, on_refused, generations_hear };
+	on_frame, on_refused, generations_hear, generations_has_removed };
 
 void
 links_make_hello(const struct local *local, struct peer_hello *hello)

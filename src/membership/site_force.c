@@ -88,6 +88,7 @@ site_force_answer(const struct local *local, const struct report *report,
 
 	*answer = (struct force_answer){ .member_id = local_self(local),
 		.has_unknown_timeline = self->has_data &&
+		    report->more.copy != COPY_BROKEN &&
 		    force_timeline_is_unknown(state, report),
 		.has_copy = self->has_data && self->phase == MEMBER_READY &&
 		    force_could_promote(state, report),
@@ -95,7 +96,8 @@ site_force_answer(const struct local *local, const struct report *report,
 		.hears_coordinator = site_contact_hears_coordinator(local),
 		.primary_answers = report->primary_port == PORT_ANSWERS,
 		.waits = local_waits_for_site(local),
-		.has_rival = local_rival(local) != NULL,
+		.has_rival = local_rival(local) != NULL &&
+		    !local->generations.is_removed,
 		.primary_heard = report->primary_heard,
 		.writing = report->more.writing,
 		.replay_time_us = report->replay_time_us,
@@ -155,7 +157,6 @@ site_force_plan_alone(const struct local *local, const struct report *report,
 	if (!site_force_has_state(local))
 		return;
 	site_force_answer(local, report, own);
-	/* The end of this node's log may name a timeline that its state lacks. */
 	own->has_copy = (self->has_data || is_last_way_back(local)) &&
 	    self->phase == MEMBER_READY && report->more.copy != COPY_BROKEN;
 	force_plan_alone(&local->state, own, reaches_majority(local), plan);

@@ -390,6 +390,23 @@ remember_caller(struct peers *peers, const struct link *link)
 	host_of(link, caller->number, sizeof(caller->number));
 }
 
+/* The older of two generations must learn that it is over. */
+static void
+refuse_generation(struct link *link, const char *reason)
+{
+	const struct peers *peers = link->peers;
+	struct peer_refusal refusal;
+
+	if (peers->callbacks.generation != NULL)
+		peers->callbacks.generation(peers->arg, &link->hello,
+		    link->key_hash);
+	if (!link->dialled && peers->callbacks.has_removed != NULL &&
+	    peers->callbacks.has_removed(peers->arg, &link->hello, &refusal))
+		refuse_with(link, refusal.code, refusal.text);
+	else if (link->dialled || send_hello(link) == 0)
+		refuse(link, reason);
+}
+
 static void
 on_hello(struct link *link, const uint8_t *data, size_t len)
 {
@@ -417,16 +434,11 @@ on_hello(struct link *link, const uint8_t *data, size_t len)
 		return;
 	}
 	if (judge(link, &link->hello, errmsg) != 0) {
-		/* The older of two generations must learn that it is over. */
 		if (strcmp(link->hello.node, link->node) == 0 &&
-		    peer_is_other_generation(&peers->hello, &link->hello)) {
-			if (!link->dialled && send_hello(link) != 0)
-				return;
-			if (peers->callbacks.generation != NULL)
-				peers->callbacks.generation(peers->arg,
-				    &link->hello, link->key_hash);
-		}
-		refuse(link, errmsg);
+		    peer_is_other_generation(&peers->hello, &link->hello))
+			refuse_generation(link, errmsg);
+		else
+			refuse(link, errmsg);
 		return;
 	}
 	if (!peers->callbacks.accept(peers->arg, &link->hello,
@@ -460,6 +472,9 @@ on_refused(struct link *link, const uint8_t *data, size_t len)
 	if (wire_get_refused(&reader, &refusal) != 0)
 		snprintf(refusal.text, sizeof(refusal.text), "no reason given");
 	refusal.code = wire_refusal_code(&refusal);
+	/* This code stops a primary, so it counts only at a known address. */
+	if (refusal.code == REFUSED_FORCED_REMOVED && !link->dialled)
+		refusal.code = REFUSED_OTHER;
 	say_refused(link, "this node was refused by", refusal.text);
 	if (link->node[0] != '\0' &&
 	    link->peers->callbacks.refused != NULL)

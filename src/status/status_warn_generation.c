@@ -59,7 +59,17 @@ status_warn_of_generations(struct status *s)
 		warn_of_successor(s);
 		return;
 	}
-	if (local_rival(local) != NULL)
+	if (local_rival(local) != NULL && local->generations.is_removed)
+		status_warn(s, true, NULL,
+		    "the side of %s has removed this node and goes on in spite "
+		    "of "
+		    "force-quorum, so this side accepts no writes. Stop the "
+		    "agents of "
+		    "the side that you give up, and add its hosts to the other "
+		    "with "
+		    "failoverctl clone-standby HOST",
+		    local_rival(local));
+	else if (local_rival(local) != NULL)
 		status_warn(s, true, "failoverctl force-quorum",
 		    "force-quorum was also run on the side of %s, so there are "
 		    "two "

@@ -260,16 +260,11 @@ refuse_plan(struct request *r, const struct force_plan *plan)
 		    "to them. To go on without the site, switch it off.";
 	} else {
 		snprintf(text, sizeof(text),
-		    "no reachable member has a complete data directory on a "
-		    "timeline that its agent knows");
+		    "no reachable member has a complete data directory");
 		hint = state_kept_member(state) != NULL ?
 		    "See IF SOMETHING FAILS in failover-upgrade(7)." :
-		    "Try another node. To run a node's data without its agent, "
-		    "see "
-		    "WHEN FAILOVERD ITSELF IS BROKEN in failover(7). If no "
-		    "node "
-		    "with data is left, follow ALL DATA NODES ARE LOST in "
-		    "failover-backup(7).";
+		    "Try another node. If no node with data is left, follow "
+		    "ALL DATA NODES ARE LOST in failover-backup(7).";
 	}
 	finish(r, EXIT_REFUSED, text, hint);
 }

@@ -121,7 +121,7 @@ say_what_is_unknown(const struct state *state, const struct force_plan *plan,
 			(int64_t)((double)plan->writing.bytes * 60000 /
 			    plan->writing.during_ms)));
 	if (site_survivors_have_commits(state, plan->is_lost) &&
-	    plan->superseded_by == 0 &&
+	    plan->superseded_by == 0 && !plan->chosen->has_unknown_timeline &&
 	    force_plan_missing_epoch(state, plan) == NULL)
 		trace_add(trace,
 		    "As far as these nodes know, commits waited for them, so "
@@ -186,8 +186,17 @@ site_loss_of_history(const struct state *state, const struct force_plan *plan,
 		    plan->drops_others ?
 			"clone them again" :
 			"run failoverctl rejoin for each of them");
+	if (plan->chosen->has_unknown_timeline)
+		trace_add(trace,
+		    "%s is on a timeline that its agent does not know, so it "
+		    "cannot "
+		    "tell which commits it lacks. The other nodes will have to "
+		    "be "
+		    "cloned again.",
+		    chosen);
 	for (uint32_t i = 0; i < state->member_count; i++)
-		if (plan->has_unknown_timeline[i] && !plan->drops_others)
+		if (plan->has_unknown_timeline[i] &&
+		    state->members[i].id != plan->chosen->member_id)
 			trace_add(trace,
 			    "%s is on a timeline that its agent does not know. "
 			    "It "

@@ -153,6 +153,9 @@ why_not_sealed(const struct facts *f, bool likely,
 	if (!has_position(r))
 		return "it has sealed, but does not yet know where its WAL "
 		    "ends";
+	if (r->position.epoch == 0 && member->id != f->named_id &&
+	    f->state->sealing.cause == CAUSE_FORCED)
+		return "its timeline is not in the cluster's epoch history";
 	/* What is not on its disk a restart takes back. */
 	if (r->promise < f->state->seal && !RULE_OFF("sealed-promised"))
 		return "its seal is not stored on its disk yet";

@@ -284,7 +284,9 @@ answer(struct run_seal *run, uint64_t epoch, uint32_t timeline, lsn_t begin,
 {
 	run->position.epoch = rejoin_epoch(state, timeline, begin);
 	run->position.lsn = end;
-	run->has_position = run->position.epoch != 0 && lsn_is_known(end);
+	/* The last node with data may have missed a failover that it streamed. */
+	run->has_position = lsn_is_known(end) && (run->position.epoch != 0 ||
+	    state->sealing.cause == CAUSE_FORCED);
 	run->sealed_epoch = epoch;
 }
 

@@ -17,7 +17,7 @@ struct survivors {
 
 /*
  * A cascading standby follows a new timeline even if its agent has missed the
- * failover.  Such a node could never be promoted.
+ * failover.  Its WAL cannot be compared, so such a node is the last choice.
  */
 bool
 force_timeline_is_unknown(const struct state *state,
@@ -139,6 +139,8 @@ ranks_higher(const struct state *state, const struct force_answer *a,
 	const uint32_t primary_id = state_reign(state)->primary_id;
 	const int order = position_compare(a->position, b->position);
 
+	if (a->has_copy != b->has_copy)
+		return a->has_copy;
 	/* A primary reports less WAL after a crash than it really has. */
 	if (a->position.epoch == b->position.epoch &&
 	    (one->id == primary_id || other->id == primary_id))
@@ -164,7 +166,8 @@ choose(const struct survivors *s)
 		    answer->member_id);
 
 		if (member != NULL && member->has_data &&
-		    member->phase == MEMBER_READY && answer->has_copy &&
+		    member->phase == MEMBER_READY &&
+		    (answer->has_copy || answer->has_unknown_timeline) &&
 		    (best == NULL || ranks_higher(s->state, answer, best)))
 			best = answer;
 	}
@@ -339,6 +342,7 @@ force_plan_command(const struct state *state, const struct force_plan *plan,
 	for (uint32_t i = 0; i < state->member_count; i++)
 		if (plan->is_lost[i] ||
 		    (plan->has_unknown_timeline[i] &&
+			state->members[i].id != plan->chosen->member_id &&
 			!RULE_OFF("unknown-timeline-kept")))
 			command->u.generation
 			    .lost[command->u.generation.lost_count++] =

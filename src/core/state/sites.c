@@ -135,8 +135,7 @@ sites_timeline_offset(const struct state *state)
 	    state->forced.survivor_id);
 	uint32_t rank = 0;
 
-	if (state->sealing.cause != CAUSE_FORCED ||
-	    RULE_OFF("survivor-timelines"))
+	if (RULE_OFF("survivor-timelines"))
 		return 0;
 	for (uint32_t i = 0; i < state->dropped_count; i++)
 		rank += state->dropped[i].id < state->members[0].id;
