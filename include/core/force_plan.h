@@ -16,6 +16,7 @@ struct force_answer {
 	uint64_t generation;
 	uint32_t forced_by;
 	uint64_t superseded_by; /* a later generation; 0 = it knows of none */
+	bool lacks_majority;	/* by its log, where a lost ID may still vote */
 	bool hears_successor;	/* a member of that one can go on */
 	int64_t unsure_ms;	/* such a member may yet connect for so long */
 	bool has_unknown_timeline;

@@ -9,6 +9,7 @@
 #ifndef FAILOVERD_LATE_COMMITS_H
 #define FAILOVERD_LATE_COMMITS_H
 
+#include "core/command.h"
 #include "core/rejoin.h"
 
 /* The WAL of a node that is not part of the cluster's history. */
@@ -29,6 +30,13 @@ struct late_found {
 
 /* Returns true if the member must look for late commits before it rejoins. */
 bool late_commits_matter(const struct member *member);
+/*
+ * An order to clone a member again is no consent to lose what it committed later.
+ * Returns true, and the entry that withdraws the order, for a member that is
+ * about to return from force-quorum.
+ */
+bool late_commits_withdraw_clone(const struct state *state,
+    const struct member *member, struct command *command);
 /* Returns true if the member keeps such commits until the operator decides. */
 bool late_commits_are_held(const struct member *member,
     const struct report *report);

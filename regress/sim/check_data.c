@@ -291,8 +291,11 @@ check_promoted(const struct node *node, uint32_t timeline, uint32_t record)
 		    "not its own", node->id, (unsigned long long)epoch);
 		return;
 	}
+	/* Two sides that were both forced cannot know each other's numbers. */
 	for (i = 0; i < seen.promotion_count; i++)
-		if (seen.promotions[i].timeline == timeline)
+		if (seen.promotions[i].timeline == timeline &&
+		    (sim.generation <= 2 ||
+		    seen.promotions[i].generation == node_generation(node)))
 			sim_fail("timelines", "n%u opens timeline %u, which "
 			    "n%u opened before", node->id, timeline,
 			    sim.nodes[seen.promotions[i].node]->id);
@@ -379,8 +382,13 @@ check_forced(struct node *node)
 	    raftio_identity(node->agent->local.raftio);
 	struct state *bygone = malloc(sizeof(*bygone));
 
-	if (bygone == NULL || sim.generation == GENERATIONS_MAX)
+	if (bygone == NULL)
 		abort();
+	if (sim.generation == GENERATIONS_MAX) {
+		sim_fail("generation", "force-quorum is needed again and again");
+		free(bygone);
+		return;
+	}
 	*bygone = *sim.truth;
 	sim.bygone[sim.generation++] = bygone;
 	sim.forced[sim.generation].number = identity->generation;
@@ -465,7 +473,8 @@ check_read(const struct node *node)
 	struct commit *c;
 
 	/* Late commits stay readable until the node is rewound. */
-	if (crashed == 0 || is_async() || (member != NULL && member->given_up))
+	if (crashed == 0 || is_async() ||
+	    (member != NULL ? member->given_up : sim.generation > 1))
 		return;
 	if (node->pg.run == PG_RECOVERY)
 		crashed = wal_common(crashed, node->pg.replayed);

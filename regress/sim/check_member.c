@@ -182,8 +182,8 @@ check_config(const struct node *node, const struct raft_entry *entry,
 	/* A new member applies the entries from before force-quorum again. */
 	if (seen.generation == sim.generation && index < seen.last.index)
 		return;
-	if (node->state->generation < node_stored_generation(node) &&
-	    sim.generation > 1) {
+	if ((node->state->generation < node_stored_generation(node) ||
+	    seen.generation != sim.generation) && sim.generation > 1) {
 		check_member_reset();
 		seen.last = config;
 	}

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "model_upgrade.h"
 #include "snapshot.h"
 
 #include "core/quorum.h"
@@ -133,6 +134,14 @@ end_job(struct node *node, const struct job *job, const char *text)
 static bool
 is_reached(const struct node *node, const struct node *host)
 {
+	const struct store_identity *there = &host->disk.identity;
+
+	/* Nobody clears a host that belongs to the other side of force-quorum. */
+	if (sim.options.has_operator && there->member_id != 0 &&
+	    there->superseded_by == 0 &&
+	    (there->generation != node->disk.identity.generation ||
+	    there->forced_by != node->disk.identity.forced_by))
+		return false;
 	return host->host_up && host->host_frozen <= sim.now &&
 	    !net_is_cut(node, host) && !net_is_cut(host, node);
 }
@@ -159,7 +168,8 @@ fill_member(struct command *c, const struct node *host)
 
 /* What was there of an earlier membership goes; its data are not touched. */
 static void
-install(struct node *host, const struct member *member)
+install(struct node *host, const struct state *state,
+    const struct member *member)
 {
 	node_kill_agent(host);
 	/* The program is the coordinator's. */
@@ -167,6 +177,9 @@ install(struct node *host, const struct member *member)
 		host->level = sim.truth->level;
 	store_model_wipe(host, false);
 	memcpy(host->key_hash, member->key_hash, KEY_HASH_LEN);
+	if (sim.options.has_operator)
+		*model_upgrade(host) = (struct model_upgrade){
+		    .has_new_programs = state->pg_major == MODEL_NEW_MAJOR };
 	host->installed = true;
 	node_start_agent(host);
 }
@@ -225,7 +238,7 @@ provisioned(struct sim_event *event)
 		return;
 	}
 	if (!host->installed || host->disk.identity.member_id != job->member_id)
-		install(host, member);
+		install(host, node->state, member);
 	step(node, job, JOB_STEP_JOIN, 0, "agent started");
 }
 

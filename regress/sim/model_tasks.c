@@ -233,6 +233,11 @@ start(struct node *node, struct start_work *work, char *errmsg)
 		return fail(errmsg, "there is no data directory");
 	if (model_upgrade(node)->lost_major == model_upgrade_major(node))
 		return fail(errmsg, "the programs are missing");
+	/* The version may change while a new host is being cloned. */
+	if (node->agent->server.execute->order.job_id != 0 &&
+	    node->clone_marker &&
+	    model_upgrade(node)->has_new_programs != (disk->upgraded_in != 0))
+		return fail(errmsg, "database files are incompatible");
 	model_upgrade_check_start(node);
 	if (model_slips(20))
 		return fail(errmsg, "a file could not be written");

@@ -39,7 +39,7 @@ node_generation(const struct node *node)
 	uint32_t forced_by;
 	uint64_t i;
 
-	if (number <= 1)
+	if (number == 0)
 		return number;
 	forced_by = raftio_identity(node->agent->local.raftio)->forced_by;
 	for (i = sim.generation; i > 1; i--)
@@ -121,10 +121,26 @@ look_at_disks(struct agent_services *services, bool beat)
 	disks->wal_needed = 10;
 }
 
+/* A node uses a key as soon as it learns that the key was agreed upon. */
+static void
+take_new_key(struct node *node, struct report *report)
+{
+	static const uint8_t none[KEY_HASH_LEN];
+	const struct member *self = state_member(node->state, node->id);
+
+	if (!sim.options.has_operator || self == NULL ||
+	    memcmp(self->next_key, none, sizeof(none)) == 0 ||
+	    local_is_behind(&node->agent->local))
+		return;
+	memcpy(node->key_hash, self->next_key, KEY_HASH_LEN);
+	report->new_key = true;
+}
+
 /* A program of before says nothing of its copy. */
 static void
 fill_report(struct agent_services *services, struct report *report)
 {
+	take_new_key(node_served(services), report);
 	if (model_host(node_served(services))->manager_runs)
 		report->more.manager = (struct report_manager){ .kind = MANAGER_PATRONI,
 		    .runs = true };

@@ -34,7 +34,7 @@ const json_t *model_control_ask(struct node *node, const char *cmd,
 __attribute__((format(printf, 2, 3))) const json_t *operator_type(struct node
 								      *node,
     const char *format, ...);
-/* Returns true if the command would change something, and can be simulated. */
+/* Returns true if the command changes something, and is one request. */
 bool operator_can_type(const char *line);
 
 /* ---- operator_advice.c ---- */

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "lib/json_text.h"
+#include "machine_copy.h"
 #include "net/control.h"
 
 #define PROGRAM	   "failoverctl "
@@ -76,11 +77,56 @@ applies(const char *text)
 {
 	const struct sim_counts *counts = &sim.counts;
 
+	if (strstr(text, "it is lost for good") != NULL ||
+	    strstr(text, "it will never be back") != NULL)
+		return !member_node(text)->installed;
 	if (strstr(text, "lost for good") != NULL)
 		return counts->lost_disks + counts->renewals +
 		    counts->went_back >
 		    0;
-	return strstr(text, "no automatic failover") == NULL;
+	return strstr(text, "no automatic failover") == NULL &&
+	    strstr(text, "after \"" PROGRAM) == NULL;
+}
+
+/*
+ * Looks at one side of a force-quorum, or at all if "side" is NULL.  A data
+ * directory without its agent's state would be adopted as a new cluster.
+ */
+static bool
+has_member_with_data(const struct node *side)
+{
+	for (uint32_t i = 0; i < sim.node_count; i++) {
+		const struct node *node = sim.nodes[i];
+		const struct member *member = state_member(node->state,
+		    node->id);
+
+		if (side != NULL &&
+		    node_generation(node) != node_generation(side))
+			continue;
+		if (member != NULL && member->phase == MEMBER_READY &&
+		    node->joined && !node->agent->local.removed &&
+		    (node->stage.exists ||
+			(node->pgdisk.exists && !node->pgdisk.broken)))
+			return true;
+	}
+	return false;
+}
+
+static void
+switch_off_side(const struct node *named)
+{
+	const uint64_t generation = node_generation(named);
+
+	for (uint32_t i = 0; i < sim.node_count; i++) {
+		struct node *node = sim.nodes[i];
+
+		if (node->agent_up && node_generation(node) == generation) {
+			sim_say(node, "operator: switches the host off");
+			node_crash_host(node);
+			node->installed = false;
+			sim.counts.lost_disks++;
+		}
+	}
 }
 
 static void
@@ -89,6 +135,12 @@ read_message(struct node *node, const char *text, const char *command)
 	const size_t len = strlen(seen.complaint);
 
 	note_advice(node, command);
+	if (strstr(text, "Stop failoverd on the copy") != NULL)
+		machine_copy_switch_off();
+	if (strstr(text, "stop the agents of that side") != NULL ||
+	    (strstr(text, "stop its agents") != NULL &&
+		!has_member_with_data(member_node(text))))
+		switch_off_side(member_node(text));
 	if (applies(text))
 		note_advice(node, text);
 	if (strstr(seen.complaint, text) == NULL)
@@ -116,6 +168,29 @@ read_status(struct node *node)
 		    json_text(warning, "command"));
 	return json_number_of(answer, "exit") == EXIT_DONE &&
 	    json_is_true(json_object_get(writes, "possible"));
+}
+
+/*
+ * The checkers follow the side that was forced last.  That side may have been lost,
+ * or have given way to one that was forced more often.
+ */
+static void
+follow_surviving_side(void)
+{
+	struct node *primary = NULL;
+
+	for (uint32_t i = 0; i < sim.node_count; i++) {
+		struct node *node = sim.nodes[i];
+
+		if (!node->joined || node_is_halted(node))
+			continue;
+		if (node_generation(node) == sim.generation)
+			return;
+		if (node->pg.run == PG_OPEN)
+			primary = node;
+	}
+	if (primary != NULL)
+		check_forced(primary);
 }
 
 static bool
@@ -172,7 +247,6 @@ follow_oldest(void)
 	for (struct advice *a = seen.list; a < seen.list + seen.count; a++)
 		if (a->read_at >= seen.look_began &&
 		    sim.now - a->since >= HESITATION &&
-		    strstr(a->line, "HOST") == NULL &&
 		    (best == NULL || a->tries < best->tries))
 			best = a;
 	if (best == NULL)
@@ -181,24 +255,6 @@ follow_oldest(void)
 	best->tries++;
 	follow(best->node, best->line);
 	best->since = sim.now;
-}
-
-/* A data directory without its agent's state is adopted as a new cluster. */
-static bool
-has_member_with_data(void)
-{
-	for (uint32_t i = 0; i < sim.node_count; i++) {
-		const struct node *node = sim.nodes[i];
-		const struct member *member = member_of_node(node);
-
-		if (member != NULL && member->phase == MEMBER_READY &&
-		    node->joined && !node_is_halted(node) &&
-		    state_member(node->state, node->id) != NULL &&
-		    (node->stage.exists ||
-			(node->pgdisk.exists && !node->pgdisk.broken)))
-			return true;
-	}
-	return false;
 }
 
 void
@@ -210,12 +266,13 @@ operator_follow_advice(void)
 	seen.look_began = began;
 	while (!sim.failed) {
 		sim_run_until(sim.now + LOOK_EVERY);
+		follow_surviving_side();
 		if (is_healthy()) {
 			check_end();
 			return;
 		}
 		if (sim.now - began > 3 * HESITATION &&
-		    !has_member_with_data()) {
+		    !has_member_with_data(NULL)) {
 			sim.counts.without_data++;
 			return;
 		}

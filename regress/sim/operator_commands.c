@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "database_orders.h"
 #include "lib/json_text.h"
 
 /* Among the faults, the operator does not wait long for a command. */
@@ -40,6 +41,45 @@ rotate(struct node *node, const json_t *args)
 	consensus_propose(node, &command, NULL);
 }
 
+static void
+rotate_certificate(struct node *node, const json_t *args)
+{
+	const struct member *member = state_member_named(node->state,
+	    json_text(args, "node"));
+	struct command command = { .type = CMD_MEMBER_KEY };
+
+	if (member == NULL)
+		return;
+	command.u.key.id = member->id;
+	command.u.key.change = KEY_ORDER;
+	consensus_propose(node, &command, NULL);
+	command.u.key.change = KEY_OFFER;
+	memcpy(command.u.key.hash, &(uint64_t){ sim_random() },
+	    sizeof(uint64_t));
+	if (member->key_ordered == 0)
+		consensus_propose(node, &command, NULL);
+}
+
+/* The first attempt may only raise the format level. */
+static void
+start_upgrade(struct node *node, const json_t *args)
+{
+	(void)node;
+	(void)args;
+	if (order_upgrade_start(""))
+		return;
+	sim_run_until(sim.now + 100 * MS);
+	(void)order_upgrade_start(sim_chance(800) ? "" : "none");
+}
+
+static void
+start_restore(struct node *node, const json_t *args)
+{
+	(void)node;
+	(void)args;
+	(void)order_restore_begin(sim.nodes[sim_random() % sim.node_count]);
+}
+
 static const struct typed_command {
 	const char *words;
 	const char *request; /* NULL = the model runs it on the coordinator */
@@ -58,9 +98,18 @@ static const struct typed_command {
 	{ "resume", "resume", NULL },
 	{ "set", "tag", NULL },
 	{ "switchover", "switchover", NULL },
+	{ "promote", "promote", NULL },
+	{ "restore --accept", "restore", NULL },
+	{ "restore --cancel", "restore", NULL },
+	{ "upgrade --cancel", "upgrade", NULL },
+	{ "upgrade --finish", "upgrade", NULL },
+	{ "upgrade --rollback", "upgrade", NULL },
 	{ "add-witness", NULL, add_host },
 	{ "clone-standby", NULL, add_host },
+	{ "rotate certificate", NULL, rotate_certificate },
 	{ "rotate", NULL, rotate },
+	{ "restore --to", NULL, start_restore },
+	{ "upgrade --to", NULL, start_upgrade },
 };
 
 static const struct typed_command *
@@ -79,7 +128,8 @@ find_command(const char *line)
 bool
 operator_can_type(const char *line)
 {
-	return find_command(line) != NULL;
+	return find_command(line) != NULL &&
+	    find_command(line)->request != NULL;
 }
 
 /* Returns false for a word that is no argument: the sentence goes on there. */
@@ -166,6 +216,9 @@ operator_type(struct node *node, const char *format, ...)
 		json_decref(args);
 		return NULL;
 	}
+	if (strstr(command->words, "--") != NULL)
+		json_object_set_new(args, "what",
+		    json_string(strstr(command->words, "--") + 2));
 	answer = model_control_ask(node, command->request, args,
 	    sim.calm || sim.options.quiet ? PATIENT_MS : HURRIED_MS);
 	if (answer != NULL)

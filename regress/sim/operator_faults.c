@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "machine_copy.h"
 #include "model_upgrade.h"
 
 static struct node *
@@ -102,6 +103,30 @@ split_and_force(void)
 	} while (sim_chance(600));
 }
 
+/* Mostly the next step of what is under way, so that the later steps are reached. */
+static void
+replace_database(void)
+{
+	static const char *const lines[][3] = {
+		{ "upgrade --to", "upgrade --to", "restore --to" },
+		{ "restore --accept", "restore --accept --accept-data-loss",
+		    "restore --cancel" },
+		{ "upgrade --rollback --accept-data-loss", "upgrade --finish",
+		    "upgrade --cancel" }
+	};
+	uint64_t stage = 0;
+	const char *line;
+
+	if (sim_chance(250))
+		stage = sim_random() % 3;
+	else if (sim.truth->restore.step != RESTORE_NONE)
+		stage = 1;
+	else if (state_kept_member(sim.truth) != NULL)
+		stage = 2;
+	line = lines[stage][sim_random() % 3];
+	(void)operator_type(anybody(), "%s", line);
+}
+
 static void
 type_any_command(void)
 {
@@ -131,7 +156,8 @@ operator_work_at_random(int64_t duration)
 {
 	const int64_t end = sim.now + duration;
 	/* Each seed leaves some out, so that the others get further. */
-	const bool loses_disks = sim_chance(600), forces = sim_chance(0);
+	const bool loses_disks = sim_chance(600), forces = sim_chance(400);
+	const bool replaces = sim_chance(400);
 
 	while (!sim.failed && sim.now < end) {
 		sim_run_until(sim.now + sim_between(20 * MS, 3 * SECOND));
@@ -141,6 +167,10 @@ operator_work_at_random(int64_t duration)
 			split_and_force();
 		else if (forces && sim_chance(200))
 			force_quorum();
+		else if (replaces && sim_chance(600))
+			replace_database();
+		else if (sim_chance(40))
+			(void)machine_copy_boot(anybody());
 		else
 			type_any_command();
 	}

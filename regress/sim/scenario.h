@@ -168,6 +168,7 @@
 	/* scenario_way_on.c */						\
 	X(way_on_without_majority) X(way_on_without_last_copy)		\
 	X(way_on_past_a_tag) X(way_on_with_fewer_standbys)		\
+	X(accepted_loss_does_not_grow) X(removed_is_not_forced)		\
 	/* scenario_late.c */						\
 	X(late_coordinator) X(always_late) X(new_name)			\
 	X(uneven_host) X(even_host)					\
@@ -194,6 +195,7 @@
 	X(site_forced_while_waiting) X(site_runs_on_alone)		\
 	X(site_greatest_survivor) X(site_forced_claims_nothing)		\
 	X(site_forced_beside_required) X(site_ran_on)			\
+	X(site_ran_on_with_clone)					\
 	X(site_foreign_timeline) X(site_both_forced)			\
 	X(site_forced_twice) X(site_waits_without_primary)		\
 	X(site_forced_before_state) X(site_unknown_timeline)		\

@@ -375,6 +375,23 @@ scenario_site_ran_on(void)
 	sweep(3, ran_on);
 }
 
+/* The west does not learn that the clone of n2 was finished. */
+void
+scenario_site_ran_on_with_clone(void)
+{
+	site_world("eeww", DURABILITY_PREFERRED, true);
+	propose(&(struct command){ .type = CMD_MEMBER_RECLONE,
+	    .based_on = sim.truth->version,
+	    .u.reclone.id = N(2)->id });
+	run_ms(200);
+	site_cut('e', true);
+	force_on(N(3));
+	until_serves(N(3), 8000);
+	expect(member_of_node(N(2))->reclone != 0, "the order to stand");
+	run_ms(5000);
+	end_with_rejoin();
+}
+
 static bool
 n4_awaits_state(void)
 {

@@ -68,3 +68,49 @@ scenario_way_on_with_fewer_standbys(void)
 	expect(sim.truth->settings.durability == DURABILITY_REQUIRED,
 	    "commits still have to wait for a standby");
 }
+
+/* The operator has not given up what the new primary had and its standby lacks. */
+void
+scenario_accepted_loss_does_not_grow(void)
+{
+	struct node *old, *next, *last;
+
+	world_with(5, 2, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	coordinate_from_witness();
+	old = primary();
+	next = standby(0);
+	last = standby(1);
+	cut_link(old, last);
+	cut_link(next, last);
+	run_ms(2000);
+	cut_link(old, next);
+	until(is_degraded, 10000, "commits wait for no standby");
+	run_ms(1000);
+	node_crash_host(old);
+	order_lossy_failover();
+	until(is_sealing, 10000, "a failover");
+	until(is_open, 10000, "a new primary");
+	expect(primary() == next && !is_degraded(), "which lists its standby");
+	node_crash_host(next);
+	run_ms(10000);
+	expect(primary() != last, "that standby is not promoted");
+	end_well();
+}
+
+/* The cluster would not believe a removed node, so there would be two primaries. */
+void
+scenario_removed_is_not_forced(void)
+{
+	struct node *removed;
+
+	world(4, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	removed = spare_standby();
+	node_crash_host(removed);
+	(void)operator_type(primary(), "remove %s", removed->name);
+	node_boot_host(removed);
+	run_ms(10000);
+	expect(removed->agent->local.removed,
+	    "the node is told of its removal");
+	(void)operator_type(removed, "force-quorum");
+	expect(sim.generation == 1, "force-quorum is refused there");
+}

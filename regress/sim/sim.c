@@ -15,6 +15,7 @@
 #include "sim.h"
 
 #include <getopt.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -91,6 +92,16 @@ add(struct sim_counts *sum, const struct sim_counts *one)
 	sum->virtual_ns += one->virtual_ns;
 }
 
+static uint64_t running_seed;
+
+static void
+name_crashed_seed(int number)
+{
+	dprintf(STDOUT_FILENO, "# seed %llu: signal %d\n",
+	    (unsigned long long)running_seed, number);
+	_exit(1);
+}
+
 /* One process; writes a struct result for every seed. */
 static void
 work(uint64_t first, uint64_t step, uint64_t end, uint32_t nodes,
@@ -99,11 +110,13 @@ work(uint64_t first, uint64_t step, uint64_t end, uint32_t nodes,
 	struct result result;
 	uint64_t seed;
 
+	signal(SIGSEGV, name_crashed_seed);
+	signal(SIGABRT, name_crashed_seed);
 	for (seed = first; seed < end; seed += step) {
 		struct sim_options options = options_of(seed, nodes, variety);
 
 		memset(&result, 0, sizeof(result));
-		result.seed = seed;
+		result.seed = running_seed = seed;
 		result.good = run_random(&options, &result.counts,
 		    result.failure, sizeof(result.failure));
 		if (write(fd, &result, sizeof(result)) != sizeof(result))
@@ -274,7 +287,7 @@ open_seeds(void)
 	return fopen(path, "r");
 }
 
-/* "seed nodes [plain|sites]  what it found", # comments. */
+/* "seed nodes [plain|sites|operator|sites,operator]  what it found", # comments. */
 static int
 rerun_kept(int *failed)
 {
@@ -287,15 +300,17 @@ rerun_kept(int *failed)
 	while (file != NULL && fgets(line, sizeof(line), file) != NULL) {
 		struct sim_options options;
 		struct sim_counts counts;
-		char failure[1024], word[8] = "";
+		char failure[1024], word[16] = "";
 		enum variety variety;
 		bool good;
 
-		if (line[0] == '#' || sscanf(line, "%llu %u %7s", &seed,
+		if (line[0] == '#' || sscanf(line, "%llu %u %15s", &seed,
 		    &nodes, word) < 2)
 			continue;
 		variety = strcmp(word, "plain") == 0 ? VARIETY_PLAIN :
-		    strcmp(word, "sites") == 0 ? VARIETY_SITES : VARIETY_FULL;
+		    strncmp(word, "sites", 5) == 0 ? VARIETY_SITES : VARIETY_FULL;
+		if (strstr(word, "operator") != NULL)
+			variety |= VARIETY_OPERATOR;
 		options = options_of(seed, nodes, variety);
 		good = run_random(&options, &counts, failure,
 		    sizeof(failure));
@@ -322,7 +337,9 @@ test(void)
 		const char *name;
 	} parts[] = { { 3, VARIETY_FULL, "3 nodes" },
 	    { 5, VARIETY_FULL, "5 nodes" }, { 0, VARIETY_FULL, "1 to 9 nodes" },
-	    { 0, VARIETY_SITES, "sites" } };
+	    { 0, VARIETY_SITES, "sites" },
+	    { 0, VARIETY_OPERATOR, "an operator" },
+	    { 0, VARIETY_OPERATOR | VARIETY_SITES, "an operator and sites" } };
 	/* A count, not a time, so that every machine tries the same seeds. */
 	const uint64_t seeds = getenv("SIM_SPARSE") != NULL ? 10 : 40;
 	struct summary tally;

@@ -48,7 +48,7 @@
 #define HISTORIES_MAX	192
 #define LIFE_ANY	UINT64_MAX
 #define IDS_MAX		2048	/* member numbers given in one run */
-#define GENERATIONS_MAX	5	/* in one run */
+#define GENERATIONS_MAX	12	/* in one run */
 
 /* ---- world.c ---- */
 

@@ -1181,6 +1181,28 @@ test_accept_loss_once(void)
 }
 
 static void
+test_accepted_loss_does_not_grow(void)
+{
+	struct command c;
+	uint32_t id;
+
+	cluster_start(5);
+	seal(2);
+	c = promotion(2, 2, 1, 3, 0);
+	c.u.promote.lossy = true;
+	c.u.promote.position = (struct position){ 1, LSN(HERE + 0x100) };
+	ok(apply(&c) && seal(3), "a loss is accepted, and that primary fails");
+	new_phase();
+	fall_silent(1, 2000);
+	w.view.hearings[1].at = monotime_never();
+	for (id = 3; id <= 5; id++)
+		keep_seal(id, 1, HERE);
+	is_int(wanted(), CMD_NONE, "its standby has less, and is not promoted");
+	keep_seal(3, 1, HERE + 0x100);
+	is_int(wanted(), CMD_PROMOTE, "with as much WAL it is");
+}
+
+static void
 test_accept_loss(void)
 {
 	int loss;
@@ -1397,6 +1419,7 @@ main(void)
 	test_ordered();
 	test_accept_loss();
 	test_accept_loss_once();
+	test_accepted_loss_does_not_grow();
 	test_dry_run();
 	test_no_candidates();
 	test_waits_for_standbys();

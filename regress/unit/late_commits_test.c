@@ -82,6 +82,10 @@ test_discard(void)
 	force(3, 2);
 	ok(late_commits_matter(member_of(1)),
 	    "that consent does not outlast another force-quorum");
+	w.state.members[0].reclone = w.state.members[0].incarnation;
+	ok(late_commits_withdraw_clone(&w.state, member_of(1), &command) &&
+		apply(&command) && late_commits_matter(member_of(1)),
+	    "nor does an order to clone the node again");
 }
 
 int

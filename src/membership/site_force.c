@@ -28,11 +28,13 @@ site_force_position(const struct state *state, const struct report *report)
 	    position;
 }
 
+/* The cluster that has removed a node would not stop for its force-quorum. */
 bool
 site_force_has_state(const struct local *local)
 {
 	return (raftio_halted(local->raftio) == NULL ||
 		   raftio_superseded_by(local->raftio) != 0) &&
+	    (!local->removed || RULE_OFF("removed-not-forced")) &&
 	    state_reign(&local->state) != NULL &&
 	    state_member(&local->state, local_self(local)) != NULL;
 }
@@ -56,6 +58,19 @@ site_force_keeps_members(const struct local *local)
 {
 	return site_force_has_state(local) && sites_in_effect(&local->state) &&
 	    !is_last_way_back(local);
+}
+
+/* An agent that has lost its state answers, but has no vote. */
+static bool
+reaches_majority(const struct local *local)
+{
+	const struct raft_config *config = &raftio_raft(local->raftio)->config;
+	uint32_t count = raft_is_voter(config, local_self(local));
+
+	for (unsigned i = 0; i < local->link_count; i++)
+		count += raft_is_voter(config, local->links[i].member_id) &&
+		    link_ping_reaches(local, local->links[i].node);
+	return count >= quorum_majority(raft_voters(config));
 }
 
 static void
@@ -95,6 +110,7 @@ site_force_answer(const struct local *local, const struct report *report,
 		.position = site_force_position(state, report),
 		.hears_coordinator = site_contact_hears_coordinator(local),
 		.primary_answers = report->primary_port == PORT_ANSWERS,
+		.lacks_majority = !reaches_majority(local),
 		.waits = local_waits_for_site(local),
 		.has_rival = local_rival(local) != NULL &&
 		    !local->generations.is_removed,
@@ -133,19 +149,6 @@ site_force_takes_answer(struct local *local, const char *node,
 	    state_member(&local->state, answer->member_id) != NULL;
 }
 
-/* An agent that has lost its state answers, but has no vote. */
-static bool
-reaches_majority(const struct local *local)
-{
-	const struct raft_config *config = &raftio_raft(local->raftio)->config;
-	uint32_t count = raft_is_voter(config, local_self(local));
-
-	for (unsigned i = 0; i < local->link_count; i++)
-		count += raft_is_voter(config, local->links[i].member_id) &&
-		    link_ping_reaches(local, local->links[i].node);
-	return count >= quorum_majority(raft_voters(config));
-}
-
 void
 site_force_plan_alone(const struct local *local, const struct report *report,
     struct force_answer *own, struct force_plan *plan)
@@ -157,7 +160,9 @@ site_force_plan_alone(const struct local *local, const struct report *report,
 	if (!site_force_has_state(local))
 		return;
 	site_force_answer(local, report, own);
-	own->has_copy = (self->has_data || is_last_way_back(local)) &&
+	own->has_copy = (self->has_data ||
+			    (is_last_way_back(local) &&
+				report->more.way_back.error[0] == '\0')) &&
 	    self->phase == MEMBER_READY && report->more.copy != COPY_BROKEN;
 	force_plan_alone(&local->state, own, reaches_majority(local), plan);
 }

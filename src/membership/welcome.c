@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/late_commits.h"
 #include "core/member_identity.h"
 #include "core/mutant.h"
 #include "core/sites.h"
@@ -48,6 +49,10 @@ renew(struct local *local, struct agent_link *link, const struct member *member)
 	struct command command;
 
 	link->renewed = local->now;
+	if (late_commits_withdraw_clone(&local->state, member, &command)) {
+		raftio_propose(local->raftio, &command, NULL, NULL);
+		return;
+	}
 	memset(&command, 0, sizeof(command));
 	command.type = CMD_MEMBER_RENEW;
 	command.time_us = local_wall_us(local);

@@ -16,12 +16,10 @@ warn_of_successor(struct status *s)
 
 	if (node != NULL)
 		status_warn(s, true, NULL,
-		    "%s goes on without this node; run failoverctl status "
-		    "there. "
-		    "If that cluster has a primary, %smove this node's state "
-		    "directory and data away, and run failoverctl "
-		    "clone-standby "
-		    "there",
+		    "%s goes on without this node. If status there shows a "
+		    "primary, %smove this node's state directory and data "
+		    "away, and run failoverctl clone-standby there. If that "
+		    "side has lost its data, stop its agents",
 		    node,
 		    sites_in_effect(s->state) ? "remove this node from it, " :
 						"");

@@ -139,7 +139,7 @@ warn_of_standstill(struct status *s)
 	const bool has_majority = status_linked_voters(s->local) >=
 	    (int)quorum_majority(voters);
 
-	if (self == NULL || local_yields(s->local) ||
+	if (self == NULL || s->local->removed || local_yields(s->local) ||
 	    raftio_halted(s->local->raftio) != NULL)
 		return;
 	if (s->stale && !has_majority && find_silent_site(s) != NULL)

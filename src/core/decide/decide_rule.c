@@ -576,6 +576,33 @@ reaches_acknowledged(const struct facts *f, const struct sealed_set *q,
 	return false;
 }
 
+/*
+ * A promotion that accepts a loss drops the older covers, but the operator has
+ * given up only what that node lacked.  Its standbys may lack much more.
+ */
+static bool
+reaches_accepted(const struct facts *f, const struct sealed_set *q,
+    struct trace *trace)
+{
+	struct position wanted = { 0, { 0 } };
+	char lsn[LSN_TEXT_MAX];
+	uint32_t i;
+
+	for (i = 0; i < f->state->reign_count; i++)
+		if (f->state->reigns[i].lossy) {
+			wanted.epoch = f->state->reigns[i].parent;
+			wanted.lsn = f->state->reigns[i].begin_lsn;
+		}
+	if (q->likely || q->count == 0 || position_compare(find_greatest(f,
+	    q->ranked, q->count)->position, wanted) >= 0 ||
+	    RULE_OFF("accepted-reached"))
+		return true;
+	trace_add(trace, "a loss was accepted only beyond %s in epoch %llu, and "
+	    "no sealed node has that much WAL -> not met",
+	    lsn_format(wanted.lsn, lsn), (unsigned long long)wanted.epoch);
+	return false;
+}
+
 /* Names the nodes that went back; true if the last primary is one of them. */
 static bool
 tell_went_back(const struct facts *f, const struct sealed_set *q,
@@ -606,7 +633,8 @@ is_durable(const struct facts *f, const struct sealed_set *q,
 
 	if (f->state->settings.durability != DURABILITY_ASYNC)
 		return covers_met(f, q->nodes, q->count, trace) &&
-		    reaches_acknowledged(f, q, trace);
+		    reaches_acknowledged(f, q, trace) &&
+		    reaches_accepted(f, q, trace);
 	if (primary_went_back && f->in->acknowledged.epoch != 0)
 		return reaches_acknowledged(f, q, trace);
 	return q->count > 0 && (decide_has_last_open_primary(f, q->nodes,

@@ -227,6 +227,9 @@ would_commits_wait(const struct imagined *cluster,
 	for (uint32_t i = 0; i < cluster->survivor_count; i++) {
 		uint32_t id = cluster->survivors[i].member_id;
 
+		/* A member that was leaving may have left in the forecast. */
+		if (state_member(state, id) == NULL)
+			continue;
 		standbys += id != promotion->u.promote.primary_id &&
 		    decide_may_acknowledge(state_member(state, id)) &&
 		    !state_member(state, id)->leaving &&

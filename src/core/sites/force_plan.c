@@ -88,15 +88,17 @@ sum_up(const struct survivors *s, struct force_plan *plan)
 static bool
 has_majority(const struct survivors *s)
 {
-	uint32_t voters = 0, answering = 0;
+	uint32_t voters = 0, answering = 0, lacking = 0;
 
+	for (uint32_t i = 0; i < s->count; i++)
+		lacking += s->answers[i].lacks_majority;
 	for (uint32_t i = 0; i < s->state->member_count; i++) {
 		const struct member *member = &s->state->members[i];
 
 		voters += member->voter;
 		answering += member->voter && has_answered(s, member->id);
 	}
-	return answering >= quorum_majority(voters);
+	return answering >= quorum_majority(voters) && lacking < s->count;
 }
 
 static enum force_verdict

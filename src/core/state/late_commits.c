@@ -6,6 +6,7 @@
 #include "core/late_commits.h"
 
 #include "core/mutant.h"
+#include "core/sites.h"
 
 bool
 late_commits_matter(const struct member *member)
@@ -13,6 +14,18 @@ late_commits_matter(const struct member *member)
 	return member != NULL && member->given_up &&
 	    !member->discards_commits && member->reclone == 0 &&
 	    !RULE_OFF("late-commits-kept");
+}
+
+bool
+late_commits_withdraw_clone(const struct state *state,
+    const struct member *member, struct command *command)
+{
+	*command = (struct command){ .type = CMD_MEMBER_RECLONE,
+		.based_on = state->version,
+		.u.reclone = { member->id, member->reclone } };
+	return member->given_up && member->reclone != 0 &&
+	    sites_awaits_identity(state, member) &&
+	    !RULE_OFF("old-clone-withdrawn");
 }
 
 bool
