@@ -59,12 +59,6 @@ order_upgrade_start(const char *keep)
 }
 
 bool
-order_upgrade_cancel(void)
-{
-	return ask_coordinator() && submit(upgrade_judge_cancel(&in, &verdict));
-}
-
-bool
 order_upgrade_finish(void)
 {
 	return ask_coordinator() && submit(upgrade_judge_finish(&in, &verdict));
@@ -152,13 +146,6 @@ order_restore_accept(bool accept_data_loss)
 {
 	return ask_coordinator() &&
 	    submit(restore_judge_accept(&in, accept_data_loss, &verdict));
-}
-
-bool
-order_restore_cancel(void)
-{
-	return ask_coordinator() && in.state->restore.step != RESTORE_NONE &&
-	    change_restore(RESTORE_CANCEL, (struct restore){ 0 });
 }
 
 enum database_remedy

@@ -13,13 +13,11 @@
 
 /* keep is a node's name, "none" or "". */
 bool order_upgrade_start(const char *keep);
-bool order_upgrade_cancel(void);
 bool order_upgrade_finish(void);
 bool order_upgrade_rollback(void);
 /* The node restores the primary's WAL up to a few records before its end. */
 bool order_restore_begin(struct node *node);
 bool order_restore_accept(bool accept_data_loss);
-bool order_restore_cancel(void);
 
 /* Returns the remedy that `status` would name now. */
 enum database_remedy order_advised(struct database_advice *advice);

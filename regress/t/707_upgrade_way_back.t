@@ -18,6 +18,7 @@ use UpgradeTest qw(step);
 my $new = $UpgradeTest::new;
 my $t = UpgradeTest->new(nodes => 3)->up;
 my $kept = $t->node('n3')->data_dir;
+my $archive = $t->node('n1')->dir . '/archive';
 my @rollback = qw(upgrade --rollback --accept-data-loss --yes);
 
 sub warns
@@ -31,6 +32,13 @@ sub warns
 
 sub edit_kept { return $t->run({ user => 1 }, 'sed', '-i', $_[0], "$kept/postgresql.auto.conf") }
 
+$t->run({ user => 1 }, 'mkdir', '-p', $archive);
+$t->done('an archive', qw(config set), "archive_command=cp %p $archive/%f");
+$t->refused('an upgrade that could not archive', qr/archive_mode is off/, 'upgrade', '--to', $new, '--dry-run');
+$t->sql($_, 'ALTER SYSTEM SET archive_mode = on') for 'n1', 'n2', 'n3';
+$t->done('a restart', qw(restart --rolling --yes));
+$t->done('n1 is primary', qw(switchover n1 --yes)) if $t->wait_healthy->{primary} ne 'n1';
+$t->wait_whole or die "not whole\n";
 $t->sql('n1', 'CREATE UNLOGGED SEQUENCE ticket');
 like($t->done('the upgrade succeeds', 'upgrade', '--to', $new, qw(--keep n3 --yes)),
     qr/sequences will be reset: public.ticket/, '... and names the unlogged sequence');
@@ -52,7 +60,10 @@ step('refusals', sub {
 });
 
 step('the rollback is undone', sub {
+	my $file = $t->answer('n1', 'CREATE TABLE last (); SELECT pg_walfile_name(pg_current_wal_insert_lsn())');
+
 	$t->done('the rollback succeeds', @rollback);
+	ok(-f "$archive/$file", '... and has archived the last commit');
 	ok($t->wait_kept('n1'), 'n1 is kept');
 	$t->refused('a second one', qr/already been rolled back/, @rollback);
 	$t->node($_)->kill9('host') for 'n2', 'n3';

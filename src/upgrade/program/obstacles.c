@@ -51,6 +51,30 @@ check_pgbackrest(struct upgrade_run *run)
 		    version, run->marker.to.major, needed);
 }
 
+/* The upgrade would wait for the last WAL while the primary is stopped. */
+static int
+check_archive_mode(struct upgrade_run *run, PGconn *conn)
+{
+	PGresult *mode;
+
+	/* The first of the commands is archive_command. */
+	if (!run->request.is_primary ||
+	    run->request.work == UPGRADE_WORK_REHEARSE ||
+	    run->request.commands[0] == '\n')
+		return 0;
+	mode = session_ask(run, conn, "SHOW archive_mode", NULL);
+	if (mode == NULL)
+		return -1;
+	if (strcmp(PQgetvalue(mode, 0, 0), "off") == 0)
+		finding_obstacle(run,
+		    "Turn archive_mode on, and run failoverctl restart "
+		    "--rolling.",
+		    "the last WAL could not be archived, because archive_mode "
+		    "is off");
+	PQclear(mode);
+	return 0;
+}
+
 static void
 judge_slot(struct upgrade_run *run, const char *name, bool follows)
 {
@@ -90,6 +114,8 @@ obstacles_on_node(struct upgrade_run *run, PGconn *conn)
 		    PQgetvalue(slots, i, 1)[0] == 't');
 	PQclear(slots);
 	check_pgbackrest(run);
+	if (check_archive_mode(run, conn) != 0)
+		return -1;
 	return physical_slots_report(run, conn);
 }
 
