@@ -332,6 +332,10 @@ could_have_heard(const struct node *node)
 	if (sim.now - sim.healed_at < 2 * SECOND ||
 	    sim.now - sim.forced_at < 2 * SECOND)
 		return false;
+	/* PostgreSQL outlives its agent by up to a lease. */
+	if (sim.options.has_operator && (!node->agent_up ||
+	    was_just_frozen(node) || sim.now - node->started_at < 2 * SECOND))
+		return false;
 	for (i = 0; i < sim.node_count; i++) {
 		const struct node *other = sim.nodes[i];
 
@@ -649,6 +653,10 @@ check_overwritten(const struct node *node)
 	uint32_t i, j;
 
 	check_site_discards(node);
+	/* With clone-standby --replace, the operator has the data set aside. */
+	if (node->loss_forced || (sim.options.has_operator &&
+	    node->agent->server.execute->order.kind == ORDER_CLONE))
+		return;
 	for (i = sim.commit_count; i > 0; i--) {
 		const struct commit *c = &sim.commits[i - 1];
 

@@ -128,11 +128,16 @@ check_site_discards(const struct node *node)
 	    state->settings.lease_ms * 1000;
 
 	if (member == NULL || !member->given_up || member->discards_commits ||
-	    !node->pgdisk.exists || node->pgdisk.broken)
+	    node->reclone_typed || !node->pgdisk.exists || node->pgdisk.broken)
 		return;
 	for (uint32_t i = 0; i < sim.commit_count; i++) {
 		const struct commit *commit = &sim.commits[i];
 
+		/* A restore and a rollback give up these commits too. */
+		if (commit->epoch < state->restore.epoch ||
+		    (state->upgrade.went_back &&
+			commit->epoch < state->upgrade.epoch))
+			continue;
 		if (commit->acked_at == 0 || commit->written_us <= late_us ||
 		    !wal_contains(node->pgdisk.flushed, commit->wal) ||
 		    wal_contains(primary()->pgdisk.flushed, commit->wal))

@@ -533,7 +533,9 @@ add_member(void)
 static void
 remove_member(void)
 {
-	(void)member_order_remove(anybody());
+	/* The operator of operator.h types the real command instead. */
+	if (!sim.options.has_operator)
+		(void)member_order_remove(anybody());
 }
 
 static void

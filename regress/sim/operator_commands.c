@@ -177,6 +177,22 @@ parse_arguments(char *text)
 	return args;
 }
 
+static void
+tell_checkers(const char *words, const json_t *args)
+{
+	const bool clones = strcmp(words, "reclone") == 0 ||
+	    strcmp(words, "rejoin") == 0;
+	struct node *named;
+
+	if (json_object_get(args, "node") == NULL ||
+	    (!clones && strcmp(words, "remove") != 0))
+		return;
+	named = member_node(json_text(args, "node"));
+	named->reclone_typed |= clones && member_of_node(named) != NULL &&
+	    member_of_node(named)->given_up;
+	named->loss_forced |= json_is_true(json_object_get(args, "force"));
+}
+
 static struct node *
 coordinator_of(const struct node *node)
 {
@@ -210,6 +226,7 @@ operator_type(struct node *node, const char *format, ...)
 	sim_say(node, "operator: failoverctl %s", line);
 	sim.counts.typed++;
 	args = parse_arguments(line + strlen(command->words));
+	tell_checkers(command->words, args);
 	if (command->request == NULL) {
 		if (coordinator_of(node) != NULL)
 			command->model(coordinator_of(node), args);

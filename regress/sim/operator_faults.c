@@ -28,7 +28,13 @@ operator_lose_disk(struct node *node, enum loss_kind kind)
 	sim.counts.lost_disks++;
 	node_crash_host(node);
 	if (kind != LOSS_OF_STATE) {
+		const struct pg_disk before = node->pgdisk;
+
 		pg_no_data(&node->pgdisk);
+		/* WAL that is on its way takes its history files from here. */
+		memcpy(node->pgdisk.histories, before.histories,
+		    sizeof(before.histories));
+		node->pgdisk.history_count = before.history_count;
 		node->rewound_at = sim.now;
 		node->stage.exists = model_host(node)->copy.exists = false;
 	}

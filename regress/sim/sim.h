@@ -485,6 +485,8 @@ struct node {
 	bool hides_crash_end;	/* only a recovery finds the end of its WAL */
 	bool store_lost;		/* its files are damaged or absent */
 	bool disk_full;			/* every write of its store fails */
+	bool reclone_typed;		/* which discards late commits */
+	bool loss_forced;		/* reclone or remove with --force */
 	bool to_mend;			/* removed, to be cloned again */
 	int64_t stop_slow;		/* added to every fast shutdown */
 	int64_t disk_slow;		/* every write of its store takes */
