@@ -183,6 +183,7 @@ cluster_new_node(uint32_t index, bool has_data)
 	node->pgdisk.exists = has_data;
 	/* During an upgrade both kinds are there. */
 	node->rewinds_in_place = !sim.options.quiet &&
+	    !sim.options.has_operator &&
 	    (sim.options.seed + node->index) % 5 == 0;
 	node->pgdisk.flushed = node->pgdisk.min_recovery = 1;
 	node->pgdisk.timeline = node->pgdisk.min_recovery_timeline = 1;

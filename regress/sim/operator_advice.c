@@ -141,7 +141,12 @@ read_message(struct node *node, const char *text, const char *command)
 	    (strstr(text, "stop its agents") != NULL &&
 		!has_member_with_data(member_node(text))))
 		switch_off_side(member_node(text));
-	if (applies(text))
+	if (strstr(text, "goes on without this node") != NULL)
+		note_advice(member_node(text), text);
+	else if (strstr(text, "there instead") != NULL &&
+	    member_coordinator() != NULL)
+		note_advice(member_coordinator(), text);
+	else if (applies(text))
 		note_advice(node, text);
 	if (strstr(seen.complaint, text) == NULL)
 		snprintf(seen.complaint + len, sizeof(seen.complaint) - len,

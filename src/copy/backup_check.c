@@ -28,9 +28,8 @@ digest_catalogs(struct copy *copy, char digest[CATALOG_DIGEST_SIZE])
 	char ignored[ERRMSG_MAX];
 	PGresult *res = copy_ask(copy,
 	    "SELECT encode(sha256(string_agg(r, ' ' ORDER BY r)::bytea), "
-	    "'hex') "
-	    "FROM (SELECT concat(oid, '/', xmin) FROM pg_database UNION ALL "
-	    "SELECT oid::text FROM pg_tablespace) AS c(r)",
+	    "'hex') FROM (SELECT concat(oid, '/', xmin) FROM pg_database "
+	    "UNION ALL SELECT oid::text FROM pg_tablespace) AS c(r)",
 	    0, NULL, false, ignored);
 
 	snprintf(digest, CATALOG_DIGEST_SIZE, "%s",

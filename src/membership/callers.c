@@ -177,8 +177,7 @@ callers_refused(struct local *local, const char *node,
 	local->shut_out.is_copy = true;
 	log_error("link",
 	    "this host is a copy of node \"%s\", which runs elsewhere: it "
-	    "stays "
-	    "out of the cluster, and does not run PostgreSQL",
+	    "stays out of the cluster, and does not run PostgreSQL",
 	    local->conf.node);
 }
 

@@ -79,9 +79,8 @@ give_up_history(struct local *local, const char *coordinator)
 	local->history_lost = true;
 	log_error("agree",
 	    "the majority around %s has another history of the cluster, "
-	    "because "
-	    "nodes were reverted to snapshots: this node rejoins with a new "
-	    "member ID, and keeps its data",
+	    "because nodes were reverted to snapshots: this node rejoins with "
+	    "a new member ID, and keeps its data",
 	    coordinator);
 	local_ask_turn(local, TURN_CHANGE);
 }

@@ -421,7 +421,8 @@ status_warn_of_cluster(struct status *s)
 
 	if (s->stale &&
 	    (s->local->removed ||
-		state_member(state, local_self(s->local)) == NULL)) {
+		(local_self(s->local) < state->next_member_id &&
+		    state_member(state, local_self(s->local)) == NULL))) {
 		status_warn(s, true, NULL,
 		    "%s was removed from the cluster, and its data was kept; "
 		    "run this command on a node that is still a member",

@@ -24,16 +24,14 @@ warn_of_caller(struct status *s, const struct report_caller *caller,
 	if (caller->is_copy)
 		status_warn(s, false, NULL,
 		    "a copy of %s runs at %s and is kept out; the real %s is "
-		    "at "
-		    "%s. Stop failoverd on the copy",
+		    "at %s. Stop failoverd on the copy",
 		    member->name, caller->host, member->name, member->address);
 	else
 		status_warn(s, false, NULL,
 		    "an agent at %s claims to be %s, but does not answer at "
-		    "%s, "
-		    "so it is kept out as a possible copy. If %s has moved, "
-		    "set "
-		    "advertise in its failoverd.conf and restart its agent",
+		    "%s, so it is kept out as a possible copy. If %s has "
+		    "moved, set advertise in its failoverd.conf and restart "
+		    "its agent",
 		    caller->host, member->name, member->address, member->name);
 	s->subject = NULL;
 }
@@ -80,18 +78,17 @@ status_warn_of_identities(struct status *s)
 	if (is_state_older_than_data(s))
 		status_warn(s, true, NULL,
 		    "every node is on a timeline that the agents do not know, "
-		    "as if "
-		    "their state directories had been restored. The data is "
-		    "unchanged; follow WHEN FAILOVERD ITSELF IS BROKEN in "
-		    "failover(7)");
+		    "as if their state directories had been restored. The "
+		    "data is unchanged; follow WHEN FAILOVERD ITSELF IS "
+		    "BROKEN in failover(7)");
 	for (unsigned i = 0; i < local->link_count; i++)
 		if (local->links[i].history.differs)
 			status_warn(s, true, NULL,
 			    "%s and %s have different histories of the "
-			    "cluster, because "
-			    "nodes were reverted to snapshots. If neither side "
-			    "gets a primary, run \"failoverctl force-quorum\" "
-			    "on a node that was not reverted",
+			    "cluster, because nodes were reverted to "
+			    "snapshots. If neither side gets a primary, run "
+			    "\"failoverctl force-quorum\" on a node that was "
+			    "not reverted",
 			    local->conf.node, local->links[i].node);
 }
 

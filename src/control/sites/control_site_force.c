@@ -23,6 +23,9 @@
 #define ROUNDS	"rounds"
 #define ORDER	"order"
 
+/* in the answer of an agent that has no state, with its name */
+#define STATELESS "stateless"
+
 #define ASK_AGAIN_MS 250
 #define DEADLINE_MS  120000
 #define STATUS_HINT  "Run failoverctl status."
@@ -53,8 +56,12 @@ control_force_look(struct request *r)
 {
 	if (site_force_has_state(r->local))
 		request_result(r, EXIT_DONE, "", NULL, force_answer_json(r));
-	else
+	else if (state_member(&r->local->state, local_self(r->local)) != NULL)
 		request_not_member(r);
+	else
+		request_result(r, EXIT_CANNOT_TELL,
+		    "this node has no state of the cluster", NULL,
+		    json_pack("{s:s}", STATELESS, r->local->conf.node));
 }
 
 static json_t *
@@ -222,14 +229,12 @@ control_force_refuse_superseded(struct request *r)
 
 	snprintf(text, sizeof(text),
 	    "the cluster has continued in a later generation, in which %s "
-	    "still "
-	    "answers",
+	    "still answers",
 	    node != NULL && node[0] != '\0' ? node : "a member");
 	finish(r, EXIT_REFUSED, text,
 	    "Run failoverctl status there. To go on from this node instead, "
-	    "stop "
-	    "the agents of that generation, and repeat this command after 15 "
-	    "seconds.");
+	    "stop the agents of that generation, and repeat this command "
+	    "after 15 seconds.");
 }
 
 static void
@@ -350,6 +355,20 @@ follow_plan(struct request *r, const struct force_plan *plan)
 		carry_out(r, plan);
 }
 
+/* An agent without a state never falls silent, but cannot start a primary either. */
+static void
+forget_stateless(const struct state *state, const json_t *list,
+    struct force_answer *answers, uint32_t count)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const struct member *member = state_member_named(state,
+		    json_text(json_array_get(list, i), STATELESS));
+
+		for (uint32_t j = 0; j < count && member != NULL; j++)
+			answers[j].silence_ms[member - state->members] = -1;
+	}
+}
+
 static void
 judge_answers(struct request *r)
 {
@@ -379,6 +398,7 @@ judge_answers(struct request *r)
 		    &answers[count]);
 	r->parts->calls->report(r->parts->calls->arg, &report);
 	site_force_answer(r->local, &report, &answers[count++]);
+	forget_stateless(state, list, answers, count);
 	force_plan_make(state, answers, count, clock_wall_us(), &plan);
 	follow_plan(r, &plan);
 	free(answers);
@@ -391,7 +411,7 @@ member_answered(void *arg, json_t *line)
 {
 	struct request *r = arg;
 
-	if (line != NULL && json_number_of(line, "exit") == EXIT_DONE)
+	if (json_is_object(json_object_get(line, "data")))
 		json_array_append(json_object_get(r->args, ANSWERS),
 		    json_object_get(line, "data"));
 	if (!request_release(r))

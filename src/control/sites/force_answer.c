@@ -40,8 +40,8 @@ force_answer_json(const struct request *r)
 		json_object_set_new(silence, state->members[i].name,
 		    json_integer(a.silence_ms[i]));
 	return json_pack(
-	    "{s:s,s:I,s:I,s:I,s:b,s:b,s:b,"
-	    "s:I,s:I,s:b,s:o,s:b,s:b,s:b,s:b,s:o,s:o,s:I,s:I,s:o}",
+	    "{s:s,s:I,s:I,s:I,s:b,s:b,s:b,s:I,s:I,s:b,s:o,s:b,s:b,s:b,s:b,s:o,"
+	    "s:o,s:I,s:I,s:o}",
 	    "node", r->local->conf.node, "forced_by", (json_int_t)a.forced_by,
 	    "superseded_by", (json_int_t)a.superseded_by, "unsure_ms",
 	    (json_int_t)a.unsure_ms, "lacks_majority", a.lacks_majority,

@@ -168,8 +168,7 @@ site_loss_of_history(const struct state *state, const struct force_plan *plan,
 	if (missing != NULL)
 		trace_add(trace,
 		    "%s lacks all that was committed since %s became primary "
-		    "in "
-		    "epoch %llu.",
+		    "in epoch %llu.",
 		    chosen, missing->name, (unsigned long long)missing->epoch);
 	if (plan->superseded_by != 0)
 		trace_add(trace,
@@ -179,9 +178,8 @@ site_loss_of_history(const struct state *state, const struct force_plan *plan,
 	if (plan->has_rival)
 		trace_add(trace,
 		    "The other side was forced as well, and %s lacks all that "
-		    "it "
-		    "has committed since. Its primary will stop, and its nodes "
-		    "keep their commits until you %s.",
+		    "it has committed since. Its primary will stop, and its "
+		    "nodes keep their commits until you %s.",
 		    chosen,
 		    plan->drops_others ?
 			"clone them again" :
@@ -189,19 +187,16 @@ site_loss_of_history(const struct state *state, const struct force_plan *plan,
 	if (plan->chosen->has_unknown_timeline)
 		trace_add(trace,
 		    "%s is on a timeline that its agent does not know, so it "
-		    "cannot "
-		    "tell which commits it lacks. The other nodes will have to "
-		    "be "
-		    "cloned again.",
+		    "cannot tell which commits it lacks. The other nodes will "
+		    "have to be cloned again.",
 		    chosen);
 	for (uint32_t i = 0; i < state->member_count; i++)
 		if (plan->has_unknown_timeline[i] &&
 		    state->members[i].id != plan->chosen->member_id)
 			trace_add(trace,
-			    "%s is on a timeline that its agent does not know. "
-			    "It "
-			    "keeps the commits that %s lacks until you run "
-			    "failoverctl rejoin.",
+			    "%s is on a timeline that its agent does not "
+			    "know. It keeps the commits that %s lacks until "
+			    "you run failoverctl rejoin.",
 			    state->members[i].name, chosen);
 }
 

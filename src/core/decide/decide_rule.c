@@ -61,6 +61,18 @@ has_position(const struct report *report)
 	    WAL_FAULT_NONE && report->position.epoch != 0);
 }
 
+/*
+ * The node has sealed on a timeline that the epoch history lacks.  It proves
+ * nothing, but is the last choice of an operator who accepts a loss.
+ */
+static bool
+is_last_choice(const struct facts *f, const struct report *report)
+{
+	return f->accept_loss && f->phase == REIGN_SEALING &&
+	    !report->has_position && report->position.epoch == 0 &&
+	    lsn_is_known(report->position.lsn);
+}
+
 static bool
 has_wal_fault(const struct facts *f, uint32_t member_id)
 {
@@ -150,7 +162,7 @@ why_not_sealed(const struct facts *f, bool likely,
 	if (r->sealed_epoch != f->state->seal &&
 	    !RULE_OFF("sealed-for-this"))
 		return "it has not sealed yet";
-	if (!has_position(r))
+	if (!has_position(r) && !is_last_choice(f, r))
 		return "it has sealed, but does not yet know where its WAL "
 		    "ends";
 	if (r->position.epoch == 0 && member->id != f->named_id &&
@@ -242,6 +254,11 @@ decide_collect_sealed(const struct facts *f, bool likely,
 		    &view_of(f->in->view, member->id)->report);
 		q[count].went_back = has_wal_fault(f, member->id) &&
 		    !RULE_OFF("went-back-uncounted");
+		if (is_last_choice(f, &view_of(f->in->view,
+		    member->id)->report)) {
+			q[count].position.epoch = 0;
+			q[count].went_back = true;
+		}
 		q[count].was_primary = is_last_primary(state, member) &&
 		    !q[count].went_back &&
 		    (likely || knows_own_epoch(state, member,
@@ -614,7 +631,7 @@ tell_went_back(const struct facts *f, const struct sealed_set *q,
 	for (i = 0; i < q->count; i++) {
 		const uint32_t id = q->nodes[i].member_id;
 
-		if (!q->nodes[i].went_back)
+		if (!q->nodes[i].went_back || !has_wal_fault(f, id))
 			continue;
 		trace_add(trace, "the data directory of %s is older than it "
 		    "was before, so its WAL position is not trusted",

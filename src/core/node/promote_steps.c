@@ -108,12 +108,14 @@ run_promote_forget(struct run_promote *run)
 
 /*
  * After a restart of the agent nobody knows how far it got, and one that
- * opened before has no position.
+ * opened before has no position.  An LSN without an epoch is on a timeline that
+ * the epoch history lacks; see is_last_choice() in decide_rule.c.
  */
 static bool
 is_sealed_here(const struct run_seal *seal, uint64_t epoch)
 {
-	return (seal->sealed_epoch == epoch && seal->has_position) ||
+	return (seal->sealed_epoch == epoch && (seal->has_position ||
+	    (seal->position.epoch == 0 && lsn_is_known(seal->position.lsn)))) ||
 	    RULE_OFF("promoted-once");
 }
 
