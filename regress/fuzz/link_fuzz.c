@@ -283,7 +283,7 @@ start_once(void)
 {
 	static const struct peer_callbacks callbacks = {
 		fuzz_accept, fuzz_up, fuzz_down, fuzz_frame, fuzz_refused,
-		NULL
+		NULL, NULL
 	};
 
 	if (peers.loop != NULL)
