@@ -534,7 +534,7 @@ check_cover(const struct node *node, const struct commit *c)
 	if (cover == NULL || cover->k == 0)
 		return;
 	for (i = 0; i < cover->count; i++) {
-		const struct node *holder = node_of(
+		const struct node *holder = node_seen_by(node,
 		    cover->names[i].member_id);
 
 		if (holder != NULL && has_held(node, holder, c->wal))

@@ -75,7 +75,9 @@ prepare_clone(struct node *node, struct clone_work *clone, char *errmsg)
 	}
 	if (has_own)
 		sim_say(node, "sets an older data directory aside");
-	check_overwritten(node);
+	/* The other copies may have been destroyed since the order was given. */
+	if (!clone->aside || sim.counts.lost_disks == 0)
+		check_overwritten(node);
 	node->clone_marker = true;
 	node->rewind_marker = model_host(node)->clone_whole = false;
 	pg_no_data(disk);

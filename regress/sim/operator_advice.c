@@ -77,6 +77,9 @@ applies(const char *text)
 {
 	const struct sim_counts *counts = &sim.counts;
 
+	if (strstr(text, "runs but is refused") != NULL &&
+	    sim.now - sim.calm_since > DEADLINE / 2)
+		return true;
 	if (strstr(text, "it is lost for good") != NULL ||
 	    strstr(text, "it will never be back") != NULL)
 		return !member_node(text)->installed;

@@ -144,6 +144,13 @@ test_forecast(void)
 	site_forecast_run(&w.input, "w", &forecast, NULL);
 	is_int(forecast.outcome, SITE_COMMITS_PAUSE,
 	    "... but wait for a while");
+
+	sites_start("ewnn");
+	set_tag(4, TAG_NO_SYNC, 1);
+	settle();
+	w.state.members[3].leaving = true;
+	site_forecast_run(&w.input, "e", &forecast, NULL);
+	is_int(forecast.member_id, 2, "a removal may end during a forecast");
 }
 
 int

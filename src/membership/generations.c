@@ -40,7 +40,7 @@ has_no_state(const struct local *local)
 {
 	return local->state.member_count == 0 &&
 	    raft_last_index(raftio_raft(local->raftio)) == 0 &&
-	    (local->lost_state ||
+	    (local->lost_state || local_self(local) != 0 ||
 		raftio_identity(local->raftio)->forced_by != 0);
 }
 

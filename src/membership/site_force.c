@@ -45,10 +45,14 @@ is_last_way_back(const struct local *local)
 {
 	const struct state *state = &local->state;
 
-	for (uint32_t i = 0; i < state->member_count; i++)
-		if (state->members[i].has_data &&
-		    link_ping_reaches(local, state->members[i].name))
+	for (unsigned i = 0; i < local->link_count; i++) {
+		const struct member *member = state_member(state,
+		    local->links[i].member_id);
+
+		if (member != NULL && member->has_data &&
+		    link_ping_reaches(local, member->name))
 			return false;
+	}
 	return state_can_roll_back_to(state,
 	    state_member(state, local_self(local)));
 }
@@ -162,6 +166,7 @@ site_force_plan_alone(const struct local *local, const struct report *report,
 	site_force_answer(local, report, own);
 	own->has_copy = (self->has_data ||
 			    (is_last_way_back(local) &&
+				report->more.way_back.applied_index != 0 &&
 				report->more.way_back.error[0] == '\0')) &&
 	    self->phase == MEMBER_READY && report->more.copy != COPY_BROKEN;
 	force_plan_alone(&local->state, own, reaches_majority(local), plan);

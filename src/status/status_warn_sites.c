@@ -204,7 +204,7 @@ status_warn_of_given_up(struct status *s, const struct member *member,
 		status_warn(s, true, NULL,
 		    "%s was given up by force-quorum, and rejoins by itself "
 		    "when it is back. If it will never be back, run "
-		    "failoverctl remove %s",
+		    "failoverctl remove %s; likewise if it runs but is refused",
 		    member->name, member->name);
 		return true;
 	}

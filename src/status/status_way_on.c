@@ -106,6 +106,23 @@ advise_any_lifting(struct status *s, const struct decide_input *input,
 }
 
 static void
+name_data_set_aside(struct status *s)
+{
+	for (uint32_t i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+		const struct hearing *hearing = view_of(s->view, member->id);
+
+		if (member->reclone != 0 && hearing != NULL &&
+		    hearing->report.more.copy == COPY_BROKEN)
+			status_warn(s, true, NULL,
+			    "%s was being cloned again, and may still have "
+			    "its old data in a directory that ends in "
+			    ".before-reclone",
+			    member->name);
+	}
+}
+
+static void
 advise_promotion(struct status *s)
 {
 	struct decide_input input;
@@ -114,6 +131,7 @@ advise_promotion(struct status *s)
 	coordinator_input(s->parts->coordinator, &input);
 	if (!is_stuck(s, &input) || advise_any_lifting(s, &input, false))
 		return;
+	name_data_set_aside(s);
 	best = try_failover(&input, 0, true);
 	if (best == 0)
 		(void)advise_any_lifting(s, &input, true);
