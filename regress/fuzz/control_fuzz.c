@@ -137,6 +137,28 @@ raftio_halted(const struct raftio *raftio)
 	return NULL;
 }
 
+uint64_t
+raftio_superseded_by(const struct raftio *raftio)
+{
+	(void)raftio;
+	return 0;
+}
+
+const struct store_identity *
+raftio_identity(const struct raftio *raftio)
+{
+	static const struct store_identity identity = { .generation = 1 };
+
+	(void)raftio;
+	return &identity;
+}
+
+monotime_t
+local_clock(const struct local *a)
+{
+	return a->now;
+}
+
 const struct raft *
 raftio_raft(const struct raftio *raftio)
 {
@@ -145,6 +167,7 @@ raftio_raft(const struct raftio *raftio)
 	(void)raftio;
 	if (raft.self == RAFT_NOBODY) {
 		golden_raft(&raft);
+		raft.applied = raft_last_index(&raft);
 		/* The coordinator is heard, for as long as this lasts. */
 		raft.bound_until = monotime_add_ms(monotime_now(), 86400000);
 	}

@@ -364,8 +364,11 @@ test_another_member(void)
 	cluster_of(&other.local.state, 3);
 	other.local.state.members[SELF - 1].id =
 	    other.local.state.next_member_id++;
-	ok(!accepts(&hello, key) && refused_as(REFUSED_WENT_BACK),
+	ok(!accepts(&hello, key) && refusal.code == REFUSED_WENT_BACK_ALONE,
 	    "with the member's key it is an old state: %s", refusal.text);
+	hello.level = LEVEL_UPGRADE;
+	ok(!accepts(&hello, key) && refused_as(REFUSED_WENT_BACK),
+	    "an older agent gets the code that it knows");
 	other.local.state.members[SELF - 1].key_hash[0] ^= 1;
 	ok(!accepts(&hello, key) && refused_as(REFUSED_ANOTHER_MEMBER),
 	    "an id that is over: %s", refusal.text);
@@ -490,6 +493,8 @@ remove_state(const struct agent *a)
 	}
 	snprintf(path, sizeof(path), "%s/incarnation", a->local.conf.state_dir);
 	unlink(path);
+	snprintf(path, sizeof(path), "%s/member_hosts", a->local.conf.state_dir);
+	unlink(path);
 	if (rmdir(a->local.conf.state_dir) != 0)
 		bail_out(a->local.conf.state_dir, strerror(errno));
 }
@@ -512,7 +517,7 @@ test_went_back(void)
 	ok(accepts(&hello, key), "where it was");
 	hello.store_generation = 9;
 	ok(!accepts(&hello, key) &&
-	    refused_as(REFUSED_WENT_BACK),
+	    refusal.code == REFUSED_WENT_BACK_ALONE,
 	    "one write less: %s", refusal.text);
 	hello.lost = true;
 	ok(accepts(&hello, key),

@@ -2,12 +2,12 @@
  * control_rejoin_test.c - tests that an order to clone a node again is not
  * refused merely because the coordinator was committing another log entry.
  */
-#define raftio_is_leader test_is_leader
-#define raftio_propose	 test_propose
-#define request_release	 test_release
-#define request_result	 test_result
-#define request_text_arg test_text_arg
-#define request_flag_arg test_flag_arg
+#define raftio_is_leader	test_is_leader
+#define request_propose_checked test_propose
+#define request_release		test_release
+#define request_result		test_result
+#define request_text_arg	test_text_arg
+#define request_flag_arg	test_flag_arg
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/control/commands/control_rejoin.c"
 
@@ -29,10 +29,11 @@ test_is_leader(const struct raftio *raftio)
 }
 
 void
-test_propose(struct raftio *raftio, const struct command *command,
-    raftio_done_fn *done, void *arg)
+test_propose(struct request *r, const struct command *command,
+    raftio_done_fn *done)
 {
-	if (raftio == local.raftio && done == ordered && arg == &request)
+	r->pending++;
+	if (done == ordered && r == &request)
 		proposal = *command;
 }
 

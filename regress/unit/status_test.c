@@ -9,11 +9,16 @@
 #define request_result	       test_result
 #define request_awaits_losses  test_awaits_losses
 #define request_answer_dry_run test_answer_dry_run
+#define request_may_propose    test_may_propose
+#define raftio_superseded_by   test_superseded_by
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/control/commands/control_switchover.c"
 #include "../../src/status/status.c"
+#include "../../src/status/status_upgrade.c"
 #include "../../src/status/status_warn_cluster.c"
 #include "../../src/status/status_warn_failover.c"
+#include "../../src/status/status_warn_generation.c"
+#include "../../src/status/status_way_on.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "cluster.h"
@@ -85,6 +90,22 @@ test_awaits_losses(struct request *r, enum losses_method method,
 	(void)target;
 	(void)again;
 	return false;
+}
+
+/* forecast_change_test covers the real function. */
+bool
+test_may_propose(struct request *r, const struct command *command)
+{
+	(void)r;
+	(void)command;
+	return true;
+}
+
+uint64_t
+test_superseded_by(const struct raftio *raftio)
+{
+	(void)raftio;
+	return 0;
 }
 
 void
