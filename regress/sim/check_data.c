@@ -515,7 +515,8 @@ has_held(const struct node *primary, const struct node *holder,
 
 	if (holder->pgdisk.exists && wal_contains(holder->pgdisk.flushed, record))
 		return true;
-	if (holder->pgdisk.exists && !holder->was_reverted)
+	if (holder->pgdisk.exists && !holder->pgdisk.broken &&
+	    !holder->was_reverted)
 		return false;
 	return sender->used && sender->flush != 0 &&
 	    wal_contains(sender->flush, record);

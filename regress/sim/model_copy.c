@@ -82,6 +82,7 @@ prepare_clone(struct node *node, struct clone_work *clone, char *errmsg)
 	node->rewind_marker = model_host(node)->clone_whole = false;
 	pg_no_data(disk);
 	disk->exists = disk->broken = true;
+	node->rewound_at = sim.now;
 	return 0;
 }
 

@@ -11,6 +11,7 @@
 
 #include "lib/json_text.h"
 #include "machine_copy.h"
+#include "model_upgrade.h"
 #include "net/control.h"
 
 #define PROGRAM	   "failoverctl "
@@ -223,6 +224,17 @@ is_healthy(void)
 	    sim.now - sim.last_ack <= SECOND;
 }
 
+/* Returns false if the node is set up for another major version. */
+static bool
+move_aside(struct node *node)
+{
+	if (model_upgrade_major(node) != node->state->pg_major)
+		return false;
+	operator_lose_disk(node, LOSS_OF_DATA);
+	node_boot_host(node);
+	return true;
+}
+
 /* A refusal may name an option to add, or a command to run first. */
 static void
 follow(struct node *node, const char *advised)
@@ -237,6 +249,9 @@ follow(struct node *node, const char *advised)
 		const size_t len = strlen(line);
 
 		if (json_number_of(answer, "exit") != EXIT_REFUSED)
+			return;
+		if (strstr(hint, "move the data directory aside") != NULL &&
+		    move_aside(member_node(strchr(line, ' ') + 1)))
 			return;
 		if (option != NULL)
 			snprintf(line + len, sizeof(line) - len, " %.*s",

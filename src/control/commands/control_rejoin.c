@@ -210,7 +210,7 @@ may_copy(struct request *r, const struct member *member,
 {
 	const struct hearing *primary = view_of(&r->coordinator->view,
 	    state_reign(&r->local->state)->primary_id);
-	char text[300], hold[COPIES_TEXT_MAX];
+	char text[300], hint[300], hold[COPIES_TEXT_MAX];
 
 	if (primary != NULL && damage_is_reported(&primary->report)) {
 		snprintf(text, sizeof(text), "cannot clone from the primary: "
@@ -251,8 +251,11 @@ may_copy(struct request *r, const struct member *member,
 	}
 	snprintf(text, sizeof(text), "the data directory of %s belongs to "
 	    "another database system", member->name);
-	request_result(r, EXIT_REFUSED, text, "On that node, move the data "
-	    "directory aside, then run this command again.", NULL);
+	snprintf(hint, sizeof(hint), "On that node, move the data directory "
+	    "aside, then run this command again. If the node is set up for "
+	    "another major version, run failoverctl remove %s, and add it "
+	    "again.", member->name);
+	request_result(r, EXIT_REFUSED, text, hint, NULL);
 	return false;
 }
 

@@ -184,14 +184,19 @@ comes_first(const struct state *state, const struct hearing *other,
 
 /*
  * Returns true if a new coordinator may still get the member's first report.
- * Every running member reports within `detect` of an election.
+ * Every running member reports within `detect` of an election.  One that is
+ * stopping does not report on its WAL for a moment.
  */
 static bool
 may_still_report(const struct state *state, const struct view *view,
     const struct member *member, monotime_t now)
 {
+	const struct hearing *hearing = view_of(view, member->id);
+
 	return member->has_data && member->phase == MEMBER_READY &&
-	    view_of(view, member->id) == NULL &&
+	    (hearing == NULL ||
+		(hearing->report.plan == REJOIN_WAIT &&
+		    hearing->report.pg_state != PG_RUNNING)) &&
 	    monotime_diff_ms(now, view->since) < state->settings.detect_ms;
 }
 
