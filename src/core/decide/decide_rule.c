@@ -47,6 +47,19 @@ waits_whole(const struct state *state, const struct report *report)
 	    copy == COPY_KEPT))) && !RULE_OFF("waits-whole");
 }
 
+/*
+ * After a crash, a node that is being copied anew does not know where its old WAL
+ * ends.  It is worth a seal only to an operator who accepts a loss.
+ */
+static bool
+is_worth_starting(const struct facts *f, const struct report *report)
+{
+	return waits_whole(f->state, report) || (f->accept_loss &&
+	    report->plan == REJOIN_RECLONE &&
+	    (report->pg_state == PG_CLONING || report->pg_state == PG_FAILED) &&
+	    report->more.copy == COPY_KEPT);
+}
+
 bool
 decide_would_be_started(const struct state *state, const struct report *report)
 {
@@ -138,7 +151,7 @@ would_be_sealed(const struct facts *f, const struct member *member,
 	if (f->phase == REIGN_PROMOTING && has_position(report) &&
 	    report->sealed_epoch == f->state->seal)
 		return true;
-	return report->pg_state == PG_RUNNING || waits_whole(f->state, report);
+	return report->pg_state == PG_RUNNING || is_worth_starting(f, report);
 }
 
 /* What has been heard of it: is that sealed, or would it be? */
@@ -369,7 +382,7 @@ why_not_candidate(const struct facts *f, bool likely,
     const struct member *member, const struct report *report)
 {
 	const struct state *state = f->state;
-	bool waits = likely && waits_whole(state, report);
+	bool waits = likely && is_worth_starting(f, report);
 
 	if (member->no_failover)
 		return "tagged no_failover";
