@@ -129,6 +129,12 @@ $t->survives('a standby whose WAL the new primary never had' => sub {
 		return $line->{incarnation} != $copy &&
 		    ($line->{sync} // '') eq 'sync';
 	}, 90, 'the copy to acknowledge'), 'and acknowledges') or return;
+	# While the absent standby is listed, only the old primary is sure to have all.
+	$t->wait_sync($cloned->name) or die "the absent standby stays listed\n";
+	$t->wait_status(sub {
+		return !grep { $_->{text} =~ /standbys are changing/ }
+		    @{$_[0]{warnings}};
+	}, 60, 'the new list') or die "the new list is not in force\n";
 	$old->kill9('postmaster');
 	ok($t->wait_moved($before), 'it is the primary') or return;
 	# Back as a standby it has that WAL, and might be asked before the new one.

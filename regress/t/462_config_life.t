@@ -47,9 +47,14 @@ subtest 'a setting that does not start' => sub {
 	# The check makes each agent save the configuration that PostgreSQL is
 	# running with, if the agent has not done so yet.
 	$t->ctl('check');
+	# The directory passes the check of the command, and is closed afterwards.
+	my $logs = $t->dir . '/logs';
+	mkdir $logs and chmod 0777, $logs or die "$logs: $!\n";
 	$t->succeeds(qw(config set logging_collector=on max_files_per_process=700
-	    log_directory=/proc/none work_mem=5MB));
+	    work_mem=5MB), "log_directory=$logs");
+	chmod 0, $logs or die "$logs: $!\n";
 	my ($exit, $out, $err) = $t->ctl(@rolling);
+	chmod 0777, $logs or die "$logs: $!\n";
 	is($exit, 4, 'the rolling restart fails');
 	like($err, qr/did not start .* reverted: .*could not open log file/,
 	    '... with the reason');
