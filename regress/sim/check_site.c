@@ -104,6 +104,11 @@ check_site_acknowledged(const struct node *node, const struct commit *commit)
 
 	if (node->site[0] == '\0')
 		return;
+	/* A site stops waiting for members that were removed with --force. */
+	for (uint32_t i = 0; i < sim.node_count; i++)
+		if (sim.nodes[i]->loss_forced &&
+		    state_member_named(state, sim.nodes[i]->name) == NULL)
+			sim.split_excused = true;
 	if (is_given_up(node) && !sim.split_excused && !sim.clocks_lie)
 		sim_fail("sites",
 		    "n%u acknowledges a commit although force-quorum gave it "

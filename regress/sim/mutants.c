@@ -125,6 +125,8 @@ static const struct {
 	    "removed_is_not_forced" },
 	{ "old-clone-withdrawn", "an older order to clone discards no late commit",
 	    "site_ran_on_with_clone" },
+	{ "awaited-site-stays", "a waiting site does not remove the other site",
+	    "awaited_site_is_not_removed" },
 	{ "late-standby-kept", "a standby with other WAL does not stream",
 	    "late_standby" },
 	{ "early-record-compared", "... also if the primary is not ready to tell",

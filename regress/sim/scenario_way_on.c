@@ -2,8 +2,11 @@
  * scenario_way_on.c - states that the cluster cannot leave by itself.  An operator
  * who does only what `status` says must get a healthy cluster back.
  */
+#include <string.h>
+
+#include "lib/json_text.h"
 #include "operator.h"
-#include "scenario.h"
+#include "scenario_site.h"
 
 static void
 follow_advice(void)
@@ -113,4 +116,25 @@ scenario_removed_is_not_forced(void)
 	    "the node is told of its removal");
 	(void)operator_type(removed, "force-quorum");
 	expect(sim.generation == 1, "force-quorum is refused there");
+}
+
+/* Without the other site's last member, a waiting site would start its primary. */
+void
+scenario_awaited_site_is_not_removed(void)
+{
+	site_world("eew", DURABILITY_PREFERRED, false);
+	site_power_off('e');
+	site_cut('e', true);
+	force_on(N(3));
+	until_serves(N(3), 8000);
+	site_power_on('e');
+	run_ms(10000);
+	expect(strstr(json_text(operator_type(N(1), "remove n3"), "text"),
+		   "second primary") != NULL,
+	    "the danger is named");
+	run_ms(10000);
+	expect(state_member_named(N(1)->state, "n3") != NULL &&
+		!state_member_named(N(1)->state, "n3")->leaving,
+	    "the removal is refused");
+	end_whole();
 }

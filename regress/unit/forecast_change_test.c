@@ -206,6 +206,10 @@ test_last_copy(void)
 	    "without a primary, a synchronous standby keeps its data");
 	is_int(harm_of(removal(2)), HARM_LAST_COPY, "and stays a member");
 	is_int(harm_of(removal(4)), HARM_NONE, "another standby may go");
+	w.input.site_waits = true;
+	is_int(harm_of(removal(4)), HARM_LAST_COPY,
+	    "unless its site may have taken over");
+	w.input.site_waits = false;
 	for (uint32_t id = 3; id <= 5; id++)
 		set_tag(id, TAG_NO_FAILOVER, 1);
 	is_int(harm_of(tag(2, TAG_NO_FAILOVER)), HARM_NO_PRIMARY,

@@ -97,8 +97,17 @@ judge_commits(const struct decide_input *input, uint32_t member_id,
 	    RULE_OFF("last-copy-forecast"))
 		return;
 	decide_gather_facts(input, &facts);
-	if ((!primary_is_healthy(input->state, input->view, input->now) ||
-		damage_is_reported(&facts.primary->report)) &&
+	if (input->site_waits &&
+	    !primary_is_healthy(input->state, input->view, input->now) &&
+	    !site_has(member->site, state_member(input->state, input->self)) &&
+	    !RULE_OFF("awaited-site-stays"))
+		conclude(consequence, HARM_LAST_COPY,
+		    "the site of %s may have taken over by force-quorum; it "
+		    "would then have the last copy of its commits, and this "
+		    "site would start a second primary",
+		    member->name);
+	else if ((!primary_is_healthy(input->state, input->view, input->now) ||
+		     damage_is_reported(&facts.primary->report)) &&
 	    !others_have_commits(&facts, member))
 		conclude(consequence, HARM_LAST_COPY,
 		    "%s may have the last copy of acknowledged commits: there "
