@@ -155,6 +155,13 @@ test_stopping(void)
 	pass_ms(1500);
 	say_all();
 	is_int(allowed(), 2, "but for no longer than `detect`");
+
+	first_one_stops();
+	w.view.since = w.now;
+	for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+		if (w.view.hearings[i].member_id == 1)
+			w.view.hearings[i].diverged.at = monotime_never();
+	is_int(allowed(), 0, "a new coordinator waits for its plan too");
 }
 
 static void

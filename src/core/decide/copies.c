@@ -196,7 +196,8 @@ may_still_report(const struct state *state, const struct view *view,
 	return member->has_data && member->phase == MEMBER_READY &&
 	    (hearing == NULL ||
 		(hearing->report.plan == REJOIN_WAIT &&
-		    hearing->report.pg_state != PG_RUNNING)) &&
+		    hearing->report.pg_state != PG_RUNNING &&
+		    !RULE_OFF("stopping-keeps-turn"))) &&
 	    monotime_diff_ms(now, view->since) < state->settings.detect_ms;
 }
 
