@@ -56,7 +56,7 @@ subtest 'a setting that does not start' => sub {
 	my ($exit, $out, $err) = $t->ctl(@rolling);
 	chmod 0777, $logs or die "$logs: $!\n";
 	is($exit, 4, 'the rolling restart fails');
-	like($err, qr/did not start .* reverted: .*could not open log file/,
+	like($err, qr/did not start .* reverted: .*log_directory .*Permission denied/,
 	    '... with the reason');
 	unlike($t->succeeds(qw(config export)), qr/logging_collector/,
 	    'the setting is taken back');
