@@ -1203,6 +1203,27 @@ test_accepted_loss_does_not_grow(void)
 }
 
 static void
+test_unknown_timeline(void)
+{
+	uint32_t id;
+
+	cluster_start(3);
+	seal(2);
+	new_phase();
+	fall_silent(1, 2000);
+	for (id = 2; id <= 3; id++) {
+		keep_seal(id, 0, HERE);
+		report_of(id)->has_position = false;
+		report_of(id)->clear = true;
+		say(id);
+	}
+	ok(wanted() != CMD_PROMOTE, "an unknown timeline is not promoted");
+	start_job(JOB_FAILOVER, JOB_STEP_SEAL, 2, true);
+	ok(wanted() == CMD_PROMOTE && w.decision.command.u.promote.lossy,
+	    "unless a loss is accepted, which is then on record");
+}
+
+static void
 test_accept_loss(void)
 {
 	int loss;
@@ -1419,6 +1440,7 @@ main(void)
 	test_ordered();
 	test_accept_loss();
 	test_accept_loss_once();
+	test_unknown_timeline();
 	test_accepted_loss_does_not_grow();
 	test_dry_run();
 	test_no_candidates();

@@ -41,6 +41,11 @@ test_refusals(void)
 	begin();
 	is_int(judge(2), FORCE_ALLOWED, "two of five may go on");
 	is_int(judge(3), FORCE_HAS_MAJORITY, "three of five are a majority");
+	answers[0].lacks_majority = answers[1].lacks_majority = true;
+	is_int(judge(3), FORCE_HAS_MAJORITY, "... while one log agrees");
+	answers[2].lacks_majority = true;
+	is_int(judge(3), FORCE_ALLOWED, "... but not if no log does");
+	answers[2].lacks_majority = false;
 	answers[2].waits = true;
 	is_int(judge(3), FORCE_ALLOWED, "... unless they wait for a site");
 
