@@ -10,11 +10,11 @@
 
 #include <jansson.h>
 
-#include "backup/messages.h"
-#include "backup/repository_conf.h"
 #include "consensus/node_asker.h"
 #include "execute/server.h"
 #include "lib/conf.h"
+#include "pgbackrest/messages.h"
+#include "pgbackrest/repository_conf.h"
 
 struct backups;
 

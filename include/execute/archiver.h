@@ -3,7 +3,7 @@
  *
  * PostgreSQL's archiver runs failoverd-archive, which asks the agent before
  * each file and reports the result afterwards.  The implementation is in
- * src/execute/archive.
+ * src/execute.
  */
 #ifndef FAILOVERD_ARCHIVER_H
 #define FAILOVERD_ARCHIVER_H

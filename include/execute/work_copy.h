@@ -8,7 +8,7 @@
 #include "core/late_commits.h"
 #include "execute/backup.h"
 #include "execute/work_start.h"
-#include "postgres/child.h"
+#include "lib/child.h"
 #include "postgres/postgres_unarchived.h"
 #include "takeover/former_slots.h"
 

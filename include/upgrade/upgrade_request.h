@@ -15,8 +15,8 @@
 #include "core/settings.h"
 #include "core/state_configuration.h"
 #include "core/upgrade_phase.h"
+#include "lib/child.h"
 #include "lib/conf.h"
-#include "postgres/child.h"
 
 /* The port of a rehearsal's server, which listens only on a Unix socket. */
 #define REHEARSAL_PORT "15433"

@@ -5,12 +5,12 @@
  * When a configuration is adopted, the report must state an outcome for every
  * option in it.
  */
-#include "backup/credentials_file.h"
-#include "backup/pgbackrest_adopt.h"
 #include "core/limits.h"
 #include "fuzz.h"
 #include "lib/json_text.h"
 #include "lib/text_lines.h"
+#include "pgbackrest/credentials_file.h"
+#include "pgbackrest/pgbackrest_adopt.h"
 
 static void
 try_adoption(const json_t *lines)

@@ -6,8 +6,8 @@
  * must never get longer.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/backup/pgbackrest/pgbackrest_async.c"
-#include "../../src/backup/pgbackrest/pgbackrest_log.c"
+#include "../../src/pgbackrest/pgbackrest_async.c"
+#include "../../src/pgbackrest/pgbackrest_log.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include <stdlib.h>

@@ -11,16 +11,16 @@
 
 #include "../fixtures/golden.h"
 #include "backup/backups.h"
-#include "check/check.h"
-#include "configuration/configuration_keeper.h"
-#include "configuration/drift_watch.h"
+#include "health/check.h"
+#include "execute/configuration_keeper.h"
+#include "execute/drift_watch.h"
 #include "core/forecast_run.h"
 #include "execute/archiver.h"
 #include "execute/execute.h"
 #include "fuzz.h"
 #include "host/provision.h"
 #include "lib/workers.h"
-#include "outage/outage_keeper.h"
+#include "health/outage_keeper.h"
 #include "status/curves_keep.h"
 
 static struct local local;

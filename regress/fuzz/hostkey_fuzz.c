@@ -3,7 +3,7 @@
  *
  * A line that names the host must be written again as one that names it too.
  */
-#include "../../src/provision/hostkey.h"
+#include "../../src/bin/failover-provision/hostkey.h"
 
 #include <stdlib.h>
 #include <string.h>

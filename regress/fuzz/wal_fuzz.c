@@ -5,9 +5,9 @@
  * records without page headers or padding.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/backup/program/wal/wal_drops.c"
-#include "../../src/backup/program/wal/wal_image.c"
-#include "../../src/backup/program/wal/wal_rows.c"
+#include "../../src/postgres/wal/wal_drops.c"
+#include "../../src/postgres/wal/wal_image.c"
+#include "../../src/postgres/wal/wal_rows.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "fuzz.h"

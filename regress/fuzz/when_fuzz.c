@@ -5,9 +5,9 @@
  * same time, to the second.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/cli/when.c"
-#include "../../src/cli/when_words.c"
-#include "../../src/cli/when_zone.c"
+#include "../../src/bin/failoverctl/when.c"
+#include "../../src/bin/failoverctl/when_words.c"
+#include "../../src/bin/failoverctl/when_zone.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "core/schedule.h"

@@ -10,10 +10,10 @@
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/control/control.c"
 
+#include "../../src/control/commands/control_upgrade.h"
 #include "../../src/control/control_losses.h"
 #include "../../src/control/control_pending.h"
-#include "../../src/control/upgrade/control_upgrade.h"
-#include "check/check.h"
+#include "health/check.h"
 #include "site.h"
 
 static struct control_host {

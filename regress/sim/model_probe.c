@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "../../src/execute/fence/server_tasks.h"
-#include "../../src/postgres/probe/probe_internal.h"
+#include "../../src/postgres/sql/probe_internal.h"
 #include "model_handover.h"
 #include "model_upgrade.h"
 

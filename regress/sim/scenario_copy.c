@@ -7,7 +7,7 @@
  */
 #include "scenario.h"
 
-#include "../../src/execute/rejoin/rejoin_internal.h"
+#include "../../src/execute/rejoin_internal.h"
 
 static struct node *lost, *other;
 

@@ -4,7 +4,7 @@
  */
 #include "scenario.h"
 
-#include "../../src/execute/start/start_internal.h"
+#include "../../src/execute/start_internal.h"
 
 static struct node *slipped;
 

@@ -33,7 +33,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "../../src/agent/agent.h"
+#include "../../src/bin/failoverd/agent.h"
 #include "../../src/execute/execute_internal.h"
 #include "execute/archiver.h"
 #include "execute/execute.h"

@@ -880,7 +880,7 @@ sub test_tables
 	    'no option is defined twice, and no other has lost its value');
 	my @read = map { /"(-[^"]*)"/g } map { slurp($_) =~
 	    /\b(?:cli_has|cli_value|argument_object)\w*\(([^()]*)\)/g }
-	    glob "$source/src/cli/{.,*}/*.c";
+	    glob "$source/src/bin/failoverctl/{.,*}/*.c";
 	cmp_ok(scalar @read, '>', 100, 'options are read by name');
 	is_deeply([grep { !$known{$_} } @read], [], '... and each is in a table');
 }

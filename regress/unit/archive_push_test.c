@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../../src/archive/archive_program.h"
+#include "../../src/bin/failoverd-archive/archive_program.h"
 #include "tap.h"
 
 #define SEGMENT	      "000000030000000000000006"

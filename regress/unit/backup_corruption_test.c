@@ -3,7 +3,7 @@
  * and how often a replacement is attempted.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/backup/program/corruption.c"
+#include "../../src/bin/failover-backup/corruption.c"
 
 #include <stdlib.h>
 

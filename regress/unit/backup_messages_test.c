@@ -2,7 +2,7 @@
  * backup_messages_test.c - the JSON of each backup message is the JSON that
  * released agents and programs send and expect.
  */
-#include "backup/messages.h"
+#include "pgbackrest/messages.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,9 +3,9 @@
  * where it would mix with other data.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/backup/program/restore/copy_directory.c"
+#include "../../src/bin/failover-backup/copy_directory.c"
 #undef MB
-#include "../../src/backup/program/setup.c"
+#include "../../src/bin/failover-backup/setup.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include <ftw.h>

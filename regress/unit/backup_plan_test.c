@@ -10,10 +10,10 @@
 #define pgbackrest_read test_pgbackrest_read
 #define wal_events_read test_wal_events_read
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/backup/program/restore/plan.c"
-#include "../../src/backup/program/restore/plan_fallback.c"
-#include "../../src/backup/program/restore/timeline_branch.c"
-#include "../../src/backup/program/wal/wal_scan.c"
+#include "../../src/bin/failover-backup/plan.c"
+#include "../../src/bin/failover-backup/plan_fallback.c"
+#include "../../src/bin/failover-backup/timeline_branch.c"
+#include "../../src/bin/failover-backup/wal_scan.c"
 #include "../../src/postgres/data/lineage.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 

@@ -3,7 +3,7 @@
  * deletes.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/backup/program/retention.c"
+#include "../../src/bin/failover-backup/retention.c"
 
 #include "tap.h"
 

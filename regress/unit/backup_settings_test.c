@@ -3,7 +3,7 @@
  * backup, except those that could harm the cluster.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/backup/program/restore/copy_settings.c"
+#include "../../src/bin/failover-backup/copy_settings.c"
 
 #include <sys/stat.h>
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../src/copy/rewind.h"
+#include "../../src/bin/failover-copy/rewind.h"
 #include "tap.h"
 
 #ifdef MUTANTS

@@ -5,7 +5,7 @@
  * The programs run are this test itself, called with a word that says what to
  * be, so that nothing depends on what is installed.
  */
-#include "postgres/child.h"
+#include "lib/child.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
  * credentials_file_test.c - tests that credentials are read correctly, or are
  * rejected with the reason.
  */
-#include "backup/credentials_file.h"
+#include "pgbackrest/credentials_file.h"
 
 #include "core/limits.h"
 #include "lib/json_text.h"

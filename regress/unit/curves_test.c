@@ -4,7 +4,7 @@
  */
 #include "../../src/status/curves.h"
 
-#include "../../src/cli/table/table.h"
+#include "../../src/bin/failoverctl/table/table.h"
 #include "../../src/status/curves_measure.h"
 #include "cluster.h"
 

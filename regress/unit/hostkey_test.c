@@ -3,7 +3,7 @@
  *
  * The hashed lines, keys and fingerprints are what ssh-keygen makes.
  */
-#include "../../src/provision/hostkey.h"
+#include "../../src/bin/failover-provision/hostkey.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -18,16 +18,14 @@ my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 
 # A subfolder that is not listed here is a part of its parent.
 my @layers = qw(core core/raft core/state core/health core/decide core/node
-    core/sites core/outage lib host takeover guard net consensus
-    postgres postgres/data postgres/config postgres/probe takeover/server
-    configuration upgrade execute/fence execute/tasks execute execute/archive
-    execute/start execute/primary execute/standby execute/rejoin
-    execute/handover execute/upgrade execute/dispatch configuration/agent backup/pgbackrest
-    membership backup/agent check outage status web control agent);
-# These files call the parts of execute, which call the rest of src/execute.
-my $dispatch = qr{^src/execute/execute(?:_duty)?\.[ch]$};
-# Programs of their own: they may use every layer, and nothing may use them.
-my @programs = qw(provision cli copy archive backup/program ip upgrade/program);
+    lib host takeover guard net consensus postgres postgres/data postgres/config
+    postgres/sql takeover/server configuration upgrade execute/fence
+    execute/tasks execute pgbackrest membership backup health web control);
+# These folders and the one that each names use each other.
+my %beside = ('postgres/wal' => 'postgres/data', status => 'health',
+    clients => 'health');
+# Programs may use every layer, and nothing may use them.
+my @programs = map { 'bin/' . basename($_) } glob "$source/src/bin/*";
 
 # The first release had two structs of each of these names, and its names stay.
 my %first_release = map { $_ => 1 }
@@ -73,7 +71,7 @@ sub layer_of
 {
 	my ($name) = dirname($_[0]) =~ m{^\w+/(.*)};
 
-	return 'execute/dispatch' if $_[0] =~ $dispatch;
+	return $beside{$name} if $beside{$name};
 	$name = dirname($name) while !exists $rank{$name} && $name =~ m{/};
 	return $name;
 }
@@ -91,7 +89,7 @@ for my $header (@shared) {
 	my ($own) = grep { $top && m{^src/$top/(?:.*/)?\Q$name\E\.c$} } @sources;
 	my ($first) = grep { $top && m{^$top(?:/|$)} } @layers;
 
-	$folder{$header} = $own ? $folder{$own} : $first;
+	$folder{$header} = $own ? $folder{$own} : $first // $beside{$top};
 	$homeless{"$header has no folder"} = 'move it' if !$folder{$header};
 }
 none('every shared header is in include/FOLDER', %homeless)
@@ -132,11 +130,6 @@ for my $path (grep { /\.c$/ } keys %text) {
 none('a header that one folder uses stands beside its .c', map {
     (basename($_) . ' is not shared' => join ' ', keys %{ $users{$_} }) }
     grep { keys %{ $users{$_} } < 2 } @shared);
-
-none("only its own folder includes the state of a part of execute", map {
-    ("$_ is included elsewhere" => join ' ', keys %{ $users{$_} }) }
-    grep { m{^src/execute/\w+/\w+_internal\.h$} &&
-    grep({ /^src/ } keys %{ $users{$_} }) > 1 } keys %users);
 
 # --- symbols ------------------------------------------------------------------
 

@@ -1,7 +1,7 @@
 /*
  * notify_test.c - what a service manager hears, on a socket of the test.
  */
-#include "../../src/agent/notify.c"
+#include "../../src/lib/notify.c"
 
 #include "tap.h"
 

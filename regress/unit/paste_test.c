@@ -2,9 +2,9 @@
  * paste_test.c - tests that suggested commands address the same agent as the
  * command that the user ran.
  */
-#include "../../src/cli/paste.h"
+#include "../../src/bin/failoverctl/paste.h"
 
-#include "../../src/cli/cli.h"
+#include "../../src/bin/failoverctl/cli.h"
 #include "tap.h"
 
 /*

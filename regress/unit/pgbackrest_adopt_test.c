@@ -2,13 +2,13 @@
  * pgbackrest_adopt_test.c - tests that an adopted pgBackRest configuration
  * keeps its meaning, and that every line appears in the report.
  */
-#include "backup/pgbackrest_adopt.h"
+#include "pgbackrest/pgbackrest_adopt.h"
 
 #include <stdlib.h>
 
-#include "backup/repository_conf.h"
 #include "lib/json_text.h"
 #include "lib/text_lines.h"
+#include "pgbackrest/repository_conf.h"
 #include "tap.h"
 
 #define START "[shop]\n[global]\nrepo1-path=/a\n"

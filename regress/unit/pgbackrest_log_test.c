@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/pgbackrest_async.h"
-#include "backup/pgbackrest_log.h"
+#include "pgbackrest/pgbackrest_async.h"
+#include "pgbackrest/pgbackrest_log.h"
 #include "tap.h"
 
 static void

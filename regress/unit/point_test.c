@@ -1,7 +1,7 @@
 /*
  * point_test.c - tests the parsing of the argument of --to.
  */
-#include "../../src/cli/point.h"
+#include "../../src/bin/failoverctl/point.h"
 
 #include <stdlib.h>
 #include <time.h>

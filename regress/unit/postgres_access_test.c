@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "../../src/membership/clone_includes.h"
-#include "../../src/postgres/probe/probe_way.h"
+#include "../../src/postgres/sql/probe_way.h"
 #include "host/postgres_file.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_session.h"

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../../src/postgres/data/postgres_segment.h"
+#include "../../src/postgres/wal/postgres_segment.h"
 #include "lib/file.h"
 #include "small_wal.h"
 #include "tap.h"

@@ -24,11 +24,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "../../src/postgres/probe/probe_session.h"
+#include "../../src/postgres/sql/probe_session.h"
 #include "guard/procfs.h"
 #include "host/postgres_file.h"
 #include "lib/clock.h"
-#include "postgres/child.h"
+#include "lib/child.h"
 #include "postgres/probe_sql.h"
 #include "postgres/stage.h"
 #include "tap.h"

@@ -7,7 +7,6 @@ use warnings;
 
 use Cwd qw(abs_path);
 use File::Basename qw(basename dirname);
-use File::Find qw(find);
 use Test::More;
 
 chdir($ENV{FAILOVERD_SRC} // abs_path(dirname(__FILE__) . '/../..'))
@@ -39,10 +38,8 @@ rows
 
 sub first_words { return [ sort map { (split)[0] } @_ ] }
 
-my %folders;
-find(sub { $folders{"$File::Find::dir/"} = 1 if /\.c$/ }, 'src');
 is_deeply([ sort(slurp('doc/architecture.md') =~ /^\| `(src\S+)` /mg) ],
-    [ sort keys %folders ], 'doc/architecture.md has every folder, and no other');
+    [ sort glob 'src/*/' ], 'doc/architecture.md has every folder, and no other');
 for my $page (glob 'doc/*.md') {
 	my @paths = slurp($page) =~ m{`((?:src|include|doc|regress|etc)/[^` ]*)}g;
 

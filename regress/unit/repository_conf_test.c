@@ -2,7 +2,7 @@
  * repository_conf_test.c - tests the conversion of the arguments of `backup
  * setup` to a pgBackRest configuration.
  */
-#include "backup/repository_conf.h"
+#include "pgbackrest/repository_conf.h"
 
 #include <stdlib.h>
 

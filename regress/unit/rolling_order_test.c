@@ -3,7 +3,7 @@
  * agent last, even if status does not show that node as the primary yet.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/cli/commands/cmd_agent.c"
+#include "../../src/bin/failoverctl/commands/cmd_agent.c"
 
 #include "tap.h"
 

@@ -5,7 +5,7 @@
 #define coordinator_input test_input
 #define status_warn	  test_warn
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/status/status_warn_failover.c"
+#include "../../src/health/status_warn_failover.c"
 
 #include <stdarg.h>
 

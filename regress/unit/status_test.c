@@ -13,12 +13,12 @@
 #define raftio_superseded_by   test_superseded_by
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/control/commands/control_switchover.c"
+#include "../../src/health/status_warn_cluster.c"
+#include "../../src/health/status_warn_failover.c"
+#include "../../src/health/status_warn_generation.c"
+#include "../../src/health/status_way_on.c"
 #include "../../src/status/status.c"
 #include "../../src/status/status_upgrade.c"
-#include "../../src/status/status_warn_cluster.c"
-#include "../../src/status/status_warn_failover.c"
-#include "../../src/status/status_warn_generation.c"
-#include "../../src/status/status_way_on.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "cluster.h"

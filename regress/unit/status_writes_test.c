@@ -2,7 +2,7 @@
  * status_writes_test.c - tests the answer to whether an application can write,
  * and the node that a warning names.
  */
-#include "../../src/status/status_internal.h"
+#include "status/status_internal.h"
 
 #include "cluster.h"
 #include "lib/json_text.h"

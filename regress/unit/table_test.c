@@ -5,11 +5,11 @@
  * somebody; the rules (80 columns, "?" for unknown, no control characters)
  * are checked for every one of them besides.
  */
-#include "../../src/cli/table/table.h"
+#include "../../src/bin/failoverctl/table/table.h"
 
 #include <stdlib.h>
 
-#include "../../src/cli/text.h"
+#include "../../src/bin/failoverctl/text.h"
 #include "core/limits.h"
 #include "tap.h"
 

@@ -2,14 +2,14 @@
  * versions_test.c - tests the differences in PostgreSQL 18 and 19, without a
  * server.
  */
-#include "../../src/postgres/data/postgres_timeline.h"
+#include "../../src/postgres/wal/postgres_timeline.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../../src/postgres/probe/probe_ask.h"
+#include "../../src/postgres/sql/probe_ask.h"
 #include "tap.h"
 
 #define PAGE	8192

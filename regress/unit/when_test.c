@@ -1,7 +1,7 @@
 /*
  * when_test.c - tests the parsing of points in time typed by the user.
  */
-#include "../../src/cli/when.h"
+#include "../../src/bin/failoverctl/when.h"
 
 #include <stdlib.h>
 

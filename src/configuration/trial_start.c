@@ -22,10 +22,10 @@
 #include "configuration/configuration.h"
 #include "core/shorten.h"
 #include "host/postgres_file.h"
+#include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
-#include "postgres/child.h"
 #include "postgres/postgres_log_file.h"
 
 #define TRIAL_MS 20000

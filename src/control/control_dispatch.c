@@ -9,15 +9,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "commands/control_sites.h"
+#include "commands/control_upgrade.h"
 #include "control_forecast.h"
 #include "control_internal.h"
 #include "control_losses.h"
 #include "control_pending.h"
 #include "lib/log.h"
 #include "net/control.h"
-#include "sites/control_sites.h"
 #include "status/status.h"
-#include "upgrade/control_upgrade.h"
 
 typedef void command_fn(struct request *r);
 

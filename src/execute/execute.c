@@ -10,17 +10,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive/execute_archive.h"
+#include "execute_archive.h"
 #include "core/mutant.h"
 #include "execute_duty.h"
-#include "handover/execute_handover.h"
+#include "execute_handover.h"
 #include "lib/log.h"
 #include "lib/stop_point.h"
-#include "primary/execute_primary.h"
-#include "rejoin/execute_rejoin.h"
-#include "standby/execute_standby.h"
-#include "start/execute_start.h"
-#include "upgrade/execute_upgrade.h"
+#include "execute_primary.h"
+#include "execute_rejoin.h"
+#include "execute_standby.h"
+#include "execute_start.h"
+#include "execute_upgrade.h"
 
 #define BUSY_SAID_MS	2000	/* a step that takes longer is named in status */
 

@@ -8,12 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive/execute_archive.h"
+#include "execute_archive.h"
 #include "execute_duty.h"
+#include "execute_primary.h"
+#include "execute_standby.h"
+#include "execute_start.h"
 #include "lib/log.h"
-#include "primary/execute_primary.h"
-#include "standby/execute_standby.h"
-#include "start/execute_start.h"
 
 #define LOOK_OFTEN_MS 20
 #define COPIES_SLOTS  17 /* first version that can synchronize slots */

@@ -23,7 +23,7 @@
 #include "lib/json_text.h"
 #include "lib/log.h"
 #include "lib/workers.h"
-#include "postgres/child.h"
+#include "lib/child.h"
 
 #define QUEUE_MAX	64
 #define SEARCH_MS	5000	/* between two searches for alarm programs */

@@ -26,7 +26,7 @@
 #include "membership/bootstrap_backup.h"
 #include "membership/certificate.h"
 #include "net/tls.h"
-#include "postgres/child.h"
+#include "lib/child.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_tls.h"
 #include "postgres/postgres_way_in.h"

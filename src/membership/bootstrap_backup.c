@@ -16,7 +16,7 @@
 #include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/log.h"
-#include "postgres/child.h"
+#include "lib/child.h"
 
 #define UNTIL_END	"end"
 #define UNTIL_BACKUP	"immediate"

@@ -14,16 +14,16 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/messages.h"
 #include "core/mutant.h"
 #include "host/postgres_file.h"
+#include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
 #include "membership/bootstrap_restore.h"
 #include "net/password.h"
-#include "postgres/child.h"
+#include "pgbackrest/messages.h"
 
 /*
  * The name starts with a dot so that bootstrap_forget() does not remove the

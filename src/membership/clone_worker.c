@@ -25,7 +25,7 @@
 #include "membership/admission.h"
 #include "membership/certificate.h"
 #include "membership/clone_facts.h"
-#include "postgres/child.h"
+#include "lib/child.h"
 #include "postgres/postgres_tls.h"
 
 #define UNDO_WAIT_MS	15000	/* for the new agent to remove its copy */

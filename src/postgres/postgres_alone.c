@@ -23,7 +23,7 @@
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-#include "postgres/child.h"
+#include "lib/child.h"
 
 #define NOTE		"ran.before-failoverd"
 #define PROC_MAX	(256 * 1024)

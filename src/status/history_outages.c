@@ -3,7 +3,7 @@
  *
  * An outage that is going on counts only if it is certain.
  */
-#include "history_outages.h"
+#include "status/history_outages.h"
 
 #include <string.h>
 

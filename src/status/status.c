@@ -11,17 +11,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "check/check.h"
+#include "health/check.h"
 #include "consensus/coordinator.h"
 #include "core/copies.h"
 #include "core/primary_health.h"
 #include "core/shorten.h"
-#include "lib/client_uri.h"
+#include "clients/client_uri.h"
 #include "lib/json_text.h"
 #include "membership/link_ping.h"
 #include "net/control.h"
-#include "status/alarm.h"
-#include "status_internal.h"
+#include "health/alarm.h"
+#include "status/status_internal.h"
 
 /* failoverctl works on any node, whereas other commands act on their host. */
 static bool

@@ -10,7 +10,7 @@
 #include "execute/archiver.h"
 #include "execute/server.h"
 #include "lib/clock.h"
-#include "status_internal.h"
+#include "status/status_internal.h"
 
 /*
  * Delay before warning: some WAL files are briefly overdue after every

@@ -5,12 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/repository_conf.h"
-#include "check/check_backups.h"
 #include "core/backup_outcome.h"
+#include "health/check_backups.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
-#include "status_progress.h"
+#include "pgbackrest/repository_conf.h"
+#include "status/status_progress.h"
 
 /* A backup is late if it has not started this long after it was due. */
 #define LATE_US INT64_C(3600000000)

@@ -8,7 +8,7 @@
 #include "configuration/drift.h"
 #include "consensus/coordinator.h"
 #include "core/shorten.h"
-#include "status_internal.h"
+#include "status/status_internal.h"
 
 /*
  * Returns the differences that a member reported, or NULL if it has not

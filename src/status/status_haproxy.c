@@ -5,7 +5,7 @@
  * Anyone who can reach the HTTP port can trigger this warning, so it must never
  * change the health of the cluster.
  */
-#include "status_internal.h"
+#include "status/status_internal.h"
 
 #include "core/liveness.h"
 #include "core/shorten.h"

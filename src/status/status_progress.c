@@ -1,11 +1,10 @@
 /*
  * status_progress.c - tells work that is under way and on time from a problem.
  */
-#include "status_progress.h"
+#include "status/status_progress.h"
 
 #include <stdarg.h>
 
-#include "check/check.h"
 #include "consensus/coordinator.h"
 #include "core/damage.h"
 #include "core/liveness.h"
@@ -13,6 +12,7 @@
 #include "core/rejoin_phase.h"
 #include "core/shorten.h"
 #include "core/tags.h"
+#include "health/check.h"
 
 /* A standby is late if it neither streams nor replays WAL for this long. */
 #define FOLLOW_MS 30000

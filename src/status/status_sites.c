@@ -1,7 +1,7 @@
 /*
  * status_sites.c - the sites in `status`, each with the forecast for its loss.
  */
-#include "status_internal.h"
+#include "status/status_internal.h"
 
 #include <stdio.h>
 

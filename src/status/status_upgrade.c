@@ -7,7 +7,7 @@
 #include "core/database_commands.h"
 #include "core/end_of_life.h"
 #include "lib/clock.h"
-#include "status_internal.h"
+#include "status/status_internal.h"
 
 static void
 give_advice(struct status *s, const struct member *kept)

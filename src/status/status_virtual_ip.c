@@ -8,7 +8,7 @@
 
 #include "core/primary_health.h"
 #include "host/launch.h"
-#include "status_internal.h"
+#include "status/status_internal.h"
 
 /* time allowed for a new primary to acquire the address and report it */
 #define TAKE_MS 1000

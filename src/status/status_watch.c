@@ -2,7 +2,7 @@
  * status_watch.c - what `status` reports about observed nodes and about other
  * failover managers.
  */
-#include "status_internal.h"
+#include "status/status_internal.h"
 
 #include <stdio.h>
 

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "check/check.h"
+#include "health/check.h"
 #include "consensus/coordinator.h"
 #include "core/backup_outcome.h"
 #include "core/copies.h"

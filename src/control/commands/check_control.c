@@ -1,15 +1,15 @@
 /*
  * check_control.c - the command `check`, and what this node answers to it.
  */
-#include "check/check_backups.h"
-#include "check/check_round.h"
+#include "health/check_backups.h"
+#include "health/check_round.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "../control_internal.h"
-#include "check/other_slots.h"
+#include "health/other_slots.h"
 #include "net/control.h"
 
 /* ---- of this node, for whoever asks ---- */

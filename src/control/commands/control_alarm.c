@@ -3,8 +3,8 @@
  */
 #include "../control_internal.h"
 #include "execute/hooks.h"
+#include "health/alarm.h"
 #include "net/control.h"
-#include "status/alarm.h"
 
 static void
 hook_ended(void *arg, json_t *programs, const char *problem)

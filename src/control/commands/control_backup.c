@@ -12,8 +12,8 @@
 
 #include "../control_internal.h"
 #include "backup/backups.h"
-#include "check/check_backups.h"
-#include "check/check_round.h"
+#include "health/check_backups.h"
+#include "health/check_round.h"
 #include "net/control.h"
 #include "status/status.h"
 

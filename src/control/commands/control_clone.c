@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "../control_forecast.h"
-#include "../sites/control_sites.h"
+#include "control_sites.h"
 #include "core/liveness.h"
 #include "core/sites.h"
 #include "execute/clone_options.h"

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "../control_forecast.h"
-#include "../sites/control_sites.h"
-#include "check/check_round.h"
+#include "control_sites.h"
+#include "health/check_round.h"
 #include "configuration/configuration.h"
 #include "core/archive_command.h"
 #include "core/decide.h"

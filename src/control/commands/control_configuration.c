@@ -12,12 +12,12 @@
 #include <string.h>
 
 #include "../control_internal.h"
-#include "configuration/configuration_keeper.h"
 #include "configuration/configuration_node.h"
 #include "configuration/configuration_store.h"
-#include "configuration/text_fetch.h"
 #include "core/liveness.h"
 #include "core/shorten.h"
+#include "execute/configuration_keeper.h"
+#include "execute/text_fetch.h"
 #include "lib/fail.h"
 #include "lib/stop_point.h"
 #include "lib/workers.h"

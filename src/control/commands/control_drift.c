@@ -6,10 +6,10 @@
  * used instead.
  */
 #include "../control_internal.h"
-#include "configuration/drift_watch.h"
-#include "configuration/text_fetch.h"
 #include "core/primary_health.h"
 #include "core/shorten.h"
+#include "execute/drift_watch.h"
+#include "execute/text_fetch.h"
 #include "net/control.h"
 #include "status/status.h"
 

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../sites/control_sites.h"
+#include "control_sites.h"
 #include "core/write_rate.h"
 #include "execute/execute.h"
 #include "membership/link_ping.h"

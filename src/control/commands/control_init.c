@@ -7,9 +7,9 @@
 
 #include "../control_internal.h"
 #include "backup/backups.h"
-#include "check/check_backups.h"
 #include "core/sites.h"
 #include "execute/execute.h"
+#include "health/check_backups.h"
 #include "host/provision.h"
 #include "lib/log.h"
 #include "membership/bootstrap_backup.h"

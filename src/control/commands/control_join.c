@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../sites/control_sites.h"
+#include "control_sites.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "membership/admission.h"

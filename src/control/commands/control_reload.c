@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "../control_internal.h"
-#include "check/check.h"
+#include "health/check.h"
 #include "core/shorten.h"
 #include "execute/execute.h"
 #include "net/control.h"

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../upgrade/control_upgrade.h"
-#include "backup/messages.h"
+#include "control_upgrade.h"
 #include "net/control.h"
+#include "pgbackrest/messages.h"
 
 static struct restore *
 new_command(struct request *r, struct command *command,

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "../control_internal.h"
-#include "check/check.h"
+#include "health/check.h"
 #include "core/liveness.h"
 #include "lib/file.h"
 #include "lib/workers.h"
@@ -21,7 +21,7 @@
 #include "net/control.h"
 #include "net/password.h"
 #include "net/tls.h"
-#include "postgres/child.h"
+#include "lib/child.h"
 
 #define WATCH_MS	60000
 #define KEYGEN_MS	20000

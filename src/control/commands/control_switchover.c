@@ -11,14 +11,14 @@
 
 #include "../control_forecast.h"
 #include "../control_losses.h"
-#include "../sites/control_sites.h"
-#include "check/check_tls.h"
+#include "control_sites.h"
 #include "core/damage.h"
 #include "core/decide_maintenance.h"
 #include "core/liveness.h"
 #include "core/primary_health.h"
 #include "core/reach.h"
 #include "core/shorten.h"
+#include "health/check_tls.h"
 #include "net/control.h"
 #include "status/explain.h"
 

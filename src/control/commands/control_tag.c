@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "../control_forecast.h"
-#include "../sites/control_sites.h"
+#include "control_sites.h"
 #include "core/sites.h"
 #include "core/tags.h"
 #include "net/control.h"

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "../control_internal.h"
-#include "check/check_tls.h"
 #include "core/shorten.h"
+#include "health/check_tls.h"
 #include "lib/json_text.h"
 #include "net/control.h"
 #include "postgres/postgres_tls.h"

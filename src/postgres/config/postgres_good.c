@@ -21,11 +21,11 @@
 
 #include "core/shorten.h"
 #include "host/postgres_file.h"
+#include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"
-#include "postgres/child.h"
 #include "postgres/postgres.h"
 #include "postgres/postgres_log_file.h"
 #include "takeover/manager.h"

@@ -12,9 +12,9 @@
 #include <string.h>
 
 #include "host/postgres_file.h"
+#include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/log.h"
-#include "postgres/child.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres_startable.h"
 #include "takeover/manager.h"

@@ -18,10 +18,10 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/tunables.h"
-#include "postgres/child.h"
 #include "postgres/postgres_session.h"
 
 #define SINGLE_USER_MS	60000

@@ -23,11 +23,11 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/tunables.h"
-#include "postgres/child.h"
+#include "lib/child.h"
 #include "postgres/postgres_conninfo.h"
 #include "postgres/postgres_others.h"
 #include "postgres/postgres_session.h"
-#include "postgres_timeline.h"
+#include "../wal/postgres_timeline.h"
 
 #define CONTROL_TIMEOUT_MS	10000
 #define INITDB_TIMEOUT_MS	300000

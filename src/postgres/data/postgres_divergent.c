@@ -20,7 +20,7 @@
 #include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-#include "postgres/child.h"
+#include "lib/child.h"
 #include "postgres/postgres_others.h"
 
 #define LOOK_DEPTH_MAX	64

@@ -14,10 +14,10 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "lib/child.h"
 #include "lib/conf.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-#include "postgres/child.h"
 
 static int
 is_entry(const struct dirent *entry)

@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
-#include "postgres/child.h"
 #include "postgres/postgres_entries.h"
 #include "postgres/postgres_others.h"
 

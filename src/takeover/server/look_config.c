@@ -17,8 +17,8 @@
 
 #include "core/typed.h"
 #include "host/postgres_file.h"
+#include "lib/child.h"
 #include "lib/fail.h"
-#include "postgres/child.h"
 #include "takeover/look.h"
 
 #define PROGRAM_MS 20000

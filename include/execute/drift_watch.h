@@ -1,0 +1,48 @@
+/*
+ * drift_watch.h - a standby compares its configuration with the primary's.
+ *
+ * The standby keeps the result and reports it, so that the result is still
+ * known when the primary and the coordinator are lost.
+ */
+#ifndef FAILOVERD_DRIFT_WATCH_H
+#define FAILOVERD_DRIFT_WATCH_H
+
+#include "execute/configuration_keeper.h"
+
+/*
+ * Initialize a drift_watch by zeroing it and setting keeper, which must outlive
+ * it.
+ */
+struct drift_watch {
+	const struct configuration_keeper *keeper;
+	/*
+	 * Each round builds this node's configuration summary and then compares
+	 * it with the primary's.  These members hold the number of the latest
+	 * round that was requested, started, summarized and finished.
+	 */
+	uint64_t wanted, begun, summarized, ended;
+	bool scan_wanted;
+	monotime_t due, scanned_at;
+	json_t *scanned; /* results of drift_scan_databases() */
+	/*
+	 * this node's configuration summary (see drift.h) as JSON text, or NULL
+	 */
+	char *summary;
+	/* postmaster whose executable was replaced, or 0 */
+	pid_t replaced;
+	/* result of the last comparison */
+	struct report_differences found;
+	/* epoch and configuration version for which "found" is valid */
+	uint64_t epoch, version;
+};
+
+void drift_watch_turn(struct drift_watch *watch);
+/*
+ * Requests a new round of comparison that starts after this call, and returns
+ * the round's number.
+ */
+uint64_t drift_watch_ask(struct drift_watch *watch, bool scan);
+void drift_watch_fill_report(const struct drift_watch *watch,
+    struct report *report);
+
+#endif

@@ -1,0 +1,60 @@
+/*
+ * check_round.h - collects the check results of all members into one answer.
+ *
+ * Used by the `check` command and by the coordinator, which shows the most
+ * serious findings in `status`.
+ */
+#ifndef FAILOVERD_CHECK_ROUND_H
+#define FAILOVERD_CHECK_ROUND_H
+
+#include <jansson.h>
+
+#include "health/check.h"
+
+/* ---- check_round.c ---- */
+
+/*
+ * Asks every member to run its checks, then calls done once, from the loop.
+ * nodes has one object per member: {name, role, level, checks: [{check, level,
+ * text, fix}], overrides: [{setting, text}]}.  A member that does not answer
+ * gets a finding that says so.  The callback owns nodes, which is NULL if out
+ * of memory.  For the "often" parameter, see check_node().
+ */
+typedef void check_round_fn(void *arg, json_t *nodes);
+void check_round(struct checker *checker, bool often, check_round_fn *done,
+    void *arg);
+/* Builds this node's answer to a check request.  The caller owns the result. */
+json_t *check_answer(struct checker *checker, const struct check_facts *facts,
+    int64_t received_us);
+/* Counts an array of findings by level, and adds the numbers to counts. */
+void check_count(const json_t *checks, int counts[CHECK_FAIL + 1]);
+
+/* ---- check_watch.c: the coordinator's periodic checks ---- */
+
+void check_watch_turn(struct checker *checker);
+/* Stores the results of a finished round of checks until the next round. */
+void check_watch_take(struct checker *checker, const json_t *nodes);
+/*
+ * Records what the members reported about replication slots that do not belong
+ * to failoverd; see other_slots.h.
+ */
+void check_watch_slots(struct checker *checker, const json_t *primary,
+    const json_t *left);
+/*
+ * Returns the orders for a member about slots that do not belong to failoverd,
+ * or JSON null if this node is not the coordinator.  The caller owns the
+ * result.
+ */
+json_t *check_watch_orders(const struct checker *checker, bool primary);
+/*
+ * Returns true if the stored findings of the named check may no longer hold,
+ * because the primary has changed or PostgreSQL was restarted since.
+ */
+bool check_watch_is_outdated(const struct checker *checker, const char *check);
+/*
+ * Returns the latest findings for a member, or NULL.  Only the coordinator has
+ * any.
+ */
+const json_t *check_watch_of(const struct checker *checker, const char *node);
+
+#endif

@@ -1,0 +1,121 @@
+/*
+ * copy_fetch.c - fills a copy's directory from the planned backup, or from
+ * another backup if the planned one is damaged in the repository.
+ *
+ * A restore test must never pass by using another backup.
+ */
+#include "catalog.h"
+#include "copy.h"
+#include "core/shorten.h"
+#include "host/postgres_file.h"
+
+static bool
+open_branch(struct backup_run *run, size_t number, const json_t *plan,
+    struct timeline_branch *branch)
+{
+	const struct restore_plan planned = restore_plan_read(plan);
+	struct catalog *catalog = branch->catalog;
+
+	return (number == (size_t)planned.number ?
+		       catalog_read(catalog) :
+		       catalog_open(run, number, catalog)) == 0 &&
+	    branch_read(branch, (uint32_t)planned.timeline) == 1;
+}
+
+/*
+ * Changes the plan to another backup: an older one if possible, or else one in
+ * the second repository.
+ */
+static bool
+choose_another(struct catalog *catalog, json_t *plan)
+{
+	const size_t number = (size_t)restore_plan_read(plan).number;
+	struct backup_run *run = catalog->repo.run;
+	const struct backup *found;
+	static struct timeline_branch branch;
+	struct backup failed;
+
+	branch.catalog = catalog;
+	if (!open_branch(run, number, plan, &branch) ||
+	    (found = catalog_find(catalog, restore_plan_read(plan).label)) ==
+		NULL)
+		return false;
+	failed = *found;
+	if (plan_fall_back(plan, &failed, &branch, true))
+		return true;
+	if (!open_branch(run, number + 1, plan, &branch) ||
+	    !plan_fall_back(plan, &failed, &branch, false))
+		return false;
+	MESSAGE_SET(restore_plan, plan, number, (json_int_t)number + 1);
+	return true;
+}
+
+/*
+ * The major version is passed in, because it is needed to find the tablespaces
+ * and PG_VERSION may not have been restored yet.
+ */
+static int
+remove_attempt(struct restored_copy *copy, unsigned major)
+{
+	struct postgres restored = copy->place.pg;
+
+	restored.major = major;
+	return postgres_remove_data(&restored, copy->run->errmsg);
+}
+
+static int
+fall_back(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
+{
+	static struct catalog catalog;
+	struct backup_run *run = copy->run;
+	char why[ERRMSG_MAX];
+
+	/*
+	 * The advice comes last, because a long message is shortened in the
+	 * middle.
+	 */
+	shorten_format(why, sizeof(why),
+	    "backup %s is damaged in the repository: %s%s",
+	    restore_plan_read(plan).label, run->errmsg,
+	    copy->is_test ? "; replace it with \"failoverctl backup full\"" :
+			    "");
+	catalog.repo = *repo;
+	if (copy->is_test || !choose_another(&catalog, plan))
+		return run_fail_hint(run, "", "%s", why);
+	run_progress(run, "%s", why);
+	*repo = catalog.repo;
+	return remove_attempt(copy, catalog.major);
+}
+
+int
+copy_fetch(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
+{
+	char tablespaces[CONF_PATH_MAX], planned[LABEL_SIZE];
+	const json_int_t number = restore_plan_read(plan).number;
+	struct backup_run *run = copy->run;
+	int result, attempts = 0;
+
+	if (postgres_path(tablespaces, copy->place.dir, "tablespaces",
+		run->errmsg) != 0)
+		return -1;
+	shorten_copy(planned, sizeof(planned), restore_plan_read(plan).label);
+	do {
+		attempts++;
+		run_progress(run, "restoring backup %s, %lld MB",
+		    restore_plan_read(plan).label,
+		    restore_plan_read(plan).bytes / 1024 / 1024);
+		result = copy_restore_files(copy, repo, plan,
+		    copy->beside ? tablespaces : NULL);
+	} while (result == 1 && fall_back(copy, repo, plan) == 0);
+	if (result != 0)
+		return -1;
+	if (attempts > 1)
+		copy_note(copy,
+		    "backup %s is damaged in the repository, so the same point "
+		    "is restored from backup %s%s",
+		    planned, restore_plan_read(plan).label,
+		    restore_plan_read(plan).number != number ?
+			" of the second repository" :
+			"");
+	return 0;
+}

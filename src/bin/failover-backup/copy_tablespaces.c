@@ -1,0 +1,167 @@
+/*
+ * copy_tablespaces.c - handles tablespaces that were created after the backup.
+ *
+ * Recovery creates them at the path recorded in the WAL, which the node's own
+ * database is using.  So recovery runs in a mount namespace in which a
+ * directory of the copy is mounted over each such path.  Afterwards the links
+ * in pg_tblspc are changed to point to those directories.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "catalog.h"
+#include "copy.h"
+#include "lib/file.h"
+
+static const char *
+cover_of(const struct restored_copy *copy, size_t number, char path[PATH_SIZE])
+{
+	snprintf(path, PATH_SIZE, "%s/tablespace-%zu", copy->place.dir, number);
+	return path;
+}
+
+/*
+ * Creates missing mount points: a tablespace may since have been dropped and
+ * its directory removed.
+ */
+static void
+make_mount_points(json_t *locations)
+{
+	const char *location;
+	json_t *unused;
+
+	json_object_foreach(locations, location, unused)
+		json_object_set_new_nocheck(locations, location,
+		    json_boolean(mkdir(location, 0700) == 0));
+}
+
+void
+copy_forget_tablespaces(struct restored_copy *copy)
+{
+	const char *location;
+	json_t *made;
+
+	json_object_foreach(copy->covered, location, made)
+		if (json_is_true(made))
+			(void)rmdir(location);
+	json_decref(copy->covered);
+	copy->covered = NULL;
+}
+
+int
+copy_find_tablespaces(struct restored_copy *copy, struct pgbackrest *repo,
+    const json_t *plan)
+{
+	const struct restore_plan planned = restore_plan_read(plan);
+	static struct catalog catalog;
+	static struct timeline_branch branch;
+	struct recovery_window window = { 0 };
+	size_t i;
+
+	catalog.repo = *repo;
+	branch.catalog = &catalog;
+	if (catalog_read(&catalog) != 0 ||
+	    branch_read(&branch, (uint32_t)planned.timeline) != 1)
+		return -1;
+	for (i = 0; i < catalog.count; i++)
+		if (strcmp(catalog.backups[i].label, planned.label) == 0)
+			window.first = &catalog.backups[i];
+	if (window.first == NULL)
+		return fail(copy->run->errmsg,
+		    "the backup expired during the restore");
+	window.reach = lineage_reach(&branch.lineage, &catalog.segments,
+	    window.first->start);
+	copy->covered = wal_tablespaces(&branch, &window);
+	make_mount_points(copy->covered);
+	return copy->covered != NULL ? 0 : -1;
+}
+
+static int
+write_own(const char *path, const char *text)
+{
+	const int fd = open(path, O_WRONLY | O_CLOEXEC);
+	const int result = fd != -1 ? file_write_all(fd, text, strlen(text)) :
+				      -1;
+
+	if (fd != -1)
+		(void)close(fd);
+	return result;
+}
+
+/*
+ * A location that does not exist is skipped, because the node's database cannot
+ * be using it.  Recovery reports an error if it needs the location.
+ */
+int
+copy_cover_tablespaces(const void *arg)
+{
+	const struct restored_copy *copy = arg;
+	char user[48], group[48], cover[PATH_SIZE];
+	const char *location;
+	size_t number = 0;
+	json_t *unused;
+
+	snprintf(user, sizeof(user), "%u %u 1", geteuid(), geteuid());
+	snprintf(group, sizeof(group), "%u %u 1", getegid(), getegid());
+	if (unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0 ||
+	    write_own("/proc/self/setgroups", "deny") != 0 ||
+	    write_own("/proc/self/uid_map", user) != 0 ||
+	    write_own("/proc/self/gid_map", group) != 0)
+		return -1;
+	json_object_foreach(copy->covered, location, unused)
+		if ((mkdir(cover_of(copy, number++, cover), 0700) != 0 &&
+			errno != EEXIST) ||
+		    (mount(cover, location, NULL, MS_BIND, NULL) != 0 &&
+			errno != ENOENT))
+			return -1;
+	return 0;
+}
+
+static int
+redirect_link(struct restored_copy *copy, int directory, const char *name)
+{
+	char target[PATH_SIZE] = "", cover[PATH_SIZE];
+	const char *location;
+	size_t number = 0;
+	json_t *unused;
+
+	if (readlinkat(directory, name, target, sizeof(target) - 1) <= 0)
+		return 0;
+	json_object_foreach(copy->covered, location, unused) {
+		cover_of(copy, number++, cover);
+		if (strcmp(location, target) == 0 &&
+		    (unlinkat(directory, name, 0) != 0 ||
+			symlinkat(cover, directory, name) != 0))
+			return -1;
+	}
+	return 0;
+}
+
+int
+copy_redirect_links(struct restored_copy *copy)
+{
+	char path[PATH_SIZE];
+	const struct dirent *entry;
+	int result = 0;
+	DIR *dir;
+
+	snprintf(path, sizeof(path), "%s/pg_tblspc", copy->place.pg.data_dir);
+	dir = opendir(path);
+	while (dir != NULL && result == 0 && (entry = readdir(dir)) != NULL)
+		result = redirect_link(copy, dirfd(dir), entry->d_name);
+	if (dir == NULL || result != 0)
+		result = fail(copy->run->errmsg,
+		    "could not change the links in \"%s\": %s", path,
+		    strerror(errno));
+	if (dir != NULL)
+		closedir(dir);
+	copy_forget_tablespaces(copy);
+	return result == 0 ? file_sync_directory(path, copy->run->errmsg) : -1;
+}

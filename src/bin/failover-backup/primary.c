@@ -1,0 +1,192 @@
+/*
+ * primary.c - the requests that only the primary can carry out: preparing for a
+ * backup, archiving the current WAL file, and copying WAL to the second
+ * repository.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "copy.h"
+#include "host/postgres_file.h"
+#include "postgres/lineage.h"
+
+#define MARK_POLLS   1000
+#define MARK_POLL_US 10000
+#define FEED_FILES   64 /* files copied before progress is reported */
+
+static const char *
+wal_path(const struct backup_run *run, const char *name, char path[PATH_SIZE])
+{
+	snprintf(path, PATH_SIZE, "%s/pg_wal/%s", run->pg.data_dir, name);
+	return path;
+}
+
+/* Runs a statement and then gets the current timeline.  Fails on a standby. */
+static int
+ask_timeline(struct backup_run *run, const char *sql, uint32_t *timeline)
+{
+	PGconn *conn = run_connect(run);
+	char text[16] = "";
+	const int result = conn != NULL &&
+		run_execute(run, conn, sql, NULL, 0) == 0 ?
+	    run_execute(run, conn,
+		"SELECT left(pg_walfile_name("
+		"pg_current_wal_insert_lsn()), 8)",
+		text, sizeof(text)) :
+	    -1;
+
+	PQfinish(conn);
+	*timeline = (uint32_t)strtoul(text, NULL, 16);
+	return result;
+}
+
+static const char *
+history_path(const struct backup_run *run, uint32_t timeline,
+    char path[PATH_SIZE])
+{
+	char name[WAL_NAME_MAX];
+
+	snprintf(name, sizeof(name), "%08" PRIX32 ".history", timeline);
+	return wal_path(run, name, path);
+}
+
+/*
+ * Archives the timeline's history file, which the repository does not have if
+ * the timeline started before backups were set up.
+ */
+static int
+push_history(struct pgbackrest *repo, uint32_t timeline)
+{
+	char path[PATH_SIZE];
+
+	return access(history_path(repo->run, timeline, path), F_OK) != 0 ?
+	    0 :
+	    pgbackrest_push(repo, path);
+}
+
+/*
+ * Forces a checkpoint, because until its first one a newly promoted primary
+ * appears to be on the old timeline.
+ */
+json_t *
+verb_prepare(struct backup_run *run)
+{
+	struct pgbackrest repo;
+	uint32_t timeline;
+
+	if (ask_timeline(run, "CHECKPOINT", &timeline) != 0 ||
+	    saved_write(run) != 0 || copy_settings_save(run) != 0 ||
+	    pgbackrest_open(run, 0, &repo) != 0 ||
+	    (run->request.new_version && pgbackrest_upgrade(&repo) != 0) ||
+	    push_history(&repo, timeline) != 0)
+		return NULL;
+	return verb_facts(run);
+}
+
+/*
+ * Commits a transaction before switching WAL files, because recovery can tell
+ * that it has passed a target time only from a later commit.
+ */
+json_t *
+verb_mark(struct backup_run *run)
+{
+	PGconn *conn = run_connect(run);
+	char name[WAL_NAME_MAX] = "", path[PATH_SIZE];
+	const bool switched = conn != NULL &&
+	    run_execute(run, conn, "SELECT txid_current()", NULL, 0) == 0 &&
+	    run_execute(run, conn, "SELECT pg_walfile_name(pg_switch_wal())",
+		name, sizeof(name)) == 0;
+	int polls;
+
+	PQfinish(conn);
+	if (!switched)
+		return NULL;
+	snprintf(path, sizeof(path), "%s/pg_wal/archive_status/%s.ready",
+	    run->pg.data_dir, name);
+	for (polls = 0; polls < MARK_POLLS && access(path, F_OK) == 0; polls++)
+		(void)usleep(MARK_POLL_US);
+	if (polls < MARK_POLLS)
+		return json_object();
+	fail(run->errmsg, "WAL file %s has not been archived yet", name);
+	return NULL;
+}
+
+/* ---- copying WAL to the second repository ---- */
+
+/*
+ * Copies one WAL file to the second repository.  The file in pg_wal is used if
+ * it still exists after being copied, which proves that it was not recycled.
+ * Otherwise the file comes from the first repository, and is skipped if it is
+ * missing there too.
+ */
+static int
+feed_file(struct pgbackrest repos[REPOSITORIES_MAX], const char *name)
+{
+	struct backup_run *run = repos[0].run;
+	char own[PATH_SIZE], path[CONF_PATH_MAX];
+	int result = run_scratch(run, name, path);
+
+	if (result == 0 &&
+	    (postgres_file_copy(wal_path(run, name, own), path, run->errmsg) !=
+		    0 ||
+		access(own, F_OK) != 0))
+		result = pgbackrest_get(&repos[0], name, path);
+	if (result == 0)
+		result = pgbackrest_push(&repos[1], path);
+	(void)unlink(path);
+	return result < 0 ? -1 : 0;
+}
+
+static int
+feed(struct backup_run *run, lsn_t *at, lsn_t to)
+{
+	const uint32_t bytes = (uint32_t)json_number_of(run->cluster,
+	    "segment_bytes");
+	static struct pgbackrest repos[REPOSITORIES_MAX];
+	static struct lineage lineage;
+	char path[PATH_SIZE], name[WAL_NAME_MAX], *history = NULL;
+	uint32_t timeline, files;
+
+	if (pgbackrest_open(run, 0, &repos[0]) != 0 ||
+	    pgbackrest_open(run, 1, &repos[1]) != 0 ||
+	    ask_timeline(run, "SELECT 1", &timeline) != 0 ||
+	    postgres_file_read(history_path(run, timeline, path), &history,
+		run->errmsg) < 0)
+		return -1;
+	lineage_read(history != NULL ? history : "", timeline, &lineage);
+	free(history);
+	if (at->value <= lineage.list[lineage.count - 1].begin.value &&
+	    push_history(&repos[1], timeline) != 0)
+		return -1;
+	for (files = 0; files < FEED_FILES && at->value < to.value; files++) {
+		if (feed_file(repos,
+			wal_name(lineage_file(&lineage, *at, bytes), bytes,
+			    name)) != 0)
+			return -1;
+		at->value += bytes;
+	}
+	return 0;
+}
+
+json_t *
+verb_feed(struct backup_run *run)
+{
+	char text[LSN_TEXT_MAX];
+	lsn_t at, to;
+	int result;
+
+	if (lsn_parse(run->request.from_lsn, &at) != 0 ||
+	    lsn_parse(run->request.to_lsn, &to) != 0) {
+		fail(run->errmsg,
+		    "the request to archive WAL does not contain a valid WAL "
+		    "range");
+		return NULL;
+	}
+	result = feed(run, &at, to);
+	return backup_result_json(&(struct backup_result){
+	    .lsn = lsn_format(at, text),
+	    .text = result == 0 ? "" : run->errmsg });
+}

@@ -1,0 +1,464 @@
+/*
+ * services.c - assembles the agent on a real host: the host's struct world, and
+ * all the services that the simulator does not model.
+ *
+ * This file only connects the services; each makes its own decisions.
+ */
+#include "services.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "backup/backups.h"
+#include "clients/pooler.h"
+#include "control/control_server.h"
+#include "execute/hooks.h"
+#include "health/alarm.h"
+#include "health/check.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/version.h"
+#include "location.h"
+#include "membership/bootstrap.h"
+#include "membership/certificate.h"
+#include "membership/secrets.h"
+#include "net/wire.h"
+#include "shutdown.h"
+#include "status/curves_keep.h"
+#include "web/http.h"
+#include "web/ui.h"
+
+static struct services *
+services_of(struct agent_services *table)
+{
+	return (struct services *)table;
+}
+
+static struct services *
+services_of_agent(const struct agent *agent)
+{
+	return services_of(agent->services);
+}
+
+static void
+look(struct agent_services *table, bool beat)
+{
+	struct services *services = services_of(table);
+
+	if (beat) {
+		membership_beat(&services->membership);
+		curve_keeper_beat(services->parts.curves);
+		location_beat(&services->agent.server);
+	}
+	secrets_turn(&services->membership.secrets);
+	configuration_keeper_turn(&services->configuration);
+	drift_watch_turn(&services->drift);
+	outage_keeper_turn(&services->outages, beat);
+}
+
+/*
+ * Starts or stops the HTTP server.  It stays off while the node is only
+ * observed, because the other failover manager may be listening on the same
+ * address.
+ */
+static void
+follow_http(struct services *services)
+{
+	const struct agent *agent = &services->agent;
+	const struct member *self = state_member(&agent->local.state,
+	    local_self(&agent->local));
+	bool wanted = agent->server.guarded ||
+	    (!agent->server.watched.on &&
+		(!services->membership.former.foreign ||
+		    (self != NULL && self->phase == MEMBER_CLONING)));
+
+	if (wanted && services->http == NULL)
+		services->http = http_start(&services->parts, services->ui);
+	else if (!wanted) {
+		http_stop(services->http);
+		services->http = NULL;
+	}
+}
+
+static void
+act(struct agent_services *table)
+{
+	struct services *services = services_of(table);
+	struct agent *agent = &services->agent;
+
+	follow_http(services);
+	pooler_turn(&services->pooler);
+	backups_turn(services->backups);
+	control_turn(services->control);
+	ui_turn(services->ui);
+	check_turn(services->checker);
+	alarms_turn(services->parts.alarms);
+	disks_turn(&agent->server.disks);
+	if (!monotime_is_never(services->stop_at) &&
+	    !monotime_before(agent->local.now, services->stop_at))
+		services_end(services, 0);
+}
+
+static void
+fill_report(struct agent_services *table, struct report *report)
+{
+	struct services *services = services_of(table);
+
+	memcpy(report->agent_version, services->version,
+	    sizeof(report->agent_version));
+	pooler_fill_report(&services->pooler, report);
+	http_fill_report(services->http, report);
+	secrets_fill_report(&services->membership.secrets, report);
+	configuration_keeper_fill_report(&services->configuration, report);
+	drift_watch_fill_report(&services->drift, report);
+	virtual_ip_fill_report(&services->virtual_ip, services->agent.local.now,
+	    report);
+	certificate_fill_report(&services->membership.certificate, report);
+	check_fill_report(services->checker, report);
+	former_fill_report(&services->membership.former, report);
+}
+
+static void
+lead_clones(struct agent_services *table)
+{
+	clone_worker_turn(&services_of(table)->membership.clones);
+}
+
+static void
+retire(struct agent_services *table)
+{
+	clone_worker_retire(&services_of(table)->membership.clones);
+}
+
+/*
+ * Updates the accepted join tokens right after each applied entry, because the
+ * host that was given a token may already be connecting.
+ */
+static void
+applied(struct agent_services *table, const struct raft_entry *entry,
+    uint64_t index)
+{
+	(void)entry;
+	(void)index;
+	guests_follow(&services_of(table)->membership.guests);
+}
+
+static void
+frame(struct agent_services *table, const char *node, uint8_t type,
+    const uint8_t *data, size_t len)
+{
+	struct services *services = services_of(table);
+
+	if (type == FRAME_CONTROL || type == FRAME_CONTROL_REPLY)
+		control_frame(services->control, node, type, data, len);
+	else if (type == FRAME_SECRET)
+		secrets_frame(&services->membership.secrets, node, data, len);
+	else if (type == FRAME_SERVICE || type == FRAME_OUTAGES)
+		outage_keeper_frame(&services->outages, node, type, data, len);
+	else
+		log_debug("join",
+		    "ignoring a message of type %u from the "
+		    "agent of %s",
+		    type, node);
+}
+
+static void
+link_down(void *arg, const char *node)
+{
+	struct services *services = services_of_agent(arg);
+
+	guests_down(&services->membership.guests, node);
+	control_link_down(services->control, node);
+}
+
+static bool
+accepts_guest(void *arg, const struct peer_hello *hello, char *errmsg)
+{
+	struct services *services = services_of_agent(arg);
+
+	return guests_accept(&services->membership.guests, hello, errmsg);
+}
+
+static void
+guest_up(void *arg, const struct peer_hello *hello)
+{
+	struct services *services = services_of_agent(arg);
+
+	guests_up(&services->membership.guests, hello);
+}
+
+static bool
+has_secrets_for(void *arg, const struct report *report)
+{
+	const struct services *services = services_of_agent(arg);
+	const struct held_secrets *held = &services->membership.secrets;
+
+	return (report->secrets_missing && !held->missing) ||
+	    (report->next_missing && !held->next_missing);
+}
+
+static void
+send_secrets(void *arg, const struct member *member)
+{
+	struct services *services = services_of_agent(arg);
+
+	secrets_send(&services->membership.secrets, member);
+}
+
+/*
+ * Opens the links to the other agents.  Requires the node's certificate to
+ * exist.
+ */
+static int
+open_links(struct services *services, char *errmsg)
+{
+	struct agent *agent = &services->agent;
+	struct local *local = &agent->local;
+	struct peer_hello hello;
+
+	if (local->peers != NULL)
+		return 0;
+	secrets_look(&services->membership.secrets);
+	if (certificate_open(&services->membership.certificate, errmsg) != 0)
+		return -1;
+	links_make_hello(local, &hello);
+	local->peers = peers_start(local->loop,
+	    services->membership.certificate.ssl, local->conf.listen, &hello,
+	    &links_peer_callbacks, &agent->links, errmsg);
+	if (local->peers == NULL)
+		return -1;
+	peers_hand_streams(local->peers, backups_serve, services->backups);
+	services->host.peers = local->peers;
+	links_set_targets(&agent->links);
+	return 0;
+}
+
+static void
+ask_node(void *arg, const char *node, const char *cmd, json_t *args,
+    node_answer_fn *answer, void *answer_arg)
+{
+	struct services *services = services_of_agent(arg);
+
+	control_ask_node(services->control, node, cmd, args, answer,
+	    answer_arg);
+}
+
+static void
+ask_control(void *arg, const char *cmd, json_t *args, control_answer_fn *answer,
+    void *answer_arg)
+{
+	struct services *services = arg;
+
+	control_ask(services->control, cmd, args, answer, answer_arg);
+}
+
+static void
+founded(void *arg)
+{
+	struct services *services = arg;
+	char errmsg[ERRMSG_MAX];
+	/*
+	 * Blocking on the disk is acceptable here: as at agent startup, there
+	 * is no lease or vote to maintain yet.
+	 */
+	const struct file_watcher *watcher = file_watch(NULL);
+
+	if (open_links(services, errmsg) != 0)
+		log_error("init", "%s", errmsg);
+	(void)file_watch(watcher);
+	/*
+	 * If the node already had a certificate, open_links() did nothing, so
+	 * update the link targets here.
+	 */
+	links_set_targets(&services->agent.links);
+}
+
+static void
+end_at(void *arg, monotime_t when)
+{
+	struct services *services = arg;
+
+	services->stop_at = when;
+}
+
+static void
+wire_membership(struct services *services)
+{
+	static const struct links_callbacks links = { link_down, accepts_guest,
+		guest_up };
+	static const struct welcomer_callbacks welcomer = { has_secrets_for,
+		send_secrets };
+	struct agent *agent = &services->agent;
+
+	agent->links.callbacks = &links;
+	agent->welcomer.callbacks = &welcomer;
+	membership_init(&services->membership, &agent->server,
+	    &agent->coordinator);
+	services->membership.asker = (struct node_asker){ ask_node,
+		&services->agent };
+	services->membership.bootstrap.founded = founded;
+	services->membership.bootstrap.end_at = end_at;
+	services->membership.bootstrap.arg = services;
+}
+
+/* ---- callbacks for src/control ---- */
+
+static void
+own_report(void *arg, struct report *report)
+{
+	say_report(&((struct services *)arg)->agent, report);
+}
+
+static bool
+is_turning(void *arg, monotime_t now)
+{
+	return agent_is_turning(&((struct services *)arg)->agent, now);
+}
+
+static bool
+replace(void *arg)
+{
+	struct services *services = arg;
+
+	if (services->leave == NULL)
+		return false;
+	leave_replace(services->leave);
+	return true;
+}
+
+static const char *
+replace_failure(void *arg)
+{
+	return leave_failure(((struct services *)arg)->leave);
+}
+
+static int
+wire_control(struct services *services, struct control_parts *parts)
+{
+	struct agent *agent = &services->agent;
+
+	services->calls = (struct control_calls){ .arg = services,
+		.report = own_report,
+		.is_turning = is_turning,
+		.replace = replace,
+		.ask = ask_control,
+		.replace_failure = replace_failure,
+		.stop_at = end_at };
+	services->configuration.server = &agent->server;
+	services->configuration.asker = &services->membership.asker;
+	services->drift.keeper = &services->configuration;
+	services->checker = checker_new(&agent->server,
+	    &services->membership.asker, &services->calls);
+	services->pooler.checker = services->checker;
+	services->backups = backups_new(&agent->server,
+	    &services->membership.asker, services->backup_program);
+	*parts = (struct control_parts){ .local = &agent->local,
+		.server = &agent->server,
+		.configuration = &services->configuration,
+		.drift = &services->drift,
+		.coordinator = &agent->coordinator,
+		.membership = &services->membership,
+		.checker = services->checker,
+		.virtual_ip = &services->virtual_ip,
+		.backups = services->backups,
+		.http = &services->http,
+		.alarms = alarms_new(&agent->local, parts,
+		    &services->membership.asker),
+		.curves = curve_keeper_new(&agent->coordinator,
+		    &services->membership.asker, &services->outages),
+		.outages = &services->outages,
+		.calls = &services->calls };
+	services->outages.parts = parts;
+	services->ui = ui_new(parts);
+	return services->checker != NULL && services->backups != NULL &&
+		parts->alarms != NULL && parts->curves != NULL &&
+		services->ui != NULL ?
+	    0 :
+	    -1;
+}
+
+/* ---- startup and shutdown ---- */
+
+int
+services_start(struct services *services, const struct conf *conf,
+    uv_loop_t *loop, char *errmsg)
+{
+	struct agent *agent = &services->agent;
+	char path[CONF_PATH_MAX + 64];
+	int data_disk_hangs = 0;
+
+	services->table = (struct agent_services){ .look = look,
+		.act = act,
+		.fill_report = fill_report,
+		.coordinate = lead_clones,
+		.retire = retire,
+		.applied = applied,
+		.frame = frame };
+	/* The commit follows the version, as in "0.2.0+1a2b3c4d". */
+	snprintf(services->version, sizeof(services->version), "%s%s%.8s",
+	    FAILOVERD_VERSION, version_commit[0] != '\0' ? "+" : "",
+	    version_commit);
+	host_world_init(&services->host, loop);
+	agent_init(agent, conf, &services->host.world, &services->table);
+	agent->local.loop = loop;
+	wire_membership(services);
+	services->pooler.local = &agent->local;
+	if (wire_control(services, &services->parts) != 0)
+		return fail(errmsg, "out of memory");
+	if (conf->has_postgresql &&
+	    (data_disk_hangs = location_find(&agent->server, errmsg)) < 0)
+		return -1;
+	bootstrap_forget(conf);
+	if (agent_open(agent, errmsg) != 0)
+		return -1;
+	outage_keeper_load(&services->outages);
+	bootstrap_resume(&services->membership.bootstrap);
+	services->control = control_start(&services->parts, errmsg);
+	if (services->control == NULL)
+		return -1;
+	conf_state_path(conf, path, sizeof(path), "tls/node.crt");
+	if ((local_self(&agent->local) != 0 || access(path, F_OK) == 0) &&
+	    open_links(services, errmsg) != 0)
+		return -1;
+	if (conf->has_postgresql &&
+	    server_open_probe(&agent->server, errmsg) != 0)
+		return -1;
+	agent->server.hooks = hooks_new(&agent->local);
+	former_open(&services->membership.former, !data_disk_hangs);
+	follow_http(services);
+	agent_start(agent);
+	/*
+	 * A primary whose data disk is hung cannot be probed and must lose its
+	 * lease, so do not start the loop until the disk responds.
+	 */
+	if (data_disk_hangs && agent->server.armed)
+		location_await();
+	return 0;
+}
+
+void
+services_end(struct services *services, int exit_status)
+{
+	struct agent *agent = &services->agent;
+
+	if (!agent->local.stopping) {
+		agent->local.stopping = true;
+		services->exit_status = exit_status;
+		log_info("stop", "shutting down");
+	}
+	uv_stop(agent->local.loop);
+}
+
+void
+services_stop(struct services *services)
+{
+	struct agent *agent = &services->agent;
+
+	peers_flush(agent->local.peers);
+	hooks_free(agent->server.hooks);
+	raftio_free(agent->local.raftio);
+	agent->local.raftio = NULL;
+	control_stop(services->control);
+}

@@ -1,0 +1,63 @@
+/*
+ * services.h - assembles the agent on a real host: the host's struct world, and
+ * all the services that the simulator does not model.
+ */
+#ifndef FAILOVERD_SERVICES_H
+#define FAILOVERD_SERVICES_H
+
+#include "agent.h"
+#include "clients/pooler.h"
+#include "control/control_server.h"
+#include "control/virtual_ip.h"
+#include "execute/configuration_keeper.h"
+#include "execute/drift_watch.h"
+#include "health/outage_keeper.h"
+#include "host_world.h"
+#include "membership/membership.h"
+
+struct services {
+	/* must be first: callbacks cast it to struct services */
+	struct agent_services table;
+	struct host_world host;
+	struct agent agent;
+
+	struct membership membership;
+	struct configuration_keeper configuration;
+	struct drift_watch drift;
+	struct outage_keeper outages;
+	struct control *control;
+	struct control_calls calls;
+	struct control_parts parts;
+	struct checker *checker;
+	struct virtual_ip virtual_ip;
+	struct backups *backups;
+	char backup_program[CONF_PATH_MAX];
+	struct http *http;
+	struct ui *ui;
+	struct pooler pooler;
+	char version[VERSION_MAX_LEN + 1]; /* as the reports name it */
+	/* shutdown state; NULL until startup is complete */
+	struct leave *leave;
+	/* when the agent is to exit, as after `detach`; or "never" */
+	monotime_t stop_at;
+	int exit_status;
+};
+
+/*
+ * Starts the agent and its services on the given loop.  services must be
+ * zeroed.  Returns -1 with errmsg set on failure.
+ */
+int services_start(struct services *services, const struct conf *conf,
+    uv_loop_t *loop, char *errmsg);
+/*
+ * Stops the main loop.  If called more than once, the first exit status is
+ * kept.
+ */
+void services_end(struct services *services, int exit_status);
+/*
+ * Called after the loop has stopped.  Sends any queued frames and closes the
+ * store.
+ */
+void services_stop(struct services *services);
+
+#endif

@@ -1,0 +1,277 @@
+/*
+ * drift_watch.c - a standby compares its configuration with the primary's.
+ *
+ * A round that cannot be completed leaves the previous result unchanged.  No
+ * result is recorded while a change to the cluster-wide configuration is still
+ * being applied.
+ */
+#include "execute/drift_watch.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "configuration/configuration.h"
+#include "configuration/drift.h"
+#include "execute/execute.h"
+#include "execute/text_fetch.h"
+#include "lib/json_text.h"
+#include "lib/workers.h"
+
+#define ROUND_MS 20000
+/* Delay until the next round after the result or the primary has changed. */
+#define SOON_MS 5000
+/*
+ * the databases are scanned for missing extensions in every second round of
+ * comparison
+ */
+#define SCAN_MS	 39000
+#define QUERY_MS 3000
+
+struct drift_round {
+	uv_work_t work;
+	struct drift_watch *watch;
+	struct postgres pg;
+	pid_t postmaster;
+	char database[64];
+	bool scan, hba_is_wrong, replaced;
+	uint64_t epoch, version;
+	json_t *summary;
+	/*
+	 * JSON text of this node's configuration summary, later replaced by the
+	 * primary's
+	 */
+	char *text;
+	bool compared;
+	int64_t primary_edited_us;
+	struct report_differences found;
+};
+
+static void
+end_round(struct drift_round *round)
+{
+	struct drift_watch *watch = round->watch;
+
+	watch->ended = watch->summarized = watch->begun;
+	json_decref(round->summary);
+	free(round->text);
+	free(round);
+	local_ask_turn(watch->keeper->server->local, TURN_STEP);
+}
+
+static void
+continue_in_worker(struct drift_round *round, uv_work_cb run,
+    uv_after_work_cb done)
+{
+	round->work.data = round;
+	if (workers_queue(round->watch->keeper->server->local->loop,
+		WORKERS_INSPECT, &round->work, run, done) != 0)
+		end_round(round);
+}
+
+/* ---- comparing ---- */
+
+static void
+compare_run(uv_work_t *work)
+{
+	struct drift_round *round = work->data;
+	json_t *primary = json_loads(round->text, 0, NULL);
+
+	round->compared = json_equal(json_object_get(primary, "version"),
+	    json_object_get(round->summary, "version"));
+	round->primary_edited_us = json_number_of(primary, "edited_us");
+	drift_compare(primary, round->summary, &round->found);
+	json_decref(primary);
+}
+
+static void
+compare_done(uv_work_t *work, int status)
+{
+	struct drift_round *round = work->data;
+	struct report_differences *found = &round->found;
+	struct drift_watch *watch = round->watch;
+	struct local *local = watch->keeper->server->local;
+	const struct reign *reign = state_reign(&local->state);
+
+	(void)status;
+	if (found->rules != RULES_SAME || found->setting_count > 0 ||
+	    found->missing[0] != '\0') {
+		found->epoch = round->epoch;
+		found->predates_primary = round->primary_edited_us <
+		    reign->record.begun_us;
+	}
+	if (round->compared && round->epoch == reign->epoch &&
+	    round->version == local->state.configuration.version &&
+	    !report_differences_equal(found, &watch->found)) {
+		watch->found = *found;
+		watch->due = monotime_add_ms(local->now, SOON_MS);
+		local_ask_turn(local, TURN_REPORT);
+	}
+	end_round(round);
+}
+
+static void
+primary_answered(void *arg, char *text)
+{
+	struct drift_round *round = arg;
+
+	round->text = text;
+	if (text != NULL)
+		continue_in_worker(round, compare_run, compare_done);
+	else
+		end_round(round);
+}
+
+/* ---- this node's summary ---- */
+
+static void
+summarize_run(uv_work_t *work)
+{
+	struct drift_round *round = work->data;
+	json_t *scanned = round->watch->scanned;
+
+	drift_add_files(&round->pg, round->hba_is_wrong, round->summary);
+	if (round->scan)
+		drift_scan_databases(&round->pg, round->database, scanned);
+	json_object_set_new(round->summary, "missing", drift_missing(scanned));
+	round->replaced = drift_program_is_replaced(round->postmaster);
+	round->text = configuration_dump(round->summary);
+}
+
+/*
+ * Fetches the primary's summary.  The primary is asked to scan its databases
+ * only if this standby is missing an extension or library.
+ */
+static void
+summarize_done(uv_work_t *work, int status)
+{
+	struct drift_round *round = work->data;
+	struct drift_watch *watch = round->watch;
+	struct local *local = watch->keeper->server->local;
+	const struct reign *reign = state_reign(&local->state);
+
+	(void)status;
+	watch->summary = round->text;
+	round->text = NULL;
+	watch->summarized = watch->begun;
+	watch->replaced = round->replaced ? round->postmaster : 0;
+	if (reign->primary_id == local_self(local))
+		end_round(round);
+	else
+		text_fetch(watch->keeper->asker, reign->name, "config-summary",
+		    json_pack("{s:b}", "scan",
+			json_object_size(json_object_get(round->summary,
+			    "missing")) > 0),
+		    primary_answered, round);
+}
+
+static void
+settings_answered(void *arg, const char *error, int row_count, int column_count,
+    const char *const *rows)
+{
+	struct drift_round *round = arg;
+
+	if (error != NULL || column_count != DRIFT_SETTINGS_COLUMNS) {
+		end_round(round);
+		return;
+	}
+	json_object_set_new(round->summary, "settings",
+	    drift_settings(row_count, rows));
+	continue_in_worker(round, summarize_run, summarize_done);
+}
+
+static void
+begin_round(struct drift_watch *watch, struct drift_round *round)
+{
+	struct server *server = watch->keeper->server;
+	const struct local *local = server->local;
+	const struct reign *reign = state_reign(&local->state);
+	const char *params[1] = { server->pg.owned_file };
+	struct report own = { 0 };
+
+	execute_fill_report(server->execute, &own);
+	*round = (struct drift_round){ .watch = watch,
+		.pg = server->pg,
+		.postmaster = server_postmaster(server),
+		.epoch = reign->epoch,
+		.version = watch->version,
+		.summary = json_object(),
+		.hba_is_wrong = own.hba_error[0] != '\0' };
+	snprintf(round->database, sizeof(round->database), "%s",
+	    probe_database(server->probe));
+	round->scan = watch->scan_wanted ||
+	    (reign->primary_id != local_self(local) &&
+		(monotime_is_never(watch->scanned_at) ||
+		    monotime_diff_ms(local->now, watch->scanned_at) >=
+			SCAN_MS));
+	if (round->scan)
+		watch->scanned_at = local->now;
+	watch->scan_wanted = false;
+	if (watch->scanned == NULL)
+		watch->scanned = json_object();
+	if (configuration_keeper_is_done(watch->keeper))
+		json_object_set_new(round->summary, "version",
+		    json_integer((json_int_t)round->version));
+	probe_command(server->probe, drift_settings_sql, 1, params, QUERY_MS,
+	    settings_answered, round);
+}
+
+/* ---- main loop ---- */
+
+static void
+forget_if_outdated(struct drift_watch *watch, const struct local *local)
+{
+	const uint64_t epoch = state_reign(&local->state)->epoch;
+
+	if (watch->version == local->state.configuration.version &&
+	    watch->epoch == epoch)
+		return;
+	watch->version = local->state.configuration.version;
+	watch->epoch = epoch;
+	memset(&watch->found, 0, sizeof(watch->found));
+	watch->due = monotime_add_ms(local->now, SOON_MS);
+}
+
+void
+drift_watch_turn(struct drift_watch *watch)
+{
+	const struct server *server = watch->keeper->server;
+	const struct local *local = server->local;
+	const bool open = state_phase(&local->state) == REIGN_OPEN;
+	const bool able = open && server->probe != NULL &&
+	    guarded_is_running(server) && server->was_answering;
+	struct drift_round *round;
+
+	if (open)
+		forget_if_outdated(watch, local);
+	if (watch->begun != watch->ended ||
+	    (watch->wanted <= watch->ended &&
+		(!able || monotime_before(local->now, watch->due))))
+		return;
+	watch->begun++;
+	free(watch->summary);
+	watch->summary = NULL;
+	round = able ? malloc(sizeof(*round)) : NULL;
+	if (round == NULL) {
+		watch->ended = watch->summarized = watch->begun;
+		return;
+	}
+	watch->due = monotime_add_ms(local->now, ROUND_MS);
+	begin_round(watch, round);
+}
+
+uint64_t
+drift_watch_ask(struct drift_watch *watch, bool scan)
+{
+	watch->wanted = watch->begun + 1;
+	watch->scan_wanted |= scan;
+	local_ask_turn(watch->keeper->server->local, TURN_STEP);
+	return watch->wanted;
+}
+
+void
+drift_watch_fill_report(const struct drift_watch *watch, struct report *report)
+{
+	report->more.differences = watch->found;
+	report->more.program.replaced = watch->replaced != 0 &&
+	    watch->replaced == server_postmaster(watch->keeper->server);
+}

@@ -1,0 +1,380 @@
+/*
+ * execute_rewind.c - mending a data directory that has left the chain.
+ *
+ * What a rewind changes is fetched before anything is overwritten, so that the
+ * directory is what it was for as long as its source is needed.  Then it is put
+ * in place, which may be broken off and gone on with at any time.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "execute_archive.h"
+#include "core/mutant.h"
+#include "core/shorten.h"
+#include "lib/log.h"
+#include "postgres/disks.h"
+#include "rejoin_internal.h"
+
+#define REWIND_AGAIN_MS	2000
+#define ROOM_AGAIN_MS	30000	/* when there was not enough room ... */
+#define ROOM_LONGEST_MS	600000	/* ... and nothing has been freed since */
+#define MB		((uint64_t)1024 * 1024)
+#define ROOM_FREED_MB	16	/* freeing this much always ends the delay */
+#define REWIND_ERRORS	5	/* in a row, with a source that answers */
+
+bool
+rewind_is_hopeless(const struct execute *ex)
+{
+	/* The directory is what it was, and of use in any other order. */
+	return ex->order.kind == ORDER_FOLLOW &&
+	    ex->rejoin->rewind.errors >= REWIND_ERRORS;
+}
+
+/* ---- what has become of it? ---- */
+
+static void
+judged(struct work *work)
+{
+	const struct stage_work *stage = (struct stage_work *)work;
+	struct execute *ex = work->ex;
+	struct rejoin_part *part = ex->rejoin;
+	const char *error = part->rewind.error;
+
+	ex->markers_known = false;
+	part->rewind.judged = stage->changed;
+	part->rewind.changed = stage->changed;
+	if (stage->changed) {
+		log_warning("rejoin", "the interrupted rewind had already "
+		    "modified the data directory%s%s",
+		    work->task.errmsg[0] != '\0' ?
+		    ", or may have done so: " : "", work->task.errmsg);
+		return;
+	}
+	if (work->task.result == 0 && stage->whole) {
+		log_info("rejoin", "rewound");
+		part->rewind.errors = part->rewind.short_of_room = 0;
+		clone_finish(ex, "configure the rewound data directory");
+		return;
+	}
+	part->rewind.ended = ex->local->now;
+	if (work->task.result != 0)
+		execute_result(ex, ORDER_RUNNING, "%s: %s", stage->whole ?
+		    "could not install the data fetched for the rewind" :
+		    "could not clean up after an interrupted rewind",
+		    work->task.errmsg);
+	else
+		execute_result(ex, ORDER_RUNNING, "rewind: %s; nothing was "
+		    "changed, retrying", error[0] != '\0' ?
+		    error : "interrupted");
+}
+
+static uint64_t
+free_bytes(const struct execute *ex)
+{
+	struct report report;
+	uint64_t sum = 0;
+	unsigned i;
+
+	memset(&report, 0, sizeof(report));
+	disks_fill_report(&ex->server->disks, &report);
+	for (i = 0; i < SPACE_COUNT; i++)
+		sum += report.space[i].free_bytes;
+	return sum;
+}
+
+/*
+ * A rewind that failed for lack of disk space is retried after a delay.  Returns
+ * how many bytes must be freed for the rewind to be retried at once.
+ */
+static uint64_t
+bytes_worth_a_try(const char *error)
+{
+	const char *said = strstr(error, strerror(ENOSPC));
+	const uint64_t missing_mb = said == NULL ? 0 :
+	    strtoull(said + strcspn(said, "0123456789"), NULL, 10);
+
+	/*
+	 * Ask for half a megabyte less than is missing, because logs and other
+	 * files grow while the operator frees the space.
+	 */
+	return missing_mb == 0 || missing_mb > ROOM_FREED_MB ?
+	    ROOM_FREED_MB * MB : missing_mb * MB - MB / 2;
+}
+
+/*
+ * Working out the room may cost the source a checkpoint and a read of all its
+ * files, so that is repeated ever more rarely until space is freed.
+ */
+static bool
+is_too_early(const struct execute *ex)
+{
+	const struct rewind_run *run = &ex->rejoin->rewind;
+	int64_t wait_ms = (int64_t)ROOM_AGAIN_MS * run->short_of_room;
+
+	if (run->short_of_room == 0 ||
+	    free_bytes(ex) > run->free_bytes + bytes_worth_a_try(run->error))
+		wait_ms = REWIND_AGAIN_MS;
+	return !monotime_is_never(run->ended) &&
+	    monotime_diff_ms(ex->local->now, run->ended) <
+	    (wait_ms < ROOM_LONGEST_MS ? wait_ms : ROOM_LONGEST_MS);
+}
+
+/* Once it has ended, or broken off, in whatever life of the agent. */
+static void
+judge(struct execute *ex)
+{
+	struct stage_work *stage = execute_work_new(ex, TASK_PLACE_STAGE,
+	    sizeof(*stage));
+
+	if (stage == NULL)
+		return;
+	/* Nobody is to go by what the directory was. */
+	guarded_forget_control(ex->server);
+	ex->history.known = false;
+	stage->stop = &ex->shutting_down;
+	rejoin_begin_phase(ex, ex->rejoin->rewind.error[0] == '\0' ?
+	    REJOINING_INSTALLING : REJOINING_NONE);
+	execute_work(&stage->work, "install or discard the rewound files",
+	    judged);
+}
+
+void
+rewind_judge(struct execute *ex)
+{
+	if (!is_too_early(ex))
+		judge(ex);
+}
+
+/* ---- the rewind itself ---- */
+
+static bool
+is_absence(const char *error)
+{
+	return strstr(error, "connection to server") != NULL ||
+	    strstr(error, "could not connect") != NULL ||
+	    strstr(error, "connection slots are reserved") != NULL ||
+	    strstr(error, "too many c") != NULL ||
+	    strstr(error, "max_wal_senders") != NULL ||
+	    strstr(error, "Is the server running") != NULL ||
+	    strstr(error, "server closed the connection") != NULL ||
+	    strstr(error, "terminating connection") != NULL ||
+	    strstr(error, "did not end within") != NULL ||
+	    strstr(error, strerror(ENOSPC)) != NULL ||
+	    strstr(error, "the database system is") != NULL;
+}
+
+static void
+rewound(void *arg, const struct child_result *result)
+{
+	struct execute *ex = arg;
+	struct rejoin_part *part = ex->rejoin;
+	const char *said = strstr(result->error, "error: ");
+
+	clone_child_ended(ex);
+	part->rewind.running = false;
+	ex->busy = NULL;
+	said = said != NULL ? said + strlen("error: ") : result->error;
+	shorten_copy(part->rewind.error, sizeof(part->rewind.error),
+	    result->ok ? "" : part->clone.error[0] != '\0' ? part->clone.error :
+	    said);
+	if (result->exit_status > 0 && !is_absence(part->rewind.error))
+		part->rewind.errors++;
+	part->rewind.short_of_room = strstr(part->rewind.error,
+	    strerror(ENOSPC)) != NULL ? part->rewind.short_of_room + 1 : 0;
+	part->rewind.free_bytes = free_bytes(ex);
+	part->rewind.judged = false;
+	ex->markers_known = false;
+	judge(ex);
+}
+
+static void
+rewind_line(void *arg, const char *line, bool is_error)
+{
+	static const char error[] = "failover-copy: error: ";
+	struct execute *ex = arg;
+	struct rejoin_part *part = ex->rejoin;
+
+	(void)is_error;
+	part->clone.heard = local_clock(ex->local);
+	if (!rejoin_note_line(ex, line))
+		log_info("rejoin", "%s", line);
+	if (strncmp(line, error, strlen(error)) == 0)
+		shorten_copy(part->clone.error, sizeof(part->clone.error),
+		    line + strlen(error));
+	part->rewind.copying = part->progress.phase >= REJOINING_COMPARING;
+	/* These phases do not depend on the source, and may be silent. */
+	part->clone.syncing = part->progress.phase == REJOINING_READING_WAL ||
+	    part->progress.phase == REJOINING_SYNCING;
+}
+
+/* A source that hangs keeps its connection open. */
+void
+rewind_watch(struct execute *ex)
+{
+	struct clone_run *run = &ex->rejoin->clone;
+	int64_t limit_ms = clone_silence_ms(ex);
+
+	if (!ex->rejoin->rewind.running || run->syncing ||
+	    monotime_diff_ms(ex->local->now, run->heard) < limit_ms)
+		return;
+	snprintf(run->error, sizeof(run->error), "the source has sent nothing "
+	    "for %lld s", (long long)limit_ms / 1000);
+	run->heard = ex->local->now;
+	clone_stop_child(ex);
+}
+
+static void
+start_child(struct execute *ex)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
+	const struct postgres_copy from = { .host = host, .port = port };
+	struct spawn spawn = { .kind = SPAWN_REWIND, .copy = &from,
+	    .source_id = ex->order.source_id,
+	    .staged = !RULE_OFF("rewind-fetched-first"),
+	    .line = rewind_line, .done = rewound };
+
+	if (!clone_source(ex, host, sizeof(host), port, sizeof(port)))
+		return;
+	ex->rejoin->rewind.copying = false;
+	if (clone_spawn(ex, &spawn, errmsg) != 0) {
+		execute_result(ex, ORDER_FAILED, "rewind: %s", errmsg);
+		return;
+	}
+	ex->rejoin->rewind.running = true;
+	ex->busy = "rewind";
+	ex->busy_since = ex->local->now;
+}
+
+/* ---- before it ---- */
+
+static void
+note_divergence(struct execute *ex, const struct postgres_divergence *d)
+{
+	struct rejoin_part *part = ex->rejoin;
+
+	if (!lsn_is_known(d->from) || d->to.value <= d->from.value)
+		return;
+	part->rewind.count++;
+	part->rewind.diverged_us = local_wall_us(ex->local);
+	part->rewind.bytes = d->to.value - d->from.value;
+	part->rewind.commits = d->commits;
+	part->rewind.counted = d->counted;
+	if (d->kept[0] != '\0')
+		log_warning("rejoin", "the diverged WAL is saved in \"%s\"",
+		    d->kept);
+	else
+		log_warning("rejoin", "could not save the diverged WAL: %s",
+		    d->why_not);
+}
+
+static void
+say_rewinding(struct execute *ex)
+{
+	struct rejoin_part *part = ex->rejoin;
+	char from[LSN_TEXT_MAX], to[LSN_TEXT_MAX];
+
+	if (lsn_is_known(part->found.fork))
+		execute_result(ex, ORDER_RUNNING, "rewinding: the local WAL "
+		    "ends at %s, but the cluster left that timeline at %s "
+		    "(%llu bytes never reached the new primary)",
+		    lsn_format(part->end.end, from),
+		    lsn_format(part->found.fork, to), (unsigned long long)
+		    (part->end.end.value - part->found.fork.value));
+	else
+		execute_result(ex, ORDER_RUNNING, "rewinding: timeline %u is "
+		    "not in the current primary's history", part->end.timeline);
+}
+
+/* Nothing was kept, marked or begun: it is asked again. */
+static void
+source_is_silent(struct execute *ex, const struct rewind_work *rewind)
+{
+	struct rejoin_part *part = ex->rejoin;
+	const char *errmsg = rewind->work.task.errmsg;
+
+	shorten_copy(part->rewind.error, sizeof(part->rewind.error), errmsg);
+	if (!is_absence(errmsg))
+		part->rewind.errors++;
+	part->rewind.ended = ex->local->now;
+	if (!rewind->again)
+		part->rewind.kept.timeline = 0;
+	execute_result(ex, ORDER_RUNNING, "cannot rewind until the timeline of "
+	    "%s is known: %s", state_name(ex->order.source_id,
+	    &ex->local->state), errmsg);
+}
+
+static void
+marked(struct work *work)
+{
+	const struct rewind_work *rewind = (struct rewind_work *)work;
+	struct execute *ex = work->ex;
+	struct rejoin_part *part = ex->rejoin;
+
+	ex->markers_known = false;
+	archiver_kept(ex, &rewind->keep);
+	if (rewind->unasked) {
+		source_is_silent(ex, rewind);
+		return;
+	}
+	if (work->task.result != 0) {
+		execute_result(ex, ORDER_FAILED, "rewind: %s",
+		    work->task.errmsg);
+		part->rewind.ended = ex->local->now;
+		return;
+	}
+	if (rewind->early) {
+		execute_result(ex, ORDER_RUNNING, "waiting to rewind until %s "
+		    "is on the cluster's timeline",
+		    state_name(ex->order.source_id, &ex->local->state));
+		part->rewind.ended = ex->local->now;
+		if (!rewind->again)
+			part->rewind.kept.timeline = 0;
+		return;
+	}
+	say_rewinding(ex);
+	if (!rewind->again)
+		note_divergence(ex, &rewind->divergence);
+	part->rewind.judged = part->rewind.changed = false;
+	start_child(ex);
+}
+
+void
+rewind_begin(struct execute *ex)
+{
+	struct rejoin_part *part = ex->rejoin;
+	struct rewind_work *rewind;
+	char errmsg[ERRMSG_MAX];
+
+	if (is_too_early(ex))
+		return;
+	rewind = execute_work_new(ex, TASK_PREPARE_REWIND, sizeof(*rewind));
+	if (rewind == NULL)
+		return;
+	if (!clone_source(ex, rewind->host, sizeof(rewind->host), rewind->port,
+	    sizeof(rewind->port))) {
+		free(rewind);
+		return;
+	}
+	rewind->source_id = ex->order.source_id;
+	rewind->timeline = ex->order.timeline;
+	snprintf(rewind->restore_command, sizeof(rewind->restore_command), "%s",
+	    ex->local->state.settings.restore_command);
+	/* The same WAL is kept and counted once. */
+	rewind->again = part->rewind.kept.timeline == part->end.timeline &&
+	    part->rewind.kept.end.value == part->end.end.value;
+	part->rewind.kept = part->end;
+	rewind->divergence.timeline = part->end.timeline;
+	rewind->divergence.from = part->found.fork;
+	rewind->divergence.to = part->end.end;
+	rewind->divergence.segment_bytes = ex->server->control.segment_bytes;
+	archiver_fill_keep(ex, &rewind->keep);
+	if (execute_read_password(ex, rewind->password, errmsg) != 0) {
+		execute_result(ex, ORDER_FAILED, "rewind: %s", errmsg);
+		free(rewind);
+		return;
+	}
+	rejoin_begin_phase(ex, REJOINING_PREPARING);
+	execute_work(&rewind->work, "prepare the rewind", marked);
+}

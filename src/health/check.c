@@ -1,0 +1,804 @@
+/*
+ * check.c - what the own node is like, collected without waiting for it.
+ *
+ * Owns one look at everything at a time, which all who ask meanwhile share,
+ * and the watch over what the promise rests on.  Judges nothing; must never
+ * block the loop, and never wait longer than its deadline: a disk that hangs
+ * is a fact, too, and its worker is not started a second time.
+ */
+#include "health/check.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "health/check_round.h"
+#include "health/check_tls.h"
+#include "check_rows.h"
+#include "checker.h"
+#include "core/shorten.h"
+#include "execute/archiver.h"
+#include "execute/execute.h"
+#include "host/postgres_file.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+#include "net/password.h"
+#include "postgres/postgres_good.h"
+#include "postgres/postgres_tls.h"
+
+#define SQL_MS		1000
+#define PORT_MS		1500
+#define LOGIN_MS	300000	/* between two, where they went well */
+#define WATCH_MS	60000
+#define WATCH_SOON_MS	2000	/* after a look that got no answer */
+#define KEEP_MS		40000	/* what the files say, while all is well */
+
+struct asker {
+	struct asker *next;
+	check_done_fn *done;
+	void *arg;
+};
+
+struct look {
+	bool backups_settled, lacks_backups;	/* see check_backups.h */
+	struct checker *checker;
+	struct local *local;
+	struct server *server;
+	bool watch;			/* SQL alone */
+	bool told;
+	unsigned pending;		/* callbacks that still point here */
+	struct check_facts facts;
+	bool recalls;			/* the server is asked for the rest */
+	char *kept;			/* see check_conf_take() */
+	size_t kept_size;
+	int64_t asked_us, loaded_us;
+	struct asker *askers;
+	uv_timer_t timer;
+
+	/* of the workers, until they have returned */
+	uv_work_t files_work, login_work;
+	struct postgres pg;
+	char state_dir[CONF_PATH_MAX];
+	char password[128];
+	struct check_facts *files, *logins;
+};
+
+struct checker *
+checker_new(struct server *server, const struct node_asker *asker,
+    const struct control_calls *calls)
+{
+	struct checker *checker = calloc(1, sizeof(*checker));
+
+	if (checker == NULL)
+		return NULL;
+	checker->local = server->local;
+	checker->server = server;
+	checker->asker = asker;
+	checker->calls = calls;
+	return checker;
+}
+
+/* By its name: whoever is to put it right thinks of nodes. */
+static void
+name_slot_member(const struct state *state, struct check_facts *facts)
+{
+	char slot[80];
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++) {
+		postgres_slot_name(state->members[i].name, slot,
+		    sizeof(slot));
+		if (strcmp(slot, facts->slot_lost.name) == 0)
+			memcpy(facts->slot_member, state->members[i].name,
+			    sizeof(facts->slot_member));
+	}
+}
+
+/* ---- the end of a look ---- */
+
+static void
+look_free(struct look *look)
+{
+	explicit_bzero(look->password, sizeof(look->password));
+	free(look->files);
+	free(look->logins);
+	free(look->kept);
+	free(look);
+}
+
+static void
+look_release(struct look *look)
+{
+	if (--look->pending == 0)
+		look_free(look);
+}
+
+static void
+on_timer_closed(uv_handle_t *handle)
+{
+	look_release(handle->data);
+}
+
+static void
+watch_done(struct checker *checker, const struct check_facts *facts)
+{
+	struct check_finding findings[CHECK_COUNT];
+	uint32_t before = checker->dangers;
+	unsigned id;
+
+	checker->watched_well = facts->server_answered;
+	if (!facts->server_answered)
+		return;
+	checker->watched = checker->local->now;
+	check_judge(facts, findings);
+	checker->dangers = check_dangers(findings);
+	checker->slot_count = facts->slot_count;
+	memcpy(checker->slots, facts->slots, sizeof(checker->slots));
+	for (id = 0; id < CHECK_COUNT && id < 32; id++)
+		if ((checker->dangers & ~before) >> id & 1)
+			log_warning("check", "%s: %s. %s", check_name(id),
+			    findings[id].text, findings[id].fix);
+	if (checker->dangers != before)
+		local_ask_turn(checker->local, TURN_REPORT);
+}
+
+static void
+look_tell(struct look *look)
+{
+	struct checker *checker = look->checker;
+	struct asker *asker;
+
+	if (look->told)
+		return;
+	look->told = true;
+	if (checker->look == look)
+		checker->look = NULL;
+	if (checker->watch == look)
+		checker->watch = NULL;
+	uv_close((uv_handle_t *)&look->timer, on_timer_closed);
+	check_xmin_take(checker, &look->facts);
+	check_senders_take(checker, &look->facts);
+	if (look->watch || look->facts.server_answered)
+		watch_done(look->checker, &look->facts);
+	while ((asker = look->askers) != NULL) {
+		look->askers = asker->next;
+		asker->done(asker->arg, &look->facts);
+		free(asker);
+	}
+}
+
+/* One of its parts is there; the timer's own is always the last. */
+static void
+part_done(struct look *look)
+{
+	if (look->pending == 2)
+		look_tell(look);
+	look_release(look);
+}
+
+static void
+on_timer(uv_timer_t *timer)
+{
+	look_tell(timer->data);
+}
+
+/* ---- its parts ---- */
+
+static void
+take_rows(struct look *look, int row_count, const char *const *rows)
+{
+	FILE *kept = open_memstream(&look->kept, &look->kept_size);
+	char value[4096];
+	bool whole = kept != NULL;
+	int i;
+
+	for (i = 0; i < row_count; i++, rows += 3) {
+		const char *kind = rows[0] != NULL ? rows[0] : "";
+		const char *name = rows[1] != NULL ? rows[1] : "";
+		const char *text = rows[2] != NULL ? rows[2] : "";
+
+		if (strcmp(kind, "kept") != 0)
+			check_rows_take(&look->facts, kind, name, text);
+		else if (whole && (whole = postgres_quote_setting(text, value,
+		    sizeof(value)) == 0))
+			fprintf(kept, "%s = %s\n", name, value);
+	}
+	if ((kept != NULL && fclose(kept) != 0) || !whole) {
+		free(look->kept);
+		look->kept = NULL;
+	}
+}
+
+/* The server reads its files for us: now and then, while nothing is wrong. */
+static bool
+can_recall(const struct checker *checker, int64_t loaded_us)
+{
+	return checker->kept.size > 0 &&
+	    checker->kept_loaded_us == loaded_us && monotime_diff_ms(
+	    monotime_now(), checker->kept_since) < KEEP_MS;
+}
+
+static void
+keep_rows(struct look *look, int row_count, const char *const *rows)
+{
+	struct checker *checker = look->checker;
+	struct check_finding findings[CHECK_COUNT];
+	unsigned id;
+
+	memset(findings, 0, sizeof(findings));
+	check_judge(&look->facts, findings);
+	for (id = 0; id < CHECK_COUNT; id++)
+		if (findings[id].level >= CHECK_WARN)
+			row_count = 0;
+	check_rows_keep(&checker->kept, row_count, rows);
+	checker->kept_since = monotime_now();
+	checker->kept_loaded_us = look->loaded_us;
+}
+
+static void	ask_server(struct look *look, bool often);
+
+static void
+rows_answered(void *arg, const char *error, int row_count, int column_count,
+    const char *const *rows)
+{
+	struct look *look = arg;
+	struct check_facts *facts = &look->facts;
+
+	if (error != NULL)
+		shorten_copy(facts->server_error, sizeof(facts->server_error),
+		    error);
+	else if (column_count == 3) {
+		facts->server_answered = true;
+		/* Another look may just have found a fault. */
+		if (look->recalls && !check_rows_recall(
+		    &look->checker->kept, facts)) {
+			ask_server(look, false);
+			part_done(look);
+			return;
+		}
+		take_rows(look, row_count, rows);
+		name_slot_member(&look->local->state, facts);
+		if (!look->recalls) {
+			keep_rows(look, row_count, rows);
+			check_conf_take(look->checker, facts, look->kept,
+			    look->asked_us);
+		}
+	}
+	part_done(look);
+}
+
+static void
+ask_server(struct look *look, bool often)
+{
+	struct probe *probe = look->server->probe;
+	char kept[CONF_PATH_MAX + 16];
+	const char *params[2] = { look->facts.owned_file, kept };
+
+	snprintf(kept, sizeof(kept), "%s/" POSTGRES_KEPT_CONF,
+	    look->local->conf.state_dir);
+	look->asked_us = clock_wall_us();
+	look->loaded_us = probe_loaded_us(probe);
+	look->recalls = often && can_recall(look->checker,
+	    look->loaded_us);
+	look->pending++;
+	probe_command(probe, look->recalls ? check_rows_often :
+	    check_rows_all, look->recalls ? 0 : 2, params, SQL_MS,
+	    rows_answered, look);
+}
+
+static void
+files_run(uv_work_t *work)
+{
+	struct look *look = work->data;
+
+	check_look_at_files(&look->pg, look->facts.has_data, look->state_dir,
+	    look->files);
+	look->lacks_backups = look->facts.has_data &&
+	    check_backups_look(look->pg.data_dir, look->backups_settled);
+}
+
+/* How fast they fill only whoever looks all the time knows. */
+static void
+take_disks(const struct server *server, struct check_facts *facts,
+    const struct check_facts *from)
+{
+	struct report own;
+	unsigned i;
+
+	memset(&own, 0, sizeof(own));
+	disks_fill_report(&server->disks, &own);
+	memcpy(facts->disk, from->disk, sizeof(facts->disk));
+	for (i = 0; i < SPACE_COUNT; i++)
+		facts->disk[i].space.fill_rate = own.space[i].fill_rate;
+	facts->wal_needed = from->wal_needed;
+	facts->disk_warn_ms = server->local->state.settings.disk_warn_ms;
+}
+
+/* It stands still when the next file is the same for a while. */
+static void
+take_archive(struct checker *checker, struct check_facts *facts,
+    const struct check_facts *from)
+{
+	memcpy(facts->no_program, from->no_program,
+	    sizeof(facts->no_program));
+	if (strcmp(checker->unarchived, from->unarchived_first) != 0 ||
+	    strcmp(checker->archive_command, from->archive_command) != 0) {
+		memcpy(checker->archive_command, from->archive_command,
+		    sizeof(checker->archive_command));
+		memcpy(checker->unarchived, from->unarchived_first,
+		    sizeof(checker->unarchived));
+		checker->unarchived_since = monotime_now();
+	}
+	checker->unarchived_count = from->unarchived;
+	if (from->unarchived == 0)
+		return;
+	facts->unarchived = from->unarchived;
+	memcpy(facts->unarchived_first, from->unarchived_first,
+	    sizeof(facts->unarchived_first));
+	facts->unarchived_ms = monotime_diff_ms(monotime_now(),
+	    checker->unarchived_since);
+}
+
+static void
+files_done(uv_work_t *work, int status)
+{
+	struct look *look = work->data;
+	struct check_facts *facts = &look->facts, *from = look->files;
+
+	look->checker->files_busy = false;
+	look->checker->lacks_backups = look->lacks_backups;
+	if (status == 0 && !look->told) {
+		facts->files_known = from->files_known;
+		take_disks(look->server, facts, from);
+		take_archive(look->checker, facts, from);
+		memcpy(facts->start_conf, from->start_conf,
+		    sizeof(facts->start_conf));
+		memcpy(facts->start_word, from->start_word,
+		    sizeof(facts->start_word));
+		memcpy(facts->service, from->service,
+		    sizeof(facts->service));
+		memcpy(facts->slot_record, from->slot_record,
+		    sizeof(facts->slot_record));
+		facts->conf_kept = from->conf_kept;
+		facts->overrides = from->overrides;
+		memcpy(facts->system_refused, from->system_refused,
+		    sizeof(facts->system_refused));
+		facts->certificate_known = from->certificate_known;
+		memcpy(facts->certificate_error, from->certificate_error,
+		    sizeof(facts->certificate_error));
+		facts->certificate_begins_s = from->certificate_begins_s;
+		facts->certificate_ends_s = from->certificate_ends_s;
+		facts->ca_ends_s = from->ca_ends_s;
+		facts->ca_elsewhere = from->ca_elsewhere;
+	}
+	part_done(look);
+}
+
+static void
+login_run(uv_work_t *work)
+{
+	struct look *look = work->data;
+	char errmsg[ERRMSG_MAX];
+
+	if (password_read(&look->local->conf, look->password,
+		sizeof(look->password), errmsg) != 0)
+		look->password[0] = '\0';
+	check_try_logins(&look->pg, look->password, look->logins);
+}
+
+static void
+login_done(uv_work_t *work, int status)
+{
+	struct look *look = work->data;
+	struct checker *checker = look->checker;
+
+	checker->login_busy = false;
+	checker->logged_in = monotime_now();
+	checker->login_without = look->logins->login_without;
+	checker->login_with = look->logins->login_with;
+	if (status == 0 && !look->told) {
+		look->facts.login_without = look->logins->login_without;
+		look->facts.login_with = look->logins->login_with;
+	}
+	part_done(look);
+}
+
+/* They are as they were; true: that is new enough. */
+static bool
+knows_logins(const struct checker *checker, struct check_facts *facts)
+{
+	if (checker->login_without != LOGIN_REFUSED ||
+	    checker->login_with != LOGIN_ACCEPTED || monotime_diff_ms(
+	    monotime_now(), checker->logged_in) >= LOGIN_MS)
+		return false;
+	facts->login_without = checker->login_without;
+	facts->login_with = checker->login_with;
+	return true;
+}
+
+/* One of each kind at a time: one that hangs must not take all threads. */
+static void
+start_workers(struct look *look, bool server, bool often)
+{
+	struct checker *checker = look->checker;
+
+	look->backups_settled = check_backups_are_settled(checker);
+	look->pg = look->server->pg;
+	look->pg.tls = look->local->state.settings.tls;
+	memcpy(look->state_dir, look->local->conf.state_dir,
+	    sizeof(look->state_dir));
+	look->files_work.data = look->login_work.data = look;
+	look->files = calloc(1, sizeof(*look->files));
+	look->logins = calloc(1, sizeof(*look->logins));
+	if (look->files != NULL)
+		memcpy(look->files->archive_command,
+		    look->facts.archive_command,
+		    sizeof(look->files->archive_command));
+	if (look->files != NULL)
+		memcpy(look->files->restore_command,
+		    look->local->state.settings.restore_command,
+		    sizeof(look->files->restore_command));
+	if (look->files != NULL && !checker->files_busy &&
+	    workers_queue(look->local->loop, WORKERS_INSPECT, &look->files_work,
+		files_run, files_done) == 0) {
+		checker->files_busy = true;
+		look->pending++;
+	}
+	if (!server || look->logins == NULL || checker->login_busy ||
+	    (often && knows_logins(checker, &look->facts)))
+		return;
+	if (workers_queue(look->local->loop, WORKERS_NETWORK, &look->login_work,
+		login_run, login_done) == 0) {
+		checker->login_busy = true;
+		look->pending++;
+	}
+}
+
+static void
+tls_checked(void *arg, const struct tls_verdict *verdict)
+{
+	struct look *look = arg;
+
+	look->checker->tls_busy = false;
+	check_note(look->checker, CHECK_TLS, verdict->level,
+	    verdict->level == CHECK_PASS ? "" : "Correct the problem and run "
+	    "\"failoverctl reload\", or lower " SETTING_SSLMODE ". "
+	    TLS_HINT_PAGE,
+	    "replication needs sslmode=%s, %s %s", sslmode_name(look->pg.tls.mode),
+	    verdict->level == CHECK_PASS ? "and" : "but", verdict->text);
+	part_done(look);
+}
+
+static void
+start_tls_check(struct look *look)
+{
+	struct checker *checker = look->checker;
+
+	if (look->pg.tls.mode == SSLMODE_PREFER || !look->facts.has_data ||
+	    !look->facts.server_expected)
+		check_note(checker, CHECK_TLS, CHECK_NONE, "", "%s", "");
+	else if (!checker->tls_busy && check_tls(look->server, &look->pg.tls,
+	    TLS_WATCH, "", tls_checked, look) == 0) {
+		checker->tls_busy = true;
+		look->pending++;
+	}
+}
+
+struct port_look {
+	struct look *look;
+	unsigned number;
+};
+
+static void
+port_answered(void *arg, int answer)
+{
+	struct port_look *port = arg;
+
+	if (!port->look->told)
+		port->look->facts.ports[port->number].answer =
+		    (uint8_t)answer;
+	part_done(port->look);
+	free(port);
+}
+
+/* Silent until something else is heard. */
+static struct check_port *
+add_port(struct look *look, const char *node, const char *what,
+    const char *address)
+{
+	struct check_facts *facts = &look->facts;
+	struct check_port *to = &facts->ports[facts->port_count++];
+
+	snprintf(to->node, sizeof(to->node), "%s", node);
+	snprintf(to->address, sizeof(to->address), "%s", address);
+	to->what = what;
+	to->answer = PORT_SILENT;
+	return to;
+}
+
+static void
+ask_port(struct look *look, const char *node, const char *what,
+    const char *address)
+{
+	struct port_look *port = malloc(sizeof(*port));
+	bool postgres = strcmp(what, "PostgreSQL") == 0;
+	int rc;
+
+	if (port == NULL)
+		return;
+	port->look = look;
+	port->number = look->facts.port_count;
+	(void)add_port(look, node, what, address);
+	rc = (postgres ? probe_port : probe_listener)(look->local->loop,
+	    address, PORT_MS, port_answered, port);
+	if (rc == 0)
+		look->pending++;
+	else
+		free(port);
+}
+
+/* Has it just answered this agent?  Each connection costs it a process. */
+static bool
+is_seen(const struct report_more *more, uint32_t member_id)
+{
+	uint32_t i;
+
+	for (i = 0; i < more->reach_count; i++)
+		if (more->reaches[i].member_id == member_id)
+			return more->reaches[i].reach == REACH_ANSWERS;
+	return false;
+}
+
+static void
+ask_ports(struct look *look, bool often)
+{
+	const struct state *state = &look->local->state;
+	const struct member *member;
+	struct report_more more = { 0 };
+	uint32_t i;
+
+	if (often)
+		reach_fill_report(&look->server->reach, look->local->now, &more);
+
+	/* Two of each member, and our own HTTP. */
+	for (i = 0; i < state->member_count && look->facts.port_count + 3 <=
+	    CHECK_PORTS_MAX; i++) {
+		member = &state->members[i];
+		if (member->id == local_self(look->local))
+			continue;
+		ask_port(look, member->name, "agent", member->address);
+		if (!member->has_data || member->phase != MEMBER_READY)
+			continue;
+		if (is_seen(&more, member->id))
+			add_port(look, member->name, "PostgreSQL",
+			    member->pg_address)->answer = PORT_ANSWERS;
+		else
+			ask_port(look, member->name, "PostgreSQL",
+			    member->pg_address);
+	}
+	if (look->local->conf.http[0] != '\0' && !look->server->watched.on)
+		ask_port(look, look->local->conf.node, "HTTP",
+		    look->local->conf.http);
+}
+
+/* ---- a look ---- */
+
+static void
+fill_node(struct look *look)
+{
+	const struct state *state = &look->local->state;
+	const struct reign *reign = state_reign(state);
+	const struct member *self = state_member(state,
+	    local_self(look->local));
+	struct check_facts *facts = &look->facts;
+	struct report own;
+
+	snprintf(facts->node, sizeof(facts->node), "%s",
+	    look->local->conf.node);
+	if (reign != NULL)
+		snprintf(facts->primary, sizeof(facts->primary), "%s",
+		    state_name(reign->primary_id, state));
+	facts->has_data = look->local->conf.has_postgresql &&
+	    !look->server->watched.on && (self == NULL || !self->kept);
+	facts->is_primary = reign != NULL &&
+	    reign->primary_id == local_self(look->local);
+	facts->other_data_members = state_data_members(state);
+	if (self != NULL && self->has_data && facts->other_data_members > 0)
+		facts->other_data_members--;
+	facts->durability = (uint8_t)state->settings.durability;
+	memcpy(facts->archive_command, state->settings.archive_command,
+	    sizeof(facts->archive_command));
+	shorten_copy(facts->archive_error, sizeof(facts->archive_error),
+	    archiver_error(look->server->execute));
+	facts->archive_refuses = state->archived.trial == TRIAL_REFUSED;
+	facts->now_s = clock_wall_us() / 1000000;
+	facts->server_expected = self == NULL || self->phase == MEMBER_READY;
+	facts->guarded = look->server->guarded;
+	facts->pg_major = look->server->pg.major;
+	memcpy(facts->owned_file, look->server->pg.owned_file,
+	    sizeof(facts->owned_file));
+	memcpy(facts->config_file, look->server->pg.config_file,
+	    sizeof(facts->config_file));
+	memcpy(facts->hba_file, look->server->pg.hba_file,
+	    sizeof(facts->hba_file));
+	shorten_format(facts->server_error, sizeof(facts->server_error),
+	    "the server's state is \"%s\"",
+	    pg_state_name(guarded_state(look->server)));
+	memset(&own, 0, sizeof(own));
+	execute_fill_report(look->server->execute, &own);
+	memcpy(facts->hba_user_error, own.hba_error,
+	    sizeof(facts->hba_user_error));
+}
+
+static struct look *
+look_new(struct checker *checker, bool watch)
+{
+	struct look *look = calloc(1, sizeof(*look));
+
+	if (look == NULL)
+		return NULL;
+	look->checker = checker;
+	look->local = checker->local;
+	look->server = checker->server;
+	look->watch = watch;
+	look->pending = 1;		/* the timer's */
+	uv_timer_init(checker->local->loop, &look->timer);
+	look->timer.data = look;
+	uv_timer_start(&look->timer, on_timer, CHECK_DEADLINE_MS, 0);
+	fill_node(look);
+	return look;
+}
+
+void
+check_node(struct checker *checker, bool often, check_done_fn *done, void *arg)
+{
+	static const struct check_facts nothing;
+	struct asker *asker = calloc(1, sizeof(*asker));
+	struct look *look = NULL;
+	bool server;
+
+	if (asker != NULL)
+		look = checker->look != NULL ? checker->look :
+		    look_new(checker, false);
+	if (look == NULL) {
+		free(asker);
+		done(arg, &nothing);
+		return;
+	}
+	asker->done = done;
+	asker->arg = arg;
+	asker->next = look->askers;
+	look->askers = asker;
+	if (checker->look == look)
+		return;
+	checker->look = look;
+	server = look->facts.has_data && checker->server->probe != NULL &&
+	    guarded_is_running(checker->server);
+	if (server)
+		ask_server(look, often);
+	start_workers(look, server, often);
+	start_tls_check(look);
+	ask_ports(look, often);
+}
+
+/* ---- what others have met ---- */
+
+void
+check_note(struct checker *checker, enum check_id id, enum check_level level,
+    const char *fix, const char *format, ...)
+{
+	struct check_finding *note;
+	va_list ap;
+
+	note = &checker->notes[id];
+	note->level = level;
+	snprintf(note->fix, sizeof(note->fix), "%s", fix);
+	va_start(ap, format);
+	shorten_vformat(note->text, sizeof(note->text), format, ap);
+	va_end(ap);
+}
+
+/* What a client would meet, for status and check. */
+static void
+note_clients(struct checker *checker)
+{
+	const char *error;
+	enum client_answer answer = probe_clients(checker->server->probe,
+	    &error);
+	char restart[64 + NAME_MAX_LEN];
+
+	snprintf(restart, sizeof(restart), "failoverctl restart %s",
+	    checker->local->conf.node);
+	if (answer == CLIENTS_REFUSED)
+		check_note(checker, CHECK_CLIENTS, CHECK_FAIL, "Install the "
+		    "same packages as on the primary, or revert the setting. "
+		    "If a standby's files are damaged, run failoverctl reclone.",
+		    "PostgreSQL rejects client connections: %s", error);
+	else
+		check_note(checker, CHECK_CLIENTS, CHECK_NONE, "", "%s", "");
+	if (answer == CLIENTS_NO_SOCKET)
+		check_note(checker, CHECK_SOCKET, CHECK_WARN, restart,
+		    "PostgreSQL's Unix socket in \"%s\" was removed: clients "
+		    "can connect only over TCP", error);
+	else
+		check_note(checker, CHECK_SOCKET, CHECK_NONE, "", "%s", "");
+}
+
+/* What the agent has met while it was at other work. */
+static void
+note_server(struct checker *checker)
+{
+	const char *error = checker->server->role_error;
+
+	check_note(checker, CHECK_PASSWORD, error[0] != '\0' ? CHECK_FAIL :
+	    CHECK_NONE, "", "%s", error);
+	if (guarded_is_running(checker->server) &&
+	    checker->server->was_answering)
+		note_clients(checker);
+}
+
+void
+check_put_notes(struct checker *checker,
+    struct check_finding findings[CHECK_COUNT])
+{
+	unsigned id;
+
+	note_server(checker);
+	for (id = 0; id < CHECK_COUNT; id++)
+		if (checker->notes[id].level > findings[id].level)
+			findings[id] = checker->notes[id];
+}
+
+/* ---- the watch ---- */
+
+void
+check_turn(struct checker *checker)
+{
+	struct report report;
+	int64_t wait_ms;
+
+	check_watch_turn(checker);
+	if (checker->server->probe == NULL || local_self(checker->local) == 0 ||
+	    !checker->server->was_answering)
+		return;
+	if (checker->watch != NULL)
+		return;
+	wait_ms = checker->watched_well ? WATCH_MS : WATCH_SOON_MS;
+	memset(&report, 0, sizeof(report));
+	probe_fill_report(checker->server->probe, checker->local->now, &report);
+	if (report.postmaster_start_us == checker->watched_start_us &&
+	    !monotime_is_never(checker->watched) &&
+	    monotime_diff_ms(checker->local->now, checker->watched) < wait_ms)
+		return;
+	checker->watch = look_new(checker, true);
+	if (checker->watch == NULL)
+		return;
+	checker->watched = checker->local->now;
+	checker->watched_start_us = report.postmaster_start_us;
+	ask_server(checker->watch, false);
+}
+
+void
+check_fill_report(const struct checker *checker, struct report *report)
+{
+	if (report->pg_state == PG_RUNNING)
+		report->dangers = checker->dangers;
+}
+
+const struct check_slot *
+check_slots(const struct checker *checker, unsigned *count)
+{
+	*count = checker->slot_count;
+	return checker->watched_well &&
+	    guarded_state(checker->server) == PG_RUNNING ? checker->slots :
+	    NULL;
+}
+
+uint32_t
+check_unarchived(const struct checker *checker, int64_t *still_ms)
+{
+	*still_ms = checker->unarchived_count == 0 ? 0 :
+	    monotime_diff_ms(checker->local->now, checker->unarchived_since);
+	return checker->unarchived_count;
+}

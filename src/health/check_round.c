@@ -1,0 +1,507 @@
+/*
+ * check_round.c - collects the check results of all members into one answer.
+ *
+ * Asks every agent, including the local one, to check its own host, then adds
+ * the findings that require comparing nodes.  A member that does not answer
+ * gets a finding that says so, and never prevents the other results from being
+ * shown.
+ */
+#include "health/check_round.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "checker.h"
+#include "configuration/drift.h"
+#include "core/backup_outcome.h"
+#include "health/check_backups.h"
+#include "health/other_slots.h"
+#include "lib/json_text.h"
+
+/* ---- this node's answer ---- */
+
+static json_t *
+finding_json(unsigned id, const struct check_finding *finding)
+{
+	json_t *object = json_pack("{s:s,s:s,s:o}", "check", check_name(id),
+	    "level", check_level_name(finding->level), "text",
+	    control_text(finding->text));
+
+	if (finding->fix[0] != '\0')
+		json_object_set_new(object, "fix", control_text(finding->fix));
+	return object;
+}
+
+static json_t *
+findings_json(const struct check_finding findings[CHECK_COUNT])
+{
+	json_t *array = json_array();
+	unsigned id;
+
+	for (id = 0; id < CHECK_COUNT; id++)
+		if (findings[id].level != CHECK_NONE)
+			json_array_append_new(array,
+			    finding_json(id, &findings[id]));
+	return array;
+}
+
+static json_t *
+limits_json(const struct check_facts *facts)
+{
+	json_t *array = json_array();
+	unsigned i;
+
+	for (i = 0; i < CHECK_LIMIT_COUNT; i++)
+		json_array_append_new(array,
+		    json_integer((json_int_t)
+			    strtol(facts->setting[CHECK_LIMIT_FIRST + i], NULL,
+				10)));
+	return array;
+}
+
+/*
+ * Lists the members whose PostgreSQL port does not answer this node, and how
+ * each probe failed.
+ */
+static json_t *
+unreached_json(const struct check_facts *facts)
+{
+	json_t *array = json_array();
+	unsigned i;
+
+	for (i = 0; i < facts->port_count; i++)
+		if (strcmp(facts->ports[i].what, "PostgreSQL") == 0 &&
+		    facts->ports[i].answer != PORT_ANSWERS)
+			json_array_append_new(array,
+			    json_pack("{s:s,s:s}", "node", facts->ports[i].node,
+				"answer",
+				port_answer_name(facts->ports[i].answer)));
+	return array;
+}
+
+/*
+ * Lists the user's settings that failoverd overrides.  Overrides are
+ * intentional, so they do not count as checks.
+ */
+static json_t *
+overrides_json(const struct postgres_overrides *overrides)
+{
+	char text[POSTGRES_OVERRIDE_TEXT_MAX];
+	json_t *array = json_array();
+	unsigned i;
+
+	for (i = 0; i < overrides->count; i++) {
+		postgres_describe_override(&overrides->each[i], text);
+		json_array_append_new(array,
+		    json_pack("{s:o,s:o}", "setting",
+			control_text(overrides->each[i].name), "text",
+			control_text(text)));
+	}
+	return array;
+}
+
+static void
+note_differences(struct checker *checker, const struct check_facts *facts,
+    const struct report_more *more)
+{
+	char text[ERRMSG_MAX];
+	bool found = drift_describe(&more->differences, facts->primary,
+	    facts->node, 1, text);
+
+	check_note(checker, CHECK_DIFFERENCES, found ? CHECK_WARN : CHECK_NONE,
+	    "Run \"failoverctl config share\" with the name of the node whose "
+	    "configuration is correct.",
+	    "%s", text);
+	found = drift_describe_missing(&more->differences, facts->node, text);
+	check_note(checker, CHECK_EXTENSIONS, found ? CHECK_WARN : CHECK_NONE,
+	    "", "%s", text);
+	check_note(checker, CHECK_PROGRAM,
+	    more->program.replaced ? CHECK_WARN : CHECK_NONE,
+	    "failoverctl restart --rolling", CHECK_OLD_PROGRAM);
+}
+
+static void
+note_corrupt_pages(struct checker *checker, const char *node)
+{
+	const struct state *state = &checker->local->state;
+	const char *found = "", *text;
+	unsigned i;
+
+	for (i = 0; repository_is_set(state, i); i++) {
+		text = outcome_corruption(&state->repositories[i]);
+		if (text != NULL && outcome_is_corrupt_on(text, node))
+			found = text;
+	}
+	check_note(checker, CHECK_PAGES,
+	    found[0] != '\0' ? CHECK_WARN : CHECK_NONE,
+	    "See \"Corrupt pages\" in failover-backup(7).", "%s", found);
+}
+
+json_t *
+check_answer(struct checker *checker, const struct check_facts *facts,
+    int64_t received_us)
+{
+	struct check_finding findings[CHECK_COUNT];
+	struct report report;
+	json_t *data;
+
+	checker->calls->report(checker->calls->arg, &report);
+	memset(findings, 0, sizeof(findings));
+	check_judge(facts, findings);
+	note_differences(checker, facts, &report.more);
+	note_corrupt_pages(checker, facts->node);
+	check_sites_note(checker, facts);
+	check_put_notes(checker, findings);
+	data = json_pack("{s:o,s:I,s:I,s:s,s:I,s:o,s:o}", "checks",
+	    findings_json(findings), "received_us", (json_int_t)received_us,
+	    "sent_us", (json_int_t)clock_wall_us(), "agent_version",
+	    FAILOVERD_VERSION, "server_version",
+	    (json_int_t)report.server_version, "unreached",
+	    unreached_json(facts), "slots",
+	    facts->server_answered ? other_slots_answer(facts) : json_null());
+	json_object_set_new(data, "overrides",
+	    overrides_json(&facts->overrides));
+	if (checker->lacks_backups)
+		json_object_set_new(data, "lacks_backups", json_true());
+	if (checker->backups_declined)
+		json_object_set_new(data, "no_backups", json_true());
+	if (facts->server_answered) {
+		json_object_set_new(data, "limits", limits_json(facts));
+		json_object_set_new(data, "archives",
+		    json_boolean(strcmp(facts->setting[SETTING_archive_mode],
+				     "off") != 0));
+	}
+	return data;
+}
+
+/* ---- collecting the answers of all members ---- */
+
+struct member_check {
+	struct round *round;
+	struct check_member member;
+	bool kept; /* The member has stayed behind in a major upgrade. */
+	/* the member's findings, or NULL if it did not answer */
+	json_t *checks;
+	json_t *unreached, *slots, *overrides;
+	int64_t sent_us;
+};
+
+struct round {
+	struct checker *checker;
+	check_round_fn *done;
+	void *arg;
+	unsigned count, waiting;
+	bool starting;
+	bool lacks_backups; /* a member has said so; see check_backups.h */
+	struct member_check asked[MEMBERS_MAX];
+};
+
+static void
+take_limits(struct check_member *member, const json_t *limits)
+{
+	unsigned i;
+
+	if (json_array_size(limits) != CHECK_LIMIT_COUNT)
+		return;
+	for (i = 0; i < CHECK_LIMIT_COUNT; i++)
+		member->limits[i] = (uint32_t)
+		    json_integer_value(json_array_get(limits, i));
+	member->limits_known = true;
+}
+
+/*
+ * Estimates a member's clock offset.  The estimate is uncertain by half the
+ * round-trip time.
+ */
+static void
+take_clock(struct member_check *asked, const json_t *data, int64_t now_us)
+{
+	int64_t received = json_integer_value(json_object_get(data,
+	    "received_us"));
+	int64_t sent = json_integer_value(json_object_get(data, "sent_us"));
+
+	asked->member.offset_us = (received - asked->sent_us) / 2 +
+	    (sent - now_us) / 2;
+	asked->member.error_us = ((now_us - asked->sent_us) -
+				     (sent - received)) /
+	    2;
+}
+
+static bool
+has_passed(const json_t *checks, const char *name)
+{
+	const char *check, *level;
+	size_t i;
+
+	for (i = 0; i < json_array_size(checks); i++) {
+		check = json_string_value(json_object_get(json_array_get(checks,
+							      i),
+		    "check"));
+		level = json_string_value(json_object_get(json_array_get(checks,
+							      i),
+		    "level"));
+		if (check != NULL && level != NULL && strcmp(check, name) == 0)
+			return strcmp(level, "pass") == 0;
+	}
+	return false;
+}
+
+static void
+take_answer(struct member_check *asked, json_t *line)
+{
+	const json_t *data = json_object_get(line, "data");
+	json_t *checks = json_object_get(data, "checks");
+	const char *version = json_string_value(json_object_get(data,
+	    "agent_version"));
+
+	if (!json_is_array(checks) || version == NULL)
+		return;
+	asked->member.heard = true;
+	if (json_is_true(json_object_get(data, "lacks_backups")))
+		asked->round->lacks_backups = true;
+	/* This node may have been down when the user declined backups. */
+	if (json_is_true(json_object_get(data, "no_backups")))
+		check_backups_decline(asked->round->checker);
+	asked->checks = json_incref(checks);
+	asked->unreached = json_incref(json_object_get(data, "unreached"));
+	asked->slots = json_incref(json_object_get(data, "slots"));
+	asked->overrides = json_incref(json_object_get(data, "overrides"));
+	asked->member.answers = has_passed(checks, "server");
+	snprintf(asked->member.agent_version,
+	    sizeof(asked->member.agent_version), "%s", version);
+	asked->member.server_version = (uint32_t)
+	    json_integer_value(json_object_get(data, "server_version"));
+	asked->member.archives = !json_is_false(json_object_get(data,
+	    "archives"));
+	take_limits(&asked->member, json_object_get(data, "limits"));
+	take_clock(asked, data, clock_wall_us());
+}
+
+/*
+ * Adds the member "from" to the unreached_from list of every member whose
+ * PostgreSQL it could not reach.
+ */
+static void
+spread_unreached(struct round *round, const struct member_check *from)
+{
+	char asker[NAME_MAX_LEN + 1];
+	const char *name, *answer;
+	struct check_member *m;
+	const json_t *one;
+	size_t i, len;
+	unsigned j;
+
+	memcpy(asker, from->member.name, sizeof(asker));
+	for (i = 0; i < json_array_size(from->unreached); i++) {
+		one = json_array_get(from->unreached, i);
+		name = json_string_value(json_object_get(one, "node"));
+		answer = json_string_value(json_object_get(one, "answer"));
+		for (j = 0; j < round->count; j++) {
+			m = &round->asked[j].member;
+			if (name == NULL || answer == NULL ||
+			    strcmp(m->name, name) != 0)
+				continue;
+			len = strlen(m->unreached_from);
+			snprintf(m->unreached_from + len,
+			    sizeof(m->unreached_from) - len, "%s%s",
+			    len > 0 ? ", " : "", asker);
+			snprintf(m->port_answer, sizeof(m->port_answer), "%s",
+			    answer);
+		}
+	}
+}
+
+static void
+compare(struct round *round)
+{
+	const struct check_member *primary = NULL;
+	unsigned i;
+
+	for (i = 0; i < round->count; i++) {
+		spread_unreached(round, &round->asked[i]);
+		if (round->asked[i].member.is_primary)
+			primary = &round->asked[i].member;
+	}
+	for (i = 0; i < round->count && primary != NULL; i++) {
+		struct check_member *member = &round->asked[i].member;
+
+		member->primary_version = primary->server_version;
+		member->primary_known = primary->limits_known;
+		member->primary_archives = primary->archives;
+		memcpy(member->primary_limits, primary->limits,
+		    sizeof(member->primary_limits));
+	}
+}
+
+void
+check_count(const json_t *checks, int counts[CHECK_FAIL + 1])
+{
+	const char *level;
+	size_t i;
+	int l;
+
+	for (i = 0; i < json_array_size(checks); i++) {
+		level = json_string_value(json_object_get(json_array_get(checks,
+							      i),
+		    "level"));
+		for (l = CHECK_PASS; level != NULL && l <= CHECK_FAIL; l++)
+			if (strcmp(level,
+				check_level_name((enum check_level)l)) == 0)
+				counts[l]++;
+	}
+}
+
+static json_t *
+node_json(struct member_check *asked)
+{
+	struct check_finding findings[CHECK_COUNT];
+	int counts[CHECK_FAIL + 1] = { 0 };
+	enum check_level worst;
+	json_t *checks;
+
+	memset(findings, 0, sizeof(findings));
+	check_judge_member(&asked->member, findings);
+	checks = findings_json(findings);
+	if (asked->checks != NULL)
+		json_array_extend(checks, asked->checks);
+	check_count(checks, counts);
+	worst = counts[CHECK_FAIL] > 0 ? CHECK_FAIL :
+	    counts[CHECK_WARN] > 0     ? CHECK_WARN :
+					 CHECK_PASS;
+	return json_pack("{s:s,s:s,s:s,s:o,s:o}", "name", asked->member.name,
+	    "role",
+	    asked->kept			 ? "kept" :
+		!asked->member.has_data	 ? "witness" :
+		asked->member.is_primary ? "primary" :
+					   "standby",
+	    "level", check_level_name(worst), "checks", checks, "overrides",
+	    json_is_array(asked->overrides) ? json_incref(asked->overrides) :
+					      json_array());
+}
+
+static void
+collect_slots(struct round *round)
+{
+	json_t *primary = NULL, *left = json_object();
+	unsigned i;
+
+	for (i = 0; i < round->count; i++)
+		if (round->asked[i].member.is_primary)
+			primary = round->asked[i].slots;
+		else if (json_is_object(round->asked[i].slots))
+			json_object_update(left, round->asked[i].slots);
+	check_watch_slots(round->checker, primary, left);
+	json_decref(left);
+}
+
+static void
+round_end(struct round *round)
+{
+	json_t *nodes = json_array();
+	unsigned i;
+
+	compare(round);
+	collect_slots(round);
+	for (i = 0; i < round->count; i++) {
+		json_array_append_new(nodes, node_json(&round->asked[i]));
+		json_decref(round->asked[i].checks);
+		json_decref(round->asked[i].unreached);
+		json_decref(round->asked[i].slots);
+		json_decref(round->asked[i].overrides);
+	}
+	round->checker->any_lacks_backups = round->lacks_backups;
+	check_watch_take(round->checker, nodes);
+	round->done(round->arg, nodes);
+	free(round);
+}
+
+static void
+round_answered(void *arg, json_t *line)
+{
+	struct member_check *asked = arg;
+	struct round *round = asked->round;
+
+	if (line != NULL)
+		take_answer(asked, line);
+	round->waiting--;
+	if (round->waiting == 0 && !round->starting)
+		round_end(round);
+}
+
+static void
+self_done(void *arg, const struct check_facts *facts)
+{
+	struct member_check *asked = arg;
+	json_t *line = json_pack("{s:o}", "data",
+	    check_answer(asked->round->checker, facts, asked->sent_us));
+	json_t *orders = check_watch_orders(asked->round->checker,
+	    asked->member.is_primary);
+
+	other_slots_follow(asked->round->checker->server, facts, orders);
+	json_decref(orders);
+	round_answered(asked, line);
+	json_decref(line);
+}
+
+static void
+fill_member(struct member_check *asked, const struct local *local,
+    const struct member *member)
+{
+	const struct reign *reign = state_reign(&local->state);
+	struct check_member *m = &asked->member;
+
+	memcpy(m->name, member->name, sizeof(m->name));
+	memcpy(m->pg_address, member->pg_address, sizeof(m->pg_address));
+	m->is_self = member->id == local_self(local);
+	m->has_data = member->has_data;
+	asked->kept = member->kept;
+	m->is_primary = reign != NULL && reign->primary_id == member->id;
+	snprintf(m->our_version, sizeof(m->our_version), "%s",
+	    FAILOVERD_VERSION);
+}
+
+void
+check_round(struct checker *checker, bool often, check_round_fn *done,
+    void *arg)
+{
+	const struct state *state = &checker->local->state;
+	struct round *round = calloc(1, sizeof(*round));
+	struct member_check *asked;
+	uint32_t i;
+
+	if (round == NULL) {
+		done(arg, NULL);
+		return;
+	}
+	round->checker = checker;
+	round->done = done;
+	round->arg = arg;
+	/*
+	 * A callback may run before its request returns, so all members are set
+	 * up before the first request is sent.
+	 */
+	round->starting = true;
+	round->count = round->waiting = state->member_count;
+	for (i = 0; i < round->count; i++)
+		fill_member(&round->asked[i], checker->local,
+		    &state->members[i]);
+	for (i = 0; i < round->count; i++) {
+		asked = &round->asked[i];
+		asked->round = round;
+		asked->sent_us = clock_wall_us();
+		if (asked->member.is_self)
+			check_node(checker, often, self_done, asked);
+		else
+			node_ask(checker->asker, asked->member.name, "check",
+			    json_pack("{s:b,s:b,s:b,s:o}", "local", 1, "often",
+				(int)often, "no_backups",
+				(int)checker->backups_declined, "orders",
+				check_watch_orders(checker,
+				    asked->member.is_primary)),
+			    round_answered, asked);
+	}
+	round->starting = false;
+	if (round->waiting == 0)
+		round_end(round);
+}

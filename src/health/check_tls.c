@@ -1,0 +1,180 @@
+/*
+ * check_tls.c - tests on this node the TLS settings for replication between
+ * members.
+ *
+ * After a failover any data node may stream from any other, so each node checks
+ * its own files and connects to every data node.
+ */
+#include "health/check_tls.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "checker.h"
+#include "core/shorten.h"
+#include "health/check_round.h"
+#include "lib/json_text.h"
+#include "lib/workers.h"
+#include "postgres/postgres_tls.h"
+#include "postgres/tls_in_use.h"
+
+#define WATCH_MS  1500
+#define CHANGE_MS 8000
+#define WARN_DAYS 14
+
+struct tls_trial {
+	uv_work_t work;
+	struct postgres pg;
+	enum tls_purpose purpose;
+	char node[NAME_MAX_LEN + 1], file[CONF_PATH_MAX];
+	struct tls_servers servers;
+	struct tls_verdict verdict;
+	tls_verdict_fn *done;
+	void *arg;
+};
+
+static const struct tls_server *
+own_server(const struct tls_trial *trial)
+{
+	unsigned i;
+
+	for (i = 0; i < trial->servers.count; i++)
+		if (strcmp(trial->servers.each[i].name, trial->node) == 0)
+			return &trial->servers.each[i];
+	return NULL;
+}
+
+/*
+ * Tries a TLS handshake with every server.  In the periodic check, a problem on
+ * another node is only a warning for this node.
+ */
+static enum check_level
+try_servers(struct tls_trial *trial, char *text)
+{
+	const bool change = trial->purpose == TLS_CHANGE;
+	const struct tls_server *failed = postgres_tls_handshake(&trial->pg,
+	    &trial->servers, change ? CHANGE_MS : WATCH_MS);
+	const struct tls_server *own = own_server(trial);
+
+	if (own != NULL && own->result == HANDSHAKE_FAILED)
+		failed = own;
+	if (failed != NULL) {
+		shorten_copy(text, ERRMSG_MAX, failed->error);
+		return failed == own || trial->purpose != TLS_WATCH ?
+		    CHECK_FAIL :
+		    CHECK_WARN;
+	}
+	if (own != NULL && own->days_left < WARN_DAYS) {
+		snprintf(text, ERRMSG_MAX,
+		    "PostgreSQL's certificate or its CA expires within %d "
+		    "day%s",
+		    own->days_left + 1, own->days_left == 0 ? "" : "s");
+		return CHECK_WARN;
+	}
+	snprintf(text, ERRMSG_MAX,
+	    "this node supports the configured replication sslmode as both "
+	    "server and client");
+	return CHECK_PASS;
+}
+
+static void
+trial_run(uv_work_t *work)
+{
+	struct tls_trial *trial = work->data;
+	struct tls_verdict *verdict = &trial->verdict;
+	const struct postgres *pg = &trial->pg;
+
+	if (trial->purpose == TLS_ADOPTION)
+		verdict->in_use = tls_in_use_describe(pg);
+	if (pg->tls.mode == SSLMODE_PREFER)
+		return;
+	verdict->own_files = (trial->purpose == TLS_CERTIFICATE ?
+				     postgres_tls_check_certificate(pg,
+					 trial->file, NULL, verdict->text) :
+				     postgres_tls_check_files(pg,
+					 verdict->text)) != 0;
+	if (verdict->own_files)
+		verdict->level = CHECK_FAIL;
+	else if (trial->purpose != TLS_CERTIFICATE)
+		verdict->level = try_servers(trial, verdict->text);
+	/*
+	 * The user may have renewed the root certificate since PostgreSQL
+	 * started, so refresh failoverd's copy.
+	 */
+	if (trial->purpose == TLS_WATCH && !verdict->own_files)
+		postgres_tls_save_root(pg);
+}
+
+static void
+trial_done(uv_work_t *work, int status)
+{
+	struct tls_trial *trial = work->data;
+
+	(void)status;
+	trial->done(trial->arg, &trial->verdict);
+	json_decref(trial->verdict.in_use);
+	free(trial);
+}
+
+/*
+ * Lists the servers to connect to.  An observed server need not answer, because
+ * it may have been stopped along with its previous manager just before
+ * adoption.  The agent on that node still checks the server's files.
+ */
+static void
+list_servers(struct tls_trial *trial, const struct state *state)
+{
+	json_t *servers = tls_servers_json(state);
+	struct tls_server *server;
+	unsigned i;
+
+	tls_servers_from_json(&trial->servers, servers);
+	json_decref(servers);
+	for (i = 0; i < trial->servers.count; i++) {
+		server = &trial->servers.each[i];
+		server->must_answer = trial->purpose == TLS_CHANGE &&
+		    state_member_named(state, server->name)->phase ==
+			MEMBER_READY;
+	}
+}
+
+int
+check_tls(struct server *server, const struct replication_tls *tls,
+    enum tls_purpose purpose, const char *file, tls_verdict_fn *done, void *arg)
+{
+	struct tls_trial *trial = calloc(1, sizeof(*trial));
+
+	if (trial == NULL)
+		return -1;
+	trial->work.data = trial;
+	trial->pg = server->pg;
+	trial->pg.tls = *tls;
+	trial->purpose = purpose;
+	trial->done = done;
+	trial->arg = arg;
+	memcpy(trial->node, server->local->conf.node, sizeof(trial->node));
+	snprintf(trial->file, sizeof(trial->file), "%s", file);
+	list_servers(trial, &server->local->state);
+	if (workers_queue(server->local->loop, WORKERS_INSPECT, &trial->work,
+		trial_run, trial_done) == 0)
+		return 0;
+	free(trial);
+	return -1;
+}
+
+const char *
+check_tls_failure(const struct checker *checker, const char *node)
+{
+	const json_t *check;
+	size_t i;
+
+	if (checker->local->state.settings.tls.mode == SSLMODE_PREFER)
+		return NULL;
+	json_array_foreach(check_watch_of(checker, node), i, check)
+		if (strcmp(json_text(check, "check"), check_name(CHECK_TLS)) ==
+			0 &&
+		    strcmp(json_text(check, "level"),
+			check_level_name(CHECK_FAIL)) == 0)
+			return json_text(check, "text");
+	return NULL;
+}

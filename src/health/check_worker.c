@@ -1,0 +1,214 @@
+/*
+ * check_worker.c - what of a check may block: disks, certificates, logins.
+ *
+ * Runs in a libuv worker and touches nothing but its arguments.  Looks only:
+ * must never write, nor keep a connection.
+ */
+#include "health/check.h"
+
+#include <dirent.h>
+#include <libpq-fe.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "consensus/raftio.h"
+#include "core/archive_command.h"
+#include "core/monotime.h"
+#include "core/shorten.h"
+#include "execute/server.h"
+#include "host/postgres_file.h"
+#include "membership/certificate.h"
+#include "net/tls.h"
+#include "postgres/postgres.h"
+#include "postgres/postgres_good.h"
+#include "postgres/postgres_tls.h"
+#include "takeover/look.h"
+
+#define LOGIN_MS	1500
+
+static void
+look_at_certificates(const char *state_dir, struct check_facts *facts)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	int64_t begins;
+
+	facts->ca_elsewhere = certificate_is_external(state_dir);
+	if (postgres_path(path, state_dir, "tls/node.crt", errmsg) == 0 &&
+	    tls_validity(path, &facts->certificate_begins_s,
+	    &facts->certificate_ends_s, errmsg) == 0 &&
+	    postgres_path(path, state_dir, "tls/ca.crt", errmsg) == 0 &&
+	    tls_validity(path, &begins, &facts->ca_ends_s, errmsg) == 0) {
+		facts->certificate_known = true;
+		return;
+	}
+	shorten_copy(facts->certificate_error, sizeof(facts->certificate_error),
+	    errmsg);
+}
+
+static void
+look_at_conf(const struct postgres *pg, struct check_facts *facts)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+
+	facts->conf_kept = postgres_path(path, pg->state_dir,
+	    POSTGRES_KEPT_CONF, errmsg) == 0 && access(path, F_OK) == 0;
+	if (postgres_path(path, pg->data_dir, "postgresql.auto.conf"
+	    POSTGRES_REFUSED, errmsg) == 0 && access(path, F_OK) == 0)
+		memcpy(facts->system_refused, path,
+		    sizeof(facts->system_refused));
+}
+
+static bool
+is_there(const char *program)
+{
+	char list[4096], path[sizeof(list) + 128], *one, *rest = NULL;
+	const char *dirs = getenv("PATH");
+
+	if (strchr(program, '/') != NULL)
+		return access(program, X_OK) == 0;
+	snprintf(list, sizeof(list), "%s", dirs != NULL ? dirs :
+	    "/usr/local/bin:/usr/bin:/bin");
+	for (one = strtok_r(list, ":", &rest); one != NULL;
+	    one = strtok_r(NULL, ":", &rest)) {
+		snprintf(path, sizeof(path), "%s/%s", one, program);
+		if (access(path, X_OK) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* PostgreSQL archives those first whose names come first. */
+static void
+look_at_archive(const struct postgres *pg, struct check_facts *facts)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	struct dirent *entry;
+	size_t len;
+	DIR *dir;
+
+	if (!archive_program(facts->archive_command, facts->no_program,
+	    sizeof(facts->no_program)) || is_there(facts->no_program))
+		facts->no_program[0] = '\0';
+	if (postgres_path(path, pg->data_dir, "pg_wal/archive_status",
+	    errmsg) != 0 || (dir = opendir(path)) == NULL)
+		return;
+	while ((entry = readdir(dir)) != NULL) {
+		len = strlen(entry->d_name);
+		if (len <= 6 || len >= sizeof(facts->unarchived_first) + 6 ||
+		    strcmp(entry->d_name + len - 6, ".ready") != 0)
+			continue;
+		entry->d_name[len - 6] = '\0';
+		if (facts->unarchived++ == 0 || strcmp(entry->d_name,
+		    facts->unarchived_first) < 0)
+			snprintf(facts->unarchived_first,
+			    sizeof(facts->unarchived_first), "%s",
+			    entry->d_name);
+	}
+	closedir(dir);
+}
+
+static void
+look_at_slots(const struct postgres *pg, struct check_facts *facts)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text;
+
+	if (postgres_path(path, pg->state_dir, SLOT_COPIES_FILE,
+	    errmsg) != 0 || postgres_file_read(path, &text, errmsg) != 0)
+		return;
+	snprintf(facts->slot_record, sizeof(facts->slot_record), "%s", text);
+	free(text);
+}
+
+void
+check_look_at_files(const struct postgres *pg, bool has_data,
+    const char *state_dir, struct check_facts *facts)
+{
+	struct disks_look look;
+
+	memset(&look, 0, sizeof(look));
+	disks_measure(pg, has_data, state_dir, &look);
+	memcpy(facts->disk, look.places, sizeof(facts->disk));
+	facts->wal_needed = SPACE_SEGMENTS * look.segment_bytes;
+	look_at_certificates(state_dir, facts);
+	if (has_data) {
+		memcpy(facts->start_conf, pg->start_conf,
+		    sizeof(facts->start_conf));
+		postgres_start_word(pg, facts->start_word,
+		    sizeof(facts->start_word));
+		look_at_conf(pg, facts);
+		postgres_find_overrides(pg, facts->restore_command,
+		    &facts->overrides);
+		look_at_archive(pg, facts);
+		look_at_slots(pg, facts);
+		starter_find("", pg->data_dir, facts->service,
+		    sizeof(facts->service));
+	}
+	facts->files_known = true;
+}
+
+/* Connects within the deadline.  False: it was not told in time. */
+static bool
+wait_connected(PGconn *conn)
+{
+	monotime_t end = monotime_add_ms(monotime_now(), LOGIN_MS);
+	PostgresPollingStatusType step = PGRES_POLLING_WRITING;
+	struct pollfd fd;
+	int64_t left;
+
+	while (step != PGRES_POLLING_OK && step != PGRES_POLLING_FAILED) {
+		left = monotime_diff_ms(end, monotime_now());
+		if (left <= 0)
+			return false;
+		fd.fd = PQsocket(conn);
+		fd.events = step == PGRES_POLLING_READING ? POLLIN : POLLOUT;
+		if (poll(&fd, 1, (int)left) > 0)
+			step = PQconnectPoll(conn);
+	}
+	return true;
+}
+
+/*
+ * The host is the server's own, so a name of it is resolved without the
+ * network as a rule; a worker may wait for it anyway.  Only a SQLSTATE tells
+ * a wrong password from a server without a free connection.
+ */
+static enum check_login
+try_login(const struct postgres *pg, const char *password)
+{
+	/* As a standby comes: it needs no database. */
+	static const char *const keys[] = { "host", "port", "user",
+		"replication", "password", "passfile", "application_name",
+		"gssencmode", "sslmode", "sslrootcert", NULL };
+	char root[TLS_PATH_MAX];
+	const char *const values[] = { pg->host, pg->port, REPLICATION_ROLE,
+		"true", password, "/dev/null/none", "failoverd_check",
+		"disable", sslmode_name(pg->tls.mode),
+		postgres_tls_root(pg, false, root), NULL };
+	PGconn *conn = PQconnectStartParams(keys, values, 0);
+	enum check_login login = LOGIN_UNREACHABLE;
+
+	if (conn == NULL)
+		return LOGIN_NOT_TRIED;
+	(void)PQsetErrorVerbosity(conn, PQERRORS_VERBOSE);
+	if (PQstatus(conn) != CONNECTION_BAD && wait_connected(conn)) {
+		if (PQstatus(conn) == CONNECTION_OK)
+			login = LOGIN_ACCEPTED;
+		else if (PQconnectionNeedsPassword(conn) ||
+		    strstr(PQerrorMessage(conn), " 28P01: ") != NULL)
+			login = LOGIN_REFUSED;
+	}
+	PQfinish(conn);
+	return login;
+}
+
+void
+check_try_logins(const struct postgres *pg, const char *password,
+    struct check_facts *facts)
+{
+	facts->login_without = (uint8_t)try_login(pg, "");
+	if (facts->login_without == LOGIN_REFUSED && password[0] != '\0')
+		facts->login_with = (uint8_t)try_login(pg, password);
+}

@@ -1,0 +1,131 @@
+/*
+ * check_xmin.c - makes sure that failoverd's inactive slots retain only WAL,
+ * not dead rows.
+ *
+ * A slot keeps the last hot standby feedback of a standby that has
+ * disconnected.  On the primary, that xmin holds back VACUUM; on a standby, it
+ * is passed on to the primary.  After each check of the server, this file
+ * clears the xmin of such slots.  It runs one worker at a time and must never
+ * delay a check.
+ */
+#include "health/check.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "checker.h"
+#include "core/tags.h"
+#include "health/other_slots.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+#include "postgres/postgres_feedback.h"
+
+struct clearing {
+	uv_work_t work;
+	struct checker *checker;
+	struct postgres pg;
+	struct xmin_holders slots;
+};
+
+static void
+clear_run(uv_work_t *work)
+{
+	const struct clearing *clearing = work->data;
+	char errmsg[ERRMSG_MAX];
+	unsigned i;
+
+	for (i = 0; i < clearing->slots.count; i++) {
+		const char *slot = clearing->slots.each[i].name;
+
+		if (postgres_clear_feedback(&clearing->pg, slot, errmsg) == 0)
+			log_info("check",
+			    "cleared the xmin of the inactive replication slot "
+			    "%s, so that it holds back only WAL",
+			    slot);
+		else
+			log_warning("check",
+			    "could not clear the xmin of replication slot %s: "
+			    "%s",
+			    slot, errmsg);
+	}
+}
+
+static void
+clear_done(uv_work_t *work, int status)
+{
+	struct clearing *clearing = work->data;
+
+	(void)status;
+	clearing->checker->clearing_xmin = false;
+	free(clearing);
+}
+
+static void
+clear_slots(struct checker *checker, const struct xmin_holders *slots)
+{
+	struct clearing *clearing = calloc(1, sizeof(*clearing));
+
+	if (clearing == NULL)
+		return;
+	clearing->work.data = clearing;
+	clearing->checker = checker;
+	clearing->pg = checker->server->pg;
+	clearing->slots = *slots;
+	if (workers_queue(checker->local->loop, WORKERS_NETWORK,
+		&clearing->work, clear_run, clear_done) == 0)
+		checker->clearing_xmin = true;
+	else
+		free(clearing);
+}
+
+/*
+ * Determines whether failoverd manages a slot, and which member uses it.  On a
+ * standby, the copies of the primary's third-party slots also count as managed.
+ */
+static void
+find_owner(const struct local *local, const struct check_facts *facts,
+    struct xmin_holder *holder)
+{
+	const struct state *state = &local->state;
+	char slot[80];
+	uint32_t i;
+
+	holder->awaited = !facts->is_primary &&
+	    other_slots_is_recorded(facts->slot_record, holder->name);
+	holder->kept = holder->awaited ||
+	    strncmp(holder->name, "failoverd_", 10) == 0;
+	for (i = 0; i < state->member_count; i++) {
+		const struct member *member = &state->members[i];
+
+		postgres_slot_name(member->name, slot, sizeof(slot));
+		if (strcmp(slot, holder->name) != 0)
+			continue;
+		memcpy(holder->member, member->name, sizeof(holder->member));
+		holder->awaited = tag_upstream_of(state, member) ==
+		    local_self(local);
+	}
+}
+
+void
+check_xmin_take(struct checker *checker, struct check_facts *facts)
+{
+	struct xmin_holders *holders = &facts->xmin_holders, stale = { 0 };
+	monotime_t now = monotime_now();
+	unsigned i;
+
+	if (!facts->server_answered)
+		return;
+	xmin_holders_follow(holders, &checker->xmin_holders,
+	    checker->xmin_holders.count == 0 ?
+		0 :
+		monotime_diff_ms(now, checker->xmin_seen));
+	for (i = 0; i < holders->count; i++) {
+		find_owner(checker->local, facts, &holders->each[i]);
+		if (xmin_holder_is_stale(&holders->each[i]))
+			stale.each[stale.count++] = holders->each[i];
+	}
+	checker->xmin_holders = *holders;
+	checker->xmin_seen = now;
+	if (stale.count > 0 && facts->has_data && !checker->clearing_xmin)
+		clear_slots(checker, &stale);
+}

@@ -1,0 +1,94 @@
+/*
+ * checker.h - the state that a node's checks keep from one run to the next.
+ */
+#ifndef FAILOVERD_CHECKER_H
+#define FAILOVERD_CHECKER_H
+
+#include "check_rows.h"
+#include "consensus/node_asker.h"
+#include "execute/server.h"
+#include "health/check.h"
+#include "lib/agent_parts.h"
+
+struct checker {
+	struct local *local;
+	struct server *server;
+	const struct node_asker *asker;
+	const struct control_calls *calls;
+	/*
+	 * state of check_watch.c; allocated when this node first becomes
+	 * coordinator
+	 */
+	struct check_watch *rounds;
+	/* running worker of check_conf.c, or NULL */
+	struct conf_run *conf_run;
+
+	/* State of check.c. */
+	/* running check, which further callers can share */
+	struct look *look;
+	struct look *watch;
+	bool files_busy, login_busy, tls_busy;
+	/*
+	 * time of the last login test, whose results are login_without and
+	 * login_with
+	 */
+	monotime_t logged_in;
+	uint8_t login_without, login_with;
+	monotime_t watched;
+	/* start time of the postmaster at the last periodic check */
+	int64_t watched_start_us;
+	/* PostgreSQL answered the last periodic check */
+	bool watched_well;
+	/* cached query results; kept only while the server has no findings */
+	struct check_kept kept;
+	monotime_t kept_since;
+	/* the server's configuration load time when the results were cached */
+	int64_t kept_loaded_us;
+	uint32_t dangers;
+	unsigned slot_count;
+	struct check_slot slots[CHECK_SLOTS_MAX];
+	struct check_finding notes[CHECK_COUNT];
+	/* archive_command at the last check */
+	char archive_command[SETTING_LINE_MAX + 1];
+	/* oldest WAL file waiting to be archived */
+	char unarchived[64];
+	/*
+	 * when that WAL file was first seen waiting with the current
+	 * archive_command
+	 */
+	monotime_t unarchived_since;
+	uint32_t unarchived_count;
+
+	/* State of check_backups.c. */
+	bool lacks_backups;	/* this node has the record */
+	bool any_lacks_backups; /* some node had it in the last round */
+	bool backups_declined;
+
+	/* State of check_xmin.c. */
+	/* holders found by the last check */
+	struct xmin_holders xmin_holders;
+	/* when xmin_holders was sampled */
+	monotime_t xmin_seen;
+	bool clearing_xmin; /* a worker is clearing slots */
+
+	/* State of check_senders.c. */
+	/* pid and last reply time of each standby's walsender */
+	char replies[MEMBERS_MAX * 32];
+	/* when the reply times were sampled */
+	monotime_t replies_seen;
+};
+
+/* ---- check_backups.c ---- */
+/* Returns true if the record of missing backups is no longer needed. */
+bool check_backups_are_settled(const struct checker *checker);
+/*
+ * Returns true if the data directory has the record, and removes the record
+ * instead if "settled" is true.  Runs in a worker.
+ */
+bool check_backups_look(const char *data_dir, bool settled);
+
+/* ---- check_watch.c ---- */
+/* Begins the next periodic round at once. */
+void check_watch_hurry(struct checker *checker);
+
+#endif

@@ -1,0 +1,466 @@
+/*
+ * status_warn_cluster.c - the `status` warnings about the cluster as a whole:
+ * majority, primary, redundancy and jobs.
+ */
+#include "status/status_progress.h"
+
+#include <stdio.h>
+
+#include "consensus/coordinator.h"
+#include "core/copies.h"
+#include "core/liveness.h"
+#include "core/primary_health.h"
+#include "core/sites.h"
+#include "core/tags.h"
+#include "membership/membership.h"
+
+/* A change of synchronous_standby_names is late after this long. */
+#define SYNC_CHANGE_MS 5000
+
+/*
+ * Returns the progress of a change of the voters.  The coordinator changes them
+ * one at a time, about a lease period apart, and needs the members to report.
+ */
+static struct status_progress
+progress_of_voters(const struct status *s)
+{
+	struct status_progress progress = { .on_time = true };
+	uint32_t i;
+
+	for (i = 0; i < s->state->member_count; i++)
+		if (s->state->members[i].phase >= MEMBER_READY &&
+		    !s->state->members[i].leaving &&
+		    (view_of(s->view, s->state->members[i].id) == NULL ||
+			liveness_of(s->state, s->view, s->state->members[i].id,
+			    s->local->now) > LIVENESS_LATE))
+			progress.on_time = false;
+	progress.on_time &= state_phase(s->state) == REIGN_OPEN;
+	return progress;
+}
+
+/* Warns while the cluster has fewer voters than it should. */
+static void
+warn_of_voters(struct status *s)
+{
+	uint32_t i, ready = 0, voters = 0, wanted;
+	struct decide_input input;
+
+	for (i = 0; i < s->state->member_count; i++) {
+		if (s->state->members[i].phase >= MEMBER_READY &&
+		    !s->state->members[i].leaving)
+			ready++;
+		if (s->state->members[i].voter)
+			voters++;
+	}
+	wanted = ready > VOTERS_MAX ? VOTERS_MAX : ready;
+	wanted -= wanted % 2 == 0 && wanted > 0 ? 1 : 0;
+	if (sites_in_effect(s->state)) {
+		coordinator_input(s->parts->coordinator, &input);
+		wanted = decide_voters_for_sites(&input);
+	}
+	if (voters < wanted)
+		status_warn_if_late(s, progress_of_voters(s), true, NULL,
+		    "only %u of %u voters so far%s", voters, wanted,
+		    voters >= 3 ? "" :
+				  ": no automatic failover until the remaining "
+				  "nodes have become voters");
+}
+
+/* Lists the agents that this node cannot reach, for example "n2, n3". */
+static void
+list_missing(const struct status *s, char *text, size_t size)
+{
+	size_t len = 0;
+	uint32_t i;
+
+	text[0] = '\0';
+	for (i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+
+		if (member->id != local_self(s->local) &&
+		    !status_reaches_member(s->local, member) && len < size)
+			len += (size_t)snprintf(text + len, size - len, "%s%s",
+			    len > 0 ? ", " : "", member->name);
+	}
+}
+
+/*
+ * Warns if a slow state disk may be preventing an election.  A voter does not
+ * answer while it is writing, so to a coordinator it appears to be down.
+ */
+static void
+warn_of_slow_disk(struct status *s)
+{
+	int64_t election_ms = s->state->settings.election_ms;
+	int64_t write_ms = raftio_write_ms(s->local->raftio);
+
+	if (write_ms > election_ms / 3)
+		status_warn(s, true, NULL,
+		    "%s: writing the cluster state to \"%.150s\" takes %lld "
+		    "ms; if most voters are this slow, the \"election\" "
+		    "setting of %lld ms may be too short to elect a "
+		    "coordinator",
+		    s->local->conf.node, s->local->conf.state_dir,
+		    (long long)write_ms, (long long)election_ms);
+}
+
+/*
+ * Warns about hung disks on this node.  Without a coordinator, the usual
+ * per-node warnings that would say so are not produced.
+ */
+static void
+warn_of_own_disks(struct status *s)
+{
+	const struct space *space = s->parts->server->disks.space;
+	char text[TEXT_MAX_LEN + 1];
+	unsigned i;
+
+	for (i = 0; i < SPACE_COUNT; i++) {
+		if (space[i].level != SPACE_STUCK)
+			continue;
+		space_sentence(i, &space[i], text, sizeof(text));
+		status_warn(s, true, NULL, "%s: %s", s->local->conf.node, text);
+	}
+}
+
+/* An election is late after a few rounds without a coordinator. */
+static struct status_progress
+progress_of_election(const struct status *s)
+{
+	return status_progress_since(s, s->parts->coordinator->current_at,
+	    5 * s->state->settings.election_ms);
+}
+
+/* Such an agent gets its vote back only from a majority of the others. */
+static void
+warn_of_forgetful(struct status *s)
+{
+	for (unsigned i = 0; i < s->local->link_count; i++)
+		if (s->local->links[i].member_id == 0)
+			status_warn(s, true, NULL,
+			    "%s answers, but cannot vote: its state directory "
+			    "is empty, damaged or outdated",
+			    s->local->links[i].node);
+}
+
+static void
+warn_of_missing(struct status *s)
+{
+	const struct hearing *own = view_of(s->view, local_self(s->local));
+	uint32_t voters = raft_voters(&raftio_raft(s->local->raftio)->config);
+	int linked = status_linked_voters(s->local);
+	char missing[256];
+
+	if (raftio_halted(s->local->raftio) != NULL) {
+		status_warn(s, true, NULL, "%s: %s", s->local->conf.node,
+		    raftio_halted(s->local->raftio));
+		return;
+	}
+	if (linked >= (int)quorum_majority(voters)) {
+		/*
+		 * With a hung state disk this node cannot follow a coordinator,
+		 * so it cannot tell whether there is one.
+		 */
+		if (s->parts->server->disks.space[SPACE_STATE].level ==
+		    SPACE_STUCK)
+			return;
+		status_warn_if_late(s, progress_of_election(s), true, NULL,
+		    "%s reaches %d of %u voters, but there is no coordinator "
+		    "yet: an election is in progress",
+		    s->local->conf.node, linked, voters);
+		warn_of_slow_disk(s);
+		return;
+	}
+	list_missing(s, missing, sizeof(missing));
+	status_warn(s, true, NULL,
+	    "%sno majority: %s reaches %d of %u voters, %u needed; start the "
+	    "missing agents or repair the network to them: %s. If they are "
+	    "lost for good, run failoverctl force-quorum --dry-run",
+	    own != NULL && own->report.pg_state == PG_RUNNING &&
+		    own->report.pg_role == PG_ROLE_STANDBY ?
+		"read-only: " :
+		"",
+	    s->local->conf.node, linked, voters, quorum_majority(voters),
+	    missing);
+	warn_of_forgetful(s);
+}
+
+/*
+ * Explains why the status shows no primary.  A sealed epoch, an agent that is
+ * not reporting and the restart gate have their own warnings.
+ */
+static void
+warn_of_primary(struct status *s)
+{
+	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
+	const char *name = state_name(s->reign->primary_id, s->state);
+	const struct status_progress planned =
+	    status_progress_of_interruption(s);
+	unsigned long long epoch = s->reign->epoch;
+	enum primary_health health = primary_health(s->state, s->view,
+	    s->local->now);
+
+	if (health == PRIMARY_NOT_REPORTING &&
+	    liveness_of(s->state, s->view, s->reign->primary_id,
+		s->local->now) == LIVENESS_LATE)
+		status_warn(s, true, "failoverctl explain",
+		    "a majority of the voters has lost contact with %s", name);
+	/* The primary's last report may explain why it stopped reporting. */
+	if (health == PRIMARY_NOT_REPORTING && primary != NULL)
+		health = primary_health_reported(&primary->report, epoch);
+	if (health == PRIMARY_PROMOTING)
+		status_warn_if_late(s, planned, true, "failoverctl explain",
+		    "%s is being promoted to primary of epoch %llu", name,
+		    epoch);
+	else if (health == PRIMARY_NOT_WRITING && primary != NULL)
+		status_warn_if_late(s, planned, true, "failoverctl explain",
+		    "PostgreSQL on %s does not accept writes (%s)", name,
+		    primary->report.pg_state == PG_RUNNING ?
+			"read-only" :
+			pg_state_name(primary->report.pg_state));
+	else if (health == PRIMARY_NO_LEASE)
+		status_warn_if_late(s, planned, true, "failoverctl explain",
+		    "%s does not hold the lease of epoch %llu, which it needs "
+		    "to accept writes",
+		    name, epoch);
+}
+
+/*
+ * Warns about a two-node cluster whose only voter is not the primary.  The
+ * primary then depends on the other host for its lease.
+ */
+static void
+warn_of_two(struct status *s)
+{
+	const struct raft_config *config =
+	    &raftio_raft(s->local->raftio)->config;
+	uint32_t i, voter = 0;
+
+	for (i = 0; i < config->count && raft_voters(config) == 1; i++)
+		if (config->servers[i].voter)
+			voter = config->servers[i].id;
+	/* After a switchover, the vote moves to the new primary. */
+	if (voter != 0 && voter != s->reign->primary_id)
+		status_warn_if_late(s, status_progress_of_primary(s), false,
+		    "failoverctl add-witness HOST",
+		    "writes stop if the host of %s is lost, because that node "
+		    "is the only voter, even though %s is the primary. Add a "
+		    "third node or a witness",
+		    state_name(voter, s->state),
+		    state_name(s->reign->primary_id, s->state));
+}
+
+/* Warns while recent commits exist only on the primary. */
+static void
+warn_of_last_copy(struct status *s)
+{
+	const struct status_progress progress = status_progress_of_standbys(s,
+	    false);
+	uint32_t i;
+
+	if (copies_count(s->state, s->view, s->local->now) != 1)
+		return;
+	for (i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+
+		if (!member->has_data || member->phase != MEMBER_READY ||
+		    member->id == s->reign->primary_id)
+			continue;
+		status_warn_if_late(s, progress, false, NULL,
+		    "recent commits exist only on %s until %s has caught up",
+		    state_name(s->reign->primary_id, s->state),
+		    progress.on_time ? progress.node : member->name);
+		return;
+	}
+}
+
+static struct status_progress
+progress_of_sync_change(const struct status *s)
+{
+	const monotime_t since = s->parts->coordinator->sync_changing_since;
+
+	return status_progress_since(s,
+	    monotime_is_never(since) ? s->local->now : since, SYNC_CHANGE_MS);
+}
+
+/*
+ * Reports a change of the synchronous standbys.  A change that is on time does
+ * not degrade the cluster if commits are synchronous before and after it.
+ */
+static void
+warn_of_sync_change(struct status *s)
+{
+	const struct status_progress progress = progress_of_sync_change(s);
+	const struct cover *cover = state_cover(s->state);
+
+	status_warn_if_late(s, progress,
+	    !progress.on_time || s->state->cover_count != 1 || cover == NULL ||
+		cover->k == 0,
+	    NULL, "the synchronous standbys are changing");
+}
+
+/* Counts the managed data nodes, without those being added or removed. */
+static uint32_t
+count_ready_data_nodes(const struct state *state)
+{
+	uint32_t i, count = 0;
+
+	for (i = 0; i < state->member_count; i++)
+		count += state->members[i].has_data &&
+		    state->members[i].phase == MEMBER_READY &&
+		    !state->members[i].leaving;
+	return count;
+}
+
+static void
+warn_of_degraded(struct status *s)
+{
+	const struct status_progress progress = status_progress_of_standbys(s,
+	    true);
+	const struct hearing *hearing;
+	int64_t streaming = 0;
+	uint32_t i, tagged = 0;
+
+	if (!s->state->sync_settled) {
+		status_warn_if_late(s, progress_of_sync_change(s), true,
+		    "failoverctl check",
+		    "commits may still wait for an unavailable standby: "
+		    "PostgreSQL on %s has not yet applied the new "
+		    "synchronous_standby_names",
+		    state_name(s->reign->primary_id, s->state));
+		return;
+	}
+	for (i = 0; i < s->state->member_count; i++) {
+		if (!tag_may_acknowledge(&s->state->members[i])) {
+			tagged++;
+			continue;
+		}
+		hearing = view_of(s->view, s->state->members[i].id);
+		if (hearing != NULL && hearing->report.receiver_streaming &&
+		    s->state->members[i].maintenance_us == 0 &&
+		    liveness_of(s->state, s->view, hearing->member_id,
+			s->local->now) <= LIVENESS_LATE)
+			streaming++;
+	}
+	if (tagged > 0 && streaming < s->state->settings.sync_standbys)
+		status_warn_if_late(s, progress, true,
+		    "failoverctl status --verbose",
+		    "commits are not replicated synchronously: %u standbys are "
+		    "tagged no_sync or apply_delay, and too few others are "
+		    "streaming",
+		    tagged);
+	else if (streaming < s->state->settings.sync_standbys)
+		status_warn_if_late(s, progress, true, NULL,
+		    "commits are not replicated synchronously: too few "
+		    "standbys are streaming");
+	else
+		status_warn_if_late(s, progress, true, NULL,
+		    "commits are not replicated synchronously yet: a standby "
+		    "becomes synchronous once it has streamed for %lld ms",
+		    (long long)s->state->settings.sync_join_ms);
+}
+
+static void
+warn_of_jobs(struct status *s)
+{
+	/* A job has its own time limits, and fails when one is exceeded. */
+	const struct status_progress progress = { true, NOT_AWAITED, NULL };
+	uint32_t i;
+
+	for (i = 0; i < s->state->job_count; i++) {
+		const struct job *job = &s->state->jobs[i];
+
+		if (job->status == JOB_RUNNING)
+			status_warn_if_late(s, progress, false, NULL,
+			    "job %u is running: %s", job->id, job->text);
+	}
+}
+
+/*
+ * Warns that a secret rotation is stuck.  The coordinator is missing the new
+ * secret and keeps asking all members for it.
+ */
+static void
+warn_of_secrets(struct status *s)
+{
+	const struct secret *secrets = s->local->state.secrets;
+	char command[64];
+	unsigned i;
+
+	if (!s->parts->membership->secrets.next_missing)
+		return;
+	for (i = 0; i < SECRET_COUNT; i++) {
+		if (secrets[i].next == 0)
+			continue;
+		snprintf(command, sizeof(command), "failoverctl rotate %s",
+		    secret_name(i));
+		status_warn(s, false, command,
+		    "%s rotation is stalled because no reachable node has the "
+		    "new secret. The current secret stays in effect. Bring "
+		    "back the node that generated the new secret, or repeat "
+		    "the rotation",
+		    secret_text(i));
+	}
+}
+
+static void
+warn_of_lost_data_nodes(struct status *s)
+{
+	if (!s->local->conf.has_postgresql && repository_is_set(s->state, 0) &&
+	    status_linked_data_node(s->local) == NULL)
+		status_warn(s, true, "failoverctl backup list",
+		    "%s cannot reach any data node; if none will come back, "
+		    "follow ALL DATA NODES ARE LOST in failover-backup(7)",
+		    s->local->conf.node);
+}
+
+void
+status_warn_of_cluster(struct status *s)
+{
+	const struct state *state = s->state;
+
+	if (s->stale &&
+	    (s->local->removed ||
+		(local_self(s->local) < state->next_member_id &&
+		    state_member(state, local_self(s->local)) == NULL))) {
+		status_warn(s, true, NULL,
+		    "%s was removed from the cluster, and its data was kept; "
+		    "run this command on a node that is still a member",
+		    s->local->conf.node);
+		return;
+	}
+	if (s->stale) {
+		warn_of_own_disks(s);
+		warn_of_missing(s);
+		warn_of_lost_data_nodes(s);
+		return;
+	}
+	status_warn_of_watching(s);
+	if (state->watch.on) {
+		warn_of_jobs(s);
+		return;
+	}
+	warn_of_primary(s);
+	warn_of_lost_data_nodes(s);
+	status_warn_of_failover(s);
+	if (state->member_count == 2 && state_data_members(state) == 2)
+		warn_of_two(s);
+	warn_of_voters(s);
+	warn_of_last_copy(s);
+	if (state->settings.durability == DURABILITY_PREFERRED &&
+	    count_ready_data_nodes(state) > 1 && state->sync.k == 0)
+		warn_of_degraded(s);
+	else if (!state->sync_settled)
+		warn_of_sync_change(s);
+	if (state->paused_until_us > clock_wall_us())
+		status_warn(s, true, "failoverctl resume",
+		    "automatic failover is paused");
+	warn_of_jobs(s);
+	warn_of_secrets(s);
+	if (state_phase(state) == REIGN_SEALING)
+		status_warn_if_late(s, status_progress_of_interruption(s), true,
+		    "failoverctl explain",
+		    "no primary: epoch %llu is sealed (%s)",
+		    (unsigned long long)state->seal, state->seal_why);
+	status_advise_way_on(s);
+}

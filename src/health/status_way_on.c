@@ -1,0 +1,231 @@
+/*
+ * status_way_on.c - names the command that leads on when the cluster cannot help
+ * itself: no node can be promoted, or too few may acknowledge commits.
+ *
+ * A command is tried on the real promotion rule before it is named, and one that
+ * loses nothing comes first.
+ */
+#include "status/status_progress.h"
+
+#include <stdio.h>
+
+#include "consensus/coordinator.h"
+#include "core/forecast_run.h"
+#include "core/liveness.h"
+#include "core/primary_health.h"
+#include "core/sites.h"
+#include "core/tags.h"
+
+#define COMMAND_MAX (NAME_MAX_LEN + 64)
+
+/* ---- no primary ---- */
+
+/* A node that is starting may yet prove that nothing is lost. */
+static bool
+awaits_a_start(const struct status *s)
+{
+	for (uint32_t i = 0; i < s->state->member_count; i++) {
+		const uint32_t id = s->state->members[i].id;
+
+		if (liveness_of(s->state, s->view, id, s->local->now) ==
+			LIVENESS_FRESH &&
+		    view_of(s->view, id)->report.pg_state == PG_STARTING)
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_stuck(const struct status *s, const struct decide_input *input)
+{
+	struct decision decision;
+
+	if (primary_is_healthy(s->state, s->view, input->now) ||
+	    awaits_a_start(s) ||
+	    monotime_diff_ms(input->now, input->phase_since) <
+		s->state->settings.detect_ms)
+		return false;
+	trace_reset(&input->scratch->trace);
+	decide(input, &decision, &input->scratch->trace);
+	return decision.obstacle != OBSTACLE_NONE &&
+	    decision.obstacle != OBSTACLE_PAUSED &&
+	    decision.obstacle != OBSTACLE_ON_CRASH;
+}
+
+/* Returns the node that would be promoted, or 0. */
+static uint32_t
+try_failover(const struct decide_input *input, uint32_t named_id, bool lossy)
+{
+	trace_reset(&input->scratch->trace);
+	return decide_dry_run(input, named_id, lossy, &input->scratch->trace);
+}
+
+/* Returns true if only the operator's own marks keep a node from taking over. */
+static bool
+advise_lifting(struct status *s, const struct decide_input *real, uint32_t at,
+    bool lossy)
+{
+	const struct member *member = &s->state->members[at];
+	struct state *lifted = &real->scratch->state;
+	struct decide_input input = *real;
+	char command[COMMAND_MAX];
+
+	if (member->maintenance_us != 0)
+		snprintf(command, sizeof(command),
+		    "failoverctl maintenance %s off", member->name);
+	else if (member->no_failover)
+		snprintf(command, sizeof(command),
+		    "failoverctl set %s no_failover=off", member->name);
+	else if (member->apply_delay_ms != 0)
+		snprintf(command, sizeof(command),
+		    "failoverctl failover %s --dry-run", member->name);
+	else
+		return false;
+	*lifted = *s->state;
+	lifted->members[at].maintenance_us = 0;
+	lifted->members[at].no_failover = false;
+	input.state = lifted;
+	if (try_failover(&input, member->id, lossy) != member->id)
+		return false;
+	status_warn(s, true, command, "%s could take over%s, but it is %s",
+	    member->name, lossy ? " if a loss of data were accepted" : "",
+	    member->maintenance_us != 0 ? "in maintenance" :
+		member->no_failover	? "tagged no_failover" :
+					  "a delayed standby");
+	return true;
+}
+
+static bool
+advise_any_lifting(struct status *s, const struct decide_input *input,
+    bool lossy)
+{
+	for (uint32_t i = 0; i < s->state->member_count; i++)
+		if (advise_lifting(s, input, i, lossy))
+			return true;
+	return false;
+}
+
+static void
+name_data_set_aside(struct status *s)
+{
+	for (uint32_t i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+		const struct hearing *hearing = view_of(s->view, member->id);
+
+		if (member->reclone != 0 && hearing != NULL &&
+		    hearing->report.more.copy == COPY_BROKEN)
+			status_warn(s, true, NULL,
+			    "%s was being cloned again, and may still have "
+			    "its old data in a directory that ends in "
+			    ".before-reclone",
+			    member->name);
+	}
+}
+
+static void
+advise_promotion(struct status *s)
+{
+	struct decide_input input;
+	uint32_t best;
+
+	coordinator_input(s->parts->coordinator, &input);
+	if (!is_stuck(s, &input) || advise_any_lifting(s, &input, false))
+		return;
+	name_data_set_aside(s);
+	best = try_failover(&input, 0, true);
+	if (best == 0)
+		(void)advise_any_lifting(s, &input, true);
+	else
+		status_warn(s, true,
+		    "failoverctl failover --accept-data-loss --dry-run",
+		    "no node takes over, because none is certain to have every "
+		    "commit. Bring back the missing nodes and disks. If they "
+		    "are lost, %s can go on with what it has",
+		    state_name(best, s->state));
+}
+
+/* ---- too few synchronous standbys ---- */
+
+/* Returns false if no mark of the operator keeps the standby from the list. */
+static bool
+advise_listing(struct status *s, const struct member *member)
+{
+	char command[COMMAND_MAX];
+
+	if (member->maintenance_us != 0)
+		snprintf(command, sizeof(command),
+		    "failoverctl maintenance %s off", member->name);
+	else if (member->no_sync && member->apply_delay_ms == 0)
+		snprintf(command, sizeof(command),
+		    "failoverctl set %s no_sync=off", member->name);
+	else
+		return false;
+	status_warn(s, true, command,
+	    "%s is needed as a synchronous standby, but it is %s", member->name,
+	    member->maintenance_us != 0 ? "in maintenance" : "tagged no_sync");
+	return true;
+}
+
+static void
+advise_asking_less(struct status *s, uint32_t fit, bool remote)
+{
+	const bool waits = s->state->sync.count < s->state->sync.k;
+	char command[COMMAND_MAX];
+
+	if (fit > 0)
+		snprintf(command, sizeof(command),
+		    "failoverctl config set sync_standbys=%u", fit);
+	else if (remote || waits)
+		snprintf(command, sizeof(command), "failoverctl config set %s",
+		    remote ? "sync_site=any" : "durability=preferred");
+	else
+		return;
+	status_warn(s, true, command,
+	    "%ssync_standbys is %lld, but %u of the standbys%s can be "
+	    "synchronous. Add a standby, or ask for less",
+	    waits ? "commits wait: " : "",
+	    (long long)s->state->settings.sync_standbys, fit,
+	    remote ? " in other sites" : "");
+}
+
+/* A standby that is merely down has its own warning, and counts here. */
+static void
+advise_standbys(struct status *s, bool remote)
+{
+	const struct member *marked[MEMBERS_MAX];
+	uint32_t fit = 0, marks = 0;
+
+	for (uint32_t i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+
+		if (!member->has_data || member->leaving ||
+		    member->id == s->reign->primary_id ||
+		    (remote && site_has(sites_of_primary(s->state), member)))
+			continue;
+		if (tag_may_acknowledge(member) && member->maintenance_us == 0)
+			fit++;
+		else
+			marked[marks++] = member;
+	}
+	if (fit >= s->state->settings.sync_standbys)
+		return;
+	while (marks > 0)
+		if (advise_listing(s, marked[--marks]))
+			return;
+	advise_asking_less(s, fit, remote);
+}
+
+void
+status_advise_way_on(struct status *s)
+{
+	const struct state *state = s->state;
+	const bool remote = state->sync.k > 0 && sites_in_effect(state) &&
+	    state->settings.sync_site == SYNC_SITE_REMOTE;
+
+	advise_promotion(s);
+	if (state_phase(state) == REIGN_OPEN &&
+	    state->settings.durability != DURABILITY_ASYNC &&
+	    (state->sync.k == 0 || state->sync.count < state->sync.k ||
+		(remote && !sites_list_is_remote(state))))
+		advise_standbys(s, remote);
+}
