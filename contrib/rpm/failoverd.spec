@@ -22,10 +22,12 @@ BuildRequires:  gcc
 BuildRequires:  make
 BuildRequires:  pkgconfig(jansson)
 BuildRequires:  pkgconfig(libconfig)
+BuildRequires:  pkgconfig(liblz4)
 BuildRequires:  pkgconfig(libmicrohttpd)
 BuildRequires:  pkgconfig(libpq)
 BuildRequires:  pkgconfig(libssh2)
 BuildRequires:  pkgconfig(libuv)
+BuildRequires:  pkgconfig(libzstd)
 BuildRequires:  pkgconfig(openssl) >= 3.0.0
 BuildRequires:  pkgconfig(yaml-0.1)
 

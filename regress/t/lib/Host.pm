@@ -98,7 +98,7 @@ my @lans;
 my @base = qw(systemd systemd-sysv dbus libpam-systemd openssh-server
     openssh-client iproute2 nftables procps sudo man-db less make);
 # Some libraries are given as patterns, because their package names differ
-# between versions of Debian.
+# between versions of Debian.  apt itself brings liblz4 and libzstd.
 my @libraries = qw{libpq5 libjansson4 ^libconfig[0-9]+$ ^libssh2-1(t64)?$
     ^libuv1(t64)?$ ^libmicrohttpd12(t64)?$ libyaml-0-2};
 my %layer = (
@@ -114,7 +114,8 @@ my %layer = (
 	    ^postgresql-[0-9]+-auto-failover$ rsync) ],
 	builder => [ '--over', qw(build-essential debhelper lintian pkgconf
 	    libconfig-dev libjansson-dev libmicrohttpd-dev libpq-dev
-	    libssh2-1-dev libssl-dev libuv1-dev libyaml-dev) ],
+	    libssh2-1-dev libssl-dev libuv1-dev libyaml-dev liblz4-dev
+	    libzstd-dev) ],
 );
 
 # Returns the overlayfs lowerdir list of the named layers and the base tree,

@@ -1,13 +1,11 @@
 /*
  * wal_image.c - reads the rows in a full-page image, for any wal_compression.
- *
- * liblz4 and libzstd are loaded on first use.  A host whose PostgreSQL writes
- * such images has these libraries, and other hosts do not need them.
  */
-#include <dlfcn.h>
-#include <string.h>
-
 #include "postgres/wal_image.h"
+
+#include <lz4.h>
+#include <string.h>
+#include <zstd.h>
 
 #define PAGE_LOWER	12
 #define PAGE_SPECIAL	16
@@ -49,16 +47,6 @@ expand_pglz(struct slice in, uint8_t *out)
 	return len;
 }
 
-/* Loads a library function, and stores its address or NULL in *function. */
-static void
-load(const char *library, const char *name, void *function)
-{
-	void *handle = dlopen(library, RTLD_NOW);
-	void *symbol = handle != NULL ? dlsym(handle, name) : NULL;
-
-	memcpy(function, (const void *)&symbol, sizeof(symbol));
-}
-
 /*
  * Decompresses a page image and returns its length.  After an error, the length
  * is 0 or more than a page.
@@ -66,25 +54,16 @@ load(const char *library, const char *name, void *function)
 static size_t
 expand(const struct record_block *block, uint8_t *out)
 {
-	static size_t (*zstd)(void *, size_t, const void *, size_t);
-	static int (*lz4)(const char *, char *, int, int);
 	const struct slice in = block->image;
 
 	switch (block->method) {
 	case IMAGE_PGLZ:
 		return expand_pglz(in, out);
 	case IMAGE_LZ4:
-		if (lz4 == NULL)
-			load("liblz4.so.1", "LZ4_decompress_safe", &lz4);
-		return lz4 == NULL ?
-		    0 :
-		    (size_t)lz4((const char *)in.data, (char *)out, (int)in.len,
-			HEAP_PAGE_MAX);
+		return (size_t)LZ4_decompress_safe((const char *)in.data,
+		    (char *)out, (int)in.len, HEAP_PAGE_MAX);
 	case IMAGE_ZSTD:
-		if (zstd == NULL)
-			load("libzstd.so.1", "ZSTD_decompress", &zstd);
-		return zstd == NULL ? 0 :
-				      zstd(out, HEAP_PAGE_MAX, in.data, in.len);
+		return ZSTD_decompress(out, HEAP_PAGE_MAX, in.data, in.len);
 	default:
 		memcpy(out, in.data, in.len);
 		return in.len;
