@@ -16,7 +16,7 @@
 struct late_search {
 	uint32_t timeline;
 	lsn_t from;	  /* 0 = the node has no such WAL */
-	int64_t after_us; /* a commit after this Unix time is late */
+	int64_t after_us; /* a commit after this Unix time is late; 0 = any */
 	/* The timeline was opened, but the cluster's history does not lead there. */
 	bool is_foreign;
 };
@@ -43,6 +43,14 @@ bool late_commits_are_held(const struct member *member,
 /* Says where to look on a timeline that began at "begin" (0 = not known). */
 void late_commits_plan(const struct state *state, uint32_t timeline,
     lsn_t begin, struct late_search *search);
+/*
+ * Returns true, and where to look, if a node must be searched for commits before it
+ * is cloned again for its unknown timeline.  Somebody may have promoted the node
+ * and used it, or the agents may have lost the state that named the timeline.
+ */
+bool late_commits_plan_unknown(const struct state *state,
+    const struct member *member, const struct rejoin_wal *wal,
+    struct late_search *search);
 /* Sets "late" and "late_commits" of the report. */
 void late_commits_judge(const struct late_search *search,
     const struct late_found *found, struct report_site *report);

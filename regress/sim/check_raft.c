@@ -87,7 +87,8 @@ check_history_lost(const struct state *earlier, struct node *remaining)
 	sim.commit_count = 0;
 	check_reset();
 	*sim.truth = *earlier;
-	remaining->lost_id = remaining->id;
+	if (remaining != NULL)
+		remaining->lost_id = remaining->id;
 }
 
 void

@@ -147,8 +147,9 @@ find_late_commits(const struct node *node, struct late_work *late)
 	     record->lsn > late->search.from.value && record->depth > 1;
 	     record = wal_get(record->parent))
 		late->found.commits += record->commit != 0 &&
-		    sim.commits[record->commit - 1].written_us >
-			late->search.after_us;
+		    (late->search.after_us == 0 ||
+			sim.commits[record->commit - 1].written_us >
+			    late->search.after_us);
 	return 0;
 }
 

@@ -73,6 +73,8 @@ static const struct {
 	    "majority_reverted" },
 	{ "history-needs-primary", "only a majority with a primary prevails",
 	    "majority_reverted_without_data" },
+	{ "history-commits-kept", "commits on an unknown timeline are kept",
+	    "all_states_reverted" },
 	{ "history-forgotten", "a member that forgot an entry gets a new ID",
 	    "memory_reverted" },
 	{ "history-leads", "the voter that was not reverted is elected",

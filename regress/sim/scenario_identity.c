@@ -347,6 +347,52 @@ scenario_majority_reverted_without_data(void)
 		    "every node keeps its data, and none accepts writes");
 }
 
+/* No agent remembers the failover, and n1 never received its timeline. */
+void
+scenario_all_states_reverted(void)
+{
+	static struct state earlier;
+	uint32_t flushed[3];
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	run_ms(2000);
+	earlier = *sim.truth;
+	for (uint32_t i = 0; i < 3; i++)
+		snapshot_take(sim.nodes[i]);
+	node_crash_host(sim.nodes[0]);
+	run_ms(8000);
+	expect(epoch_now() == 2 && is_open(), "the failover");
+	node_crash_host(sim.nodes[1]);
+	node_crash_host(sim.nodes[2]);
+	run_ms(200);
+	for (uint32_t i = 0; i < 3; i++) {
+		const struct pg_disk data = sim.nodes[i]->pgdisk;
+
+		snapshot_revert_machine(sim.nodes[i]);
+		sim.nodes[i]->pgdisk = data;
+		flushed[i] = data.flushed;
+	}
+	check_history_lost(&earlier, NULL);
+	sim.conflict_expected = true;
+	for (uint32_t i = 0; i < 3; i++)
+		node_boot_host(sim.nodes[i]);
+	run_ms(30000);
+	for (uint32_t i = 1; i < 3; i++) {
+		struct node *node = sim.nodes[i];
+		struct command clone = { .type = CMD_MEMBER_RECLONE,
+			.based_on = sim.truth->version,
+			.u.reclone.id = node->id };
+
+		expect(node->pgdisk.flushed == flushed[i] &&
+			node->pg.run == PG_RECOVERY &&
+			wal_check_has_conflict(&node->agent->server),
+		    "the later commits are kept, and can be read");
+		propose(&clone);
+		run_ms(10000);
+	}
+	end_well();
+}
+
 /* The snapshot includes the memory, so the peers meet the same agent again. */
 void
 scenario_memory_reverted(void)

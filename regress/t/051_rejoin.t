@@ -59,6 +59,27 @@ $t->survives('a standby promoted by hand' => sub {
 	    'what it held is kept');
 });
 
+$t->survives('a standby promoted by hand and written to' => sub {
+	my ($before) = @_;
+	my ($standby) = $t->standbys($before);
+	my $was = incarnation($standby);
+	my @psql = ($standby, 'psql', '-Xh', $standby->run_dir, '-p',
+	    $standby->pg_port, '-d', 'postgres');
+
+	$standby->freeze('guard', 'agent');
+	ok(by_hand($standby, 'pg_ctl', '-D', $standby->data_dir, '-w',
+	    'promote'), 'promoted');
+	ok(by_hand(@psql, '-c', 'SET synchronous_commit = local', '-c',
+	    'CREATE TABLE only_here ()'), 'a commit that the primary lacks');
+	$standby->thaw;
+	ok($t->wait_until(sub { ($standby->status->{message} // '') =~
+	    /its data is kept/ }, 60, 'the conflict'), 'its data is kept');
+	is(incarnation($standby), $was, 'no clone is ordered');
+	is(($t->ctl('reclone', $standby->name, '--yes'))[0], 0,
+	    'the operator has it cloned again');
+	$t->is_same_reign($before);
+});
+
 $t->survives('a data directory that is gone' => sub {
 	my ($before) = @_;
 	my ($standby) = $t->standbys($before);

@@ -88,9 +88,41 @@ test_discard(void)
 	    "nor does an order to clone the node again");
 }
 
+static bool
+is_searched(uint32_t timeline, uint64_t start)
+{
+	const struct rejoin_wal wal = { .timeline = timeline,
+		.begin = LSN(start) };
+
+	return late_commits_plan_unknown(&w.state, member_of(3), &wal, &search);
+}
+
+static void
+test_unknown_timeline(void)
+{
+	uint32_t timeline;
+
+	begin();
+	timeline = state_reign(&w.state)->timeline;
+	ok(!is_searched(timeline, HERE),
+	    "the cluster's timeline is not searched");
+	ok(is_searched(timeline, HERE + 8), "another one with its number is");
+	ok(is_searched(timeline + 1, HERE + 8) && search.from.value == HERE + 8,
+	    "a later one is searched from its start");
+	is_int(judge(0, true), LATE_COMMITS_NONE,
+	    "without commits it is cloned");
+	is_int(judge(1, true), LATE_COMMITS_HELD, "with one it is kept");
+	ok(is_searched(timeline + 2, HERE) &&
+		judge(0, true) == LATE_COMMITS_HELD,
+	    "its parent may have commits, if that is unknown too");
+	w.state.members[2].reclone = w.state.members[2].incarnation;
+	ok(!is_searched(timeline + 1, HERE), "an order to clone it is obeyed");
+}
+
 int
 main(void)
 {
+	test_unknown_timeline();
 	test_search();
 	test_abandoned_epoch();
 	test_discard();

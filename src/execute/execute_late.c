@@ -50,6 +50,41 @@ is_unusable(const struct step_facts *f)
 	    (!f->data_exists || f->data_foreign || f->clone_half);
 }
 
+/* Holds back the clone of a node whose unknown timeline may have commits. */
+static void
+gather_unknown(struct execute *ex, struct step_facts *f)
+{
+	struct late_run *run = &ex->rejoin->late;
+	const struct rejoin_wal *wal = &ex->rejoin->end;
+	const struct state *state = &ex->local->state;
+
+	if (f->order.kind != ORDER_FOLLOW || f->plan != REJOIN_RECLONE ||
+	    is_unusable(f) ||
+	    !late_commits_plan_unknown(state, own_member(ex), wal,
+		&run->search)) {
+		run->unknown_end.value = 0;
+		return;
+	}
+	/* The entry that names the timeline may still be on its way here. */
+	if (f->plan_age_ms < 2 * state->settings.detect_ms ||
+	    raftio_raft(ex->local->raftio)->leader == 0 ||
+	    local_is_behind(ex->local) ||
+	    (f->guarded && ex->server->looked.receiver_streaming)) {
+		f->plan_age_ms = 0;
+		return;
+	}
+	if (run->unknown_end.value != wal->end.value)
+		run->unknown.late = LATE_COMMITS_UNKNOWN;
+	run->unknown_end = wal->end;
+	f->late_unsearched = run->unknown.late == LATE_COMMITS_UNKNOWN;
+	if (run->unknown.late == LATE_COMMITS_HELD) {
+		wal_check_conflict(ex->server, wal->end,
+		    "this node may have commits on a timeline that the cluster "
+		    "does not know");
+		plan_make(ex, f);
+	}
+}
+
 void
 late_gather(struct execute *ex, struct step_facts *f)
 {
@@ -61,6 +96,7 @@ late_gather(struct execute *ex, struct step_facts *f)
 		ex->late = (struct report_site){ 0 };
 		run->incarnation = 0;
 	}
+	gather_unknown(ex, f);
 	if (!late_commits_matter(self) || f->order.kind != ORDER_FOLLOW)
 		return;
 	if (is_unusable(f))
@@ -83,11 +119,17 @@ searched(struct work *work)
 	const struct late_work *late = (struct late_work *)work;
 	struct execute *ex = work->ex;
 	const struct late_found unread = { .is_complete = false };
+	const bool is_unknown = late->search.after_us == 0;
 
 	if (work->task.result != 0)
 		log_warning("rejoin", "%s", work->task.errmsg);
 	late_commits_judge(&late->search,
-	    work->task.result == 0 ? &late->found : &unread, &ex->late);
+	    work->task.result == 0 ? &late->found : &unread,
+	    is_unknown ? &ex->rejoin->late.unknown : &ex->late);
+	if (is_unknown) {
+		local_ask_turn(ex->local, TURN_STEP);
+		return;
+	}
 	ex->rejoin->late.next_timeline = 0;
 	/* A standby's pg_control names a timeline only long after its WAL does. */
 	if (ex->late.late == LATE_COMMITS_NONE &&
@@ -120,6 +162,6 @@ late_search(struct execute *ex)
 	if (late == NULL)
 		return;
 	late->search = run->search;
-	execute_work(&late->work, "look for commits from after force-quorum",
+	execute_work(&late->work, "look for commits that the primary lacks",
 	    searched);
 }

@@ -91,6 +91,9 @@ struct late_run {
 	uint32_t incarnation; /* for which ex->late holds; 0 = none */
 	/* a later timeline that is to be searched next; 0 = none */
 	uint32_t next_timeline;
+	/* The end of an unknown timeline when it was searched, and the verdict. */
+	lsn_t unknown_end;
+	struct report_site unknown;
 };
 
 struct rejoin_part {

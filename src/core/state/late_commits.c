@@ -60,6 +60,25 @@ late_commits_plan(const struct state *state, uint32_t timeline, lsn_t begin,
 		    lsn_max(begin, (lsn_t){ 1 });
 }
 
+bool
+late_commits_plan_unknown(const struct state *state,
+    const struct member *member, const struct rejoin_wal *wal,
+    struct late_search *search)
+{
+	/* An older timeline has only dropped out of the epoch history. */
+	if (member == NULL || member->given_up || member->reclone != 0 ||
+	    state->reign_count == 0 ||
+	    wal->timeline <= state->reigns[0].timeline ||
+	    rejoin_epoch(state, wal->timeline, wal->begin) != 0 ||
+	    RULE_OFF("history-commits-kept"))
+		return false;
+	*search = (struct late_search){ .timeline = wal->timeline,
+		.from = lsn_max(wal->begin, (lsn_t){ 1 }),
+		.is_foreign = state_epoch_of_timeline(state,
+				  wal->timeline - 1) == 0 };
+	return true;
+}
+
 void
 late_commits_judge(const struct late_search *search,
     const struct late_found *found, struct report_site *report)
