@@ -3,7 +3,7 @@
  * without its socket.
  *
  * The linker sends the calls that would leave the simulated world to the
- * functions at the end of this file; see SIM_WRAPPED in Makefile.in.
+ * functions at the end of this file; see SIM_WRAPPED in regress/tests.mk.
  */
 #include "operator.h"
 
