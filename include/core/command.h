@@ -23,6 +23,7 @@
 #include "core/state_member.h"
 #include "core/state_restore.h"
 #include "core/state_secret.h"
+#include "core/state_sections.h"
 #include "core/state_upgrade.h"
 #include "core/state_watch.h"
 
@@ -73,7 +74,8 @@
 	X(CMD_SITE_GENERATION, "new generation with all members")	\
 	X(CMD_MEMBER_RETURNED, "return of a member")			\
 	X(CMD_DISCARD_COMMITS, "discard late commits")			\
-	X(CMD_UPGRADE, "major upgrade")
+	X(CMD_UPGRADE, "major upgrade")					\
+	X(CMD_SECTION, "row of a section")
 /* clang-format on */
 
 enum command_type {
@@ -293,6 +295,7 @@ struct command {
 		struct seen_update seen;
 		struct handover_update handover;
 		struct configuration_change configuration;
+		struct section_row row;
 	} u;
 };
 

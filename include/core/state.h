@@ -27,6 +27,7 @@
 #include "core/state_member.h"
 #include "core/state_restore.h"
 #include "core/state_secret.h"
+#include "core/state_sections.h"
 #include "core/state_upgrade.h"
 #include "core/state_watch.h"
 
@@ -42,7 +43,8 @@
 #define LEVEL_CONFIGURATION 5u	/* ... and PostgreSQL's configuration */
 #define LEVEL_SITES	6u	/* ... and sites */
 #define LEVEL_UPGRADE	7u	/* ... and major upgrades */
-#define LEVEL_RECOVERY	8u	/* ... and more ways to recover */
+#define LEVEL_RECOVERY	8u	/* ... and more ways to recover, tagged
+				 * sections and long texts */
 
 /*
  * So many epochs and timelines a survivor of force-quorum leaves out: those
@@ -163,6 +165,7 @@ struct state {
 	uint32_t event_count, event_first;
 	struct event events[EVENTS_MAX];
 	char last_decision[1024];	/* trace of the last seal or promotion */
+	struct state_sections sections;
 };
 
 void	state_init(struct state *state);

@@ -1170,6 +1170,12 @@ random_command(struct command *c, uint8_t type)
 		c->u.maintenance.id = (uint32_t)rand();
 		c->u.maintenance.until_us = rand();
 		break;
+	case CMD_SECTION:
+		c->u.row.tag = random_byte();
+		c->u.row.until_us = rand();
+		random_text(c->u.row.key, sizeof(c->u.row.key));
+		random_text(c->u.row.value, 1024);
+		break;
 	case CMD_UPGRADE:
 		c->u.upgrade.change = (uint8_t)(1 + rand() % UPGRADE_RESTORED);
 		random_text(c->u.upgrade.plan.bin_dir,

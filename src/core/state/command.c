@@ -220,6 +220,9 @@ format_about_cluster(struct codec *codec, struct command *command)
 	case CMD_UPGRADE:
 		format_upgrade_update(codec, &command->u.upgrade);
 		return true;
+	case CMD_SECTION:
+		format_section_row(codec, &command->u.row);
+		return true;
 	case CMD_CONFIGURATION:
 		format_configuration_change(codec, &command->u.configuration);
 		return true;
@@ -301,8 +304,8 @@ lowest_level(const struct command *command)
 {
 	const char *site = site_of_newcomer(codec_source(command));
 
-	if (command->type == CMD_UPGRADE &&
-	    command->u.upgrade.change == UPGRADE_RETURN)
+	if (command->type >= CMD_SECTION || (command->type == CMD_UPGRADE &&
+	    command->u.upgrade.change == UPGRADE_RETURN))
 		return LEVEL_RECOVERY;
 	if (command->type >= CMD_UPGRADE)
 		return LEVEL_UPGRADE;

@@ -271,6 +271,7 @@ static const struct {
 	[CMD_MEMBER_RETURNED] = { state_apply_member_returned, true },
 	[CMD_DISCARD_COMMITS] = { state_apply_discard_commits, false },
 	[CMD_UPGRADE] = { state_apply_upgrade, false },
+	[CMD_SECTION] = { state_apply_section, false },
 };
 
 static bool
@@ -300,6 +301,10 @@ apply_command(struct state *state, const struct raft_entry *entry,
 	/* From here on all is written at a level that we cannot read. */
 	if (command.type == CMD_LEVEL && command.u.level > known)
 		return too_old(why, unknown, index, command.u.level, known);
+	*unknown = command.type == CMD_SECTION &&
+	    !section_row_is_usable(&command.u.row, why);
+	if (*unknown)
+		return false;
 	if (commands[command.type].is_decision &&
 	    command.based_on != state->version && !RULE_OFF("version-checked"))
 		return state_ignored(why, "the decision was based on an "

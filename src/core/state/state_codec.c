@@ -241,9 +241,8 @@ format_events(struct codec *codec, struct state *state)
 
 /* All that follows the level, at the first one. */
 static void
-format_state(struct codec *codec, void *value)
+format_first_level(struct codec *codec, struct state *state)
 {
-	struct state *state = value;
 	uint32_t i, count;
 
 	codec_bytes(codec, state->cluster_id, sizeof(state->cluster_id));
@@ -314,80 +313,35 @@ format_archived(struct codec *codec, struct archived *archived)
 }
 
 static void
-format_with_archive(struct codec *codec, void *value)
+format_state(struct codec *codec, struct state *state)
 {
-	format_state(codec, value);
-	format_archived(codec, &((struct state *)value)->archived);
-}
-
-static void
-format_with_backups(struct codec *codec, void *value)
-{
-	format_with_archive(codec, value);
-	format_backups(codec, value);
-}
-
-static void
-format_with_watch(struct codec *codec, void *value)
-{
-	format_with_backups(codec, value);
-	format_watch(codec, value);
-}
-
-static void
-format_with_configuration(struct codec *codec, void *value)
-{
-	struct state *state = value;
-
-	format_with_watch(codec, state);
-	format_configuration_id(codec, &state->configuration);
-	format_replication_tls(codec, &state->settings.tls);
-}
-
-static void
-format_with_sites(struct codec *codec, void *value)
-{
-	format_with_configuration(codec, value);
-	format_sites(codec, value);
-}
-
-static void
-format_with_upgrade(struct codec *codec, void *value)
-{
-	format_with_sites(codec, value);
-	format_upgrade(codec, value);
-}
-
-static void
-format_with_recovery(struct codec *codec, void *value)
-{
-	format_with_upgrade(codec, value);
-	format_dropped(codec, value);
-}
-
-static codec_format_fn *
-format_of(uint32_t level)
-{
-	if (level >= LEVEL_RECOVERY)
-		return format_with_recovery;
-	if (level >= LEVEL_UPGRADE)
-		return format_with_upgrade;
-	if (level >= LEVEL_SITES)
-		return format_with_sites;
-	if (level >= LEVEL_CONFIGURATION)
-		return format_with_configuration;
-	if (level >= LEVEL_WATCH)
-		return format_with_watch;
-	if (level >= LEVEL_BACKUP)
-		return format_with_backups;
-	return level >= LEVEL_ARCHIVE ? format_with_archive : format_state;
+	format_first_level(codec, state);
+	if (state->level >= LEVEL_ARCHIVE)
+		format_archived(codec, &state->archived);
+	if (state->level >= LEVEL_BACKUP)
+		format_backups(codec, state);
+	if (state->level >= LEVEL_WATCH)
+		format_watch(codec, state);
+	if (state->level >= LEVEL_CONFIGURATION) {
+		format_configuration_id(codec, &state->configuration);
+		format_replication_tls(codec, &state->settings.tls);
+	}
+	if (state->level >= LEVEL_SITES)
+		format_sites(codec, state);
+	if (state->level >= LEVEL_UPGRADE)
+		format_upgrade(codec, state);
+	if (state->level >= LEVEL_RECOVERY) {
+		format_dropped(codec, state);
+		format_section_rows(codec, state->sections.bytes,
+		    &state->sections.len, SECTIONS_MAX);
+	}
 }
 
 void
 state_encode(const struct state *state, struct buf *buf)
 {
 	buf_put_u8(buf, (uint8_t)state->level);
-	codec_write(buf, format_of(state->level), state);
+	format_state(&(struct codec){ .buf = buf }, codec_source(state));
 }
 
 /* What every state that entries have made keeps, and others rely upon. */
@@ -431,22 +385,23 @@ state_decode_at(struct state *state, uint32_t known, struct reader *reader,
 {
 	uint32_t level = reader_get_u8(reader);
 
+	memset(state, 0, sizeof(*state));
 	if (level < LEVEL_FIRST || level > known) {
 		snprintf(errmsg, ERRMSG_MAX, "the cluster state has format "
 		    "level %u, but this failoverd supports levels up to %u",
 		    level, known);
-		memset(state, 0, sizeof(*state));
 		state->level = LEVEL_FIRST;
 		return -1;
 	}
-	if (codec_read(reader, format_of(level), state, sizeof(*state)) != 0 ||
-	    !is_sound(state)) {
+	state->level = level;
+	format_state(&(struct codec){ .reader = reader }, state);
+	if (!reader_is_done(reader) || !is_sound(state))
 		snprintf(errmsg, ERRMSG_MAX,
 		    "the stored cluster state is damaged near byte %zu",
 		    reader->pos);
-		memset(state, 0, sizeof(*state));
-		return -1;
-	}
-	state->level = level;
-	return 0;
+	else if (section_rows_are_usable(state->sections.bytes,
+	    state->sections.len, errmsg))
+		return 0;
+	memset(state, 0, sizeof(*state));
+	return -1;
 }

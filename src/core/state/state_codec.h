@@ -41,6 +41,11 @@ void	format_upgrade(struct codec *codec, struct state *state);
 void	format_upgrade_update(struct codec *codec,
 	    struct upgrade_update *update);
 
+/* ---- state_sections.c ---- */
+codec_format_fn format_section_row;
+void	format_section_rows(struct codec *codec, uint8_t *bytes, uint32_t *len,
+	    uint32_t size);
+
 /* ---- state_site.c ---- */
 void	format_site(struct codec *codec, char site[NAME_MAX_LEN + 1]);
 void	format_sites(struct codec *codec, struct state *state);

@@ -38,6 +38,11 @@ apply_fn state_apply_upgrade;
 apply_fn state_apply_seen, state_apply_handover;
 /* state_configuration.c */
 apply_fn state_apply_configuration;
+/* state_sections.c */
+apply_fn state_apply_section;
+/* These return false, with why, for a required row that is not understood. */
+bool	section_row_is_usable(const struct section_row *row, char *why);
+bool	section_rows_are_usable(const uint8_t *bytes, size_t len, char *why);
 /* state_site.c */
 apply_fn state_apply_member_site, state_apply_site_upstream,
     state_apply_member_returned, state_apply_discard_commits;
