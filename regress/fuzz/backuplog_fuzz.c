@@ -1,11 +1,12 @@
 /*
- * backuplog_fuzz.c - fuzzes the code that reads pgBackRest's log and the code
+ * backuplog_fuzz.c - fuzzes the code that reads a program's log and the code
  * that removes the async option from a pgBackRest command line.
  *
- * A warning taken from the log must be a single line, and the command line
+ * A warning or reason taken from the log must be a single line, and the command line
  * must never get longer.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
+#include "../../src/lib/reason.c"
 #include "../../src/pgbackrest/pgbackrest_async.c"
 #include "../../src/pgbackrest/pgbackrest_log.c"
 /* NOLINTEND(bugprone-suspicious-include) */
@@ -27,6 +28,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(pgbackrest_log_length(text) <= strlen(text));
 	while (pgbackrest_next_warning(&at, warning))
 		assert(strchr(warning, '\n') == NULL);
+	reason_find(text, warning, sizeof(warning));
+	assert(strchr(warning, '\n') == NULL);
 	pgbackrest_remove_async(text);
 	assert(strlen(text) <= size);
 	free(text);

@@ -179,6 +179,21 @@ none('no folder calls into a later one', beyond('calls', %wanted));
 none('no header declares what a later folder defines',
     beyond('declares', %declared));
 
+# --- one of each --------------------------------------------------------------
+
+# Each row has a pattern of library functions, and the files that may call them.
+my @reserved = (
+	[ 'popen|system' ],
+);
+for (@reserved) {
+	my ($functions, @allowed) = @$_;
+	my @callers = grep { grep { /^(?:$functions)(?:64)?$/ } @{ $wanted{$_} } }
+	    sort keys %wanted;
+
+	is("@callers", join(' ', sort map { "src/$_" } @allowed),
+	    "the files that call $functions");
+}
+
 # --- names --------------------------------------------------------------------
 
 my %structs;

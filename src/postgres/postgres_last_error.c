@@ -7,135 +7,28 @@
  */
 #include "postgres_last_error.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "core/shorten.h"
+#include "lib/reason.h"
 
-/* length of the severity labels "PANIC:" and "FATAL:" */
-#define SEVERITY_LEN (sizeof("PANIC:") - 1)
-#define CODE_LEN     5
-#define DETAIL	     "DETAIL:"
-#define KILLED	     "57P01" /* admin_shutdown */
-
-/* Extracts the SQLSTATE from "58P01: message".  Returns the message. */
-static const char *
-take_code(const char *text, char code[CODE_LEN + 1])
+void
+postgres_find_last_error(const char *log, struct postgres_last_error *words)
 {
-	size_t i;
+	struct reason reason = { 0 };
+	const char *from;
 
-	for (i = 0; i < CODE_LEN &&
-	     (isdigit((unsigned char)text[i]) ||
-		 isupper((unsigned char)text[i]));
-	     i++)
-		;
-	code[0] = '\0';
-	if (i < CODE_LEN || strncmp(text + i, ": ", 2) != 0)
-		return text;
-	memcpy(code, text, CODE_LEN);
-	code[CODE_LEN] = '\0';
-	return text + CODE_LEN + 2;
-}
-
-static void
-take_path(struct postgres_last_error *words)
-{
-	const char *from = strchr(words->text, '"');
-
-	words->path[0] = '\0';
+	memset(words, 0, sizeof(*words));
+	reason_add(&reason, log);
+	if (reason.rank < REASON_FATAL)
+		return;
+	memcpy(words->code, reason.code, sizeof(words->code));
+	shorten_copy(words->text, sizeof(words->text), reason.text);
+	from = strchr(reason.text, '"');
 	if (from != NULL && strchr(from + 1, '"') != NULL)
 		snprintf(words->path, sizeof(words->path), "%.*s",
 		    (int)strcspn(from + 1, "\""), from + 1);
-}
-
-/*
- * Recognizes errors that clients and other processes get while the server
- * starts or stops.  They are not the cause of its exit.
- */
-static bool
-is_no_cause(const char *code, const char *text)
-{
-	return strstr(text, "the database system is ") != NULL ||
-	    strncmp(text, "terminating ", strlen("terminating ")) == 0 ||
-	    strncmp(code, "57P", 3) == 0 || strncmp(code, "28", 2) == 0 ||
-	    strcmp(code, "3D000") == 0 || strcmp(code, "53300") == 0;
-}
-
-/*
- * Parses a FATAL or PANIC line.  Returns false if it does not show the cause.
- */
-static bool
-take_line(const char *line, struct postgres_last_error *words)
-{
-	char code[CODE_LEN + 1];
-	const char *text = line + SEVERITY_LEN;
-
-	text = take_code(text + strspn(text, " "), code);
-	if (is_no_cause(code, text))
-		return false;
-	memcpy(words->code, code, sizeof(words->code));
-	shorten_copy(words->text, sizeof(words->text), text);
-	take_path(words);
-	return true;
-}
-
-/*
- * Appends a DETAIL line, which explains errors such as "could not access status
- * of transaction 733".
- */
-static void
-take_detail(const char *detail, struct postgres_last_error *words)
-{
-	size_t len = strlen(words->text);
-
-	shorten_format(words->text + len, sizeof(words->text) - len, ": %s",
-	    detail + strspn(detail, " "));
-}
-
-/*
- * Detects a startup process that was killed by SIGKILL or SIGTERM.  Damaged
- * data does not cause these signals.
- */
-static void
-take_signal(const char *line, struct postgres_last_error *words)
-{
-	if (words->text[0] != '\0' ||
-	    (strstr(line, "by signal 9") == NULL &&
-		strstr(line, "by signal 15") == NULL))
-		return;
-	memcpy(words->code, KILLED, sizeof(words->code));
-	shorten_format(words->text, sizeof(words->text),
-	    "the startup process was killed");
-}
-
-void
-postgres_find_last_error(char *log, struct postgres_last_error *words)
-{
-	bool panic = false, ended = false, taken = false;
-	char *line, *save = NULL, *at;
-
-	memset(words, 0, sizeof(*words));
-	for (line = strtok_r(log, "\n", &save); line != NULL;
-	     line = strtok_r(NULL, "\n", &save)) {
-		if (strstr(line, ": starting PostgreSQL ") != NULL) {
-			memset(words, 0, sizeof(*words));
-			panic = ended = taken = false;
-		} else if ((at = strstr(line, "PANIC:")) != NULL) {
-			panic = true;
-			taken = take_line(at, words);
-		} else if (taken && (at = strstr(line, DETAIL)) != NULL) {
-			take_detail(at + strlen(DETAIL), words);
-			taken = false;
-		} else if (panic || ended)
-			continue;
-		else if ((at = strstr(line, "FATAL:")) != NULL)
-			taken = take_line(at, words);
-		else if (strstr(line, "startup process (PID ") != NULL) {
-			ended = true;
-			take_signal(line, words);
-		}
-	}
 }
 
 /*

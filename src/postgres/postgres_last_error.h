@@ -21,10 +21,11 @@ struct postgres_last_error {
 
 /*
  * Finds the error that ended the last start in a log, preferring the startup
- * process's error.  The log is split into lines in place.  SQLSTATEs are logged
- * only if log_error_verbosity is verbose.
+ * process's error.  SQLSTATEs are logged only if log_error_verbosity is
+ * verbose.
  */
-void postgres_find_last_error(char *log, struct postgres_last_error *words);
+void postgres_find_last_error(const char *log,
+    struct postgres_last_error *words);
 
 /*
  * Returns true if the error is caused by the host or the configuration, such as

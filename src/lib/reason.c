@@ -1,0 +1,240 @@
+/*
+ * reason.c - finds the reason for a failure in what a program has printed.
+ *
+ * This file only parses text.  Messages may be in any language, and are passed
+ * on unchanged.
+ */
+#include "lib/reason.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/shorten.h"
+
+#define CODE_LEN 5
+#define KILLED	 "57P01" /* admin_shutdown */
+
+static const struct reason_label {
+	const char *word;
+	enum reason_rank rank;
+} labels[] = {
+	{ "PANIC: ", REASON_PANIC },
+	{ "FATAL: ", REASON_FATAL },
+	{ "ERROR: ", REASON_ERROR },
+	{ "error: ", REASON_ERROR },
+	{ "fatal: ", REASON_ERROR },
+	{ "LOG: ", REASON_REMARK },
+	{ "WARNING: ", REASON_REMARK },
+	{ "WARN: ", REASON_REMARK },
+	{ "INFO: ", REASON_REMARK },
+	{ "DETAIL: ", REASON_REMARK },
+	{ "HINT: ", REASON_REMARK },
+	{ "CONTEXT: ", REASON_REMARK },
+	{ "STATEMENT: ", REASON_REMARK },
+	{ "LOCATION: ", REASON_REMARK },
+};
+
+struct reason_line {
+	struct reason_label label;
+	char code[CODE_LEN + 1];
+	const char *text;
+	bool is_numbered; /* an error of pgBackRest */
+};
+
+static bool
+begins(const char *text, const char *with)
+{
+	return strncmp(text, with, strlen(with)) == 0;
+}
+
+/*
+ * The first label counts, because a message may quote another.  Anything may
+ * precede a server's label, but "syntax error: " is none of a client program.
+ */
+static struct reason_line
+parse_line(const char *text)
+{
+	struct reason_line line = { .label = { "", REASON_PLAIN } };
+	const char *first = NULL;
+
+	for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++) {
+		const char *at = strstr(text, labels[i].word);
+
+		if (at != NULL && (first == NULL || at < first) &&
+		    (isupper((unsigned char)*at) || at == text ||
+			(at > text + 1 && at[-2] == ':'))) {
+			first = at;
+			line.label = labels[i];
+		}
+	}
+	if (first != NULL)
+		text = first + strlen(line.label.word);
+	text += strspn(text, " \t");
+	if (first != NULL && strcspn(text, ": ") == CODE_LEN &&
+	    begins(text + CODE_LEN, ": ") && isdigit((unsigned char)text[3])) {
+		line.is_numbered = text[0] == '[';
+		if (!line.is_numbered)
+			memcpy(line.code, text, CODE_LEN);
+		text += CODE_LEN + 2;
+	}
+	line.text = text;
+	return line;
+}
+
+static void
+append(char text[ERRMSG_MAX], const char *separator, const char *more)
+{
+	char before[ERRMSG_MAX];
+
+	memcpy(before, text, sizeof(before));
+	if (more[0] != '\0')
+		shorten_format(text, ERRMSG_MAX, "%s%s%s", before, separator,
+		    more);
+}
+
+/* Adds to the previous message, wherever that has been stored. */
+static void
+continue_message(struct reason *reason, const char *separator, const char *more)
+{
+	if (reason->in_text)
+		append(reason->text, separator, more);
+	if (reason->in_logged)
+		append(reason->logged, separator, more);
+	if (reason->in_restore_error)
+		append(reason->restore_error, separator, more);
+}
+
+/* Clients and other processes get these errors while a server starts or stops. */
+static bool
+ends_only_a_session(const struct reason_line *line)
+{
+	return strstr(line->text, "the database system is ") != NULL ||
+	    begins(line->text, "terminating ") || begins(line->code, "57P") ||
+	    begins(line->code, "28") || begins(line->code, "3D000") ||
+	    begins(line->code, "53300");
+}
+
+/* Some errors only sum up what an earlier message has explained. */
+static void
+add_cause(struct reason *reason)
+{
+	char *text = reason->text;
+
+	if (strstr(text, "\" contains errors") != NULL &&
+	    reason->logged[0] != '\0')
+		memcpy(text, reason->logged, ERRMSG_MAX);
+	else if (begins(text, "could not load pg_hba.conf") ||
+	    begins(text, "could not load /") ||
+	    begins(text, "unable to find primary") ||
+	    begins(text, "unable to find standby"))
+		append(text, ": ", reason->logged);
+	else if (begins(text, "could not restore file"))
+		append(text, ": ", reason->restore_error);
+}
+
+static void
+consider(struct reason *reason, const struct reason_line *line,
+    enum reason_rank rank)
+{
+	if (rank < reason->rank ||
+	    (rank == reason->rank && rank == REASON_ERROR) ||
+	    (reason->server_ended && rank != REASON_PANIC))
+		return;
+	reason->rank = rank;
+	memcpy(reason->code, line->code, sizeof(reason->code));
+	shorten_copy(reason->text, sizeof(reason->text), line->text);
+	/* What is indented below a plain line is advice, unless a colon leads to it. */
+	reason->in_text = rank != REASON_PLAIN ||
+	    line->text[strlen(line->text) - 1] == ':';
+	add_cause(reason);
+}
+
+/* Damaged data does not cause SIGKILL or SIGTERM. */
+static void
+end_server(struct reason *reason, const struct reason_line *line)
+{
+	static const struct reason_line killed = { .code = KILLED,
+		.text = "the startup process was killed" };
+
+	if (reason->rank < REASON_FATAL &&
+	    (strstr(line->text, "by signal 9") != NULL ||
+		strstr(line->text, "by signal 15") != NULL))
+		consider(reason, &killed, REASON_FATAL);
+	else
+		consider(reason, line, REASON_ERROR);
+	reason->server_ended = true;
+}
+
+static void
+add_message(struct reason *reason, const struct reason_line *line)
+{
+	const char *text = line->text;
+
+	reason->in_text = false;
+	reason->in_logged = reason->logged[0] == '\0' &&
+	    (begins(line->label.word, "LOG") ||
+		begins(text, "unable to check pg")) &&
+	    !begins(text, "skipping missing") &&
+	    strstr(text, "cannot match") == NULL;
+	reason->in_restore_error = line->is_numbered;
+	if (line->is_numbered)
+		reason->restore_error[0] = '\0';
+	continue_message(reason, "", text);
+
+	if (begins(text, "starting PostgreSQL "))
+		memset(reason, 0, sizeof(*reason));
+	else if (begins(text, "listening on "))
+		reason->logged[0] = '\0';
+	else if (strstr(text, "startup process (PID ") != NULL)
+		end_server(reason, line);
+	else if (line->label.rank == REASON_FATAL && ends_only_a_session(line))
+		consider(reason, line, REASON_SESSION);
+	else
+		consider(reason, line, line->label.rank);
+}
+
+static void
+add_line(struct reason *reason, const char *text)
+{
+	const struct reason_line line = parse_line(text);
+	/* A log_line_prefix may start with blanks too. */
+	const bool is_indented = text[0] == '\t' ||
+	    (text[0] == ' ' && strstr(text, ":  ") == NULL);
+
+	if (line.text[0] == '\0')
+		return;
+	if (begins(line.label.word, "HINT"))
+		reason->in_text = reason->in_restore_error = false;
+	else if (is_indented && reason->text[0] != '\0')
+		continue_message(reason, " ", text + strspn(text, " \t"));
+	else if (strstr(text, "DETAIL:  ") != NULL ||
+	    (reason->in_logged && begins(line.label.word, "CONTEXT")))
+		continue_message(reason, ": ", line.text);
+	else
+		add_message(reason, &line);
+}
+
+void
+reason_add(struct reason *reason, const char *output)
+{
+	char line[4 * ERRMSG_MAX];
+
+	while (output != NULL && *output != '\0') {
+		const size_t len = strcspn(output, "\r\n");
+
+		snprintf(line, sizeof(line), "%.*s", (int)len, output);
+		add_line(reason, line);
+		output += len + (output[len] != '\0');
+	}
+}
+
+const char *
+reason_find(const char *output, char *text, size_t size)
+{
+	struct reason reason = { 0 };
+
+	reason_add(&reason, output);
+	shorten_copy(text, size, reason.text);
+	return text;
+}
