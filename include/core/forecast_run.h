@@ -47,8 +47,10 @@ struct forecast {
 	/* Why no standby takes over, or why not without that recovery. */
 	uint8_t obstacle;	       /* enum obstacle */
 	char reason[TEXT_MAX_LEN + 1]; /* the same, to follow "because" */
-	uint32_t waited_ms; /* for timeouts, until the promotion is decided */
-	uint32_t in_ms;	    /* to the first commit; MS_UNKNOWN = not measured */
+	uint64_t backlog_bytes; /* to be replayed first; 0 = hardly any */
+	/* for timeouts and that replay; MS_UNKNOWN = its speed is not known */
+	uint32_t waited_ms;
+	uint32_t in_ms; /* to the first commit; MS_UNKNOWN = not measured */
 	uint64_t lost_bytes; /* as of the last reports, or BYTES_UNKNOWN */
 };
 

@@ -71,10 +71,12 @@ void last_service_extend(struct last_service *last,
     const struct settings *settings, int64_t now_ms, int64_t due_ms);
 /*
  * Takes in the answer of the primary's port (enum port_answer) while the
- * primary's agent is silent.
+ * primary's agent is silent.  Without another sign that it serves, an answer
+ * means only that clients may still commit.
  */
 void last_service_note_port(struct last_service *last,
-    const struct settings *settings, uint8_t answer, int64_t now_ms);
+    const struct settings *settings, uint8_t answer, bool serves,
+    int64_t now_ms);
 
 /* Adds the memory of a member, unless the evidence has one from it already. */
 void service_evidence_add(struct service_evidence *evidence, uint32_t member_id,

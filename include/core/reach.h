@@ -91,6 +91,11 @@ bool reach_is_given(const struct state *state, const struct view *view,
  */
 bool reach_port_answers(const struct state *state, const struct view *view,
     uint32_t member_id, monotime_t now);
+/*
+ * Returns true if one node cannot reach the PostgreSQL of another, which has
+ * been running for long enough to have been probed.
+ */
+bool reach_is_cut(const struct view *view, uint32_t from_id, uint32_t to_id);
 /* Returns true if the member refuses clients while the primary does not. */
 bool reach_refuses_unlike_primary(const struct state *state,
     const struct view *view, uint32_t member_id);

@@ -339,6 +339,12 @@ struct report_way_back {
 	lsn_t lsn;		/* Its WAL reaches at least this far. */
 };
 
+/* The members to whose agents a node has no open connection. */
+struct report_links {
+	uint32_t count;
+	uint32_t absent[MEMBERS_MAX];
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -364,7 +370,8 @@ struct report_way_back {
 	X(15, padding)							\
 	X(16, site)							\
 	X(17, upgrade)							\
-	X(18, way_back)
+	X(18, way_back)							\
+	X(19, links)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They
@@ -520,6 +527,14 @@ enum port_answer {
  */
 bool	report_tells_news(const struct report *report,
 	    const struct report *before);
+
+bool	report_lacks_link(const struct report *report, uint32_t member_id);
+/*
+ * Returns true if the primary's port shows that only its agent has ended.  An
+ * answer alone does not: a host with a new address answers too, while its old
+ * connections are silent and its commits wait for the standbys.
+ */
+bool	report_port_shows_service(const struct report *report);
 
 enum order_result { ORDER_IDLE, ORDER_RUNNING, ORDER_DONE, ORDER_FAILED };
 

@@ -47,6 +47,13 @@ struct hearing {
 	lsn_t replayed;
 	monotime_t advanced; /* last time that the replay LSN increased */
 	/*
+	 * How much WAL the standby has lately replayed in what time.  Both are 0
+	 * unless it has a backlog, because only then is that its full speed.
+	 */
+	uint64_t replay_bytes;
+	int64_t replay_ms;
+	int64_t links_ms; /* for how long it has reported the same links */
+	/*
 	 * Time since which the member has held a lease under the same order
 	 * without a running PostgreSQL; never = PostgreSQL runs, or the member
 	 * has no lease.
@@ -115,5 +122,10 @@ void view_see_steps(struct view *view, const struct state *state,
 /* Returns when this coordinator first saw the job's current step, or never. */
 monotime_t view_step_since(const struct view *view, const struct job *job);
 const struct hearing *view_of(const struct view *view, uint32_t member_id);
+/*
+ * Returns true if two agents have both reported for a while that they have no
+ * link to each other.  An agent that has just started lacks links too.
+ */
+bool view_link_is_cut(const struct view *view, uint32_t a_id, uint32_t b_id);
 
 #endif

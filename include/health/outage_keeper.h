@@ -46,6 +46,7 @@ struct outage_keeper {
 	 * this agent's clock less the primary's.
 	 */
 	int64_t primary_heard_ms, primary_offset_ms;
+	lsn_t received_lsn; /* in the previous iteration of the main loop */
 
 	struct { /* while this node is the coordinator */
 		uint64_t term;

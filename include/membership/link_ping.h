@@ -11,6 +11,10 @@
 
 #include "consensus/local.h"
 
+/* Returns the open link to a member, or NULL. */
+const struct agent_link *link_of_member(const struct local *local,
+    uint32_t member_id);
+
 /* Sends the pings that are due.  Called on every heartbeat. */
 void link_ping_beat(struct local *local);
 /* Records that a frame of any type has arrived on the link. */

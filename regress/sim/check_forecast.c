@@ -44,6 +44,11 @@ is_any_thought_unreachable(const struct node *leader)
 		    !reach_is_given(leader->state, leader->view, node->id,
 			leader->agent->local.now))
 			return true;
+		for (uint32_t j = 0; j < sim.node_count; j++)
+			if (node->agent_up && sim.nodes[j]->agent_up &&
+			    reach_is_cut(leader->view, sim.nodes[j]->id,
+				node->id))
+				return true;
 	}
 	return false;
 }

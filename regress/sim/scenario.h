@@ -154,7 +154,7 @@
 	X(links_of_older_agents) X(loss_after_last_heard)		\
 	/* scenario_forecast.c */					\
 	X(forecast_without_majority) X(forecast_timeouts)		\
-	X(forecast_slow_preferred)					\
+	X(forecast_slow_preferred) X(forecast_cut_link)			\
 	/* scenario_change.c */						\
 	X(change_stops_writes) X(change_takes_last_copy)		\
 	/* scenario_identity.c */					\

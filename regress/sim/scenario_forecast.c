@@ -93,3 +93,22 @@ scenario_forecast_slow_preferred(void)
 	sim.clients_rest = false;
 	end_well();
 }
+
+/* The two standbys have no link, so neither can be elected without the primary. */
+void
+scenario_forecast_cut_link(void)
+{
+	struct forecast forecast;
+	struct node *first, *second;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	first = coordinator();
+	second = spare_standby();
+	consensus_transfer(first, primary()->id);
+	until(primary_coordinates, 2000, "the primary to coordinate");
+	cut_link(first, second);
+	run_ms(40000);
+	(void)check_forecast_of(true, &forecast);
+	expect(forecast.obstacle == OBSTACLE_NO_MAJORITY, "no majority");
+	end_well();
+}

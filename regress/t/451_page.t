@@ -253,7 +253,7 @@ subtest 'its own agent stands still' => sub {
 
 subtest 'no majority' => sub {
 	$t->kill9($_, 'host') for qw(n1 n2 w1);
-	$t->shows('header', qr/health unknown.* local view of n3/,
+	$t->shows('header', qr/NO MAJORITY.* local view of n3/,
 	    'the page does not guess');
 	$t->shows('#warnings', qr/no majority/, '... and says why');
 	$t->shows('#writes', qr/Cannot tell n3 has no coordinator/, '... nor promises writes');

@@ -109,10 +109,21 @@ test_majority(void)
 	    "but not after another voter has failed");
 
 	cluster_start(3);
+	report_of(1)->more.links = (struct report_links){ 1, { 3 } };
+	report_of(3)->more.links = (struct report_links){ 1, { 1 } };
+	say_all();
+	pass_ms(10000);
+	say_all();
+	is_int(harm_of(maintenance(2)), HARM_NO_MAJORITY,
+	    "the only voter that the primary reaches must not stop");
+	ok(is_free(maintenance(3)), "the one behind the cut link may");
+
+	cluster_start(3);
 	fall_silent(3, 10000);
 	is_int(harm_of(maintenance(2)), HARM_NO_MAJORITY,
 	    "the second of three voters must not stop");
-	ok(strstr(found.text, "missing: n2, n3") != NULL, "both are named");
+	ok(strstr(found.text, "would be gone: n2; already missing: n3") != NULL,
+	    "both are named");
 	is_int(harm_of(maintenance(1)), HARM_NO_MAJORITY, "nor the primary");
 	is_int(harm_of(removal(2)), HARM_NO_MAJORITY, "nor can it be removed");
 	ok(is_free(removal(3)), "the failed node can be removed");

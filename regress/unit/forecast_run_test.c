@@ -95,8 +95,8 @@ test_majority(void)
 	ok(promotes(&crash, 2), "with a voter off, a crash still fails over");
 	ok(is_held_up(&host, OBSTACLE_NO_MAJORITY), "a lost host does not");
 	is_text(host.reason,
-	    "only 1 of 3 voters would be left, and 2 are needed (missing: n1, "
-	    "n3)",
+	    "only 1 of 3 voters would be left, and 2 are needed (would be "
+	    "gone: n1; already missing: n3)",
 	    "the reason names the missing voters");
 
 	cluster_start(3);
@@ -253,6 +253,88 @@ test_slower_answer(void)
 	    "... but only for a moment");
 }
 
+static void
+cut(uint32_t a, uint32_t b, int64_t for_ms)
+{
+	report_of(a)->more.links = (struct report_links){ 1, { b } };
+	report_of(b)->more.links = (struct report_links){ 1, { a } };
+	say_all();
+	pass_ms(for_ms);
+	say_all();
+	forecast_both();
+}
+
+static void
+test_links(void)
+{
+	struct forecast_fault fault = { .lost_count = 1, .lost = { 2 } };
+	struct forecast_commits commits;
+
+	cluster_make(3, true);
+	cut(1, 3, 10000);
+	ok(promotes(&host, 2), "a failover needs no link of the primary");
+	forecast_others_lost(&w.input, &fault, &commits);
+	ok(!commits.has_majority, "its lease does, once the standby is lost");
+
+	cluster_make(3, true);
+	w.input.self = 1;
+	cut(2, 3, 2000);
+	ok(promotes(&host, 2), "agents get some time to connect");
+	cut(2, 3, 8000);
+	ok(promotes(&crash, 2) && is_held_up(&host, OBSTACLE_NO_MAJORITY),
+	    "a standby without a link to the witness cannot be elected");
+	ok(strstr(host.reason, "(would be gone: n1; behind a cut link: n3)") !=
+		NULL,
+	    "the reason names the link");
+
+	cluster_start(5);
+	w.input.self = 1;
+	cut(2, 3, 10000);
+	ok(promotes(&host, 2), "five voters can do without one link");
+
+	cluster_start(3);
+	measure_failover();
+	report_of(3)->more.reach_count = 1;
+	report_of(3)->more.reaches[0] = (struct peer_reach){ 2, REACH_NOT };
+	set_tag(3, TAG_NO_FAILOVER, 1);
+	pass_ms(40000);
+	say_all();
+	forecast_both();
+	is_int(host.in_ms, 1800 + w.state.settings.sync_leave_ms,
+	    "commits wait for a standby that cannot reach the next primary");
+	set_setting("durability", DURABILITY_REQUIRED);
+	forecast_both();
+	ok(host.commits_wait, "... without end if durability is required");
+}
+
+static void
+test_backlog(void)
+{
+	const uint64_t mb = UINT64_C(1) << 20;
+
+	cluster_make(3, true);
+	measure_failover();
+	report_of(2)->receive_lsn = LSN(HERE + 126 * mb);
+	report_of(1)->walsenders[0].flush = LSN(HERE + 126 * mb);
+	write_on_primary(126 * mb);
+	forecast_both();
+	ok(promotes(&host, 2) && host.in_ms == MS_UNKNOWN &&
+		host.backlog_bytes == 126 * mb,
+	    "a backlog has no time before the speed of replay is known");
+	for (int i = 0; i < 2; i++) {
+		pass_ms(1000);
+		report_of(2)->replay_lsn.value += 8 * mb;
+		say_all();
+	}
+	forecast_both();
+	is_int(crash.in_ms, 13750 + 320, "110 MB at 8 MB/s take 13.75 s");
+	is_int(host.in_ms, 13750 + 300, "replay goes on during the detection");
+	report_of(2)->replay_paused = REPLAY_PAUSED;
+	say_all();
+	forecast_both();
+	ok(host.in_ms == MS_UNKNOWN, "paused replay has no speed");
+}
+
 int
 main(void)
 {
@@ -265,5 +347,7 @@ main(void)
 	test_commits_wait();
 	test_new_coordinator();
 	test_slower_answer();
+	test_links();
+	test_backlog();
 	return done_testing();
 }

@@ -31,7 +31,7 @@ knows(uint32_t member_id, uint8_t end, int64_t at_ms, int64_t due_ms)
 	last_service_extend(&memory.last, &w.state.settings, at_ms, due_ms);
 	if (end == SERVICE_PORT_SILENT)
 		last_service_note_port(&memory.last, &w.state.settings,
-		    PORT_SILENT, at_ms + 1000);
+		    PORT_SILENT, false, at_ms + 1000);
 	if (end == SERVICE_STOPPED)
 		memory.last.until = time_bounds_between(at_ms, at_ms);
 	memory.last.end = end;
@@ -111,11 +111,34 @@ test_majority(void)
 	    "not all were down if the third kept running");
 }
 
+static int64_t
+length_after_answer(bool serves)
+{
+	struct last_service *last;
+
+	start(2);
+	last = &knows(2, SERVICE_UNHEARD, 95400, 200)->last;
+	last_service_note_port(last, &w.state.settings, PORT_ANSWERS, serves,
+	    99500);
+	last_service_note_port(last, &w.state.settings, PORT_REFUSED, false,
+	    99700);
+	return has_outage() ? entry.length_ms : 0;
+}
+
+static void
+test_port(void)
+{
+	is_int(length_after_answer(true), 700, "PostgreSQL outlives its agent");
+	is_int(length_after_answer(false), 4600,
+	    "a port that answers at a new address shortens no outage");
+}
+
 int
 main(void)
 {
 	test_no_outage();
 	test_lengths();
 	test_majority();
+	test_port();
 	return done_testing();
 }

@@ -189,7 +189,7 @@ test_silence(void)
 }
 
 static void
-silent_agent(void)
+silent_agent(bool link_is_closed)
 {
 	uint32_t i;
 
@@ -199,6 +199,9 @@ silent_agent(void)
 		report_of(i)->primary_heard.epoch = 1;
 		report_of(i)->primary_silence_ms = 4000;
 		report_of(i)->primary_port = PORT_ANSWERS;
+		report_of(i)->upstream_id = 1;
+		report_of(i)->more.links = (struct report_links){
+		    link_is_closed, { 1 } };
 		report_of(i)->receiver_streaming = true;
 		say(i);
 	}
@@ -225,11 +228,16 @@ end_of_postgres(int64_t ms)
 static void
 test_agent_dead(void)
 {
-	silent_agent();
+	silent_agent(false);
+	end_of_postgres(300);
+	is_int(w.state.sealing.detect_ms, 4300, "a port that answers while the "
+	    "old connections are silent, as at a new address, does not count");
+
+	silent_agent(true);
 	end_of_postgres(300);
 	is_int(w.state.sealing.detect_ms, 300, "nobody missed it before its "
 	    "port fell silent");
-	silent_agent();
+	silent_agent(true);
 	pass_ms(200);
 	report_of(3)->receive_lsn = LSN(HERE + 0x100);
 	report_of(3)->sample_age_ms = 20;
@@ -237,7 +245,7 @@ test_agent_dead(void)
 	say(3);
 	end_of_postgres(100);
 	is_int(w.state.sealing.detect_ms, 120, "nor before its last WAL");
-	silent_agent();
+	silent_agent(true);
 	report_of(3)->upstream_id = 2;
 	say(3);
 	pass_ms(200);

@@ -42,13 +42,12 @@ static int64_t
 coordinator_heard_ms(const struct outage_keeper *keeper)
 {
 	const struct local *local = keeper->parts->local;
+	const struct agent_link *link = link_of_member(local,
+	    local_coordinator(local));
 
 	if (raftio_may_decide(local->raftio))
 		return outage_now_ms(keeper);
-	for (unsigned i = 0; i < local->link_count; i++)
-		if (local->links[i].member_id == local_coordinator(local))
-			return local->links[i].last_frame.ns / 1000000;
-	return 0;
+	return link != NULL ? link->last_frame.ns / 1000000 : 0;
 }
 
 static bool

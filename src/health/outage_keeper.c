@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#include "execute/server.h"
+#include "membership/link_ping.h"
 #include "net/wire.h"
 
 /* An agent offers its list to the primary at most this often. */
@@ -157,17 +159,15 @@ hear_primary(struct outage_keeper *keeper, uint32_t member_id,
 static bool
 has_old_agent(const struct local *local, uint32_t member_id)
 {
-	for (unsigned i = 0; i < local->link_count; i++)
-		if (local->links[i].member_id == member_id)
-			return !local->links[i].knows_pings &&
-			    monotime_diff_ms(local->now,
-				local->links[i].up_since) > GREETING_MS;
-	return false;
+	const struct agent_link *link = link_of_member(local, member_id);
+
+	return link != NULL && !link->knows_pings &&
+	    monotime_diff_ms(local->now, link->up_since) > GREETING_MS;
 }
 
 /*
- * PostgreSQL outlives its agent, so its port tells how long it has served once
- * the agent has fallen silent.
+ * PostgreSQL outlives its agent, so its port and its WAL tell how long it has
+ * served once the agent has fallen silent.
  */
 static void
 follow_primary(struct outage_keeper *keeper, const struct reign *reign)
@@ -175,8 +175,11 @@ follow_primary(struct outage_keeper *keeper, const struct reign *reign)
 	const struct control_calls *calls = keeper->parts->calls;
 	const struct local *local = keeper->parts->local;
 	struct last_service *last = &keeper->memory.last;
+	const lsn_t received = keeper->parts->server->looked.receive_lsn;
+	const bool wal_came = received.value > keeper->received_lsn.value;
 	struct report own;
 
+	keeper->received_lsn = received;
 	if (has_old_agent(local, reign->primary_id)) {
 		*last = (struct last_service){ .period.epoch = reign->epoch };
 		last_service_extend(last, &local->state.settings,
@@ -188,7 +191,7 @@ follow_primary(struct outage_keeper *keeper, const struct reign *reign)
 		return;
 	calls->report(calls->arg, &own);
 	last_service_note_port(last, &local->state.settings, own.primary_port,
-	    outage_now_ms(keeper));
+	    wal_came || report_port_shows_service(&own), outage_now_ms(keeper));
 }
 
 /* ---- the keeper ---- */

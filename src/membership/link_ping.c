@@ -42,18 +42,22 @@ is_quiet(const struct local *local, const struct agent_link *link)
 	    local->state.settings.election_ms;
 }
 
+const struct agent_link *
+link_of_member(const struct local *local, uint32_t member_id)
+{
+	for (unsigned i = 0; member_id != 0 && i < local->link_count; i++)
+		if (local->links[i].member_id == member_id)
+			return &local->links[i];
+	return NULL;
+}
+
 static bool
 misses_coordinator(const struct local *local)
 {
-	uint32_t coordinator = local_coordinator(local);
-	unsigned i;
+	const uint32_t id = local_coordinator(local);
+	const struct agent_link *link = link_of_member(local, id);
 
-	if (coordinator == 0)
-		return true;
-	for (i = 0; i < local->link_count; i++)
-		if (local->links[i].member_id == coordinator)
-			return is_quiet(local, &local->links[i]);
-	return coordinator != local_self(local);
+	return link != NULL ? is_quiet(local, link) : id != local_self(local);
 }
 
 void

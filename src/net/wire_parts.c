@@ -211,6 +211,16 @@ format_padding(struct codec *codec, struct report_padding *padding)
 		format_padding_range(codec, &padding->ranges[i]);
 }
 
+static void
+format_links(struct codec *codec, struct report_links *links)
+{
+	const uint32_t count = codec_count(codec, &links->count, 1,
+	    MEMBERS_MAX);
+
+	for (uint32_t i = 0; i < count; i++)
+		codec_u32(codec, &links->absent[i]);
+}
+
 /* ---- the table of parts, generated from REPORT_PART_LIST ---- */
 
 #define X(tag, name)                                                           \

@@ -12,6 +12,7 @@
 #include "core/forecast_run.h"
 #include "core/shorten.h"
 #include "lib/json_text.h"
+#include "lib/quantity.h"
 
 #define PHRASE_MAX   80
 #define SENTENCE_MAX (TEXT_MAX_LEN + 200)
@@ -78,6 +79,11 @@ describe_failover(const struct state *state, const struct forecast *forecast,
 		shorten_format(text, SENTENCE_MAX,
 		    "%s would take over in %s, with %s", name,
 		    time_text(forecast->in_ms, time), risk);
+	else if (forecast->backlog_bytes > 0)
+		shorten_format(text, SENTENCE_MAX,
+		    "%s would take over after replaying %s of WAL, with %s",
+		    name, text_bytes(time, (int64_t)forecast->backlog_bytes),
+		    risk);
 	else
 		shorten_format(text, SENTENCE_MAX,
 		    "%s would take over, with %s%s", name, risk,
@@ -126,7 +132,8 @@ is_same_failover(const struct forecast *crash, const struct forecast *host)
 	return fails_over(crash) && fails_over(host) &&
 	    crash->member_id == host->member_id &&
 	    crash->lost_bytes == host->lost_bytes && !crash->needs_recovery &&
-	    !crash->commits_wait && !host->commits_wait;
+	    !crash->commits_wait && !host->commits_wait &&
+	    crash->backlog_bytes + host->backlog_bytes == 0;
 }
 
 static json_t *
@@ -243,7 +250,9 @@ trace_time(const struct state *state, const struct forecast *forecast,
 	trace_add(trace, "   (median of %u %s%s%s%s)", times.count,
 	    times.failovers != 0 ? "failover" : "switchover",
 	    times.count > 1 ? "s" : "",
-	    forecast->waited_ms > 0 ? ", after timeouts of " : "",
+	    forecast->backlog_bytes > 0 ? ", after replay and timeouts of " :
+		forecast->waited_ms > 0 ? ", after timeouts of " :
+					  "",
 	    forecast->waited_ms > 0 ? time_text(forecast->waited_ms, waited) :
 				      "");
 }

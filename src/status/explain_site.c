@@ -52,6 +52,10 @@ describe_failover(const struct state *state,
 		    "%s takes over, but commits wait for a standby, because "
 		    "durability is required; %s",
 		    name, describe_loss(state, forecast, loss));
+	else if (forecast->in_ms == MS_UNKNOWN)
+		shorten_format(text, SITE_SENTENCE_MAX,
+		    "%s takes over when it has replayed its backlog of WAL; %s",
+		    name, describe_loss(state, forecast, loss));
 	else
 		shorten_format(text, SITE_SENTENCE_MAX,
 		    "%s takes over in about %u s; %s", name,

@@ -1,7 +1,8 @@
 /*
  * history_outages.c - the outages of the cluster and its availability as JSON.
  *
- * An outage that is going on counts only if it is certain.
+ * An outage that is going on counts even if it is not certain, because no node
+ * can be certain without a majority.  The availability is then a lower bound.
  */
 #include "status/history_outages.h"
 
@@ -141,7 +142,7 @@ availability_json(const struct outage_entry *ongoing, int64_t now_us)
 
 	if (all.since_us == 0)
 		return json_null();
-	if (ongoing != NULL && ongoing->least_ms != 0)
+	if (ongoing != NULL)
 		(void)outage_log_add(&all, ongoing);
 	outage_log_availability(&all, now_us, &sum);
 	return json_pack("{s:f,s:f,s:I,s:I,s:o}", "since",

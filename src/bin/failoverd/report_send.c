@@ -10,6 +10,7 @@
 #include "core/mutant.h"
 #include "core/shorten.h"
 #include "execute/execute.h"
+#include "membership/link_ping.h"
 #include "net/wire.h"
 #include "postgres/disks.h"
 #include "report_hear.h"
@@ -83,6 +84,17 @@ fill_lease(const struct agent *agent, struct report *report)
 	    (uint32_t)local->state.lease_longest_ms, local->now);
 }
 
+static void
+fill_links(const struct local *local, struct report_links *links)
+{
+	for (uint32_t i = 0; i < local->state.member_count; i++) {
+		const uint32_t id = local->state.members[i].id;
+
+		if (id != local_self(local) && link_of_member(local, id) == NULL)
+			links->absent[links->count++] = id;
+	}
+}
+
 void
 say_report(struct agent *agent, struct report *report)
 {
@@ -108,6 +120,7 @@ say_report(struct agent *agent, struct report *report)
 	else
 		report->pg_state = PG_ABSENT;
 	fill_lease(agent, report);
+	fill_links(local, &report->more.links);
 	execute_fill_report(agent->server.execute, report);
 	wal_check_fill_report(&agent->server, report);
 	if (agent->server.watched.on && report->pg_state == PG_STARTING &&

@@ -9,6 +9,7 @@
 
 #include "core/lease.h"
 #include "core/mutant.h"
+#include "core/reach.h"
 #include "decide_internal.h"
 
 /* ---- the fault ---- */
@@ -38,7 +39,17 @@ can_store(const struct imagined *cluster, const struct report *report)
 
 	return report->space[SPACE_STATE].level != SPACE_STUCK &&
 	    (raft == NULL || RULE_OFF("forecast-majority") ||
-		raft_is_answering(raft, report->member_id, cluster->in.now));
+		raft_is_answering(raft, report->member_id, cluster->real->now));
+}
+
+bool
+forecast_is_present(const struct imagined *cluster, uint32_t member_id)
+{
+	const struct decide_input *real = cluster->real;
+
+	return liveness_is_reporting(real->state, real->view, member_id,
+		   real->now) &&
+	    can_store(cluster, &view_of(real->view, member_id)->report);
 }
 
 bool
@@ -51,15 +62,33 @@ forecast_takes_part(const struct imagined *cluster, uint32_t member_id)
 }
 
 uint32_t
-forecast_voters_left(const struct imagined *cluster)
+forecast_voters_left(const struct imagined *cluster, uint32_t member_id)
 {
 	const struct raft_config *config = cluster->in.config;
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < config->count; i++)
 		count += config->servers[i].voter &&
-		    forecast_takes_part(cluster, config->servers[i].id);
+		    forecast_takes_part(cluster, config->servers[i].id) &&
+		    !view_link_is_cut(cluster->real->view, member_id,
+			config->servers[i].id);
 	return count;
+}
+
+void
+forecast_keep_linked(struct imagined *cluster, uint32_t member_id)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < cluster->survivor_count; i++) {
+		const uint32_t id = cluster->survivors[i].member_id;
+
+		if (view_link_is_cut(cluster->real->view, member_id, id))
+			forecast_add_lost(&cluster->cut_off, id);
+		else
+			cluster->survivors[kept++] = cluster->survivors[i];
+	}
+	cluster->survivor_count = kept;
 }
 
 /*
@@ -278,6 +307,8 @@ obey_seal(const struct imagined *cluster, struct report *report)
 	if (order.kind != ORDER_SEAL)
 		return;
 	if (order.fetch_from != 0 && report->has_position &&
+	    !reach_is_cut(cluster->real->view, report->member_id,
+		order.fetch_from) &&
 	    position_compare(report->position, order.fetch_to) < 0)
 		stand_at(report, state->seal, order.fetch_to);
 	else if (report->sealed_epoch == state->seal ||

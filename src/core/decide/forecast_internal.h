@@ -19,11 +19,14 @@ struct imagined {
 	struct decide_input in;
 	struct state *state;
 	struct view *view;
-	uint32_t primary_id; /* the primary before the fault */
+	const struct decide_input *real; /* what the copy was made from */
+	uint32_t primary_id;		 /* the primary before the fault */
 	/* end of that primary's WAL, as far as any report shows it */
 	struct position primary_end;
 	uint32_t survivor_count;
 	struct survivor survivors[MEMBERS_MAX];
+	/* These agents live, but have no link to the node that needs them. */
+	struct forecast_fault cut_off;
 	monotime_t began;	 /* time of the fault */
 	monotime_t silent_since; /* the primary's last request for a lease */
 	monotime_t clear_at;	 /* no voter is bound by that lease any more */
@@ -46,6 +49,7 @@ struct outlook {
 /* ---- forecast_run.c ---- */
 void forecast_copy_cluster(const struct decide_input *input,
     struct imagined *cluster);
+/* Elects another coordinator, unless the present one survives. */
 void forecast_elect_coordinator(struct imagined *cluster);
 /* Applies a command as if it were committed.  Returns true if it had effect. */
 bool forecast_commit(struct imagined *cluster, const struct command *command);
@@ -73,8 +77,19 @@ void forecast_hear_survivors(struct imagined *cluster);
 void forecast_keep_survivors(struct imagined *cluster);
 /* Returns true if the member survives the fault and can take part in it. */
 bool forecast_takes_part(const struct imagined *cluster, uint32_t member_id);
-/* Counts the voters that can still take part in a decision. */
-uint32_t forecast_voters_left(const struct imagined *cluster);
+/* Returns true if the member takes part now, before the fault. */
+bool forecast_is_present(const struct imagined *cluster, uint32_t member_id);
+/*
+ * Counts the voters that can still take part in a decision, and have a link to
+ * the member.  With a member_id of 0, links do not matter.
+ */
+uint32_t forecast_voters_left(const struct imagined *cluster,
+    uint32_t member_id);
+/*
+ * Leaves only the survivors that have a link to the member.  No agent forwards
+ * a vote, a report or a request for the lease.
+ */
+void forecast_keep_linked(struct imagined *cluster, uint32_t member_id);
 
 /* ---- forecast_reason.c ---- */
 /* Sets the obstacle of the forecast, and puts the obstacle into words. */

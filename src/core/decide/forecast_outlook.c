@@ -83,7 +83,7 @@ let_time_pass(struct imagined *cluster)
 
 /* A cascading standby counts too: it is moved when commits need it. */
 static void
-connect_standbys(struct imagined *cluster, const struct decide_input *real)
+connect_standbys(struct imagined *cluster)
 {
 	const struct state *state = cluster->state;
 	struct report *primary =
@@ -96,7 +96,7 @@ connect_standbys(struct imagined *cluster, const struct decide_input *real)
 
 		if (!forecast_takes_part(cluster, member->id) ||
 		    member->id == primary->member_id ||
-		    !would_stream(real, member->id) ||
+		    !would_stream(cluster->real, member->id) ||
 		    primary->walsender_count == WALSENDERS_MAX)
 			continue;
 		hearing = hearing_of(cluster, member->id);
@@ -225,8 +225,7 @@ settle_voters(struct imagined *cluster, struct raft_config *config)
 	struct decision decision;
 	struct facts facts;
 
-	if (!forecast_takes_part(cluster, cluster->in.self))
-		forecast_elect_coordinator(cluster);
+	forecast_elect_coordinator(cluster);
 	let_time_pass(cluster);
 	for (int i = 0; i < VOTER_CHANGES_MAX; i++) {
 		decide_gather_facts(&cluster->in, &facts);
@@ -273,13 +272,12 @@ lose_absent(struct imagined *cluster, bool maintenance_stops,
 }
 
 static void
-settle_standbys(struct imagined *cluster, const struct decide_input *real,
-    struct outlook *outlook)
+settle_standbys(struct imagined *cluster, struct outlook *outlook)
 {
 	struct facts facts;
 
 	let_time_pass(cluster);
-	connect_standbys(cluster, real);
+	connect_standbys(cluster);
 	memset(&cluster->state->sync, 0, sizeof(cluster->state->sync));
 	decide_gather_facts(&cluster->in, &facts);
 	decide_wanted_list(&facts, &outlook->list);
@@ -314,11 +312,14 @@ forecast_outlook(const struct decide_input *input, const struct change *change,
 	for (uint32_t i = 0; i < cluster.survivor_count; i++)
 		if (forecast_is_lost(&stopped, cluster.survivors[i].member_id))
 			cluster.survivors[i].stores = false;
+	if (forecast_voters_left(&cluster, primary_id) <
+	    quorum_majority(raft_voters(&config)))
+		forecast_keep_linked(&cluster, primary_id);
 	outlook->missing_voters = count_missing_voters(&cluster, &stopped);
 	forecast_describe_minority(&cluster, outlook->minority,
 	    sizeof(outlook->minority));
 	outlook->has_primary = forecast_takes_part(&cluster, primary_id);
 	if (outlook->has_primary)
-		settle_standbys(&cluster, input, outlook);
+		settle_standbys(&cluster, outlook);
 	return true;
 }

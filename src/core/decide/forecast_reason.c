@@ -66,29 +66,51 @@ list_unfit(const struct imagined *cluster, char list[LIST_MAX])
 	return list;
 }
 
+static const char *const fates[] = { "would be gone", "already missing",
+	"behind a cut link" };
+
+/* Returns why a voter would not count, as an index of fates. */
+static size_t
+fate_of(const struct imagined *cluster, uint32_t member_id)
+{
+	if (forecast_is_lost(&cluster->cut_off, member_id))
+		return 2;
+	return forecast_is_present(cluster, member_id) ? 0 : 1;
+}
+
 void
 forecast_describe_minority(const struct imagined *cluster, char *text,
     size_t size)
 {
 	const struct raft_config *config = cluster->in.config;
 	uint32_t voters = raft_voters(config);
-	char missing[LIST_MAX] = "";
+	char list[LIST_MAX] = "";
+	const char *name = "";
 
-	for (uint32_t i = 0; i < config->count; i++) {
-		uint32_t id = config->servers[i].id;
+	for (size_t fate = 0; fate < sizeof(fates) / sizeof(fates[0]); fate++) {
+		unsigned count = 0;
 
-		if (config->servers[i].voter &&
-		    !forecast_takes_part(cluster, id))
-			append(missing, ", ", state_name(id, cluster->state));
+		for (uint32_t i = 0; i < config->count; i++) {
+			const uint32_t id = config->servers[i].id;
+
+			if (!config->servers[i].voter ||
+			    forecast_takes_part(cluster, id) ||
+			    fate_of(cluster, id) != fate)
+				continue;
+			name = state_name(id, cluster->state);
+			if (count++ == 0)
+				append(list, "; ", fates[fate]);
+			append(list, count == 1 ? ": " : ", ", name);
+		}
 	}
 	if (voters == 1)
-		shorten_format(text, size, "%s is the only voter", missing);
+		shorten_format(text, size, "%s is the only voter", name);
 	else
 		shorten_format(text, size,
 		    "only %u of %u voters would be left, and %u are needed "
-		    "(missing: %s)",
-		    forecast_voters_left(cluster), voters,
-		    quorum_majority(voters), missing);
+		    "(%s)",
+		    forecast_voters_left(cluster, 0), voters,
+		    quorum_majority(voters), list);
 }
 
 static void

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/forecast.h"
+#include "core/reach.h"
 #include "core/sites.h"
 #include "core/tags.h"
 #include "decide_internal.h"
@@ -22,6 +23,11 @@
  * This value sets that order, and is never part of a time that is shown.
  */
 #define RECOVERY_MS 1000
+/* A backlog below this size may be one incomplete WAL record. */
+#define BACKLOG_BYTES (UINT64_C(1) << 20)
+/* A backlog up to this size is ignored until it has lasted for BURST_MS. */
+#define BURST_BYTES (UINT64_C(16) << 20)
+#define BURST_MS    1000
 
 void
 forecast_copy_cluster(const struct decide_input *input,
@@ -35,6 +41,7 @@ forecast_copy_cluster(const struct decide_input *input,
 	*cluster = (struct imagined){ .in = *input,
 		.state = &scratch->state,
 		.view = &scratch->view,
+		.real = input,
 		.primary_id = state_reign(input->state)->primary_id };
 	cluster->in.state = cluster->state;
 	cluster->in.view = cluster->view;
@@ -63,20 +70,31 @@ awaits_reports(const struct decide_input *input)
 
 /*
  * Each voter waits between one and two election timeouts, and the first to
- * stop waiting is elected.  The imagined clock moves on by the mean.
+ * stop waiting is elected, if it has links to a majority.  The imagined clock
+ * moves on by the mean.
  */
 void
 forecast_elect_coordinator(struct imagined *cluster)
 {
 	const struct raft_config *config = cluster->in.config;
 	int64_t election_ms = cluster->state->settings.election_ms;
+	uint32_t most = 0;
 
-	for (uint32_t i = config->count; i > 0; i--)
-		if (config->servers[i - 1].voter &&
-		    forecast_takes_part(cluster, config->servers[i - 1].id))
-			cluster->in.self = config->servers[i - 1].id;
+	if (forecast_takes_part(cluster, cluster->in.self))
+		return;
+	for (uint32_t i = 0; i < config->count; i++) {
+		const uint32_t id = config->servers[i].id;
+
+		if (config->servers[i].voter &&
+		    forecast_takes_part(cluster, id) &&
+		    forecast_voters_left(cluster, id) > most) {
+			most = forecast_voters_left(cluster, id);
+			cluster->in.self = id;
+		}
+	}
+	forecast_keep_linked(cluster, cluster->in.self);
 	cluster->in.now = monotime_add_ms(cluster->in.now,
-	    election_ms + election_ms / (forecast_voters_left(cluster) + 1));
+	    election_ms + election_ms / (most + 1));
 	cluster->in.leader_since = cluster->in.phase_since = cluster->in.now;
 }
 
@@ -181,8 +199,7 @@ static bool
 run_to_promotion(struct imagined *cluster, struct decision *decision,
     struct forecast *forecast, struct trace *trace)
 {
-	if (!forecast_takes_part(cluster, cluster->in.self))
-		forecast_elect_coordinator(cluster);
+	forecast_elect_coordinator(cluster);
 	/* The coordinator does nothing about a loss before it notices. */
 	if (!forecast_takes_part(cluster, cluster->primary_id) &&
 	    !cluster->crashed &&
@@ -214,8 +231,7 @@ forecast_next_primary(struct imagined *cluster)
 
 /* A crashed primary comes back as a standby, and can acknowledge then. */
 static bool
-would_commits_wait(const struct imagined *cluster,
-    const struct command *promotion)
+lacks_standbys(const struct imagined *cluster, const struct command *promotion)
 {
 	const struct state *state = cluster->state;
 	const char *unlisted = state->settings.durability ==
@@ -233,12 +249,38 @@ would_commits_wait(const struct imagined *cluster,
 		standbys += id != promotion->u.promote.primary_id &&
 		    decide_may_acknowledge(state_member(state, id)) &&
 		    !state_member(state, id)->leaving &&
+		    !reach_is_cut(cluster->real->view, id,
+			promotion->u.promote.primary_id) &&
 		    !site_has(unlisted, state_member(state, id)) &&
 		    (view_of(cluster->view, id)->report.has_position ||
 			(id == cluster->primary_id && cluster->crashed));
 	}
 	return standbys < promotion->u.promote.sync.k &&
 	    decide_has_second(state);
+}
+
+/* A promotion first replays all WAL.  Replay goes on during the timeouts. */
+static void
+take_backlog(const struct imagined *cluster, lsn_t end,
+    struct forecast *forecast)
+{
+	const struct hearing *real = view_of(cluster->real->view,
+	    forecast->member_id);
+	const lsn_t replayed =
+	    view_of(cluster->view, forecast->member_id)->report.replay_lsn;
+	const bool measured = real->replay_ms >= BURST_MS;
+	double ms = MS_UNKNOWN;
+
+	if (end.value <=
+	    replayed.value + (measured ? BACKLOG_BYTES : BURST_BYTES))
+		return;
+	forecast->backlog_bytes = end.value - replayed.value;
+	if (measured && real->replay_bytes > 0)
+		ms = (double)forecast->backlog_bytes * (double)real->replay_ms /
+		    (double)real->replay_bytes;
+	if (ms > forecast->waited_ms)
+		forecast->waited_ms = ms < MS_UNKNOWN ? (uint32_t)ms :
+							MS_UNKNOWN;
 }
 
 /* Nobody has measured how long the crash recovery of this primary takes. */
@@ -262,6 +304,7 @@ static void
 take_promotion(const struct imagined *cluster, const struct command *promotion,
     struct forecast *forecast)
 {
+	const struct settings *settings = &cluster->state->settings;
 	struct facts facts;
 
 	decide_gather_facts(&cluster->in, &facts);
@@ -270,9 +313,14 @@ take_promotion(const struct imagined *cluster, const struct command *promotion,
 	    FORECAST_RESTART :
 	    FORECAST_FAILOVER;
 	forecast->needs_recovery = cluster->recovered;
-	forecast->commits_wait = would_commits_wait(cluster, promotion);
 	forecast->waited_ms = record_elapsed_ms(cluster->in.now,
 	    cluster->began);
+	take_backlog(cluster, promotion->u.promote.position.lsn, forecast);
+	if (settings->durability == DURABILITY_REQUIRED)
+		forecast->commits_wait = lacks_standbys(cluster, promotion);
+	else if (lacks_standbys(cluster, promotion))
+		forecast->waited_ms = record_add_ms(forecast->waited_ms,
+		    (uint32_t)settings->sync_leave_ms);
 	forecast->in_ms = time_to_commit_ms(cluster, forecast);
 	forecast->lost_bytes = promotion->u.promote.lost_bytes == 0 ?
 	    0 :
@@ -314,12 +362,13 @@ forecast_run(const struct decide_input *input,
 		.incomplete = awaits_reports(input) };
 	forecast_copy_cluster(input, &cluster);
 	forecast_inject(&cluster, fault);
-	if (forecast_voters_left(&cluster) < quorum_majority(voters)) {
+	forecast_elect_coordinator(&cluster);
+	if (forecast_voters_left(&cluster, 0) < quorum_majority(voters)) {
 		forecast_give_reason(&cluster, OBSTACLE_NO_MAJORITY, forecast);
 		trace_add(trace,
 		    "voters left %u of %u -> no majority, so "
 		    "nothing can be decided",
-		    forecast_voters_left(&cluster), voters);
+		    forecast_voters_left(&cluster, 0), voters);
 		return;
 	}
 	if (run_to_promotion(&cluster, &decision, forecast, evaluation))
@@ -389,14 +438,14 @@ forecast_others_lost(const struct decide_input *input,
 	forecast_copy_cluster(input, &cluster);
 	forecast_inject(&cluster, fault);
 	*forecast = (struct forecast_commits){ .list = input->state->sync,
-		.has_majority = forecast_voters_left(&cluster) >=
+		.has_majority = forecast_voters_left(&cluster,
+				    cluster.primary_id) >=
 		    quorum_majority(raft_voters(input->config)) };
 	if (!forecast->has_majority ||
 	    !forecast_takes_part(&cluster, cluster.primary_id) ||
 	    count_surviving(&cluster, &forecast->list) >= forecast->list.k)
 		return;
-	if (!forecast_takes_part(&cluster, cluster.in.self))
-		forecast_elect_coordinator(&cluster);
+	forecast_elect_coordinator(&cluster);
 	cluster.in.now = monotime_add_ms(cluster.in.now,
 	    cluster.state->settings.sync_leave_ms + 1);
 	forecast_keep_survivors(&cluster);

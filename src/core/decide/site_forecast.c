@@ -28,12 +28,10 @@ static bool
 survives_with_data(const struct decide_input *input, const char *site,
     const struct member *member)
 {
-	const enum liveness liveness = liveness_of(input->state, input->view,
-	    member->id, input->now);
-
 	return !site_has(site, member) && member->has_data &&
 	    member->phase == MEMBER_READY &&
-	    (liveness == LIVENESS_FRESH || liveness == LIVENESS_LATE);
+	    liveness_is_reporting(input->state, input->view, member->id,
+		input->now);
 }
 
 /* Sets the surviving standby with the least lag, and that lag. */
@@ -140,7 +138,7 @@ trace_commits(const struct state *state, const struct forecast_commits *commits,
 	trace_add(trace, "the primary is in another site, and %s",
 	    commits->has_majority ?
 		"a majority of the voters is left" :
-		"stops because no majority of the voters is left");
+		"stops because it reaches no majority of the voters");
 	if (!commits->has_majority || commits->list.k == 0)
 		return;
 	for (uint8_t i = 0; i < commits->list.count; i++)

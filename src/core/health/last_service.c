@@ -44,7 +44,8 @@ last_service_extend(struct last_service *last, const struct settings *settings,
 
 void
 last_service_note_port(struct last_service *last,
-    const struct settings *settings, uint8_t answer, int64_t now_ms)
+    const struct settings *settings, uint8_t answer, bool serves,
+    int64_t now_ms)
 {
 	/* The port is probed once in a heartbeat. */
 	const int64_t answered_ms = now_ms - settings->heartbeat_ms;
@@ -55,7 +56,9 @@ last_service_note_port(struct last_service *last,
 		last->end = SERVICE_PORT_SILENT;
 		last->until.latest = 2 * last->until.likely -
 		    last->until.earliest;
-	} else if (answered_ms > last->until.earliest)
+	} else if (!serves)
+		last->until.latest = now_ms + settings->lease_ms;
+	else if (answered_ms > last->until.earliest)
 		last_service_extend(last, settings, answered_ms,
 		    settings->heartbeat_ms);
 }

@@ -232,6 +232,18 @@ reach_port_answers(const struct state *state, const struct view *view,
 	return !has_failed;
 }
 
+bool
+reach_is_cut(const struct view *view, uint32_t from_id, uint32_t to_id)
+{
+	const struct hearing *from = view_of(view, from_id);
+	const struct hearing *to = view_of(view, to_id);
+
+	return from != NULL && to != NULL &&
+	    reach_from(&from->report, to_id) == REACH_NOT &&
+	    !monotime_is_never(to->running_since) &&
+	    monotime_diff_ms(to->at, to->running_since) >= REACH_FADES_MS;
+}
+
 static bool
 refuses_clients(const struct view *view, uint32_t member_id)
 {

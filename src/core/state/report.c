@@ -77,6 +77,7 @@ leave_out_measures(struct report *r)
 	memset(&r->more.writing, 0, sizeof(r->more.writing));
 	memset(&r->more.activity, 0, sizeof(r->more.activity));
 	memset(&r->more.padding, 0, sizeof(r->more.padding));
+	memset(&r->more.links, 0, sizeof(r->more.links));
 	r->more.site.round_trip_us = 0;
 	for (i = 0; i < SPACE_COUNT; i++) {
 		uint8_t level = r->space[i].level;
@@ -104,6 +105,23 @@ report_tells_news(const struct report *report, const struct report *before)
 	leave_out_measures(&b);
 	/* Padding that differs would be taken for news, never the reverse. */
 	return memcmp(&a, &b, sizeof(a)) != 0;
+}
+
+bool
+report_lacks_link(const struct report *report, uint32_t member_id)
+{
+	for (uint32_t i = 0; i < report->more.links.count; i++)
+		if (report->more.links.absent[i] == member_id)
+			return true;
+	return false;
+}
+
+bool
+report_port_shows_service(const struct report *report)
+{
+	return report->primary_port == PORT_ANSWERS &&
+	    report->receiver_streaming &&
+	    report_lacks_link(report, report->upstream_id);
 }
 
 bool

@@ -185,7 +185,7 @@ note_primary(struct hearing *slot, const struct report *report,
 		    -(int64_t)report->sample_age_ms);
 		slot->wal_from = before->upstream_id;
 	}
-	if (report->primary_port == PORT_ANSWERS)
+	if (report_port_shows_service(report))
 		slot->port_answered = now;
 	else if (report->primary_port == PORT_NOT_TRIED)
 		slot->port_answered = monotime_never();
@@ -234,6 +234,54 @@ note_diverged(struct hearing *slot, const struct report *report, monotime_t now)
 		slot->diverged.at = monotime_never();
 }
 
+/* The speed of replay is averaged over about this time. */
+#define REPLAY_WINDOW_MS	10000
+/* Two agents that can reach each other connect well within this time. */
+#define LINK_MS			10000
+
+static void
+note_replay(struct hearing *slot, const struct report *report, monotime_t now)
+{
+	const struct report *before = &slot->report;
+
+	if (report->replay_lsn.value > before->replay_lsn.value)
+		slot->advanced = now;
+	if (report->replay_lsn.value >= before->receive_lsn.value ||
+	    report->replay_lsn.value < before->replay_lsn.value ||
+	    report->replay_paused != REPLAY_GOES_ON) {
+		slot->replay_bytes = 0;
+		slot->replay_ms = 0;
+		return;
+	}
+	slot->replay_bytes += report->replay_lsn.value -
+	    before->replay_lsn.value;
+	slot->replay_ms += monotime_diff_ms(now, slot->at);
+	if (slot->replay_ms > REPLAY_WINDOW_MS) {
+		slot->replay_bytes /= 2;
+		slot->replay_ms /= 2;
+	}
+}
+
+static void
+note_links(struct hearing *slot, const struct report *report, monotime_t now)
+{
+	if (slot->member_id != 0 && memcmp(&slot->report.more.links,
+	    &report->more.links, sizeof(report->more.links)) == 0)
+		slot->links_ms += monotime_diff_ms(now, slot->at);
+	else
+		slot->links_ms = 0;
+}
+
+bool
+view_link_is_cut(const struct view *view, uint32_t a_id, uint32_t b_id)
+{
+	const struct hearing *a = view_of(view, a_id), *b = view_of(view, b_id);
+
+	return a != NULL && b != NULL && a->links_ms >= LINK_MS &&
+	    b->links_ms >= LINK_MS && report_lacks_link(&a->report, b_id) &&
+	    report_lacks_link(&b->report, a_id);
+}
+
 void
 state_hear(struct view *view, const struct report *report, monotime_t now)
 {
@@ -274,8 +322,8 @@ state_hear(struct view *view, const struct report *report, monotime_t now)
 	note_idle(slot, report, now);
 	note_serving(slot, report, now);
 	note_diverged(slot, report, now);
-	if (report->replay_lsn.value > slot->report.replay_lsn.value)
-		slot->advanced = now;
+	note_replay(slot, report, now);
+	note_links(slot, report, now);
 	/* It begins to follow: that it stood still as a primary is no lag. */
 	if (report->pg_role == PG_ROLE_STANDBY &&
 	    slot->report.pg_role != PG_ROLE_STANDBY)

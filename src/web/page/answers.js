@@ -23,6 +23,8 @@ function verdictOf(status) {
 	if (status.primary && (status.writes ? status.writes.possible === false :
 	    status.health === "no-primary"))
 		return { words: "NO WRITES", sign: SIGNS.alarm, tone: "alarm" };
+	if (status.stale && status.quorum?.reachable < status.quorum?.needed)
+		return { words: "NO MAJORITY", sign: SIGNS.alarm, tone: "alarm" };
 	return { words, sign, tone };
 }
 
@@ -111,9 +113,10 @@ function showWarnings(status) {
 	const warnings = mostSeriousFirst(status);
 	const rest = warnings.splice(WIDE_SCREEN.matches ? 3 : 1);
 	const problems = status.warnings.filter(warning => !warning.in_progress);
+	const tone = verdictOf(status).tone === "alarm" ? "alarm" : "care";
 
 	if (warnings.length > 0)
-		showAnswer("warnings", problems.length > 0 ? "care" : "",
+		showAnswer("warnings", problems.length > 0 ? tone : "",
 		    problems.length > 0 ? counted(problems.length, "warning") : "In progress",
 		    warningRows(status, warnings, (...text) => cutText("", text)));
 	else if (status.writes?.possible === false)

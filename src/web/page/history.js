@@ -77,8 +77,10 @@ function observedRow(item) {
 function availabilityLine({ since, percent, outages, outage_ms, longest }) {
 	/* A cluster that had an outage must not be rounded up to 100 %. */
 	const shown = Math.min(outages > 0 ? 99.999 : 100, Number(percent.toFixed(3)));
+	const isBound = data.outages.some(one => one.ongoing && one.least_ms === 0);
 
-	return el("p", { id: "availability" }, el("b", `${shown} % available`),
+	return el("p", { id: "availability" }, isBound && "At least ",
+	    el("b", `${shown} % available`),
 	    ` since ${stamp(since)}: `, outages === 0 ? "no outage" :
 		`${counted(outages, "outage")}, ${duration(outage_ms)} in total`, ".",
 	    longest && ` The longest lasted ${outageLength(longest)}, at ` +
