@@ -43,7 +43,8 @@ typedef void child_done_fn(void *arg, const struct child_result *result);
 
 struct child_spec {
 	const char *const *argv;	/* copied by the start */
-	const char *const *env;		/* the whole environment */
+	const char *const *env;		/* the whole environment; NULL =
+					 * the usual PATH, and LC_ALL=C */
 	const char *stdin_text;		/* NULL = /dev/null; copied */
 	bool interactive;		/* stdin is child_write()'s instead */
 	int stdin_fd;			/* or, above 2, a duplicate of this */
@@ -88,8 +89,8 @@ void	child_free(struct child *child);
  *
  * Returns 0 for exit status 0, the exit status if it is another, -1 if the
  * program could not be run, was ended by a signal or by the deadline; errmsg
- * is "" for 0, else one sentence with the last line of stderr that names an
- * error, or else with the last line of stderr or of stdout.
+ * is "" for 0, else one sentence with the reason that stderr gives, or else
+ * stdout; see reason.h.
  */
 int	child_run(const char *const *argv, const char *const *env,
 	    const char *stdin_text, uint32_t timeout_ms, char *output,
@@ -98,7 +99,7 @@ int	child_run(const char *const *argv, const char *const *env,
 int	child_run_with_stderr(const char *const *argv, const char *const *env,
 	    const char *stdin_text, uint32_t timeout_ms, char *output,
 	    size_t output_size, char *errors, size_t errors_size, char *errmsg);
-/* child_run() without a deadline; line gets each line of stdout as it comes. */
+/* child_run() without a deadline; line gets each line of output as it comes. */
 int	child_run_lines(const char *const *argv, const char *const *env,
 	    const char *stdin_text, child_line_fn *line, void *arg, char *errmsg);
 

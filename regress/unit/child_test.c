@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/child_process.h"
 #include "tap.h"
 
 #define ENOUGH_MS	60000	/* for what ends by itself */
@@ -172,7 +173,7 @@ test_run_stderr(void)
 	argv[2] = "echo 'FATAL:  no room' >&2; echo 'HINT:  wait' >&2; exit 1";
 	is_int(child_run(argv, environment, NULL, ENOUGH_MS, NULL, 0, errmsg),
 	    1, "a program fails with a hint");
-	is_text(errmsg, "\"sh\" failed with exit status 1: FATAL:  no room",
+	is_text(errmsg, "\"sh\" failed with exit status 1: no room",
 	    "the message has the error, not the hint");
 }
 
@@ -254,6 +255,39 @@ test_run(void)
 	    "no search along PATH");
 	ok(waitpid(-1, NULL, WNOHANG) == -1 && errno == ECHILD,
 	    "nothing is left to reap");
+}
+
+static void
+test_process(void)
+{
+	const char *argv[] = { "sh", "-c",
+	    "echo 'ERROR: [082]: late'; echo bye >&2; exit 82", NULL };
+	struct child_process process = { .argv = argv, .fds = { -1, -1, -1 } };
+	char *output[2], errmsg[ERRMSG_MAX];
+	pid_t pid;
+
+	signal(SIGCHLD, SIG_IGN);
+	is_int(child_capture(argv, output, errmsg), 82,
+	    "the status, although SIGCHLD was ignored");
+	is_text(errmsg, "late", "an error on stdout is the reason");
+	is_text(output[1], "bye\n", "stderr is kept apart");
+	free(output[0]);
+	free(output[1]);
+
+	argv[2] = "test -e /proc/self/fd/20";
+	dup2(1, 20);
+	is_int(child_wait(child_spawn(&process, errmsg)), 1, "no descriptor");
+	process.kept_fd = 20;
+	is_int(child_wait(child_spawn(&process, errmsg)), 0, "but a kept one");
+	argv[2] = "kill -PIPE $$";
+	is_int(child_wait(child_spawn(&process, errmsg)),
+	    CHILD_SIGNAL_STATUS + SIGPIPE, "an ignored signal is not inherited");
+	process.is_daemon = true;
+	pid = child_spawn(&process, errmsg);
+	ok(pid > 1 && waitpid(-1, NULL, WNOHANG) == -1, "a daemon is no child");
+	argv[0] = "/nonexistent";
+	is_int(child_spawn(&process, errmsg), -1, "its failure is reported");
+	close(20);
 }
 
 /* --- child_start ---------------------------------------------------------- */
@@ -433,7 +467,7 @@ test_start_errors(void)
 	ok(child_start(&loop, &spec, errmsg) == NULL,
 	    "a program that is not there");
 	is_text(errmsg, "could not run \"/nonexistent/program\": "
-	    "no such file or directory", "is named");
+	    "No such file or directory", "is named");
 	argv[0] = "cat";
 	ok(child_start(&loop, &spec, errmsg) == NULL, "no search along PATH");
 	uv_run(&loop, UV_RUN_DEFAULT);
@@ -456,6 +490,7 @@ main(int argc, char **argv)
 	self[n] = '\0';
 	test_run();
 	test_run_stderr();
+	test_process();
 	test_start();
 	test_certificate_line();
 	test_start_errors();

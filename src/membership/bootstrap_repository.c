@@ -55,8 +55,9 @@ on_line(void *arg, const char *line, bool is_error)
 {
 	struct restore_output *output = arg;
 
-	(void)is_error;
-	if (line[0] == BACKUP_PROGRESS_MARK)
+	if (is_error)
+		log_warning("init", "%s", line);
+	else if (line[0] == BACKUP_PROGRESS_MARK)
 		report(output->source, line + 1);
 	else
 		fputs(line, output->answer);
