@@ -20,7 +20,7 @@
 #include "core/limits.h"
 #include "lib/task.h"
 
-#define STORE_MAX	(1024u * 1024u)	/* one file */
+#define STORE_MAX	(2560u * 1024u)	/* one file */
 
 struct store_identity {
 	uint8_t cluster_id[16];		/* zero: no member of anything yet */

@@ -111,6 +111,9 @@ struct command {
 			uint32_t pg_major, timeline;
 			struct member first;
 			struct settings settings;
+			/* the keyed settings, as rows of their section */
+			uint32_t rows_len;
+			uint8_t rows[2048];
 		} bootstrap;
 		/*
 		 * CMD_MEMBER_ADD; state_apply() assigns the id and the
@@ -311,6 +314,14 @@ void command_encode_at(const struct command *command, uint32_t level,
 int command_decode(struct command *command, struct reader *reader);
 int command_decode_at(struct command *command, uint32_t known,
     struct reader *reader);
+/* Returns the format level that the cluster needs for this command. */
+uint32_t command_level(const struct command *command);
+/* Makes the command change one setting to its value in `wanted`. */
+void command_set_setting(struct command *command, const struct setting_row *row,
+    const struct settings *wanted);
+/* Puts all settings into a CMD_BOOTSTRAP. */
+void command_set_settings(struct command *command,
+    const struct settings *settings);
 const char *command_name(unsigned type);
 
 #endif

@@ -119,6 +119,9 @@ struct decide_row decide_row(uint32_t number);
 /* Has every member said that it does? */
 bool	decide_level_is_understood(const struct state *state,
 	    const struct view *view, uint32_t level);
+/* Returns false if the setting is required, and a member may not know it. */
+bool	decide_setting_is_understood(const struct state *state,
+	    const struct view *view, const struct setting_row *row);
 /*
  * May the level rise, and is that of use with those settings?  Then sets type,
  * level and why of the command.

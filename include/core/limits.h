@@ -20,11 +20,11 @@
 #define TEXT_MAX_LEN		255	/* a message, a reason, an event */
 #define ERRMSG_MAX		1024	/* every errmsg buffer, with the NUL */
 
-#define ENTRY_DATA_MAX		2048	/* one replicated command, bytes */
+#define ENTRY_DATA_MAX		8192	/* one replicated command, bytes */
 #define RAFT_LOG_MAX		256	/* entries kept behind the snapshot */
 #define RAFT_BATCH_MAX		16	/* entries in one append message */
-#define SNAPSHOT_MAX		130650	/* the whole replicated state, bytes */
-#define FRAME_MAX		131072	/* one frame between agents, bytes */
+#define SNAPSHOT_MAX		262144	/* the whole replicated state, bytes */
+#define FRAME_MAX		1048576	/* one frame between agents, bytes */
 
 #define LEDGER_MAX		256	/* epochs remembered */
 #define OUTAGES_MAX		16	/* of an observed cluster, remembered */
@@ -47,13 +47,31 @@
 #define REPOSITORIES_MAX	2	/* places that keep backups */
 #define PLACE_MAX_LEN		255	/* "s3://bucket/path" */
 #define STANZA_MAX_LEN		63
-#define OPTIONS_MAX_LEN		767	/* of one, all together */
-#define QUERY_MAX_LEN		399	/* that tests a restore */
+#define OPTIONS_MAX_LEN		2047	/* of one, all together */
+#define QUERY_MAX_LEN		4095	/* that tests a restore */
 #define OUTCOME_MAX_LEN		239	/* what came of a backup; cut */
-#define PLAN_MAX_LEN		1023	/* of a restore */
+#define PLAN_MAX_LEN		4095	/* of a restore */
 #define SLOTS_TEXT_MAX		127	/* names of logical slots; cut */
 #define VERSION_MAX_LEN		31	/* of a program: "0.1" */
 #define PENDING_MAX_LEN		255	/* settings that wait for a restart */
 #define TRACE_MAX		4096	/* bytes of one decision trace */
+#define SETTING_LINE_MAX	1023	/* a setting that is a text */
+#define ROOTCERT_MAX_LEN	262
+/*
+ * These limit a shell command with its file names filled in.  Up to version 15,
+ * PostgreSQL cuts it at 1023 bytes, of which failoverd-archive needs some.
+ */
+#define FILLED_15_MAX		767
+#define FILLED_MAX		1535
+
+/* Agents below format level 8 take no more than this. */
+#define SHORT_FRAME_MAX		131072
+#define SHORT_ENTRY_MAX		2048
+#define SHORT_LINE_MAX		263
+#define SHORT_OPTIONS_MAX	767
+#define SHORT_QUERY_MAX		399
+#define SHORT_PLAN_MAX		1023
+#define SHORT_ARGS_MAX		1535
+#define SHORT_MAPPINGS_MAX	8
 
 #endif

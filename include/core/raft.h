@@ -309,6 +309,7 @@ bool	raft_is_caught_up(const struct raft *raft, uint32_t id);
 #define RAFT_LOG_COMPACT	(RAFT_LOG_MAX / 2)
 /* The most bytes that raft_encode() and raft_config_encode() write. */
 #define RAFT_CONFIG_IMAGE_MAX	(16 + 5 * MEMBERS_MAX)
+#define RAFT_MESSAGE_MAX	(SNAPSHOT_MAX + RAFT_CONFIG_IMAGE_MAX + 80)
 #define RAFT_IMAGE_MAX		(128 + RAFT_CONFIG_IMAGE_MAX + \
 	    SNAPSHOT_MAX + RAFT_LOG_MAX * (ENTRY_DATA_MAX + 11))
 

@@ -9,85 +9,100 @@
 #define FAILOVERD_SETTINGS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "core/limits.h"
 
-/* Columns: struct member, name, default, minimum, maximum, unit, help text. */
-/* clang-format off */
-#define SETTING_LIST(X)							\
-	X(heartbeat_ms, "heartbeat", 200, 20, 5000, "ms",		\
-	    "how often agents report and the primary renews its lease")	\
-	X(election_ms, "election", 1000, 100, 60000, "ms",		\
-	    "shortest election timeout; the longest is twice that")	\
-	X(lease_ms, "lease", 5000, 2000, 120000, "ms",			\
-	    "how long the primary may run without a majority")		\
-	X(detect_ms, "detect", 1500, 200, 60000, "ms",			\
-	    "how long a primary may be silent before it is suspected")	\
-	X(hang_ms, "hang", 5000, 1000, 120000, "ms",			\
-	    "how long PostgreSQL may fail to answer before it is fenced") \
-	X(promote_timeout_ms, "promote_timeout", 30000, 1000, 3600000, "ms",\
-	    "how long a promotion may take before another is tried")	\
-	X(sync_leave_ms, "sync_leave", 2000, 100, 600000, "ms",		\
-	    "how long a synchronous standby may be silent")		\
-	X(sync_join_ms, "sync_join", 5000, 100, 600000, "ms",		\
-	    "how long a standby must be healthy to become synchronous")	\
-	X(clone_timeout_ms, "clone_timeout", 60000, 5000, 3600000, "ms",\
-	    "time allowed for a cloned standby to start streaming")	\
-	X(clone_command_timeout_ms, "clone_command_timeout", 21600000,	\
-	    1000, 604800000, "ms",				\
-	    "how long clone_command may take")				\
-	X(sync_standbys, "sync_standbys", 1, 1, SYNC_MAX, "",		\
-	    "number of standbys that must acknowledge a commit")	\
-	X(pause_wait_ms, "pause_wait", 5000, 0, 600000, "ms",		\
-	    "how long a switchover waits for poolers to be paused")	\
-	X(on_crash, "on_crash", 0, 0, 2, "",				\
-	    "auto, restart or failover: action on a crash of the primary") \
-	X(durability, "durability", 1, 0, 2, "",			\
-	    "required, preferred or async")				\
-	X(failover_wait, "failover_wait", 0, 0, 1, "",			\
-	    "seal or lease: lease also waits for the old lease to expire") \
-	X(clones, "clones", 2, 1, CLONES_MAX, "",			\
-	    "number of new nodes that can be set up at the same time")	\
-	X(reclone, "reclone", 0, 0, 1, "",				\
-	    "automatic or ask: re-clone a standby that cannot rejoin")	\
-	X(slot_ttl_ms, "slot_ttl", 86400000, 1000, INT64_C(31536000000), "ms", \
-	    "how long WAL is kept for an absent member")		\
-	X(disk_warn_ms, "disk_warn", 14400000, 0, INT64_C(31536000000), "ms",\
-	    "warn if a disk will be full within this time")		\
-	X(max_lag_bytes, "max_lag_bytes", 1048576, 0, INT64_MAX, "bytes",\
-	    "with async, the maximum lag of a standby to be promoted")	\
-	X(lag_warn_bytes, "lag_warn", 67108864, 0, INT64_MAX, "bytes",	\
-	    "lag in bytes that raises an event; 0 turns it off")	\
-	X(lag_warn_ms, "lag_warn_time", 30000, 0, 86400000, "ms",	\
-	    "lag in time that raises an event; 0 turns it off")
-/* clang-format on */
-
-/*
- * Settings that hold the command of a backup tool; "" if unset.  Columns:
- * struct member, name, the letters allowed after "%" (NULL if the command runs
- * without a shell), help text.
- */
-/*
- * maximum length of a command; all command settings must fit into one log entry
- */
-#define SETTING_LINE_MAX 263
-/* clang-format off */
-#define SETTING_LINE_LIST(X)						\
-	X(archive_command, "archive_command", "pf",			\
-	    "archives each finished WAL file")				\
-	X(restore_command, "restore_command", "pfr",			\
-	    "fetches WAL that a standby's upstream no longer has")	\
-	X(clone_command, "clone_command", NULL,				\
-	    "fills the data directory of a new standby from a backup")
-/* clang-format on */
-
-/*
- * TLS on PostgreSQL connections between members, from LEVEL_CONFIGURATION on.
- * Both settings are listed and changed as lines of text.
- */
 #define SETTING_SSLMODE	    "replication_sslmode"
 #define SETTING_SSLROOTCERT "replication_sslrootcert"
+#define SETTING_SYNC_SITE   "sync_site"
+
+/* These say how a setting is stored that has no place in a format level. */
+enum {
+	/* An agent that does not know the setting only passes it on. */
+	SETTING_OPTIONAL = 0,
+	/* An agent that does not know the setting must not take part. */
+	SETTING_REQUIRED = -1
+};
+
+/*
+ * The columns are the type and name of the member of struct settings, the name
+ * for users, the storage, the values (see settings.c) and the help text.  The
+ * storage of older settings is the format level that has a place for them; that
+ * of a new one is SETTING_OPTIONAL or SETTING_REQUIRED.
+ */
+/* clang-format off */
+#define SETTING_LIST(X)                                                        \
+	X(NUMBER, heartbeat_ms, "heartbeat", 1, MS(200, 20, 5000),             \
+	    "how often agents report and the primary renews its lease")        \
+	X(NUMBER, election_ms, "election", 1, MS(1000, 100, 60000),            \
+	    "shortest election timeout; the longest is twice that")            \
+	X(NUMBER, lease_ms, "lease", 1, MS(5000, 2000, 120000),                \
+	    "how long the primary may run without a majority")                 \
+	X(NUMBER, detect_ms, "detect", 1, MS(1500, 200, 60000),                \
+	    "how long a primary may be silent before it is suspected")         \
+	X(NUMBER, hang_ms, "hang", 1, MS(5000, 1000, 120000),                  \
+	    "how long PostgreSQL may fail to answer before it is fenced")      \
+	X(NUMBER, promote_timeout_ms, "promote_timeout", 1,                    \
+	    MS(30000, 1000, 3600000),                                          \
+	    "how long a promotion may take before another is tried")           \
+	X(NUMBER, sync_leave_ms, "sync_leave", 1, MS(2000, 100, 600000),       \
+	    "how long a synchronous standby may be silent")                    \
+	X(NUMBER, sync_join_ms, "sync_join", 1, MS(5000, 100, 600000),         \
+	    "how long a standby must be healthy to become synchronous")        \
+	X(NUMBER, clone_timeout_ms, "clone_timeout", 1,                        \
+	    MS(60000, 5000, 3600000),                                          \
+	    "time allowed for a cloned standby to start streaming")            \
+	X(NUMBER, clone_command_timeout_ms, "clone_command_timeout", 1,        \
+	    MS(21600000, 1000, 604800000),                                     \
+	    "how long clone_command may take")                                 \
+	X(NUMBER, sync_standbys, "sync_standbys", 1, COUNT(1, 1, SYNC_MAX),    \
+	    "number of standbys that must acknowledge a commit")               \
+	X(NUMBER, pause_wait_ms, "pause_wait", 1, MS(5000, 0, 600000),         \
+	    "how long a switchover waits for poolers to be paused")            \
+	X(NUMBER, on_crash, "on_crash", 1,                                     \
+	    WORDS(0, "auto", "restart", "failover"),                           \
+	    "auto, restart or failover: action on a crash of the primary")     \
+	X(NUMBER, durability, "durability", 1,                                 \
+	    WORDS(1, "required", "preferred", "async"),                        \
+	    "required, preferred or async")                                    \
+	X(NUMBER, failover_wait, "failover_wait", 1,                           \
+	    WORDS(0, "seal", "lease"),                                         \
+	    "seal or lease: lease also waits for the old lease to expire")     \
+	X(NUMBER, clones, "clones", 1, COUNT(2, 1, CLONES_MAX),                \
+	    "number of new nodes that can be set up at the same time")         \
+	X(NUMBER, reclone, "reclone", 1, WORDS(0, "automatic", "ask"),         \
+	    "automatic or ask: re-clone a standby that cannot rejoin")         \
+	X(NUMBER, slot_ttl_ms, "slot_ttl", 1,                                  \
+	    MS(86400000, 1000, INT64_C(31536000000)),                          \
+	    "how long WAL is kept for an absent member")                       \
+	X(NUMBER, disk_warn_ms, "disk_warn", 1,                                \
+	    MS(14400000, 0, INT64_C(31536000000)),                             \
+	    "warn if a disk will be full within this time")                    \
+	X(NUMBER, max_lag_bytes, "max_lag_bytes", 1,                           \
+	    BYTES(1048576, 0, INT64_MAX),                                      \
+	    "with async, the maximum lag of a standby to be promoted")         \
+	X(NUMBER, lag_warn_bytes, "lag_warn", 1,                               \
+	    BYTES(67108864, 0, INT64_MAX),                                     \
+	    "lag in bytes that raises an event; 0 turns it off")               \
+	X(NUMBER, lag_warn_ms, "lag_warn_time", 1, MS(30000, 0, 86400000),     \
+	    "lag in time that raises an event; 0 turns it off")                \
+	X(TEXT, archive_command, "archive_command", 1, SHELL("pf"),            \
+	    "archives each finished WAL file")                                 \
+	X(TEXT, restore_command, "restore_command", 1, SHELL("pfr"),           \
+	    "fetches WAL that a standby's upstream no longer has")             \
+	X(TEXT, clone_command, "clone_command", 1, PROGRAM,                    \
+	    "fills the data directory of a new standby from a backup")         \
+	X(OTHER, tls.mode, SETTING_SSLMODE, 5,                                 \
+	    WORDS(0, "prefer", "require", "verify-ca", "verify-full"),         \
+	    "prefer, require, verify-ca or verify-full: TLS between members")  \
+	X(OTHER, tls.rootcert, SETTING_SSLROOTCERT, 5, PATH,                   \
+	    "root certificate file for replication_sslmode")                   \
+	X(OTHER, sync_site, SETTING_SYNC_SITE, 6, WORDS(0, "any", "remote"),   \
+	    "any or remote: the site of the standbys that commits wait for")
+/* clang-format on */
+
 enum sslmode {
 	SSLMODE_PREFER,
 	SSLMODE_REQUIRE,
@@ -97,25 +112,20 @@ enum sslmode {
 struct replication_tls {
 	uint8_t mode; /* enum sslmode */
 	/* root certificate file; "" = libpq's default */
-	char rootcert[SETTING_LINE_MAX];
+	char rootcert[ROOTCERT_MAX_LEN + 1];
 };
 
-/*
- * Which standbys commits wait for, from LEVEL_SITES on.  This setting is also
- * listed and changed as a line of text.
- */
-#define SETTING_SYNC_SITE "sync_site"
 enum sync_site {
 	SYNC_SITE_ANY,
 	SYNC_SITE_REMOTE
 };
 
+#define SETTING_MEMBER_NUMBER(field) int64_t field;
+#define SETTING_MEMBER_TEXT(field)   char field[SETTING_LINE_MAX + 1];
+#define SETTING_MEMBER_OTHER(field)
 struct settings {
-#define X(field, name, def, min, max, unit, help) int64_t field;
+#define X(type, field, ...) SETTING_MEMBER_##type(field)
 	SETTING_LIST(X)
-#undef X
-#define X(field, name, escapes, help) char field[SETTING_LINE_MAX + 1];
-	SETTING_LINE_LIST(X)
 #undef X
 	struct replication_tls tls;
 	uint8_t sync_site; /* enum sync_site */
@@ -140,37 +150,68 @@ enum failover_wait {
 	FAILOVER_WAIT_LEASE
 };
 
-/*
- * Parses the value of the named setting: "500ms", "1min", "preferred" or "3".
- */
-int settings_parse(const char *name, const char *text, int64_t *value,
-    char *errmsg);
-int settings_set(struct settings *settings, const char *name, int64_t value,
-    char *errmsg);
-void settings_init(struct settings *settings);
-/*
- * Describes a numeric setting.  settings_info() numbers these settings from 0
- * and returns false past the last one.
- */
-struct setting_info {
-	const char *name, *unit, *help;
+/* A row of SETTING_LIST. */
+struct setting_row {
+	const char *name, *help;
+	size_t offset, size; /* within struct settings */
+	int storage;
+	bool is_command;
+	const char *unit; /* "ms", "bytes" or ""; NULL for a text */
 	int64_t def, min, max;
+	const char *words[8]; /* the names of the values from 0 on, if any */
+	const char *escapes;  /* what may follow "%" in a shell command */
+	int (*check)(const struct setting_row *row, const char *text,
+	    char *errmsg);
 };
-bool settings_info(unsigned number, struct setting_info *info);
-int64_t settings_value(const struct settings *settings, unsigned number);
-/*
- * settings_format() writes a value as settings_parse() reads it, e.g. "16MB".
- */
+/* The table ends with a row that has no name. */
+extern const struct setting_row setting_rows[];
+#define SETTING_EACH(row)                                                      \
+	for (const struct setting_row *row = setting_rows;                     \
+	     (row)->name != NULL; (row)++)
+
+/* Returns NULL if there is no such setting. */
+const struct setting_row *setting_named(const char *name);
+/* Returns true if the setting is stored as a row of SECTION_SETTINGS. */
+bool setting_is_keyed(const struct setting_row *row);
+/* Returns true if commands and JSON treat the setting as a text. */
+bool setting_is_line(const struct setting_row *row);
+bool setting_is_default(const struct setting_row *row,
+    const struct settings *settings);
+bool setting_differs(const struct setting_row *row, const struct settings *a,
+    const struct settings *b);
+/* Returns 0 for a text. */
+int64_t setting_number(const struct setting_row *row,
+    const struct settings *settings);
+/* These return a value as users type it, such as "16MB".  They may use text. */
 #define SETTING_TEXT_MAX 32
+const char *setting_text(const struct setting_row *row,
+    const struct settings *settings, char text[SETTING_TEXT_MAX]);
 const char *settings_format(const char *name, int64_t value,
     char text[SETTING_TEXT_MAX]);
+const char *settings_format_unit(const char *unit, int64_t value,
+    char text[SETTING_TEXT_MAX]);
+/* Parses a value that is not a text: "500ms", "1min", "preferred" or "3". */
+int settings_parse(const char *name, const char *text, int64_t *value,
+    char *errmsg);
+
+void settings_init(struct settings *settings);
+/* The next three functions return -1 and change nothing for an invalid value. */
+int settings_set(struct settings *settings, const char *name, int64_t value,
+    char *errmsg);
+/* Takes what setting_text() returns, or "" for the default. */
+int settings_set_line(struct settings *settings, const char *name,
+    const char *line, char *errmsg);
+/* Takes the name and the value as a user typed them. */
+int settings_set_text(struct settings *settings, const char *typed,
+    const char *text, char *errmsg);
 /*
- * Finds the next single change that leads from `now` towards `wanted` and keeps
- * the settings valid.  Returns 1 and sets *name and *value; returns 0 if both
- * are already equal, or -1 if no valid change exists.
+ * Returns the setting to change next on the way from `now` to `wanted`, so that
+ * the settings stay valid.  Returns NULL if no such change is left.
  */
-int settings_next_change(const struct settings *now,
-    const struct settings *wanted, const char **name, int64_t *value);
+const struct setting_row *settings_next_change(const struct settings *now,
+    const struct settings *wanted);
+/* Returns the lowest format level that can store these values. */
+uint32_t settings_level(const struct settings *settings);
 /*
  * Applies the timeouts of a profile: "lan" (the defaults) or "cloud" (for
  * virtual machines that may freeze for seconds).  Returns -1 for an unknown
@@ -183,51 +224,18 @@ int settings_set_profile(struct settings *settings, const char *name,
  * if a setting is invalid.
  */
 int settings_check(const struct settings *settings, char *errmsg);
+/*
+ * Returns -1 with errmsg if that version of PostgreSQL would cut one of the
+ * commands short.
+ */
+int settings_check_commands(const struct settings *settings, unsigned pg_major,
+    char *errmsg);
 const char *durability_name(int64_t durability);
-/*
- * Parses a value such as "2s", "16MB" or "7" for the unit "ms", "bytes" or "".
- * Returns -1 if the text is invalid.
- */
-int settings_parse_unit(const char *unit, const char *text, int64_t *value);
-const char *settings_format_unit(const char *unit, int64_t value,
-    char text[SETTING_TEXT_MAX]);
-
-/*
- * Describes a text setting.  settings_line() numbers these settings from 0 and
- * returns false past the last one.
- */
-struct setting_line {
-	const char *name, *help, *value, *def;
-};
-bool settings_line(const struct settings *settings, unsigned number,
-    struct setting_line *line);
-/* Returns the value of a text setting, or NULL if none has that name. */
-const char *settings_line_named(const struct settings *settings,
-    const char *name);
-/*
- * Sets a text setting; "" unsets it.  Returns -1 and changes nothing if the
- * value is invalid.
- */
-int settings_set_line(struct settings *settings, const char *name,
-    const char *value, char *errmsg);
-/* Validates all text settings.  Called by settings_check(). */
-int settings_check_lines(const struct settings *settings, char *errmsg);
-/* Sets a numeric or text setting from the text that the user typed. */
-int settings_set_text(struct settings *settings, const char *name,
-    const char *text, char *errmsg);
-
-/* ---- settings_tls.c ---- */
 const char *sslmode_name(unsigned mode);
-/*
- * These set one TLS setting; "" sets the default.  They return -1 and change
- * nothing if the value is invalid.
- */
-int replication_tls_set_mode(struct replication_tls *tls, const char *text,
-    char *errmsg);
-int replication_tls_set_rootcert(struct replication_tls *tls, const char *path,
-    char *errmsg);
-/* Returns true if either TLS setting differs from its default. */
-bool replication_tls_is_set(const struct replication_tls *tls);
+
+/* This is settings_set_line() for the two TLS settings. */
+int replication_tls_set(struct replication_tls *tls, const char *name,
+    const char *line, char *errmsg);
 /*
  * Returns true if a connection that works with the current TLS settings could
  * fail with the settings in `wanted`.

@@ -24,7 +24,7 @@
 #include "core/limits.h"
 #include "net/tls.h"
 
-#define PEER_QUEUE_MAX	(4u * FRAME_MAX)
+#define PEER_QUEUE_MAX	(2u * FRAME_MAX)
 #define PEER_HOST_SIZE	48	/* an IP address as text */
 
 /* First frame in both directions, checked before anything else. */

@@ -311,7 +311,7 @@ agent_start(struct agent *a, const char *node, const char *as,
 	snprintf(a->hello.cluster, sizeof(a->hello.cluster), "sales");
 	memset(a->hello.cluster_id, 7, sizeof(a->hello.cluster_id));
 	a->hello.generation = 1;
-	a->hello.level = 1;
+	a->hello.level = 8;
 	a->hello.member_id = 5;
 	a->hello.agent_start = start++;
 	snprintf(a->hello.advertise, sizeof(a->hello.advertise),
@@ -605,7 +605,7 @@ hello_of(const char *node)
 	snprintf(hello.cluster, sizeof(hello.cluster), "sales");
 	memset(hello.cluster_id, 7, sizeof(hello.cluster_id));
 	hello.generation = 1;
-	hello.level = 1;
+	hello.level = 8;
 	hello.agent_start = 77;
 	snprintf(hello.advertise, sizeof(hello.advertise), "h:1");
 	return hello;
@@ -892,7 +892,7 @@ test_long_frame(void)
 	raw_frame(bytes, &n, 99, "x", 1, FRAME_MAX + 2);
 	SSL_write(r.ssl, bytes, (int)n);
 	until(a.downs == 1 && r.ended);
-	ok(a.downs == 1 && strstr(a.reason, "the limit is 131072") != NULL &&
+	ok(a.downs == 1 && strstr(a.reason, "the limit is 1048576") != NULL &&
 	    a.frames == 0, "an over-long frame ends the link");
 	raw_close(&r);
 
@@ -1396,6 +1396,28 @@ cleanup(void)
 	rmdir(dir);
 }
 
+static void
+test_older_peer(void)
+{
+	SSL_CTX *ctx = context("ca", "n3", "n3");
+	struct peer_hello hello = hello_of("n3");
+	struct agent a;
+	struct raw r;
+
+	hello.level = 7;
+	agent_start(&a, "n1", "n1", "127.0.0.1");
+	raw_connect(&r, ctx, a.port);
+	raw_hello(&r, &hello);
+	until(peers_is_up(a.peers, "n3"));
+	r.paused = true;
+	is_int(send_from(&a, "n3", 40, 131073), -1,
+	    "an agent of level 7 gets no frame that it would refuse");
+	is_int(send_from(&a, "n3", 40, 131072), 0, "but the largest that it takes");
+	raw_close(&r);
+	agent_end(&a);
+	SSL_CTX_free(ctx);
+}
+
 int
 main(void)
 {
@@ -1428,6 +1450,7 @@ main(void)
 	test_targets();
 	test_copied_host();
 	test_expired();
+	test_older_peer();
 	test_flood();
 
 	is_int(count_lines(log_file, "could not establish link with "

@@ -80,25 +80,21 @@ static void
 test_bounds(void)
 {
 	struct settings s;
-	static const struct { const char *name; int64_t min, max; } rows[] = {
-#define X(field, name, def, min, max, unit, help) { name, min, max },
-		SETTING_LIST(X)
-#undef X
-	};
-	size_t i;
 	int wrong = 0;
 
 	settings_init(&s);
-	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		wrong += settings_set(&s, rows[i].name, rows[i].min,
+	SETTING_EACH(row) {
+		if (row->unit == NULL)
+			continue;
+		wrong += settings_set(&s, row->name, row->min,
 		    errmsg) != 0;
-		wrong += settings_set(&s, rows[i].name, rows[i].max,
+		wrong += settings_set(&s, row->name, row->max,
 		    errmsg) != 0;
-		wrong += settings_set(&s, rows[i].name, rows[i].min - 1,
+		wrong += settings_set(&s, row->name, row->min - 1,
 		    errmsg) == 0;
-		if (rows[i].max < INT64_MAX)
-			wrong += settings_set(&s, rows[i].name,
-			    rows[i].max + 1, errmsg) == 0;
+		if (row->max < INT64_MAX)
+			wrong += settings_set(&s, row->name,
+			    row->max + 1, errmsg) == 0;
 	}
 	is_int(wrong, 0, "every setting takes its bounds and nothing beyond");
 	settings_init(&s);
@@ -146,8 +142,7 @@ static void
 test_format(void)
 {
 	char text[SETTING_TEXT_MAX];
-	struct setting_info info;
-	unsigned i, wrong = 0;
+	unsigned i = 0, wrong = 0;
 	int64_t value;
 
 	is_text(settings_format("detect", 1500, text), "1500ms", "a time");
@@ -158,13 +153,16 @@ test_format(void)
 	    "an odd size");
 	is_text(settings_format("durability", DURABILITY_ASYNC, text),
 	    "async", "a word");
-	for (i = 0; settings_info(i, &info); i++) {
-		int64_t values[3] = { info.def, info.min, info.max };
+	SETTING_EACH(row) {
+		int64_t values[3] = { row->def, row->min, row->max };
 		int j;
 
-		for (j = 0; j < (info.max == INT64_MAX ? 2 : 3); j++)
-			wrong += settings_parse(info.name, settings_format(
-			    info.name, values[j], text), &value, errmsg) != 0
+		if (row->unit == NULL)
+			continue;
+		i++;
+		for (j = 0; j < (row->max == INT64_MAX ? 2 : 3); j++)
+			wrong += settings_parse(row->name, settings_format(
+			    row->name, values[j], text), &value, errmsg) != 0
 			    || value != values[j];
 	}
 	ok(wrong == 0 && i > 10, "what is printed is read again, %u settings",
@@ -175,23 +173,21 @@ test_format(void)
 static void
 walks(struct settings now, const struct settings *wanted, const char *what)
 {
-	const char *name;
-	int64_t value;
-	int steps = 0, result, wrong = 0;
+	const struct setting_row *row;
+	int steps = 0, wrong = 0;
 
-	while ((result = settings_next_change(&now, wanted, &name, &value)) >
-	    0 && steps++ < 20)
-		wrong += settings_set(&now, name, value, errmsg) != 0 ||
-		    settings_check(&now, errmsg) != 0;
-	ok(result == 0 && wrong == 0, "%s, in %d steps", what, steps);
+	while ((row = settings_next_change(&now, wanted)) != NULL && steps++ < 20)
+		wrong += settings_set(&now, row->name, setting_number(row,
+		    wanted), errmsg) != 0 || settings_check(&now, errmsg) != 0;
+	SETTING_EACH(other)
+		wrong += setting_differs(other, &now, wanted);
+	ok(row == NULL && wrong == 0, "%s, in %d steps", what, steps);
 }
 
 static void
 test_next_change(void)
 {
 	struct settings lan, cloud;
-	const char *name;
-	int64_t value;
 
 	settings_init(&lan);
 	cloud = lan;
@@ -202,12 +198,25 @@ test_next_change(void)
 	cloud.election_ms = 10000;
 	walks(lan, &cloud, "from short times to long ones");
 	walks(cloud, &lan, "and back");
-	is_int(settings_next_change(&lan, &lan, &name, &value), 0,
+	ok(settings_next_change(&lan, &lan) == NULL,
 	    "nothing to do");
 	cloud = lan;
 	cloud.detect_ms = 10;
-	is_int(settings_next_change(&lan, &cloud, &name, &value), -1,
+	ok(settings_next_change(&lan, &cloud) == NULL,
 	    "there is no way to what is wrong");
+	cloud = lan;
+	cloud.tls = (struct replication_tls){ SSLMODE_VERIFY_CA, "root.crt" };
+	is_text(settings_next_change(&lan, &cloud)->name, SETTING_SSLROOTCERT,
+	    "a stricter mode waits for its root certificate");
+	is_text(settings_next_change(&cloud, &lan)->name, SETTING_SSLMODE,
+	    "which outlasts it");
+	lan.sync_standbys = 2;
+	settings_init(&cloud);
+	cloud.sync_site = SYNC_SITE_REMOTE;
+	is_text(settings_next_change(&lan, &cloud)->name, "sync_standbys",
+	    "remote commits begin last");
+	is_text(settings_next_change(&cloud, &lan)->name, SETTING_SYNC_SITE,
+	    "and end first");
 }
 
 static void
@@ -244,14 +253,13 @@ static void
 test_lines(void)
 {
 	char long_one[SETTING_LINE_MAX + 2];
-	struct setting_line line;
 	struct settings s;
 
 	settings_init(&s);
 	is_text(s.archive_command, "", "a line is unset");
 	is_int(settings_set_text(&s, "archive_command", "a %p %f 100%%",
 	    errmsg), 0, "one that PostgreSQL takes");
-	is_text(settings_line_named(&s, "archive_command"), "a %p %f 100%%",
+	is_text(s.archive_command, "a %p %f 100%%",
 	    "  is set");
 	is_int(settings_set_text(&s, "Archive-Command", " 'cp %p /a/%f' ",
 	    errmsg), 0, "a line in quotes");
@@ -259,10 +267,10 @@ test_lines(void)
 	is_int(settings_set_text(&s, "detect", "2s", errmsg), 0, "and a number "
 	    "by its text");
 	is_int(s.detect_ms, 2000, "  too");
-	ok(settings_line(&s, 0, &line) && strcmp(line.name,
-	    "archive_command") == 0 && strcmp(line.value, s.archive_command)
-	    == 0 && !settings_line(&s, 100, &line), "they are listed");
-	ok(settings_line_named(&s, "detect") == NULL, "a number is no line");
+	is_text(setting_text(setting_named("archive_command"), &s, long_one),
+	    s.archive_command, "they are listed");
+	is_int(settings_set_text(&s, "detect", "", errmsg), -1,
+	    "a number cannot be empty");
 	is_int(settings_check(&s, errmsg), 0, "all of it is right");
 	s.restore_command[0] = '\t';
 	is_int(settings_check(&s, errmsg), -1, "and checked as a whole");
@@ -277,13 +285,20 @@ test_lines(void)
 	memset(long_one, 'a', sizeof(long_one) - 1);
 	long_one[sizeof(long_one) - 1] = '\0';
 	refuses_line("archive_command", long_one, "setting "
-	    "\"archive_command\" must not be longer than 263 bytes; put the "
+	    "\"archive_command\" must not be longer than 1023 bytes; put the "
 	    "command into a script");
 	refuses_line("clone_command", "pgbackrest restore", "setting "
 	    "\"clone_command\" is not a valid command: it must start with the "
 	    "absolute path of a program, because no shell is used");
 	is_int(settings_set_line(&s, "clone_command", "/bin/pgbackrest %",
 	    errmsg), 0, "what no shell runs may have any \"%%\"");
+	settings_init(&s);
+	snprintf(s.archive_command, sizeof(s.archive_command), "%0720d%%p", 0);
+	is_int(settings_check_commands(&s, 15, errmsg), 0, "a long command");
+	strcat(s.archive_command, "%f");
+	is_int(settings_check_commands(&s, 15, errmsg), -1,
+	    "is refused if PostgreSQL 15 would cut it");
+	is_int(settings_check_commands(&s, 16, errmsg), 0, "which 16 does not");
 	refuses_line("colour", "red", "there is no setting \"colour\"");
 }
 

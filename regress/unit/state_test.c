@@ -947,11 +947,10 @@ random_text(char *text, size_t size)
 static void
 random_settings(struct settings *s)
 {
-	random_bytes(s, offsetof(struct settings, tls));
-	memset(&s->tls, 0, sizeof(s->tls));
-#define X(field, name, escapes, help) random_text(s->field, sizeof(s->field));
-	SETTING_LINE_LIST(X)
-#undef X
+	random_bytes(s, offsetof(struct settings, archive_command));
+	random_text(s->archive_command, sizeof(s->archive_command));
+	random_text(s->restore_command, sizeof(s->restore_command));
+	random_text(s->clone_command, sizeof(s->clone_command));
 }
 
 static void
@@ -1174,7 +1173,7 @@ random_command(struct command *c, uint8_t type)
 		c->u.row.tag = random_byte();
 		c->u.row.until_us = rand();
 		random_text(c->u.row.key, sizeof(c->u.row.key));
-		random_text(c->u.row.value, 1024);
+		random_text(c->u.row.value, sizeof(c->u.row.value));
 		break;
 	case CMD_UPGRADE:
 		c->u.upgrade.change = (uint8_t)(1 + rand() % UPGRADE_RESTORED);
@@ -1320,14 +1319,15 @@ random_state(struct state *s, bool full)
 	s->pg_major = 15;
 	s->applied = (uint64_t)rand();
 	s->version = (uint64_t)rand();
-#define X(field, name, def, min, max, unit, help)			\
-	s->settings.field = (def) + rand() % 2;
-	SETTING_LIST(X)
-#undef X
-#define X(field, name, escapes, help)					\
-	random_text(s->settings.field, sizeof(s->settings.field));
-	SETTING_LINE_LIST(X)
-#undef X
+	settings_init(&s->settings);
+	random_settings(&s->settings);
+	SETTING_EACH(row) {
+		char errmsg[ERRMSG_MAX];
+
+		if (row->storage == 1 && row->unit != NULL)
+			settings_set(&s->settings, row->name,
+			    row->def + rand() % 2, errmsg);
+	}
 	/* It has to be a command. */
 	if (s->settings.clone_command[0] != '\0')
 		s->settings.clone_command[0] = '/';
@@ -1510,70 +1510,36 @@ longest(char *text, size_t size)
 }
 
 /*
- * Every array full and every text as long as it may be; two jobs can run, a
- * clone and a failover, and only those keep their arguments.
+ * No field takes more bytes in a snapshot than in memory, except that a text has
+ * a length of two bytes in place of its NUL, and no text is shorter than a name.
  */
 static void
 test_full_state(void)
 {
-	uint32_t i;
+	const size_t bound = sizeof(struct state) + sizeof(struct state) / 32;
 	size_t len;
 
+	ok(bound <= SNAPSHOT_MAX, "the fullest state fits in a snapshot (at "
+	    "most %zu of %d bytes)", bound, SNAPSHOT_MAX);
 	srand(5);
 	random_state(&w.state, true);
-	longest(w.state.cluster, sizeof(w.state.cluster));
-	longest(w.state.seal_why, sizeof(w.state.seal_why));
-	longest(w.state.evidence, sizeof(w.state.evidence));
-	for (i = 0; i < LEDGER_MAX; i++)
-		longest(w.state.reigns[i].name,
-		    sizeof(w.state.reigns[i].name));
-	longest(w.state.last_decision, sizeof(w.state.last_decision));
-	w.state.sync.count = SYNC_MAX;
-	w.state.revoked_count = REVOKED_MAX;
-	for (i = 0; i < MEMBERS_MAX; i++) {
+	w.state.level = LEVEL_NEWEST;
+	w.state.sections.len = SECTIONS_MAX;
+	w.state.dropped_count = DROPPED_MAX;
+	w.state.watch.count = OUTAGES_MAX;
+	w.state.archived.count = ARCHIVED_MAX;
+	for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
 		struct member *m = &w.state.members[i];
 
-		longest(m->name, sizeof(m->name));
-		longest(m->site, sizeof(m->site));
 		longest(m->address, sizeof(m->address));
 		longest(m->pg_address, sizeof(m->pg_address));
 	}
-	for (i = 0; i < JOBS_MAX; i++) {
-		longest(w.state.jobs[i].name, sizeof(w.state.jobs[i].name));
-		longest(w.state.jobs[i].text, sizeof(w.state.jobs[i].text));
-		w.state.jobs[i].args[0] = '\0';
-		if (i < 2)
-			longest(w.state.jobs[i].args,
-			    sizeof(w.state.jobs[i].args));
-	}
-	for (i = 0; i < EVENTS_MAX; i++)
-		longest(w.state.events[i].text,
-		    sizeof(w.state.events[i].text));
-	for (i = 0; i < INVITATIONS_MAX; i++)
-		longest(w.state.invitations[i].site, NAME_MAX_LEN + 1);
-	w.state.level = LEVEL_NEWEST;
-	w.state.archived.count = ARCHIVED_MAX;
-	for (i = 0; i < REPOSITORIES_MAX; i++) {
-		struct repository *r = &w.state.repositories[i];
-
-		longest(r->spec.place, sizeof(r->spec.place));
-		longest(r->spec.stanza, sizeof(r->spec.stanza));
-		longest(r->spec.options, sizeof(r->spec.options));
-		longest(r->spec.query, sizeof(r->spec.query));
-		longest(r->spec.database, sizeof(r->spec.database));
-		longest(r->backup.text, sizeof(r->backup.text));
-		longest(r->test.text, sizeof(r->test.text));
-		longest(r->walk.text, sizeof(r->walk.text));
-		longest(r->feed_error, sizeof(r->feed_error));
-	}
-	longest(w.state.restore.plan, sizeof(w.state.restore.plan));
-	longest(w.state.restore.text, sizeof(w.state.restore.text));
-	longest(w.state.upgrade.plan.bin_dir,
-	    sizeof(w.state.upgrade.plan.bin_dir));
+	for (uint32_t i = 0; i < JOBS_MAX; i++)
+		longest(w.state.jobs[i].args, sizeof(w.state.jobs[i].args));
 	len = encode_state(&w.state);
-	ok(len > 0 && len <= SNAPSHOT_MAX, "the fullest state fits in a "
-	    "snapshot (%zu of %d bytes)", len, SNAPSHOT_MAX);
-	ok(SNAPSHOT_MAX + RAFT_CONFIG_IMAGE_MAX + 80 <= FRAME_MAX, "and a snapshot in a frame");
+	ok(len > SHORT_FRAME_MAX && len <= bound,
+	    "with all arrays full it takes %zu bytes", len);
+	ok(RAFT_MESSAGE_MAX <= FRAME_MAX, "and a snapshot fits in a frame");
 }
 
 /* Grown by commands alone, as far as they go. */

@@ -50,19 +50,13 @@ settings_json(const struct settings *settings)
 {
 	json_t *object = json_object();
 	char text[SETTING_TEXT_MAX];
-	struct setting_info info;
-	unsigned i;
 
-	for (i = 0; settings_info(i, &info); i++)
-		if (settings_value(settings, i) != info.def)
-			json_object_set_new(object, info.name,
-			    json_string(settings_format(info.name,
-				settings_value(settings, i), text)));
-	if (replication_tls_is_set(&settings->tls))
-		json_object_update_new(object,
-		    json_pack("{s:s,s:s}", SETTING_SSLMODE,
-			sslmode_name(settings->tls.mode), SETTING_SSLROOTCERT,
-			settings->tls.rootcert));
+	/* A restored cluster has its own archive, and at first only one site. */
+	SETTING_EACH(row)
+		if (!setting_is_default(row, settings) && !row->is_command &&
+		    strcmp(row->name, SETTING_SYNC_SITE) != 0)
+			json_object_set_new(object, row->name,
+			    json_string(setting_text(row, settings, text)));
 	return object;
 }
 

@@ -87,13 +87,15 @@ struct raftio {
 
 	uint64_t compacted_at;	/* applied index of the last attempt */
 	uint8_t image[RAFT_IMAGE_MAX];
-	uint8_t frame[FRAME_MAX];
+	uint8_t frame[RAFT_MESSAGE_MAX];
 	uint8_t snapshot[SNAPSHOT_MAX];
 	struct raft_entry entries[RAFT_BATCH_MAX];
 	struct raft_config config;
 	struct raft_effects effects;
 	struct raft raft;
 };
+
+_Static_assert(RAFT_IMAGE_MAX + 1024 <= STORE_MAX, "the log fits its file");
 
 static inline monotime_t
 raftio_now(const struct raftio *raftio)

@@ -135,7 +135,8 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 	struct item *item;
 	struct buf buf;
 
-	buf_init(&buf, data, sizeof(data));
+	buf_init(&buf, data, raftio->state->level < LEVEL_RECOVERY ?
+	    SHORT_ENTRY_MAX : sizeof(data));
 	/* Nothing above the level of all members. */
 	command_encode_at(command, RULE_OFF("level-of-cluster") ?
 	    raftio->world->level : raftio->state->level, &buf);

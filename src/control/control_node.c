@@ -112,26 +112,12 @@ control_agent_restart(struct request *r)
 	request_result(r, EXIT_DONE, text, NULL, NULL);
 }
 
-static bool
-is_of_cluster(const struct settings *settings, const char *key)
-{
-	struct setting_info info;
-	unsigned i;
-
-	if (settings_line_named(settings, key) != NULL)
-		return true;
-	for (i = 0; settings_info(i, &info); i++)
-		if (strcmp(info.name, key) == 0)
-			return true;
-	return false;
-}
-
 static void
 refuse_to_set(struct request *r, const char *key, const char *value)
 {
 	char text[ERRMSG_MAX], hint[ERRMSG_MAX], word[512], pasted[700];
 
-	if (is_of_cluster(&r->local->state.settings, key)) {
+	if (setting_named(key) != NULL) {
 		snprintf(text, sizeof(text), "\"%.64s\" is a cluster-wide "
 		    "setting", key);
 		snprintf(word, sizeof(word), "%.64s=%.400s", key, value);

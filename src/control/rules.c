@@ -148,47 +148,31 @@ print_machines(FILE *out)
 
 /* As it is typed; some settings take words. */
 static void
-print_value(FILE *out, const char *name, int64_t value)
+print_value(FILE *out, const struct setting_row *row, int64_t value)
 {
-	char text[SETTING_TEXT_MAX];
-
-	settings_format(name, value, text);
-	if (text[0] < '0' || text[0] > '9')
-		fprintf(out, "\t%s", text);
-	else
+	if (row->words[0] != NULL)
+		fprintf(out, "\t%s", row->words[value]);
+	else if (row->unit != NULL)
 		fprintf(out, "\t%" PRId64, value);
+	else
+		fputs("\tunset", out);
 }
 
 static void
 print_settings(FILE *out)
 {
-	static const struct {
-		const char *name;
-		int64_t def, min, max;
-		const char *unit, *help;
-	} settings[] = {
-#define X(field, name, def, min, max, unit, help)			\
-		{ name, def, min, max, unit, help },
-		SETTING_LIST(X)
-#undef X
-	};
-	struct settings defaults;
-	struct setting_line line;
-	size_t i;
-
 	fprintf(out, "# setting\tname\tdefault\tleast\tmost\tunit\thelp\n");
-	for (i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
-		fprintf(out, "setting\t%s", settings[i].name);
-		print_value(out, settings[i].name, settings[i].def);
-		print_value(out, settings[i].name, settings[i].min);
-		print_value(out, settings[i].name, settings[i].max);
-		fprintf(out, "\t%s\t%s\n", or_dash(settings[i].unit),
-		    settings[i].help);
+	SETTING_EACH(row) {
+		fprintf(out, "setting\t%s", row->name);
+		print_value(out, row, row->def);
+		if (setting_is_line(row)) {
+			fprintf(out, "\t-\t-\t-\t%s\n", row->help);
+			continue;
+		}
+		print_value(out, row, row->min);
+		print_value(out, row, row->max);
+		fprintf(out, "\t%s\t%s\n", or_dash(row->unit), row->help);
 	}
-	settings_init(&defaults);
-	for (i = 0; settings_line(&defaults, (unsigned)i, &line); i++)
-		fprintf(out, "setting\t%s\t%s\t-\t-\t-\t%s\n", line.name,
-		    line.def[0] != '\0' ? line.def : "unset", line.help);
 }
 
 static void

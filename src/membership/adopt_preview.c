@@ -185,7 +185,7 @@ list_kept(const struct preview *p, json_t *settings)
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		postgres_user_value(p->pg, names[i], "", value, sizeof(value));
 		if (value[0] == '\0' ||
-		    settings_line_named(p->settings, names[i])[0] != '\0' ||
+		    !setting_is_default(setting_named(names[i]), p->settings) ||
 		    p->what.standby)
 			continue;
 		add(kept, "%s%s", names[i],

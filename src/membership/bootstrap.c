@@ -186,17 +186,21 @@ take_commands(struct found *f)
 {
 	static const char *const names[] = { "archive_command",
 		"restore_command" };
-	char value[1024], errmsg[ERRMSG_MAX];
+	char value[2 * SETTING_LINE_MAX], errmsg[ERRMSG_MAX];
+	struct settings taken;
 	size_t i;
 
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		postgres_user_value(&f->pg, names[i], "", value,
 		    sizeof(value));
-		if (value[0] == '\0' || settings_line_named(&f->settings,
-		    names[i])[0] != '\0')
+		if (value[0] == '\0' || !setting_is_default(
+		    setting_named(names[i]), &f->settings))
 			continue;
-		if (settings_set_line(&f->settings, names[i], value,
-		    errmsg) != 0)
+		taken = f->settings;
+		if (settings_set_line(&taken, names[i], value, errmsg) == 0 &&
+		    settings_check_commands(&taken, f->pg.major, errmsg) == 0)
+			f->settings = taken;
+		else
 			log_warning("init", "could not make %s a cluster "
 			    "setting: %s", names[i], errmsg);
 	}
@@ -261,12 +265,14 @@ look_at_data(struct found *f)
 		look_at_new(&f->pg, &f->look);
 }
 
-/* The files of a server that is yet to be restored cannot be checked. */
 static void
-look_at_tls(struct found *f)
+look_at_settings(struct found *f)
 {
 	char errmsg[ERRMSG_MAX];
 
+	if (settings_check_commands(&f->settings, f->pg.major, errmsg) != 0)
+		finding_fail(&f->look, NULL, "%s", errmsg);
+	/* The files of a server that is yet to be restored cannot be checked. */
 	if (f->source.order != NULL || f->until[0] != '\0')
 		return;
 	if (f->adopt && !f->source.observe)
@@ -304,7 +310,7 @@ look(struct found *f)
 	else
 		look_at_data(f);
 	if (f->look.failed == 0)
-		look_at_tls(f);
+		look_at_settings(f);
 	if (f->look.failed == 0)
 		return 0;
 	if (f->look.failed == 1) {
@@ -530,7 +536,7 @@ fill_bootstrap(const struct found *f, struct command *command,
 	    f->control.system_identifier;
 	command->u.bootstrap.pg_major = f->pg.major;
 	command->u.bootstrap.timeline = f->control.timeline;
-	command->u.bootstrap.settings = f->settings;
+	command_set_settings(command, &f->settings);
 	first->has_data = true;
 	if (f->source.observe)
 		first->phase = MEMBER_WATCHED;

@@ -180,8 +180,8 @@ add_sites(struct status *s, json_t *data)
 {
 	status_warn_of_sites(s);
 	json_object_set_new(data, "sites", status_sites_json(s));
-	json_object_set_new(data, "sync_site", json_string(settings_line_named(
-	    &s->state->settings, SETTING_SYNC_SITE)));
+	json_object_set_new(data, "sync_site", json_string(
+	    setting_named(SETTING_SYNC_SITE)->words[s->state->settings.sync_site]));
 }
 
 /* What this node can see without a coordinator: itself. */

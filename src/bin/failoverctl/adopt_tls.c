@@ -88,10 +88,10 @@ apply_set_options(struct replication_tls *tls, const json_t *typed)
 	char errmsg[ERRMSG_MAX];
 
 	if (json_object_get(typed, SETTING_SSLMODE) != NULL)
-		(void)replication_tls_set_mode(tls,
+		(void)replication_tls_set(tls, SETTING_SSLMODE,
 		    json_text(typed, SETTING_SSLMODE), errmsg);
 	if (json_object_get(typed, SETTING_SSLROOTCERT) != NULL)
-		(void)replication_tls_set_rootcert(tls,
+		(void)replication_tls_set(tls, SETTING_SSLROOTCERT,
 		    json_text(typed, SETTING_SSLROOTCERT), errmsg);
 }
 

@@ -27,54 +27,31 @@ control_config_show(struct request *r)
 	char value[SETTING_TEXT_MAX], def[SETTING_TEXT_MAX];
 	char min[SETTING_TEXT_MAX], max[SETTING_TEXT_MAX];
 	json_t *list = json_array();
-	struct setting_info info;
-	struct setting_line line;
-	unsigned i;
-	bool word;
 
 	if (state_reign(&r->local->state) == NULL) {
 		json_decref(list);
 		control_without_coordinator(r);
 		return;
 	}
-	for (i = 0; settings_info(i, &info); i++) {
+	SETTING_EACH(row) {
 		/* Words have an order of their own: no bounds to show. */
-		word = strspn(settings_format(info.name, info.def, def),
-		    "0123456789") == 0;
-		json_array_append_new(list, json_pack(
-		    "{s:s,s:s,s:s,s:s,s:s,s:s,s:s}", "name", info.name,
-		    "value", settings_format(info.name, settings_value(
-		    settings, i), value), "default", settings_format(
-		    info.name, info.def, def), "min", word ? "-" :
-		    settings_format(info.name, info.min, min), "max", word ||
-		    info.max == INT64_MAX ? "-" : settings_format(info.name,
-		    info.max, max), "unit", info.unit, "help", info.help));
+		const bool word = row->words[0] != NULL;
+		json_t *item = json_pack("{s:s,s:s,s:s,s:s}", "name", row->name,
+		    "value", setting_text(row, settings, value), "default",
+		    settings_format(row->name, row->def, def), "help", row->help);
+
+		if (!setting_is_line(row))
+			json_object_update_new(item, json_pack("{s:s,s:s,s:s}",
+			    "min", word ? "-" :
+			    settings_format(row->name, row->min, min),
+			    "max", word || row->max == INT64_MAX ? "-" :
+			    settings_format(row->name, row->max, max),
+			    "unit", row->unit));
+		json_array_append_new(list, item);
 	}
-	for (i = 0; settings_line(settings, i, &line); i++)
-		json_array_append_new(list, json_pack("{s:s,s:s,s:s,s:s}",
-		    "name", line.name, "value", line.value, "default", line.def,
-		    "help", line.help));
 	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o,s:o}", "settings",
 	    list, "configuration",
 	    configuration_id_json(&r->local->state.configuration)));
-}
-
-/* To its default, whatever kind it is. */
-static int
-unset(struct settings *wanted, const char *name, char *errmsg)
-{
-	struct settings defaults;
-	struct setting_info info;
-	unsigned n;
-
-	if (settings_line_named(wanted, name) != NULL)
-		return settings_set_line(wanted, name, "", errmsg);
-	settings_init(&defaults);
-	for (n = 0; settings_info(n, &info); n++)
-		if (strcmp(info.name, name) == 0)
-			break;
-	return settings_set(wanted, name, settings_info(n, &info) ?
-	    settings_value(&defaults, n) : 0, errmsg);
 }
 
 /* A command in quotes of its own is one word to a shell. */
@@ -120,10 +97,11 @@ read_wanted(const struct request *r, struct settings *wanted, char *errmsg)
 			return -1;
 	}
 	json_array_foreach(names, i, value)
-		if (unset(wanted, json_is_string(value) ?
-		    json_string_value(value) : "", errmsg) != 0)
+		if (settings_set_line(wanted, json_is_string(value) ?
+		    json_string_value(value) : "", "", errmsg) != 0)
 			return -1;
-	return settings_check(wanted, errmsg) != 0 ? -1 :
+	return settings_check(wanted, errmsg) != 0 || settings_check_commands(
+	    wanted, r->local->state.pg_major, errmsg) != 0 ? -1 :
 	    check_archive(wanted, errmsg);
 }
 
@@ -138,24 +116,13 @@ changes_json(const struct settings *from, const struct settings *to)
 {
 	char old[SETTING_TEXT_MAX], new[SETTING_TEXT_MAX];
 	json_t *list = json_array();
-	struct setting_line before, after;
-	struct setting_info info;
-	unsigned i;
 
-	for (i = 0; settings_line(from, i, &before) &&
-	    settings_line(to, i, &after); i++)
-		if (strcmp(before.value, after.value) != 0)
-			json_array_append_new(list, json_pack(
-			    "{s:s,s:s,s:s}", "name", before.name, "from",
-			    or_unset(before.value), "to",
-			    or_unset(after.value)));
-	for (i = 0; settings_info(i, &info); i++)
-		if (settings_value(from, i) != settings_value(to, i))
-			json_array_append_new(list, json_pack(
-			    "{s:s,s:s,s:s}", "name", info.name, "from",
-			    settings_format(info.name, settings_value(from,
-			    i), old), "to", settings_format(info.name,
-			    settings_value(to, i), new)));
+	SETTING_EACH(row)
+		if (setting_differs(row, from, to))
+			json_array_append_new(list, json_pack("{s:s,s:s,s:s}",
+			    "name", row->name,
+			    "from", or_unset(setting_text(row, from, old)),
+			    "to", or_unset(setting_text(row, to, new))));
 	return list;
 }
 
@@ -182,68 +149,28 @@ changed(void *arg, bool effect, const char *why)
 	change_next(r);
 }
 
-/* The next of the lines that are to be another; false: there is none. */
-static bool
-next_line(const struct settings *now, const struct settings *wanted,
-    struct command *command)
-{
-	struct setting_line before, after;
-	unsigned i;
-
-	for (i = 0; settings_line(now, i, &before) &&
-	    settings_line(wanted, i, &after); i++) {
-		if (strcmp(before.value, after.value) == 0)
-			continue;
-		/*
-		 * Change durability and sync_standbys first, because their old
-		 * values may not allow sync_site=remote.
-		 */
-		if (strcmp(after.name, SETTING_SYNC_SITE) == 0 &&
-		    wanted->sync_site == SYNC_SITE_REMOTE &&
-		    (wanted->durability != now->durability ||
-		    wanted->sync_standbys != now->sync_standbys))
-			continue;
-		/* A stricter mode waits for its root certificate. */
-		if (strcmp(after.name, SETTING_SSLMODE) == 0 &&
-		    wanted->tls.mode > now->tls.mode &&
-		    strcmp(wanted->tls.rootcert, now->tls.rootcert) != 0)
-			continue;
-		snprintf(command->u.setting.name,
-		    sizeof(command->u.setting.name), "%s", after.name);
-		snprintf(command->u.setting.line,
-		    sizeof(command->u.setting.line), "%s", after.value);
-		/* Not the text: it may be long, or name what is secret. */
-		snprintf(command->why, sizeof(command->why), "setting %s is "
-		    "%s", after.name, after.value[0] == '\0' ? "unset" :
-		    strcmp(after.name, SETTING_SSLMODE) == 0 ||
-		    strcmp(after.name, SETTING_SYNC_SITE) == 0 ? after.value :
-		    before.value[0] == '\0' ? "now set" : "changed");
-		return true;
-	}
-	return false;
-}
-
 /* 1: there is one; 0: nothing is left; -1: there is no way. */
 static int
 next_change(const struct settings *now, const struct settings *wanted,
     struct command *command)
 {
+	const struct setting_row *row = settings_next_change(now, wanted);
 	char text[SETTING_TEXT_MAX];
-	const char *name;
-	int64_t value;
-	int step;
 
+	if (row == NULL) {
+		SETTING_EACH(other)
+			if (setting_differs(other, now, wanted))
+				return -1;
+		return 0;
+	}
 	request_new_command(command, CMD_SETTING);
-	if (next_line(now, wanted, command))
-		return 1;
-	step = settings_next_change(now, wanted, &name, &value);
-	if (step <= 0)
-		return step;
-	snprintf(command->u.setting.name, sizeof(command->u.setting.name),
-	    "%s", name);
-	command->u.setting.value = value;
-	snprintf(command->why, sizeof(command->why), "setting %s is now %s",
-	    name, settings_format(name, value, text));
+	command_set_setting(command, row, wanted);
+	/* Not a text: it may be long, or name what is secret. */
+	snprintf(command->why, sizeof(command->why), "setting %s is %s%s",
+	    row->name, setting_is_line(row) ? "" : "now ",
+	    row->unit != NULL ? setting_text(row, wanted, text) :
+	    setting_is_default(row, wanted) ? "unset" :
+	    setting_is_default(row, now) ? "now set" : "changed");
 	return 1;
 }
 
@@ -367,8 +294,18 @@ control_config_set(struct request *r)
 		    "config show to list the settings and their limits.", NULL);
 		return;
 	}
+	SETTING_EACH(row)
+		if (setting_differs(row, &r->local->state.settings, &wanted) &&
+		    !decide_setting_is_understood(&r->local->state,
+		    &r->coordinator->view, row)) {
+			request_result(r, EXIT_REFUSED, "this setting needs the "
+			    "same version of failoverd on all members",
+			    "Run failoverctl status --verbose.", NULL);
+			return;
+		}
 	if (!sync_site_allows(r, &wanted) || request_awaits_tls(r, &wanted.tls) ||
-	    !request_may_change(r, &(struct change){ .settings = &wanted }))
+	    !request_may_change(r, &(struct change){ .settings = &wanted }) ||
+	    request_awaits_level(r, settings_level(&wanted)))
 		return;
 	if (json_is_true(json_object_get(r->args, "dry_run"))) {
 		request_result(r, EXIT_DONE, sync_site_cost(r),

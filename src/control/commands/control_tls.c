@@ -202,8 +202,7 @@ request_awaits_tls(struct request *r, const struct replication_tls *wanted)
 
 	if (r->tls_checked ||
 	    !replication_tls_asks_more(&state->settings.tls, wanted))
-		return replication_tls_is_set(wanted) &&
-		    request_awaits_level(r, LEVEL_CONFIGURATION);
+		return false;
 	round = calloc(1, sizeof(*round));
 	if (round == NULL) {
 		request_result(r, EXIT_REFUSED, "out of memory", NULL, NULL);

@@ -10,6 +10,7 @@
 #include "decide_internal.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "core/mutant.h"
 
@@ -42,6 +43,24 @@ decide_level_is_understood(const struct state *state, const struct view *view,
     uint32_t level)
 {
 	return level_understood(state, view) >= level;
+}
+
+bool
+decide_setting_is_understood(const struct state *state, const struct view *view,
+    const struct setting_row *row)
+{
+	const struct hearing *first = view_of(view, state->members[0].id);
+
+	if (row->storage != SETTING_REQUIRED)
+		return true;
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const struct hearing *other = view_of(view, state->members[i].id);
+
+		if (first == NULL || other == NULL || strcmp(
+		    first->report.agent_version, other->report.agent_version) != 0)
+			return false;
+	}
+	return true;
 }
 
 static bool

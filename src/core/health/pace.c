@@ -43,18 +43,6 @@ pace_heartbeat(struct pace *pace, uint64_t whom, monotime_t now)
 	pace->heard = now;
 }
 
-static int64_t
-default_of(const char *name)
-{
-	struct setting_info info;
-	unsigned i;
-
-	for (i = 0; settings_info(i, &info); i++)
-		if (strcmp(info.name, name) == 0)
-			return info.def;
-	return 0;
-}
-
 /* Returns the shortest timeout, which still tolerates two lost heartbeats. */
 static int64_t
 least_ms(const struct settings *settings)
@@ -86,7 +74,7 @@ int64_t
 pace_detect_ms(const struct pace *pace, const struct settings *settings,
     monotime_t now)
 {
-	if (settings->detect_ms != default_of("detect"))
+	if (settings->detect_ms != setting_named("detect")->def)
 		return settings->detect_ms;
 	return learned_ms(pace, settings, settings->detect_ms, now);
 }
@@ -99,10 +87,10 @@ int64_t
 pace_hang_ms(const struct pace *pace, const struct settings *settings,
     monotime_t now)
 {
-	int64_t most = default_of("detect"), least = least_ms(settings);
+	int64_t most = setting_named("detect")->def, least = least_ms(settings);
 	int64_t ms = learned_ms(pace, settings, most, now);
 
-	if (settings->hang_ms != default_of("hang") || ms >= most)
+	if (settings->hang_ms != setting_named("hang")->def || ms >= most)
 		return settings->hang_ms;
 	/* The result lies between 40% and 100% of the `hang` setting. */
 	return settings->hang_ms * 2 / 5 +

@@ -59,7 +59,12 @@ raft_strerror(int code)
 void
 raft_init(struct raft *raft, uint32_t self)
 {
-	memset(raft, 0, sizeof(*raft));
+	const size_t rest = offsetof(struct raft, config);
+
+	/* The snapshot and the log take no memory until they are used. */
+	memset(raft, 0, offsetof(struct raft, snapshot));
+	memset((char *)raft + rest, 0, sizeof(*raft) - rest);
+	raft->log_count = 0;
 	raft->self = self;
 }
 

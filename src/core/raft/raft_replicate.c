@@ -13,9 +13,9 @@
 #include "core/mutant.h"
 
 /* A frame holds the longest append and the longest snapshot. */
-_Static_assert(RAFT_BATCH_MAX * (ENTRY_DATA_MAX + 32) + 1024 <= FRAME_MAX,
+_Static_assert(RAFT_BATCH_MAX * (ENTRY_DATA_MAX + 32) + 1024 <= RAFT_MESSAGE_MAX,
     "the largest Raft append request must fit in one network frame");
-_Static_assert(SNAPSHOT_MAX + RAFT_CONFIG_IMAGE_MAX + 80 <= FRAME_MAX,
+_Static_assert(RAFT_MESSAGE_MAX <= FRAME_MAX,
     "a Raft snapshot must fit in one network frame");
 
 static unsigned long long

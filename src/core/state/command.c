@@ -7,6 +7,9 @@
  */
 #include "core/command.h"
 
+#include <string.h>
+
+#include "core/mutant.h"
 #include "state_codec.h"
 
 const char *
@@ -165,7 +168,8 @@ format_about_cluster(struct codec *codec, struct command *command)
 		codec_u32(codec, &command->u.bootstrap.pg_major);
 		codec_u32(codec, &command->u.bootstrap.timeline);
 		format_member(codec, &command->u.bootstrap.first);
-		format_settings(codec, &command->u.bootstrap.settings);
+		format_settings(codec, &command->u.bootstrap.settings,
+		    LEVEL_FIRST);
 		return true;
 	case CMD_SETTING:
 		codec_string(codec, command->u.setting.name,
@@ -238,10 +242,8 @@ format_about_cluster(struct codec *codec, struct command *command)
 
 /* All that follows the level. */
 static void
-format_command(struct codec *codec, void *value)
+format_command(struct codec *codec, struct command *command)
 {
-	struct command *command = value;
-
 	codec_u8(codec, &command->type);
 	codec_u64(codec, &command->based_on);
 	codec_i64(codec, &command->time_us);
@@ -254,16 +256,6 @@ format_command(struct codec *codec, void *value)
 	    !format_about_cluster(codec, command) &&
 	    !format_about_site(codec, command))
 		codec_fail(codec);
-}
-
-static void
-format_command_with_tls(struct codec *codec, void *value)
-{
-	struct command *command = value;
-
-	format_command(codec, command);
-	if (command->type == CMD_BOOTSTRAP)
-		format_replication_tls(codec, &command->u.bootstrap.settings.tls);
 }
 
 /* Returns the site of the node that the command brings in, or NULL. */
@@ -282,29 +274,60 @@ site_of_newcomer(struct command *command)
 	}
 }
 
+/* Returns true if the command exceeds a limit of the levels below 8. */
+static bool
+is_long(const struct command *command)
+{
+	const struct repository_spec *spec = &command->u.repository.spec;
+	const struct settings *settings = &command->u.bootstrap.settings;
+
+	switch (command->type) {
+	case CMD_BOOTSTRAP:
+		return command->u.bootstrap.rows_len > 0 ||
+		    strlen(settings->archive_command) > SHORT_LINE_MAX ||
+		    strlen(settings->restore_command) > SHORT_LINE_MAX ||
+		    strlen(settings->clone_command) > SHORT_LINE_MAX;
+	case CMD_SETTING:
+		return strlen(command->u.setting.line) > SHORT_LINE_MAX;
+	case CMD_REPOSITORY:
+		return strlen(spec->options) > SHORT_OPTIONS_MAX ||
+		    strlen(spec->query) > SHORT_QUERY_MAX;
+	case CMD_RESTORE:
+		return strlen(command->u.restore.restore.plan) > SHORT_PLAN_MAX;
+	case CMD_JOB_START:
+		return strlen(command->u.job.args) > SHORT_ARGS_MAX;
+	default:
+		return false;
+	}
+}
+
 static void
-format_command_with_site(struct codec *codec, void *value)
+format_at(struct codec *codec, struct command *command, uint32_t level)
 {
-	format_command_with_tls(codec, value);
-	if (site_of_newcomer(value) != NULL)
-		format_site(codec, site_of_newcomer(value));
+	format_command(codec, command);
+	if (level >= LEVEL_CONFIGURATION && command->type == CMD_BOOTSTRAP)
+		format_settings(codec, &command->u.bootstrap.settings,
+		    LEVEL_CONFIGURATION);
+	if (level >= LEVEL_SITES && site_of_newcomer(command) != NULL)
+		format_site(codec, site_of_newcomer(command));
+	if (level >= LEVEL_RECOVERY && command->type == CMD_BOOTSTRAP)
+		format_section_rows(codec, command->u.bootstrap.rows,
+		    &command->u.bootstrap.rows_len,
+		    sizeof(command->u.bootstrap.rows));
+	/* An older agent would stop at an entry that it cannot read. */
+	if (level < LEVEL_RECOVERY && is_long(command) &&
+	    !RULE_OFF("long-needs-level"))
+		codec_fail(codec);
 }
 
-static codec_format_fn *
-format_at(uint32_t level)
+uint32_t
+command_level(const struct command *command)
 {
-	if (level >= LEVEL_SITES)
-		return format_command_with_site;
-	return level >= LEVEL_CONFIGURATION ? format_command_with_tls :
-	    format_command;
-}
-
-static uint32_t
-lowest_level(const struct command *command)
-{
+	const struct replication_tls *tls = &command->u.bootstrap.settings.tls;
 	const char *site = site_of_newcomer(codec_source(command));
 
-	if (command->type >= CMD_SECTION || (command->type == CMD_UPGRADE &&
+	if (command->type >= CMD_SECTION || is_long(command) ||
+	    (command->type == CMD_UPGRADE &&
 	    command->u.upgrade.change == UPGRADE_RETURN))
 		return LEVEL_RECOVERY;
 	if (command->type >= CMD_UPGRADE)
@@ -314,7 +337,7 @@ lowest_level(const struct command *command)
 		return LEVEL_SITES;
 	if (command->type >= CMD_CONFIGURATION ||
 	    (command->type == CMD_BOOTSTRAP &&
-	    replication_tls_is_set(&command->u.bootstrap.settings.tls)))
+	    (tls->mode != SSLMODE_PREFER || tls->rootcert[0] != '\0')))
 		return LEVEL_CONFIGURATION;
 	if (command->type >= CMD_SEEN || (command->type == CMD_BOOTSTRAP &&
 	    command->u.bootstrap.first.phase == MEMBER_WATCHED))
@@ -327,7 +350,7 @@ lowest_level(const struct command *command)
 void
 command_encode(const struct command *command, struct buf *buf)
 {
-	command_encode_at(command, lowest_level(command), buf);
+	command_encode_at(command, command_level(command), buf);
 }
 
 void
@@ -335,7 +358,7 @@ command_encode_at(const struct command *command, uint32_t level,
     struct buf *buf)
 {
 	buf_put_u8(buf, (uint8_t)level);
-	codec_write(buf, format_at(level), command);
+	format_at(&(struct codec){ .buf = buf }, codec_source(command), level);
 }
 
 int
@@ -352,5 +375,57 @@ command_decode_at(struct command *command, uint32_t known,
 
 	if (level < LEVEL_FIRST || level > known)
 		reader->failed = true;
-	return codec_read(reader, format_at(level), command, sizeof(*command));
+	memset(command, 0, sizeof(*command));
+	format_at(&(struct codec){ .reader = reader }, command, level);
+	if (reader_is_done(reader))
+		return 0;
+	memset(command, 0, sizeof(*command));
+	return -1;
+}
+
+/* ---- settings ---- */
+
+void
+command_set_setting(struct command *command, const struct setting_row *row,
+    const struct settings *wanted)
+{
+	char text[SETTING_TEXT_MAX];
+	const char *value = setting_text(row, wanted, text);
+
+	memset(&command->u, 0, sizeof(command->u));
+	if (setting_is_keyed(row)) {
+		command->type = CMD_SECTION;
+		command->u.row.tag = SECTION_SETTINGS;
+		command->u.row.required = row->storage == SETTING_REQUIRED;
+		strcpy(command->u.row.key, row->name);
+		if (!setting_is_default(row, wanted))
+			strcpy(command->u.row.value, value);
+		return;
+	}
+	command->type = CMD_SETTING;
+	strcpy(command->u.setting.name, row->name);
+	if (setting_is_line(row))
+		strcpy(command->u.setting.line, value);
+	else
+		command->u.setting.value = setting_number(row, wanted);
+}
+
+void
+command_set_settings(struct command *command, const struct settings *settings)
+{
+	struct command one;
+	struct buf buf;
+
+	command->u.bootstrap.settings = *settings;
+	buf_init(&buf, command->u.bootstrap.rows,
+	    sizeof(command->u.bootstrap.rows));
+	SETTING_EACH(row) {
+		if (!setting_is_keyed(row) || setting_is_default(row, settings))
+			continue;
+		command_set_setting(&one, row, settings);
+		codec_write(&buf, format_section_row, &one.u.row);
+	}
+	/* If the rows do not fit, the command cannot be encoded. */
+	command->u.bootstrap.rows_len = buf.failed ? UINT32_MAX :
+	    (uint32_t)buf.len;
 }

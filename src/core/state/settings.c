@@ -1,294 +1,135 @@
 /*
  * settings.c - the replicated settings: one table, its texts and its rules.
+ *
+ * What PostgreSQL would refuse or misread is refused here, on whatever version
+ * it runs: an unknown "%x" is an error from 16 on and stays as it is before.
  */
-#include <assert.h>
+#include "core/settings.h"
+
 #include <stdio.h>
 #include <string.h>
 
-#include "core/settings.h"
+#include "core/argv_split.h"
+#include "core/mutant.h"
+#include "core/state.h"
 #include "core/typed.h"
 
-struct setting_row {
-	const char *name;
-	size_t offset;
-	int64_t def, min, max;
-	const char *unit, *help;
-};
+/* ---- the table ---- */
 
-static const struct setting_row rows[] = {
-#define X(field, name, def, min, max, unit, help)			\
-	{ name, offsetof(struct settings, field), def, min, max, unit,	\
-	    help },
+static int
+check_escapes(const struct setting_row *row, const char *value, char *errmsg)
+{
+	const char *p;
+
+	for (p = strchr(value, '%'); p != NULL; p = strchr(p + 2, '%'))
+		if (p[1] == '\0' || (p[1] != '%' &&
+		    strchr(row->escapes, p[1]) == NULL)) {
+			snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" contains "
+			    "\"%%%.1s\", which is not a valid placeholder; "
+			    "write \"%%\" as \"%%%%\"", row->name,
+			    p + 1);
+			return -1;
+		}
+	return 0;
+}
+
+static int
+check_words(const struct setting_row *row, const char *value, char *errmsg)
+{
+	char why[ERRMSG_MAX];
+	struct words words;
+
+	if (value[0] == '\0' || words_split(value, &words, why) == 0)
+		return 0;
+	snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" is not a valid command: "
+	    "%.200s",
+	    row->name, why);
+	return -1;
+}
+
+static int
+check_path(const struct setting_row *row, const char *value, char *errmsg)
+{
+	if (value[0] != '~')
+		return 0;
+	snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" must be a path without a "
+	    "leading \"~\"", row->name);
+	return -1;
+}
+
+/* The values of a row.  Numbers have a default, a minimum and a maximum. */
+#define MS(d, a, b)	.unit = "ms", .def = (d), .min = (a), .max = (b)
+#define BYTES(d, a, b)	.unit = "bytes", .def = (d), .min = (a), .max = (b)
+#define COUNT(d, a, b)	.unit = "", .def = (d), .min = (a), .max = (b)
+#define WORDS(d, ...)	.words = { __VA_ARGS__ }, COUNT(d, 0,		\
+	    sizeof((const char *[]){ __VA_ARGS__ }) / sizeof(char *) - 1)
+#define SHELL(letters)	.is_command = true, .check = check_escapes,	\
+	    .escapes = (letters)
+#define PROGRAM		.is_command = true, .check = check_words
+#define PATH		.check = check_path
+
+const struct setting_row setting_rows[] = {
+#define X(type, field, name, storage, values, help)			\
+	{ name, help, offsetof(struct settings, field),			\
+	    sizeof(((struct settings *)NULL)->field), storage, values },
 	SETTING_LIST(X)
 #undef X
+	{ .name = NULL }
 };
-#define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
 
-static int64_t *
-field(struct settings *settings, const struct setting_row *row)
+const struct setting_row *
+setting_named(const char *name)
 {
-	return (int64_t *)(void *)((char *)settings + row->offset);
-}
-
-static const int64_t *
-value_of(const struct settings *settings, const struct setting_row *row)
-{
-	return (const int64_t *)(const void *)((const char *)settings +
-	    row->offset);
-}
-
-static const struct setting_row *
-find_row(const char *name, char *errmsg)
-{
-	size_t i;
-
-	for (i = 0; i < ROW_COUNT; i++)
-		if (strcmp(rows[i].name, name) == 0)
-			return &rows[i];
-	snprintf(errmsg, ERRMSG_MAX, "there is no setting \"%s\"", name);
+	SETTING_EACH(row)
+		if (strcmp(row->name, name) == 0)
+			return row;
 	return NULL;
 }
 
-void
-settings_init(struct settings *settings)
+bool
+setting_is_keyed(const struct setting_row *row)
 {
-	size_t i;
-
-	memset(settings, 0, sizeof(*settings));
-	for (i = 0; i < ROW_COUNT; i++)
-		*field(settings, &rows[i]) = rows[i].def;
-}
-
-const char *
-durability_name(int64_t durability)
-{
-	switch (durability) {
-	case DURABILITY_REQUIRED:
-		return "required";
-	case DURABILITY_PREFERRED:
-		return "preferred";
-	case DURABILITY_ASYNC:
-		return "async";
-	default:
-		return "unknown";
-	}
-}
-
-static const struct {
-	const char *name, *word;
-	int64_t value;
-} words[] = {
-	{ "durability", "required", DURABILITY_REQUIRED },
-	{ "durability", "preferred", DURABILITY_PREFERRED },
-	{ "durability", "async", DURABILITY_ASYNC },
-	{ "on_crash", "auto", ON_CRASH_AUTO },
-	{ "on_crash", "restart", ON_CRASH_RESTART },
-	{ "on_crash", "failover", ON_CRASH_FAILOVER },
-	{ "failover_wait", "seal", FAILOVER_WAIT_SEAL },
-	{ "failover_wait", "lease", FAILOVER_WAIT_LEASE },
-	{ "reclone", "automatic", RECLONE_AUTOMATIC },
-	{ "reclone", "ask", RECLONE_ASK },
-};
-#define WORD_COUNT (sizeof(words) / sizeof(words[0]))
-
-/* Words that stand for numbers; -1 = this setting takes no other words. */
-static int
-parse_word(const char *name, const char *text, int64_t *value)
-{
-	bool takes_words = false;
-	size_t i;
-
-	for (i = 0; i < WORD_COUNT; i++) {
-		if (strcmp(words[i].name, name) != 0)
-			continue;
-		takes_words = true;
-		if (typed_is(text, words[i].word)) {
-			*value = words[i].value;
-			return 1;
-		}
-	}
-	return takes_words ? -1 : 0;
-}
-
-int
-settings_parse_unit(const char *unit, const char *text, int64_t *value)
-{
-	if (strcmp(unit, "ms") == 0)
-		return typed_time(text, 0, value);
-	if (strcmp(unit, "bytes") == 0)
-		return typed_size(text, 1, value);
-	return typed_number(text, value);
-}
-
-static const struct {
-	const char *name;
-	int64_t detect_ms, lease_ms, hang_ms;
-} profiles[] = {
-	{ "lan", 1500, 5000, 5000 },
-	{ "cloud", 4000, 15000, 20000 },
-};
-
-int
-settings_set_profile(struct settings *settings, const char *name,
-    char *errmsg)
-{
-	size_t i;
-
-	for (i = 0; i < sizeof(profiles) / sizeof(profiles[0]); i++) {
-		if (!typed_is(name, profiles[i].name))
-			continue;
-		settings->detect_ms = profiles[i].detect_ms;
-		settings->lease_ms = profiles[i].lease_ms;
-		settings->hang_ms = profiles[i].hang_ms;
-		return 0;
-	}
-	snprintf(errmsg, ERRMSG_MAX, "there is no profile \"%.64s\"; the "
-	    "profiles are lan and cloud", name);
-	return -1;
-}
-
-/* "required, preferred or async" */
-static void
-list_words(const char *name, char *text, size_t size)
-{
-	size_t i, len = 0;
-
-	text[0] = '\0';
-	for (i = 0; i < WORD_COUNT; i++) {
-		if (strcmp(words[i].name, name) != 0)
-			continue;
-		len += (size_t)snprintf(text + len, size - len, "%s%s",
-		    len == 0 ? "" : i + 1 < WORD_COUNT &&
-		    strcmp(words[i + 1].name, name) == 0 ? ", " : " or ",
-		    words[i].word);
-	}
-}
-
-int
-settings_parse(const char *name, const char *text, int64_t *value,
-    char *errmsg)
-{
-	const struct setting_row *row = find_row(name, errmsg);
-	char taken[64];
-	int word;
-
-	*value = 0;
-	if (row == NULL)
-		return -1;
-	word = parse_word(name, text, value);
-	if (word > 0)
-		return 0;
-	if (word < 0 || settings_parse_unit(row->unit, text, value) != 0) {
-		list_words(name, taken, sizeof(taken));
-		snprintf(errmsg, ERRMSG_MAX,
-		    "setting \"%s\" cannot be \"%.64s\"; expected %s",
-		    name, text, word < 0 ? taken :
-		    strcmp(row->unit, "ms") == 0 ? "a time such as 500ms or 2s" :
-		    strcmp(row->unit, "bytes") == 0 ? "a size such as 16MB" :
-		    "a whole number");
-		return -1;
-	}
-	return 0;
-}
-
-static int
-check_range(const struct setting_row *row, int64_t value, char *errmsg)
-{
-	if (value >= row->min && value <= row->max)
-		return 0;
-	snprintf(errmsg, ERRMSG_MAX,
-	    "setting \"%s\" must be between %lld and %lld%s%s, not %lld",
-	    row->name, (long long)row->min, (long long)row->max,
-	    row->unit[0] != '\0' ? " " : "", row->unit, (long long)value);
-	return -1;
-}
-
-int
-settings_set(struct settings *settings, const char *name, int64_t value,
-    char *errmsg)
-{
-	const struct setting_row *row = find_row(name, errmsg);
-
-	if (row == NULL)
-		return -1;
-	if (check_range(row, value, errmsg) != 0)
-		return -1;
-	*field(settings, row) = value;
-	return 0;
-}
-
-int
-settings_check(const struct settings *settings, char *errmsg)
-{
-	size_t i;
-
-	for (i = 0; i < ROW_COUNT; i++)
-		if (check_range(&rows[i], *value_of(settings, &rows[i]),
-		    errmsg) != 0)
-			return -1;
-	if (settings_check_lines(settings, errmsg) != 0)
-		return -1;
-	if (settings->detect_ms < 2 * settings->heartbeat_ms) {
-		snprintf(errmsg, ERRMSG_MAX,
-		    "detect (%lld ms) must be at least two heartbeats (%lld ms)",
-		    (long long)settings->detect_ms,
-		    (long long)settings->heartbeat_ms);
-		return -1;
-	}
-	if (settings->lease_ms < settings->detect_ms) {
-		snprintf(errmsg, ERRMSG_MAX,
-		    "lease (%lld ms) must not be shorter than detect (%lld ms)",
-		    (long long)settings->lease_ms,
-		    (long long)settings->detect_ms);
-		return -1;
-	}
-	if (settings->election_ms < 3 * settings->heartbeat_ms) {
-		snprintf(errmsg, ERRMSG_MAX, "election (%lld ms) must be at "
-		    "least three heartbeats (%lld ms)",
-		    (long long)settings->election_ms,
-		    (long long)settings->heartbeat_ms);
-		return -1;
-	}
-	return 0;
+	return row->storage <= SETTING_OPTIONAL;
 }
 
 bool
-settings_info(unsigned number, struct setting_info *info)
+setting_is_line(const struct setting_row *row)
 {
-	if (number >= ROW_COUNT)
-		return false;
-	info->name = rows[number].name;
-	info->unit = rows[number].unit;
-	info->help = rows[number].help;
-	info->def = rows[number].def;
-	info->min = rows[number].min;
-	info->max = rows[number].max;
-	return true;
+	return row->unit == NULL || row->storage > 1;
+}
+
+/* ---- reading values ---- */
+
+static const void *
+value_of(const struct setting_row *row, const struct settings *settings)
+{
+	return (const char *)settings + row->offset;
 }
 
 int64_t
-settings_value(const struct settings *settings, unsigned number)
+setting_number(const struct setting_row *row, const struct settings *settings)
 {
-	assert(number < ROW_COUNT);
-	return *value_of(settings, &rows[number]);
+	if (row->unit == NULL)
+		return 0;
+	return row->size == 1 ? *(const uint8_t *)value_of(row, settings) :
+	    *(const int64_t *)value_of(row, settings);
 }
 
-const char *
-settings_format(const char *name, int64_t value,
-    char text[SETTING_TEXT_MAX])
+bool
+setting_is_default(const struct setting_row *row,
+    const struct settings *settings)
 {
-	char errmsg[ERRMSG_MAX];
-	const struct setting_row *row = find_row(name, errmsg);
-	size_t i;
+	return row->unit == NULL ? strcmp(value_of(row, settings), "") == 0 :
+	    setting_number(row, settings) == row->def;
+}
 
-	for (i = 0; i < WORD_COUNT; i++)
-		if (strcmp(words[i].name, name) == 0 &&
-		    words[i].value == value) {
-			snprintf(text, SETTING_TEXT_MAX, "%s", words[i].word);
-			return text;
-		}
-	return settings_format_unit(row != NULL ? row->unit : "", value,
-	    text);
+bool
+setting_differs(const struct setting_row *row, const struct settings *a,
+    const struct settings *b)
+{
+	return row->unit == NULL ?
+	    strcmp(value_of(row, a), value_of(row, b)) != 0 :
+	    setting_number(row, a) != setting_number(row, b);
 }
 
 const char *
@@ -323,26 +164,389 @@ settings_format_unit(const char *unit, int64_t value,
 	return text;
 }
 
-int
-settings_next_change(const struct settings *now,
-    const struct settings *wanted, const char **name, int64_t *value)
+static const char *
+word_of(const struct setting_row *row, int64_t value)
 {
-	struct settings tried;
-	char errmsg[ERRMSG_MAX];
-	bool equal = true;
+	return row != NULL && value >= 0 && value <= row->max ?
+	    row->words[value] : "unknown";
+}
+
+const char *
+settings_format(const char *name, int64_t value,
+    char text[SETTING_TEXT_MAX])
+{
+	const struct setting_row *row = setting_named(name);
+
+	if (row == NULL || row->unit == NULL)
+		return "";
+	return row->words[0] != NULL ? word_of(row, value) :
+	    settings_format_unit(row->unit, value, text);
+}
+
+const char *
+setting_text(const struct setting_row *row, const struct settings *settings,
+    char text[SETTING_TEXT_MAX])
+{
+	return row->unit == NULL ? value_of(row, settings) :
+	    settings_format(row->name, setting_number(row, settings), text);
+}
+
+const char *
+durability_name(int64_t durability)
+{
+	return word_of(setting_named("durability"), durability);
+}
+
+const char *
+sslmode_name(unsigned mode)
+{
+	return word_of(setting_named(SETTING_SSLMODE), mode);
+}
+
+uint32_t
+settings_level(const struct settings *settings)
+{
+	int level = 1;
+
+	SETTING_EACH(row) {
+		if (setting_is_default(row, settings))
+			continue;
+		if (setting_is_keyed(row) || (row->unit == NULL &&
+		    strlen(value_of(row, settings)) > SHORT_LINE_MAX))
+			return LEVEL_RECOVERY;
+		if (row->storage > level)
+			level = row->storage;
+	}
+	return (uint32_t)level;
+}
+
+/* ---- changing values ---- */
+
+static const struct setting_row *
+find_number(const char *name, char *errmsg)
+{
+	const struct setting_row *row = setting_named(name);
+
+	if (row != NULL && row->unit != NULL)
+		return row;
+	snprintf(errmsg, ERRMSG_MAX, "there is no setting \"%.64s\"", name);
+	return NULL;
+}
+
+int
+settings_parse(const char *name, const char *text, int64_t *value,
+    char *errmsg)
+{
+	const struct setting_row *row = find_number(name, errmsg);
+	char words[256] = "";
+	const char *expected = words;
+	int rc = -1;
+
+	*value = 0;
+	if (row == NULL)
+		return -1;
+	for (int64_t i = 0; row->words[0] != NULL && i <= row->max; i++) {
+		const size_t len = strlen(words);
+
+		if (typed_is(text, row->words[i])) {
+			*value = i;
+			return 0;
+		}
+		snprintf(words + len, sizeof(words) - len, "%s%s",
+		    i == 0 ? "" : i < row->max ? ", " : " or ", row->words[i]);
+	}
+	if (strcmp(row->unit, "ms") == 0) {
+		rc = typed_time(text, 0, value);
+		expected = "a time such as 500ms or 2s";
+	} else if (strcmp(row->unit, "bytes") == 0) {
+		rc = typed_size(text, 1, value);
+		expected = "a size such as 16MB";
+	} else if (row->words[0] == NULL) {
+		rc = typed_number(text, value);
+		expected = "a whole number";
+	}
+	if (rc != 0)
+		snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" cannot be "
+		    "\"%.64s\"; expected %s", name, text, expected);
+	return rc;
+}
+
+static int
+check_range(const struct setting_row *row, int64_t value, char *errmsg)
+{
+	if (value >= row->min && value <= row->max)
+		return 0;
+	snprintf(errmsg, ERRMSG_MAX,
+	    "setting \"%s\" must be between %lld and %lld%s%s, not %lld",
+	    row->name, (long long)row->min, (long long)row->max,
+	    row->unit[0] != '\0' ? " " : "", row->unit, (long long)value);
+	return -1;
+}
+
+static int
+check_line(const struct setting_row *row, const char *value, char *errmsg)
+{
+	if (strlen(value) >= row->size) {
+		snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" must not be "
+		    "longer than %zu bytes%s", row->name, row->size - 1,
+		    row->is_command ? "; put the command into a script" : "");
+		return -1;
+	}
+	for (const char *p = value; *p != '\0'; p++)
+		if ((unsigned char)*p < ' ' || *p == 0x7f) {
+			snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" must be "
+			    "one line, without control characters", row->name);
+			return -1;
+		}
+	return row->check(row, value, errmsg);
+}
+
+static void
+store_number(const struct setting_row *row, struct settings *settings,
+    int64_t value)
+{
+	if (row->size == 1)
+		((uint8_t *)settings)[row->offset] = (uint8_t)value;
+	else
+		memcpy((char *)settings + row->offset, &value, sizeof(value));
+}
+
+void
+settings_init(struct settings *settings)
+{
+	memset(settings, 0, sizeof(*settings));
+	SETTING_EACH(row)
+		if (row->unit != NULL)
+			store_number(row, settings, row->def);
+}
+
+int
+settings_set(struct settings *settings, const char *name, int64_t value,
+    char *errmsg)
+{
+	const struct setting_row *row = find_number(name, errmsg);
+
+	if (row == NULL || check_range(row, value, errmsg) != 0)
+		return -1;
+	store_number(row, settings, value);
+	return 0;
+}
+
+int
+settings_set_line(struct settings *settings, const char *name,
+    const char *line, char *errmsg)
+{
+	const struct setting_row *row = setting_named(name);
+	int64_t value = row != NULL ? row->def : 0;
+
+	if (row != NULL && row->unit == NULL) {
+		if (check_line(row, line, errmsg) != 0)
+			return -1;
+		strncpy((char *)settings + row->offset, line, row->size);
+		return 0;
+	}
+	if (line[0] != '\0' && settings_parse(name, line, &value, errmsg) != 0)
+		return -1;
+	return settings_set(settings, name, value, errmsg);
+}
+
+/*
+ * What is stored when the operator gives a setting that value.  The agent learns
+ * `detect` and `hang` only while they have their defaults (pace.h), and the state
+ * has no place for whether a value was given.  So a default that is given
+ * becomes a millisecond more, which agents of every version wait for in full.
+ */
+static int64_t
+as_set(const struct setting_row *row, int64_t value)
+{
+	return value + (value == row->def && (strcmp(row->name, "detect") == 0 ||
+	    strcmp(row->name, "hang") == 0));
+}
+
+int
+settings_set_text(struct settings *settings, const char *typed,
+    const char *text, char *errmsg)
+{
+	char name[64], bare[SETTING_LINE_MAX + 64];
+	const struct setting_row *row = setting_named(typed_key(typed, name,
+	    sizeof(name)));
+	int64_t number;
+
+	/* Longer ones are refused below, as they are. */
+	if (strlen(text) < sizeof(bare)) {
+		strcpy(bare, text);
+		text = typed_bare(bare);
+	}
+	if (row == NULL || setting_is_line(row))
+		return settings_set_line(settings, name, text, errmsg);
+	if (settings_parse(name, text, &number, errmsg) != 0)
+		return -1;
+	return settings_set(settings, name, as_set(row, number), errmsg);
+}
+
+int
+replication_tls_set(struct replication_tls *tls, const char *name,
+    const char *line, char *errmsg)
+{
+	struct settings settings = { .tls = *tls };
+	const int rc = settings_set_line(&settings, name, line, errmsg);
+
+	*tls = settings.tls;
+	return rc;
+}
+
+static const struct {
+	const char *name;
+	int64_t detect_ms, lease_ms, hang_ms;
+} profiles[] = {
+	{ "lan", 1500, 5000, 5000 },
+	{ "cloud", 4000, 15000, 20000 },
+};
+
+int
+settings_set_profile(struct settings *settings, const char *name,
+    char *errmsg)
+{
 	size_t i;
 
-	for (i = 0; i < ROW_COUNT; i++) {
-		*value = *value_of(wanted, &rows[i]);
-		if (*value == *value_of(now, &rows[i]))
+	for (i = 0; i < sizeof(profiles) / sizeof(profiles[0]); i++) {
+		if (!typed_is(name, profiles[i].name))
 			continue;
-		equal = false;
-		tried = *now;
-		*field(&tried, &rows[i]) = *value;
-		if (settings_check(&tried, errmsg) == 0) {
-			*name = rows[i].name;
-			return 1;
-		}
+		settings->detect_ms = profiles[i].detect_ms;
+		settings->lease_ms = profiles[i].lease_ms;
+		settings->hang_ms = profiles[i].hang_ms;
+		return 0;
 	}
-	return equal ? 0 : -1;
+	snprintf(errmsg, ERRMSG_MAX, "there is no profile \"%.64s\"; the "
+	    "profiles are lan and cloud", name);
+	return -1;
+}
+
+/* ---- rules ---- */
+
+/* No rule here may involve a keyed setting, which some agents do not know. */
+int
+settings_check(const struct settings *settings, char *errmsg)
+{
+	SETTING_EACH(row)
+		if (!setting_is_keyed(row) && (row->unit == NULL ?
+		    check_line(row, value_of(row, settings), errmsg) :
+		    check_range(row, setting_number(row, settings), errmsg)) != 0)
+			return -1;
+	if (settings->sync_site == SYNC_SITE_REMOTE &&
+	    settings->durability == DURABILITY_ASYNC) {
+		snprintf(errmsg, ERRMSG_MAX, "sync_site cannot be remote while "
+		    "durability is async, because commits then wait for no "
+		    "standby");
+		return -1;
+	}
+	if (settings->detect_ms < 2 * settings->heartbeat_ms) {
+		snprintf(errmsg, ERRMSG_MAX,
+		    "detect (%lld ms) must be at least two heartbeats (%lld ms)",
+		    (long long)settings->detect_ms,
+		    (long long)settings->heartbeat_ms);
+		return -1;
+	}
+	if (settings->lease_ms < settings->detect_ms) {
+		snprintf(errmsg, ERRMSG_MAX,
+		    "lease (%lld ms) must not be shorter than detect (%lld ms)",
+		    (long long)settings->lease_ms,
+		    (long long)settings->detect_ms);
+		return -1;
+	}
+	if (settings->election_ms < 3 * settings->heartbeat_ms) {
+		snprintf(errmsg, ERRMSG_MAX, "election (%lld ms) must be at "
+		    "least three heartbeats (%lld ms)",
+		    (long long)settings->election_ms,
+		    (long long)settings->heartbeat_ms);
+		return -1;
+	}
+	return 0;
+}
+
+/*
+ * Returns the length of a command within quotes, and with the longest path in
+ * the place of each placeholder.  That is the path of a backup history file.
+ */
+static size_t
+filled_length(const char *command)
+{
+	size_t len = 0;
+
+	for (const char *p = command; *p != '\0'; p++)
+		if (*p == '%')
+			len += *++p == '%' ? 1U : 47U;
+		else
+			len += *p == '\'' ? 4U : 1U;
+	return len;
+}
+
+int
+settings_check_commands(const struct settings *settings, unsigned pg_major,
+    char *errmsg)
+{
+	const size_t most = pg_major < 16 ? FILLED_15_MAX : FILLED_MAX;
+
+	SETTING_EACH(row) {
+		const char *command = value_of(row, settings);
+
+		if (row->escapes == NULL || strlen(command) <= SHORT_LINE_MAX ||
+		    filled_length(command) <= most)
+			continue;
+		snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" takes %zu bytes "
+		    "with its file names filled in, but with PostgreSQL %u the "
+		    "limit is %zu; put the command into a script", row->name,
+		    filled_length(command), pg_major, most);
+		return -1;
+	}
+	return 0;
+}
+
+bool
+replication_tls_asks_more(const struct replication_tls *now,
+    const struct replication_tls *wanted)
+{
+	if (RULE_OFF("tls-tried-first"))
+		return false;
+	if (wanted->mode > now->mode)
+		return true;
+	if (wanted->mode == SSLMODE_PREFER ||
+	    (wanted->mode == SSLMODE_REQUIRE && wanted->rootcert[0] == '\0'))
+		return false;
+	return strcmp(now->rootcert, wanted->rootcert) != 0;
+}
+
+/*
+ * A stricter replication_sslmode or sync_site depends on the other settings, so
+ * it comes last, and a weaker one first.  Texts precede numbers, because the
+ * state may still refuse them.
+ */
+static int
+turn_of(const struct setting_row *row, const struct settings *now,
+    const struct settings *wanted)
+{
+	if (row->unit == NULL)
+		return 1;
+	if (!setting_is_line(row))
+		return 2;
+	return setting_number(row, wanted) < setting_number(row, now) ? 0 : 3;
+}
+
+const struct setting_row *
+settings_next_change(const struct settings *now, const struct settings *wanted)
+{
+	const struct setting_row *next = NULL;
+	char errmsg[ERRMSG_MAX];
+
+	SETTING_EACH(row) {
+		struct settings tried = *now;
+
+		memcpy((char *)&tried + row->offset, value_of(row, wanted),
+		    row->size);
+		if (setting_differs(row, now, wanted) &&
+		    settings_check(&tried, errmsg) == 0 && (next == NULL ||
+		    turn_of(row, now, wanted) < turn_of(next, now, wanted)))
+			next = row;
+	}
+	return next;
 }

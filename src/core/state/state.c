@@ -91,21 +91,22 @@ apply_bootstrap(struct state *state, const struct command *command,
 	state->system_identifier = command->u.bootstrap.system_identifier;
 	state->pg_major = command->u.bootstrap.pg_major;
 	state->settings = command->u.bootstrap.settings;
+	state->sections.len = command->u.bootstrap.rows_len;
+	memcpy(state->sections.bytes, command->u.bootstrap.rows,
+	    state->sections.len);
+	state_read_keyed_settings(state);
 	state->lease_longest_ms = state->settings.lease_ms;
 	first = &state->members[0];
 	*first = command->u.bootstrap.first;
 	first->id = state->next_member_id++;
 	first->incarnation = state->next_incarnation++;
 	if (first->phase == MEMBER_WATCHED) {
-		state->level = LEVEL_WATCH;
 		state->watch.on = true;
 		state->watch.epoch = 1;
 	} else
 		first->phase = MEMBER_READY;
-	if (replication_tls_is_set(&state->settings.tls))
-		state->level = LEVEL_CONFIGURATION;
-	if (first->site[0] != '\0')
-		state->level = LEVEL_SITES;
+	if (command_level(command) > state->level)
+		state->level = command_level(command);
 	first->ready_index = index;
 	first->voter = true;
 	state->member_count = 1;
@@ -144,14 +145,27 @@ apply_level(struct state *state, const struct command *command,
 	return true;
 }
 
+/* A snapshot of a lower level would lose the change. */
+static bool
+has_level(const struct state *state, uint32_t level, char *why)
+{
+	return state->level >= level || state_ignored(why,
+	    "the cluster is not at format level %u", level);
+}
+
 /* A number, or a line of text. */
 static int
 change_setting(struct settings *settings, const struct command *command,
     char *errmsg)
 {
 	const char *name = command->u.setting.name;
+	const struct setting_row *row = setting_named(name);
 
-	if (settings_line_named(settings, name) != NULL)
+	if (row == NULL || setting_is_keyed(row)) {
+		snprintf(errmsg, ERRMSG_MAX, "there is no setting \"%s\"", name);
+		return -1;
+	}
+	if (setting_is_line(row))
 		return settings_set_line(settings, name,
 		    command->u.setting.line, errmsg);
 	return settings_set(settings, name, command->u.setting.value, errmsg);
@@ -169,15 +183,11 @@ apply_setting(struct state *state, const struct command *command,
 	if (change_setting(&settings, command, errmsg) != 0 ||
 	    settings_check(&settings, errmsg) != 0)
 		return state_ignored(why, "%s", errmsg);
-	/* A snapshot of a lower level would lose the setting. */
-	if (replication_tls_is_set(&settings.tls) &&
-	    state->level < LEVEL_CONFIGURATION)
-		return state_ignored(why, "the cluster is not at format level "
-		    "%u",
-		    LEVEL_CONFIGURATION);
 	if (settings.sync_site > state->settings.sync_site &&
 	    sites_check_remote(state, settings.sync_standbys, errmsg) != 0)
 		return state_ignored(why, "%s", errmsg);
+	if (!has_level(state, settings_level(&settings), why))
+		return false;
 	archives_alike = strcmp(settings.archive_command,
 	    state->settings.archive_command) == 0;
 	if (repository_is_set(state, 0) && (!archives_alike ||
@@ -301,8 +311,14 @@ apply_command(struct state *state, const struct raft_entry *entry,
 	/* From here on all is written at a level that we cannot read. */
 	if (command.type == CMD_LEVEL && command.u.level > known)
 		return too_old(why, unknown, index, command.u.level, known);
-	*unknown = command.type == CMD_SECTION &&
-	    !section_row_is_usable(&command.u.row, why);
+	if (command.type == CMD_BOOTSTRAP)
+		*unknown = !section_rows_are_usable(command.u.bootstrap.rows,
+		    command.u.bootstrap.rows_len, why);
+	else if (command.type >= CMD_CONFIGURATION &&
+	    !has_level(state, command_level(&command), why))
+		return false;
+	else if (command.type == CMD_SECTION)
+		*unknown = !section_row_is_usable(&command.u.row, why);
 	if (*unknown)
 		return false;
 	if (commands[command.type].is_decision &&

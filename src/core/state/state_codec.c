@@ -63,16 +63,20 @@ format_member(struct codec *codec, struct member *member)
 }
 
 void
-format_settings(struct codec *codec, struct settings *settings)
+format_settings(struct codec *codec, struct settings *settings, int level)
 {
-#define X(field, name, def, min, max, unit, help)			\
-	codec_i64(codec, &settings->field);
-	SETTING_LIST(X)
-#undef X
-#define X(field, name, escapes, help)					\
-	codec_string(codec, settings->field, sizeof(settings->field));
-	SETTING_LINE_LIST(X)
-#undef X
+	SETTING_EACH(row) {
+		void *value = (char *)settings + row->offset;
+
+		if (row->storage != level)
+			continue;
+		if (row->unit == NULL)
+			codec_string(codec, value, row->size);
+		else if (row->size == 1)
+			codec_enum(codec, value, (unsigned)row->max);
+		else
+			codec_i64(codec, value);
+	}
 }
 
 void
@@ -252,7 +256,7 @@ format_first_level(struct codec *codec, struct state *state)
 	codec_u32(codec, &state->pg_major);
 	codec_u64(codec, &state->applied);
 	codec_u64(codec, &state->version);
-	format_settings(codec, &state->settings);
+	format_settings(codec, &state->settings, LEVEL_FIRST);
 	codec_i64(codec, &state->lease_longest_ms);
 	codec_u32(codec, &state->next_member_id);
 	codec_u32(codec, &state->next_incarnation);
@@ -324,7 +328,7 @@ format_state(struct codec *codec, struct state *state)
 		format_watch(codec, state);
 	if (state->level >= LEVEL_CONFIGURATION) {
 		format_configuration_id(codec, &state->configuration);
-		format_replication_tls(codec, &state->settings.tls);
+		format_settings(codec, &state->settings, LEVEL_CONFIGURATION);
 	}
 	if (state->level >= LEVEL_SITES)
 		format_sites(codec, state);
@@ -395,6 +399,7 @@ state_decode_at(struct state *state, uint32_t known, struct reader *reader,
 	}
 	state->level = level;
 	format_state(&(struct codec){ .reader = reader }, state);
+	state_read_keyed_settings(state);
 	if (!reader_is_done(reader) || !is_sound(state))
 		snprintf(errmsg, ERRMSG_MAX,
 		    "the stored cluster state is damaged near byte %zu",

@@ -13,8 +13,8 @@
 /* Formats as in codec.h. */
 void	format_list(struct codec *codec, struct sync_list *list);
 void	format_member(struct codec *codec, struct member *member);
-void	format_replication_tls(struct codec *codec, struct replication_tls *tls);
-void	format_settings(struct codec *codec, struct settings *settings);
+/* Encodes the settings that have their place in that level. */
+void	format_settings(struct codec *codec, struct settings *settings, int level);
 void	format_job(struct codec *codec, struct job *job);
 void	format_notes(struct codec *codec, struct archive_notes *notes);
 void	format_invitation(struct codec *codec,

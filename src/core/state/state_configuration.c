@@ -57,10 +57,6 @@ state_apply_configuration(struct state *state, const struct command *command,
 	uint32_t i;
 
 	(void)index;
-	if (state->level < LEVEL_CONFIGURATION)
-		return state_ignored(why,
-		    "the cluster is not at format level %u",
-		    LEVEL_CONFIGURATION);
 	if (change->id.version != agreed->version + 1 &&
 	    !RULE_OFF("configuration-in-turn"))
 		return state_ignored(why,

@@ -40,6 +40,8 @@ apply_fn state_apply_seen, state_apply_handover;
 apply_fn state_apply_configuration;
 /* state_sections.c */
 apply_fn state_apply_section;
+/* Sets the keyed settings from their rows, or to their defaults. */
+void	state_read_keyed_settings(struct state *state);
 /* These return false, with why, for a required row that is not understood. */
 bool	section_row_is_usable(const struct section_row *row, char *why);
 bool	section_rows_are_usable(const uint8_t *bytes, size_t len, char *why);

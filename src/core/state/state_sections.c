@@ -60,11 +60,41 @@ section_next(const struct state_sections *sections, enum section_tag tag,
 	return false;
 }
 
+/* Returns false if this version does not know the setting or its value. */
+static bool
+take_setting(struct settings *settings, const struct section_row *row)
+{
+	const struct setting_row *setting = setting_named(row->key);
+	char errmsg[ERRMSG_MAX];
+
+	return setting != NULL && setting_is_keyed(setting) &&
+	    settings_set_line(settings, row->key, row->value, errmsg) == 0;
+}
+
+void
+state_read_keyed_settings(struct state *state)
+{
+	char errmsg[ERRMSG_MAX];
+	struct section_row row;
+	size_t at = 0;
+
+	SETTING_EACH(setting)
+		if (setting_is_keyed(setting))
+			(void)settings_set_line(&state->settings, setting->name,
+			    "", errmsg);
+	while (section_next(&state->sections, SECTION_SETTINGS, &at, &row))
+		(void)take_setting(&state->settings, &row);
+}
+
 bool
 section_row_is_usable(const struct section_row *row, char *why)
 {
-	if (row->tag < SECTION_COUNT || !row->required ||
-	    RULE_OFF("required-row"))
+	struct settings tried;
+	const bool known = row->tag == SECTION_SETTINGS ?
+	    take_setting(&tried, row) :
+	    row->tag < SECTION_COUNT;
+
+	if (known || !row->required || RULE_OFF("required-row"))
 		return true;
 	return state_ignored(why,
 	    "the cluster uses \"%s\", which needs a newer failoverd", row->key);
@@ -92,9 +122,6 @@ state_apply_section(struct state *state, const struct command *command,
 	struct buf buf;
 
 	(void)index;
-	if (state->level < LEVEL_RECOVERY)
-		return state_ignored(why,
-		    "the cluster is not at format level %u", LEVEL_RECOVERY);
 	buf_init(&buf, next.bytes, sizeof(next.bytes));
 	for (size_t at = 0; read_row(old->bytes, old->len, &at, &row);)
 		if ((row.tag != new->tag || strcmp(row.key, new->key) != 0) &&
@@ -109,5 +136,8 @@ state_apply_section(struct state *state, const struct command *command,
 		    SECTIONS_MAX);
 	next.len = (uint32_t)buf.len;
 	state->sections = next;
+	state_read_keyed_settings(state);
+	if (new->tag == SECTION_SETTINGS)
+		state->version++;
 	return true;
 }

@@ -21,11 +21,6 @@ member_of_command(struct state *state, uint32_t id, char *why)
 {
 	struct member *member = state_member_by_id(state, id);
 
-	if (state->level < LEVEL_SITES) {
-		state_ignored(why, "the cluster is not at format level %u",
-		    LEVEL_SITES);
-		return NULL;
-	}
 	if (member == NULL)
 		state_ignored(why, "no member has id %u", id);
 	return member;
@@ -248,7 +243,7 @@ format_sites(struct codec *codec, struct state *state)
 	}
 	for (uint32_t i = 0; i < INVITATIONS_MAX; i++)
 		format_site(codec, state->invitations[i].site);
-	codec_enum(codec, &state->settings.sync_site, SYNC_SITE_REMOTE);
+	format_settings(codec, &state->settings, LEVEL_SITES);
 	codec_u32(codec, &state->forced.survivor_id);
 	codec_u32(codec, &state->forced.first_member_id);
 	codec_i64(codec, &state->forced.last_heard_us);

@@ -36,9 +36,9 @@ replication_tls_from_json(const json_t *object)
 	struct replication_tls tls = { 0 };
 	char errmsg[ERRMSG_MAX];
 
-	(void)replication_tls_set_mode(&tls, json_text(object, "sslmode"),
-	    errmsg);
-	(void)replication_tls_set_rootcert(&tls,
+	(void)replication_tls_set(&tls, SETTING_SSLMODE,
+	    json_text(object, "sslmode"), errmsg);
+	(void)replication_tls_set(&tls, SETTING_SSLROOTCERT,
 	    json_text(object, "sslrootcert"), errmsg);
 	return tls;
 }

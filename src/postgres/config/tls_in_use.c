@@ -282,7 +282,7 @@ read_mode(struct tls_in_use *use, const struct postgres *pg,
 		mode = "verify-full";
 	if (mode[0] == '\0' && json_text(options, "requiressl")[0] == '1')
 		mode = "require";
-	(void)replication_tls_set_mode(tls, mode, errmsg);
+	(void)replication_tls_set(tls, SETTING_SSLMODE, mode, errmsg);
 	/* Channel binding is only possible with TLS. */
 	if (tls->mode == SSLMODE_PREFER &&
 	    strcmp(json_text(options, "channel_binding"), "require") == 0)
@@ -293,7 +293,7 @@ read_mode(struct tls_in_use *use, const struct postgres *pg,
 	 * Prefer a relative path, as other nodes may have different data
 	 * directories.
 	 */
-	if (replication_tls_set_rootcert(tls,
+	if (replication_tls_set(tls, SETTING_SSLROOTCERT,
 		relative != NULL ? relative : root, errmsg) != 0)
 		not_kept(use, "sslrootcert=%s will no longer be used: %s", root,
 		    errmsg);

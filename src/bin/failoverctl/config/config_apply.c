@@ -225,20 +225,14 @@ config_apply(struct cli *cli)
 static bool
 is_set_by_profile(const json_t *values, const char *name)
 {
-	struct settings defaults, profile;
-	struct setting_info info;
+	const struct setting_row *row = setting_named(name);
+	struct settings profile;
 	char errmsg[ERRMSG_MAX];
-	unsigned i;
 
-	settings_init(&defaults);
-	profile = defaults;
+	settings_init(&profile);
 	(void)settings_set_profile(&profile, json_text(values, "profile"),
 	    errmsg);
-	for (i = 0; settings_info(i, &info); i++)
-		if (strcmp(info.name, name) == 0)
-			return settings_value(&profile, i) !=
-			    settings_value(&defaults, i);
-	return false;
+	return row != NULL && !setting_is_default(row, &profile);
 }
 
 int

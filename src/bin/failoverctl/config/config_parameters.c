@@ -69,16 +69,7 @@ static const struct {
 bool
 config_is_own_setting(const char *name)
 {
-	struct setting_info info;
-	struct settings settings;
-	unsigned i;
-
-	for (i = 0; settings_info(i, &info); i++)
-		if (strcmp(info.name, name) == 0)
-			return true;
-	settings_init(&settings);
-	return settings_line_named(&settings, name) != NULL ||
-	    strcmp(name, "profile") == 0;
+	return setting_named(name) != NULL || strcmp(name, "profile") == 0;
 }
 
 /*
