@@ -8,6 +8,7 @@
 #define FAILOVERD_COORDINATOR_H
 
 #include "consensus/local.h"
+#include "core/commit_watch.h"
 #include "core/decide.h"
 #include "core/scheduling_stall.h"
 
@@ -24,6 +25,7 @@ struct coordinator {
 	/* trace of the last evaluation of the decision table */
 	struct trace trace;
 	struct late late;
+	struct commit_wait commits;
 	monotime_t leader_since, phase_since;
 	uint64_t phase_index;
 	/* since when the synchronous standbys have been changing, or never */

@@ -11,6 +11,7 @@
 #include "core/outage_log.h"
 #include "core/report.h"
 #include "core/state.h"
+#include "core/view.h"
 
 /*
  * Commits count as blocked once the acknowledged WAL position has stood still
@@ -71,5 +72,18 @@ struct time_bounds time_bounds_between(int64_t earliest, int64_t latest);
  */
 bool commit_watch_turn(struct commit_watch *watch,
     const struct commit_facts *facts);
+
+/* The coordinator's watch over the primary's reports.  It starts zeroed. */
+struct commit_wait {
+	monotime_t serving_since;
+	struct commit_watch watch;
+};
+
+/* Returns for how long commits have waited for standbys without any progress. */
+int64_t commit_wait_ms(struct commit_wait *wait, const struct state *state,
+    const struct hearing *primary);
+/* Returns true if the walsender serves a synchronous standby that streams. */
+bool commit_may_acknowledge(const struct state *state,
+    const struct walsender *sender);
 
 #endif

@@ -38,4 +38,11 @@ bool primary_is_healthy(const struct state *state, const struct view *view,
 enum primary_health primary_health_reported(const struct report *report,
     uint64_t epoch);
 
+/*
+ * The PostgreSQL of a silent agent can commit until its lease has run out.
+ * Returns true once it has.
+ */
+bool primary_is_lost(const struct state *state, const struct view *view,
+    monotime_t now);
+
 #endif

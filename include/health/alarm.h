@@ -12,14 +12,18 @@
 #include "consensus/node_asker.h"
 #include "lib/agent_parts.h"
 
-/* The command of the status warning about an alarm that could not be sent. */
 #define ALARM_TEST_COMMAND "failoverctl alarm test"
 
 struct local;
 
+/* Returns the status of the cluster, which the caller owns. */
+typedef json_t *alarm_status_fn(const struct control_parts *parts,
+    int *exit_status);
+
 /* The arguments must outlive the result.  Returns NULL if out of memory. */
 struct alarms *alarms_new(struct local *local,
-    const struct control_parts *parts, const struct node_asker *asker);
+    const struct control_parts *parts, alarm_status_fn *status,
+    const struct node_asker *asker);
 /* Called in every iteration of the main loop. */
 void alarms_turn(struct alarms *alarms);
 

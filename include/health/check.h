@@ -11,85 +11,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "health/finding_table.h"
 #include "health/xmin_holders.h"
 #include "core/limits.h"
 #include "core/state.h"
 #include "lib/conf.h"
 #include "postgres/disks.h"
 #include "postgres/postgres_overrides.h"
-
-/*
- * Symbol, name, who judges, shown, danger.  NODE: the node itself.  MEMBER:
- * whoever asked all of them, by comparing.  shown: the least level that
- * `status` says as well, as the coordinator finds it; NEVER where it has words
- * of its own for it.  danger is what `status` says of a node that fails it, by
- * its report.  These come first and keep their numbers, since a report names
- * them by number.
- */
-#define CHECK_LIST(X)							\
-	X(FSYNC, "fsync", NODE, NEVER, "fsync is off: acknowledged commits " \
-	    "can be lost if the host crashes")				\
-	X(FULL_PAGE_WRITES, "full_page_writes", NODE, NEVER,		\
-	    "full_page_writes is off: a host crash can leave torn pages") \
-	X(COMMIT, "synchronous_commit", NODE, NEVER, "synchronous_commit " \
-	    "is too low: commits are acknowledged before a standby has " \
-	    "them, and a failover can lose them")			\
-	X(WAL_LEVEL, "wal_level", NODE, NEVER, "wal_level is minimal: no " \
-	    "standby can replicate from this server")			\
-	X(HOT_STANDBY, "hot_standby", NODE, NEVER, "hot_standby is off: a " \
-	    "standby cannot be queried for its WAL position, so it cannot be " \
-	    "promoted")							\
-	X(REWIND, "rewind", NODE, NEVER, "neither wal_log_hints nor data " \
-	    "checksums are on: a former primary has to be cloned again") \
-	X(STATUS_INTERVAL, "wal_receiver_status_interval", NODE, NEVER,	\
-	    "wal_receiver_status_interval is 0: commits have to wait for the " \
-	    "walsender's keepalive")					\
-	X(OVERRIDDEN, "overridden", NODE, NEVER, "settings managed by "	\
-	    "failoverd are overridden, so its decisions may not take effect") \
-	X(HBA, "pg_hba", NODE, NEVER, "pg_hba.conf does not protect the " \
-	    "replication role")						\
-	X(AGENT, "agent", MEMBER, NEVER, NULL)				\
-	X(SERVER, "server", NODE, NEVER, NULL)				\
-	X(RESTART_AFTER_CRASH, "restart_after_crash", NODE, FAIL, NULL)	\
-	X(CONF_ERROR, "configuration", NODE, WARN, NULL)		\
-	X(PENDING_RESTART, "pending_restart", NODE, NEVER, NULL)	\
-	X(WALSENDERS, "max_wal_senders", NODE, FAIL, NULL)		\
-	X(SLOTS, "max_replication_slots", NODE, FAIL, NULL)		\
-	X(WAL_KEPT, "wal_kept", NODE, FAIL, NULL)			\
-	X(LOGICAL, "logical_slots", NODE, NEVER, NULL)			\
-	X(ARCHIVE, "archive", NODE, WARN, NULL)				\
-	X(PASSWORD, "password", NODE, WARN, NULL)			\
-	X(START_CONF, "start.conf", NODE, WARN, NULL)			\
-	X(GUARD, "guard", NODE, FAIL, NULL)				\
-	X(DISK, "disk", NODE, NEVER, NULL)				\
-	X(CERTIFICATE, "certificate", NODE, NEVER, NULL)		\
-	X(PORTS, "ports", NODE, NEVER, NULL)				\
-	X(CLOCK, "clock", MEMBER, NEVER, NULL)				\
-	X(VERSION, "version", MEMBER, FAIL, NULL)			\
-	X(LIMITS, "limits", MEMBER, FAIL, NULL)				\
-	X(REACHED, "reached", MEMBER, FAIL, NULL)			\
-	X(ARCHIVES, "archive_mode", MEMBER, WARN, NULL)			\
-	X(OTHER_SLOTS, "other_slots", NODE, WARN, NULL)			\
-	X(SOCKET, "socket", NODE, NEVER, NULL)				\
-	X(CLIENTS, "clients", NODE, NEVER, NULL)			\
-	X(SERVICE, "service", NODE, WARN, NULL)				\
-	X(PGBOUNCER, "pgbouncer", NODE, WARN, NULL)			\
-	X(PGBOUNCER_TIMEOUTS, "pgbouncer_timeouts", NODE, WARN, NULL)	\
-	X(VACUUM, "vacuum", NODE, WARN, NULL)				\
-	X(DIFFERENCES, "differences", NODE, NEVER, NULL)		\
-	X(EXTENSIONS, "extensions", NODE, NEVER, NULL)			\
-	X(PROGRAM, "program", NODE, NEVER, NULL)			\
-	X(TLS, "replication_tls", NODE, WARN, NULL)			\
-	X(PAGES, "page_checksums", NODE, NEVER, NULL)			\
-	X(BACKUP_SITE, "backup_site", NODE, NEVER, NULL)		\
-	X(ARCHIVE_TIMEOUT, "archive_timeout", NODE, NEVER, NULL)
-
-enum check_id {
-#define X(symbol, name, who, shown, danger) CHECK_##symbol,
-	CHECK_LIST(X)
-#undef X
-	CHECK_COUNT
-};
 
 enum check_level {
 	CHECK_NONE,		/* does not apply, or cannot be told now */
@@ -99,8 +27,6 @@ enum check_level {
 };
 
 #define CHECK_FIX_MAX	767
-#define CHECK_OLD_PROGRAM "the PostgreSQL package was upgraded, but the old " \
-	"binary is still running"
 
 struct check_finding {
 	enum check_level level;
@@ -212,8 +138,6 @@ struct check_facts {
 	struct check_remark pending;	/* setting */
 	struct check_remark hba_weak;	/* line, method */
 	struct check_remark hba_error;	/* line, error */
-	char hba_user_error[TEXT_MAX_LEN + 1];	/* of the user's own file:
-					 * that of before is in force */
 	struct check_remark commit_low;	/* role or database, its setting */
 	unsigned slot_count;
 	struct check_slot slots[CHECK_SLOTS_MAX];
@@ -224,8 +148,6 @@ struct check_facts {
 	bool sends_feedback;		/* a standby with hot_standby_feedback */
 	struct check_remark slot_lost;	/* slot, wal_status */
 	char slot_member[NAME_MAX_LEN + 1];	/* whose that slot is */
-	struct check_remark logical;	/* slot that a failover loses */
-	unsigned pg_major;
 	struct check_remark archiver;	/* segment that cannot be archived */
 	char archive_command[SETTING_LINE_MAX + 1];	/* the cluster's */
 	char archive_error[ARCHIVE_ERROR_MAX + 1];	/* its last words */
@@ -284,10 +206,6 @@ struct check_member {
 };
 
 const char *check_name(unsigned id);
-/* What `status` says of a node that fails it; NULL: reports do not tell. */
-const char *check_danger(unsigned id);
-/* Is a finding of that check and level, by their names, one for `status`? */
-bool	check_is_shown(const char *name, const char *level);
 /* "pass", "warn", "fail" */
 const char *check_level_name(enum check_level level);
 
@@ -295,6 +213,16 @@ const char *check_level_name(enum check_level level);
 void	check_judge(const struct check_facts *facts,
 	    struct check_finding findings[CHECK_COUNT]);
 void	check_judge_member(const struct check_member *member,
+	    struct check_finding findings[CHECK_COUNT]);
+/* What a report shows.  A finding that is worse already stays. */
+void	check_judge_report(const struct state *state,
+	    const struct member *member, const struct report *report,
+	    struct check_finding findings[CHECK_COUNT]);
+/* path may be NULL. */
+void	check_judge_space(unsigned kind, const struct space *space,
+	    const char *path, struct check_finding *finding);
+/* Makes the failures of the watched ones agree with a newer check_dangers(). */
+void	check_judge_dangers(uint32_t dangers,
 	    struct check_finding findings[CHECK_COUNT]);
 /* The watched ones that fail, as bits by their numbers. */
 uint32_t check_dangers(const struct check_finding findings[CHECK_COUNT]);
@@ -321,6 +249,7 @@ struct control_calls;
 struct node_asker;
 struct report;
 struct server;
+struct view;
 
 /* All three must outlive it; NULL when there is no memory. */
 struct checker *checker_new(struct server *server, const struct node_asker *asker,
@@ -339,7 +268,7 @@ void	check_node(struct checker *checker, bool often, check_done_fn *done,
 
 /*
  * For what somebody meets who does something else, and no look finds: it is
- * said as the finding of that check, by `check` and, as its row has it, by
+ * said as the finding of that check, by `check` and by
  * `status`, until it is said to be over, with CHECK_NONE.  Say it as often as
  * you like.  fix: what to do; a command alone ("failoverctl ...") is shown as
  * one.
@@ -358,7 +287,7 @@ void	check_put_notes(struct checker *checker,
  * Looks at the watched ones when PostgreSQL has started, then every minute.  A
  * coordinator asks all members.
  */
-void	check_turn(struct checker *checker);
+void	check_turn(struct checker *checker, const struct view *view);
 /* Puts the dangers that were found into the report. */
 void	check_fill_report(const struct checker *checker, struct report *report);
 /* The slots as that watch saw them last; NULL: PostgreSQL does not run, or

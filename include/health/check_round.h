@@ -1,8 +1,8 @@
 /*
  * check_round.h - collects the check results of all members into one answer.
  *
- * Used by the `check` command and by the coordinator, which shows the most
- * serious findings in `status`.
+ * Used by the `check` command and by the coordinator, which shows the
+ * findings in `status`.
  */
 #ifndef FAILOVERD_CHECK_ROUND_H
 #define FAILOVERD_CHECK_ROUND_H
@@ -26,12 +26,15 @@ void check_round(struct checker *checker, bool often, check_round_fn *done,
 /* Builds this node's answer to a check request.  The caller owns the result. */
 json_t *check_answer(struct checker *checker, const struct check_facts *facts,
     int64_t received_us);
+/* Returns the entry of an array of findings, or NULL, whose level is CHECK_NONE. */
+json_t *check_find(const json_t *checks, enum check_id id);
+enum check_level check_level_of(const json_t *check);
 /* Counts an array of findings by level, and adds the numbers to counts. */
 void check_count(const json_t *checks, int counts[CHECK_FAIL + 1]);
 
 /* ---- check_watch.c: the coordinator's periodic checks ---- */
 
-void check_watch_turn(struct checker *checker);
+void check_watch_turn(struct checker *checker, const struct view *view);
 /* Stores the results of a finished round of checks until the next round. */
 void check_watch_take(struct checker *checker, const json_t *nodes);
 /*
@@ -46,11 +49,9 @@ void check_watch_slots(struct checker *checker, const json_t *primary,
  * result.
  */
 json_t *check_watch_orders(const struct checker *checker, bool primary);
-/*
- * Returns true if the stored findings of the named check may no longer hold,
- * because the primary has changed or PostgreSQL was restarted since.
- */
-bool check_watch_is_outdated(const struct checker *checker, const char *check);
+/* Fills in the findings of the last round that status shows for a member. */
+void check_watch_recall(const struct checker *checker, const char *node,
+    struct check_finding findings[CHECK_COUNT]);
 /*
  * Returns the latest findings for a member, or NULL.  Only the coordinator has
  * any.

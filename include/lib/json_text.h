@@ -20,6 +20,8 @@ json_t *control_lines(const char *text);
  */
 const char *json_text(const json_t *object, const char *key);
 json_int_t json_number_of(const json_t *object, const char *key);
+/* Returns the first object of an array whose member has this text, or NULL. */
+json_t *json_find(const json_t *array, const char *key, const char *text);
 
 /*
  * Serializes value as one line of compact JSON with a newline, and releases the

@@ -4,11 +4,7 @@
 #ifndef FAILOVERD_STATUS_H
 #define FAILOVERD_STATUS_H
 
-#include <jansson.h>
-
-#include "consensus/local.h"
-#include "execute/server.h"
-#include "lib/agent_parts.h"
+#include "health/status_warn.h"
 #include "lib/ip_address.h"
 
 /*
@@ -16,10 +12,6 @@
  * is not yet a member of a cluster.
  */
 json_t *status_json(const struct control_parts *parts, int *exit_status);
-/* Returns the number of voters that this node can reach, including itself. */
-int status_linked_voters(const struct local *local);
-/* Returns the name of another data node that this node can reach, or NULL. */
-const char *status_linked_data_node(const struct local *local);
 
 /* Returns the "backups" object of the status.  The caller owns the result. */
 json_t *status_backups_json(const struct state *state);
@@ -31,12 +23,6 @@ json_t *status_backups_json(const struct state *state);
 bool status_backup_is_late(const struct state *state, unsigned number);
 
 /*
- * Returns the status warnings about nodes whose configuration differs from the
- * primary's.  The caller owns the result.
- */
-json_t *status_differences(const struct coordinator *coordinator);
-
-/*
  * Returns true if the member is known to have an address in the subnet
  * address/bits.
  */
@@ -44,9 +30,5 @@ bool virtual_ip_covers(const struct server *server, const struct member *member,
     const struct ip_address *address, unsigned bits);
 /* Returns the member's PostgreSQL port, or 0 for a witness. */
 int virtual_ip_port(const struct member *member);
-
-/* Says how many late commits the member holds, and returns text. */
-const char *status_describe_late_commits(const struct member *member,
-    const struct report *report, char text[TEXT_MAX_LEN + 1]);
 
 #endif

@@ -18,6 +18,11 @@
 static struct check_finding findings[CHECK_COUNT];
 static struct check_facts facts;
 static struct check_member member;
+static struct report report;
+static struct state state = { .reign_count = 1, .reigns[0].primary_id = 1,
+	.member_count = 2, .members = {
+	    { .id = 1, .name = "n1", .has_data = true, .phase = MEMBER_READY },
+	    { .id = 2, .has_data = true, .phase = MEMBER_READY } } };
 
 static void
 set(enum check_setting setting, const char *value)
@@ -64,6 +69,7 @@ good_node(void)
 	unsigned i;
 
 	memset(&facts, 0, sizeof(facts));
+	report = (struct report){ .pg_state = PG_RUNNING };
 	strcpy(facts.node, "n1");
 	strcpy(facts.primary, "n3");
 	facts.has_data = facts.server_expected = facts.server_answered = true;
@@ -170,7 +176,7 @@ static void bad_hba(void) { remark(&facts.hba_error, "9", "odd word"); }
 static void
 bad_user_hba(void)
 {
-	strcpy(facts.hba_user_error, "line 3 of \"/etc/pg_hba.conf\" is "
+	strcpy(report.hba_error, "line 3 of \"/etc/pg_hba.conf\" is "
 	    "wrong");
 }
 static void silent(void) { facts.server_answered = false; }
@@ -237,9 +243,9 @@ late_slot(void)
 {
 	remark(&facts.slot_lost, "failoverd_n2", "unreserved");
 }
-static void logical_slot(void) { remark(&facts.logical, "debezium", ""); }
-static void slot_of_17(void) { logical_slot(); facts.pg_major = 17; }
-static void slot_of_19(void) { logical_slot(); facts.pg_major = 19; }
+static void logical_slot(void) { strcpy(report.logical, "debezium"); }
+static void slot_of_17(void) { logical_slot(); report.server_version = 170000; }
+static void slot_of_19(void) { logical_slot(); report.server_version = 190000; }
 static void little_wal(void) { set(SETTING_wal_keep_size, "0"); }
 static void no_command(void) { set(SETTING_archive_command, ""); }
 static void
@@ -284,6 +290,13 @@ no_segment_left(void)
 {
 	facts.wal_needed = 60 * 1024 * MB;
 }
+static void
+just_enough_again(void)
+{
+	facts.disk[SPACE_WAL].space.level = SPACE_LOW;
+	facts.disk[SPACE_WAL].space.free_bytes = 11000 * MB;
+}
+static void stuck_disk(void) { facts.disk[SPACE_STATE].space.level = SPACE_STUCK; }
 static void cert_soon(void) { facts.certificate_ends_s = NOW + 30 * DAY; }
 static void cert_now(void) { facts.certificate_ends_s = NOW + 3 * DAY; }
 static void cert_over(void) { facts.certificate_ends_s = NOW; }
@@ -398,12 +411,12 @@ static const struct {
 	{ "a slot about to be lost", late_slot, CHECK_WAL_KEPT, CHECK_WARN,
 	    "about to lose", "max_slot_wal_keep_size" },
 	{ "a logical slot", logical_slot, CHECK_LOGICAL, CHECK_WARN,
-	    "logical slot debezium does not survive a failover",
+	    "before PostgreSQL 17: debezium",
 	    "After a failover, recreate" },
 	{ "one of 17", slot_of_17, CHECK_LOGICAL, CHECK_WARN,
-	    "does not survive", "Recreate the slot with failover => true" },
-	{ "one of 19, with wal_level replica", slot_of_19, CHECK_LOGICAL,
-	    CHECK_WARN, "does not survive", "Set wal_level = logical" },
+	    "do not survive", "Recreate the slot with failover => true" },
+	{ "one of 19", slot_of_19, CHECK_LOGICAL,
+	    CHECK_WARN, "do not survive", "Set wal_level = logical" },
 	{ "no WAL kept", little_wal, CHECK_WAL_KEPT, CHECK_WARN, "is 0 MB",
 	    "RESET wal_keep_size;" },
 	{ "no archive_command", no_command, CHECK_ARCHIVE, CHECK_WARN,
@@ -436,6 +449,10 @@ static const struct {
 	{ "a disk that fills", low_disk, CHECK_DISK, CHECK_WARN,
 	    "its WAL is filling up: 8000 MB left (\"/disk1\")",
 	    "pg_replication_slots" },
+	{ "... until the report has it recovered", just_enough_again,
+	    CHECK_DISK, CHECK_WARN, "is filling up", "Free" },
+	{ "a disk that takes no write", stuck_disk, CHECK_DISK, CHECK_FAIL,
+	    "does not respond", "dmesg" },
 	{ "a disk that will be full soon", filling_disk, CHECK_DISK,
 	    CHECK_WARN, "50 GB left, full in 42 min (\"/disk2\")",
 	    "Free some disk space" },
@@ -485,6 +502,7 @@ test_cases(void)
 		good_node();
 		cases[i].spoil();
 		check_judge(&facts, findings);
+		check_judge_report(&state, state.members, &report, findings);
 		finding = &findings[cases[i].id];
 		ok(finding->level == cases[i].level &&
 		    strstr(finding->text, cases[i].text) != NULL,
@@ -497,8 +515,10 @@ test_cases(void)
 			    findings[id].level > CHECK_PASS;
 		is_int(others, 0, "... and nothing else is blamed");
 		is_int(check_dangers(findings), cases[i].level == CHECK_FAIL &&
-		    check_danger(cases[i].id) != NULL ? 1u << cases[i].id : 0,
+		    cases[i].id <= CHECK_HBA ? 1u << cases[i].id : 0,
 		    "... it is a danger if it is watched and fails");
+		ok(cases[i].level < CHECK_FAIL || finding_rows[cases[i].id].
+		    severity >= SEVERITY_DEGRADED, "... a failure degrades");
 		covered[cases[i].id] = true;
 	}
 	good_node();
@@ -508,10 +528,7 @@ test_cases(void)
 			ok(covered[id] && findings[id].level == CHECK_PASS &&
 			    is_whole(&findings[id]), "%s passes: %s",
 			    check_name(id), findings[id].text);
-	for (id = 1; id < CHECK_COUNT; id++)
-		if (check_danger(id) != NULL)
-			ok(id < 32 && check_danger(id - 1) != NULL,
-			    "%s has a number for reports", check_name(id));
+	is_int(CHECK_HBA, 8, "the numbers in reports stay");
 }
 
 static void
@@ -676,14 +693,17 @@ test_reached(void)
 static void
 test_shown(void)
 {
-	ok(check_is_shown("configuration", "warn") &&
-	    check_is_shown("configuration", "fail"), "status says both");
-	ok(!check_is_shown("configuration", "pass"), "... and not what passes");
-	ok(!check_is_shown("max_wal_senders", "warn") &&
-	    check_is_shown("max_wal_senders", "fail"), "of some the worst");
-	ok(!check_is_shown("fsync", "fail") && !check_is_shown("disk", "fail") &&
-	    !check_is_shown("of tomorrow", "fail"), "what it says in other "
-	    "words, or does not know, it leaves out");
+	good_node();
+	fsync_off();
+	by_file();
+	check_judge(&facts, findings);
+	check_judge_dangers(1u << CHECK_OVERRIDDEN | 1u << CHECK_REWIND |
+	    1u << 31, findings);
+	is_int(findings[CHECK_FSYNC].level, CHECK_NONE,
+	    "a newer report ends a failure");
+	is_int(findings[CHECK_REWIND].level, CHECK_FAIL, "... begins one");
+	ok(strstr(findings[CHECK_OVERRIDDEN].text, "late.conf") != NULL,
+	    "... and leaves the details of one that lasts");
 }
 
 static void
@@ -772,7 +792,6 @@ test_vacuum(void)
 	    "a slot on a standby without feedback holds back nothing");
 	facts.sends_feedback = true;
 	vacuum_says("slot report", "on this node");
-	ok(check_is_shown("vacuum", "warn"), "status shows the warning");
 }
 
 static void
@@ -780,8 +799,6 @@ test_names(void)
 {
 	is_text(check_name(CHECK_HBA), "pg_hba", "a name");
 	is_text(check_name(CHECK_COUNT), "unknown", "no check");
-	ok(check_danger(31) == NULL && check_danger(CHECK_COUNT) == NULL,
-	    "a number that a newer agent reports");
 }
 
 int

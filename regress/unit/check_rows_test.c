@@ -18,8 +18,8 @@ static const char *const rows[] = {
 	"kept",
 	"work_mem",
 	"4MB",
-	"logical",
-	"orders",
+	"archiver",
+	"000000010000000000000007",
 	"",
 	"hba_error",
 	"7",
@@ -42,7 +42,7 @@ main(void)
 	is_text(facts.role.value, "scram", "its roles");
 	is_text(facts.hba_error.name, "7", "one without a value");
 	is_int(facts.slot_count, 0, "slots are asked each time");
-	is_int(facts.logical.count, 0, "logical ones, too");
+	is_int(facts.archiver.count, 0, "the archiver, too");
 	check_rows_keep(&kept, 0, rows);
 	memset(&facts, 0, sizeof(facts));
 	ok(!check_rows_recall(&kept, &facts) && facts.role.count == 0,

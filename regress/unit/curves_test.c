@@ -12,6 +12,7 @@
 
 static struct curves curves, other;
 static struct curve_meter meter;
+static struct commit_wait commits;
 static int64_t values[CURVE_COUNT];
 
 static const char *
@@ -70,7 +71,7 @@ test_ring(void)
 static int64_t
 measured(enum curve curve)
 {
-	curves_measure(&meter, &w.state, &w.view, w.now, values);
+	curves_measure(&meter, &commits, &w.state, &w.view, w.now, values);
 	return values[curve];
 }
 
@@ -79,6 +80,7 @@ start(void)
 {
 	cluster_start(3);
 	memset(&meter, 0, sizeof(meter));
+	memset(&commits, 0, sizeof(commits));
 	report_of(1)->flush_lsn = LSN(HERE);
 	say_all();
 }

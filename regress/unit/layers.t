@@ -20,10 +20,10 @@ my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 my @layers = qw(core core/raft core/state core/health core/decide core/node
     lib host takeover guard net consensus postgres postgres/data postgres/config
     postgres/sql takeover/server configuration upgrade execute/fence
-    execute/tasks execute pgbackrest membership backup health web control);
+    execute/tasks execute pgbackrest membership backup health clients status
+    web control);
 # These folders and the one that each names use each other.
-my %beside = ('postgres/wal' => 'postgres/data', status => 'health',
-    clients => 'health');
+my %beside = ('postgres/wal' => 'postgres/data');
 # Programs may use every layer, and nothing may use them.
 my @programs = map { 'bin/' . basename($_) } glob "$source/src/bin/*";
 

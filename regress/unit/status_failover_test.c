@@ -3,13 +3,11 @@
  * quiet about whatever is under way.
  */
 #define coordinator_input test_input
-#define status_warn	  test_warn
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/health/status_warn_failover.c"
 
-#include <stdarg.h>
-
 #include "cluster.h"
+#include "lib/json_text.h"
 
 static char warnings[2048];
 
@@ -18,22 +16,6 @@ test_input(const struct coordinator *coordinator, struct decide_input *input)
 {
 	(void)coordinator;
 	*input = w.input;
-}
-
-void
-test_warn(struct status *s, bool degrades, const char *command,
-    const char *format, ...)
-{
-	size_t len = strlen(warnings);
-	char text[512];
-	va_list ap;
-
-	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
-	va_end(ap);
-	s->degraded = s->degraded || degrades;
-	snprintf(warnings + len, sizeof(warnings) - len, "%s: %s\n", text,
-	    command);
 }
 
 static const char *
@@ -45,11 +27,20 @@ warned(void)
 		.local = &local,
 		.state = &w.state,
 		.reign = state_reign(&w.state),
-		.view = &w.view };
+		.view = &w.view,
+		.warnings = json_array() };
+	const json_t *one;
+	size_t i;
 
 	local.now = w.now;
 	warnings[0] = '\0';
 	status_warn_of_failover(&s);
+	json_array_foreach(s.warnings, i, one)
+		snprintf(warnings + strlen(warnings),
+		    sizeof(warnings) - strlen(warnings), "%.*s: %s\n",
+		    (int)strlen(json_text(one, "text")) - 1,
+		    json_text(one, "text"), json_text(one, "command"));
+	json_decref(s.warnings);
 	return s.degraded ? "degraded" : warnings;
 }
 

@@ -2,25 +2,32 @@
  * status_writes_test.c - tests the answer to whether an application can write,
  * and the node that a warning names.
  */
-#include "status/status_internal.h"
+#include "health/status_warn.h"
 
 #include "cluster.h"
+#include "consensus/coordinator.h"
 #include "lib/json_text.h"
 
 static struct local local = { .conf.node = "n3" };
 static struct status status;
-static json_t *virtual_ip;
+static struct coordinator coordinator = { .local = &local };
+static struct control_parts parts = { .local = &local,
+	.coordinator = &coordinator };
 
 static void
 start(void)
 {
 	cluster_start(3);
-	status = (struct status){
-		.local = &local, .state = &w.state, .view = &w.view
-	};
+	json_decref(status.warnings);
+	coordinator.commits = (struct commit_wait){ 0 };
+	status = (struct status){ .parts = &parts,
+		.warnings = json_array(),
+		.local = &local,
+		.state = &w.state,
+		.view = &w.view };
 }
 
-/* Tests the answer ("yes", "no" or "unknown") and some words of its text. */
+/* Tests the answer ("yes", "no" or "unknown") and its code or some words. */
 static void
 answers(const char *expected, const char *words, const char *what)
 {
@@ -29,13 +36,18 @@ answers(const char *expected, const char *words, const char *what)
 
 	local.now = w.now;
 	status.reign = state_reign(&w.state);
-	writes = status_writes_json(&status, virtual_ip);
+	status.obstacle = NULL;
+	status.degraded = false;
+	json_array_clear(status.warnings);
+	writes = status_writes_json(&status);
 	possible = json_object_get(writes, "possible");
 	got = json_is_null(possible) ? "unknown" :
 	    json_is_true(possible)   ? "yes" :
 				       "no";
 	if (!ok(strcmp(got, expected) == 0 &&
-		    strstr(json_text(writes, "text"), words) != NULL,
+		    (status.degraded || !json_is_false(possible)) &&
+		    (strcmp(json_text(status.obstacle, "code"), words) == 0 ||
+			strstr(json_text(writes, "text"), words) != NULL),
 		"%s", what))
 		printf("# %s: %s\n", got, json_text(writes, "text"));
 	json_decref(writes);
@@ -55,7 +67,7 @@ test_primary(void)
 	seal(2);
 	answers("no", "no primary", "a sealed epoch");
 	promote(2, 2, 1, 3, 0);
-	answers("no", "n2 is still being promoted", "a promotion");
+	answers("no", "n2 is being promoted", "a promotion");
 
 	start();
 	primary_vanishes(w.state.settings.detect_ms, PORT_ANSWERS);
@@ -78,7 +90,7 @@ test_clients(void)
 	start();
 	report_of(1)->gated = true;
 	say_all();
-	answers("no", "refuses clients", "the restart gate");
+	answers("no", "restart_gate", "the restart gate");
 
 	start();
 	more->clients = CLIENTS_REFUSED;
@@ -106,13 +118,7 @@ test_clients(void)
 	answers("no", "97 of 100", "only reserved connections are free");
 	more->activity = (struct report_activity){ .read_only = true };
 	say_all();
-	answers("no", "default_transaction_read_only", "read-only sessions");
-
-	start();
-	virtual_ip = json_pack("{s:s,s:n}", "address", "10.0.0.9", "holder");
-	answers("no", "10.0.0.9", "nobody has the virtual IP");
-	json_decref(virtual_ip);
-	virtual_ip = NULL;
+	answers("no", "read_only", "read-only sessions");
 }
 
 static void
@@ -154,27 +160,78 @@ test_commits(void)
 }
 
 static void
-test_warnings(void)
+test_way_out(void)
 {
-	char text[512];
+	struct report *primary = report_of(1);
 
 	start();
-	status.warnings = json_array();
-	status_warn(&status, false, "man failover", "a");
+	w.state.settings.durability = DURABILITY_REQUIRED;
+	w.state.settings.sync_site = SYNC_SITE_REMOTE;
+	for (unsigned i = 0; i < 3; i++)
+		memcpy(w.state.members[i].site, i < 2 ? "east" : "west", 5);
+	w.state.sync.count = 0;
+	primary->walsender_count = 1;
+	primary->walsenders[0].sync = SYNC_ASYNC;
+	pass_ms(60000);
+	say_all();
+	answers("no", "commits_wait", "the other site is lost");
+	is_text(json_text(status.obstacle, "command"),
+	    "failoverctl config set sync_site=any",
+	    "... and n2 could stand in");
+	primary->walsender_count = 0;
+	say_all();
+	answers("no", "commits_wait", "n2 is lost too");
+	is_text(json_text(status.obstacle, "command"),
+	    "failoverctl config set durability=preferred",
+	    "... and nobody could");
+}
+
+static void
+adds(const char *expected, const char *what)
+{
+	const json_t *one = json_array_get(status.warnings, 0);
+	char text[512];
+
+	snprintf(text, sizeof(text), "%zu %s %s %s [%s] %s",
+	    json_array_size(status.warnings), json_text(one, "code"),
+	    json_text(one, "subject"), json_text(one, "severity"),
+	    json_text(one, "run_on"), json_text(one, "command"));
+	is_text(text, expected, what);
+	json_array_clear(status.warnings);
+}
+
+static void
+test_warnings(void)
+{
+	struct check_finding failed = { CHECK_FAIL, "a",
+		"failoverctl b; or c" };
+	unsigned id = 0;
+
+	start();
+	status.reign = state_reign(&w.state);
+	status_warn_about(&status, FINDING_site_needed, "east", "a");
+	status_warn_about(&status, FINDING_site_needed, "east", "b");
+	status_warn_about(&status, FINDING_site_needed, "west", "a");
+	adds("2 site_needed east warning [] failoverctl explain --site east",
+	    "one finding for each code and subject");
+	ok(!status.degraded, "a warning does not degrade");
 	status.subject = state_member(&w.state, 2);
-	status_warn(&status, true, "failoverctl check n2", "b");
-	status_warn(&status, true, "systemctl start failoverd", "c");
-	text[json_dumpb(status.warnings, text, sizeof(text) - 1,
-	    JSON_COMPACT)] = '\0';
-	is_text(text,
-	    "[{\"text\":\"a.\",\"command\":\"man failover\",\"node\":null,"
-	    "\"run_on\":null,\"degrades\":false},"
-	    "{\"text\":\"b.\",\"command\":\"failoverctl check n2\","
-	    "\"node\":\"n2\",\"run_on\":null,\"degrades\":true},"
-	    "{\"text\":\"c.\",\"command\":\"systemctl start failoverd\","
-	    "\"node\":\"n2\",\"run_on\":\"n2\",\"degrades\":true}]",
+	status_warn_run(&status, CHECK_AGENT, "systemctl start", "a");
+	adds("1 agent n2 degraded [n2] systemctl start",
 	    "only a command that acts on one host names that host");
-	json_decref(status.warnings);
+	status_add_check(&status, CHECK_CLIENTS, NULL, &failed);
+	adds("1 clients n2 degraded [] failoverctl b",
+	    "a standby stops no writes");
+	status.subject = state_member(&w.state, 1);
+	status_add_check(&status, CHECK_CLIENTS, NULL, &failed);
+	adds("1 clients n1 critical [] failoverctl b", "the primary does");
+	failed.level = CHECK_WARN;
+	status_add_check(&status, CHECK_DISK, "wal", &failed);
+	adds("1 disk n1/wal warning [] failoverctl b",
+	    "a check that only warns");
+	while (id < FINDING_COUNT && finding_find(finding_rows[id].code) == id)
+		id++;
+	is_int(id, FINDING_COUNT, "no two rows have the same code");
 }
 
 int
@@ -183,6 +240,7 @@ main(void)
 	test_primary();
 	test_clients();
 	test_commits();
+	test_way_out();
 	test_warnings();
 	return done_testing();
 }

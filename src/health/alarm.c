@@ -9,7 +9,7 @@
 #include "consensus/coordinator.h"
 #include "execute/hooks.h"
 #include "health/check_round.h"
-#include "status/status.h"
+#include "health/status_warn.h"
 
 #define CHECK_MS 1000
 /*
@@ -22,7 +22,7 @@
 
 struct alarms *
 alarms_new(struct local *local, const struct control_parts *parts,
-    const struct node_asker *asker)
+    alarm_status_fn *status, const struct node_asker *asker)
 {
 	struct alarms *alarms = calloc(1, sizeof(*alarms));
 
@@ -30,6 +30,7 @@ alarms_new(struct local *local, const struct control_parts *parts,
 		return NULL;
 	alarms->local = local;
 	alarms->parts = parts;
+	alarms->status = status;
 	alarms->asker = asker;
 	alarms->changes = 1;
 	return alarms;
@@ -60,13 +61,10 @@ static bool
 is_reporter(struct alarms *alarms, const struct member *self)
 {
 	const struct local *local = alarms->local;
-	const uint32_t voters =
-	    raft_voters(&raftio_raft(local->raftio)->config);
 	struct alarm_group group = { .self_id = self->id,
 		.coordinates = raftio_may_decide(local->raftio),
 		.in_maintenance = self->maintenance_us != 0,
-		.reaches_majority = status_linked_voters(local) >=
-		    (int)quorum_majority(voters) };
+		.reaches_majority = status_has_majority(local) };
 
 	if (alarms->has_coordinator)
 		alarms->coordinator_seen_at = local->now;
@@ -122,7 +120,7 @@ compare_status(struct alarms *alarms)
 	const json_t *last = json_object_get(alarms->record, "last");
 	struct alarm_facts announced, current, next;
 	int exit_status;
-	json_t *status = status_json(alarms->parts, &exit_status);
+	json_t *status = alarms->status(alarms->parts, &exit_status);
 	json_t *summary = alarm_summary_of(status, alarms->parts);
 
 	alarm_summary_facts(last, &announced);

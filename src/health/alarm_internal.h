@@ -47,6 +47,7 @@ struct alarm_attempt {
 
 struct alarms {
 	const struct control_parts *parts;
+	alarm_status_fn *status;
 	struct local *local;
 	const struct node_asker *asker;
 	/* some node has had an alarm hook since this agent started */

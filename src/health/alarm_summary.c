@@ -6,8 +6,8 @@
 
 #include <string.h>
 
+#include "health/history_outages.h"
 #include "lib/json_text.h"
-#include "status/history_outages.h"
 
 static const char *const health_names[] = {
 	[ALARM_HEALTHY] = "healthy",

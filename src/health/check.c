@@ -303,14 +303,13 @@ static void
 take_disks(const struct server *server, struct check_facts *facts,
     const struct check_facts *from)
 {
-	struct report own;
-	unsigned i;
+	const struct space *known = server->disks.space;
 
-	memset(&own, 0, sizeof(own));
-	disks_fill_report(&server->disks, &own);
 	memcpy(facts->disk, from->disk, sizeof(facts->disk));
-	for (i = 0; i < SPACE_COUNT; i++)
-		facts->disk[i].space.fill_rate = own.space[i].fill_rate;
+	for (unsigned i = 0; i < SPACE_COUNT; i++) {
+		facts->disk[i].space.fill_rate = known[i].fill_rate;
+		facts->disk[i].space.level = known[i].level;
+	}
 	facts->wal_needed = from->wal_needed;
 	facts->disk_warn_ms = server->local->state.settings.disk_warn_ms;
 }
@@ -592,7 +591,6 @@ fill_node(struct look *look)
 	const struct member *self = state_member(state,
 	    local_self(look->local));
 	struct check_facts *facts = &look->facts;
-	struct report own;
 
 	snprintf(facts->node, sizeof(facts->node), "%s",
 	    look->local->conf.node);
@@ -615,7 +613,6 @@ fill_node(struct look *look)
 	facts->now_s = clock_wall_us() / 1000000;
 	facts->server_expected = self == NULL || self->phase == MEMBER_READY;
 	facts->guarded = look->server->guarded;
-	facts->pg_major = look->server->pg.major;
 	memcpy(facts->owned_file, look->server->pg.owned_file,
 	    sizeof(facts->owned_file));
 	memcpy(facts->config_file, look->server->pg.config_file,
@@ -625,10 +622,6 @@ fill_node(struct look *look)
 	shorten_format(facts->server_error, sizeof(facts->server_error),
 	    "the server's state is \"%s\"",
 	    pg_state_name(guarded_state(look->server)));
-	memset(&own, 0, sizeof(own));
-	execute_fill_report(look->server->execute, &own);
-	memcpy(facts->hba_user_error, own.hba_error,
-	    sizeof(facts->hba_user_error));
 }
 
 static struct look *
@@ -699,52 +692,15 @@ check_note(struct checker *checker, enum check_id id, enum check_level level,
 	va_end(ap);
 }
 
-/* What a client would meet, for status and check. */
-static void
-note_clients(struct checker *checker)
-{
-	const char *error;
-	enum client_answer answer = probe_clients(checker->server->probe,
-	    &error);
-	char restart[64 + NAME_MAX_LEN];
-
-	snprintf(restart, sizeof(restart), "failoverctl restart %s",
-	    checker->local->conf.node);
-	if (answer == CLIENTS_REFUSED)
-		check_note(checker, CHECK_CLIENTS, CHECK_FAIL, "Install the "
-		    "same packages as on the primary, or revert the setting. "
-		    "If a standby's files are damaged, run failoverctl reclone.",
-		    "PostgreSQL rejects client connections: %s", error);
-	else
-		check_note(checker, CHECK_CLIENTS, CHECK_NONE, "", "%s", "");
-	if (answer == CLIENTS_NO_SOCKET)
-		check_note(checker, CHECK_SOCKET, CHECK_WARN, restart,
-		    "PostgreSQL's Unix socket in \"%s\" was removed: clients "
-		    "can connect only over TCP", error);
-	else
-		check_note(checker, CHECK_SOCKET, CHECK_NONE, "", "%s", "");
-}
-
-/* What the agent has met while it was at other work. */
-static void
-note_server(struct checker *checker)
-{
-	const char *error = checker->server->role_error;
-
-	check_note(checker, CHECK_PASSWORD, error[0] != '\0' ? CHECK_FAIL :
-	    CHECK_NONE, "", "%s", error);
-	if (guarded_is_running(checker->server) &&
-	    checker->server->was_answering)
-		note_clients(checker);
-}
-
 void
 check_put_notes(struct checker *checker,
     struct check_finding findings[CHECK_COUNT])
 {
+	const char *error = checker->server->role_error;
 	unsigned id;
 
-	note_server(checker);
+	check_note(checker, CHECK_PASSWORD, error[0] != '\0' ? CHECK_FAIL :
+	    CHECK_NONE, "", "%s", error);
 	for (id = 0; id < CHECK_COUNT; id++)
 		if (checker->notes[id].level > findings[id].level)
 			findings[id] = checker->notes[id];
@@ -753,12 +709,12 @@ check_put_notes(struct checker *checker,
 /* ---- the watch ---- */
 
 void
-check_turn(struct checker *checker)
+check_turn(struct checker *checker, const struct view *view)
 {
 	struct report report;
 	int64_t wait_ms;
 
-	check_watch_turn(checker);
+	check_watch_turn(checker, view);
 	if (checker->server->probe == NULL || local_self(checker->local) == 0 ||
 	    !checker->server->was_answering)
 		return;

@@ -30,32 +30,13 @@
 #define CLOCK_WARN_US		INT64_C(1000000)
 #define CLOCK_FAIL_US		INT64_C(60000000)
 
+#define STUCK_FIX	"Check the disks of this host with dmesg, df and iostat."
 #define RELOAD_TOO	" SELECT pg_reload_conf();"
-
-enum who { NODE, MEMBER };
-enum shown { NEVER, WARN = CHECK_WARN, FAIL = CHECK_FAIL };
-
-static const struct {
-	const char *name;
-	enum who who;
-	enum shown shown;
-	const char *danger;
-} checks[CHECK_COUNT] = {
-#define X(symbol, name, who, shown, danger) { name, who, shown, danger },
-	CHECK_LIST(X)
-#undef X
-};
 
 const char *
 check_name(unsigned id)
 {
-	return id < CHECK_COUNT ? checks[id].name : "unknown";
-}
-
-const char *
-check_danger(unsigned id)
-{
-	return id < CHECK_COUNT ? checks[id].danger : NULL;
+	return id < CHECK_COUNT ? finding_rows[id].code : "unknown";
 }
 
 const char *
@@ -66,31 +47,14 @@ check_level_name(enum check_level level)
 	return level <= CHECK_FAIL ? names[level] : "unknown";
 }
 
-bool
-check_is_shown(const char *name, const char *level)
-{
-	unsigned id, l;
-
-	for (id = 0; id < CHECK_COUNT; id++)
-		if (strcmp(checks[id].name, name) == 0)
-			break;
-	if (id == CHECK_COUNT || checks[id].shown == NEVER)
-		return false;
-	for (l = (unsigned)checks[id].shown; l <= CHECK_FAIL; l++)
-		if (strcmp(check_level_name((enum check_level)l), level) == 0)
-			return true;
-	return false;
-}
-
 uint32_t
 check_dangers(const struct check_finding findings[CHECK_COUNT])
 {
 	uint32_t bits = 0;
 	unsigned id;
 
-	for (id = 0; id < CHECK_COUNT && id < 32; id++)
-		if (checks[id].danger != NULL &&
-		    findings[id].level == CHECK_FAIL)
+	for (id = 0; id <= CHECK_HBA; id++)
+		if (findings[id].level == CHECK_FAIL)
 			bits |= UINT32_C(1) << id;
 	return bits;
 }
@@ -313,9 +277,6 @@ judge_hba(const struct check_facts *f, struct check_finding *finding)
 	if (f->login_without == LOGIN_ACCEPTED)
 		say(finding, CHECK_FAIL, fix, "the replication role can log in "
 		    "without a password");
-	if (f->hba_user_error[0] != '\0')
-		say(finding, CHECK_WARN, "Correct that line; the file is then "
-		    "reloaded automatically.", "%s", f->hba_user_error);
 }
 
 /* ---- what works less well without ---- */
@@ -520,29 +481,6 @@ judge_vacuum(const struct check_facts *f, struct check_finding *finding)
 	    (long long)(holder->held_ms / 60000), xmin_holder_age(holder));
 }
 
-static void
-judge_logical(const struct check_facts *f, struct check_finding *finding)
-{
-	if (f->other_data_members == 0)
-		return;
-	pass(finding, "no logical replication slot would be lost in a "
-	    "failover");
-	if (f->logical.name[0] == '\0')
-		return;
-	say(finding, CHECK_WARN, f->pg_major >= 19 && !is_set_to(f,
-	    SETTING_wal_level, "logical") ? "Set wal_level = logical on every "
-	    "node and restart PostgreSQL. The slot must also be created with "
-	    "failover => true." :
-	    f->pg_major >= 17 ? "Recreate the slot with failover => true (for "
-	    "a subscription: ALTER SUBSCRIPTION ... SET (failover = true))."
-	    : "After a failover, recreate the slot on the new primary and "
-	    "resynchronize the slot's consumer. PostgreSQL 17 and later can "
-	    "preserve logical slots across a failover.",
-	    "logical slot %s%s not "
-	    "survive a failover", f->logical.name, f->logical.count > 1 ?
-	    " and others do" : " does");
-}
-
 /* The archiver ends with some errors without a word in pg_stat_archiver. */
 static void
 judge_archiver(const struct check_facts *f, struct check_finding *finding)
@@ -706,13 +644,27 @@ room_for(unsigned kind)
 	return "Free some disk space: a full disk stops PostgreSQL.";
 }
 
+void
+check_judge_space(unsigned kind, const struct space *space, const char *path,
+    struct check_finding *finding)
+{
+	char text[TEXT_MAX_LEN + 1];
+
+	if (space->level == SPACE_ENOUGH)
+		return;
+	space_sentence(kind, space, text, sizeof(text));
+	say(finding, space->level >= SPACE_OUT ? CHECK_FAIL : CHECK_WARN,
+	    space->level == SPACE_STUCK ? STUCK_FIX : room_for(kind),
+	    path != NULL ? "%s (\"%s\")" : "%s%s", text,
+	    path != NULL ? path : "");
+}
+
 static void
 judge_space(const struct check_facts *f, unsigned kind,
     struct check_finding *finding)
 {
 	const struct disks_place *place = &f->disk[kind];
 	struct space space = place->space;
-	char text[TEXT_MAX_LEN + 1];
 
 	if (space.total_bytes == 0) {
 		say(finding, CHECK_WARN, "Check that the file system is "
@@ -721,13 +673,10 @@ judge_space(const struct check_facts *f, unsigned kind,
 		    place->path);
 		return;
 	}
-	space.level = (uint8_t)space_judge(&space, SPACE_ENOUGH,
-	    kind == SPACE_WAL ? f->wal_needed : 0, f->disk_warn_ms);
-	if (space.level == SPACE_ENOUGH)
-		return;
-	space_sentence(kind, &space, text, sizeof(text));
-	say(finding, space.level == SPACE_OUT ? CHECK_FAIL : CHECK_WARN,
-	    room_for(kind), "%.100s (\"%.140s\")", text, place->path);
+	if (space.level != SPACE_STUCK)
+		space.level = (uint8_t)space_judge(&space, space.level,
+		    kind == SPACE_WAL ? f->wal_needed : 0, f->disk_warn_ms);
+	check_judge_space(kind, &space, place->path, finding);
 }
 
 static void
@@ -736,8 +685,7 @@ judge_disk(const struct check_facts *f, struct check_finding *finding)
 	unsigned i;
 
 	if (!f->files_known) {
-		say(finding, CHECK_FAIL, "Check the disks of this host with "
-		    "dmesg, df and iostat.",
+		say(finding, CHECK_FAIL, STUCK_FIX,
 		    "a disk did not respond within %d ms",
 		    CHECK_DEADLINE_MS);
 		return;
@@ -869,7 +817,6 @@ judge_server(const struct check_facts *f,
 	judge_wal_kept(f, &findings[CHECK_WAL_KEPT]);
 	judge_other_slots(f, &findings[CHECK_OTHER_SLOTS]);
 	judge_vacuum(f, &findings[CHECK_VACUUM]);
-	judge_logical(f, &findings[CHECK_LOGICAL]);
 	judge_archive(f, &findings[CHECK_ARCHIVE]);
 	judge_password(f, &findings[CHECK_PASSWORD]);
 }
@@ -883,7 +830,7 @@ check_judge(const struct check_facts *f,
 	unsigned id;
 
 	for (id = 0; id < CHECK_COUNT; id++)
-		if (checks[id].who == NODE)
+		if (finding_rows[id].judge != JUDGE_MEMBER)
 			memset(&findings[id], 0, sizeof(findings[id]));
 	if (f->has_data) {
 		pass(server, f->is_primary ? "PostgreSQL is running as the "
@@ -908,6 +855,80 @@ check_judge(const struct check_facts *f,
 	judge_disk(f, &findings[CHECK_DISK]);
 	judge_certificate(f, &findings[CHECK_CERTIFICATE]);
 	judge_ports(f, &findings[CHECK_PORTS]);
+}
+
+/* ---- what a report shows ---- */
+
+static void
+judge_logical(const struct report *report, bool is_primary,
+    struct check_finding *finding)
+{
+	const bool can_copy = report->server_version >= 170000;
+
+	pass(finding, "no logical replication slot would be lost in a "
+	    "failover");
+	if (report->logical[0] == '\0')
+		return;
+	if (!is_primary)
+		say(finding, CHECK_WARN, "Let their consumers catch up.",
+		    "these logical replication slots have not been copied to "
+		    "this standby yet and would be lost in a failover to it: %s",
+		    report->logical);
+	else
+		say(finding, CHECK_WARN, report->server_version >= 190000 ?
+		    "Set wal_level = logical on every node, and create the "
+		    "slot with failover => true." : can_copy ?
+		    "Recreate the slot with failover => true (for a "
+		    "subscription: ALTER SUBSCRIPTION ... SET (failover = true))." :
+		    "After a failover, recreate the slot on the new primary and "
+		    "resynchronize the slot's consumer.",
+		    "logical replication slots do not survive a failover %s: %s",
+		    can_copy ? "unless they are created with failover = true" :
+		    "before PostgreSQL 17", report->logical);
+}
+
+void
+check_judge_report(const struct state *state, const struct member *member,
+    const struct report *report, struct check_finding findings[CHECK_COUNT])
+{
+	const struct reign *reign = state_reign(state);
+	const bool is_primary = reign != NULL && reign->primary_id == member->id;
+	char fix[CHECK_FIX_MAX + 1];
+
+	if (report->more.program.replaced)
+		say(&findings[CHECK_PROGRAM], CHECK_WARN, "failoverctl restart "
+		    "--rolling", "%s", finding_rows[CHECK_PROGRAM].text);
+	if (!member->has_data || member->phase != MEMBER_READY)
+		return;
+	if (report->pg_state == PG_RUNNING && state_data_members(state) > 1)
+		judge_logical(report, is_primary, &findings[CHECK_LOGICAL]);
+	if (report->hba_error[0] != '\0')
+		say(&findings[CHECK_HBA], CHECK_WARN, "Correct that line; the "
+		    "file is then reloaded automatically.", "%s",
+		    report->hba_error);
+	snprintf(fix, sizeof(fix), "Install what is missing, or revert the "
+	    "setting%s%s", is_primary ? "." : ". If its files are damaged, run "
+	    "failoverctl reclone ", is_primary ? "" : member->name);
+	if (report->more.clients == CLIENTS_REFUSED)
+		say(&findings[CHECK_CLIENTS], CHECK_FAIL, fix, "PostgreSQL "
+		    "rejects client connections: %s", report->more.clients_error);
+	snprintf(fix, sizeof(fix), "failoverctl restart %s", member->name);
+	if (report->more.clients == CLIENTS_NO_SOCKET)
+		say(&findings[CHECK_SOCKET], CHECK_WARN, fix, "PostgreSQL's Unix "
+		    "socket files were removed; clients can connect only over "
+		    "TCP");
+}
+
+void
+check_judge_dangers(uint32_t dangers, struct check_finding findings[CHECK_COUNT])
+{
+	/* The only warning of CHECK_HBA is in the report, too. */
+	for (unsigned id = 0; id <= CHECK_HBA; id++)
+		if ((dangers >> id & 1) != 0)
+			say(&findings[id], CHECK_FAIL, "", "%s",
+			    finding_rows[id].text);
+		else if (findings[id].level == CHECK_FAIL || id == CHECK_HBA)
+			findings[id].level = CHECK_NONE;
 }
 
 /* ---- one member beside the others ---- */
@@ -1039,7 +1060,7 @@ check_judge_member(const struct check_member *m,
 	unsigned id;
 
 	for (id = 0; id < CHECK_COUNT; id++)
-		if (checks[id].who == MEMBER)
+		if (finding_rows[id].judge == JUDGE_MEMBER)
 			memset(&findings[id], 0, sizeof(findings[id]));
 	if (!m->heard) {
 		snprintf(fix, sizeof(fix), "Start its agent by running "

@@ -116,9 +116,6 @@ note_differences(struct checker *checker, const struct check_facts *facts,
 	found = drift_describe_missing(&more->differences, facts->node, text);
 	check_note(checker, CHECK_EXTENSIONS, found ? CHECK_WARN : CHECK_NONE,
 	    "", "%s", text);
-	check_note(checker, CHECK_PROGRAM,
-	    more->program.replaced ? CHECK_WARN : CHECK_NONE,
-	    "failoverctl restart --rolling", CHECK_OLD_PROGRAM);
 }
 
 static void
@@ -143,12 +140,17 @@ check_answer(struct checker *checker, const struct check_facts *facts,
     int64_t received_us)
 {
 	struct check_finding findings[CHECK_COUNT];
+	const struct state *state = &checker->local->state;
+	const struct member *self = state_member(state,
+	    local_self(checker->local));
 	struct report report;
 	json_t *data;
 
 	checker->calls->report(checker->calls->arg, &report);
 	memset(findings, 0, sizeof(findings));
 	check_judge(facts, findings);
+	if (self != NULL)
+		check_judge_report(state, self, &report, findings);
 	note_differences(checker, facts, &report.more);
 	note_corrupt_pages(checker, facts->node);
 	check_sites_note(checker, facts);
@@ -228,23 +230,21 @@ take_clock(struct member_check *asked, const json_t *data, int64_t now_us)
 	    2;
 }
 
-static bool
-has_passed(const json_t *checks, const char *name)
+enum check_level
+check_level_of(const json_t *check)
 {
-	const char *check, *level;
-	size_t i;
+	enum check_level level = CHECK_FAIL;
 
-	for (i = 0; i < json_array_size(checks); i++) {
-		check = json_string_value(json_object_get(json_array_get(checks,
-							      i),
-		    "check"));
-		level = json_string_value(json_object_get(json_array_get(checks,
-							      i),
-		    "level"));
-		if (check != NULL && level != NULL && strcmp(check, name) == 0)
-			return strcmp(level, "pass") == 0;
-	}
-	return false;
+	while (level > CHECK_NONE &&
+	    strcmp(json_text(check, "level"), check_level_name(level)) != 0)
+		level--;
+	return level;
+}
+
+json_t *
+check_find(const json_t *checks, enum check_id id)
+{
+	return json_find(checks, "check", check_name(id));
 }
 
 static void
@@ -267,7 +267,8 @@ take_answer(struct member_check *asked, json_t *line)
 	asked->unreached = json_incref(json_object_get(data, "unreached"));
 	asked->slots = json_incref(json_object_get(data, "slots"));
 	asked->overrides = json_incref(json_object_get(data, "overrides"));
-	asked->member.answers = has_passed(checks, "server");
+	asked->member.answers = check_level_of(check_find(checks,
+				    CHECK_SERVER)) == CHECK_PASS;
 	snprintf(asked->member.agent_version,
 	    sizeof(asked->member.agent_version), "%s", version);
 	asked->member.server_version = (uint32_t)
@@ -337,19 +338,8 @@ compare(struct round *round)
 void
 check_count(const json_t *checks, int counts[CHECK_FAIL + 1])
 {
-	const char *level;
-	size_t i;
-	int l;
-
-	for (i = 0; i < json_array_size(checks); i++) {
-		level = json_string_value(json_object_get(json_array_get(checks,
-							      i),
-		    "level"));
-		for (l = CHECK_PASS; level != NULL && l <= CHECK_FAIL; l++)
-			if (strcmp(level,
-				check_level_name((enum check_level)l)) == 0)
-				counts[l]++;
-	}
+	for (size_t i = 0; i < json_array_size(checks); i++)
+		counts[check_level_of(json_array_get(checks, i))]++;
 }
 
 static json_t *
@@ -358,13 +348,16 @@ node_json(struct member_check *asked)
 	struct check_finding findings[CHECK_COUNT];
 	int counts[CHECK_FAIL + 1] = { 0 };
 	enum check_level worst;
-	json_t *checks;
+	json_t *checks, *check;
+	size_t i;
 
 	memset(findings, 0, sizeof(findings));
 	check_judge_member(&asked->member, findings);
 	checks = findings_json(findings);
 	if (asked->checks != NULL)
 		json_array_extend(checks, asked->checks);
+	json_array_foreach(checks, i, check)
+		json_object_set(check, "code", json_object_get(check, "check"));
 	check_count(checks, counts);
 	worst = counts[CHECK_FAIL] > 0 ? CHECK_FAIL :
 	    counts[CHECK_WARN] > 0     ? CHECK_WARN :

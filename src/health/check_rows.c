@@ -154,10 +154,6 @@
 	"    (wal_status = 'lost' AND NOT pg_is_in_recovery()))"               \
 	"   AND slot_name <> '" ARCHIVE_SLOT                                   \
 	"'"                                                                    \
-	" UNION ALL SELECT 'logical', slot_name, ''"                           \
-	"  FROM pg_replication_slots s WHERE slot_type = 'logical'"            \
-	"   AND NOT temporary AND NOT pg_is_in_recovery()"                     \
-	"   AND NOT " PROBE_SQL_SLOT_IS_COPIED                                 \
 	" UNION ALL SELECT 'archiver', last_failed_wal, ''"                    \
 	"  FROM pg_stat_archiver WHERE last_failed_wal IS NOT NULL"            \
 	"   AND last_failed_time > coalesce(last_archived_time,"               \
@@ -257,7 +253,6 @@ check_rows_take(struct check_facts *facts, const char *kind, const char *name,
 		{ "hba_error", &facts->hba_error },
 		{ "commit_low", &facts->commit_low },
 		{ "slot_lost", &facts->slot_lost },
-		{ "logical", &facts->logical },
 		{ "archiver", &facts->archiver },
 		{ "role", &facts->role },
 	};
@@ -296,7 +291,7 @@ static bool
 is_often(const char *kind)
 {
 	static const char *const kinds[] = { "slot", "other_slot", "slot_lost",
-		"logical", "archiver", "feedback", "xmin" };
+		"archiver", "feedback", "xmin" };
 	size_t i;
 
 	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)

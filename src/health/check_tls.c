@@ -165,16 +165,11 @@ check_tls(struct server *server, const struct replication_tls *tls,
 const char *
 check_tls_failure(const struct checker *checker, const char *node)
 {
-	const json_t *check;
-	size_t i;
+	const json_t *check = check_find(check_watch_of(checker, node),
+	    CHECK_TLS);
 
-	if (checker->local->state.settings.tls.mode == SSLMODE_PREFER)
+	if (checker->local->state.settings.tls.mode == SSLMODE_PREFER ||
+	    check_level_of(check) != CHECK_FAIL)
 		return NULL;
-	json_array_foreach(check_watch_of(checker, node), i, check)
-		if (strcmp(json_text(check, "check"), check_name(CHECK_TLS)) ==
-			0 &&
-		    strcmp(json_text(check, "level"),
-			check_level_name(CHECK_FAIL)) == 0)
-			return json_text(check, "text");
-	return NULL;
+	return json_text(check, "text");
 }

@@ -8,9 +8,10 @@
 #include "health/check_round.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "checker.h"
+#include "core/liveness.h"
+#include "core/shorten.h"
 #include "health/other_slots.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
@@ -27,8 +28,11 @@
  * recreated on the new primary.
  */
 #define FRESH_US INT64_C(600000000)
+/* The first of these rounds may have begun before all nodes were up. */
+#define CALM_ROUNDS 3
 
 struct check_watch {
+	unsigned calm_rounds; /* ended since some node was last down */
 	bool asking;
 	/* the findings are older than a change of roles or a restart */
 	bool outdated;
@@ -46,59 +50,41 @@ struct check_watch {
 static const json_t *
 checks_of(const json_t *nodes, const char *node)
 {
-	const char *name;
-	size_t i;
-
-	for (i = 0; i < json_array_size(nodes); i++) {
-		name = json_string_value(json_object_get(json_array_get(nodes,
-							     i),
-		    "name"));
-		if (name != NULL && strcmp(name, node) == 0)
-			return json_object_get(json_array_get(nodes, i),
-			    "checks");
-	}
-	return NULL;
+	return json_object_get(json_find(nodes, "name", node), "checks");
 }
 
 /*
- * Returns true if checks already has a finding of this name that `status`
- * shows.  Texts are not compared, because they may contain numbers that change
- * each time.
+ * Three checks fail whenever a node is down, which status knows sooner from the
+ * reports.  They count if they fail twice in a row while all nodes are up.
  */
 static bool
-is_known(const json_t *checks, const char *name)
+is_shown(const struct check_watch *watch, enum check_id id,
+    const json_t *before)
 {
-	const json_t *check;
-	size_t i;
-
-	for (i = 0; i < json_array_size(checks); i++) {
-		check = json_array_get(checks, i);
-		if (strcmp(json_text(check, "check"), name) == 0)
-			return check_is_shown(name, json_text(check, "level"));
-	}
-	return false;
+	if (id == CHECK_AGENT || id == CHECK_SERVER || id == CHECK_PORTS)
+		return watch->calm_rounds >= CALM_ROUNDS &&
+		    check_level_of(before) == CHECK_FAIL;
+	return finding_rows[id].judge != JUDGE_REPORT;
 }
 
-/* Logs each finding once, in the round in which it first appears. */
+/* Marks the findings that status shows, and logs each when it first appears. */
 static void
-log_new_findings(const json_t *before, const json_t *nodes)
+mark_shown(const struct check_watch *watch, const json_t *node)
 {
-	const json_t *checks, *check, *known;
-	const char *node, *name;
-	size_t i, j;
+	const char *name = json_text(node, "name");
 
-	for (i = 0; i < json_array_size(nodes); i++) {
-		node = json_text(json_array_get(nodes, i), "name");
-		checks = json_object_get(json_array_get(nodes, i), "checks");
-		known = checks_of(before, node);
-		for (j = 0; j < json_array_size(checks); j++) {
-			check = json_array_get(checks, j);
-			name = json_text(check, "check");
-			if (check_is_shown(name, json_text(check, "level")) &&
-			    !is_known(known, name))
-				log_warning("check", "%s: %s", node,
-				    json_text(check, "text"));
-		}
+	for (enum check_id id = 0; id < CHECK_COUNT; id++) {
+		json_t *check = check_find(json_object_get(node, "checks"), id);
+		const json_t *before = check_find(checks_of(watch->nodes, name),
+		    id);
+
+		if (check_level_of(check) < CHECK_WARN ||
+		    !is_shown(watch, id, before))
+			continue;
+		json_object_set_new(check, "shown", json_true());
+		if (json_object_get(before, "shown") == NULL)
+			log_warning("check", "%s: %s", name,
+			    json_text(check, "text"));
 	}
 }
 
@@ -106,15 +92,18 @@ void
 check_watch_take(struct checker *checker, const json_t *nodes)
 {
 	struct check_watch *watch = checker->rounds;
+	json_t *copy;
 
-	if (watch == NULL || !raftio_may_decide(checker->local->raftio))
-		return;
-	if (watch->disturbed)
+	if (watch == NULL || !raftio_may_decide(checker->local->raftio) ||
+	    watch->disturbed)
 		return;
 	watch->outdated = false;
-	log_new_findings(watch->nodes, nodes);
+	watch->calm_rounds++;
+	copy = json_deep_copy(nodes);
+	for (size_t i = 0; i < json_array_size(copy); i++)
+		mark_shown(watch, json_array_get(copy, i));
 	json_decref(watch->nodes);
-	watch->nodes = json_deep_copy(nodes);
+	watch->nodes = copy;
 	watch->asked = checker->local->now;
 }
 
@@ -171,11 +160,20 @@ round_done(void *arg, json_t *nodes)
  * repeated as soon as the change is over.
  */
 static void
-follow_changes(struct check_watch *watch, const struct local *local)
+follow_changes(struct check_watch *watch, const struct local *local,
+    const struct view *view)
 {
 	const struct state *state = &local->state;
 	const struct reign *reign = state_reign(state);
 
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const uint32_t id = state->members[i].id;
+
+		if (!liveness_is_reporting(state, view, id, local->now) ||
+		    (state->members[i].has_data &&
+			view_of(view, id)->report.pg_state != PG_RUNNING))
+			watch->calm_rounds = 0;
+	}
 	if (state_watched_members(state) > 0 ||
 	    state_handed_over(state) != NULL)
 		watch->unmanaged = local->now;
@@ -197,7 +195,7 @@ follow_changes(struct check_watch *watch, const struct local *local)
 }
 
 void
-check_watch_turn(struct checker *checker)
+check_watch_turn(struct checker *checker, const struct view *view)
 {
 	struct check_watch *watch = checker->rounds;
 
@@ -212,7 +210,7 @@ check_watch_turn(struct checker *checker)
 	if (watch == NULL)
 		watch = checker->rounds = calloc(1, sizeof(*watch));
 	if (watch != NULL)
-		follow_changes(watch, checker->local);
+		follow_changes(watch, checker->local, view);
 	if (watch == NULL || watch->asking ||
 	    (!monotime_is_never(watch->asked) &&
 		monotime_diff_ms(checker->local->now, watch->asked) < ROUND_MS))
@@ -229,12 +227,29 @@ check_watch_hurry(struct checker *checker)
 		checker->rounds->asked = monotime_never();
 }
 
-bool
-check_watch_is_outdated(const struct checker *checker, const char *check)
+void
+check_watch_recall(const struct checker *checker, const char *node,
+    struct check_finding findings[CHECK_COUNT])
 {
-	return checker->rounds != NULL && checker->rounds->outdated &&
-	    (strcmp(check, check_name(CHECK_ARCHIVE)) == 0 ||
-		strcmp(check, check_name(CHECK_ARCHIVES)) == 0);
+	const json_t *check;
+	size_t i;
+
+	for (i = 0; i < CHECK_COUNT; i++)
+		findings[i].level = CHECK_NONE;
+	json_array_foreach(check_watch_of(checker, node), i, check) {
+		const unsigned id = finding_find(json_text(check, "check"));
+
+		if (id >= CHECK_COUNT ||
+		    json_object_get(check, "shown") == NULL ||
+		    (checker->rounds->outdated &&
+			(id == CHECK_ARCHIVE || id == CHECK_ARCHIVES)))
+			continue;
+		findings[id].level = check_level_of(check);
+		shorten_copy(findings[id].text, sizeof(findings[id].text),
+		    json_text(check, "text"));
+		shorten_copy(findings[id].fix, sizeof(findings[id].fix),
+		    json_text(check, "fix"));
+	}
 }
 
 const json_t *

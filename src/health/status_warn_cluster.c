@@ -2,20 +2,78 @@
  * status_warn_cluster.c - the `status` warnings about the cluster as a whole:
  * majority, primary, redundancy and jobs.
  */
-#include "status/status_progress.h"
+#include "health/status_warn.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "consensus/coordinator.h"
 #include "core/copies.h"
 #include "core/liveness.h"
-#include "core/primary_health.h"
 #include "core/sites.h"
 #include "core/tags.h"
+#include "membership/link_ping.h"
 #include "membership/membership.h"
 
 /* A change of synchronous_standby_names is late after this long. */
 #define SYNC_CHANGE_MS 5000
+
+bool
+status_has_link(const struct local *local, const struct member *member)
+{
+	return link_ping_reaches(local, member->name);
+}
+
+/* An agent that has lost its state has also lost its member ID. */
+static bool
+reaches_member(const struct local *local, const struct member *member)
+{
+	for (unsigned i = 0; i < local->link_count; i++)
+		if (local->links[i].member_id == member->id &&
+		    strcmp(local->links[i].node, member->name) == 0)
+			return status_has_link(local, member);
+	return false;
+}
+
+const char *
+status_linked_data_node(const struct local *local)
+{
+	for (uint32_t i = 0; i < local->state.member_count; i++) {
+		const struct member *member = &local->state.members[i];
+
+		if (member->has_data && member->id != local_self(local) &&
+		    status_has_link(local, member))
+			return member->name;
+	}
+	return NULL;
+}
+
+int
+status_linked_voters(const struct local *local)
+{
+	const struct raft_config *config = &raftio_raft(local->raftio)->config;
+	const struct member *member;
+	uint32_t i;
+	int count = 0;
+
+	for (i = 0; i < config->count; i++) {
+		member = state_member(&local->state, config->servers[i].id);
+		if (config->servers[i].voter && member != NULL &&
+		    (member->id == local_self(local) ||
+			reaches_member(local, member)))
+			count++;
+	}
+	return count;
+}
+
+bool
+status_has_majority(const struct local *local)
+{
+	const uint32_t voters =
+	    raft_voters(&raftio_raft(local->raftio)->config);
+
+	return status_linked_voters(local) >= (int)quorum_majority(voters);
+}
 
 /*
  * Returns the progress of a change of the voters.  The coordinator changes them
@@ -30,9 +88,8 @@ progress_of_voters(const struct status *s)
 	for (i = 0; i < s->state->member_count; i++)
 		if (s->state->members[i].phase >= MEMBER_READY &&
 		    !s->state->members[i].leaving &&
-		    (view_of(s->view, s->state->members[i].id) == NULL ||
-			liveness_of(s->state, s->view, s->state->members[i].id,
-			    s->local->now) > LIVENESS_LATE))
+		    !liveness_is_reporting(s->state, s->view,
+			s->state->members[i].id, s->local->now))
 			progress.on_time = false;
 	progress.on_time &= state_phase(s->state) == REIGN_OPEN;
 	return progress;
@@ -59,8 +116,9 @@ warn_of_voters(struct status *s)
 		wanted = decide_voters_for_sites(&input);
 	}
 	if (voters < wanted)
-		status_warn_if_late(s, progress_of_voters(s), true, NULL,
-		    "only %u of %u voters so far%s", voters, wanted,
+		status_warn_if_late(s, FINDING_few_voters,
+		    progress_of_voters(s), "only %u of %u voters so far%s",
+		    voters, wanted,
 		    voters >= 3 ? "" :
 				  ": no automatic failover until the remaining "
 				  "nodes have become voters");
@@ -78,7 +136,7 @@ list_missing(const struct status *s, char *text, size_t size)
 		const struct member *member = &s->state->members[i];
 
 		if (member->id != local_self(s->local) &&
-		    !status_reaches_member(s->local, member) && len < size)
+		    !reaches_member(s->local, member) && len < size)
 			len += (size_t)snprintf(text + len, size - len, "%s%s",
 			    len > 0 ? ", " : "", member->name);
 	}
@@ -95,32 +153,14 @@ warn_of_slow_disk(struct status *s)
 	int64_t write_ms = raftio_write_ms(s->local->raftio);
 
 	if (write_ms > election_ms / 3)
-		status_warn(s, true, NULL,
+		status_warn_about(s, FINDING_state_disk_slow,
+		    s->local->conf.node,
 		    "%s: writing the cluster state to \"%.150s\" takes %lld "
 		    "ms; if most voters are this slow, the \"election\" "
 		    "setting of %lld ms may be too short to elect a "
 		    "coordinator",
 		    s->local->conf.node, s->local->conf.state_dir,
 		    (long long)write_ms, (long long)election_ms);
-}
-
-/*
- * Warns about hung disks on this node.  Without a coordinator, the usual
- * per-node warnings that would say so are not produced.
- */
-static void
-warn_of_own_disks(struct status *s)
-{
-	const struct space *space = s->parts->server->disks.space;
-	char text[TEXT_MAX_LEN + 1];
-	unsigned i;
-
-	for (i = 0; i < SPACE_COUNT; i++) {
-		if (space[i].level != SPACE_STUCK)
-			continue;
-		space_sentence(i, &space[i], text, sizeof(text));
-		status_warn(s, true, NULL, "%s: %s", s->local->conf.node, text);
-	}
 }
 
 /* An election is late after a few rounds without a coordinator. */
@@ -137,7 +177,8 @@ warn_of_forgetful(struct status *s)
 {
 	for (unsigned i = 0; i < s->local->link_count; i++)
 		if (s->local->links[i].member_id == 0)
-			status_warn(s, true, NULL,
+			status_warn_about(s, FINDING_state_lost,
+			    s->local->links[i].node,
 			    "%s answers, but cannot vote: its state directory "
 			    "is empty, damaged or outdated",
 			    s->local->links[i].node);
@@ -152,11 +193,12 @@ warn_of_missing(struct status *s)
 	char missing[256];
 
 	if (raftio_halted(s->local->raftio) != NULL) {
-		status_warn(s, true, NULL, "%s: %s", s->local->conf.node,
+		status_warn_about(s, FINDING_halted, s->local->conf.node,
+		    "%s: %s", s->local->conf.node,
 		    raftio_halted(s->local->raftio));
 		return;
 	}
-	if (linked >= (int)quorum_majority(voters)) {
+	if (status_has_majority(s->local)) {
 		/*
 		 * With a hung state disk this node cannot follow a coordinator,
 		 * so it cannot tell whether there is one.
@@ -164,7 +206,8 @@ warn_of_missing(struct status *s)
 		if (s->parts->server->disks.space[SPACE_STATE].level ==
 		    SPACE_STUCK)
 			return;
-		status_warn_if_late(s, progress_of_election(s), true, NULL,
+		status_warn_if_late(s, FINDING_election,
+		    progress_of_election(s),
 		    "%s reaches %d of %u voters, but there is no coordinator "
 		    "yet: an election is in progress",
 		    s->local->conf.node, linked, voters);
@@ -172,7 +215,7 @@ warn_of_missing(struct status *s)
 		return;
 	}
 	list_missing(s, missing, sizeof(missing));
-	status_warn(s, true, NULL,
+	status_warn(s, FINDING_no_majority,
 	    "%sno majority: %s reaches %d of %u voters, %u needed; start the "
 	    "missing agents or repair the network to them: %s. If they are "
 	    "lost for good, run failoverctl force-quorum --dry-run",
@@ -183,46 +226,6 @@ warn_of_missing(struct status *s)
 	    s->local->conf.node, linked, voters, quorum_majority(voters),
 	    missing);
 	warn_of_forgetful(s);
-}
-
-/*
- * Explains why the status shows no primary.  A sealed epoch, an agent that is
- * not reporting and the restart gate have their own warnings.
- */
-static void
-warn_of_primary(struct status *s)
-{
-	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
-	const char *name = state_name(s->reign->primary_id, s->state);
-	const struct status_progress planned =
-	    status_progress_of_interruption(s);
-	unsigned long long epoch = s->reign->epoch;
-	enum primary_health health = primary_health(s->state, s->view,
-	    s->local->now);
-
-	if (health == PRIMARY_NOT_REPORTING &&
-	    liveness_of(s->state, s->view, s->reign->primary_id,
-		s->local->now) == LIVENESS_LATE)
-		status_warn(s, true, "failoverctl explain",
-		    "a majority of the voters has lost contact with %s", name);
-	/* The primary's last report may explain why it stopped reporting. */
-	if (health == PRIMARY_NOT_REPORTING && primary != NULL)
-		health = primary_health_reported(&primary->report, epoch);
-	if (health == PRIMARY_PROMOTING)
-		status_warn_if_late(s, planned, true, "failoverctl explain",
-		    "%s is being promoted to primary of epoch %llu", name,
-		    epoch);
-	else if (health == PRIMARY_NOT_WRITING && primary != NULL)
-		status_warn_if_late(s, planned, true, "failoverctl explain",
-		    "PostgreSQL on %s does not accept writes (%s)", name,
-		    primary->report.pg_state == PG_RUNNING ?
-			"read-only" :
-			pg_state_name(primary->report.pg_state));
-	else if (health == PRIMARY_NO_LEASE)
-		status_warn_if_late(s, planned, true, "failoverctl explain",
-		    "%s does not hold the lease of epoch %llu, which it needs "
-		    "to accept writes",
-		    name, epoch);
 }
 
 /*
@@ -241,8 +244,8 @@ warn_of_two(struct status *s)
 			voter = config->servers[i].id;
 	/* After a switchover, the vote moves to the new primary. */
 	if (voter != 0 && voter != s->reign->primary_id)
-		status_warn_if_late(s, status_progress_of_primary(s), false,
-		    "failoverctl add-witness HOST",
+		status_warn_if_late(s, FINDING_only_voter,
+		    status_progress_of_primary(s),
 		    "writes stop if the host of %s is lost, because that node "
 		    "is the only voter, even though %s is the primary. Add a "
 		    "third node or a witness",
@@ -266,7 +269,7 @@ warn_of_last_copy(struct status *s)
 		if (!member->has_data || member->phase != MEMBER_READY ||
 		    member->id == s->reign->primary_id)
 			continue;
-		status_warn_if_late(s, progress, false, NULL,
+		status_warn_if_late(s, FINDING_last_copy, progress,
 		    "recent commits exist only on %s until %s has caught up",
 		    state_name(s->reign->primary_id, s->state),
 		    progress.on_time ? progress.node : member->name);
@@ -292,11 +295,13 @@ warn_of_sync_change(struct status *s)
 {
 	const struct status_progress progress = progress_of_sync_change(s);
 	const struct cover *cover = state_cover(s->state);
+	const bool stays_synchronous = s->state->cover_count == 1 &&
+	    cover != NULL && cover->k > 0;
 
-	status_warn_if_late(s, progress,
-	    !progress.on_time || s->state->cover_count != 1 || cover == NULL ||
-		cover->k == 0,
-	    NULL, "the synchronous standbys are changing");
+	status_warn_if_late(s,
+	    progress.on_time && stays_synchronous ? FINDING_sync_changing :
+						    FINDING_sync_unapplied,
+	    progress, "the synchronous standbys are changing");
 }
 
 /* Counts the managed data nodes, without those being added or removed. */
@@ -322,8 +327,8 @@ warn_of_degraded(struct status *s)
 	uint32_t i, tagged = 0;
 
 	if (!s->state->sync_settled) {
-		status_warn_if_late(s, progress_of_sync_change(s), true,
-		    "failoverctl check",
+		status_warn_if_late(s, FINDING_sync_unapplied,
+		    progress_of_sync_change(s),
 		    "commits may still wait for an unavailable standby: "
 		    "PostgreSQL on %s has not yet applied the new "
 		    "synchronous_standby_names",
@@ -343,18 +348,20 @@ warn_of_degraded(struct status *s)
 			streaming++;
 	}
 	if (tagged > 0 && streaming < s->state->settings.sync_standbys)
-		status_warn_if_late(s, progress, true,
-		    "failoverctl status --verbose",
+		status_add(s,
+		    (struct warning){ .id = FINDING_not_synchronous,
+			.progress = progress,
+			.command = "failoverctl status --verbose" },
 		    "commits are not replicated synchronously: %u standbys are "
 		    "tagged no_sync or apply_delay, and too few others are "
 		    "streaming",
 		    tagged);
 	else if (streaming < s->state->settings.sync_standbys)
-		status_warn_if_late(s, progress, true, NULL,
+		status_warn_if_late(s, FINDING_not_synchronous, progress,
 		    "commits are not replicated synchronously: too few "
 		    "standbys are streaming");
 	else
-		status_warn_if_late(s, progress, true, NULL,
+		status_warn_if_late(s, FINDING_not_synchronous, progress,
 		    "commits are not replicated synchronously yet: a standby "
 		    "becomes synchronous once it has streamed for %lld ms",
 		    (long long)s->state->settings.sync_join_ms);
@@ -369,9 +376,14 @@ warn_of_jobs(struct status *s)
 
 	for (i = 0; i < s->state->job_count; i++) {
 		const struct job *job = &s->state->jobs[i];
+		char id[16];
 
+		snprintf(id, sizeof(id), "%u", job->id);
 		if (job->status == JOB_RUNNING)
-			status_warn_if_late(s, progress, false, NULL,
+			status_add(s,
+			    (struct warning){ .id = FINDING_job,
+				.progress = progress,
+				.topic = id },
 			    "job %u is running: %s", job->id, job->text);
 	}
 }
@@ -384,7 +396,6 @@ static void
 warn_of_secrets(struct status *s)
 {
 	const struct secret *secrets = s->local->state.secrets;
-	char command[64];
 	unsigned i;
 
 	if (!s->parts->membership->secrets.next_missing)
@@ -392,9 +403,7 @@ warn_of_secrets(struct status *s)
 	for (i = 0; i < SECRET_COUNT; i++) {
 		if (secrets[i].next == 0)
 			continue;
-		snprintf(command, sizeof(command), "failoverctl rotate %s",
-		    secret_name(i));
-		status_warn(s, false, command,
+		status_warn_about(s, FINDING_rotation_stalled, secret_name(i),
 		    "%s rotation is stalled because no reachable node has the "
 		    "new secret. The current secret stays in effect. Bring "
 		    "back the node that generated the new secret, or repeat "
@@ -408,7 +417,7 @@ warn_of_lost_data_nodes(struct status *s)
 {
 	if (!s->local->conf.has_postgresql && repository_is_set(s->state, 0) &&
 	    status_linked_data_node(s->local) == NULL)
-		status_warn(s, true, "failoverctl backup list",
+		status_warn(s, FINDING_no_data_node,
 		    "%s cannot reach any data node; if none will come back, "
 		    "follow ALL DATA NODES ARE LOST in failover-backup(7)",
 		    s->local->conf.node);
@@ -423,14 +432,17 @@ status_warn_of_cluster(struct status *s)
 	    (s->local->removed ||
 		(local_self(s->local) < state->next_member_id &&
 		    state_member(state, local_self(s->local)) == NULL))) {
-		status_warn(s, true, NULL,
+		status_warn_about(s, FINDING_removed, s->local->conf.node,
 		    "%s was removed from the cluster, and its data was kept; "
 		    "run this command on a node that is still a member",
 		    s->local->conf.node);
 		return;
 	}
 	if (s->stale) {
-		warn_of_own_disks(s);
+		s->subject = state_member(state, local_self(s->local));
+		if (s->subject != NULL)
+			status_warn_of_disks(s, s->parts->server->disks.space);
+		s->subject = NULL;
 		warn_of_missing(s);
 		warn_of_lost_data_nodes(s);
 		return;
@@ -440,7 +452,6 @@ status_warn_of_cluster(struct status *s)
 		warn_of_jobs(s);
 		return;
 	}
-	warn_of_primary(s);
 	warn_of_lost_data_nodes(s);
 	status_warn_of_failover(s);
 	if (state->member_count == 2 && state_data_members(state) == 2)
@@ -453,14 +464,7 @@ status_warn_of_cluster(struct status *s)
 	else if (!state->sync_settled)
 		warn_of_sync_change(s);
 	if (state->paused_until_us > clock_wall_us())
-		status_warn(s, true, "failoverctl resume",
-		    "automatic failover is paused");
+		status_warn(s, FINDING_paused, "automatic failover is paused");
 	warn_of_jobs(s);
 	warn_of_secrets(s);
-	if (state_phase(state) == REIGN_SEALING)
-		status_warn_if_late(s, status_progress_of_interruption(s), true,
-		    "failoverctl explain",
-		    "no primary: epoch %llu is sealed (%s)",
-		    (unsigned long long)state->seal, state->seal_why);
-	status_advise_way_on(s);
 }

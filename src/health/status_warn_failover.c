@@ -4,7 +4,7 @@
  *
  * These warnings never change the health of the cluster.
  */
-#include "status/status_internal.h"
+#include "health/status_warn.h"
 
 #include <stdio.h>
 
@@ -96,7 +96,8 @@ deserves_warning(const struct decide_input *input,
 
 /* "condition" completes "no automatic failover"; it may be empty. */
 static void
-warn(struct status *s, const struct forecast *forecast, const char *condition)
+warn(struct status *s, enum finding_id id, const struct forecast *forecast,
+    const char *condition)
 {
 	const char *command = "failoverctl explain", *advice = "";
 
@@ -112,7 +113,7 @@ warn(struct status *s, const struct forecast *forecast, const char *condition)
 		command = "failoverctl add-witness HOST";
 		advice = "; add a third node or a witness";
 	}
-	status_warn(s, false, command, "no automatic failover%s: %s%s",
+	status_warn_run(s, id, command, "no automatic failover%s: %s%s",
 	    condition, forecast->reason, advice);
 }
 
@@ -133,15 +134,15 @@ status_warn_of_failover(struct status *s)
 	of_crash = deserves_warning(&input, &crash);
 	of_host = deserves_warning(&input, &host);
 	if (of_crash && of_host && crash.obstacle == host.obstacle) {
-		warn(s, &host, "");
+		warn(s, FINDING_no_failover, &host, "");
 		return;
 	}
 	snprintf(condition, sizeof(condition), " if the host of %s is lost",
 	    name);
 	if (of_host)
-		warn(s, &host, condition);
+		warn(s, FINDING_no_failover, &host, condition);
 	snprintf(condition, sizeof(condition), " if PostgreSQL on %s crashes",
 	    name);
 	if (of_crash)
-		warn(s, &crash, condition);
+		warn(s, FINDING_no_failover_on_crash, &crash, condition);
 }

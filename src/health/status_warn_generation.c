@@ -1,7 +1,7 @@
 /*
  * status_warn_generation.c - warnings about the other side of a force-quorum.
  */
-#include "status/status_internal.h"
+#include "health/status_warn.h"
 
 #include <stdio.h>
 
@@ -19,14 +19,15 @@ warn_of_successor(struct status *s)
 		snprintf(removal, sizeof(removal),
 		    "run failoverctl remove %s there, ", local->conf.node);
 	if (node != NULL)
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_superseded,
 		    "%s goes on without this node. If status there shows a "
 		    "primary, %smove this node's state directory and data "
 		    "away, and run failoverctl clone-standby there. If that "
 		    "side has lost its data, stop its agents",
 		    node, removal);
 	else
-		status_warn(s, true, "failoverctl force-quorum --dry-run",
+		status_warn_run(s, FINDING_superseded,
+		    "failoverctl force-quorum --dry-run",
 		    "no coordinator of generation %llu answers. Start its "
 		    "nodes, or repair the network. If they are lost, "
 		    "force-quorum on a node with data goes on without their "
@@ -39,11 +40,7 @@ warn_of_successor(struct status *s)
 static void
 warn_of_dropped(struct status *s, const struct dropped *dropped)
 {
-	char command[NAME_MAX_LEN + 32];
-
-	snprintf(command, sizeof(command), "failoverctl remove %s",
-	    dropped->name);
-	status_warn(s, false, command,
+	status_warn_about(s, FINDING_old_ca_trusted, dropped->name,
 	    "the previous CA is still trusted, so that %s (%s) can be told of "
 	    "force-quorum. Remove that node if it will never run again",
 	    dropped->name, dropped->address);
@@ -61,7 +58,7 @@ status_warn_of_generations(struct status *s)
 		return;
 	}
 	if (local_rival(local) != NULL && local->generations.is_removed)
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_rival,
 		    "the side of %s has removed this node and goes on in "
 		    "spite of force-quorum, so this side accepts no writes. "
 		    "Stop the agents of the side that you give up, and add "
@@ -69,14 +66,14 @@ status_warn_of_generations(struct status *s)
 		    "HOST",
 		    local_rival(local));
 	else if (local_rival(local) != NULL)
-		status_warn(s, true, "failoverctl force-quorum",
+		status_warn_run(s, FINDING_rival, "failoverctl force-quorum",
 		    "force-quorum was also run on the side of %s, so there "
 		    "are two primaries. %s side stops writing while they see "
 		    "each other, and nothing is rewound. Run force-quorum "
 		    "once more on the primary to keep",
 		    local_rival(local), local_yields(local) ? "This" : "That");
 	if (stranger != NULL)
-		status_warn(s, false, NULL,
+		status_warn_about(s, FINDING_stranger, stranger,
 		    "%s says that force-quorum was run on its side, but its "
 		    "key is not a member's. It may run a second primary; stop "
 		    "the agents of that side",

@@ -1,38 +1,43 @@
 /*
  * status_warn_identity.c - the `status` warnings about machines that were copied,
- * or reverted together with their agent's state.
+ * were reverted together with their agent's state, or are unknown to HAProxy.
  */
-#include "status/status_internal.h"
+#include "health/status_warn.h"
 
 #include "core/liveness.h"
-#include "core/shorten.h"
 
-/* Every member reports the same caller, so "warned" collects those already named. */
 static void
-warn_of_caller(struct status *s, const struct report_caller *caller,
-    json_t *warned)
+warn_of_caller(struct status *s, const struct report_caller *caller)
 {
 	const struct member *member = state_member(s->state, caller->member_id);
-	char key[TEXT_MAX_LEN + 1];
 
-	shorten_format(key, sizeof(key), "%u %s", caller->member_id,
-	    caller->host);
-	if (member == NULL || json_object_get(warned, key) != NULL)
+	if (member == NULL)
 		return;
-	json_object_set_new(warned, key, json_true());
 	s->subject = member;
 	if (caller->is_copy)
-		status_warn(s, false, NULL,
+		status_warn_about(s, FINDING_copy_running, caller->host,
 		    "a copy of %s runs at %s and is kept out; the real %s is "
 		    "at %s. Stop failoverd on the copy",
 		    member->name, caller->host, member->name, member->address);
 	else
-		status_warn(s, false, NULL,
+		status_warn_about(s, FINDING_copy_running, caller->host,
 		    "an agent at %s claims to be %s, but does not answer at "
 		    "%s, so it is kept out as a possible copy. If %s has "
 		    "moved, set advertise in its failoverd.conf and restart "
 		    "its agent",
 		    caller->host, member->name, member->address, member->name);
+	s->subject = NULL;
+}
+
+/* Anyone who reaches the HTTP port can cause this, so it must never degrade. */
+static void
+warn_of_haproxy(struct status *s, const struct haproxy_gap *gap)
+{
+	s->subject = state_member(s->state, gap->member_id);
+	if (s->subject != NULL)
+		status_warn_about(s, FINDING_haproxy, gap->address,
+		    "HAProxy at %s is not configured for %s", gap->address,
+		    s->subject->name);
 	s->subject = NULL;
 }
 
@@ -59,31 +64,29 @@ void
 status_warn_of_identities(struct status *s)
 {
 	const struct local *local = s->local;
-	json_t *warned = json_object();
 
 	for (uint32_t i = 0; i < s->state->member_count; i++) {
 		const uint32_t id = s->state->members[i].id;
-		const struct hearing *hearing = view_of(s->view, id);
+		const struct report_more *more;
 
-		if (hearing == NULL ||
-		    liveness_of(s->state, s->view, id, local->now) >
-			LIVENESS_LATE)
+		if (!liveness_is_reporting(s->state, s->view, id, local->now))
 			continue;
-		for (uint32_t j = 0; j < hearing->report.more.callers.count;
-		     j++)
-			warn_of_caller(s, &hearing->report.more.callers.list[j],
-			    warned);
+		more = &view_of(s->view, id)->report.more;
+		for (uint32_t j = 0; j < more->callers.count; j++)
+			warn_of_caller(s, &more->callers.list[j]);
+		for (uint32_t j = 0; j < more->haproxy.gap_count; j++)
+			warn_of_haproxy(s, &more->haproxy.gaps[j]);
 	}
-	json_decref(warned);
 	if (is_state_older_than_data(s))
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_state_reverted,
 		    "every node is on a timeline that the agents do not know, "
 		    "as if their state directories had been restored. The "
 		    "data is unchanged; follow WHEN FAILOVERD ITSELF IS "
 		    "BROKEN in failover(7)");
 	for (unsigned i = 0; i < local->link_count; i++)
 		if (local->links[i].history.differs)
-			status_warn(s, true, NULL,
+			status_warn_about(s, FINDING_histories_differ,
+			    local->links[i].node,
 			    "%s and %s have different histories of the "
 			    "cluster, because nodes were reverted to "
 			    "snapshots. If neither side gets a primary, run "
@@ -98,12 +101,12 @@ status_warn_if_shut_out(struct status *s)
 	const struct local *local = s->local;
 
 	if (local->shut_out.is_copy)
-		status_warn(s, true, NULL,
+		status_warn_about(s, FINDING_shut_out, local->conf.node,
 		    "this host is a copy of %s, which runs elsewhere, so it "
 		    "stays out of the cluster. Stop failoverd on this host",
 		    local->conf.node);
 	else if (local_is_shut_out(local))
-		status_warn(s, true, NULL,
+		status_warn_about(s, FINDING_shut_out, local->conf.node,
 		    "the members do not reach this host at the address of %s, "
 		    "and keep it out as a possible copy. If it has moved, set "
 		    "advertise in failoverd.conf and restart the agent",

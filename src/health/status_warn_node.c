@@ -2,109 +2,32 @@
  * status_warn_node.c - the `status` warnings about a single member, each with
  * the command that helps.
  */
-#include "status/status_progress.h"
+#include "health/status_warn.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/damage.h"
-#include "core/reach.h"
 #include "core/rejoin.h"
 #include "core/tags.h"
 #include "health/check_round.h"
 #include "host/launch.h"
-#include "membership/certificate.h"
-
-/* Warns about settings on a member that put acknowledged commits at risk. */
-static void
-warn_of_dangers(struct status *s, const struct member *member,
-    const struct report *report)
-{
-	char command[NAME_MAX_LEN + 32];
-	unsigned id;
-
-	snprintf(command, sizeof(command), "failoverctl check %s",
-	    member->name);
-	for (id = 0; id < 32; id++)
-		if ((report->dangers >> id & 1) != 0 &&
-		    check_danger(id) != NULL)
-			status_warn(s, true, command, "%s: %s", member->name,
-			    check_danger(id));
-}
 
 /*
- * Turns the findings of the coordinator's periodic check of a member into
- * warnings.  A fix that is a failoverctl command becomes the warning's command;
- * any other fix is appended to the text.
+ * Adds what `check` finds on a member.  The report is newer than the last round
+ * of checks, so it decides wherever it has the facts.
  */
 static void
-warn_of_findings(struct status *s, const struct member *member)
-{
-	const json_t *checks = check_watch_of(s->parts->checker, member->name),
-		     *check;
-	const char *name, *level, *text, *fix;
-	char command[CHECK_FIX_MAX + 1];
-	size_t i;
-
-	json_array_foreach(checks, i, check) {
-		name = json_string_value(json_object_get(check, "check"));
-		level = json_string_value(json_object_get(check, "level"));
-		text = json_string_value(json_object_get(check, "text"));
-		fix = json_string_value(json_object_get(check, "fix"));
-		if (name == NULL || level == NULL || text == NULL ||
-		    !check_is_shown(name, level) ||
-		    check_watch_is_outdated(s->parts->checker, name))
-			continue;
-		snprintf(command, sizeof(command), "%s",
-		    fix != NULL ? fix : "");
-		command[strcspn(command, ";")] = '\0';
-		if (strncmp(command, "failoverctl ", 12) == 0)
-			status_warn(s, strcmp(level, "fail") == 0, command,
-			    "%s: %s", member->name, text);
-		else
-			status_warn(s, strcmp(level, "fail") == 0, NULL,
-			    "%s: %s. %s", member->name, text,
-			    fix != NULL ? fix : "");
-	}
-}
-
-/*
- * Warns if new clients cannot connect to a member.  Existing sessions keep
- * working, so such a problem is easy to miss.
- */
-static void
-warn_of_clients(struct status *s, const struct member *member,
+warn_of_checks(struct status *s, const struct member *member,
     const struct report *report)
 {
-	char command[NAME_MAX_LEN + 32], problem[TEXT_MAX_LEN + 1];
+	static struct check_finding findings[CHECK_COUNT];
 
-	snprintf(command, sizeof(command), "failoverctl restart %s",
-	    member->name);
-	if (member->id == s->reign->primary_id &&
-	    reach_is_shut(s->state, s->view, member->id, s->local->now))
-		status_warn(s, true, "failoverctl explain",
-		    "%s: clients cannot reach the primary: %s. Open the "
-		    "PostgreSQL port. If the port stays unreachable, a standby "
-		    "will take over if possible",
-		    member->name,
-		    reach_problem(s->state, s->view, member->id, s->local->now,
-			problem));
-	if (report->more.clients == CLIENTS_REFUSED &&
-	    member->id != s->reign->primary_id)
-		status_warn(s, true, NULL,
-		    "%s: PostgreSQL rejects client connections: %s. If its "
-		    "files are damaged, run failoverctl reclone %s",
-		    member->name, report->more.clients_error, member->name);
-	else if (report->more.clients == CLIENTS_REFUSED)
-		status_warn(s, true, NULL,
-		    "%s: PostgreSQL rejects client connections: %s",
-		    member->name, report->more.clients_error);
-	else if (report->more.clients == CLIENTS_NO_SOCKET)
-		status_warn(s, false, command,
-		    "%s: PostgreSQL's Unix socket files were removed; clients "
-		    "can connect only over TCP",
-		    member->name);
+	check_watch_recall(s->parts->checker, member->name, findings);
+	check_judge_dangers(report->dangers, findings);
+	check_judge_report(s->state, member, report, findings);
+	for (enum check_id id = 0; id < CHECK_COUNT; id++)
+		status_add_check(s, id, NULL, &findings[id]);
 }
 
 /*
@@ -125,66 +48,28 @@ warn_of_damage(struct status *s, const struct member *member,
 	snprintf(command, sizeof(command), "failoverctl reclone %s",
 	    member->name);
 	if (member->id == s->reign->primary_id)
-		status_warn(s, true, "failoverctl explain",
+		status_warn_run(s, FINDING_data_damaged, "failoverctl explain",
 		    "%s: %s. A standby will take over if possible; otherwise "
 		    "%s",
 		    member->name, health->damage_text,
 		    removed ? "restore a backup" :
 			      "mount the disk or correct the permissions");
 	else if (!removed)
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_data_damaged,
 		    "%s: %s. Mount the disk or correct the permissions, and "
 		    "PostgreSQL will start again. If the files are lost, run "
 		    "%s",
 		    member->name, health->damage_text, command);
 	else if (primary != NULL && damage_is_reported(&primary->report))
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_data_damaged,
 		    "%s: %s. The node cannot be cloned again while the primary "
 		    "is also missing files",
 		    member->name, health->damage_text);
 	else
-		status_warn(s, true, command,
+		status_warn_run(s, FINDING_data_damaged, command,
 		    "%s: %s; it has to be cloned again", member->name,
 		    health->damage_text);
 	return true;
-}
-
-#define DAY_S		      INT64_C(86400)
-#define CERTIFICATE_WARN_DAYS 60
-
-/*
- * Warns when a member's certificate is close to expiry.  By then the
- * certificate should have been renewed long ago.
- */
-static void
-warn_of_certificate(struct status *s, const struct member *member,
-    int64_t ends_s)
-{
-	int64_t left_s = ends_s - clock_wall_us() / 1000000;
-	time_t when = (time_t)ends_s;
-	char command[NAME_MAX_LEN + 64], date[32];
-	bool external;
-
-	if (ends_s == 0 || left_s >= CERTIFICATE_WARN_DAYS * DAY_S)
-		return;
-	external = certificate_is_external(s->local->conf.state_dir);
-	snprintf(command, sizeof(command),
-	    external ? "failoverctl rotate certificate %s" :
-		       "failoverctl check %s",
-	    member->name);
-	if (left_s <= 0)
-		status_warn(s, false, command,
-		    "%s: its certificate has expired; existing members stay "
-		    "connected, but new nodes are refused",
-		    member->name);
-	else {
-		strftime(date, sizeof(date), "%Y-%m-%d", gmtime(&when));
-		status_warn(s, false, command,
-		    "%s: its certificate expires in %lld days, on %s, and %s",
-		    member->name, (long long)(left_s / DAY_S), date,
-		    external ? "your CA has to sign a new one" :
-			       "has not been renewed");
-	}
 }
 
 /* Warns about whatever keeps a reachable standby from following the primary. */
@@ -197,10 +82,8 @@ warn_of_standby(struct status *s, const struct member *member,
 	bool says = report->message[0] != '\0';
 	const char *lacks;
 
-	snprintf(command, sizeof(command), "failoverctl restart %s",
-	    member->name);
 	if (report->replay_paused == REPLAY_NEEDS_RESTART) {
-		status_warn(s, true, command,
+		status_warn(s, FINDING_replay_paused,
 		    "%s: %s; it will be restarted automatically%s",
 		    member->name, report->message,
 		    s->state->paused_until_us > clock_wall_us() ?
@@ -209,7 +92,7 @@ warn_of_standby(struct status *s, const struct member *member,
 		return;
 	}
 	if (report->replay_paused) {
-		status_warn(s, true, command,
+		status_warn(s, FINDING_replay_paused,
 		    "%s: WAL replay is paused, so read-only clients are sent "
 		    "to other nodes; a restart resumes replay",
 		    member->name);
@@ -218,7 +101,7 @@ warn_of_standby(struct status *s, const struct member *member,
 	if (report->receiver_streaming &&
 	    report->timeline < s->reign->timeline &&
 	    state_phase(s->state) == REIGN_OPEN) {
-		status_warn_if_late(s, progress, true, NULL,
+		status_warn_if_late(s, FINDING_not_streaming, progress,
 		    "%s is still on timeline %u, but the cluster is on "
 		    "timeline %u",
 		    member->name, report->timeline, s->reign->timeline);
@@ -226,7 +109,7 @@ warn_of_standby(struct status *s, const struct member *member,
 	}
 	if (member->reclone != 0 && report->cloned != member->reclone &&
 	    !says) {
-		status_warn_if_late(s, progress, true, NULL,
+		status_warn_if_late(s, FINDING_not_streaming, progress,
 		    "%s is being cloned again", member->name);
 		return;
 	}
@@ -234,7 +117,7 @@ warn_of_standby(struct status *s, const struct member *member,
 		return;
 	if (!report->receiver_streaming && member->apply_delay_ms != 0 &&
 	    report->pg_state == PG_RUNNING) {
-		status_warn(s, false, NULL,
+		status_warn(s, FINDING_delayed_replay,
 		    "%s is not streaming yet: it is first replaying the WAL "
 		    "that it already has, with an apply_delay of %s",
 		    member->name,
@@ -247,7 +130,7 @@ warn_of_standby(struct status *s, const struct member *member,
 	if (lacks != NULL && member->reclone == 0) {
 		snprintf(command, sizeof(command), "failoverctl reclone %s",
 		    member->name);
-		status_warn(s, true,
+		status_warn_run(s, FINDING_wal_missing,
 		    s->state->settings.reclone == RECLONE_ASK ? command : NULL,
 		    "%s cannot follow the primary: %s", member->name, lacks);
 		return;
@@ -256,14 +139,20 @@ warn_of_standby(struct status *s, const struct member *member,
 	    member->name);
 	/* A message that names a command asks the operator to act. */
 	if (strstr(report->message, "failoverctl") != NULL)
-		status_warn(s, true, NULL, "%s: %s", member->name,
+		status_warn(s, FINDING_not_streaming, "%s: %s", member->name,
 		    report->message);
 	else if (says)
-		status_warn_if_late(s, progress, true,
-		    report->receiver_streaming ? NULL : command, "%s: %s",
-		    member->name, report->message);
+		status_add(s,
+		    (struct warning){ .id = FINDING_not_streaming,
+			.progress = progress,
+			.command = report->receiver_streaming ? NULL :
+								command },
+		    "%s: %s", member->name, report->message);
 	else
-		status_warn_if_late(s, progress, true, command,
+		status_add(s,
+		    (struct warning){ .id = FINDING_not_streaming,
+			.progress = progress,
+			.command = command },
 		    "%s is not streaming (%s)", member->name, state);
 }
 
@@ -275,20 +164,17 @@ static void
 warn_of_following(struct status *s, const struct member *member)
 {
 	struct status_progress progress = status_progress_of_standby(s, member);
-	char command[NAME_MAX_LEN + 32];
 
-	snprintf(command, sizeof(command), "failoverctl explain %s",
-	    member->name);
 	progress.on_time &= member->direct == DIRECT_UPSTREAM;
 	progress.elapsed_ms = NOT_AWAITED;
 	if (member->upstream_id != 0 && member->direct != DIRECT_NOT &&
 	    member->upstream_id != s->reign->primary_id)
-		status_warn_if_late(s, progress, false, command,
+		status_warn_if_late(s, FINDING_upstream_bypassed, progress,
 		    "%s is temporarily streaming from the primary instead of "
 		    "its upstream %s",
 		    member->name, state_name(member->upstream_id, s->state));
 	if (member->lagging)
-		status_warn(s, true, "failoverctl status --verbose",
+		status_warn(s, FINDING_lagging,
 		    "%s lags behind the primary by more than lag_warn or "
 		    "lag_warn_time",
 		    member->name);
@@ -323,13 +209,16 @@ warn_of_silence(struct status *s, const struct member *member,
 		snprintf(advice, sizeof(advice), IF_LOST "%s" IF_UP,
 		    member->name);
 	if (hearing != NULL)
-		status_warn(s, true, start,
+		status_warn_run(s, CHECK_AGENT, start,
 		    "%s: its agent has not reported for %lld s%s", member->name,
 		    (long long)(monotime_diff_ms(s->local->now, hearing->at) /
 			1000),
 		    advice);
 	else
-		status_warn_if_late(s, election, true, start,
+		status_add(s,
+		    (struct warning){ .id = CHECK_AGENT,
+			.progress = election,
+			.command = start },
 		    "%s: its agent has not reported to this coordinator%s",
 		    member->name, election.on_time ? " yet" : advice);
 	return true;
@@ -339,17 +228,13 @@ warn_of_silence(struct status *s, const struct member *member,
 static bool
 warn_of_half_added(struct status *s, const struct member *member)
 {
-	char command[NAME_MAX_LEN + 32];
-
 	if (member->phase >= MEMBER_READY)
 		return false;
 	for (uint32_t i = 0; i < s->state->job_count; i++)
 		if (s->state->jobs[i].status == JOB_RUNNING &&
 		    s->state->jobs[i].member_id == member->id)
 			return false;
-	snprintf(command, sizeof(command), "failoverctl remove %s",
-	    member->name);
-	status_warn(s, true, command,
+	status_warn(s, FINDING_half_added,
 	    "%s is only half added, and no job is finishing it. Remove the "
 	    "node, and add it again",
 	    member->name);
@@ -365,30 +250,15 @@ is_restarted(const struct state *state, const struct member *member)
 	    job->step != JOB_STEP_LEAVE;
 }
 
-static void
-warn_of_space(struct status *s, const struct member *member,
-    const struct report *report)
+void
+status_warn_of_disks(struct status *s, const struct space *spaces)
 {
-	char command[NAME_MAX_LEN + 32], text[TEXT_MAX_LEN + 1];
-	unsigned i;
+	for (unsigned i = 0; i < SPACE_COUNT; i++) {
+		struct check_finding finding = { 0 };
 
-	snprintf(command, sizeof(command), "failoverctl check %s",
-	    member->name);
-	for (i = 0; i < SPACE_COUNT; i++) {
-		const struct space *space = &report->space[i];
-
-		if (space->level == SPACE_ENOUGH ||
-		    space_is_repeated(report->space, i))
-			continue;
-		space_sentence(i, space, text, sizeof(text));
-		/*
-		 * The cluster is degraded only if the node has too little WAL
-		 * space to become primary.
-		 */
-		status_warn(s,
-		    i == SPACE_WAL &&
-			!space_takes_wal(space, report->wal_needed),
-		    command, "%s: %s", member->name, text);
+		if (!space_is_repeated(spaces, i))
+			check_judge_space(i, &spaces[i], NULL, &finding);
+		status_add_check(s, CHECK_DISK, space_name(i), &finding);
 	}
 }
 
@@ -410,29 +280,26 @@ status_warn_of_node(struct status *s, const struct member *member,
 	    warn_of_silence(s, member, hearing, node))
 		return;
 	if (hearing->report.watchdog_missing)
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_watchdog,
 		    "%s: could not open the watchdog device, so a hung host "
 		    "will not be reset. The agent's user needs write "
 		    "permission on the device, and the watchdog timeout must "
 		    "fit within the lease",
 		    member->name);
 	if (hearing->report.secrets_missing && member->phase == MEMBER_READY)
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_secrets_missing,
 		    "%s is missing the cluster's secrets; the coordinator will "
 		    "send them if it has them",
 		    member->name);
 	if (hearing->report.more.configuration.error[0] != '\0')
-		status_warn(s, false, "failoverctl config diff",
+		status_warn(s, FINDING_config_unapplied,
 		    "%s could not apply the cluster's PostgreSQL "
 		    "configuration: %s",
 		    member->name, hearing->report.more.configuration.error);
-	if (hearing->report.more.program.replaced)
-		status_warn(s, false, "failoverctl restart --rolling",
-		    "%s: " CHECK_OLD_PROGRAM, member->name);
-	warn_of_certificate(s, member, hearing->report.certificate_ends_s);
-	warn_of_space(s, member, &hearing->report);
+	status_warn_of_disks(s, hearing->report.space);
 	if (member->phase == MEMBER_WATCHED) {
 		status_warn_of_watched(s, member, &hearing->report);
+		warn_of_checks(s, member, &hearing->report);
 		return;
 	}
 	/* A node that is being added is described by its job. */
@@ -441,41 +308,16 @@ status_warn_of_node(struct status *s, const struct member *member,
 	status_warn_of_manager(s, member, &hearing->report.more.manager);
 	if (warn_of_damage(s, member, &hearing->report))
 		return;
-	warn_of_dangers(s, member, &hearing->report);
-	warn_of_findings(s, member);
-	warn_of_clients(s, member, &hearing->report);
-	if (hearing->report.logical[0] != '\0' &&
-	    member->id != s->reign->primary_id)
-		status_warn(s, false, NULL,
-		    "%s: these logical replication slots have not been copied "
-		    "to this standby yet and would be lost in a failover to "
-		    "it: %s",
-		    member->name, hearing->report.logical);
-	else if (hearing->report.logical[0] != '\0' &&
-	    state_data_members(s->state) > 1)
-		status_warn(s, false, NULL,
-		    "%s: logical replication slots do not survive a "
-		    "failover%s: %s",
-		    member->name,
-		    hearing->report.server_version >= 190000 ?
-			" unless they are created with failover = true and "
-			"wal_level is logical" :
-			hearing->report.server_version >= 170000 ?
-			" unless they are created with failover = true" :
-			" before "
-			"PostgreSQL 17",
-		    hearing->report.logical);
-	if (hearing->report.hba_error[0] != '\0')
-		status_warn(s, false, NULL,
-		    "%s: %s; correct the file, and it will be reloaded "
-		    "automatically",
-		    member->name, hearing->report.hba_error);
+	warn_of_checks(s, member, &hearing->report);
+	if (hearing->report.pending_restart)
+		status_warn(s, CHECK_PENDING_RESTART,
+		    "%s: changed settings need a restart", member->name);
 	if (hearing->report.leaving)
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_stopping,
 		    "%s is shutting down: its agent was asked to stop",
 		    member->name);
 	if (hearing->report.sync_lost)
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_sync_overridden,
 		    "%s: synchronous_standby_names was changed outside "
 		    "failoverd. Until the change is reverted, health checks "
 		    "reject this node and no failover is safe",
@@ -483,20 +325,16 @@ status_warn_of_node(struct status *s, const struct member *member,
 	if (status_warn_of_wal(s, member, &hearing->report))
 		return;
 	if (hearing->report.gated && member->id != s->reign->primary_id)
-		status_warn_if_late(s, status_progress_of_standby(s, member),
-		    true, NULL,
+		status_warn_if_late(s, FINDING_restart_gate,
+		    status_progress_of_standby(s, member),
 		    "%s crashed while it was the primary: read-only clients "
 		    "are refused until it is streaming again",
-		    member->name);
-	else if (hearing->report.gated)
-		status_warn(s, true, "failoverctl explain",
-		    "%s was restarted after a crash: clients are refused until "
-		    "enough standbys have the WAL that it recovered",
 		    member->name);
 	if (member->has_data && member->id != s->reign->primary_id) {
 		warn_of_standby(s, member, &hearing->report, state);
 		warn_of_following(s, member);
 	} else if (hearing->report.message[0] != '\0')
-		status_warn_if_late(s, status_progress_of_interruption(s), true,
-		    NULL, "%s: %s", member->name, hearing->report.message);
+		status_warn_if_late(s, FINDING_node_message,
+		    status_progress_of_interruption(s), "%s: %s", member->name,
+		    hearing->report.message);
 }

@@ -2,7 +2,7 @@
  * status_warn_sites.c - the `status` warnings about the names of sites, remote
  * commits and the time after a force-quorum.
  */
-#include "status/status_progress.h"
+#include "health/status_warn.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -47,7 +47,10 @@ warn_of_spelling(struct status *s, const char *const *names, uint32_t count,
 			continue;
 		snprintf(command, sizeof(command), "failoverctl set %s site=%s",
 		    member->name, names[i]);
-		status_warn(s, false, command,
+		status_add(s,
+		    (struct warning){ .id = FINDING_site_misspelled,
+			.command = command,
+			.topic = member->name },
 		    "%s is alone in site %s, which may be a misspelling of %s",
 		    member->name, member->site, names[i]);
 		return;
@@ -62,7 +65,7 @@ warn_of_names(struct status *s)
 	char missing[SITE_TEXT_MAX];
 
 	if (count > 0 && !sites_in_effect(s->state))
-		status_warn(s, false, "failoverctl set NODE site=NAME",
+		status_warn(s, FINDING_site_missing,
 		    "sites take effect when every member has one; still "
 		    "without a site: %s",
 		    sites_missing(s->state, missing));
@@ -89,7 +92,7 @@ progress_of_remote_standby(const struct status *s)
 	return progress;
 }
 
-/* If commits wait for no standby at all, another warning says so. */
+/* If commits wait for no standby, or for a missing one, another warning says so. */
 static void
 warn_of_fallback(struct status *s)
 {
@@ -97,9 +100,10 @@ warn_of_fallback(struct status *s)
 
 	if (state->settings.sync_site != SYNC_SITE_REMOTE ||
 	    state_phase(state) != REIGN_OPEN || state->sync.k == 0 ||
-	    sites_list_is_remote(state))
+	    state->sync.count < state->sync.k || sites_list_is_remote(state))
 		return;
-	status_warn_if_late(s, progress_of_remote_standby(s), true, NULL,
+	status_warn_if_late(s, FINDING_site_not_remote,
+	    progress_of_remote_standby(s),
 	    "commits do not wait for another site, although sync_site is "
 	    "remote, so the loss of site %s could lose commits",
 	    sites_of_primary(state));
@@ -134,22 +138,19 @@ warn_of_standstill(struct status *s)
 {
 	const struct member *self = state_member(s->state,
 	    local_self(s->local));
-	const uint32_t voters =
-	    raft_voters(&raftio_raft(s->local->raftio)->config);
-	const bool has_majority = status_linked_voters(s->local) >=
-	    (int)quorum_majority(voters);
 
 	if (self == NULL || s->local->removed || local_yields(s->local) ||
 	    raftio_halted(s->local->raftio) != NULL)
 		return;
-	if (s->stale && !has_majority && find_silent_site(s) != NULL)
-		status_warn(s, true, "failoverctl force-quorum --dry-run",
+	if (s->stale && !status_has_majority(s->local) &&
+	    find_silent_site(s) != NULL)
+		status_warn_about(s, FINDING_site_silent, find_silent_site(s),
 		    "no member of site %s answers. If that site is lost, "
 		    "force-quorum goes on without it",
 		    find_silent_site(s));
 	else if (!s->stale && local_waits_for_site(s->local) &&
 	    !primary_is_healthy(s->state, s->view, s->local->now))
-		status_warn(s, true, "failoverctl force-quorum --dry-run",
+		status_warn_about(s, FINDING_site_isolated, self->site,
 		    "site %s starts no primary until it reaches another site, "
 		    "which may have taken over. Repair the link. If the other "
 		    "sites are lost, force-quorum goes on without them",
@@ -194,14 +195,14 @@ bool
 status_warn_of_given_up(struct status *s, const struct member *member,
     const struct hearing *hearing)
 {
-	char command[NAME_MAX_LEN + 32], text[TEXT_MAX_LEN + 1];
+	char text[TEXT_MAX_LEN + 1];
 
 	if (!member->given_up)
 		return false;
 	if (hearing == NULL ||
 	    liveness_of(s->state, s->view, member->id, s->local->now) >
 		LIVENESS_LATE) {
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_given_up,
 		    "%s was given up by force-quorum, and rejoins by itself "
 		    "when it is back. If it will never be back, run "
 		    "failoverctl remove %s; likewise if it runs but is refused",
@@ -210,9 +211,7 @@ status_warn_of_given_up(struct status *s, const struct member *member,
 	}
 	if (!late_commits_are_held(member, &hearing->report))
 		return false;
-	snprintf(command, sizeof(command), "failoverctl rejoin %s",
-	    member->name);
-	status_warn(s, true, command,
+	status_warn(s, FINDING_late_commits,
 	    "%s. The node stays readable. Copy the rows that you need, because "
 	    "rejoining discards those commits",
 	    status_describe_late_commits(member, &hearing->report, text));

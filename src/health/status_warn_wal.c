@@ -2,7 +2,7 @@
  * status_warn_wal.c - the `status` warnings about a data directory whose WAL is
  * older than, or different from, what the cluster expected.
  */
-#include "status/status_internal.h"
+#include "health/status_warn.h"
 
 #include <stdio.h>
 
@@ -18,14 +18,14 @@ warn_of_conflict(struct status *s, const struct member *member,
 	    member->name);
 	lsn_format(wal->end, end);
 	if (has_primary)
-		status_warn(s, true, command,
+		status_warn_run(s, FINDING_wal_conflict, command,
 		    "%s has WAL up to %s that the primary does not have. That "
 		    "WAL may contain acknowledged commits, so the node will "
 		    "not be rewound. Copy any rows that you need from the node "
 		    "before recloning it",
 		    member->name, end);
 	else
-		status_warn(s, true, "failoverctl explain",
+		status_warn_run(s, FINDING_wal_conflict, "failoverctl explain",
 		    "%s cannot be the primary because its WAL, which ends at "
 		    "%s, differs from the WAL that the cluster wrote. The data "
 		    "directory is left unchanged",
@@ -40,7 +40,8 @@ warn_of_going_back(struct status *s, const struct member *member,
 	    member->id != s->reign->primary_id;
 	char end[LSN_TEXT_MAX], expected[LSN_TEXT_MAX];
 
-	status_warn(s, true, has_primary ? NULL : "failoverctl explain",
+	status_warn_run(s, FINDING_wal_went_back,
+	    has_primary ? NULL : "failoverctl explain",
 	    "%s: its data directory is older than expected, as if restored "
 	    "from a snapshot or a backup. Its WAL ends at %s instead of %s. %s",
 	    member->name, lsn_format(wal->end, end),

@@ -5,11 +5,12 @@
  * A command is tried on the real promotion rule before it is named, and one that
  * loses nothing comes first.
  */
-#include "status/status_progress.h"
+#include "health/status_warn.h"
 
 #include <stdio.h>
 
 #include "consensus/coordinator.h"
+#include "core/database_commands.h"
 #include "core/forecast_run.h"
 #include "core/liveness.h"
 #include "core/primary_health.h"
@@ -87,8 +88,12 @@ advise_lifting(struct status *s, const struct decide_input *real, uint32_t at,
 	input.state = lifted;
 	if (try_failover(&input, member->id, lossy) != member->id)
 		return false;
-	status_warn(s, true, command, "%s could take over%s, but it is %s",
-	    member->name, lossy ? " if a loss of data were accepted" : "",
+	status_add(s,
+	    (struct warning){ .id = FINDING_takeover_barred,
+		.command = command,
+		.topic = member->name },
+	    "%s could take over%s, but it is %s", member->name,
+	    lossy ? " if a loss of data were accepted" : "",
 	    member->maintenance_us != 0 ? "in maintenance" :
 		member->no_failover	? "tagged no_failover" :
 					  "a delayed standby");
@@ -114,7 +119,8 @@ name_data_set_aside(struct status *s)
 
 		if (member->reclone != 0 && hearing != NULL &&
 		    hearing->report.more.copy == COPY_BROKEN)
-			status_warn(s, true, NULL,
+			status_warn_about(s, FINDING_data_set_aside,
+			    member->name,
 			    "%s was being cloned again, and may still have "
 			    "its old data in a directory that ends in "
 			    ".before-reclone",
@@ -126,9 +132,16 @@ static void
 advise_promotion(struct status *s)
 {
 	struct decide_input input;
+	struct database_advice advice;
 	uint32_t best;
 
 	coordinator_input(s->parts->coordinator, &input);
+	/* This advice knows more, so it replaces the general one below. */
+	if (database_advise(&input, &advice))
+		status_warn_run(s,
+		    advice.remedy >= REMEDY_ROLL_BACK ? FINDING_takeover_lossy :
+							FINDING_stayed_behind,
+		    advice.command, "%s", advice.text);
 	if (!is_stuck(s, &input) || advise_any_lifting(s, &input, false))
 		return;
 	name_data_set_aside(s);
@@ -136,8 +149,7 @@ advise_promotion(struct status *s)
 	if (best == 0)
 		(void)advise_any_lifting(s, &input, true);
 	else
-		status_warn(s, true,
-		    "failoverctl failover --accept-data-loss --dry-run",
+		status_warn(s, FINDING_takeover_lossy,
 		    "no node takes over, because none is certain to have every "
 		    "commit. Bring back the missing nodes and disks. If they "
 		    "are lost, %s can go on with what it has",
@@ -160,30 +172,34 @@ advise_listing(struct status *s, const struct member *member)
 		    "failoverctl set %s no_sync=off", member->name);
 	else
 		return false;
-	status_warn(s, true, command,
+	status_warn_run(s, FINDING_sync_too_few, command,
 	    "%s is needed as a synchronous standby, but it is %s", member->name,
 	    member->maintenance_us != 0 ? "in maintenance" : "tagged no_sync");
 	return true;
 }
 
+void
+status_ask_less(uint32_t fit, bool any_site_helps, char command[TEXT_MAX_LEN])
+{
+	if (fit > 0)
+		snprintf(command, TEXT_MAX_LEN,
+		    "failoverctl config set sync_standbys=%u", fit);
+	else
+		snprintf(command, TEXT_MAX_LEN, "failoverctl config set %s",
+		    any_site_helps ? "sync_site=any" : "durability=preferred");
+}
+
 static void
 advise_asking_less(struct status *s, uint32_t fit, bool remote)
 {
-	const bool waits = s->state->sync.count < s->state->sync.k;
-	char command[COMMAND_MAX];
+	char command[TEXT_MAX_LEN];
 
-	if (fit > 0)
-		snprintf(command, sizeof(command),
-		    "failoverctl config set sync_standbys=%u", fit);
-	else if (remote || waits)
-		snprintf(command, sizeof(command), "failoverctl config set %s",
-		    remote ? "sync_site=any" : "durability=preferred");
-	else
+	if (fit == 0 && !remote && s->state->sync.count >= s->state->sync.k)
 		return;
-	status_warn(s, true, command,
-	    "%ssync_standbys is %lld, but %u of the standbys%s can be "
+	status_ask_less(fit, remote, command);
+	status_warn_run(s, FINDING_sync_too_few, command,
+	    "sync_standbys is %lld, but %u of the standbys%s can be "
 	    "synchronous. Add a standby, or ask for less",
-	    waits ? "commits wait: " : "",
 	    (long long)s->state->settings.sync_standbys, fit,
 	    remote ? " in other sites" : "");
 }
@@ -221,7 +237,14 @@ status_advise_way_on(struct status *s)
 	const struct state *state = s->state;
 	const bool remote = state->sync.k > 0 && sites_in_effect(state) &&
 	    state->settings.sync_site == SYNC_SITE_REMOTE;
+	const struct member *kept = state_kept_member(state);
 
+	if (s->stale && kept != NULL)
+		status_warn(s, FINDING_stayed_behind,
+		    "%s has stayed behind on PostgreSQL %u", kept->name,
+		    state->upgrade.previous.major);
+	if (s->stale || state->watch.on || local_is_shut_out(s->local))
+		return;
 	advise_promotion(s);
 	if (state_phase(state) == REIGN_OPEN &&
 	    state->settings.durability != DURABILITY_ASYNC &&

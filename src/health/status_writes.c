@@ -3,231 +3,231 @@
  * now.
  *
  * The answer takes the side of a client that connects and commits, so it can be
- * "no" while the primary is healthy.  It is for display only, and affects
- * neither the health of the cluster nor any decision.
+ * "no" while the primary is healthy.  It is "no" exactly if there is a critical
+ * finding, and it affects no decision.
  */
-#include "status/status_internal.h"
+#include "health/status_warn.h"
 
-#include <stdarg.h>
-
+#include "consensus/coordinator.h"
 #include "core/liveness.h"
 #include "core/primary_health.h"
 #include "core/reach.h"
-#include "core/shorten.h"
-#include "lib/json_text.h"
+#include "core/sites.h"
+#include "core/tags.h"
+#include "health/outage_keeper.h"
 
-/* A standby that confirms no WAL for this long makes commits wait. */
+/* A shorter wait of commits would be over before anybody has read of it. */
 #define STALLED_MS 1000
 
-enum writes {
-	WRITES_NO,
-	WRITES_YES,
-	WRITES_UNKNOWN
-};
-
-__attribute__((format(printf, 2, 3))) static json_t *
-writes_json(enum writes writes, const char *format, ...)
+/* Returns true if the primary runs and may accept writes. */
+static bool
+judge_primary(struct status *s, const struct hearing *primary)
 {
-	char text[2 * TEXT_MAX_LEN];
-	va_list ap;
-
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
-	return json_pack("{s:o,s:o}", "possible",
-	    writes == WRITES_UNKNOWN ? json_null() :
-				       json_boolean(writes == WRITES_YES),
-	    "text", control_text(text));
-}
-
-/* The PostgreSQL of a silent agent can commit until its lease has run out. */
-static json_t *
-judge_silent_primary(const struct status *s)
-{
-	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
-	struct primary_evidence evidence;
-
-	liveness_primary(s->state, s->view, s->local->now, &evidence);
-	if (!s->state->watch.on && evidence.majority_silent &&
-	    monotime_diff_ms(s->local->now,
-		primary != NULL ? primary->at : s->view->since) >
-		s->state->settings.lease_ms)
-		return writes_json(WRITES_NO,
-		    "The primary %s is lost, and no standby has taken over.",
-		    s->reign->name);
-	return writes_json(WRITES_UNKNOWN,
-	    "The agent of the primary %s is not reporting.", s->reign->name);
-}
-
-/*
- * The next three functions return the answer if they find an obstacle, and
- * otherwise NULL.
- */
-static json_t *
-judge_primary(const struct status *s)
-{
+	const struct status_progress planned =
+	    status_progress_of_interruption(s);
+	const struct state *state = s->state;
 	const char *name = s->reign->name;
-	const struct report *report;
+	const unsigned long long epoch = s->reign->epoch;
+	enum primary_health health = primary_health(state, s->view,
+	    s->local->now);
+	const bool is_silent = health == PRIMARY_NOT_REPORTING;
 
-	if (state_open_outage(s->state) != NULL)
-		return writes_json(WRITES_NO, "There is no primary.");
-	switch (primary_health(s->state, s->view, s->local->now)) {
-	case PRIMARY_NONE:
-		return writes_json(WRITES_NO, "There is no primary.");
-	case PRIMARY_PROMOTING:
-		return writes_json(WRITES_NO, "%s is still being promoted.",
+	if (is_silent && primary_is_lost(state, s->view, s->local->now))
+		status_warn(s, FINDING_primary_lost,
+		    "the primary %s is lost, and no standby has taken over",
 		    name);
-	case PRIMARY_NOT_REPORTING:
-		return judge_silent_primary(s);
-	case PRIMARY_NOT_WRITING:
-		report = &view_of(s->view, s->reign->primary_id)->report;
-		if (report->pg_state == PG_UNKNOWN)
-			return writes_json(WRITES_UNKNOWN,
-			    "The agent of %s has not probed PostgreSQL yet.",
-			    name);
-		return writes_json(WRITES_NO,
-		    "PostgreSQL on %s does not accept writes (%s).", name,
-		    report->pg_state == PG_RUNNING ?
+	else if (is_silent &&
+	    liveness_is_reporting(state, s->view, s->reign->primary_id,
+		s->local->now))
+		status_warn(s, FINDING_primary_silent,
+		    "a majority of the voters has lost contact with %s", name);
+	/* The primary's last report may explain why it stopped reporting. */
+	if (is_silent && primary != NULL)
+		health = primary_health_reported(&primary->report, epoch);
+	if (state_open_outage(state) != NULL)
+		status_warn_run(s, FINDING_no_primary, "failoverctl history",
+		    "primary %s is unavailable, and no new primary has been "
+		    "detected yet",
+		    name);
+	else if (health == PRIMARY_NONE)
+		status_warn_if_late(s, FINDING_no_primary, planned,
+		    "no primary: epoch %llu is sealed (%s)",
+		    (unsigned long long)state->seal, state->seal_why);
+	else if (health == PRIMARY_PROMOTING)
+		status_warn_if_late(s, FINDING_no_primary, planned,
+		    "%s is being promoted to primary of epoch %llu", name,
+		    epoch);
+	else if (health == PRIMARY_NOT_WRITING && primary != NULL &&
+	    primary->report.pg_state == PG_UNKNOWN)
+		status_warn_if_late(s, FINDING_primary_silent, planned,
+		    "the agent of %s has not probed PostgreSQL yet", name);
+	else if (health == PRIMARY_NOT_WRITING && primary != NULL)
+		status_warn_if_late(s, FINDING_primary_down, planned,
+		    "PostgreSQL on %s does not accept writes (%s)", name,
+		    primary->report.pg_state == PG_RUNNING ?
 			"read-only" :
-			pg_state_name(report->pg_state));
-	case PRIMARY_NO_LEASE:
-		/* An observed primary needs no lease. */
-		if (s->state->watch.on)
-			return NULL;
-		return writes_json(WRITES_UNKNOWN,
-		    "%s does not hold the lease, and will be stopped unless it "
-		    "gets the lease back.",
-		    name);
-	case PRIMARY_GATED:
-		return writes_json(WRITES_NO,
-		    "%s was restarted after a crash, and refuses clients until "
-		    "enough standbys have its WAL.",
-		    name);
-	case PRIMARY_BARRED:
-	case PRIMARY_HEALTHY:
-		break;
-	}
-	return NULL;
+			pg_state_name(primary->report.pg_state));
+	else if (health == PRIMARY_NO_LEASE && !state->watch.on)
+		status_warn_if_late(s, FINDING_no_lease, planned,
+		    "%s does not hold the lease of epoch %llu, which it needs "
+		    "to accept writes",
+		    name, epoch);
+	else
+		return !is_silent;
+	return false;
 }
 
-static json_t *
-judge_access(const struct status *s, const struct report *primary,
-    const json_t *virtual_ip)
+static void
+judge_access(struct status *s, const struct report *primary)
 {
 	const struct report_activity *activity = &primary->more.activity;
 	const uint32_t id = s->reign->primary_id;
 	const char *name = s->reign->name;
 	char problem[TEXT_MAX_LEN + 1];
 
-	if (!reach_is_settled(s->state, s->view, id, s->local->now) ||
-	    reach_is_shut(s->state, s->view, id, s->local->now))
-		return writes_json(WRITES_NO, "Clients cannot use %s: %s.",
-		    name,
-		    reach_problem(s->state, s->view, id, s->local->now,
-			problem));
-	if (primary->more.health.barred)
-		return writes_json(WRITES_NO, "New sessions on %s fail.", name);
-	if (virtual_ip != NULL &&
-	    json_is_null(json_object_get(virtual_ip, "holder")))
-		return writes_json(WRITES_NO,
-		    "The primary %s does not have the virtual IP %s.", name,
-		    json_text(virtual_ip, "address"));
+	if (primary->gated)
+		status_warn(s, FINDING_restart_gate,
+		    "%s was restarted after a crash: clients are refused until "
+		    "enough standbys have the WAL that it recovered",
+		    name);
+	reach_problem(s->state, s->view, id, s->local->now, problem);
+	if (reach_is_shut(s->state, s->view, id, s->local->now))
+		status_warn(s, FINDING_primary_unreachable,
+		    "%s: clients cannot reach the primary: %s. Open the "
+		    "PostgreSQL port. If the port stays unreachable, a standby "
+		    "will take over if possible",
+		    name, problem);
+	else if (s->obstacle == NULL &&
+	    !reach_is_settled(s->state, s->view, id, s->local->now))
+		status_warn(s, FINDING_primary_unreachable,
+		    "clients cannot use %s: %s", name, problem);
+	if (primary->more.health.barred && s->obstacle == NULL)
+		status_warn(s, CHECK_CLIENTS, "new sessions on %s fail", name);
 	if (activity->read_only)
-		return writes_json(WRITES_NO,
-		    "Sessions on %s are read-only, because "
-		    "default_transaction_read_only is on.",
+		status_warn(s, FINDING_read_only,
+		    "sessions on %s are read-only, because "
+		    "default_transaction_read_only is on. Reset it in the "
+		    "configuration, or for the database or role",
 		    name);
 	if (activity->max_connections > 0 &&
 	    activity->connections + activity->reserved_connections >=
 		activity->max_connections)
-		return writes_json(WRITES_NO,
+		status_warn(s, FINDING_connections_full,
 		    "%s refuses new clients: %u of %u connections are in use, "
-		    "and %u are reserved. Open sessions can still write.",
+		    "and %u are reserved. Open sessions can still write. End "
+		    "idle sessions, or raise max_connections",
 		    name, activity->connections, activity->max_connections,
 		    activity->reserved_connections);
-	return NULL;
 }
 
-/* Returns true if a listed standby streams and keeps confirming WAL. */
-static bool
-acknowledges(const struct status *s, const struct report *primary,
-    uint32_t member_id, uint32_t incarnation)
+/* Unless durability is required, the cluster soon stops waiting by itself. */
+static void
+warn_of_wait(struct status *s, int64_t wait_ms, uint32_t answering,
+    uint32_t others)
 {
-	const struct hearing *standby = view_of(s->view, member_id);
+	const struct settings *settings = &s->state->settings;
+	struct warning warning = { .id = FINDING_commits_wait,
+		.progress = status_progress_of_interruption(s) };
+	const bool remote = sites_in_effect(s->state) &&
+	    settings->sync_site == SYNC_SITE_REMOTE;
+	char command[TEXT_MAX_LEN];
 
-	if (standby != NULL && standby->report.pg_role == PG_ROLE_STANDBY &&
-	    !monotime_is_never(standby->stalled_since) &&
-	    monotime_diff_ms(s->view->judged, standby->stalled_since) >=
-		STALLED_MS)
-		return false;
-	for (uint32_t i = 0; i < primary->walsender_count; i++)
-		if (primary->walsenders[i].member_id == member_id &&
-		    primary->walsenders[i].incarnation == incarnation &&
-		    primary->walsenders[i].streaming)
-			return true;
-	return false;
+	status_ask_less(answering, remote && others >= s->state->sync.k,
+	    command);
+	if (settings->durability == DURABILITY_REQUIRED)
+		warning.command = command;
+	else if (wait_ms < settings->sync_leave_ms + settings->detect_ms)
+		warning.progress = (struct status_progress){ true, wait_ms,
+			NULL };
+	status_add(s, warning,
+	    "commits on %s wait for a synchronous standby%s: %u needed, %u "
+	    "answering%s",
+	    s->reign->name, remote ? " in another site" : "", s->state->sync.k,
+	    answering,
+	    warning.command != NULL ?
+		". Bring a standby back, or accept less safety" :
+		"");
+}
+
+/* Returns a reason to doubt that commits succeed, or NULL. */
+static const char *
+judge_commits(struct status *s, const struct hearing *hearing)
+{
+	const struct report *primary = &hearing->report;
+	const struct state *state = s->state;
+	struct commit_wait *wait = &s->parts->coordinator->commits;
+	const int64_t wait_ms = commit_wait_ms(wait, state, hearing);
+	uint32_t answering = 0, reporting = 0, others = 0;
+	struct outage_entry outage;
+
+	if (primary->sync_lost || (state->sync.k == 0 && !state->sync_settled))
+		return "does not use the cluster's current "
+		       "synchronous_standby_names, so commits may wait.";
+	for (uint32_t i = 0; i < primary->walsender_count; i++) {
+		const struct walsender *sender = &primary->walsenders[i];
+		const struct member *member = state_member(state,
+		    sender->member_id);
+		const bool stalls = wait_ms >= STALLED_MS &&
+		    sender->flush.value <= wait->watch.acknowledged.value &&
+		    sender->flush.value < primary->flush_lsn.value;
+
+		if (member == NULL || stalls)
+			continue;
+		if (commit_may_acknowledge(state, sender)) {
+			answering++;
+			reporting += liveness_is_reporting(state, s->view,
+			    member->id, s->local->now);
+		} else if (sender->streaming && tag_may_acknowledge(member))
+			others++;
+	}
+	if (answering < state->sync.k)
+		warn_of_wait(s, wait_ms, answering, others);
+	/* Only the primary's own agent sees a wait for its disk. */
+	else if (s->parts->outages != NULL &&
+	    outage_keeper_ongoing(s->parts->outages, &outage) &&
+	    outage.least_ms >= STALLED_MS &&
+	    (outage.cause == OUTAGE_DISK || outage.cause == OUTAGE_HANG))
+		status_warn(s, FINDING_commits_wait,
+		    "commits on %s do not complete: %s", s->reign->name,
+		    outage_cause_words(outage.cause));
+	/* An idle primary does not notice that a standby's host is lost. */
+	if (reporting < state->sync.k &&
+	    primary->more.activity.transactions == 0)
+		return "needs a standby whose agent is not reporting.";
+	return NULL;
 }
 
 static json_t *
-judge_commits(const struct status *s, const struct report *primary)
+writes_json(json_t *possible, const char *node, const char *text)
 {
-	const struct sync_list *sync = &s->state->sync;
-	unsigned acknowledging = 0, reporting = 0;
-
-	if (primary->sync_lost || (sync->k == 0 && !s->state->sync_settled))
-		return writes_json(WRITES_UNKNOWN,
-		    "Commits may wait, because %s does not use the cluster's "
-		    "current synchronous_standby_names.",
-		    s->reign->name);
-	for (unsigned i = 0; i < sync->count; i++) {
-		const uint32_t id = sync->names[i].member_id;
-
-		if (!acknowledges(s, primary, id, sync->names[i].incarnation))
-			continue;
-		acknowledging++;
-		reporting += liveness_of(s->state, s->view, id,
-				 s->local->now) <= LIVENESS_LATE;
-	}
-	if (acknowledging < sync->k)
-		return writes_json(WRITES_NO,
-		    "Commits on %s wait for a synchronous standby: %u needed, "
-		    "%u answering.",
-		    s->reign->name, sync->k, acknowledging);
-	/* An idle primary does not notice that a standby's host is lost. */
-	if (reporting < sync->k && primary->more.activity.transactions == 0)
-		return writes_json(WRITES_UNKNOWN,
-		    "Commits on %s need a standby whose agent is not "
-		    "reporting.",
-		    s->reign->name);
-	return NULL;
+	return json_pack("{s:o,s:s++}", "possible", possible, "text", node, " ",
+	    text);
 }
 
 json_t *
-status_writes_json(const struct status *s, const json_t *virtual_ip)
+status_writes_json(struct status *s)
 {
-	const struct report *primary;
-	json_t *answer;
+	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
+	const char *doubt = "is not reporting that it runs with a lease.";
 
 	if (s->stale)
-		return writes_json(WRITES_UNKNOWN,
-		    "%s has no coordinator. A primary that is cut off from the "
-		    "majority of the voters stops.",
-		    s->local->conf.node);
-	answer = judge_primary(s);
-	if (answer != NULL)
-		return answer;
-	primary = &view_of(s->view, s->reign->primary_id)->report;
-	answer = judge_access(s, primary, virtual_ip);
-	if (answer != NULL)
-		return answer;
-	if (s->state->watch.on)
-		return writes_json(WRITES_YES,
-		    "%s is read-write. failoverd only observes the cluster, "
-		    "and does not know whether commits wait for a standby.",
-		    s->reign->name);
-	answer = judge_commits(s, primary);
-	if (answer != NULL)
-		return answer;
-	return writes_json(WRITES_YES, "%s accepts clients and commits.",
-	    s->reign->name);
+		return writes_json(json_null(), s->local->conf.node,
+		    "has no coordinator. A primary that is cut off from the "
+		    "majority of the voters stops.");
+	if (judge_primary(s, primary) && primary != NULL) {
+		s->subject = state_member(s->state, s->reign->primary_id);
+		judge_access(s, &primary->report);
+		doubt = s->state->watch.on ? NULL : judge_commits(s, primary);
+		s->subject = NULL;
+	}
+	if (s->obstacle != NULL)
+		return json_pack("{s:b,s:O}", "possible", false, "text",
+		    json_object_get(s->obstacle, "text"));
+	if (doubt != NULL)
+		return writes_json(json_null(), s->reign->name, doubt);
+	return writes_json(json_true(), s->reign->name,
+	    s->state->watch.on ?
+		"is read-write. failoverd only observes the cluster, and does "
+		"not know whether commits wait for a standby." :
+		"accepts clients and commits.");
 }

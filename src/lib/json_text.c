@@ -78,3 +78,12 @@ control_lines(const char *text)
 	}
 	return array;
 }
+
+json_t *
+json_find(const json_t *array, const char *key, const char *text)
+{
+	for (size_t i = 0; i < json_array_size(array); i++)
+		if (strcmp(json_text(json_array_get(array, i), key), text) == 0)
+			return json_array_get(array, i);
+	return NULL;
+}

@@ -25,7 +25,7 @@
 #define MINUTE_US INT64_C(60000000)
 
 struct curve_keeper {
-	const struct coordinator *coordinator;
+	struct coordinator *coordinator;
 	const struct node_asker *asker;
 	const struct outage_keeper *outages;
 	struct curve_meter meter;
@@ -56,7 +56,7 @@ this_minute(const struct curve_keeper *keeper)
 }
 
 struct curve_keeper *
-curve_keeper_new(const struct coordinator *coordinator,
+curve_keeper_new(struct coordinator *coordinator,
     const struct node_asker *asker, const struct outage_keeper *outages)
 {
 	struct curve_keeper *keeper = calloc(1, sizeof(*keeper));
@@ -77,8 +77,8 @@ measure(struct curve_keeper *keeper)
 	int64_t values[CURVE_COUNT], now = this_minute(keeper);
 	unsigned i;
 
-	curves_measure(&keeper->meter, &local->state,
-	    &keeper->coordinator->view, local->now, values);
+	curves_measure(&keeper->meter, &keeper->coordinator->commits,
+	    &local->state, &keeper->coordinator->view, local->now, values);
 	for (i = 0; i < CURVE_COUNT; i++)
 		curves_note(&keeper->curves, now, now, i, values[i]);
 	keeper->no_commit_ms = values[CURVE_NO_COMMIT_MS];

@@ -118,87 +118,11 @@ limit_lag(struct curve_meter *meter, monotime_t now,
 		values[CURVE_LAG_MS] = seen_ms;
 }
 
-/*
- * Returns true if as many synchronous standbys as a commit needs have flushed
- * the WAL up to lsn.
- */
-static bool
-is_acknowledged(const struct state *state, const struct report *primary,
-    lsn_t lsn)
-{
-	const struct walsender *sender;
-	uint32_t i, count = 0;
-
-	for (i = 0; i < primary->walsender_count; i++) {
-		sender = &primary->walsenders[i];
-		count += (sender->sync == SYNC_SYNC ||
-			     sender->sync == SYNC_QUORUM) &&
-		    sender->flush.value >= lsn.value;
-	}
-	return count >= state->sync.k;
-}
-
-/*
- * Returns how long WAL has been waiting for acknowledgement by standbys,
- * measured from the first sample that showed it waiting to the latest sample.
- */
-static int64_t
-wait_for_standbys(struct commit_stall *stall, const struct state *state,
-    const struct hearing *primary)
-{
-	const struct report *report = &primary->report;
-	monotime_t sampled = monotime_add_ms(primary->at,
-	    -(int64_t)report->sample_age_ms);
-	int64_t ms;
-
-	if (report->sample_age_ms == UINT32_MAX)
-		return CURVE_UNKNOWN;
-	if (lsn_is_known(stall->awaited) &&
-	    !is_acknowledged(state, report, stall->awaited)) {
-		ms = monotime_diff_ms(sampled, stall->since);
-		return ms > 0 ? ms : 0;
-	}
-	*stall = is_acknowledged(state, report, report->flush_lsn) ?
-	    (struct commit_stall){ 0 } :
-	    (struct commit_stall){ sampled, report->flush_lsn };
-	return 0;
-}
-
-static int64_t
-wait_for_primary(struct commit_stall *stall, monotime_t now)
-{
-	if (monotime_is_never(stall->since))
-		stall->since = now;
-	stall->awaited = (lsn_t){ 0 };
-	return monotime_diff_ms(now, stall->since);
-}
-
-/*
- * Returns how long commits have been blocked when the primary's agent is not
- * reporting.  Its PostgreSQL may keep committing as long as a majority may have
- * renewed its lease; until then the result is CURVE_UNKNOWN.
- */
-static int64_t
-wait_for_unheard(struct commit_stall *stall, const struct state *state,
-    const struct view *view, monotime_t now)
-{
-	const struct hearing *primary = view_of(view,
-	    state_reign(state)->primary_id);
-	struct primary_evidence evidence;
-
-	liveness_primary(state, view, now, &evidence);
-	if (evidence.majority_silent &&
-	    monotime_diff_ms(now, primary != NULL ? primary->at : view->since) >
-		state->settings.lease_ms)
-		return wait_for_primary(stall, now);
-	return CURVE_UNKNOWN;
-}
-
 void
-curves_measure(struct curve_meter *meter, const struct state *state,
-    const struct view *view, monotime_t now, int64_t values[CURVE_COUNT])
+curves_measure(struct curve_meter *meter, struct commit_wait *commits,
+    const struct state *state, const struct view *view, monotime_t now,
+    int64_t values[CURVE_COUNT])
 {
-	struct commit_stall *stall = &meter->stall;
 	int64_t *stalled = &values[CURVE_NO_COMMIT_MS];
 	enum primary_health health = primary_health(state, view, now);
 	unsigned i;
@@ -222,16 +146,22 @@ curves_measure(struct curve_meter *meter, const struct state *state,
 		limit_lag(meter, now, values);
 		values[CURVE_UNACKNOWLEDGED_BYTES] =
 		    measure_unacknowledged(meter, state, view);
-		*stalled = wait_for_standbys(stall, state,
+		meter->down_since = monotime_never();
+		*stalled = commit_wait_ms(commits, state,
 		    view_of(view, state_reign(state)->primary_id));
-	} else if (health == PRIMARY_NOT_REPORTING)
-		*stalled = wait_for_unheard(stall, state, view, now);
+		return;
+	}
 	/*
 	 * A missing lease is not counted as an outage, because the primary's
 	 * agent may have just started.
 	 */
-	else if (health != PRIMARY_NO_LEASE)
-		*stalled = wait_for_primary(stall, now);
+	if (health == PRIMARY_NO_LEASE ||
+	    (health == PRIMARY_NOT_REPORTING &&
+		!primary_is_lost(state, view, now)))
+		return;
+	if (monotime_is_never(meter->down_since))
+		meter->down_since = now;
+	*stalled = monotime_diff_ms(now, meter->down_since);
 }
 
 /*

@@ -7,21 +7,12 @@
 #ifndef FAILOVERD_CURVES_MEASURE_H
 #define FAILOVERD_CURVES_MEASURE_H
 
-#include "core/state.h"
-#include "core/view.h"
+#include "core/commit_watch.h"
 #include "curves.h"
 
 /* State kept between two measurements.  Must be zeroed initially. */
 struct curve_meter {
-	struct commit_stall {
-		/* when commits became blocked; "never" if they are not */
-		monotime_t since;
-		/*
-		 * LSN that the standbys have yet to acknowledge; 0 while
-		 * waiting for a primary
-		 */
-		lsn_t awaited;
-	} stall;
+	monotime_t down_since; /* of the primary; "never" while it serves */
 	/*
 	 * true if all standbys were seen to be caught up before the current lag
 	 * began
@@ -41,8 +32,9 @@ struct curve_meter {
  * Stores the current value of each graph series in values, or CURVE_UNKNOWN if
  * a value cannot be determined.
  */
-void curves_measure(struct curve_meter *meter, const struct state *state,
-    const struct view *view, monotime_t now, int64_t values[CURVE_COUNT]);
+void curves_measure(struct curve_meter *meter, struct commit_wait *commits,
+    const struct state *state, const struct view *view, monotime_t now,
+    int64_t values[CURVE_COUNT]);
 
 /*
  * Adds the outages recorded in the replicated state to the graph data.  "now"

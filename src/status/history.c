@@ -9,8 +9,8 @@
 
 #include "consensus/local.h"
 #include "core/shorten.h"
+#include "health/history_outages.h"
 #include "lib/json_text.h"
-#include "status/history_outages.h"
 
 #define HISTORY_EVENTS_MAX 16
 

@@ -6,102 +6,18 @@
  */
 #include "status/status.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "health/check.h"
 #include "consensus/coordinator.h"
 #include "core/copies.h"
 #include "core/primary_health.h"
-#include "core/shorten.h"
 #include "clients/client_uri.h"
 #include "lib/json_text.h"
-#include "membership/link_ping.h"
 #include "net/control.h"
 #include "health/alarm.h"
-#include "status/status_internal.h"
-
-/* failoverctl works on any node, whereas other commands act on their host. */
-static bool
-is_for_one_host(const char *command)
-{
-	static const char program[] = "failoverctl ";
-
-	return command != NULL && strncmp(command, program,
-	    sizeof(program) - 1) != 0;
-}
-
-void
-status_warn(struct status *s, bool degrades, const char *command,
-    const char *format, ...)
-{
-	char text[TEXT_MAX_LEN + CHECK_FIX_MAX + NAME_MAX_LEN + 8];
-	const char *node = s->subject != NULL ? s->subject->name : NULL;
-	va_list ap;
-
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text) - 1, format, ap);
-	va_end(ap);
-	/* A sentence: a command may stand behind it. */
-	if (text[0] != '\0' && strchr(".;", text[strlen(text) - 1]) == NULL)
-		strcat(text, ".");
-	if (degrades)
-		s->degraded = true;
-	json_array_append_new(s->warnings, json_pack("{s:o,s:s?,s:s?,s:s?,s:b}",
-	    "text", control_text(text), "command", command, "node", node,
-	    "run_on", is_for_one_host(command) ? node : NULL, "degrades",
-	    degrades));
-}
-
-bool
-status_has_link(const struct local *local, const struct member *member)
-{
-	return link_ping_reaches(local, member->name);
-}
-
-bool
-status_reaches_member(const struct local *local, const struct member *member)
-{
-	for (unsigned i = 0; i < local->link_count; i++)
-		if (local->links[i].member_id == member->id &&
-		    strcmp(local->links[i].node, member->name) == 0)
-			return status_has_link(local, member);
-	return false;
-}
-
-const char *
-status_linked_data_node(const struct local *local)
-{
-	for (uint32_t i = 0; i < local->state.member_count; i++) {
-		const struct member *member = &local->state.members[i];
-
-		if (member->has_data && member->id != local_self(local) &&
-		    status_has_link(local, member))
-			return member->name;
-	}
-	return NULL;
-}
-
-int
-status_linked_voters(const struct local *local)
-{
-	const struct raft_config *config =
-	    &raftio_raft(local->raftio)->config;
-	const struct member *member;
-	uint32_t i;
-	int count = 0;
-
-	for (i = 0; i < config->count; i++) {
-		member = state_member(&local->state, config->servers[i].id);
-		if (config->servers[i].voter && member != NULL &&
-		    (member->id == local_self(local) ||
-		    status_reaches_member(local, member)))
-			count++;
-	}
-	return count;
-}
+#include "status_internal.h"
 
 static json_t *
 quorum_json(const struct status *s)
@@ -223,6 +139,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 		    &state->members[i]));
 	if (!status_warn_if_shut_out(&s))
 		status_warn_of_cluster(&s);
+	status_advise_way_on(&s);
 	add_sites(&s, data);
 	json_object_set_new(data, "observed", status_watch_json(&s));
 	json_object_set_new(data, "archive", state->watch.on ? json_null() :
@@ -230,10 +147,9 @@ status_json(const struct control_parts *parts, int *exit_status)
 	json_object_set_new(data, "postgresql", status_version_json(&s));
 	status_warn_of_backups(&s);
 	status_warn_of_differences(&s);
-	status_warn_of_haproxy(&s);
 	status_warn_of_identities(&s);
 	if (alarms_failure(parts->alarms) != NULL)
-		status_warn(&s, false, ALARM_TEST_COMMAND,
+		status_warn(&s, FINDING_alarm_unsent,
 		    "an alarm could not be sent: %s",
 		    alarms_failure(parts->alarms));
 	json_object_set_new(data, "backups", status_backups_json(state));
@@ -242,6 +158,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 	json_object_set_new(data, "cluster", json_string(state->cluster));
 	json_object_set_new(data, "generation",
 	    json_integer((json_int_t)state->generation));
+	json_object_set_new(data, "writes", status_writes_json(&s));
 	put_health(&s, data, exit_status);
 	json_object_set_new(data, "epoch",
 	    json_integer((json_int_t)s.reign->epoch));
@@ -268,8 +185,6 @@ status_json(const struct control_parts *parts, int *exit_status)
 	json_object_set_new(data, "stale", json_boolean(s.stale));
 	json_object_set_new(data, "warnings", s.warnings);
 	json_object_set_new(data, "nodes", nodes);
-	json_object_set_new(data, "writes", status_writes_json(&s,
-	    json_object_get(data, "virtual_ip")));
 	json_object_set_new(data, "uri", uri_json(state, data));
 	return data;
 }

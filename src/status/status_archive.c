@@ -10,7 +10,7 @@
 #include "execute/archiver.h"
 #include "execute/server.h"
 #include "lib/clock.h"
-#include "status/status_internal.h"
+#include "status_internal.h"
 
 /*
  * Delay before warning: some WAL files are briefly overdue after every
@@ -54,21 +54,22 @@ warn_of_overdue(struct status *s, const struct archive_gaps *overdue)
 		    "the WAL archive is missing %llu files, starting at %s",
 		    (unsigned long long)count, name);
 	if (pusher != NULL && pusher->report.more.archive.push_error[0] != '\0')
-		status_warn(s, false, NULL,
+		status_warn(s, FINDING_archive_overdue,
 		    "%s; archive_command fails on %s: %s", what,
 		    state_name(pusher_id, s->state),
 		    pusher->report.more.archive.push_error);
 	else if (pusher != NULL &&
 	    pusher->report.more.archive.offer.timeline != 0)
-		status_warn(s, false, NULL,
+		status_warn(s, FINDING_archive_overdue,
 		    "%s; archive_command is slow or hangs on %s", what,
 		    state_name(pusher_id, s->state));
 	else if (absent != NULL)
-		status_warn(s, false, NULL,
+		status_warn(s, FINDING_archive_overdue,
 		    "%s; only %s may have that WAL, and it is not reporting",
 		    what, absent->name);
 	else
-		status_warn(s, false, "failoverctl events", "%s", what);
+		status_warn_run(s, FINDING_archive_overdue,
+		    "failoverctl events", "%s", what);
 }
 
 static json_t *
@@ -79,7 +80,6 @@ holes_json(struct status *s)
 	char first[WAL_NAME_MAX], last[WAL_NAME_MAX];
 	const struct archived_range *range;
 	json_t *holes = json_array();
-	bool warned = false;
 	uint32_t i;
 
 	for (i = archived->count; i-- > 0;) {
@@ -91,10 +91,9 @@ holes_json(struct status *s)
 		json_array_insert_new(holes, 0,
 		    json_pack("{s:s,s:s,s:f}", "first", first, "last", last,
 			"time", (double)range->lost_us / 1e6));
-		if (warned || clock_wall_us() - range->lost_us >= HOLE_WARN_US)
+		if (clock_wall_us() - range->lost_us >= HOLE_WARN_US)
 			continue;
-		warned = true;
-		status_warn(s, false, "failoverctl events",
+		status_warn_about(s, FINDING_archive_gap, last,
 		    "the WAL archive has a gap that ends with %s: older "
 		    "backups cannot be recovered past it, so take a new backup",
 		    last);
@@ -130,7 +129,7 @@ status_archive_json(struct status *s)
 	if (s->state->settings.archive_command[0] == '\0')
 		return json_null();
 	if (!archived_is_kept(s->state)) {
-		status_warn(s, false, NULL,
+		status_warn(s, FINDING_archive_untracked,
 		    "a failover may leave a gap in the WAL archive until every "
 		    "member is reachable and runs this version of failoverd");
 		return json_null();

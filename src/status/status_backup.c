@@ -10,7 +10,7 @@
 #include "lib/clock.h"
 #include "lib/json_text.h"
 #include "pgbackrest/repository_conf.h"
-#include "status/status_progress.h"
+#include "status_internal.h"
 
 /* A backup is late if it has not started this long after it was due. */
 #define LATE_US INT64_C(3600000000)
@@ -139,16 +139,19 @@ warn_of_test(struct status *s, const struct repository *repository)
 		NULL };
 
 	if (outcome_test_failed(test))
-		status_warn(s, false, "failoverctl backup test",
+		status_warn_about(s, FINDING_backup_test_failed, place,
 		    "the last restore test from %s failed: %s", place,
 		    test->text);
 	else if (outcome_had_no_room(test->text) && !running)
-		status_warn(s, false, "failoverctl backup test",
+		status_warn_about(s, FINDING_backup_untested, place,
 		    "the backups in %s were %s, because %s", place,
 		    test->good_us == 0 ? "never tested" : "not tested again",
 		    test->text);
 	else if (test->good_us == 0 && repository->backup.good_us != 0)
-		status_warn_if_late(s, first, false, "failoverctl backup test",
+		status_add(s,
+		    (struct warning){ .id = FINDING_backup_untested,
+			.progress = first,
+			.topic = place },
 		    "the backups in %s were never tested%s", place,
 		    running ? "; the first test is running" : "");
 }
@@ -180,7 +183,8 @@ warn_of_corruption(struct status *s, const struct repository *repository)
 	char command[NAME_MAX_LEN + 32] = "man failover-backup";
 
 	if (outcome_is_corrupt(repository->backup.text))
-		status_warn(s, false, "failoverctl backup list",
+		status_warn_about(s, FINDING_backup_damaged,
+		    repository->spec.place,
 		    "the last backup to %s is damaged, and older good backups "
 		    "will not expire until it is replaced: %s",
 		    repository->spec.place, repository->backup.text);
@@ -188,7 +192,11 @@ warn_of_corruption(struct status *s, const struct repository *repository)
 		snprintf(command, sizeof(command), "failoverctl reclone %s",
 		    standby);
 	if (outcome_is_corrupt(nodes))
-		status_warn(s, false, command, "there are %s", nodes);
+		status_add(s,
+		    (struct warning){ .id = CHECK_PAGES,
+			.command = command,
+			.topic = repository->spec.place },
+		    "there are %s", nodes);
 }
 
 static void
@@ -199,24 +207,24 @@ warn_of_repository(struct status *s, unsigned number)
 	const char *place = repository->spec.place;
 
 	if (repository->backup.failures > 0)
-		status_warn(s, false, "failoverctl backup",
+		status_warn_about(s, FINDING_backup_failed, place,
 		    "the last backup to %s failed: %s", place,
 		    repository->backup.text);
 	else if (status_backup_is_late(s->state, number))
-		status_warn(s, false, "failoverctl backup",
+		status_warn_about(s, FINDING_backup_late, place,
 		    "the scheduled backup to %s is overdue and has not started",
 		    place);
 	else if (warning != NULL)
-		status_warn(s, false, NULL,
+		status_warn_about(s, FINDING_backup_warning, place,
 		    "the last backup to %s completed, but %s", place, warning);
 	warn_of_corruption(s, repository);
 	warn_of_test(s, repository);
 	if (repository->walk.failures > 0 &&
 	    !outcome_is_corrupt(repository->walk.text))
-		status_warn(s, false, "failoverctl backup list", "%s: %s",
-		    place, repository->walk.text);
+		status_warn_about(s, FINDING_repository_damaged, place,
+		    "%s: %s", place, repository->walk.text);
 	if (repository->feed_error[0] != '\0')
-		status_warn(s, false, NULL,
+		status_warn_about(s, FINDING_repository_behind, place,
 		    "WAL is not being archived to %s: %s", place,
 		    repository->feed_error);
 }
@@ -228,11 +236,12 @@ status_warn_of_backups(struct status *s)
 	unsigned i;
 
 	if (check_backups_are_missing(s->parts->checker))
-		status_warn(s, false, NO_BACKUPS_COMMAND, NO_BACKUPS_TEXT);
+		status_warn_run(s, FINDING_backups_missing, NO_BACKUPS_COMMAND,
+		    NO_BACKUPS_TEXT);
 	for (i = 0; repository_is_set(state, i); i++)
 		warn_of_repository(s, i);
 	if (state->restore.step == RESTORE_READY)
-		status_warn(s, false, "failoverctl restore",
+		status_warn(s, FINDING_restored_copy,
 		    "a restored copy will use disk space on %s until you "
 		    "accept it or cancel the restore",
 		    state_name(state->restore.member_id, state));

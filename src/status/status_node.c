@@ -4,7 +4,7 @@
  *
  * An unknown value is null, never 0.
  */
-#include "status/status_internal.h"
+#include "status_internal.h"
 
 #include <stdlib.h>
 #include <string.h>

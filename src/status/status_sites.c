@@ -1,9 +1,7 @@
 /*
  * status_sites.c - the sites in `status`, each with the forecast for its loss.
  */
-#include "status/status_internal.h"
-
-#include <stdio.h>
+#include "status_internal.h"
 
 #include "core/sites.h"
 #include "lib/json_text.h"
@@ -47,18 +45,15 @@ warn_of_loss(struct status *s, const char *site,
     const struct site_forecast *forecast)
 {
 	const char *needed = explain_site_command(forecast);
-	char command[NAME_MAX_LEN + 32];
 
-	snprintf(command, sizeof(command), "failoverctl explain --site %s",
-	    site);
 	if (needed != NULL)
-		status_warn(s, false, command,
+		status_warn_about(s, FINDING_site_needed, site,
 		    "no automatic failover if site %s is lost: writes would "
 		    "stop until you run \"%s\"",
 		    site, needed);
 	else if (forecast->outcome == SITE_COMMITS_STOP ||
 	    forecast->commits_wait)
-		status_warn(s, false, command,
+		status_warn_about(s, FINDING_site_needed, site,
 		    "commits stop if site %s is lost, because durability is "
 		    "required and too few standbys would be left",
 		    site);

@@ -3,31 +3,9 @@
  */
 #include <time.h>
 
-#include "consensus/coordinator.h"
-#include "core/database_commands.h"
 #include "core/end_of_life.h"
 #include "lib/clock.h"
-#include "status/status_internal.h"
-
-static void
-give_advice(struct status *s, const struct member *kept)
-{
-	struct database_advice advice;
-	struct decide_input in;
-
-	if (s->stale) {
-		if (kept != NULL)
-			status_warn(s, false, NULL,
-			    "%s has stayed behind on PostgreSQL %u", kept->name,
-			    s->state->upgrade.previous.major);
-		return;
-	}
-	coordinator_input(s->parts->coordinator, &in);
-	if (database_advise(&in, &advice))
-		status_warn(s, advice.remedy >= REMEDY_ROLL_BACK,
-		    advice.remedy != REMEDY_NONE ? advice.command : NULL, "%s",
-		    advice.text);
-}
+#include "status_internal.h"
 
 /* The date is no warning, because an alarm about it would last for months. */
 static json_t *
@@ -50,7 +28,6 @@ status_version_json(struct status *s)
 {
 	const struct member *kept = state_kept_member(s->state);
 
-	give_advice(s, kept);
 	return json_pack("{s:i,s:o,s:o}", "major", (int)s->state->pg_major,
 	    "end_of_life", end_of_life_json(s->state->pg_major), "kept",
 	    kept == NULL ? json_null() :

@@ -8,7 +8,7 @@
 
 #include "core/primary_health.h"
 #include "host/launch.h"
-#include "status/status_internal.h"
+#include "status_internal.h"
 
 /* time allowed for a new primary to acquire the address and report it */
 #define TAKE_MS 1000
@@ -125,7 +125,10 @@ warn_of_missing_service(struct status *s, const struct cluster_ip *ip,
 	(void)snprintf(command, sizeof(command),
 	    "systemctl enable --now failoverd-ip%s@%s",
 	    instance != NULL ? instance : "", ip->address.text);
-	status_warn(s, inside, command,
+	status_add(s,
+	    (struct warning){ .id = FINDING_virtual_ip_service,
+		.command = command,
+		.is_mild = !inside },
 	    "%s: failover-ip is not running, so this node cannot take over the "
 	    "virtual IP %s",
 	    member->name, ip->address.text);
@@ -145,36 +148,26 @@ warn_of_candidate(struct status *s, const struct cluster_ip *ip,
 	if (!ip_address_contains(&ip->address, ip->prefix, service->address))
 		return;
 	if (strcmp(service->address, ip->address.text) != 0)
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_virtual_ip_differs,
 		    "%s: its virtual IP is %s, but %s has %s. Enable the same "
 		    "failoverd-ip service on both nodes",
 		    member->name, service->address, ip->source->name,
 		    ip->address.text);
 	if (virtual_ip_port(member) != virtual_ip_port(ip->source))
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_virtual_ip_port,
 		    "%s: PostgreSQL listens on port %d, but clients of the "
 		    "virtual IP use port %d",
 		    member->name, virtual_ip_port(member),
 		    virtual_ip_port(ip->source));
 	if (service->no_listener)
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_virtual_ip_listen,
 		    "%s: PostgreSQL does not listen on all addresses, so it "
 		    "cannot be reached at the virtual IP. Set listen_addresses "
 		    "= '*' on that node and restart PostgreSQL",
 		    member->name);
 	if (service->error[0] != '\0')
-		status_warn(s, true, NULL, "%s: failover-ip: %s", member->name,
-		    service->error);
-}
-
-static bool
-primary_is_settled(const struct status *s)
-{
-	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
-
-	return primary != NULL &&
-	    primary_is_healthy(s->state, s->view, s->local->now) &&
-	    monotime_diff_ms(s->local->now, primary->serving_since) >= TAKE_MS;
+		status_warn(s, FINDING_virtual_ip_service,
+		    "%s: failover-ip: %s", member->name, service->error);
 }
 
 static void
@@ -183,8 +176,12 @@ warn_of_virtual_ip(struct status *s, const struct cluster_ip *ip)
 	uint32_t i;
 
 	s->subject = state_member(s->state, s->reign->primary_id);
-	if (ip->holder == NULL && primary_is_settled(s))
-		status_warn(s, true, NULL,
+	if (ip->holder == NULL &&
+	    primary_is_healthy(s->state, s->view, s->local->now))
+		status_warn_if_late(s, FINDING_virtual_ip_missing,
+		    status_progress_since(s,
+			view_of(s->view, s->reign->primary_id)->serving_since,
+			TAKE_MS),
 		    "the primary %s does not have the virtual IP %s, so "
 		    "applications cannot connect to that address",
 		    s->reign->name, ip->address.text);
@@ -201,7 +198,7 @@ warn_of_virtual_ip(struct status *s, const struct cluster_ip *ip)
 			warn_of_candidate(s, ip, member, service);
 		if (ip->holder != NULL && service->unanswered &&
 		    strcmp(service->address, ip->address.text) == 0)
-			status_warn(s, true, NULL,
+			status_warn(s, FINDING_virtual_ip_blocked,
 			    "%s gets no response from the virtual IP %s, which "
 			    "is assigned to %s. A firewall may be blocking the "
 			    "address, as is usual in cloud networks; see "

@@ -27,6 +27,7 @@
 #include "net/wire.h"
 #include "shutdown.h"
 #include "status/curves_keep.h"
+#include "status/status.h"
 #include "web/http.h"
 #include "web/ui.h"
 
@@ -93,7 +94,7 @@ act(struct agent_services *table)
 	backups_turn(services->backups);
 	control_turn(services->control);
 	ui_turn(services->ui);
-	check_turn(services->checker);
+	check_turn(services->checker, &agent->coordinator.view);
 	alarms_turn(services->parts.alarms);
 	disks_turn(&agent->server.disks);
 	if (!monotime_is_never(services->stop_at) &&
@@ -364,7 +365,7 @@ wire_control(struct services *services, struct control_parts *parts)
 		.virtual_ip = &services->virtual_ip,
 		.backups = services->backups,
 		.http = &services->http,
-		.alarms = alarms_new(&agent->local, parts,
+		.alarms = alarms_new(&agent->local, parts, status_json,
 		    &services->membership.asker),
 		.curves = curve_keeper_new(&agent->coordinator,
 		    &services->membership.asker, &services->outages),

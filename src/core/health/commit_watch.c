@@ -35,8 +35,9 @@ time_bounds_between(int64_t earliest, int64_t latest)
 
 /* ---- commits that wait ---- */
 
-static bool
-may_acknowledge(const struct state *state, const struct walsender *sender)
+bool
+commit_may_acknowledge(const struct state *state,
+    const struct walsender *sender)
 {
 	if (!sender->streaming)
 		return false;
@@ -66,7 +67,7 @@ acknowledged_by(const struct commit_facts *facts, unsigned needed)
 		unsigned count = 0;
 
 		for (uint32_t j = 0; j < own->walsender_count; j++)
-			if (may_acknowledge(facts->state,
+			if (commit_may_acknowledge(facts->state,
 				&own->walsenders[j]) &&
 			    own->walsenders[j].flush.value >= flush.value)
 				count++;
@@ -145,6 +146,29 @@ find_wait(const struct commit_watch *watch)
 		return (struct obstacle){ 0 };
 	return (struct obstacle){ watch->wait_cause,
 		time_bounds_between(watch->before_wait_ms, watch->wait_ms) };
+}
+
+int64_t
+commit_wait_ms(struct commit_wait *wait, const struct state *state,
+    const struct hearing *primary)
+{
+	const struct commit_facts facts = { .state = state,
+		.own = &primary->report };
+	const uint32_t age_ms = primary->report.sample_age_ms;
+	const int64_t sample_ms = monotime_diff_ms(primary->at,
+	    monotime_from_ms(age_ms));
+	struct commit_watch *watch = &wait->watch;
+
+	if (wait->serving_since.ns != primary->serving_since.ns)
+		*wait = (struct commit_wait){
+			.serving_since = primary->serving_since
+		};
+	if (age_ms != UINT32_MAX)
+		take_sample(watch, &facts, sample_ms);
+	return watch->wait_ms != 0 &&
+		watch->sample_ms > watch->wait_ms + ROUNDING_MS ?
+	    watch->sample_ms - watch->wait_ms :
+	    0;
 }
 
 /* ---- a server that does not serve ---- */

@@ -62,3 +62,17 @@ primary_is_healthy(const struct state *state, const struct view *view,
 {
 	return primary_health(state, view, now) == PRIMARY_HEALTHY;
 }
+
+bool
+primary_is_lost(const struct state *state, const struct view *view,
+    monotime_t now)
+{
+	const struct hearing *primary = view_of(view,
+	    state_reign(state)->primary_id);
+	struct primary_evidence evidence;
+
+	liveness_primary(state, view, now, &evidence);
+	return !state->watch.on && evidence.majority_silent &&
+	    monotime_diff_ms(now, primary != NULL ? primary->at : view->since) >
+	    state->settings.lease_ms;
+}

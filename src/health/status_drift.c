@@ -8,7 +8,7 @@
 #include "configuration/drift.h"
 #include "consensus/coordinator.h"
 #include "core/shorten.h"
-#include "status/status_internal.h"
+#include "health/status_warn.h"
 
 /*
  * Returns the differences that a member reported, or NULL if it has not
@@ -54,6 +54,7 @@ static void
 warn_of_group(struct status *s, uint32_t first, bool named[MEMBERS_MAX])
 {
 	const struct report_differences *found = found_by(s, first);
+	const char *name = s->state->members[first].name;
 	char names[TEXT_MAX_LEN + 1] = "", text[ERRMSG_MAX], command[80];
 	uint32_t group[MEMBERS_MAX], count = 0, i;
 
@@ -73,9 +74,13 @@ warn_of_group(struct status *s, uint32_t first, bool named[MEMBERS_MAX])
 	snprintf(command, sizeof(command), "failoverctl config share %s",
 	    node_to_share(s));
 	if (drift_describe(found, s->reign->name, names, count, text))
-		status_warn(s, false, command, "%s", text);
+		status_add(s,
+		    (struct warning){ .id = CHECK_DIFFERENCES,
+			.command = command,
+			.topic = name },
+		    "%s", text);
 	if (drift_describe_missing(found, names, text))
-		status_warn(s, false, NULL, "%s", text);
+		status_warn_about(s, CHECK_EXTENSIONS, name, "%s", text);
 }
 
 void

@@ -4,7 +4,7 @@
  * An outage that is going on counts even if it is not certain, because no node
  * can be certain without a majority.  The availability is then a lower bound.
  */
-#include "status/history_outages.h"
+#include "health/history_outages.h"
 
 #include <string.h>
 

@@ -1,18 +1,14 @@
 /*
  * status_progress.c - tells work that is under way and on time from a problem.
  */
-#include "status/status_progress.h"
-
-#include <stdarg.h>
+#include "health/status_warn.h"
 
 #include "consensus/coordinator.h"
 #include "core/damage.h"
 #include "core/liveness.h"
 #include "core/rejoin.h"
 #include "core/rejoin_phase.h"
-#include "core/shorten.h"
 #include "core/tags.h"
-#include "health/check.h"
 
 /* A standby is late if it neither streams nor replays WAL for this long. */
 #define FOLLOW_MS 30000
@@ -22,28 +18,6 @@
 #define INTERRUPTION_MS 10000
 
 static const struct status_progress late = { .elapsed_ms = NOT_AWAITED };
-
-void
-status_warn_if_late(struct status *s, struct status_progress progress,
-    bool degrades, const char *command, const char *format, ...)
-{
-	char text[TEXT_MAX_LEN + CHECK_FIX_MAX];
-	json_t *warning;
-	va_list ap;
-
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
-	status_warn(s, degrades, progress.on_time ? NULL : command, "%s", text);
-	if (!progress.on_time)
-		return;
-	warning = json_array_get(s->warnings, json_array_size(s->warnings) - 1);
-	json_object_set_new(warning, "in_progress",
-	    json_pack("{s:s?,s:o}", "node", progress.node, "elapsed_ms",
-		progress.elapsed_ms == NOT_AWAITED ?
-		    json_null() :
-		    json_integer(progress.elapsed_ms)));
-}
 
 static int64_t
 age_ms(const struct status *s, monotime_t since)

@@ -2,7 +2,7 @@
  * status_watch.c - what `status` reports about observed nodes and about other
  * failover managers.
  */
-#include "status/status_internal.h"
+#include "health/status_warn.h"
 
 #include <stdio.h>
 
@@ -13,10 +13,8 @@
 static const struct report *
 report_of(const struct status *s, const struct member *member)
 {
-	enum liveness liveness = liveness_of(s->state, s->view, member->id,
-	    s->local->now);
-
-	return liveness == LIVENESS_FRESH || liveness == LIVENESS_LATE ?
+	return liveness_is_reporting(s->state, s->view, member->id,
+		   s->local->now) ?
 	    &view_of(s->view, member->id)->report :
 	    NULL;
 }
@@ -61,19 +59,18 @@ status_warn_of_manager(struct status *s, const struct member *member,
 
 	manager_how_to_stop(manager, command, sizeof(command));
 	if (manager->runs)
-		status_warn(s, true, manager->unit[0] != '\0' ? command : NULL,
+		status_warn_run(s, FINDING_manager_running,
+		    manager->unit[0] != '\0' ? command : NULL,
 		    "%s: %s is running there, but failoverd now manages the "
 		    "node; stop the previous cluster manager",
 		    member->name, name);
 	else if (manager->enabled)
-		status_warn(s, false, command,
+		status_warn_run(s, FINDING_manager_enabled, command,
 		    "%s: %s is still enabled and will start %s when the host "
 		    "boots",
 		    member->name, manager->unit, name);
-	snprintf(command, sizeof(command), "failoverctl reload %s",
-	    member->name);
 	if (manager->rewrote)
-		status_warn(s, true, command,
+		status_warn(s, FINDING_manager_rewrote,
 		    "%s: %s was started there and has rewritten "
 		    "postgresql.conf; failoverd's settings remain in effect",
 		    member->name, name);
@@ -87,28 +84,30 @@ status_warn_of_watched(struct status *s, const struct member *member,
 	const char *colon = report->message[0] != '\0' ? ": " : "";
 
 	if (member->handover != HANDOVER_NONE)
-		status_warn(s, true, NULL, "%s is being %s%s%s", member->name,
+		status_warn(s, FINDING_handover, "%s is being %s%s%s",
+		    member->name,
 		    member->handover == HANDOVER_TAKE ? "adopted" :
 							"handed back",
 		    colon, report->message);
 	else if (report->pg_state == PG_STARTING &&
 	    report->probe == PROBE_REFUSED && report->message[0] == '2')
-		status_warn(s, true, NULL,
+		status_warn(s, CHECK_SERVER,
 		    "%s: PostgreSQL rejects the agent's connection (%s); set "
 		    "postgresql.user or postgresql.passfile in that node's "
 		    "failoverd.conf",
 		    member->name, report->message);
 	else if (report->pg_state != PG_RUNNING)
-		status_warn(s, true, NULL, "%s: PostgreSQL is %s%s%s",
+		status_warn(s, CHECK_SERVER, "%s: PostgreSQL is %s%s%s",
 		    member->name, pg_state_name(report->pg_state), colon,
 		    report->message);
 	else if (!leads && report->pg_role == PG_ROLE_PRIMARY)
-		status_warn(s, true, NULL,
+		status_warn(s, FINDING_second_primary,
 		    "%s is read-write at the same time as %s, on timeline %u: "
 		    "stop it",
 		    member->name, s->reign->name, report->timeline);
 	else if (!leads && !report->receiver_streaming)
-		status_warn(s, true, NULL, "%s is not streaming", member->name);
+		status_warn(s, FINDING_not_streaming, "%s is not streaming",
+		    member->name);
 }
 
 void
@@ -116,20 +115,12 @@ status_warn_of_watching(struct status *s)
 {
 	struct report_manager manager = manager_of_cluster(s);
 	const struct state *state = s->state;
-	char command[NAME_MAX_LEN + 32];
 	uint32_t i;
 
-	snprintf(command, sizeof(command), "failoverctl adopt %s",
-	    s->reign->name);
-	if (state_open_outage(state) != NULL)
-		status_warn(s, true, "failoverctl history",
-		    "primary %s is unavailable, and no new primary has been "
-		    "detected yet",
-		    s->reign->name);
 	if (state->watch.on && manager.kind != MANAGER_NONE &&
 	    (manager.paused || !manager.runs) &&
 	    state_handed_over(state) == NULL)
-		status_warn(s, true, command,
+		status_warn_about(s, FINDING_unmanaged, s->reign->name,
 		    "no automatic failover: %s %s, and no node has been "
 		    "adopted",
 		    manager_name(manager.kind),
@@ -137,18 +128,16 @@ status_warn_of_watching(struct status *s)
 	for (i = 0; i < state->member_count && !state->watch.on; i++) {
 		const struct member *member = &state->members[i];
 
-		snprintf(command, sizeof(command), "failoverctl adopt %s",
-		    member->name);
 		s->subject = member;
 		if (member->handover == HANDOVER_LEAVE)
-			status_warn(s, true, NULL,
+			status_warn(s, FINDING_handover,
 			    "%s will be handed back to its previous cluster "
 			    "manager as soon as commits no longer depend on "
 			    "that node",
 			    member->name);
 		else if (member->phase == MEMBER_WATCHED &&
 		    member->handover == HANDOVER_NONE)
-			status_warn(s, true, command,
+			status_warn(s, FINDING_unmanaged,
 			    "no automatic failover to %s, because that node is "
 			    "monitored but not managed",
 			    member->name);
