@@ -30,12 +30,8 @@ void address_turn(struct own_address *own);
  */
 const struct member *address_judge(const struct state *state, const char *node,
     const char *address, const char *pg_address, char *errmsg);
-/*
- * Proposes new addresses for a member.  Only the coordinator calls this
- * function.  done may be NULL.
- */
-void address_propose(struct local *local, const struct member *member,
-    const char *address, const char *pg_address, raftio_done_fn *done,
-    void *arg);
+/* Builds the entry that gives a member new addresses. */
+void address_command(const struct member *member, const char *address,
+    const char *pg_address, struct command *command);
 
 #endif

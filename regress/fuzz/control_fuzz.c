@@ -453,8 +453,8 @@ end_requests(void)
 	for (r = control.requests; r != NULL; r = next) {
 		next = r->next;
 		assert(!r->answered && r->waiting != NULL);
+		results += r->done == NULL;
 		request_free(r);
-		results++;
 	}
 	assert(control.requests == NULL);
 }

@@ -155,38 +155,35 @@ __wrap_clock_wall_us(void)
 /* The model of PostgreSQL has no slots, unlogged tables or settings. */
 bool
 __wrap_request_awaits_losses(struct request *r, enum losses_method method,
-    uint32_t target, void (*again)(struct request *))
+    uint32_t target)
 {
 	(void)r;
 	(void)method;
 	(void)target;
-	(void)again;
 	return false;
 }
 
 bool
-__wrap_request_names_differences(struct request *r,
-    void (*again)(struct request *))
+__wrap_request_names_differences(struct request *r)
 {
 	(void)r;
-	(void)again;
 	return false;
 }
 
 bool
 __wrap_upgrade_awaits_trial(struct request *r, uint32_t major,
-    const struct member *holder, void (*again)(struct request *))
+    const struct member *holder)
 {
 	(void)r;
 	(void)major;
 	(void)holder;
-	(void)again;
 	return false;
 }
 
-void
+bool
 __wrap_pending_ask(struct request *r)
 {
 	(void)r;
+	return false;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

@@ -11,6 +11,8 @@
 #define local_coordinator test_coordinator
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/control/control_dispatch.c"
+/* NOLINTNEXTLINE(bugprone-suspicious-include) */
+#include "../../src/control/request.c"
 
 #include "tap.h"
 
@@ -115,6 +117,7 @@ main(void)
 	static struct report report = { .member_id = 2 };
 
 	state_init(&local.state);
+	local.state.reign_count = 1;
 	ask_after_election();
 	is_int(runs, 1, "a node without a link is not waited for");
 

@@ -2,14 +2,16 @@
  * control_rejoin_test.c - tests that an order to clone a node again is not
  * refused merely because the coordinator was committing another log entry.
  */
-#define raftio_is_leader	test_is_leader
-#define request_propose_checked test_propose
-#define request_release		test_release
+#define raftio_propose		test_propose
+#define request_propose_checked test_propose_checked
+#define request_run		test_run
 #define request_result		test_result
-#define request_text_arg	test_text_arg
-#define request_flag_arg	test_flag_arg
-/* NOLINTNEXTLINE(bugprone-suspicious-include) */
+#define request_not_agreed	test_not_agreed
+/* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/control/commands/control_rejoin.c"
+#include "../../src/control/request.c"
+#include "../../src/control/request_wait.c"
+/* NOLINTEND(bugprone-suspicious-include) */
 
 #include "cluster.h"
 
@@ -22,26 +24,31 @@ static struct command proposal;
 static int answered;
 static char answer[ERRMSG_MAX];
 
-bool
-test_is_leader(const struct raftio *raftio)
-{
-	return raftio == local.raftio;
-}
-
 void
-test_propose(struct request *r, const struct command *command,
-    raftio_done_fn *done)
+test_propose(struct raftio *raftio, const struct command *command,
+    raftio_done_fn *done, void *arg)
 {
-	r->pending++;
-	if (done == ordered && r == &request)
+	if (raftio == local.raftio && done == proposal_ended && arg == &request)
 		proposal = *command;
 }
 
-bool
-test_release(struct request *r)
+void
+test_propose_checked(struct request *r, const struct command *command,
+    request_fn *then)
 {
-	r->pending--;
-	return false;
+	request_propose(r, command, then);
+}
+
+void
+test_run(struct request *r)
+{
+	control_reclone(r);
+}
+
+void
+test_not_agreed(struct request *r, const char *why)
+{
+	request_refuse(r, NULL, "%s", why);
 }
 
 void
@@ -53,18 +60,6 @@ test_result(struct request *r, int exit_status, const char *text,
 	json_decref(data);
 	answered = exit_status;
 	snprintf(answer, sizeof(answer), "%s", text);
-}
-
-const char *
-test_text_arg(const struct request *r, const char *key)
-{
-	return r == &request && strcmp(key, "node") == 0 ? "n3" : "";
-}
-
-bool
-test_flag_arg(const struct request *r, const char *key)
-{
-	return test_text_arg(r, key)[0] != '\0';
 }
 
 static void
@@ -81,7 +76,7 @@ ask(void)
 	cluster_start(3);
 	agent_looks();
 	answered = -1;
-	request.committed = 0;
+	request.proposal.tries = 0;
 	control_reclone(&request);
 }
 
@@ -91,12 +86,13 @@ commit_proposal(void)
 	bool effect = apply(&proposal);
 
 	agent_looks();
-	ordered(&request, effect, "overtaken");
+	proposal_ended(&request, effect, "overtaken");
 }
 
 int
 main(void)
 {
+	request.args = json_pack("{s:s}", "node", "n3");
 	ask();
 	sync_begin(1, 2, 0);
 	sync_done();
@@ -113,5 +109,12 @@ main(void)
 	commit_proposal();
 	is_text(answer, "n3 is already being cloned again",
 	    "what has changed meanwhile is the reason of a refusal");
+
+	ask();
+	sync_begin(1, 2, 0);
+	agent_looks();
+	proposal_ended(&request, false, "outcome unknown");
+	is_text(answer, "outcome unknown",
+	    "an entry that may be in the log is not proposed twice");
 	return done_testing();
 }

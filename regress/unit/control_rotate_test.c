@@ -2,29 +2,16 @@
  * control_rotate_test.c - tests that a node does not report a key rotation as
  * complete before it has applied the log entry that orders the rotation.
  */
-#define request_progress test_progress
-#define request_result	 test_result
-/* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/control/commands/control_rotate.c"
+#include "../../src/control/control_internal.h"
 
 #include "tap.h"
 
 static int answered = -1;
 
-void
-test_progress(struct request *r, const char *text)
+static void
+take_answer(void *status, json_t *line)
 {
-	snprintf(r->last_progress, sizeof(r->last_progress), "%.100s", text);
-}
-
-void
-test_result(struct request *r, int exit_status, const char *text,
-    const char *hint, json_t *data)
-{
-	(void)hint;
-	json_decref(data);
-	test_progress(r, text);
-	answered = exit_status;
+	*(int *)status = (int)json_number_of(line, "exit");
 }
 
 int
@@ -34,20 +21,24 @@ main(void)
 	static struct membership membership;
 	struct request r = { .local = &here,
 		.membership = &membership,
-		.args = json_pack("{s:{s:[i],s:i}}", "rotation", "members", 2,
+		.closed = true,
+		.pending = 1,
+		.done = take_answer,
+		.done_arg = &answered,
+		.begun = json_pack("{s:{s:[i],s:i}}", "rotation", "members", 2,
 		    "entry", 7) };
 	struct member *member = &here.state.members[here.state.member_count++];
 
 	member->id = 2;
 	here.state.applied = 6;
-	watch(&r);
+	follow_rotation(&r);
 	is_int(answered, -1, "no answer before the order is applied here");
 	member->key_ordered = here.state.applied = 7;
-	watch(&r);
+	follow_rotation(&r);
 	is_int(answered, -1, "nor while it stands");
 	member->key_ordered = 0;
-	watch(&r);
+	follow_rotation(&r);
 	is_int(answered, EXIT_DONE, "but when the key is a new one");
-	json_decref(r.args);
+	json_decref(r.begun);
 	return done_testing();
 }

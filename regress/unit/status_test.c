@@ -13,6 +13,7 @@
 #define raftio_superseded_by   test_superseded_by
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/control/commands/control_switchover.c"
+#include "../../src/control/request.c"
 #include "../../src/health/status_warn_cluster.c"
 #include "../../src/health/status_warn_failover.c"
 #include "../../src/health/status_warn_generation.c"
@@ -83,12 +84,11 @@ test_result(struct request *r, int exit_status, const char *text,
  */
 bool
 test_awaits_losses(struct request *r, enum losses_method method,
-    uint32_t target, void (*again)(struct request *))
+    uint32_t target)
 {
 	(void)r;
 	(void)method;
 	(void)target;
-	(void)again;
 	return false;
 }
 

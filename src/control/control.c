@@ -136,11 +136,34 @@ request_unlink(struct request *r)
 }
 
 static void
+wipe_memory(struct request *r)
+{
+	if (r->memory != NULL)
+		explicit_bzero(r->memory, r->memory_size);
+	free(r->memory);
+}
+
+void *
+request_memory(struct request *r, size_t size)
+{
+	wipe_memory(r);
+	r->memory_size = size;
+	r->memory = calloc(1, size);
+	if (r->memory != NULL)
+		return r->memory;
+	request_answer(r, EXIT_CANNOT_TELL, NULL, "out of memory");
+	return NULL;
+}
+
+static void
 request_free(struct request *r)
 {
 	request_unlink(r);
 	json_decref(r->args);
-	json_decref(r->losses.inventories);
+	json_decref(r->answers);
+	json_decref(r->kept_answer);
+	json_decref(r->begun);
+	wipe_memory(r);
 	json_decref(r->losses.report);
 	free(r->input);
 	free(r);
@@ -225,6 +248,8 @@ request_result(struct request *r, int exit_status, const char *text,
 		json_object_set_new(line, "data", data);
 	if (r->done != NULL)
 		r->done(r->done_arg, line);
+	if (r->kept_answer != NULL)
+		local_ask_turn(r->local, TURN_STEP);
 	write_line(r, line, true);
 	request_end(r);
 }
@@ -292,6 +317,8 @@ static void
 give_answer(struct request *r, json_t *line)
 {
 	r->answer(r->answer_arg, line);
+	if (r->kept_answer != NULL)
+		local_ask_turn(r->local, TURN_STEP);
 	request_free(r);
 }
 
@@ -307,7 +334,7 @@ static void
 ask_next(struct request *r)
 {
 	r->forward_id = 0;
-	r->waiting_since = r->forwarded_at;
+	r->seeking_since = r->forwarded_at;
 	control_await_coordinator(r);
 }
 
@@ -382,9 +409,10 @@ take_request(struct control *control, const char *node,
 	json_decref(line);
 }
 
-void
-control_ask(struct control *control, const char *cmd, json_t *args,
-    control_answer_fn *answer, void *arg)
+/* Makes a request of that node, or of this agent if node is NULL. */
+static void
+ask(struct control *control, const char *node, const char *cmd, json_t *args,
+    control_answer_fn *answer, void *arg, json_t *kept_answer)
 {
 	struct request *r = calloc(1, sizeof(*r));
 	json_t *line = json_pack("{s:i,s:s,s:o}", "v", CONTROL_VERSION, "cmd",
@@ -398,32 +426,50 @@ control_ask(struct control *control, const char *cmd, json_t *args,
 	}
 	request_link(r, control);
 	r->closed = true;
-	r->done = answer;
-	r->done_arg = arg;
-	control_dispatch(r, line);
+	r->kept_answer = json_incref(kept_answer);
+	if (node == NULL) {
+		r->done = answer;
+		r->done_arg = arg;
+		control_dispatch(r, line);
+	} else {
+		r->args = json_incref(args);
+		r->answer = answer;
+		r->answer_arg = arg;
+		snprintf(r->cmd, sizeof(r->cmd), "%s", cmd);
+		if (send_request(r, node) != 0)
+			give_answer(r, NULL);
+	}
 	json_decref(line);
+}
+
+void
+control_ask(struct control *control, const char *cmd, json_t *args,
+    control_answer_fn *answer, void *arg)
+{
+	ask(control, NULL, cmd, args, answer, arg, NULL);
 }
 
 void
 control_ask_node(struct control *control, const char *node, const char *cmd,
     json_t *args, control_answer_fn *answer, void *arg)
 {
-	struct request *r = calloc(1, sizeof(*r));
+	ask(control, node, cmd, args, answer, arg, NULL);
+}
 
-	if (r == NULL || args == NULL) {
-		free(r);
-		json_decref(args);
-		answer(arg, NULL);
-		return;
-	}
-	request_link(r, control);
-	r->args = args;
-	r->closed = true;
-	r->answer = answer;
-	r->answer_arg = arg;
-	snprintf(r->cmd, sizeof(r->cmd), "%s", cmd);
-	if (send_request(r, node) != 0)
-		give_answer(r, NULL);
+static void
+keep_answer(void *into, json_t *line)
+{
+	json_object_set_new(into, "type", json_string("silence"));
+	json_object_update(into, line);
+}
+
+void
+control_ask_into(struct control *control, const char *node, const char *cmd,
+    json_t *args, json_t *into)
+{
+	ask(control,
+	    strcmp(node, control->parts.local->conf.node) == 0 ? NULL : node,
+	    cmd, args, keep_answer, into, into);
 }
 
 void

@@ -12,7 +12,6 @@
 #include "core/shorten.h"
 #include "core/sites.h"
 #include "lib/log.h"
-#include "net/control.h"
 
 #define POLL_MS 100
 /* The votes move one at a time, a little more than a lease apart. */
@@ -47,13 +46,6 @@ has_unapplied_entries(const struct request *r)
 }
 
 static void
-await_entries(struct request *r)
-{
-	if (!request_starts_over(r) && !has_unapplied_entries(r))
-		request_run_at_coordinator(r);
-}
-
-static void
 refuse(struct request *r, const struct consequence *consequence)
 {
 	char hint[ERRMSG_MAX];
@@ -72,7 +64,7 @@ request_may_change(struct request *r, const struct change *change)
 	char line[ERRMSG_MAX];
 
 	if (has_unapplied_entries(r)) {
-		r->waiting = await_entries;
+		request_wait(r, request_run);
 		return false;
 	}
 	coordinator_input(r->coordinator, &input);
@@ -90,9 +82,7 @@ request_may_change(struct request *r, const struct change *change)
 	if (!request_flag_arg(r, "dry_run"))
 		log_info("control", "%s: %s", r->cmd, consequence.text);
 	snprintf(line, sizeof(line), "WARNING: %s.", consequence.text);
-	request_progress(r, line);
-	/* The warning is not to be repeated as a keepalive. */
-	r->last_progress[0] = '\0';
+	request_notice(r, line);
 	return true;
 }
 
@@ -104,7 +94,7 @@ request_may_propose(struct request *r, const struct command *command)
 
 void
 request_propose_checked(struct request *r, const struct command *command,
-    void (*done)(void *arg, bool effect, const char *why))
+    request_fn *then)
 {
 	char why[TEXT_MAX_LEN + 1];
 	struct decide_input input;
@@ -112,15 +102,14 @@ request_propose_checked(struct request *r, const struct command *command,
 	if (!request_may_propose(r, command))
 		return;
 	if (!request_flag_arg(r, "dry_run")) {
-		r->pending++;
-		raftio_propose(r->local->raftio, command, done, r);
+		request_propose(r, command, then);
 		return;
 	}
 	coordinator_input(r->coordinator, &input);
 	if (forecast_has_effect(&input, command, why))
-		request_result(r, EXIT_DONE, DRY_RUN_ACCEPTED, NULL, NULL);
+		request_done(r, NULL, DRY_RUN_ACCEPTED);
 	else
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		request_refuse(r, NULL, "%s", why);
 }
 
 /* ---- before a host is switched off ---- */
@@ -135,7 +124,7 @@ control_stop_forecast(struct request *r)
 	struct decide_input input;
 
 	if (has_unapplied_entries(r)) {
-		r->waiting = await_entries;
+		request_wait(r, request_run);
 		return;
 	}
 	for (uint32_t i = 0; i < state->member_count; i++) {
@@ -159,46 +148,39 @@ control_stop_forecast(struct request *r)
 }
 
 static void
-votes_answered(void *arg, json_t *line)
+ask_forecast(struct request *r)
 {
-	struct request *r = arg;
-	const json_int_t status = line != NULL ? json_number_of(line, "exit") :
-						 EXIT_CANNOT_TELL;
-
-	if (request_release(r))
-		return;
-	/* The coordinator of an older release does not know the request. */
-	r->forecast.is_final = status == EXIT_USAGE_ERROR ||
-	    (status == EXIT_DONE &&
-		!json_is_true(json_object_get(json_object_get(line, "data"),
-		    "awaits_votes")));
-	shorten_copy(r->forecast.danger, sizeof(r->forecast.danger),
-	    status == EXIT_USAGE_ERROR ? "" : json_text(line, "text"));
-	local_ask_turn(r->local, TURN_STEP);
+	r->forecast.ask_at = monotime_add_ms(r->local->now, POLL_MS);
+	request_forget_answers(r, "stop-forecast");
+	request_ask(r, r->local->conf.node, "stop-forecast",
+	    json_copy(json_object_get(r->args, "hosts")));
 }
 
 static void
 watch_votes(struct request *r)
 {
-	const monotime_t now = r->local->now;
+	const json_t *line = json_object_get(request_answers(r,
+						 "stop-forecast"),
+	    r->local->conf.node);
+	const json_int_t status = json_number_of(line, "exit");
+	const json_t *data = json_object_get(line, "data");
 
-	if (r->pending > 0)
+	if (request_lacks_answers(r, "stop-forecast"))
 		return;
-	if (r->forecast.is_final ||
-	    monotime_diff_ms(now, r->waiting_since) > VOTES_GRACE_MS +
-		    VOTES_LEASES * r->local->state.lease_longest_ms) {
-		r->waiting = NULL;
-		r->forecast.then(r, r->forecast.danger);
-		return;
-	}
-	if (r->forecast.danger[0] != '\0')
+	/* The coordinator of an older release does not know the request. */
+	if (status == EXIT_USAGE_ERROR)
+		r->forecast.then(r, "");
+	else if ((status == EXIT_DONE &&
+		     !json_is_true(json_object_get(data, "awaits_votes"))) ||
+	    request_has_waited(r,
+		VOTES_GRACE_MS +
+		    VOTES_LEASES * r->local->state.lease_longest_ms))
+		r->forecast.then(r, json_text(line, "text"));
+	else {
 		request_progress(r, "waiting for the votes to move");
-	if (monotime_before(now, r->forecast.ask_at))
-		return;
-	r->forecast.ask_at = monotime_add_ms(now, POLL_MS);
-	r->pending++;
-	control_ask(r->control, "stop-forecast",
-	    json_copy(json_object_get(r->args, "hosts")), votes_answered, r);
+		if (!monotime_before(r->local->now, r->forecast.ask_at))
+			ask_forecast(r);
+	}
 }
 
 void
@@ -207,7 +189,6 @@ request_await_votes(struct request *r, json_t *hosts,
 {
 	json_object_set_new(r->args, "hosts", hosts);
 	r->forecast.then = then;
-	r->waiting = watch_votes;
-	r->waiting_since = r->forecast.ask_at = r->local->now;
-	watch_votes(r);
+	request_wait(r, watch_votes);
+	ask_forecast(r);
 }

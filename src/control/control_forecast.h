@@ -21,7 +21,7 @@ bool request_may_change(struct request *r, const struct change *change);
 bool request_may_propose(struct request *r, const struct command *command);
 /* Checks the entry, and then proposes it or answers the dry run. */
 void request_propose_checked(struct request *r, const struct command *command,
-    void (*done)(void *arg, bool effect, const char *why));
+    request_fn *then);
 
 /*
  * Waits, on any node, while the votes move away from the hosts that "hosts" names
@@ -30,6 +30,5 @@ void request_propose_checked(struct request *r, const struct command *command,
  */
 void request_await_votes(struct request *r, json_t *hosts,
     void (*then)(struct request *r, const char *danger));
-void control_stop_forecast(struct request *r);
 
 #endif

@@ -9,13 +9,19 @@
 
 #include "control_forecast.h"
 #include "core/sites.h"
-#include "net/control.h"
+
+static const struct job *
+followed_job(const struct request *r)
+{
+	return state_job(&r->local->state,
+	    (uint32_t)json_number_of(r->begun, "job"));
+}
 
 static void
 answer_switchover(struct request *r, const char *danger)
 {
 	const json_t *hosts = json_object_get(r->args, "hosts");
-	const struct job *job = state_job(&r->local->state, r->job_id);
+	const struct job *job = followed_job(r);
 	const char *site = json_text(hosts, "site");
 	char hint[ERRMSG_MAX];
 
@@ -24,7 +30,7 @@ answer_switchover(struct request *r, const char *danger)
 	    site[0] != '\0' ? site : json_text(hosts, "node"), danger);
 	request_result(r, EXIT_DONE, job != NULL ? job->text : "done",
 	    danger[0] != '\0' ? hint : NULL,
-	    json_pack("{s:i}", "job", (int)r->job_id));
+	    json_pack("{s:O}", "job", json_object_get(r->begun, "job")));
 }
 
 /*
@@ -51,19 +57,18 @@ awaits_votes(struct request *r, const struct job *job)
 	return true;
 }
 
-static void
-watch_job(struct request *r)
+void
+follow_job(struct request *r)
 {
-	const struct job *job = state_job(&r->local->state, r->job_id);
+	const struct job *job = followed_job(r);
 	char text[JOB_TEXT_MAX + 1], *hint;
 	json_t *data;
 
 	if (job == NULL) {
-		if (monotime_diff_ms(r->local->now, r->waiting_since) > 5000)
-			request_result(r, EXIT_BEGUN_FAILED,
+		if (request_has_waited(r, 5000))
+			request_fail(r, "Run failoverctl jobs.",
 			    "this node no longer has a record of the job, so "
-			    "its result is unknown",
-			    "Run failoverctl jobs.", NULL);
+			    "its result is unknown");
 		return;
 	}
 	/* The second line of the job's text, if any, is the hint. */
@@ -77,7 +82,6 @@ watch_job(struct request *r)
 	}
 	if (awaits_votes(r, job))
 		return;
-	r->waiting = NULL;
 	data = json_pack("{s:i}", "job", (int)job->id);
 	request_result(r,
 	    job->status == JOB_DONE ? EXIT_DONE :
@@ -87,68 +91,31 @@ watch_job(struct request *r)
 	    text, hint, data);
 }
 
-void
-request_watch_job(struct request *r, uint32_t job_id)
+/* Other jobs may have started since, so a clone is known by its node. */
+static void
+job_started(struct request *r)
 {
-	r->job_id = job_id;
-	r->waiting = watch_job;
-	r->waiting_since = r->local->now;
-}
-
-/*
- * Finds the job that a request started.  Other jobs may have started since, so
- * a clone job is identified by its node name.
- */
-static const struct job *
-job_of(const struct request *r)
-{
+	const struct job *wanted = &r->proposal.command.u.job;
 	const struct state *state = &r->local->state;
-	const char *name = request_text_arg(r, "name");
-	uint32_t i;
 
-	for (i = state->job_count; i > 0; i--) {
+	for (uint32_t i = state->job_count; i > 0; i--) {
 		const struct job *job = &state->jobs[i - 1];
 
-		if (job->kind == JOB_CLONE ? strcmp(job->name, name) == 0 :
-					     name[0] == '\0')
-			return job;
+		if (job->kind == wanted->kind &&
+		    (job->kind != JOB_CLONE ||
+			strcmp(job->name, wanted->name) == 0)) {
+			request_begun(r, job->text,
+			    json_pack("{s:i}", "job", (int)job->id));
+			return;
+		}
 	}
-	return NULL;
-}
-
-/* Called when the log entry that starts a job was applied or had no effect. */
-static void
-job_started(void *arg, bool effect, const char *why)
-{
-	struct request *r = arg;
-	const struct job *job;
-	json_t *data;
-
-	if (request_release(r))
-		return;
-	if (!effect) {
-		request_not_agreed(r, why);
-		return;
-	}
-	job = job_of(r);
-	if (job == NULL) {
-		request_result(r, EXIT_BEGUN_FAILED, "outcome unknown", NULL,
-		    NULL);
-		return;
-	}
-	if (request_awaits_end(r)) {
-		request_watch_job(r, job->id);
-		return;
-	}
-	data = json_pack("{s:i}", "job", (int)job->id);
-	request_result(r, EXIT_DONE, job->text, NULL, data);
+	request_fail(r, NULL, "outcome unknown");
 }
 
 void
 request_start_job(struct request *r, const struct command *command)
 {
-	r->pending++;
-	raftio_propose(r->local->raftio, command, job_started, r);
+	request_propose(r, command, job_started);
 }
 
 static const char *
@@ -200,6 +167,5 @@ control_jobs(struct request *r)
 			"text", control_text(job->text), "at_us",
 			(json_int_t)job->at_us));
 	}
-	request_result(r, EXIT_DONE, "", NULL,
-	    json_pack("{s:o}", "jobs", jobs));
+	request_data(r, json_pack("{s:o}", "jobs", jobs));
 }

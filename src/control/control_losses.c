@@ -15,8 +15,6 @@
 #include "core/liveness.h"
 #include "core/primary_health.h"
 #include "lib/log.h"
-#include "lib/workers.h"
-#include "net/control.h"
 #include "postgres/postgres_inventory.h"
 #include "postgres/probe.h"
 
@@ -25,9 +23,6 @@
 /* ---- one node's inventory ---- */
 
 struct inventory_call {
-	uv_work_t work;
-	struct request *request;
-	char node[NAME_MAX_LEN + 1];
 	struct postgres pg;
 	struct inventory_options options;
 	json_t *result;
@@ -39,126 +34,66 @@ failed_inventory(const char *why)
 	return json_pack("{s:s}", "error", why);
 }
 
-/*
- * Passes a node's inventory (its slots, unlogged tables and sessions) to the
- * waiting request.  Takes ownership of call and inventory.
- */
 static void
-deliver(struct inventory_call *call, json_t *inventory)
+inventory_run(void *memory)
 {
-	struct request *r = call->request;
-
-	if (request_release(r)) {
-		json_decref(inventory);
-	} else if (strcmp(r->cmd, "inventory") == 0) {
-		request_result(r, EXIT_DONE, "", NULL, inventory);
-	} else {
-		json_object_set_new(r->losses.inventories, call->node,
-		    inventory);
-		r->losses.unanswered--;
-		local_ask_turn(r->local, TURN_STEP);
-	}
-	free(call);
-}
-
-static void
-inventory_run(uv_work_t *work)
-{
-	struct inventory_call *call = work->data;
+	struct inventory_call *call = memory;
 
 	call->result = postgres_inventory(&call->pg, &call->options);
 }
 
 static void
-inventory_done(uv_work_t *work, int status)
+inventory_done(struct request *r)
 {
-	struct inventory_call *call = work->data;
+	const struct inventory_call *call = r->memory;
 
-	deliver(call,
-	    status == 0 ? call->result : failed_inventory(uv_strerror(status)));
+	request_data(r, call->result);
 }
 
-static void
-node_answered(void *arg, json_t *line)
-{
-	json_t *data = json_object_get(line, "data");
-
-	deliver(arg,
-	    json_is_object(data) ?
-		json_incref(data) :
-		failed_inventory(json_number_of(line, "exit") ==
-			    EXIT_USAGE_ERROR ?
-			"its agent runs an older version" :
-			"its agent is not responding"));
-}
-
-/*
- * Starts listing the slots, unlogged tables and sessions of a node.  Returns
- * false if out of memory; deliver() is then not called.
- */
-static bool
-begin_inventory(struct request *r, const char *node, bool unlogged,
-    bool empty_tables)
-{
-	struct inventory_call *call = calloc(1, sizeof(*call));
-
-	if (call == NULL)
-		return false;
-	call->request = r;
-	snprintf(call->node, sizeof(call->node), "%s", node);
-	r->pending++;
-	if (strcmp(node, r->local->conf.node) != 0) {
-		control_ask_node(r->control, node, "inventory",
-		    json_pack("{s:b,s:b}", "unlogged", unlogged, "empty_tables",
-			empty_tables),
-		    node_answered, call);
-		return true;
-	}
-	if (r->server->probe == NULL || !guarded_is_running(r->server)) {
-		deliver(call, failed_inventory("PostgreSQL is not running"));
-		return true;
-	}
-	call->pg = r->server->pg;
-	call->options.unlogged = unlogged;
-	call->options.empty_tables = empty_tables;
-	snprintf(call->options.database, sizeof(call->options.database), "%s",
-	    probe_database(r->server->probe));
-	call->work.data = call;
-	if (workers_queue(r->local->loop, WORKERS_INSPECT, &call->work,
-		inventory_run, inventory_done) != 0)
-		inventory_done(&call->work, UV_ENOMEM);
-	return true;
-}
-
+/* Lists the data on this node that is not in its WAL. */
 void
 control_inventory(struct request *r)
 {
-	if (!begin_inventory(r, r->local->conf.node,
-		request_flag_arg(r, "unlogged"),
-		request_flag_arg(r, "empty_tables")))
-		request_result(r, EXIT_CANNOT_TELL, "out of memory", NULL,
-		    NULL);
+	struct inventory_call *call = request_memory(r, sizeof(*call));
+
+	if (call == NULL)
+		return;
+	if (!request_has_postgres(r)) {
+		request_data(r, failed_inventory("PostgreSQL is not running"));
+		return;
+	}
+	call->pg = r->server->pg;
+	call->options.unlogged = request_flag_arg(r, "unlogged");
+	call->options.empty_tables = request_flag_arg(r, "empty_tables");
+	snprintf(call->options.database, sizeof(call->options.database), "%s",
+	    probe_database(r->server->probe));
+	request_in_worker(r, WORKERS_INSPECT, inventory_run, inventory_done);
 }
 
 /* ---- collecting inventories on the coordinator ---- */
 
-static bool
-is_primary_healthy(const struct request *r)
-{
-	return primary_is_healthy(&r->local->state, &r->coordinator->view,
-	    r->local->now);
-}
-
 static void
 await_inventories(struct request *r)
 {
-	if (request_starts_over(r))
-		return;
-	if (r->losses.unanswered == 0 || !is_primary_healthy(r) ||
-	    monotime_diff_ms(r->local->now, r->losses.asked_at) > ANSWER_MS) {
-		r->waiting = NULL;
-		r->losses.again(r);
-	}
+	if (!request_lacks_answers(r, "inventory") ||
+	    !raftio_may_decide(r->local->raftio) ||
+	    !request_primary_is_healthy(r) || request_has_waited(r, ANSWER_MS))
+		request_run(r);
+}
+
+static json_t *
+inventory_of(const json_t *line)
+{
+	json_t *data = json_object_get(line, "data");
+
+	if (json_is_object(data))
+		return json_incref(data);
+	if (strcmp(json_text(line, "type"), "awaited") == 0)
+		return failed_inventory("timed out");
+	return failed_inventory(json_number_of(line, "exit") ==
+		    EXIT_USAGE_ERROR ?
+		"its agent runs an older version" :
+		"its agent is not responding");
 }
 
 /*
@@ -168,28 +103,19 @@ await_inventories(struct request *r)
 static bool
 ask_once(struct request *r, const char *node, bool unlogged, bool empty_tables)
 {
-	if (json_object_get(r->losses.inventories, node) != NULL)
-		return false;
-	json_object_set_new(r->losses.inventories, node,
-	    failed_inventory("timed out"));
-	r->losses.asked_at = r->local->now;
-	r->losses.unanswered++;
-	r->waiting = await_inventories;
-	(void)begin_inventory(r, node, unlogged, empty_tables);
-	return true;
+	return request_ask(r, node, "inventory",
+	    json_pack("{s:b,s:b}", "unlogged", unlogged, "empty_tables",
+		empty_tables));
 }
 
 static bool
 may_take_over(const struct request *r, const struct member *member)
 {
-	const struct view *view = &r->coordinator->view;
-	const struct hearing *hearing = view_of(view, member->id);
+	const struct report *report = request_report(r, member->id);
 
 	return member->phase == MEMBER_READY && !member->no_failover &&
 	    member->apply_delay_ms == 0 && member->maintenance_us == 0 &&
-	    hearing != NULL && hearing->report.receiver_streaming &&
-	    liveness_of(&r->local->state, view, member->id, r->local->now) <=
-	    LIVENESS_LATE;
+	    report != NULL && report->receiver_streaming;
 }
 
 /*
@@ -203,22 +129,20 @@ ask_nodes(struct request *r, enum losses_method method, const char *primary,
 	const struct state *state = &r->local->state;
 	const struct member *member;
 	const bool all = losses_replace_standbys(method);
+	const json_t *line = json_object_get(request_answers(r, "inventory"),
+	    primary);
 	bool asked = false;
 
 	if (ask_once(r, primary, method != LOSSES_IN_PLACE,
 		method == LOSSES_SCHEDULED || method == LOSSES_UPGRADE))
 		return true;
 	if (method == LOSSES_IN_PLACE ||
-	    (!all &&
-		!losses_depend_on_standbys(json_object_get(r->losses
-							       .inventories,
-		    primary))))
+	    (!all && !losses_depend_on_standbys(json_object_get(line, "data"))))
 		return false;
 	for (member = state->members;
 	     member < state->members + state->member_count; member++)
 		if (all ? member->has_data &&
-			    liveness_is_reporting(state, &r->coordinator->view,
-				member->id, r->local->now) :
+			    request_report(r, member->id) != NULL :
 			target != 0 ? member->id == target :
 				      may_take_over(r, member))
 			asked = ask_once(r, member->name, false, false) ||
@@ -228,32 +152,37 @@ ask_nodes(struct request *r, enum losses_method method, const char *primary,
 
 bool
 request_awaits_losses(struct request *r, enum losses_method method,
-    uint32_t target, void (*again)(struct request *))
+    uint32_t target)
 {
 	const struct reign *reign = state_reign(&r->local->state);
 	const struct hearing *hearing = view_of(&r->coordinator->view,
 	    reign->primary_id);
-	json_t *inventory;
+	const bool asks = method != LOSSES_FAILOVER &&
+	    request_primary_is_healthy(r);
+	json_t *inventories, *inventory, *line;
+	const char *node;
 
-	if (r->losses.inventories == NULL || r->losses.epoch != reign->epoch) {
-		json_decref(r->losses.inventories);
-		r->losses.inventories = json_object();
-		r->losses.epoch = reign->epoch;
-	}
-	r->losses.again = again;
-	if (method == LOSSES_FAILOVER || !is_primary_healthy(r))
-		json_object_set_new(r->losses.inventories, reign->name,
-		    failed_inventory("the primary is not healthy"));
-	else if (ask_nodes(r, method, reign->name, target))
+	if (r->losses.epoch != reign->epoch)
+		request_forget_answers(r, "inventory");
+	r->losses.epoch = reign->epoch;
+	if (asks && ask_nodes(r, method, reign->name, target)) {
+		request_wait(r, await_inventories);
 		return true;
-	inventory = json_object_get(r->losses.inventories, reign->name);
+	}
+	inventories = json_object();
+	json_object_foreach(request_answers(r, "inventory"), node, line)
+		json_object_set_new(inventories, node, inventory_of(line));
+	if (!asks)
+		json_object_set_new(inventories, reign->name,
+		    failed_inventory("the primary is not healthy"));
+	inventory = json_object_get(inventories, reign->name);
 	if (hearing != NULL &&
 	    json_array_size(json_object_get(inventory, "items")) == 0)
 		json_object_set_new(inventory, "reported_slots",
 		    control_text(hearing->report.logical));
 	json_decref(r->losses.report);
-	r->losses.report = losses_report(method, reign->name,
-	    r->losses.inventories);
+	r->losses.report = losses_report(method, reign->name, inventories);
+	json_decref(inventories);
 	return false;
 }
 
@@ -296,18 +225,13 @@ request_announce_losses(struct request *r)
 		log_info("control", "%s:%s", r->cmd, text + strcspn(text, " "));
 		if (!losses_was_shown(message,
 			json_object_get(r->args, "shown")))
-			request_progress(r, text);
+			request_notice(r, text);
 	}
-	/* Keep the last message from being repeated as a keepalive. */
-	r->last_progress[0] = '\0';
 }
 
 void
 control_restore_losses(struct request *r)
 {
-	if (state_reign(&r->local->state) == NULL)
-		request_not_member(r);
-	else if (!request_awaits_losses(r, LOSSES_RESTORE, 0,
-		     control_restore_losses))
-		request_result(r, EXIT_DONE, "", NULL, NULL);
+	if (!request_awaits_losses(r, LOSSES_RESTORE, 0))
+		request_data(r, NULL);
 }

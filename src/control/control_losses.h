@@ -13,15 +13,15 @@ struct request;
 
 /*
  * Checks, on the coordinator, what a change of the primary would lose.  Returns
- * true if the nodes are being asked; again is called afterwards to evaluate the
- * request once more.  Returns false when r->losses.report is set; the report
+ * true if the nodes are being asked; the command is then run again from its
+ * start.  Returns false when r->losses.report is set; the report
  * will be part of the answer.
  *
  * target is the next primary, or 0 if it may be any standby.  The check never
  * waits for an unhealthy primary, or before a failover.
  */
 bool request_awaits_losses(struct request *r, enum losses_method method,
-    uint32_t target, void (*again)(struct request *));
+    uint32_t target);
 
 /*
  * Answers a dry run with text, followed by one line for each loss.  Takes
@@ -34,16 +34,5 @@ void request_answer_dry_run(struct request *r, const char *text, json_t *data);
  * change of the primary begins.
  */
 void request_announce_losses(struct request *r);
-
-/*
- * The command "inventory": lists the data on this node that is not in its WAL.
- */
-void control_inventory(struct request *r);
-
-/*
- * The command "restore-losses": lists what would be lost if a restored copy
- * became the primary.
- */
-void control_restore_losses(struct request *r);
 
 #endif

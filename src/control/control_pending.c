@@ -9,11 +9,8 @@
 #include "control_pending.h"
 
 #include "control_internal.h"
-#include "net/control.h"
 #include "postgres/probe.h"
 
-/* key in a request's args under which each node's answer is kept */
-#define ANSWERS "told"
 /*
  * Timeout for a node's answer.  After it, the node's last report is used
  * instead.
@@ -59,30 +56,22 @@ static void
 files_read(void *arg, const char *error, int row_count, int column_count,
     const char *const *rows)
 {
-	struct request *r = arg;
-
+	(void)arg;
 	(void)error;
 	(void)row_count;
 	(void)column_count;
 	(void)rows;
-	(void)request_release(r);
 }
 
-/*
- * Sends the queries to the local PostgreSQL.  Returns false if it is not
- * running.
- */
-static bool
-ask_here(struct request *r, probe_result_fn *done)
+void
+pending_query(struct request *r, const char *sql, const char *parameter,
+    uint32_t timeout_ms, probe_result_fn *done)
 {
-	if (r->server->probe == NULL || !guarded_is_running(r->server))
-		return false;
-	r->pending += 2;
+	r->pending++;
 	probe_command_on(r->server->probe, PROBE_SLOW, read_sql, 0, NULL,
-	    ANSWER_MS, files_read, r);
-	probe_command_on(r->server->probe, PROBE_SLOW, pending_sql, 0, NULL,
-	    ANSWER_MS, done, r);
-	return true;
+	    timeout_ms, files_read, NULL);
+	probe_command_on(r->server->probe, PROBE_SLOW, sql, parameter != NULL,
+	    &parameter, timeout_ms, done, r);
 }
 
 /* ---- answering for this node ---- */
@@ -96,10 +85,10 @@ send_answer(void *arg, const char *error, int row_count, int column_count,
 	if (request_release(r))
 		return;
 	if (error != NULL || row_count != 1 || column_count != 2)
-		request_result(r, EXIT_CANNOT_TELL,
-		    "PostgreSQL is not responding on this node", NULL, NULL);
+		request_answer(r, EXIT_CANNOT_TELL, NULL,
+		    "PostgreSQL is not responding on this node");
 	else
-		request_result(r, EXIT_DONE, "", NULL,
+		request_data(r,
 		    json_pack("{s:s,s:o}", "node", r->local->conf.node, "told",
 			answer_json(rows)));
 }
@@ -107,80 +96,39 @@ send_answer(void *arg, const char *error, int row_count, int column_count,
 void
 control_pending(struct request *r)
 {
-	if (!ask_here(r, send_answer))
-		request_result(r, EXIT_CANNOT_TELL,
-		    "PostgreSQL is not running on this node", NULL, NULL);
+	if (request_has_postgres(r))
+		pending_query(r, pending_sql, NULL, ANSWER_MS, send_answer);
+	else
+		request_answer(r, EXIT_CANNOT_TELL, NULL,
+		    "PostgreSQL is not running on this node");
 }
 
 /* ---- asking every node ---- */
 
-/*
- * Stores another node's answer.  An older agent does not know the command, so
- * its report is used instead.
- */
-static void
-node_answered(void *arg, json_t *line)
-{
-	struct request *r = arg;
-	json_t *data = json_object_get(line, "data");
-	const char *node = json_string_value(json_object_get(data, "node"));
-
-	if (node != NULL)
-		json_object_set(json_object_get(r->args, ANSWERS), node,
-		    json_object_get(data, "told"));
-	if (!request_release(r))
-		local_ask_turn(r->local, TURN_CHANGE);
-}
-
-static void
-self_answered(void *arg, const char *error, int row_count, int column_count,
-    const char *const *rows)
-{
-	struct request *r = arg;
-
-	if (error == NULL && row_count == 1 && column_count == 2)
-		json_object_set_new(json_object_get(r->args, ANSWERS),
-		    r->local->conf.node, answer_json(rows));
-	if (!request_release(r))
-		local_ask_turn(r->local, TURN_CHANGE);
-}
-
-void
+/* An older agent does not know the request, so its report is used instead. */
+bool
 pending_ask(struct request *r)
 {
 	const struct state *state = &r->local->state;
-	uint32_t i;
+	bool asked = false;
 
-	json_object_set_new(r->args, ANSWERS, json_object());
-	for (i = 0; i < state->member_count; i++) {
-		const struct member *member = &state->members[i];
-
-		if (member->id == local_self(r->local))
-			(void)ask_here(r, self_answered);
-		else if (member->has_data && !member->leaving) {
-			r->pending++;
-			control_ask_node(r->control, member->name, "pending",
-			    json_object(), node_answered, r);
-		}
-	}
-}
-
-bool
-pending_is_done(const struct request *r)
-{
-	return r->pending == 0 ||
-	    monotime_diff_ms(r->local->now, r->waiting_since) > ANSWER_MS;
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (state->members[i].has_data && !state->members[i].leaving)
+			asked |= request_ask(r, state->members[i].name,
+			    "pending", json_object());
+	if (asked)
+		request_await_answers(r, "pending", ANSWER_MS, request_run);
+	return asked;
 }
 
 const char *
 pending_of(const struct request *r, const char *node, const char **error)
 {
-	const json_t *answer = json_object_get(json_object_get(r->args,
-						   ANSWERS),
+	const json_t *line = json_object_get(request_answers(r, "pending"),
 	    node);
-	const char *pending = json_string_value(json_object_get(answer,
-	    "pending"));
+	const json_t *answer = json_object_get(json_object_get(line, "data"),
+	    "told");
 
 	*error = json_string_value(json_object_get(answer, "error"));
-	return answer == NULL ? NULL : pending != NULL ? pending : "";
+	return answer != NULL ? json_text(answer, "pending") : NULL;
 }

@@ -5,23 +5,18 @@
 #ifndef FAILOVERD_CONTROL_PENDING_H
 #define FAILOVERD_CONTROL_PENDING_H
 
-#include <stdbool.h>
+#include "postgres/probe.h"
 
 struct request;
 
 /*
- * The command "pending": tells the coordinator which settings of this node are
- * waiting for a restart.
+ * Asks every data node which settings are waiting for a restart.  Returns true if
+ * the command will be run again when they have answered.
  */
-void control_pending(struct request *r);
-
-/*
- * pending_ask() asks every data node which settings are waiting for a restart.
- * pending_is_done() returns true once all nodes have answered or timed out;
- * call it from r->waiting.
- */
-void pending_ask(struct request *r);
-bool pending_is_done(const struct request *r);
+bool pending_ask(struct request *r);
+/* Runs a query in a session whose pending_restart is up to date. */
+void pending_query(struct request *r, const char *sql, const char *parameter,
+    uint32_t timeout_ms, probe_result_fn *done);
 
 /*
  * Returns a node's pending settings in the format of pending.h, "" if there are

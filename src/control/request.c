@@ -1,11 +1,13 @@
 /*
  * request.c - helpers that many commands share: reading a request's arguments,
- * preparing a log entry for it, and adding lines of text to its answer.
+ * finding its members, and answering it.
  */
 #include <string.h>
 
 #include "control_internal.h"
-#include "net/control.h"
+#include "core/liveness.h"
+#include "core/primary_health.h"
+#include "core/shorten.h"
 
 const char *
 request_text_arg(const struct request *r, const char *key)
@@ -32,11 +34,83 @@ request_member(const struct request *r)
 	return state_member_named(&r->local->state, node);
 }
 
-bool
-request_awaits_end(const struct request *r)
+const struct member *
+request_named_member(struct request *r)
 {
-	return r->remote_node[0] == '\0' &&
-	    !json_is_false(json_object_get(r->args, "wait"));
+	const char *node = request_text_arg(r, "node");
+	const struct member *member = state_member_named(&r->local->state,
+	    node);
+
+	if (member == NULL)
+		request_refuse(r, "Run failoverctl status to list the members.",
+		    "\"%.64s\" is not a member", node);
+	return member;
+}
+
+const struct report *
+request_report(const struct request *r, uint32_t id)
+{
+	const struct view *view = &r->coordinator->view;
+
+	if (!liveness_is_reporting(&r->local->state, view, id, r->local->now))
+		return NULL;
+	return &view_of(view, id)->report;
+}
+
+bool
+request_primary_is_healthy(const struct request *r)
+{
+	return primary_is_healthy(&r->local->state, &r->coordinator->view,
+	    r->local->now);
+}
+
+bool
+request_is_primary(const struct request *r, const struct member *member)
+{
+	const struct reign *reign = state_reign(&r->local->state);
+
+	return reign != NULL && reign->primary_id == member->id;
+}
+
+bool
+request_has_postgres(const struct request *r)
+{
+	return r->server->probe != NULL && guarded_is_running(r->server);
+}
+
+bool
+request_answer(struct request *r, int exit_status, const char *hint,
+    const char *format, ...)
+{
+	char text[4 * ERRMSG_MAX];
+	va_list ap;
+
+	va_start(ap, format);
+	shorten_vformat(text, sizeof(text), format, ap);
+	va_end(ap);
+	request_result(r, exit_status, text, hint, NULL);
+	return false;
+}
+
+void
+request_data(struct request *r, json_t *data)
+{
+	request_result(r, EXIT_DONE, "", NULL, data);
+}
+
+void
+request_relay(struct request *r, const json_t *line)
+{
+	request_result(r, (int)json_number_of(line, "exit"),
+	    json_text(line, "text"), json_text(line, "hint"),
+	    json_incref(json_object_get(line, "data")));
+}
+
+void
+request_notice(struct request *r, const char *text)
+{
+	request_progress(r, text);
+	r->last_progress[0] = '\0';
 }
 
 void
@@ -52,19 +126,17 @@ request_not_member(struct request *r)
 {
 	/* `init` beside the other members would create a second cluster. */
 	if (r->local->lost_state || r->local->link_count > 0) {
-		request_result(r, EXIT_CANNOT_TELL,
-		    "this node is not a member of a cluster yet: it has no "
-		    "usable state, and waits for a coordinator to admit it",
+		request_answer(r, EXIT_CANNOT_TELL,
 		    "Run failoverctl status on another node. If no node with "
 		    "data has its state, see AFTER A DISASTER in failover(7).",
-		    NULL);
+		    "this node is not a member of a cluster yet: it has no "
+		    "usable state, and waits for a coordinator to admit it");
 		return;
 	}
-	request_result(r, EXIT_CANNOT_TELL,
-	    "this node is not a member of a cluster yet",
+	request_answer(r, EXIT_CANNOT_TELL,
 	    "Run failoverctl init on the first node, or failoverctl "
 	    "clone-standby on a member.",
-	    NULL);
+	    "this node is not a member of a cluster yet");
 }
 
 json_t *

@@ -14,7 +14,6 @@
 #include "control_internal.h"
 #include "core/shorten.h"
 #include "lib/fail.h"
-#include "net/control.h"
 #include "status/status.h"
 #include "web/http.h"
 
@@ -175,21 +174,23 @@ answer_when_due(struct request *r)
 	const struct lease_client *lease = r->server->lease;
 	const char *order = choose_order(r);
 	/* The next main loop iteration may be a whole heartbeat away. */
-	int64_t next_ms = monotime_diff_ms(r->local->now, r->waiting_since) +
-	    settings->heartbeat_ms;
+	const int64_t turn_ms = settings->heartbeat_ms;
 	json_int_t until_ms = 0;
 
 	r->parts->virtual_ip->heard = r->local->now;
 	if (strcmp(order, request_text_arg(r, "order")) == 0 &&
 	    (r->waiting == NULL ||
-		(next_ms < RENEW_MS && next_ms < settings->lease_ms / 3))) {
-		r->waiting = answer_when_due;
+		(!request_has_waited(r, RENEW_MS - turn_ms) &&
+		    !request_has_waited(r,
+			settings->lease_ms / 3 - turn_ms)))) {
+		if (r->waiting == NULL)
+			request_wait(r, answer_when_due);
 		return;
 	}
 	if (r->server->guarded && r->server->armed &&
 	    fence_may_write(lease, r->server->armed_epoch))
 		until_ms = lease->holder.deadline.ns / 1000000;
-	request_result(r, EXIT_DONE, "", NULL,
+	request_data(r,
 	    json_pack("{s:s,s:I}", "order", order, "until_ms", until_ms));
 }
 
@@ -237,12 +238,11 @@ control_virtual_ip(struct request *r)
 		    "this node already serves the virtual IP %s; disable that "
 		    "service first",
 		    ip->report.address);
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		request_refuse(r, NULL, "%s", errmsg);
 	} else if (request_flag_arg(r, "starting")) {
-		request_result(r, EXIT_DONE, "", NULL, json_object());
+		request_data(r, json_object());
 	} else {
 		note_request(r, &address);
-		r->waiting_since = r->local->now;
 		answer_when_due(r);
 	}
 }

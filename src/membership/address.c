@@ -30,24 +30,22 @@ address_is_same(const char *a, const char *b, const char *default_port)
 }
 
 void
-address_propose(struct local *local, const struct member *member,
-    const char *address, const char *pg_address, raftio_done_fn *done,
-    void *arg)
+address_command(const struct member *member, const char *address,
+    const char *pg_address, struct command *command)
 {
-	struct command command;
-
-	memset(&command, 0, sizeof(command));
-	command.type = CMD_MEMBER_ADDRESS;
-	command.time_us = clock_wall_us();
-	command.u.address.id = member->id;
-	snprintf(command.u.address.address,
-	    sizeof(command.u.address.address), "%s", address);
-	snprintf(command.u.address.pg_address,
-	    sizeof(command.u.address.pg_address), "%s", pg_address);
-	snprintf(command.why, sizeof(command.why), "%s is now reachable at "
-	    "%.80s%s%.80s", member->name, address,
+	memset(command, 0, sizeof(*command));
+	command->type = CMD_MEMBER_ADDRESS;
+	command->time_us = clock_wall_us();
+	command->u.address.id = member->id;
+	snprintf(command->u.address.address, sizeof(command->u.address.address),
+	    "%s", address);
+	snprintf(command->u.address.pg_address,
+	    sizeof(command->u.address.pg_address), "%s", pg_address);
+	snprintf(command->why, sizeof(command->why),
+	    "%s is now reachable at "
+	    "%.80s%s%.80s",
+	    member->name, address,
 	    pg_address[0] != '\0' ? ", its PostgreSQL at " : "", pg_address);
-	raftio_propose(local->raftio, &command, done, arg);
 }
 
 static void
@@ -96,9 +94,12 @@ address_turn(struct own_address *own)
 		    json_pack("{s:s,s:s}", "address",
 			own->local->conf.advertise, "pg_address", pg),
 		    told, NULL);
-	else if (raftio_may_decide(own->local->raftio))
-		address_propose(own->local, self, own->local->conf.advertise,
-		    pg, NULL, NULL);
+	else if (raftio_may_decide(own->local->raftio)) {
+		struct command command;
+
+		address_command(self, own->local->conf.advertise, pg, &command);
+		raftio_propose(own->local->raftio, &command, NULL, NULL);
+	}
 }
 
 /* ---- the coordinator's half ---- */

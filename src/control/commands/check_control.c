@@ -10,46 +10,35 @@
 
 #include "../control_internal.h"
 #include "health/other_slots.h"
-#include "net/control.h"
 
 /* ---- of this node, for whoever asks ---- */
-
-struct asked {
-	struct request *request;
-	int64_t received_us;
-};
 
 static void
 local_done(void *arg, const struct check_facts *facts)
 {
-	struct asked *asked = arg;
-	struct request *r = asked->request;
+	struct request *r = arg;
+	const int64_t *received_us = r->memory;
 
 	other_slots_follow(r->server, facts, json_object_get(r->args,
 	    "orders"));
 	if (!request_release(r))
-		request_result(r, EXIT_DONE, "", NULL,
-		    check_answer(r->parts->checker, facts, asked->received_us));
-	free(asked);
+		request_data(r,
+		    check_answer(r->parts->checker, facts, *received_us));
 }
 
 static void
 check_local(struct request *r)
 {
-	struct asked *asked = calloc(1, sizeof(*asked));
+	int64_t *received_us = request_memory(r, sizeof(*received_us));
 
-	if (asked == NULL) {
-		request_result(r, EXIT_CANNOT_TELL, "out of memory", NULL,
-		    NULL);
+	if (received_us == NULL)
 		return;
-	}
-	asked->request = r;
-	asked->received_us = clock_wall_us();
+	*received_us = clock_wall_us();
 	if (request_flag_arg(r, "no_backups"))
 		check_backups_decline(r->parts->checker);
 	r->pending++;
 	check_node(r->parts->checker, request_flag_arg(r, "often"), local_done,
-	    asked);
+	    r);
 }
 
 /* ---- of every member ---- */
@@ -69,8 +58,7 @@ round_done(void *arg, json_t *nodes)
 		return;
 	}
 	if (nodes == NULL) {
-		request_result(r, EXIT_CANNOT_TELL, "out of memory", NULL,
-		    NULL);
+		request_answer(r, EXIT_CANNOT_TELL, NULL, "out of memory");
 		return;
 	}
 	shown = json_array();
@@ -106,25 +94,12 @@ check_all(struct request *r)
 void
 control_check(struct request *r)
 {
-	const char *node = json_string_value(json_object_get(r->args,
-	    "node"));
-	char text[ERRMSG_MAX];
-
-	if (local_self(r->local) == 0) {
+	if (local_self(r->local) == 0)
 		request_not_member(r);
-		return;
-	}
-	if (json_is_true(json_object_get(r->args, "local"))) {
+	else if (request_flag_arg(r, "local"))
 		check_local(r);
-		return;
-	}
-	if (node != NULL && state_member_named(&r->local->state, node) ==
-	    NULL) {
-		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
-		    node);
-		request_result(r, EXIT_REFUSED, text,
-		    "Run failoverctl status to list the members.", NULL);
-		return;
-	}
-	request_compare(r, check_all);
+	else if ((!json_is_string(json_object_get(r->args, "node")) ||
+		     request_named_member(r) != NULL) &&
+	    !request_awaits_comparison(r))
+		check_all(r);
 }

@@ -11,7 +11,6 @@
 #include "../control_internal.h"
 #include "core/handover.h"
 #include "lib/stop_point.h"
-#include "net/control.h"
 
 /*
  * Returns the member that the request names.  If there is none, answers the
@@ -22,36 +21,20 @@ requested_member(struct request *r)
 {
 	const struct member *member = state_member_named(&r->local->state,
 	    request_text_arg(r, "node"));
-	char text[128];
 
-	if (state_reign(&r->local->state) == NULL)
-		request_not_member(r);
-	else if (member == NULL) {
-		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
-		    request_text_arg(r, "node"));
-		request_result(r, EXIT_REFUSED, text,
+	if (member == NULL)
+		request_refuse(r,
 		    "Run failoverctl status to list the members. To add one, "
 		    "run failoverctl clone-standby HOST --observe DIR.",
-		    NULL);
-	}
+		    "\"%.64s\" is not a member", request_text_arg(r, "node"));
 	return member;
 }
 
 static void
-ordered(void *arg, bool effect, const char *why)
+ordered(struct request *r)
 {
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	if (effect) {
-		STOP_POINT(r->local->conf.state_dir, "handover-ordered");
-		request_result(r, EXIT_DONE, "begun", NULL, NULL);
-	} else if (r->judged_version != r->local->state.version)
-		request_result(r, EXIT_REFUSED, why, NULL,
-		    json_pack("{s:b}", "passes", 1));
-	else
-		request_not_agreed(r, why);
+	STOP_POINT(r->local->conf.state_dir, "handover-ordered");
+	request_done(r, NULL, "begun");
 }
 
 void
@@ -77,13 +60,11 @@ control_adopt(struct request *r)
 		return;
 	}
 	if (dry_run) {
-		request_result(r, EXIT_DONE, "", NULL, NULL);
+		request_data(r, NULL);
 		return;
 	}
 	command.time_us = clock_wall_us();
-	r->judged_version = r->local->state.version;
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, ordered, r);
+	request_propose(r, &command, ordered);
 }
 
 static void
@@ -102,12 +83,9 @@ inspection_done(void *arg, json_t *preview)
 void
 control_adopt_look(struct request *r)
 {
-	if (request_is_for_another(r))
-		return;
 	if (!r->local->conf.has_postgresql) {
-		request_result(r, EXIT_REFUSED,
-		    "this node is a witness and runs no PostgreSQL", NULL,
-		    NULL);
+		request_refuse(r, NULL,
+		    "this node is a witness and runs no PostgreSQL");
 		return;
 	}
 	r->pending++;
@@ -160,7 +138,7 @@ control_adopt_state(struct request *r)
 
 	if (member == NULL)
 		return;
-	request_result(r, EXIT_DONE, "", NULL,
+	request_data(r,
 	    json_pack("{s:b,s:b,s:s,s:I,s:o,s:o,s:o}", "observed",
 		member->phase == MEMBER_WATCHED, "primary",
 		member->id == state_reign(state)->primary_id, "being",

@@ -4,7 +4,6 @@
 #include "../control_internal.h"
 #include "execute/hooks.h"
 #include "health/alarm.h"
-#include "net/control.h"
 
 static void
 hook_ended(void *arg, json_t *programs, const char *problem)
@@ -13,7 +12,7 @@ hook_ended(void *arg, json_t *programs, const char *problem)
 
 	if (request_release(r))
 		return;
-	request_result(r, EXIT_DONE, "", NULL,
+	request_data(r,
 	    json_pack("{s:O?,s:o}", "programs", programs, "problem",
 		control_text(problem)));
 }
@@ -21,8 +20,6 @@ hook_ended(void *arg, json_t *programs, const char *problem)
 void
 control_alarm_test(struct request *r)
 {
-	if (request_is_for_another(r))
-		return;
 	r->pending++;
 	hooks_run_alarm(r->server->hooks, alarm_test_input(r->local), NULL,
 	    hook_ended, r);
@@ -34,9 +31,8 @@ refuses_client(struct request *r)
 {
 	if (r->remote_node[0] != '\0' && r->parts->alarms != NULL)
 		return false;
-	request_result(r, EXIT_REFUSED,
-	    "only another agent can make this request",
-	    "To send a test, run " ALARM_TEST_COMMAND ".", NULL);
+	request_refuse(r, "To send a test, run " ALARM_TEST_COMMAND ".",
+	    "only another agent can make this request");
 	return true;
 }
 
@@ -55,6 +51,6 @@ void
 control_alarm_state(struct request *r)
 {
 	if (!refuses_client(r))
-		request_result(r, EXIT_DONE, "", NULL,
+		request_data(r,
 		    alarms_exchange(r->parts->alarms, r->remote_node, r->args));
 }

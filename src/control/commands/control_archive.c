@@ -9,7 +9,6 @@
 #include "execute/execute.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
-#include "net/control.h"
 
 static void
 refuse(struct request *r)
@@ -26,7 +25,7 @@ refuse(struct request *r)
 		why =
 		    "this node's lease has not been renewed by a majority "
 		    "recently";
-	request_result(r, EXIT_REFUSED, why, NULL, NULL);
+	request_refuse(r, NULL, "%s", why);
 }
 
 /* Tells the client whether this node is a primary that may archive WAL. */
@@ -39,7 +38,7 @@ control_lease(struct request *r)
 		refuse(r);
 		return;
 	}
-	request_result(r, EXIT_DONE, "", NULL,
+	request_data(r,
 	    json_pack("{s:I,s:I}", "epoch", (json_int_t)holder->epoch,
 		"left_ms",
 		(json_int_t)monotime_diff_ms(holder->deadline,
@@ -49,7 +48,7 @@ control_lease(struct request *r)
 static uint64_t
 bytes_of(const struct request *r)
 {
-	return (uint64_t)json_integer_value(json_object_get(r->args, "bytes"));
+	return (uint64_t)json_number_of(r->args, "bytes");
 }
 
 void
@@ -62,7 +61,7 @@ control_archive(struct request *r)
 	if (verdict == ARCHIVE_WAIT)
 		refuse(r);
 	else
-		request_result(r, EXIT_DONE, "", NULL,
+		request_data(r,
 		    json_pack("{s:b,s:b}", "push", verdict == ARCHIVE_PUSH,
 			"twice", twice));
 }
@@ -81,5 +80,5 @@ control_archived(struct request *r)
 	archiver_tell(r->server->execute, request_text_arg(r, "file"),
 	    bytes_of(r), request_text_arg(r, "error"), trial,
 	    (uint64_t)json_number_of(r->args, "command"));
-	request_result(r, EXIT_DONE, "", NULL, NULL);
+	request_data(r, NULL);
 }

@@ -14,14 +14,7 @@
 #include "backup/backups.h"
 #include "health/check_backups.h"
 #include "health/check_round.h"
-#include "net/control.h"
 #include "status/status.h"
-
-static void
-refuse(struct request *r, const char *text)
-{
-	request_result(r, EXIT_REFUSED, text, NULL, NULL);
-}
 
 static unsigned
 number_arg(const struct request *r)
@@ -34,14 +27,9 @@ request_lacks_repository(struct request *r)
 {
 	if (repository_is_set(&r->local->state, number_arg(r)))
 		return false;
-	if (state_reign(&r->local->state) == NULL)
-		request_not_member(r);
-	else
-		request_result(r, EXIT_REFUSED,
-		    "no backup repository is configured",
-		    "Run failoverctl backup setup REPOSITORY; see "
-		    "failover-backup(7).",
-		    NULL);
+	request_refuse(r,
+	    "Run failoverctl backup setup REPOSITORY; see failover-backup(7).",
+	    "no backup repository is configured");
 	return true;
 }
 
@@ -50,23 +38,17 @@ control_backup_state(struct request *r)
 {
 	json_t *data;
 
-	if (request_is_for_another(r))
-		return;
-	if (state_reign(&r->local->state) == NULL) {
-		request_not_member(r);
-		return;
-	}
 	data = status_backups_json(&r->local->state);
 	json_object_set_new(data, "has_copy",
 	    json_boolean(backups_has_copy(r->parts->backups)));
-	request_result(r, EXIT_DONE, "", NULL, data);
+	request_data(r, data);
 }
 
 void
 control_backup_news(struct request *r)
 {
 	backups_propose_report(r->local, r->args);
-	request_result(r, EXIT_DONE, "", NULL, NULL);
+	request_data(r, NULL);
 }
 
 /* ---- secrets ---- */
@@ -106,10 +88,9 @@ secret_is_kept(void *arg, uint64_t mark, const char *error)
 		return;
 	snprintf(text, sizeof(text), "%016" PRIx64, mark);
 	if (error != NULL)
-		refuse(r, error);
+		request_refuse(r, NULL, "%s", error);
 	else
-		request_result(r, EXIT_DONE, "", NULL,
-		    json_pack("{s:s}", "mark", text));
+		request_data(r, json_pack("{s:s}", "mark", text));
 }
 
 /*
@@ -124,10 +105,9 @@ control_backup_secret(struct request *r)
 	    state_member_named(&r->local->state, r->remote_node) != NULL;
 
 	if (merge_secret(r, r->args, secret, errmsg) != 0)
-		refuse(r, errmsg);
+		request_refuse(r, NULL, "%s", errmsg);
 	else if (member)
-		request_result(r, EXIT_DONE, "", NULL,
-		    json_pack("{s:s}", "secret", secret));
+		request_data(r, json_pack("{s:s}", "secret", secret));
 	else {
 		r->pending++;
 		backups_keep_secret(r->parts->backups, secret, secret_is_kept,
@@ -145,7 +125,7 @@ request_repository(struct request *r, json_t *given)
 
 	if (repository_spec_read(given, &spec, errmsg) != 0 ||
 	    merge_secret(r, given, secret, errmsg) != 0) {
-		refuse(r, errmsg);
+		request_refuse(r, NULL, "%s", errmsg);
 		return NULL;
 	}
 	repository = repository_spec_json(&spec);
@@ -171,8 +151,7 @@ work_done(void *arg, const struct backup_reply *reply)
 	if (request_release(r))
 		return;
 	if (reply->error == NULL)
-		request_result(r, EXIT_DONE, "", NULL,
-		    json_incref(reply->data));
+		request_data(r, json_incref(reply->data));
 	else
 		request_result(r, EXIT_REFUSED, reply->error, reply->hint,
 		    reply->nearest_us != 0 ? backup_reply_json(&nearest) :
@@ -198,15 +177,15 @@ repositories_for(struct request *r, const struct backup_request *work)
 	}
 	if (verb != VERB_LIST && verb != VERB_PLAN && verb != VERB_FIND &&
 	    verb != VERB_WEIGH) {
-		request_result(r, EXIT_USAGE_ERROR,
-		    "unrecognized type of backup request", NULL, NULL);
+		request_answer(r, EXIT_USAGE_ERROR, NULL,
+		    "unrecognized type of backup request");
 		return NULL;
 	}
 	if (request_lacks_repository(r))
 		return NULL;
 	list = backups_repositories(r->local, errmsg);
 	if (list == NULL)
-		refuse(r, errmsg);
+		request_refuse(r, NULL, "%s", errmsg);
 	return list;
 }
 
@@ -219,15 +198,10 @@ control_backup_work(struct request *r)
 	struct backup_request work = backup_request_read(r->args);
 	char errmsg[ERRMSG_MAX];
 
-	if (state_reign(&r->local->state) == NULL) {
-		request_not_member(r);
+	if (!backups_files_follow(r->parts->backups)) {
+		request_wait(r, request_run);
 		return;
 	}
-	r->waiting = backups_files_follow(r->parts->backups) ?
-	    NULL :
-	    control_backup_work;
-	if (r->waiting != NULL)
-		return;
 	work.repositories = repositories_for(r, &work);
 	if (work.repositories == NULL)
 		return;
@@ -241,7 +215,7 @@ control_backup_work(struct request *r)
 		status_linked_data_node(r->local) == NULL };
 	if (backup_process_start(r->parts->backups, &work, &callbacks, r,
 		errmsg) == NULL)
-		refuse(r, errmsg);
+		request_refuse(r, NULL, "%s", errmsg);
 	else
 		r->pending++;
 	json_decref(work.repositories);
@@ -250,26 +224,18 @@ control_backup_work(struct request *r)
 /* ---- changes of the replicated state ---- */
 
 static void
-agreed(void *arg, bool effect, const char *why)
+agreed(struct request *r)
 {
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	if (!effect)
-		request_not_agreed(r, why);
-	else
-		request_result(r, EXIT_DONE, "", NULL,
-		    json_pack("{s:I,s:I}", "applied",
-			(json_int_t)r->local->state.applied, "last_run",
-			(json_int_t)r->local->state.last_run_id));
+	request_data(r,
+	    json_pack("{s:I,s:I}", "applied",
+		(json_int_t)r->local->state.applied, "last_run",
+		(json_int_t)r->local->state.last_run_id));
 }
 
 void
 request_agree(struct request *r, const struct command *command)
 {
-	r->pending++;
-	raftio_propose(r->local->raftio, command, agreed, r);
+	request_propose(r, command, agreed);
 }
 
 static void
@@ -279,9 +245,8 @@ declined(void *arg, json_t *nodes)
 
 	json_decref(nodes);
 	if (!request_release(r))
-		request_result(r, EXIT_DONE,
-		    "backups stay off, and status no longer warns about that",
-		    NULL, NULL);
+		request_done(r, NULL,
+		    "backups stay off, and status no longer warns about that");
 }
 
 /*
@@ -315,7 +280,7 @@ control_backup_set(struct request *r)
 	if (given == NULL && request_lacks_repository(r))
 		return;
 	if (given != NULL && repository_spec_read(given, spec, errmsg) != 0) {
-		refuse(r, errmsg);
+		request_refuse(r, NULL, "%s", errmsg);
 		return;
 	}
 	if (request_awaits_level(r, LEVEL_BACKUP))
@@ -346,7 +311,7 @@ control_backup(struct request *r)
 		update->run.backup_job = BACKUP_JOB_TEST;
 	if (update->run.backup_job == BACKUP_JOB_TEST &&
 	    r->local->state.repositories[update->number].backup.good_us == 0)
-		refuse(r, "there is no backup to test yet");
+		request_refuse(r, NULL, "there is no backup to test yet");
 	else
 		request_agree(r, &command);
 }

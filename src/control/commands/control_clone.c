@@ -13,7 +13,6 @@
 #include "core/liveness.h"
 #include "core/sites.h"
 #include "execute/clone_options.h"
-#include "net/control.h"
 
 /* A key of failoverd.conf that only a node with data has, or NULL. */
 static const char *
@@ -50,38 +49,43 @@ hindrance(const struct coordinator *coordinator, const struct member *member)
 	return NULL;
 }
 
-/* 0, or the request for a new node has been refused. */
-static int
+bool
+request_checks_name(struct request *r, const char *name)
+{
+	return conf_is_name(name) ||
+	    request_refuse(r, NULL,
+		"\"%.64s\" is not a valid node name: it must start with a "
+		"letter and have at most 31 letters, digits and \"-\"",
+		name);
+}
+
+/* Returns false if the request for a new node has been refused. */
+static bool
 check_newcomer(struct request *r, const char *name, bool witness)
 {
 	const struct member *known = state_member_named(&r->local->state,
 	    name);
-	const char *key = witness ? data_key(r) : NULL;
-	const char *hint = NULL;
-	char text[ERRMSG_MAX];
 
-	if (!conf_is_name(name)) {
-		snprintf(text, sizeof(text), "\"%.64s\" is not a valid node "
-		    "name: it must start with a letter and have at most 31 "
-		    "letters, digits and \"-\"", name);
-	} else if (known != NULL && !request_flag_arg(r, "replace_node")) {
-		snprintf(text, sizeof(text), "\"%s\" is already a member%s",
-		    name, member_has_postgresql(known) ? "" : " (a witness)");
-		hint = "If that node is permanently lost, add --replace-node; "
-		    "otherwise run failoverctl remove first.";
-	} else if (known != NULL && hindrance(r->coordinator, known) != NULL) {
-		snprintf(text, sizeof(text), "%s %s", name,
-		    hindrance(r->coordinator, known));
-		hint = "Use --replace-node only for a node that is permanently "
-		    "lost.";
-	} else if (key != NULL) {
-		snprintf(text, sizeof(text), "a witness runs no PostgreSQL and "
-		    "does not accept the key \"%.100s\"", key);
-		hint = "Run failoverctl clone-standby to add a data node.";
-	} else
-		return 0;
-	request_result(r, EXIT_REFUSED, text, hint, NULL);
-	return -1;
+	if (!request_checks_name(r, name))
+		return false;
+	if (known != NULL && !request_flag_arg(r, "replace_node"))
+		return request_refuse(r,
+		    "If that node is permanently lost, add --replace-node; "
+		    "otherwise run failoverctl remove first.",
+		    "\"%s\" is already a member%s", name,
+		    member_has_postgresql(known) ? "" : " (a witness)");
+	if (known != NULL && hindrance(r->coordinator, known) != NULL)
+		return request_refuse(r,
+		    "Use --replace-node only for a node that is permanently "
+		    "lost.",
+		    "%s %s", name, hindrance(r->coordinator, known));
+	if (witness && data_key(r) != NULL)
+		return request_refuse(r,
+		    "Run failoverctl clone-standby to add a data node.",
+		    "a witness runs no PostgreSQL and does not accept the key "
+		    "\"%.100s\"",
+		    data_key(r));
+	return true;
 }
 
 /* ---- where from ---- */
@@ -153,7 +157,6 @@ choose_source(struct request *r, json_t *copy)
 	const struct member *source;
 	const char *via = json_string_value(json_object_get(copy, "via"));
 	bool via_ssh = via != NULL && strcmp(via, "ssh") == 0;
-	char text[160];
 
 	/* Below every ephemeral range; not the same twice in a row. */
 	if (via_ssh)
@@ -170,22 +173,23 @@ choose_source(struct request *r, json_t *copy)
 	if (strcmp(wanted, "command") == 0) {
 		if (state->settings.clone_command[0] != '\0')
 			return 0;
-		request_result(r, EXIT_REFUSED, "\"--source command\" requires "
-		    "the setting clone_command",
+		request_refuse(r,
 		    "Run failoverctl config set clone_command=... first. Also "
 		    "set restore_command, which fetches the WAL written since "
-		    "the backup.", NULL);
+		    "the backup.",
+		    "\"--source command\" requires the setting clone_command");
 		return -1;
 	}
 	source = state_member_named(state, wanted);
 	if (source != NULL && source->has_data &&
 	    source->phase == MEMBER_READY)
 		return 0;
-	snprintf(text, sizeof(text), "\"%.64s\" is %s", wanted,
-	    source == NULL ? "not a member" : !source->has_data ?
-	    "a witness and has no data" : "still being cloned itself");
-	request_result(r, EXIT_REFUSED, text, "Run failoverctl status to list "
-	    "the nodes, or omit --source.", NULL);
+	request_refuse(r,
+	    "Run failoverctl status to list the nodes, or omit --source.",
+	    "\"%.64s\" is %s", wanted,
+	    source == NULL	  ? "not a member" :
+		!source->has_data ? "a witness and has no data" :
+				    "still being cloned itself");
 	return -1;
 }
 
@@ -197,16 +201,15 @@ may_compress(struct request *r, const json_t *copy)
 {
 	const char *how = json_string_value(json_object_get(copy,
 	    "compress"));
-	char text[120];
 
 	if (how == NULL || strcmp(how, "none") == 0 ||
 	    r->local->state.pg_major >= 15)
 		return true;
-	snprintf(text, sizeof(text), "--compress requires PostgreSQL 15 or "
-	    "later, but this cluster runs %u", r->local->state.pg_major);
-	request_result(r, EXIT_REFUSED, text, "Omit --compress. Note that "
-	    "--via ssh does not compress either.", NULL);
-	return false;
+	return request_refuse(r,
+	    "Omit --compress. Note that --via ssh does not compress either.",
+	    "--compress requires PostgreSQL 15 or later, but this cluster runs "
+	    "%u",
+	    r->local->state.pg_major);
 }
 
 /* True: the request has its answer, or is run again. */
@@ -217,11 +220,9 @@ minds_watching(struct request *r, bool witness)
 		return request_awaits_level(r, LEVEL_WATCH);
 	if (witness || !r->local->state.watch.on)
 		return false;
-	request_result(r, EXIT_REFUSED, "the cluster is only observed "
-	    "(monitored but not managed): no standby can be cloned or adopted "
-	    "until the primary is adopted",
-	    "To add an "
-	    "existing standby, use --observe DIR.", NULL);
+	request_refuse(r, "To add an existing standby, use --observe DIR.",
+	    "the cluster is only observed (monitored but not managed): no "
+	    "standby can be cloned or adopted until the primary is adopted");
 	return true;
 }
 
@@ -240,7 +241,7 @@ control_copy_options(struct request *r, bool witness)
 		copy = json_object();
 	}
 	if (clone_options_check(copy, errmsg) != 0)
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		request_refuse(r, NULL, "%s", errmsg);
 	else if (witness || (may_compress(r, copy) &&
 	    choose_source(r, copy) == 0))
 		return copy;
@@ -304,7 +305,7 @@ check_done(void *arg, bool good, const char *text, const char *hint,
 	if (request_release(r))
 		return;
 	if (!good)
-		request_result(r, EXIT_REFUSED, text, hint, NULL);
+		request_refuse(r, hint, "%s", text);
 	else
 		request_result(r, EXIT_DONE, "all checks passed; nothing was "
 		    "changed", NULL, json_incref(data));
@@ -332,41 +333,24 @@ check_only(struct request *r, const struct job *job, clone_done_fn *done)
 static void
 watch_gone(struct request *r)
 {
-	const struct member *member = state_member_named(&r->local->state,
-	    request_text_arg(r, "name"));
-	char text[NAME_MAX_LEN + 80];
+	const char *name = request_text_arg(r, "name");
+	const int64_t limit_ms = GONE_MS +
+	    3 * r->local->state.settings.lease_ms;
 
-	if (member == NULL) {
-		r->waiting = NULL;
-		control_clone(r);
-		return;
-	}
-	snprintf(text, sizeof(text), "%s is being removed so that it can be "
-	    "replaced",
-	    member->name);
-	request_progress(r, text);
-	if (raftio_may_decide(r->local->raftio) &&
-	    monotime_diff_ms(r->local->now, r->waiting_since) <
-		GONE_MS + 3 * r->local->state.settings.lease_ms)
-		return;
-	r->waiting = NULL;
-	request_result(r, EXIT_BEGUN_FAILED, text, "Run the command again when "
-	    "failoverctl status no longer lists the node.", NULL);
+	if (state_member_named(&r->local->state, name) == NULL)
+		request_run(r);
+	else
+		request_still_waits(r,
+		    raftio_may_decide(r->local->raftio) ? limit_ms : 0,
+		    "Run the command again when failoverctl status no longer "
+		    "lists the node.",
+		    "%s is being removed so that it can be replaced", name);
 }
 
 static void
-gone_marked(void *arg, bool effect, const char *why)
+gone_marked(struct request *r)
 {
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	if (!effect) {
-		request_not_agreed(r, why);
-		return;
-	}
-	r->waiting = watch_gone;
-	r->waiting_since = r->local->now;
+	request_wait(r, watch_gone);
 }
 
 /* The host is fit: only now something is given up for it. */
@@ -392,8 +376,7 @@ replace_checked(void *arg, bool good, const char *text, const char *hint,
 	command.u.member_id = member->id;
 	snprintf(command.why, sizeof(command.why), "replacement of %s "
 	    "requested by the operator", member->name);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, gone_marked, r);
+	request_propose(r, &command, gone_marked);
 }
 
 void
@@ -405,7 +388,7 @@ control_clone(struct request *r)
 	struct command command;
 	char *args;
 
-	if (check_newcomer(r, name, witness) != 0)
+	if (!check_newcomer(r, name, witness))
 		return;
 	if (known != NULL && !request_may_propose(r, &(struct command){
 	    .type = CMD_MEMBER_REMOVE, .u.member_id = known->id }))
@@ -435,10 +418,11 @@ control_clone(struct request *r)
 /* ---- calling one off ---- */
 
 /* Until everything is as it was: the job has ended, one way or another. */
-static void
-watch_cancel(struct request *r)
+void
+follow_cancel(struct request *r)
 {
-	const struct job *job = state_job(&r->local->state, r->job_id);
+	const uint32_t id = (uint32_t)json_number_of(r->begun, "cancelled");
+	const struct job *job = state_job(&r->local->state, id);
 	char text[JOB_TEXT_MAX + 64];
 	size_t line;
 
@@ -448,115 +432,80 @@ watch_cancel(struct request *r)
 		request_progress(r, text);
 		return;
 	}
-	r->waiting = NULL;
 	line = job != NULL ? strcspn(job->text, "\n") : 0;
-	snprintf(text, sizeof(text), "job %u has ended: %.*s", r->job_id,
-	    (int)line, job != NULL ? job->text : "");
-	request_result(r, job != NULL && job->status == JOB_DONE ?
-	    EXIT_REFUSED : EXIT_DONE, text, job != NULL &&
-	    job->text[line] != '\0' ? job->text + line + 1 : NULL, NULL);
-}
-
-void
-control_await_cancel(struct request *r, uint32_t job_id)
-{
-	r->job_id = job_id;
-	r->waiting = watch_cancel;
-	r->waiting_since = r->local->now;
+	request_answer(r,
+	    job != NULL && job->status == JOB_DONE ? EXIT_REFUSED : EXIT_DONE,
+	    job != NULL && job->text[line] != '\0' ? job->text + line + 1 :
+						     NULL,
+	    "job %u has ended: %.*s", id, (int)line,
+	    job != NULL ? job->text : "");
 }
 
 static void
-called_off(void *arg, bool effect, const char *why)
+called_off(struct request *r)
 {
-	struct request *r = arg;
+	const uint32_t id = r->proposal.command.u.job_step.id;
 	char text[80];
 
-	if (request_release(r))
-		return;
-	if (!effect) {
-		request_not_agreed(r, why);
-		return;
-	}
-	if (request_awaits_end(r)) {
-		control_await_cancel(r, r->job_id);
-		return;
-	}
-	snprintf(text, sizeof(text), "job %u is being undone", r->job_id);
-	request_result(r, EXIT_DONE, text, NULL, json_pack("{s:i}",
-	    "cancelled", (int)r->job_id));
-}
-
-static void
-struck_off(void *arg, bool effect, const char *why)
-{
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	if (effect)
-		request_result(r, EXIT_DONE, "cancelled", NULL, NULL);
+	snprintf(text, sizeof(text), "job %u is being undone", id);
+	if (r->proposal.command.type == CMD_JOB_END)
+		request_done(r, NULL, "cancelled");
 	else
-		request_not_agreed(r, why);
+		request_begun(r, text,
+		    json_pack("{s:i}", "cancelled", (int)id));
 }
 
 /*
- * A switchover that waits for its time has done nothing yet; and a restart
- * leaves whoever is down to be started again.
+ * Only a clone has to be undone.  A job that waits for its time has done nothing
+ * yet, and a restart leaves whoever is down to be started again.
  */
 static void
-end_job(struct request *r, const struct job *job)
+call_off(struct request *r, const struct job *job)
 {
+	const bool undoes = job->kind == JOB_CLONE;
 	struct command command;
 
-	request_new_command(&command, CMD_JOB_END);
+	request_new_command(&command, undoes ? CMD_JOB_STEP : CMD_JOB_END);
 	command.u.job_step.id = job->id;
-	command.u.job_step.status = JOB_FAILED;
 	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
-	    "cancelled by the operator");
-	snprintf(command.why, sizeof(command.why), "job %u cancelled by the "
-	    "operator", job->id);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, struck_off, r);
+	    "cancelled by the operator%s",
+	    undoes ? "; its changes are being undone" : "");
+	if (undoes) {
+		command.u.job_step.step = JOB_STEP_UNDO;
+		snprintf(command.why, sizeof(command.why),
+		    "job %u (%s) cancelled by the operator", job->id,
+		    job->name);
+	} else {
+		command.u.job_step.status = JOB_FAILED;
+		snprintf(command.why, sizeof(command.why),
+		    "job %u cancelled by the operator", job->id);
+	}
+	request_propose(r, &command, called_off);
 }
 
 void
 control_cancel(struct request *r)
 {
-	json_int_t id = json_integer_value(json_object_get(r->args, "job"));
+	json_int_t id = json_number_of(r->args, "job");
 	const struct job *job = id > 0 && id <= UINT32_MAX ?
 	    state_job(&r->local->state, (uint32_t)id) : NULL;
-	struct command command;
-	char text[160] = "";
+	const char *hint = "Run failoverctl jobs to list the jobs.";
 
 	if (job == NULL)
-		snprintf(text, sizeof(text), "there is no job %lld",
-		    (long long)id);
+		request_refuse(r, hint, "there is no job %lld", (long long)id);
 	else if (job->status != JOB_RUNNING)
-		snprintf(text, sizeof(text), "job %u has already ended",
+		request_refuse(r, hint, "job %u has already ended", job->id);
+	else if (job->step == JOB_STEP_AT || job->kind == JOB_RESTART ||
+	    job->kind == JOB_CLONE)
+		call_off(r, job);
+	else if (job_is_upgrade(job))
+		request_refuse(r, hint,
+		    "job %u is an upgrade, which failoverctl upgrade --cancel "
+		    "cancels",
 		    job->id);
-	else if (job->step == JOB_STEP_AT || job->kind == JOB_RESTART) {
-		end_job(r, job);
-		return;
-	} else if (job_is_upgrade(job))
-		snprintf(text, sizeof(text), "job %u is an upgrade, which "
-		    "failoverctl upgrade --cancel cancels", job->id);
-	else if (job->kind != JOB_CLONE)
-		snprintf(text, sizeof(text), "job %u is not a clone and cannot "
-		    "be cancelled; it is rolled back automatically if it fails",
+	else
+		request_refuse(r, hint,
+		    "job %u is not a clone and cannot be cancelled; it is "
+		    "rolled back automatically if it fails",
 		    job->id);
-	if (text[0] != '\0') {
-		request_result(r, EXIT_REFUSED, text,
-		    "Run failoverctl jobs to list the jobs.", NULL);
-		return;
-	}
-	request_new_command(&command, CMD_JOB_STEP);
-	command.u.job_step.id = job->id;
-	command.u.job_step.step = JOB_STEP_UNDO;
-	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
-	    "cancelled by the operator; its changes are being undone");
-	snprintf(command.why, sizeof(command.why), "job %u (%s) cancelled by "
-	    "the operator", job->id, job->name);
-	r->job_id = job->id;
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, called_off, r);
 }

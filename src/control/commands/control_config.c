@@ -16,7 +16,6 @@
 #include "core/decide.h"
 #include "lib/json_text.h"
 #include "lib/stop_point.h"
-#include "net/control.h"
 
 static void	change_next(struct request *r);
 
@@ -49,9 +48,9 @@ control_config_show(struct request *r)
 			    "unit", row->unit));
 		json_array_append_new(list, item);
 	}
-	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o,s:o}", "settings",
-	    list, "configuration",
-	    configuration_id_json(&r->local->state.configuration)));
+	request_data(r,
+	    json_pack("{s:o,s:o}", "settings", list, "configuration",
+		configuration_id_json(&r->local->state.configuration)));
 }
 
 /* A command in quotes of its own is one word to a shell. */
@@ -127,26 +126,25 @@ changes_json(const struct settings *from, const struct settings *to)
 }
 
 static void
-changed(void *arg, bool effect, const char *why)
+changed(struct request *r)
 {
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	/* Another one has the office now: the rest is for it. */
-	if (!effect && !raftio_may_decide(r->local->raftio)) {
-		control_await_coordinator(r);
-		return;
-	}
-	if (!effect) {
-		request_result(r, r->committed == 0 ? EXIT_REFUSED :
-		    EXIT_BEGUN_FAILED, why, r->committed == 0 ? NULL :
-		    "Some of the settings have been changed; run failoverctl "
-		    "config show.", NULL);
-		return;
-	}
 	r->committed++;
 	change_next(r);
+}
+
+/* The command can be repeated, so the next coordinator may do the rest. */
+static void
+not_changed(struct request *r, const char *why)
+{
+	if (!raftio_may_decide(r->local->raftio))
+		control_await_coordinator(r);
+	else if (r->committed == 0)
+		request_refuse(r, NULL, "%s", why);
+	else
+		request_fail(r,
+		    "Some of the settings have been changed; run failoverctl "
+		    "config show.",
+		    "%s", why);
 }
 
 /* 1: there is one; 0: nothing is left; -1: there is no way. */
@@ -209,7 +207,7 @@ archive_checked(void *arg, json_t *nodes)
 		snprintf(hint + len, sizeof(hint) - len, "%spgBackRest is run with "
 		    "archive-async off; see failover-archive(7).",
 		    len > 0 ? " " : "");
-	request_result(r, EXIT_DONE, "changed", hint, NULL);
+	request_done(r, hint, "changed");
 }
 
 #define APPLY_MS	500	/* until everybody knows the setting */
@@ -231,10 +229,9 @@ archive_was_tried(const struct request *r)
 static void
 await_archive(struct request *r)
 {
-	if (monotime_diff_ms(r->local->now, r->waiting_since) <
-	    (archive_was_tried(r) ? APPLY_MS : TRIAL_MS))
+	if (!request_has_waited(r, archive_was_tried(r) ? APPLY_MS : TRIAL_MS))
 		return;
-	r->waiting = NULL;
+	request_wait(r, NULL);
 	r->pending++;
 	check_round(r->parts->checker, true, archive_checked, r);
 }
@@ -264,8 +261,7 @@ change_next(struct request *r)
 	}
 	step = next_change(&r->local->state.settings, &wanted, &command);
 	if (step == 0 && r->committed > 0 && sets_archive(r)) {
-		r->waiting = await_archive;
-		r->waiting_since = r->local->now;
+		request_wait(r, await_archive);
 		return;
 	}
 	if (step <= 0) {
@@ -279,8 +275,7 @@ change_next(struct request *r)
 	/* First, so that an archive_command never runs without the gate. */
 	(void)decide_next_level(&r->local->state, &r->coordinator->view,
 	    &wanted, &command);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, changed, r);
+	request_propose_or(r, &command, changed, not_changed);
 }
 
 void
@@ -290,24 +285,26 @@ control_config_set(struct request *r)
 	struct settings wanted;
 
 	if (read_wanted(r, &wanted, errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, errmsg, "Run failoverctl "
-		    "config show to list the settings and their limits.", NULL);
+		request_refuse(r,
+		    "Run failoverctl config show to list the settings and "
+		    "their limits.",
+		    "%s", errmsg);
 		return;
 	}
 	SETTING_EACH(row)
 		if (setting_differs(row, &r->local->state.settings, &wanted) &&
 		    !decide_setting_is_understood(&r->local->state,
 		    &r->coordinator->view, row)) {
-			request_result(r, EXIT_REFUSED, "this setting needs the "
-			    "same version of failoverd on all members",
-			    "Run failoverctl status --verbose.", NULL);
+			request_refuse(r, "Run failoverctl status --verbose.",
+			    "this setting needs the same version of failoverd "
+			    "on all members");
 			return;
 		}
 	if (!sync_site_allows(r, &wanted) || request_awaits_tls(r, &wanted.tls) ||
 	    !request_may_change(r, &(struct change){ .settings = &wanted }) ||
 	    request_awaits_level(r, settings_level(&wanted)))
 		return;
-	if (json_is_true(json_object_get(r->args, "dry_run"))) {
+	if (request_flag_arg(r, "dry_run")) {
 		request_result(r, EXIT_DONE, sync_site_cost(r),
 		    sync_site_warning(r), json_pack("{s:o}", "changes",
 		    changes_json(&r->local->state.settings, &wanted)));

@@ -20,8 +20,6 @@
 #include "execute/text_fetch.h"
 #include "lib/fail.h"
 #include "lib/stop_point.h"
-#include "lib/workers.h"
-#include "net/control.h"
 
 #define INSTALL_MS 30000
 /* long enough for three trial starts of PostgreSQL that all time out */
@@ -32,17 +30,14 @@
 static json_t *
 member_json(const struct request *r, const struct member *member)
 {
-	const struct view *view = &r->coordinator->view;
-	const struct hearing *hearing = view_of(view, member->id);
-	const bool reporting = hearing != NULL &&
-	    liveness_of(&r->local->state, view, member->id, r->local->now) <=
-		LIVENESS_LATE;
+	const struct report *report = request_report(r, member->id);
+	const bool reporting = report != NULL;
 
 	return json_pack("{s:s,s:b,s:b,s:b,s:b,s:b}", "name", member->name,
 	    "data", member->has_data, "heard", reporting, "older",
-	    reporting && hearing->report.level < LEVEL_CONFIGURATION,
-	    "observed", member->phase == MEMBER_WATCHED, "running",
-	    reporting && hearing->report.pg_state == PG_RUNNING);
+	    reporting && report->level < LEVEL_CONFIGURATION, "observed",
+	    member->phase == MEMBER_WATCHED, "running",
+	    reporting && report->pg_state == PG_RUNNING);
 }
 
 void
@@ -52,15 +47,11 @@ control_config_state(struct request *r)
 	json_t *nodes;
 	uint32_t i;
 
-	if (state_reign(state) == NULL) {
-		request_not_member(r);
-		return;
-	}
 	nodes = json_array();
 	for (i = 0; i < state->member_count; i++)
 		json_array_append_new(nodes,
 		    member_json(r, &state->members[i]));
-	request_result(r, EXIT_DONE, "", NULL,
+	request_data(r,
 	    json_pack("{s:o,s:s,s:s,s:I,s:b,s:b,s:o}", "id",
 		configuration_id_json(&state->configuration), "cluster",
 		state->cluster, "primary", state_reign(state)->name,
@@ -72,11 +63,10 @@ control_config_state(struct request *r)
 /* ---- requests that are answered in a worker thread ---- */
 
 struct file_request {
-	uv_work_t work;
-	struct request *request;
 	/* builds the answer; returns NULL with errmsg on failure */
 	json_t *(*answer)(struct file_request *f);
-	json_t *args, *data;
+	const json_t *args; /* those of the request, which no longer change */
+	json_t *data;
 	struct configuration_id id;
 	struct postgres pg;
 	char state_dir[CONF_PATH_MAX], node[NAME_MAX_LEN + 1];
@@ -84,67 +74,49 @@ struct file_request {
 };
 
 static void
-worker_run(uv_work_t *work)
+worker_run(void *memory)
 {
-	struct file_request *f = work->data;
+	struct file_request *f = memory;
 
 	f->data = f->answer(f);
 }
 
 static void
-worker_done(uv_work_t *work, int status)
+worker_done(struct request *r)
 {
-	struct file_request *f = work->data;
+	struct file_request *f = r->memory;
 
-	(void)status;
-	if (request_release(f->request))
-		json_decref(f->data);
-	else if (f->data != NULL)
-		request_result(f->request, EXIT_DONE, "", NULL, f->data);
+	if (f->data != NULL)
+		request_data(r, f->data);
 	else
-		request_result(f->request, EXIT_REFUSED, f->errmsg, NULL, NULL);
-	json_decref(f->args);
-	free(f);
+		request_refuse(r, NULL, "%s", f->errmsg);
 }
 
 static void
 await_worker(struct request *r)
 {
-	if (monotime_diff_ms(r->local->now, r->waiting_since) > WORKER_MS)
-		request_result(r, EXIT_CANNOT_TELL,
+	if (request_has_waited(r, WORKER_MS))
+		request_answer(r, EXIT_CANNOT_TELL, NULL,
 		    "timed out waiting for disk access to the configuration "
-		    "files",
-		    NULL, NULL);
+		    "files");
 }
 
 static void
 answer_in_worker(struct request *r, json_t *(*answer)(struct file_request *))
 {
-	struct file_request *f;
+	struct file_request *f = request_memory(r, sizeof(*f));
 
-	if (request_is_for_another(r))
+	if (f == NULL)
 		return;
-	f = calloc(1, sizeof(*f));
-	if (f == NULL) {
-		request_result(r, EXIT_CANNOT_TELL, "out of memory", NULL,
-		    NULL);
-		return;
-	}
-	f->work.data = f;
-	f->request = r;
 	f->answer = answer;
-	f->args = json_deep_copy(r->args);
+	f->args = r->args;
 	f->pg = r->server->pg;
 	(void)configuration_id_parse(json_object_get(r->args, "id"), &f->id);
 	memcpy(f->state_dir, r->local->conf.state_dir, sizeof(f->state_dir));
 	memcpy(f->node, r->local->conf.node, sizeof(f->node));
 	fail(f->errmsg, "out of memory");
-	r->pending++;
-	r->waiting = await_worker;
-	r->waiting_since = r->local->now;
-	if (workers_queue(r->local->loop, WORKERS_INSPECT, &f->work, worker_run,
-		worker_done) != 0)
-		worker_done(&f->work, 0);
+	request_wait(r, await_worker);
+	request_in_worker(r, WORKERS_INSPECT, worker_run, worker_done);
 }
 
 static char *
@@ -260,17 +232,10 @@ is_committed(const struct request *r)
 }
 
 static void
-committed(void *arg, bool effect, const char *why)
+committed(struct request *r)
 {
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
 	STOP_POINT(r->local->conf.state_dir, "configuration-committed");
-	if (effect || is_committed(r))
-		request_result(r, EXIT_DONE, "", NULL, NULL);
-	else
-		request_not_agreed(r, why);
+	request_data(r, NULL);
 }
 
 void
@@ -280,20 +245,18 @@ control_config_commit(struct request *r)
 
 	request_new_command(&command, CMD_CONFIGURATION);
 	if (!read_change(r, &command.u.configuration)) {
-		request_result(r, EXIT_USAGE_ERROR,
-		    "the request does not specify a PostgreSQL configuration",
-		    NULL, NULL);
+		request_answer(r, EXIT_USAGE_ERROR, NULL,
+		    "the request does not specify a PostgreSQL configuration");
 		return;
 	}
 	if (request_awaits_level(r, LEVEL_CONFIGURATION))
 		return;
 	if (request_flag_arg(r, "dry_run") || is_committed(r)) {
-		request_result(r, EXIT_DONE, "", NULL, NULL);
+		request_data(r, NULL);
 		return;
 	}
 	STOP_POINT(r->local->conf.state_dir, "configuration-accepted");
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, committed, r);
+	request_propose(r, &command, committed);
 }
 
 /* ---- config-install ---- */
@@ -309,18 +272,15 @@ await_install(struct request *r)
 		request_result(r,
 		    keeper->error[0] == '\0' ? EXIT_DONE : EXIT_BEGUN_FAILED,
 		    keeper->error, NULL, NULL);
-	else if (monotime_diff_ms(r->local->now, r->waiting_since) > INSTALL_MS)
-		request_result(r, EXIT_BEGUN_FAILED,
-		    "timed out writing the configuration files", NULL, NULL);
+	else if (request_has_waited(r, INSTALL_MS))
+		request_fail(r, NULL,
+		    "timed out writing the configuration files");
 }
 
 void
 control_config_install(struct request *r)
 {
-	if (request_is_for_another(r))
-		return;
 	configuration_keeper_recheck(r->parts->configuration);
-	r->waiting = await_install;
-	r->waiting_since = r->local->now;
+	request_wait(r, await_install);
 	local_ask_turn(r->local, TURN_CHANGE);
 }

@@ -18,9 +18,7 @@
 #include "execute/execute.h"
 #include "lib/fail.h"
 #include "lib/log.h"
-#include "lib/workers.h"
 #include "membership/bootstrap.h"
-#include "net/control.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_plain.h"
 #include "status/status.h"
@@ -31,8 +29,6 @@
 #define GOODBYE_MS	300	/* for the answer to be read */
 
 struct giving {
-	uv_work_t req;
-	struct request *request;
 	struct postgres pg;
 	struct conf conf;
 	bool managed;		/* there is a PostgreSQL, and it is ours */
@@ -85,9 +81,9 @@ repositories_json(const struct giving *g)
 }
 
 static void
-give_back_run(uv_work_t *req)
+give_back_run(void *memory)
 {
-	struct giving *g = req->data;
+	struct giving *g = memory;
 	char away[CONF_PATH_MAX + 16];
 
 	find_login(g);
@@ -123,54 +119,48 @@ describe_start(const struct giving *g, char *hint, size_t size)
 }
 
 static void
-give_back_done(uv_work_t *req, int status)
+give_back_done(struct request *r)
 {
-	struct giving *g = req->data;
-	struct request *r = g->request;
+	struct giving *g = r->memory;
 	char hint[ERRMSG_MAX * 2], text[ERRMSG_MAX], *rest = g->plain.changes;
 
-	if (status != 0)
-		g->result = -1;
-	r->local->now = monotime_now();
 	if (g->result == 0)
 		r->parts->calls->stop_at(r->parts->calls->arg,
 		    monotime_add_ms(r->local->now, GOODBYE_MS));
-	if (!request_release(r)) {
-		describe_start(g, hint, sizeof(hint));
-		while (rest != NULL)
-			request_progress(r, strsep(&rest, "\n"));
-		if (g->plain.slots[0] != '\0') {
-			snprintf(text, sizeof(text), "these replication slots "
-			    "remain, and retain WAL as long as they are "
-			    "unused: %s", g->plain.slots);
-			request_progress(r, text);
-		}
-		if (g->result != 0)
-			request_result(r, EXIT_BEGUN_FAILED, g->errmsg,
-			    "Restart failoverd to resume normal operation.",
-			    NULL);
-		else if (g->lost)
-			request_result(r, EXIT_DONE, "detached: this host no "
-			    "longer belongs to a cluster; backups and data are "
-			    "kept",
-			    g->conf.has_postgresql ? "To add this host to a "
-			    "restored cluster, run failoverctl clone-standby "
-			    "--replace on a member of that cluster."
-			    : "To add this host to a restored "
-			    "cluster, run failoverctl add-witness on a member "
-			    "of that cluster.", repositories_json(g));
-		else if (!g->managed)
-			request_result(r, EXIT_DONE, "detached: failoverd will "
-			    "no longer start on this host",
-			    NULL, repositories_json(g));
-		else
-			request_result(r, EXIT_DONE, "detached: PostgreSQL is "
-			    "stopped and no longer managed; failoverd will no "
-			    "longer start on this host", hint,
-			    repositories_json(g));
+	describe_start(g, hint, sizeof(hint));
+	while (rest != NULL)
+		request_progress(r, strsep(&rest, "\n"));
+	if (g->plain.slots[0] != '\0') {
+		snprintf(text, sizeof(text),
+		    "these replication slots remain, and retain WAL as long as "
+		    "they are unused: %s",
+		    g->plain.slots);
+		request_progress(r, text);
 	}
+	if (g->result != 0)
+		request_fail(r, "Restart failoverd to resume normal operation.",
+		    "%s", g->errmsg);
+	else if (g->lost)
+		request_result(r, EXIT_DONE,
+		    "detached: this host no longer belongs to a cluster; "
+		    "backups and data are kept",
+		    g->conf.has_postgresql ?
+			"To add this host to a restored cluster, run "
+			"failoverctl clone-standby --replace on a member of "
+			"that cluster." :
+			"To add this host to a restored cluster, run "
+			"failoverctl add-witness on a member of that cluster.",
+		    repositories_json(g));
+	else if (!g->managed)
+		request_result(r, EXIT_DONE,
+		    "detached: failoverd will no longer start on this host",
+		    NULL, repositories_json(g));
+	else
+		request_result(r, EXIT_DONE,
+		    "detached: PostgreSQL is stopped and no longer managed; "
+		    "failoverd will no longer start on this host",
+		    hint, repositories_json(g));
 	json_decref(g->repositories);
-	free(g);
 }
 
 static bool
@@ -195,58 +185,52 @@ has_other_members(const struct request *r)
 static void
 give_back(struct request *r)
 {
-	struct giving *g = calloc(1, sizeof(*g));
+	struct giving *g = request_memory(r, sizeof(*g));
+	json_t *repositories = NULL;
 
-	if (g == NULL) {
-		request_result(r, EXIT_BEGUN_FAILED, "out of memory", NULL,
-		    NULL);
+	if (g == NULL)
 		return;
-	}
-	g->req.data = g;
-	g->request = r;
+	request_wait(r, NULL);
 	g->pg = r->server->pg;
 	g->conf = r->local->conf;
 	g->managed = is_managed(r);
 	g->lost = has_other_members(r);
 	g->system_identifier = r->local->state.system_identifier;
 	if (is_member(r))
-		g->repositories = kept_repositories_list(&r->local->state, true);
-	r->pending++;
-	if (workers_queue(r->local->loop, WORKERS_DATA, &g->req, give_back_run,
-		give_back_done) != 0)
-		give_back_done(&g->req, -1);
+		repositories = kept_repositories_list(&r->local->state, true);
+	g->repositories = repositories;
+	if (!request_in_worker(r, WORKERS_DATA, give_back_run, give_back_done))
+		json_decref(repositories);
 }
 
 static void
 watch_stop(struct request *r)
 {
 	/* From then on nobody would drop what holds back WAL for ever. */
-	if (execute_slots_pending(r->server->execute) && monotime_diff_ms(
-	    r->local->now, r->waiting_since) <= SLOTS_LIMIT_MS)
+	if (execute_slots_pending(r->server->execute) &&
+	    !request_has_waited(r, SLOTS_LIMIT_MS))
 		return;
 	if (execute_shut_down(r->server->execute)) {
-		r->waiting = NULL;
 		log_info("stop", "PostgreSQL was stopped in order to detach "
 		    "this node");
 		give_back(r);
 		return;
 	}
 	request_progress(r, "stopping PostgreSQL");
-	if (monotime_diff_ms(r->local->now, r->waiting_since) <=
-	    STOP_LIMIT_MS)
+	if (!request_has_waited(r, STOP_LIMIT_MS))
 		return;
-	r->waiting = NULL;
-	request_result(r, EXIT_BEGUN_FAILED, "PostgreSQL did not stop in time",
+	request_fail(r,
 	    "Check the PostgreSQL log. Restart failoverd to resume normal "
-	    "operation.", NULL);
+	    "operation.",
+	    "PostgreSQL did not stop in time");
 }
 
 static void
 begin_detach(struct request *r)
 {
-	r->waiting = is_managed(r) ? watch_stop : NULL;
-	r->waiting_since = r->local->now;
-	if (!is_managed(r))
+	if (is_managed(r))
+		request_wait(r, watch_stop);
+	else
 		give_back(r);
 }
 
@@ -286,21 +270,20 @@ static void
 watch_silence(struct request *r)
 {
 	const char *alive = find_live_node(r);
-	char text[ERRMSG_MAX];
 
-	if (alive == NULL && monotime_diff_ms(r->local->now, r->waiting_since) <
-	    SILENCE_MS)
+	if (alive == NULL && !request_has_waited(r, SILENCE_MS))
 		return;
-	r->waiting = NULL;
-	if (alive != NULL) {
-		snprintf(text, sizeof(text), "the cluster is not lost: the "
-		    "agent of data node %s is responding", alive);
-		request_result(r, EXIT_REFUSED, text, alive == r->local->conf.node ?
-		    "This node has data and can reach a majority of the "
-		    "voters. Run failoverctl status." :
-		    "Run failoverctl status. If the responding node has lost "
-		    "its data, stop failoverd there first.", NULL);
-	} else if (request_flag_arg(r, "dry_run"))
+	if (alive != NULL)
+		request_refuse(r,
+		    alive == r->local->conf.node ?
+			"This node has data and can reach a majority of the "
+			"voters. Run failoverctl status." :
+			"Run failoverctl status. If the responding node has "
+			"lost its data, stop failoverd there first.",
+		    "the cluster is not lost: the agent of data node %s is "
+		    "responding",
+		    alive);
+	else if (request_flag_arg(r, "dry_run"))
 		request_result(r, EXIT_DONE, has_usable_data(r) ?
 		    "this node still has data, which may be newer than the "
 		    "backups: run failoverctl force-quorum to continue with "
@@ -319,17 +302,13 @@ control_detach(struct request *r)
 {
 	const struct state *state = &r->local->state;
 	const struct reign *reign = state_reign(state);
-	char text[NAME_MAX_LEN + 80], hint[NAME_MAX_LEN + 256];
+	char hint[NAME_MAX_LEN + 256];
 
 	if (has_other_members(r) && request_flag_arg(r, "cluster_lost")) {
-		r->waiting = watch_silence;
-		r->waiting_since = r->local->now;
+		request_wait(r, watch_silence);
 		return;
 	}
 	if (has_other_members(r)) {
-		snprintf(text, sizeof(text), "%s cannot be detached while the "
-		    "cluster has %u members", r->local->conf.node,
-		    state->member_count);
 		snprintf(hint, sizeof(hint), "%s failoverctl remove %s first; "
 		    "only the last member can be detached directly.%s",
 		    reign != NULL && reign->primary_id == local_self(r->local) ?
@@ -338,14 +317,16 @@ control_detach(struct request *r)
 		    "Run", r->local->conf.node, find_live_node(r) != NULL ? "" :
 		    " If all data nodes are lost, run failoverctl detach "
 		    "--cluster-lost instead.");
-		request_result(r, EXIT_REFUSED, text, hint, NULL);
+		request_refuse(r, hint,
+		    "%s cannot be detached while the cluster has %u members",
+		    r->local->conf.node, state->member_count);
 		return;
 	}
 	if (state_handed_over(state) != NULL && is_member(r)) {
-		request_result(r, EXIT_REFUSED, "this node is being adopted, "
-		    "or handed back to its previous cluster manager",
-		    "Run this command again when the handover "
-		    "has finished.", NULL);
+		request_refuse(r,
+		    "Run this command again when the handover has finished.",
+		    "this node is being adopted, or handed back to its "
+		    "previous cluster manager");
 		return;
 	}
 	if (request_flag_arg(r, "dry_run")) {

@@ -10,7 +10,6 @@
 #include "core/shorten.h"
 #include "execute/drift_watch.h"
 #include "execute/text_fetch.h"
-#include "net/control.h"
 #include "status/status.h"
 
 #define ROUND_MS 10000 /* timeout for comparing the configuration of one node */
@@ -22,12 +21,6 @@
  */
 #define SHORT_WAIT_MS 300
 
-static bool
-has_waited(const struct request *r, int64_t ms)
-{
-	return monotime_diff_ms(r->local->now, r->waiting_since) > ms;
-}
-
 /*
  * Starts comparing this node's configuration with the primary's, and makes the
  * request wait for the result.  A node without PostgreSQL has nothing to
@@ -36,11 +29,10 @@ has_waited(const struct request *r, int64_t ms)
 static void
 await_round(struct request *r, bool scan, void (*waiting)(struct request *))
 {
-	r->comparing.round = r->server->probe == NULL ?
+	r->drift_round = r->server->probe == NULL ?
 	    0 :
 	    drift_watch_ask(r->parts->drift, scan);
-	r->waiting = waiting;
-	r->waiting_since = r->local->now;
+	request_wait(r, waiting);
 }
 
 /* ---- one node ---- */
@@ -50,29 +42,23 @@ await_summary(struct request *r)
 {
 	const struct drift_watch *watch = r->parts->drift;
 
-	if (watch->summarized >= r->comparing.round && watch->summary != NULL)
-		request_result(r, EXIT_DONE, "", NULL,
-		    text_fetch_piece(watch->summary, r->args));
-	else if (has_waited(r, ROUND_MS) ||
-	    (watch->ended == watch->begun &&
-		watch->ended >= r->comparing.round))
-		request_result(r, EXIT_CANNOT_TELL,
+	if (watch->summarized >= r->drift_round && watch->summary != NULL)
+		request_data(r, text_fetch_piece(watch->summary, r->args));
+	else if (request_has_waited(r, ROUND_MS) ||
+	    (watch->ended == watch->begun && watch->ended >= r->drift_round))
+		request_answer(r, EXIT_CANNOT_TELL, NULL,
 		    "could not compare the configuration: PostgreSQL is not "
-		    "responding, or the primary is changing",
-		    NULL, NULL);
+		    "responding, or the primary is changing");
 }
 
 void
 control_config_summary(struct request *r)
 {
-	if (request_is_for_another(r))
-		return;
 	if (json_number_of(r->args, "offset") == 0) {
 		await_round(r, request_flag_arg(r, "scan"), await_summary);
 		return;
 	}
-	r->waiting = await_summary;
-	r->waiting_since = r->local->now;
+	request_wait(r, await_summary);
 	await_summary(r);
 }
 
@@ -84,30 +70,22 @@ control_config_summary(struct request *r)
 static void
 await_comparison(struct request *r)
 {
-	if (r->parts->drift->ended >= r->comparing.round ||
-	    has_waited(r, ROUND_MS))
-		request_result(r, EXIT_DONE, "", NULL, NULL);
+	if (r->parts->drift->ended >= r->drift_round ||
+	    request_has_waited(r, ROUND_MS))
+		request_data(r, NULL);
 }
 
 void
 control_config_compare(struct request *r)
 {
-	await_round(r, true, await_comparison);
+	const struct reign *reign = state_reign(&r->local->state);
+
+	await_round(r,
+	    reign == NULL || reign->primary_id != local_self(r->local),
+	    await_comparison);
 }
 
 /* ---- all nodes ---- */
-
-static void
-node_compared(void *arg, json_t *line)
-{
-	struct request *r = arg;
-
-	(void)line;
-	if (!request_release(r)) {
-		r->comparing.unanswered--;
-		local_ask_turn(r->local, TURN_STEP);
-	}
-}
 
 static void
 send_differences(struct request *r)
@@ -122,77 +100,53 @@ send_differences(struct request *r)
 		shorten_format(text, sizeof(text), "WARNING: %s%s%s",
 		    json_text(one, "text"), command[0] != '\0' ? " Run: " : "",
 		    command);
-		request_progress(r, text);
+		request_notice(r, text);
 	}
-	r->last_progress[0] = '\0';
 	json_decref(warnings);
 }
 
-static void
-await_nodes(struct request *r)
-{
-	if ((r->comparing.unanswered > 0 ||
-		r->parts->drift->ended < r->comparing.round) &&
-	    !has_waited(r, r->comparing.patience_ms))
-		return;
-	r->waiting = NULL;
-	r->waiting_since = monotime_never();
-	r->comparing.then(r);
-}
-
-void
-request_compare(struct request *r, void (*then)(struct request *))
-{
-	const struct state *state = &r->local->state;
-	const struct member *member;
-	uint32_t primary;
-
-	if (state_phase(state) != REIGN_OPEN) {
-		then(r);
-		return;
-	}
-	primary = state_reign(state)->primary_id;
-	r->comparing.then = then;
-	r->comparing.patience_ms = NORMAL_WAIT_MS;
-	await_round(r, primary != local_self(r->local), await_nodes);
-	for (member = state->members;
-	     member < state->members + state->member_count; member++) {
-		if (!member->has_data || member->id == primary ||
-		    member->id == local_self(r->local))
-			continue;
-		r->pending++;
-		r->comparing.unanswered++;
-		control_ask_node(r->control, member->name, "config-compare",
-		    json_object(), node_compared, r);
-	}
-}
-
-bool
-request_names_differences(struct request *r, void (*again)(struct request *))
+static bool
+awaits_comparison(struct request *r, int64_t patience_ms)
 {
 	const struct state *state = &r->local->state;
 
-	if (r->comparing.then != NULL || state_phase(state) != REIGN_OPEN ||
-	    !primary_is_healthy(state, &r->coordinator->view, r->local->now)) {
-		send_differences(r);
+	if (state_phase(state) != REIGN_OPEN ||
+	    !request_ask(r, r->local->conf.node, "config-compare",
+		json_object()))
 		return false;
-	}
-	request_compare(r, again);
-	r->comparing.patience_ms = SHORT_WAIT_MS;
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (state->members[i].has_data &&
+		    !request_is_primary(r, &state->members[i]))
+			request_ask(r, state->members[i].name, "config-compare",
+			    json_object());
+	request_await_answers(r, "config-compare", patience_ms, request_run);
 	return true;
 }
 
-static void
-answer_differences(struct request *r)
+bool
+request_awaits_comparison(struct request *r)
 {
-	if (request_starts_over(r))
-		return;
+	return awaits_comparison(r, NORMAL_WAIT_MS);
+}
+
+bool
+request_names_differences(struct request *r)
+{
+	if (r->has_named_differences)
+		return false;
+	if (request_primary_is_healthy(r) &&
+	    awaits_comparison(r, SHORT_WAIT_MS))
+		return true;
+	r->has_named_differences = true;
 	send_differences(r);
-	request_result(r, EXIT_DONE, "", NULL, NULL);
+	return false;
 }
 
 void
 control_config_differences(struct request *r)
 {
-	request_compare(r, answer_differences);
+	if (request_awaits_comparison(r))
+		return;
+	send_differences(r);
+	request_data(r, NULL);
 }

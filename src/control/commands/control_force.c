@@ -17,7 +17,6 @@
 #include "membership/link_ping.h"
 #include "membership/links.h"
 #include "membership/site_force.h"
-#include "net/control.h"
 #include "status/status.h"
 
 #define FORCE_DEADLINE_MS	120000
@@ -116,12 +115,6 @@ tell_position(struct request *r, struct loss *loss)
 }
 
 static void
-refuse(struct request *r, const char *text, const char *hint)
-{
-	request_result(r, EXIT_REFUSED, text, hint, NULL);
-}
-
-static void
 tell_loss(struct request *r, struct loss *loss)
 {
 	const struct local *local = r->local;
@@ -147,7 +140,6 @@ check_survivor(struct request *r, struct loss *loss)
 	    local_self(r->local));
 	uint32_t voters = raft_voters(&raftio_raft(r->local->raftio)->config);
 	enum force_verdict verdict;
-	char text[ERRMSG_MAX];
 	struct report report;
 
 	memset(loss, 0, sizeof(*loss));
@@ -158,39 +150,41 @@ check_survivor(struct request *r, struct loss *loss)
 		tell_loss(r, loss);
 		return 0;
 	}
-	r->waiting = NULL;
 	if (verdict == FORCE_HAS_SUCCESSOR)
 		control_force_refuse_superseded(r);
-	else if (verdict == FORCE_HAS_MAJORITY) {
-		snprintf(text, sizeof(text), "a majority is available: %s can "
-		    "reach %d of %u voters, and %u are needed", self->name,
-		    status_linked_voters(r->local), voters,
+	else if (verdict == FORCE_HAS_MAJORITY)
+		request_refuse(r, "Run failoverctl status.",
+		    "a majority is available: %s can reach %d of %u voters, "
+		    "and %u are needed",
+		    self->name, status_linked_voters(r->local), voters,
 		    quorum_majority(voters));
-		refuse(r, text, "Run failoverctl status.");
-	} else if (verdict == FORCE_NO_STATE)
-		refuse(r, raftio_halted(r->local->raftio) != NULL ?
-		    raftio_halted(r->local->raftio) :
-		    "this node is not a member of a cluster",
-		    "Run failoverctl force-quorum on a surviving member.");
-	else if (!self->has_data && report.more.copy != COPY_BROKEN) {
-		snprintf(text, sizeof(text), "%s %s, so it cannot form a "
-		    "cluster on its own", self->name, member_why_no_data(self));
-		refuse(r, text, "Run failoverctl force-quorum on a node with "
-		    "data; if none is left, follow ALL DATA NODES ARE LOST "
-		    "in failover-backup(7).");
-	} else if (self->phase != MEMBER_READY) {
-		snprintf(text, sizeof(text), "%s is still being cloned and has "
-		    "no complete copy of the data", self->name);
-		refuse(r, text, "Run failoverctl force-quorum on another "
-		    "node.");
-	} else {
-		snprintf(text, sizeof(text),
+	else if (verdict == FORCE_NO_STATE)
+		request_result(r, EXIT_REFUSED,
+		    raftio_halted(r->local->raftio) != NULL ?
+			raftio_halted(r->local->raftio) :
+			"this node is not a member of a cluster",
+		    "Run failoverctl force-quorum on a surviving member.",
+		    NULL);
+	else if (!self->has_data && report.more.copy != COPY_BROKEN)
+		request_refuse(r,
+		    "Run failoverctl force-quorum on a node with data; if none "
+		    "is left, follow ALL DATA NODES ARE LOST in "
+		    "failover-backup(7).",
+		    "%s %s, so it cannot form a cluster on its own", self->name,
+		    member_why_no_data(self));
+	else if (self->phase != MEMBER_READY)
+		request_refuse(r,
+		    "Run failoverctl force-quorum on another node.",
+		    "%s is still being cloned and has no complete copy of the "
+		    "data",
+		    self->name);
+	else
+		request_refuse(r,
+		    "Run failoverctl force-quorum on a node with a complete "
+		    "data directory.",
 		    "the data directory of %s is missing or incomplete, so "
 		    "PostgreSQL cannot start from it",
 		    self->name);
-		refuse(r, text, "Run failoverctl force-quorum on a node with a "
-		    "complete data directory.");
-	}
 	return -1;
 }
 
@@ -198,37 +192,35 @@ static void
 watch_survivor(struct request *r)
 {
 	struct report report;
-	char text[ERRMSG_MAX];
 
 	execute_fill_report(r->server->execute, &report);
 	if (is_kept(r->local) && r->local->state.generation ==
 	    raftio_identity(r->local->raftio)->generation) {
-		r->waiting = NULL;
-		snprintf(text, sizeof(text), "%s is the only member, and is "
-		    "still stopped on PostgreSQL %u", r->local->conf.node,
+		request_done(r,
+		    "Run failoverctl upgrade --rollback to make it primary.",
+		    "%s is the only member, and is still stopped on PostgreSQL "
+		    "%u",
+		    r->local->conf.node,
 		    r->local->state.upgrade.previous.major);
-		request_result(r, EXIT_DONE, text, "Run failoverctl upgrade "
-		    "--rollback to make it primary.", NULL);
 		return;
 	}
 	if (execute_order(r->server->execute)->kind == ORDER_PRIMARY &&
 	    report.order_result == ORDER_DONE && r->local->state.generation ==
 	    raftio_identity(r->local->raftio)->generation &&
 	    state_phase(&r->local->state) == REIGN_OPEN) {
-		r->waiting = NULL;
-		snprintf(text, sizeof(text), "%s is primary of epoch %llu and "
-		    "the only member of generation %llu", r->local->conf.node,
+		request_done(r,
+		    "Run failoverctl clone-standby HOST to add standbys again, "
+		    "and failoverctl remove NODE for each host that will never "
+		    "be back.",
+		    "%s is primary of epoch %llu and the only member of "
+		    "generation %llu",
+		    r->local->conf.node,
 		    (unsigned long long)state_reign(&r->local->state)->epoch,
 		    (unsigned long long)r->local->state.generation);
-		request_result(r, EXIT_DONE, text, "Run failoverctl "
-		    "clone-standby HOST to add standbys again, and failoverctl "
-		    "remove NODE for each host that will never be back.", NULL);
 		return;
 	}
 	request_progress(r, report.message);
-	if (monotime_diff_ms(r->local->now, r->waiting_since) >
-	    FORCE_DEADLINE_MS) {
-		r->waiting = NULL;
+	if (request_has_waited(r, FORCE_DEADLINE_MS)) {
 		request_result(r, EXIT_BEGUN_FAILED, report.message[0] != '\0'
 		    ? report.message : "this node is now the only member of "
 		    "the cluster, but PostgreSQL does not accept writes yet",
@@ -258,24 +250,21 @@ force(struct request *r)
 	struct loss loss;
 	int rc;
 
-	r->waiting = force;
 	if (check_survivor(r, &loss) != 0 ||
 	    loss.plan.verdict == FORCE_TOO_EARLY)
 		return;
 	fill_command(r->local, &loss, &command);
 	rc = site_force_run(r->local, &command, errmsg);
-	if (rc == RAFT_E_BUSY && monotime_diff_ms(r->local->now,
-	    r->waiting_since) < FORCE_DEADLINE_MS)
+	if (rc == RAFT_E_BUSY && !request_has_waited(r, FORCE_DEADLINE_MS))
 		return;
-	r->waiting = NULL;
 	if (rc != 0) {
-		refuse(r, errmsg, NULL);
+		request_refuse(r, NULL, "%s", errmsg);
 		return;
 	}
 	/* Nobody of the old generation is heard now that it is durable. */
 	links_drop_all(r->local,
 	    "this node is the only member after \"failoverctl force-quorum\"");
-	r->waiting = watch_survivor;
+	request_wait(r, watch_survivor);
 	local_ask_turn(r->local, TURN_CHANGE);
 }
 
@@ -283,14 +272,12 @@ force(struct request *r)
 static bool
 names_cluster(struct request *r)
 {
-	char text[ERRMSG_MAX];
-
 	if (strcmp(request_text_arg(r, "cluster"), r->local->conf.cluster) == 0)
 		return true;
-	snprintf(text, sizeof(text), "\"%.64s\" is not the name of this cluster",
+	return request_refuse(r,
+	    "Specify the cluster's name with --cluster NAME.",
+	    "\"%.64s\" is not the name of this cluster",
 	    request_text_arg(r, "cluster"));
-	refuse(r, text, "Specify the cluster's name with --cluster NAME.");
-	return false;
 }
 
 /* Goes on once every link has answered its ping or is known to be silent. */
@@ -302,7 +289,6 @@ await_pings(struct request *r)
 
 	if (link_ping_is_pending(r->local))
 		return;
-	r->waiting = NULL;
 	if (site_force_keeps_members(r->local)) {
 		if (request_flag_arg(r, "dry_run") || names_cluster(r))
 			control_site_force(r);
@@ -310,7 +296,7 @@ await_pings(struct request *r)
 	}
 	if (check_survivor(r, &loss) != 0)
 		return;
-	if (json_is_true(json_object_get(r->args, "dry_run"))) {
+	if (request_flag_arg(r, "dry_run")) {
 		struct command command;
 
 		fill_command(r->local, &loss, &command);
@@ -325,7 +311,7 @@ await_pings(struct request *r)
 	if (!names_cluster(r))
 		return;
 	site_loss_announce(r, &loss.trace);
-	r->waiting_since = r->local->now;
+	request_wait(r, force);
 	force(r);
 }
 
@@ -333,6 +319,6 @@ void
 control_force_quorum(struct request *r)
 {
 	link_ping_all(r->local);
-	r->waiting = await_pings;
+	request_wait(r, await_pings);
 	await_pings(r);
 }

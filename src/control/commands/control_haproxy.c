@@ -4,7 +4,6 @@
  */
 #include "../control_internal.h"
 #include "core/shorten.h"
-#include "net/control.h"
 #include "postgres/probe.h"
 #include "web/http.h"
 
@@ -29,7 +28,7 @@ send_facts(struct request *r, const char *rule)
 {
 	struct http *const *http = r->parts->http;
 
-	request_result(r, EXIT_DONE, "", NULL,
+	request_data(r,
 	    json_pack("{s:s,s:s,s:I,s:o}", "http", r->local->conf.http,
 		"listens", http != NULL ? http_bound_host(*http) : "",
 		"detect_ms", (json_int_t)r->local->state.settings.detect_ms,
@@ -39,11 +38,8 @@ send_facts(struct request *r, const char *rule)
 static void
 send_failure(struct request *r, const char *why)
 {
-	char text[ERRMSG_MAX];
-
-	shorten_format(text, sizeof(text), "could not read pg_hba.conf: %s",
-	    why);
-	request_result(r, EXIT_CANNOT_TELL, text, NULL, NULL);
+	request_answer(r, EXIT_CANNOT_TELL, NULL,
+	    "could not read pg_hba.conf: %s", why);
 }
 
 static void
@@ -63,11 +59,9 @@ rules_answered(void *arg, const char *error, int row_count, int column_count,
 void
 control_haproxy(struct request *r)
 {
-	if (request_is_for_another(r))
-		return;
 	if (!request_flag_arg(r, "hba"))
 		send_facts(r, "");
-	else if (r->server->probe == NULL || !guarded_is_running(r->server))
+	else if (!request_has_postgres(r))
 		send_failure(r, "PostgreSQL is not running");
 	else {
 		r->pending++;

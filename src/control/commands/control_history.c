@@ -6,16 +6,13 @@
 #include <stdio.h>
 
 #include "../control_internal.h"
-#include "net/control.h"
 #include "status/history.h"
 
 void
 control_history(struct request *r)
 {
 	const struct state *state = &r->local->state;
-	json_int_t epoch = json_integer_value(json_object_get(r->args,
-	    "epoch"));
-	char text[80];
+	json_int_t epoch = json_number_of(r->args, "epoch");
 	json_t *data;
 
 	if (state_reign(state) == NULL) {
@@ -26,22 +23,19 @@ control_history(struct request *r)
 	    SIZE_MAX);
 	if (json_array_size(json_object_get(data, "history")) == 0 && epoch != 0) {
 		json_decref(data);
-		snprintf(text, sizeof(text), "epoch %lld is not in the history",
-		    (long long)epoch);
-		request_result(r, EXIT_REFUSED, text,
+		request_refuse(r,
 		    "Run failoverctl history to list the recorded epochs.",
-		    NULL);
+		    "epoch %lld is not in the history", (long long)epoch);
 		return;
 	}
-	request_result(r, EXIT_DONE, "", NULL, data);
+	request_data(r, data);
 }
 
 void
 control_events(struct request *r)
 {
 	const struct state *state = &r->local->state;
-	json_int_t after = json_integer_value(json_object_get(r->args,
-	    "after"));
+	json_int_t after = json_number_of(r->args, "after");
 	json_t *events = json_array();
 	uint32_t i;
 
@@ -55,6 +49,5 @@ control_events(struct request *r)
 			    "time", (double)event->time_us / 1e6, "text",
 			    control_text(event->text)));
 	}
-	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o}", "events",
-	    events));
+	request_data(r, json_pack("{s:o}", "events", events));
 }

@@ -14,7 +14,6 @@
 #include "lib/log.h"
 #include "membership/bootstrap_backup.h"
 #include "membership/bootstrap_restore.h"
-#include "net/control.h"
 
 #define INIT_DEADLINE_MS 60000
 
@@ -57,7 +56,6 @@ watch_init(struct request *r)
 
 	execute_fill_report(r->server->execute, &report);
 	if (r->server->watched.on && guarded_state(r->server) == PG_RUNNING) {
-		r->waiting = NULL;
 		request_result(r, EXIT_DONE,
 		    "the cluster is now monitored but not managed (observe "
 		    "mode); PostgreSQL was not changed",
@@ -68,7 +66,6 @@ watch_init(struct request *r)
 	}
 	if (execute_order(r->server->execute)->kind == ORDER_PRIMARY &&
 	    report.order_result == ORDER_DONE) {
-		r->waiting = NULL;
 		snprintf(text, sizeof(text),
 		    "the cluster is created and its primary accepts writes");
 		if (!monotime_is_never(r->membership->bootstrap.adopt_stopped))
@@ -92,9 +89,7 @@ watch_init(struct request *r)
 		return;
 	}
 	request_progress(r, report.message);
-	if (monotime_diff_ms(r->local->now, r->waiting_since) >
-	    INIT_DEADLINE_MS) {
-		r->waiting = NULL;
+	if (request_has_waited(r, INIT_DEADLINE_MS)) {
 		request_result(r, EXIT_BEGUN_FAILED,
 		    report.message[0] != '\0' ?
 			report.message :
@@ -115,15 +110,13 @@ cluster_created(void *arg, int exit_status, const char *text, const char *hint)
 		request_result(r, exit_status, text, hint, NULL);
 		return;
 	}
-	r->waiting = watch_init;
-	r->waiting_since = r->local->now;
+	request_wait(r, watch_init);
 }
 
 /* ---- reporting the progress of a restore ---- */
 
 /*
- * Sends new progress lines of the restore to the client.  r->job_id counts the
- * lines that were already sent.
+ * Sends new progress lines of the restore to the client.
  */
 static void
 watch_restore(struct request *r)
@@ -132,18 +125,17 @@ watch_restore(struct request *r)
 	const int status = (int)json_number_of(restore->outcome, "exit");
 
 	pthread_mutex_lock(&restore->lock);
-	while (r->job_id < json_array_size(restore->lines))
+	while (r->lines_sent < json_array_size(restore->lines))
 		request_progress(r,
 		    json_string_value(json_array_get(restore->lines,
-			r->job_id++)));
+			r->lines_sent++)));
 	pthread_mutex_unlock(&restore->lock);
 	if (restore->outcome == NULL)
 		return;
-	r->waiting = status == EXIT_DONE ? watch_init : NULL;
-	r->waiting_since = r->local->now;
-	if (status != EXIT_DONE)
-		request_result(r, status, json_text(restore->outcome, "text"),
-		    json_text(restore->outcome, "hint"), NULL);
+	if (status == EXIT_DONE)
+		request_wait(r, watch_init);
+	else
+		request_relay(r, restore->outcome);
 }
 
 static void
@@ -190,15 +182,14 @@ joins_restore(struct request *r)
 	same = json_equal(args, restore->args);
 	json_decref(args);
 	if (same)
-		r->waiting = watch_restore;
+		request_wait(r, watch_restore);
 	else if (restore->outcome == NULL)
-		request_result(r, EXIT_REFUSED,
-		    "another \"failoverctl init\" is restoring a backup on "
-		    "this node",
+		request_refuse(r,
 		    "To follow the restore, run the same \"failoverctl init\" "
 		    "command again. To stop the restore, restart failoverd on "
 		    "this node.",
-		    NULL);
+		    "another \"failoverctl init\" is restoring a backup on "
+		    "this node");
 	return same || restore->outcome == NULL;
 }
 
@@ -218,7 +209,7 @@ begin_restore(struct request *r, const struct settings *settings,
 	restore.args = restore_args(r);
 	restore.result = restore.outcome = NULL;
 	r->membership->bootstrap.restore = source->restore = &restore;
-	r->waiting = watch_restore;
+	request_wait(r, watch_restore);
 	found_cluster(&r->membership->bootstrap, settings, false, source,
 	    request_flag_arg(r, "external_ca"), false, restore_ended, &restore);
 }
@@ -265,13 +256,11 @@ read_source(struct request *r, struct found_source *source)
 	if (given == NULL)
 		return true;
 	if (!backups_files_follow(r->parts->backups)) {
-		r->waiting = control_init;
+		request_wait(r, request_run);
 		return false;
 	}
-	if (backups_prepare(r->parts->backups, source->argv, errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
-		return false;
-	}
+	if (backups_prepare(r->parts->backups, source->argv, errmsg) != 0)
+		return request_refuse(r, NULL, "%s", errmsg);
 	repository = request_repository(r, given);
 	if (repository == NULL)
 		return false;
@@ -297,33 +286,30 @@ control_init(struct request *r)
 	struct settings settings;
 	char errmsg[ERRMSG_MAX];
 
-	r->waiting = NULL;
 	if (joins_restore(r))
 		return;
 	if (local_self(r->local) != 0) {
-		snprintf(errmsg, sizeof(errmsg),
-		    "this node is already a member of cluster \"%s\"",
-		    r->local->conf.cluster);
-		request_result(r, EXIT_REFUSED, errmsg,
+		request_refuse(r,
 		    json_object_get(r->args, "from_repository") == NULL ?
 			NULL :
 			"Run failoverctl status. If that cluster has lost all "
 			"its data, run failoverctl detach --cluster-lost "
 			"first.",
-		    NULL);
+		    "this node is already a member of cluster \"%s\"",
+		    r->local->conf.cluster);
 		return;
 	}
 	if (read_settings(r, &settings, errmsg) != 0 ||
 	    site_parse(request_text_arg(r, "site"), source.site, errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		request_refuse(r, NULL, "%s", errmsg);
 		return;
 	}
 	if (until[0] != '\0' &&
 	    found_backup_check(until, &settings, errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, errmsg,
+		request_refuse(r,
 		    "Add --set clone_command=... and --set "
 		    "restore_command=...; see failover-archive(7).",
-		    NULL);
+		    "%s", errmsg);
 		return;
 	}
 	if (!read_source(r, &source))

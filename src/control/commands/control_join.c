@@ -16,16 +16,10 @@
 #include "lib/log.h"
 #include "membership/admission.h"
 #include "membership/clone_facts.h"
-#include "net/control.h"
 #include "net/tls.h"
 #include "net/token.h"
 
 /* ---- invite ---- */
-
-struct inviting {
-	struct request *r;
-	struct token token;
-};
 
 static bool
 is_taken(const struct state *state, const char *name)
@@ -69,30 +63,22 @@ add_addresses(const struct local *local, struct token *token)
 }
 
 static void
-invited(void *arg, bool effect, const char *why)
+invited(struct request *r)
 {
-	struct inviting *inviting = arg;
-	struct request *r = inviting->r;
+	const struct token *token = r->memory;
 	char text[TOKEN_TEXT_MAX], line[ERRMSG_MAX];
 
-	if (request_release(r))
-		;
-	else if (!effect)
-		request_not_agreed(r, why);
-	else if (token_format(&inviting->token, text) != 0)
-		request_result(r, EXIT_REFUSED, "the members' addresses are "
-		    "too long to fit into a join token", NULL, NULL);
-	else {
-		snprintf(line, sizeof(line), "%s can use this token once, "
-		    "within an hour", inviting->token.node);
-		request_result(r, EXIT_DONE, line, NULL, json_pack(
-		    "{s:s,s:s,s:b}", "token", text, "node",
-		    inviting->token.node, "witness",
-		    inviting->token.witness));
-		explicit_bzero(text, sizeof(text));
-	}
-	explicit_bzero(inviting, sizeof(*inviting));
-	free(inviting);
+	snprintf(line, sizeof(line),
+	    "%s can use this token once, within an hour", token->node);
+	if (token_format(token, text) != 0)
+		request_refuse(r, NULL,
+		    "the members' addresses are too long to fit into a join "
+		    "token");
+	else
+		request_result(r, EXIT_DONE, line, NULL,
+		    json_pack("{s:s,s:s,s:b}", "token", text, "node",
+			token->node, "witness", token->witness));
+	explicit_bzero(text, sizeof(text));
 }
 
 static int
@@ -102,12 +88,7 @@ fill_token(struct request *r, struct token *token, char *errmsg)
 
 	if (request_text_arg(r, "name")[0] == '\0')
 		free_name(r->local, token->node);
-	else if (!conf_is_name(request_text_arg(r, "name"))) {
-		snprintf(errmsg, ERRMSG_MAX, "\"%.64s\" is not a valid node "
-		    "name: it must start with a letter and have at most 31 "
-		    "letters, digits and \"-\"", request_text_arg(r, "name"));
-		return -1;
-	} else
+	else
 		snprintf(token->node, sizeof(token->node), "%s",
 		    request_text_arg(r, "name"));
 	memcpy(
@@ -123,30 +104,31 @@ fill_token(struct request *r, struct token *token, char *errmsg)
 void
 control_invite(struct request *r)
 {
-	struct inviting *inviting;
+	const char *name = request_text_arg(r, "name");
+	struct token *token;
 	struct command command;
-	char errmsg[ERRMSG_MAX] = "out of memory";
+	char errmsg[ERRMSG_MAX];
 
 	request_new_command(&command, CMD_INVITE);
-	if (!request_new_site(r, command.u.invitation.site))
+	if ((name[0] != '\0' && !request_checks_name(r, name)) ||
+	    !request_new_site(r, command.u.invitation.site) ||
+	    (token = request_memory(r, sizeof(*token))) == NULL)
 		return;
-	inviting = calloc(1, sizeof(*inviting));
-	if (inviting == NULL || fill_token(r, &inviting->token, errmsg) != 0 ||
-	    tls_guest_hash(inviting->token.secret, inviting->token.node,
-	    command.u.invitation.key_hash, errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
-		free(inviting);
+	if (fill_token(r, token, errmsg) != 0 ||
+	    tls_guest_hash(token->secret, token->node,
+		command.u.invitation.key_hash, errmsg) != 0) {
+		request_refuse(r, NULL, "%s", errmsg);
 		return;
 	}
-	inviting->r = r;
-	memcpy(command.u.invitation.name, inviting->token.node,
+	memcpy(command.u.invitation.name, token->node,
 	    sizeof(command.u.invitation.name));
-	command.u.invitation.until_us = inviting->token.until_s * 1000000;
-	command.u.invitation.witness = inviting->token.witness;
-	snprintf(command.why, sizeof(command.why), "the operator created a "
-	    "join token for %s", inviting->token.node);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, invited, inviting);
+	command.u.invitation.until_us = token->until_s * 1000000;
+	command.u.invitation.witness = token->witness;
+	snprintf(command.why, sizeof(command.why),
+	    "the operator created a "
+	    "join token for %s",
+	    token->node);
+	request_propose(r, &command, invited);
 }
 
 /* ---- join ---- */
@@ -188,10 +170,9 @@ admitted(void *arg, enum admission_result result, const char *text)
 	if (request_release(r))
 		return;
 	if (result == ADMISSION_GRANTED)
-		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s}",
-		    "cert", text));
+		request_data(r, json_pack("{s:s}", "cert", text));
 	else
-		request_result(r, EXIT_REFUSED, text, NULL, NULL);
+		request_refuse(r, NULL, "%s", text);
 }
 
 /*
@@ -222,9 +203,7 @@ control_join(struct request *r)
 	char *args;
 
 	if (invitation == NULL) {
-		request_result(r, EXIT_REFUSED, "joining the cluster requires "
-		    "a token",
-		    NULL, NULL);
+		request_refuse(r, NULL, "joining the cluster requires a token");
 		return;
 	}
 	json_object_set_new(r->args, "site", json_string(invitation->site));

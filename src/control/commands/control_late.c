@@ -8,21 +8,13 @@
 
 #include "core/late_commits.h"
 #include "core/shorten.h"
-#include "net/control.h"
 #include "status/status.h"
 
 static void
-discard_agreed(void *arg, bool effect, const char *why)
+discard_agreed(struct request *r)
 {
-	struct request *r = arg;
 	char text[ERRMSG_MAX];
 
-	if (request_release(r))
-		return;
-	if (!effect) {
-		request_not_agreed(r, why);
-		return;
-	}
 	snprintf(text, sizeof(text),
 	    "%.64s discards the commits from after force-quorum, and rejoins",
 	    request_text_arg(r, "node"));
@@ -62,7 +54,6 @@ control_rejoin_late(struct request *r, const struct member *member,
 	shorten_format(command.why, sizeof(command.why),
 	    "the operator lets %s discard its commits from after force-quorum",
 	    member->name);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, discard_agreed, r);
+	request_propose(r, &command, discard_agreed);
 	return true;
 }

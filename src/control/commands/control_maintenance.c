@@ -9,18 +9,11 @@
 #include "../control_forecast.h"
 #include "../control_internal.h"
 #include "../control_losses.h"
-#include "net/control.h"
 
 #define MAINTENANCE_S	(2 * 3600)
 #define MAINTENANCE_MAX_S (30 * 24 * 3600)
 #define SHOWN_MS	5000	/* until this node knows what was agreed */
 #define FREE_MS		60000	/* until others have taken its place */
-
-static bool
-is_primary(const struct state *state, const struct member *member)
-{
-	return state_reign(state)->primary_id == member->id;
-}
 
 static bool
 is_counted_on(const struct state *state, const struct member *member)
@@ -54,99 +47,83 @@ say_time(int64_t seconds, char *text, size_t size)
 
 /* ---- until it may be stopped ---- */
 
+static uint32_t
+followed_member(const struct request *r)
+{
+	return (uint32_t)json_number_of(r->begun, "maintenance");
+}
+
 static void
 answer_maintenance(struct request *r, const char *danger)
 {
 	const bool is_safe = danger[0] == '\0';
-	char text[ERRMSG_MAX];
 
-	snprintf(text, sizeof(text), "%s is in maintenance%s%s",
-	    state_name(r->job_id, &r->local->state), is_safe ?
-	    ": it may be stopped and rebooted" :
-	    ", but it is not safe to stop it: ", danger);
-	request_result(r, is_safe || request_flag_arg(r, "force") ? EXIT_DONE :
-	    EXIT_BEGUN_FAILED, text, is_safe ? NULL :
-	    "Run failoverctl status to see which nodes are missing.", NULL);
+	request_answer(r,
+	    is_safe || request_flag_arg(r, "force") ? EXIT_DONE :
+						      EXIT_BEGUN_FAILED,
+	    is_safe ? NULL :
+		      "Run failoverctl status to see which nodes are missing.",
+	    "%s is in maintenance%s%s",
+	    state_name(followed_member(r), &r->local->state),
+	    is_safe ? ": it may be stopped and rebooted" :
+		      ", but it is not safe to stop it: ",
+	    danger);
 }
 
-static void
-watch_maintenance(struct request *r)
+void
+follow_maintenance(struct request *r)
 {
 	const struct state *state = &r->local->state;
-	const struct member *member = state_member(state, r->job_id);
-	int64_t waited_ms = monotime_diff_ms(r->local->now, r->waiting_since);
+	const struct member *member = state_member(state, followed_member(r));
 	char text[ERRMSG_MAX];
 
-	if (member == NULL || (member->maintenance_us == 0 &&
-	    (r->committed > 0 || waited_ms > SHOWN_MS))) {
-		r->waiting = NULL;
-		request_result(r, EXIT_BEGUN_FAILED, "maintenance was "
-		    "cancelled",
-		    "Run failoverctl events to see why.", NULL);
+	if (member == NULL ||
+	    (member->maintenance_us == 0 &&
+		(r->has_seen_effect || request_has_waited(r, SHOWN_MS)))) {
+		request_fail(r, "Run failoverctl events to see why.",
+		    "maintenance was cancelled");
 		return;
 	}
 	if (member->maintenance_us == 0)
 		return;
-	r->committed = 1;
-	if (!is_primary(state, member) && state_phase(state) == REIGN_OPEN &&
+	r->has_seen_effect = true;
+	if (!request_is_primary(r, member) &&
+	    state_phase(state) == REIGN_OPEN &&
 	    (!is_counted_on(state, member) ||
-	    (request_flag_arg(r, "force") && stays_listed(state)))) {
+		(request_flag_arg(r, "force") && stays_listed(state)))) {
 		request_await_votes(r, json_pack("{s:s}", "node", member->name),
 		    answer_maintenance);
 		return;
 	}
-	snprintf(text, sizeof(text), is_primary(state, member) ?
-	    "another node is taking over from %s" : "removing %s from the "
-	    "synchronous standbys", member->name);
+	snprintf(text, sizeof(text),
+	    request_is_primary(r, member) ?
+		"another node is taking over from %s" :
+		"removing %s from the "
+		"synchronous standbys",
+	    member->name);
 	request_progress(r, text);
-	if (waited_ms < FREE_MS)
+	if (!request_has_waited(r, FREE_MS))
 		return;
-	r->waiting = NULL;
-	snprintf(text, sizeof(text), "%s is in maintenance, but commits still "
-	    "wait for it", member->name);
-	request_result(r, EXIT_BEGUN_FAILED, text, "Run failoverctl status to "
-	    "see which standbys are missing.", NULL);
-}
-
-void
-control_await_maintenance(struct request *r, uint32_t member_id)
-{
-	r->job_id = member_id;
-	r->committed = 0;
-	r->waiting = watch_maintenance;
-	r->waiting_since = r->local->now;
+	request_fail(r,
+	    "Run failoverctl status to see which standbys are missing.",
+	    "%s is in maintenance, but commits still wait for it",
+	    member->name);
 }
 
 static void
-maintenance_begun(void *arg, bool effect, const char *why)
+maintenance_begun(struct request *r)
 {
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	if (!effect)
-		request_not_agreed(r, why);
-	else if (!request_awaits_end(r))
-		request_result(r, EXIT_DONE, "maintenance requested; "
-		    "\"failoverctl status\" shows when the node may be stopped",
-		    NULL, json_pack("{s:i}",
-		    "maintenance", (int)r->job_id));
-	else
-		control_await_maintenance(r, r->job_id);
+	request_begun(r,
+	    "maintenance requested; \"failoverctl status\" shows when the node "
+	    "may be stopped",
+	    json_pack("{s:i}", "maintenance",
+		(int)r->proposal.command.u.maintenance.id));
 }
 
 static void
-maintenance_ended(void *arg, bool effect, const char *why)
+maintenance_ended(struct request *r)
 {
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	if (effect)
-		request_result(r, EXIT_DONE, "maintenance has ended",
-		    NULL, NULL);
-	else
-		request_not_agreed(r, why);
+	request_done(r, NULL, "maintenance has ended");
 }
 
 /* ---- ordering it ---- */
@@ -157,25 +134,18 @@ may_hand_over(struct request *r, const struct member *member)
 {
 	const struct job *job = state_running_job(&r->local->state, 0);
 	struct decide_input input;
-	char text[ERRMSG_MAX];
 
 	coordinator_input(r->coordinator, &input);
-	if (job != NULL) {
-		snprintf(text, sizeof(text), "%s is the primary, and no "
-		    "standby can take over while job %u is running",
-		    member->name,
-		    job->id);
-		request_result(r, EXIT_REFUSED, text, "Run failoverctl jobs to "
-		    "see its progress.", NULL);
-		return false;
-	}
+	if (job != NULL)
+		return request_refuse(r,
+		    "Run failoverctl jobs to see its progress.",
+		    "%s is the primary, and no standby can take over while job "
+		    "%u is running",
+		    member->name, job->id);
 	if (decide_planned_successor(&input) != 0)
 		return true;
-	snprintf(text, sizeof(text), "%s is the primary, and no standby can "
-	    "take over", member->name);
-	request_result(r, EXIT_REFUSED, text, "Run failoverctl status to see "
-	    "why.", NULL);
-	return false;
+	return request_refuse(r, "Run failoverctl status to see why.",
+	    "%s is the primary, and no standby can take over", member->name);
 }
 
 /* What it will cost, which is asked before. */
@@ -183,34 +153,37 @@ static void
 answer_preview(struct request *r, const struct member *member,
     const char *time)
 {
-	const struct state *state = &r->local->state;
 	char text[ERRMSG_MAX];
 
 	snprintf(text, sizeof(text), "%s would be in maintenance for %s%s",
-	    member->name, time, is_primary(state, member) ? "; a standby takes "
-	    "over from it first, which briefly interrupts writes" :
-	    "");
-	request_answer_dry_run(r, text, json_pack("{s:b}", "asks",
-	    r->forecast.warning[0] != '\0' || is_primary(state, member)));
+	    member->name, time,
+	    request_is_primary(r, member) ?
+		"; a standby takes "
+		"over from it first, which briefly interrupts writes" :
+		"");
+	request_answer_dry_run(r, text,
+	    json_pack("{s:b}", "asks",
+		r->forecast.warning[0] != '\0' ||
+		    request_is_primary(r, member)));
 }
 
 static void
 begin_maintenance(struct request *r, const struct member *member)
 {
-	const struct state *state = &r->local->state;
-	int64_t seconds = json_integer_value(json_object_get(r->args, "for"));
+	int64_t seconds = json_number_of(r->args, "for");
 	struct command command;
 	char time[32];
 
 	if (seconds <= 0)
 		seconds = MAINTENANCE_S;
 	if (seconds > MAINTENANCE_MAX_S) {
-		request_result(r, EXIT_REFUSED, "maintenance must not be "
-		    "longer than 30 days", NULL, NULL);
+		request_refuse(r, NULL,
+		    "maintenance must not be longer than 30 days");
 		return;
 	}
-	if (is_primary(state, member) && (!may_hand_over(r, member) ||
-	    request_awaits_losses(r, LOSSES_SWITCHOVER, 0, control_maintenance)))
+	if (request_is_primary(r, member) &&
+	    (!may_hand_over(r, member) ||
+		request_awaits_losses(r, LOSSES_SWITCHOVER, 0)))
 		return;
 	say_time(seconds, time, sizeof(time));
 	request_new_command(&command, CMD_MEMBER_MAINTENANCE);
@@ -225,9 +198,7 @@ begin_maintenance(struct request *r, const struct member *member)
 		return;
 	}
 	request_announce_losses(r);
-	r->job_id = member->id;
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, maintenance_begun, r);
+	request_propose(r, &command, maintenance_begun);
 }
 
 void
@@ -237,13 +208,11 @@ control_maintenance(struct request *r)
 	const struct member *member = state_member_named(&r->local->state,
 	    node);
 	struct command command;
-	char text[ERRMSG_MAX];
 
 	if (member == NULL || member->phase != MEMBER_READY) {
-		snprintf(text, sizeof(text), "\"%.64s\" is not a member%s",
-		    node, member != NULL ? " yet" : "");
-		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
-		    "to list the nodes.", NULL);
+		request_refuse(r, "Run failoverctl status to list the nodes.",
+		    "\"%.64s\" is not a member%s", node,
+		    member != NULL ? " yet" : "");
 		return;
 	}
 	if (request_flag_arg(r, "on")) {
@@ -254,6 +223,5 @@ control_maintenance(struct request *r)
 	command.u.maintenance.id = member->id;
 	snprintf(command.why, sizeof(command.why), "maintenance of %s was "
 	    "ended by the operator", member->name);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, maintenance_ended, r);
+	request_propose(r, &command, maintenance_ended);
 }

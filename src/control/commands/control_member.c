@@ -5,7 +5,6 @@
  */
 #include "../control_internal.h"
 #include "membership/clone_facts.h"
-#include "net/control.h"
 
 void
 control_sign(struct request *r)
@@ -15,34 +14,28 @@ control_sign(struct request *r)
 	char cert[PEM_MAX], errmsg[ERRMSG_MAX];
 
 	if (member == NULL) {
-		request_result(r, EXIT_REFUSED,
-		    "certificates are issued only to members of the cluster",
-		    NULL, NULL);
+		request_refuse(r, NULL,
+		    "certificates are issued only to members of the cluster");
 		return;
 	}
 	switch (certificate_renew(&r->membership->certificate, member,
 	    request_text_arg(r, "csr"), cert, errmsg)) {
 	case SIGNED:
-		request_result(r, EXIT_DONE, "", NULL,
-		    json_pack("{s:s}", "cert", cert));
+		request_data(r, json_pack("{s:s}", "cert", cert));
 		break;
 	case SIGN_LATER:
-		request_result(r, EXIT_DONE, "", NULL, NULL);
+		request_data(r, NULL);
 		break;
 	case SIGN_REFUSED:
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		request_refuse(r, NULL, "%s", errmsg);
 		break;
 	}
 }
 
 static void
-address_committed(void *arg, bool effect, const char *why)
+address_committed(struct request *r)
 {
-	struct request *r = arg;
-
-	if (!request_release(r))
-		request_result(r, effect ? EXIT_DONE : EXIT_REFUSED,
-		    effect ? "" : why, NULL, NULL);
+	request_data(r, NULL);
 }
 
 void
@@ -50,17 +43,17 @@ control_address(struct request *r)
 {
 	const char *address = request_text_arg(r, "address");
 	const char *pg_address = request_text_arg(r, "pg_address");
+	struct command command;
 	char errmsg[ERRMSG_MAX];
 	const struct member *member = address_judge(&r->local->state,
 	    r->remote_node, address, pg_address, errmsg);
 
 	if (member == NULL) {
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		request_refuse(r, NULL, "%s", errmsg);
 		return;
 	}
-	r->pending++;
-	address_propose(r->local, member, address, pg_address,
-	    address_committed, r);
+	address_command(member, address, pg_address, &command);
+	request_propose(r, &command, address_committed);
 }
 
 void
@@ -70,14 +63,13 @@ control_origin(struct request *r)
 
 	if (state_member_named(&r->local->state, r->remote_node) == NULL ||
 	    !origin_is_number(number)) {
-		request_result(r, EXIT_REFUSED,
+		request_refuse(r, NULL,
 		    "the reported IP address is invalid, or the sender is not "
-		    "a member of the cluster",
-		    NULL, NULL);
+		    "a member of the cluster");
 		return;
 	}
 	origins_reported(&r->membership->origins, r->remote_node, number);
-	request_result(r, EXIT_DONE, "", NULL, NULL);
+	request_data(r, NULL);
 }
 
 static void
@@ -88,11 +80,10 @@ send_facts(void *arg, const json_t *facts)
 	if (request_release(r))
 		return;
 	if (facts == NULL)
-		request_result(r, EXIT_CANNOT_TELL,
-		    "PostgreSQL is not responding on this node", NULL, NULL);
+		request_answer(r, EXIT_CANNOT_TELL, NULL,
+		    "PostgreSQL is not responding on this node");
 	else
-		request_result(r, EXIT_DONE, "", NULL,
-		    json_pack("{s:O}", "facts", facts));
+		request_data(r, json_pack("{s:O}", "facts", facts));
 }
 
 void

@@ -5,14 +5,9 @@
 #include <stdlib.h>
 
 #include "../control_internal.h"
-#include "net/control.h"
+#include "../control_pending.h"
 
 #define QUERY_MS 5000
-
-/*
- * Reading pg_file_settings brings pending_restart up to date in this session.
- */
-static const char read_sql[] = "SELECT count(error) FROM pg_file_settings";
 
 /*
  * The agent's session overrides some parameters; for those, the query returns
@@ -50,11 +45,7 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	struct request *r = arg;
 	json_t *text;
 
-	/*
-	 * Two statements were sent; only the second has a result for the
-	 * client.
-	 */
-	if (request_release(r) || r->pending > 0)
+	if (request_release(r))
 		return;
 	if (error != NULL || row_count != 1 || column_count != 1 ||
 	    rows[0] == NULL) {
@@ -66,35 +57,25 @@ answered(void *arg, const char *error, int row_count, int column_count,
 		return;
 	}
 	text = control_text(rows[0]);
-	request_result(r, EXIT_DONE, "", NULL,
-	    json_loads(json_string_value(text), 0, NULL));
+	request_data(r, json_loads(json_string_value(text), 0, NULL));
 	json_decref(text);
 }
 
 void
 control_config_parameters(struct request *r)
 {
-	struct probe *probe = r->server->probe;
 	const json_t *tried = json_object_get(r->args, "try");
-	const char *params[1];
 	char *names;
 
-	if (request_is_for_another(r))
-		return;
-	if (probe == NULL || !guarded_is_running(r->server)) {
-		request_result(r, EXIT_CANNOT_TELL, "PostgreSQL is not running",
-		    NULL, NULL);
+	if (!request_has_postgres(r)) {
+		request_answer(r, EXIT_CANNOT_TELL, NULL,
+		    "PostgreSQL is not running");
 		return;
 	}
 	names = json_dumps(tried != NULL ? tried :
 					   json_object_get(r->args, "names"),
 	    JSON_COMPACT);
-	params[0] = names != NULL ? names : "[]";
-	r->pending += 2;
-	probe_command_on(probe, PROBE_SLOW, read_sql, 0, NULL, QUERY_MS,
-	    answered, r);
-	probe_command_on(probe, PROBE_SLOW,
-	    tried != NULL ? try_sql : parameters_sql, 1, params, QUERY_MS,
-	    answered, r);
+	pending_query(r, tried != NULL ? try_sql : parameters_sql,
+	    names != NULL ? names : "[]", QUERY_MS, answered);
 	free(names);
 }

@@ -6,7 +6,6 @@
 #include <time.h>
 
 #include "../control_internal.h"
-#include "net/control.h"
 
 #define PAUSE_MAX_S (30LL * 24 * 3600)
 
@@ -23,28 +22,19 @@ until_text(int64_t until_us, char *text, size_t size)
 }
 
 static void
-pause_changed(void *arg, bool effect, const char *why)
+pause_changed(struct request *r)
 {
-	struct request *r = arg;
 	int64_t until_us = r->local->state.paused_until_us;
-	char until[64], text[128];
+	char until[64];
 
-	if (request_release(r))
-		return;
-	if (!effect) {
-		request_not_agreed(r, why);
-		return;
-	}
 	until_text(until_us, until, sizeof(until));
 	if (until_us != 0)
-		snprintf(text, sizeof(text),
+		request_done(r, NULL,
 		    "automatic failover is paused %s, or until \"failoverctl "
 		    "resume\"",
 		    until);
 	else
-		snprintf(text, sizeof(text),
-		    "automatic failover is enabled again");
-	request_result(r, EXIT_DONE, text, NULL, NULL);
+		request_done(r, NULL, "automatic failover is enabled again");
 }
 
 static void
@@ -55,21 +45,19 @@ set_pause(struct request *r, int64_t until_us, const char *why)
 	request_new_command(&command, CMD_PAUSE);
 	command.u.paused_until_us = until_us;
 	snprintf(command.why, sizeof(command.why), "%s", why);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, pause_changed, r);
+	request_propose(r, &command, pause_changed);
 }
 
 void
 control_pause(struct request *r)
 {
-	json_int_t seconds = json_integer_value(json_object_get(r->args,
-	    "for"));
+	json_int_t seconds = json_number_of(r->args, "for");
 
 	if (seconds <= 0)
 		seconds = 2LL * 3600;
 	if (seconds > PAUSE_MAX_S) {
-		request_result(r, EXIT_REFUSED,
-		    "a pause must not be longer than 30 days", NULL, NULL);
+		request_refuse(r, NULL,
+		    "a pause must not be longer than 30 days");
 		return;
 	}
 	set_pause(r, clock_wall_us() + seconds * 1000000,

@@ -14,49 +14,31 @@
 #include "core/late_commits.h"
 #include "core/liveness.h"
 #include "core/rejoin.h"
-#include "net/control.h"
 
 static const struct member *
 member_asked(struct request *r)
 {
 	const struct member *member = state_member_named(&r->local->state,
 	    request_text_arg(r, "node"));
-	char text[160];
 
 	if (member != NULL && member->has_data)
 		return member;
-	snprintf(text, sizeof(text), "\"%.64s\" is not a data node of this "
-	    "cluster",
+	request_refuse(r, "Run failoverctl status to list the members.",
+	    "\"%.64s\" is not a data node of this cluster",
 	    request_text_arg(r, "node"));
-	request_result(r, EXIT_REFUSED, text, "Run failoverctl status to list "
-	    "the members.", NULL);
 	return NULL;
 }
 
 static const struct report *
 fresh_report(struct request *r, const struct member *member)
 {
-	const struct hearing *hearing = view_of(&r->coordinator->view,
-	    member->id);
-	char text[160];
+	const struct report *report = request_report(r, member->id);
 
-	if (hearing != NULL && liveness_of(&r->local->state,
-	    &r->coordinator->view, member->id, r->local->now) <= LIVENESS_LATE)
-		return &hearing->report;
-	snprintf(text, sizeof(text), "the agent of %s is not responding",
-	    member->name);
-	request_result(r, EXIT_CANNOT_TELL, text, "Start failoverd on that "
-	    "node.",
-	    NULL);
-	return NULL;
-}
-
-static bool
-is_primary(const struct request *r, const struct member *member)
-{
-	const struct reign *reign = state_reign(&r->local->state);
-
-	return reign != NULL && reign->primary_id == member->id;
+	if (report == NULL)
+		request_answer(r, EXIT_CANNOT_TELL,
+		    "Start failoverd on that node.",
+		    "the agent of %s is not responding", member->name);
+	return report;
 }
 
 /* ---- the plan ---- */
@@ -152,30 +134,12 @@ plan_json(const struct request *r, const struct report *report,
 
 /* ---- the order ---- */
 
-#define ORDER_TRIES	5
-
 static void
-ordered(void *arg, bool effect, const char *why)
+ordered(struct request *r)
 {
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	/* Something else was agreed first: what it rests on is judged anew. */
-	if (!effect && r->judged_version != r->local->state.version &&
-	    raftio_is_leader(r->local->raftio) &&
-	    ++r->committed < ORDER_TRIES) {
-		if (strcmp(r->cmd, "rejoin") == 0)
-			control_rejoin(r);
-		else
-			control_reclone(r);
-		return;
-	}
-	if (effect)
-		request_result(r, EXIT_DONE, "the node is being cloned again; "
-		    "\"failoverctl status\" shows the progress", NULL, NULL);
-	else
-		request_not_agreed(r, why);
+	request_done(r, NULL,
+	    "the node is being cloned again; \"failoverctl status\" shows the "
+	    "progress");
 }
 
 static struct command
@@ -184,7 +148,7 @@ reclone_command(struct request *r, const struct member *member)
 	struct command command;
 
 	request_new_command(&command, CMD_MEMBER_RECLONE);
-	command.based_on = r->judged_version = r->local->state.version;
+	command.based_on = r->local->state.version;
 	command.u.reclone.id = member->id;
 	snprintf(command.why, sizeof(command.why), "%s is cloned again at the "
 	    "operator's request, and gets a new copy of the data directory",
@@ -210,53 +174,43 @@ may_copy(struct request *r, const struct member *member,
 {
 	const struct hearing *primary = view_of(&r->coordinator->view,
 	    state_reign(&r->local->state)->primary_id);
-	char text[300], hint[300], hold[COPIES_TEXT_MAX];
+	char hint[300], hold[COPIES_TEXT_MAX];
 
-	if (primary != NULL && damage_is_reported(&primary->report)) {
-		snprintf(text, sizeof(text), "cannot clone from the primary: "
-		    "%.200s", primary->report.more.health.damage_text);
-		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
-		    "to see what can be done.", NULL);
-		return false;
-	}
-	if (member->reclone != 0) {
-		snprintf(text, sizeof(text), "%s is already being cloned again",
-		    member->name);
-		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
-		    "to see the progress.", NULL);
-		return false;
-	}
+	if (primary != NULL && damage_is_reported(&primary->report))
+		return request_refuse(r,
+		    "Run failoverctl status to see what can be done.",
+		    "cannot clone from the primary: %.200s",
+		    primary->report.more.health.damage_text);
+	if (member->reclone != 0)
+		return request_refuse(r,
+		    "Run failoverctl status to see the progress.",
+		    "%s is already being cloned again", member->name);
 	if (copies_hold_copy(&r->local->state, &r->coordinator->view, member,
-	    r->local->now, hold)[0] != '\0') {
-		snprintf(text, sizeof(text), "the data of %s may be needed: %s",
-		    member->name, hold);
-		request_result(r, EXIT_REFUSED, text,
+		r->local->now, hold)[0] != '\0')
+		return request_refuse(r,
 		    "Check failoverctl status, and run this command again once "
-		    "the node's data is no longer needed.", NULL);
-		return false;
-	}
+		    "the node's data is no longer needed.",
+		    "the data of %s may be needed: %s", member->name, hold);
 	if (report->plan != REJOIN_REFUSE || ((report->more.wal_state.fault ==
 	    WAL_FAULT_CONFLICT || late_commits_are_held(member, report)) &&
 	    strcmp(r->cmd, "rejoin") != 0))
 		return true;
 	if (report->more.wal_state.fault == WAL_FAULT_CONFLICT) {
-		snprintf(text, sizeof(text), "%s has WAL that the primary does "
-		    "not have, which may contain acknowledged commits",
-		    member->name);
 		snprintf(hold, sizeof(hold), "Copy any rows that you need from "
 		    "that node, then run failoverctl reclone %s.",
 		    member->name);
-		request_result(r, EXIT_REFUSED, text, hold, NULL);
-		return false;
+		return request_refuse(r, hold,
+		    "%s has WAL that the primary does not have, which may "
+		    "contain acknowledged commits",
+		    member->name);
 	}
-	snprintf(text, sizeof(text), "the data directory of %s belongs to "
-	    "another database system", member->name);
 	snprintf(hint, sizeof(hint), "On that node, move the data directory "
 	    "aside, then run this command again. If the node is set up for "
 	    "another major version, run failoverctl remove %s, and add it "
 	    "again.", member->name);
-	request_result(r, EXIT_REFUSED, text, hint, NULL);
-	return false;
+	return request_refuse(r, hint,
+	    "the data directory of %s belongs to another database system",
+	    member->name);
 }
 
 void
@@ -270,10 +224,10 @@ control_rejoin(struct request *r)
 
 	if (member == NULL || (report = fresh_report(r, member)) == NULL)
 		return;
-	if (is_primary(r, member)) {
-		snprintf(text, sizeof(text), "%s is the primary and does not "
-		    "need to rejoin", member->name);
-		request_result(r, EXIT_DONE, text, NULL, NULL);
+	if (request_is_primary(r, member)) {
+		request_done(r, NULL,
+		    "%s is the primary and does not need to rejoin",
+		    member->name);
 		return;
 	}
 	if (control_rejoin_late(r, member, report))
@@ -306,15 +260,12 @@ control_reclone(struct request *r)
 {
 	const struct member *member = member_asked(r);
 	const struct report *report;
-	char text[160];
 
 	if (member == NULL)
 		return;
-	if (is_primary(r, member)) {
-		snprintf(text, sizeof(text), "%s is the primary",
-		    member->name);
-		request_result(r, EXIT_REFUSED, text, "Run failoverctl "
-		    "switchover first.", NULL);
+	if (request_is_primary(r, member)) {
+		request_refuse(r, "Run failoverctl switchover first.",
+		    "%s is the primary", member->name);
 		return;
 	}
 	report = fresh_report(r, member);

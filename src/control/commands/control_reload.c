@@ -12,7 +12,6 @@
 #include "health/check.h"
 #include "core/shorten.h"
 #include "execute/execute.h"
-#include "net/control.h"
 #include "postgres/probe.h"
 #include "postgres/probe_sql.h"
 
@@ -48,8 +47,6 @@
 	" UNION ALL SELECT file, line::text, error"			\
 	"  FROM (" PROBE_SQL_HBA_ERRORS ") AS hba (line, error, file)"
 
-static void	await_reload(struct request *r);
-
 static json_t *
 errors_json(int row_count, const char *const *rows)
 {
@@ -75,27 +72,25 @@ reload_looked(void *arg, const char *error, int row_count, int column_count,
 	if (request_release(r))
 		return;
 	if (error != NULL || row_count == 0 || column_count != 3 ||
-	    strcmp(rows[0], "loaded") != 0) {
-		r->waiting = await_reload;
+	    strcmp(rows[0], "loaded") != 0)
 		return;
-	}
 	memset(&own, 0, sizeof(own));
 	execute_fill_report(r->server->execute, &own);
 	/* Not in force, so that PostgreSQL knows nothing of it. */
 	if (row_count == 1 && own.hba_error[0] != '\0') {
-		snprintf(text, sizeof(text), "%s: %s", r->local->conf.node,
-		    own.hba_error);
-		request_result(r, EXIT_BEGUN_FAILED, text, "Correct that line; "
-		    "the file is then applied automatically.", NULL);
+		request_fail(r,
+		    "Correct that line; the file is then applied "
+		    "automatically.",
+		    "%s: %s", r->local->conf.node, own.hba_error);
 		return;
 	}
 	if (row_count == 1) {
-		shorten_format(text, sizeof(text), "%s has reloaded its "
-		    "configuration%s%s", r->local->conf.node, rows[1] != NULL ?
-		    ", but a value from \"failoverctl config set\" overrides "
-		    : "",
+		request_done(r, NULL, "%s has reloaded its configuration%s%s",
+		    r->local->conf.node,
+		    rows[1] != NULL ? ", but a value from \"failoverctl config "
+				      "set\" overrides " :
+				      "",
 		    rows[1] != NULL ? rows[1] : "");
-		request_result(r, EXIT_DONE, text, NULL, NULL);
 		return;
 	}
 	shorten_format(text, sizeof(text), "%s: %s, line %s: %s%s",
@@ -113,19 +108,17 @@ await_reload(struct request *r)
 	char begun[32];
 	const char *params[1] = { begun };
 
-	if (monotime_diff_ms(r->local->now, r->waiting_since) > RELOAD_MS) {
-		r->waiting = NULL;
-		request_result(r, EXIT_BEGUN_FAILED, "PostgreSQL did not "
-		    "reload its configuration in time",
-		    "Run failoverctl status to "
-		    "check its state.", NULL);
+	if (r->pending > 0)
+		return;
+	if (request_has_waited(r, RELOAD_MS)) {
+		request_fail(r, "Run failoverctl status to check its state.",
+		    "PostgreSQL did not reload its configuration in time");
 		return;
 	}
 	if (!execute_is_reloaded(r->server->execute))
 		return;
-	r->waiting = NULL;
-	snprintf(begun, sizeof(begun), "%lld", (long long)json_integer_value(
-	    json_object_get(r->args, "begun")));
+	snprintf(begun, sizeof(begun), "%lld",
+	    (long long)json_number_of(r->args, "begun"));
 	r->pending++;
 	probe_command_on(r->server->probe, PROBE_SLOW, SQL_LOADED, 1, params,
 	    RELOAD_MS, reload_looked, r);
@@ -134,9 +127,7 @@ await_reload(struct request *r)
 void
 control_reload(struct request *r)
 {
-	if (request_is_for_another(r))
-		return;
-	if (r->server->probe == NULL || !guarded_is_running(r->server)) {
+	if (!request_has_postgres(r)) {
 		request_result(r, EXIT_REFUSED, r->server->probe == NULL ?
 		    "this node is a witness and runs no PostgreSQL" :
 		    "PostgreSQL is not running on this node", NULL, NULL);
@@ -144,7 +135,6 @@ control_reload(struct request *r)
 	}
 	json_object_set_new(r->args, "begun", json_integer(clock_wall_us()));
 	execute_reload(r->server->execute);
-	r->waiting = await_reload;
-	r->waiting_since = r->local->now;
+	request_wait(r, await_reload);
 	local_ask_turn(r->local, TURN_CHANGE);
 }

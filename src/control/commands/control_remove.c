@@ -7,7 +7,6 @@
 #include "../control_forecast.h"
 #include "../control_internal.h"
 #include "core/liveness.h"
-#include "net/control.h"
 
 /*
  * Extra time allowed for removing a member.  The set of voters can change only
@@ -21,17 +20,15 @@
  * never receive that log entry, but the other members tell it that it was
  * removed.
  */
-static void
-watch_removal(struct request *r)
+void
+follow_removal(struct request *r)
 {
-	const struct member *member = state_member(&r->local->state, r->job_id);
+	const struct member *member = state_member(&r->local->state,
+	    (uint32_t)json_number_of(r->begun, "leaving"));
 	const char *stage;
-	char text[ERRMSG_MAX];
 
 	if (member == NULL || r->local->removed) {
-		r->waiting = NULL;
-		request_result(r, EXIT_DONE, "node removed; its data is kept",
-		    NULL, NULL);
+		request_done(r, NULL, "node removed; its data is kept");
 		return;
 	}
 	stage = member->voter ?
@@ -40,43 +37,21 @@ watch_removal(struct request *r)
 	    state_counts_on(&r->local->state, member->id, member->incarnation) ?
 	    "the cluster still depends on commits that the node acknowledged" :
 	    "the node is being removed now";
-	snprintf(text, sizeof(text), "%s is leaving the cluster: %s",
-	    member->name, stage);
-	request_progress(r, text);
-	if (monotime_diff_ms(r->local->now, r->waiting_since) <
-	    REMOVAL_GRACE_MS + 3 * r->local->state.settings.lease_ms)
-		return;
-	r->waiting = NULL;
-	request_result(r, EXIT_BEGUN_FAILED, text,
+	request_still_waits(r,
+	    REMOVAL_GRACE_MS + 3 * r->local->state.settings.lease_ms,
 	    "The removal continues in the background. Run failoverctl status "
 	    "to see whether it has finished.",
-	    NULL);
-}
-
-void
-control_await_removal(struct request *r, uint32_t member_id)
-{
-	r->job_id = member_id;
-	r->waiting = watch_removal;
-	r->waiting_since = r->local->now;
+	    "%s is leaving the cluster: %s", member->name, stage);
 }
 
 static void
-removal_begun(void *arg, bool effect, const char *why)
+removal_begun(struct request *r)
 {
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	if (!effect)
-		request_not_agreed(r, why);
-	else if (!request_awaits_end(r))
-		request_result(r, EXIT_DONE,
-		    "the node is leaving the cluster; \"failoverctl status\" "
-		    "shows when it has been removed",
-		    NULL, json_pack("{s:i}", "leaving", (int)r->job_id));
-	else
-		control_await_removal(r, r->job_id);
+	request_begun(r,
+	    "the node is leaving the cluster; \"failoverctl status\" shows "
+	    "when it has been removed",
+	    json_pack("{s:i}", "leaving",
+		(int)r->proposal.command.u.member_id));
 }
 
 /*
@@ -128,14 +103,6 @@ archive_may_need(const struct request *r, const struct member *member,
 	return file->timeline != 0;
 }
 
-static void
-retry_removal(struct request *r)
-{
-	r->waiting = NULL;
-	if (!request_starts_over(r))
-		control_remove(r);
-}
-
 /*
  * Waits briefly for the archive before refusing the removal, because a WAL file
  * is overdue for a moment after every switchover.
@@ -144,24 +111,19 @@ static void
 wait_for_archive(struct request *r, const struct member *member,
     struct wal_range file)
 {
-	char text[ERRMSG_MAX], name[WAL_NAME_MAX];
+	char name[WAL_NAME_MAX];
 
-	snprintf(text, sizeof(text),
-	    "the WAL archive is missing %s, and only %s has that file",
-	    wal_name(file, r->local->state.archived.segment_bytes, name),
-	    member->name);
-	if (monotime_is_never(r->waiting_since))
-		r->waiting_since = r->local->now;
-	if (monotime_diff_ms(r->local->now, r->waiting_since) < ARCHIVE_MS) {
+	if (request_retries(r, ARCHIVE_MS))
 		request_progress(r, "waiting for the last WAL to be archived");
-		r->waiting = retry_removal;
-		return;
-	}
-	request_result(r, EXIT_REFUSED, text,
-	    "Run this command again when failoverctl status no longer reports "
-	    "WAL missing from the archive. To accept the gap instead, first "
-	    "stop failoverd on the node being removed.",
-	    NULL);
+	else
+		request_refuse(r,
+		    "Run this command again when failoverctl status no longer "
+		    "reports WAL missing from the archive. To accept the gap "
+		    "instead, first stop failoverd on the node being removed.",
+		    "the WAL archive is missing %s, and only %s has that file",
+		    wal_name(file, r->local->state.archived.segment_bytes,
+			name),
+		    member->name);
 }
 
 static void
@@ -173,7 +135,6 @@ propose_removal(struct request *r, uint32_t id, const char *name)
 	command.u.member_id = id;
 	snprintf(command.why, sizeof(command.why),
 	    "removal of %s requested by the operator", name);
-	r->job_id = id;
 	request_propose_checked(r, &command, removal_begun);
 }
 
@@ -181,44 +142,26 @@ void
 control_remove(struct request *r)
 {
 	const struct state *state = &r->local->state;
-	const struct reign *reign = state_reign(state);
-	const struct member *member = state_member_named(state,
-	    request_text_arg(r, "node"));
-	const struct dropped *dropped = state_dropped_named(state,
-	    request_text_arg(r, "node"));
+	const char *node = request_text_arg(r, "node");
+	const struct dropped *dropped = state_dropped_named(state, node);
+	const struct member *member;
 	struct wal_range file;
-	char text[ERRMSG_MAX];
 
-	if (member == NULL && dropped != NULL) {
-		propose_removal(r, dropped->id, dropped->name);
+	if (dropped != NULL && state_member_named(state, node) == NULL)
+		propose_removal(r, dropped->id, node);
+	else if ((member = request_named_member(r)) == NULL)
 		return;
-	}
-	if (member == NULL) {
-		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
-		    request_text_arg(r, "node"));
-		request_result(r, EXIT_REFUSED, text,
-		    "Run failoverctl status to list the members.", NULL);
-		return;
-	}
-	if (reign != NULL && reign->primary_id == member->id) {
-		snprintf(text, sizeof(text), "%s is the primary", member->name);
-		request_result(r, EXIT_REFUSED, text,
-		    "Run failoverctl switchover first.", NULL);
-		return;
-	}
-	if (member == repository_host(state, 0) ||
-	    member == repository_host(state, 1)) {
-		snprintf(text, sizeof(text), "%s stores the backups",
-		    member->name);
-		request_result(r, EXIT_REFUSED, text,
+	else if (request_is_primary(r, member))
+		request_refuse(r, "Run failoverctl switchover first.",
+		    "%s is the primary", node);
+	else if (member == repository_host(state, 0) ||
+	    member == repository_host(state, 1))
+		request_refuse(r,
 		    "First run failoverctl backup setup with another "
 		    "repository, or failoverctl backup off.",
-		    NULL);
-		return;
-	}
-	if (archive_may_need(r, member, &file)) {
+		    "%s stores the backups", node);
+	else if (archive_may_need(r, member, &file))
 		wait_for_archive(r, member, file);
-		return;
-	}
-	propose_removal(r, member->id, member->name);
+	else
+		propose_removal(r, member->id, node);
 }

@@ -15,7 +15,6 @@
 #include "core/liveness.h"
 #include "core/pending.h"
 #include "core/shorten.h"
-#include "net/control.h"
 
 /* What is to be restarted. */
 struct restart {
@@ -27,22 +26,12 @@ struct restart {
 	struct job job;
 };
 
-static const struct report *
-heard(const struct coordinator *coordinator, const struct member *member)
-{
-	const struct local *local = coordinator->local;
-	const struct hearing *hearing = view_of(&coordinator->view, member->id);
-
-	return hearing != NULL && liveness_of(&local->state, &coordinator->view,
-	    member->id, local->now) <= LIVENESS_LATE ? &hearing->report : NULL;
-}
-
 /* What a restart would change there: by its files, else as it was heard. */
 static const char *
-pending_there(const struct coordinator *coordinator,
-    const struct restart *restart, const struct member *member)
+pending_there(const struct restart *restart, const struct member *member)
 {
-	const struct report *report = heard(coordinator, member);
+	const struct report *report = request_report(restart->request,
+	    member->id);
 	const char *error;
 	const char *pending = pending_of(restart->request, member->name,
 	    &error);
@@ -66,8 +55,8 @@ cluster_lowers(const struct coordinator *coordinator,
 
 	if (state->configuration.version != 0 && restart->only == NULL &&
 	    primary != NULL)
-		pending_direction(pending_there(coordinator, restart, primary),
-		    &raises, &lowers);
+		pending_direction(pending_there(restart, primary), &raises,
+		    &lowers);
 	return lowers;
 }
 
@@ -78,7 +67,8 @@ take_node(const struct coordinator *coordinator, struct restart *restart,
 {
 	bool primary = member->id ==
 	    state_reign(&coordinator->local->state)->primary_id;
-	const struct report *report = heard(coordinator, member);
+	const struct report *report = request_report(restart->request,
+	    member->id);
 	const char *error;
 
 	if (!member->has_data || member->leaving || (restart->only != NULL &&
@@ -89,8 +79,8 @@ take_node(const struct coordinator *coordinator, struct restart *restart,
 		return "is still being cloned";
 	if (report == NULL)
 		return "is not reporting";
-	if (restart->pending && pending_there(coordinator, restart,
-	    member)[0] == '\0' && !cluster_lowers(coordinator, restart))
+	if (restart->pending && pending_there(restart, member)[0] == '\0' &&
+	    !cluster_lowers(coordinator, restart))
 		return NULL;
 	(void)pending_of(restart->request, member->name, &error);
 	if (error != NULL) {
@@ -119,8 +109,8 @@ is_raised_there(const struct coordinator *coordinator,
 	for (i = 0; i < state->member_count; i++) {
 		if (primary == &state->members[i])
 			continue;
-		pending_direction(pending_there(coordinator, restart,
-		    &state->members[i]), &raises, &lowers);
+		pending_direction(pending_there(restart, &state->members[i]),
+		    &raises, &lowers);
 		if (raises)
 			return true;
 	}
@@ -141,13 +131,13 @@ choose_order(const struct coordinator *coordinator, struct restart *restart)
 	const struct member *primary = state_member(state,
 	    state_reign(state)->primary_id);
 	const struct report *report = primary != NULL ?
-	    heard(coordinator, primary) : NULL;
+	    request_report(restart->request, primary->id) :
+	    NULL;
 	bool raises, lowers, there;
 
 	if (report == NULL || !restart->with_primary)
 		return NULL;
-	pending_direction(pending_there(coordinator, restart, primary), &raises,
-	    &lowers);
+	pending_direction(pending_there(restart, primary), &raises, &lowers);
 	there = raises && is_raised_there(coordinator, restart, primary);
 	if (there && restart->only != NULL)
 		return "the standbys must be restarted first: a setting is "
@@ -195,18 +185,6 @@ say_what(const struct state *state, const struct restart *restart, char *text,
 		    "acknowledge them");
 }
 
-static void
-refuse(struct request *r, const char *node, const char *why, const char *hint)
-{
-	char text[ERRMSG_MAX];
-
-	shorten_format(text, sizeof(text), "%.64s%s%s", node,
-	    node[0] != '\0' ? " " : "", why);
-	request_result(r, EXIT_REFUSED, text, hint, NULL);
-}
-
-static void restart_told(struct request *r);
-
 /*
  * Chooses a restart in place where a switchover would lose data, unless the
  * operator insists on one.  False: the nodes are still being asked.
@@ -220,7 +198,7 @@ choose_method(struct request *r, struct restart *restart)
 	if (restart->job.primary != RESTART_HAND_OVER ||
 	    request_flag_arg(r, "in_place"))
 		method = LOSSES_IN_PLACE;
-	if (request_awaits_losses(r, method, 0, restart_told))
+	if (request_awaits_losses(r, method, 0))
 		return false;
 	if (restart->job.primary == RESTART_HAND_OVER &&
 	    losses_in_place(r->losses.report))
@@ -241,37 +219,32 @@ find_nodes(struct request *r, struct restart *restart)
 		why = take_node(r->coordinator, restart, &state->members[i]);
 		if (why == NULL)
 			continue;
-		refuse(r, state->members[i].name, why, why == restart->error ?
-		    "Correct the error and run the command again." :
-		    "Run failoverctl status to see why.");
-		return false;
+		return request_refuse(r,
+		    why == restart->error ?
+			"Correct the error and run the command again." :
+			"Run failoverctl status to see why.",
+		    "%s %s", state->members[i].name, why);
 	}
-	if (restart->job.left_count == 0) {
-		request_result(r, EXIT_DONE, "no setting is waiting for a "
-		    "restart",
-		    NULL, NULL);
-		return false;
-	}
+	if (restart->job.left_count == 0)
+		return request_done(r, NULL,
+		    "no setting is waiting for a restart");
 	if (restart->job.left_count > 1 &&
-	    state->paused_until_us > clock_wall_us()) {
-		refuse(r, "", "the cluster is paused, so a rolling restart "
-		    "cannot proceed", "Run failoverctl resume first.");
-		return false;
-	}
+	    state->paused_until_us > clock_wall_us())
+		return request_refuse(r, "Run failoverctl resume first.",
+		    "the cluster is paused, so a rolling restart cannot "
+		    "proceed");
 	why = choose_order(r->coordinator, restart);
-	if (why != NULL) {
-		refuse(r, "", why, "Run failoverctl restart --rolling.");
-		return false;
-	}
+	if (why != NULL)
+		return request_refuse(r, "Run failoverctl restart --rolling.",
+		    "%s", why);
 	if (restart->with_primary && !choose_method(r, restart))
 		return false;
 	coordinator_input(r->coordinator, &input);
 	if (restart->job.primary == RESTART_HAND_OVER &&
-	    decide_planned_successor(&input) == 0) {
-		refuse(r, "", "no standby can take over from the primary",
-		    "Run failoverctl restart NODE to restart it in place.");
-		return false;
-	}
+	    decide_planned_successor(&input) == 0)
+		return request_refuse(r,
+		    "Run failoverctl restart NODE to restart it in place.",
+		    "no standby can take over from the primary");
 	restart->job.alone = restart->job.left_count > restart->with_primary &&
 	    decide_is_alone(state);
 	return true;
@@ -307,54 +280,25 @@ begin_restart(struct request *r, const struct restart *restart)
 	request_start_job(r, &command);
 }
 
-/* Is there such a node, and a primary?  False: the request has its answer. */
-static bool
-may_restart(struct request *r, const char *node)
-{
-	const struct state *state = &r->local->state;
-	const struct member *only = state_member_named(state, node);
-
-	if (node[0] != '\0' && (only == NULL || !only->has_data))
-		refuse(r, node, only == NULL ? "is not a member" :
-		    only->kept ? member_why_no_data(only) :
-		    "is a witness and runs no PostgreSQL",
-		    "Run failoverctl status to list the nodes.");
-	else if (state_phase(state) != REIGN_OPEN)
-		refuse(r, "", "there is no primary at the moment",
-		    "Run failoverctl status to see why.");
-	else
-		return true;
-	return false;
-}
-
-/* Every node has said what its files ask for. */
-static void
-restart_told(struct request *r)
-{
-	const struct state *state = &r->local->state;
-	const char *node = request_text_arg(r, "node");
-	struct restart restart;
-
-	if (request_starts_over(r) || !pending_is_done(r))
-		return;
-	r->waiting = NULL;
-	memset(&restart, 0, sizeof(restart));
-	restart.request = r;
-	restart.pending = request_flag_arg(r, "pending");
-	if (node[0] != '\0')
-		restart.only = state_member_named(state, node);
-	/* Much may have happened since they were asked. */
-	if (may_restart(r, node) && find_nodes(r, &restart))
-		begin_restart(r, &restart);
-}
-
 void
 control_restart(struct request *r)
 {
-	if (!may_restart(r, request_text_arg(r, "node")))
+	const struct member *only = NULL;
+	struct restart restart = { .request = r,
+		.pending = request_flag_arg(r, "pending") };
+
+	if (request_text_arg(r, "node")[0] != '\0' &&
+	    (only = request_named_member(r)) == NULL)
 		return;
-	pending_ask(r);
-	r->waiting = restart_told;
-	r->waiting_since = r->local->now;
-	local_ask_turn(r->local, TURN_CHANGE);
+	restart.only = only;
+	if (only != NULL && !only->has_data)
+		request_refuse(r, "Run failoverctl status to list the nodes.",
+		    "%s %s", only->name,
+		    only->kept ? member_why_no_data(only) :
+				 "is a witness and runs no PostgreSQL");
+	else if (state_phase(&r->local->state) != REIGN_OPEN)
+		request_refuse(r, "Run failoverctl status to see why.",
+		    "there is no primary at the moment");
+	else if (!pending_ask(r) && find_nodes(r, &restart))
+		begin_restart(r, &restart);
 }

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "control_upgrade.h"
-#include "net/control.h"
 #include "pgbackrest/messages.h"
 
 static struct restore *
@@ -64,19 +63,6 @@ cancel(struct request *r)
 	request_agree(r, &command);
 }
 
-static void
-previous_noted(void *arg, bool effect, const char *why)
-{
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	if (!effect)
-		request_not_agreed(r, why);
-	else if (!request_starts_over(r))
-		control_restore(r);
-}
-
 /*
  * Accepting a copy from before a major upgrade changes the version too, which the
  * state must know first.  Returns true if the request is refused or has to wait.
@@ -94,24 +80,21 @@ awaits_other_version(struct request *r, const struct member *holder)
 	if (system == 0 || system == state->system_identifier)
 		return false;
 	if (system != state->upgrade.previous.system_identifier) {
-		request_result(r, EXIT_REFUSED,
-		    "the copy is not of the version that the cluster ran last "
-		    "before this one, so it cannot be accepted",
+		request_refuse(r,
 		    "Extract what you need with pg_dump, and run failoverctl "
 		    "restore --cancel.",
-		    NULL);
+		    "the copy is not of the version that the cluster ran last "
+		    "before this one, so it cannot be accepted");
 		return true;
 	}
-	if (upgrade_awaits_trial(r, state->upgrade.previous.major, holder,
-		control_restore))
+	if (upgrade_awaits_trial(r, state->upgrade.previous.major, holder))
 		return true;
 	if (state->upgrade.restored_timeline == state->restore.timeline)
 		return false;
 	request_new_command(&command, CMD_UPGRADE);
 	command.based_on = state->version;
 	command.u.upgrade.change = UPGRADE_RESTORED;
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, previous_noted, r);
+	request_propose(r, &command, request_run);
 	return true;
 }
 
@@ -125,16 +108,14 @@ accept_copy(struct request *r)
 	coordinator_input(r->coordinator, &in);
 	if (!restore_judge_accept(&in, request_flag_arg(r, "accept_data_loss"),
 		&verdict)) {
-		request_result(r, EXIT_REFUSED, verdict.text, verdict.hint,
-		    NULL);
+		request_refuse(r, verdict.hint, "%s", verdict.text);
 		return;
 	}
 	if (awaits_other_version(r, verdict.member))
 		return;
 	if (verdict.command.type == CMD_JOB_START)
 		request_start_job(r, &verdict.command);
-	else if (!upgrade_awaits_trial(r, in.state->pg_major, verdict.member,
-		     control_restore))
+	else if (!upgrade_awaits_trial(r, in.state->pg_major, verdict.member))
 		request_agree(r, &verdict.command);
 }
 
@@ -146,15 +127,14 @@ control_restore(struct request *r)
 	if (strcmp(what, "begin") == 0)
 		begin(r);
 	else if (r->local->state.restore.step == RESTORE_NONE)
-		request_result(r, EXIT_REFUSED, "there is no restored copy",
-		    "Run failoverctl restore --to TIME first.", NULL);
+		request_refuse(r, "Run failoverctl restore --to TIME first.",
+		    "there is no restored copy");
 	else if (strcmp(what, "accept") == 0)
 		accept_copy(r);
 	else if (strcmp(what, "cancel") == 0)
 		cancel(r);
 	else
-		request_result(r, EXIT_USAGE_ERROR,
+		request_answer(r, EXIT_USAGE_ERROR, NULL,
 		    "the restore action must be \"begin\", \"accept\" or "
-		    "\"cancel\"",
-		    NULL, NULL);
+		    "\"cancel\"");
 }

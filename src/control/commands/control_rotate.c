@@ -15,16 +15,17 @@
 #include "health/check.h"
 #include "core/liveness.h"
 #include "lib/file.h"
-#include "lib/workers.h"
 #include "membership/certificate.h"
 #include "membership/secrets.h"
-#include "net/control.h"
 #include "net/password.h"
 #include "net/tls.h"
 #include "lib/child.h"
 
 #define WATCH_MS	60000
 #define KEYGEN_MS	20000
+#define CONTINUES                                                              \
+	"The rotation continues in the background; \"failoverctl events\" "    \
+	"shows when it is done."
 
 /* ---- watching ---- */
 
@@ -53,95 +54,68 @@ keys_left(const struct state *state, const json_t *members, char *names,
 }
 
 static void
-finish(struct request *r, int exit_status, const char *text,
-    const char *hint)
-{
-	r->waiting = NULL;
-	request_result(r, exit_status, text, hint, NULL);
-}
-
-static void
 watch_keys(struct request *r, const json_t *members, uint64_t entry)
 {
-	char names[128], text[ERRMSG_MAX];
+	char names[128];
 
 	/* The coordinator's answer may be here before the entry that orders. */
 	if (r->local->state.applied < entry) {
 		snprintf(names, sizeof(names), "each selected node");
 	} else if (keys_left(&r->local->state, members, names,
 	    sizeof(names)) == 0) {
-		finish(r, EXIT_DONE, json_array_size(members) == 1 ?
-		    "the node has a new key and certificate; the old key is no "
-		    "longer accepted" : "all reachable nodes have new keys "
-		    "and certificates; the old keys are no longer accepted",
-		    NULL);
+		request_result(r, EXIT_DONE,
+		    json_array_size(members) == 1 ?
+			"the node has a new key and certificate; the old key "
+			"is no "
+			"longer accepted" :
+			"all reachable nodes have new keys "
+			"and certificates; the old keys are no longer accepted",
+		    NULL, NULL);
 		return;
 	}
-	snprintf(text, sizeof(text), "waiting for the new key of %s", names);
-	request_progress(r, text);
-	if (monotime_diff_ms(r->local->now, r->waiting_since) > WATCH_MS)
-		finish(r, EXIT_BEGUN_FAILED, text, "The rotation continues in "
-		    "the background; \"failoverctl events\" shows when it is "
-		    "done.");
+	request_still_waits(r, WATCH_MS, CONTINUES,
+	    "waiting for the new key of %s", names);
 }
 
 /* ---- does the primary take the new password? ---- */
 
 struct login {
-	uv_work_t work;
-	struct request *r;
 	struct postgres pg;		/* where it is, and no more */
 	char password[64];
 	struct check_facts facts;
 };
 
 static void
-login_run(uv_work_t *work)
+login_run(void *memory)
 {
-	struct login *login = work->data;
+	struct login *login = memory;
 
 	check_try_logins(&login->pg, login->password, &login->facts);
 	explicit_bzero(login->password, sizeof(login->password));
 }
 
 static void
-login_done(uv_work_t *work, int status)
+login_done(struct request *r)
 {
-	struct login *login = work->data;
-	struct request *r = login->r;
+	const struct login *login = r->memory;
 
-	if (!request_release(r)) {
-		json_object_set_new(r->args, "asking", json_false());
-		json_object_set_new(r->args, "taken", json_boolean(status ==
-		    0 && login->facts.login_with == LOGIN_ACCEPTED));
-	}
-	free(login);
+	r->has_seen_effect = login->facts.login_with == LOGIN_ACCEPTED;
 }
 
 /* One login at a time; what it finds is looked at the next turn. */
 static void
 ask_primary(struct request *r, const struct member *primary)
 {
-	struct login *login = calloc(1, sizeof(*login));
+	struct login *login = request_memory(r, sizeof(*login));
 	char errmsg[ERRMSG_MAX];
 
-	if (login == NULL)
-		return;
-	login->work.data = login;
-	login->r = r;
-	if (conf_split_address(primary->pg_address, "5432", login->pg.host,
+	if (login != NULL &&
+	    conf_split_address(primary->pg_address, "5432", login->pg.host,
 		sizeof(login->pg.host), login->pg.port, sizeof(login->pg.port),
-		errmsg) != 0 ||
+		errmsg) == 0 &&
 	    password_read(&r->local->conf, login->password,
-		sizeof(login->password), errmsg) != 0 ||
-	    workers_queue(r->local->loop, WORKERS_NETWORK, &login->work,
-		login_run, login_done) != 0) {
-		explicit_bzero(login->password, sizeof(login->password));
-		free(login);
-		return;
-	}
-	r->pending++;
-	json_object_set_new(r->args, "asking", json_true());
+		sizeof(login->password), errmsg) == 0)
+		request_in_worker(r, WORKERS_NETWORK, login_run, login_done);
 }
 
 /*
@@ -159,20 +133,20 @@ is_taken(struct request *r)
 
 	/* A witness is let in by no PostgreSQL. */
 	if (primary == NULL || !r->local->conf.has_postgresql ||
-	    json_is_true(json_object_get(r->args, "taken")))
+	    r->has_seen_effect)
 		return true;
-	if (!json_is_true(json_object_get(r->args, "asking")))
-		ask_primary(r, primary);
 	snprintf(text, sizeof(text), "waiting for PostgreSQL on %s to accept "
 	    "the new replication password", primary->name);
 	request_progress(r, text);
-	if (monotime_diff_ms(r->local->now, r->waiting_since) > WATCH_MS) {
-		snprintf(text, sizeof(text), "PostgreSQL on %s does not accept "
-		    "the new replication password, so standbys cannot "
-		    "reconnect", primary->name);
-		finish(r, EXIT_BEGUN_FAILED, text, "Run failoverctl check to "
-		    "see why. The change is retried automatically.");
-	}
+	if (request_has_waited(r, WATCH_MS))
+		request_fail(r,
+		    "Run failoverctl check to see why. The change is retried "
+		    "automatically.",
+		    "PostgreSQL on %s does not accept the new replication "
+		    "password, so standbys cannot reconnect",
+		    primary->name);
+	else if (r->pending == 0)
+		ask_primary(r, primary);
 	return false;
 }
 
@@ -190,7 +164,6 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark, uint64_t entry)
 			return;
 		snprintf(text, sizeof(text), "the new %s is in effect",
 		    secret_text(kind));
-		r->waiting = NULL;
 		request_result(r, EXIT_DONE, text, kind == SECRET_CA &&
 		    r->local->state.dropped_count > 0 ? "The previous CA stays "
 		    "trusted until you remove the nodes that force-quorum has "
@@ -201,74 +174,54 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark, uint64_t entry)
 	}
 	/* On a slow disk this node learns of the entry and stores files late. */
 	if (secret->next != mark && secret->mark != mark &&
-	    r->local->state.applied >= entry &&
-	    monotime_diff_ms(r->local->now, r->waiting_since) > 2000) {
-		snprintf(text, sizeof(text), "another new %s was requested in "
-		    "the meantime", secret_text(kind));
-		finish(r, EXIT_BEGUN_FAILED, text, NULL);
+	    r->local->state.applied >= entry && request_has_waited(r, 2000)) {
+		request_fail(r, NULL,
+		    "another new %s was requested in the meantime",
+		    secret_text(kind));
 		return;
 	}
 	snprintf(text, sizeof(text), "distributing the new %s",
 	    secret_text(kind));
 	request_progress(r, text);
-	if (monotime_diff_ms(r->local->now, r->waiting_since) <= WATCH_MS)
+	if (!request_has_waited(r, WATCH_MS))
 		return;
-	snprintf(text, sizeof(text), "the new %s is not in effect yet: either "
-	    "some reachable members have not received it, or a data directory "
-	    "is being copied", secret_text(kind));
-	finish(r, EXIT_BEGUN_FAILED, text, "The rotation continues in the "
-	    "background; \"failoverctl events\" shows when it is done.");
+	request_fail(r, CONTINUES,
+	    "the new %s is not in effect yet: either some reachable members "
+	    "have not received it, or a data directory is being copied",
+	    secret_text(kind));
 }
 
-static void
-watch(struct request *r)
+void
+follow_rotation(struct request *r)
 {
-	const json_t *rotation = json_object_get(r->args, "rotation");
+	const json_t *rotation = json_object_get(r->begun, "rotation");
 	const json_t *members = json_object_get(rotation, "members");
-	json_int_t kind = json_integer_value(json_object_get(rotation,
-	    "kind"));
-	uint64_t entry =
-	    (uint64_t)json_integer_value(json_object_get(rotation, "entry"));
+	json_int_t kind = json_number_of(rotation, "kind");
+	uint64_t entry = (uint64_t)json_number_of(rotation, "entry");
 
 	if (json_is_array(members))
 		watch_keys(r, members, entry);
 	else if (kind >= 0 && kind < SECRET_COUNT)
 		watch_secret(r, (unsigned)kind,
-		    (uint64_t)json_integer_value(
-			json_object_get(rotation, "mark")),
-		    entry);
+		    (uint64_t)json_number_of(rotation, "mark"), entry);
 	else
-		finish(r, EXIT_BEGUN_FAILED, "outcome unknown", NULL);
-}
-
-void
-control_await_rotation(struct request *r, json_t *rotation)
-{
-	json_object_set(r->args, "rotation", rotation);
-	r->waiting = watch;
-	r->waiting_since = r->local->now;
+		request_fail(r, NULL, "outcome unknown");
 }
 
 /* It is agreed upon: the rest is seen from anywhere.  Takes rotation over. */
 static void
 begun(struct request *r, json_t *rotation)
 {
-	if (request_awaits_end(r))
-		control_await_rotation(r, rotation);
-	else
-		request_result(r, EXIT_DONE, "rotation started; \"failoverctl "
-		    "events\" shows when it is done",
-		    NULL, json_pack("{s:O}", "rotation",
-		    rotation));
-	json_decref(rotation);
+	json_object_set_new(rotation, "entry",
+	    json_integer((json_int_t)r->local->state.applied));
+	request_begun(r,
+	    "rotation started; \"failoverctl events\" shows when it is done",
+	    json_pack("{s:o}", "rotation", rotation));
 }
 
 /* ---- a new secret ---- */
 
 struct making {
-	uv_work_t req;
-	struct request *r;
-	struct held_secrets *secrets;
 	struct local *local;
 	char provision_program[CONF_PATH_MAX];
 	struct wire_secret secret;
@@ -351,9 +304,9 @@ make_secret(struct making *m)
 }
 
 static void
-make_run(uv_work_t *req)
+make_run(void *memory)
 {
-	struct making *m = req->data;
+	struct making *m = memory;
 
 	m->result = make_secret(m);
 	if (m->result == 0)
@@ -362,121 +315,89 @@ make_run(uv_work_t *req)
 }
 
 static void
-offered(void *arg, bool effect, const char *why)
+offered(struct request *r)
 {
-	struct request *r = arg;
-	json_t *rotation = json_object_get(r->args, "rotation");
-	json_int_t kind = json_integer_value(json_object_get(rotation,
-	    "kind"));
+	const struct command *command = &r->proposal.command;
 
-	r->membership->secrets.made[kind] = false;
-	/* The entry may still stand: the secret is kept until that is known. */
-	if (!effect)
-		secrets_follow(&r->membership->secrets);
-	json_object_set_new(rotation, "entry",
-	    json_integer((json_int_t)r->local->state.applied));
-	if (request_release(r))
-		return;
-	if (effect)
-		begun(r, json_incref(rotation));
-	else
+	r->membership->secrets.made[command->u.secret.kind] = false;
+	if (!request_release(r))
+		begun(r,
+		    json_pack("{s:i,s:I}", "kind", (int)command->u.secret.kind,
+			"mark", (json_int_t)command->u.secret.mark));
+}
+
+/* The entry may still stand: the secret is kept until that is known. */
+static void
+not_offered(struct request *r, const char *why)
+{
+	r->membership->secrets.made[r->proposal.command.u.secret.kind] = false;
+	secrets_follow(&r->membership->secrets);
+	if (!request_release(r))
 		request_not_agreed(r, why);
 }
 
 static void
-make_done(uv_work_t *req, int status)
+make_done(struct request *r)
 {
-	struct making *m = req->data;
-	struct request *r = m->r;
+	const struct making *m = r->memory;
 	struct command command;
-	uint8_t kind = m->secret.kind;
-	uint64_t mark = secrets_mark(m->secret.text[0]);
 
-	m->local->now = monotime_now();
-	if (status != 0 || m->result != 0) {
-		m->secrets->made[kind] = false;
-		secrets_follow(m->secrets);
-		if (!request_release(r))
-			request_result(r, EXIT_REFUSED, status != 0 ?
-			    "could not start a worker thread" : m->errmsg, NULL,
-			    NULL);
-	} else {
-		json_object_set_new(r->args, "rotation", json_pack(
-		    "{s:i,s:I}", "kind", (int)kind, "mark",
-		    (json_int_t)mark));
-		request_new_command(&command, CMD_SECRET);
-		command.u.secret.kind = kind;
-		command.u.secret.change = SECRET_OFFER;
-		command.u.secret.mark = mark;
-		snprintf(command.why, sizeof(command.why), "distributing a new "
-		    "%s at the operator's request",
-		    secret_text(kind));
-		raftio_propose(m->local->raftio, &command, offered, r);
+	if (m->result != 0) {
+		r->membership->secrets.made[m->secret.kind] = false;
+		secrets_follow(&r->membership->secrets);
+		request_refuse(r, NULL, "%s", m->errmsg);
+		return;
 	}
-	explicit_bzero(&m->secret, sizeof(m->secret));
-	free(m);
+	request_new_command(&command, CMD_SECRET);
+	command.u.secret.kind = m->secret.kind;
+	command.u.secret.change = SECRET_OFFER;
+	command.u.secret.mark = secrets_mark(m->secret.text[0]);
+	snprintf(command.why, sizeof(command.why),
+	    "distributing a new %s at the operator's request",
+	    secret_text(m->secret.kind));
+	/* The outcome must be seen even if the client goes away. */
+	r->pending++;
+	request_propose_or(r, &command, offered, not_offered);
 }
 
 static void
 rotate_secret(struct request *r, unsigned kind)
 {
+	struct held_secrets *secrets = &r->membership->secrets;
 	struct making *m;
-	char text[ERRMSG_MAX];
 
 	if (r->membership->secrets.made[kind] ||
 	    r->membership->secrets.missing) {
-		snprintf(text, sizeof(text), r->membership->secrets.made[kind] ?
-		    "a new %s is already being generated"
-		    : "the coordinator has "
-		    "not received the current %s yet", secret_text(kind));
-		request_result(r, EXIT_REFUSED, text, "Try again in a "
-		    "moment.", NULL);
+		request_refuse(r, "Try again in a moment.",
+		    r->membership->secrets.made[kind] ?
+			"a new %s is already being generated" :
+			"the coordinator has not received the current %s yet",
+		    secret_text(kind));
 		return;
 	}
-	m = calloc(1, sizeof(*m));
-	if (m == NULL) {
-		request_result(r, EXIT_REFUSED, "out of memory", NULL, NULL);
+	m = request_memory(r, sizeof(*m));
+	if (m == NULL)
 		return;
-	}
-	m->req.data = m;
-	m->r = r;
-	m->secrets = &r->membership->secrets;
 	m->local = r->local;
 	m->secret.kind = (uint8_t)kind;
 	memcpy(m->provision_program, r->membership->provision_program,
 	    sizeof(m->provision_program));
-	r->pending++;
 	/* A secret that has just come into force is moved out of the way first. */
-	secrets_turn(m->secrets);
-	r->membership->secrets.made[kind] = true;
-	if (workers_queue(r->local->loop, WORKERS_STATE, &m->req, make_run,
-		make_done) != 0)
-		make_done(&m->req, UV_ENOMEM);
+	secrets_turn(secrets);
+	secrets->made[kind] = true;
+	if (!request_in_worker(r, WORKERS_STATE, make_run, make_done))
+		secrets->made[kind] = false;
 }
 
 /* ---- new keys of nodes ---- */
 
-static bool
-answers(const struct coordinator *coordinator, const struct member *member)
-{
-	const struct local *local = coordinator->local;
-
-	return view_of(&coordinator->view, member->id) != NULL &&
-	    liveness_of(&local->state, &coordinator->view, member->id,
-	    local->now) <= LIVENESS_LATE;
-}
-
 static void	order_next(struct request *r);
 
 static void
-ordered(void *arg, bool effect, const char *why)
+not_ordered(struct request *r, const char *why)
 {
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
 	/* One that is about to get a key anyway is no obstacle. */
-	if (effect || raftio_may_decide(r->local->raftio)) {
+	if (raftio_may_decide(r->local->raftio)) {
 		order_next(r);
 		return;
 	}
@@ -493,8 +414,7 @@ order_next(struct request *r)
 	struct command command;
 
 	if (r->committed == json_array_size(members)) {
-		begun(r, json_pack("{s:O,s:I}", "members", members, "entry",
-		    (json_int_t)r->local->state.applied));
+		begun(r, json_pack("{s:O}", "members", members));
 		return;
 	}
 	member = state_member(&r->local->state, (uint32_t)json_integer_value(
@@ -508,8 +428,7 @@ order_next(struct request *r)
 	command.u.key.change = KEY_ORDER;
 	snprintf(command.why, sizeof(command.why), "new key for %s requested "
 	    "by the operator", member->name);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, ordered, r);
+	request_propose_or(r, &command, order_next, not_ordered);
 }
 
 static void
@@ -525,7 +444,7 @@ rotate_keys(struct request *r)
 
 		if (node[0] != '\0' && strcmp(node, member->name) != 0)
 			continue;
-		if (answers(r->coordinator, member))
+		if (request_report(r, member->id) != NULL)
 			json_array_append_new(members,
 			    json_integer(member->id));
 		else
@@ -538,9 +457,10 @@ rotate_keys(struct request *r)
 			snprintf(text, sizeof(text), "\"%.64s\" is not a "
 			    "member", node);
 		json_decref(members);
-		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
-		    "to list the nodes. Specify a node to rotate only that "
-		    "node's key.", NULL);
+		request_refuse(r,
+		    "Run failoverctl status to list the nodes. Specify a node "
+		    "to rotate only that node's key.",
+		    "%s", text);
 		return;
 	}
 	json_object_set_new(r->args, "members", members);
@@ -572,9 +492,9 @@ brought(void *arg, const char *error)
 		"request for your CA.",
 	    r->local->conf.node);
 	if (error == NULL)
-		request_result(r, EXIT_DONE, text, NULL, NULL);
+		request_done(r, NULL, "%s", text);
 	else
-		request_result(r, EXIT_REFUSED, error, text, NULL);
+		request_refuse(r, text, "%s", error);
 }
 
 /* Without a certificate: what is to be signed.  With one: takes it. */
@@ -586,10 +506,11 @@ bring_certificate(struct request *r)
 	const char *node = r->local->conf.node;
 
 	if (request_text_arg(r, "node")[0] == '\0') {
-		request_result(r, EXIT_REFUSED, "this cluster uses an external "
-		    "CA, so failoverd cannot sign certificates", "Specify a "
-		    "node: failoverctl rotate certificate NODE prints its "
-		    "signing request for your CA.", NULL);
+		request_refuse(r,
+		    "Specify a node: failoverctl rotate certificate NODE "
+		    "prints its signing request for your CA.",
+		    "this cluster uses an external CA, so failoverd cannot "
+		    "sign certificates");
 		return;
 	}
 	if (request_is_for_another(r))
@@ -601,7 +522,7 @@ bring_certificate(struct request *r)
 		return;
 	}
 	if (certificate_request(&r->membership->certificate, csr, text) != 0) {
-		request_result(r, EXIT_REFUSED, text, NULL, NULL);
+		request_refuse(r, NULL, "%s", text);
 		return;
 	}
 	snprintf(text, sizeof(text), "have your CA sign this request for %s",
@@ -614,7 +535,6 @@ void
 control_rotate(struct request *r)
 {
 	const char *what = request_text_arg(r, "what");
-	char text[ERRMSG_MAX];
 	unsigned kind;
 
 	if (control_rotates_here(r)) {
@@ -622,15 +542,15 @@ control_rotate(struct request *r)
 		return;
 	}
 	if (json_object_get(r->args, "certificate") != NULL) {
-		request_result(r, EXIT_REFUSED, "this cluster signs its own "
-		    "certificates", "Omit --certificate.", NULL);
+		request_refuse(r, "Omit --certificate.",
+		    "this cluster signs its own certificates");
 		return;
 	}
 	if (strcmp(what, "ca") == 0 &&
 	    certificate_is_external(r->local->conf.state_dir)) {
-		request_result(r, EXIT_REFUSED, "failoverd cannot rotate the "
-		    "CA because this cluster uses an external CA", NULL,
-		    NULL);
+		request_refuse(r, NULL,
+		    "failoverd cannot rotate the CA because this cluster uses "
+		    "an external CA");
 		return;
 	}
 	if (strcmp(what, "certificate") == 0) {
@@ -644,13 +564,14 @@ control_rotate(struct request *r)
 		rotate_secret(r, kind);
 		return;
 	}
-	snprintf(text, sizeof(text), kind < SECRET_COUNT ? "the %s is the same "
-	    "on every node and cannot be rotated for a single node"
-	    : "cannot rotate \"%.64s\"",
+	request_refuse(r,
+	    kind < SECRET_COUNT ?
+		"Omit the node name." :
+		"Specify certificate, ca, replication-password or ssh-key.",
+	    kind < SECRET_COUNT ? "the %s is the same on every node and cannot "
+				  "be rotated for a single node" :
+				  "cannot rotate \"%.64s\"",
 	    kind < SECRET_COUNT ? secret_text(kind) : what);
-	request_result(r, EXIT_REFUSED, text, kind < SECRET_COUNT ?
-	    "Omit the node name." : "Specify certificate, ca, "
-	    "replication-password or ssh-key.", NULL);
 }
 
 /* ---- a coordinator that lacks some ---- */
@@ -663,12 +584,11 @@ control_secrets(struct request *r)
 	    r->remote_node);
 
 	if (member == NULL || member->id != local_coordinator(r->local)) {
-		request_result(r, EXIT_REFUSED, "refusing to send the "
-		    "cluster's secrets: only the coordinator may request them",
-		    NULL,
-		    NULL);
+		request_refuse(r, NULL,
+		    "refusing to send the cluster's secrets: only the "
+		    "coordinator may request them");
 		return;
 	}
 	secrets_send(&r->membership->secrets, member);
-	request_result(r, EXIT_DONE, "", NULL, NULL);
+	request_data(r, NULL);
 }

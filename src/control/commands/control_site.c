@@ -9,7 +9,6 @@
 #include "../control_forecast.h"
 #include "core/shorten.h"
 #include "core/sites.h"
-#include "net/control.h"
 
 /* Writes the names of all sites except one, and returns text. */
 static const char *
@@ -32,10 +31,8 @@ request_new_site(struct request *r, char site[NAME_MAX_LEN + 1])
 	const struct state *state = &r->local->state;
 	char errmsg[ERRMSG_MAX], names[SITE_TEXT_MAX];
 
-	if (site_parse(request_text_arg(r, "site"), site, errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
-		return false;
-	}
+	if (site_parse(request_text_arg(r, "site"), site, errmsg) != 0)
+		return request_refuse(r, NULL, "%s", errmsg);
 	if (site[0] != '\0')
 		return !request_awaits_level(r, LEVEL_SITES);
 	if (!sites_in_effect(state))
@@ -44,11 +41,9 @@ request_new_site(struct request *r, char site[NAME_MAX_LEN + 1])
 	    "Add --site NAME%s. The cluster has these sites: %s.",
 	    strcmp(r->cmd, "join") == 0 ? " to failoverctl invite" : "",
 	    other_sites(state, "", names));
-	request_result(r, EXIT_REFUSED,
+	return request_refuse(r, errmsg,
 	    "every member of this cluster has a site, so the new node needs "
-	    "one too",
-	    errmsg, NULL);
-	return false;
+	    "one too");
 }
 
 static void
@@ -71,23 +66,15 @@ describe_result(const struct state *state, const struct member *member,
 }
 
 static void
-site_agreed(void *arg, bool effect, const char *why)
+site_agreed(struct request *r)
 {
-	struct request *r = arg;
-	char text[ERRMSG_MAX], hint[ERRMSG_MAX];
-	const struct member *member;
+	char hint[ERRMSG_MAX];
+	const struct member *member = state_member(&r->local->state,
+	    r->proposal.command.u.site.id);
 
-	if (request_release(r))
-		return;
-	member = request_member(r);
-	if (!effect || member == NULL) {
-		request_not_agreed(r, why);
-		return;
-	}
-	snprintf(text, sizeof(text), "%s: site is now %s", member->name,
-	    member->site[0] != '\0' ? member->site : "unset");
 	describe_result(&r->local->state, member, hint);
-	request_result(r, EXIT_DONE, text, hint, NULL);
+	request_done(r, hint, "%s: site is now %s", member->name,
+	    member->site[0] != '\0' ? member->site : "unset");
 }
 
 void
@@ -99,18 +86,18 @@ control_site(struct request *r)
 
 	if (site_parse(request_text_arg(r, "value"), site, errmsg) != 0 ||
 	    sites_check_move(&r->local->state, member, site, errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		request_refuse(r, NULL, "%s", errmsg);
 		return;
 	}
 	if (strcmp(member->site, site) == 0) {
-		request_result(r, EXIT_DONE, "nothing to change", NULL, NULL);
+		request_done(r, NULL, "nothing to change");
 		return;
 	}
 	if (request_awaits_level(r, LEVEL_SITES))
 		return;
 	/* The level has yet to rise, so no other member has a site. */
 	if (r->local->state.level < LEVEL_SITES) {
-		request_result(r, EXIT_DONE, DRY_RUN_ACCEPTED, NULL, NULL);
+		request_done(r, NULL, DRY_RUN_ACCEPTED);
 		return;
 	}
 	request_new_command(&command, CMD_MEMBER_SITE);

@@ -16,12 +16,10 @@
 #include "membership/link_ping.h"
 #include "membership/links.h"
 #include "membership/site_force.h"
-#include "net/control.h"
 
 /* keys in the request's args */
-#define ANSWERS "answers"
-#define ROUNDS	"rounds"
-#define ORDER	"order"
+#define ROUNDS "rounds"
+#define ORDER  "order"
 
 /* in the answer of an agent that has no state, with its name */
 #define STATELESS "stateless"
@@ -36,26 +34,13 @@ can_take_part(const struct local *local)
 	return site_force_has_state(local) && sites_in_effect(&local->state);
 }
 
-static bool
-is_overdue(const struct request *r)
-{
-	return monotime_diff_ms(r->local->now, r->waiting_since) > DEADLINE_MS;
-}
-
-static void
-finish(struct request *r, int exit_status, const char *text, const char *hint)
-{
-	r->waiting = NULL;
-	request_result(r, exit_status, text, hint, NULL);
-}
-
 /* ---- the chosen member ---- */
 
 void
 control_force_look(struct request *r)
 {
 	if (site_force_has_state(r->local))
-		request_result(r, EXIT_DONE, "", NULL, force_answer_json(r));
+		request_data(r, force_answer_json(r));
 	else if (state_member(&r->local->state, local_self(r->local)) != NULL)
 		request_not_member(r);
 	else
@@ -118,18 +103,18 @@ control_force_run(struct request *r)
 	int result;
 
 	if (r->remote_node[0] == '\0') {
-		finish(r, EXIT_NOT_PERMITTED,
-		    "only another agent can send this request",
-		    "Run failoverctl force-quorum.");
+		request_answer(r, EXIT_NOT_PERMITTED,
+		    "Run failoverctl force-quorum.",
+		    "only another agent can send this request");
 		return;
 	}
 	result = run_order(local, r->args, errmsg);
 	if (result == RAFT_E_BUSY) {
-		r->waiting = control_force_run;
+		request_wait(r, control_force_run);
 		return;
 	}
-	finish(r, result == 0 ? EXIT_DONE : EXIT_REFUSED,
-	    result == 0 ? "" : errmsg, NULL);
+	request_result(r, result == 0 ? EXIT_DONE : EXIT_REFUSED,
+	    result == 0 ? "" : errmsg, NULL, NULL);
 	if (result == 0)
 		drop_links(local);
 }
@@ -142,35 +127,28 @@ watch_generation(struct request *r)
 {
 	const struct state *state = &r->local->state;
 	const json_t *order = json_object_get(r->args, ORDER);
-	char text[ERRMSG_MAX];
+	const json_t *line =
+	    json_object_iter_value(json_object_iter(request_answers(r,
+		"force-run")));
 
-	if (state->generation ==
+	/* The chosen agent closes its links at once, so its answer may be lost. */
+	if (strcmp(json_text(line, "type"), "result") == 0 &&
+	    json_number_of(line, "exit") != EXIT_DONE)
+		request_refuse(r, STATUS_HINT, "%s", json_text(line, "text"));
+	else if (state->generation ==
 		(uint64_t)json_number_of(order, "generation") &&
-	    state_phase(state) == REIGN_OPEN) {
-		snprintf(text, sizeof(text),
+	    state_phase(state) == REIGN_OPEN)
+		request_done(r,
+		    "Run failoverctl remove NODE for each host that will never "
+		    "be back.",
 		    "%s is primary of epoch %llu. The lost nodes stay members, "
 		    "and rejoin by themselves when they are back",
 		    state_reign(state)->name,
 		    (unsigned long long)state_reign(state)->epoch);
-		finish(r, EXIT_DONE, text,
-		    "Run failoverctl remove NODE for each host that will never "
-		    "be back.");
-	} else if (is_overdue(r))
-		finish(r, EXIT_BEGUN_FAILED,
+	else if (request_has_waited(r, DEADLINE_MS))
+		request_fail(r, STATUS_HINT,
 		    "force-quorum was started, but this node has not seen a "
-		    "new primary yet",
-		    STATUS_HINT);
-}
-
-/* The chosen agent closes its links at once, so its answer may be lost. */
-static void
-order_answered(void *arg, json_t *line)
-{
-	struct request *r = arg;
-
-	if (!request_release(r) && line != NULL &&
-	    json_number_of(line, "exit") != EXIT_DONE)
-		finish(r, EXIT_REFUSED, json_text(line, "text"), STATUS_HINT);
+		    "new primary yet");
 }
 
 static void
@@ -180,12 +158,12 @@ run_here(struct request *r)
 	const int result = run_order(r->local, json_object_get(r->args, ORDER),
 	    errmsg);
 
-	if (result == RAFT_E_BUSY && !is_overdue(r)) {
-		r->waiting = run_here;
-	} else if (result != 0) {
-		finish(r, EXIT_REFUSED, errmsg, NULL);
-	} else {
-		r->waiting = watch_generation;
+	if (result == RAFT_E_BUSY && !request_has_waited(r, DEADLINE_MS))
+		return;
+	if (result != 0)
+		request_refuse(r, NULL, "%s", errmsg);
+	else {
+		request_wait(r, watch_generation);
 		drop_links(r->local);
 	}
 }
@@ -207,15 +185,13 @@ carry_out(struct request *r, const struct force_plan *plan)
 	    (unsigned long long)command.u.generation.generation,
 	    lost[0] != '\0' ? lost : "no member");
 	json_object_set_new(r->args, ORDER, order_json(&command));
-	r->waiting_since = r->local->now;
 	if (plan->chosen->member_id == local_self(r->local)) {
+		request_wait(r, run_here);
 		run_here(r);
-		return;
+	} else {
+		request_wait(r, watch_generation);
+		request_ask(r, chosen, "force-run", order_json(&command));
 	}
-	r->waiting = watch_generation;
-	r->pending++;
-	control_ask_node(r->control, chosen, "force-run", order_json(&command),
-	    order_answered, r);
 }
 
 /* ---- judging the answers ---- */
@@ -225,16 +201,14 @@ control_force_refuse_superseded(struct request *r)
 {
 	const char *node = local_other_side(r->local,
 	    &r->local->generations.successor);
-	char text[ERRMSG_MAX];
 
-	snprintf(text, sizeof(text),
+	request_refuse(r,
+	    "Run failoverctl status there. To go on from this node instead, "
+	    "stop the agents of that generation, and repeat this command after "
+	    "15 seconds.",
 	    "the cluster has continued in a later generation, in which %s "
 	    "still answers",
 	    node != NULL && node[0] != '\0' ? node : "a member");
-	finish(r, EXIT_REFUSED, text,
-	    "Run failoverctl status there. To go on from this node instead, "
-	    "stop the agents of that generation, and repeat this command "
-	    "after 15 seconds.");
 }
 
 static void
@@ -271,13 +245,13 @@ refuse_plan(struct request *r, const struct force_plan *plan)
 		    "Try another node. If no node with data is left, follow "
 		    "ALL DATA NODES ARE LOST in failover-backup(7).";
 	}
-	finish(r, EXIT_REFUSED, text, hint);
+	request_refuse(r, hint, "%s", text);
 }
 
 static void
 ask_again(struct request *r)
 {
-	if (monotime_diff_ms(r->local->now, r->waiting_since) >= ASK_AGAIN_MS)
+	if (request_has_waited(r, ASK_AGAIN_MS))
 		control_site_force(r);
 }
 
@@ -292,8 +266,7 @@ wait_for_silence(struct request *r, int64_t wait_ms)
 	    "by themselves",
 	    (long long)(wait_ms + 999) / 1000);
 	request_progress(r, text);
-	r->waiting = ask_again;
-	r->waiting_since = r->local->now;
+	request_wait(r, ask_again);
 }
 
 /*
@@ -314,8 +287,7 @@ doubts_coordinator(struct request *r, const struct force_plan *plan)
 	    rounds * ASK_AGAIN_MS > 2 * state->settings.election_ms)
 		return false;
 	json_object_set_new(r->args, ROUNDS, json_integer(rounds + 1));
-	r->waiting = ask_again;
-	r->waiting_since = r->local->now;
+	request_wait(r, ask_again);
 	return true;
 }
 
@@ -357,80 +329,56 @@ follow_plan(struct request *r, const struct force_plan *plan)
 
 /* An agent without a state never falls silent, but cannot start a primary either. */
 static void
-forget_stateless(const struct state *state, const json_t *list,
+forget_stateless(const struct state *state, const json_t *data,
     struct force_answer *answers, uint32_t count)
 {
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		const struct member *member = state_member_named(state,
-		    json_text(json_array_get(list, i), STATELESS));
+	const struct member *member = state_member_named(state,
+	    json_text(data, STATELESS));
 
-		for (uint32_t j = 0; j < count && member != NULL; j++)
-			answers[j].silence_ms[member - state->members] = -1;
-	}
+	for (uint32_t i = 0; i < count && member != NULL; i++)
+		answers[i].silence_ms[member - state->members] = -1;
 }
 
 static void
 judge_answers(struct request *r)
 {
 	const struct state *state = &r->local->state;
-	json_t *list = json_object_get(r->args, ANSWERS);
+	json_t *lines = request_answers(r, "force-look"), *line;
+	const char *node;
 	struct force_answer *answers;
 	struct force_plan plan;
 	struct report report;
 	uint32_t count = 0;
 
-	if (r->pending > 0)
-		return;
-	r->waiting = NULL;
 	if (!can_take_part(r->local)) {
-		finish(r, EXIT_REFUSED,
-		    "another force-quorum has been run in the meantime",
-		    STATUS_HINT);
+		request_refuse(r, STATUS_HINT,
+		    "another force-quorum has been run in the meantime");
 		return;
 	}
-	answers = calloc(json_array_size(list) + 1, sizeof(*answers));
-	if (answers == NULL) {
-		finish(r, EXIT_REFUSED, "out of memory", NULL);
+	answers = request_memory(r,
+	    (json_object_size(lines) + 1) * sizeof(*answers));
+	if (answers == NULL)
 		return;
-	}
-	for (size_t i = 0; i < json_array_size(list); i++)
-		count += force_answer_read(r->local, json_array_get(list, i),
-		    &answers[count]);
+	json_object_foreach(lines, node, line)
+		if (json_number_of(line, "exit") == EXIT_DONE)
+			count += force_answer_read(r->local,
+			    json_object_get(line, "data"), &answers[count]);
 	r->parts->calls->report(r->parts->calls->arg, &report);
 	site_force_answer(r->local, &report, &answers[count++]);
-	forget_stateless(state, list, answers, count);
+	json_object_foreach(lines, node, line)
+		forget_stateless(state, json_object_get(line, "data"), answers,
+		    count);
 	force_plan_make(state, answers, count, clock_wall_us(), &plan);
 	follow_plan(r, &plan);
-	free(answers);
-}
-
-/* ---- asking the members ---- */
-
-static void
-member_answered(void *arg, json_t *line)
-{
-	struct request *r = arg;
-
-	if (json_is_object(json_object_get(line, "data")))
-		json_array_append(json_object_get(r->args, ANSWERS),
-		    json_object_get(line, "data"));
-	if (!request_release(r))
-		local_ask_turn(r->local, TURN_CHANGE);
 }
 
 void
 control_site_force(struct request *r)
 {
-	json_object_set_new(r->args, ANSWERS, json_array());
-	for (unsigned i = 0; i < r->local->link_count; i++) {
-		const char *node = r->local->links[i].node;
-
-		if (!link_ping_reaches(r->local, node))
-			continue;
-		r->pending++;
-		control_ask_node(r->control, node, "force-look", json_object(),
-		    member_answered, r);
-	}
-	r->waiting = judge_answers;
-	judge_answers(r);
+	request_forget_answers(r, "force-look");
+	for (unsigned i = 0; i < r->local->link_count; i++)
+		if (link_ping_reaches(r->local, r->local->links[i].node))
+			request_ask(r, r->local->links[i].node, "force-look",
+			    json_object());
+	request_await_answers(r, "force-look", INT64_MAX, judge_answers);
 }

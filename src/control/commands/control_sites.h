@@ -49,8 +49,6 @@ bool force_answer_read(struct local *local, const json_t *json,
 /* ---- control_site_force.c ---- */
 /* force-quorum in a cluster with sites, once all pings have been answered. */
 void control_site_force(struct request *r);
-void control_force_look(struct request *r);
-void control_force_run(struct request *r);
 /* Answers a request whose plan has the verdict FORCE_HAS_SUCCESSOR. */
 void control_force_refuse_superseded(struct request *r);
 

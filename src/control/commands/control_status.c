@@ -6,7 +6,6 @@
 
 #include "../control_internal.h"
 #include "core/sites.h"
-#include "net/control.h"
 #include "status/curves_keep.h"
 #include "status/explain.h"
 #include "status/status.h"
@@ -59,8 +58,8 @@ explain_site(struct request *r)
 		request_result(r, EXIT_DONE, text, NULL, data);
 		return;
 	}
-	request_result(r, EXIT_REFUSED, errmsg,
-	    "Run failoverctl status to list the sites.", NULL);
+	request_refuse(r, "Run failoverctl status to list the sites.", "%s",
+	    errmsg);
 }
 
 void
@@ -76,16 +75,12 @@ control_explain(struct request *r)
 		explain_site(r);
 		return;
 	}
-	if (node[0] != '\0' && member == NULL) {
-		snprintf(text, sizeof(text), "\"%.64s\" is not a member", node);
-		request_result(r, EXIT_REFUSED, text,
-		    "Run failoverctl status to list the members.", NULL);
+	if (node[0] != '\0' && request_named_member(r) == NULL)
 		return;
-	}
 	data = explain_json(r->coordinator, member != NULL ? member->id : 0);
 	if (data == NULL)
-		request_result(r, EXIT_CANNOT_TELL,
-		    "this node is not a member of a cluster yet", NULL, NULL);
+		request_answer(r, EXIT_CANNOT_TELL, NULL,
+		    "this node is not a member of a cluster yet");
 	else {
 		/* State the conclusion before the reasons. */
 		if (member == NULL && state_phase(state) >= REIGN_OPEN) {
@@ -102,7 +97,7 @@ control_explain(struct request *r)
 void
 control_curves(struct request *r)
 {
-	request_result(r, EXIT_DONE, "", NULL,
+	request_data(r,
 	    curve_keeper_json(r->parts->curves,
 		json_number_of(r->args, "minutes")));
 }

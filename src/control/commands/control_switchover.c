@@ -19,73 +19,51 @@
 #include "core/reach.h"
 #include "core/shorten.h"
 #include "health/check_tls.h"
-#include "net/control.h"
 #include "status/explain.h"
 
 #define AHEAD_MAX_S (30 * 24 * 3600)
 /* A standby takes at most this long to change to the upstream of its site. */
 #define RECONNECT_MS 3000
 
-static bool
-is_primary_healthy(const struct request *r)
-{
-	return primary_is_healthy(&r->local->state, &r->coordinator->view,
-	    r->local->now);
-}
-
 /*
  * Sets *target to the member that the request names, or to 0 if it names none.
- * Returns -1 if the request was refused.
+ * Returns false if the request was refused.
  */
-static int
+static bool
 resolve_target(struct request *r, uint32_t *target)
 {
-	const struct state *state = &r->local->state;
-	const struct reign *reign = state_reign(state);
 	const char *node = request_text_arg(r, "node");
 	const char *hint = "Run failoverctl status to list the nodes.";
 	const struct member *member;
-	char text[ERRMSG_MAX];
 
 	*target = 0;
-	if (reign == NULL) {
-		request_result(r, EXIT_CANNOT_TELL,
-		    "this node is not a member of a cluster yet", NULL, NULL);
-		return -1;
-	}
 	if (node[0] == '\0')
-		return 0;
-	member = state_member_named(state, node);
+		return true;
+	member = request_named_member(r);
 	if (member == NULL)
-		snprintf(text, sizeof(text),
-		    "\"%.64s\" is not a member of cluster \"%s\"", node,
-		    state->cluster);
-	else if (!member->has_data)
-		snprintf(text, sizeof(text), "%s %s", node,
+		return false;
+	if (!member->has_data)
+		return request_refuse(r, hint, "%s %s", node,
 		    member_why_no_data(member));
-	else if (member->id == reign->primary_id &&
-	    state_phase(state) == REIGN_OPEN)
-		snprintf(text, sizeof(text), "%s is already the primary", node);
-	else if (member->phase != MEMBER_READY)
-		snprintf(text, sizeof(text), "%s is still being cloned", node);
-	else if (member->maintenance_us != 0) {
-		snprintf(text, sizeof(text),
+	if (request_is_primary(r, member) &&
+	    state_phase(&r->local->state) == REIGN_OPEN)
+		return request_refuse(r, hint, "%s is already the primary",
+		    node);
+	if (member->phase != MEMBER_READY)
+		return request_refuse(r, hint, "%s is still being cloned",
+		    node);
+	if (member->maintenance_us != 0)
+		return request_refuse(r, NULL,
 		    "%s is in maintenance; run \"failoverctl maintenance %s "
 		    "off\" first",
 		    node, node);
-		hint = NULL;
-	} else if (member->no_failover) {
-		snprintf(text, sizeof(text),
+	if (member->no_failover)
+		return request_refuse(r, NULL,
 		    "%s is tagged no_failover; run \"failoverctl set %s "
 		    "no_failover=off\" first",
 		    node, node);
-		hint = NULL;
-	} else {
-		*target = member->id;
-		return 0;
-	}
-	request_result(r, EXIT_REFUSED, text, hint, NULL);
-	return -1;
+	*target = member->id;
+	return true;
 }
 
 /*
@@ -150,20 +128,19 @@ add_pause(const struct coordinator *coordinator, char *text, size_t size)
 static int64_t
 time_arg(struct request *r)
 {
-	int64_t at_us = json_integer_value(json_object_get(r->args, "at"));
+	int64_t at_us = json_number_of(r->args, "at");
 	int64_t now_us = clock_wall_us();
 
 	/*
 	 * The scheduled time may have passed while the nodes were asked about
 	 * possible losses; it is still accepted then.
 	 */
-	if (at_us == 0 || r->losses.inventories != NULL ||
+	if (at_us == 0 || r->losses.epoch != 0 ||
 	    (at_us > now_us &&
 		at_us - now_us <= (int64_t)AHEAD_MAX_S * 1000000))
 		return at_us;
-	request_result(r, EXIT_REFUSED,
-	    "the time must be in the future, at most 30 days from now", NULL,
-	    NULL);
+	request_refuse(r, NULL,
+	    "the time must be in the future, at most 30 days from now");
 	return -1;
 }
 
@@ -301,18 +278,6 @@ preview_switchover(struct request *r, uint32_t target,
 	request_answer_dry_run(r, text, control_trace(trace));
 }
 
-static void
-ask_again(struct request *r)
-{
-	r->waiting = NULL;
-	if (request_starts_over(r))
-		return;
-	if (strcmp(r->cmd, "promote") == 0)
-		control_promote(r);
-	else
-		control_switchover(r);
-}
-
 /*
  * Returns true if the request waits for a target that is reconnecting.  After a
  * move to another site, the coordinator gives the old primary a new upstream.
@@ -327,17 +292,12 @@ awaits_reconnection(struct request *r, uint32_t target)
 	    monotime_diff_ms(r->local->now, there->unhealthy_since) >=
 		RECONNECT_MS)
 		return false;
-	r->waiting = ask_again;
+	request_wait(r, request_run);
 	return true;
 }
 
-/*
- * Checks and starts a switchover.  again is the command's handler, which is
- * called once more when the possible losses are known.
- */
 static void
-do_switchover(struct request *r, uint32_t target,
-    void (*again)(struct request *))
+do_switchover(struct request *r, uint32_t target)
 {
 	const struct reign *reign = state_reign(&r->local->state);
 	struct decide_input input;
@@ -373,7 +333,7 @@ do_switchover(struct request *r, uint32_t target,
 	}
 	if (request_awaits_losses(r,
 		at_us != 0 ? LOSSES_SCHEDULED : LOSSES_SWITCHOVER,
-		named[0] != '\0' ? target : 0, again))
+		named[0] != '\0' ? target : 0))
 		return;
 	request_new_command(&command, CMD_JOB_START);
 	command.u.job.kind = JOB_SWITCHOVER;
@@ -449,7 +409,7 @@ do_failover(struct request *r, uint32_t target)
 		refuse_failover(r, &input, target, &trace);
 		return;
 	}
-	(void)request_awaits_losses(r, LOSSES_FAILOVER, best, NULL);
+	(void)request_awaits_losses(r, LOSSES_FAILOVER, best);
 	if (!request_flag_arg(r, "dry_run"))
 		trace_reset(&trace);
 	if (accept)
@@ -483,16 +443,15 @@ control_switchover(struct request *r)
 {
 	uint32_t target;
 
-	if (resolve_target(r, &target) != 0)
+	if (!resolve_target(r, &target))
 		return;
-	if (!is_primary_healthy(r)) {
-		request_result(r, EXIT_REFUSED,
+	if (!request_primary_is_healthy(r)) {
+		request_refuse(r, "Run failoverctl failover instead.",
 		    "the primary is not healthy, and a switchover requires a "
-		    "clean shutdown",
-		    "Run failoverctl failover instead.", NULL);
+		    "clean shutdown");
 		return;
 	}
-	do_switchover(r, target, control_switchover);
+	do_switchover(r, target);
 }
 
 /*
@@ -505,23 +464,20 @@ refuse_while_healthy(struct request *r)
 	const struct state *state = &r->local->state;
 	const struct view *view = &r->coordinator->view;
 	uint32_t primary = state_reign(state)->primary_id;
-	char text[ERRMSG_MAX];
 
 	if (liveness_of(state, view, primary, r->local->now) ==
 	    LIVENESS_FRESH) {
-		request_result(r, EXIT_REFUSED,
+		request_refuse(r, "Run failoverctl switchover instead.",
 		    "the primary is healthy: it is responding and holds its "
-		    "lease",
-		    "Run failoverctl switchover instead.", NULL);
+		    "lease");
 		return;
 	}
-	snprintf(text, sizeof(text),
+	request_refuse(r, "Try again in a moment.",
 	    "the primary is still considered healthy: its agent has been "
 	    "silent for %lld ms, but the failure timeout is %lld ms",
 	    (long long)monotime_diff_ms(r->local->now,
 		view_of(view, primary)->at),
 	    (long long)state->settings.detect_ms);
-	request_result(r, EXIT_REFUSED, text, "Try again in a moment.", NULL);
 }
 
 /*
@@ -544,9 +500,9 @@ control_failover(struct request *r)
 {
 	uint32_t target;
 
-	if (resolve_target(r, &target) != 0)
+	if (!resolve_target(r, &target))
 		return;
-	if (is_primary_healthy(r) && !is_primary_faulty(r)) {
+	if (request_primary_is_healthy(r) && !is_primary_faulty(r)) {
 		refuse_while_healthy(r);
 		return;
 	}
@@ -558,10 +514,11 @@ control_promote(struct request *r)
 {
 	uint32_t target;
 
-	if (resolve_target(r, &target) != 0)
+	if (!resolve_target(r, &target))
 		return;
-	if (is_primary_healthy(r) || json_object_get(r->args, "at") != NULL)
-		do_switchover(r, target, control_promote);
+	if (request_primary_is_healthy(r) ||
+	    json_object_get(r->args, "at") != NULL)
+		do_switchover(r, target);
 	else
 		do_failover(r, target);
 }

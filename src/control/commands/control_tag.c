@@ -11,7 +11,6 @@
 #include "control_sites.h"
 #include "core/sites.h"
 #include "core/tags.h"
-#include "net/control.h"
 
 static const char *
 consequence(unsigned tag, int64_t value)
@@ -24,26 +23,17 @@ consequence(unsigned tag, int64_t value)
 }
 
 static void
-tagged(void *arg, bool effect, const char *why)
+tagged(struct request *r)
 {
-	struct request *r = arg;
 	const struct state *state = &r->local->state;
-	const struct member *member;
-	char text[ERRMSG_MAX], value[TAG_TEXT_MAX];
+	const struct member *member = state_member(state,
+	    r->proposal.command.u.tag.id);
+	char value[TAG_TEXT_MAX];
 	unsigned tag = tag_find(request_text_arg(r, "tag"));
 
-	if (request_release(r))
-		return;
-	member = request_member(r);
-	if (!effect || member == NULL) {
-		request_not_agreed(r, why);
-		return;
-	}
-	snprintf(text, sizeof(text), "%s: %s is now %s", member->name,
-	    tag_name(tag), tag_format(state, tag, tag_value(member, tag),
-	    value));
-	request_result(r, EXIT_DONE, text, consequence(tag,
-	    tag_value(member, tag)), NULL);
+	request_done(r, consequence(tag, tag_value(member, tag)),
+	    "%s: %s is now %s", member->name, tag_name(tag),
+	    tag_format(state, tag, tag_value(member, tag), value));
 }
 
 static void
@@ -73,10 +63,7 @@ control_tag(struct request *r)
 	int64_t value;
 
 	if (member == NULL) {
-		snprintf(errmsg, sizeof(errmsg), "\"%.64s\" is not a member",
-		    request_text_arg(r, "node"));
-		request_result(r, EXIT_REFUSED, errmsg, "Run failoverctl "
-		    "status to list the members.", NULL);
+		(void)request_named_member(r);
 		return;
 	}
 	if (strcmp(request_text_arg(r, "tag"), SITE_TAG) == 0) {
@@ -84,20 +71,19 @@ control_tag(struct request *r)
 		return;
 	}
 	if (tag == TAG_COUNT) {
-		snprintf(errmsg, sizeof(errmsg), "there is no tag \"%.64s\"",
-		    request_text_arg(r, "tag"));
-		request_result(r, EXIT_REFUSED, errmsg, "Run failoverctl set "
-		    "--help to list the tags.", NULL);
+		request_refuse(r,
+		    "Run failoverctl set --help to list the tags.",
+		    "there is no tag \"%.64s\"", request_text_arg(r, "tag"));
 		return;
 	}
 	if (tag_parse(state, tag, request_text_arg(r, "value"), &value,
 	    errmsg) != 0 || tag_check(state, member->id, tag, value,
 	    errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		request_refuse(r, NULL, "%s", errmsg);
 		return;
 	}
 	if (tag_value(member, tag) == value) {
-		request_result(r, EXIT_DONE, "nothing to change", NULL, NULL);
+		request_done(r, NULL, "nothing to change");
 		return;
 	}
 	propose(r, member, tag, value);

@@ -13,7 +13,6 @@
 #include "core/shorten.h"
 #include "health/check_tls.h"
 #include "lib/json_text.h"
-#include "net/control.h"
 #include "postgres/postgres_tls.h"
 
 /* ---- on each node ---- */
@@ -25,7 +24,7 @@ answer_verdict(void *arg, const struct tls_verdict *verdict)
 
 	if (request_release(r))
 		return;
-	request_result(r, EXIT_DONE, "", NULL,
+	request_data(r,
 	    json_pack("{s:o,s:b,s:o,s:O?}", "problem",
 		control_text(verdict->level == CHECK_FAIL ? verdict->text : ""),
 		"own_files", verdict->own_files, "cluster",
@@ -37,17 +36,13 @@ static void
 try_here(struct request *r, const struct replication_tls *tls,
     enum tls_purpose purpose)
 {
-	if (request_is_for_another(r))
-		return;
 	if (!r->local->conf.has_postgresql)
-		request_result(r, EXIT_REFUSED,
-		    "this node is a witness and runs no PostgreSQL", NULL,
-		    NULL);
+		request_refuse(r, NULL,
+		    "this node is a witness and runs no PostgreSQL");
 	else if (check_tls(r->server, tls, purpose,
 		     request_text_arg(r, "certificate"), answer_verdict,
 		     r) != 0)
-		request_result(r, EXIT_CANNOT_TELL, "out of memory", NULL,
-		    NULL);
+		request_answer(r, EXIT_CANNOT_TELL, NULL, "out of memory");
 	else
 		r->pending++;
 }
@@ -73,19 +68,6 @@ control_tls_look(struct request *r)
 
 /* ---- on the coordinator ---- */
 
-struct tls_answer {
-	struct tls_round *round;
-	char node[NAME_MAX_LEN + 1];
-	bool own_files;
-	char problem[ERRMSG_MAX];
-};
-
-struct tls_round {
-	struct request *request;
-	unsigned mode, count, waiting;
-	struct tls_answer answers[MEMBERS_MAX];
-};
-
 /*
  * Writes the failures of the TLS test into text, and returns true if there are
  * any.  own_files selects either the failures caused by a node's own TLS files
@@ -93,132 +75,51 @@ struct tls_round {
  * other nodes, so the caller reports the first kind alone if there are any.
  */
 static bool
-describe_problems(const struct tls_round *round, bool own_files, char *text,
+describe_problems(const struct request *r, bool own_files, char *text,
     size_t size)
 {
-	const struct tls_answer *answer;
-	size_t len = 0;
-	unsigned i;
+	const char *node;
+	json_t *line;
 
-	for (i = 0; i < round->count; i++) {
-		answer = &round->answers[i];
-		if (answer->problem[0] == '\0' ||
-		    answer->own_files != own_files)
-			continue;
-		len += (size_t)snprintf(text + len, size - len, "%son %s, %s",
-		    len > 0 ? "; " : "", answer->node, answer->problem);
+	text[0] = '\0';
+	json_object_foreach(request_answers(r, "tls-check"), node, line) {
+		const json_t *data = json_object_get(line, "data");
+		const char *problem = data != NULL ?
+		    json_text(data, "problem") :
+		    json_text(line, "text");
+		const size_t len = strlen(text);
+
+		if (json_number_of(line, "exit") == EXIT_USAGE_ERROR)
+			problem = "the agent is too old for this setting";
+		if (problem[0] != '\0' &&
+		    own_files !=
+			json_is_false(json_object_get(data, "own_files")))
+			shorten_format(text + len, size - len, "%son %s, %s",
+			    len > 0 ? "; " : "", node, problem);
 	}
-	return len > 0;
-}
-
-static void
-finish_round(const struct tls_round *round)
-{
-	char problems[MEMBERS_MAX * (ERRMSG_MAX + NAME_MAX_LEN + 8)];
-	struct request *r = round->request;
-	char text[ERRMSG_MAX];
-
-	if (request_release(r))
-		return;
-	if (describe_problems(round, true, problems, sizeof(problems)) ||
-	    describe_problems(round, false, problems, sizeof(problems))) {
-		shorten_format(text, sizeof(text),
-		    SETTING_SSLMODE "=%s would not work: %s",
-		    sslmode_name(round->mode), problems);
-		request_result(r, EXIT_REFUSED, text, TLS_HINT_PAGE, NULL);
-		return;
-	}
-	r->tls_checked = true;
-	if (!request_starts_over(r))
-		control_config_set(r);
-}
-
-static void
-release_round(struct tls_round *round)
-{
-	if (--round->waiting > 0)
-		return;
-	finish_round(round);
-	free(round);
-}
-
-static void
-take_answer(struct tls_answer *answer, const char *problem, bool own_files)
-{
-	shorten_copy(answer->problem, sizeof(answer->problem), problem);
-	answer->own_files = own_files;
-	release_round(answer->round);
-}
-
-static void
-self_answered(void *arg, const struct tls_verdict *verdict)
-{
-	take_answer(arg, verdict->level == CHECK_FAIL ? verdict->text : "",
-	    verdict->own_files);
-}
-
-static void
-node_answered(void *arg, json_t *line)
-{
-	const json_t *data = json_object_get(line, "data");
-
-	if (json_object_get(data, "problem") == NULL)
-		take_answer(arg,
-		    line == NULL ? "the agent is not responding" :
-				   "the agent is too old for this setting",
-		    true);
-	else
-		take_answer(arg, json_text(data, "problem"),
-		    json_is_true(json_object_get(data, "own_files")));
-}
-
-static void
-ask_member(struct tls_round *round, const struct member *member,
-    const struct replication_tls *wanted)
-{
-	struct tls_answer *answer = &round->answers[round->count++];
-	struct request *r = round->request;
-
-	answer->round = round;
-	memcpy(answer->node, member->name, sizeof(answer->node));
-	if (member->id != local_self(r->local)) {
-		round->waiting++;
-		node_ask(&r->membership->asker, member->name, "tls-check",
-		    replication_tls_json(wanted), node_answered, answer);
-	} else if (check_tls(r->server, wanted, TLS_CHANGE, "", self_answered,
-		       answer) == 0)
-		round->waiting++;
-	else
-		snprintf(answer->problem, sizeof(answer->problem),
-		    "the agent is out of memory");
+	return text[0] != '\0';
 }
 
 bool
 request_awaits_tls(struct request *r, const struct replication_tls *wanted)
 {
 	const struct state *state = &r->local->state;
-	struct tls_round *round;
-	uint32_t i;
+	char problems[MEMBERS_MAX * ERRMSG_MAX];
+	bool asked = false;
 
-	if (r->tls_checked ||
-	    !replication_tls_asks_more(&state->settings.tls, wanted))
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (state->members[i].has_data &&
+		    replication_tls_asks_more(&state->settings.tls, wanted))
+			asked |= request_ask(r, state->members[i].name,
+			    "tls-check", replication_tls_json(wanted));
+	if (asked)
+		request_await_answers(r, "tls-check", INT64_MAX, request_run);
+	else if (describe_problems(r, true, problems, sizeof(problems)) ||
+	    describe_problems(r, false, problems, sizeof(problems)))
+		request_refuse(r, TLS_HINT_PAGE,
+		    SETTING_SSLMODE "=%s would not work: %s",
+		    sslmode_name(wanted->mode), problems);
+	else
 		return false;
-	round = calloc(1, sizeof(*round));
-	if (round == NULL) {
-		request_result(r, EXIT_REFUSED, "out of memory", NULL, NULL);
-		return true;
-	}
-	round->request = r;
-	round->mode = wanted->mode;
-	/*
-	 * Count this loop as one outstanding answer, so that an early answer
-	 * cannot end the check before all nodes have been asked.
-	 */
-	round->waiting = 1;
-	r->pending++;
-	for (i = 0; i < state->member_count; i++)
-		if (state->members[i].has_data)
-			ask_member(round, &state->members[i], wanted);
-	release_round(round);
 	return true;
 }

@@ -9,7 +9,6 @@
 
 #include "../control_losses.h"
 #include "core/liveness.h"
-#include "net/control.h"
 
 /* Only LEVEL_RECOVERY can undo a rollback, but older agents do without it. */
 static bool
@@ -31,7 +30,7 @@ try_it(struct request *r)
 
 	if (upgrade_make_plan(r, &verdict) &&
 	    !request_awaits_level(r, LEVEL_UPGRADE) &&
-	    !request_awaits_losses(r, LOSSES_UPGRADE, 0, try_it))
+	    !request_awaits_losses(r, LOSSES_UPGRADE, 0))
 		upgrade_round(r, "try",
 		    upgrade_describe_plan(r, &verdict.command.u.upgrade.plan));
 }
@@ -44,27 +43,19 @@ rehearse(struct request *r)
 	struct database_verdict verdict;
 
 	if (member == NULL || !member->has_data)
-		request_result(r, EXIT_REFUSED,
-		    "the rehearsal needs a data node of this cluster",
-		    "Name one with --node.", NULL);
+		request_refuse(r, "Name one with --node.",
+		    "the rehearsal needs a data node of this cluster");
 	else if (upgrade_make_plan(r, &verdict))
 		upgrade_round(r, "rehearse",
 		    upgrade_describe_plan(r, &verdict.command.u.upgrade.plan));
 }
 
 static void
-planned(void *arg, bool effect, const char *why)
+planned(struct request *r)
 {
-	struct request *r = arg;
 	struct database_verdict verdict;
 	struct decide_input in;
 
-	if (request_release(r))
-		return;
-	if (!effect) {
-		request_not_agreed(r, why);
-		return;
-	}
 	coordinator_input(r->coordinator, &in);
 	upgrade_make_job(&in, json_number_of(r->args, "at_us"), &verdict);
 	request_start_job(r, &verdict.command);
@@ -77,8 +68,7 @@ start(struct request *r)
 
 	if (!upgrade_make_plan(r, &verdict) || awaits_level(r))
 		return;
-	r->pending++;
-	raftio_propose(r->local->raftio, &verdict.command, planned, r);
+	request_propose(r, &verdict.command, planned);
 }
 
 static void
@@ -113,7 +103,7 @@ describe(struct request *r, const struct database_verdict *verdict)
 	    !liveness_is_reporting(state, &r->coordinator->view, last->id,
 		r->local->now);
 
-	request_result(r, EXIT_DONE, "", NULL,
+	request_data(r,
 	    json_pack("{s:s,s:s,s:i,s:i,s:I,s:b,s:b,s:s,s:b,s:b,s:b}", "kept",
 		verdict->member->name, "primary",
 		last != NULL ? last->name : state_reign(state)->name, "major",
@@ -137,13 +127,11 @@ finish(struct request *r)
 
 	coordinator_input(r->coordinator, &in);
 	if (!upgrade_judge_finish(&in, &verdict))
-		request_result(r, EXIT_REFUSED, verdict.text, verdict.hint,
-		    NULL);
+		request_refuse(r, verdict.hint, "%s", verdict.text);
 	else if (!request_flag_arg(r, "dry_run"))
 		request_agree(r, &verdict.command);
 	else if (lacks_backup(in.state) ||
-	    !upgrade_awaits_trial(r, in.state->pg_major, verdict.member,
-		finish))
+	    !upgrade_awaits_trial(r, in.state->pg_major, verdict.member))
 		describe(r, &verdict);
 }
 
@@ -155,13 +143,12 @@ roll_back(struct request *r)
 
 	coordinator_input(r->coordinator, &in);
 	if (!upgrade_judge_rollback(&in, &verdict))
-		request_result(r, EXIT_REFUSED, verdict.text, verdict.hint,
-		    NULL);
+		request_refuse(r, verdict.hint, "%s", verdict.text);
 	else if (!request_flag_arg(r, "accept_data_loss") ||
 	    request_flag_arg(r, "dry_run")) {
 		if (!upgrade_awaits_trial(r, in.state->upgrade.previous.major,
-			verdict.member, roll_back) &&
-		    !request_awaits_losses(r, LOSSES_RESTORE, 0, roll_back))
+			verdict.member) &&
+		    !request_awaits_losses(r, LOSSES_RESTORE, 0))
 			describe(r, &verdict);
 	} else if (verdict.command.type == CMD_JOB_START)
 		request_start_job(r, &verdict.command);
@@ -184,6 +171,6 @@ control_upgrade(struct request *r)
 			actions[i].run(r);
 			return;
 		}
-	request_result(r, EXIT_USAGE_ERROR, "unrecognized upgrade action", NULL,
-	    NULL);
+	request_answer(r, EXIT_USAGE_ERROR, NULL,
+	    "unrecognized upgrade action");
 }

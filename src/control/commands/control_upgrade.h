@@ -7,9 +7,6 @@
 #include "../control_internal.h"
 #include "core/database_commands.h"
 
-/* ---- control_upgrade.c ---- */
-void control_upgrade(struct request *r);
-
 /* ---- upgrade_plan.c ---- */
 /* Gives the entry UPGRADE_PLAN.  Returns false if it has refused r. */
 bool upgrade_make_plan(struct request *r, struct database_verdict *verdict);
@@ -26,14 +23,10 @@ void upgrade_round(struct request *r, const char *work, json_t *data);
 /*
  * Has the nodes verify that they could run the major version, with holder as the
  * primary or, if the version stays, only that member.  Returns true if r has to
- * wait; it is then refused, or again is called.  Nothing is verified without a
+ * wait; it is then refused, or run again.  Nothing is verified without a
  * healthy primary, since there is no service to protect then.
  */
 bool upgrade_awaits_trial(struct request *r, uint32_t major,
-    const struct member *holder, void (*again)(struct request *r));
-
-/* ---- upgrade_work.c ---- */
-/* Runs this node's dry run or rehearsal, or removes its copy. */
-void control_upgrade_work(struct request *r);
+    const struct member *holder);
 
 #endif

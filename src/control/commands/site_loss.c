@@ -303,8 +303,6 @@ site_loss_announce(struct request *r, const struct trace *trace)
 		return;
 	lines = control_lines(trace->text);
 	json_array_foreach(lines, i, line)
-		request_progress(r, json_string_value(line));
+		request_notice(r, json_string_value(line));
 	json_decref(lines);
-	/* Keep the last line from being repeated as a keepalive. */
-	r->last_progress[0] = '\0';
 }

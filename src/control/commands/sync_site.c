@@ -8,7 +8,6 @@
 
 #include "core/sites.h"
 #include "core/tags.h"
-#include "net/control.h"
 
 /* keys in the request's args */
 #define COST	"site_cost"
@@ -80,22 +79,12 @@ describe_cost(const struct request *r, const struct settings *wanted)
 	    site, (then_us + 999) / 1000, (now_us + 999) / 1000);
 }
 
-static void
-ask_again(struct request *r)
-{
-	r->waiting = NULL;
-	if (!request_starts_over(r))
-		control_config_set(r);
-}
-
 static bool
 awaits_measurement(struct request *r)
 {
 	const struct state *state = &r->local->state;
 	bool is_complete = true;
 
-	if (monotime_is_never(r->waiting_since))
-		r->waiting_since = r->local->now;
 	for (uint32_t i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
@@ -104,11 +93,7 @@ awaits_measurement(struct request *r)
 			is_complete = is_complete &&
 			    round_trip_us(r, member, "") != 0;
 	}
-	if (is_complete ||
-	    monotime_diff_ms(r->local->now, r->waiting_since) >= MEASURE_MS)
-		return false;
-	r->waiting = ask_again;
-	return true;
+	return !is_complete && request_retries(r, MEASURE_MS);
 }
 
 static bool
@@ -142,14 +127,12 @@ sync_site_allows(struct request *r, const struct settings *wanted)
 		return true;
 	if ((now->sync_site != SYNC_SITE_REMOTE ||
 		wanted->sync_standbys > now->sync_standbys) &&
-	    sites_check_remote(state, wanted->sync_standbys, errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, errmsg,
+	    sites_check_remote(state, wanted->sync_standbys, errmsg) != 0)
+		return request_refuse(r,
 		    sites_in_effect(state) ?
 			"Add a standby in another site first." :
 			"Run failoverctl set NODE site=NAME for each of them.",
-		    NULL);
-		return false;
-	}
+		    "%s", errmsg);
 	if (now->sync_site != SYNC_SITE_REMOTE && awaits_measurement(r))
 		return false;
 	if (now->sync_site != SYNC_SITE_REMOTE)

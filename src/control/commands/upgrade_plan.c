@@ -5,7 +5,6 @@
 
 #include "control_upgrade.h"
 #include "core/shorten.h"
-#include "net/control.h"
 
 bool
 upgrade_make_plan(struct request *r, struct database_verdict *verdict)
@@ -32,8 +31,7 @@ upgrade_make_plan(struct request *r, struct database_verdict *verdict)
 		upgrade_judge_start(&in, &plan, request_text_arg(r, "keep"),
 		    verdict)))
 		return true;
-	request_result(r, EXIT_REFUSED, verdict->text, verdict->hint, NULL);
-	return false;
+	return request_refuse(r, verdict->hint, "%s", verdict->text);
 }
 
 json_t *

@@ -12,7 +12,6 @@
 #include "core/liveness.h"
 #include "core/primary_health.h"
 #include "core/shorten.h"
-#include "net/control.h"
 
 /* Besides pg_upgrade, a pause includes a stop, a fetch and a promotion. */
 #define OVERHEAD_MS	 1500
@@ -21,17 +20,7 @@
 #define PAUSE_FACTOR   3
 #define PAUSE_LEAST_MS 60000
 
-struct trial_round {
-	struct request *request;
-	json_t *data;
-	unsigned waiting;
-	void (*again)(struct request *r); /* see upgrade_awaits_trial() */
-};
-
-struct trial_answer {
-	struct trial_round *round;
-	char node[NAME_MAX_LEN + 1];
-};
+#define WORK "upgrade-work"
 
 /* Nodes that find the same thing share one entry. */
 static void
@@ -67,7 +56,7 @@ take_answer(json_t *data, const char *node, json_t *line)
 		else
 			add_finding(json_object_get(data, "notes"), node,
 			    json_text(finding, "note"), NULL);
-	if (line == NULL)
+	if (strcmp(json_text(line, "type"), "result") != 0)
 		add_finding(obstacles, node, "the agent is not responding",
 		    "Run failoverctl status.");
 	else if (json_number_of(line, "exit") != EXIT_DONE)
@@ -76,6 +65,20 @@ take_answer(json_t *data, const char *node, json_t *line)
 	result = json_is_object(result) ? json_copy(result) : json_object();
 	json_object_del(result, "findings");
 	json_object_set_new(json_object_get(data, "nodes"), node, result);
+}
+
+/* Returns the merged findings of the nodes.  The caller owns the result. */
+static json_t *
+merge_answers(const struct request *r)
+{
+	json_t *data = json_pack("{s:{},s:[],s:[]}", "nodes", "obstacles",
+		   "notes"),
+	       *line;
+	const char *node;
+
+	json_object_foreach(request_answers(r, WORK), node, line)
+		take_answer(data, node, line);
+	return data;
 }
 
 /* The real upgrade runs pg_upgrade only on the primary, so its time counts. */
@@ -113,93 +116,30 @@ format_finding(const json_t *finding, char text[ERRMSG_MAX])
 }
 
 static void
-conclude_trial(const struct trial_round *round)
+conclude_trial(struct request *r)
 {
-	struct request *r = round->request;
-	json_t *finding = json_array_get(json_object_get(round->data,
-					     "obstacles"),
-	    0);
+	json_t *data = merge_answers(r);
+	json_t *finding = json_array_get(json_object_get(data, "obstacles"), 0);
 	char text[ERRMSG_MAX];
 	size_t i;
 
 	if (finding != NULL) {
 		request_result(r, EXIT_REFUSED, format_finding(finding, text),
-		    json_text(finding, "remedy"), round->data);
+		    json_text(finding, "remedy"), data);
 		return;
 	}
-	json_array_foreach(json_object_get(round->data, "notes"), i, finding)
+	json_array_foreach(json_object_get(data, "notes"), i, finding)
 		request_progress(r, format_finding(finding, text));
-	json_decref(round->data);
-	if (!request_starts_over(r))
-		round->again(r);
+	json_decref(data);
+	request_run(r);
 }
 
 static void
-release_round(struct trial_round *round)
+conclude_round(struct request *r)
 {
-	struct request *r = round->request;
-
-	if (--round->waiting > 0)
-		return;
-	if (request_release(r))
-		json_decref(round->data);
-	else if (round->again != NULL)
-		conclude_trial(round);
-	else {
-		add_estimate(r, round->data);
-		request_result(r, EXIT_DONE, "", NULL, round->data);
-	}
-	free(round);
-}
-
-static void
-answered(void *arg, json_t *line)
-{
-	struct trial_answer *answer = arg;
-
-	take_answer(answer->round->data, answer->node, line);
-	release_round(answer->round);
-	free(answer);
-}
-
-static void
-ask(struct trial_round *round, const struct member *member, const char *work)
-{
-	struct request *r = round->request;
-	struct trial_answer *answer = calloc(1, sizeof(*answer));
-	json_t *args = json_copy(r->args);
-
-	if (answer == NULL) {
-		take_answer(round->data, member->name, NULL);
-		json_decref(args);
-		return;
-	}
-	answer->round = round;
-	memcpy(answer->node, member->name, sizeof(answer->node));
-	json_object_set_new(args, "work", json_string(work));
-	round->waiting++;
-	if (member->id == local_self(r->local))
-		control_ask(r->control, "upgrade-work", args, answered, answer);
-	else
-		control_ask_node(r->control, member->name, "upgrade-work", args,
-		    answered, answer);
-}
-
-/* Returns NULL if it has refused r. */
-static struct trial_round *
-begin_round(struct request *r, json_t *data, void (*again)(struct request *r))
-{
-	struct trial_round *round = calloc(1, sizeof(*round));
-
-	if (round == NULL) {
-		request_result(r, EXIT_REFUSED, "out of memory", NULL, data);
-		return NULL;
-	}
-	*round = (struct trial_round){ r, data, 1, again };
-	json_object_update_new(data,
-	    json_pack("{s:{},s:[],s:[]}", "nodes", "obstacles", "notes"));
-	r->pending++;
-	return round;
+	json_object_update_new(r->begun, merge_answers(r));
+	add_estimate(r, r->begun);
+	request_data(r, json_incref(r->begun));
 }
 
 void
@@ -208,51 +148,41 @@ upgrade_round(struct request *r, const char *work, json_t *data)
 	const struct state *state = &r->local->state;
 	const char *only = request_text_arg(r, "on");
 	const bool discards = strcmp(work, "discard") == 0;
-	struct trial_round *round = begin_round(r, data, NULL);
 
-	if (round == NULL)
-		return;
+	r->begun = data;
+	json_object_set_new(r->args, "work", json_string(work));
 	for (uint32_t i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
 		if (only[0] != '\0' ? strcmp(only, member->name) == 0 :
 			discards    ? member_has_postgresql(member) :
 				      upgrade_takes_part(member))
-			ask(round, member, work);
+			request_ask(r, member->name, WORK, json_copy(r->args));
 	}
-	release_round(round);
+	request_await_answers(r, WORK, INT64_MAX, conclude_round);
 }
 
 /* Older agents do not know that work. */
 static bool
 can_verify(const struct request *r, const struct member *member)
 {
-	const struct view *view = &r->coordinator->view;
+	const struct report *report = request_report(r, member->id);
 
-	return liveness_is_reporting(&r->local->state, view, member->id,
-		   r->local->now) &&
-	    view_of(view, member->id)->report.level >= LEVEL_RECOVERY;
+	return report != NULL && report->level >= LEVEL_RECOVERY;
 }
 
 bool
 upgrade_awaits_trial(struct request *r, uint32_t major,
-    const struct member *holder, void (*again)(struct request *r))
+    const struct member *holder)
 {
 	const struct state *state = &r->local->state;
 	/* In a rollback, the primary stays on its version. */
 	const struct member *stays = holder->kept ? state_last_primary(state) :
 						    NULL;
-	struct trial_round *round;
+	bool asked = false;
 
-	if (request_flag_arg(r, "verified") ||
-	    !primary_is_healthy(state, &r->coordinator->view, r->local->now))
+	if (request_answers(r, WORK) != NULL || !request_primary_is_healthy(r))
 		return false;
-	json_object_update_new(r->args,
-	    json_pack("{s:b,s:i,s:b}", "verified", true, "to", (int)major,
-		"restores", !holder->kept));
-	round = begin_round(r, json_object(), again);
-	if (round == NULL)
-		return true;
 	for (uint32_t i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
@@ -260,8 +190,11 @@ upgrade_awaits_trial(struct request *r, uint32_t major,
 		    (member == holder ||
 			(major != state->pg_major && member != stays &&
 			    upgrade_takes_part(member))))
-			ask(round, member, "verify");
+			asked |= request_ask(r, member->name, WORK,
+			    json_pack("{s:s,s:i,s:b}", "work", "verify", "to",
+				(int)major, "restores", !holder->kept));
 	}
-	release_round(round);
-	return true;
+	if (asked)
+		request_await_answers(r, WORK, INT64_MAX, conclude_trial);
+	return asked;
 }

@@ -6,7 +6,6 @@
 
 #include "control_upgrade.h"
 #include "core/shorten.h"
-#include "net/control.h"
 #include "upgrade/upgrade_request.h"
 
 struct node_trial {
@@ -99,10 +98,6 @@ control_upgrade_work(struct request *r)
 	char errmsg[ERRMSG_MAX];
 	const char *why;
 
-	if (state_reign(&r->local->state) == NULL) {
-		request_not_member(r);
-		return;
-	}
 	if (!r->local->conf.has_postgresql)
 		why = "this node is a witness";
 	else if (r->server->trying_upgrade)
@@ -114,5 +109,5 @@ control_upgrade_work(struct request *r)
 	else
 		why = start(r, &request, errmsg);
 	if (why != NULL)
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		request_refuse(r, NULL, "%s", why);
 }

@@ -1,0 +1,273 @@
+/*
+ * request_wait.c - the ways in which a request waits: for a condition, for a log
+ * entry, for the end of its work, for other nodes and for a thread.
+ */
+#include <string.h>
+
+#include "control_internal.h"
+#include "core/shorten.h"
+
+#define PROPOSAL_TRIES 5
+
+/* ---- a condition ---- */
+
+void
+request_wait(struct request *r, request_fn *step)
+{
+	r->waiting = step;
+	r->waiting_since = r->local->now;
+}
+
+bool
+request_has_waited(const struct request *r, int64_t ms)
+{
+	return monotime_diff_ms(r->local->now, r->waiting_since) >= ms;
+}
+
+void
+request_still_waits(struct request *r, int64_t limit_ms, const char *hint,
+    const char *format, ...)
+{
+	char text[ERRMSG_MAX];
+	va_list ap;
+
+	va_start(ap, format);
+	shorten_vformat(text, sizeof(text), format, ap);
+	va_end(ap);
+	request_progress(r, text);
+	if (request_has_waited(r, limit_ms))
+		request_fail(r, hint, "%s", text);
+}
+
+bool
+request_retries(struct request *r, int64_t limit_ms)
+{
+	if (monotime_is_never(r->retrying_since))
+		r->retrying_since = r->local->now;
+	if (monotime_diff_ms(r->local->now, r->retrying_since) >= limit_ms)
+		return false;
+	request_wait(r, request_run);
+	return true;
+}
+
+/* ---- a log entry ---- */
+
+static bool
+was_overtaken(const struct request *r)
+{
+	return r->local->state.version != r->proposal.version ||
+	    r->local->state.applied > r->proposal.applied + 1;
+}
+
+static void
+proposal_ended(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (effect)
+		r->then(r);
+	else if (r->proposal.otherwise != NULL)
+		r->proposal.otherwise(r, why);
+	else if (!raftio_outcome_is_unknown(why) && was_overtaken(r) &&
+	    ++r->proposal.tries < PROPOSAL_TRIES)
+		request_run(r);
+	else
+		request_not_agreed(r, why);
+}
+
+void
+request_propose_or(struct request *r, const struct command *command,
+    request_fn *then, request_failure_fn *otherwise)
+{
+	r->proposal.command = *command;
+	r->proposal.applied = r->local->state.applied;
+	r->proposal.version = r->local->state.version;
+	r->proposal.otherwise = otherwise;
+	r->then = then;
+	r->waiting = NULL;
+	r->pending++;
+	raftio_propose(r->local->raftio, command, proposal_ended, r);
+}
+
+void
+request_propose(struct request *r, const struct command *command,
+    request_fn *then)
+{
+	request_propose_or(r, command, then, NULL);
+}
+
+bool
+request_awaits_level(struct request *r, uint32_t level)
+{
+	struct command command;
+
+	if (r->local->state.level >= level)
+		return false;
+	if (!decide_level_is_understood(&r->local->state, &r->coordinator->view,
+		level)) {
+		request_refuse(r,
+		    "Run failoverctl status --verbose to see the state and "
+		    "version of each member.",
+		    "all members must be reachable and run this version of "
+		    "failoverd before this command can be used");
+		return true;
+	}
+	if (request_flag_arg(r, "dry_run"))
+		return false;
+	request_new_command(&command, CMD_LEVEL);
+	command.u.level = level;
+	snprintf(command.why, sizeof(command.why),
+	    "the cluster state now uses format level %u, which older versions "
+	    "of failoverd cannot read",
+	    level);
+	request_propose(r, &command, request_run);
+	return true;
+}
+
+/* ---- the end of the work ---- */
+
+/* Each step reads only this node's state, so the coordinator may change. */
+static const struct {
+	const char *key;
+	json_type type;
+	request_fn *step;
+} followers[] = {
+	{ "job", JSON_INTEGER, follow_job },
+	{ "cancelled", JSON_INTEGER, follow_cancel },
+	{ "rotation", JSON_OBJECT, follow_rotation },
+	{ "maintenance", JSON_INTEGER, follow_maintenance },
+	{ "leaving", JSON_INTEGER, follow_removal },
+};
+
+bool
+request_follows(struct request *r, json_t *data)
+{
+	if (r->remote_node[0] != '\0' ||
+	    json_is_false(json_object_get(r->args, "wait")))
+		return false;
+	for (size_t i = 0; i < sizeof(followers) / sizeof(followers[0]); i++) {
+		const json_t *value = json_object_get(data, followers[i].key);
+
+		if (value != NULL && json_typeof(value) == followers[i].type) {
+			r->begun = json_incref(data);
+			request_wait(r, followers[i].step);
+			return true;
+		}
+	}
+	return false;
+}
+
+void
+request_begun(struct request *r, const char *text, json_t *data)
+{
+	if (request_follows(r, data))
+		json_decref(data);
+	else
+		request_result(r, EXIT_DONE, text, NULL, data);
+}
+
+/* ---- other nodes ---- */
+
+json_t *
+request_answers(const struct request *r, const char *cmd)
+{
+	return json_object_get(r->answers, cmd);
+}
+
+void
+request_forget_answers(struct request *r, const char *cmd)
+{
+	json_object_del(r->answers, cmd);
+}
+
+bool
+request_ask(struct request *r, const char *node, const char *cmd, json_t *args)
+{
+	json_t *line;
+
+	if (json_object_get(request_answers(r, cmd), node) != NULL) {
+		json_decref(args);
+		return false;
+	}
+	if (r->answers == NULL)
+		r->answers = json_object();
+	if (request_answers(r, cmd) == NULL)
+		json_object_set_new(r->answers, cmd, json_object());
+	line = json_pack("{s:s,s:i,s:s}", "type", "awaited", "exit",
+	    EXIT_CANNOT_TELL, "text", "the agent is not responding");
+	control_ask_into(r->control, node, cmd, args, line);
+	json_object_set_new(request_answers(r, cmd), node, line);
+	return true;
+}
+
+bool
+request_lacks_answers(const struct request *r, const char *cmd)
+{
+	const char *node;
+	json_t *line;
+
+	json_object_foreach(request_answers(r, cmd), node, line)
+		if (strcmp(json_text(line, "type"), "awaited") == 0)
+			return true;
+	return false;
+}
+
+static void
+watch_answers(struct request *r)
+{
+	if (request_lacks_answers(r, r->awaited_cmd) &&
+	    !request_has_waited(r, r->patience_ms))
+		return;
+	r->waiting = NULL;
+	r->then(r);
+}
+
+void
+request_await_answers(struct request *r, const char *cmd, int64_t patience_ms,
+    request_fn *then)
+{
+	r->awaited_cmd = cmd;
+	r->patience_ms = patience_ms;
+	r->then = then;
+	request_wait(r, watch_answers);
+	local_ask_turn(r->local, TURN_CHANGE);
+}
+
+/* ---- a thread ---- */
+
+static void
+work_run(uv_work_t *work)
+{
+	const struct request *r = work->data;
+
+	r->work_run(r->memory);
+}
+
+static void
+work_done(uv_work_t *work, int status)
+{
+	struct request *r = work->data;
+
+	(void)status;
+	r->local->now = monotime_now();
+	r->then(r);
+	(void)request_release(r);
+}
+
+bool
+request_in_worker(struct request *r, enum workers_kind kind,
+    void (*run)(void *memory), request_fn *then)
+{
+	r->work.data = r;
+	r->work_run = run;
+	r->then = then;
+	r->pending++;
+	if (workers_queue(r->local->loop, kind, &r->work, work_run,
+		work_done) == 0)
+		return true;
+	r->pending--;
+	return request_answer(r, EXIT_CANNOT_TELL, NULL,
+	    "could not start a worker thread");
+}
