@@ -15,6 +15,17 @@ struct timeline_history {
 	const char *text; /* of the history file; "" for timeline 1 */
 };
 
+/*
+ * Parses a timeline and an LSN, such as "3 0/5000028".  Returns the rest of the
+ * text, or NULL on a syntax error.
+ */
+const char *timeline_history_pair(const char *text, uint32_t *timeline,
+    lsn_t *lsn);
+/*
+ * Reads the next ancestor and the LSN at which it ends, and moves *text past
+ * that line.  Returns false if there is none, and then sets neither.
+ */
+bool timeline_history_next(const char **text, uint32_t *timeline, lsn_t *end);
 /* Returns the timeline on which the byte at lsn was written. */
 uint32_t timeline_history_at(const struct timeline_history *history, lsn_t lsn);
 /*

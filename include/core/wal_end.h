@@ -22,11 +22,6 @@ struct walend_timelines {
 /* The greatest: each of the others may lag behind or be forgotten. */
 uint32_t walend_timeline(const struct walend_timelines *timelines);
 
-/* "000000050000000000000003" -> 5; 0 = no name of a WAL file. */
-uint32_t walend_timeline_of_file(const char *name);
-/* Where such a file begins; segment_bytes: how long they all are. */
-lsn_t	walend_begin_of_file(const char *name, uint64_t segment_bytes);
-
 /*
  * PostgreSQL recovers along the newest timeline that it has a history of.
  * Does that lead away from the WAL here?  reserved: nobody ever opened that

@@ -38,6 +38,8 @@ bool wal_is_segment_size(uint64_t bytes);
  */
 enum wal_kind wal_parse_name(const char *name, uint64_t segment_bytes,
     struct wal_range *file);
+/* Returns the timeline of a segment's name, or 0 for any other name. */
+uint32_t wal_name_timeline(const char *name);
 /* Writes the name of the range's first file to name, and returns name. */
 char *wal_name(struct wal_range range, uint32_t segment_bytes,
     char name[WAL_NAME_MAX]);
@@ -49,6 +51,8 @@ struct wal_range wal_last_file(struct wal_range range, uint32_t segment_bytes);
 uint64_t wal_file_count(struct wal_range range, uint32_t segment_bytes);
 /* Returns the start of the segment that contains lsn. */
 lsn_t wal_segment_begin(lsn_t lsn, uint32_t segment_bytes);
+struct wal_range wal_segment_at(uint32_t timeline, lsn_t lsn,
+    uint32_t segment_bytes);
 
 /* Returns true if recovery reads the first file of a before that of b. */
 bool wal_is_before(struct wal_range a, struct wal_range b);

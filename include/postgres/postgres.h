@@ -131,7 +131,9 @@ struct postgres_control {
 					 * of a primary; 0 otherwise */
 	lsn_t crash_end_lsn;		/* end of a crashed primary's WAL, if
 					 * postgres_read_crash_end() found it */
-	bool checksums, wal_log_hints;
+	lsn_t backup_start_lsn;		/* 0 once a backup is replayed */
+	uint32_t next_oid, block_bytes, blocks_per_file;
+	bool checksums, wal_log_hints, commit_timestamps;
 	uint64_t segment_bytes, page_bytes;	/* of WAL */
 	/* settings of the primary that wrote the WAL; a standby with less
 	 * does not start (or pauses, 14 and later) */
@@ -562,7 +564,7 @@ struct postgres_divergence {
 };
 /*
  * Copies the WAL files between from and to into STATE_DIR/divergent/,
- * fsynced, where there is room for it, and has pg_waldump count the commits
+ * fsynced, where there is room for it, and counts the commits
  * in them; of earlier copies the last few stay.  What cannot be done is no
  * error: a rewind does not wait for it.  [worker]
  */

@@ -14,8 +14,19 @@
 
 #include "core/lsn.h"
 
-#define WAL_BLOCKS_MAX	  33
-#define GLOBAL_TABLESPACE 1664
+/*
+ * One build reads every version, so PostgreSQL's headers cannot be included.
+ * regress/t/710_layouts.t compares the numbers in these macros with the headers
+ * of each version.  A number may depend on `major`.
+ */
+#define PG_CONSTANT(expression, value)	       (value)
+#define PG_OFFSET(type, member, offset)	       (offset)
+#define PG_MEMBER(type, member, offset, width) (offset), (width)
+
+#define WAL_RECORD_HEADER   PG_CONSTANT(SizeOfXLogRecord, 24U)
+#define WAL_BLOCKS_MAX	    PG_CONSTANT(XLR_MAX_BLOCK_ID + 1, 33)
+#define GLOBAL_TABLESPACE   PG_CONSTANT(GLOBALTABLESPACE_OID, 1664)
+#define RELATION_NAME_BYTES PG_CONSTANT(sizeof(RelFileLocator), 12)
 
 enum record_type {
 	RECORD_OTHER,
@@ -25,6 +36,7 @@ enum record_type {
 	RECORD_ABORT_PREPARED,
 	RECORD_CHECKPOINT,
 	RECORD_SHUTDOWN,
+	RECORD_SWITCH,
 	RECORD_END_OF_RECOVERY,
 	RECORD_RESTORE_POINT,
 	RECORD_RUNNING_XACTS,
@@ -80,6 +92,13 @@ struct decoded_record {
 	struct slice main;
 };
 
+struct checkpoint_record {
+	lsn_t lsn, redo;
+	uint32_t timeline;
+	uint32_t next_xid;
+	bool full_page_writes;
+};
+
 struct transaction_end {
 	int64_t at_us; /* Unix time */
 	uint32_t xid, database;
@@ -103,6 +122,7 @@ uint32_t slice_number(struct slice slice, size_t offset, size_t width);
 uint64_t slice_number64(struct slice slice, size_t offset);
 uint32_t slice_take_number(struct slice *from, size_t width);
 
+enum record_type wal_type_of(struct slice header, unsigned major);
 /*
  * Returns true for the header of a record about whole files, databases,
  * tablespaces or the WAL itself, such as a checkpoint.
@@ -120,6 +140,8 @@ bool wal_decode(struct slice header, struct slice body,
  */
 bool wal_decode_end(const struct decoded_record *record,
     struct transaction_end *end);
+/* Decodes the data of a checkpoint record, which pg_control also contains. */
+struct checkpoint_record wal_decode_checkpoint(lsn_t lsn, struct slice data);
 /* Returns the TimestampTz at an offset as Unix time, in microseconds. */
 int64_t wal_decode_time(struct slice slice, size_t offset);
 

@@ -7,7 +7,7 @@
 #include "postgres/wal_decode.h"
 
 #define HEAP_PAGE_MAX	 32768
-#define ROW_COLUMNS_MASK 0x07ffU /* applies to t_infomask2 */
+#define ROW_COLUMNS_MASK PG_CONSTANT(HEAP_NATTS_MASK, 0x07ffU)
 
 struct heap_page {
 	size_t size;

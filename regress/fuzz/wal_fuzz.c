@@ -11,7 +11,6 @@
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "fuzz.h"
-#include "postgres/postgres_wal_walk.h"
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -14,7 +14,7 @@
 #include "../../src/bin/failover-backup/plan_fallback.c"
 #include "../../src/bin/failover-backup/timeline_branch.c"
 #include "../../src/bin/failover-backup/wal_scan.c"
-#include "../../src/postgres/data/lineage.c"
+#include "../../src/postgres/wal/lineage.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "tap.h"

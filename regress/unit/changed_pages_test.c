@@ -55,7 +55,7 @@ reset(void)
 			.size_here = PAGES(files[i].pages) };
 	}
 	subject = (struct rewind){ .copy = &copy,
-		.own = { .catalog_version = 202406281,
+		.own.values = { .catalog_version = 202406281,
 		    .block_bytes = COPY_PAGE,
 		    .blocks_per_file = PAGES_PER_FILE },
 		.checkpoint.next_xid = FIRST_NEW_XID,

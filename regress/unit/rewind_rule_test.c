@@ -136,6 +136,36 @@ test_files(void)
 	ok(!keeps(4, 3, 0x5000000), "one of an abandoned timeline is not");
 }
 
+/* A restore along timeline 2 stopped before that timeline had begun. */
+static void
+test_restored(void)
+{
+	const struct timeline_history restored = { 3,
+		"1\t0/2000100\tfailover\n2\t0/1800000\tbefore a time\n" };
+
+	is_int(timeline_history_at(&restored, LSN(0x17fffff)), 1,
+	    "before the restore's target");
+	is_int(timeline_history_at(&restored, LSN(0x1800000)), 3,
+	    "the restore overrides the later end of timeline 1");
+	is_int(fork_of(&first, &restored), 0x1800000,
+	    "timeline 1 is left at the target");
+	is_int(fork_of(&restored, &first), 0x1800000, "from either side");
+	is_int(fork_of(&second, &restored), 0x1800000, "and so is timeline 2");
+}
+
+static void
+test_lines(void)
+{
+	const char *text = "4\n0/10\r\n\r\n # 1 0/1\n 2 a/00000B\r\n3\t0/";
+	uint32_t timeline = 0;
+	lsn_t end = { 0 };
+
+	ok(timeline_history_next(&text, &timeline, &end) &&
+		!timeline_history_next(&text, &timeline, &end) &&
+		timeline == 2 && end.value == 0xA0000000B,
+	    "only a line with a timeline and a whole LSN counts");
+}
+
 int
 main(void)
 {
@@ -145,5 +175,7 @@ main(void)
 	test_obstacles();
 	test_forks();
 	test_files();
+	test_restored();
+	test_lines();
 	return done_testing();
 }

@@ -49,21 +49,14 @@ begin_page(uint32_t rest)
 	wal_end += first ? 40 : 24;
 }
 
-/*
- * Appends a WAL record of "len" bytes.  A length of 24 makes a segment switch
- * record.
- */
+/* Appends a record, and fills in its length, link and CRC. */
 static inline void
-add_record(uint32_t len)
+add_bytes(uint8_t *record, uint32_t len)
 {
-	uint8_t record[2 * SEGMENT];
 	uint32_t i, crc;
 
-	memset(record, 0x5a, len);
 	memcpy(record, &len, sizeof(len));
 	memcpy(record + 8, &wal_previous, sizeof(wal_previous));
-	record[16] = 0x40;
-	record[17] = len == 24 ? 0 : 10;
 	crc = ~crc_of(crc_of(UINT32_MAX, record + 24, len - 24), record, 20);
 	memcpy(record + 20, &crc, sizeof(crc));
 	for (i = 0; i < len; i++) {
@@ -75,6 +68,18 @@ add_record(uint32_t len)
 	}
 	wal_end = len == 24 ? (wal_end + SEGMENT - 1) / SEGMENT * SEGMENT :
 			      (wal_end + 7) / 8 * 8;
+}
+
+/* Appends a record of "len" bytes.  A length of 24 makes a segment switch. */
+static inline void
+add_record(uint32_t len)
+{
+	uint8_t record[2 * SEGMENT];
+
+	memset(record, 0x5a, len);
+	record[16] = 0x40;
+	record[17] = len == 24 ? 0 : 10;
+	add_bytes(record, len);
 }
 
 static inline struct wal_range

@@ -20,7 +20,7 @@
 static char dir[] = "/tmp/untouchedXXXXXX";
 static char why[ERRMSG_MAX];
 static const char *state = "shut down";
-static const char *next_oid, *objects[2];
+static const char *warning = "", *next_oid = "", *objects[2];
 static unsigned asked;
 
 static void
@@ -63,15 +63,7 @@ play(const char *const argv[], char *out, size_t size, char *errmsg)
 	const char *text = "";
 
 	errmsg[0] = '\0';
-	if (strcmp(argv[0], "/bin/pg/pg_controldata") == 0) {
-		snprintf(out, size,
-		    "pg_control version number: 1300\n"
-		    "Database cluster state:               %s\n"
-		    "Latest checkpoint's NextOID:          %s\n",
-		    state, next_oid);
-		return 0;
-	}
-	if (strcmp(argv[0], "/bin/pg/psql") == 0 && asked < 2)
+	if (strstr(argv[0], "/psql") != NULL && asked < 2)
 		text = objects[asked++];
 	snprintf(out, size, "%s\n", text);
 	return text[0] == '\0' ? 2 : 0;
@@ -80,9 +72,20 @@ play(const char *const argv[], char *out, size_t size, char *errmsg)
 static bool
 look(void)
 {
+	char text[512];
+
+	snprintf(text, sizeof(text),
+	    "#!/bin/sh\necho \"%s\n"
+	    "Database system identifier:  7\n"
+	    "Database cluster state:      %s\n"
+	    "Latest checkpoint's NextOID: %s\"\n",
+	    warning, state, next_oid);
+	put("pg_controldata", text, 900);
+	snprintf(text, sizeof(text), "%s/pg_controldata", dir);
+	chmod(text, 0700);
 	asked = 0;
 	why[0] = '\0';
-	return untouched_look(dir, "/bin/pg", "postgres", play, why);
+	return untouched_look(dir, dir, "postgres", play, why);
 }
 
 static void
@@ -92,6 +95,10 @@ test_stopped(void)
 	ok(look(), "as initdb left it: %s", why);
 	next_oid = "16384";
 	ok(look(), "started once");
+	warning = "WARNING: Calculated CRC checksum does not match";
+	ok(!look() && strstr(why, "damaged") != NULL,
+	    "a damaged pg_control proves nothing: %s", why);
+	warning = "";
 	state = "in production";
 	ok(!look(), "after a crash nobody knows: %s", why);
 	state = "shut down";
@@ -150,6 +157,7 @@ main(void)
 	test_stopped();
 	test_running();
 	drop("postmaster.pid");
+	drop("pg_controldata");
 	drop("postgresql.conf");
 	drop("postgresql.auto.conf");
 	drop("base/1/PG_VERSION");

@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 
+#include "core/wal_file.h"
 #include "tap.h"
 
 #ifdef MUTANTS
@@ -42,17 +43,17 @@ test_timeline(void)
 	t.files = 5;
 	is_int(walend_timeline(&t), 5, "the WAL files are further: the agent "
 	    "has forgotten what was received");
-	is_int(walend_timeline_of_file("000000050000000000000003"), 5,
+	is_int(wal_name_timeline("000000050000000000000003"), 5,
 	    "a WAL file");
-	is_int(walend_timeline_of_file("0000001F0000000A000000FF"), 31,
+	is_int(wal_name_timeline("0000001F0000000A000000FF"), 31,
 	    "in hexadecimal");
-	is_int(walend_timeline_of_file("00000005.history"), 0, "a history "
+	is_int(wal_name_timeline("00000005.history"), 0, "a history "
 	    "file is none");
-	is_int(walend_timeline_of_file("000000050000000000000003.partial"),
+	is_int(wal_name_timeline("000000050000000000000003.partial"),
 	    0, "nor is a part of one");
-	is_int(walend_timeline_of_file("00000005000000000000000"), 0,
+	is_int(wal_name_timeline("00000005000000000000000"), 0,
 	    "one digit short");
-	is_int(walend_timeline_of_file(""), 0, "no name");
+	is_int(wal_name_timeline(""), 0, "no name");
 }
 
 static void
@@ -99,14 +100,23 @@ test_running(void)
 	    "its start is no news");
 }
 
+static lsn_t
+begin_of(const char *name, uint64_t segment_bytes)
+{
+	struct wal_range file;
+
+	wal_parse_name(name, segment_bytes, &file);
+	return file.from;
+}
+
 static void
 test_names(void)
 {
-	is_int(walend_begin_of_file("000000050000000200000003",
+	is_int(begin_of("000000050000000200000003",
 	    16 << 20).value, 0x203000000, "where a WAL file begins");
-	is_int(walend_begin_of_file("0000000500000002000000FF",
+	is_int(begin_of("0000000500000002000000FF",
 	    1 << 20).value, 0x20ff00000, "  of short ones");
-	is_int(walend_begin_of_file("00000005.history", 16 << 20).value, 0,
+	is_int(begin_of("00000005.history", 16 << 20).value, 0,
 	    "a history is none");
 }
 

@@ -56,6 +56,12 @@ wal_parse_name(const char *name, uint64_t segment_bytes, struct wal_range *file)
 	return WAL_SEGMENT;
 }
 
+uint32_t
+wal_name_timeline(const char *name)
+{
+	return strspn(name, HEX) == 24 && name[24] == '\0' ? hex_word(name) : 0;
+}
+
 char *
 wal_name(struct wal_range range, uint32_t segment_bytes,
     char name[WAL_NAME_MAX])
@@ -111,6 +117,15 @@ wal_segment_begin(lsn_t lsn, uint32_t segment_bytes)
 	return (lsn_t){
 		segment_bytes == 0 ? 0 : lsn.value - lsn.value % segment_bytes
 	};
+}
+
+struct wal_range
+wal_segment_at(uint32_t timeline, lsn_t lsn, uint32_t segment_bytes)
+{
+	const lsn_t from = wal_segment_begin(lsn, segment_bytes);
+
+	return (struct wal_range){ timeline, from,
+		{ from.value + segment_bytes } };
 }
 
 bool

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/wal_file.h"
 #include "execute_start.h"
 #include "execute/hooks.h"
 #include "lib/log.h"
@@ -191,7 +192,7 @@ fill_place(struct run_seal_place *place, const char *error, int row_count,
 	place->timelines.checkpoint = number(rows[2]);
 	place->timelines.min_recovery = number(rows[3]);
 	place->timelines.files = rows[4] != NULL ?
-	    walend_timeline_of_file(rows[4]) : 0;
+	    wal_name_timeline(rows[4]) : 0;
 	place->parked = rows[5] != NULL && rows[5][0] == 't';
 }
 

@@ -17,6 +17,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "core/wal_file.h"
 #include "guard/procfs.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
@@ -588,17 +589,15 @@ static lsn_t
 lsn_of_file(const char *text, uint64_t segment_bytes)
 {
 	size_t len = strcspn(text, "\n");
-	unsigned timeline, high, low;
+	char name[WAL_NAME_LEN + 1] = "";
+	struct wal_range file;
 
 	while (len > 0 && text[len - 1] == ' ')
 		len--;
-	if (len <= WAL_NAME_LEN)
-		return (lsn_t){ 0 };
-	text += len - WAL_NAME_LEN;
-	if (strspn(text, "0123456789ABCDEF") < WAL_NAME_LEN ||
-	    sscanf(text, "%8X%8X%8X", &timeline, &high, &low) != 3)
-		return (lsn_t){ 0 };
-	return (lsn_t){ ((uint64_t)high << 32) + low * segment_bytes };
+	if (len > WAL_NAME_LEN)
+		memcpy(name, text + len - WAL_NAME_LEN, WAL_NAME_LEN);
+	(void)wal_parse_name(name, segment_bytes, &file);
+	return file.from;
 }
 
 /*

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "postgres/postgres_wal_walk.h"
+#include "postgres/wal_reader.h"
 #include "wal_scan.h"
 
 #define CACHE_FILES    4
@@ -26,13 +26,10 @@ static struct cached_segment {
 } cache[CACHE_FILES];
 
 struct archive_reader {
-	struct wal_walk walk;
 	const struct wal_span *span;
 	bool (*visit)(void *arg, const struct decoded_record *record);
 	void *arg;
-	struct decoded_record record;
-	uint8_t *body;
-	size_t len, room;
+	struct wal_range file; /* the one being read */
 	const char *error;
 };
 
@@ -104,88 +101,37 @@ fetch(struct catalog *catalog, struct wal_range file)
 	return slot->fd;
 }
 
-static void
-keep_bytes(void *arg, const uint8_t *bytes, size_t len)
+static int
+open_segment(void *arg, lsn_t lsn, int *fd, char *errmsg)
 {
 	struct archive_reader *r = arg;
-	uint8_t *larger;
+	struct catalog *catalog = r->span->branch->catalog;
 
-	if (r->record.lsn.value != r->walk.start)
-		r->len = 0;
-	r->record.lsn.value = r->walk.start;
-	if (r->len + len >= r->room) {
-		larger = realloc(r->body, 2 * (r->len + len) + 1);
-		if (larger == NULL) {
-			r->error = "out of memory";
-			return;
-		}
-		r->body = larger;
-		r->room = 2 * (r->len + len) + 1;
-	}
-	memcpy(r->body + r->len, bytes, len);
-	r->len += len;
-}
-
-static void
-visit_record(void *arg)
-{
-	struct archive_reader *r = arg;
-
-	if (r->error != NULL || r->walk.start < r->span->from.value ||
-	    r->walk.start >= r->span->to.value)
-		return;
-	if (!wal_decode((struct slice){ r->walk.header, WAL_RECORD_HEADER },
-		(struct slice){ r->body, r->len }, &r->record))
-		r->error = "a WAL record has an unknown format";
-	else if (!r->visit(r->arg, &r->record))
-		r->error = "out of memory";
-}
-
-/* The last record of the span may end in a later segment. */
-static bool
-needs_page(const struct archive_reader *r, uint64_t address)
-{
-	return r->error == NULL && address < r->span->reach.value &&
-	    r->walk.start < r->span->to.value &&
-	    (address < r->span->to.value ||
-		(r->walk.left > 0 && r->walk.read != UINT32_MAX));
+	r->file = lineage_file(&r->span->branch->lineage, lsn,
+	    catalog->segments.segment_bytes);
+	*fd = fetch(catalog, r->file);
+	if (*fd == -1)
+		return -1;
+	*fd = fcntl(*fd, F_DUPFD_CLOEXEC, 0);
+	return *fd != -1 ?
+	    0 :
+	    fail(errmsg, "could not open a WAL file: %s", strerror(errno));
 }
 
 static int
-read_segment(struct archive_reader *r, lsn_t begin)
+visit_record(struct wal_reader *reader, const struct wal_reader_record *record,
+    char *errmsg)
 {
-	struct catalog *catalog = r->span->branch->catalog;
-	const uint32_t bytes = catalog->segments.segment_bytes;
-	const struct wal_range file = lineage_file(&r->span->branch->lineage,
-	    begin, bytes);
-	const int fd = fetch(catalog, file);
-	static uint8_t page[WAL_PAGE_BYTES_MAX];
-	struct wal_page_header first = { 0 };
-	char name[WAL_NAME_MAX];
-	bool valid = true;
+	struct archive_reader *r = reader->arg;
 
-	if (fd == -1)
-		return -1;
-	if (!wal_read_first_header(fd, file, catalog->system_identifier,
-		&first))
-		r->error = "the file header is invalid";
-	r->walk.switched = false;
-	for (uint32_t at = 0; valid && at < bytes && !r->walk.switched &&
-	     needs_page(r, begin.value + at);
-	     at += first.page_bytes)
-		valid = pread(fd, page, first.page_bytes, at) ==
-			(ssize_t)first.page_bytes &&
-		    wal_walk_page(&r->walk, page, begin.value + at, &first);
-	/*
-	 * An invalid page is the normal end of the WAL only in the last
-	 * segment.
-	 */
-	if (!valid && file.to.value < r->span->reach.value)
-		r->error = "the file is damaged";
-	return r->error == NULL ? 0 :
-				  fail(catalog->repo.run->errmsg,
-				      "could not read archived WAL file %s: %s",
-				      wal_name(file, bytes, name), r->error);
+	(void)errmsg;
+	if (record->start.value < r->span->from.value)
+		return 0;
+	if (record->decoded == NULL)
+		r->error = "a WAL record has an unknown format";
+	else if (!r->visit(r->arg, record->decoded))
+		r->error = "out of memory";
+	return r->error != NULL;
 }
 
 int
@@ -193,21 +139,34 @@ wal_archive_read(const struct wal_span *span,
     bool (*visit)(void *arg, const struct decoded_record *record), void *arg)
 {
 	const struct catalog *catalog = span->branch->catalog;
-	struct archive_reader r = { .span = span,
-		.visit = visit,
-		.arg = arg,
-		.record.major = catalog->major };
-	lsn_t at = wal_segment_begin(span->from,
-	    catalog->segments.segment_bytes);
-	int result = 0;
+	const uint32_t bytes = catalog->segments.segment_bytes;
+	struct archive_reader r = { .span = span, .visit = visit, .arg = arg };
+	struct wal_reader reader = { .open = open_segment,
+		.visit = visit_record,
+		.arg = &r,
+		.system_identifier = catalog->system_identifier,
+		.segment_bytes = bytes,
+		.to = span->to,
+		.reach = span->reach,
+		.major = catalog->major,
+		.decode_from = span->from };
+	char name[WAL_NAME_MAX], *errmsg = catalog->repo.run->errmsg;
 
-	wal_walk_begin(&r.walk);
-	r.walk.on_bytes = keep_bytes;
-	r.walk.on_record = visit_record;
-	r.walk.arg = &r;
-	for (; result == 0 && needs_page(&r, at.value);
-	     at.value += catalog->segments.segment_bytes)
-		result = read_segment(&r, at);
-	free(r.body);
-	return result;
+	if (span->from.value >= span->to.value ||
+	    span->from.value >= span->reach.value)
+		return 0;
+	/* The span may begin in the empty pages that follow a WAL switch. */
+	if (wal_reader_run(&reader, wal_segment_begin(span->from, bytes),
+		errmsg) != 0)
+		return -1;
+	if (reader.ending == WAL_ENDS_AT_SEGMENT)
+		r.error = "the file header is invalid";
+	/* An invalid page is the normal end of the WAL only in the last segment. */
+	if (reader.ending == WAL_ENDS_AT_PAGE &&
+	    r.file.to.value < span->reach.value)
+		r.error = "the file is damaged";
+	if (r.error == NULL)
+		return 0;
+	return fail(errmsg, "could not read archived WAL file %s: %s",
+	    wal_name(r.file, bytes, name), r.error);
 }

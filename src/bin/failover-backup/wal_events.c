@@ -7,9 +7,8 @@
 
 /* datconnlimit of an invalid database */
 #define INVALID_DATABASE ((uint32_t)-2)
-/* offsets in xl_running_xacts */
-#define RUNNING_NEXT_XID 12
-#define RUNNING_XIDS	 24
+#define RUNNING_NEXT_XID PG_OFFSET(xl_running_xacts, nextXid, 12)
+#define RUNNING_XIDS	 PG_OFFSET(xl_running_xacts, xids, 24)
 
 static bool
 append(struct wal_events *events, struct wal_event event)
@@ -75,7 +74,8 @@ row_identity(const struct decoded_record *record, size_t offset_field)
 static bool
 invalidates_database(const struct decoded_record *record)
 {
-	const size_t datconnlimit = record->major < 15 ? 208 : 80;
+	const size_t datconnlimit = PG_OFFSET(FormData_pg_database,
+	    datconnlimit, record->major < 15 ? 208 : 80);
 	struct slice row = record->blocks[0].data;
 	static struct heap_page page;
 	uint32_t columns;
@@ -112,16 +112,19 @@ note_record(void *events, const struct decoded_record *record)
 	case RECORD_INPLACE:
 		return !shared || !invalidates_database(record) ||
 		    add(events, record, WAL_INVALIDATION,
-			row_identity(record, 0));
+			row_identity(record,
+			    PG_OFFSET(xl_heap_inplace, offnum, 0)));
 	case RECORD_DELETE:
 		return !shared ||
 		    add(events, record, WAL_SHARED_DELETE,
-			row_identity(record, 4));
+			row_identity(record,
+			    PG_OFFSET(xl_heap_delete, offnum, 4)));
 	case RECORD_RUNNING_XACTS:
 		return add_snapshot(events, record);
 	case RECORD_CHECKPOINT:
 		return add(events, record, WAL_CHECKPOINT,
-		    slice_number64(record->main, 0));
+		    wal_decode_checkpoint(record->lsn, record->main)
+			.redo.value);
 	case RECORD_SHUTDOWN:
 	case RECORD_END_OF_RECOVERY:
 		return add(events, record, WAL_RESTART, 0);

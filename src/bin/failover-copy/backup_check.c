@@ -17,7 +17,7 @@
 
 struct backup_wal {
 	struct copy *copy;
-	lsn_t from, to;
+	lsn_t to;
 	struct replay_check check;
 };
 
@@ -101,8 +101,7 @@ note_record(struct wal_reader *reader, const struct wal_reader_record *record,
 	struct backup_wal *wal = reader->arg;
 
 	(void)errmsg;
-	if (record->start.value >= wal->from.value)
-		replay_check_note(&wal->check, reader, record->decoded);
+	replay_check_note(&wal->check, reader, record->decoded);
 	return wal->check.hazard != NULL || record->end.value >= wal->to.value;
 }
 
@@ -110,7 +109,7 @@ int
 backup_check_end(struct copy *copy, lsn_t from, lsn_t to, const char **hazard,
     char *errmsg)
 {
-	struct backup_wal wal = { .copy = copy, .from = from, .to = to };
+	struct backup_wal wal = { .copy = copy, .to = to };
 	struct wal_reader reader = { .open = open_segment,
 		.visit = note_record,
 		.arg = &wal,

@@ -14,8 +14,10 @@
 
 #include "core/mutant.h"
 
-#define DEFAULT_TABLESPACE 1663
-#define MAIN_FORK	   0
+#define DEFAULT_TABLESPACE PG_CONSTANT(DEFAULTTABLESPACE_OID, 1663)
+#define MAIN_FORK	   PG_CONSTANT(MAIN_FORKNUM, 0)
+#define CREATED_FORK	   PG_MEMBER(xl_smgr_create, forkNum, 12, 4)
+#define AT_TRUNCATED	   PG_OFFSET(xl_smgr_truncate, rlocator, 4)
 
 struct relation_name {
 	uint32_t tablespace, database, file;
@@ -40,7 +42,8 @@ relation_path(const struct rewind *rewind, struct relation_name name,
 	else
 		snprintf(path, WAL_PATH_MAX, "pg_tblspc/%u/PG_%u_%u/%u/%u",
 		    name.tablespace, copy_major(rewind->copy),
-		    rewind->own.catalog_version, name.database, name.file);
+		    rewind->own.values.catalog_version, name.database,
+		    name.file);
 }
 
 /* Marks for comparison the files whose paths begin with relation + separator. */
@@ -83,8 +86,9 @@ mark_if_longer_here(const struct rewind *rewind, const struct entry *entry,
 
 	if (entry->size_here <= entry->size) {
 		/* A full file may be followed by one that only this node has. */
-		if (entry->size_here < (uint64_t)rewind->own.block_bytes *
-			rewind->own.blocks_per_file)
+		if (entry->size_here <
+		    (uint64_t)rewind->own.values.block_bytes *
+			rewind->own.values.blocks_per_file)
 			return 0;
 		snprintf(path, sizeof(path), "%.*s.%lu", len, entry->path,
 		    strtoul(suffix + (*suffix == '.'), NULL, 10) + 1);
@@ -125,9 +129,9 @@ static int
 mark_blocks(const struct rewind *rewind, struct relation_name name,
     uint32_t block, bool to_end, char *errmsg)
 {
-	const uint64_t size = rewind->own.block_bytes;
-	uint64_t at = block % rewind->own.blocks_per_file * size;
-	uint32_t number = block / rewind->own.blocks_per_file;
+	const uint64_t size = rewind->own.values.block_bytes;
+	uint64_t at = block % rewind->own.values.blocks_per_file * size;
+	uint32_t number = block / rewind->own.values.blocks_per_file;
 	char relation[WAL_PATH_MAX], path[WAL_PATH_MAX + 16];
 
 	relation_path(rewind, name, relation);
@@ -208,10 +212,12 @@ mark_by_type(struct rewind *rewind, const struct decoded_record *record,
 	switch (record->type) {
 	case RECORD_CREATE_FILE:
 		return mark_blocks(rewind, relation_at(record->main, 0), 0,
-		    slice_number(record->main, 12, 4) == MAIN_FORK, errmsg);
+		    slice_number(record->main, CREATED_FORK) == MAIN_FORK,
+		    errmsg);
 	case RECORD_TRUNCATE_FILE:
 		/* The file may have grown again by pages that no record names. */
-		return mark_blocks(rewind, relation_at(record->main, 4),
+		return mark_blocks(rewind,
+		    relation_at(record->main, AT_TRUNCATED),
 		    slice_number(record->main, 0, 4),
 		    !RULE_OFF("truncation-fetched"), errmsg);
 	case RECORD_CREATE_TABLESPACE:
@@ -234,7 +240,7 @@ mark_by_type(struct rewind *rewind, const struct decoded_record *record,
 		note_transaction_end(rewind, record);
 		return 0;
 	case RECORD_PARAMETER_CHANGE:
-		rewind->facts.hints_logged = rewind->own.checksums;
+		rewind->facts.hints_logged = rewind->own.values.checksums;
 		return 0;
 	default:
 		rewind->facts.unknown_record = rewind->facts.unknown_record ||
@@ -276,7 +282,7 @@ changed_pages_check_source(struct rewind *rewind,
 	if (record->type == RECORD_FULL_PAGE_WRITES)
 		rewind->facts.full_page_writes = false;
 	if (record->type != RECORD_CREATE_FILE ||
-	    slice_number(record->main, 12, 4) != MAIN_FORK)
+	    slice_number(record->main, CREATED_FORK) != MAIN_FORK)
 		return;
 	relation_path(rewind, relation_at(record->main, 0), relation);
 	entry = tree_find(rewind->copy, relation);

@@ -24,6 +24,7 @@
 #include "lib/file.h"
 #include "lib/stop_point.h"
 #include "net/control.h"
+#include "postgres/control_file.h"
 #include "postgres/postgres_session.h"
 
 #define COMPARISONS_MAX	3
@@ -180,22 +181,15 @@ copy_connect(struct copy *copy, const char *conninfo, char *errmsg)
 static int
 write_label(struct copy *copy, lsn_t *from, lsn_t *to, char *errmsg)
 {
-	static const char start[] = "START WAL LOCATION: ";
 	PGresult *res = copy_ask(copy, PQserverVersion(copy->conn) >= 150000 ?
 	    "SELECT labelfile, lsn FROM pg_backup_stop(false)" :
 	    "SELECT labelfile, lsn FROM pg_stop_backup(false, false)", 0, NULL,
 	    false, errmsg);
-	char text[LSN_TEXT_MAX] = "";
-	const char *at;
 	int rc;
 
 	if (res == NULL)
 		return -1;
-	at = strstr(PQgetvalue(res, 0, 0), start);
-	if (at != NULL)
-		snprintf(text, sizeof(text), "%.*s", (int)strcspn(at +
-		    strlen(start), " "), at + strlen(start));
-	if (lsn_parse(text, from) != 0 ||
+	if (backup_label_start(PQgetvalue(res, 0, 0), from) != 0 ||
 	    lsn_parse(PQgetvalue(res, 0, 1), to) != 0)
 		rc = fail(errmsg, "could not get the WAL locations of the "
 		    "backup from the source server");

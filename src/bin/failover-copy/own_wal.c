@@ -18,7 +18,6 @@
 
 #include "core/archive_command.h"
 #include "lib/fail.h"
-#include "postgres/postgres_wal_walk.h"
 
 /* This directory is relative to the data directory. */
 #define RESTORED STAGE_NAME "/restored"
@@ -82,26 +81,19 @@ own_wal_open(const struct rewind *rewind, lsn_t lsn)
 
 /* Opens a segment unless it is missing, empty or merely recycled. */
 static int
-open_begun(const struct rewind *rewind, lsn_t lsn,
-    struct wal_page_header *first)
+open_begun(const struct rewind *rewind, lsn_t lsn)
 {
-	const int fd = own_wal_open(rewind, lsn);
+	struct wal_page_header first;
 
-	if (fd < 0 ||
-	    wal_read_first_header(fd,
-		timeline_history_file(&rewind->history, lsn,
-		    rewind->copy->segment_bytes),
-		rewind->own.system_identifier, first))
-		return fd;
-	close(fd);
-	return -1;
+	return wal_check_begun(own_wal_open(rewind, lsn),
+	    wal_segment_at(0, lsn, rewind->copy->segment_bytes),
+	    rewind->own.values.system_identifier, &first);
 }
 
 bool
 own_wal_is_begun(const struct rewind *rewind, lsn_t lsn)
 {
-	struct wal_page_header first;
-	const int fd = open_begun(rewind, lsn, &first);
+	const int fd = open_begun(rewind, lsn);
 
 	if (fd >= 0)
 		close(fd);
@@ -144,9 +136,8 @@ open_synced(void *arg, lsn_t lsn, int *fd, char *errmsg)
 {
 	const struct rewind *rewind = arg;
 	const uint32_t size = rewind->copy->segment_bytes;
-	struct wal_page_header first;
 
-	*fd = open_begun(rewind, lsn, &first);
+	*fd = open_begun(rewind, lsn);
 	copy_advance(rewind->copy, lsn.value % size == 0 ? size : 0);
 	return *fd < 0 || fdatasync(*fd) == 0 ?
 	    0 :
@@ -160,6 +151,6 @@ own_wal_reader(struct rewind *rewind)
 		.arg = rewind,
 		.major = copy_major(rewind->copy),
 		.segment_bytes = rewind->copy->segment_bytes,
-		.checks_links = true,
+		.checks_first_link = true,
 		.decode_from = rewind->facts.fork };
 }

@@ -8,7 +8,6 @@
  */
 #include "rewind.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -65,22 +64,15 @@ static int
 read_controls(struct rewind *rewind, char *errmsg)
 {
 	struct control_file *own = &rewind->own;
-	char path[2 * CONF_PATH_MAX];
-	int fd, rc;
+	int rc;
 
-	tree_path(rewind->copy->data_dir, CONTROL_FILE_PATH, path);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	rc = fd >= 0 && read(fd, own->bytes, sizeof(own->bytes)) >= 0 ?
-	    0 :
-	    copy_file_error("read file", path, errmsg);
-	if (fd >= 0)
-		close(fd);
-	if (rc == 0)
-		rc = read_source_control(rewind, errmsg);
+	if (control_file_read(rewind->copy->data_dir, own, errmsg) != 0)
+		return -1;
+	rc = read_source_control(rewind, errmsg);
 	if (rc < 0)
 		return rc;
-	(void)control_file_parse(own);
-	if (own->system_identifier != rewind->source.system_identifier)
+	if (own->values.system_identifier !=
+	    rewind->source.values.system_identifier)
 		return fail(errmsg,
 		    "the source server belongs to another database system");
 	if (rc == 0 && !control_file_parse(own))
@@ -99,9 +91,9 @@ find_fork(struct rewind *rewind, char **text)
 	char relative[WAL_PATH_MAX], path[2 * CONF_PATH_MAX];
 	char ignored[ERRMSG_MAX];
 
-	rewind->history.timeline = own->min_recovery_timeline >
+	rewind->history.timeline = own->values.min_recovery_timeline >
 		own->checkpoint.timeline ?
-	    own->min_recovery_timeline :
+	    own->values.min_recovery_timeline :
 	    own->checkpoint.timeline;
 	snprintf(relative, sizeof(relative), "pg_wal/%08X.history",
 	    rewind->history.timeline);
@@ -133,7 +125,7 @@ note_checkpoint(struct wal_reader *reader,
 	if (decoded != NULL &&
 	    (decoded->type == RECORD_CHECKPOINT ||
 		decoded->type == RECORD_SHUTDOWN))
-		rewind->checkpoint = control_file_checkpoint(record->start,
+		rewind->checkpoint = wal_decode_checkpoint(record->start,
 		    decoded->main);
 	return 0;
 }
@@ -203,8 +195,7 @@ note_record(struct wal_reader *reader, const struct wal_reader_record *record,
 		facts->full_page_writes = false;
 	if (record->start.value >= facts->fork.value)
 		return changed_pages_by_record(rewind, record->decoded, errmsg);
-	if (record->start.value >= facts->redo.value)
-		replay_check_note(&rewind->replay, reader, record->decoded);
+	replay_check_note(&rewind->replay, reader, record->decoded);
 	return 0;
 }
 
@@ -225,14 +216,17 @@ gather_settings(struct rewind *rewind, char *errmsg)
 	    rewind->source.checkpoint.full_page_writes;
 	PQclear(res);
 	tree_path(rewind->copy->data_dir, "backup_label", label);
-	facts->inconsistent = own->inconsistent || access(label, F_OK) == 0;
-	facts->hints_logged = own->checksums || own->wal_log_hints;
-	facts->same_checksums = own->checksums == rewind->source.checksums;
-	facts->commit_timestamps_differ = own->commit_timestamps !=
-	    rewind->source.commit_timestamps;
+	facts->inconsistent = lsn_is_known(own->values.backup_start_lsn) ||
+	    access(label, F_OK) == 0;
+	facts->hints_logged = own->values.checksums ||
+	    own->values.wal_log_hints;
+	facts->same_checksums = own->values.checksums ==
+	    rewind->source.values.checksums;
+	facts->commit_timestamps_differ = own->values.commit_timestamps !=
+	    rewind->source.values.commit_timestamps;
 	facts->was_standby = own->is_standby ||
 	    rewind->checkpoint.timeline != rewind->history.timeline;
-	facts->flushed_to = lsn_max(own->min_recovery,
+	facts->flushed_to = lsn_max(own->values.min_recovery_lsn,
 	    (lsn_t){ own->checkpoint.lsn.value + 1 });
 	return 0;
 }
@@ -256,6 +250,7 @@ find_changes(struct rewind *rewind, char *errmsg)
 	struct copy *copy = rewind->copy;
 	struct rewind_facts *facts = &rewind->facts;
 	struct wal_reader reader = own_wal_reader(rewind);
+	char wal_dir[2 * CONF_PATH_MAX];
 
 	if (gather_settings(rewind, errmsg) != 0 ||
 	    tree_read(copy, errmsg) != 0 ||
@@ -267,7 +262,11 @@ find_changes(struct rewind *rewind, char *errmsg)
 	reader.visit = note_record;
 	if (wal_reader_run(&reader, facts->redo, errmsg) != 0)
 		return -1;
-	facts->wal_after_end = own_wal_is_damaged(rewind, &reader);
+	tree_path(copy->data_dir, "pg_wal", wal_dir);
+	/* A standby notes in pg_control how far the changes of its pages go. */
+	facts->wal_after_end = reader.end.value < facts->flushed_to.value ||
+	    wal_is_damaged(&reader, wal_dir, &rewind->history,
+		rewind->own.is_standby);
 	backup_leave_out_prepares(copy, rewind->checkpoint.next_xid);
 	copy->common_end = facts->wal_end.value < facts->fork.value ?
 	    facts->wal_end :
@@ -318,9 +317,8 @@ write_label(const struct rewind *rewind, char *errmsg)
 	const uint32_t segment_bytes = rewind->copy->segment_bytes;
 	char redo[LSN_TEXT_MAX], lsn[LSN_TEXT_MAX], name[WAL_NAME_MAX];
 	char text[256];
-	const struct wal_range file = { checkpoint->timeline,
-		wal_segment_begin(checkpoint->redo, segment_bytes),
-		{ checkpoint->redo.value + 1 } };
+	const struct wal_range file = wal_segment_at(checkpoint->timeline,
+	    checkpoint->redo, segment_bytes);
 
 	/* A backup "from standby" ends at pg_control's minimum recovery point. */
 	snprintf(text, sizeof(text),
@@ -372,8 +370,7 @@ note_source_record(struct wal_reader *reader,
 	struct rewind *rewind = reader->arg;
 
 	(void)errmsg;
-	if (record->decoded != NULL &&
-	    record->start.value >= rewind->copy->common_end.value) {
+	if (record->decoded != NULL) {
 		replay_check_note(&rewind->replay, reader, record->decoded);
 		changed_pages_check_source(rewind, record->decoded);
 	}

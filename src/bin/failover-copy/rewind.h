@@ -4,9 +4,9 @@
 #ifndef FAILOVERD_COPY_REWIND_H
 #define FAILOVERD_COPY_REWIND_H
 
-#include "control_file.h"
 #include "copy.h"
 #include "core/rewind_rule.h"
+#include "postgres/control_file.h"
 #include "postgres/replay_check.h"
 
 struct rewind {
@@ -33,12 +33,6 @@ int own_wal_open(const struct rewind *rewind, lsn_t lsn);
 bool own_wal_is_begun(const struct rewind *rewind, lsn_t lsn);
 /* Stages the restored segments that replay will need. */
 int own_wal_keep_restored(const struct rewind *rewind, char *errmsg);
-
-/* ---- own_wal_end.c ---- */
-
-/* Returns true if more WAL was written than the reader has been able to read. */
-bool own_wal_is_damaged(const struct rewind *rewind,
-    const struct wal_reader *reader);
 
 /* ---- changed_pages.c: what the diverged WAL has changed ---- */
 

@@ -27,6 +27,7 @@
 #include "core/typed.h"
 #include "host/launch.h"
 #include "net/tls.h"
+#include "postgres/control_file.h"
 #include "takeover/manager_account.h"
 #include "unused.h"
 
@@ -461,37 +462,32 @@ check_foreign(const struct job *job, uint64_t identifier, bool in_production,
 		    job->conf.data_dir, identifier, job->system_identifier);
 }
 
-/* What pg_controldata says, and the identifier in it; 0 = it cannot be read. */
-static uint64_t
-read_control(const struct job *job, char *text, size_t size)
+/*
+ * The identifier and the state are right even in the file of another version.
+ * Both are empty if it cannot be read.
+ */
+static struct postgres_control
+read_control(const struct job *job)
 {
-	static const char label[] = "Database system identifier:";
-	char dir[CONF_PATH_MAX], program[CONF_PATH_MAX + 32];
-	const char *argv[] = { program, job->conf.data_dir, NULL };
-	char errmsg[ERRMSG_MAX];
-	const char *found;
+	char dir[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	struct postgres_control control = { 0 };
 
-	if (job_find_bin_dir(job, dir) != 0)
-		return 0;
-	snprintf(program, sizeof(program), "%s/pg_controldata", dir);
-	if (argv_run(argv, text, size, PROGRAM_MS, errmsg) != 0)
-		return 0;
-	found = strstr(text, label);
-	return found != NULL ? strtoull(found + sizeof(label) - 1, NULL, 10) :
-	    0;
+	if (job_find_bin_dir(job, dir) == 0)
+		control_file_ask(job->conf.data_dir, dir, &control, errmsg);
+	return control;
 }
 
 static void
 check_control(const struct job *job, struct findings *findings)
 {
-	char text[4096] = "";
-	uint64_t identifier = read_control(job, text, sizeof(text));
+	const struct postgres_control control = read_control(job);
+	const bool crashed = strcmp(control.state, "in production") == 0;
 
-	if (identifier != 0 && job->system_identifier != 0 &&
-	    identifier != job->system_identifier)
-		check_foreign(job, identifier, strstr(text, "in production") !=
-		    NULL, findings);
-	else if (strstr(text, "in production") != NULL)
+	if (control.system_identifier != 0 && job->system_identifier != 0 &&
+	    control.system_identifier != job->system_identifier)
+		check_foreign(job, control.system_identifier, crashed,
+		    findings);
+	else if (crashed)
 		finding_warn(findings, "Inspect the data before it is "
 		    "replaced.",
 		    "the control file of \"%s\" says \"in production\": its "
@@ -584,8 +580,8 @@ static void
 check_adopted(const struct job *job, struct findings *findings)
 {
 	const char *data_dir = job->conf.data_dir;
-	char path[CONF_PATH_MAX + 32], text[4096] = "";
-	uint64_t identifier = read_control(job, text, sizeof(text));
+	char path[CONF_PATH_MAX + 32];
+	uint64_t identifier = read_control(job).system_identifier;
 
 	snprintf(path, sizeof(path), "%s/standby.signal", data_dir);
 	if (identifier == 0)

@@ -18,6 +18,7 @@
 #include "core/wal_file.h"
 #include "lib/file.h"
 #include "lib/quantity.h"
+#include "postgres/control_file.h"
 #include "postgres/postgres_entries.h"
 #include "postgres/postgres_host_files.h"
 #include "postgres/stage.h"
@@ -37,7 +38,8 @@ struct base_copy {
 	json_t *sparse; /* The keys are the relations' paths. */
 	bool measuring; /* The files are only counted. */
 	uint64_t bytes;
-	char first_wal[WAL_NAME_MAX], last_wal[WAL_NAME_MAX];
+	lsn_t wal_from, wal_to;
+	uint32_t segment_bytes;
 };
 
 /* ---- files ---- */
@@ -204,16 +206,16 @@ static int
 copy_wal(const char *directory, const char *name, void *arg, char *errmsg)
 {
 	struct base_copy *copy = arg;
-	const size_t digits = strspn(name, "0123456789ABCDEF");
+	struct wal_range file;
+	const enum wal_kind kind = wal_parse_name(name, copy->segment_bytes,
+	    &file);
 	char relative[LONG_PATH_MAX];
 
 	(void)directory;
 	(void)errmsg;
-	/* The first eight digits of a segment's name are its timeline. */
-	if (!(digits == 8 && strcmp(name + 8, ".history") == 0) &&
-	    !(digits == 24 && name[24] == '\0' &&
-		strcmp(name + 8, copy->first_wal + 8) >= 0 &&
-		strcmp(name + 8, copy->last_wal + 8) <= 0))
+	if (kind != WAL_HISTORY &&
+	    (kind != WAL_SEGMENT || file.to.value <= copy->wal_from.value ||
+		file.from.value > copy->wal_to.value))
 		return 0;
 	return copy_file(copy, path_join(relative, "pg_wal", name), 0);
 }
@@ -228,15 +230,13 @@ finish(struct base_copy *copy, PGconn *conn, uint32_t segment_bytes)
 		"SELECT labelfile, lsn FROM pg_backup_stop(false)" :
 		"SELECT labelfile, lsn FROM pg_stop_backup(false, false)",
 	    NULL);
-	struct wal_range last = { .timeline = 1 };
 	char path[LONG_PATH_MAX];
 	int result;
 
 	if (end == NULL)
 		return -1;
-	if (sscanf(PQgetvalue(end, 0, 0), "START WAL LOCATION: %*s (file %24s",
-		copy->first_wal) != 1 ||
-	    lsn_parse(PQgetvalue(end, 0, 1), &last.from) != 0)
+	if (backup_label_start(PQgetvalue(end, 0, 0), &copy->wal_from) != 0 ||
+	    lsn_parse(PQgetvalue(end, 0, 1), &copy->wal_to) != 0)
 		result = fail(run->errmsg, "could not read the backup's label");
 	else
 		result = file_write_text(path_join(path,
@@ -244,7 +244,7 @@ finish(struct base_copy *copy, PGconn *conn, uint32_t segment_bytes)
 					     "backup_label"),
 		    PQgetvalue(end, 0, 0), run->errmsg);
 	PQclear(end);
-	(void)wal_name(last, segment_bytes, copy->last_wal);
+	copy->segment_bytes = segment_bytes;
 	if (result != 0 ||
 	    path_make(run,
 		path_join(path, copy->pair->old.data_dir,

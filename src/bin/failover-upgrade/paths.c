@@ -17,6 +17,7 @@
 
 #include "host/postgres_file.h"
 #include "lib/file.h"
+#include "postgres/control_file.h"
 #include "postgres/postgres_cluster_files.h"
 #include "postgres/postgres_entries.h"
 #include "upgrade_run.h"
@@ -224,25 +225,16 @@ rewrite_path(const struct upgrade_marker *marker, const char *from,
 	free(text);
 }
 
-/*
- * A node that gets a copy may have lost its data or its programs.  In every
- * version, pg_control begins with the system identifier.
- */
+/* A node that gets a copy may have lost its data or its programs. */
 static int
 identify_remains(struct upgrade_run *run, struct upgrade_side *from)
 {
 	char path[LONG_PATH_MAX], version[32];
-	FILE *in = fopen(path_join(path, run->pg.data_dir, "global/pg_control"),
-	    "re");
+	struct control_file control;
 
-	if (in == NULL && errno != ENOENT)
-		return path_error(run, "open", path);
-	if (in == NULL ||
-	    fread(&from->system_identifier, sizeof(from->system_identifier), 1,
-		in) != 1)
-		from->system_identifier = 0;
-	if (in != NULL)
-		(void)fclose(in);
+	if (control_file_read(run->pg.data_dir, &control, run->errmsg) < 0)
+		return -1;
+	from->system_identifier = control.values.system_identifier;
 	from->catalog_version = run->request.previous_catalog_version;
 	if (from->major != 0)
 		return 0;

@@ -6,8 +6,6 @@
  */
 #include "core/wal_end.h"
 
-#include <string.h>
-
 #include "core/mutant.h"
 
 uint32_t
@@ -26,43 +24,6 @@ walend_timeline(const struct walend_timelines *t)
 	if (t->files > greatest && !RULE_OFF("timeline-of-wal"))
 		greatest = t->files;
 	return greatest;
-}
-
-/* Three numbers of eight digits each; false: it is no WAL file. */
-static bool
-read_name(const char *name, uint32_t parts[3])
-{
-	static const char digits[] = "0123456789ABCDEF";
-	const char *digit;
-	int i;
-
-	parts[0] = parts[1] = parts[2] = 0;
-	for (i = 0; i < 24; i++) {
-		digit = name[i] == '\0' ? NULL : strchr(digits, name[i]);
-		if (digit == NULL)
-			return false;
-		parts[i / 8] = parts[i / 8] << 4 | (uint32_t)(digit - digits);
-	}
-	return name[24] == '\0';
-}
-
-uint32_t
-walend_timeline_of_file(const char *name)
-{
-	uint32_t parts[3];
-
-	return read_name(name, parts) ? parts[0] : 0;
-}
-
-lsn_t
-walend_begin_of_file(const char *name, uint64_t segment_bytes)
-{
-	uint32_t parts[3];
-
-	if (!read_name(name, parts))
-		return (lsn_t){ 0 };
-	return (lsn_t){ ((uint64_t)parts[1] << 32) +
-	    parts[2] * segment_bytes };
 }
 
 bool

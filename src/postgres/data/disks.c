@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "consensus/local.h"
-#include "core/wal_end.h"
+#include "core/wal_file.h"
 #include "host/postgres_file.h"
 #include "lib/log.h"
 #include "lib/workers.h"
@@ -86,23 +86,24 @@ look_at_wal(const char *wal_dir, struct disks_look *look)
 {
 	struct dirent *entry;
 	struct stat st;
-	lsn_t begin;
+	struct wal_range file;
 	DIR *dir;
 
 	dir = opendir(wal_dir);
 	while (dir != NULL && (entry = readdir(dir)) != NULL) {
-		if (walend_timeline_of_file(entry->d_name) == 0)
+		if (wal_name_timeline(entry->d_name) == 0)
 			continue;
 		if (look->segment_bytes == 0) {
 			if (fstatat(dirfd(dir), entry->d_name, &st, 0) != 0)
 				continue;
 			look->segment_bytes = (uint64_t)st.st_size;
 		}
-		begin = walend_begin_of_file(entry->d_name,
-		    look->segment_bytes);
+		if (wal_parse_name(entry->d_name, look->segment_bytes,
+		    &file) != WAL_SEGMENT)
+			continue;
 		if (!lsn_is_known(look->wal_from) ||
-		    begin.value < look->wal_from.value)
-			look->wal_from = begin;
+		    file.from.value < look->wal_from.value)
+			look->wal_from = file.from;
 	}
 	if (dir != NULL)
 		closedir(dir);

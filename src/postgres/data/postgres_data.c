@@ -1,7 +1,7 @@
 /*
  * postgres_data.c - the data directory of the local cluster.
  *
- * Owns reading pg_control, making, copying, rewinding and setting aside a data
+ * Owns making, copying, rewinding and setting aside a data
  * directory.  Must never touch one that is in use,
  * and never remove one that does not look like one.
  */
@@ -27,9 +27,7 @@
 #include "postgres/postgres_conninfo.h"
 #include "postgres/postgres_others.h"
 #include "postgres/postgres_session.h"
-#include "../wal/postgres_timeline.h"
 
-#define CONTROL_TIMEOUT_MS	10000
 #define INITDB_TIMEOUT_MS	300000
 #define SOURCE_TIMEOUT_MS	10000
 #define RESTORE_TIMEOUT_S	300		/* one WAL file from an archive */
@@ -39,136 +37,6 @@ static const char *const plain_env[] = {
 	"LC_ALL=C", "PATH=/usr/local/bin:/usr/bin:/bin",
 	TUNABLES "=" TUNABLES_NO_REP_MOVSB, NULL
 };
-
-/* --- pg_control ----------------------------------------------------------- */
-
-/* "Label:   value" of pg_controldata's output, "" if there is none. */
-static void
-control_text(const char *output, const char *label, char *value, size_t size)
-{
-	size_t len = strlen(label);
-	const char *at = output;
-
-	value[0] = '\0';
-	while (at != NULL) {
-		if (strncmp(at, label, len) == 0 && at[len] == ':') {
-			at += len + 1;
-			at += strspn(at, " ");
-			snprintf(value, size, "%.*s", (int)strcspn(at, "\n"),
-			    at);
-			return;
-		}
-		at = strchr(at, '\n');
-		if (at != NULL)
-			at++;
-	}
-}
-
-static uint64_t
-control_number(const char *output, const char *label)
-{
-	char value[64];
-
-	control_text(output, label, value, sizeof(value));
-	return strtoull(value, NULL, 10);
-}
-
-static lsn_t
-control_lsn(const char *output, const char *label)
-{
-	char value[64];
-	lsn_t lsn;
-
-	control_text(output, label, value, sizeof(value));
-	if (lsn_parse(value, &lsn) != 0)
-		lsn.value = 0;
-	return lsn;
-}
-
-static void
-parse_control(const char *output, struct postgres_control *control)
-{
-	char value[64];
-
-	control->system_identifier = control_number(output,
-	    "Database system identifier");
-	control->catalog_version = (uint32_t)control_number(output,
-	    "Catalog version number");
-	control_text(output, "Database cluster state", control->state,
-	    sizeof(control->state));
-	control->timeline = (uint32_t)control_number(output,
-	    "Latest checkpoint's TimeLineID");
-	control->min_recovery_timeline = (uint32_t)control_number(output,
-	    "Min recovery ending loc's timeline");
-	control->checkpoint_lsn = control_lsn(output,
-	    "Latest checkpoint location");
-	control->redo_lsn = control_lsn(output,
-	    "Latest checkpoint's REDO location");
-	control->min_recovery_lsn = control_lsn(output,
-	    "Minimum recovery ending location");
-	control->segment_bytes = control_number(output,
-	    "Bytes per WAL segment");
-	control->page_bytes = control_number(output, "WAL block size");
-	control->checksums = control_number(output,
-	    "Data page checksum version") != 0;
-	control_text(output, "wal_log_hints setting", value, sizeof(value));
-	control->wal_log_hints = strcmp(value, "on") == 0;
-	control->max_connections = (unsigned)control_number(output,
-	    "max_connections setting");
-	control->max_worker_processes = (unsigned)control_number(output,
-	    "max_worker_processes setting");
-	control->max_wal_senders = (unsigned)control_number(output,
-	    "max_wal_senders setting");
-	control->max_prepared_transactions = (unsigned)control_number(output,
-	    "max_prepared_xacts setting");
-	control->max_locks_per_transaction = (unsigned)control_number(output,
-	    "max_locks_per_xact setting");
-	control->shut_down = strcmp(control->state, "shut down") == 0 ||
-	    strcmp(control->state, "shut down in recovery") == 0;
-}
-
-int
-postgres_read_control(const struct postgres *pg,
-    struct postgres_control *control, char *errmsg)
-{
-	char path[CONF_PATH_MAX], program[CONF_PATH_MAX], output[8192];
-	const char *argv[] = { program, "-D", pg->data_dir, NULL };
-	char errors[2048];
-	int found;
-
-	memset(control, 0, sizeof(*control));
-	if (postgres_path(path, pg->data_dir, "global/pg_control",
-	    errmsg) != 0 ||
-	    postgres_path(program, pg->bin_dir, "pg_controldata",
-	    errmsg) != 0)
-		return -1;
-	found = file_exists(path, errmsg);
-	if (found <= 0)
-		return found;
-	if (child_run_with_stderr(argv, plain_env, NULL, CONTROL_TIMEOUT_MS,
-	    output, sizeof(output), errors, sizeof(errors), errmsg) != 0)
-		return -1;
-	parse_control(output, control);
-	/* Torn while it is being written, or overwritten by a bad disk.
-	 * Newer versions of pg_controldata warn on standard error. */
-	if (strstr(output, "WARNING") != NULL ||
-	    strstr(errors, "untrustworthy") != NULL)
-		return fail(errmsg, "file \"%.300s\" is damaged: its "
-		    "checksum does not match", path);
-	if (control->system_identifier == 0 || control->state[0] == '\0')
-		return fail(errmsg, "could not parse the output of \"%.300s\"",
-		    program);
-	found = postgres_path(path, pg->data_dir, "backup_label",
-	    errmsg) != 0 ? -1 : file_exists(path, errmsg);
-	if (found < 0)
-		return -1;
-	control->exists = true;
-	control->backup_label = found == 1;
-	if (strcmp(control->state, "shut down") == 0)
-		control->shutdown_end_lsn = postgres_checkpoint_end(pg,
-		    control);
-	return 0;
-}
 
 /* --- Making one ----------------------------------------------------------- */
 

@@ -20,14 +20,14 @@
 #include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-#include "lib/child.h"
 #include "postgres/postgres_others.h"
+#include "postgres/wal_reader.h"
 
 #define LOOK_DEPTH_MAX	64
 #define KEPT_BYTES_MAX	(UINT64_C(1) << 30)	/* of one divergence */
 #define KEPT_MAX	4			/* divergences */
 #define ROOM_BYTES	(UINT64_C(64) << 20)	/* that stays free */
-#define WALDUMP_MS	20000
+#define COUNTED_MAX	(UINT64_C(8) << 30)	/* more would delay the rewind */
 
 /* ---- has anything been changed? ---- */
 
@@ -233,25 +233,6 @@ postgres_may_set_aside(const struct postgres *pg, const char *suffix,
 
 /* ---- keeping WAL ---- */
 
-/* "TTTTTTTTSSSSSSSSSSSSSSSS" -> number of its segment; false: none. */
-static bool
-segment_of(const char *name, uint64_t segment_bytes, uint64_t *number)
-{
-	uint64_t high, low, per = (UINT64_C(1) << 32) / segment_bytes;
-	char part[9];
-
-	if (strspn(name, "0123456789ABCDEF") != 24 ||
-	    (name[24] != '\0' && strcmp(name + 24, ".partial") != 0))
-		return false;
-	memcpy(part, name + 8, 8);
-	part[8] = '\0';
-	high = strtoull(part, NULL, 16);
-	memcpy(part, name + 16, 8);
-	low = strtoull(part, NULL, 16);
-	*number = high * per + low;
-	return true;
-}
-
 /*
  * Of its own timeline only: every other one that was left within the same
  * segment has a file for that, too.
@@ -259,17 +240,16 @@ segment_of(const char *name, uint64_t segment_bytes, uint64_t *number)
 static bool
 is_divergent(const struct postgres_divergence *d, const char *name)
 {
-	char timeline[9];
-	uint64_t number;
-	size_t len = strlen(name);
+	char whole[WAL_NAME_MAX];
+	struct wal_range file;
+	enum wal_kind kind = wal_parse_name(name, d->segment_bytes, &file);
 
-	if (len > 8 && strcmp(name + len - 8, ".history") == 0)
-		return true;
-	snprintf(timeline, sizeof(timeline), "%08X", d->timeline);
-	return strncmp(name, timeline, 8) == 0 &&
-	    segment_of(name, d->segment_bytes, &number) &&
-	    number >= d->from.value / d->segment_bytes &&
-	    number <= d->to.value / d->segment_bytes;
+	snprintf(whole, sizeof(whole), "%.24s", name);
+	if (kind == WAL_PARTIAL)
+		kind = wal_parse_name(whole, d->segment_bytes, &file);
+	return kind == WAL_HISTORY || (kind == WAL_SEGMENT &&
+	    file.timeline == d->timeline && file.to.value > d->from.value &&
+	    file.from.value <= d->to.value);
 }
 
 typedef int wal_file_fn(const char *directory, const char *name,
@@ -416,43 +396,20 @@ keep(const struct postgres *pg, struct postgres_divergence *d, char *errmsg)
 	return file_sync_directory(divergent, errmsg);
 }
 
-/* "Transaction/COMMIT        12 ( 85.71) ..." and COMMIT_PREPARED. */
-static uint64_t
-sum_commits(const char *output)
-{
-	const char *line = output;
-	uint64_t commits = 0;
-
-	while ((line = strstr(line, "Transaction/COMMIT")) != NULL) {
-		line += strcspn(line, " \t\n");
-		commits += strtoull(line, NULL, 10);
-	}
-	return commits;
-}
-
 static void
 count_commits(const struct postgres *pg, struct postgres_divergence *d)
 {
-	static const char *const env[] = { "PATH=/usr/bin:/bin", "LC_ALL=C",
-	    NULL };
-	char program[CONF_PATH_MAX], directory[CONF_PATH_MAX];
-	char timeline[16], from[LSN_TEXT_MAX], to[LSN_TEXT_MAX];
-	char output[8192], errmsg[ERRMSG_MAX];
-	const char *const argv[] = { program, "--path", directory,
-	    "--timeline", timeline, "--start", from, "--end", to, "--rmgr",
-	    "Transaction", "--stats=record", NULL };
+	char directory[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	struct wal_reader reader = { .directory = directory,
+	    .timeline = d->timeline, .to = d->to,
+	    .segment_bytes = (uint32_t)d->segment_bytes };
+	uint64_t commits = 0;
 
-	if (postgres_path(program, pg->bin_dir, "pg_waldump", errmsg) != 0 ||
-	    postgres_path(directory, pg->data_dir, "pg_wal", errmsg) != 0)
-		return;
-	snprintf(timeline, sizeof(timeline), "%u", d->timeline);
-	lsn_format(d->from, from);
-	lsn_format(d->to, to);
-	if (child_run(argv, env, NULL, WALDUMP_MS, output, sizeof(output),
-	    errmsg) != 0)
-		return;
-	d->counted = true;
-	d->commits = sum_commits(output);
+	d->counted = d->to.value - d->from.value <= COUNTED_MAX &&
+	    postgres_path(directory, pg->data_dir, "pg_wal", errmsg) == 0 &&
+	    wal_count_commits(&reader, d->from, INT64_MIN, &commits,
+	    errmsg) == 0 && reader.ending == WAL_ENDS_AS_ASKED;
+	d->commits = d->counted ? commits : 0;
 }
 
 void

@@ -15,12 +15,9 @@
 
 #include "lib/conf.h"
 #include "lib/fail.h"
+#include "postgres/control_file.h"
 
-/*
- * PostgreSQL's FirstNormalObjectId, the lowest OID of an object created by a
- * user.
- */
-#define FIRST_OF_USERS 16384
+#define FIRST_OF_USERS PG_CONSTANT(FirstNormalObjectId, 16384)
 
 #define PATH_SIZE (CONF_PATH_MAX + 300)
 
@@ -218,26 +215,21 @@ count_objects(const char *psql, const char *socket_dir, const char *port,
  * user has created any object, even one that was dropped since.
  */
 static bool
-look_at_control(const char *data_dir, const char *bin_dir,
-    untouched_run_fn *run, char *why)
+look_at_control(const char *data_dir, const char *bin_dir, char *why)
 {
-	static const char label[] = "Latest checkpoint's NextOID:";
-	char program[PATH_SIZE], out[8192], errmsg[ERRMSG_MAX] = "";
-	const char *const argv[] = { program, "-D", data_dir, NULL };
-	const char *at;
+	struct postgres_control control;
+	char errmsg[ERRMSG_MAX];
 
-	snprintf(program, sizeof(program), "%s/pg_controldata", bin_dir);
-	if (run(argv, out, sizeof(out), errmsg) != 0 ||
-	    (at = strstr(out, label)) == NULL) {
+	if (control_file_ask(data_dir, bin_dir, &control, errmsg) != 0) {
 		fail(why, "could not read pg_control: %s", errmsg);
 		return false;
 	}
 	/* After a crash, the latest OID is recorded only in the WAL. */
-	if (strstr(out, " shut down\n") == NULL) {
+	if (strcmp(control.state, "shut down") != 0) {
 		fail(why, "the server was not shut down cleanly");
 		return false;
 	}
-	if (strtoul(at + sizeof(label) - 1, NULL, 10) <= FIRST_OF_USERS)
+	if (control.next_oid != 0 && control.next_oid <= FIRST_OF_USERS)
 		return true;
 	fail(why, "user objects have been created since initdb");
 	return false;
@@ -257,7 +249,7 @@ untouched_look(const char *data_dir, const char *bin_dir, const char *superuser,
 	    !look_at_files(data_dir, &made, why))
 		return false;
 	if (!find_server(data_dir, socket_dir, port))
-		return look_at_control(data_dir, bin_dir, run, why);
+		return look_at_control(data_dir, bin_dir, why);
 	snprintf(psql, sizeof(psql), "%s/psql", bin_dir);
 	for (i = 0; i < 2 && count == 0; i++)
 		count = count_objects(psql, socket_dir, port, superuser,

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "core/wal_end.h"
+#include "core/wal_file.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres/probe_sql.h"
 
@@ -603,7 +604,7 @@ static void
 take_files(struct ask *ask, const char *name)
 {
 	const struct walend_timelines timelines = { .received = ask->timeline,
-		.files = walend_timeline_of_file(name) };
+		.files = wal_name_timeline(name) };
 
 	ask->next.timeline = walend_timeline(&timelines);
 }

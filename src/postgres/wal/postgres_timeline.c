@@ -7,7 +7,6 @@
  */
 #include "postgres_timeline.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -19,11 +18,11 @@
 #include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "postgres/wal_reader.h"
 
 #define WAL_START	0x1000000u	/* where initdb begins */
 #define RESERVED	"never used: reserved by failoverd"
 #define WAL_PAGE	8192	/* more than the header of any record */
-#define WAL_PAGE_MAX	65536	/* of any build of PostgreSQL */
 
 static int
 history_path(const struct postgres *pg, uint32_t timeline, char *path,
@@ -35,33 +34,14 @@ history_path(const struct postgres *pg, uint32_t timeline, char *path,
 	return postgres_path(path, pg->data_dir, name, errmsg);
 }
 
-/* "PARENT\tLSN\treason" */
-static bool
-parse_line(const char *text, uint32_t *parent, lsn_t *end)
-{
-	char lsn[LSN_TEXT_MAX + 1];
-
-	text += strspn(text, " \t");
-	return isdigit((unsigned char)*text) &&
-	    sscanf(text, "%u %24s", parent, lsn) == 2 &&
-	    lsn_parse(lsn, end) == 0;
-}
-
 /* The last line of a history; false if none is one. */
 static bool
 parse_history(const char *text, uint32_t *parent, lsn_t *begin)
 {
 	bool found = false;
-	uint32_t tli;
-	lsn_t value;
 
-	for (; text != NULL && *text != '\0';
-	    text = strchr(text, '\n') ? strchr(text, '\n') + 1 : NULL)
-		if (parse_line(text, &tli, &value)) {
-			*parent = tli;
-			*begin = value;
-			found = true;
-		}
+	while (timeline_history_next(&text, parent, begin))
+		found = true;
 	return found;
 }
 
@@ -208,9 +188,8 @@ left_at(const char *text, uint32_t timeline)
 	lsn_t left = { 0 }, end;
 	uint32_t parent;
 
-	for (; text != NULL && *text != '\0';
-	    text = strchr(text, '\n') ? strchr(text, '\n') + 1 : NULL)
-		if (parse_line(text, &parent, &end) && parent == timeline)
+	while (timeline_history_next(&text, &parent, &end))
+		if (parent == timeline)
 			left = end;
 	return left;
 }
@@ -259,11 +238,12 @@ static int
 wal_path(const struct postgres *pg, uint32_t timeline, uint64_t number,
     uint64_t segment_bytes, char *path, char *errmsg)
 {
-	uint64_t per_id = ((uint64_t)1 << 32) / segment_bytes;
-	char name[64];
+	/* Any byte names the file, but LSN 0 would name the history. */
+	const struct wal_range file = { .timeline = timeline,
+	    .from = { number * segment_bytes + 1 } };
+	char name[8 + WAL_NAME_MAX] = "pg_wal/";
 
-	snprintf(name, sizeof(name), "pg_wal/%08X%08X%08X", timeline,
-	    (unsigned)(number / per_id), (unsigned)(number % per_id));
+	wal_name(file, (uint32_t)segment_bytes, name + strlen(name));
 	return postgres_path(path, pg->data_dir, name, errmsg);
 }
 
@@ -318,13 +298,13 @@ bool
 postgres_has_wal_beyond(const struct postgres *pg,
     const struct postgres_control *control, uint32_t timeline, lsn_t fork)
 {
-	char path[CONF_PATH_MAX], page[WAL_PAGE_MAX], errmsg[ERRMSG_MAX];
+	char path[CONF_PATH_MAX], page[WAL_PAGE_BYTES_MAX], errmsg[ERRMSG_MAX];
 	uint64_t offset, begin, address;
 	ssize_t len;
 	int fd;
 
 	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
-	    control->page_bytes > WAL_PAGE_MAX ||
+	    control->page_bytes > WAL_PAGE_BYTES_MAX ||
 	    history_path(pg, timeline + 1, path, errmsg) != 0 ||
 	    file_exists(path, errmsg) != 0 ||
 	    wal_path(pg, timeline, fork.value / control->segment_bytes,
@@ -341,7 +321,8 @@ postgres_has_wal_beyond(const struct postgres *pg,
 	if (len != (ssize_t)control->page_bytes)
 		return true;
 	/* With another LSN it is a page of an older file that is used again. */
-	memcpy(&address, page + 8, sizeof(address));
+	memcpy(&address, page + offsetof(struct wal_page_header, address),
+	    sizeof(address));
 	return address == begin && is_written(page + offset,
 	    len - (ssize_t)offset);
 }
@@ -349,11 +330,9 @@ postgres_has_wal_beyond(const struct postgres *pg,
 /* ---- the shutdown checkpoint ---- */
 
 /* Header 24, data header 2, struct CheckPoint 88; that has 96 in 19. */
-#define CHECKPOINT_BYTES	114u
+#define CHECKPOINT_BYTES	(26u + PG_CONSTANT(sizeof(CheckPoint), 88u))
 #define CHECKPOINT_BYTES_19	122u
 #define CHECKPOINT_BYTES_MAX	512u
-#define SHORT_PAGE_HEADER	24u
-#define LONG_PAGE_HEADER	40u
 
 /* A record begins with its length, which is always in its first page. */
 static uint32_t
@@ -399,8 +378,7 @@ postgres_checkpoint_end(const struct postgres *pg,
 		at += room;
 		left -= room;
 		if (left > 0)
-			at += at % control->segment_bytes == 0 ?
-			    LONG_PAGE_HEADER : SHORT_PAGE_HEADER;
+			at += wal_page_header_bytes(at, control->segment_bytes);
 	}
 	return (lsn_t){ at };
 }
@@ -418,7 +396,7 @@ received_bytes(const char *path, uint64_t begin,
 {
 	uint64_t at, address[2], last = UINT64_MAX;
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	char page[WAL_PAGE_MAX];
+	char page[WAL_PAGE_BYTES_MAX];
 	ssize_t len = 0;
 	bool whole = true;
 
@@ -512,7 +490,7 @@ postgres_mend_first_files(const struct postgres *pg,
 	uint32_t timeline;
 
 	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
-	    control->page_bytes > WAL_PAGE_MAX)
+	    control->page_bytes > WAL_PAGE_BYTES_MAX)
 		return fail(errmsg, "the WAL segment size is unknown");
 	for (timeline = 2;; timeline++) {
 		if (history_path(pg, timeline, path, errmsg) != 0)

@@ -16,7 +16,7 @@
 
 #include "host/postgres_file.h"
 #include "lib/fail.h"
-#include "postgres/postgres_wal_walk.h"
+#include "postgres/wal_reader.h"
 
 /*
  * A reader for the WAL pages of one timeline.  It keeps the last segment open.
@@ -46,40 +46,17 @@ close_segment(struct wal_pages *pages)
 static bool
 open_segment_at(struct wal_pages *pages, uint32_t timeline, uint64_t address)
 {
-	const lsn_t begin = wal_segment_begin((lsn_t){ address },
-	    pages->segment_bytes);
-	const struct wal_range file = { timeline, begin,
-		{ begin.value + pages->segment_bytes } };
+	const struct wal_range file = wal_segment_at(timeline,
+	    (lsn_t){ address }, pages->segment_bytes);
 
-	if (pages->fd != -1 && pages->timeline == timeline &&
-	    pages->first.address == begin.value)
-		return true;
 	close_segment(pages);
 	pages->timeline = timeline;
-	errno = 0;
-	pages->fd = wal_open_segment(pages->directory, file, "");
-	if (pages->fd != -1 &&
-	    wal_read_first_header(pages->fd, file, pages->system_identifier,
-		&pages->first))
-		return true;
-	if (errno != 0 && errno != ENOENT)
+	pages->fd = wal_check_begun(wal_open_segment(pages->directory, file,
+					""),
+	    file, pages->system_identifier, &pages->first);
+	if (pages->fd == -1 && errno != ENOENT)
 		pages->error = errno;
-	close_segment(pages);
-	return false;
-}
-
-static bool
-read_page(struct wal_pages *pages, uint64_t address, void *page, size_t len)
-{
-	ssize_t got;
-
-	if (!open_segment_at(pages, pages->timeline, address))
-		return false;
-	got = pread(pages->fd, page, len,
-	    (off_t)(address % pages->segment_bytes));
-	if (got < 0)
-		pages->error = errno;
-	return got == (ssize_t)len;
+	return pages->fd != -1;
 }
 
 /*
@@ -96,9 +73,11 @@ last_written_page(struct wal_pages *pages, uint64_t address)
 
 	while (low < high) {
 		middle = (low + high + 1) / 2;
-		if (read_page(pages, begin + middle * size, &header,
-			sizeof(header)) &&
-		    header.address == begin + middle * size)
+		header.address = 0;
+		if (pread(pages->fd, &header, sizeof(header),
+			(off_t)(middle * size)) < 0)
+			pages->error = errno;
+		if (header.address == begin + middle * size)
 			low = middle;
 		else
 			high = middle - 1;
@@ -106,20 +85,20 @@ last_written_page(struct wal_pages *pages, uint64_t address)
 	return begin + low * size;
 }
 
-static void
-walk_pages(struct wal_pages *pages, uint64_t from, uint64_t last,
-    struct wal_walk *walk)
+static int
+note_record(struct wal_reader *reader, const struct wal_reader_record *record,
+    char *errmsg)
 {
-	uint8_t page[WAL_PAGE_BYTES_MAX];
-	uint64_t address = from;
+	struct wal_tail *tail = reader->arg;
 
-	while (address <= last &&
-	    open_segment_at(pages, pages->timeline, address) &&
-	    read_page(pages, address, page, pages->first.page_bytes) &&
-	    wal_walk_page(walk, page, address, &pages->first))
-		address += walk->switched ?
-		    pages->segment_bytes - address % pages->segment_bytes :
-		    pages->first.page_bytes;
+	(void)errmsg;
+	if (!lsn_is_known(reader->to) ||
+	    record->end.value <= reader->to.value) {
+		tail->timeline = reader->timeline;
+		tail->end = record->end;
+		tail->crc = record->crc;
+	}
+	return 0;
 }
 
 /*
@@ -127,34 +106,37 @@ walk_pages(struct wal_pages *pages, uint64_t from, uint64_t last,
  * can be verified only from its start, so the scan is retried from earlier and
  * earlier pages.
  */
-static void
+static int
 find_record(struct wal_pages *pages, uint64_t address, lsn_t limit,
-    struct wal_tail *tail)
+    struct wal_tail *tail, char *errmsg)
 {
 	const uint64_t last = last_written_page(pages, address);
 	uint64_t earliest = pages->first.address, from = last;
 	uint64_t step = pages->first.page_bytes;
-	struct wal_walk walk;
+	struct wal_reader reader = { .directory = pages->directory,
+		.timeline = pages->timeline,
+		.visit = note_record,
+		.arg = tail,
+		.system_identifier = pages->system_identifier,
+		.segment_bytes = pages->segment_bytes,
+		.to = limit,
+		.reach = { last + step },
+		.checks_first_link = true };
 
 	for (;; step *= 2) {
-		wal_walk_begin(&walk);
-		walk.checks_links = true;
-		walk.limit = limit.value;
-		walk_pages(pages, from, last, &walk);
-		if (walk.last_end != 0 || pages->error != 0)
-			break;
+		if (wal_reader_run(&reader, (lsn_t){ from }, errmsg) != 0)
+			return -1;
+		if (lsn_is_known(tail->end) || pages->error != 0)
+			return 0;
 		if (from == earliest) {
 			if (earliest == 0 ||
 			    !open_segment_at(pages, pages->timeline,
 				earliest - 1))
-				return;
+				return 0;
 			earliest = pages->first.address;
 		}
 		from = from - earliest > step ? from - step : earliest;
 	}
-	tail->timeline = pages->timeline;
-	tail->end.value = walk.last_end;
-	tail->crc = walk.last_crc;
 }
 
 /*
@@ -244,6 +226,7 @@ postgres_find_wal_tail(const struct postgres *pg, uint64_t system_identifier,
 {
 	struct wal_pages pages;
 	struct wal_range newest;
+	int result = 0;
 	uint64_t end;
 
 	if (open_pages(&pages, pg, system_identifier, tail, errmsg) != 0)
@@ -253,8 +236,9 @@ postgres_find_wal_tail(const struct postgres *pg, uint64_t system_identifier,
 	    end_of_run(&pages, newest.timeline, from) :
 	    newest.to.value;
 	if (end != 0 && open_segment_at(&pages, newest.timeline, end - 1))
-		find_record(&pages, end - 1, (lsn_t){ 0 }, tail);
-	return close_pages(&pages, pg, tail, errmsg);
+		result = find_record(&pages, end - 1, (lsn_t){ 0 }, tail,
+		    errmsg);
+	return close_pages(&pages, pg, tail, errmsg) != 0 ? -1 : result;
 }
 
 /*
@@ -282,6 +266,7 @@ postgres_find_wal_record(const struct postgres *pg, uint64_t system_identifier,
 	const lsn_t last_byte = { limit.value - 1 };
 	struct wal_pages pages;
 	struct wal_range newest;
+	int result = 0;
 
 	if (open_pages(&pages, pg, system_identifier, tail, errmsg) != 0)
 		return -1;
@@ -290,8 +275,9 @@ postgres_find_wal_record(const struct postgres *pg, uint64_t system_identifier,
 	    open_segment_at(&pages,
 		timeline_of_segment(chain, last_byte, pages.segment_bytes),
 		last_byte.value))
-		find_record(&pages, last_byte.value, limit, tail);
-	return close_pages(&pages, pg, tail, errmsg);
+		result = find_record(&pages, last_byte.value, limit, tail,
+		    errmsg);
+	return close_pages(&pages, pg, tail, errmsg) != 0 ? -1 : result;
 }
 
 void

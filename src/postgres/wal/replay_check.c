@@ -4,19 +4,15 @@
  */
 #include "postgres/replay_check.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/mutant.h"
 #include "host/postgres_file.h"
-#include "postgres/postgres.h"
+#include "postgres/control_file.h"
 #include "postgres/postgres_entries.h"
-#include "postgres/postgres_wal_walk.h"
 
-/* These are offsets in xl_dbase_create_file_copy_rec and in CheckPoint. */
-#define AT_TEMPLATE 8
-#define AT_NEXT_XID 24
+#define AT_TEMPLATE PG_OFFSET(xl_dbase_create_file_copy_rec, src_db_id, 8)
 
 static bool
 is_template(const struct replay_check *check, uint32_t database)
@@ -114,12 +110,10 @@ open_segment(void *arg, lsn_t lsn, int *fd, char *errmsg)
 {
 	const struct backup_replay *backup = arg;
 	const struct postgres_control *control = backup->control;
-	struct wal_range file = { .timeline = control->timeline,
-		.from = wal_segment_begin(lsn,
-		    (uint32_t)control->segment_bytes) };
+	struct wal_range file = wal_segment_at(control->timeline, lsn,
+	    (uint32_t)control->segment_bytes);
 
 	(void)errmsg;
-	file.to.value = file.from.value + control->segment_bytes;
 	if (control->min_recovery_timeline > file.timeline)
 		file.timeline = control->min_recovery_timeline;
 	for (*fd = -1; *fd < 0 && file.timeline > 0; file.timeline--)
@@ -135,13 +129,16 @@ note_record(struct wal_reader *reader, const struct wal_reader_record *record,
 	const struct decoded_record *decoded = record->decoded;
 
 	(void)errmsg;
-	if (decoded == NULL || record->start.value < backup->redo.value)
+	if (decoded == NULL)
 		return 0;
-	if ((decoded->type == RECORD_CHECKPOINT ||
-		decoded->type == RECORD_SHUTDOWN) &&
-	    slice_number64(decoded->main, 0) == backup->redo.value)
-		backup->next_xid = (uint32_t)slice_number64(decoded->main,
-		    AT_NEXT_XID);
+	if (decoded->type == RECORD_CHECKPOINT ||
+	    decoded->type == RECORD_SHUTDOWN) {
+		const struct checkpoint_record checkpoint =
+		    wal_decode_checkpoint(record->start, decoded->main);
+
+		if (checkpoint.redo.value == backup->redo.value)
+			backup->next_xid = checkpoint.next_xid;
+	}
 	replay_check_note(&backup->check, reader, decoded);
 	return backup->check.hazard != NULL;
 }
@@ -171,7 +168,7 @@ replay_check_backup(const struct postgres *pg,
 		.major = pg->major,
 		.segment_bytes = (uint32_t)control->segment_bytes,
 		.decode_from = WAL_DECODE_NONE };
-	char path[CONF_PATH_MAX], redo[LSN_TEXT_MAX] = "", *label = NULL;
+	char path[CONF_PATH_MAX], *label = NULL;
 
 	*hazard = NULL;
 	if (postgres_path(backup.wal_dir, pg->data_dir, "pg_wal", errmsg) !=
@@ -180,9 +177,9 @@ replay_check_backup(const struct postgres *pg,
 	    postgres_file_read(path, &label, errmsg) < 0)
 		return -1;
 	if (label != NULL)
-		(void)sscanf(label, "START WAL LOCATION: %17s", redo);
+		(void)backup_label_start(label, &backup.redo);
 	free(label);
-	if (lsn_parse(redo, &backup.redo) != 0 ||
+	if (!lsn_is_known(backup.redo) ||
 	    !wal_is_segment_size(control->segment_bytes))
 		return 0;
 	if (wal_reader_run(&reader, backup.redo, errmsg) != 0 ||

@@ -10,66 +10,81 @@
 
 #define POSTGRES_EPOCH_US UINT64_C(946684800000000)
 
-enum {
-	RM_XLOG,
-	RM_XACT,
-	RM_SMGR,
-	RM_DBASE = 4,
-	RM_TBLSPC,
-	RM_RELMAP = 7,
-	RM_STANDBY,
-	RM_HEAP2,
-	RM_HEAP,
-	RM_LAST_BUILTIN = 21
-};
-enum {
-	ID_TOPLEVEL_XID = 252,
-	ID_ORIGIN,
-	ID_DATA_LONG,
-	ID_DATA_SHORT
-};
+#define RM_XLOG		PG_CONSTANT(RM_XLOG_ID, 0)
+#define RM_XACT		PG_CONSTANT(RM_XACT_ID, 1)
+#define RM_SMGR		PG_CONSTANT(RM_SMGR_ID, 2)
+#define RM_DBASE	PG_CONSTANT(RM_DBASE_ID, 4)
+#define RM_TBLSPC	PG_CONSTANT(RM_TBLSPC_ID, 5)
+#define RM_RELMAP	PG_CONSTANT(RM_RELMAP_ID, 7)
+#define RM_STANDBY	PG_CONSTANT(RM_STANDBY_ID, 8)
+#define RM_HEAP2	PG_CONSTANT(RM_HEAP2_ID, 9)
+#define RM_HEAP		PG_CONSTANT(RM_HEAP_ID, 10)
+#define RM_LAST_BUILTIN PG_CONSTANT(RM_NEXT_ID - 1, 21)
 
-#define SPECIAL_REL_UPDATE  0x01U
-#define BLOCK_FORK	    0x0fU
-#define BLOCK_HAS_IMAGE	    0x10U
-#define BLOCK_SAME_RELATION 0x80U
-#define IMAGE_HAS_HOLE	    0x01U
+#define ID_TOPLEVEL_XID PG_CONSTANT(XLR_BLOCK_ID_TOPLEVEL_XID, 252)
+#define ID_ORIGIN	PG_CONSTANT(XLR_BLOCK_ID_ORIGIN, 253)
+#define ID_DATA_LONG	PG_CONSTANT(XLR_BLOCK_ID_DATA_LONG, 254)
+#define ID_DATA_SHORT	PG_CONSTANT(XLR_BLOCK_ID_DATA_SHORT, 255)
 
-#define XACT_HAS_INFO	    0x80U
-#define XINFO_DATABASE	    0x001U
-#define XINFO_SUBXACTS	    0x002U
-#define XINFO_FILES	    0x004U
-#define XINFO_INVALIDATIONS 0x008U
-#define XINFO_TWO_PHASE	    0x010U
-#define XINFO_STATISTICS    0x100U
-#define XINFO_FORCE_SYNC    0x80000000U
+#define HEADER_INFO    PG_MEMBER(XLogRecord, xl_info, 16, 1)
+#define HEADER_MANAGER PG_MEMBER(XLogRecord, xl_rmid, 17, 1)
+
+#define SPECIAL_REL_UPDATE  PG_CONSTANT(XLR_SPECIAL_REL_UPDATE, 0x01U)
+#define BLOCK_FORK	    PG_CONSTANT(BKPBLOCK_FORK_MASK, 0x0fU)
+#define BLOCK_HAS_IMAGE	    PG_CONSTANT(BKPBLOCK_HAS_IMAGE, 0x10U)
+#define BLOCK_SAME_RELATION PG_CONSTANT(BKPBLOCK_SAME_REL, 0x80U)
+#define IMAGE_HAS_HOLE	    PG_CONSTANT(BKPIMAGE_HAS_HOLE, 0x01U)
+
+#define XACT_HAS_INFO	    PG_CONSTANT(XLOG_XACT_HAS_INFO, 0x80U)
+#define XINFO_DATABASE	    PG_CONSTANT(XACT_XINFO_HAS_DBINFO, 0x001U)
+#define XINFO_SUBXACTS	    PG_CONSTANT(XACT_XINFO_HAS_SUBXACTS, 0x002U)
+#define XINFO_FILES	    PG_CONSTANT(XACT_XINFO_HAS_RELFILELOCATORS, 0x004U)
+#define XINFO_INVALIDATIONS PG_CONSTANT(XACT_XINFO_HAS_INVALS, 0x008U)
+#define XINFO_TWO_PHASE	    PG_CONSTANT(XACT_XINFO_HAS_TWOPHASE, 0x010U)
+#define XINFO_STATISTICS    PG_CONSTANT(XACT_XINFO_HAS_DROPPED_STATS, 0x100U)
+#define XINFO_FORCE_SYNC                                                       \
+	PG_CONSTANT(XACT_COMPLETION_FORCE_SYNC_COMMIT, 0x80000000U)
 
 static const struct {
-	uint8_t manager, mask, info;
+	uint8_t manager, info;
 	enum record_type type;
 } types[] = {
-	{ RM_HEAP, 0x70, 0x00, RECORD_INSERT },
-	{ RM_HEAP, 0x70, 0x10, RECORD_DELETE },
-	{ RM_HEAP, 0x70, 0x20, RECORD_UPDATE },
-	{ RM_HEAP, 0x70, 0x40, RECORD_UPDATE },
-	{ RM_HEAP, 0x70, 0x70, RECORD_INPLACE },
-	{ RM_XACT, 0x70, 0x00, RECORD_COMMIT },
-	{ RM_XACT, 0x70, 0x10, RECORD_PREPARE },
-	{ RM_XACT, 0x70, 0x20, RECORD_ABORT },
-	{ RM_XACT, 0x70, 0x30, RECORD_COMMIT },
-	{ RM_XACT, 0x70, 0x40, RECORD_ABORT_PREPARED },
-	{ RM_XLOG, 0xf0, 0x00, RECORD_SHUTDOWN },
-	{ RM_XLOG, 0xf0, 0x10, RECORD_CHECKPOINT },
-	{ RM_XLOG, 0xf0, 0x70, RECORD_RESTORE_POINT },
-	{ RM_XLOG, 0xf0, 0x90, RECORD_END_OF_RECOVERY },
-	{ RM_XLOG, 0xf0, 0x60, RECORD_PARAMETER_CHANGE },
-	{ RM_XLOG, 0xf0, 0x80, RECORD_FULL_PAGE_WRITES },
-	{ RM_SMGR, 0xf0, 0x10, RECORD_CREATE_FILE },
-	{ RM_SMGR, 0xf0, 0x20, RECORD_TRUNCATE_FILE },
-	{ RM_STANDBY, 0xf0, 0x10, RECORD_RUNNING_XACTS },
-	{ RM_TBLSPC, 0xf0, 0x00, RECORD_CREATE_TABLESPACE },
-	{ RM_TBLSPC, 0xf0, 0x10, RECORD_DROP_TABLESPACE },
-	{ RM_RELMAP, 0xf0, 0x00, RECORD_RELATION_MAP },
+	{ RM_HEAP, PG_CONSTANT(XLOG_HEAP_INSERT, 0x00), RECORD_INSERT },
+	{ RM_HEAP, PG_CONSTANT(XLOG_HEAP_DELETE, 0x10), RECORD_DELETE },
+	{ RM_HEAP, PG_CONSTANT(XLOG_HEAP_UPDATE, 0x20), RECORD_UPDATE },
+	{ RM_HEAP, PG_CONSTANT(XLOG_HEAP_HOT_UPDATE, 0x40), RECORD_UPDATE },
+	{ RM_HEAP, PG_CONSTANT(XLOG_HEAP_INPLACE, 0x70), RECORD_INPLACE },
+	{ RM_XACT, PG_CONSTANT(XLOG_XACT_COMMIT, 0x00), RECORD_COMMIT },
+	{ RM_XACT, PG_CONSTANT(XLOG_XACT_PREPARE, 0x10), RECORD_PREPARE },
+	{ RM_XACT, PG_CONSTANT(XLOG_XACT_ABORT, 0x20), RECORD_ABORT },
+	{ RM_XACT, PG_CONSTANT(XLOG_XACT_COMMIT_PREPARED, 0x30),
+	    RECORD_COMMIT },
+	{ RM_XACT, PG_CONSTANT(XLOG_XACT_ABORT_PREPARED, 0x40),
+	    RECORD_ABORT_PREPARED },
+	{ RM_XLOG, PG_CONSTANT(XLOG_CHECKPOINT_SHUTDOWN, 0x00),
+	    RECORD_SHUTDOWN },
+	{ RM_XLOG, PG_CONSTANT(XLOG_CHECKPOINT_ONLINE, 0x10),
+	    RECORD_CHECKPOINT },
+	{ RM_XLOG, PG_CONSTANT(XLOG_SWITCH, 0x40), RECORD_SWITCH },
+	{ RM_XLOG, PG_CONSTANT(XLOG_RESTORE_POINT, 0x70),
+	    RECORD_RESTORE_POINT },
+	{ RM_XLOG, PG_CONSTANT(XLOG_END_OF_RECOVERY, 0x90),
+	    RECORD_END_OF_RECOVERY },
+	{ RM_XLOG, PG_CONSTANT(XLOG_PARAMETER_CHANGE, 0x60),
+	    RECORD_PARAMETER_CHANGE },
+	{ RM_XLOG, PG_CONSTANT(XLOG_FPW_CHANGE, 0x80),
+	    RECORD_FULL_PAGE_WRITES },
+	{ RM_SMGR, PG_CONSTANT(XLOG_SMGR_CREATE, 0x10), RECORD_CREATE_FILE },
+	{ RM_SMGR, PG_CONSTANT(XLOG_SMGR_TRUNCATE, 0x20),
+	    RECORD_TRUNCATE_FILE },
+	{ RM_STANDBY, PG_CONSTANT(XLOG_RUNNING_XACTS, 0x10),
+	    RECORD_RUNNING_XACTS },
+	{ RM_TBLSPC, PG_CONSTANT(XLOG_TBLSPC_CREATE, 0x00),
+	    RECORD_CREATE_TABLESPACE },
+	{ RM_TBLSPC, PG_CONSTANT(XLOG_TBLSPC_DROP, 0x10),
+	    RECORD_DROP_TABLESPACE },
+	{ RM_RELMAP, PG_CONSTANT(XLOG_RELMAP_UPDATE, 0x00),
+	    RECORD_RELATION_MAP },
 };
 
 struct slice
@@ -120,18 +135,24 @@ slice_take_number(struct slice *from, size_t width)
 	return slice_number(slice_take(from, width), 0, width);
 }
 
-static enum record_type
-type_of(uint32_t manager, uint32_t info, unsigned major)
+enum record_type
+wal_type_of(struct slice header, unsigned major)
 {
+	const uint32_t manager = slice_number(header, HEADER_MANAGER);
+	uint32_t info = slice_number(header, HEADER_INFO) & 0xf0U;
+
+	if (manager == RM_HEAP || manager == RM_XACT)
+		info &= PG_CONSTANT(XLOG_HEAP_OPMASK | XLOG_XACT_OPMASK, 0x70U);
 	/* PostgreSQL 15 added a second record for CREATE DATABASE. */
-	if (manager == RM_DBASE && (info & 0xf0U) == (major < 15 ? 0x10 : 0x20))
+	if (manager == RM_DBASE &&
+	    info == PG_CONSTANT(XLOG_DBASE_DROP, major < 15 ? 0x10 : 0x20))
 		return RECORD_DROP_DATABASE;
 	if (manager == RM_DBASE)
-		return (info & 0xf0U) == 0 ? RECORD_COPY_DATABASE :
-					     RECORD_CREATE_DATABASE;
+		return info == PG_CONSTANT(XLOG_DBASE_CREATE_FILE_COPY, 0) ?
+		    RECORD_COPY_DATABASE :
+		    RECORD_CREATE_DATABASE;
 	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
-		if (types[i].manager == manager &&
-		    (info & types[i].mask) == types[i].info)
+		if (types[i].manager == manager && types[i].info == info)
 			return types[i].type;
 	return RECORD_OTHER;
 }
@@ -145,11 +166,13 @@ read_image_header(struct slice *body, unsigned major,
 	block->image.len = slice_take_number(body, 2);
 	block->hole_offset = slice_take_number(body, 2);
 	info = slice_take_number(body, 1);
-	if ((info & (major < 15 ? 0x02U : 0x04U)) != 0)
+	if ((info &
+		PG_CONSTANT(BKPIMAGE_COMPRESS_PGLZ,
+		    major < 15 ? 0x02U : 0x04U)) != 0)
 		block->method = IMAGE_PGLZ;
-	else if ((info & 0x08U) != 0)
+	else if ((info & PG_CONSTANT(BKPIMAGE_COMPRESS_LZ4, 0x08U)) != 0)
 		block->method = IMAGE_LZ4;
-	else if ((info & 0x10U) != 0)
+	else if ((info & PG_CONSTANT(BKPIMAGE_COMPRESS_ZSTD, 0x10U)) != 0)
 		block->method = IMAGE_ZSTD;
 	if ((info & IMAGE_HAS_HOLE) != 0 && block->method != IMAGE_PLAIN)
 		(void)slice_take(body, 2);
@@ -182,7 +205,7 @@ read_block_header(struct slice *body, struct decoded_record *record)
 bool
 wal_is_about_files(struct slice header)
 {
-	const uint32_t manager = slice_number(header, 17, 1);
+	const uint32_t manager = slice_number(header, HEADER_MANAGER);
 
 	return manager == RM_XLOG || manager == RM_SMGR ||
 	    manager == RM_DBASE || manager == RM_TBLSPC;
@@ -192,12 +215,12 @@ bool
 wal_decode(struct slice header, struct slice body,
     struct decoded_record *record)
 {
-	const uint32_t manager = slice_number(header, 17, 1);
+	const uint32_t manager = slice_number(header, HEADER_MANAGER);
 	size_t payload = 0, main_len = 0;
 
-	record->xid = slice_number(header, 4, 4);
-	record->info = slice_number(header, 16, 1);
-	record->type = type_of(manager, record->info, record->major);
+	record->xid = slice_number(header, PG_MEMBER(XLogRecord, xl_xid, 4, 4));
+	record->info = slice_number(header, HEADER_INFO);
+	record->type = wal_type_of(header, record->major);
 	record->may_touch_heap = manager == RM_XLOG || manager == RM_HEAP ||
 	    manager == RM_HEAP2;
 	record->changes_files = (record->info & SPECIAL_REL_UPDATE) != 0 ||
@@ -229,6 +252,22 @@ wal_decode(struct slice header, struct slice body,
 	return true;
 }
 
+struct checkpoint_record
+wal_decode_checkpoint(lsn_t lsn, struct slice data)
+{
+	struct checkpoint_record record = { .lsn = lsn };
+
+	record.redo.value = slice_number64(data,
+	    PG_OFFSET(CheckPoint, redo, 0));
+	record.timeline = slice_number(data,
+	    PG_MEMBER(CheckPoint, ThisTimeLineID, 8, 4));
+	record.full_page_writes = slice_number(data,
+	    PG_MEMBER(CheckPoint, fullPageWrites, 16, 1));
+	record.next_xid = (uint32_t)slice_number64(data,
+	    PG_OFFSET(CheckPoint, nextXid, 24));
+	return record;
+}
+
 int64_t
 wal_decode_time(struct slice slice, size_t offset)
 {
@@ -255,7 +294,8 @@ wal_decode_end(const struct decoded_record *record, struct transaction_end *end)
 
 	*end = (struct transaction_end){ .xid = record->xid };
 	if (record->type == RECORD_PREPARE) {
-		end->at_us = wal_decode_time(rest, 16);
+		end->at_us = wal_decode_time(rest,
+		    PG_OFFSET(xl_xact_prepare, prepared_at, 16));
 		return true;
 	}
 	if (record->type != RECORD_COMMIT && record->type != RECORD_ABORT &&
@@ -269,11 +309,14 @@ wal_decode_end(const struct decoded_record *record, struct transaction_end *end)
 	if ((has & XINFO_SUBXACTS) != 0)
 		end->subtransactions = take_array(&rest, 4);
 	if ((has & XINFO_FILES) != 0)
-		end->files = take_array(&rest, 12);
+		end->files = take_array(&rest, RELATION_NAME_BYTES);
 	if ((has & XINFO_STATISTICS) != 0)
-		(void)take_array(&rest, record->major < 18 ? 12 : 16);
+		(void)take_array(&rest,
+		    PG_CONSTANT(sizeof(xl_xact_stats_item),
+			record->major < 18 ? 12 : 16));
 	if ((has & XINFO_INVALIDATIONS) != 0)
-		(void)take_array(&rest, 16);
+		(void)take_array(&rest,
+		    PG_CONSTANT(sizeof(SharedInvalidationMessage), 16));
 	if ((has & XINFO_TWO_PHASE) != 0)
 		end->xid = slice_take_number(&rest, 4);
 	end->changes_catalog = (has & XINFO_INVALIDATIONS) != 0;

@@ -14,8 +14,8 @@
 
 #include "lib/json_text.h"
 
-#define FIRST_USER_OID 16384
-#define TOAST_SCHEMA   99
+#define FIRST_USER_OID PG_CONSTANT(FirstNormalObjectId, 16384)
+#define TOAST_SCHEMA   PG_CONSTANT(PG_TOAST_NAMESPACE, 99)
 #define KEY_SIZE       32
 
 /* A transaction's changes to an object are counted under these keys. */
@@ -265,7 +265,7 @@ list_unexplained(const json_t *all, struct slice files, json_t *list)
 	json_int_t unexplained = 0;
 	char key[KEY_SIZE];
 
-	for (size_t at = 0; at < files.len; at += 12)
+	for (size_t at = 0; at < files.len; at += RELATION_NAME_BYTES)
 		unexplained += json_number_of(json_object_get(all, "files"),
 				   key_of(ROW_CLASS,
 				       slice_number(files, at + 8, 4), key)) ==

@@ -7,13 +7,13 @@
 #include <string.h>
 #include <zstd.h>
 
-#define PAGE_LOWER	12
-#define PAGE_SPECIAL	16
-#define PAGE_SIZE_FIELD 18
-#define PAGE_HEADER	24U
-#define ROW_COLUMNS	18
-#define ROW_DATA_OFFSET 22
-#define ITEM_NORMAL	1
+#define PAGE_LOWER	PG_OFFSET(PageHeaderData, pd_lower, 12)
+#define PAGE_SPECIAL	PG_OFFSET(PageHeaderData, pd_special, 16)
+#define PAGE_SIZE_FIELD PG_OFFSET(PageHeaderData, pd_pagesize_version, 18)
+#define PAGE_HEADER	PG_CONSTANT(SizeOfPageHeaderData, 24U)
+#define ROW_COLUMNS	PG_OFFSET(HeapTupleHeaderData, t_infomask2, 18)
+#define ROW_DATA_OFFSET PG_OFFSET(HeapTupleHeaderData, t_hoff, 22)
+#define ITEM_NORMAL	PG_CONSTANT(LP_NORMAL, 1)
 
 /*
  * Decompresses pglz.  Each bit of a control byte announces either a literal

@@ -14,23 +14,10 @@
 
 #include "postgres/wal_drops.h"
 
-#define ROW_HEADER	    23U
-#define ROW_NAME	    4
-#define UPDATE_KEEPS_PREFIX 0x20U
-#define UPDATE_KEEPS_SUFFIX 0x40U
-
-/*
- * These are offsets in a pg_class row.  PostgreSQL 18 has 4 more bytes before
- * relpersistence.
- */
-enum {
-	CLASS_SCHEMA = 68,
-	CLASS_FILE = 88,
-	CLASS_TABLESPACE = 92,
-	CLASS_PERSISTENCE = 114,
-	CLASS_KIND = 115,
-	CLASS_REWRITE = 128
-};
+#define ROW_HEADER	    PG_CONSTANT(SizeofHeapTupleHeader, 23U)
+#define ROW_NAME	    PG_OFFSET(FormData_pg_class, relname, 4)
+#define UPDATE_KEEPS_PREFIX PG_CONSTANT(XLH_UPDATE_PREFIX_FROM_OLD, 0x20U)
+#define UPDATE_KEEPS_SUFFIX PG_CONSTANT(XLH_UPDATE_SUFFIX_FROM_OLD, 0x40U)
 
 struct row_position {
 	uint32_t database, file, block, number;
@@ -68,12 +55,15 @@ catalog_of(bool shared, uint32_t columns, size_t len, unsigned major)
 		return ROW_UNKNOWN;
 	if (shared)
 		return columns >= 14 ? ROW_DATABASE :
-		    columns == 5     ? ROW_TABLESPACE :
+		    columns == PG_CONSTANT(Natts_pg_tablespace, 5) ?
+				       ROW_TABLESPACE :
 				       ROW_UNKNOWN;
 	/* Rows of pg_am also have four columns, but are 73 bytes long. */
-	if (columns == 4 && len != 73)
+	if (columns == PG_CONSTANT(Natts_pg_namespace, 4) && len != 73)
 		return ROW_SCHEMA;
-	return columns == (major < 18 ? 33U : 34U) ? ROW_CLASS : ROW_UNKNOWN;
+	return columns == PG_CONSTANT(Natts_pg_class, major < 18 ? 33U : 34U) ?
+	    ROW_CLASS :
+	    ROW_UNKNOWN;
 }
 
 /*
@@ -83,7 +73,6 @@ catalog_of(bool shared, uint32_t columns, size_t len, unsigned major)
 static bool
 read_row(struct slice data, unsigned major, struct catalog_row *row)
 {
-	const size_t shift = major < 18 ? 0 : 4;
 	size_t len;
 
 	if (row->catalog == ROW_UNKNOWN)
@@ -96,13 +85,20 @@ read_row(struct slice data, unsigned major, struct catalog_row *row)
 	row->oid = slice_number(data, 0, 4);
 	if (row->catalog != ROW_CLASS)
 		return true;
-	row->schema = slice_number(data, CLASS_SCHEMA, 4);
-	row->file = slice_number(data, CLASS_FILE, 4);
-	row->tablespace = slice_number(data, CLASS_TABLESPACE, 4);
-	row->persistence = (char)slice_number(data, CLASS_PERSISTENCE + shift,
-	    1);
-	row->kind = (char)slice_number(data, CLASS_KIND + shift, 1);
-	row->rewrites = slice_number(data, CLASS_REWRITE + shift, 4);
+	row->schema = slice_number(data,
+	    PG_MEMBER(FormData_pg_class, relnamespace, 68, 4));
+	row->file = slice_number(data,
+	    PG_MEMBER(FormData_pg_class, relfilenode, 88, 4));
+	row->tablespace = slice_number(data,
+	    PG_MEMBER(FormData_pg_class, reltablespace, 92, 4));
+	row->persistence = (char)slice_number(data,
+	    PG_MEMBER(FormData_pg_class, relpersistence, major < 18 ? 114 : 118,
+		1));
+	row->kind = (char)slice_number(data,
+	    PG_MEMBER(FormData_pg_class, relkind, major < 18 ? 115 : 119, 1));
+	row->rewrites = slice_number(data,
+	    PG_MEMBER(FormData_pg_class, relrewrite, major < 18 ? 128 : 132,
+		4));
 	return row->persistence == 'p' || row->persistence == 'u' ||
 	    row->persistence == 't';
 }
@@ -167,7 +163,7 @@ learn_logged(struct wal_rows *rows, const struct decoded_record *record,
     uint32_t number, const struct known_row *old)
 {
 	const uint32_t flags = record->type == RECORD_UPDATE ?
-	    slice_number(record->main, 7, 1) :
+	    slice_number(record->main, PG_MEMBER(xl_heap_update, flags, 7, 1)) :
 	    0;
 	struct slice data = record->blocks[0].data;
 	const size_t prefix = (flags & UPDATE_KEEPS_PREFIX) != 0 ?
@@ -176,10 +172,13 @@ learn_logged(struct wal_rows *rows, const struct decoded_record *record,
 	const size_t suffix = (flags & UPDATE_KEEPS_SUFFIX) != 0 ?
 	    slice_take_number(&data, 2) :
 	    0;
-	const struct slice header = slice_take(&data, 5);
+	const struct slice header = slice_take(&data,
+	    PG_CONSTANT(SizeOfHeapHeader, 5));
 	static uint8_t whole[HEAP_PAGE_MAX];
 
-	(void)slice_take(&data, slice_number(header, 4, 1) - ROW_HEADER);
+	(void)slice_take(&data,
+	    slice_number(header, PG_MEMBER(xl_heap_header, t_hoff, 4, 1)) -
+		ROW_HEADER);
 	if (prefix + suffix > 0) {
 		if (old == NULL || data.data == NULL ||
 		    prefix + suffix > old->len ||
@@ -195,16 +194,16 @@ learn_logged(struct wal_rows *rows, const struct decoded_record *record,
 	    slice_number(header, 0, 2) & ROW_COLUMNS_MASK, record->major);
 }
 
-/*
- * The offsets are those of xl_heap_insert, xl_heap_delete and xl_heap_update.
- */
+/* A delete record names the old row in the same place as an update record. */
 void
 wal_rows_follow(struct wal_rows *rows, const struct decoded_record *record,
     struct catalog_row *removed, struct catalog_row *added)
 {
 	const struct record_block *block = record->blocks, *old_block = block;
 	const bool is_update = record->type == RECORD_UPDATE;
-	const uint32_t number = slice_number(record->main, is_update ? 12 : 0,
+	const uint32_t number = slice_number(record->main,
+	    is_update ? PG_OFFSET(xl_heap_update, new_offnum, 12) :
+			PG_OFFSET(xl_heap_insert, offnum, 0),
 	    2);
 	struct known_row *known = NULL, *stale;
 
@@ -216,7 +215,8 @@ wal_rows_follow(struct wal_rows *rows, const struct decoded_record *record,
 		old_block = &block[1];
 	if (is_update || record->type == RECORD_DELETE)
 		known = look_up(rows, old_block,
-		    slice_number(record->main, 4, 2));
+		    slice_number(record->main,
+			PG_MEMBER(xl_heap_update, old_offnum, 4, 2)));
 	if (known != NULL)
 		*removed = known->row;
 	if (!is_update && record->type != RECORD_INSERT)

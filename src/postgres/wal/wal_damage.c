@@ -1,23 +1,21 @@
 /*
- * own_wal_end.c - tells the end of this node's WAL from damage.
+ * wal_damage.c - tells the end of a stopped server's WAL from damage.
  *
  * Pages on disk may have been changed by records that follow the damage.  A
  * write that a crash has torn can look the same, and counts as damage too.
  */
-#include "rewind.h"
+#include "postgres/wal_reader.h"
 
 #include <string.h>
 #include <unistd.h>
 
-#include "postgres/postgres_wal_walk.h"
-
-#define SHORT_PAGE_HEADER 24
 /* So many later segments are searched, and so many pages at the start of each. */
 #define LATER_SEGMENTS 64
 #define FIRST_PAGES    2
 
-struct wal_ending {
-	const struct rewind *rewind;
+struct damage_search {
+	const char *directory;
+	const struct timeline_history *history;
 	const struct wal_reader *reader;
 	union {
 		struct wal_page_header header;
@@ -25,35 +23,44 @@ struct wal_ending {
 	} page;
 };
 
+static int
+open_at(const struct damage_search *e, uint64_t address)
+{
+	return wal_open_segment(e->directory,
+	    timeline_history_file(e->history, (lsn_t){ address },
+		e->reader->segment_bytes),
+	    "");
+}
+
 /* A recycled segment of an earlier timeline can have the right addresses. */
 static bool
-is_written(const struct wal_ending *e, uint64_t address)
+is_written(const struct damage_search *e, uint64_t address)
 {
 	return e->page.header.address == address &&
 	    e->page.header.timeline >=
-	    timeline_history_at(&e->rewind->history, (lsn_t){ address });
+	    timeline_history_at(e->history, (lsn_t){ address });
 }
 
 /* Searches pages of one segment.  An unreadable page may have been written. */
 static bool
-has_written_page(struct wal_ending *e, uint64_t from, uint64_t to)
+has_written_page(struct damage_search *e, uint64_t from, uint64_t to)
 {
-	const int fd = own_wal_open(e->rewind, (lsn_t){ from });
+	const int fd = open_at(e, from);
 	bool found = false;
 
 	if (fd < 0)
 		return false;
 	for (; from < to && !found; from += e->reader->page_bytes)
-		found = pread(fd, &e->page, SHORT_PAGE_HEADER,
+		found = pread(fd, &e->page, sizeof(e->page.header),
 			    (off_t)(from % e->reader->segment_bytes)) !=
-			SHORT_PAGE_HEADER ||
+			(ssize_t)sizeof(e->page.header) ||
 		    is_written(e, from);
 	close(fd);
 	return found;
 }
 
 static bool
-has_later_page(struct wal_ending *e)
+has_later_page(struct damage_search *e)
 {
 	const struct wal_reader *reader = e->reader;
 	uint64_t next =
@@ -72,9 +79,9 @@ has_later_page(struct wal_ending *e)
 
 /* A page of a missing segment reads as zeroes. */
 static bool
-read_page(struct wal_ending *e, uint64_t address)
+read_page(struct damage_search *e, uint64_t address)
 {
-	const int fd = own_wal_open(e->rewind, (lsn_t){ address });
+	const int fd = open_at(e, address);
 	ssize_t got;
 
 	memset(&e->page, 0, sizeof(e->page));
@@ -91,7 +98,7 @@ read_page(struct wal_ending *e, uint64_t address)
  * zeroes, or by a record that goes on in a new or recycled page.
  */
 static bool
-ends_like_primary(struct wal_ending *e)
+ends_like_primary(struct damage_search *e)
 {
 	const struct wal_reader *reader = e->reader;
 	const uint64_t last = reader->last_page.value;
@@ -115,9 +122,7 @@ ends_like_primary(struct wal_ending *e)
 	if (!read_page(e, page))
 		return false;
 	if (next == page)
-		next += page % reader->segment_bytes == 0 ?
-		    sizeof(e->page.header) :
-		    SHORT_PAGE_HEADER;
+		next += wal_page_header_bytes(page, reader->segment_bytes);
 	/* A record only seems to go on if a later one links back to it. */
 	for (size_t i = (next - page) / word; i < reader->page_bytes / word;
 	     i++)
@@ -127,15 +132,13 @@ ends_like_primary(struct wal_ending *e)
 	return true;
 }
 
-/* A standby notes in pg_control how far the changes of its pages go. */
 bool
-own_wal_is_damaged(const struct rewind *rewind, const struct wal_reader *reader)
+wal_is_damaged(const struct wal_reader *reader, const char *directory,
+    const struct timeline_history *history, bool is_standby)
 {
-	static struct wal_ending e;
+	struct damage_search e = {
+		.directory = directory, .history = history, .reader = reader
+	};
 
-	e.rewind = rewind;
-	e.reader = reader;
-	return reader->end.value < rewind->facts.flushed_to.value ||
-	    has_later_page(&e) ||
-	    (!rewind->own.is_standby && !ends_like_primary(&e));
+	return has_later_page(&e) || (!is_standby && !ends_like_primary(&e));
 }

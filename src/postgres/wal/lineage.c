@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/timeline_history.h"
 
 #define MARK "# failoverd: restored, in the place of timeline "
 
@@ -23,25 +24,6 @@ lineage_mark(const struct lineage_restore *turn, char text[LINEAGE_MARK_MAX])
 	snprintf(text, LINEAGE_MARK_MAX, MARK "%" PRIu32 " %s %" PRId64 "\n",
 	    turn->left, lsn_format(turn->left_end, lsn), turn->at_us);
 	return text;
-}
-
-/*
- * Parses a timeline and an LSN, such as "3 0/5000028".  Returns the rest of the
- * text, or NULL on a syntax error.
- */
-static const char *
-read_pair(const char *text, uint32_t *timeline, lsn_t *lsn)
-{
-	char word[LSN_TEXT_MAX], *end;
-	size_t len;
-
-	if (*text < '0' || *text > '9')
-		return NULL;
-	*timeline = (uint32_t)strtoul(text, &end, 10);
-	end += strspn(end, " \t");
-	len = strcspn(end, " \t\r\n");
-	snprintf(word, sizeof(word), "%.*s", (int)len, end);
-	return lsn_parse(word, lsn) == 0 ? end + len : NULL;
 }
 
 /*
@@ -72,15 +54,12 @@ lineage_read(const char *history, uint32_t timeline, struct lineage *lineage)
 
 	lineage->count = 0;
 	lineage->turn = (struct lineage_restore){ 0 };
-	for (; *history != '\0'; history += strcspn(history, "\n")) {
-		history += strspn(history, " \t\n");
-		if (read_pair(history, &parent, &end) != NULL) {
-			add(lineage, parent, begin);
-			begin = end;
-		}
-		if (strncmp(history, MARK, strlen(MARK)) != 0)
-			continue;
-		rest = read_pair(history + strlen(MARK), &turn.left,
+	for (rest = history; timeline_history_next(&rest, &parent, &end);
+	     begin = end)
+		add(lineage, parent, begin);
+	while ((history = strstr(history, MARK)) != NULL) {
+		history += strlen(MARK);
+		rest = timeline_history_pair(history, &turn.left,
 		    &turn.left_end);
 		turn.at_us = rest != NULL ? strtoll(rest, NULL, 10) : 0;
 		if (turn.at_us > 0)
@@ -130,11 +109,8 @@ files_at(const struct lineage *lineage, lsn_t at, uint32_t segment_bytes)
 struct wal_range
 lineage_file(const struct lineage *lineage, lsn_t at, uint32_t segment_bytes)
 {
-	at = wal_segment_begin(at, segment_bytes);
-	return (struct wal_range){
-		files_at(lineage, at, segment_bytes).timeline, at,
-		{ at.value + segment_bytes }
-	};
+	return wal_segment_at(files_at(lineage, at, segment_bytes).timeline, at,
+	    segment_bytes);
 }
 
 lsn_t

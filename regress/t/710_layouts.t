@@ -1,0 +1,117 @@
+# 710: compares the offsets and constants that the sources have copied from
+# PostgreSQL with the server's headers, and what is read from the bytes of
+# pg_control with what pg_controldata prints.
+#
+# Group: upgrade
+# With: installed every-version
+
+use strict;
+use warnings;
+
+use File::Find qw(find);
+use File::Temp qw(tempdir);
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use FailoverdTest qw(slurp);
+
+my $source = "$FindBin::Bin/../..";
+my $scratch = tempdir(CLEANUP => 1);
+my ($major) = sort { $b <=> $a } map { m{/(\d+)/bin} }
+    glob '/usr/lib/postgresql/*/bin/postgres';
+my $prefix = "/usr/lib/postgresql/$major";
+
+# The version that introduced a name, and the name that it had before, if any.
+my %since = (
+	XLR_BLOCK_ID_TOPLEVEL_XID => [14],
+	'CheckPoint, nextXid' => [ 14, 'CheckPoint, nextFullXid' ],
+	BKPIMAGE_COMPRESS_PGLZ => [ 15, 'BKPIMAGE_IS_COMPRESSED' ],
+	BKPIMAGE_COMPRESS_LZ4 => [15],
+	BKPIMAGE_COMPRESS_ZSTD => [15],
+	XACT_XINFO_HAS_DROPPED_STATS => [15],
+	xl_xact_stats_item => [15],
+	XLOG_DBASE_CREATE_FILE_COPY => [ 15, 'XLOG_DBASE_CREATE' ],
+	xl_dbase_create_file_copy_rec => [ 15, 'xl_dbase_create_rec' ],
+	XACT_XINFO_HAS_RELFILELOCATORS => [ 16, 'XACT_XINFO_HAS_RELFILENODES' ],
+	RelFileLocator => [ 16, 'RelFileNode' ],
+	rlocator => [ 16, 'rnode' ],
+	XLOG_PAGE_MAGIC => [18],
+);
+
+# Installing Debian's package of the headers would bring LLVM, and could upgrade
+# the server under other tests.  It is therefore only unpacked.
+sub headers
+{
+	my $debian = "/usr/include/postgresql/$major/server";
+	my ($found) = grep { -d } "$prefix/include/server", $debian;
+
+	return $found if $found;
+	system("cd $scratch && apt-get -qq download "
+	    . "postgresql-server-dev-$major >&2 && dpkg-deb -x ./*.deb .") == 0
+	    or die "could not get the headers of PostgreSQL $major\n";
+	return "$scratch$debian";
+}
+
+# Returns a use of a macro in the names of this version, or nothing.
+sub for_version
+{
+	my ($use) = @_;
+
+	$use =~ s/[\s\\]+/ /g;
+	for my $name (grep { $use =~ /\b$_\b/ } keys %since) {
+		my ($first, $before) = @{ $since{$name} };
+
+		next if $major >= $first;
+		return if !$before;
+		$use =~ s/\b$name\b/$before/;
+	}
+	return $use =~ s/\b(?:\w+->)?major\b/$major/gr;
+}
+
+my @uses;
+find(sub {
+	my $text = /\.[ch]$/ ? slurp($_) : '';
+
+	push @uses, for_version("$1") while $text =~
+	    /(?<!define )\b(PG_(?:CONSTANT|OFFSET|MEMBER)(\((?:[^()]|(?2))*\)))/g;
+}, "$source/src", "$source/include");
+cmp_ok(scalar @uses, '>', 120, 'the sources name their offsets and constants');
+
+my %page = (magic => 'std.xlp_magic', info => 'std.xlp_info',
+    timeline => 'std.xlp_tli', address => 'std.xlp_pageaddr',
+    rest => 'std.xlp_rem_len', system_identifier => 'xlp_sysid',
+    segment_bytes => 'xlp_seg_size', page_bytes => 'xlp_xlog_blcksz');
+my ($page_header) = slurp("$source/include/postgres/wal_reader.h") =~
+    /^(struct wal_page_header \{.*?\};)/ms;
+push @uses, map { "PG_OFFSET(XLogLongPageHeaderData, $page{$_}, "
+    . "offsetof(struct wal_page_header, $_))" } sort keys %page;
+
+my $includes = join '', map { "#include \"$_.h\"\n" } qw(postgres
+    access/heapam_xlog access/htup_details access/xact access/xlog_internal
+    catalog/pg_class catalog/pg_control catalog/pg_database catalog/pg_namespace
+    catalog/pg_tablespace catalog/storage_xlog commands/dbcommands_xlog
+    commands/tablespace storage/standbydefs utils/relmapper);
+my $checks = join '', map { "if (!($_)) puts(\"$_\");\n" } @uses;
+open my $cc, '|-', 'cc', '-w', '-D_GNU_SOURCE', '-I', headers(), '-xc', '-',
+    '-o', "$scratch/compare" or die "could not run cc: $!\n";
+print {$cc} <<"END";
+$includes$page_header
+#define PG_CONSTANT(expression, value) ((expression) == (value))
+#define PG_OFFSET(type, member, offset) (offsetof(type, member) == (offset))
+#define PG_MEMBER(type, member, offset, width) \\
+	(PG_OFFSET(type, member, offset) && sizeof(((type *)0)->member) == (width))
+int main(void) { $checks puts("end"); }
+END
+ok(close $cc, "PostgreSQL $major has each name");
+is(scalar qx($scratch/compare), "end\n", 'and the same number for it');
+
+my @as_user = $> == 0 ? qw(runuser -u postgres --) : ();
+chmod 0777, $scratch;
+is(system("cd / && @as_user $prefix/bin/initdb -k -N -A trust --wal-segsize=2 "
+    . "$scratch/data >/dev/null"), 0, 'initdb');
+is(system(($ENV{FAILOVERD_BUILD} // '.') . '/obj/regress/t/control_compare',
+    "$scratch/data", "$prefix/bin"), 0,
+    'the bytes of pg_control say what pg_controldata prints');
+
+done_testing();
