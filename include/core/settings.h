@@ -100,7 +100,10 @@ enum {
 	X(OTHER, tls.rootcert, SETTING_SSLROOTCERT, 5, PATH,                   \
 	    "root certificate file for replication_sslmode")                   \
 	X(OTHER, sync_site, SETTING_SYNC_SITE, 6, WORDS(0, "any", "remote"),   \
-	    "any or remote: the site of the standbys that commits wait for")
+	    "any or remote: the site of the standbys that commits wait for")   \
+	X(NUMBER, events_kept, "events_kept", SETTING_OPTIONAL,                \
+	    COUNT(5000, EVENTS_MAX, 50000),                                    \
+	    "number of events that each node keeps")
 /* clang-format on */
 
 enum sslmode {

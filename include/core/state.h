@@ -168,6 +168,13 @@ struct state {
 	struct state_sections sections;
 };
 
+/* Returns an event of the ring; number 0 is the oldest. */
+static inline const struct event *
+state_event(const struct state *state, uint32_t number)
+{
+	return &state->events[(state->event_first + number) % EVENTS_MAX];
+}
+
 void	state_init(struct state *state);
 
 /*

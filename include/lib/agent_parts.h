@@ -62,6 +62,7 @@ struct control_parts {
 	struct alarms *alarms;
 	struct curve_keeper *curves;
 	struct outage_keeper *outages;
+	struct event_log *events;
 	struct configuration_keeper *configuration;
 	struct drift_watch *drift;
 	const struct control_calls *calls;

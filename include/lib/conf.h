@@ -17,6 +17,9 @@
 #define CONF_PEERS_MAX	16
 #define CONF_LIST_MAX	16384
 #define CONF_CLUSTERS_MAX 200
+#define CONF_ADMIN_MAX	8192
+#define CONF_POOLERS_MAX 64
+#define CONF_POOL_NAME_MAX 63	/* PgBouncer takes no longer one */
 
 struct conf {
 	char file[CONF_PATH_MAX];	/* where it was read from */
@@ -50,8 +53,8 @@ struct conf {
 	char known_hosts[CONF_PATH_MAX];
 	char authorized_keys[CONF_PATH_MAX];	/* "" = in ~/.ssh */
 	char hooks[CONF_PATH_MAX];	/* "" = none are run */
-	char pgbouncer_admin[1024];	/* conninfos, ";" between them */
-	char pgbouncer_databases[1024];	/* "app, reports pool_size=20" */
+	char pgbouncer_admin[CONF_ADMIN_MAX];	/* conninfos, ";" between them */
+	char pgbouncer_databases[CONF_LIST_MAX];	/* "a, b pool_size=20" */
 	char pgbouncer_ini[CONF_PATH_MAX];
 };
 

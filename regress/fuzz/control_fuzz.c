@@ -21,6 +21,7 @@
 #include "host/provision.h"
 #include "lib/workers.h"
 #include "health/outage_keeper.h"
+#include "status/event_log.h"
 #include "status/curves_keep.h"
 
 static struct local local;
@@ -28,6 +29,8 @@ static struct server server;
 static struct lease_client lease;
 static struct coordinator coordinator;
 static struct outage_keeper outages;
+static struct event one_event = { 122, 1, "text" };
+static struct event_log events = { .events = &one_event, .count = 1 };
 static struct membership membership;
 static struct configuration_keeper keeper = { .server = &server };
 static struct drift_watch drift = { .keeper = &keeper };
@@ -414,6 +417,7 @@ start_once(void)
 		.curves = curve_keeper_new(&coordinator, &membership.asker,
 		    &outages),
 		.outages = &outages,
+		.events = &events,
 		.checker = checker_new(&server, &membership.asker, &calls)
 	};
 	local.now = monotime_now();

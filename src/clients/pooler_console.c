@@ -90,38 +90,6 @@ read_on(struct console *console, char *errmsg)
 }
 
 static void
-wait_for(struct console *consoles, unsigned count, int64_t deadline,
-    struct pollfd *fds, char *errmsg)
-{
-	unsigned i, open;
-	int64_t left;
-
-	for (;;) {
-		for (i = open = 0; i < count; i++) {
-			fds[i].fd = consoles[i].over ?
-			    -1 :
-			    PQsocket(consoles[i].conn);
-			fds[i].events = consoles[i].events;
-			fds[i].revents = 0;
-			open += !consoles[i].over;
-		}
-		left = deadline - clock_now_ms();
-		if (open == 0 || left <= 0)
-			return;
-		if (poll(fds, count, (int)left) == -1 && errno != EINTR)
-			return;
-		for (i = 0; i < count; i++) {
-			if (fds[i].revents == 0)
-				continue;
-			if (consoles[i].connected)
-				read_on(&consoles[i], errmsg);
-			else
-				connect_on(&consoles[i], errmsg);
-		}
-	}
-}
-
-static void
 connect_begin(struct console *console, char *errmsg)
 {
 	PQconninfoOption *options = PQconninfoParse(console->conninfo, NULL);
@@ -149,6 +117,55 @@ connect_begin(struct console *console, char *errmsg)
 		end(console, "could not connect", errmsg);
 }
 
+/* A Unix socket refuses more connections than listen_backlog, usually 128. */
+#define CONNECTING_MAX 64
+
+static bool
+may_connect(const struct console *consoles, unsigned i)
+{
+	const struct console *ahead = i >= CONNECTING_MAX ?
+	    &consoles[i - CONNECTING_MAX] :
+	    NULL;
+
+	return consoles[i].conn == NULL && !consoles[i].over &&
+	    (ahead == NULL || ahead->connected || ahead->over ||
+		strcmp(ahead->conninfo, consoles[i].conninfo) != 0);
+}
+
+static void
+wait_for(struct console *consoles, unsigned count, int64_t deadline,
+    struct pollfd *fds, char *errmsg)
+{
+	unsigned i, open;
+	int64_t left;
+
+	for (;;) {
+		for (i = open = 0; i < count; i++) {
+			if (may_connect(consoles, i))
+				connect_begin(&consoles[i], errmsg);
+			fds[i].fd = consoles[i].over ?
+			    -1 :
+			    PQsocket(consoles[i].conn);
+			fds[i].events = consoles[i].events;
+			fds[i].revents = 0;
+			open += !consoles[i].over;
+		}
+		left = deadline - clock_now_ms();
+		if (open == 0 || left <= 0)
+			return;
+		if (poll(fds, count, (int)left) == -1 && errno != EINTR)
+			return;
+		for (i = 0; i < count; i++) {
+			if (fds[i].revents == 0)
+				continue;
+			if (consoles[i].connected)
+				read_on(&consoles[i], errmsg);
+			else
+				connect_on(&consoles[i], errmsg);
+		}
+	}
+}
+
 void
 console_ask(struct console *consoles, unsigned count, int64_t timeout_ms,
     char *errmsg)
@@ -157,8 +174,6 @@ console_ask(struct console *consoles, unsigned count, int64_t timeout_ms,
 	int64_t deadline = clock_now_ms() + timeout_ms;
 	unsigned i;
 
-	for (i = 0; fds != NULL && i < count; i++)
-		connect_begin(&consoles[i], errmsg);
 	if (fds != NULL)
 		wait_for(consoles, count, deadline, fds, errmsg);
 	for (i = 0; i < count; i++) {

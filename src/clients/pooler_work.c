@@ -24,19 +24,20 @@
 #include "pooler_console.h"
 #include "pooler_inspect.h"
 
-#define POOLERS_MAX   16
-#define DATABASES_MAX 32
-#define CONSOLES_MAX  ((size_t)POOLERS_MAX * DATABASES_MAX)
+/* Each database that is paused takes a file descriptor, here and there. */
+#define CONSOLES_MAX 512
 /*
  * SHOW DATABASES does not list the "*" entry, so an entry with this name and
  * the same address is added, which can be verified instead.
  */
 #define WILDCARD_TWIN "failoverd_wildcard"
 
+/* An entry of pgbouncer_databases. */
 struct database {
-	char name[64];
-	/* options after the name, such as "pool_size=20" */
-	char rest[192];
+	char name[CONF_POOL_NAME_MAX + 1];
+	const char *quote; /* what stands around the name */
+	/* options after the name, such as " pool_size=20" */
+	char rest[CONF_LIST_MAX];
 };
 
 /*
@@ -62,53 +63,64 @@ next_item(char **list, char separator)
 	return item;
 }
 
-static unsigned
-parse_databases(char *text, struct database *databases)
+/* Reads the next entry of the list; returns false at its end. */
+static bool
+next_database(const char **list, struct database *database)
 {
-	unsigned count = 0;
-	char *item;
-	size_t len;
+	const char *at = *list + strspn(*list, ", \t");
+	const bool quoted = *at == '"';
+	const size_t len = strcspn(at + quoted, quoted ? ",\"" : ", \t");
+	const char *rest = at + quoted + len;
 
-	while (count < DATABASES_MAX &&
-	    (item = next_item(&text, ',')) != NULL) {
-		len = strcspn(item, " \t");
-		if (len == 0 || len >= sizeof(databases[0].name))
-			continue;
-		memcpy(databases[count].name, item, len);
-		databases[count].name[len] = '\0';
-		item += len;
-		snprintf(databases[count].rest, sizeof(databases[0].rest), "%s",
-		    item + strspn(item, " \t"));
-		count++;
-	}
-	return count;
+	rest += *rest == '"';
+	*list = rest + strcspn(rest, ",");
+	database->quote = quoted ? "\"" : "";
+	snprintf(database->name, sizeof(database->name), "%.*s", (int)len,
+	    at + quoted);
+	snprintf(database->rest, sizeof(database->rest), "%.*s",
+	    (int)(*list - rest), rest);
+	return *at != '\0';
 }
 
-char *
+/* A "*" entry matches every database that a client has connected to. */
+static bool
+is_listed(const char *list, const char *name)
+{
+	struct database database;
+
+	while (next_database(&list, &database))
+		if (strcmp(database.name, name) == 0 ||
+		    strcmp(database.name, "*") == 0)
+			return true;
+	return false;
+}
+
+static bool
+is_empty(const char *list)
+{
+	return list[strspn(list, ", \t")] == '\0';
+}
+
+/* Returns the text of the ini file, which the caller frees, or NULL. */
+static char *
 pooler_ini(const char *databases, const char *host, const char *port)
 {
-	struct database list[DATABASES_MAX];
-	char copy[1024], *text = NULL;
-	unsigned i, count;
+	struct database one;
+	char *text = NULL;
 	size_t size;
-	FILE *out;
+	FILE *out = open_memstream(&text, &size);
 
-	snprintf(copy, sizeof(copy), "%s", databases);
-	count = parse_databases(copy, list);
-	out = open_memstream(&text, &size);
 	if (out == NULL)
 		return NULL;
 	fputs(
 	    ";; Written by failoverd whenever another node is primary.\n"
 	    "[databases]\n",
 	    out);
-	for (i = 0; i < count; i++)
-		fprintf(out, "%s = host=%s port=%s%s%s\n", list[i].name, host,
-		    port, list[i].rest[0] != '\0' ? " " : "", list[i].rest);
-	for (i = 0; i < count; i++)
-		if (strcmp(list[i].name, "*") == 0)
-			fprintf(out, WILDCARD_TWIN " = host=%s port=%s\n", host,
-			    port);
+	for (const char *list = databases; next_database(&list, &one);)
+		fprintf(out, "%s%s%s = host=%s port=%s%s\n", one.quote,
+		    one.name, one.quote, host, port, one.rest);
+	if (is_listed(databases, "*"))
+		fprintf(out, WILDCARD_TWIN " = host=%s port=%s\n", host, port);
 	if (fclose(out) != 0) {
 		free(text);
 		return NULL;
@@ -152,24 +164,23 @@ static unsigned
 resume_all(const struct pooler_work *work, char *admin,
     struct console *consoles)
 {
-	struct database list[DATABASES_MAX];
-	char copy[sizeof(work->databases)], *item;
-	unsigned databases, count = 0, i;
+	struct database one;
+	unsigned count = 0;
+	char *item;
 
-	memcpy(copy, work->databases, sizeof(copy));
-	databases = parse_databases(copy, list);
-	while ((item = next_item(&admin, ';')) != NULL)
-		for (i = 0; item[0] != '\0' && count < CONSOLES_MAX &&
-		     (i == 0 || i < databases);
-		     i++) {
+	while ((item = next_item(&admin, ';')) != NULL) {
+		const char *list = work->databases;
+
+		if (item[0] != '\0' && is_empty(list))
+			consoles[count++] = (struct console){ .conninfo = item,
+				.statement = "RESUME" };
+		while (item[0] != '\0' && count < CONSOLES_MAX &&
+		    next_database(&list, &one)) {
 			consoles[count].conninfo = item;
-			if (databases == 0)
-				strcpy(consoles[count++].statement, "RESUME");
-			else
-				snprintf(consoles[count++].statement,
-				    STATEMENT_MAX, "RESUME \"%.63s\"",
-				    list[i].name);
+			snprintf(consoles[count++].statement, STATEMENT_MAX,
+			    "RESUME \"%s\"", one.name);
 		}
+	}
 	return count;
 }
 
@@ -258,7 +269,7 @@ ask_each(struct pooler_work *work, const char *statement, char *admin,
 	unsigned i;
 
 	work->count = work->reached = 0;
-	while (work->count < POOLERS_MAX &&
+	while (work->count < CONF_POOLERS_MAX &&
 	    (item = next_item(&admin, ';')) != NULL) {
 		if (item[0] == '\0')
 			continue;
@@ -292,38 +303,32 @@ is_ours(const struct console *consoles, unsigned count, const char *conninfo,
  * failoverd's.
  */
 static unsigned
-add_unpaused(const struct pooler_work *work, const struct console *shown,
+add_unpaused(struct pooler_work *work, const struct console *shown,
     bool all_ours, struct console *consoles, unsigned count)
 {
-	struct database list[DATABASES_MAX];
-	char copy[sizeof(work->databases)], statement[STATEMENT_MAX];
+	char statement[STATEMENT_MAX];
 	int name = PQfnumber(shown->rows, "name"), row;
 	int paused = PQfnumber(shown->rows, "paused");
-	unsigned i, databases;
 
-	memcpy(copy, work->databases, sizeof(copy));
-	databases = parse_databases(copy, list);
 	for (row = 0; row < PQntuples(shown->rows) && name >= 0; row++) {
 		const char *text = PQgetvalue(shown->rows, row, name);
 
-		/*
-		 * A "*" entry matches every database that a client has
-		 * connected to.
-		 */
-		for (i = 0; i < databases && strcmp(list[i].name, text) != 0 &&
-		     strcmp(list[i].name, "*") != 0;
-		     i++)
-			;
-		if ((databases > 0 && i == databases) ||
+		if ((!is_empty(work->databases) &&
+			!is_listed(work->databases, text)) ||
 		    strcmp(text, "pgbouncer") == 0)
 			continue;
 		if (!all_ours && paused >= 0 &&
 		    strcmp(PQgetvalue(shown->rows, row, paused), "1") == 0)
 			continue;
 		snprintf(statement, sizeof(statement), "PAUSE \"%.63s\"", text);
-		if (count == CONSOLES_MAX ||
-		    is_ours(consoles, count, shown->conninfo, statement))
+		if (is_ours(consoles, count, shown->conninfo, statement))
 			continue;
+		if (count == CONSOLES_MAX) {
+			snprintf(work->errmsg, sizeof(work->errmsg),
+			    "only the first %d databases are paused",
+			    CONSOLES_MAX);
+			break;
+		}
 		consoles[count].conninfo = shown->conninfo;
 		memcpy(consoles[count++].statement, statement,
 		    sizeof(statement));
@@ -359,7 +364,7 @@ resume_run(struct pooler_work *work)
 static void
 find_blocker(struct pooler_work *work)
 {
-	struct console consoles[POOLERS_MAX] = { 0 };
+	struct console consoles[CONF_POOLERS_MAX] = { 0 };
 	char admin[sizeof(work->admin)], errmsg[ERRMSG_MAX] = "";
 	unsigned i;
 	int row;
@@ -392,7 +397,7 @@ find_blocker(struct pooler_work *work)
 				    PQgetvalue(rows, row, database),
 				    PQgetvalue(rows, row, pid));
 	}
-	for (i = 0; i < POOLERS_MAX; i++)
+	for (i = 0; i < CONF_POOLERS_MAX; i++)
 		PQclear(consoles[i].rows);
 }
 
@@ -404,7 +409,7 @@ static void
 pause_run(struct pooler_work *work)
 {
 	struct console *consoles = calloc(CONSOLES_MAX, sizeof(*consoles));
-	struct console shown[POOLERS_MAX] = { 0 };
+	struct console shown[CONF_POOLERS_MAX] = { 0 };
 	char admin[sizeof(work->admin)], *before = NULL;
 	char errmsg[ERRMSG_MAX] = "";
 	unsigned i, count = 0;
@@ -441,7 +446,7 @@ pause_run(struct pooler_work *work)
 	} else if (work->errmsg[0] == '\0')
 		memcpy(work->errmsg, errmsg, sizeof(errmsg));
 out:
-	for (i = 0; i < POOLERS_MAX; i++)
+	for (i = 0; i < CONF_POOLERS_MAX; i++)
 		PQclear(shown[i].rows);
 	free(before);
 	free(consoles);
@@ -491,28 +496,22 @@ write_ini(struct pooler_work *work)
 static void
 inspect_databases(struct pooler_work *work, const struct console *shown)
 {
-	struct database list[DATABASES_MAX];
-	char copy[sizeof(work->databases)];
-	unsigned i, count;
+	const char *list = work->ini[0] != '\0' ? work->databases : "";
+	struct database one;
 
-	memcpy(copy, work->databases, sizeof(copy));
-	count = work->ini[0] != '\0' ? parse_databases(copy, list) : 0;
-	for (i = 0; i < count; i++) {
-		char *name = list[i].name + (list[i].name[0] == '"');
-
-		name[strcspn(name, "\"")] = '\0';
-		if (strstr(list[i].rest, "host=") == NULL &&
-		    strstr(list[i].rest, "port=") == NULL)
+	while (next_database(&list, &one))
+		if (strstr(one.rest, "host=") == NULL &&
+		    strstr(one.rest, "port=") == NULL)
 			pooler_inspect_database(work, shown,
-			    strcmp(name, "*") == 0 ? WILDCARD_TWIN : name);
-	}
+			    strcmp(one.name, "*") == 0 ? WILDCARD_TWIN :
+							 one.name);
 }
 
 static void
 inspect_each(struct pooler_work *work, const char *statement,
     void (*inspect)(struct pooler_work *, const struct console *))
 {
-	struct console shown[POOLERS_MAX] = { 0 };
+	struct console shown[CONF_POOLERS_MAX] = { 0 };
 	char admin[sizeof(work->admin)];
 	unsigned i;
 
@@ -528,7 +527,7 @@ inspect_each(struct pooler_work *work, const char *statement,
 static void
 point_run(struct pooler_work *work)
 {
-	struct console consoles[POOLERS_MAX] = { 0 };
+	struct console consoles[CONF_POOLERS_MAX] = { 0 };
 	int64_t deadline = clock_now_ms() + work->timeout_ms;
 	char admin[sizeof(work->admin)];
 

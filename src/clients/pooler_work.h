@@ -33,7 +33,8 @@ struct pooler_work {
 	int64_t timeout_ms;
 	int64_t detect_ms; /* the cluster's "detect" setting */
 	/* Settings from failoverd.conf. */
-	char admin[1024], databases[1024], ini[CONF_PATH_MAX];
+	char admin[CONF_ADMIN_MAX], databases[CONF_LIST_MAX],
+	    ini[CONF_PATH_MAX];
 	char node[NAME_MAX_LEN + 1]; /* name of this node */
 	/* path of the file that lists the databases paused by failoverd */
 	char marker[CONF_PATH_MAX + 64];
@@ -68,12 +69,5 @@ struct pooler_work {
  * POOLER_CONNECT_MS or look_ms.
  */
 void pooler_work_run(struct pooler_work *work);
-
-/*
- * Returns the text of an ini file that points a list of databases, such as
- * "app, reports pool_size=20", at the given host and port.  The caller frees
- * the text.  Returns NULL if out of memory.
- */
-char *pooler_ini(const char *databases, const char *host, const char *port);
 
 #endif

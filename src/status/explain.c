@@ -180,8 +180,7 @@ decision_time(const struct state *state)
 	uint32_t i;
 
 	for (i = state->event_count; i > 0; i--) {
-		event = &state->events[(state->event_first + i - 1) %
-		    EVENTS_MAX];
+		event = state_event(state, i - 1);
 		if (strncmp(event->text, state->seal_why,
 		    sizeof(event->text) - 1) == 0)
 			return json_real((double)event->time_us / 1e6);

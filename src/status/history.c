@@ -11,6 +11,7 @@
 #include "core/shorten.h"
 #include "health/history_outages.h"
 #include "lib/json_text.h"
+#include "status/event_log.h"
 
 #define HISTORY_EVENTS_MAX 16
 
@@ -93,40 +94,17 @@ sealing_json(const struct state *state)
 }
 
 /*
- * Returns the events with IDs from "first" up to but excluding "end", which are
- * the events of one history entry.
- */
-static json_t *
-events_json(const struct state *state, uint64_t first, uint64_t end)
-{
-	json_t *events = json_array();
-	uint32_t i;
-
-	for (i = 0; i < state->event_count &&
-	     json_array_size(events) < HISTORY_EVENTS_MAX;
-	     i++) {
-		const struct event *event =
-		    &state->events[(state->event_first + i) % EVENTS_MAX];
-
-		if (event->id >= first && event->id < end)
-			json_array_append_new(events,
-			    json_pack("{s:I,s:f,s:o}", "id",
-				(json_int_t)event->id, "time",
-				(double)event->time_us / 1e6, "text",
-				control_text(event->text)));
-	}
-	return events;
-}
-
-/*
  * Adds events and traces to a history entry.  The evidence and decision traces
  * are stored only for the newest entry.
  */
 static void
-add_details(const struct state *state, json_t *item, uint64_t first,
+add_details(const struct control_parts *parts, json_t *item, uint64_t first,
     uint64_t end, bool newest)
 {
-	json_object_set_new(item, "events", events_json(state, first, end));
+	const struct state *state = &parts->local->state;
+
+	json_object_set_new(item, "events",
+	    event_log_json(parts->events, first, end, HISTORY_EVENTS_MAX));
 	json_object_set_new(item, "evidence",
 	    newest ? control_lines(state->evidence) : json_null());
 	json_object_set_new(item, "decision",
@@ -245,7 +223,7 @@ control_history_json(const struct outage_keeper *keeper, uint64_t epoch,
 		if (epoch == 0 || epoch == state->seal) {
 			item = sealing_json(state);
 			if (epoch != 0)
-				add_details(state, item,
+				add_details(keeper->parts, item,
 				    state->sealing.event_id, end, true);
 			json_array_append_new(list, item);
 		}
@@ -271,8 +249,8 @@ control_history_json(const struct outage_keeper *keeper, uint64_t epoch,
 				add_restore(item, keeper,
 				    copy != NULL ? copy : reign);
 			if (epoch != 0)
-				add_details(state, item, reign->record.event_id,
-				    end, newest);
+				add_details(keeper->parts, item,
+				    reign->record.event_id, end, newest);
 			json_array_append_new(list, item);
 		}
 		end = reign->record.event_id;

@@ -50,7 +50,7 @@ value_text(const json_t *value, char *text, size_t size)
 static void
 set_keys(struct job *job, const json_t *keys, struct findings *findings)
 {
-	char text[CONF_PEERS_MAX * (ADDRESS_MAX_LEN + 2)], errmsg[ERRMSG_MAX];
+	char text[2 * CONF_LIST_MAX], errmsg[ERRMSG_MAX];
 	const json_t *value;
 	const char *key;
 
@@ -72,7 +72,7 @@ static void
 compare_keys(const struct job *job, const json_t *keys,
     struct findings *findings)
 {
-	char text[CONF_PEERS_MAX * (ADDRESS_MAX_LEN + 2)], errmsg[ERRMSG_MAX];
+	char text[2 * CONF_LIST_MAX], errmsg[ERRMSG_MAX];
 	const json_t *value;
 	const char *key;
 	struct conf copy;

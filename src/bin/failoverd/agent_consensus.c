@@ -34,10 +34,8 @@ raft_applied(void *arg, const struct raft_entry *entry, uint64_t index,
 			    "cluster state: %s",
 			    (unsigned long long)index, why);
 		else if (state->event_count > 0) {
-			const struct event *event =
-			    &state->events[(state->event_first +
-					       state->event_count - 1) %
-				EVENTS_MAX];
+			const struct event *event = state_event(state,
+			    state->event_count - 1);
 
 			/*
 			 * Do not log or run hooks for old events that are

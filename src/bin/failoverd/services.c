@@ -57,6 +57,7 @@ look(struct agent_services *table, bool beat)
 	configuration_keeper_turn(&services->configuration);
 	drift_watch_turn(&services->drift);
 	outage_keeper_turn(&services->outages, beat);
+	event_log_follow(&services->events, &services->agent.local);
 }
 
 /*
@@ -141,9 +142,12 @@ static void
 applied(struct agent_services *table, const struct raft_entry *entry,
     uint64_t index)
 {
+	struct services *services = services_of(table);
+
 	(void)entry;
 	(void)index;
-	guests_follow(&services_of(table)->membership.guests);
+	guests_follow(&services->membership.guests);
+	event_log_follow(&services->events, &services->agent.local);
 }
 
 static void
@@ -370,6 +374,7 @@ wire_control(struct services *services, struct control_parts *parts)
 		.curves = curve_keeper_new(&agent->coordinator,
 		    &services->membership.asker, &services->outages),
 		.outages = &services->outages,
+		.events = &services->events,
 		.calls = &services->calls };
 	services->outages.parts = parts;
 	services->ui = ui_new(parts);
@@ -414,6 +419,7 @@ services_start(struct services *services, const struct conf *conf,
 	bootstrap_forget(conf);
 	if (agent_open(agent, errmsg) != 0)
 		return -1;
+	event_log_load(&services->events, &agent->local);
 	outage_keeper_load(&services->outages);
 	bootstrap_resume(&services->membership.bootstrap);
 	services->control = control_start(&services->parts, errmsg);

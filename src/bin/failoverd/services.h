@@ -14,6 +14,7 @@
 #include "health/outage_keeper.h"
 #include "host_world.h"
 #include "membership/membership.h"
+#include "status/event_log.h"
 
 struct services {
 	/* must be first: callbacks cast it to struct services */
@@ -25,6 +26,7 @@ struct services {
 	struct configuration_keeper configuration;
 	struct drift_watch drift;
 	struct outage_keeper outages;
+	struct event_log events;
 	struct control *control;
 	struct control_calls calls;
 	struct control_parts parts;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "../control_internal.h"
+#include "status/event_log.h"
 #include "status/history.h"
 
 void
@@ -36,18 +37,11 @@ control_events(struct request *r)
 {
 	const struct state *state = &r->local->state;
 	json_int_t after = json_number_of(r->args, "after");
-	json_t *events = json_array();
-	uint32_t i;
+	uint64_t first = after > 0 ? (uint64_t)after + 1 : 0;
 
-	for (i = 0; i < state->event_count; i++) {
-		const struct event *event = &state->events[
-		    (state->event_first + i) % EVENTS_MAX];
-
-		if ((json_int_t)event->id > after)
-			json_array_append_new(events, json_pack(
-			    "{s:I,s:f,s:o}", "id", (json_int_t)event->id,
-			    "time", (double)event->time_us / 1e6, "text",
-			    control_text(event->text)));
-	}
-	request_data(r, json_pack("{s:o}", "events", events));
+	/* An older failoverctl asks only once, and wants the newest. */
+	if (!request_flag_arg(r, "older") && first < state_event(state, 0)->id)
+		first = state_event(state, 0)->id;
+	request_data(r, json_pack("{s:o}", "events",
+	    event_log_json(r->parts->events, first, UINT64_MAX, EVENTS_MAX)));
 }

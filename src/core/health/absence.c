@@ -41,9 +41,7 @@ is_recorded_absent(const struct state *state, const struct member *member,
     bool fallback)
 {
 	for (uint32_t i = state->event_count; i > 0; i--) {
-		const char *text =
-		    state->events[(state->event_first + i - 1) % EVENTS_MAX]
-			.text;
+		const char *text = state_event(state, i - 1)->text;
 
 		if (begins_with(text, member->name, UNREACHABLE))
 			return true;

@@ -37,12 +37,6 @@ epoch_of(const struct state *state)
 	return state_reign(state) != NULL ? state_reign(state)->epoch : 0;
 }
 
-static const struct event *
-event_at(const struct state *state, uint32_t number)
-{
-	return &state->events[(state->event_first + number) % EVENTS_MAX];
-}
-
 void
 log_mark_of(const struct raft *raft, const struct state *state,
     struct log_mark *mark)
@@ -54,7 +48,7 @@ log_mark_of(const struct raft *raft, const struct state *state,
 	if (state->event_count > 0) {
 		mark->event_id = state->last_event_id;
 		mark->event_us =
-		    event_at(state, state->event_count - 1)->time_us;
+		    state_event(state, state->event_count - 1)->time_us;
 	}
 	for (uint64_t i = raft_last_index(raft); i > raft->snapshot_index;
 	     i--) {
@@ -108,10 +102,11 @@ lacks_entry(const struct raft *raft, const struct state *state,
 static bool
 lacks_event(const struct state *state, const struct log_mark *mark)
 {
-	if (state->event_count == 0 || mark->event_id < event_at(state, 0)->id)
+	if (state->event_count == 0 ||
+	    mark->event_id < state_event(state, 0)->id)
 		return false;
 	for (uint32_t i = state->event_count; i > 0; i--)
-		if (event_at(state, i - 1)->time_us == mark->event_us)
+		if (state_event(state, i - 1)->time_us == mark->event_us)
 			return false;
 	return true;
 }

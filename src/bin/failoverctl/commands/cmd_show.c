@@ -65,6 +65,28 @@ print_events(struct cli *cli, const struct answer *answer, json_int_t after)
 	return after;
 }
 
+/* An answer has at most EVENTS_MAX events, so this asks until it has all. */
+static int
+fetch_events(struct cli *cli, json_int_t after, bool older, struct answer *answer)
+{
+	json_t *all = json_array(), *page, *last;
+
+	while (cli_call(cli, "events", json_pack("{s:I,s:b}", "after", after,
+	    "older", older), NULL, answer) == EXIT_DONE) {
+		page = json_object_get(answer_data(answer), "events");
+		json_array_extend(all, page);
+		last = json_object_get(json_array_get(page, EVENTS_MAX - 1), "id");
+		if (json_integer_value(last) <= after) {
+			json_object_set(answer_data(answer), "events", all);
+			break;
+		}
+		after = json_integer_value(last);
+		answer_clear(answer);
+	}
+	json_decref(all);
+	return answer->exit;
+}
+
 /* The agent may be restarted while we follow: say so once, go on. */
 static int
 follow_events(struct cli *cli, json_int_t after)
@@ -74,8 +96,7 @@ follow_events(struct cli *cli, json_int_t after)
 
 	interrupt_begin();
 	while (cli_look_again(cli, FOLLOW_MS)) {
-		if (cli_call(cli, "events", json_pack("{s:I}", "after",
-		    after), NULL, &answer) == EXIT_DONE) {
+		if (fetch_events(cli, after, true, &answer) == EXIT_DONE) {
 			after = print_events(cli, &answer, after);
 			lost = false;
 		} else if (answer.exit != ANSWER_INTERRUPTED && !lost) {
@@ -105,7 +126,7 @@ cmd_events(struct cli *cli)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
 		    "events --after ID --format json\" repeatedly instead.",
 		    "--follow cannot be used with --format json");
-	if (cli_call(cli, "events", json_pack("{s:I}", "after", after), NULL,
+	if (fetch_events(cli, after, text != NULL || !cli_has(cli, "--follow"),
 	    &answer) != EXIT_DONE || cli->json)
 		return cli_finish(cli, &answer);
 	if (json_array_size(json_object_get(answer_data(&answer),
@@ -205,8 +226,7 @@ const struct cli_command command_events = {
 	.run = cmd_events,
 	.usage = "[--after ID] [--follow]",
 	.help = "list recent cluster events",
-	.about = "Lists the most recent events stored in the cluster, oldest "
-	    "first.",
+	.about = "Lists the events that this node has kept, oldest first.",
 	.options = events_options,
 };
 
