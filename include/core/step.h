@@ -33,7 +33,7 @@
 	X(STEP_SERVE, "maintain the role, slots and synchronous standbys") \
 	X(STEP_CONFIGURE, "set the upstream and reload")		\
 	X(STEP_FOLLOW, "stream")					\
-	X(STEP_FIND_LATE_COMMITS, "look for commits from after force-quorum") \
+	X(STEP_FIND_LATE_COMMITS, "look for commits that the primary lacks") \
 	X(STEP_RENEW, "wait for permission to rewind")			\
 	X(STEP_REWIND, "rewind")					\
 	X(STEP_JUDGE_REWIND, "check what the interrupted rewind changed") \
