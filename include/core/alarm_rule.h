@@ -37,7 +37,7 @@ enum alarm_health {
 };
 
 struct alarm_warning {
-	uint64_t key; /* see alarm_warning_key() */
+	uint64_t key; /* stands for its code and subject; never 0 */
 	/* the warning comes from an agent that had no coordinator */
 	bool local;
 	bool flapping;
@@ -72,12 +72,6 @@ struct alarm_tracker {
 	int64_t health_differs_ms;
 	struct alarm_history warnings[3 * ALARM_WARNINGS_MAX];
 };
-
-/*
- * Returns the identity of a warning, which ignores the numbers in its text but
- * not the names.  Returns 0 if the warning is no reason for an alarm.
- */
-uint64_t alarm_warning_key(const char *text);
 
 /* Returns the warning with this key, or NULL. */
 const struct alarm_warning *alarm_facts_find(const struct alarm_facts *facts,

@@ -69,6 +69,8 @@ __attribute__((format(printf, 3, 4))) void status_add(struct status *s,
 /* Adds the result of a check of s->subject, unless the check has passed. */
 void status_add_check(struct status *s, enum check_id id, const char *topic,
     const struct check_finding *finding);
+/* Returns the silences in force, and marks the findings that they cover. */
+json_t *status_silences_json(struct status *s);
 /* Returns the finding with this code and subject, or NULL. */
 json_t *status_find(const json_t *warnings, const char *code,
     const char *subject);

@@ -95,7 +95,8 @@ subtest 'status, JSON' => sub {
 	is_deeply($status->{quorum}, { voters => 1, reachable => 1,
 	    needed => 1 }, 'quorum');
 	ok(!$status->{paused}, 'not paused');
-	ok(scalar @{$status->{warnings}}, 'a single node gets a warning');
+	ok(FailoverdTest::findings_of($status, 'no_failover', $status->{cluster}),
+	    'a single node gets a warning');
 	is_deeply([ grep { !defined $_->{text} || !exists $_->{command} }
 	    @{$status->{warnings}} ], [], 'warnings have text and command');
 

@@ -89,10 +89,7 @@ is($primary->psql('SELECT count(*) FROM t'), '2',
     '... which recovery has made visible');
 like(substr(agent_log(), $before),
     qr/started as \w+ behind the restart gate/, 'the log says so');
-ok($t->wait_until(sub {
-	my $s = $t->status // return 0;
-	return grep { $_->{text} =~ /after a crash: clients are refused/ } @{$s->{warnings}};
-}, 20, 'a warning in status'), 'so does status');
+ok($t->wait_finding('restart_gate'), 'so does status');
 
 my $light = IO::Socket::INET->new(PeerAddr => '127.0.0.1',
     PeerPort => $primary->{http_port}, Timeout => 5);

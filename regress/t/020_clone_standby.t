@@ -239,8 +239,7 @@ ok($t->wait_until(sub {
 subtest 'two nodes' => sub {
 	my $status = $t->barrier;
 	is($status->{quorum}{voters}, 1, 'the second is no voter yet');
-	ok(scalar(grep { $_->{text} =~ /no automatic failover/ }
-	    @{$status->{warnings}}), 'status warns')
+	ok(FailoverdTest::findings_of($status, 'no_failover'), 'status warns')
 	    or diag(explain($status->{warnings}));
 };
 

@@ -42,7 +42,7 @@ stays_out
 		$found{$node->psql('SELECT pg_is_in_recovery()', 2)
 		    // 'silent'}++;
 		my ($warning) = grep {
-			$_->{text} =~ /belongs to generation/
+			$_->{code} eq 'halted'
 		} @{(own_status($node)->{data} // own_status($node))
 		    ->{warnings} // []};
 		return $warning && $warning->{text};

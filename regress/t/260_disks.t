@@ -152,6 +152,7 @@ $t->survives('a rewind has too little room' => sub {
 	    or return;
 	truncate $ballast, (-s $ballast) - $missing * 2**20 or
 	    die "$ballast: $!\n";
+	local $t->{despite} = ['disk'];
 	ok($t->wait_whole, 'that much is enough');
 	like(slurp($old->state_dir . '/failoverd.log'),
 	    qr/MB more must be free.*: rewound$/ms, 'the node was then rewound');

@@ -65,6 +65,7 @@ $t->survives('one standby is three years ahead, one behind' => sub {
 	my ($before) = @_;
 	my $old = $t->node($before->{primary});
 	my %years;
+	local $t->{despite} = [qw(clock certificate)];
 
 	for my $node ($t->standbys($before)) {
 		my $years = $years{$node->name} = %years ? -3 : 3;
@@ -80,6 +81,7 @@ $t->survives('one standby is three years ahead, one behind' => sub {
 	ok($t->wait_moved($before), 'another primary');
 	$old->boot;
 	ok($t->wait_whole, 'whole with such clocks');
+	ok($t->wait_finding('clock'), '... which status names');
 	$_->set_host for $t->standbys($before);
 });
 

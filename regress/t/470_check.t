@@ -1,6 +1,6 @@
 # 470: a fresh cluster of ours passes every check; what is broken is found on
-# its node, named with its fix, and gone when the fix is done.  What makes the
-# promise void is said by `status`, too.
+# its node, named with its fix, and gone when the fix is done.  `status` has the
+# same findings.
 #
 # Group: operations
 
@@ -43,6 +43,12 @@ sub check_says
 	    30, "$check of $node: $level");
 	like($found->{text} // '', $text, "$node $check: $level");
 	like($found->{fix} // '', $fix, '... with its fix');
+	# Status names the node that is down, not the ports that it has closed.
+	if ($check ne 'ports' && $check ne 'agent') {
+		$t->node($t->coordinator)->ctl('check');
+		is(!!$t->wait_finding($check, $node)->{degrades}, $level eq 'fail',
+		    '... and status agrees');
+	}
 	return $found;
 }
 
@@ -110,10 +116,7 @@ like($out, qr/\A$primary .*1 failed.*^  FAIL  fsync: .*ALTER SYSTEM RESET/ms,
 is($exit, 2, '... for a monitor, too');
 like($out, qr/\AFAILOVERD CRITICAL - $primary fsync: .*failures=1;/,
     '... which learns what it is');
-my $status = $t->wait_status(sub {
-	grep { $_->{text} =~ /^$primary: fsync is off/ } @{$_[0]{warnings}};
-}, 30, 'a warning');
-is($status->{health}, 'degraded', 'status says so, too');
+is($t->agreed->{health}, 'degraded', 'the verdict follows');
 sql($primary, 'ALTER SYSTEM RESET fsync');
 all_pass('the fix works');
 ok($t->wait_healthy(30), '... and status is content');
@@ -227,6 +230,7 @@ all_pass('it goes on');
 
 $t->kill9($n3, 'host');
 check_says($n3, 'agent', 'fail', qr/did not answer/, qr/Start its agent/);
+ok($t->wait_finding('agent', $n3), '... and status agrees');
 check_says($n2, 'ports', 'fail', qr/3 of 5 ports.*of $n3 at .* refuses/,
     qr/Start the (?:agent|PostgreSQL) of $n3/);
 $t->start($n3);

@@ -59,6 +59,7 @@ $t->wait_sync('n2', 'n3') or die "not whole\n";
 subtest 'defaults of every session' => sub {
 	my @write = 'SET default_transaction_read_only = off';
 	my $before;
+	local $t->{despite} = ['read_only'];
 
 	# A standby rejects every query in a serializable transaction.
 	is(sql('n1', 'postgres',
@@ -79,7 +80,7 @@ subtest 'defaults of every session' => sub {
 	    'the password is changed');
 	$t->node('n1')->kill9('postmaster');
 	ok($t->wait_status(sub { ($_[0]{primary} // 'n1') ne 'n1' &&
-	    $_[0]{health} eq 'healthy' }, 60, 'another primary'),
+	    $t->is_healthy($_[0]) }, 60, 'another primary'),
 	    'another one takes over, and all follow with the new password');
 	is(incarnations('n1'), $before, 'no standby was copied for it');
 	is(sql('primary', 'postgres', @write, 'ALTER ROLE ALL RESET ALL',

@@ -1,6 +1,5 @@
 /*
- * alarm_rule_test.c - tests the identity of warnings, when an alarm is due, and
- * which agent raises it.
+ * alarm_rule_test.c - tests when an alarm is due, and which agent raises it.
  */
 #include "core/alarm_rule.h"
 
@@ -57,47 +56,6 @@ static bool
 is_announced(char key)
 {
 	return alarm_facts_find(&announced, (unsigned char)key) != NULL;
-}
-
-static void
-test_keys(void)
-{
-	static const char *const same[][2] = {
-		{ "n2: its agent has not reported for 12 s; start it.",
-		    "n2: its agent has not reported to this coordinator." },
-		{ "n2: only 900 MB (9 %) are free.",
-		    "n2: only 1.1 GB (11 %) are free." },
-		{ "n2 has WAL up to 0/A0000F8 that the primary does not have.",
-		    "n2 has WAL up to AB/FF that the primary does not have." },
-		{ "1 file is missing, from 00000001000000000000000A.",
-		    "12 files are missing, from 000000020000000100000003." },
-		{ "it expires in 9 days, on 2027-01-07, and is not renewed.",
-		    "it expires in 1 day, on 2027-01-08, and is not renewed." },
-		{ "no majority: n1 reaches 1 of 5 voters: n2, n3, n4, n5.",
-		    "read-only: no majority: n2 reaches 2 of 5 voters: n3." },
-	};
-	static const char *const different[][2] = {
-		{ "n2: its agent has not reported for 12 s.",
-		    "n3: its agent has not reported for 12 s." },
-		{ "db-1 is not streaming.", "db-2 is not streaming." },
-		{ "a is not streaming.", "b is not streaming." },
-		{ "the last backup to /srv/b1 failed.",
-		    "the last backup to /srv/b2 failed." },
-		{ "n2 is not streaming.", "n2 is shutting down." },
-	};
-
-	for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++)
-		ok(alarm_warning_key(same[i][0]) ==
-			alarm_warning_key(same[i][1]),
-		    "the same warning: %s", same[i][1]);
-	for (size_t i = 0; i < sizeof(different) / sizeof(different[0]); i++)
-		ok(alarm_warning_key(different[i][0]) !=
-			alarm_warning_key(different[i][1]),
-		    "another warning: %s", different[i][1]);
-	ok(alarm_warning_key("job 3 is running: 40 % copied.") == 0,
-	    "a running job is no alarm");
-	ok(alarm_warning_key("job is not streaming.") != 0,
-	    "but a node may be called job");
 }
 
 static void
@@ -224,7 +182,6 @@ test_outage(void)
 int
 main(void)
 {
-	test_keys();
 	test_changes();
 	test_lost_majority();
 	test_flapping();

@@ -44,7 +44,8 @@ is($status, 0, 'failoverd -D rules ends with 0 and needs no configuration');
 my (%table, @ragged);
 my %fields = (candidate => 3, decision => 4, order => 2, step => 6,
     machine => 8, setting => 7, exit => 3, hook => 4, tag => 3, key => 2,
-    frame => 3, entry => 3, request => 2, duty => 7, news => 3);
+    frame => 3, entry => 3, request => 2, duty => 7, news => 3, check => 5,
+    finding => 5);
 for (split /\n/, $output) {
 	next if /^#/;
 	my ($name, @row) = split /\t/, $_, -1;
@@ -115,11 +116,11 @@ sub tags_of
 
 # --- one against the other ------------------------------------------------
 
-my $page = "$source/doc/failover-rules.7";
-my $changes = qx{'$program' -D rules | '$source/doc/update-rules' '$page' |
-    diff -u '$page' - 2>&1};
-is($changes, '', 'the tables of failover-rules(7) are up to date')
-    or diag('Run "make rules".');
+for my $page (map { "$source/doc/failover-$_.7" } qw(rules findings)) {
+	is(qx{'$program' -D rules | '$source/doc/update-rules' '$page' |
+	    diff -u '$page' - 2>&1}, '', "the tables of $page are up to date")
+	    or diag('Run "make rules".');
+}
 
 is_deeply([ sort grep { /^Order: / } keys %$manual ],
     [ sort map { "Order: $_->[0]" } @{ $table{order} } ],

@@ -33,6 +33,7 @@ enum request_flag {
 	X("alarm-test", control_alarm_test, AT_NODE)                           \
 	X("alarm-send", control_alarm_send, HERE_ONLY)                         \
 	X("alarm-state", control_alarm_state, HERE_ONLY)                       \
+	X("silence", control_silence, AT_COORDINATOR)                          \
 	X("jobs", control_jobs, HERE_ONLY)                                     \
 	X("init", control_init, HERE_ONLY)                                     \
 	X("clone-standby", control_clone, AT_COORDINATOR)                      \

@@ -221,18 +221,6 @@ watch_coordinator(struct request *r)
 }
 
 /*
- * Returns true if this node is connected to enough voters to elect a
- * coordinator.
- */
-static bool
-has_majority(const struct local *local)
-{
-	return status_linked_voters(local) >=
-	    (int)quorum_majority(raft_voters(&raftio_raft(local->raftio)
-						  ->config));
-}
-
-/*
  * Makes a request that has had no effect yet wait for a coordinator.  A status
  * request waits only for a brief leadership transfer, not for missing agents.
  */
@@ -240,7 +228,7 @@ void
 control_await_coordinator(struct request *r)
 {
 	if (r->remote_node[0] != '\0' || local_self(r->local) == 0 ||
-	    (strcmp(r->cmd, "status") == 0 && !has_majority(r->local))) {
+	    (strcmp(r->cmd, "status") == 0 && !status_has_majority(r->local))) {
 		control_without_coordinator(r);
 		return;
 	}

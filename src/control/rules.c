@@ -18,6 +18,7 @@
 #include "core/run.h"
 #include "core/step.h"
 #include "execute/hooks.h"
+#include "health/finding_table.h"
 #include "lib/conf.h"
 #include "lib/log.h"
 #include "net/control.h"
@@ -176,6 +177,19 @@ print_settings(FILE *out)
 }
 
 static void
+print_findings(FILE *out)
+{
+	fprintf(out, "# check, finding\tcode\tseverity\ttext\tremedy\n");
+	for (unsigned id = 0; id < FINDING_COUNT; id++) {
+		const struct finding_row *row = &finding_rows[id];
+
+		fprintf(out, "%s\t%s\t%s\t%s\t%s\n", id < CHECK_COUNT ? "check" :
+		    "finding", row->code, severity_name(row->severity),
+		    row->text, or_dash(row->remedy));
+	}
+}
+
+static void
 print_exits(FILE *out)
 {
 	fprintf(out, "# exit\tstatus\ttext\n");
@@ -247,6 +261,7 @@ rules_print(const char *topic, FILE *out, char *errmsg)
 	print_duties(out);
 	print_machines(out);
 	print_settings(out);
+	print_findings(out);
 	print_exits(out);
 	print_hooks(out);
 	print_tags(out);

@@ -117,16 +117,26 @@ static void
 compare_status(struct alarms *alarms)
 {
 	const struct local *local = alarms->local;
-	const json_t *last = json_object_get(alarms->record, "last");
+	json_t *last = json_object_get(alarms->record, "last");
 	struct alarm_facts announced, current, next;
 	int exit_status;
 	json_t *status = alarms->status(alarms->parts, &exit_status);
-	json_t *summary = alarm_summary_of(status, alarms->parts);
+	json_t *summary;
+	enum alarm_health health;
 
+	alarm_summary_add_codes(last, status);
+	summary = alarm_summary_of(status, last, alarms->parts);
 	alarm_summary_facts(last, &announced);
 	alarm_summary_facts(summary, &current);
+	/* A silenced verdict causes no alarm, but any other alarm states it. */
+	health = current.health;
+	if (health == ALARM_DEGRADED && announced.health == ALARM_HEALTHY &&
+	    alarm_summary_is_silenced(status))
+		current.health = ALARM_HEALTHY;
 	if (alarm_is_due(&alarms->tracker, &announced, &current, local->now,
 		&next)) {
+		if (health != current.health)
+			next.health = health;
 		alarm_record_raise(alarms,
 		    alarm_summary_next(&next, last, summary),
 		    raftio_may_decide(local->raftio));

@@ -95,8 +95,15 @@ bool alarm_peer_is_available(const struct alarm_peer *peer);
 void alarm_send_if_due(struct alarms *alarms);
 
 /* ---- alarm_summary.c ---- */
+/*
+ * An earlier release recorded warnings without codes.  Gives them those of the
+ * status, so that an upgrade does not announce them again.
+ */
+void alarm_summary_add_codes(json_t *summary, const json_t *status);
+/* Returns true if only silenced findings keep the cluster from being healthy. */
+bool alarm_summary_is_silenced(const json_t *status);
 /* Returns the summary of a status.  The caller owns the result. */
-json_t *alarm_summary_of(const json_t *status,
+json_t *alarm_summary_of(const json_t *status, const json_t *last,
     const struct control_parts *parts);
 /*
  * Returns the last outage that is long enough for an alarm, or JSON null.  The

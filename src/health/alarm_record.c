@@ -3,8 +3,8 @@
  * directory.
  *
  * The record is not in the replicated state, because an alarm must also be
- * recorded when there is no majority.  A record is never changed in place,
- * because messages may still refer to it.
+ * recorded when there is no majority.  A record is replaced, not changed,
+ * because messages may still refer to it; only missing codes are added in place.
  */
 #include "alarm_internal.h"
 

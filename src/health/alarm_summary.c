@@ -7,7 +7,12 @@
 #include <string.h>
 
 #include "health/history_outages.h"
+#include "health/status_warn.h"
+#include "lib/crc32c.h"
 #include "lib/json_text.h"
+
+/* Numbers and reasons, which vary, stand later in the text of a warning. */
+#define SAME_TEXT_LEN 30
 
 static const char *const health_names[] = {
 	[ALARM_HEALTHY] = "healthy",
@@ -16,10 +21,51 @@ static const char *const health_names[] = {
 	[ALARM_UNKNOWN] = "unknown",
 };
 
+/* A finding that begins to degrade the cluster is news. */
 static uint64_t
 key_of(const json_t *warning)
 {
-	return alarm_warning_key(json_text(warning, "text"));
+	const char *subject = json_text(warning,
+	    json_object_get(warning, "code") != NULL ? "subject" : "text");
+	const uint64_t id = finding_find(json_text(warning, "code")) + 1;
+
+	return (2 * id + json_is_true(json_object_get(warning, "degrades")))
+	    << 32 |
+	    crc32c_of(subject, strlen(subject));
+}
+
+void
+alarm_summary_add_codes(json_t *summary, const json_t *status)
+{
+	json_t *old, *warning;
+	size_t i, j;
+
+	json_array_foreach(json_object_get(summary, "warnings"), i, old)
+		json_array_foreach(json_object_get(status, "warnings"), j,
+		    warning)
+			if (json_object_get(old, "code") == NULL &&
+			    strcmp(json_text(old, "node"),
+				json_text(warning, "node")) == 0 &&
+			    strncmp(json_text(old, "text"),
+				json_text(warning, "text"), SAME_TEXT_LEN) == 0)
+				json_object_update_missing(old, warning);
+}
+
+bool
+alarm_summary_is_silenced(const json_t *status)
+{
+	const json_t *warning;
+	bool silenced = false;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "warnings"), i, warning) {
+		if (!json_is_true(json_object_get(warning, "degrades")))
+			continue;
+		silenced = json_object_get(warning, "silenced_until") != NULL;
+		if (!silenced)
+			break;
+	}
+	return silenced;
 }
 
 static json_t *
@@ -36,19 +82,23 @@ find_warning(const json_t *warnings, uint64_t key)
 
 /* Returns the warnings of a status that are a reason for an alarm. */
 static json_t *
-alarming_warnings(const json_t *status, bool stale)
+alarming_warnings(const json_t *status, const json_t *last, bool stale)
 {
 	json_t *warnings = json_array(), *warning, *copy;
 	size_t i;
 
 	json_array_foreach(json_object_get(status, "warnings"), i, warning) {
-		const uint64_t key = key_of(warning);
+		const char *code = json_text(warning, "code");
+		const unsigned id = finding_find(code);
 
-		if (key == 0 ||
+		/* A silence neither begins a warning nor ends one. */
+		if (json_object_get(warning, "silenced_until") != NULL)
+			warning = status_find(json_object_get(last, "warnings"),
+			    code, json_text(warning, "subject"));
+		if (warning == NULL || id == FINDING_COUNT ||
+		    id == FINDING_alarm_unsent ||
+		    finding_rows[id].severity == SEVERITY_NOTICE ||
 		    json_object_get(warning, "in_progress") != NULL ||
-		    find_warning(warnings, key) != NULL ||
-		    strcmp(json_text(warning, "command"), ALARM_TEST_COMMAND) ==
-			0 ||
 		    json_array_size(warnings) == ALARM_WARNINGS_MAX)
 			continue;
 		copy = json_copy(warning);
@@ -82,7 +132,8 @@ alarm_summary_outage_us(const json_t *summary)
 }
 
 json_t *
-alarm_summary_of(const json_t *status, const struct control_parts *parts)
+alarm_summary_of(const json_t *status, const json_t *last,
+    const struct control_parts *parts)
 {
 	const struct local *local = parts->local;
 	const json_t *quorum = json_object_get(status, "quorum");
@@ -95,7 +146,7 @@ alarm_summary_of(const json_t *status, const struct control_parts *parts)
 	    "primary", primary, "why",
 	    record_cause_words(state_reign(&local->state)->record.cause),
 	    "writes", json_object_get(status, "writes"), "warnings",
-	    alarming_warnings(status, stale), "outage",
+	    alarming_warnings(status, last, stale), "outage",
 	    stale ? json_null() : alarm_summary_outage(parts->outages),
 	    "reporter", local->conf.node, "reaches_majority",
 	    json_number_of(quorum, "reachable") >=
@@ -116,7 +167,7 @@ alarm_summary_facts(const json_t *summary, struct alarm_facts *facts)
 	facts->outage_us = alarm_summary_outage_us(summary);
 	facts->count = 0;
 	json_array_foreach(json_object_get(summary, "warnings"), i, warning)
-		if (facts->count < ALARM_WARNINGS_MAX && key_of(warning) != 0)
+		if (facts->count < ALARM_WARNINGS_MAX)
 			facts
 			    ->warnings[facts->count++] = (struct alarm_warning){
 				.key = key_of(warning),

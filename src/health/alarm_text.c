@@ -46,6 +46,12 @@ describe_health(const char *cluster, const json_t *last, const json_t *previous,
 	else if (has_health(last, "no-primary"))
 		shorten_format(text, ALARM_SUBJECT_MAX,
 		    "%s has no working primary", cluster);
+	else if (json_find(json_object_get(last, "warnings"), "severity",
+		     "critical") != NULL &&
+	    json_is_false(json_object_get(json_object_get(last, "writes"),
+		"possible")))
+		shorten_format(text, ALARM_SUBJECT_MAX, "%s accepts no writes",
+		    cluster);
 	else
 		shorten_format(text, ALARM_SUBJECT_MAX, "%s is %s%s", cluster,
 		    json_text(last, "health"),
@@ -181,6 +187,9 @@ print_advice(FILE *out, const json_t *warning)
 	if (command[0] != '\0')
 		fprintf(out, "  Run%s%s: %s\n", run_on[0] != '\0' ? " on " : "",
 		    run_on, command);
+	if (json_object_get(warning, "code") != NULL)
+		fprintf(out, "  Code and subject: %s %s\n",
+		    json_text(warning, "code"), json_text(warning, "subject"));
 	if (json_is_true(json_object_get(warning, "flapping")))
 		fprintf(out,
 		    "  This warning comes and goes.  Its end is reported after "

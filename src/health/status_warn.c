@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "lib/clock.h"
 #include "lib/json_text.h"
 
 #define PROGRAM "failoverctl "
@@ -126,4 +127,33 @@ status_add_check(struct status *s, enum check_id id, const char *topic,
 	}
 	status_add(s, warning, "%s: %s%s%s", s->subject->name, finding->text,
 	    fix[0] != '\0' ? ". " : "", fix);
+}
+
+json_t *
+status_silences_json(struct status *s)
+{
+	json_t *list = json_array(), *warning;
+	struct section_row row;
+	size_t at = 0, i;
+
+	while (section_next(&s->state->sections, SECTION_SILENCES, &at, &row)) {
+		const json_int_t until = row.until_us / 1000000;
+		char *subject = strchr(row.key, ' ');
+
+		if (subject == NULL || row.until_us <= clock_wall_us())
+			continue;
+		*subject++ = '\0';
+		json_array_append_new(list,
+		    json_pack("{s:s,s:s,s:I,s:s}", "code", row.key, "subject",
+			subject, "until", until, "reason", row.value));
+		json_array_foreach(s->warnings, i, warning)
+			if (strcmp(json_text(warning, "code"), row.key) == 0 &&
+			    (strcmp(json_text(warning, "subject"), subject) ==
+				    0 ||
+				strcmp(json_text(warning, "node"), subject) ==
+				    0))
+				json_object_set_new(warning, "silenced_until",
+				    json_integer(until));
+	}
+	return list;
 }

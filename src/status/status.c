@@ -159,6 +159,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 	json_object_set_new(data, "generation",
 	    json_integer((json_int_t)state->generation));
 	json_object_set_new(data, "writes", status_writes_json(&s));
+	json_object_set_new(data, "silences", status_silences_json(&s));
 	put_health(&s, data, exit_status);
 	json_object_set_new(data, "epoch",
 	    json_integer((json_int_t)s.reign->epoch));

@@ -455,16 +455,41 @@ put_site_losses(FILE *out, const json_t *sites, const char *name,
 	}
 }
 
+static void
+put_findings(FILE *out, const json_t *status)
+{
+	const json_t *one;
+	size_t i;
+
+	family(out, "finding", "gauge", "Always 1; one series for each finding "
+	    "of failoverctl status, see failover-findings(7)");
+	json_array_foreach(json_object_get(status, "warnings"), i, one) {
+		fprintf(out, "failoverd_finding{cluster=\"%s\",code=\"%s\","
+		    "subject=\"", json_text(status, "cluster"),
+		    json_text(one, "code"));
+		for (const char *c = json_text(one, "subject"); *c != '\0'; c++)
+			fprintf(out, "%s%c", strchr("\\\"\n", *c) != NULL ?
+			    "\\" : "", *c == '\n' ? 'n' : *c);
+		fprintf(out, "\",severity=\"%s\",state=\"%s\"} 1\n",
+		    json_text(one, "severity"),
+		    json_object_get(one, "silenced_until") != NULL ? "silenced" :
+		    json_object_get(one, "in_progress") != NULL ? "in_progress" :
+		    "active");
+	}
+}
+
 /* The verdict of status, and what the curves of the page have. */
 static void
 put_verdict(FILE *out, const struct control_parts *parts)
 {
 	int64_t now_ms, peak_ms;
 	int exit_status;
-	json_t *status = raftio_may_decide(parts->local->raftio) ?
+	const bool coordinates = raftio_may_decide(parts->local->raftio);
+	json_t *status = coordinates || !status_has_majority(parts->local) ?
 	    status_json(parts, &exit_status) : NULL;
 
-	if (status != NULL) {
+	put_findings(out, status);
+	if (status != NULL && coordinates) {
 		gauge(out, "health", "Coordinator only: cluster health (0 "
 		    "healthy, 1 degraded, 2 no primary)", exit_status);
 		gauge(out, "warnings", "Coordinator only: number of warnings "
@@ -478,8 +503,8 @@ put_verdict(FILE *out, const struct control_parts *parts)
 		    "site_loss_loses_commits", "Coordinator only: 1 if the loss "
 		    "of the site could lose acknowledged commits",
 		    "loses_commits");
-		json_decref(status);
 	}
+	json_decref(status);
 	curve_keeper_no_commit(parts->curves, &now_ms, &peak_ms);
 	if (now_ms >= 0)
 		gauge(out, "no_commit_seconds", "Coordinator only: how long "

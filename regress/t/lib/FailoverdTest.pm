@@ -522,12 +522,56 @@ sub barrier
 	    die "not every agent has applied the log and reported\n";
 }
 
+# findings_of(STATUS, CODE [, SUBJECT]): its findings with that code.  The name of
+# a node covers its parts.
+sub findings_of
+{
+	my ($status, $code, $subject) = @_;
+
+	return grep { ($_->{code} // '') eq $code && (!defined $subject ||
+	    $_->{subject} eq $subject || ($_->{node} // '') eq $subject) }
+	    @{$status->{warnings} // []};
+}
+
+# wait_finding(CODE [, SUBJECT]): returns it once it is no work in progress.
+sub wait_finding
+{
+	my ($self, @which) = @_;
+	my $found;
+
+	$self->wait_status(sub {
+		($found) = grep { !$_->{in_progress} } findings_of($_[0], @which);
+		return $found;
+	}, 60, "the finding @which");
+	return $found // die "there is no finding @which\n";
+}
+
+sub wait_no_finding
+{
+	my ($self, @which) = @_;
+
+	return $self->wait_status(sub {
+		return !$_[0]{stale} && !findings_of($_[0], @which);
+	}, 60, "the end of the finding @which");
+}
+
+# A test that degrades the cluster on purpose lists the codes in $t->{despite}.
+sub is_healthy
+{
+	my ($self, $status) = @_;
+	my %meant = map { $_ => 1 } @{$self->{despite} // []};
+
+	return $status->{health} eq 'healthy' ||
+	    %meant && $status->{health} eq 'degraded' &&
+	    !grep { $_->{degrades} && !$meant{$_->{code}} } @{$status->{warnings}};
+}
+
 # Every node as it should be, nobody else's node in it.
 sub wait_healthy
 {
 	my ($self, $timeout) = @_;
 
-	return $self->wait_fresh_status(sub { $_[0]{health} eq 'healthy' },
+	return $self->wait_fresh_status(sub { $self->is_healthy($_[0]) },
 	    $timeout // 60, 'a healthy cluster');
 }
 

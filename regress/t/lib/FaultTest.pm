@@ -267,7 +267,7 @@ sub is_whole
 	my @standbys = grep { $_->{name} ne ($status->{primary} // '') }
 	    @{$status->{nodes}};
 
-	return !$status->{stale} && $status->{health} eq 'healthy' &&
+	return !$status->{stale} && $self->is_healthy($status) &&
 	    $status->{quorum}{reachable} == $self->{nodes} &&
 	    $status->{quorum}{voters} == $self->{nodes} &&
 	    !grep { ($_->{sync} // '') ne $sync ||

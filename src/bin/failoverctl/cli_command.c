@@ -26,6 +26,7 @@
 	X(jobs) \
 	X(check) \
 	X(alarm) \
+	X(silence) \
 	X(config) \
 	X(hba) \
 	X(backup) \

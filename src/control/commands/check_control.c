@@ -43,6 +43,37 @@ check_local(struct request *r)
 
 /* ---- of every member ---- */
 
+/* The coordinator sends its status before its own part of the round. */
+static void
+status_answered(void *arg, json_t *line)
+{
+	struct request *r = arg;
+
+	if (!request_release(r))
+		json_object_set(r->args, "status", json_object_get(line, "data"));
+}
+
+/* Whatever keeps applications from writing is a failure of the primary. */
+static void
+add_critical(json_t *primary, const json_t *status)
+{
+	json_t *checks = json_object_get(primary, "checks"), *one;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "warnings"), i, one) {
+		const char *code = json_text(one, "code");
+
+		if (strcmp(json_text(one, "severity"), "critical") != 0 ||
+		    json_object_get(one, "in_progress") != NULL ||
+		    check_level_of(json_find(checks, "code", code)) == CHECK_FAIL)
+			continue;
+		json_array_append_new(checks, json_pack("{s:s,s:s,s:s,s:s,s:s}",
+		    "check", code, "code", code, "level", "fail", "text",
+		    json_text(one, "text"), "fix", json_text(one, "command")));
+		json_object_set_new(primary, "level", json_string("fail"));
+	}
+}
+
 static void
 round_done(void *arg, json_t *nodes)
 {
@@ -61,6 +92,8 @@ round_done(void *arg, json_t *nodes)
 		request_answer(r, EXIT_CANNOT_TELL, NULL, "out of memory");
 		return;
 	}
+	add_critical(json_find(nodes, "role", "primary"),
+	    json_object_get(r->args, "status"));
 	shown = json_array();
 	for (i = 0; i < json_array_size(nodes); i++) {
 		json_t *node = json_array_get(nodes, i);
@@ -87,7 +120,8 @@ round_done(void *arg, json_t *nodes)
 static void
 check_all(struct request *r)
 {
-	r->pending++;
+	r->pending += 2;
+	control_ask(r->control, "status", json_object(), status_answered, r);
 	check_round(r->parts->checker, false, round_done, r);
 }
 

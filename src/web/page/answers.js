@@ -83,13 +83,14 @@ function showWrites({ writes, health }, isOld) {
 /* ---- What is wrong? ---- */
 
 /*
- * Warnings that degrade the cluster come first.  Among those, a warning about
- * the whole cluster or its primary precedes one about another node.  Work that
- * is under way and on time comes last.
+ * Critical warnings come first, then those that degrade the cluster.  Among
+ * these, a warning about the whole cluster or its primary precedes one about
+ * another node.  What is silenced, or under way and on time, comes last.
  */
 function mostSeriousFirst({ warnings, primary }) {
-	const rank = ({ degrades, node, in_progress }) => in_progress ? 3 : !degrades ? 2 :
-	    node && node !== primary ? 1 : 0;
+	const rank = ({ severity, degrades, node, in_progress, silenced_until }) =>
+	    in_progress || silenced_until ? 4 : severity === "critical" ? 0 :
+	    !degrades ? 3 : node && node !== primary ? 2 : 1;
 
 	return [...warnings].sort((a, b) => rank(a) - rank(b));
 }
@@ -104,7 +105,10 @@ function commandLine(status, { command, run_on }) {
 
 function warningRows(status, warnings, paragraph) {
 	return rows(warnings, warning => el(warning.degrades ? "li.degrades" : "li",
+	    { title: warning.code ? `${warning.code} ${warning.subject}` : "" },
 	    paragraph(warning.in_progress ? el("b", "In progress: ") :
+		warning.silenced_until ?
+		el("b", `Silenced until ${stamp(warning.silenced_until)}: `) :
 		el("span.mark", warning.degrades ? "▲ " : "● "), warning.text),
 	    warning.command && paragraph(commandLine(status, warning))));
 }

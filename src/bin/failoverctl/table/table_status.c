@@ -12,6 +12,7 @@
 #include <time.h>
 
 #include "../text.h"
+#include "../when.h"
 #include "core/pending.h"
 #include "lib/json_text.h"
 #include "lib/version.h"
@@ -142,25 +143,12 @@ fill_node(struct cell row[GRID_COLUMNS], const json_t *node, bool with_port)
 	}
 }
 
-static const json_t *
-node_named(const json_t *nodes, const char *name)
-{
-	const json_t *node;
-	size_t i;
-
-	json_array_foreach(nodes, i, node)
-		if (name != NULL && table_text(node, "name") != NULL &&
-		    strcmp(table_text(node, "name"), name) == 0)
-			return node;
-	return NULL;
-}
-
 /* The standby that this one streams from; NULL when it is not one. */
 static const json_t *
 cascade_of(const json_t *nodes, const json_t *node)
 {
-	const json_t *upstream = node_named(nodes,
-	    table_text(node, "upstream"));
+	const json_t *upstream = json_find(nodes, "name",
+	    json_text(node, "upstream"));
 	const char *role = upstream != NULL ? table_text(upstream, "role") :
 	    NULL;
 
@@ -295,9 +283,11 @@ print_headline(FILE *out, const json_t *data,
 		return;
 	}
 	/* A primary there is, by agreement; it does not take writes. */
-	no_writes = health != NULL && strcmp(health, "no-primary") == 0 &&
-	    table_text(data, "primary") != NULL;
-	table_say(out, style, words[i].tone, 2, "%s: %s. Primary %s, "
+	no_writes = table_text(data, "primary") != NULL &&
+	    (strcmp(words[i].health, "no-primary") == 0 || json_is_false(
+	    json_object_get(json_object_get(data, "writes"), "possible")));
+	table_say(out, style, no_writes ? TONE_ALARM : words[i].tone, 2,
+	    "%s: %s. Primary %s, "
 	    "coordinator %s, epoch %s, durability %s.", cluster,
 	    no_writes ? "NO WRITES" : words[i].words, primary, coordinator,
 	    epoch, durability);
@@ -664,35 +654,41 @@ print_virtual_ip(FILE *out, const json_t *data, const struct table_style *style)
 }
 
 static void
+print_warning(FILE *out, const json_t *warning, const struct table_style *style)
+{
+	const char *command = json_text(warning, "command");
+	const char *run_on = json_text(warning, "run_on");
+	const int64_t silenced = json_number_of(warning, "silenced_until");
+	const bool in_progress = json_is_object(json_object_get(warning,
+	    "in_progress"));
+	char until[WHEN_TEXT_MAX], code[TABLE_LINE_MAX] = "";
+
+	if (style->verbose && table_text(warning, "code") != NULL)
+		snprintf(code, sizeof(code), " (%s %s)", json_text(warning, "code"),
+		    json_text(warning, "subject"));
+	table_say(out, style, in_progress || silenced ? TONE_NONE : TONE_CARE, 2,
+	    "%s%s%s: %s%s%s%s%s",
+	    silenced ? "Silenced until " : in_progress ? "In progress" : "WARNING",
+	    silenced ? when_text(silenced * 1000000, until) : "", code,
+	    json_text(warning, "text"),
+	    command[0] == '\0' ? "" : run_on[0] != '\0' ? " Run on " : " Run",
+	    run_on, command[0] != '\0' ? ": " : "", command);
+}
+
+static void
 print_warnings(FILE *out, const json_t *data,
     const struct table_style *style)
 {
 	const json_t *warnings = json_object_get(data, "warnings"), *warning;
-	const char *text, *command, *run_on;
 	size_t i;
 
 	if (json_array_size(warnings) > 0)
 		fputc('\n', out);
-	json_array_foreach(warnings, i, warning) {
-		text = table_text(warning, "text");
-		command = table_text(warning, "command");
-		run_on = table_text(warning, "run_on");
-		if (text == NULL)
-			continue;
-		if (json_is_object(json_object_get(warning, "in_progress")))
-			table_say(out, style, TONE_NONE, 2, "In progress: %s",
-			    text);
-		else if (command == NULL || command[0] == '\0')
-			table_say(out, style, TONE_CARE, 2, "WARNING: %s",
-			    text);
-		else if (run_on != NULL)
-			table_say(out, style, TONE_CARE, 2,
-			    "WARNING: %s Run on %s: %s", text, run_on, command);
-		else
-			table_say(out, style, TONE_CARE, 2,
-			    "WARNING: %s Run: %s",
-			    text, command);
-	}
+	/* print_pending() has said more about a pending restart. */
+	json_array_foreach(warnings, i, warning)
+		if (table_text(warning, "text") != NULL &&
+		    strcmp(json_text(warning, "code"), "pending_restart") != 0)
+			print_warning(out, warning, style);
 }
 
 static void

@@ -1,0 +1,105 @@
+/*
+ * cmd_silence.c - failoverctl silence: begins, ends and lists silences.
+ */
+#include "../cli.h"
+#include "../text.h"
+#include "../when.h"
+#include "core/shorten.h"
+#include "core/typed.h"
+#include "lib/clock.h"
+#include "lib/json_text.h"
+#include "net/control.h"
+
+static int
+list_silences(struct cli *cli)
+{
+	char line[ERRMSG_MAX], until[WHEN_TEXT_MAX];
+	struct answer answer;
+	json_t *list, *one;
+	size_t i;
+
+	cli_call(cli, "status", NULL, NULL, &answer);
+	if (answer_data(&answer) == NULL)
+		return cli_finish(cli, &answer);
+	list = json_array();
+	json_array_extend(list,
+	    json_object_get(answer_data(&answer), "silences"));
+	json_array_foreach(list, i, one) {
+		const char *reason = json_text(one, "reason");
+
+		shorten_format(line, sizeof(line), "%s %s until %s%s%s",
+		    json_text(one, "code"), json_text(one, "subject"),
+		    when_text(json_number_of(one, "until") * 1000000, until),
+		    reason[0] != '\0' ? ": " : "", reason);
+		text_clean(line);
+		if (!cli->json)
+			puts(line);
+	}
+	answer_clear(&answer);
+	answer_set(&answer, EXIT_DONE, NULL, "%zu silence%s", i,
+	    i == 1 ? "" : "s");
+	json_object_set_new(answer.object, "data",
+	    json_pack("{s:o}", "silences", list));
+	return cli_finish(cli, &answer);
+}
+
+static int
+cmd_silence(struct cli *cli)
+{
+	const char *option = cli_has(cli, "--for") ? "--for" : "--until";
+	const char *until = cli_value(cli, option),
+		   *reason = cli_value(cli, "--reason");
+	const int actions = cli_has(cli, "--for") + cli_has(cli, "--until") +
+	    cli_has(cli, "--end");
+	char code[NAME_MAX_LEN + 1], errmsg[ERRMSG_MAX];
+	struct answer answer;
+	int64_t until_us = 0;
+
+	if (cli_argument(cli, 1) == NULL && actions == 0 && reason == NULL)
+		return list_silences(cli);
+	if (cli_argument(cli, 2) == NULL || actions != 1)
+		return cli_fail(cli, EXIT_USAGE_ERROR,
+		    "Run failoverctl status --verbose for the codes and "
+		    "subjects.",
+		    "command \"silence\" needs a code, a subject, and one of "
+		    "--for, --until and --end");
+	if (until != NULL &&
+	    when_read(until, WHEN_FUTURE, clock_wall_us(), &until_us, errmsg) !=
+		0)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s: %s", option,
+		    errmsg);
+	if (until != NULL)
+		when_explain(option, until_us, clock_wall_us());
+	cli_call(cli, "silence",
+	    json_pack("{s:o,s:o,s:I,s:o}", "code",
+		control_text(typed_key(cli_argument(cli, 1), code,
+		    sizeof(code))),
+		"subject", control_text(cli_argument(cli, 2)), "until_us",
+		(json_int_t)until_us, "reason",
+		control_text(reason != NULL ? reason : "")),
+	    "silence", &answer);
+	return cli_finish(cli, &answer);
+}
+
+static const struct option_rule silence_options[] = {
+	{ "--for", "TIME", .kind = VALUE_DURATION,
+	    .help = "how long the silence lasts: 30min, 7d" },
+	{ "--until", "TIME", .kind = VALUE_DATE,
+	    .help = "when it ends: 08:00, \"2026-03-01 08:00\"" },
+	{ "--reason", "TEXT", .help = "a note for your colleagues" },
+	{ "--end", .help = "end the silence now" },
+	{ 0 },
+};
+
+const struct cli_command command_silence = {
+	.name = "silence",
+	.run = cmd_silence,
+	.usage = "[CODE SUBJECT] [options]",
+	.help = "keep a finding from raising alarms for a while",
+	.about =
+	    "Without arguments, lists the silences. A silenced finding still "
+	    "counts in status and check. \"failoverctl status --verbose\" "
+	    "shows codes and subjects; see failover-findings(7).",
+	.options = silence_options,
+	.args_max = 2,
+};
