@@ -235,6 +235,25 @@ test_last_copy(void)
 	    "reclone is the command that discards them, and says so");
 }
 
+static void
+test_handing_back(void)
+{
+	struct command leave;
+
+	cluster_start(3);
+	w.state.level = LEVEL_NEWEST;
+	leave = command_of(CMD_HANDOVER);
+	leave.u.handover.member_id = 3;
+	leave.u.handover.change = CHANGE_LEAVE;
+	ok(is_free(leave), "one of two standbys can be handed back");
+	member_of(2)->no_sync = true;
+	ok(warns(leave, "only one node"),
+	    "handing back the last synchronous one is announced");
+	w.state.settings.durability = DURABILITY_REQUIRED;
+	ok(is_free(leave),
+	    "a required one stays until another has taken its place");
+}
+
 int
 main(void)
 {
@@ -243,5 +262,6 @@ main(void)
 	test_required();
 	test_scheduled();
 	test_last_copy();
+	test_handing_back();
 	return done_testing();
 }

@@ -157,7 +157,8 @@ bool	request_retries(struct request *r, int64_t limit_ms);
 /*
  * Proposes the entry, and calls "then" when it has had its effect.  If another
  * entry or another coordinator came first, the command is run again; else the
- * request is refused.  "otherwise" replaces both.
+ * request is refused.  "otherwise" replaces both.  The first form also raises the
+ * format level if the entry needs that.
  */
 void	request_propose(struct request *r, const struct command *command,
 	    request_fn *then);

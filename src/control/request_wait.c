@@ -95,7 +95,8 @@ void
 request_propose(struct request *r, const struct command *command,
     request_fn *then)
 {
-	request_propose_or(r, command, then, NULL);
+	if (!request_awaits_level(r, command_level(command)))
+		request_propose_or(r, command, then, NULL);
 }
 
 bool
@@ -122,7 +123,7 @@ request_awaits_level(struct request *r, uint32_t level)
 	    "the cluster state now uses format level %u, which older versions "
 	    "of failoverd cannot read",
 	    level);
-	request_propose(r, &command, request_run);
+	request_propose_or(r, &command, request_run, NULL);
 	return true;
 }
 

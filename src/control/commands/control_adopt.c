@@ -8,6 +8,7 @@
  */
 #include <stdio.h>
 
+#include "../control_forecast.h"
 #include "../control_internal.h"
 #include "core/handover.h"
 #include "lib/stop_point.h"
@@ -59,6 +60,9 @@ control_adopt(struct request *r)
 		    json_pack("{s:b}", "passes", hindrance.passes));
 		return;
 	}
+	if (command.u.handover.change == CHANGE_LEAVE &&
+	    !request_may_propose(r, &command))
+		return;
 	if (dry_run) {
 		request_data(r, NULL);
 		return;

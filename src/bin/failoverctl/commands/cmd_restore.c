@@ -309,8 +309,8 @@ confirm(struct cli *cli, const json_t *restore, struct answer *answer)
 		    major);
 	snprintf(question, sizeof(question),
 	    "%s will become primary, with the database %s; all later commits "
-	    "will be discarded, and the other nodes will be cloned from it. "
-	    "Continue?",
+	    "will be discarded, and the other nodes will be cloned from it, "
+	    "without keeping a copy of their data (.before-reclone). Continue?",
 	    json_text(restore, "node"),
 	    point_of(json_object_get(restore, "plan"), point));
 	if (!cli_has(cli, "--dry-run"))
