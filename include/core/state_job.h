@@ -1,6 +1,6 @@
 /*
  * state_job.h - jobs: operations of several steps that survive a change of
- * coordinator, namely clone, switchover, failover and restart.
+ * coordinator.
  *
  * The functions that look up a job are in state.h.
  */
@@ -19,7 +19,11 @@ enum job_kind {
 	JOB_CLONE = 1,
 	JOB_SWITCHOVER,
 	JOB_FAILOVER,
-	JOB_RESTART
+	JOB_RESTART,
+	/* These replace the database; format_job() has their encoding. */
+	JOB_RESTORE,
+	JOB_UPGRADE,
+	JOB_ROLLBACK
 };
 enum job_status {
 	JOB_RUNNING = 1,
@@ -119,5 +123,20 @@ struct job {
 /* A clone job's args end with this text if the new member is only observed. */
 #define JOB_OBSERVES "\"observe\":true}"
 bool job_observes(const struct job *job);
+
+/* The names that "failoverctl jobs" shows. */
+const char *job_kind_name(const struct job *job);
+const char *job_step_name(const struct job *job);
+/* Returns true if jobs of this kind can take the step. */
+bool job_has_step(const struct job *job, enum job_step step);
+bool job_replaces_database(const struct job *job);
+/* Returns true if the job stops the primary in order to begin a new epoch. */
+bool job_switches(const struct job *job);
+
+struct state;
+
+/* These return the running job for which the two above hold, or NULL. */
+const struct job *state_replacing_job(const struct state *state);
+const struct job *state_switching_job(const struct state *state);
 
 #endif

@@ -16,9 +16,6 @@
 #include "core/limits.h"
 #include "core/lsn.h"
 
-/* The args of the switchover job that stops the primary to accept a restore. */
-#define RESTORE_JOB "restore"
-
 enum restore_step {
 	RESTORE_NONE,
 	RESTORE_MAKING,
@@ -75,11 +72,5 @@ struct restore_update {
 	uint64_t lost_bytes;	/* RESTORE_TAKE: amount of WAL discarded */
 	struct restore restore; /* only the fields that change are set */
 };
-
-struct job;
-struct state;
-
-/* Returns the running switchover job if it accepts a restore, or else NULL. */
-const struct job *state_restore_job(const struct state *state);
 
 #endif

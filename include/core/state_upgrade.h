@@ -15,10 +15,6 @@
 #include "core/limits.h"
 #include "core/lsn.h"
 
-/* The args of the switchover job that stops the primary for an upgrade. */
-#define UPGRADE_JOB "upgrade"
-/* The args of the switchover job that stops the primary for a rollback. */
-#define ROLLBACK_JOB	    "rollback"
 #define UPGRADE_BIN_DIR_MAX 127
 
 /* A database system of one major version. */
@@ -114,15 +110,8 @@ struct job;
 struct member;
 struct state;
 
-bool job_is_upgrade(const struct job *job);
-/* Returns the running switchover job if it is an upgrade, or else NULL. */
-const struct job *state_upgrade_job(const struct state *state);
 /* Returns the upgrade job if it can still reach the point of no return. */
 const struct job *state_open_upgrade(const struct state *state);
-/* Returns the running switchover job if it is a rollback, or else NULL. */
-const struct job *state_rollback_job(const struct state *state);
-/* Returns the running job of a restore, an upgrade or a rollback, or NULL. */
-const struct job *state_replacing_job(const struct state *state);
 /* Returns the member that has stayed on the previous version, or NULL. */
 const struct member *state_kept_member(const struct state *state);
 /* Returns true if the member has stayed behind as the way back. */

@@ -120,7 +120,7 @@ restorer(struct sim_event *event)
 	if (!ask_coordinator() || !node_agent_runs(node) ||
 	    in.state->restore.member_id != node->id)
 		return;
-	job = state_restore_job(in.state);
+	job = state_running_job(in.state, JOB_RESTORE);
 	if (in.state->restore.step == RESTORE_MAKING)
 		make_copy(node);
 	else if (job != NULL && in.state->restore.closed_for != job->id &&

@@ -35,7 +35,7 @@ is_ready(void)
 static bool
 has_job(void)
 {
-	return state_restore_job(sim.truth) != NULL;
+	return state_running_job(sim.truth, JOB_RESTORE) != NULL;
 }
 
 static bool
@@ -94,16 +94,16 @@ order_accept(void)
 {
 	struct command c = { .type = CMD_JOB_START };
 
-	c.u.job = (struct job){ .kind = JOB_SWITCHOVER,
+	c.u.job = (struct job){ .kind = JOB_RESTORE,
 		.step = JOB_STEP_PREPARE,
-		.member_id = holder->id,
-		.args = RESTORE_JOB };
+		.member_id = holder->id };
 	propose(&c);
 	until(has_job, 5000, "its job");
 	if (has_job())
 		say(RESTORE_CLOSE,
 		    (struct restore){
-			.closed_for = state_restore_job(sim.truth)->id });
+			.closed_for =
+			    state_running_job(sim.truth, JOB_RESTORE)->id });
 }
 
 static void

@@ -18,7 +18,7 @@ static struct node *old, *follower, *kept;
 static bool
 has_job(void)
 {
-	return state_upgrade_job(sim.truth) != NULL;
+	return state_running_job(sim.truth, JOB_UPGRADE) != NULL;
 }
 
 static bool
@@ -69,7 +69,8 @@ order(enum upgrade_change change)
 		    .max_pause_ms = MAX_PAUSE_MS },
 		.progress = sim.truth->upgrade.progress };
 	if (change == UPGRADE_CANCEL)
-		c.u.upgrade.progress.job_id = state_upgrade_job(sim.truth)->id;
+		c.u.upgrade.progress.job_id =
+		    state_running_job(sim.truth, JOB_UPGRADE)->id;
 	propose(&c);
 }
 
@@ -79,10 +80,9 @@ propose_upgrade(void)
 	struct command c = { .type = CMD_JOB_START };
 
 	order(UPGRADE_PLAN);
-	c.u.job = (struct job){ .kind = JOB_SWITCHOVER,
+	c.u.job = (struct job){ .kind = JOB_UPGRADE,
 		.step = JOB_STEP_PREPARE,
-		.member_id = primary()->id,
-		.args = UPGRADE_JOB };
+		.member_id = primary()->id };
 	propose(&c);
 }
 

@@ -56,10 +56,9 @@ order_accept(void)
 {
 	struct command c = command_of(CMD_JOB_START);
 
-	c.u.job = (struct job){ .kind = JOB_SWITCHOVER,
-		.step = JOB_STEP_PREPARE,
-		.member_id = 3,
-		.args = RESTORE_JOB };
+	c.u.job = (struct job){
+		.kind = JOB_RESTORE, .step = JOB_STEP_PREPARE, .member_id = 3
+	};
 	apply(&c);
 	primary_has_done_it();
 }

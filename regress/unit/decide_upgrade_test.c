@@ -55,10 +55,9 @@ start(void)
 	note(segments(1, 1, 4), false);
 	order(UPGRADE_PLAN);
 	c = command_of(CMD_JOB_START);
-	c.u.job = (struct job){ .kind = JOB_SWITCHOVER,
-		.step = JOB_STEP_PREPARE,
-		.member_id = 1,
-		.args = UPGRADE_JOB };
+	c.u.job = (struct job){
+		.kind = JOB_UPGRADE, .step = JOB_STEP_PREPARE, .member_id = 1
+	};
 	apply(&c);
 }
 

@@ -1016,7 +1016,8 @@ random_job(struct job *job)
 		job->left[job->left_count] = (uint32_t)rand();
 	random_text(job->name, sizeof(job->name));
 	random_text(job->text, 60);
-	random_text(job->args, sizeof(job->args) - 200);
+	if (!job_replaces_database(job))
+		random_text(job->args, sizeof(job->args) - 200);
 }
 
 static void

@@ -131,7 +131,7 @@ restore_ended(struct backup_runner *runner, const struct backup_reply *reply)
 {
 	const struct state *state = &runner->backups->local->state;
 	const struct backup_result result = backup_result_read(reply->data);
-	const struct job *job = state_restore_job(state);
+	const struct job *job = state_running_job(state, JOB_RESTORE);
 	const enum backup_verb verb = runner->verb;
 	int change = RESTORE_FAIL;
 
@@ -197,7 +197,8 @@ static void
 advance_restore(struct backups *backups)
 {
 	const struct restore *restore = &backups->local->state.restore;
-	const struct job *job = state_restore_job(&backups->local->state);
+	const struct job *job = state_running_job(&backups->local->state,
+	    JOB_RESTORE);
 	struct backup_request request = { .timeline = restore->timeline,
 		.verb = job != NULL ? VERB_CLOSE : VERB_OPEN };
 	char key[RUNNER_KEY_MAX] = "";

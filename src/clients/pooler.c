@@ -358,12 +358,16 @@ pooler_turn(struct pooler *pooler)
 	look_back(pooler);
 	if (job == NULL)
 		memset(pooler->waits_for, 0, sizeof(pooler->waits_for));
-	late = pooler->holding && (monotime_diff_ms(pooler->local->now,
-	    pooler->held_since) >= settings->promote_timeout_ms +
-	    (state_upgrade_job(&pooler->local->state) != NULL ?
-	    pooler->local->state.upgrade.plan.max_pause_ms : 0) ||
-	    (!monotime_is_never(pooler->leaving) && monotime_diff_ms(
-	    pooler->local->now, pooler->leaving) >= LEAVING_MS));
+	late = pooler->holding &&
+	    (monotime_diff_ms(pooler->local->now, pooler->held_since) >=
+		    settings->promote_timeout_ms +
+			(state_running_job(&pooler->local->state,
+			     JOB_UPGRADE) != NULL ?
+				pooler->local->state.upgrade.plan.max_pause_ms :
+				0) ||
+		(!monotime_is_never(pooler->leaving) &&
+		    monotime_diff_ms(pooler->local->now, pooler->leaving) >=
+			LEAVING_MS));
 	/* The own log may end at a time when another one was primary. */
 	if (local_is_behind(pooler->local) ||
 	    state_phase(&pooler->local->state) != REIGN_OPEN) {

@@ -118,31 +118,6 @@ request_start_job(struct request *r, const struct command *command)
 	request_propose(r, command, job_started);
 }
 
-static const char *
-job_kind_name(const struct job *job)
-{
-	if (job->kind == JOB_CLONE)
-		return job->witness ? "witness" : "clone";
-	if (job->kind == JOB_RESTART)
-		return "restart";
-	if (job_is_upgrade(job) || strcmp(job->args, ROLLBACK_JOB) == 0)
-		return "upgrade";
-	if (strcmp(job->args, RESTORE_JOB) == 0)
-		return "restore";
-	return job->kind == JOB_SWITCHOVER ? "switchover" : "failover";
-}
-
-static const char *
-job_step_name(unsigned step)
-{
-	static const char *const names[] = { "", "ssh", "join", "copy",
-		"stream", "undo", "at", "prepare", "pause", "stop", "seal",
-		"promote", "next", "leave", "down", "back", "hand-over",
-		"end" };
-
-	return step < sizeof(names) / sizeof(names[0]) ? names[step] : "";
-}
-
 void
 control_jobs(struct request *r)
 {
@@ -159,7 +134,7 @@ control_jobs(struct request *r)
 			job->kind == JOB_CLONE ?
 			    job->name :
 			    state_name(job->member_id, state),
-			"step", job_step_name(job->step), "state",
+			"step", job_step_name(job), "state",
 			job->step == JOB_STEP_AT       ? "waiting" :
 			    job->status == JOB_RUNNING ? "running" :
 			    job->status == JOB_DONE    ? "done" :

@@ -107,7 +107,7 @@ doubt_end(struct execute *ex)
 static const struct job *
 stopping_job(const struct state *state)
 {
-	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
+	const struct job *job = state_switching_job(state);
 
 	return job != NULL ? job : state_running_job(state, JOB_RESTART);
 }

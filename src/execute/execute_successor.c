@@ -33,9 +33,7 @@ successor_of(const struct execute *ex)
 	const struct state *state = &ex->local->state;
 	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
 
-	return job != NULL && job != state_replacing_job(state) ?
-	    state_member(state, job->member_id) :
-	    NULL;
+	return job != NULL ? state_member(state, job->member_id) : NULL;
 }
 
 static void

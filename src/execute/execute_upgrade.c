@@ -340,7 +340,8 @@ static bool
 is_checked(const struct execute *ex)
 {
 	const struct upgrade_part *part = ex->upgrade;
-	const struct job *job = state_rollback_job(&ex->local->state);
+	const struct job *job = state_running_job(&ex->local->state,
+	    JOB_ROLLBACK);
 
 	return monotime_before(ex->local->now, part->check_at) &&
 	    part->way_back.applied_index >= (job != NULL ? job->step_index : 1);

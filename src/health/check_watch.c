@@ -184,7 +184,7 @@ follow_changes(struct check_watch *watch, const struct local *local,
 		watch->promoted = local->now;
 	watch->epoch = reign->epoch;
 	if (state_running_job(state, JOB_RESTART) != NULL ||
-	    state_running_job(state, JOB_SWITCHOVER) != NULL ||
+	    state_switching_job(state) != NULL ||
 	    (!monotime_is_never(watch->promoted) &&
 		monotime_diff_ms(local->now, watch->promoted) < NEW_PRIMARY_MS))
 		watch->outdated = watch->disturbed = true;

@@ -51,7 +51,7 @@ serving_since(const struct status *s)
 struct status_progress
 status_progress_of_interruption(const struct status *s)
 {
-	const struct job *job = state_running_job(s->state, JOB_SWITCHOVER);
+	const struct job *job = state_switching_job(s->state);
 	const struct job *restart = state_running_job(s->state, JOB_RESTART);
 	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
 
@@ -61,8 +61,9 @@ status_progress_of_interruption(const struct status *s)
 	if (job != NULL && job->step >= JOB_STEP_STOP)
 		return status_progress_since(s,
 		    coordinator_step_since(s->parts->coordinator, job),
-		    job_is_upgrade(job) ? s->state->upgrade.plan.max_pause_ms :
-					  INTERRUPTION_MS);
+		    job->kind == JOB_UPGRADE ?
+			s->state->upgrade.plan.max_pause_ms :
+			INTERRUPTION_MS);
 	/* The epoch opens before the new primary's next probe is reported. */
 	if (state_phase(s->state) == REIGN_OPEN && primary != NULL &&
 	    primary->report.pg_state == PG_RUNNING &&

@@ -18,7 +18,7 @@ static bool
 is_in_transition(const struct status *s)
 {
 	return !primary_is_healthy(s->state, s->view, s->local->now) ||
-	    state_running_job(s->state, JOB_SWITCHOVER) != NULL ||
+	    state_switching_job(s->state) != NULL ||
 	    state_running_job(s->state, JOB_FAILOVER) != NULL ||
 	    state_running_job(s->state, JOB_RESTART) != NULL;
 }

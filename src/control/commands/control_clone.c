@@ -462,7 +462,7 @@ called_off(struct request *r)
 static void
 call_off(struct request *r, const struct job *job)
 {
-	const bool undoes = job->kind == JOB_CLONE;
+	const bool undoes = job_has_step(job, JOB_STEP_UNDO);
 	struct command command;
 
 	request_new_command(&command, undoes ? CMD_JOB_STEP : CMD_JOB_END);
@@ -498,7 +498,7 @@ control_cancel(struct request *r)
 	else if (job->step == JOB_STEP_AT || job->kind == JOB_RESTART ||
 	    job->kind == JOB_CLONE)
 		call_off(r, job);
-	else if (job_is_upgrade(job))
+	else if (job->kind == JOB_UPGRADE)
 		request_refuse(r, hint,
 		    "job %u is an upgrade, which failoverctl upgrade --cancel "
 		    "cancels",

@@ -39,15 +39,14 @@ verdict_command(const struct decide_input *in, struct database_verdict *verdict,
 }
 
 void
-verdict_job(struct database_verdict *verdict, const char *args,
+verdict_job(struct database_verdict *verdict, enum job_kind kind,
     uint32_t member_id)
 {
 	struct job *job = &verdict->command.u.job;
 
-	job->kind = JOB_SWITCHOVER;
+	job->kind = (uint8_t)kind;
 	job->step = JOB_STEP_PREPARE;
 	job->member_id = member_id;
-	shorten_copy(job->args, sizeof(job->args), args);
 	shorten_copy(job->text, sizeof(job->text), verdict->command.why);
 }
 

@@ -19,7 +19,7 @@ struct command *verdict_command(const struct decide_input *in,
     struct database_verdict *verdict, uint8_t type, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 /* Makes that command the start of a job that stops the primary. */
-void verdict_job(struct database_verdict *verdict, const char *args,
+void verdict_job(struct database_verdict *verdict, enum job_kind kind,
     uint32_t member_id);
 /* The next three return false if they have refused. */
 bool verdict_needs_agent(const struct decide_input *in,

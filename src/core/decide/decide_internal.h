@@ -180,8 +180,12 @@ uint8_t	decide_step_result(const struct facts *f, const struct job *job,
 /* Has this coordinator seen that step for longer? */
 bool	decide_step_is_late(const struct facts *f, const struct job *job,
 	    int64_t limit_ms);
-/* Agents that answer and have poolers that are not paused yet. */
-uint32_t decide_poolers_left(const struct facts *f, const struct job *job);
+/*
+ * Takes a job that is prepared to the stop of the primary, by way of a pause of
+ * the poolers.  Returns false while it waits for them.
+ */
+bool	decide_toward_stop(const struct facts *f, struct decision *d,
+	    const struct job *job);
 
 /* ---- decide_sync.c ---- */
 /* The synchronous standbys that are wanted now; needs a primary that reports. */

@@ -79,7 +79,7 @@ decide_step_is_late(const struct facts *f, const struct job *job,
 	    monotime_diff_ms(f->in->now, since) > limit_ms;
 }
 
-uint32_t
+static uint32_t
 decide_poolers_left(const struct facts *f, const struct job *job)
 {
 	uint32_t i, left = 0;
@@ -94,6 +94,26 @@ decide_poolers_left(const struct facts *f, const struct job *job)
 		    LIVENESS_LATE;
 	}
 	return left;
+}
+
+bool
+decide_toward_stop(const struct facts *f, struct decision *d,
+    const struct job *job)
+{
+	const int64_t wait_ms = f->state->settings.pause_wait_ms;
+	const bool waits = job_has_step(job, JOB_STEP_PAUSE) && wait_ms > 0 &&
+	    decide_poolers_left(f, job) > 0;
+
+	if (waits && job->step != JOB_STEP_PAUSE)
+		return decide_job_step(f, d, job, JOB_STEP_PAUSE, "",
+		    "pausing the connection poolers");
+	if (waits && !decide_step_is_late(f, job, wait_ms))
+		return false;
+	return decide_job_step(f, d, job, JOB_STEP_STOP, "",
+	    job->kind == JOB_RESTORE ?
+		"stopping %s and archiving its last WAL" :
+		"stopping primary %s",
+	    state_name(f->reign->primary_id, f->state));
 }
 
 /* ---- the target of a switchover ---- */
@@ -114,7 +134,8 @@ target_flaw(const struct facts *f, const struct job *job)
 		return "its PostgreSQL does not answer";
 	if (damage_is_reported(&there->report))
 		return "files are missing from its data directory";
-	if (!there->report.receiver_streaming)
+	/* Nobody streams from a primary that is down. */
+	if (!there->report.receiver_streaming && job->step != JOB_STEP_STOP)
 		return "it is not streaming";
 	return NULL;
 }
@@ -138,14 +159,6 @@ target_is_lost(const struct facts *f, const struct job *job, int64_t limit_ms)
 
 	return (liveness == LIVENESS_SILENT || liveness == LIVENESS_UNKNOWN) &&
 	    decide_step_is_late(f, job, limit_ms);
-}
-
-static bool
-stop_primary(const struct facts *f, struct decision *d)
-{
-	return decide_job_step(f, d, f->job, JOB_STEP_STOP, "",
-	    "stopping primary %s",
-	    state_name(f->reign->primary_id, f->state));
 }
 
 /* The transaction that some agent's poolers wait for; or "". */
@@ -186,9 +199,8 @@ switchover_pause(const struct facts *f, struct decision *d,
 		    decide_job_end(f, d, f->job, JOB_FAILED, "switchover to %s "
 		    "abandoned: %s; nothing was changed",
 		    state_name(f->job->member_id, f->state), flaw);
-	if (left == 0 || decide_step_is_late(f, f->job,
-	    settings->pause_wait_ms))
-		return stop_primary(f, d);
+	if (decide_toward_stop(f, d, f->job))
+		return true;
 	/* Said once: whose it is may change with every look. */
 	if (waits_for[0] == '\0' || strncmp(f->job->text, WAITS,
 	    strlen(WAITS)) == 0)
@@ -249,7 +261,7 @@ decide_scheduled(const struct facts *f, struct decision *d,
 	if (job == NULL || f->in->time_us < job->at_us)
 		return false;
 	trace_add(trace, "job %u is due", job->id);
-	if (job_is_upgrade(job) && f->job == NULL && f->restart == NULL) {
+	if (job->kind == JOB_UPGRADE && f->job == NULL && f->restart == NULL) {
 		decide_job_step(f, d, job, JOB_STEP_PREPARE, "",
 		    "preparing the upgrade on every node");
 		d->command.u.job_step.member_id = f->reign->primary_id;
@@ -258,7 +270,7 @@ decide_scheduled(const struct facts *f, struct decision *d,
 	if (state_member(f->state, job->member_id) == NULL)
 		return decide_job_end(f, d, job, JOB_FAILED,
 		    "the target is no longer a member");
-	if (!job_is_upgrade(job) && job->member_id == f->reign->primary_id)
+	if (job->kind != JOB_UPGRADE && job->member_id == f->reign->primary_id)
 		return decide_job_end(f, d, job, JOB_DONE, "%s is already the "
 		    "primary", state_name(job->member_id, f->state));
 	if (f->job != NULL || f->restart != NULL)
@@ -318,12 +330,8 @@ switchover_prepare(const struct facts *f, struct decision *d,
 		return decide_job_end(f, d, job, JOB_FAILED, "switchover to %s "
 		    "abandoned: its disk has no free space for WAL; nothing "
 		    "was changed", target);
-	if (ready && decide_poolers_left(f, job) > 0 &&
-	    f->state->settings.pause_wait_ms > 0)
-		return decide_job_step(f, d, job, JOB_STEP_PAUSE, "",
-		    "pausing the connection poolers");
 	if (ready)
-		return stop_primary(f, d);
+		return decide_toward_stop(f, d, job);
 	if (at_primary == ORDER_FAILED || at_target == ORDER_FAILED ||
 	    /* A host may stand still for a while, and clients write on. */
 	    target_is_lost(f, job, hang_ms) ||
@@ -364,8 +372,7 @@ go_on_without_it(const struct facts *f, struct decision *d,
 	uint32_t other = decide_heir(f->in, f->primary->report.shutdown_lsn);
 	char why[TEXT_MAX_LEN + 1], event[TEXT_MAX_LEN + 1];
 
-	/* Nobody streams from a primary that is down. */
-	if (flaw == NULL || strcmp(flaw, "it is not streaming") == 0)
+	if (flaw == NULL)
 		flaw = "it has not received the last WAL";
 	trace_add(trace, "-> no longer waiting for %s: %s", target, flaw);
 	if (other == 0)
@@ -485,8 +492,7 @@ decide_switchover(const struct facts *f, struct decision *d,
 	const struct job *job = f->job;
 	const struct member *target;
 
-	if (job == NULL || job->kind == JOB_CLONE ||
-	    job == state_replacing_job(f->state))
+	if (job == NULL || job->kind == JOB_CLONE || job_replaces_database(job))
 		return false;
 	if (job->epoch != f->reign->epoch)
 		return switchover_over(f, d);

@@ -42,7 +42,7 @@ has_failed(const struct facts *f)
 	uint32_t i;
 
 	for (i = 0; i < state->job_count; i++)
-		if (state->jobs[i].kind == JOB_SWITCHOVER &&
+		if (job_switches(&state->jobs[i]) &&
 		    state->jobs[i].status == JOB_FAILED &&
 		    state->jobs[i].epoch == f->reign->epoch)
 			return true;

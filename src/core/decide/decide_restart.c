@@ -385,7 +385,6 @@ restart_in_place(const struct facts *f, struct decision *d,
 	const char *name = state_name(job->member_id, f->state);
 	uint8_t result = decide_step_result(f, job, job->member_id);
 	bool late = decide_step_is_late(f, job, s->promote_timeout_ms);
-	bool pause = decide_poolers_left(f, job) > 0 && s->pause_wait_ms > 0;
 
 	/* Whoever was replaced has ended, and leads or follows as another. */
 	if (job->epoch != f->reign->epoch)
@@ -399,16 +398,11 @@ restart_in_place(const struct facts *f, struct decision *d,
 		return result == ORDER_DONE &&
 		    f->primary->report.stopped_clean && go_on(f, d, job,
 		    JOB_STEP_BACK, job->member_id, "starting ", " again");
-	if (job->step == JOB_STEP_PREPARE && result != ORDER_DONE)
+	if ((job->step == JOB_STEP_PREPARE && result != ORDER_DONE) ||
+	    !decide_toward_stop(f, d, job))
 		return false;
-	if (job->step == JOB_STEP_PREPARE && pause)
-		return go_on(f, d, job, JOB_STEP_PAUSE, job->member_id,
-		    "pausing the connection poolers for ", "");
-	if (job->step == JOB_STEP_PAUSE && pause &&
-	    !decide_step_is_late(f, job, s->pause_wait_ms))
-		return false;
-	return go_on(f, d, job, JOB_STEP_STOP, job->member_id,
-	    "stopping primary ", "");
+	d->command.u.job_step.member_id = job->member_id;
+	return true;
 }
 
 /* ---- the one that nobody has to order ---- */

@@ -64,7 +64,7 @@ restore_judge_accept(const struct decide_input *in, bool accept_data_loss,
 		    "archived before the database is replaced");
 	(void)verdict_command(in, verdict, CMD_JOB_START,
 	    "accepting the restored copy on %s", verdict->member->name);
-	verdict_job(verdict, RESTORE_JOB, verdict->member->id);
+	verdict_job(verdict, JOB_RESTORE, verdict->member->id);
 	return true;
 }
 
@@ -99,14 +99,6 @@ is_late(const struct facts *f)
 }
 
 static bool
-stop_primary(const struct facts *f, struct decision *d)
-{
-	return decide_job_step(f, d, f->job, JOB_STEP_STOP, "",
-	    "stopping %s and archiving its last WAL",
-	    state_name(f->reign->primary_id, f->state));
-}
-
-static bool
 prepare(const struct facts *f, struct decision *d)
 {
 	const uint8_t result = decide_step_result(f, f->job,
@@ -116,11 +108,7 @@ prepare(const struct facts *f, struct decision *d)
 
 	archived_overdue(f->state, &overdue);
 	if (result == ORDER_DONE && closed && overdue.count == 0)
-		return decide_poolers_left(f, f->job) == 0 ||
-			f->state->settings.pause_wait_ms == 0 ?
-		    stop_primary(f, d) :
-		    decide_job_step(f, d, f->job, JOB_STEP_PAUSE, "",
-			"pausing the connection poolers");
+		return decide_toward_stop(f, d, f->job);
 	if (result != ORDER_FAILED && !is_late(f))
 		return false;
 	if (!closed)
@@ -207,7 +195,7 @@ end_restore(const struct facts *f, struct decision *d)
 		    "%s is primary, with the previous database: the copy was "
 		    "abandoned",
 	    primary);
-	if (state_restore_job(f->state) != NULL)
+	if (state_running_job(f->state, JOB_RESTORE) != NULL)
 		return decide_job_end(f, d, f->job,
 		    taken ? JOB_DONE : JOB_FAILED, "%s", text);
 	propose(f, d, RESTORE_END, text)->restore.failed = !taken;
@@ -228,7 +216,7 @@ decide_restore(const struct facts *f, struct decision *d, struct trace *trace)
 		    "the node with the restored copy is no longer a member");
 		return true;
 	}
-	if (state_restore_job(f->state) == NULL)
+	if (state_running_job(f->state, JOB_RESTORE) == NULL)
 		return false;
 	if (restore->step != RESTORE_READY ||
 	    restore->member_id != f->job->member_id)
@@ -242,8 +230,5 @@ decide_restore(const struct facts *f, struct decision *d, struct trace *trace)
 		return prepare(f, d);
 	if (f->job->step == JOB_STEP_STOP)
 		return stop(f, d, trace);
-	return (decide_poolers_left(f, f->job) == 0 ||
-		   decide_step_is_late(f, f->job,
-		       f->state->settings.pause_wait_ms)) &&
-	    stop_primary(f, d);
+	return decide_toward_stop(f, d, f->job);
 }

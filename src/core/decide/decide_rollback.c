@@ -85,7 +85,7 @@ upgrade_judge_rollback(const struct decide_input *in,
 
 	if (!check(in, verdict))
 		return false;
-	if (state_rollback_job(state) != NULL &&
+	if (state_running_job(state, JOB_ROLLBACK) != NULL &&
 	    state_phase(state) == REIGN_OPEN)
 		return verdict_refuse(verdict, "Run failoverctl jobs.",
 		    "a rollback is already in progress");
@@ -94,7 +94,7 @@ upgrade_judge_rollback(const struct decide_input *in,
 	    !RULE_OFF("rollback-archives")) {
 		(void)verdict_command(in, verdict, CMD_JOB_START,
 		    "checking %s for the rollback", verdict->member->name);
-		verdict_job(verdict, ROLLBACK_JOB,
+		verdict_job(verdict, JOB_ROLLBACK,
 		    state_reign(state)->primary_id);
 		return true;
 	}
@@ -167,8 +167,7 @@ decide_rollback(const struct facts *f, struct decision *d, struct trace *trace)
 	if (awaits_primary(f) && !late)
 		return false;
 	if (f->job->step != JOB_STEP_STOP)
-		return decide_job_step(f, d, f->job, JOB_STEP_STOP, "",
-		    "stopping primary %s", f->reign->name);
+		return decide_toward_stop(f, d, f->job);
 	trace_add(trace, "%s can start the previous version -> rollback",
 	    verdict.member->name);
 	make_entry(f->in, &verdict,

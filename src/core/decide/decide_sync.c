@@ -353,8 +353,8 @@ begin_list(const struct facts *f, struct decision *d,
 bool
 decide_primary_stops(const struct facts *f)
 {
-	return (f->job != NULL && f->job->kind == JOB_SWITCHOVER &&
-	    f->job->step >= JOB_STEP_STOP) ||
+	return (f->job != NULL && job_switches(f->job) &&
+		   f->job->step >= JOB_STEP_STOP) ||
 	    (f->restart != NULL && f->restart->step == JOB_STEP_STOP);
 }
 

@@ -85,13 +85,6 @@ propose(const struct facts *f, struct decision *d, enum upgrade_change change)
 /* ---- while clients write ---- */
 
 static bool
-stop_primary(const struct facts *f, struct decision *d)
-{
-	return decide_job_step(f, d, f->job, JOB_STEP_STOP, "",
-	    "stopping primary %s", state_name(f->reign->primary_id, f->state));
-}
-
-static bool
 prepare(const struct facts *f, struct decision *d)
 {
 	const struct state *state = f->state;
@@ -118,11 +111,7 @@ prepare(const struct facts *f, struct decision *d)
 	if (!prepared)
 		return decide_step_is_late(f, f->job, PREPARE_MS) &&
 		    give_up(f, d, "", "the nodes took too long to prepare");
-	if (decide_poolers_left(f, f->job) > 0 &&
-	    state->settings.pause_wait_ms > 0)
-		return decide_job_step(f, d, f->job, JOB_STEP_PAUSE, "",
-		    "pausing the connection poolers");
-	return stop_primary(f, d);
+	return decide_toward_stop(f, d, f->job);
 }
 
 /* ---- while the primary is stopped ---- */
@@ -362,9 +351,9 @@ decide_upgrade(const struct facts *f, struct decision *d, struct trace *trace)
 {
 	struct database_verdict verdict;
 
-	if (state_rollback_job(f->state) != NULL)
+	if (state_running_job(f->state, JOB_ROLLBACK) != NULL)
 		return decide_rollback(f, d, trace);
-	if (!job_is_upgrade(f->job))
+	if (f->job == NULL || f->job->kind != JOB_UPGRADE)
 		return note_statistics(f, d);
 	if (f->job->epoch != f->reign->epoch)
 		return end_job(f, d);
@@ -374,8 +363,5 @@ decide_upgrade(const struct facts *f, struct decision *d, struct trace *trace)
 		return prepare(f, d);
 	if (f->job->step == JOB_STEP_STOP)
 		return while_stopped(f, d, trace);
-	return (decide_poolers_left(f, f->job) == 0 ||
-		   decide_step_is_late(f, f->job,
-		       f->state->settings.pause_wait_ms)) &&
-	    stop_primary(f, d);
+	return decide_toward_stop(f, d, f->job);
 }

@@ -145,9 +145,9 @@ planned_successor(const struct imagined *cluster, const struct command *command,
 	const struct job *job = command != NULL &&
 		command->type == CMD_JOB_START ?
 	    &command->u.job :
-	    state_running_job(cluster->state, JOB_SWITCHOVER);
+	    state_switching_job(cluster->state);
 
-	if (job != NULL && job->kind == JOB_SWITCHOVER &&
+	if (job != NULL && job_switches(job) &&
 	    state_member(cluster->state, job->member_id) != NULL &&
 	    forecast_takes_part(cluster, job->member_id))
 		return job->member_id;

@@ -234,7 +234,7 @@ upgrade_make_job(const struct decide_input *in, int64_t at_us,
 	    "the upgrade from PostgreSQL %u to %u %s", in->state->pg_major,
 	    in->state->upgrade.plan.major,
 	    at_us != 0 ? "is scheduled" : "is being prepared on every node");
-	verdict_job(verdict, UPGRADE_JOB, state_reign(in->state)->primary_id);
+	verdict_job(verdict, JOB_UPGRADE, state_reign(in->state)->primary_id);
 	verdict->command.u.job.at_us = at_us;
 }
 
@@ -245,7 +245,7 @@ upgrade_judge_cancel(const struct decide_input *in,
 	for (uint32_t i = 0; i < in->state->job_count; i++) {
 		const struct job *job = &in->state->jobs[i];
 
-		if (job->status != JOB_RUNNING || !job_is_upgrade(job))
+		if (job->status != JOB_RUNNING || job->kind != JOB_UPGRADE)
 			continue;
 		(void)verdict_command(in, verdict, CMD_UPGRADE,
 		    "the upgrade was cancelled by the operator, and the "

@@ -177,7 +177,7 @@ static uint8_t
 why_stopped(const struct commit_facts *facts)
 {
 	const struct report *own = facts->own;
-	const struct job *job = state_running_job(facts->state, JOB_SWITCHOVER);
+	const struct job *job = state_switching_job(facts->state);
 
 	if (own->ended_hung || own->pg_state == PG_HUNG)
 		return OUTAGE_HANG;
@@ -185,7 +185,7 @@ why_stopped(const struct commit_facts *facts)
 		return OUTAGE_LEASE;
 	if (own->postmaster_died)
 		return OUTAGE_CRASH;
-	if (state_restore_job(facts->state) != NULL)
+	if (state_running_job(facts->state, JOB_RESTORE) != NULL)
 		return OUTAGE_RESTORE;
 	if (state_replacing_job(facts->state) != NULL)
 		return OUTAGE_UPGRADE;

@@ -10,7 +10,7 @@
 static const struct job *
 switchover_in(const struct state *state, enum job_step step)
 {
-	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
+	const struct job *job = state_switching_job(state);
 	const struct reign *reign = state_reign(state);
 
 	if (job == NULL || reign == NULL || job->epoch != reign->epoch ||
@@ -38,7 +38,7 @@ last_switchover_end(const struct state *state)
 	uint32_t i;
 
 	for (i = 0; i < state->job_count; i++)
-		if (state->jobs[i].kind == JOB_SWITCHOVER &&
+		if (job_switches(&state->jobs[i]) &&
 		    state->jobs[i].status != JOB_RUNNING &&
 		    state->jobs[i].step_index > index)
 			index = state->jobs[i].step_index;

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/shorten.h"
 #include "state_internal.h"
 
 /* ---- parts ---- */
@@ -79,8 +80,8 @@ format_settings(struct codec *codec, struct settings *settings, int level)
 	}
 }
 
-void
-format_job(struct codec *codec, struct job *job)
+static void
+format_job_fields(struct codec *codec, struct job *job)
 {
 	uint32_t i, count;
 
@@ -102,6 +103,36 @@ format_job(struct codec *codec, struct job *job)
 	codec_string(codec, job->name, sizeof(job->name));
 	codec_string(codec, job->text, sizeof(job->text));
 	codec_string(codec, job->args, sizeof(job->args));
+}
+
+/* Released agents know these kinds as switchovers with such arguments. */
+void
+format_job(struct codec *codec, struct job *job)
+{
+	static const char *const args[] = { [JOB_RESTORE] = "restore",
+		[JOB_UPGRADE] = "upgrade",
+		[JOB_ROLLBACK] = "rollback" };
+
+	if (codec->reader == NULL && job_replaces_database(job)) {
+		struct job encoded = *job;
+
+		encoded.kind = JOB_SWITCHOVER;
+		shorten_copy(encoded.args, sizeof(encoded.args),
+		    args[job->kind]);
+		format_job_fields(codec, &encoded);
+		return;
+	}
+	format_job_fields(codec, job);
+	if (codec->reader == NULL)
+		return;
+	if (job_replaces_database(job))
+		codec->reader->failed = true;
+	for (unsigned kind = JOB_RESTORE; kind <= JOB_ROLLBACK; kind++)
+		if (job->kind == JOB_SWITCHOVER &&
+		    strcmp(job->args, args[kind]) == 0) {
+			job->kind = (uint8_t)kind;
+			memset(job->args, 0, sizeof(job->args));
+		}
 }
 
 void

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/shorten.h"
 #include "core/sites.h"
 
 bool
@@ -19,6 +20,17 @@ job_observes(const struct job *job)
 	return len >= end && strcmp(job->args + len - end, JOB_OBSERVES) == 0;
 }
 
+static void
+end_job(struct job *job, uint8_t status, uint64_t index, const char *text)
+{
+	job->status = status;
+	job->step = JOB_STEP_END;
+	job->step_index = index;
+	job->args[0] = '\0';
+	memset(job->text, 0, sizeof(job->text));
+	shorten_copy(job->text, sizeof(job->text), text);
+}
+
 struct job *
 state_free_job(struct state *state)
 {
@@ -27,10 +39,11 @@ state_free_job(struct state *state)
 	if (state->job_count < JOBS_MAX)
 		return &state->jobs[state->job_count++];
 	for (i = 0; i < JOBS_MAX; i++)
-		if (state->jobs[i].kind == JOB_SWITCHOVER &&
+		if (job_switches(&state->jobs[i]) &&
 		    state->jobs[i].status != JOB_RUNNING &&
-		    (keep == JOBS_MAX || state->jobs[i].step_index >
-		    state->jobs[keep].step_index))
+		    (keep == JOBS_MAX ||
+			state->jobs[i].step_index >
+			    state->jobs[keep].step_index))
 			keep = i;
 	for (i = 0; i < JOBS_MAX; i++)
 		if (state->jobs[i].status != JOB_RUNNING && i != keep)
@@ -59,13 +72,13 @@ gives_way(const struct state *state, const struct job *other,
 	    job->primary == RESTART_STUCK)
 		return true;
 	/* A restart waits for the switchover that it has asked for. */
-	if (other->kind == JOB_RESTART && job->kind == JOB_SWITCHOVER)
+	if (other->kind == JOB_RESTART && job_switches(job))
 		return other->step == JOB_STEP_HAND_OVER;
 	if (job->kind != JOB_FAILOVER)
 		return false;
 	return other->kind == JOB_CLONE || other->kind == JOB_RESTART ||
-	    (other->kind == JOB_SWITCHOVER &&
-	    (job->accept_data_loss || state_phase(state) == REIGN_SEALING));
+	    (job_switches(other) &&
+		(job->accept_data_loss || state_phase(state) == REIGN_SEALING));
 }
 
 static int64_t
@@ -96,7 +109,7 @@ cannot_start(const struct state *state, const struct job *job)
 	if (state->watch.on && job->kind != JOB_CLONE)
 		return "the cluster is only observed (monitored but not "
 		    "managed)";
-	if (job->kind != JOB_SWITCHOVER && job->kind != JOB_RESTART)
+	if (!job_switches(job) && job->kind != JOB_RESTART)
 		return NULL;
 	if (state_phase(state) != REIGN_OPEN)
 		return "there is no primary at the moment";
@@ -142,14 +155,10 @@ state_apply_job_start(struct state *state, const struct command *command,
 		    command->u.job.name[0] != '\0' ? ": " : "", hindrance);
 	for (i = 0; i < state->job_count; i++) {
 		other = &state->jobs[i];
-		if (other->status != JOB_RUNNING ||
-		    other->kind != JOB_SWITCHOVER ||
+		if (other->status != JOB_RUNNING || !job_switches(other) ||
 		    other->step == JOB_STEP_AT)
 			continue;
-		other->status = JOB_FAILED;
-		other->step = JOB_STEP_END;
-		other->step_index = index;
-		snprintf(other->text, sizeof(other->text),
+		end_job(other, JOB_FAILED, index,
 		    "cancelled because a failover was ordered");
 	}
 	job = state_free_job(state);
@@ -158,7 +167,7 @@ state_apply_job_start(struct state *state, const struct command *command,
 		    "maximum", JOBS_MAX);
 	*job = command->u.job;
 	job->id = state->next_job_id++;
-	if (job->kind == JOB_SWITCHOVER && job->at_us != 0)
+	if (job_switches(job) && job->at_us != 0)
 		job->step = JOB_STEP_AT;
 	job->status = JOB_RUNNING;
 	job->epoch = reign != NULL ? reign->epoch : 0;
@@ -255,10 +264,7 @@ call_work_off(struct state *state, const struct job *failed, uint64_t index)
 		if (job->kind != JOB_RESTART || job->status != JOB_RUNNING ||
 		    job->step != JOB_STEP_HAND_OVER)
 			continue;
-		job->status = JOB_FAILED;
-		job->step = JOB_STEP_END;
-		job->step_index = index;
-		memcpy(job->text, failed->text, sizeof(job->text));
+		end_job(job, JOB_FAILED, index, failed->text);
 	}
 	if (member != NULL && member->maintenance_us != 0) {
 		member->maintenance_us = 0;
@@ -277,14 +283,10 @@ state_apply_job_end(struct state *state, const struct command *command,
 		return state_ignored(why, "job %u is not running",
 		    command->u.job_step.id);
 	begun = job->step != JOB_STEP_AT;
-	job->status = command->u.job_step.status;
-	job->step = JOB_STEP_END;
-	job->step_index = index;
-	if (job->kind != JOB_SWITCHOVER)
-		job->args[0] = '\0';
-	memcpy(job->text, command->u.job_step.text, sizeof(job->text));
+	end_job(job, command->u.job_step.status, index,
+	    command->u.job_step.text);
 	/* What others wait for is not the one that waits for its own time. */
-	if (job->kind == JOB_SWITCHOVER && job->status == JOB_FAILED && begun)
+	if (job_switches(job) && job->status == JOB_FAILED && begun)
 		call_work_off(state, job, index);
 	return true;
 }
@@ -300,14 +302,10 @@ end_all_jobs(struct state *state, uint64_t index)
 	for (i = 0; i < state->job_count; i++) {
 		struct job *job = &state->jobs[i];
 
-		if (job->status != JOB_RUNNING)
-			continue;
-		job->status = JOB_FAILED;
-		job->step = JOB_STEP_END;
-		job->step_index = index;
-		job->args[0] = '\0';
-		snprintf(job->text, sizeof(job->text), "cancelled: the cluster "
-		    "has a new generation after force-quorum");
+		if (job->status == JOB_RUNNING)
+			end_job(job, JOB_FAILED, index,
+			    "cancelled: the cluster has a new generation after "
+			    "force-quorum");
 	}
 }
 

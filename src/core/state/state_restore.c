@@ -10,14 +10,6 @@
 
 #include "core/mutant.h"
 
-const struct job *
-state_restore_job(const struct state *state)
-{
-	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
-
-	return job != NULL && strcmp(job->args, RESTORE_JOB) == 0 ? job : NULL;
-}
-
 static bool
 begin(struct state *state, const struct restore *wanted, char *why)
 {
@@ -101,7 +93,8 @@ take(struct state *state, const struct command *command, uint64_t index,
 	 * been restarted.
 	 */
 	if (lsn_is_known(update->restore.left_end) &&
-	    state_restore_job(state) == NULL && !RULE_OFF("restore-job-runs"))
+	    state_running_job(state, JOB_RESTORE) == NULL &&
+	    !RULE_OFF("restore-job-runs"))
 		return state_ignored(why, "the restore job has ended");
 	restore->step = RESTORE_TAKEN;
 	restore->taken_us = command->time_us;

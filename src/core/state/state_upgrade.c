@@ -15,48 +15,15 @@
 /* pg_upgrade begins again at this timeline, which is never written to. */
 #define FIRST_TIMELINE 1
 
-bool
-job_is_upgrade(const struct job *job)
-{
-	return job != NULL && job->kind == JOB_SWITCHOVER &&
-	    strcmp(job->args, UPGRADE_JOB) == 0;
-}
-
-const struct job *
-state_upgrade_job(const struct state *state)
-{
-	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
-
-	return job_is_upgrade(job) ? job : NULL;
-}
-
 const struct job *
 state_open_upgrade(const struct state *state)
 {
-	const struct job *job = state_upgrade_job(state);
+	const struct job *job = state_running_job(state, JOB_UPGRADE);
 
 	return job != NULL && state_phase(state) == REIGN_OPEN &&
 		job->epoch == state_reign(state)->epoch ?
 	    job :
 	    NULL;
-}
-
-const struct job *
-state_rollback_job(const struct state *state)
-{
-	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
-
-	return job != NULL && strcmp(job->args, ROLLBACK_JOB) == 0 ? job : NULL;
-}
-
-const struct job *
-state_replacing_job(const struct state *state)
-{
-	const struct job *job = state_upgrade_job(state);
-
-	if (job == NULL)
-		job = state_rollback_job(state);
-	return job != NULL ? job : state_restore_job(state);
 }
 
 const struct member *
@@ -124,7 +91,7 @@ plan(struct state *state, const struct upgrade_plan *wanted, char *why)
 {
 	for (uint32_t i = 0; i < state->job_count; i++)
 		if (state->jobs[i].status == JOB_RUNNING &&
-		    job_is_upgrade(&state->jobs[i]))
+		    state->jobs[i].kind == JOB_UPGRADE)
 			return state_ignored(why,
 			    "job %u is already an upgrade", state->jobs[i].id);
 	if (state_kept_member(state) != NULL)
@@ -175,7 +142,7 @@ cancel(struct state *state, const struct command *command, uint64_t index,
 	const struct job *job = state_job(state,
 	    command->u.upgrade.progress.job_id);
 
-	if (!job_is_upgrade(job) ||
+	if (job == NULL || job->kind != JOB_UPGRADE ||
 	    (job->step != JOB_STEP_AT && state->upgrade.epoch > job->epoch))
 		return state_ignored(why,
 		    "the upgrade is past the point of no return");
