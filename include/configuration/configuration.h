@@ -102,10 +102,5 @@ char *configuration_to_bytes(const json_t *string);
  */
 int configuration_check_syntax(const char *name, const char *value,
     char *errmsg);
-/*
- * Formats {name: value} as postgresql.conf lines, sorted by name.  The caller
- * frees the result.
- */
-char *configuration_lines(json_t *values);
 
 #endif

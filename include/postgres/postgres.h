@@ -188,9 +188,9 @@ void	postgres_start_word(const struct postgres *pg, char *word,
 
 /*
  * What the user has set, in postgresql.auto.conf or below config_file,
- * owned.conf aside; def if nothing.
+ * owned.conf aside; def, and false, if nothing.
  */
-void	postgres_user_value(const struct postgres *pg, const char *name,
+bool	postgres_user_value(const struct postgres *pg, const char *name,
 	    const char *def, char *value, size_t size);
 
 /*
@@ -216,11 +216,11 @@ bool	postgres_can_listen(const char *list);
 /* Is this a setting that owned.conf may set? */
 bool	postgres_is_owned_setting(const char *name);
 /*
- * Would this line of postgresql.auto.conf, which is read last, defeat
- * owned.conf?  name: the setting in it.
+ * Would this value in postgresql.auto.conf, which is read last, defeat
+ * owned.conf?
  */
-bool	postgres_defeats_owned(const struct postgres *pg, const char *line,
-	    char *name, size_t size);
+bool	postgres_defeats_owned(const struct postgres *pg, const char *name,
+	    const char *value);
 
 /* Everything in owned.conf; written whole, fsynced, renamed. */
 struct postgres_owned {

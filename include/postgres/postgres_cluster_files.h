@@ -9,8 +9,7 @@
 #ifndef FAILOVERD_POSTGRES_CLUSTER_FILES_H
 #define FAILOVERD_POSTGRES_CLUSTER_FILES_H
 
-#include <stdio.h>
-
+#include "host/postgres_setting.h"
 #include "postgres/postgres.h"
 
 #define POSTGRES_CLUSTER_CONF "failoverd.cluster.conf"
@@ -29,15 +28,19 @@
  * Writes the cluster file and the node file.  Returns 1 if either has changed,
  * 0 if neither has, or -1 with errmsg.
  */
-int cluster_files_write(const struct postgres *pg, const char *cluster_lines,
-    const char *node_lines, char *errmsg);
+int cluster_files_write(const struct postgres *pg, json_t *cluster,
+    json_t *node, char *errmsg);
+/* Returns a file's settings, including those with POSTGRES_UNKNOWN_MARK. */
+json_t *cluster_files_read(const struct postgres *pg, const char *name);
 /* Prints the include line for postgresql.conf, if the cluster file exists. */
-void cluster_files_put_include(const struct postgres *pg, FILE *out);
+void cluster_files_put_include(const struct postgres *pg,
+    struct text_buffer *out);
 /*
  * Prints the settings of both files, for a node that leaves the cluster.
  * Returns -1 if a file cannot be read.
  */
-int cluster_files_put_values(const struct postgres *pg, FILE *out);
+int cluster_files_put_values(const struct postgres *pg, struct text_buffer *out,
+    char *errmsg);
 int cluster_files_remove(const struct postgres *pg, char *errmsg);
 
 #endif

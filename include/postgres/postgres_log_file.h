@@ -8,6 +8,10 @@
 
 struct postgres;
 
+/* Like postgres_user_value(), but {name: value} comes first.  Returns value. */
+char *postgres_next_value(const struct postgres *pg, const json_t *values,
+    const char *name, const char *builtin, char *value, size_t size);
+
 /*
  * A running server accepts any log_directory and log_filename, but does not
  * start again if it cannot open that file.  values is NULL, or {name: value} on

@@ -30,8 +30,6 @@ void postgres_tls_save_root(const struct postgres *pg);
 
 /* Returns true if sslmode=verify-full accepts the certificate for this host. */
 bool postgres_tls_names_host(X509 *certificate, const char *host);
-/* Returns true if PostgreSQL reads this value of the ssl parameter as on. */
-bool postgres_tls_is_on(const char *value);
 /*
  * Checks that members would accept the file as this node's certificate.
  * ca_file is the server's ssl_ca_file, or NULL to use the configured one.

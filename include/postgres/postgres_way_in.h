@@ -12,6 +12,7 @@
 #include <libpq-fe.h>
 #include <stdio.h>
 
+#include "lib/text_buffer.h"
 #include "postgres/postgres.h"
 
 /* also the name of the ident map */
@@ -29,7 +30,8 @@ int postgres_open_way_in(const struct postgres *pg, char *errmsg);
  * Prints the settings saved by postgres_open_way_in(), for each rewrite of
  * owned.conf.  There are none if an older agent started the server.  [worker]
  */
-int postgres_put_way_in(const struct postgres *pg, FILE *out, char *errmsg);
+int postgres_put_way_in(const struct postgres *pg, struct text_buffer *out,
+    char *errmsg);
 
 /*
  * Creates or drops AGENT_ROLE on a stopped server.  This uses single-user mode,

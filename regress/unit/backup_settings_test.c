@@ -7,6 +7,7 @@
 
 #include <sys/stat.h>
 
+#include "host/postgres_setting.h"
 #include "tap.h"
 
 const char *mutant;

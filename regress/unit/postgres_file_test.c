@@ -2,7 +2,7 @@
  * postgres_file_test.c - tests the settings in postgresql.conf after the file
  * was copied from a node that uses different paths.
  */
-#include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -17,11 +17,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "lib/file.h"
 #include "execute/guard_link.h"
-#include "postgres/tablespaces.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
+#include "lib/file.h"
 #include "postgres/probe_sql.h"
+#include "postgres/tablespaces.h"
 #include "tap.h"
 
 static char scratch[64];
@@ -193,25 +194,24 @@ test_progress(void)
 static void
 test_settings(void)
 {
-	char name[64], value[64];
+	struct config_line line = { 0 };
+	char value[64];
 
-	ok(postgres_parse_setting("  Port = 5433 # c", name, sizeof(name),
-	    value, sizeof(value)) && strcmp(name, "Port") == 0 &&
-	    strcmp(value, "5433") == 0, "a number");
-	ok(postgres_parse_setting("a.b 'it''s \\'x\\\\ \\101'", name,
-	    sizeof(name), value, sizeof(value)) &&
-	    strcmp(value, "it's 'x\\ A") == 0, "quotes: %s", value);
-	ok(!postgres_parse_setting("# port = 1", name, sizeof(name), value,
-	    sizeof(value)), "a comment");
-	ok(!postgres_parse_setting("x = 'open", name, sizeof(name), value,
-	    sizeof(value)), "a quote that is not closed");
-	is_int(postgres_quote_setting("it's a \\", value, sizeof(value)), 0,
-	    "quoting");
-	is_text(value, "'it''s a \\\\'", "doubles both");
-	is_int(postgres_quote_setting("a\nb", value, sizeof(value)), -1,
-	    "a newline has no place in it");
-	is_int(postgres_quote_setting("1234567", value, 8), -1,
-	    "what does not fit is refused");
+	ok(config_line_read(&line, "  Port = 5433 # c") &&
+	    strcmp(line.name, "port") == 0 && strcmp(line.value, "5433") == 0,
+	    "a number");
+	config_line_read(&line, "a.b 'it''s \\'x\\\\ \\101'");
+	is_text(line.value, "it's 'x\\ A", "quotes");
+	config_line_read(&line, "# port = 1");
+	is_text(line.name, "", "a comment");
+	config_line_read(&line, "x = 'open");
+	is_text(line.name, "", "a quote that is not closed");
+	quote_text(QUOTE_SETTING, "it's a \\", value, sizeof(value));
+	is_text(value, "'it''s a \\\\'", "quoting doubles both");
+	quote_text(QUOTE_SETTING, "a\nb", value, sizeof(value));
+	is_text(value, "'a\\nb'", "a newline has no place in it");
+	ok(quote_text(QUOTE_SETTING, "1234567", value, 8) >= 8,
+	    "what does not fit is told");
 
 	put("c/main.conf", "a = 1\ninclude 'sub.conf'\n"
 	    "include_if_exists 'missing.conf'\ninclude_dir 'd'\nd = main\n"
@@ -565,7 +565,6 @@ listens(struct postgres *pg, const char *host, const char *config)
 static void
 test_listen(void)
 {
-	char name[64];
 	struct postgres pg;
 
 	reset_scratch();
@@ -600,12 +599,12 @@ test_listen(void)
 	/* postgresql.auto.conf is read last. */
 	put("data/postgresql.auto.conf", "listen_addresses = '127.0.0.7'\n");
 	is_text(listens(&pg, "127.0.0.7", ""), "-", "ALTER SYSTEM counts");
-	ok(!postgres_defeats_owned(&pg, "listen_addresses = '127.0.0.7'",
-	    name, sizeof(name)), "... and stays when it will do");
+	ok(!postgres_defeats_owned(&pg, "listen_addresses", "127.0.0.7"),
+	    "... and stays when it will do");
 	is_text(listens(&pg, "127.0.0.8", ""), "127.0.0.7,127.0.0.8",
 	    "... else it is added to");
-	ok(postgres_defeats_owned(&pg, "listen_addresses = '127.0.0.7'",
-	    name, sizeof(name)), "... and taken out there");
+	ok(postgres_defeats_owned(&pg, "listen_addresses", "127.0.0.7"),
+	    "... and taken out there");
 	put("data/postgresql.auto.conf", "");
 	is_text(listens(&pg, "127.0.0.8", ""), "127.0.0.7,127.0.0.8",
 	    "which does not widen it");

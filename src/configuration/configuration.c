@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "host/postgres_setting.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 
@@ -75,8 +76,7 @@ is_name(const char *name)
 
 	return len > 0 && len <= CONFIGURATION_NAME_MAX &&
 	    strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_.") == len &&
-	    strcmp(name, "include") != 0 && strcmp(name, "include_dir") != 0 &&
-	    strcmp(name, "include_if_exists") != 0;
+	    postgres_include_kind(name) == INCLUDE_NONE;
 }
 
 int
@@ -94,54 +94,6 @@ configuration_check_syntax(const char *name, const char *value, char *errmsg)
 			    "control character",
 			    name);
 	return 0;
-}
-
-static int
-by_name(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-/*
- * Writes one name = 'value' line.  Unlike postgres_quote_setting(), this
- * function allows tabs, which log_line_prefix may contain.
- */
-static void
-put_line(FILE *out, const char *name, const char *value)
-{
-	fprintf(out, "%s = '", name);
-	for (; *value != '\0'; value++) {
-		if (*value == '\'' || *value == '\\')
-			fputc(*value, out);
-		fputc(*value, out);
-	}
-	fputs("'\n", out);
-}
-
-char *
-configuration_lines(json_t *values)
-{
-	const char **names = calloc(json_object_size(values) + 1,
-	    sizeof(*names));
-	size_t size = 0, count = 0, i;
-	char *text = NULL;
-	FILE *out = names != NULL ? open_memstream(&text, &size) : NULL;
-	const char *name;
-	json_t *value;
-
-	if (out != NULL) {
-		json_object_foreach(values, name, value)
-			names[count++] = name;
-		qsort(names, count, sizeof(*names), by_name);
-		for (i = 0; i < count; i++)
-			put_line(out, names[i], json_text(values, names[i]));
-		if (fclose(out) != 0) {
-			free(text);
-			text = NULL;
-		}
-	}
-	free(names);
-	return text;
 }
 
 /* ---- the document as text ---- */

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "core/typed.h"
-#include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/conf_text.h"
 #include "lib/fail.h"
 
@@ -61,27 +61,10 @@ struct file_parser {
 static bool
 is_comment(const char *text)
 {
-	text += strspn(text, BLANKS);
-	return text[0] == '\0' || text[0] == '#';
+	return strchr("#\n", text[strspn(text, BLANKS "\r")]) != NULL;
 }
 
 /* ---- settings ---- */
-
-/*
- * Returns the position just past a single-quoted value, or NULL if the closing
- * quote is missing.
- */
-static const char *
-after_quotes(const char *at)
-{
-	for (at++; *at != '\0'; at++)
-		if ((at[0] == '\\' && at[1] != '\0') ||
-		    (at[0] == '\'' && at[1] == '\''))
-			at++;
-		else if (at[0] == '\'')
-			return at + 1;
-	return NULL;
-}
 
 static int
 check_ascii(struct file_parser *p, const char *text, size_t len)
@@ -115,30 +98,23 @@ add_setting(struct file_parser *p, const char *name, const char *value)
 
 /* Parses one setting, written as in postgresql.conf. */
 static int
-read_setting(struct file_parser *p, const char *line)
+read_setting(struct file_parser *p, const struct config_line *line)
 {
-	char name[CONFIGURATION_NAME_MAX + 1],
-	    value[CONFIGURATION_VALUE_MAX + 2];
-	const size_t name_len = strcspn(line, BLANKS "=");
-	const char *at = line + name_len + strspn(line + name_len, BLANKS),
-		   *end;
+	const char *rest = line->rest;
 
-	at += *at == '=';
-	at += strspn(at, BLANKS);
-	end = *at == '\'' ? after_quotes(at) : at + strcspn(at, BLANKS "#\"';");
-	if (check_ascii(p, line, strcspn(line, "'#")) != 0 ||
-	    (end != NULL && check_ascii(p, end, strcspn(end, "#")) != 0))
+	if (check_ascii(p, line->text, strcspn(line->text, "'#\n")) != 0 ||
+	    (rest != NULL && check_ascii(p, rest, strcspn(rest, "#\n")) != 0))
 		return -1;
-	if (end == NULL)
+	if (rest == NULL)
 		return fail(p->errmsg, "the closing quote is missing");
-	if (!is_comment(end) ||
-	    !postgres_parse_setting(line, name, sizeof(name), value,
-		sizeof(value)) ||
-	    strlen(name) != name_len)
+	/* Only a value in single quotes may hold a quote or a semicolon. */
+	if (line->name[0] == '\0' || !is_comment(rest) ||
+	    strlen(line->name) != strcspn(line->word, BLANKS "='") ||
+	    (strpbrk(line->value, "\"';") != NULL && !line->is_quoted))
 		return fail(p->errmsg,
 		    "write a setting as name = 'value', using single quotes; "
 		    "only a comment may follow the value");
-	return add_setting(p, typed_word(name, name, sizeof(name)), value);
+	return add_setting(p, line->name, line->value);
 }
 
 /* ---- sections ---- */
@@ -158,16 +134,17 @@ end_rules(struct file_parser *p, const char *end)
 }
 
 static int
-begin_section(struct file_parser *p, char *line)
+begin_section(struct file_parser *p, const char *at)
 {
-	char title[80], node[NAME_MAX_LEN + 1], *end = strchr(line, ']');
+	const size_t len = strcspn(at, "]\n");
+	char title[80], node[NAME_MAX_LEN + 1];
 	json_t *parent = p->result;
 	const char *key = title;
 
-	if (end == NULL || !is_comment(end + 1))
+	if (at[len] != ']' || !is_comment(at + len + 1))
 		return fail(p->errmsg, "a section header must end with \"]\"");
-	*end = '\0';
-	typed_word(line + 1, title, sizeof(title));
+	snprintf(title, sizeof(title), "%.*s", (int)len, at);
+	typed_word(title, title, sizeof(title));
 	if (strcmp(title, RULES_FILE(false)) == 0 ||
 	    strcmp(title, RULES_FILE(true)) == 0)
 		p->rules = RULES_FILE(strcmp(title, RULES_FILE(true)) == 0);
@@ -190,43 +167,31 @@ begin_section(struct file_parser *p, char *line)
 }
 
 static int
-read_line(struct file_parser *p, const char *begin, const char *next)
+read_line(struct file_parser *p, const struct config_line *line)
 {
-	const char *at = begin + strspn(begin, BLANKS);
-	char *line = strndup(at, strcspn(at, "\n"));
-	int result = 0;
-
-	if (line == NULL)
-		return fail(p->errmsg, "out of memory");
-	if (line[0] == '[') {
-		end_rules(p, begin);
-		p->rules_from = next;
-		result = begin_section(p, line);
-	} else if (p->rules == NULL && !is_comment(line)) {
-		if (p->values == NULL)
-			p->values = configuration_child(p->result, "loose");
-		result = read_setting(p, line);
+	if (line->word[0] == '[') {
+		end_rules(p, line->text);
+		p->rules_from = line->next;
+		return begin_section(p, line->word + 1);
 	}
-	free(line);
-	return result;
+	if (p->rules != NULL || line->is_comment)
+		return 0;
+	if (p->values == NULL)
+		p->values = configuration_child(p->result, "loose");
+	return read_setting(p, line);
 }
 
 json_t *
 configuration_file_parse(const char *text, char *errmsg)
 {
 	struct file_parser p = { .result = json_object() };
-	const char *next;
-	unsigned number;
 
-	for (number = 1; *text != '\0'; text = next, number++) {
-		next = strchrnul(text, '\n');
-		next += *next == '\n';
-		if (read_line(&p, text, next) != 0) {
-			fail(errmsg, "line %u: %s", number, p.errmsg);
+	CONFIG_EACH_LINE(line, text)
+		if (read_line(&p, &line) != 0) {
+			fail(errmsg, "line %u: %s", line.number, p.errmsg);
 			json_decref(p.result);
 			return NULL;
 		}
-	}
-	end_rules(&p, text);
+	end_rules(&p, text + strlen(text));
 	return p.result;
 }

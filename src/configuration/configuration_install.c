@@ -16,7 +16,6 @@
 
 #include "configuration/configuration_store.h"
 #include "configuration/rule_list.h"
-#include "core/typed.h"
 #include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -56,15 +55,11 @@ joined_after(const struct installer *in, const json_t *change)
 static int
 write_values(struct installer *in)
 {
-	char *cluster = configuration_lines(configuration_scope(in->document,
-	    "settings", CONFIGURATION_ALL));
-	char *own = configuration_lines(configuration_scope(in->document,
-	    "settings", in->install->node));
-	const int result = cluster_files_write(in->pg, cluster, own,
+	const int result = cluster_files_write(in->pg,
+	    configuration_scope(in->document, "settings", CONFIGURATION_ALL),
+	    configuration_scope(in->document, "settings", in->install->node),
 	    in->errmsg);
 
-	free(cluster);
-	free(own);
 	if (result <= 0)
 		return result;
 	in->install->changed = true;
@@ -72,17 +67,11 @@ write_values(struct installer *in)
 }
 
 static bool
-hides_new_value(const struct installer *in, const char *line)
+hides_new_value(const struct installer *in, const char *name)
 {
-	char name[CONFIGURATION_NAME_MAX + 1],
-	    value[CONFIGURATION_VALUE_MAX + 1];
 	const char *scope = in->install->node;
 	const json_t *reset;
 
-	if (!postgres_parse_setting(line, name, sizeof(name), value,
-		sizeof(value)))
-		return false;
-	typed_word(name, name, sizeof(name));
 	if (configuration_value(in->document, scope, name) == NULL)
 		scope = CONFIGURATION_ALL;
 	reset = json_object_get(configuration_scope(in->document, "resets",
@@ -100,38 +89,12 @@ hides_new_value(const struct installer *in, const char *line)
 }
 
 static int
-reset_altered(struct installer *in)
+reset_altered(void *in, const char *text, struct text_buffer *out)
 {
-	char path[CONF_PATH_MAX], *text, *edited;
-	const char *line;
-	size_t len, used = 0;
-	int result;
-
-	if (postgres_path(path, in->pg->data_dir, "postgresql.auto.conf",
-		in->errmsg) != 0)
-		return -1;
-	result = postgres_file_read(path, &text, in->errmsg);
-	if (result != 0)
-		return result < 0 ? -1 : 0;
-	edited = calloc(1, strlen(text) + 1);
-	for (line = text; edited != NULL && *line != '\0'; line += len) {
-		len = strcspn(line, "\n");
-		len += line[len] == '\n';
-		if (hides_new_value(in, line))
-			continue;
-		memcpy(edited + used, line, len);
-		used += len;
-	}
-	if (edited == NULL)
-		result = fail(in->errmsg, "out of memory");
-	else if (used < strlen(text)) {
-		result = file_replace_saved(path, text, edited, 0600,
-		    in->errmsg);
-		in->install->changed = true;
-	}
-	free(edited);
-	free(text);
-	return result;
+	CONFIG_EACH_LINE(line, text)
+		if (!hides_new_value(in, line.name))
+			postgres_put_line(out, &line);
+	return 0;
 }
 
 static int
@@ -139,17 +102,20 @@ install_settings(struct installer *in)
 {
 	const json_int_t version = (json_int_t)in->install->id.version;
 	const json_t *changes = json_object_get(in->document, "changes");
-	unsigned patience_ms = FILE_PATIENTLY_MS;
+	const struct config_edit edit = { reset_altered, in,
+		.patience_ms = FILE_PATIENTLY_MS };
+	char path[PATH_MAX];
 	int result = write_values(in);
 	size_t i;
 
 	if (result != 0 || json_number_of(in->record, "version") == version)
 		return result;
-	do
-		result = reset_altered(in);
-	while (file_try_again(result, &patience_ms));
-	if (result != 0)
+	snprintf(path, sizeof(path), "%s/" POSTGRES_AUTO_CONF,
+	    in->pg->data_dir);
+	result = postgres_edit(path, edit, in->errmsg);
+	if (result < 0)
 		return -1;
+	in->install->changed |= result > 0;
 	for (i = 0; json_is_string(json_array_get(changes, i)); i++)
 		log_info("conf", "%s",
 		    json_string_value(json_array_get(changes, i)));

@@ -24,39 +24,19 @@
 #include "takeover/patroni.h"
 #include "trial_start.h"
 
-/* A setting that a major upgrade has commented out still counts as present. */
-static const char *
-without_mark(const char *line)
-{
-	const char *end = strstr(line, ": ");
-
-	return end != NULL &&
-		strncmp(line, POSTGRES_UNKNOWN_MARK,
-		    strlen(POSTGRES_UNKNOWN_MARK)) == 0 ?
-	    end + strlen(": ") :
-	    line;
-}
-
-/* Returns the settings in one file of the data directory, as {name: value}. */
+/* Returns those settings of a file that a document can hold. */
 static json_t *
 values_in(const struct postgres *pg, const char *file)
 {
-	char name[CONFIGURATION_NAME_MAX + 1],
-	    value[CONFIGURATION_VALUE_MAX + 1];
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text = NULL, *rest,
-						      *line;
-	json_t *values = json_object();
+	json_t *values = cluster_files_read(pg, file), *value;
+	char errmsg[ERRMSG_MAX];
+	const char *name;
+	void *next;
 
-	if (postgres_path(path, pg->data_dir, file, errmsg) == 0)
-		(void)postgres_file_read(path, &text, errmsg);
-	for (rest = text; (line = strsep(&rest, "\n")) != NULL;)
-		if (postgres_parse_setting(without_mark(line), name,
-			sizeof(name), value, sizeof(value)) &&
-		    configuration_check_syntax(typed_word(name, name,
-						   sizeof(name)),
-			value, errmsg) == 0)
-			json_object_set_new(values, name, control_text(value));
-	free(text);
+	json_object_foreach_safe(values, next, name, value)
+		if (configuration_check_syntax(name, json_string_value(value),
+			errmsg) != 0)
+			json_object_del(values, name);
 	return values;
 }
 

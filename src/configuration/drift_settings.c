@@ -8,13 +8,12 @@
  */
 #include <fnmatch.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "configuration/configuration.h"
 #include "configuration/drift.h"
 #include "core/typed.h"
+#include "host/postgres_value.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_cluster_files.h"
 
@@ -97,43 +96,6 @@ drift_shown_value(const char *name, const char *value)
 
 /* ---- normalizing values ---- */
 
-/*
- * Returns the size of a unit in bytes or microseconds, or 1 if there is no
- * unit.  A parameter's unit may include a multiplier, as in "8kB".
- */
-static double
-size_of_unit(const char *unit)
-{
-	static const struct {
-		const char *name;
-		double size;
-	} units[] = { { "kB", 0x1p10 }, { "MB", 0x1p20 }, { "GB", 0x1p30 },
-		{ "TB", 0x1p40 }, { "ms", 1e3 }, { "s", 1e6 }, { "min", 6e7 },
-		{ "h", 36e8 }, { "d", 864e8 } };
-	char *name;
-	const double count = strtod(unit, &name);
-	size_t i;
-
-	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-		if (typed_is(name, units[i].name))
-			return (name != unit ? count : 1) * units[i].size;
-	return 1;
-}
-
-static void
-spell_number(const char *text, const char *unit, bool integer,
-    char value[VALUE_SIZE])
-{
-	char *end;
-	double number = (double)strtoll(text, &end, 0);
-
-	if (!integer || *end == '.' || *end == 'e' || *end == 'E')
-		number = strtod(text, &end);
-	if (end[strspn(end, " ")] != '\0')
-		number *= size_of_unit(end) / size_of_unit(unit);
-	snprintf(value, VALUE_SIZE, integer ? "%.0f" : "%g", number);
-}
-
 static void
 spell_string(const char *name, const char *text, char value[VALUE_SIZE])
 {
@@ -159,19 +121,21 @@ static char *
 spell(const char *const *row, const char *text, char value[VALUE_SIZE])
 {
 	const char *type = row[TYPE] != NULL ? row[TYPE] : "string";
-	bool on;
+	const char *unit = row[UNIT] != NULL ? row[UNIT] : "";
+	const int on = postgres_boolean(text);
 
-	typed_word(text, value, VALUE_SIZE);
-	if (strcmp(type, "integer") == 0 || strcmp(type, "real") == 0)
-		spell_number(text, row[UNIT] != NULL ? row[UNIT] : "",
-		    type[0] == 'i', value);
+	if (strcmp(type, "integer") == 0)
+		snprintf(value, VALUE_SIZE, "%lld",
+		    (long long)postgres_integer(text, unit));
+	else if (strcmp(type, "real") == 0)
+		snprintf(value, VALUE_SIZE, "%g", postgres_real(text, unit));
 	else if (strcmp(type, "string") == 0)
 		spell_string(row[NAME], text, value);
-	else if (typed_flag(text, &on) == 0)
-		snprintf(value, VALUE_SIZE, on ? "on" : "off");
-	else if (strcmp(type, "bool") == 0)
-		snprintf(value, VALUE_SIZE,
-		    value[0] == 't' || value[0] == 'y' ? "on" : "off");
+	else
+		typed_word(on < 0 ? text :
+			on	  ? "on" :
+				    "off",
+		    value, VALUE_SIZE);
 	return value;
 }
 

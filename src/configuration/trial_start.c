@@ -22,6 +22,8 @@
 #include "configuration/configuration.h"
 #include "core/shorten.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
+#include "host/postgres_value.h"
 #include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -246,17 +248,6 @@ names_a_value(const char *text, json_t *values)
 	return false;
 }
 
-static char *
-next_value(const struct postgres *pg, json_t *values, const char *name,
-    const char *builtin, char value[VALUE_SIZE])
-{
-	if (json_object_get(values, name) != NULL)
-		snprintf(value, VALUE_SIZE, "%s", json_text(values, name));
-	else
-		postgres_user_value(pg, name, builtin, value, VALUE_SIZE);
-	return value;
-}
-
 /*
  * Passes the TLS files by absolute path, because relative paths refer to the
  * real data directory.
@@ -277,7 +268,8 @@ add_certificates(struct trial_start *trial, json_t *values)
 		return;
 	}
 	for (i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-		next_value(trial->pg, values, files[i][0], files[i][1], value);
+		postgres_next_value(trial->pg, values, files[i][0], files[i][1],
+		    value, sizeof(value));
 		if (value[0] != '\0' && value[0] != '/')
 			add_arg(trial, "--%s=%s/%s", files[i][0],
 			    trial->pg->data_dir, value);
@@ -296,19 +288,25 @@ add_libraries(struct trial_start *trial, json_t *values)
 						    "" },
 		{ "session_preload_libraries", "" },
 		{ "local_preload_libraries", "$libdir/plugins/" } };
-	char all[2 * VALUE_SIZE] = "", value[VALUE_SIZE], *rest, *name;
+	char all[2 * VALUE_SIZE] = "", value[VALUE_SIZE], name[VALUE_SIZE];
 	size_t i, len;
 
 	for (i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
-		rest = next_value(trial->pg, values, lists[i][0], "", value);
-		while (value[0] != '\0' &&
-		    (name = strsep(&rest, ",")) != NULL) {
-			name += strspn(name, " \t");
+		const char *rest = postgres_next_value(trial->pg, values,
+		    lists[i][0], "", value, sizeof(value));
+
+		/* PostgreSQL must see a list that it cannot split. */
+		if (lists[i][1][0] == '\0' && value[0] != '\0') {
 			len = strlen(all);
-			shorten_format(all + len, sizeof(all) - len, "%s%s%s%s",
-			    len > 0 ? "," : "", name[0] == '"' ? "\"" : "",
-			    strchr(name, '/') == NULL ? lists[i][1] : "",
-			    name + (name[0] == '"'));
+			shorten_format(all + len, sizeof(all) - len, "%s%s",
+			    len > 0 ? "," : "", value);
+			continue;
+		}
+		while (postgres_next_item(&rest, name, sizeof(name))) {
+			len = strlen(all);
+			shorten_format(all + len, sizeof(all) - len,
+			    "%s\"%s%s\"", len > 0 ? "," : "",
+			    strchr(name, '/') == NULL ? lists[i][1] : "", name);
 		}
 	}
 	add_arg(trial, "--shared_preload_libraries=%s", all);
@@ -317,25 +315,16 @@ add_libraries(struct trial_start *trial, json_t *values)
 static int
 write_settings(struct trial_start *trial, json_t *values)
 {
-	char own[2 * CONF_PATH_MAX], altered[2 * CONF_PATH_MAX];
-	char text[5 * CONF_PATH_MAX], *lines;
-	int result;
+	struct text_buffer out = { 0 };
+	char path[PATH_MAX];
 
-	if (postgres_path(text, trial->pg->data_dir, "postgresql.auto.conf",
-		trial->errmsg) != 0 ||
-	    postgres_quote_setting(text, altered, sizeof(altered)) != 0 ||
-	    postgres_quote_setting(trial->pg->config_file, own, sizeof(own)) !=
-		0)
-		return fail(trial->errmsg, "could not include \"%s\"",
-		    trial->pg->config_file);
-	snprintf(text, sizeof(text),
-	    "include %s\ninclude_if_exists %s\n"
-	    "include 'new.conf'\n",
-	    own, altered);
-	lines = configuration_lines(values);
-	result = add_file(trial, "new.conf", lines);
-	free(lines);
-	return result != 0 ? -1 : add_file(trial, "postgresql.conf", text);
+	snprintf(path, sizeof(path), "%s/" POSTGRES_AUTO_CONF,
+	    trial->pg->data_dir);
+	postgres_put_include(&out, "include", trial->pg->config_file, "");
+	postgres_put_include(&out, "include_if_exists", path, "");
+	postgres_put_settings(&out, values);
+	snprintf(path, sizeof(path), "%s/postgresql.conf", trial->directory);
+	return text_finish_file(&out, path, FILE_SYNC_NONE, trial->errmsg);
 }
 
 static int

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "core/quote.h"
+
 /* Returns true for a shell builtin or keyword that may begin a command. */
 static bool
 is_shell_word(const char *word)
@@ -123,22 +125,12 @@ archive_fill_in(const char *command, const char *path, const char *name,
 	return text.len < size;
 }
 
-/*
- * Appends a word quoted for the shell.  Doubles each "%" so that PostgreSQL
- * does not expand it, unless the word is the user's command.
- */
 static void
-put_word(struct command_text *text, const char *word, bool is_command)
+put_word(struct command_text *text, const char *word, enum quoting quoting)
 {
-	put(text, "'", 1);
-	for (; *word != '\0'; word++) {
-		if (*word == '\'')
-			put(text, "'\\'", 3);
-		else if (*word == '%' && !is_command)
-			put(text, "%", 1);
-		put(text, word, 1);
-	}
-	put(text, "'", 1);
+	if (text->len < text->size)
+		text->len += quote_text(quoting, word, text->bytes + text->len,
+		    text->size - text->len);
 }
 
 bool
@@ -152,7 +144,7 @@ archive_with_run_dir(const char *command, const char *run_dir, char *line,
 	line[0] = '\0';
 	if (strstr(command, "$" REPOSITORY_VARIABLE) != NULL) {
 		put(&text, before, sizeof(before) - 1);
-		put_word(&text, run_dir, false);
+		put_word(&text, run_dir, QUOTE_ARCHIVE);
 		put(&text, after, sizeof(after) - 1);
 	}
 	put(&text, command, strlen(command));
@@ -167,10 +159,10 @@ archive_behind_gate(const char *program, const char *socket_path,
 	struct command_text text = { line, 0, size };
 
 	line[0] = '\0';
-	put_word(&text, program, false);
+	put_word(&text, program, QUOTE_ARCHIVE);
 	put(&text, " -S ", 4);
-	put_word(&text, socket_path, false);
+	put_word(&text, socket_path, QUOTE_ARCHIVE);
 	put(&text, arguments, sizeof(arguments) - 1);
-	put_word(&text, command, true);
+	put_word(&text, command, QUOTE_SHELL);
 	return text.len < size;
 }

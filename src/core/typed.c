@@ -6,6 +6,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/quote.h"
+
 #define BLANKS " \t\r\n"
 /* fractions of a unit are truncated to millionths */
 #define FRACTION_MAX 1000000
@@ -278,27 +280,8 @@ typed_bare(char *text)
 char *
 typed_quote(const char *text, char *out, size_t size)
 {
-	static const char plain[] =
-	    "abcdefghijklmnopqrstuvwxyz"
-	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+:,@%=";
-	size_t len = strlen(text), n = 0;
-
-	if (len > 0 && strspn(text, plain) == len && len < size) {
-		memcpy(out, text, len + 1);
-		return out;
-	}
-	out[n++] = '\'';
-	for (; *text != '\0' && n + 6 < size; text++)
-		if (*text == '\'') {
-			memcpy(out + n, "'\\''", 4);
-			n += 4;
-		} else
-			out[n++] = *text;
-	if (*text != '\0') {
+	if (quote_text(quote_if_needed(QUOTE_SHELL, text), text, out, size) >=
+	    size)
 		memcpy(out, "...", 4);
-		return out;
-	}
-	out[n++] = '\'';
-	out[n] = '\0';
 	return out;
 }

@@ -13,14 +13,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "health/check_round.h"
-#include "health/check_tls.h"
 #include "check_rows.h"
 #include "checker.h"
 #include "core/shorten.h"
 #include "execute/archiver.h"
 #include "execute/execute.h"
+#include "health/check_round.h"
+#include "health/check_tls.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/log.h"
 #include "lib/workers.h"
 #include "net/password.h"
@@ -51,7 +52,6 @@ struct look {
 	struct check_facts facts;
 	bool recalls;			/* the server is asked for the rest */
 	char *kept;			/* see check_conf_take() */
-	size_t kept_size;
 	int64_t asked_us, loaded_us;
 	struct asker *askers;
 	uv_timer_t timer;
@@ -188,9 +188,7 @@ on_timer(uv_timer_t *timer)
 static void
 take_rows(struct look *look, int row_count, const char *const *rows)
 {
-	FILE *kept = open_memstream(&look->kept, &look->kept_size);
-	char value[4096];
-	bool whole = kept != NULL;
+	struct text_buffer kept = { 0 };
 	int i;
 
 	for (i = 0; i < row_count; i++, rows += 3) {
@@ -200,14 +198,10 @@ take_rows(struct look *look, int row_count, const char *const *rows)
 
 		if (strcmp(kind, "kept") != 0)
 			check_rows_take(&look->facts, kind, name, text);
-		else if (whole && (whole = postgres_quote_setting(text, value,
-		    sizeof(value)) == 0))
-			fprintf(kept, "%s = %s\n", name, value);
+		else
+			postgres_put_setting(&kept, name, text);
 	}
-	if ((kept != NULL && fclose(kept) != 0) || !whole) {
-		free(look->kept);
-		look->kept = NULL;
-	}
+	look->kept = text_finish(&kept, NULL);
 }
 
 /* The server reads its files for us: now and then, while nothing is wrong. */

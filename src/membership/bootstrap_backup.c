@@ -14,9 +14,10 @@
 
 #include "execute/backup.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
+#include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/log.h"
-#include "lib/child.h"
 
 #define UNTIL_END	"end"
 #define UNTIL_BACKUP	"immediate"
@@ -89,8 +90,8 @@ write_owned(const struct postgres *pg, const struct conf *conf,
     const struct settings *settings, const char *until, char *errmsg)
 {
 	struct postgres_owned owned = { 0 };
-	char *text, *whole = NULL, quoted[4 * RECOVER_MAX];
-	int result = -1;
+	struct text_buffer out = { 0 };
+	char *text;
 
 	owned.self_name = conf->node;
 	owned.restore_command = settings->restore_command;
@@ -98,20 +99,13 @@ write_owned(const struct postgres *pg, const struct conf *conf,
 	text = postgres_owned_text(pg, &owned, errmsg);
 	if (text == NULL)
 		return -1;
-	if (postgres_quote_setting(until, quoted, sizeof(quoted)) != 0)
-		fail(errmsg, "\"%s\" is not a valid time", until);
-	else if (asprintf(&whole, "%s%s%s\nrecovery_target_action = "
-	    "'promote'\n", text, strcmp(until, UNTIL_END) == 0 ? "" :
-	    strcmp(until, UNTIL_BACKUP) == 0 ? "recovery_target = " :
-	    "recovery_target_time = ", strcmp(until, UNTIL_END) == 0 ? "" :
-	    quoted) < 0)
-		fail(errmsg, "out of memory");
-	else
-		result = postgres_file_write(pg->owned_file, whole, 0600,
-		    NULL, errmsg);
-	free(whole);
+	text_add(&out, "%s", text);
 	free(text);
-	return result;
+	if (strcmp(until, UNTIL_END) != 0)
+		postgres_put_setting(&out, strcmp(until, UNTIL_BACKUP) == 0 ?
+		    "recovery_target" : "recovery_target_time", until);
+	postgres_put_setting(&out, "recovery_target_action", "promote");
+	return text_finish_file(&out, pg->owned_file, FILE_SYNC_ALL, errmsg);
 }
 
 static int

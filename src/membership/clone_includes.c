@@ -16,6 +16,7 @@
 
 #include "configuration/rule_list.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "host/provision.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -103,11 +104,16 @@ collect(void *arg, const char *path, const char *text)
 }
 
 static void
-collect_include(void *arg, const char *path, bool is_directory)
+collect_include(void *arg, const char *file, const struct config_line *line)
 {
-	char errmsg[ERRMSG_MAX], *text = NULL;
+	char path[PATH_MAX], errmsg[ERRMSG_MAX], *text = NULL;
 
-	if (is_directory || postgres_file_read(path, &text, errmsg) == 0)
+	if (config_line_has(line, POSTGRES_OWN_MARK))
+		return;
+	postgres_include_path(file, line->value, path);
+	if (line->include == INCLUDE_DIR ||
+	    (line->include == INCLUDE_FILE &&
+		postgres_file_read(path, &text, errmsg) == 0))
 		collect(arg, path, text);
 	free(text);
 }
@@ -118,13 +124,14 @@ clone_includes_add(const struct postgres *pg, json_t *facts)
 	struct collection c = { .data_dir = pg->data_dir,
 		.sent = json_object_get(facts, "config"),
 		.needed = json_object_get(facts, "files") };
+	struct config_walk walk = { pg->owned_file, .line = collect_include,
+		.arg = &c };
 
 	file_directory_of(pg->config_file, c.config_dir, sizeof(c.config_dir));
 	/* A symbolic link can give the data directory a second path. */
 	if (file_is_same(c.config_dir, pg->data_dir))
 		c.data_dir = c.config_dir;
-	postgres_each_include(pg->config_file, pg->owned_file, collect_include,
-	    &c);
+	postgres_walk(&walk, pg->config_file);
 	c.rules = true;
 	postgres_access_each_file(pg->user_hba_file, pg->major, collect, &c);
 	postgres_access_each_file(pg->ident_file, pg->major, collect, &c);
@@ -135,18 +142,13 @@ clone_includes_add(const struct postgres *pg, json_t *facts)
 static void
 remove_comment_lines(json_t *file)
 {
-	char *text = strdup(json_text(file, "text")), *to = text;
-	size_t len;
+	struct text_buffer out = { 0 };
+	char *text;
 
-	if (text == NULL)
-		return;
-	for (const char *line = text; *line != '\0'; line += len) {
-		len = strcspn(line, "\n");
-		len += line[len] != '\0';
-		if (strchr("#\n", line[strspn(line, " \t\r")]) == NULL)
-			to = (char *)memmove(to, line, len) + len;
-	}
-	*to = '\0';
+	CONFIG_EACH_LINE(line, json_text(file, "text"))
+		if (!line.is_comment)
+			postgres_put_line(&out, &line);
+	text = text_finish(&out, NULL);
 	json_object_set_new(file, "text", json_string(text));
 	free(text);
 }

@@ -17,6 +17,7 @@
 #include "core/tags.h"
 #include "execute/work_handover.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"

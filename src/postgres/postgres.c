@@ -25,6 +25,8 @@
 #include "guard/procfs.h"
 #include "host/layout.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
+#include "host/postgres_value.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 
@@ -242,19 +244,19 @@ postgres_locate(struct postgres *pg, const struct conf *conf, char *errmsg)
 	return postgres_locate_below("", pg, conf, errmsg);
 }
 
-void
+bool
 postgres_user_value(const struct postgres *pg, const char *name,
     const char *def, char *value, size_t size)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
-	if (postgres_path(path, pg->data_dir, "postgresql.auto.conf",
-	    errmsg) == 0 &&
-	    postgres_find_setting(path, name, NULL, value, size))
-		return;
-	if (!postgres_find_setting(pg->config_file, name, pg->owned_file,
-	    value, size))
-		snprintf(value, size, "%s", def);
+	if ((postgres_path(path, pg->data_dir, POSTGRES_AUTO_CONF, errmsg) == 0 &&
+	    postgres_find_setting(path, name, NULL, value, size)) ||
+	    postgres_find_setting(pg->config_file, name, pg->owned_file, value,
+	    size))
+		return true;
+	snprintf(value, size, "%s", def);
+	return false;
 }
 
 /* --- The postmaster ------------------------------------------------------- */
@@ -463,7 +465,7 @@ add_floors(const struct postgres *pg, struct postgres_argv *argv,
 		    floor, sizeof(floor)) ||
 		    !postgres_find_setting(auto_conf, names[i], NULL, value,
 		    sizeof(value)) ||
-		    strtoul(value, NULL, 10) >= strtoul(floor, NULL, 10))
+		    postgres_integer(value, "") >= postgres_integer(floor, ""))
 			continue;
 		snprintf(argv->storage[count++], sizeof(argv->storage[0]),
 		    "-c");

@@ -20,10 +20,11 @@
 #include "consensus/raftio.h"
 #include "host/package_unit.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
+#include "lib/child.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-#include "lib/child.h"
 
 #define NOTE		"ran.before-failoverd"
 #define PROC_MAX	(256 * 1024)
@@ -381,9 +382,8 @@ take_variable(const char *variable)
 static void
 take_debian_file(const struct postgres *pg)
 {
-	char directory[CONF_PATH_MAX], path[CONF_PATH_MAX], name[128];
-	char errmsg[ERRMSG_MAX], value[4096], variable[4096 + 130];
-	char *text, *line, *rest;
+	char directory[CONF_PATH_MAX], path[CONF_PATH_MAX], *text;
+	char errmsg[ERRMSG_MAX], variable[POSTGRES_VALUE_MAX + 130];
 
 	if (pg->start_conf[0] == '\0')
 		return;
@@ -391,11 +391,10 @@ take_debian_file(const struct postgres *pg)
 	if (postgres_path(path, directory, "environment", errmsg) != 0 ||
 	    postgres_file_read(path, &text, errmsg) != 0)
 		return;
-	for (rest = text; (line = strsep(&rest, "\n")) != NULL;)
-		if (postgres_parse_setting(line, name, sizeof(name), value,
-		    sizeof(value))) {
-			snprintf(variable, sizeof(variable), "%s=%s", name,
-			    value);
+	CONFIG_EACH_LINE(line, text)
+		if (line.name[0] != '\0') {
+			snprintf(variable, sizeof(variable), "%.*s=%s",
+			    (int)strlen(line.name), line.word, line.value);
 			take_variable(variable);
 		}
 	free(text);
@@ -458,56 +457,30 @@ postgres_stop_alone(const struct postgres *pg, uint32_t timeout_ms,
 	    "too");
 }
 
-/* A word as a shell takes it, and a blank before it. */
-static void
-put_word(FILE *out, const char *word)
-{
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyz"
-	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=./:,@%";
-
-	if (word[0] != '\0' && word[strspn(word, plain)] == '\0') {
-		fprintf(out, " %s", word);
-		return;
-	}
-	fputs(" '", out);
-	for (; *word != '\0'; word++)
-		if (*word == '\'')
-			fputs("'\\''", out);
-		else
-			fputc(*word, out);
-	fputc('\'', out);
-}
-
 /* What pg_ctl hands on to the server: every argument but -D. */
 static char *
 options_of(const struct postgres *pg, const struct before *before)
 {
-	char *text = NULL, config[CONF_PATH_MAX + 16];
+	char config[CONF_PATH_MAX + 16];
 	char usual[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	size_t size = 0, i;
-	FILE *out;
+	struct text_buffer out = { 0 };
+	size_t i;
 
-	out = open_memstream(&text, &size);
-	if (out == NULL)
-		return NULL;
 	for (i = 1; i < before->args_count; i++) {
 		if (strcmp(before->args[i], "-D") == 0)
 			i++;
 		else
-			put_word(out, before->args[i]);
+			text_add_word(&out, before->args[i]);
 	}
 	if (before->args_count == 0 && (postgres_path(usual, pg->data_dir,
 	    "postgresql.conf", errmsg) != 0 || strcmp(usual,
 	    pg->config_file) != 0)) {
 		snprintf(config, sizeof(config), "config_file=%s",
 		    pg->config_file);
-		put_word(out, "-c");
-		put_word(out, config);
+		text_add_word(&out, "-c");
+		text_add_word(&out, config);
 	}
-	if (fclose(out) == 0)
-		return text;
-	free(text);
-	return NULL;
+	return text_finish(&out, NULL);
 }
 
 /* pg_ctl beside the program that ran. */
@@ -601,11 +574,10 @@ find_log(const struct postgres *pg, const struct before *before, char *log,
 void
 postgres_start_command(const struct postgres *pg, char *text, size_t size)
 {
-	char name[128], program[CONF_PATH_MAX + 16], *options, *line = NULL;
+	char name[128], program[CONF_PATH_MAX + 16], *options, *line;
 	char log[CONF_PATH_MAX + 16];
 	struct before before;
-	size_t line_size = 0;
-	FILE *out;
+	struct text_buffer out = { 0 };
 
 	if (debian_name(pg, name, sizeof(name))) {
 		snprintf(text, size, "pg_ctlcluster %s start", name);
@@ -614,23 +586,19 @@ postgres_start_command(const struct postgres *pg, char *text, size_t size)
 	text[0] = '\0';
 	(void)read_before(pg, &before);
 	options = options_of(pg, &before);
-	out = open_memstream(&line, &line_size);
-	if (out != NULL) {
-		find_pg_ctl(pg, &before, program, sizeof(program));
-		put_word(out, program);
-		fputs(" -D", out);
-		put_word(out, pg->data_dir);
-		if (options != NULL && options[0] != '\0') {
-			fputs(" -o", out);
-			put_word(out, options + 1);
-		}
-		fputs(" -l", out);
-		find_log(pg, &before, log, sizeof(log));
-		put_word(out, log);
-		fputs(" start", out);
-		if (fclose(out) == 0)
-			snprintf(text, size, "%s", line + 1);
+	find_pg_ctl(pg, &before, program, sizeof(program));
+	find_log(pg, &before, log, sizeof(log));
+	text_add_word(&out, program);
+	text_add_word(&out, "-D");
+	text_add_word(&out, pg->data_dir);
+	if (options != NULL && options[0] != '\0') {
+		text_add_word(&out, "-o");
+		text_add_word(&out, options);
 	}
+	text_add_word(&out, "-l");
+	text_add_word(&out, log);
+	if ((line = text_finish(&out, NULL)) != NULL)
+		snprintf(text, size, "%s start", line);
 	free(line);
 	free(options);
 	free(before.text);

@@ -7,18 +7,22 @@
  */
 #include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "manager_config.h"
 
 static void
-add_setting(void *config, const char *name, const char *value)
+add_setting(void *config, const char *file, const struct config_line *line)
 {
-	json_object_set_new(config, name, control_text(value));
+	char name[sizeof(line->name)] = "";
+
+	(void)file;
+	memcpy(name, line->word, strlen(line->name));
+	if (name[0] != '\0' && line->include == INCLUDE_NONE)
+		json_object_set_new(config, name, control_text(line->value));
 }
 
 /*
@@ -38,16 +42,15 @@ json_t *
 repmgr_config_load(const char *path, char *errmsg)
 {
 	json_t *config;
-	struct stat st;
+	struct config_walk walk = { .line = add_setting };
 
-	if (stat(path, &st) != 0 || access(path, R_OK) != 0) {
+	if (access(path, R_OK) != 0) {
 		fail(errmsg, "could not open file \"%s\": %s", path,
 		    strerror(errno));
 		return NULL;
 	}
-	config = json_object();
-	if (S_ISREG(st.st_mode))
-		postgres_each_setting(path, NULL, add_setting, config);
+	walk.arg = config = json_object();
+	postgres_walk(&walk, path);
 	if (json_object_size(config) == 0)
 		fail(errmsg,
 		    "\"%s\" has no settings, or is not UTF-8 text with LF or "

@@ -6,7 +6,6 @@
  * it must never be reached by the cluster's clients, write to the archive,
  * consume rows from subscriptions, or touch the files of the node's own server.
  */
-#include <ctype.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +16,8 @@
 #include "copy.h"
 #include "core/mutant.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
+#include "host/postgres_value.h"
 #include "lib/file.h"
 
 #define SAVED_SETTINGS	   SAVED_DIRECTORY "/settings.conf"
@@ -111,54 +112,28 @@ get_number(const json_t *settings, const char *name, long long unset)
 {
 	const char *value = json_text(settings, name);
 
-	return value[0] != '\0' ? strtoll(value, NULL, 0) : unset;
+	return value[0] != '\0' ? postgres_integer(value, "") : unset;
 }
 
 /*
- * Returns a size in bytes, or 0 if the parameter is not set.  plain_bytes is
- * the unit of a plain number.
- */
-static int64_t
-get_bytes(const json_t *settings, const char *name, int64_t plain_bytes)
-{
-	static const char *const units[] = { "B", "kB", "MB", "GB", "TB" };
-	char *unit;
-	double bytes = strtod(json_text(settings, name), &unit);
-
-	unit += strspn(unit, " ");
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-		if (strncmp(unit, units[i], strlen(units[i])) == 0)
-			plain_bytes = INT64_C(1) << 10 * i;
-	bytes *= (double)plain_bytes;
-	return bytes >= 0 && bytes < 1e18 ? (int64_t)bytes : INT64_MAX;
-}
-
-static void
-collect(void *settings, const char *name, const char *value)
-{
-	char lower[128];
-
-	snprintf(lower, sizeof(lower), "%s", name);
-	for (char *at = lower; *at != '\0'; at++)
-		*at = (char)tolower((unsigned char)*at);
-	for (size_t i = 0; i < EXCEPTION_COUNT; i++)
-		if (fnmatch(exceptions[i].pattern, lower, 0) == 0 &&
-		    !RULE_OFF("backup-copy-harmless"))
-			return;
-	set_text(settings, lower, value);
-}
-
-/*
- * Adds the settings of a file in the data directory.  Returns true if the file
- * exists.
+ * Adds the settings of a file in the data directory, and then removes all
+ * exceptions.  Returns true if the file exists.
  */
 static bool
-collect_file(json_t *settings, const struct postgres *pg, const char *name)
+collect_file(json_t *settings, const struct postgres *pg, const char *file)
 {
 	char path[PATH_SIZE];
+	const char *name;
+	json_t *value;
+	void *next;
 
-	postgres_each_setting(copy_path(path, pg->data_dir, name),
-	    pg->owned_file, collect, settings);
+	postgres_read_settings(settings, copy_path(path, pg->data_dir, file),
+	    pg->owned_file);
+	for (size_t i = 0; i < EXCEPTION_COUNT; i++)
+		json_object_foreach_safe(settings, next, name, value)
+			if (fnmatch(exceptions[i].pattern, name, 0) == 0 &&
+			    !RULE_OFF("backup-copy-harmless"))
+				json_object_del(settings, name);
 	return access(path, R_OK) == 0;
 }
 
@@ -167,8 +142,7 @@ read_node_settings(const struct postgres *pg)
 {
 	json_t *settings = json_object();
 
-	postgres_each_setting(pg->config_file, pg->owned_file, collect,
-	    settings);
+	postgres_read_settings(settings, pg->config_file, pg->owned_file);
 	(void)collect_file(settings, pg, COPY_AUTO_CONF);
 	return settings;
 }
@@ -176,30 +150,10 @@ read_node_settings(const struct postgres *pg)
 static int
 write_settings(json_t *settings, const char *path, char *errmsg)
 {
-	const char *name, *at;
-	char *text = NULL;
-	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
-	json_t *value;
-	int result;
+	struct text_buffer out = { 0 };
 
-	if (out == NULL)
-		return fail(errmsg, "out of memory");
-	json_object_foreach(settings, name, value) {
-		fprintf(out, "%s = '", name);
-		for (at = json_string_value(value); *at != '\0'; at++)
-			if (*at == '\n')
-				fputs("\\n", out);
-			else if (*at == '\'' || *at == '\\')
-				fprintf(out, "%c%c", *at, *at);
-			else
-				fputc(*at, out);
-		fputs("'\n", out);
-	}
-	result = fclose(out) != 0 ? fail(errmsg, "out of memory") :
-				    file_write_text(path, text, errmsg);
-	free(text);
-	return result;
+	postgres_put_settings(&out, settings);
+	return text_finish_file(&out, path, FILE_SYNC_ALL, errmsg);
 }
 
 int
@@ -222,20 +176,9 @@ split_libraries(const char *list, json_t *names)
 {
 	char name[PATH_SIZE];
 
-	while (*(list += strspn(list, ", \t")) != '\0') {
-		const bool quoted = *list == '"';
-		const size_t whole = strcspn(list += quoted,
-		    quoted ? "\"" : ",");
-		size_t len = whole;
-
-		while (!quoted && len > 0 &&
-		    isspace((unsigned char)list[len - 1]))
-			len--;
-		snprintf(name, sizeof(name), "%.*s", (int)len, list);
-		if (len > 0)
+	while (postgres_next_item(&list, name, sizeof(name)))
+		if (name[0] != '\0')
 			json_object_set_new_nocheck(names, name, json_true());
-		list += whole + (list[whole] != '\0');
-	}
 }
 
 static void
@@ -347,14 +290,16 @@ bound_sizes(const struct restored_copy *copy, int64_t segment_bytes)
 	const int64_t fallbacks[] = { least, most };
 
 	for (size_t i = 0; i < 2; i++) {
-		const int64_t bytes = get_bytes(copy->settings, names[i], MB);
+		const int64_t mb = postgres_integer(json_text(copy->settings,
+							names[i]),
+		    "MB");
 
-		if (bytes < least || bytes > most)
+		if (mb < least / MB || mb > most / MB)
 			set_number(copy->settings, names[i], fallbacks[i] / MB,
 			    "MB");
 	}
-	if (get_bytes(copy->settings, "shared_buffers", 8192) >
-	    SHARED_BUFFERS_MAX)
+	if (postgres_integer(json_text(copy->settings, "shared_buffers"),
+		"8kB") > SHARED_BUFFERS_MAX / 8192)
 		set_number(copy->settings, "shared_buffers",
 		    SHARED_BUFFERS_MAX / MB, "MB");
 }

@@ -11,7 +11,8 @@
 #include <unistd.h>
 
 #include "copy.h"
-#include "host/postgres_file.h"
+#include "host/postgres_setting.h"
+#include "host/postgres_value.h"
 #include "lib/clock.h"
 #include "new_cluster.h"
 
@@ -112,28 +113,18 @@ static int
 raise_limit(struct backup_run *run, const char *name, const char *builtin,
     unsigned long needed, json_t *notes)
 {
-	char path[PATH_SIZE], value[32], *before = NULL, *after;
-	int result;
+	char value[32];
 
 	postgres_user_value(&run->pg, name, builtin, value, sizeof(value));
-	if (strtoul(value, NULL, 0) >= needed)
+	if (postgres_integer(value, "") >= (int64_t)needed)
 		return 0;
-	if (postgres_file_read(copy_path(path, run->pg.data_dir,
-				   COPY_AUTO_CONF),
-		&before, run->errmsg) < 0)
-		return -1;
-	result = asprintf(&after, "%s\n%s = %lu\n",
-	    before != NULL ? before : "", name, needed);
-	free(before);
-	if (result < 0)
-		return fail(run->errmsg, "out of memory");
-	result = postgres_file_write(path, after, 0600, NULL, run->errmsg);
-	free(after);
+	snprintf(value, sizeof(value), "%lu", needed);
 	json_array_append_new(notes,
 	    json_sprintf("%s was raised to %lu in " COPY_AUTO_CONF
 			 ", because the restored data require it",
 		name, needed));
-	return result;
+	return postgres_alter_system(run->pg.data_dir, name, value,
+	    run->errmsg);
 }
 
 /*

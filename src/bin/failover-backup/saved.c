@@ -5,7 +5,6 @@
  *
  * The agent's secrets must never be saved.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,6 +15,7 @@
 
 #include "backup_run.h"
 #include "host/postgres_file.h"
+#include "host/postgres_value.h"
 #include "lib/file.h"
 #include "net/password.h"
 #include "postgres/postgres_access.h"
@@ -43,93 +43,56 @@ copy_file(struct backup_run *run, const char *from, const char *directory,
 /* ---- included files ---- */
 
 /*
- * Returns true if line is one of the user's include directives, in a file of
- * directory dir.  Then sets target to the included path, and name to the name
- * under which the included settings are saved.
+ * Returns true if line is one of the user's include directives in file.  Then
+ * sets target to the included path, and name to the name under which the
+ * included settings are saved.
  */
 static bool
-read_include(const char *line, const char *dir, char target[2 * PATH_SIZE],
-    char name[NAME_SIZE])
+read_include(const struct config_line *line, const char *file,
+    char target[PATH_MAX], char name[NAME_SIZE])
 {
-	char word[128], value[PATH_SIZE];
-
-	if (strstr(line, POSTGRES_OWN_MARK) != NULL ||
-	    !postgres_parse_setting(line, word, sizeof(word), value,
-		sizeof(value)) ||
-	    (strcasecmp(word, "include") != 0 &&
-		strcasecmp(word, "include_dir") != 0 &&
-		strcasecmp(word, "include_if_exists") != 0))
+	if (line->include == INCLUDE_NONE ||
+	    config_line_has(line, POSTGRES_OWN_MARK))
 		return false;
-	snprintf(target, 2 * PATH_SIZE, "%s%s%s", value[0] == '/' ? "" : dir,
-	    value[0] == '/' ? "" : "/", value);
-	snprintf(name, NAME_SIZE, "included-%016" PRIx64, secrets_mark(line));
+	snprintf(target, PATH_MAX, "%.*s", line->len, line->text);
+	snprintf(name, NAME_SIZE, "included-%016" PRIx64, secrets_mark(target));
+	postgres_include_path(file, line->value, target);
 	return true;
 }
 
+/* Writes a setting of an included file. */
 static void
-put_setting(void *out, const char *name, const char *value)
+put_included(void *out, const char *file, const struct config_line *line)
 {
-	fprintf(out, "%s = '", name);
-	for (; *value != '\0'; value++)
-		if (*value == '\n')
-			fputs("\\n", out);
-		else if (*value == '\'' || *value == '\\')
-			fprintf(out, "%c%c", *value, *value);
-		else
-			fputc(*value, out);
-	fputs("'\n", out);
+	(void)file;
+	if (line->name[0] != '\0' && line->include == INCLUDE_NONE)
+		postgres_put_setting(out, line->name, line->value);
 }
 
-/*
- * Saves all settings that target provides.  The saved file first holds just an
- * include of target, so that reading it follows nested includes.
- */
-static int
-save_included(struct backup_run *run, const char *target, const char *name)
-{
-	char path[PATH_SIZE], *text = NULL;
-	size_t size = 0, head;
-	struct stat st;
-	FILE *out;
-	int result = -1;
-
-	if (stat(target, &st) != 0)
-		return 0;
-	snprintf(path, sizeof(path), "%s/" SAVED_DIRECTORY "/%s",
-	    run->pg.data_dir, name);
-	fail(run->errmsg, "out of memory");
-	if ((out = open_memstream(&text, &size)) == NULL)
-		return -1;
-	put_setting(out, S_ISDIR(st.st_mode) ? "include_dir" : "include",
-	    target);
-	if (fflush(out) == 0)
-		result = postgres_file_show(path, text, 0600, run->errmsg);
-	head = size;
-	postgres_each_setting(path, run->pg.owned_file, put_setting, out);
-	result = fclose(out) != 0 || result != 0 ?
-	    -1 :
-	    postgres_file_show(path, text + head, 0600, run->errmsg);
-	free(text);
-	return result;
-}
-
-/*
- * Saves a configuration file, and the settings of the files that it includes.
- */
+/* Saves a configuration file, and the settings of the files that it includes. */
 static int
 save_config(struct backup_run *run, const char *from, const char *directory,
     const char *name, json_t *unused)
 {
-	char dir[CONF_PATH_MAX], target[2 * PATH_SIZE], included[NAME_SIZE];
-	char errmsg[ERRMSG_MAX], *text = NULL, *rest;
+	char path[PATH_MAX], included[NAME_SIZE], errmsg[ERRMSG_MAX], *text;
 	int result = copy_file(run, from, directory, name);
 
 	(void)unused;
-	file_directory_of(from, dir, sizeof(dir));
 	(void)postgres_file_read(from, &text, errmsg);
-	for (rest = text; rest != NULL && result == 0;)
-		if (read_include(strsep(&rest, "\n"), dir, target, included))
-			result = save_included(run, target, included);
+	CONFIG_EACH_LINE(line, text) {
+		struct text_buffer out = { 0 };
+		struct config_walk walk = { run->pg.owned_file,
+			.line = put_included, .arg = &out };
+
+		if (result != 0 || !read_include(&line, from, path, included) ||
+		    access(path, F_OK) != 0)
+			continue;
+		postgres_walk_include(&walk, from, &line);
+		snprintf(path, sizeof(path), "%s/" SAVED_DIRECTORY "/%s",
+		    run->pg.data_dir, included);
+		result = text_finish_file(&out, path, FILE_SYNC_NONE,
+		    run->errmsg);
+	}
 	free(text);
 	return result;
 }
@@ -184,28 +147,22 @@ copy_parts(struct backup_run *run, const char *from, const char *to,
     int (*copy)(struct backup_run *run, const char *from, const char *directory,
 	const char *name, json_t *notes))
 {
-	char source[CONF_PATH_MAX], target[CONF_PATH_MAX], path[CONF_PATH_MAX];
-	const struct dirent *entry;
-	const char *dot;
+	char source[CONF_PATH_MAX], target[CONF_PATH_MAX];
+	json_t *paths, *path;
 	int result = 0;
-	DIR *dir;
+	size_t i;
 
 	if (postgres_path(source, from, PARTS, run->errmsg) != 0 ||
 	    postgres_path(target, to, PARTS, run->errmsg) != 0)
 		return -1;
-	dir = opendir(source);
-	if (dir == NULL)
-		return 0;
-	(void)mkdir(target, 0700);
-	while (result == 0 && (entry = readdir(dir)) != NULL) {
-		dot = strrchr(entry->d_name, '.');
-		if (dot != NULL && strcmp(dot, ".conf") == 0)
-			result = postgres_path(path, source, entry->d_name,
-				     run->errmsg) != 0 ?
-			    -1 :
-			    copy(run, path, target, entry->d_name, notes);
-	}
-	closedir(dir);
+	paths = postgres_include_dir(source);
+	if (paths != NULL)
+		(void)mkdir(target, 0700);
+	json_array_foreach(paths, i, path)
+		if (result == 0)
+			result = copy(run, json_string_value(path), target,
+			    basename(json_string_value(path)), notes);
+	json_decref(paths);
 	return result;
 }
 
@@ -279,34 +236,12 @@ is_of_host(const char *name)
 }
 
 /*
- * Writes either the lines that set host-specific paths or all other lines,
- * depending on of_host.  failoverd's own include lines are left out.
- */
-static void
-put_lines(FILE *out, char *text, bool of_host)
-{
-	char name[128], value[PATH_SIZE];
-	const char *line;
-
-	while (text != NULL) {
-		line = strsep(&text, "\n");
-		if (strstr(line, POSTGRES_INCLUDE_MARK) == NULL &&
-		    strstr(line, POSTGRES_CLUSTER_MARK) == NULL &&
-		    of_host ==
-			(postgres_parse_setting(line, name, sizeof(name), value,
-			     sizeof(value)) &&
-			    is_of_host(name)))
-			fprintf(out, "%s\n", line);
-	}
-}
-
-/*
  * Writes a configuration file.  An existing file outside the data directory is
  * first copied to a name with KEPT_SUFFIX.
  */
 static int
 install(struct backup_run *run, const struct postgres *pg, const char *path,
-    const char *text)
+    struct text_buffer *out)
 {
 	char kept[PATH_SIZE], directory[CONF_PATH_MAX];
 
@@ -314,9 +249,11 @@ install(struct backup_run *run, const struct postgres *pg, const char *path,
 	file_directory_of(path, directory, sizeof(directory));
 	if (!file_is_same(directory, pg->data_dir) && access(path, F_OK) == 0 &&
 	    access(kept, F_OK) != 0 &&
-	    postgres_file_copy(path, kept, run->errmsg) != 0)
+	    postgres_file_copy(path, kept, run->errmsg) != 0) {
+		free(out->text);
 		return -1;
-	return postgres_file_write(path, text, 0600, NULL, run->errmsg);
+	}
+	return text_finish_file(out, path, FILE_SYNC_ALL, run->errmsg);
 }
 
 /*
@@ -337,31 +274,32 @@ read_saved(const struct postgres *pg, const char *name)
 }
 
 /*
- * Writes a configuration file.  If an included file is missing on this host,
- * its saved settings replace the include directive.
+ * Writes a configuration file without host-specific paths and failoverd's own
+ * include lines.  If an included file is missing on this host, its saved
+ * settings replace the include directive.
  */
 static void
-put_config(const struct postgres *pg, FILE *out, char *text, const char *dir,
-    json_t *notes)
+put_config(const struct postgres *pg, struct text_buffer *out, const char *text,
+    const char *file, json_t *notes)
 {
-	char target[2 * PATH_SIZE], name[NAME_SIZE], note[3 * PATH_SIZE];
-	char *line, *included;
+	char target[PATH_MAX], name[NAME_SIZE], note[2 * PATH_MAX];
 
-	while (text != NULL && *text != '\0') {
-		line = strsep(&text, "\n");
-		if (!read_include(line, dir, target, name) ||
-		    access(target, F_OK) == 0) {
-			put_lines(out, line, false);
+	CONFIG_EACH_LINE(line, text) {
+		const bool missing = read_include(&line, file, target, name) &&
+		    access(target, F_OK) != 0;
+		char *included = missing ? read_saved(pg, name) : NULL;
+
+		if (!missing ||
+		    (included == NULL && line.include == INCLUDE_IF_EXISTS)) {
+			if (!is_of_host(line.name) &&
+			    !config_line_has(&line, POSTGRES_INCLUDE_MARK) &&
+			    !config_line_has(&line, POSTGRES_CLUSTER_MARK))
+				postgres_put_line(out, &line);
 			continue;
 		}
-		included = read_saved(pg, name);
-		if (included == NULL &&
-		    strcasestr(line, "include_if_exists") != NULL) {
-			put_lines(out, line, false);
-			continue;
-		}
-		fprintf(out, "# not on this host: %s\n", line);
-		put_lines(out, included, false);
+		text_add(out, "# not on this host: %.*s\n", line.len,
+		    line.text);
+		put_config(pg, out, included, file, notes);
 		snprintf(note, sizeof(note),
 		    "The configuration included \"%s\", which is missing on "
 		    "this host. %s",
@@ -380,54 +318,38 @@ static int
 install_part(struct backup_run *run, const char *from, const char *directory,
     const char *name, json_t *notes)
 {
-	char path[CONF_PATH_MAX], *saved = NULL, *text = NULL;
-	size_t size = 0;
-	int result;
-	FILE *out;
+	char path[CONF_PATH_MAX], *saved;
+	struct text_buffer out = { 0 };
 
 	if (postgres_path(path, directory, name, run->errmsg) != 0 ||
 	    postgres_file_read(from, &saved, run->errmsg) != 0)
 		return -1;
-	result = fail(run->errmsg, "out of memory");
-	if ((out = open_memstream(&text, &size)) != NULL) {
-		put_config(&run->pg, out, saved, directory, notes);
-		if (fclose(out) == 0)
-			result = install(run, &run->pg, path, text);
-	}
+	put_config(&run->pg, &out, saved, path, notes);
 	free(saved);
-	free(text);
-	return result;
+	return install(run, &run->pg, path, &out);
 }
 
 static int
 install_main(struct backup_run *run, const struct postgres *pg,
     const char *beside, json_t *notes)
 {
-	char *saved = read_saved(pg, "postgresql.conf"), *own = NULL,
-	     *text = NULL;
-	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
-	int result = fail(run->errmsg, "out of memory");
+	char *saved = read_saved(pg, "postgresql.conf"), *own = NULL;
+	struct text_buffer out = { 0 };
 
 	if (saved == NULL || !file_is_same(beside, pg->data_dir))
 		(void)postgres_file_read(pg->config_file, &own, run->errmsg);
-	if (out != NULL) {
-		if (saved == NULL && own != NULL)
-			fputs(own, out);
-		if (saved == NULL)
-			json_array_append_new(notes,
-			    json_string("The backup has no postgresql.conf, so "
-					"that file is NOT restored."));
-		put_config(pg, out, saved, beside, notes);
-		put_lines(out, saved != NULL ? own : NULL, true);
-		cluster_files_put_include(pg, out);
-		if (fclose(out) == 0)
-			result = install(run, pg, pg->config_file, text);
-	}
+	if (saved == NULL)
+		json_array_append_new(notes,
+		    json_string("The backup has no postgresql.conf, so "
+				"that file is NOT restored."));
+	put_config(pg, &out, saved, pg->config_file, notes);
+	CONFIG_EACH_LINE(line, own)
+		if (saved == NULL || is_of_host(line.name))
+			postgres_put_line(&out, &line);
+	cluster_files_put_include(pg, &out);
 	free(saved);
 	free(own);
-	free(text);
-	return result;
+	return install(run, pg, pg->config_file, &out);
 }
 
 /*
@@ -488,10 +410,13 @@ install_rules(struct backup_run *run, const struct postgres *pg,
 	char *whole = text != NULL ? read_replacement(pg, name, path, text) :
 				     NULL;
 	const char *rules = whole != NULL ? whole : text;
-	const int result = rules == NULL && access(path, F_OK) == 0 ?
-	    0 :
-	    install(run, pg, path, rules != NULL ? rules : "");
+	struct text_buffer out = { 0 };
+	int result = 0;
 
+	if (rules != NULL || access(path, F_OK) != 0) {
+		text_add(&out, "%s", rules != NULL ? rules : "");
+		result = install(run, pg, path, &out);
+	}
 	if (whole != NULL)
 		json_array_append_new(notes,
 		    json_sprintf("%s referred to files that are missing or "
@@ -505,15 +430,15 @@ install_rules(struct backup_run *run, const struct postgres *pg,
 }
 
 static void
-note_node_value(void *notes, const char *name, const char *value)
+note_node_value(void *notes, const char *file, const struct config_line *line)
 {
-	(void)value;
+	(void)file;
 	json_array_append_new(notes,
 	    json_sprintf("%s was set with \"failoverctl config set --node\" "
 			 "and is not restored. Its value is "
 			 "in " POSTGRES_NODE_CONF KEPT_SUFFIX " in the data "
 			 "directory.",
-		name));
+		line->name));
 }
 
 /*
@@ -524,13 +449,14 @@ static int
 set_node_values_aside(struct backup_run *run, const struct postgres *pg,
     json_t *notes)
 {
+	struct config_walk walk = { .line = note_node_value, .arg = notes };
 	char path[CONF_PATH_MAX], kept[PATH_SIZE];
 
 	if (postgres_path(path, pg->data_dir, POSTGRES_NODE_CONF,
 		run->errmsg) != 0)
 		return -1;
 	snprintf(kept, sizeof(kept), "%s" KEPT_SUFFIX, path);
-	postgres_each_setting(path, NULL, note_node_value, notes);
+	postgres_walk(&walk, path);
 	if (rename(path, kept) == 0)
 		return postgres_file_write(path, "", 0640, NULL, run->errmsg);
 	return errno == ENOENT ?
@@ -551,7 +477,7 @@ note_archive_command(const struct postgres *pg, json_t *notes)
 	postgres_user_value(pg, "archive_mode", "off", mode, sizeof(mode));
 	postgres_user_value(pg, "archive_command", "", command,
 	    sizeof(command));
-	if (strcasecmp(mode, "off") != 0 && command[0] != '\0')
+	if (postgres_boolean(mode) != 0 && command[0] != '\0')
 		json_array_append_new(notes,
 		    json_string("The restored configuration has an "
 				"archive_command, which stays in effect until "

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/stop_point.h"

@@ -16,40 +16,28 @@
 
 #include "check.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "unused.h"
 
 #define NAME   "postgresql.conf"
 #define DEBIAN "/etc/postgresql"
 
-/*
- * Returns true if the last data_directory setting in the file names data_dir.
- * Only the syntax that Debian's tools write is recognized.
- */
-static bool
-names_directory(const char *file, const char *data_dir)
-{
-	char line[2 * CONF_PATH_MAX], value[CONF_PATH_MAX] = "";
-	FILE *in = fopen(file, "re");
-
-	while (in != NULL && fgets(line, sizeof(line), in) != NULL)
-		(void)sscanf(line, " data_directory%*[ \t=]'%511[^']'", value);
-	if (in != NULL)
-		fclose(in);
-	return strcmp(value, data_dir) == 0;
-}
-
 /* Returns true if a cluster configured under /etc/postgresql uses data_dir. */
 static bool
 is_configured(const char *data_dir)
 {
 	glob_t files = { 0 };
+	char value[CONF_PATH_MAX];
 	bool found = false;
 	size_t i;
 
 	if (glob(DEBIAN "/*/*/" NAME, 0, NULL, &files) == 0)
 		for (i = 0; i < files.gl_pathc && !found; i++)
-			found = names_directory(files.gl_pathv[i], data_dir);
+			found = postgres_find_setting(files.gl_pathv[i],
+				    "data_directory", NULL, value,
+				    sizeof(value)) &&
+			    file_is_same(value, data_dir);
 	globfree(&files);
 	return found;
 }
@@ -270,14 +258,13 @@ static int
 make_include_dirs(struct job *job, const char *text, const char *dir,
     struct problem *problem)
 {
-	char name[64], path[CONF_PATH_MAX];
-	const char *line;
+	char path[CONF_PATH_MAX];
 
-	for (line = text; line != NULL; line = strchr(line, '\n')) {
-		line += *line == '\n';
-		if (sscanf(line, " include_dir%*[ =]'%63[^'/]'", name) != 1)
+	CONFIG_EACH_LINE(line, text) {
+		if (line.include != INCLUDE_DIR || line.value[0] == '/' ||
+		    strstr(line.value, "..") != NULL)
 			continue;
-		snprintf(path, sizeof(path), "%.400s/%s", dir, name);
+		snprintf(path, sizeof(path), "%.400s/%.100s", dir, line.value);
 		if (marker_make_directory(&job->marker, path, 0755, problem) !=
 		    0)
 			return -1;
@@ -285,45 +272,29 @@ make_include_dirs(struct job *job, const char *text, const char *dir,
 	return 0;
 }
 
-static void
-put_setting(FILE *out, const char *name, const char *path)
-{
-	fprintf(out, "%s = '", name);
-	for (; *path != '\0'; path++)
-		fprintf(out, *path == '\'' || *path == '\\' ? "%c%c" : "%c",
-		    *path, *path);
-	fputs("'\n", out);
-}
-
 /*
  * Formats the data_directory, hba_file and ident_file settings for this node,
- * which are appended to postgresql.conf.
+ * which are appended to postgresql.conf.  The caller frees the text.
  */
-static void
+static char *
 format_path_settings(const struct job *job, const json_t *files,
-    const char *from, const char *dir, char *text, size_t size)
+    const char *from, const char *dir)
 {
 	static const char *const settings[] = { NULL, "hba_file",
 		"ident_file" };
-	FILE *out = fmemopen(text, size, "w");
+	struct text_buffer out = { 0 };
 	char local_path[CONF_PATH_MAX];
 	size_t i;
 
-	text[0] = '\0';
-	if (out == NULL)
-		return;
-	fputs(
-	    "\n"
-	    "# File locations on this node.\n",
-	    out);
-	put_setting(out, "data_directory", job->conf.data_dir);
+	text_add(&out, "\n# File locations on this node.\n");
+	postgres_put_setting(&out, "data_directory", job->conf.data_dir);
 	for (i = 1; i < 3 && i < json_array_size(files); i++) {
 		local_path_of(message_text(json_array_get(files, i), "path",
 				  ""),
 		    from, dir, local_path);
-		put_setting(out, settings[i], local_path);
+		postgres_put_setting(&out, settings[i], local_path);
 	}
-	fclose(out);
+	return text_finish(&out, NULL);
 }
 
 /*
@@ -335,7 +306,8 @@ config_install(struct job *job, struct problem *problem)
 {
 	const json_t *files = json_object_get(job->facts, "config"), *file;
 	char dir[CONF_PATH_MAX], from[CONF_PATH_MAX], local_path[CONF_PATH_MAX];
-	char own[8 * CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX], *own;
+	int result;
 	const char *text;
 	size_t i;
 
@@ -345,7 +317,6 @@ config_install(struct job *job, struct problem *problem)
 	snprintf(from, sizeof(from), "%s",
 	    message_text(json_array_get(files, 0), "path", "/"));
 	*strrchr(from, '/') = '\0';
-	format_path_settings(job, files, from, dir, own, sizeof(own));
 	json_array_foreach(files, i, file) {
 		text = message_text(file, "text", "");
 		local_path_of(message_text(file, "path", ""), from, dir,
@@ -361,9 +332,13 @@ config_install(struct job *job, struct problem *problem)
 	}
 	local_path_of(message_text(json_array_get(files, 0), "path", ""), from,
 	    dir, local_path);
-	if (write_one(job, local_path,
-		message_text(json_array_get(files, 0), "text", ""), own, false,
-		problem) != 0)
+	if ((own = format_path_settings(job, files, from, dir)) == NULL)
+		return problem_set(problem, "out of memory");
+	result = write_one(job, local_path,
+	    message_text(json_array_get(files, 0), "text", ""), own, false,
+	    problem);
+	free(own);
+	if (result != 0)
 		return -1;
 	if (strncmp(dir, DEBIAN "/", strlen(DEBIAN "/")) == 0) {
 		/*

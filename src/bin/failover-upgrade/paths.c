@@ -48,20 +48,16 @@ find_path(const char *text, const char *path)
 static char *
 replace(char *text, const char *from, const char *to)
 {
-	char *result = NULL;
+	struct text_buffer out = { 0 };
 	const char *rest = text, *at;
-	size_t size;
-	FILE *out = text != NULL ? open_memstream(&result, &size) : NULL;
 
-	for (; out != NULL && (at = find_path(rest, from)) != NULL;
-	     rest = at + strlen(from))
-		fprintf(out, "%.*s%s", (int)(at - rest), rest, to);
-	if (out != NULL) {
-		fputs(rest, out);
-		(void)fclose(out);
-	}
+	if (text == NULL)
+		return NULL;
+	for (; (at = find_path(rest, from)) != NULL; rest = at + strlen(from))
+		text_add(&out, "%.*s%s", (int)(at - rest), rest, to);
+	text_add(&out, "%s", rest);
 	free(text);
-	return result;
+	return text_finish(&out, NULL);
 }
 
 /* Debian also names the version in cluster_name, a pid file and a unit. */
@@ -106,19 +102,15 @@ paths_rewrite(const struct upgrade_marker *marker, const char *text)
 static bool
 is_named_by_cluster(const struct upgrade_run *run, const char *path)
 {
-	char *text = NULL;
-	size_t size;
-	FILE *out = open_memstream(&text, &size);
-	bool named = true;
+	struct text_buffer out = { 0 };
+	char ignored[ERRMSG_MAX];
+	bool named;
 
-	if (out == NULL)
-		return true;
-	fprintf(out, "%s\n%s\n", run->request.commands,
+	text_add(&out, "%s\n%s\n", run->request.commands,
 	    run->request.tls.rootcert);
-	(void)cluster_files_put_values(&run->pg, out);
-	if (fclose(out) == 0)
-		named = find_path(text, path) != NULL;
-	free(text);
+	(void)cluster_files_put_values(&run->pg, &out, ignored);
+	named = out.failed || find_path(out.text, path) != NULL;
+	free(out.text);
 	return named;
 }
 

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "postgres/postgres_entries.h"
 #include "postgres/untouched.h"

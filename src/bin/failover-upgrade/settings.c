@@ -2,30 +2,17 @@
  * settings.c - collects a node's settings, and has the other version of
  * PostgreSQL say which of them it accepts.
  */
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "configuration/configuration.h"
-#include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "upgrade_run.h"
 
 #define UNKNOWN "unrecognized configuration parameter \""
-
-static void
-collect(void *settings, const char *name, const char *value)
-{
-	char lower[128];
-
-	snprintf(lower, sizeof(lower), "%s", name);
-	for (char *at = lower; *at != '\0'; at++)
-		*at = (char)tolower((unsigned char)*at);
-	json_object_set_new(settings, lower, json_string_nocheck(value));
-}
 
 json_t *
 settings_collect(const struct postgres *pg)
@@ -33,10 +20,9 @@ settings_collect(const struct postgres *pg)
 	char path[LONG_PATH_MAX];
 	json_t *settings = json_object();
 
-	postgres_each_setting(pg->config_file, NULL, collect, settings);
-	postgres_each_setting(path_join(path, pg->data_dir,
-				  "postgresql.auto.conf"),
-	    NULL, collect, settings);
+	postgres_read_settings(settings, pg->config_file, NULL);
+	postgres_read_settings(settings,
+	    path_join(path, pg->data_dir, POSTGRES_AUTO_CONF), NULL);
 	/* These two would lead a server to the node's own files. */
 	json_object_del(settings, "data_directory");
 	json_object_del(settings, "config_file");
@@ -46,13 +32,10 @@ settings_collect(const struct postgres *pg)
 int
 settings_write(struct upgrade_run *run, json_t *settings, const char *path)
 {
-	char *text = configuration_lines(settings);
-	const int result = text == NULL ?
-	    fail(run->errmsg, "out of memory") :
-	    postgres_file_show(path, text, 0600, run->errmsg);
+	struct text_buffer out = { 0 };
 
-	free(text);
-	return result;
+	postgres_put_settings(&out, settings);
+	return text_finish_file(&out, path, FILE_SYNC_NONE, run->errmsg);
 }
 
 /* Returns the name of a setting that the message mentions, or NULL. */

@@ -5,13 +5,11 @@
  * changes with the version is replaced.  No line is ever removed, and a rollback
  * turns those comments into settings again.
  */
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/file.h"
 #include "postgres/postgres_cluster_files.h"
 #include "upgrade_run.h"
@@ -20,82 +18,55 @@
 /* The record of how PostgreSQL ran before its adoption; see postgres_alone.c. */
 #define RAN_BEFORE "ran.before-failoverd"
 
-static bool
-is_unknown(const struct upgrade_run *run, const char *line)
-{
-	static char value[POSTGRES_FILE_MAX];
-	char name[128];
-
-	if (!postgres_parse_setting(line, name, sizeof(name), value,
-		sizeof(value)))
-		return false;
-	for (char *at = name; *at != '\0'; at++)
-		*at = (char)tolower((unsigned char)*at);
-	return json_object_get(run->unknown, name) != NULL;
-}
-
-static bool
-put_line(const struct upgrade_run *run, const char *line, FILE *out)
-{
-	const struct upgrade_marker *marker = &run->marker;
-	char left[64], *rewritten;
-	const size_t len = (size_t)snprintf(left, sizeof(left), COMMENT_FORMAT,
-	    marker->from.major);
-
-	if (strncmp(line, left, len) == 0)
-		line += len;
-	if (is_unknown(run, line))
-		fprintf(out, COMMENT_FORMAT, marker->to.major);
-	if (line[strspn(line, " \t")] == '#' || is_unknown(run, line))
-		return fputs(line, out) >= 0;
-	rewritten = paths_rewrite(marker, line);
-	if (rewritten != NULL)
-		fputs(rewritten, out);
-	free(rewritten);
-	return rewritten != NULL;
-}
-
-/*
- * Stores the converted text of a file, for the caller to free.  Returns 1 if it
- * differs from the file, 0 if it does not or there is no such file, or -1.
- */
 static int
-convert_text(struct upgrade_run *run, const char *file, char **converted)
+convert_lines(void *arg, const char *text, struct text_buffer *out)
 {
-	char *text, *line = NULL;
-	size_t size, line_size = 0;
-	int result = postgres_file_read(file, &text, run->errmsg);
-	FILE *in, *out;
+	const struct upgrade_run *run = arg;
+	char left[64];
+	const size_t len = (size_t)snprintf(left, sizeof(left), COMMENT_FORMAT,
+	    run->marker.from.major);
 
-	*converted = NULL;
-	if (result != 0 || text[0] == '\0') {
-		free(text);
-		return result < 0 ? -1 : 0;
+	CONFIG_EACH_LINE(line, text) {
+		char *copy, *rewritten = NULL;
+
+		if (strncmp(line.text, left, len) == 0)
+			(void)config_line_read(&line, line.text + len);
+		copy = strndup(line.text, (size_t)(line.next - line.text));
+		if (line.is_comment)
+			postgres_put_line(out, &line);
+		else if (copy != NULL &&
+		    json_object_get(run->unknown, line.name) != NULL)
+			text_add(out, COMMENT_FORMAT "%s", run->marker.to.major,
+			    copy);
+		else if (copy != NULL &&
+		    (rewritten = paths_rewrite(&run->marker, copy)) != NULL)
+			text_add(out, "%s", rewritten);
+		else
+			out->failed = true;
+		free(rewritten);
+		free(copy);
 	}
-	in = fmemopen(text, strlen(text), "r");
-	out = open_memstream(converted, &size);
-	result = in != NULL && out != NULL ? 0 : -1;
-	while (result == 0 && getline(&line, &line_size, in) > 0)
-		result = put_line(run, line, out) ? 0 : -1;
-	if (in != NULL)
-		(void)fclose(in);
-	if (out == NULL || fclose(out) != 0 || result != 0)
-		result = fail(run->errmsg, "out of memory");
-	else
-		result = strcmp(text, *converted) != 0;
-	free(line);
-	free(text);
-	return result;
+	return 0;
+}
+
+/* Returns 1 if the file changes, 0 if it does not or does not exist, or -1. */
+static int
+convert_file(struct upgrade_run *run, const char *file, bool dry_run)
+{
+	const struct config_edit edit = { convert_lines, run, .at_once = true,
+		.dry_run = dry_run };
+
+	return postgres_edit(file, edit, run->errmsg);
 }
 
 static void
-add_file(void *files, const char *file)
+add_file(void *files, const char *file, const char *text)
 {
-	char *real = realpath(file, NULL);
+	char *real = text != NULL ? realpath(file, NULL) : NULL;
 
 	/* Writing to a symbolic link would replace the link. */
 	if (real != NULL)
-		json_array_append_new(files, json_string_nocheck(real));
+		json_array_insert_new(files, 0, json_string_nocheck(real));
 	free(real);
 }
 
@@ -104,32 +75,26 @@ static json_t *
 list_files(const struct postgres *pg)
 {
 	json_t *files = json_array();
+	struct config_walk walk = { .file = add_file, .arg = files };
 	char path[LONG_PATH_MAX];
 
-	add_file(files, path_join(path, pg->data_dir, "postgresql.auto.conf"));
-	postgres_each_file(pg->config_file, add_file, files);
+	postgres_walk(&walk, pg->config_file);
+	postgres_walk(&walk, path_join(path, pg->data_dir, POSTGRES_AUTO_CONF));
 	return files;
-}
-
-static bool
-is_set_by_user(const struct postgres *pg, const char *name)
-{
-	char value[2];
-
-	postgres_user_value(pg, name, "\n", value, sizeof(value));
-	return value[0] != '\n';
 }
 
 void
 settings_check_files(struct upgrade_run *run)
 {
 	json_t *files = list_files(&run->pg), *value;
-	char directory[CONF_PATH_MAX], *converted;
+	char directory[CONF_PATH_MAX], unused[2];
 	const char *name;
 	size_t i;
 
 	json_object_foreach(run->unknown, name, value)
-		if (json_is_true(value) && is_set_by_user(&run->pg, name))
+		if (json_is_true(value) &&
+		    postgres_user_value(&run->pg, name, "", unused,
+			sizeof(unused)))
 			finding_remark(
 			    "setting %s is commented out, because "
 			    "PostgreSQL %u does not know it",
@@ -137,7 +102,7 @@ settings_check_files(struct upgrade_run *run)
 	json_array_foreach(files, i, value) {
 		name = json_string_value(value);
 		file_directory_of(name, directory, sizeof(directory));
-		if (convert_text(run, name, &converted) != 0 &&
+		if (convert_file(run, name, true) != 0 &&
 		    access(directory, W_OK) != 0)
 			finding_obstacle(run,
 			    "Give PostgreSQL's operating system user write "
@@ -145,22 +110,8 @@ settings_check_files(struct upgrade_run *run)
 			    "%s has to be edited for PostgreSQL %u, but cannot "
 			    "be replaced",
 			    name, run->marker.to.major);
-		free(converted);
 	}
 	json_decref(files);
-}
-
-static int
-convert_file(struct upgrade_run *run, const char *file)
-{
-	char *converted;
-	int result = convert_text(run, file, &converted);
-
-	if (result > 0)
-		result = postgres_file_write(file, converted, 0600, NULL,
-		    run->errmsg);
-	free(converted);
-	return result;
 }
 
 int
@@ -169,12 +120,13 @@ settings_convert(struct upgrade_run *run)
 	json_t *files = list_files(&run->pg), *file;
 	char path[LONG_PATH_MAX];
 	int result = convert_file(run,
-	    path_join(path, run->pg.state_dir, RAN_BEFORE));
+	    path_join(path, run->pg.state_dir, RAN_BEFORE), false);
 	size_t i;
 
 	json_array_foreach(files, i, file)
-		if (result == 0)
-			result = convert_file(run, json_string_value(file));
+		if (result >= 0)
+			result = convert_file(run, json_string_value(file),
+			    false);
 	json_decref(files);
-	return result;
+	return result < 0 ? -1 : 0;
 }

@@ -14,6 +14,7 @@
 #include "configuration/configuration_node.h"
 #include "execute/guard_link.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"

@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "host/postgres_file.h"
-#include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/json_text.h"
 
 #define HEAD                                                                   \
 	"# Written by failoverd; edits are lost.  "                            \
@@ -23,120 +23,120 @@
 static const char *const names[] = { POSTGRES_CLUSTER_CONF,
 	POSTGRES_NODE_CONF };
 
-/* Returns the length of the comment mark that the line has in before, or 0. */
-static size_t
-find_mark(const char *before, const char *line, const char **mark)
+/* Reads a line again behind its POSTGRES_UNKNOWN_MARK, if it has one. */
+static bool
+skip_mark(struct config_line *line)
 {
-	const size_t line_len = strcspn(line, "\n") + 1;
+	const char *colon = memchr(line->text, ':', (size_t)line->len);
 
-	for (; (*mark = strstr(before, "\n" POSTGRES_UNKNOWN_MARK)) != NULL;
-	     before = *mark) {
-		const size_t len = strcspn(++*mark, ":") + strlen(": ");
+	return colon != NULL &&
+	    strncmp(line->text, POSTGRES_UNKNOWN_MARK,
+		strlen(POSTGRES_UNKNOWN_MARK)) == 0 &&
+	    config_line_read(line, colon + 1);
+}
 
-		if (len < strcspn(*mark, "\n") &&
-		    strncmp(*mark + len, line, line_len) == 0)
-			return len;
+json_t *
+cluster_files_read(const struct postgres *pg, const char *name)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text = NULL;
+	json_t *values = json_object();
+
+	if (postgres_path(path, pg->data_dir, name, errmsg) == 0)
+		(void)postgres_file_read(path, &text, errmsg);
+	CONFIG_EACH_LINE(line, text) {
+		(void)skip_mark(&line);
+		if (line.name[0] != '\0' && line.include == INCLUDE_NONE)
+			json_object_set_new(values, line.name,
+			    control_text(line.value));
 	}
+	free(text);
+	return values;
+}
+
+struct cluster_file {
+	json_t *values;
+	const char *tail;
+};
+
+/*
+ * A setting that a major upgrade has commented out stays a comment until it gets
+ * another value, or PostgreSQL would not start.
+ */
+static int
+compose(void *arg, const char *before, struct text_buffer *out)
+{
+	const struct cluster_file *file = arg;
+	json_t *values = json_copy(file->values);
+
+	out->failed = json_object_size(values) !=
+	    json_object_size(file->values);
+	text_add(out, HEAD);
+	CONFIG_EACH_LINE(line, before) {
+		const char *mark = line.text;
+
+		if (skip_mark(&line) &&
+		    strcmp(json_text(values, line.name), line.value) == 0 &&
+		    json_object_del(values, line.name) == 0)
+			text_add(out, "%.*s\n", (int)strcspn(mark, "\n"), mark);
+	}
+	postgres_put_settings(out, values);
+	text_add(out, "%s", file->tail);
+	json_decref(values);
 	return 0;
 }
 
-/*
- * Returns the text of a file, for the caller to free.  A setting that a major
- * upgrade has commented out stays a comment until it gets another value, or
- * PostgreSQL would not start.
- */
-static char *
-compose(const char *before, const char *lines, const char *tail)
-{
-	char *text = NULL;
-	size_t size, len;
-	FILE *out = open_memstream(&text, &size);
-
-	if (out == NULL)
-		return NULL;
-	fputs(HEAD, out);
-	for (; *lines != '\0'; lines += len) {
-		const char *mark = "";
-		const size_t mark_len = find_mark(before, lines, &mark);
-
-		len = strcspn(lines, "\n");
-		len += lines[len] == '\n';
-		fprintf(out, "%.*s%.*s", (int)mark_len,
-		    mark_len > 0 ? mark : "", (int)len, lines);
-	}
-	fputs(tail, out);
-	if (fclose(out) == 0)
-		return text;
-	free(text);
-	return NULL;
-}
-
 static int
-write_one(const struct postgres *pg, const char *name, const char *lines,
+write_one(const struct postgres *pg, const char *name, json_t *values,
     const char *tail, char *errmsg)
 {
-	char path[CONF_PATH_MAX], *text, *before = NULL;
-	int result = 0;
+	struct cluster_file file = { values, tail };
+	const struct config_edit edit = { compose, &file, .mode = 0640,
+		.at_once = true };
+	char path[CONF_PATH_MAX];
 
 	if (postgres_path(path, pg->data_dir, name, errmsg) != 0)
 		return -1;
-	(void)postgres_file_read(path, &before, errmsg);
-	text = lines != NULL ?
-	    compose(before != NULL ? before : "", lines, tail) :
-	    NULL;
-	if (text == NULL)
-		result = fail(errmsg, "out of memory");
-	else if (before == NULL || strcmp(before, text) != 0)
-		result = postgres_file_write(path, text, 0640, NULL, errmsg) ==
-			0 ?
-		    1 :
-		    -1;
-	free(before);
-	free(text);
-	return result;
+	return postgres_edit(path, edit, errmsg);
 }
 
 int
-cluster_files_write(const struct postgres *pg, const char *cluster_lines,
-    const char *node_lines, char *errmsg)
+cluster_files_write(const struct postgres *pg, json_t *cluster, json_t *node,
+    char *errmsg)
 {
-	const int node = write_one(pg, POSTGRES_NODE_CONF, node_lines, "",
-	    errmsg);
-	const int cluster = node < 0 ?
+	const int own = write_one(pg, POSTGRES_NODE_CONF, node, "", errmsg);
+	const int all = own < 0 ?
 	    -1 :
-	    write_one(pg, POSTGRES_CLUSTER_CONF, cluster_lines, TAIL, errmsg);
+	    write_one(pg, POSTGRES_CLUSTER_CONF, cluster, TAIL, errmsg);
 
-	return cluster != 0 ? cluster : node;
+	return all != 0 ? all : own;
 }
 
 void
-cluster_files_put_include(const struct postgres *pg, FILE *out)
+cluster_files_put_include(const struct postgres *pg, struct text_buffer *out)
 {
-	char path[CONF_PATH_MAX], quoted[2 * CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
-	if (postgres_path(path, pg->data_dir, POSTGRES_CLUSTER_CONF, errmsg) ==
-		0 &&
-	    file_exists(path, errmsg) == 1 &&
-	    postgres_quote_setting(path, quoted, sizeof(quoted)) == 0)
-		fprintf(out, "include_if_exists %s\t%s\n", quoted,
+	if (postgres_path(path, pg->data_dir, names[0], errmsg) == 0 &&
+	    file_exists(path, errmsg) == 1)
+		postgres_put_include(out, "include_if_exists", path,
 		    POSTGRES_CLUSTER_MARK);
 }
 
 int
-cluster_files_put_values(const struct postgres *pg, FILE *out)
+cluster_files_put_values(const struct postgres *pg, struct text_buffer *out,
+    char *errmsg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text, *rest, *line;
-	size_t i;
+	char path[CONF_PATH_MAX], *text;
 
-	fputs("\n# These values were set with \"failoverctl config\".\n", out);
-	for (i = 0; i < 2; i++) {
+	text_add(out,
+	    "\n# These values were set with \"failoverctl config\".\n");
+	for (size_t i = 0; i < 2; i++) {
 		if (postgres_path(path, pg->data_dir, names[i], errmsg) != 0 ||
 		    postgres_file_read(path, &text, errmsg) < 0)
 			return -1;
-		for (rest = text; (line = strsep(&rest, "\n")) != NULL;)
-			if (line[0] != '\0' && line[0] != '#' &&
-			    strncmp(line, TAIL, strlen(TAIL) - 1) != 0)
-				fprintf(out, "%s\n", line);
+		CONFIG_EACH_LINE(line, text)
+			if (!line.is_comment && line.include == INCLUDE_NONE)
+				postgres_put_line(out, &line);
 		free(text);
 	}
 	return 0;

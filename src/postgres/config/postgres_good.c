@@ -9,18 +9,17 @@
  */
 #include "postgres/postgres_good.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/shorten.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -30,12 +29,9 @@
 #include "postgres/postgres_log_file.h"
 #include "takeover/manager.h"
 
-#define KEPT_AUTO "kept.auto.conf"
-#define STARTED	  "started.conf" /* config_file of a fallback start */
-#define TRIED	  "markers/conf"
-#define AUTO_CONF "postgresql.auto.conf"
-/* PostgreSQL's limit for nested includes */
-#define DEPTH_MAX  10
+#define KEPT_AUTO  "kept.auto.conf"
+#define STARTED	   "started.conf" /* config_file of a fallback start */
+#define TRIED	   "markers/conf"
 #define TEST_MS	   5000
 #define STAMP_US   20000 /* file timestamps may lag by this much */
 #define OUTPUT_MAX 4096
@@ -48,13 +44,11 @@
 /* ---- hashing the user's files ---- */
 
 struct conf_digest {
-	const struct postgres *pg;
 	uint64_t hash;
 	int64_t changed_us; /* latest change time of any file */
 	/* check whether files are open for writing */
 	bool check_writers;
 	bool written_to; /* some file is open for writing */
-	int depth;
 };
 
 static void
@@ -65,60 +59,15 @@ add(struct conf_digest *sum, const char *text)
 	sum->hash = sum->hash * 1099511628211u + 1;
 }
 
-static void add_file(struct conf_digest *sum, const char *path);
-
 static void
-add_directory(struct conf_digest *sum, const char *directory)
+add_file(void *arg, const char *path, const char *text)
 {
-	char path[2 * CONF_PATH_MAX + 256];
-	struct dirent **entries;
-	int count, i;
-
-	count = scandir(directory, &entries, NULL, alphasort);
-	for (i = 0; i < count; i++) {
-		if (entries[i]->d_name[0] != '.') {
-			snprintf(path, sizeof(path), "%s/%s", directory,
-			    entries[i]->d_name);
-			add_file(sum, path);
-		}
-		free(entries[i]);
-	}
-	if (count >= 0)
-		free(entries);
-}
-
-static void
-add_include(struct conf_digest *sum, const char *file, const char *line)
-{
-	char name[128], value[CONF_PATH_MAX], directory[CONF_PATH_MAX];
-	char path[2 * CONF_PATH_MAX];
-
-	if (!postgres_parse_setting(line, name, sizeof(name), value,
-		sizeof(value)) ||
-	    strncasecmp(name, "include", 7) != 0)
-		return;
-	file_directory_of(file, directory, sizeof(directory));
-	snprintf(path, sizeof(path), "%s%s%s", value[0] == '/' ? "" : directory,
-	    value[0] == '/' ? "" : "/", value);
-	if (strcasecmp(name, "include_dir") == 0)
-		add_directory(sum, path);
-	else
-		add_file(sum, path);
-}
-
-static void
-add_file(struct conf_digest *sum, const char *path)
-{
-	char errmsg[ERRMSG_MAX], *text, *line, *next;
+	struct conf_digest *sum = arg;
 	int64_t changed_us;
 	struct stat st;
 
-	/* Skip owned.conf, which failoverd rewrites before every start. */
-	if (sum->depth >= DEPTH_MAX || strcmp(path, sum->pg->owned_file) == 0)
-		return;
 	add(sum, path);
-	if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) ||
-	    postgres_file_read(path, &text, errmsg) != 0)
+	if (text == NULL || stat(path, &st) != 0)
 		return;
 	changed_us = st.st_ctim.tv_sec * INT64_C(1000000) +
 	    st.st_ctim.tv_nsec / 1000;
@@ -127,31 +76,23 @@ add_file(struct conf_digest *sum, const char *path)
 	if (sum->check_writers && file_has_writer(path))
 		sum->written_to = true;
 	add(sum, text);
-	sum->depth++;
-	for (line = text; line != NULL; line = next) {
-		next = strchr(line, '\n');
-		if (next != NULL)
-			*next++ = '\0';
-		add_include(sum, path, line);
-	}
-	sum->depth--;
-	free(text);
 }
 
 static int
 sum_up(const struct postgres *pg, bool check_writers, struct conf_digest *sum,
     char *errmsg)
 {
+	/* Skip owned.conf, which failoverd rewrites before every start. */
+	struct config_walk walk = { pg->owned_file, add_file, .arg = sum };
 	char path[CONF_PATH_MAX];
 
 	memset(sum, 0, sizeof(*sum));
-	sum->pg = pg;
 	sum->check_writers = check_writers;
 	sum->hash = 14695981039346656037u;
-	if (postgres_path(path, pg->data_dir, AUTO_CONF, errmsg) != 0)
+	if (postgres_path(path, pg->data_dir, POSTGRES_AUTO_CONF, errmsg) != 0)
 		return -1;
-	add_file(sum, pg->config_file);
-	add_file(sum, path);
+	postgres_walk(&walk, pg->config_file);
+	postgres_walk(&walk, path);
 	return 0;
 }
 
@@ -196,7 +137,8 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) !=
 		0 ||
 	    postgres_path(to, pg->state_dir, KEPT_AUTO, errmsg) != 0 ||
-	    postgres_path(from, pg->data_dir, AUTO_CONF, errmsg) != 0 ||
+	    postgres_path(from, pg->data_dir, POSTGRES_AUTO_CONF, errmsg) !=
+		0 ||
 	    sum_up(pg, true, &sum, errmsg) != 0)
 		return -1;
 	if (sum.changed_us + STAMP_US >= asked_us || sum.written_to)
@@ -429,7 +371,8 @@ postgres_conf_is_untried(const struct postgres *pg, const char *lines)
 	    sum.changed_us < st.st_mtim.tv_sec * INT64_C(1000000) +
 		    st.st_mtim.tv_nsec / 1000)
 		return false;
-	if (postgres_path(path, pg->data_dir, AUTO_CONF, errmsg) != 0 ||
+	if (postgres_path(path, pg->data_dir, POSTGRES_AUTO_CONF, errmsg) !=
+		0 ||
 	    postgres_path(other, pg->state_dir, KEPT_AUTO, errmsg) != 0 ||
 	    !is_same(path, other) ||
 	    postgres_path(path, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) !=
@@ -450,25 +393,17 @@ static int
 write_instead(const struct postgres *pg, const char *name, const char *because,
     const char *includes, char *path, char *errmsg)
 {
-	char first[2 * CONF_PATH_MAX], second[2 * CONF_PATH_MAX];
-	char text[4 * CONF_PATH_MAX + 512];
+	struct text_buffer out = { 0 };
 
 	if (postgres_path(path, pg->state_dir, name, errmsg) != 0)
 		return -1;
-	if (postgres_quote_setting(includes, first, sizeof(first)) != 0 ||
-	    postgres_quote_setting(pg->owned_file, second, sizeof(second)) != 0)
-		return fail(errmsg,
-		    "path \"%.300s\" cannot be included in a "
-		    "PostgreSQL configuration file",
-		    includes);
-	snprintf(text, sizeof(text),
+	text_add(&out,
 	    "# Written by failoverd: PostgreSQL was started with this file, "
-	    "because\n"
-	    "# %s.\n"
-	    "include %s\n"
-	    "include %s\n",
-	    because, first, second);
-	return postgres_file_write(path, text, 0600, NULL, errmsg);
+	    "because\n# %s.\n",
+	    because);
+	postgres_put_include(&out, "include", includes, "");
+	postgres_put_include(&out, "include", pg->owned_file, "");
+	return text_finish_file(&out, path, FILE_SYNC_ALL, errmsg);
 }
 
 static int
@@ -507,7 +442,8 @@ prepare(const struct postgres *pg, unsigned way, const char *kept,
 	memcpy(started->config_file, pg->config_file,
 	    sizeof(started->config_file));
 	if (way & KEPT_SYSTEM) {
-		if (postgres_path(path, pg->data_dir, AUTO_CONF, errmsg) != 0 ||
+		if (postgres_path(path, pg->data_dir, POSTGRES_AUTO_CONF,
+			errmsg) != 0 ||
 		    postgres_path(system, pg->state_dir, KEPT_AUTO, errmsg) !=
 			0)
 			return -1;

@@ -17,6 +17,8 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
+#include "host/postgres_value.h"
 
 #define NUMBERS_MAX 8
 #define EVERYWHERE  "*"
@@ -119,21 +121,6 @@ number_text(const struct sockaddr_storage *address, char *text, size_t size)
 		text[0] = '\0';
 }
 
-/*
- * Reads the next entry of a listen_addresses list.  Returns the rest of the
- * list, or NULL at its end.
- */
-static const char *
-next_entry(const char *list, char *entry, size_t size)
-{
-	size_t len;
-
-	list += strspn(list, ", \t\"");
-	len = strcspn(list, ", \t\"");
-	snprintf(entry, size, "%.*s", (int)len, list);
-	return len > 0 ? list + len : NULL;
-}
-
 /* ---- addresses that must be added ---- */
 
 /* A comparison of the user's listen_addresses with the advertised addresses. */
@@ -216,7 +203,7 @@ make_list(const struct postgres *pg, const char *users, char *list, size_t size)
 
 	list[0] = '\0';
 	find_advertised(pg->host, &j.advertised);
-	while ((rest = next_entry(rest, entry, sizeof(entry))) != NULL)
+	while (postgres_next_item(&rest, entry, sizeof(entry)))
 		judge_entry(&j, entry);
 	/*
 	 * The advertised address is not local, so it is forwarded to one of
@@ -244,7 +231,7 @@ postgres_can_listen(const char *list)
 	struct listen_coverage j = { .is_reachable = false };
 	char entry[256];
 
-	while ((list = next_entry(list, entry, sizeof(entry))) != NULL) {
+	while (postgres_next_item(&list, entry, sizeof(entry))) {
 		if (strcmp(entry, EVERYWHERE) == 0)
 			return true;
 		judge_entry(&j, entry);
@@ -351,7 +338,7 @@ has_everywhere(const char *list)
 {
 	char entry[256];
 
-	while ((list = next_entry(list, entry, sizeof(entry))) != NULL)
+	while (postgres_next_item(&list, entry, sizeof(entry)))
 		if (strcmp(entry, EVERYWHERE) == 0)
 			return true;
 	return false;

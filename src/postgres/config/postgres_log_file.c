@@ -10,23 +10,24 @@
 #include <libgen.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "host/postgres_value.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "postgres/postgres.h"
 
-static void
-read_value(const struct postgres *pg, const json_t *values, const char *name,
-    const char *builtin, char value[CONF_PATH_MAX])
+char *
+postgres_next_value(const struct postgres *pg, const json_t *values,
+    const char *name, const char *builtin, char *value, size_t size)
 {
 	if (json_object_get(values, name) != NULL)
-		snprintf(value, CONF_PATH_MAX, "%s", json_text(values, name));
+		snprintf(value, size, "%s", json_text(values, name));
 	else
-		postgres_user_value(pg, name, builtin, value, CONF_PATH_MAX);
+		postgres_user_value(pg, name, builtin, value, size);
+	return value;
 }
 
 /* Returns 0 if the file could be opened, or else an errno. */
@@ -59,17 +60,19 @@ postgres_check_log_file(const struct postgres *pg, const json_t *values,
 	bool is_relative;
 	int error;
 
-	read_value(pg, values, "logging_collector", "off", value);
-	if (strspn(value, "tTyY1") == 0 && strcasecmp(value, "on") != 0)
+	postgres_next_value(pg, values, "logging_collector", "off", value,
+	    sizeof(value));
+	if (postgres_boolean(value) != 1)
 		return 0;
-	read_value(pg, values, "log_filename", "postgresql-%Y-%m-%d_%H%M%S.log",
-	    value);
+	postgres_next_value(pg, values, "log_filename",
+	    "postgresql-%Y-%m-%d_%H%M%S.log", value, sizeof(value));
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
 	name[strftime(name, sizeof(name), value, localtime_r(&now, &local))] =
 	    '\0';
 #pragma GCC diagnostic pop
-	read_value(pg, values, "log_directory", "log", value);
+	postgres_next_value(pg, values, "log_directory", "log", value,
+	    sizeof(value));
 	is_relative = value[0] != '/' && value[0] != '\0';
 	snprintf(path, sizeof(path), "%s%s%s/%s",
 	    is_relative ? pg->data_dir : "", is_relative ? "/" : "", value,

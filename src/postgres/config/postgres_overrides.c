@@ -10,59 +10,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
+#include "host/postgres_value.h"
 #include "postgres/postgres.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-#define VALUE_MAX    4096
 
 /* ---- comparing values ---- */
-
-/* Returns 1 or 0 for a Boolean value, or -1 for any other text. */
-static int
-parse_boolean(const char *value)
-{
-	static const char *const words[] = { "off", "on", "false", "true", "no",
-		"yes", "0", "1", "f", "t", "n", "y" };
-	size_t i;
-
-	for (i = 0; i < COUNT(words); i++)
-		if (strcasecmp(value, words[i]) == 0)
-			return (int)(i % 2);
-	return -1;
-}
-
-/*
- * Parses a time into milliseconds; the default unit is unit_ms.  Returns -1 if
- * the value is not a time.
- */
-static long long
-parse_time(const char *value, int unit_ms)
-{
-	const struct {
-		const char *name;
-		int ms;
-	} units[] = { { "", unit_ms }, { "ms", 1 }, { "s", 1000 },
-		{ "min", 60000 }, { "h", 3600000 }, { "d", 86400000 } };
-	char *unit;
-	long long number = strtoll(value, &unit, 10);
-	size_t i;
-
-	if (unit == value || number < 0 || number > INT32_MAX)
-		return -1;
-	for (i = 0; i < COUNT(units); i++)
-		if (strcmp(unit + strspn(unit, " "), units[i].name) == 0)
-			return number * units[i].ms;
-	return -1;
-}
 
 static bool
 is_same(const char *name, const char *users, const char *ours)
 {
-	int unit_ms = strcmp(name, "wal_receiver_status_interval") == 0 ? 1000 :
-									  1;
+	const bool in_seconds = strcmp(name, "wal_receiver_status_interval") ==
+	    0;
 
 	/*
 	 * failoverd's versions of these two files contain all the user's rules.
@@ -73,11 +35,7 @@ is_same(const char *name, const char *users, const char *ours)
 	    strncmp(ours, users, strlen(users)) == 0 &&
 	    (users[0] == '\0' || ours[strlen(users)] == ','))
 		return true;
-	if (parse_time(users, unit_ms) >= 0 && parse_time(ours, unit_ms) >= 0)
-		return parse_time(users, unit_ms) == parse_time(ours, unit_ms);
-	return strcmp(users, ours) == 0 ||
-	    (parse_boolean(users) >= 0 &&
-		parse_boolean(users) == parse_boolean(ours));
+	return postgres_same_value(users, ours, in_seconds ? "s" : "ms");
 }
 
 /* ---- building the list of overrides ---- */
@@ -123,39 +81,6 @@ add(struct postgres_overrides *overrides, const char *name, const char *users,
 	return override;
 }
 
-/* Parses the next setting and advances *text.  Returns false at the end. */
-static bool
-next_setting(const char **text, char name[64], char value[VALUE_MAX])
-{
-	bool found = false;
-
-	while (!found && *text != NULL && **text != '\0') {
-		size_t len = strcspn(*text, "\n");
-		char *line = strndup(*text, len);
-
-		*text += len + ((*text)[len] == '\n');
-		found = line != NULL &&
-		    postgres_parse_setting(line, name, 64, value, VALUE_MAX);
-		free(line);
-	}
-	return found;
-}
-
-/* Finds the last value that a text gives a setting. */
-static bool
-find_in_text(const char *text, const char *name, char value[VALUE_MAX])
-{
-	char other[64], candidate[VALUE_MAX];
-	bool found = false;
-
-	while (next_setting(&text, other, candidate))
-		if (strcasecmp(other, name) == 0) {
-			memcpy(value, candidate, strlen(candidate) + 1);
-			found = true;
-		}
-	return found;
-}
-
 /* Returns the contents of a file, which the caller frees, or NULL. */
 static char *
 read_file(const char *directory, const char *name)
@@ -184,14 +109,7 @@ static bool
 beats_alter_system(const struct postgres *pg, const struct texts *texts,
     const char *name, const char *users, bool *removed)
 {
-	char line[VALUE_MAX + 80], quoted[VALUE_MAX], parsed[64];
-
-	if (texts->predicted &&
-	    postgres_quote_setting(users, quoted, sizeof(quoted)) == 0) {
-		snprintf(line, sizeof(line), "%.63s = %s", name, quoted);
-		*removed = postgres_defeats_owned(pg, line, parsed,
-		    sizeof(parsed));
-	}
+	*removed = texts->predicted && postgres_defeats_owned(pg, name, users);
 	return *removed ||
 	    (strncmp(name, "max_", 4) == 0 &&
 		strcmp(name, "max_slot_wal_keep_size") != 0);
@@ -202,17 +120,18 @@ compare_setting(const struct postgres *pg, const struct texts *texts,
     const char *name, const char *ours, struct postgres_overrides *overrides)
 {
 	struct postgres_override *override;
-	char users[VALUE_MAX];
+	struct config_line line;
+	char *users = line.value;
 	bool removed = false;
 
-	if (find_in_text(texts->system, name, users)) {
+	if (config_line_find(texts->system, name, &line)) {
 		if (!beats_alter_system(pg, texts, name, users, &removed))
 			return;
 	} else if (postgres_is_owned_setting(name) &&
-	    find_in_text(texts->before, name, users))
+	    config_line_find(texts->before, name, &line))
 		removed = true;
 	else if (!postgres_find_setting(pg->config_file, name, pg->owned_file,
-		     users, sizeof(users)))
+		     users, sizeof(line.value)))
 		return;
 	if (ours != NULL && is_same(name, users, ours))
 		return;
@@ -228,39 +147,38 @@ static void
 compare(const struct postgres *pg, struct texts *texts,
     const char *restore_command, struct postgres_overrides *overrides)
 {
-	char name[64], ours[VALUE_MAX], later[VALUE_MAX];
-	const char *rest = texts->owned;
+	struct config_line mark;
 
 	overrides->count = 0;
-	while (next_setting(&rest, name, ours)) {
-		if (find_in_text(rest, name, later))
+	CONFIG_EACH_LINE(line, texts->owned) {
+		const char *ours = line.value;
+
+		if (line.name[0] == '\0' ||
+		    config_line_find(line.next, line.name, NULL))
 			continue;
-		/*
-		 * archive_command runs a wrapper, so compare the cluster's own
-		 * command.
-		 */
-		if (strcmp(name, "archive_command") == 0)
-			(void)find_in_text(texts->owned, POSTGRES_ARCHIVE_MARK,
-			    ours);
-		compare_setting(pg, texts, name,
-		    strcmp(name, "restore_command") == 0 ? restore_command :
-							   ours,
-		    overrides);
+		/* archive_command runs a wrapper around the cluster's own. */
+		if (strcmp(line.name, "archive_command") == 0 &&
+		    config_line_find(texts->owned, POSTGRES_ARCHIVE_MARK,
+			&mark))
+			ours = mark.value;
+		if (strcmp(line.name, "restore_command") == 0)
+			ours = restore_command;
+		compare_setting(pg, texts, line.name, ours, overrides);
 	}
 	/*
 	 * If failoverd has removed an ALTER SYSTEM setting and sets no value
 	 * itself, the value from postgresql.conf applies.
 	 */
-	for (rest = texts->before; next_setting(&rest, name, later);) {
-		if (!postgres_is_owned_setting(name) ||
-		    find_in_text(texts->owned, name, later))
+	CONFIG_EACH_LINE(line, texts->before) {
+		bool is_set;
+
+		if (!postgres_is_owned_setting(line.name) ||
+		    config_line_find(texts->owned, line.name, NULL))
 			continue;
-		compare_setting(pg, texts, name,
-		    postgres_find_setting(pg->config_file, name, pg->owned_file,
-			ours, sizeof(ours)) ?
-			ours :
-			NULL,
-		    overrides);
+		is_set = postgres_find_setting(pg->config_file, line.name,
+		    pg->owned_file, line.value, sizeof(line.value));
+		compare_setting(pg, texts, line.name,
+		    is_set ? line.value : NULL, overrides);
 	}
 	free(texts->owned);
 	free(texts->system);
@@ -324,7 +242,7 @@ postgres_predict_overrides(const struct postgres *pg, bool standby,
 		.max_members = members,
 		.new_timeline = true,
 		.slot_keep_mb = postgres_slot_keep_mb(pg) };
-	char errmsg[ERRMSG_MAX], restore_command[VALUE_MAX] = "";
+	char errmsg[ERRMSG_MAX], restore_command[POSTGRES_VALUE_MAX] = "";
 	struct texts texts = { .predicted = true };
 	struct postgres_control control;
 	unsigned i;

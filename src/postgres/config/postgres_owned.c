@@ -21,6 +21,8 @@
 
 #include "core/archive_command.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
+#include "host/postgres_value.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "postgres/postgres_conninfo.h"
@@ -35,38 +37,6 @@
 #define ARCHIVE_TIMEOUT "60s"
 #define SENDERS_MIN	10
 #define SENDERS_MAX	(2 * MEMBERS_MAX + 4)
-
-/* ---- building and writing texts ---- */
-
-/* Closes a memory stream and returns its text, or NULL if anything failed. */
-static char *
-end_text(FILE *out, char **text, int result, char *errmsg)
-{
-	if (fclose(out) != 0 && result == 0)
-		result = fail(errmsg, "out of memory");
-	if (result == 0)
-		return *text;
-	free(*text);
-	return NULL;
-}
-
-/*
- * Writes text to a file and frees it.  If text is NULL, returns -1 and leaves
- * errmsg as it is.
- */
-static int
-write_text(const char *path, char *text, bool durable, char *errmsg)
-{
-	int result;
-
-	if (text == NULL)
-		return -1;
-	/* The file contains no secret, but other users need not read it. */
-	result = durable ? postgres_file_write(path, text, 0600, NULL, errmsg) :
-			   postgres_file_show(path, text, 0600, errmsg);
-	free(text);
-	return result;
-}
 
 /* ---- settings that failoverd manages ---- */
 
@@ -138,44 +108,22 @@ postgres_is_owned_setting(const char *name)
 	return find_owned(name) != NULL;
 }
 
-/* Converts a size such as "1GB", "512MB", "65536kB" or "300" to megabytes. */
-static unsigned long
-parse_megabytes(const char *text)
-{
-	unsigned long value;
-	char *unit;
-
-	value = strtoul(text, &unit, 10);
-	unit += strspn(unit, " ");
-	if (strcmp(unit, "kB") == 0)
-		return value / 1024;
-	if (strcmp(unit, "GB") == 0)
-		return value * 1024;
-	if (strcmp(unit, "TB") == 0)
-		return value * 1024 * 1024;
-	return value;
-}
-
 static bool
 is_enough(const char *name, const char *value, unsigned long needed)
 {
 	if (strcmp(name, "wal_level") == 0)
 		return strcasecmp(value, "minimal") != 0;
-	if (strcmp(name, "wal_keep_size") == 0)
-		return parse_megabytes(value) >= needed;
-	return strtoul(value, NULL, 10) >= needed;
+	/* Only wal_keep_size has a unit. */
+	return postgres_integer(value, "MB") >= (int64_t)needed;
 }
 
 bool
-postgres_defeats_owned(const struct postgres *pg, const char *line, char *name,
-    size_t size)
+postgres_defeats_owned(const struct postgres *pg, const char *name,
+    const char *value)
 {
-	const struct owned_setting *setting;
-	char value[4096];
+	const struct owned_setting *setting = find_owned(name);
+	char ours[2];
 
-	if (!postgres_parse_setting(line, name, size, value, sizeof(value)))
-		return false;
-	setting = find_owned(name);
 	if (setting == NULL || setting->ownership == USERS)
 		return false;
 	if (setting->ownership == FLOOR)
@@ -189,7 +137,7 @@ postgres_defeats_owned(const struct postgres *pg, const char *line, char *name,
 	 */
 	if (strcmp(setting->name, "listen_addresses") == 0)
 		return postgres_find_setting(pg->owned_file, setting->name,
-		    NULL, value, sizeof(value));
+		    NULL, ours, sizeof(ours));
 	if (strcmp(setting->name, "unix_socket_directories") == 0)
 		return pg->socket_dir[0] != '\0';
 	return strcmp(setting->name, "archive_command") != 0 &&
@@ -199,22 +147,8 @@ postgres_defeats_owned(const struct postgres *pg, const char *line, char *name,
 
 /* --- owned.conf ----------------------------------------------------------- */
 
-static int
-put_setting(FILE *out, const char *name, const char *value, char *errmsg)
-{
-	char quoted[4096];
-
-	if (postgres_quote_setting(value, quoted, sizeof(quoted)) != 0)
-		return fail(errmsg,
-		    "the value of %s is too long or contains a control "
-		    "character",
-		    name);
-	fprintf(out, "%s = %s\n", name, quoted);
-	return 0;
-}
-
 static void
-put_floor(FILE *out, const struct postgres *pg, const char *name,
+put_floor(struct text_buffer *out, const struct postgres *pg, const char *name,
     const char *def, unsigned long needed)
 {
 	char value[128];
@@ -223,17 +157,17 @@ put_floor(FILE *out, const struct postgres *pg, const char *name,
 	if (is_enough(name, value, needed))
 		return;
 	if (strcmp(name, "wal_level") == 0)
-		fprintf(out, "wal_level = replica\n");
+		text_add(out, "wal_level = replica\n");
 	else
-		fprintf(out, "%s = %lu%s\n", name, needed,
+		text_add(out, "%s = %lu%s\n", name, needed,
 		    strcmp(name, "wal_keep_size") == 0 ? "MB" : "");
 }
 
 /* Writes the settings that are the same on every node and at all times. */
 static void
-put_constants(FILE *out, const struct postgres *pg)
+put_constants(struct text_buffer *out, const struct postgres *pg)
 {
-	fputs(
+	text_add(out,
 	    "\n"
 	    "# A backend crash stops the postmaster, so that the agent "
 	    "handles\n"
@@ -249,21 +183,18 @@ put_constants(FILE *out, const struct postgres *pg)
 	    "recovery_target_lsn = ''\n"
 	    "recovery_target_name = ''\n"
 	    "recovery_target_time = ''\n"
-	    "recovery_target_xid = ''\n",
-	    out);
+	    "recovery_target_xid = ''\n");
 	if (pg->major <= 15)
-		fputs("promote_trigger_file = ''\n", out);
+		text_add(out, "promote_trigger_file = ''\n");
 	if (pg->major >= 18)
-		fputs(
+		text_add(out,
 		    "# Only max_slot_wal_keep_size limits the WAL that is "
 		    "kept\n"
 		    "# for a node that is down.\n"
-		    "idle_replication_slot_timeout = 0\n",
-		    out);
-	fputs(
+		    "idle_replication_slot_timeout = 0\n");
+	text_add(out,
 	    "# With 0, commits would wait for the sender's ping.\n"
-	    "wal_receiver_status_interval = '1s'\n",
-	    out);
+	    "wal_receiver_status_interval = '1s'\n");
 }
 
 /*
@@ -271,7 +202,7 @@ put_constants(FILE *out, const struct postgres *pg)
  * would affect the user's logical replication subscriptions.
  */
 static void
-put_receiver(FILE *out, const struct postgres *pg,
+put_receiver(struct text_buffer *out, const struct postgres *pg,
     const struct postgres_owned *owned)
 {
 	bool follows = owned->upstream_host != NULL &&
@@ -280,17 +211,17 @@ put_receiver(FILE *out, const struct postgres *pg,
 
 	if (follows || owned->new_timeline ||
 	    postgres_is_standby_configured(pg))
-		fputs("wal_retrieve_retry_interval = '200ms'\n", out);
+		text_add(out, "wal_retrieve_retry_interval = '200ms'\n");
 	if (!follows)
 		return;
 	postgres_user_value(pg, "wal_receiver_timeout", "", value,
 	    sizeof(value));
 	if (value[0] == '\0')
-		fputs("wal_receiver_timeout = '20s'\n", out);
+		text_add(out, "wal_receiver_timeout = '20s'\n");
 }
 
 static void
-put_floors(FILE *out, const struct postgres *pg,
+put_floors(struct text_buffer *out, const struct postgres *pg,
     const struct postgres_owned *owned)
 {
 	const struct postgres_control *control = owned->control;
@@ -315,14 +246,13 @@ put_floors(FILE *out, const struct postgres *pg,
 		senders = owned->max_members;
 	if (control != NULL && control->max_wal_senders > senders)
 		senders = control->max_wal_senders;
-	fputs(
+	text_add(out,
 	    "\n"
 	    "# These are raised only if your value is too low.  Each member "
 	    "needs\n"
 	    "# a walsender and a slot, and one more while it is cloned.  Some "
 	    "WAL\n"
-	    "# is kept for standbys that have no slot on a new primary yet.\n",
-	    out);
+	    "# is kept for standbys that have no slot on a new primary yet.\n");
 	put_floor(out, pg, "wal_level", "replica", 0);
 	put_floor(out, pg, "max_wal_senders", "10", senders);
 	put_floor(out, pg, "max_replication_slots", "10", slots);
@@ -359,16 +289,16 @@ put_floors(FILE *out, const struct postgres *pg,
  * too late is cloned again.
  */
 static void
-put_slot_bound(FILE *out, const struct postgres *pg,
+put_slot_bound(struct text_buffer *out, const struct postgres *pg,
     const struct postgres_owned *owned)
 {
 	char value[128];
 
 	postgres_user_value(pg, "max_slot_wal_keep_size", "-1", value,
 	    sizeof(value));
-	if (owned->slot_keep_mb == 0 || strcmp(value, "-1") != 0)
+	if (owned->slot_keep_mb == 0 || postgres_integer(value, "MB") != -1)
 		return;
-	fprintf(out,
+	text_add(out,
 	    "# Half the size of the disk that holds the WAL.\n"
 	    "max_slot_wal_keep_size = %luMB\n",
 	    owned->slot_keep_mb);
@@ -406,26 +336,24 @@ syncs_logical_slots(const struct postgres *pg)
 	return pg->major >= 17 && strcasecmp(level, "logical") == 0;
 }
 
-static int
-put_logical(FILE *out, const struct postgres *pg,
-    const struct postgres_owned *owned, char *errmsg)
+static void
+put_logical(struct text_buffer *out, const struct postgres *pg,
+    const struct postgres_owned *owned)
 {
 	if (!syncs_logical_slots(pg))
-		return 0;
-	fputs(
+		return;
+	text_add(out,
 	    "\n"
 	    "# Standbys keep a copy of logical slots with failover = true.\n"
 	    "# Consumers get only WAL that the synchronous standbys have.\n"
 	    "sync_replication_slots = on\n"
-	    "hot_standby_feedback = on\n",
-	    out);
-	return put_setting(out, "synchronized_standby_slots",
-	    owned->synchronized_slots != NULL ? owned->synchronized_slots : "",
-	    errmsg);
+	    "hot_standby_feedback = on\n");
+	postgres_put_setting(out, "synchronized_standby_slots",
+	    owned->synchronized_slots);
 }
 
 static int
-put_upstream(FILE *out, const struct postgres *pg,
+put_upstream(struct text_buffer *out, const struct postgres *pg,
     const struct postgres_owned *owned, char *errmsg)
 {
 	char conninfo[POSTGRES_CONNINFO_MAX + 64] = "", name[64], restore[2048];
@@ -451,31 +379,24 @@ put_upstream(FILE *out, const struct postgres *pg,
 		snprintf(conninfo + strlen(conninfo), 64,
 		    " options='-c wal_sender_timeout=%ds'",
 		    POSTGRES_SENDER_TIMEOUT_S);
-	fprintf(out, "\nrecovery_min_apply_delay = %" PRIu32 "\n",
+	text_add(out, "\nrecovery_min_apply_delay = %" PRIu32 "\n",
 	    owned->apply_delay_ms);
 	if (owned->new_timeline)
-		fputs(
+		text_add(out,
 		    "# During a change of primary, commits wait until this "
 		    "node has\n"
 		    "# created the first WAL file of the new timeline.\n"
-		    "wal_init_zero = off\n",
-		    out);
-	if (put_setting(out, "primary_conninfo", conninfo, errmsg) != 0 ||
-	    put_setting(out, "primary_slot_name",
-		owned->slot_name == NULL ? "" : owned->slot_name,
-		errmsg) != 0 ||
-	    put_setting(out, "restore_command", restore, errmsg) != 0 ||
-	    put_setting(out, "synchronous_standby_names",
-		owned->synchronous_standby_names == NULL ?
-		    "" :
-		    owned->synchronous_standby_names,
-		errmsg) != 0)
-		return -1;
+		    "wal_init_zero = off\n");
+	postgres_put_setting(out, "primary_conninfo", conninfo);
+	postgres_put_setting(out, "primary_slot_name", owned->slot_name);
+	postgres_put_setting(out, "restore_command", restore);
+	postgres_put_setting(out, "synchronous_standby_names",
+	    owned->synchronous_standby_names);
 	return 0;
 }
 
 static int
-put_archive(FILE *out, const struct postgres *pg,
+put_archive(struct text_buffer *out, const struct postgres *pg,
     const struct postgres_owned *owned, char *errmsg)
 {
 	const char *command = owned->archive_command;
@@ -485,89 +406,91 @@ put_archive(FILE *out, const struct postgres *pg,
 		return 0;
 	postgres_user_value(pg, "archive_mode", "", line, sizeof(line));
 	if (owned->archive_mode && strcasecmp(line, "always") != 0)
-		fputs("archive_mode = on\n", out);
-	if (owned->archive_gate == NULL || owned->archive_gate[0] == '\0')
-		return put_setting(out, "archive_command", command, errmsg);
+		text_add(out, "archive_mode = on\n");
+	if (owned->archive_gate == NULL || owned->archive_gate[0] == '\0') {
+		postgres_put_setting(out, "archive_command", command);
+		return 0;
+	}
 	postgres_user_value(pg, "archive_timeout", "", line, sizeof(line));
 	if (line[0] == '\0')
-		fputs("archive_timeout = '" ARCHIVE_TIMEOUT "'\n", out);
+		text_add(out, "archive_timeout = '" ARCHIVE_TIMEOUT "'\n");
 	if (pg->major >= 15)
-		fputs("archive_library = ''\n", out);
-	if (command[0] == '\0')
-		return put_setting(out, "archive_command", "", errmsg);
+		text_add(out, "archive_library = ''\n");
+	if (command[0] == '\0') {
+		postgres_put_setting(out, "archive_command", "");
+		return 0;
+	}
 	if (postgres_path(socket_path, pg->run_dir, "control.sock", errmsg) !=
-		0 ||
-	    put_setting(out, POSTGRES_ARCHIVE_MARK, command, errmsg) != 0)
+	    0)
 		return -1;
+	postgres_put_setting(out, POSTGRES_ARCHIVE_MARK, command);
 	if (!archive_with_run_dir(command, pg->run_dir, here, sizeof(here)) ||
 	    !archive_behind_gate(owned->archive_gate, socket_path, here, line,
 		sizeof(line)))
 		return fail(errmsg, "archive_command is too long");
-	return put_setting(out, "archive_command", line, errmsg);
+	postgres_put_setting(out, "archive_command", line);
+	return 0;
 }
 
 /* Writes listen_addresses, so that the other nodes can reach this server. */
-static int
-put_listen(FILE *out, const struct postgres *pg, char *errmsg)
+static void
+put_listen(struct text_buffer *out, const struct postgres *pg)
 {
 	struct postgres_listen listen;
 
 	postgres_listen(pg, &listen);
-	if (listen.mark[0] != '\0' &&
-	    put_setting(out, POSTGRES_LISTEN_MARK, listen.mark, errmsg) != 0)
-		return -1;
-	if (listen.list[0] == '\0' && pg->listen_addresses[0] == '\0')
-		return 0;
-	return put_setting(out, "listen_addresses",
-	    listen.list[0] != '\0' ? listen.list : pg->listen_addresses,
-	    errmsg);
+	if (listen.mark[0] != '\0')
+		postgres_put_setting(out, POSTGRES_LISTEN_MARK, listen.mark);
+	if (listen.list[0] != '\0' || pg->listen_addresses[0] != '\0')
+		postgres_put_setting(out, "listen_addresses",
+		    listen.list[0] != '\0' ? listen.list :
+					     pg->listen_addresses);
 }
 
 char *
 postgres_owned_text(const struct postgres *pg,
     const struct postgres_owned *owned, char *errmsg)
 {
-	char *text = NULL;
-	size_t size = 0;
-	int result;
-	FILE *out;
+	struct text_buffer out = { 0 };
 
-	out = open_memstream(&text, &size);
-	if (out == NULL) {
-		fail(errmsg, "out of memory");
-		return NULL;
-	}
-	fprintf(out,
+	text_add(&out,
 	    "# Written by failoverd for node \"%s\"; edits are lost.\n"
 	    "# It is included by postgresql.conf, as its last line.\n\n"
 	    "port = %s\n",
 	    owned->self_name, pg->port);
-	result = put_listen(out, pg, errmsg);
-	if (result == 0 && pg->socket_dir[0] != '\0')
-		result = put_setting(out, "unix_socket_directories",
-		    pg->socket_dir, errmsg);
-	put_constants(out, pg);
-	put_receiver(out, pg, owned);
-	put_floors(out, pg, owned);
-	put_slot_bound(out, pg, owned);
-	if (result == 0)
-		result = put_upstream(out, pg, owned, errmsg);
-	if (result == 0)
-		result = put_archive(out, pg, owned, errmsg);
-	if (result == 0)
-		result = put_logical(out, pg, owned, errmsg);
-	if (result == 0)
-		result = postgres_put_way_in(pg, out, errmsg);
-	return end_text(out, &text, result, errmsg);
+	put_listen(&out, pg);
+	if (pg->socket_dir[0] != '\0')
+		postgres_put_setting(&out, "unix_socket_directories",
+		    pg->socket_dir);
+	put_constants(&out, pg);
+	put_receiver(&out, pg, owned);
+	put_floors(&out, pg, owned);
+	put_slot_bound(&out, pg, owned);
+	if (put_upstream(&out, pg, owned, errmsg) == 0 &&
+	    put_archive(&out, pg, owned, errmsg) == 0) {
+		put_logical(&out, pg, owned);
+		if (postgres_put_way_in(pg, &out, errmsg) == 0)
+			return text_finish(&out, errmsg);
+	}
+	free(out.text);
+	return NULL;
 }
 
 int
 postgres_write_owned(const struct postgres *pg,
     const struct postgres_owned *owned, char *errmsg)
 {
-	return write_text(pg->owned_file,
-	    postgres_owned_text(pg, owned, errmsg), !owned->need_not_last,
-	    errmsg);
+	char *text = postgres_owned_text(pg, owned, errmsg);
+	int result;
+
+	if (text == NULL)
+		return -1;
+	/* The file contains no secret, but other users need not read it. */
+	result = owned->need_not_last ?
+	    postgres_file_show(pg->owned_file, text, 0600, errmsg) :
+	    postgres_file_write(pg->owned_file, text, 0600, NULL, errmsg);
+	free(text);
+	return result;
 }
 
 /* --- The replication credential ------------------------------------------- */

@@ -9,15 +9,14 @@
 #include "postgres_startable.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "host/postgres_file.h"
-#include "lib/fail.h"
-#include "lib/file_shared.h"
+#include "host/postgres_setting.h"
+#include "host/postgres_value.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_restored.h"
 
@@ -34,29 +33,6 @@ struct repair {
 
 /* ---- making a change ---- */
 
-static int
-append_line(const char *path, const char *line, char *errmsg)
-{
-	char *before = NULL, *after;
-	int result;
-
-	if (postgres_file_read(path, &before, errmsg) < 0)
-		return -1;
-	if (asprintf(&after, "%s%s%s\n", before != NULL ? before : "",
-		before != NULL && before[0] != '\0' &&
-			before[strlen(before) - 1] != '\n' ?
-		    "\n" :
-		    "",
-		line) < 0)
-		result = fail(errmsg, "out of memory");
-	else {
-		result = file_replace_saved(path, before, after, 0600, errmsg);
-		free(after);
-	}
-	free(before);
-	return result;
-}
-
 static void
 report(struct repair *r, const char *place, const char *line, const char *users,
     const char *why)
@@ -72,35 +48,24 @@ static void
 set_in_file(struct repair *r, const char *name, const char *value,
     const char *users, const char *why)
 {
-	char path[CONF_PATH_MAX], quoted[2 * VALUE_MAX], line[3 * VALUE_MAX];
-	unsigned patience_ms = FILE_PATIENTLY_MS;
+	char line[2 * VALUE_MAX];
 
-	if (r->result != 0)
-		return;
-	if (postgres_quote_setting(value, quoted, sizeof(quoted)) != 0)
-		r->result = fail(r->errmsg, "the value of %s is too long",
-		    name);
-	else
-		r->result = postgres_path(path, r->pg->data_dir,
-		    "postgresql.auto.conf", r->errmsg);
-	if (r->result != 0)
-		return;
-	snprintf(line, sizeof(line), "%s = %s", name, quoted);
-	do
-		r->result = append_line(path, line, r->errmsg);
-	while (file_try_again(r->result, &patience_ms));
+	snprintf(line, sizeof(line), "%s = '%s'", name, value);
 	if (r->result == 0)
-		report(r, "postgresql.auto.conf", line, users, why);
+		r->result = postgres_alter_system(r->pg->data_dir, name, value,
+		    r->errmsg);
+	if (r->result == 0)
+		report(r, POSTGRES_AUTO_CONF, line, users, why);
 }
 
 /* ---- lower limits ---- */
 
-static unsigned long
+static int64_t
 rank(const char *name, const char *value)
 {
 	if (strcmp(name, "wal_level") == 0)
 		return strcasecmp(value, "minimal") != 0;
-	return strtoul(value, NULL, 0);
+	return postgres_integer(value, "");
 }
 
 /*
@@ -150,14 +115,6 @@ next_value(const struct postgres *pg, const char *name, const char *builtin,
 	return value;
 }
 
-static bool
-is_off(const char *value)
-{
-	return strcasecmp(value, "off") == 0 ||
-	    strcasecmp(value, "false") == 0 || strcasecmp(value, "no") == 0 ||
-	    strcmp(value, "0") == 0;
-}
-
 /* ---- what a standby needs ---- */
 
 /*
@@ -172,7 +129,8 @@ require_primarys_limits(struct repair *r,
 	    "a standby needs at least its primary's value";
 	char value[VALUE_MAX];
 
-	if (is_off(next_value(r->pg, "hot_standby", "on", value)))
+	if (postgres_boolean(next_value(r->pg, "hot_standby", "on", value)) ==
+	    0)
 		return;
 	require_number(r, "max_connections", "100", control->max_connections,
 	    why);
@@ -257,7 +215,8 @@ require_room_for_contents(struct repair *r)
 	    "the server's existing replication slots or origins require it");
 	if (slots > 0 ||
 	    rank("", next_value(r->pg, "max_wal_senders", "10", value)) > 0 ||
-	    !is_off(next_value(r->pg, "archive_mode", "off", value)))
+	    postgres_boolean(next_value(r->pg, "archive_mode", "off", value)) !=
+		0)
 		require(r, "wal_level", "replica", "replica",
 		    "walsenders, replication slots and archiving require it");
 }
@@ -273,7 +232,7 @@ keep_addresses(struct repair *r)
 	char users[VALUE_MAX], ours[VALUE_MAX];
 
 	postgres_user_value(pg, "port", "5432", users, sizeof(users));
-	if (pg->port[0] != '\0' && strcmp(users, pg->port) != 0)
+	if (pg->port[0] != '\0' && !postgres_same_value(users, pg->port, ""))
 		set_in_file(r, "port", pg->port, users, why);
 	postgres_user_value(pg, "unix_socket_directories", "", users,
 	    sizeof(users));

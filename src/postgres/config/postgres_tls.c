@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "host/postgres_value.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
@@ -258,14 +259,6 @@ postgres_tls_check_certificate(const struct postgres *pg, const char *file,
 	return result;
 }
 
-/* PostgreSQL accepts any unambiguous prefix of a Boolean value. */
-bool
-postgres_tls_is_on(const char *value)
-{
-	return strcasecmp(value, "on") == 0 ||
-	    (value[0] != '\0' && strchr("tTyY1", value[0]) != NULL);
-}
-
 int
 postgres_tls_check_files(const struct postgres *pg, char *errmsg)
 {
@@ -274,7 +267,7 @@ postgres_tls_check_files(const struct postgres *pg, char *errmsg)
 	if (pg->tls.mode == SSLMODE_PREFER)
 		return 0;
 	postgres_user_value(pg, "ssl", "off", value, sizeof(value));
-	if (!postgres_tls_is_on(value))
+	if (postgres_boolean(value) != 1)
 		return fail(errmsg, "ssl is off in PostgreSQL's configuration");
 	postgres_user_value(pg, "ssl_cert_file", "server.crt", value,
 	    sizeof(value));

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -113,15 +114,12 @@ static void
 socket_directories(const struct postgres *pg, const char *ours, char *value,
     size_t size)
 {
-	static const char unset[] = "\n";
 	char user[DIRECTORIES_MAX];
 
 	if (pg->socket_dir[0] != '\0')
 		snprintf(user, sizeof(user), "%s", pg->socket_dir);
-	else
-		postgres_user_value(pg, "unix_socket_directories", unset, user,
-		    sizeof(user));
-	if (strcmp(user, unset) == 0)
+	else if (!postgres_user_value(pg, "unix_socket_directories", "", user,
+		     sizeof(user)))
 		built_in_directories(pg, user, sizeof(user));
 	if (user[strspn(user, " \t")] == '\0')
 		user[0] = '\0';
@@ -131,55 +129,30 @@ socket_directories(const struct postgres *pg, const char *ours, char *value,
 
 /* --- Before a start ------------------------------------------------------- */
 
-static int
-put_setting(FILE *out, const char *name, const char *value, char *errmsg)
-{
-	char quoted[4096];
-
-	if (postgres_quote_setting(value, quoted, sizeof(quoted)) != 0)
-		return fail(errmsg, "the value of %s is too long", name);
-	fprintf(out, "%s = %s\n", name, quoted);
-	return 0;
-}
-
 int
 postgres_open_way_in(const struct postgres *pg, char *errmsg)
 {
-	char ours[CONF_PATH_MAX], path[CONF_PATH_MAX];
+	char ours[CONF_PATH_MAX], path[CONF_PATH_MAX], unwritten[ERRMSG_MAX];
 	char value[DIRECTORIES_MAX + 2 * CONF_PATH_MAX];
-	char unwritten[ERRMSG_MAX], *text = NULL;
-	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
-	int result;
+	struct text_buffer out = { 0 };
 
-	if (out == NULL)
-		return fail(errmsg, "out of memory");
-	fputs(
-	    "\n"
-	    "# Access for the agent and for other clients.\n",
-	    out);
-	result = put_setting(out, "hba_file", pg->hba_file, errmsg);
-	if (result == 0 && postgres_write_ident(pg, unwritten) >= 0 &&
-	    postgres_path(path, pg->state_dir, "pg_ident.conf", unwritten) == 0)
-		result = put_setting(out, "ident_file", path, errmsg);
-	if (result == 0 && make_directory(pg, ours)) {
+	if (postgres_path(path, pg->state_dir, WAY_IN_FILE, errmsg) != 0)
+		return -1;
+	text_add(&out, "\n# Access for the agent and for other clients.\n");
+	postgres_put_setting(&out, "hba_file", pg->hba_file);
+	if (postgres_write_ident(pg, unwritten) >= 0 &&
+	    postgres_path(ours, pg->state_dir, "pg_ident.conf", unwritten) == 0)
+		postgres_put_setting(&out, "ident_file", ours);
+	if (make_directory(pg, ours)) {
 		socket_directories(pg, ours, value, sizeof(value));
-		result = put_setting(out, "unix_socket_directories", value,
-		    errmsg);
+		postgres_put_setting(&out, "unix_socket_directories", value);
 	}
-	if (fclose(out) != 0 && result == 0)
-		result = fail(errmsg, "out of memory");
-	if (result == 0)
-		result = postgres_path(path, pg->state_dir, WAY_IN_FILE,
-		    errmsg);
-	if (result == 0)
-		result = postgres_file_show(path, text, 0600, errmsg);
-	free(text);
-	return result;
+	return text_finish_file(&out, path, FILE_SYNC_NONE, errmsg);
 }
 
 int
-postgres_put_way_in(const struct postgres *pg, FILE *out, char *errmsg)
+postgres_put_way_in(const struct postgres *pg, struct text_buffer *out,
+    char *errmsg)
 {
 	char path[CONF_PATH_MAX], *text;
 	int result;
@@ -188,7 +161,7 @@ postgres_put_way_in(const struct postgres *pg, FILE *out, char *errmsg)
 		return -1;
 	result = postgres_file_read(path, &text, errmsg);
 	if (result == 0)
-		fputs(text, out);
+		text_add(out, "%s", text);
 	free(text);
 	return result < 0 ? -1 : 0;
 }

@@ -20,10 +20,11 @@
 
 #include "core/archive_command.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
+#include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/tunables.h"
-#include "lib/child.h"
 #include "postgres/postgres_conninfo.h"
 #include "postgres/postgres_others.h"
 #include "postgres/postgres_session.h"
@@ -309,9 +310,9 @@ int
 postgres_write_rewind_conf(const struct postgres *pg,
     const char *restore_command, char *errmsg)
 {
-	char path[CONF_PATH_MAX], command[2048], quoted[4096], text[5000];
+	char path[CONF_PATH_MAX], *command;
 	char here[2048];
-	size_t len;
+	struct text_buffer shell = { 0 }, out = { 0 };
 
 	if (postgres_path(path, pg->state_dir, "rewind.conf", errmsg) != 0)
 		return -1;
@@ -320,23 +321,13 @@ postgres_write_rewind_conf(const struct postgres *pg,
 	if (archive_with_run_dir(restore_command, pg->run_dir, here,
 	    sizeof(here)))
 		restore_command = here;
-	len = (size_t)snprintf(command, sizeof(command), "timeout -k 5 %d "
-	    "sh -c '", RESTORE_TIMEOUT_S);
-	for (; *restore_command != '\0' && len + 6 < sizeof(command);
-	    restore_command++)
-		if (*restore_command == '\'')
-			len += (size_t)snprintf(command + len,
-			    sizeof(command) - len, "'\\''");
-		else
-			command[len++] = *restore_command;
-	command[len++] = '\'';
-	command[len] = '\0';
-	if (*restore_command != '\0' || postgres_quote_setting(command, quoted,
-	    sizeof(quoted)) != 0)
-		return fail(errmsg, "restore_command is too long or contains a "
-		    "control character");
-	snprintf(text, sizeof(text), "restore_command = %s\n", quoted);
-	return postgres_file_show(path, text, 0600, errmsg);
+	text_add(&shell, "timeout -k 5 %d sh -c ", RESTORE_TIMEOUT_S);
+	text_add_quoted(&shell, QUOTE_SHELL, restore_command);
+	if ((command = text_finish(&shell, errmsg)) == NULL)
+		return -1;
+	postgres_put_setting(&out, "restore_command", command);
+	free(command);
+	return text_finish_file(&out, path, FILE_SYNC_NONE, errmsg);
 }
 
 int

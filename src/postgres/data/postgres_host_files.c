@@ -23,20 +23,6 @@
 
 /* ---- the rule ---- */
 
-/* Reads a setting.  A value from ALTER SYSTEM overrides postgresql.conf. */
-static bool
-find_setting(const struct postgres *pg, const char *name, char *value,
-    size_t size)
-{
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
-	return (postgres_path(path, pg->data_dir, "postgresql.auto.conf",
-		    errmsg) == 0 &&
-		   postgres_find_setting(path, name, NULL, value, size)) ||
-	    postgres_find_setting(pg->config_file, name, pg->owned_file, value,
-		size);
-}
-
 static int
 add_host_path(const struct postgres *pg, struct data_rule *rule,
     const char *path)
@@ -73,11 +59,12 @@ host_files_read_rule(const struct postgres *pg, struct data_rule *rule,
 		result = data_rule_add_configured(rule);
 	for (i = 0; i < sizeof(libraries) / sizeof(libraries[0]); i++)
 		if (result == 0 &&
-		    find_setting(pg, libraries[i], value, sizeof(value)))
+		    postgres_user_value(pg, libraries[i], "", value,
+			sizeof(value)))
 			result = data_rule_add_libraries(rule, value);
 	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
 		if (result == 0 &&
-		    find_setting(pg, paths[i], value, sizeof(value)))
+		    postgres_user_value(pg, paths[i], "", value, sizeof(value)))
 			result = add_host_path(pg, rule, value);
 	return result == 0 ? 0 :
 			     fail(errmsg,

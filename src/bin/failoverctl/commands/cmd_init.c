@@ -28,6 +28,7 @@
 #include "host/launch.h"
 #include "host/layout.h"
 #include "host/postgres_file.h"
+#include "host/postgres_value.h"
 #include "lib/clock.h"
 #include "lib/conf.h"
 #include "net/control.h"
@@ -199,7 +200,6 @@ static void
 find_port(const struct conf *conf, char port[16])
 {
 	char socket_dir[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	char changed[CONF_PATH_MAX];
 	struct postgres pg;
 	pid_t pid;
 
@@ -210,12 +210,9 @@ find_port(const struct conf *conf, char port[16])
 	    socket_dir, sizeof(socket_dir), port, 16, errmsg) == 0 &&
 	    port[0] != '\0')
 		return;
-	/* What ALTER SYSTEM wrote counts before the file of the user. */
-	if ((postgres_path(changed, pg.data_dir, "postgresql.auto.conf",
-	    errmsg) == -1 || !postgres_find_setting(changed, "port", NULL,
-	    port, 16)) && !postgres_find_setting(pg.config_file, "port",
-	    pg.owned_file, port, 16))
-		strcpy(port, PORT_POSTGRES);
+	postgres_user_value(&pg, "port", PORT_POSTGRES, port, 16);
+	if (postgres_integer(port, "") > 0)
+		snprintf(port, 16, "%d", (int)postgres_integer(port, ""));
 }
 
 /* PostgreSQL: as given, else on the host and port where it is. */

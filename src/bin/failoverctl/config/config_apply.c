@@ -9,6 +9,7 @@
 #include "config_change.h"
 #include "configuration/configuration_file.h"
 #include "core/settings.h"
+#include "host/postgres_setting.h"
 #include "lib/json_text.h"
 #include "net/control.h"
 
@@ -59,6 +60,15 @@ print_section(const char *title, const char *node, char *text)
 	free(text);
 }
 
+static char *
+lines_of(json_t *values)
+{
+	struct text_buffer out = { 0 };
+
+	postgres_put_settings(&out, values);
+	return text_finish(&out, NULL);
+}
+
 int
 config_export(struct cli *cli)
 {
@@ -83,15 +93,14 @@ config_export(struct cli *cli)
 	    "apply\".\n"
 	    "# Passwords in values and rules are not masked here.\n",
 	    json_text(change.state, "cluster"));
-	print_section("failoverd", "", configuration_lines(own));
+	print_section("failoverd", "", lines_of(own));
 	print_section("postgresql", "",
-	    configuration_lines(configuration_scope(change.next, "settings",
+	    lines_of(configuration_scope(change.next, "settings",
 		CONFIGURATION_ALL)));
 	json_object_foreach(json_object_get(change.next, "settings"), scope,
 	    values)
 		if (strcmp(scope, CONFIGURATION_ALL) != 0)
-			print_section("postgresql", scope,
-			    configuration_lines(values));
+			print_section("postgresql", scope, lines_of(values));
 	for (ident = 0; ident < 2; ident++)
 		print_section(RULES_FILE(ident), "",
 		    config_rules_of(&change, change.reference, ident));

@@ -5,12 +5,12 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "config_change.h"
 #include "configuration/drift.h"
 #include "core/settings.h"
 #include "core/typed.h"
+#include "host/postgres_value.h"
 #include "lib/json_text.h"
 
 #define USE_DURABILITY "Use failoverd's settings durability and sync_standbys."
@@ -72,21 +72,6 @@ config_is_own_setting(const char *name)
 	return setting_named(name) != NULL || strcmp(name, "profile") == 0;
 }
 
-/*
- * Returns true if value means "off".  PostgreSQL accepts any unambiguous prefix
- * of a Boolean value.
- */
-static bool
-is_off(const char *value)
-{
-	const size_t len = strlen(value);
-
-	return len > 0 &&
-	    (strncasecmp(value, "false", len) == 0 ||
-		strncasecmp(value, "no", len) == 0 || strcmp(value, "0") == 0 ||
-		(len > 1 && strncasecmp(value, "off", len) == 0));
-}
-
 const char *
 config_reserved(const struct config_change *change, const char *name,
     const char *value)
@@ -94,7 +79,8 @@ config_reserved(const struct config_change *change, const char *name,
 	char word[32];
 	size_t i, len;
 
-	snprintf(word, sizeof(word), " %.20s ", is_off(value) ? "off" : value);
+	snprintf(word, sizeof(word), " %.20s ",
+	    postgres_boolean(value) == 0 ? "off" : value);
 	for (i = 0; i < sizeof(reserved) / sizeof(reserved[0]); i++) {
 		len = strcspn(reserved[i].name, "*");
 		if (strncmp(name, reserved[i].name, len) == 0 &&
@@ -103,7 +89,7 @@ config_reserved(const struct config_change *change, const char *name,
 			strcasestr(reserved[i].values, word) != NULL))
 			return reserved[i].instead;
 	}
-	if (strcmp(name, "archive_mode") == 0 && is_off(value) &&
+	if (strcmp(name, "archive_mode") == 0 && postgres_boolean(value) == 0 &&
 	    json_is_true(json_object_get(change->state, "archives")))
 		return "Use failoverctl backup off, or unset archive_command.";
 	return NULL;
@@ -114,28 +100,6 @@ config_shown_value(const char *name, const char *value)
 {
 	return value == NULL ? json_null() :
 			       control_text(drift_shown_value(name, value));
-}
-
-/*
- * Corrects the letter case of a value's unit.  PostgreSQL rejects "64mb",
- * although it can only mean 64MB.
- */
-static const char *
-with_exact_unit(const char *value, char *exact, size_t size)
-{
-	static const char *const units[] = { "B", "kB", "MB", "GB", "TB", "us",
-		"ms", "s", "min", "h", "d" };
-	const size_t digits = strspn(value, "0123456789. ");
-	size_t i;
-
-	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-		if (digits + 4 < size &&
-		    strcasecmp(value + digits, units[i]) == 0) {
-			snprintf(exact, size, "%.*s%s", (int)digits, value,
-			    units[i]);
-			return exact;
-		}
-	return value;
 }
 
 /* ---- changing one parameter ---- */
@@ -431,7 +395,7 @@ config_set_parameters(struct config_change *change, const char *scope,
 			break;
 		if (edit.value != NULL &&
 		    json_text(edit.known, "unit")[0] != '\0')
-			edit.value = with_exact_unit(edit.value, exact,
+			edit.value = postgres_exact_unit(edit.value, exact,
 			    sizeof(exact));
 		edit_parameter(change, &edit);
 	}

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "config_change.h"
+#include "host/postgres_value.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_tls.h"
 
@@ -57,7 +58,7 @@ config_check_tls(struct config_change *change, const char *scope,
 		value = configuration_value(change->next, CONFIGURATION_ALL,
 		    name);
 	if (strcmp(name, "ssl") == 0 && value != NULL &&
-	    postgres_tls_is_on(value))
+	    postgres_boolean(value) == 1)
 		return 0;
 	json_object_foreach(change->facts, node, facts)
 		if ((for_all ? configuration_value(change->next, node, name) ==
