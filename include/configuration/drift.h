@@ -7,6 +7,10 @@
  *		absent if the files contain an error
  *   "pg_hba.conf", "pg_ident.conf"	[[digest, line, rejects]] of shared rules
  *   "missing"	{"extension NAME" or "library NAME": true}
+ *   "changed", "unused"	{description: true} of collations that have another
+ *		version than the recorded one, with and without indexes
+ *   "unrecorded"	the same of databases that have no recorded version
+ *   "libc"	the version of the C library
  *   "edited_us"	when one of the files was last changed
  */
 #ifndef FAILOVERD_DRIFT_H
@@ -50,6 +54,12 @@ json_t *drift_rules(const char *text, bool ident);
 void drift_compare(json_t *primary, json_t *standby,
     struct report_differences *found);
 /*
+ * Names the collations that have changed on a node, or writes "".  "primary"
+ * may be NULL.  Returns true if the node has such indexes and the primary none.
+ */
+bool drift_name_collations(json_t *primary, json_t *node, char *text,
+    size_t size);
+/*
  * These two functions write a warning to text: the first about differing rules
  * and settings, the second about missing files.  They return false if there is
  * nothing to warn about.  "standbys" names the "count" nodes that share the
@@ -76,11 +86,8 @@ void drift_add_files(const struct postgres *pg, bool hba_is_wrong,
  */
 void drift_scan_databases(const struct postgres *pg, const char *first,
     json_t *scanned);
-/*
- * Builds the "missing" object of a summary from the results of
- * drift_scan_databases().  The caller owns the result.
- */
-json_t *drift_missing(json_t *scanned);
+/* Adds the results of drift_scan_databases() to a summary. */
+void drift_add_scanned(json_t *scanned, json_t *summary);
 /*
  * Returns true if the executable of process pid has been replaced since the
  * process started.

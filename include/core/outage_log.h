@@ -47,7 +47,10 @@
 	X(OUTAGE_NO_MAJORITY, "no majority", "there was no majority")	\
 	X(OUTAGE_ALL_DOWN, "all down",					\
 	    "the hosts were off or their agents were stopped")		\
-	X(OUTAGE_UPGRADE, "upgrade", "the major version was being changed")
+	X(OUTAGE_UPGRADE, "upgrade", "the major version was being changed") \
+	X(OUTAGE_WRAPAROUND, "wraparound",				\
+	    "PostgreSQL refused writes to prevent a wraparound")	\
+	X(OUTAGE_READ_ONLY, "read only", "sessions were read-only")
 /* clang-format on */
 
 enum outage_cause {

@@ -345,6 +345,28 @@ struct report_links {
 	uint32_t absent[MEMBERS_MAX];
 };
 
+/* A primary that is running out of transaction IDs or multixacts. */
+struct report_wraparound {
+	char counter[32];	/* such as "transaction IDs"; "" = all is well */
+	uint32_t left;		/* until PostgreSQL refuses to assign more */
+	char database[64];	/* the one that needs VACUUM most */
+	char holder[128];	/* what holds back VACUUM most, or "" */
+};
+
+static inline bool
+wraparound_stops_writes(const struct report_wraparound *wraparound)
+{
+	return wraparound->counter[0] != '\0' && wraparound->left == 0;
+}
+
+#define COLLATIONS_TEXT_MAX	200
+
+/* What an upgrade of a host's operating system can change. */
+struct report_libraries {
+	char collations[COLLATIONS_TEXT_MAX];	/* whose version has changed */
+	char pgbackrest[32];	/* its version, or "none"; "" = not known */
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -371,7 +393,9 @@ struct report_links {
 	X(16, site)							\
 	X(17, upgrade)							\
 	X(18, way_back)							\
-	X(19, links)
+	X(19, links)							\
+	X(20, wraparound)						\
+	X(21, libraries)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

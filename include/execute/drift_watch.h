@@ -32,6 +32,8 @@ struct drift_watch {
 	pid_t replaced;
 	/* result of the last comparison */
 	struct report_differences found;
+	char collations[COLLATIONS_TEXT_MAX];
+	pid_t scanned_postmaster;
 	/* epoch and configuration version for which "found" is valid */
 	uint64_t epoch, version;
 };

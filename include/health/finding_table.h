@@ -116,7 +116,13 @@ enum finding_judge {
 	X(BACKUP_SITE, "backup_site", NODE, WARNING, "", \
 	    "all backups are in one site") \
 	X(ARCHIVE_TIMEOUT, "archive_timeout", NODE, WARNING, "", \
-	    "archive_timeout delays commits that wait for another site")
+	    "archive_timeout delays commits that wait for another site") \
+	X(WRAPAROUND, "wraparound", REPORT, CRITICAL, "", \
+	    "half of the transaction IDs or multixacts are used; the check " \
+	    "fails when none are left") \
+	X(COLLATION, "collation", REPORT, WARNING, "", \
+	    "the host sorts text by another version than indexes were built " \
+	    "with")
 
 /* The findings that status judges: code, severity, remedy, text. */
 #define FINDING_LIST(X) \
@@ -217,6 +223,8 @@ enum finding_judge {
 	    "WAL was lost for the archive within the last day") \
 	X(archive_untracked, WARNING, "", \
 	    "old agents may leave a gap in the archive") \
+	X(pgbackrest_version, WARNING, "", \
+	    "the node has another version of pgBackRest, or none") \
 	X(backups_missing, WARNING, "", "a restored cluster has no backups") \
 	X(backup_failed, WARNING, "backup", "the last backup failed") \
 	X(backup_late, WARNING, "backup", "a scheduled backup is overdue") \

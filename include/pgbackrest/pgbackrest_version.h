@@ -9,5 +9,11 @@
  * PostgreSQL, or else the first version that does.
  */
 const char *pgbackrest_required_version(const char *version, unsigned major);
+/*
+ * Gets the version on this host, such as "2.45".  If the program is missing or
+ * fails, the version is "none"; after a timeout, it is unchanged.  Blocks.
+ */
+int pgbackrest_installed_version(char version[32], unsigned timeout_ms,
+    char *errmsg);
 
 #endif

@@ -116,14 +116,12 @@ subtest 'can the application write?' => sub {
 	my $insert = 'INSERT INTO t VALUES (0)';
 
 	writes_are(1, qr/n1/, 'yes');
-	if ($t->answer('n1', 'SHOW server_version_num') >= 140000) {
-		set_read_only('on');
-		writes_are(0, qr/default_transaction_read_only/, 'not if read-only');
-		like($t->psql('n1', $insert) // $t->{psql_error}, qr/read-only/,
-		    '... and indeed an INSERT fails');
-		set_read_only('off');
-		writes_are(1, qr/n1/, '... until that is undone');
-	}
+	set_read_only('on');
+	writes_are(0, qr/default_transaction_read_only/, 'not if read-only');
+	like($t->psql('n1', $insert) // $t->{psql_error}, qr/read-only/,
+	    '... and indeed an INSERT fails');
+	set_read_only('off');
+	writes_are(1, qr/n1/, '... until that is undone');
 	is(($t->ctl(qw(config set durability=required --yes)))[0], 0,
 	    'every commit needs the standby');
 	$t->barrier;

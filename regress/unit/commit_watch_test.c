@@ -108,6 +108,20 @@ static void
 test_barriers(void)
 {
 	start();
+	own.more.wraparound = (struct report_wraparound){
+		.counter = "transaction IDs", .left = 1
+	};
+	ok(!sample(100, 100), "a wraparound that is near is no outage");
+	own.more.wraparound.left = 0;
+	ok(sample(100, 100) && watch.cause == OUTAGE_WRAPAROUND,
+	    "its limit is one");
+
+	start();
+	own.more.activity.read_only = true;
+	ok(sample(100, 100) && watch.cause == OUTAGE_READ_ONLY,
+	    "so are read-only sessions");
+
+	start();
 	own.more.virtual_ip.address[0] = '1';
 	ok(!sample(100, 100), "a virtual IP that never worked is no outage");
 	facts.virtual_ip_used = true;

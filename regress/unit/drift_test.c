@@ -45,9 +45,36 @@ rules_differ(const char *on_primary, const char *on_standby)
 	return found.rules;
 }
 
+static void
+test_collations(void)
+{
+	json_t *old = json_pack("{s:s,s:{s:b}}", "libc", "2.36", "unrecorded",
+	    "database shop", true);
+	json_t *new = json_copy(old);
+	char text[COLLATIONS_TEXT_MAX];
+
+	ok(!drift_name_collations(old, new, text, sizeof(text)) &&
+		text[0] == '\0',
+	    "hosts with the same C library sort alike");
+	json_object_set_new(new, "libc", json_string("2.41"));
+	ok(drift_name_collations(old, new, text, sizeof(text)),
+	    "without a recorded version, the libraries are compared");
+	is_text(text,
+	    "glibc 2.41 here and 2.36 on the primary, for database shop",
+	    "... and named");
+	json_object_set(new, "changed", json_object_get(old, "unrecorded"));
+	ok(drift_name_collations(old, new, text, sizeof(text)) &&
+		!drift_name_collations(new, new, text, sizeof(text)),
+	    "a changed version counts against a standby, unless the primary "
+	    "has it too");
+	json_decref(old);
+	json_decref(new);
+}
+
 int
 main(void)
 {
+	test_collations();
 	ok(!differ("shared_buffers", "integer", "8kB", "1", "1GB", "131072"),
 	    "units of memory");
 	ok(!differ("lock_timeout", "integer", "ms", "0", "1.5 min", "90s"),

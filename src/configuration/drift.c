@@ -10,6 +10,7 @@
 
 #include "configuration/configuration.h"
 #include "core/shorten.h"
+#include "lib/json_text.h"
 #include "postgres/hba_rules.h"
 
 /* most settings or files named in one warning */
@@ -137,6 +138,27 @@ drift_compare(json_t *primary, json_t *standby,
 	name_keys(json_object_get(standby, "missing"),
 	    json_object_get(primary, "missing"), found->missing,
 	    sizeof(found->missing));
+}
+
+bool
+drift_name_collations(json_t *primary, json_t *node, char *text, size_t size)
+{
+	const char *own = json_text(node, "libc"),
+		   *other = json_text(primary, "libc");
+	json_t *unrecorded = json_object_get(node, "unrecorded");
+
+	text[0] = '\0';
+	if (name_keys(json_object_get(node, "changed"), NULL, text, size) > 0)
+		return json_object_size(json_object_get(primary, "changed")) ==
+		    0;
+	if (json_object_size(unrecorded) > 0 && other[0] != '\0' &&
+	    strcmp(own, other) != 0) {
+		shorten_format(text, size,
+		    "glibc %s here and %s on the primary, for ", own, other);
+		return name_keys(unrecorded, NULL, text, size) > 0;
+	}
+	name_keys(json_object_get(node, "unused"), NULL, text, size);
+	return false;
 }
 
 bool

@@ -6,6 +6,7 @@
  * which extensions and libraries are missing on its host.  Each connection is
  * used for one query.
  */
+#include <gnu/libc-version.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +19,7 @@
 #include "lib/clock.h"
 #include "lib/file_shared.h"
 #include "lib/json_text.h"
+#include "postgres/collations.h"
 #include "postgres/postgres_access.h"
 #include "postgres/postgres_way_in.h"
 
@@ -31,22 +33,49 @@ static const char databases_sql[] =
  * Lists missing extensions and libraries.  Libraries are searched for the way
  * PostgreSQL's expand_dynamic_library_name() does.
  */
-static const char missing_sql[] =
-    "SELECT 'extension ' || extname FROM pg_extension"
-    "  WHERE extname <> 'plpgsql'"
-    "   AND extname NOT IN (SELECT name FROM pg_available_extensions)"
-    " UNION ALL SELECT 'library ' || file FROM ("
-    "  SELECT probin FROM pg_proc WHERE oid >= 16384 AND probin <> ''"
-    "  UNION SELECT btrim(regexp_split_to_table(split_part(c, '=', 2), ','),"
-    "   ' \"') FROM pg_db_role_setting, unnest(setconfig) AS c"
-    "   WHERE c LIKE 'session_preload_libraries=%') AS used (file)"
-    " WHERE file <> '' AND NOT EXISTS (SELECT FROM unnest(string_to_array("
-    "   current_setting('dynamic_library_path') || ':', ':')) AS directory,"
-    "   unnest(ARRAY['', '.so']) AS ending"
-    "  WHERE (pg_stat_file(replace(CASE WHEN directory = '' THEN file"
-    "    ELSE directory || '/' || replace(file, '$libdir/', '') END, '$libdir',"
-    "    (SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR')) || ending,"
-    "   true)).size IS NOT NULL)";
+#define SQL_MISSING                                                            \
+	"SELECT 'extension ' || extname, 'missing' FROM pg_extension"          \
+	"  WHERE extname <> 'plpgsql'"                                         \
+	"   AND extname NOT IN (SELECT name FROM pg_available_extensions)"     \
+	" UNION ALL SELECT 'library ' || file, 'missing' FROM ("               \
+	"  SELECT probin FROM pg_proc WHERE oid >= 16384 AND probin <> ''"     \
+	"  UNION SELECT btrim(regexp_split_to_table(split_part(c, '=', 2), "   \
+	"','),"                                                                \
+	"   ' \"') FROM pg_db_role_setting, unnest(setconfig) AS c"            \
+	"   WHERE c LIKE 'session_preload_libraries=%') AS used (file)"        \
+	" WHERE file <> '' AND NOT EXISTS (SELECT FROM "                       \
+	"unnest(string_to_array("                                              \
+	"   current_setting('dynamic_library_path') || ':', ':')) AS "         \
+	"directory,"                                                           \
+	"   unnest(ARRAY['', '.so']) AS ending"                                \
+	"  WHERE (pg_stat_file(replace(CASE WHEN directory = '' THEN file"     \
+	"    ELSE directory || '/' || replace(file, '$libdir/', '') END, "     \
+	"'$libdir',"                                                           \
+	"    (SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR')) || "    \
+	"ending,"                                                              \
+	"   true)).size IS NOT NULL)"
+
+/* Lists the collations whose version has changed, or is not recorded. */
+#define SQL_CHANGED                                                            \
+	" UNION ALL SELECT concat('collation ' || object || ' in ', "          \
+	"'database ',"                                                         \
+	"  current_database(), ' (', recorded || ', now ' || actual || '; ',"  \
+	"  'indexes: ', coalesce(indexes, 0), ', such as ' || example, ')'),"  \
+	"  CASE WHEN recorded IS NULL THEN 'unrecorded'"                       \
+	"   WHEN indexes > 0 THEN 'changed' ELSE 'unused' END"                 \
+	" FROM collations WHERE (recorded <> actual AND object IS NULL)"       \
+	"  OR (indexes > 0 AND coalesce(recorded <> actual,"                   \
+	"   recorded IS NULL AND object IS NULL))"
+
+/*
+ * CREATE DATABASE fails if the collation of its template has changed.  It would
+ * also wait for a session in the template, so none is opened.
+ */
+#define SQL_TEMPLATES                                                          \
+	" UNION ALL SELECT format('template %s (%s, now %s)', datname,"        \
+	"  datcollversion, actual), 'unused'"                                  \
+	" FROM pg_database, pg_database_collation_actual_version(oid) actual"  \
+	" WHERE datistemplate AND datcollversion <> actual"
 
 static void
 add_rules(const struct postgres *pg, const char *path, bool ident,
@@ -90,8 +119,8 @@ drift_add_files(const struct postgres *pg, bool hba_is_wrong, json_t *summary)
 }
 
 /*
- * Runs a query and returns an object whose keys are the values in the first
- * column.  Returns NULL on error.
+ * Runs a query and returns an object that maps the first column to the last
+ * one.  Returns NULL on error.
  */
 static json_t *
 ask_database(const struct postgres *pg, const char *database, const char *sql)
@@ -105,7 +134,7 @@ ask_database(const struct postgres *pg, const char *database, const char *sql)
 
 	for (i = 0; keys != NULL && i < PQntuples(result); i++)
 		json_object_set_new(keys, PQgetvalue(result, i, 0),
-		    json_true());
+		    json_string(PQgetvalue(result, i, PQnfields(result) - 1)));
 	PQclear(result);
 	PQfinish(conn);
 	return keys;
@@ -121,6 +150,10 @@ drift_scan_databases(const struct postgres *pg, const char *first,
 {
 	json_t *databases = ask_database(pg, first, databases_sql), *found,
 	       *queue;
+	const char *sql = pg->major >= 15 ?
+	    COLLATIONS_WITH(COLLATIONS_DEFAULT)
+		SQL_MISSING SQL_CHANGED SQL_TEMPLATES :
+	    COLLATIONS_WITH(COLLATIONS_OLD_DEFAULT) SQL_MISSING SQL_CHANGED;
 	const monotime_t begun = monotime_now();
 	const char *name;
 
@@ -134,22 +167,27 @@ drift_scan_databases(const struct postgres *pg, const char *first,
 		json_object_del(scanned, name);
 		if (json_object_get(databases, name) != NULL &&
 		    json_object_set_new(scanned, name,
-			ask_database(pg, name, missing_sql)) != 0)
+			ask_database(pg, name, sql)) != 0)
 			json_object_set(scanned, name, found);
 	}
 	json_decref(queue);
 	json_decref(databases);
 }
 
-json_t *
-drift_missing(json_t *scanned)
+void
+drift_add_scanned(json_t *scanned, json_t *summary)
 {
-	json_t *missing = json_object(), *found;
-	const char *name;
+	const char *name, *text;
+	json_t *found, *kind;
 
+	json_object_update_new(summary,
+	    json_pack("{s:{},s:{},s:{},s:{},s:s}", "missing", "changed",
+		"unused", "unrecorded", "libc", gnu_get_libc_version()));
 	json_object_foreach(scanned, name, found)
-		json_object_update(missing, found);
-	return missing;
+		json_object_foreach(found, text, kind)
+			json_object_set_new(json_object_get(summary,
+						json_string_value(kind)),
+			    text, json_true());
 }
 
 bool

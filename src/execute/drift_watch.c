@@ -21,8 +21,8 @@
 /* Delay until the next round after the result or the primary has changed. */
 #define SOON_MS 5000
 /*
- * the databases are scanned for missing extensions in every second round of
- * comparison
+ * the databases are scanned for missing extensions and changed collations in
+ * every second round of comparison
  */
 #define SCAN_MS	 39000
 #define QUERY_MS 3000
@@ -41,7 +41,8 @@ struct drift_round {
 	 * primary's
 	 */
 	char *text;
-	bool compared;
+	bool compared, sorts_otherwise;
+	char collations[COLLATIONS_TEXT_MAX];
 	int64_t primary_edited_us;
 	struct report_differences found;
 };
@@ -52,6 +53,12 @@ end_round(struct drift_round *round)
 	struct drift_watch *watch = round->watch;
 
 	watch->ended = watch->summarized = watch->begun;
+	if (json_object_get(round->summary, "changed") != NULL &&
+	    strcmp(watch->collations, round->collations) != 0) {
+		memcpy(watch->collations, round->collations,
+		    sizeof(watch->collations));
+		local_ask_turn(watch->keeper->server->local, TURN_REPORT);
+	}
 	json_decref(round->summary);
 	free(round->text);
 	free(round);
@@ -80,6 +87,8 @@ compare_run(uv_work_t *work)
 	    json_object_get(round->summary, "version"));
 	round->primary_edited_us = json_number_of(primary, "edited_us");
 	drift_compare(primary, round->summary, &round->found);
+	round->sorts_otherwise = drift_name_collations(primary, round->summary,
+	    round->collations, sizeof(round->collations));
 	json_decref(primary);
 }
 
@@ -94,7 +103,7 @@ compare_done(uv_work_t *work, int status)
 
 	(void)status;
 	if (found->rules != RULES_SAME || found->setting_count > 0 ||
-	    found->missing[0] != '\0') {
+	    found->missing[0] != '\0' || round->sorts_otherwise) {
 		found->epoch = round->epoch;
 		found->predates_primary = round->primary_edited_us <
 		    reign->record.begun_us;
@@ -132,7 +141,9 @@ summarize_run(uv_work_t *work)
 	drift_add_files(&round->pg, round->hba_is_wrong, round->summary);
 	if (round->scan)
 		drift_scan_databases(&round->pg, round->database, scanned);
-	json_object_set_new(round->summary, "missing", drift_missing(scanned));
+	drift_add_scanned(scanned, round->summary);
+	(void)drift_name_collations(NULL, round->summary, round->collations,
+	    sizeof(round->collations));
 	round->replaced = drift_program_is_replaced(round->postmaster);
 	round->text = configuration_dump(round->summary);
 }
@@ -199,10 +210,9 @@ begin_round(struct drift_watch *watch, struct drift_round *round)
 	snprintf(round->database, sizeof(round->database), "%s",
 	    probe_database(server->probe));
 	round->scan = watch->scan_wanted ||
-	    (reign->primary_id != local_self(local) &&
-		(monotime_is_never(watch->scanned_at) ||
-		    monotime_diff_ms(local->now, watch->scanned_at) >=
-			SCAN_MS));
+	    round->postmaster != watch->scanned_postmaster ||
+	    monotime_diff_ms(local->now, watch->scanned_at) >= SCAN_MS;
+	watch->scanned_postmaster = round->postmaster;
 	if (round->scan)
 		watch->scanned_at = local->now;
 	watch->scan_wanted = false;
@@ -272,6 +282,8 @@ void
 drift_watch_fill_report(const struct drift_watch *watch, struct report *report)
 {
 	report->more.differences = watch->found;
+	memcpy(report->more.libraries.collations, watch->collations,
+	    sizeof(watch->collations));
 	report->more.program.replaced = watch->replaced != 0 &&
 	    watch->replaced == server_postmaster(watch->keeper->server);
 }

@@ -25,10 +25,13 @@
 #include "lib/log.h"
 #include "lib/workers.h"
 #include "net/password.h"
+#include "pgbackrest/pgbackrest_version.h"
 #include "postgres/postgres_good.h"
 #include "postgres/postgres_tls.h"
 
 #define SQL_MS		1000
+#define PROGRAM_MS	1000
+#define VERSION_MS	20000	/* between two runs of pgbackrest */
 #define PORT_MS		1500
 #define LOGIN_MS	300000	/* between two, where they went well */
 #define WATCH_MS	60000
@@ -61,6 +64,8 @@ struct look {
 	struct postgres pg;
 	char state_dir[CONF_PATH_MAX];
 	char password[128];
+	bool asks_pgbackrest;
+	char pgbackrest[32];
 	struct check_facts *files, *logins;
 };
 
@@ -285,7 +290,11 @@ static void
 files_run(uv_work_t *work)
 {
 	struct look *look = work->data;
+	char errmsg[ERRMSG_MAX];
 
+	if (look->asks_pgbackrest)
+		(void)pgbackrest_installed_version(look->pgbackrest, PROGRAM_MS,
+		    errmsg);
 	check_look_at_files(&look->pg, look->facts.has_data, look->state_dir,
 	    look->files);
 	look->lacks_backups = look->facts.has_data &&
@@ -340,6 +349,12 @@ files_done(uv_work_t *work, int status)
 	struct check_facts *facts = &look->facts, *from = look->files;
 
 	look->checker->files_busy = false;
+	if (look->pgbackrest[0] != '\0') {
+		memcpy(look->checker->pgbackrest, look->pgbackrest,
+		    sizeof(look->pgbackrest));
+		look->checker->pgbackrest_due = monotime_add_ms(monotime_now(),
+		    VERSION_MS);
+	}
 	look->checker->lacks_backups = look->lacks_backups;
 	if (status == 0 && !look->told) {
 		facts->files_known = from->files_known;
@@ -417,6 +432,8 @@ start_workers(struct look *look, bool server, bool often)
 	struct checker *checker = look->checker;
 
 	look->backups_settled = check_backups_are_settled(checker);
+	look->asks_pgbackrest = repository_is_set(&look->local->state, 0) &&
+	    !(often && monotime_before(monotime_now(), checker->pgbackrest_due));
 	look->pg = look->server->pg;
 	look->pg.tls = look->local->state.settings.tls;
 	memcpy(look->state_dir, look->local->conf.state_dir,
@@ -734,6 +751,8 @@ check_fill_report(const struct checker *checker, struct report *report)
 {
 	if (report->pg_state == PG_RUNNING)
 		report->dangers = checker->dangers;
+	memcpy(report->more.libraries.pgbackrest, checker->pgbackrest,
+	    sizeof(checker->pgbackrest));
 }
 
 const struct check_slot *

@@ -887,6 +887,37 @@ judge_logical(const struct report *report, bool is_primary,
 		    "before PostgreSQL 17", report->logical);
 }
 
+static void
+judge_wraparound(const struct report_wraparound *found,
+    struct check_finding *finding)
+{
+	char fix[CHECK_FIX_MAX + 1];
+
+	shorten_format(fix, sizeof(fix), "%s%s%sRun VACUUM in database \"%s\", "
+	    "and then in the others.", found->holder[0] != '\0' ? "First end "
+	    "or drop what holds back VACUUM most: the " : "", found->holder,
+	    found->holder[0] != '\0' ? ". " : "", found->database);
+	if (wraparound_stops_writes(found))
+		say(finding, CHECK_FAIL, fix, "PostgreSQL refuses all writes "
+		    "that need new %s, to prevent a wraparound", found->counter);
+	else if (found->counter[0] != '\0')
+		say(finding, CHECK_WARN, fix, "%u %s are left until PostgreSQL "
+		    "refuses writes to prevent a wraparound", found->left,
+		    found->counter);
+}
+
+void
+check_judge_collations(const struct report *report,
+    struct check_finding *finding)
+{
+	if (report->more.libraries.collations[0] != '\0')
+		say(finding, CHECK_WARN, "Indexes on text may miss rows on this "
+		    "node. When the primary has the library that all hosts are "
+		    "to have, REINDEX them; see COLLATIONS in "
+		    "failover-configuration(7).", "collation versions differ: %s",
+		    report->more.libraries.collations);
+}
+
 void
 check_judge_report(const struct state *state, const struct member *member,
     const struct report *report, struct check_finding findings[CHECK_COUNT])
@@ -902,6 +933,8 @@ check_judge_report(const struct state *state, const struct member *member,
 		return;
 	if (report->pg_state == PG_RUNNING && state_data_members(state) > 1)
 		judge_logical(report, is_primary, &findings[CHECK_LOGICAL]);
+	judge_wraparound(&report->more.wraparound, &findings[CHECK_WRAPAROUND]);
+	check_judge_collations(report, &findings[CHECK_COLLATION]);
 	if (report->hba_error[0] != '\0')
 		say(&findings[CHECK_HBA], CHECK_WARN, "Correct that line; the "
 		    "file is then reloaded automatically.", "%s",

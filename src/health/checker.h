@@ -45,6 +45,8 @@ struct checker {
 	/* the server's configuration load time when the results were cached */
 	int64_t kept_loaded_us;
 	uint32_t dangers;
+	char pgbackrest[32];
+	monotime_t pgbackrest_due; /* when that version is asked for again */
 	unsigned slot_count;
 	struct check_slot slots[CHECK_SLOTS_MAX];
 	struct check_finding notes[CHECK_COUNT];

@@ -83,15 +83,60 @@ warn_of_group(struct status *s, uint32_t first, bool named[MEMBERS_MAX])
 		status_warn_about(s, CHECK_EXTENSIONS, name, "%s", text);
 }
 
+/*
+ * pgBackRest talks only to its own version: on the host of a repository, and
+ * on the primary during a backup from a standby.
+ */
+static void
+warn_of_pgbackrest(struct status *s, const char *version, unsigned number)
+{
+	const struct member *host = repository_host(s->state, number);
+	const uint32_t id = host != NULL ? host->id : s->reign->primary_id;
+	const struct hearing *peer = view_of(s->view, id);
+	const char *wanted = peer != NULL ?
+	    peer->report.more.libraries.pgbackrest :
+	    "";
+
+	if (version[0] != '\0' && wanted[0] != '\0' &&
+	    strcmp(version, wanted) != 0)
+		status_warn(s, FINDING_pgbackrest_version,
+		    "the version of pgBackRest is %s on %s, but %s on %s, so "
+		    "%s. "
+		    "Install the same version on all hosts",
+		    version, s->subject->name, wanted, state_name(id, s->state),
+		    host != NULL ?
+			"the former cannot archive WAL as the primary" :
+			"backups that involve both fail");
+}
+
+static void
+warn_of_libraries(struct status *s, const struct member *member)
+{
+	const struct hearing *hearing = view_of(s->view, member->id);
+	struct check_finding finding = { 0 };
+
+	if (hearing == NULL || !member->has_data)
+		return;
+	s->subject = member;
+	check_judge_collations(&hearing->report, &finding);
+	status_add_check(s, CHECK_COLLATION, NULL, &finding);
+	for (unsigned i = 0; repository_is_set(s->state, i); i++)
+		warn_of_pgbackrest(s, hearing->report.more.libraries.pgbackrest,
+		    i);
+	s->subject = NULL;
+}
+
 void
 status_warn_of_differences(struct status *s)
 {
 	bool named[MEMBERS_MAX] = { false };
 	uint32_t i;
 
-	for (i = 0; i < s->state->member_count; i++)
+	for (i = 0; i < s->state->member_count; i++) {
 		if (!named[i] && found_by(s, i) != NULL)
 			warn_of_group(s, i, named);
+		warn_of_libraries(s, &s->state->members[i]);
+	}
 }
 
 json_t *

@@ -221,6 +221,22 @@ format_links(struct codec *codec, struct report_links *links)
 		codec_u32(codec, &links->absent[i]);
 }
 
+static void
+format_wraparound(struct codec *codec, struct report_wraparound *part)
+{
+	codec_string(codec, part->counter, sizeof(part->counter));
+	codec_u32(codec, &part->left);
+	codec_string(codec, part->database, sizeof(part->database));
+	codec_string(codec, part->holder, sizeof(part->holder));
+}
+
+static void
+format_libraries(struct codec *codec, struct report_libraries *part)
+{
+	codec_string(codec, part->collations, sizeof(part->collations));
+	codec_string(codec, part->pgbackrest, sizeof(part->pgbackrest));
+}
+
 /* ---- the table of parts, generated from REPORT_PART_LIST ---- */
 
 #define X(tag, name)                                                           \

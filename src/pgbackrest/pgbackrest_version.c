@@ -3,7 +3,28 @@
  */
 #include "pgbackrest/pgbackrest_version.h"
 
+#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
+
+#include "lib/child.h"
+
+int
+pgbackrest_installed_version(char version[32], unsigned timeout_ms,
+    char *errmsg)
+{
+	static const char *const argv[] = { "/usr/bin/env", "pgbackrest",
+		"version", NULL };
+	char output[256];
+	const int status = child_run(argv, (const char *const *)environ, NULL,
+	    timeout_ms, output, sizeof(output), errmsg);
+
+	if (status == 0 && sscanf(output, "pgBackRest %31s", version) == 1)
+		return 0;
+	if (status > 0)
+		memcpy(version, "none", sizeof("none"));
+	return -1;
+}
 
 const char *
 pgbackrest_required_version(const char *version, unsigned major)

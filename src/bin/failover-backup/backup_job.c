@@ -94,39 +94,6 @@ verb_backup(struct backup_run *run)
 
 /* ---- verification ---- */
 
-/*
- * Checks that all data nodes have the same pgBackRest version.  Unreachable
- * nodes are skipped, because the agent reports them elsewhere.
- */
-static int
-compare_versions(struct backup_run *run)
-{
-	char own[VERSION_SIZE];
-	json_t *member, *facts;
-	const char *node;
-	int result = pgbackrest_version(run, own);
-
-	json_object_foreach(json_object_get(run->cluster, "members"), node,
-	    member) {
-		if (result != 0 || !run_has_data(run, node))
-			continue;
-		run->hint[0] = '\0';
-		facts = verbs_ask(run, node,
-		    &(struct backup_request){ .verb = VERB_FACTS });
-		if (facts == NULL && run->hint[0] != '\0')
-			result = -1;
-		if (facts != NULL &&
-		    strcmp(backup_facts_read(facts).version, own) != 0)
-			result = fail(run->errmsg,
-			    "%s has pgBackRest %s, but %s has %s; the versions "
-			    "must match",
-			    node, backup_facts_read(facts).version,
-			    run->conf.node, own);
-		json_decref(facts);
-	}
-	return result;
-}
-
 json_t *
 verb_walk(struct backup_run *run)
 {
@@ -136,8 +103,7 @@ verb_walk(struct backup_run *run)
 	char name[WAL_NAME_MAX], text[ERRMSG_MAX];
 	int found;
 
-	if (compare_versions(run) != 0 ||
-	    catalog_open(run, (size_t)run->request.number, &catalog) != 0 ||
+	if (catalog_open(run, (size_t)run->request.number, &catalog) != 0 ||
 	    (found = branch_current(&catalog, &branch)) < 0)
 		return NULL;
 	if (found == 0 || !branch_next_window(&branch, &window))

@@ -25,8 +25,10 @@ work_analyze(struct upgrade_run *run)
 		NULL };
 	PGconn *conn = session_to_node(run);
 
-	if (conn == NULL)
+	if (conn == NULL || collations_restore(run, conn) != 0) {
+		PQfinish(conn);
 		return -1;
+	}
 	postgres_session_options(run->pg.major, SESSION_SUPERUSER, session);
 	snprintf(options, sizeof(options),
 	    "%s -c statement_timeout=0 -c lock_timeout=0 "

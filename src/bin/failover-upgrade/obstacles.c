@@ -8,8 +8,11 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
+#include "host/postgres_file.h"
+#include "lib/file.h"
 #include "lib/json_text.h"
 #include "pgbackrest/pgbackrest_version.h"
+#include "postgres/collations.h"
 #include "upgrade_run.h"
 
 /* From this version on, pg_upgrade carries logical slots and subscriptions. */
@@ -28,16 +31,12 @@ struct visitor {
 static void
 check_pgbackrest(struct upgrade_run *run)
 {
-	static const char *const argv[] = { "/usr/bin/env", "pgbackrest",
-		"version", NULL };
-	char output[256], version[32], errmsg[ERRMSG_MAX];
+	char version[32], errmsg[ERRMSG_MAX];
 	const char *needed;
 
 	if (!run->request.has_backups)
 		return;
-	if (child_run(argv, (const char *const *)environ, NULL, VERSION_MS,
-		output, sizeof(output), errmsg) != 0 ||
-	    sscanf(output, "%*s %31s", version) != 1) {
+	if (pgbackrest_installed_version(version, VERSION_MS, errmsg) != 0) {
 		finding_obstacle(run, "Install pgBackRest.",
 		    "could not run pgbackrest: %s", errmsg);
 		return;
@@ -132,41 +131,85 @@ obstacles_revoke_grants(struct upgrade_run *run, PGconn *conn)
 
 /* ---- collations ---- */
 
-/*
- * Returns each collation that an index uses, the version that the running
- * programs have of it, and the first of those indexes.
- */
-#define SQL_COLLATIONS(version_of_default)                                     \
-	"SELECT c.oid::regcollation::text, CASE c.collprovider WHEN 'd' "      \
-	"THEN " version_of_default                                             \
-	" ELSE pg_collation_actual_version(c.oid) "                            \
-	"END, count(DISTINCT i.indexrelid), min(i.indexrelid::regclass::text " \
-	"COLLATE \"C\") FROM pg_index i JOIN pg_collation c "                  \
-	"ON c.oid = ANY (i.indcollation) WHERE i.indexrelid >= 16384 "         \
-	"GROUP BY c.oid, c.collprovider"
+/* This file in the state directory has the versions until they are restored. */
+#define VERSIONS_NAME "collations"
+/* Identifies a collation in both clusters, whatever the encoding of its name. */
+#define SQL_KEY(name)                                                          \
+	"hashtextextended(current_database() || " name ", 0)::text"
 
 static const char *
 sql_collations(PGconn *conn)
 {
-	return PQserverVersion(conn) < 150000 ?
-	    SQL_COLLATIONS("NULL") :
-	    SQL_COLLATIONS(
-		"(SELECT pg_database_collation_actual_version(oid) "
-		"FROM pg_database WHERE datname = "
-		"current_database())");
+	return COLLATIONS_QUERY(PQserverVersion(conn) / 10000,
+	    "SELECT id, actual, indexes, example, coalesce(recorded, "
+	    "actual), " SQL_KEY("id") " FROM collations WHERE indexes > 0");
 }
 
+/* Remembers the version that the indexes were built with. */
 static void
 remember_collation(void *arg, const char *database, const PGresult *rows,
     int row)
 {
 	const struct visitor *visitor = arg;
-	char key[512];
 
-	snprintf(key, sizeof(key), "%s\n%s", database,
-	    PQgetvalue(rows, row, 0));
-	json_object_set_new_nocheck(visitor->collations, key,
-	    json_string_nocheck(PQgetvalue(rows, row, 1)));
+	(void)database;
+	if (!PQgetisnull(rows, row, 4))
+		json_object_set_new(visitor->collations,
+		    PQgetvalue(rows, row, 5),
+		    json_string(PQgetvalue(rows, row, 4)));
+}
+
+int
+collations_note(struct upgrade_run *run, PGconn *conn)
+{
+	struct visitor visitor = { run, json_object() };
+	char path[LONG_PATH_MAX], *text;
+	int result = session_each_database(run, conn, sql_collations(conn),
+	    remember_collation, &visitor);
+
+	text = json_dumps(visitor.collations, 0);
+	if (result == 0)
+		result = text == NULL ?
+		    fail(run->errmsg, "out of memory") :
+		    file_write_text(path_join(path, run->conf.state_dir,
+					VERSIONS_NAME),
+			text, run->errmsg);
+	free(text);
+	json_decref(visitor.collations);
+	return result;
+}
+
+int
+collations_restore(struct upgrade_run *run, PGconn *conn)
+{
+	static const char of_database[] =
+	    ", d AS (UPDATE pg_database SET datcollversion = value FROM noted"
+	    " WHERE datname = current_database() AND datcollversion <> value"
+	    " AND key = " SQL_KEY("100::regcollation") ")";
+	char path[LONG_PATH_MAX], *text = NULL, *literal, *sql;
+	int result = postgres_file_read(path_join(path, run->conf.state_dir,
+					    VERSIONS_NAME),
+	    &text, run->errmsg);
+
+	if (result != 0)
+		return result > 0 ? 0 : -1;
+	literal = PQescapeLiteral(conn, text, strlen(text));
+	if (literal == NULL ||
+	    asprintf(&sql,
+		"WITH noted AS (SELECT * FROM json_each_text(%s))%s"
+		" UPDATE pg_collation SET collversion = value FROM noted"
+		" WHERE collversion <> value AND key = " SQL_KEY(
+		    "oid::regcollation"),
+		literal,
+		PQserverVersion(conn) >= 150000 ? of_database : "") < 0)
+		sql = NULL;
+	result = sql != NULL ?
+	    session_each_database(run, conn, sql, NULL, NULL) :
+	    fail(run->errmsg, "out of memory");
+	free(sql);
+	PQfreemem(literal);
+	free(text);
+	return result != 0 ? -1 : postgres_file_remove(path, run->errmsg);
 }
 
 static void
@@ -174,12 +217,11 @@ compare_collation(void *arg, const char *database, const PGresult *rows,
     int row)
 {
 	const struct visitor *visitor = arg;
-	const char *now = PQgetvalue(rows, row, 1), *before;
-	char key[512], text[ERRMSG_MAX];
+	const char *now = PQgetvalue(rows, row, 1);
+	const char *before = json_text(visitor->collations,
+	    PQgetvalue(rows, row, 5));
+	char text[ERRMSG_MAX];
 
-	snprintf(key, sizeof(key), "%s\n%s", database,
-	    PQgetvalue(rows, row, 0));
-	before = json_text(visitor->collations, key);
 	if (before[0] == '\0' || now[0] == '\0' || strcmp(before, now) == 0)
 		return;
 	shorten_format(text, sizeof(text),
@@ -192,7 +234,9 @@ compare_collation(void *arg, const char *database, const PGresult *rows,
 		finding_remark("for you afterwards: REINDEX, because %s", text);
 	else
 		finding_obstacle(visitor->run,
-		    "Use programs with the same collation library, or add "
+		    "Use programs with the same collation library, or REINDEX "
+		    "and refresh the version first if the library has already "
+		    "changed, or add "
 		    "--reindex-later and run REINDEX right after the upgrade.",
 		    "%s", text);
 }

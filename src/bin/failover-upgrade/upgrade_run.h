@@ -154,6 +154,13 @@ int session_each_database(struct upgrade_run *run, PGconn *conn,
 /* ---- obstacles.c ---- */
 /* Checks the live server's replication slots, and pgBackRest's version. */
 int obstacles_on_node(struct upgrade_run *run, PGconn *conn);
+/*
+ * pg_upgrade records the new versions of predefined collations, as if their
+ * indexes had been rebuilt.  These two carry the old versions over, so that
+ * PostgreSQL and status warn until the operator has refreshed them.
+ */
+int collations_note(struct upgrade_run *run, PGconn *conn);
+int collations_restore(struct upgrade_run *run, PGconn *conn);
 /* collations receives what obstacles_in_new() compares with. */
 int obstacles_in_old(struct upgrade_run *run, PGconn *conn, json_t *collations);
 int obstacles_in_new(struct upgrade_run *run, PGconn *conn, json_t *collations);

@@ -78,11 +78,7 @@ await_comparison(struct request *r)
 void
 control_config_compare(struct request *r)
 {
-	const struct reign *reign = state_reign(&r->local->state);
-
-	await_round(r,
-	    reign == NULL || reign->primary_id != local_self(r->local),
-	    await_comparison);
+	await_round(r, true, await_comparison);
 }
 
 /* ---- all nodes ---- */
@@ -115,8 +111,7 @@ awaits_comparison(struct request *r, int64_t patience_ms)
 		json_object()))
 		return false;
 	for (uint32_t i = 0; i < state->member_count; i++)
-		if (state->members[i].has_data &&
-		    !request_is_primary(r, &state->members[i]))
+		if (state->members[i].has_data)
 			request_ask(r, state->members[i].name, "config-compare",
 			    json_object());
 	request_await_answers(r, "config-compare", patience_ms, request_run);

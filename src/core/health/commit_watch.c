@@ -237,6 +237,11 @@ find_barrier(const struct commit_watch *watch, const struct commit_facts *facts)
 		return obstacle_within(OUTAGE_STANDBY, facts, 0);
 	if (own->more.health.barred)
 		return obstacle_within(OUTAGE_REFUSED, facts, LOGIN_ROUND_MS);
+	if (wraparound_stops_writes(&own->more.wraparound))
+		return obstacle_within(OUTAGE_WRAPAROUND, facts,
+		    own->more.activity.during_ms);
+	if (own->more.activity.read_only)
+		return obstacle_within(OUTAGE_READ_ONLY, facts, 0);
 	/*
 	 * If replication has just resumed, the primary's port works again, even
 	 * though the other nodes still report their earlier failed probes.

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/shorten.h"
 #include "core/wal_end.h"
 #include "core/wal_file.h"
 #include "postgres/postgres_way_in.h"
@@ -179,6 +180,7 @@ enum rare {
 	R_MAX_CONNECTIONS,
 	R_RESERVED,
 	R_XID_COUNT,
+	R_IS_OLD,
 	R_LOST_SLOTS,
 	R_LOGICAL,
 	R_DATABASES,
@@ -191,6 +193,8 @@ enum rare {
 /* clang-format off */
 #define SQL_RARE							\
 	"SELECT " SQL_CATALOG "," SQL_ACTIVITY ","			\
+	" NOT pg_is_in_recovery() AND EXISTS (SELECT FROM pg_database"	\
+	"  WHERE age(datfrozenxid) > 1e9 OR mxid_age(datminmxid) > 1e6)," \
 	" CASE WHEN NOT pg_is_in_recovery() THEN"			\
 	"  (SELECT string_agg(substr(slot_name, 11), ' ')"		\
 	"   FROM pg_replication_slots"					\
@@ -269,6 +273,39 @@ enum setting {
 	"    OR s.boot_val IS DISTINCT FROM s.setting))"
 /* clang-format on */
 
+/*
+ * Returns the fields of struct report_wraparound, or nulls.  The limits are
+ * those of SetTransactionIdLimit() and SetMultiXactIdLimit(), less 100 because
+ * the server's oldest ID can lag behind the catalog.  An age is no concern
+ * until autovacuum has had its chance.  Before version 19, multixact members
+ * fill at most 82,040 files, of which the first and the last are partly free.
+ */
+static const char wraparound_sql[] =
+    "SELECT counter, greatest(most - used, 0), datname, (SELECT name FROM ("
+    "  SELECT format('prepared transaction %L', gid), age(transaction)"
+    "   FROM pg_prepared_xacts"
+    "  UNION ALL SELECT 'replication slot ' || slot_name,"
+    "   greatest(age(xmin), age(catalog_xmin)) FROM pg_replication_slots"
+    "  UNION ALL SELECT backend_type || ' with pid ' || pid,"
+    "   greatest(age(backend_xid), age(backend_xmin)) - 1"
+    "   FROM pg_stat_activity WHERE pid <> pg_backend_pid()"
+    "    AND backend_type <> 'autovacuum worker') h (name, held)"
+    "  WHERE held > 0 ORDER BY held DESC, name LIMIT 1)"
+    " FROM int4(current_setting('server_version_num')::numeric) AS v"
+    " LEFT JOIN LATERAL (SELECT * FROM pg_database, LATERAL (VALUES"
+    "  ('transaction IDs', age(datfrozenxid), age(datfrozenxid),"
+    "   2147483547 - CASE WHEN v < 140000 THEN 1e6 ELSE 3e6 END,"
+    "   current_setting('autovacuum_freeze_max_age')::int + 1e8),"
+    "  ('multixact IDs', mxid_age(datminmxid), mxid_age(datminmxid),"
+    "   2147483547 - CASE WHEN v < 140000 THEN 100 ELSE 3e6 END,"
+    "   current_setting('autovacuum_multixact_freeze_max_age')::int + 1e8),"
+    "  ('multixact members', mxid_age(datminmxid), (SELECT 52352 * count(*)"
+    "    FROM pg_ls_dir('pg_multixact/members', true, false)"
+    "    WHERE v < 190000), 52352 * 82038::bigint, 3.3e9))"
+    "   c (counter, age, used, most, usual)"
+    "  WHERE datconnlimit <> -2 AND used > greatest(usual, 1e9)"
+    "  ORDER BY most - used, age DESC, oid DESC LIMIT 1) worst ON true";
+
 const struct ask_text ask_texts[QUESTIONS] = {
 	[ASK_STANDBY] = { "failoverd_standby", SQL_COMMON SQL_STANDBY,
 	    S_COUNT },
@@ -281,6 +318,7 @@ const struct ask_text ask_texts[QUESTIONS] = {
 	[ASK_WANTED] = { "failoverd_wanted", SQL_WANTED, 1 },
 	[ASK_RARE] = { "failoverd_rare", SQL_RARE, R_COUNT },
 	[ASK_SETTINGS] = { "failoverd_settings", SQL_SETTINGS, T_COUNT },
+	[ASK_WRAPAROUND] = { "failoverd_wraparound", wraparound_sql, 4 },
 };
 
 /* ---- parsing results ---- */
@@ -640,6 +678,9 @@ take_rare(struct ask *ask, const PGresult *result)
 	sample->roles_lack = sample->role == PG_ROLE_PRIMARY &&
 	    (PQgetisnull(result, 0, R_IDENT) || !column_bool(result, R_ROLE));
 	take_activity(ask, result);
+	memset(&sample->wraparound, 0, sizeof(sample->wraparound));
+	if (column_bool(result, R_IS_OLD))
+		ask->due |= BIT(ASK_WRAPAROUND);
 	ask->rare_asked = sample->sent;
 	data_catalog_parse(&ask->catalog, column_text(result, R_CATALOG),
 	    sample->sent);
@@ -673,6 +714,18 @@ take_settings(struct ask *ask, const PGresult *result)
 	sample->pending_restart = sample->pending[0] != '\0';
 	ask->is_unsettled = sample->pending_restart ||
 	    sample->altered[0] != '\0';
+}
+
+static void
+take_wraparound(struct report_wraparound *to, const PGresult *result)
+{
+	if (PQgetisnull(result, 0, 0))
+		return;
+	shorten_copy(to->counter, sizeof(to->counter), column_text(result, 0));
+	to->left = column_u32(result, 1, 10);
+	shorten_line(to->database, sizeof(to->database),
+	    column_text(result, 2));
+	shorten_line(to->holder, sizeof(to->holder), column_text(result, 3));
 }
 
 int
@@ -709,6 +762,9 @@ ask_take(struct ask *ask, enum question question, const PGresult *result)
 		break;
 	case ASK_SETTINGS:
 		take_settings(ask, result);
+		break;
+	case ASK_WRAPAROUND:
+		take_wraparound(&ask->next.wraparound, result);
 		break;
 	case QUESTIONS:
 		break;

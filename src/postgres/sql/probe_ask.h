@@ -33,6 +33,7 @@ enum question {
 	ASK_WANTED,
 	ASK_RARE, /* slots, databases, roles, activity */
 	ASK_SETTINGS,
+	ASK_WRAPAROUND,
 	QUESTIONS
 };
 
@@ -61,6 +62,7 @@ struct sample {
 	/* a role or privilege of failoverd is missing */
 	bool roles_lack;
 	struct report_activity activity;
+	struct report_wraparound wraparound;
 	uint64_t system_identifier, segment_bytes;
 	bool pending_restart;
 	char pending[PENDING_MAX_LEN + 1];

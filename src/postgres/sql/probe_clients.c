@@ -35,14 +35,16 @@ reason_in(const char *error)
 	return at != NULL ? at + strlen(end) : error;
 }
 
-/* PostgreSQL reports this setting to a new session from version 14 on. */
-static bool
-is_read_only(const struct session *session)
+/*
+ * Returns default_transaction_read_only, or NULL if it must be queried.
+ * PostgreSQL reports this setting to a new session from version 14 on.
+ */
+static const char *
+read_only_of(const struct session *session, const PGresult *result)
 {
-	const char *value = PQparameterStatus(session->conn,
-	    "default_transaction_read_only");
-
-	return value != NULL && strcmp(value, "on") == 0;
+	return result != NULL ?
+	    PQgetvalue(result, 0, 0) :
+	    PQparameterStatus(session->conn, "default_transaction_read_only");
 }
 
 void
@@ -104,7 +106,6 @@ count_login(struct clients *clients, enum login_result login, const char *error)
 {
 	clients->round.count[login]++;
 	if (login == LOGIN_ADMITTED) {
-		clients->read_only_count += is_read_only(&clients->session);
 		clients->socket_missing = way_is_own_socket(&clients->way);
 		snprintf(clients->socket_dir, sizeof(clients->socket_dir),
 		    "%.*s", TEXT_MAX_LEN, clients->way.sockets[1]);
@@ -125,7 +126,16 @@ on_session(void *arg, struct session *session, int layer,
 	    LOGIN_ADMITTED :
 	    login_classify(error, session->connected);
 
-	(void)result;
+	if (layer == PROBE_OK && clients->pass.count == 0) {
+		const char *value = read_only_of(session, result);
+
+		if (value == NULL) {
+			session_query(session, NULL, false,
+			    "SHOW default_transaction_read_only", 0, NULL);
+			return;
+		}
+		clients->read_only_count += strcmp(value, "on") == 0;
+	}
 	if (clients->pass.count > 0)
 		clients->pass.failed = login == LOGIN_BROKEN;
 	if (clients->pass.count == 0 || clients->pass.failed)

@@ -64,6 +64,7 @@ probe_fill_report(const struct probe *probe, monotime_t now,
 	    sizeof(report->walsenders));
 	report->more.activity = sample->activity;
 	report->more.activity.read_only = probe->clients.read_only;
+	report->more.wraparound = sample->wraparound;
 	wal_switch_fill_report(&probe->ask.switches, now,
 	    &report->more.padding);
 	login_fill_report(&probe->clients.check, &report->more.health);

@@ -370,6 +370,15 @@ call(struct cli *cli, const struct target *target, json_t *args,
 	if (answer->exit == EXIT_DONE &&
 	    strcmp(cli->command->name, "add-witness") == 0)
 		return finish_witness(cli, answer);
+	/* Only the running standby knows which indexes it sorts otherwise. */
+	if (answer->exit == EXIT_DONE && cli->wait && !cli_has(cli, "--dry-run") &&
+	    !cli_has(cli, "--observe")) {
+		struct answer differences = { 0 };
+
+		(void)cli_call(cli, "config-differences", NULL, NULL,
+		    &differences);
+		answer_clear(&differences);
+	}
 	return cli_finish_settled(cli, NULL, answer);
 }
 
