@@ -33,7 +33,9 @@ subtest 'collations' => sub {
 
 	local $ENV{PATH} = "$bin:$ENV{PATH}";
 	$t->{nodes} = 2;
-	$t->up->wait_healthy or die "not healthy\n";
+	like(join(' ', $t->sandbox({ timeout => 240 }, qw(up --nodes 2))) =~ s/\s+/ /gr,
+	    qr/WARNING: n2: [^.]*$index.*Node /, '... and a clone, before the final status');
+	$t->wait_healthy or die "not healthy\n";
 	$t->wait_finding('collation', 'n2');
 	like(said(qw(switchover n2 --dry-run)), qr/n2: [^.]*$index/, '... and a switchover');
 	$t->sql('n1', 'REINDEX TABLE words; ALTER COLLATION "de-x-icu" REFRESH VERSION');
