@@ -112,7 +112,7 @@ struct work_look {
  * struct work_look.
  */
 
-/* TASK_READ_MARKERS reads the marker files of work_marker.h. */
+/* TASK_READ_MARKERS reads the marker files of lib/marker.h. */
 struct markers_look {
 	struct work_look look;
 	/* Results of the task. */

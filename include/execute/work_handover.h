@@ -10,9 +10,7 @@
 #include "execute/work_start.h"
 #include "takeover/former_slots.h"
 
-/* This file exists in STATE_DIR/markers while the server is only observed. */
-#define MARKER_WATCHED "observed"
-#define WATCHED_TEXT   "this PostgreSQL is only observed\n"
+#define WATCHED_TEXT "this PostgreSQL is only observed\n"
 
 /* TASK_READ_HANDOVER reads the markers that handover_steps.h describes. */
 struct handover_look {

@@ -65,9 +65,6 @@
  */
 #define PROVISION_TUNNEL_PORTS	4
 
-/* File in STATE_DIR/markers naming every file a job has put on this host. */
-#define PROVISION_MARKER	"provision"
-
 /* Room for one authorized_keys line of ours. */
 #define PROVISION_AUTHORIZED_MAX	2048
 

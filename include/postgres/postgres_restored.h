@@ -13,8 +13,6 @@
 #include "postgres/lineage.h"
 #include "postgres/postgres.h"
 
-#define RESTORED_COPY "restore"	     /* marker of a copy for an operator */
-#define RESTORED_TEST "restore-test" /* marker of a restore test's copy */
 /* port number in the name of the restored copy's socket in RUN_DIR/backup */
 #define RESTORED_PORT "15432"
 /* The status text of a finished restore.  Notes may follow, each after "; ". */

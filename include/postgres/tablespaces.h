@@ -11,8 +11,22 @@
 #include <stdbool.h>
 
 #include "lib/conf.h"
+#include "lib/directory.h"
+#include "lib/marker.h"
 
-#define PLACES_FILE	"tablespaces"	/* in STATE_DIR/markers */
+/*
+ * The pattern of a data directory's tablespaces, for directory_walk().  Each is
+ * a link, which may be relative or dangling, or an in-place directory.
+ */
+#define MATCH_TABLESPACES	"pg_tblspc/" MATCH_NUMBER
+/*
+ * A cluster owns only the directory of its version in a tablespace.  Whatever
+ * lies beside that belongs to others.
+ */
+#define MATCH_VERSION(major)	PATH_FORMAT("PG_%u_*", (unsigned)(major))
+#define MATCH_TABLESPACE_DATA(major) \
+	PATH_FORMAT(MATCH_TABLESPACES "/PG_%u_*", (unsigned)(major))
+
 #define PLACES_SIZE	16384		/* of that file, at most */
 #define PLACES_WAL	"pg_wal"
 #define PLACE_NAME_MAX	16

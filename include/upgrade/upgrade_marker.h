@@ -15,9 +15,6 @@
 #include "core/upgrade_phase.h"
 #include "lib/conf.h"
 
-#define UPGRADE_MARKER "upgrade"
-/* The marker of the copy of a dry run or rehearsal; see postgres_restored.h. */
-#define REHEARSAL_MARKER "rehearsal"
 /* The number in that marker says whether a dry run or a rehearsal made it. */
 #define REHEARSAL_DRY_RUN 0
 #define REHEARSAL_KEPT	  1

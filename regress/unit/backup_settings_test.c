@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "host/postgres_setting.h"
+#include "lib/directory.h"
 #include "tap.h"
 
 const char *mutant;
@@ -140,7 +141,7 @@ main(void)
 	test_harmless();
 	test_sources();
 	test_log();
-	ok(file_empty_directory(scratch, test_run.errmsg) == 0 &&
+	ok(directory_clear(scratch, "*", test_run.errmsg) == 0 &&
 		rmdir(scratch) == 0,
 	    "removed");
 	return done_testing();

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/marker.h"
 #include "postgres/tablespaces.h"
 #include "tap.h"
 
@@ -127,7 +128,7 @@ test_places(void)
 	char text[2 * CONF_PATH_MAX + 32];
 
 	snprintf(text, sizeof(text), "16401 %s\n", at("disk"));
-	put(at("state/markers/" PLACES_FILE), "w", text);
+	put(at("state/markers/" MARKER_TABLESPACES), "w", text);
 	is_int(judge(0), -1, "a tablespace is not there");
 	ok(strstr(errmsg, "its disk is mounted") != NULL, "it is asked "
 	    "for: %s", errmsg);

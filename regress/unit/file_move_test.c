@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "core/limits.h"
+#include "lib/directory.h"
 #include "tap.h"
 
 static char errmsg[ERRMSG_MAX];
@@ -52,7 +53,7 @@ main(void)
 	    "what is not there cannot be moved");
 	ok(strstr(errmsg, "nowhere") != NULL, "and is named");
 
-	if (file_empty_directory(scratch, errmsg) != 0 || rmdir(scratch) != 0)
+	if (directory_clear(scratch, "*", errmsg) != 0 || rmdir(scratch) != 0)
 		abort();
 	return done_testing();
 }

@@ -17,6 +17,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "lib/directory.h"
 #include "tap.h"
 
 #define OTHER 65534 /* ID of another user and group */
@@ -230,7 +231,7 @@ main(void)
 	test_access();
 	test_names();
 	test_failures();
-	if (file_empty_directory(scratch, errmsg) != 0 || rmdir(scratch) != 0)
+	if (directory_clear(scratch, "*", errmsg) != 0 || rmdir(scratch) != 0)
 		abort();
 	return done_testing();
 }

@@ -12,6 +12,7 @@
 
 #include "../../src/takeover/manager_config.h"
 #include "core/settings.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "takeover/manager_account.h"
@@ -324,6 +325,6 @@ main(int argc, char *argv[])
 	test_repmgr();
 	test_ended();
 	test_auto_failover();
-	must(file_empty_directory(top, errmsg) == 0 && rmdir(top) == 0);
+	must(directory_clear(top, "*", errmsg) == 0 && rmdir(top) == 0);
 	return done_testing();
 }

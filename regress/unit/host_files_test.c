@@ -12,8 +12,10 @@
 
 #include "../../src/execute/tasks/work_host_files.h"
 #include "../../src/execute/tasks/work_internal.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "postgres/postgres_restored.h"
 #include "postgres/tablespaces.h"
 #include "tap.h"
@@ -132,7 +134,7 @@ put_copy(const char *directory)
 static void
 set_up(void)
 {
-	need(file_empty_directory(top, errmsg) == 0, "clear");
+	need(directory_clear(top, "*", errmsg) == 0, "clear");
 	put_server("data", "own", OWN_CONF);
 	need(symlink("nowhere", at("data", "link")) == 0, "link");
 	put("state", "secrets/.keep", "");
@@ -208,7 +210,7 @@ restore(void)
 static int
 restore_over(void)
 {
-	put("state", "markers/" PLACES_FILE, "");
+	put("state", "markers/" MARKER_TABLESPACES, "");
 	return restore();
 }
 
@@ -300,7 +302,7 @@ main(void)
 	    "and has kept them");
 	test_killed(restore_over, "a restore that removes them");
 
-	need(file_empty_directory(top, errmsg) == 0 && rmdir(top) == 0,
+	need(directory_clear(top, "*", errmsg) == 0 && rmdir(top) == 0,
 	    "clear");
 	return done_testing();
 }

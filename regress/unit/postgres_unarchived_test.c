@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "../../src/postgres/wal/postgres_segment.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "small_wal.h"
 #include "tap.h"
@@ -229,7 +230,7 @@ main(void)
 	test_overwritten_record();
 	test_aside();
 	test_another_timeline();
-	file_empty_directory(top, errmsg);
+	directory_clear(top, "*", errmsg);
 	rmdir(top);
 	return done_testing();
 }

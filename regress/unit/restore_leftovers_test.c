@@ -5,6 +5,7 @@
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/membership/bootstrap_repository.c"
 
+#include "lib/directory.h"
 #include "tap.h"
 
 const char *mutant;
@@ -49,8 +50,8 @@ main(void)
 	    "not a database that somebody else has started");
 	ok(put("recovery.signal", "") && found_repository_owns_data(&node),
 	    "unless its recovery has never ended");
-	ok(file_empty_directory(node.data_dir, errmsg) == 0 &&
-		file_empty_directory(node.state_dir, errmsg) == 0 &&
+	ok(directory_clear(node.data_dir, "*", errmsg) == 0 &&
+		directory_clear(node.state_dir, "*", errmsg) == 0 &&
 		rmdir(node.data_dir) == 0 && rmdir(node.state_dir) == 0,
 	    "removed");
 	return done_testing();

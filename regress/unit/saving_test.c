@@ -21,6 +21,7 @@
 #include "../../src/execute/tasks/work_internal.h"
 #include "../../src/membership/authorized.h"
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "postgres/postgres.h"
 #include "postgres/postgres_good.h"
@@ -377,6 +378,6 @@ main(void)
 	test_rewrite();
 	test_last_good();
 	test_authorized_keys();
-	must(file_empty_directory(dir, errmsg) == 0 && rmdir(dir) == 0);
+	must(directory_clear(dir, "*", errmsg) == 0 && rmdir(dir) == 0);
 	return done_testing();
 }

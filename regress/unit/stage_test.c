@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "tap.h"
 
@@ -66,7 +67,7 @@ get(const char *name)
 static void
 make_old(void)
 {
-	if (file_empty_directory(dir, errmsg) != 0)
+	if (directory_clear(dir, "*", errmsg) != 0)
 		bail_out(errmsg);
 	mkdir(at("base"), 0700);
 	mkdir(at("gone"), 0700);
@@ -180,7 +181,7 @@ main(void)
 		bail_out("mkdtemp");
 	test_not_whole();
 	test_broken_off();
-	(void)file_empty_directory(dir, errmsg);
+	(void)directory_clear(dir, "*", errmsg);
 	rmdir(dir);
 	return done_testing();
 }

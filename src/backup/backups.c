@@ -17,6 +17,7 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "postgres/postgres_restored.h"
 
 #define CLEANUP_RETRY_MS 30000
@@ -225,10 +226,9 @@ advance_restore(struct backups *backups)
 static int
 has_marker(const struct conf *conf, const char *name)
 {
-	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX];
 
-	snprintf(path, sizeof(path), "%s/markers/%s", conf->state_dir, name);
-	return file_exists(path, errmsg);
+	return marker_exists(conf->state_dir, name, errmsg);
 }
 
 static json_t *
@@ -248,10 +248,10 @@ advance_cleanup(struct backups *backups)
 	if (!backups->markers_checked) {
 		int copy = is_restoring_here(backups) ?
 		    0 :
-		    has_marker(&backups->local->conf, RESTORED_COPY);
+		    has_marker(&backups->local->conf, MARKER_RESTORE_COPY);
 		int test = is_testing(backups) ?
 		    0 :
-		    has_marker(&backups->local->conf, RESTORED_TEST);
+		    has_marker(&backups->local->conf, MARKER_RESTORE_TEST);
 
 		backups->has_copy = copy == 1;
 		backups->has_test = test == 1;
@@ -259,9 +259,9 @@ advance_cleanup(struct backups *backups)
 		    !is_testing(backups) && !is_restoring_here(backups);
 	}
 	if (backups->has_copy && !is_restoring_here(backups))
-		marker = RESTORED_COPY;
+		marker = MARKER_RESTORE_COPY;
 	else if (backups->has_test && !is_testing(backups))
-		marker = RESTORED_TEST;
+		marker = MARKER_RESTORE_TEST;
 	if (runner_is_due(&backups->cleanup, marker))
 		runner_start(&backups->cleanup,
 		    &(struct backup_request){
@@ -272,7 +272,7 @@ advance_cleanup(struct backups *backups)
 bool
 backups_has_copy(const struct backups *backups)
 {
-	return has_marker(&backups->local->conf, RESTORED_COPY) == 1;
+	return has_marker(&backups->local->conf, MARKER_RESTORE_COPY) == 1;
 }
 
 /* ---- copying WAL to the second repository ---- */

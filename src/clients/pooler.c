@@ -16,20 +16,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "health/check.h"
 #include "consensus/local.h"
 #include "core/report.h"
 #include "core/shorten.h"
+#include "lib/directory.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "lib/workers.h"
 #include "pooler_work.h"
 
 #define RETRY_MS	1000
 #define INSPECT_MS	10000		/* PgBouncer logs every login */
 #define LEAVING_MS	1500		/* an agent that ends waits no longer */
-#define MARKER		"markers/poolers-paused"
 /*
  * While a transaction is waited for nobody else gets in: so long at a time,
  * and then not before the next full turn.  Whoever has paused his own meanwhile
@@ -206,7 +206,7 @@ begin(struct pooler *pooler, enum pooler_task task, uint64_t id,
 	snprintf(work->node, sizeof(work->node), "%s",
 	    pooler->local->conf.node);
 	conf_state_path(&pooler->local->conf, work->marker,
-	    sizeof(work->marker), MARKER);
+	    sizeof(work->marker), MARKERS "/" MARKER_POOLERS);
 	if ((task == POOLER_POINT || task == POOLER_INSPECT) &&
 	    (primary == NULL || conf_split_address(
 	    primary->pg_address, "5432", work->host, sizeof(work->host),
@@ -243,13 +243,11 @@ switchover_under_way(const struct pooler *pooler)
 static void
 look_back(struct pooler *pooler)
 {
-	char marker[CONF_PATH_MAX + 64];
-
 	if (pooler->looked_back)
 		return;
 	pooler->looked_back = true;
-	conf_state_path(&pooler->local->conf, marker, sizeof(marker), MARKER);
-	pooler->holding = access(marker, F_OK) == 0;
+	pooler->holding = entry_exists(pooler->local->conf.state_dir,
+	    MARKERS "/" MARKER_POOLERS);
 	pooler->held_since = pooler->local->now;
 }
 

@@ -8,7 +8,6 @@
  */
 #include "configuration/configuration_store.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -19,6 +18,7 @@
 #include <unistd.h>
 
 #include "lib/conf.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -98,8 +98,7 @@ configuration_store_piece(const char *state_dir,
 		return fail(errmsg,
 		    "received a chunk of the cluster's configuration with an "
 		    "invalid offset or size");
-	if (mkdir(directory_of(state_dir, path), 0700) == 0 &&
-	    file_sync_parent(path, errmsg) != 0)
+	if (directory_make(directory_of(state_dir, path), 0700, errmsg) != 0)
 		return -1;
 	if (write_piece(path_of(state_dir, id, "part", path), offset, piece,
 		errmsg) != 0)
@@ -153,27 +152,20 @@ configuration_store_prune(const char *state_dir,
     const struct configuration_id *agreed)
 {
 	char path[PATH_SIZE], *end;
-	DIR *dir = opendir(directory_of(state_dir, path));
-	const struct dirent *entry;
+	struct walk walk = directory_walk(directory_of(state_dir, path), "*",
+	    NULL);
 	const char *kept;
 
-	if (dir == NULL)
-		return;
 	kept = strrchr(path_of(state_dir, agreed, "json", path), '/') + 1;
-	while ((entry = readdir(dir)) != NULL)
-		if (strtoull(entry->d_name, &end, 10) <= agreed->version &&
-		    *end == '-' && strcmp(entry->d_name, kept) != 0)
-			(void)unlinkat(dirfd(dir), entry->d_name, 0);
-	(void)closedir(dir);
+	while (walk_next(&walk))
+		if (strtoull(walk.name, &end, 10) <= agreed->version &&
+		    *end == '-' && strcmp(walk.name, kept) != 0)
+			(void)unlink(walk.path);
 }
 
 int
 configuration_store_clear(const char *state_dir, char *errmsg)
 {
-	char path[PATH_SIZE];
-
-	if (file_empty_directory(directory_of(state_dir, path), errmsg) != 0)
-		return -1;
-	(void)rmdir(path);
-	return 0;
+	return entry_remove(PATH_JOIN(state_dir, CONFIGURATION_DIRECTORY),
+	    errmsg);
 }

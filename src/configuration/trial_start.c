@@ -25,6 +25,7 @@
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/child.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -130,7 +131,7 @@ trial_close(struct trial_start *trial)
 	char ignored[ERRMSG_MAX];
 
 	if (trial->directory[0] != '\0' &&
-	    file_empty_directory(trial->directory, ignored) == 0)
+	    directory_clear(trial->directory, "*", ignored) == 0)
 		(void)rmdir(trial->directory);
 	json_decref(trial->args);
 	free(trial->output);

@@ -20,7 +20,6 @@
  */
 #include "consensus/store.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -31,6 +30,7 @@
 
 #include "core/codec.h"
 #include "lib/crc32c.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 
@@ -260,41 +260,25 @@ static int
 scan_dir(int dir, const char *state_dir, enum sweep sweep, uint64_t *newest,
     char *errmsg)
 {
-	struct dirent *entry;
-	DIR *stream;
-	int fd, rc = 0;
+	struct walk walk = directory_walk_existing(state_dir, "*", errmsg);
 
-	/* A stream owns its descriptor and its position. */
-	fd = openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	stream = fd < 0 ? NULL : fdopendir(fd);
-	if (stream == NULL) {
-		rc = fail(errmsg, "could not open directory \"%s\": %s",
-		    state_dir, strerror(errno));
-		if (fd >= 0)
-			close(fd);
-		return rc;
-	}
-	while (rc == 0 && (errno = 0, entry = readdir(stream)) != NULL) {
-		uint64_t generation = generation_of(entry->d_name);
+	while (walk_next(&walk)) {
+		uint64_t generation = generation_of(walk.name);
 		bool remove;
 
 		if (sweep == SWEEP_OLDER) {
 			remove = generation != 0 && generation < *newest;
 		} else {
-			remove = is_leftover(entry->d_name);
+			remove = is_leftover(walk.name);
 			if (generation > *newest)
 				*newest = generation;
 		}
-		if (remove && unlinkat(dir, entry->d_name, 0) != 0 &&
+		if (remove && unlinkat(dir, walk.name, 0) != 0 &&
 		    errno != ENOENT)
-			rc = fail(errmsg, "could not remove file \"%s/%s\": "
-			    "%s", state_dir, entry->d_name, strerror(errno));
+			walk.result = file_fail(errmsg, "remove file",
+			    walk.path);
 	}
-	if (rc == 0 && errno != 0)
-		rc = fail(errmsg, "could not read directory \"%s\": %s",
-		    state_dir, strerror(errno));
-	closedir(stream);
-	return rc;
+	return walk.result;
 }
 
 static int
@@ -317,7 +301,7 @@ static int
 read_file(int dir, const char *name, const char *path, void *body,
     size_t *len, char *errmsg)
 {
-	uint8_t *p = body;
+	ssize_t n;
 	struct stat st;
 	int fd, rc = -1;
 
@@ -345,25 +329,17 @@ read_file(int dir, const char *name, const char *path, void *body,
 	}
 	if (check_mode(&st, path, 0600, errmsg) != 0)
 		goto out;
-	while (*len < (size_t)st.st_size) {
-		ssize_t n = read(fd, p + *len, (size_t)st.st_size - *len);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0) {
-			fail(errmsg, "could not read file \"%s\": %s", path,
-			    strerror(errno));
-			goto out;
-		}
-		if (n == 0) {
-			fail(errmsg, "\"%s\" is damaged: it ends after %zu of "
-			    "%lld bytes", path, *len, (long long)st.st_size);
-			rc = 1;
-			goto out;
-		}
-		*len += (size_t)n;
+	n = file_read_all(fd, body, (size_t)st.st_size);
+	if (n < 0) {
+		file_fail(errmsg, "read file", path);
+		goto out;
 	}
-	rc = 0;
+	*len = (size_t)n;
+	rc = n < st.st_size;
+	if (rc != 0)
+		fail(errmsg,
+		    "\"%s\" is damaged: it ends after %zu of %lld bytes", path,
+		    *len, (long long)st.st_size);
 out:
 	close(fd);
 	return rc;

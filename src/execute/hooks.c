@@ -8,9 +8,6 @@
  */
 #include "execute/hooks.h"
 
-#include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +17,8 @@
 
 #include "consensus/local.h"
 #include "core/shorten.h"
+#include "lib/directory.h"
+#include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
 #include "lib/workers.h"
@@ -135,82 +134,50 @@ is_ours(const struct stat *st)
 	    (st->st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }
 
-static void
-insert_name(struct hook_run *run, const char *name)
-{
-	unsigned i;
-
-	if (run->count == HOOK_FILES_MAX) {
-		snprintf(run->said, sizeof(run->said), "\"%.300s\" has more "
-		    "than %d programs", run->directory, HOOK_FILES_MAX);
-		return;
-	}
-	for (i = run->count++; i > 0 && strcmp(run->names[i - 1], name) > 0;
-	    i--)
-		memcpy(run->names[i], run->names[i - 1],
-		    sizeof(run->names[i]));
-	snprintf(run->names[i], sizeof(run->names[i]), "%s", name);
-}
-
 /*
  * The loop waits while a program is being executed.  So the worker has the disk
  * deliver the beginning of the file first.
  */
 static void
-read_ahead(int directory, const char *name)
-{
-	char byte;
-	int fd = openat(directory, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-
-	if (fd < 0)
-		return;
-	while (read(fd, &byte, 1) < 0 && errno == EINTR)
-		;
-	close(fd);
-}
-
-static void
-take_entry(struct hook_run *run, int directory, const char *name)
+take_entry(struct hook_run *run, const char *path, const char *name)
 {
 	struct stat st;
+	char head[2];
 
-	if (!is_name(name) || fstatat(directory, name, &st, 0) != 0 ||
-	    !S_ISREG(st.st_mode) || (st.st_mode & S_IXUSR) == 0)
+	if (!is_name(name) || stat(path, &st) != 0 || !S_ISREG(st.st_mode) ||
+	    (st.st_mode & S_IXUSR) == 0)
 		return;
-	if (is_ours(&st)) {
-		read_ahead(directory, name);
-		insert_name(run, name);
-	} else
+	if (!is_ours(&st))
 		snprintf(run->said, sizeof(run->said), "skipping "
 		    "\"%.300s/%.100s\": the file is writable by users other "
 		    "than root and the agent's user",
 		    run->directory, name);
+	else if (run->count == HOOK_FILES_MAX)
+		snprintf(run->said, sizeof(run->said),
+		    "\"%.300s\" has more "
+		    "than %d programs",
+		    run->directory, HOOK_FILES_MAX);
+	else {
+		file_read_head(path, head, sizeof(head));
+		snprintf(run->names[run->count++], sizeof(run->names[0]), "%s",
+		    name);
+	}
 }
 
 static void
 list(uv_work_t *work)
 {
 	struct hook_run *run = work->data;
-	struct dirent *entry;
+	struct walk walk = directory_walk(run->directory, "*", run->said);
 	struct stat st;
-	DIR *dir = opendir(run->directory);
 
-	if (dir == NULL) {
-		if (errno != ENOENT)
-			snprintf(run->said, sizeof(run->said), "could not "
-			    "read \"%.300s\": %s", run->directory,
-			    strerror(errno));
-		return;
-	}
-	if (fstat(dirfd(dir), &st) == 0 && !is_ours(&st))
-		snprintf(run->said, sizeof(run->said), "skipping all programs "
-		    "in \"%.300s\": the directory is writable by users other "
-		    "than root and the agent's user",
+	if (walk.error == 0 && stat(run->directory, &st) == 0 && !is_ours(&st))
+		walk.result = fail(run->said,
+		    "skipping all programs in \"%.300s\": the directory is "
+		    "writable by users other than root and the agent's user",
 		    run->directory);
-	else
-		while ((entry = readdir(dir)) != NULL)
-			take_entry(run, dirfd(dir), entry->d_name);
-	closedir(dir);
+	while (walk_next(&walk))
+		take_entry(run, walk.path, walk.name);
 }
 
 /* ---- one run ---- */

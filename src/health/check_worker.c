@@ -6,7 +6,6 @@
  */
 #include "health/check.h"
 
-#include <dirent.h>
 #include <libpq-fe.h>
 #include <poll.h>
 #include <stdio.h>
@@ -20,6 +19,7 @@
 #include "core/shorten.h"
 #include "execute/server.h"
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "membership/certificate.h"
 #include "net/tls.h"
 #include "postgres/postgres.h"
@@ -84,30 +84,19 @@ is_there(const char *program)
 static void
 look_at_archive(const struct postgres *pg, struct check_facts *facts)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	struct dirent *entry;
-	size_t len;
-	DIR *dir;
+	struct walk walk = directory_walk(PATH_JOIN(pg->data_dir,
+					      "pg_wal/archive_status"),
+	    "?*.ready", NULL);
 
 	if (!archive_program(facts->archive_command, facts->no_program,
 	    sizeof(facts->no_program)) || is_there(facts->no_program))
 		facts->no_program[0] = '\0';
-	if (postgres_path(path, pg->data_dir, "pg_wal/archive_status",
-	    errmsg) != 0 || (dir = opendir(path)) == NULL)
-		return;
-	while ((entry = readdir(dir)) != NULL) {
-		len = strlen(entry->d_name);
-		if (len <= 6 || len >= sizeof(facts->unarchived_first) + 6 ||
-		    strcmp(entry->d_name + len - 6, ".ready") != 0)
-			continue;
-		entry->d_name[len - 6] = '\0';
-		if (facts->unarchived++ == 0 || strcmp(entry->d_name,
-		    facts->unarchived_first) < 0)
+	while (walk_next(&walk))
+		if (facts->unarchived++ == 0)
 			snprintf(facts->unarchived_first,
-			    sizeof(facts->unarchived_first), "%s",
-			    entry->d_name);
-	}
-	closedir(dir);
+			    sizeof(facts->unarchived_first), "%.*s",
+			    (int)(strlen(walk.name) - strlen(".ready")),
+			    walk.name);
 }
 
 static void

@@ -7,7 +7,6 @@
  */
 #include "host/provision.h"
 
-#include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,6 +15,7 @@
 #include "host/launch.h"
 #include "lib/conf.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 
 /* sshd hands the command to the login shell: nothing to quote may be in it. */
 static bool
@@ -29,16 +29,11 @@ is_plain(const char *path)
 static int
 read_public_key(const char *path, char *text, size_t size, char *errmsg)
 {
-	FILE *file = fopen(path, "re");
 	size_t type_len, key_len;
 	char *key;
 
-	if (file == NULL)
-		return fail(errmsg, "could not open file \"%s\": %s", path,
-		    strerror(errno));
-	if (fgets(text, (int)size, file) == NULL)
-		text[0] = '\0';
-	fclose(file);
+	if (file_read_head(path, text, size) < 0)
+		return file_fail(errmsg, "open file", path);
 	type_len = strcspn(text, " \t\r\n");
 	key = text + type_len + strspn(text + type_len, " \t");
 	key_len = strspn(key, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"

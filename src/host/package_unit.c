@@ -8,15 +8,12 @@
  */
 #include "host/package_unit.h"
 
-#include <errno.h>
 #include <fnmatch.h>
-#include <glob.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/fail.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 
 #define RECORDS	  FAILOVERD_SYSCONFDIR "/failoverd"
@@ -26,7 +23,9 @@
 	"# Written by failoverd, which alone starts this "                     \
 	"data directory:\n# failoverctl detach removes this file.\n"
 #define LONG_PATH_MAX (2 * (size_t)CONF_PATH_MAX)
-#define BLANKS	      " \t\r\n"
+
+#define UNIT_DIRECTORIES "/{etc,run,usr/local/lib,usr/lib,lib}/systemd/system"
+#define BLANKS		 " \t\r\n"
 
 /* ---- parsing a unit ---- */
 
@@ -37,49 +36,29 @@ struct systemd_unit {
 	bool has_drop_in;
 };
 
-static const char *
-base_name(const char *path)
-{
-	return strrchr(path, '/') + 1;
-}
-
 /*
- * Appends the matching files in systemd's unit directories to found, in order
- * of decreasing precedence.
+ * Replaces path with the file in systemd's unit directories whose base name comes
+ * next.  Among files of one name, the first pattern wins, and then the first
+ * directory.  Returns false at the end.
  */
-static void
-find_files(const char *root, const char *name, const char *below, glob_t *found)
+static bool
+next_file(const char *root, const char *const *patterns,
+    char path[PATH_BUFFER_SIZE])
 {
-	static const char *const places[] = { "etc", "run", "usr/local/lib",
-		"usr/lib", "lib" };
-	char pattern[LONG_PATH_MAX];
+	const char *after = PATH_FORMAT("%s", basename(path));
 
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-		snprintf(pattern, sizeof(pattern),
-		    "%.200s/%s/systemd/system/"
-		    "%.200s%s",
-		    root, places[i], name, below);
-		(void)glob(pattern, found->gl_pathc > 0 ? GLOB_APPEND : 0, NULL,
-		    found);
+	path[0] = '\0';
+	for (; *patterns != NULL; patterns++) {
+		struct walk walk = directory_search(root,
+		    PATH_JOIN(UNIT_DIRECTORIES, *patterns));
+
+		while (walk_next(&walk))
+			if (strcmp(walk.name, after) > 0 &&
+			    (path[0] == '\0' ||
+				strcmp(walk.name, basename(path)) < 0))
+				memcpy(path, walk.path, sizeof(walk.path));
 	}
-}
-
-/*
- * Returns the file whose base name follows "after" in alphabetical order.
- * Among files with the same name, the first in the list wins.
- */
-static const char *
-next_file(const glob_t *files, const char *after)
-{
-	const char *next = NULL, *name;
-
-	for (size_t i = 0; i < files->gl_pathc; i++) {
-		name = base_name(files->gl_pathv[i]);
-		if (strcmp(name, after) > 0 &&
-		    (next == NULL || strcmp(name, base_name(next)) < 0))
-			next = files->gl_pathv[i];
-	}
-	return next;
+	return path[0] != '\0';
 }
 
 /* Copies the first word of text, without quotes. */
@@ -170,20 +149,19 @@ read_file(const char *root, const char *path, struct systemd_unit *unit)
 static void
 read_unit(const char *root, const char *name, struct systemd_unit *unit)
 {
-	glob_t files = { 0 }, drop_ins = { 0 };
+	const char *const files[] = { name, NULL };
+	const char *own = PATH_FORMAT("%s.d/*.conf", name);
+	const char *drop_ins[3] = { own };
+	char path[PATH_BUFFER_SIZE] = "";
 
 	memset(unit, 0, sizeof(*unit));
-	find_files(root, name, "", &files);
-	if (files.gl_pathc > 0)
-		read_file(root, files.gl_pathv[0], unit);
-	find_files(root, name, ".d/*.conf", &drop_ins);
-	if (strchr(name, '-') != NULL)
-		find_files(root, "postgresql-.service", ".d/*.conf", &drop_ins);
-	for (const char *path = next_file(&drop_ins, ""); path != NULL;
-	     path = next_file(&drop_ins, base_name(path)))
+	if (next_file(root, files, path))
 		read_file(root, path, unit);
-	globfree(&files);
-	globfree(&drop_ins);
+	if (strchr(name, '-') != NULL)
+		drop_ins[1] = "postgresql-.service.d/*.conf";
+	path[0] = '\0';
+	while (next_file(root, drop_ins, path))
+		read_file(root, path, unit);
 }
 
 /*
@@ -244,19 +222,14 @@ bool
 package_unit_next(const char *root, const char *data_dir,
     enum package_unit_state state, char unit[PACKAGE_UNIT_MAX])
 {
-	glob_t files = { 0 };
-	const char *path;
+	static const char *const files[] = { "postgresql*.service", NULL };
+	char *path = PATH_FORMAT("%s", unit);
 
-	find_files(root, "postgresql*.service", "", &files);
-	for (path = next_file(&files, unit); path != NULL;
-	     path = next_file(&files, base_name(path)))
-		if (strlen(base_name(path)) < PACKAGE_UNIT_MAX &&
-		    package_unit_judge(root, base_name(path), data_dir) ==
-			state)
+	while (next_file(root, files, path))
+		if (strlen(basename(path)) < PACKAGE_UNIT_MAX &&
+		    package_unit_judge(root, basename(path), data_dir) == state)
 			break;
-	snprintf(unit, PACKAGE_UNIT_MAX, "%s",
-	    path != NULL ? base_name(path) : "");
-	globfree(&files);
+	snprintf(unit, PACKAGE_UNIT_MAX, "%s", basename(path));
 	return unit[0] != '\0';
 }
 
@@ -293,27 +266,18 @@ int
 package_unit_hand_back(const char *root, const char *data_dir,
     char unit[PACKAGE_UNIT_MAX], char *errmsg)
 {
-	glob_t records = { 0 };
 	char pattern[LONG_PATH_MAX];
-	int result = 0;
+	struct walk walk;
 
 	unit[0] = '\0';
-	record_path(root, "*.service", pattern);
-	(void)glob(pattern, 0, NULL, &records);
-	for (size_t i = 0; i < records.gl_pathc && result == 0; i++) {
-		const char *path = records.gl_pathv[i], *name = base_name(path);
-
-		if (!is_record_of(path, data_dir))
+	record_path("", "*.service", pattern);
+	walk = directory_search(root, pattern);
+	while (walk_next(&walk)) {
+		if (!is_record_of(walk.path, data_dir))
 			continue;
 		snprintf(unit, PACKAGE_UNIT_MAX, "%.*s",
-		    (int)(strlen(name) - strlen(SUFFIX)), name);
-		if (unlink(path) != 0)
-			result = fail(errmsg,
-			    "could not remove file \"%.300s\": %s", path,
-			    strerror(errno));
-		else
-			result = file_sync_parent(path, errmsg) == 0 ? 1 : -1;
+		    (int)(strlen(walk.name) - strlen(SUFFIX)), walk.name);
+		walk.result = file_remove(walk.path, errmsg) == 0 ? 1 : -1;
 	}
-	globfree(&records);
-	return result;
+	return walk.result;
 }

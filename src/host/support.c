@@ -7,7 +7,6 @@
  */
 #include "host/support.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -15,6 +14,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/directory.h"
 #include "lib/fail.h"
 
 #define SECRETS_MAX	1024
@@ -31,31 +31,16 @@ struct secrets {
 static char *
 read_end(const char *path, size_t max, size_t *len)
 {
-	FILE *file = fopen(path, "r");
-	char *text;
-	int error;
+	char *text = malloc(max + 1);
+	const ssize_t n = text != NULL ?
+	    file_read_tail(path, 0, text, max + 1) :
+	    -1;
 
-	*len = 0;
-	if (file == NULL)
-		return NULL;
-	text = malloc(max + 1);
-	if (text != NULL) {
-		/* What has no end, as in /proc, is read from its beginning. */
-		if (fseek(file, 0, SEEK_END) == 0 && ftell(file) > (long)max)
-			(void)fseek(file, -(long)max, SEEK_END);
-		else
-			rewind(file);
-		*len = fread(text, 1, max, file);
-		text[*len] = '\0';
-	}
-	error = ferror(file) ? errno : 0;
-	fclose(file);
-	if (error != 0) {
-		free(text);
-		errno = error;
-		return NULL;
-	}
-	return text;
+	*len = n > 0 ? (size_t)n : 0;
+	if (n >= 0)
+		return text;
+	free(text);
+	return NULL;
 }
 
 static int
@@ -109,28 +94,18 @@ static int
 learn_directory(struct secrets *secrets, const struct conf *conf,
     const char *below, char *errmsg)
 {
-	char path[CONF_PATH_MAX + 64], file[CONF_PATH_MAX + 64 + 256 + 2];
-	struct dirent *entry;
-	int result = 0;
-	DIR *dir;
+	const char *path = PATH_JOIN(conf->state_dir, below);
+	/* What is public stands everywhere. */
+	struct walk walk = directory_walk(path, "!(.*|*.pub*|*.crt*)", NULL);
 
-	snprintf(path, sizeof(path), "%s/%s", conf->state_dir, below);
-	dir = opendir(path);
-	if (dir == NULL)
-		return errno == ENOENT ? 0 : fail(errmsg, "could not read "
-		    "\"%.300s\" to find the secrets that must be omitted: %s",
-		    path, strerror(errno));
-	while (result == 0 && (entry = readdir(dir)) != NULL) {
-		/* What is public stands everywhere. */
-		if (entry->d_name[0] == '.' ||
-		    strstr(entry->d_name, ".pub") != NULL ||
-		    strstr(entry->d_name, ".crt") != NULL)
-			continue;
-		snprintf(file, sizeof(file), "%s/%s", path, entry->d_name);
-		result = learn_file(secrets, file, false, errmsg);
-	}
-	closedir(dir);
-	return result;
+	if (walk.result != 0)
+		fail(errmsg,
+		    "could not read \"%.300s\" to find the secrets that must "
+		    "be omitted: %s",
+		    path, strerror(walk.error));
+	while (walk_next(&walk))
+		walk.result = learn_file(secrets, walk.path, false, errmsg);
+	return walk.result;
 }
 
 struct secrets *

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "lib/fail.h"
+#include "lib/file.h"
 
 #define KEY_CHARACTERS                                                         \
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-*"
@@ -72,11 +73,8 @@ read_file(const char *path, char *text, size_t size, size_t *len, char *errmsg)
 		close(fd);
 		return fail(errmsg, "\"%s\" is not a regular file", path);
 	}
-	while (*len < size &&
-	    ((n = read(fd, text + *len, size - *len)) > 0 ||
-		(n < 0 && errno == EINTR)))
-		if (n > 0)
-			*len += (size_t)n;
+	n = file_read_all(fd, text, size);
+	*len = n > 0 ? (size_t)n : 0;
 	if (n < 0)
 		fail(errmsg, "could not read file \"%s\": %s", path,
 		    strerror(errno));

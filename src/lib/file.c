@@ -6,7 +6,6 @@
  */
 #include "lib/file.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -18,7 +17,7 @@
 
 #include "lib/fail.h"
 
-#define TREE_DEPTH_MAX	64
+#define COPY_BYTES	((size_t)256 * 1024)
 
 static _Thread_local const struct file_watcher *thread_watcher;
 
@@ -47,6 +46,25 @@ before_write(const char *path)
 }
 
 int
+file_fail(char *errmsg, const char *what, const char *path)
+{
+	if (errmsg != NULL)
+		fail(errmsg, "could not %s \"%.600s\": %s", what, path,
+		    strerror(errno));
+	return -1;
+}
+
+void
+file_close(int fd)
+{
+	const int error = errno;
+
+	if (fd >= 0)
+		close(fd);
+	errno = error;
+}
+
+int
 file_write_all(int fd, const void *bytes, size_t len)
 {
 	const char *next = bytes;
@@ -70,15 +88,7 @@ file_write_all(int fd, const void *bytes, size_t len)
 void
 file_directory_of(const char *path, char *directory, size_t size)
 {
-	const char *slash = strrchr(path, '/');
-	size_t len = slash == NULL ? 0 : (size_t)(slash - path);
-
-	if (slash == path)
-		len = 1;
-	if (slash == NULL)
-		snprintf(directory, size, ".");
-	else
-		snprintf(directory, size, "%.*s", (int)len, path);
+	snprintf(directory, size, "%s", PATH_PARENT(path));
 }
 
 static size_t
@@ -116,130 +126,35 @@ file_exists(const char *path, char *errmsg)
 	    strerror(errno));
 }
 
+static int
+sync_with(int (*flush)(int fd), const char *what, const char *path,
+    char *errmsg)
+{
+	int fd, result;
+
+	before_write(path);
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	result = fd >= 0 && flush(fd) == 0 ? 0 : file_fail(errmsg, what, path);
+	file_close(fd);
+	return result;
+}
+
+int
+file_sync(const char *path, bool file_system, char *errmsg)
+{
+	return sync_with(file_system ? syncfs : fsync, "fsync", path, errmsg);
+}
+
 int
 file_sync_directory(const char *directory, char *errmsg)
 {
-	int fd, error = 0;
-
-	before_write(directory);
-	fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0 || fsync(fd) != 0)
-		error = errno;
-	if (fd >= 0)
-		close(fd);
-	if (error == 0)
-		return 0;
-	errno = error;
-	return fail(errmsg, "could not fsync directory \"%.300s\": %s",
-	    directory, strerror(error));
+	return sync_with(fsync, "fsync directory", directory, errmsg);
 }
 
 int
 file_sync_parent(const char *path, char *errmsg)
 {
-	char directory[4096];	/* PATH_MAX: longer ones cannot be opened */
-
-	file_directory_of(path, directory, sizeof(directory));
-	return file_sync_directory(directory, errmsg);
-}
-
-/*
- * Removes what is below the directory dirfd, following no link and crossing
- * into no other file system.  Closes dirfd.
- */
-static int
-remove_below(int dirfd, dev_t device, int depth)
-{
-	struct dirent *entry;
-	int result = 0, fd, error;
-	struct stat st;
-	DIR *dir;
-
-	dir = depth > 0 ? fdopendir(dirfd) : NULL;
-	if (dir == NULL) {
-		close(dirfd);
-		return -1;
-	}
-	while (result == 0 && (errno = 0, entry = readdir(dir)) != NULL) {
-		if (strcmp(entry->d_name, ".") == 0 ||
-		    strcmp(entry->d_name, "..") == 0)
-			continue;
-		if (fstatat(dirfd, entry->d_name, &st,
-		    AT_SYMLINK_NOFOLLOW) == -1) {
-			result = -1;
-		} else if (!S_ISDIR(st.st_mode)) {
-			result = unlinkat(dirfd, entry->d_name, 0);
-		} else if (st.st_dev != device) {
-			errno = EXDEV;
-			result = -1;
-		} else {
-			fd = openat(dirfd, entry->d_name, O_RDONLY |
-			    O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-			result = fd == -1 ? -1 : remove_below(fd, device,
-			    depth - 1);
-			if (result == 0)
-				result = unlinkat(dirfd, entry->d_name,
-				    AT_REMOVEDIR);
-		}
-	}
-	if (errno != 0)
-		result = -1;
-	error = errno;
-	closedir(dir);
-	errno = error;
-	return result;
-}
-
-int
-file_empty_directory(const char *path, char *errmsg)
-{
-	struct stat st;
-	int fd;
-
-	before_write(path);
-	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd == -1 && errno == ENOENT)
-		return 0;
-	if (fd == -1 || fstat(fd, &st) == -1) {
-		fail(errmsg, "could not open directory \"%.300s\": "
-		    "%s", path, strerror(errno));
-		if (fd != -1)
-			close(fd);
-		return -1;
-	}
-	if (remove_below(fd, st.st_dev, TREE_DEPTH_MAX) != 0)
-		return fail(errmsg, "could not remove the contents of "
-		    "directory \"%.300s\": %s", path, strerror(errno));
-	return file_sync_directory(path, errmsg);
-}
-
-int
-file_read_text(const char *path, char *text, size_t size, char *errmsg)
-{
-	ssize_t got = -1;
-	int fd;
-
-	text[0] = '\0';
-	if (file_before_read(path, errmsg) != 0)
-		return -1;
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd >= 0)
-		got = read(fd, text, size - 1);
-	if (got < 0)
-		snprintf(errmsg, ERRMSG_MAX, "could not read file \"%s\": %s",
-		    path, strerror(errno));
-	else
-		text[got] = '\0';
-	if (fd >= 0)
-		close(fd);
-	return got < 0 ? -1 : 0;
-}
-
-static int
-could_not(const char *verb, const char *path, char *errmsg)
-{
-	return fail(errmsg, "could not %s file \"%.600s\": %s", verb, path,
-	    strerror(errno));
+	return file_sync_directory(PATH_PARENT(path), errmsg);
 }
 
 /* Its name goes into temporary[PATH_MAX].  Nobody else may read it yet. */
@@ -254,17 +169,17 @@ create_temporary(const char *path, const struct file_writing *how,
 	if (snprintf(temporary, PATH_MAX, "%s%s", named ? how->temporary : path,
 	    named ? "" : how->unique ? ".XXXXXX" : ".tmp") >= PATH_MAX) {
 		errno = ENAMETOOLONG;
-		return could_not("create", path, errmsg);
+		return file_fail(errmsg, "create file", path);
 	}
 	fd = how->unique ? mkostemp(temporary, O_CLOEXEC) :
 	    open(temporary, flags, 0600);
 	/* Left over from a crash: it may be a link, or open to others. */
 	if (fd < 0 && errno == EEXIST && !how->unique) {
 		if (unlink(temporary) != 0 && errno != ENOENT)
-			return could_not("remove", temporary, errmsg);
+			return file_fail(errmsg, "remove file", temporary);
 		fd = open(temporary, flags, 0600);
 	}
-	return fd < 0 ? could_not("create", temporary, errmsg) : fd;
+	return fd < 0 ? file_fail(errmsg, "create file", temporary) : fd;
 }
 
 static int
@@ -286,22 +201,25 @@ static int
 fill_temporary(int fd, const char *temporary, const char *path,
     const struct file_writing *how, char *errmsg)
 {
-	int error;
-
 	if (set_access(fd, path, how) != 0 ||
 	    file_write_all(fd, how->head, how->head_len) != 0 ||
 	    file_write_all(fd, how->bytes, how->len) != 0)
-		could_not("write", temporary, errmsg);
+		file_fail(errmsg, "write file", temporary);
 	else if ((how->sync == FILE_SYNC_ALL && fsync(fd) != 0) ||
 	    (how->sync == FILE_SYNC_DATA && fdatasync(fd) != 0))
-		could_not("fsync", temporary, errmsg);
+		file_fail(errmsg, "fsync file", temporary);
 	else
 		return close(fd) == 0 ? 0 :
-		    could_not("close", temporary, errmsg);
-	error = errno;
-	close(fd);
-	errno = error;
+		    file_fail(errmsg, "close file", temporary);
+	file_close(fd);
 	return -1;
+}
+
+static int
+rename_failed(const char *from, const char *to, char *errmsg)
+{
+	return file_fail(errmsg, PATH_FORMAT("rename file \"%.300s\" to", from),
+	    to);
 }
 
 static int
@@ -310,11 +228,9 @@ name_temporary(const char *temporary, const char *path, bool exclusive,
 {
 	if (exclusive)
 		return link(temporary, path) == 0 ? 0 :
-		    could_not("create", path, errmsg);
-	if (renameat(AT_FDCWD, temporary, AT_FDCWD, path) != 0)
-		return fail(errmsg, "could not rename file \"%.400s\" to "
-		    "\"%.400s\": %s", temporary, path, strerror(errno));
-	return 0;
+		    file_fail(errmsg, "create file", path);
+	return renameat(AT_FDCWD, temporary, AT_FDCWD, path) == 0 ? 0 :
+	    rename_failed(temporary, path, errmsg);
 }
 
 int
@@ -352,11 +268,82 @@ file_write_text(const char *path, const char *text, char *errmsg)
 	return file_write(path, &how, errmsg);
 }
 
+int
+file_replace(const char *path, const char *text, mode_t mode, char *errmsg)
+{
+	const struct file_writing how = { .bytes = text, .len = strlen(text),
+	    .mode = mode, .inherit = true };
+
+	return file_write(path, &how, errmsg);
+}
+
+int
+file_replace_unsynced(const char *path, const char *text, mode_t mode,
+    char *errmsg)
+{
+	const struct file_writing how = { .bytes = text, .len = strlen(text),
+	    .mode = mode, .inherit = true, .sync = FILE_SYNC_NONE };
+
+	return file_write(path, &how, errmsg);
+}
+
 void
 file_remove_unfinished(const char *path)
 {
-	char temporary[PATH_MAX];
+	(void)unlink(PATH_FORMAT("%s.tmp", path));
+}
 
-	if (snprintf(temporary, sizeof(temporary), "%s.tmp", path) < PATH_MAX)
-		(void)unlink(temporary);
+int
+file_remove(const char *path, char *errmsg)
+{
+	if (unlink(path) != 0 && errno != ENOENT)
+		return file_fail(errmsg, "remove file", path);
+	return file_sync_parent(path, errmsg);
+}
+
+int
+file_rename_unsynced(const char *from, const char *to, char *errmsg)
+{
+	if (rename(from, to) == 0)
+		return 0;
+	rename_failed(from, to, errmsg);
+	return errno == ENOENT ? FILE_MISSING : -1;
+}
+
+int
+file_rename(const char *from, const char *to, char *errmsg)
+{
+	const int result = file_rename_unsynced(from, to, errmsg);
+
+	return result == 0 ? file_sync_parent(to, errmsg) : result;
+}
+
+int
+file_copy_all(int from_fd, int to_fd)
+{
+	char *block = malloc(COPY_BYTES);
+	ssize_t len;
+
+	if (block == NULL)
+		return -1;
+	do
+		len = file_read_all(from_fd, block, COPY_BYTES);
+	while (len > 0 && file_write_all(to_fd, block, (size_t)len) == 0);
+	free(block);
+	return len == 0 ? 0 : -1;
+}
+
+int
+file_copy(const char *from, const char *to, char *errmsg)
+{
+	const int in = open(from, O_RDONLY | O_CLOEXEC);
+	const int out = in < 0 ? -1 :
+	    open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	int result = 0;
+
+	if (out < 0 || file_copy_all(in, out) != 0 || fsync(out) != 0)
+		result = file_fail(errmsg, "copy file", from);
+	file_close(in);
+	file_close(out);
+	return result;
 }

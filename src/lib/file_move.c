@@ -1,63 +1,121 @@
 /*
- * file_move.c - moves a directory with all its contents.
+ * file_move.c - moves directories and their entries.
  *
- * This code must never copy data or move files to another file system.
+ * An original must never be removed before its copy is flushed to disk.
  */
 #include "lib/file.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/child.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
+
+int
+entry_copy(const char *from, const char *to, char *errmsg)
+{
+	static const char *const env[] = { "LC_ALL=C", NULL };
+	const char *const argv[] = { "/bin/cp", "-a", "--", from, to, NULL };
+
+	return child_run(argv, env, NULL, 0, NULL, 0, errmsg) == 0 ? 0 : -1;
+}
+
+/* The copy gets its name only when it is complete and flushed to disk. */
+static int
+copy_durably(const char *source, const char *to, const char *name, char *errmsg)
+{
+	const char *half = PATH_JOIN(to, ENTRY_MOVING);
+	struct stat st;
+
+	if (entry_remove(half, errmsg) != 0 ||
+	    entry_copy(source, half, errmsg) != 0)
+		return -1;
+	/*
+	 * PostgreSQL accepts a group-readable key only if root owns it.  The
+	 * copy belongs to the PostgreSQL user, so remove the group's
+	 * permissions.
+	 */
+	if (lstat(source, &st) == 0 && S_ISREG(st.st_mode) &&
+	    st.st_uid != geteuid())
+		(void)chmod(half, st.st_mode & 0700);
+	if (file_sync(to, true, errmsg) != 0)
+		return -1;
+	return file_rename(half, PATH_JOIN(to, name), errmsg);
+}
+
+/*
+ * Removes an entry after renaming it, so that an interruption cannot leave a
+ * partial entry under the real name.
+ */
+static int
+discard(const char *directory, const char *name, char *errmsg)
+{
+	const char *half = PATH_JOIN(directory, ENTRY_MOVING);
+
+	if (entry_remove(half, errmsg) != 0 ||
+	    file_rename(PATH_JOIN(directory, name), half, errmsg) != 0)
+		return -1;
+	return entry_remove(half, errmsg);
+}
+
+int
+entry_move(const char *from, const char *to, const char *name, char *errmsg)
+{
+	const char *source = PATH_JOIN(from, name);
+
+	if (entry_exists(to, name) && discard(to, name, errmsg) != 0)
+		return -1;
+	if (file_rename_unsynced(source, PATH_JOIN(to, name), errmsg) == 0)
+		return 0;
+	if (errno != EXDEV || copy_durably(source, to, name, errmsg) != 0)
+		return -1;
+	return discard(from, name, errmsg);
+}
 
 /*
  * Moves the entries of a directory one by one.  An interrupted move can be
  * resumed, because entries that were already moved stay in the target.
  */
+static int
+move_entries(const char *from, const char *to, bool may_copy, char *errmsg)
+{
+	struct walk walk;
+	struct stat st;
+
+	if (stat(from, &st) != 0)
+		return file_fail(errmsg, "move", from);
+	if (directory_make_unsynced(to, st.st_mode & 07777, errmsg) != 0)
+		return -1;
+	walk = directory_walk(from, "*", errmsg);
+	while (walk_next(&walk)) {
+		const char *target = PATH_JOIN(to, walk.name);
+
+		if (file_rename_unsynced(walk.path, target, errmsg) == 0)
+			continue;
+		if (errno != EXDEV || lstat(walk.path, &st) != 0 ||
+		    (!S_ISDIR(st.st_mode) && !may_copy))
+			walk.result = -1;
+		else if (!S_ISDIR(st.st_mode))
+			walk.result = entry_move(from, to, walk.name, errmsg);
+		else {
+			walk.result = move_entries(walk.path, target, may_copy,
+			    errmsg);
+			if (walk.result == 0)
+				(void)rmdir(walk.path);
+		}
+	}
+	return walk.result;
+}
+
 int
 file_move_entries(const char *from, const char *to, char *errmsg)
 {
-	char old[PATH_MAX], new[PATH_MAX];
-	struct dirent *entry;
-	struct stat st;
-	int rc = 0;
-	DIR *dir;
-
-	if (stat(from, &st) != 0 ||
-	    (mkdir(to, st.st_mode & 07777) != 0 && errno != EEXIST) ||
-	    (dir = opendir(from)) == NULL)
-		return fail(errmsg,
-		    "could not move \"%.200s\" to \"%.200s\": %s", from, to,
-		    strerror(errno));
-	while (rc == 0 && (entry = readdir(dir)) != NULL) {
-		if (strcmp(entry->d_name, ".") == 0 ||
-		    strcmp(entry->d_name, "..") == 0)
-			continue;
-		if (snprintf(old, sizeof(old), "%s/%s", from, entry->d_name) >=
-			(int)sizeof(old) ||
-		    snprintf(new, sizeof(new), "%s/%s", to, entry->d_name) >=
-			(int)sizeof(new))
-			rc = fail(errmsg, "a path in \"%.300s\" is too long",
-			    from);
-		else if (rename(old, new) == 0)
-			continue;
-		else if (errno != EXDEV)
-			rc = fail(errmsg,
-			    "could not rename \"%.200s\" to \"%.200s\": %s",
-			    old, new, strerror(errno));
-		else if (file_move_entries(old, new, errmsg) != 0)
-			rc = -1;
-		else
-			(void)rmdir(old);
-	}
-	closedir(dir);
-	return rc;
+	return move_entries(from, to, true, errmsg);
 }
 
 /* Returns whether path is on the same file system as its parent directory. */
@@ -75,26 +133,18 @@ is_on_parent_device(const char *path)
 int
 file_move_directory(const char *from, const char *to, char *errmsg)
 {
-	char moving[PATH_MAX];
+	const char *moving = PATH_FORMAT("%s.moving", to);
 
-	if (rename(from, to) == 0)
+	if (file_rename_unsynced(from, to, errmsg) == 0)
 		return 0;
 	if (errno == EBUSY || (errno == EXDEV && !is_on_parent_device(from)))
 		return fail(errmsg,
 		    "\"%.300s\" is a mount point and cannot be renamed; move "
 		    "its contents elsewhere",
 		    from);
-	if (errno != EXDEV)
-		return fail(errmsg,
-		    "could not rename directory \"%.200s\" to \"%.200s\": %s",
-		    from, to, strerror(errno));
-	snprintf(moving, sizeof(moving), "%s.moving", to);
-	if (file_move_entries(from, moving, errmsg) != 0)
+	if (errno != EXDEV || move_entries(from, moving, false, errmsg) != 0 ||
+	    file_rename_unsynced(moving, to, errmsg) != 0)
 		return -1;
-	if (rename(moving, to) != 0)
-		return fail(errmsg,
-		    "could not rename directory \"%.200s\" to \"%.200s\": %s",
-		    moving, to, strerror(errno));
 	/*
 	 * Remove the emptied directory.  On an overlay file system, a newly
 	 * created directory is not part of the image, and can be renamed.

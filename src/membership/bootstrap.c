@@ -6,21 +6,20 @@
  */
 #include "membership/bootstrap.h"
 
-#include <errno.h>
-#include <ftw.h>
 #include <openssl/rand.h>
 #include <openssl/ssl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "bootstrap_repository.h"
 #include "execute/work_handover.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "lib/stop_point.h"
 #include "lib/workers.h"
 #include "membership/bootstrap_backup.h"
@@ -65,15 +64,7 @@ struct found {
 static int
 make_directory(const struct found *f, const char *name, char *errmsg)
 {
-	char path[CONF_PATH_MAX + 64];
-
-	conf_state_path(&f->conf, path, sizeof(path), name);
-	if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-		snprintf(errmsg, ERRMSG_MAX, "could not create directory "
-		    "\"%s\": %s", path, strerror(errno));
-		return -1;
-	}
-	return 0;
+	return directory_make(PATH_JOIN(f->conf.state_dir, name), 0700, errmsg);
 }
 
 static int
@@ -346,11 +337,10 @@ enable_checksums(struct found *f)
 static int
 mark_data(struct found *f)
 {
-	char path[CONF_PATH_MAX + 64];
-
-	conf_state_path(&f->conf, path, sizeof(path), "markers/" MARKER_WATCHED);
-	return postgres_read_control(&f->pg, &f->control, f->errmsg) != 0 ? -1 :
-	    file_write_text(path, WATCHED_TEXT, f->errmsg);
+	return postgres_read_control(&f->pg, &f->control, f->errmsg) != 0 ?
+	    -1 :
+	    marker_write(f->conf.state_dir, MARKER_WATCHED, WATCHED_TEXT,
+		f->errmsg);
 }
 
 static int
@@ -397,16 +387,6 @@ make_data(struct found *f)
 
 /* ---- the way back ---- */
 
-static int
-remove_entry(const char *path, const struct stat *st, int type,
-    struct FTW *ftw)
-{
-	(void)st;
-	(void)type;
-	(void)ftw;
-	return remove(path);
-}
-
 static void
 undo(struct found *f)
 {
@@ -416,10 +396,11 @@ undo(struct found *f)
 
 	for (i = f->brought ? 1 : 0; i < sizeof(made) / sizeof(made[0]); i++) {
 		conf_state_path(&f->conf, path, sizeof(path), made[i]);
-		nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
+		/* A mount point can only be emptied. */
+		if (entry_remove(path, NULL) != 0)
+			(void)directory_clear(path, MATCH_CONTENTS, NULL);
 	}
-	conf_state_path(&f->conf, path, sizeof(path), "markers/" MARKER_WATCHED);
-	(void)unlink(path);
+	(void)marker_remove(f->conf.state_dir, MARKER_WATCHED, errmsg);
 	/* An adoption that failed leaves what was there: a running server. */
 	(void)adopt_undo(&f->pg, said);
 	if (said[0] != '\0')

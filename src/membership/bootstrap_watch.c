@@ -9,8 +9,6 @@
  */
 #include "membership/bootstrap.h"
 
-#include <dirent.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +19,9 @@
 #include "core/shorten.h"
 #include "execute/execute.h"
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "lib/workers.h"
 #include "membership/certificate.h"
 #include "postgres/postgres_alone.h"
@@ -248,15 +248,6 @@ bootstrap_abandon(const struct conf *conf, char *errmsg)
 	    postgres_file_write(path, "", 0600, NULL, errmsg);
 }
 
-static int
-remove_entry(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-	(void)st;
-	(void)type;
-	(void)ftw;
-	return remove(path);
-}
-
 /*
  * Returns whether the cluster uses an external CA.  The operator supplied the
  * certificates in that case, so the agent must not remove them.
@@ -277,26 +268,18 @@ has_foreign_ca(const struct conf *conf)
 }
 
 static void
-forget_entry(const struct conf *conf, const char *name, bool foreign_ca)
+forget_entry(const char *path, const char *name, bool foreign_ca)
 {
-	static const char *const directories[] = { "markers", "secrets",
-		"tls" };
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	static const char *const directories[] = { MARKERS, "secrets", "tls" };
 	struct stat st;
-	size_t i;
 
-	/* Keep the logs, which explain why the cluster was abandoned. */
-	if (name[0] == '.' || strstr(name, ".log") != NULL ||
-	    strcmp(name, "lock") == 0 || strcmp(name, ABANDONED_FILE) == 0 ||
-	    postgres_path(path, conf->state_dir, name, errmsg) != 0 ||
-	    lstat(path, &st) != 0)
-		return;
-	if (S_ISREG(st.st_mode))
+	if (lstat(path, &st) == 0 && S_ISREG(st.st_mode))
 		(void)unlink(path);
-	for (i = 0; i < (foreign_ca ? 2 : 3); i++)
-		if (strcmp(name, directories[i]) == 0)
-			(void)nftw(path, remove_entry, 16,
-			    FTW_DEPTH | FTW_PHYS);
+	/* A mount point can only be emptied. */
+	for (size_t i = 0; i < (foreign_ca ? 2 : 3); i++)
+		if (strcmp(name, directories[i]) == 0 &&
+		    entry_remove(path, NULL) != 0)
+			(void)directory_clear(path, MATCH_CONTENTS, NULL);
 }
 
 /*
@@ -312,32 +295,32 @@ forget_keys(const struct conf *conf)
 	conf_state_path(conf, path, sizeof(path), "secrets/ca.key");
 	if (access(path, F_OK) != 0)
 		return;
-	forget_entry(conf, "tls", has_foreign_ca(conf));
-	forget_entry(conf, "secrets", false);
+	forget_entry(PATH_JOIN(conf->state_dir, "tls"), "tls",
+	    has_foreign_ca(conf));
+	forget_entry(PATH_JOIN(conf->state_dir, "secrets"), "secrets", false);
 }
 
 void
 bootstrap_forget(const struct conf *conf)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	const struct dirent *entry;
 	bool foreign_ca;
-	DIR *dir;
+	struct walk walk;
 
 	if (postgres_path(path, conf->state_dir, ABANDONED_FILE, errmsg) != 0 ||
 	    access(path, F_OK) != 0)
 		return;
 	foreign_ca = has_foreign_ca(conf);
-	dir = opendir(conf->state_dir);
-	while (dir != NULL && (entry = readdir(dir)) != NULL)
-		forget_entry(conf, entry->d_name, foreign_ca);
-	if (dir != NULL)
-		closedir(dir);
+	/* Keep the logs, which explain why the cluster was abandoned. */
+	walk = directory_walk(conf->state_dir,
+	    "!(.*|*.log*|lock|" ABANDONED_FILE ")", NULL);
+	while (walk_next(&walk))
+		forget_entry(walk.path, walk.name, foreign_ca);
 	/*
 	 * Remove the marker file last, so that an interrupted cleanup is
 	 * repeated.
 	 */
-	if (postgres_file_remove(path, errmsg) == 0)
+	if (walk.result == 0 && file_remove(path, errmsg) == 0)
 		log_info("start",
 		    "removed the state of this node's previous cluster");
 }

@@ -8,7 +8,6 @@
  */
 #include "certificate_files.h"
 
-#include <errno.h>
 #include <openssl/ssl.h>
 #include <stdio.h>
 #include <string.h>
@@ -62,11 +61,8 @@ put_in_place(const struct conf *conf, const char *next, const char *name,
 
 	path_of(conf, from, next);
 	path_of(conf, to, name);
-	if (rename(from, to) != 0 && errno != ENOENT) {
-		snprintf(errmsg, ERRMSG_MAX, "could not rename file \"%s\": %s",
-		    from, strerror(errno));
+	if (file_rename_unsynced(from, to, errmsg) < 0)
 		return -1;
-	}
 	return file_sync_parent(to, errmsg);
 }
 

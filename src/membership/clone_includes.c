@@ -34,14 +34,6 @@ struct collection {
 };
 
 static bool
-is_below(const char *path, const char *directory)
-{
-	const size_t len = strlen(directory);
-
-	return strncmp(path, directory, len) == 0 && path[len] == '/';
-}
-
-static bool
 is_listed(const json_t *list, const char *path)
 {
 	const json_t *entry;
@@ -78,7 +70,7 @@ send_along(struct collection *c, const char *path, const char *text)
 	char *escaped;
 	json_t *entry;
 
-	if (!json_is_array(c->sent) || !is_below(path, c->config_dir))
+	if (!json_is_array(c->sent) || !path_is_below(path, c->config_dir))
 		return false;
 	escaped = escape(text != NULL ? text : "");
 	entry = json_pack("{s:s,s:s,s:b,s:b}", "path", path, "text", escaped,
@@ -95,7 +87,7 @@ collect(void *arg, const char *path, const char *text)
 
 	if (strstr(path, "/..") != NULL)
 		path = realpath(path, resolved);
-	if (path == NULL || is_below(path, c->data_dir) ||
+	if (path == NULL || path_is_below(path, c->data_dir) ||
 	    is_listed(c->sent, path) || is_listed(c->needed, path) ||
 	    send_along(c, path, text))
 		return;

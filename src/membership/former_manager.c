@@ -21,6 +21,7 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "lib/workers.h"
 #include "takeover/manager_account.h"
 
@@ -355,10 +356,11 @@ former_open(struct former_manager *former, bool data_disk_answers)
 	json_decref(kept);
 	if (data_disk_answers)
 		former->found.is.kind = (uint8_t)look_for_traces(pg);
-	conf_state_path(&former->local->conf, path, sizeof(path),
-	    "markers/" MARKER_WATCHED);
 	former->foreign = access(pg->owned_file, F_OK) != 0 &&
-	    (former->found.is.kind != MANAGER_NONE || access(path, F_OK) == 0);
+	    (former->found.is.kind != MANAGER_NONE ||
+		access(MARKER_PATH(former->local->conf.state_dir,
+			   MARKER_WATCHED),
+		    F_OK) == 0);
 }
 
 void

@@ -8,14 +8,13 @@
  */
 #include "secrets_files.h"
 
-#include <errno.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "authorized.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "membership/secrets.h"
@@ -171,9 +170,8 @@ activate_next(const struct conf *conf, unsigned kind)
 			continue;
 		path_of(conf, from, sizeof(from), kind, i - 1, NEXT);
 		path_of(conf, to, sizeof(to), kind, i - 1, "");
-		if (rename(from, to) != 0 && errno != ENOENT)
-			log_error("join", "could not rename file \"%s\": %s",
-			    from, strerror(errno));
+		if (file_rename_unsynced(from, to, errmsg) < 0)
+			log_error("join", "%s", errmsg);
 	}
 	if (file_sync_parent(to, errmsg) != 0)
 		log_error("join", "%s", errmsg);
@@ -274,13 +272,9 @@ secrets_write(const struct conf *conf, const struct wire_secret *secret,
 	char path[CONF_PATH_MAX + 64];
 	unsigned i;
 
-	conf_state_path(conf, path, sizeof(path), "secrets");
-	if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-		snprintf(errmsg, ERRMSG_MAX,
-		    "could not create directory \"%s\": %s", path,
-		    strerror(errno));
+	if (directory_make(PATH_JOIN(conf->state_dir, "secrets"), 0700,
+		errmsg) != 0)
 		return -1;
-	}
 	for (i = SECRET_FILES; i > 0; i--) {
 		if (kinds[secret->kind].file[i - 1] == NULL ||
 		    secret->text[i - 1][0] == '\0')

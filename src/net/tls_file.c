@@ -52,7 +52,6 @@ read_whole(const char *path, size_t *size, bool secret, char *errmsg)
 {
 	struct stat st;
 	char *text = NULL;
-	size_t len = 0;
 	ssize_t n = 0;
 	int fd;
 
@@ -77,11 +76,9 @@ read_whole(const char *path, size_t *size, bool secret, char *errmsg)
 	}
 	*size = (size_t)st.st_size;
 	text = OPENSSL_zalloc(*size + 1);
-	while (text != NULL && len < *size &&
-	    ((n = read(fd, text + len, *size - len)) > 0 ||
-	    (n < 0 && errno == EINTR)))
-		len += n > 0 ? (size_t)n : 0;
-	if (text == NULL || len != *size) {
+	if (text != NULL)
+		n = file_read_all(fd, text, *size);
+	if (n != st.st_size) {
 		fail(errmsg, "could not read file \"%s\": %s", path,
 		    n < 0 ? strerror(errno) : "the file shrank while it was "
 		    "being read");

@@ -8,7 +8,6 @@
 #include "pgbackrest/pgbackrest_conf.h"
 
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/text_lines.h"
@@ -213,15 +213,6 @@ read_file(struct pgbackrest_conf *conf, const char *path, char *errmsg)
 	return result;
 }
 
-static int
-is_included(const struct dirent *entry)
-{
-	const char *suffix = strrchr(entry->d_name, '.');
-
-	return suffix != NULL && suffix != entry->d_name &&
-	    strcmp(suffix, ".conf") == 0;
-}
-
 /*
  * Reads the *.conf files in a directory.  Like pgBackRest, skips dangling
  * symbolic links, such as an editor's lock file.
@@ -230,22 +221,14 @@ static int
 read_directory(struct pgbackrest_conf *conf, const char *directory,
     char *errmsg)
 {
-	struct dirent **entries = NULL;
-	const int count = scandir(directory, &entries, is_included, alphasort);
-	int result = 0;
+	struct walk walk = directory_walk_existing(directory, "?*.conf",
+	    errmsg);
 
-	if (count < 0)
-		return fail(errmsg, "could not read directory \"%s\": %s",
-		    directory, strerror(errno));
-	for (int i = 0; i < count; i++) {
-		const char *path = join(conf, directory, entries[i]->d_name);
-
-		if (result == 0 && (access(path, F_OK) == 0 || errno != ENOENT))
-			result = read_file(conf, path, errmsg);
-		free(entries[i]);
-	}
-	free((void *)entries);
-	return result;
+	while (walk_next(&walk))
+		if (access(walk.path, F_OK) == 0 || errno != ENOENT)
+			walk.result = read_file(conf, keep(conf, walk.path),
+			    errmsg);
+	return walk.result;
 }
 
 /*

@@ -11,7 +11,6 @@
 #include "postgres/postgres.h"
 
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -27,6 +26,7 @@
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 
@@ -81,42 +81,25 @@ static bool
 find_debian(const char *root, const char *data_dir, char *config_dir,
     char *log_file)
 {
-	char base[CONF_PATH_MAX], version_dir[ROOT_PATH_MAX];
-	char file[ROOT_PATH_MAX + 512], value[CONF_PATH_MAX];
-	struct dirent *version, *name;
-	bool found = false;
-	DIR *versions, *names;
+	struct walk walk = directory_search(root, "/etc/postgresql/*/*");
+	char value[CONF_PATH_MAX];
 
-	snprintf(base, sizeof(base), "%.200s/etc/postgresql", root);
-	versions = opendir(base);
-	while (versions != NULL && !found &&
-	    (version = readdir(versions)) != NULL) {
-		if (parse_major(version->d_name) == 0)
+	while (walk_next(&walk)) {
+		const char *version = basename(PATH_PARENT(walk.path));
+		const char *file = PATH_JOIN(walk.path, "postgresql.conf");
+
+		if (parse_major(version) == 0 ||
+		    !postgres_find_setting(file, "data_directory", NULL, value,
+			sizeof(value)) ||
+		    !file_is_same(value, data_dir))
 			continue;
-		snprintf(version_dir, sizeof(version_dir), "%s/%s", base,
-		    version->d_name);
-		names = opendir(version_dir);
-		while (names != NULL && !found &&
-		    (name = readdir(names)) != NULL) {
-			snprintf(file, sizeof(file), "%s/%s/postgresql.conf",
-			    version_dir, name->d_name);
-			if (name->d_name[0] == '.' ||
-			    !postgres_find_setting(file, "data_directory",
-			    NULL, value, sizeof(value)) ||
-			    !file_is_same(value, data_dir))
-				continue;
-			found = snprintf(config_dir, CONF_PATH_MAX, "%s/%s",
-			    version_dir, name->d_name) < CONF_PATH_MAX &&
-			    snprintf(log_file, CONF_PATH_MAX, "%s/var/log/"
-			    "postgresql/postgresql-%s-%s.log", root,
-			    version->d_name, name->d_name) < CONF_PATH_MAX;
-		}
-		if (names != NULL)
-			closedir(names);
+		walk.result = snprintf(config_dir, CONF_PATH_MAX, "%s",
+				  walk.path) < CONF_PATH_MAX &&
+		    snprintf(log_file, CONF_PATH_MAX,
+			"%s/var/log/postgresql/postgresql-%s-%s.log", root,
+			version, walk.name) < CONF_PATH_MAX;
 	}
-	if (versions != NULL)
-		closedir(versions);
-	return found;
+	return walk.result > 0;
 }
 
 static bool

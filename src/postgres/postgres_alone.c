@@ -27,7 +27,6 @@
 #include "lib/file.h"
 
 #define NOTE		"ran.before-failoverd"
-#define PROC_MAX	(256 * 1024)
 
 /* Its children get SIGKILL 5 s after SIGQUIT. */
 #define IMMEDIATE_MS	10000
@@ -135,21 +134,16 @@ note_path(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
 static void
 put_strings(FILE *out, pid_t pid, const char *name, const char *key)
 {
-	char path[64], *text = malloc(PROC_MAX);
-	size_t len, at;
-	FILE *file;
+	char *text;
+	size_t len;
 
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
-	file = text != NULL ? fopen(path, "re") : NULL;
-	if (file != NULL) {
-		len = fread(text, 1, PROC_MAX - 1, file);
-		text[len] = '\0';
-		for (at = 0; at < len; at += strlen(text + at) + 1)
-			/* A function of a shell has many lines. */
-			if (strchr(text + at, '\n') == NULL)
-				fprintf(out, "%s %s\n", key, text + at);
-		fclose(file);
-	}
+	if (file_load_bytes(PATH_FORMAT("/proc/%d/%s", (int)pid, name), &text,
+		&len, NULL) != 0)
+		return;
+	for (size_t at = 0; at < len; at += strlen(text + at) + 1)
+		/* A function of a shell has many lines. */
+		if (strchr(text + at, '\n') == NULL)
+			fprintf(out, "%s %s\n", key, text + at);
 	free(text);
 }
 
@@ -157,26 +151,21 @@ put_strings(FILE *out, pid_t pid, const char *name, const char *key)
 static void
 put_log(FILE *out, pid_t pid)
 {
-	char path[64], target[CONF_PATH_MAX];
+	char target[CONF_PATH_MAX];
 	struct stat st;
-	ssize_t n;
 
-	snprintf(path, sizeof(path), "/proc/%d/fd/2", (int)pid);
-	n = readlink(path, target, sizeof(target) - 1);
-	if (n <= 0)
-		return;
-	target[n] = '\0';
-	if (stat(target, &st) == 0 && S_ISREG(st.st_mode))
+	if (file_read_link(PATH_FORMAT("/proc/%d/fd/2", (int)pid), target,
+		sizeof(target)) &&
+	    stat(target, &st) == 0 && S_ISREG(st.st_mode))
 		fprintf(out, "log %s\n", target);
 }
 
 int
 postgres_note_alone(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX], unit[ALONE_UNIT_MAX], exe[64];
+	char path[CONF_PATH_MAX], unit[ALONE_UNIT_MAX];
 	char program[CONF_PATH_MAX], *text = NULL;
 	size_t size = 0;
-	ssize_t n;
 	FILE *out;
 	pid_t pid;
 	int result;
@@ -188,9 +177,8 @@ postgres_note_alone(const struct postgres *pg, char *errmsg)
 	out = open_memstream(&text, &size);
 	if (out == NULL)
 		return fail(errmsg, "out of memory");
-	snprintf(exe, sizeof(exe), "/proc/%d/exe", (int)pid);
-	n = readlink(exe, program, sizeof(program) - 1);
-	program[n > 0 ? n : 0] = '\0';
+	file_read_link(PATH_FORMAT("/proc/%d/exe", (int)pid), program,
+	    sizeof(program));
 	postgres_unit_of(pid, unit);
 	fprintf(out, "program %s\nunit %s\n", program, unit);
 	put_log(out, pid);

@@ -7,9 +7,7 @@
  */
 #include "postgres/postgres.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +18,7 @@
 #include "core/wal_file.h"
 #include "guard/procfs.h"
 #include "lib/clock.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 
 #define SEGMENT_BYTES_DEFAULT (UINT64_C(16) << 20)
@@ -34,19 +33,8 @@
 static ssize_t
 read_proc(pid_t pid, const char *name, char *text, size_t size)
 {
-	char path[64];
-	ssize_t n, i;
-	int fd, saved;
+	ssize_t n = file_read_proc(pid, name, text, size), i;
 
-	text[0] = '\0';
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd == -1)
-		return -1;
-	n = read(fd, text, size - 1);
-	saved = errno;
-	close(fd);
-	errno = saved;
 	if (n < 0)
 		return -1;
 	while (n > 1 && text[n - 1] == '\0' && text[n - 2] == '\0')
@@ -377,26 +365,24 @@ static struct {
 static void
 read_sockets(pid_t pid, struct sockets *sockets)
 {
-	char path[64], name[64], target[64];
+	struct walk walk = directory_walk_existing(PATH_FORMAT("/proc/%d/fd",
+						       (int)pid),
+	    "*", NULL);
 	unsigned long long inode;
-	struct dirent *entry;
-	DIR *dir;
+	char target[64];
 
-	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
-	dir = opendir(path);
-	sockets->count = dir == NULL ? -1 : 0;
-	while (sockets->count >= 0 && (entry = readdir(dir)) != NULL) {
-		snprintf(name, sizeof(name), "fd/%.32s", entry->d_name);
-		if (procfs_link(pid, name, target, sizeof(target)) != 0 ||
+	sockets->count = 0;
+	while (walk_next(&walk)) {
+		if (!file_read_link(walk.path, target, sizeof(target)) ||
 		    sscanf(target, "socket:[%llu]", &inode) != 1)
 			continue;
 		if (sockets->count == SOCKETS_MAX)
-			sockets->count = -1;
+			walk.result = -1;
 		else
 			sockets->inodes[sockets->count++] = inode;
 	}
-	if (dir != NULL)
-		closedir(dir);
+	if (walk.result != 0)
+		sockets->count = -1;
 }
 
 static bool
@@ -607,21 +593,18 @@ lsn_of_file(const char *text, uint64_t segment_bytes)
 static lsn_t
 lsn_of_open_file(pid_t startup, uint64_t segment_bytes)
 {
-	char path[64], name[64], file[CONF_PATH_MAX];
-	struct dirent *entry;
+	struct walk walk = directory_walk(PATH_FORMAT("/proc/%d/fd",
+					      (int)startup),
+	    "*", NULL);
+	char file[CONF_PATH_MAX];
 	lsn_t place = { 0 };
-	DIR *dir;
 
-	snprintf(path, sizeof(path), "/proc/%d/fd", (int)startup);
-	dir = opendir(path);
-	while (dir != NULL && !lsn_is_known(place) &&
-	    (entry = readdir(dir)) != NULL) {
-		snprintf(name, sizeof(name), "fd/%.32s", entry->d_name);
-		if (procfs_link(startup, name, file, sizeof(file)) == 0)
+	walk.order = WALK_NUMERIC;
+	while (walk_next(&walk))
+		if (!lsn_is_known(place) &&
+		    procfs_link(startup, PATH_JOIN("fd", walk.name), file,
+			sizeof(file)) == 0)
 			place = lsn_of_file(file, segment_bytes);
-	}
-	if (dir != NULL)
-		closedir(dir);
 	return place;
 }
 

@@ -9,7 +9,6 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +20,7 @@
 #include "core/shorten.h"
 #include "host/postgres_file.h"
 #include "lib/fail.h"
+#include "lib/marker.h"
 #include "postgres/tablespaces.h"
 #include "postgres_last_error.h"
 
@@ -60,25 +60,10 @@ static void
 read_log(const char *path, int64_t from, struct postgres_last_error *words)
 {
 	char text[LOG_TAIL + 1];
-	struct stat st;
-	ssize_t n;
-	int fd;
 
 	memset(words, 0, sizeof(*words));
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return;
-	if (fstat(fd, &st) == 0) {
-		/* It may have been rotated. */
-		if (from > st.st_size)
-			from = 0;
-		if (st.st_size - from > LOG_TAIL)
-			from = st.st_size - LOG_TAIL;
-		n = pread(fd, text, LOG_TAIL, (off_t)from);
-		text[n > 0 ? n : 0] = '\0';
+	if (file_read_tail(path, from, text, sizeof(text)) >= 0)
 		postgres_find_last_error(text, words);
-	}
-	close(fd);
 }
 
 /* "stderr log/postgresql-Mon.log": where its logging collector writes. */
@@ -119,26 +104,21 @@ read_words(const struct postgres *pg, int64_t from,
 static int
 check_places(const struct postgres *pg, char *errmsg)
 {
-	char file[CONF_PATH_MAX], name[PLACE_NAME_MAX], path[CONF_PATH_MAX];
-	const char *rest;
-	char *text;
-	int result;
+	char text[PLACES_SIZE], name[PLACE_NAME_MAX], path[CONF_PATH_MAX];
+	const char *rest = text;
 
-	if (postgres_path(file, pg->state_dir, "markers/" PLACES_FILE,
-	    errmsg) != 0)
+	if (marker_read(pg->state_dir, MARKER_TABLESPACES, text, sizeof(text),
+		errmsg) < 0)
 		return -1;
-	result = postgres_file_read(file, &text, errmsg);
-	if (result != 0)
-		return result > 0 ? 0 : -1;
-	rest = text;
-	while (result == 0 && (rest = places_next(rest, name, path)) != NULL)
+	while ((rest = places_next(rest, name, path)) != NULL)
 		if (access(path, F_OK) != 0)
-			result = fail(errmsg, "directory \"%.300s\" for %s is "
-			    "missing; check that its disk is mounted", path,
+			return fail(errmsg,
+			    "directory \"%.300s\" for %s is missing; check "
+			    "that its disk is mounted",
+			    path,
 			    strcmp(name, PLACES_WAL) == 0 ? "WAL" :
-			    "tablespaces");
-	free(text);
-	return result;
+							    "tablespaces");
+	return 0;
 }
 
 /* Nothing of ours runs, so nobody should listen there. */

@@ -16,6 +16,7 @@
 
 #include "core/limits.h"
 #include "guard/procfs.h"
+#include "lib/file.h"
 #include "postgres/postgres.h"
 
 /* most child processes examined in one call; the rest wait for the next call */
@@ -64,23 +65,6 @@ take_child(pid_t pid, const void *arg)
 		children->each[children->count++].pid = pid;
 }
 
-/* Reads a process title; the title is "" if the process has exited. */
-static void
-read_title(pid_t pid, char *title, size_t size)
-{
-	char path[64];
-	size_t len = 0;
-	FILE *file;
-
-	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
-	file = fopen(path, "re");
-	if (file != NULL) {
-		len = fread(title, 1, size - 1, file);
-		fclose(file);
-	}
-	title[len] = '\0';
-}
-
 int
 postgres_end_blocking_senders(pid_t postmaster)
 {
@@ -93,14 +77,16 @@ postgres_end_blocking_senders(pid_t postmaster)
 	if (procfs_children(-1, postmaster, take_child, &children) < 0)
 		return -1;
 	for (i = 0; i < list.count; i++) {
-		read_title(list.each[i].pid, title, sizeof(title));
+		file_read_proc(list.each[i].pid, "cmdline", title,
+		    sizeof(title));
 		(void)postgres_sender_blocks_stop(title, most,
 		    &list.each[i].sent);
 		most = lsn_max(most, list.each[i].sent);
 	}
 	(void)nanosleep(&moment, NULL);
 	for (i = 0; i < list.count; i++) {
-		read_title(list.each[i].pid, title, sizeof(title));
+		file_read_proc(list.each[i].pid, "cmdline", title,
+		    sizeof(title));
 		if (postgres_sender_blocks_stop(title, most, &own) &&
 		    own.value == list.each[i].sent.value &&
 		    procfs_signal_child(list.each[i].pid, postmaster,

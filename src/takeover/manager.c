@@ -8,9 +8,7 @@
  */
 #include "takeover/manager.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +16,7 @@
 #include <unistd.h>
 
 #include "core/mutant.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -46,18 +45,9 @@ struct process {
 static size_t
 read_strings(pid_t pid, const char *name, char *text, size_t size)
 {
-	char path[64];
-	size_t len = 0;
-	FILE *file;
+	const ssize_t len = file_read_proc(pid, name, text, size);
 
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
-	file = fopen(path, "re");
-	if (file != NULL) {
-		len = fread(text, 1, size - 1, file);
-		(void)fclose(file);
-	}
-	text[len] = '\0';
-	return len;
+	return len > 0 ? (size_t)len : 0;
 }
 
 /*
@@ -117,14 +107,6 @@ as_seen_by(const struct process *process, const char *name, char *path)
 	return path;
 }
 
-static const char *
-base_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash != NULL ? slash + 1 : path;
-}
-
 /* Skips the options of Python, and returns the name of its script or module. */
 static const char *
 python_program(struct process *process)
@@ -137,7 +119,7 @@ python_program(struct process *process)
 		    strstr(word, "patroni/__main__.py") != NULL)
 			return "patroni";
 		if (word[0] != '-')
-			return base_name(word);
+			return basename(word);
 		if (strcmp(word, "-W") == 0 || strcmp(word, "-X") == 0)
 			process->first++;
 	}
@@ -154,7 +136,7 @@ kind_of(struct process *process)
 	size_t at,
 	    len = read_strings(process->pid, "cmdline", process->text,
 		sizeof(process->text));
-	const char *name = base_name(process->text), *next;
+	const char *name = basename(process->text), *next;
 	unsigned kind;
 
 	for (at = 0, process->count = 0; at < len && process->count < WORDS_MAX;
@@ -394,7 +376,7 @@ find_unit(pid_t pid, char unit[MANAGER_UNIT_MAX + 1])
 
 	(void)read_strings(pid, "cgroup", text, sizeof(text));
 	while ((line = strsep(&rest, "\n")) != NULL) {
-		name = base_name(line);
+		name = basename(line);
 		len = strlen(name);
 		if (len <= 8 || len - 8 > MANAGER_UNIT_MAX ||
 		    strcmp(name + len - 8, ".service") != 0)
@@ -409,14 +391,12 @@ find_unit(pid_t pid, char unit[MANAGER_UNIT_MAX + 1])
 static bool
 matches(const char *before, const char *unit, const char *after)
 {
-	char pattern[256];
-	glob_t found;
-	bool any;
+	struct walk walk = directory_search("",
+	    PATH_FORMAT("%s%s%s", before, unit, after));
 
-	snprintf(pattern, sizeof(pattern), "%s%s%s", before, unit, after);
-	any = glob(pattern, GLOB_NOESCAPE, NULL, &found) == 0;
-	globfree(&found);
-	return any;
+	while (walk_next(&walk))
+		walk.result = 1;
+	return walk.result > 0;
 }
 
 static bool
@@ -426,7 +406,7 @@ is_enabled(const char *unit)
 
 	snprintf(path, sizeof(path), "/etc/systemd/system/%s.service", unit);
 	if (unit[0] == '\0' ||
-	    (readlink(path, target, sizeof(target) - 1) > 0 &&
+	    (file_read_link(path, target, sizeof(target)) &&
 		strcmp(target, "/dev/null") == 0))
 		return false;
 	return matches("/etc/systemd/system/*.wants/", unit, ".service") ||
@@ -451,7 +431,7 @@ guess_unit(const char *data_dir, struct manager *manager)
 		manager->config) ||
 	    manager->is.kind != MANAGER_PATRONI || unit[0] != '\0')
 		return;
-	name = base_name(manager->config);
+	name = basename(manager->config);
 	suffix = strstr(name, ".y");
 	if (suffix != NULL)
 		snprintf(unit, sizeof(manager->is.unit), "patroni@%.*s",
@@ -508,25 +488,23 @@ find_process(const char *data_dir, struct manager *manager)
 {
 	enum naming naming = take_process(manager->pid, data_dir, manager);
 	struct manager before, candidate;
-	const struct dirent *entry;
-	DIR *proc;
+	struct walk walk;
 
 	if (naming == NAMES_OURS)
 		return true;
 	if (naming == NAMES_ANOTHER)
 		manager->pid = 0;
 	before = *manager;
-	proc = opendir("/proc");
-	while (proc != NULL && naming != NAMES_OURS &&
-	    (entry = readdir(proc)) != NULL) {
+	walk = directory_walk("/proc", MATCH_NUMBER, NULL);
+	walk.order = WALK_NUMERIC;
+	while (walk_next(&walk)) {
 		candidate = before;
-		naming = take_process((pid_t)strtol(entry->d_name, NULL, 10),
+		naming = take_process((pid_t)strtol(walk.name, NULL, 10),
 		    data_dir, &candidate);
 		if (naming == NAMES_OURS || manager->pid == 0)
 			*manager = candidate;
+		walk.result = naming == NAMES_OURS;
 	}
-	if (proc != NULL)
-		(void)closedir(proc);
 	return manager->pid != 0;
 }
 

@@ -4,12 +4,12 @@
  *
  * Only a configuration that names this node's data directory is accepted.
  */
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "manager_config.h"
@@ -37,17 +37,11 @@ any_path(const struct config_search *search, const char *directory,
     const char *pattern,
     bool (*test)(const struct config_search *, const char *))
 {
-	char whole[2 * CONF_PATH_MAX];
-	bool found = false;
-	glob_t paths = { 0 };
-	size_t i;
+	struct walk walk = directory_search(directory, pattern);
 
-	snprintf(whole, sizeof(whole), "%s%s", directory, pattern);
-	if (glob(whole, GLOB_BRACE, NULL, &paths) == 0)
-		for (i = 0; i < paths.gl_pathc && !found; i++)
-			found = test(search, paths.gl_pathv[i]);
-	globfree(&paths);
-	return found;
+	while (walk_next(&walk))
+		walk.result = test(search, walk.path);
+	return walk.result > 0;
 }
 
 static bool

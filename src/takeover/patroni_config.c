@@ -6,20 +6,18 @@
  * The order of precedence follows patroni/config.py in versions 3 and 4.
  */
 #include <ctype.h>
-#include <dirent.h>
-#include <errno.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "manager_config.h"
 #include "yaml_json.h"
 
-#define FILE_MAX_BYTES ((size_t)4 * 1024 * 1024)
 #define PREFIX	       "PATRONI_"
 #define WHOLE_VARIABLE PREFIX "CONFIGURATION"
 
@@ -64,63 +62,32 @@ add_text(json_t *config, const char *name, const char *bytes, size_t len,
 }
 
 static int
-add_file(json_t *config, const char *path, size_t size, char *errmsg)
+add_file(json_t *config, const char *path, char *errmsg)
 {
-	FILE *file;
 	char *bytes;
+	size_t size;
 	int result;
 
-	if (size > FILE_MAX_BYTES)
-		return fail(errmsg, "file \"%s\" is larger than 4 MB", path);
-	file = fopen(path, "re");
-	if (file == NULL)
-		return fail(errmsg, "could not open file \"%s\": %s", path,
-		    strerror(errno));
-	bytes = malloc(size + 1);
-	if (bytes == NULL || fread(bytes, 1, size + 1, file) != size)
-		result = fail(errmsg, "could not read all of \"%s\"", path);
-	else
-		result = add_text(config, path, bytes, size, errmsg);
+	if (file_load_bytes(path, &bytes, &size, errmsg) != 0)
+		return -1;
+	result = add_text(config, path, bytes, size, errmsg);
 	free(bytes);
-	(void)fclose(file);
 	return result;
-}
-
-static int
-has_yaml_name(const struct dirent *entry)
-{
-	return fnmatch("*.y?(a)ml", entry->d_name, FNM_EXTMATCH) == 0;
-}
-
-static int
-compare_names(const struct dirent **a, const struct dirent **b)
-{
-	return strcmp((*a)->d_name, (*b)->d_name);
 }
 
 static int
 add_path(json_t *config, const char *path, char *errmsg)
 {
-	char file[3 * CONF_PATH_MAX];
-	struct dirent **entries;
-	int count, i, result = 0;
+	struct walk walk;
 	struct stat st;
 
-	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
-		return add_file(config, path, (size_t)st.st_size, errmsg);
-	count = scandir(path, &entries, has_yaml_name, compare_names);
-	if (count < 0)
-		return fail(errmsg, "could not open \"%s\": %s", path,
-		    strerror(errno));
-	for (i = 0; i < count; i++) {
-		snprintf(file, sizeof(file), "%s/%s", path, entries[i]->d_name);
-		if (result == 0 && stat(file, &st) == 0 && S_ISREG(st.st_mode))
-			result = add_file(config, file, (size_t)st.st_size,
-			    errmsg);
-		free(entries[i]);
-	}
-	free(entries);
-	return result;
+	if (stat(path, &st) != 0 || S_ISREG(st.st_mode))
+		return add_file(config, path, errmsg);
+	walk = directory_walk(path, "*.y?(a)ml", errmsg);
+	while (walk_next(&walk))
+		if (stat(walk.path, &st) == 0 && S_ISREG(st.st_mode))
+			walk.result = add_file(config, walk.path, errmsg);
+	return walk.result;
 }
 
 /* ---- the environment ---- */

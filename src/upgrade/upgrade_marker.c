@@ -7,15 +7,13 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
+#include "lib/marker.h"
 #include "upgrade_fields.h"
-
-#define MARKER "markers/" UPGRADE_MARKER
 
 #define TEXT(member)   UPGRADE_TEXT(struct upgrade_side, member)
 #define NUMBER(member) UPGRADE_NUMBER(struct upgrade_side, member)
@@ -56,13 +54,12 @@ int
 upgrade_marker_read(const char *state_dir, struct upgrade_marker *marker,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX], why[ERRMSG_MAX], *text;
+	const char *path = MARKER_PATH(state_dir, MARKER_UPGRADE);
+	char why[ERRMSG_MAX], *text;
 	json_t *object;
 	int result;
 
 	memset(marker, 0, sizeof(*marker));
-	if (postgres_path(path, state_dir, MARKER, errmsg) != 0)
-		return -1;
 	result = postgres_file_read(path, &text, errmsg);
 	if (result != 0)
 		return result < 0 ? -1 : 0;
@@ -79,7 +76,7 @@ upgrade_marker_write(const char *state_dir, const struct upgrade_marker *marker,
     char *errmsg)
 {
 	json_t *object = upgrade_fields_write(marker_fields, marker);
-	char path[CONF_PATH_MAX], *text;
+	char *text;
 	int result = -1;
 
 	json_object_set_new(object, "phase",
@@ -89,12 +86,10 @@ upgrade_marker_write(const char *state_dir, const struct upgrade_marker *marker,
 	json_object_set_new(object, "to",
 	    upgrade_fields_write(side_fields, &marker->to));
 	text = json_line(object);
-	if (postgres_path(path, state_dir, "markers", errmsg) == 0)
-		(void)mkdir(path, 0700);
 	if (text == NULL)
 		fail(errmsg, "out of memory");
-	else if (postgres_path(path, state_dir, MARKER, errmsg) == 0)
-		result = file_write_text(path, text, errmsg);
+	else
+		result = marker_write(state_dir, MARKER_UPGRADE, text, errmsg);
 	free(text);
 	return result;
 }
@@ -102,11 +97,7 @@ upgrade_marker_write(const char *state_dir, const struct upgrade_marker *marker,
 int
 upgrade_marker_remove(const char *state_dir, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-
-	if (postgres_path(path, state_dir, MARKER, errmsg) != 0)
-		return -1;
-	return postgres_file_remove(path, errmsg);
+	return marker_remove(state_dir, MARKER_UPGRADE, errmsg);
 }
 
 void

@@ -4,7 +4,6 @@
  */
 #include "backup_run.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -12,12 +11,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "channel.h"
 #include "core/shorten.h"
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "postgres/postgres_way_in.h"
 
@@ -129,15 +128,6 @@ run_prefix_error(struct backup_run *run, const char *words)
 
 /* ---- files ---- */
 
-static void
-remove_tree(const char *path)
-{
-	char errmsg[ERRMSG_MAX];
-
-	if (file_empty_directory(path, errmsg) == 0)
-		(void)rmdir(path);
-}
-
 /*
  * Removes the scratch directories of killed runs, including an earlier run that
  * had this process's PID.
@@ -145,20 +135,14 @@ remove_tree(const char *path)
 static void
 sweep(const char *parent)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	DIR *dir = opendir(parent);
-	const struct dirent *entry;
-	pid_t pid;
+	struct walk walk = directory_walk(parent, MATCH_NUMBER, NULL);
 
-	if (dir == NULL)
-		return;
-	while ((entry = readdir(dir)) != NULL) {
-		pid = (pid_t)strtol(entry->d_name, NULL, 10);
-		if (pid > 0 && (pid == getpid() || kill(pid, 0) != 0) &&
-		    postgres_path(path, parent, entry->d_name, errmsg) == 0)
-			remove_tree(path);
+	while (walk_next(&walk)) {
+		const pid_t pid = (pid_t)strtol(walk.name, NULL, 10);
+
+		if (pid > 0 && (pid == getpid() || kill(pid, 0) != 0))
+			(void)entry_remove(walk.path, NULL);
 	}
-	closedir(dir);
 }
 
 int
@@ -187,7 +171,7 @@ void
 run_end(struct backup_run *run)
 {
 	if (run->scratch[0] != '\0')
-		remove_tree(run->scratch);
+		(void)entry_remove(run->scratch, NULL);
 	run->scratch[0] = '\0';
 }
 
@@ -207,13 +191,11 @@ nearest_directory(const char *path, char found[CONF_PATH_MAX])
 int64_t
 free_bytes(const char *path)
 {
-	char there[CONF_PATH_MAX];
-	struct statvfs disk;
+	uint64_t bytes;
 
-	nearest_directory(path, there);
-	return statvfs(there, &disk) != 0 ?
-	    -1 :
-	    (int64_t)(disk.f_bavail * disk.f_frsize);
+	if (file_free_space(PATH_EXISTING(path), &bytes, NULL, NULL) != 0)
+		return -1;
+	return (int64_t)bytes;
 }
 
 /* ---- the cluster ---- */

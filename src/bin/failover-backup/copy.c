@@ -16,6 +16,7 @@
 #include "catalog.h"
 #include "core/shorten.h"
 #include "host/postgres_file.h"
+#include "lib/marker.h"
 #include "upgrade/upgrade_programs.h"
 
 const char *
@@ -127,7 +128,8 @@ verb_make(struct backup_run *run)
 	init_copy(run, &copy);
 	if (pgbackrest_open(run, (size_t)restore_plan_read(plan).number,
 		&repo) != 0 ||
-	    copy_create(&copy, RESTORED_COPY, restore_location_read(plan).dir,
+	    copy_create(&copy, MARKER_RESTORE_COPY,
+		restore_location_read(plan).dir,
 		restore_plan_read(plan).bytes) != 0 ||
 	    choose_programs(&copy) != 0)
 		return NULL;
@@ -152,7 +154,7 @@ find_copy(struct backup_run *run, struct restored_copy *copy)
 	int found;
 
 	init_copy(run, copy);
-	found = restored_find(&run->pg, RESTORED_COPY, &copy->place,
+	found = restored_find(&run->pg, MARKER_RESTORE_COPY, &copy->place,
 	    run->errmsg);
 	if (found == 1 && copy->place.timeline == run->request.timeline)
 		return choose_programs(copy);
@@ -192,9 +194,9 @@ json_t *
 verb_discard(struct backup_run *run)
 {
 	return restored_discard(&run->pg,
-		   strcmp(run->request.marker, RESTORED_TEST) == 0 ?
-		       RESTORED_TEST :
-		       RESTORED_COPY,
+		   strcmp(run->request.marker, MARKER_RESTORE_TEST) == 0 ?
+		       MARKER_RESTORE_TEST :
+		       MARKER_RESTORE_COPY,
 		   run->errmsg) == 0 ?
 	    json_object() :
 	    NULL;

@@ -4,25 +4,26 @@
  * The directory must be empty, and must not be inside the node's data directory
  * or one of its tablespaces.
  */
-#include <dirent.h>
 #include <errno.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "copy.h"
 #include "core/mutant.h"
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/file.h"
+#include "lib/marker.h"
+#include "postgres/tablespaces.h"
 
 #define MB (INT64_C(1024) * 1024)
 /* Space for WAL, needed in addition to the data size plus a tenth. */
 #define SPARE_BYTES (128 * MB)
-#define OPEN_FILES  16
 #define ELSEWHERE                                                              \
 	"Choose an empty directory with --data-dir DIR, or "                   \
 	"another node with --node."
@@ -53,63 +54,29 @@ static bool
 is_inside(const char *path, const char *directory)
 {
 	char real[2][PATH_MAX];
-	size_t len;
 
-	if (realpath(path, real[0]) == NULL ||
-	    realpath(directory, real[1]) == NULL)
-		return false;
-	len = strlen(real[1]);
-	return strncmp(real[0], real[1], len) == 0 &&
-	    (real[0][len] == '/' || real[0][len] == '\0');
+	return realpath(path, real[0]) != NULL &&
+	    realpath(directory, real[1]) != NULL &&
+	    (strcmp(real[0], real[1]) == 0 || path_is_below(real[0], real[1]));
 }
 
-/*
- * Returns true if an entry of the directory contains the path "around",
- * following links.  If around is NULL, returns true if the directory has any
- * entry or cannot be read.
- */
+/* Returns true if the path is inside a matching entry, following links. */
 static bool
-has_entry(const char *directory, const char *around)
+is_inside_any(const char *path, const char *directory, const char *pattern)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	DIR *dir = opendir(directory);
-	const struct dirent *entry;
-	bool found = false;
+	struct walk walk = directory_walk(directory, pattern, NULL);
 
-	if (dir == NULL)
-		return around == NULL && errno != ENOENT;
-	while (!found && (entry = readdir(dir)) != NULL)
-		found = strcmp(entry->d_name, ".") != 0 &&
-		    strcmp(entry->d_name, "..") != 0 &&
-		    (around == NULL ||
-			(postgres_path(path, directory, entry->d_name,
-			     errmsg) == 0 &&
-			    is_inside(around, path)));
-	closedir(dir);
-	return found;
+	while (walk_next(&walk))
+		walk.result = is_inside(path, walk.path);
+	return walk.result > 0;
 }
 
 static bool
 is_in_use(const struct backup_run *run, const char *path)
 {
-	char links[PATH_SIZE];
-
-	snprintf(links, sizeof(links), "%s/pg_tblspc", run->conf.data_dir);
 	return is_inside(path, run->conf.data_dir) ||
-	    has_entry(run->conf.data_dir, path) || has_entry(links, path);
-}
-
-/* This is global because nftw() passes no argument to its callback. */
-static int64_t used_bytes;
-
-static int
-count_blocks(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-	(void)path;
-	(void)ftw;
-	if (type == FTW_F)
-		used_bytes += (int64_t)st->st_blocks * S_BLKSIZE;
-	return 0;
+	    is_inside_any(path, run->conf.data_dir, "*") ||
+	    is_inside_any(path, run->conf.data_dir, MATCH_TABLESPACES);
 }
 
 /*
@@ -119,17 +86,15 @@ count_blocks(const char *path, const struct stat *st, int type, struct FTW *ftw)
 static int64_t
 bytes_of_test(struct backup_run *run, const char *dir)
 {
-	char there[CONF_PATH_MAX];
 	struct stat ours, tests;
 	struct restored test;
 
-	used_bytes = 0;
-	nearest_directory(dir, there);
-	if (restored_find(&run->pg, RESTORED_TEST, &test, run->errmsg) == 1 &&
-	    stat(there, &ours) == 0 && stat(test.dir, &tests) == 0 &&
-	    ours.st_dev == tests.st_dev)
-		(void)nftw(test.dir, count_blocks, OPEN_FILES, FTW_PHYS);
-	return used_bytes;
+	if (restored_find(&run->pg, MARKER_RESTORE_TEST, &test, run->errmsg) ==
+		1 &&
+	    stat(PATH_EXISTING(dir), &ours) == 0 &&
+	    stat(test.dir, &tests) == 0 && ours.st_dev == tests.st_dev)
+		return (int64_t)entry_measure(test.dir).allocated_bytes;
+	return 0;
 }
 
 int
@@ -161,7 +126,8 @@ copy_check_directory(struct backup_run *run, const char *dir, int64_t bytes)
 		return run_fail_hint(run, ELSEWHERE,
 		    "\"%s\" is in use by the database of %s", dir,
 		    run->conf.node);
-	if (has_entry(dir, NULL) && !RULE_OFF("backup-into-empty"))
+	if (directory_count(dir, MATCH_CONTENTS) != 0 &&
+	    !RULE_OFF("backup-into-empty"))
 		return run_fail_hint(run, ELSEWHERE,
 		    "\"%s\" on %s is not an empty directory", dir,
 		    run->conf.node);

@@ -4,7 +4,6 @@
  * pgBackRest reports nothing while it copies, so a thread measures the files.
  */
 #include <errno.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -12,20 +11,18 @@
 
 #include "copy.h"
 #include "lib/clock.h"
+#include "lib/directory.h"
+#include "postgres/tablespaces.h"
 
 #define MB	     (INT64_C(1024) * 1024)
 #define PAUSE_MIN_MS 2000
 #define PAUSE_MAX_MS 30000
-#define OPEN_FILES   16
 
 struct progress_watch {
 	struct restored_copy *copy;
 	int64_t total_bytes;
 	sem_t ended;
 };
-
-/* This is global because nftw() passes no argument to its callback. */
-static int64_t counted_bytes;
 
 /*
  * The pauses grow, so that a long restore does not flood the terminal and the
@@ -39,14 +36,17 @@ next_pause_ms(int64_t last_ms)
 	return last_ms < PAUSE_MAX_MS ? last_ms + 1000 : PAUSE_MAX_MS;
 }
 
-static int
-count_file(const char *path, const struct stat *st, int type, struct FTW *ftw)
+static int64_t
+restored_bytes(const char *data_dir)
 {
-	(void)path;
-	(void)ftw;
-	if (type == FTW_F)
-		counted_bytes += st->st_size;
-	return 0;
+	struct walk walk = directory_walk(data_dir, MATCH_TABLESPACES, NULL);
+	uint64_t bytes = entry_measure(PATH_JOIN(data_dir, ".")).bytes;
+	char target[PATH_MAX];
+
+	while (walk_next(&walk))
+		if (file_read_link(walk.path, target, sizeof(target)))
+			bytes += entry_measure(PATH_JOIN(walk.path, ".")).bytes;
+	return (int64_t)bytes;
 }
 
 static void *
@@ -54,7 +54,7 @@ watch_files(void *arg)
 {
 	struct progress_watch *watch = arg;
 	struct timespec until;
-	int64_t pause_ms = 0;
+	int64_t pause_ms = 0, counted_bytes;
 
 	for (;;) {
 		pause_ms = next_pause_ms(pause_ms);
@@ -63,9 +63,7 @@ watch_files(void *arg)
 		if (sem_timedwait(&watch->ended, &until) == 0 ||
 		    errno == EINVAL)
 			return NULL;
-		counted_bytes = 0;
-		(void)nftw(watch->copy->place.pg.data_dir, count_file,
-		    OPEN_FILES, 0);
+		counted_bytes = restored_bytes(watch->copy->place.pg.data_dir);
 		if (counted_bytes < watch->total_bytes)
 			run_progress(watch->copy->run,
 			    "restored %" PRId64 " of %" PRId64 " MB",

@@ -6,7 +6,6 @@
  * directory of the copy is mounted over each such path.  Afterwards the links
  * in pg_tblspc are changed to point to those directories.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -18,7 +17,9 @@
 
 #include "catalog.h"
 #include "copy.h"
+#include "lib/directory.h"
 #include "lib/file.h"
+#include "postgres/tablespaces.h"
 
 static const char *
 cover_of(const struct restored_copy *copy, size_t number, char path[PATH_SIZE])
@@ -125,21 +126,21 @@ copy_cover_tablespaces(const void *arg)
 }
 
 static int
-redirect_link(struct restored_copy *copy, int directory, const char *name)
+redirect_link(struct restored_copy *copy, const char *path)
 {
 	char target[PATH_SIZE] = "", cover[PATH_SIZE];
 	const char *location;
 	size_t number = 0;
 	json_t *unused;
 
-	if (readlinkat(directory, name, target, sizeof(target) - 1) <= 0)
+	if (!file_read_link(path, target, sizeof(target)))
 		return 0;
 	json_object_foreach(copy->covered, location, unused) {
 		cover_of(copy, number++, cover);
 		if (strcmp(location, target) == 0 &&
-		    (unlinkat(directory, name, 0) != 0 ||
-			symlinkat(cover, directory, name) != 0))
-			return -1;
+		    (unlink(path) != 0 || symlink(cover, path) != 0))
+			return file_fail(copy->run->errmsg, "change link",
+			    path);
 	}
 	return 0;
 }
@@ -147,21 +148,15 @@ redirect_link(struct restored_copy *copy, int directory, const char *name)
 int
 copy_redirect_links(struct restored_copy *copy)
 {
-	char path[PATH_SIZE];
-	const struct dirent *entry;
-	int result = 0;
-	DIR *dir;
+	const char *data_dir = copy->place.pg.data_dir;
+	struct walk walk = directory_walk(data_dir, MATCH_TABLESPACES,
+	    copy->run->errmsg);
 
-	snprintf(path, sizeof(path), "%s/pg_tblspc", copy->place.pg.data_dir);
-	dir = opendir(path);
-	while (dir != NULL && result == 0 && (entry = readdir(dir)) != NULL)
-		result = redirect_link(copy, dirfd(dir), entry->d_name);
-	if (dir == NULL || result != 0)
-		result = fail(copy->run->errmsg,
-		    "could not change the links in \"%s\": %s", path,
-		    strerror(errno));
-	if (dir != NULL)
-		closedir(dir);
+	while (walk_next(&walk))
+		walk.result = redirect_link(copy, walk.path);
 	copy_forget_tablespaces(copy);
-	return result == 0 ? file_sync_directory(path, copy->run->errmsg) : -1;
+	if (walk.result != 0)
+		return -1;
+	return file_sync_directory(PATH_JOIN(data_dir, "pg_tblspc"),
+	    copy->run->errmsg);
 }

@@ -16,6 +16,7 @@
 #include "backup_run.h"
 #include "host/postgres_file.h"
 #include "host/postgres_value.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "net/password.h"
 #include "postgres/postgres_access.h"
@@ -202,7 +203,7 @@ saved_write(struct backup_run *run)
 	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) !=
 		0 ||
 	    postgres_path(path, saved, "failoverd.conf", run->errmsg) != 0 ||
-	    file_empty_directory(saved, run->errmsg) != 0)
+	    directory_clear(saved, "*", run->errmsg) != 0)
 		return -1;
 	if (mkdir(saved, 0700) != 0 && errno != EEXIST)
 		return fail(run->errmsg,

@@ -8,7 +8,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <inttypes.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -21,6 +20,7 @@
 #include "core/typed.h"
 #include "host/postgres_file.h"
 #include "lib/clock.h"
+#include "lib/directory.h"
 #include "pgbackrest/pgbackrest_version.h"
 #include "retention.h"
 
@@ -97,24 +97,19 @@ schedules_json(struct backup_run *run)
 	static const char *const crontab[] = { "crontab", "-l", NULL };
 	json_t *list = json_array();
 	char errmsg[ERRMSG_MAX], *text = NULL;
-	glob_t found = { 0 };
-	size_t i;
+	struct walk walk = directory_search("/etc/",
+	    "{crontab,cron.*/*,systemd/system/*.service}");
 
 	if (program_run(run, crontab, &text) == 0 && runs_pgbackrest(text))
 		json_array_append_new(list,
 		    json_string("the crontab of PostgreSQL's user"));
 	free(text);
-	(void)glob("/etc/{crontab,cron.*/*,systemd/system/*.service}",
-	    GLOB_BRACE, NULL, &found);
-	for (i = 0; i < found.gl_pathc; i++) {
-		text = NULL;
-		if (postgres_file_read(found.gl_pathv[i], &text, errmsg) == 0 &&
+	while (walk_next(&walk)) {
+		if (postgres_file_read(walk.path, &text, errmsg) == 0 &&
 		    runs_pgbackrest(text))
-			json_array_append_new(list,
-			    control_text(found.gl_pathv[i]));
+			json_array_append_new(list, control_text(walk.path));
 		free(text);
 	}
-	globfree(&found);
 	return list;
 }
 

@@ -12,6 +12,7 @@
 #include "catalog.h"
 #include "copy.h"
 #include "core/backup_outcome.h"
+#include "lib/marker.h"
 
 #define TEST_PORT "15433"
 #define NICEST	  19
@@ -55,7 +56,7 @@ check_space(struct backup_run *run, const char *dir, const json_t *plan)
 {
 	char why[ERRMSG_MAX];
 
-	if (restored_discard(&run->pg, RESTORED_TEST, run->errmsg) != 0)
+	if (restored_discard(&run->pg, MARKER_RESTORE_TEST, run->errmsg) != 0)
 		return -1;
 	if (copy_check_space(run, dir, restore_plan_read(plan).bytes) == 0)
 		return 0;
@@ -113,7 +114,7 @@ verb_test(struct backup_run *run)
 		return NULL;
 	if (copy_choose_directory(run, "", ".restore-test", dir) == 0 &&
 	    check_space(run, dir, plan) == 0 &&
-	    copy_create(&copy, RESTORED_TEST, dir,
+	    copy_create(&copy, MARKER_RESTORE_TEST, dir,
 		restore_plan_read(plan).bytes) == 0 &&
 	    copy_restore(&copy, &catalog.repo, plan) == 0 &&
 	    examine(&copy, &catalog.repo.spec, &how) == 0 &&
@@ -126,7 +127,7 @@ verb_test(struct backup_run *run)
 		    .text = text });
 	}
 	/* If the removal fails, the agent retries it and logs the error. */
-	(void)restored_discard(&run->pg, RESTORED_TEST, errmsg);
+	(void)restored_discard(&run->pg, MARKER_RESTORE_TEST, errmsg);
 	json_decref(plan);
 	return data;
 }

@@ -6,28 +6,13 @@
  */
 #include "copy.h"
 
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/file.h"
+
 /* For more files than this, flushing their file systems is quicker. */
 #define SINGLY_MAX 500
-
-static int
-sync_one(const struct copy *copy, const char *relative, int (*flush)(int fd),
-    char *errmsg)
-{
-	char path[2 * CONF_PATH_MAX];
-	int fd, rc = 0;
-
-	tree_path(copy->data_dir, relative, path);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0 || flush(fd) != 0)
-		rc = copy_file_error("fsync", path, errmsg);
-	if (fd >= 0)
-		close(fd);
-	return rc;
-}
 
 /* Replay repeats the unflushed changes of a trusted file. */
 static bool
@@ -48,15 +33,17 @@ copy_sync(struct copy *copy, char *errmsg)
 	for (size_t i = 0; i < copy->count; i++)
 		count += needs_sync(&copy->entries[i]);
 	singly = copy->stage != NULL && count <= SINGLY_MAX;
-	rc = sync_one(copy, "", singly ? fsync : syncfs, errmsg);
+	rc = file_sync(copy->data_dir, !singly, errmsg);
 	for (size_t i = 0; i < copy->count && rc == 0; i++) {
 		const struct entry *entry = &copy->entries[i];
 
 		if (singly && needs_sync(entry))
-			rc = sync_one(copy, entry->path, fsync, errmsg);
+			rc = file_sync(PATH_JOIN(copy->data_dir, entry->path),
+			    false, errmsg);
 		else if (entry->location != NULL ||
 		    strcmp(entry->path, PLACES_WAL) == 0)
-			rc = sync_one(copy, entry->path, syncfs, errmsg);
+			rc = file_sync(PATH_JOIN(copy->data_dir, entry->path),
+			    true, errmsg);
 	}
 	return rc;
 }

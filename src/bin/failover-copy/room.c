@@ -12,9 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include "lib/fail.h"
+#include "lib/file.h"
 
 #define MB ((uint64_t)1024 * 1024)
 /*
@@ -85,15 +85,12 @@ static int
 check_disk(const struct disk_need *disk, char *errmsg)
 {
 	const uint64_t needed = disk->bytes + RESERVE_BYTES;
-	struct statvfs fs;
 	uint64_t available;
 
 	if (disk->bytes == 0)
 		return 0;
-	if (statvfs(disk->path, &fs) != 0)
-		return copy_file_error("determine the free space in",
-		    disk->path, errmsg);
-	available = (uint64_t)fs.f_bavail * fs.f_frsize;
+	if (file_free_space(disk->path, &available, NULL, errmsg) != 0)
+		return -1;
 	if (available >= needed)
 		return 0;
 	fail(errmsg,

@@ -8,7 +8,6 @@
 #include "copy.h"
 
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,13 +15,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-#include "postgres/postgres_entries.h"
+#include "postgres/tablespaces.h"
 
 #define DIGITS		"0123456789"
 #define TABLESPACES	"pg_tblspc"
-#define LOST_FOUND	"lost+found"	/* of a file system, and root's */
 
 /*
  * Directories whose content is a server's own are listed without it, that of
@@ -343,29 +342,13 @@ tablespace_in(const struct copy *copy, const char *directory)
 
 static int prune(struct copy *copy, const char *relative, char *errmsg);
 
-static int
-remove_one(const char *path, char *errmsg)
-{
-	struct stat st;
-
-	if (lstat(path, &st) != 0)
-		return errno == ENOENT ? 0 :
-		    copy_file_error("stat", path, errmsg);
-	if (S_ISDIR(st.st_mode) && (file_empty_directory(path, errmsg) != 0 ||
-	    rmdir(path) != 0))
-		return copy_file_error("remove directory", path, errmsg);
-	if (!S_ISDIR(st.st_mode) && unlink(path) != 0)
-		return copy_file_error("remove", path, errmsg);
-	return 0;
-}
-
 /* Now, or when the stage is put in place. */
 static int
 drop(const struct copy *copy, const char *relative, const char *path,
     char *errmsg)
 {
 	if (copy->stage == NULL)
-		return remove_one(path, errmsg);
+		return entry_remove(path, errmsg);
 	if (check_name(relative, errmsg) != 0)
 		return -1;
 	stage_remove(copy->stage, relative);
@@ -377,25 +360,13 @@ static int
 empty_tablespace(const struct copy *copy, const char *relative,
     const char *path, char *errmsg)
 {
-	char ours[32], inside[3 * CONF_PATH_MAX], below[3 * CONF_PATH_MAX];
-	DIR *dir = opendir(path);
-	struct dirent *entry;
-	int rc = 0;
+	struct walk walk = directory_walk(path, MATCH_VERSION(copy_major(copy)),
+	    errmsg);
 
-	snprintf(ours, sizeof(ours), "PG_%d_", PQserverVersion(copy->conn) /
-	    10000);
-	while (dir != NULL && rc == 0 && (entry = readdir(dir)) != NULL) {
-		if (strncmp(entry->d_name, ours, strlen(ours)) != 0)
-			continue;
-		snprintf(inside, sizeof(inside), "%s/%s", path,
-		    entry->d_name);
-		snprintf(below, sizeof(below), "%s/%s", relative,
-		    entry->d_name);
-		rc = drop(copy, below, inside, errmsg);
-	}
-	if (dir != NULL)
-		closedir(dir);
-	return rc;
+	while (walk_next(&walk))
+		walk.result = drop(copy, PATH_JOIN(relative, walk.name),
+		    walk.path, errmsg);
+	return walk.error == ENOTDIR ? 0 : walk.result;
 }
 
 /* Beside the directory of this server there may be those of others. */
@@ -463,32 +434,24 @@ prune_one(struct copy *copy, const char *relative, const char *name,
 	/* Through a link, of a tablespace or of the WAL. */
 	if (stat(path, &st) != 0 || S_ISDIR(st.st_mode) !=
 	    entry->is_directory)
-		return copy->stage == NULL ? remove_one(path, errmsg) :
-		    fail(errmsg, "\"%.300s\" has a different file type on the "
-		    "source server than on this node",
-		    inside);
+		return copy->stage == NULL ?
+		    entry_remove(path, errmsg) :
+		    fail(errmsg,
+			"\"%.300s\" has a different file type on the "
+			"source server than on this node",
+			inside);
 	return entry->is_directory ? prune(copy, inside, errmsg) : 0;
 }
 
 static int
 prune(struct copy *copy, const char *relative, char *errmsg)
 {
-	char path[2 * CONF_PATH_MAX];
-	struct dirent *entry;
-	int rc = 0;
-	DIR *dir;
+	struct walk walk = directory_walk(PATH_JOIN(copy->data_dir, relative),
+	    "*", errmsg);
 
-	tree_path(copy->data_dir, relative, path);
-	dir = opendir(path);
-	if (dir == NULL)
-		return errno == ENOENT ? 0 :
-		    copy_file_error("open directory", path, errmsg);
-	while (rc == 0 && (entry = readdir(dir)) != NULL)
-		if (strcmp(entry->d_name, ".") != 0 &&
-		    strcmp(entry->d_name, "..") != 0)
-			rc = prune_one(copy, relative, entry->d_name, errmsg);
-	closedir(dir);
-	return rc;
+	while (walk_next(&walk))
+		walk.result = prune_one(copy, relative, walk.name, errmsg);
+	return walk.result;
 }
 
 /* ---- what comes ---- */
@@ -500,21 +463,17 @@ prune(struct copy *copy, const char *relative, char *errmsg)
 static int
 check_free(const struct copy *copy, const char *path, char *errmsg)
 {
-	char prefix[32];
-	DIR *dir = opendir(path);
-	struct dirent *entry;
-	int rc = 0;
+	const int count = directory_count(path,
+	    MATCH_VERSION(copy_major(copy)));
 
-	snprintf(prefix, sizeof(prefix), "PG_%d_", PQserverVersion(
-	    copy->conn) / 10000);
-	while (dir != NULL && rc == 0 && (entry = readdir(dir)) != NULL)
-		if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0)
-			rc = fail(errmsg, "tablespace directory \"%.300s\" is "
-			    "in use by another server; if that server no "
-			    "longer exists, empty the directory", path);
-	if (dir != NULL)
-		closedir(dir);
-	return rc;
+	if (count < 0)
+		return file_fail(errmsg, "read directory", path);
+	if (count == 0)
+		return 0;
+	return fail(errmsg,
+	    "tablespace directory \"%.300s\" is in use by another server; if "
+	    "that server no longer exists, empty the directory",
+	    path);
 }
 
 static int
@@ -522,15 +481,13 @@ make_link(const struct copy *copy, const char *path, const char *target,
     bool is_ours, char *errmsg)
 {
 	char now[CONF_PATH_MAX];
-	ssize_t n = readlink(path, now, sizeof(now) - 1);
 
-	if (mkdir(target, COPY_DIRECTORY_MODE) != 0 && errno != EEXIST)
-		return copy_file_error("create directory", target, errmsg);
-	now[n > 0 ? n : 0] = '\0';
-	if (strcmp(now, target) == 0)
+	if (directory_make_unsynced(target, COPY_DIRECTORY_MODE, errmsg) != 0)
+		return -1;
+	if (file_read_link(path, now, sizeof(now)) && strcmp(now, target) == 0)
 		return 0;
 	if ((!is_ours && check_free(copy, target, errmsg) != 0) ||
-	    remove_one(path, errmsg) != 0)
+	    entry_remove(path, errmsg) != 0)
 		return -1;
 	return symlink(target, path) == 0 ? 0 :
 	    copy_file_error("create link", path, errmsg);
@@ -544,21 +501,11 @@ make_directory(const char *path, char *errmsg)
 	if (lstat(path, &st) == 0) {
 		if (S_ISDIR(st.st_mode))
 			return 0;
-		if (remove_one(path, errmsg) != 0)
+		if (entry_remove(path, errmsg) != 0)
 			return -1;
 	}
 	return mkdir(path, COPY_DIRECTORY_MODE) == 0 ? 0 :
 	    copy_file_error("create directory", path, errmsg);
-}
-
-static int
-links_to(const char *directory, const char *name, void *target, char *errmsg)
-{
-	char link[3 * CONF_PATH_MAX];
-
-	(void)errmsg;
-	snprintf(link, sizeof(link), "%s/%s", directory, name);
-	return file_is_same(link, target);
 }
 
 /*
@@ -570,9 +517,10 @@ static bool
 is_inherited(const struct copy *copy, char *location)
 {
 	const struct entry *user = tablespace_in(copy, location);
-	char name[PLACE_NAME_MAX], path[2 * CONF_PATH_MAX], ignored[ERRMSG_MAX];
+	char name[PLACE_NAME_MAX], path[2 * CONF_PATH_MAX];
 	char link[WAL_PATH_MAX];
 	const char *rest = copy->places;
+	struct walk walk;
 
 	if (user != NULL)
 		return strcmp(user->location, location) == 0;
@@ -581,8 +529,10 @@ is_inherited(const struct copy *copy, char *location)
 		if (strcmp(name, PLACES_WAL) != 0 && file_is_same(path, location))
 			return tree_find(copy, link) == NULL;
 	}
-	tree_path(copy->data_dir, TABLESPACES, path);
-	return entry_each(path, links_to, location, ignored) > 0;
+	walk = directory_walk(copy->data_dir, MATCH_TABLESPACES, NULL);
+	while (walk_next(&walk))
+		walk.result = file_is_same(walk.path, location);
+	return walk.result > 0;
 }
 
 /* Where a directory is that is no part of the data directory; false: it is

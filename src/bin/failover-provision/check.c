@@ -6,9 +6,7 @@
 #include "job.h"
 
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <netdb.h>
 #include <signal.h>
@@ -26,6 +24,7 @@
 #include "config.h"
 #include "core/typed.h"
 #include "host/launch.h"
+#include "lib/directory.h"
 #include "net/tls.h"
 #include "postgres/control_file.h"
 #include "takeover/manager_account.h"
@@ -54,39 +53,24 @@ agent_find(const char *run_dir)
 	return peer.pid;
 }
 
-static const char *
-base_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash == NULL ? path : slash + 1;
-}
-
 /* argv of a process; an interpreter may stand before the program's name. */
 bool
 agent_is_ours(int pid, const char *conf_file)
 {
-	char path[64], text[8192];
+	char text[8192];
 	const char *words[64];
 	size_t count = 0, named = 0;
 	struct stat st;
 	ssize_t n;
-	int fd;
 
-	snprintf(path, sizeof(path), "/proc/%d/cmdline", pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
+	n = file_read_proc(pid, "cmdline", text, sizeof(text));
+	if (n <= 0 || stat(PATH_FORMAT("/proc/%d/cmdline", pid), &st) != 0 ||
+	    st.st_uid != geteuid())
 		return false;
-	n = fstat(fd, &st) == 0 && st.st_uid == geteuid() ?
-	    read(fd, text, sizeof(text) - 1) : -1;
-	close(fd);
-	if (n <= 0)
-		return false;
-	text[n] = '\0';
 	for (char *p = text; p < text + n && count < 64; p += strlen(p) + 1)
 		words[count++] = p;
 	while (named < count && named < 3 &&
-	    strcmp(base_name(words[named]), "failoverd") != 0)
+	    strcmp(basename(words[named]), "failoverd") != 0)
 		named++;
 	if (named == count || named == 3)
 		return false;
@@ -96,21 +80,6 @@ agent_is_ours(int pid, const char *conf_file)
 	}
 	/* A unit file that names none: then it is the default one. */
 	return strcmp(conf_default_path(NULL), conf_file) == 0;
-}
-
-void
-check_existing_ancestor(const char *path, char dir[CONF_PATH_MAX])
-{
-	struct stat st;
-	char *slash;
-
-	snprintf(dir, CONF_PATH_MAX, "%s", path);
-	while (dir[0] != '\0' && dir[1] != '\0' && stat(dir, &st) != 0) {
-		slash = strrchr(dir, '/');
-		if (slash == NULL)
-			break;
-		slash[slash == dir ? 1 : 0] = '\0';
-	}
 }
 
 static void
@@ -128,13 +97,13 @@ check_directory(const char *what, const char *path,
     struct findings *findings)
 {
 	char quoted[CONF_PATH_MAX];
-	char dir[CONF_PATH_MAX], hint[CONF_PATH_MAX + 128];
+	const char *dir = PATH_EXISTING(path);
+	char hint[CONF_PATH_MAX + 128];
 	struct stat st;
 
 	snprintf(hint, sizeof(hint), "As root run \"install -d -o postgres -g "
 	    "postgres -m 700 %s\".",
 	    typed_quote(path, quoted, sizeof(quoted)));
-	check_existing_ancestor(path, dir);
 	if (stat(dir, &st) != 0 || !S_ISDIR(st.st_mode))
 		finding_fail(findings, hint, "%s \"%s\": \"%s\" is not a "
 		    "directory", what, path, dir);
@@ -201,8 +170,6 @@ check_brought(const struct job *job, struct findings *findings)
 	char path[CONF_PATH_MAX], text[PEM_MAX], errmsg[ERRMSG_MAX];
 	char ca[CONF_PATH_MAX], hint[CONF_PATH_MAX + 256];
 	uint8_t key_hash[KEY_HASH_LEN];
-	FILE *file;
-	size_t n;
 
 	job_tls_path(job, "node.crt", path);
 	job_tls_path(job, "ca.crt", ca);
@@ -210,15 +177,11 @@ check_brought(const struct job *job, struct findings *findings)
 	    "--make-request %s %s\" and follow its instructions.",
 	    job->conf.node,
 	    job->conf.state_dir);
-	file = fopen(path, "re");
-	if (file == NULL) {
+	if (file_read_head(path, text, sizeof(text)) < 0) {
 		finding_fail(findings, hint, "this cluster uses an external "
 		    "CA, and there is no certificate in \"%s\"", path);
 		return;
 	}
-	n = fread(text, 1, sizeof(text) - 1, file);
-	fclose(file);
-	text[n] = '\0';
 	if (!job_has_ca(job, ca))
 		finding_fail(findings, "Copy tls/ca.crt from a member to that "
 		    "path.",
@@ -355,37 +318,12 @@ check_own_programs(const struct job *job, struct findings *findings)
 	}
 }
 
-int
-check_count_entries(const char *path)
-{
-	DIR *dir = opendir(path);
-	struct dirent *entry;
-	int count = 0;
-
-	if (dir == NULL)
-		return -1;
-	while ((entry = readdir(dir)) != NULL) {
-		if (entry->d_name[0] != '.' &&
-		    strcmp(entry->d_name, "lost+found") != 0)
-			count++;
-	}
-	closedir(dir);
-	return count;
-}
-
 static bool
 is_postgres(const char *pid)
 {
-	char path[300], name[64] = "";
-	FILE *file;
+	char name[64];
 
-	snprintf(path, sizeof(path), "/proc/%s/comm", pid);
-	file = fopen(path, "re");
-	if (file == NULL)
-		return false;
-	if (fgets(name, sizeof(name), file) == NULL)
-		name[0] = '\0';
-	fclose(file);
+	file_read_proc(atoi(pid), "comm", name, sizeof(name));
 	return strncmp(name, "postgres", 8) == 0 ||
 	    strncmp(name, "postmaster", 10) == 0;
 }
@@ -394,46 +332,28 @@ is_postgres(const char *pid)
 static int
 user_of_directory(const char *path)
 {
-	DIR *proc = opendir("/proc");
-	struct dirent *entry;
-	struct stat wanted, cwd;
-	char link[300];
-	int pid = 0;
+	struct walk walk = directory_walk("/proc", MATCH_NUMBER, NULL);
 
-	if (proc == NULL || stat(path, &wanted) != 0)
-		wanted.st_ino = 0;
-	while (proc != NULL && wanted.st_ino != 0 && pid == 0 &&
-	    (entry = readdir(proc)) != NULL) {
-		if (!isdigit((unsigned char)entry->d_name[0]))
-			continue;
-		snprintf(link, sizeof(link), "/proc/%s/cwd", entry->d_name);
-		if (stat(link, &cwd) == 0 && cwd.st_ino == wanted.st_ino &&
-		    cwd.st_dev == wanted.st_dev && is_postgres(entry->d_name))
-			pid = atoi(entry->d_name);
-	}
-	if (proc != NULL)
-		closedir(proc);
-	return pid;
+	walk.order = WALK_NUMERIC;
+	while (walk_next(&walk))
+		if (is_postgres(walk.name) &&
+		    file_is_same(PATH_JOIN(walk.path, "cwd"), path))
+			walk.result = atoi(walk.name);
+	return walk.result > 0 ? walk.result : 0;
 }
 
 /* postmaster.pid whose process lives, whoever's it is. */
 int
 check_postmaster(const char *data_dir)
 {
-	char path[CONF_PATH_MAX + 32], text[32] = "";
-	FILE *file;
+	char text[32] = "";
 	int pid;
 
 	pid = user_of_directory(data_dir);
 	if (pid != 0)
 		return pid;
-	snprintf(path, sizeof(path), "%s/postmaster.pid", data_dir);
-	file = fopen(path, "re");
-	if (file == NULL)
-		return 0;
-	if (fgets(text, sizeof(text), file) == NULL)
-		text[0] = '\0';
-	fclose(file);
+	file_read_head(PATH_JOIN(data_dir, "postmaster.pid"), text,
+	    sizeof(text));
 	pid = atoi(text);
 	return pid > 1 && (kill(pid, 0) == 0 || errno == EPERM) ? pid : 0;
 }
@@ -527,21 +447,13 @@ check_replaced(const struct job *job, struct findings *findings)
 static int
 running_port(const char *data_dir)
 {
-	char path[CONF_PATH_MAX + 32], line[CONF_PATH_MAX] = "";
-	int i, port = 0;
-	FILE *file;
+	char text[2 * CONF_PATH_MAX];
+	int port = 0;
 
-	if (check_postmaster(data_dir) == 0)
-		return 0;
-	snprintf(path, sizeof(path), "%s/postmaster.pid", data_dir);
-	file = fopen(path, "re");
-	if (file == NULL)
-		return 0;
-	for (i = 0; i < 4 && fgets(line, sizeof(line), file) != NULL; i++)
-		continue;
-	if (i == 4)
-		port = atoi(line);
-	fclose(file);
+	if (check_postmaster(data_dir) != 0 &&
+	    file_read_head(PATH_JOIN(data_dir, "postmaster.pid"), text,
+		sizeof(text)) > 0)
+		(void)sscanf(text, "%*d %*[^\n] %*d %d", &port);
 	return port;
 }
 
@@ -612,16 +524,12 @@ static void
 check_parent(const char *data_dir, struct findings *findings)
 {
 	char quoted[CONF_PATH_MAX];
-	char parent[CONF_PATH_MAX], dir[CONF_PATH_MAX];
+	const char *parent = PATH_PARENT(data_dir);
+	const char *dir = PATH_EXISTING(parent);
 	char hint[CONF_PATH_MAX + 128];
-	char *slash;
 
-	snprintf(parent, sizeof(parent), "%s", data_dir);
-	slash = strrchr(parent, '/');
-	if (slash == NULL || slash == parent)
+	if (strcmp(parent, "/") == 0)
 		return;
-	*slash = '\0';
-	check_existing_ancestor(parent, dir);
 	snprintf(hint, sizeof(hint), "As root run \"install -d -o postgres -g "
 	    "postgres %s\".", typed_quote(parent, quoted, sizeof(quoted)));
 	if (access(dir, W_OK | X_OK) != 0)
@@ -678,7 +586,7 @@ check_data_dir(struct job *job, struct findings *findings)
 			    "be created", data_dir);
 		return;
 	}
-	count = check_count_entries(data_dir);
+	count = directory_count(data_dir, MATCH_VISIBLE);
 	if (!S_ISDIR(st.st_mode) || count < 0)
 		finding_fail(findings, NULL, "could not read data directory "
 		    "\"%s\": %s", data_dir, strerror(

@@ -7,10 +7,6 @@
 #include "job.h"
 
 /* ---- check.c ---- */
-/* The nearest directory above path that exists. */
-void	check_existing_ancestor(const char *path, char dir[CONF_PATH_MAX]);
-/* Names that count: not dotfiles, not lost+found.  -1 = cannot be read. */
-int	check_count_entries(const char *path);
 
 /* The pid of a server that runs in this directory, whoever's; 0 = none. */
 int	check_postmaster(const char *data_dir);

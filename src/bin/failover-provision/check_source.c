@@ -9,16 +9,16 @@
 #include "config.h"
 #include "core/typed.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "lib/directory.h"
 
 #define SPARE_BYTES	(UINT64_C(64) << 20)
 #define MB		1048576.0
@@ -44,11 +44,10 @@ struct places {
 static void
 add_place(struct places *places, const char *path, uint64_t bytes)
 {
-	char dir[CONF_PATH_MAX];
+	const char *dir = PATH_EXISTING(path);
 	struct stat st;
 	unsigned i;
 
-	check_existing_ancestor(path, dir);
 	if (stat(dir, &st) != 0)
 		return;
 	for (i = 0; i < places->count; i++)
@@ -68,16 +67,12 @@ add_place(struct places *places, const char *path, uint64_t bytes)
 static void
 check_place(const struct place *place, struct findings *findings)
 {
-	struct statvfs vfs;
+	char errmsg[ERRMSG_MAX];
 	uint64_t free_bytes;
 
-	if (statvfs(place->dir, &vfs) != 0) {
-		finding_fail(findings, NULL, "could not determine the free "
-		    "space in \"%s\": %s", place->dir, strerror(errno));
-		return;
-	}
-	free_bytes = (uint64_t)vfs.f_bavail * vfs.f_frsize;
-	if (free_bytes < place->needed)
+	if (file_free_space(place->dir, &free_bytes, NULL, errmsg) != 0)
+		finding_fail(findings, NULL, "%s", errmsg);
+	else if (free_bytes < place->needed)
 		finding_fail(findings, "Free some disk space, or specify "
 		    "directories on another file system with --data-dir, "
 		    "--wal-dir or --tablespace-mapping.",
@@ -104,13 +99,13 @@ check_empty(const char *what, const char *option, const char *path,
     const struct job *job, struct findings *findings)
 {
 	char quoted[CONF_PATH_MAX];
-	char dir[CONF_PATH_MAX], hint[CONF_PATH_MAX + 160];
-	int count = check_count_entries(path);
+	const char *dir = PATH_EXISTING(path);
+	char hint[CONF_PATH_MAX + 160];
+	int count = directory_count(path, MATCH_VISIBLE);
 
 	snprintf(hint, sizeof(hint), "Specify another directory with %s, or as "
 	    "root run \"install -d -o postgres -g postgres -m 700 %s\".",
 	    option, typed_quote(path, quoted, sizeof(quoted)));
-	check_existing_ancestor(path, dir);
 	if (count > 0 && !job->resumed)
 		finding_fail(findings, hint, "%s \"%s\" is not empty", what,
 		    path);

@@ -7,7 +7,6 @@
 #include "config.h"
 
 #include <ctype.h>
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +16,7 @@
 #include "check.h"
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "unused.h"
 
@@ -27,19 +27,14 @@
 static bool
 is_configured(const char *data_dir)
 {
-	glob_t files = { 0 };
+	struct walk walk = directory_search(DEBIAN, "/*/*/" NAME);
 	char value[CONF_PATH_MAX];
-	bool found = false;
-	size_t i;
 
-	if (glob(DEBIAN "/*/*/" NAME, 0, NULL, &files) == 0)
-		for (i = 0; i < files.gl_pathc && !found; i++)
-			found = postgres_find_setting(files.gl_pathv[i],
-				    "data_directory", NULL, value,
-				    sizeof(value)) &&
-			    file_is_same(value, data_dir);
-	globfree(&files);
-	return found;
+	while (walk_next(&walk))
+		walk.result = postgres_find_setting(walk.path, "data_directory",
+				  NULL, value, sizeof(value)) &&
+		    file_is_same(value, data_dir);
+	return walk.result > 0;
 }
 
 bool
@@ -54,7 +49,6 @@ void
 config_find_directory(const struct job *job, char dir[CONF_PATH_MAX])
 {
 	char version[16], name[64], file[CONF_PATH_MAX + 32];
-	char parent[CONF_PATH_MAX];
 
 	dir[0] = '\0';
 	if (!job->conf.has_postgresql || job->adopt ||
@@ -69,9 +63,8 @@ config_find_directory(const struct job *job, char dir[CONF_PATH_MAX])
 		version, name) == 2) {
 		snprintf(dir, CONF_PATH_MAX, DEBIAN "/%s/%s", version, name);
 		snprintf(file, sizeof(file), "%s/" NAME, dir);
-		check_existing_ancestor(dir, parent);
 		if ((access(file, F_OK) != 0 || job->unused) &&
-		    access(parent, W_OK | X_OK) == 0)
+		    access(PATH_EXISTING(dir), W_OK | X_OK) == 0)
 			return;
 	}
 	snprintf(dir, CONF_PATH_MAX, "%.400s/postgresql", job->conf.state_dir);

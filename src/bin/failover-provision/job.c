@@ -16,6 +16,7 @@
 #include <openssl/sha.h>
 
 #include "host/layout.h"
+#include "lib/file.h"
 #include "takeover/manager_account.h"
 
 #define PORT_AGENT	"7432"
@@ -326,15 +327,9 @@ bool
 job_has_ca(const struct job *job, const char *path)
 {
 	char text[PROVISION_LINE_MAX];
-	FILE *file = fopen(path, "re");
-	size_t n;
 
-	if (file == NULL)
-		return false;
-	n = fread(text, 1, sizeof(text) - 1, file);
-	fclose(file);
-	text[n] = '\0';
-	return strcmp(text, job->ca) == 0;
+	return file_read_head(path, text, sizeof(text)) >= 0 &&
+	    strcmp(text, job->ca) == 0;
 }
 
 static int

@@ -8,7 +8,6 @@
  */
 #include "join.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +21,7 @@
 #include "join_steps.h"
 #include "lib/clock.h"
 #include "lib/conf.h"
+#include "lib/file.h"
 #include "message.h"
 #include "net/control.h"
 #include "net/settle.h"
@@ -76,16 +76,11 @@ static int
 read_token(const char *path, struct token *token, struct problem *problem)
 {
 	char text[TOKEN_TEXT_MAX], errmsg[ERRMSG_MAX];
-	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
-	ssize_t n = fd < 0 ? -1 : read(fd, text, sizeof(text) - 1);
 	int64_t age_s;
+	int rc;
 
-	if (fd >= 0)
-		close(fd);
-	if (n < 0)
-		return problem_set(problem, "could not read file \"%s\": %m",
-		    path);
-	text[n] = '\0';
+	if (file_read_text(path, text, sizeof(text), errmsg) != 0)
+		return problem_set(problem, "%s", errmsg);
 	rc = token_parse(text, token, errmsg);
 	explicit_bzero(text, sizeof(text));
 	if (rc != 0) {

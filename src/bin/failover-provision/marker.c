@@ -6,7 +6,6 @@
  */
 #include "marker.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -19,11 +18,12 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/directory.h"
 #include "lib/file.h"
+#include "lib/marker.h"
 
 #define LOCK_MS		45000	/* longer than the start of an agent */
 #define LOCK_LOOK_MS	50
-#define DEPTH_MAX	32	/* directories made for one path */
 
 /*
  * What a running agent makes in its own directories.  Files only; a name
@@ -42,15 +42,6 @@ static const char *const agent_files[] = {
 static const char *const agent_dirs[] = { "secrets", "tls", "markers" };
 
 #define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
-
-/* -1 with errno. */
-static int
-sync_parent(const char *path)
-{
-	char errmsg[ERRMSG_MAX];
-
-	return file_sync_parent(path, errmsg);
-}
 
 static int
 write_file(const char *path, const char *text, struct problem *problem)
@@ -94,8 +85,8 @@ marker_load(struct marker *marker, const char *state_dir,
 	marker->lock_fd = -1;
 	snprintf(marker->state_dir, sizeof(marker->state_dir), "%s",
 	    state_dir);
-	snprintf(marker->path, sizeof(marker->path), "%.400s/markers/"
-	    PROVISION_MARKER, state_dir);
+	snprintf(marker->path, sizeof(marker->path), "%s",
+	    MARKER_PATH(state_dir, MARKER_PROVISION));
 	if (access(marker->path, F_OK) != 0 &&
 	    (errno == ENOENT || errno == ENOTDIR))
 		return 0;
@@ -183,7 +174,7 @@ marker_lock(struct marker *marker, struct problem *problem)
 	if (marker->lock_fd >= 0)
 		return 0;
 	memcpy(state_dir, marker->state_dir, sizeof(state_dir));
-	snprintf(dir, sizeof(dir), "%.400s/markers", state_dir);
+	snprintf(dir, sizeof(dir), "%.400s/" MARKERS, state_dir);
 	do {
 		fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 		if (fd < 0 && errno != ENOENT)
@@ -283,37 +274,19 @@ static int
 make_directories(struct marker *marker, const char *path, mode_t mode,
     json_t *made, struct problem *problem)
 {
-	char missing[DEPTH_MAX][CONF_PATH_MAX];
-	char dir[CONF_PATH_MAX];
-	unsigned count = 0;
-	struct stat st;
-	char *slash;
+	char errmsg[ERRMSG_MAX];
 
-	snprintf(dir, sizeof(dir), "%s", path);
-	while (count < DEPTH_MAX && dir[0] != '\0' && stat(dir, &st) != 0) {
-		memcpy(missing[count++], dir, sizeof(dir));
-		slash = strrchr(dir, '/');
-		if (slash == NULL)
-			break;
-		*slash = '\0';
-	}
-	while (count-- > 0) {
-		if (marker != NULL && note(marker, "directory",
-		    missing[count], problem) != 0)
-			return -1;
-		if (mkdir(missing[count], mode) == 0 ?
-		    chmod(missing[count], mode) != 0 : errno != EEXIST)
-			return problem_set(problem, "could not create "
-			    "directory \"%s\": %s", missing[count],
-			    strerror(errno));
-		if (sync_parent(missing[count]) != 0)
-			return problem_set(problem, "could not fsync the "
-			    "directory of \"%s\": %s", missing[count],
-			    strerror(errno));
-		if (made != NULL)
-			json_array_append_new(made,
-			    json_string(missing[count]));
-	}
+	if (access(path, F_OK) == 0)
+		return 0;
+	if ((errno == ENOENT &&
+		make_directories(marker, PATH_PARENT(path), mode, made,
+		    problem) != 0) ||
+	    (marker != NULL && note(marker, "directory", path, problem) != 0))
+		return -1;
+	if (directory_make_all(path, mode, errmsg) != 0)
+		return problem_set(problem, "%s", errmsg);
+	if (made != NULL)
+		json_array_append_new(made, json_string(path));
 	return 0;
 }
 
@@ -324,33 +297,16 @@ marker_make_directory(struct marker *marker, const char *path, mode_t mode,
 	return make_directories(marker, path, mode, NULL, problem);
 }
 
-/* The names in a directory, so that what was there before is known. */
+/* Lists what a directory held before the job, or returns NULL if it cannot. */
 static json_t *
 list_names(const char *path)
 {
-	json_t *names = json_array();
-	DIR *dir = opendir(path);
-	struct dirent *entry;
+	struct walk walk = directory_walk(path, "*", NULL);
+	json_t *names = walk.result == 0 ? json_array() : NULL;
 
-	while (dir != NULL && (entry = readdir(dir)) != NULL) {
-		if (strcmp(entry->d_name, ".") != 0 &&
-		    strcmp(entry->d_name, "..") != 0)
-			json_array_append_new(names,
-			    json_string(entry->d_name));
-	}
-	if (dir != NULL)
-		closedir(dir);
+	while (walk_next(&walk))
+		json_array_append_new(names, json_string(walk.name));
 	return names;
-}
-
-static bool
-has_entries(const char *path)
-{
-	json_t *names = list_names(path);
-	bool has = json_array_size(names) > 0;
-
-	json_decref(names);
-	return has;
 }
 
 static int
@@ -366,15 +322,19 @@ write_new(struct marker *marker, const struct conf *conf,
 	    conf->file);
 	snprintf(marker->run_dir, sizeof(marker->run_dir), "%s",
 	    conf->run_dir);
-	marker->content = json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:s, "
-	    "s:b, s:O, s:o, s:b, s:[]}", "version", 1, "job", owner->job,
-	    "cluster", owner->cluster, "node", owner->node, "ca", owner->ca,
-	    "conf_file", conf->file, "run_dir", conf->run_dir, "data_dir",
-	    conf->data_dir, "data_before", has_entries(conf->data_dir),
-	    "state_before", state_before, "run_before",
-	    list_names(conf->run_dir), "started", 0, "made");
+	marker->content = json_pack(
+	    "{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:s, "
+	    "s:b, s:O, s:o, s:b, s:[]}",
+	    "version", 1, "job", owner->job, "cluster", owner->cluster, "node",
+	    owner->node, "ca", owner->ca, "conf_file", conf->file, "run_dir",
+	    conf->run_dir, "data_dir", conf->data_dir, "data_before",
+	    directory_count(conf->data_dir, MATCH_CONTENTS) > 0, "state_before",
+	    state_before, "run_before", list_names(conf->run_dir), "started", 0,
+	    "made");
 	if (marker->content == NULL)
-		return problem_set(problem, "out of memory");
+		return problem_set(problem,
+		    "could not list the files in \"%s\" and \"%s\"",
+		    conf->state_dir, conf->run_dir);
 	json_array_foreach(made, i, dir)
 		add(marker, "directory", json_string_value(dir));
 	return save(marker, problem);
@@ -389,7 +349,7 @@ marker_begin(struct marker *marker, const struct conf *conf,
 	char dir[CONF_PATH_MAX];
 	int rc;
 
-	snprintf(dir, sizeof(dir), "%.400s/markers", conf->state_dir);
+	snprintf(dir, sizeof(dir), "%.400s/" MARKERS, conf->state_dir);
 	rc = make_directories(NULL, dir, 0700, made, problem);
 	if (rc == 0)
 		rc = marker_lock(marker, problem);
@@ -440,18 +400,11 @@ is_agent_file(const char *name)
 static void
 remove_flat(const char *path, const char *keep)
 {
-	json_t *names = list_names(path);
-	char inner[CONF_PATH_MAX + 600];
-	const json_t *entry;
-	size_t i;
+	struct walk walk = directory_walk(path, "*", NULL);
 
-	json_array_foreach(names, i, entry) {
-		snprintf(inner, sizeof(inner), "%s/%s", path,
-		    json_string_value(entry));
-		if (strcmp(inner, keep) != 0)
-			unlink(inner);
-	}
-	json_decref(names);
+	while (walk_next(&walk))
+		if (strcmp(walk.path, keep) != 0)
+			unlink(walk.path);
 	rmdir(path);
 }
 
@@ -459,15 +412,11 @@ static void
 remove_agent_files(const struct marker *marker, const char *dir,
     const char *before)
 {
-	json_t *names = list_names(dir);
-	char path[CONF_PATH_MAX + 300];
-	const json_t *entry;
-	size_t i;
+	struct walk walk = directory_walk(dir, "*", NULL);
 
-	json_array_foreach(names, i, entry) {
-		const char *name = json_string_value(entry);
+	while (walk_next(&walk)) {
+		const char *name = walk.name, *path = walk.path;
 
-		snprintf(path, sizeof(path), "%s/%s", dir, name);
 		if (was_before(marker, before, name))
 			continue;
 		if (is_agent_file(name))
@@ -481,21 +430,16 @@ remove_agent_files(const struct marker *marker, const char *dir,
 				remove_flat(path, marker->path);
 		}
 	}
-	json_decref(names);
 }
 
 static int
 remove_one(const char *path, bool directory, json_t *left,
     struct problem *problem)
 {
-	char temporary[CONF_PATH_MAX + 32];
-
-	if (!directory) {
-		snprintf(temporary, sizeof(temporary), "%s.new", path);
-		unlink(temporary);
-	}
+	if (!directory)
+		unlink(PATH_FORMAT("%s.new", path));
 	if ((directory ? rmdir(path) : unlink(path)) == 0) {
-		sync_parent(path);
+		file_sync_parent(path, NULL);
 		return 0;
 	}
 	if (errno == ENOENT || errno == ENOTDIR)
@@ -517,22 +461,13 @@ marker_remove_conf(struct marker *marker, struct problem *problem)
 	return remove_one(marker->conf_file, false, NULL, problem);
 }
 
-static bool
-holds_marker(const struct marker *marker, const char *dir)
-{
-	size_t len = strlen(dir);
-
-	return strncmp(marker->path, dir, len) == 0 &&
-	    marker->path[len] == '/';
-}
-
 /* What a copy has begun is not ours to remove, but has to be said. */
 static void
 name_data_dir(const struct marker *marker, json_t *left)
 {
 	const char *path = message_text(marker->content, "data_dir", "");
 
-	if (path[0] == '/' && has_entries(path) &&
+	if (path[0] == '/' && directory_count(path, MATCH_CONTENTS) > 0 &&
 	    json_is_false(json_object_get(marker->content, "data_before")))
 		json_array_append_new(left, json_string(path));
 }
@@ -553,8 +488,9 @@ marker_remove_all(struct marker *marker, json_t *left,
 			const char *path = message_text(entry, "path", "");
 			bool directory = strcmp(message_text(entry, "kind",
 			    ""), "directory") == 0;
-			int turn = !directory ? 0 :
-			    holds_marker(marker, path) ? 2 : 1;
+			int turn = !directory		      ? 0 :
+			    path_is_below(marker->path, path) ? 2 :
+								1;
 
 			if (path[0] == '/' && turn == round &&
 			    remove_one(path, directory, left, problem) != 0)
@@ -565,7 +501,7 @@ marker_remove_all(struct marker *marker, json_t *left,
 			return problem_set(problem, "could not remove \"%s\": "
 			    "%s", marker->path, strerror(errno));
 		if (round == 1)
-			sync_parent(marker->path);
+			file_sync_parent(marker->path, NULL);
 	}
 	return 0;
 }

@@ -16,7 +16,7 @@
 #include "core/limits.h"
 #include "join.h"
 #include "lib/conf.h"
-#include "lib/fail.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "net/tls.h"
 #include "target.h"
@@ -66,10 +66,7 @@ make_request(const char *node, const char *state_dir)
 	snprintf(dir, sizeof(dir), "%.400s/tls", state_dir);
 	snprintf(key, sizeof(key), "%.400s/tls/node.key", state_dir);
 	snprintf(csr_file, sizeof(csr_file), "%.400s/tls/node.csr", state_dir);
-	if (mkdir(dir, 0700) != 0 && errno != EEXIST)
-		fail(errmsg, "could not create directory \"%s\": %s", dir,
-		    strerror(errno));
-	else
+	if (directory_make(dir, 0700, errmsg) == 0)
 		rc = access(key, F_OK) == 0 ? tls_repeat_request(node, key,
 		    csr, errmsg) : tls_make_request(node, key, csr, errmsg);
 	if (rc == 0)

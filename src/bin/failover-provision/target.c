@@ -31,6 +31,8 @@
 #include "host/package_unit.h"
 #include "job.h"
 #include "lib/clock.h"
+#include "lib/directory.h"
+#include "lib/marker.h"
 #include "marker.h"
 #include "message.h"
 #include "net/tls.h"
@@ -121,10 +123,8 @@ await_copy(const struct marker *marker)
 {
 	const struct timespec pause = { .tv_nsec = 100000000 };
 	const int64_t deadline = clock_now_ms() + COPY_GONE_MS;
-	char path[CONF_PATH_MAX];
+	const char *path = MARKER_PATH(marker->state_dir, MARKER_CLONE);
 
-	snprintf(path, sizeof(path), "%.400s/markers/clone",
-	    marker->state_dir);
 	while (access(path, F_OK) == 0 && agent_find(marker->run_dir) != 0 &&
 	    clock_now_ms() < deadline)
 		nanosleep(&pause, NULL);
@@ -137,7 +137,7 @@ give_back_units(const struct job *job, struct problem *problem)
 	char unit[PACKAGE_UNIT_MAX], errmsg[ERRMSG_MAX];
 	int result;
 
-	if (check_count_entries(job->conf.data_dir) > 0)
+	if (directory_count(job->conf.data_dir, MATCH_VISIBLE) > 0)
 		return 0;
 	do
 		result = package_unit_hand_back("", job->conf.data_dir, unit,
@@ -381,9 +381,10 @@ make_places(struct job *job, struct problem *problem)
 			return problem_set(problem, "the source has too many "
 			    "tablespaces");
 	}
-	snprintf(path, sizeof(path), "%.400s/markers/" PLACES_FILE,
-	    job->conf.state_dir);
-	return len == 0 ? 0 : marker_write_file(&job->marker, path, places,
+	if (len == 0)
+		return 0;
+	return marker_write_file(&job->marker,
+	    MARKER_PATH(job->conf.state_dir, MARKER_TABLESPACES), places,
 	    problem);
 }
 

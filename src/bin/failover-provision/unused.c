@@ -7,7 +7,6 @@
  */
 #include "unused.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +16,9 @@
 
 #include "argv.h"
 #include "check.h"
+#include "lib/directory.h"
 #include "lib/file.h"
+#include "lib/marker.h"
 #include "postgres/untouched.h"
 
 #define CHECK_MS      10000
@@ -130,12 +131,9 @@ set_aside(struct job *job, struct problem *problem)
 	char aside[ASIDE_MAX], errmsg[ERRMSG_MAX];
 
 	aside_path(&job->marker, data_dir, aside);
-	if (file_move_directory(data_dir, aside, errmsg) != 0)
+	if (file_move_directory(data_dir, aside, errmsg) != 0 ||
+	    directory_make(data_dir, 0700, errmsg) != 0)
 		return problem_set(problem, "%s", errmsg);
-	if (mkdir(data_dir, 0700) != 0 && errno != EEXIST)
-		return problem_set(problem,
-		    "could not create directory \"%s\": %s", data_dir,
-		    strerror(errno));
 	return 0;
 }
 
@@ -186,7 +184,7 @@ unused_has_plain_config(const struct job *job)
 			return false;
 	}
 	snprintf(path, sizeof(path), "%s/conf.d", dir);
-	return check_count_entries(path) <= 0;
+	return directory_count(path, MATCH_VISIBLE) == 0;
 }
 
 static int
@@ -239,7 +237,7 @@ must_set_aside(const struct job *job, struct problem *problem)
 	 */
 	if (!job->conf.has_postgresql || job->adopt ||
 	    agent_find(job->conf.run_dir) != 0 ||
-	    check_count_entries(data_dir) <= 0)
+	    directory_count(data_dir, MATCH_VISIBLE) <= 0)
 		return 0;
 	(void)unused_directory(&job->marker, noted);
 	if (strcmp(noted, data_dir) == 0 || unused_check(job, data_dir, why))
@@ -255,12 +253,11 @@ unused_set_aside(struct job *job, char *summary, size_t size,
     struct problem *problem)
 {
 	const char *data_dir = job->conf.data_dir;
-	char path[CONF_PATH_MAX], text[64];
+	const char *path = MARKER_PATH(job->conf.state_dir, MARKER_UNUSED);
+	char text[64];
 	int found;
 
 	summary[0] = '\0';
-	snprintf(path, sizeof(path), "%.400s/markers/" UNUSED_MARKER,
-	    job->conf.state_dir);
 	if (access(path, F_OK) == 0)
 		return 0;
 	found = must_set_aside(job, problem);

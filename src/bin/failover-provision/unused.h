@@ -12,12 +12,6 @@
 #include "job.h"
 
 /*
- * File in STATE_DIR/markers that tells the agent which job set the unused
- * cluster aside.
- */
-#define UNUSED_MARKER "unused"
-
-/*
  * Returns true if the cluster in data_dir has never been used.  Otherwise "why"
  * describes what was found.
  */
@@ -26,7 +20,7 @@ bool unused_check(const struct job *job, const char *data_dir,
 
 /*
  * If the job's data directory holds an unused cluster, stops the cluster, sets
- * it aside and writes UNUSED_MARKER.  summary receives a description of what
+ * it aside and writes MARKER_UNUSED.  summary receives a description of what
  * was done, or "" if nothing was done.
  */
 int unused_set_aside(struct job *job, char *summary, size_t size,

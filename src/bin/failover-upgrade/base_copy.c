@@ -12,14 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/wal_file.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/quantity.h"
 #include "postgres/control_file.h"
-#include "postgres/postgres_entries.h"
 #include "postgres/postgres_host_files.h"
 #include "postgres/stage.h"
 #include "upgrade_run.h"
@@ -28,7 +27,6 @@
 #define SPARSE_FROM_BYTES (1024L * 1024)
 /* The copy must leave this much room for the node's own server. */
 #define RESERVE_BYTES (UINT64_C(512) * 1024 * 1024)
-#define BLOCK_BYTES   ((size_t)256 * 1024)
 #define CONTROL	      "global/pg_control"
 
 struct base_copy {
@@ -43,18 +41,6 @@ struct base_copy {
 };
 
 /* ---- files ---- */
-
-static int
-copy_bytes(int in, int out)
-{
-	static char block[BLOCK_BYTES];
-	ssize_t len;
-
-	while ((len = read(in, block, sizeof(block))) > 0)
-		if (file_write_all(out, block, (size_t)len) != 0)
-			return -1;
-	return len == 0 ? 0 : -1;
-}
 
 static bool
 stays_sparse(const struct base_copy *copy, const char *relative, off_t size)
@@ -89,7 +75,7 @@ copy_file(struct base_copy *copy, const char *relative, off_t size)
 	    O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
 	result = out < 0 ? -1 :
 	    sparse	 ? ftruncate(out, size) :
-			   copy_bytes(in, out);
+			   file_copy_all(in, out);
 	if (result != 0)
 		path_error(copy->run, "copy file", from);
 	(void)close(in);
@@ -148,29 +134,33 @@ make_directory(struct base_copy *copy, const char *relative, bool is_link)
 }
 
 static int
-copy_entry(const char *directory, const char *name, void *arg, char *errmsg)
+copy_directory(struct base_copy *copy, const char *directory)
 {
-	struct base_copy *copy = arg;
-	char path[LONG_PATH_MAX];
-	const char *relative = path_join(path, directory, name) +
-	    strlen(copy->run->pg.data_dir) + 1;
+	struct walk walk = directory_walk(directory, MATCH_CONTENTS,
+	    copy->run->errmsg);
+	const char *relative = walk.path + strlen(copy->run->pg.data_dir) + 1;
 	struct stat st, link;
 
-	if (!data_rule_is_database(&copy->rule, relative) ||
-	    is_left_out(relative, name) ||
-	    is_of_other_version(copy, relative, strrchr(path, '/') + 1))
-		return 0;
-	if (lstat(path, &link) != 0 || stat(path, &st) != 0)
-		return errno == ENOENT ? 0 :
-					 path_error(copy->run, "stat", path);
-	if (!S_ISDIR(st.st_mode))
-		return S_ISREG(st.st_mode) ?
-		    copy_file(copy, relative, st.st_size) :
-		    0;
-	if (!copy->measuring &&
-	    make_directory(copy, relative, S_ISLNK(link.st_mode)) != 0)
-		return -1;
-	return entry_each(path, copy_entry, copy, errmsg);
+	while (walk_next(&walk)) {
+		if (!data_rule_is_database(&copy->rule, relative) ||
+		    is_left_out(relative, walk.name) ||
+		    is_of_other_version(copy, relative, walk.name))
+			continue;
+		if (lstat(walk.path, &link) != 0 || stat(walk.path, &st) != 0) {
+			if (errno != ENOENT)
+				walk.result = path_error(copy->run, "stat",
+				    walk.path);
+		} else if (S_ISREG(st.st_mode))
+			walk.result = copy_file(copy, relative, st.st_size);
+		else if (S_ISDIR(st.st_mode)) {
+			if (!copy->measuring)
+				walk.result = make_directory(copy, relative,
+				    S_ISLNK(link.st_mode));
+			if (walk.result == 0)
+				walk.result = copy_directory(copy, walk.path);
+		}
+	}
+	return walk.result;
 }
 
 static int
@@ -178,16 +168,15 @@ check_room(struct base_copy *copy)
 {
 	struct upgrade_run *run = copy->run;
 	char needed[TEXT_NUMBER_MAX], left[TEXT_NUMBER_MAX];
-	struct statvfs fs;
 	uint64_t free_bytes;
 
 	copy->measuring = true;
-	if (entry_each(run->pg.data_dir, copy_entry, copy, run->errmsg) != 0)
+	if (copy_directory(copy, run->pg.data_dir) != 0)
 		return -1;
 	copy->measuring = false;
-	if (statvfs(copy->pair->dir, &fs) != 0)
-		return path_error(run, "measure", copy->pair->dir);
-	free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	if (file_free_space(copy->pair->dir, &free_bytes, NULL, run->errmsg) !=
+	    0)
+		return -1;
 	if (free_bytes >= copy->bytes + RESERVE_BYTES)
 		return 0;
 	finding_obstacle(run,
@@ -203,21 +192,24 @@ check_room(struct base_copy *copy)
 /* ---- WAL ---- */
 
 static int
-copy_wal(const char *directory, const char *name, void *arg, char *errmsg)
+copy_wal(struct base_copy *copy)
 {
-	struct base_copy *copy = arg;
-	struct wal_range file;
-	const enum wal_kind kind = wal_parse_name(name, copy->segment_bytes,
-	    &file);
-	char relative[LONG_PATH_MAX];
+	struct walk walk = directory_walk(copy->run->pg.data_dir, "pg_wal/*",
+	    copy->run->errmsg);
 
-	(void)directory;
-	(void)errmsg;
-	if (kind != WAL_HISTORY &&
-	    (kind != WAL_SEGMENT || file.to.value <= copy->wal_from.value ||
-		file.from.value > copy->wal_to.value))
-		return 0;
-	return copy_file(copy, path_join(relative, "pg_wal", name), 0);
+	while (walk_next(&walk)) {
+		struct wal_range file;
+		const enum wal_kind kind = wal_parse_name(walk.name,
+		    copy->segment_bytes, &file);
+
+		if (kind == WAL_HISTORY ||
+		    (kind == WAL_SEGMENT &&
+			file.to.value > copy->wal_from.value &&
+			file.from.value <= copy->wal_to.value))
+			walk.result = copy_file(copy,
+			    PATH_JOIN("pg_wal", walk.name), 0);
+	}
+	return walk.result;
 }
 
 /* Ends the backup, and copies its label and its WAL. */
@@ -250,8 +242,7 @@ finish(struct base_copy *copy, PGconn *conn, uint32_t segment_bytes)
 		path_join(path, copy->pair->old.data_dir,
 		    "pg_wal/archive_status")) != 0)
 		return -1;
-	return entry_each(path_join(path, run->pg.data_dir, "pg_wal"), copy_wal,
-	    copy, run->errmsg);
+	return copy_wal(copy);
 }
 
 /* ---- the backup ---- */
@@ -304,7 +295,7 @@ base_copy_take(struct upgrade_run *run, PGconn *conn,
 	    begin(&copy, conn, sparse) == 0 && check_room(&copy) == 0 &&
 	    path_make(run, pair->old.data_dir) == 0 &&
 	    make_directory(&copy, "pg_stat_tmp", false) == 0 &&
-	    entry_each(run->pg.data_dir, copy_entry, &copy, run->errmsg) == 0 &&
+	    copy_directory(&copy, run->pg.data_dir) == 0 &&
 	    copy_file(&copy, CONTROL, 0) == 0)
 		result = finish(&copy, conn, (uint32_t)control.segment_bytes);
 	json_decref(copy.sparse);

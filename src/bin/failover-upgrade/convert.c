@@ -4,19 +4,17 @@
  * None of them changes a file of a table, so the old cluster can be used again
  * until the upgrade has been committed.
  */
-#include <fcntl.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "host/postgres_file.h"
 #include "lib/clock.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/stop_point.h"
-#include "postgres/postgres_entries.h"
+#include "postgres/tablespaces.h"
 #include "upgrade_run.h"
 
 #define SOCKET_NAME "upgrade"
@@ -42,32 +40,15 @@ marker_advance(struct upgrade_run *run, enum upgrade_phase phase)
 	    run->errmsg);
 }
 
-static int
-sync_file_system(const char *directory, const char *name, void *run,
-    char *errmsg)
-{
-	char path[LONG_PATH_MAX];
-	const int fd = open(path_join(path, directory, name),
-	    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	const int result = fd >= 0 && syncfs(fd) == 0 ?
-	    0 :
-	    path_error(run, "flush the file system of", path);
-
-	(void)errmsg;
-	if (fd >= 0)
-		(void)close(fd);
-	return result;
-}
-
 int
 cluster_sync(struct upgrade_run *run, const char *data_dir)
 {
-	char links[LONG_PATH_MAX];
+	struct walk walk = directory_walk(data_dir, MATCH_TABLESPACES,
+	    run->errmsg);
 
-	if (entry_each(path_join(links, data_dir, "pg_tblspc"),
-		sync_file_system, run, run->errmsg) != 0)
-		return -1;
-	return sync_file_system(data_dir, ".", run, run->errmsg);
+	while (walk_next(&walk))
+		walk.result = file_sync(walk.path, true, run->errmsg);
+	return walk.result != 0 ? -1 : file_sync(data_dir, true, run->errmsg);
 }
 
 /* ---- while clients write ---- */
@@ -77,22 +58,16 @@ cluster_sync(struct upgrade_run *run, const char *data_dir)
  * undoing the upgrade would remove that directory.
  */
 static int
-find_other_cluster(const char *directory, const char *name, void *arg,
-    char *errmsg)
+find_other_cluster(struct upgrade_run *run)
 {
-	const struct upgrade_run *run = arg;
-	char prefix[32], path[LONG_PATH_MAX];
+	struct walk walk = directory_walk(run->pg.data_dir,
+	    MATCH_TABLESPACE_DATA(run->marker.to.major), run->errmsg);
 
-	snprintf(prefix, sizeof(prefix), "PG_%" PRIu32 "_",
-	    run->marker.to.major);
-	if (strncmp(name, prefix, strlen(prefix)) == 0)
-		return fail(errmsg,
-		    "the tablespace directory %s/%s belongs to another cluster",
-		    directory, name);
-	return name[0] >= '0' && name[0] <= '9' ?
-	    entry_each(path_join(path, directory, name), find_other_cluster,
-		arg, errmsg) :
-	    0;
+	while (walk_next(&walk))
+		walk.result = fail(run->errmsg,
+		    "the tablespace directory %s belongs to another cluster",
+		    walk.path);
+	return walk.result;
 }
 
 static int
@@ -115,17 +90,16 @@ int
 work_prepare(struct upgrade_run *run)
 {
 	struct cluster_pair pair;
-	char links[LONG_PATH_MAX];
 	PGconn *conn;
 	int result = -1;
 
 	if (paths_plan(run) != 0 || run->obstacles > 0 ||
-	    entry_each(path_join(links, run->pg.data_dir, "pg_tblspc"),
-		find_other_cluster, run, run->errmsg) != 0 ||
+	    find_other_cluster(run) != 0 ||
 	    marker_advance(run, UPGRADING_PREPARING) != 0 ||
 	    cluster_pair_of_node(run, &pair) != 0 ||
 	    leftovers_stop(run, &pair) != 0 ||
-	    entry_remove(run->pg.data_dir, WORK_NAME, run->errmsg) != 0 ||
+	    entry_remove(PATH_JOIN(run->pg.data_dir, WORK_NAME), run->errmsg) !=
+		0 ||
 	    path_make(run, pair.dir) != 0 || settings_read(run, pair.dir) != 0)
 		return -1;
 	settings_check_files(run);

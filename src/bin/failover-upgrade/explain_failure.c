@@ -6,13 +6,11 @@
  * objects, the schema is loaded into an empty cluster, which goes on after errors.
  */
 #include <ctype.h>
-#include <glob.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/shorten.h"
-#include "postgres/postgres_entries.h"
+#include "lib/directory.h"
 #include "upgrade_run.h"
 
 #define INSTALL_REMEDY                                                         \
@@ -42,25 +40,20 @@ static bool
 append_file(const struct cluster_pair *pair, const char *pattern,
     const char *word, char *message)
 {
-	char files[LONG_PATH_MAX];
-	bool found = false;
-	glob_t names;
+	struct walk walk = directory_search(PATH_JOIN(pair->new.data_dir,
+						"pg_upgrade_output.d/"),
+	    PATH_JOIN("*", pattern));
 
-	snprintf(files, sizeof(files), "%s/pg_upgrade_output.d/*/%s",
-	    pair->new.data_dir, pattern);
-	if (glob(files, 0, NULL, &names) != 0)
-		return false;
-	for (size_t i = 0; !found && i < names.gl_pathc; i++) {
-		char *text = programs_read_log(names.gl_pathv[i]);
+	while (walk_next(&walk)) {
+		char *text = programs_read_log(walk.path);
 		const char *at = text != NULL ? strstr(text, word) : NULL;
 
-		found = at != NULL && at[0] != '\0';
-		if (found)
+		walk.result = at != NULL && at[0] != '\0';
+		if (walk.result)
 			append_words(message, at, 400);
 		free(text);
 	}
-	globfree(&names);
-	return found;
+	return walk.result > 0;
 }
 
 /* Returns what pg_upgrade printed after the last step that it completed. */
@@ -208,7 +201,7 @@ report_objects(struct upgrade_run *run, struct cluster_pair *pair)
 	    server_start(run, pair, &pair->old, SERVER_ISOLATED) != 0 ||
 	    programs_run(run, pair->new.bin_dir, dumping, log) != 0 ||
 	    server_stop(run, &pair->old, true) != 0 ||
-	    entry_remove(pair->dir, "data", run->errmsg) != 0 ||
+	    entry_remove(PATH_JOIN(pair->dir, "data"), run->errmsg) != 0 ||
 	    new_cluster_create(run, pair) != 0 ||
 	    server_start(run, pair, &pair->new, SERVER_ISOLATED) != 0 ||
 	    programs_run(run, pair->new.bin_dir, loading, log) != 0)

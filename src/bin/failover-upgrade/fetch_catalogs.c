@@ -7,15 +7,14 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "core/shorten.h"
+#include "lib/directory.h"
 #include "lib/stop_point.h"
 #include "postgres/postgres_conninfo.h"
-#include "postgres/postgres_entries.h"
 #include "postgres/postgres_session.h"
 #include "upgrade/upgrade_files.h"
 #include "upgrade_run.h"
@@ -96,10 +95,10 @@ static int
 link_tablespace(struct fetch_catalogs *fetch, const char *relative,
     const char *path)
 {
-	char own[LONG_PATH_MAX], location[CONF_PATH_MAX] = "";
+	const char *own = PATH_JOIN(fetch->run->pg.data_dir, relative);
+	char location[PATH_MAX];
 
-	if (readlink(path_join(own, fetch->run->pg.data_dir, relative),
-		location, sizeof(location) - 1) < 0)
+	if (!file_read_link(own, location, sizeof(location)))
 		return path_error(fetch->run, "read symbolic link", own);
 	return symlink(location, path) == 0 ?
 	    0 :
@@ -150,37 +149,36 @@ take_entry(struct fetch_catalogs *fetch, struct upgrade_file *file)
 
 /* The standby's own free space and visibility maps are linked too. */
 static int
-link_file(const char *directory, const char *name, void *arg, char *errmsg)
+link_files(struct fetch_catalogs *fetch, const char *old_directory)
 {
-	struct fetch_catalogs *fetch = arg;
-	char relation[LONG_PATH_MAX], from[LONG_PATH_MAX];
-	char to[2 * LONG_PATH_MAX];
+	struct walk walk = directory_walk(old_directory, "*",
+	    fetch->run->errmsg);
+	const char *to = PATH_JOIN(fetch->pair.new.data_dir, fetch->directory);
 
-	(void)errmsg;
-	snprintf(relation, sizeof(relation), "%s/%.*s", fetch->directory,
-	    (int)strcspn(name, "._"), name);
-	if (json_object_get(fetch->linked, relation) == NULL)
-		return 0;
-	snprintf(to, sizeof(to), "%s/%s/%s", fetch->pair.new.data_dir,
-	    fetch->directory, name);
-	return link(path_join(from, directory, name), to) == 0 ?
-	    0 :
-	    path_error(fetch->run, "link file", from);
+	while (walk_next(&walk)) {
+		const char *relation = PATH_FORMAT("%s/%.*s", fetch->directory,
+		    (int)strcspn(walk.name, "._"), walk.name);
+
+		if (json_object_get(fetch->linked, relation) != NULL &&
+		    link(walk.path, PATH_JOIN(to, walk.name)) != 0)
+			walk.result = path_error(fetch->run, "link file",
+			    walk.path);
+	}
+	return walk.result;
 }
 
 static int
 link_own_files(struct fetch_catalogs *fetch)
 {
 	struct upgrade_run *run = fetch->run;
-	char old[LONG_PATH_MAX], path[LONG_PATH_MAX];
+	char old[LONG_PATH_MAX];
 	const char *relation;
 	json_t *unused;
 
 	json_object_foreach(fetch->directories, fetch->directory, unused) {
 		upgrade_files_old_path(&run->marker, fetch->directory, old,
 		    sizeof(old));
-		if (entry_each(path_join(path, run->pg.data_dir, old),
-			link_file, fetch, run->errmsg) != 0)
+		if (link_files(fetch, PATH_JOIN(run->pg.data_dir, old)) != 0)
 			return -1;
 	}
 	json_object_foreach(fetch->linked, relation, unused)

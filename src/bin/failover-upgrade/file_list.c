@@ -15,8 +15,8 @@
 
 #include "core/wal_file.h"
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "postgres/data_rule.h"
-#include "postgres/postgres_entries.h"
 #include "upgrade/upgrade_files.h"
 #include "upgrade_run.h"
 
@@ -107,32 +107,34 @@ list_linked(struct file_list *list, const char *relative, const char *name,
 }
 
 static int
-list_entry(const char *directory, const char *name, void *arg, char *errmsg)
+list_directory(struct file_list *list, const char *directory)
 {
-	struct file_list *list = arg;
-	char path[LONG_PATH_MAX];
-	const char *relative = path_join(path, directory, name) +
-	    strlen(list->pair->new.data_dir) + 1;
+	struct walk walk = directory_walk(directory, MATCH_CONTENTS,
+	    list->run->errmsg);
+	const char *relative = walk.path + strlen(list->pair->new.data_dir) + 1;
 	struct stat st;
 
-	if (is_left_out(list, relative, strrchr(path, '/') + 1))
-		return 0;
-	if (lstat(path, &st) != 0)
-		return path_error(list->run, "stat", path);
-	if (!S_ISREG(st.st_mode)) {
-		fprintf(list->out, "%c 0 %s\n",
-		    S_ISLNK(st.st_mode) ? UPGRADE_FILE_TABLESPACE :
-					  UPGRADE_FILE_DIRECTORY,
-		    relative);
-		return entry_each(path, list_entry, list, errmsg);
+	while (walk_next(&walk)) {
+		if (is_left_out(list, relative, walk.name))
+			continue;
+		if (lstat(walk.path, &st) != 0)
+			walk.result = path_error(list->run, "stat", walk.path);
+		else if (!S_ISREG(st.st_mode)) {
+			fprintf(list->out, "%c 0 %s\n",
+			    S_ISLNK(st.st_mode) ? UPGRADE_FILE_TABLESPACE :
+						  UPGRADE_FILE_DIRECTORY,
+			    relative);
+			walk.result = list_directory(list, walk.path);
+		} else if (is_unlogged_data(directory, walk.name))
+			continue;
+		else if (st.st_nlink > 1)
+			walk.result = list_linked(list, relative, walk.name,
+			    &st);
+		else
+			fprintf(list->out, "%c %jd %s\n", UPGRADE_FILE_NEW,
+			    (intmax_t)st.st_size, relative);
 	}
-	if (is_unlogged_data(directory, name))
-		return 0;
-	if (st.st_nlink > 1)
-		return list_linked(list, relative, name, &st);
-	fprintf(list->out, "%c %jd %s\n", UPGRADE_FILE_NEW,
-	    (intmax_t)st.st_size, relative);
-	return 0;
+	return walk.result;
 }
 
 int
@@ -162,7 +164,7 @@ file_list_write(struct upgrade_run *run, const struct cluster_pair *pair,
 	list.out = fopen(path_join(path, dir, FILE_LIST_NAME), "we");
 	if (list.out == NULL)
 		return path_error(run, "create", path);
-	result = entry_each(dir, list_entry, &list, run->errmsg);
+	result = list_directory(&list, dir);
 	if (fclose(list.out) != 0 && result == 0)
 		result = path_error(run, "write", path);
 	/*

@@ -16,10 +16,11 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "postgres/control_file.h"
 #include "postgres/postgres_cluster_files.h"
-#include "postgres/postgres_entries.h"
+#include "postgres/tablespaces.h"
 #include "upgrade_run.h"
 
 /* ---- paths in text ---- */
@@ -114,37 +115,32 @@ is_named_by_cluster(const struct upgrade_run *run, const char *path)
 	return named;
 }
 
-static int
-points_inside(const char *directory, const char *name, void *arg, char *errmsg)
+static bool
+has_link_inside(const char *data_dir, const char *pattern)
 {
-	char link[LONG_PATH_MAX], target[CONF_PATH_MAX] = "";
+	struct walk walk = directory_walk(data_dir, pattern, NULL);
+	char target[PATH_MAX];
 
-	(void)errmsg;
-	return readlink(path_join(link, directory, name), target,
-		   sizeof(target) - 1) > 0 &&
-	    find_path(target, arg) == target;
+	while (walk_next(&walk))
+		walk.result = file_read_link(walk.path, target,
+				  sizeof(target)) &&
+		    find_path(target, data_dir) == target;
+	return walk.result != 0;
 }
 
 /* A file is renamed as a test, because stat() cannot detect a bind mount. */
 static bool
 can_move_to(const char *data_dir, const char *target)
 {
-	char parent[CONF_PATH_MAX], above[CONF_PATH_MAX];
-	char inside[LONG_PATH_MAX], outside[LONG_PATH_MAX];
+	const char *parent = path_existing(PATH_PARENT(target));
+	const char *inside = PATH_JOIN(data_dir, WORK_NAME ".probe");
+	const char *outside = PATH_JOIN(parent, "." WORK_NAME ".probe");
 	bool moved;
 
-	file_directory_of(data_dir, parent, sizeof(parent));
-	if (access(parent, W_OK) != 0)
+	if (access(PATH_PARENT(data_dir), W_OK) != 0)
 		return false;
-	file_directory_of(target, parent, sizeof(parent));
-	while (access(parent, F_OK) != 0 && strlen(parent) > 1) {
-		file_directory_of(parent, above, sizeof(above));
-		memcpy(parent, above, sizeof(parent));
-	}
-	(void)close(open(path_join(inside, data_dir, WORK_NAME ".probe"),
-	    O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-	moved = rename(inside,
-		    path_join(outside, parent, "." WORK_NAME ".probe")) == 0;
+	file_close(open(inside, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+	moved = rename(inside, outside) == 0;
 	(void)unlink(moved ? outside : inside);
 	return moved;
 }
@@ -153,7 +149,7 @@ can_move_to(const char *data_dir, const char *target)
 static const char *
 why_data_stays(struct upgrade_run *run, const char *target)
 {
-	char *data_dir = run->marker.from.data_dir, links[LONG_PATH_MAX];
+	char *data_dir = run->marker.from.data_dir;
 	struct stat st;
 
 	if (lstat(data_dir, &st) != 0 || S_ISLNK(st.st_mode))
@@ -163,9 +159,8 @@ why_data_stays(struct upgrade_run *run, const char *target)
 	if (is_named_by_cluster(run, data_dir))
 		return "a setting of the whole cluster names it";
 	if (find_path(run->conf.state_dir, data_dir) == run->conf.state_dir ||
-	    entry_each(data_dir, points_inside, data_dir, run->errmsg) != 0 ||
-	    entry_each(path_join(links, data_dir, "pg_tblspc"), points_inside,
-		data_dir, run->errmsg) != 0)
+	    has_link_inside(data_dir, "*") ||
+	    has_link_inside(data_dir, MATCH_TABLESPACES))
 		return "a symbolic link or state_dir points into it";
 	if (!can_move_to(data_dir, target))
 		return "it is on a file system of its own, or its parent "

@@ -9,13 +9,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
+#include "lib/directory.h"
 #include "lib/file.h"
-#include "postgres/postgres_entries.h"
 #include "postgres/untouched.h"
 #include "upgrade_run.h"
 
@@ -158,23 +157,11 @@ paths_clear(struct upgrade_run *run)
 
 /* ---- moving the directories ---- */
 
+/* pg_lsclusters reads these directories as any user. */
 static int
 make_parents(struct upgrade_run *run, const char *path)
 {
-	char parent[CONF_PATH_MAX];
-
-	for (const char *slash = strchr(path + 1, '/'); slash != NULL;
-	     slash = strchr(slash + 1, '/')) {
-		snprintf(parent, sizeof(parent), "%.*s", (int)(slash - path),
-		    path);
-		if (access(parent, F_OK) == 0)
-			continue;
-		/* pg_lsclusters reads these directories as any user. */
-		if (path_make(run, parent) != 0 || chmod(parent, 0755) != 0 ||
-		    file_sync_parent(parent, run->errmsg) != 0)
-			return path_error(run, "create directory", parent);
-	}
-	return 0;
+	return directory_make_all(PATH_PARENT(path), 0755, run->errmsg);
 }
 
 static int

@@ -13,9 +13,10 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
-#include "postgres/postgres_entries.h"
+#include "lib/marker.h"
 #include "postgres/postgres_restored.h"
 #include "upgrade_run.h"
 
@@ -35,9 +36,10 @@ static int
 discard(struct upgrade_run *run, const struct cluster_pair *pair)
 {
 	if (leftovers_stop(run, pair) != 0 ||
-	    restored_discard(&run->pg, REHEARSAL_MARKER, run->errmsg) != 0)
+	    restored_discard(&run->pg, MARKER_REHEARSAL, run->errmsg) != 0)
 		return -1;
-	return entry_remove(run->pg.run_dir, SOCKET_NAME, run->errmsg);
+	return entry_remove(PATH_JOIN(run->pg.run_dir, SOCKET_NAME),
+	    run->errmsg);
 }
 
 int
@@ -45,7 +47,7 @@ work_discard(struct upgrade_run *run)
 {
 	struct cluster_pair pair;
 	struct restored copy;
-	const int found = restored_find(&run->pg, REHEARSAL_MARKER, &copy,
+	const int found = restored_find(&run->pg, MARKER_REHEARSAL, &copy,
 	    run->errmsg);
 
 	if (found != 1)
@@ -63,7 +65,7 @@ static int
 clear_earlier(struct upgrade_run *run)
 {
 	struct restored copy;
-	const int found = restored_find(&run->pg, REHEARSAL_MARKER, &copy,
+	const int found = restored_find(&run->pg, MARKER_REHEARSAL, &copy,
 	    run->errmsg);
 
 	if (found != 1 || copy.timeline != REHEARSAL_KEPT)
@@ -86,8 +88,9 @@ claim_directory(struct upgrade_run *run, struct cluster_pair *pair)
 		snprintf(dir, sizeof(dir), "%s", run->request.directory);
 	else
 		snprintf(dir, sizeof(dir), "%s.rehearsal", data_dir);
+	/* Dot files count, because discarding the copy would remove them. */
 	if (path_make(run, dir) != 0 || access(dir, W_OK) != 0 ||
-	    entry_bytes(dir, ".") == 0 || !postgres_is_empty(dir)) {
+	    directory_count(dir, MATCH_CONTENTS) != 0) {
 		finding_obstacle(run,
 		    "Name an empty directory that PostgreSQL's operating "
 		    "system user can write to, with --data-dir.",
@@ -98,7 +101,7 @@ claim_directory(struct upgrade_run *run, struct cluster_pair *pair)
 	}
 	if (restored_init(&run->pg, dir, REHEARSAL_DRY_RUN, &copy,
 		run->errmsg) != 0 ||
-	    restored_mark(&copy, REHEARSAL_MARKER, run->errmsg) != 0 ||
+	    restored_mark(&copy, MARKER_REHEARSAL, run->errmsg) != 0 ||
 	    pair_in(run, dir, pair) != 0)
 		return -1;
 	return leftovers_stop(run, pair);
@@ -179,9 +182,9 @@ recover(struct upgrade_run *run, const struct cluster_pair *pair,
 	PQfinish(conn);
 	if (result != 0 || server_stop(run, &pair->old, false) != 0)
 		return -1;
-	return file_empty_directory(path_join(path, pair->old.data_dir,
-					"pg_twophase"),
-	    run->errmsg);
+	return directory_clear(path_join(path, pair->old.data_dir,
+				   "pg_twophase"),
+	    "*", run->errmsg);
 }
 
 /* Tries the node's libraries, certificates and rules on the new version. */
@@ -273,11 +276,11 @@ keep_running(struct upgrade_run *run, const struct cluster_pair *pair)
 {
 	struct restored copy;
 
-	if (entry_remove(pair->dir, "old", run->errmsg) != 0 ||
+	if (entry_remove(PATH_JOIN(pair->dir, "old"), run->errmsg) != 0 ||
 	    restored_init(&run->pg, pair->dir, REHEARSAL_KEPT, &copy,
 		run->errmsg) != 0)
 		return -1;
-	return restored_mark(&copy, REHEARSAL_MARKER, run->errmsg);
+	return restored_mark(&copy, MARKER_REHEARSAL, run->errmsg);
 }
 
 static void

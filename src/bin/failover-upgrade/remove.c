@@ -7,15 +7,15 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/directory.h"
 #include "lib/file.h"
-#include "postgres/postgres_entries.h"
+#include "postgres/tablespaces.h"
 #include "upgrade_run.h"
 
 #define POLL_US	    20000
@@ -67,33 +67,19 @@ leftovers_stop(struct upgrade_run *run, const struct cluster_pair *pair)
 	return -1;
 }
 
-/* Removes the entries of a tablespace whose names start with the prefix. */
 static int
-remove_version(const char *directory, const char *name, void *prefix,
-    char *errmsg)
-{
-	char path[LONG_PATH_MAX];
-
-	if (strncmp(name, prefix, strlen(prefix)) == 0)
-		return entry_remove(directory, name, errmsg);
-	return name[0] >= '0' && name[0] <= '9' ?
-	    entry_each(path_join(path, directory, name), remove_version, prefix,
-		errmsg) :
-	    0;
-}
-
-static int
-remove_cluster(struct upgrade_run *run, char *version_prefix)
+remove_cluster(struct upgrade_run *run, const char *version_pattern)
 {
 	const char *data_dir = run->pg.data_dir;
-	char path[LONG_PATH_MAX];
 
-	if (entry_each(path_join(path, data_dir, "pg_tblspc"), remove_version,
-		version_prefix, run->errmsg) != 0 ||
-	    entry_remove(path_join(path, data_dir, "pg_wal"), WORK_NAME,
+	if (directory_clear(data_dir,
+		PATH_JOIN(MATCH_TABLESPACES, version_pattern),
 		run->errmsg) != 0 ||
-	    entry_remove(data_dir, WORK_NAME, run->errmsg) != 0 ||
-	    entry_remove(run->pg.run_dir, "upgrade", run->errmsg) != 0)
+	    entry_remove(PATH_JOIN(data_dir, "pg_wal/" WORK_NAME),
+		run->errmsg) != 0 ||
+	    entry_remove(PATH_JOIN(data_dir, WORK_NAME), run->errmsg) != 0 ||
+	    entry_remove(PATH_JOIN(run->pg.run_dir, "upgrade"), run->errmsg) !=
+		0)
 		return -1;
 	return upgrade_marker_remove(run->conf.state_dir, run->errmsg);
 }
@@ -105,7 +91,7 @@ remove_cluster(struct upgrade_run *run, char *version_prefix)
 int
 work_undo(struct upgrade_run *run)
 {
-	char control[LONG_PATH_MAX], renamed[LONG_PATH_MAX], prefix[32];
+	char control[LONG_PATH_MAX], renamed[LONG_PATH_MAX];
 	struct cluster_pair pair;
 
 	if (cluster_pair_of_node(run, &pair) != 0 ||
@@ -113,17 +99,12 @@ work_undo(struct upgrade_run *run)
 		return -1;
 	path_join(control, run->pg.data_dir, "global/pg_control");
 	path_join(renamed, run->pg.data_dir, "global/pg_control.old");
-	if (access(control, F_OK) != 0 && access(renamed, F_OK) == 0) {
-		if (rename(renamed, control) != 0)
-			return path_error(run, "rename", renamed);
-		if (file_sync_parent(control, run->errmsg) != 0)
-			return -1;
-	}
+	if (access(control, F_OK) != 0 && access(renamed, F_OK) == 0 &&
+	    file_rename(renamed, control, run->errmsg) != 0)
+		return -1;
 	if (run->marker.phase >= UPGRADING_CONVERTING)
 		return marker_advance(run, UPGRADING_PREPARING);
-	snprintf(prefix, sizeof(prefix), "PG_%" PRIu32 "_",
-	    run->marker.to.major);
-	return remove_cluster(run, prefix);
+	return remove_cluster(run, MATCH_VERSION(run->marker.to.major));
 }
 
 int

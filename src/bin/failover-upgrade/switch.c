@@ -6,18 +6,18 @@
  * pg_control first, so it can never be started again.  Every step can be
  * repeated after a crash.
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/stop_point.h"
 #include "postgres/data_rule.h"
-#include "postgres/postgres_entries.h"
 #include "postgres/stage.h"
+#include "postgres/tablespaces.h"
 #include "upgrade_run.h"
 
 /* The new cluster gets this name in WORK_NAME once the old one is out of the way. */
@@ -30,44 +30,45 @@ disable_old_cluster(struct upgrade_run *run)
 
 	path_join(control, run->pg.data_dir, "global/pg_control");
 	path_join(renamed, run->pg.data_dir, "global/pg_control.old");
-	if (rename(control, renamed) == 0)
-		return file_sync_parent(control, run->errmsg);
-	return errno == ENOENT ? 0 : path_error(run, "rename", control);
+	return file_rename(control, renamed, run->errmsg) < 0 ? -1 : 0;
 }
 
 /* ---- a node with the new catalogs ---- */
 
 /* pg_wal stays, because it may be a symbolic link or a mount point. */
 static int
-move_database_entry(const char *directory, const char *name, void *to,
-    char *errmsg)
+move_database(const char *from, const char *to, char *errmsg)
 {
 	static const struct data_rule rule;
+	struct walk walk = directory_walk(from, "!(pg_wal)", errmsg);
 
-	return data_rule_is_database(&rule, name) &&
-		strcmp(name, "pg_wal") != 0 ?
-	    entry_move(directory, to, name, errmsg) :
-	    0;
+	while (walk_next(&walk))
+		if (data_rule_is_database(&rule, walk.name))
+			walk.result = entry_move(from, to, walk.name, errmsg);
+	return walk.result;
 }
 
 static int
-move_wal_entry(const char *directory, const char *name, void *to, char *errmsg)
+move_wal(const char *from, const char *to, char *errmsg)
 {
-	return strcmp(name, WORK_NAME) == 0 || strcmp(name, "lost+found") == 0 ?
-	    0 :
-	    entry_move(directory, to, name, errmsg);
+	struct walk walk = directory_walk(from, MATCH_CONTENTS, errmsg);
+
+	while (walk_next(&walk))
+		if (strcmp(walk.name, WORK_NAME) != 0)
+			walk.result = entry_move(from, to, walk.name, errmsg);
+	return walk.result;
 }
 
 /* Moves a cluster's entries and its WAL, and makes that durable. */
 static int
 move_cluster(struct upgrade_run *run, const char *from, const char *from_wal,
-    char *to, char *to_wal)
+    const char *to, const char *to_wal)
 {
 	const char *const directories[] = { to, to_wal, from, from_wal };
 
 	if (path_make(run, to) != 0 || path_make(run, to_wal) != 0 ||
-	    entry_each(from, move_database_entry, to, run->errmsg) != 0 ||
-	    entry_each(from_wal, move_wal_entry, to_wal, run->errmsg) != 0)
+	    move_database(from, to, run->errmsg) != 0 ||
+	    move_wal(from_wal, to_wal, run->errmsg) != 0)
 		return -1;
 	for (size_t i = 0; i < sizeof(directories) / sizeof(directories[0]);
 	     i++)
@@ -91,9 +92,7 @@ install_new_cluster(struct upgrade_run *run, const struct cluster_pair *pair)
 		    move_cluster(run, data_dir, wal, aside, other_wal) != 0)
 			return -1;
 		STOP_POINT(run->conf.state_dir, "upgrade-switching");
-		if (rename(pair->new.data_dir, incoming) != 0)
-			return path_error(run, "rename", pair->new.data_dir);
-		if (file_sync_directory(pair->dir, run->errmsg) != 0)
+		if (file_rename(pair->new.data_dir, incoming, run->errmsg) != 0)
 			return -1;
 	}
 	path_join(other_wal, incoming, "pg_wal");
@@ -103,30 +102,19 @@ install_new_cluster(struct upgrade_run *run, const struct cluster_pair *pair)
 /* ---- a node that needs a copy ---- */
 
 static int
-rename_in_tablespace(const char *directory, const char *name, void *arg,
-    char *errmsg)
+rename_in_tablespaces(struct upgrade_run *run)
 {
-	struct upgrade_run *run = arg;
-	char link[LONG_PATH_MAX], from[LONG_PATH_MAX], to[LONG_PATH_MAX];
-	char version[32];
+	struct walk walk = directory_walk(run->pg.data_dir, MATCH_TABLESPACES,
+	    run->errmsg);
+	char from[32], to[32];
 
-	path_join(link, directory, name);
-	path_join(from, link,
-	    file_list_version_name(&run->marker.from, version));
-	path_join(to, link, file_list_version_name(&run->marker.to, version));
-	if (rename(from, to) == 0)
-		return file_sync_directory(link, errmsg);
-	return errno == ENOENT ? 0 : path_error(run, "rename", from);
-}
-
-static int
-remove_wal_entry(const char *directory, const char *name, void *arg,
-    char *errmsg)
-{
-	(void)arg;
-	return strcmp(name, "lost+found") == 0 ?
-	    0 :
-	    entry_remove(directory, name, errmsg);
+	file_list_version_name(&run->marker.from, from);
+	file_list_version_name(&run->marker.to, to);
+	while (walk_next(&walk))
+		if (file_rename(PATH_JOIN(walk.path, from),
+			PATH_JOIN(walk.path, to), run->errmsg) < 0)
+			walk.result = -1;
+	return walk.result;
 }
 
 /* The old WAL and slots would be taken for those of the new cluster. */
@@ -139,12 +127,11 @@ adapt_old_cluster(struct upgrade_run *run)
 	snprintf(version, sizeof(version), "%" PRIu32 "\n",
 	    run->marker.to.major);
 	if (disable_old_cluster(run) != 0 ||
-	    entry_remove(data_dir, STAGE_NAME, run->errmsg) != 0 ||
-	    entry_each(path_join(path, data_dir, "pg_tblspc"),
-		rename_in_tablespace, run, run->errmsg) != 0 ||
-	    entry_each(path_join(path, data_dir, "pg_wal"), remove_wal_entry,
-		NULL, run->errmsg) != 0 ||
-	    file_empty_directory(path_join(path, data_dir, "pg_replslot"),
+	    entry_remove(PATH_JOIN(data_dir, STAGE_NAME), run->errmsg) != 0 ||
+	    rename_in_tablespaces(run) != 0 ||
+	    directory_clear(PATH_JOIN(data_dir, "pg_wal"), MATCH_CONTENTS,
+		run->errmsg) != 0 ||
+	    directory_clear(path_join(path, data_dir, "pg_replslot"), "*",
 		run->errmsg) != 0)
 		return -1;
 	/* A directory that has lost its data gets a full copy. */

@@ -10,9 +10,10 @@
 #include "configuration/configuration_store.h"
 #include "core/shorten.h"
 #include "core/wal_file.h"
+#include "lib/directory.h"
 #include "postgres/data_files.h"
-#include "postgres/postgres_entries.h"
 #include "postgres/postgres_restored.h"
+#include "postgres/tablespaces.h"
 #include "upgrade_run.h"
 
 #define SOCKET_NAME "verify"
@@ -46,15 +47,16 @@ replacement_check(struct upgrade_run *run)
 /* ---- the data that is left behind ---- */
 
 static int
-find_tablespace(const char *directory, const char *name, void *version,
-    char *errmsg)
+find_tablespaces(const char *data_dir, const char *version, char *errmsg)
 {
-	char link[LONG_PATH_MAX];
+	struct walk walk = directory_walk(data_dir, MATCH_TABLESPACES, errmsg);
 
-	return name[0] < '0' || name[0] > '9' ||
-		entry_exists(path_join(link, directory, name), version) ?
-	    0 :
-	    fail(errmsg, "the files of tablespace \"%s\" are missing", link);
+	while (walk_next(&walk))
+		if (!entry_exists(walk.path, version))
+			walk.result = fail(errmsg,
+			    "the files of tablespace \"%s\" are missing",
+			    walk.path);
+	return walk.result;
 }
 
 static int
@@ -82,8 +84,7 @@ check_files(struct upgrade_run *run, const struct postgres_control *control)
 		    "WAL file %s, which has its last checkpoint, is missing",
 		    name);
 	(void)file_list_version_name(&side, version);
-	return entry_each(path_join(path, pg->data_dir, "pg_tblspc"),
-	    find_tablespace, version, run->errmsg);
+	return find_tablespaces(pg->data_dir, version, run->errmsg);
 }
 
 /* Whoever starts this server by hand must not get a second primary. */

@@ -4,12 +4,12 @@
  * An unchecked name must never be passed to the C library, which silently
  * treats any unknown zone as UTC.
  */
-#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "when_internal.h"
 
@@ -122,25 +122,19 @@ find_abbreviation(const char *name, time_t now, int *offset_s)
 static void
 correct_case(const char *directory, char *name, size_t len)
 {
-	DIR *dir = opendir(directory);
-	const struct dirent *entry;
+	struct walk walk = directory_walk(directory, "*", NULL);
 
-	if (dir == NULL)
-		return;
-	while ((entry = readdir(dir)) != NULL)
-		if (strlen(entry->d_name) == len &&
-		    strncasecmp(entry->d_name, name, len) == 0)
-			memcpy(name, entry->d_name, len);
-	closedir(dir);
+	while (walk_next(&walk))
+		if (strlen(walk.name) == len &&
+		    strncasecmp(walk.name, name, len) == 0)
+			memcpy(name, walk.name, len);
 }
 
 static bool
 find_name(char *name)
 {
 	const char *root = getenv("TZDIR");
-	char path[ZONE_PATH_MAX], magic[4];
-	FILE *file;
-	bool found;
+	char path[ZONE_PATH_MAX], magic[sizeof("TZif")];
 
 	snprintf(path, sizeof(path), "%s",
 	    root != NULL && root[0] != '\0' ? root : ZONE_DIRECTORY);
@@ -154,13 +148,8 @@ find_name(char *name)
 		if (*name == '\0' && name[-1] == '/')
 			return false;
 	}
-	file = fopen(path, "re");
-	if (file == NULL)
-		return false;
-	found = fread(magic, sizeof(magic), 1, file) == 1 &&
-	    memcmp(magic, "TZif", sizeof(magic)) == 0;
-	fclose(file);
-	return found;
+	file_read_head(path, magic, sizeof(magic));
+	return strcmp(magic, "TZif") == 0;
 }
 
 int

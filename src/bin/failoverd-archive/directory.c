@@ -12,25 +12,9 @@
 
 #include "archive_program.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 
 #define COPY_SIZE ((size_t)256 * 1024)
-
-static int
-read_block(int fd, char *block, size_t *len)
-{
-	ssize_t got;
-
-	for (*len = 0; *len < COPY_SIZE; *len += (size_t)got) {
-		got = read(fd, block + *len, COPY_SIZE - *len);
-		if (got == -1 && errno == EINTR)
-			got = 0;
-		else if (got == -1)
-			return -1;
-		else if (got == 0)
-			break;
-	}
-	return 0;
-}
 
 /*
  * Compares two open files.  Returns LIKENESS_UNKNOWN with errno set on error.
@@ -39,44 +23,22 @@ static enum likeness
 compare(int source, int other)
 {
 	static char block[2][COPY_SIZE];
-	size_t len[2];
+	ssize_t len[2];
 
 	if (lseek(source, 0, SEEK_SET) == -1 || lseek(other, 0, SEEK_SET) == -1)
 		return LIKENESS_UNKNOWN;
 	do {
-		if (read_block(source, block[0], &len[0]) == -1 ||
-		    read_block(other, block[1], &len[1]) == -1)
+		len[0] = file_read_all(source, block[0], COPY_SIZE);
+		len[1] = file_read_all(other, block[1], COPY_SIZE);
+		if (len[0] < 0 || len[1] < 0)
 			return LIKENESS_UNKNOWN;
-		if (len[0] < len[1] || memcmp(block[0], block[1], len[1]) != 0)
+		if (len[0] < len[1] ||
+		    memcmp(block[0], block[1], (size_t)len[1]) != 0)
 			return LIKENESS_OTHER;
 		if (len[0] > len[1])
 			return LIKENESS_CUT_SHORT;
 	} while (len[0] > 0);
 	return LIKENESS_SAME;
-}
-
-static int
-copy(int source, int target)
-{
-	static char block[COPY_SIZE];
-	size_t len, done;
-	ssize_t put;
-
-	if (lseek(source, 0, SEEK_SET) == -1)
-		return -1;
-	for (;;) {
-		if (read_block(source, block, &len) == -1)
-			return -1;
-		if (len == 0)
-			return fsync(target);
-		for (done = 0; done < len; done += (size_t)put) {
-			put = write(target, block + done, len - done);
-			if (put == -1 && errno == EINTR)
-				put = 0;
-			else if (put == -1)
-				return -1;
-		}
-	}
 }
 
 /*
@@ -151,7 +113,7 @@ push(const char *socket_path, int directory, const char *name, int source)
 	if (fd == -1)
 		return complain("could not create a file in the archive: %s",
 		    strerror(errno));
-	if (copy(source, fd) == -1)
+	if (file_copy_all(source, fd) != 0 || fsync(fd) != 0)
 		complain("could not copy \"%s\": %s", name, strerror(errno));
 	/* The copy may have taken a while, so check the lease again. */
 	else if (agent_check_lease(socket_path) == 0) {

@@ -78,18 +78,11 @@ static void
 find_program(const char *installed, const char *name, char *path, size_t size)
 {
 	char self[CONF_PATH_MAX - 64];
-	ssize_t len = readlink("/proc/self/exe", self, sizeof(self) - 1);
-	char *slash;
 
-	if (len > 0) {
-		self[len] = '\0';
-		slash = strrchr(self, '/');
-		if (slash != NULL) {
-			*slash = '\0';
-			snprintf(path, size, "%s/%s", self, name);
-			if (access(path, X_OK) == 0)
-				return;
-		}
+	if (file_read_link("/proc/self/exe", self, sizeof(self))) {
+		snprintf(path, size, "%s/%s", path_parent(self), name);
+		if (access(path, X_OK) == 0)
+			return;
 	}
 	snprintf(path, size, "%s/%s", installed, name);
 }

@@ -19,6 +19,7 @@
 #include "control/control_server.h"
 #include "core/shorten.h"
 #include "execute/execute.h"
+#include "guard/procfs.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
 #include "net/control.h"
@@ -402,9 +403,7 @@ on_look(uv_timer_t *timer)
 struct leave *
 leave_new(struct services *services, char **argv)
 {
-	static const char deleted[] = " (deleted)";
 	struct leave *leave = calloc(1, sizeof(*leave));
-	ssize_t len;
 
 	if (leave == NULL)
 		return NULL;
@@ -412,13 +411,9 @@ leave_new(struct services *services, char **argv)
 	leave->agent = &services->agent;
 	leave->argv = argv;
 	/* Now: once a package has replaced it, the name says "(deleted)". */
-	len = readlink("/proc/self/exe", leave->program,
-	    sizeof(leave->program) - 1);
-	leave->program[len > 0 ? len : 0] = '\0';
-	if (len > (ssize_t)sizeof(deleted) &&
-	    strcmp(leave->program + len - (sizeof(deleted) - 1),
-	    deleted) == 0)
-		leave->program[len - (ssize_t)(sizeof(deleted) - 1)] = '\0';
+	if (procfs_link(getpid(), "exe", leave->program,
+		sizeof(leave->program)) != 0)
+		leave->program[0] = '\0';
 	uv_timer_init(leave->agent->local.loop, &leave->timer);
 	leave->timer.data = leave;
 	return leave;

@@ -14,6 +14,7 @@
 #include "core/rejoin.h"
 #include "host/postgres_file.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/log.h"
 #include "postgres/postgres_alone.h"
 #include "takeover/manager.h"
@@ -118,7 +119,8 @@ note(const struct postgres *pg, bool running, char *errmsg)
 		text != NULL ? text : "") < 0)
 		result = fail(errmsg, "out of memory");
 	else
-		result = marker_write(pg, MARKER_ADOPT, marker, errmsg);
+		result = marker_write(pg->state_dir, MARKER_ADOPT, marker,
+		    errmsg);
 	free(marker);
 	free(text);
 	return result;
@@ -128,13 +130,14 @@ note(const struct postgres *pg, bool running, char *errmsg)
 static int
 give_back(const struct postgres *pg, char *errmsg)
 {
-	char path[MARKER_PATH_MAX], changes[2048], *text = NULL;
+	char path[CONF_PATH_MAX];
+	char changes[2048], *text = NULL;
 	const char *before;
 	int result = -1;
 	bool ran;
 
-	marker_path(pg, MARKER_ADOPT, path);
-	if (postgres_file_read(path, &text, errmsg) != 0)
+	if (file_load(MARKER_PATH(pg->state_dir, MARKER_ADOPT), &text,
+		errmsg) != 0)
 		return -1;
 	ran = strncmp(text, RAN, strlen(RAN)) == 0;
 	before = strchr(text, '\n');
@@ -143,7 +146,7 @@ give_back(const struct postgres *pg, char *errmsg)
 	    postgres_give_back(pg, changes, sizeof(changes), errmsg) == 0 &&
 	    manager_lock_out(pg->data_dir, pg->state_dir, false, errmsg) == 0 &&
 	    (!ran || postgres_start_alone(pg, errmsg) == 0))
-		result = marker_remove(pg, MARKER_ADOPT, errmsg);
+		result = marker_remove(pg->state_dir, MARKER_ADOPT, errmsg);
 	free(text);
 	return result;
 }
@@ -166,7 +169,7 @@ int
 work_adopt(const struct postgres *pg, const struct adopt_work *adopt,
     char *errmsg)
 {
-	int begun = marker_exists(pg, MARKER_ADOPT, errmsg);
+	int begun = marker_exists(pg->state_dir, MARKER_ADOPT, errmsg);
 	char why[ERRMSG_MAX];
 
 	if (begun < 0 ||
@@ -192,5 +195,5 @@ work_end_adoption(const struct postgres *pg, const struct end_work *end,
 	if (!end->keep)
 		return give_back(pg, errmsg);
 	former_slots_drop(pg, &end->servers);
-	return marker_remove(pg, MARKER_ADOPT, errmsg);
+	return marker_remove(pg->state_dir, MARKER_ADOPT, errmsg);
 }

@@ -21,9 +21,9 @@ static int
 fill_copy(const struct spawn *spawn, struct postgres_child *child, char *errmsg)
 {
 	struct postgres_copy copy = *spawn->copy;
-	char places[MARKER_PATH_MAX];
+	const char *places = MARKER_PATH(spawn->pg->state_dir,
+	    MARKER_TABLESPACES);
 
-	marker_path(spawn->pg, PLACES_FILE, places);
 	copy.places = access(places, F_OK) == 0 ? places : "";
 	if (spawn->kind == SPAWN_REWIND)
 		return postgres_rewind_child(spawn->pg, spawn->copy_program,
@@ -71,7 +71,8 @@ add_data_rule(const struct postgres *pg, struct postgres_argv *args,
 		return fail(errmsg, "too many arguments for failover-copy");
 	memmove(&args->argv[5], &args->argv[3],
 	    (count - 2) * sizeof(args->argv[0]));
-	marker_path(pg, MARKER_DATA_RULE, args->storage[count]);
+	snprintf(args->storage[count], sizeof(args->storage[0]), "%s",
+	    MARKER_PATH(pg->state_dir, MARKER_DATA_RULE));
 	args->argv[3] = "-k";
 	args->argv[4] = args->storage[count];
 	return 0;

@@ -50,7 +50,8 @@ read_aside(const struct postgres *pg, char *suffix, size_t size, char *errmsg)
 	const char *at;
 
 	suffix[0] = '\0';
-	if (marker_read(pg, MARKER_CLONE, text, sizeof(text), errmsg) != 0)
+	if (marker_read(pg->state_dir, MARKER_CLONE, text, sizeof(text),
+		errmsg) != 0)
 		return -1;
 	at = strstr(text, ASIDE_LINE);
 	if (at != NULL)
@@ -69,7 +70,7 @@ write_marker(const struct postgres *pg, const char *first, const char *suffix,
 	snprintf(text, sizeof(text), "%s%s%s%s", first,
 	    suffix[0] != '\0' ? ASIDE_LINE : "", suffix,
 	    suffix[0] != '\0' ? "\n" : "");
-	return marker_write(pg, MARKER_CLONE, text, errmsg);
+	return marker_write(pg->state_dir, MARKER_CLONE, text, errmsg);
 }
 
 /*
@@ -180,8 +181,8 @@ is_unused(const struct postgres *pg, uint32_t job_id)
 {
 	char text[32], errmsg[ERRMSG_MAX];
 
-	return marker_read(pg, MARKER_UNUSED, text, sizeof(text), errmsg) ==
-	    0 &&
+	return marker_read(pg->state_dir, MARKER_UNUSED, text, sizeof(text),
+		   errmsg) == 0 &&
 	    strtoul(text, NULL, 10) == job_id;
 }
 
@@ -217,15 +218,12 @@ remove_copy(const struct postgres *pg, unsigned major, char *errmsg)
 	char text[PLACES_SIZE] = "";
 	char name[PLACE_NAME_MAX], path[CONF_PATH_MAX];
 	const char *rest = text;
-	int noted;
 
 	/* The copy may not have a PG_VERSION file yet. */
 	if (copy.major == 0)
 		copy.major = major;
-	noted = marker_exists(pg, PLACES_FILE, errmsg);
-	if (noted < 0 ||
-	    (noted == 1 &&
-		marker_read(pg, PLACES_FILE, text, sizeof(text), errmsg) != 0))
+	if (marker_read(pg->state_dir, MARKER_TABLESPACES, text, sizeof(text),
+		errmsg) < 0)
 		return -1;
 	while ((rest = places_next(rest, name, path)) != NULL)
 		if (strcmp(name, PLACES_WAL) != 0 &&
@@ -238,8 +236,6 @@ static int
 clear(const struct postgres *pg, struct clone_work *clone, bool begun,
     char *errmsg)
 {
-	char places[MARKER_PATH_MAX];
-
 	if (begun && !clone->whole) {
 		if (read_aside(pg, clone->suffix, sizeof(clone->suffix),
 			errmsg) != 0)
@@ -260,8 +256,8 @@ clear(const struct postgres *pg, struct clone_work *clone, bool begun,
 		return -1;
 	note_like(pg, clone, ASIDE);
 	/* Tablespaces outside the data directory still hold reusable data. */
-	marker_path(pg, PLACES_FILE, places);
-	if (!clone->send_all && access(places, F_OK) == 0)
+	if (!clone->send_all &&
+	    marker_exists(pg->state_dir, MARKER_TABLESPACES, errmsg) == 1)
 		clone->delta = true;
 	return 0;
 }
@@ -274,7 +270,8 @@ static int
 mark_stage(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 {
 	if (host_files_write_rule(pg, errmsg) != 0 ||
-	    marker_write(pg, MARKER_REWIND, STAGE_MARK "\n", errmsg) != 0)
+	    marker_write(pg->state_dir, MARKER_REWIND, STAGE_MARK "\n",
+		errmsg) != 0)
 		return -1;
 	memcpy(clone->like, pg->data_dir, sizeof(clone->like));
 	return postgres_write_passfile(pg, clone->password, errmsg);
@@ -297,7 +294,7 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 	if (postgres_end_copiers(pg, errmsg) != 0)
 		return -1;
 	postgres_keep_unarchived(pg, &clone->keep);
-	begun = marker_exists(pg, MARKER_CLONE, errmsg);
+	begun = marker_exists(pg->state_dir, MARKER_CLONE, errmsg);
 	is_half = begun == 1 && !clone->whole;
 	if (begun < 0 || place_stage(pg, errmsg) < 0 ||
 	    host_files_take(pg, is_half, errmsg) != 0 ||
@@ -318,10 +315,10 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 	/*
 	 * No data of an unfinished rewind remains, so remove the rewind marker.
 	 */
-	if (marker_remove(pg, MARKER_REWIND, errmsg) != 0)
+	if (marker_remove(pg->state_dir, MARKER_REWIND, errmsg) != 0)
 		return -1;
 	if (clone->args[0] != '\0' &&
-	    marker_write(pg, MARKER_ARGS, clone->args, errmsg) != 0)
+	    marker_write(pg->state_dir, MARKER_ARGS, clone->args, errmsg) != 0)
 		return -1;
 	return postgres_write_passfile(pg, clone->password, errmsg);
 }
@@ -413,7 +410,7 @@ work_finish_copy(const struct postgres *pg, struct finish_work *finish,
 		    host_files_forget(pg, errmsg) != 0)
 			return -1;
 	}
-	return marker_remove(pg, MARKER_REWIND, errmsg);
+	return marker_remove(pg->state_dir, MARKER_REWIND, errmsg);
 }
 
 int
@@ -428,5 +425,5 @@ work_end_clone(const struct postgres *pg, const struct end_work *end,
 		(suffix[0] != '\0' &&
 		    postgres_put_back(pg, suffix, errmsg) != 0)))
 		return -1;
-	return marker_remove(pg, MARKER_CLONE, errmsg);
+	return marker_remove(pg->state_dir, MARKER_CLONE, errmsg);
 }

@@ -98,14 +98,15 @@ write_ahead(const struct postgres *pg)
 static int
 begin_move(const struct postgres *pg, char *errmsg)
 {
-	int begun = marker_exists(pg, MARKER_MOVING, errmsg);
+	int begun = marker_exists(pg->state_dir, MARKER_MOVING, errmsg);
 
 	if (begun != 0)
 		return begun < 0 ? -1 : 0;
 	return postgres_note_alone(pg, errmsg) != 0 ||
 		former_slots_note(pg, errmsg) != 0 ?
 	    -1 :
-	    marker_write(pg, MARKER_MOVING, "it is being adopted\n", errmsg);
+	    marker_write(pg->state_dir, MARKER_MOVING, "it is being adopted\n",
+		errmsg);
 }
 
 int
@@ -134,7 +135,7 @@ work_take(const struct postgres *pg, struct take_work *take, char *errmsg)
 		0)
 		return -1;
 	log_info("adopt", "%s", changes);
-	return marker_remove(pg, MARKER_WATCHED, errmsg);
+	return marker_remove(pg->state_dir, MARKER_WATCHED, errmsg);
 }
 
 int
@@ -143,7 +144,7 @@ work_keep_taken(const struct postgres *pg, const struct give_work *keep,
 {
 	if (!keep->leads)
 		former_slots_drop(pg, &keep->servers);
-	return marker_remove(pg, MARKER_MOVING, errmsg);
+	return marker_remove(pg->state_dir, MARKER_MOVING, errmsg);
 }
 
 /* ---- handing the server back ---- */
@@ -156,8 +157,8 @@ static int
 forget_files(const struct postgres *pg, char *errmsg)
 {
 	static const char *const names[] = { "pg_hba.conf.kept",
-		"pg_hba.conf.own", "kept.conf", "markers/" MARKER_GATE,
-		"markers/" MARKER_PORTLESS, "markers/" MARKER_CLONE,
+		"pg_hba.conf.own", "kept.conf", MARKERS "/" MARKER_GATE,
+		MARKERS "/" MARKER_PORTLESS, MARKERS "/" MARKER_CLONE,
 		"owned.conf" };
 	char path[CONF_PATH_MAX];
 	size_t i;
@@ -211,7 +212,7 @@ int
 work_give_back(const struct postgres *pg, const struct give_work *give,
     char *errmsg)
 {
-	int moving = marker_exists(pg, MARKER_MOVING, errmsg);
+	int moving = marker_exists(pg->state_dir, MARKER_MOVING, errmsg);
 	bool ours = access(pg->owned_file, F_OK) == 0;
 
 	/*
@@ -219,9 +220,10 @@ work_give_back(const struct postgres *pg, const struct give_work *give,
 	 */
 	if (moving < 0 ||
 	    (ours &&
-		marker_write(pg, MARKER_MOVING, "it is being given back\n",
-		    errmsg) != 0) ||
-	    marker_write(pg, MARKER_WATCHED, WATCHED_TEXT, errmsg) != 0)
+		marker_write(pg->state_dir, MARKER_MOVING,
+		    "it is being given back\n", errmsg) != 0) ||
+	    marker_write(pg->state_dir, MARKER_WATCHED, WATCHED_TEXT, errmsg) !=
+		0)
 		return -1;
 	if (!ours && moving == 0)
 		return 0;
@@ -237,5 +239,5 @@ work_give_back(const struct postgres *pg, const struct give_work *give,
 	    (!postgres_is_running(pg, NULL) && may_start(pg, give) &&
 		postgres_start_alone(pg, errmsg) != 0))
 		return -1;
-	return marker_remove(pg, MARKER_MOVING, errmsg);
+	return marker_remove(pg->state_dir, MARKER_MOVING, errmsg);
 }

@@ -12,16 +12,15 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "postgres/postgres_host_files.h"
 #include "postgres/postgres_others.h"
-#include "work_marker.h"
 
 /*
  * The host's files are in their original directory ("home"), or are being moved
@@ -65,23 +64,21 @@ static int
 read_record(const struct postgres *pg, struct host_files_record *record,
     char *errmsg)
 {
-	const int found = marker_exists(pg, MARKER_HOST_FILES, errmsg);
 	char text[RECORD_MAX];
+	const int result = marker_read(pg->state_dir, MARKER_HOST_FILES, text,
+	    sizeof(text), errmsg);
 	const char *rest;
 
 	memset(record, 0, sizeof(*record));
-	if (found != 1)
-		return found;
-	if (marker_read(pg, MARKER_HOST_FILES, text, sizeof(text), errmsg) != 0)
-		return -1;
+	if (result != 0)
+		return result == FILE_MISSING ? 0 : -1;
 	rest = take_line(text, record->state, sizeof(record->state));
 	rest = take_line(rest, record->home, sizeof(record->home));
 	rest = take_line(rest, record->place, sizeof(record->place));
 	memcpy(record->rule.text, rest, strnlen(rest, DATA_RULE_MAX - 1));
 	if (record->home[0] != '/' || record->place[0] != '/')
-		return fail(errmsg,
-		    "file \"%s/markers/" MARKER_HOST_FILES "\" is damaged",
-		    pg->state_dir);
+		return fail(errmsg, "file \"%s\" is damaged",
+		    MARKER_PATH(pg->state_dir, MARKER_HOST_FILES));
 	return 0;
 }
 
@@ -94,7 +91,7 @@ write_record(const struct postgres *pg, struct host_files_record *record,
 	snprintf(record->state, sizeof(record->state), "%s", state);
 	snprintf(text, sizeof(text), "%s\n%s\n%s\n%s", record->state,
 	    record->home, record->place, record->rule.text);
-	return marker_write(pg, MARKER_HOST_FILES, text, errmsg);
+	return marker_write(pg->state_dir, MARKER_HOST_FILES, text, errmsg);
 }
 
 int
@@ -104,7 +101,7 @@ host_files_write_rule(const struct postgres *pg, char *errmsg)
 
 	if (host_files_read_rule(pg, &rule, errmsg) != 0)
 		return -1;
-	return marker_write(pg, MARKER_DATA_RULE, rule.text, errmsg);
+	return marker_write(pg->state_dir, MARKER_DATA_RULE, rule.text, errmsg);
 }
 
 /*
@@ -117,7 +114,7 @@ choose_place(const struct postgres *pg, uint64_t bytes,
 {
 	char parent[CONF_PATH_MAX];
 	struct stat data, there;
-	struct statvfs fs;
+	uint64_t room;
 
 	if (postgres_aside_path(pg, MARKER_HOST_FILES, place, errmsg) != 0)
 		return -1;
@@ -129,8 +126,8 @@ choose_place(const struct postgres *pg, uint64_t bytes,
 	    stat(parent, &there) == 0 && there.st_dev == data.st_dev)
 		return 0;
 	if (stat(pg->state_dir, &there) == 0 && there.st_dev != data.st_dev &&
-	    statvfs(pg->state_dir, &fs) == 0 &&
-	    (uint64_t)fs.f_bavail * fs.f_frsize < bytes + ROOM_BYTES)
+	    file_free_space(pg->state_dir, &room, NULL, NULL) == 0 &&
+	    room < bytes + ROOM_BYTES)
 		return fail(errmsg,
 		    "\"%s\" does not have enough free space for the %llu bytes "
 		    "of logs and other host files in the data directory; move "
@@ -233,5 +230,5 @@ host_files_forget(const struct postgres *pg, char *errmsg)
 		return -1;
 	if (is_in(&record, "") || (rmdir(record.place) != 0 && errno != ENOENT))
 		return 0;
-	return marker_remove(pg, MARKER_HOST_FILES, errmsg);
+	return marker_remove(pg->state_dir, MARKER_HOST_FILES, errmsg);
 }

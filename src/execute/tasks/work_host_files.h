@@ -13,11 +13,6 @@
 
 #include "postgres/postgres.h"
 
-/* The rule file for failover-copy -k. */
-#define MARKER_DATA_RULE "data-rule"
-/* Records where the host's files are. */
-#define MARKER_HOST_FILES "host-files"
-
 int host_files_write_rule(const struct postgres *pg, char *errmsg);
 
 /*

@@ -10,7 +10,7 @@
 #include "execute/work_archive.h"
 #include "execute/work_copy.h"
 #include "execute/work_handover.h"
-#include "work_marker.h"
+#include "lib/marker.h"
 
 /* ---- work_start.c ---- */
 /* Writes the passfile, owned.conf and pg_hba.conf. */

@@ -10,25 +10,26 @@
 #include "execute/work_handover.h"
 #include "execute/work_upgrade.h"
 #include "lib/fail.h"
+#include "lib/marker.h"
 #include "net/password.h"
-#include "work_marker.h"
 
 static int
 read_markers(const struct postgres *pg, struct markers_look *found,
     char *errmsg)
 {
-	int clone = marker_exists(pg, MARKER_CLONE, errmsg);
-	int rewind = clone < 0 ? -1 : marker_exists(pg, MARKER_REWIND, errmsg);
-	int adopt = rewind < 0 ? -1 : marker_exists(pg, MARKER_ADOPT, errmsg);
-	int restored = adopt < 0 ? -1 :
-				   marker_exists(pg, MARKER_RESTORED, errmsg);
+	int clone = marker_exists(pg->state_dir, MARKER_CLONE, errmsg);
+	int rewind = clone < 0 ?
+	    -1 :
+	    marker_exists(pg->state_dir, MARKER_REWIND, errmsg);
+	int adopt = rewind < 0 ?
+	    -1 :
+	    marker_exists(pg->state_dir, MARKER_ADOPT, errmsg);
 	size_t len = strlen(CLONE_WHOLE);
 	char text[64] = "";
 
-	if (restored < 0 ||
-	    (restored == 1 &&
-		marker_read(pg, MARKER_RESTORED, text, sizeof(text), errmsg) !=
-		    0))
+	if (adopt < 0 ||
+	    marker_read(pg->state_dir, MARKER_RESTORED, text, sizeof(text),
+		errmsg) < 0)
 		return -1;
 	found->restored = (uint32_t)strtoul(text, NULL, 10);
 	found->clone = found->clone_half = clone == 1;
@@ -36,7 +37,8 @@ read_markers(const struct postgres *pg, struct markers_look *found,
 	found->adopt = adopt == 1;
 	if (!found->clone)
 		return 0;
-	if (marker_read(pg, MARKER_CLONE, text, sizeof(text), errmsg) != 0)
+	if (marker_read(pg->state_dir, MARKER_CLONE, text, sizeof(text),
+		errmsg) != 0)
 		return -1;
 	if (strncmp(text, CLONE_WHOLE, len) == 0) {
 		found->clone_half = false;
@@ -48,8 +50,8 @@ read_markers(const struct postgres *pg, struct markers_look *found,
 static int
 read_gate(const struct postgres *pg, struct gate_look *found, char *errmsg)
 {
-	int closed = marker_exists(pg, MARKER_GATE, errmsg);
-	int portless = marker_exists(pg, MARKER_PORTLESS, errmsg);
+	int closed = marker_exists(pg->state_dir, MARKER_GATE, errmsg);
+	int portless = marker_exists(pg->state_dir, MARKER_PORTLESS, errmsg);
 
 	found->closed = closed != 0;
 	found->portless = portless == 1;
@@ -60,8 +62,8 @@ static int
 read_handover(const struct postgres *pg, struct handover_look *found,
     char *errmsg)
 {
-	int watched = marker_exists(pg, MARKER_WATCHED, errmsg);
-	int moving = marker_exists(pg, MARKER_MOVING, errmsg);
+	int watched = marker_exists(pg->state_dir, MARKER_WATCHED, errmsg);
+	int moving = marker_exists(pg->state_dir, MARKER_MOVING, errmsg);
 
 	found->watched = watched == 1;
 	found->moving = moving == 1;
@@ -103,8 +105,10 @@ read_text(struct text_look *found, char *errmsg)
 	if (found->look.task.kind == TASK_READ_PASSWORD)
 		return password_read(found->look.conf, found->text, found->size,
 		    errmsg);
-	return marker_read(found->look.pg, MARKER_ARGS, found->text,
-	    found->size, errmsg);
+	if (marker_read(found->look.pg->state_dir, MARKER_ARGS, found->text,
+		found->size, errmsg) != 0)
+		return -1;
+	return 0;
 }
 
 int

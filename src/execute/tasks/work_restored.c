@@ -19,7 +19,7 @@
 static int
 note_places(const struct postgres *pg, char *errmsg)
 {
-	const int begun = marker_exists(pg, MARKER_CLONE, errmsg);
+	const int begun = marker_exists(pg->state_dir, MARKER_CLONE, errmsg);
 
 	if (begun != 0)
 		return begun < 0 ? -1 : 0;
@@ -59,11 +59,11 @@ work_take_restored(const struct postgres *pg, struct restored_work *work,
 	    return_host_files(pg, errmsg) != 0 ||
 	    note_places(pg, errmsg) != 0 ||
 	    restored_prepare(pg, &copy, &turn, errmsg) != 0 ||
-	    marker_write(pg, MARKER_CLONE, "a restored copy is put in place\n",
-		errmsg) != 0 ||
+	    marker_write(pg->state_dir, MARKER_CLONE,
+		"a restored copy is put in place\n", errmsg) != 0 ||
 	    restored_put_in_place(pg, &copy, errmsg) != 0 ||
-	    marker_remove(pg, MARKER_REWIND, errmsg) != 0 ||
-	    marker_write(pg, MARKER_RESTORED, text, errmsg) != 0)
+	    marker_remove(pg->state_dir, MARKER_REWIND, errmsg) != 0 ||
+	    marker_write(pg->state_dir, MARKER_RESTORED, text, errmsg) != 0)
 		return -1;
-	return marker_remove(pg, MARKER_CLONE, errmsg);
+	return marker_remove(pg->state_dir, MARKER_CLONE, errmsg);
 }

@@ -49,7 +49,8 @@ work_prepare_rewind(const struct postgres *pg, struct rewind_work *rewind,
 	postgres_keep_unarchived(pg, &rewind->keep);
 	if (!rewind->again)
 		postgres_keep_wal(pg, &rewind->divergence);
-	return marker_write(pg, MARKER_REWIND, STAGE_MARK "\n", errmsg);
+	return marker_write(pg->state_dir, MARKER_REWIND, STAGE_MARK "\n",
+	    errmsg);
 }
 
 /* ---- after the rewind: installing or discarding the result ---- */
@@ -88,7 +89,8 @@ work_place_stage(const struct postgres *pg, struct stage_work *stage,
 	int whole;
 
 	if (postgres_end_copiers(pg, errmsg) != 0 ||
-	    marker_read(pg, MARKER_REWIND, text, sizeof(text), errmsg) != 0)
+	    marker_read(pg->state_dir, MARKER_REWIND, text, sizeof(text),
+		errmsg) != 0)
 		return -1;
 	whole = stage_is_complete(pg->data_dir, errmsg);
 	if (whole < 0)
@@ -104,5 +106,5 @@ work_place_stage(const struct postgres *pg, struct stage_work *stage,
 	}
 	return stage_forget(pg->data_dir, errmsg) != 0 ?
 	    -1 :
-	    marker_remove(pg, MARKER_REWIND, errmsg);
+	    marker_remove(pg->state_dir, MARKER_REWIND, errmsg);
 }

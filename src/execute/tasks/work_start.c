@@ -41,8 +41,8 @@ static int
 set_marker(const struct postgres *pg, const char *name, bool wanted,
     const char *text, char *errmsg)
 {
-	return wanted ? marker_write(pg, name, text, errmsg) :
-			marker_remove(pg, name, errmsg);
+	return wanted ? marker_write(pg->state_dir, name, text, errmsg) :
+			marker_remove(pg->state_dir, name, errmsg);
 }
 
 int

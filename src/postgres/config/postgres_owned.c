@@ -15,14 +15,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/archive_command.h"
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "postgres/postgres_conninfo.h"
@@ -307,14 +306,12 @@ put_slot_bound(struct text_buffer *out, const struct postgres *pg,
 unsigned long
 postgres_slot_keep_mb(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	struct statvfs fs;
-	uint64_t mb;
+	uint64_t mb, room, total;
 
-	if (postgres_path(path, pg->data_dir, "pg_wal", errmsg) != 0 ||
-	    statvfs(path, &fs) == -1)
+	if (file_free_space(PATH_JOIN(pg->data_dir, "pg_wal"), &room, &total,
+		NULL) != 0)
 		return 0;
-	mb = (uint64_t)fs.f_blocks * fs.f_frsize / 2 / 1024 / 1024;
+	mb = total / 2 / 1024 / 1024;
 	/* PostgreSQL stores this setting as an int, in megabytes. */
 	if (mb > INT_MAX)
 		mb = INT_MAX;
@@ -499,7 +496,7 @@ int
 postgres_write_passfile(const struct postgres *pg, const char *password,
     char *errmsg)
 {
-	char text[1024], directory[CONF_PATH_MAX];
+	char text[1024];
 	size_t len;
 	int result;
 
@@ -520,12 +517,8 @@ postgres_write_passfile(const struct postgres *pg, const char *password,
 		    "the replication password is too long or contains a "
 		    "control character");
 	}
-	file_directory_of(pg->passfile, directory, sizeof(directory));
-	if (mkdir(directory, 0700) == -1 && errno != EEXIST)
-		result = fail(errmsg,
-		    "could not create directory \"%.300s\": %s", directory,
-		    strerror(errno));
-	else
+	result = directory_make(PATH_PARENT(pg->passfile), 0700, errmsg);
+	if (result == 0)
 		result = postgres_file_show(pg->passfile, text, 0600, errmsg);
 	explicit_bzero(text, sizeof(text));
 	return result;

@@ -6,14 +6,11 @@
  */
 #include "postgres/postgres_plain.h"
 
-#include <dirent.h>
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "host/postgres_file.h"
 #include "lib/child.h"
-#include "lib/fail.h"
+#include "lib/directory.h"
 #include "lib/log.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres_startable.h"
@@ -61,17 +58,10 @@ drop_replication_role(const struct postgres *pg)
  * removes.
  */
 static int
-drop_slot(const char *directory, const char *name, char *errmsg)
+drop_slot(const char *path, char *errmsg)
 {
-	char path[CONF_PATH_MAX], gone[CONF_PATH_MAX + 8];
-
-	if (postgres_path(path, directory, name, errmsg) != 0)
-		return -1;
-	snprintf(gone, sizeof(gone), "%s.tmp", path);
-	return rename(path, gone) == 0 ?
-	    0 :
-	    fail(errmsg, "could not rename \"%.300s\": %s", path,
-		strerror(errno));
+	return file_rename(path, PATH_FORMAT("%s.tmp", path), errmsg) == 0 ? 0 :
+									     -1;
 }
 
 /* Drops failoverd's slots of a stopped server, and lists all other slots. */
@@ -79,28 +69,17 @@ static int
 look_at_slots(const struct postgres *pg, char *others, size_t size,
     char *errmsg)
 {
-	char directory[CONF_PATH_MAX];
-	const struct dirent *entry;
+	struct walk walk = directory_walk(pg->data_dir,
+	    "pg_replslot/!(.*|*.tmp*)", errmsg);
 	size_t len = 0;
-	int result = 0;
-	DIR *dir;
 
-	if (postgres_path(directory, pg->data_dir, "pg_replslot", errmsg) != 0)
-		return -1;
-	dir = opendir(directory);
-	while (dir != NULL && result == 0 && (entry = readdir(dir)) != NULL) {
-		if (entry->d_name[0] == '.' ||
-		    strstr(entry->d_name, ".tmp") != NULL)
-			continue;
-		if (strncmp(entry->d_name, "failoverd_", 10) == 0)
-			result = drop_slot(directory, entry->d_name, errmsg);
+	while (walk_next(&walk))
+		if (strncmp(walk.name, "failoverd_", 10) == 0)
+			walk.result = drop_slot(walk.path, errmsg);
 		else if (len < size)
 			len += (size_t)snprintf(others + len, size - len,
-			    "%s%s", len > 0 ? ", " : "", entry->d_name);
-	}
-	if (dir != NULL)
-		(void)closedir(dir);
-	return result;
+			    "%s%s", len > 0 ? ", " : "", walk.name);
+	return walk.result;
 }
 
 int

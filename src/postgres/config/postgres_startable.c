@@ -8,7 +8,6 @@
  */
 #include "postgres_startable.h"
 
-#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +16,7 @@
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
+#include "lib/directory.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_restored.h"
 
@@ -181,20 +181,10 @@ drop_recovery_target(struct repair *r)
 static unsigned
 count_entries(const struct postgres *pg, const char *name)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	const struct dirent *entry;
-	unsigned count = 0;
-	DIR *dir;
+	const int count = directory_count(PATH_JOIN(pg->data_dir, name),
+	    "!(*.*)");
 
-	if (postgres_path(path, pg->data_dir, name, errmsg) != 0)
-		return 0;
-	dir = opendir(path);
-	if (dir == NULL)
-		return 0;
-	while ((entry = readdir(dir)) != NULL)
-		count += strchr(entry->d_name, '.') == NULL;
-	(void)closedir(dir);
-	return count;
+	return count > 0 ? (unsigned)count : 0;
 }
 
 static void

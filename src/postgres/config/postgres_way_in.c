@@ -7,7 +7,6 @@
  */
 #include "postgres/postgres_way_in.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -20,6 +19,7 @@
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/child.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/tunables.h"
@@ -44,14 +44,10 @@ static const char *const plain_env[] = { "LC_ALL=C",
 static void
 clear_sockets(const char *directory)
 {
-	struct dirent *entry;
-	DIR *dir = opendir(directory);
+	struct walk walk = directory_walk(directory, ".s.PGSQL.*", NULL);
 
-	while (dir != NULL && (entry = readdir(dir)) != NULL)
-		if (strncmp(entry->d_name, ".s.PGSQL.", 9) == 0)
-			(void)unlinkat(dirfd(dir), entry->d_name, 0);
-	if (dir != NULL)
-		closedir(dir);
+	while (walk_next(&walk))
+		(void)unlink(walk.path);
 }
 
 /*

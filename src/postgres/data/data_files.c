@@ -7,7 +7,6 @@
  */
 #include "postgres/data_files.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,10 +14,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/directory.h"
 #include "lib/log.h"
 #include "postgres/postgres.h"
+#include "postgres/tablespaces.h"
 
-#define PATH_SIZE (CONF_PATH_MAX + 384)
 /* buffer size for a path relative to the data directory */
 #define RELATIVE_SIZE 320
 #define COUNT(array)  (sizeof(array) / sizeof((array)[0]))
@@ -53,12 +53,6 @@ data_catalog_parse(struct data_catalog *catalog, const char *text,
 	}
 }
 
-static void
-make_path(const struct inspection *in, const char *name, char path[PATH_SIZE])
-{
-	snprintf(path, PATH_SIZE, "%s/%s", in->pg->data_dir, name);
-}
-
 /* Records a finding.  Always returns false, which stops the inspection. */
 static bool
 found(const struct inspection *in, enum damage_kind kind, const char *name,
@@ -81,7 +75,7 @@ found(const struct inspection *in, enum damage_kind kind, const char *name,
 static bool
 judge_error(const struct inspection *in, const char *name, int error)
 {
-	char path[PATH_SIZE], what[100];
+	char what[100];
 	struct stat st;
 
 	if (error == ENOMEM || error == EMFILE || error == ENFILE ||
@@ -92,8 +86,8 @@ judge_error(const struct inspection *in, const char *name, int error)
 		    strerror(error));
 		return found(in, DAMAGE_INACCESSIBLE, name, what);
 	}
-	make_path(in, name, path);
-	if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
+	if (lstat(PATH_JOIN(in->pg->data_dir, name), &st) == 0 &&
+	    S_ISLNK(st.st_mode))
 		return found(in, DAMAGE_INACCESSIBLE, name,
 		    "links to a directory that does not exist");
 	return found(in, DAMAGE_REMOVED, name, "is missing");
@@ -102,40 +96,25 @@ judge_error(const struct inspection *in, const char *name, int error)
 static bool
 check_file(const struct inspection *in, const char *name, int mode)
 {
-	char path[PATH_SIZE];
-
-	make_path(in, name, path);
-	return access(path, mode) == 0 || judge_error(in, name, errno);
+	return access(PATH_JOIN(in->pg->data_dir, name), mode) == 0 ||
+	    judge_error(in, name, errno);
 }
 
-/* Finds a directory entry that starts with prefix.  Returns 0 or an errno. */
+/* Finds this version's directory in a tablespace.  Returns 0 or an errno. */
 static int
-find_entry(const struct inspection *in, const char *name, const char *prefix,
-    char entry_path[RELATIVE_SIZE])
+find_version(const struct postgres *pg, const char *link,
+    char version_dir[RELATIVE_SIZE])
 {
-	char path[PATH_SIZE];
-	const struct dirent *entry;
-	DIR *dir;
-	int error;
+	const char *own = MATCH_VERSION(pg->major);
+	struct walk walk = directory_walk(PATH_JOIN(pg->data_dir, link),
+	    pg->major != 0 ? own : "PG_*", NULL);
 
-	make_path(in, name, path);
-	dir = opendir(path);
-	if (dir == NULL)
-		return errno;
-	do {
-		errno = 0;
-		entry = readdir(dir);
-	} while (entry != NULL &&
-	    (entry->d_name[0] == '.' ||
-		strncmp(entry->d_name, prefix, strlen(prefix)) != 0));
-	error = errno != 0 ? errno : ENOENT;
-	if (entry != NULL) {
-		snprintf(entry_path, RELATIVE_SIZE, "%.40s/%.255s", name,
-		    entry->d_name);
-		error = 0;
-	}
-	closedir(dir);
-	return error;
+	while (walk_next(&walk))
+		walk.result = 1;
+	if (walk.result != 1)
+		return walk.error != 0 ? walk.error : ENOENT;
+	snprintf(version_dir, RELATIVE_SIZE, "%.40s/%.255s", link, walk.name);
+	return 0;
 }
 
 static bool
@@ -145,7 +124,6 @@ check_cluster(const struct inspection *in)
 		"pg_xact" };
 	static const char *const files[] = { "PG_VERSION", "global/pg_control",
 		"global/pg_filenode.map" };
-	char entry[RELATIVE_SIZE];
 
 	for (size_t i = 0; i < COUNT(directories); i++)
 		if (!check_file(in, directories[i], R_OK | X_OK))
@@ -157,8 +135,8 @@ check_cluster(const struct inspection *in)
 	 * A server without any database cannot be queried for its list of
 	 * databases, so detect that case from the directories.
 	 */
-	if (find_entry(in, "base", "", entry) == ENOENT &&
-	    find_entry(in, "pg_tblspc", "", entry) == ENOENT)
+	if (directory_count(in->pg->data_dir, "base/" MATCH_VISIBLE) == 0 &&
+	    directory_count(in->pg->data_dir, MATCH_TABLESPACES) == 0)
 		return found(in, DAMAGE_REMOVED, "base", "is empty");
 	return true;
 }
@@ -185,17 +163,13 @@ check_database(const struct inspection *in, const char *parent, uint32_t oid)
 static bool
 check_entry(const struct inspection *in, uint32_t tablespace, uint32_t database)
 {
-	char link[32], prefix[32], version_dir[RELATIVE_SIZE];
+	char link[32], version_dir[RELATIVE_SIZE];
 	int error;
 
 	if (tablespace == DEFAULT_TABLESPACE)
 		return check_database(in, "base", database);
 	snprintf(link, sizeof(link), "pg_tblspc/%u", tablespace);
-	if (in->pg->major != 0)
-		snprintf(prefix, sizeof(prefix), "PG_%u_", in->pg->major);
-	else
-		snprintf(prefix, sizeof(prefix), "PG_");
-	error = find_entry(in, link, prefix, version_dir);
+	error = find_version(in->pg, link, version_dir);
 	if (error == ENOENT)
 		return found(in, DAMAGE_INACCESSIBLE, link,
 		    "does not point to the files of its tablespace");

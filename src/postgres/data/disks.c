@@ -6,20 +6,19 @@
  */
 #include "postgres/disks.h"
 
-#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "consensus/local.h"
 #include "core/wal_file.h"
-#include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/log.h"
 #include "lib/workers.h"
 #include "postgres/postgres.h"
+#include "postgres/tablespaces.h"
 
 #define LOOK_MS		2000
 #define STUCK_MS	10000
@@ -40,35 +39,25 @@ struct disks_run {
 static bool
 measure(const char *path, struct disks_place *place)
 {
-	struct statvfs st;
-
-	snprintf(place->path, sizeof(place->path), "%s", path);
-	if (statvfs(path, &st) != 0 || st.f_blocks == 0)
-		return false;
-	place->space.free_bytes = (uint64_t)st.f_bavail * st.f_frsize;
-	place->space.total_bytes = (uint64_t)st.f_blocks * st.f_frsize;
-	return true;
+	snprintf(place->path, sizeof(place->path), "%.*s", CONF_PATH_MAX - 1,
+	    path);
+	return file_free_space(path, &place->space.free_bytes,
+		   &place->space.total_bytes, NULL) == 0 &&
+	    place->space.total_bytes != 0;
 }
 
 /* The one that has the smallest part of it left. */
 static void
 measure_tablespaces(const char *data_dir, struct disks_place *fullest)
 {
-	char path[CONF_PATH_MAX], target[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	struct walk walk = directory_walk(data_dir, MATCH_TABLESPACES, NULL);
+	char target[PATH_MAX];
 	struct disks_place one;
-	struct dirent *entry;
-	ssize_t len;
-	DIR *dir;
 
-	if (postgres_path(path, data_dir, "pg_tblspc", errmsg) != 0 ||
-	    (dir = opendir(path)) == NULL)
-		return;
-	while ((entry = readdir(dir)) != NULL) {
-		len = readlinkat(dirfd(dir), entry->d_name, target,
-		    sizeof(target) - 1);
-		if (len <= 0)
+	while (walk_next(&walk)) {
+		if (!file_read_link(walk.path, target, sizeof(target)) ||
+		    (target[0] != '/' && realpath(walk.path, target) == NULL))
 			continue;
-		target[len] = '\0';
 		memset(&one, 0, sizeof(one));
 		if (measure(target, &one) && (fullest->path[0] == '\0' ||
 		    (double)one.space.free_bytes /
@@ -77,36 +66,31 @@ measure_tablespaces(const char *data_dir, struct disks_place *fullest)
 		    (double)fullest->space.total_bytes))
 			*fullest = one;
 	}
-	closedir(dir);
 }
 
 /* Any file of WAL says how long they all are. */
 static void
 look_at_wal(const char *wal_dir, struct disks_look *look)
 {
-	struct dirent *entry;
+	struct walk walk = directory_walk(wal_dir, "*", NULL);
 	struct stat st;
 	struct wal_range file;
-	DIR *dir;
 
-	dir = opendir(wal_dir);
-	while (dir != NULL && (entry = readdir(dir)) != NULL) {
-		if (wal_name_timeline(entry->d_name) == 0)
+	while (walk_next(&walk)) {
+		if (wal_name_timeline(walk.name) == 0)
 			continue;
 		if (look->segment_bytes == 0) {
-			if (fstatat(dirfd(dir), entry->d_name, &st, 0) != 0)
+			if (stat(walk.path, &st) != 0)
 				continue;
 			look->segment_bytes = (uint64_t)st.st_size;
 		}
-		if (wal_parse_name(entry->d_name, look->segment_bytes,
-		    &file) != WAL_SEGMENT)
+		if (wal_parse_name(walk.name, look->segment_bytes, &file) !=
+		    WAL_SEGMENT)
 			continue;
 		if (!lsn_is_known(look->wal_from) ||
 		    file.from.value < look->wal_from.value)
 			look->wal_from = file.from;
 	}
-	if (dir != NULL)
-		closedir(dir);
 }
 
 static uint64_t
@@ -125,8 +109,6 @@ void
 disks_measure(const struct postgres *pg, bool has_data,
     const char *state_dir, struct disks_look *look)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
 	look->at = SPACE_STATE;
 	measure(state_dir, &look->places[SPACE_STATE]);
 	if (!has_data)
@@ -137,10 +119,8 @@ disks_measure(const struct postgres *pg, bool has_data,
 	    (stamp_of(pg->ident_file) << 1);
 	measure(pg->data_dir, &look->places[SPACE_DATA]);
 	look->at = SPACE_WAL;
-	if (postgres_path(path, pg->data_dir, "pg_wal", errmsg) == 0) {
-		measure(path, &look->places[SPACE_WAL]);
-		look_at_wal(path, look);
-	}
+	measure(PATH_JOIN(pg->data_dir, "pg_wal"), &look->places[SPACE_WAL]);
+	look_at_wal(PATH_JOIN(pg->data_dir, "pg_wal"), look);
 	look->at = SPACE_TABLESPACE;
 	measure_tablespaces(pg->data_dir, &look->places[SPACE_TABLESPACE]);
 }

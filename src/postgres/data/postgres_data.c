@@ -8,7 +8,6 @@
 #include "postgres/postgres.h"
 
 #include <assert.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -22,12 +21,14 @@
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/child.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/tunables.h"
 #include "postgres/postgres_conninfo.h"
 #include "postgres/postgres_others.h"
 #include "postgres/postgres_session.h"
+#include "postgres/tablespaces.h"
 
 #define INITDB_TIMEOUT_MS	300000
 #define SOURCE_TIMEOUT_MS	10000
@@ -75,20 +76,7 @@ postgres_initdb(const struct postgres *pg, char *errmsg)
 bool
 postgres_is_empty(const char *data_dir)
 {
-	struct dirent *entry;
-	bool empty = true;
-	DIR *dir;
-
-	dir = opendir(data_dir);
-	if (dir == NULL)
-		return errno == ENOENT;
-	while (empty && (errno = 0, entry = readdir(dir)) != NULL)
-		empty = entry->d_name[0] == '.' ||
-		    strcmp(entry->d_name, "lost+found") == 0;
-	/* What cannot be read to its end may hold anything. */
-	empty = empty && errno == 0;
-	closedir(dir);
-	return empty;
+	return directory_count(data_dir, MATCH_VISIBLE) == 0;
 }
 
 /* --- Copying and rewinding ------------------------------------------------ */
@@ -414,7 +402,7 @@ int
 postgres_set_aside(const struct postgres *pg, const char *suffix,
     char *errmsg)
 {
-	char path[PATH_MAX], aside[CONF_PATH_MAX], parent[CONF_PATH_MAX];
+	char path[PATH_MAX], aside[CONF_PATH_MAX];
 	struct stat st;
 
 	if (postgres_check_stopped(pg, errmsg) != 0)
@@ -435,15 +423,14 @@ postgres_set_aside(const struct postgres *pg, const char *suffix,
 	if (stat(aside, &st) == 0 && (st.st_mode & 0777) == 0750 &&
 	    chown(path, (uid_t)-1, st.st_gid) == 0)
 		(void)chmod(path, st.st_mode & 02750);
-	file_directory_of(aside, parent, sizeof(parent));
-	return file_sync_directory(parent, errmsg);
+	return file_sync_parent(aside, errmsg);
 }
 
 int
 postgres_put_back(const struct postgres *pg, const char *suffix,
     char *errmsg)
 {
-	char path[PATH_MAX], aside[CONF_PATH_MAX], parent[CONF_PATH_MAX];
+	char path[PATH_MAX], aside[CONF_PATH_MAX];
 	int found;
 
 	/* After a crash there may be no empty one in its place yet. */
@@ -458,97 +445,32 @@ postgres_put_back(const struct postgres *pg, const char *suffix,
 	/* rename() replaces an empty directory, and no other. */
 	if (file_move_directory(aside, path, errmsg) != 0)
 		return -1;
-	file_directory_of(aside, parent, sizeof(parent));
-	return file_sync_directory(parent, errmsg);
-}
-
-/* The PG_15_202209061 directories of a tablespace are of one cluster each;
- * a copy of ours had to find the place without one. */
-static int
-empty_tablespace(const char *path, unsigned major, char *errmsg)
-{
-	char prefix[32], inside[CONF_PATH_MAX];
-	struct dirent *entry;
-	int result = 0;
-	DIR *dir;
-
-	dir = opendir(path);
-	if (dir == NULL)
-		return 0;
-	snprintf(prefix, sizeof(prefix), "PG_%u_", major);
-	while (result == 0 && (entry = readdir(dir)) != NULL) {
-		if (strncmp(entry->d_name, prefix, strlen(prefix)) != 0)
-			continue;
-		result = postgres_path(inside, path, entry->d_name, errmsg);
-		if (result == 0)
-			result = file_empty_directory(inside, errmsg);
-		if (result == 0 && rmdir(inside) == -1)
-			result = fail(errmsg, "could not remove "
-			    "directory \"%.300s\": %s", inside,
-			    strerror(errno));
-		if (result == 0)
-			result = file_sync_directory(path, errmsg);
-	}
-	closedir(dir);
-	return result;
-}
-
-static int
-empty_tablespaces(const struct postgres *pg, char *errmsg)
-{
-	char base[CONF_PATH_MAX], link[CONF_PATH_MAX], target[CONF_PATH_MAX];
-	struct dirent *entry;
-	int result = 0;
-	ssize_t n;
-	DIR *dir;
-
-	if (postgres_path(base, pg->data_dir, "pg_tblspc", errmsg) != 0)
-		return -1;
-	dir = opendir(base);
-	if (dir == NULL)
-		return 0;
-	while (result == 0 && (entry = readdir(dir)) != NULL) {
-		if (postgres_path(link, base, entry->d_name, errmsg) != 0)
-			result = -1;
-		n = readlink(link, target, sizeof(target) - 1);
-		if (result != 0 || n <= 0)
-			continue;
-		target[n] = '\0';
-		result = empty_tablespace(target, pg->major, errmsg);
-	}
-	closedir(dir);
-	return result;
+	return file_sync_parent(aside, errmsg);
 }
 
 int
 postgres_remove_tablespace(const struct postgres *pg, const char *path,
     char *errmsg)
 {
-	return empty_tablespace(path, pg->major, errmsg);
+	return directory_clear(path, MATCH_VERSION(pg->major), errmsg);
 }
 
 /* Whoever cannot remove everything had better remove nothing. */
 static int
 check_removable(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-	struct dirent *entry;
+	struct walk walk = directory_walk(pg->data_dir, "*", errmsg);
 	struct stat st, parent;
-	int result = 0;
-	DIR *dir;
 
-	dir = stat(pg->data_dir, &parent) == 0 ? opendir(pg->data_dir) : NULL;
-	while (dir != NULL && result == 0 && (entry = readdir(dir)) != NULL)
-		if (strcmp(entry->d_name, ".") != 0 &&
-		    strcmp(entry->d_name, "..") != 0 &&
-		    postgres_path(path, pg->data_dir, entry->d_name,
-		    errmsg) == 0 && lstat(path, &st) == 0 &&
-		    postgres_is_foreign_dir(entry->d_name, &st, parent.st_dev))
-			result = fail(errmsg, "\"%.300s\" does not belong to "
-			    "PostgreSQL; move it elsewhere", path);
-	if (dir != NULL)
-		closedir(dir);
-	return result;
+	while (walk_next(&walk))
+		if (stat(pg->data_dir, &parent) == 0 &&
+		    lstat(walk.path, &st) == 0 &&
+		    postgres_is_foreign_dir(walk.name, &st, parent.st_dev))
+			walk.result = fail(errmsg,
+			    "\"%.300s\" does not belong to PostgreSQL; move it "
+			    "elsewhere",
+			    walk.path);
+	return walk.result;
 }
 
 int
@@ -557,7 +479,6 @@ postgres_check_removable(const struct postgres *pg, char *errmsg)
 	static const char *const marks[] = { "PG_VERSION", "backup_label",
 	    "backup_manifest", "backup_manifest.tmp", "pg_wal", "base",
 	    "global", "pg_tblspc", "pg_subtrans" };
-	char path[CONF_PATH_MAX];
 	bool known = false;
 	size_t i;
 
@@ -565,11 +486,8 @@ postgres_check_removable(const struct postgres *pg, char *errmsg)
 		return -1;
 	if (access(pg->data_dir, F_OK) == -1 && errno == ENOENT)
 		return 0;
-	for (i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
-		if (postgres_path(path, pg->data_dir, marks[i], errmsg) != 0)
-			return -1;
-		known = known || access(path, F_OK) == 0;
-	}
+	for (i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
+		known = known || entry_exists(pg->data_dir, marks[i]);
 	if (!known && !postgres_is_empty(pg->data_dir))
 		return fail(errmsg, "\"%.300s\" does not look like a "
 		    "data directory; remove its contents by hand",
@@ -581,14 +499,14 @@ postgres_check_removable(const struct postgres *pg, char *errmsg)
 int
 postgres_remove_data(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-
+	/* Tablespaces and WAL are emptied before the links to them go. */
 	if (postgres_check_removable(pg, errmsg) != 0 ||
-	    empty_tablespaces(pg, errmsg) != 0)
+	    directory_clear(pg->data_dir, MATCH_TABLESPACE_DATA(pg->major),
+		errmsg) != 0 ||
+	    directory_clear(PATH_JOIN(pg->data_dir, "pg_wal"), "*", errmsg) !=
+		0 ||
+	    directory_clear(pg->data_dir, "!(pg_wal)", errmsg) != 0)
 		return -1;
-	/* A pg_wal elsewhere is emptied as well, before the link goes. */
-	if (postgres_path(path, pg->data_dir, "pg_wal", errmsg) != 0 ||
-	    file_empty_directory(path, errmsg) != 0)
-		return -1;
-	return file_empty_directory(pg->data_dir, errmsg);
+	/* pg_wal goes last, so that a retry recognizes a data directory. */
+	return directory_clear(pg->data_dir, "*", errmsg);
 }

@@ -7,20 +7,19 @@
  */
 #include "postgres/postgres.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "postgres/postgres_others.h"
+#include "postgres/tablespaces.h"
 #include "postgres/wal_reader.h"
 
 #define LOOK_DEPTH_MAX	64
@@ -46,20 +45,8 @@ struct look {
 	char others[CONF_PATH_MAX];	/* that a rewind does not pass */
 };
 
-static int	look_below(int dirfd, int depth, struct look *look);
-
-static void
-note_others(int dirfd, const char *name, struct look *look)
-{
-	char link[64], directory[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	ssize_t n;
-
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", dirfd);
-	n = readlink(link, directory, sizeof(directory) - 1);
-	directory[n > 0 ? n : 0] = '\0';
-	if (postgres_path(look->others, directory, name, errmsg) != 0)
-		snprintf(look->others, sizeof(look->others), "%.300s", name);
-}
+static int look_below(const char *directory, int depth, struct look *look,
+    char *errmsg);
 
 static bool
 leads_to_data(const char *name, int depth)
@@ -76,25 +63,24 @@ leads_to_data(const char *name, int depth)
  * to.  What is behind another link, or in a directory of others, does not.
  */
 static int
-look_at(int dirfd, const char *name, int depth, struct look *look)
+look_at(const char *path, dev_t device, int depth, struct look *look,
+    char *errmsg)
 {
+	const char *name = basename(path);
 	uint64_t hash = 14695981039346656037u;
 	struct look below = { 0 };
-	struct stat st, target, parent;
-	int fd;
+	struct stat st, target;
 
-	if (fstatat(dirfd, name, &st, AT_SYMLINK_NOFOLLOW) == -1 ||
-	    fstat(dirfd, &parent) == -1)
-		return -1;
+	if (lstat(path, &st) == -1)
+		return file_fail(errmsg, "stat", path);
 	target = st;
 	if (S_ISLNK(st.st_mode) && leads_to_data(name, depth) &&
-	    fstatat(dirfd, name, &target, 0) == -1)
-		return -1;
-	if (postgres_is_foreign_dir(name, &st, parent.st_dev))
-		note_others(dirfd, name, look);
+	    stat(path, &target) == -1)
+		return file_fail(errmsg, "stat", path);
+	if (postgres_is_foreign_dir(name, &st, device))
+		snprintf(look->others, sizeof(look->others), "%.500s", path);
 	else if (S_ISDIR(target.st_mode)) {
-		fd = openat(dirfd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-		if (fd == -1 || look_below(fd, depth - 1, &below) != 0)
+		if (look_below(path, depth - 1, &below, errmsg) != 0)
 			return -1;
 		if (below.others[0] != '\0')
 			memcpy(look->others, below.others,
@@ -111,42 +97,19 @@ look_at(int dirfd, const char *name, int depth, struct look *look)
 	return 0;
 }
 
-/* Closes dirfd. */
 static int
-look_below(int dirfd, int depth, struct look *look)
+look_below(const char *directory, int depth, struct look *look, char *errmsg)
 {
-	struct dirent *entry;
-	int result = 0, error;
-	DIR *dir;
+	struct walk walk = directory_walk(directory, "*", errmsg);
+	struct stat st = { 0 };
 
-	dir = depth > 0 ? fdopendir(dirfd) : NULL;
-	if (dir == NULL) {
-		close(dirfd);
-		return -1;
-	}
-	while (result == 0 && (errno = 0, entry = readdir(dir)) != NULL) {
-		if (strcmp(entry->d_name, ".") == 0 ||
-		    strcmp(entry->d_name, "..") == 0)
-			continue;
-		result = look_at(dirfd, entry->d_name, depth, look);
-	}
-	if (result == 0 && errno != 0)
-		result = -1;
-	error = errno;
-	closedir(dir);
-	errno = error;
-	return result;
-}
-
-static int
-look_through(const struct postgres *pg, struct look *look, char *errmsg)
-{
-	int fd = open(pg->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	if (fd != -1 && look_below(fd, LOOK_DEPTH_MAX, look) == 0)
-		return 0;
-	return fail(errmsg, "could not scan directory \"%.300s\": %s",
-	    pg->data_dir, strerror(errno));
+	errno = ELOOP;
+	if (depth == 0 || stat(directory, &st) != 0)
+		walk.result = file_fail(errmsg, "scan directory", directory);
+	while (walk_next(&walk))
+		walk.result = look_at(walk.path, st.st_dev, depth, look,
+		    errmsg);
+	return walk.result;
 }
 
 int
@@ -162,7 +125,7 @@ postgres_look_of(const struct postgres *pg, char look[POSTGRES_LOOK_MAX],
 	    errmsg) != 0)
 		return -1;
 	boot[strcspn(boot, "\n")] = '\0';
-	if (look_through(pg, &seen, errmsg) != 0) {
+	if (look_below(pg->data_dir, LOOK_DEPTH_MAX, &seen, errmsg) != 0) {
 		free(boot);
 		return -1;
 	}
@@ -179,13 +142,11 @@ postgres_look_of(const struct postgres *pg, char look[POSTGRES_LOOK_MAX],
 static bool
 has_elsewhere(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	struct stat st;
 
-	return postgres_path(path, pg->data_dir, "pg_wal", errmsg) != 0 ||
-	    (lstat(path, &st) == 0 && S_ISLNK(st.st_mode)) ||
-	    postgres_path(path, pg->data_dir, "pg_tblspc", errmsg) != 0 ||
-	    !postgres_is_empty(path);
+	return (lstat(PATH_JOIN(pg->data_dir, "pg_wal"), &st) == 0 &&
+		   S_ISLNK(st.st_mode)) ||
+	    directory_count(pg->data_dir, MATCH_TABLESPACES) != 0;
 }
 
 bool
@@ -194,7 +155,6 @@ postgres_may_set_aside(const struct postgres *pg, const char *suffix,
 {
 	char aside[CONF_PATH_MAX];
 	struct look seen = { 0 };
-	struct statvfs fs;
 	uint64_t room;
 
 	if (has_elsewhere(pg)) {
@@ -209,19 +169,15 @@ postgres_may_set_aside(const struct postgres *pg, const char *suffix,
 		    aside);
 		return false;
 	}
-	if (look_through(pg, &seen, errmsg) != 0)
+	if (look_below(pg->data_dir, LOOK_DEPTH_MAX, &seen, errmsg) != 0)
 		return false;
 	if (seen.others[0] != '\0') {
 		fail(errmsg, "\"%s\" does not belong to PostgreSQL and must "
 		    "not be moved", seen.others);
 		return false;
 	}
-	if (statvfs(pg->data_dir, &fs) == -1) {
-		fail(errmsg, "could not determine the free space in "
-		    "\"%.300s\": %s", pg->data_dir, strerror(errno));
+	if (file_free_space(pg->data_dir, &room, NULL, errmsg) != 0)
 		return false;
-	}
-	room = (uint64_t)fs.f_bavail * fs.f_frsize;
 	if (room < seen.bytes + seen.bytes / 4 + ROOM_BYTES) {
 		fail(errmsg, "not enough disk space to keep %llu bytes of old "
 		    "data: only %llu bytes are free",
@@ -252,76 +208,35 @@ is_divergent(const struct postgres_divergence *d, const char *name)
 	    file.from.value <= d->to.value);
 }
 
-typedef int wal_file_fn(const char *directory, const char *name,
-	    const char *to, uint64_t *bytes, char *errmsg);
-
-static int
-weigh_file(const char *directory, const char *name, const char *to,
-    uint64_t *bytes, char *errmsg)
-{
-	char path[CONF_PATH_MAX];
-	struct stat st;
-
-	(void)to;
-	if (postgres_path(path, directory, name, errmsg) != 0)
-		return -1;
-	if (stat(path, &st) == 0)
-		*bytes += (uint64_t)st.st_size;
-	return 0;
-}
-
-static int
-keep_file(const char *directory, const char *name, const char *to,
-    uint64_t *bytes, char *errmsg)
-{
-	char path[CONF_PATH_MAX], copy[CONF_PATH_MAX];
-
-	(void)bytes;
-	if (postgres_path(path, directory, name, errmsg) != 0 ||
-	    postgres_path(copy, to, name, errmsg) != 0)
-		return -1;
-	return postgres_file_copy(path, copy, errmsg);
-}
-
+/* Copies the divergent WAL into a directory, or measures it if that is NULL. */
 static int
 walk_wal(const struct postgres *pg, const struct postgres_divergence *d,
-    wal_file_fn *visit, const char *to, uint64_t *bytes, char *errmsg)
+    const char *to, uint64_t *bytes, char *errmsg)
 {
-	char directory[CONF_PATH_MAX];
-	struct dirent *entry;
-	int result = 0;
-	DIR *dir;
+	struct walk walk = directory_walk_existing(PATH_JOIN(pg->data_dir,
+						       "pg_wal"),
+	    "*", errmsg);
 
-	if (postgres_path(directory, pg->data_dir, "pg_wal", errmsg) != 0)
-		return -1;
-	dir = opendir(directory);
-	if (dir == NULL)
-		return fail(errmsg, "could not open directory \"%.300s\": %s",
-		    directory, strerror(errno));
-	while (result == 0 && (errno = 0, entry = readdir(dir)) != NULL)
-		if (is_divergent(d, entry->d_name))
-			result = visit(directory, entry->d_name, to, bytes,
-			    errmsg);
-	if (result == 0 && errno != 0)
-		result = fail(errmsg, "could not read directory \"%.300s\": "
-		    "%s", directory, strerror(errno));
-	closedir(dir);
-	return result;
+	while (walk_next(&walk)) {
+		if (!is_divergent(d, walk.name))
+			continue;
+		if (to == NULL)
+			*bytes += entry_measure(walk.path).bytes;
+		else
+			walk.result = file_copy(walk.path,
+			    PATH_JOIN(to, walk.name), errmsg);
+	}
+	return walk.result;
 }
 
+/* A subdirectory is an operator's work, and stays. */
 static void
 remove_kept(const char *directory)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	struct dirent *entry;
-	DIR *dir = opendir(directory);
+	struct walk walk = directory_walk(directory, MATCH_VISIBLE, NULL);
 
-	while (dir != NULL && (entry = readdir(dir)) != NULL)
-		if (entry->d_name[0] != '.' && postgres_path(path, directory,
-		    entry->d_name, errmsg) == 0)
-			(void)unlink(path);
-	if (dir != NULL)
-		closedir(dir);
+	while (walk_next(&walk))
+		(void)unlink(walk.path);
 	(void)rmdir(directory);
 }
 
@@ -329,30 +244,22 @@ remove_kept(const char *directory)
 static void
 make_room(const char *divergent)
 {
-	char path[CONF_PATH_MAX], oldest[CONF_PATH_MAX] = "";
-	char errmsg[ERRMSG_MAX];
-	struct dirent *entry;
+	char oldest[PATH_BUFFER_SIZE] = "";
 	unsigned count, tries = 0;
 	struct stat st;
-	time_t first;
-	DIR *dir;
 
 	do {
+		struct walk walk = directory_walk(divergent, MATCH_VISIBLE,
+		    NULL);
+		time_t first = 0;
+
 		count = 0;
-		first = 0;
-		dir = opendir(divergent);
-		while (dir != NULL && (entry = readdir(dir)) != NULL) {
-			if (entry->d_name[0] == '.' || postgres_path(path,
-			    divergent, entry->d_name, errmsg) != 0 ||
-			    stat(path, &st) != 0)
-				continue;
-			if (count++ == 0 || st.st_mtime < first) {
+		while (walk_next(&walk))
+			if (stat(walk.path, &st) == 0 &&
+			    (count++ == 0 || st.st_mtime < first)) {
 				first = st.st_mtime;
-				memcpy(oldest, path, sizeof(oldest));
+				memcpy(oldest, walk.path, sizeof(oldest));
 			}
-		}
-		if (dir != NULL)
-			closedir(dir);
 		if (count >= KEPT_MAX)
 			remove_kept(oldest);
 	} while (count > KEPT_MAX && ++tries < 4 * KEPT_MAX);
@@ -363,20 +270,14 @@ keep(const struct postgres *pg, struct postgres_divergence *d, char *errmsg)
 {
 	char divergent[CONF_PATH_MAX], name[64];
 	uint64_t bytes = 0, room;
-	struct statvfs fs;
 
-	if (postgres_path(divergent, pg->state_dir, "divergent",
-	    errmsg) != 0 ||
-	    walk_wal(pg, d, weigh_file, NULL, &bytes, errmsg) != 0)
+	if (postgres_path(divergent, pg->state_dir, "divergent", errmsg) != 0 ||
+	    walk_wal(pg, d, NULL, &bytes, errmsg) != 0 ||
+	    directory_make(divergent, 0700, errmsg) != 0)
 		return -1;
-	if (mkdir(divergent, 0700) == -1 && errno != EEXIST)
-		return fail(errmsg, "could not create directory "
-		    "\"%.300s\": %s", divergent, strerror(errno));
 	make_room(divergent);
-	if (statvfs(divergent, &fs) == -1)
-		return fail(errmsg, "could not determine the free space in "
-		    "\"%.300s\": %s", divergent, strerror(errno));
-	room = (uint64_t)fs.f_bavail * fs.f_frsize;
+	if (file_free_space(divergent, &room, NULL, errmsg) != 0)
+		return -1;
 	if (bytes > KEPT_BYTES_MAX || room < 2 * bytes + ROOM_BYTES)
 		return fail(errmsg, "the diverged WAL is too large to keep "
 		    "(%llu bytes, with %llu bytes free)",
@@ -390,7 +291,7 @@ keep(const struct postgres *pg, struct postgres_divergence *d, char *errmsg)
 	if (mkdir(d->kept, 0700) == -1)
 		return fail(errmsg, "could not create directory "
 		    "\"%.300s\": %s", d->kept, strerror(errno));
-	if (walk_wal(pg, d, keep_file, d->kept, &bytes, errmsg) != 0 ||
+	if (walk_wal(pg, d, d->kept, &bytes, errmsg) != 0 ||
 	    file_sync_directory(d->kept, errmsg) != 0)
 		return -1;
 	return file_sync_directory(divergent, errmsg);

@@ -11,13 +11,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
-#include "lib/child.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
-#include "postgres/postgres_entries.h"
 #include "postgres/postgres_others.h"
+#include "postgres/tablespaces.h"
 
 #define SMALL_BYTES (UINT64_C(1) << 20)
 
@@ -75,172 +74,100 @@ host_files_read_rule(const struct postgres *pg, struct data_rule *rule,
 
 /* ---- the host's entries ---- */
 
-struct walk {
-	const struct data_rule *rule;
-	const char *to;
-	int count;
-	uint64_t bytes;
-};
-
+/*
+ * Advances to the next entry of the host.  An entry that cannot be inspected
+ * counts as the host's, so that the operation on it fails and reports the error.
+ */
 static bool
-is_host_entry(const struct walk *walk, const char *directory, const char *name)
+next_of_host(struct walk *walk, const struct data_rule *rule)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	struct stat st, parent;
 
-	if (data_rule_is_database(walk->rule, name) ||
-	    strcmp(name, "lost+found") == 0 || strcmp(name, ENTRY_MOVING) == 0)
-		return false;
-	/*
-	 * An entry that cannot be inspected counts as the host's, so that the
-	 * operation on it fails and reports the error.
-	 */
-	return postgres_path(path, directory, name, errmsg) != 0 ||
-	    lstat(path, &st) != 0 || stat(directory, &parent) != 0 ||
-	    !postgres_is_foreign_dir(name, &st, parent.st_dev);
-}
-
-static int
-count_one(const char *directory, const char *name, void *arg, char *errmsg)
-{
-	struct walk *walk = arg;
-
-	errmsg[0] = '\0';
-	if (is_host_entry(walk, directory, name)) {
-		walk->count++;
-		walk->bytes += entry_bytes(directory, name);
+	while (walk_next(walk)) {
+		if (data_rule_is_database(rule, walk->name) ||
+		    strcmp(walk->name, ENTRY_MOVING) == 0)
+			continue;
+		if (lstat(walk->path, &st) != 0 ||
+		    stat(PATH_PARENT(walk->path), &parent) != 0 ||
+		    !postgres_is_foreign_dir(walk->name, &st, parent.st_dev))
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int
 host_files_count(const struct data_rule *rule, const char *directory,
     uint64_t *bytes, char *errmsg)
 {
-	struct walk walk = { .rule = rule };
-	const int result = entry_each(directory, count_one, &walk, errmsg);
+	struct walk walk = directory_walk(directory, MATCH_CONTENTS, errmsg);
+	int count = 0;
 
-	*bytes = walk.bytes;
-	return result == 0 ? walk.count : -1;
-}
-
-static int
-move_one(const char *directory, const char *name, void *arg, char *errmsg)
-{
-	const struct walk *walk = arg;
-
-	return is_host_entry(walk, directory, name) ?
-	    entry_move(directory, walk->to, name, errmsg) :
-	    0;
+	for (*bytes = 0; next_of_host(&walk, rule); count++)
+		*bytes += entry_measure(walk.path).bytes;
+	return walk.result == 0 ? count : -1;
 }
 
 int
 host_files_move(const struct data_rule *rule, const char *from, const char *to,
     char *errmsg)
 {
-	struct walk walk = { .rule = rule, .to = to };
+	struct walk walk = directory_walk(from, MATCH_CONTENTS, errmsg);
 
-	if (mkdir(to, 0700) != 0 && errno != EEXIST)
-		return fail(errmsg, "could not create directory \"%s\": %s", to,
-		    strerror(errno));
-	if (file_sync_parent(to, errmsg) != 0 ||
-	    entry_each(from, move_one, &walk, errmsg) != 0 ||
-	    entry_remove(from, ENTRY_MOVING, errmsg) != 0 ||
+	/* An interrupted attempt may have left the directory unsynced. */
+	if (directory_make_unsynced(to, 0700, errmsg) != 0 ||
+	    file_sync_parent(to, errmsg) != 0)
+		walk.result = -1;
+	while (next_of_host(&walk, rule))
+		walk.result = entry_move(from, to, walk.name, errmsg);
+	if (walk.result != 0 ||
+	    entry_remove(PATH_JOIN(from, ENTRY_MOVING), errmsg) != 0 ||
 	    file_sync_directory(to, errmsg) != 0)
 		return -1;
 	return access(from, F_OK) == 0 ? file_sync_directory(from, errmsg) : 0;
-}
-
-static int
-remove_one(const char *directory, const char *name, void *arg, char *errmsg)
-{
-	return is_host_entry(arg, directory, name) ?
-	    entry_remove(directory, name, errmsg) :
-	    0;
 }
 
 int
 host_files_remove(const struct data_rule *rule, const char *directory,
     char *errmsg)
 {
-	struct walk walk = { .rule = rule };
+	struct walk walk = directory_walk(directory, MATCH_CONTENTS, errmsg);
 
-	if (entry_each(directory, remove_one, &walk, errmsg) != 0)
-		return -1;
-	return file_sync_directory(directory, errmsg);
-}
-
-static int
-copy_small_one(const char *directory, const char *name, void *arg, char *errmsg)
-{
-	const struct walk *walk = arg;
-	char source[CONF_PATH_MAX], target[CONF_PATH_MAX];
-	const char *const argv[] = { "/bin/cp", "-a", "--", source, target,
-		NULL };
-	const char *const env[] = { "LC_ALL=C", NULL };
-
-	if (!is_host_entry(walk, directory, name) ||
-	    entry_exists(walk->to, name) ||
-	    entry_bytes(directory, name) > SMALL_BYTES)
-		return 0;
-	if (postgres_path(source, directory, name, errmsg) != 0 ||
-	    postgres_path(target, walk->to, name, errmsg) != 0 ||
-	    child_run(argv, env, NULL, 0, NULL, 0, errmsg) != 0)
-		log_info("act", "could not copy \"%s\" to \"%s\": %s", name,
-		    walk->to, errmsg);
-	return 0;
+	while (next_of_host(&walk, rule))
+		walk.result = entry_remove(walk.path, errmsg);
+	return walk.result != 0 ? -1 : file_sync_directory(directory, errmsg);
 }
 
 void
 host_files_copy_small(const struct data_rule *rule, const char *from,
     const char *to)
 {
-	struct walk walk = { .rule = rule, .to = to };
 	char errmsg[ERRMSG_MAX];
+	struct walk walk = directory_walk(from, MATCH_CONTENTS, errmsg);
 
-	if (entry_each(from, copy_small_one, &walk, errmsg) != 0)
+	while (next_of_host(&walk, rule))
+		if (!entry_exists(to, walk.name) &&
+		    entry_measure(walk.path).bytes <= SMALL_BYTES &&
+		    entry_copy(walk.path, PATH_JOIN(to, walk.name), errmsg) !=
+			0)
+			log_info("act", "could not copy \"%s\" to \"%s\": %s",
+			    walk.name, to, errmsg);
+	if (walk.result != 0)
 		log_info("act", "%s", errmsg);
 }
 
 void
 host_files_complete(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
-	if (postgres_path(path, pg->data_dir, "pg_stat_tmp", errmsg) == 0)
-		(void)mkdir(path, 0700);
+	(void)mkdir(PATH_JOIN(pg->data_dir, "pg_stat_tmp"), 0700);
 }
 
 /* ---- removing the database ---- */
-
-static int
-empty_tablespace(const char *directory, const char *name, void *arg,
-    char *errmsg)
-{
-	char path[CONF_PATH_MAX];
-
-	return postgres_path(path, directory, name, errmsg) != 0 ?
-	    -1 :
-	    postgres_remove_tablespace(arg, path, errmsg);
-}
-
-static int
-remove_data(const char *directory, const char *name, void *arg, char *errmsg)
-{
-	const struct walk *walk = arg;
-
-	return data_rule_is_database(walk->rule, name) ?
-	    entry_remove(directory, name, errmsg) :
-	    0;
-}
 
 int
 host_files_remove_database(const struct data_rule *rule,
     const struct postgres *pg, char *errmsg)
 {
-	struct walk walk = { .rule = rule };
-	struct postgres stopped = *pg;
-	char path[CONF_PATH_MAX];
+	struct walk walk;
 
 	if (postgres_check_stopped(pg, errmsg) != 0)
 		return -1;
@@ -248,13 +175,16 @@ host_files_remove_database(const struct data_rule *rule,
 	/*
 	 * Empty the tablespaces and pg_wal before removing the links to them.
 	 */
-	if (postgres_path(path, pg->data_dir, "pg_tblspc", errmsg) != 0 ||
-	    entry_each(path, empty_tablespace, &stopped, errmsg) != 0 ||
-	    postgres_path(path, pg->data_dir, "pg_wal", errmsg) != 0 ||
-	    file_empty_directory(path, errmsg) != 0 ||
-	    entry_each(pg->data_dir, remove_data, &walk, errmsg) != 0)
+	if (directory_clear(pg->data_dir, MATCH_TABLESPACE_DATA(pg->major),
+		errmsg) != 0 ||
+	    directory_clear(PATH_JOIN(pg->data_dir, "pg_wal"), MATCH_CONTENTS,
+		errmsg) != 0)
 		return -1;
-	return access(pg->data_dir, F_OK) == 0 ?
-	    file_sync_directory(pg->data_dir, errmsg) :
-	    0;
+	walk = directory_walk(pg->data_dir, "*", errmsg);
+	while (walk_next(&walk))
+		if (data_rule_is_database(rule, walk.name))
+			walk.result = entry_remove(walk.path, errmsg);
+	if (walk.result != 0 || walk.error == ENOENT)
+		return walk.result;
+	return file_sync_directory(pg->data_dir, errmsg);
 }

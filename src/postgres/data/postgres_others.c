@@ -7,16 +7,15 @@
  */
 #include "postgres/postgres_others.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/log.h"
-
-#define LOST_FOUND "lost+found"
+#include "postgres/tablespaces.h"
 
 /* Removes an unreadable lost+found.  rmdir() ensures that it is empty. */
 static void
@@ -42,30 +41,21 @@ tidy_one(const char *directory)
 }
 
 static void
-tidy_below(const char *directory)
+tidy_below(const char *directory, const char *pattern)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	struct dirent *entry;
-	DIR *dir = opendir(directory);
+	struct walk walk = directory_walk(directory, pattern, NULL);
 
-	while (dir != NULL && (entry = readdir(dir)) != NULL)
-		if (entry->d_name[0] != '.' &&
-		    postgres_path(path, directory, entry->d_name, errmsg) == 0)
-			tidy_one(path);
-	if (dir != NULL)
-		closedir(dir);
+	while (walk_next(&walk))
+		tidy_one(walk.path);
 }
 
 void
 postgres_remove_lost_found(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
 	tidy_one(pg->data_dir);
 	/* pg_wal and other subdirectories may be separate file systems. */
-	tidy_below(pg->data_dir);
-	if (postgres_path(path, pg->data_dir, "pg_tblspc", errmsg) == 0)
-		tidy_below(path);
+	tidy_below(pg->data_dir, MATCH_VISIBLE);
+	tidy_below(pg->data_dir, MATCH_TABLESPACES);
 }
 
 /*

@@ -15,18 +15,10 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-
-static int
-marker_file(const struct postgres *pg, const char *marker,
-    char path[CONF_PATH_MAX], char *errmsg)
-{
-	char name[64];
-
-	snprintf(name, sizeof(name), "markers/%s", marker);
-	return postgres_path(path, pg->state_dir, name, errmsg);
-}
+#include "lib/marker.h"
 
 int
 restored_init(const struct postgres *pg, const char *dir, uint32_t timeline,
@@ -41,39 +33,27 @@ restored_init(const struct postgres *pg, const char *dir, uint32_t timeline,
 int
 restored_mark(const struct restored *copy, const char *marker, char *errmsg)
 {
-	char path[CONF_PATH_MAX], text[CONF_PATH_MAX + 16];
-
-	if (marker_file(&copy->pg, "", path, errmsg) != 0)
-		return -1;
-	(void)mkdir(path, 0700);
-	snprintf(text, sizeof(text), "%" PRIu32 " %s\n", copy->timeline,
-	    copy->dir);
-	return marker_file(&copy->pg, marker, path, errmsg) != 0 ?
-	    -1 :
-	    file_write_text(path, text, errmsg);
+	return marker_write(copy->pg.state_dir, marker,
+	    PATH_FORMAT("%" PRIu32 " %s\n", copy->timeline, copy->dir), errmsg);
 }
 
 int
 restored_find(const struct postgres *pg, const char *marker,
     struct restored *copy, char *errmsg)
 {
-	char path[CONF_PATH_MAX], text[CONF_PATH_MAX + 16], *dir;
+	char text[CONF_PATH_MAX + 16], *dir;
 	unsigned long timeline;
-	int found;
+	const int result = marker_read(pg->state_dir, marker, text,
+	    sizeof(text), errmsg);
 
-	if (marker_file(pg, marker, path, errmsg) != 0)
-		return -1;
-	found = file_exists(path, errmsg);
-	if (found != 1)
-		return found;
-	if (file_read_text(path, text, sizeof(text), errmsg) != 0)
-		return -1;
+	if (result != 0)
+		return result == FILE_MISSING ? 0 : -1;
 	text[strcspn(text, "\n")] = '\0';
 	timeline = strtoul(text, &dir, 10);
 	if (dir[0] != ' ' || dir[1] != '/' || dir[2] == '\0')
 		return fail(errmsg,
 		    "marker file \"%s\" does not contain a directory name",
-		    path);
+		    MARKER_PATH(pg->state_dir, marker));
 	return restored_init(pg, dir + 1, (uint32_t)timeline, copy, errmsg) ==
 		0 ?
 	    1 :
@@ -83,22 +63,20 @@ restored_find(const struct postgres *pg, const char *marker,
 int
 restored_discard(const struct postgres *pg, const char *marker, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
 	struct restored copy;
 	pid_t pid = 0;
 	const int found = restored_find(pg, marker, &copy, errmsg);
 
-	if (found < 0 || marker_file(pg, marker, path, errmsg) != 0)
-		return -1;
-	file_remove_unfinished(path);
 	if (found == 0)
-		return 0;
+		file_remove_unfinished(MARKER_PATH(pg->state_dir, marker));
+	if (found != 1)
+		return found;
 	/* The copy is discarded, so stop its server without a checkpoint. */
 	if (postgres_is_running(&copy.pg, &pid) && pid > 1)
 		(void)kill(pid, SIGQUIT);
 	if ((postgres_stop_alone(&copy.pg, POSTGRES_ALONE_MS, errmsg) != 0 &&
 		postgres_is_running(&copy.pg, NULL)) ||
-	    file_empty_directory(copy.dir, errmsg) != 0)
+	    directory_clear(copy.dir, MATCH_CONTENTS, errmsg) != 0)
 		return -1;
 	/*
 	 * The removal is synced before the marker is removed.  Otherwise a power
@@ -106,7 +84,7 @@ restored_discard(const struct postgres *pg, const char *marker, char *errmsg)
 	 */
 	if (rmdir(copy.dir) == 0 && file_sync_parent(copy.dir, errmsg) != 0)
 		return -1;
-	return postgres_file_remove(path, errmsg);
+	return marker_remove(pg->state_dir, marker, errmsg);
 }
 
 int

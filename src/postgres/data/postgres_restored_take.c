@@ -16,11 +16,12 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "postgres/data_files.h"
-#include "postgres/postgres_entries.h"
 #include "postgres/postgres_host_files.h"
 #include "postgres/postgres_others.h"
 #include "postgres/tablespaces.h"
@@ -38,7 +39,7 @@ restored_find_whole(const struct postgres *pg, uint32_t timeline,
 {
 	static const struct data_catalog no_catalog;
 	struct damage_finding finding = { 0 };
-	const int found = restored_find(pg, RESTORED_COPY, copy, errmsg);
+	const int found = restored_find(pg, MARKER_RESTORE_COPY, copy, errmsg);
 
 	if (found < 0)
 		return -1;
@@ -79,40 +80,24 @@ restored_prepare(const struct postgres *pg, const struct restored *copy,
 
 /* ---- moving ---- */
 
-struct move {
-	const char *to;
-	/* selects the entries to move; NULL moves all of them */
-	const struct data_rule *rule;
-};
-
 /*
- * Moves one entry.  An entry that exists at the destination is skipped: it must
- * be complete, because a copy gets its real name last.
+ * Moves the entries that the rule selects, or all if it is NULL.  An entry that
+ * exists at the destination is skipped: it must be complete, because a copy gets
+ * its real name last.
  */
-static int
-move_one(const char *from, const char *name, void *arg, char *errmsg)
-{
-	const struct move *move = arg;
-
-	if (strcmp(name, ENTRY_MOVING) == 0 || entry_exists(move->to, name) ||
-	    (move->rule != NULL &&
-		!data_rule_is_copied(move->rule, move->to, name)))
-		return 0;
-	return entry_move(from, move->to, name, errmsg);
-}
-
 static int
 move_all(const char *from, const char *to, const struct data_rule *rule,
     char *errmsg)
 {
-	struct move move = { to, rule };
+	struct walk walk = directory_walk(from, "!(" ENTRY_MOVING ")", errmsg);
 
-	if (mkdir(to, 0700) != 0 && errno != EEXIST)
-		return fail(errmsg, "could not create directory \"%s\": %s", to,
-		    strerror(errno));
-	return entry_each(from, move_one, &move, errmsg) != 0 ?
-	    -1 :
-	    file_sync_directory(to, errmsg);
+	if (walk.result == 0)
+		walk.result = directory_make(to, 0700, errmsg);
+	while (walk_next(&walk))
+		if (!entry_exists(to, walk.name) &&
+		    (rule == NULL || data_rule_is_copied(rule, to, walk.name)))
+			walk.result = entry_move(from, to, walk.name, errmsg);
+	return walk.result != 0 ? -1 : file_sync_directory(to, errmsg);
 }
 
 /*
@@ -143,33 +128,30 @@ move_behind_link(const char *directory, const char *name, const char *place,
 	return file_sync_directory(directory, errmsg);
 }
 
-struct tablespace_locations {
-	const char *data_dir;
-	char text[PLACES_SIZE];
-};
-
 /*
- * Moves a tablespace to its location on this host.  A tablespace that was
+ * Moves each tablespace to its location on this host.  A tablespace that was
  * dropped after the backup has no recorded location, and is put next to the
  * data directory.
  */
 static int
-move_tablespace(const char *from, const char *name, void *arg, char *errmsg)
+move_tablespaces(const struct postgres *pg, const struct restored *copy,
+    const char *places, char *errmsg)
 {
-	const struct tablespace_locations *places = arg;
-	char place[CONF_PATH_MAX];
+	struct walk walk = directory_walk(copy->pg.data_dir, MATCH_TABLESPACES,
+	    errmsg);
+	char place[PATH_BUFFER_SIZE];
 	struct stat st;
 
-	if (postgres_path(place, from, name, errmsg) != 0)
-		return -1;
-	if (lstat(place, &st) != 0 || !S_ISLNK(st.st_mode))
-		return 0;
-	if (!places_find(places->text, name, place) &&
-	    snprintf(place, sizeof(place), "%s.tablespace-%s", places->data_dir,
-		name) >= (int)sizeof(place))
-		return fail(errmsg, "the path of tablespace %s is too long",
-		    name);
-	return move_behind_link(from, name, place, errmsg);
+	while (walk_next(&walk)) {
+		if (lstat(walk.path, &st) != 0 || !S_ISLNK(st.st_mode))
+			continue;
+		if (!places_find(places, walk.name, place))
+			path_format(place, "%s.tablespace-%s", pg->data_dir,
+			    walk.name);
+		walk.result = move_behind_link(PATH_PARENT(walk.path),
+		    walk.name, place, errmsg);
+	}
+	return walk.result;
 }
 
 /* ---- the old data ---- */
@@ -191,11 +173,7 @@ may_set_aside(const struct postgres *pg)
 static int
 mark(const struct restored *copy, const char *name, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-
-	return postgres_path(path, copy->dir, name, errmsg) != 0 ?
-	    -1 :
-	    file_write_text(path, "", errmsg);
+	return file_write_text(PATH_JOIN(copy->dir, name), "", errmsg);
 }
 
 /*
@@ -239,29 +217,21 @@ int
 restored_put_in_place(const struct postgres *pg, const struct restored *copy,
     char *errmsg)
 {
-	struct tablespace_locations places = { .data_dir = pg->data_dir };
-	char path[CONF_PATH_MAX];
+	char path[CONF_PATH_MAX], places[PLACES_SIZE];
+	const int noted = marker_read(pg->state_dir, MARKER_TABLESPACES, places,
+	    sizeof(places), errmsg);
 	struct data_rule rule;
-	int found;
 
-	if (postgres_path(path, copy->dir, RULE, errmsg) != 0 ||
-	    file_read_text(path, rule.text, sizeof(rule.text), errmsg) != 0 ||
-	    postgres_path(path, pg->state_dir, "markers/" PLACES_FILE,
-		errmsg) != 0)
+	if (noted < 0 ||
+	    file_read_text(PATH_JOIN(copy->dir, RULE), rule.text,
+		sizeof(rule.text), errmsg) != 0 ||
+	    clear(pg, copy, &rule, noted != FILE_MISSING, errmsg) != 0)
 		return -1;
-	found = file_exists(path, errmsg);
-	if (found < 0 ||
-	    (found == 1 &&
-		file_read_text(path, places.text, sizeof(places.text),
-		    errmsg) != 0) ||
-	    clear(pg, copy, &rule, found == 1, errmsg) != 0)
-		return -1;
-	if (places_find(places.text, PLACES_WAL, path) &&
+	if (places_find(places, PLACES_WAL, path) &&
 	    !entry_exists(pg->data_dir, PLACES_WAL) &&
 	    move_behind_link(copy->pg.data_dir, PLACES_WAL, path, errmsg) != 0)
 		return -1;
-	if (postgres_path(path, copy->pg.data_dir, "pg_tblspc", errmsg) != 0 ||
-	    entry_each(path, move_tablespace, &places, errmsg) != 0 ||
+	if (move_tablespaces(pg, copy, places, errmsg) != 0 ||
 	    move_all(copy->pg.data_dir, pg->data_dir, &rule, errmsg) != 0)
 		return -1;
 	host_files_complete(pg);

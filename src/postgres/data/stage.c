@@ -14,29 +14,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "stage_sync.h"
 
-#define JOURNAL	   "journal"
-#define UNFINISHED "journal.new"
+#define JOURNAL	   STAGE_NAME "/journal"
+#define UNFINISHED JOURNAL ".new"
 #define LAST_LINE  "end\n"
 #define PATH_SIZE  ((size_t)2 * CONF_PATH_MAX)
 #define BLOCK	   ((size_t)1024 * 1024)
-
-static int
-fail_errno(const char *what, const char *path, char *errmsg)
-{
-	return fail(errmsg, "could not %s \"%.300s\": %s", what, path,
-	    strerror(errno));
-}
-
-static void
-path_of(const char *data_dir, const char *name, char *path)
-{
-	snprintf(path, PATH_SIZE, "%s/" STAGE_NAME "%s%s", data_dir,
-	    name[0] != '\0' ? "/" : "", name);
-}
 
 void
 stage_path(const char *data_dir, const char *relative, char *path)
@@ -50,14 +37,14 @@ stage_path(const char *data_dir, const char *relative, char *path)
 int
 stage_begin(struct stage_journal *journal, const char *data_dir, char *errmsg)
 {
-	char path[2 * CONF_PATH_MAX], tree[2 * CONF_PATH_MAX];
+	const char *path = PATH_JOIN(data_dir, STAGE_NAME);
+	char tree[2 * CONF_PATH_MAX];
 	struct stat st;
 
 	memset(journal, 0, sizeof(*journal));
 	snprintf(journal->data_dir, sizeof(journal->data_dir), "%s", data_dir);
 	if (stage_forget(data_dir, errmsg) != 0)
 		return -1;
-	path_of(data_dir, "", path);
 	stage_path(data_dir, "", tree);
 	/*
 	 * Give the tree the data directory's permissions, because programs that
@@ -65,11 +52,11 @@ stage_begin(struct stage_journal *journal, const char *data_dir, char *errmsg)
 	 */
 	if (stat(data_dir, &st) != 0 || mkdir(path, 0700) != 0 ||
 	    mkdir(tree, 0700) != 0 || chmod(tree, st.st_mode & 0777) != 0)
-		return fail_errno("create directory", path, errmsg);
-	path_of(data_dir, UNFINISHED, path);
+		return file_fail(errmsg, "create directory", path);
+	path = PATH_JOIN(data_dir, UNFINISHED);
 	journal->out = fopen(path, "we");
 	return journal->out != NULL ? 0 :
-				      fail_errno("create file", path, errmsg);
+				      file_fail(errmsg, "create file", path);
 }
 
 static void
@@ -146,7 +133,7 @@ stage_close(struct stage_journal *journal)
 int
 stage_end(struct stage_journal *journal, char *errmsg)
 {
-	char path[2 * CONF_PATH_MAX], name[2 * CONF_PATH_MAX];
+	const char *path = PATH_JOIN(journal->data_dir, UNFINISHED);
 	bool failed;
 
 	write_range(journal);
@@ -154,16 +141,14 @@ stage_end(struct stage_journal *journal, char *errmsg)
 	failed = ferror(journal->out) != 0;
 	failed = fclose(journal->out) != 0 || failed;
 	journal->out = NULL;
-	path_of(journal->data_dir, UNFINISHED, path);
 	if (failed)
-		return fail_errno("write file", path, errmsg);
+		return file_fail(errmsg, "write file", path);
 	if (stage_sync(journal->data_dir, STAGE_NAME "/" STAGE_TREE, path,
-		errmsg) != 0)
+		errmsg) != 0 ||
+	    file_rename(path, PATH_JOIN(journal->data_dir, JOURNAL), errmsg) !=
+		0)
 		return -1;
-	path_of(journal->data_dir, JOURNAL, name);
-	if (rename(path, name) != 0)
-		return fail_errno("rename file", path, errmsg);
-	return file_sync_parent(name, errmsg);
+	return 0;
 }
 
 /* ---- applying the journal ---- */
@@ -188,7 +173,7 @@ close_files(struct stage_apply *apply, char *errmsg)
 	if (apply->from >= 0)
 		close(apply->from);
 	if (apply->to >= 0 && close(apply->to) != 0)
-		rc = fail_errno("write file", apply->path, errmsg);
+		rc = file_fail(errmsg, "write file", apply->path);
 	apply->from = apply->to = -1;
 	apply->path[0] = '\0';
 	return rc;
@@ -209,11 +194,11 @@ open_files(struct stage_apply *apply, const char *relative, int flags,
 	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
 	apply->from = open(from, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	if (apply->from < 0 || fstat(apply->from, &st) != 0)
-		return fail_errno("open file", from, errmsg);
+		return file_fail(errmsg, "open file", from);
 	apply->to = open(to, O_WRONLY | O_NOFOLLOW | O_CLOEXEC | flags,
 	    st.st_mode & 0777);
 	if (apply->to < 0)
-		return fail_errno("open file", to, errmsg);
+		return file_fail(errmsg, "open file", to);
 	snprintf(apply->path, sizeof(apply->path), "%s", relative);
 	return 0;
 }
@@ -228,12 +213,12 @@ copy_range(struct stage_apply *apply, uint64_t at, uint64_t len, char *errmsg)
 		n = pread(apply->from, apply->block,
 		    len < BLOCK ? (size_t)len : BLOCK, (off_t)at);
 		if (n < 0)
-			return fail_errno("read file", apply->path, errmsg);
+			return file_fail(errmsg, "read file", apply->path);
 		if (n == 0)
 			break;
 		put = pwrite(apply->to, apply->block, (size_t)n, (off_t)at);
 		if (put <= 0)
-			return fail_errno("write file", apply->path, errmsg);
+			return file_fail(errmsg, "write file", apply->path);
 		at += (uint64_t)put;
 		len -= (uint64_t)put;
 	}
@@ -261,7 +246,7 @@ put_file(struct stage_apply *apply, const char *relative, char *errmsg)
 	if (errno == ENOENT && access(to, F_OK) == 0)
 		return 0;
 	if (errno != EXDEV)
-		return fail_errno("move a staged file to", to, errmsg);
+		return file_fail(errmsg, "move a staged file to", to);
 	if (open_files(apply, relative, O_CREAT | O_TRUNC, errmsg) != 0 ||
 	    copy_range(apply, 0, UINT64_MAX, errmsg) != 0)
 		return -1;
@@ -273,17 +258,14 @@ put_link(struct stage_apply *apply, const char *relative, char *errmsg)
 {
 	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
 	char target[CONF_PATH_MAX];
-	ssize_t n;
 
 	stage_path(apply->data_dir, relative, from);
 	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
-	n = readlink(from, target, sizeof(target) - 1);
-	if (n < 0)
-		return fail_errno("read symbolic link", from, errmsg);
-	target[n] = '\0';
+	if (!file_read_link(from, target, sizeof(target)))
+		return file_fail(errmsg, "read symbolic link", from);
 	return symlink(target, to) == 0 || errno == EEXIST ?
 	    0 :
-	    fail_errno("create symbolic link", to, errmsg);
+	    file_fail(errmsg, "create symbolic link", to);
 }
 
 static int
@@ -295,27 +277,8 @@ put_directory(struct stage_apply *apply, const char *relative, char *errmsg)
 	stage_path(apply->data_dir, relative, from);
 	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
 	if (stat(from, &st) != 0)
-		return fail_errno("stat", from, errmsg);
-	return mkdir(to, st.st_mode & 0777) == 0 || errno == EEXIST ?
-	    0 :
-	    fail_errno("create directory", to, errmsg);
-}
-
-static int
-remove_one(struct stage_apply *apply, const char *relative, char *errmsg)
-{
-	char path[2 * CONF_PATH_MAX];
-	struct stat st;
-
-	snprintf(path, sizeof(path), "%s/%s", apply->data_dir, relative);
-	if (lstat(path, &st) != 0)
-		return errno == ENOENT ? 0 : fail_errno("stat", path, errmsg);
-	if (S_ISDIR(st.st_mode) && file_empty_directory(path, errmsg) != 0)
-		return -1;
-	if ((S_ISDIR(st.st_mode) ? rmdir(path) : unlink(path)) != 0)
-		return fail_errno("remove", path, errmsg);
-	/* A tablespace cannot be flushed once its link has been removed too. */
-	return S_ISDIR(st.st_mode) ? file_sync_parent(path, errmsg) : 0;
+		return file_fail(errmsg, "stat", from);
+	return directory_make_unsynced(to, st.st_mode & 0777, errmsg);
 }
 
 static int
@@ -324,7 +287,7 @@ do_step(struct stage_apply *apply, char step, uint64_t a, uint64_t b,
 {
 	switch (step) {
 	case 'r':
-		return remove_one(apply, path, errmsg);
+		return entry_remove(PATH_JOIN(apply->data_dir, path), errmsg);
 	case 'd':
 		return put_directory(apply, path, errmsg);
 	case 'l':
@@ -340,7 +303,7 @@ do_step(struct stage_apply *apply, char step, uint64_t a, uint64_t b,
 		    -1 :
 		    ftruncate(apply->to, (off_t)a) == 0 ?
 		    0 :
-		    fail_errno("truncate file", path, errmsg);
+		    file_fail(errmsg, "truncate file", path);
 	default:
 		return fail(errmsg,
 		    "the list of pending file changes in " STAGE_NAME
@@ -387,10 +350,7 @@ do_steps(struct stage_apply *apply, FILE *in, const char *letters, bool others,
 int
 stage_is_complete(const char *data_dir, char *errmsg)
 {
-	char path[2 * CONF_PATH_MAX];
-
-	path_of(data_dir, JOURNAL, path);
-	return file_exists(path, errmsg);
+	return file_exists(PATH_JOIN(data_dir, JOURNAL), errmsg);
 }
 
 int
@@ -399,14 +359,13 @@ stage_put_in_place(const char *data_dir, bool (*go_on)(void *arg), void *arg,
 {
 	struct stage_apply apply = { data_dir, go_on, arg, "", -1, -1,
 		malloc(BLOCK) };
-	char path[2 * CONF_PATH_MAX], ignored[ERRMSG_MAX];
+	const char *path = PATH_JOIN(data_dir, JOURNAL);
 	FILE *in;
 	int rc;
 
-	path_of(data_dir, JOURNAL, path);
 	in = apply.block != NULL ? fopen(path, "re") : NULL;
 	if (in == NULL) {
-		rc = fail_errno("open file", path, errmsg);
+		rc = file_fail(errmsg, "open file", path);
 		free(apply.block);
 		return rc;
 	}
@@ -419,20 +378,17 @@ stage_put_in_place(const char *data_dir, bool (*go_on)(void *arg), void *arg,
 		stage_sync(data_dir, "", path, errmsg) != 0 ?
 	    -1 :
 	    0;
-	(void)close_files(&apply, ignored);
+	(void)close_files(&apply, NULL);
 	fclose(in);
 	free(apply.block);
-	if (rc == 0 && unlink(path) != 0)
-		rc = fail_errno("remove file", path, errmsg);
 	if (rc == 0)
-		rc = file_sync_parent(path, errmsg);
+		rc = file_remove(path, errmsg);
 	return rc == 0 ? stage_forget(data_dir, errmsg) : -1;
 }
 
 int
 stage_forget(const char *data_dir, char *errmsg)
 {
-	char path[2 * CONF_PATH_MAX];
 	int whole = stage_is_complete(data_dir, errmsg);
 
 	if (whole != 0)
@@ -443,10 +399,5 @@ stage_forget(const char *data_dir, char *errmsg)
 			"\" must be applied first; they are part of an "
 			"unfinished clone or rewind",
 			data_dir);
-	path_of(data_dir, "", path);
-	if (file_empty_directory(path, errmsg) != 0)
-		return -1;
-	return rmdir(path) == 0 || errno == ENOENT ?
-	    0 :
-	    fail_errno("remove directory", path, errmsg);
+	return entry_remove(PATH_JOIN(data_dir, STAGE_NAME), errmsg);
 }

@@ -8,7 +8,6 @@
 #include "stage_sync.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +17,7 @@
 
 #include "lib/conf.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 
 /*
  * Up to this many files are flushed one by one with fsync().  For any further
@@ -34,38 +34,22 @@ struct stage_syncer {
 	size_t device_count;
 };
 
+/* A path may be missing because the journal removes it or its directory. */
 static int
-sync_file_system(struct stage_syncer *syncer, int fd)
+sync_path(struct stage_syncer *syncer, const char *path, char *errmsg)
 {
 	struct stat st;
 
-	if (fstat(fd, &st) != 0)
-		return -1;
+	if (stat(path, &st) != 0)
+		return errno == ENOENT ? 0 : file_fail(errmsg, "fsync", path);
+	if (++syncer->count <= SINGLY_MAX)
+		return file_sync(path, false, errmsg);
 	for (size_t i = 0; i < syncer->device_count; i++)
 		if (syncer->devices[i] == st.st_dev)
 			return 0;
 	if (syncer->device_count < DEVICES_MAX)
 		syncer->devices[syncer->device_count++] = st.st_dev;
-	return syncfs(fd);
-}
-
-/* A path may be missing because the journal removes it or its directory. */
-static int
-sync_path(struct stage_syncer *syncer, const char *path, char *errmsg)
-{
-	const int fd = open(path, O_RDONLY | O_CLOEXEC);
-	int rc = fd < 0 && errno == ENOENT ? 0 : -1;
-
-	if (fd >= 0)
-		rc = ++syncer->count > SINGLY_MAX ?
-		    sync_file_system(syncer, fd) :
-		    fsync(fd);
-	if (rc != 0)
-		fail(errmsg, "could not fsync \"%.300s\": %s", path,
-		    strerror(errno));
-	if (fd >= 0)
-		close(fd);
-	return rc;
+	return file_sync(path, true, errmsg);
 }
 
 /*

@@ -5,7 +5,6 @@
  */
 #include "postgres/untouched.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,6 +13,7 @@
 #include <sys/stat.h>
 
 #include "lib/conf.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "postgres/control_file.h"
 
@@ -48,27 +48,6 @@ static const char objects_sql[] =
     " + (SELECT count(*) FROM pg_catalog.pg_foreign_data_wrapper)"
     " + (SELECT count(*) FROM pg_catalog.pg_largeobject_metadata)";
 
-/*
- * Gets the name of a directory's first entry other than "."  and "..", or "".
- * Returns false if the directory cannot be opened.
- */
-static bool
-first_entry(const char *path, char *name, size_t size)
-{
-	DIR *dir = opendir(path);
-	const struct dirent *entry;
-
-	name[0] = '\0';
-	if (dir == NULL)
-		return false;
-	while (name[0] == '\0' && (entry = readdir(dir)) != NULL)
-		if (strcmp(entry->d_name, ".") != 0 &&
-		    strcmp(entry->d_name, "..") != 0)
-			snprintf(name, size, "%s", entry->d_name);
-	closedir(dir);
-	return true;
-}
-
 static bool
 is_later(const struct timespec *a, const struct timespec *b)
 {
@@ -83,35 +62,23 @@ is_later(const struct timespec *a, const struct timespec *b)
 static bool
 look_at_databases(const char *data_dir, struct timespec *made, char *why)
 {
-	char path[PATH_SIZE], file[PATH_SIZE + 300];
-	const struct dirent *entry;
+	struct walk walk = directory_walk_existing(PATH_JOIN(data_dir, "base"),
+	    "*", why);
 	struct stat st;
-	DIR *dir;
 
 	memset(made, 0, sizeof(*made));
-	snprintf(path, sizeof(path), "%s/base", data_dir);
-	dir = opendir(path);
-	if (dir == NULL) {
-		fail(why, "could not open directory \"%.300s\": %s", path,
-		    strerror(errno));
-		return false;
-	}
-	why[0] = '\0';
-	while (why[0] == '\0' && (entry = readdir(dir)) != NULL) {
-		if (strtoul(entry->d_name, NULL, 10) >= FIRST_OF_USERS)
-			fail(why,
-			    "the data directory contains a user "
-			    "database");
-		snprintf(file, sizeof(file), "%s/%s/PG_VERSION", path,
-		    entry->d_name);
-		if (stat(file, &st) == 0 && is_later(&st.st_mtim, made))
+	while (walk_next(&walk)) {
+		if (strtoul(walk.name, NULL, 10) >= FIRST_OF_USERS)
+			walk.result = fail(why,
+			    "the data directory contains a user database");
+		if (stat(PATH_JOIN(walk.path, "PG_VERSION"), &st) == 0 &&
+		    is_later(&st.st_mtim, made))
 			*made = st.st_mtim;
 	}
-	closedir(dir);
-	if (why[0] == '\0' && made->tv_sec == 0)
-		fail(why, "\"%.300s\" is not a complete data directory",
-		    data_dir);
-	return why[0] == '\0';
+	if (walk.result == 0 && made->tv_sec == 0)
+		walk.result = fail(why,
+		    "\"%.300s\" is not a complete data directory", data_dir);
+	return walk.result == 0;
 }
 
 /*
@@ -125,7 +92,7 @@ look_at_files(const char *data_dir, const struct timespec *made, char *why)
 		"postgresql.auto.conf", "pg_hba.conf", "pg_ident.conf" };
 	static const char *const others[] = { "standby.signal",
 		"recovery.signal", "backup_label" };
-	char path[PATH_SIZE], name[256];
+	char path[PATH_SIZE];
 	struct stat st;
 	size_t i;
 
@@ -148,8 +115,8 @@ look_at_files(const char *data_dir, const struct timespec *made, char *why)
 			return false;
 		}
 	}
-	snprintf(path, sizeof(path), "%s/pg_replslot", data_dir);
-	if (!first_entry(path, name, sizeof(name)) || name[0] != '\0') {
+	if (!entry_exists(data_dir, "pg_replslot") ||
+	    directory_count(data_dir, "pg_replslot/*") != 0) {
 		fail(why, "the data directory contains a replication slot");
 		return false;
 	}
@@ -245,6 +212,7 @@ untouched_look(const char *data_dir, const char *bin_dir, const char *superuser,
 	long count = 0;
 	size_t i;
 
+	why[0] = '\0';
 	if (!look_at_databases(data_dir, &made, why) ||
 	    !look_at_files(data_dir, &made, why))
 		return false;

@@ -7,8 +7,8 @@
 #include "postgres/postgres_late_commits.h"
 
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
-#include "postgres/postgres_entries.h"
 #include "postgres/wal_reader.h"
 
 struct commit_count {
@@ -50,18 +50,6 @@ wal_count_commits(struct wal_reader *reader, lsn_t from, int64_t after_us,
 	return result;
 }
 
-static int
-note_timeline(const char *directory, const char *name, void *arg, char *errmsg)
-{
-	uint32_t *newest = arg;
-
-	(void)directory;
-	(void)errmsg;
-	if (wal_name_timeline(name) > *newest)
-		*newest = wal_name_timeline(name);
-	return 0;
-}
-
 int
 postgres_find_late_commits(const struct postgres *pg,
     const struct late_search *search, struct late_found *found, char *errmsg)
@@ -71,6 +59,7 @@ postgres_find_late_commits(const struct postgres *pg,
 	struct wal_reader reader = { .directory = directory,
 		.timeline = search->timeline,
 		.major = pg->major };
+	struct walk walk;
 	lsn_t reached;
 
 	*found = (struct late_found){ .is_complete = true };
@@ -79,8 +68,11 @@ postgres_find_late_commits(const struct postgres *pg,
 		return -1;
 	if (!wal_is_segment_size(control.segment_bytes))
 		return fail(errmsg, "pg_control has no valid WAL segment size");
-	if (entry_each(directory, note_timeline, &found->newest_timeline,
-		errmsg) != 0)
+	walk = directory_walk(directory, "*", errmsg);
+	while (walk_next(&walk))
+		if (wal_name_timeline(walk.name) > found->newest_timeline)
+			found->newest_timeline = wal_name_timeline(walk.name);
+	if (walk.result != 0)
 		return -1;
 	if (!lsn_is_known(search->from))
 		return 0;

@@ -430,15 +430,9 @@ received_bytes(const char *path, uint64_t begin,
 static int
 move_durably(const char *from, const char *to, char *errmsg)
 {
-	int fd = open(from, O_RDONLY | O_CLOEXEC);
-	bool synced = fd != -1 && fsync(fd) == 0;
-
-	if (fd != -1)
-		close(fd);
-	if (!synced || rename(from, to) != 0)
-		return fail(errmsg, "could not rename file \"%.200s\" to "
-		    "\"%.200s\": %s", from, to, strerror(errno));
-	return file_sync_parent(to, errmsg);
+	if (file_sync(from, false, errmsg) != 0)
+		return -1;
+	return file_rename(from, to, errmsg) == 0 ? 0 : -1;
 }
 
 static int

@@ -7,19 +7,16 @@
  */
 #include "postgres/postgres_unarchived.h"
 
-#include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/shorten.h"
 #include "core/space.h"
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "postgres_segment.h"
@@ -100,32 +97,18 @@ static int
 list_lacking(const char *directory, const struct archive_gaps *lacks,
     struct wal_listing *listing, char *errmsg)
 {
-	DIR *dir = opendir(directory);
-	const struct dirent *entry;
+	struct walk walk = directory_walk(directory, "*", errmsg);
 	struct wal_range file;
-	int error = dir == NULL && errno != ENOENT ? errno : 0;
 
-	while (dir != NULL && error == 0) {
-		errno = 0;
-		entry = readdir(dir);
-		if (entry == NULL) {
-			error = errno;
-			break;
-		}
-		if (names_file(entry->d_name, lacks->segment_bytes, &file) &&
+	while (walk_next(&walk))
+		if (names_file(walk.name, lacks->segment_bytes, &file) &&
 		    lack_of(lacks, file) != NULL &&
 		    add_file(listing, file) != 0)
-			error = ENOMEM;
-	}
-	if (dir != NULL)
-		closedir(dir);
-	if (error != 0)
-		return fail(errmsg, "could not read directory \"%.300s\": %s",
-		    directory, strerror(error));
+			walk.result = fail(errmsg, "out of memory");
 	if (listing->count > 0)
 		qsort(listing->files, listing->count, sizeof(file),
 		    compare_files);
-	return 0;
+	return walk.result;
 }
 
 /*
@@ -227,14 +210,10 @@ static int
 check_room(const char *directory, uint64_t bytes, char *errmsg)
 {
 	struct space space = { 0 };
-	struct statvfs fs;
 
-	if (statvfs(directory, &fs) != 0)
-		return fail(errmsg,
-		    "could not determine the free space in \"%.150s\": %s",
-		    directory, strerror(errno));
-	space.total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
-	space.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	if (file_free_space(directory, &space.free_bytes, &space.total_bytes,
+		errmsg) != 0)
+		return -1;
 	space.free_bytes -= bytes < space.free_bytes ? bytes : space.free_bytes;
 	if (space_judge(&space, SPACE_ENOUGH, bytes, 0) == SPACE_ENOUGH)
 		return 0;
@@ -263,15 +242,12 @@ keep_file(const struct wal_dirs *dirs, const struct archive_gaps *lacks,
 	good = is_good(dirs, lacks, file, errmsg);
 	if (good != 1)
 		return good;
-	if (mkdir(dirs->aside, 0700) != 0 && errno != EEXIST)
-		return fail(errmsg, "could not create directory \"%.150s\": %s",
-		    dirs->aside, strerror(errno));
-	if (check_room(dirs->aside, lacks->segment_bytes, errmsg) != 0)
+	if (directory_make(dirs->aside, 0700, errmsg) != 0 ||
+	    check_room(dirs->aside, lacks->segment_bytes, errmsg) != 0)
 		return -1;
 	good = postgres_file_copy(from, part, errmsg);
-	if (good == 0 && rename(part, to) != 0)
-		good = fail(errmsg, "could not rename file \"%.150s\": %s",
-		    part, strerror(errno));
+	if (good == 0)
+		good = file_rename_unsynced(part, to, errmsg);
 	if (good != 0)
 		(void)unlink(part);
 	return good == 0 ? 1 : -1;
@@ -325,29 +301,20 @@ bool
 postgres_tidy_unarchived(const struct postgres *pg,
     const struct archive_gaps *lacking, bool crowded)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], name[WAL_NAME_MAX];
+	const char *path = PATH_JOIN(pg->state_dir, UNARCHIVED_DIRECTORY);
+	struct walk walk = directory_walk(path, MATCH_VISIBLE, NULL);
 	struct wal_range file, newest = { 0 };
-	const struct dirent *entry;
-	DIR *dir = NULL;
+	char name[WAL_NAME_MAX];
 
-	if (postgres_path(path, pg->state_dir, UNARCHIVED_DIRECTORY, errmsg) ==
-	    0)
-		dir = opendir(path);
-	if (dir == NULL)
-		return false;
-	while ((entry = readdir(dir)) != NULL) {
-		if (entry->d_name[0] == '.')
-			continue;
-		if (!names_file(entry->d_name, lacking->segment_bytes, &file) ||
+	while (walk_next(&walk))
+		if (!names_file(walk.name, lacking->segment_bytes, &file) ||
 		    !may_be_lacking(lacking, file))
-			(void)unlinkat(dirfd(dir), entry->d_name, 0);
+			(void)unlink(walk.path);
 		else if (wal_is_before(newest, file))
 			newest = file;
-	}
 	if (crowded && newest.timeline != 0)
-		(void)unlinkat(dirfd(dir),
-		    wal_name(newest, lacking->segment_bytes, name), 0);
-	closedir(dir);
+		(void)unlink(PATH_JOIN(path,
+		    wal_name(newest, lacking->segment_bytes, name)));
 	return newest.timeline != 0;
 }
 
@@ -355,30 +322,19 @@ int
 postgres_give_up_archiving(const struct postgres *pg, lsn_t end,
     uint32_t segment_bytes, char *errmsg)
 {
-	char path[CONF_PATH_MAX], name[WAL_NAME_MAX], done[WAL_NAME_MAX + 8];
-	const struct dirent *entry;
-	const size_t digits = 24;
+	const char *path = PATH_JOIN(pg->data_dir, "pg_wal/archive_status");
+	struct walk walk = directory_walk_existing(path, "+([0-9A-F]).ready",
+	    errmsg);
 	struct wal_range file;
-	DIR *dir;
 
-	if (postgres_path(path, pg->data_dir, "pg_wal/archive_status",
-		errmsg) != 0)
-		return -1;
-	dir = opendir(path);
-	if (dir == NULL)
-		return fail(errmsg, "could not open directory \"%.300s\": %s",
-		    path, strerror(errno));
-	while ((entry = readdir(dir)) != NULL) {
-		if (strlen(entry->d_name) <= digits ||
-		    strcmp(entry->d_name + digits, ".ready") != 0)
-			continue;
-		snprintf(name, sizeof(name), "%.24s", entry->d_name);
-		snprintf(done, sizeof(done), "%s.done", name);
+	while (walk_next(&walk)) {
+		const char *name = PATH_FORMAT("%.*s",
+		    (int)strcspn(walk.name, "."), walk.name);
+
 		if (wal_parse_name(name, segment_bytes, &file) == WAL_SEGMENT &&
 		    file.to.value <= end.value)
-			(void)renameat(dirfd(dir), entry->d_name, dirfd(dir),
-			    done);
+			(void)rename(walk.path,
+			    PATH_FORMAT("%s/%s.done", path, name));
 	}
-	closedir(dir);
-	return 0;
+	return walk.result;
 }

@@ -7,7 +7,6 @@
  */
 #include "postgres/postgres_wal_tail.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -15,6 +14,7 @@
 #include <unistd.h>
 
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "postgres/wal_reader.h"
 
@@ -148,24 +148,22 @@ static void
 find_newest_segment(struct wal_pages *pages, uint32_t timeline,
     struct wal_range *newest)
 {
-	DIR *dir = opendir(pages->directory);
-	const struct dirent *entry;
+	struct walk walk = directory_walk(pages->directory, "*", NULL);
 	struct wal_range file;
 	struct stat st;
 
 	memset(newest, 0, sizeof(*newest));
-	if (dir == NULL) {
-		pages->error = errno == ENOENT ? 0 : errno;
-		return;
-	}
-	while ((entry = readdir(dir)) != NULL) {
-		if (pages->segment_bytes == 0 && strlen(entry->d_name) == 24 &&
-		    fstatat(dirfd(dir), entry->d_name, &st, 0) == 0 &&
+	if (walk.result != 0)
+		pages->error = walk.error;
+	walk.order = WALK_DESCENDING;
+	while (walk_next(&walk)) {
+		if (pages->segment_bytes == 0 && strlen(walk.name) == 24 &&
+		    stat(walk.path, &st) == 0 &&
 		    wal_is_segment_size((uint64_t)st.st_size))
 			pages->segment_bytes = (uint32_t)st.st_size;
 		if (pages->segment_bytes == 0 ||
-		    wal_parse_name(entry->d_name, pages->segment_bytes,
-			&file) != WAL_SEGMENT ||
+		    wal_parse_name(walk.name, pages->segment_bytes, &file) !=
+			WAL_SEGMENT ||
 		    (timeline != 0 && file.timeline != timeline) ||
 		    file.timeline < newest->timeline ||
 		    (file.timeline == newest->timeline &&
@@ -174,7 +172,6 @@ find_newest_segment(struct wal_pages *pages, uint32_t timeline,
 		if (open_segment_at(pages, file.timeline, file.from.value))
 			*newest = file;
 	}
-	closedir(dir);
 }
 
 static int

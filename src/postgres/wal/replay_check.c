@@ -9,8 +9,8 @@
 
 #include "core/mutant.h"
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "postgres/control_file.h"
-#include "postgres/postgres_entries.h"
 
 #define AT_TEMPLATE PG_OFFSET(xl_dbase_create_file_copy_rec, src_db_id, 8)
 
@@ -144,17 +144,16 @@ note_record(struct wal_reader *reader, const struct wal_reader_record *record,
 }
 
 static int
-remove_later_prepare(const char *directory, const char *name, void *arg,
-    char *errmsg)
+remove_later_prepares(const struct postgres *pg,
+    const struct backup_replay *backup, char *errmsg)
 {
-	const struct backup_replay *backup = arg;
-	char path[CONF_PATH_MAX];
+	struct walk walk = directory_walk(pg->data_dir, "pg_twophase/*",
+	    errmsg);
 
-	if (!replay_check_is_later_prepare(name, backup->next_xid))
-		return 0;
-	return postgres_path(path, directory, name, errmsg) != 0 ?
-	    -1 :
-	    postgres_file_remove(path, errmsg);
+	while (walk_next(&walk))
+		if (replay_check_is_later_prepare(walk.name, backup->next_xid))
+			walk.result = file_remove(walk.path, errmsg);
+	return walk.result;
 }
 
 int
@@ -182,11 +181,10 @@ replay_check_backup(const struct postgres *pg,
 	if (!lsn_is_known(backup.redo) ||
 	    !wal_is_segment_size(control->segment_bytes))
 		return 0;
-	if (wal_reader_run(&reader, backup.redo, errmsg) != 0 ||
-	    postgres_path(path, pg->data_dir, "pg_twophase", errmsg) != 0)
+	if (wal_reader_run(&reader, backup.redo, errmsg) != 0)
 		return -1;
 	*hazard = backup.check.hazard;
 	return backup.next_xid == 0 ?
 	    0 :
-	    entry_each(path, remove_later_prepare, &backup, errmsg);
+	    remove_later_prepares(pg, &backup, errmsg);
 }

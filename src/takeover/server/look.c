@@ -16,7 +16,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/typed.h"
@@ -82,12 +81,11 @@ look_at_writable(const char *file, struct findings *look)
 static void
 look_at_room(const char *path, unsigned long least_mb, struct findings *look)
 {
-	struct statvfs fs;
-	uint64_t mb;
+	uint64_t room, mb;
 
-	if (statvfs(path, &fs) != 0)
+	if (file_free_space(path, &room, NULL, NULL) != 0)
 		return;
-	mb = (uint64_t)fs.f_bavail * fs.f_frsize / 1024 / 1024;
+	mb = room / 1024 / 1024;
 	if (mb < least_mb)
 		finding_fail(look, "Free some space on that disk.",
 		    "the disk that holds \"%.300s\" has only %llu MB free",

@@ -19,6 +19,7 @@
 #include "host/postgres_file.h"
 #include "lib/child.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "takeover/look.h"
 
 #define PROGRAM_MS 20000
@@ -240,13 +241,8 @@ look_at_memory(const struct postgres *pg, struct findings *look)
 {
 	char value[VALUE_MAX], errmsg[ERRMSG_MAX], text[8192];
 	unsigned long long buffers, pages, all;
-	FILE *file = fopen("/proc/meminfo", "re");
-	size_t len = file != NULL ? fread(text, 1, sizeof(text) - 1, file) : 0;
 
-	if (file != NULL)
-		fclose(file);
-	text[len] = '\0';
-	if (len == 0 ||
+	if (file_read_head("/proc/meminfo", text, sizeof(text)) <= 0 ||
 	    ask_config(pg, "shared_buffers", value, sizeof(value), errmsg) != 0)
 		return;
 	/* shared_buffers is counted in pages of 8 kB */

@@ -6,7 +6,6 @@
  * are needed.
  */
 #include <ctype.h>
-#include <dirent.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,9 +13,8 @@
 
 #include "host/package_unit.h"
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "takeover/look.h"
-
-#define PLACE_MAX (2 * CONF_PATH_MAX)
 
 /*
  * Returns true if the text contains data_dir as a whole path, not as a prefix.
@@ -53,104 +51,53 @@ file_names(const char *path, const char *data_dir)
 	return found;
 }
 
-/*
- * Finds a file in the directory whose name starts with prefix and whose
- * contents mention data_dir.
- */
+/* Finds a file that matches the pattern and mentions data_dir. */
 static bool
-directory_names(const char *directory, const char *prefix, const char *data_dir,
-    char *name, size_t size)
+directory_names(const char *directory, const char *pattern,
+    const char *data_dir, char *name, size_t size)
 {
-	char path[PLACE_MAX + 300];
-	const struct dirent *entry;
-	DIR *dir = opendir(directory);
-	bool found = false;
+	struct walk walk = directory_search(directory, pattern);
 
-	while (dir != NULL && !found && (entry = readdir(dir)) != NULL) {
-		if (entry->d_name[0] == '.' ||
-		    strncmp(entry->d_name, prefix, strlen(prefix)) != 0)
-			continue;
-		snprintf(path, sizeof(path), "%s/%s", directory, entry->d_name);
-		found = file_names(path, data_dir);
-		if (found)
-			snprintf(name, size, "%s", entry->d_name);
-	}
-	if (dir != NULL)
-		closedir(dir);
-	return found;
+	while (walk_next(&walk))
+		walk.result = file_names(walk.path, data_dir);
+	if (walk.result > 0)
+		snprintf(name, size, "%s", walk.name);
+	return walk.result > 0;
 }
 
 /* Returns true if the unit or one of its drop-in files mentions data_dir. */
 static bool
-unit_names(const char *root, const char *wants, const char *unit,
+unit_names(const char *root, const char *path, const char *unit,
     const char *data_dir)
 {
 	const enum package_unit_state state = package_unit_judge(root, unit,
 	    data_dir);
-	char path[PLACE_MAX + 600], name[256];
+	char name[256];
 
 	if (state != PACKAGE_UNIT_UNKNOWN)
 		return state == PACKAGE_UNIT_UNCONTROLLED ||
 		    state == PACKAGE_UNIT_STARTABLE;
-	snprintf(path, sizeof(path), "%s/%s", wants, unit);
-	if (file_names(path, data_dir))
-		return true;
-	snprintf(path, sizeof(path), "%s/etc/systemd/system/%s.d", root, unit);
-	return directory_names(path, "", data_dir, name, sizeof(name));
-}
-
-static bool
-wanted_unit(const char *root, const char *wants, const char *data_dir,
-    char *name, size_t size)
-{
-	const struct dirent *entry;
-	DIR *dir = opendir(wants);
-	bool found = false;
-
-	while (dir != NULL && !found && (entry = readdir(dir)) != NULL) {
-		if (entry->d_name[0] == '.' ||
-		    strncmp(entry->d_name, "failoverd", 9) == 0)
-			continue;
-		found = unit_names(root, wants, entry->d_name, data_dir);
-		if (found)
-			snprintf(name, size, "%s", entry->d_name);
-	}
-	if (dir != NULL)
-		closedir(dir);
-	return found;
+	return file_names(path, data_dir) ||
+	    directory_names(PATH_FORMAT("%s/etc/systemd/system/%s.d", root,
+				unit),
+		"/*", data_dir, name, sizeof(name));
 }
 
 static bool
 find_by_path(const char *root, const char *data_dir, char *name, size_t size)
 {
-	static const char *const scripts[] = { "rc3.d", "rc5.d", "rc.d/rc3.d",
-		"runlevels/default" };
-	char system[CONF_PATH_MAX], path[PLACE_MAX];
-	const struct dirent *entry;
-	bool found = false;
-	size_t i, len;
-	DIR *dir;
+	struct walk walk = directory_search(root,
+	    "/etc/systemd/system/*.{wants,requires}/*");
 
-	snprintf(system, sizeof(system), "%.200s/etc/systemd/system", root);
-	dir = opendir(system);
-	while (dir != NULL && !found && (entry = readdir(dir)) != NULL) {
-		len = strlen(entry->d_name);
-		if ((len < 7 ||
-			strcmp(entry->d_name + len - 6, ".wants") != 0) &&
-		    (len < 10 ||
-			strcmp(entry->d_name + len - 9, ".requires") != 0))
-			continue;
-		snprintf(path, sizeof(path), "%s/%s", system, entry->d_name);
-		found = wanted_unit(root, path, data_dir, name, size);
-	}
-	if (dir != NULL)
-		closedir(dir);
-	for (i = 0; i < sizeof(scripts) / sizeof(scripts[0]) && !found; i++) {
-		snprintf(path, sizeof(path), "%.200s/etc/%s", root, scripts[i]);
-		found = directory_names(path, i < 3 ? "S" : "", data_dir, name,
-		    size);
-	}
-	return found;
+	while (walk_next(&walk))
+		walk.result = strncmp(walk.name, "failoverd", 9) != 0 &&
+		    unit_names(root, walk.path, walk.name, data_dir);
+	if (walk.result <= 0)
+		return directory_names(root,
+		    "/etc/{rc[35].d/S,rc.d/rc3.d/S,runlevels/default/}*",
+		    data_dir, name, size);
+	snprintf(name, size, "%s", walk.name);
+	return true;
 }
 
 void

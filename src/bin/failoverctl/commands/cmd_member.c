@@ -2,7 +2,6 @@
  * cmd_member.c - remove, pause, resume, rotate, maintenance, restart: short
  * orders to the cluster.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "../primary_change.h"
 #include "core/typed.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "net/control.h"
 #include "net/tls.h"
 
@@ -174,25 +174,16 @@ cmd_restart(struct cli *cli)
 static char *
 read_certificate(const char *path, char *errmsg)
 {
-	char *text = calloc(1, PEM_MAX);
-	FILE *file = text != NULL ? fopen(path, "re") : NULL;
-	size_t len = file != NULL ? fread(text, 1, PEM_MAX - 1, file) : 0;
-	const char *begin = text != NULL ? strstr(text,
-	    "-----BEGIN CERTIFICATE-----") : NULL;
+	const char *begin;
+	char *text;
 
-	if (file == NULL || ferror(file))
-		fail(errmsg, "could not read file \"%.300s\": %s", path,
-		    strerror(errno));
-	else if (begin == NULL || len == PEM_MAX - 1)
-		fail(errmsg, "file \"%.300s\" is not a certificate in PEM "
-		    "format", path);
-	else {
-		fclose(file);
-		memmove(text, begin, strlen(begin) + 1);
-		return text;
-	}
-	if (file != NULL)
-		fclose(file);
+	if (file_load(path, &text, errmsg) != 0)
+		return NULL;
+	begin = strstr(text, "-----BEGIN CERTIFICATE-----");
+	if (begin != NULL && strlen(begin) < PEM_MAX - 1)
+		return memmove(text, begin, strlen(begin) + 1);
+	fail(errmsg, "file \"%.300s\" is not a certificate in PEM format",
+	    path);
 	free(text);
 	return NULL;
 }

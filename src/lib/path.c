@@ -1,0 +1,64 @@
+/*
+ * path.c - builds paths and takes them apart.
+ */
+#include "lib/path.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "lib/conf.h"
+#include "lib/fail.h"
+
+char *
+path_format(char path[PATH_BUFFER_SIZE], const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(path, PATH_BUFFER_SIZE, format, ap);
+	va_end(ap);
+	return path;
+}
+
+char *
+path_parent(char *path)
+{
+	size_t len = strlen(path);
+
+	while (len > 1 && path[len - 1] == '/')
+		len--;
+	while (len > 0 && path[len - 1] != '/')
+		len--;
+	if (len == 0)
+		return memcpy(path, ".", 2);
+	path[len > 1 ? len - 1 : 1] = '\0';
+	return path;
+}
+
+char *
+path_existing(char *path)
+{
+	while (path[0] == '/' && path[1] != '\0' && access(path, F_OK) != 0)
+		path_parent(path);
+	return path;
+}
+
+int
+path_store(char *path, const char *directory, const char *name, char *errmsg)
+{
+	if (snprintf(path, CONF_PATH_MAX, "%s/%s", directory, name) <
+	    CONF_PATH_MAX)
+		return 0;
+	return fail(errmsg, "path \"%.200s/%.200s\" is longer than %d bytes",
+	    directory, name, CONF_PATH_MAX - 1);
+}
+
+bool
+path_is_below(const char *path, const char *directory)
+{
+	const size_t len = strlen(directory);
+
+	return strncmp(path, directory, len) == 0 && path[len] == '/';
+}
