@@ -120,8 +120,7 @@
 #ifndef FAILOVERD_CONTROL_H
 #define FAILOVERD_CONTROL_H
 
-#define CONTROL_VERSION		1
-#define CONTROL_LINE_MAX	262144
+#include "lib/agent_call.h"
 
 #define CONTROL_EXIT_LIST(X)						\
 	X(EXIT_DONE, 0, "done, or healthy")				\

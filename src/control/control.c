@@ -274,8 +274,7 @@ send_request(struct request *r, const char *node)
 	char *text;
 	int sent = -1;
 
-	line = json_pack("{s:i,s:s,s:O}", "v", CONTROL_VERSION, "cmd", r->cmd,
-	    "args", r->args);
+	line = agent_request(r->cmd, json_incref(r->args));
 	text = json_dumps(line, JSON_COMPACT);
 	json_decref(line);
 	if (text != NULL) {
@@ -415,8 +414,7 @@ ask(struct control *control, const char *node, const char *cmd, json_t *args,
     control_answer_fn *answer, void *arg, json_t *kept_answer)
 {
 	struct request *r = calloc(1, sizeof(*r));
-	json_t *line = json_pack("{s:i,s:s,s:o}", "v", CONTROL_VERSION, "cmd",
-	    cmd, "args", args);
+	json_t *line = agent_request(cmd, args);
 
 	if (r == NULL || line == NULL) {
 		free(r);

@@ -14,16 +14,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/un.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "core/shorten.h"
 #include "host/directories.h"
+#include "lib/agent_call.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
 
@@ -49,7 +48,6 @@ static const char *const unit_dirs[] = {
 	"/usr/local/lib/systemd/system", "/usr/lib/systemd/system",
 	"/lib/systemd/system"
 };
-
 
 void
 launch_unit(const char *conf_file, char unit[UNIT_NAME_MAX])
@@ -121,24 +119,6 @@ launch_find_program(const char *name, char *path, size_t size, char *errmsg)
 	    dirs[1], dirs[2], dirs[3]);
 }
 
-static bool
-socket_accepts(const char *path)
-{
-	struct sockaddr_un sun = { .sun_family = AF_UNIX };
-	bool accepts;
-	int fd;
-
-	if (strlen(path) >= sizeof(sun.sun_path))
-		return false;
-	memcpy(sun.sun_path, path, strlen(path) + 1);
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (fd < 0)
-		return false;
-	accepts = connect(fd, (struct sockaddr *)&sun, sizeof(sun)) == 0;
-	close(fd);
-	return accepts;
-}
-
 /*
  * 1 accepts, 0 not within the time, -1 the agent ended first.  pidfd -1 = no
  * agent to look at.
@@ -147,18 +127,16 @@ static int
 wait_accepting(const struct conf *conf, int pidfd, int timeout_ms)
 {
 	const int64_t deadline = clock_now_ms() + timeout_ms;
-	char path[CONF_PATH_MAX + 16];
 
-	snprintf(path, sizeof(path), "%s/control.sock", conf->run_dir);
 	for (;;) {
 		struct pollfd pfd = { .fd = pidfd, .events = POLLIN };
 
-		if (socket_accepts(path))
+		if (agent_pid(conf->run_dir) >= 0)
 			return 1;
 		if (clock_now_ms() >= deadline)
 			return 0;
 		if (poll(&pfd, pidfd < 0 ? 0 : 1, LOOK_MS) == 1)
-			return socket_accepts(path) ? 1 : -1;
+			return agent_pid(conf->run_dir) >= 0 ? 1 : -1;
 	}
 }
 

@@ -16,7 +16,6 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "agent_call.h"
 #include "interface.h"
 #include "lib/clock.h"
 #include "lib/conf.h"
@@ -28,7 +27,9 @@
 #include "neighbour.h"
 #include "net/control.h"
 
-#define RETRY_US 200000
+/* This exceeds the longest possible heartbeat interval. */
+#define ANSWER_MS 10000
+#define RETRY_US  200000
 /*
  * How often to ask whether a member holds the address.  A primary needs a
  * moment to report that it does.
@@ -92,19 +93,20 @@ find_run_dir(struct ip_service *service, char *errmsg)
 static json_t *
 ask_for_order(struct ip_service *service, bool starting)
 {
-	char errmsg[ERRMSG_MAX];
+	struct agent_call call = { .run_dir = service->run_dir,
+		.timeout_ms = ANSWER_MS };
+	char *errmsg = call.errmsg;
 	json_t *result = NULL, *data;
 	int status;
 
 	if (service->order[0] != '\0' || find_run_dir(service, errmsg) == 0)
-		result = agent_call(service->run_dir, "virtual-ip",
+		result = agent_call(&call, "virtual-ip",
 		    json_pack("{s:s,s:i,s:b,s:o,s:b,s:s}", "address",
 			service->address.text, "prefix",
 			(int)service->interface.prefix, "held",
 			service->interface.held_on != 0, "error",
 			control_text(service->error), "starting", starting,
-			"order", service->order),
-		    errmsg);
+			"order", service->order));
 	status = (int)json_number_of(result, "exit");
 	if (status == EXIT_USAGE_ERROR)
 		fail(errmsg,
@@ -128,9 +130,9 @@ ask_for_order(struct ip_service *service, bool starting)
 static int
 member_has_address(const struct ip_service *service)
 {
-	char errmsg[ERRMSG_MAX];
-	json_t *result = agent_call(service->run_dir, "status", json_object(),
-	    errmsg);
+	struct agent_call call = { .run_dir = service->run_dir,
+		.timeout_ms = ANSWER_MS };
+	json_t *result = agent_call(&call, "status", json_object());
 	const json_t *data = json_object_get(result, "data");
 	const json_t *ip = json_object_get(data, "virtual_ip");
 	int has = json_text(ip, "holder")[0] != '\0' &&

@@ -15,7 +15,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "argv.h"
@@ -24,6 +23,7 @@
 #include "config.h"
 #include "core/typed.h"
 #include "host/launch.h"
+#include "lib/agent_call.h"
 #include "lib/directory.h"
 #include "net/tls.h"
 #include "postgres/control_file.h"
@@ -35,22 +35,9 @@
 int
 agent_find(const char *run_dir)
 {
-	struct sockaddr_un sun = { .sun_family = AF_UNIX };
-	struct ucred peer = { .pid = 0 };
-	socklen_t len = sizeof(peer);
-	int fd;
+	const int pid = agent_pid(run_dir);
 
-	if ((size_t)snprintf(sun.sun_path, sizeof(sun.sun_path),
-	    "%s/control.sock", run_dir) >= sizeof(sun.sun_path))
-		return 0;
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (fd < 0)
-		return 0;
-	if (connect(fd, (struct sockaddr *)&sun, sizeof(sun)) != 0 ||
-	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0)
-		peer.pid = 0;
-	close(fd);
-	return peer.pid;
+	return pid > 0 ? pid : 0;
 }
 
 /* argv of a process; an interpreter may stand before the program's name. */

@@ -11,9 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -215,32 +213,9 @@ take_back(struct joining *j)
 static json_t *
 ask_here(const char *run_dir, const char *cmd)
 {
-	struct sockaddr_un sun = { .sun_family = AF_UNIX };
-	static struct line_buffer buffer;
-	struct problem ignored;
-	json_t *answer = NULL;
-	char *line;
-	int fd;
+	struct agent_call call = { .run_dir = run_dir, .timeout_ms = 10000 };
 
-	memset(&buffer, 0, offsetof(struct line_buffer, data));
-	if ((size_t)snprintf(sun.sun_path, sizeof(sun.sun_path),
-	    "%s/control.sock", run_dir) >= sizeof(sun.sun_path))
-		return NULL;
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (fd >= 0 && connect(fd, (struct sockaddr *)&sun,
-	    sizeof(sun)) == 0 && message_write(fd, json_pack("{s:i,s:s}", "v",
-	    CONTROL_VERSION, "cmd", cmd)) == 0)
-		while (message_read_line(fd, &buffer, 10000, &line,
-		    &ignored) == 1) {
-			json_decref(answer);
-			answer = message_parse(line, &ignored);
-			if (answer == NULL || strcmp(message_text(answer,
-			    "type", ""), "result") == 0)
-				break;
-		}
-	if (fd >= 0)
-		close(fd);
-	return answer;
+	return agent_call(&call, cmd, json_object());
 }
 
 /* The job of this node, as the agent here knows it; borrowed. */

@@ -320,8 +320,7 @@ json_t *
 visit_ask(struct visit *visit, const char *cmd, json_t *args, bool *moved,
     struct problem *problem)
 {
-	json_t *line = json_pack("{s:i,s:s,s:o}", "v", CONTROL_VERSION, "cmd",
-	    cmd, "args", args), *data;
+	json_t *line = agent_request(cmd, args), *data;
 	char *text = json_dumps(line, JSON_COMPACT);
 	struct wire_control control = { .id = 1 };
 	struct reader reader;

@@ -35,18 +35,13 @@ struct client_request {
 	void (*progress)(void *context, const char *text);
 	/* Called every ten seconds in which nothing was heard. */
 	void (*quiet)(void *context, unsigned seconds);
-	void *context;		/* of both; each may be NULL */
+	void *context;		/* of both */
 };
 
 /* Returns answer->exit.  The caller clears the answer. */
 int	client_call(const struct client_request *request,
 	    struct answer *answer);
 
-/*
- * The pid of the process that listens on a control socket; -1 if nobody
- * does (or nobody lets us).
- */
-long	client_agent_pid(const char *socket);
 
 /* An answer of our own; hint may be NULL. */
 void	answer_set(struct answer *answer, int exit, const char *hint,
@@ -57,5 +52,7 @@ void	answer_clear(struct answer *answer);
 const char *answer_text(const struct answer *answer);
 const char *answer_hint(const struct answer *answer);
 json_t	*answer_data(const struct answer *answer);
+/* Clears a success and returns its data, which the caller owns; else NULL. */
+json_t	*answer_take_data(struct answer *answer);
 
 #endif

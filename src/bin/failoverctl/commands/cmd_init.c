@@ -332,7 +332,7 @@ settle_conf(struct init *init)
 		return -1;
 	snprintf(init->cli->socket, sizeof(init->cli->socket),
 	    "%s/control.sock", init->conf.run_dir);
-	if (client_agent_pid(init->cli->socket) != -1)
+	if (agent_pid(init->conf.run_dir) != -1)
 		return fail(init, EXIT_REFUSED, "Specify that agent's "
 		    "configuration file with -c, or use another run_dir with "
 		    "--conf run_dir=DIR.",
@@ -355,7 +355,7 @@ ensure_agent(struct init *init)
 
 	snprintf(init->cli->socket, sizeof(init->cli->socket),
 	    "%s/control.sock", init->conf.run_dir);
-	if (client_agent_pid(init->cli->socket) != -1)
+	if (agent_pid(init->conf.run_dir) != -1)
 		return 0;
 	if (launch_is_service_managed(init->path)) {
 		init->started = init->wrote;
@@ -382,7 +382,7 @@ ensure_agent(struct init *init)
 static void
 stop_agent(struct init *init)
 {
-	long pid = client_agent_pid(init->cli->socket);
+	long pid = agent_pid(init->conf.run_dir);
 	struct pollfd ended = { .events = POLLIN };
 
 	if (pid <= 1 || pid == getpid())
@@ -445,7 +445,7 @@ look_after(struct init *init)
 	struct answer now = { 0 };
 
 	if (init->answer.exit != EXIT_BEGUN_FAILED ||
-	    client_agent_pid(init->cli->socket) != -1)
+	    agent_pid(init->conf.run_dir) != -1)
 		return;
 	cli_note("the agent has exited; starting it again");
 	answer_clear(&init->answer);
