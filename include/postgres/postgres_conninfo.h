@@ -36,5 +36,7 @@ int	postgres_conninfo(const struct postgres *pg, const char *host,
 	    const char *address, const char *port,
 	    const char *application_name, const char *database,
 	    char *conninfo, char *errmsg);
+/* Does the same for a member's "host:port", without a database. */
+int postgres_conninfo_of(const struct postgres *pg, const char *address, const char *application_name, char *conninfo, char *errmsg);
 
 #endif

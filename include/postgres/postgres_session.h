@@ -11,31 +11,26 @@
 
 #include <stddef.h>
 
+/* All kinds but the last need a superuser. */
 enum postgres_session {
-	SESSION_SUPERUSER,  /* the agent's sessions on the local server */
+	SESSION_SUPERUSER,   /* the agent's short statements, which time out */
+	SESSION_MAINTENANCE, /* may take long, like a checkpoint */
+	SESSION_PROGRAM, /* the same for pgBackRest, pg_amcheck and vacuumdb */
+	SESSION_USERS_SQL, /* the user's query or schema, which needs its defaults */
 	SESSION_REPLICATION /* REPLICATION_ROLE, for clones and rewinds */
 };
+#define POSTGRES_SESSION_TIMEOUT "statement_timeout=5000"
 
 /*
  * Formats the settings for libpq's "options" or a child's PGOPTIONS.  major is
  * the server's version, because a server refuses a session with an unknown
- * setting; 0 selects only the settings of version 13.  The agent's sessions get
- * a statement and a lock timeout.  Child programs have their own deadlines and
- * get neither.
+ * setting; 0 selects only the settings of version 13.
  */
 #define POSTGRES_SESSION_OPTIONS_MAX 2048
 void postgres_session_options(unsigned major, enum postgres_session kind,
     char options[POSTGRES_SESSION_OPTIONS_MAX]);
 
-/*
- * Selects a database for a session that needs no particular one, among those
- * that the current role may connect to.  The primary's agent grants the
- * privileges of REPLICATION_ROLE in the same database.  template1 comes last,
- * because no database can be created while a session is connected to it.
- */
-#define POSTGRES_SQL_DATABASE                                                  \
-	"SELECT datname FROM pg_catalog.pg_database WHERE datallowconn"        \
-	" AND pg_catalog.has_database_privilege(oid, 'CONNECT')"               \
-	" ORDER BY datname <> 'postgres', datistemplate, oid LIMIT 1"
+/* Sets PGOPTIONS for the children of this process. */
+void postgres_session_export(unsigned major, enum postgres_session kind);
 
 #endif

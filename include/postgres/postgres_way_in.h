@@ -9,11 +9,11 @@
 #ifndef FAILOVERD_POSTGRES_WAY_IN_H
 #define FAILOVERD_POSTGRES_WAY_IN_H
 
-#include <libpq-fe.h>
 #include <stdio.h>
 
 #include "lib/text_buffer.h"
 #include "postgres/postgres.h"
+#include "postgres/sql_session.h"
 
 /* also the name of the ident map */
 #define AGENT_ROLE	 "failoverd_agent"
@@ -69,13 +69,11 @@ int postgres_write_ident(const struct postgres *pg, char *errmsg);
  * agent's socket and then at the address in postmaster.pid.  Returns NULL with
  * errmsg on failure.  [worker]
  */
-PGconn *postgres_connect(const struct postgres *pg, char *errmsg);
-/*
- * Connects as AGENT_ROLE on the agent's socket.  The caller checks PQstatus().
- * [worker]
- */
-PGconn *postgres_connect_as_agent(const struct postgres *pg,
-    const char *database);
+PGconn *postgres_connect(const struct postgres *pg, enum postgres_session kind,
+    char *errmsg);
+/* Does the same with the target's kind, database, encoding and timeout. */
+PGconn *postgres_connect_to(const struct postgres *pg, struct sql_target target,
+    char *errmsg);
 
 /* These statements create the agent's role and reset its attributes. */
 #define AGENT_ROLE_CREATE "CREATE ROLE " AGENT_ROLE

@@ -308,7 +308,7 @@ test_own_way(void)
 		    NULL &&
 		strstr(get("state/pg_hba.conf"), "all all md5") != NULL,
 	    "then that line is the user's");
-	ok(postgres_connect(&pg, errmsg) == NULL &&
+	ok(postgres_connect(&pg, SESSION_SUPERUSER, errmsg) == NULL &&
 		strstr(errmsg, "PostgreSQL is not running") != NULL,
 	    "a stopped server is called that");
 	is_int(postgres_write_hba(&pg, addresses, 1, false, errmsg), 0,

@@ -26,6 +26,12 @@ static const struct {
 	    "connection to server failed: FATAL:  53300: too many clients\n"
 	    "LOCATION:  InitProcess, proc.c:359\n",
 	    "too many clients" },
+	{ "libpq's attempt with TLS counts, and not that without",
+	    "failed: FATAL:  28P01: wrong password\nfailed: FATAL:  28000: no "
+	    "entry\n",
+	    "wrong password" },
+	{ "a translated label", "FEHLER:  42704: kein Slot\nLINE 1: x\n",
+	    "kein Slot" },
 	{ "pgBackRest with its second line, but no hint",
 	    "P00  ERROR: [103]: unable to find a valid repository:\n"
 	    "            repo1: [FileOpenError] Permission denied\n"

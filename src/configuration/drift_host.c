@@ -125,8 +125,10 @@ drift_add_files(const struct postgres *pg, bool hba_is_wrong, json_t *summary)
 static json_t *
 ask_database(const struct postgres *pg, const char *database, const char *sql)
 {
-	PGconn *conn = postgres_connect_as_agent(pg, database);
-	PGresult *result = PQexec(conn, sql);
+	char errmsg[ERRMSG_MAX];
+	PGconn *conn = postgres_connect_to(pg,
+	    (struct sql_target){ .database = database }, errmsg);
+	PGresult *result = sql_query(conn, sql, NULL, errmsg);
 	json_t *keys = PQresultStatus(result) == PGRES_TUPLES_OK ?
 	    json_object() :
 	    NULL;

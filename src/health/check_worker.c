@@ -6,8 +6,6 @@
  */
 #include "health/check.h"
 
-#include <libpq-fe.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,8 +21,10 @@
 #include "membership/certificate.h"
 #include "net/tls.h"
 #include "postgres/postgres.h"
+#include "postgres/postgres_conninfo.h"
 #include "postgres/postgres_good.h"
 #include "postgres/postgres_tls.h"
+#include "postgres/sql_session.h"
 #include "takeover/look.h"
 
 #define LOGIN_MS	1500
@@ -138,27 +138,6 @@ check_look_at_files(const struct postgres *pg, bool has_data,
 	facts->files_known = true;
 }
 
-/* Connects within the deadline.  False: it was not told in time. */
-static bool
-wait_connected(PGconn *conn)
-{
-	monotime_t end = monotime_add_ms(monotime_now(), LOGIN_MS);
-	PostgresPollingStatusType step = PGRES_POLLING_WRITING;
-	struct pollfd fd;
-	int64_t left;
-
-	while (step != PGRES_POLLING_OK && step != PGRES_POLLING_FAILED) {
-		left = monotime_diff_ms(end, monotime_now());
-		if (left <= 0)
-			return false;
-		fd.fd = PQsocket(conn);
-		fd.events = step == PGRES_POLLING_READING ? POLLIN : POLLOUT;
-		if (poll(&fd, 1, (int)left) > 0)
-			step = PQconnectPoll(conn);
-	}
-	return true;
-}
-
 /*
  * The host is the server's own, so a name of it is resolved without the
  * network as a rule; a worker may wait for it anyway.  Only a SQLSTATE tells
@@ -167,30 +146,23 @@ wait_connected(PGconn *conn)
 static enum check_login
 try_login(const struct postgres *pg, const char *password)
 {
+	char conninfo[POSTGRES_CONNINFO_MAX], errmsg[ERRMSG_MAX];
 	/* As a standby comes: it needs no database. */
-	static const char *const keys[] = { "host", "port", "user",
-		"replication", "password", "passfile", "application_name",
-		"gssencmode", "sslmode", "sslrootcert", NULL };
-	char root[TLS_PATH_MAX];
-	const char *const values[] = { pg->host, pg->port, REPLICATION_ROLE,
-		"true", password, "/dev/null/none", "failoverd_check",
-		"disable", sslmode_name(pg->tls.mode),
-		postgres_tls_root(pg, false, root), NULL };
-	PGconn *conn = PQconnectStartParams(keys, values, 0);
-	enum check_login login = LOGIN_UNREACHABLE;
+	struct sql_target target = { .conninfo = conninfo,
+		.replication = "true", .password = password,
+		.passfile = "/dev/null/none", .kind = SESSION_REPLICATION,
+		.major = pg->major, .connect_ms = LOGIN_MS };
+	PGconn *conn;
 
-	if (conn == NULL)
+	if (postgres_conninfo(pg, pg->host, NULL, pg->port, "failoverd_check",
+	    NULL, conninfo, errmsg) != 0)
 		return LOGIN_NOT_TRIED;
-	(void)PQsetErrorVerbosity(conn, PQERRORS_VERBOSE);
-	if (PQstatus(conn) != CONNECTION_BAD && wait_connected(conn)) {
-		if (PQstatus(conn) == CONNECTION_OK)
-			login = LOGIN_ACCEPTED;
-		else if (PQconnectionNeedsPassword(conn) ||
-		    strstr(PQerrorMessage(conn), " 28P01: ") != NULL)
-			login = LOGIN_REFUSED;
-	}
+	conn = sql_connect(&target, errmsg);
+	if (conn == NULL)
+		return strcmp(target.refusal, "28P01") == 0 ? LOGIN_REFUSED :
+		    LOGIN_UNREACHABLE;
 	PQfinish(conn);
-	return login;
+	return LOGIN_ACCEPTED;
 }
 
 void

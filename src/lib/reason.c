@@ -48,6 +48,14 @@ begins(const char *text, const char *with)
 	return strncmp(text, with, strlen(with)) == 0;
 }
 
+/* An SQLSTATE is printed as "58P01: ", and pgBackRest's number as "[082]: ". */
+static bool
+begins_with_code(const char *text)
+{
+	return strcspn(text, ": ") == CODE_LEN &&
+	    begins(text + CODE_LEN, ": ") && isdigit((unsigned char)text[3]);
+}
+
 /*
  * The first label counts, because a message may quote another.  Anything may
  * precede a server's label, but "syntax error: " is none of a client program.
@@ -56,7 +64,7 @@ static struct reason_line
 parse_line(const char *text)
 {
 	struct reason_line line = { .label = { "", REASON_PLAIN } };
-	const char *first = NULL;
+	const char *first = NULL, *colon = strstr(text, ":  ");
 
 	for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++) {
 		const char *at = strstr(text, labels[i].word);
@@ -68,11 +76,16 @@ parse_line(const char *text)
 			line.label = labels[i];
 		}
 	}
+	/* A translated label is known only by the SQLSTATE that follows it. */
+	if (first == NULL && colon != NULL && begins_with_code(colon + 3) &&
+	    colon[3] != '0') {
+		first = colon;
+		line.label = (struct reason_label){ ":", REASON_ERROR };
+	}
 	if (first != NULL)
 		text = first + strlen(line.label.word);
 	text += strspn(text, " \t");
-	if (first != NULL && strcspn(text, ": ") == CODE_LEN &&
-	    begins(text + CODE_LEN, ": ") && isdigit((unsigned char)text[3])) {
+	if (first != NULL && begins_with_code(text)) {
 		line.is_numbered = text[0] == '[';
 		if (!line.is_numbered)
 			memcpy(line.code, text, CODE_LEN);
@@ -138,7 +151,8 @@ consider(struct reason *reason, const struct reason_line *line,
     enum reason_rank rank)
 {
 	if (rank < reason->rank ||
-	    (rank == reason->rank && rank == REASON_ERROR) ||
+	    (rank == reason->rank &&
+		(rank == REASON_ERROR || rank == REASON_SESSION)) ||
 	    (reason->server_ended && rank != REASON_PANIC))
 		return;
 	reason->rank = rank;

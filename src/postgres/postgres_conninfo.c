@@ -123,3 +123,16 @@ postgres_conninfo(const struct postgres *pg, const char *host,
 	memcpy(conninfo + len, constants, strlen(constants) + 1);
 	return 0;
 }
+
+int
+postgres_conninfo_of(const struct postgres *pg, const char *address,
+    const char *application_name, char *conninfo, char *errmsg)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16];
+
+	if (conf_split_address(address, "5432", host, sizeof(host), port,
+		sizeof(port), errmsg) != 0)
+		return -1;
+	return postgres_conninfo(pg, host, NULL, port, application_name, NULL,
+	    conninfo, errmsg);
+}

@@ -10,43 +10,50 @@
 #include "postgres/postgres_session.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-/* The privilege that a role needs in order to change a setting. */
-enum right {
-	ANYBODY,
-	SUPERUSER
+enum {
+	ANYBODY = 0,
+	SUPERUSER = 1, /* Only a superuser may change the setting. */
+	ALWAYS = 2     /* SESSION_USERS_SQL gets the setting too. */
 };
 
 static const struct session_setting {
 	unsigned since; /* first major version with this setting */
-	enum right right;
+	unsigned flags;
 	const char *setting;
 } session_settings[] = {
 	/*
 	 * Transaction modes.  A standby does not support serializable
 	 * transactions.
 	 */
-	{ 13, ANYBODY, "default_transaction_isolation=read\\ committed" },
-	{ 13, ANYBODY, "default_transaction_read_only=off" },
-	{ 13, ANYBODY, "default_transaction_deferrable=off" },
+	{ 13, ALWAYS, "default_transaction_isolation=read\\ committed" },
+	{ 13, ALWAYS, "default_transaction_read_only=off" },
+	{ 13, ALWAYS, "default_transaction_deferrable=off" },
+	{ 13, ALWAYS, "synchronous_commit=local" },
 	/* The current role, name resolution and row security. */
-	{ 13, ANYBODY, "role=none" },
+	{ 13, ALWAYS, "role=none" },
 	{ 13, ANYBODY, "search_path=pg_catalog" },
 	{ 13, ANYBODY, "row_security=on" },
 	/* Input and output formats of values. */
+	{ 13, ANYBODY, "client_encoding=SQL_ASCII" },
+	{ 13, ALWAYS, "client_min_messages=warning" },
+	{ 13, ANYBODY, "quote_all_identifiers=off" },
+	{ 13, ANYBODY, "array_nulls=on" },
 	{ 13, ANYBODY, "standard_conforming_strings=on" },
 	{ 13, ANYBODY, "bytea_output=hex" },
 	{ 13, ANYBODY, "datestyle=ISO,YMD" },
 	{ 13, ANYBODY, "intervalstyle=postgres" },
 	{ 13, ANYBODY, "extra_float_digits=1" },
 	{ 13, ANYBODY, "transform_null_equals=off" },
-	{ 13, ANYBODY, "exit_on_error=off" },
-	/* Timeouts that would terminate an idle or long-running session. */
-	{ 13, ANYBODY, "idle_in_transaction_session_timeout=0" },
-	{ 14, ANYBODY, "idle_session_timeout=0" },
+	{ 13, ALWAYS, "exit_on_error=off" },
+	/* Limits that would end an idle, long-running or large session. */
+	{ 13, SUPERUSER | ALWAYS, "temp_file_limit=-1" },
+	{ 13, ALWAYS, "idle_in_transaction_session_timeout=0" },
+	{ 14, ALWAYS, "idle_session_timeout=0" },
 	{ 14, ANYBODY, "client_connection_check_interval=0" },
-	{ 17, ANYBODY, "transaction_timeout=0" },
+	{ 17, ALWAYS, "transaction_timeout=0" },
 	/*
 	 * JIT and parallel workers cost too much for ten small queries a
 	 * second.
@@ -60,11 +67,11 @@ static const struct session_setting {
 	{ 13, ANYBODY, "local_preload_libraries=" },
 	{ 13, SUPERUSER, "session_preload_libraries=" },
 	{ 13, SUPERUSER, "session_replication_role=replica" },
-	{ 17, SUPERUSER, "event_triggers=off" },
+	{ 17, SUPERUSER | ALWAYS, "event_triggers=off" },
 	/*
 	 * Messages must be in English, because failoverd parses some of them.
 	 */
-	{ 13, SUPERUSER, "lc_messages=C" },
+	{ 13, SUPERUSER | ALWAYS, "lc_messages=C" },
 	/*
 	 * Keep failoverd's statements out of the server log.  A password
 	 * verifier must not be logged, and ten probes a second would flood the
@@ -79,16 +86,19 @@ static const struct session_setting {
 	{ 13, SUPERUSER, "log_duration=off" },
 };
 
-/*
- * The agent's own statements are frequent and short, so they time out if they
- * hang.  A clone or a rewind may take any amount of time.
- */
-static const char *const timeouts[] = { [SESSION_SUPERUSER] =
-					    " -c statement_timeout=5000"
-					    " -c lock_timeout=1000",
+/* A check of restored data must not be told to overlook damage. */
+#define PATIENT                                                                \
+	"statement_timeout=0 -c zero_damaged_pages=off -c "                    \
+	"ignore_checksum_failure=off"
+
+static const char *const kind_settings[] = {
+	[SESSION_SUPERUSER] = POSTGRES_SESSION_TIMEOUT " -c lock_timeout=1000",
+	[SESSION_MAINTENANCE] = PATIENT " -c lock_timeout=60s",
+	[SESSION_PROGRAM] = PATIENT " -c lock_timeout=0",
+	[SESSION_USERS_SQL] = PATIENT " -c lock_timeout=0",
 	[SESSION_REPLICATION] =
-	    " -c statement_timeout=0 -c lock_timeout=0"
-	    " -c wal_sender_timeout=20s" };
+	    "statement_timeout=0 -c lock_timeout=0 -c wal_sender_timeout=20s",
+};
 
 void
 postgres_session_options(unsigned major, enum postgres_session kind,
@@ -101,12 +111,23 @@ postgres_session_options(unsigned major, enum postgres_session kind,
 
 	for (; option < end; option++) {
 		if ((major < option->since && option->since > 13) ||
-		    (option->right == SUPERUSER && kind != SESSION_SUPERUSER))
+		    ((option->flags & SUPERUSER) &&
+			kind == SESSION_REPLICATION) ||
+		    (!(option->flags & ALWAYS) && kind == SESSION_USERS_SQL))
 			continue;
 		len += (size_t)snprintf(options + len,
 		    POSTGRES_SESSION_OPTIONS_MAX - len, "%s-c %s",
 		    len == 0 ? "" : " ", option->setting);
 	}
-	(void)snprintf(options + len, POSTGRES_SESSION_OPTIONS_MAX - len, "%s",
-	    timeouts[kind]);
+	(void)snprintf(options + len, POSTGRES_SESSION_OPTIONS_MAX - len,
+	    " -c %s", kind_settings[kind]);
+}
+
+void
+postgres_session_export(unsigned major, enum postgres_session kind)
+{
+	char options[POSTGRES_SESSION_OPTIONS_MAX];
+
+	postgres_session_options(major, kind, options);
+	(void)setenv("PGOPTIONS", options, 1);
 }

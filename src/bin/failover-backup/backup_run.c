@@ -18,7 +18,6 @@
 #include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/file.h"
-#include "postgres/postgres_way_in.h"
 
 /*
  * Removes all PG* variables, which would override the configuration files that
@@ -37,19 +36,6 @@ clean_environment(void)
 		    len >= sizeof(name) || unsetenv(name) != 0)
 			i++;
 	}
-}
-
-void
-run_disable_timeouts(unsigned major)
-{
-	char options[256];
-
-	snprintf(options, sizeof(options),
-	    "-c statement_timeout=0 "
-	    "-c lock_timeout=0 -c idle_in_transaction_session_timeout=0%s%s",
-	    major >= 14 ? " -c idle_session_timeout=0" : "",
-	    major >= 17 ? " -c transaction_timeout=0" : "");
-	(void)setenv("PGOPTIONS", options, 1);
 }
 
 static int
@@ -78,7 +64,8 @@ run_init(struct backup_run *run, const char *dir)
 	    conf_read(&run->conf, path, run->errmsg) != 0 ||
 	    read_cluster(run) != 0)
 		return -1;
-	run_disable_timeouts((unsigned)json_number_of(run->cluster, "major"));
+	postgres_session_export((unsigned)json_number_of(run->cluster, "major"),
+	    SESSION_PROGRAM);
 	return 0;
 }
 
@@ -220,53 +207,5 @@ run_primary(struct backup_run *run)
 	if (primary[0] != '\0')
 		return primary;
 	fail(run->errmsg, "the cluster currently has no primary");
-	return NULL;
-}
-
-/* ---- sessions on this node's PostgreSQL ---- */
-
-PGresult *
-run_query(struct backup_run *run, PGconn *conn, const char *sql)
-{
-	PGresult *result = PQexec(conn, sql);
-	const char *message = PQerrorMessage(conn);
-
-	if (PQresultStatus(result) == PGRES_TUPLES_OK ||
-	    PQresultStatus(result) == PGRES_COMMAND_OK)
-		return result;
-	fail(run->errmsg, "%.*s", (int)strcspn(message, "\n"), message);
-	PQclear(result);
-	return NULL;
-}
-
-int
-run_execute(struct backup_run *run, PGconn *conn, const char *sql, char *text,
-    size_t size)
-{
-	PGresult *result = run_query(run, conn, sql);
-
-	if (result == NULL)
-		return -1;
-	if (text != NULL)
-		snprintf(text, size, "%s",
-		    PQntuples(result) > 0 && PQnfields(result) > 0 ?
-			PQgetvalue(result, 0, 0) :
-			"");
-	PQclear(result);
-	return 0;
-}
-
-PGconn *
-run_connect(struct backup_run *run)
-{
-	PGconn *conn = postgres_connect(&run->pg, run->errmsg);
-
-	if (conn == NULL ||
-	    run_execute(run, conn,
-		"SET statement_timeout = 0; SET lock_timeout = 0; SET "
-		"synchronous_commit = local",
-		NULL, 0) == 0)
-		return conn;
-	PQfinish(conn);
 	return NULL;
 }

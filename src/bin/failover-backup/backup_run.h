@@ -9,13 +9,13 @@
 #define FAILOVER_BACKUP_RUN_H
 
 #include <jansson.h>
-#include <libpq-fe.h>
 
 #include "lib/conf.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "pgbackrest/messages.h"
 #include "postgres/postgres.h"
+#include "postgres/postgres_way_in.h"
 
 #define PATH_SIZE     ((size_t)2 * CONF_PATH_MAX)
 #define WARNINGS_SIZE 16384
@@ -53,11 +53,6 @@ struct backup_run {
 int run_init(struct backup_run *run, const char *dir);
 /* Removes the scratch directory. */
 void run_end(struct backup_run *run);
-/*
- * Disables any session timeouts that the user has configured, because a backup
- * holds a long, idle session.  major is the version of the server.
- */
-void run_disable_timeouts(unsigned major);
 /* Sends a line of progress to the caller. */
 void run_progress(struct backup_run *run, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
@@ -80,20 +75,6 @@ void nearest_directory(const char *path, char found[CONF_PATH_MAX]);
  * -1 if unknown.
  */
 int64_t free_bytes(const char *path);
-
-/*
- * Connects to this node's PostgreSQL, without the timeouts that the agent's own
- * sessions have.
- */
-PGconn *run_connect(struct backup_run *run);
-/* Runs a query and returns its result, which the caller clears. */
-PGresult *run_query(struct backup_run *run, PGconn *conn, const char *sql);
-/*
- * Runs a query.  If text is not NULL, copies the first value of the result to
- * it.
- */
-int run_execute(struct backup_run *run, PGconn *conn, const char *sql,
-    char *text, size_t size);
 
 /* ---- program.c ---- */
 /*

@@ -106,7 +106,7 @@ choose_programs(struct restored_copy *copy)
 	if (major == 0)
 		return 0;
 	copy->place.pg.major = major;
-	run_disable_timeouts(major);
+	postgres_session_export(major, SESSION_PROGRAM);
 	if (upgrade_find_programs(&run->pg, major, copy->place.pg.bin_dir))
 		return 0;
 	return fail(run->errmsg,

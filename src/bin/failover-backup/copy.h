@@ -162,7 +162,8 @@ void copy_report_replay(struct restored_copy *copy);
  * Connects to the copy as AGENT_ROLE, creating the role if the backup is older
  * than the cluster.  If database is "", any database will do.
  */
-PGconn *copy_open_session(struct restored_copy *copy, const char *database);
+PGconn *copy_open_session(struct restored_copy *copy, const char *database,
+    enum postgres_session kind);
 /*
  * Adds remarks to copy->notes about anything in the copy that could surprise
  * the user.

@@ -1,80 +1,35 @@
 /*
  * copy_session.c - failover-backup's database sessions in a restored copy.
  */
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "copy.h"
 #include "postgres/postgres_way_in.h"
 
-/*
- * Sets PGOPTIONS, because startup options override the settings of a database
- * or role.  pg_amcheck inherits the variable.
- */
-static void
-override_database_settings(const struct restored_copy *copy)
-{
-	static const char ours[] =
-	    " -c default_transaction_read_only=off "
-	    "-c role=none -c client_min_messages=error";
-	const char *before = getenv("PGOPTIONS");
-	char options[1024];
-
-	if (before != NULL && strstr(before, ours) != NULL)
-		return;
-	snprintf(options, sizeof(options), "%s%s%s",
-	    before != NULL ? before : "", ours,
-	    copy->place.pg.major >= 17 ? " -c event_triggers=off" : "");
-	(void)setenv("PGOPTIONS", options, 1);
-}
-
-static PGconn *
-connect_to(struct restored_copy *copy, const char *user, const char *database)
-{
-	const char *const keys[] = { "host", "port", "user", "dbname", NULL };
-	const char *const values[] = { copy->run->dir, copy->port, user,
-		database, NULL };
-	PGconn *conn = PQconnectdbParams(keys, values, 0);
-	const char *message = PQerrorMessage(conn);
-
-	if (PQstatus(conn) == CONNECTION_OK)
-		return conn;
-	fail(copy->run->errmsg, "%.*s", (int)strcspn(message, "\n"), message);
-	PQfinish(conn);
-	return NULL;
-}
-
-/*
- * Falls back on template1, because the database postgres may have been dropped
- * or may not allow connections.
- */
-static PGconn *
-connect_as(struct restored_copy *copy, const char *user, const char *database)
-{
-	PGconn *conn = connect_to(copy, user,
-	    database[0] != '\0' ? database : "postgres");
-
-	return conn != NULL || database[0] != '\0' ?
-	    conn :
-	    connect_to(copy, user, "template1");
-}
-
 PGconn *
-copy_open_session(struct restored_copy *copy, const char *database)
+copy_open_session(struct restored_copy *copy, const char *database,
+    enum postgres_session kind)
 {
-	PGconn *conn;
+	char *errmsg = copy->run->errmsg;
+	struct sql_target agent = { .host = copy->run->dir,
+		.port = copy->port,
+		.user = AGENT_ROLE,
+		.database = database[0] != '\0' ? database : NULL,
+		.kind = kind,
+		.major = copy->place.pg.major };
+	struct sql_target superuser = agent;
+	PGconn *conn = sql_connect(&agent, errmsg);
 
-	override_database_settings(copy);
-	conn = connect_as(copy, AGENT_ROLE, database);
 	if (conn != NULL)
 		return conn;
-	conn = connect_as(copy, copy->run->pg.superuser, "");
-	if (conn != NULL &&
-	    run_execute(copy->run, conn, AGENT_ROLE_CREATE, NULL, 0) == 0)
-		(void)run_execute(copy->run, conn, AGENT_ROLE_ALTER, NULL, 0);
+	superuser.user = copy->run->pg.superuser;
+	superuser.database = NULL;
+	superuser.kind = SESSION_MAINTENANCE;
+	conn = sql_connect(&superuser, errmsg);
+	if (sql_execute(conn, AGENT_ROLE_CREATE, errmsg) == 0)
+		(void)sql_execute(conn, AGENT_ROLE_ALTER, errmsg);
 	PQfinish(conn);
-	return connect_as(copy, AGENT_ROLE, database);
+	return sql_connect(&agent, errmsg);
 }
 
 int
@@ -96,14 +51,14 @@ copy_inspect(struct restored_copy *copy)
 		    "subscriptions that would miss later changes if this copy "
 		    "is accepted as the new database" },
 	};
-	PGconn *conn = copy_open_session(copy, "");
+	PGconn *conn = copy_open_session(copy, "", SESSION_MAINTENANCE);
 	int result = conn != NULL ? 0 : -1;
 	char found[80];
 
 	for (size_t i = 0;
 	     result == 0 && i < sizeof(findings) / sizeof(findings[0]); i++) {
-		result = run_execute(copy->run, conn, findings[i].sql, found,
-		    sizeof(found));
+		result = sql_value(conn, findings[i].sql, NULL, found,
+		    sizeof(found), copy->run->errmsg);
 		if (result == 0 && found[0] != '\0')
 			copy_note(copy, "%s: %s", findings[i].note, found);
 	}

@@ -43,12 +43,11 @@
 static int
 run_statements(struct backup_run *run, PGconn *conn, const char *query)
 {
-	PGresult *rows = run_query(run, conn, query);
+	PGresult *rows = sql_query(conn, query, NULL, run->errmsg);
 	int result = rows != NULL ? 0 : -1;
 
 	for (int i = 0; result == 0 && i < PQntuples(rows); i++)
-		result = run_execute(run, conn, PQgetvalue(rows, i, 0), NULL,
-		    0);
+		result = sql_execute(conn, PQgetvalue(rows, i, 0), run->errmsg);
 	PQclear(rows);
 	return result;
 }
@@ -58,13 +57,8 @@ run_in_database(struct restored_copy *copy, const char *database,
     const char *query)
 {
 	struct backup_run *run = copy->run;
-	PGconn *conn = copy_open_session(copy, database);
+	PGconn *conn = copy_open_session(copy, database, SESSION_MAINTENANCE);
 	const bool done = conn != NULL &&
-	    run_execute(run, conn,
-		"SET search_path "
-		"= pg_catalog; SELECT set_config('client_encoding', "
-		"current_setting('server_encoding'), false)",
-		NULL, 0) == 0 &&
 	    run_statements(run, conn, END_PREPARED) == 0 &&
 	    run_statements(run, conn, query) == 0;
 
@@ -91,20 +85,20 @@ int
 copy_check_data(struct restored_copy *copy, const char **how)
 {
 	struct backup_run *run = copy->run;
-	PGconn *conn = copy_open_session(copy, "");
+	PGconn *conn = copy_open_session(copy, "", SESSION_MAINTENANCE);
 	char program[PATH_SIZE], found[8] = "";
 	PGresult *databases = NULL;
 	bool has_amcheck;
 	int result = 0;
 
-	if (conn != NULL &&
-	    run_execute(run, conn,
+	if (sql_value(conn,
 		"SELECT 1 FROM "
 		"pg_catalog.pg_available_extensions WHERE name = 'amcheck'",
-		found, sizeof(found)) == 0)
-		databases = run_query(run, conn,
+		NULL, found, sizeof(found), run->errmsg) == 0)
+		databases = sql_query(conn,
 		    "SELECT datname FROM pg_catalog."
-		    "pg_database WHERE datallowconn AND datconnlimit <> -2");
+		    "pg_database WHERE datallowconn AND datconnlimit <> -2",
+		    NULL, run->errmsg);
 	PQfinish(conn);
 	if (databases == NULL)
 		return -1;

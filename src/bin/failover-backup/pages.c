@@ -126,15 +126,14 @@ verify_file(struct backup_run *run, const char *name, struct geometry geometry)
 static int
 read_geometry(struct backup_run *run, struct geometry *geometry)
 {
-	PGconn *conn = run_connect(run);
+	PGconn *conn = postgres_connect(&run->pg, SESSION_MAINTENANCE,
+	    run->errmsg);
 	char text[64] = "", *rest;
-	const int result = conn == NULL ?
-	    -1 :
-	    run_execute(run, conn,
-		"SELECT current_setting('block_size') || ' ' || setting"
-		" FROM pg_settings WHERE name = 'segment_size'"
-		" AND current_setting('data_checksums') = 'on'",
-		text, sizeof(text));
+	const int result = sql_value(conn,
+	    "SELECT current_setting('block_size') || ' ' || setting"
+	    " FROM pg_settings WHERE name = 'segment_size'"
+	    " AND current_setting('data_checksums') = 'on'",
+	    NULL, text, sizeof(text), run->errmsg);
 
 	PQfinish(conn);
 	geometry->page_bytes = strtoul(text, &rest, 10);

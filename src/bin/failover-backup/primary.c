@@ -28,14 +28,14 @@ wal_path(const struct backup_run *run, const char *name, char path[PATH_SIZE])
 static int
 ask_timeline(struct backup_run *run, const char *sql, uint32_t *timeline)
 {
-	PGconn *conn = run_connect(run);
+	PGconn *conn = postgres_connect(&run->pg, SESSION_MAINTENANCE,
+	    run->errmsg);
 	char text[16] = "";
-	const int result = conn != NULL &&
-		run_execute(run, conn, sql, NULL, 0) == 0 ?
-	    run_execute(run, conn,
+	const int result = sql_execute(conn, sql, run->errmsg) == 0 ?
+	    sql_value(conn,
 		"SELECT left(pg_walfile_name("
 		"pg_current_wal_insert_lsn()), 8)",
-		text, sizeof(text)) :
+		NULL, text, sizeof(text), run->errmsg) :
 	    -1;
 
 	PQfinish(conn);
@@ -93,12 +93,13 @@ verb_prepare(struct backup_run *run)
 json_t *
 verb_mark(struct backup_run *run)
 {
-	PGconn *conn = run_connect(run);
+	PGconn *conn = postgres_connect(&run->pg, SESSION_MAINTENANCE,
+	    run->errmsg);
 	char name[WAL_NAME_MAX] = "", path[PATH_SIZE];
-	const bool switched = conn != NULL &&
-	    run_execute(run, conn, "SELECT txid_current()", NULL, 0) == 0 &&
-	    run_execute(run, conn, "SELECT pg_walfile_name(pg_switch_wal())",
-		name, sizeof(name)) == 0;
+	const bool switched = sql_execute(conn, "SELECT txid_current()",
+				  run->errmsg) == 0 &&
+	    sql_value(conn, "SELECT pg_walfile_name(pg_switch_wal())", NULL,
+		name, sizeof(name), run->errmsg) == 0;
 	int polls;
 
 	PQfinish(conn);

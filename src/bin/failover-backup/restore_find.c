@@ -54,9 +54,10 @@ name_key(json_int_t database, json_int_t oid, char key[KEY_SIZE])
 static void
 ask_names(struct drop_finder *f, PGconn *conn, json_int_t database)
 {
-	PGresult *rows = PQexec(conn,
+	PGresult *rows = sql_query(conn,
 	    database == 0 ? "SELECT oid, datname FROM pg_catalog.pg_database" :
-			    "SELECT oid, nspname FROM pg_catalog.pg_namespace");
+			    "SELECT oid, nspname FROM pg_catalog.pg_namespace",
+	    NULL, f->run->errmsg);
 	char key[KEY_SIZE];
 
 	for (int i = 0; i < PQntuples(rows); i++)
@@ -120,8 +121,11 @@ add_names(struct drop_finder *f, json_t *commit)
 	name = name_of(f, 0, database);
 	if (json_is_string(name) && first_visit(f, database))
 		ask_names(f,
-		    postgres_connect_as_agent(&f->run->pg,
-			json_string_value(name)),
+		    postgres_connect_to(&f->run->pg,
+			(struct sql_target){
+			    .database = json_string_value(name),
+			    .encoding = "UTF8" },
+			f->run->errmsg),
 		    database);
 	json_object_set_new(commit, "database", name);
 	json_object_set_new(commit, "database_oid", json_integer(database));
@@ -394,7 +398,8 @@ verb_find(struct backup_run *run)
 	snprintf(f.pattern, sizeof(f.pattern), "%s", run->request.pattern);
 	(void)remove_quotes(f.pattern);
 	archive_current_wal(run);
-	ask_names(&f, postgres_connect(&run->pg, run->errmsg), 0);
+	ask_names(&f,
+	    postgres_connect(&run->pg, SESSION_SUPERUSER, run->errmsg), 0);
 	result = search_repository(&f, 0);
 	if (result != 0 && json_array_size(run->request.repositories) > 1) {
 		run_progress(run, "%s; trying the second repository",

@@ -248,12 +248,11 @@ verb_weigh(struct backup_run *run)
 		return verbs_ask(run, primary,
 		    &(struct backup_request){
 			.verb = VERB_WEIGH, .forwarded = true });
-	conn = run_connect(run);
-	rows = conn != NULL ?
-	    run_query(run, conn,
-		"SELECT slot_name FROM "
-		"pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1") :
-	    NULL;
+	conn = postgres_connect(&run->pg, SESSION_MAINTENANCE, run->errmsg);
+	rows = sql_query(conn,
+	    "SELECT slot_name FROM "
+	    "pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1",
+	    NULL, run->errmsg);
 	PQfinish(conn);
 	if (rows == NULL)
 		return NULL;

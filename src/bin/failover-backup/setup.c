@@ -38,7 +38,8 @@
 static json_t *
 server_json(struct backup_run *run)
 {
-	PGconn *conn = run_connect(run);
+	PGconn *conn = postgres_connect(&run->pg, SESSION_MAINTENANCE,
+	    run->errmsg);
 	json_t *server;
 
 	if (conn == NULL) {
@@ -116,20 +117,19 @@ schedules_json(struct backup_run *run)
 static int
 add_database(struct backup_run *run, json_t *data)
 {
-	PGconn *conn = run_connect(run);
+	PGconn *conn = postgres_connect(&run->pg, SESSION_MAINTENANCE,
+	    run->errmsg);
 	char text[ERRMSG_MAX];
-	int result = conn != NULL ?
-	    run_execute(run, conn,
-		"SELECT "
-		"sum(pg_database_size(oid)) FROM pg_database",
-		text, sizeof(text)) :
-	    -1;
+	int result = sql_value(conn,
+	    "SELECT "
+	    "sum(pg_database_size(oid)) FROM pg_database",
+	    NULL, text, sizeof(text), run->errmsg);
 
 	if (result == 0) {
 		MESSAGE_SET(backup_facts, data, database_bytes,
 		    { true, strtoll(text, NULL, 10) });
-		result = run_execute(run, conn, "SHOW archive_mode", text,
-		    sizeof(text));
+		result = sql_value(conn, "SHOW archive_mode", NULL, text,
+		    sizeof(text), run->errmsg);
 	}
 	PQfinish(conn);
 	if (result == 0)

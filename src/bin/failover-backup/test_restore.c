@@ -21,11 +21,11 @@
 static int
 ask_query(struct restored_copy *copy, const struct repository_spec *spec)
 {
-	PGconn *conn = copy_open_session(copy, spec->database);
+	PGconn *conn = copy_open_session(copy, spec->database,
+	    SESSION_USERS_SQL);
 	char value[8] = "";
-	const int result = conn != NULL ?
-	    run_execute(copy->run, conn, spec->query, value, sizeof(value)) :
-	    -1;
+	const int result = sql_value(conn, spec->query, NULL, value,
+	    sizeof(value), copy->run->errmsg);
 
 	PQfinish(conn);
 	if (result != 0)

@@ -213,8 +213,6 @@ char	*statement_fill(PGconn *conn, const char *sql, int param_count,
 int	statement_make_binary(PGresult *res, char *errmsg);
 
 /* ---- failover-copy.c ---- */
-/* The first line of libpq's last error into errmsg; returns -1. */
-int	copy_blame(const PGconn *conn, char *errmsg);
 /* Writes "could not WHAT PATH" and errno's text into errmsg; returns -1. */
 int	copy_file_error(const char *what, const char *path, char *errmsg);
 unsigned copy_major(const struct copy *copy);

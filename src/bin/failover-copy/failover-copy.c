@@ -25,7 +25,7 @@
 #include "lib/stop_point.h"
 #include "net/control.h"
 #include "postgres/control_file.h"
-#include "postgres/postgres_session.h"
+#include "postgres/sql_session.h"
 
 #define COMPARISONS_MAX	3
 
@@ -40,13 +40,6 @@ usage(void)
 	    "       failover-copy -D DIRECTORY [-k FILE] [-P FILE] -w FILE "
 	    "CONNINFO\n");
 	exit(EXIT_USAGE_ERROR);
-}
-
-int
-copy_blame(const PGconn *conn, char *errmsg)
-{
-	shorten_line(errmsg, ERRMSG_MAX, PQerrorMessage(conn));
-	return -1;
 }
 
 int
@@ -108,7 +101,7 @@ copy_ask(struct copy *copy, const char *sql, int param_count,
 		res = PQexecParams(copy->conn, sql, param_count, NULL, params,
 		    NULL, NULL, binary);
 	if (PQresultStatus(res) != PGRES_TUPLES_OK)
-		copy_blame(copy->conn, errmsg);
+		sql_fail(copy->conn, errmsg);
 	else if (!copy->is_replication || !binary ||
 	    statement_make_binary(res, errmsg) == 0)
 		return res;
@@ -116,61 +109,19 @@ copy_ask(struct copy *copy, const char *sql, int param_count,
 	return NULL;
 }
 
-/* database NULL: the one that conninfo names. */
-static int
-connect_to(struct copy *copy, const char *conninfo, const char *database,
-    char *errmsg)
-{
-	/* The first one is a whole connection string, the second a name. */
-	const char *const keys[] = { "dbname", "dbname", "replication", NULL };
-	const char *const values[] = { conninfo, database,
-	    copy->is_replication ? "database" : NULL, NULL };
-
-	PQfinish(copy->conn);
-	copy->conn = PQconnectdbParams(keys, values, 1);
-	return PQstatus(copy->conn) == CONNECTION_OK ? 0 :
-	    copy_blame(copy->conn, errmsg);
-}
-
-/*
- * Where "postgres" was dropped another database does; template1 knows which,
- * and may be all there is.
- */
-static int
-connect_to_any(struct copy *copy, const char *conninfo, char *errmsg)
-{
-	char ignored[ERRMSG_MAX], database[64];
-	PGresult *res;
-
-	if (connect_to(copy, conninfo, NULL, errmsg) == 0)
-		return 0;
-	if (connect_to(copy, conninfo, "template1", ignored) != 0)
-		return -1;
-	res = copy_ask(copy, POSTGRES_SQL_DATABASE, 0, NULL, false, errmsg);
-	if (res == NULL || PQntuples(res) != 1) {
-		PQclear(res);
-		return -1;
-	}
-	snprintf(database, sizeof(database), "%s", PQgetvalue(res, 0, 0));
-	PQclear(res);
-	return connect_to(copy, conninfo, database, errmsg);
-}
-
-/* Replication connections count against max_wal_senders, not max_connections. */
 static int
 copy_connect(struct copy *copy, const char *conninfo, char *errmsg)
 {
-	char ignored[ERRMSG_MAX];
+	struct sql_target target = { .conninfo = conninfo, .is_named = true,
+		.kind = SESSION_REPLICATION };
 
-	copy->is_replication = false;
-	if (connect_to_any(copy, conninfo, errmsg) == 0)
-		return 0;
-	copy->is_replication = true;
-	if (strstr(errmsg, "timeout expired") != NULL ||
-	    connect_to_any(copy, conninfo, ignored) != 0)
+	copy->conn = sql_connect_when_full(&target, errmsg);
+	if (copy->conn == NULL)
 		return -1;
-	fprintf(stderr, "failover-copy: using a replication connection, "
-	    "because %s\n", errmsg);
+	copy->is_replication = target.replication != NULL;
+	if (copy->is_replication)
+		fprintf(stderr, "failover-copy: using a replication connection, "
+		    "because it %s\n", errmsg);
 	return 0;
 }
 

@@ -16,6 +16,7 @@
 
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "postgres/sql_session.h"
 
 /* bytes fetched per query */
 #define WAL_PART	 ((uint64_t)4 * 1024 * 1024)
@@ -50,7 +51,7 @@ wal_ask_flushed(struct copy *copy, lsn_t *lsn, char *errmsg)
 int
 wal_mark_end(struct copy *copy, lsn_t *lsn, char *errmsg)
 {
-	PQclear(PQexec(copy->conn, "SET synchronous_commit = local"));
+	(void)sql_execute(copy->conn, "SET synchronous_commit = local", errmsg);
 	return ask_lsn(copy,
 		   "SELECT pg_logical_emit_message(true, 'failoverd', '')", lsn,
 		   errmsg) == 0 ?

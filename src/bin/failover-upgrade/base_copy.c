@@ -217,11 +217,11 @@ static int
 finish(struct base_copy *copy, PGconn *conn, uint32_t segment_bytes)
 {
 	struct upgrade_run *run = copy->run;
-	PGresult *end = session_ask(run, conn,
+	PGresult *end = sql_query(conn,
 	    run->pg.major >= 15 ?
 		"SELECT labelfile, lsn FROM pg_backup_stop(false)" :
 		"SELECT labelfile, lsn FROM pg_stop_backup(false, false)",
-	    NULL);
+	    NULL, run->errmsg);
 	char path[LONG_PATH_MAX];
 	int result;
 
@@ -261,13 +261,15 @@ begin(struct base_copy *copy, PGconn *conn, bool sparse)
 	struct upgrade_run *run = copy->run;
 
 	/* Without a free slot, the copy fails only if its WAL is removed. */
-	(void)session_do(run, conn,
+	(void)sql_execute(conn,
 	    "SELECT pg_create_physical_replication_slot('upgrade_dry_run', "
-	    "true, true)");
-	if (session_do(run, conn,
+	    "true, true)",
+	    run->errmsg);
+	if (sql_execute(conn,
 		run->pg.major >= 15 ?
 		    "SELECT pg_backup_start('upgrade', true)" :
-		    "SELECT pg_start_backup('upgrade', true, false)") != 0)
+		    "SELECT pg_start_backup('upgrade', true, false)",
+		run->errmsg) != 0)
 		return -1;
 	if (!sparse)
 		return 0;

@@ -105,11 +105,11 @@ work_prepare(struct upgrade_run *run)
 	settings_check_files(run);
 	if (run->obstacles > 0 || paths_clear(run) != 0)
 		return -1;
-	conn = session_to_node(run);
+	conn = postgres_connect(&run->pg, SESSION_MAINTENANCE, run->errmsg);
 	if (conn != NULL && physical_slots_note(run, conn) == 0 &&
 	    (!run->request.is_primary ||
 		prepare_primary(run, &pair, conn) == 0))
-		result = session_do(run, conn, "CHECKPOINT");
+		result = sql_execute(conn, "CHECKPOINT", run->errmsg);
 	PQfinish(conn);
 	if (result != 0 || cluster_sync(run, run->pg.data_dir) != 0)
 		return -1;
@@ -119,18 +119,6 @@ work_prepare(struct upgrade_run *run)
 
 /* ---- while the primary is stopped ---- */
 
-/* Returns 1 if a query of one value gives true, 0 if it does not, or -1. */
-static int
-is_true(struct upgrade_run *run, PGconn *conn, const char *sql,
-    const char *parameter)
-{
-	PGresult *row = session_ask(run, conn, sql, parameter);
-	const int result = row == NULL ? -1 : PQgetvalue(row, 0, 0)[0] == 't';
-
-	PQclear(row);
-	return result;
-}
-
 /*
  * The standby's files equal the primary's only if its last restartpoint is the
  * primary's shutdown checkpoint.  The agent ends this wait if it takes too long.
@@ -138,21 +126,23 @@ is_true(struct upgrade_run *run, PGconn *conn, const char *sql,
 int
 work_settle(struct upgrade_run *run)
 {
-	PGconn *conn = session_to_node(run);
+	PGconn *conn = postgres_connect(&run->pg, SESSION_MAINTENANCE,
+	    run->errmsg);
 	char checkpoint[LSN_TEXT_MAX], own[LSN_TEXT_MAX];
 	struct postgres_control control;
-	int replayed = conn != NULL ? 0 : -1;
+	char replayed[2];
+	bool settled;
 
 	lsn_format(run->request.checkpoint, checkpoint);
-	while (replayed == 0 &&
-	    (replayed = is_true(run, conn,
-		 "SELECT pg_last_wal_replay_lsn() > $1::pg_lsn", checkpoint)) ==
-		0)
+	while (sql_value(conn,
+		   "SELECT (pg_last_wal_replay_lsn() > $1::pg_lsn) IS TRUE",
+		   checkpoint, replayed, sizeof(replayed), run->errmsg) == 0 &&
+	    replayed[0] != 't')
 		(void)usleep(POLL_US);
-	if (replayed > 0)
-		replayed = session_do(run, conn, "CHECKPOINT");
+	settled = replayed[0] == 't' &&
+	    sql_execute(conn, "CHECKPOINT", run->errmsg) == 0;
 	PQfinish(conn);
-	if (replayed != 0 ||
+	if (!settled ||
 	    postgres_read_control(&run->pg, &control, run->errmsg) != 0)
 		return -1;
 	if (control.checkpoint_lsn.value != run->request.checkpoint.value)

@@ -11,11 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "core/shorten.h"
 #include "lib/directory.h"
 #include "lib/stop_point.h"
 #include "postgres/postgres_conninfo.h"
-#include "postgres/postgres_session.h"
 #include "upgrade/upgrade_files.h"
 #include "upgrade_run.h"
 
@@ -44,48 +42,26 @@ blame(struct upgrade_run *run, const PGconn *conn)
 {
 	char line[ERRMSG_MAX];
 
-	shorten_line(line, sizeof(line), PQerrorMessage(conn));
+	sql_fail(conn, line);
 	return fail(run->errmsg, "could not fetch the new catalogs: %s", line);
-}
-
-static PGconn *
-connect_to(struct upgrade_run *run, const char *database)
-{
-	char host[ADDRESS_MAX_LEN + 1], port[16], text[POSTGRES_CONNINFO_MAX];
-	char options[POSTGRES_SESSION_OPTIONS_MAX];
-	const char *const keys[] = { "dbname", "dbname", "options", NULL };
-	const char *const values[] = { text, database, options, NULL };
-	PGconn *conn;
-
-	if (conf_split_address(run->request.source, "5432", host, sizeof(host),
-		port, sizeof(port), run->errmsg) != 0 ||
-	    postgres_conninfo(&run->pg, host, NULL, port, "failoverd_upgrade",
-		NULL, text, run->errmsg) != 0)
-		return NULL;
-	postgres_session_options(run->marker.to.major, SESSION_REPLICATION,
-	    options);
-	conn = PQconnectdbParams(keys, values, 1);
-	if (PQstatus(conn) == CONNECTION_OK)
-		return conn;
-	blame(run, conn);
-	PQfinish(conn);
-	return NULL;
 }
 
 /* Connects to the database in which the replication role has its privileges. */
 static PGconn *
 connect_to_primary(struct upgrade_run *run)
 {
-	PGconn *conn = connect_to(run, "postgres"), *first;
-	PGresult *name;
+	char text[POSTGRES_CONNINFO_MAX], reason[ERRMSG_MAX];
+	struct sql_target target = { .conninfo = text,
+		.kind = SESSION_REPLICATION,
+		.major = run->marker.to.major };
+	PGconn *conn = NULL;
 
-	if (conn != NULL || (first = connect_to(run, "template1")) == NULL)
-		return conn;
-	name = session_ask(run, first, POSTGRES_SQL_DATABASE, NULL);
-	if (PQntuples(name) == 1)
-		conn = connect_to(run, PQgetvalue(name, 0, 0));
-	PQclear(name);
-	PQfinish(first);
+	if (postgres_conninfo_of(&run->pg, run->request.source,
+		"failoverd_upgrade", text, reason) == 0)
+		conn = sql_connect(&target, reason);
+	if (conn == NULL)
+		fail(run->errmsg, "could not fetch the new catalogs: %s",
+		    reason);
 	return conn;
 }
 

@@ -61,7 +61,7 @@ check_archive_mode(struct upgrade_run *run, PGconn *conn)
 	    run->request.work == UPGRADE_WORK_REHEARSE ||
 	    run->request.commands[0] == '\n')
 		return 0;
-	mode = session_ask(run, conn, "SHOW archive_mode", NULL);
+	mode = sql_query(conn, "SHOW archive_mode", NULL, run->errmsg);
 	if (mode == NULL)
 		return -1;
 	if (strcmp(PQgetvalue(mode, 0, 0), "off") == 0)
@@ -99,12 +99,12 @@ judge_slot(struct upgrade_run *run, const char *name, bool follows)
 int
 obstacles_on_node(struct upgrade_run *run, PGconn *conn)
 {
-	PGresult *slots = session_ask(run, conn,
+	PGresult *slots = sql_query(conn,
 	    "SELECT slot_name, active AND pg_current_wal_lsn() - "
 	    "confirmed_flush_lsn < " CONSUMER_LAG_MAX
 	    " FROM pg_replication_slots WHERE slot_type = 'logical' "
 	    "AND NOT temporary AND NOT pg_is_in_recovery() ORDER BY 1",
-	    NULL);
+	    NULL, run->errmsg);
 
 	if (slots == NULL)
 		return -1;

@@ -23,11 +23,11 @@ int
 cluster_pair_describe(struct upgrade_run *run, struct cluster_pair *pair,
     PGconn *conn)
 {
-	PGresult *row = session_ask(run, conn,
+	PGresult *row = sql_query(conn,
 	    "SELECT (SELECT rolname FROM pg_authid WHERE oid = 10), "
 	    "pg_encoding_to_char(encoding), datcollate, datctype "
 	    "FROM pg_database ORDER BY datname <> 'template1', oid LIMIT 1",
-	    NULL);
+	    NULL, run->errmsg);
 
 	if (row == NULL)
 		return -1;
@@ -96,6 +96,7 @@ pg_upgrade_run(struct upgrade_run *run, const struct cluster_pair *pair)
 	    server_configure(run, pair, &pair->new, SERVER_ISOLATED,
 		new_options) != 0)
 		return -1;
+	postgres_session_export(pair->old.major, SESSION_USERS_SQL);
 	if (programs_run(run, pair->new.bin_dir, argv,
 		path_join(log, pair->dir, "pg_upgrade.log")) != 0)
 		return failure_describe(run, pair);

@@ -28,7 +28,7 @@ ask_slots(struct upgrade_run *run, PGconn *conn, const char *sql)
 	if (access(path, F_OK) == 0 &&
 	    file_read_text(path, copies, sizeof(copies), run->errmsg) != 0)
 		return NULL;
-	return session_ask(run, conn, sql, copies);
+	return sql_query(conn, sql, copies, run->errmsg);
 }
 
 #define SQL_FROM_SLOTS                                                         \
@@ -79,8 +79,8 @@ physical_slots_create(struct upgrade_run *run)
 {
 	static char names[NAMES_MAX];
 	char path[LONG_PATH_MAX];
-	PGresult *made;
 	PGconn *conn;
+	int result;
 
 	if (access(path_join(path, run->pg.data_dir, SLOTS_NAME), F_OK) != 0)
 		return 0;
@@ -88,17 +88,12 @@ physical_slots_create(struct upgrade_run *run)
 		return -1;
 	if (names[0] == '\0')
 		return 0;
-	conn = session_to_node(run);
-	made = conn == NULL ? NULL :
-			      session_ask(run, conn,
-				  "SELECT pg_create_physical_replication_slot("
-				  "name) FROM string_to_table($1, chr(10)) AS "
-				  "name WHERE name NOT IN (SELECT slot_name "
-				  "FROM pg_replication_slots)",
-				  names);
+	conn = postgres_connect(&run->pg, SESSION_MAINTENANCE, run->errmsg);
+	result = sql_value(conn,
+	    "SELECT pg_create_physical_replication_slot(name) FROM "
+	    "string_to_table($1, chr(10)) AS name WHERE name NOT IN (SELECT "
+	    "slot_name FROM pg_replication_slots)",
+	    names, NULL, 0, run->errmsg);
 	PQfinish(conn);
-	if (made == NULL)
-		return -1;
-	PQclear(made);
-	return 0;
+	return result;
 }

@@ -152,7 +152,7 @@ reset_sequences(struct upgrade_run *run, const struct cluster_pair *pair,
 		return -1;
 	if (!found)
 		return 0;
-	if (session_do(run, conn, "CHECKPOINT") != 0 ||
+	if (sql_execute(conn, "CHECKPOINT", run->errmsg) != 0 ||
 	    server_stop(run, &pair->old, true) != 0)
 		return -1;
 	return server_start(run, pair, &pair->old, SERVER_ISOLATED);
@@ -254,7 +254,8 @@ static int
 rehearse(struct upgrade_run *run, struct cluster_pair *pair,
     int64_t *upgrade_ms)
 {
-	PGconn *conn = session_to_node(run);
+	PGconn *conn = postgres_connect(&run->pg, SESSION_MAINTENANCE,
+	    run->errmsg);
 	const bool copied = conn != NULL &&
 	    settings_read(run, pair->dir) == 0 &&
 	    obstacles_on_node(run, conn) == 0 &&

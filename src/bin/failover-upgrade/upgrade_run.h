@@ -8,11 +8,11 @@
 #ifndef FAILOVER_UPGRADE_RUN_H
 #define FAILOVER_UPGRADE_RUN_H
 
-#include <libpq-fe.h>
 #include <sys/types.h>
 
 #include "lib/fail.h"
 #include "postgres/postgres.h"
+#include "postgres/postgres_way_in.h"
 #include "upgrade/upgrade_marker.h"
 #include "upgrade/upgrade_programs.h"
 #include "upgrade/upgrade_request.h"
@@ -137,14 +137,9 @@ const char *server_log(const struct cluster_pair *pair,
     const struct postgres *pg, char *path);
 
 /* ---- sessions.c ---- */
-/* These two return NULL with run->errmsg set on failure. */
-PGconn *session_to_node(struct upgrade_run *run);
+/* Returns NULL with run->errmsg set on failure. */
 PGconn *session_to_copy(struct upgrade_run *run,
     const struct cluster_pair *pair, const struct postgres *pg);
-/* Runs a statement with at most one parameter.  Returns NULL on failure. */
-PGresult *session_ask(struct upgrade_run *run, PGconn *conn, const char *sql,
-    const char *parameter);
-int session_do(struct upgrade_run *run, PGconn *conn, const char *sql);
 /* Runs a query in every database of conn's server, and visits each row. */
 typedef void session_row_fn(void *arg, const char *database,
     const PGresult *result, int row);

@@ -21,11 +21,7 @@
 int
 replacement_check(struct upgrade_run *run)
 {
-	static const char *const keys[] = { "host", "port", "user", "dbname",
-		"connect_timeout", NULL };
 	char host[ADDRESS_MAX_LEN + 1], port[16];
-	const char *const values[] = { host, port, REPLICATION_ROLE, "postgres",
-		"10", NULL };
 	struct restored copy;
 
 	if (run->request.restored_timeline != 0)
@@ -37,7 +33,7 @@ replacement_check(struct upgrade_run *run)
 	if (!run->request.is_primary &&
 	    conf_split_address(run->request.source, "5432", host, sizeof(host),
 		port, sizeof(port), run->errmsg) == 0 &&
-	    PQpingParams(keys, values, 0) == PQPING_OK)
+	    sql_ping(host, port, REPLICATION_ROLE, "10"))
 		return 0;
 	return fail(run->errmsg,
 	    "this node needs a copy, but the primary does not answer; its data "

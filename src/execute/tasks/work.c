@@ -8,7 +8,6 @@
 #include "execute/work.h"
 
 #include <errno.h>
-#include <libpq-fe.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,6 +15,7 @@
 #include "lib/fail.h"
 #include "postgres/postgres_good.h"
 #include "postgres/postgres_late_commits.h"
+#include "postgres/sql_session.h"
 #include "work_internal.h"
 
 #define KILL_MS 5000
@@ -49,7 +49,8 @@ go_back(const struct postgres *pg, struct go_back_work *back, char *errmsg)
 static int
 make_verifier(struct verifier_work *role, char *errmsg)
 {
-	PGconn *conn = PQconnectStart("host=/nonexistent port=1");
+	PGconn *conn = sql_start(&(struct sql_target){
+	    .host = "/nonexistent" });
 	char *verifier;
 	int result;
 

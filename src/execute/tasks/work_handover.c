@@ -83,11 +83,9 @@ static void
 write_ahead(const struct postgres *pg)
 {
 	char errmsg[ERRMSG_MAX];
-	PGconn *conn = postgres_connect(pg, errmsg);
+	PGconn *conn = postgres_connect(pg, SESSION_MAINTENANCE, errmsg);
 
-	if (conn == NULL)
-		return;
-	PQclear(PQexec(conn, "SET statement_timeout = 0; CHECKPOINT"));
+	(void)sql_execute(conn, "CHECKPOINT", errmsg);
 	PQfinish(conn);
 }
 

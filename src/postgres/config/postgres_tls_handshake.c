@@ -59,14 +59,11 @@ tls_servers_from_json(struct tls_servers *servers, json_t *object)
 static PGconn *
 start_connection(const struct postgres *pg, struct tls_server *server)
 {
-	char host[ADDRESS_MAX_LEN + 1], port[16],
-	    conninfo[POSTGRES_CONNINFO_MAX];
+	char conninfo[POSTGRES_CONNINFO_MAX];
 
 	server->result = HANDSHAKE_FAILED;
 	server->days_left = INT_MAX;
-	if (conf_split_address(server->address, "5432", host, sizeof(host),
-		port, sizeof(port), server->error) != 0 ||
-	    postgres_conninfo(pg, host, NULL, port, "failoverd_check", NULL,
+	if (postgres_conninfo_of(pg, server->address, "failoverd_check",
 		conninfo, server->error) != 0)
 		return NULL;
 	server->result = HANDSHAKE_NO_ANSWER;

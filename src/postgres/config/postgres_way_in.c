@@ -23,7 +23,6 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/tunables.h"
-#include "postgres/postgres_session.h"
 
 #define SINGLE_USER_MS	60000
 #define DESCRIBE_MS	5000
@@ -242,45 +241,35 @@ postgres_set_agent_login(const struct postgres *pg, bool own, char *errmsg)
 
 /* ---- connecting to a server that may not be adopted yet ---- */
 
+/* Another role helps only if this one is refused, or is no superuser. */
 static PGconn *
-try_session(const struct postgres *pg, const char *host, const char *port,
-    const char *user, const char *database)
+try_roles(const struct postgres *pg, struct sql_target *target, char *errmsg)
 {
-	char options[POSTGRES_SESSION_OPTIONS_MAX];
-	const char *const keys[] = { "host", "port", "user", "dbname",
-		"options", "client_encoding", "application_name",
-		"connect_timeout", "gssencmode", "sslmode",
-		pg->agent_passfile[0] != '\0' ? "passfile" : NULL, NULL };
-	const char *const values[] = { host, port, user, database, options,
-		"UTF8", "failoverd", "5", "disable", "disable",
-		pg->agent_passfile, NULL };
-
-	postgres_session_options(pg->major, SESSION_SUPERUSER, options);
-	return PQconnectdbParams(keys, values, 0);
-}
-
-PGconn *
-postgres_connect_as_agent(const struct postgres *pg, const char *database)
-{
-	char ours[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
-	return postgres_path(ours, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ?
-	    NULL :
-	    try_session(pg, ours, pg->port, AGENT_ROLE, database);
-}
-
-PGconn *
-postgres_connect(const struct postgres *pg, char *errmsg)
-{
-	static const char *const databases[] = { "postgres", "template1" };
-	char socket_dir[CONF_PATH_MAX], port[16], ours[CONF_PATH_MAX];
-	const char *const hosts[] = { ours, socket_dir };
 	const struct passwd *self = getpwuid(geteuid());
 	const char *const users[] = { AGENT_ROLE, pg->superuser,
 		self != NULL ? self->pw_name : "" };
-	char first[ERRMSG_MAX] = "the server is not listening on any socket";
+	char ignored[ERRMSG_MAX];
+	PGconn *conn = NULL;
+
+	/* A server that was never adopted would log a failed login of AGENT_ROLE. */
+	for (size_t i = access(pg->owned_file, F_OK) != 0;
+	     i < 3 && conn == NULL; i++) {
+		target->user = users[i];
+		/* The superuser's error counts, since the user can correct that one. */
+		conn = sql_connect(target, i < 2 ? errmsg : ignored);
+		if (strncmp(target->refusal, "28", 2) != 0 &&
+		    strcmp(target->refusal, "42501") != 0)
+			break;
+	}
+	return conn;
+}
+
+PGconn *
+postgres_connect_to(const struct postgres *pg, struct sql_target target,
+    char *errmsg)
+{
+	char socket_dir[CONF_PATH_MAX], port[16], ours[CONF_PATH_MAX];
 	PGconn *conn;
-	unsigned i;
 	pid_t pid;
 
 	if (postgres_path(ours, pg->data_dir, "postmaster.pid", errmsg) == 0 &&
@@ -293,28 +282,34 @@ postgres_connect(const struct postgres *pg, char *errmsg)
 	    postgres_read_pidfile(pg, &pid, socket_dir, sizeof(socket_dir),
 		port, sizeof(port), errmsg) != 0)
 		return NULL;
-	for (i = 0; i < 2 * 3 * 2; i++) {
-		/*
-		 * Skip AGENT_ROLE on a server that was never adopted, where it
-		 * would only log a failed login.
-		 */
-		if (hosts[i / 6][0] == '\0' ||
-		    (i / 2 % 3 == 0 && access(pg->owned_file, F_OK) != 0))
-			continue;
-		conn = try_session(pg, hosts[i / 6], port, users[i / 2 % 3],
-		    databases[i % 2]);
-		if (PQstatus(conn) == CONNECTION_OK)
-			return conn;
-		/*
-		 * Report the error for the user's socket and superuser, since
-		 * the user can correct that one.
-		 */
-		if (i == 6 + 2)
-			snprintf(first, sizeof(first), "%.*s",
-			    (int)strcspn(PQerrorMessage(conn), "\n"),
-			    PQerrorMessage(conn));
-		PQfinish(conn);
-	}
-	fail(errmsg, "could not connect to PostgreSQL: %s", first);
+	target.host = ours;
+	target.port = port;
+	target.passfile = pg->agent_passfile;
+	target.major = pg->major;
+	conn = try_roles(pg, &target, errmsg);
+	if (conn != NULL || target.timed_out)
+		return conn;
+	target.host = socket_dir;
+	if (socket_dir[0] != '\0')
+		return try_roles(pg, &target, errmsg);
+	if (target.refusal[0] == '\0')
+		fail(errmsg, "the server is not listening on any socket");
 	return NULL;
+}
+
+PGconn *
+postgres_connect(const struct postgres *pg, enum postgres_session kind,
+    char *errmsg)
+{
+	char reason[ERRMSG_MAX];
+	PGconn *conn = postgres_connect_to(pg,
+	    (struct sql_target){ .kind = kind }, reason);
+
+	if (conn == NULL)
+		fail(errmsg, "%s%s",
+		    postgres_is_running(pg, NULL) ?
+			"could not connect to PostgreSQL: " :
+			"",
+		    reason);
+	return conn;
 }

@@ -349,14 +349,15 @@ static void
 put_receiver_options(const struct postgres *pg, FILE *out)
 {
 	char errmsg[ERRMSG_MAX];
-	PGconn *conn = postgres_connect(pg, errmsg);
-	PGresult *result = PQexec(conn,
+	PGconn *conn = postgres_connect(pg, SESSION_SUPERUSER, errmsg);
+	PGresult *result = sql_query(conn,
 	    "SELECT m[1], m[2] FROM "
 	    "pg_stat_wal_receiver, regexp_split_to_table(conninfo, "
 	    "' (?=[a-z_]+=)') AS o, regexp_match(o, "
 	    "'^(ssl[a-z_]*|channel_binding|"
 	    "gssencmode|require_auth)=(.*)') AS m WHERE m IS NOT NULL AND "
-	    "octet_length(conninfo) < 1023"); /* not truncated */
+	    "octet_length(conninfo) < 1023",
+	    NULL, errmsg); /* not truncated */
 	const char *at;
 	int row;
 

@@ -28,6 +28,7 @@
 #include "postgres/postgres_conninfo.h"
 #include "postgres/postgres_others.h"
 #include "postgres/postgres_session.h"
+#include "postgres/sql_session.h"
 #include "postgres/tablespaces.h"
 
 #define INITDB_TIMEOUT_MS	300000
@@ -81,19 +82,6 @@ postgres_is_empty(const char *data_dir)
 
 /* --- Copying and rewinding ------------------------------------------------ */
 
-/* "PGOPTIONS=..." for children of ours that connect as REPLICATION_ROLE. */
-#define PGOPTIONS	"PGOPTIONS="
-#define PGOPTIONS_MAX	(sizeof(PGOPTIONS) + POSTGRES_SESSION_OPTIONS_MAX)
-
-static const char *
-session_options(const struct postgres *pg, char text[PGOPTIONS_MAX])
-{
-	memcpy(text, PGOPTIONS, sizeof(PGOPTIONS));
-	postgres_session_options(pg->major, SESSION_REPLICATION,
-	    text + strlen(PGOPTIONS));
-	return text;
-}
-
 /* Adds one argument; false when there is no room. */
 static bool
 add_argument(struct postgres_argv *args, unsigned *count, const char *text)
@@ -128,7 +116,7 @@ static int
 fill_child(const struct postgres *pg, const char *program,
     const char *const *arguments, struct postgres_child *child, char *errmsg)
 {
-	char path[CONF_PATH_MAX], options[PGOPTIONS_MAX];
+	char path[CONF_PATH_MAX], options[POSTGRES_SESSION_OPTIONS_MAX];
 	unsigned count = 0, i;
 
 	/* One of PostgreSQL's own has no path. */
@@ -148,7 +136,8 @@ fill_child(const struct postgres *pg, const char *program,
 		add_environment(child, i, "", plain_env[i]);
 	/* For the second connection, which streams WAL, as well. */
 	add_environment(child, i++, "PGPASSFILE=", pg->passfile);
-	add_environment(child, i, "", session_options(pg, options));
+	postgres_session_options(pg->major, SESSION_REPLICATION, options);
+	add_environment(child, i, "PGOPTIONS=", options);
 	return 0;
 }
 
@@ -241,56 +230,30 @@ postgres_verify_child(const struct postgres *pg, bool every_byte,
 	    child, errmsg);
 }
 
-static int
-ask_source(const struct postgres *pg, const char *host, const char *port,
-    const char *database, bool replication, char *output, size_t size,
-    char *errmsg)
-{
-	char conninfo[POSTGRES_CONNINFO_MAX], program[CONF_PATH_MAX];
-	char options[PGOPTIONS_MAX], target[POSTGRES_CONNINFO_MAX + 32];
-	const char *const argv[] = { program, "--no-psqlrc", "--no-align",
-	    "--tuples-only", "--no-password", "--command",
-	    "SELECT CASE WHEN pg_is_in_recovery() THEN '0' ELSE"
-	    " left(pg_walfile_name(pg_current_wal_flush_lsn()), 8) END", target,
-	    NULL };
-	const char *const env[] = { plain_env[0], plain_env[1], plain_env[2],
-	    session_options(pg, options), NULL };
-
-	if (postgres_conninfo(pg, host, NULL, port, "failoverd_rewind",
-	    database, conninfo, errmsg) != 0 ||
-	    postgres_path(program, pg->bin_dir, "psql", errmsg) != 0)
-		return -1;
-	snprintf(target, sizeof(target), "%s%s", conninfo, replication ?
-	    " replication=database" : "");
-	return child_run(argv, env, NULL, SOURCE_TIMEOUT_MS, output, size,
-	    errmsg);
-}
-
 int
 postgres_source_timeline(const struct postgres *pg, const char *host,
     const char *port, uint32_t *timeline, char *errmsg)
 {
-	char output[256], ignored[ERRMSG_MAX], *rest;
-	int status = 1, way;
+	char conninfo[POSTGRES_CONNINFO_MAX];
+	struct sql_target target = { .conninfo = conninfo,
+		.kind = SESSION_REPLICATION, .major = pg->major };
+	PGresult *row;
+	PGconn *conn;
 
 	*timeline = 0;
-	errmsg[0] = '\0';
-	/*
-	 * Where "postgres" was dropped template1 answers.  A
-	 * replication connection gets in when max_connections is reached.
-	 */
-	for (way = 0; way < 4 && status > 0 &&
-	    strstr(errmsg, "timeout expired") == NULL; way++)
-		status = ask_source(pg, host, port, way % 2 == 0 ? "postgres" :
-		    "template1", way >= 2, output, sizeof(output),
-		    way == 0 ? errmsg : ignored);
-	if (status != 0)
+	if (postgres_conninfo(pg, host, NULL, port, "failoverd_rewind", NULL,
+	    conninfo, errmsg) != 0)
+		return -1;
+	conn = sql_connect_when_full(&target, errmsg);
+	row = sql_query_within(conn, "SELECT CASE WHEN pg_is_in_recovery() THEN"
+	    " '0' ELSE left(pg_walfile_name(pg_current_wal_flush_lsn()), 8) END",
+	    NULL, SOURCE_TIMEOUT_MS, errmsg);
+	PQfinish(conn);
+	if (row == NULL)
 		return -1;
 	errmsg[0] = '\0';
-	*timeline = (uint32_t)strtoul(output, &rest, 16);
-	if (rest == output)
-		return fail(errmsg, "could not parse the response \"%.100s\" "
-		    "from host \"%.100s\"", output, host);
+	*timeline = (uint32_t)strtoul(PQgetvalue(row, 0, 0), NULL, 16);
+	PQclear(row);
 	return 0;
 }
 

@@ -9,14 +9,9 @@
  */
 #include "postgres/postgres_feedback.h"
 
-#include <libpq-fe.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "lib/fail.h"
 #include "postgres/postgres_way_in.h"
-
-#define OPTIONS_MAX 64
 
 /*
  * Opens a walsender connection with the same options as the agent's other
@@ -26,39 +21,20 @@
 static PGconn *
 connect_walsender(const struct postgres *pg, char *errmsg)
 {
-	const char *keys[OPTIONS_MAX + 2], *values[OPTIONS_MAX + 2];
-	PGconn *conn = postgres_connect(pg, errmsg);
-	PQconninfoOption *options, *option;
-	unsigned count = 0;
+	PGconn *first = postgres_connect(pg, SESSION_SUPERUSER, errmsg), *conn;
+	struct sql_target target = sql_target_of(first, SESSION_SUPERUSER);
 
-	if (conn == NULL)
-		return NULL;
-	options = PQconninfo(conn);
-	PQfinish(conn);
-	conn = NULL;
-	if (options != NULL) {
-		for (option = options;
-		     option->keyword != NULL && count < OPTIONS_MAX; option++) {
-			keys[count] = option->keyword;
-			values[count] = option->val;
-			count += option->val != NULL;
-		}
-		keys[count] = "replication";
-		values[count] = "database";
-		keys[count + 1] = values[count + 1] = NULL;
-		conn = PQconnectdbParams(keys, values, 0);
-		PQconninfoFree(options);
-	}
-	if (conn == NULL)
-		fail(errmsg, "out of memory");
+	target.replication = "database";
+	conn = first != NULL ? sql_connect(&target, errmsg) : NULL;
+	PQfinish(first);
 	return conn;
 }
 
 /* Starts streaming at the end of the WAL, so that the server sends little. */
 static bool
-start_streaming(PGconn *conn, const char *slot)
+start_streaming(PGconn *conn, const char *slot, char *errmsg)
 {
-	PGresult *result = PQexec(conn, "IDENTIFY_SYSTEM");
+	PGresult *result = sql_query(conn, "IDENTIFY_SYSTEM", NULL, errmsg);
 	bool started = false;
 	char command[160];
 
@@ -67,7 +43,7 @@ start_streaming(PGconn *conn, const char *slot)
 		    "START_REPLICATION SLOT \"%.63s\" PHYSICAL %.20s", slot,
 		    PQgetvalue(result, 0, 2));
 		PQclear(result);
-		result = PQexec(conn, command);
+		result = sql_query(conn, command, NULL, errmsg);
 		started = PQresultStatus(result) == PGRES_COPY_BOTH;
 	}
 	PQclear(result);
@@ -104,15 +80,10 @@ postgres_clear_feedback(const struct postgres *pg, const char *slot,
     char *errmsg)
 {
 	PGconn *conn = connect_walsender(pg, errmsg);
-	int result = 0;
+	int result = -1;
 
-	if (conn == NULL)
-		return -1;
-	if (PQstatus(conn) != CONNECTION_OK || !start_streaming(conn, slot) ||
-	    !send_empty_feedback(conn))
-		result = fail(errmsg, "%.*s",
-		    (int)strcspn(PQerrorMessage(conn), "\n"),
-		    PQerrorMessage(conn));
+	if (start_streaming(conn, slot, errmsg))
+		result = send_empty_feedback(conn) ? 0 : sql_fail(conn, errmsg);
 	PQfinish(conn);
 	return result;
 }

@@ -10,10 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/clock.h"
+#include "lib/fail.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres/probe_sql.h"
-#include "postgres_timed.h"
 
 /* timeout for connecting to a database, which may be locked */
 #define DATABASE_MS 2000
@@ -163,10 +164,16 @@ add_items(struct inventory *inventory, PGresult *rows)
 	return true;
 }
 
+static int64_t
+left_ms(const struct inventory *inventory)
+{
+	return monotime_diff_ms(inventory->deadline, monotime_now());
+}
+
 static PGresult *
 query(struct inventory *inventory, PGconn *conn, const char *sql)
 {
-	return postgres_timed_query(conn, sql, NULL, inventory->deadline,
+	return sql_query_within(conn, sql, NULL, left_ms(inventory),
 	    inventory->errmsg);
 }
 
@@ -214,17 +221,20 @@ static void
 search_database(struct inventory *inventory, const char *database,
     const char *encoding)
 {
-	const monotime_t soon = monotime_add_ms(monotime_now(), DATABASE_MS);
-	PGconn *conn = postgres_timed_connect(inventory->pg, database, encoding,
-	    monotime_before(soon, inventory->deadline) ? soon :
-							 inventory->deadline,
-	    inventory->errmsg);
+	const int64_t left = left_ms(inventory);
+	const struct sql_target target = { .database = database,
+		.encoding = encoding,
+		.connect_ms = left < DATABASE_MS ? left : DATABASE_MS };
+	PGconn *conn = NULL;
 
-	if (conn == NULL ||
-	    !add_relations(inventory,
-		postgres_timed_query(conn, unlogged_sql,
+	fail(inventory->errmsg, "timed out");
+	if (left > 0)
+		conn = postgres_connect_to(inventory->pg, target,
+		    inventory->errmsg);
+	if (!add_relations(inventory,
+		sql_query_within(conn, unlogged_sql,
 		    inventory->options->empty_tables ? "t" : "f",
-		    inventory->deadline, inventory->errmsg),
+		    left_ms(inventory), inventory->errmsg),
 		database))
 		add_item(inventory, "unchecked", database, "",
 		    inventory->errmsg, 0);
@@ -240,13 +250,11 @@ postgres_inventory(const struct postgres *pg,
 		.deadline = monotime_add_ms(monotime_now(), INVENTORY_MS),
 		.result = json_pack("{s:[],s:{}}", "items", "omitted"),
 		.bytes = json_object() };
-	/*
-	 * Names of databases have no fixed encoding, and must not be converted.
-	 */
-	PGconn *conn = postgres_timed_connect(pg, options->database,
-	    "SQL_ASCII", inventory.deadline, inventory.errmsg);
-	bool answered = conn != NULL &&
-	    add_items(&inventory, query(&inventory, conn, slots_sql)) &&
+	const struct sql_target target = { .database = options->database,
+		.connect_ms = INVENTORY_MS };
+	PGconn *conn = postgres_connect_to(pg, target, inventory.errmsg);
+	bool answered = add_items(&inventory,
+			    query(&inventory, conn, slots_sql)) &&
 	    add_items(&inventory, query(&inventory, conn, clients_sql)) &&
 	    count_sessions(&inventory, conn);
 	PGresult *databases = NULL;

@@ -368,7 +368,7 @@ open_now(struct session *session)
 	    "gssencmode", has_passfile ? "passfile" : "password", NULL };
 	const char *values[] = { way_socket(way), way->port,
 	    way_is_own(way) ? AGENT_ROLE : pg->superuser, way_database(way),
-	    session->kind->application_name, options, "UTF8", "disable",
+	    session->kind->application_name, options, "SQL_ASCII", "disable",
 	    "disable", has_passfile ? pg->agent_passfile : NO_PASSWORD, NULL };
 
 	session_close(session);

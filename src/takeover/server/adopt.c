@@ -9,7 +9,6 @@
  */
 #include "takeover/adopt.h"
 
-#include <libpq-fe.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,43 +25,25 @@
 #define START_MS	1000	/* the start of a server that was stopped */
 #define UNDER_WAY	"markers/adopting"
 
-/* One value as a number, 0 for a command without one; -1 with errmsg. */
-static long
-ask(PGconn *conn, const char *sql, char *errmsg)
-{
-	PGresult *result = PQexec(conn, sql);
-	ExecStatusType status = PQresultStatus(result);
-	long value = -1;
-
-	if (status == PGRES_COMMAND_OK)
-		value = 0;
-	else if (status == PGRES_TUPLES_OK && PQntuples(result) == 1)
-		value = strtol(PQgetvalue(result, 0, 0), NULL, 10);
-	else
-		snprintf(errmsg, ERRMSG_MAX, "%.*s", (int)strcspn(
-		    PQerrorMessage(conn), "\n"), PQerrorMessage(conn));
-	PQclear(result);
-	return value;
-}
-
 int
 adopt_measure(const struct postgres *pg, struct adopt_cost *cost,
     char *errmsg)
 {
-	PGconn *conn = postgres_connect(pg, errmsg);
+	PGconn *conn = postgres_connect(pg, SESSION_MAINTENANCE, errmsg);
+	char sessions[24];
 	monotime_t begun;
 	int result = -1;
 
 	memset(cost, 0, sizeof(*cost));
-	if (conn == NULL)
-		return -1;
-	cost->sessions = ask(conn, "SELECT count(*) FROM pg_stat_activity "
+	if (sql_value(conn, "SELECT count(*) FROM pg_stat_activity "
 	    "WHERE backend_type = 'client backend' AND pid <> "
-	    "pg_backend_pid() AND application_name <> 'failoverd'", errmsg);
-	if (cost->sessions < 0 || ask(conn, "CHECKPOINT", errmsg) < 0)
+	    "pg_backend_pid() AND application_name <> 'failoverd'", NULL,
+	    sessions, sizeof(sessions), errmsg) != 0 ||
+	    sql_execute(conn, "CHECKPOINT", errmsg) != 0)
 		goto out;
+	cost->sessions = strtol(sessions, NULL, 10);
 	begun = monotime_now();
-	if (ask(conn, "CHECKPOINT", errmsg) < 0)
+	if (sql_execute(conn, "CHECKPOINT", errmsg) != 0)
 		goto out;
 	cost->checkpoint_ms = monotime_diff_ms(monotime_now(), begun);
 	cost->expected_ms = cost->checkpoint_ms + START_MS;

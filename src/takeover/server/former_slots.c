@@ -61,35 +61,28 @@ former_slots_note(const struct postgres *pg, char *errmsg)
 }
 
 /*
- * Runs a command over a replication connection to another server.  On failure,
- * returns false with errmsg, which includes the SQLSTATE.
+ * Runs a command over a replication connection to another server.  Returns 0,
+ * 1 if it fails with the harmless SQLSTATE, or -1 with errmsg.
  */
-static bool
+static int
 run_remote(const struct postgres *pg, const char *address, const char *command,
-    char *errmsg)
+    const char *harmless, char *errmsg)
 {
-	char host[ADDRESS_MAX_LEN + 1], port[16], text[POSTGRES_CONNINFO_MAX];
-	const char *const keys[] = { "dbname", "replication", NULL };
-	const char *const values[] = { text, "true", NULL };
-	PGresult *result;
-	PGconn *conn;
-	bool done;
+	char text[POSTGRES_CONNINFO_MAX];
+	struct sql_target target = { .conninfo = text,
+		.replication = "true",
+		.kind = SESSION_REPLICATION,
+		.major = pg->major };
+	PGconn *conn = postgres_conninfo_of(pg, address, "failoverd", text,
+			   errmsg) == 0 ?
+	    sql_connect(&target, errmsg) :
+	    NULL;
+	int result = sql_execute(conn, command, errmsg);
 
-	if (conf_split_address(address, "5432", host, sizeof(host), port,
-		sizeof(port), errmsg) != 0 ||
-	    postgres_conninfo(pg, host, NULL, port, "failoverd", NULL, text,
-		errmsg) != 0)
-		return false;
-	conn = PQconnectdbParams(keys, values, 1);
-	(void)PQsetErrorVerbosity(conn, PQERRORS_VERBOSE);
-	result = PQstatus(conn) == CONNECTION_OK ? PQexec(conn, command) : NULL;
-	done = PQresultStatus(result) == PGRES_COMMAND_OK ||
-	    PQresultStatus(result) == PGRES_TUPLES_OK;
-	snprintf(errmsg, ERRMSG_MAX, "%.*s",
-	    (int)strcspn(PQerrorMessage(conn), "\n"), PQerrorMessage(conn));
-	PQclear(result);
+	if (sql_error_is(conn, harmless))
+		result = 1;
 	PQfinish(conn);
-	return done;
+	return result;
 }
 
 static void
@@ -104,16 +97,20 @@ drop_own(const struct postgres *pg, const struct former_servers *servers)
 		return;
 	snprintf(command, sizeof(command), "DROP_REPLICATION_SLOT \"%.63s\"",
 	    slot);
-	for (i = 0; i < servers->count && is_slot_name(slot); i++)
-		if (run_remote(pg, servers->addresses[i], command, errmsg))
+	for (i = 0; i < servers->count && is_slot_name(slot); i++) {
+		const int result = run_remote(pg, servers->addresses[i],
+		    command, "42704", errmsg);
+
+		if (result == 0)
 			log_info("adopt",
 			    "dropped this node's former replication slot "
 			    "\"%s\" on %s",
 			    slot, servers->addresses[i]);
-		else if (strstr(errmsg, "42704") == NULL)
+		else if (result < 0)
 			log_warning("adopt",
 			    "could not drop replication slot \"%s\" on %s: %s",
 			    slot, servers->addresses[i], errmsg);
+	}
 	free(slot);
 	(void)postgres_file_remove(path, errmsg);
 }
@@ -123,13 +120,11 @@ drop_here(const struct postgres *pg)
 {
 	json_t *dynamic = patroni_dynamic(pg->data_dir);
 	char errmsg[ERRMSG_MAX];
-	PGconn *conn = postgres_connect(pg, errmsg);
-	PGresult *idle = conn == NULL ? NULL :
-					PQexec(conn,
-					    "SELECT slot_name "
-					    "FROM pg_replication_slots WHERE "
-					    "slot_type = 'physical' AND NOT "
-					    "active AND pg_is_in_recovery()");
+	PGconn *conn = postgres_connect(pg, SESSION_SUPERUSER, errmsg);
+	PGresult *idle = sql_query(conn,
+	    "SELECT slot_name FROM pg_replication_slots WHERE slot_type = "
+	    "'physical' AND NOT active AND pg_is_in_recovery()",
+	    NULL, errmsg);
 	PGresult *result;
 	const char *name;
 	int i;
@@ -138,14 +133,11 @@ drop_here(const struct postgres *pg)
 		name = PQgetvalue(idle, i, 0);
 		if (!former_slot_is_managers(dynamic, name))
 			continue;
-		result = PQexecParams(conn,
-		    "SELECT pg_drop_replication_slot($1)", 1, NULL, &name, NULL,
-		    NULL, 0);
+		result = sql_query(conn, "SELECT pg_drop_replication_slot($1)",
+		    name, errmsg);
 		log_info("adopt",
 		    "the previous manager's replication slot \"%s\" %s", name,
-		    PQresultStatus(result) == PGRES_TUPLES_OK ?
-			"was dropped" :
-			"could not be dropped");
+		    result != NULL ? "was dropped" : "could not be dropped");
 		PQclear(result);
 	}
 	PQclear(idle);
@@ -173,8 +165,7 @@ former_slots_recreate(const struct postgres *pg,
 	    "PHYSICAL RESERVE_WAL",
 	    slot);
 	if (is_slot_name(slot) && servers->count > 0 &&
-	    !run_remote(pg, servers->addresses[0], command, errmsg) &&
-	    strstr(errmsg, "42710") == NULL)
+	    run_remote(pg, servers->addresses[0], command, "42710", errmsg) < 0)
 		log_warning("adopt",
 		    "could not create replication slot \"%s\" on %s: %s", slot,
 		    servers->addresses[0], errmsg);

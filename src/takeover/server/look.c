@@ -316,7 +316,7 @@ look_at_observing(const struct postgres *pg, struct findings *look)
 	}
 	look_at_state(pg, false, look);
 	look_at_room(pg->state_dir, STATE_MIN_MB, look);
-	conn = postgres_connect(pg, errmsg);
+	conn = postgres_connect(pg, SESSION_SUPERUSER, errmsg);
 	if (conn == NULL)
 		finding_fail(look,
 		    "Specify a superuser with --conf postgresql.user=NAME and, "

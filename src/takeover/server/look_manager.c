@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "postgres/sql_session.h"
 #include "takeover/former_slots.h"
 #include "takeover/look.h"
 #include "takeover/patroni.h"
@@ -49,10 +50,12 @@ look_for_manager(const struct postgres *pg, struct manager *manager)
 static void
 find_patroni_on_standbys(PGconn *conn, struct findings *look)
 {
-	PGresult *result = PQexec(conn,
+	char errmsg[ERRMSG_MAX];
+	PGresult *result = sql_query(conn,
 	    "SELECT DISTINCT "
 	    "pg_catalog.host(client_addr) FROM pg_catalog.pg_stat_replication "
-	    "WHERE client_addr IS NOT NULL");
+	    "WHERE client_addr IS NOT NULL",
+	    NULL, errmsg);
 	char address[80];
 	const char *host;
 	json_t *said;
@@ -125,11 +128,13 @@ look_at_permanent_slots(const struct postgres *pg, const json_t *dynamic,
 static void
 look_at_idle_slots(const json_t *dynamic, PGconn *conn, struct findings *look)
 {
-	PGresult *result = PQexec(conn,
+	char errmsg[ERRMSG_MAX];
+	PGresult *result = sql_query(conn,
 	    "SELECT slot_name FROM "
 	    "pg_catalog.pg_replication_slots WHERE slot_type = 'physical' AND "
 	    "NOT active AND restart_lsn IS NOT NULL AND NOT "
-	    "pg_catalog.pg_is_in_recovery() ORDER BY 1");
+	    "pg_catalog.pg_is_in_recovery() ORDER BY 1",
+	    NULL, errmsg);
 	const char *name;
 	char hint[256];
 	int i;

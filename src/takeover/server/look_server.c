@@ -21,7 +21,8 @@ static void
 each_row(PGconn *conn, const char *sql, row_fn *report_row,
     struct findings *look)
 {
-	PGresult *result = PQexec(conn, sql);
+	char errmsg[ERRMSG_MAX];
+	PGresult *result = sql_query(conn, sql, NULL, errmsg);
 	const char *column[4];
 	int row, i;
 
@@ -84,15 +85,13 @@ static void
 look_at_rule_file(const struct postgres *pg, PGconn *conn, const char *setting,
     const char *expected, struct findings *look)
 {
-	PGresult *result = PQexecParams(conn,
-	    "SELECT "
-	    "pg_catalog.current_setting($1)",
-	    1, NULL, &setting, NULL, NULL, 0);
-	const char *file = PQntuples(result) == 1 ? PQgetvalue(result, 0, 0) :
-						    expected;
+	char file[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	char hint[3 * CONF_PATH_MAX], directory[CONF_PATH_MAX];
 	struct stat st;
 
+	if (sql_value(conn, "SELECT current_setting($1)", setting, file,
+		sizeof(file), errmsg) != 0)
+		return;
 	file_directory_of(file, directory, sizeof(directory));
 	snprintf(hint, sizeof(hint), "Add %s = '%.500s' to \"%s\".", setting,
 	    file, pg->config_file);
@@ -102,7 +101,6 @@ look_at_rule_file(const struct postgres *pg, PGconn *conn, const char *setting,
 		    "the server is using %s \"%.300s\", but would be restarted "
 		    "with \"%.300s\"",
 		    setting, file, expected);
-	PQclear(result);
 }
 
 /*
@@ -113,27 +111,19 @@ static void
 look_at_config_file(const struct postgres *pg, PGconn *conn,
     struct findings *look)
 {
-	PGresult *result = PQexec(conn, "SHOW config_file");
-	char hint[CONF_PATH_MAX + 80];
-	struct stat ours, its;
-	const char *file;
+	char file[CONF_PATH_MAX], hint[ERRMSG_MAX];
+	struct stat st;
 
-	if (PQntuples(result) == 1) {
-		file = PQgetvalue(result, 0, 0);
-		if (stat(file, &its) == 0 &&
-		    (stat(pg->config_file, &ours) != 0 ||
-			ours.st_ino != its.st_ino ||
-			ours.st_dev != its.st_dev)) {
-			snprintf(hint, sizeof(hint),
-			    "Add --conf postgresql.config_file=%.500s.", file);
-			finding_fail(look, hint,
-			    "the server is using the configuration file "
-			    "\"%.300s\", but would be restarted with "
-			    "\"%.300s\"",
-			    file, pg->config_file);
-		}
-	}
-	PQclear(result);
+	if (sql_value(conn, "SHOW config_file", NULL, file, sizeof(file),
+		hint) != 0 ||
+	    stat(file, &st) != 0 || file_is_same(file, pg->config_file))
+		return;
+	snprintf(hint, sizeof(hint),
+	    "Add --conf postgresql.config_file=%.500s.", file);
+	finding_fail(look, hint,
+	    "the server is using the configuration file \"%.300s\", but would "
+	    "be restarted with \"%.300s\"",
+	    file, pg->config_file);
 }
 
 /* ---- activity that depends on the server ---- */
@@ -204,7 +194,8 @@ struct standbys {
 static void
 read_standbys(PGconn *conn, struct standbys *standbys)
 {
-	PGresult *result = PQexec(conn,
+	char errmsg[ERRMSG_MAX];
+	PGresult *result = sql_query(conn,
 	    "SELECT application_name, "
 	    "coalesce(pg_catalog.host(client_addr), 'this host'), sync_state "
 	    "IN ('sync', 'quorum') FROM pg_catalog.pg_stat_replication "
@@ -212,7 +203,8 @@ read_standbys(PGconn *conn, struct standbys *standbys)
 	    "'(basebackup|receivewal|barman)' "
 	    "AND pid NOT IN (SELECT active_pid FROM "
 	    "pg_catalog.pg_replication_slots WHERE slot_type = 'logical' "
-	    "AND active_pid IS NOT NULL) ORDER BY 1, 2");
+	    "AND active_pid IS NOT NULL) ORDER BY 1, 2",
+	    NULL, errmsg);
 	size_t len = 0;
 	int i;
 
@@ -332,7 +324,7 @@ look_at_server(const struct postgres *pg, const struct look_for *what,
 	PGconn *conn = NULL;
 
 	if (postgres_is_running(pg, NULL)) {
-		conn = postgres_connect(pg, errmsg);
+		conn = postgres_connect(pg, SESSION_SUPERUSER, errmsg);
 		if (conn == NULL)
 			finding_warn(look, NULL,
 			    "could not check the activity on the running "
