@@ -453,10 +453,16 @@ boot_but(struct node *away)
 void
 scenario_levels(void)
 {
+	char line[SHORT_LINE_MAX + 2] = "/";
 	uint32_t i;
 
 	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
 	old = spare_standby();
+	memset(line + 1, 'x', SHORT_LINE_MAX);
+	set_line("clone_command", line);
+	run_ms(1000);
+	expect(sim.truth->settings.clone_command[0] == '\0',
+	    "a long text waits for its level");
 	for (i = 0; i < 3; i++)
 		if (sim.nodes[i] != old) {
 			upgrade(sim.nodes[i], LEVEL_NEXT);
@@ -482,7 +488,13 @@ scenario_levels(void)
 	expect(sim.truth->level == 1, "the level does not rise by itself");
 	use_next_level();
 	until(is_level_next, 5000, "the level rises with its first use");
+	set_line("clone_command", line);
+	propose(&(struct command){ .type = CMD_SECTION,
+	    .u.row = { .tag = SECTION_COUNT, .key = "k", .value = "v" } });
 	write_entries(8);
+	expect(strcmp(old->state->settings.clone_command, line) == 0 &&
+	    old->state->sections.len > 0,
+	    "a long text and an unknown row reach the others");
 	/* The old program once more, with a log that it cannot read. */
 	upgrade(old, LEVEL_NEWEST);
 	until(is_halted, 5000, "it takes no part");
