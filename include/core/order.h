@@ -42,6 +42,11 @@ struct sync_list {
 	struct { uint32_t member_id, incarnation; } names[SYNC_MAX];
 };
 
+/* The first asks for any incarnation of the member. */
+bool	sync_list_names(const struct sync_list *list, uint32_t member_id);
+bool	sync_list_has(const struct sync_list *list, uint32_t member_id,
+	    uint32_t incarnation);
+
 struct order {
 	uint8_t kind;		/* enum order_kind */
 	uint64_t index;		/* entry that gave it; a newer one is another */

@@ -552,6 +552,10 @@ enum port_answer {
 bool	report_tells_news(const struct report *report,
 	    const struct report *before);
 
+/* Returns a walsender that streams to the member, or NULL. */
+#define ANY_INCARNATION UINT32_MAX
+const struct walsender *report_stream_to(const struct report *report,
+	    uint32_t member_id, uint32_t incarnation);
 bool	report_lacks_link(const struct report *report, uint32_t member_id);
 /*
  * Returns true if the primary's port shows that only its agent has ended.  An

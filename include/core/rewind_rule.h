@@ -11,7 +11,7 @@
  * 1. All of the diverged WAL is read.  A page reaches the disk only after its
  * record has, so that WAL names every logged change on the disk.  It must go as
  * far as pg_control says, and nothing may follow its last readable record
- * (own_wal_end.c).  Two faults of a crashed primary cannot be told from the end
+ * (wal_damage.c).  Two faults of a crashed primary cannot be told from the end
  * of its WAL: a tail that was deleted or zeroed as a whole, and too great a
  * length in the very last record.
  *

@@ -25,4 +25,14 @@ void shorten_format(char *buffer, size_t size, const char *format, ...)
 void shorten_vformat(char *buffer, size_t size, const char *format, va_list ap)
     __attribute__((format(printf, 3, 0)));
 
+/* Formats the arguments of the calling function, which follow its format. */
+#define SHORTEN_ARGUMENTS(buffer, size, format)                                \
+	do {                                                                   \
+		va_list arguments_;                                            \
+                                                                               \
+		va_start(arguments_, format);                                  \
+		shorten_vformat(buffer, size, format, arguments_);             \
+		va_end(arguments_);                                            \
+	} while (0)
+
 #endif

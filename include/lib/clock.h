@@ -6,6 +6,7 @@
 #ifndef FAILOVERD_CLOCK_H
 #define FAILOVERD_CLOCK_H
 
+#include <stddef.h>
 #include <stdint.h>
 
 #include "core/monotime.h"
@@ -21,5 +22,13 @@ int64_t clock_now_ms(void);
 int64_t clock_wall_us(void);
 /* Returns the offset of the local time zone from UTC at at_us, in seconds. */
 int32_t clock_zone_s(int64_t at_us);
+/* Sleeps that long, or until a signal arrives. */
+void clock_pause_ms(int64_t ms);
+
+/* These two call strftime(), and return text, which is "" on failure. */
+char *clock_local_text(char *text, size_t size, const char *format,
+    int64_t at_s) __attribute__((format(strftime, 3, 0)));
+char *clock_utc_text(char *text, size_t size, const char *format, int64_t at_s)
+    __attribute__((format(strftime, 3, 0)));
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * ip_address.h - parses and compares numeric IPv4 and IPv6 addresses.
+ * ip_address.h - parses, compares and connects to IPv4 and IPv6 addresses.
  */
 #ifndef FAILOVERD_IP_ADDRESS_H
 #define FAILOVERD_IP_ADDRESS_H
@@ -28,5 +28,15 @@ bool ip_address_shares(const struct ip_address *address, const uint8_t *other,
 /* Returns whether text is an address in the subnet address/bits. */
 bool ip_address_contains(const struct ip_address *address, unsigned bits,
     const char *text);
+
+struct addrinfo;
+
+/*
+ * Connects to the first address of the list that answers within timeout_ms.
+ * Returns a non-blocking socket, or -1 with errno.
+ */
+int ip_connect(const struct addrinfo *list, int timeout_ms);
+/* The same for "HOST[:PORT]" of an agent, with errmsg.  [worker] */
+int ip_connect_agent(const char *address, int timeout_ms, char *errmsg);
 
 #endif

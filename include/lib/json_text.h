@@ -5,6 +5,9 @@
 #define FAILOVERD_JSON_TEXT_H
 
 #include <jansson.h>
+#include <stdbool.h>
+
+#include "core/lsn.h"
 
 /*
  * Converts text to a JSON string, which the caller owns.  If text is not valid
@@ -20,6 +23,24 @@ json_t *control_lines(const char *text);
  */
 const char *json_text(const json_t *object, const char *key);
 json_int_t json_number_of(const json_t *object, const char *key);
+bool json_flag(const json_t *object, const char *key);
+const char *json_text_or(const json_t *object, const char *key,
+    const char *fallback);
+/* Returns a member that is an object, and makes it one if necessary. */
+json_t *json_child(json_t *object, const char *key);
+
+bool json_contains(const json_t *array, const json_t *value);
+/* Writes the strings of an array, or the keys of an object.  Returns text. */
+char *json_join(json_t *value, const char *separator, char *text, size_t size);
+/* Returns a new string, or null if the LSN is unknown. */
+json_t *json_lsn(lsn_t lsn);
+/*
+ * These two carry a text that need not be valid UTF-8, with each byte as the
+ * Latin-1 character of that number.  The caller frees the result, which is NULL
+ * if there is no text.
+ */
+json_t *json_from_bytes(const char *bytes);
+char *json_to_bytes(const json_t *string);
 /* Returns the first object of an array whose member has this text, or NULL. */
 json_t *json_find(const json_t *array, const char *key, const char *text);
 

@@ -17,20 +17,9 @@
 #ifndef FAILOVERD_BACKUP_MESSAGES_H
 #define FAILOVERD_BACKUP_MESSAGES_H
 
-#include <jansson.h>
-#include <stdbool.h>
-#include <stddef.h>
+#include "lib/json_fields.h"
 
 /* ---- the types of fields ---- */
-
-struct optional_number {
-	bool present;
-	json_int_t value;
-};
-
-struct optional_flag {
-	bool present, value;
-};
 
 /*
  * A missing key is read as "", 0, false or NULL.  Only the optional types let

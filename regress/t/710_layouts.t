@@ -18,6 +18,7 @@ use FailoverdTest qw(slurp);
 
 my $source = "$FindBin::Bin/../..";
 my $scratch = tempdir(CLEANUP => 1);
+chmod 0777, $scratch;
 my ($major) = sort { $b <=> $a } map { m{/(\d+)/bin} }
     glob '/usr/lib/postgresql/*/bin/postgres';
 my $prefix = "/usr/lib/postgresql/$major";
@@ -93,8 +94,10 @@ my $includes = join '', map { "#include \"$_.h\"\n" } qw(postgres
     catalog/pg_tablespace catalog/storage_xlog commands/dbcommands_xlog
     commands/tablespace storage/standbydefs utils/relmapper);
 my $checks = join '', map { "if (!($_)) puts(\"$_\");\n" } @uses;
-open my $cc, '|-', 'cc', '-w', '-D_GNU_SOURCE', '-I', headers(), '-xc', '-',
-    '-o', "$scratch/compare" or die "could not run cc: $!\n";
+# conda-forge builds for a C library that still had this header.
+symlink '/dev/null', "$scratch/xlocale.h";
+open my $cc, '|-', 'cc', '-w', '-D_GNU_SOURCE', '-I', headers(), '-I', $scratch,
+    '-xc', '-', '-o', "$scratch/compare" or die "could not run cc: $!\n";
 print {$cc} <<"END";
 $includes$page_header
 #define PG_CONSTANT(expression, value) ((expression) == (value))
@@ -107,7 +110,6 @@ ok(close $cc, "PostgreSQL $major has each name");
 is(scalar qx($scratch/compare), "end\n", 'and the same number for it');
 
 my @as_user = $> == 0 ? qw(runuser -u postgres --) : ();
-chmod 0777, $scratch;
 is(system("cd / && @as_user $prefix/bin/initdb -k -N -A trust --wal-segsize=2 "
     . "$scratch/data >/dev/null"), 0, 'initdb');
 is(system(($ENV{FAILOVERD_BUILD} // '.') . '/obj/regress/t/control_compare',

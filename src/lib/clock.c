@@ -39,3 +39,39 @@ clock_zone_s(int64_t at_us)
 
 	return localtime_r(&seconds, &tm) != NULL ? (int32_t)tm.tm_gmtoff : 0;
 }
+
+void
+clock_pause_ms(int64_t ms)
+{
+	const struct timespec pause = { (time_t)(ms / 1000),
+		(long)(ms % 1000) * 1000000 };
+
+	(void)nanosleep(&pause, NULL);
+}
+
+/* The compiler checks the formats where these functions are called. */
+#pragma GCC diagnostic ignored "-Wformat-nonliteral"
+
+char *
+clock_local_text(char *text, size_t size, const char *format, int64_t at_s)
+{
+	const time_t at = (time_t)at_s;
+	struct tm tm;
+
+	if (localtime_r(&at, &tm) == NULL ||
+	    strftime(text, size, format, &tm) == 0)
+		text[0] = '\0';
+	return text;
+}
+
+char *
+clock_utc_text(char *text, size_t size, const char *format, int64_t at_s)
+{
+	const time_t at = (time_t)at_s;
+	struct tm tm;
+
+	if (gmtime_r(&at, &tm) == NULL ||
+	    strftime(text, size, format, &tm) == 0)
+		text[0] = '\0';
+	return text;
+}

@@ -42,15 +42,6 @@ control_tags_json(const struct state *state, const struct member *member)
 }
 
 static json_t *
-json_lsn(lsn_t lsn)
-{
-	char text[LSN_TEXT_MAX];
-
-	return lsn_is_known(lsn) ? json_string(lsn_format(lsn, text)) :
-				   json_null();
-}
-
-static json_t *
 json_known(uint64_t value)
 {
 	return value != 0 ? json_integer((json_int_t)value) : json_null();

@@ -11,21 +11,21 @@
 #include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/json_fields.h"
 #include "lib/json_text.h"
 #include "lib/marker.h"
-#include "upgrade_fields.h"
 
-#define TEXT(member)   UPGRADE_TEXT(struct upgrade_side, member)
-#define NUMBER(member) UPGRADE_NUMBER(struct upgrade_side, member)
+#define TEXT(member)   JSON_FIELD(BYTES, struct upgrade_side, member)
+#define NUMBER(member) JSON_FIELD(DIGITS, struct upgrade_side, member)
 
-static const struct upgrade_field side_fields[] = { NUMBER(major),
+static const struct json_field side_fields[] = { NUMBER(major),
 	NUMBER(catalog_version), NUMBER(system_identifier), NUMBER(checkpoint),
 	TEXT(data_dir), TEXT(bin_dir), TEXT(debian_dir), TEXT(conf_bin_dir),
 	TEXT(conf_config_file), TEXT(conf_log_file), { 0 } };
 
-static const struct upgrade_field marker_fields[] = {
-	UPGRADE_NUMBER(struct upgrade_marker, job_id),
-	UPGRADE_NUMBER(struct upgrade_marker, needs_copy), { 0 }
+static const struct json_field marker_fields[] = {
+	JSON_FIELD(DIGITS, struct upgrade_marker, job_id),
+	JSON_FIELD(DIGITS, struct upgrade_marker, needs_copy), { 0 }
 };
 
 static const char *const phase_names[] = {
@@ -42,11 +42,11 @@ parse(const json_t *object, struct upgrade_marker *marker, char *errmsg)
 			marker->phase = (uint8_t)i;
 	if (marker->phase == UPGRADING_NOT)
 		return fail(errmsg, "\"phase\" is missing or invalid");
-	if (upgrade_fields_read(marker_fields, object, marker, errmsg) != 0 ||
-	    upgrade_fields_read(side_fields, json_object_get(object, "from"),
+	if (json_fields_read(marker_fields, object, marker, errmsg) != 0 ||
+	    json_fields_read(side_fields, json_object_get(object, "from"),
 		&marker->from, errmsg) != 0)
 		return -1;
-	return upgrade_fields_read(side_fields, json_object_get(object, "to"),
+	return json_fields_read(side_fields, json_object_get(object, "to"),
 	    &marker->to, errmsg);
 }
 
@@ -75,16 +75,17 @@ int
 upgrade_marker_write(const char *state_dir, const struct upgrade_marker *marker,
     char *errmsg)
 {
-	json_t *object = upgrade_fields_write(marker_fields, marker);
+	json_t *object = json_fields_write(marker_fields, marker, 0,
+	    json_object());
 	char *text;
 	int result = -1;
 
 	json_object_set_new(object, "phase",
 	    json_string(phase_names[marker->phase]));
 	json_object_set_new(object, "from",
-	    upgrade_fields_write(side_fields, &marker->from));
+	    json_fields_write(side_fields, &marker->from, 0, json_object()));
 	json_object_set_new(object, "to",
-	    upgrade_fields_write(side_fields, &marker->to));
+	    json_fields_write(side_fields, &marker->to, 0, json_object()));
 	text = json_line(object);
 	if (text == NULL)
 		fail(errmsg, "out of memory");

@@ -15,14 +15,14 @@
 #include "core/shorten.h"
 #include "core/state.h"
 #include "lib/fail.h"
+#include "lib/json_fields.h"
 #include "lib/json_text.h"
-#include "upgrade_fields.h"
 
-#define TEXT(member)   UPGRADE_TEXT(struct upgrade_request, member)
-#define NUMBER(member) UPGRADE_NUMBER(struct upgrade_request, member)
-#define CONF(member)   UPGRADE_TEXT(struct conf, member)
+#define TEXT(member)   JSON_FIELD(BYTES, struct upgrade_request, member)
+#define NUMBER(member) JSON_FIELD(DIGITS, struct upgrade_request, member)
+#define CONF(member)   JSON_FIELD(BYTES, struct conf, member)
 
-static const struct upgrade_field request_fields[] = { NUMBER(job_id),
+static const struct json_field request_fields[] = { NUMBER(job_id),
 	NUMBER(major), TEXT(bin_dir), NUMBER(is_primary), NUMBER(reindex_later),
 	NUMBER(has_backups), TEXT(directory), NUMBER(checkpoint),
 	NUMBER(system_identifier), NUMBER(catalog_version),
@@ -30,11 +30,11 @@ static const struct upgrade_field request_fields[] = { NUMBER(job_id),
 	TEXT(tls.rootcert), TEXT(commands), { 0 } };
 
 /* An agent that was started before an update of the package leaves these out. */
-static const struct upgrade_field optional_fields[] = { NUMBER(previous_major),
+static const struct json_field optional_fields[] = { NUMBER(previous_major),
 	NUMBER(previous_catalog_version), NUMBER(restored_timeline),
 	NUMBER(is_way_back), { 0 } };
 
-static const struct upgrade_field conf_fields[] = { CONF(file), CONF(node),
+static const struct json_field conf_fields[] = { CONF(file), CONF(node),
 	CONF(pg_advertise), CONF(data_dir), CONF(config_file), CONF(bin_dir),
 	CONF(pg_user), CONF(passfile), CONF(log_file), CONF(listen_addresses),
 	CONF(socket_dir), CONF(state_dir), CONF(run_dir), { 0 } };
@@ -95,14 +95,14 @@ upgrade_request_read(const json_t *object, struct upgrade_request *request,
 			request->work = i;
 	if (request->work == UPGRADE_WORK_NONE)
 		return fail(errmsg, "unrecognized request \"%s\"", work);
-	(void)upgrade_fields_read(optional_fields, object, request, errmsg);
+	(void)json_fields_read(optional_fields, object, request, errmsg);
 	(void)configuration_id_parse(json_object_get(object, "configuration"),
 	    &request->configuration);
 	conf_init(conf);
 	conf->has_postgresql = true;
-	if (upgrade_fields_read(request_fields, object, request, errmsg) != 0)
+	if (json_fields_read(request_fields, object, request, errmsg) != 0)
 		return -1;
-	return upgrade_fields_read(conf_fields, json_object_get(object, "conf"),
+	return json_fields_read(conf_fields, json_object_get(object, "conf"),
 	    conf, errmsg);
 }
 
@@ -112,16 +112,16 @@ upgrade_request_start(uv_loop_t *loop, const char *program,
     struct child_spec spec, char *errmsg)
 {
 	const char *const argv[] = { program, NULL };
-	json_t *object = upgrade_fields_write(request_fields, request);
+	json_t *object = json_fields_write(request_fields, request, 0,
+	    json_object());
 	struct child *child = NULL;
 	char *line;
 
 	json_object_set_new(object, "work",
 	    json_string(upgrade_work_name(request->work)));
 	json_object_set_new(object, "conf",
-	    upgrade_fields_write(conf_fields, conf));
-	json_object_update_new(object,
-	    upgrade_fields_write(optional_fields, request));
+	    json_fields_write(conf_fields, conf, 0, json_object()));
+	json_fields_write(optional_fields, request, 0, object);
 	json_object_set_new(object, "configuration",
 	    configuration_id_json(&request->configuration));
 	line = json_line(object);

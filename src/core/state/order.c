@@ -229,3 +229,23 @@ state_order(const struct state *state, uint32_t member_id,
 	order->fetch_from = state->fetch.source_id;
 	order->fetch_to = state->fetch.position;
 }
+
+bool
+sync_list_names(const struct sync_list *list, uint32_t member_id)
+{
+	for (uint8_t i = 0; i < list->count; i++)
+		if (list->names[i].member_id == member_id)
+			return true;
+	return false;
+}
+
+bool
+sync_list_has(const struct sync_list *list, uint32_t member_id,
+    uint32_t incarnation)
+{
+	for (uint8_t i = 0; i < list->count; i++)
+		if (list->names[i].member_id == member_id &&
+		    list->names[i].incarnation == incarnation)
+			return true;
+	return false;
+}

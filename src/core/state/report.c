@@ -135,3 +135,18 @@ report_differences_equal(const struct report_differences *a,
 	    strcmp(a->settings, b->settings) == 0 &&
 	    strcmp(a->missing, b->missing) == 0;
 }
+
+const struct walsender *
+report_stream_to(const struct report *report, uint32_t member_id,
+    uint32_t incarnation)
+{
+	for (uint32_t i = 0; i < report->walsender_count; i++) {
+		const struct walsender *sender = &report->walsenders[i];
+
+		if (sender->member_id == member_id && sender->streaming &&
+		    (incarnation == ANY_INCARNATION ||
+			sender->incarnation == incarnation))
+			return sender;
+	}
+	return NULL;
+}
