@@ -19,6 +19,8 @@
 #define CONFIGURATION_RULES_MAX	   10000
 #define CONFIGURATION_NAME_MAX	   127
 #define CONFIGURATION_VALUE_MAX	   4000
+/* most objections that are listed, so that they fit in one frame */
+#define CONFIGURATION_OBJECTIONS_MAX 100
 /* size limit for one file, in bytes */
 #define CONFIGURATION_FILE_MAX 3000000
 /* size limit for the whole configuration document, in bytes */

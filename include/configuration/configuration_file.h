@@ -19,8 +19,10 @@ char *configuration_file_read(const char *path, char *errmsg);
  *   "loose", "failoverd"	{name: value}; loose lines precede all sections
  *   "settings"			{scope: {name: value}}
  *   "pg_hba.conf", "pg_ident.conf"	configuration_from_bytes() of the lines
- * On error, returns NULL with errmsg set; errmsg starts with the line number.
+ *   "errors"			an array with a message for each bad line
+ *   "notes"			an array of sentences for the user
+ * Include directives are relative to path, and are errors if path is "-".
  */
-json_t *configuration_file_parse(const char *text, char *errmsg);
+json_t *configuration_file_parse(const char *path, const char *text);
 
 #endif

@@ -48,6 +48,7 @@ int configuration_install(const struct postgres *pg,
  *   "cluster", "own"	{name: value} of the two files of `config set`
  *   "altered"		{name: value} of postgresql.auto.conf
  *   "patroni"		the parameters that Patroni had set on all nodes
+ *   "paths"		the user's config_file, hba_file and ident_file
  *   "pg_hba.conf", "pg_ident.conf"
  *			only if with_rules is set: "text" is the file without
  *			the node-specific rules, "own" the whole file if it has
@@ -60,10 +61,11 @@ json_t *configuration_node_facts(const struct postgres *pg, bool with_rules,
 /*
  * Has PostgreSQL validate the changes that the document would make on this
  * node.  Returns {file: digest} for each changed rule file; the digest also
- * covers the files that the rule file includes on this node.
+ * covers the files that the rule file includes on this node.  Returns
+ * {"objections": [text]} if anything is rejected.
  */
 json_t *configuration_node_check(const struct postgres *pg, const char *node,
-    const json_t *document, char *errmsg);
+    const json_t *document);
 
 /*
  * Checks that the running server could start again with its present files.

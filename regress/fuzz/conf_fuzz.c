@@ -91,7 +91,7 @@ check_configuration(const char *text)
 	tls_in_use_read_hba(&use, text);
 	tls_in_use_read_conninfo(&use, &pg, text);
 	json_decref(use.not_kept);
-	json_decref(configuration_file_parse(text, errmsg));
+	json_decref(configuration_file_parse("-", text));
 	assert(hba_rules_parse(&rules, text, false, errmsg) == 0);
 	for (i = 0; i < rules.count; i++)
 		(void)hba_rule_hides(&rules.rules[0], &rules.rules[i]);

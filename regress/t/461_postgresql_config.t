@@ -126,6 +126,46 @@ subtest 'bad input' => sub {
 	$t->refuses(qr/no rule number 99/, qw(hba remove 99));
 };
 
+subtest 'a real postgresql.conf' => sub {
+	mkdir $t->scratch('conf.d');
+	spew($t->scratch('conf.d/tuned.conf'), "temp_buffers = 11MB\n");
+	my $file = spew($t->scratch('postgresql.conf'), join "\n",
+	    $t->file('n2', 'postgresql.conf') =~ s/^fsync.*//mgr,
+	    'hot_standby = yes', 'wal_receiver_status_interval = 1000ms',
+	    'port = ' . $n2->pg_port, 'temp_buffers = 10MB',
+	    "hba_file = '${\$t->path('n2', 'pg_hba.conf')}'",
+	    "include_dir 'conf.d'");
+
+	like($t->succeeds(qw(config apply --dry-run), $file),
+	    qr/^temp_buffers: 8MB -> 11MB/m, 'values in force, and an include');
+	$t->refuses(qr/port cannot be set/, qw(config set),
+	    'port=' . $n2->pg_port);
+	spew($file, join "\n", 'temp_buffers = 9MB', 'a b c', "include 'gone'",
+	    'hot_standby = off', 'wrok_mem = 1', 'work_mem = much',
+	    'huge_pages = x', 'shared_preload_libraries = nope', 'detect = 1ms',
+	    'lag_warn = x', '[pg_hba.conf]', 'local a a md6', 'local b b md7',
+	    '[pg_ident.conf]', 'staff alice');
+	$t->refuses(qr/: 12 problems/, qw(config apply), $file);
+	spew($file, "temp_buffers = 9MB\nlag_warn = 9MB\na b c\n");
+	$t->refuses(qr/line 3/, qw(config apply), $file);
+};
+
+# PostgreSQL 17 has no setting that a rule depends on.
+my $major = $t->file('n1', 'PG_VERSION');
+if ($major >= 18) {
+	my $rule = 'host all staff 10.0.0.0/24 oauth issuer=x scope=openid';
+
+	$t->refuses(qr/oauth_validator_libraries/, qw(hba add), $rule);
+	$t->succeeds(qw(config set oauth_validator_libraries=validator));
+	$t->succeeds(qw(hba add), $rule);
+	$t->refuses(qr/oauth/, qw(config unset oauth_validator_libraries));
+	$t->succeeds(qw(hba remove), $rule);
+} elsif ($major <= 16) {
+	$t->succeeds(qw(hba add local old old md5));
+	$t->refuses(qr/MD5/, qw(config set db_user_namespace=on));
+	$t->succeeds(qw(hba remove local old old md5));
+}
+
 subtest 'config share' => sub {
 	my $own = "# failoverd: begin of this node's own rules\nlocal mine all " .
 	    "peer\n# failoverd: end of this node's own rules\n";

@@ -6,18 +6,15 @@
 #include "tap.h"
 
 /*
- * Parses text, and checks that "expected" occurs in the resulting JSON or in
- * the error message.
+ * Parses text, and checks that "expected" occurs in the resulting JSON.
  */
 static void
 gives(const char *text, const char *expected)
 {
-	char errmsg[ERRMSG_MAX] = "";
-	json_t *file = configuration_file_parse(text, errmsg);
-	char *dump = file != NULL ? configuration_dump(file) : NULL;
+	json_t *file = configuration_file_parse("-", text);
+	char *dump = configuration_dump(file);
 
-	ok(strstr(dump != NULL ? dump : errmsg, expected) != NULL, "%s",
-	    expected);
+	ok(strstr(dump, expected) != NULL, "%s", expected);
 	free(dump);
 	json_decref(file);
 }
@@ -34,9 +31,12 @@ main(void)
 	gives("work-mem = 1", "write a setting as");
 	gives("a.b = 'x", "the closing quote is missing");
 	gives("a.b = \xe2\x80\x98x\xe2\x80\x99", "a typographic quote");
-	gives("a.b = 1\nA.B = 2", "a.b is set twice");
+	gives("[postgresql]\na.b = 1\nA.B = 2", "line 3: a.b is set twice");
+	gives("a.b = 1\nA.B = 2", "\"2\"},\"notes\":[\"a.b is set twice");
+	gives("a b c\nd e f", "line 2: write a setting as");
+	gives("include 'x' # failoverd: keep this the last line", "{}");
 	gives("a.b = 'x\\ny'", "a line break");
-	gives("include 'other'", "there is no setting \"include\"");
+	gives("include 'other'", "include cannot be used in standard input");
 	gives("[postgres]", "there is no section [postgres]");
 	gives("[pg_hba.conf]\n[pg_hba.conf]", "appears twice");
 	return done_testing();

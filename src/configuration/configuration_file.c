@@ -11,11 +11,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "core/typed.h"
 #include "host/postgres_setting.h"
 #include "lib/conf_text.h"
 #include "lib/fail.h"
+#include "lib/json_text.h"
 
 #define BLANKS " \t"
 
@@ -55,8 +57,29 @@ struct file_parser {
 	json_t *values;
 	const char *rules;	/* name of the current rules section, or NULL */
 	const char *rules_from; /* first line of the current rules section */
+	struct config_walk walk;
+	bool skips; /* the current section has a bad header */
 	char errmsg[ERRMSG_MAX];
 };
+
+static void
+add_message(struct file_parser *p, const char *key, const char *text)
+{
+	if (json_object_get(p->result, key) == NULL)
+		json_object_set_new(p->result, key, json_array());
+	json_array_append_new(json_object_get(p->result, key),
+	    control_text(text));
+}
+
+static void
+add_error(struct file_parser *p, const char *file,
+    const struct config_line *line)
+{
+	char text[ERRMSG_MAX];
+
+	fail(text, "file \"%s\", line %u: %s", file, line->number, p->errmsg);
+	add_message(p, "errors", text);
+}
 
 static bool
 is_comment(const char *text)
@@ -88,17 +111,43 @@ add_setting(struct file_parser *p, const char *name, const char *value)
 
 	if (configuration_check_syntax(name, value, p->errmsg) != 0)
 		return -1;
-	if (before != NULL && strcmp(before, value) != 0)
-		return fail(p->errmsg, "%s is set twice, to different values",
+	if (before != NULL && strcmp(before, value) != 0) {
+		/* Tuning tools append their values to a postgresql.conf. */
+		if (p->values != json_object_get(p->result, "loose"))
+			return fail(p->errmsg,
+			    "%s is set twice, to different values", name);
+		fail(p->errmsg,
+		    "%s is set twice; as in PostgreSQL, the last value counts.",
 		    name);
+		add_message(p, "notes", p->errmsg);
+	}
 	if (json_object_set_new(p->values, name, json_string(value)) != 0)
 		return fail(p->errmsg, "the value of %s is not UTF-8", name);
 	return 0;
 }
 
+static int
+check_include(struct file_parser *p, const char *file,
+    const struct config_line *line)
+{
+	char path[PATH_MAX];
+
+	if (strcmp(file, "-") == 0)
+		return fail(p->errmsg, "%s cannot be used in standard input",
+		    line->name);
+	if (p->walk.depth >= POSTGRES_DEPTH_MAX)
+		return fail(p->errmsg, "includes are nested too deeply");
+	if (access(postgres_include_path(file, line->value, path), R_OK) != 0 &&
+	    (errno != ENOENT || line->include != INCLUDE_IF_EXISTS))
+		return fail(p->errmsg, "could not open \"%s\" for %s: %s", path,
+		    line->name, strerror(errno));
+	return 0;
+}
+
 /* Parses one setting, written as in postgresql.conf. */
 static int
-read_setting(struct file_parser *p, const struct config_line *line)
+read_setting(struct file_parser *p, const char *file,
+    const struct config_line *line)
 {
 	const char *rest = line->rest;
 
@@ -114,7 +163,27 @@ read_setting(struct file_parser *p, const struct config_line *line)
 		return fail(p->errmsg,
 		    "write a setting as name = 'value', using single quotes; "
 		    "only a comment may follow the value");
-	return add_setting(p, line->name, line->value);
+	return line->include != INCLUDE_NONE ?
+	    check_include(p, file, line) :
+	    add_setting(p, line->name, line->value);
+}
+
+static void
+take_setting(void *p, const char *file, const struct config_line *line)
+{
+	if (read_setting(p, file, line) != 0)
+		add_error(p, file, line);
+}
+
+/* check_include() reports the files that are missing. */
+static void
+take_file(void *p, const char *path, const char *text)
+{
+	char errmsg[ERRMSG_MAX];
+
+	fail(errmsg, "could not read included file \"%s\"", path);
+	if (text == NULL && access(path, F_OK) == 0)
+		add_message(p, "errors", errmsg);
 }
 
 /* ---- sections ---- */
@@ -166,32 +235,42 @@ begin_section(struct file_parser *p, const char *at)
 	return 0;
 }
 
-static int
-read_line(struct file_parser *p, const struct config_line *line)
+static void
+read_line(struct file_parser *p, const char *file,
+    const struct config_line *line)
 {
 	if (line->word[0] == '[') {
 		end_rules(p, line->text);
 		p->rules_from = line->next;
-		return begin_section(p, line->word + 1);
+		p->skips = begin_section(p, line->word + 1) != 0;
+		if (p->skips)
+			add_error(p, file, line);
+		return;
 	}
-	if (p->rules != NULL || line->is_comment)
-		return 0;
+	/* A node's postgresql.conf ends by including failoverd's own files. */
+	if (p->skips || p->rules != NULL || line->is_comment ||
+	    (line->include != INCLUDE_NONE &&
+		config_line_has(line, POSTGRES_OWN_MARK)))
+		return;
 	if (p->values == NULL)
 		p->values = configuration_child(p->result, "loose");
-	return read_setting(p, line);
+	if (read_setting(p, file, line) != 0)
+		add_error(p, file, line);
+	else
+		postgres_walk_include(&p->walk, file, line);
 }
 
 json_t *
-configuration_file_parse(const char *text, char *errmsg)
+configuration_file_parse(const char *path, const char *text)
 {
-	struct file_parser p = { .result = json_object() };
+	struct file_parser p = { .result = json_object(),
+		.walk = { .skip = "",
+		    .file = take_file,
+		    .line = take_setting,
+		    .arg = &p } };
 
 	CONFIG_EACH_LINE(line, text)
-		if (read_line(&p, &line) != 0) {
-			fail(errmsg, "line %u: %s", line.number, p.errmsg);
-			json_decref(p.result);
-			return NULL;
-		}
+		read_line(&p, path, &line);
 	end_rules(&p, text + strlen(text));
 	return p.result;
 }

@@ -14,6 +14,7 @@
 #include "configuration/rule_list.h"
 #include "core/typed.h"
 #include "host/postgres_file.h"
+#include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -23,6 +24,9 @@
 #include "rule_file.h"
 #include "takeover/patroni.h"
 #include "trial_start.h"
+
+/* how long further objections are searched for */
+#define SEARCH_MS 10000
 
 /* Returns those settings of a file that a document can hold. */
 static json_t *
@@ -94,11 +98,14 @@ json_t *
 configuration_node_facts(const struct postgres *pg, bool with_rules,
     char *errmsg)
 {
-	json_t *facts = json_pack("{s:o,s:o,s:o,s:o}", "cluster",
-	    values_in(pg, POSTGRES_CLUSTER_CONF), "own",
+	json_t *facts = json_pack("{s:o,s:o,s:o,s:o,s:{s:o,s:o,s:o}}",
+	    "cluster", values_in(pg, POSTGRES_CLUSTER_CONF), "own",
 	    values_in(pg, POSTGRES_NODE_CONF), "altered",
 	    values_in(pg, "postgresql.auto.conf"), "patroni",
-	    values_of_patroni(pg));
+	    values_of_patroni(pg), "paths", "config_file",
+	    control_text(pg->config_file), "hba_file",
+	    control_text(pg->user_hba_file), "ident_file",
+	    control_text(pg->ident_file));
 
 	if (!with_rules ||
 	    (add_rules(facts, pg, false, errmsg) == 0 &&
@@ -127,21 +134,89 @@ add_new_values(json_t *values, const struct postgres *pg, const char *file,
 	json_decref(present);
 }
 
-static int
-check_settings(const struct postgres *pg, const char *node,
-    const json_t *document, char *errmsg)
+/*
+ * Removes the value that causes the error in errmsg, trying first the ones that
+ * it names.  Returns true with the next error, if the other values have one.
+ */
+static bool
+find_next_error(const struct postgres *pg, json_t *values, int64_t until_ms,
+    char *errmsg)
 {
+	char last[ERRMSG_MAX];
+	const char *name;
+	json_t *value;
+
+	snprintf(last, sizeof(last), "%s", errmsg);
+	for (int named = 1; named >= 0; named--)
+		json_object_foreach(values, name, value) {
+			json_t *others;
+			int result;
+
+			if ((strcasestr(last, name) != NULL) != named ||
+			    clock_now_ms() > until_ms)
+				continue;
+			others = json_copy(values);
+			json_object_del(others, name);
+			result = trial_start_settings(pg, others, errmsg);
+			json_decref(others);
+			if (result == 0 || strcmp(last, errmsg) != 0)
+				return json_object_del(values, name) == 0 &&
+				    result != 0;
+		}
+	return false;
+}
+
+static void
+check_settings(const struct postgres *pg, const char *node,
+    const json_t *document, json_t *objections)
+{
+	const int64_t until_ms = clock_now_ms() + SEARCH_MS;
 	json_t *values = json_object();
-	int result = 0;
+	char errmsg[ERRMSG_MAX];
 
 	add_new_values(values, pg, POSTGRES_CLUSTER_CONF,
 	    configuration_scope(document, "settings", CONFIGURATION_ALL));
 	add_new_values(values, pg, POSTGRES_NODE_CONF,
 	    configuration_scope(document, "settings", node));
-	if (json_object_size(values) > 0)
-		result = trial_start_settings(pg, values, errmsg);
+	if (json_object_size(values) > 0 &&
+	    trial_start_settings(pg, values, errmsg) != 0)
+		do
+			json_array_append_new(objections, control_text(errmsg));
+		while (json_array_size(objections) <
+			CONFIGURATION_OBJECTIONS_MAX &&
+		    find_next_error(pg, values, until_ms, errmsg));
 	json_decref(values);
-	return result;
+}
+
+/* Returns those of trial_rule_settings that the document sets anew or unsets. */
+static json_t *
+changed_rule_settings(const struct postgres *pg, const char *node,
+    const json_t *document)
+{
+	char shared[PATH_MAX], altered[PATH_MAX], value[POSTGRES_VALUE_MAX];
+	json_t *values = json_object();
+
+	snprintf(shared, sizeof(shared), "%s/" POSTGRES_CLUSTER_CONF,
+	    pg->data_dir);
+	snprintf(altered, sizeof(altered), "%s/" POSTGRES_AUTO_CONF,
+	    pg->data_dir);
+	for (const char *const *name = trial_rule_settings; *name != NULL;
+	     name++) {
+		const char *next = configuration_value_for(document, node,
+		    *name);
+		const bool is_set = postgres_find_setting(shared, *name, NULL,
+		    value, sizeof(value));
+
+		if (next == NULL ? !is_set : is_set && strcmp(next, value) == 0)
+			continue;
+		if (!postgres_find_setting(altered, *name, NULL, value,
+			sizeof(value)))
+			(void)postgres_find_setting(pg->config_file, *name,
+			    shared, value, sizeof(value));
+		json_object_set_new(values, *name,
+		    control_text(next != NULL ? next : value));
+	}
+	return values;
 }
 
 static int
@@ -157,47 +232,61 @@ check_writable(const char *path, char *errmsg)
 		strerror(errno));
 }
 
-static int
+/* Rules that stay as they are may still depend on one of the changed values. */
+static void
 check_rules(const struct postgres *pg, const json_t *document, bool ident,
-    json_t *digests, char *errmsg)
+    json_t *values, json_t *digests, json_t *objections)
 {
 	const json_t *list = json_object_get(document, RULES_FILE(ident));
 	const json_int_t version = json_number_of(document, "version");
+	const bool is_new = list != NULL &&
+	    json_number_of(list, "version") == version;
+	const size_t before = json_array_size(objections);
+	char errmsg[ERRMSG_MAX];
 	struct rule_file file;
 	int result;
 
-	if (list == NULL || json_number_of(list, "version") != version)
-		return 0;
+	if (!is_new && json_object_size(values) == 0)
+		return;
 	result = rule_file_read(&file, pg, ident, errmsg);
-	if (result == 0 &&
+	file.values = values;
+	file.objections = objections;
+	if (result == 0 && is_new &&
 	    json_number_of(json_object_get(list, "replaces"), file.digest) !=
 		version)
 		result = fail(errmsg,
 		    "file \"%s\" was edited while the configuration change was "
 		    "being prepared",
 		    file.path);
-	if (result == 0)
+	if (result == 0 && is_new)
 		result = check_writable(file.path, errmsg);
 	if (result == 0)
-		result = rule_file_prepare(&file, list, errmsg);
-	json_object_set_new(digests, RULES_FILE(ident),
-	    json_string(file.next_digest));
+		result = rule_file_prepare(&file, is_new ? list : NULL, errmsg);
+	if (result != 0 && json_array_size(objections) == before)
+		json_array_append_new(objections, control_text(errmsg));
+	if (is_new)
+		json_object_set_new(digests, RULES_FILE(ident),
+		    json_string(file.next_digest));
 	rule_file_close(&file);
-	return result;
 }
 
 json_t *
 configuration_node_check(const struct postgres *pg, const char *node,
-    const json_t *document, char *errmsg)
+    const json_t *document)
 {
-	json_t *digests = json_object();
+	json_t *digests = json_object(), *objections = json_array();
+	json_t *values = changed_rule_settings(pg, node, document);
 
-	if (check_settings(pg, node, document, errmsg) == 0 &&
-	    check_rules(pg, document, false, digests, errmsg) == 0 &&
-	    check_rules(pg, document, true, digests, errmsg) == 0)
+	check_settings(pg, node, document, objections);
+	check_rules(pg, document, false, values, digests, objections);
+	check_rules(pg, document, true, NULL, digests, objections);
+	json_decref(values);
+	if (objections != NULL && json_array_size(objections) == 0) {
+		json_decref(objections);
 		return digests;
+	}
 	json_decref(digests);
-	return NULL;
+	return json_pack("{s:o}", "objections", objections);
 }
 
 int

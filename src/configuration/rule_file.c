@@ -30,7 +30,8 @@ examine(const struct rule_file *file, const char *text, bool check,
 		return fail(errmsg, "out of memory");
 	result = rule_list_digest(whole, file->ident, digest, errmsg);
 	if (result == 0 && check)
-		result = trial_start_rules(pg, file->ident, whole, errmsg);
+		result = trial_start_rules(pg, file->values, file->ident, whole,
+		    file->objections, errmsg);
 	free(whole);
 	return result;
 }
@@ -58,6 +59,9 @@ rule_file_prepare(struct rule_file *file, const json_t *list, char *errmsg)
 {
 	char *shared = configuration_to_bytes(json_object_get(list, "text"));
 
+	if (list == NULL)
+		return examine(file, file->text != NULL ? file->text : "", true,
+		    file->next_digest, errmsg);
 	if (shared == NULL)
 		return fail(errmsg,
 		    "the cluster's configuration does not "

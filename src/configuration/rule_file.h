@@ -23,6 +23,7 @@ struct rule_file {
 	/* new contents, with the cluster-wide rules merged in */
 	char *next;
 	char next_digest[CONFIGURATION_HEX_SIZE];
+	json_t *values, *objections; /* for trial_start_rules() */
 };
 
 /*
@@ -32,7 +33,8 @@ int rule_file_read(struct rule_file *file, const struct postgres *pg,
     bool ident, char *errmsg);
 /*
  * Builds file->next by merging in a rule list from the configuration document,
- * and has PostgreSQL validate the result.
+ * and has PostgreSQL validate the result.  If list is NULL, the present rules
+ * are validated.
  */
 int rule_file_prepare(struct rule_file *file, const json_t *list, char *errmsg);
 /*

@@ -417,6 +417,9 @@ trial_start_settings(const struct postgres *pg, json_t *values, char *errmsg)
 
 /* ---- rules ---- */
 
+const char *const trial_rule_settings[] = { "db_user_namespace",
+	"oauth_validator_libraries", NULL };
+
 /*
  * Fails with PostgreSQL's message and the offending rule.  The rule is quoted
  * only up to its first option, which may be a password.
@@ -443,11 +446,12 @@ refuse_line(struct trial_start *trial, const char *text,
 }
 
 static int
-judge_rules(struct trial_start *trial, const char *text)
+judge_rules(struct trial_start *trial, const char *text, json_t *objections)
 {
 	struct server_message message;
 	char *rest = trial->output;
 	bool listens = false;
+	int result = 0;
 
 	while (next_message(&rest, &message)) {
 		/*
@@ -455,15 +459,23 @@ judge_rules(struct trial_start *trial, const char *text)
 		 * rule files have been loaded.
 		 */
 		if (strncmp(message.text, "database system ", 16) == 0)
-			return 0;
+			return result;
 		if (strcmp(message.level, "FATAL") == 0)
-			return refuse_with(trial, "", &message);
+			return result != 0 ? -1 :
+					     refuse_with(trial, "", &message);
 		/*
 		 * TLS is off in the trial, so ignore the complaint that hostssl
 		 * rules cannot match.
 		 */
-		if (listens && strstr(message.text, "SSL is disabled") == NULL)
-			return refuse_line(trial, text, &message);
+		if (listens && message.text[0] != '\0' &&
+		    strstr(message.text, "SSL is disabled") == NULL) {
+			result = refuse_line(trial, text, &message);
+			if (json_array_append_new(objections,
+				control_text(trial->errmsg)) != 0 ||
+			    json_array_size(objections) >=
+				CONFIGURATION_OBJECTIONS_MAX)
+				return -1;
+		}
 		listens = listens ||
 		    strncmp(message.text, "listening on", 12) == 0;
 	}
@@ -471,8 +483,8 @@ judge_rules(struct trial_start *trial, const char *text)
 }
 
 int
-trial_start_rules(const struct postgres *pg, bool ident, const char *text,
-    char *errmsg)
+trial_start_rules(const struct postgres *pg, const json_t *values, bool ident,
+    const char *text, json_t *objections, char *errmsg)
 {
 	/*
 	 * min_wal_size and max_wal_size are large enough for any WAL segment
@@ -483,15 +495,22 @@ trial_start_rules(const struct postgres *pg, bool ident, const char *text,
 	    "huge_pages = off\nmin_wal_size = 2GB\nmax_wal_size = 2GB\n"
 	    "dynamic_shared_memory_type = sysv\n";
 	struct trial_start trial;
+	const int opened = trial_open(&trial, pg, errmsg);
+	char value[VALUE_SIZE];
 	int result = -1;
 
-	if (trial_open(&trial, pg, errmsg) == 0 &&
-	    add_file(&trial, "postgresql.conf", settings) == 0 &&
+	/* An error among the node's other settings must not block its rules. */
+	for (const char *const *name = trial_rule_settings; *name != NULL;
+	     name++)
+		if (*postgres_next_value(pg, values, *name, "", value,
+			sizeof(value)) != '\0')
+			add_arg(&trial, "--%s=%s", *name, value);
+	if (opened == 0 && add_file(&trial, "postgresql.conf", settings) == 0 &&
 	    add_file(&trial, RULES_FILE(ident), text) == 0 &&
 	    add_file(&trial, RULES_FILE(!ident),
 		ident ? "local all all reject\n" : "") == 0 &&
 	    trial_run(&trial) == 0)
-		result = judge_rules(&trial, text);
+		result = judge_rules(&trial, text, objections);
 	trial_close(&trial);
 	return result;
 }

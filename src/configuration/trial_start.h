@@ -18,11 +18,15 @@
  */
 int trial_start_settings(const struct postgres *pg, json_t *values,
     char *errmsg);
+
+/* The settings that PostgreSQL's parse_hba_line() reads; the last is NULL. */
+extern const char *const trial_rule_settings[];
 /*
- * Validates the text of a pg_hba.conf or pg_ident.conf.  The text must not
- * contain include directives.
+ * Validates the text of a pg_hba.conf or pg_ident.conf, which must not contain
+ * include directives, with values on top of the node's settings.  Adds every
+ * error to the array objections.  values and objections may be NULL.
  */
-int trial_start_rules(const struct postgres *pg, bool ident, const char *text,
-    char *errmsg);
+int trial_start_rules(const struct postgres *pg, const json_t *values,
+    bool ident, const char *text, json_t *objections, char *errmsg);
 
 #endif

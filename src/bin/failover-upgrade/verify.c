@@ -11,6 +11,7 @@
 #include "core/shorten.h"
 #include "core/wal_file.h"
 #include "lib/directory.h"
+#include "lib/json_text.h"
 #include "postgres/data_files.h"
 #include "postgres/postgres_restored.h"
 #include "postgres/tablespaces.h"
@@ -136,7 +137,8 @@ static void
 try_cluster_settings(struct upgrade_run *run)
 {
 	char why[ERRMSG_MAX];
-	json_t *document, *result;
+	json_t *document, *result, *one;
+	size_t i;
 
 	if (run->request.configuration.version == 0)
 		return;
@@ -145,14 +147,14 @@ try_cluster_settings(struct upgrade_run *run)
 	json_object_del(document, RULES_FILE(false));
 	json_object_del(document, RULES_FILE(true));
 	result = document == NULL ?
-	    NULL :
-	    configuration_node_check(&run->pg, run->conf.node, document, why);
-	if (result == NULL)
+	    json_pack("{s:[o]}", "objections", control_text(why)) :
+	    configuration_node_check(&run->pg, run->conf.node, document);
+	json_array_foreach(json_object_get(result, "objections"), i, one)
 		finding_obstacle(run,
 		    "Change the setting with failoverctl config set, or remove "
 		    "it with failoverctl config unset.",
 		    "PostgreSQL %u rejects the cluster's configuration: %s",
-		    run->pg.major, why);
+		    run->pg.major, json_string_value(one));
 	json_decref(result);
 	json_decref(document);
 }

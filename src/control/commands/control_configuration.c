@@ -85,8 +85,14 @@ static void
 worker_done(struct request *r)
 {
 	struct file_request *f = r->memory;
+	const json_t *first = json_array_get(json_object_get(f->data,
+						 "objections"),
+	    0);
 
-	if (f->data != NULL)
+	if (first != NULL)
+		request_result(r, EXIT_REFUSED, json_string_value(first), NULL,
+		    f->data);
+	else if (f->data != NULL)
 		request_data(r, f->data);
 	else
 		request_refuse(r, NULL, "%s", f->errmsg);
@@ -163,8 +169,7 @@ check_stored(struct file_request *f)
 		return json_object();
 	document = configuration_store_load(f->state_dir, &f->id, f->errmsg);
 	if (document != NULL)
-		data = configuration_node_check(&f->pg, f->node, document,
-		    f->errmsg);
+		data = configuration_node_check(&f->pg, f->node, document);
 	json_decref(document);
 	return data;
 }
@@ -182,7 +187,8 @@ store_piece(struct file_request *f)
 		return result == 0 ? json_object() : NULL;
 	STOP_POINT(f->state_dir, "configuration-stored");
 	data = check_stored(f);
-	if (data == NULL || json_is_true(json_object_get(f->args, "dry_run")))
+	if (data == NULL || json_object_get(data, "objections") != NULL ||
+	    json_is_true(json_object_get(f->args, "dry_run")))
 		configuration_store_discard(f->state_dir, &f->id);
 	return data;
 }

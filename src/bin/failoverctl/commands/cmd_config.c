@@ -108,7 +108,7 @@ change_own(struct cli *cli, json_t *own)
 	struct config_change change = { .cli = cli };
 	struct answer answer;
 
-	(void)config_set_own(&change, own);
+	config_set_own(&change, own);
 	json_object_set_new(change.own, "dry_run", json_boolean(dry_run));
 	cli_call(cli, "config-set", change.own, dry_run ? NULL : "config show",
 	    &answer);
@@ -128,7 +128,7 @@ change_parameters(struct cli *cli, bool set, json_t *own, json_t *parameters)
 	    configuration_scope(change.next, "settings", node) == NULL))
 		result = config_check_node(&change, node, false);
 	if (result == 0)
-		result = config_set_own(&change, own);
+		config_set_own(&change, own);
 	if (result == 0)
 		result = config_set_parameters(&change, node != NULL ? node :
 		    CONFIGURATION_ALL, parameters);

@@ -167,8 +167,9 @@ apply_settings(struct config_change *change, json_t *scopes)
 		if (strcmp(scope, CONFIGURATION_ALL) != 0 &&
 		    configuration_scope(change->next, "settings", scope) ==
 			NULL &&
-		    config_check_node(change, scope, false) != 0)
-			return -1;
+		    config_object(change,
+			config_check_node(change, scope, false), NULL) != 0)
+			continue;
 		if (config_set_parameters(change, scope, values) != 0)
 			return -1;
 	}
@@ -197,29 +198,37 @@ config_apply(struct cli *cli)
 	const char *path = cli_argument(cli, 2);
 	char errmsg[ERRMSG_MAX], *text = configuration_file_read(path, errmsg);
 	struct config_change change;
-	int result = 0;
-	json_t *file;
+	json_t *file, *one;
+	int result;
+	size_t i;
 
 	if (text == NULL)
 		return cli_fail(cli, EXIT_REFUSED, NULL, "%s", errmsg);
-	file = configuration_file_parse(text, errmsg);
+	file = configuration_file_parse(path, text);
 	free(text);
-	if (file == NULL)
-		return cli_fail(cli, EXIT_REFUSED, "Nothing was changed.",
-		    "file \"%s\", %s", path, errmsg);
 	if (json_object_size(file) == 0) {
 		json_decref(file);
 		return cli_fail(cli, EXIT_REFUSED,
 		    "Start from the output of failoverctl config export.",
 		    "file \"%s\" has no settings and no sections", path);
 	}
-	if (config_open(&change, cli, true) != 0 ||
-	    complete_sections(&change, file) != 0 ||
-	    config_set_own(&change, json_object_get(file, "failoverd")) != 0 ||
-	    apply_settings(&change, json_object_get(file, "settings")) != 0 ||
-	    apply_rules(&change, file, false) != 0 ||
-	    apply_rules(&change, file, true) != 0)
-		result = -1;
+	result = config_open(&change, cli, true);
+	change.from_file = true;
+	json_array_extend(change.notes, json_object_get(file, "notes"));
+	json_array_foreach(json_object_get(file, "errors"), i, one)
+		config_object(&change,
+		    config_refuse(&change, "Nothing was changed.", "%s",
+			json_string_value(one)),
+		    NULL);
+	if (result == 0)
+		result = complete_sections(&change, file);
+	if (result == 0) {
+		config_set_own(&change, json_object_get(file, "failoverd"));
+		result = apply_settings(&change,
+		    json_object_get(file, "settings"));
+	}
+	for (int ident = 0; result == 0 && ident < 2; ident++)
+		config_object(&change, apply_rules(&change, file, ident), NULL);
 	json_decref(file);
 	return config_finish(&change, result);
 }
@@ -244,7 +253,7 @@ is_set_by_profile(const json_t *values, const char *name)
 	return row != NULL && !setting_is_default(row, &profile);
 }
 
-int
+void
 config_set_own(struct config_change *change, json_t *values)
 {
 	const char *name;
@@ -254,11 +263,14 @@ config_set_own(struct config_change *change, json_t *values)
 		change->own = json_pack("{s:{},s:[]}", "set", "unset");
 	json_object_foreach(values, name, value) {
 		if (belongs_to_backups(change, name))
-			return config_refuse(change, NULL,
-			    "%s is controlled by the backup setup until you "
-			    "run \"failoverctl backup off\"",
-			    name);
-		if (json_is_string(value))
+			config_object(change,
+			    config_refuse(change, NULL,
+				"%s is controlled by the backup setup until "
+				"you "
+				"run \"failoverctl backup off\"",
+				name),
+			    NULL);
+		else if (json_is_string(value))
 			json_object_set(json_object_get(change->own, "set"),
 			    name, value);
 		else if (!is_set_by_profile(values, name))
@@ -266,5 +278,4 @@ config_set_own(struct config_change *change, json_t *values)
 						  "unset"),
 			    json_string(name));
 	}
-	return 0;
 }

@@ -33,6 +33,16 @@ config_refuse(struct config_change *change, const char *hint,
 	return -1;
 }
 
+int
+config_object(struct config_change *change, int result, const char *key)
+{
+	if (key == NULL)
+		key = answer_text(&change->answer);
+	if (result != 0 && json_object_get(change->objections, key) == NULL)
+		json_object_set(change->objections, key, change->answer.object);
+	return result;
+}
+
 void
 config_note(struct config_change *change, const char *format, ...)
 {
@@ -309,6 +319,7 @@ config_open(struct config_change *change, struct cli *cli, bool with_rules)
 		.facts = json_object(),
 		.changes = json_array(),
 		.notes = json_array(),
+		.objections = json_object(),
 		.holders = json_object() };
 	if (config_ask(change, NULL, "config-state", NULL) != 0)
 		return change->answer.exit != EXIT_USAGE_ERROR ?
@@ -351,4 +362,5 @@ config_close(struct config_change *change)
 	json_decref(change->changes);
 	json_decref(change->notes);
 	json_decref(change->holders);
+	json_decref(change->objections);
 }

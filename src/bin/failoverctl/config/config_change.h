@@ -45,7 +45,10 @@ struct config_change {
 	 * configuration_node_check()
 	 */
 	json_t *holders;
-	bool confirm; /* ask the user before committing the change */
+	/* the reasons to refuse the change, as {key: answer} */
+	json_t *objections;
+	bool from_file; /* the command is config apply */
+	bool confirm;	/* ask the user before committing the change */
 	/* no node has a copy of the committed configuration document */
 	bool text_lost;
 };
@@ -59,6 +62,12 @@ void config_close(struct config_change *change);
  */
 int config_refuse(struct config_change *change, const char *hint,
     const char *format, ...) __attribute__((format(printf, 3, 4)));
+/*
+ * If result is not 0, keeps the error in change->answer for config_finish(), so
+ * that the rest of the change can still be checked.  Returns result.  Of several
+ * objections with the same key, or else the same text, only one is kept.
+ */
+int config_object(struct config_change *change, int result, const char *key);
 void config_note(struct config_change *change, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /*
@@ -106,7 +115,7 @@ json_t *config_stamp(const struct config_change *change);
 int config_finish(struct config_change *change, int result);
 /*
  * Commits change->next without waiting for the agents, which install the new
- * document on their own.
+ * document on their own.  Returns 1, and commits nothing, if there are objections.
  */
 int config_commit_document(struct config_change *change);
 
@@ -181,7 +190,7 @@ void config_share_restored(struct cli *cli);
 
 /* ---- config_apply.c ---- */
 /* Like config_set_parameters(), but for failoverd's own settings. */
-int config_set_own(struct config_change *change, json_t *values);
+void config_set_own(struct config_change *change, json_t *values);
 
 /* ---- subcommands of "failoverctl config" ---- */
 int config_show(struct cli *cli, bool changed_only);

@@ -11,15 +11,18 @@
 
 #include "config_change.h"
 #include "lib/json_text.h"
+#include "lib/text_buffer.h"
 #include "net/control.h"
 #include "postgres/postgres_cluster_files.h"
 
-#define COMMIT_TRIES 4
+#define COMMIT_TRIES	4
+#define NOTHING_CHANGED "Nothing was changed on any node."
 
 static bool
 is_dry_run(const struct config_change *change)
 {
-	return cli_has(change->cli, "--dry-run");
+	return cli_has(change->cli, "--dry-run") ||
+	    json_object_size(change->objections) > 0;
 }
 
 /* ---- before the commit ---- */
@@ -44,6 +47,26 @@ store_on(struct config_change *change, const char *node, json_t *id,
 	return 0;
 }
 
+/* An older agent sends only its first objection, as the text of its answer. */
+static void
+take_objections(struct config_change *change, const char *node)
+{
+	json_t *list = json_incref(json_object_get(answer_data(&change->answer),
+		   "objections")),
+	       *one;
+	size_t i;
+
+	if (json_array_size(list) == 0)
+		list = json_pack("[s]", answer_text(&change->answer));
+	json_array_foreach(list, i, one)
+		config_object(change,
+		    config_refuse(change, NOTHING_CHANGED, "%s: %s", node,
+			json_string_value(one)),
+		    json_string_value(one));
+	json_decref(list);
+}
+
+/* Returns 0, -1, or 1 if there are objections. */
 static int
 store_everywhere(struct config_change *change, json_t *id, const char *text)
 {
@@ -62,10 +85,9 @@ store_everywhere(struct config_change *change, json_t *id, const char *text)
 		else if (change->answer.exit == EXIT_CANNOT_TELL)
 			json_object_del(change->facts, node);
 		else if (json_object_get(change->facts, node) != NULL)
-			return config_refuse(change,
-			    "Nothing was changed on any node.", "%s: %s", node,
-			    answer_text(&change->answer));
-		if (json_object_get(change->facts, node) == NULL)
+			take_objections(change, node);
+		if (json_object_get(change->facts, node) == NULL ||
+		    json_object_get(holders, node) == NULL)
 			continue;
 		if (first == NULL)
 			first = node;
@@ -78,6 +100,8 @@ store_everywhere(struct config_change *change, json_t *id, const char *text)
 			    "between %s and %s",
 			    first, node);
 	}
+	if (json_object_size(change->objections) > 0)
+		return 1;
 	if (first == NULL && change->reference[0] != '\0')
 		return config_refuse(change,
 		    "Run failoverctl status to see why.",
@@ -85,25 +109,40 @@ store_everywhere(struct config_change *change, json_t *id, const char *text)
 	return 0;
 }
 
+/* Drops the setting of failoverd's that the last refusal names first. */
+static bool
+drop_refused(struct config_change *change)
+{
+	char name[64];
+
+	return sscanf(answer_text(&change->answer), "%*[^\"]\"%63[^\"]",
+		   name) == 1 &&
+	    json_object_del(json_object_get(change->own, "set"), name) == 0 &&
+	    json_object_size(json_object_get(change->own, "set")) > 0;
+}
+
 /*
  * Validates the changes to failoverd's own settings with a dry run, and adds
  * them to the list of changes.
  */
-static int
+static void
 check_own(struct config_change *change)
 {
 	json_t *changes;
 
 	if (change->own == NULL)
-		return 0;
+		return;
 	json_object_set_new(change->own, "dry_run", json_true());
-	if (config_ask(change, NULL, "config-set", json_copy(change->own)) != 0)
-		return -1;
+	while (config_object(change,
+		   config_ask(change, NULL, "config-set",
+		       json_copy(change->own)),
+		   NULL) != 0)
+		if (!drop_refused(change))
+			return;
 	changes = json_object_get(answer_data(&change->answer), "changes");
 	json_object_set_new(change->own, "dry_run",
 	    json_boolean(json_array_size(changes) == 0));
 	json_array_extend(change->changes, changes);
-	return 0;
 }
 
 static int
@@ -165,10 +204,11 @@ config_commit_document(struct config_change *change)
 		    json_pack("{s:I,s:s}", "version",
 			json_number_of(change->next, "version"), "digest",
 			configuration_digest(text, hex)));
-		if (store_everywhere(change, json_object_get(args, "id"),
-			text) == 0 &&
-		    confirm(change) == 0)
-			result = commit(change, args);
+		result = store_everywhere(change, json_object_get(args, "id"),
+		    text);
+		if (result == 0)
+			result = confirm(change) != 0 ? -1 :
+							commit(change, args);
 	}
 	free(text);
 	json_decref(args);
@@ -347,6 +387,41 @@ set_own(struct config_change *change)
 	return -1;
 }
 
+/* Makes one answer of all objections, with the exit status of the first. */
+static void
+answer_objections(struct config_change *change)
+{
+	const size_t count = json_object_size(change->objections);
+	json_t *list = json_array(), *one;
+	struct answer *answer = &change->answer;
+	struct text_buffer out = { 0 };
+	const char *key;
+
+	text_add(&out, "%zu problems were found:", count);
+	json_object_foreach(change->objections, key, one) {
+		const char *hint = json_text(one, "hint");
+		const bool helps = hint[0] != '\0' &&
+		    strncmp(hint, "Nothing", 7) != 0;
+
+		if (json_array_size(list) < CONFIGURATION_OBJECTIONS_MAX)
+			text_add(&out, "\n- %s%s%s", json_text(one, "text"),
+			    helps ? ". " : "", helps ? hint : "");
+		json_array_append(list, one);
+	}
+	if (count > CONFIGURATION_OBJECTIONS_MAX)
+		text_add(&out, "\n- and %zu more",
+		    count - CONFIGURATION_OBJECTIONS_MAX);
+	answer_clear(answer);
+	answer->object = json_copy(json_array_get(list, 0));
+	answer->exit = (int)json_number_of(answer->object, "exit");
+	if (count > 1)
+		json_object_update_new(answer->object,
+		    json_pack("{s:s,s:s,s:{s:O}}", "text", out.text, "hint",
+			NOTHING_CHANGED, "data", "objections", list));
+	json_decref(list);
+	free(out.text);
+}
+
 int
 config_finish(struct config_change *change, int result)
 {
@@ -355,8 +430,16 @@ config_finish(struct config_change *change, int result)
 	json_t *in_force = NULL;
 	int status = EXIT_DONE;
 
-	if (result != 0 || check_own(change) != 0 ||
-	    (changed && config_commit_document(change) != 0)) {
+	if (result == 0)
+		check_own(change);
+	if (result == 0 && changed)
+		result = config_commit_document(change);
+	if (json_object_size(change->objections) > 0) {
+		config_object(change, result < 0, NULL);
+		answer_objections(change);
+		result = -1;
+	}
+	if (result != 0) {
 		status = cli_finish(change->cli, &change->answer);
 		config_close(change);
 		return status;

@@ -291,6 +291,50 @@ check_parameter(struct config_change *change, const struct parameter_edit *edit)
 	return check_in_session(change, edit);
 }
 
+/*
+ * Returns true if failoverd manages a parameter and it has this value already.
+ * A file was written for one host, so then one node with the value is enough.
+ */
+static bool
+is_in_force(struct config_change *change, const struct parameter_edit *edit)
+{
+	json_t *names, *facts;
+	const char *node, *same = NULL;
+	bool everywhere = true;
+
+	/* "" is reserved only if every value is; fsync = off stays refused. */
+	if (edit->value == NULL ||
+	    config_reserved(change, edit->name, "") == NULL)
+		return false;
+	names = json_pack("{s:b}", edit->name, 1);
+	json_object_foreach(change->facts, node, facts) {
+		json_t *found,
+		    *value = configuration_scope(facts, "paths", edit->name);
+
+		if (strcmp(edit->scope, CONFIGURATION_ALL) != 0 &&
+		    strcmp(edit->scope, node) != 0)
+			continue;
+		found = config_ask_parameters(change, node, names);
+		if (value == NULL)
+			value = configuration_scope(found, edit->name, "value");
+		if (json_is_string(value) &&
+		    postgres_same_value(json_string_value(value), edit->value,
+			json_text(edit->known, "unit")))
+			same = node;
+		else
+			everywhere = false;
+		json_decref(found);
+	}
+	json_decref(names);
+	if (same == NULL || (!everywhere && !change->from_file))
+		return false;
+	config_note(change,
+	    "%s already has this value%s%s; failoverd keeps managing it on "
+	    "each node.",
+	    edit->name, everywhere ? "" : " on ", everywhere ? "" : same);
+	return true;
+}
+
 /* ---- changing several parameters ---- */
 
 /*
@@ -374,7 +418,6 @@ config_set_parameters(struct config_change *change, const char *scope,
 	json_t *known, *value;
 	const char *name;
 	char exact[64];
-	int result = 0;
 
 	if (check_count(change, count_after(change, scope, values)) != 0)
 		return -1;
@@ -387,12 +430,13 @@ config_set_parameters(struct config_change *change, const char *scope,
 		edit = (struct parameter_edit){ scope, name,
 			json_string_value(value), json_object_get(known, name),
 			NULL };
-		result = check_parameter(change, &edit);
-		if (result == 0)
-			result = config_check_tls(change, scope, name,
-			    edit.value);
-		if (result != 0)
-			break;
+		if (is_in_force(change, &edit) ||
+		    config_object(change, check_parameter(change, &edit),
+			NULL) != 0 ||
+		    config_object(change,
+			config_check_tls(change, scope, name, edit.value),
+			NULL) != 0)
+			continue;
 		if (edit.value != NULL &&
 		    json_text(edit.known, "unit")[0] != '\0')
 			edit.value = postgres_exact_unit(edit.value, exact,
@@ -400,5 +444,5 @@ config_set_parameters(struct config_change *change, const char *scope,
 		edit_parameter(change, &edit);
 	}
 	json_decref(known);
-	return result;
+	return 0;
 }

@@ -175,6 +175,9 @@ config_tidy_rules(struct config_change *change, bool ident, char *text)
 		result = check_characters(change, line, number);
 		if (result == 0 && !ident)
 			result = tidy_line(change, line);
+		if (change->from_file &&
+		    config_object(change, result, NULL) != 0)
+			result = 0;
 		line += rule_list_line(line, 2) - line;
 	}
 	free(present);
