@@ -17,7 +17,7 @@
  * Reads a file and expands its include directives (PostgreSQL 16 and later) and
  * @file references.  A reference that cannot be read is left in place for
  * PostgreSQL to report.  Comments record which file the following lines come
- * from.  Returns the same codes as postgres_file_read().  [worker]
+ * from.  Returns the same codes as file_load().  [worker]
  */
 int postgres_access_read(const char *path, unsigned major, char **text,
     char *errmsg);

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "../../src/postgres/config/postgres_startable.h"
-#include "host/postgres_file.h"
+#include "lib/file.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_overrides.h"
 #include "tap.h"
@@ -45,7 +45,7 @@ path_of(const char *name)
 static void
 put(const char *name, const char *text)
 {
-	if (postgres_file_write(path_of(name), text, 0600, NULL, errmsg) != 0)
+	if (file_replace(path_of(name), text, 0600, errmsg) != 0)
 		exit(1);
 }
 
@@ -55,9 +55,7 @@ get(const char *name)
 	static char *text;
 
 	free(text);
-	return postgres_file_read(path_of(name), &text, errmsg) == 0 ?
-	    text :
-	    "no file";
+	return file_load(path_of(name), &text, errmsg) == 0 ? text : "no file";
 }
 
 static void

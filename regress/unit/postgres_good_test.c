@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
+#include "lib/file.h"
 #include "postgres/postgres.h"
 #include "tap.h"
 
@@ -58,7 +58,7 @@ has(const char *name, const char *text)
 	char *whole;
 	bool found;
 
-	if (postgres_file_read(at(name), &whole, errmsg) != 0)
+	if (file_load(at(name), &whole, errmsg) != 0)
 		return false;
 	found = strstr(whole, text) != NULL;
 	free(whole);

@@ -84,7 +84,7 @@ get(const char *name)
 	static char *text;
 
 	free(text);
-	if (postgres_file_read(at(name), &text, errmsg) != 0)
+	if (file_load(at(name), &text, errmsg) != 0)
 		text = strdup("(no file)");
 	return text;
 }
@@ -1486,7 +1486,7 @@ test_places(void)
 	    "a tablespace");
 	is_int(postgres_note_places(&pg, errmsg), 0, "noted");
 	snprintf(file, sizeof(file), "%s", at("state/markers/tablespaces"));
-	is_int(postgres_file_read(file, &text, errmsg), 0, "in a file");
+	is_int(file_load(file, &text, errmsg), 0, "in a file");
 	ok(places_find(text, "pg_wal", path) && strcmp(path, at("wal")) == 0,
 	    "the WAL is there");
 	ok(places_find(text, "16384", path) && strcmp(path,

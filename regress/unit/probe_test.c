@@ -26,9 +26,9 @@
 
 #include "../../src/postgres/sql/probe_session.h"
 #include "guard/procfs.h"
-#include "host/postgres_file.h"
 #include "lib/clock.h"
 #include "lib/child.h"
+#include "lib/file.h"
 #include "postgres/probe_sql.h"
 #include "postgres/stage.h"
 #include "tap.h"
@@ -608,7 +608,7 @@ test_role(void)
 	    "settings can be changed and put back");
 	log = strdup("");
 	free(log);
-	if (postgres_file_read(n1.pg.log_file, &log, errmsg) != 0)
+	if (file_load(n1.pg.log_file, &log, errmsg) != 0)
 		bail_out("could not read the log");
 	ok(strstr(log, "SCRAM-SHA-256$") == NULL && strstr(log, "pa:ss") ==
 	    NULL, "neither password nor verifier is in the server's log");
@@ -1156,9 +1156,8 @@ test_stale_session(void)
 	write_owned(&n1, NULL, next);
 	reload(&n1);
 	ok(until(postmaster_has_list(&n1, next)), "another list is in force");
-	if (postgres_file_read(n1.pg.config_file, &good, errmsg) != 0 ||
-	    postgres_file_write(n1.pg.config_file, "a = b c\n", 0600, NULL,
-	    errmsg) != 0)
+	if (file_load(n1.pg.config_file, &good, errmsg) != 0 ||
+	    file_replace(n1.pg.config_file, "a = b c\n", 0600, errmsg) != 0)
 		bail_out("could not break the configuration");
 	list = look_once(&n1);
 	is_text(list, before, "a session that reads too late keeps the old one");
@@ -1167,8 +1166,7 @@ test_stale_session(void)
 	list = look_once(&n1);
 	is_text(list, next, "a new one shows what is in force");
 
-	if (postgres_file_write(n1.pg.config_file, good, 0600, NULL,
-	    errmsg) != 0)
+	if (file_replace(n1.pg.config_file, good, 0600, errmsg) != 0)
 		bail_out("could not mend the configuration");
 	free(good);
 	write_owned(&n1, NULL, before);

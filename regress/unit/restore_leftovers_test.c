@@ -18,8 +18,8 @@ put(const char *name, const char *text)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
-	return postgres_path(path, node.data_dir, name, errmsg) == 0 &&
-	    postgres_file_show(path, text, 0600, errmsg) == 0;
+	return path_store(path, node.data_dir, name, errmsg) == 0 &&
+	    file_replace_unsynced(path, text, 0600, errmsg) == 0;
 }
 
 int

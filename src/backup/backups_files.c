@@ -7,16 +7,14 @@
  */
 #include "backups_internal.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/kept_repositories.h"
-#include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
@@ -119,13 +117,10 @@ static int
 show(const struct backups *backups, const char *name, const char *text,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-
 	if (text == NULL)
 		return 0;
-	return postgres_path(path, backups->dir, name, errmsg) != 0 ?
-	    -1 :
-	    postgres_file_show(path, text, 0600, errmsg);
+	return file_replace_unsynced(PATH_JOIN(backups->dir, name), text, 0600,
+	    errmsg);
 }
 
 /*
@@ -138,18 +133,16 @@ make_directory(const struct backups *backups, const struct conf *conf,
 {
 	char path[CONF_PATH_MAX], fresh[CONF_PATH_MAX];
 
-	if (mkdir(backups->dir, 0700) != 0 && errno != EEXIST)
-		return fail(errmsg, "could not create directory \"%s\": %s",
-		    backups->dir, strerror(errno));
-	if (postgres_path(path, backups->dir, "node.conf", errmsg) != 0 ||
+	if (directory_make(backups->dir, 0700, errmsg) != 0)
+		return -1;
+	if (path_store(path, backups->dir, "node.conf", errmsg) != 0 ||
 	    conf_write(conf, path, errmsg) != 0 ||
-	    postgres_path(path, backups->dir, "ssh", errmsg) != 0 ||
-	    postgres_path(fresh, backups->dir, "ssh.new", errmsg) != 0)
+	    path_store(path, backups->dir, "ssh", errmsg) != 0 ||
+	    path_store(fresh, backups->dir, "ssh.new", errmsg) != 0)
 		return -1;
 	(void)unlink(fresh);
 	if (symlink(backups->program, fresh) != 0 || rename(fresh, path) != 0)
-		return fail(errmsg, "could not create symbolic link \"%s\": %s",
-		    path, strerror(errno));
+		return file_fail(errmsg, "create symbolic link", path);
 	return 0;
 }
 

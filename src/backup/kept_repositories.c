@@ -7,16 +7,14 @@
  */
 #include "backup/kept_repositories.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "backup/backups.h"
-#include "host/postgres_file.h"
 #include "lib/clock.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -46,11 +44,11 @@ write_secret(const char *dir, json_t *repository, const char *kind,
 		return 0;
 	snprintf(name, sizeof(name), "%.8s.%s", json_text(repository, "mark"),
 	    kind);
-	if (postgres_path(path, dir, name, errmsg) != 0)
+	if (path_store(path, dir, name, errmsg) != 0)
 		return -1;
 	snprintf(name, sizeof(name), "%s_file", kind);
 	json_object_set_new(repository, name, control_text(path));
-	return postgres_file_write(path, text, 0600, NULL, errmsg);
+	return file_replace(path, text, 0600, errmsg);
 }
 
 static int
@@ -98,7 +96,7 @@ write_list(const char *dir, const json_t *list, uint64_t system_identifier,
 	text = json_line(json_pack("{s:o,s:I,s:o}", "repositories", copy,
 	    "time_us", (json_int_t)clock_wall_us(), "system_identifier",
 	    json_sprintf("%" PRIu64, system_identifier)));
-	if (text != NULL && postgres_path(path, dir, KEPT_LIST, errmsg) == 0)
+	if (text != NULL && path_store(path, dir, KEPT_LIST, errmsg) == 0)
 		result = file_write_text(path, text, errmsg);
 	free(text);
 	return result;
@@ -108,17 +106,14 @@ int
 kept_repositories_write(const struct conf *conf, json_t *list,
     uint64_t system_identifier, char *errmsg)
 {
-	char dir[CONF_PATH_MAX];
+	const char *dir = PATH_JOIN(conf->state_dir, KEPT_DIRECTORY);
 	json_t *one;
 	size_t i;
 
 	if (json_array_size(list) == 0)
 		return 0;
-	if (postgres_path(dir, conf->state_dir, KEPT_DIRECTORY, errmsg) != 0)
+	if (directory_make(dir, 0700, errmsg) != 0)
 		return -1;
-	if (mkdir(dir, 0700) != 0 && errno != EEXIST)
-		return fail(errmsg, "could not create directory \"%s\": %s",
-		    dir, strerror(errno));
 	if (write_list(dir, list, system_identifier, errmsg) != 0)
 		return -1;
 	json_array_foreach(list, i, one)

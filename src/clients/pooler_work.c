@@ -345,7 +345,7 @@ resume_run(struct pooler_work *work)
 
 	memcpy(admin, work->admin, sizeof(admin));
 	if (consoles != NULL &&
-	    postgres_file_read(work->marker, &text, work->errmsg) == 0) {
+	    file_load(work->marker, &text, work->errmsg) == 0) {
 		count = strchr(text, '\t') == NULL ?
 		    resume_all(work, admin, consoles) :
 		    read_paused(text, consoles, "RESUME");
@@ -417,7 +417,7 @@ pause_run(struct pooler_work *work)
 
 	memcpy(admin, work->admin, sizeof(admin));
 	if (consoles == NULL ||
-	    postgres_file_read(work->marker, &before, work->errmsg) < 0)
+	    file_load(work->marker, &before, work->errmsg) < 0)
 		goto out;
 	work->errmsg[0] = '\0';
 	if (before != NULL)
@@ -480,8 +480,7 @@ write_ini(struct pooler_work *work)
 
 	snprintf(temporary, sizeof(temporary), "%s.%s.tmp", work->ini,
 	    work->node);
-	if (text != NULL &&
-	    postgres_file_read(work->ini, &before, errmsg) == 0 &&
+	if (text != NULL && file_load(work->ini, &before, errmsg) == 0 &&
 	    strcmp(text, before) == 0)
 		result = 0;
 	else if (text != NULL)

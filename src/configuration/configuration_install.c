@@ -104,15 +104,13 @@ install_settings(struct installer *in)
 	const json_t *changes = json_object_get(in->document, "changes");
 	const struct config_edit edit = { reset_altered, in,
 		.patience_ms = FILE_PATIENTLY_MS };
-	char path[PATH_MAX];
 	int result = write_values(in);
 	size_t i;
 
 	if (result != 0 || json_number_of(in->record, "version") == version)
 		return result;
-	snprintf(path, sizeof(path), "%s/" POSTGRES_AUTO_CONF,
-	    in->pg->data_dir);
-	result = postgres_edit(path, edit, in->errmsg);
+	result = postgres_edit(PATH_JOIN(in->pg->data_dir, POSTGRES_AUTO_CONF),
+	    edit, in->errmsg);
 	if (result < 0)
 		return -1;
 	in->install->changed |= result > 0;
@@ -130,14 +128,12 @@ install_settings(struct installer *in)
 static bool
 has_untried(const struct installer *in, const char *scope)
 {
-	char kept[CONF_PATH_MAX], ran[CONFIGURATION_VALUE_MAX + 1];
-	char wanted[CONFIGURATION_VALUE_MAX + 1], errmsg[ERRMSG_MAX];
+	const char *kept = PATH_JOIN(in->pg->state_dir, POSTGRES_KEPT_CONF);
+	char ran[CONFIGURATION_VALUE_MAX + 1];
+	char wanted[CONFIGURATION_VALUE_MAX + 1];
 	const char *name, *value;
 	json_t *former;
 
-	if (postgres_path(kept, in->pg->state_dir, POSTGRES_KEPT_CONF,
-		errmsg) != 0)
-		return false;
 	json_object_foreach(configuration_scope(in->document, "before_restart",
 				scope),
 	    name, former) {
@@ -223,13 +219,12 @@ install_rules(struct installer *in, bool ident)
 static int
 install_and_record(struct installer *in)
 {
-	char path[CONF_PATH_MAX], *text;
+	const char *path = PATH_JOIN(in->pg->state_dir,
+	    CONFIGURATION_DIRECTORY "/installed");
+	char *text;
 	json_t *before;
 	int result = 0;
 
-	if (postgres_path(path, in->pg->state_dir,
-		CONFIGURATION_DIRECTORY "/installed", in->errmsg) != 0)
-		return -1;
 	before = json_load_file(path, 0, NULL);
 	in->record = json_number_of(before, "member") ==
 		in->install->member_id ?

@@ -8,7 +8,6 @@
  */
 #include "configuration/configuration_store.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -52,8 +51,7 @@ read_text(const char *path, char *errmsg)
 	char *text;
 
 	if (stat(path, &st) != 0) {
-		fail(errmsg, "could not open file \"%s\": %s", path,
-		    strerror(errno));
+		file_fail(errmsg, "open file", path);
 		return NULL;
 	}
 	text = malloc((size_t)st.st_size + 1);
@@ -77,8 +75,7 @@ write_piece(const char *path, size_t offset, const char *piece, char *errmsg)
 
 	if (fd < 0 || lseek(fd, (off_t)offset, SEEK_SET) < 0 ||
 	    file_write_all(fd, piece, strlen(piece)) != 0)
-		result = fail(errmsg, "could not write file \"%s\": %s", path,
-		    strerror(errno));
+		result = file_fail(errmsg, "write file", path);
 	if (fd >= 0)
 		close(fd);
 	return result;

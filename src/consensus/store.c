@@ -110,10 +110,8 @@ put_file(const char *state_dir, const char *name, const void *head,
 	const struct file_writing how = { .head = head, .head_len = head_len,
 	    .bytes = body, .len = body_len, .mode = 0600,
 	    .sync = FILE_SYNC_DATA };
-	char path[PATH_MAX + FILE_NAME_MAX];
 
-	snprintf(path, sizeof(path), "%s/%s", state_dir, name);
-	return file_write(path, &how, errmsg);
+	return file_write(PATH_JOIN(state_dir, name), &how, errmsg);
 }
 
 /* Without it a lost state.N would look like a node that never was anybody. */
@@ -151,8 +149,7 @@ open_dir(const char *state_dir, char *errmsg)
 		return fail(errmsg, "state directory \"%s\" does not exist. "
 		    "Create it with: install -d -m 700 %s", state_dir,
 		    state_dir);
-	return fail(errmsg, "could not open directory \"%s\": %s", state_dir,
-	    strerror(errno));
+	return file_fail(errmsg, "open directory", state_dir);
 }
 
 static void
@@ -312,11 +309,9 @@ read_file(int dir, const char *name, const char *path, void *body,
 		return 1;
 	}
 	if (fd < 0)
-		return fail(errmsg, "could not open file \"%s\": %s", path,
-		    strerror(errno));
+		return file_fail(errmsg, "open file", path);
 	if (fstat(fd, &st) != 0) {
-		fail(errmsg, "could not stat file \"%s\": %s", path,
-		    strerror(errno));
+		file_fail(errmsg, "stat file", path);
 		goto out;
 	}
 	if (!S_ISREG(st.st_mode) || st.st_size < FIXED_LEN ||
@@ -470,8 +465,7 @@ load_newest(int dir, const char *state_dir, uint64_t generation,
 	if (fsync(dir) != 0) {
 		memset(identity, 0, sizeof(*identity));
 		*body_len = 0;
-		return fail(errmsg, "could not fsync directory \"%s\": %s",
-		    state_dir, strerror(errno));
+		return file_fail(errmsg, "fsync directory", state_dir);
 	}
 	*found = STORE_WHOLE;
 	if (scan_dir(dir, state_dir, SWEEP_OLDER, &generation, errmsg) != 0)
@@ -497,8 +491,7 @@ store_load(const char *state_dir, struct store_identity *identity,
 	if (dir < 0)
 		return -1;
 	if (fstat(dir, &st) != 0)
-		fail(errmsg, "could not stat directory \"%s\": %s", state_dir,
-		    strerror(errno));
+		file_fail(errmsg, "stat directory", state_dir);
 	else if (check_mode(&st, state_dir, 0700, errmsg) == 0 &&
 	    scan_dir(dir, state_dir, SWEEP_LEFTOVERS, store_generation,
 	    errmsg) == 0)

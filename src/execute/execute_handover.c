@@ -15,6 +15,7 @@
 #include "execute/work_handover.h"
 #include "execute_rejoin.h"
 #include "handover_internal.h"
+#include "lib/file.h"
 #include "lib/log.h"
 
 #define FALLS_MAX 3
@@ -235,11 +236,10 @@ copies_dropped(struct execute *ex, const char *error, int row_count,
 static void
 drop_slot_copies(struct execute *ex)
 {
-	char record[CONF_PATH_MAX + sizeof("/" SLOT_COPIES_FILE)];
+	const char *record = PATH_JOIN(ex->local->conf.state_dir,
+	    SLOT_COPIES_FILE);
 	const char *const params[] = { record };
 
-	snprintf(record, sizeof(record), "%s/" SLOT_COPIES_FILE,
-	    ex->local->conf.state_dir);
 	execute_sql(ex, "drop this standby's copies of the primary's slots",
 	    SQL_DROP_SLOT_COPIES,
 	    "SELECT slot_name, pg_drop_replication_slot(slot_name) "

@@ -22,6 +22,7 @@
 #include "health/check_tls.h"
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
+#include "lib/file.h"
 #include "lib/log.h"
 #include "lib/workers.h"
 #include "net/password.h"
@@ -271,11 +272,10 @@ static void
 ask_server(struct look *look, bool often)
 {
 	struct probe *probe = look->server->probe;
-	char kept[CONF_PATH_MAX + 16];
+	const char *kept = PATH_JOIN(look->local->conf.state_dir,
+	    POSTGRES_KEPT_CONF);
 	const char *params[2] = { look->facts.owned_file, kept };
 
-	snprintf(kept, sizeof(kept), "%s/" POSTGRES_KEPT_CONF,
-	    look->local->conf.state_dir);
 	look->asked_us = clock_wall_us();
 	look->loaded_us = probe_loaded_us(probe);
 	look->recalls = often && can_recall(look->checker,

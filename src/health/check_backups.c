@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "checker.h"
-#include "host/postgres_file.h"
+#include "lib/file.h"
 #include "membership/bootstrap_restore.h"
 
 bool
@@ -43,13 +43,13 @@ check_backups_decline(struct checker *checker)
 bool
 check_backups_look(const char *data_dir, bool settled)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	const char *path = PATH_JOIN(data_dir, NO_BACKUPS_FILE);
+	char errmsg[ERRMSG_MAX];
 
-	if (postgres_path(path, data_dir, NO_BACKUPS_FILE, errmsg) != 0 ||
-	    access(path, F_OK) != 0)
+	if (access(path, F_OK) != 0)
 		return false;
 	/* A removal that fails is tried again at the next check. */
 	if (settled)
-		(void)postgres_file_remove(path, errmsg);
+		(void)file_remove(path, errmsg);
 	return !settled;
 }

@@ -13,7 +13,7 @@
 
 #include "execute/server.h"
 #include "health/check.h"
-#include "host/postgres_file.h"
+#include "lib/file.h"
 #include "lib/log.h"
 #include "lib/workers.h"
 #include "postgres/probe.h"
@@ -163,7 +163,7 @@ write_run(uv_work_t *work)
 	struct follow *f = work->data;
 	char errmsg[ERRMSG_MAX];
 
-	if (postgres_file_write(f->path, f->record, 0600, NULL, errmsg) != 0)
+	if (file_replace(f->path, f->record, 0600, errmsg) != 0)
 		log_warning("act", "%s", errmsg);
 }
 

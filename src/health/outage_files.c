@@ -9,7 +9,6 @@
  */
 #include "outage_internal.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +21,6 @@
 #include "execute/server.h"
 #include "guard/procfs.h"
 #include "lib/crc32c.h"
-#include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "lib/workers.h"
@@ -60,8 +58,7 @@ write_in_place(struct outage_write *job)
 
 	if (fd < 0 || file_write_all(fd, job->bytes, job->len) != 0 ||
 	    fdatasync(fd) != 0)
-		result = fail(job->errmsg, "could not write file \"%s\": %s",
-		    job->path, strerror(errno));
+		result = file_fail(job->errmsg, "write file", job->path);
 	if (fd >= 0)
 		(void)close(fd);
 	return result;
@@ -203,14 +200,13 @@ outage_files_turn(struct outage_keeper *keeper)
 static bool
 read_body(const struct local *local, const char *name, struct reader *reader)
 {
-	char path[CONF_PATH_MAX + 32];
+	const char *path = PATH_JOIN(local->conf.state_dir, name);
 	const uint8_t *body;
 	ssize_t size;
 	uint32_t crc;
 	size_t len;
 	int fd;
 
-	conf_state_path(&local->conf, path, sizeof(path), name);
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 	if (fd < 0)
 		return false;
@@ -234,13 +230,12 @@ read_body(const struct local *local, const char *name, struct reader *reader)
 static bool
 is_outdated(const struct local *local, const struct service_stamp *stamp)
 {
-	char name[32], path[CONF_PATH_MAX + 32];
+	char name[32];
 	struct stat st;
 
 	(void)snprintf(name, sizeof(name), "state.%llu",
 	    (unsigned long long)raftio_store_generation(local->raftio));
-	conf_state_path(&local->conf, path, sizeof(path), name);
-	return stat(path, &st) != 0 ||
+	return stat(PATH_JOIN(local->conf.state_dir, name), &st) != 0 ||
 	    (int64_t)st.st_mtime * 1000 > stamp->due_ms + STAMP_IDLE_MS;
 }
 

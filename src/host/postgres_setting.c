@@ -16,6 +16,7 @@
 
 #include "core/typed.h"
 #include "host/postgres_file.h"
+#include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/json_text.h"
 
@@ -213,7 +214,7 @@ postgres_walk(struct config_walk *walk, const char *path)
 		return;
 	/* Opening a pipe would block. */
 	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
-		(void)postgres_file_read(path, &text, errmsg);
+		(void)file_load(path, &text, errmsg);
 	if (walk->file != NULL)
 		walk->file(walk->arg, path, text);
 	CONFIG_EACH_LINE(line, text) {
@@ -315,7 +316,7 @@ replace(const char *path, const struct config_edit *edit, const char *text,
 	const mode_t mode = edit->mode != 0 ? edit->mode : 0600;
 
 	if (edit->at_once)
-		return postgres_file_write(path, edited, mode, NULL, errmsg);
+		return file_replace(path, edited, mode, errmsg);
 	if (file_check_saved(path, text, errmsg) != 0)
 		return FILE_BEING_SAVED;
 	if (text != NULL && edit->keep_as != NULL &&
@@ -338,7 +339,7 @@ postgres_edit(const char *path, struct config_edit edit, char *errmsg)
 	do {
 		struct text_buffer out = { 0 };
 
-		if (postgres_file_read(path, &text, errmsg) < 0)
+		if (file_load(path, &text, errmsg) < 0)
 			return -1;
 		result = edit.rewrite(edit.arg, text, &out);
 		edited = text_finish(&out, errmsg);

@@ -237,7 +237,6 @@ char *
 support_read(const struct conf *conf, const char *name, size_t max,
     size_t *len)
 {
-	char path[CONF_PATH_MAX + 64];
 	size_t i;
 
 	*len = 0;
@@ -252,7 +251,5 @@ support_read(const struct conf *conf, const char *name, size_t max,
 		return read_end(files[i].path, max, len);
 	if (files[i].path[0] == '\0')
 		return read_end(conf->file, max, len);
-	snprintf(path, sizeof(path), "%s/%s", conf->state_dir,
-	    files[i].path);
-	return read_end(path, max, len);
+	return read_end(PATH_JOIN(conf->state_dir, files[i].path), max, len);
 }

@@ -10,7 +10,6 @@
  */
 #include "lib/child.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -292,8 +291,7 @@ spawn(struct child *child, bool dies_with_caller, char *errmsg)
 	const int *fds = process.fds;
 
 	if (fds[0] == -1 || fds[1] == -1 || fds[2] == -1) {
-		fail(errmsg, "could not run \"%s\": %s", process.argv[0],
-		    strerror(errno));
+		file_fail(errmsg, "run", process.argv[0]);
 	} else {
 		/* Programs expect their stdin to block. */
 		fcntl(fds[0], F_SETFL, fcntl(fds[0], F_GETFL) & ~O_NONBLOCK);

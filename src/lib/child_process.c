@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/reason.h"
 
 #define FD_FALLBACK_MAX 1024
@@ -121,8 +122,7 @@ child_spawn(const struct child_process *process, char *errmsg)
 	(void)pthread_sigmask(SIG_BLOCK, &all, &before);
 	if (pipe2(report, O_CLOEXEC) != 0 ||
 	    (pid = fork_program(process, report)) < 0)
-		fail(errmsg, "could not run \"%s\": %s", process->argv[0],
-		    strerror(errno));
+		file_fail(errmsg, "run", process->argv[0]);
 	(void)pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return pid;
 }
@@ -135,8 +135,7 @@ child_spawn_logged(struct child_process process, const char *log, char *errmsg)
 	pid_t pid;
 
 	if (fd < 0)
-		return fail(errmsg, "could not create file \"%s\": %s", log,
-		    strerror(errno));
+		return file_fail(errmsg, "create file", log);
 	process.fds[0] = -1;
 	process.fds[1] = process.fds[2] = fd;
 	pid = child_spawn(&process, errmsg);

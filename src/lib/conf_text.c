@@ -67,8 +67,7 @@ read_file(const char *path, char *text, size_t size, size_t *len, char *errmsg)
 		    "\"failoverctl clone-standby\" for other nodes",
 		    path, strerror(errno));
 	if (fd < 0)
-		return fail(errmsg, "could not open file \"%s\": %s", path,
-		    strerror(errno));
+		return file_fail(errmsg, "open file", path);
 	if (fstat(fd, &st) == 0 && !S_ISREG(st.st_mode)) {
 		close(fd);
 		return fail(errmsg, "\"%s\" is not a regular file", path);
@@ -76,8 +75,7 @@ read_file(const char *path, char *text, size_t size, size_t *len, char *errmsg)
 	n = file_read_all(fd, text, size);
 	*len = n > 0 ? (size_t)n : 0;
 	if (n < 0)
-		fail(errmsg, "could not read file \"%s\": %s", path,
-		    strerror(errno));
+		file_fail(errmsg, "read file", path);
 	close(fd);
 	if (n < 0)
 		return -1;

@@ -122,8 +122,7 @@ file_exists(const char *path, char *errmsg)
 		return 1;
 	if (errno == ENOENT || errno == ENOTDIR)
 		return 0;
-	return fail(errmsg, "could not access file \"%.300s\": %s", path,
-	    strerror(errno));
+	return file_fail(errmsg, "access file", path);
 }
 
 static int

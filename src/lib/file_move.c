@@ -122,11 +122,10 @@ file_move_entries(const char *from, const char *to, char *errmsg)
 static bool
 is_on_parent_device(const char *path)
 {
-	char parent[PATH_MAX];
 	struct stat st, above;
 
-	snprintf(parent, sizeof(parent), "%s/..", path);
-	return stat(path, &st) == 0 && stat(parent, &above) == 0 &&
+	return stat(path, &st) == 0 &&
+	    stat(PATH_JOIN(path, ".."), &above) == 0 &&
 	    st.st_dev == above.st_dev;
 }
 

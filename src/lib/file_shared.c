@@ -81,15 +81,14 @@ is_within(const struct timespec *then, int64_t ms)
 static bool
 is_being_saved(const char *path)
 {
-	char directory[PATH_MAX];
 	struct stat st;
 
 	if (stat(path, &st) == 0)
 		return is_within(&st.st_mtim,
 			   st.st_size == 0 ? FILE_GAP_MS : FILE_QUIET_MS) ||
 		    file_has_writer(path);
-	file_directory_of(path, directory, sizeof(directory));
-	return stat(directory, &st) == 0 && is_within(&st.st_mtim, FILE_GAP_MS);
+	return stat(PATH_PARENT(path), &st) == 0 &&
+	    is_within(&st.st_mtim, FILE_GAP_MS);
 }
 
 /*

@@ -7,12 +7,12 @@
 #include "lib/text_lines.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/fail.h"
+#include "lib/file.h"
 
 #define BOM "\xEF\xBB\xBF"
 
@@ -116,8 +116,7 @@ text_lines_read(const char *path, char *errmsg)
 	if (file != NULL)
 		len = fread(bytes, 1, TEXT_LINES_MAX_BYTES + 1, file);
 	if (file == NULL || ferror(file))
-		fail(errmsg, "could not read file \"%s\": %s", path,
-		    strerror(errno));
+		file_fail(errmsg, "read file", path);
 	else if (len > TEXT_LINES_MAX_BYTES)
 		fail(errmsg, "\"%s\" is larger than 1 MB", path);
 	else

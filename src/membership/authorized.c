@@ -13,8 +13,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/file_shared.h"
 
 #define DIGITS	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
@@ -75,8 +75,7 @@ replace_key(const char *file, const char *old, size_t old_len, const char *new,
 	char path[PATH_MAX], *text = NULL, *changed = NULL;
 	int result;
 
-	if (realpath(file, path) != NULL && postgres_file_read(path, &text,
-	    errmsg) < 0)
+	if (realpath(file, path) != NULL && file_load(path, &text, errmsg) < 0)
 		return -1;
 	if (text != NULL)
 		changed = exchange(text, old, old_len, new, new_len);

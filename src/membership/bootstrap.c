@@ -70,15 +70,13 @@ make_directory(const struct found *f, const char *name, char *errmsg)
 static int
 make_pki(struct found *f)
 {
-	char ca_key[CONF_PATH_MAX + 64], ca[CONF_PATH_MAX + 64];
-	char key[CONF_PATH_MAX + 64], cert[CONF_PATH_MAX + 64];
-	char csr[PEM_MAX], pem[PEM_MAX], own_ca[CONF_PATH_MAX + 64];
+	const char *ca_key = PATH_JOIN(f->conf.state_dir, "secrets/ca.key");
+	const char *ca = PATH_JOIN(f->conf.state_dir, "tls/ca.crt");
+	const char *key = PATH_JOIN(f->conf.state_dir, "tls/node.key");
+	const char *cert = PATH_JOIN(f->conf.state_dir, "tls/node.crt");
+	const char *own_ca = PATH_JOIN(f->conf.state_dir, "secrets/ca.crt");
+	char csr[PEM_MAX], pem[PEM_MAX];
 
-	conf_state_path(&f->conf, own_ca, sizeof(own_ca), "secrets/ca.crt");
-	conf_state_path(&f->conf, ca_key, sizeof(ca_key), "secrets/ca.key");
-	conf_state_path(&f->conf, ca, sizeof(ca), "tls/ca.crt");
-	conf_state_path(&f->conf, key, sizeof(key), "tls/node.key");
-	conf_state_path(&f->conf, cert, sizeof(cert), "tls/node.crt");
 	if (tls_make_ca(f->conf.cluster, ca_key, own_ca, f->errmsg) != 0 ||
 	    file_read_text(own_ca, pem, sizeof(pem), f->errmsg) != 0 ||
 	    file_write_text(ca, pem, f->errmsg) != 0 ||
@@ -94,9 +92,9 @@ static int
 ask_for_certificate(struct found *f, const char *key, const char *cert,
     const char *ca)
 {
-	char csr_file[CONF_PATH_MAX + 64], csr[PEM_MAX];
+	const char *csr_file = PATH_JOIN(f->conf.state_dir, "tls/node.csr");
+	char csr[PEM_MAX];
 
-	conf_state_path(&f->conf, csr_file, sizeof(csr_file), "tls/node.csr");
 	if ((access(key, F_OK) == 0 ? tls_repeat_request(f->conf.node, key,
 	    csr, f->errmsg) : tls_make_request(f->conf.node, key, csr,
 	    f->errmsg)) != 0 || file_write_text(csr_file, csr, f->errmsg) != 0)
@@ -114,17 +112,15 @@ ask_for_certificate(struct found *f, const char *key, const char *cert,
 static int
 take_pki(struct found *f)
 {
-	char ca[CONF_PATH_MAX + 64], key[CONF_PATH_MAX + 64];
-	char cert[CONF_PATH_MAX + 64], own_ca[CONF_PATH_MAX + 64];
-	char ca_key[CONF_PATH_MAX + 64], pem[PEM_MAX], ca_pem[PEM_MAX];
+	const char *ca = PATH_JOIN(f->conf.state_dir, "tls/ca.crt");
+	const char *key = PATH_JOIN(f->conf.state_dir, "tls/node.key");
+	const char *cert = PATH_JOIN(f->conf.state_dir, "tls/node.crt");
+	const char *own_ca = PATH_JOIN(f->conf.state_dir, "secrets/ca.crt");
+	const char *ca_key = PATH_JOIN(f->conf.state_dir, "secrets/ca.key");
+	char pem[PEM_MAX], ca_pem[PEM_MAX];
 	char errmsg[ERRMSG_MAX];
 	SSL_CTX *ctx;
 
-	conf_state_path(&f->conf, ca, sizeof(ca), "tls/ca.crt");
-	conf_state_path(&f->conf, key, sizeof(key), "tls/node.key");
-	conf_state_path(&f->conf, cert, sizeof(cert), "tls/node.crt");
-	conf_state_path(&f->conf, own_ca, sizeof(own_ca), "secrets/ca.crt");
-	conf_state_path(&f->conf, ca_key, sizeof(ca_key), "secrets/ca.key");
 	if (access(key, F_OK) != 0 || access(cert, F_OK) != 0 ||
 	    access(ca, F_OK) != 0)
 		return ask_for_certificate(f, key, cert, ca);
@@ -281,10 +277,10 @@ look_at_settings(struct found *f)
 static int
 look(struct found *f)
 {
-	char path[CONF_PATH_MAX + 64], hint[CONF_PATH_MAX + 128];
+	const char *path = PATH_JOIN(f->conf.state_dir, "tls/node.crt");
+	char hint[CONF_PATH_MAX + 128];
 	char errmsg[ERRMSG_MAX];
 
-	conf_state_path(&f->conf, path, sizeof(path), "tls/node.crt");
 	if (access(path, F_OK) == 0 && !f->external_ca) {
 		snprintf(hint, sizeof(hint), "If this node's previous cluster "
 		    "is no longer in use, move the contents of \"%.300s\" "
@@ -321,12 +317,11 @@ look(struct found *f)
 static int
 enable_checksums(struct found *f)
 {
-	char program[CONF_PATH_MAX + 16];
+	const char *program = PATH_JOIN(f->pg.bin_dir, "pg_checksums");
 	const char *const argv[] = { program, "--enable", "-D",
 		f->pg.data_dir, NULL };
 	char output[1024], errmsg[ERRMSG_MAX];
 
-	snprintf(program, sizeof(program), "%s/pg_checksums", f->pg.bin_dir);
 	if (!f->packaged || f->control.checksums ||
 	    run_program(argv, output, sizeof(output), errmsg) == 0)
 		return 0;

@@ -6,16 +6,14 @@
  */
 #include "membership/bootstrap_backup.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "execute/backup.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/child.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/log.h"
 
@@ -53,9 +51,8 @@ fetch(const struct postgres *pg, const struct conf *conf,
 	char error[ERRMSG_MAX];
 	int result;
 
-	if (mkdir(conf->data_dir, 0700) != 0 && errno != EEXIST)
-		return fail(errmsg, "could not create directory \"%.300s\": "
-		    "%s", conf->data_dir, strerror(errno));
+	if (directory_make(conf->data_dir, 0700, errmsg) != 0)
+		return -1;
 	order.cluster = conf->cluster;
 	order.node = conf->node;
 	order.data_dir = conf->data_dir;
@@ -74,14 +71,14 @@ fetch(const struct postgres *pg, const struct conf *conf,
 static int
 prepare(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX], changes[2048];
+	char changes[2048];
 
-	if (postgres_take_over(pg, false, changes, sizeof(changes),
-	    errmsg) != 0 || postgres_set_standby(pg, false, errmsg) != 0 ||
-	    postgres_path(path, pg->data_dir, "recovery.signal",
-	    errmsg) != 0)
+	if (postgres_take_over(pg, false, changes, sizeof(changes), errmsg) !=
+		0 ||
+	    postgres_set_standby(pg, false, errmsg) != 0)
 		return -1;
-	return postgres_file_write(path, "", 0600, NULL, errmsg);
+	return file_replace(PATH_JOIN(pg->data_dir, "recovery.signal"), "",
+	    0600, errmsg);
 }
 
 /* An include of ours stands there already: so has the file to. */
@@ -121,7 +118,7 @@ recover(const struct postgres *pg, const struct settings *settings,
 		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
 	};
 
-	if (postgres_path(program, pg->bin_dir, "postgres", errmsg) != 0)
+	if (path_store(program, pg->bin_dir, "postgres", errmsg) != 0)
 		return -1;
 	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
 	return child_run(argv, env, NULL,

@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "core/mutant.h"
-#include "host/postgres_file.h"
 #include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -104,10 +103,7 @@ run(const struct found_source *source, enum backup_verb verb, bool dry_run,
 static bool
 has_file(const char *dir, const char *name)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
-	return postgres_path(path, dir, name, errmsg) == 0 &&
-	    access(path, F_OK) == 0;
+	return access(PATH_JOIN(dir, name), F_OK) == 0;
 }
 
 static json_t *
@@ -115,7 +111,7 @@ read_record(const struct postgres *pg)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
-	return postgres_path(path, pg->state_dir, RECORD, errmsg) != 0 ?
+	return path_store(path, pg->state_dir, RECORD, errmsg) != 0 ?
 	    NULL :
 	    json_load_file(path, 0, NULL);
 }
@@ -130,7 +126,7 @@ write_record(const struct postgres *pg, json_t *plan, json_t *result,
 	int status = fail(errmsg, "out of memory");
 
 	if (text != NULL &&
-	    postgres_path(path, pg->state_dir, RECORD, errmsg) == 0)
+	    path_store(path, pg->state_dir, RECORD, errmsg) == 0)
 		status = file_write_text(path, text, errmsg);
 	free(text);
 	return status;
@@ -139,11 +135,7 @@ write_record(const struct postgres *pg, json_t *plan, json_t *result,
 static int
 remove_record(const char *state_dir, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-
-	return postgres_path(path, state_dir, RECORD, errmsg) != 0 ?
-	    -1 :
-	    postgres_file_remove(path, errmsg);
+	return file_remove(PATH_JOIN(state_dir, RECORD), errmsg);
 }
 
 bool
@@ -166,16 +158,14 @@ found_repository_end(const struct conf *conf, char *errmsg)
 static bool
 was_started_by_others(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text = NULL;
+	char errmsg[ERRMSG_MAX], *text = NULL;
 	bool others;
 
 	if (!has_file(pg->data_dir, "postmaster.opts"))
 		return false;
-	others = postgres_path(path, pg->data_dir, "postmaster.opts", errmsg) !=
-		0 ||
-	    postgres_file_read(path, &text, errmsg) != 0 ||
-	    postgres_path(path, pg->state_dir, "scratch/", errmsg) != 0 ||
-	    strstr(text, path) == NULL;
+	others = file_load(PATH_JOIN(pg->data_dir, "postmaster.opts"), &text,
+		     errmsg) != 0 ||
+	    strstr(text, PATH_JOIN(pg->state_dir, "scratch/")) == NULL;
 	free(text);
 	return others;
 }
@@ -320,11 +310,7 @@ keep_secret(const struct found_source *source, const struct postgres *pg,
 static int
 record_missing_backups(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-
-	if (postgres_path(path, pg->data_dir, NO_BACKUPS_FILE, errmsg) != 0)
-		return -1;
-	return file_write_text(path,
+	return file_write_text(PATH_JOIN(pg->data_dir, NO_BACKUPS_FILE),
 	    "This cluster was restored, and its backups have not been set up "
 	    "again.\n",
 	    errmsg);

@@ -18,7 +18,6 @@
 #include "bootstrap_repository.h"
 #include "core/shorten.h"
 #include "execute/execute.h"
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/log.h"
 #include "lib/marker.h"
@@ -240,12 +239,8 @@ bootstrap_resume(struct bootstrap *bootstrap)
 int
 bootstrap_abandon(const struct conf *conf, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-
-	return postgres_path(path, conf->state_dir, ABANDONED_FILE, errmsg) !=
-		0 ?
-	    -1 :
-	    postgres_file_write(path, "", 0600, NULL, errmsg);
+	return file_replace(PATH_JOIN(conf->state_dir, ABANDONED_FILE), "",
+	    0600, errmsg);
 }
 
 /*
@@ -255,12 +250,11 @@ bootstrap_abandon(const struct conf *conf, char *errmsg)
 static bool
 has_foreign_ca(const struct conf *conf)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text;
+	char errmsg[ERRMSG_MAX], *text;
 	bool foreign;
 
-	if (postgres_path(path, conf->state_dir, "secrets/ca.key", errmsg) !=
-		0 ||
-	    postgres_file_read(path, &text, errmsg) != 0)
+	if (file_load(PATH_JOIN(conf->state_dir, "secrets/ca.key"), &text,
+		errmsg) != 0)
 		return false;
 	foreign = strcmp(text, CERTIFICATE_ELSEWHERE) == 0;
 	free(text);
@@ -290,10 +284,7 @@ forget_entry(const char *path, const char *name, bool foreign_ca)
 static void
 forget_keys(const struct conf *conf)
 {
-	char path[CONF_PATH_MAX + 64];
-
-	conf_state_path(conf, path, sizeof(path), "secrets/ca.key");
-	if (access(path, F_OK) != 0)
+	if (access(PATH_JOIN(conf->state_dir, "secrets/ca.key"), F_OK) != 0)
 		return;
 	forget_entry(PATH_JOIN(conf->state_dir, "tls"), "tls",
 	    has_foreign_ca(conf));
@@ -303,12 +294,12 @@ forget_keys(const struct conf *conf)
 void
 bootstrap_forget(const struct conf *conf)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	const char *path = PATH_JOIN(conf->state_dir, ABANDONED_FILE);
+	char errmsg[ERRMSG_MAX];
 	bool foreign_ca;
 	struct walk walk;
 
-	if (postgres_path(path, conf->state_dir, ABANDONED_FILE, errmsg) != 0 ||
-	    access(path, F_OK) != 0)
+	if (access(path, F_OK) != 0)
 		return;
 	foreign_ca = has_foreign_ca(conf);
 	/* Keep the logs, which explain why the cluster was abandoned. */

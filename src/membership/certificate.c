@@ -253,11 +253,11 @@ add_cross(const struct certificate *own, char cert[PEM_MAX])
 bool
 certificate_is_external(const char *state_dir)
 {
-	char path[CONF_PATH_MAX + 64], text[PEM_MAX], errmsg[ERRMSG_MAX];
+	char text[PEM_MAX], errmsg[ERRMSG_MAX];
 	bool external;
 
-	snprintf(path, sizeof(path), "%s/secrets/ca.key", state_dir);
-	external = file_read_text(path, text, sizeof(text), errmsg) == 0 &&
+	external = file_read_text(PATH_JOIN(state_dir, "secrets/ca.key"), text,
+		       sizeof(text), errmsg) == 0 &&
 	    strcmp(text, CERTIFICATE_ELSEWHERE) == 0;
 	explicit_bzero(text, sizeof(text));
 	return external;

@@ -105,7 +105,7 @@ collect_include(void *arg, const char *file, const struct config_line *line)
 	postgres_include_path(file, line->value, path);
 	if (line->include == INCLUDE_DIR ||
 	    (line->include == INCLUDE_FILE &&
-		postgres_file_read(path, &text, errmsg) == 0))
+		file_load(path, &text, errmsg) == 0))
 		collect(arg, path, text);
 	free(text);
 }

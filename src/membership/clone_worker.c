@@ -439,10 +439,11 @@ json_t *
 clone_worker_describe(const struct clones *clones, const struct job *job,
     const json_t *args, const json_t *known, char *errmsg)
 {
-	char path[CONF_PATH_MAX + 64], ca[4 * PEM_MAX];
+	char ca[4 * PEM_MAX];
 
-	conf_state_path(&clones->local->conf, path, sizeof(path), "tls/ca.crt");
-	if (file_read_text(path, ca, sizeof(ca), errmsg) != 0)
+	if (file_read_text(PATH_JOIN(clones->local->conf.state_dir,
+			       "tls/ca.crt"),
+		ca, sizeof(ca), errmsg) != 0)
 		return NULL;
 	return json_pack("{s:s,s:o,s:o}", "ca", ca, "conf",
 	    make_conf(clones, job, args), "facts",
@@ -502,28 +503,30 @@ static json_t *
 worker_request(struct clone_worker *worker, const json_t *known)
 {
 	const struct conf *conf = &worker->clones->local->conf;
-	char key[CONF_PATH_MAX + 64], own_hosts[CONF_PATH_MAX];
+	char own_hosts[CONF_PATH_MAX];
 	char errmsg[ERRMSG_MAX], id[16];
 	const struct passwd *home = getpwuid(geteuid());
 	json_t *args = json_loads(worker->job.args, 0, NULL);
 	json_t *line = args == NULL ? NULL : clone_worker_describe(
 	    worker->clones, &worker->job, args, known, errmsg);
 
-	conf_state_path(conf, key, sizeof(key), "secrets/ssh_key");
 	snprintf(id, sizeof(id), "%u", worker->job.id);
 	snprintf(own_hosts, sizeof(own_hosts), "%s/.ssh/known_hosts",
 	    home != NULL && home->pw_dir != NULL ? home->pw_dir : "");
 	if (line != NULL)
-		json_object_update_new(line, json_pack(
-		    "{s:s,s:s,s:O?,s:O?,s:O?,s:s,s:[ss],s:O?,s:O?,s:o}",
-		    "op", operation(worker), "job", id,
-		    "host", json_object_get(args, "host"),
-		    "port", json_object_get(args, "port"),
-		    "user", json_object_get(args, "user"), "ssh_key", key,
-		    "known_hosts", conf->known_hosts, own_hosts,
-		    "accept_host_key", json_object_get(args, "accept_host_key"),
-		    "copy", json_object_get(args, "copy"),
-		    "tunnel", make_tunnel(worker)));
+		json_object_update_new(line,
+		    json_pack("{s:s,s:s,s:O?,s:O?,s:O?,s:s,s:[ss],s:O?,s:O?,s:"
+			      "o}",
+			"op", operation(worker), "job", id, "host",
+			json_object_get(args, "host"), "port",
+			json_object_get(args, "port"), "user",
+			json_object_get(args, "user"), "ssh_key",
+			PATH_JOIN(conf->state_dir, "secrets/ssh_key"),
+			"known_hosts", conf->known_hosts, own_hosts,
+			"accept_host_key",
+			json_object_get(args, "accept_host_key"), "copy",
+			json_object_get(args, "copy"), "tunnel",
+			make_tunnel(worker)));
 	json_decref(args);
 	return line;
 }

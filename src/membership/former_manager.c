@@ -55,7 +55,7 @@ lacks_include(const struct postgres *pg)
 	char errmsg[ERRMSG_MAX], *text;
 	bool lacks;
 
-	if (postgres_file_read(pg->config_file, &text, errmsg) != 0)
+	if (file_load(pg->config_file, &text, errmsg) != 0)
 		return false;
 	lacks = strstr(text, "overwritten by Patroni") != NULL &&
 	    strstr(text, POSTGRES_INCLUDE_MARK) == NULL;
@@ -82,13 +82,13 @@ static void
 inspect_run(uv_work_t *req)
 {
 	struct former_run *run = req->data;
-	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX];
 	pid_t before = run->found.pid;
 	json_t *description;
 
-	conf_state_path(&run->conf, path, sizeof(path), MANAGER_STATE_FILE);
 	if (run->to_save != NULL &&
-	    file_write_text(path, run->to_save, errmsg) != 0)
+	    file_write_text(PATH_JOIN(run->conf.state_dir, MANAGER_STATE_FILE),
+		run->to_save, errmsg) != 0)
 		log_warning("adopt", "%s", errmsg);
 	run->managed = access(run->pg.owned_file, F_OK) == 0;
 	look_for_manager(&run->pg, &run->found);
@@ -335,15 +335,14 @@ void
 former_open(struct former_manager *former, bool data_disk_answers)
 {
 	const struct postgres *pg = &former->server->pg;
-	char path[CONF_PATH_MAX + 64];
 	json_t *kept;
 
 	former->applied = json_object();
 	if (!former->local->conf.has_postgresql)
 		return;
-	conf_state_path(&former->local->conf, path, sizeof(path),
-	    MANAGER_STATE_FILE);
-	kept = json_load_file(path, 0, NULL);
+	kept = json_load_file(PATH_JOIN(former->local->conf.state_dir,
+				  MANAGER_STATE_FILE),
+	    0, NULL);
 	snprintf(former->found.is.unit, sizeof(former->found.is.unit), "%s",
 	    json_text(kept, "unit"));
 	snprintf(former->found.config, sizeof(former->found.config), "%s",

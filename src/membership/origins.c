@@ -280,12 +280,12 @@ save(struct origins *origins)
 static void
 begin(struct origins *origins)
 {
-	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX];
 	char text[ORIGINS_MAX * ORIGIN_LINE_MAX];
 
 	origins->begun = true;
-	conf_state_path(&origins->local->conf, path, sizeof(path), FILE_NAME);
-	if (file_read_text(path, text, sizeof(text), errmsg) == 0)
+	if (file_read_text(PATH_JOIN(origins->local->conf.state_dir, FILE_NAME),
+		text, sizeof(text), errmsg) == 0)
 		origin_parse(origins->table, text, origins->local->now);
 }
 

@@ -14,11 +14,10 @@ int
 password_read(const struct conf *conf, char *password, size_t size,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX + 64];
+	const char *path = PATH_JOIN(conf->state_dir,
+	    "secrets/replication_password");
 	size_t len;
 
-	conf_state_path(conf, path, sizeof(path),
-	    "secrets/replication_password");
 	if (file_read_text(path, password, size, errmsg) != 0)
 		return -1;
 	len = strcspn(password, "\r\n");

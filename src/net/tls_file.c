@@ -59,8 +59,7 @@ read_whole(const char *path, size_t *size, bool secret, char *errmsg)
 		return NULL;
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0 || fstat(fd, &st) != 0) {
-		fail(errmsg, "could not open file \"%s\": %s", path,
-		    strerror(errno));
+		file_fail(errmsg, "open file", path);
 		goto failed;
 	}
 	if (!S_ISREG(st.st_mode) || st.st_size <= 0 || st.st_size > FILE_MAX) {

@@ -195,10 +195,7 @@ pgbackrest_conf_parse(struct pgbackrest_conf *conf, const char *file,
 static const char *
 join(struct pgbackrest_conf *conf, const char *directory, const char *name)
 {
-	char path[2 * PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/%s", directory, name);
-	return keep(conf, path);
+	return keep(conf, PATH_JOIN(directory, name));
 }
 
 static int

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/json_text.h"
 
 #define COUNT(array)  (sizeof(array) / sizeof((array)[0]))
@@ -483,7 +484,7 @@ char *
 repository_conf_text(const struct repository_spec *spec, const char *secret,
     const struct conf *conf, bool by_ssh, char *errmsg)
 {
-	char channel[CONF_PATH_MAX + 32], *text = NULL;
+	char *text = NULL;
 	struct repository_location place;
 	json_t *options;
 	size_t size = 0;
@@ -499,10 +500,10 @@ repository_conf_text(const struct repository_spec *spec, const char *secret,
 	options = options_json(spec->options);
 	add_place(options, &place, by_ssh ? "" : conf->node);
 	add_rest(options, spec, secret);
-	snprintf(channel, sizeof(channel), "%s/" REPOSITORY_DIRECTORY "/ssh",
-	    conf->run_dir);
 	if (!by_ssh)
-		json_object_set_new(options, "cmd-ssh", json_string(channel));
+		json_object_set_new(options, "cmd-ssh",
+		    json_string(PATH_JOIN(conf->run_dir,
+			REPOSITORY_DIRECTORY "/ssh")));
 	put_conf(out, options, spec, conf);
 	json_decref(options);
 	if (fclose(out) == 0)

@@ -52,13 +52,12 @@ parse_major(const char *text)
 static int
 read_major(struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX], *text;
+	char *text;
 	int result;
 
 	pg->major = 0;
-	if (postgres_path(path, pg->data_dir, "PG_VERSION", errmsg) != 0)
-		return -1;
-	result = postgres_file_read(path, &text, errmsg);
+	result = file_load(PATH_JOIN(pg->data_dir, "PG_VERSION"), &text,
+	    errmsg);
 	if (result == 1)
 		return 0;
 	if (result != 0)
@@ -144,9 +143,9 @@ find_named_file(const struct postgres *pg, const char *setting,
 
 	if (!postgres_find_setting(pg->config_file, setting, pg->owned_file,
 	    value, sizeof(value)) || value[0] == '\0')
-		return postgres_path(file, pg->data_dir, name, errmsg);
+		return path_store(file, pg->data_dir, name, errmsg);
 	if (value[0] != '/')
-		return postgres_path(file, pg->data_dir, value, errmsg);
+		return path_store(file, pg->data_dir, value, errmsg);
 	memcpy(file, value, sizeof(value));
 	return 0;
 }
@@ -162,18 +161,18 @@ find_files(const char *root, struct postgres *pg, const struct conf *conf,
 	if (conf->config_file[0] != '\0')
 		memcpy(pg->config_file, conf->config_file,
 		    sizeof(pg->config_file));
-	else if (postgres_path(pg->config_file, debian ? config_dir :
-	    pg->data_dir, "postgresql.conf", errmsg) != 0)
+	else if (path_store(pg->config_file, debian ? config_dir : pg->data_dir,
+		     "postgresql.conf", errmsg) != 0)
 		return -1;
-	if (debian && postgres_path(pg->start_conf, config_dir, "start.conf",
-	    errmsg) != 0)
+	if (debian &&
+	    path_store(pg->start_conf, config_dir, "start.conf", errmsg) != 0)
 		return -1;
 	if (conf->log_file[0] != '\0')
 		memcpy(pg->log_file, conf->log_file, sizeof(pg->log_file));
 	else if (debian)
 		memcpy(pg->log_file, log_file, sizeof(pg->log_file));
-	else if (postgres_path(pg->log_file, pg->state_dir, "postgresql.log",
-	    errmsg) != 0)
+	else if (path_store(pg->log_file, pg->state_dir, "postgresql.log",
+		     errmsg) != 0)
 		return -1;
 	if (find_named_file(pg, "hba_file", "pg_hba.conf", pg->user_hba_file,
 	    errmsg) != 0)
@@ -200,14 +199,14 @@ postgres_locate_below(const char *root, struct postgres *pg,
 	memcpy(pg->listen_addresses, conf->listen_addresses,
 	    sizeof(pg->listen_addresses));
 	memcpy(pg->socket_dir, conf->socket_dir, sizeof(pg->socket_dir));
-	if (postgres_path(pg->hba_file, pg->state_dir, "pg_hba.conf",
-	    errmsg) != 0 ||
-	    postgres_path(pg->owned_file, pg->state_dir, "owned.conf",
-	    errmsg) != 0 ||
-	    postgres_path(pg->passfile, pg->state_dir,
-	    "secrets/replication.pgpass", errmsg) != 0 ||
+	if (path_store(pg->hba_file, pg->state_dir, "pg_hba.conf", errmsg) !=
+		0 ||
+	    path_store(pg->owned_file, pg->state_dir, "owned.conf", errmsg) !=
+		0 ||
+	    path_store(pg->passfile, pg->state_dir,
+		"secrets/replication.pgpass", errmsg) != 0 ||
 	    conf_split_address(conf->pg_advertise, "5432", pg->host,
-	    sizeof(pg->host), pg->port, sizeof(pg->port), errmsg) != 0 ||
+		sizeof(pg->host), pg->port, sizeof(pg->port), errmsg) != 0 ||
 	    read_major(pg, errmsg) != 0 ||
 	    find_files(root, pg, conf, errmsg) != 0)
 		return -1;
@@ -231,12 +230,10 @@ bool
 postgres_user_value(const struct postgres *pg, const char *name,
     const char *def, char *value, size_t size)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
-	if ((postgres_path(path, pg->data_dir, POSTGRES_AUTO_CONF, errmsg) == 0 &&
-	    postgres_find_setting(path, name, NULL, value, size)) ||
+	if (postgres_find_setting(PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF),
+		name, NULL, value, size) ||
 	    postgres_find_setting(pg->config_file, name, pg->owned_file, value,
-	    size))
+		size))
 		return true;
 	snprintf(value, size, "%s", def);
 	return false;
@@ -266,15 +263,14 @@ may_be_postmaster(const struct postgres *pg, pid_t pid)
 bool
 postgres_is_running(const struct postgres *pg, pid_t *pid)
 {
-	char path[CONF_PATH_MAX], line[32], errmsg[ERRMSG_MAX], *text;
+	char line[32], errmsg[ERRMSG_MAX], *text;
 	int result;
 	long value;
 
 	if (pid != NULL)
 		*pid = 0;
-	if (postgres_path(path, pg->data_dir, "postmaster.pid", errmsg) != 0)
-		return false;
-	result = postgres_file_read(path, &text, errmsg);
+	result = file_load(PATH_JOIN(pg->data_dir, "postmaster.pid"), &text,
+	    errmsg);
 	if (result != 0)
 		return result < 0;
 	snprintf(line, sizeof(line), "%.20s", text);
@@ -316,7 +312,7 @@ free_lock_file(const char *path, pid_t gone, char *errmsg)
 	long value;
 	int result;
 
-	result = postgres_file_read(path, &text, errmsg);
+	result = file_load(path, &text, errmsg);
 	if (result != 0)
 		return result == 1 ? 0 : -1;
 	value = labs(strtol(text, NULL, 10));
@@ -326,7 +322,8 @@ free_lock_file(const char *path, pid_t gone, char *errmsg)
 		if (asprintf(&freed, NOBODYS_PID "%s", rest) == -1)
 			result = fail(errmsg, "out of memory");
 		else
-			result = postgres_file_show(path, freed, 0600, errmsg);
+			result = file_replace_unsynced(path, freed, 0600,
+			    errmsg);
 		free(freed);
 	}
 	free(text);
@@ -336,7 +333,6 @@ free_lock_file(const char *path, pid_t gone, char *errmsg)
 int
 postgres_free_pidfile(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX], lock[CONF_PATH_MAX + 64];
 	char socket_dir[CONF_PATH_MAX], port[16], unread[ERRMSG_MAX];
 	pid_t pid;
 
@@ -344,11 +340,12 @@ postgres_free_pidfile(const struct postgres *pg, char *errmsg)
 	    socket_dir, sizeof(socket_dir), port, sizeof(port), unread) != 0)
 		return 0;
 	/* The socket has a lock of its own, with the same pid. */
-	snprintf(lock, sizeof(lock), "%s/.s.PGSQL.%s.lock", socket_dir, port);
-	if (socket_dir[0] == '/' && free_lock_file(lock, pid, errmsg) != 0)
+	if (socket_dir[0] == '/' &&
+	    free_lock_file(PATH_FORMAT("%s/.s.PGSQL.%s.lock", socket_dir, port),
+		pid, errmsg) != 0)
 		return -1;
-	return postgres_path(path, pg->data_dir, "postmaster.pid",
-	    errmsg) != 0 ? -1 : free_lock_file(path, pid, errmsg);
+	return free_lock_file(PATH_JOIN(pg->data_dir, "postmaster.pid"), pid,
+	    errmsg);
 }
 
 static bool
@@ -375,15 +372,14 @@ postgres_is_at_work(const struct postgres *pg, pid_t pid,
 bool
 postgres_find_orphan(const struct postgres *pg, struct procfs_entry *entry)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	struct procfs_entry found;
 	struct procfs_walk walk;
 	pid_t pid;
 
 	memset(entry, 0, sizeof(*entry));
 	/* A server that ended in order has removed it. */
-	if (postgres_path(path, pg->data_dir, "postmaster.pid", errmsg) != 0 ||
-	    access(path, F_OK) != 0 || procfs_walk_open(&walk) != 0)
+	if (access(PATH_JOIN(pg->data_dir, "postmaster.pid"), F_OK) != 0 ||
+	    procfs_walk_open(&walk) != 0)
 		return false;
 	while ((pid = procfs_walk_next(&walk)) > 0)
 		if (postgres_is_at_work(pg, pid, &found) &&
@@ -485,7 +481,6 @@ postgres_start_argv(const struct postgres *pg, struct postgres_argv *argv,
     char *errmsg)
 {
 	const size_t size = sizeof(argv->storage[0]);
-	char auto_conf[CONF_PATH_MAX];
 	unsigned count = 0;
 
 	memset(argv, 0, sizeof(*argv));
@@ -500,10 +495,8 @@ postgres_start_argv(const struct postgres *pg, struct postgres_argv *argv,
 	    pg->config_file);
 	snprintf(argv->storage[count++], size, "-c");
 	snprintf(argv->storage[count++], size, "hba_file=%s", pg->hba_file);
-	if (postgres_path(auto_conf, pg->data_dir, "postgresql.auto.conf",
-	    errmsg) != 0)
-		return -1;
-	count = add_floors(pg, argv, count, auto_conf);
+	count = add_floors(pg, argv, count,
+	    PATH_JOIN(pg->data_dir, "postgresql.auto.conf"));
 	if (pg->portless) {
 		snprintf(argv->storage[count++], size, "-c");
 		snprintf(argv->storage[count++], size, "listen_addresses=");

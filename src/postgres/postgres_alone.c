@@ -19,7 +19,6 @@
 
 #include "consensus/raftio.h"
 #include "host/package_unit.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/child.h"
 #include "lib/clock.h"
@@ -58,13 +57,12 @@ unit_property(const char *unit, const char *name, char *value, size_t size)
 void
 postgres_unit_of(pid_t pid, char unit[ALONE_UNIT_MAX])
 {
-	char path[64], line[1024], name[ALONE_UNIT_MAX] = "", main_pid[32];
+	char line[1024], name[ALONE_UNIT_MAX] = "", main_pid[32];
 	const char *slash;
 	FILE *file;
 
 	unit[0] = '\0';
-	snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)pid);
-	file = fopen(path, "re");
+	file = fopen(PATH_FORMAT("/proc/%d/cgroup", (int)pid), "re");
 	if (file == NULL)
 		return;
 	while (fgets(line, sizeof(line), file) != NULL) {
@@ -127,7 +125,7 @@ await_unit_rest(const char *unit, char *errmsg)
 static int
 note_path(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
 {
-	return postgres_path(path, pg->state_dir, NOTE, errmsg);
+	return path_store(path, pg->state_dir, NOTE, errmsg);
 }
 
 /* Each string of a file of /proc as a line "key string". */
@@ -185,7 +183,7 @@ postgres_note_alone(const struct postgres *pg, char *errmsg)
 	put_strings(out, pid, "cmdline", "arg");
 	put_strings(out, pid, "environ", "env");
 	result = fclose(out) != 0 ? fail(errmsg, "out of memory") :
-	    postgres_file_write(path, text, 0600, NULL, errmsg);
+				    file_replace(path, text, 0600, errmsg);
 	free(text);
 	return result;
 }
@@ -196,7 +194,7 @@ postgres_forget_alone(const struct postgres *pg, char *errmsg)
 	char path[CONF_PATH_MAX];
 
 	return note_path(pg, path, errmsg) != 0 ? -1 :
-	    postgres_file_remove(path, errmsg);
+						  file_remove(path, errmsg);
 }
 
 bool
@@ -238,7 +236,7 @@ read_before(const struct postgres *pg, struct before *before)
 	memset(before, 0, sizeof(*before));
 	before->program = before->unit = before->log = "";
 	if (note_path(pg, path, errmsg) != 0 ||
-	    postgres_file_read(path, &before->text, errmsg) != 0)
+	    file_load(path, &before->text, errmsg) != 0)
 		return false;
 	for (line = before->text; *line != '\0'; line = next) {
 		next = line + strcspn(line, "\n");
@@ -322,12 +320,12 @@ postgres_add_option(const struct postgres *pg, const char *option, char *errmsg)
 	int result;
 
 	if (note_path(pg, path, errmsg) != 0 ||
-	    postgres_file_read(path, &before, errmsg) != 0)
+	    file_load(path, &before, errmsg) != 0)
 		return -1;
 	if (asprintf(&after, "%sarg -c\narg %s\n", before, option) < 0)
 		result = fail(errmsg, "out of memory");
 	else {
-		result = postgres_file_write(path, after, 0600, NULL, errmsg);
+		result = file_replace(path, after, 0600, errmsg);
 		free(after);
 	}
 	free(before);
@@ -370,14 +368,13 @@ take_variable(const char *variable)
 static void
 take_debian_file(const struct postgres *pg)
 {
-	char directory[CONF_PATH_MAX], path[CONF_PATH_MAX], *text;
+	char *text;
 	char errmsg[ERRMSG_MAX], variable[POSTGRES_VALUE_MAX + 130];
 
 	if (pg->start_conf[0] == '\0')
 		return;
-	file_directory_of(pg->start_conf, directory, sizeof(directory));
-	if (postgres_path(path, directory, "environment", errmsg) != 0 ||
-	    postgres_file_read(path, &text, errmsg) != 0)
+	if (file_load(PATH_JOIN(PATH_PARENT(pg->start_conf), "environment"),
+		&text, errmsg) != 0)
 		return;
 	CONFIG_EACH_LINE(line, text)
 		if (line.name[0] != '\0') {
@@ -450,7 +447,6 @@ static char *
 options_of(const struct postgres *pg, const struct before *before)
 {
 	char config[CONF_PATH_MAX + 16];
-	char usual[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	struct text_buffer out = { 0 };
 	size_t i;
 
@@ -460,9 +456,9 @@ options_of(const struct postgres *pg, const struct before *before)
 		else
 			text_add_word(&out, before->args[i]);
 	}
-	if (before->args_count == 0 && (postgres_path(usual, pg->data_dir,
-	    "postgresql.conf", errmsg) != 0 || strcmp(usual,
-	    pg->config_file) != 0)) {
+	if (before->args_count == 0 &&
+	    strcmp(PATH_JOIN(pg->data_dir, "postgresql.conf"),
+		pg->config_file) != 0) {
 		snprintf(config, sizeof(config), "config_file=%s",
 		    pg->config_file);
 		text_add_word(&out, "-c");

@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
-#include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/marker.h"
 #include "postgres/tablespaces.h"
@@ -35,7 +34,7 @@
 static int
 options_path(const struct postgres *pg, char *path, char *errmsg)
 {
-	return postgres_path(path, pg->data_dir, OPTIONS_FILE, errmsg);
+	return path_store(path, pg->data_dir, OPTIONS_FILE, errmsg);
 }
 
 int
@@ -49,8 +48,7 @@ postgres_note_start(const struct postgres *pg, int64_t *log_from,
 	if (options_path(pg, path, errmsg) != 0)
 		return -1;
 	if (unlink(path) != 0 && errno != ENOENT)
-		return fail(errmsg, "could not remove \"%.300s\": %s", path,
-		    strerror(errno));
+		return file_fail(errmsg, "remove", path);
 	return 0;
 }
 
@@ -70,18 +68,19 @@ read_log(const char *path, int64_t from, struct postgres_last_error *words)
 static bool
 find_collected(const struct postgres *pg, char path[CONF_PATH_MAX])
 {
-	char list[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text, *at;
+	char errmsg[ERRMSG_MAX], *text, *at;
 	bool found;
 
-	if (postgres_path(list, pg->data_dir, "current_logfiles",
-	    errmsg) != 0 || postgres_file_read(list, &text, errmsg) != 0)
+	if (file_load(PATH_JOIN(pg->data_dir, "current_logfiles"), &text,
+		errmsg) != 0)
 		return false;
 	at = strncmp(text, "stderr ", 7) == 0 ? text + 7 : NULL;
 	if (at != NULL)
 		at[strcspn(at, "\n")] = '\0';
-	found = at != NULL && (at[0] == '/' ? snprintf(path, CONF_PATH_MAX,
-	    "%s", at) < CONF_PATH_MAX : postgres_path(path, pg->data_dir, at,
-	    errmsg) == 0);
+	found = at != NULL &&
+	    (at[0] == '/' ?
+		    snprintf(path, CONF_PATH_MAX, "%s", at) < CONF_PATH_MAX :
+		    path_store(path, pg->data_dir, at, errmsg) == 0);
 	free(text);
 	return found;
 }

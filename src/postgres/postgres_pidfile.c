@@ -13,7 +13,6 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "postgres/postgres.h"
@@ -45,7 +44,7 @@ read_one_version(const char *path, char *errmsg)
 	char *earlier = NULL, *text;
 
 	for (int reads = 0; reads < READS_MAX; reads++) {
-		if (postgres_file_read(path, &text, errmsg) != 0 ||
+		if (file_load(path, &text, errmsg) != 0 ||
 		    (earlier != NULL && strcmp(earlier, text) == 0)) {
 			free(earlier);
 			return text;
@@ -99,7 +98,7 @@ static void
 find_directory(const struct postgres *pg, const char *written, const char *port,
     char *host, size_t size)
 {
-	char link[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	const char *link = PATH_JOIN(pg->run_dir, LINK_NAME);
 
 	if (written[0] == '/' || written[0] == '@')
 		snprintf(host, size, "%s", written);
@@ -107,8 +106,7 @@ find_directory(const struct postgres *pg, const char *written, const char *port,
 		snprintf(host, size, "%s", pg->data_dir);
 	else
 		snprintf(host, size, "%s/%s", pg->data_dir, written);
-	if (host[0] == '@' || is_usable_by_libpq(host, port) ||
-	    postgres_path(link, pg->run_dir, LINK_NAME, errmsg) != 0)
+	if (host[0] == '@' || is_usable_by_libpq(host, port))
 		return;
 	if (!file_is_same(link, host))
 		(void)unlink(link);
@@ -144,13 +142,13 @@ int
 postgres_read_pidfile(const struct postgres *pg, pid_t *pid, char *host,
     size_t size, char *port, size_t port_size, char *errmsg)
 {
-	char path[CONF_PATH_MAX], line[CONF_PATH_MAX], status[16], *text;
+	const char *path = PATH_JOIN(pg->data_dir, "postmaster.pid");
+	char line[CONF_PATH_MAX], status[16], *text;
 	long value;
 
 	*pid = 0;
 	host[0] = port[0] = '\0';
-	if (postgres_path(path, pg->data_dir, "postmaster.pid", errmsg) != 0 ||
-	    (text = read_one_version(path, errmsg)) == NULL)
+	if ((text = read_one_version(path, errmsg)) == NULL)
 		return -1;
 	nth_line(text, LINE_PID, line, sizeof(line));
 	value = strtol(line, NULL, 10);

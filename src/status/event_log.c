@@ -133,12 +133,11 @@ event_log_follow(struct event_log *log, const struct local *local)
 void
 event_log_load(struct event_log *log, const struct local *local)
 {
-	char path[CONF_PATH_MAX + 16], line[2 * EVENT_TEXT_MAX], *rest;
+	char line[2 * EVENT_TEXT_MAX], *rest;
 	struct event event;
 	FILE *in;
 
-	conf_state_path(&local->conf, path, sizeof(path), "events");
-	in = fopen(path, "re");
+	in = fopen(PATH_JOIN(local->conf.state_dir, "events"), "re");
 	if (in != NULL && fgets(log->cluster, sizeof(log->cluster), in) != NULL)
 		while (fgets(line, sizeof(line), in) != NULL) {
 			event.id = strtoull(line, &rest, 10);

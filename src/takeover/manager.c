@@ -58,12 +58,11 @@ static json_t *
 read_environment(pid_t pid)
 {
 	json_t *variables = json_object();
-	char path[64], *entry = NULL, *value;
+	char *entry = NULL, *value;
 	size_t size = 0;
 	FILE *file;
 
-	snprintf(path, sizeof(path), "/proc/%d/environ", (int)pid);
-	file = fopen(path, "re");
+	file = fopen(PATH_FORMAT("/proc/%d/environ", (int)pid), "re");
 	if (file == NULL)
 		return variables;
 	while (getdelim(&entry, &size, '\0', file) > 0) {
@@ -263,14 +262,15 @@ static enum naming
 judge_directory(const struct process *process, const char *name,
     const char *data_dir)
 {
-	char path[LONG_PATH_MAX], version[LONG_PATH_MAX + 16];
+	char path[LONG_PATH_MAX];
 
 	if (name[0] == '\0')
 		return NAMES_NOTHING;
 	if (file_is_same(as_seen_by(process, name, path), data_dir))
 		return NAMES_OURS;
-	snprintf(version, sizeof(version), "%s/PG_VERSION", path);
-	return access(version, F_OK) == 0 ? NAMES_ANOTHER : NAMES_NOTHING;
+	return access(PATH_JOIN(path, "PG_VERSION"), F_OK) == 0 ?
+	    NAMES_ANOTHER :
+	    NAMES_NOTHING;
 }
 
 /*
@@ -402,11 +402,11 @@ matches(const char *before, const char *unit, const char *after)
 static bool
 is_enabled(const char *unit)
 {
-	char path[128], target[16] = "";
+	char target[16] = "";
 
-	snprintf(path, sizeof(path), "/etc/systemd/system/%s.service", unit);
 	if (unit[0] == '\0' ||
-	    (file_read_link(path, target, sizeof(target)) &&
+	    (file_read_link(PATH_FORMAT("/etc/systemd/system/%s.service", unit),
+		 target, sizeof(target)) &&
 		strcmp(target, "/dev/null") == 0))
 		return false;
 	return matches("/etc/systemd/system/*.wants/", unit, ".service") ||
@@ -511,14 +511,12 @@ find_process(const char *data_dir, struct manager *manager)
 enum manager_kind
 manager_by_traces(const char *data_dir)
 {
-	char path[LONG_PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/" PATRONI_DYNAMIC, data_dir);
-	if (access(path, F_OK) == 0)
+	if (access(PATH_JOIN(data_dir, PATRONI_DYNAMIC), F_OK) == 0)
 		return MANAGER_PATRONI;
-	snprintf(path, sizeof(path), "%s/postgresql-auto-failover.conf",
-	    data_dir);
-	return access(path, F_OK) == 0 ? MANAGER_AUTO_FAILOVER : MANAGER_NONE;
+	return access(PATH_JOIN(data_dir, "postgresql-auto-failover.conf"),
+		   F_OK) == 0 ?
+	    MANAGER_AUTO_FAILOVER :
+	    MANAGER_NONE;
 }
 
 void

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/json_text.h"
 #include "manager_config.h"
 
@@ -65,12 +65,12 @@ bool
 manager_autoctl_file(const char *data_dir, const char *state_dir,
     char path[CONF_PATH_MAX])
 {
-	char file[CONF_PATH_MAX + 32], memory[4096];
+	char memory[4096];
 	struct passwd entry, *user = NULL;
 	json_t *observed;
 
-	snprintf(file, sizeof(file), "%s/" MANAGER_STATE_FILE, state_dir);
-	observed = json_load_file(file, 0, NULL);
+	observed = json_load_file(PATH_JOIN(state_dir, MANAGER_STATE_FILE), 0,
+	    NULL);
 	snprintf(path, CONF_PATH_MAX, "%s", json_text(observed, "config"));
 	json_decref(observed);
 	if (strstr(path, "/pg_autoctl.cfg") != NULL && exists_or_is_aside(path))
@@ -95,6 +95,5 @@ manager_lock_out(const char *data_dir, const char *state_dir, bool out,
 	if (rename(out ? own : aside, out ? aside : own) == 0 ||
 	    errno == ENOENT)
 		return 0;
-	return fail(errmsg, "could not rename file \"%.500s\": %s",
-	    out ? own : aside, strerror(errno));
+	return file_fail(errmsg, "rename file", out ? own : aside);
 }

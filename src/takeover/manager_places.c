@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -72,7 +71,7 @@ try_unit(const struct config_search *search, const char *unit)
 	char *text, *rest, *line, *word;
 	bool found = false;
 
-	if (postgres_file_read(unit, &text, errmsg) != 0)
+	if (file_load(unit, &text, errmsg) != 0)
 		return false;
 	for (rest = text; !found && (line = strsep(&rest, "\n")) != NULL;) {
 		line += strspn(line, " \t");

@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/file.h"
 #include "lib/http_get.h"
 
 #define ASK_MS 1000
@@ -19,12 +20,10 @@
 json_t *
 patroni_dynamic(const char *data_dir)
 {
-	char path[CONF_PATH_MAX + 32];
 	json_t *dynamic;
 	FILE *file;
 
-	snprintf(path, sizeof(path), "%s/" PATRONI_DYNAMIC, data_dir);
-	file = fopen(path, "re");
+	file = fopen(PATH_JOIN(data_dir, PATRONI_DYNAMIC), "re");
 	if (file == NULL)
 		return NULL;
 	dynamic = json_loadf(file, 0, NULL);

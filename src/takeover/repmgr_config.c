@@ -5,12 +5,12 @@
  * include directives.  Unlike in postgresql.conf, setting names are
  * case-sensitive.
  */
-#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "host/postgres_setting.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/json_text.h"
 #include "manager_config.h"
 
@@ -45,8 +45,7 @@ repmgr_config_load(const char *path, char *errmsg)
 	struct config_walk walk = { .line = add_setting };
 
 	if (access(path, R_OK) != 0) {
-		fail(errmsg, "could not open file \"%s\": %s", path,
-		    strerror(errno));
+		file_fail(errmsg, "open file", path);
 		return NULL;
 	}
 	walk.arg = config = json_object();

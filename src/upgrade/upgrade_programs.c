@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "host/layout.h"
-#include "host/postgres_file.h"
 #include "lib/file.h"
 
 /* A number is a version if it is a whole component, or follows such a word. */
@@ -66,7 +65,7 @@ record_path(const struct postgres *pg, unsigned major, char path[CONF_PATH_MAX],
 	char name[32];
 
 	snprintf(name, sizeof(name), "programs.%u", major);
-	return postgres_path(path, pg->state_dir, name, errmsg);
+	return path_store(path, pg->state_dir, name, errmsg);
 }
 
 int

@@ -15,7 +15,6 @@
 
 #include "copy.h"
 #include "core/mutant.h"
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/marker.h"
@@ -32,11 +31,9 @@ int
 copy_choose_directory(struct backup_run *run, const char *given,
     const char *suffix, char dir[CONF_PATH_MAX])
 {
-	char above[CONF_PATH_MAX];
-
-	file_directory_of(run->conf.data_dir, above, sizeof(above));
-	if (given[0] == '\0' && access(above, W_OK) != 0)
-		return postgres_path(dir, run->conf.state_dir, suffix + 1,
+	if (given[0] == '\0' &&
+	    access(PATH_PARENT(run->conf.data_dir), W_OK) != 0)
+		return path_store(dir, run->conf.state_dir, suffix + 1,
 		    run->errmsg);
 	if (snprintf(dir, CONF_PATH_MAX, "%s%s",
 		given[0] != '\0' ? given : run->conf.data_dir,
@@ -119,9 +116,8 @@ copy_check_space(struct backup_run *run, const char *dir, int64_t bytes)
 int
 copy_check_directory(struct backup_run *run, const char *dir, int64_t bytes)
 {
-	char there[CONF_PATH_MAX];
+	const char *there = PATH_EXISTING(dir);
 
-	nearest_directory(dir, there);
 	if (is_in_use(run, there) && !RULE_OFF("backup-not-in-use"))
 		return run_fail_hint(run, ELSEWHERE,
 		    "\"%s\" is in use by the database of %s", dir,

@@ -7,7 +7,7 @@
 #include "catalog.h"
 #include "copy.h"
 #include "core/shorten.h"
-#include "host/postgres_file.h"
+#include "lib/file.h"
 
 static bool
 open_branch(struct backup_run *run, size_t number, const json_t *plan,
@@ -95,7 +95,7 @@ copy_fetch(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 	struct backup_run *run = copy->run;
 	int result, attempts = 0;
 
-	if (postgres_path(tablespaces, copy->place.dir, "tablespaces",
+	if (path_store(tablespaces, copy->place.dir, "tablespaces",
 		run->errmsg) != 0)
 		return -1;
 	shorten_copy(planned, sizeof(planned), restore_plan_read(plan).label);

@@ -12,6 +12,7 @@
 
 #include "copy.h"
 #include "core/wal_file.h"
+#include "lib/file.h"
 
 #define TAIL_SIZE  16384
 #define FULL_BYTES (INT64_C(1024) * 1024)
@@ -20,8 +21,7 @@
 static char *
 read_tail(const struct restored_copy *copy, char tail[TAIL_SIZE])
 {
-	char path[PATH_SIZE];
-	FILE *log = fopen(copy_path(path, copy->place.dir, COPY_LOG), "re");
+	FILE *log = fopen(PATH_JOIN(copy->place.dir, COPY_LOG), "re");
 	size_t len = 0;
 
 	if (log != NULL) {

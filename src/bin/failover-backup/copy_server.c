@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #include "copy.h"
-#include "host/postgres_file.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 
@@ -31,10 +30,10 @@
 bool
 copy_server_is_ready(const struct postgres *pg, pid_t pid)
 {
-	char path[PATH_SIZE], text[4 * PATH_SIZE], errmsg[ERRMSG_MAX];
+	char text[4 * PATH_SIZE], errmsg[ERRMSG_MAX];
 
-	return file_read_text(copy_path(path, pg->data_dir, "postmaster.pid"),
-		   text, sizeof(text), errmsg) == 0 &&
+	return file_read_text(PATH_JOIN(pg->data_dir, "postmaster.pid"), text,
+		   sizeof(text), errmsg) == 0 &&
 	    strtol(text, NULL, 10) == pid && strstr(text, "\nready ") != NULL;
 }
 
@@ -42,7 +41,7 @@ int
 copy_start(struct restored_copy *copy)
 {
 	const struct postgres *pg = &copy->place.pg;
-	char program[PATH_SIZE], config[PATH_SIZE], log[PATH_SIZE];
+	char program[PATH_BUFFER_SIZE], config[PATH_SIZE];
 	const char *const argv[] = { program, "-D", pg->data_dir, config,
 		NULL };
 	pid_t pid = 0;
@@ -56,11 +55,11 @@ copy_start(struct restored_copy *copy)
 	snprintf(config, sizeof(config), "%s/.s.PGSQL.%s.lock", copy->run->dir,
 	    copy->port);
 	(void)unlink(config);
-	copy_path(program, pg->bin_dir, "postgres");
+	path_format(program, "%s/%s", pg->bin_dir, "postgres");
 	snprintf(config, sizeof(config), "--config-file=%s/postgresql.conf",
 	    copy->place.dir);
 	pid = program_launch(copy->run, argv,
-	    copy_path(log, copy->place.dir, COPY_LOG),
+	    PATH_JOIN(copy->place.dir, COPY_LOG),
 	    copy->covered != NULL ? copy_cover_tablespaces : NULL, copy);
 	if (pid == -1)
 		return -1;
@@ -77,13 +76,12 @@ int
 copy_stop(struct restored_copy *copy)
 {
 	const struct postgres *pg = &copy->place.pg;
-	char path[PATH_SIZE], aside[PATH_SIZE];
 
 	if (postgres_stop_alone(pg, STOP_MS, copy->run->errmsg) != 0)
 		return -1;
 	if (!copy->beside)
-		(void)rename(copy_path(aside, pg->data_dir, AUTO_CONF_ASIDE),
-		    copy_path(path, pg->data_dir, COPY_AUTO_CONF));
+		(void)rename(PATH_JOIN(pg->data_dir, AUTO_CONF_ASIDE),
+		    PATH_JOIN(pg->data_dir, COPY_AUTO_CONF));
 	return 0;
 }
 
@@ -97,16 +95,16 @@ copy_stop(struct restored_copy *copy)
 static int
 set_dummy_histories(struct restored_copy *copy, uint32_t from, bool planted)
 {
-	char path[PATH_SIZE], name[32];
+	char path[PATH_BUFFER_SIZE], name[32];
 	uint32_t timeline;
 
 	for (timeline = from + 1; timeline < copy->place.timeline; timeline++) {
 		snprintf(name, sizeof(name), "pg_wal/%08" PRIX32 ".history",
 		    timeline);
-		copy_path(path, copy->place.pg.data_dir, name);
+		path_format(path, "%s/%s", copy->place.pg.data_dir, name);
 		if (!planted)
 			(void)unlink(path);
-		else if (postgres_file_show(path, "", 0600,
+		else if (file_replace_unsynced(path, "", 0600,
 			     copy->run->errmsg) != 0)
 			return -1;
 	}
@@ -161,7 +159,8 @@ recover_covered(struct restored_copy *copy, struct pgbackrest *repo,
 static int
 prepare_recovery(struct restored_copy *copy, const json_t *plan)
 {
-	char path[PATH_SIZE], aside[PATH_SIZE], *errmsg = copy->run->errmsg;
+	char path[PATH_BUFFER_SIZE], aside[PATH_BUFFER_SIZE],
+	    *errmsg = copy->run->errmsg;
 	const char *data_dir = copy->place.pg.data_dir;
 	struct postgres_control control;
 
@@ -181,16 +180,16 @@ prepare_recovery(struct restored_copy *copy, const json_t *plan)
 	 * postgresql.auto.conf would override the settings that isolate the
 	 * copy.
 	 */
-	if (rename(copy_path(path, data_dir, COPY_AUTO_CONF),
-		copy_path(aside, data_dir, AUTO_CONF_ASIDE)) != 0 &&
+	if (rename(path_format(path, "%s/%s", data_dir, COPY_AUTO_CONF),
+		path_format(aside, "%s/%s", data_dir, AUTO_CONF_ASIDE)) != 0 &&
 	    errno != ENOENT)
-		return fail(errmsg, "could not rename \"%s\": %s", path,
-		    strerror(errno));
+		return file_fail(errmsg, "rename", path);
 	if (copy->beside)
 		(void)unlink(aside);
-	(void)unlink(copy_path(path, data_dir, "standby.signal"));
-	return file_write_text(copy_path(path, data_dir, "recovery.signal"), "",
-	    errmsg);
+	(void)unlink(path_format(path, "%s/%s", data_dir, "standby.signal"));
+	return file_write_text(path_format(path, "%s/%s", data_dir,
+				   "recovery.signal"),
+	    "", errmsg);
 }
 
 /*
@@ -202,10 +201,9 @@ copy_recover(struct restored_copy *copy, struct pgbackrest *repo,
     const json_t *plan)
 {
 	const uint32_t line = (uint32_t)restore_plan_read(plan).timeline;
-	char links[PATH_SIZE];
+	const char *links = PATH_JOIN(copy->place.pg.data_dir, "pg_tblspc");
 	int result = -1;
 
-	copy_path(links, copy->place.pg.data_dir, "pg_tblspc");
 	if (prepare_recovery(copy, plan) != 0 ||
 	    set_dummy_histories(copy, line, true) != 0)
 		goto out;

@@ -122,13 +122,12 @@ get_number(const json_t *settings, const char *name, long long unset)
 static bool
 collect_file(json_t *settings, const struct postgres *pg, const char *file)
 {
-	char path[PATH_SIZE];
+	const char *path = PATH_JOIN(pg->data_dir, file);
 	const char *name;
 	json_t *value;
 	void *next;
 
-	postgres_read_settings(settings, copy_path(path, pg->data_dir, file),
-	    pg->owned_file);
+	postgres_read_settings(settings, path, pg->owned_file);
 	for (size_t i = 0; i < EXCEPTION_COUNT; i++)
 		json_object_foreach_safe(settings, next, name, value)
 			if (fnmatch(exceptions[i].pattern, name, 0) == 0 &&
@@ -160,9 +159,8 @@ int
 copy_settings_save(struct backup_run *run)
 {
 	json_t *settings = read_node_settings(&run->pg);
-	char path[PATH_SIZE];
 	const int result = write_settings(settings,
-	    copy_path(path, run->pg.data_dir, SAVED_SETTINGS), run->errmsg);
+	    PATH_JOIN(run->pg.data_dir, SAVED_SETTINGS), run->errmsg);
 
 	json_decref(settings);
 	return result;
@@ -367,14 +365,14 @@ put_target(json_t *own, const json_t *plan)
 static void
 put_own(json_t *own, const struct restored_copy *copy)
 {
-	char path[PATH_SIZE];
+	char path[PATH_BUFFER_SIZE];
 
 	for (size_t i = 0; i < EXCEPTION_COUNT; i++)
 		if (exceptions[i].value != NULL)
 			set_text(own, exceptions[i].pattern,
 			    exceptions[i].value);
 	set_text(own, "hba_file",
-	    copy_path(path, copy->place.dir, "pg_hba.conf"));
+	    path_format(path, "%s/%s", copy->place.dir, "pg_hba.conf"));
 	snprintf(path, sizeof(path), "\"%s\"", copy->run->dir);
 	set_text(own, "unix_socket_directories", path);
 	set_text(own, "port", copy->port);
@@ -385,11 +383,11 @@ int
 copy_settings_write(struct restored_copy *copy, const char *restore_command,
     const json_t *plan)
 {
-	char path[PATH_SIZE], *errmsg = copy->run->errmsg;
+	char *errmsg = copy->run->errmsg;
 	json_t *all;
 	int result;
 
-	if (file_write_text(copy_path(path, copy->place.dir, "pg_hba.conf"),
+	if (file_write_text(PATH_JOIN(copy->place.dir, "pg_hba.conf"),
 		"local all all trust\n", errmsg) != 0)
 		return -1;
 	all = json_copy(copy->settings);
@@ -399,7 +397,7 @@ copy_settings_write(struct restored_copy *copy, const char *restore_command,
 	set_text(all, "restore_command", restore_command);
 	put_target(all, plan);
 	result = write_settings(all,
-	    copy_path(path, copy->place.dir, "postgresql.conf"), errmsg);
+	    PATH_JOIN(copy->place.dir, "postgresql.conf"), errmsg);
 	json_decref(all);
 	return result;
 }

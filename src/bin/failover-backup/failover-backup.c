@@ -97,14 +97,12 @@ main(int argc, char **argv)
 {
 	static struct backup_run run;
 	const char *name = strrchr(argv[0], '/');
-	char dir[CONF_PATH_MAX];
 
 	(void)signal(SIGPIPE, SIG_IGN);
 	(void)umask(077);
 	reset_oom_score();
 	if (name != NULL && strcmp(name, "/ssh") == 0 && argc > 2) {
-		file_directory_of(argv[0], dir, sizeof(dir));
-		if (run_init(&run, dir) == 0 &&
+		if (run_init(&run, PATH_PARENT(argv[0])) == 0 &&
 		    remote_call(&run, argv[argc - 2], argv[argc - 1]) == 0)
 			return EXIT_SUCCESS;
 	} else if (argc == 2 && strcmp(argv[1], "--help") == 0)

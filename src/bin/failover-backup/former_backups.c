@@ -100,7 +100,7 @@ former_backups_write(const struct pgbackrest *repo, const json_t *saved,
 	const json_t *known = json_object_get(saved, "repositories");
 	const size_t restored = find_restored(known, repo);
 	json_t *list = json_pack("[{}]"), *one;
-	char path[PATH_SIZE], *text, *errmsg = repo->run->errmsg;
+	char *text, *errmsg = repo->run->errmsg;
 	size_t i;
 
 	json_array_foreach(known, i, one)
@@ -113,8 +113,7 @@ former_backups_write(const struct pgbackrest *repo, const json_t *saved,
 	    (json_int_t)saved_us));
 	fail(errmsg, "out of memory");
 	if (text == NULL ||
-	    file_write_text(copy_path(path, repo->run->conf.data_dir,
-				FORMER_FILE),
+	    file_write_text(PATH_JOIN(repo->run->conf.data_dir, FORMER_FILE),
 		text, errmsg) != 0) {
 		json_decref(list);
 		list = NULL;
@@ -126,8 +125,7 @@ former_backups_write(const struct pgbackrest *repo, const json_t *saved,
 static json_t *
 load(const char *dir, const char *name)
 {
-	char path[PATH_SIZE];
-	json_t *object = json_load_file(copy_path(path, dir, name), 0, NULL);
+	json_t *object = json_load_file(PATH_JOIN(dir, name), 0, NULL);
 
 	return object != NULL ? object : json_object();
 }

@@ -14,6 +14,7 @@
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "new_cluster.h"
 
 /*
@@ -189,8 +190,7 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 static int
 describe_lost_cluster(const struct pgbackrest *repo, json_t *result)
 {
-	char path[PATH_SIZE];
-	json_t *saved = json_load_file(copy_path(path, repo->run->conf.data_dir,
+	json_t *saved = json_load_file(PATH_JOIN(repo->run->conf.data_dir,
 					   SAVED_DIRECTORY "/cluster.json"),
 	    0, NULL);
 	json_t *witnesses = json_object(), *member, *repositories;

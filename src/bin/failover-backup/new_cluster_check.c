@@ -16,7 +16,6 @@
 #include "copy.h"
 #include "core/typed.h"
 #include "host/layout.h"
-#include "host/postgres_file.h"
 #include "lib/file.h"
 #include "new_cluster.h"
 
@@ -29,7 +28,7 @@
 static bool
 has_programs(struct backup_run *run, unsigned major)
 {
-	char program[PATH_SIZE], *output = NULL;
+	char program[PATH_BUFFER_SIZE], *output = NULL;
 	const char *const argv[] = { program, "--version", NULL },
 			  *number = NULL;
 	bool found;
@@ -37,7 +36,7 @@ has_programs(struct backup_run *run, unsigned major)
 	if (run->conf.bin_dir[0] == '\0' &&
 	    layout_find_programs("", major, program))
 		return true;
-	copy_path(program, run->pg.bin_dir, "postgres");
+	path_format(program, "%s/%s", run->pg.bin_dir, "postgres");
 	if (program_run(run, argv, &output) == 0)
 		number = strstr(output, ") ");
 	found = number != NULL && strtoul(number + 1, NULL, 10) == major;
@@ -142,7 +141,7 @@ explain_failed_start(struct backup_run *run, const char *log)
 	const char *reason = NULL;
 	char hint[ERRMSG_MAX], *text = NULL;
 
-	if (postgres_file_read(log, &text, run->errmsg) != 0)
+	if (file_load(log, &text, run->errmsg) != 0)
 		return -1;
 	reason = strstr(text,
 	    strstr(text, "contains errors") != NULL ? "LOG:  " :
@@ -165,7 +164,7 @@ explain_failed_start(struct backup_run *run, const char *log)
 json_t *
 verb_try_start(struct backup_run *run)
 {
-	char program[PATH_SIZE], config[PATH_SIZE], sockets[PATH_SIZE];
+	char program[PATH_BUFFER_SIZE], config[PATH_SIZE], sockets[PATH_SIZE];
 	char hba[PATH_SIZE], rules[CONF_PATH_MAX], log[CONF_PATH_MAX];
 	const char *const argv[] = { program, "-D", run->pg.data_dir, config,
 		hba, sockets, "-p", RESTORED_PORT,
@@ -181,7 +180,7 @@ verb_try_start(struct backup_run *run)
 	    run_scratch(run, COPY_LOG, log) != 0 ||
 	    file_write_text(rules, "local all all reject\n", run->errmsg) != 0)
 		return NULL;
-	copy_path(program, run->pg.bin_dir, "postgres");
+	path_format(program, "%s/%s", run->pg.bin_dir, "postgres");
 	snprintf(config, sizeof(config), "--config_file=%s",
 	    run->pg.config_file);
 	snprintf(hba, sizeof(hba), "--hba_file=%s", rules);

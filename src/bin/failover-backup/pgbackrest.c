@@ -4,7 +4,6 @@
  */
 #include "pgbackrest.h"
 
-#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,8 +13,8 @@
 #include <unistd.h>
 
 #include "core/typed.h"
-#include "host/postgres_file.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/stop_point.h"
 #include "pgbackrest/repository_conf.h"
 
@@ -98,7 +97,7 @@ pgbackrest_configure(struct pgbackrest *repo)
 	if (text != NULL && run_scratch(run, name, path) == 0) {
 		snprintf(repo->config, sizeof(repo->config), "--config=%s",
 		    path);
-		result = postgres_file_show(path, text, 0600, run->errmsg);
+		result = file_replace_unsynced(path, text, 0600, run->errmsg);
 	}
 	free(text);
 	return result;
@@ -471,15 +470,14 @@ remove_recovery_settings(const char *data_dir, char *errmsg)
 	FILE *file;
 	long at;
 
-	if (postgres_path(path, data_dir, "recovery.signal", errmsg) != 0)
+	if (path_store(path, data_dir, "recovery.signal", errmsg) != 0)
 		return -1;
 	(void)unlink(path);
-	if (postgres_path(path, data_dir, "postgresql.auto.conf", errmsg) != 0)
+	if (path_store(path, data_dir, "postgresql.auto.conf", errmsg) != 0)
 		return -1;
 	file = fopen(path, "r+e");
 	if (file == NULL)
-		return fail(errmsg, "could not open file \"%s\": %s", path,
-		    strerror(errno));
+		return file_fail(errmsg, "open file", path);
 	at = find_recovery_settings(file);
 	if (at < 0)
 		result = fail(errmsg,
@@ -487,8 +485,7 @@ remove_recovery_settings(const char *data_dir, char *errmsg)
 		    "\"%s\"",
 		    path);
 	else if (ftruncate(fileno(file), at) != 0 || fsync(fileno(file)) != 0)
-		result = fail(errmsg, "could not truncate file \"%s\": %s",
-		    path, strerror(errno));
+		result = file_fail(errmsg, "truncate file", path);
 	(void)fclose(file);
 	return result;
 }
@@ -572,10 +569,10 @@ run_stopped_backup(struct pgbackrest *repo)
 		"--stanza=option-check", lock_path, pg_path, "backup", NULL };
 
 	if (run_scratch(run, "option-check", directory) != 0 ||
-	    postgres_path(stop_file, directory, "all.stop", run->errmsg) != 0)
+	    path_store(stop_file, directory, "all.stop", run->errmsg) != 0)
 		return -1;
 	(void)mkdir(directory, 0700);
-	if (postgres_file_show(stop_file, "\n", 0600, run->errmsg) != 0)
+	if (file_replace_unsynced(stop_file, "\n", 0600, run->errmsg) != 0)
 		return -1;
 	snprintf(lock_path, sizeof(lock_path), "--lock-path=%s", directory);
 	snprintf(pg_path, sizeof(pg_path), "--pg1-path=%s", directory);

@@ -19,6 +19,7 @@
 #include "backup_run.h"
 #include "core/backup_outcome.h"
 #include "core/shorten.h"
+#include "lib/file.h"
 #include "pgbackrest/pgbackrest_log.h"
 
 /* fds are the child's stdin, stdout and stderr; -1 stands for /dev/null. */
@@ -165,9 +166,7 @@ program_launch(struct backup_run *run, const char *const *argv, const char *log,
 		_exit(EXIT_FAILURE);
 	}
 	if (pid == -1)
-		fail(run->errmsg,
-		    "could not start a server with log file \"%s\": %s", log,
-		    strerror(errno));
+		file_fail(run->errmsg, "start a server with log file", log);
 	if (fd != -1)
 		(void)close(fd);
 	return pid;

@@ -32,13 +32,9 @@ static int
 copy_file(struct backup_run *run, const char *from, const char *directory,
     const char *name)
 {
-	char to[CONF_PATH_MAX];
-
 	if (access(from, R_OK) != 0)
 		return 0;
-	return postgres_path(to, directory, name, run->errmsg) != 0 ?
-	    -1 :
-	    postgres_file_copy(from, to, run->errmsg);
+	return file_copy(from, PATH_JOIN(directory, name), run->errmsg);
 }
 
 /* ---- included files ---- */
@@ -79,7 +75,7 @@ save_config(struct backup_run *run, const char *from, const char *directory,
 	int result = copy_file(run, from, directory, name);
 
 	(void)unused;
-	(void)postgres_file_read(from, &text, errmsg);
+	(void)file_load(from, &text, errmsg);
 	CONFIG_EACH_LINE(line, text) {
 		struct text_buffer out = { 0 };
 		struct config_walk walk = { run->pg.owned_file,
@@ -125,16 +121,17 @@ static int
 save_rules(struct backup_run *run, const char *from, const char *directory,
     const char *name)
 {
-	char path[PATH_SIZE], errmsg[ERRMSG_MAX], *raw = NULL, *whole;
+	char errmsg[ERRMSG_MAX], *raw = NULL, *whole;
 	int result = copy_file(run, from, directory, name);
 
-	if (result != 0 || postgres_file_read(from, &raw, errmsg) != 0)
+	if (result != 0 || file_load(from, &raw, errmsg) != 0)
 		return result;
-	snprintf(path, sizeof(path), "%s/%s" WHOLE_SUFFIX, directory, name);
 	whole = whole_rules(&run->pg, from, raw);
 	result = whole == NULL ?
 	    fail(run->errmsg, "out of memory") :
-	    postgres_file_show(path, whole, 0600, run->errmsg);
+	    file_replace_unsynced(PATH_FORMAT("%s/%s" WHOLE_SUFFIX, directory,
+				      name),
+		whole, 0600, run->errmsg);
 	free(whole);
 	free(raw);
 	return result;
@@ -148,15 +145,12 @@ copy_parts(struct backup_run *run, const char *from, const char *to,
     int (*copy)(struct backup_run *run, const char *from, const char *directory,
 	const char *name, json_t *notes))
 {
-	char source[CONF_PATH_MAX], target[CONF_PATH_MAX];
+	const char *target = PATH_JOIN(to, PARTS);
 	json_t *paths, *path;
 	int result = 0;
 	size_t i;
 
-	if (postgres_path(source, from, PARTS, run->errmsg) != 0 ||
-	    postgres_path(target, to, PARTS, run->errmsg) != 0)
-		return -1;
-	paths = postgres_include_dir(source);
+	paths = postgres_include_dir(PATH_JOIN(from, PARTS));
 	if (paths != NULL)
 		(void)mkdir(target, 0700);
 	json_array_foreach(paths, i, path)
@@ -186,8 +180,8 @@ save_cluster(struct backup_run *run, const char *saved)
 	text = json_dumps(cluster, JSON_INDENT(1));
 	fail(run->errmsg, "out of memory");
 	if (text != NULL &&
-	    postgres_path(path, saved, "cluster.json", run->errmsg) == 0)
-		result = postgres_file_show(path, text, 0600, run->errmsg);
+	    path_store(path, saved, "cluster.json", run->errmsg) == 0)
+		result = file_replace_unsynced(path, text, 0600, run->errmsg);
 	free(text);
 	json_decref(cluster);
 	return result;
@@ -196,26 +190,24 @@ save_cluster(struct backup_run *run, const char *saved)
 int
 saved_write(struct backup_run *run)
 {
-	char saved[CONF_PATH_MAX], beside[CONF_PATH_MAX], path[CONF_PATH_MAX];
+	char saved[CONF_PATH_MAX], path[CONF_PATH_MAX];
 	const struct postgres *pg = &run->pg;
 	struct conf conf = run->conf;
 
-	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) !=
+	if (path_store(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) !=
 		0 ||
-	    postgres_path(path, saved, "failoverd.conf", run->errmsg) != 0 ||
+	    path_store(path, saved, "failoverd.conf", run->errmsg) != 0 ||
 	    directory_clear(saved, "*", run->errmsg) != 0)
 		return -1;
-	if (mkdir(saved, 0700) != 0 && errno != EEXIST)
-		return fail(run->errmsg,
-		    "could not create directory \"%s\": %s", saved,
-		    strerror(errno));
-	file_directory_of(pg->config_file, beside, sizeof(beside));
+	if (directory_make(saved, 0700, run->errmsg) != 0)
+		return -1;
 	conf.pgbouncer_admin[0] = conf.pgbouncer_databases[0] = '\0';
 	if (save_config(run, pg->config_file, saved, "postgresql.conf", NULL) !=
 		0 ||
 	    save_rules(run, pg->user_hba_file, saved, "pg_hba.conf") != 0 ||
 	    save_rules(run, pg->ident_file, saved, "pg_ident.conf") != 0 ||
-	    copy_parts(run, beside, saved, NULL, save_config) != 0 ||
+	    copy_parts(run, PATH_PARENT(pg->config_file), saved, NULL,
+		save_config) != 0 ||
 	    conf_write(&conf, path, run->errmsg) != 0)
 		return -1;
 	return save_cluster(run, saved);
@@ -244,13 +236,12 @@ static int
 install(struct backup_run *run, const struct postgres *pg, const char *path,
     struct text_buffer *out)
 {
-	char kept[PATH_SIZE], directory[CONF_PATH_MAX];
+	char kept[PATH_SIZE];
 
 	snprintf(kept, sizeof(kept), "%s" KEPT_SUFFIX, path);
-	file_directory_of(path, directory, sizeof(directory));
-	if (!file_is_same(directory, pg->data_dir) && access(path, F_OK) == 0 &&
-	    access(kept, F_OK) != 0 &&
-	    postgres_file_copy(path, kept, run->errmsg) != 0) {
+	if (!file_is_same(PATH_PARENT(path), pg->data_dir) &&
+	    access(path, F_OK) == 0 && access(kept, F_OK) != 0 &&
+	    file_copy(path, kept, run->errmsg) != 0) {
 		free(out->text);
 		return -1;
 	}
@@ -264,14 +255,15 @@ install(struct backup_run *run, const struct postgres *pg, const char *path,
 static char *
 read_saved(const struct postgres *pg, const char *name)
 {
-	char path[PATH_SIZE], errmsg[ERRMSG_MAX], *text = NULL;
+	char errmsg[ERRMSG_MAX], *text = NULL;
 
-	snprintf(path, sizeof(path), "%s/" SAVED_DIRECTORY "/%s", pg->data_dir,
-	    name);
-	if (postgres_file_read(path, &text, errmsg) == 0)
+	if (file_load(PATH_FORMAT("%s/" SAVED_DIRECTORY "/%s", pg->data_dir,
+			  name),
+		&text, errmsg) == 0)
 		return text;
-	snprintf(path, sizeof(path), "%s/%s", pg->data_dir, name);
-	return postgres_file_read(path, &text, errmsg) == 0 ? text : NULL;
+	return file_load(PATH_JOIN(pg->data_dir, name), &text, errmsg) == 0 ?
+	    text :
+	    NULL;
 }
 
 /*
@@ -319,11 +311,11 @@ static int
 install_part(struct backup_run *run, const char *from, const char *directory,
     const char *name, json_t *notes)
 {
-	char path[CONF_PATH_MAX], *saved;
+	const char *path = PATH_JOIN(directory, name);
+	char *saved;
 	struct text_buffer out = { 0 };
 
-	if (postgres_path(path, directory, name, run->errmsg) != 0 ||
-	    postgres_file_read(from, &saved, run->errmsg) != 0)
+	if (file_load(from, &saved, run->errmsg) != 0)
 		return -1;
 	put_config(&run->pg, &out, saved, path, notes);
 	free(saved);
@@ -338,7 +330,7 @@ install_main(struct backup_run *run, const struct postgres *pg,
 	struct text_buffer out = { 0 };
 
 	if (saved == NULL || !file_is_same(beside, pg->data_dir))
-		(void)postgres_file_read(pg->config_file, &own, run->errmsg);
+		(void)file_load(pg->config_file, &own, run->errmsg);
 	if (saved == NULL)
 		json_array_append_new(notes,
 		    json_string("The backup has no postgresql.conf, so "
@@ -451,19 +443,14 @@ set_node_values_aside(struct backup_run *run, const struct postgres *pg,
     json_t *notes)
 {
 	struct config_walk walk = { .line = note_node_value, .arg = notes };
-	char path[CONF_PATH_MAX], kept[PATH_SIZE];
+	const char *path = PATH_JOIN(pg->data_dir, POSTGRES_NODE_CONF);
+	char kept[PATH_SIZE];
 
-	if (postgres_path(path, pg->data_dir, POSTGRES_NODE_CONF,
-		run->errmsg) != 0)
-		return -1;
 	snprintf(kept, sizeof(kept), "%s" KEPT_SUFFIX, path);
 	postgres_walk(&walk, path);
 	if (rename(path, kept) == 0)
-		return postgres_file_write(path, "", 0640, NULL, run->errmsg);
-	return errno == ENOENT ?
-	    0 :
-	    fail(run->errmsg, "could not rename \"%s\": %s", path,
-		strerror(errno));
+		return file_replace(path, "", 0640, run->errmsg);
+	return errno == ENOENT ? 0 : file_fail(run->errmsg, "rename", path);
 }
 
 /*
@@ -491,16 +478,14 @@ note_archive_command(const struct postgres *pg, json_t *notes)
 int
 saved_install(struct backup_run *run, const struct postgres *pg, json_t *notes)
 {
-	char saved[CONF_PATH_MAX], beside[CONF_PATH_MAX];
+	const char *beside = PATH_PARENT(pg->config_file);
 
-	file_directory_of(pg->config_file, beside, sizeof(beside));
 	/*
 	 * postgresql.conf is installed first, because it gives the locations of
 	 * pg_hba.conf and pg_ident.conf.
 	 */
-	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) !=
-		0 ||
-	    copy_parts(run, saved, beside, notes, install_part) != 0 ||
+	if (copy_parts(run, PATH_JOIN(pg->data_dir, SAVED_DIRECTORY), beside,
+		notes, install_part) != 0 ||
 	    set_node_values_aside(run, pg, notes) != 0 ||
 	    install_main(run, pg, beside, notes) != 0 ||
 	    postgres_locate(&run->pg, &run->conf, run->errmsg) != 0 ||

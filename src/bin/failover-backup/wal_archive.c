@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/file.h"
 #include "postgres/wal_reader.h"
 #include "wal_scan.h"
 
@@ -94,8 +95,7 @@ fetch(struct catalog *catalog, struct wal_range file)
 			name);
 	slot->fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (slot->fd == -1)
-		return fail(run->errmsg, "could not open file \"%s\": %s", path,
-		    strerror(errno));
+		return file_fail(run->errmsg, "open file", path);
 	(void)unlink(path);
 	slot->file = file;
 	return slot->fd;

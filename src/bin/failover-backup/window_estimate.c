@@ -10,16 +10,15 @@
 #include <unistd.h>
 
 #include "copy.h"
+#include "lib/file.h"
 #include "new_cluster.h"
 
 bool
 branch_can_measure(const struct backup_run *run)
 {
-	char path[PATH_SIZE];
-
 	return run->conf.has_postgresql &&
-	    access(copy_path(path, run->conf.data_dir, "global/pg_control"),
-		R_OK) == 0;
+	    access(PATH_JOIN(run->conf.data_dir, "global/pg_control"), R_OK) ==
+	    0;
 }
 
 static int

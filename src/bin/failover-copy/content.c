@@ -18,6 +18,7 @@
 #include <openssl/evp.h>
 
 #include "lib/fail.h"
+#include "lib/file.h"
 
 #define SMALL	    ((uint64_t)256 * 1024) /* is compared as a whole */
 #define GROUP_FILES 256
@@ -31,8 +32,7 @@ content_measure(struct copy *copy, char *errmsg)
 	struct stat st;
 
 	if (fd < 0)
-		return copy_file_error("open directory", copy->data_dir,
-		    errmsg);
+		return file_fail(errmsg, "open directory", copy->data_dir);
 	for (size_t i = 0; i < copy->count; i++) {
 		struct entry *entry = &copy->entries[i];
 
@@ -108,12 +108,10 @@ read_at(int fd, char *bytes, size_t len, uint64_t at)
 static int
 open_in(const char *directory, const struct entry *entry)
 {
-	char path[2 * CONF_PATH_MAX];
-
 	if (directory == NULL)
 		return -1;
-	tree_path(directory, entry->path, path);
-	return open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	return open(PATH_JOIN(directory, entry->path),
+	    O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 }
 
 static bool

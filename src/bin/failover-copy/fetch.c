@@ -84,8 +84,7 @@ close_file(struct fetcher *f, char *errmsg)
 	if (fd < 0)
 		return 0;
 	(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
-	return close(fd) == 0 ? 0 :
-				copy_file_error("write file", f->path, errmsg);
+	return close(fd) == 0 ? 0 : file_fail(errmsg, "write file", f->path);
 }
 
 /* Any other file may be a private key, which the group must not read. */
@@ -114,7 +113,7 @@ open_file(struct fetcher *f, const struct entry *entry, char *errmsg)
 	f->fd = open(f->path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
 	    mode_of(f->copy, entry->path));
 	if (f->fd < 0)
-		return copy_file_error("open file", f->path, errmsg);
+		return file_fail(errmsg, "open file", f->path);
 	f->open_entry = entry;
 	return 0;
 }
@@ -127,7 +126,7 @@ write_part(struct fetcher *f, const struct entry *entry, const char *bytes,
 		return -1;
 	if (lseek(f->fd, (off_t)at, SEEK_SET) < 0 ||
 	    file_write_all(f->fd, bytes, len) != 0)
-		return copy_file_error("write file", f->path, errmsg);
+		return file_fail(errmsg, "write file", f->path);
 	if (f->copy->stage != NULL && entry->is_here && !entry->is_whole)
 		stage_range(f->copy->stage, entry->path, at, len);
 	copy_advance(f->copy, len);
@@ -151,17 +150,14 @@ finish_file(struct fetcher *f, const struct entry *entry, char *errmsg)
 		stage_file(stage, entry->path);
 	return ftruncate(f->fd, (off_t)entry->size) == 0 ?
 	    0 :
-	    copy_file_error("truncate file", f->path, errmsg);
+	    file_fail(errmsg, "truncate file", f->path);
 }
 
 static void
 drop_file(const struct copy *copy, const struct entry *entry)
 {
-	char path[2 * CONF_PATH_MAX];
-
-	tree_path(copy->data_dir, entry->path, path);
 	if (copy->stage == NULL)
-		(void)unlink(path);
+		(void)unlink(PATH_JOIN(copy->data_dir, entry->path));
 	else if (entry->is_here)
 		stage_remove(copy->stage, entry->path);
 }
@@ -228,12 +224,11 @@ static int
 copy_from_like(struct fetcher *f, struct file_part part, char *errmsg)
 {
 	static char bytes[COPY_CHUNK];
-	char path[2 * CONF_PATH_MAX];
 	ssize_t got;
 	int fd;
 
-	tree_path(f->copy->like, part.entry->path, path);
-	fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	fd = open(PATH_JOIN(f->copy->like, part.entry->path),
+	    O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	got = fd >= 0 ? pread(fd, bytes, part.len, (off_t)part.at) : -1;
 	if (fd >= 0)
 		close(fd);

@@ -18,6 +18,7 @@
 
 #include "core/archive_command.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 
 /* This directory is relative to the data directory. */
 #define RESTORED STAGE_NAME "/restored"
@@ -29,13 +30,13 @@ run_restore_command(const struct rewind *rewind, const char *name)
 {
 	char relative[WAL_PATH_MAX],
 	    command[2 * sizeof(rewind->restore_command)];
-	char path[2 * CONF_PATH_MAX], ignored[ERRMSG_MAX];
+	char ignored[ERRMSG_MAX];
 	int status = 1;
 	pid_t pid;
 
-	tree_path(rewind->copy->data_dir, RESTORED, path);
 	snprintf(relative, sizeof(relative), RESTORED "/%s", name);
-	if ((mkdir(path, 0700) != 0 && errno != EEXIST) ||
+	if ((mkdir(PATH_JOIN(rewind->copy->data_dir, RESTORED), 0700) != 0 &&
+		errno != EEXIST) ||
 	    room_check(rewind->copy, false, rewind->copy->segment_bytes,
 		ignored) != 0 ||
 	    !archive_fill_in(rewind->restore_command, relative, name, command,
@@ -51,9 +52,8 @@ run_restore_command(const struct rewind *rewind, const char *name)
 	}
 	while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
 		continue;
-	tree_path(rewind->copy->data_dir, relative, path);
 	if (status != 0)
-		(void)unlink(path);
+		(void)unlink(PATH_JOIN(rewind->copy->data_dir, relative));
 }
 
 int
@@ -62,16 +62,16 @@ own_wal_open(const struct rewind *rewind, lsn_t lsn)
 	const struct copy *copy = rewind->copy;
 	const struct wal_range file = timeline_history_file(&rewind->history,
 	    lsn, copy->segment_bytes);
-	char directory[2 * CONF_PATH_MAX], name[WAL_NAME_MAX];
+	char directory[PATH_BUFFER_SIZE], name[WAL_NAME_MAX];
 	int fd;
 
-	tree_path(copy->data_dir, "pg_wal", directory);
+	path_format(directory, "%s/%s", copy->data_dir, "pg_wal");
 	fd = wal_open_segment(directory, file, "");
 	/* PostgreSQL removes only segments from before its last checkpoint. */
 	if (fd >= 0 || rewind->restore_command[0] == '\0' ||
 	    file.to.value > rewind->own.checkpoint.redo.value)
 		return fd;
-	tree_path(copy->data_dir, RESTORED, directory);
+	path_format(directory, "%s/%s", copy->data_dir, RESTORED);
 	fd = wal_open_segment(directory, file, "");
 	if (fd >= 0)
 		return fd;
@@ -104,7 +104,7 @@ int
 own_wal_keep_restored(const struct rewind *rewind, char *errmsg)
 {
 	const struct copy *copy = rewind->copy;
-	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
+	char from[PATH_BUFFER_SIZE], to[2 * CONF_PATH_MAX];
 	char relative[WAL_PATH_MAX], name[WAL_NAME_MAX];
 
 	for (lsn_t lsn = rewind->checkpoint.redo;;
@@ -118,13 +118,13 @@ own_wal_keep_restored(const struct rewind *rewind, char *errmsg)
 			return 0;
 		wal_name(file, copy->segment_bytes, name);
 		snprintf(relative, sizeof(relative), RESTORED "/%s", name);
-		tree_path(copy->data_dir, relative, from);
+		path_format(from, "%s/%s", copy->data_dir, relative);
 		snprintf(relative, sizeof(relative), "pg_wal/%s", name);
 		stage_path(copy->data_dir, relative, to);
 		if (rename(from, to) == 0)
 			stage_file(copy->stage, relative);
 		else if (errno != ENOENT)
-			return copy_file_error("rename file", from, errmsg);
+			return file_fail(errmsg, "rename file", from);
 	}
 }
 

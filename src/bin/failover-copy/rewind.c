@@ -18,6 +18,7 @@
 #include "host/postgres_setting.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/stop_point.h"
 
 /* A rewind waits this long for the source's checkpoint after its promotion. */
@@ -89,7 +90,7 @@ static int
 find_fork(struct rewind *rewind, char **text)
 {
 	const struct control_file *own = &rewind->own;
-	char relative[WAL_PATH_MAX], path[2 * CONF_PATH_MAX];
+	char relative[WAL_PATH_MAX];
 	char ignored[ERRMSG_MAX];
 
 	rewind->history.timeline = own->values.min_recovery_timeline >
@@ -98,9 +99,9 @@ find_fork(struct rewind *rewind, char **text)
 	    own->checkpoint.timeline;
 	snprintf(relative, sizeof(relative), "pg_wal/%08X.history",
 	    rewind->history.timeline);
-	tree_path(rewind->copy->data_dir, relative, path);
 	if (rewind->history.timeline > 1 &&
-	    postgres_file_read(path, text, ignored) != 0)
+	    file_load(PATH_JOIN(rewind->copy->data_dir, relative), text,
+		ignored) != 0)
 		return must_compare("this node's timeline has no history file");
 	rewind->history.text = *text != NULL ? *text : "";
 	return timeline_history_fork(&rewind->history, &rewind->copy->history,
@@ -208,7 +209,6 @@ gather_settings(struct rewind *rewind, char *errmsg)
 	PGresult *res = copy_ask(rewind->copy,
 	    "SELECT WHERE current_setting('full_page_writes') = 'on'", 0, NULL,
 	    false, errmsg);
-	char label[2 * CONF_PATH_MAX];
 
 	if (res == NULL)
 		return -1;
@@ -216,9 +216,9 @@ gather_settings(struct rewind *rewind, char *errmsg)
 	    rewind->checkpoint.full_page_writes &&
 	    rewind->source.checkpoint.full_page_writes;
 	PQclear(res);
-	tree_path(rewind->copy->data_dir, "backup_label", label);
 	facts->inconsistent = lsn_is_known(own->values.backup_start_lsn) ||
-	    access(label, F_OK) == 0;
+	    access(PATH_JOIN(rewind->copy->data_dir, "backup_label"), F_OK) ==
+		0;
 	facts->hints_logged = own->values.checksums ||
 	    own->values.wal_log_hints;
 	facts->same_checksums = own->values.checksums ==
@@ -251,7 +251,6 @@ find_changes(struct rewind *rewind, char *errmsg)
 	struct copy *copy = rewind->copy;
 	struct rewind_facts *facts = &rewind->facts;
 	struct wal_reader reader = own_wal_reader(rewind);
-	char wal_dir[2 * CONF_PATH_MAX];
 
 	if (gather_settings(rewind, errmsg) != 0 ||
 	    tree_read(copy, errmsg) != 0 ||
@@ -263,11 +262,10 @@ find_changes(struct rewind *rewind, char *errmsg)
 	reader.visit = note_record;
 	if (wal_reader_run(&reader, facts->redo, errmsg) != 0)
 		return -1;
-	tree_path(copy->data_dir, "pg_wal", wal_dir);
 	/* A standby notes in pg_control how far the changes of its pages go. */
 	facts->wal_after_end = reader.end.value < facts->flushed_to.value ||
-	    wal_is_damaged(&reader, wal_dir, &rewind->history,
-		rewind->own.is_standby);
+	    wal_is_damaged(&reader, PATH_JOIN(copy->data_dir, "pg_wal"),
+		&rewind->history, rewind->own.is_standby);
 	backup_leave_out_prepares(copy, rewind->checkpoint.next_xid);
 	copy->common_end = facts->wal_end.value < facts->fork.value ?
 	    facts->wal_end :

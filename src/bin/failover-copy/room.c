@@ -27,7 +27,7 @@
 
 struct disk_need {
 	dev_t device;
-	char path[2 * CONF_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 	uint64_t bytes;
 };
 
@@ -44,7 +44,7 @@ disk_of(struct disk_needs *needs, const char *relative)
 	struct disk_need *disk = &needs->disks[needs->count];
 	struct stat st = { 0 };
 
-	tree_path(needs->copy->data_dir, relative, disk->path);
+	path_format(disk->path, "%s/%s", needs->copy->data_dir, relative);
 	if (stat(disk->path, &st) != 0 && needs->count > 0)
 		return needs->disks;
 	for (size_t i = 0; i < needs->count; i++)

@@ -325,14 +325,14 @@ tree_free(struct copy *copy)
 static const struct entry *
 tablespace_in(const struct copy *copy, const char *directory)
 {
-	char link[2 * CONF_PATH_MAX];
 	size_t i;
 
 	for (i = 0; i < copy->count; i++) {
 		if (copy->entries[i].location == NULL)
 			continue;
-		tree_path(copy->data_dir, copy->entries[i].path, link);
-		if (file_is_same(link, directory))
+		if (file_is_same(PATH_JOIN(copy->data_dir,
+				     copy->entries[i].path),
+			directory))
 			return &copy->entries[i];
 	}
 	return NULL;
@@ -387,13 +387,11 @@ is_others(const char *directory, const char *name)
 static bool
 is_foreign(const struct copy *copy, const char *directory, const char *path)
 {
-	char above[2 * CONF_PATH_MAX];
 	struct stat st, parent;
 
-	tree_path(copy->data_dir, directory, above);
 	return lstat(path, &st) == 0 && S_ISDIR(st.st_mode) &&
-	    stat(above, &parent) == 0 && (st.st_uid != geteuid() ||
-	    st.st_dev != parent.st_dev);
+	    stat(PATH_JOIN(copy->data_dir, directory), &parent) == 0 &&
+	    (st.st_uid != geteuid() || st.st_dev != parent.st_dev);
 }
 
 /* What the source did not list, and has been fetched all the same. */
@@ -410,7 +408,7 @@ static int
 prune_one(struct copy *copy, const char *relative, const char *name,
     char *errmsg)
 {
-	char inside[CONF_PATH_MAX], path[2 * CONF_PATH_MAX];
+	char inside[CONF_PATH_MAX], path[PATH_BUFFER_SIZE];
 	const struct entry *entry;
 	struct stat st;
 
@@ -420,7 +418,7 @@ prune_one(struct copy *copy, const char *relative, const char *name,
 	entry = tree_find(copy, inside);
 	if (entry != NULL && entry->is_here)
 		return 0;
-	tree_path(copy->data_dir, inside, path);
+	path_format(path, "%s/%s", copy->data_dir, inside);
 	if (entry == NULL && (is_others(relative, name) ||
 	    tree_is_hosts(copy, inside) || wal_is_kept(copy, inside) ||
 	    is_foreign(copy, relative, path) || is_staged(copy, inside)))
@@ -489,8 +487,9 @@ make_link(const struct copy *copy, const char *path, const char *target,
 	if ((!is_ours && check_free(copy, target, errmsg) != 0) ||
 	    entry_remove(path, errmsg) != 0)
 		return -1;
-	return symlink(target, path) == 0 ? 0 :
-	    copy_file_error("create link", path, errmsg);
+	return symlink(target, path) == 0 ?
+	    0 :
+	    file_fail(errmsg, "create link", path);
 }
 
 static int
@@ -504,8 +503,9 @@ make_directory(const char *path, char *errmsg)
 		if (entry_remove(path, errmsg) != 0)
 			return -1;
 	}
-	return mkdir(path, COPY_DIRECTORY_MODE) == 0 ? 0 :
-	    copy_file_error("create directory", path, errmsg);
+	return mkdir(path, COPY_DIRECTORY_MODE) == 0 ?
+	    0 :
+	    file_fail(errmsg, "create directory", path);
 }
 
 /*
@@ -567,15 +567,16 @@ make_staged(const struct copy *copy, const struct entry *entry,
 		return fail(errmsg, "\"%.300s\" has a different file type on "
 		    "the source server than on this node", entry->path);
 	stage_path(copy->data_dir, entry->path, staged);
-	return mkdir(staged, COPY_DIRECTORY_MODE) == 0 ? 0 :
-	    copy_file_error("create directory", staged, errmsg);
+	return mkdir(staged, COPY_DIRECTORY_MODE) == 0 ?
+	    0 :
+	    file_fail(errmsg, "create directory", staged);
 }
 
 /* Links first: what is behind them is looked through as well. */
 int
 tree_shape(struct copy *copy, char *errmsg)
 {
-	char path[2 * CONF_PATH_MAX], place[CONF_PATH_MAX];
+	char path[PATH_BUFFER_SIZE], place[CONF_PATH_MAX];
 	bool is_ours;
 	size_t i;
 	int rc = 0;
@@ -585,7 +586,7 @@ tree_shape(struct copy *copy, char *errmsg)
 
 		if (!entry->is_directory)
 			continue;
-		tree_path(copy->data_dir, entry->path, path);
+		path_format(path, "%s/%s", copy->data_dir, entry->path);
 		if (copy->stage != NULL && make_staged(copy, entry, path,
 		    errmsg) != 0)
 			return -1;

@@ -266,14 +266,11 @@ static void
 check_libraries(const struct job *job, const char *bin_dir,
     struct findings *findings)
 {
-	char directory[CONF_PATH_MAX * 2];
 	const json_t *entry;
 	size_t i;
 
 	/* Another layout than those that are known: nothing can be told. */
-	snprintf(directory, sizeof(directory), "%s/../lib/plpgsql.so",
-	    bin_dir);
-	if (access(directory, R_OK) != 0)
+	if (access(PATH_JOIN(bin_dir, "../lib/plpgsql.so"), R_OK) != 0)
 		return;
 	json_array_foreach(json_object_get(job->facts, "libraries"), i,
 	    entry) {

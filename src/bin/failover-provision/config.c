@@ -48,7 +48,7 @@ config_is_of_source(const struct job *job)
 void
 config_find_directory(const struct job *job, char dir[CONF_PATH_MAX])
 {
-	char version[16], name[64], file[CONF_PATH_MAX + 32];
+	char version[16], name[64];
 
 	dir[0] = '\0';
 	if (!job->conf.has_postgresql || job->adopt ||
@@ -62,8 +62,7 @@ config_find_directory(const struct job *job, char dir[CONF_PATH_MAX])
 	if (sscanf(job->conf.data_dir, "/var/lib/postgresql/%15[0-9]/%63[^/]",
 		version, name) == 2) {
 		snprintf(dir, CONF_PATH_MAX, DEBIAN "/%s/%s", version, name);
-		snprintf(file, sizeof(file), "%s/" NAME, dir);
-		if ((access(file, F_OK) != 0 || job->unused) &&
+		if ((access(PATH_JOIN(dir, NAME), F_OK) != 0 || job->unused) &&
 		    access(PATH_EXISTING(dir), W_OK | X_OK) == 0)
 			return;
 	}
@@ -115,7 +114,7 @@ static bool
 has_other_text(const char *local_path, const char *encoded)
 {
 	char errmsg[ERRMSG_MAX], *own = NULL, *text = strdup(encoded);
-	const int found = postgres_file_read(local_path, &own, errmsg);
+	const int found = file_load(local_path, &own, errmsg);
 	bool other = found != 1;
 
 	if (found == 0 && text != NULL) {
@@ -251,15 +250,12 @@ static int
 make_include_dirs(struct job *job, const char *text, const char *dir,
     struct problem *problem)
 {
-	char path[CONF_PATH_MAX];
-
 	CONFIG_EACH_LINE(line, text) {
 		if (line.include != INCLUDE_DIR || line.value[0] == '/' ||
 		    strstr(line.value, "..") != NULL)
 			continue;
-		snprintf(path, sizeof(path), "%.400s/%.100s", dir, line.value);
-		if (marker_make_directory(&job->marker, path, 0755, problem) !=
-		    0)
+		if (marker_make_directory(&job->marker,
+			PATH_JOIN(dir, line.value), 0755, problem) != 0)
 			return -1;
 	}
 	return 0;

@@ -346,11 +346,10 @@ marker_begin(struct marker *marker, const struct conf *conf,
 {
 	json_t *made = json_array();
 	json_t *before = list_names(conf->state_dir);
-	char dir[CONF_PATH_MAX];
 	int rc;
 
-	snprintf(dir, sizeof(dir), "%.400s/" MARKERS, conf->state_dir);
-	rc = make_directories(NULL, dir, 0700, made, problem);
+	rc = make_directories(NULL, PATH_JOIN(conf->state_dir, MARKERS), 0700,
+	    made, problem);
 	if (rc == 0)
 		rc = marker_lock(marker, problem);
 	if (rc == 0 && marker->content == NULL)

@@ -58,14 +58,13 @@ make_key(const char *file, const char *comment)
 static int
 make_request(const char *node, const char *state_dir)
 {
-	char dir[CONF_PATH_MAX], key[CONF_PATH_MAX], csr_file[CONF_PATH_MAX];
+	const char *dir = PATH_JOIN(state_dir, "tls");
+	const char *key = PATH_JOIN(state_dir, "tls/node.key");
+	const char *csr_file = PATH_JOIN(state_dir, "tls/node.csr");
 	char csr[PEM_MAX], errmsg[ERRMSG_MAX];
 	int rc = -1;
 
 	umask(077);
-	snprintf(dir, sizeof(dir), "%.400s/tls", state_dir);
-	snprintf(key, sizeof(key), "%.400s/tls/node.key", state_dir);
-	snprintf(csr_file, sizeof(csr_file), "%.400s/tls/node.csr", state_dir);
 	if (directory_make(dir, 0700, errmsg) == 0)
 		rc = access(key, F_OK) == 0 ? tls_repeat_request(node, key,
 		    csr, errmsg) : tls_make_request(node, key, csr, errmsg);

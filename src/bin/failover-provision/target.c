@@ -232,7 +232,7 @@ static int
 make_request(struct job *job, char csr[PEM_MAX], struct problem *problem)
 {
 	char key_path[CONF_PATH_MAX], csr_path[CONF_PATH_MAX];
-	char errmsg[ERRMSG_MAX], dir[CONF_PATH_MAX];
+	char errmsg[ERRMSG_MAX];
 
 	job_tls_path(job, "node.key", key_path);
 	job_tls_path(job, "node.csr", csr_path);
@@ -247,8 +247,8 @@ make_request(struct job *job, char csr[PEM_MAX], struct problem *problem)
 	    access(key_path, R_OK) == 0 &&
 	    read_small(csr_path, csr, PEM_MAX) == 0)
 		return 0;
-	snprintf(dir, sizeof(dir), "%.400s/tls", job->conf.state_dir);
-	if (marker_make_directory(&job->marker, dir, 0700, problem) != 0)
+	if (marker_make_directory(&job->marker,
+		PATH_JOIN(job->conf.state_dir, "tls"), 0700, problem) != 0)
 		return -1;
 	/* A key without its request was never signed: nobody knows it. */
 	if (marker_has(&job->marker, key_path))

@@ -166,7 +166,7 @@ unused_has_plain_config(const struct job *job)
 {
 	static const char *const names[] = { "postgresql.conf", "pg_hba.conf",
 		"pg_ident.conf" };
-	char dir[CONF_PATH_MAX], path[CONF_PATH_MAX + 32];
+	char dir[CONF_PATH_MAX];
 	struct stat made, st;
 	size_t i;
 
@@ -174,17 +174,15 @@ unused_has_plain_config(const struct job *job)
 		json_object_get(job->facts, "config_too_large") == NULL) ||
 	    !config_path(job->conf.data_dir, dir))
 		return false;
-	snprintf(path, sizeof(path), "%s/start.conf", dir);
-	if (stat(path, &made) != 0)
+	if (stat(PATH_JOIN(dir, "start.conf"), &made) != 0)
 		return false;
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		snprintf(path, sizeof(path), "%s/%s", dir, names[i]);
-		if (stat(path, &st) != 0 || st.st_uid != geteuid() ||
+		if (stat(PATH_JOIN(dir, names[i]), &st) != 0 ||
+		    st.st_uid != geteuid() ||
 		    labs((long)(st.st_mtime - made.st_mtime)) > CREATION_S)
 			return false;
 	}
-	snprintf(path, sizeof(path), "%s/conf.d", dir);
-	return directory_count(path, MATCH_VISIBLE) == 0;
+	return directory_count(PATH_JOIN(dir, "conf.d"), MATCH_VISIBLE) == 0;
 }
 
 static int
@@ -207,10 +205,10 @@ set_config_aside(const struct job *job, struct problem *problem)
 void
 unused_put_config_back(const char *data_dir)
 {
-	char dir[CONF_PATH_MAX], from[CONF_PATH_MAX + 32];
+	const char *from = PATH_JOIN(data_dir, CONFIG_ASIDE);
+	char dir[CONF_PATH_MAX];
 	char ignored[ERRMSG_MAX];
 
-	snprintf(from, sizeof(from), "%s/" CONFIG_ASIDE, data_dir);
 	if (data_dir[0] == '\0' || access(from, F_OK) != 0 ||
 	    !config_path(data_dir, dir))
 		return;

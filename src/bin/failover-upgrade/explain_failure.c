@@ -77,9 +77,8 @@ after_last_step(char *log)
 int
 failure_describe(struct upgrade_run *run, const struct cluster_pair *pair)
 {
-	char path[LONG_PATH_MAX], message[ERRMSG_MAX] = "pg_upgrade failed: ";
-	char *log = programs_read_log(path_join(path, pair->dir,
-	    "pg_upgrade.log"));
+	char message[ERRMSG_MAX] = "pg_upgrade failed: ";
+	char *log = programs_read_log(PATH_JOIN(pair->dir, "pg_upgrade.log"));
 
 	if (log == NULL || log[0] == '\0' ||
 	    strstr(run->errmsg, "terminated by signal") != NULL) {
@@ -185,18 +184,19 @@ report_errors(struct upgrade_run *run, char *log)
 static unsigned
 report_objects(struct upgrade_run *run, struct cluster_pair *pair)
 {
-	char dump[LONG_PATH_MAX], log[LONG_PATH_MAX], *text;
+	char dump[PATH_BUFFER_SIZE], log[PATH_BUFFER_SIZE], *text;
 	const char *const dumping[] = { "pg_dumpall", "--schema-only",
 		"--clean", "--if-exists", "--no-tablespaces",
 		"--no-subscriptions", "--no-role-passwords", "-h",
 		pair->socket_dir, "-p", REHEARSAL_PORT, "-U", pair->superuser,
-		"-f", path_join(dump, pair->dir, "schema.sql"), NULL };
+		"-f", path_format(dump, "%s/%s", pair->dir, "schema.sql"),
+		NULL };
 	const char *const loading[] = { "psql", "-Xq", "-h", pair->socket_dir,
 		"-p", REHEARSAL_PORT, "-U", pair->superuser, "-d", "postgres",
 		"-f", dump, NULL };
 	unsigned count;
 
-	path_join(log, pair->dir, "schema.log");
+	path_format(log, "%s/%s", pair->dir, "schema.log");
 	if (leftovers_stop(run, pair) != 0 ||
 	    server_start(run, pair, &pair->old, SERVER_ISOLATED) != 0 ||
 	    programs_run(run, pair->new.bin_dir, dumping, log) != 0 ||

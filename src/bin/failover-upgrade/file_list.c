@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "core/wal_file.h"
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "postgres/data_rule.h"
 #include "upgrade/upgrade_files.h"
@@ -84,12 +83,11 @@ list_linked(struct file_list *list, const char *relative, const char *name,
     const struct stat *st)
 {
 	struct upgrade_run *run = list->run;
-	char before[LONG_PATH_MAX], path[LONG_PATH_MAX];
+	char before[LONG_PATH_MAX];
 	struct stat old;
 
 	upgrade_files_old_path(&run->marker, relative, before, sizeof(before));
-	if (lstat(path_join(path, list->pair->old.data_dir, before), &old) !=
-		0 ||
+	if (lstat(PATH_JOIN(list->pair->old.data_dir, before), &old) != 0 ||
 	    old.st_ino != st->st_ino)
 		return fail(run->errmsg,
 		    "pg_upgrade has given the file %s another name than it had",
@@ -118,7 +116,8 @@ list_directory(struct file_list *list, const char *directory)
 		if (is_left_out(list, relative, walk.name))
 			continue;
 		if (lstat(walk.path, &st) != 0)
-			walk.result = path_error(list->run, "stat", walk.path);
+			walk.result = file_fail(list->run->errmsg, "stat",
+			    walk.path);
 		else if (!S_ISREG(st.st_mode)) {
 			fprintf(list->out, "%c 0 %s\n",
 			    S_ISLNK(st.st_mode) ? UPGRADE_FILE_TABLESPACE :
@@ -143,13 +142,13 @@ file_list_write(struct upgrade_run *run, const struct cluster_pair *pair,
 {
 	const char *dir = pair->new.data_dir;
 	struct file_list list = { .run = run, .pair = pair };
-	char path[LONG_PATH_MAX], copy[LONG_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 	struct postgres_control control;
 	struct stat st;
 	int result;
 
 	if (stat(stamp, &st) != 0)
-		return path_error(run, "stat", stamp);
+		return file_fail(run->errmsg, "stat", stamp);
 	list.stopped = st.st_mtim;
 	if (postgres_read_control(&pair->new, &control, run->errmsg) != 0)
 		return -1;
@@ -161,18 +160,18 @@ file_list_write(struct upgrade_run *run, const struct cluster_pair *pair,
 	(void)wal_name((struct wal_range){ control.timeline, control.redo_lsn,
 			   control.redo_lsn },
 	    (uint32_t)control.segment_bytes, list.wal);
-	list.out = fopen(path_join(path, dir, FILE_LIST_NAME), "we");
+	list.out = fopen(path_format(path, "%s/%s", dir, FILE_LIST_NAME), "we");
 	if (list.out == NULL)
-		return path_error(run, "create", path);
+		return file_fail(run->errmsg, "create", path);
 	result = list_directory(&list, dir);
 	if (fclose(list.out) != 0 && result == 0)
-		result = path_error(run, "write", path);
+		result = file_fail(run->errmsg, "write", path);
 	/*
 	 * The standbys get pg_control as pg_upgrade left it.  With that of a
 	 * running server, they would sync every file at their first start.
 	 */
 	return result != 0 ?
 	    -1 :
-	    postgres_file_copy(path_join(path, dir, "global/pg_control"),
-		path_join(copy, dir, CONTROL_COPY_NAME), run->errmsg);
+	    file_copy(path_format(path, "%s/%s", dir, "global/pg_control"),
+		PATH_JOIN(dir, CONTROL_COPY_NAME), run->errmsg);
 }

@@ -48,15 +48,13 @@ static bool
 find_occupant(const struct upgrade_run *run, struct postgres *occupant)
 {
 	const struct upgrade_side *to = &run->marker.to;
-	char file[LONG_PATH_MAX];
 
 	*occupant = run->pg;
 	memcpy(occupant->data_dir, to->data_dir, sizeof(occupant->data_dir));
 	if (data_is_occupied(&run->marker))
 		return true;
 	return configuration_is_occupied(&run->marker) &&
-	    postgres_find_setting(path_join(file, to->debian_dir,
-				      "postgresql.conf"),
+	    postgres_find_setting(PATH_JOIN(to->debian_dir, "postgresql.conf"),
 		"data_directory", NULL, occupant->data_dir,
 		sizeof(occupant->data_dir)) &&
 	    !postgres_is_empty(occupant->data_dir);
@@ -72,9 +70,8 @@ run_for_look(const char *const argv[], char *out, size_t size, char *errmsg)
 static void
 check_writable(struct upgrade_run *run, const char *path)
 {
-	char directory[CONF_PATH_MAX];
+	const char *directory = PATH_PARENT(path);
 
-	file_directory_of(path, directory, sizeof(directory));
 	if (access(directory, W_OK) != 0 && errno != ENOENT)
 		finding_obstacle(run,
 		    "Give PostgreSQL's operating system user write access to "
@@ -139,7 +136,7 @@ int
 paths_clear(struct upgrade_run *run)
 {
 	const struct upgrade_side *to = &run->marker.to;
-	char parent[CONF_PATH_MAX], beside[LONG_PATH_MAX];
+	char beside[LONG_PATH_MAX];
 	struct postgres occupant;
 
 	if (find_occupant(run, &occupant) &&
@@ -149,8 +146,7 @@ paths_clear(struct upgrade_run *run)
 		return -1;
 	if (!configuration_is_occupied(&run->marker))
 		return 0;
-	file_directory_of(to->debian_dir, parent, sizeof(parent));
-	snprintf(beside, sizeof(beside), "%s-%s", parent,
+	snprintf(beside, sizeof(beside), "%s-%s", PATH_PARENT(to->debian_dir),
 	    strrchr(to->debian_dir, '/') + 1);
 	return set_aside(run, to->debian_dir, beside);
 }
@@ -216,7 +212,7 @@ edit_conf(struct upgrade_run *run, const struct conf *before, const char *path)
 	char *text, *edited;
 	int result;
 
-	if (postgres_file_read(run->conf.file, &text, run->errmsg) != 0)
+	if (file_load(run->conf.file, &text, run->errmsg) != 0)
 		return -1;
 	edited = paths_rewrite(&run->marker, text);
 	free(text);
@@ -254,13 +250,12 @@ update_conf(struct upgrade_run *run)
 	    conf_read(&edited, trial, run->errmsg) != 0 ||
 	    !has_paths(&edited, &run->marker.to)) {
 		upgrade_side_apply(&run->marker.to, &conf);
-		if (postgres_file_copy(file, original, run->errmsg) != 0 ||
+		if (file_copy(file, original, run->errmsg) != 0 ||
 		    conf_write(&conf, trial, run->errmsg) != 0)
 			return -1;
 	}
-	if (postgres_file_read(trial, &text, run->errmsg) == 0)
-		result = postgres_file_write(file, text, 0600, NULL,
-		    run->errmsg);
+	if (file_load(trial, &text, run->errmsg) == 0)
+		result = file_replace(file, text, 0600, run->errmsg);
 	(void)unlink(trial);
 	free(text);
 	return result;

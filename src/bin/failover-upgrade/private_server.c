@@ -13,7 +13,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -71,15 +70,15 @@ cluster_pair_init(struct upgrade_run *run, struct cluster_pair *pair,
 	pair->new.major = run->marker.to.major;
 	memcpy(pair->new.bin_dir, run->marker.to.bin_dir,
 	    sizeof(pair->new.bin_dir));
-	if (postgres_path(pair->new.data_dir, dir, "data", run->errmsg) != 0 ||
-	    postgres_path(pair->socket_dir, run->pg.run_dir, socket_name,
+	if (path_store(pair->new.data_dir, dir, "data", run->errmsg) != 0 ||
+	    path_store(pair->socket_dir, run->pg.run_dir, socket_name,
 		run->errmsg) != 0 ||
 	    path_make(run, pair->socket_dir) != 0)
 		return -1;
 	/* The servers trust whoever can reach their socket. */
 	return chmod(pair->socket_dir, 0700) == 0 ?
 	    0 :
-	    path_error(run, "protect directory", pair->socket_dir);
+	    file_fail(run->errmsg, "protect directory", pair->socket_dir);
 }
 
 /* ---- configuration ---- */
@@ -116,8 +115,7 @@ write_rules(struct upgrade_run *run, enum server_use use, const char *path)
 		return fail(run->errmsg, "out of memory");
 	fputs("local all all trust\n", out);
 	if (use != SERVER_ISOLATED)
-		result = postgres_file_read(run->pg.hba_file, &rules,
-		    run->errmsg);
+		result = file_load(run->pg.hba_file, &rules, run->errmsg);
 	for (rest = rules; (line = strsep(&rest, "\n")) != NULL;)
 		if (use != SERVER_FOR_STANDBYS ||
 		    (sscanf(line, "%*s %*s %63s", role) == 1 &&
@@ -126,7 +124,7 @@ write_rules(struct upgrade_run *run, enum server_use use, const char *path)
 	if (fclose(out) != 0)
 		result = fail(run->errmsg, "out of memory");
 	if (result == 0)
-		result = postgres_file_show(path, text, 0600, run->errmsg);
+		result = file_replace_unsynced(path, text, 0600, run->errmsg);
 	free(rules);
 	free(text);
 	return result == 0 ? 0 : -1;
@@ -147,7 +145,6 @@ locate_certificates(const struct postgres *node, json_t *settings)
 		{ "ssl_key_file", "server.key" }, { "ssl_ca_file", "" },
 		{ "ssl_crl_file", "" }, { "ssl_crl_dir", "" },
 		{ "ssl_dh_params_file", "" } };
-	char path[LONG_PATH_MAX];
 
 	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
 		const char *value = json_object_get(settings, files[i][0]) ?
@@ -156,7 +153,7 @@ locate_certificates(const struct postgres *node, json_t *settings)
 
 		if (value[0] != '\0' && value[0] != '/')
 			set(settings, files[i][0],
-			    path_join(path, node->data_dir, value));
+			    PATH_JOIN(node->data_dir, value));
 	}
 }
 
@@ -264,10 +261,10 @@ server_configure(struct upgrade_run *run, const struct cluster_pair *pair,
 static bool
 is_ready(const struct postgres *pg, pid_t pid)
 {
-	char path[LONG_PATH_MAX], text[4 * LONG_PATH_MAX], errmsg[ERRMSG_MAX];
+	char text[4 * LONG_PATH_MAX], errmsg[ERRMSG_MAX];
 
-	return file_read_text(path_join(path, pg->data_dir, "postmaster.pid"),
-		   text, sizeof(text), errmsg) == 0 &&
+	return file_read_text(PATH_JOIN(pg->data_dir, "postmaster.pid"), text,
+		   sizeof(text), errmsg) == 0 &&
 	    strtol(text, NULL, 10) == pid && strstr(text, "\nready ") != NULL;
 }
 

@@ -44,7 +44,7 @@ path_make(struct upgrade_run *run, const char *path)
 {
 	return mkdir(path, 0777) == 0 || errno == EEXIST ?
 	    0 :
-	    path_error(run, "create directory", path);
+	    file_fail(run->errmsg, "create directory", path);
 }
 
 /* ---- finding the programs ---- */
@@ -52,9 +52,9 @@ path_make(struct upgrade_run *run, const char *path)
 const char *
 programs_version(const char *bin_dir, char version[32])
 {
-	char program[LONG_PATH_MAX], output[256], errmsg[ERRMSG_MAX];
-	const char *const argv[] = { path_join(program, bin_dir, "postgres"),
-		"-V", NULL };
+	char output[256], errmsg[ERRMSG_MAX];
+	const char *const argv[] = { PATH_JOIN(bin_dir, "postgres"), "-V",
+		NULL };
 
 	version[0] = '\0';
 	if (child_run(argv, (const char *const *)environ, NULL, VERSION_MS,
@@ -69,11 +69,12 @@ check_programs(struct upgrade_run *run, const struct upgrade_side *to)
 	static const char *const names[] = { "postgres", "initdb", "pg_ctl",
 		"pg_controldata", "pg_upgrade", "pg_resetwal", "pg_dump",
 		"pg_dumpall", "pg_restore", "psql", "vacuumdb" };
-	char path[LONG_PATH_MAX], version[32];
+	char path[PATH_BUFFER_SIZE], version[32];
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (access(path_join(path, to->bin_dir, names[i]), X_OK) != 0)
-			return path_error(run, "find program", path);
+		if (access(path_format(path, "%s/%s", to->bin_dir, names[i]),
+			X_OK) != 0)
+			return file_fail(run->errmsg, "find program", path);
 	if (strtoul(programs_version(to->bin_dir, version), NULL, 10) ==
 	    to->major)
 		return 0;
@@ -115,7 +116,6 @@ execute_child(const struct upgrade_run *run, const char *program,
 	const int out = open(log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
 	    0600);
 	const char *words[64] = { program };
-	char directory[CONF_PATH_MAX];
 
 	if (is_server)
 		(void)setsid();
@@ -126,9 +126,8 @@ execute_child(const struct upgrade_run *run, const char *program,
 	(void)signal(SIGPIPE, SIG_DFL);
 	for (size_t i = 1; argv[i] != NULL && i < 63; i++)
 		words[i] = argv[i];
-	file_directory_of(log, directory, sizeof(directory));
 	if (dup2(in, STDIN_FILENO) >= 0 && dup2(out, STDOUT_FILENO) >= 0 &&
-	    dup2(out, STDERR_FILENO) >= 0 && chdir(directory) == 0)
+	    dup2(out, STDERR_FILENO) >= 0 && chdir(PATH_PARENT(log)) == 0)
 		execv(program, (char *const *)(void *)words);
 	perror(program);
 	_exit(EXIT_FAILURE);
@@ -138,14 +137,13 @@ pid_t
 programs_launch(struct upgrade_run *run, const char *bin_dir,
     const char *const *argv, const char *log, bool is_server)
 {
-	char program[LONG_PATH_MAX];
 	const pid_t pid = fork();
 
 	if (pid == 0)
-		execute_child(run, path_join(program, bin_dir, argv[0]), argv,
-		    log, is_server);
+		execute_child(run, PATH_JOIN(bin_dir, argv[0]), argv, log,
+		    is_server);
 	if (pid < 0)
-		return path_error(run, "start program", argv[0]);
+		return file_fail(run->errmsg, "start program", argv[0]);
 	return pid;
 }
 

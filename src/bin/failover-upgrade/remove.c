@@ -44,14 +44,13 @@ leftovers_stop(struct upgrade_run *run, const struct cluster_pair *pair)
 {
 	const bool is_copy = strcmp(pair->old.data_dir, run->pg.data_dir) != 0;
 	const int64_t until_ms = clock_now_ms() + LEFTOVER_MS;
-	char path[LONG_PATH_MAX];
+	const char *path = PATH_JOIN(pair->socket_dir, "lock");
 
 	if (run->lock_fd >= 0)
 		(void)close(run->lock_fd);
-	run->lock_fd = open(path_join(path, pair->socket_dir, "lock"),
-	    O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	run->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (run->lock_fd < 0)
-		return path_error(run, "open", path);
+		return file_fail(run->errmsg, "open", path);
 	while (server_stop(run, &pair->new, true) == 0 &&
 	    (!is_private(run, pair) ||
 		server_stop(run, &pair->old, is_copy) == 0)) {
@@ -91,14 +90,15 @@ remove_cluster(struct upgrade_run *run, const char *version_pattern)
 int
 work_undo(struct upgrade_run *run)
 {
-	char control[LONG_PATH_MAX], renamed[LONG_PATH_MAX];
+	char control[PATH_BUFFER_SIZE], renamed[PATH_BUFFER_SIZE];
 	struct cluster_pair pair;
 
 	if (cluster_pair_of_node(run, &pair) != 0 ||
 	    leftovers_stop(run, &pair) != 0)
 		return -1;
-	path_join(control, run->pg.data_dir, "global/pg_control");
-	path_join(renamed, run->pg.data_dir, "global/pg_control.old");
+	path_format(control, "%s/%s", run->pg.data_dir, "global/pg_control");
+	path_format(renamed, "%s/%s", run->pg.data_dir,
+	    "global/pg_control.old");
 	if (access(control, F_OK) != 0 && access(renamed, F_OK) == 0 &&
 	    file_rename(renamed, control, run->errmsg) != 0)
 		return -1;

@@ -17,12 +17,11 @@
 json_t *
 settings_collect(const struct postgres *pg)
 {
-	char path[LONG_PATH_MAX];
 	json_t *settings = json_object();
 
 	postgres_read_settings(settings, pg->config_file, NULL);
 	postgres_read_settings(settings,
-	    path_join(path, pg->data_dir, POSTGRES_AUTO_CONF), NULL);
+	    PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF), NULL);
 	/* These two would lead a server to the node's own files. */
 	json_object_del(settings, "data_directory");
 	json_object_del(settings, "config_file");
@@ -87,7 +86,9 @@ remove_rejected(struct upgrade_run *run, char *log)
 int
 settings_read(struct upgrade_run *run, const char *scratch_dir)
 {
-	char file[LONG_PATH_MAX], log[LONG_PATH_MAX], *text;
+	const char *file = PATH_JOIN(scratch_dir, "postgresql.conf");
+	const char *log = PATH_JOIN(scratch_dir, "settings.log");
+	char *text;
 	const char *const argv[] = { "postgres", "-C", "port", "-D",
 		scratch_dir, "--lc_messages=C", "--log_destination=stderr",
 		NULL };
@@ -96,8 +97,6 @@ settings_read(struct upgrade_run *run, const char *scratch_dir)
 
 	run->settings = settings_collect(&run->pg);
 	run->unknown = json_object();
-	path_join(file, scratch_dir, "postgresql.conf");
-	path_join(log, scratch_dir, "settings.log");
 	while (result != 0 && removed > 0) {
 		if (settings_write(run, run->settings, file) != 0)
 			return -1;

@@ -76,10 +76,9 @@ list_files(const struct postgres *pg)
 {
 	json_t *files = json_array();
 	struct config_walk walk = { .file = add_file, .arg = files };
-	char path[LONG_PATH_MAX];
 
 	postgres_walk(&walk, pg->config_file);
-	postgres_walk(&walk, path_join(path, pg->data_dir, POSTGRES_AUTO_CONF));
+	postgres_walk(&walk, PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF));
 	return files;
 }
 
@@ -87,7 +86,7 @@ void
 settings_check_files(struct upgrade_run *run)
 {
 	json_t *files = list_files(&run->pg), *value;
-	char directory[CONF_PATH_MAX], unused[2];
+	char unused[2];
 	const char *name;
 	size_t i;
 
@@ -101,9 +100,8 @@ settings_check_files(struct upgrade_run *run)
 			    name, run->marker.to.major);
 	json_array_foreach(files, i, value) {
 		name = json_string_value(value);
-		file_directory_of(name, directory, sizeof(directory));
 		if (convert_file(run, name, true) != 0 &&
-		    access(directory, W_OK) != 0)
+		    access(PATH_PARENT(name), W_OK) != 0)
 			finding_obstacle(run,
 			    "Give PostgreSQL's operating system user write "
 			    "access to its directory.",
@@ -118,9 +116,8 @@ int
 settings_convert(struct upgrade_run *run)
 {
 	json_t *files = list_files(&run->pg), *file;
-	char path[LONG_PATH_MAX];
-	int result = convert_file(run,
-	    path_join(path, run->pg.state_dir, RAN_BEFORE), false);
+	int result = convert_file(run, PATH_JOIN(run->pg.state_dir, RAN_BEFORE),
+	    false);
 	size_t i;
 
 	json_array_foreach(files, i, file)

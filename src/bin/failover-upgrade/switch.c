@@ -26,11 +26,13 @@
 static int
 disable_old_cluster(struct upgrade_run *run)
 {
-	char control[LONG_PATH_MAX], renamed[LONG_PATH_MAX];
+	const char *control = PATH_JOIN(run->pg.data_dir, "global/pg_control");
 
-	path_join(control, run->pg.data_dir, "global/pg_control");
-	path_join(renamed, run->pg.data_dir, "global/pg_control.old");
-	return file_rename(control, renamed, run->errmsg) < 0 ? -1 : 0;
+	return file_rename(control,
+		   PATH_JOIN(run->pg.data_dir, "global/pg_control.old"),
+		   run->errmsg) < 0 ?
+	    -1 :
+	    0;
 }
 
 /* ---- a node with the new catalogs ---- */
@@ -80,23 +82,23 @@ move_cluster(struct upgrade_run *run, const char *from, const char *from_wal,
 static int
 install_new_cluster(struct upgrade_run *run, const struct cluster_pair *pair)
 {
-	char wal[LONG_PATH_MAX], aside[LONG_PATH_MAX], other_wal[LONG_PATH_MAX];
-	char *data_dir = run->pg.data_dir, incoming[LONG_PATH_MAX];
+	char wal[PATH_BUFFER_SIZE];
+	const char *incoming = PATH_JOIN(pair->dir, INCOMING_NAME);
+	char *data_dir = run->pg.data_dir;
 
-	path_join(wal, data_dir, "pg_wal");
-	path_join(incoming, pair->dir, INCOMING_NAME);
+	path_format(wal, "%s/%s", data_dir, "pg_wal");
 	if (access(incoming, F_OK) != 0) {
-		path_join(aside, pair->dir, "old");
-		path_join(other_wal, wal, WORK_NAME);
 		if (disable_old_cluster(run) != 0 ||
-		    move_cluster(run, data_dir, wal, aside, other_wal) != 0)
+		    move_cluster(run, data_dir, wal,
+			PATH_JOIN(pair->dir, "old"),
+			PATH_JOIN(wal, WORK_NAME)) != 0)
 			return -1;
 		STOP_POINT(run->conf.state_dir, "upgrade-switching");
 		if (file_rename(pair->new.data_dir, incoming, run->errmsg) != 0)
 			return -1;
 	}
-	path_join(other_wal, incoming, "pg_wal");
-	return move_cluster(run, incoming, other_wal, data_dir, wal);
+	return move_cluster(run, incoming, PATH_JOIN(incoming, "pg_wal"),
+	    data_dir, wal);
 }
 
 /* ---- a node that needs a copy ---- */
@@ -122,7 +124,7 @@ static int
 adapt_old_cluster(struct upgrade_run *run)
 {
 	const char *data_dir = run->pg.data_dir;
-	char path[LONG_PATH_MAX], version[16];
+	char version[16];
 
 	snprintf(version, sizeof(version), "%" PRIu32 "\n",
 	    run->marker.to.major);
@@ -131,13 +133,13 @@ adapt_old_cluster(struct upgrade_run *run)
 	    rename_in_tablespaces(run) != 0 ||
 	    directory_clear(PATH_JOIN(data_dir, "pg_wal"), MATCH_CONTENTS,
 		run->errmsg) != 0 ||
-	    directory_clear(path_join(path, data_dir, "pg_replslot"), "*",
+	    directory_clear(PATH_JOIN(data_dir, "pg_replslot"), "*",
 		run->errmsg) != 0)
 		return -1;
 	/* A directory that has lost its data gets a full copy. */
 	if (run->pg.major == 0)
 		return 0;
-	return file_write_text(path_join(path, data_dir, "PG_VERSION"), version,
+	return file_write_text(PATH_JOIN(data_dir, "PG_VERSION"), version,
 	    run->errmsg);
 }
 

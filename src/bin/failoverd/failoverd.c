@@ -56,9 +56,8 @@ usage(FILE *out)
 static int
 take_lock(const struct conf *conf)
 {
-	char path[CONF_PATH_MAX + 64];
+	const char *path = PATH_JOIN(conf->state_dir, "lock");
 
-	snprintf(path, sizeof(path), "%s/lock", conf->state_dir);
 	lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (lock_fd < 0) {
 		fprintf(stderr, "failoverd: could not open \"%s\": %s\n",

@@ -392,7 +392,6 @@ services_start(struct services *services, const struct conf *conf,
     uv_loop_t *loop, char *errmsg)
 {
 	struct agent *agent = &services->agent;
-	char path[CONF_PATH_MAX + 64];
 	int data_disk_hangs = 0;
 
 	services->table = (struct agent_services){ .look = look,
@@ -425,8 +424,9 @@ services_start(struct services *services, const struct conf *conf,
 	services->control = control_start(&services->parts, errmsg);
 	if (services->control == NULL)
 		return -1;
-	conf_state_path(conf, path, sizeof(path), "tls/node.crt");
-	if ((local_self(&agent->local) != 0 || access(path, F_OK) == 0) &&
+	if ((local_self(&agent->local) != 0 ||
+		access(PATH_JOIN(conf->state_dir, "tls/node.crt"), F_OK) ==
+		    0) &&
 	    open_links(services, errmsg) != 0)
 		return -1;
 	if (conf->has_postgresql &&

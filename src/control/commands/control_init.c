@@ -11,6 +11,7 @@
 #include "execute/execute.h"
 #include "health/check_backups.h"
 #include "host/provision.h"
+#include "lib/file.h"
 #include "lib/log.h"
 #include "membership/bootstrap_backup.h"
 #include "membership/bootstrap_restore.h"
@@ -20,11 +21,11 @@
 json_t *
 control_authorized_keys(const struct local *local)
 {
-	char key[CONF_PATH_MAX + 64], line[2048], errmsg[ERRMSG_MAX];
+	char line[2048], errmsg[ERRMSG_MAX];
 
-	conf_state_path(&local->conf, key, sizeof(key), "secrets/ssh_key.pub");
-	if (provision_authorized_keys_line(key, local->conf.cluster, line,
-		sizeof(line), errmsg) != 0) {
+	if (provision_authorized_keys_line(PATH_JOIN(local->conf.state_dir,
+					       "secrets/ssh_key.pub"),
+		local->conf.cluster, line, sizeof(line), errmsg) != 0) {
 		log_warning("init", "%s", errmsg);
 		return json_null();
 	}

@@ -84,8 +84,6 @@ invited(struct request *r)
 static int
 fill_token(struct request *r, struct token *token, char *errmsg)
 {
-	char ca[CONF_PATH_MAX + 64];
-
 	if (request_text_arg(r, "name")[0] == '\0')
 		free_name(r->local, token->node);
 	else
@@ -96,8 +94,10 @@ fill_token(struct request *r, struct token *token, char *errmsg)
 	token->witness = request_flag_arg(r, "witness");
 	token->until_s = clock_wall_us() / 1000000 + TOKEN_LIFE_S;
 	add_addresses(r->local, token);
-	conf_state_path(&r->local->conf, ca, sizeof(ca), "secrets/ca.crt");
-	return tls_key_hash(ca, token->ca_hash, errmsg) != 0 ? -1 :
+	return tls_key_hash(PATH_JOIN(r->local->conf.state_dir,
+				"secrets/ca.crt"),
+		   token->ca_hash, errmsg) != 0 ?
+	    -1 :
 	    tls_random_secret(token->secret, errmsg);
 }
 

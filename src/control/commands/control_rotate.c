@@ -233,7 +233,9 @@ struct making {
 static int
 make_ssh_key(struct making *m)
 {
-	char path[CONF_PATH_MAX + 64], public[CONF_PATH_MAX + 80];
+	const char *path = PATH_JOIN(m->local->conf.state_dir,
+	    "secrets/ssh_key.made");
+	char public[CONF_PATH_MAX + 80];
 	char comment[64];
 	const char *argv[] = { m->provision_program, "--make-key", path,
 		comment, NULL };
@@ -242,8 +244,6 @@ make_ssh_key(struct making *m)
 	};
 	int rc;
 
-	conf_state_path(&m->local->conf, path, sizeof(path),
-	    "secrets/ssh_key.made");
 	snprintf(public, sizeof(public), "%s.pub", path);
 	snprintf(comment, sizeof(comment), "failoverd:%s",
 	    m->local->conf.cluster);
@@ -265,25 +265,22 @@ make_ssh_key(struct making *m)
 static int
 make_ca(struct making *m)
 {
-	char key[CONF_PATH_MAX + 64], cert[CONF_PATH_MAX + 64];
-	char old_key[CONF_PATH_MAX + 64], old_cert[CONF_PATH_MAX + 64];
+	const char *key = PATH_JOIN(m->local->conf.state_dir,
+	    "secrets/ca.key.made");
+	const char *cert = PATH_JOIN(m->local->conf.state_dir,
+	    "secrets/ca.crt.made");
+	const char *old_key = PATH_JOIN(m->local->conf.state_dir,
+	    "secrets/ca.key");
 	int rc = -1;
 
-	conf_state_path(&m->local->conf, key, sizeof(key),
-	    "secrets/ca.key.made");
-	conf_state_path(&m->local->conf, cert, sizeof(cert),
-	    "secrets/ca.crt.made");
-	conf_state_path(&m->local->conf, old_key, sizeof(old_key),
-	    "secrets/ca.key");
-	conf_state_path(&m->local->conf, old_cert, sizeof(old_cert),
-	    "secrets/ca.crt");
 	unlink(key);
 	unlink(cert);
 	if (tls_make_ca(m->local->conf.cluster, key, cert, m->errmsg) == 0 &&
 	    file_read_text(cert, m->secret.text[0], PEM_MAX,
 	    m->errmsg) == 0 && file_read_text(key, m->secret.text[1], PEM_MAX,
 	    m->errmsg) == 0)
-		rc = tls_cross_sign(old_key, old_cert, cert,
+		rc = tls_cross_sign(old_key,
+		    PATH_JOIN(m->local->conf.state_dir, "secrets/ca.crt"), cert,
 		    m->secret.text[2], m->errmsg);
 	unlink(key);
 	unlink(cert);

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "core/rejoin.h"
-#include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -100,7 +99,7 @@ check(const struct postgres *pg, const struct state *state, char *errmsg)
 static int
 auto_conf(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
 {
-	return postgres_path(path, pg->data_dir, AUTO_CONF, errmsg);
+	return path_store(path, pg->data_dir, AUTO_CONF, errmsg);
 }
 
 /* Records the server's current state, so that give_back() can restore it. */
@@ -113,7 +112,7 @@ note(const struct postgres *pg, bool running, char *errmsg)
 	if (postgres_note_alone(pg, errmsg) != 0 ||
 	    former_slots_note(pg, errmsg) != 0 ||
 	    auto_conf(pg, path, errmsg) != 0 ||
-	    postgres_file_read(path, &text, errmsg) < 0)
+	    file_load(path, &text, errmsg) < 0)
 		return -1;
 	if (asprintf(&marker, "%s%s", running ? RAN : RAN_NOT,
 		text != NULL ? text : "") < 0)
@@ -142,7 +141,7 @@ give_back(const struct postgres *pg, char *errmsg)
 	ran = strncmp(text, RAN, strlen(RAN)) == 0;
 	before = strchr(text, '\n');
 	if (before != NULL && auto_conf(pg, path, errmsg) == 0 &&
-	    postgres_file_write(path, before + 1, 0600, NULL, errmsg) == 0 &&
+	    file_replace(path, before + 1, 0600, errmsg) == 0 &&
 	    postgres_give_back(pg, changes, sizeof(changes), errmsg) == 0 &&
 	    manager_lock_out(pg->data_dir, pg->state_dir, false, errmsg) == 0 &&
 	    (!ran || postgres_start_alone(pg, errmsg) == 0))

@@ -13,13 +13,13 @@
  */
 #include "execute/work_copy.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/log.h"
 #include "lib/stop_point.h"
@@ -103,10 +103,8 @@ go_on_with(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 static bool
 is_worth_it(const struct postgres *pg, const struct clone_work *clone)
 {
-	char path[CONF_PATH_MAX + 8];
-
-	snprintf(path, sizeof(path), "%s/base", pg->data_dir);
-	return !clone->send_all && access(path, F_OK) == 0;
+	return !clone->send_all &&
+	    access(PATH_JOIN(pg->data_dir, "base"), F_OK) == 0;
 }
 
 /* Reuses DIR.SUFFIX for a delta copy if it holds the same database system. */
@@ -151,12 +149,10 @@ remove_old(const struct postgres *pg, char *errmsg)
 static int
 clear_away(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 {
-	char disabled[CONF_PATH_MAX + 32];
-
 	/* A major upgrade has left the tables there for the copy to reuse. */
-	snprintf(disabled, sizeof(disabled), "%s/global/pg_control.old",
-	    pg->data_dir);
-	if (!clone->aside || access(disabled, F_OK) == 0 ||
+	if (!clone->aside ||
+	    access(PATH_JOIN(pg->data_dir, "global/pg_control.old"), F_OK) ==
+		0 ||
 	    !postgres_may_set_aside(pg, ASIDE, errmsg) ||
 	    host_files_note(pg, ASIDE, errmsg) != 0 ||
 	    postgres_set_aside(pg, ASIDE, errmsg) != 0) {
@@ -309,9 +305,8 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 		return -1;
 	postgres_remove_lost_found(pg);
 	/* clone_command expects an empty directory to exist. */
-	if (mkdir(pg->data_dir, 0700) != 0 && errno != EEXIST)
-		return fail(errmsg, "could not create directory \"%s\": %s",
-		    pg->data_dir, strerror(errno));
+	if (directory_make(pg->data_dir, 0700, errmsg) != 0)
+		return -1;
 	/*
 	 * No data of an unfinished rewind remains, so remove the rewind marker.
 	 */
@@ -353,12 +348,11 @@ configure(const struct postgres *pg, const struct finish_work *finish,
 static void
 take_group_access(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX + 8];
 	struct stat base, top;
 
-	snprintf(path, sizeof(path), "%s/base", pg->data_dir);
-	if (stat(path, &base) == 0 && (base.st_mode & 0777) == 0750 &&
-	    stat(pg->data_dir, &top) == 0 && (top.st_mode & 0777) == 0700 &&
+	if (stat(PATH_JOIN(pg->data_dir, "base"), &base) == 0 &&
+	    (base.st_mode & 0777) == 0750 && stat(pg->data_dir, &top) == 0 &&
+	    (top.st_mode & 0777) == 0700 &&
 	    chmod(pg->data_dir, (top.st_mode & S_ISGID) | 0750) == 0)
 		log_info("clone",
 		    "the data directory allows group access, as the source's "

@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -120,8 +119,7 @@ choose_place(const struct postgres *pg, uint64_t bytes,
 		return -1;
 	file_directory_of(place, parent, sizeof(parent));
 	if (stat(pg->data_dir, &data) != 0)
-		return fail(errmsg, "could not stat \"%s\": %s", pg->data_dir,
-		    strerror(errno));
+		return file_fail(errmsg, "stat", pg->data_dir);
 	if (access(parent, W_OK) == 0 && access(place, F_OK) != 0 &&
 	    stat(parent, &there) == 0 && there.st_dev == data.st_dev)
 		return 0;
@@ -133,7 +131,7 @@ choose_place(const struct postgres *pg, uint64_t bytes,
 		    "of logs and other host files in the data directory; move "
 		    "large files out of the data directory",
 		    pg->state_dir, (unsigned long long)bytes);
-	return postgres_path(place, pg->state_dir, MARKER_HOST_FILES, errmsg);
+	return path_store(place, pg->state_dir, MARKER_HOST_FILES, errmsg);
 }
 
 int

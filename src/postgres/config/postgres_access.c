@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 
@@ -94,8 +93,7 @@ put_list(struct reading *r, FILE *out, const char *path, const char *at,
 	FILE *list = NULL;
 
 	resolve(path, begin, len, resolved);
-	if (r->depth < DEPTH_MAX &&
-	    postgres_file_read(resolved, &text, errmsg) == 0 &&
+	if (r->depth < DEPTH_MAX && file_load(resolved, &text, errmsg) == 0 &&
 	    (list = open_memstream(&names, &size)) != NULL) {
 		note_found(r, resolved, text);
 		r->depth++;
@@ -228,7 +226,7 @@ put_included(struct reading *r, const char *path)
 
 	if (r->depth >= DEPTH_MAX)
 		return -1;
-	result = postgres_file_read(path, &text, errmsg);
+	result = file_load(path, &text, errmsg);
 	if (result == 0) {
 		note_found(r, path, text);
 		r->depth++;
@@ -243,7 +241,6 @@ put_included(struct reading *r, const char *path)
 static int
 put_directory(struct reading *r, const char *directory)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	struct dirent **entries;
 	int i, count = scandir(directory, &entries, is_conf, by_bytes);
 	int result = count < 0 ? -1 : 0;
@@ -251,9 +248,8 @@ put_directory(struct reading *r, const char *directory)
 	if (count >= 0)
 		note_found(r, directory, NULL);
 	for (i = 0; i < count; i++) {
-		if (postgres_path(path, directory, entries[i]->d_name,
-			errmsg) != 0 ||
-		    put_included(r, path) != 0)
+		if (put_included(r, PATH_JOIN(directory, entries[i]->d_name)) !=
+		    0)
 			result = -1;
 		free(entries[i]);
 	}
@@ -336,7 +332,7 @@ postgres_access_each_file(const char *path, unsigned major,
 {
 	char errmsg[ERRMSG_MAX], *raw;
 
-	if (postgres_file_read(path, &raw, errmsg) != 0)
+	if (file_load(path, &raw, errmsg) != 0)
 		return;
 	free(read_whole((struct reading){ .major = major,
 			    .found = found,
@@ -350,7 +346,7 @@ postgres_access_read(const char *path, unsigned major, char **text,
     char *errmsg)
 {
 	char *raw;
-	int result = postgres_file_read(path, &raw, errmsg);
+	int result = file_load(path, &raw, errmsg);
 
 	*text = NULL;
 	if (result != 0)

@@ -38,11 +38,10 @@ skip_mark(struct config_line *line)
 json_t *
 cluster_files_read(const struct postgres *pg, const char *name)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text = NULL;
+	char errmsg[ERRMSG_MAX], *text = NULL;
 	json_t *values = json_object();
 
-	if (postgres_path(path, pg->data_dir, name, errmsg) == 0)
-		(void)postgres_file_read(path, &text, errmsg);
+	(void)file_load(PATH_JOIN(pg->data_dir, name), &text, errmsg);
 	CONFIG_EACH_LINE(line, text) {
 		(void)skip_mark(&line);
 		if (line.name[0] != '\0' && line.include == INCLUDE_NONE)
@@ -92,11 +91,8 @@ write_one(const struct postgres *pg, const char *name, json_t *values,
 	struct cluster_file file = { values, tail };
 	const struct config_edit edit = { compose, &file, .mode = 0640,
 		.at_once = true };
-	char path[CONF_PATH_MAX];
 
-	if (postgres_path(path, pg->data_dir, name, errmsg) != 0)
-		return -1;
-	return postgres_edit(path, edit, errmsg);
+	return postgres_edit(PATH_JOIN(pg->data_dir, name), edit, errmsg);
 }
 
 int
@@ -114,10 +110,10 @@ cluster_files_write(const struct postgres *pg, json_t *cluster, json_t *node,
 void
 cluster_files_put_include(const struct postgres *pg, struct text_buffer *out)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	const char *path = PATH_JOIN(pg->data_dir, names[0]);
+	char errmsg[ERRMSG_MAX];
 
-	if (postgres_path(path, pg->data_dir, names[0], errmsg) == 0 &&
-	    file_exists(path, errmsg) == 1)
+	if (file_exists(path, errmsg) == 1)
 		postgres_put_include(out, "include_if_exists", path,
 		    POSTGRES_CLUSTER_MARK);
 }
@@ -126,13 +122,13 @@ int
 cluster_files_put_values(const struct postgres *pg, struct text_buffer *out,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX], *text;
+	char *text;
 
 	text_add(out,
 	    "\n# These values were set with \"failoverctl config\".\n");
 	for (size_t i = 0; i < 2; i++) {
-		if (postgres_path(path, pg->data_dir, names[i], errmsg) != 0 ||
-		    postgres_file_read(path, &text, errmsg) < 0)
+		if (file_load(PATH_JOIN(pg->data_dir, names[i]), &text,
+			errmsg) < 0)
 			return -1;
 		CONFIG_EACH_LINE(line, text)
 			if (!line.is_comment && line.include == INCLUDE_NONE)
@@ -149,9 +145,9 @@ cluster_files_remove(const struct postgres *pg, char *errmsg)
 	size_t i;
 
 	for (i = 0; i < 2; i++)
-		if (postgres_path(path, pg->data_dir, names[i], errmsg) != 0 ||
+		if (path_store(path, pg->data_dir, names[i], errmsg) != 0 ||
 		    (file_exists(path, errmsg) == 1 &&
-			postgres_file_remove(path, errmsg) != 0))
+			file_remove(path, errmsg) != 0))
 			return -1;
 	return 0;
 }

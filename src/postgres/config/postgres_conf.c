@@ -21,6 +21,7 @@
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"
 #include "postgres/postgres_cluster_files.h"
@@ -165,7 +166,7 @@ postgres_start_word(const struct postgres *pg, char *word, size_t size)
 	char errmsg[ERRMSG_MAX], *text = NULL;
 
 	if (pg->start_conf[0] == '\0' ||
-	    postgres_file_read(pg->start_conf, &text, errmsg) < 0)
+	    file_load(pg->start_conf, &text, errmsg) < 0)
 		snprintf(word, size, "unknown");
 	else
 		start_word(text, word, size);
@@ -341,7 +342,7 @@ give_back_start_conf(void *arg, const char *now, struct text_buffer *out)
 	const struct user_files files = user_files_of(changes->pg);
 	char *text;
 
-	if (postgres_file_read(files.start_before, &text, changes->errmsg) < 0)
+	if (file_load(files.start_before, &text, changes->errmsg) < 0)
 		return -1;
 	if (text != NULL || (now != NULL && strcmp(now, START_TEXT) == 0)) {
 		changes_add(changes, "%s: restored", changes->path);
@@ -366,7 +367,7 @@ give_back_auto_conf(void *arg, const char *now, struct text_buffer *out)
 	struct config_line current;
 	char *from;
 
-	if (postgres_file_read(files.auto_before, &from, changes->errmsg) != 0)
+	if (file_load(files.auto_before, &from, changes->errmsg) != 0)
 		return -1;
 	CONFIG_EACH_LINE(line, from)
 		if (line.name[0] != '\0' &&
@@ -414,19 +415,22 @@ postgres_give_back(const struct postgres *pg, char *changes,
 	if (changes_size > 0)
 		changes[0] = '\0';
 	if (file_exists(files.auto_before, errmsg) != 0 &&
-	    (change_file(&list, files.auto_conf, give_back_auto_conf, NULL) != 0 ||
-	    postgres_file_remove(files.auto_before, errmsg) != 0))
+	    (change_file(&list, files.auto_conf, give_back_auto_conf, NULL) !=
+		    0 ||
+		file_remove(files.auto_before, errmsg) != 0))
 		return -1;
 	say_archive_command(pg, &list);
 	if (change_file(&list, files.config, give_back_config, NULL) != 0 ||
 	    cluster_files_remove(pg, errmsg) != 0)
 		return -1;
 	if (pg->start_conf[0] != '\0' &&
-	    (change_file(&list, pg->start_conf, give_back_start_conf, NULL) != 0 ||
-	    postgres_file_remove(files.start_before, errmsg) != 0))
+	    (change_file(&list, pg->start_conf, give_back_start_conf, NULL) !=
+		    0 ||
+		file_remove(files.start_before, errmsg) != 0))
 		return -1;
-	return give_back_units(pg, &list, errmsg) != 0 ? -1 :
-	    postgres_file_remove(files.config_before, errmsg);
+	return give_back_units(pg, &list, errmsg) != 0 ?
+	    -1 :
+	    file_remove(files.config_before, errmsg);
 }
 
 /* --- standby.signal ------------------------------------------------------- */
@@ -436,25 +440,22 @@ postgres_set_standby(const struct postgres *pg, bool standby, char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 
-	if (postgres_path(path, pg->data_dir, "standby.signal", errmsg) != 0)
+	if (path_store(path, pg->data_dir, "standby.signal", errmsg) != 0)
 		return -1;
 	if (standby && access(path, F_OK) != 0 &&
-	    postgres_file_write(path, "", postgres_file_mode(pg->data_dir),
-	    NULL, errmsg) != 0)
+	    file_replace(path, "", postgres_file_mode(pg->data_dir), errmsg) !=
+		0)
 		return -1;
-	if (!standby && postgres_file_remove(path, errmsg) != 0)
+	if (!standby && file_remove(path, errmsg) != 0)
 		return -1;
 	/* A recovery to some target would end in a promotion of its own. */
-	if (postgres_path(path, pg->data_dir, "recovery.signal", errmsg) != 0)
+	if (path_store(path, pg->data_dir, "recovery.signal", errmsg) != 0)
 		return -1;
-	return postgres_file_remove(path, errmsg);
+	return file_remove(path, errmsg);
 }
 
 bool
 postgres_is_standby_configured(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
-	return postgres_path(path, pg->data_dir, "standby.signal",
-	    errmsg) == 0 && access(path, F_OK) == 0;
+	return access(PATH_JOIN(pg->data_dir, "standby.signal"), F_OK) == 0;
 }

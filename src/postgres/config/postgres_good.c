@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/child.h"
 #include "lib/fail.h"
@@ -84,15 +83,12 @@ sum_up(const struct postgres *pg, bool check_writers, struct conf_digest *sum,
 {
 	/* Skip owned.conf, which failoverd rewrites before every start. */
 	struct config_walk walk = { pg->owned_file, add_file, .arg = sum };
-	char path[CONF_PATH_MAX];
 
 	memset(sum, 0, sizeof(*sum));
 	sum->check_writers = check_writers;
 	sum->hash = 14695981039346656037u;
-	if (postgres_path(path, pg->data_dir, POSTGRES_AUTO_CONF, errmsg) != 0)
-		return -1;
 	postgres_walk(&walk, pg->config_file);
-	postgres_walk(&walk, path);
+	postgres_walk(&walk, PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF));
 	return 0;
 }
 
@@ -105,9 +101,8 @@ write_changed(const char *path, const char *text, char *errmsg)
 	char *before = NULL;
 	int result = 0;
 
-	if (postgres_file_read(path, &before, errmsg) != 0 ||
-	    strcmp(before, text) != 0)
-		result = postgres_file_write(path, text, 0600, NULL, errmsg);
+	if (file_load(path, &before, errmsg) != 0 || strcmp(before, text) != 0)
+		result = file_replace(path, text, 0600, errmsg);
 	free(before);
 	return result;
 }
@@ -116,7 +111,7 @@ static int
 copy_file(const char *from, const char *to, char *errmsg)
 {
 	char *text;
-	int result = postgres_file_read(from, &text, errmsg);
+	int result = file_load(from, &text, errmsg);
 
 	if (result != 0)
 		return result;
@@ -129,17 +124,14 @@ int
 postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
     int64_t asked_us, char *errmsg)
 {
-	char kept[CONF_PATH_MAX], from[CONF_PATH_MAX], to[CONF_PATH_MAX];
+	const char *kept = PATH_JOIN(pg->state_dir, POSTGRES_KEPT_CONF);
+	const char *from = PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF);
+	const char *to = PATH_JOIN(pg->state_dir, KEPT_AUTO);
 	char *text = NULL;
 	struct conf_digest sum;
 	int result = -1;
 
-	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) !=
-		0 ||
-	    postgres_path(to, pg->state_dir, KEPT_AUTO, errmsg) != 0 ||
-	    postgres_path(from, pg->data_dir, POSTGRES_AUTO_CONF, errmsg) !=
-		0 ||
-	    sum_up(pg, true, &sum, errmsg) != 0)
+	if (sum_up(pg, true, &sum, errmsg) != 0)
 		return -1;
 	if (sum.changed_us + STAMP_US >= asked_us || sum.written_to)
 		return 0;
@@ -159,7 +151,7 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 int
 postgres_restore_conf(const struct postgres *pg, char *errmsg)
 {
-	char kept[CONF_PATH_MAX], *text;
+	char *text;
 	int result;
 
 	/*
@@ -167,9 +159,8 @@ postgres_restore_conf(const struct postgres *pg, char *errmsg)
 	 */
 	if (access(pg->config_file, F_OK) == 0 || errno != ENOENT)
 		return 0;
-	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) != 0)
-		return -1;
-	result = postgres_file_read(kept, &text, errmsg);
+	result = file_load(PATH_JOIN(pg->state_dir, POSTGRES_KEPT_CONF), &text,
+	    errmsg);
 	if (result != 0)
 		return result < 0 ? -1 : 0;
 	/* An editor may have renamed the file and be about to recreate it. */
@@ -259,7 +250,7 @@ read_attempt(const char *path, struct start_attempt *attempt)
 	const char *line;
 
 	memset(attempt, 0, sizeof(*attempt));
-	if (postgres_file_read(path, &text, errmsg) != 0)
+	if (file_load(path, &text, errmsg) != 0)
 		return;
 	line = strchr(text, '\n');
 	if (line != NULL &&
@@ -277,7 +268,7 @@ write_attempt(const char *path, const struct start_attempt *attempt,
 
 	snprintf(text, sizeof(text), "%016" PRIx64 " %u\n%s\n", attempt->hash,
 	    attempt->way % WAYS, attempt->words);
-	return postgres_file_show(path, text, 0600, errmsg);
+	return file_replace_unsynced(path, text, 0600, errmsg);
 }
 
 static uint64_t
@@ -286,7 +277,7 @@ kept_hash(const char *kept)
 	char errmsg[ERRMSG_MAX], *text;
 	uint64_t hash = 0;
 
-	if (postgres_file_read(kept, &text, errmsg) != 0)
+	if (file_load(kept, &text, errmsg) != 0)
 		return 0;
 	if (sscanf(text, "# %" SCNx64, &hash) != 1)
 		hash = 0;
@@ -331,8 +322,8 @@ put_system_aside(const char *path, const char *kept, char *errmsg)
 	snprintf(aside, sizeof(aside), "%s" POSTGRES_REFUSED, path);
 	/* An operator may be saving a corrected file right now. */
 	(void)file_await_saved(path, FILE_PATIENTLY_MS, errmsg);
-	if (postgres_file_read(path, &refused, errmsg) < 0 ||
-	    postgres_file_read(kept, &good, errmsg) < 0 ||
+	if (file_load(path, &refused, errmsg) < 0 ||
+	    file_load(kept, &good, errmsg) < 0 ||
 	    (refused != NULL && write_changed(aside, refused, errmsg) != 0) ||
 	    (good != NULL &&
 		file_replace_saved(path, refused, good, 0600, errmsg) != 0))
@@ -346,8 +337,8 @@ static bool
 is_same(const char *path, const char *other)
 {
 	char errmsg[ERRMSG_MAX], *a = NULL, *b = NULL;
-	bool same = postgres_file_read(path, &a, errmsg) == 0 &&
-	    postgres_file_read(other, &b, errmsg) == 0 && strcmp(a, b) == 0;
+	bool same = file_load(path, &a, errmsg) == 0 &&
+	    file_load(other, &b, errmsg) == 0 && strcmp(a, b) == 0;
 
 	free(a);
 	free(b);
@@ -357,7 +348,7 @@ is_same(const char *path, const char *other)
 bool
 postgres_conf_is_untried(const struct postgres *pg, const char *lines)
 {
-	char path[CONF_PATH_MAX], other[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX];
 	char *text = NULL;
 	const char *head;
 	struct conf_digest sum;
@@ -366,18 +357,14 @@ postgres_conf_is_untried(const struct postgres *pg, const char *lines)
 
 	/* The postmaster writes postmaster.opts when it starts. */
 	if (sum_up(pg, false, &sum, errmsg) == 0 &&
-	    postgres_path(path, pg->data_dir, "postmaster.opts", errmsg) == 0 &&
-	    stat(path, &st) == 0 &&
+	    stat(PATH_JOIN(pg->data_dir, "postmaster.opts"), &st) == 0 &&
 	    sum.changed_us < st.st_mtim.tv_sec * INT64_C(1000000) +
 		    st.st_mtim.tv_nsec / 1000)
 		return false;
-	if (postgres_path(path, pg->data_dir, POSTGRES_AUTO_CONF, errmsg) !=
-		0 ||
-	    postgres_path(other, pg->state_dir, KEPT_AUTO, errmsg) != 0 ||
-	    !is_same(path, other) ||
-	    postgres_path(path, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) !=
-		0 ||
-	    postgres_file_read(path, &text, errmsg) != 0)
+	if (!is_same(PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF),
+		PATH_JOIN(pg->state_dir, KEPT_AUTO)) ||
+	    file_load(PATH_JOIN(pg->state_dir, POSTGRES_KEPT_CONF), &text,
+		errmsg) != 0)
 		return true;
 	head = strstr(text, KEPT_HEAD);
 	is_saved = head != NULL && strcmp(head + strlen(KEPT_HEAD), lines) == 0;
@@ -395,7 +382,7 @@ write_instead(const struct postgres *pg, const char *name, const char *because,
 {
 	struct text_buffer out = { 0 };
 
-	if (postgres_path(path, pg->state_dir, name, errmsg) != 0)
+	if (path_store(path, pg->state_dir, name, errmsg) != 0)
 		return -1;
 	text_add(&out,
 	    "# Written by failoverd: PostgreSQL was started with this file, "
@@ -437,16 +424,12 @@ static int
 prepare(const struct postgres *pg, unsigned way, const char *kept,
     struct postgres *started, char *errmsg)
 {
-	char path[CONF_PATH_MAX], system[CONF_PATH_MAX];
+	const char *path = PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF);
+	const char *system = PATH_JOIN(pg->state_dir, KEPT_AUTO);
 
 	memcpy(started->config_file, pg->config_file,
 	    sizeof(started->config_file));
 	if (way & KEPT_SYSTEM) {
-		if (postgres_path(path, pg->data_dir, POSTGRES_AUTO_CONF,
-			errmsg) != 0 ||
-		    postgres_path(system, pg->state_dir, KEPT_AUTO, errmsg) !=
-			0)
-			return -1;
 		if (way == KEPT_SYSTEM && is_same(path, system))
 			return 1;
 		if (!is_same(path, system) &&
@@ -492,13 +475,10 @@ find_way(const struct postgres *pg, const char *kept, unsigned first,
 int
 postgres_forget_attempt(const struct postgres *pg, char *errmsg)
 {
-	char tried[CONF_PATH_MAX];
+	const char *tried = PATH_JOIN(pg->state_dir, TRIED);
 
-	if (postgres_path(tried, pg->state_dir, TRIED, errmsg) != 0)
-		return -1;
 	if (unlink(tried) != 0 && errno != ENOENT)
-		return fail(errmsg, "could not remove \"%.300s\": %s", tried,
-		    strerror(errno));
+		return file_fail(errmsg, "remove", tried);
 	return 0;
 }
 
@@ -506,17 +486,15 @@ int
 postgres_pick_conf(const struct postgres *pg, int64_t log_from,
     struct postgres *started, char *words, size_t size, char *errmsg)
 {
-	char kept[CONF_PATH_MAX], tried[CONF_PATH_MAX];
+	const char *kept = PATH_JOIN(pg->state_dir, POSTGRES_KEPT_CONF);
+	const char *tried = PATH_JOIN(pg->state_dir, TRIED);
 	struct start_attempt attempt;
 	struct conf_digest sum;
 	unsigned way;
 
 	*started = *pg;
 	words[0] = '\0';
-	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) !=
-		0 ||
-	    postgres_path(tried, pg->state_dir, TRIED, errmsg) != 0 ||
-	    sum_up(pg, false, &sum, errmsg) != 0)
+	if (sum_up(pg, false, &sum, errmsg) != 0)
 		return -1;
 	/*
 	 * No test is needed if nothing is saved to fall back to, or if the
@@ -551,12 +529,11 @@ int
 postgres_fall_back_conf(const struct postgres *pg, const char *config_file,
     char *errmsg)
 {
-	char kept[CONF_PATH_MAX], path[CONF_PATH_MAX];
+	const char *kept = PATH_JOIN(pg->state_dir, POSTGRES_KEPT_CONF);
+	char path[CONF_PATH_MAX];
 	char words[TEXT_MAX_LEN + 1] = "";
 	int result;
 
-	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) != 0)
-		return -1;
 	if (access(kept, F_OK) != 0)
 		return fail(errmsg,
 		    "no previous configuration has been saved "
@@ -577,14 +554,14 @@ int
 postgres_return_conf(const struct postgres *pg, char *words, size_t size,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX], tried[CONF_PATH_MAX];
+	const char *tried = PATH_JOIN(pg->state_dir, TRIED);
+	char path[CONF_PATH_MAX];
 	struct start_attempt attempt;
 	struct conf_digest sum;
 	int result;
 
 	words[0] = '\0';
-	if (postgres_path(tried, pg->state_dir, TRIED, errmsg) != 0 ||
-	    sum_up(pg, false, &sum, errmsg) != 0)
+	if (sum_up(pg, false, &sum, errmsg) != 0)
 		return -1;
 	result = test_config(pg, pg->config_file, words, size, errmsg);
 	if (result != 0)

@@ -15,7 +15,6 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
@@ -161,7 +160,7 @@ write_with(const struct postgres *pg, const char *const *addresses,
 	*first_line = 3;
 	while (at != NULL && at > text)
 		*first_line += *--at == '\n';
-	result = postgres_file_write(pg->hba_file, text, 0600, NULL, errmsg);
+	result = file_replace(pg->hba_file, text, 0600, errmsg);
 	free(text);
 	return result;
 }
@@ -175,15 +174,13 @@ postgres_write_hba(const struct postgres *pg, const char *const *addresses,
 	int result = 0;
 
 	if (!gate)
-		result = postgres_file_read(beside(pg, "kept", path), &user,
-		    errmsg);
+		result = file_load(beside(pg, "kept", path), &user, errmsg);
 	/* What PostgreSQL was started with until now is right. */
 	if (result == 1) {
 		result = postgres_access_read(pg->user_hba_file, pg->major,
 		    &user, errmsg);
 		if (result == 0)
-			result = postgres_file_write(path, user, 0600, NULL,
-			    errmsg);
+			result = file_replace(path, user, 0600, errmsg);
 	}
 	if (result == 0)
 		result = write_with(pg, addresses, address_count, user,
@@ -203,14 +200,14 @@ postgres_try_hba(const struct postgres *pg, const char *const *addresses,
 	if (postgres_access_read(pg->user_hba_file, pg->major, &user,
 	    errmsg) != 0)
 		return -1;
-	if (postgres_file_read(beside(pg, "kept", path), &kept,
-	    errmsg) == 0 && strcmp(kept, user) == 0)
+	if (file_load(beside(pg, "kept", path), &kept, errmsg) == 0 &&
+	    strcmp(kept, user) == 0)
 		result = 1;
 	/* Half of it has no error, and would lock clients out. */
 	else if (file_await_saved(pg->user_hba_file, 0, errmsg) != 0)
 		result = FILE_BEING_SAVED;
-	else if (postgres_file_write(beside(pg, "tried", path), user, 0600,
-	    NULL, errmsg) != 0)
+	else if (file_replace(beside(pg, "tried", path), user, 0600, errmsg) !=
+	    0)
 		result = -1;
 	else
 		result = write_with(pg, addresses, address_count, user,
@@ -226,11 +223,9 @@ postgres_keep_hba(const struct postgres *pg, char *errmsg)
 	char path[BESIDE_MAX], *user;
 	int result;
 
-	if (postgres_file_read(beside(pg, "tried", path), &user,
-	    errmsg) != 0)
+	if (file_load(beside(pg, "tried", path), &user, errmsg) != 0)
 		return -1;
-	result = postgres_file_write(beside(pg, "kept", path), user, 0600,
-	    NULL, errmsg);
+	result = file_replace(beside(pg, "kept", path), user, 0600, errmsg);
 	free(user);
 	return result;
 }
@@ -241,7 +236,7 @@ postgres_trust_hba(const struct postgres *pg, char *errmsg)
 	char path[BESIDE_MAX];
 
 	/* postgres_write_hba() then takes the user's file as it is. */
-	return postgres_file_remove(beside(pg, "kept", path), errmsg);
+	return file_remove(beside(pg, "kept", path), errmsg);
 }
 
 int
@@ -249,7 +244,7 @@ postgres_update_agent_hba(const struct postgres *pg, char *errmsg)
 {
 	bool own = postgres_has_agent_login(pg);
 	char *text, *lines, *mended = NULL, *at, *end;
-	int result = postgres_file_read(pg->hba_file, &text, errmsg);
+	int result = file_load(pg->hba_file, &text, errmsg);
 
 	if (result != 0)
 		return result > 0 ? 0 : -1;
@@ -263,8 +258,8 @@ postgres_update_agent_hba(const struct postgres *pg, char *errmsg)
 		if (asprintf(&mended, "%s%s%s", text, lines, end + 2) < 0)
 			mended = NULL;
 		result = mended == NULL ? fail(errmsg, "out of memory") :
-		    postgres_file_write(pg->hba_file, mended, 0600, NULL,
-		    errmsg) != 0 ? -1 : 1;
+		    file_replace(pg->hba_file, mended, 0600, errmsg) != 0 ? -1 :
+									    1;
 	}
 	free(mended);
 	free(lines);
@@ -296,7 +291,8 @@ int
 postgres_write_ident(const struct postgres *pg, char *errmsg)
 {
 	const struct passwd *self = getpwuid(geteuid());
-	char path[CONF_PATH_MAX], *user = NULL, *text = NULL, *before = NULL;
+	const char *path = PATH_JOIN(pg->state_dir, "pg_ident.conf");
+	char *user = NULL, *text = NULL, *before = NULL;
 	size_t size = 0;
 	int result;
 	FILE *out;
@@ -304,9 +300,9 @@ postgres_write_ident(const struct postgres *pg, char *errmsg)
 	if (self == NULL)
 		return fail(errmsg, "operating system user ID %ld has no user "
 		    "name", (long)geteuid());
-	if (postgres_path(path, pg->state_dir, "pg_ident.conf", errmsg) != 0 ||
-	    postgres_access_read(pg->ident_file, pg->major, &user,
-	    errmsg) < 0 || (out = open_memstream(&text, &size)) == NULL) {
+	if (postgres_access_read(pg->ident_file, pg->major, &user, errmsg) <
+		0 ||
+	    (out = open_memstream(&text, &size)) == NULL) {
 		free(user);
 		return -1;
 	}
@@ -319,11 +315,13 @@ postgres_write_ident(const struct postgres *pg, char *errmsg)
 	free(user);
 	if (fclose(out) != 0 || result != 0)
 		result = fail(errmsg, "out of memory");
-	else if (postgres_file_read(path, &before, errmsg) == 0 &&
+	else if (file_load(path, &before, errmsg) == 0 &&
 	    strcmp(before, text) == 0)
 		result = 0;
 	else
-		result = postgres_file_show(path, text, 0600, errmsg) == 0 ? 1 : -1;
+		result = file_replace_unsynced(path, text, 0600, errmsg) == 0 ?
+		    1 :
+		    -1;
 	free(before);
 	free(text);
 	return result;

@@ -19,6 +19,7 @@
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
+#include "lib/file.h"
 
 #define NUMBERS_MAX 8
 #define EVERYWHERE  "*"
@@ -314,18 +315,15 @@ static bool
 find_users(const struct postgres *pg, const char **source, char *list,
     size_t size)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
 	*source = "";
 	if (pg->listen_addresses[0] != '\0') {
 		snprintf(list, size, "%s", pg->listen_addresses);
 		return true;
 	}
 	*source = ALTERED;
-	if ((postgres_path(path, pg->data_dir, "postgresql.auto.conf",
-		 errmsg) == 0 &&
-		postgres_find_setting(path, "listen_addresses", NULL, list,
-		    size)) ||
+	if (postgres_find_setting(PATH_JOIN(pg->data_dir,
+				      "postgresql.auto.conf"),
+		"listen_addresses", NULL, list, size) ||
 	    recall_altered(pg, list, size))
 		return true;
 	*source = "";

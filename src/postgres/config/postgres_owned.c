@@ -397,7 +397,7 @@ put_archive(struct text_buffer *out, const struct postgres *pg,
     const struct postgres_owned *owned, char *errmsg)
 {
 	const char *command = owned->archive_command;
-	char socket_path[CONF_PATH_MAX], line[4096], here[2048];
+	char line[4096], here[2048];
 
 	if (command == NULL)
 		return 0;
@@ -417,12 +417,10 @@ put_archive(struct text_buffer *out, const struct postgres *pg,
 		postgres_put_setting(out, "archive_command", "");
 		return 0;
 	}
-	if (postgres_path(socket_path, pg->run_dir, "control.sock", errmsg) !=
-	    0)
-		return -1;
 	postgres_put_setting(out, POSTGRES_ARCHIVE_MARK, command);
 	if (!archive_with_run_dir(command, pg->run_dir, here, sizeof(here)) ||
-	    !archive_behind_gate(owned->archive_gate, socket_path, here, line,
+	    !archive_behind_gate(owned->archive_gate,
+		PATH_JOIN(pg->run_dir, "control.sock"), here, line,
 		sizeof(line)))
 		return fail(errmsg, "archive_command is too long");
 	postgres_put_setting(out, "archive_command", line);
@@ -484,8 +482,8 @@ postgres_write_owned(const struct postgres *pg,
 		return -1;
 	/* The file contains no secret, but other users need not read it. */
 	result = owned->need_not_last ?
-	    postgres_file_show(pg->owned_file, text, 0600, errmsg) :
-	    postgres_file_write(pg->owned_file, text, 0600, NULL, errmsg);
+	    file_replace_unsynced(pg->owned_file, text, 0600, errmsg) :
+	    file_replace(pg->owned_file, text, 0600, errmsg);
 	free(text);
 	return result;
 }
@@ -519,7 +517,8 @@ postgres_write_passfile(const struct postgres *pg, const char *password,
 	}
 	result = directory_make(PATH_PARENT(pg->passfile), 0700, errmsg);
 	if (result == 0)
-		result = postgres_file_show(pg->passfile, text, 0600, errmsg);
+		result = file_replace_unsynced(pg->passfile, text, 0600,
+		    errmsg);
 	explicit_bzero(text, sizeof(text));
 	return result;
 }
@@ -527,10 +526,7 @@ postgres_write_passfile(const struct postgres *pg, const char *password,
 int
 postgres_remove_passfile(const struct postgres *pg, char *errmsg)
 {
-	char directory[CONF_PATH_MAX];
-
-	file_directory_of(pg->passfile, directory, sizeof(directory));
-	if (access(directory, F_OK) == -1 && errno == ENOENT)
+	if (access(PATH_PARENT(pg->passfile), F_OK) == -1 && errno == ENOENT)
 		return 0;
-	return postgres_file_remove(pg->passfile, errmsg);
+	return file_remove(pg->passfile, errmsg);
 }

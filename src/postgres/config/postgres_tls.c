@@ -8,7 +8,6 @@
  */
 #include "postgres/postgres_tls.h"
 
-#include <errno.h>
 #include <libpq-fe.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -18,9 +17,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "host/postgres_value.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
 
@@ -54,12 +53,10 @@ postgres_tls_save_root(const struct postgres *pg)
 	const char *to = postgres_tls_root(pg, true, paths[1]);
 	char *text = NULL, *saved = NULL;
 
-	if (strcmp(from, to) == 0 ||
-	    postgres_file_read(from, &text, errmsg) != 0)
+	if (strcmp(from, to) == 0 || file_load(from, &text, errmsg) != 0)
 		return;
-	if ((postgres_file_read(to, &saved, errmsg) != 0 ||
-		strcmp(saved, text) != 0) &&
-	    postgres_file_write(to, text, 0600, NULL, errmsg) != 0)
+	if ((file_load(to, &saved, errmsg) != 0 || strcmp(saved, text) != 0) &&
+	    file_replace(to, text, 0600, errmsg) != 0)
 		log_warning("act", "%s", errmsg);
 	free(saved);
 	free(text);
@@ -86,9 +83,7 @@ load_root(SSL_CTX *context, const char *root, char *errmsg)
 		    fail(errmsg,
 			"could not load the system's root certificates");
 	if (access(root, R_OK) != 0)
-		return fail(errmsg,
-		    "could not read root certificate file \"%s\": %s", root,
-		    strerror(errno));
+		return file_fail(errmsg, "read root certificate file", root);
 	if (SSL_CTX_load_verify_locations(context, root, NULL) != 1)
 		return fail(errmsg,
 		    "root certificate file \"%s\" contains no certificate in "
@@ -140,11 +135,10 @@ postgres_tls_names_host(X509 *certificate, const char *host)
 static bool
 old_libpq_rejects(const struct postgres *pg, X509 *certificate)
 {
-	char path[TLS_PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/../lib/libpq.so.5", pg->bin_dir);
 	return (PQlibVersion() < 150000 ||
-		   (pg->major < 15 && access(path, F_OK) == 0)) &&
+		   (pg->major < 15 &&
+		       access(PATH_JOIN(pg->bin_dir, "../lib/libpq.so.5"),
+			   F_OK) == 0)) &&
 	    X509_check_host(certificate, pg->host, 0, 0, NULL) != 1;
 }
 
@@ -205,9 +199,7 @@ check_in_context(const struct postgres *pg, SSL_CTX *context, const char *file,
 	int error;
 
 	if (access(file, R_OK) != 0)
-		return fail(errmsg,
-		    "could not read server certificate file \"%s\": %s", file,
-		    strerror(errno));
+		return file_fail(errmsg, "read server certificate file", file);
 	if (SSL_CTX_use_certificate_chain_file(context, file) != 1)
 		return fail(errmsg,
 		    "server certificate file \"%s\" contains no usable "

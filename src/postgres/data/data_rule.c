@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 
 #include "lib/conf.h"
+#include "lib/file.h"
 #include "postgres/stage.h"
 
 #define CONFIGURED "configured"
@@ -151,14 +152,14 @@ bool
 data_rule_is_copied(const struct data_rule *rule, const char *data_dir,
     const char *path)
 {
-	char top[2 * CONF_PATH_MAX];
 	struct stat st;
 
 	if (data_rule_is_database(rule, path))
 		return true;
 	if (data_rule_is_configured(rule))
 		return false;
-	snprintf(top, sizeof(top), "%s/%.*s", data_dir, (int)strcspn(path, "/"),
-	    path);
-	return lstat(top, &st) != 0 && errno == ENOENT;
+	return lstat(PATH_FORMAT("%s/%.*s", data_dir, (int)strcspn(path, "/"),
+			 path),
+		   &st) != 0 &&
+	    errno == ENOENT;
 }

@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -121,8 +120,7 @@ postgres_look_of(const struct postgres *pg, char look[POSTGRES_LOOK_MAX],
 
 	look[0] = others[0] = '\0';
 	/* A power cut may leave what was written without the time of it. */
-	if (postgres_file_read("/proc/sys/kernel/random/boot_id", &boot,
-	    errmsg) != 0)
+	if (file_load("/proc/sys/kernel/random/boot_id", &boot, errmsg) != 0)
 		return -1;
 	boot[strcspn(boot, "\n")] = '\0';
 	if (look_below(pg->data_dir, LOOK_DEPTH_MAX, &seen, errmsg) != 0) {
@@ -268,11 +266,11 @@ make_room(const char *divergent)
 static int
 keep(const struct postgres *pg, struct postgres_divergence *d, char *errmsg)
 {
-	char divergent[CONF_PATH_MAX], name[64];
+	const char *divergent = PATH_JOIN(pg->state_dir, "divergent");
+	char name[64];
 	uint64_t bytes = 0, room;
 
-	if (postgres_path(divergent, pg->state_dir, "divergent", errmsg) != 0 ||
-	    walk_wal(pg, d, NULL, &bytes, errmsg) != 0 ||
+	if (walk_wal(pg, d, NULL, &bytes, errmsg) != 0 ||
 	    directory_make(divergent, 0700, errmsg) != 0)
 		return -1;
 	make_room(divergent);
@@ -285,12 +283,11 @@ keep(const struct postgres *pg, struct postgres_divergence *d, char *errmsg)
 		    (unsigned long long)room);
 	snprintf(name, sizeof(name), "%08X-%016llX", d->timeline,
 	    (unsigned long long)d->from.value);
-	if (postgres_path(d->kept, divergent, name, errmsg) != 0)
+	if (path_store(d->kept, divergent, name, errmsg) != 0)
 		return -1;
 	remove_kept(d->kept);
 	if (mkdir(d->kept, 0700) == -1)
-		return fail(errmsg, "could not create directory "
-		    "\"%.300s\": %s", d->kept, strerror(errno));
+		return file_fail(errmsg, "create directory", d->kept);
 	if (walk_wal(pg, d, d->kept, &bytes, errmsg) != 0 ||
 	    file_sync_directory(d->kept, errmsg) != 0)
 		return -1;
@@ -300,14 +297,14 @@ keep(const struct postgres *pg, struct postgres_divergence *d, char *errmsg)
 static void
 count_commits(const struct postgres *pg, struct postgres_divergence *d)
 {
-	char directory[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	const char *directory = PATH_JOIN(pg->data_dir, "pg_wal");
+	char errmsg[ERRMSG_MAX];
 	struct wal_reader reader = { .directory = directory,
 	    .timeline = d->timeline, .to = d->to,
 	    .segment_bytes = (uint32_t)d->segment_bytes };
 	uint64_t commits = 0;
 
 	d->counted = d->to.value - d->from.value <= COUNTED_MAX &&
-	    postgres_path(directory, pg->data_dir, "pg_wal", errmsg) == 0 &&
 	    wal_count_commits(&reader, d->from, INT64_MIN, &commits,
 	    errmsg) == 0 && reader.ending == WAL_ENDS_AS_ASKED;
 	d->commits = d->counted ? commits : 0;

@@ -12,7 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/log.h"
 #include "postgres/tablespaces.h"
@@ -21,11 +20,10 @@
 static void
 tidy_one(const char *directory)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	const char *path = PATH_JOIN(directory, LOST_FOUND);
 	struct stat st;
 
-	if (postgres_path(path, directory, LOST_FOUND, errmsg) != 0 ||
-	    lstat(path, &st) != 0 || !S_ISDIR(st.st_mode) ||
+	if (lstat(path, &st) != 0 || !S_ISDIR(st.st_mode) ||
 	    access(path, R_OK | X_OK) == 0)
 		return;
 	if (rmdir(path) == 0)

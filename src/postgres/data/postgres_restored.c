@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -27,7 +26,7 @@ restored_init(const struct postgres *pg, const char *dir, uint32_t timeline,
 	copy->timeline = timeline;
 	copy->pg = *pg;
 	snprintf(copy->dir, sizeof(copy->dir), "%s", dir);
-	return postgres_path(copy->pg.data_dir, dir, "data", errmsg);
+	return path_store(copy->pg.data_dir, dir, "data", errmsg);
 }
 
 int
@@ -97,13 +96,13 @@ restored_note_history(const struct restored *copy,
 
 	snprintf(name, sizeof(name), "pg_wal/%08" PRIX32 ".history",
 	    copy->timeline);
-	if (postgres_path(path, copy->pg.data_dir, name, errmsg) != 0 ||
-	    postgres_file_read(path, &text, errmsg) != 0)
+	if (path_store(path, copy->pg.data_dir, name, errmsg) != 0 ||
+	    file_load(path, &text, errmsg) != 0)
 		return -1;
 	if (strstr(text, lineage_mark(turn, mark)) == NULL)
 		result = asprintf(&marked, "%s%s", text, mark) < 0 ?
 		    fail(errmsg, "out of memory") :
-		    postgres_file_write(path, marked, 0600, NULL, errmsg);
+		    file_replace(path, marked, 0600, errmsg);
 	free(marked);
 	free(text);
 	return result;
@@ -113,12 +112,10 @@ restored_note_history(const struct restored *copy,
 unsigned long
 restored_count_origins(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	struct stat st;
 
-	return postgres_path(path, pg->data_dir,
-		   "pg_logical/replorigin_checkpoint", errmsg) == 0 &&
-		stat(path, &st) == 0 ?
+	return stat(PATH_JOIN(pg->data_dir, "pg_logical/replorigin_checkpoint"),
+		   &st) == 0 ?
 	    (unsigned long)st.st_size / 16 :
 	    0;
 }

@@ -6,16 +6,13 @@
  */
 #include "postgres/postgres_restored.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -63,7 +60,6 @@ int
 restored_prepare(const struct postgres *pg, const struct restored *copy,
     const struct lineage_restore *turn, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
 	struct data_rule rule;
 
 	if (!entry_exists(copy->dir, CLEARED) &&
@@ -72,10 +68,9 @@ restored_prepare(const struct postgres *pg, const struct restored *copy,
 		return -1;
 	if (entry_exists(copy->dir, RULE))
 		return 0;
-	if (host_files_read_rule(pg, &rule, errmsg) != 0 ||
-	    postgres_path(path, copy->dir, RULE, errmsg) != 0)
+	if (host_files_read_rule(pg, &rule, errmsg) != 0)
 		return -1;
-	return file_write_text(path, rule.text, errmsg);
+	return file_write_text(PATH_JOIN(copy->dir, RULE), rule.text, errmsg);
 }
 
 /* ---- moving ---- */
@@ -108,13 +103,11 @@ static int
 move_behind_link(const char *directory, const char *name, const char *place,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX], fresh[CONF_PATH_MAX], old[CONF_PATH_MAX];
+	const char *path = PATH_JOIN(directory, name);
+	const char *fresh = PATH_JOIN(directory, "../link.new");
+	const char *old = PATH_JOIN(directory, "../pg_wal.moved");
 	struct stat st;
 
-	if (postgres_path(path, directory, name, errmsg) != 0 ||
-	    postgres_path(fresh, directory, "../link.new", errmsg) != 0 ||
-	    postgres_path(old, directory, "../pg_wal.moved", errmsg) != 0)
-		return -1;
 	if (file_is_same(path, place))
 		return 0;
 	if (move_all(path, place, NULL, errmsg) != 0)
@@ -123,8 +116,7 @@ move_behind_link(const char *directory, const char *name, const char *place,
 	if ((lstat(path, &st) == 0 && S_ISDIR(st.st_mode) &&
 		rename(path, old) != 0) ||
 	    symlink(place, fresh) != 0 || rename(fresh, path) != 0)
-		return fail(errmsg, "could not create symbolic link \"%s\": %s",
-		    path, strerror(errno));
+		return file_fail(errmsg, "create symbolic link", path);
 	return file_sync_directory(directory, errmsg);
 }
 

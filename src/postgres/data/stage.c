@@ -237,10 +237,10 @@ copy_range(struct stage_apply *apply, uint64_t at, uint64_t len, char *errmsg)
 static int
 put_file(struct stage_apply *apply, const char *relative, char *errmsg)
 {
-	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
+	const char *to = PATH_JOIN(apply->data_dir, relative);
+	char from[2 * CONF_PATH_MAX];
 
 	stage_path(apply->data_dir, relative, from);
-	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
 	if (rename(from, to) == 0)
 		return 0;
 	if (errno == ENOENT && access(to, F_OK) == 0)
@@ -256,11 +256,11 @@ put_file(struct stage_apply *apply, const char *relative, char *errmsg)
 static int
 put_link(struct stage_apply *apply, const char *relative, char *errmsg)
 {
-	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
+	const char *to = PATH_JOIN(apply->data_dir, relative);
+	char from[2 * CONF_PATH_MAX];
 	char target[CONF_PATH_MAX];
 
 	stage_path(apply->data_dir, relative, from);
-	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
 	if (!file_read_link(from, target, sizeof(target)))
 		return file_fail(errmsg, "read symbolic link", from);
 	return symlink(target, to) == 0 || errno == EEXIST ?
@@ -271,14 +271,14 @@ put_link(struct stage_apply *apply, const char *relative, char *errmsg)
 static int
 put_directory(struct stage_apply *apply, const char *relative, char *errmsg)
 {
-	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
+	char from[2 * CONF_PATH_MAX];
 	struct stat st;
 
 	stage_path(apply->data_dir, relative, from);
-	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
 	if (stat(from, &st) != 0)
 		return file_fail(errmsg, "stat", from);
-	return directory_make_unsynced(to, st.st_mode & 0777, errmsg);
+	return directory_make_unsynced(PATH_JOIN(apply->data_dir, relative),
+	    st.st_mode & 0777, errmsg);
 }
 
 static int

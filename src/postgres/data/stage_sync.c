@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #include "lib/conf.h"
-#include "lib/fail.h"
 #include "lib/file.h"
 
 /*
@@ -87,8 +86,7 @@ stage_sync(const char *data_dir, const char *tree, const char *journal,
 	int rc = 0;
 
 	if (in == NULL)
-		return fail(errmsg, "could not open file \"%.300s\": %s",
-		    journal, strerror(errno));
+		return file_fail(errmsg, "open file", journal);
 	while (rc == 0 && fgets(line, sizeof(line), in) != NULL) {
 		int at = 0;
 
@@ -101,8 +99,7 @@ stage_sync(const char *data_dir, const char *tree, const char *journal,
 		rc = sync_with_parents(&syncer, path, strlen(data_dir), errmsg);
 	}
 	if (rc == 0 && (ferror(in) != 0 || fsync(fileno(in)) != 0))
-		rc = fail(errmsg, "could not fsync \"%.300s\": %s", journal,
-		    strerror(errno));
+		rc = file_fail(errmsg, "fsync", journal);
 	fclose(in);
 	return rc;
 }

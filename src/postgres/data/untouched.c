@@ -92,7 +92,6 @@ look_at_files(const char *data_dir, const struct timespec *made, char *why)
 		"postgresql.auto.conf", "pg_hba.conf", "pg_ident.conf" };
 	static const char *const others[] = { "standby.signal",
 		"recovery.signal", "backup_label" };
-	char path[PATH_SIZE];
 	struct stat st;
 	size_t i;
 
@@ -101,15 +100,14 @@ look_at_files(const char *data_dir, const struct timespec *made, char *why)
 	 * databases.
 	 */
 	for (i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-		snprintf(path, sizeof(path), "%s/%s", data_dir, files[i]);
-		if (stat(path, &st) == 0 && is_later(&st.st_mtim, made)) {
+		if (stat(PATH_JOIN(data_dir, files[i]), &st) == 0 &&
+		    is_later(&st.st_mtim, made)) {
 			fail(why, "%s was edited after initdb", files[i]);
 			return false;
 		}
 	}
 	for (i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-		snprintf(path, sizeof(path), "%s/%s", data_dir, others[i]);
-		if (stat(path, &st) == 0) {
+		if (stat(PATH_JOIN(data_dir, others[i]), &st) == 0) {
 			fail(why, "the data directory contains a %s file",
 			    others[i]);
 			return false;
@@ -130,14 +128,13 @@ look_at_files(const char *data_dir, const struct timespec *made, char *why)
 static bool
 find_server(const char *data_dir, char *socket_dir, char *port)
 {
-	char path[PATH_SIZE], line[1024] = "";
+	char line[1024] = "";
 	long pid = 0;
 	FILE *file;
 	int n;
 
 	socket_dir[0] = port[0] = '\0';
-	snprintf(path, sizeof(path), "%s/postmaster.pid", data_dir);
-	file = fopen(path, "re");
+	file = fopen(PATH_JOIN(data_dir, "postmaster.pid"), "re");
 	if (file == NULL)
 		return false;
 	for (n = 1; n <= 5 && fgets(line, sizeof(line), file) != NULL; n++) {

@@ -10,7 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/child.h"
 #include "lib/crc32c.h"
 #include "lib/fail.h"
@@ -124,13 +123,13 @@ control_file_ask(const char *data_dir, const char *bin_dir,
 {
 	static const char *const env[] = { "LC_ALL=C",
 		"PATH=/usr/local/bin:/usr/bin:/bin", NULL };
-	char program[CONF_PATH_MAX], output[8192], errors[2048];
+	const char *program = PATH_JOIN(bin_dir, "pg_controldata");
+	char output[8192], errors[2048];
 	const char *argv[] = { program, "-D", data_dir, NULL };
 	bool damaged;
 
 	memset(control, 0, sizeof(*control));
-	if (postgres_path(program, bin_dir, "pg_controldata", errmsg) != 0 ||
-	    child_run_with_stderr(argv, env, NULL, CONTROL_TIMEOUT_MS, output,
+	if (child_run_with_stderr(argv, env, NULL, CONTROL_TIMEOUT_MS, output,
 		sizeof(output), errors, sizeof(errors), errmsg) != 0)
 		return -1;
 	/*
@@ -157,11 +156,7 @@ control_file_ask(const char *data_dir, const char *bin_dir,
 static int
 has_file(const struct postgres *pg, const char *name, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-
-	return postgres_path(path, pg->data_dir, name, errmsg) != 0 ?
-	    -1 :
-	    file_exists(path, errmsg);
+	return file_exists(PATH_JOIN(pg->data_dir, name), errmsg);
 }
 
 int
@@ -234,17 +229,14 @@ int
 control_file_read(const char *data_dir, struct control_file *control,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX];
+	const char *path = PATH_JOIN(data_dir, CONTROL_FILE_PATH);
 	int fd, result = 0;
 
 	memset(control, 0, sizeof(*control));
-	if (postgres_path(path, data_dir, CONTROL_FILE_PATH, errmsg) != 0)
-		return -1;
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0 || read(fd, control->bytes, sizeof(control->bytes)) < 0) {
 		result = errno == ENOENT ? 1 : -1;
-		fail(errmsg, "could not read file \"%.300s\": %s", path,
-		    strerror(errno));
+		file_fail(errmsg, "read file", path);
 	}
 	if (fd >= 0)
 		close(fd);

@@ -6,7 +6,6 @@
  */
 #include "postgres/postgres_late_commits.h"
 
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "postgres/wal_reader.h"
@@ -55,7 +54,7 @@ postgres_find_late_commits(const struct postgres *pg,
     const struct late_search *search, struct late_found *found, char *errmsg)
 {
 	struct postgres_control control;
-	char directory[CONF_PATH_MAX];
+	const char *directory = PATH_JOIN(pg->data_dir, "pg_wal");
 	struct wal_reader reader = { .directory = directory,
 		.timeline = search->timeline,
 		.major = pg->major };
@@ -63,8 +62,7 @@ postgres_find_late_commits(const struct postgres *pg,
 	lsn_t reached;
 
 	*found = (struct late_found){ .is_complete = true };
-	if (postgres_read_control(pg, &control, errmsg) != 0 ||
-	    postgres_path(directory, pg->data_dir, "pg_wal", errmsg) != 0)
+	if (postgres_read_control(pg, &control, errmsg) != 0)
 		return -1;
 	if (!wal_is_segment_size(control.segment_bytes))
 		return fail(errmsg, "pg_control has no valid WAL segment size");

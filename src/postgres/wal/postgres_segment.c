@@ -4,10 +4,9 @@
 #include "postgres_segment.h"
 
 #include <errno.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "lib/fail.h"
+#include "lib/file.h"
 #include "postgres/wal_reader.h"
 
 /*
@@ -47,9 +46,7 @@ postgres_segment_is_complete(const char *directory, struct wal_range file,
 	if (fd == -1 && errno == ENOENT)
 		return 0;
 	if (fd == -1)
-		return fail(errmsg,
-		    "could not read a WAL file in \"%.300s\": %s", directory,
-		    strerror(errno));
+		return file_fail(errmsg, "read a WAL file in", directory);
 	size = lseek(fd, 0, SEEK_END);
 	close(fd);
 	if (wal_reader_run(&reader, file.from, errmsg) != 0)

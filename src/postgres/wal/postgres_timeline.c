@@ -31,7 +31,7 @@ history_path(const struct postgres *pg, uint32_t timeline, char *path,
 	char name[64];
 
 	snprintf(name, sizeof(name), "pg_wal/%08X.history", timeline);
-	return postgres_path(path, pg->data_dir, name, errmsg);
+	return path_store(path, pg->data_dir, name, errmsg);
 }
 
 /* The last line of a history; false if none is one. */
@@ -57,7 +57,7 @@ postgres_timeline_begin(const struct postgres *pg, uint32_t timeline,
 	if (timeline <= 1)
 		return 0;
 	if (history_path(pg, timeline, path, errmsg) != 0 ||
-	    postgres_file_read(path, &text, errmsg) != 0)
+	    file_load(path, &text, errmsg) != 0)
 		return -1;
 	if (!parse_history(text, parent, begin))
 		result = fail(errmsg, "timeline history file \"%.300s\" does "
@@ -100,7 +100,7 @@ planted_fork(const struct postgres *pg, uint32_t current, lsn_t replay_lsn,
 	fork->value = WAL_START;
 	if (current > 1) {
 		if (history_path(pg, current, path, errmsg) != 0 ||
-		    postgres_file_read(path, ancestors, errmsg) != 0)
+		    file_load(path, ancestors, errmsg) != 0)
 			return -1;
 		if (!parse_history(*ancestors, &parent, fork)) {
 			free(*ancestors);
@@ -118,15 +118,15 @@ static int
 plant_one(const struct postgres *pg, uint32_t timeline, uint32_t current,
     const char *ancestors, lsn_t fork, char *errmsg)
 {
-	char path[CONF_PATH_MAX], temporary[CONF_PATH_MAX], *text;
+	const char *temporary = PATH_JOIN(pg->data_dir,
+	    "pg_wal/xlogtemp.failoverd");
+	char path[CONF_PATH_MAX], *text;
 	char lsn[LSN_TEXT_MAX];
 	size_t size, len;
 	int result;
 
 	/* PostgreSQL removes xlogtemp.* at its next start. */
-	if (history_path(pg, timeline, path, errmsg) != 0 ||
-	    postgres_path(temporary, pg->data_dir, "pg_wal/xlogtemp.failoverd",
-	    errmsg) != 0)
+	if (history_path(pg, timeline, path, errmsg) != 0)
 		return -1;
 	len = ancestors == NULL ? 0 : strlen(ancestors);
 	size = len + 256;
@@ -222,13 +222,13 @@ postgres_drop_dead_ends(const struct postgres *pg,
 	} while (access(path, F_OK) == 0);
 	while (--newest > own) {
 		if (history_path(pg, newest, path, errmsg) != 0 ||
-		    postgres_file_read(path, &text, errmsg) != 0)
+		    file_load(path, &text, errmsg) != 0)
 			return -1;
 		dead = is_dead_end(control, text);
 		free(text);
 		if (!dead)
 			break;
-		if (postgres_file_remove(path, errmsg) != 0)
+		if (file_remove(path, errmsg) != 0)
 			return -1;
 	}
 	return 0;
@@ -244,7 +244,7 @@ wal_path(const struct postgres *pg, uint32_t timeline, uint64_t number,
 	char name[8 + WAL_NAME_MAX] = "pg_wal/";
 
 	wal_name(file, (uint32_t)segment_bytes, name + strlen(name));
-	return postgres_path(path, pg->data_dir, name, errmsg);
+	return path_store(path, pg->data_dir, name, errmsg);
 }
 
 /* Is there anything in it? */
@@ -274,20 +274,18 @@ postgres_cut_wal(const struct postgres *pg, uint64_t segment_bytes,
 		return -1;
 	fd = open(path, O_RDWR | O_CLOEXEC);
 	if (fd == -1)
-		return errno == ENOENT ? 0 : fail(errmsg, "could not open "
-		    "file \"%.300s\": %s", path, strerror(errno));
+		return errno == ENOENT ? 0 :
+					 file_fail(errmsg, "open file", path);
 	if (len > segment_bytes - offset)
 		len = segment_bytes - offset;
 	got = pread(fd, page, len, (off_t)offset);
 	if (got < 0)
-		result = fail(errmsg, "could not read file \"%.300s\": %s",
-		    path, strerror(errno));
+		result = file_fail(errmsg, "read file", path);
 	else if (is_written(page, got)) {
 		memset(page, 0, len);
 		if (pwrite(fd, page, len, (off_t)offset) != (ssize_t)len ||
 		    fsync(fd) != 0)
-			result = fail(errmsg, "could not write file "
-			    "\"%.300s\": %s", path, strerror(errno));
+			result = file_fail(errmsg, "write file", path);
 	}
 	close(fd);
 	return result;
@@ -467,7 +465,7 @@ mend_first_file(const struct postgres *pg, uint32_t timeline,
 	switch (walend_first_file(received, received_before,
 	    fork.value - begin)) {
 	case WALEND_DROP:
-		return postgres_file_remove(path, errmsg);
+		return file_remove(path, errmsg);
 	case WALEND_REPLACE:
 		return move_durably(path, before, errmsg);
 	case WALEND_KEEP:

@@ -15,7 +15,6 @@
 
 #include "core/shorten.h"
 #include "core/space.h"
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -39,9 +38,9 @@ find_dirs(const struct postgres *pg, uint64_t system_identifier,
 {
 	dirs->pg = pg;
 	dirs->system_identifier = system_identifier;
-	if (postgres_path(dirs->wal, pg->data_dir, "pg_wal", errmsg) != 0)
+	if (path_store(dirs->wal, pg->data_dir, "pg_wal", errmsg) != 0)
 		return -1;
-	return postgres_path(dirs->aside, pg->state_dir, UNARCHIVED_DIRECTORY,
+	return path_store(dirs->aside, pg->state_dir, UNARCHIVED_DIRECTORY,
 	    errmsg);
 }
 
@@ -228,14 +227,14 @@ static int
 keep_file(const struct wal_dirs *dirs, const struct archive_gaps *lacks,
     struct wal_range file, char *errmsg)
 {
-	char from[CONF_PATH_MAX], to[CONF_PATH_MAX], part[CONF_PATH_MAX];
+	const char *part = PATH_JOIN(dirs->aside, ".part");
+	char from[CONF_PATH_MAX], to[CONF_PATH_MAX];
 	char name[WAL_NAME_MAX];
 	int good;
 
 	wal_name(file, lacks->segment_bytes, name);
-	if (postgres_path(from, dirs->wal, name, errmsg) != 0 ||
-	    postgres_path(to, dirs->aside, name, errmsg) != 0 ||
-	    postgres_path(part, dirs->aside, ".part", errmsg) != 0)
+	if (path_store(from, dirs->wal, name, errmsg) != 0 ||
+	    path_store(to, dirs->aside, name, errmsg) != 0)
 		return -1;
 	if (access(to, F_OK) == 0)
 		return 1;
@@ -245,7 +244,7 @@ keep_file(const struct wal_dirs *dirs, const struct archive_gaps *lacks,
 	if (directory_make(dirs->aside, 0700, errmsg) != 0 ||
 	    check_room(dirs->aside, lacks->segment_bytes, errmsg) != 0)
 		return -1;
-	good = postgres_file_copy(from, part, errmsg);
+	good = file_copy(from, part, errmsg);
 	if (good == 0)
 		good = file_rename_unsynced(part, to, errmsg);
 	if (good != 0)

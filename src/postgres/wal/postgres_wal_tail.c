@@ -13,7 +13,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "postgres/wal_reader.h"
@@ -182,7 +181,7 @@ open_pages(struct wal_pages *pages, const struct postgres *pg,
 	memset(pages, 0, sizeof(*pages));
 	pages->system_identifier = system_identifier;
 	pages->fd = -1;
-	return postgres_path(pages->directory, pg->data_dir, "pg_wal", errmsg);
+	return path_store(pages->directory, pg->data_dir, "pg_wal", errmsg);
 }
 
 static int

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "core/mutant.h"
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "postgres/control_file.h"
 
@@ -167,13 +166,12 @@ replay_check_backup(const struct postgres *pg,
 		.major = pg->major,
 		.segment_bytes = (uint32_t)control->segment_bytes,
 		.decode_from = WAL_DECODE_NONE };
-	char path[CONF_PATH_MAX], *label = NULL;
+	char *label = NULL;
 
 	*hazard = NULL;
-	if (postgres_path(backup.wal_dir, pg->data_dir, "pg_wal", errmsg) !=
-		0 ||
-	    postgres_path(path, pg->data_dir, "backup_label", errmsg) != 0 ||
-	    postgres_file_read(path, &label, errmsg) < 0)
+	if (path_store(backup.wal_dir, pg->data_dir, "pg_wal", errmsg) != 0 ||
+	    file_load(PATH_JOIN(pg->data_dir, "backup_label"), &label, errmsg) <
+		0)
 		return -1;
 	if (label != NULL)
 		(void)backup_label_start(label, &backup.redo);

@@ -17,6 +17,7 @@
 #include "lib/conf.h"
 #include "lib/crc32c.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 
 #define GOES_ON	    PG_CONSTANT(XLP_FIRST_IS_CONTRECORD, 0x0001U)
 #define OVERWRITES  PG_CONSTANT(XLP_FIRST_IS_OVERWRITE_CONTRECORD, 0x0008U)
@@ -276,8 +277,7 @@ fail_to_read(struct wal_reading *r)
 {
 	r->result = r->reader->directory == NULL ?
 	    fail(r->errmsg, "could not read WAL: %s", strerror(errno)) :
-	    fail(r->errmsg, "could not read the WAL in \"%.300s\": %s",
-		r->reader->directory, strerror(errno));
+	    file_fail(r->errmsg, "read the WAL in", r->reader->directory);
 }
 
 /* Returns the descriptor of a segment that has been written to, or -1. */

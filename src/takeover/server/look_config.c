@@ -177,13 +177,11 @@ find_libraries(const struct postgres *pg, char *dir, size_t size)
 {
 	static const char *const places[] = { "lib", "lib/postgresql", "lib64",
 		"lib64/pgsql", "lib64/postgresql" };
-	char path[CONF_PATH_MAX + 64];
 	size_t i;
 
 	for (i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
 		snprintf(dir, size, "%.400s/../%s", pg->bin_dir, places[i]);
-		snprintf(path, sizeof(path), "%.500s/plpgsql.so", dir);
-		if (access(path, R_OK) == 0)
+		if (access(PATH_JOIN(dir, "plpgsql.so"), R_OK) == 0)
 			return true;
 	}
 	return false;

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "host/package_unit.h"
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "takeover/look.h"
 
@@ -44,7 +43,7 @@ file_names(const char *path, const char *data_dir)
 	char *text, errmsg[ERRMSG_MAX];
 	bool found;
 
-	if (postgres_file_read(path, &text, errmsg) != 0)
+	if (file_load(path, &text, errmsg) != 0)
 		return false;
 	found = names_directory(text, data_dir);
 	free(text);
