@@ -170,8 +170,7 @@ watch_votes(struct request *r)
 	/* The coordinator of an older release does not know the request. */
 	if (status == EXIT_USAGE_ERROR)
 		r->forecast.then(r, "");
-	else if ((status == EXIT_DONE &&
-		     !json_is_true(json_object_get(data, "awaits_votes"))) ||
+	else if ((status == EXIT_DONE && !json_flag(data, "awaits_votes")) ||
 	    request_has_waited(r,
 		VOTES_GRACE_MS +
 		    VOTES_LEASES * r->local->state.lease_longest_ms))

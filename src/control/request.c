@@ -20,7 +20,7 @@ request_text_arg(const struct request *r, const char *key)
 bool
 request_flag_arg(const struct request *r, const char *key)
 {
-	return json_is_true(json_object_get(r->args, key));
+	return json_flag(r->args, key);
 }
 
 const struct member *

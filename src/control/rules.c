@@ -20,6 +20,7 @@
 #include "execute/hooks.h"
 #include "health/finding_table.h"
 #include "lib/conf.h"
+#include "lib/fail.h"
 #include "lib/log.h"
 #include "net/control.h"
 #include "net/wire.h"
@@ -248,11 +249,10 @@ print_keys(FILE *out)
 int
 rules_print(const char *topic, FILE *out, char *errmsg)
 {
-	if (strcmp(topic, "rules") != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "unknown topic \"%s\" for -D; the "
-		    "only topic is \"rules\"", topic);
-		return -1;
-	}
+	if (strcmp(topic, "rules") != 0)
+		return fail(errmsg,
+		    "unknown topic \"%s\" for -D; the only topic is \"rules\"",
+		    topic);
 	print_candidates(out);
 	print_decisions(out);
 	print_news(out);

@@ -199,12 +199,14 @@ check_host(struct cli *cli, json_t *args, struct answer *answer)
 	json_object_set_new(check, "dry_run", json_true());
 	json_object_set_new(check, "quiet",
 	    json_boolean(!cli_has(cli, "--dry-run")));
-	do {
+	for (struct polling polling = { .every_ms = BUSY_AGAIN_MS };
+	     cli_poll(cli, &polling);) {
 		answer_clear(answer);
 		(void)cli_call(cli, "clone-standby", json_incref(check), NULL,
 		    answer);
-	} while (json_is_true(json_object_get(answer_data(answer), "busy")) &&
-	    cli_look_again(cli, BUSY_AGAIN_MS));
+		if (!json_flag(answer_data(answer), "busy"))
+			break;
+	}
 	json_decref(check);
 }
 

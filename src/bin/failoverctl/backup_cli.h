@@ -24,11 +24,9 @@ json_t *backup_state(struct cli *cli, const char *node, struct answer *answer);
  */
 json_t *backup_work(struct cli *cli, const struct backup_request *request,
     struct answer *answer);
-/*
- * Sleeps between two polls of background work.  Fails when the timeout is
- * reached.
- */
-int backup_pause(struct cli *cli, struct answer *answer);
+/* Like cli_poll(), but says in the answer that the work goes on. */
+bool backup_poll(struct cli *cli, struct polling *polling,
+    struct answer *answer);
 /*
  * Waits for a backup or a restore test to finish.  Only a run that started
  * after the request in answer was committed counts.

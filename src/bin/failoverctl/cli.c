@@ -22,6 +22,7 @@
 #include "net/control.h"
 #include "paste.h"
 #include "text.h"
+#include "when.h"
 
 #define LOOK_TIMEOUT_MS	10000	/* for requests that change nothing */
 #define CHECK_TIMEOUT_MS 120000	/* dry runs ask other hosts */
@@ -112,8 +113,8 @@ cli_say(FILE *out, const char *text)
 	}
 }
 
-bool
-cli_look_again(struct cli *cli, int64_t wait_ms)
+static bool
+look_again(struct cli *cli, int64_t wait_ms)
 {
 	int64_t left_ms = cli->until_ms - clock_now_ms();
 
@@ -131,6 +132,34 @@ cli_look_again(struct cli *cli, int64_t wait_ms)
 		    LOOK_TIMEOUT_MS;
 	}
 	return interrupt_signal() == 0 && !ferror(stdout);
+}
+
+bool
+cli_poll(struct cli *cli, struct polling *polling)
+{
+	const bool waits = polling->waits;
+
+	polling->waits = true;
+	if (polling->begun_ms == 0)
+		polling->begun_ms = clock_now_ms();
+	else if (polling->limit_ms != 0 &&
+	    clock_now_ms() - polling->begun_ms >= polling->limit_ms)
+		return false;
+	return !waits || look_again(cli, polling->every_ms);
+}
+
+void
+cli_poll_note(struct polling *polling, const char *format, ...)
+{
+	char line[sizeof(polling->said)];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(line, sizeof(line), format, ap);
+	va_end(ap);
+	if (strcmp(line, polling->said) != 0)
+		cli_note("%s", line);
+	memcpy(polling->said, line, sizeof(line));
 }
 
 /* Same words, other numbers? */
@@ -322,6 +351,26 @@ cli_call(struct cli *cli, const char *cmd, json_t *args, const char *look,
 	return answer->exit;
 }
 
+json_t *
+cli_fetch(struct cli *cli, const char *cmd, json_t *args, struct answer *answer)
+{
+	answer_clear(answer);
+	cli_call(cli, cmd, args, NULL, answer);
+	return answer_take_data(answer);
+}
+
+json_t *
+cli_peek(struct cli *cli, const char *cmd)
+{
+	struct answer answer;
+	json_t *data;
+
+	cli_call(cli, cmd, NULL, NULL, &answer);
+	data = json_incref(answer_data(&answer));
+	answer_clear(&answer);
+	return data;
+}
+
 /* The text, the reasons behind it, and last what to do. */
 static void
 print_answer(const struct cli *cli, const struct answer *answer)
@@ -457,6 +506,24 @@ cli_node(struct cli *cli, unsigned number, const char **node)
 }
 
 bool
+cli_time_at(struct cli *cli, int64_t *at_us)
+{
+	const int64_t now_us = clock_wall_us() / 1000000 * 1000000;
+	char errmsg[ERRMSG_MAX];
+
+	*at_us = 0;
+	if (!cli_has(cli, "--at"))
+		return true;
+	if (when_read(cli_value(cli, "--at"), WHEN_FUTURE, now_us, at_us,
+		errmsg) != 0) {
+		cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--at: %s", errmsg);
+		return false;
+	}
+	when_explain("--at", *at_us, now_us);
+	return true;
+}
+
+bool
 cli_is_asking(const struct cli *cli)
 {
 	return !cli->yes && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
@@ -524,6 +591,23 @@ cli_confirm(struct cli *cli, const char *what, struct answer *answer)
 		return 0;
 	answer_set(answer, EXIT_REFUSED, NULL,
 	    "not confirmed, nothing was changed");
+	return -1;
+}
+
+int
+cli_confirm_plan(struct cli *cli, struct answer *answer, const char *format,
+    ...)
+{
+	char plan[2 * ERRMSG_MAX], question[sizeof(plan) + 16];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(plan, sizeof(plan), format, ap);
+	va_end(ap);
+	snprintf(question, sizeof(question), "%s Continue?", plan);
+	if (!cli_has(cli, "--dry-run"))
+		return cli_confirm(cli, question, answer);
+	answer_set(answer, EXIT_DONE, NULL, "%s Nothing was changed.", plan);
 	return -1;
 }
 

@@ -12,6 +12,7 @@
 #include "client.h"
 #include "host/launch.h"
 #include "lib/conf.h"
+#include "lib/json_text.h"
 #include "options.h"
 #include "table/table.h"
 
@@ -82,6 +83,9 @@ cli_argument(const struct cli *cli, unsigned number)
  */
 bool	cli_node(struct cli *cli, unsigned number, const char **node);
 
+/* Reads --at, or gives 0.  Returns false after reporting a usage error. */
+bool	cli_time_at(struct cli *cli, int64_t *at_us);
+
 /* Returns false after reporting that the value of --site is no site name. */
 bool	cli_check_site(struct cli *cli);
 /* Adds the value of --site, if it is given, to args.  Returns args. */
@@ -94,6 +98,12 @@ json_t *cli_add_site(const struct cli *cli, json_t *args);
  */
 int	cli_call(struct cli *cli, const char *cmd, json_t *args,
 	    const char *look, struct answer *answer);
+
+/* For a request that changes nothing: cli_call() and answer_take_data(). */
+json_t *cli_fetch(struct cli *cli, const char *cmd, json_t *args,
+	    struct answer *answer);
+/* Returns the data of cmd whatever its exit status, or NULL; the caller owns it. */
+json_t *cli_peek(struct cli *cli, const char *cmd);
 
 /* One line on stdout. */
 void	cli_print_json(const json_t *value);
@@ -125,6 +135,9 @@ int	cli_find_socket(struct cli *cli, struct answer *answer);
 int	cli_confirm(struct cli *cli, const char *what,
 	    struct answer *answer);
 
+/* Asks whether to go on with a plan.  With --dry-run, the plan is the answer. */
+int	cli_confirm_plan(struct cli *cli, struct answer *answer,
+	    const char *format, ...) __attribute__((format(printf, 3, 4)));
 /* One line from the terminal, without its end; -1 at ^C or ^D. */
 int	cli_ask(const char *question, char *line, size_t size);
 
@@ -138,12 +151,23 @@ int	cli_preview(struct cli *cli, const char *cmd, json_t *args,
 /* True if cli_confirm() would ask: a terminal, and no --yes. */
 bool	cli_is_asking(const struct cli *cli);
 
+struct polling {
+	int64_t every_ms;
+	int64_t limit_ms;	/* 0 = none but --timeout */
+	bool waits;		/* before the next poll, also the first */
+	int64_t begun_ms;
+	char said[ERRMSG_MAX];
+};
+
 /*
- * For --watch and --follow, between interrupt_begin() and interrupt_end():
- * waits, then says whether to look again: not after ^C, nor when --timeout is
- * over, nor when nobody reads any more.
+ * The condition of every loop that asks again and again.  It waits between two
+ * polls, and returns false after the limit, --timeout or ^C, and when nobody
+ * reads any more.
  */
-bool	cli_look_again(struct cli *cli, int64_t wait_ms);
+bool	cli_poll(struct cli *cli, struct polling *polling);
+/* Like cli_note(), but does not repeat the last line of that loop. */
+void	cli_poll_note(struct polling *polling, const char *format, ...)
+	    __attribute__((format(printf, 2, 3)));
 
 /* Each line by itself, on a terminal broken between words. */
 void	cli_say(FILE *out, const char *text);

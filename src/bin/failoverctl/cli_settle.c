@@ -17,20 +17,15 @@ static json_t *
 ask_status(void *arg)
 {
 	struct cli *cli = arg;
-	struct answer answer;
-	json_t *status;
 
 	cli->timeout_ms = ANSWER_MS;
-	(void)cli_call(cli, "status", NULL, NULL, &answer);
-	status = json_incref(answer_data(&answer));
-	answer_clear(&answer);
-	return status;
+	return cli_peek(cli, "status");
 }
 
 static bool
 pause_unless_interrupted(void *arg, int64_t ms)
 {
-	return cli_look_again(arg, ms);
+	return cli_poll(arg, &(struct polling){ ms, .waits = true });
 }
 
 static void

@@ -70,12 +70,10 @@ static json_t *
 restart_all_args(struct cli *cli)
 {
 	json_t *args = json_pack("{s:b}", "wait", 1), *node;
-	struct answer status;
+	json_t *status = cli_peek(cli, "status");
 	size_t i, count = 0;
 
-	(void)cli_call(cli, "status", NULL, NULL, &status);
-	json_array_foreach(json_object_get(answer_data(&status), "nodes"), i,
-	    node)
+	json_array_foreach(json_object_get(status, "nodes"), i, node)
 		if (strcmp(json_text(node, "role"), "witness") != 0 &&
 		    strcmp(json_text(node, "role"), "kept") != 0 &&
 		    count++ == 0)
@@ -83,7 +81,7 @@ restart_all_args(struct cli *cli)
 			    json_object_get(node, "name"));
 	if (count != 1)
 		json_object_del(args, "node");
-	answer_clear(&status);
+	json_decref(status);
 	return args;
 }
 

@@ -9,11 +9,12 @@
 #include <string.h>
 
 #include "../control_forecast.h"
-#include "control_sites.h"
-#include "health/check_round.h"
 #include "configuration/configuration.h"
+#include "control_sites.h"
 #include "core/archive_command.h"
 #include "core/decide.h"
+#include "health/check_round.h"
+#include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/stop_point.h"
 
@@ -84,11 +85,9 @@ read_wanted(const struct request *r, struct settings *wanted, char *errmsg)
 	    errmsg) != 0)
 		return -1;
 	json_object_foreach(set, name, value) {
-		if (!json_is_string(value)) {
-			snprintf(errmsg, ERRMSG_MAX, "the value of \"%.64s\" "
-			    "must be a string", name);
-			return -1;
-		}
+		if (!json_is_string(value))
+			return fail(errmsg,
+			    "the value of \"%.64s\" must be a string", name);
 		if (strcmp(name, "profile") == 0)
 			continue;
 		if (settings_set_text(wanted, name, json_string_value(value),

@@ -19,7 +19,7 @@ control_status(struct request *r)
 
 	if (data == NULL)
 		request_not_member(r);
-	else if (json_is_true(json_object_get(data, "stale"))) {
+	else if (json_flag(data, "stale")) {
 		snprintf(text, sizeof(text),
 		    "no coordinator is reachable; showing the local view of "
 		    "%s.",

@@ -38,33 +38,11 @@ struct adopt_command {
 	struct answer answer;
 };
 
-static bool
-flag(const json_t *object, const char *key)
-{
-	return json_is_true(json_object_get(object, key));
-}
-
-/*
- * Sends a request and returns the data of the answer, which the caller must
- * release.  Returns NULL on failure, with the reason in a->answer.
- */
-static json_t *
-ask(struct adopt_command *a, const char *cmd, json_t *args)
-{
-	json_t *data;
-
-	answer_clear(&a->answer);
-	if (cli_call(a->cli, cmd, args, NULL, &a->answer) != EXIT_DONE)
-		return NULL;
-	data = json_incref(answer_data(&a->answer));
-	answer_clear(&a->answer);
-	return data != NULL ? data : json_object();
-}
-
 static json_t *
 ask_state(struct adopt_command *a)
 {
-	return ask(a, "adopt-state", json_pack("{s:s}", "node", a->node));
+	return cli_fetch(a->cli, "adopt-state",
+	    json_pack("{s:s}", "node", a->node), &a->answer);
 }
 
 static int
@@ -86,7 +64,7 @@ static bool
 should_retry(const struct adopt_command *a, int64_t since_ms)
 {
 	return a->answer.exit == EXIT_REFUSED &&
-	    flag(answer_data(&a->answer), "passes") &&
+	    json_flag(answer_data(&a->answer), "passes") &&
 	    clock_now_ms() - since_ms < RETRY_MS;
 }
 
@@ -95,14 +73,13 @@ should_retry(const struct adopt_command *a, int64_t since_ms)
 static bool
 is_allowed(struct adopt_command *a)
 {
-	int64_t begun = clock_now_ms();
+	struct polling polling = { .every_ms = MANAGER_POLL_MS };
 
-	while (send_request(a, true) != EXIT_DONE)
-		if (!should_retry(a, begun) ||
-		    !cli_look_again(a->cli, MANAGER_POLL_MS))
-			return false;
-	answer_clear(&a->answer);
-	return true;
+	while (cli_poll(a->cli, &polling) &&
+	    send_request(a, true) != EXIT_DONE &&
+	    should_retry(a, polling.begun_ms))
+		continue;
+	return a->answer.exit == EXIT_DONE;
 }
 
 /*
@@ -121,10 +98,11 @@ fetch_previews(struct adopt_command *a, bool whole)
 	json_array_foreach(json_object_get(a->state, "nodes"), i, name) {
 		node = json_string_value(name);
 		own = strcmp(node, a->node) == 0;
-		preview = ask(a, "adopt-look",
+		preview = cli_fetch(a->cli, "adopt-look",
 		    json_pack("{s:s,s:b,s:b}", "node", node, "whole",
-			whole && (own || flag(a->state, "primary")), "dry_run",
-			1));
+			whole && (own || json_flag(a->state, "primary")),
+			"dry_run", 1),
+		    &a->answer);
 		if (preview == NULL &&
 		    (own || a->answer.exit == ANSWER_INTERRUPTED))
 			return false;
@@ -151,7 +129,7 @@ has_no_blockers(struct adopt_command *a, bool dry_run)
 		    "%s: %s", a->node, json_text(own, "first"));
 	else if (unpaused != NULL && !dry_run)
 		answer_set(&a->answer, EXIT_REFUSED,
-		    flag(json_object_get(a->previews, unpaused), "runs") ?
+		    json_flag(json_object_get(a->previews, unpaused), "runs") ?
 			"Run \"patronictl pause --wait\" first." :
 			"Start Patroni on that node, then run \"patronictl "
 			"pause --wait\".",
@@ -180,9 +158,10 @@ apply_settings(struct adopt_command *a, json_t *typed, bool dry_run)
 	    name, value) {
 		done = json_object_get(typed, name) != NULL ?
 		    json_null() :
-		    ask(a, "config-set",
+		    cli_fetch(a->cli, "config-set",
 			json_pack("{s:{s:O},s:b}", "set", name, value,
-			    "dry_run", dry_run));
+			    "dry_run", dry_run),
+			&a->answer);
 		if (done == NULL && dry_run)
 			cli_note("could not make %s a cluster setting: %s",
 			    name, answer_text(&a->answer));
@@ -191,8 +170,9 @@ apply_settings(struct adopt_command *a, json_t *typed, bool dry_run)
 	answer_clear(&a->answer);
 	if (json_object_size(typed) == 0)
 		return true;
-	done = ask(a, "config-set",
-	    json_pack("{s:O,s:b}", "set", typed, "dry_run", dry_run));
+	done = cli_fetch(a->cli, "config-set",
+	    json_pack("{s:O,s:b}", "set", typed, "dry_run", dry_run),
+	    &a->answer);
 	json_decref(done);
 	return done != NULL;
 }
@@ -200,16 +180,14 @@ apply_settings(struct adopt_command *a, json_t *typed, bool dry_run)
 static bool
 await_managers(struct adopt_command *a)
 {
-	char text[ERRMSG_MAX], printed[ERRMSG_MAX] = "";
-	int64_t begun = clock_now_ms();
+	char text[ERRMSG_MAX];
+	struct polling polling = { MANAGER_POLL_MS,
+		a->cli->until_ms == 0 ? MANAGER_MS : 0, .waits = true };
 
 	while (text_adopt_running(a->previews, text, sizeof(text))) {
-		if (a->cli->wait && strcmp(text, printed) != 0)
-			cli_note("waiting for %s", text);
-		memcpy(printed, text, sizeof(printed));
-		if (!a->cli->wait || !cli_look_again(a->cli, MANAGER_POLL_MS) ||
-		    (a->cli->until_ms == 0 &&
-			clock_now_ms() - begun > MANAGER_MS)) {
+		if (a->cli->wait)
+			cli_poll_note(&polling, "waiting for %s", text);
+		if (!a->cli->wait || !cli_poll(a->cli, &polling)) {
 			answer_set(&a->answer, EXIT_REFUSED,
 			    "Run this command again once the previous failover "
 			    "manager has stopped.",
@@ -229,21 +207,20 @@ await_managers(struct adopt_command *a)
 static void
 report_outcome(struct adopt_command *a, const json_t *state)
 {
-	bool succeeded = flag(state, "observed") == a->undo;
+	bool succeeded = json_flag(state, "observed") == a->undo;
 	char hint[256] = "";
 
 	if (!succeeded)
 		snprintf(hint, sizeof(hint),
 		    "Run failoverctl status to check the node, and see its "
 		    "agent's log for details.");
-	else if (a->undo && flag(state, "primary"))
+	else if (a->undo && json_flag(state, "primary"))
 		snprintf(hint, sizeof(hint),
 		    "There is no automatic failover until the previous manager "
 		    "is running again; see failover-takeover(7).");
 	else if (!a->undo && json_text(state, "next")[0] != '\0')
 		snprintf(hint, sizeof(hint), "Next: failoverctl adopt %s",
 		    json_text(state, "next"));
-	answer_clear(&a->answer);
 	answer_set(&a->answer, succeeded ? EXIT_DONE : EXIT_BEGUN_FAILED,
 	    hint[0] != '\0' ? hint : NULL, "%s", json_text(state, "outcome"));
 }
@@ -269,6 +246,7 @@ send_until_committed(struct adopt_command *a)
 {
 	int64_t begun = clock_now_ms(), since = begun;
 	json_t *state;
+	struct polling polling = { POLL_MS, NO_ANSWER_MS, .waits = true };
 	bool committed;
 
 	while (send_request(a, false) != EXIT_DONE) {
@@ -282,8 +260,7 @@ send_until_committed(struct adopt_command *a)
 		else if (since == begun ? !should_retry(a, since) :
 					  clock_now_ms() - since > RETRY_MS)
 			return false;
-		if (clock_now_ms() - begun > NO_ANSWER_MS ||
-		    !cli_look_again(a->cli, POLL_MS))
+		if (!cli_poll(a->cli, &polling))
 			return false;
 		state = ask_state(a);
 		committed = json_number_of(state, "index") >
@@ -302,16 +279,14 @@ send_until_committed(struct adopt_command *a)
 static void
 await_result(struct adopt_command *a)
 {
-	int64_t last_answer_ms = clock_now_ms();
+	struct polling polling = { POLL_MS, NO_ANSWER_MS, .waits = true };
 	json_t *state;
 	bool over = false;
 
-	while (!over && a->cli->wait &&
-	    clock_now_ms() - last_answer_ms < NO_ANSWER_MS &&
-	    cli_look_again(a->cli, POLL_MS)) {
+	while (!over && a->cli->wait && cli_poll(a->cli, &polling)) {
 		state = ask_state(a);
 		if (state != NULL)
-			last_answer_ms = clock_now_ms();
+			polling.begun_ms = clock_now_ms();
 		over = json_number_of(state, "index") >
 			json_number_of(a->state, "index") &&
 		    json_text(state, "being")[0] == '\0';
@@ -321,7 +296,6 @@ await_result(struct adopt_command *a)
 	}
 	if (over)
 		return;
-	answer_clear(&a->answer);
 	answer_set(&a->answer, a->cli->wait ? EXIT_BEGUN_FAILED : EXIT_DONE,
 	    "Run failoverctl status to see the progress.", "%s is being %s",
 	    a->node, a->undo ? "handed back" : "adopted");
@@ -332,17 +306,16 @@ prepare(struct adopt_command *a, json_t *settings, bool dry_run)
 {
 	struct cli *cli = a->cli;
 	struct tls_plan tls = { 0 };
-	char question[200];
 
 	if (!is_allowed(a) || !fetch_previews(a, !a->undo))
 		return false;
 	if (!cli->json)
 		text_adopt_preview(dry_run ? stdout : stderr, a->node,
-		    a->previews, flag(a->state, "primary"), a->undo);
+		    a->previews, json_flag(a->state, "primary"), a->undo);
 	if (!a->undo &&
 	    (!has_no_blockers(a, dry_run) ||
 		!adopt_tls_plan_observed(cli, &tls, a->node,
-		    flag(a->state, "primary"), a->previews, settings,
+		    json_flag(a->state, "primary"), a->previews, settings,
 		    &a->answer) ||
 		!apply_settings(a, settings, true)))
 		return false;
@@ -351,10 +324,9 @@ prepare(struct adopt_command *a, json_t *settings, bool dry_run)
 		json_object_set(a->answer.object, "data", a->previews);
 		return false;
 	}
-	snprintf(question, sizeof(question),
-	    "PostgreSQL on %s will be restarted once to %s. Continue?", a->node,
-	    a->undo ? "hand it back" : "adopt it");
-	if (cli_confirm(cli, question, &a->answer) != 0)
+	if (cli_confirm_plan(cli, &a->answer,
+		"PostgreSQL on %s will be restarted once to %s.", a->node,
+		a->undo ? "hand it back" : "adopt it") != 0)
 		return false;
 	interrupt_begin();
 	return a->undo ||
@@ -371,7 +343,7 @@ run(struct adopt_command *a, json_t *settings)
 	if (a->state == NULL)
 		return;
 	if (json_text(a->state, "being")[0] == '\0' &&
-	    flag(a->state, "observed") == a->undo)
+	    json_flag(a->state, "observed") == a->undo)
 		answer_set(&a->answer, EXIT_DONE, NULL, "%s is already %s",
 		    a->node,
 		    a->undo ? "in observed mode" : "managed by failoverd");

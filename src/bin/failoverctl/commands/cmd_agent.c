@@ -20,110 +20,63 @@
 #define BACK_MS		60000	/* until a restarted agent must be back */
 #define LOOK_MS		200
 
-struct restart {
-	char node[NAME_MAX_LEN + 1];
-	json_int_t start;		/* of the agent before */
-};
-
 static json_t *
 node_args(const char *node)
 {
-	return node != NULL ? json_pack("{s:s}", "node", node) :
-	    json_object();
+	return json_pack("{s:s*}", "node", node);
 }
 
-/* EXIT_DONE with who it is, since when it runs, and what failed. */
+/* Not answering is no failure here.  0, or -1 with the answer set. */
 static int
-ping(struct cli *cli, const char *node, struct answer *answer)
-{
-	return cli_call(cli, "ping", node_args(node), NULL, answer);
-}
-
-/* Not answering is no failure here: it may be under way. */
-static int
-look_at(struct cli *cli, const struct restart *restart,
-    struct answer *answer, bool *back)
-{
-	json_t *data;
-	const char *failure;
-	int status = ping(cli, restart->node, answer);
-
-	*back = false;
-	if (status == ANSWER_INTERRUPTED)
-		return -1;
-	data = answer_data(answer);
-	if (status != EXIT_DONE) {
-		answer_clear(answer);
-		return 0;
-	}
-	failure = json_string_value(json_object_get(data, "failure"));
-	*back = json_integer_value(json_object_get(data, "start")) !=
-	    restart->start;
-	if (!*back && failure != NULL) {
-		char text[512];
-
-		snprintf(text, sizeof(text), "%s", failure);
-		answer_clear(answer);
-		answer_set(answer, EXIT_BEGUN_FAILED, "The agent keeps running "
-		    "as before, and PostgreSQL was not affected.",
-		    "the agent of %s "
-		    "was not restarted: %s", restart->node, text);
-		return -1;
-	}
-	answer_clear(answer);
-	return 0;
-}
-
-/* 0, or -1 with the answer set. */
-static int
-await_back(struct cli *cli, const struct restart *restart,
+await_back(struct cli *cli, const char *node, json_int_t old_start,
     struct answer *answer)
 {
-	int waited;
-	bool back;
+	struct polling polling = { LOOK_MS, .limit_ms = BACK_MS };
 
-	for (waited = 0; waited < BACK_MS; waited += LOOK_MS) {
-		if (look_at(cli, restart, answer, &back) == -1)
+	while (cli_poll(cli, &polling)) {
+		answer_clear(answer);
+		if (cli_call(cli, "ping", node_args(node), NULL, answer) ==
+		    ANSWER_INTERRUPTED)
 			return -1;
-		if (back)
+		if (answer->exit != EXIT_DONE)
+			continue;
+		if (json_number_of(answer_data(answer), "start") != old_start)
 			return 0;
-		interrupt_poll(-1, 0, LOOK_MS);
-		if (interrupt_signal() != 0)
-			break;
+		if (json_text(answer_data(answer), "failure")[0] == '\0')
+			continue;
+		answer_set(answer, EXIT_BEGUN_FAILED,
+		    "The agent keeps running as before, and PostgreSQL was not "
+		    "affected.",
+		    "the agent of %s was not restarted: %s", node,
+		    json_text(answer_data(answer), "failure"));
+		return -1;
 	}
-	answer_set(answer, EXIT_BEGUN_FAILED, "Check that agent's log, and run "
-	    "failoverctl status.", "the agent of %s was asked to "
-	    "restart but has not come back", restart->node);
+	answer_set(answer, EXIT_BEGUN_FAILED,
+	    "Check that agent's log, and run failoverctl status.",
+	    "the agent of %s was asked to restart but has not come back", node);
 	return -1;
 }
 
 static int
 restart_one(struct cli *cli, const char *node, struct answer *answer)
 {
-	struct restart restart;
-	const char *name;
+	json_t *before = cli_fetch(cli, "ping", node_args(node), answer);
+	const char *name = json_text(before, "node");
+	int result = -1;
 
-	if (ping(cli, node, answer) != EXIT_DONE)
-		return -1;
-	name = json_string_value(json_object_get(answer_data(answer),
-	    "node"));
-	snprintf(restart.node, sizeof(restart.node), "%s", name != NULL ?
-	    name : "");
-	restart.start = json_integer_value(json_object_get(answer_data(
-	    answer), "start"));
-	answer_clear(answer);
-	if (cli_call(cli, "agent-restart", node_args(restart.node), "status",
-	    answer) != EXIT_DONE)
-		return -1;
-	answer_clear(answer);
-	if (!cli->wait) {
-		cli_note("%s: restart requested", restart.node);
-		return 0;
-	}
-	if (await_back(cli, &restart, answer) == -1)
-		return -1;
-	cli_note("%s: the agent was restarted", restart.node);
-	return 0;
+	if (before != NULL &&
+	    cli_call(cli, "agent-restart", node_args(name), "status", answer) ==
+		EXIT_DONE)
+		result = cli->wait ?
+		    await_back(cli, name, json_number_of(before, "start"),
+			answer) :
+		    0;
+	if (result == 0)
+		cli_note("%s: %s", name,
+		    cli->wait ? "the agent was restarted" :
+				"restart requested");
+	json_decref(before);
+	return result;
 }
 
 /* Is every agent heard, and a coordinator there? */
@@ -137,7 +90,7 @@ is_complete(const json_t *status)
 	    !json_is_string(json_object_get(status, "coordinator")))
 		return false;
 	json_array_foreach(json_object_get(status, "nodes"), i, node)
-		if (!json_is_true(json_object_get(node, "reachable")))
+		if (!json_flag(node, "reachable"))
 			return false;
 	return true;
 }
@@ -146,18 +99,15 @@ is_complete(const json_t *status)
 static int
 await_complete(struct cli *cli, struct answer *answer)
 {
-	int waited, status;
+	struct polling polling = { LOOK_MS, .limit_ms = BACK_MS };
 
-	for (waited = 0; waited < BACK_MS; waited += LOOK_MS) {
-		status = cli_call(cli, "status", NULL, NULL, answer);
-		if (status == ANSWER_INTERRUPTED)
+	while (cli_poll(cli, &polling)) {
+		answer_clear(answer);
+		if (cli_call(cli, "status", NULL, NULL, answer) ==
+		    ANSWER_INTERRUPTED)
 			return -1;
 		if (is_complete(answer_data(answer)))
 			return 0;
-		answer_clear(answer);
-		interrupt_poll(-1, 0, LOOK_MS);
-		if (interrupt_signal() != 0)
-			break;
 	}
 	answer_set(answer, EXIT_REFUSED, "Run failoverctl status to see which "
 	    "node is missing.",
@@ -170,26 +120,19 @@ await_complete(struct cli *cli, struct answer *answer)
 static bool
 is_next_primary(const json_t *node)
 {
-	const char *role = json_string_value(json_object_get(node, "role"));
-
-	return role != NULL && strcmp(role, "standby") == 0 &&
+	return strcmp(json_text(node, "role"), "standby") == 0 &&
 	    json_is_null(json_object_get(node, "slot"));
 }
 
 static int
 role_rank(const json_t *status, const json_t *node)
 {
-	const char *name = json_string_value(json_object_get(node, "name"));
-	const char *primary = json_string_value(json_object_get(status,
-	    "primary"));
-	const char *coordinator = json_string_value(json_object_get(status,
-	    "coordinator"));
+	const char *name = json_text(node, "name");
 
-	if ((primary != NULL && name != NULL && strcmp(primary, name) == 0) ||
+	if (strcmp(json_text(status, "primary"), name) == 0 ||
 	    is_next_primary(node))
 		return 2;
-	return coordinator != NULL && name != NULL &&
-	    strcmp(coordinator, name) == 0 ? 1 : 0;
+	return strcmp(json_text(status, "coordinator"), name) == 0 ? 1 : 0;
 }
 
 /* The others, the coordinator, the primary: as they were at the beginning. */
@@ -218,14 +161,11 @@ restart_all(struct cli *cli, struct answer *answer)
 	if (await_complete(cli, answer) == -1)
 		return -1;
 	order = rolling_order(answer_data(answer));
-	answer_clear(answer);
-	json_array_foreach(order, i, name) {
-		result = restart_one(cli, json_string_value(name), answer);
-		if (result == 0 && (result = await_complete(cli, answer)) == 0)
-			answer_clear(answer);
-		if (result == -1)
-			break;
-	}
+	json_array_foreach(order, i, name)
+		if (result == 0 &&
+		    (result = restart_one(cli, json_string_value(name),
+			 answer)) == 0)
+			result = await_complete(cli, answer);
 	json_decref(order);
 	return result;
 }

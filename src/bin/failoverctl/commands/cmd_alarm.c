@@ -20,7 +20,7 @@ print_program(const char *node, const json_t *program)
 	const char *output = json_text(program, "output");
 	size_t len;
 
-	if (json_is_true(json_object_get(program, "ok")))
+	if (json_flag(program, "ok"))
 		printf("%s: %s succeeded\n", node, json_text(program, "name"));
 	else
 		printf("%s: %s\n", node, json_text(program, "error"));
@@ -46,7 +46,7 @@ take_answer(const struct cli *cli, const char *node,
 	else if (answer->exit != EXIT_DONE)
 		problem = answer_text(answer);
 	json_array_foreach(programs, i, program) {
-		if (json_is_true(json_object_get(program, "ok")))
+		if (json_flag(program, "ok"))
 			sent = true;
 		else
 			failed = true;

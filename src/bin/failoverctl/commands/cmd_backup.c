@@ -21,25 +21,12 @@
 #define IDLE_POLLS    30
 #define FIRST_TEST_MS 30000 /* how long setup waits for the first test */
 
-static json_t *
-take_data(struct answer *answer)
-{
-	json_t *data;
-
-	if (answer->exit != EXIT_DONE)
-		return NULL;
-	data = answer_data(answer) != NULL ? json_incref(answer_data(answer)) :
-					     json_object();
-	answer_clear(answer);
-	return data;
-}
-
 json_t *
 backup_state(struct cli *cli, const char *node, struct answer *answer)
 {
 	cli_call(cli, "backup-state", json_pack("{s:s*}", "node", node), NULL,
 	    answer);
-	return take_data(answer);
+	return answer_take_data(answer);
 }
 
 json_t *
@@ -62,19 +49,19 @@ backup_work(struct cli *cli, const struct backup_request *request,
 		    json_sprintf("To restore to the nearest available time, "
 				 "use --to \"%s\".",
 			point_text(nearest_us, text)));
-	return take_data(answer);
+	return answer_take_data(answer);
 }
 
-int
-backup_pause(struct cli *cli, struct answer *answer)
+bool
+backup_poll(struct cli *cli, struct polling *polling, struct answer *answer)
 {
-	if (cli_look_again(cli, BACKUP_POLL_MS))
-		return 0;
+	if (cli_poll(cli, polling))
+		return true;
 	answer_set(answer, EXIT_BEGUN_FAILED,
 	    "Run \"failoverctl events\" to follow the operation's progress.",
 	    "the operation has not finished yet and continues in the "
 	    "background");
-	return -1;
+	return false;
 }
 
 /* The state that is kept between two polls of a backup or restore test. */
@@ -145,14 +132,16 @@ int
 backup_await(struct cli *cli, const char *what, unsigned number,
     struct answer *answer)
 {
-	json_t *agreed = take_data(answer), *state, *all, *repository;
+	json_t *agreed = answer_take_data(answer), *state, *all, *repository;
 	const json_int_t applied = json_number_of(agreed, "applied");
 	struct job_wait waiting = { .failures = -1,
 		.last_run = json_number_of(agreed, "last_run") };
+	struct polling polling = { .every_ms = BACKUP_POLL_MS };
 	bool over = agreed == NULL;
 
 	json_decref(agreed);
-	while (!over && (state = backup_state(cli, NULL, answer)) != NULL) {
+	while (!over && backup_poll(cli, &polling, answer) &&
+	    (state = backup_state(cli, NULL, answer)) != NULL) {
 		all = json_object_get(state, "repositories");
 		repository = json_array_get(all, number);
 		if (json_number_of(state, "applied") >= applied) {
@@ -167,7 +156,6 @@ backup_await(struct cli *cli, const char *what, unsigned number,
 		if (!over)
 			note_running(all, number, &waiting);
 		json_decref(state);
-		over = over || backup_pause(cli, answer) != 0;
 	}
 	return answer->exit == EXIT_DONE ? 0 : -1;
 }
@@ -190,21 +178,20 @@ awaits_first_test(const json_t *repository)
 void
 backup_await_first_test(struct cli *cli, unsigned number)
 {
-	const int64_t until_ms = clock_now_ms() + FIRST_TEST_MS;
+	struct polling polling = { BACKUP_POLL_MS, .limit_ms = FIRST_TEST_MS };
 	struct job_wait waiting = { 0 };
 	struct answer answer = { 0 };
 	bool more = cli->wait && !cli_has(cli, "--timeout");
 	json_t *state, *all;
 
-	while (more && (state = backup_state(cli, NULL, &answer)) != NULL) {
+	while (more && waiting.idle_polls <= IDLE_POLLS &&
+	    cli_poll(cli, &polling) &&
+	    (state = backup_state(cli, NULL, &answer)) != NULL) {
 		all = json_object_get(state, "repositories");
 		more = awaits_first_test(json_array_get(all, number));
 		if (more)
 			note_running(all, number, &waiting);
 		json_decref(state);
-		more = more && waiting.idle_polls <= IDLE_POLLS &&
-		    clock_now_ms() < until_ms &&
-		    cli_look_again(cli, BACKUP_POLL_MS);
 	}
 	answer_clear(&answer);
 }
@@ -216,7 +203,7 @@ report_damage(struct answer *answer)
 
 	if (!outcome_is_corrupt(json_text(answer_data(answer), "text")))
 		return;
-	outcome = take_data(answer);
+	outcome = answer_take_data(answer);
 	answer_set(answer, EXIT_DEGRADED,
 	    "Another backup will be taken if there is a node without corrupt "
 	    "pages. Run failoverctl status.",

@@ -278,8 +278,8 @@ read_spec(struct backup_setup *s, const char *place)
 		json_object_set_new(secrets, REPOSITORY_KEY,
 		    json_string(s->key));
 	}
-	if (json_is_true(json_object_get(s->adoption.report, "encrypted")) &&
-	    !s->same && json_object_get(secrets, REPOSITORY_KEY) == NULL)
+	if (json_flag(s->adoption.report, "encrypted") && !s->same &&
+	    json_object_get(secrets, REPOSITORY_KEY) == NULL)
 		return usage_error(s,
 		    "the configuration sets cipher-type but no cipher-pass; "
 		    "pass the key with --key-file");

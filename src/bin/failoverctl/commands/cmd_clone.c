@@ -14,6 +14,7 @@
 #include "../cli.h"
 #include "core/typed.h"
 #include "lib/conf.h"
+#include "lib/fail.h"
 #include "net/control.h"
 
 #define PORT_SSH	"22"
@@ -37,12 +38,10 @@ parse_target(const char *text, struct target *target, char *errmsg)
 	char port[16];
 
 	memset(target, 0, sizeof(*target));
-	if (at == text || (at != NULL &&
-	    (size_t)(at - text) >= sizeof(target->user))) {
-		snprintf(errmsg, ERRMSG_MAX,
-		    "\"%.200s\" has no user name before \"@\"", text);
-		return -1;
-	}
+	if (at == text ||
+	    (at != NULL && (size_t)(at - text) >= sizeof(target->user)))
+		return fail(errmsg, "\"%.200s\" has no user name before \"@\"",
+		    text);
 	if (at != NULL)
 		snprintf(target->user, sizeof(target->user), "%.*s",
 		    (int)(at - text), text);
@@ -67,13 +66,12 @@ choose_name(const struct cli *cli, const struct target *target,
 
 	name[0] = '\0';
 	if (given != NULL) {
-		if (typed_name(given, name) != 0) {
-			snprintf(errmsg, ERRMSG_MAX, "\"%.200s\" is not a "
-			    "valid node name: it must be a lower case letter "
-			    "followed by at most 30 of a-z, 0-9 and \"-\"",
+		if (typed_name(given, name) != 0)
+			return fail(errmsg,
+			    "\"%.200s\" is not a valid node name: it must be a "
+			    "lower case letter followed by at most 30 of a-z, "
+			    "0-9 and \"-\"",
 			    given);
-			return -1;
-		}
 		return 0;
 	}
 	snprintf(label, sizeof(label), "%.*s", (int)len, target->host);
@@ -91,11 +89,9 @@ add_key(json_t *conf, const char *key, const char *value, char *errmsg)
 {
 	if (value == NULL)
 		return 0;
-	if (json_object_get(conf, key) != NULL) {
-		snprintf(errmsg, ERRMSG_MAX,
+	if (json_object_get(conf, key) != NULL)
+		return fail(errmsg,
 		    "\"%s\" is given twice, by an option and by --conf", key);
-		return -1;
-	}
 	return json_object_set_new(conf, key, json_string(value));
 }
 
@@ -115,20 +111,16 @@ check_keys(const struct cli *cli, json_t *conf, bool witness, char *errmsg)
 	conf_init(&scratch);
 	json_object_foreach(conf, key, value) {
 		for (i = 0; i < sizeof(ours) / sizeof(*ours); i++)
-			if (strcmp(key, ours[i]) == 0) {
-				snprintf(errmsg, ERRMSG_MAX, "key \"%s\" "
-				    "cannot be specified, because "
+			if (strcmp(key, ours[i]) == 0)
+				return fail(errmsg,
+				    "key \"%s\" cannot be specified, because "
 				    "\"failoverctl %s\" sets it automatically",
-				    key,
-				    cli->command->name);
-				return -1;
-			}
-		if (witness && strncmp(key, "postgresql.", 11) == 0) {
-			snprintf(errmsg, ERRMSG_MAX, "key \"%.100s\" does not "
-			    "apply to a witness, which runs no PostgreSQL",
+				    key, cli->command->name);
+		if (witness && strncmp(key, "postgresql.", 11) == 0)
+			return fail(errmsg,
+			    "key \"%.100s\" does not apply to a witness, which "
+			    "runs no PostgreSQL",
 			    key);
-			return -1;
-		}
 		if (conf_set(&scratch, key, json_string_value(value),
 		    errmsg) == -1)
 			return -1;
@@ -224,23 +216,6 @@ make_copy(const struct cli *cli, char *errmsg)
 
 #define ACCEPT	"--accept-host-key"
 
-static void
-put_word(FILE *out, const char *word)
-{
-	if (word[0] != '\0' && word[strspn(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-	    "abcdefghijklmnopqrstuvwxyz0123456789_-+=:,./@%")] == '\0') {
-		fputs(word, out);
-		return;
-	}
-	fputc('\'', out);
-	for (; *word != '\0'; word++)
-		if (*word == '\'')
-			fputs("'\\''", out);
-		else
-			fputc(*word, out);
-	fputc('\'', out);
-}
-
 /*
  * The command as it was typed, for a shell, without the option that is to be
  * added.  To be freed; NULL: it cannot be told.
@@ -249,7 +224,7 @@ static char *
 typed_command(void)
 {
 	FILE *file = fopen("/proc/self/cmdline", "re"), *out;
-	char *text = NULL, *word = NULL;
+	char *text = NULL, *word = NULL, quoted[4 * CONF_PATH_MAX];
 	size_t size = 0, room = 0;
 	bool skip = false;
 
@@ -258,7 +233,7 @@ typed_command(void)
 		if (!skip && strncmp(word, ACCEPT, strlen(ACCEPT)) != 0) {
 			if (ftell(out) > 0)
 				fputc(' ', out);
-			put_word(out, word);
+			fputs(typed_quote(word, quoted, sizeof(quoted)), out);
 		}
 		skip = !skip && strcmp(word, ACCEPT) == 0;
 	}
@@ -386,13 +361,11 @@ call(struct cli *cli, const struct target *target, json_t *args,
 static bool
 is_too_old_to_observe(struct cli *cli)
 {
-	struct answer answer = { 0 };
-	bool old;
+	json_t *status = cli_peek(cli, "status");
+	const bool old = json_object_get(status, "nodes") != NULL &&
+	    json_object_get(status, "observed") == NULL;
 
-	(void)cli_call(cli, "status", NULL, NULL, &answer);
-	old = json_object_get(answer_data(&answer), "nodes") != NULL &&
-	    json_object_get(answer_data(&answer), "observed") == NULL;
-	answer_clear(&answer);
+	json_decref(status);
 	return old;
 }
 

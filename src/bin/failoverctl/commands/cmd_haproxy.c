@@ -242,9 +242,8 @@ add_server(struct cli *cli, const json_t *node, struct haproxy_file *file)
 	int status;
 
 	server->name = json_text(node, "name");
-	server->postgres.port = (long)json_integer_value(json_object_get(node,
-	    "port"));
-	if (json_is_true(json_object_get(node, "observed")))
+	server->postgres.port = (long)json_number_of(node, "port");
+	if (json_flag(node, "observed"))
 		return cli_fail(cli, EXIT_REFUSED,
 		    "Run failoverctl adopt first.",
 		    "%s is only observed (monitored but not managed), so its "
@@ -272,8 +271,7 @@ add_server(struct cli *cli, const json_t *node, struct haproxy_file *file)
 		    server->name, json_text(facts, "trusting_rule"));
 	else
 		status = find_http(cli, facts, server);
-	file->detect_ms = json_integer_value(json_object_get(facts,
-	    "detect_ms"));
+	file->detect_ms = json_number_of(facts, "detect_ms");
 	answer_clear(&answer);
 	return status;
 }

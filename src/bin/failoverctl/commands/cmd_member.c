@@ -74,7 +74,8 @@ maintenance_args(const struct cli *cli, const char *node, bool on,
 
 /*
  * What interrupts service, or leaves one copy only, is asked before: a dry run
- * with these arguments says so.  0 go on, -1 with the answer set.
+ * with these arguments says so.  0 go on, -1 with the answer set, as it is
+ * after --dry-run.
  */
 static int
 confirm_work(struct cli *cli, json_t *args, struct answer *answer)
@@ -83,9 +84,11 @@ confirm_work(struct cli *cli, json_t *args, struct answer *answer)
 	const char *text;
 	bool asks;
 
-	if (cli_call(cli, cli->command->name, args, NULL, answer) != EXIT_DONE)
+	if (cli_call(cli, cli->command->name, args, NULL, answer) !=
+		EXIT_DONE ||
+	    cli_has(cli, "--dry-run"))
 		return -1;
-	asks = json_is_true(json_object_get(answer_data(answer), "asks"));
+	asks = json_flag(answer_data(answer), "asks");
 	/* The first line is the plan, and the others are the losses. */
 	text = answer_text(answer);
 	snprintf(question, sizeof(question), "%.*s. Continue?",
@@ -117,11 +120,9 @@ cmd_maintenance(struct cli *cli)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--dry-run can "
 		    "only be used with \"on\"; ending maintenance causes no "
 		    "interruption");
-	if (cli_has(cli, "--dry-run"))
-		cli_call(cli, "maintenance", maintenance_args(cli, node, true,
-		    true), NULL, &answer);
-	else if (!on || confirm_work(cli, maintenance_args(cli, node, true,
-	    true), &answer) == 0)
+	if (!on ||
+	    confirm_work(cli, maintenance_args(cli, node, true, true),
+		&answer) == 0)
 		cli_call(cli, "maintenance", maintenance_args(cli, node, on,
 		    false), "status", &answer);
 	return cli_finish_settled(cli, node, &answer);
@@ -157,11 +158,7 @@ cmd_restart(struct cli *cli)
 	if (node != NULL && cli_has(cli, "--switchover"))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--switchover "
 		    "requires --rolling");
-	if (cli_has(cli, "--dry-run"))
-		cli_call(cli, "restart", restart_args(cli, node, true), NULL,
-		    &answer);
-	else if (confirm_work(cli, restart_args(cli, node, true),
-	    &answer) == 0)
+	if (confirm_work(cli, restart_args(cli, node, true), &answer) == 0)
 		cli_call(cli, "restart", restart_args(cli, node, false),
 		    "jobs", &answer);
 	return cli_finish_settled(cli, node, &answer);
@@ -267,7 +264,7 @@ cmd_invite(struct cli *cli)
 	cli_note("%s. Save the token above in a file on the new host. Then, on "
 	    "the new host, run as the PostgreSQL user:", answer_text(&answer));
 	cli_note("  failover-provision --target --token-file FILE");
-	if (!json_is_true(json_object_get(answer_data(&answer), "witness")))
+	if (!json_flag(answer_data(&answer), "witness"))
 		cli_note("You can append the copy options of clone-standby, "
 		    "such as --max-rate and --source.");
 	answer_clear(&answer);

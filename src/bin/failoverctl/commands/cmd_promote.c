@@ -17,12 +17,9 @@
 static json_t *
 request_args(const struct cli *cli, const char *node, int64_t at_us)
 {
-	json_t *args = json_object();
+	json_t *args = json_pack("{s:s*,s:b}", "node", node, "dry_run",
+	    cli_has(cli, "--dry-run"));
 
-	if (node != NULL)
-		json_object_set_new(args, "node", json_string(node));
-	json_object_set_new(args, "dry_run",
-	    json_boolean(cli_has(cli, "--dry-run")));
 	if (options_find(cli->command, "--accept-data-loss") != NULL)
 		json_object_set_new(args, "accept_data_loss", json_boolean(
 		    cli_has(cli, "--accept-data-loss")));
@@ -38,20 +35,12 @@ static int
 cmd_promote(struct cli *cli)
 {
 	const char *cmd = cli->command->name, *node;
-	const char *at = cli_value(cli, "--at");
-	char question[200], errmsg[ERRMSG_MAX], when[WHEN_TEXT_MAX] = "";
+	char question[200], when[WHEN_TEXT_MAX] = "";
 	struct answer answer = { 0 };
-	const int64_t now_us = (int64_t)time(NULL) * 1000000;
 	int64_t at_us = 0;
 
-	if (!cli_node(cli, 1, &node))
+	if (!cli_node(cli, 1, &node) || !cli_time_at(cli, &at_us))
 		return EXIT_USAGE_ERROR;
-	if (at != NULL && when_read(at, WHEN_FUTURE, now_us, &at_us,
-	    errmsg) != 0)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--at: %s",
-		    errmsg);
-	if (at != NULL)
-		when_explain("--at", at_us, now_us);
 	if (cli_has(cli, "--dry-run")) {
 		cli_call(cli, cmd, request_args(cli, node, at_us), NULL,
 		    &answer);

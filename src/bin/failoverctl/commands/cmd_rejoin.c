@@ -37,7 +37,7 @@ confirm_discard(struct cli *cli, const char *node, struct answer *answer)
 
 	cli_call(cli, "rejoin", json_pack("{s:s,s:b}", "node", node, "dry_run",
 	    1), NULL, answer);
-	if (json_is_true(json_object_get(answer_data(answer), "holds_commits")))
+	if (json_flag(answer_data(answer), "holds_commits"))
 		snprintf(question, sizeof(question), "%s. Discard those "
 		    "commits?", json_string_value(json_array_get(json_object_get(
 		    answer_data(answer), "trace"), 0)));

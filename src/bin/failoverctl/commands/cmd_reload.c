@@ -30,29 +30,26 @@ take_answer(struct cli *cli, const char *node, const struct answer *answer,
 		    answer), node, strlen(node)) == 0 ? "" : ": ",
 		    answer_text(answer));
 	json_array_foreach(errors, i, error)
-		cli_note("%s: %s, line %d: %s", node, json_string_value(
-		    json_object_get(error, "file")), (int)json_integer_value(
-		    json_object_get(error, "line")), json_string_value(
-		    json_object_get(error, "error")));
+		cli_note("%s: %s, line %d: %s", node,
+		    json_string_value(json_object_get(error, "file")),
+		    (int)json_number_of(error, "line"),
+		    json_string_value(json_object_get(error, "error")));
 }
 
 static bool
 is_witness(const json_t *node)
 {
-	const char *role = json_string_value(json_object_get(node, "role"));
+	const char *role = json_text(node, "role");
 
-	return role != NULL &&
-	    (strcmp(role, "witness") == 0 || strcmp(role, "kept") == 0);
+	return strcmp(role, "witness") == 0 || strcmp(role, "kept") == 0;
 }
 
 /* Of an observed primary the refusal is to be heard. */
 static bool
 is_observed_standby(const json_t *node)
 {
-	const char *role = json_string_value(json_object_get(node, "role"));
-
-	return json_is_true(json_object_get(node, "observed")) && role != NULL &&
-	    strcmp(role, "standby") == 0;
+	return json_flag(node, "observed") &&
+	    strcmp(json_text(node, "role"), "standby") == 0;
 }
 
 /* The nodes that run PostgreSQL, or that one; -1 with the answer set. */

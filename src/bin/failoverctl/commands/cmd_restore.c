@@ -17,7 +17,7 @@
 #define DECIDE                                                                 \
 	"Run \"failoverctl restore --accept\" or \"failoverctl "               \
 	"restore --cancel\"."
-#define REMOVAL_POLLS 600
+#define REMOVAL_MS 60000
 
 static bool
 is_at(const json_t *restore, const char *step)
@@ -150,14 +150,15 @@ await(struct cli *cli, const char *step, struct answer *answer)
 {
 	const json_int_t applied = json_number_of(answer_data(answer),
 	    "applied");
-	char printed[ERRMSG_MAX] = "";
+	struct polling polling = { .every_ms = BACKUP_POLL_MS };
 	json_t *state, *restore;
 	bool known;
 
 	if (answer->exit != EXIT_DONE)
 		return NULL;
 	answer_clear(answer);
-	while ((state = backup_state(cli, NULL, answer)) != NULL) {
+	while (backup_poll(cli, &polling, answer) &&
+	    (state = backup_state(cli, NULL, answer)) != NULL) {
 		restore = json_incref(json_object_get(state, "restore"));
 		known = json_number_of(state, "applied") >= applied;
 		json_decref(state);
@@ -166,15 +167,11 @@ await(struct cli *cli, const char *step, struct answer *answer)
 			(step != NULL ? !is_at(restore, step) :
 					is_at(restore, "none"))))
 			return restore;
-		if (known && is_at(restore, "making") &&
-		    strcmp(printed, json_text(restore, "text")) != 0)
-			cli_note("%s: %s", json_text(restore, "node"),
+		if (known && is_at(restore, "making"))
+			cli_poll_note(&polling, "%s: %s",
+			    json_text(restore, "node"),
 			    json_text(restore, "text"));
-		snprintf(printed, sizeof(printed), "%s",
-		    json_text(restore, "text"));
 		json_decref(restore);
-		if (backup_pause(cli, answer) != 0)
-			break;
 	}
 	return NULL;
 }
@@ -189,12 +186,11 @@ await_removal(struct cli *cli, const json_t *restore)
 	struct answer answer = { 0 };
 	bool there = cli->wait;
 	json_t *state;
-	int polls;
+	struct polling polling = { BACKUP_POLL_MS, .limit_ms = REMOVAL_MS };
 
-	for (polls = 0; there && polls < REMOVAL_POLLS; polls++) {
+	while (there && cli_poll(cli, &polling)) {
 		state = backup_state(cli, json_text(restore, "node"), &answer);
-		there = json_is_true(json_object_get(state, "has_copy")) &&
-		    backup_pause(cli, &answer) == 0;
+		there = json_flag(state, "has_copy");
 		json_decref(state);
 	}
 	answer_clear(&answer);
@@ -295,7 +291,7 @@ confirm(struct cli *cli, const json_t *restore, struct answer *answer)
 {
 	const long long major =
 	    restore_plan_read(json_object_get(restore, "plan")).major;
-	char point[ERRMSG_MAX], question[2 * ERRMSG_MAX];
+	char point[ERRMSG_MAX];
 
 	if (primary_change_preview_restore(cli, answer) != 0)
 		return -1;
@@ -307,17 +303,12 @@ confirm(struct cli *cli, const json_t *restore, struct answer *answer)
 		    "node returns to PostgreSQL %lld, and a node that an "
 		    "upgrade has kept is overwritten",
 		    major);
-	snprintf(question, sizeof(question),
+	return cli_confirm_plan(cli, answer,
 	    "%s will become primary, with the database %s; all later commits "
 	    "will be discarded, and the other nodes will be cloned from it, "
-	    "without keeping a copy of their data (.before-reclone). Continue?",
+	    "without keeping a copy of their data (.before-reclone).",
 	    json_text(restore, "node"),
 	    point_of(json_object_get(restore, "plan"), point));
-	if (!cli_has(cli, "--dry-run"))
-		return cli_confirm(cli, question, answer);
-	answer_set(answer, EXIT_DONE, NULL, "%.*s Nothing was changed.",
-	    (int)(strlen(question) - strlen(" Continue?")), question);
-	return -1;
 }
 
 static int
@@ -338,10 +329,8 @@ accept_copy(struct cli *cli, const json_t *before)
 		return cli_finish(cli, &answer);
 	await_removal(cli, restore);
 	answer_set(&answer,
-	    json_is_true(json_object_get(restore, "failed")) ?
-		EXIT_BEGUN_FAILED :
-		EXIT_DONE,
-	    NULL, "%s", json_text(restore, "text"));
+	    json_flag(restore, "failed") ? EXIT_BEGUN_FAILED : EXIT_DONE, NULL,
+	    "%s", json_text(restore, "text"));
 	json_object_set_new(answer.object, "data", restore);
 	/*
 	 * The time at which the copy was accepted is stored as a floating-point

@@ -53,7 +53,7 @@ print_object(const json_t *object)
 		putchar('.');
 	}
 	print_name(json_text(object, "name"), json_number_of(object, "oid"));
-	puts(json_is_true(json_object_get(object, "unlogged")) ?
+	puts(json_flag(object, "unlogged") ?
 		" (unlogged: backups do not contain its rows)" :
 		"");
 }

@@ -27,9 +27,7 @@ cmd_explain(struct cli *cli)
 	if (node != NULL && cli_has(cli, "--site"))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--site cannot be "
 		    "used with node \"%s\"", node);
-	args = cli_add_site(cli, json_object());
-	if (node != NULL)
-		json_object_set_new(args, "node", json_string(node));
+	args = cli_add_site(cli, json_pack("{s:s*}", "node", node));
 	if (cli_call(cli, "explain", args, NULL, &answer) != EXIT_DONE ||
 	    cli->json)
 		return cli_finish(cli, &answer);
@@ -54,7 +52,7 @@ print_events(struct cli *cli, const struct answer *answer, json_int_t after)
 	size_t i;
 
 	json_array_foreach(events, i, event) {
-		id = json_integer_value(json_object_get(event, "id"));
+		id = json_number_of(event, "id");
 		if (id != 0 && id <= after)
 			continue;
 		table_event(stdout, event, &style);
@@ -92,10 +90,11 @@ static int
 follow_events(struct cli *cli, json_int_t after)
 {
 	struct answer answer;
+	struct polling polling = { FOLLOW_MS, .waits = true };
 	bool lost = false;
 
 	interrupt_begin();
-	while (cli_look_again(cli, FOLLOW_MS)) {
+	while (cli_poll(cli, &polling)) {
 		if (fetch_events(cli, after, true, &answer) == EXIT_DONE) {
 			after = print_events(cli, &answer, after);
 			lost = false;
@@ -164,18 +163,16 @@ static json_t *
 list_rejoins(struct cli *cli)
 {
 	json_t *list = json_array(), *node, *rejoin;
-	struct answer answer;
+	json_t *status = cli_peek(cli, "status");
 	size_t i;
 
-	(void)cli_call(cli, "status", NULL, NULL, &answer);
-	json_array_foreach(json_object_get(answer_data(&answer), "nodes"), i,
-	    node) {
+	json_array_foreach(json_object_get(status, "nodes"), i, node) {
 		rejoin = json_object_get(node, "rejoin");
 		if (json_object_set(rejoin, "node", json_object_get(node,
 		    "name")) == 0)
 			json_array_append(list, rejoin);
 	}
-	answer_clear(&answer);
+	json_decref(status);
 	return list;
 }
 

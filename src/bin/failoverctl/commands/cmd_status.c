@@ -153,6 +153,7 @@ status_watch(struct cli *cli)
 {
 	bool terminal = isatty(STDOUT_FILENO) == 1;
 	struct answer answer = { 0 };
+	struct polling polling = { .every_ms = WATCH_MS };
 	char *last = NULL;
 	time_t last_at = 0;
 
@@ -165,9 +166,8 @@ status_watch(struct cli *cli)
 	interrupt_begin();
 	if (terminal)
 		fputs("\033[?25l\033[H\033[2J", stdout);
-	do
+	while (cli_poll(cli, &polling))
 		watch_once(cli, terminal, &last, &last_at);
-	while (cli_look_again(cli, WATCH_MS));
 	if (terminal)
 		fputs("\033[?25h", stdout);
 	fflush(stdout);

@@ -78,9 +78,9 @@ add_node_file(struct support *s, const char *node, const char *file)
 		text = json_string_value(json_object_get(answer_data(&answer),
 		    "text"));
 		if (text != NULL)
-			add(s, name, text, strlen(text), (unsigned)
-			    json_integer_value(json_object_get(answer_data(
-			    &answer), "hidden")));
+			add(s, name, text, strlen(text),
+			    (unsigned)json_number_of(answer_data(&answer),
+				"hidden"));
 	} else
 		fprintf(s->contents, "%s: not included: %s\n", name,
 		    answer_text(&answer));
@@ -105,9 +105,8 @@ add_node_log(struct support *s, const char *node)
 		const json_t *data = answer_data(&answer);
 
 		text = json_string_value(json_object_get(data, "text"));
-		next = json_integer_value(json_object_get(data, "next"));
-		hidden += (unsigned)json_integer_value(json_object_get(data,
-		    "hidden"));
+		next = json_number_of(data, "next");
+		hidden += (unsigned)json_number_of(data, "hidden");
 		more = text != NULL && text[0] != '\0' && next > from;
 		if (more)
 			fputs(text, memory);

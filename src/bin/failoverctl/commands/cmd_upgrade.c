@@ -16,9 +16,9 @@
 #include "lib/clock.h"
 #include "upgrade/upgrade_request.h"
 
-#define PAUSE_MAX_MS  86400000
-#define HISTORY_POLLS 30
-#define POLL_MS	      100
+#define PAUSE_MAX_MS 86400000
+#define HISTORY_MS   3000
+#define POLL_MS	     100
 /* A rollback waits this long for its promotion. */
 #define PROMOTION_MS 120000
 
@@ -26,12 +26,6 @@ static json_t *
 action(const char *what)
 {
 	return json_pack("{s:s}", "what", what);
-}
-
-static bool
-flag(const json_t *data, const char *key)
-{
-	return json_is_true(json_object_get(data, key));
 }
 
 /* Replaces the text of a successful answer, and keeps its data. */
@@ -187,20 +181,18 @@ cancel(struct cli *cli)
 static json_int_t
 ask_pause_ms(struct cli *cli)
 {
-	struct answer history = { 0 };
+	json_t *history = cli_peek(cli, "history");
 	json_int_t newest = 0, pause_ms = 0;
 	json_t *item;
 	size_t i;
 
-	(void)cli_call(cli, "history", NULL, NULL, &history);
-	json_array_foreach(json_object_get(answer_data(&history), "history"), i,
-	    item)
+	json_array_foreach(json_object_get(history, "history"), i, item)
 		if (strcmp(json_text(item, "cause"), "upgrade") == 0 &&
 		    json_number_of(item, "epoch") > newest) {
 			newest = json_number_of(item, "epoch");
 			pause_ms = json_number_of(item, "outage_ms");
 		}
-	answer_clear(&history);
+	json_decref(history);
 	return pause_ms;
 }
 
@@ -211,13 +203,12 @@ report_success(struct cli *cli, const json_t *plan, struct answer *answer)
 	char text[ERRMSG_MAX], pause[TEXT_NUMBER_MAX];
 	size_t len = (size_t)snprintf(text, sizeof(text), "%.200s.",
 	    answer_text(answer));
-	json_int_t pause_ms;
-	int polls = 0;
+	struct polling polling = { POLL_MS, .limit_ms = HISTORY_MS };
+	json_int_t pause_ms = 0;
 
 	json_decref(cli_settled_status(cli, NULL));
-	while ((pause_ms = ask_pause_ms(cli)) <= 0 && ++polls < HISTORY_POLLS &&
-	    cli_look_again(cli, POLL_MS))
-		continue;
+	while (pause_ms <= 0 && cli_poll(cli, &polling))
+		pause_ms = ask_pause_ms(cli);
 	if (pause_ms > 0)
 		len += (size_t)snprintf(text + len, sizeof(text) - len,
 		    " Writes paused for %s.", text_duration(pause, pause_ms));
@@ -246,8 +237,7 @@ upgrade(struct cli *cli, json_t *target, int64_t at_us)
 		    answer_data(&answer));
 	if (cli_has(cli, "--dry-run"))
 		return cli_finish(cli, &answer);
-	plan = json_incref(answer_data(&answer));
-	answer_clear(&answer);
+	plan = answer_take_data(&answer);
 	json_object_update_new(target,
 	    json_pack("{s:s,s:I,s:s,s:I,s:b}", "what", "start", "max_pause_ms",
 		json_number_of(plan, "max_pause_ms"), "keep",
@@ -269,26 +259,19 @@ upgrade(struct cli *cli, json_t *target, int64_t at_us)
 static json_t *
 ask_about_kept(struct cli *cli, const char *what, struct answer *answer)
 {
-	json_t *data = NULL;
-
-	if (cli_call(cli, "upgrade",
-		json_pack("{s:s,s:b}", "what", what, "dry_run", true), NULL,
-		answer) == EXIT_DONE) {
-		data = json_incref(answer_data(answer));
-		answer_clear(answer);
-	}
-	return data;
+	return cli_fetch(cli, "upgrade",
+	    json_pack("{s:s,s:b}", "what", what, "dry_run", true), answer);
 }
 
 /* Until there is a full backup, the kept node is the only way back. */
 static json_t *
 await_backup(struct cli *cli, struct answer *answer)
 {
-	bool said = false;
+	struct polling polling = { BACKUP_POLL_MS, .waits = true };
 	json_t *kept;
 
 	while ((kept = ask_about_kept(cli, "finish", answer)) != NULL &&
-	    flag(kept, "lacks_backup")) {
+	    json_flag(kept, "lacks_backup")) {
 		if (json_text(kept, "backup_error")[0] != '\0' || !cli->wait)
 			answer_set(answer, EXIT_REFUSED,
 			    "Run failoverctl backup --full, and then this "
@@ -296,11 +279,12 @@ await_backup(struct cli *cli, struct answer *answer)
 			    "there is no full backup of this version yet%s%s",
 			    cli->wait ? ": " : "",
 			    cli->wait ? json_text(kept, "backup_error") : "");
-		else if (!said)
-			cli_note("waiting for the first full backup");
-		said = true;
+		else
+			cli_poll_note(&polling,
+			    "waiting for the first full backup");
 		json_decref(kept);
-		if (answer->object != NULL || backup_pause(cli, answer) != 0)
+		if (answer->object != NULL ||
+		    !backup_poll(cli, &polling, answer))
 			return NULL;
 	}
 	return kept;
@@ -311,19 +295,11 @@ static bool
 confirm_and_send(struct cli *cli, json_t *args, const char *question,
     struct answer *answer)
 {
-	char text[2 * ERRMSG_MAX];
-	bool sent = false;
-
-	snprintf(text, sizeof(text), "%s %s", question,
-	    cli_has(cli, "--dry-run") ? "Nothing was changed." : "Continue?");
-	if (cli_has(cli, "--dry-run"))
-		answer_set(answer, EXIT_DONE, NULL, "%s", text);
-	else
-		sent = cli_confirm(cli, text, answer) == 0 &&
-		    cli_call(cli, "upgrade", json_incref(args), "status",
-			answer) == EXIT_DONE;
+	if (cli_confirm_plan(cli, answer, "%s", question) == 0)
+		return cli_call(cli, "upgrade", args, "status", answer) ==
+		    EXIT_DONE;
 	json_decref(args);
-	return sent;
+	return false;
 }
 
 static int
@@ -356,19 +332,17 @@ finish(struct cli *cli)
 static bool
 is_primary(struct cli *cli, const char *node)
 {
-	struct answer status = { 0 };
-	bool result;
+	json_t *status = cli_peek(cli, "status");
+	const bool result = strcmp(json_text(status, "primary"), node) == 0;
 
-	(void)cli_call(cli, "status", NULL, NULL, &status);
-	result = strcmp(json_text(answer_data(&status), "primary"), node) == 0;
-	answer_clear(&status);
+	json_decref(status);
 	return result;
 }
 
 static void
 await_rollback(struct cli *cli, const json_t *kept, struct answer *answer)
 {
-	const int64_t until_ms = clock_now_ms() + PROMOTION_MS;
+	struct polling polling = { POLL_MS, PROMOTION_MS, .waits = true };
 	const char *node = json_text(kept, "kept");
 	char text[ERRMSG_MAX];
 
@@ -379,8 +353,7 @@ await_rollback(struct cli *cli, const json_t *kept, struct answer *answer)
 	    cli->wait ? "is" : "is to become",
 	    json_number_of(kept, "previous"));
 	while (cli->wait && !is_primary(cli, node))
-		if (clock_now_ms() > until_ms ||
-		    !cli_look_again(cli, POLL_MS)) {
+		if (!cli_poll(cli, &polling)) {
 			answer_set(answer, EXIT_BEGUN_FAILED,
 			    "Run failoverctl status.",
 			    "the rollback is decided, but %s is not primary "
@@ -408,18 +381,19 @@ roll_back(struct cli *cli)
 	    "commits %s.",
 	    json_text(kept, "kept"), json_number_of(kept, "previous"),
 	    point_text(json_number_of(kept, "taken_us"), time),
-	    flag(kept, "may_lag") ?
+	    json_flag(kept, "may_lag") ?
 		", and without earlier ones that it had not received" :
 		"",
 	    json_text(kept, "primary"),
-	    flag(kept, "primary_is_lost") ?
+	    json_flag(kept, "primary_is_lost") ?
 		"may have lost those commits, and they are overwritten on all "
 		"other nodes" :
 		"will be stopped, and keeps those commits in its data "
 		"directory",
-	    flag(kept, "skips_archive") ? " Its last WAL may not be archived." :
-					  "",
-	    flag(kept, "required") ? "wait" : "are not replicated");
+	    json_flag(kept, "skips_archive") ?
+		" Its last WAL may not be archived." :
+		"",
+	    json_flag(kept, "required") ? "wait" : "are not replicated");
 	if (!cli_has_any(cli, "--accept-data-loss", "--dry-run", NULL))
 		answer_set(&answer, EXIT_REFUSED,
 		    "Add --accept-data-loss to continue.", "%s", loss);
@@ -466,8 +440,6 @@ find_misuse(const struct cli *cli)
 static int
 cmd_upgrade(struct cli *cli)
 {
-	const char *at = cli_value(cli, "--at");
-	char errmsg[ERRMSG_MAX];
 	int64_t at_us = 0;
 	json_t *target;
 	int status;
@@ -479,13 +451,7 @@ cmd_upgrade(struct cli *cli)
 		return cli_has(cli, "--finish") ? finish(cli) :
 		    cli_has(cli, "--rollback")	? roll_back(cli) :
 						  cancel(cli);
-	if (at != NULL &&
-	    when_read(at, WHEN_FUTURE, clock_wall_us(), &at_us, errmsg) != 0)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--at: %s",
-		    errmsg);
-	if (at != NULL)
-		when_explain("--at", at_us, clock_wall_us());
-	target = target_args(cli);
+	target = cli_time_at(cli, &at_us) ? target_args(cli) : NULL;
 	if (target == NULL)
 		return EXIT_USAGE_ERROR;
 	status = cli_has(cli, "--rehearse") ? rehearse(cli, target) :
