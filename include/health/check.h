@@ -130,11 +130,7 @@ struct check_facts {
 	struct check_remark overridden;	/* setting, file */
 	struct check_remark conf_error;	/* "line 7 of FILE", error */
 	bool conf_blocked;		/* so that no change is taken at all */
-	bool conf_kept;			/* it would be started with the one of
-					 * before ... */
-	bool runs_with_kept;		/* ... and was */
-	char system_refused[CONF_PATH_MAX];	/* what ALTER SYSTEM wrote and
-					 * no start was possible with; "" */
+	bool runs_with_kept;		/* started with the files of before */
 	struct check_remark pending;	/* setting */
 	struct check_remark hba_weak;	/* line, method */
 	struct check_remark hba_error;	/* line, error */
@@ -143,7 +139,6 @@ struct check_facts {
 	struct check_slot slots[CHECK_SLOTS_MAX];
 	unsigned other_count;
 	struct check_other others[CHECK_SLOTS_MAX];
-	char slot_record[CHECK_SLOT_RECORD];
 	struct xmin_holders xmin_holders;
 	bool sends_feedback;		/* a standby with hot_standby_feedback */
 	struct check_remark slot_lost;	/* slot, wal_status */
@@ -157,8 +152,12 @@ struct check_facts {
 	int64_t role_until_s;		/* its password's end; 0 = none */
 	uint8_t login_without, login_with;	/* enum check_login */
 
-	/* its host */
+	/* its host: a worker fills all from here to port_count */
 	bool files_known;		/* else the disk did not answer */
+	bool conf_kept;			/* there are files of before */
+	char system_refused[CONF_PATH_MAX];	/* what ALTER SYSTEM wrote and
+					 * no start was possible with; "" */
+	char slot_record[CHECK_SLOT_RECORD];
 	struct disks_place disk[SPACE_COUNT];
 	uint64_t wal_needed;		/* of it for WAL, to be promoted */
 	int64_t disk_warn_ms;		/* full within that time is a warning */

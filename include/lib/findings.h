@@ -39,23 +39,25 @@ struct findings {
 	size_t len;
 };
 
+void finding_add(struct findings *findings, const char *level, const char *hint,
+    const char *format, ...) __attribute__((format(printf, 4, 5)));
 /*
  * Adds a problem that blocks the operation.  hint is a sentence that names the
  * command to fix the problem, or NULL.
  */
-void finding_fail(struct findings *findings, const char *hint,
-    const char *format, ...) __attribute__((format(printf, 3, 4)));
+#define finding_fail(findings, hint, ...)                                      \
+	finding_add(findings, "fail", hint, __VA_ARGS__)
 /*
  * Adds a problem that does not block the operation, but that the user should
  * know about beforehand.
  */
-void finding_warn(struct findings *findings, const char *hint,
-    const char *format, ...) __attribute__((format(printf, 3, 4)));
+#define finding_warn(findings, hint, ...)                                      \
+	finding_add(findings, "warn", hint, __VA_ARGS__)
 /* Adds a note about an intended change. */
-void finding_note(struct findings *findings, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+#define finding_note(findings, ...)                                            \
+	finding_add(findings, "note", NULL, __VA_ARGS__)
 /* Adds a check that has passed. */
-void finding_pass(struct findings *findings, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+#define finding_pass(findings, ...)                                            \
+	finding_add(findings, "pass", NULL, __VA_ARGS__)
 
 #endif

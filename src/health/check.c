@@ -303,50 +303,41 @@ files_run(uv_work_t *work)
 
 /* How fast they fill only whoever looks all the time knows. */
 static void
-take_disks(const struct server *server, struct check_facts *facts,
-    const struct check_facts *from)
+take_disks(const struct server *server, struct check_facts *facts)
 {
 	const struct space *known = server->disks.space;
 
-	memcpy(facts->disk, from->disk, sizeof(facts->disk));
 	for (unsigned i = 0; i < SPACE_COUNT; i++) {
 		facts->disk[i].space.fill_rate = known[i].fill_rate;
 		facts->disk[i].space.level = known[i].level;
 	}
-	facts->wal_needed = from->wal_needed;
 	facts->disk_warn_ms = server->local->state.settings.disk_warn_ms;
 }
 
 /* It stands still when the next file is the same for a while. */
 static void
-take_archive(struct checker *checker, struct check_facts *facts,
-    const struct check_facts *from)
+take_archive(struct checker *checker, struct check_facts *facts)
 {
-	memcpy(facts->no_program, from->no_program,
-	    sizeof(facts->no_program));
-	if (strcmp(checker->unarchived, from->unarchived_first) != 0 ||
-	    strcmp(checker->archive_command, from->archive_command) != 0) {
-		memcpy(checker->archive_command, from->archive_command,
+	if (strcmp(checker->unarchived, facts->unarchived_first) != 0 ||
+	    strcmp(checker->archive_command, facts->archive_command) != 0) {
+		memcpy(checker->archive_command, facts->archive_command,
 		    sizeof(checker->archive_command));
-		memcpy(checker->unarchived, from->unarchived_first,
+		memcpy(checker->unarchived, facts->unarchived_first,
 		    sizeof(checker->unarchived));
 		checker->unarchived_since = monotime_now();
 	}
-	checker->unarchived_count = from->unarchived;
-	if (from->unarchived == 0)
-		return;
-	facts->unarchived = from->unarchived;
-	memcpy(facts->unarchived_first, from->unarchived_first,
-	    sizeof(facts->unarchived_first));
-	facts->unarchived_ms = monotime_diff_ms(monotime_now(),
-	    checker->unarchived_since);
+	checker->unarchived_count = facts->unarchived;
+	if (facts->unarchived > 0)
+		facts->unarchived_ms = monotime_diff_ms(monotime_now(),
+		    checker->unarchived_since);
 }
 
 static void
 files_done(uv_work_t *work, int status)
 {
 	struct look *look = work->data;
-	struct check_facts *facts = &look->facts, *from = look->files;
+	struct check_facts *facts = &look->facts;
+	const size_t first = offsetof(struct check_facts, files_known);
 
 	look->checker->files_busy = false;
 	if (look->pgbackrest[0] != '\0') {
@@ -357,28 +348,10 @@ files_done(uv_work_t *work, int status)
 	}
 	look->checker->lacks_backups = look->lacks_backups;
 	if (status == 0 && !look->told) {
-		facts->files_known = from->files_known;
-		take_disks(look->server, facts, from);
-		take_archive(look->checker, facts, from);
-		memcpy(facts->start_conf, from->start_conf,
-		    sizeof(facts->start_conf));
-		memcpy(facts->start_word, from->start_word,
-		    sizeof(facts->start_word));
-		memcpy(facts->service, from->service,
-		    sizeof(facts->service));
-		memcpy(facts->slot_record, from->slot_record,
-		    sizeof(facts->slot_record));
-		facts->conf_kept = from->conf_kept;
-		facts->overrides = from->overrides;
-		memcpy(facts->system_refused, from->system_refused,
-		    sizeof(facts->system_refused));
-		facts->certificate_known = from->certificate_known;
-		memcpy(facts->certificate_error, from->certificate_error,
-		    sizeof(facts->certificate_error));
-		facts->certificate_begins_s = from->certificate_begins_s;
-		facts->certificate_ends_s = from->certificate_ends_s;
-		facts->ca_ends_s = from->ca_ends_s;
-		facts->ca_elsewhere = from->ca_elsewhere;
+		memcpy((char *)facts + first, (char *)look->files + first,
+		    offsetof(struct check_facts, port_count) - first);
+		take_disks(look->server, facts);
+		take_archive(look->checker, facts);
 	}
 	part_done(look);
 }

@@ -100,8 +100,10 @@ status_add(struct status *s, struct warning warning, const char *format, ...)
 	    severity_name(severity), "text", control_text(text), "command",
 	    "node", node, "run_on", "degrades", severity >= SEVERITY_DEGRADED);
 	add_remedy(object, &warning, node != NULL ? node : topic);
-	if (json_array_append_new(s->warnings, object) == 0 &&
-	    severity == SEVERITY_CRITICAL && s->obstacle == NULL)
+	/* The reason why nothing can be written comes first. */
+	if (severity != SEVERITY_CRITICAL || s->obstacle != NULL || s->stale)
+		json_array_append_new(s->warnings, object);
+	else if (json_array_insert_new(s->warnings, 0, object) == 0)
 		s->obstacle = object;
 	s->degraded = s->degraded || severity >= SEVERITY_DEGRADED;
 }

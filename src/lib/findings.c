@@ -13,15 +13,19 @@
 	"warn: further findings are omitted because the "                      \
 	"output is too long\n"
 
-__attribute__((format(printf, 4, 0))) static void
-add(struct findings *findings, const char *level, const char *hint,
-    const char *format, va_list ap)
+void
+finding_add(struct findings *findings, const char *level, const char *hint,
+    const char *format, ...)
 {
 	char text[ERRMSG_MAX], line[ERRMSG_MAX + FINDING_HINT_MAX + 16] = "";
 	const struct finding finding = { level, text, hint, line };
+	va_list ap;
 	size_t len;
 
+	va_start(ap, format);
 	shorten_vformat(text, sizeof(text), format, ap);
+	va_end(ap);
+	findings->warned += strcmp(level, "warn") == 0;
 	if (strcmp(level, "pass") != 0)
 		snprintf(line, sizeof(line), "%.4s: %s%s%.*s\n", level, text,
 		    hint != NULL ? ". " : "", FINDING_HINT_MAX,
@@ -45,47 +49,4 @@ add(struct findings *findings, const char *level, const char *hint,
 	}
 	if (findings->tell != NULL)
 		findings->tell(&finding);
-}
-
-void
-finding_fail(struct findings *findings, const char *hint, const char *format,
-    ...)
-{
-	va_list ap;
-
-	va_start(ap, format);
-	add(findings, "fail", hint, format, ap);
-	va_end(ap);
-}
-
-void
-finding_warn(struct findings *findings, const char *hint, const char *format,
-    ...)
-{
-	va_list ap;
-
-	va_start(ap, format);
-	add(findings, "warn", hint, format, ap);
-	va_end(ap);
-	findings->warned++;
-}
-
-void
-finding_note(struct findings *findings, const char *format, ...)
-{
-	va_list ap;
-
-	va_start(ap, format);
-	add(findings, "note", NULL, format, ap);
-	va_end(ap);
-}
-
-void
-finding_pass(struct findings *findings, const char *format, ...)
-{
-	va_list ap;
-
-	va_start(ap, format);
-	add(findings, "pass", NULL, format, ap);
-	va_end(ap);
 }

@@ -68,7 +68,6 @@ ui_line_of_status(const char *address, const json_t *status)
 {
 	const json_t *nodes = json_object_get(status, "nodes"), *node;
 	const json_t *warnings = json_object_get(status, "warnings");
-	const json_t *worst = json_find(warnings, "severity", "critical");
 	json_t *hosts = json_array();
 	int reachable = 0;
 	size_t i;
@@ -86,9 +85,7 @@ ui_line_of_status(const char *address, const json_t *status)
 	    text_or_null(status, "primary"), "nodes",
 	    (int)json_array_size(nodes), "reachable", reachable, "warnings",
 	    (int)json_array_size(warnings), "text",
-	    text_or_null(worst != NULL ? worst : json_array_get(warnings, 0),
-		"text"),
-	    "hosts", hosts);
+	    text_or_null(json_array_get(warnings, 0), "text"), "hosts", hosts);
 }
 
 json_t *

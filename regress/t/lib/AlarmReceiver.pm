@@ -124,7 +124,7 @@ sub is_about_disk
 
 	return @changes && $alarm->{health} eq $alarm->{previous_health} &&
 	    ($alarm->{primary} // '') eq $alarm->{previous_primary} &&
-	    !grep { $_->{text} !~ /: the disk for / } @changes;
+	    !grep { $_->{code} ne 'disk' } @changes;
 }
 
 # Waits for an alarm that the function accepts, and returns all the alarms that

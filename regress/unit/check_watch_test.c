@@ -1,0 +1,60 @@
+/*
+ * check_watch_test.c - whatever a round of checks finds reaches the status.
+ */
+#define raftio_may_decide test_may_decide
+/* NOLINTNEXTLINE(bugprone-suspicious-include) */
+#include "../../src/health/check_watch.c"
+
+#include "cluster.h"
+
+static struct local agent;
+static struct check_watch rounds;
+
+bool
+test_may_decide(const struct raftio *raftio)
+{
+	return raftio == agent.raftio;
+}
+
+/* Runs rounds with one result for n2, and returns the level that status gets. */
+static enum check_level
+after(int count, enum check_id id, const char *level)
+{
+	static struct check_finding findings[CHECK_COUNT];
+	struct checker checker = { .local = &agent, .rounds = &rounds };
+	json_t *nodes = json_pack("[{s:s,s:[{s:s,s:s}]}]", "name", "n2",
+	    "checks", "check", check_name(id), "level", level);
+
+	agent.state = w.state;
+	agent.now = w.now;
+	while (count-- > 0) {
+		follow_changes(&rounds, &agent, &w.view);
+		check_watch_take(&checker, nodes);
+	}
+	json_decref(nodes);
+	check_watch_recall(&checker, "n2", findings);
+	return findings[id].level;
+}
+
+int
+main(void)
+{
+	cluster_start(3);
+	for (enum check_id id = 0; id < CHECK_COUNT; id++)
+		if (finding_rows[id].judge != JUDGE_REPORT)
+			is_int(after(2, id, "fail"), CHECK_FAIL,
+			    check_name(id));
+	is_int(after(1, CHECK_WAL_KEPT, "warn"), CHECK_WARN,
+	    "so does a warning");
+	is_int(after(1, CHECK_PORTS, "fail"), CHECK_NONE,
+	    "one lost probe does not");
+	fall_silent(3, 60000);
+	is_int(after(9, CHECK_PORTS, "fail"), CHECK_NONE,
+	    "nor the ports of a node that is down");
+	say_all();
+	is_int(after(1, CHECK_PORTS, "fail"), CHECK_NONE,
+	    "... or has just come back");
+	is_int(after(2, CHECK_PORTS, "fail"), CHECK_FAIL,
+	    "... unless they stay closed");
+	return done_testing();
+}
