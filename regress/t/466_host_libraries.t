@@ -17,9 +17,6 @@ my $t = BackupTest->new(nodes => 1)->up;
 
 sub said { return join(' ', $t->ctl(@_)) =~ s/\s+/ /gr }
 
-# Only n2, which is added later, has this directory in its PATH.
-my $bin = $t->scratch('bin');
-
 subtest 'collations' => sub {
 	my $index = qr/collation "de-x-icu" in database postgres \(1\.2, now [\d.]+; indexes: 1, such as public\.words_pkey\)/;
 
@@ -31,10 +28,10 @@ subtest 'collations' => sub {
 	like($t->wait_finding('collation', 'n1')->{text}, $index, 'status names the index');
 	like(said('check'), $index, 'so does check');
 
-	local $ENV{PATH} = "$bin:$ENV{PATH}";
-	$t->{nodes} = 2;
-	like(join(' ', $t->sandbox({ timeout => 240 }, qw(up --nodes 2))) =~ s/\s+/ /gr,
-	    qr/WARNING: n2: [^.]*$index.*Node /, '... and a clone, before the final status');
+	my $n2 = $t->bare_host('n2');
+
+	like(said('clone-standby', $n2->ssh_target, '--name', 'n2', $n2->place),
+	    qr/^0 .*WARNING: n2: [^.]*$index/, '... and a clone');
 	$t->wait_healthy or die "not healthy\n";
 	$t->wait_finding('collation', 'n2');
 	like(said(qw(switchover n2 --dry-run)), qr/n2: [^.]*$index/, '... and a switchover');
@@ -50,6 +47,12 @@ subtest 'collations' => sub {
 };
 
 subtest 'pgBackRest' => sub {
+	my $bin = $t->scratch('bin');
+
+	mkdir $bin or die "$!\n";
+	$t->node('n2')->{env} = { PATH => "$bin:$ENV{PATH}" };
+	$t->replace_agent($t->node('n2'));
+	$t->wait_healthy or die "not healthy\n";
 	$t->done('n1 keeps backups', qw(backup setup --yes --test off), 'n1:' . $t->scratch('backups'));
 	open my $file, '>', "$bin/pgbackrest" or die "$!\n";
 	print $file "#!/bin/sh\necho pgBackRest 2.99\n";

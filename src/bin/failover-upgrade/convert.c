@@ -78,6 +78,7 @@ prepare_primary(struct upgrade_run *run, struct cluster_pair *pair,
 
 	if (obstacles_on_node(run, conn) != 0 || run->obstacles > 0 ||
 	    cluster_pair_describe(run, pair, conn) != 0 ||
+	    collations_note(run, conn) != 0 ||
 	    file_write_text(path_join(path, pair->dir, SUPERUSER_NAME),
 		pair->superuser, run->errmsg) != 0 ||
 	    new_cluster_create(run, pair) != 0)
