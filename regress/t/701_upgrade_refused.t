@@ -120,6 +120,16 @@ step('a collation whose version changes', sub {
 	$t->sql('n1', 'DROP INDEX sorted');
 }) if icu_of($old) && icu_of($new) && icu_of($old) != icu_of($new);
 
+step('a rehearsal in a directory with dot files', sub {
+	my $home = $t->node('n2')->data_dir . '.home';
+
+	$t->run({ user => 1 }, 'mkdir', '-p', "$home/.ssh");
+	$t->refused('it is not empty', qr/not empty/, 'upgrade', '--to', $new,
+	    qw(--rehearse --node n2 --data-dir), $home);
+	ok(rmdir "$home/.ssh", '... and keeps them');
+	rmdir $home;
+});
+
 step('the rehearsal', sub {
 	my $digest = $t->digest('n1');
 	my $said = $t->done('it succeeds', 'upgrade', '--to', $new, qw(--rehearse --node n2));

@@ -11,6 +11,7 @@
 #include <ftw.h>
 #include <sys/stat.h>
 
+#include "lib/directory.h"
 #include "tap.h"
 
 const char *mutant;
@@ -66,6 +67,11 @@ static void
 test_directories(void)
 {
 	copy_in("free", 0, NULL);
+	(void)directory_make_all(PATH_JOIN(scratch, "disk/" LOST_FOUND), 0700,
+	    NULL);
+	copy_in("disk", 0, NULL);
+	(void)directory_make_all(PATH_JOIN(scratch, "home/.ssh"), 0700, NULL);
+	copy_in("home", 0, "not an empty directory");
 	copy_in("free/not/yet", 0, NULL);
 	copy_in("data.restored", 0, NULL);
 	copy_in("data/copy", 0, "in use");

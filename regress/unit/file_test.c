@@ -220,6 +220,50 @@ test_failures(void)
 	failing = 0;
 }
 
+static void
+test_paths(void)
+{
+	char slashes[PATH_MAX] = "";
+
+	is_text(PATH_PARENT("/a/b//"), "/a", "final slashes are no name");
+	is_text(PATH_PARENT("/a"), "/", "the root as a parent");
+	is_text(PATH_PARENT("a"), ".", "the parent of a bare name");
+	is_text(PATH_EXISTING("/proc/none/x/"), "/proc",
+	    "the part that exists");
+	memset(slashes, '/', sizeof(slashes) - 1);
+	ok(access(PATH_JOIN(slashes, "x"), F_OK) != 0 && errno == ENAMETOOLONG,
+	    "a path that was cut names no other file");
+}
+
+static void
+test_reading(void)
+{
+	char text[5], *whole;
+	size_t len;
+
+	if (file_write_text("log", "0123456789", errmsg) != 0 ||
+	    symlink("12345", "long") != 0)
+		abort();
+	file_read_tail("log", 0, text, sizeof(text));
+	is_text(text, "6789", "the end of a log");
+	file_read_tail("log", 8, text, sizeof(text));
+	is_text(text, "89", "... from an offset");
+	file_read_tail("log", 99, text, sizeof(text));
+	is_text(text, "6789", "... after a rotation");
+	ok(!file_read_link("long", text, sizeof(text)),
+	    "a link's target is never cut");
+	ok(file_copy("none", "log", errmsg) == -1 && holds("log", "0123456789"),
+	    "copying a missing file destroys nothing");
+	ok(file_load_bytes("/proc/self/smaps", &whole, &len, errmsg) == 0 &&
+		len > 8192 && len == strlen(whole),
+	    "a file without a size is read to its end");
+	free(whole);
+	is_int(file_load("/dev/zero", &whole, errmsg), -1,
+	    "an endless one is refused");
+	is_int(file_load(".", &whole, errmsg), -1, "and a directory");
+	is_int(file_load("none", &whole, NULL), FILE_MISSING, "a missing file");
+}
+
 int
 main(void)
 {
@@ -231,6 +275,8 @@ main(void)
 	test_access();
 	test_names();
 	test_failures();
+	test_paths();
+	test_reading();
 	if (directory_clear(scratch, "*", errmsg) != 0 || rmdir(scratch) != 0)
 		abort();
 	return done_testing();

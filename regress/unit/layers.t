@@ -183,6 +183,8 @@ none('no header declares what a later folder defines',
 
 # Each row has a pattern of library functions, and the files that may call them.
 my @reserved = (
+	[ 'opendir|fdopendir|scandir|n?ftw|fts_open|glob', 'lib/directory.c' ],
+	[ 'statvfs', 'lib/file_read.c' ],
 	[ 'popen|system' ],
 );
 for (@reserved) {

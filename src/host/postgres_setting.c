@@ -7,7 +7,6 @@
 #include "host/postgres_setting.h"
 
 #include <ctype.h>
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -16,6 +15,7 @@
 
 #include "core/typed.h"
 #include "host/postgres_file.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/json_text.h"
@@ -146,39 +146,18 @@ postgres_include_path(const char *file, const char *name, char path[PATH_MAX])
 	return path;
 }
 
-/* PostgreSQL orders files as in the C locale. */
-static void
-insert_sorted(json_t *array, const char *text)
-{
-	size_t i = json_array_size(array);
-
-	while (i > 0 &&
-	    strcmp(json_string_value(json_array_get(array, i - 1)), text) > 0)
-		i--;
-	json_array_insert_new(array, i, json_string_nocheck(text));
-}
-
 json_t *
 postgres_include_dir(const char *directory)
 {
-	DIR *dir = opendir(directory);
-	json_t *paths = dir != NULL ? json_array() : NULL;
-	const struct dirent *entry;
-	char path[2 * PATH_MAX];
+	struct walk walk = directory_walk_existing(directory, "[!.]*.conf",
+	    NULL);
+	json_t *paths = walk.result == 0 ? json_array() : NULL;
 	struct stat st;
 
-	while (dir != NULL && (entry = readdir(dir)) != NULL) {
-		const char *dot = strrchr(entry->d_name, '.');
-
-		(void)snprintf(path, sizeof(path), "%s/%s", directory,
-		    entry->d_name);
-		if (entry->d_name[0] != '.' && dot != NULL &&
-		    strcmp(dot, ".conf") == 0 &&
-		    (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)))
-			insert_sorted(paths, path);
-	}
-	if (dir != NULL)
-		(void)closedir(dir);
+	while (walk_next(&walk))
+		if (stat(walk.path, &st) != 0 || !S_ISDIR(st.st_mode))
+			json_array_append_new(paths,
+			    json_string_nocheck(walk.path));
 	return paths;
 }
 
