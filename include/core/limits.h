@@ -35,6 +35,7 @@
 #define REVOKED_MAX		16	/* keys remembered that are over */
 #define JOBS_MAX		8	/* jobs kept, running and ended */
 #define CLONES_MAX		4	/* of them, clones at a time */
+#define JOB_ARGS_MAX		4095	/* the request of one, as JSON */
 #define SYNC_MAX		16	/* names in one synchronous list */
 #define WALSENDERS_MAX		64	/* walsenders in one report */
 #define RECLONE_HOUR_US		INT64_C(3600000000)	/* copies of one member

@@ -12,7 +12,6 @@
 
 #include "core/limits.h"
 
-#define JOB_ARGS_MAX 1535
 #define JOB_TEXT_MAX 799
 
 enum job_kind {

@@ -464,10 +464,6 @@ int	postgres_timeline_begin(const struct postgres *pg, uint32_t timeline,
  * Progress lines are parsed by postgres_parse_progress().  What a copy leaves
  * behind when it fails is the caller's to remove.
  */
-#define POSTGRES_MAPPINGS_MAX	8
-struct postgres_mapping {
-	char from[CONF_PATH_MAX], to[CONF_PATH_MAX];
-};
 struct postgres_copy {
 	const char *host, *port;
 	const char *address;		/* of a tunnel to the host, or NULL */
@@ -477,8 +473,7 @@ struct postgres_copy {
 	bool archived;			/* what that loses comes from an archive */
 	/* for a clone_command; the others go by the places */
 	char wal_dir[CONF_PATH_MAX];	/* "" = in the data directory */
-	unsigned mapping_count;		/* of tablespaces */
-	struct postgres_mapping mappings[POSTGRES_MAPPINGS_MAX];
+	char tablespaces[JOB_ARGS_MAX + 1];	/* { OLD: NEW } as JSON, or "" */
 	unsigned max_rate_kb;		/* a second; 0 = no limit */
 	char compress[8];		/* on the way, "" or "none", "gzip",
 					 * "zstd"; before 15 never */

@@ -31,8 +31,8 @@ has_variable(const struct backup_child *child, const char *wanted)
 int
 main(void)
 {
-	struct postgres_copy copy = { .wal_dir = "/wal", .mapping_count = 1,
-		.mappings = { { "/old", "/new" } } };
+	struct postgres_copy copy = { .wal_dir = "/wal",
+		.tablespaces = "{\"/old\":\"/new\"}" };
 	struct backup_order order = { .purpose = "clone", .cluster = "sales",
 		.node = "n2", .data_dir = "/data", .major = 15,
 		.system_identifier = 7000000000000000001u, .host = "10.0.0.1",

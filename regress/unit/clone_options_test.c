@@ -18,17 +18,17 @@ test_read(void)
 	    "\"source\":\"n3\",\"max_rate\":\"2M\",\"compress\":\"gzip\","
 	    "\"tunnel_port\":20000,\"verify\":true}}", &options);
 	is_text(options.copy.wal_dir, "/w", "the directory of the WAL");
-	is_int(options.copy.mapping_count, 2, "two tablespaces");
-	is_text(options.copy.mappings[1].to, "/d", "the second goes there");
+	is_text(options.copy.tablespaces, "{\"/a\":\"/b\",\"/c\":\"/d\"}",
+	    "two tablespaces");
 	is_text(options.source, "n3", "the source");
 	is_int(options.copy.max_rate_kb, 2048, "the rate");
 	is_text(options.copy.compress, "gzip", "the compression");
 	is_int(options.tunnel_port, 20000, "the port of the tunnel");
 	ok(options.verify && options.replace, "the switches");
 	clone_options_read("{\"copy\":{\"tunnel_port\":70000,\"max_rate\":5,"
-	    "\"tablespaces\":{\"/a\":1}}}", &options);
+	    "\"tablespaces\":1}}", &options);
 	ok(options.tunnel_port == 0 && options.copy.max_rate_kb == 0 &&
-	    options.copy.mapping_count == 0, "what is wrong is the default");
+	    options.copy.tablespaces[0] == '\0', "what is wrong is the default");
 	clone_options_read("", &options);
 	ok(!options.replace && options.source[0] == '\0', "nothing at all");
 }
@@ -38,6 +38,8 @@ test_check(void)
 {
 	static const struct { const char *json, *error; } cases[] = {
 		{ "{}", "" },
+		{ "{\"tablespaces\":{\"/a\":1}}", "tablespace \"\" is not an "
+		    "absolute path" },
 		{ "{\"max_rate\":\"32k\",\"compress\":\"none\","
 		    "\"via\":\"ssh\",\"wal_dir\":\"/w\"}", "" },
 		{ "{\"max_rate\":\"1024M\"}", "" },

@@ -36,27 +36,6 @@ is_one_of(const char *text, const char *const *words)
 	return false;
 }
 
-static void
-read_mappings(const json_t *tablespaces, struct postgres_copy *copy)
-{
-	const char *old;
-	json_t *new;
-
-	json_object_foreach((json_t *)(uintptr_t)tablespaces, old, new) {
-		struct postgres_mapping *mapping =
-		    &copy->mappings[copy->mapping_count];
-
-		if (copy->mapping_count == POSTGRES_MAPPINGS_MAX ||
-		    !json_is_string(new) ||
-		    strlen(old) >= sizeof(mapping->from) ||
-		    json_string_length(new) >= sizeof(mapping->to))
-			continue;
-		strcpy(mapping->from, old);
-		strcpy(mapping->to, json_string_value(new));
-		copy->mapping_count++;
-	}
-}
-
 void
 clone_options_read(const char *args, struct clone_options *options)
 {
@@ -70,7 +49,8 @@ clone_options_read(const char *args, struct clone_options *options)
 	options->adopt = json_is_true(json_object_get(object, "adopt"));
 	snprintf(options->copy.wal_dir, sizeof(options->copy.wal_dir), "%s",
 	    json_text(copy, "wal_dir"));
-	read_mappings(json_object_get(copy, "tablespaces"), &options->copy);
+	(void)json_dumpb(json_object_get(copy, "tablespaces"),
+	    options->copy.tablespaces, JOB_ARGS_MAX, JSON_COMPACT);
 	options->copy.max_rate_kb = (unsigned)parse_rate(json_text(copy,
 	    "max_rate"));
 	snprintf(options->copy.compress, sizeof(options->copy.compress),
@@ -88,8 +68,8 @@ check_path(const char *what, const char *path, char *errmsg)
 {
 	if (path[0] == '/' && strlen(path) < CONF_PATH_MAX)
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX, "%s \"%.200s\" is not an absolute path",
-	    what, path);
+	snprintf(errmsg, ERRMSG_MAX, "%s \"%.200s\" is %s", what, path,
+	    path[0] == '/' ? "too long" : "not an absolute path");
 	return -1;
 }
 
@@ -106,11 +86,6 @@ clone_options_check(const json_t *copy, char *errmsg)
 	text = json_text(copy, "wal_dir");
 	if (text[0] != '\0' && check_path("--wal-dir", text, errmsg) != 0)
 		return -1;
-	if (json_object_size(tablespaces) > POSTGRES_MAPPINGS_MAX) {
-		snprintf(errmsg, ERRMSG_MAX, "cannot map more than %d "
-		    "tablespaces", POSTGRES_MAPPINGS_MAX);
-		return -1;
-	}
 	json_object_foreach((json_t *)(uintptr_t)tablespaces, old, new)
 		if (check_path("tablespace", old, errmsg) != 0 ||
 		    check_path("tablespace", json_is_string(new) ?

@@ -392,7 +392,7 @@ make_conf(const struct clones *clones, const struct job *job,
 	json_object_set_new(conf, "node", json_string(job->name));
 	for (i = 0; i < clones->local->state.member_count; i++)
 		if (strcmp(clones->local->state.members[i].name, job->name) !=
-		    0)
+		    0 && json_array_size(peers) < CONF_PEERS_MAX)
 			json_array_append_new(peers, json_string(
 			    clones->local->state.members[i].address));
 	json_object_set_new(conf, "peers", peers);

@@ -285,7 +285,7 @@ load_anchors(SSL_CTX *ctx, const char *ca_file, char *errmsg)
 
 	if (bio == NULL)
 		return -1;
-	while (rc == 0 && count < CHAIN_MAX && (ca = PEM_read_bio_X509(bio,
+	while (rc == 0 && (ca = PEM_read_bio_X509(bio,
 	    NULL, tls_no_passphrase, NULL)) != NULL) {
 		if (X509_STORE_add_cert(store, ca) != 1 ||
 		    SSL_CTX_add_client_CA(ctx, ca) != 1)
@@ -329,8 +329,8 @@ load_certificate(SSL_CTX *ctx, const char *cert_file, const char *node,
 		    cert_file, tls_reason());
 	else
 		rc = 0;
-	for (int i = 0; rc == 0 && i < CHAIN_MAX && (extra =
-	    PEM_read_bio_X509(bio, NULL, tls_no_passphrase, NULL)) != NULL; i++) {
+	while (rc == 0 && (extra =
+	    PEM_read_bio_X509(bio, NULL, tls_no_passphrase, NULL)) != NULL) {
 		if (SSL_CTX_add0_chain_cert(ctx, extra) != 1) {
 			X509_free(extra);
 			rc = fail(errmsg, "could not use the certificate chain "

@@ -245,10 +245,10 @@ take_tag(void *arg, enum MHD_ValueKind kind, const char *key,
 
 	(void)kind;
 	if (strncmp(key, "tag_", 4) != 0 ||
-	    query->tag_count == HTTP_QUERY_TAGS_MAX)
+	    ++query->tag_count > HTTP_QUERY_TAGS_MAX)
 		return MHD_YES;
-	query->tags[query->tag_count].name = key + 4;
-	query->tags[query->tag_count++].value = value != NULL ? value : "";
+	query->tags[query->tag_count - 1].name = key + 4;
+	query->tags[query->tag_count - 1].value = value != NULL ? value : "";
 	return MHD_YES;
 }
 

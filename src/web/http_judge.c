@@ -273,6 +273,9 @@ http_judge(const struct http_facts *f, enum http_path path,
 	int code = judge_path(f, path, query, why);
 	unsigned i;
 
+	if (query->tag_count > HTTP_QUERY_TAGS_MAX)
+		return answer(why, 400, "a check can ask for at most %d tags",
+		    HTTP_QUERY_TAGS_MAX);
 	for (i = 0; code == 200 && asks_for_tags(path) &&
 	    i < query->tag_count; i++)
 		if (!http_has_tag(f->tags, query->tags[i].name,

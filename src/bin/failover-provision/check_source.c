@@ -22,7 +22,7 @@
 
 #define SPARE_BYTES	(UINT64_C(64) << 20)
 #define MB		1048576.0
-#define PLACES_MAX	16
+#define PLACES_MAX	256
 #define CLOCK_FAIL_S	300
 #define CLOCK_WARN_S	2
 #define COPY_SENDERS	2	/* pg_basebackup: data and WAL */

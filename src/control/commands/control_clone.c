@@ -252,6 +252,8 @@ control_copy_options(struct request *r, bool witness)
 char *
 control_job_args(struct request *r, json_t *args)
 {
+	const size_t mappings = json_object_size(json_object_get(
+	    json_object_get(args, "copy"), "tablespaces"));
 	char *dump;
 
 	if (request_text_arg(r, "site")[0] != '\0')
@@ -261,12 +263,17 @@ control_job_args(struct request *r, json_t *args)
 		json_object_set_new(args, "observe", json_true());
 	dump = args != NULL ? json_dumps(args, JSON_COMPACT) : NULL;
 	json_decref(args);
-	if (dump != NULL && strlen(dump) <= JOB_ARGS_MAX)
+	if (dump == NULL)
+		request_refuse(r, NULL, "the request to add a node is missing "
+		    "host, port or user");
+	else if (strlen(dump) > JOB_ARGS_MAX)
+		request_refuse(r, "Put long --conf values into the node's "
+		    "failoverd.conf afterwards.", "the request to add a node is "
+		    "too long: %zu bytes, at most %d", strlen(dump), JOB_ARGS_MAX);
+	else if ((strlen(dump) <= SHORT_ARGS_MAX &&
+	    mappings <= SHORT_MAPPINGS_MAX) ||
+	    !request_awaits_level(r, LEVEL_RECOVERY))
 		return dump;
-	request_result(r, EXIT_REFUSED, dump == NULL ? "the request to add a "
-	    "node is missing host, port or user"
-	    : "the request to add a node is too long",
-	    NULL, NULL);
 	free(dump);
 	return NULL;
 }

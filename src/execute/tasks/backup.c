@@ -14,13 +14,9 @@
 static json_t *
 make_tablespaces(const struct postgres_copy *copy)
 {
-	json_t *object = json_object();
-	unsigned i;
+	json_t *object = json_loads(copy != NULL ? copy->tablespaces : "", 0, NULL);
 
-	for (i = 0; copy != NULL && i < copy->mapping_count; i++)
-		json_object_set_new(object, copy->mappings[i].from,
-		    json_string(copy->mappings[i].to));
-	return object;
+	return object != NULL ? object : json_object();
 }
 
 static char *
