@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "tap.h"
 
 #define DAY (24L * 60 * 60)
@@ -672,7 +673,7 @@ test_text(void)
 	ok(strcmp(a, b) != 0, "two differ");
 	for (int i = 0; i < KEY_HASH_LEN; i++)
 		hash[i] = (uint8_t)(i * 9);
-	tls_hash_format(hash, text);
+	text_hex(text, hash, KEY_HASH_LEN);
 	is_text(text, "0009121b242d363f48515a636c757e879099a2abb4bdc6cfd8e1ea"
 	    "f3fc050e17", "hash in hex");
 }

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "backup/kept_repositories.h"
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
@@ -32,8 +33,8 @@ members_json(const struct state *state)
 
 	for (i = 0; i < state->member_count; i++) {
 		member = &state->members[i];
-		tls_hash_format(member->key_hash, keys[0]);
-		tls_hash_format(member->next_key, keys[1]);
+		text_hex(keys[0], member->key_hash, KEY_HASH_LEN);
+		text_hex(keys[1], member->next_key, KEY_HASH_LEN);
 		json_object_set_new(members, member->name,
 		    json_pack("{s:o,s:s,s:s,s:b}", "address",
 			control_text(member->address), "key", keys[0],

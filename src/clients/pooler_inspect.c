@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "core/texts.h"
 
 /* Longest acceptable time for a client to wait on a lost host. */
 #define HANG_MAX_MS 10000
@@ -83,13 +84,10 @@ pooler_inspect_timeouts(struct pooler_work *work, const struct console *shown)
 		const char *text = value_of(shown->rows, rules[i].name,
 		    "value");
 		const double value = text != NULL ? strtod(text, NULL) : 0;
-		const size_t len = strlen(work->settings);
 
 		if (value < rules[i].min || value > rules[i].max)
-			shorten_format(work->settings + len,
-			    sizeof(work->settings) - len, "%s%s = %g",
-			    len > 0 ? ", " : "", rules[i].name,
-			    rules[i].advised);
+			text_join(work->settings, sizeof(work->settings), ", ",
+			    "%s = %g", rules[i].name, rules[i].advised);
 	}
 	if (work->settings[0] != '\0')
 		shorten_format(work->slow, sizeof(work->slow),

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
@@ -56,8 +57,8 @@ void
 configuration_set(json_t *document, const char *scope, const char *name,
     const char *value)
 {
-	json_t *scopes = configuration_child(document, "settings");
-	json_t *values = configuration_child(scopes, scope);
+	json_t *scopes = json_child(document, "settings");
+	json_t *values = json_child(scopes, scope);
 
 	if (value != NULL)
 		json_object_set_new(values, name, json_string(value));
@@ -168,26 +169,13 @@ configuration_load(const char *text, const struct configuration_id *id,
 
 /* ---- digests ---- */
 
-static char *
-to_hex(const uint8_t *digest, char hex[CONFIGURATION_HEX_SIZE])
-{
-	size_t i;
-
-	for (i = 0; i < CONFIGURATION_DIGEST_LEN; i++) {
-		hex[2 * i] = hex_digits[digest[i] >> 4];
-		hex[2 * i + 1] = hex_digits[digest[i] & 15];
-	}
-	hex[2 * i] = '\0';
-	return hex;
-}
-
 char *
 configuration_digest(const char *text, char hex[CONFIGURATION_HEX_SIZE])
 {
 	uint8_t digest[CONFIGURATION_DIGEST_LEN];
 
 	SHA256((const unsigned char *)text, strlen(text), digest);
-	return to_hex(digest, hex);
+	return text_hex(hex, digest, CONFIGURATION_DIGEST_LEN);
 }
 
 json_t *
@@ -196,7 +184,8 @@ configuration_id_json(const struct configuration_id *id)
 	char hex[CONFIGURATION_HEX_SIZE];
 
 	return json_pack("{s:I,s:s,s:b}", "version", (json_int_t)id->version,
-	    "digest", to_hex(id->digest, hex), "taken_back", id->taken_back);
+	    "digest", text_hex(hex, id->digest, CONFIGURATION_DIGEST_LEN),
+	    "taken_back", id->taken_back);
 }
 
 bool
@@ -213,7 +202,7 @@ configuration_id_parse(const json_t *json, struct configuration_id *id)
 		id->digest[i / 2] = (uint8_t)(id->digest[i / 2] << 4 |
 		    (strchr(hex_digits, hex[i]) - hex_digits));
 	id->version = (uint64_t)json_number_of(json, "version");
-	id->taken_back = json_is_true(json_object_get(json, "taken_back"));
+	id->taken_back = json_flag(json, "taken_back");
 	return true;
 }
 

@@ -196,8 +196,7 @@ end_rules(struct file_parser *p, const char *end)
 	if (p->rules == NULL)
 		return;
 	text = strndup(p->rules_from, (size_t)(end - p->rules_from));
-	json_object_set_new(p->result, p->rules,
-	    configuration_from_bytes(text));
+	json_object_set_new(p->result, p->rules, json_from_bytes(text));
 	free(text);
 	p->rules = NULL;
 }
@@ -221,7 +220,7 @@ begin_section(struct file_parser *p, const char *at)
 	    (title[10] == '\0' ||
 		(strchr(BLANKS, title[10]) != NULL &&
 		    typed_name(title + 11, node) == 0))) {
-		parent = configuration_child(p->result, "settings");
+		parent = json_child(p->result, "settings");
 		key = title[10] == '\0' ? CONFIGURATION_ALL : node;
 	} else if (strcmp(title, "failoverd") != 0)
 		return fail(p->errmsg,
@@ -231,7 +230,7 @@ begin_section(struct file_parser *p, const char *at)
 		    title);
 	if (json_object_get(parent, key) != NULL)
 		return fail(p->errmsg, "section [%s] appears twice", title);
-	p->values = p->rules == NULL ? configuration_child(parent, key) : NULL;
+	p->values = p->rules == NULL ? json_child(parent, key) : NULL;
 	return 0;
 }
 
@@ -253,7 +252,7 @@ read_line(struct file_parser *p, const char *file,
 		config_line_has(line, POSTGRES_OWN_MARK)))
 		return;
 	if (p->values == NULL)
-		p->values = configuration_child(p->result, "loose");
+		p->values = json_child(p->result, "loose");
 	if (read_setting(p, file, line) != 0)
 		add_error(p, file, line);
 	else

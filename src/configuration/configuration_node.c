@@ -82,10 +82,9 @@ add_rules(json_t *facts, const struct postgres *pg, bool ident, char *errmsg)
 		result = -1;
 	else
 		json_object_set_new(facts, RULES_FILE(ident),
-		    json_pack("{s:o,s:o*,s:s}", "text",
-			configuration_from_bytes(shared), "own",
-			configuration_from_bytes(strstr(text, HBA_OWN_BEGIN) !=
-				    NULL ?
+		    json_pack("{s:o,s:o*,s:s}", "text", json_from_bytes(shared),
+			"own",
+			json_from_bytes(strstr(text, HBA_OWN_BEGIN) != NULL ?
 				text :
 				NULL),
 			"digest", file.digest));

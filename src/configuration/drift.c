@@ -5,11 +5,11 @@
  */
 #include "configuration/drift.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 #include "configuration/configuration.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/json_text.h"
 #include "postgres/hba_rules.h"
 
@@ -88,17 +88,6 @@ compare_rules(const json_t *primary, const json_t *standby,
 		    RULES_STANDBY_ADMITS_MORE;
 }
 
-__attribute__((format(printf, 3, 4))) static void
-append(char *text, size_t size, const char *format, ...)
-{
-	const size_t len = strlen(text);
-	va_list ap;
-
-	va_start(ap, format);
-	shorten_vformat(text + len, size - len, format, ap);
-	va_end(ap);
-}
-
 /*
  * Writes to text the first few keys of "object" that are missing from "other",
  * and returns the total number of such keys.
@@ -112,7 +101,7 @@ name_keys(json_t *object, const json_t *other, char *text, size_t size)
 
 	json_object_foreach(object, key, value)
 		if (json_object_get(other, key) == NULL && count++ <= NAMED_MAX)
-			append(text, size, "%s%s", count > 1 ? ", " : "",
+			text_append(text, size, "%s%s", count > 1 ? ", " : "",
 			    count <= NAMED_MAX ? key : "...");
 	return count;
 }
@@ -170,30 +159,32 @@ drift_describe(const struct report_differences *found, const char *primary,
 
 	text[0] = '\0';
 	if (found->rules == RULES_PRIMARY_ADMITS_MORE)
-		append(text, ERRMSG_MAX, "%s accepts clients that %s refuse%s",
-		    primary, standbys, s);
+		text_append(text, ERRMSG_MAX,
+		    "%s accepts clients that %s refuse%s", primary, standbys,
+		    s);
 	else if (found->rules == RULES_STANDBY_ADMITS_MORE)
-		append(text, ERRMSG_MAX,
+		text_append(text, ERRMSG_MAX,
 		    "%s accept%s clients that the primary %s refuses", standbys,
 		    s, primary);
 	else if (found->rules == RULES_OTHER)
-		append(text, ERRMSG_MAX,
+		text_append(text, ERRMSG_MAX,
 		    "%s has different client authentication rules than %s",
 		    primary, standbys);
 	if (found->rules != RULES_SAME)
-		append(text, ERRMSG_MAX, " (%s%s%.0u)%s",
+		text_append(text, ERRMSG_MAX, " (%s%s%.0u)%s",
 		    RULES_FILE(found->ident), found->line > 0 ? " line " : "",
 		    found->line, found->setting_count > 0 ? ", and " : "");
 	else if (found->setting_count > 0)
-		append(text, ERRMSG_MAX,
+		text_append(text, ERRMSG_MAX,
 		    "%s is not configured like %s: ", primary, standbys);
 	else
 		return false;
 	if (found->setting_count > 0)
-		append(text, ERRMSG_MAX, "%u %s (%s)", found->setting_count,
+		text_append(text, ERRMSG_MAX, "%u %s (%s)",
+		    found->setting_count,
 		    one ? "setting differs" : "settings differ",
 		    found->settings);
-	append(text, ERRMSG_MAX,
+	text_append(text, ERRMSG_MAX,
 	    found->rules == RULES_PRIMARY_ADMITS_MORE ?
 		". After a failover those clients would be locked out." :
 		". After a failover, clients would be affected by the "

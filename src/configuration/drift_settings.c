@@ -168,12 +168,6 @@ drift_settings(int row_count, const char *const *rows)
 
 /* ---- comparing ---- */
 
-static bool
-has(const json_t *setting, const char *flag)
-{
-	return json_is_true(json_object_get(setting, flag));
-}
-
 /*
  * Compares one setting between two nodes.  Either model or other may be NULL,
  * which means that the node uses the default value.
@@ -182,10 +176,11 @@ static void
 compare_one(const char *name, const json_t *model, const json_t *other,
     json_t *differences)
 {
-	if (has(model, "own") || has(other, "own"))
+	if (json_flag(model, "own") || json_flag(other, "own"))
 		return;
 	if (model == NULL || other == NULL ?
-		has(model, "is_default") || has(other, "is_default") :
+		json_flag(model, "is_default") ||
+		    json_flag(other, "is_default") :
 		strcmp(json_text(model, "value"), json_text(other, "value")) ==
 			0 ||
 		    strcmp(json_text(model, "text"),

@@ -15,6 +15,7 @@
 #include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file_shared.h"
+#include "lib/json_text.h"
 #include "postgres/postgres_access.h"
 #include "trial_start.h"
 
@@ -57,7 +58,7 @@ rule_file_read(struct rule_file *file, const struct postgres *pg, bool ident,
 int
 rule_file_prepare(struct rule_file *file, const json_t *list, char *errmsg)
 {
-	char *shared = configuration_to_bytes(json_object_get(list, "text"));
+	char *shared = json_to_bytes(json_object_get(list, "text"));
 
 	if (list == NULL)
 		return examine(file, file->text != NULL ? file->text : "", true,

@@ -12,7 +12,6 @@
 #include "trial_start.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +20,7 @@
 
 #include "configuration/configuration.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
@@ -49,11 +49,8 @@ __attribute__((format(printf, 2, 3))) static void
 add_arg(struct trial_start *trial, const char *format, ...)
 {
 	char text[3 * VALUE_SIZE];
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	json_array_append_new(trial->args, json_string_nocheck(text));
 }
 
@@ -290,7 +287,7 @@ add_libraries(struct trial_start *trial, json_t *values)
 		{ "session_preload_libraries", "" },
 		{ "local_preload_libraries", "$libdir/plugins/" } };
 	char all[2 * VALUE_SIZE] = "", value[VALUE_SIZE], name[VALUE_SIZE];
-	size_t i, len;
+	size_t i;
 
 	for (i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
 		const char *rest = postgres_next_value(trial->pg, values,
@@ -298,15 +295,11 @@ add_libraries(struct trial_start *trial, json_t *values)
 
 		/* PostgreSQL must see a list that it cannot split. */
 		if (lists[i][1][0] == '\0' && value[0] != '\0') {
-			len = strlen(all);
-			shorten_format(all + len, sizeof(all) - len, "%s%s",
-			    len > 0 ? "," : "", value);
+			text_join(all, sizeof(all), ",", "%s", value);
 			continue;
 		}
 		while (postgres_next_item(&rest, name, sizeof(name))) {
-			len = strlen(all);
-			shorten_format(all + len, sizeof(all) - len,
-			    "%s\"%s%s\"", len > 0 ? "," : "",
+			text_join(all, sizeof(all), ",", "\"%s%s\"",
 			    strchr(name, '/') == NULL ? lists[i][1] : "", name);
 		}
 	}

@@ -257,7 +257,7 @@ control_forward_answered(struct request *r, json_t *line)
 {
 	json_t *data = json_object_get(line, "data");
 
-	if (json_is_true(json_object_get(data, NOT_HERE))) {
+	if (json_flag(data, NOT_HERE)) {
 		control_await_coordinator(r);
 		return;
 	}

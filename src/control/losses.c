@@ -93,18 +93,6 @@ losses_replace_standbys(enum losses_method method)
 	return method == LOSSES_RESTORE || method == LOSSES_UPGRADE;
 }
 
-static bool
-has_item(const json_t *inventory, const json_t *wanted)
-{
-	const json_t *item;
-	size_t i;
-
-	json_array_foreach(json_object_get(inventory, "items"), i, item)
-		if (json_equal(item, wanted))
-			return true;
-	return false;
-}
-
 /*
  * Returns a copy of an inventory item (a slot, a table, etc.)  if the change of
  * the primary would lose it, otherwise NULL.
@@ -128,7 +116,7 @@ judge_item(enum losses_method method, const json_t *item, json_t *inventories)
 	if (method == LOSSES_RESTORE || !is_copied_slot(item))
 		return lost;
 	json_object_foreach(inventories, node, inventory) {
-		if (has_item(inventory, item))
+		if (json_contains(json_object_get(inventory, "items"), item))
 			continue;
 		json_object_set_new(lost, "detail",
 		    json_sprintf(json_object_get(inventory, "error") != NULL ?

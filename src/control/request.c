@@ -12,9 +12,7 @@
 const char *
 request_text_arg(const struct request *r, const char *key)
 {
-	const char *text = json_string_value(json_object_get(r->args, key));
-
-	return text != NULL ? text : "";
+	return json_text(r->args, key);
 }
 
 bool
@@ -83,11 +81,8 @@ request_answer(struct request *r, int exit_status, const char *hint,
     const char *format, ...)
 {
 	char text[4 * ERRMSG_MAX];
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	request_result(r, exit_status, text, hint, NULL);
 	return false;
 }

@@ -29,11 +29,8 @@ request_still_waits(struct request *r, int64_t limit_ms, const char *hint,
     const char *format, ...)
 {
 	char text[ERRMSG_MAX];
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	request_progress(r, text);
 	if (request_has_waited(r, limit_ms))
 		request_fail(r, hint, "%s", text);

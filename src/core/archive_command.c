@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/quote.h"
+#include "core/texts.h"
 
 /* Returns true for a shell builtin or keyword that may begin a command. */
 static bool
@@ -16,12 +17,8 @@ is_shell_word(const char *word)
 		"cd", "command", "eval", "exec", "exit", "export", "false",
 		"for", "if", "set", "test", "trap", "true", "ulimit", "umask",
 		"until", "wait", "while" };
-	size_t i;
 
-	for (i = 0; i < sizeof(words) / sizeof(words[0]); i++)
-		if (strcmp(words[i], word) == 0)
-			return true;
-	return false;
+	return text_is_among(word, words, COUNT_OF(words));
 }
 
 /* Copies the command's first word without quotes, and points *rest after it. */

@@ -70,9 +70,5 @@ shorten_vformat(char *buffer, size_t size, const char *format, va_list ap)
 void
 shorten_format(char *buffer, size_t size, const char *format, ...)
 {
-	va_list ap;
-
-	va_start(ap, format);
-	shorten_vformat(buffer, size, format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(buffer, size, format);
 }

@@ -12,6 +12,7 @@
 #include "archive_internal.h"
 #include "core/archive.h"
 #include "core/mutant.h"
+#include "core/texts.h"
 #include "lib/log.h"
 
 #define RELOADS_RESTORE	14	/* before, restore_command takes a start */
@@ -206,14 +207,6 @@ restore_line(const struct execute *ex, uint32_t upstream_id)
 }
 
 static uint64_t
-hash_line(uint64_t hash, const char *line)
-{
-	for (; *line != '\0'; line++)
-		hash = (hash ^ (uint8_t)*line) * 1099511628211u;
-	return hash * 1099511628211u + 1;
-}
-
-static uint64_t
 lines_hash(const struct execute *ex, uint32_t upstream_id)
 {
 	const char *line;
@@ -221,8 +214,8 @@ lines_hash(const struct execute *ex, uint32_t upstream_id)
 
 	hash += archived_is_kept(&ex->local->state) +
 	    2U * repository_is_set(&ex->local->state, 0);
-	return hash_line(hash_line(hash, line), restore_line(ex,
-	    upstream_id));
+	return fnv_add_text(fnv_add_text(hash, line),
+	    restore_line(ex, upstream_id));
 }
 
 bool
@@ -269,13 +262,7 @@ has_member(const uint32_t *ids, uint32_t count, uint32_t id)
 static bool
 streams(const struct report *report, uint32_t id)
 {
-	uint32_t i;
-
-	for (i = 0; i < report->walsender_count; i++)
-		if (report->walsenders[i].member_id == id &&
-		    report->walsenders[i].streaming)
-			return true;
-	return false;
+	return report_stream_to(report, id, ANY_INCARNATION) != NULL;
 }
 
 /* That a member lacks WAL is said until it streams again. */

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "lib/log.h"
 #include "start_internal.h"
 
@@ -34,13 +35,7 @@
 static uint64_t
 mark_of(const char *text)
 {
-	uint64_t hash = 14695981039346656037u;
-
-	if (text == NULL)
-		return 0;
-	for (; *text != '\0'; text++)
-		hash = (hash ^ (uint8_t)*text) * 1099511628211u;
-	return hash | 1;
+	return text != NULL ? fnv_add(FNV_BEGIN, text, strlen(text)) | 1 : 0;
 }
 
 static void

@@ -13,6 +13,7 @@
 #include "archive_internal.h"
 #include "core/sites.h"
 #include "core/tags.h"
+#include "core/texts.h"
 #include "lib/log.h"
 
 #define AGAIN_MS	1000
@@ -94,26 +95,25 @@ static void
 slot_names(const struct execute *ex, bool recloned, char *names, size_t size)
 {
 	const struct state *state = &ex->local->state;
-	size_t len = (size_t)snprintf(names, size, "{");
 	char slot[80];
 	uint32_t i;
 
-	for (i = 0; i < state->member_count && len < size; i++) {
+	snprintf(names, size, "{");
+	for (i = 0; i < state->member_count; i++) {
 		if (!has_slot(ex, &state->members[i]) ||
 		    (recloned && state->members[i].reclone == 0 &&
 		    state->settings.restore_command[0] == '\0'))
 			continue;
 		postgres_slot_name(state->members[i].name, slot,
 		    sizeof(slot));
-		len += (size_t)snprintf(names + len, size - len, "%s%s",
-		    len > 1 ? "," : "", slot);
+		text_append(names, size, "%s%s", names[1] != '\0' ? "," : "",
+		    slot);
 	}
 	/* Last: where slots are scarce, members come first. */
-	if (archiver_has_slot(state) && len < size)
-		len += (size_t)snprintf(names + len, size - len,
-		    "%s" ARCHIVE_SLOT, len > 1 ? "," : "");
-	if (len < size)
-		snprintf(names + len, size - len, "}");
+	if (archiver_has_slot(state))
+		text_append(names, size, "%s" ARCHIVE_SLOT,
+		    names[1] != '\0' ? "," : "");
+	text_append(names, size, "}");
 }
 
 /*
@@ -172,21 +172,19 @@ slots_of_list(const struct execute *ex, const struct ssn *ssn, char *text,
     size_t size)
 {
 	const struct member *member;
-	size_t len = 0;
 	char slot[80];
 	uint8_t i;
 
 	text[0] = '\0';
 	if (ssn->kind != SSN_ANY && ssn->kind != SSN_FIRST)
 		return;
-	for (i = 0; i < ssn->list.count && len < size; i++) {
+	for (i = 0; i < ssn->list.count; i++) {
 		member = state_member(&ex->local->state,
 		    ssn->list.names[i].member_id);
 		if (member == NULL)
 			continue;
 		postgres_slot_name(member->name, slot, sizeof(slot));
-		len += (size_t)snprintf(text + len, size - len, "%s%s",
-		    len > 0 ? "," : "", slot);
+		text_join(text, size, ",", "%s", slot);
 	}
 }
 
@@ -286,7 +284,6 @@ advance(struct execute *ex)
 	char names[4096] = "{", lsns[4096] = "{", slot[80];
 	char lsn[LSN_TEXT_MAX];
 	const char *params[2] = { names, lsns };
-	size_t n = 1, l = 1;
 	uint32_t i;
 
 	ex->archive->slots.advanced = ex->local->now;
@@ -298,13 +295,13 @@ advance(struct execute *ex)
 		if (!is_moved_on(ex, member) || !lsn_is_known(wal))
 			continue;
 		postgres_slot_name(member->name, slot, sizeof(slot));
-		n += (size_t)snprintf(names + n, sizeof(names) - n, "%s%s",
-		    n > 1 ? "," : "", slot);
-		l += (size_t)snprintf(lsns + l, sizeof(lsns) - l, "%s%s",
-		    l > 1 ? "," : "", lsn_format(wal, lsn));
+		text_append(names, sizeof(names), "%s%s",
+		    names[1] != '\0' ? "," : "", slot);
+		text_append(lsns, sizeof(lsns), "%s%s",
+		    lsns[1] != '\0' ? "," : "", lsn_format(wal, lsn));
 	}
-	snprintf(names + n, sizeof(names) - n, "}");
-	snprintf(lsns + l, sizeof(lsns) - l, "}");
+	text_append(names, sizeof(names), "}");
+	text_append(lsns, sizeof(lsns), "}");
 	/* Its own WAL may end before that of the others. */
 	execute_sql(ex, "advance the replication slots", SQL_ADVANCE_SLOTS,
 	    "SELECT count(pg_replication_slot_advance(slot_name, upto)), "

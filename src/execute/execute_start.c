@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "execute_archive.h"
 #include "lib/log.h"
 #include "start_internal.h"
@@ -23,20 +24,14 @@ uint64_t
 start_hba_hash(const struct execute *ex)
 {
 	const struct state *state = &ex->local->state;
-	uint64_t hash = 14695981039346656037u;
-	const char *p;
+	uint64_t hash = FNV_BEGIN;
 	uint32_t i;
 
 	for (i = 0; i < state->member_count; i++)
-		for (p = state->members[i].pg_address; ; p++) {
-			hash = (hash ^ (uint8_t)*p) * 1099511628211u;
-			if (*p == '\0')
-				break;
-		}
+		hash = fnv_add_text(hash, state->members[i].pg_address);
 	/* A change of these has primary_conninfo written again as well. */
-	for (p = state->settings.tls.rootcert; *p != '\0'; p++)
-		hash = (hash ^ (uint8_t)*p) * 1099511628211u;
-	hash = (hash ^ state->settings.tls.mode) * 1099511628211u;
+	hash = fnv_add_text(hash, state->settings.tls.rootcert);
+	hash = (hash ^ state->settings.tls.mode) * FNV_PRIME;
 	hash += ex->server->origins.version;
 	return must_send_no_wal(ex) ? ~hash : hash;
 }

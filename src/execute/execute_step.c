@@ -2,7 +2,6 @@
  * execute_step.c - records the progress of the current order, and schedules the
  * next step.
  */
-#include <stdarg.h>
 #include <string.h>
 
 #include "core/shorten.h"
@@ -20,11 +19,8 @@ void
 execute_result(struct execute *ex, uint8_t result, const char *format, ...)
 {
 	char text[TEXT_MAX_LEN + 1];
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	if (ex->result == result && strcmp(ex->message, text) == 0)
 		return;
 	if (text[0] != '\0') {

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "execute/hooks.h"
+#include "lib/json_text.h"
 #include "membership/link_ping.h"
 
 static bool
@@ -57,11 +58,9 @@ take_message(struct alarm_peer *peer, const json_t *message)
 	const monotime_t now = peer->alarms->local->now;
 
 	peer->supports_alarms = true;
-	peer->has_hook = json_is_true(json_object_get(message, "has_hook"));
-	peer->has_coordinator = json_is_true(json_object_get(message,
-	    "has_coordinator"));
-	peer->sending_until = json_is_true(json_object_get(message,
-				  "sending")) ?
+	peer->has_hook = json_flag(message, "has_hook");
+	peer->has_coordinator = json_flag(message, "has_coordinator");
+	peer->sending_until = json_flag(message, "sending") ?
 	    monotime_add_ms(now, 2 * (int64_t)hook_deadline_ms(HOOK_ALARM)) :
 	    monotime_never();
 	(void)alarm_record_merge(peer->alarms,

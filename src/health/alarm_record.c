@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
@@ -147,9 +148,7 @@ cluster_id(const struct alarms *alarms, char text[ID_TEXT_MAX])
 {
 	const struct state *state = &alarms->local->state;
 
-	for (size_t i = 0; i < sizeof(state->cluster_id); i++)
-		snprintf(text + 2 * i, 3, "%02x", state->cluster_id[i]);
-	return text;
+	return text_hex(text, state->cluster_id, sizeof(state->cluster_id));
 }
 
 /*

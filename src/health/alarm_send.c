@@ -67,7 +67,7 @@ take_outcome(void *arg, json_t *programs, const char *problem)
 	json_array_foreach(programs, i, program) {
 		const char *name = json_text(program, "name");
 
-		if (json_is_true(json_object_get(program, "ok"))) {
+		if (json_flag(program, "ok")) {
 			json_object_set_new(attempt->succeeded, name,
 			    json_true());
 			continue;

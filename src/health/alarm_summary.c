@@ -29,8 +29,7 @@ key_of(const json_t *warning)
 	    json_object_get(warning, "code") != NULL ? "subject" : "text");
 	const uint64_t id = finding_find(json_text(warning, "code")) + 1;
 
-	return (2 * id + json_is_true(json_object_get(warning, "degrades")))
-	    << 32 |
+	return (2 * id + json_flag(warning, "degrades")) << 32 |
 	    crc32c_of(subject, strlen(subject));
 }
 
@@ -59,7 +58,7 @@ alarm_summary_is_silenced(const json_t *status)
 	size_t i;
 
 	json_array_foreach(json_object_get(status, "warnings"), i, warning) {
-		if (!json_is_true(json_object_get(warning, "degrades")))
+		if (!json_flag(warning, "degrades"))
 			continue;
 		silenced = json_object_get(warning, "silenced_until") != NULL;
 		if (!silenced)
@@ -137,7 +136,7 @@ alarm_summary_of(const json_t *status, const json_t *last,
 {
 	const struct local *local = parts->local;
 	const json_t *quorum = json_object_get(status, "quorum");
-	const bool stale = json_is_true(json_object_get(status, "stale"));
+	const bool stale = json_flag(status, "stale");
 	const char *primary = json_text(status, "primary");
 
 	return json_pack("{s:s,s:I,s:s,s:s,s:O?,s:o,s:o,s:s,s:b}", "health",
@@ -168,15 +167,11 @@ alarm_summary_facts(const json_t *summary, struct alarm_facts *facts)
 	facts->count = 0;
 	json_array_foreach(json_object_get(summary, "warnings"), i, warning)
 		if (facts->count < ALARM_WARNINGS_MAX)
-			facts
-			    ->warnings[facts->count++] = (struct alarm_warning){
-				.key = key_of(warning),
-				.local = json_is_true(json_object_get(warning,
-				    "local")),
-				.flapping =
-				    json_is_true(json_object_get(warning,
-					"flapping"))
-			};
+			facts->warnings[facts->count++] =
+			    (struct alarm_warning){ .key = key_of(warning),
+				    .local = json_flag(warning, "local"),
+				    .flapping = json_flag(warning,
+					"flapping") };
 }
 
 json_t *

@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/shorten.h"
+#include "lib/clock.h"
 #include "lib/json_text.h"
 
 #define TIME_TEXT_MAX 32
@@ -23,13 +23,8 @@ has_health(const json_t *summary, const char *health)
 static const char *
 format_time(int64_t time_us, char text[TIME_TEXT_MAX])
 {
-	const time_t seconds = (time_t)(time_us / 1000000);
-	struct tm tm;
-
-	if (gmtime_r(&seconds, &tm) == NULL ||
-	    strftime(text, TIME_TEXT_MAX, "%Y-%m-%d %H:%M:%S UTC", &tm) == 0)
-		text[0] = '\0';
-	return text;
+	return clock_utc_text(text, TIME_TEXT_MAX, "%Y-%m-%d %H:%M:%S UTC",
+	    time_us / 1000000);
 }
 
 /* Writes the verdict, such as "shop is degraded". */
@@ -40,7 +35,7 @@ describe_health(const char *cluster, const json_t *last, const json_t *previous,
 	if (has_health(last, "unknown"))
 		shorten_format(text, ALARM_SUBJECT_MAX, "%s: %s %s", cluster,
 		    json_text(last, "reporter"),
-		    json_is_true(json_object_get(last, "reaches_majority")) ?
+		    json_flag(last, "reaches_majority") ?
 			"has no coordinator" :
 			"cannot reach a majority");
 	else if (has_health(last, "no-primary"))
@@ -158,8 +153,7 @@ public_warnings(json_t *warnings, bool only_local)
 	size_t i;
 
 	json_array_foreach(warnings, i, warning) {
-		if (only_local &&
-		    !json_is_true(json_object_get(warning, "local")))
+		if (only_local && !json_flag(warning, "local"))
 			continue;
 		copy = json_copy(warning);
 		json_object_del(copy, "local");
@@ -167,15 +161,6 @@ public_warnings(json_t *warnings, bool only_local)
 	}
 	json_decref(warnings);
 	return list;
-}
-
-static bool
-contains(const json_t *list, const json_t *value)
-{
-	for (size_t i = 0; i < json_array_size(list); i++)
-		if (json_equal(json_array_get(list, i), value))
-			return true;
-	return false;
 }
 
 static void
@@ -190,7 +175,7 @@ print_advice(FILE *out, const json_t *warning)
 	if (json_object_get(warning, "code") != NULL)
 		fprintf(out, "  Code and subject: %s %s\n",
 		    json_text(warning, "code"), json_text(warning, "subject"));
-	if (json_is_true(json_object_get(warning, "flapping")))
+	if (json_flag(warning, "flapping"))
 		fprintf(out,
 		    "  This warning comes and goes.  Its end is reported after "
 		    "%d minutes without it.\n",
@@ -206,7 +191,7 @@ print_warnings(FILE *out, const char *heading, const json_t *warnings,
 	size_t i;
 
 	json_array_foreach(warnings, i, warning) {
-		if (contains(except, warning))
+		if (json_contains(except, warning))
 			continue;
 		if (heading != NULL)
 			fprintf(out, "\n%s\n", heading);

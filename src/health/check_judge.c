@@ -8,15 +8,14 @@
  */
 #include "health/check.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/report.h"
 #include "core/shorten.h"
 #include "core/state.h"
+#include "lib/clock.h"
 
 #define DAY_S			86400
 #define CERTIFICATE_WARN_S	(60 * DAY_S)
@@ -65,13 +64,9 @@ __attribute__((format(printf, 2, 3)))
 static void
 pass(struct check_finding *finding, const char *format, ...)
 {
-	va_list ap;
-
 	finding->level = CHECK_PASS;
 	finding->fix[0] = '\0';
-	va_start(ap, format);
-	shorten_vformat(finding->text, sizeof(finding->text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(finding->text, sizeof(finding->text), format);
 }
 
 /* A worse finding replaces a better one; of two alike the first stays. */
@@ -80,15 +75,11 @@ static void
 say(struct check_finding *finding, enum check_level level, const char *fix,
     const char *format, ...)
 {
-	va_list ap;
-
 	if (finding->level >= level)
 		return;
 	finding->level = level;
 	snprintf(finding->fix, sizeof(finding->fix), "%s", fix);
-	va_start(ap, format);
-	shorten_vformat(finding->text, sizeof(finding->text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(finding->text, sizeof(finding->text), format);
 }
 
 static bool
@@ -735,7 +726,6 @@ judge_certificate(const struct check_facts *f, struct check_finding *finding)
 	    f->ca_elsewhere ? "the certificate of your CA" :
 	    "the certificate of the cluster's built-in CA";
 	char fix[CHECK_FIX_MAX + 1], date[32];
-	time_t when = (time_t)ends;
 	int64_t left = ends - f->now_s;
 
 	if (!f->files_known)
@@ -751,7 +741,7 @@ judge_certificate(const struct check_facts *f, struct check_finding *finding)
 	pass(finding, "%s is valid for %lld days", whose,
 	    (long long)(left / DAY_S));
 	describe_renewal(f, is_ca, left <= 0, fix);
-	strftime(date, sizeof(date), "%Y-%m-%d", gmtime(&when));
+	clock_utc_text(date, sizeof(date), "%Y-%m-%d", ends);
 	if (f->certificate_begins_s > f->now_s)
 		say(finding, CHECK_FAIL, "Correct this host's clock: run "
 		    "\"timedatectl set-ntp true\" on the host, or use chrony.",

@@ -15,6 +15,7 @@
 #include "checker.h"
 #include "configuration/drift.h"
 #include "core/backup_outcome.h"
+#include "core/texts.h"
 #include "health/check_backups.h"
 #include "health/other_slots.h"
 #include "lib/json_text.h"
@@ -219,9 +220,8 @@ take_limits(struct check_member *member, const json_t *limits)
 static void
 take_clock(struct member_check *asked, const json_t *data, int64_t now_us)
 {
-	int64_t received = json_integer_value(json_object_get(data,
-	    "received_us"));
-	int64_t sent = json_integer_value(json_object_get(data, "sent_us"));
+	int64_t received = json_number_of(data, "received_us");
+	int64_t sent = json_number_of(data, "sent_us");
 
 	asked->member.offset_us = (received - asked->sent_us) / 2 +
 	    (sent - now_us) / 2;
@@ -258,10 +258,10 @@ take_answer(struct member_check *asked, json_t *line)
 	if (!json_is_array(checks) || version == NULL)
 		return;
 	asked->member.heard = true;
-	if (json_is_true(json_object_get(data, "lacks_backups")))
+	if (json_flag(data, "lacks_backups"))
 		asked->round->lacks_backups = true;
 	/* This node may have been down when the user declined backups. */
-	if (json_is_true(json_object_get(data, "no_backups")))
+	if (json_flag(data, "no_backups"))
 		check_backups_decline(asked->round->checker);
 	asked->checks = json_incref(checks);
 	asked->unreached = json_incref(json_object_get(data, "unreached"));
@@ -271,8 +271,8 @@ take_answer(struct member_check *asked, json_t *line)
 				    CHECK_SERVER)) == CHECK_PASS;
 	snprintf(asked->member.agent_version,
 	    sizeof(asked->member.agent_version), "%s", version);
-	asked->member.server_version = (uint32_t)
-	    json_integer_value(json_object_get(data, "server_version"));
+	asked->member.server_version = (uint32_t)json_number_of(data,
+	    "server_version");
 	asked->member.archives = !json_is_false(json_object_get(data,
 	    "archives"));
 	take_limits(&asked->member, json_object_get(data, "limits"));
@@ -290,7 +290,7 @@ spread_unreached(struct round *round, const struct member_check *from)
 	const char *name, *answer;
 	struct check_member *m;
 	const json_t *one;
-	size_t i, len;
+	size_t i;
 	unsigned j;
 
 	memcpy(asker, from->member.name, sizeof(asker));
@@ -303,10 +303,8 @@ spread_unreached(struct round *round, const struct member_check *from)
 			if (name == NULL || answer == NULL ||
 			    strcmp(m->name, name) != 0)
 				continue;
-			len = strlen(m->unreached_from);
-			snprintf(m->unreached_from + len,
-			    sizeof(m->unreached_from) - len, "%s%s",
-			    len > 0 ? ", " : "", asker);
+			text_join(m->unreached_from, sizeof(m->unreached_from),
+			    ", ", "%s", asker);
 			snprintf(m->port_answer, sizeof(m->port_answer), "%s",
 			    answer);
 		}

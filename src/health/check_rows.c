@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "execute/archiver.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres/probe_sql.h"
@@ -292,12 +293,8 @@ is_often(const char *kind)
 {
 	static const char *const kinds[] = { "slot", "other_slot", "slot_lost",
 		"archiver", "feedback", "xmin" };
-	size_t i;
 
-	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-		if (strcmp(kinds[i], kind) == 0)
-			return true;
-	return false;
+	return text_is_among(kind, kinds, COUNT_OF(kinds));
 }
 
 void

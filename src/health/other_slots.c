@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "execute/server.h"
 #include "health/check.h"
 #include "lib/file.h"
@@ -309,8 +310,7 @@ other_slots_follow(struct server *server, const struct check_facts *facts,
 			    recorded[1] != '\0' ? "," : "",
 			    facts->others[i].name);
 		}
-	snprintf(recorded + strlen(recorded),
-	    sizeof(recorded) - strlen(recorded), "}");
+	text_append(recorded, sizeof(recorded), "}");
 	f->changed = strcmp(f->record, facts->slot_record) != 0;
 	put_names(json_object_get(orders, "slots"), names, lsns, sizeof(names));
 	put_names(json_object_get(orders, "gone"), gone, NULL, sizeof(gone));

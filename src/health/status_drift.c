@@ -7,7 +7,7 @@
 
 #include "configuration/drift.h"
 #include "consensus/coordinator.h"
-#include "core/shorten.h"
+#include "core/texts.h"
 #include "health/status_warn.h"
 
 /*
@@ -65,8 +65,7 @@ warn_of_group(struct status *s, uint32_t first, bool named[MEMBERS_MAX])
 			named[i] = true;
 		}
 	for (i = 0; i < count; i++)
-		shorten_format(names + strlen(names),
-		    sizeof(names) - strlen(names), "%s%s",
+		text_append(names, sizeof(names), "%s%s",
 		    i == 0	      ? "" :
 			i + 1 < count ? ", " :
 					" and ",

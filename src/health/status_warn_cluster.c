@@ -12,6 +12,7 @@
 #include "core/liveness.h"
 #include "core/sites.h"
 #include "core/tags.h"
+#include "core/texts.h"
 #include "membership/link_ping.h"
 #include "membership/membership.h"
 
@@ -128,7 +129,6 @@ warn_of_voters(struct status *s)
 static void
 list_missing(const struct status *s, char *text, size_t size)
 {
-	size_t len = 0;
 	uint32_t i;
 
 	text[0] = '\0';
@@ -136,9 +136,8 @@ list_missing(const struct status *s, char *text, size_t size)
 		const struct member *member = &s->state->members[i];
 
 		if (member->id != local_self(s->local) &&
-		    !reaches_member(s->local, member) && len < size)
-			len += (size_t)snprintf(text + len, size - len, "%s%s",
-			    len > 0 ? ", " : "", member->name);
+		    !reaches_member(s->local, member))
+			text_join(text, size, ", ", "%s", member->name);
 	}
 }
 

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "conf_list.h"
+#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/conf_text.h"
 #include "lib/fail.h"
@@ -983,12 +984,7 @@ static const char *const live_keys[] = { "log_level", "watchdog",
 bool
 conf_is_live(const char *key)
 {
-	size_t i;
-
-	for (i = 0; i < sizeof(live_keys) / sizeof(live_keys[0]); i++)
-		if (strcmp(live_keys[i], key) == 0)
-			return true;
-	return false;
+	return text_is_among(key, live_keys, COUNT_OF(live_keys));
 }
 
 void

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/fail.h"
 
@@ -22,10 +23,7 @@ static int
 append(char text[CONF_LIST_MAX], const char *between, const char *word,
     char *errmsg)
 {
-	size_t len = strlen(text);
-
-	if ((size_t)snprintf(text + len, CONF_LIST_MAX - len, "%s%s",
-		len > 0 ? between : "", word) >= CONF_LIST_MAX - len)
+	if (!text_join(text, CONF_LIST_MAX, between, "%s", word))
 		return fail(errmsg, "must not be longer than %d bytes",
 		    CONF_LIST_MAX - 1);
 	return 0;

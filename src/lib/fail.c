@@ -4,7 +4,6 @@
 #include "lib/fail.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 
 #include "core/shorten.h"
@@ -13,11 +12,8 @@ int
 fail(char *errmsg, const char *format, ...)
 {
 	int error = errno;
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(errmsg, ERRMSG_MAX, format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(errmsg, ERRMSG_MAX, format);
 	errno = error;
 	return -1;
 }

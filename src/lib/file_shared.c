@@ -19,6 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 
@@ -115,12 +116,10 @@ has_contents(const char *path, const char *text)
 bool
 file_try_again(int result, unsigned *patience_ms)
 {
-	const struct timespec pause = { 0, PAUSE_MS * 1000000L };
-
 	if (result != FILE_BEING_SAVED || *patience_ms < PAUSE_MS)
 		return false;
 	*patience_ms -= PAUSE_MS;
-	(void)nanosleep(&pause, NULL);
+	clock_pause_ms(PAUSE_MS);
 	return true;
 }
 

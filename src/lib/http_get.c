@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "lib/conf.h"
+#include "lib/ip_address.h"
 #include "lib/workers.h"
 
 #define DEFAULT_PORT "8008" /* used by both the agent and Patroni */
@@ -288,27 +289,6 @@ http_get(uv_loop_t *loop, const char *address, const char *path,
 
 /* ---- blocking requests ---- */
 
-static int
-connect_within(const struct addrinfo *address, int timeout_ms)
-{
-	struct pollfd connected = { .events = POLLOUT };
-	int error = 0;
-	socklen_t len = sizeof(error);
-
-	connected.fd = socket(address->ai_family,
-	    SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (connected.fd == -1)
-		return -1;
-	if (connect(connected.fd, address->ai_addr, address->ai_addrlen) == 0 ||
-	    (errno == EINPROGRESS && poll(&connected, 1, timeout_ms) == 1 &&
-		getsockopt(connected.fd, SOL_SOCKET, SO_ERROR, &error, &len) ==
-		    0 &&
-		error == 0))
-		return connected.fd;
-	(void)close(connected.fd);
-	return -1;
-}
-
 const char *
 http_get_blocking(const char *address, const char *path, int timeout_ms,
     char *response, size_t size)
@@ -323,7 +303,7 @@ http_get_blocking(const char *address, const char *path, int timeout_ms,
 	if (make_request(&request, address, path) != 0 ||
 	    getaddrinfo(request.host, request.port, &hints, &found) != 0)
 		return NULL;
-	readable.fd = connect_within(found, timeout_ms);
+	readable.fd = ip_connect(found, timeout_ms);
 	freeaddrinfo(found);
 	if (readable.fd == -1)
 		return NULL;

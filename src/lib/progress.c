@@ -6,22 +6,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/quantity.h"
+
 #define PART_MAX	32
 
 static const char *
 size_text(uint64_t bytes, char text[PART_MAX])
 {
-	static const char *const unit[] = { "B", "kB", "MB", "GB", "TB" };
-	double value = (double)bytes;
-	size_t i = 0;
-
-	while (value >= 1023.5 && i + 1 < sizeof(unit) / sizeof(unit[0])) {
-		value /= 1024;
-		i++;
-	}
-	snprintf(text, PART_MAX, i > 0 && value < 9.95 ? "%.1f %s" : "%.0f %s",
-	    value, unit[i]);
-	return text;
+	return text_bytes(text, bytes > INT64_MAX ? INT64_MAX : (int64_t)bytes);
 }
 
 static const char *

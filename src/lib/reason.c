@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "core/texts.h"
 
 #define CODE_LEN 5
 #define KILLED	 "57P01" /* admin_shutdown */
@@ -42,18 +43,13 @@ struct reason_line {
 	bool is_numbered; /* an error of pgBackRest */
 };
 
-static bool
-begins(const char *text, const char *with)
-{
-	return strncmp(text, with, strlen(with)) == 0;
-}
-
 /* An SQLSTATE is printed as "58P01: ", and pgBackRest's number as "[082]: ". */
 static bool
 begins_with_code(const char *text)
 {
 	return strcspn(text, ": ") == CODE_LEN &&
-	    begins(text + CODE_LEN, ": ") && isdigit((unsigned char)text[3]);
+	    text_starts(text + CODE_LEN, ": ") &&
+	    isdigit((unsigned char)text[3]);
 }
 
 /*
@@ -123,9 +119,10 @@ static bool
 ends_only_a_session(const struct reason_line *line)
 {
 	return strstr(line->text, "the database system is ") != NULL ||
-	    begins(line->text, "terminating ") || begins(line->code, "57P") ||
-	    begins(line->code, "28") || begins(line->code, "3D000") ||
-	    begins(line->code, "53300");
+	    text_starts(line->text, "terminating ") ||
+	    text_starts(line->code, "57P") || text_starts(line->code, "28") ||
+	    text_starts(line->code, "3D000") ||
+	    text_starts(line->code, "53300");
 }
 
 /* Some errors only sum up what an earlier message has explained. */
@@ -137,12 +134,12 @@ add_cause(struct reason *reason)
 	if (strstr(text, "\" contains errors") != NULL &&
 	    reason->logged[0] != '\0')
 		memcpy(text, reason->logged, ERRMSG_MAX);
-	else if (begins(text, "could not load pg_hba.conf") ||
-	    begins(text, "could not load /") ||
-	    begins(text, "unable to find primary") ||
-	    begins(text, "unable to find standby"))
+	else if (text_starts(text, "could not load pg_hba.conf") ||
+	    text_starts(text, "could not load /") ||
+	    text_starts(text, "unable to find primary") ||
+	    text_starts(text, "unable to find standby"))
 		append(text, ": ", reason->logged);
-	else if (begins(text, "could not restore file"))
+	else if (text_starts(text, "could not restore file"))
 		append(text, ": ", reason->restore_error);
 }
 
@@ -187,18 +184,18 @@ add_message(struct reason *reason, const struct reason_line *line)
 
 	reason->in_text = false;
 	reason->in_logged = reason->logged[0] == '\0' &&
-	    (begins(line->label.word, "LOG") ||
-		begins(text, "unable to check pg")) &&
-	    !begins(text, "skipping missing") &&
+	    (text_starts(line->label.word, "LOG") ||
+		text_starts(text, "unable to check pg")) &&
+	    !text_starts(text, "skipping missing") &&
 	    strstr(text, "cannot match") == NULL;
 	reason->in_restore_error = line->is_numbered;
 	if (line->is_numbered)
 		reason->restore_error[0] = '\0';
 	continue_message(reason, "", text);
 
-	if (begins(text, "starting PostgreSQL "))
+	if (text_starts(text, "starting PostgreSQL "))
 		memset(reason, 0, sizeof(*reason));
-	else if (begins(text, "listening on "))
+	else if (text_starts(text, "listening on "))
 		reason->logged[0] = '\0';
 	else if (strstr(text, "startup process (PID ") != NULL)
 		end_server(reason, line);
@@ -218,12 +215,12 @@ add_line(struct reason *reason, const char *text)
 
 	if (line.text[0] == '\0')
 		return;
-	if (begins(line.label.word, "HINT"))
+	if (text_starts(line.label.word, "HINT"))
 		reason->in_text = reason->in_restore_error = false;
 	else if (is_indented && reason->text[0] != '\0')
 		continue_message(reason, " ", text + strspn(text, " \t"));
 	else if (strstr(text, "DETAIL:  ") != NULL ||
-	    (reason->in_logged && begins(line.label.word, "CONTEXT")))
+	    (reason->in_logged && text_starts(line.label.word, "CONTEXT")))
 		continue_message(reason, ": ", line.text);
 	else
 		add_message(reason, &line);

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/json_text.h"
 #include "lib/log.h"
 #include "net/control.h"
 
@@ -54,7 +55,7 @@ told(void *arg, json_t *line)
 	const char *text = json_string_value(json_object_get(line, "text"));
 
 	(void)arg;
-	if (json_integer_value(json_object_get(line, "exit")) != EXIT_DONE)
+	if (json_number_of(line, "exit") != EXIT_DONE)
 		log_warning("join", "the new address of this node was not "
 		    "accepted: %s", text != NULL ? text : "no response");
 }

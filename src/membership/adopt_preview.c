@@ -180,7 +180,7 @@ list_kept(const struct preview *p, json_t *settings)
 	size_t i;
 
 	if (theirs != NULL && ours != NULL && strcmp(theirs, ours) == 0 &&
-	    !json_is_true(json_object_get(p->description, "tls")))
+	    !json_flag(p->description, "tls"))
 		add(kept, "port %s", ours + 1);
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		postgres_user_value(p->pg, names[i], "", value, sizeof(value));

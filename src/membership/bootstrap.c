@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "bootstrap_repository.h"
+#include "core/texts.h"
 #include "execute/work_handover.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
@@ -387,7 +388,7 @@ undo(struct found *f)
 {
 	static const char *const made[] = { "tls", "secrets" };
 	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX], said[ERRMSG_MAX];
-	size_t i, len = strlen(f->errmsg);
+	size_t i;
 
 	for (i = f->brought ? 1 : 0; i < sizeof(made) / sizeof(made[0]); i++) {
 		conf_state_path(&f->conf, path, sizeof(path), made[i]);
@@ -399,8 +400,7 @@ undo(struct found *f)
 	/* An adoption that failed leaves what was there: a running server. */
 	(void)adopt_undo(&f->pg, said);
 	if (said[0] != '\0')
-		snprintf(f->errmsg + len, sizeof(f->errmsg) - len, "; %s",
-		    said);
+		text_append(f->errmsg, sizeof(f->errmsg), "; %s", said);
 	if (!f->made_data || postgres_is_empty(f->conf.data_dir))
 		return;
 	if (postgres_give_back(&f->pg, f->text, sizeof(f->text),

@@ -17,6 +17,7 @@
 #include "core/renewal.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/json_text.h"
 #include "lib/log.h"
 #include "lib/workers.h"
 #include "membership/guests.h"
@@ -400,8 +401,7 @@ answered(void *arg, json_t *line)
 	own->local->now = monotime_now();
 	if (cert != NULL)
 		install(own, cert);
-	else if (line != NULL && json_integer_value(json_object_get(line,
-	    "exit")) != EXIT_DONE) {
+	else if (line != NULL && json_number_of(line, "exit") != EXIT_DONE) {
 		log_warning("join", "could not renew the certificate of this "
 		    "node: %s",
 		    text != NULL ? text : "no reason given");

@@ -36,13 +36,7 @@ struct collection {
 static bool
 is_listed(const json_t *list, const char *path)
 {
-	const json_t *entry;
-	size_t i;
-
-	json_array_foreach(list, i, entry)
-		if (strcmp(json_text(entry, "path"), path) == 0)
-			return true;
-	return false;
+	return json_find(list, "path", path) != NULL;
 }
 
 /*

@@ -75,7 +75,7 @@ needs_description(const struct former_run *run, pid_t pid_before)
 	 * information than the manager's files.
 	 */
 	return json_object_get(run->description, "problem") != NULL &&
-	    !json_is_true(json_object_get(run->description, "live"));
+	    !json_flag(run->description, "live");
 }
 
 static void

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "lib/file.h"
 #include "lib/log.h"
 
@@ -22,11 +23,9 @@ static struct member_host
 new_entry(const struct peer_hello *hello)
 {
 	struct member_host host = { .answered_at = "-", .called_from = "-" };
-	const uint8_t *hash = hello->key_hash;
 
 	memcpy(host.node, hello->node, sizeof(host.node));
-	snprintf(host.key, sizeof(host.key), "%02x%02x%02x%02x", hash[0],
-	    hash[1], hash[2], hash[3]);
+	text_hex(host.key, hello->key_hash, 4);
 	return host;
 }
 
@@ -133,7 +132,6 @@ void
 member_hosts_save(struct member_hosts *hosts, struct local *local)
 {
 	struct member_hosts_work *work;
-	size_t len = 0;
 
 	if (!hosts->unsaved || hosts->saving)
 		return;
@@ -147,10 +145,9 @@ member_hosts_save(struct member_hosts *hosts, struct local *local)
 		const struct member_host *host = &hosts->list[i];
 
 		if (host->node[0] != '\0')
-			len += (size_t)snprintf(work->text + len,
-			    sizeof(work->text) - len, "%s %s %s %s\n",
-			    host->node, host->key, host->answered_at,
-			    host->called_from);
+			text_append(work->text, sizeof(work->text),
+			    "%s %s %s %s\n", host->node, host->key,
+			    host->answered_at, host->called_from);
 	}
 	hosts->saving = local_begin(local, &work->task, TASK_SAVE_MEMBER_HOSTS,
 	    save_run, save_done);

@@ -20,6 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/conf.h"
 #include "lib/log.h"
 #include "net/wire.h"
@@ -41,20 +42,12 @@ peers_find_up(const struct peers *peers, const char *node)
 	return NULL;
 }
 
-static uint64_t
-hash_text(uint64_t hash, const char *text)
-{
-	for (; *text != '\0'; text++)
-		hash = (hash ^ (uint8_t)*text) * 1099511628211u;
-	return (hash ^ 0xff) * 1099511628211u;
-}
-
 bool
 peers_may_say(struct peers *peers, const char *who, const char *text,
     uint64_t interval_ms)
 {
 	uint64_t now = uv_now(peers->loop), oldest = UINT64_MAX;
-	uint64_t hash = hash_text(hash_text(14695981039346656037u, who), text);
+	uint64_t hash = fnv_add_text(fnv_add_text(FNV_BEGIN, who), text);
 	size_t at = 0;
 
 	for (size_t i = 0; i < SAID_MAX; i++) {

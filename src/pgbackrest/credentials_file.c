@@ -11,13 +11,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/text_lines.h"
 #include "pgbackrest/repository_conf.h"
 
-#define COUNT(array)   (sizeof(array) / sizeof((array)[0]))
 #define NO_BREAK_SPACE "\xC2\xA0"
 #define NO_PROFILE     "(no profile)"
 
@@ -72,7 +72,7 @@ known_name(struct credentials_reader *reader, char *name)
 	(void)skip_prefix(&name, "pgbackrest-");
 	if (!skip_prefix(&name, "repo1-"))
 		(void)skip_prefix(&name, "repo-");
-	for (size_t i = 0; i < COUNT(aliases); i++)
+	for (size_t i = 0; i < COUNT_OF(aliases); i++)
 		if (strcmp(name, aliases[i][0]) == 0)
 			return aliases[i][1];
 	return repository_is_secret(name) ? name : NULL;
@@ -293,7 +293,7 @@ choose_profile(const struct credentials_reader *reader, const char *wanted,
 	json_object_foreach(reader->profiles, name, profile)
 		if (json_object_size(json_object_get(profile, "secrets")) > 0)
 			json_object_set(usable, last = name, profile);
-	text_lines_list_keys(usable, names, sizeof(names));
+	json_join(usable, ", ", names, sizeof(names));
 	if (wanted != NULL && !reader->has_aws_names &&
 	    json_object_get(usable, wanted) == NULL)
 		wanted = NULL;

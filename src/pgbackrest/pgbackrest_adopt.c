@@ -12,16 +12,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/text_lines.h"
 #include "pgbackrest/repository_conf.h"
 #include "pgbackrest_replaced.h"
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-#define KEPT	     "kept"
-#define TRANSLATED   "translated"
-#define NOT_KEPT     "not kept"
+#define KEPT	   "kept"
+#define TRANSLATED "translated"
+#define NOT_KEPT   "not kept"
 
 struct repo_adoption {
 	const struct pgbackrest_conf *conf;
@@ -47,12 +47,6 @@ equals(const char *a, const char *b)
 	return strcmp(a, b) == 0;
 }
 
-static bool
-starts_with(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* ---- the values in effect ---- */
 
 /*
@@ -63,7 +57,7 @@ starts_with(const char *text, const char *prefix)
 static const struct pgbackrest_option *
 find(const struct repo_adoption *a, unsigned repo, const char *name)
 {
-	const bool retention = starts_with(name, "retention-");
+	const bool retention = text_starts(name, "retention-");
 	const struct pgbackrest_option *found = pgbackrest_conf_find(a->conf,
 	    a->stanza, retention ? a->retention_command : "backup", repo, name);
 
@@ -84,7 +78,7 @@ value_of(const struct repo_adoption *a, unsigned repo, const char *name)
 static const struct object_store *
 store_of(const struct repo_adoption *a, unsigned repo)
 {
-	for (size_t i = 0; i < COUNT(stores); i++)
+	for (size_t i = 0; i < COUNT_OF(stores); i++)
 		if (equals(value_of(a, repo, "type"), stores[i].type))
 			return &stores[i];
 	return NULL;
@@ -125,7 +119,7 @@ choose_stanza(struct repo_adoption *a, char *errmsg)
 	json_t *stanzas = a->conf->stanzas;
 	char names[ERRMSG_MAX / 2];
 
-	text_lines_list_keys(stanzas, names, sizeof(names));
+	json_join(stanzas, ", ", names, sizeof(names));
 	if (a->stanza[0] != '\0')
 		return 0;
 	if (json_object_size(stanzas) == 0)
@@ -253,7 +247,7 @@ may_be_secret(const struct pgbackrest_option *o)
 	static const char *const words[] = { "key", "pass", "secret", "token",
 		"recovery-option", "cmd" };
 
-	for (size_t i = 0; i < COUNT(words); i++)
+	for (size_t i = 0; i < COUNT_OF(words); i++)
 		if (strstr(o->name, words[i]) != NULL)
 			return true;
 	return !is_adoptable(o) && pgbackrest_replaced(o) == NULL;
@@ -295,8 +289,8 @@ leave_out(const struct repo_adoption *a, const struct pgbackrest_option *o,
 		return set_outcome(entry, NOT_KEPT,
 		    "this option is unknown and has no effect; check its "
 		    "spelling");
-	for (size_t i = 0; i < COUNT(stores); i++)
-		if (starts_with(o->name, stores[i].prefix) &&
+	for (size_t i = 0; i < COUNT_OF(stores); i++)
+		if (text_starts(o->name, stores[i].prefix) &&
 		    store_of(a, a->repo) != &stores[i])
 			return set_outcome(entry, NOT_KEPT,
 			    "the option has no effect without repo%u-type=%s",
@@ -394,8 +388,8 @@ is_only_for_backup(const char *name)
 		"bundle", "exclude", "expire-auto", "hardlink", "manifest-",
 		"resume", "retention-" };
 
-	for (size_t i = 0; i < COUNT(prefixes); i++)
-		if (starts_with(name, prefixes[i]))
+	for (size_t i = 0; i < COUNT_OF(prefixes); i++)
+		if (text_starts(name, prefixes[i]))
 			return true;
 	return false;
 }
@@ -533,7 +527,7 @@ pgbackrest_adopt_override(json_t *report, const json_t *adopted,
 		if (equals(name, "place") && alike != 2)
 			set_outcome(entry, alike == 1 ? TRANSLATED : NOT_KEPT,
 			    "the repository is %s", place);
-		else if (days != 0 && starts_with(name, "retention-full"))
+		else if (days != 0 && text_starts(name, "retention-full"))
 			set_outcome(entry, NOT_KEPT,
 			    "--keep %lldd overrides this option", days);
 		else if (kept_value(adopted, name) != NULL &&

@@ -15,12 +15,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/text_lines.h"
 
-#define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
 #define FILE_NAME	"pgbackrest.conf"
 #define USUAL_DIRECTORY "/etc/pgbackrest"
 #define OLD_FILE	"/etc/" FILE_NAME
@@ -88,7 +88,7 @@ keep(struct pgbackrest_conf *conf, const char *text)
 const char *
 pgbackrest_conf_current_name(const char *name)
 {
-	for (size_t i = 0; i < COUNT(renamed); i++)
+	for (size_t i = 0; i < COUNT_OF(renamed); i++)
 		if (strcmp(name, renamed[i][0]) == 0)
 			return renamed[i][1];
 	return name;
@@ -102,7 +102,7 @@ resolve_name(struct pgbackrest_option *option)
 
 	option->name = option->written;
 	option->repo = 0;
-	for (size_t i = 0; i < COUNT(unprefixed); i++)
+	for (size_t i = 0; i < COUNT_OF(unprefixed); i++)
 		if (strcmp(option->written, unprefixed[i][0]) == 0) {
 			option->name = unprefixed[i][1];
 			option->repo = 1;
@@ -308,7 +308,7 @@ pgbackrest_conf_find(const struct pgbackrest_conf *conf, const char *stanza,
 	const char *const sections[][2] = { { stanza, command }, { stanza, "" },
 		{ "global", command }, { "global", "" } };
 
-	for (size_t s = 0; s < COUNT(sections); s++)
+	for (size_t s = 0; s < COUNT_OF(sections); s++)
 		for (size_t i = 0; i < conf->count; i++) {
 			const struct pgbackrest_option *o = &conf->options[i];
 

@@ -13,11 +13,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 
-#define COUNT(array)  (sizeof(array) / sizeof((array)[0]))
 #define KEEP_DAYS_MAX 36500
 
 /* The stored secrets are in this order, so add new names only at the end. */
@@ -39,15 +39,6 @@ static const char *const list_options[] = { "exclude", "sftp-known-host",
 	"storage-tag" };
 
 static bool
-is_among(const char *name, const char *const *names, size_t count)
-{
-	while (count-- > 0)
-		if (strcmp(name, names[count]) == 0)
-			return true;
-	return false;
-}
-
-static bool
 has_control(const char *text)
 {
 	for (; *text != '\0'; text++)
@@ -61,13 +52,13 @@ has_control(const char *text)
 const char *
 repository_secret_name(unsigned number)
 {
-	return number < COUNT(secret_names) ? secret_names[number] : NULL;
+	return number < COUNT_OF(secret_names) ? secret_names[number] : NULL;
 }
 
 bool
 repository_is_secret(const char *option)
 {
-	return is_among(option, secret_names, COUNT(secret_names));
+	return text_is_among(option, secret_names, COUNT_OF(secret_names));
 }
 
 /*
@@ -91,7 +82,7 @@ repository_secret_merge(char secret[REPOSITORY_SECRET_MAX],
 	size_t i, len = 0;
 	int line_len;
 
-	for (i = 0; i < COUNT(secret_names) && len < sizeof(merged); i++) {
+	for (i = 0; i < COUNT_OF(secret_names) && len < sizeof(merged); i++) {
 		line = old;
 		line_len = next_line(&old);
 		value = json_string_value(json_object_get(values,
@@ -117,16 +108,12 @@ repository_secret_merge(char secret[REPOSITORY_SECRET_MAX],
 bool
 repository_is_option(const char *option)
 {
-	size_t i;
-
 	if (option[strspn(option, "abcdefghijklmnopqrstuvwxyz0123456789-")] !=
 		'\0' ||
 	    repository_is_secret(option))
 		return false;
-	for (i = 0; i < COUNT(own_options); i++)
-		if (strncmp(option, own_options[i], strlen(own_options[i])) ==
-		    0)
-			return true;
+	if (text_starts_with_any(option, own_options, COUNT_OF(own_options)))
+		return true;
 	return strcmp(option, "type") == 0 ||
 	    repository_is_global_option(option);
 }
@@ -134,13 +121,13 @@ repository_is_option(const char *option)
 bool
 repository_is_global_option(const char *option)
 {
-	return is_among(option, global_options, COUNT(global_options));
+	return text_is_among(option, global_options, COUNT_OF(global_options));
 }
 
 bool
 repository_is_list_option(const char *option)
 {
-	return is_among(option, list_options, COUNT(list_options));
+	return text_is_among(option, list_options, COUNT_OF(list_options));
 }
 
 void
@@ -233,7 +220,6 @@ append_option(char text[OPTIONS_MAX_LEN + 1], const char *name,
     const json_t *values, char *errmsg)
 {
 	const json_t *value;
-	size_t len = strlen(text);
 
 	for (size_t i = 0; (value = value_at(name, values, i)) != NULL; i++) {
 		if (json_string_length(value) == 0 ||
@@ -242,9 +228,8 @@ append_option(char text[OPTIONS_MAX_LEN + 1], const char *name,
 			    "option %s requires a non-empty value on a single "
 			    "line",
 			    name);
-		len += (size_t)snprintf(text + len, OPTIONS_MAX_LEN + 1 - len,
-		    "%s=%s\n", name, json_string_value(value));
-		if (len > OPTIONS_MAX_LEN)
+		if (!text_append(text, OPTIONS_MAX_LEN + 1, "%s=%s\n", name,
+			json_string_value(value)))
 			return fail(errmsg,
 			    "the options are longer than %d bytes in total; "
 			    "remove some with --option NAME=",
@@ -420,7 +405,7 @@ add_rest(json_t *options, const struct repository_spec *spec,
 	size_t i;
 	int len;
 
-	for (i = 0; i < COUNT(secret_names); i++) {
+	for (i = 0; i < COUNT_OF(secret_names); i++) {
 		line = secret;
 		len = next_line(&secret);
 		if (len > 0)

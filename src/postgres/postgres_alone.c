@@ -14,10 +14,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "consensus/raftio.h"
+#include "core/texts.h"
 #include "host/package_unit.h"
 #include "host/postgres_setting.h"
 #include "lib/child.h"
@@ -100,7 +100,6 @@ await_unit_rest(const char *unit, char *errmsg)
 {
 	static const char *const busy[] = { "active", "reloading",
 		"activating", "deactivating" };
-	const struct timespec pause = { 0, 50 * 1000000 };
 	monotime_t begun = monotime_now();
 	char state[32];
 	size_t i;
@@ -114,7 +113,7 @@ await_unit_rest(const char *unit, char *errmsg)
 				break;
 		if (i == sizeof(busy) / sizeof(busy[0]))
 			return 0;
-		nanosleep(&pause, NULL);
+		clock_pause_ms(50);
 	} while (monotime_diff_ms(monotime_now(), begun) < UNIT_REST_MS);
 	return fail(errmsg, "service \"%s\" is still %s although PostgreSQL "
 	    "has stopped", unit, state);
@@ -219,12 +218,8 @@ is_of_its_parent(const char *variable)
 	static const char *const names[] = { "NOTIFY_SOCKET=", "MAINPID=",
 		"INVOCATION_ID=", "JOURNAL_STREAM=", "SYSTEMD_EXEC_PID=",
 		"WATCHDOG_", "LISTEN_", "PG_GRANDPARENT_PID=" };
-	size_t i;
 
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strncmp(variable, names[i], strlen(names[i])) == 0)
-			return true;
-	return false;
+	return text_starts_with_any(variable, names, COUNT_OF(names));
 }
 
 /* False: there is no note. */
@@ -342,12 +337,8 @@ is_of_a_session(const char *variable)
 		"LOGNAME=", "SHELL=", "SHLVL=", "PWD=", "OLDPWD=", "TERM=",
 		"MAIL=", "SSH_", "SUDO_", "XDG_", "DBUS_", "_=",
 		"FAILOVERD_" };
-	size_t i;
 
-	for (i = 0; i < sizeof(begins) / sizeof(begins[0]); i++)
-		if (strncmp(variable, begins[i], strlen(begins[i])) == 0)
-			return true;
-	return false;
+	return text_starts_with_any(variable, begins, COUNT_OF(begins));
 }
 
 static void
@@ -404,14 +395,13 @@ postgres_take_environment(const struct postgres *pg)
 static bool
 ends_by(const struct postgres *pg, pid_t pid, int sig, uint32_t timeout_ms)
 {
-	const struct timespec pause = { 0, 5 * 1000000 };
 	monotime_t begun = monotime_now();
 
 	(void)kill(pid, sig);
 	while (postgres_is_running(pg, NULL)) {
 		if (monotime_diff_ms(monotime_now(), begun) > timeout_ms)
 			return false;
-		nanosleep(&pause, NULL);
+		clock_pause_ms(5);
 	}
 	return true;
 }

@@ -12,9 +12,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "core/wal_file.h"
 #include "guard/procfs.h"
 #include "lib/clock.h"
@@ -121,17 +121,13 @@ is_walreceiver(const char *title)
 		"connecting " };
 	const char *rest = title_rest(title, "walreceiver");
 	char word[32];
-	size_t i;
 
 	if (rest == NULL)
 		return false;
 	if (*rest == '\0')
 		return true;
 	snprintf(word, sizeof(word), "%.*s ", (int)strcspn(rest, " "), rest);
-	for (i = 0; i < sizeof(states) / sizeof(states[0]); i++)
-		if (strcmp(word, states[i]) == 0)
-			return true;
-	return false;
+	return text_is_among(word, states, COUNT_OF(states));
 }
 
 typedef int walk_fn(const struct procfs_entry *entry, const char *title);
@@ -290,14 +286,13 @@ kill_copiers(const struct postgres *pg, char *errmsg)
 int
 postgres_end_copiers(const struct postgres *pg, char *errmsg)
 {
-	const struct timespec pause = { 0, 10L * 1000 * 1000 };
 	int count, looks;
 
 	for (looks = 0; looks < 500; looks++) {
 		count = kill_copiers(pg, errmsg);
 		if (count <= 0)
 			return count;
-		(void)nanosleep(&pause, NULL);
+		clock_pause_ms(10);
 	}
 	return fail(errmsg,
 	    "could not terminate a program that is writing to data directory "

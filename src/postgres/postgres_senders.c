@@ -12,10 +12,10 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/limits.h"
 #include "guard/procfs.h"
+#include "lib/clock.h"
 #include "lib/file.h"
 #include "postgres/postgres.h"
 
@@ -68,7 +68,6 @@ take_child(pid_t pid, const void *arg)
 int
 postgres_end_blocking_senders(pid_t postmaster)
 {
-	const struct timespec moment = { 0, STILL_MS * 1000000L };
 	struct children list = { .count = 0 }, *children = &list;
 	lsn_t most = { 0 }, own;
 	char title[512];
@@ -83,7 +82,7 @@ postgres_end_blocking_senders(pid_t postmaster)
 		    &list.each[i].sent);
 		most = lsn_max(most, list.each[i].sent);
 	}
-	(void)nanosleep(&moment, NULL);
+	clock_pause_ms(STILL_MS);
 	for (i = 0; i < list.count; i++) {
 		file_read_proc(list.each[i].pid, "cmdline", title,
 		    sizeof(title));

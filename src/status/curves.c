@@ -8,6 +8,8 @@
 
 #include <stdbool.h>
 
+#include "lib/json_text.h"
+
 #define MINUTE_MS 60000
 
 static const char *const names[CURVE_COUNT] = {
@@ -95,7 +97,7 @@ curves_json(const struct curves *curves, int64_t now, int64_t minutes)
 void
 curves_merge(struct curves *curves, int64_t now, const json_t *other)
 {
-	int64_t first = json_integer_value(json_object_get(other, "from")) / 60;
+	int64_t first = json_number_of(other, "from") / 60;
 	const json_t *value;
 	unsigned i;
 	size_t at;

@@ -11,6 +11,7 @@
 #include "core/forecast.h"
 #include "core/forecast_run.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/json_text.h"
 #include "lib/quantity.h"
 
@@ -97,7 +98,6 @@ describe(const struct state *state, const struct forecast *forecast,
 {
 	const char *because = with_reason ? ", because " : "";
 	const char *reason = with_reason ? forecast->reason : "";
-	size_t len;
 
 	if (fails_over(forecast))
 		describe_failover(state, forecast, text);
@@ -115,9 +115,8 @@ describe(const struct state *state, const struct forecast *forecast,
 	else
 		shorten_format(text, SENTENCE_MAX,
 		    "there would be no failover%s%s", because, reason);
-	len = strlen(text);
 	if (forecast->commits_wait)
-		shorten_copy(text + len, SENTENCE_MAX - len,
+		text_append(text, SENTENCE_MAX,
 		    "; commits would then wait, because durability is required "
 		    "and too few standbys would be left");
 	return text;

@@ -10,6 +10,7 @@
 #include "consensus/local.h"
 #include "core/shorten.h"
 #include "health/history_outages.h"
+#include "lib/clock.h"
 #include "lib/json_text.h"
 #include "status/event_log.h"
 
@@ -26,15 +27,6 @@ json_bytes(uint64_t bytes)
 {
 	return bytes != BYTES_UNKNOWN ? json_integer((json_int_t)bytes) :
 					json_null();
-}
-
-static json_t *
-json_position(lsn_t lsn)
-{
-	char text[LSN_TEXT_MAX];
-
-	return lsn_is_known(lsn) ? json_string(lsn_format(lsn, text)) :
-				   json_null();
 }
 
 /*
@@ -70,7 +62,7 @@ reign_json(const struct state *state, const struct reign *reign)
 	json_t *rest = json_pack("{s:o,s:b,s:b,s:i,s:o}", "to",
 	    control_text(reign->name), "opened", reign->opened, "lossy",
 	    reign->lossy, "timeline", (int)reign->timeline, "lsn",
-	    json_position(reign->begin_lsn));
+	    json_lsn(reign->begin_lsn));
 
 	json_object_update(item, rest);
 	json_decref(rest);
@@ -143,13 +135,8 @@ outages_json(const struct watch *watch)
 static const char *
 time_text(int64_t at_us, char text[48])
 {
-	const time_t seconds = (time_t)(at_us / 1000000);
-	struct tm tm;
-
-	if (localtime_r(&seconds, &tm) == NULL ||
-	    strftime(text, 48, "%Y-%m-%d %H:%M:%S %Z", &tm) == 0)
-		return "an unknown time";
-	return text;
+	return clock_local_text(text, 48, "%Y-%m-%d %H:%M:%S %Z",
+	    at_us / 1000000);
 }
 
 /*

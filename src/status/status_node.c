@@ -113,16 +113,11 @@ role_word(const struct status *s, const struct member *member)
 static json_t *
 sync_word(const struct status *s, const struct member *member)
 {
-	uint8_t i;
-
 	if (!member->has_data || member->id == s->reign->primary_id ||
 	    member->phase == MEMBER_WATCHED)
 		return json_null();
-	for (i = 0; i < s->state->sync.count; i++)
-		if (s->state->sync.names[i].member_id == member->id &&
-		    s->state->sync.names[i].incarnation == member->incarnation)
-			return json_string(s->state->sync_settled ? "sync" :
-								    "joining");
+	if (sync_list_has(&s->state->sync, member->id, member->incarnation))
+		return json_string(s->state->sync_settled ? "sync" : "joining");
 	return json_string("async");
 }
 

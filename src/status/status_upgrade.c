@@ -15,11 +15,10 @@ end_of_life_json(uint32_t major)
 	char date[16];
 	struct tm tm;
 
-	if (!end_of_life_is_near(major, clock_wall_us() / 1000000) ||
-	    gmtime_r(&end, &tm) == NULL ||
-	    strftime(date, sizeof(date), "%Y-%m-%d", &tm) == 0)
+	if (!end_of_life_is_near(major, clock_wall_us() / 1000000))
 		return json_null();
-	return json_pack("{s:s,s:b}", "date", date, "passed",
+	return json_pack("{s:s,s:b}", "date",
+	    clock_utc_text(date, sizeof(date), "%Y-%m-%d", end), "passed",
 	    clock_wall_us() / 1000000 > end);
 }
 

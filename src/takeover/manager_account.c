@@ -9,7 +9,6 @@
 
 #include <ctype.h>
 #include <fnmatch.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -50,12 +49,8 @@ void
 manager_key_decide(struct manager_key *key, enum fate fate, const char *format,
     ...)
 {
-	va_list ap;
-
 	key->fate = fate;
-	va_start(ap, format);
-	shorten_vformat(key->note, sizeof(key->note), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(key->note, sizeof(key->note), format);
 }
 
 void
@@ -211,7 +206,7 @@ add_patroni(struct account *account)
 	json_decref(dynamic);
 	if (config == NULL)
 		return;
-	if (!json_is_true(json_object_get(input->description, "live")))
+	if (!json_flag(input->description, "live"))
 		record(account, "any PATRONI_* variables", FATE_NOT_KEPT,
 		    "these variables are unknown, because Patroni was not seen "
 		    "running");

@@ -274,8 +274,8 @@ manager_keep_health_checks(struct conf *conf, bool keep_address)
 	 * asks for it.
 	 */
 	if (keep_address && strcmp(conf->http, trial.http) == 0 &&
-	    !json_is_true(json_object_get(description, "tls")) &&
-	    http[0] != '\0' && conf_set(&trial, "http", http, errmsg) == 0)
+	    !json_flag(description, "tls") && http[0] != '\0' &&
+	    conf_set(&trial, "http", http, errmsg) == 0)
 		memcpy(conf->http, trial.http, sizeof(conf->http));
 	if (conf->tags[0] == '\0')
 		keep_http_tags(conf, &trial,

@@ -92,14 +92,6 @@ add_path(json_t *config, const char *path, char *errmsg)
 
 /* ---- the environment ---- */
 
-static json_t *
-section(json_t *parent, const char *name)
-{
-	if (!json_is_object(json_object_get(parent, name)))
-		json_object_set_new(parent, name, json_object());
-	return json_object_get(parent, name);
-}
-
 static bool
 matches(const char *pattern, const char *name)
 {
@@ -121,7 +113,7 @@ add_variable(json_t *config, const char *variable, json_t *value)
 		*key = (char)tolower((unsigned char)*key);
 	key = strchrnul(name, '_');
 	if (matches("@(replication|superuser|rewind)_*", name))
-		parent = section(section(config, "postgresql"),
+		parent = json_child(json_child(config, "postgresql"),
 		    "authentication");
 	else if (!matches("@(restapi|ctl|log|raft|etcd|etcd3|consul|zookeeper|"
 			  "exhibitor|kubernetes|citus)_*",
@@ -133,10 +125,10 @@ add_variable(json_t *config, const char *variable, json_t *value)
 		return;
 	}
 	*key++ = '\0';
-	parent = section(parent, name);
+	parent = json_child(parent, name);
 	if (matches("@(restapi|ctl)", name) &&
 	    matches("@(username|password)", key))
-		parent = section(parent, "authentication");
+		parent = json_child(parent, "authentication");
 	json_object_set(parent, key, value);
 }
 

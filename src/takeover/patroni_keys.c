@@ -136,7 +136,7 @@ judge_listen(struct manager_key *key)
 	const char *theirs = json_text(description, "http");
 	const char *ours = key->input->conf->http;
 
-	if (json_is_true(json_object_get(description, "tls")))
+	if (json_flag(description, "tls"))
 		manager_key_decide(key, FATE_NOT_KEPT,
 		    "HTTPS health checks at %s will stop working; "
 		    "failoverd.conf has http = \"%s\"",

@@ -11,6 +11,7 @@
 
 #include "core/report.h"
 #include "core/state.h"
+#include "lib/clock.h"
 #include "lib/json_text.h"
 
 /* As text has it; a value that is not known is "unknown". */
@@ -84,7 +85,7 @@ http_add_members(json_t *status)
 			    end));
 	json_object_set_new(status, "members", members);
 	json_object_set(status, "scope", json_object_get(status, "cluster"));
-	if (json_is_true(json_object_get(status, "paused")))
+	if (json_flag(status, "paused"))
 		json_object_set_new(status, "pause", json_true());
 }
 
@@ -103,9 +104,8 @@ http_history(const struct state *state)
 		if (!reign->opened || reign->begin_moved ||
 		    reign->timeline == reign[-1].timeline)
 			continue;
-		if (gmtime_r(&at, &tm) != NULL)
-			strftime(time, sizeof(time),
-			    "%Y-%m-%dT%H:%M:%S+00:00", &tm);
+		clock_utc_text(time, sizeof(time), "%Y-%m-%dT%H:%M:%S+00:00",
+		    at);
 		json_array_append_new(list, json_pack("[i,I,s,s,s]",
 		    (int)reign[-1].timeline, (json_int_t)
 		    reign->begin_lsn.value, "no recovery target specified",

@@ -450,8 +450,7 @@ put_site_losses(FILE *out, const json_t *sites, const char *name,
 		forecast = json_object_get(site, "if_lost");
 		if (json_is_boolean(json_object_get(forecast, key)))
 			fprintf(out, "failoverd_%s{site=\"%s\"} %d\n", name,
-			    json_text(site, "name"),
-			    json_is_true(json_object_get(forecast, key)));
+			    json_text(site, "name"), json_flag(forecast, key));
 	}
 }
 

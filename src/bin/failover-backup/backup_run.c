@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -75,11 +74,8 @@ void
 run_progress(struct backup_run *run, const char *format, ...)
 {
 	char text[ERRMSG_MAX];
-	va_list args;
 
-	va_start(args, format);
-	shorten_vformat(text, sizeof(text), format, args);
-	va_end(args);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	text[strcspn(text, "\r\n")] = '\0';
 	if (run->caller != NULL)
 		(void)channel_send(run->caller,
@@ -95,11 +91,8 @@ int
 run_fail_hint(struct backup_run *run, const char *hint, const char *format, ...)
 {
 	char text[ERRMSG_MAX];
-	va_list args;
 
-	va_start(args, format);
-	shorten_vformat(text, sizeof(text), format, args);
-	va_end(args);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	snprintf(run->hint, sizeof(run->hint), "%s", hint);
 	return fail(run->errmsg, "%s", text);
 }
@@ -196,7 +189,7 @@ run_member(const struct backup_run *run, const char *node)
 bool
 run_has_data(const struct backup_run *run, const char *node)
 {
-	return json_is_true(json_object_get(run_member(run, node), "data"));
+	return json_flag(run_member(run, node), "data");
 }
 
 const char *

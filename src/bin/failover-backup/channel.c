@@ -8,7 +8,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/ssl.h>
@@ -18,7 +17,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/file.h"
+#include "lib/ip_address.h"
 #include "net/peer.h"
 #include "net/tls.h"
 
@@ -101,7 +102,7 @@ check_member(struct backup_run *run, SSL *ssl, const char *node)
 
 	if (tls_peer_identity(ssl, name, hash, run->errmsg) != 0)
 		return -1;
-	tls_hash_format(hash, key);
+	text_hex(key, hash, KEY_HASH_LEN);
 	member = run_member(run, name);
 	if (node != NULL && strcmp(name, node) != 0)
 		return fail(run->errmsg,
@@ -144,36 +145,6 @@ secure(struct backup_run *run, int fd, const char *node)
 	return NULL;
 }
 
-static int
-connect_to(struct backup_run *run, const char *address)
-{
-	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
-	char host[ADDRESS_MAX_LEN + 1], port[16];
-	struct addrinfo *all = NULL, *one;
-	int fd = -1, error;
-
-	if (conf_split_address(address, "7432", host, sizeof(host), port,
-		sizeof(port), run->errmsg) != 0)
-		return -1;
-	error = getaddrinfo(host, port, &hints, &all);
-	if (error != 0)
-		return fail(run->errmsg, "%s: %s", host, gai_strerror(error));
-	for (one = all; one != NULL && fd == -1; one = one->ai_next) {
-		fd = socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-		if (fd == -1)
-			continue;
-		tune(fd);
-		if (connect(fd, one->ai_addr, one->ai_addrlen) == 0)
-			break;
-		fail(run->errmsg, "%s: %s", address,
-		    strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
-		(void)close(fd);
-		fd = -1;
-	}
-	freeaddrinfo(all);
-	return fd;
-}
-
 /* The peer answers the first byte with one byte when it is ready for TLS. */
 struct channel *
 channel_dial(struct backup_run *run, const char *node)
@@ -183,8 +154,11 @@ channel_dial(struct backup_run *run, const char *node)
 	char byte = PEER_STREAM, words[ERRMSG_MAX];
 	const int fd = member == NULL ?
 	    fail(run->errmsg, "the node is not a member of the cluster") :
-	    connect_to(run, json_text(member, "address"));
+	    ip_connect_agent(json_text(member, "address"), GREETING_S * 1000,
+		run->errmsg);
 
+	if (fd != -1)
+		tune(fd);
 	if (fd != -1 && write(fd, &byte, 1) == 1 && read(fd, &byte, 1) == 1)
 		channel = secure(run, fd, node);
 	else if (fd != -1) {

@@ -7,7 +7,6 @@
 #include "copy.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +14,7 @@
 
 #include "catalog.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "host/postgres_file.h"
 #include "lib/marker.h"
 #include "upgrade/upgrade_programs.h"
@@ -29,15 +29,10 @@ copy_path(char path[PATH_SIZE], const char *directory, const char *name)
 void
 copy_note(struct restored_copy *copy, const char *format, ...)
 {
-	const size_t len = strlen(copy->notes);
 	char text[ERRMSG_MAX];
-	va_list args;
 
-	va_start(args, format);
-	shorten_vformat(text, sizeof(text), format, args);
-	va_end(args);
-	shorten_format(copy->notes + len, sizeof(copy->notes) - len, "; %s",
-	    text);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
+	text_append(copy->notes, sizeof(copy->notes), "; %s", text);
 	run_progress(copy->run, "%s", text);
 }
 

@@ -15,6 +15,7 @@
 
 #include "copy.h"
 #include "core/mutant.h"
+#include "core/texts.h"
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
@@ -189,8 +190,8 @@ set_libraries(json_t *settings, json_t *names)
 	json_object_foreach(names, name, unused) {
 		const char *quote = strpbrk(name, ", ") != NULL ? "\"" : "";
 
-		snprintf(list + strlen(list), sizeof(list) - strlen(list),
-		    "%s%s%s%s", list[0] != '\0' ? "," : "", quote, name, quote);
+		text_join(list, sizeof(list), ",", "%s%s%s", quote, name,
+		    quote);
 	}
 	set_text(settings, LIBRARIES, list);
 }

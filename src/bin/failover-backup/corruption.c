@@ -11,6 +11,7 @@
 
 #include "core/backup_outcome.h"
 #include "core/mutant.h"
+#include "core/texts.h"
 #include "lib/clock.h"
 
 #define DAY_US	  (86400 * SECOND_US)
@@ -140,12 +141,11 @@ survey_node(struct backup_run *run, const char *node, json_t *files,
 	json_t *answer = verbs_ask(run, node,
 	    &(struct backup_request){ .verb = VERB_PAGES, .files = files });
 	const char *file = page_check_read(answer).corrupt_file;
-	const size_t len = strlen(survey->names);
 
 	survey->nodes++;
 	if (answer != NULL ? file[0] != '\0' : was_corrupt)
-		snprintf(survey->names + len, sizeof(survey->names) - len,
-		    "%s%s", len > 0 ? ", " : "", node);
+		text_join(survey->names, sizeof(survey->names), ", ", "%s",
+		    node);
 	else if (answer != NULL)
 		survey->sound++;
 	if (file[0] != '\0')

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "copy.h"
+#include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/clock.h"
@@ -36,8 +37,8 @@ choose_stanza(struct backup_run *run, struct pgbackrest *repo)
 		return -1;
 	json_array_foreach(info, i, one) {
 		name = json_text(one, "name");
-		snprintf(names + strlen(names), sizeof(names) - strlen(names),
-		    "%s%s", i > 0 ? ", " : "", name);
+		text_append(names, sizeof(names), "%s%s", i > 0 ? ", " : "",
+		    name);
 		if (repository_is_stanza(name) &&
 		    (json_array_size(info) == 1 ||
 			strcmp(name, run->conf.cluster) == 0))
@@ -197,7 +198,7 @@ describe_lost_cluster(const struct pgbackrest *repo, json_t *result)
 	const char *name;
 
 	json_object_foreach(json_object_get(saved, "members"), name, member)
-		if (!json_is_true(json_object_get(member, "data")))
+		if (!json_flag(member, "data"))
 			json_object_set(witnesses, name,
 			    json_object_get(member, "address"));
 	repositories = former_backups_write(repo, saved,

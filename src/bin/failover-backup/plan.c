@@ -17,6 +17,7 @@
 #include <time.h>
 
 #include "core/mutant.h"
+#include "core/texts.h"
 #include "lib/clock.h"
 #include "new_cluster.h"
 #include "wal_scan.h"
@@ -168,14 +169,12 @@ plan_to_time(struct plan_search *s)
 static int
 plan_without_wal(struct plan_search *s)
 {
-	const time_t seconds = (time_t)(s->time_us / SECOND_US);
 	char text[64] = "";
 	struct tm tm;
-	size_t len = 0;
 
-	if (gmtime_r(&seconds, &tm) != NULL)
-		len = strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &tm);
-	snprintf(text + len, sizeof(text) - len, ".%06d+00",
+	clock_utc_text(text, sizeof(text), "%Y-%m-%d %H:%M:%S",
+	    s->time_us / SECOND_US);
+	text_append(text, sizeof(text), ".%06d+00",
 	    (int)(s->time_us % SECOND_US));
 	return make_plan(s, choose_backup(s, s->time_us, s->window.reach),
 	    "time", text, s->time_us);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "channel.h"
+#include "core/texts.h"
 #include "pgbackrest.h"
 
 #define WORDS_MAX 128
@@ -67,12 +68,6 @@ next_word(char **text)
 	return word;
 }
 
-static bool
-begins(const char *word, const char *with)
-{
-	return strncmp(word, with, strlen(with)) == 0;
-}
-
 /*
  * Starts pgBackRest as a remote, without the caller's configuration and lock
  * paths, which do not apply to this host.  By default all remotes on a host
@@ -96,9 +91,10 @@ start_remote(struct backup_run *run, char *command, int fd)
 		return -1;
 	(void)next_word(&command);
 	while ((word = next_word(&command)) != NULL && count + 1 < WORDS_MAX)
-		if (!begins(word, "--config") && !begins(word, "--cmd") &&
-		    !begins(word, "--no-config") &&
-		    !begins(word, "--lock-path"))
+		if (!text_starts(word, "--config") &&
+		    !text_starts(word, "--cmd") &&
+		    !text_starts(word, "--no-config") &&
+		    !text_starts(word, "--lock-path"))
 			argv[count++] = word;
 	name = strchr(argv[count - 1], ':');
 	if (word != NULL || argv[count - 1][0] == '-' || name == NULL ||

@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "host/postgres_file.h"
@@ -164,7 +163,6 @@ find_checkpoint(struct rewind *rewind, char *errmsg)
 static int
 await_source_checkpoint(struct rewind *rewind, char *errmsg)
 {
-	const struct timespec pause = { 0, CHECKPOINT_POLL_MS * 1000000L };
 	const int64_t begun_ms = clock_now_ms();
 	int rc = 0;
 
@@ -172,7 +170,7 @@ await_source_checkpoint(struct rewind *rewind, char *errmsg)
 		copy_begin_phase(rewind->copy, REJOINING_CHECKPOINT, 0);
 	while (rc == 0 && !rewind_rule_source_is_flushed(&rewind->facts) &&
 	    clock_now_ms() - begun_ms < CHECKPOINT_WAIT_MS) {
-		nanosleep(&pause, NULL);
+		clock_pause_ms(CHECKPOINT_POLL_MS);
 		rc = read_source_control(rewind, errmsg);
 		copy_advance(rewind->copy, 0);
 	}

@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -143,12 +144,6 @@ tree_find(const struct copy *copy, const char *path)
 	    &copy->entries[i] : NULL;
 }
 
-static bool
-has_prefix(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* Returns the name of a file in a directory of relations, or else NULL. */
 static const char *
 name_among_relations(const char *path)
@@ -158,10 +153,11 @@ name_among_relations(const char *path)
 
 	for (p = path; *p != '\0'; p++)
 		slashes += *p == '/';
-	return (slashes == 1 && has_prefix(path, "global/")) ||
-	    (slashes == 2 && has_prefix(path, "base/")) ||
-	    (slashes == 4 && has_prefix(path, TABLESPACES "/")) ?
-	    strrchr(path, '/') + 1 : NULL;
+	return (slashes == 1 && text_starts(path, "global/")) ||
+		(slashes == 2 && text_starts(path, "base/")) ||
+		(slashes == 4 && text_starts(path, TABLESPACES "/")) ?
+	    strrchr(path, '/') + 1 :
+	    NULL;
 }
 
 /* Like tree_relation_suffix(), but for a file's name without its directory. */
@@ -172,7 +168,7 @@ after_relation_number(const char *name)
 	const char *suffix = name + strspn(name, DIGITS), *rest;
 	size_t i = 0;
 
-	while (!has_prefix(suffix, forks[i]))
+	while (!text_starts(suffix, forks[i]))
 		i++;
 	rest = suffix + strlen(forks[i]);
 	if (rest[0] == '.' && rest[1] != '\0')
@@ -194,12 +190,10 @@ is_left_out(const struct copy *copy, const char *path)
 {
 	const char *name = name_among_relations(path), *suffix;
 	char init[CONF_PATH_MAX + 8];
-	size_t i;
 
 	if (name == NULL || !isdigit((unsigned char)name[name[0] == 't'])) {
-		for (i = 0; i < sizeof(unlisted) / sizeof(unlisted[0]); i++)
-			if (strcmp(path, unlisted[i]) == 0)
-				return true;
+		if (text_is_among(path, unlisted, COUNT_OF(unlisted)))
+			return true;
 		return strstr(path, "/pg_internal.init") != NULL ||
 		    strstr(path, "/.s.PGSQL.") != NULL;
 	}
@@ -208,7 +202,7 @@ is_left_out(const struct copy *copy, const char *path)
 		return name[0] == '_' && after_relation_number(name + 1) != NULL;
 	}
 	suffix = after_relation_number(name);
-	if (suffix == NULL || has_prefix(suffix, "_init"))
+	if (suffix == NULL || text_starts(suffix, "_init"))
 		return false;
 	strcpy(mempcpy(init, path, (size_t)(suffix - path)), "_init");
 	return tree_find(copy, init) != NULL;
@@ -292,7 +286,7 @@ tree_leave_out(struct copy *copy, struct entry *entry)
 	const struct entry *const end = copy->entries + copy->count;
 	struct entry *next = entry + 1, *gone;
 
-	while (next < end && has_prefix(next->path, entry->path) &&
+	while (next < end && text_starts(next->path, entry->path) &&
 	    next->path[strlen(entry->path)] == '/')
 		next++;
 	for (gone = entry; gone < next; gone++) {

@@ -51,13 +51,9 @@ try_configured(const struct job *job, const struct postgres *pg, char *errmsg)
 static const char *
 source_file(const struct job *job, const char *setting)
 {
-	const json_t *entry;
-	size_t i;
-
-	json_array_foreach(json_object_get(job->facts, "files"), i, entry)
-		if (strcmp(json_text(entry, "setting"), setting) == 0)
-			return json_text(entry, "path");
-	return NULL;
+	return json_text_or(json_find(json_object_get(job->facts, "files"),
+				"setting", setting),
+	    "path", NULL);
 }
 
 static int

@@ -18,6 +18,7 @@
 #include "host/postgres_setting.h"
 #include "lib/directory.h"
 #include "lib/file.h"
+#include "lib/json_text.h"
 #include "unused.h"
 
 #define NAME   "postgresql.conf"
@@ -144,13 +145,12 @@ check_kept_files(const struct job *job, const char *dir,
 	 */
 	if (job->unused && unused_has_plain_config(job))
 		return;
-	file_directory_of(message_text(json_array_get(files, 0), "path", "/"),
+	file_directory_of(json_text_or(json_array_get(files, 0), "path", "/"),
 	    from, sizeof(from));
 	json_array_foreach(files, i, file) {
-		local_path_of(message_text(file, "path", ""), from, dir,
-		    local_path);
+		local_path_of(json_text(file, "path"), from, dir, local_path);
 		if (json_is_false(json_object_get(file, "directory")) &&
-		    has_other_text(local_path, message_text(file, "text", "")))
+		    has_other_text(local_path, json_text(file, "text")))
 			finding_fail(findings,
 			    "Move the file away so that the source's file can "
 			    "be installed.",
@@ -163,7 +163,7 @@ check_kept_files(const struct job *job, const char *dir,
 void
 config_check(const struct job *job, struct findings *findings)
 {
-	const char *large = message_text(job->facts, "config_too_large", "");
+	const char *large = json_text(job->facts, "config_too_large");
 	char dir[CONF_PATH_MAX];
 
 	if (large[0] != '\0' && job->conf.has_postgresql && !job->adopt &&
@@ -234,10 +234,10 @@ install_one(struct job *job, const json_t *file, const char *local_path,
 	/* Do not overwrite an included file that this host already has. */
 	if (rules != NULL && access(local_path, F_OK) == 0)
 		return 0;
-	if (json_is_true(json_object_get(file, "directory")))
+	if (json_flag(file, "directory"))
 		return marker_make_directory(&job->marker, local_path, 0755,
 		    problem);
-	return write_one(job, local_path, message_text(file, "text", ""), "",
+	return write_one(job, local_path, json_text(file, "text"), "",
 	    json_is_true(rules), problem);
 }
 
@@ -278,9 +278,8 @@ format_path_settings(const struct job *job, const json_t *files,
 	text_add(&out, "\n# File locations on this node.\n");
 	postgres_put_setting(&out, "data_directory", job->conf.data_dir);
 	for (i = 1; i < 3 && i < json_array_size(files); i++) {
-		local_path_of(message_text(json_array_get(files, i), "path",
-				  ""),
-		    from, dir, local_path);
+		local_path_of(json_text(json_array_get(files, i), "path"), from,
+		    dir, local_path);
 		postgres_put_setting(&out, settings[i], local_path);
 	}
 	return text_finish(&out, NULL);
@@ -304,12 +303,11 @@ config_install(struct job *job, struct problem *problem)
 	if (dir[0] == '\0')
 		return 0;
 	snprintf(from, sizeof(from), "%s",
-	    message_text(json_array_get(files, 0), "path", "/"));
+	    json_text_or(json_array_get(files, 0), "path", "/"));
 	*strrchr(from, '/') = '\0';
 	json_array_foreach(files, i, file) {
-		text = message_text(file, "text", "");
-		local_path_of(message_text(file, "path", ""), from, dir,
-		    local_path);
+		text = json_text(file, "text");
+		local_path_of(json_text(file, "path"), from, dir, local_path);
 		if (i == 0 && make_include_dirs(job, text, dir, problem) != 0)
 			return -1;
 		/*
@@ -319,13 +317,12 @@ config_install(struct job *job, struct problem *problem)
 		if (i != 0 && install_one(job, file, local_path, problem) != 0)
 			return -1;
 	}
-	local_path_of(message_text(json_array_get(files, 0), "path", ""), from,
-	    dir, local_path);
+	local_path_of(json_text(json_array_get(files, 0), "path"), from, dir,
+	    local_path);
 	if ((own = format_path_settings(job, files, from, dir)) == NULL)
 		return problem_set(problem, "out of memory");
 	result = write_one(job, local_path,
-	    message_text(json_array_get(files, 0), "text", ""), own, false,
-	    problem);
+	    json_text(json_array_get(files, 0), "text"), own, false, problem);
 	free(own);
 	if (result != 0)
 		return -1;

@@ -18,6 +18,8 @@
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
 
+#include "core/texts.h"
+
 /* What libssh2 1.10 can verify, best first; never RSA (SHA-1 only). */
 static const char *const usable_types[] = {
 	"ssh-ed25519", "ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384",
@@ -359,8 +361,6 @@ hostkey_algorithms(const struct hostkey_list *list,
     const char *const *without, size_t without_count,
     char text[HOSTKEY_ALGORITHMS_MAX])
 {
-	size_t len = 0;
-
 	text[0] = '\0';
 	for (int held = 1; held >= 0; held--) {
 		for (size_t i = 0; i < USABLE_COUNT; i++) {
@@ -372,12 +372,11 @@ hostkey_algorithms(const struct hostkey_list *list,
 				    without[k]) == 0;
 			if (skip)
 				continue;
-			len += (size_t)snprintf(text + len,
-			    HOSTKEY_ALGORITHMS_MAX - len, "%s%s",
-			    len == 0 ? "" : ",", usable_types[i]);
+			text_join(text, HOSTKEY_ALGORITHMS_MAX, ",", "%s",
+			    usable_types[i]);
 		}
 	}
-	return len == 0 ? -1 : 0;
+	return text[0] == '\0' ? -1 : 0;
 }
 
 bool

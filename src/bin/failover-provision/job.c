@@ -15,8 +15,10 @@
 
 #include <openssl/sha.h>
 
+#include "core/texts.h"
 #include "host/layout.h"
 #include "lib/file.h"
+#include "lib/json_text.h"
 #include "takeover/manager_account.h"
 
 #define PORT_AGENT	"7432"
@@ -246,8 +248,7 @@ hash_text(const char *text, char hex[MARKER_HASH_MAX])
 	if (text[0] == '\0')
 		return;
 	SHA256((const unsigned char *)text, strlen(text), hash);
-	for (size_t i = 0; i < sizeof(hash); i++)
-		snprintf(hex + 2 * i, 3, "%02x", hash[i]);
+	text_hex(hex, hash, sizeof(hash));
 }
 
 void
@@ -260,27 +261,26 @@ job_load(struct job *job, const json_t *request, struct findings *findings)
 	memset(job, 0, sizeof(*job));
 	job->marker.lock_fd = -1;
 	snprintf(job->owner.job, sizeof(job->owner.job), "%s",
-	    message_text(request, "job", ""));
+	    json_text(request, "job"));
 	snprintf(job->owner.cluster, sizeof(job->owner.cluster), "%s",
-	    message_text(keys, "cluster", ""));
+	    json_text(keys, "cluster"));
 	snprintf(job->owner.node, sizeof(job->owner.node), "%s",
-	    message_text(keys, "node", ""));
+	    json_text(keys, "node"));
 	snprintf(job->host, sizeof(job->host), "%s",
-	    message_text(request, "host", ""));
-	job->ca = message_text(request, "ca", "");
+	    json_text(request, "host"));
+	job->ca = json_text(request, "ca");
 	hash_text(job->ca, job->owner.ca);
-	job->pg_major = (int)json_integer_value(
-	    json_object_get(facts, "pg_major"));
-	job->system_identifier = strtoull(message_text(facts,
-	    "system_identifier", "0"), NULL, 10);
+	job->pg_major = (int)json_number_of(facts, "pg_major");
+	job->system_identifier = strtoull(json_text_or(facts,
+					      "system_identifier", "0"),
+	    NULL, 10);
 	job->facts = facts;
 	job->copy = json_object_get(request, "copy");
-	job->now_us = json_integer_value(json_object_get(request, "now_us"));
-	job->external_ca = json_is_true(json_object_get(facts,
-	    "external_ca"));
-	job->replace = json_is_true(json_object_get(facts, "replace"));
-	job->adopt = json_is_true(json_object_get(facts, "adopt"));
-	job->observe = json_is_true(json_object_get(facts, "observe"));
+	job->now_us = json_number_of(request, "now_us");
+	job->external_ca = json_flag(facts, "external_ca");
+	job->replace = json_flag(facts, "replace");
+	job->adopt = json_flag(facts, "adopt");
+	job->observe = json_flag(facts, "observe");
 	if (job->owner.job[0] == '\0' || !json_is_object(keys)) {
 		finding_fail(findings, NULL, "the provisioning request is "
 		    "missing the field \"job\" or \"conf\"");
@@ -361,9 +361,10 @@ int
 job_tablespace(const struct job *job, const json_t *tablespace,
     char path[CONF_PATH_MAX])
 {
-	const char *location = message_text(tablespace, "location", "");
-	const char *mapped = message_text(json_object_get(job->copy,
-	    "tablespaces"), location, location);
+	const char *location = json_text(tablespace, "location");
+	const char *mapped = json_text_or(json_object_get(job->copy,
+					      "tablespaces"),
+	    location, location);
 
 	if (mapped[0] != '/' || strlen(mapped) >= CONF_PATH_MAX)
 		return -1;

@@ -20,6 +20,7 @@
 #include "lib/clock.h"
 #include "lib/conf.h"
 #include "lib/file.h"
+#include "lib/json_text.h"
 #include "message.h"
 #include "net/control.h"
 #include "net/settle.h"
@@ -58,14 +59,6 @@ fail_with(const struct problem *problem)
 	if (problem->hint[0] != '\0')
 		fprintf(stderr, "HINT: %s\n", problem->hint);
 	return 1;
-}
-
-static void
-pause_ms(long ms)
-{
-	const struct timespec pause = { ms / 1000, ms % 1000 * 1000000 };
-
-	nanosleep(&pause, NULL);
 }
 
 /* ---- the token ---- */
@@ -124,7 +117,7 @@ ask(struct joining *j, json_t *args, struct problem *problem)
 		if (next == 0 || clock_now_ms() > deadline)
 			break;
 		next = 0;
-		pause_ms(AGAIN_MS);
+		clock_pause_ms(AGAIN_MS);
 	}
 	json_decref(args);
 	return data;
@@ -162,7 +155,7 @@ ask_host(void *arg, json_t *request, const char *wanted, int timeout_ms,
 static int
 make_request(struct joining *j, json_t *look, struct problem *problem)
 {
-	const char *ca = message_text(look, "ca", "");
+	const char *ca = json_text(look, "ca");
 	json_t *conf = json_object_get(look, "conf");
 	json_t *facts = json_object_get(look, "facts");
 
@@ -200,8 +193,8 @@ take_back(struct joining *j)
 	if (!j->steps.touched)
 		return;
 	answer = join_undo(&j->steps, &problem);
-	say(answer != NULL ? message_text(answer, "text", "undone") :
-	    "could not undo the changes made on this host:");
+	say(answer != NULL ? json_text_or(answer, "text", "undone") :
+			     "could not undo the changes made on this host:");
 	if (answer == NULL)
 		fail_with(&problem);
 	json_decref(answer);
@@ -227,7 +220,7 @@ find_job(const json_t *answer, const char *node)
 	size_t i;
 
 	json_array_foreach(jobs, i, job) {
-		if (strcmp(message_text(job, "node", ""), node) == 0)
+		if (strcmp(json_text(job, "node"), node) == 0)
 			found = job;
 	}
 	return found;
@@ -245,8 +238,8 @@ await_member(struct joining *j, const char *run_dir, struct problem *problem)
 	for (;;) {
 		answer = ask_here(run_dir, "jobs");
 		job = find_job(answer, j->token.node);
-		state = message_text(job, "state", "");
-		text = message_text(job, "text", "");
+		state = json_text(job, "state");
+		text = json_text(job, "text");
 		if (strcmp(text, last) != 0) {
 			snprintf(last, sizeof(last), "%s", text);
 			say(last);
@@ -257,8 +250,7 @@ await_member(struct joining *j, const char *run_dir, struct problem *problem)
 		json_decref(answer);
 		/* Removed, it is told so, and nothing of its job any more. */
 		answer = ask_here(run_dir, "explain");
-		if (json_is_true(json_object_get(json_object_get(answer,
-		    "data"), "removed")) ||
+		if (json_flag(json_object_get(answer, "data"), "removed") ||
 		    (job == NULL && clock_now_ms() - heard > HEARD_MS)) {
 			problem_set(problem, "%s did not become a member%s%s",
 			    j->token.node, last[0] != '\0' ? ": " : "", last);
@@ -266,7 +258,7 @@ await_member(struct joining *j, const char *run_dir, struct problem *problem)
 			return -1;
 		}
 		json_decref(answer);
-		pause_ms(LOOK_MS);
+		clock_pause_ms(LOOK_MS);
 	}
 	if (strcmp(state, "done") != 0)
 		problem_set(problem, "%s", last);
@@ -289,7 +281,7 @@ static bool
 pause_between_polls(void *run_dir, int64_t ms)
 {
 	(void)run_dir;
-	pause_ms((long)ms);
+	clock_pause_ms((long)ms);
 	return true;
 }
 
@@ -309,8 +301,7 @@ join_cluster(struct joining *j, struct problem *problem)
 	json_decref(look);
 	if (rc != 0 || (checked = join_check(&j->steps, problem)) == NULL)
 		return -1;
-	snprintf(run_dir, sizeof(run_dir), "%s", message_text(checked,
-	    "run_dir", ""));
+	snprintf(run_dir, sizeof(run_dir), "%s", json_text(checked, "run_dir"));
 	rc = join_install(&j->steps, checked, problem) != 0 ? -1 :
 	    await_member(j, run_dir, problem);
 	json_decref(checked);

@@ -8,10 +8,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <openssl/ssl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +19,8 @@
 
 #include "core/state.h"
 #include "lib/conf.h"
+#include "lib/ip_address.h"
+#include "lib/json_text.h"
 #include "net/control.h"
 #include "net/wire.h"
 
@@ -40,60 +40,18 @@ struct visit {
 };
 
 static int
-connect_to(const struct addrinfo *ai)
-{
-	const struct timeval timeout = { .tv_sec = ANSWER_S };
-	struct pollfd pfd = { .events = POLLOUT };
-	int error = 0;
-	socklen_t len = sizeof(error);
-
-	pfd.fd = socket(ai->ai_family, ai->ai_socktype | SOCK_NONBLOCK |
-	    SOCK_CLOEXEC, ai->ai_protocol);
-	if (pfd.fd < 0)
-		return -1;
-	if (connect(pfd.fd, ai->ai_addr, ai->ai_addrlen) != 0)
-		error = errno;
-	if (error == EINPROGRESS) {
-		error = ETIMEDOUT;
-		if (poll(&pfd, 1, CONNECT_MS) == 1)
-			getsockopt(pfd.fd, SOL_SOCKET, SO_ERROR, &error, &len);
-	}
-	if (error != 0) {
-		close(pfd.fd);
-		errno = error;
-		return -1;
-	}
-	/* From here on it blocks, with a deadline. */
-	if (setsockopt(pfd.fd, SOL_SOCKET, SO_RCVTIMEO, &timeout,
-	    sizeof(timeout)) != 0 || setsockopt(pfd.fd, SOL_SOCKET,
-	    SO_SNDTIMEO, &timeout, sizeof(timeout)) != 0 ||
-	    fcntl(pfd.fd, F_SETFL, 0) != 0) {
-		close(pfd.fd);
-		return -1;
-	}
-	return pfd.fd;
-}
-
-static int
 dial(const char *address, struct problem *problem)
 {
-	struct addrinfo hints = { .ai_socktype = SOCK_STREAM }, *list, *ai;
-	char host[ADDRESS_MAX_LEN + 1], port[8], errmsg[ERRMSG_MAX];
-	int rc, fd = -1;
+	const struct timeval timeout = { .tv_sec = ANSWER_S };
+	char errmsg[ERRMSG_MAX];
+	const int fd = ip_connect_agent(address, CONNECT_MS, errmsg);
 
-	if (conf_split_address(address, "7432", host, sizeof(host), port,
-	    sizeof(port), errmsg) != 0)
-		return problem_set(problem, "%s", errmsg);
-	rc = getaddrinfo(host, port, &hints, &list);
-	if (rc != 0)
-		return problem_set(problem, "could not resolve \"%s\": %s",
-		    host, gai_strerror(rc));
-	for (ai = list; ai != NULL && fd < 0; ai = ai->ai_next)
-		fd = connect_to(ai);
-	freeaddrinfo(list);
 	if (fd < 0)
-		problem_set(problem, "could not connect to %s: %s", address,
-		    strerror(errno));
+		return problem_set(problem, "%s", errmsg);
+	/* From here on it blocks, with a deadline. */
+	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
+	fcntl(fd, F_SETFL, 0);
 	return fd;
 }
 
@@ -303,14 +261,14 @@ take_result(json_t *line, bool *moved, struct problem *problem)
 	json_t *data = json_object_get(line, "data");
 	char text[ERRMSG_MAX];
 
-	*moved = json_is_true(json_object_get(data, "not_coordinator"));
-	if (json_integer_value(json_object_get(line, "exit")) == EXIT_DONE)
+	*moved = json_flag(data, "not_coordinator");
+	if (json_number_of(line, "exit") == EXIT_DONE)
 		return data != NULL ? json_incref(data) : json_object();
-	snprintf(text, sizeof(text), "%s", message_text(line, "text",
-	    "no reason given"));
+	snprintf(text, sizeof(text), "%s",
+	    json_text_or(line, "text", "no reason given"));
 	message_clean(text);
 	problem_set(problem, "the cluster refused the request: %s", text);
-	snprintf(text, sizeof(text), "%s", message_text(line, "hint", ""));
+	snprintf(text, sizeof(text), "%s", json_text(line, "hint"));
 	message_clean(text);
 	problem_hint(problem, "%s", text);
 	return NULL;

@@ -6,11 +6,11 @@
  */
 #include "join_steps.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 
 #include "core/shorten.h"
 #include "lib/clock.h"
+#include "lib/json_text.h"
 #include "lib/stop_point.h"
 #include "target.h"
 
@@ -25,12 +25,9 @@ progress(const struct join_steps *steps, const char *format, ...)
 {
 	char text[1024];
 	int len = snprintf(text, sizeof(text),
-	    "%.255s: ", message_text(steps->job, "host", ""));
-	va_list ap;
+	    "%.255s: ", json_text(steps->job, "host"));
 
-	va_start(ap, format);
-	shorten_vformat(text + len, sizeof(text) - (size_t)len, format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text + len, sizeof(text) - (size_t)len, format);
 	message_clean(text);
 	steps->progress(text);
 }
@@ -50,14 +47,13 @@ run_on_host(struct join_steps *steps, const char *op, const char *wanted,
 static const char *
 node_of(const struct join_steps *steps)
 {
-	return message_text(json_object_get(steps->job, "conf"), "node", "");
+	return json_text(json_object_get(steps->job, "conf"), "node");
 }
 
 static const char *
 state_dir_of(const struct join_steps *steps)
 {
-	return message_text(json_object_get(steps->job, "conf"), "state_dir",
-	    "");
+	return json_text(json_object_get(steps->job, "conf"), "state_dir");
 }
 
 json_t *
@@ -65,16 +61,15 @@ join_check(struct join_steps *steps, struct problem *problem)
 {
 	json_t *checked = run_on_host(steps, "check", "checked", CHECK_MS,
 	    problem);
-	int fails = (int)json_integer_value(json_object_get(checked, "fails"));
+	int fails = (int)json_number_of(checked, "fails");
 
-	steps->resumed = json_is_true(json_object_get(checked, "touched"));
+	steps->resumed = json_flag(checked, "touched");
 	if (checked != NULL &&
-	    json_is_true(json_object_get(json_object_get(steps->job, "facts"),
-		"observe")) &&
-	    !json_is_true(json_object_get(checked, "observes"))) {
+	    json_flag(json_object_get(steps->job, "facts"), "observe") &&
+	    !json_flag(checked, "observes")) {
 		problem_set(problem,
 		    "failoverd on host \"%s\" is too old to support --observe",
-		    message_text(steps->job, "host", ""));
+		    json_text(steps->job, "host"));
 		problem_hint(problem,
 		    "Install this version of failoverd on that host.");
 		json_decref(checked);
@@ -84,7 +79,7 @@ join_check(struct join_steps *steps, struct problem *problem)
 		return checked;
 	problem_set(problem,
 	    "host \"%s\" is not ready for node \"%s\": %d check%s failed",
-	    message_text(steps->job, "host", ""), node_of(steps), fails,
+	    json_text(steps->job, "host"), node_of(steps), fails,
 	    fails == 1 ? "" : "s");
 	problem_hint(problem,
 	    "Fix the problems listed above, then run the command again.");
@@ -110,10 +105,10 @@ get_certificate(struct join_steps *steps, const json_t *checked,
 	    "TLS key created, requesting a certificate for the new "
 	    "node");
 	request = json_pack("{s:s, s:s, s:s, s:s, s:s}", "node", node_of(steps),
-	    "csr", message_text(answer, "csr", ""), "advertise",
-	    message_text(checked, "advertise", ""), "pg_advertise",
-	    message_text(checked, "pg_advertise", ""), "data_dir",
-	    message_text(checked, "data_dir", ""));
+	    "csr", json_text(answer, "csr"), "advertise",
+	    json_text(checked, "advertise"), "pg_advertise",
+	    json_text(checked, "pg_advertise"), "data_dir",
+	    json_text(checked, "data_dir"));
 	json_decref(answer);
 	answer = steps->ask_admission(steps->arg, request, problem);
 	json_decref(request);
@@ -137,15 +132,15 @@ join_install(struct join_steps *steps, const json_t *checked,
 	    problem);
 	if (answer == NULL)
 		return -1;
-	if (message_text(answer, "text", "")[0] != '\0')
-		progress(steps, "%s", message_text(answer, "text", ""));
+	if (json_text(answer, "text")[0] != '\0')
+		progress(steps, "%s", json_text(answer, "text"));
 	json_decref(answer);
 	progress(steps, "configuration and certificate written");
 	answer = run_on_host(steps, "start", "started", START_MS, problem);
 	if (answer == NULL)
 		return -1;
 	progress(steps, "agent started, pid %d",
-	    (int)json_integer_value(json_object_get(answer, "pid")));
+	    (int)json_number_of(answer, "pid"));
 	json_decref(answer);
 	STOP_POINT(state_dir_of(steps), "join-started");
 	return 0;

@@ -14,12 +14,13 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/file.h"
+#include "lib/json_text.h"
 #include "lib/marker.h"
 
 #define LOCK_MS		45000	/* longer than the start of an agent */
@@ -40,8 +41,6 @@ static const char *const agent_files[] = {
 
 /* Directories of the agent whose files go, and then they. */
 static const char *const agent_dirs[] = { "secrets", "tls", "markers" };
-
-#define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
 
 static int
 write_file(const char *path, const char *text, struct problem *problem)
@@ -72,7 +71,7 @@ save(struct marker *marker, struct problem *problem)
 static void
 copy_text(char *to, size_t size, const json_t *content, const char *key)
 {
-	snprintf(to, size, "%s", message_text(content, key, ""));
+	snprintf(to, size, "%s", json_text(content, key));
 }
 
 int
@@ -139,7 +138,6 @@ static int
 take_lock(int fd, struct problem *problem)
 {
 	const int64_t deadline = clock_now_ms() + LOCK_MS;
-	const struct timespec pause = { .tv_nsec = LOCK_LOOK_MS * 1000000 };
 
 	while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
 		if (clock_now_ms() >= deadline) {
@@ -149,7 +147,7 @@ take_lock(int fd, struct problem *problem)
 			    "has finished (see \"failoverctl jobs\"), then try "
 			    "again.");
 		}
-		nanosleep(&pause, NULL);
+		clock_pause_ms(LOCK_LOOK_MS);
 	}
 	return 0;
 }
@@ -204,7 +202,7 @@ marker_has(const struct marker *marker, const char *path)
 	size_t i;
 
 	json_array_foreach(made_list(marker), i, entry) {
-		if (strcmp(message_text(entry, "path", ""), path) == 0)
+		if (strcmp(json_text(entry, "path"), path) == 0)
 			return true;
 	}
 	return false;
@@ -263,7 +261,7 @@ marker_note_unused(struct marker *marker, const char *data_dir, bool runs,
 bool
 marker_was_started(const struct marker *marker)
 {
-	return json_is_true(json_object_get(marker->content, "started"));
+	return json_flag(marker->content, "started");
 }
 
 /*
@@ -388,7 +386,7 @@ was_before(const struct marker *marker, const char *key, const char *name)
 static bool
 is_agent_file(const char *name)
 {
-	for (size_t i = 0; i < COUNT(agent_files); i++) {
+	for (size_t i = 0; i < COUNT_OF(agent_files); i++) {
 		if (fnmatch(agent_files[i], name, 0) == 0)
 			return true;
 	}
@@ -424,7 +422,7 @@ remove_agent_files(const struct marker *marker, const char *dir,
 		    strcmp(dir, marker->run_dir) == 0 &&
 		    strcmp(dir, marker->state_dir) != 0)
 			remove_flat(path, marker->path);
-		for (size_t k = 0; k < COUNT(agent_dirs); k++) {
+		for (size_t k = 0; k < COUNT_OF(agent_dirs); k++) {
 			if (strcmp(name, agent_dirs[k]) == 0)
 				remove_flat(path, marker->path);
 		}
@@ -464,7 +462,7 @@ marker_remove_conf(struct marker *marker, struct problem *problem)
 static void
 name_data_dir(const struct marker *marker, json_t *left)
 {
-	const char *path = message_text(marker->content, "data_dir", "");
+	const char *path = json_text(marker->content, "data_dir");
 
 	if (path[0] == '/' && directory_count(path, MATCH_CONTENTS) > 0 &&
 	    json_is_false(json_object_get(marker->content, "data_before")))
@@ -484,9 +482,9 @@ marker_remove_all(struct marker *marker, json_t *left,
 	for (int round = 0; round < 3; round++) {
 		for (size_t i = json_array_size(list); i-- > 0;) {
 			const json_t *entry = json_array_get(list, i);
-			const char *path = message_text(entry, "path", "");
-			bool directory = strcmp(message_text(entry, "kind",
-			    ""), "directory") == 0;
+			const char *path = json_text(entry, "path");
+			bool directory = strcmp(json_text(entry, "kind"),
+					     "directory") == 0;
 			int turn = !directory		      ? 0 :
 			    path_is_below(marker->path, path) ? 2 :
 								1;

@@ -7,11 +7,9 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/shorten.h"
@@ -23,11 +21,7 @@
 int
 problem_set(struct problem *problem, const char *format, ...)
 {
-	va_list ap;
-
-	va_start(ap, format);
-	shorten_vformat(problem->text, sizeof(problem->text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(problem->text, sizeof(problem->text), format);
 	problem->hint[0] = '\0';
 	return -1;
 }
@@ -35,11 +29,7 @@ problem_set(struct problem *problem, const char *format, ...)
 int
 problem_hint(struct problem *problem, const char *format, ...)
 {
-	va_list ap;
-
-	va_start(ap, format);
-	shorten_vformat(problem->hint, sizeof(problem->hint), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(problem->hint, sizeof(problem->hint), format);
 	return -1;
 }
 

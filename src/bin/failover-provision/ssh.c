@@ -23,6 +23,7 @@
 #include <libssh2.h>
 
 #include "lib/clock.h"
+#include "lib/ip_address.h"
 
 #define RESOLVE_MS	15000
 #define CONNECT_MS	10000	/* for each address */
@@ -101,55 +102,32 @@ resolve(const struct ssh_destination *to, struct problem *problem)
 }
 
 static int
-connect_one(const struct addrinfo *ai)
+connect_one(const struct addrinfo *list)
 {
-	struct pollfd pfd = { .events = POLLOUT };
-	int error = 0, on = 1, dead_ms = DEAD_LINK_MS, idle_s = 5;
-	socklen_t len = sizeof(error);
+	const int on = 1, dead_ms = DEAD_LINK_MS, idle_s = 5;
+	const int fd = ip_connect(list, CONNECT_MS);
 
-	pfd.fd = socket(ai->ai_family,
-	    ai->ai_socktype | SOCK_NONBLOCK | SOCK_CLOEXEC, ai->ai_protocol);
-	if (pfd.fd < 0)
+	if (fd < 0)
 		return -1;
-	if (connect(pfd.fd, ai->ai_addr, ai->ai_addrlen) != 0) {
-		if (errno == EINPROGRESS) {
-			error = poll(&pfd, 1, CONNECT_MS) == 1 ? 0 : ETIMEDOUT;
-			if (error == 0)
-				getsockopt(pfd.fd, SOL_SOCKET, SO_ERROR,
-				    &error, &len);
-		} else {
-			error = errno;
-		}
-		if (error != 0) {
-			close(pfd.fd);
-			errno = error;
-			return -1;
-		}
-	}
-	setsockopt(pfd.fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-	setsockopt(pfd.fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
-	setsockopt(pfd.fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
-	setsockopt(pfd.fd, IPPROTO_TCP, TCP_KEEPINTVL, &idle_s,
-	    sizeof(idle_s));
-	setsockopt(pfd.fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms,
+	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &idle_s, sizeof(idle_s));
+	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms,
 	    sizeof(dead_ms));
-	return pfd.fd;
+	return fd;
 }
 
 static int
 connect_host(const struct ssh_destination *to, struct problem *problem)
 {
 	struct addrinfo *list = resolve(to, problem);
-	int fd = -1, error = 0;
+	int fd, error;
 
 	if (list == NULL)
 		return -1;
-	for (struct addrinfo *ai = list; ai != NULL && fd < 0;
-	    ai = ai->ai_next) {
-		fd = connect_one(ai);
-		if (fd < 0)
-			error = errno;
-	}
+	fd = connect_one(list);
+	error = errno;
 	freeaddrinfo(list);
 	if (fd >= 0)
 		return fd;

@@ -32,6 +32,7 @@
 #include "job.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
+#include "lib/json_text.h"
 #include "lib/marker.h"
 #include "marker.h"
 #include "message.h"
@@ -353,7 +354,7 @@ install_tls(struct job *job, const char *cert, struct problem *problem)
 static int
 make_places(struct job *job, struct problem *problem)
 {
-	const char *wal_dir = message_text(job->copy, "wal_dir", "");
+	const char *wal_dir = json_text(job->copy, "wal_dir");
 	char path[CONF_PATH_MAX], places[PLACES_SIZE];
 	const json_t *entry;
 	size_t i, len = 0;
@@ -376,7 +377,7 @@ make_places(struct job *job, struct problem *problem)
 		    problem) != 0)
 			return -1;
 		len += (size_t)snprintf(places + len, sizeof(places) - len,
-		    "%s %s\n", message_text(entry, "oid", "0"), path);
+		    "%s %s\n", json_text_or(entry, "oid", "0"), path);
 		if (len >= sizeof(places))
 			return problem_set(problem, "the source has too many "
 			    "tablespaces");
@@ -413,7 +414,7 @@ static json_t *
 do_install(struct job *job, const json_t *request, struct findings *findings,
     struct problem *problem)
 {
-	const char *cert = message_text(request, "cert", "");
+	const char *cert = json_text(request, "cert");
 	char said[2 * CONF_PATH_MAX + 128];
 
 	(void)findings;
@@ -562,7 +563,7 @@ tell_worker(const struct finding *finding)
 json_t *
 target_serve(const json_t *request, bool plain, struct problem *problem)
 {
-	const char *op = message_text(request, "op", "");
+	const char *op = json_text(request, "op");
 	struct findings findings = { 0 };
 	json_t *answer = NULL;
 	struct job *job;

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "argv.h"
+#include "lib/json_text.h"
 #include "lib/tunables.h"
 
 #define READY_MS	30000
@@ -162,7 +163,7 @@ expect(struct tunnel *tunnel, const char *type, struct problem *problem)
 	if (rc <= 0)
 		return rc < 0 ? rc : explain_end(tunnel, problem);
 	message = message_parse(line, &ignored);
-	rc = strcmp(message_text(message, "type", ""), type);
+	rc = strcmp(json_text(message, "type"), type);
 	json_decref(message);
 	if (rc == 0)
 		return 0;

@@ -11,13 +11,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "argv.h"
 #include "check.h"
+#include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/file.h"
+#include "lib/json_text.h"
 #include "lib/marker.h"
 #include "postgres/untouched.h"
 
@@ -65,7 +66,6 @@ is_debian(const char *data_dir, char version[16], char name[64])
 static void
 await_unit(const char *data_dir)
 {
-	const struct timespec pause = { .tv_nsec = UNIT_PAUSE_MS * 1000000L };
 	char unit[128], version[16], name[64], state[64], errmsg[ERRMSG_MAX];
 	const char *const argv[] = { "systemctl", "show", "--property",
 		"ActiveState", "--value", unit, NULL };
@@ -81,7 +81,7 @@ await_unit(const char *data_dir)
 		    strncmp(state, "inactive", 8) == 0 ||
 		    strncmp(state, "failed", 6) == 0)
 			return;
-		nanosleep(&pause, NULL);
+		clock_pause_ms(UNIT_PAUSE_MS);
 	}
 }
 
@@ -278,8 +278,8 @@ bool
 unused_directory(const struct marker *marker, char data_dir[CONF_PATH_MAX])
 {
 	snprintf(data_dir, CONF_PATH_MAX, "%s",
-	    message_text(marker->content, "unused", ""));
-	return json_is_true(json_object_get(marker->content, "unused_ran"));
+	    json_text(marker->content, "unused"));
+	return json_flag(marker->content, "unused_ran");
 }
 
 void

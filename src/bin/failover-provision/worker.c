@@ -63,7 +63,7 @@ static int
 copy_key(const json_t *object, const char *key, char *to, size_t size,
     const char *fallback, struct problem *problem)
 {
-	const char *text = message_text(object, key, fallback);
+	const char *text = json_text_or(object, key, fallback);
 
 	if (strlen(text) >= size)
 		return problem_set(problem, "provisioning job field \"%s\" is "
@@ -93,7 +93,7 @@ is_witness(const json_t *job)
 		if (strncmp(key, "postgresql.", 11) == 0)
 			return false;
 	}
-	return json_integer_value(json_object_get(facts, "pg_major")) == 0;
+	return json_number_of(facts, "pg_major") == 0;
 }
 
 static int
@@ -103,8 +103,8 @@ read_destination(struct worker *worker, struct problem *problem)
 	const json_t *conf = json_object_get(job, "conf");
 	const json_t *files = json_object_get(job, "known_hosts"), *entry;
 	struct ssh_destination *to = &worker->to;
-	json_int_t port = json_integer_value(json_object_get(job, "port"));
-	const char *node = message_text(conf, "node", "");
+	json_int_t port = json_number_of(job, "port");
+	const char *node = json_text(conf, "node");
 	char at[16] = "";
 	bool named;
 	size_t i;
@@ -128,7 +128,7 @@ read_destination(struct worker *worker, struct problem *problem)
 		    to->host, (int)port);
 	if (to->user[0] == '\0' || to->key_file[0] == '\0' ||
 	    !conf_is_name(to->cluster) || !conf_is_name(node) ||
-	    message_text(job, "job", "")[0] == '\0')
+	    json_text(job, "job")[0] == '\0')
 		return problem_set(problem, "the provisioning job is missing "
 		    "one of the required fields (job, user, ssh_key, "
 		    "conf.cluster, conf.node)");
@@ -206,22 +206,20 @@ read_hello(struct worker *worker, struct problem *problem)
 	if (rc == 0)
 		return no_hello(worker, NULL, problem);
 	hello = message_parse(line, &ignored);
-	if (hello == NULL ||
-	    strcmp(message_text(hello, "type", ""), "hello") != 0 ||
-	    strcmp(message_text(hello, "program", ""),
-	    "failover-provision") != 0) {
+	if (hello == NULL || strcmp(json_text(hello, "type"), "hello") != 0 ||
+	    strcmp(json_text(hello, "program"), "failover-provision") != 0) {
 		/* The parser has not changed the line. */
 		rc = no_hello(worker, line, problem);
-	} else if (json_integer_value(json_object_get(hello, "protocol")) !=
-	    TARGET_PROTOCOL) {
-		rc = problem_set(problem, "host \"%s\" has failoverd %.32s, "
-		    "but this node has " FAILOVERD_VERSION, worker->to.host,
-		    message_text(hello, "version", "?"));
+	} else if (json_number_of(hello, "protocol") != TARGET_PROTOCOL) {
+		rc = problem_set(problem,
+		    "host \"%s\" has failoverd %.32s, "
+		    "but this node has " FAILOVERD_VERSION,
+		    worker->to.host, json_text_or(hello, "version", "?"));
 		problem_hint(problem, "Install the same version of failoverd "
 		    "on both hosts.");
 	} else {
 		rc = 0;
-		if (!json_is_true(json_object_get(hello, "forced")))
+		if (!json_flag(hello, "forced"))
 			warn("the cluster's SSH key is not limited to "
 			    "failover-provision on that host: the key can run "
 			    "any command there", "Add "
@@ -259,11 +257,13 @@ static void
 take_error(struct worker *worker, const json_t *answer,
     struct problem *problem)
 {
-	problem_set(problem, "%s: %s", message_text(json_object_get(
-	    worker->steps.job, "conf"), "node", worker->to.host),
-	    message_text(answer, "text", "failover-provision failed without an "
-	    "error message"));
-	problem_hint(problem, "%s", message_text(answer, "hint", ""));
+	problem_set(problem, "%s: %s",
+	    json_text_or(json_object_get(worker->steps.job, "conf"), "node",
+		worker->to.host),
+	    json_text_or(answer, "text",
+		"failover-provision failed without an "
+		"error message"));
+	problem_hint(problem, "%s", json_text(answer, "hint"));
 }
 
 /* What the other host says reaches a terminal in the end. */
@@ -273,7 +273,7 @@ clean_texts(json_t *answer)
 	static const char *const keys[] = { "text", "hint" };
 
 	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
-		const char *text = message_text(answer, keys[i], NULL);
+		const char *text = json_text_or(answer, keys[i], NULL);
 		char *copy = text == NULL ? NULL : strdup(text);
 
 		if (copy == NULL)
@@ -318,7 +318,7 @@ ask_host(void *arg, json_t *job, const char *wanted, int timeout_ms,
 		if (answer == NULL)
 			break;
 		clean_texts(answer);
-		type = message_text(answer, "type", "");
+		type = json_text(answer, "type");
 		if (strcmp(type, wanted) == 0)
 			return answer;
 		if (strcmp(type, "finding") == 0) {
@@ -378,11 +378,12 @@ ask_admission(void *arg, json_t *request, struct problem *problem)
 		problem_set(problem, "the agent exited before it signed the "
 		    "certificate of the new node");
 	answer = rc == 1 ? message_parse(line, problem) : NULL;
-	if (answer == NULL || message_text(answer, "cert", "")[0] != '\0')
+	if (answer == NULL || json_text(answer, "cert")[0] != '\0')
 		return answer;
-	problem_set(problem, "%s", message_text(answer, "text",
-	    "the agent did not sign the certificate of the new node"));
-	problem_hint(problem, "%s", message_text(answer, "hint", ""));
+	problem_set(problem, "%s",
+	    json_text_or(answer, "text",
+		"the agent did not sign the certificate of the new node"));
+	problem_hint(problem, "%s", json_text(answer, "hint"));
 	json_decref(answer);
 	return NULL;
 }
@@ -402,12 +403,10 @@ wants_tunnel(const struct worker *worker, struct way *way)
 	const json_t *wanted = json_object_get(worker->steps.job, "tunnel");
 
 	memset(way, 0, sizeof(*way));
-	way->port = (int)json_integer_value(json_object_get(wanted,
-	    "port"));
-	snprintf(way->host, sizeof(way->host), "%s",
-	    message_text(wanted, "host", ""));
+	way->port = (int)json_number_of(wanted, "port");
+	snprintf(way->host, sizeof(way->host), "%s", json_text(wanted, "host"));
 	snprintf(way->host_port, sizeof(way->host_port), "%.15s",
-	    message_text(wanted, "host_port", ""));
+	    json_text(wanted, "host_port"));
 	return way->port > 0;
 }
 
@@ -475,9 +474,9 @@ run_job(struct worker *worker, const char *op, struct problem *problem)
 	    wants_tunnel(worker, &way))
 		rc = carry(worker, &way, problem);
 	snprintf(text, sizeof(text), "%s: %s", worker->to.host,
-	    worker->undoing ? message_text(answer, "text", "") :
-	    strcmp(op, "check") == 0 ? "ready for the new node" :
-	    "the agent is running");
+	    worker->undoing		 ? json_text(answer, "text") :
+		strcmp(op, "check") == 0 ? "ready for the new node" :
+					   "the agent is running");
 	json_decref(answer);
 	return rc == 0 ? finish(worker, text) : give_up(worker, problem);
 }
@@ -506,7 +505,7 @@ worker_run(void)
 		worker->steps.job = message_parse(line, &problem);
 	if (worker->steps.job != NULL) {
 		snprintf(op, sizeof(op), "%s",
-		    message_text(worker->steps.job, "op", ""));
+		    json_text(worker->steps.job, "op"));
 		if (strcmp(op, "provision") != 0 && strcmp(op, "undo") != 0 &&
 		    strcmp(op, "check") != 0 && strcmp(op, "tunnel") != 0)
 			problem_set(&problem, "unknown type of provisioning "

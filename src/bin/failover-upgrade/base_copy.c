@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "core/wal_file.h"
 #include "lib/directory.h"
 #include "lib/file.h"
@@ -96,9 +97,8 @@ is_left_out(const char *relative, const char *name)
 		"tablespace_map", "standby.signal", "recovery.signal",
 		STAGE_NAME, CONTROL };
 
-	for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
-		if (strncmp(relative, prefixes[i], strlen(prefixes[i])) == 0)
-			return true;
+	if (text_starts_with_any(relative, prefixes, COUNT_OF(prefixes)))
+		return true;
 	return strncmp(name, "pgsql_tmp", 9) == 0 ||
 	    strncmp(name, "pg_internal.init", 16) == 0;
 }

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "core/wal_file.h"
 #include "lib/directory.h"
 #include "postgres/data_rule.h"
@@ -36,12 +37,6 @@ file_list_version_name(const struct upgrade_side *side, char name[32])
 }
 
 static bool
-starts_with(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
-static bool
 is_left_out(const struct file_list *list, const char *relative,
     const char *name)
 {
@@ -49,21 +44,21 @@ is_left_out(const struct file_list *list, const char *relative,
 	const char *below = strchr(relative, '/');
 	char own[32];
 
-	if (starts_with(relative, "pg_tblspc/") &&
+	if (text_starts(relative, "pg_tblspc/") &&
 	    strchr(below + 1, '/') == name - 1)
 		return strcmp(name,
 			   file_list_version_name(&list->run->marker.to,
 			       own)) != 0;
-	if (starts_with(relative, "pg_wal/"))
+	if (text_starts(relative, "pg_wal/"))
 		return strcmp(name, list->wal) != 0 &&
 		    strcmp(name, "archive_status") != 0 &&
 		    strcmp(name, "summaries") != 0;
 	return !data_rule_is_database(&rule, relative) ||
-	    starts_with(relative, "postmaster.") ||
-	    starts_with(relative, "pg_replslot/") ||
-	    starts_with(relative, "pg_stat/") ||
-	    starts_with(name, "pg_internal.init") ||
-	    starts_with(name, "pgsql_tmp");
+	    text_starts(relative, "postmaster.") ||
+	    text_starts(relative, "pg_replslot/") ||
+	    text_starts(relative, "pg_stat/") ||
+	    text_starts(name, "pg_internal.init") ||
+	    text_starts(name, "pgsql_tmp");
 }
 
 /* Recovery keeps only the init fork of an unlogged relation. */

@@ -1,7 +1,6 @@
 /*
  * findings.c - reports what a dry run has found to the agent.
  */
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -26,11 +25,8 @@ finding_obstacle(struct upgrade_run *run, const char *remedy,
     const char *format, ...)
 {
 	char text[ERRMSG_MAX];
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	if (run->obstacles++ == 0)
 		shorten_copy(run->errmsg, sizeof(run->errmsg), text);
 	finding_print(json_pack("{s:o,s:o}", "obstacle", control_text(text),
@@ -41,10 +37,7 @@ void
 finding_remark(const char *format, ...)
 {
 	char text[ERRMSG_MAX];
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	finding_print(json_pack("{s:o}", "note", control_text(text)));
 }

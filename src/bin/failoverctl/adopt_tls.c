@@ -8,7 +8,6 @@
  */
 #include "adopt_tls.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 #include "core/shorten.h"
@@ -23,11 +22,8 @@ __attribute__((format(printf, 3, 4))) static void
 add_note(const struct cli *cli, json_t *report, const char *format, ...)
 {
 	char text[2 * ERRMSG_MAX];
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	cli_say(cli_has(cli, "--dry-run") && !cli->json ? stdout : stderr,
 	    text);
 	json_array_append_new(json_object_get(report, "notes"),

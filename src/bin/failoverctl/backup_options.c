@@ -94,7 +94,7 @@ use_s3_settings(const json_t *found, json_t *spec)
 {
 	static const char *const names[][2] = { { "endpoint", "s3-endpoint" },
 		{ "region", "s3-region" } };
-	json_t *options = backup_part(spec, "options");
+	json_t *options = json_child(spec, "options");
 	const bool use = json_text(found, "endpoint")[0] != '\0' &&
 	    json_object_get(options, "s3-endpoint") == NULL &&
 	    !has_stored_secret(spec);
@@ -124,7 +124,7 @@ static void
 use_credentials(const json_t *found, const char *path, json_t *spec)
 {
 	json_t *given = json_object_get(found, "secrets");
-	json_t *secrets = backup_part(spec, "secrets");
+	json_t *secrets = json_child(spec, "secrets");
 	const json_t *key = json_object_get(given, REPOSITORY_KEY);
 
 	if (json_object_get(found, "profile") != NULL)
@@ -242,9 +242,9 @@ ask_secret(const char *question, const char *name, json_t *secrets)
 static int
 need_credentials(struct cli *cli, json_t *spec, struct answer *answer)
 {
-	json_t *secrets = backup_part(spec, "secrets");
+	json_t *secrets = json_child(spec, "secrets");
 	const bool has_id = json_object_get(secrets, "s3-key") != NULL;
-	const bool has_type = json_object_get(backup_part(spec, "options"),
+	const bool has_type = json_object_get(json_child(spec, "options"),
 				  "s3-key-type") != NULL;
 
 	if (!is_s3(spec) || has_stored_secret(spec))
@@ -334,7 +334,7 @@ warn_if_ignored(const char *name, const json_t *spec)
 static int
 read_options(const struct cli *cli, json_t *spec, struct answer *answer)
 {
-	json_t *options = backup_part(spec, "options"), *given = json_object();
+	json_t *options = json_child(spec, "options"), *given = json_object();
 	bool overridden = false;
 	const char *name;
 	json_t *value;
@@ -367,7 +367,7 @@ int
 backup_read_access(struct cli *cli, json_t *spec, struct answer *answer)
 {
 	const char *key_file = cli_value(cli, "--key-file");
-	json_t *secrets = backup_part(spec, "secrets");
+	json_t *secrets = json_child(spec, "secrets");
 
 	if (cli_has(cli, "--stanza"))
 		json_object_set_new(spec, "stanza",

@@ -334,8 +334,9 @@ cli_call(struct cli *cli, const char *cmd, json_t *args, const char *look,
 	if (args != NULL && cli_has(cli, "--force"))
 		json_object_set_new(args, "force", json_true());
 	if (request.timeout_ms == 0 && look == NULL)
-		request.timeout_ms = json_is_true(json_object_get(args,
-		    "dry_run")) ? CHECK_TIMEOUT_MS : LOOK_TIMEOUT_MS;
+		request.timeout_ms = json_flag(args, "dry_run") ?
+		    CHECK_TIMEOUT_MS :
+		    LOOK_TIMEOUT_MS;
 	if (cli_find_socket(cli, answer) == 0) {
 		request.socket = cli->socket;
 		request.unit = cli->unit;

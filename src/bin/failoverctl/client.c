@@ -8,12 +8,10 @@
 #include "client.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/shorten.h"
 #include "host/launch.h"
@@ -38,11 +36,8 @@ answer_set(struct answer *answer, int exit, const char *hint,
     const char *format, ...)
 {
 	char text[ANSWER_TEXT_MAX], clean[ANSWER_TEXT_MAX] = "";
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	text_clean(text);
 	if (hint != NULL)
 		snprintf(clean, sizeof(clean), "%s", hint);
@@ -64,10 +59,7 @@ answer_clear(struct answer *answer)
 const char *
 answer_text(const struct answer *answer)
 {
-	const char *text = json_string_value(json_object_get(answer->object,
-	    "text"));
-
-	return text != NULL ? text : "";
+	return json_text(answer->object, "text");
 }
 
 const char *

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/limits.h"
+#include "core/texts.h"
 #include "lib/json_text.h"
 #include "takeover/manager_account.h"
 #include "text.h"
@@ -21,17 +22,9 @@ text_adopt_unpaused(json_t *previews)
 
 	json_object_foreach(previews, node, preview)
 		if (strcmp(json_text(preview, "manager"), "Patroni") == 0 &&
-		    !json_is_true(json_object_get(preview, "paused")))
+		    !json_flag(preview, "paused"))
 			return node;
 	return NULL;
-}
-
-static void
-append(char *line, size_t size, const char *first, const char *second)
-{
-	size_t len = strlen(line);
-
-	snprintf(line + len, size - len, "%s%s", first, second);
 }
 
 bool
@@ -42,18 +35,19 @@ text_adopt_running(json_t *previews, char *text, size_t size)
 	json_t *preview;
 
 	json_object_foreach(previews, node, preview) {
-		if (!json_is_true(json_object_get(preview, "runs")))
+		if (!json_flag(preview, "runs"))
 			continue;
 		if (first == NULL) {
 			first = preview;
 			snprintf(text, size, "%s to stop on",
 			    json_text(preview, "manager"));
 		}
-		append(text, size, first == preview ? " " : ", ", node);
+		text_append(text, size, "%s%s", first == preview ? " " : ", ",
+		    node);
 	}
 	if (first == NULL)
 		return false;
-	append(text, size,
+	text_append(text, size, "%s%s",
 	    strncmp(json_text(first, "end"), "systemctl", 9) == 0 ?
 		"; to stop it, run as root on each node listed: " :
 		"; to stop it: ",
@@ -79,8 +73,10 @@ join(char *line, const char *prefix, const json_t *words)
 	size_t i;
 
 	for (i = 0; i < json_array_size(words); i++) {
-		append(line, LINE_SIZE, line[0] != '\0' ? ", " : "", prefix);
-		append(line, LINE_SIZE, prefix[0] != '\0' ? " " : "",
+		text_append(line, LINE_SIZE, "%s%s",
+		    line[0] != '\0' ? ", " : "", prefix);
+		text_append(line, LINE_SIZE, "%s%s",
+		    prefix[0] != '\0' ? " " : "",
 		    json_is_string(json_array_get(words, i)) ?
 			json_string_value(json_array_get(words, i)) :
 			"?");
@@ -108,17 +104,6 @@ print_lines(FILE *out, const char *title, const char *text)
 		snprintf(line, sizeof(line), "%.*s", (int)len, text);
 		print_line(out, title, line);
 	}
-}
-
-static bool
-contains(const json_t *list, const json_t *wanted)
-{
-	size_t i;
-
-	for (i = 0; i < json_array_size(list); i++)
-		if (json_equal(json_array_get(list, i), wanted))
-			return true;
-	return false;
 }
 
 /*
@@ -149,7 +134,8 @@ print_account(FILE *out, const char *node, const json_t *preview,
 	json_array_foreach(account, i, entry) {
 		if (preview != own &&
 		    (strcmp(json_text(entry, "fate"), "not kept") != 0 ||
-			contains(json_object_get(own, "configuration"), entry)))
+			json_contains(json_object_get(own, "configuration"),
+			    entry)))
 			continue;
 		if (title[0] != '\0')
 			print_line(out, "  ", title);
@@ -172,13 +158,14 @@ print_head(FILE *out, const char *node, json_t *previews)
 						   "no failover manager was "
 						   "found");
 	if (json_text(own, "version")[0] != '\0')
-		append(line, sizeof(line), " ", json_text(own, "version"));
+		text_append(line, sizeof(line), "%s%s", " ",
+		    json_text(own, "version"));
 	if (text_adopt_unpaused(previews) != NULL)
-		append(line, sizeof(line),
+		text_append(line, sizeof(line), "%s%s",
 		    "; first run: ", "patronictl pause --wait");
 	else if (text_adopt_running(previews, running, sizeof(running)))
-		append(line, sizeof(line), "; adoption will wait for ",
-		    running);
+		text_append(line, sizeof(line), "%s%s",
+		    "; adoption will wait for ", running);
 	print_line(out, "", line);
 }
 

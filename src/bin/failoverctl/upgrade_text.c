@@ -7,6 +7,7 @@
 
 #include "core/limits.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/json_text.h"
 #include "text.h"
 
@@ -17,11 +18,10 @@ static const char *
 join_names(const json_t *names, char text[NAMES_SIZE])
 {
 	const size_t count = json_array_size(names);
-	size_t len = 0;
 
 	text[0] = '\0';
 	for (size_t i = 0; i < count && i < MEMBERS_MAX; i++)
-		len += (size_t)snprintf(text + len, NAMES_SIZE - len, "%s%.*s",
+		text_append(text, NAMES_SIZE, "%s%.*s",
 		    i == 0	       ? "" :
 			i + 1 == count ? " and " :
 					 ", ",
@@ -88,11 +88,11 @@ print_nodes(FILE *out, json_t *data)
 		fprintf(out, "; %s stays on %lld, stopped, as the way back\n",
 		    kept, (long long)json_number_of(data, "major"));
 	else
-		fputs(json_is_true(json_object_get(data, "has_backup")) ?
+		fputs(json_flag(data, "has_backup") ?
 			"; the way back is a restore to a time before\n" :
 			"; there is no way back\n",
 		    out);
-	if (json_is_true(json_object_get(data, "kept_is_needed")))
+	if (json_flag(data, "kept_is_needed"))
 		fprintf(out,
 		    "  too few standbys remain, so commits are not replicated "
 		    "synchronously until %s has followed\n",
@@ -131,9 +131,8 @@ upgrade_print_plan(FILE *out, json_t *data)
 	fprintf(out, "  writes pause for about %s, %s at most; %s\n",
 	    text_duration(pause, json_number_of(data, "pause_ms")),
 	    text_duration(most, json_number_of(data, "max_pause_ms")),
-	    json_is_true(json_object_get(data, "has_poolers")) ?
-		"PgBouncer holds its clients" :
-		"all sessions are closed");
+	    json_flag(data, "has_poolers") ? "PgBouncer holds its clients" :
+					     "all sessions are closed");
 	print_nodes(out, data);
 	upgrade_print_notes(out, data);
 	json_array_foreach(json_object_get(json_object_get(data, "losses"),
@@ -141,7 +140,7 @@ upgrade_print_plan(FILE *out, json_t *data)
 	    i, result)
 		if (json_is_string(result))
 			print_clean(out, "  ", "", json_string_value(result));
-	if (json_is_true(json_object_get(data, "own_archive")))
+	if (json_flag(data, "own_archive"))
 		fputs(
 		    "  for you afterwards: tell your archive about the new "
 		    "version, and take a base backup\n",

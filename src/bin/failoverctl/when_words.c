@@ -11,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/texts.h"
 #include "core/typed.h"
 #include "when_internal.h"
 
@@ -330,7 +331,7 @@ spell_numbers(char *text, char *out, size_t size)
 		known = position(word, strlen(word),
 		    "and a an one two three four five six seven eight nine ten "
 		    "eleven twelve fifteen twenty thirty");
-		snprintf(out + strlen(out), size - strlen(out), " %s",
+		text_append(out, size, " %s",
 		    known != UNSET ? numbers[known] : word);
 	}
 }

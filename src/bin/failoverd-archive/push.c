@@ -235,7 +235,7 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 	    (json_int_t)st.st_size);
 	answer = agent_ask(socket_path, "archive", json_incref(file));
 	wanted = !json_is_false(json_object_get(answer, "push"));
-	twice = json_is_true(json_object_get(answer, "twice"));
+	twice = json_flag(answer, "twice");
 	if (answer == NULL || !wanted) {
 		json_decref(answer);
 		json_decref(file);

@@ -106,7 +106,6 @@ is_in_set(const struct agent *agent)
 {
 	const struct state *state = &agent->local.state;
 	const struct reign *reign = state_reign(state);
-	uint8_t i;
 
 	if (reign == NULL || reign->primary_id == local_self(&agent->local) ||
 	    local_coordinator(&agent->local) == 0 || state->watch.on ||
@@ -115,10 +114,8 @@ is_in_set(const struct agent *agent)
 	/* Who is to be primary may need this node's answers, or name it. */
 	if (state_phase(state) != REIGN_OPEN)
 		return true;
-	for (i = 0; i < state->sync.count; i++)
-		if (state->sync.names[i].member_id == local_self(&agent->local))
-			return true;
-	return !state->sync_settled;
+	return sync_list_names(&state->sync, local_self(&agent->local)) ||
+	    !state->sync_settled;
 }
 
 static void

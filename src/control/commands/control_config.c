@@ -13,6 +13,7 @@
 #include "control_sites.h"
 #include "core/archive_command.h"
 #include "core/decide.h"
+#include "core/texts.h"
 #include "health/check_round.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
@@ -178,7 +179,7 @@ archive_checked(void *arg, json_t *nodes)
 	const json_t *node, *checks, *check;
 	struct request *r = arg;
 	char hint[ERRMSG_MAX] = "";
-	size_t i, j, len = 0;
+	size_t i, j;
 
 	if (request_release(r)) {
 		json_decref(nodes);
@@ -187,25 +188,23 @@ archive_checked(void *arg, json_t *nodes)
 	for (i = 0; i < json_array_size(nodes); i++) {
 		node = json_array_get(nodes, i);
 		checks = json_object_get(node, "checks");
-		for (j = 0; j < json_array_size(checks) && len <
-		    sizeof(hint); j++) {
+		for (j = 0; j < json_array_size(checks); j++) {
 			check = json_array_get(checks, j);
 			if (strcmp(json_text(check, "check"), check_name(
 			    CHECK_ARCHIVE)) == 0 && strcmp(json_text(check,
 			    "level"), "pass") != 0)
-				len += (size_t)snprintf(hint + len,
-				    sizeof(hint) - len, "%s%s: %s. %s",
-				    len > 0 ? " " : "", json_text(node, "name"),
-				    json_text(check, "text"), json_text(check,
-				    "fix"));
+				text_join(hint, sizeof(hint), " ", "%s: %s. %s",
+				    json_text(node, "name"),
+				    json_text(check, "text"),
+				    json_text(check, "fix"));
 		}
 	}
 	json_decref(nodes);
-	if (len < sizeof(hint) && strstr(r->local->state.settings.archive_command,
-	    "archive-push") != NULL)
-		snprintf(hint + len, sizeof(hint) - len, "%spgBackRest is run with "
-		    "archive-async off; see failover-archive(7).",
-		    len > 0 ? " " : "");
+	if (strstr(r->local->state.settings.archive_command, "archive-push") !=
+	    NULL)
+		text_join(hint, sizeof(hint), " ",
+		    "pgBackRest is run with "
+		    "archive-async off; see failover-archive(7).");
 	request_done(r, hint, "changed");
 }
 

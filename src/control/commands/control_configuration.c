@@ -135,7 +135,7 @@ facts_text(struct file_request *f)
 		fail(f->errmsg, "this node has no data directory");
 	else
 		facts = configuration_node_facts(&f->pg,
-		    json_is_true(json_object_get(f->args, "rules")), f->errmsg);
+		    json_flag(f->args, "rules"), f->errmsg);
 	text = facts != NULL ? configuration_dump(facts) : NULL;
 	json_decref(facts);
 	return text;
@@ -164,8 +164,7 @@ check_stored(struct file_request *f)
 {
 	json_t *document, *data = NULL;
 
-	if (f->pg.major == 0 ||
-	    !json_is_true(json_object_get(f->args, "check")))
+	if (f->pg.major == 0 || !json_flag(f->args, "check"))
 		return json_object();
 	document = configuration_store_load(f->state_dir, &f->id, f->errmsg);
 	if (document != NULL)
@@ -188,7 +187,7 @@ store_piece(struct file_request *f)
 	STOP_POINT(f->state_dir, "configuration-stored");
 	data = check_stored(f);
 	if (data == NULL || json_object_get(data, "objections") != NULL ||
-	    json_is_true(json_object_get(f->args, "dry_run")))
+	    json_flag(f->args, "dry_run"))
 		configuration_store_discard(f->state_dir, &f->id);
 	return data;
 }

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "control_sites.h"
+#include "core/texts.h"
 #include "core/write_rate.h"
 #include "execute/execute.h"
 #include "membership/link_ping.h"
@@ -44,7 +45,6 @@ static void
 tell_gone(const struct local *local, struct loss *loss)
 {
 	const struct state *state = &local->state;
-	size_t len = 0;
 	uint32_t i;
 
 	for (i = 0; i < state->member_count; i++) {
@@ -56,10 +56,8 @@ tell_gone(const struct local *local, struct loss *loss)
 		    member->name, member->address, link_ping_reaches(local,
 		    member->name) ? "; it is responding now, and will have to "
 		    "be cloned again" : "");
-		if (len < sizeof(loss->gone))
-			len += (size_t)snprintf(loss->gone + len,
-			    sizeof(loss->gone) - len, "%s%s", len > 0 ? ", " :
-			    "", member->name);
+		text_join(loss->gone, sizeof(loss->gone), ", ", "%s",
+		    member->name);
 	}
 }
 

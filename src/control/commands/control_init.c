@@ -8,6 +8,7 @@
 #include "../control_internal.h"
 #include "backup/backups.h"
 #include "core/sites.h"
+#include "core/texts.h"
 #include "execute/execute.h"
 #include "health/check_backups.h"
 #include "host/provision.h"
@@ -70,15 +71,13 @@ watch_init(struct request *r)
 		snprintf(text, sizeof(text),
 		    "the cluster is created and its primary accepts writes");
 		if (!monotime_is_never(r->membership->bootstrap.adopt_stopped))
-			snprintf(text + strlen(text),
-			    sizeof(text) - strlen(text),
+			text_append(text, sizeof(text),
 			    "; service was interrupted for %.1f s",
 			    (double)monotime_diff_ms(r->local->now,
 				r->membership->bootstrap.adopt_stopped) /
 				1000);
 		if (request_text_arg(r, "from_backup")[0] != '\0')
-			snprintf(text + strlen(text),
-			    sizeof(text) - strlen(text),
+			text_append(text, sizeof(text),
 			    ". This cluster has the same system identifier as "
 			    "the original database. If the original is still "
 			    "in use, never let the two share a WAL archive or "

@@ -18,12 +18,8 @@
 static bool
 is_counted_on(const struct state *state, const struct member *member)
 {
-	uint8_t i;
-
-	for (i = 0; i < state->sync.count; i++)
-		if (state->sync.names[i].member_id == member->id)
-			return true;
-	return !state->sync_settled;
+	return sync_list_names(&state->sync, member->id) ||
+	    !state->sync_settled;
 }
 
 /* A required standby stays listed while no other can take its place. */

@@ -3,23 +3,11 @@
  * failover off and on.
  */
 #include <stdio.h>
-#include <time.h>
 
 #include "../control_internal.h"
+#include "lib/clock.h"
 
 #define PAUSE_MAX_S (30LL * 24 * 3600)
-
-/* Formats "until 2026-03-01 02:30" in the time zone of this node. */
-static void
-until_text(int64_t until_us, char *text, size_t size)
-{
-	time_t seconds = (time_t)(until_us / 1000000);
-	struct tm tm;
-
-	if (localtime_r(&seconds, &tm) == NULL ||
-	    strftime(text, size, "until %Y-%m-%d %H:%M", &tm) == 0)
-		text[0] = '\0';
-}
 
 static void
 pause_changed(struct request *r)
@@ -27,7 +15,8 @@ pause_changed(struct request *r)
 	int64_t until_us = r->local->state.paused_until_us;
 	char until[64];
 
-	until_text(until_us, until, sizeof(until));
+	clock_local_text(until, sizeof(until), "until %Y-%m-%d %H:%M",
+	    until_us / 1000000);
 	if (until_us != 0)
 		request_done(r, NULL,
 		    "automatic failover is paused %s, or until \"failoverctl "

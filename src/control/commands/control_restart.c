@@ -15,6 +15,7 @@
 #include "core/liveness.h"
 #include "core/pending.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 
 /* What is to be restarted. */
 struct restart {
@@ -154,33 +155,37 @@ say_what(const struct state *state, const struct restart *restart, char *text,
     size_t size)
 {
 	uint32_t primary = state_reign(state)->primary_id;
-	size_t len = (size_t)snprintf(text, size, "PostgreSQL would be "
-	    "restarted on ");
 	bool first = true;
 	uint8_t i, pass;
 
+	snprintf(text, size,
+	    "PostgreSQL would be "
+	    "restarted on ");
 	/* The primary where its turn is. */
 	for (pass = 0; pass < 2; pass++)
-		for (i = 0; i < restart->job.left_count && len < size; i++) {
+		for (i = 0; i < restart->job.left_count; i++) {
 			if ((restart->job.left[i] == primary) !=
 			    (pass == (restart->job.primary !=
 			    RESTART_IN_PLACE_FIRST)))
 				continue;
-			len += (size_t)snprintf(text + len, size - len,
-			    "%s%s", first ? "" : ", ",
+			text_append(text, size, "%s%s", first ? "" : ", ",
 			    state_name(restart->job.left[i], state));
 			first = false;
 		}
-	if (len < size && restart->with_primary)
-		len += (size_t)snprintf(text + len, size - len,
+	if (restart->with_primary)
+		text_append(text, size,
 		    restart->job.primary != RESTART_HAND_OVER ?
-		    "; %s is the primary and is restarted in place: all its "
-		    "connections are closed, and writes are unavailable during "
-		    "the restart" :
-		    "; a standby takes over from %s first, which briefly "
-		    "interrupts writes", state_name(primary, state));
-	if (len < size && restart->job.alone)
-		snprintf(text + len, size - len, "; commits wait while a "
+			"; %s is the primary and is restarted in place: all "
+			"its "
+			"connections are closed, and writes are unavailable "
+			"during "
+			"the restart" :
+			"; a standby takes over from %s first, which briefly "
+			"interrupts writes",
+		    state_name(primary, state));
+	if (restart->job.alone)
+		text_append(text, size,
+		    "; commits wait while a "
 		    "standby restarts, because no other standby can "
 		    "acknowledge them");
 }

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "../control_internal.h"
+#include "core/texts.h"
 #include "health/check.h"
 #include "core/liveness.h"
 #include "lib/file.h"
@@ -37,7 +38,7 @@ keys_left(const struct state *state, const json_t *members, char *names,
 	const struct member *member;
 	const json_t *id;
 	unsigned left = 0;
-	size_t i, len = 0;
+	size_t i;
 
 	names[0] = '\0';
 	json_array_foreach(members, i, id) {
@@ -45,9 +46,7 @@ keys_left(const struct state *state, const json_t *members, char *names,
 		    (uint32_t)json_integer_value(id));
 		if (member == NULL || member->key_ordered == 0)
 			continue;
-		if (len < size)
-			len += (size_t)snprintf(names + len, size - len,
-			    "%s%s", left > 0 ? ", " : "", member->name);
+		text_join(names, size, ", ", "%s", member->name);
 		left++;
 	}
 	return left;

@@ -9,6 +9,7 @@
 #include "../control_forecast.h"
 #include "core/shorten.h"
 #include "core/sites.h"
+#include "core/texts.h"
 
 /* Writes the names of all sites except one, and returns text. */
 static const char *
@@ -21,7 +22,7 @@ other_sites(const struct state *state, const char *except,
 	memset(text, 0, SITE_TEXT_MAX);
 	for (uint32_t i = 0; i < count; i++)
 		if (strcmp(names[i], except) != 0)
-			site_text_add(text, names[i]);
+			text_join(text, SITE_TEXT_MAX, ", ", "%s", names[i]);
 	return text;
 }
 

@@ -13,6 +13,7 @@
 
 #include "core/shorten.h"
 #include "core/sites.h"
+#include "core/texts.h"
 #include "membership/link_ping.h"
 #include "membership/links.h"
 #include "membership/site_force.h"
@@ -178,7 +179,8 @@ carry_out(struct request *r, const struct force_plan *plan)
 
 	for (uint32_t i = 0; i < state->member_count; i++)
 		if (plan->is_lost[i])
-			site_text_add(lost, state->members[i].name);
+			text_join(lost, SITE_TEXT_MAX, ", ", "%s",
+			    state->members[i].name);
 	force_plan_command(state, plan, &command);
 	shorten_format(command.why, sizeof(command.why),
 	    "force-quorum: %s begins generation %llu; given up: %s", chosen,

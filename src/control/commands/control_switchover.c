@@ -18,6 +18,7 @@
 #include "core/primary_health.h"
 #include "core/reach.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "health/check_tls.h"
 #include "status/explain.h"
 
@@ -74,7 +75,6 @@ static void
 add_estimate(const struct state *state, bool switchover, char *text,
     size_t size)
 {
-	size_t len = strlen(text);
 	uint32_t i, outage;
 
 	for (i = state->reign_count; i > 0; i--) {
@@ -85,11 +85,11 @@ add_estimate(const struct state *state, bool switchover, char *text,
 		if (was != switchover || outage == MS_UNKNOWN ||
 		    record->cause == CAUSE_FOUNDED)
 			continue;
-		snprintf(text + len, size - len,
+		text_append(text, size,
 		    "; last time, writes were interrupted for %u ms", outage);
 		return;
 	}
-	snprintf(text + len, size - len,
+	text_append(text, size,
 	    "; the interruption of writes has not been measured in this "
 	    "cluster yet");
 }
@@ -103,7 +103,6 @@ add_pause(const struct coordinator *coordinator, char *text, size_t size)
 {
 	const struct local *local = coordinator->local;
 	long long wait_ms = local->state.settings.pause_wait_ms;
-	size_t len = strlen(text);
 	uint32_t i;
 
 	for (i = 0; i < local->state.member_count && wait_ms > 0; i++) {
@@ -112,7 +111,7 @@ add_pause(const struct coordinator *coordinator, char *text, size_t size)
 
 		if (hearing == NULL || !hearing->report.has_poolers)
 			continue;
-		snprintf(text + len, size - len,
+		text_append(text, size,
 		    "; transactions running through PgBouncer are first given "
 		    "%lld ms to finish, and other clients can keep working "
 		    "meanwhile",

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "../control_internal.h"
-#include "core/shorten.h"
+#include "core/texts.h"
 #include "health/check_tls.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_tls.h"
@@ -87,15 +87,13 @@ describe_problems(const struct request *r, bool own_files, char *text,
 		const char *problem = data != NULL ?
 		    json_text(data, "problem") :
 		    json_text(line, "text");
-		const size_t len = strlen(text);
 
 		if (json_number_of(line, "exit") == EXIT_USAGE_ERROR)
 			problem = "the agent is too old for this setting";
 		if (problem[0] != '\0' &&
 		    own_files !=
 			json_is_false(json_object_get(data, "own_files")))
-			shorten_format(text + len, size - len, "%son %s, %s",
-			    len > 0 ? "; " : "", node, problem);
+			text_join(text, size, "; ", "on %s, %s", node, problem);
 	}
 	return text[0] != '\0';
 }

@@ -11,9 +11,10 @@
 #include <time.h>
 
 #include "core/liveness.h"
-#include "core/shorten.h"
 #include "core/site_forecast.h"
 #include "core/sites.h"
+#include "core/texts.h"
+#include "lib/clock.h"
 #include "lib/quantity.h"
 #include "membership/site_force.h"
 
@@ -25,34 +26,33 @@ add_lost_site(const struct state *state, const bool *is_lost, const char *site,
     char text[LIST_MAX])
 {
 	char names[SITE_TEXT_MAX] = "";
-	const size_t len = strlen(text);
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < state->member_count; i++)
 		if (is_lost[i] && site_has(site, &state->members[i])) {
-			site_text_add(names, state->members[i].name);
+			text_join(names, SITE_TEXT_MAX, ", ", "%s",
+			    state->members[i].name);
 			count++;
 		}
 	if (count == site_member_count(state, site))
-		shorten_format(text + len, LIST_MAX - len, "%ssite %s (%s)",
-		    len > 0 ? " and " : "", site, names);
+		text_join(text, LIST_MAX, " and ", "site %s (%s)", site, names);
 	else if (count > 0)
-		shorten_format(text + len, LIST_MAX - len, "%s%s of site %s",
-		    len > 0 ? " and " : "", names, site);
+		text_join(text, LIST_MAX, " and ", "%s of site %s", names,
+		    site);
 }
 
 static const char *
 describe_last_heard(int64_t heard_us, char *text, size_t size)
 {
-	const time_t seconds = (time_t)(heard_us / 1000000);
 	const int64_t ago_ms = (clock_wall_us() - heard_us) / 1000;
 	char clock[16], ago[TEXT_NUMBER_MAX];
 	struct tm tm;
 
-	if (heard_us == 0 || localtime_r(&seconds, &tm) == NULL ||
-	    strftime(clock, sizeof(clock), "%H:%M:%S", &tm) == 0)
+	if (heard_us == 0)
 		return "last heard at an unknown time";
-	snprintf(text, size, "last heard at %s, %s ago", clock,
+	snprintf(text, size, "last heard at %s, %s ago",
+	    clock_local_text(clock, sizeof(clock), "%H:%M:%S",
+		heard_us / 1000000),
 	    text_duration(ago, ago_ms > 0 ? ago_ms : 0));
 	return text;
 }
@@ -69,7 +69,8 @@ say_who_is_lost(const struct state *state, const struct force_plan *plan,
 		add_lost_site(state, plan->is_lost, sites[i], lost);
 	for (uint32_t i = 0; i < state->member_count; i++)
 		if (!plan->is_lost[i])
-			site_text_add(left, state->members[i].name);
+			text_join(left, SITE_TEXT_MAX, ", ", "%s",
+			    state->members[i].name);
 	trace_add(trace, "Lost: %s, %s. Left: %s.",
 	    lost[0] != '\0' ? lost : "no member",
 	    describe_last_heard(plan->last_heard_us, heard, sizeof(heard)),
@@ -208,7 +209,8 @@ say_what_stays_off(const struct state *state, const struct force_plan *plan,
 
 	for (uint32_t i = 0; i < state->member_count; i++)
 		if (plan->is_lost[i])
-			site_text_add(lost, state->members[i].name);
+			text_join(lost, SITE_TEXT_MAX, ", ", "%s",
+			    state->members[i].name);
 	trace_add(trace,
 	    "%s must stay off until the network to %s works again. What is "
 	    "started earlier can form a majority and run a second primary.",

@@ -7,8 +7,6 @@
  */
 #include "database_internal.h"
 
-#include <stdarg.h>
-
 #include "core/primary_health.h"
 #include "core/shorten.h"
 
@@ -22,15 +20,12 @@ advise(struct database_advice *advice, enum database_remedy remedy,
 		[REMEDY_ROLL_BACK] =
 		    "failoverctl upgrade --rollback --accept-data-loss",
 		[REMEDY_PROMOTE] = "failoverctl promote --accept-data-loss" };
-	va_list ap;
 
 	advice->remedy = remedy;
 	advice->member = member;
 	shorten_format(advice->command, sizeof(advice->command), "%s%s",
 	    commands[remedy], remedy == REMEDY_REMOVE ? member->name : "");
-	va_start(ap, format);
-	shorten_vformat(advice->text, sizeof(advice->text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(advice->text, sizeof(advice->text), format);
 	return true;
 }
 

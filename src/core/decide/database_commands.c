@@ -3,7 +3,6 @@
  */
 #include "database_internal.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 #include "core/shorten.h"
@@ -12,11 +11,7 @@ bool
 verdict_refuse(struct database_verdict *verdict, const char *hint,
     const char *format, ...)
 {
-	va_list ap;
-
-	va_start(ap, format);
-	shorten_vformat(verdict->text, sizeof(verdict->text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(verdict->text, sizeof(verdict->text), format);
 	shorten_copy(verdict->hint, sizeof(verdict->hint), hint);
 	return false;
 }
@@ -26,15 +21,12 @@ verdict_command(const struct decide_input *in, struct database_verdict *verdict,
     uint8_t type, const char *format, ...)
 {
 	struct command *command = &verdict->command;
-	va_list ap;
 
 	memset(command, 0, sizeof(*command));
 	command->type = type;
 	command->based_on = type == CMD_JOB_START ? 0 : in->state->version;
 	command->time_us = in->time_us;
-	va_start(ap, format);
-	shorten_vformat(command->why, sizeof(command->why), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(command->why, sizeof(command->why), format);
 	return command;
 }
 

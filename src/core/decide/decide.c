@@ -9,7 +9,6 @@
 #include "core/decide.h"
 
 #include <assert.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -148,16 +147,12 @@ void
 decide_command(const struct facts *f, struct decision *d, uint8_t type,
     const char *format, ...)
 {
-	va_list ap;
-
 	memset(&d->command, 0, sizeof(d->command));
 	d->action = DECIDE_PROPOSE;
 	d->command.type = type;
 	d->command.based_on = f->state->version;
 	d->command.time_us = f->in->time_us;
-	va_start(ap, format);
-	shorten_vformat(d->command.why, sizeof(d->command.why), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(d->command.why, sizeof(d->command.why), format);
 }
 
 void
@@ -193,11 +188,8 @@ decide_seal(const struct facts *f, struct decision *d, struct trace *trace,
 {
 	char reason[TEXT_MAX_LEN + 1];
 	struct ruling ruling;
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(reason, sizeof(reason), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(reason, sizeof(reason), format);
 	trace_add(trace, "%s", reason);
 	if (decide_rule(f, true, &ruling, trace) == RULING_REFUSED &&
 	    !RULE_OFF("last-round")) {

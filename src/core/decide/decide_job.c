@@ -4,7 +4,6 @@
  * A switchover before its seal ends, on any failure, with the old primary
  * restarted in place; from the seal on it is an ordinary promotion.
  */
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -24,16 +23,12 @@ decide_job_step(const struct facts *f, struct decision *d,
     const struct job *job, uint8_t step, const char *event,
     const char *format, ...)
 {
-	va_list ap;
-
 	decide_command(f, d, CMD_JOB_STEP, "%s", event);
 	d->command.based_on = 0;
 	d->command.u.job_step.id = job->id;
 	d->command.u.job_step.step = step;
-	va_start(ap, format);
-	shorten_vformat(d->command.u.job_step.text,
-	    sizeof(d->command.u.job_step.text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(d->command.u.job_step.text,
+	    sizeof(d->command.u.job_step.text), format);
 	return true;
 }
 
@@ -42,12 +37,9 @@ decide_job_end(const struct facts *f, struct decision *d,
     const struct job *job, uint8_t status, const char *format, ...)
 {
 	char text[JOB_TEXT_MAX + 1];
-	va_list ap;
 	size_t line;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	line = strcspn(text, "\n");
 	decide_command(f, d, CMD_JOB_END, "job %u: %.*s", job->id,
 	    (int)line, text);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/texts.h"
 #include "decide_internal.h"
 
 /* Lists the epochs opened after the candidate's position: "epoch 2 on n2". */
@@ -16,17 +17,15 @@ static void
 list_later(const struct state *state, struct position best, char *text,
     size_t size)
 {
-	size_t len = 0;
 	uint32_t i;
 
 	text[0] = '\0';
 	for (i = 0; i < state->reign_count; i++) {
 		const struct reign *reign = &state->reigns[i];
 
-		if (!reign->opened || reign->epoch <= best.epoch || len >= size)
+		if (!reign->opened || reign->epoch <= best.epoch)
 			continue;
-		len += (size_t)snprintf(text + len, size - len,
-		    "%sepoch %llu on %s", len > 0 ? ", " : "",
+		text_join(text, size, ", ", "epoch %llu on %s",
 		    (unsigned long long)reign->epoch, reign->name);
 	}
 }

@@ -5,7 +5,6 @@
  * one before the first is back.  Where it stands is in the agreed state, so
  * that any coordinator goes on with it.
  */
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,6 +14,7 @@
 #include "core/tags.h"
 #include "core/sites.h"
 #include "core/tags.h"
+#include "core/texts.h"
 #include "decide_internal.h"
 
 #define RECONNECT_MS	10000
@@ -118,17 +118,13 @@ give_up(const struct facts *f, struct decision *d, const struct job *job,
     const char *format, ...)
 {
 	char text[400], others[200] = "";
-	size_t len = 0;
-	va_list ap;
 	uint8_t i;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
-	for (i = 0; i < job->left_count && len < sizeof(others); i++)
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
+	for (i = 0; i < job->left_count; i++)
 		if (job->left[i] != job->member_id)
-			len += (size_t)snprintf(others + len, sizeof(others) -
-			    len, "%s%s", len > 0 ? ", " : "; not restarted: ",
+			text_append(others, sizeof(others), "%s%s",
+			    others[0] != '\0' ? ", " : "; not restarted: ",
 			    state_name(job->left[i], f->state));
 	return decide_job_end(f, d, job, JOB_FAILED, "%s%s", text, others);
 }
@@ -175,17 +171,13 @@ static bool
 awaits_lowered_setting(const struct facts *f, const struct job *job)
 {
 	const struct member *member = state_member(f->state, job->member_id);
-	uint32_t i;
 
 	if (job->primary != RESTART_IN_PLACE_FIRST || f->primary == NULL ||
 	    member == NULL || tag_wanted_upstream(member) != 0 ||
 	    decide_step_is_late(f, job, RECONNECT_MS))
 		return false;
-	for (i = 0; i < f->primary->report.walsender_count; i++)
-		if (f->primary->report.walsenders[i].member_id == member->id &&
-		    f->primary->report.walsenders[i].streaming)
-			return false;
-	return true;
+	return report_stream_to(&f->primary->report, member->id,
+		   ANY_INCARNATION) == NULL;
 }
 
 static bool
@@ -247,17 +239,6 @@ restart_down(const struct facts *f, struct decision *d,
 	return decide_step_is_late(f, job,
 	    f->state->settings.promote_timeout_ms) &&
 	    give_up(f, d, job, "%s did not stop in time", name);
-}
-
-static bool
-is_in_list(const struct sync_list *list, uint32_t member_id)
-{
-	uint8_t i;
-
-	for (i = 0; i < list->count; i++)
-		if (list->names[i].member_id == member_id)
-			return true;
-	return false;
 }
 
 /* As good as it was: it streams, and commits may wait for it again. */
@@ -345,8 +326,9 @@ restart_back(const struct facts *f, struct decision *d,
 	    (found->suspect_version != 0 || job->name[0] == '\0'))
 		return end_after_failed_start(f, d, job, found);
 	/* A list that needs more than there are never takes it in. */
-	if (((is_to_acknowledge(f, member) && !is_in_list(&f->state->sync,
-	    member->id)) || !f->state->sync_settled) &&
+	if (((is_to_acknowledge(f, member) &&
+		 !sync_list_names(&f->state->sync, member->id)) ||
+		!f->state->sync_settled) &&
 	    !decide_step_is_late(f, job, limit_ms))
 		return false;
 	return next_node(f, d, job, member->id);

@@ -7,7 +7,6 @@
  */
 #include "decide_internal.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 
 #include "core/shorten.h"
@@ -20,11 +19,8 @@ want(const struct facts *f, struct decision *d, const struct member *member,
     uint8_t slot, int64_t away_us, const char *format, ...)
 {
 	char event[TEXT_MAX_LEN + 1];
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(event, sizeof(event), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(event, sizeof(event), format);
 	decide_command(f, d, CMD_MEMBER_AWAY, "%s", event);
 	d->command.based_on = 0;
 	d->command.u.away.id = member->id;

@@ -13,32 +13,8 @@
 #include "core/reach.h"
 #include "core/sites.h"
 #include "core/tags.h"
+#include "core/texts.h"
 #include "decide_internal.h"
-
-static const struct walsender *
-walsender_of(const struct report *primary, const struct member *member)
-{
-	uint32_t i;
-
-	for (i = 0; i < primary->walsender_count; i++)
-		if (primary->walsenders[i].member_id == member->id &&
-		    primary->walsenders[i].incarnation ==
-		    member->incarnation && primary->walsenders[i].streaming)
-			return &primary->walsenders[i];
-	return NULL;
-}
-
-static bool
-list_has(const struct sync_list *list, const struct member *member)
-{
-	uint8_t i;
-
-	for (i = 0; i < list->count; i++)
-		if (list->names[i].member_id == member->id &&
-		    list->names[i].incarnation == member->incarnation)
-			return true;
-	return false;
-}
 
 bool
 decide_may_acknowledge(const struct member *member)
@@ -121,7 +97,8 @@ belongs(const struct facts *f, const struct member *member, bool needed)
 {
 	const struct settings *s = &f->state->settings;
 	const struct hearing *hearing = view_of(f->in->view, member->id);
-	bool inside = list_has(&f->state->sync, member);
+	bool inside = sync_list_has(&f->state->sync, member->id,
+	    member->incarnation);
 
 	if (!member->has_data || member->phase != MEMBER_READY ||
 	    member->leaving || member->id == f->reign->primary_id ||
@@ -143,7 +120,8 @@ belongs(const struct facts *f, const struct member *member, bool needed)
 	    monotime_diff_ms(f->in->now, hearing->healthy_since) >=
 	    join_ms(s, needed) &&
 	    monotime_is_never(hearing->stalled_since) &&
-	    walsender_of(&f->primary->report, member) != NULL;
+	    report_stream_to(&f->primary->report, member->id,
+		member->incarnation) != NULL;
 }
 
 /*
@@ -215,9 +193,13 @@ choose(const struct facts *f, uint32_t room, bool needed, bool remote,
 			    !belongs(f, member, needed) ||
 			    is_away(f, member, needed) ||
 			    (remote && is_not_remote(f, member)) ||
-			    (pass == 0 && !list_has(&state->sync, member)) ||
-			    (pass == 1 && !cover_has(cover, member->id,
-			    member->incarnation)) || (pass == 2 && room == 0))
+			    (pass == 0 &&
+				!sync_list_has(&state->sync, member->id,
+				    member->incarnation)) ||
+			    (pass == 1 &&
+				!cover_has(cover, member->id,
+				    member->incarnation)) ||
+			    (pass == 2 && room == 0))
 				continue;
 			if (pass == 2)
 				room--;
@@ -284,19 +266,14 @@ decide_wanted_list(const struct facts *f, struct sync_list *list)
 static bool
 same_list(const struct sync_list *a, const struct sync_list *b)
 {
-	uint8_t i, j;
+	uint8_t i;
 
 	if (a->k != b->k || a->count != b->count)
 		return false;
-	for (i = 0; i < a->count; i++) {
-		for (j = 0; j < b->count; j++)
-			if (a->names[i].member_id == b->names[j].member_id &&
-			    a->names[i].incarnation ==
-			    b->names[j].incarnation)
-				break;
-		if (j == b->count)
+	for (i = 0; i < a->count; i++)
+		if (!sync_list_has(b, a->names[i].member_id,
+			a->names[i].incarnation))
 			return false;
-	}
 	return true;
 }
 
@@ -304,7 +281,6 @@ static void
 describe(const struct facts *f, const struct sync_list *list, char *text,
     size_t size)
 {
-	size_t len;
 	uint8_t i;
 
 	if (list->k == 0) {
@@ -317,13 +293,12 @@ describe(const struct facts *f, const struct sync_list *list, char *text,
 		    "wait");
 		return;
 	}
-	len = (size_t)snprintf(text, size, "any %u of ", list->k);
-	for (i = 0; i < list->count && len < size; i++)
-		len += (size_t)snprintf(text + len, size - len, "%s%s",
-		    i > 0 ? ", " : "", state_name(list->names[i].member_id,
-		    f->state));
-	if (list->count < list->k && len < size)
-		snprintf(text + len, size - len, ", too few: commits wait");
+	snprintf(text, size, "any %u of ", list->k);
+	for (i = 0; i < list->count; i++)
+		text_append(text, size, "%s%s", i > 0 ? ", " : "",
+		    state_name(list->names[i].member_id, f->state));
+	if (list->count < list->k)
+		text_append(text, size, ", too few: commits wait");
 }
 
 /*
@@ -464,9 +439,11 @@ decide_cover_drop(const struct facts *f, struct decision *d,
 	    state->sync_version)
 		return false;
 	for (i = 0; i < state->member_count; i++) {
-		if (!list_has(&state->sync, &state->members[i]))
+		if (!sync_list_has(&state->sync, state->members[i].id,
+			state->members[i].incarnation))
 			continue;
-		ws = walsender_of(&f->primary->report, &state->members[i]);
+		ws = report_stream_to(&f->primary->report, state->members[i].id,
+		    state->members[i].incarnation);
 		if (ws != NULL && ws->flush.value > f->reign->begin_lsn.value)
 			hold++;
 	}

@@ -121,17 +121,6 @@ why_direct(const struct facts *f, const struct member *member,
 	return has_failed(f, member) ? DIRECT_FAILED : DIRECT_NOT;
 }
 
-static bool
-in_list(const struct facts *f, const struct member *member)
-{
-	uint8_t i;
-
-	for (i = 0; i < f->state->sync.count; i++)
-		if (f->state->sync.names[i].member_id == member->id)
-			return true;
-	return false;
-}
-
 /* It streams, the upstream is well, and no commit waits for it any more. */
 static bool
 may_go_back(const struct facts *f, const struct member *member)
@@ -140,8 +129,9 @@ may_go_back(const struct facts *f, const struct member *member)
 
 	return hearing != NULL && hearing->report.receiver_streaming &&
 	    decide_upstream_is_ready(f, member) && !is_needed(f, member) &&
-	    ((!in_list(f, member) && f->state->sync_settled) ||
-	    RULE_OFF("leaves-set-first"));
+	    ((!sync_list_names(&f->state->sync, member->id) &&
+		 f->state->sync_settled) ||
+		RULE_OFF("leaves-set-first"));
 }
 
 static bool

@@ -4,7 +4,6 @@
  */
 #include "core/forecast_change.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 #include "core/damage.h"
@@ -13,6 +12,7 @@
 #include "core/primary_health.h"
 #include "core/shorten.h"
 #include "core/sites.h"
+#include "core/texts.h"
 #include "decide_internal.h"
 #include "forecast_internal.h"
 
@@ -20,16 +20,11 @@
 __attribute__((format(printf, 3, 4))) static void
 conclude(struct consequence *consequence, uint8_t harm, const char *format, ...)
 {
-	va_list ap;
-
 	if (consequence->harm != HARM_NONE ||
 	    (harm == HARM_NONE && consequence->text[0] != '\0'))
 		return;
 	consequence->harm = harm;
-	va_start(ap, format);
-	shorten_vformat(consequence->text, sizeof(consequence->text), format,
-	    ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(consequence->text, sizeof(consequence->text), format);
 }
 
 static bool
@@ -184,7 +179,8 @@ describe_maintenance(const struct state *state, char *text, size_t size)
 
 	for (uint32_t i = 0; i < state->member_count; i++)
 		if (state->members[i].maintenance_us != 0)
-			site_text_add(names, state->members[i].name);
+			text_join(names, SITE_TEXT_MAX, ", ", "%s",
+			    state->members[i].name);
 	shorten_format(text, size, " during the maintenance of %s", names);
 	return names[0] != '\0';
 }

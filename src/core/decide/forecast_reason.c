@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "decide_internal.h"
 
 #define LIST_MAX 200
@@ -34,15 +35,6 @@ has_standby(const struct imagined *cluster)
 	return false;
 }
 
-static void
-append(char list[LIST_MAX], const char *separator, const char *text)
-{
-	size_t len = strlen(list);
-
-	shorten_format(list + len, LIST_MAX - len, "%s%s",
-	    len > 0 ? separator : "", text);
-}
-
 /* Lists the standbys that cannot be promoted: "n2: tagged no_failover". */
 static const char *
 list_unfit(const struct imagined *cluster, char list[LIST_MAX])
@@ -60,8 +52,8 @@ list_unfit(const struct imagined *cluster, char list[LIST_MAX])
 		why = decide_why_not_promoted(&facts, member);
 		if (why == NULL)
 			continue;
-		append(list, "; ", member->name);
-		append(list, ": ", why);
+		text_join(list, LIST_MAX, "; ", "%s", member->name);
+		text_join(list, LIST_MAX, ": ", "%s", why);
 	}
 	return list;
 }
@@ -99,8 +91,10 @@ forecast_describe_minority(const struct imagined *cluster, char *text,
 				continue;
 			name = state_name(id, cluster->state);
 			if (count++ == 0)
-				append(list, "; ", fates[fate]);
-			append(list, count == 1 ? ": " : ", ", name);
+				text_join(list, LIST_MAX, "; ", "%s",
+				    fates[fate]);
+			text_join(list, LIST_MAX, count == 1 ? ": " : ", ",
+			    "%s", name);
 		}
 	}
 	if (voters == 1)

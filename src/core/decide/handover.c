@@ -6,7 +6,6 @@
  */
 #include "core/handover.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -21,12 +20,9 @@ hinder(struct hindrance *h, bool passes, const char *hint, const char *node,
     const char *format, ...)
 {
 	const char *mark = strstr(hint, "%s");
-	va_list ap;
 
 	h->passes = passes;
-	va_start(ap, format);
-	shorten_vformat(h->text, sizeof(h->text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(h->text, sizeof(h->text), format);
 	if (mark == NULL)
 		snprintf(h->hint, sizeof(h->hint), "%s", hint);
 	else

@@ -103,15 +103,6 @@ check_health(const struct decide_input *in, struct database_verdict *verdict)
 /* ---- the standby that stays behind ---- */
 
 static bool
-is_listed(const struct state *state, const struct member *member)
-{
-	for (uint8_t i = 0; i < state->sync.count; i++)
-		if (state->sync.names[i].member_id == member->id)
-			return true;
-	return false;
-}
-
-static bool
 is_standby(const struct state *state, const struct member *member)
 {
 	return upgrade_takes_part(member) &&
@@ -128,7 +119,7 @@ upgrade_can_spare(const struct state *state, const struct member *member)
 
 		if (other != member && is_standby(state, other)) {
 			others++;
-			listed += is_listed(state, other);
+			listed += sync_list_names(&state->sync, other->id);
 		}
 	}
 	return others > 0 && listed >= state->sync.k;

@@ -10,6 +10,7 @@
 #include "core/liveness.h"
 #include "core/primary_health.h"
 #include "core/sites.h"
+#include "core/texts.h"
 
 const char *
 site_outcome_name(unsigned outcome)
@@ -142,7 +143,7 @@ trace_commits(const struct state *state, const struct forecast_commits *commits,
 	if (!commits->has_majority || commits->list.k == 0)
 		return;
 	for (uint8_t i = 0; i < commits->list.count; i++)
-		site_text_add(names,
+		text_join(names, SITE_TEXT_MAX, ", ", "%s",
 		    state_name(commits->list.names[i].member_id, state));
 	trace_add(trace, "synchronous standbys %s: any %u of {%s}",
 	    commits->wait_ms != 0 ? "after sync_leave" : "as now",

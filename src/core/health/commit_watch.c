@@ -43,11 +43,8 @@ commit_may_acknowledge(const struct state *state,
 		return false;
 	if (sender->sync == SYNC_SYNC || sender->sync == SYNC_QUORUM)
 		return true;
-	for (uint8_t i = 0; i < state->sync.count; i++)
-		if (state->sync.names[i].member_id == sender->member_id &&
-		    state->sync.names[i].incarnation == sender->incarnation)
-			return true;
-	return false;
+	return sync_list_has(&state->sync, sender->member_id,
+	    sender->incarnation);
 }
 
 /*

@@ -8,13 +8,9 @@
 static const struct walsender *
 walsender_of(const struct hearing *sender, uint32_t member_id)
 {
-	uint32_t i;
-
-	for (i = 0; sender != NULL && i < sender->report.walsender_count; i++)
-		if (sender->report.walsenders[i].member_id == member_id &&
-		    sender->report.walsenders[i].streaming)
-			return &sender->report.walsenders[i];
-	return NULL;
+	return sender != NULL ?
+	    report_stream_to(&sender->report, member_id, ANY_INCARNATION) :
+	    NULL;
 }
 
 uint64_t

@@ -10,17 +10,12 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/texts.h"
 
 /* interval between rounds after the first refusal */
 #define DOUBT_MS 1000
 /* interval between rounds while refusals persist */
 #define REFUSED_MS 5000
-
-static bool
-begins(const char *error, const char *code)
-{
-	return strncmp(error, code, strlen(code)) == 0;
-}
 
 /*
  * The SQLSTATEs are listed under "PostgreSQL Error Codes" in its documentation.
@@ -29,15 +24,15 @@ enum login_result
 login_classify(const char *error, bool connected)
 {
 	/* A database without a valid PG_VERSION file gives 22023. */
-	if (begins(error, "58") || begins(error, "XX") ||
-	    begins(error, "22023"))
+	if (text_starts(error, "58") || text_starts(error, "XX") ||
+	    text_starts(error, "22023"))
 		return LOGIN_BROKEN;
-	if (begins(error, "53000") || begins(error, "53100") ||
-	    begins(error, "53200"))
+	if (text_starts(error, "53000") || text_starts(error, "53100") ||
+	    text_starts(error, "53200"))
 		return LOGIN_SHORTAGE;
 	/* A postmaster that cannot fork sends a message without a SQLSTATE. */
-	return connected && begins(error, "08006") ? LOGIN_SHORTAGE :
-						     LOGIN_OTHER;
+	return connected && text_starts(error, "08006") ? LOGIN_SHORTAGE :
+							  LOGIN_OTHER;
 }
 
 void

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/record.h"
+#include "core/texts.h"
 
 static const struct {
 	const char *name, *words;
@@ -102,7 +103,7 @@ outage_log_digest(const struct outage_log *log)
 	uint64_t digest = (uint64_t)log->since_us;
 
 	for (uint32_t i = 0; i < log->count; i++)
-		digest = digest * UINT64_C(0x100000001b3) +
+		digest = digest * FNV_PRIME +
 		    (uint64_t)log->entries[i].begun_us +
 		    log->entries[i].to_epoch;
 	return digest;

@@ -10,6 +10,7 @@
 #include "core/liveness.h"
 #include "core/mutant.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 
 /* ---- on each agent ---- */
 
@@ -184,7 +185,6 @@ count_results(const struct state *state, const struct view *view,
 {
 	const struct hearing *hearing;
 	uint32_t i, count = 0;
-	size_t len = 0;
 
 	if (size > 0)
 		names[0] = '\0';
@@ -196,9 +196,8 @@ count_results(const struct state *state, const struct view *view,
 		    liveness_of(state, view, member->id, now) > LIVENESS_LATE ||
 		    reach_from(&hearing->report, member_id) != reach)
 			continue;
-		if (len < size)
-			len += (size_t)snprintf(names + len, size - len, "%s%s",
-			    count > 0 ? ", " : "", member->name);
+		if (size > 0)
+			text_join(names, size, ", ", "%s", member->name);
 		count++;
 	}
 	return count;

@@ -14,8 +14,7 @@
 #include "core/archive_command.h"
 #include "core/mutant.h"
 #include "core/state.h"
-
-#define PRIME UINT64_C(1099511628211)
+#include "core/texts.h"
 
 /* The part of one timeline that leads to the current primary. */
 struct timeline_span {
@@ -101,7 +100,7 @@ archived_text_mark(const char *text)
 	uint64_t mark = 0;
 
 	for (; *text != '\0'; text++)
-		mark = (mark + (uint8_t)*text) * PRIME;
+		mark = (mark + (uint8_t)*text) * FNV_PRIME;
 	return mark != 0 ? mark : 1;
 }
 
@@ -297,9 +296,9 @@ archived_mark(const struct archive_gaps *lacks)
 
 	for (i = 0; i < lacks->count; i++) {
 		wal = &lacks->list[i].wal;
-		mark = (mark + wal->timeline) * PRIME;
-		mark = (mark + wal->from.value) * PRIME;
-		mark = (mark + wal->to.value) * PRIME;
+		mark = (mark + wal->timeline) * FNV_PRIME;
+		mark = (mark + wal->from.value) * FNV_PRIME;
+		mark = (mark + wal->to.value) * FNV_PRIME;
 	}
 	return mark != 0 ? mark : 1;
 }

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/texts.h"
 
 bool
 cover_has(const struct cover *cover, uint32_t member_id, uint32_t incarnation)
@@ -145,17 +146,6 @@ quorum_cluster_life(const struct cluster_signs *signs)
 	    quorum_majority(signs->voters) ? CLUSTER_LIVES_HERE : CLUSTER_LOST;
 }
 
-static void
-add_name(char *text, size_t size, uint32_t member_id, quorum_name_fn *name,
-    const void *arg)
-{
-	size_t len = strlen(text);
-
-	if (len < size)
-		snprintf(text + len, size - len, "%s%s", len > 0 ? "," : "",
-		    name(member_id, arg));
-}
-
 static bool
 is_proven_by(const struct cover *cover, struct position position)
 {
@@ -204,14 +194,14 @@ quorum_cover_is_met(const struct cover *cover,
 	uint8_t j;
 
 	for (j = 0; j < cover->count; j++)
-		add_name(members, sizeof(members), cover->names[j].member_id,
-		    name, arg);
+		text_join(members, sizeof(members), ",", "%s",
+		    name(cover->names[j].member_id, arg));
 	for (i = 0; i < count; i++) {
 		if (cover_has(cover, sealed[i].member_id,
 		    sealed[i].incarnation) && !sealed[i].went_back) {
 			in_cover++;
-			add_name(present, sizeof(present),
-			    sealed[i].member_id, name, arg);
+			text_join(present, sizeof(present), ",", "%s",
+			    name(sealed[i].member_id, arg));
 		}
 		if (sealed[i].was_primary &&
 		    sealed[i].member_id == cover->primary_id)

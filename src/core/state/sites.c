@@ -9,6 +9,7 @@
 #include "core/mutant.h"
 #include "core/shorten.h"
 #include "core/tags.h"
+#include "core/texts.h"
 #include "core/typed.h"
 
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyz0123456789"
@@ -70,7 +71,8 @@ site_member_names(const struct state *state, const char *site,
 	memset(text, 0, SITE_TEXT_MAX);
 	for (uint32_t i = 0; i < state->member_count; i++)
 		if (site_has(site, &state->members[i]))
-			site_text_add(text, state->members[i].name);
+			text_join(text, SITE_TEXT_MAX, ", ", "%s",
+			    state->members[i].name);
 	return text;
 }
 
@@ -91,7 +93,8 @@ sites_missing(const struct state *state, char text[SITE_TEXT_MAX])
 	memset(text, 0, SITE_TEXT_MAX);
 	for (uint32_t i = 0; i < state->member_count; i++)
 		if (state->members[i].site[0] == '\0')
-			site_text_add(text, state->members[i].name);
+			text_join(text, SITE_TEXT_MAX, ", ", "%s",
+			    state->members[i].name);
 	return text;
 }
 

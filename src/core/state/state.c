@@ -8,7 +8,6 @@
 #include "state_internal.h"
 
 #include <assert.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -31,11 +30,7 @@ state_init(struct state *state)
 bool
 state_ignored(char *why, const char *format, ...)
 {
-	va_list ap;
-
-	va_start(ap, format);
-	shorten_vformat(why, TEXT_MAX_LEN + 1, format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(why, TEXT_MAX_LEN + 1, format);
 	return false;
 }
 

@@ -38,14 +38,8 @@ is_healthy_standby(const struct report *report)
 static const struct walsender *
 walsender_of(const struct report *primary, const struct report *standby)
 {
-	uint32_t i;
-
-	for (i = 0; i < primary->walsender_count; i++)
-		if (primary->walsenders[i].member_id == standby->member_id &&
-		    primary->walsenders[i].incarnation ==
-		    standby->incarnation && primary->walsenders[i].streaming)
-			return &primary->walsenders[i];
-	return NULL;
+	return report_stream_to(primary, standby->member_id,
+	    standby->incarnation);
 }
 
 /* A stall that took so long begins the time of health anew. */

@@ -22,7 +22,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "guard/cgroup.h"
@@ -686,7 +685,6 @@ guard_kill_stray(const struct procfs_entry *postmaster, int timeout_ms,
 int
 guard_kill_all(struct guard_link *link, int timeout_ms, char *errmsg)
 {
-	const struct timespec pause = { 0, ROUND_PAUSE_MS * 1000000L };
 	int64_t until_ms = clock_now_ms() + timeout_ms;
 	int left, alive;
 
@@ -696,7 +694,7 @@ guard_kill_all(struct guard_link *link, int timeout_ms, char *errmsg)
 			return 0;
 		if (clock_now_ms() >= until_ms)
 			break;
-		nanosleep(&pause, NULL);
+		clock_pause_ms(ROUND_PAUSE_MS);
 	}
 	if (left < 0)
 		return -1;

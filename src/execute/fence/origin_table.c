@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/conf.h"
+#include "lib/ip_address.h"
 
 static const char *const kind_words[] = { "name", "agent" };
 
@@ -69,10 +70,9 @@ origin_expire(struct origin_table *table, const char *node,
 bool
 origin_is_number(const char *host)
 {
-	unsigned char number[sizeof(struct in6_addr)];
+	struct ip_address address;
 
-	return inet_pton(AF_INET, host, number) == 1 ||
-	    inet_pton(AF_INET6, host, number) == 1;
+	return ip_address_parse(host, &address);
 }
 
 bool

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/texts.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "server_tasks.h"
@@ -59,9 +60,7 @@ bytes_of(uint64_t number, uint8_t bytes[8])
 static void
 put_line(char *text, const char *name, uint64_t number)
 {
-	const size_t len = strlen(text);
-
-	snprintf(text + len, WAL_MEMORY_TEXT_MAX - len, "%s %llX\n", name,
+	text_append(text, WAL_MEMORY_TEXT_MAX, "%s %llX\n", name,
 	    (unsigned long long)number);
 }
 

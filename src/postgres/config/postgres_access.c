@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 
@@ -360,7 +361,7 @@ uint64_t
 postgres_access_stamp(const struct postgres *pg)
 {
 	const char *const files[] = { pg->user_hba_file, pg->ident_file };
-	uint64_t stamp = 14695981039346656037u;
+	uint64_t stamp = FNV_BEGIN;
 	char errmsg[ERRMSG_MAX], *text;
 	bool found = false;
 	const char *p;
@@ -372,8 +373,8 @@ postgres_access_stamp(const struct postgres *pg)
 			continue;
 		found = true;
 		for (p = text; *p != '\0'; p++)
-			stamp = (stamp ^ (uint8_t)*p) * 1099511628211u;
-		stamp = (stamp ^ i) * 1099511628211u;
+			stamp = (stamp ^ (uint8_t)*p) * FNV_PRIME;
+		stamp = (stamp ^ i) * FNV_PRIME;
 		free(text);
 	}
 	return found ? stamp | 1 : 0;

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "lib/child.h"
 #include "lib/fail.h"
@@ -53,9 +54,7 @@ struct conf_digest {
 static void
 add(struct conf_digest *sum, const char *text)
 {
-	for (; *text != '\0'; text++)
-		sum->hash = (sum->hash ^ (uint8_t)*text) * 1099511628211u;
-	sum->hash = sum->hash * 1099511628211u + 1;
+	sum->hash = fnv_add_text(sum->hash, text) + 1;
 }
 
 static void
@@ -86,7 +85,7 @@ sum_up(const struct postgres *pg, bool check_writers, struct conf_digest *sum,
 
 	memset(sum, 0, sizeof(*sum));
 	sum->check_writers = check_writers;
-	sum->hash = 14695981039346656037u;
+	sum->hash = FNV_BEGIN;
 	postgres_walk(&walk, pg->config_file);
 	postgres_walk(&walk, PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF));
 	return 0;

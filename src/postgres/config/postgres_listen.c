@@ -16,6 +16,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
@@ -135,14 +136,6 @@ struct listen_coverage {
 };
 
 static void
-append(char *list, size_t size, const char *entry)
-{
-	size_t len = strlen(list);
-
-	snprintf(list + len, size - len, "%s%s", len > 0 ? "," : "", entry);
-}
-
-static void
 judge_entry(struct listen_coverage *j, const char *entry)
 {
 	struct ip_addresses numbers;
@@ -165,7 +158,7 @@ judge_entry(struct listen_coverage *j, const char *entry)
 				j->covered[k] = true;
 	}
 	if (local)
-		append(j->kept, sizeof(j->kept), entry);
+		text_join(j->kept, sizeof(j->kept), ",", "%s", entry);
 }
 
 /*
@@ -220,7 +213,7 @@ make_list(const struct postgres *pg, const char *users, char *list, size_t size)
 			continue;
 		complete = false;
 		number_text(&j.advertised.address[i], number, sizeof(number));
-		append(j.kept, sizeof(j.kept), number);
+		text_join(j.kept, sizeof(j.kept), ",", "%s", number);
 	}
 	if (!complete)
 		snprintf(list, size, "%s", j.kept);

@@ -11,12 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "postgres/postgres.h"
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 /* ---- comparing values ---- */
 
@@ -223,7 +222,7 @@ describe_unknown(struct postgres_override *override, bool standby)
 	};
 	size_t i;
 
-	for (i = 0; i < COUNT(unknown); i++)
+	for (i = 0; i < COUNT_OF(unknown); i++)
 		if (strcmp(override->name, unknown[i].name) == 0 &&
 		    (standby || !unknown[i].standby_only))
 			snprintf(override->ours, sizeof(override->ours), "%s",

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/texts.h"
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
@@ -20,8 +21,7 @@
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_restored.h"
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-#define VALUE_MAX    1024
+#define VALUE_MAX 1024
 
 struct repair {
 	const struct postgres *pg;
@@ -37,9 +37,7 @@ static void
 report(struct repair *r, const char *place, const char *line, const char *users,
     const char *why)
 {
-	size_t len = strlen(r->changes);
-
-	snprintf(r->changes + len, r->size - len,
+	text_append(r->changes, r->size,
 	    "%s: added %s in place of '%s', because %s\n", place, line, users,
 	    why);
 }
@@ -160,7 +158,7 @@ drop_recovery_target(struct repair *r)
 	char users[VALUE_MAX];
 	size_t i;
 
-	for (i = 0; i < COUNT(names); i++) {
+	for (i = 0; i < COUNT_OF(names); i++) {
 		postgres_user_value(r->pg, names[i], "", users, sizeof(users));
 		if (users[0] != '\0')
 			set_in_file(r, names[i], "", users, why);

@@ -8,7 +8,6 @@
 #include "postgres/tls_in_use.h"
 
 #include <libpq-fe.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -44,11 +43,8 @@ __attribute__((format(printf, 2, 3))) static void
 not_kept(struct tls_in_use *use, const char *format, ...)
 {
 	char text[ERRMSG_MAX];
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	json_array_append_new(use->not_kept, control_text(text));
 }
 

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/log.h"
 #include "postgres/postgres.h"
@@ -21,7 +22,6 @@
 
 /* buffer size for a path relative to the data directory */
 #define RELATIVE_SIZE 320
-#define COUNT(array)  (sizeof(array) / sizeof((array)[0]))
 
 struct inspection {
 	const struct postgres *pg;
@@ -125,10 +125,10 @@ check_cluster(const struct inspection *in)
 	static const char *const files[] = { "PG_VERSION", "global/pg_control",
 		"global/pg_filenode.map" };
 
-	for (size_t i = 0; i < COUNT(directories); i++)
+	for (size_t i = 0; i < COUNT_OF(directories); i++)
 		if (!check_file(in, directories[i], R_OK | X_OK))
 			return false;
-	for (size_t i = 0; i < COUNT(files); i++)
+	for (size_t i = 0; i < COUNT_OF(files); i++)
 		if (!check_file(in, files[i], R_OK))
 			return false;
 	/*
@@ -148,7 +148,7 @@ check_database(const struct inspection *in, const char *parent, uint32_t oid)
 		"/pg_filenode.map" };
 	char name[RELATIVE_SIZE + 32];
 
-	for (size_t i = 0; i < COUNT(files); i++) {
+	for (size_t i = 0; i < COUNT_OF(files); i++) {
 		snprintf(name, sizeof(name), "%s/%u%s", parent, oid, files[i]);
 		if (!check_file(in, name, R_OK))
 			return false;

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "core/texts.h"
 #include "lib/conf.h"
 #include "lib/file.h"
 #include "postgres/stage.h"
@@ -133,12 +134,10 @@ bool
 data_rule_is_database(const struct data_rule *rule, const char *path)
 {
 	char name[NAME_MAX + 1];
-	size_t i;
 
 	snprintf(name, sizeof(name), "%.*s", (int)strcspn(path, "/"), path);
-	for (i = 0; i < sizeof(postgres_names) / sizeof(postgres_names[0]); i++)
-		if (strcmp(name, postgres_names[i]) == 0)
-			return true;
+	if (text_is_among(name, postgres_names, COUNT_OF(postgres_names)))
+		return true;
 	return is_of_extension(rule, name);
 }
 

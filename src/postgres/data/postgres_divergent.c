@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -28,16 +29,6 @@
 #define COUNTED_MAX	(UINT64_C(8) << 30)	/* more would delay the rewind */
 
 /* ---- has anything been changed? ---- */
-
-static void
-mix(uint64_t *hash, const void *bytes, size_t len)
-{
-	const uint8_t *p = bytes;
-	size_t i;
-
-	for (i = 0; i < len; i++)
-		*hash = (*hash ^ p[i]) * 1099511628211u;
-}
 
 struct look {
 	uint64_t sum, bytes;
@@ -66,7 +57,7 @@ look_at(const char *path, dev_t device, int depth, struct look *look,
     char *errmsg)
 {
 	const char *name = basename(path);
-	uint64_t hash = 14695981039346656037u;
+	uint64_t hash = FNV_BEGIN;
 	struct look below = { 0 };
 	struct stat st, target;
 
@@ -85,12 +76,12 @@ look_at(const char *path, dev_t device, int depth, struct look *look,
 			memcpy(look->others, below.others,
 			    sizeof(look->others));
 	}
-	mix(&hash, name, strlen(name) + 1);
-	mix(&hash, &st.st_ino, sizeof(st.st_ino));
-	mix(&hash, &st.st_size, sizeof(st.st_size));
-	mix(&hash, &st.st_mtim, sizeof(st.st_mtim));
-	mix(&hash, &st.st_ctim, sizeof(st.st_ctim));
-	mix(&hash, &below.sum, sizeof(below.sum));
+	hash = fnv_add(hash, name, strlen(name) + 1);
+	hash = fnv_add(hash, &st.st_ino, sizeof(st.st_ino));
+	hash = fnv_add(hash, &st.st_size, sizeof(st.st_size));
+	hash = fnv_add(hash, &st.st_mtim, sizeof(st.st_mtim));
+	hash = fnv_add(hash, &st.st_ctim, sizeof(st.st_ctim));
+	hash = fnv_add(hash, &below.sum, sizeof(below.sum));
 	look->sum += hash;
 	look->bytes += below.bytes + (uint64_t)target.st_size;
 	return 0;

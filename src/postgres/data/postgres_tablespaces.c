@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/marker.h"
@@ -22,13 +23,11 @@ add_link(const char *link, const char *name, char text[PLACES_SIZE],
 {
 	char target[CONF_PATH_MAX];
 	ssize_t n = readlink(link, target, sizeof(target));
-	size_t len = strlen(text);
 
 	if (n <= 0 || target[0] != '/')
 		return 0;
-	if (n >= (ssize_t)sizeof(target) || snprintf(text + len, PLACES_SIZE -
-	    len, "%s %.*s\n", name, (int)n, target) >=
-	    (int)(PLACES_SIZE - len))
+	if (n >= (ssize_t)sizeof(target) ||
+	    !text_append(text, PLACES_SIZE, "%s %.*s\n", name, (int)n, target))
 		return fail(errmsg, "the tablespace paths are too long to be "
 		    "recorded");
 	return 0;

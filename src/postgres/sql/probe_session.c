@@ -14,6 +14,7 @@
 
 #include "core/report.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "postgres/postgres_session.h"
 #include "postgres/postgres_way_in.h"
 
@@ -345,15 +346,12 @@ static void
 put_options(const struct session *session, unsigned major,
     char options[SESSION_OPTIONS_MAX])
 {
-	size_t len;
-
 	options[0] = '\0';
 	if (session->kind->synchronous_commit == NULL)
 		return;
 	postgres_session_options(major, SESSION_SUPERUSER, options);
-	len = strlen(options);
-	snprintf(options + len, SESSION_OPTIONS_MAX - len,
-	    " -c synchronous_commit=%s", session->kind->synchronous_commit);
+	text_append(options, SESSION_OPTIONS_MAX, " -c synchronous_commit=%s",
+	    session->kind->synchronous_commit);
 }
 
 static void

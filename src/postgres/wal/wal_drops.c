@@ -47,18 +47,6 @@ key_of(enum row_catalog catalog, uint32_t number, char key[KEY_SIZE])
 	return key;
 }
 
-/*
- * Returns the member with the given key, creating an empty object if it is
- * missing.
- */
-static json_t *
-member(json_t *object, const char *key)
-{
-	if (json_object_get(object, key) == NULL)
-		json_object_set_new(object, key, json_object());
-	return json_object_get(object, key);
-}
-
 static void
 count(json_t *object, const char *counter, json_int_t more)
 {
@@ -73,7 +61,7 @@ changes_of(struct wal_drops *drops, uint32_t xid)
 {
 	char key[KEY_SIZE];
 
-	return member(drops->pending, key_of(ROW_UNKNOWN, xid, key));
+	return json_child(drops->pending, key_of(ROW_UNKNOWN, xid, key));
 }
 
 static json_t *
@@ -81,7 +69,8 @@ object_of(json_t *changes, enum row_catalog catalog, uint32_t oid)
 {
 	char key[KEY_SIZE];
 
-	return member(member(changes, "objects"), key_of(catalog, oid, key));
+	return json_child(json_child(changes, "objects"),
+	    key_of(catalog, oid, key));
 }
 
 /*
@@ -108,7 +97,8 @@ note_change(json_t *changes, const struct catalog_row *row, const char *counter)
 	char key[KEY_SIZE];
 
 	count(object, counter, 1);
-	count(member(changes, "files"), key_of(ROW_CLASS, row->file, key), 1);
+	count(json_child(changes, "files"), key_of(ROW_CLASS, row->file, key),
+	    1);
 	if (json_object_get(object, "shown") == NULL && type_name(row) != NULL)
 		json_object_set_new(object, "shown",
 		    json_pack("{s:s,s:I,s:o,s:o*,s:o*}", "type", type_name(row),
@@ -162,14 +152,15 @@ collect(struct wal_drops *drops, uint32_t xid, json_t *all)
 	if (changes == NULL)
 		return;
 	json_object_foreach(json_object_get(changes, "objects"), name, object) {
-		sum = member(member(all, "objects"), name);
+		sum = json_child(json_child(all, "objects"), name);
 		for (size_t i = 0; i < sizeof(counters) / sizeof(counters[0]);
 		     i++)
 			count(sum, counters[i],
 			    json_number_of(object, counters[i]));
 		json_object_update_missing(sum, object);
 	}
-	json_object_update(member(all, "files"), member(changes, "files"));
+	json_object_update(json_child(all, "files"),
+	    json_child(changes, "files"));
 	count(all, "maps", json_number_of(changes, "maps"));
 	json_object_del(drops->pending, key);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "core/texts.h"
 #include "lib/file.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres/probe_sql.h"
@@ -205,18 +206,15 @@ read_standbys(PGconn *conn, struct standbys *standbys)
 	    "pg_catalog.pg_replication_slots WHERE slot_type = 'logical' "
 	    "AND active_pid IS NOT NULL) ORDER BY 1, 2",
 	    NULL, errmsg);
-	size_t len = 0;
 	int i;
 
 	memset(standbys, 0, sizeof(*standbys));
 	standbys->count = PQntuples(result);
 	for (i = 0; i < standbys->count; i++) {
 		standbys->synchronous += PQgetvalue(result, i, 2)[0] == 't';
-		if (len < sizeof(standbys->names) - 1)
-			len += (size_t)snprintf(standbys->names + len,
-			    sizeof(standbys->names) - len, "%s%s (%s)",
-			    i == 0 ? "" : ", ", PQgetvalue(result, i, 0),
-			    PQgetvalue(result, i, 1));
+		text_append(standbys->names, sizeof(standbys->names),
+		    "%s%s (%s)", i == 0 ? "" : ", ", PQgetvalue(result, i, 0),
+		    PQgetvalue(result, i, 1));
 	}
 	PQclear(result);
 }

@@ -264,13 +264,13 @@ read_spec(struct backup_setup *s, const char *place)
 	 * effect.
 	 */
 	if (cli_has(cli, "--keep"))
-		json_object_del(backup_part(s->spec, "options"), "expire-auto");
+		json_object_del(json_child(s->spec, "options"), "expire-auto");
 	if (read_schedule(s) != 0 ||
 	    backup_read_access(s->cli, s->spec, &s->answer) != 0)
 		return -1;
 	if (repository_spec_read(s->spec, &spec, errmsg) != 0)
 		return usage_error(s, errmsg);
-	secrets = backup_part(s->spec, "secrets");
+	secrets = json_child(s->spec, "secrets");
 	if (cli_has(s->cli, "--encrypt") && !s->same && !s->resumed &&
 	    json_object_get(secrets, REPOSITORY_KEY) == NULL) {
 		if (tls_random_secret(s->key, errmsg) != 0)

@@ -248,7 +248,7 @@ add_own_rules(const struct hba_command *hba, json_t *rows)
 	size_t i;
 
 	json_object_foreach(hba->change.facts, node, facts) {
-		text = configuration_to_bytes(configuration_scope(facts,
+		text = json_to_bytes(configuration_scope(facts,
 		    RULES_FILE(hba->ident), "own"));
 		if (text != NULL &&
 		    hba_rules_parse(&rules, text, hba->ident, errmsg) == 0) {

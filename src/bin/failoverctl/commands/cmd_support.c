@@ -17,6 +17,7 @@
 #include "../bundle.h"
 #include "../cli.h"
 #include "host/support.h"
+#include "lib/clock.h"
 #include "net/control.h"
 
 #define FILE_MAX	(4 * 1024 * 1024)	/* of a log file: its end */
@@ -264,12 +265,10 @@ collect(struct support *s)
 static void
 default_name(const struct support *s, char *name, size_t size)
 {
-	time_t now = time(NULL);
 	char stamp[32] = "";
 	struct tm tm;
 
-	if (localtime_r(&now, &tm) != NULL)
-		strftime(stamp, sizeof(stamp), "%Y%m%d-%H%M%S", &tm);
+	clock_local_text(stamp, sizeof(stamp), "%Y%m%d-%H%M%S", time(NULL));
 	snprintf(name, size, "failoverd-%s-%s-%s.tar", s->conf.cluster,
 	    s->conf.node, stamp);
 }

@@ -12,6 +12,7 @@
 #include "../upgrade_text.h"
 #include "../when.h"
 #include "../when_internal.h"
+#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/clock.h"
 #include "upgrade/upgrade_request.h"
@@ -201,19 +202,18 @@ static void
 report_success(struct cli *cli, const json_t *plan, struct answer *answer)
 {
 	char text[ERRMSG_MAX], pause[TEXT_NUMBER_MAX];
-	size_t len = (size_t)snprintf(text, sizeof(text), "%.200s.",
-	    answer_text(answer));
 	struct polling polling = { POLL_MS, .limit_ms = HISTORY_MS };
 	json_int_t pause_ms = 0;
 
+	snprintf(text, sizeof(text), "%.200s.", answer_text(answer));
 	json_decref(cli_settled_status(cli, NULL));
 	while (pause_ms <= 0 && cli_poll(cli, &polling))
 		pause_ms = ask_pause_ms(cli);
 	if (pause_ms > 0)
-		len += (size_t)snprintf(text + len, sizeof(text) - len,
-		    " Writes paused for %s.", text_duration(pause, pause_ms));
+		text_append(text, sizeof(text), " Writes paused for %s.",
+		    text_duration(pause, pause_ms));
 	if (json_text(plan, "kept")[0] != '\0')
-		snprintf(text + len, sizeof(text) - len,
+		text_append(text, sizeof(text),
 		    " Run \"failoverctl%.600s upgrade --finish\" when you are "
 		    "satisfied, or \"--rollback\".",
 		    cli->paste);

@@ -19,9 +19,9 @@
 static bool
 member_is(const json_t *object, const char *key, const char *word)
 {
-	const char *text = json_string_value(json_object_get(object, key));
+	const char *text = json_text(object, key);
 
-	return text != NULL && strcmp(text, word) == 0;
+	return strcmp(text, word) == 0;
 }
 
 /*

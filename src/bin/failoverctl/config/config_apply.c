@@ -20,7 +20,7 @@
 static bool
 belongs_to_backups(const struct config_change *change, const char *name)
 {
-	return json_is_true(json_object_get(change->state, "repository")) &&
+	return json_flag(change->state, "repository") &&
 	    (strcmp(name, "archive_command") == 0 ||
 		strcmp(name, "restore_command") == 0);
 }
@@ -129,14 +129,14 @@ unset_others(json_t *wanted, json_t *present)
 static int
 complete_sections(struct config_change *change, json_t *file)
 {
-	json_t *scopes = configuration_child(file, "settings"), *values;
+	json_t *scopes = json_child(file, "settings"), *values;
 	const bool all = json_object_get(scopes, CONFIGURATION_ALL) != NULL;
 	const char *name;
 
 	json_object_foreach(json_object_get(change->next, "settings"), name,
 	    values)
 		if (all || json_object_get(scopes, name) != NULL)
-			unset_others(configuration_child(scopes, name), values);
+			unset_others(json_child(scopes, name), values);
 	if (json_object_get(file, "failoverd") != NULL) {
 		values = own_settings(change);
 		if (values == NULL)
@@ -146,8 +146,8 @@ complete_sections(struct config_change *change, json_t *file)
 	}
 	json_object_foreach(json_object_get(file, "loose"), name, values)
 		json_object_set(config_is_own_setting(name) ?
-			configuration_child(file, "failoverd") :
-			configuration_child(scopes, CONFIGURATION_ALL),
+			json_child(file, "failoverd") :
+			json_child(scopes, CONFIGURATION_ALL),
 		    name, values);
 	return 0;
 }
@@ -179,8 +179,7 @@ apply_settings(struct config_change *change, json_t *scopes)
 static int
 apply_rules(struct config_change *change, const json_t *file, bool ident)
 {
-	char *text = configuration_to_bytes(json_object_get(file,
-	    RULES_FILE(ident)));
+	char *text = json_to_bytes(json_object_get(file, RULES_FILE(ident)));
 	int result = 0;
 
 	if (text != NULL &&

@@ -4,7 +4,6 @@
  */
 #include "config_change.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,11 +22,8 @@ config_refuse(struct config_change *change, const char *hint,
     const char *format, ...)
 {
 	char text[2 * ERRMSG_MAX];
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	answer_clear(&change->answer);
 	answer_set(&change->answer, EXIT_REFUSED, hint, "%s", text);
 	return -1;
@@ -47,11 +43,8 @@ void
 config_note(struct config_change *change, const char *format, ...)
 {
 	char text[2 * ERRMSG_MAX];
-	va_list ap;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	json_array_append_new(change->notes, control_text(text));
 }
 
@@ -153,7 +146,7 @@ config_check_node(struct config_change *change, const char *node, bool running)
 	json_array_foreach(json_object_get(change->state, "nodes"), i, member) {
 		if (strcmp(json_text(member, "name"), node) != 0)
 			continue;
-		if (!json_is_true(json_object_get(member, "data")))
+		if (!json_flag(member, "data"))
 			return config_refuse(change, hint,
 			    "%s runs no PostgreSQL: it is a witness, or has "
 			    "stayed behind in an upgrade",
@@ -190,19 +183,19 @@ read_facts(struct config_change *change, json_t *member, bool with_rules)
 	    "version");
 	char *text = NULL;
 
-	if (json_is_true(json_object_get(member, "older")))
+	if (json_flag(member, "older"))
 		return config_refuse(change,
 		    "Upgrade failoverd on every node first.",
 		    "%s runs an older failoverd, which cannot share "
 		    "PostgreSQL's configuration between nodes",
 		    name);
-	if (json_is_true(json_object_get(member, "observed")))
+	if (json_flag(member, "observed"))
 		return config_refuse(change,
 		    "Adopt every node first, with failoverctl adopt.",
 		    "%s is only observed (monitored), so failoverd does not "
 		    "manage its PostgreSQL configuration",
 		    name);
-	if (!json_is_true(json_object_get(member, "running")))
+	if (!json_flag(member, "running"))
 		return 0;
 	/*
 	 * Wait until the node has installed the current configuration version;

@@ -77,7 +77,7 @@ store_everywhere(struct config_change *change, json_t *id, const char *text)
 
 	json_array_foreach(json_object_get(change->state, "nodes"), i, member) {
 		node = json_text(member, "name");
-		if (!json_is_true(json_object_get(member, "heard")))
+		if (!json_flag(member, "heard"))
 			continue;
 		if (store_on(change, node, id, text) == 0)
 			json_object_set(holders, node,
@@ -243,12 +243,12 @@ note_outcome(struct config_change *change, json_t *one, const char *node,
 		strcmp(scope, node) != 0 :
 		configuration_value(change->next, node, name) != NULL)
 		return;
-	if (json_is_true(json_object_get(parameter, "pending")))
+	if (json_flag(parameter, "pending"))
 		json_object_set_new(one, "needs_restart", json_true());
 	else if (!is_set || is_managed_file(json_text(parameter, "file")))
 		json_array_append_new(json_object_get(one, "in_force"),
 		    json_string(node));
-	else if (!json_is_true(json_object_get(one, "needs_restart")))
+	else if (!json_flag(one, "needs_restart"))
 		config_note(change,
 		    "WARNING: on %s, %s is overridden in \"%s\"; run "
 		    "failoverctl check for details.",
@@ -357,7 +357,7 @@ await_nodes(struct config_change *change, json_t *in_force)
 		json_array_foreach(json_object_get(change->state, "nodes"), i,
 		    member) {
 			node = json_text(member, "name");
-			if (json_is_true(json_object_get(member, "data")) &&
+			if (json_flag(member, "data") &&
 			    (strcmp(node, change->reference) != 0) == pass &&
 			    await_node(change, node, in_force) != 0)
 				result = -1;

@@ -90,7 +90,7 @@ config_reserved(const struct config_change *change, const char *name,
 			return reserved[i].instead;
 	}
 	if (strcmp(name, "archive_mode") == 0 && postgres_boolean(value) == 0 &&
-	    json_is_true(json_object_get(change->state, "archives")))
+	    json_flag(change->state, "archives"))
 		return "Use failoverctl backup off, or unset archive_command.";
 	return NULL;
 }
@@ -118,8 +118,7 @@ struct parameter_edit {
 static json_t *
 scope_of(struct config_change *change, const char *part, const char *scope)
 {
-	return configuration_child(configuration_child(change->next, part),
-	    scope);
+	return json_child(json_child(change->next, part), scope);
 }
 
 static void
@@ -157,8 +156,7 @@ static void
 remember_former(struct config_change *change, const struct parameter_edit *edit)
 {
 	json_t *former = scope_of(change, "before_restart", edit->scope);
-	const bool pending = json_is_true(json_object_get(edit->known,
-	    "pending"));
+	const bool pending = json_flag(edit->known, "pending");
 	const char *value = edit->altered == NULL ?
 	    configuration_value(change->next, edit->scope, edit->name) :
 	    pending ? json_text(edit->known, "value") :

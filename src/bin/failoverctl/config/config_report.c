@@ -9,6 +9,7 @@
 
 #include "config_change.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/json_text.h"
 
 #define LINE_SIZE  4096
@@ -96,15 +97,13 @@ join_nodes(const struct config_change *change, const json_t *nodes,
     char text[NAMES_SIZE])
 {
 	const json_t *member, *node;
-	size_t i, j, len;
+	size_t i, j;
 
 	text[0] = '\0';
 	json_array_foreach(json_object_get(change->state, "nodes"), i, member)
 		json_array_foreach(nodes, j, node) {
-			len = strlen(text);
 			if (json_equal(node, json_object_get(member, "name")))
-				shorten_format(text + len, NAMES_SIZE - len,
-				    "%s%s", len > 0 ? ", " : "",
+				text_join(text, NAMES_SIZE, ", ", "%s",
 				    json_string_value(node));
 		}
 	return text;
@@ -118,9 +117,9 @@ print_change(const struct config_change *change, const json_t *one, bool done,
 
 	describe(one, what, sizeof(what));
 	join_nodes(change, json_object_get(one, "in_force"), names);
-	if (!done && json_is_true(json_object_get(one, "postmaster")))
+	if (!done && json_flag(one, "postmaster"))
 		shorten_format(line, sizeof(line), "%s, needs a restart", what);
-	else if (json_is_true(json_object_get(one, "needs_restart")))
+	else if (json_flag(one, "needs_restart"))
 		shorten_format(line, sizeof(line),
 		    "%s, needs a restart. Run: failoverctl%s restart --rolling "
 		    "--pending",

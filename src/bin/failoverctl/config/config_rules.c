@@ -33,9 +33,10 @@ char *
 config_rules_of(const struct config_change *change, const char *node,
     bool ident)
 {
-	char *text = configuration_to_bytes(json_object_get(
-	    configuration_scope(change->facts, node, RULES_FILE(ident)),
-	    "text"));
+	char *text =
+	    json_to_bytes(json_object_get(configuration_scope(change->facts,
+					      node, RULES_FILE(ident)),
+		"text"));
 
 	return text != NULL ? text : strdup("");
 }
@@ -320,13 +321,13 @@ static void
 put_list(struct config_change *change, bool ident, const char *text)
 {
 	const json_int_t version = json_number_of(change->next, "version");
-	json_t *list = configuration_child(change->next, RULES_FILE(ident));
-	json_t *replaces = configuration_child(list, "replaces"), *value;
+	json_t *list = json_child(change->next, RULES_FILE(ident));
+	json_t *replaces = json_child(list, "replaces"), *value;
 	const char *key;
 	void *next;
 
 	json_object_update_new(list, config_stamp(change));
-	json_object_set_new(list, "text", configuration_from_bytes(text));
+	json_object_set_new(list, "text", json_from_bytes(text));
 	json_object_foreach_safe(replaces, next, key, value)
 		if (json_integer_value(value) < version - REPLACES_MAX)
 			json_object_del(replaces, key);

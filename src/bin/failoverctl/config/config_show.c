@@ -55,7 +55,7 @@ list_committed(const json_t *document, json_t *rows)
 static json_t *
 row_in_force(const char *node, const char *name, const json_t *found)
 {
-	const bool pending = json_is_true(json_object_get(found, "pending"));
+	const bool pending = json_flag(found, "pending");
 
 	return json_pack("{s:s,s:s,s:o,s:s,s:b}", "name", name, "node", node,
 	    "value", config_shown_value(name, json_text(found, "value")),
@@ -95,7 +95,7 @@ print_parameter(const json_t *row)
 	    json_text(row, "name"), json_text(row, "value"),
 	    node[0] != '\0' ? node : "all nodes",
 	    file[0] != '\0' ? ", set in " : "", file,
-	    json_is_true(json_object_get(row, "needs_restart")) ?
+	    json_flag(row, "needs_restart") ?
 		"; a new value is pending a restart" :
 		"");
 	cli_say(stdout, line);

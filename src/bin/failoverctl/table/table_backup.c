@@ -20,9 +20,8 @@ doubt_about(const json_t *repository)
 		return ", but a restore may fail";
 	json_array_foreach(repository_contents_read(repository).backups, i,
 	    backup)
-		if (json_is_true(json_object_get(backup, "restorable")))
-			return json_is_true(json_object_get(backup,
-				   "damaged")) ?
+		if (json_flag(backup, "restorable"))
+			return json_flag(backup, "damaged") ?
 			    ", but a restore may have corrupt pages" :
 			    NULL;
 	return NULL;
@@ -128,7 +127,7 @@ print_warnings(FILE *out, const json_t *repository,
 			table_say(out, style, TONE_CARE, 2,
 			    OUTCOME_WARNING "%s", json_string_value(one));
 	json_array_foreach(repository_contents_read(repository).backups, i, one)
-		if (json_is_true(json_object_get(one, "damaged")))
+		if (json_flag(one, "damaged"))
 			print_damage(out, one, style);
 }
 
@@ -154,9 +153,9 @@ fill_row(struct cell *row, const json_t *backup)
 		snprintf(row[5].text, CELL_MAX, "%lld-%lld",
 		    json_integer_value(json_array_get(epochs, 0)),
 		    json_integer_value(json_array_get(epochs, count - 1)));
-	if (!json_is_true(json_object_get(backup, "restorable")))
+	if (!json_flag(backup, "restorable"))
 		row[6] = (struct cell){ "WAL missing", TONE_ALARM };
-	else if (json_is_true(json_object_get(backup, "damaged")))
+	else if (json_flag(backup, "damaged"))
 		row[6] = (struct cell){ "damaged", TONE_ALARM };
 }
 

@@ -155,12 +155,9 @@ void
 table_check_line(FILE *out, const json_t *data)
 {
 	const json_t *nodes = json_object_get(data, "nodes");
-	long long passed = json_integer_value(json_object_get(data,
-	    "passed"));
-	long long warnings = json_integer_value(json_object_get(data,
-	    "warnings"));
-	long long failures = json_integer_value(json_object_get(data,
-	    "failures"));
+	long long passed = json_number_of(data, "passed");
+	long long warnings = json_number_of(data, "warnings");
+	long long failures = json_number_of(data, "failures");
 	bool first = true;
 
 	fprintf(out, "FAILOVERD %s - ", failures > 0 ? "CRITICAL" :

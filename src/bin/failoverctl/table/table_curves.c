@@ -8,6 +8,7 @@
 #include "table_internal.h"
 
 #include "../text.h"
+#include "lib/json_text.h"
 
 #define COLUMNS_MAX 144
 #define LEVELS	    8
@@ -72,7 +73,7 @@ draw(FILE *out, const json_t *values, size_t step, int64_t top, bool utf8)
 static const char *
 minute_text(const json_t *all, size_t number, char text[64])
 {
-	int64_t from = json_integer_value(json_object_get(all, "from"));
+	int64_t from = json_number_of(all, "from");
 	json_t *when = json_pack("{s:f}", "time",
 	    (double)from + 60.0 * (double)number);
 

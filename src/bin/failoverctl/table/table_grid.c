@@ -13,6 +13,7 @@
 #include <time.h>
 
 #include "../text.h"
+#include "lib/clock.h"
 
 static const char *
 tone_begin(const struct table_style *style, enum tone tone)
@@ -71,7 +72,6 @@ table_stamp(const json_t *object, char *out, size_t size)
 {
 	const json_t *when = json_object_get(object, "time");
 	struct tm tm;
-	time_t seconds;
 	int64_t value;
 
 	if (!json_is_number(when)) {
@@ -82,9 +82,7 @@ table_stamp(const json_t *object, char *out, size_t size)
 	/* Seconds since 1970, in milli- or microseconds as well. */
 	while (value > 100000000000)
 		value /= 1000;
-	seconds = (time_t)value;
-	if (localtime_r(&seconds, &tm) == NULL ||
-	    strftime(out, size, "%Y-%m-%d %H:%M:%S", &tm) == 0)
+	if (*clock_local_text(out, size, "%Y-%m-%d %H:%M:%S", value) == '\0')
 		snprintf(out, size, "?");
 }
 

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "../text.h"
+#include "lib/json_text.h"
 
 /* The names are cut first. */
 static const struct column history_columns[] = {
@@ -57,7 +58,7 @@ fill_history(struct cell row[GRID_COLUMNS], const json_t *item)
 	const json_t *phases = json_object_get(item, "phases");
 	char from[NAME_MAX_LEN + 1], to[NAME_MAX_LEN + 1], stamp[64];
 	bool founding = is_founding(item);
-	bool opened = json_is_true(json_object_get(item, "opened"));
+	bool opened = json_flag(item, "opened");
 	size_t i;
 
 	table_stamp(item, stamp, sizeof(stamp));
@@ -87,7 +88,7 @@ loss_of(const json_t *item, char *text, size_t size)
 		table_value(item, "loss", "?", text, size);
 		return text;
 	}
-	if (!json_is_true(json_object_get(item, "opened")))
+	if (!json_flag(item, "opened"))
 		return NULL;
 	if (!table_number(item, "lost_bytes", &lost)) {
 		snprintf(text, size, "an unknown number of commits may be "
@@ -123,10 +124,11 @@ table_history(FILE *out, const json_t *history,
 		if (loss_of(item, text, sizeof(text)) != NULL)
 			table_say(out, style, TONE_ALARM, 2, "%s: %s%s", epoch,
 			    text,
-			    json_is_true(json_object_get(item, "lossy")) &&
-			    table_text(item, "loss") == NULL ?
-			    ", as accepted by the operator" : "");
-		if (!json_is_true(json_object_get(item, "opened")))
+			    json_flag(item, "lossy") &&
+				    table_text(item, "loss") == NULL ?
+				", as accepted by the operator" :
+				"");
+		if (!json_flag(item, "opened"))
 			table_say(out, style, TONE_CARE, 2, "%s: never became "
 			    "read-write", epoch);
 	}
@@ -181,7 +183,7 @@ table_epoch(FILE *out, const json_t *item, const struct table_style *style)
 	char text[TEXT_MAX_LEN + 1];
 	char to[NAME_MAX_LEN + 1], why[128], stamp[64], number[32], lsn[32];
 	const char *loss = loss_of(item, text, sizeof(text));
-	bool opened = json_is_true(json_object_get(item, "opened"));
+	bool opened = json_flag(item, "opened");
 	size_t i;
 
 	table_value(item, "epoch", "?", epoch, sizeof(epoch));

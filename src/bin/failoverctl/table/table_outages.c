@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "../text.h"
+#include "lib/json_text.h"
 
 #define LENGTH_MAX   64
 #define STAMP_WIDTH  19
@@ -94,7 +95,7 @@ print_outage(FILE *out, const json_t *outage, const struct table_style *style)
 	table_value(outage, "why", "?", why, sizeof(why));
 	table_value(outage, "from", "?", from, sizeof(from));
 	(void)table_number(outage, "least_ms", &least);
-	if (json_is_true(json_object_get(outage, "ongoing")))
+	if (json_flag(outage, "ongoing"))
 		note = least != 0 ? "; the outage goes on" :
 				    "; this node knows of no commit since then";
 	(void)snprintf(text, sizeof(text), "%s: %s%s", from, why, note);

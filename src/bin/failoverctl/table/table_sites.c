@@ -45,21 +45,6 @@ take_words(const char *text, size_t width, struct cell *cell)
 	return text + len + (text[len] != '\0');
 }
 
-static const char *
-join_nodes(const json_t *site, char text[TABLE_LINE_MAX])
-{
-	const json_t *nodes = json_object_get(site, "nodes");
-	size_t len = 0;
-
-	text[0] = '\0';
-	for (size_t i = 0; i < json_array_size(nodes) && len < TABLE_LINE_MAX;
-	     i++)
-		len += (size_t)snprintf(text + len, TABLE_LINE_MAX - len,
-		    "%s%s", i > 0 ? " " : "",
-		    json_string_value(json_array_get(nodes, i)));
-	return text;
-}
-
 /* Returns the number of rows.  Only counts them if rows is NULL. */
 static size_t
 fill_site(struct cell (*rows)[GRID_COLUMNS], const json_t *site, size_t width)
@@ -67,7 +52,8 @@ fill_site(struct cell (*rows)[GRID_COLUMNS], const json_t *site, size_t width)
 	const json_t *forecast = json_object_get(site, "if_lost");
 	const char *sentence = json_text(forecast, "text");
 	char joined[TABLE_LINE_MAX];
-	const char *nodes = join_nodes(site, joined);
+	const char *nodes = json_join(json_object_get(site, "nodes"), " ",
+	    joined, TABLE_LINE_MAX);
 	size_t count = 0;
 
 	if (rows != NULL) {
@@ -104,7 +90,9 @@ sentence_width(const json_t *sites, size_t total)
 
 		name = at_least(name, strlen(json_text(site, "name")));
 		nodes = at_least(nodes,
-		    strnlen(join_nodes(site, joined), NODES_WIDTH));
+		    strnlen(json_join(json_object_get(site, "nodes"), " ",
+				joined, TABLE_LINE_MAX),
+			NODES_WIDTH));
 	}
 	used = name + nodes + strlen("Votes") + (size_t)2 * COL_LOST;
 	total = at_least(used + SENTENCE_WIDTH_MIN, total) - used;

@@ -14,6 +14,8 @@
 #include "../text.h"
 #include "../when.h"
 #include "core/pending.h"
+#include "core/texts.h"
+#include "lib/clock.h"
 #include "lib/json_text.h"
 #include "lib/version.h"
 
@@ -129,7 +131,7 @@ fill_node(struct cell row[GRID_COLUMNS], const json_t *node, bool with_port)
 	fill_lag(&row[COL_LAG], node);
 	fill_seen(&row[COL_SEEN], node);
 	row[COL_STATE].tone = state_tone(row[COL_STATE].text);
-	if (json_is_true(json_object_get(node, "observed")))
+	if (json_flag(node, "observed"))
 		snprintf(row[COL_SYNC].text, CELL_MAX, "-");
 	if (role != NULL && strcmp(role, "primary") == 0) {
 		row[COL_ROLE].tone = TONE_BOLD;
@@ -293,26 +295,6 @@ print_headline(FILE *out, const json_t *data,
 	    epoch, durability);
 }
 
-/* The names in an array, or of the keys of an object: "n1, n3". */
-static void
-join_names(json_t *value, char *out, size_t size)
-{
-	json_t *item;
-	const char *key;
-	size_t i, len = 0;
-
-	out[0] = '\0';
-	json_array_foreach(value, i, item)
-		if (json_is_string(item) && len < size)
-			len += (size_t)snprintf(out + len, size - len,
-			    "%s%s", len > 0 ? ", " : "",
-			    json_string_value(item));
-	json_object_foreach(value, key, item)
-		if (len < size)
-			len += (size_t)snprintf(out + len, size - len,
-			    "%s%s", len > 0 ? ", " : "", key);
-}
-
 /* True, or the time until which it is so. */
 static bool
 is_said(const json_t *value)
@@ -326,15 +308,11 @@ print_pause(FILE *out, const json_t *data, const struct table_style *style)
 {
 	char until[40] = "";
 	struct tm tm;
-	time_t seconds;
 	int64_t value;
 
-	if (table_number(data, "paused_until", &value)) {
-		seconds = (time_t)value;
-		if (localtime_r(&seconds, &tm) == NULL || strftime(until,
-		    sizeof(until), " until %Y-%m-%d %H:%M", &tm) == 0)
-			until[0] = '\0';
-	}
+	if (table_number(data, "paused_until", &value))
+		clock_local_text(until, sizeof(until), " until %Y-%m-%d %H:%M",
+		    value);
 	table_say(out, style, TONE_CARE, 2, "Paused: no automatic failover%s. "
 	    "Run: failoverctl resume", until);
 }
@@ -382,8 +360,8 @@ table_voters(FILE *out, const json_t *data, const struct table_style *style)
 	const size_t count = json_array_size(voters);
 	char with[TABLE_LINE_MAX], without[TABLE_LINE_MAX];
 
-	join_names(voters, with, sizeof(with));
-	join_names(others, without, sizeof(without));
+	json_join(voters, ", ", with, sizeof(with));
+	json_join(others, ", ", without, sizeof(without));
 	if (count > 0 && json_array_size(others) == 0)
 		table_say(out, style, TONE_NONE, 2, "Voting: %s.", with);
 	else if (count > 0)
@@ -407,7 +385,7 @@ print_condition(FILE *out, const json_t *data, const char *text,
 	const size_t members = json_array_size(json_object_get(data, "nodes"));
 	int64_t voters = 0, reachable, needed;
 
-	if (json_is_true(json_object_get(data, "stale")))
+	if (json_flag(data, "stale"))
 		table_say(out, style, TONE_ALARM, 2, "STALE: %s",
 		    text != NULL && text[0] != '\0' ? text :
 		    "no coordinator is responding; showing this node's last "
@@ -494,7 +472,7 @@ print_remarks(FILE *out, const json_t *data,
 		    strstr(message, " %") == NULL))
 			table_say(out, style, TONE_NONE, 2, "%s: %s", name,
 			    progress);
-		if (json_is_true(json_object_get(node, "pending_restart")))
+		if (json_flag(node, "pending_restart"))
 			print_pending(out, style, name,
 			    table_text(node, "pending"));
 	}
@@ -507,15 +485,12 @@ join_tags(json_t *tags, char *out, size_t size)
 	char value[64];
 	const char *key;
 	json_t *item;
-	size_t len = 0;
 
 	out[0] = '\0';
 	json_object_foreach(tags, key, item) {
-		if (len >= size)
-			break;
 		table_value(tags, key, "", value, sizeof(value));
-		len += (size_t)snprintf(out + len, size - len, "%s%s%s%s",
-		    len > 0 ? ", " : "", key, json_is_true(item) ? "" : "=",
+		text_join(out, size, ", ", "%s%s%s", key,
+		    json_is_true(item) ? "" : "=",
 		    json_is_true(item) ? "" : value);
 	}
 }
@@ -526,11 +501,11 @@ put_lag(const json_t *lag, char *line, size_t size)
 {
 	static const char *const parts[] = { "write", "flush", "replay" };
 	char bytes[TEXT_NUMBER_MAX], time[TEXT_NUMBER_MAX];
-	size_t i, len = strlen(line);
+	size_t i;
 	const json_t *part;
 	int64_t value;
 
-	for (i = 0; i < sizeof(parts) / sizeof(*parts) && len < size; i++) {
+	for (i = 0; i < sizeof(parts) / sizeof(*parts); i++) {
 		part = json_object_get(lag, parts[i]);
 		if (!table_number(part, "bytes", &value))
 			return;
@@ -538,7 +513,7 @@ put_lag(const json_t *lag, char *line, size_t size)
 		time[0] = '\0';
 		if (value > 0 && table_number(part, "ms", &value))
 			text_duration(time, value);
-		len += (size_t)snprintf(line + len, size - len, "%s %s %s%s%s",
+		text_append(line, size, "%s %s %s%s%s",
 		    i == 0 ? ", behind:" : ",", parts[i], bytes,
 		    time[0] != '\0' ? " " : "", time);
 	}
@@ -549,7 +524,6 @@ static void
 put_agent(const json_t *node, const json_t *nodes, char *line, size_t size)
 {
 	const char *own = json_text(node, "agent_version"), *newest = own;
-	const size_t len = strlen(line);
 	char text[VERSION_TEXT_MAX];
 	const json_t *other;
 	size_t i;
@@ -559,8 +533,8 @@ put_agent(const json_t *node, const json_t *nodes, char *line, size_t size)
 	json_array_foreach(nodes, i, other)
 		if (strverscmp(json_text(other, "agent_version"), newest) > 0)
 			newest = json_text(other, "agent_version");
-	snprintf(line + len, size - len, "%s agent %s%s%.31s%s",
-	    line[len - 1] == ':' ? "" : ",",
+	text_append(line, size, "%s agent %s%s%.31s%s",
+	    line[strlen(line) - 1] == ':' ? "" : ",",
 	    version_format(own, json_text(node, "agent_commit"), text),
 	    newest != own ? " (older than " : "", newest != own ? newest : "",
 	    newest != own ? ")" : "");
@@ -580,44 +554,40 @@ print_details(FILE *out, const json_t *nodes,
 	const json_t *node, *guard;
 	int64_t version;
 	size_t i, k;
-	int len;
 
 	if (json_array_size(nodes) > 0)
 		fputc('\n', out);
 	json_array_foreach(nodes, i, node) {
 		table_value(node, "name", "?", value, sizeof(value));
-		len = snprintf(line, sizeof(line), "%s:", value);
+		snprintf(line, sizeof(line), "%s:", value);
 		for (k = 0; k < sizeof(keys) / sizeof(*keys); k++) {
 			table_value(node, keys[k][0], "", value, sizeof(value));
 			if (value[0] != '\0')
-				len += snprintf(line + len,
-				    sizeof(line) - (size_t)len, "%s %s %s",
-				    line[len - 1] == ':' ? "" : ",",
+				text_append(line, sizeof(line), "%s %s %s",
+				    line[strlen(line) - 1] == ':' ? "" : ",",
 				    keys[k][1], value);
 		}
 		put_agent(node, nodes, line, sizeof(line));
-		len = (int)strlen(line);
 		if (table_number(node, "server_version", &version))
-			len += snprintf(line + len, sizeof(line) -
-			    (size_t)len, "%s PostgreSQL %" PRId64 ".%" PRId64,
-			    line[len - 1] == ':' ? "" : ",", version / 10000,
-			    version % 10000);
+			text_append(line, sizeof(line),
+			    "%s PostgreSQL %" PRId64 ".%" PRId64,
+			    line[strlen(line) - 1] == ':' ? "" : ",",
+			    version / 10000, version % 10000);
 		join_tags(json_object_get(node, "tags"), value,
 		    sizeof(value));
 		if (value[0] != '\0')
-			len += snprintf(line + len,
-			    sizeof(line) - (size_t)len, "%s tags %s",
-			    line[len - 1] == ':' ? "" : ",", value);
+			text_append(line, sizeof(line), "%s tags %s",
+			    line[strlen(line) - 1] == ':' ? "" : ",", value);
 		put_lag(json_object_get(node, "lag"), line, sizeof(line));
-		len = (int)strlen(line);
 		guard = json_object_get(node, "guard");
-		join_names(json_object_get(guard, "has"), value,
+		json_join(json_object_get(guard, "has"), ", ", value,
 		    sizeof(value));
 		if (json_is_object(guard))
-			snprintf(line + len, sizeof(line) - (size_t)len,
-			    "%s guard with %s", line[len - 1] == ':' ? "" :
-			    ",", value[0] != '\0' ? value :
-			    "none of the requested protections");
+			text_append(line, sizeof(line), "%s guard with %s",
+			    line[strlen(line) - 1] == ':' ? "" : ",",
+			    value[0] != '\0' ?
+				value :
+				"none of the requested protections");
 		table_say(out, style, TONE_NONE, 4, "%s", line);
 	}
 }
@@ -647,8 +617,8 @@ print_virtual_ip(FILE *out, const json_t *data, const struct table_style *style)
 	if (address == NULL || !table_number(ip, "port", &port))
 		return;
 	if (holder == NULL)
-		holder = json_is_true(json_object_get(data, "stale")) ?
-		    "an unknown node or none" : "no node";
+		holder = json_flag(data, "stale") ? "an unknown node or none" :
+						    "no node";
 	table_say(out, style, TONE_NONE, 2, "Virtual IP %s, port %" PRId64
 	    ", is on %s.", address, port, holder);
 }
@@ -698,11 +668,12 @@ print_end_of_life(FILE *out, const json_t *data, const struct table_style *style
 	const json_t *end = json_object_get(version, "end_of_life");
 
 	if (table_text(end, "date") != NULL)
-		table_say(out, style, TONE_NONE, 2, "PostgreSQL %d %s its end "
+		table_say(out, style, TONE_NONE, 2,
+		    "PostgreSQL %d %s its end "
 		    "of life on %s; see failover-upgrade(7).",
-		    (int)json_integer_value(json_object_get(version, "major")),
-		    json_is_true(json_object_get(end, "passed")) ? "reached" :
-		    "reaches", table_text(end, "date"));
+		    (int)json_number_of(version, "major"),
+		    json_flag(end, "passed") ? "reached" : "reaches",
+		    table_text(end, "date"));
 }
 
 void
