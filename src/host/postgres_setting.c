@@ -262,6 +262,18 @@ postgres_put_setting(struct text_buffer *out, const char *name,
 	text_end_line(out);
 }
 
+/* PostgreSQL orders files as in the C locale. */
+static void
+insert_sorted(json_t *array, const char *text)
+{
+	size_t i = json_array_size(array);
+
+	while (i > 0 &&
+	    strcmp(json_string_value(json_array_get(array, i - 1)), text) > 0)
+		i--;
+	json_array_insert_new(array, i, json_string_nocheck(text));
+}
+
 void
 postgres_put_settings(struct text_buffer *out, json_t *settings)
 {
