@@ -119,10 +119,6 @@ struct job {
 	char args[JOB_ARGS_MAX + 1]; /* clone: the request, as JSON */
 };
 
-/* A clone job's args end with this text if the new member is only observed. */
-#define JOB_OBSERVES "\"observe\":true}"
-bool job_observes(const struct job *job);
-
 /* The names that "failoverctl jobs" shows. */
 const char *job_kind_name(const struct job *job);
 const char *job_step_name(const struct job *job);

@@ -27,6 +27,8 @@ bool	execute_list_is_lost(const struct execute *execute);
 /* The order is carried out, and there is nothing to do but to look on. */
 bool	execute_is_at_rest(const struct execute *execute);
 
+/* Whether the last attempt to start PostgreSQL has failed. */
+bool	execute_cannot_start(const struct execute *execute);
 /* The order taken up and how it goes, for the report. */
 void	execute_fill_report(const struct execute *execute,
 	    struct report *report);

@@ -43,4 +43,10 @@ void reason_add(struct reason *reason, const char *output);
  */
 const char *reason_find(const char *output, char *text, size_t size);
 
+/*
+ * Returns true for a server that is away or busy, or a full disk.  libpq has no
+ * codes for failed connections, so the words must tell.
+ */
+bool reason_may_pass(const char *text);
+
 #endif

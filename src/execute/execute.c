@@ -352,6 +352,7 @@ take_up(struct execute *ex, const struct order *order)
 	ex->order_since = ex->local->now;
 	ex->result = ORDER_RUNNING;
 	ex->message[0] = '\0';
+	ex->cannot_start = false;
 	run_sync_begin(&ex->in_force.sync);
 	if (order->kind != ORDER_CLONE)
 		clone_interrupt(ex);

@@ -79,6 +79,7 @@ struct execute {
 	uint64_t run;			/* rises when the order changes */
 	uint8_t result;			/* enum order_result */
 	char message[TEXT_MAX_LEN + 1];
+	bool cannot_start;		/* the message says why */
 	void (*result_changed)(struct execute *);
 
 	const char *busy;		/* name of the running step, or NULL */

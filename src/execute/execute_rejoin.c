@@ -3,6 +3,7 @@
  */
 #include <stdlib.h>
 
+#include "core/released_text.h"
 #include "core/shorten.h"
 #include "rejoin_internal.h"
 
@@ -101,8 +102,7 @@ rejoin_ask_for_clone(struct execute *ex, const char *why)
 		why[0] != '\0'	   ? why :
 				     ex->rejoin->found.why,
 	    words[0] != '\0' ? ": " : "", words,
-	    asked ? "clone it again: failoverctl reclone " :
-		    "it has to be cloned again",
+	    asked ? "clone it again: failoverctl reclone " : WORDS_CLONE_AGAIN,
 	    asked ? ex->local->conf.node : "");
 }
 

@@ -10,10 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "execute_archive.h"
 #include "core/mutant.h"
 #include "core/shorten.h"
+#include "execute_archive.h"
 #include "lib/log.h"
+#include "lib/reason.h"
 #include "postgres/disks.h"
 #include "rejoin_internal.h"
 
@@ -149,22 +150,6 @@ rewind_judge(struct execute *ex)
 
 /* ---- the rewind itself ---- */
 
-static bool
-is_absence(const char *error)
-{
-	return strstr(error, "connection to server") != NULL ||
-	    strstr(error, "could not connect") != NULL ||
-	    strstr(error, "connection slots are reserved") != NULL ||
-	    strstr(error, "too many c") != NULL ||
-	    strstr(error, "max_wal_senders") != NULL ||
-	    strstr(error, "Is the server running") != NULL ||
-	    strstr(error, "server closed the connection") != NULL ||
-	    strstr(error, "terminating connection") != NULL ||
-	    strstr(error, "did not end within") != NULL ||
-	    strstr(error, strerror(ENOSPC)) != NULL ||
-	    strstr(error, "the database system is") != NULL;
-}
-
 static void
 rewound(void *arg, const struct child_result *result)
 {
@@ -179,7 +164,7 @@ rewound(void *arg, const struct child_result *result)
 	shorten_copy(part->rewind.error, sizeof(part->rewind.error),
 	    result->ok ? "" : part->clone.error[0] != '\0' ? part->clone.error :
 	    said);
-	if (result->exit_status > 0 && !is_absence(part->rewind.error))
+	if (result->exit_status > 0 && !reason_may_pass(part->rewind.error))
 		part->rewind.errors++;
 	part->rewind.short_of_room = strstr(part->rewind.error,
 	    strerror(ENOSPC)) != NULL ? part->rewind.short_of_room + 1 : 0;
@@ -295,7 +280,7 @@ source_is_silent(struct execute *ex, const struct rewind_work *rewind)
 	const char *errmsg = rewind->work.task.errmsg;
 
 	shorten_copy(part->rewind.error, sizeof(part->rewind.error), errmsg);
-	if (!is_absence(errmsg))
+	if (!reason_may_pass(errmsg))
 		part->rewind.errors++;
 	part->rewind.ended = ex->local->now;
 	if (!rewind->again)

@@ -187,6 +187,19 @@ start_failed_within(const struct execute *ex, int64_t ms)
 }
 
 static void
+cannot_start(struct execute *ex, const char *what, const char *why)
+{
+	execute_result(ex, ORDER_RUNNING, "could not %s: %s", what, why);
+	ex->cannot_start = true;
+}
+
+bool
+execute_cannot_start(const struct execute *execute)
+{
+	return execute->cannot_start;
+}
+
+static void
 start_done(struct work *work)
 {
 	const struct start_work *start = (struct start_work *)work;
@@ -204,8 +217,7 @@ start_done(struct work *work)
 	part->refusal.refused = false;
 	if (work->task.result != 0) {
 		start_note_failure(ex);
-		execute_result(ex, ORDER_RUNNING,
-		    "could not start PostgreSQL: %s", work->task.errmsg);
+		cannot_start(ex, "start PostgreSQL", work->task.errmsg);
 		return;
 	}
 	if (start->suspected)
@@ -216,8 +228,7 @@ start_done(struct work *work)
 	ex->server->configuration.start = start->fallback;
 	if (guarded_attach(ex->server, errmsg) != 0) {
 		start_note_failure(ex);
-		execute_result(ex, ORDER_RUNNING, "could not reach the guard "
-		    "of PostgreSQL: %s", errmsg);
+		cannot_start(ex, "reach the guard of PostgreSQL", errmsg);
 		return;
 	}
 	/*
@@ -250,8 +261,7 @@ wal_allows_start(struct execute *ex, bool standby, uint32_t upstream_id)
 		    "node's WAL must first be compared with the WAL of the "
 		    "standbys");
 	if (verdict == START_WAITS && error[0] != '\0')
-		execute_result(ex, ORDER_RUNNING,
-		    "could not start PostgreSQL: %s", error);
+		cannot_start(ex, "start PostgreSQL", error);
 	else if (verdict != START_ALLOWED)
 		execute_again(ex, LOOK_AGAIN_MS);
 	return verdict == START_ALLOWED;

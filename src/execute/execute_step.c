@@ -32,6 +32,7 @@ execute_result(struct execute *ex, uint8_t result, const char *format, ...)
 			    text);
 	}
 	ex->result = result;
+	ex->cannot_start = false;
 	memcpy(ex->message, text, sizeof(text));
 	ex->result_changed(ex);
 	local_ask_turn(ex->local, TURN_REPORT);

@@ -7,6 +7,7 @@
 #include "lib/reason.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -248,4 +249,20 @@ reason_find(const char *output, char *text, size_t size)
 	reason_add(&reason, output);
 	shorten_copy(text, size, reason.text);
 	return text;
+}
+
+bool
+reason_may_pass(const char *text)
+{
+	const char *const words[] = { "connection to server",
+		"could not connect", "connection slots are reserved",
+		"too many c", "max_wal_senders", "Is the server running",
+		"server closed the connection", "terminating connection",
+		"did not end within", strerror(ENOSPC),
+		"the database system is" };
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		if (strstr(text, words[i]) != NULL)
+			return true;
+	return false;
 }

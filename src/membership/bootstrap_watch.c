@@ -116,7 +116,7 @@ failure_reason(struct bootstrap_monitor *watch, const struct report *report)
 
 	watch->exits += watch->running && !running;
 	watch->running = running;
-	if (running || strncmp(report->message, "could not", 9) != 0)
+	if (running || !execute_cannot_start(watch->bootstrap->server->execute))
 		watch->fails_since = now;
 	if (watch->exits < EXITS_MAX &&
 	    monotime_diff_ms(now, watch->fails_since) <= FAILS_MS &&

@@ -15,9 +15,11 @@
 #include <unistd.h>
 
 #include "clone_includes.h"
+#include "core/released_text.h"
 #include "core/shorten.h"
 #include "execute/clone_options.h"
 #include "host/provision.h"
+#include "lib/child.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
@@ -25,7 +27,6 @@
 #include "membership/admission.h"
 #include "membership/certificate.h"
 #include "membership/clone_facts.h"
-#include "lib/child.h"
 #include "postgres/postgres_tls.h"
 
 #define UNDO_WAIT_MS	15000	/* for the new agent to remove its copy */
@@ -771,7 +772,7 @@ follow(struct clone_watch *watch, const struct job *job)
 	note_progress(watch, job);
 	if (watch->worker != NULL || is_too_soon(watch))
 		return;
-	if (strncmp(job->args, "{\"token\"", 8) == 0) {
+	if (job_has_token(job)) {
 		follow_token(watch, job);
 		return;
 	}

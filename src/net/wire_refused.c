@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "core/codec.h"
+#include "core/released_text.h"
 
 #define REFUSED_VERSION 1u
 #define CODE_LEN	6 /* length of a prefix like "[002] " */
@@ -76,31 +77,14 @@ static const struct {
 	{ "the state of \"", "\" " WORDS_WENT_BACK ":", REFUSED_WENT_BACK },
 };
 
-/*
- * Returns the rest of text after the prefix start, or NULL if text does not
- * begin with that prefix.
- */
-static const char *
-skip(const char *text, const char *start)
-{
-	size_t len = strlen(start);
-
-	return strncmp(text, start, len) == 0 ? text + len : NULL;
-}
-
 uint8_t
 wire_refusal_code(const struct peer_refusal *refusal)
 {
 	if (refusal->code != REFUSED_NO_CODE)
 		return refusal->code;
-	for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++) {
-		const char *name = skip(refusal->text, sentences[i].before);
-
-		/* A node name never contains a quote or a space. */
-		if (name != NULL &&
-		    skip(name + strcspn(name, "\" "), sentences[i].behind) !=
-			NULL)
+	for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++)
+		if (released_refusal_is(refusal->text, sentences[i].before,
+			sentences[i].behind))
 			return sentences[i].code;
-	}
 	return REFUSED_OTHER;
 }

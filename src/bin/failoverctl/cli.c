@@ -16,6 +16,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "core/released_text.h"
 #include "core/typed.h"
 #include "interrupt.h"
 #include "lib/clock.h"
@@ -442,22 +443,15 @@ int
 cli_preview(struct cli *cli, const char *cmd, json_t *args,
     struct answer *answer)
 {
-	static const char last[] = "nothing was changed";
 	struct table_style style = cli_style(cli, stderr);
-	char *text, *end;
+	char *text;
 
 	json_object_set_new(args, "dry_run", json_true());
 	if (cli_call(cli, cmd, args, NULL, answer) != EXIT_DONE)
 		return -1;
 	/* Drop a final "nothing was changed": a change may follow. */
-	text = strdup(answer_text(answer));
-	end = text != NULL ? strstr(text, last) : NULL;
-	if (end != NULL && end[sizeof(last) - 1] == '\0') {
-		if (end > text && end[-1] == '\n')
-			end[-1] = '\0';
-		else if (end > text + 1 && end[-2] == ';')
-			end[-2] = '\0';
-	}
+	text = strndup(answer_text(answer),
+	    released_plan_length(answer_text(answer)));
 	if (text != NULL && text[0] != '\0')
 		cli_say(stderr, text);
 	free(text);

@@ -12,10 +12,10 @@
 #include "core/forecast_change.h"
 #include "core/mutant.h"
 #include "core/reach.h"
+#include "core/released_text.h"
 #include "core/shorten.h"
 #include "decide_internal.h"
 
-#define WAITS	"waits up to "		/* begins the text of a job */
 #define TARGET_IS_LEAVING	"its agent is shutting down"
 
 bool
@@ -194,11 +194,11 @@ switchover_pause(const struct facts *f, struct decision *d,
 	if (decide_toward_stop(f, d, f->job))
 		return true;
 	/* Said once: whose it is may change with every look. */
-	if (waits_for[0] == '\0' || strncmp(f->job->text, WAITS,
-	    strlen(WAITS)) == 0)
+	if (waits_for[0] == '\0' || job_has_named_transaction(f->job))
 		return false;
 	return decide_job_step(f, d, f->job, JOB_STEP_PAUSE, "",
-	    WAITS "%lld ms for %s before terminating it; other clients can "
+	    WORDS_WAITS
+	    "%lld ms for %s before terminating it; other clients can "
 	    "continue",
 	    (long long)settings->pause_wait_ms, waits_for);
 }

@@ -14,6 +14,7 @@
 #include "core/mutant.h"
 #include "core/quorum.h"
 #include "core/rejoin.h"
+#include "core/released_text.h"
 #include "core/shorten.h"
 #include "core/sites.h"
 #include "decide_internal.h"
@@ -477,12 +478,10 @@ reclone_is_due(const struct facts *f, const struct member *member)
 static void
 word_reclone(char event[TEXT_MAX_LEN + 1], const char *why)
 {
-	const char *end = strstr(why, "; it has to be cloned again");
-
-	shorten_format(event, TEXT_MAX_LEN + 1, "is cloned again, under a "
+	shorten_format(event, TEXT_MAX_LEN + 1,
+	    "is cloned again, under a "
 	    "new incarnation: %.*s",
-	    end != NULL ? (int)(end - why) : TEXT_MAX_LEN,
-	    why);
+	    released_cause_length(why), why);
 }
 
 static bool

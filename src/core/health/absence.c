@@ -10,9 +10,7 @@
 #include <string.h>
 
 #include "core/liveness.h"
-
-#define UNREACHABLE " is unreachable: "
-#define REACHABLE   " is reachable again"
+#include "core/released_text.h"
 
 int64_t
 absence_least_ms(const struct settings *settings)
@@ -21,15 +19,6 @@ absence_least_ms(const struct settings *settings)
 	const int64_t election_ms = 3 * settings->election_ms;
 
 	return detect_ms > election_ms ? detect_ms : election_ms;
-}
-
-static bool
-begins_with(const char *text, const char *name, const char *words)
-{
-	const size_t len = strlen(name);
-
-	return strncmp(text, name, len) == 0 &&
-	    strncmp(text + len, words, strlen(words)) == 0;
 }
 
 /*
@@ -43,9 +32,9 @@ is_recorded_absent(const struct state *state, const struct member *member,
 	for (uint32_t i = state->event_count; i > 0; i--) {
 		const char *text = state_event(state, i - 1)->text;
 
-		if (begins_with(text, member->name, UNREACHABLE))
+		if (released_event_is(text, member->name, WORDS_UNREACHABLE))
 			return true;
-		if (begins_with(text, member->name, REACHABLE))
+		if (released_event_is(text, member->name, WORDS_REACHABLE))
 			return false;
 	}
 	return fallback;
@@ -58,13 +47,15 @@ describe(const struct member *member, const struct hearing *hearing,
 	const size_t size = TEXT_MAX_LEN + 1;
 
 	if (!absent)
-		(void)snprintf(text, size, "%s" REACHABLE, member->name);
+		(void)snprintf(text, size, "%s" WORDS_REACHABLE, member->name);
 	else if (hearing != NULL && hearing->report.leaving)
 		(void)snprintf(text, size,
-		    "%s" UNREACHABLE "its agent was stopped", member->name);
+		    "%s" WORDS_UNREACHABLE "its agent was stopped",
+		    member->name);
 	else
 		(void)snprintf(text, size,
-		    "%s" UNREACHABLE "its agent has not reported for %s%lld s",
+		    "%s" WORDS_UNREACHABLE
+		    "its agent has not reported for %s%lld s",
 		    member->name, hearing == NULL ? "at least " : "",
 		    (long long)(silent_ms / 1000));
 }

@@ -12,14 +12,6 @@
 #include "core/shorten.h"
 #include "core/sites.h"
 
-bool
-job_observes(const struct job *job)
-{
-	size_t len = strlen(job->args), end = strlen(JOB_OBSERVES);
-
-	return len >= end && strcmp(job->args + len - end, JOB_OBSERVES) == 0;
-}
-
 static void
 end_job(struct job *job, uint8_t status, uint64_t index, const char *text)
 {

@@ -12,6 +12,7 @@
 #include "../adopt_tls.h"
 #include "../argument.h"
 #include "../cli.h"
+#include "core/released_text.h"
 #include "core/typed.h"
 #include "lib/conf.h"
 #include "lib/fail.h"
@@ -276,24 +277,16 @@ static bool
 ask_for_key(struct cli *cli, const struct target *target, json_t *args,
     struct answer *answer)
 {
-	static const char unknown[] = "unknown host ";
-	const char *text = answer_text(answer), *key, *type;
-	char question[512], fingerprint[128];
+	char question[512], type[64], fingerprint[128];
 
-	key = strstr(text, " " ACCEPT " SHA256:");
-	type = strstr(text, "it shows the ");
-	if (!cli_is_asking(cli) || strncmp(text, unknown,
-	    strlen(unknown)) != 0 || key == NULL || type == NULL ||
+	if (!cli_is_asking(cli) ||
+	    !released_host_key(answer_text(answer), type, fingerprint) ||
 	    json_object_get(args, "accept_host_key") != NULL)
 		return false;
-	key += strlen(" " ACCEPT " ");
-	snprintf(fingerprint, sizeof(fingerprint), "%.*s",
-	    (int)strcspn(key, "\" "), key);
-	type += strlen("it shows the ");
-	snprintf(question, sizeof(question), "The host \"%.200s\" is not known "
-	    "yet. Its %.*s key fingerprint is %s. Accept this host key?",
-	    target->host,
-	    (int)strcspn(type, " "), type, fingerprint);
+	snprintf(question, sizeof(question),
+	    "The host \"%.200s\" is not known "
+	    "yet. Its %s key fingerprint is %s. Accept this host key?",
+	    target->host, type, fingerprint);
 	answer_clear(answer);
 	if (cli_confirm(cli, question, answer) != 0)
 		return false;

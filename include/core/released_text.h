@@ -1,0 +1,53 @@
+/*
+ * released_text.h - the texts that released programs send, store or recognize in
+ * place of a code.  Their words must never change.
+ *
+ * Nothing is added here: a new fact gets a code or a field.
+ */
+#ifndef FAILOVERD_RELEASED_TEXT_H
+#define FAILOVERD_RELEASED_TEXT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct job;
+
+/*
+ * Starts the outcome of a backup or verification that found corrupt pages; "n2,
+ * n3: FILE" follows.
+ */
+#define OUTCOME_CORRUPT "corrupt pages on "
+/* Starts the outcome of a restore test that lacked the disk space to run. */
+#define OUTCOME_NO_ROOM "there is no room for a test: "
+/* May appear anywhere in an outcome; pgBackRest's warning follows. */
+#define OUTCOME_WARNING "pgBackRest warns: "
+
+bool outcome_is_corrupt(const char *text);
+bool outcome_is_corrupt_on(const char *text, const char *node);
+bool outcome_had_no_room(const char *text);
+
+/* These follow the name of a node at the start of an event. */
+#define WORDS_UNREACHABLE " is unreachable: "
+#define WORDS_REACHABLE	  " is reachable again"
+bool released_event_is(const char *text, const char *node, const char *words);
+
+/* Tests for a refusal of a connection: before, a node's name, and words. */
+bool released_refusal_is(const char *text, const char *before,
+    const char *words);
+
+/* Starts the text of a switchover that has named the transaction it waits for. */
+#define WORDS_WAITS "waits up to "
+bool job_has_named_transaction(const struct job *job);
+/* The last and the first key in the arguments of a clone tell these. */
+bool job_observes(const struct job *job);
+bool job_has_token(const struct job *job);
+
+/* Returns the length of the cause in the message of a node that needs a clone. */
+#define WORDS_CLONE_AGAIN "it has to be cloned again"
+int released_cause_length(const char *message);
+/* Returns the length of a dry run's answer without "nothing was changed". */
+size_t released_plan_length(const char *text);
+/* Returns true, and the key, if a clone has failed for an unknown host key. */
+bool released_host_key(const char *text, char type[64], char fingerprint[128]);
+
+#endif

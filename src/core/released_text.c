@@ -1,0 +1,120 @@
+/*
+ * released_text.c - recognizes the fixed words of released programs.
+ */
+#include "core/released_text.h"
+
+#include <string.h>
+
+#include "core/shorten.h"
+#include "core/state_job.h"
+
+static bool
+begins(const char *text, const char *words)
+{
+	return strncmp(text, words, strlen(words)) == 0;
+}
+
+/* Returns the length of the text, less that of the words if it ends in them. */
+static size_t
+length_before(const char *text, const char *words)
+{
+	const size_t len = strlen(text), end = strlen(words);
+
+	return len >= end && strcmp(text + len - end, words) == 0 ? len - end :
+								    len;
+}
+
+bool
+outcome_is_corrupt(const char *text)
+{
+	return begins(text, OUTCOME_CORRUPT);
+}
+
+bool
+outcome_is_corrupt_on(const char *text, const char *node)
+{
+	size_t len;
+
+	if (!outcome_is_corrupt(text))
+		return false;
+	for (text += strlen(OUTCOME_CORRUPT);; text += len + strlen(", ")) {
+		len = strcspn(text, ",:");
+		if (len == strlen(node) && strncmp(text, node, len) == 0)
+			return true;
+		if (strncmp(text + len, ", ", strlen(", ")) != 0)
+			return false;
+	}
+}
+
+bool
+outcome_had_no_room(const char *text)
+{
+	return begins(text, OUTCOME_NO_ROOM);
+}
+
+bool
+released_event_is(const char *text, const char *node, const char *words)
+{
+	return begins(text, node) && begins(text + strlen(node), words);
+}
+
+/* A node name never contains a quote or a space. */
+bool
+released_refusal_is(const char *text, const char *before, const char *words)
+{
+	const size_t name = strlen(before);
+
+	return begins(text, before) &&
+	    begins(text + name + strcspn(text + name, "\" "), words);
+}
+
+bool
+job_has_named_transaction(const struct job *job)
+{
+	return begins(job->text, WORDS_WAITS);
+}
+
+bool
+job_observes(const struct job *job)
+{
+	return length_before(job->args, "\"observe\":true}") <
+	    strlen(job->args);
+}
+
+bool
+job_has_token(const struct job *job)
+{
+	return begins(job->args, "{\"token\"");
+}
+
+int
+released_cause_length(const char *message)
+{
+	const char *end = strstr(message, "; " WORDS_CLONE_AGAIN);
+
+	return end != NULL ? (int)(end - message) : TEXT_MAX_LEN;
+}
+
+size_t
+released_plan_length(const char *text)
+{
+	const size_t len = length_before(text, "; nothing was changed");
+
+	return text[len] != '\0' ? len :
+				   length_before(text, "\nnothing was changed");
+}
+
+bool
+released_host_key(const char *text, char type[64], char fingerprint[128])
+{
+	const char *key = strstr(text, " --accept-host-key SHA256:");
+	const char *shown = strstr(text, "it shows the ");
+
+	if (!begins(text, "unknown host ") || key == NULL || shown == NULL)
+		return false;
+	key += strlen(" --accept-host-key ");
+	shown += strlen("it shows the ");
+	shorten_format(fingerprint, 128, "%.*s", (int)strcspn(key, "\" "), key);
+	shorten_format(type, 64, "%.*s", (int)strcspn(shown, " "), shown);
+	return true;
+}
