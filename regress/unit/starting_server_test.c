@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "../../src/postgres/sql/probe_way.h"
-#include "host/postgres_file.h"
+#include "lib/file.h"
 #include "postgres/postgres.h"
 #include "tap.h"
 
@@ -31,10 +31,10 @@ static size_t present, coming;
 
 /* The linker redirects file reads here, and requires the reserved name. */
 /* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-__typeof__(postgres_file_read) __wrap_postgres_file_read;
+__typeof__(file_load) __wrap_file_load;
 
 int
-__wrap_postgres_file_read(const char *path, char **text, char *errmsg)
+__wrap_file_load(const char *path, char **text, char *errmsg)
 {
 	const char *beginning = versions[present];
 

@@ -1,5 +1,5 @@
 /*
- * directory_test.c - tests walking, measuring and removing directories.
+ * directory_walk_test.c - tests walking, measuring and removing directories.
  *
  * The test replaces readdir, to make it fail or to remove a file under it, and
  * unlinkat, to imitate a mount point.
