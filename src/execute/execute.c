@@ -538,6 +538,12 @@ execute_free(struct execute *ex)
 	free_with_parts(ex);
 }
 
+bool
+execute_cannot_start(const struct execute *execute)
+{
+	return execute->cannot_start;
+}
+
 void
 execute_fill_report(const struct execute *ex, struct report *report)
 {

@@ -193,12 +193,6 @@ cannot_start(struct execute *ex, const char *what, const char *why)
 	ex->cannot_start = true;
 }
 
-bool
-execute_cannot_start(const struct execute *execute)
-{
-	return execute->cannot_start;
-}
-
 static void
 start_done(struct work *work)
 {

@@ -22,7 +22,7 @@
 #define AGAIN_MS   50
 #define WAIT_MS	   1000
 
-struct agent_link {
+struct open_call {
 	struct agent_call *call;
 	int fd;
 	int64_t begun_ms;
@@ -63,7 +63,7 @@ connect_once(struct agent_call *call)
 
 /* Returns -1 if the call has timed out or was interrupted. */
 static int
-wait_for(const struct agent_link *link, short events, int wait_ms)
+wait_for(const struct open_call *link, short events, int wait_ms)
 {
 	struct agent_call *call = link->call;
 	const int64_t left_ms = link->begun_ms + call->timeout_ms -
@@ -85,7 +85,7 @@ wait_for(const struct agent_link *link, short events, int wait_ms)
 }
 
 static int
-connect_agent(struct agent_link *link)
+connect_agent(struct open_call *link)
 {
 	link->call->stage = CALL_CONNECTING;
 	/* The first wait only notices a signal that came before the call. */
@@ -102,7 +102,7 @@ connect_agent(struct agent_link *link)
 
 /* Returns 0 even if the agent has hung up, because it may have said why. */
 static int
-send_line(const struct agent_link *link, const char *line)
+send_line(const struct open_call *link, const char *line)
 {
 	link->call->stage = CALL_SENDING;
 	while (*line != '\0') {
@@ -122,7 +122,7 @@ send_line(const struct agent_link *link, const char *line)
 
 /* Returns true if more lines follow.  A newer agent may send other types. */
 static bool
-take_line(struct agent_link *link, const char *text, size_t len)
+take_line(struct open_call *link, const char *text, size_t len)
 {
 	struct agent_call *call = link->call;
 	json_error_t error;
@@ -142,7 +142,7 @@ take_line(struct agent_link *link, const char *text, size_t len)
 }
 
 static void
-receive_lines(struct agent_link *link, char *buffer)
+receive_lines(struct open_call *link, char *buffer)
 {
 	const char *end;
 	size_t len = 0;
@@ -174,7 +174,7 @@ receive_lines(struct agent_link *link, char *buffer)
 json_t *
 agent_call(struct agent_call *call, const char *cmd, json_t *args)
 {
-	struct agent_link link = { call, -1, clock_now_ms(), NULL };
+	struct open_call link = { call, -1, clock_now_ms(), NULL };
 	char *line = json_line(agent_request(cmd, args));
 	char *buffer = calloc(1, CONTROL_LINE_MAX);
 
