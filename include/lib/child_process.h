@@ -19,6 +19,7 @@ struct child_process {
 	const char *directory;	 /* NULL = the caller's */
 	int fds[3];		 /* stdin, stdout and stderr; -1 = /dev/null */
 	int kept_fd;		 /* is inherited too, if it is above 2 */
+	bool keeps_all_fds;	 /* as system() does for an archive_command */
 	bool has_own_session;
 	bool dies_with_caller; /* gets SIGKILL when the calling thread ends */
 	bool is_daemon; /* is adopted by init, and cannot be waited for */

@@ -9,20 +9,19 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "core/shorten.h"
 #include "host/directories.h"
 #include "lib/agent_call.h"
+#include "lib/child_process.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
 
@@ -40,7 +39,6 @@
 #endif
 
 #define LOOK_MS		50	/* between two looks at the socket */
-#define TAIL_MAX	4096	/* of the agent's log, for its last line */
 
 /* Asked one after the other; the first that has a unit wins. */
 static const char *const unit_dirs[] = {
@@ -150,162 +148,41 @@ launch_wait_socket(const struct conf *conf, int timeout_ms, char *errmsg)
 }
 
 /*
- * PGOPTIONS, PGPASSWORD and the like of the caller's shell: PostgreSQL would
- * connect with them.  PG_OOM_ADJUST_FILE is meant for it.
+ * In the daemon to be.  PostgreSQL would connect with the PGOPTIONS, PGPASSWORD
+ * and the like of the caller's shell.  PG_OOM_ADJUST_FILE is meant for it.
  */
-static void
-forget_libpq(void)
-{
-	size_t i = 0;
-
-	while (environ != NULL && environ[i] != NULL) {
-		char name[64];
-		size_t len = strcspn(environ[i], "=");
-
-		if (strncmp(environ[i], "PG", 2) != 0 ||
-		    environ[i][2] == '_' || len >= sizeof(name)) {
-			i++;
-			continue;
-		}
-		memcpy(name, environ[i], len);
-		name[len] = '\0';
-		/* What followed is at i now. */
-		if (unsetenv(name) != 0)
-			i++;
-	}
-}
-
-/* In the daemon to be: everything of the caller's goes, then exec. */
-static void
-become_agent(const char *program, const char *conf_file, int log_fd,
-    int status_fd)
-{
-	const char *const ssh_names[] = { "SSH_CLIENT", "SSH_CONNECTION",
-	    "SSH_ORIGINAL_COMMAND", "SSH_TTY", "SSH_AUTH_SOCK",
-	    "NOTIFY_SOCKET", "JOURNAL_STREAM" };
-	char *const argv[] = { strdup(program), strdup("-c"),
-	    strdup(conf_file), NULL };
-	struct sigaction act = { .sa_handler = SIG_DFL };
-	sigset_t none;
-	int null_fd = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-	for (int sig = 1; sig < NSIG; sig++)
-		sigaction(sig, &act, NULL);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	for (size_t i = 0; i < sizeof(ssh_names) / sizeof(ssh_names[0]); i++)
-		unsetenv(ssh_names[i]);
-	forget_libpq();
-	umask(077);
-	if (null_fd >= 0 && chdir("/") == 0 && dup2(null_fd, 0) == 0 &&
-	    dup2(log_fd, 1) == 1 && dup2(log_fd, 2) == 2 &&
-	    close_range(3, ~0u, CLOSE_RANGE_CLOEXEC) == 0)
-		execv(program, argv);
-	if (write(status_fd, &errno, sizeof(errno)) < 0)
-		_exit(126);
-	_exit(127);
-}
-
-/* Double fork; *pid is the daemon's.  -1 with errmsg. */
 static int
-start_daemon(const char *program, const char *conf_file, int log_fd,
-    pid_t *pid, char *errmsg)
+forget_caller(const void *unused)
 {
-	int ids[2], status[2], error = 0, wstatus;
-	pid_t child;
-	ssize_t n;
-
-	if (pipe2(ids, O_CLOEXEC) != 0)
-		return fail(errmsg, "could not create a pipe: %s",
-		    strerror(errno));
-	if (pipe2(status, O_CLOEXEC) != 0) {
-		close(ids[0]);
-		close(ids[1]);
-		return fail(errmsg, "could not create a pipe: %s",
-		    strerror(errno));
-	}
-	child = fork();
-	if (child == 0) {
-		setsid();
-		*pid = fork();
-		if (*pid == 0)
-			become_agent(program, conf_file, log_fd, status[1]);
-		if (*pid < 0 || write(ids[1], pid, sizeof(*pid)) < 0)
-			_exit(1);
-		_exit(0);
-	}
-	close(ids[1]);
-	close(status[1]);
-	*pid = 0;
-	if (child > 0) {
-		while (waitpid(child, &wstatus, 0) < 0 && errno == EINTR)
-			continue;
-		if (read(ids[0], pid, sizeof(*pid)) != sizeof(*pid))
-			*pid = 0;
-	}
-	/* Ends without a byte when exec closed the other side. */
-	n = *pid > 0 ? read(status[0], &error, sizeof(error)) : 0;
-	close(ids[0]);
-	close(status[0]);
-	if (*pid <= 0)
-		return fail(errmsg, "could not fork a process for \"%s\"",
-		    program);
-	if (n > 0)
-		return fail(errmsg, "could not execute \"%s\": %s", program,
-		    strerror(error));
+	(void)unused;
+	child_unset_variables("PG[!_]*");
+	child_unset_variables("SSH_*");
+	unsetenv("NOTIFY_SOCKET");
+	unsetenv("JOURNAL_STREAM");
+	umask(077);
 	return 0;
-}
-
-/* The last line with something on it that was written since `from`. */
-static void
-last_line(const char *path, off_t from, char *line, size_t size)
-{
-	char text[TAIL_MAX + 1];
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	off_t end;
-	ssize_t n = -1;
-	char *start;
-
-	line[0] = '\0';
-	if (fd < 0)
-		return;
-	end = lseek(fd, 0, SEEK_END);
-	if (end - from > TAIL_MAX)
-		from = end - TAIL_MAX;
-	n = pread(fd, text, TAIL_MAX, from);
-	close(fd);
-	while (n > 0 && strchr(" \t\r\n", text[n - 1]) != NULL)
-		n--;
-	if (n <= 0)
-		return;
-	text[n] = '\0';
-	start = strrchr(text, '\n');
-	shorten_copy(line, size, start == NULL ? text : start + 1);
 }
 
 static int
 say_why(const struct conf *conf, const char *log_path, off_t log_start,
     int timeout_ms, bool ended, char *errmsg)
 {
-	char line[256];
+	char reason[ERRMSG_MAX];
 
-	last_line(log_path, log_start, line, sizeof(line));
+	child_log_reason(log_path, log_start, reason);
 	if (ended)
 		return fail(errmsg, "failoverd exited right after it was "
-		    "started%s%s; see \"%s\"",
-		    line[0] == '\0' ? "" : ": ", line,
-		    log_path);
+		    "started: %s; see \"%s\"", reason, log_path);
 	return fail(errmsg, "failoverd did not accept connections on "
-	    "\"%s/control.sock\" within %d ms%s%s; see \"%s\"", conf->run_dir,
-	    timeout_ms, line[0] == '\0' ? "" : "; its last log line was: ",
-	    line,
-	    log_path);
+	    "\"%s/control.sock\" within %d ms: %s; see \"%s\"", conf->run_dir,
+	    timeout_ms, reason, log_path);
 }
 
 int
 launch_agent(const struct conf *conf, int timeout_ms, char *errmsg)
 {
 	char program[CONF_PATH_MAX], log_path[CONF_PATH_MAX + 16];
+	const char *const argv[] = { program, "-c", conf->file, NULL };
 	int log_fd, pidfd, rc;
 	off_t log_start;
 	pid_t pid;
@@ -322,9 +199,12 @@ launch_agent(const struct conf *conf, int timeout_ms, char *errmsg)
 		return fail(errmsg, "could not open file \"%s\": %s",
 		    log_path, strerror(errno));
 	log_start = lseek(log_fd, 0, SEEK_END);
-	rc = start_daemon(program, conf->file, log_fd, &pid, errmsg);
+	pid = child_spawn(&(struct child_process){ .argv = argv,
+	    .directory = "/", .fds = { -1, log_fd, log_fd },
+	    .has_own_session = true, .is_daemon = true,
+	    .prepare = forget_caller }, errmsg);
 	close(log_fd);
-	if (rc != 0)
+	if (pid < 0)
 		return -1;
 	/* Gone already: then there is nothing to wait for. */
 	pidfd = (int)syscall(SYS_pidfd_open, pid, 0);

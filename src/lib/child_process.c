@@ -42,7 +42,8 @@ set_descriptors(const struct child_process *process)
 	for (int i = 0; i < 3; i++)
 		if (copies[i] < 0 || dup2(copies[i], i) < 0)
 			return false;
-	if (close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) != 0)
+	if (!process->keeps_all_fds &&
+	    close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) != 0)
 		for (int fd = 3; fd < FD_FALLBACK_MAX; fd++)
 			(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
 	return process->kept_fd < 3 || fcntl(process->kept_fd, F_SETFD, 0) == 0;
@@ -164,6 +165,7 @@ int
 child_capture(const char *const *argv, char *output[2], char *errmsg)
 {
 	const struct child_process process = { .argv = argv,
+		.keeps_all_fds = true,
 		.fds = { -1, memfd_create("stdout", MFD_CLOEXEC),
 		    memfd_create("stderr", MFD_CLOEXEC) } };
 	const int status = child_wait(child_spawn(&process, errmsg));
@@ -189,7 +191,7 @@ child_capture(const char *const *argv, char *output[2], char *errmsg)
 		fail(errmsg, "%s was terminated by signal %d", argv[0],
 		    status - CHILD_SIGNAL_STATUS);
 	else
-		fail(errmsg, "%s failed with exit status %d", argv[0], status);
+		fail(errmsg, "exit status %d of %s", status, argv[0]);
 	return status;
 }
 

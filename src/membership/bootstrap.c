@@ -147,9 +147,6 @@ make_secrets(struct found *f)
 {
 	char path[CONF_PATH_MAX + 64], secret[44], comment[64];
 	const char *argv[5];
-	static const char *const env[] = {
-		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
-	};
 
 	conf_state_path(&f->conf, path, sizeof(path),
 	    "secrets/replication_password");
@@ -164,7 +161,7 @@ make_secrets(struct found *f)
 	argv[2] = path;
 	argv[3] = comment;
 	argv[4] = NULL;
-	return child_run(argv, env, NULL, 20000, NULL, 0, f->errmsg) == 0 ?
+	return child_run(argv, NULL, NULL, 20000, NULL, 0, f->errmsg) == 0 ?
 	    0 : -1;
 }
 
@@ -199,11 +196,7 @@ take_commands(struct found *f)
 static int
 run_program(const char *const argv[], char *out, size_t size, char *errmsg)
 {
-	static const char *const env[] = {
-		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
-	};
-
-	return child_run(argv, env, NULL, 20000, out, size, errmsg);
+	return child_run(argv, NULL, NULL, 20000, out, size, errmsg);
 }
 
 /*

@@ -544,9 +544,6 @@ worker_fails(struct clone_worker *worker, const char *why)
 static void
 start_child(struct clone_worker *worker, const json_t *facts)
 {
-	static const char *const env[] = {
-		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
-	};
 	struct clones *clones = worker->clones;
 	const char *argv[] = { clones->program, "--worker", NULL };
 	struct child_spec spec = { 0 };
@@ -559,7 +556,6 @@ start_child(struct clone_worker *worker, const json_t *facts)
 		return;
 	}
 	spec.argv = argv;
-	spec.env = env;
 	spec.interactive = true;
 	/* Its steps have deadlines of their own; a copy has none. */
 	spec.timeout_ms = worker->source_id != 0 ? 0 : WORKER_MS;

@@ -34,10 +34,6 @@
 
 #define SYSTEMCTL	"/usr/bin/systemctl"
 
-static const char *const plain_env[] = {
-	"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
-};
-
 /* ---- systemd ---- */
 
 /* One property of a unit; "" when nobody can tell. */
@@ -49,7 +45,7 @@ unit_property(const char *unit, const char *name, char *value, size_t size)
 	char errmsg[ERRMSG_MAX];
 
 	if (access("/run/systemd/system", F_OK) != 0 || child_run(argv,
-	    plain_env, NULL, SYSTEMCTL_MS, value, size, errmsg) != 0)
+	    NULL, NULL, SYSTEMCTL_MS, value, size, errmsg) != 0)
 		value[0] = '\0';
 	value[strcspn(value, "\n")] = '\0';
 }
@@ -487,7 +483,7 @@ start_by_pg_ctl(const struct postgres *pg, const struct before *before,
 		return fail(errmsg, "out of memory");
 	find_pg_ctl(pg, before, program, sizeof(program));
 	result = child_run(argv, before->env_count > 0 ? before->env :
-	    plain_env, NULL, POSTGRES_ALONE_MS, NULL, 0, errmsg);
+	    NULL, NULL, POSTGRES_ALONE_MS, NULL, 0, errmsg);
 	free(options);
 	return result == 0 ? 0 : -1;
 }
@@ -504,7 +500,7 @@ postgres_start_alone(const struct postgres *pg, char *errmsg)
 	/* Its own service, where the user of PostgreSQL may do that. */
 	if (before.unit[0] != '\0') {
 		argv[3] = before.unit;
-		result = child_run(argv, plain_env, NULL, POSTGRES_ALONE_MS,
+		result = child_run(argv, NULL, NULL, POSTGRES_ALONE_MS,
 		    NULL, 0, errmsg);
 	}
 	if (result != 0)

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
+#include "lib/child_process.h"
 #include "lib/fail.h"
 #include "lib/marker.h"
 #include "postgres/tablespaces.h"
@@ -57,11 +58,10 @@ postgres_note_start(const struct postgres *pg, int64_t *log_from,
 static void
 read_log(const char *path, int64_t from, struct postgres_last_error *words)
 {
-	char text[LOG_TAIL + 1];
+	char *text = child_read_log(path, (off_t)from, LOG_TAIL);
 
-	memset(words, 0, sizeof(*words));
-	if (file_read_tail(path, from, text, sizeof(text)) >= 0)
-		postgres_find_last_error(text, words);
+	postgres_find_last_error(text, words);
+	free(text);
 }
 
 /* "stderr log/postgresql-Mon.log": where its logging collector writes. */

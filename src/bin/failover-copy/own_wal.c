@@ -7,16 +7,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "core/archive_command.h"
+#include "lib/child_process.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 
@@ -31,8 +29,11 @@ run_restore_command(const struct rewind *rewind, const char *name)
 	char relative[WAL_PATH_MAX],
 	    command[2 * sizeof(rewind->restore_command)];
 	char ignored[ERRMSG_MAX];
-	int status = 1;
-	pid_t pid;
+	const char *const argv[] = { "/bin/sh", "-c", command, NULL };
+	const struct child_process shell = { .argv = argv,
+		.directory = rewind->copy->data_dir,
+		.fds = { -1, STDOUT_FILENO, STDERR_FILENO },
+		.dies_with_caller = true };
 
 	snprintf(relative, sizeof(relative), RESTORED "/%s", name);
 	if ((mkdir(PATH_JOIN(rewind->copy->data_dir, RESTORED), 0700) != 0 &&
@@ -42,17 +43,7 @@ run_restore_command(const struct rewind *rewind, const char *name)
 	    !archive_fill_in(rewind->restore_command, relative, name, command,
 		sizeof(command)))
 		return;
-	pid = fork();
-	if (pid == 0) {
-		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 &&
-		    signal(SIGPIPE, SIG_DFL) != SIG_ERR &&
-		    chdir(rewind->copy->data_dir) == 0)
-			execl("/bin/sh", "sh", "-c", command, (char *)NULL);
-		_exit(127);
-	}
-	while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		continue;
-	if (status != 0)
+	if (child_wait(child_spawn(&shell, ignored)) != 0)
 		(void)unlink(PATH_JOIN(rewind->copy->data_dir, relative));
 }
 

@@ -17,13 +17,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "argv.h"
 #include "check.h"
 
 #include "config.h"
 #include "core/typed.h"
 #include "host/launch.h"
 #include "lib/agent_call.h"
+#include "lib/child.h"
 #include "lib/directory.h"
 #include "net/tls.h"
 #include "postgres/control_file.h"
@@ -228,7 +228,8 @@ program_major(const char *program, struct problem *problem)
 	const char *argv[] = { program, "--version", NULL };
 	char text[512], errmsg[ERRMSG_MAX];
 	const char *number;
-	int status = argv_run(argv, text, sizeof(text), PROGRAM_MS, errmsg);
+	int status = child_run(argv, NULL, NULL, PROGRAM_MS, text, sizeof(text),
+	    errmsg);
 
 	text[strcspn(text, "\r\n")] = '\0';
 	message_clean(text);

@@ -8,13 +8,14 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "argv.h"
 #include "core/limits.h"
 #include "join.h"
+#include "lib/child_process.h"
 #include "lib/conf.h"
 #include "lib/directory.h"
 #include "lib/file.h"
@@ -23,14 +24,13 @@
 #include "worker.h"
 
 #define EXIT_USAGE	64
-#define KEYGEN_MS	30000
 
 static int
 make_key(const char *file, const char *comment)
 {
 	const char *argv[] = { "ssh-keygen", "-q", "-t", "ed25519", "-N", "",
 	    "-C", comment, "-f", file, NULL };
-	char said[1024], public_file[4096], errmsg[ERRMSG_MAX];
+	char *said[2], public_file[4096], errmsg[ERRMSG_MAX];
 	int status;
 
 	snprintf(public_file, sizeof(public_file), "%s.pub", file);
@@ -42,7 +42,9 @@ make_key(const char *file, const char *comment)
 		return 1;
 	}
 	umask(077);
-	status = argv_run(argv, said, sizeof(said), KEYGEN_MS, errmsg);
+	status = child_capture(argv, said, errmsg);
+	free(said[0]);
+	free(said[1]);
 	if (status == 0 && chmod(file, 0600) == 0 &&
 	    chmod(public_file, 0600) == 0)
 		return 0;

@@ -14,12 +14,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "argv.h"
+#include "lib/child_process.h"
 #include "lib/json_text.h"
+#include "lib/reason.h"
 #include "lib/tunables.h"
 
 #define READY_MS	30000
@@ -51,14 +50,12 @@ make_known_hosts(const char *host_line, struct problem *problem)
 	return -1;
 }
 
-static void
-become_ssh(const struct ssh_destination *to, const struct way *way,
-    pid_t parent, int known_fd)
+static pid_t
+spawn_ssh(const struct ssh_destination *to, const struct way *way,
+    int known_fd, struct child_process process, char *errmsg)
 {
 	char known[64], from_to[ADDRESS_MAX_LEN + 64], port[16];
-	char key[CONF_PATH_MAX], user[sizeof(to->user)];
-	char host[sizeof(to->host)], quick[sizeof(ciphers)];
-	char *argv[] = { "ssh", "-F", "none", "-T", "-a", "-x",
+	const char *const argv[] = { "ssh", "-F", "none", "-T", "-a", "-x",
 	    "-o", "BatchMode=yes", "-o", "LogLevel=ERROR",
 	    "-o", "StrictHostKeyChecking=yes", "-o", known,
 	    "-o", "GlobalKnownHostsFile=/dev/null",
@@ -66,30 +63,24 @@ become_ssh(const struct ssh_destination *to, const struct way *way,
 	    "-o", "IdentityAgent=none", "-o", "ControlPath=none",
 	    "-o", "ExitOnForwardFailure=yes", "-o", "ConnectTimeout=10",
 	    "-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=3",
-	    "-o", quick, "-i", key, "-p", port, "-l", user, "-R", from_to,
-	    "--", host, "failover-provision --target", NULL };
+	    "-o", ciphers, "-i", to->key_file, "-p", port, "-l", to->user,
+	    "-R", from_to, "--", to->host, "failover-provision --target", NULL };
 
 	snprintf(known, sizeof(known), "UserKnownHostsFile=/proc/%d/fd/%d",
-	    (int)parent, known_fd);
+	    (int)getpid(), known_fd);
 	snprintf(from_to, sizeof(from_to), "127.0.0.1:%d:[%s]:%s", way->port,
 	    way->host, way->host_port);
 	snprintf(port, sizeof(port), "%d", to->port);
-	memcpy(key, to->key_file, sizeof(key));
-	memcpy(user, to->user, sizeof(user));
-	memcpy(host, to->host, sizeof(host));
-	memcpy(quick, ciphers, sizeof(ciphers));
-	signal(SIGPIPE, SIG_DFL);
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
-		execvp(argv[0], argv);
-	dprintf(STDERR_FILENO, "could not execute ssh: %s\n", strerror(errno));
-	_exit(127);
+	process.argv = argv;
+	process.dies_with_caller = true;
+	return child_spawn(&process, errmsg);
 }
 
 static int
 start(struct tunnel *tunnel, const struct ssh_destination *to,
     const struct way *way, int known_fd, struct problem *problem)
 {
-	const pid_t parent = getpid();
+	char errmsg[ERRMSG_MAX];
 	int in[2], out[2];
 
 	tunnel->error_fd = memfd_create("stderr", MFD_CLOEXEC);
@@ -107,19 +98,13 @@ start(struct tunnel *tunnel, const struct ssh_destination *to,
 	}
 	/* What the administrator has set stays. */
 	setenv(TUNABLES, TUNABLES_NO_REP_MOVSB, 0);
-	tunnel->pid = fork();
-	if (tunnel->pid == 0) {
-		if (dup2(in[0], 0) != 0 || dup2(out[1], 1) != 1 ||
-		    dup2(tunnel->error_fd, 2) != 2)
-			_exit(127);
-		become_ssh(to, way, parent, known_fd);
-	}
+	tunnel->pid = spawn_ssh(to, way, known_fd, (struct child_process){
+	    .fds = { in[0], out[1], tunnel->error_fd } }, errmsg);
 	close(in[0]);
 	close(out[1]);
 	tunnel->in_fd = in[1];
 	tunnel->out_fd = out[0];
-	return tunnel->pid > 0 ? 0 : problem_set(problem, "could not fork: "
-	    "%s", strerror(errno));
+	return tunnel->pid > 0 ? 0 : problem_set(problem, "%s", errmsg);
 }
 
 static void
@@ -133,8 +118,7 @@ end(struct tunnel *tunnel)
 		close(tunnel->error_fd);
 	if (tunnel->pid > 0) {
 		kill(tunnel->pid, SIGKILL);
-		while (waitpid(tunnel->pid, NULL, 0) < 0 && errno == EINTR)
-			continue;
+		(void)child_wait(tunnel->pid);
 	}
 	free(tunnel);
 }
@@ -142,9 +126,12 @@ end(struct tunnel *tunnel)
 static int
 explain_end(const struct tunnel *tunnel, struct problem *problem)
 {
+	char *text = child_read_output(tunnel->error_fd, 0, ERRMSG_MAX);
 	char errors[ERRMSG_MAX];
 
-	argv_read_errors(tunnel->error_fd, errors);
+	reason_find(text, errors, sizeof(errors));
+	free(text);
+	message_clean(errors);
 	return problem_set(problem, "%s", errors[0] != '\0' ? errors :
 	    "ssh exited unexpectedly");
 }

@@ -13,8 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "argv.h"
 #include "check.h"
+#include "lib/child.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/file.h"
@@ -32,7 +32,7 @@
 static int
 run(const char *const argv[], char *out, size_t size, char *errmsg)
 {
-	return argv_run(argv, out, size, CHECK_MS, errmsg);
+	return child_run(argv, NULL, NULL, CHECK_MS, out, size, errmsg);
 }
 
 bool
@@ -67,7 +67,7 @@ static void
 await_unit(const char *data_dir)
 {
 	char unit[128], version[16], name[64], state[64], errmsg[ERRMSG_MAX];
-	const char *const argv[] = { "systemctl", "show", "--property",
+	const char *const argv[] = { "/usr/bin/systemctl", "show", "--property",
 		"ActiveState", "--value", unit, NULL };
 	int waited;
 
@@ -76,8 +76,8 @@ await_unit(const char *data_dir)
 		return;
 	snprintf(unit, sizeof(unit), "postgresql@%s-%s.service", version, name);
 	for (waited = 0; waited < UNIT_MS; waited += UNIT_PAUSE_MS) {
-		if (argv_run(argv, state, sizeof(state), CHECK_MS, errmsg) !=
-			0 ||
+		if (child_run(argv, NULL, NULL, CHECK_MS, state, sizeof(state),
+			errmsg) != 0 ||
 		    strncmp(state, "inactive", 8) == 0 ||
 		    strncmp(state, "failed", 6) == 0)
 			return;
@@ -96,7 +96,7 @@ stop(struct job *job, struct problem *problem)
 	char bin_dir[CONF_PATH_MAX], program[CONF_PATH_MAX + 16];
 	const char *const argv[] = { program, "-D", data_dir, "-m", "fast",
 		"-w", "-s", "stop", NULL };
-	char output[512] = "", errmsg[ERRMSG_MAX] = "";
+	char errmsg[ERRMSG_MAX] = "";
 	const bool runs = check_postmaster(data_dir) != 0;
 
 	if (job_find_bin_dir(job, bin_dir) != 0 ||
@@ -105,7 +105,7 @@ stop(struct job *job, struct problem *problem)
 	if (!runs)
 		return 0;
 	snprintf(program, sizeof(program), "%s/pg_ctl", bin_dir);
-	if (argv_run(argv, output, sizeof(output), STOP_MS, errmsg) != 0 &&
+	if (child_run(argv, NULL, NULL, STOP_MS, NULL, 0, errmsg) != 0 &&
 	    check_postmaster(data_dir) != 0)
 		return problem_set(problem,
 		    "could not stop the unused cluster in \"%s\": %s", data_dir,
@@ -305,7 +305,7 @@ void
 unused_start(const struct job *job, const char *data_dir)
 {
 	char version[16], name[64], bin_dir[CONF_PATH_MAX];
-	char program[CONF_PATH_MAX + 16], output[512], errmsg[ERRMSG_MAX];
+	char program[CONF_PATH_MAX + 16], errmsg[ERRMSG_MAX];
 	const char *const debian[] = { "/usr/bin/pg_ctlcluster", version, name,
 		"start", NULL };
 	const char *const plain[] = { program, "-D", data_dir, "-l",
@@ -314,11 +314,11 @@ unused_start(const struct job *job, const char *data_dir)
 	if (data_dir[0] == '\0' || check_postmaster(data_dir) != 0)
 		return;
 	if (is_debian(data_dir, version, name)) {
-		(void)argv_run(debian, output, sizeof(output), STOP_MS, errmsg);
+		(void)child_run(debian, NULL, NULL, STOP_MS, NULL, 0, errmsg);
 		return;
 	}
 	if (job_find_bin_dir(job, bin_dir) != 0)
 		return;
 	snprintf(program, sizeof(program), "%s/pg_ctl", bin_dir);
-	(void)argv_run(plain, output, sizeof(output), STOP_MS, errmsg);
+	(void)child_run(plain, NULL, NULL, STOP_MS, NULL, 0, errmsg);
 }

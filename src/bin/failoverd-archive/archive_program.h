@@ -75,8 +75,6 @@ struct pgbackrest_messages {
 	char warning[PGBACKREST_WARNING_MAX];
 	/* pgBackRest reported success but dropped the file */
 	bool dropped;
-	/* the log that was read last contains an error */
-	bool has_error;
 };
 
 /*
@@ -85,9 +83,9 @@ struct pgbackrest_messages {
  */
 void pgbackrest_prepare(char *command);
 /*
- * Scans a command's captured stdout or stderr for pgBackRest warnings and
- * errors, and records them in messages.
+ * Scans a command's captured stdout or stderr for pgBackRest warnings,
+ * and records them in messages.
  */
-void pgbackrest_read_log(int fd, struct pgbackrest_messages *messages);
+void pgbackrest_read_log(const char *log, struct pgbackrest_messages *messages);
 
 #endif

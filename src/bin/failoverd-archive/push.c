@@ -8,14 +8,11 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "archive_program.h"
@@ -24,80 +21,49 @@
 #include "core/backup_outcome.h"
 #include "core/mutant.h"
 #include "core/shorten.h"
+#include "lib/child_process.h"
 #include "lib/conf.h"
 #include "lib/json_text.h"
 
 #define COMMAND_MAX    65536
 #define STATUS_NOT_RUN 126
-#define STATUS_SIGNAL  128
 
 struct outcome {
-	int status; /* exit status, as a shell would report it */
-	/* file that captured the command's stderr, or -1 if not captured */
-	int stderr_fd;
+	int status;	/* exit status, as a shell would report it */
+	bool is_silent; /* The command wrote nothing to stderr. */
+	char reason[TEXT_MAX_LEN + 1];
 	struct pgbackrest_messages messages;
 };
 
-/*
- * Scans the command's captured stdout, forwards it, and closes stdout_fd.
- * Recent pgBackRest versions log even errors to stdout, so output that contains
- * an error is appended to the captured stderr.
- */
-static void
-read_output(int stdout_fd, struct outcome *outcome)
-{
-	char bytes[4096];
-	ssize_t got;
-	off_t at = 0;
-	int to;
-
-	pgbackrest_read_log(outcome->stderr_fd, &outcome->messages);
-	pgbackrest_read_log(stdout_fd, &outcome->messages);
-	to = outcome->messages.has_error ? outcome->stderr_fd : STDOUT_FILENO;
-	while ((got = pread(stdout_fd, bytes, sizeof(bytes), at)) > 0 &&
-	    write(to, bytes, (size_t)got) == got)
-		at += got;
-	close(stdout_fd);
-}
-
-/*
- * Runs the command and captures its output in memory files.  A pipe would not
- * do, because the command may leave behind a process that keeps writing.
- */
+/* Runs the command, and passes its output on. */
 static struct outcome
 run(const char *command)
 {
-	char shell[] = "sh", option[] = "-c", *text = strdup(command);
-	char *const argv[] = { shell, option, text, NULL };
-	struct outcome outcome = { .status = STATUS_NOT_RUN,
-		.stderr_fd = memfd_create("stderr", MFD_CLOEXEC) };
-	const int stdout_fd = memfd_create("stdout", MFD_CLOEXEC);
-	posix_spawn_file_actions_t actions;
-	int status;
-	pid_t pid = -1;
+	char *text = strdup(command), *output[2] = { NULL, NULL };
+	const char *const argv[] = { "/bin/sh", "-c", text, NULL };
+	struct outcome outcome = { .status = -1 };
+	char reason[ERRMSG_MAX] = "out of memory";
 
-	posix_spawn_file_actions_init(&actions);
-	if (outcome.stderr_fd != -1)
-		posix_spawn_file_actions_adddup2(&actions, outcome.stderr_fd,
-		    STDERR_FILENO);
-	if (stdout_fd != -1)
-		posix_spawn_file_actions_adddup2(&actions, stdout_fd,
-		    STDOUT_FILENO);
-	if (text != NULL)
+	if (text != NULL) {
 		pgbackrest_prepare(text);
-	errno = text == NULL ?
-	    ENOMEM :
-	    posix_spawn(&pid, "/bin/sh", &actions, NULL, argv, environ);
-	if (errno != 0 || waitpid(pid, &status, 0) != pid)
-		complain("could not run archive_command: %s", strerror(errno));
-	else
-		outcome.status = WIFEXITED(status) ?
-		    WEXITSTATUS(status) :
-		    STATUS_SIGNAL + WTERMSIG(status);
-	posix_spawn_file_actions_destroy(&actions);
+		outcome.status = child_capture(argv, output, reason);
+	}
+	if (outcome.status < 0) {
+		complain("could not run archive_command: %s", reason);
+		outcome.status = STATUS_NOT_RUN;
+	} else {
+		fputs(output[0], stdout);
+		(void)fflush(stdout);
+		fputs(output[1], stderr);
+		pgbackrest_read_log(output[1], &outcome.messages);
+		pgbackrest_read_log(output[0], &outcome.messages);
+		outcome.is_silent = output[1][0] == '\0';
+	}
+	shorten_copy(outcome.reason, sizeof(outcome.reason),
+	    outcome.messages.dropped ? outcome.messages.warning : reason);
+	free(output[0]);
+	free(output[1]);
 	free(text);
-	if (stdout_fd != -1)
-		read_output(stdout_fd, &outcome);
 	return outcome;
 }
 
@@ -113,14 +79,12 @@ push(const char *path, const char *command)
 	struct outcome outcome = run(command);
 	enum likeness likeness = LIKENESS_UNKNOWN;
 	char there[CONF_PATH_MAX];
-	struct stat st;
 
 	/*
 	 * "test" fails silently with status 1.  Output on stderr means that the
 	 * copy itself failed.
 	 */
-	if (outcome.status == 1 && fstat(outcome.stderr_fd, &st) == 0 &&
-	    st.st_size == 0 &&
+	if (outcome.status == 1 && outcome.is_silent &&
 	    archive_tested_path(command, there, sizeof(there)))
 		likeness = directory_compare(path, there);
 	if (likeness == LIKENESS_SAME)
@@ -128,55 +92,15 @@ push(const char *path, const char *command)
 	else if (likeness == LIKENESS_CUT_SHORT && unlink(there) == 0) {
 		complain("\"%s\" is truncated, archiving the file again",
 		    there);
-		close(outcome.stderr_fd);
 		outcome = run(command);
-	} else if (likeness != LIKENESS_UNKNOWN)
-		dprintf(outcome.stderr_fd,
+	} else if (likeness != LIKENESS_UNKNOWN) {
+		shorten_format(outcome.reason, sizeof(outcome.reason),
 		    "\"%s\" already exists and is not an identical copy of "
-		    "this file\n",
+		    "this file",
 		    there);
-	return outcome;
-}
-
-/*
- * Copies the command's captured stderr to this program's stderr, and stores a
- * one-line summary in "last".  The summary is the last unindented line, or the
- * indented line after it if the former ends in a colon.
- */
-static void
-forward_stderr(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
-{
-	FILE *captured = outcome.stderr_fd != -1 ?
-	    fdopen(outcome.stderr_fd, "r") :
-	    NULL;
-	char *line = NULL;
-	size_t size = 0, len;
-
-	snprintf(last, TEXT_MAX_LEN + 1, "exit status %d", outcome.status);
-	if (captured == NULL)
-		return;
-	rewind(captured);
-	while (getline(&line, &size, captured) > 0) {
-		fputs(line, stderr);
-		line[strcspn(line, "\r\n")] = '\0';
-		len = strlen(last);
-		/*
-		 * Skip the "command end" line that pgBackRest logs after an
-		 * error.
-		 */
-		if (outcome.messages.has_error &&
-		    strstr(line, " INFO: ") != NULL)
-			continue;
-		if (strchr(" \t", line[0]) == NULL)
-			snprintf(last, TEXT_MAX_LEN + 1, "%s", line);
-		else if (len > 0 && last[len - 1] == ':')
-			snprintf(last, TEXT_MAX_LEN + 1, "%s",
-			    line + strspn(line, " \t"));
+		fprintf(stderr, "%s\n", outcome.reason);
 	}
-	free(line);
-	fclose(captured);
-	if (outcome.messages.dropped)
-		shorten_copy(last, TEXT_MAX_LEN + 1, outcome.messages.warning);
+	return outcome;
 }
 
 /*
@@ -221,7 +145,6 @@ static int
 ask_and_push(const char *socket_path, const char *path, const char *name,
     const char *command)
 {
-	char last[TEXT_MAX_LEN + 1];
 	struct outcome outcome, again;
 	json_t *file, *answer;
 	bool wanted, twice;
@@ -244,7 +167,6 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 	json_decref(answer);
 	(void)setenv(SOCKET_VARIABLE, socket_path, 1);
 	outcome = push(path, command);
-	forward_stderr(outcome, last);
 	if (outcome.messages.warning[0] != '\0')
 		json_object_set_new(file, "warning",
 		    control_text(outcome.messages.warning));
@@ -253,14 +175,14 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 	 * agent must not count the file as archived.
 	 */
 	if (outcome.status != 0 || outcome.messages.dropped)
-		json_object_set_new(file, "error", control_text(last));
+		json_object_set_new(file, "error",
+		    control_text(outcome.reason));
 	else if (twice) {
 		again = push(path, command);
 		json_object_set_new(file, "again",
 		    json_boolean(again.status == 0));
 		json_object_set_new(file, "command",
 		    json_integer((json_int_t)archived_text_mark(command)));
-		forward_stderr(again, last);
 	}
 	agent_tell(socket_path, "archived", file);
 	/*
@@ -290,7 +212,6 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
     const char *command)
 {
 	static char filled[COMMAND_MAX];
-	char last[TEXT_MAX_LEN + 1];
 	struct outcome outcome;
 	int lock;
 
@@ -309,7 +230,6 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
 	lock = lock_file(path);
 	outcome = push(path, filled);
 	unlock_file(lock);
-	forward_stderr(outcome, last);
 	/*
 	 * PostgreSQL renames a WAL file before recycling it.  If the file is
 	 * gone, its contents may have changed during the copy.
@@ -322,7 +242,7 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
 	if (outcome.messages.dropped)
 		outcome.status = 1;
 	if (outcome.status != 0)
-		fprintf(stderr, "%s\n", last);
+		fprintf(stderr, "%s\n", outcome.reason);
 	else if (outcome.messages.warning[0] != '\0')
 		fprintf(stderr, OUTCOME_WARNING "%s\n",
 		    outcome.messages.warning);

@@ -238,9 +238,6 @@ make_ssh_key(struct making *m)
 	char comment[64];
 	const char *argv[] = { m->provision_program, "--make-key", path,
 		comment, NULL };
-	static const char *const env[] = {
-		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
-	};
 	int rc;
 
 	snprintf(public, sizeof(public), "%s.pub", path);
@@ -248,7 +245,7 @@ make_ssh_key(struct making *m)
 	    m->local->conf.cluster);
 	unlink(path);
 	unlink(public);
-	rc = child_run(argv, env, NULL, KEYGEN_MS, NULL, 0, m->errmsg);
+	rc = child_run(argv, NULL, NULL, KEYGEN_MS, NULL, 0, m->errmsg);
 	if (rc == 0)
 		rc = file_read_text(public, m->secret.text[0], PEM_MAX,
 		    m->errmsg);

@@ -3,16 +3,15 @@
  * all nodes.
  */
 #include <errno.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "../config/config_change.h"
 #include "configuration/configuration_file.h"
 #include "configuration/rule_list.h"
 #include "core/typed.h"
+#include "lib/child_process.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "net/control.h"
@@ -166,18 +165,18 @@ remove_rule(struct hba_command *hba)
  * so the shell evaluates it; the path is passed only as an argument.
  */
 static bool
-run_editor(char *path)
+run_editor(const char *path)
 {
-	char shell[] = "/bin/sh", option[] = "-c";
-	char script[] =
+	static const char script[] =
 	    "eval \"${VISUAL:-${EDITOR:-$(command -v editor || echo vi)}}\" "
 	    "'\"$1\"'";
-	char *argv[] = { shell, option, script, shell, path, NULL };
-	int status;
-	pid_t pid;
+	const char *const argv[] = { "/bin/sh", "-c", script, "sh", path,
+		NULL };
+	const struct child_process editor = { .argv = argv,
+		.fds = { STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO } };
+	char errmsg[ERRMSG_MAX];
 
-	return posix_spawn(&pid, shell, NULL, NULL, argv, environ) == 0 &&
-	    waitpid(pid, &status, 0) == pid && status == 0;
+	return child_wait(child_spawn(&editor, errmsg)) == 0;
 }
 
 static int

@@ -7,16 +7,15 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "../bundle.h"
 #include "../cli.h"
 #include "host/support.h"
+#include "lib/child_process.h"
 #include "lib/clock.h"
 #include "net/control.h"
 
@@ -144,56 +143,19 @@ add_own_file(struct support *s, const char *file)
 	free(text);
 }
 
-/* What a program prints, to be freed; nothing if it is not there. */
-static char *
-output_of(char *const argv[], size_t *len)
-{
-	posix_spawn_file_actions_t actions;
-	char *text = malloc(FILE_MAX + 1);
-	int ends[2];
-	bool begun;
-	FILE *out;
-	pid_t pid;
-
-	*len = 0;
-	if (text == NULL || pipe2(ends, O_CLOEXEC) != 0) {
-		free(text);
-		return NULL;
-	}
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
-	posix_spawn_file_actions_addopen(&actions, STDERR_FILENO,
-	    "/dev/null", O_WRONLY, 0);
-	begun = posix_spawnp(&pid, argv[0], &actions, NULL, argv,
-	    environ) == 0;
-	posix_spawn_file_actions_destroy(&actions);
-	close(ends[1]);
-	out = fdopen(ends[0], "r");
-	if (out != NULL) {
-		*len = fread(text, 1, FILE_MAX, out);
-		fclose(out);
-	}
-	text[*len] = '\0';
-	if (begun)
-		waitpid(pid, NULL, 0);
-	return text;
-}
-
 /* Under systemd the log is there, also that of an agent that cannot start. */
 static void
 add_journal(struct support *s)
 {
-	char *const argv[] = { (char[]){ "journalctl" },
-		(char[]){ "--unit=failoverd*" }, (char[]){ "--lines=20000" },
-		(char[]){ "--no-pager" }, (char[]){ "--quiet" }, NULL };
-	char name[128], *text;
-	size_t len;
+	static const char *const argv[] = { "journalctl", "--unit=failoverd*",
+		"--lines=20000", "--no-pager", "--quiet", NULL };
+	char name[128], *output[2], errmsg[ERRMSG_MAX];
 
-	text = output_of(argv, &len);
 	snprintf(name, sizeof(name), "%s/journal.log", s->conf.node);
-	if (len > 0)
-		add(s, name, text, len, 0);
-	free(text);
+	if (child_capture(argv, output, errmsg) >= 0 && output[0][0] != '\0')
+		add(s, name, output[0], strlen(output[0]), 0);
+	free(output[0]);
+	free(output[1]);
 }
 
 static void
@@ -266,7 +228,6 @@ static void
 default_name(const struct support *s, char *name, size_t size)
 {
 	char stamp[32] = "";
-	struct tm tm;
 
 	clock_local_text(stamp, sizeof(stamp), "%Y%m%d-%H%M%S", time(NULL));
 	snprintf(name, size, "failoverd-%s-%s-%s.tar", s->conf.cluster,
