@@ -93,4 +93,11 @@ int postgres_fall_back_conf(const struct postgres *pg, const char *config_file,
 int postgres_return_conf(const struct postgres *pg, char *words, size_t size,
     char *errmsg);
 
+/*
+ * Has "postgres -C" read config_file.  Returns 0 if PostgreSQL accepts it, or
+ * with errmsg 1 if it does not, and -1 if it could not be run.  [worker]
+ */
+int postgres_test_conf(const struct postgres *pg, const char *config_file,
+    unsigned timeout_ms, char *errmsg);
+
 #endif

@@ -447,7 +447,7 @@ static const struct {
 	{ "a disk that is not there", no_disk, CHECK_DISK, CHECK_WARN,
 	    "free space of \"/disk1\"", "mounted" },
 	{ "a disk that fills", low_disk, CHECK_DISK, CHECK_WARN,
-	    "its WAL is filling up: 8000 MB left (\"/disk1\")",
+	    "its WAL is filling up: 7.8 GB left (\"/disk1\")",
 	    "pg_replication_slots" },
 	{ "... until the report has it recovered", just_enough_again,
 	    CHECK_DISK, CHECK_WARN, "is filling up", "Free" },

@@ -169,11 +169,11 @@ test_words(void)
 	says(120 * MB, 0, SPACE_OUT, "the disk for its WAL is nearly full: 120 "
 	    "MB left");
 	says(9 * GB, 50 * MB, SPACE_LOW, "the disk for its WAL is filling up: "
-	    "9216 MB left, full in 3 min");
+	    "9.0 GB left, full in 3 min");
 	says(50 * GB, 1 * MB, SPACE_LOW, "the disk for its WAL is filling up: "
 	    "50 GB left, full in 14 h");
 	says(50 * GB, MB / 16, SPACE_LOW, "the disk for its WAL is filling up: "
-	    "50 GB left, full in 9 days");
+	    "50 GB left, full in 9 d");
 	says(50 * GB, MB, SPACE_ENOUGH, "the disk for its WAL has recovered: "
 	    "50 GB left");
 	says(0, 0, SPACE_STUCK, "the disk for its WAL does not respond");

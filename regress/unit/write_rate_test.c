@@ -38,7 +38,7 @@ test_rate(void)
 	    "half a second is no measurement");
 	write_for(3000, 100);
 	is_text(risk(BYTES_UNKNOWN),
-	    "an unknown amount of WAL (the primary was writing 1000 bytes/s)",
+	    "an unknown amount of WAL (the primary was writing 1000 B/s)",
 	    "a steady rate");
 	write_for(10000, 10240);
 	is_text(risk(4096),
@@ -50,7 +50,7 @@ test_rate(void)
 	    "report)",
 	    "an idle primary is no promise either");
 	write_for(100, 1);
-	ok(strstr(risk(0), " 1 bytes/s") != NULL, "a trickle is not 0");
+	ok(strstr(risk(0), " 1 B/s") != NULL, "a trickle is not 0");
 	pass_ms(60000);
 	write_for(2000, UINT64_C(2048) * 1024);
 	ok(strstr(risk(0), " 20 MB/s") != NULL, "a silence is not averaged in");

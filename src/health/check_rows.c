@@ -12,6 +12,7 @@
 
 #include "core/texts.h"
 #include "execute/archiver.h"
+#include "lib/text_buffer.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres/probe_sql.h"
 
@@ -300,28 +301,20 @@ is_often(const char *kind)
 void
 check_rows_keep(struct check_kept *kept, int row_count, const char *const *rows)
 {
-	FILE *out;
+	struct text_buffer out = { 0 };
 	int i, column;
 
 	free(kept->text);
-	kept->text = NULL;
-	kept->size = 0;
-	out = open_memstream(&kept->text, &kept->size);
-	if (out == NULL)
-		return;
 	for (i = 0; i < row_count; i++, rows += 3) {
 		if (rows[0] == NULL || strcmp(rows[0], "kept") == 0 ||
 		    is_often(rows[0]))
 			continue;
 		for (column = 0; column < 3; column++)
-			fprintf(out, "%s%c",
+			text_add(&out, "%s%c",
 			    rows[column] != NULL ? rows[column] : "", '\0');
 	}
-	if (fclose(out) != 0) {
-		free(kept->text);
-		kept->text = NULL;
-		kept->size = 0;
-	}
+	kept->text = text_finish(&out, NULL);
+	kept->size = kept->text != NULL ? out.len : 0;
 }
 
 bool

@@ -6,30 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/quantity.h"
+#include "core/quantity.h"
 
 #define PART_MAX	32
-
-static const char *
-size_text(uint64_t bytes, char text[PART_MAX])
-{
-	return text_bytes(text, bytes > INT64_MAX ? INT64_MAX : (int64_t)bytes);
-}
-
-static const char *
-left_text(uint64_t seconds, char text[PART_MAX])
-{
-	unsigned long long s = seconds;
-
-	if (s < 120)
-		snprintf(text, PART_MAX, "%llu s", s);
-	else if (s < 7200)
-		snprintf(text, PART_MAX, "%llu min", (s + 30) / 60);
-	else
-		snprintf(text, PART_MAX, "%llu h %llu min", s / 3600,
-		    s % 3600 / 60);
-	return text;
-}
 
 int
 progress_percent(uint64_t done_bytes, uint64_t total_bytes)
@@ -67,18 +46,18 @@ progress_format(uint64_t done_bytes, uint64_t total_bytes,
 
 	if (total_bytes != 0)
 		snprintf(share, sizeof(share), " of %s, %d %%",
-		    size_text(total_bytes, total),
+		    text_bytes(total, (int64_t)total_bytes),
 		    progress_percent(done_bytes, total_bytes));
 	/* Of the first second nothing follows. */
 	if (elapsed_ms >= 1000 && done_bytes != 0) {
 		snprintf(speed, sizeof(speed), ", %s/s",
-		    size_text((uint64_t)(per_ms * 1000), rate));
+		    text_bytes(rate, (int64_t)(per_ms * 1000)));
 		if (total_bytes > done_bytes)
 			snprintf(remains, sizeof(remains), ", %s left",
-			    left_text((uint64_t)progress_seconds_left(
-			    done_bytes, total_bytes, elapsed_ms), left));
+			    text_span(left, progress_seconds_left(
+			    done_bytes, total_bytes, elapsed_ms)));
 	}
 	snprintf(text, PROGRESS_TEXT_MAX, "%s%s%s%s",
-	    size_text(done_bytes, done), share, speed, remains);
+	    text_bytes(done, (int64_t)done_bytes), share, speed, remains);
 	return text;
 }

@@ -16,6 +16,7 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
+#include "lib/text_buffer.h"
 
 #define DIGITS	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
 	"0123456789+/="
@@ -39,33 +40,22 @@ static char *
 exchange(const char *text, const char *old, size_t old_len, const char *new,
     size_t new_len)
 {
-	char *copy = NULL, *key = strndup(old, old_len);
+	struct text_buffer out = { 0 };
 	const char *at = text, *found;
-	size_t size = 0;
-	FILE *out = open_memstream(&copy, &size);
-	unsigned count = 0;
 
-	while (out != NULL && key != NULL && (found = strstr(at, key)) !=
-	    NULL) {
-		fwrite(at, 1, (size_t)(found - at), out);
-		/* Not the beginning of a longer one. */
-		if (strchr(DIGITS, found[old_len]) != NULL &&
-		    found[old_len] != '\0')
-			fwrite(found, 1, old_len, out);
-		else {
-			fwrite(new, 1, new_len, out);
-			count++;
-		}
+	while ((found = memmem(at, strlen(at), old, old_len)) != NULL) {
 		at = found + old_len;
+		/* Not the beginning of a longer one. */
+		if (strspn(at, DIGITS) > 0)
+			continue;
+		text_add(&out, "%.*s%.*s", (int)(found - text), text,
+		    (int)new_len, new);
+		text = at;
 	}
-	free(key);
-	if (out == NULL)
+	if (out.text == NULL)
 		return NULL;
-	fputs(at, out);
-	if (fclose(out) == 0 && count > 0)
-		return copy;
-	free(copy);
-	return NULL;
+	text_add(&out, "%s", text);
+	return text_finish(&out, NULL);
 }
 
 static int

@@ -17,6 +17,7 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
+#include "lib/text_buffer.h"
 
 #define KEEP_DAYS_MAX 36500
 
@@ -438,13 +439,13 @@ hash_of(const char *text)
 }
 
 static void
-put_conf(FILE *out, json_t *options, const struct repository_spec *spec,
-    const struct conf *conf)
+put_conf(struct text_buffer *out, json_t *options,
+    const struct repository_spec *spec, const struct conf *conf)
 {
 	const char *name;
 	json_t *value;
 
-	fprintf(out,
+	text_add(out,
 	    "# Written by failoverd; edits are lost.\n"
 	    "[global]\n"
 	    "lock-path=%s/" REPOSITORY_DIRECTORY "/lock-%08" PRIx32
@@ -457,11 +458,11 @@ put_conf(FILE *out, json_t *options, const struct repository_spec *spec,
 	    conf->run_dir, hash_of(spec->place));
 	json_object_foreach(options, name, value)
 		for (size_t i = 0; value_at(name, value, i) != NULL; i++)
-			fprintf(out, "%s%s=%s\n",
+			text_add(out, "%s%s=%s\n",
 			    repository_is_global_option(name) ? "" : "repo1-",
 			    name, json_string_value(value_at(name, value, i)));
 	if (conf->has_postgresql && spec->stanza[0] != '\0')
-		fprintf(out, "\n[%s]\npg1-path=%s\n", spec->stanza,
+		text_add(out, "\n[%s]\npg1-path=%s\n", spec->stanza,
 		    conf->data_dir);
 }
 
@@ -469,19 +470,12 @@ char *
 repository_conf_text(const struct repository_spec *spec, const char *secret,
     const struct conf *conf, bool by_ssh, char *errmsg)
 {
-	char *text = NULL;
 	struct repository_location place;
 	json_t *options;
-	size_t size = 0;
-	FILE *out;
+	struct text_buffer out = { 0 };
 
 	if (repository_parse_location(spec->place, &place, errmsg) != 0)
 		return NULL;
-	out = open_memstream(&text, &size);
-	if (out == NULL) {
-		fail(errmsg, "out of memory");
-		return NULL;
-	}
 	options = options_json(spec->options);
 	add_place(options, &place, by_ssh ? "" : conf->node);
 	add_rest(options, spec, secret);
@@ -489,11 +483,7 @@ repository_conf_text(const struct repository_spec *spec, const char *secret,
 		json_object_set_new(options, "cmd-ssh",
 		    json_string(PATH_JOIN(conf->run_dir,
 			REPOSITORY_DIRECTORY "/ssh")));
-	put_conf(out, options, spec, conf);
+	put_conf(&out, options, spec, conf);
 	json_decref(options);
-	if (fclose(out) == 0)
-		return text;
-	free(text);
-	fail(errmsg, "out of memory");
-	return NULL;
+	return text_finish(&out, errmsg);
 }

@@ -10,10 +10,10 @@
 
 #include "core/forecast.h"
 #include "core/forecast_run.h"
+#include "core/quantity.h"
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "lib/json_text.h"
-#include "lib/quantity.h"
 
 #define PHRASE_MAX   80
 #define SENTENCE_MAX (TEXT_MAX_LEN + 200)

@@ -5,10 +5,10 @@
 
 #include <stdio.h>
 
+#include "core/quantity.h"
 #include "core/shorten.h"
 #include "core/sites.h"
 #include "lib/json_text.h"
-#include "lib/quantity.h"
 
 #define PHRASE_MAX (NAME_MAX_LEN + 100)
 

@@ -14,11 +14,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/quantity.h"
 #include "core/texts.h"
 #include "core/wal_file.h"
 #include "lib/directory.h"
 #include "lib/file.h"
-#include "lib/quantity.h"
 #include "postgres/control_file.h"
 #include "postgres/postgres_host_files.h"
 #include "postgres/stage.h"

@@ -16,6 +16,7 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
+#include "postgres/hba_rules.h"
 #include "upgrade_run.h"
 
 #define POLL_US 5000
@@ -105,29 +106,23 @@ server_log(const struct cluster_pair *pair, const struct postgres *pg,
 static int
 write_rules(struct upgrade_run *run, enum server_use use, const char *path)
 {
-	char *rules = NULL, *text = NULL, *rest, role[64];
-	const char *line;
-	size_t size;
-	FILE *out = open_memstream(&text, &size);
-	int result = 0;
+	struct hba_rules rules = { 0 };
+	struct text_buffer out = { 0 };
+	char *text = NULL;
+	const bool failed = use != SERVER_ISOLATED &&
+	    (file_load(run->pg.hba_file, &text, run->errmsg) != 0 ||
+		hba_rules_parse(&rules, text, false, run->errmsg) != 0);
 
-	if (out == NULL)
-		return fail(run->errmsg, "out of memory");
-	fputs("local all all trust\n", out);
-	if (use != SERVER_ISOLATED)
-		result = file_load(run->pg.hba_file, &rules, run->errmsg);
-	for (rest = rules; (line = strsep(&rest, "\n")) != NULL;)
-		if (use != SERVER_FOR_STANDBYS ||
-		    (sscanf(line, "%*s %*s %63s", role) == 1 &&
-			strcmp(role, "\"" REPLICATION_ROLE "\"") == 0))
-			fprintf(out, "%s\n", line);
-	if (fclose(out) != 0)
-		result = fail(run->errmsg, "out of memory");
-	if (result == 0)
-		result = file_replace_unsynced(path, text, 0600, run->errmsg);
-	free(rules);
 	free(text);
-	return result == 0 ? 0 : -1;
+	if (failed)
+		return -1;
+	text_add(&out, "local all all trust\n");
+	for (size_t i = 0; i < rules.count; i++)
+		if (use != SERVER_FOR_STANDBYS ||
+		    strcmp(rules.rules[i].users, REPLICATION_ROLE) == 0)
+			text_add(&out, "%s\n", rules.rules[i].text);
+	hba_rules_free(&rules);
+	return text_finish_file(&out, path, FILE_SYNC_NONE, run->errmsg);
 }
 
 static void

@@ -16,9 +16,11 @@
 #include "cli.h"
 #include "core/lsn.h"
 #include "core/typed.h"
+#include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "when.h"
+#include "when_internal.h"
 
 #define SECOND_US INT64_C(1000000)
 #define YEAR_US	  (SECOND_US * 86400 * 365)
@@ -193,20 +195,15 @@ point_read_aloud(const char *text, int64_t now_us, char *errmsg)
 char *
 point_text(int64_t at_us, char out[POINT_TEXT_MAX])
 {
-	const time_t seconds = (time_t)(at_us / SECOND_US);
-	struct tm tm = { 0 };
-	size_t len;
-	long minutes;
-
-	(void)localtime_r(&seconds, &tm);
-	len = strftime(out, POINT_TEXT_MAX - 16, "%Y-%m-%d %H:%M:%S", &tm);
-	len += (size_t)snprintf(out + len, 8, ".%06u",
+	char date[24], offset[16];
+	size_t len = (size_t)snprintf(out, POINT_TEXT_MAX, "%s.%06u",
+	    clock_local_text(date, sizeof(date), "%F %T", at_us / SECOND_US),
 	    (unsigned)((uint64_t)at_us % SECOND_US));
+
 	while (out[len - 1] == '0')
 		len--;
 	len -= out[len - 1] == '.';
-	minutes = labs(tm.tm_gmtoff) / 60;
-	snprintf(out + len, 8, "%c%02u:%02u", tm.tm_gmtoff < 0 ? '-' : '+',
-	    (unsigned)(minutes / 60) % 100U, (unsigned)minutes % 60U);
+	snprintf(out + len, 8, "%s",
+	    when_offset_text(clock_zone_s(at_us), offset));
 	return out;
 }

@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "lib/quantity.h"
+#include "core/quantity.h"
 #include "lib/spelling.h"
 
 /*

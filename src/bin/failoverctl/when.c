@@ -14,7 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/quantity.h"
 #include "core/typed.h"
+#include "lib/clock.h"
 #include "lib/fail.h"
 #include "when_internal.h"
 
@@ -53,14 +55,8 @@ weekday_of(time_t wall)
 static char *
 wall_text(time_t wall, char out[WHEN_TEXT_MAX])
 {
-	struct tm tm;
-
-	if (gmtime_r(&wall, &tm) == NULL ||
-	    strftime(out, WHEN_TEXT_MAX,
-		tm.tm_sec != 0 ? "%Y-%m-%d %H:%M:%S" : "%Y-%m-%d %H:%M",
-		&tm) == 0)
-		snprintf(out, WHEN_TEXT_MAX, "then");
-	return out;
+	return clock_utc_text(out, WHEN_TEXT_MAX,
+	    wall % 60 != 0 ? "%F %T" : "%F %R", wall);
 }
 
 /*
@@ -420,28 +416,16 @@ when_read(const char *text, enum when_side side, int64_t now_us, int64_t *at_us,
 void
 when_explain(const char *option, int64_t at_us, int64_t now_us)
 {
-	const time_t at = (time_t)(at_us / SECOND_US);
 	const long long s = (llabs(at_us - now_us) + SECOND_US / 2) / SECOND_US;
-	char date[64] = "", fraction[16] = "", offset[16], distance[64];
-	struct tm tm = { 0 };
+	char date[64], fraction[16] = "", offset[16], distance[TEXT_NUMBER_MAX];
 
-	if (localtime_r(&at, &tm) != NULL)
-		(void)strftime(date, sizeof(date), "%a %Y-%m-%d %H:%M:%S", &tm);
 	if (at_us % SECOND_US != 0 && at_us < now_us)
 		snprintf(fraction, sizeof(fraction), ".%06d",
 		    (int)(at_us % SECOND_US));
-	if (s >= DAY_S)
-		snprintf(distance, sizeof(distance), "%lld d %lld h", s / DAY_S,
-		    s % DAY_S / 3600);
-	else if (s >= 3600)
-		snprintf(distance, sizeof(distance), "%lld h %lld min",
-		    s / 3600, s % 3600 / 60);
-	else
-		snprintf(distance, sizeof(distance), "%lld %s",
-		    s >= 120 ? s / 60 : s, s >= 120 ? "min" : "s");
-	fprintf(stderr, "%s is read as %s%s%s (%s %s)\n", option, date,
-	    fraction, when_offset_text(tm.tm_gmtoff, offset), distance,
-	    at_us > now_us ? "from now" : "ago");
+	fprintf(stderr, "%s is read as %s%s%s (%s %s)\n", option,
+	    clock_local_text(date, sizeof(date), "%a %F %T", at_us / SECOND_US),
+	    fraction, when_offset_text(clock_zone_s(at_us), offset),
+	    text_span(distance, s), at_us > now_us ? "from now" : "ago");
 }
 
 char *

@@ -9,6 +9,7 @@
 #include "../control_forecast.h"
 #include "../control_internal.h"
 #include "../control_losses.h"
+#include "core/quantity.h"
 
 #define MAINTENANCE_S	(2 * 3600)
 #define MAINTENANCE_MAX_S (30 * 24 * 3600)
@@ -28,17 +29,6 @@ stays_listed(const struct state *state)
 {
 	return state->settings.durability == DURABILITY_REQUIRED &&
 	    state->sync_settled && state->sync.count <= state->sync.k;
-}
-
-static void
-say_time(int64_t seconds, char *text, size_t size)
-{
-	if (seconds % 3600 == 0)
-		snprintf(text, size, "%lld h", (long long)(seconds / 3600));
-	else if (seconds % 60 == 0)
-		snprintf(text, size, "%lld min", (long long)(seconds / 60));
-	else
-		snprintf(text, size, "%lld s", (long long)seconds);
 }
 
 /* ---- until it may be stopped ---- */
@@ -181,7 +171,7 @@ begin_maintenance(struct request *r, const struct member *member)
 	    (!may_hand_over(r, member) ||
 		request_awaits_losses(r, LOSSES_SWITCHOVER, 0)))
 		return;
-	say_time(seconds, time, sizeof(time));
+	text_span(time, seconds);
 	request_new_command(&command, CMD_MEMBER_MAINTENANCE);
 	command.u.maintenance.id = member->id;
 	command.u.maintenance.until_us = clock_wall_us() + seconds * 1000000;

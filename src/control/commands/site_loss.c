@@ -11,11 +11,11 @@
 #include <time.h>
 
 #include "core/liveness.h"
+#include "core/quantity.h"
 #include "core/site_forecast.h"
 #include "core/sites.h"
 #include "core/texts.h"
 #include "lib/clock.h"
-#include "lib/quantity.h"
 #include "membership/site_force.h"
 
 #define LIST_MAX ((size_t)2 * SITE_TEXT_MAX)
@@ -46,7 +46,6 @@ describe_last_heard(int64_t heard_us, char *text, size_t size)
 {
 	const int64_t ago_ms = (clock_wall_us() - heard_us) / 1000;
 	char clock[16], ago[TEXT_NUMBER_MAX];
-	struct tm tm;
 
 	if (heard_us == 0)
 		return "last heard at an unknown time";

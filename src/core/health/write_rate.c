@@ -9,10 +9,9 @@
 #include <stdio.h>
 
 #include "core/mutant.h"
+#include "core/quantity.h"
 #include "core/record.h"
 
-#define KB UINT64_C(1024)
-#define MB (KB * KB)
 /*
  * Minimum time over which the WAL rate is measured.  Over a shorter time, the
  * result would depend more on the heartbeat timing than on the load.
@@ -62,7 +61,7 @@ write_rate_of(const struct write_rate *rate, uint64_t epoch)
 static void
 describe_rate(struct report_writing writing, char *text, size_t size)
 {
-	const char *unit = "bytes";
+	char bytes[TEXT_NUMBER_MAX];
 	uint64_t rate;
 
 	if (writing.during_ms == 0) {
@@ -74,18 +73,11 @@ describe_rate(struct report_writing writing, char *text, size_t size)
 		return;
 	}
 	/* Round up, so that a very low rate is not shown as 0. */
-	rate = writing.bytes > UINT64_MAX / 1000 ?
-	    UINT64_MAX :
+	rate = writing.bytes > INT64_MAX / 1000 ?
+	    INT64_MAX :
 	    (writing.bytes * 1000 - 1) / writing.during_ms + 1;
-	if (rate >= 10 * MB) {
-		rate /= MB;
-		unit = "MB";
-	} else if (rate >= 10 * KB) {
-		rate /= KB;
-		unit = "kB";
-	}
-	snprintf(text, size, "the primary was writing %llu %s/s",
-	    (unsigned long long)rate, unit);
+	snprintf(text, size, "the primary was writing %s/s",
+	    text_bytes(bytes, (int64_t)rate));
 }
 
 const char *

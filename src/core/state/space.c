@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "core/mutant.h"
+#include "core/quantity.h"
 
 #define MB		(UINT64_C(1) << 20)
 /* A tenth of a large disk is room enough. */
@@ -181,32 +182,6 @@ space_meter_rate(const struct space_meter *meter, monotime_t now,
 	return least;
 }
 
-/* "3 min": a number with its largest unit that leaves two of it. */
-static void
-put_time(int64_t seconds, char text[32])
-{
-	static const struct { int64_t seconds; const char *unit; } units[] = {
-		{ 86400, "days" }, { 3600, "h" }, { 60, "min" }, { 1, "s" }
-	};
-	size_t i = 0;
-
-	while (seconds < 2 * units[i].seconds && units[i].seconds > 1)
-		i++;
-	snprintf(text, 32, "%lld %s", (long long)(seconds /
-	    units[i].seconds), units[i].unit);
-}
-
-static void
-put_bytes(uint64_t bytes, char text[32])
-{
-	if (bytes >= 10 * 1024 * MB)
-		snprintf(text, 32, "%llu GB", (unsigned long long)(bytes /
-		    (1024 * MB)));
-	else
-		snprintf(text, 32, "%llu MB", (unsigned long long)(bytes /
-		    MB));
-}
-
 void
 space_sentence(enum space_kind kind, const struct space *space, char *text,
     size_t size)
@@ -219,9 +194,10 @@ space_sentence(enum space_kind kind, const struct space *space, char *text,
 		    space_words(kind));
 		return;
 	}
-	put_bytes(space->free_bytes, left);
+	text_bytes(left, (int64_t)space->free_bytes);
 	if (full_in_s != SPACE_NEVER && space->level != SPACE_ENOUGH) {
-		put_time(full_in_s, soon);
+		text_duration(soon, (full_in_s < INT32_MAX ? full_in_s :
+		    INT32_MAX) * 1000);
 		snprintf(when, sizeof(when), ", full in %s", soon);
 	}
 	snprintf(text, size, "the disk for its %s %s: %s left%s",

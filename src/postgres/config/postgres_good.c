@@ -25,6 +25,8 @@
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"
+#include "lib/path.h"
+#include "lib/reason.h"
 #include "postgres/postgres.h"
 #include "postgres/postgres_log_file.h"
 #include "takeover/manager.h"
@@ -76,9 +78,8 @@ add_file(void *arg, const char *path, const char *text)
 	add(sum, text);
 }
 
-static int
-sum_up(const struct postgres *pg, bool check_writers, struct conf_digest *sum,
-    char *errmsg)
+static void
+sum_up(const struct postgres *pg, bool check_writers, struct conf_digest *sum)
 {
 	/* Skip owned.conf, which failoverd rewrites before every start. */
 	struct config_walk walk = { pg->owned_file, add_file, .arg = sum };
@@ -88,7 +89,6 @@ sum_up(const struct postgres *pg, bool check_writers, struct conf_digest *sum,
 	sum->hash = FNV_BEGIN;
 	postgres_walk(&walk, pg->config_file);
 	postgres_walk(&walk, PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF));
-	return 0;
 }
 
 /* ---- saving the configuration ---- */
@@ -130,8 +130,7 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 	struct conf_digest sum;
 	int result = -1;
 
-	if (sum_up(pg, true, &sum, errmsg) != 0)
-		return -1;
+	sum_up(pg, true, &sum);
 	if (sum.changed_us + STAMP_US >= asked_us || sum.written_to)
 		return 0;
 	if (asprintf(&text, "# %016" PRIx64 "\n" KEPT_HEAD "%s",
@@ -176,49 +175,37 @@ postgres_restore_conf(const struct postgres *pg, char *errmsg)
 
 /* ---- testing a configuration ---- */
 
-/* Extracts PostgreSQL's first message from output, without the log prefix. */
-static void
-find_words(const char *output, char *words, size_t size)
+int
+postgres_test_conf(const struct postgres *pg, const char *config_file,
+    unsigned timeout_ms, char *errmsg)
 {
-	const char *at = strstr(output, "LOG:");
+	static const char *const env[] = { "LC_ALL=C",
+		"PATH=/usr/local/bin:/usr/bin:/bin", NULL };
+	const char *const argv[] = { PATH_JOIN(pg->bin_dir, "postgres"), "-D",
+		pg->data_dir, "-c", PATH_FORMAT("config_file=%s", config_file),
+		"-C", "data_directory", NULL };
+	char errors[OUTPUT_MAX];
+	const int result = child_run_with_stderr(argv, env, NULL, timeout_ms,
+	    NULL, 0, errors, sizeof(errors), errmsg);
 
-	if (at == NULL)
-		at = strstr(output, "FATAL:");
-	at = at != NULL ? strchr(at, ':') + 1 : output;
-	at += strspn(at, " ");
-	shorten_line(words, size, at);
+	if (result > 0 && errors[0] != '\0')
+		reason_find(errors, errmsg, ERRMSG_MAX);
+	return result > 0 ? 1 : result;
 }
 
-/*
- * Tests a configuration with "postgres -C".  Returns 0 if PostgreSQL accepts
- * it, 1 if PostgreSQL rejects it, or -1 if the test could not be run.
- */
+/* Also tests the log file.  The reason for a rejection is put in words. */
 static int
 test_config(const struct postgres *pg, const char *config_file, char *words,
     size_t size, char *errmsg)
 {
-	static const char *const env[] = { "LC_ALL=C",
-		"PATH=/usr/local/bin:/usr/bin:/bin", NULL };
-	char program[CONF_PATH_MAX + 16], config[CONF_PATH_MAX + 16];
-	const char *const argv[] = { program, "-D", pg->data_dir, "-c", config,
-		"-C", "data_directory", NULL };
-	char errors[OUTPUT_MAX];
+	const int result = postgres_test_conf(pg, config_file, TEST_MS, errmsg);
 	struct postgres tested = *pg;
-	int result;
 
-	snprintf(program, sizeof(program), "%s/postgres", pg->bin_dir);
-	snprintf(config, sizeof(config), "config_file=%s", config_file);
-	result = child_run_with_stderr(argv, env, NULL, TEST_MS, NULL, 0,
-	    errors, sizeof(errors), errmsg);
-	if (result > 0) {
-		find_words(errors, words, size);
-		return 1;
-	}
 	shorten_copy(tested.config_file, sizeof(tested.config_file),
 	    config_file);
-	if (postgres_check_log_file(&tested, NULL, errors) == 0)
+	if (result <= 0 && postgres_check_log_file(&tested, NULL, errmsg) == 0)
 		return result;
-	shorten_copy(words, size, errors);
+	shorten_copy(words, size, errmsg);
 	return 1;
 }
 
@@ -354,9 +341,9 @@ postgres_conf_is_untried(const struct postgres *pg, const char *lines)
 	struct stat st;
 	bool is_saved;
 
+	sum_up(pg, false, &sum);
 	/* The postmaster writes postmaster.opts when it starts. */
-	if (sum_up(pg, false, &sum, errmsg) == 0 &&
-	    stat(PATH_JOIN(pg->data_dir, "postmaster.opts"), &st) == 0 &&
+	if (stat(PATH_JOIN(pg->data_dir, "postmaster.opts"), &st) == 0 &&
 	    sum.changed_us < st.st_mtim.tv_sec * INT64_C(1000000) +
 		    st.st_mtim.tv_nsec / 1000)
 		return false;
@@ -493,8 +480,7 @@ postgres_pick_conf(const struct postgres *pg, int64_t log_from,
 
 	*started = *pg;
 	words[0] = '\0';
-	if (sum_up(pg, false, &sum, errmsg) != 0)
-		return -1;
+	sum_up(pg, false, &sum);
 	/*
 	 * No test is needed if nothing is saved to fall back to, or if the
 	 * server has already run with exactly these files.
@@ -517,8 +503,7 @@ postgres_pick_conf(const struct postgres *pg, int64_t log_from,
 	/*
 	 * Hash the files again, as postgresql.auto.conf may have been replaced.
 	 */
-	if (sum_up(pg, false, &sum, errmsg) != 0)
-		return -1;
+	sum_up(pg, false, &sum);
 	attempt.hash = sum.hash;
 	attempt.way = way;
 	return write_attempt(tried, &attempt, errmsg);
@@ -560,8 +545,7 @@ postgres_return_conf(const struct postgres *pg, char *words, size_t size,
 	int result;
 
 	words[0] = '\0';
-	if (sum_up(pg, false, &sum, errmsg) != 0)
-		return -1;
+	sum_up(pg, false, &sum);
 	result = test_config(pg, pg->config_file, words, size, errmsg);
 	if (result != 0)
 		return result;

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "host/postgres_value.h"
+#include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "postgres/postgres.h"
@@ -55,8 +56,6 @@ postgres_check_log_file(const struct postgres *pg, const json_t *values,
     char *errmsg)
 {
 	char value[CONF_PATH_MAX], name[CONF_PATH_MAX], path[3 * CONF_PATH_MAX];
-	const time_t now = time(NULL);
-	struct tm local;
 	bool is_relative;
 	int error;
 
@@ -68,8 +67,7 @@ postgres_check_log_file(const struct postgres *pg, const json_t *values,
 	    "postgresql-%Y-%m-%d_%H%M%S.log", value, sizeof(value));
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
-	name[strftime(name, sizeof(name), value, localtime_r(&now, &local))] =
-	    '\0';
+	clock_local_text(name, sizeof(name), value, time(NULL));
 #pragma GCC diagnostic pop
 	postgres_next_value(pg, values, "log_directory", "log", value,
 	    sizeof(value));

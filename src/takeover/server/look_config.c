@@ -17,64 +17,22 @@
 
 #include "core/typed.h"
 #include "host/postgres_file.h"
-#include "lib/child.h"
-#include "lib/fail.h"
+#include "host/postgres_value.h"
 #include "lib/file.h"
+#include "postgres/postgres_good.h"
+#include "postgres/postgres_log_file.h"
 #include "takeover/look.h"
 
 #define PROGRAM_MS 20000
 #define VALUE_MAX  4096
 #define PATH_SIZE  (CONF_PATH_MAX + VALUE_MAX)
 
-/*
- * Returns PostgreSQL's first message in output, without the log prefix, or
- * NULL.
- */
+/* Returns the value that a setting would have after a restart. */
 static const char *
-complaint_in(char *output)
+value_of(const struct postgres *pg, const char *name, const char *builtin,
+    char value[VALUE_MAX])
 {
-	static const char *const levels[] = {
-		"LOG:  ", "FATAL:  ", "ERROR:  "
-	};
-	char *at;
-	size_t i;
-
-	for (i = 0; i < sizeof(levels) / sizeof(levels[0]); i++) {
-		at = strstr(output, levels[i]);
-		if (at == NULL)
-			continue;
-		at += strlen(levels[i]);
-		at[strcspn(at, "\n")] = '\0';
-		return at;
-	}
-	return NULL;
-}
-
-/*
- * Gets the value that a setting would have after a restart, in PostgreSQL's
- * base unit.  Returns -1 with errmsg if the server would not start.
- */
-static int
-ask_config(const struct postgres *pg, const char *name, char *value,
-    size_t size, char *errmsg)
-{
-	static const char *const env[] = { "PATH=/usr/local/bin:/usr/bin:/bin",
-		"LC_ALL=C", NULL };
-	char program[CONF_PATH_MAX + 16], config[CONF_PATH_MAX + 16];
-	const char *const argv[] = { program, "-D", pg->data_dir, "-c", config,
-		"-C", name, NULL };
-	char errors[VALUE_MAX];
-	const char *complaint;
-
-	snprintf(program, sizeof(program), "%s/postgres", pg->bin_dir);
-	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
-	if (child_run_with_stderr(argv, env, NULL, PROGRAM_MS, value, size,
-		errors, sizeof(errors), errmsg) != 0) {
-		complaint = complaint_in(errors);
-		return complaint != NULL ? fail(errmsg, "%s", complaint) : -1;
-	}
-	value[strcspn(value, "\n")] = '\0';
-	return 0;
+	return postgres_next_value(pg, NULL, name, builtin, value, VALUE_MAX);
 }
 
 /* Resolves a path relative to the data directory, as the server does. */
@@ -144,22 +102,17 @@ look_at_tls(const struct postgres *pg, struct findings *look)
 {
 	static const char *const optional[] = { "ssl_ca_file", "ssl_crl_file",
 		"ssl_dh_params_file" };
-	char value[VALUE_MAX], errmsg[ERRMSG_MAX];
-	char cert[PATH_SIZE], key[PATH_SIZE];
+	char value[VALUE_MAX], cert[PATH_SIZE], key[PATH_SIZE];
 	size_t i;
 
-	if (ask_config(pg, "ssl", value, sizeof(value), errmsg) != 0 ||
-	    strcmp(value, "on") != 0 ||
-	    ask_config(pg, "ssl_cert_file", value, sizeof(value), errmsg) != 0)
+	if (postgres_boolean(value_of(pg, "ssl", "off", value)) != 1)
 		return;
-	from_data_dir(pg, value, cert);
-	if (ask_config(pg, "ssl_key_file", value, sizeof(value), errmsg) != 0)
-		return;
+	from_data_dir(pg, value_of(pg, "ssl_cert_file", "server.crt", value),
+	    cert);
+	value_of(pg, "ssl_key_file", "server.key", value);
 	look_at_key_pair(cert, from_data_dir(pg, value, key), look);
 	for (i = 0; i < sizeof(optional) / sizeof(optional[0]); i++)
-		if (ask_config(pg, optional[i], value, sizeof(value), errmsg) ==
-			0 &&
-		    value[0] != '\0' &&
+		if (*value_of(pg, optional[i], "", value) != '\0' &&
 		    access(from_data_dir(pg, value, key), R_OK) != 0)
 			finding_fail(look,
 			    "Install the missing file, or reset the setting "
@@ -190,19 +143,17 @@ find_libraries(const struct postgres *pg, char *dir, size_t size)
 static void
 look_at_libraries(const struct postgres *pg, struct findings *look)
 {
-	char value[VALUE_MAX], search[VALUE_MAX], errmsg[ERRMSG_MAX];
-	char dir[CONF_PATH_MAX], path[PATH_SIZE], *name, *rest = value;
+	char value[VALUE_MAX], item[VALUE_MAX], dir[CONF_PATH_MAX],
+	    path[PATH_SIZE];
+	const char *rest = value_of(pg, "shared_preload_libraries", "", value);
 
-	if (ask_config(pg, "shared_preload_libraries", value, sizeof(value),
-		errmsg) != 0 ||
-	    ask_config(pg, "dynamic_library_path", search, sizeof(search),
-		errmsg) != 0 ||
-	    strcmp(search, "$libdir") != 0 ||
+	if (strcmp(value_of(pg, "dynamic_library_path", "$libdir", item),
+		"$libdir") != 0 ||
 	    !find_libraries(pg, dir, sizeof(dir)))
 		return;
-	while ((name = strsep(&rest, ",")) != NULL) {
-		name += strspn(name, " \"");
-		name[strcspn(name, " \"")] = '\0';
+	while (postgres_next_item(&rest, item, sizeof(item))) {
+		const char *name = item;
+
 		if (strncmp(name, "$libdir/", 8) == 0)
 			name += 8;
 		if (name[0] == '\0')
@@ -237,14 +188,13 @@ meminfo(const char *text, const char *label)
 static void
 look_at_memory(const struct postgres *pg, struct findings *look)
 {
-	char value[VALUE_MAX], errmsg[ERRMSG_MAX], text[8192];
+	char value[VALUE_MAX], text[8192];
 	unsigned long long buffers, pages, all;
 
-	if (file_read_head("/proc/meminfo", text, sizeof(text)) <= 0 ||
-	    ask_config(pg, "shared_buffers", value, sizeof(value), errmsg) != 0)
+	if (file_read_head("/proc/meminfo", text, sizeof(text)) <= 0)
 		return;
-	/* shared_buffers is counted in pages of 8 kB */
-	buffers = strtoull(value, NULL, 10) * 8;
+	value_of(pg, "shared_buffers", "128MB", value);
+	buffers = (unsigned long long)postgres_integer(value, "8kB") * 8;
 	all = meminfo(text, "MemTotal:") + meminfo(text, "SwapTotal:");
 	if (all > 0 && buffers > all)
 		finding_fail(look,
@@ -252,8 +202,7 @@ look_at_memory(const struct postgres *pg, struct findings *look)
 		    "shared_buffers is %llu MB, but this host has only %llu MB "
 		    "of memory and swap; PostgreSQL would not start again",
 		    buffers / 1024, all / 1024);
-	if (ask_config(pg, "huge_pages", value, sizeof(value), errmsg) != 0 ||
-	    strcmp(value, "on") != 0)
+	if (postgres_boolean(value_of(pg, "huge_pages", "try", value)) != 1)
 		return;
 	pages = meminfo(text, "HugePages_Total:") *
 	    meminfo(text, "Hugepagesize:");
@@ -275,33 +224,22 @@ look_at_log_directory(const struct postgres *pg, struct findings *look)
 	char value[VALUE_MAX], errmsg[ERRMSG_MAX], path[PATH_SIZE];
 	char hint[PATH_SIZE + 64];
 
-	if (ask_config(pg, "logging_collector", value, sizeof(value), errmsg) !=
-		0 ||
-	    strcmp(value, "on") != 0 ||
-	    ask_config(pg, "log_directory", value, sizeof(value), errmsg) != 0)
+	if (postgres_check_log_file(pg, NULL, errmsg) == 0)
 		return;
-	from_data_dir(pg, value, path);
-	/*
-	 * PostgreSQL creates a missing log_directory below the data directory.
-	 */
-	if (access(path, W_OK | X_OK) == 0 ||
-	    (errno == ENOENT && value[0] != '/'))
-		return;
+	from_data_dir(pg, value_of(pg, "log_directory", "log", value), path);
 	snprintf(hint, sizeof(hint),
 	    "As root, run \"install -d -o postgres %.800s\".",
 	    typed_quote(path, quoted, sizeof(quoted)));
-	finding_fail(look, hint,
-	    "log_directory \"%.300s\" is not writable: %s; PostgreSQL would "
-	    "not start again",
-	    path, strerror(errno));
+	finding_fail(look, hint, "%s; PostgreSQL would not start again",
+	    errmsg);
 }
 
 void
 look_at_config(const struct postgres *pg, struct findings *look)
 {
-	char output[VALUE_MAX], errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX];
 
-	if (ask_config(pg, "port", output, sizeof(output), errmsg) != 0) {
+	if (postgres_test_conf(pg, pg->config_file, PROGRAM_MS, errmsg) != 0) {
 		finding_fail(look,
 		    "Correct the configuration, then run \"pg_ctl reload\" and "
 		    "check the server log.",

@@ -16,6 +16,7 @@
 #include "core/typed.h"
 #include "lib/conf.h"
 #include "lib/fail.h"
+#include "lib/text_buffer.h"
 #include "net/control.h"
 
 #define PORT_SSH	"22"
@@ -224,28 +225,22 @@ make_copy(const struct cli *cli, char *errmsg)
 static char *
 typed_command(void)
 {
-	FILE *file = fopen("/proc/self/cmdline", "re"), *out;
-	char *text = NULL, *word = NULL, quoted[4 * CONF_PATH_MAX];
-	size_t size = 0, room = 0;
+	FILE *file = fopen("/proc/self/cmdline", "re");
+	struct text_buffer out = { 0 };
+	char *word = NULL;
+	size_t room = 0;
 	bool skip = false;
 
-	out = file != NULL ? open_memstream(&text, &size) : NULL;
-	while (out != NULL && getdelim(&word, &room, '\0', file) > 0) {
-		if (!skip && strncmp(word, ACCEPT, strlen(ACCEPT)) != 0) {
-			if (ftell(out) > 0)
-				fputc(' ', out);
-			fputs(typed_quote(word, quoted, sizeof(quoted)), out);
-		}
+	if (file == NULL)
+		return NULL;
+	while (getdelim(&word, &room, '\0', file) > 0) {
+		if (!skip && strncmp(word, ACCEPT, strlen(ACCEPT)) != 0)
+			text_add_word(&out, word);
 		skip = !skip && strcmp(word, ACCEPT) == 0;
 	}
 	free(word);
-	if (file != NULL)
-		fclose(file);
-	if (out != NULL && fclose(out) != 0) {
-		free(text);
-		text = NULL;
-	}
-	return text;
+	fclose(file);
+	return text_finish(&out, NULL);
 }
 
 /* The coordinator knows of the command only what the new node needs. */

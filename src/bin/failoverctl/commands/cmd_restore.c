@@ -9,6 +9,7 @@
 #include "../point.h"
 #include "../primary_change.h"
 #include "../text.h"
+#include "core/quote.h"
 #include "core/typed.h"
 #include "lib/clock.h"
 #include "postgres/postgres_restored.h"
@@ -76,17 +77,14 @@ static void
 conninfo_of(const json_t *plan, char text[ERRMSG_MAX])
 {
 	const char *dir = restore_location_read(plan).socket;
-	const char *quote = strpbrk(dir, " '\\") != NULL ? "'" : "";
-	size_t len = (size_t)snprintf(text, ERRMSG_MAX, "host=%s", quote);
+	char host[ERRMSG_MAX - 128];
 
-	for (; *dir != '\0' && len < ERRMSG_MAX - 128; dir++) {
-		if (*dir == '\'' || *dir == '\\')
-			text[len++] = '\\';
-		text[len++] = *dir;
-	}
-	snprintf(text + len, ERRMSG_MAX - len,
-	    "%s port=" RESTORED_PORT " user=" AGENT_ROLE " dbname=postgres",
-	    quote);
+	quote_text(quote_if_needed(QUOTE_CONNINFO, dir), dir, host,
+	    sizeof(host));
+	snprintf(text, ERRMSG_MAX,
+	    "host=%s port=" RESTORED_PORT " user=" AGENT_ROLE
+	    " dbname=postgres",
+	    host);
 }
 
 /* Prints what the user should know about a copy that is ready. */

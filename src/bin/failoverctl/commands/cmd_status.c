@@ -12,6 +12,7 @@
 
 #include "../cli.h"
 #include "../interrupt.h"
+#include "lib/clock.h"
 #include "net/control.h"
 
 #define WATCH_MS	1000
@@ -109,7 +110,6 @@ watch_once(struct cli *cli, bool terminal, char **last, time_t *last_at)
 	struct table_style style = cli_style(cli, stdout);
 	time_t now = time(NULL);
 	struct answer answer;
-	struct tm tm;
 	char stamp[32] = "", *text = NULL;
 	size_t size;
 	FILE *out;
@@ -128,8 +128,7 @@ watch_once(struct cli *cli, bool terminal, char **last, time_t *last_at)
 		*last_at = now;
 	}
 	text = NULL;
-	if (localtime_r(&now, &tm) != NULL)
-		strftime(stamp, sizeof(stamp), "%Y-%m-%d %H:%M:%S", &tm);
+	clock_local_text(stamp, sizeof(stamp), "%F %T", now);
 	if ((out = open_memstream(&text, &size)) != NULL) {
 		fprintf(out, "%s\n", stamp);
 		if (answer_data(&answer) == NULL) {

@@ -10,6 +10,7 @@
 #include "core/shorten.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
+#include "lib/text_buffer.h"
 #include "net/control.h"
 
 /* request timeout, longer than any of the agent's own deadlines */
@@ -65,22 +66,23 @@ char *
 config_read_text(struct config_change *change, const char *node,
     const char *cmd, json_t *args)
 {
-	char hex[CONFIGURATION_HEX_SIZE], *text = NULL;
+	char hex[CONFIGURATION_HEX_SIZE], *text;
 	const json_t *data = NULL;
-	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
-	int result = out != NULL ? 0 : -1;
+	struct text_buffer out = { 0 };
+	int result = 0;
 
 	while (result == 0) {
-		json_object_set_new(args, "offset", json_integer(ftell(out)));
+		json_object_set_new(args, "offset",
+		    json_integer((json_int_t)out.len));
 		result = config_ask(change, node, cmd, json_copy(args));
 		data = answer_data(&change->answer);
-		if (fprintf(out, "%s", json_text(data, "piece")) <= 0 ||
-		    ftell(out) >= json_number_of(data, "size"))
+		text_add(&out, "%s", json_text(data, "piece"));
+		if (out.failed || json_text(data, "piece")[0] == '\0' ||
+		    (json_int_t)out.len >= json_number_of(data, "size"))
 			break;
 	}
 	json_decref(args);
-	if (out == NULL || fclose(out) != 0)
+	if ((text = text_finish(&out, NULL)) == NULL)
 		result = config_refuse(change, NULL, "out of memory");
 	else if (result == 0 &&
 	    strcmp(configuration_digest(text, hex),

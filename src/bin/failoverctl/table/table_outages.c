@@ -17,17 +17,10 @@
 static const char *
 length_text(int64_t ms, char text[TEXT_NUMBER_MAX])
 {
-	const int s = (int)((ms + 500) / 1000 % 100000000);
-
-	if (ms < 100000)
-		(void)snprintf(text, TEXT_NUMBER_MAX, "%.*f s",
-		    ms < 10000 ? 2 : 1, (double)ms / 1000);
-	else if (s < 3600)
-		(void)snprintf(text, TEXT_NUMBER_MAX, "%d min %d s", s / 60,
-		    s % 60);
-	else
-		(void)snprintf(text, TEXT_NUMBER_MAX, "%d h %d min", s / 3600,
-		    s / 60 % 60);
+	if (ms >= 100000)
+		return text_span(text, (ms + 500) / 1000);
+	(void)snprintf(text, TEXT_NUMBER_MAX, "%.*f s", ms < 10000 ? 2 : 1,
+	    (double)ms / 1000);
 	return text;
 }
 

@@ -1,7 +1,7 @@
 /*
  * quantity.c - writes sizes and durations the way people read them.
  */
-#include "lib/quantity.h"
+#include "core/quantity.h"
 
 #include <stdio.h>
 
@@ -66,5 +66,28 @@ text_age(char out[TEXT_NUMBER_MAX], int64_t ms)
 	ms = (ms + 99) / 100;
 	snprintf(out, TEXT_NUMBER_MAX, "%lld.%lld s", (long long)(ms / 10),
 	    (long long)(ms % 10));
+	return out;
+}
+
+char *
+text_span(char out[TEXT_NUMBER_MAX], int64_t seconds)
+{
+	static const struct {
+		int from, size;
+		char name[4];
+	} units[] = { { 172800, 86400, "d" }, { 3600, 3600, "h" },
+		{ 60, 60, "min" }, { 0, 1, "s" } };
+	size_t i = 0;
+	int len, rest = 0;
+
+	while (units[i].size > 1 && seconds < units[i].from)
+		i++;
+	if (units[i].size > 1)
+		rest = (int)(seconds % units[i].size) / units[i + 1].size;
+	len = snprintf(out, TEXT_NUMBER_MAX, "%d %.3s",
+	    (int)(seconds / units[i].size), units[i].name);
+	if (rest > 0)
+		snprintf(out + len, TEXT_NUMBER_MAX - (size_t)len, " %d %.3s",
+		    rest % 60, units[i + 1].name);
 	return out;
 }
