@@ -40,7 +40,6 @@ struct consequence {
 	 * The text announces a loss.  That is no harm if the command asks for
 	 * just that, as reclone does for a node that keeps diverged commits.
 	 */
-	bool loses_commits;
 	/* The hosts may be switched off, but only after the votes have moved. */
 	bool awaits_votes;
 	/* The harm, or else a lesser cost that is worth a warning, or "". */

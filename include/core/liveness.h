@@ -22,7 +22,6 @@ enum liveness liveness_of(const struct state *state, const struct view *view,
 /* Returns true if this coordinator has heard the member within `detect`. */
 bool	liveness_is_reporting(const struct state *state,
 	    const struct view *view, uint32_t member_id, monotime_t now);
-const char *liveness_name(enum liveness liveness);
 /*
  * Has the primary fallen silent, and that member not been heard since?  Then
  * the two may have been lost together.  The primary itself is such a member.

@@ -69,9 +69,6 @@ struct order {
 	lsn_t begin_lsn;	/* FOLLOW: where that timeline begins; else 0 */
 	uint64_t sync_version;	/* PRIMARY, PROMOTE: list to be in force */
 	struct sync_list sync;
-	bool sync_confirm;	/* wait until k of the list have caught up */
-	bool restart_allowed;	/* PRIMARY: may be started read-write when
-				 * it is not running and nothing was released */
 	bool checkpoint;	/* PRIMARY, FOLLOW: run one ahead of a
 				 * switchover */
 	bool awaited;		/* FOLLOW: the primary is being stopped, and

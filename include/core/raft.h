@@ -156,7 +156,6 @@ struct raft_event {
 struct raft_effects {
 	bool persist;
 	bool restore;
-	bool role_changed;	/* role, leader or term is another now */
 	uint64_t apply_first, apply_last;	/* 0, 0 = nothing to apply */
 	uint32_t message_count;
 	struct raft_message messages[RAFT_MESSAGES_MAX];

@@ -191,12 +191,10 @@ bool	state_apply_at(struct state *state, const struct raft_entry *entry,
 	    bool *unknown);
 
 /*
- * The first byte is the state's own level.  state_decode() reads levels up to
- * LEVEL_NEWEST, state_decode_at() those up to `known`.
+ * The first byte is the state's own level.  state_decode_at() reads levels up to
+ * `known`.
  */
 void	state_encode(const struct state *state, struct buf *buf);
-int	state_decode(struct state *state, struct reader *reader,
-	    char *errmsg);
 int	state_decode_at(struct state *state, uint32_t known,
 	    struct reader *reader, char *errmsg);
 

@@ -47,10 +47,6 @@ struct ssn ssn_of_standby(void);
  */
 struct ssn ssn_of_promotion(const struct sync_list *list);
 
-/* Place in the list from 1 on, 0 = not in it. */
-uint8_t	ssn_place(const struct ssn *ssn, uint32_t member_id,
-	    uint32_t incarnation);
-
 /* The sync_priority that a walsender with this list gives to that place. */
 uint8_t	ssn_priority(const struct ssn *ssn, uint8_t place);
 

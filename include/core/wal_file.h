@@ -46,7 +46,6 @@ char *wal_name(struct wal_range range, uint32_t segment_bytes,
 
 struct wal_range wal_history(uint32_t timeline);
 bool wal_is_history(struct wal_range range);
-struct wal_range wal_first_file(struct wal_range range, uint32_t segment_bytes);
 struct wal_range wal_last_file(struct wal_range range, uint32_t segment_bytes);
 uint64_t wal_file_count(struct wal_range range, uint32_t segment_bytes);
 /* Returns the start of the segment that contains lsn. */

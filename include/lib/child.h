@@ -71,8 +71,6 @@ struct child *child_start(uv_loop_t *loop, const struct child_spec *spec,
 
 /* For an interactive child: queues text, which is copied. */
 int	child_write(struct child *child, const char *text);
-/* End of input for it. */
-void	child_close_input(struct child *child);
 
 /* Ends it as the deadline does; done will be called. */
 void	child_stop(struct child *child);

@@ -111,9 +111,6 @@ struct wal_message {
 	uint8_t match;		/* WAL_VERDICT: enum wal_match */
 };
 
-/* "unknown" for a number that is none. */
-const char *frame_name(uint8_t type);
-
 void	wire_put_hello(struct buf *buf, const struct peer_hello *hello);
 int	wire_get_hello(struct reader *reader, struct peer_hello *hello);
 /* A text that does not fit beside its code is cut. */

@@ -45,12 +45,6 @@ void postgres_access_each_file(const char *path, unsigned major,
     postgres_access_fn *found, void *arg);
 
 /*
- * Returns a hash of the user's expanded pg_hba.conf and pg_ident.conf, or 0 if
- * neither can be read.  [worker]
- */
-uint64_t postgres_access_stamp(const struct postgres *pg);
-
-/*
  * This comment is written wherever the lines start to come from another file.
  */
 #define ACCESS_FROM "# From line %u of \"%s\":\n"

@@ -108,14 +108,12 @@ bool	probe_roles_lack(const struct probe *probe);
 /* It has been seen to, until a look says otherwise. */
 void	probe_roles_made(struct probe *probe);
 
-
 /* Of the last look: "SQLSTATE: message" in one line, "" when answered. */
 const char *probe_error(const struct probe *probe);
 
 /* Does a command's or probe_error()'s text have this SQLSTATE?  NULL has not. */
 bool	probe_error_is(const char *error, const char *sqlstate);
 /* The server is starting up, shutting down or recovering. */
-#define PROBE_STARTING_UP	"57P03"
 
 /*
  * Has replay been seen parked at the end of its WAL in two looks in a row
@@ -144,10 +142,6 @@ void	probe_renew_session(struct probe *probe);
 #define PROBE_ALTERED_MAX	256
 void	probe_take_altered(struct probe *probe,
 	    char names[PROBE_ALTERED_MAX]);
-
-/* wal receiver of the last answered look: "" when there is none (or when it
- * is still connecting, which PostgreSQL hides). */
-const char *probe_receiver_slot(const struct probe *probe);
 
 /*
  * Queues one SQL command on the command session.  Parameters are text and

@@ -49,7 +49,6 @@ int stage_begin(struct stage_journal *journal, const char *data_dir,
  */
 void stage_remove(struct stage_journal *journal, const char *path);
 void stage_directory(struct stage_journal *journal, const char *path);
-void stage_link(struct stage_journal *journal, const char *path);
 void stage_file(struct stage_journal *journal, const char *path);
 /*
  * These two functions overwrite a byte range of an existing file and set the

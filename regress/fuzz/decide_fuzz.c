@@ -367,7 +367,7 @@ state_is_decodable(void)
 	state_encode(&state, &buf);
 	assert(!buf.failed);
 	reader_init(&reader, memory, buf.len);
-	return state_decode(&decoded, &reader, errmsg) == 0;
+	return state_decode_at(&decoded, LEVEL_NEWEST, &reader, errmsg) == 0;
 }
 
 static void

@@ -44,7 +44,7 @@ check_storable(void)
 	state_encode(&state, &buf);
 	assert(!buf.failed);
 	reader_init(&reader, memory, buf.len);
-	assert(state_decode(&decoded, &reader, errmsg) == 0);
+	assert(state_decode_at(&decoded, LEVEL_NEWEST, &reader, errmsg) == 0);
 	buf_init(&again, memory_again, sizeof(memory_again));
 	state_encode(&decoded, &again);
 	assert(again.len == buf.len && memcmp(memory, memory_again,

@@ -336,7 +336,9 @@ next_in(struct wal_range run, struct wal_range name, uint64_t end)
 		run.from = name.to;
 	if (run.from.value >= run.to.value || run.from.value >= end)
 		return (struct wal_range){ 0 };
-	return wal_first_file(run, MODEL_SEGMENT);
+	return wal_is_history(run) ?
+	    run :
+	    wal_segment_at(run.timeline, run.from, MODEL_SEGMENT);
 }
 
 void

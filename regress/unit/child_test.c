@@ -29,12 +29,16 @@ static const char *const environment[] = { "ONE=1", NULL };
 static void
 be_cat(void)
 {
+	bool ends = false;
 	char chunk[4096];
 	ssize_t n;
 
-	while ((n = read(0, chunk, sizeof(chunk))) > 0)
-		if (write(1, chunk, (size_t)n) != n)
+	/* As on a terminal, Ctrl-D ends the input. */
+	while (!ends && (n = read(0, chunk, sizeof(chunk))) > 0) {
+		ends = chunk[n - 1] == 4;
+		if (write(1, chunk, (size_t)(n - ends)) != n - ends)
 			_exit(9);
+	}
 	_exit(0);
 }
 
@@ -320,7 +324,7 @@ on_line(void *arg, const char *line, bool is_error)
 	}
 	if (watch->answer != NULL) {
 		child_write(watch->child, watch->answer);
-		child_close_input(watch->child);
+		child_write(watch->child, "\004");
 		watch->answer = NULL;
 	}
 }

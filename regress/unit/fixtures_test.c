@@ -194,7 +194,7 @@ test_state(void)
 	struct reader reader;
 
 	reader_init(&reader, bytes, read_fixture("state.v1"));
-	is_int(state_decode(&s, &reader, errmsg), 0, "state");
+	is_int(state_decode_at(&s, LEVEL_NEWEST, &reader, errmsg), 0, "state");
 	is_text(s.cluster, "sales", "cluster");
 	is_int(s.generation, 110, "generation");
 	is_int(s.version, 111, "version");
@@ -342,12 +342,14 @@ test_complete(void)
 		for (i = 0; i < GOLDEN_COUNT; i++)
 			if (goldens[i].frame == frames[frame])
 				break;
-		ok(i < GOLDEN_COUNT, "there is one for frame \"%s\"",
-		    frame_name(frames[frame]));
+		ok(i < GOLDEN_COUNT, "there is one for frame %d",
+		    frames[frame]);
 		is_int(frames[frame], frame + 1, "whose number is the next");
 	}
-	is_text(frame_name(frames[frame - 1] + 1), "unknown",
+#define X(symbol, number, name) number,
+	is_int(sizeof((uint8_t[]){ FRAME_LIST(X) }), frame,
 	    "which is all of them");
+#undef X
 }
 
 int

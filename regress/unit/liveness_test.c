@@ -238,7 +238,5 @@ main(void)
 	test_who_counts();
 	test_of_which_primary();
 	test_hearing();
-	is_text(liveness_name(LIVENESS_UNKNOWN), "no report yet",
-	    "unknown is not called down");
 	return done_testing();
 }

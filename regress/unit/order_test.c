@@ -56,8 +56,6 @@ test_open(void)
 	is_int(order.sync.k, 1, "  with its synchronous list");
 	is_int(order.sync_version, (long long)w.state.sync_version,
 	    "  of that version");
-	ok(!order.sync_confirm, "  which is settled");
-	ok(order.restart_allowed, "  and may be started");
 	is_int(order.target_incarnation, 1, "  in this incarnation");
 	is_ordered(2, ORDER_FOLLOW, "a standby follows");
 	is_int(order.upstream_id, 1, "  the primary");
@@ -65,8 +63,6 @@ test_open(void)
 	is_ordered(9, ORDER_NOTHING, "an id nobody ever had: nothing");
 	is_ordered(0, ORDER_NOTHING, "no id: nothing");
 	sync_begin(0, 0, 0);
-	get(1);
-	ok(order.sync_confirm, "an unsettled list is to be confirmed");
 	id = add_member("n7", true);
 	is_ordered(id, ORDER_NOTHING, "a newcomer without a job: nothing");
 	remove_member(id);

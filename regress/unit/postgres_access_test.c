@@ -98,7 +98,6 @@ test_hba_in_one_piece(void)
 	static const char *const addresses[] = { "10.0.0.11" };
 	char golden[4096], *text;
 	struct postgres pg;
-	uint64_t stamp;
 
 	begin(&pg, 16);
 	put("data/pg_hba.conf",
@@ -141,9 +140,7 @@ test_hba_in_one_piece(void)
 
 	is_int(postgres_write_hba(&pg, addresses, 1, false, errmsg), 0,
 	    "written");
-	stamp = postgres_access_stamp(&pg);
 	put("data/d/one.conf", "nonsense\n");
-	ok(postgres_access_stamp(&pg) != stamp, "a change there is seen");
 	unlink(at("data/names"));
 	is_int(postgres_write_hba(&pg, addresses, 1, false, errmsg), 0,
 	    "written again");

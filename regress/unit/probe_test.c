@@ -31,6 +31,7 @@
 #include "lib/file.h"
 #include "postgres/probe_sql.h"
 #include "postgres/stage.h"
+#include "probe_statements.h"
 #include "tap.h"
 
 #define PATIENCE_MS	120000	/* nothing here should take that long */
@@ -1011,7 +1012,9 @@ test_clone(void)
 	is_int(n2.report.pg_role, PG_ROLE_STANDBY, "a standby");
 	is_int(n2.report.timeline, 1, "its timeline");
 	is_int(n2.report.upstream_id, 1, "it knows from whom");
-	is_text(probe_receiver_slot(n2.probe), "failoverd_n2", "by its slot");
+	ok(becomes(&n2, "SELECT slot_name FROM pg_stat_wal_receiver",
+	       "failoverd_n2"),
+	    "by its slot");
 	ok(n2.report.system_identifier == n1.report.system_identifier &&
 	    n2.report.insert_lsn.value == 0 && !n2.report.in_archive_recovery,
 	    "the same system, no LSN of a primary");

@@ -184,7 +184,8 @@ apply(struct state *state, const struct command *command)
 	buf_init(&buf, bytes, sizeof(bytes));
 	state_encode(state, &buf);
 	reader_init(&reader, bytes, buf.len);
-	is_int(state_decode(state, &reader, errmsg), 0, "the snapshot is read");
+	is_int(state_decode_at(state, LEVEL_NEWEST, &reader, errmsg), 0,
+	    "the snapshot is read");
 }
 
 static void

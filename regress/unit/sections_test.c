@@ -47,7 +47,7 @@ survives_snapshot(void)
 	buf_init(&buf, bytes, sizeof(bytes));
 	state_encode(&w.state, &buf);
 	reader_init(&reader, bytes, buf.len);
-	return state_decode(&w.state, &reader, errmsg) == 0;
+	return state_decode_at(&w.state, LEVEL_NEWEST, &reader, errmsg) == 0;
 }
 
 static void

@@ -100,7 +100,7 @@ make_stage(bool whole)
 	stage_file(&journal, "conf");
 	stage_file(&journal, "new/y");
 	stage_directory(&journal, "new");
-	stage_link(&journal, "link");
+	fputs("l 0 0 link\n", journal.out); /* as an earlier release does */
 	stage_remove(&journal, "gone");
 	stage_remove(&journal, "lost");
 	if (whole && stage_end(&journal, errmsg) != 0)

@@ -1286,7 +1286,7 @@ decode_state(const uint8_t *data, size_t size, char *errmsg)
 	struct reader reader;
 
 	reader_init(&reader, data, size);
-	return state_decode(&back, &reader, errmsg);
+	return state_decode_at(&back, LEVEL_NEWEST, &reader, errmsg);
 }
 
 static void

@@ -418,8 +418,6 @@ test_ssn(void)
 	ok(ssn_equal(&a, &b), "two lists alike");
 	b.list.names[1].incarnation = 2;
 	ok(!ssn_equal(&a, &b), "another incarnation is another standby");
-	is_int(ssn_place(&b, 3, 1), 0, "and has no place");
-	is_int(ssn_place(&b, 4, 1), 3, "the third place");
 	b = ssn(1, 3);
 	ok(!ssn_equal(&a, &b), "another k");
 	b = ssn(2, 2);
@@ -434,7 +432,6 @@ test_ssn(void)
 	ok(!ssn_equal(&a, &b), "what is unknown is equal to nothing");
 	s = ssn_of_standby();
 	is_int(s.kind, SSN_DUMMY, "a standby's own list is never empty");
-	is_int(ssn_place(&s, 2, 1), 0, "nobody is in the dummy list");
 }
 
 int

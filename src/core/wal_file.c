@@ -88,14 +88,6 @@ wal_is_history(struct wal_range range)
 }
 
 struct wal_range
-wal_first_file(struct wal_range range, uint32_t segment_bytes)
-{
-	if (!wal_is_history(range))
-		range.to.value = range.from.value + segment_bytes;
-	return range;
-}
-
-struct wal_range
 wal_last_file(struct wal_range range, uint32_t segment_bytes)
 {
 	if (!wal_is_history(range))

@@ -54,7 +54,6 @@ struct child {
 	int64_t due_ms;		/* the deadline, or end of the grace or drain */
 	struct stream out, err;
 	uv_pipe_t input;
-	bool input_closed;
 	bool exited, freed;
 	bool killing;		/* SIGTERM sent, the timer brings SIGKILL */
 	unsigned handles;	/* not closed yet */
@@ -360,8 +359,7 @@ child_write(struct child *child, const char *text)
 	uv_buf_t buf;
 	size_t len = strlen(text);
 
-	if (!child->spec.interactive || child->input_closed || child->exited ||
-	    child->freed)
+	if (!child->spec.interactive || child->exited || child->freed)
 		return -1;
 	request = malloc(sizeof(*request) + len);
 	if (request == NULL)
@@ -375,30 +373,6 @@ child_write(struct child *child, const char *text)
 		return -1;
 	}
 	return 0;
-}
-
-static void
-on_shutdown(uv_shutdown_t *request, int status)
-{
-	(void)status;
-	free(request);
-}
-
-void
-child_close_input(struct child *child)
-{
-	uv_shutdown_t *request;
-
-	if (!child->spec.interactive || child->input_closed || child->freed)
-		return;
-	child->input_closed = true;
-	request = malloc(sizeof(*request));
-	/* A shutdown lets what is queued out first; closing would not. */
-	if (request == NULL || uv_shutdown(request,
-	    (uv_stream_t *)&child->input, on_shutdown) != 0) {
-		free(request);
-		close_handle((uv_handle_t *)&child->input);
-	}
 }
 
 void

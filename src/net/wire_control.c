@@ -11,18 +11,6 @@
 #define CONTROL_FRAME_VERSION	1u
 #define REPLY_VERSION		1u
 
-const char *
-frame_name(uint8_t type)
-{
-	switch (type) {
-#define X(symbol, number, name) case number: return name;
-	FRAME_LIST(X)
-#undef X
-	default:
-		return "unknown";
-	}
-}
-
 static void
 format_control(struct codec *codec, void *value)
 {

@@ -116,9 +116,6 @@ judge_commits(const struct decide_input *input, uint32_t member_id,
 		    "%s has WAL that the primary does not have, and the "
 		    "cluster would lose any acknowledged commits in it",
 		    member->name);
-	else
-		return;
-	consequence->loses_commits = true;
 }
 
 /* ---- writes ---- */

@@ -7,22 +7,6 @@
 
 #include "core/quorum.h"
 
-const char *
-liveness_name(enum liveness liveness)
-{
-	switch (liveness) {
-	case LIVENESS_FRESH:
-		return "fresh";
-	case LIVENESS_LATE:
-		return "late";
-	case LIVENESS_SILENT:
-		return "silent";
-	case LIVENESS_UNKNOWN:
-		break;
-	}
-	return "no report yet";
-}
-
 enum liveness
 liveness_of(const struct state *state, const struct view *view,
     uint32_t member_id, monotime_t now)

@@ -60,20 +60,6 @@ ssn_of_promotion(const struct sync_list *list)
 }
 
 uint8_t
-ssn_place(const struct ssn *ssn, uint32_t member_id, uint32_t incarnation)
-{
-	uint8_t i;
-
-	if (ssn->kind != SSN_ANY && ssn->kind != SSN_FIRST)
-		return 0;
-	for (i = 0; i < ssn->list.count; i++)
-		if (ssn->list.names[i].member_id == member_id &&
-		    ssn->list.names[i].incarnation == incarnation)
-			return (uint8_t)(i + 1);
-	return 0;
-}
-
-uint8_t
 ssn_priority(const struct ssn *ssn, uint8_t place)
 {
 	if (place == 0)

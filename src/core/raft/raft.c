@@ -814,12 +814,9 @@ void
 raft_step(struct raft *raft, const struct raft_event *event, monotime_t now,
     struct raft_effects *effects)
 {
-	uint8_t role = raft->role;
-	uint32_t leader = raft->leader;
-	uint64_t term = raft->term;
 	bool failed = event->type == RAFT_EVENT_DISK_FAILED;
 
-	effects->persist = effects->restore = effects->role_changed = false;
+	effects->persist = effects->restore = false;
 	effects->apply_first = effects->apply_last = 0;
 	effects->message_count = 0;
 	effects->result = 0;
@@ -841,8 +838,6 @@ raft_step(struct raft *raft, const struct raft_event *event, monotime_t now,
 			effects->persist = true;
 		raft->unsaved = false;
 	}
-	effects->role_changed = role != raft->role ||
-	    leader != raft->leader || term != raft->term;
 }
 
 bool

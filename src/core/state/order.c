@@ -65,10 +65,8 @@ order_open(const struct state *state, const struct member *member,
 		order->index = last_switchover_end(state);
 		if (order->index < state->opened_index)
 			order->index = state->opened_index;
-		order->restart_allowed = true;
 		order->sync = state->sync;
 		order->sync_version = state->sync_version;
-		order->sync_confirm = !state->sync_settled;
 	} else if ((job = restart_in(state, JOB_STEP_DOWN, member->id)) !=
 	    NULL) {
 		order->kind = ORDER_RESTART;

@@ -409,12 +409,6 @@ is_sound(const struct state *state)
 }
 
 int
-state_decode(struct state *state, struct reader *reader, char *errmsg)
-{
-	return state_decode_at(state, LEVEL_NEWEST, reader, errmsg);
-}
-
-int
 state_decode_at(struct state *state, uint32_t known, struct reader *reader,
     char *errmsg)
 {

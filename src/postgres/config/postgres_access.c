@@ -356,26 +356,3 @@ postgres_access_read(const char *path, unsigned major, char **text,
 	free(raw);
 	return *text != NULL ? 0 : fail(errmsg, "out of memory");
 }
-
-uint64_t
-postgres_access_stamp(const struct postgres *pg)
-{
-	const char *const files[] = { pg->user_hba_file, pg->ident_file };
-	uint64_t stamp = FNV_BEGIN;
-	char errmsg[ERRMSG_MAX], *text;
-	bool found = false;
-	const char *p;
-	size_t i;
-
-	for (i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-		if (postgres_access_read(files[i], pg->major, &text, errmsg) !=
-		    0)
-			continue;
-		found = true;
-		for (p = text; *p != '\0'; p++)
-			stamp = (stamp ^ (uint8_t)*p) * FNV_PRIME;
-		stamp = (stamp ^ i) * FNV_PRIME;
-		free(text);
-	}
-	return found ? stamp | 1 : 0;
-}

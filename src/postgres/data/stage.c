@@ -89,12 +89,6 @@ stage_directory(struct stage_journal *journal, const char *path)
 }
 
 void
-stage_link(struct stage_journal *journal, const char *path)
-{
-	write_step(journal, 'l', path);
-}
-
-void
 stage_file(struct stage_journal *journal, const char *path)
 {
 	write_step(journal, 'f', path);
@@ -290,7 +284,7 @@ do_step(struct stage_apply *apply, char step, uint64_t a, uint64_t b,
 		return entry_remove(PATH_JOIN(apply->data_dir, path), errmsg);
 	case 'd':
 		return put_directory(apply, path, errmsg);
-	case 'l':
+	case 'l': /* Only an earlier release writes this step. */
 		return put_link(apply, path, errmsg);
 	case 'f':
 		return put_file(apply, path, errmsg);

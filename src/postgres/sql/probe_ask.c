@@ -578,8 +578,6 @@ take_standby(struct ask *ask, const PGresult *result)
 	    column_text(result, S_HOST));
 	snprintf(sample->receiver_port, sizeof(sample->receiver_port), "%s",
 	    column_text(result, S_PORT));
-	snprintf(sample->receiver_slot, sizeof(sample->receiver_slot), "%s",
-	    column_text(result, S_SLOT));
 	sample->upstream_id = status[0] != '\0' && ask->upstream != NULL ?
 	    ask->upstream(ask->arg, sample->receiver_host,
 		sample->receiver_port) :

@@ -48,7 +48,7 @@ struct sample {
 	bool wal_waits;
 	int64_t replay_time_us;
 	bool replay_paused, receiver_streaming, in_archive_recovery;
-	char receiver_host[256], receiver_port[8], receiver_slot[64];
+	char receiver_host[256], receiver_port[8];
 	uint32_t upstream_id;
 	uint32_t walsender_count;
 	struct walsender walsenders[WALSENDERS_MAX];

@@ -197,9 +197,3 @@ probe_take_altered(struct probe *probe, char names[PROBE_ALTERED_MAX])
 	memcpy(names, probe->ask.sample.altered, PROBE_ALTERED_MAX);
 	probe->ask.sample.altered[0] = probe->ask.next.altered[0] = '\0';
 }
-
-const char *
-probe_receiver_slot(const struct probe *probe)
-{
-	return probe->ask.sample.receiver_slot;
-}
