@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "lib/text_buffer.h"
+
 /* The rules between these two marker lines apply to one node only. */
 #define HBA_OWN_BEGIN "# failoverd: begin of this node's own rules"
 #define HBA_OWN_END   "# failoverd: end of this node's own rules"
@@ -42,6 +44,20 @@ struct hba_rules {
 int hba_rules_parse(struct hba_rules *rules, const char *text, bool ident,
     char *errmsg);
 void hba_rules_free(struct hba_rules *rules);
+
+/*
+ * Adds one line to out, joined with its backslash continuation lines, and counts
+ * them in *number.  Returns the rest of the text.
+ */
+const char *hba_take_line(const char *text, struct text_buffer *out,
+    unsigned *number);
+/*
+ * Moves *at to the next token, and returns its length with any quotes, or 0 at a
+ * comment or the end of the line.  A comma right after it continues the field.
+ */
+size_t hba_next_token(const char **at);
+/* Returns true if a normalized field lists the token. */
+bool hba_field_has(const char *field, const char *token, size_t len);
 
 /* Returns true if the line starts with the marker, ignoring leading blanks. */
 bool hba_is_mark(const char *line, const char *mark);

@@ -153,6 +153,43 @@ test_hba_in_one_piece(void)
 	free(text);
 }
 
+static void
+expands(unsigned major, const char *raw, const char *expected, const char *what)
+{
+	char *text = postgres_access_text(at("data/pg_hba.conf"), major, raw);
+
+	is_text(text, expected != NULL ? expected : raw, what);
+	free(text);
+}
+
+static void
+test_hba_syntax(void)
+{
+	struct postgres pg;
+
+	begin(&pg, 16);
+	put("data/open", "local all all trust\n");
+	put("data/empty", "# nobody\n");
+	put("data/na mes", "\"a\"\"b\" c\"d e\" f\\\ng\n");
+	mkdir(at("data/old.conf"), 0700);
+	expands(16, "# off: \\\ninclude open\n", NULL, "a comment continues");
+	expands(16, "include open postgres\n", NULL,
+	    "a map may be called include");
+	expands(16, "local a b ldap x=\"y \\\n@open\"\n", NULL,
+	    "a quoted value continues");
+	expands(16, "local a, @empty b peer\n", "local a b peer\n",
+	    "an empty list joins no fields");
+	expands(16, "local \\\n@\"na mes\" b peer\n",
+	    "local \"a\"\"b\",c\"d e\",fg b peer\n\n",
+	    "names in a list are split like a rule's");
+	expands(16, "local a b peer \\\n", "local a b peer \\\n\n",
+	    "no line continues into the next file");
+	expands(13, "# C:\\\nm a b\n", "# C:\\ \nm a b\n",
+	    "no line continues in PostgreSQL 13");
+	ok(!postgres_access_lacks_file(pg.user_hba_file, 16, "include_dir .\n"),
+	    "include_dir skips a directory");
+}
+
 /*
  * Returns the paths listed under a key of facts, relative to the scratch
  * directory.
@@ -441,6 +478,7 @@ main(void)
 	snprintf(scratch, sizeof(scratch), "/tmp/postgres_access_test.%d",
 	    (int)getpid());
 	test_hba_in_one_piece();
+	test_hba_syntax();
 	test_files_for_a_clone();
 	test_large_configuration();
 	test_own_way();

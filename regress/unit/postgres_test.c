@@ -216,7 +216,7 @@ test_settings(void)
 	put("c/main.conf", "a = 1\ninclude 'sub.conf'\n"
 	    "include_if_exists 'missing.conf'\ninclude_dir 'd'\nd = main\n"
 	    "include 'skipped.conf'\n");
-	put("c/sub.conf", "b = 'sub'\na = 2\ninclude 'main.conf'\n");
+	put("c/sub.conf", "b = 'sub'\ninclude 'main.conf'\na = 2\n");
 	put("c/skipped.conf", "d = skipped\n");
 	put("c/d/2.conf", "c = two\n");
 	put("c/d/10.conf", "c = ten\n");
@@ -529,9 +529,10 @@ test_owned(void)
 	    "no upstream: sealed, or a primary");
 	free(text);
 	owned.synchronous_standby_names = "a\nport = 1";
-	ok(postgres_owned_text(&pg, &owned, errmsg) == NULL,
-	    "no line can be smuggled in");
-	ok(strstr(errmsg, "synchronous_standby_names") != NULL, "%s", errmsg);
+	text = postgres_owned_text(&pg, &owned, errmsg);
+	ok(strstr(text, "\nport = 1") == NULL, "no line can be smuggled in");
+	ok(strstr(text, "names = 'a\\nport = 1'\n") != NULL, "it stays a value");
+	free(text);
 
 	owned.synchronous_standby_names = "";
 	snprintf(pg.owned_file, sizeof(pg.owned_file), "%s",

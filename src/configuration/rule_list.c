@@ -5,7 +5,6 @@
  */
 #include "configuration/rule_list.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,49 +21,33 @@ rule_list_line(const char *text, unsigned number)
 }
 
 static void
-put_line(FILE *out, const char *line)
+put_line(struct text_buffer *out, const char *line)
 {
 	size_t len = strcspn(line, "\n");
 
 	len -= len > 0 && line[len - 1] == '\r';
-	fprintf(out, "%.*s\n", (int)len, line);
-}
-
-static char *
-close_text(FILE *out, char **text, char *errmsg)
-{
-	if (out != NULL && fclose(out) == 0)
-		return *text;
-	free(*text);
-	fail(errmsg, "out of memory");
-	return NULL;
+	text_add(out, "%.*s\n", (int)len, line);
 }
 
 char *
 rule_list_shared(const char *file, char *errmsg)
 {
-	char *text = NULL;
-	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
+	struct text_buffer out = { 0 };
 	bool own = false;
 
-	for (; out != NULL && *file != '\0'; file = rule_list_line(file, 2))
+	for (; *file != '\0'; file = rule_list_line(file, 2))
 		if (own || hba_is_mark(file, HBA_OWN_BEGIN))
 			own = !hba_is_mark(file, HBA_OWN_END);
 		else if (!hba_is_mark(file, RULE_LIST_HEAD))
-			put_line(out, file);
-	if (close_text(out, &text, errmsg) == NULL)
-		return NULL;
-	if (own) {
-		fail(errmsg,
-		    "the line \"%s\" is missing after the node's own rules",
-		    HBA_OWN_END);
-		free(text);
-		return NULL;
-	}
-	while (size > 0 && (size == 1 || text[size - 2] == '\n'))
-		text[--size] = '\0';
-	return text;
+			put_line(&out, file);
+	while (out.len > 0 && (out.len == 1 || out.text[out.len - 2] == '\n'))
+		out.len--;
+	if (!own)
+		return text_finish(&out, errmsg);
+	fail(errmsg, "the line \"%s\" is missing after the node's own rules",
+	    HBA_OWN_END);
+	free(out.text);
+	return NULL;
 }
 
 int
@@ -72,18 +55,16 @@ rule_list_digest(const char *text, bool ident, char hex[CONFIGURATION_HEX_SIZE],
     char *errmsg)
 {
 	struct hba_rules rules;
-	char *all = NULL;
-	size_t size = 0, i;
-	FILE *out;
+	struct text_buffer out = { 0 };
+	char *all;
 
 	if (hba_rules_parse(&rules, text, ident, errmsg) != 0)
 		return -1;
-	out = open_memstream(&all, &size);
-	for (i = 0; out != NULL && i < rules.count; i++)
+	for (size_t i = 0; i < rules.count; i++)
 		if (!rules.rules[i].own)
-			fprintf(out, "%s\n", rules.rules[i].text);
+			text_add(&out, "%s\n", rules.rules[i].text);
 	hba_rules_free(&rules);
-	if (close_text(out, &all, errmsg) == NULL)
+	if ((all = text_finish(&out, errmsg)) == NULL)
 		return -1;
 	configuration_digest(all, hex);
 	free(all);
@@ -130,13 +111,14 @@ place_of_block(const struct hba_rules *list, const struct hba_rules *file,
 }
 
 static void
-put_merged(FILE *out, const char *list, const struct hba_rules *list_rules,
-    const char *file, const struct hba_rules *file_rules)
+put_merged(struct text_buffer *out, const char *list,
+    const struct hba_rules *list_rules, const char *file,
+    const struct hba_rules *file_rules)
 {
 	unsigned line, list_line = 1, place;
 	bool own = false;
 
-	fputs(RULE_LIST_HEAD "\n", out);
+	text_add(out, RULE_LIST_HEAD "\n");
 	for (line = 1; *file != '\0'; file = rule_list_line(file, 2), line++) {
 		if (!own && !hba_is_mark(file, HBA_OWN_BEGIN))
 			continue;
@@ -148,7 +130,7 @@ put_merged(FILE *out, const char *list, const struct hba_rules *list_rules,
 		put_line(out, file);
 		own = !hba_is_mark(file, HBA_OWN_END);
 	}
-	fputs(list, out);
+	text_add(out, "%s", list);
 }
 
 char *
@@ -156,8 +138,7 @@ rule_list_merge(const char *list, const char *file, bool ident, char *errmsg)
 {
 	struct hba_rules list_rules = { 0 }, file_rules = { 0 };
 	char *text = rule_list_shared(file, errmsg);
-	size_t size = 0;
-	FILE *out;
+	struct text_buffer out = { 0 };
 
 	/* Fail if a block of node-specific rules has no end marker. */
 	if (text == NULL)
@@ -166,10 +147,8 @@ rule_list_merge(const char *list, const char *file, bool ident, char *errmsg)
 	text = NULL;
 	if (hba_rules_parse(&list_rules, list, ident, errmsg) == 0 &&
 	    hba_rules_parse(&file_rules, file, ident, errmsg) == 0) {
-		out = open_memstream(&text, &size);
-		if (out != NULL)
-			put_merged(out, list, &list_rules, file, &file_rules);
-		text = close_text(out, &text, errmsg);
+		put_merged(&out, list, &list_rules, file, &file_rules);
+		text = text_finish(&out, errmsg);
 	}
 	hba_rules_free(&list_rules);
 	hba_rules_free(&file_rules);

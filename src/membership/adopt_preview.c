@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/typed.h"
+#include "host/postgres_value.h"
 #include "lib/json_text.h"
 #include "takeover/adopt.h"
 #include "takeover/manager_account.h"
@@ -45,7 +47,8 @@ find_tags(const struct postgres *pg, const json_t *description, json_t *words)
 {
 	json_t *tags = json_object(),
 	       *theirs = manager_member_tags(description), *tag;
-	char value[64], delay[80];
+	char value[64];
+	int64_t ms, typed;
 	const char *name;
 
 	json_object_foreach(theirs, name, tag)
@@ -54,12 +57,14 @@ find_tags(const struct postgres *pg, const json_t *description, json_t *words)
 	json_decref(theirs);
 	postgres_user_value(pg, "recovery_min_apply_delay", "0", value,
 	    sizeof(value));
-	snprintf(delay, sizeof(delay), "%s%s", value,
-	    value[strspn(value, "0123456789")] == '\0' ? "ms" : "");
-	if (strtod(value, NULL) > 0 && postgres_is_standby_configured(pg) &&
+	/* The tag shows the user's spelling where it means the same. */
+	ms = postgres_integer(value, "ms");
+	if (typed_time(value, 0, &typed) != 0 || typed != ms)
+		snprintf(value, sizeof(value), "%lldms", (long long)ms);
+	if (ms > 0 && postgres_is_standby_configured(pg) &&
 	    postgres_is_running(pg, NULL))
 		keep_tag(tags, words, "recovery_min_apply_delay", "apply_delay",
-		    delay);
+		    value);
 	return tags;
 }
 

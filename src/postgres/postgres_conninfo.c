@@ -5,10 +5,10 @@
 #include "postgres/postgres_conninfo.h"
 
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "core/quote.h"
 #include "lib/fail.h"
 
 #define SAVED_ROOT "replication_root.crt"
@@ -51,33 +51,18 @@ postgres_tls_root(const struct postgres *pg, bool copying,
 	return path;
 }
 
-/*
- * Appends name='value' to a connection string, with libpq's quoting.  Returns
- * -1 if the value does not fit or contains a control character.
- */
+/* Appends name='value' to a connection string.  Returns -1 if it does not fit. */
 static int
 put_option(char *text, size_t *len, const char *name, const char *value)
 {
 	const size_t size = POSTGRES_CONNINFO_MAX;
-	int n;
 
-	n = snprintf(text + *len, size - *len, "%s%s='", *len == 0 ? "" : " ",
-	    name);
-	if (n < 0 || (size_t)n >= size - *len)
-		return -1;
-	*len += (size_t)n;
-	for (; *value != '\0'; value++) {
-		if (*len + 4 > size || iscntrl((unsigned char)*value))
-			return -1;
-		if (*value == '\'' || *value == '\\')
-			text[(*len)++] = '\\';
-		text[(*len)++] = *value;
-	}
-	if (*len + 2 > size)
-		return -1;
-	text[(*len)++] = '\'';
-	text[*len] = '\0';
-	return 0;
+	*len += (size_t)snprintf(text + *len, size - *len,
+	    "%s%s=", *len == 0 ? "" : " ", name);
+	if (*len < size)
+		*len += quote_text(QUOTE_CONNINFO, value, text + *len,
+		    size - *len);
+	return *len < size ? 0 : -1;
 }
 
 int

@@ -97,32 +97,25 @@ to_cidr(const char *address, const char *mask_text, char cidr[CIDR_SIZE])
 
 /* ---- splitting a line ---- */
 
-static size_t
-token_length(const char *at)
+size_t
+hba_next_token(const char **at)
 {
 	bool quoted = false;
-	size_t len;
+	size_t len = 0;
 
-	for (len = 0; at[len] != '\0' &&
-	     (quoted || strchr(BLANKS ",#", at[len]) == NULL);
-	     len++)
-		quoted ^= at[len] == '"';
+	*at += strspn(*at, BLANKS ",");
+	for (; strchr(quoted ? "\n" : BLANKS ",#\n", (*at)[len]) == NULL; len++)
+		quoted ^= (*at)[len] == '"';
 	return len;
 }
 
-/* Returns true if the comma-separated list contains the token. */
-static bool
-is_in_list(const char *list, const char *token, size_t len)
+bool
+hba_field_has(const char *field, const char *token, size_t len)
 {
-	size_t one;
-
-	for (;; list += one + 1) {
-		one = token_length(list);
-		if (one == len && strncmp(list, token, len) == 0)
+	for (size_t one; (one = hba_next_token(&field)) > 0; field += one)
+		if (one == len && strncmp(field, token, len) == 0)
 			return true;
-		if (list[one] == '\0')
-			return false;
-	}
+	return false;
 }
 
 static bool
@@ -131,7 +124,7 @@ has_needless_quotes(const char *token, size_t len)
 	return len > 2 && token[0] == '"' && token[len - 1] == '"' &&
 	    strcspn(token + 1, BLANKS ",#\"\\") == len - 2 &&
 	    strchr("+@/", token[1]) == NULL &&
-	    !is_in_list(
+	    !hba_field_has(
 		"all,replication,"
 		"sameuser,samerole,samegroup,samehost,samenet",
 		token + 1, len - 2);
@@ -149,8 +142,7 @@ split_fields(const char *at, char *storage, const char *fields[FIELDS_MAX])
 	size_t len, cut;
 
 	for (;; at += len) {
-		at += strspn(at, BLANKS ",");
-		len = token_length(at);
+		len = hba_next_token(&at);
 		if (len == 0)
 			return count;
 		if (in_list || count == FIELDS_MAX)
@@ -167,27 +159,18 @@ split_fields(const char *at, char *storage, const char *fields[FIELDS_MAX])
 static char *
 join_fields(const char *const *fields, unsigned count, bool masked)
 {
-	char *text = NULL;
-	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
-	const char *equals;
-	unsigned i;
+	struct text_buffer out = { 0 };
 
-	for (i = 0; out != NULL && i < count; i++) {
-		equals = masked &&
-			(strcasestr(fields[i], "passw") != NULL ||
-			    strcasestr(fields[i], "secret") != NULL) ?
-		    strchr(fields[i], '=') :
-		    NULL;
-		fprintf(out, "%s%.*s%s", i > 0 ? " " : "",
-		    equals != NULL ? (int)(equals - fields[i]) :
-				     (int)strlen(fields[i]),
-		    fields[i], equals != NULL ? "=[secret]" : "");
+	for (unsigned i = 0; i < count; i++) {
+		const bool secret = masked && strchr(fields[i], '=') != NULL &&
+		    (strcasestr(fields[i], "passw") != NULL ||
+			strcasestr(fields[i], "secret") != NULL);
+
+		text_add(&out, "%s%.*s%s", i > 0 ? " " : "",
+		    (int)strcspn(fields[i], secret ? "=" : ""), fields[i],
+		    secret ? "=[secret]" : "");
 	}
-	if (out != NULL && fclose(out) == 0)
-		return text;
-	free(text);
-	return NULL;
+	return text_finish(&out, NULL);
 }
 
 /* Returns false if memory runs out. */
@@ -230,12 +213,8 @@ hba_is_mark(const char *line, const char *mark)
 	return strncmp(line + strspn(line, " \t"), mark, strlen(mark)) == 0;
 }
 
-/*
- * Copies one line together with its backslash continuation lines, and advances
- * the line number.  Returns the rest of the text.
- */
-static const char *
-take_line(const char *text, char *line, unsigned *number)
+const char *
+hba_take_line(const char *text, struct text_buffer *out, unsigned *number)
 {
 	size_t len, kept;
 	bool continued;
@@ -245,11 +224,10 @@ take_line(const char *text, char *line, unsigned *number)
 		while (kept > 0 && text[kept - 1] == '\r')
 			kept--;
 		continued = kept > 0 && text[kept - 1] == '\\';
-		line = mempcpy(line, text, kept - continued);
+		text_add(out, "%.*s", (int)(kept - continued), text);
 		text += len + (text[len] == '\n');
 		++*number;
 	} while (continued && *text != '\0');
-	*line = '\0';
 	return text;
 }
 
@@ -257,7 +235,8 @@ int
 hba_rules_parse(struct hba_rules *rules, const char *text, bool ident,
     char *errmsg)
 {
-	char *line = malloc(strlen(text) + 1);
+	struct text_buffer joined = { 0 };
+	const char *line;
 	unsigned number = 0, first;
 	struct hba_rule *rule;
 	bool own = false, good;
@@ -266,10 +245,13 @@ hba_rules_parse(struct hba_rules *rules, const char *text, bool ident,
 	for (i = 0; text[i] != '\0'; i++)
 		lines += text[i] == '\n';
 	*rules = (struct hba_rules){ 0, calloc(lines, sizeof(*rule)) };
-	good = line != NULL && rules->rules != NULL;
+	good = rules->rules != NULL;
 	while (good && *text != '\0') {
 		first = number + 1;
-		text = take_line(text, line, &number);
+		joined.len = 0;
+		text = hba_take_line(text, &joined, &number);
+		good = !joined.failed;
+		line = good ? joined.text : "";
 		/*
 		 * A begin marker without an end marker is ignored, so that it
 		 * cannot hide the rest of the file.
@@ -277,7 +259,7 @@ hba_rules_parse(struct hba_rules *rules, const char *text, bool ident,
 		own = own ? !hba_is_mark(line, HBA_OWN_END) :
 			    hba_is_mark(line, HBA_OWN_BEGIN) &&
 			strstr(text, HBA_OWN_END) != NULL;
-		if (token_length(line + strspn(line, BLANKS ",")) == 0)
+		if (hba_next_token(&line) == 0)
 			continue;
 		rule = &rules->rules[rules->count++];
 		*rule = (struct hba_rule){
@@ -285,7 +267,7 @@ hba_rules_parse(struct hba_rules *rules, const char *text, bool ident,
 		};
 		good = fill_rule(rule, line, ident);
 	}
-	free(line);
+	free(joined.text);
 	if (good)
 		return 0;
 	hba_rules_free(rules);
@@ -316,17 +298,13 @@ hba_rules_free(struct hba_rules *rules)
 static bool
 covers(const char *outer, const char *inner, const char *except)
 {
-	const bool all = is_in_list(outer, "all", 3);
-	size_t len;
+	const bool all = hba_field_has(outer, "all", 3);
 
-	for (;; inner += len + 1) {
-		len = token_length(inner);
-		if (!is_in_list(outer, inner, len) &&
-		    (!all || is_in_list(except, inner, len)))
+	for (size_t len; (len = hba_next_token(&inner)) > 0; inner += len)
+		if (!hba_field_has(outer, inner, len) &&
+		    (!all || hba_field_has(except, inner, len)))
 			return false;
-		if (inner[len] == '\0')
-			return true;
-	}
+	return true;
 }
 
 bool

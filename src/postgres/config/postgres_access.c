@@ -7,231 +7,151 @@
  */
 #include "postgres/postgres_access.h"
 
-#include <dirent.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/texts.h"
+#include "host/postgres_setting.h"
 #include "lib/fail.h"
-#include "lib/file.h"
+#include "postgres/hba_rules.h"
 
-#define DEPTH_MAX 10 /* PostgreSQL's limit for nested includes */
 /* longest line before PostgreSQL 14; later versions have no limit */
 #define LIST_MAX_13 4000
 
 struct reading {
-	FILE *out;
+	struct text_buffer out;
 	unsigned major;
 	unsigned depth;
 	/* called for each referenced file, or NULL */
 	postgres_access_fn *found;
 	void *arg;
-	/* set if a file is unreadable, or NULL */
-	bool *lacks_file;
+	bool lacks_file;
 };
+
+/* Copies a token without its quotes, within which two quotes stand for one. */
+static char *
+unquote(const char *token, size_t len, char name[PATH_MAX])
+{
+	bool quoted = false;
+	size_t used = 0;
+
+	for (size_t i = 0; i < len && len < PATH_MAX; i++) {
+		if (token[i] != '"' ||
+		    (!quoted && i > 0 && token[i - 1] == '"'))
+			name[used++] = token[i];
+		quoted ^= token[i] == '"';
+	}
+	name[used] = '\0';
+	return name;
+}
+
+/* PostgreSQL 13 has no continuation lines. */
+static const char *
+take_line(struct reading *r, const char *text, struct text_buffer *line,
+    unsigned *number)
+{
+	const size_t len = strcspn(text, "\n");
+
+	line->len = 0;
+	if (r->major >= 14)
+		text = hba_take_line(text, line, number);
+	else {
+		text_add(line, "%.*s", (int)len, text);
+		text += len + (text[len] == '\n');
+	}
+	r->out.failed |= line->failed;
+	return line->failed ? NULL : text;
+}
+
+/* Returns 0, 1 if the file does not exist, or -1 if it cannot be used. */
+static int
+read_referenced(struct reading *r, const char *path, char **text)
+{
+	char errmsg[ERRMSG_MAX];
+	const int result = r->depth < POSTGRES_DEPTH_MAX ?
+	    file_load(path, text, errmsg) :
+	    -1;
+
+	r->lacks_file |= result != 0;
+	if (result == 0 && r->found != NULL)
+		r->found(r->arg, path, *text);
+	return result;
+}
+
+/* ---- @files ---- */
+
+/* Adds a token, or each name in the @file that it refers to, after a comma. */
+static void
+put_names(struct reading *r, struct text_buffer *out, const char *file,
+    const char *token, size_t len)
+{
+	char name[PATH_MAX], path[PATH_MAX], *text = NULL;
+	struct text_buffer line = { 0 };
+	const size_t begin = out->len;
+	unsigned number = 0;
+
+	if (token[0] != '@' || len == 1) {
+		text_add(out, ",%.*s", (int)len, token);
+		return;
+	}
+	postgres_include_path(file, unquote(token + 1, len - 1, name), path);
+	(void)read_referenced(r, path, &text);
+	r->depth++;
+	for (const char *at = text; at != NULL && *at != '\0' &&
+	     (at = take_line(r, at, &line, &number)) != NULL;)
+		for (token = line.text; (len = hba_next_token(&token)) > 0;
+		     token += len)
+			put_names(r, out, path, token, len);
+	r->depth--;
+	if (text == NULL ||
+	    (r->major < 14 && out->len > begin + LIST_MAX_13 + 1)) {
+		out->len = begin;
+		text_add(out, ",@\"%s\"", path);
+	}
+	free(line.text);
+	free(text);
+}
+
+/* Writes a line with its @files expanded.  Returns false if it has none. */
+static bool
+put_expanded(struct reading *r, const char *file, const char *line)
+{
+	const char *at = line, *done = line;
+	struct text_buffer *out = &r->out, names = { 0 };
+
+	for (size_t len; (len = hba_next_token(&at)) > 0; at += len) {
+		if (*at != '@')
+			continue;
+		names.len = 0;
+		put_names(r, &names, file, at, len);
+		text_add(out, "%.*s%s", (int)(at - done), done,
+		    names.len > 0 ? names.text + 1 : "");
+		/* The comma before an empty file must not join two fields. */
+		while (names.len == 0 && at[len] != ',' && out->len > 0 &&
+		    strchr(", \t", out->text[out->len - 1]) != NULL)
+			out->len--;
+		done = at + len;
+	}
+	if (done != line)
+		text_add(out, "%s", done);
+	out->failed |= names.failed;
+	free(names.text);
+	return done != line;
+}
+
+/* ---- included files ---- */
 
 static void put_file(struct reading *r, const char *path, const char *text);
 
-/*
- * Resolves a file name relative to the directory of the referring file, path.
- */
-static void
-resolve(const char *path, const char *name, size_t len,
-    char resolved[CONF_PATH_MAX])
-{
-	char directory[CONF_PATH_MAX] = "";
-
-	if (len == 0 || name[0] != '/')
-		file_directory_of(path, directory, sizeof(directory));
-	/* A truncated path could name a different file. */
-	if (snprintf(resolved, CONF_PATH_MAX, "%s%s%.*s", directory,
-		directory[0] != '\0' ? "/" : "", (int)len,
-		name) >= CONF_PATH_MAX)
-		resolved[0] = '\0';
-}
-
-static void
-note_found(const struct reading *r, const char *path, const char *text)
-{
-	if (r->found != NULL)
-		r->found(r->arg, path, text);
-}
-
-static void
-note_missing(const struct reading *r)
-{
-	if (r->lacks_file != NULL)
-		*r->lacks_file = true;
-}
-
-/* Finds a possibly quoted word and returns its length.  *end points past it. */
-static size_t
-word(const char *at, const char *stops, const char **begin, const char **end)
-{
-	size_t len;
-
-	*begin = at[0] == '"' ? at + 1 : at;
-	len = at[0] == '"' ? strcspn(*begin, "\"\r\n") : strcspn(*begin, stops);
-	*end = *begin + len + (at[0] == '"' && (*begin)[len] == '"');
-	return len;
-}
-
-/* --- @files --------------------------------------------------------------- */
-
-static bool put_names(struct reading *r, FILE *out, const char *path,
-    const char *text, bool begun);
-
-/* Expands the @file reference at `at` into a comma-separated list of names. */
-static const char *
-put_list(struct reading *r, FILE *out, const char *path, const char *at,
-    bool *begun)
-{
-	char resolved[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	char *text = NULL, *names = NULL;
-	const char *begin, *end;
-	size_t len = word(at + 1, " \t\r\n,#", &begin, &end), size = 0;
-	FILE *list = NULL;
-
-	resolve(path, begin, len, resolved);
-	if (r->depth < DEPTH_MAX && file_load(resolved, &text, errmsg) == 0 &&
-	    (list = open_memstream(&names, &size)) != NULL) {
-		note_found(r, resolved, text);
-		r->depth++;
-		put_names(r, list, resolved, text, false);
-		r->depth--;
-	} else
-		note_missing(r);
-	if (list != NULL && fclose(list) == 0 &&
-	    (r->major >= 14 || size <= LIST_MAX_13)) {
-		if (*begun && size > 0)
-			fputc(',', out);
-		fputs(names, out);
-		*begun = *begun || size > 0;
-	} else {
-		fprintf(out, "%s@\"%s\"", *begun ? "," : "", resolved);
-		*begun = true;
-	}
-	free(names);
-	free(text);
-	return end;
-}
-
-static bool
-put_names(struct reading *r, FILE *out, const char *path, const char *text,
-    bool begun)
-{
-	const char *begin, *end;
-
-	for (text += strspn(text, " \t\r\n,"); *text != '\0';
-	     text = end + strspn(end, " \t\r\n,")) {
-		if (*text == '#') {
-			end = text + strcspn(text, "\n");
-			continue;
-		}
-		if (*text == '@') {
-			end = put_list(r, out, path, text, &begun);
-			continue;
-		}
-		(void)word(text, " \t\r\n,#", &begin, &end);
-		fprintf(out, "%s%.*s", begun ? "," : "", (int)(end - text),
-		    text);
-		begun = true;
-	}
-	return begun;
-}
-
-/* --- Lines ---------------------------------------------------------------- */
-
-static void
-put_line(struct reading *r, const char *path, const char *line, size_t len)
-{
-	bool quoted = false, begins = true, begun;
-	const char *at = line, *end = line + len;
-
-	for (; at < end && (*at != '#' || quoted); at++) {
-		if (*at == '@' && begins && !quoted && at + 1 < end) {
-			begun = false;
-			at = put_list(r, r->out, path, at, &begun) - 1;
-			begins = false;
-			continue;
-		}
-		fputc(*at, r->out);
-		if (*at == '"')
-			quoted = !quoted;
-		begins = strchr(", \t", *at) != NULL;
-	}
-	if (at < end)
-		fwrite(at, 1, (size_t)(end - at), r->out);
-	fputc('\n', r->out);
-}
-
-/* --- Included files ------------------------------------------------------- */
-
-enum include {
-	INCLUDE_NOT,
-	INCLUDE,
-	INCLUDE_IF_EXISTS,
-	INCLUDE_DIR
-};
-
-static enum include
-parse_include(const char *path, const char *line, char target[CONF_PATH_MAX])
-{
-	static const char *const words[] = { [INCLUDE] = "include",
-		[INCLUDE_IF_EXISTS] = "include_if_exists",
-		[INCLUDE_DIR] = "include_dir" };
-	const char *begin, *end;
-	enum include kind;
-	size_t len;
-
-	line += strspn(line, " \t");
-	len = strcspn(line, " \t\r\n");
-	for (kind = INCLUDE; kind <= INCLUDE_DIR; kind++)
-		if (strlen(words[kind]) == len &&
-		    strncmp(words[kind], line, len) == 0)
-			break;
-	line += len;
-	line += strspn(line, " \t");
-	if (kind > INCLUDE_DIR || strcspn(line, "\r\n") == 0)
-		return INCLUDE_NOT;
-	len = word(line, " \t\r\n#", &begin, &end);
-	resolve(path, begin, len, target);
-	return kind;
-}
-
-static int
-is_conf(const struct dirent *entry)
-{
-	size_t len = strlen(entry->d_name);
-
-	return entry->d_name[0] != '.' && len > 5 &&
-	    strcmp(entry->d_name + len - 5, ".conf") == 0;
-}
-
-static int
-by_bytes(const struct dirent **a, const struct dirent **b)
-{
-	return strcmp((*a)->d_name, (*b)->d_name);
-}
-
-/*
- * Expands an included file.  Returns 0, 1 if the file does not exist, or -1 if
- * it is unreadable or nested too deeply.
- */
 static int
 put_included(struct reading *r, const char *path)
 {
-	char errmsg[ERRMSG_MAX], *text = NULL;
-	int result;
+	char *text = NULL;
+	const int result = read_referenced(r, path, &text);
 
-	if (r->depth >= DEPTH_MAX)
-		return -1;
-	result = file_load(path, &text, errmsg);
 	if (result == 0) {
-		note_found(r, path, text);
 		r->depth++;
-		fprintf(r->out, ACCESS_FROM, 1, path);
+		text_add(&r->out, ACCESS_FROM, 1, path);
 		put_file(r, path, text);
 		r->depth--;
 	}
@@ -242,103 +162,108 @@ put_included(struct reading *r, const char *path)
 static int
 put_directory(struct reading *r, const char *directory)
 {
-	struct dirent **entries;
-	int i, count = scandir(directory, &entries, is_conf, by_bytes);
-	int result = count < 0 ? -1 : 0;
+	json_t *paths = postgres_include_dir(directory), *path;
+	int result = paths != NULL ? 0 : -1;
+	size_t i;
 
-	if (count >= 0)
-		note_found(r, directory, NULL);
-	for (i = 0; i < count; i++) {
-		if (put_included(r, PATH_JOIN(directory, entries[i]->d_name)) !=
-		    0)
+	r->lacks_file |= paths == NULL;
+	if (paths != NULL && r->found != NULL)
+		r->found(r->arg, directory, NULL);
+	json_array_foreach(paths, i, path)
+		if (put_included(r, json_string_value(path)) != 0)
 			result = -1;
-		free(entries[i]);
-	}
-	if (count >= 0)
-		free(entries);
+	json_decref(paths);
 	return result;
+}
+
+/* Returns false unless the line is a directive, which has exactly two fields. */
+static bool
+put_include(struct reading *r, const char *file, const char *line,
+    unsigned number)
+{
+	char word[PATH_MAX], name[PATH_MAX], path[PATH_MAX];
+	size_t len = hba_next_token(&line);
+	const enum include_kind kind = postgres_include_kind(unquote(line, len,
+	    word));
+	int result;
+
+	line += len;
+	len = hba_next_token(&line);
+	postgres_include_path(file, unquote(line, len, name), path);
+	line += len;
+	if (kind == INCLUDE_NONE || len == 0 || hba_next_token(&line) > 0)
+		return false;
+	result = kind == INCLUDE_DIR ? put_directory(r, path) :
+				       put_included(r, path);
+	/* Keep a failed include, so that PostgreSQL reports the error. */
+	if (result < 0 || (result > 0 && kind == INCLUDE_FILE))
+		text_add(&r->out, ACCESS_FROM "%s \"%s\"\n", number, file, word,
+		    path);
+	else
+		text_add(&r->out, ACCESS_FROM, number + 1, file);
+	return true;
 }
 
 static void
 put_file(struct reading *r, const char *path, const char *text)
 {
-	static const char *const words[] = { "", "include", "include_if_exists",
-		"include_dir" };
-	char target[CONF_PATH_MAX];
-	const char *line, *end;
-	enum include kind;
-	unsigned number = 0;
-	int result;
+	struct text_buffer *out = &r->out, line = { 0 };
+	unsigned first = 1, last = 0;
+	const char *next;
 
-	for (line = text; *line != '\0'; line = *end ? end + 1 : end) {
-		end = strchrnul(line, '\n');
-		number++;
-		kind = r->major < 16 ? INCLUDE_NOT :
-				       parse_include(path, line, target);
-		if (kind == INCLUDE_NOT) {
-			put_line(r, path, line, (size_t)(end - line));
+	for (;
+	     *text != '\0' && (next = take_line(r, text, &line, &last)) != NULL;
+	     text = next, first = last + 1) {
+		size_t end;
+
+		if (r->major >= 16 && put_include(r, path, line.text, last))
 			continue;
-		}
-		result = kind == INCLUDE_DIR ? put_directory(r, target) :
-					       put_included(r, target);
-		if (result != 0)
-			note_missing(r);
-		/*
-		 * Keep a failed include, so that PostgreSQL reports the error.
-		 */
-		if (result < 0 || (result > 0 && kind == INCLUDE)) {
-			fprintf(r->out, ACCESS_FROM, number, path);
-			fprintf(r->out, "%s \"%s\"\n", words[kind], target);
-		} else
-			fprintf(r->out, ACCESS_FROM, number + 1, path);
+		if (put_expanded(r, path, line.text))
+			/* Blank lines keep the numbers of the later ones. */
+			for (; first < last; first++)
+				text_add(out, "\n");
+		else
+			text_add(out, "%.*s",
+			    (int)(next - text) - (next[-1] == '\n'), text);
+		/* A last backslash must not join this line with the next. */
+		for (end = out->len; end > 0 && out->text[end - 1] == '\r';)
+			end--;
+		if (end > 0 && out->text[end - 1] == '\\')
+			text_add(out, r->major < 14 ? " " : "\n");
+		text_add(out, "\n");
 	}
-}
-
-static char *
-read_whole(struct reading reading, const char *path, const char *raw)
-{
-	char *text = NULL;
-	size_t size = 0;
-
-	reading.out = open_memstream(&text, &size);
-	if (reading.out == NULL)
-		return NULL;
-	put_file(&reading, path, raw);
-	if (fclose(reading.out) == 0)
-		return text;
-	free(text);
-	return NULL;
+	free(line.text);
 }
 
 char *
 postgres_access_text(const char *path, unsigned major, const char *raw)
 {
-	return read_whole((struct reading){ .major = major }, path, raw);
+	struct reading r = { .major = major };
+
+	put_file(&r, path, raw);
+	return text_finish(&r.out, NULL);
 }
 
 bool
 postgres_access_lacks_file(const char *path, unsigned major, const char *raw)
 {
-	bool lacks = false;
+	struct reading r = { .major = major };
 
-	free(read_whole((struct reading){ .major = major,
-			    .lacks_file = &lacks },
-	    path, raw));
-	return lacks;
+	put_file(&r, path, raw);
+	free(r.out.text);
+	return r.lacks_file;
 }
 
 void
 postgres_access_each_file(const char *path, unsigned major,
     postgres_access_fn *found, void *arg)
 {
+	struct reading r = { .major = major, .found = found, .arg = arg };
 	char errmsg[ERRMSG_MAX], *raw;
 
-	if (file_load(path, &raw, errmsg) != 0)
-		return;
-	free(read_whole((struct reading){ .major = major,
-			    .found = found,
-			    .arg = arg },
-	    path, raw));
+	if (file_load(path, &raw, errmsg) == 0)
+		put_file(&r, path, raw);
+	free(r.out.text);
 	free(raw);
 }
 

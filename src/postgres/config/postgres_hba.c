@@ -26,7 +26,7 @@
 #define HBA_USER	"\n# From here on: "
 
 static int
-put_hba_address(FILE *out, bool tls, const char *address, char *errmsg)
+put_hba_address(struct text_buffer *out, bool tls, const char *address, char *errmsg)
 {
 	unsigned char number[sizeof(struct in6_addr)];
 	const char *mask = "";
@@ -44,7 +44,7 @@ put_hba_address(FILE *out, bool tls, const char *address, char *errmsg)
 	    strcasecmp(address, "samenet") == 0)
 		return fail(errmsg, "\"%.200s\" is not a valid host for "
 		    "pg_hba.conf", address);
-	fprintf(out, "%-7s all,replication  \"%s\"  %s%s  scram-sha-256\n",
+	text_add(out, "%-7s all,replication  \"%s\"  %s%s  scram-sha-256\n",
 	    tls ? "hostssl" : "host", REPLICATION_ROLE, address, mask);
 	return 0;
 }
@@ -76,14 +76,14 @@ agent_lines(const struct postgres *pg, bool own)
 }
 
 static int
-put_user_hba(FILE *out, const struct postgres *pg, const char *user,
+put_user_hba(struct text_buffer *out, const struct postgres *pg, const char *user,
     char *errmsg)
 {
 	char *text = postgres_access_text(pg->user_hba_file, pg->major, user);
 
 	if (text == NULL)
 		return fail(errmsg, "out of memory");
-	fprintf(out, HBA_USER "\"%s\".\n%s", pg->user_hba_file, text);
+	text_add(out, HBA_USER "\"%s\".\n%s", pg->user_hba_file, text);
 	free(text);
 	return 0;
 }
@@ -93,44 +93,36 @@ postgres_hba_text(const struct postgres *pg, const char *const *addresses,
     unsigned address_count, const char *user, char *errmsg)
 {
 	static const char *const roles[] = { REPLICATION_ROLE, AGENT_ROLE };
-	char *text = NULL, *agent;
-	size_t size = 0;
+	struct text_buffer out = { 0 };
+	char *agent;
 	int result = 0;
 	unsigned i;
-	FILE *out;
 
-	out = open_memstream(&text, &size);
-	if (out == NULL) {
-		fail(errmsg, "out of memory");
-		return NULL;
-	}
 	agent = agent_lines(pg, postgres_has_agent_login(pg));
-	fprintf(out, "# Written by failoverd; edits are lost.  Your own file "
+	text_add(&out, "# Written by failoverd; edits are lost.  Your own file "
 	    "is\n"
 	    "# \"%s\".\n\n"
 	    "%s# Only members of the cluster may connect as this role.\n",
 	    pg->user_hba_file, agent != NULL ? agent : "");
 	free(agent);
 	for (i = 0; i < address_count && result == 0; i++)
-		result = put_hba_address(out, pg->tls.mode != SSLMODE_PREFER,
+		result = put_hba_address(&out, pg->tls.mode != SSLMODE_PREFER,
 		    addresses[i], errmsg);
 	for (i = 0; i < 2; i++)
-		fprintf(out, "host    all,replication  \"%s\"  all  reject\n"
+		text_add(&out, "host    all,replication  \"%s\"  all  reject\n"
 		    "local   all,replication  \"%s\"  reject\n", roles[i],
 		    roles[i]);
 	if (result == 0 && user == NULL)
-		fprintf(out, "\n"
+		text_add(&out, "\n"
 		    "# Closed until enough standbys have caught up, except to "
 		    "the local superuser.\n"
 		    "local   all  \"%s\"  %s\n",
 		    pg->superuser, superuser_method(pg));
 	else if (result == 0)
-		result = put_user_hba(out, pg, user, errmsg);
-	if (fclose(out) != 0 && result == 0)
-		result = fail(errmsg, "out of memory");
+		result = put_user_hba(&out, pg, user, errmsg);
 	if (result == 0)
-		return text;
-	free(text);
+		return text_finish(&out, errmsg);
+	free(out.text);
 	return NULL;
 }
 
@@ -272,7 +264,7 @@ postgres_update_agent_hba(const struct postgres *pg, char *errmsg)
 /* One bad line, and PostgreSQL starts without any: then nobody who needs a map
  * gets in, ourselves included. */
 static int
-put_maps(FILE *out, const char *text, char *errmsg)
+put_maps(struct text_buffer *out, const char *text, char *errmsg)
 {
 	struct hba_rules maps;
 	size_t i;
@@ -281,7 +273,7 @@ put_maps(FILE *out, const char *text, char *errmsg)
 		return -1;
 	/* The third field of a map is where a rule has its users. */
 	for (i = 0; i < maps.count; i++)
-		fprintf(out, "%s%s\n", maps.rules[i].users[0] == '\0' ?
+		text_add(out, "%s%s\n", maps.rules[i].users[0] == '\0' ?
 		    "# not a valid map: " : "", maps.rules[i].text);
 	hba_rules_free(&maps);
 	return 0;
@@ -293,27 +285,22 @@ postgres_write_ident(const struct postgres *pg, char *errmsg)
 	const struct passwd *self = getpwuid(geteuid());
 	const char *path = PATH_JOIN(pg->state_dir, "pg_ident.conf");
 	char *user = NULL, *text = NULL, *before = NULL;
-	size_t size = 0;
+	struct text_buffer out = { 0 };
 	int result;
-	FILE *out;
 
 	if (self == NULL)
 		return fail(errmsg, "operating system user ID %ld has no user "
 		    "name", (long)geteuid());
-	if (postgres_access_read(pg->ident_file, pg->major, &user, errmsg) <
-		0 ||
-	    (out = open_memstream(&text, &size)) == NULL) {
-		free(user);
+	if (postgres_access_read(pg->ident_file, pg->major, &user, errmsg) < 0)
 		return -1;
-	}
-	fprintf(out, "# Written by failoverd; edits are lost.  Your own file "
+	text_add(&out, "# Written by failoverd; edits are lost.  Your own file "
 	    "is\n"
 	    "# \"%s\".\n\n"
 	    "%s  \"%s\"  \"%s\"\n\n", pg->ident_file,
 	    AGENT_ROLE, self->pw_name, AGENT_ROLE);
-	result = put_maps(out, user != NULL ? user : "", errmsg);
+	result = put_maps(&out, user != NULL ? user : "", errmsg);
 	free(user);
-	if (fclose(out) != 0 || result != 0)
+	if ((text = text_finish(&out, NULL)) == NULL || result != 0)
 		result = fail(errmsg, "out of memory");
 	else if (file_load(path, &before, errmsg) == 0 &&
 	    strcmp(before, text) == 0)

@@ -54,18 +54,9 @@ not_kept(struct tls_in_use *use, const char *format, ...)
 static bool
 is_for_replication(const struct hba_rule *rule)
 {
-	const char *at = rule->databases;
-	size_t len;
-
-	if (strncmp(rule->type, "host", 4) != 0)
-		return false;
-	for (; *at != '\0'; at += len + (at[len] == ',')) {
-		len = strcspn(at, ",");
-		if (len == strlen("replication") &&
-		    strncmp(at, "replication", len) == 0)
-			return true;
-	}
-	return false;
+	return strncmp(rule->type, "host", 4) == 0 &&
+	    hba_field_has(rule->databases, "replication",
+		strlen("replication"));
 }
 
 static bool
@@ -342,7 +333,7 @@ tls_in_use_read_conninfo(struct tls_in_use *use, const struct postgres *pg,
  * unquoted, so quotes are added here.
  */
 static void
-put_receiver_options(const struct postgres *pg, FILE *out)
+put_receiver_options(const struct postgres *pg, struct text_buffer *out)
 {
 	char errmsg[ERRMSG_MAX];
 	PGconn *conn = postgres_connect(pg, SESSION_SUPERUSER, errmsg);
@@ -354,15 +345,12 @@ put_receiver_options(const struct postgres *pg, FILE *out)
 	    "gssencmode|require_auth)=(.*)') AS m WHERE m IS NOT NULL AND "
 	    "octet_length(conninfo) < 1023",
 	    NULL, errmsg); /* not truncated */
-	const char *at;
 	int row;
 
 	for (row = 0; row < PQntuples(result); row++) {
-		fprintf(out, " %s='", PQgetvalue(result, row, 0));
-		for (at = PQgetvalue(result, row, 1); *at != '\0'; at++)
-			fprintf(out, "%s%c",
-			    strchr("'\\", *at) != NULL ? "\\" : "", *at);
-		fputc('\'', out);
+		text_add(out, " %s=", PQgetvalue(result, row, 0));
+		text_add_quoted(out, QUOTE_CONNINFO,
+		    PQgetvalue(result, row, 1));
 	}
 	PQclear(result);
 	PQfinish(conn);
@@ -371,17 +359,15 @@ put_receiver_options(const struct postgres *pg, FILE *out)
 static void
 read_standby(struct tls_in_use *use, const struct postgres *pg)
 {
-	char conninfo[CONNINFO_SIZE] = "";
-	FILE *out = fmemopen(conninfo, sizeof(conninfo), "w");
+	struct text_buffer running = { 0 };
+	char conninfo[CONNINFO_SIZE];
 
-	if (out != NULL) {
-		put_receiver_options(pg, out);
-		fclose(out);
-	}
-	if (conninfo[0] == '\0')
-		postgres_user_value(pg, "primary_conninfo", "", conninfo,
-		    sizeof(conninfo));
-	tls_in_use_read_conninfo(use, pg, conninfo);
+	put_receiver_options(pg, &running);
+	postgres_user_value(pg, "primary_conninfo", "", conninfo,
+	    sizeof(conninfo));
+	tls_in_use_read_conninfo(use, pg,
+	    running.len > 0 ? running.text : conninfo);
+	free(running.text);
 }
 
 /* ---- the whole server ---- */

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 
 #include "core/texts.h"
+#include "host/postgres_value.h"
 #include "lib/conf.h"
 #include "lib/file.h"
 #include "postgres/stage.h"
@@ -86,16 +87,12 @@ data_rule_add_configured(struct data_rule *rule)
 int
 data_rule_add_libraries(struct data_rule *rule, const char *list)
 {
-	static const char separators[] = ", \t\n\"";
-	const char *name, *slash;
-	size_t len;
+	char item[DATA_RULE_MAX];
 
-	while (*(list += strspn(list, separators)) != '\0') {
-		len = strcspn(list, separators);
-		slash = memrchr(list, '/', len);
-		name = without_prefix(slash != NULL ? slash + 1 : list);
-		list += len;
-		len = strcspn(name, ".-, \t\n\"");
+	while (postgres_next_item(&list, item, sizeof(item))) {
+		const char *name = without_prefix(basename(item));
+		const size_t len = strcspn(name, ".- \t\n");
+
 		if (len > 0 && add_line(rule, LIBRARY, name, len) != 0)
 			return -1;
 	}

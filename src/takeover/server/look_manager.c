@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "host/postgres_value.h"
 #include "postgres/sql_session.h"
 #include "takeover/former_slots.h"
 #include "takeover/look.h"
@@ -16,13 +17,17 @@
 static bool
 preloads(const struct postgres *pg, const char *library)
 {
-	char value[1024], *name, *rest = value;
+	char value[4096], item[CONF_PATH_MAX];
+	const char *rest = value;
 
 	postgres_user_value(pg, "shared_preload_libraries", "", value,
 	    sizeof(value));
-	while ((name = strsep(&rest, ", \t\"/")) != NULL)
+	while (postgres_next_item(&rest, item, sizeof(item))) {
+		char *name = basename(item);
+
 		if (strcmp(strsep(&name, "."), library) == 0)
 			return true;
+	}
 	return false;
 }
 

@@ -45,13 +45,13 @@ read_given(struct hba_command *hba, bool is_new)
 {
 	const struct cli *cli = hba->change.cli;
 	char errmsg[ERRMSG_MAX];
-	size_t size = 0;
-	FILE *out = open_memstream(&hba->line, &size);
-	unsigned i;
+	struct text_buffer out = { 0 };
+	size_t size;
 
-	for (i = 2; out != NULL && cli_argument(cli, i) != NULL; i++)
-		fprintf(out, "%s%s", i > 2 ? " " : "", cli_argument(cli, i));
-	if (out == NULL || fclose(out) != 0)
+	for (unsigned i = 2; cli_argument(cli, i) != NULL; i++)
+		text_add(&out, "%s%s", i > 2 ? " " : "", cli_argument(cli, i));
+	size = out.len;
+	if ((hba->line = text_finish(&out, NULL)) == NULL)
 		return refuse(hba, "out of memory");
 	while (size > 0 && strchr(" \t\r\n", hba->line[size - 1]) != NULL)
 		hba->line[--size] = '\0';

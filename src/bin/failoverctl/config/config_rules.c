@@ -110,10 +110,11 @@ tidy_line(struct config_change *change, char *at)
 	unsigned field = 0;
 	size_t len;
 
-	for (;; at += len + (at[len] == ',')) {
-		at += strspn(at, " \t");
-		len = *at == '"' ? strcspn(at + 1, "\"\n") + 1 : 0;
-		len += strcspn(at + len, " \t\n,#");
+	for (;; at += len) {
+		const char *token = at;
+
+		len = hba_next_token(&token);
+		at += token - at;
 		if (len == 0 || memchr(at, '=', len) != NULL ||
 		    (field == 0 && !is_among(at, len, keywords[0])))
 			return 0;
