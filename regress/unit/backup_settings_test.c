@@ -70,7 +70,7 @@ test_harmless(void)
 	    "max_worker_processes = 8\n");
 	configure(16);
 	expect("data_directory", "(not set)");
-	expect("archive_command", "(not set)");
+	expect("archive_command", "");
 	expect("archive_cleanup_command", "(not set)");
 	expect("recovery_end_command", "(not set)");
 	expect("listen_addresses", "");

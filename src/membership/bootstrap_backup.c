@@ -16,6 +16,7 @@
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/log.h"
+#include "postgres/private_server.h"
 
 #define UNTIL_END	"end"
 #define UNTIL_BACKUP	"immediate"
@@ -109,23 +110,12 @@ static int
 recover(const struct postgres *pg, const struct settings *settings,
     char *errmsg)
 {
-	char program[CONF_PATH_MAX], config[CONF_PATH_MAX + 16];
-	char error[ERRMSG_MAX];
-	const char *const argv[] = { program, "--single", "-D", pg->data_dir,
-	    "-c", config, "-c", "synchronous_standby_names=", "template1",
-	    NULL };
-	static const char *const env[] = {
-		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
-	};
+	char found[64], error[ERRMSG_MAX];
 
-	if (path_store(program, pg->bin_dir, "postgres", errmsg) != 0)
-		return -1;
-	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
-	return child_run(argv, env, NULL,
-	    (uint32_t)settings->clone_command_timeout_ms, NULL, 0,
-	    error) == 0 ? 0 : fail(errmsg, "recovery from the backup failed: "
-	    "%s",
-	    error);
+	if (postgres_single_user(pg, NULL, NULL,
+	    (uint32_t)settings->clone_command_timeout_ms, found, error) == 0)
+		return 0;
+	return fail(errmsg, "recovery from the backup failed: %s", error);
 }
 
 int

@@ -18,25 +18,6 @@
 #include "lib/directory.h"
 #include "lib/file.h"
 
-/*
- * Removes all PG* variables, which would override the configuration files that
- * failover-backup writes.
- */
-static void
-clean_environment(void)
-{
-	char name[128];
-	size_t i = 0, len;
-
-	while (environ[i] != NULL) {
-		len = strcspn(environ[i], "=");
-		snprintf(name, sizeof(name), "%.*s", (int)len, environ[i]);
-		if (strncmp(name, "PG", 2) != 0 || environ[i][len] != '=' ||
-		    len >= sizeof(name) || unsetenv(name) != 0)
-			i++;
-	}
-}
-
 static int
 read_cluster(struct backup_run *run)
 {
@@ -58,7 +39,8 @@ run_init(struct backup_run *run, const char *dir)
 	char path[CONF_PATH_MAX];
 
 	snprintf(run->dir, sizeof(run->dir), "%s", dir);
-	clean_environment();
+	/* PGBACKREST_* variables would override the files that this program writes. */
+	child_leave_agent();
 	if (postgres_path(path, dir, "node.conf", run->errmsg) != 0 ||
 	    conf_read(&run->conf, path, run->errmsg) != 0 ||
 	    read_cluster(run) != 0)

@@ -16,6 +16,7 @@
 #include "pgbackrest/messages.h"
 #include "postgres/postgres.h"
 #include "postgres/postgres_way_in.h"
+#include "postgres/private_server.h"
 
 #define PATH_SIZE     ((size_t)2 * CONF_PATH_MAX)
 #define WARNINGS_SIZE 16384
@@ -84,14 +85,6 @@ int64_t free_bytes(const char *path);
  * pgBackRest's warnings are always added to run->warnings.
  */
 int program_run(struct backup_run *run, const char *const *argv, char **output);
-/*
- * Starts a program in a new session, with its output in the file log.  Unless
- * it is NULL, before() is called in the child first.  Returns the PID, or -1.
- */
-pid_t program_launch(struct backup_run *run, const char *const *argv,
-    const char *log, int (*before)(const void *arg), const void *arg);
-/* Starts a program with the socket fd as its stdin and stdout. */
-pid_t program_attach(struct backup_run *run, const char *const *argv, int fd);
 
 /* Logs a one-line warning and adds it to run->warnings. */
 void warnings_add(struct backup_run *run, const char *text);

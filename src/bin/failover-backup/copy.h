@@ -109,7 +109,6 @@ int copy_redirect_links(struct restored_copy *copy);
 int copy_recover(struct restored_copy *copy, struct pgbackrest *repo,
     const json_t *plan);
 int copy_start(struct restored_copy *copy);
-bool copy_server_is_ready(const struct postgres *pg, pid_t pid);
 int copy_stop(struct restored_copy *copy);
 
 /* ---- copy_settings.c ---- */
@@ -140,8 +139,8 @@ lsn_t copy_log_position(const struct restored_copy *copy,
     uint64_t segment_bytes);
 int64_t copy_log_last_commit_us(const struct restored_copy *copy);
 /*
- * Sets errmsg and copy->blocked from the log of a server that exited.  Returns
- * -1.
+ * Completes errmsg and sets copy->blocked after the server has exited.
+ * Returns -1.
  */
 int copy_log_explain_exit(struct restored_copy *copy);
 /*
@@ -154,8 +153,8 @@ bool copy_log_fix_cause(struct restored_copy *copy);
 /* Runs pgbackrest_restore() and reports its progress. */
 int copy_restore_files(struct restored_copy *copy, struct pgbackrest *repo,
     const json_t *plan, const char *tablespaces);
-/* Reports how much WAL has been replayed, if a progress line is due. */
-void copy_report_replay(struct restored_copy *copy);
+/* Reports how much WAL a copy has replayed, if a progress line is due. */
+void copy_report_replay(void *arg);
 
 /* ---- copy_session.c ---- */
 /*

@@ -98,46 +98,14 @@ copy_log_last_commit_us(const struct restored_copy *copy)
 
 /* ---- why the server exited ---- */
 
-/*
- * Returns the rest of the first log line that contains word.  If that line ends
- * with a colon, the next line is joined to it, because pgBackRest gives the
- * cause there.
- */
-static const char *
-find_message(char *log, const char *word, int *len)
-{
-	char *at = strstr(log, word);
-	size_t end;
-
-	if (at == NULL)
-		return NULL;
-	at += strlen(word);
-	end = strcspn(at, "\n");
-	if (end > 0 && at[end] == '\n' && at[end - 1] == ':') {
-		const char *reason = at + end + strspn(at + end, "\n ");
-
-		at[end] = ' ';
-		memmove(at + end + 1, reason, strlen(reason) + 1);
-	}
-	*len = (int)strcspn(at, "\n");
-	return at;
-}
-
 int
 copy_log_explain_exit(struct restored_copy *copy)
 {
-	static const char *const words[] = { "ERROR: [",
-		"PANIC:  ", "FATAL:  " };
 	const int64_t room = free_bytes(copy->place.dir);
-	const char *message = NULL;
 	char log[TAIL_SIZE];
-	int len = 0;
-	size_t i;
 
 	copy->blocked = strstr(read_tail(copy, log), "Tablespace/CREATE: ") !=
 	    NULL;
-	for (i = 0; i < 3 && message == NULL; i++)
-		message = find_message(log, words[i], &len);
 	/*
 	 * The log is on the same disk, so a full disk may have prevented the
 	 * message.
@@ -148,10 +116,8 @@ copy_log_explain_exit(struct restored_copy *copy)
 		    "the disk of \"%s\" is full; free some space, or choose "
 		    "another location with --data-dir",
 		    copy->place.dir);
-	return fail(copy->run->errmsg,
-	    "the server of the restored copy "
-	    "exited: %s%.*s",
-	    i == 1 ? "[" : "", len, message != NULL ? message : "");
+	return run_prefix_error(copy->run,
+	    "the server of the restored copy exited");
 }
 
 /* ---- fixing the cause ---- */

@@ -93,8 +93,9 @@ copy_restore_files(struct restored_copy *copy, struct pgbackrest *repo,
 }
 
 void
-copy_report_replay(struct restored_copy *copy)
+copy_report_replay(void *arg)
 {
+	struct restored_copy *copy = arg;
 	struct replay_progress *replay = &copy->replay;
 	const uint64_t from = replay->from.value;
 	lsn_t at;

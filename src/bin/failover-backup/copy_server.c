@@ -7,69 +7,45 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "copy.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 
-#define POLL_US		10000
 #define STOP_MS		3600000
 #define AUTO_CONF_ASIDE COPY_AUTO_CONF ".restored"
-
-/*
- * Returns true if postmaster.pid says that the server has finished startup and
- * recovery.
- */
-bool
-copy_server_is_ready(const struct postgres *pg, pid_t pid)
-{
-	char text[4 * PATH_SIZE], errmsg[ERRMSG_MAX];
-
-	return file_read_text(PATH_JOIN(pg->data_dir, "postmaster.pid"), text,
-		   sizeof(text), errmsg) == 0 &&
-	    strtol(text, NULL, 10) == pid && strstr(text, "\nready ") != NULL;
-}
 
 int
 copy_start(struct restored_copy *copy)
 {
 	const struct postgres *pg = &copy->place.pg;
-	char program[PATH_BUFFER_SIZE], config[PATH_SIZE];
-	const char *const argv[] = { program, "-D", pg->data_dir, config,
-		NULL };
+	const struct private_server server = { .pg = pg,
+		.config_file = PATH_JOIN(copy->place.dir, "postgresql.conf"),
+		.log = PATH_FORMAT("%s/" COPY_LOG, copy->place.dir),
+		.process.prepare = copy->covered != NULL ?
+		    copy_cover_tablespaces :
+		    NULL,
+		.process.arg = copy,
+		.waiting = copy_report_replay,
+		.arg = copy };
 	pid_t pid = 0;
+	int result;
 
-	if (postgres_is_running(pg, &pid) && copy_server_is_ready(pg, pid))
+	if (postgres_is_running(pg, &pid) && private_server_is_ready(pg, pid))
 		return 0;
 	/* A killed run may have left the server starting or stopping. */
 	if (postgres_stop_alone(pg, STOP_MS, copy->run->errmsg) != 0 ||
 	    postgres_free_pidfile(pg, copy->run->errmsg) != 0)
 		return -1;
-	snprintf(config, sizeof(config), "%s/.s.PGSQL.%s.lock", copy->run->dir,
-	    copy->port);
-	(void)unlink(config);
-	path_format(program, "%s/%s", pg->bin_dir, "postgres");
-	snprintf(config, sizeof(config), "--config-file=%s/postgresql.conf",
-	    copy->place.dir);
-	pid = program_launch(copy->run, argv,
-	    PATH_JOIN(copy->place.dir, COPY_LOG),
-	    copy->covered != NULL ? copy_cover_tablespaces : NULL, copy);
-	if (pid == -1)
-		return -1;
-	while (!copy_server_is_ready(pg, pid)) {
-		if (waitpid(pid, NULL, WNOHANG) != 0)
-			return copy_log_explain_exit(copy);
-		copy_report_replay(copy);
-		(void)usleep(POLL_US);
-	}
-	return 0;
+	(void)unlink(PATH_FORMAT("%s/.s.PGSQL.%s.lock", copy->run->dir,
+	    copy->port));
+	result = private_server_start(server, copy->run->errmsg);
+	return result > 0 ? copy_log_explain_exit(copy) : result;
 }
 
 int

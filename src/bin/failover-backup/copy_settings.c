@@ -2,11 +2,10 @@
  * copy_settings.c - the settings that a restored copy runs with.
  *
  * The copy gets the settings of its backup, so that whatever works on the
- * database also works on the copy.  The table "exceptions" isolates the copy:
- * it must never be reached by the cluster's clients, write to the archive,
- * consume rows from subscriptions, or touch the files of the node's own server.
+ * database also works on the copy.  But it is a private server: it must never
+ * be reached by the cluster's clients, write to the archive, consume rows from
+ * subscriptions, or touch the files of the node's own server.
  */
-#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,61 +28,8 @@
 #define DEFAULT_SLOTS	   10
 #define SLOTS_MAX	   262143 /* PostgreSQL's MAX_BACKENDS */
 
-/*
- * The parameters that are not taken from the backup.  If the value is NULL, the
- * parameter keeps its default or is set by put_own().
- */
-static const struct exception {
-	const char *pattern, *value;
-} exceptions[] = {
-	/* The cluster's clients must not be able to reach the copy. */
-	{ "listen_addresses", "" },
-	{ "port", NULL },
-	{ "unix_socket_*", NULL },
-	{ "bonjour*", NULL },
-	{ "ssl*", NULL },
-	/* These files belong to the node's own server. */
-	{ "data_directory", NULL },
-	{ "config_file", NULL },
-	{ "hba_file", NULL },
-	{ "ident_file", "/dev/null" },
-	{ "external_pid_file", NULL },
-	{ "stats_temp_directory", NULL },
-	/* The copy does not archive, has no primary and has no standbys. */
-	{ "archive_*", NULL },
-	{ "restore_command", NULL },
-	{ "recovery_*", NULL },
-	{ "primary_*", NULL },
-	{ "promote_trigger_file", NULL },
-	{ "hot_standby", "off" },
-	{ "synchronous_standby_names", NULL },
-	{ "synchronized_standby_slots", NULL },
-	{ "sync_replication_slots", NULL },
-	{ "wal_keep_size", NULL },
-	/*
-	 * No background process may change the copy or contact other systems.
-	 */
-	{ "max_worker_processes", "0" },
-	{ "autovacuum", "off" },
-	{ "max_logical_replication_workers", "0" },
-	/* The huge pages are reserved for the node's own server. */
-	{ "huge_pages", "off" },
-	/* copy_log.c has to be able to parse the server log. */
-	{ "logging_collector", NULL },
-	{ "log_destination", NULL },
-	{ "log_min_messages", NULL },
-	{ "log_line_prefix", NULL },
-	{ "log_error_verbosity", NULL },
-	{ "lc_messages", "C" },
-	/* An accepted copy becomes a member, which may later need a rewind. */
-	{ "wal_log_hints", "on" },
-	/*
-	 * Accepting the copy waits for its shutdown, which starts a new WAL
-	 * file; not zeroing that file saves time.
-	 */
-	{ "wal_init_zero", "off" },
-};
-#define EXCEPTION_COUNT (sizeof(exceptions) / sizeof(exceptions[0]))
+/* Unlike other private servers, a copy does not inherit these either. */
+#define EXCEPTIONS "@(ssl*|archive_*|wal_keep_size|log_line_prefix)"
 
 /*
  * These parameters limit the number of subscriptions; the second is new in
@@ -93,12 +39,6 @@ static const char *const origin_limits[] = { "max_replication_slots",
 	"max_active_replication_origins" };
 
 /* ---- a set of settings: a JSON object, whose values need not be UTF-8 ---- */
-
-static void
-set_text(json_t *settings, const char *name, const char *value)
-{
-	json_object_set_new(settings, name, json_string_nocheck(value));
-}
 
 static void
 set_number(json_t *settings, const char *name, long long value,
@@ -124,16 +64,10 @@ static bool
 collect_file(json_t *settings, const struct postgres *pg, const char *file)
 {
 	const char *path = PATH_JOIN(pg->data_dir, file);
-	const char *name;
-	json_t *value;
-	void *next;
 
 	postgres_read_settings(settings, path, pg->owned_file);
-	for (size_t i = 0; i < EXCEPTION_COUNT; i++)
-		json_object_foreach_safe(settings, next, name, value)
-			if (fnmatch(exceptions[i].pattern, name, 0) == 0 &&
-			    !RULE_OFF("backup-copy-harmless"))
-				json_object_del(settings, name);
+	if (!RULE_OFF("backup-copy-harmless"))
+		private_server_drop_settings(settings, EXCEPTIONS);
 	return access(path, R_OK) == 0;
 }
 
@@ -193,7 +127,7 @@ set_libraries(json_t *settings, json_t *names)
 		text_join(list, sizeof(list), ",", "%s%s%s", quote, name,
 		    quote);
 	}
-	set_text(settings, LIBRARIES, list);
+	private_server_set(settings, LIBRARIES, list);
 }
 
 /* An extension that was created after the backup needs its library too. */
@@ -347,17 +281,17 @@ put_target(json_t *own, const json_t *plan)
 	const char *kind = planned.kind;
 
 	if (planned.target_timeline == 0)
-		set_text(own, "recovery_target_timeline", "current");
+		private_server_set(own, "recovery_target_timeline", "current");
 	else
 		set_number(own, "recovery_target_timeline",
 		    planned.target_timeline, "");
-	set_text(own, "recovery_target_action", "promote");
-	set_text(own, "recovery_target_inclusive",
+	private_server_set(own, "recovery_target_action", "promote");
+	private_server_set(own, "recovery_target_inclusive",
 	    strcmp(kind, "before") == 0 ? "off" : "on");
 	if (strcmp(kind, "immediate") == 0)
-		set_text(own, "recovery_target", kind);
+		private_server_set(own, "recovery_target", kind);
 	else if (strcmp(kind, "end") != 0)
-		set_text(own,
+		private_server_set(own,
 		    strcmp(kind, "time") == 0 ? "recovery_target_time" :
 						"recovery_target_lsn",
 		    planned.value);
@@ -368,16 +302,20 @@ put_own(json_t *own, const struct restored_copy *copy)
 {
 	char path[PATH_BUFFER_SIZE];
 
-	for (size_t i = 0; i < EXCEPTION_COUNT; i++)
-		if (exceptions[i].value != NULL)
-			set_text(own, exceptions[i].pattern,
-			    exceptions[i].value);
-	set_text(own, "hba_file",
+	json_object_update_new(own,
+	    private_server_settings(copy->place.pg.major));
+	private_server_set(own, "hot_standby", "off");
+	/* An accepted copy becomes a member, which may later need a rewind. */
+	private_server_set(own, "wal_log_hints", "on");
+	/* Accepting the copy waits for its shutdown, which starts a new WAL file. */
+	private_server_set(own, "wal_init_zero", "off");
+	private_server_set(own, "ident_file", "/dev/null");
+	private_server_set(own, "hba_file",
 	    path_format(path, "%s/%s", copy->place.dir, "pg_hba.conf"));
 	snprintf(path, sizeof(path), "\"%s\"", copy->run->dir);
-	set_text(own, "unix_socket_directories", path);
-	set_text(own, "port", copy->port);
-	set_text(own, "archive_mode", copy->keeps_wal ? "on" : "off");
+	private_server_set(own, "unix_socket_directories", path);
+	private_server_set(own, "port", copy->port);
+	private_server_set(own, "archive_mode", copy->keeps_wal ? "on" : "off");
 }
 
 int
@@ -395,7 +333,7 @@ copy_settings_write(struct restored_copy *copy, const char *restore_command,
 	if (all == NULL)
 		return fail(errmsg, "out of memory");
 	put_own(all, copy);
-	set_text(all, "restore_command", restore_command);
+	private_server_set(all, "restore_command", restore_command);
 	put_target(all, plan);
 	result = write_settings(all,
 	    PATH_JOIN(copy->place.dir, "postgresql.conf"), errmsg);

@@ -67,21 +67,6 @@ serve_agent(struct backup_run *run, const char *dir)
 	return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-/*
- * The agent is protected from the OOM killer, but the server of a restored copy
- * must not inherit that protection.
- */
-static void
-reset_oom_score(void)
-{
-	FILE *file = fopen("/proc/self/oom_score_adj", "we");
-
-	if (file != NULL) {
-		fputs("0\n", file);
-		(void)fclose(file);
-	}
-}
-
 static int
 usage(FILE *out, int status)
 {
@@ -100,7 +85,6 @@ main(int argc, char **argv)
 
 	(void)signal(SIGPIPE, SIG_IGN);
 	(void)umask(077);
-	reset_oom_score();
 	if (name != NULL && strcmp(name, "/ssh") == 0 && argc > 2) {
 		if (run_init(&run, PATH_PARENT(argv[0])) == 0 &&
 		    remote_call(&run, argv[argc - 2], argv[argc - 1]) == 0)

@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "copy.h"
@@ -19,7 +18,6 @@
 #include "lib/file.h"
 #include "new_cluster.h"
 
-#define POLL_US	    10000
 #define STOP_MS	    3600000
 #define DEBIAN_DATA "/var/lib/postgresql/"
 
@@ -28,20 +26,12 @@
 static bool
 has_programs(struct backup_run *run, unsigned major)
 {
-	char program[PATH_BUFFER_SIZE], *output = NULL;
-	const char *const argv[] = { program, "--version", NULL },
-			  *number = NULL;
-	bool found;
+	char bin_dir[CONF_PATH_MAX], version[32];
 
-	if (run->conf.bin_dir[0] == '\0' &&
-	    layout_find_programs("", major, program))
-		return true;
-	path_format(program, "%s/%s", run->pg.bin_dir, "postgres");
-	if (program_run(run, argv, &output) == 0)
-		number = strstr(output, ") ");
-	found = number != NULL && strtoul(number + 1, NULL, 10) == major;
-	free(output);
-	return found;
+	return (run->conf.bin_dir[0] == '\0' &&
+		   layout_find_programs("", major, bin_dir)) ||
+	    postgres_program_version(run->pg.bin_dir, version, run->errmsg) ==
+	    major;
 }
 
 int
@@ -131,72 +121,44 @@ new_cluster_check_tablespaces(struct pgbackrest *repo, const char *label)
 
 /* ---- after the restore ---- */
 
-/*
- * For an invalid setting, the first LOG line is more informative than the FATAL
- * line.
- */
-static int
-explain_failed_start(struct backup_run *run, const char *log)
-{
-	const char *reason = NULL;
-	char hint[ERRMSG_MAX], *text = NULL;
-
-	if (file_load(log, &text, run->errmsg) != 0)
-		return -1;
-	reason = strstr(text,
-	    strstr(text, "contains errors") != NULL ? "LOG:  " :
-		strstr(text, "PANIC:  ") != NULL    ? "PANIC:  " :
-						      "FATAL:  ");
-	reason = reason != NULL ? strchr(reason, ':') + strlen(":  ") : text;
-	fail(hint,
-	    "Provide what is missing, or change the setting in \"%s\" or in "
-	    "the .conf files of the data directory. Then run the same command "
-	    "again; the restored data will be reused.",
-	    run->pg.config_file);
-	run_fail_hint(run, hint,
-	    "the database is restored, but PostgreSQL cannot start with its "
-	    "configuration on this host: %.*s",
-	    (int)strcspn(reason, "\n"), reason);
-	free(text);
-	return -1;
-}
-
 json_t *
 verb_try_start(struct backup_run *run)
 {
-	char program[PATH_BUFFER_SIZE], config[PATH_SIZE], sockets[PATH_SIZE];
-	char hba[PATH_SIZE], rules[CONF_PATH_MAX], log[CONF_PATH_MAX];
-	const char *const argv[] = { program, "-D", run->pg.data_dir, config,
-		hba, sockets, "-p", RESTORED_PORT,
-		"--listen_addresses=", "--archive_mode=off",
-		"--wal_level=replica", "--wal_log_hints=on",
-		"--max_worker_processes=0",
-		"--max_logical_replication_workers=0", "--autovacuum=off",
-		"--logging_collector=off", "--log_destination=stderr",
-		"--lc_messages=C", NULL };
-	pid_t pid;
+	char rules[CONF_PATH_MAX], log[CONF_PATH_MAX], hint[ERRMSG_MAX];
+	struct private_server server = {
+		.pg = &run->pg, .config_file = run->pg.config_file, .log = log
+	};
+	json_t *own;
+	int result;
 
 	if (run_scratch(run, "pg_hba.conf", rules) != 0 ||
 	    run_scratch(run, COPY_LOG, log) != 0 ||
 	    file_write_text(rules, "local all all reject\n", run->errmsg) != 0)
 		return NULL;
-	path_format(program, "%s/%s", run->pg.bin_dir, "postgres");
-	snprintf(config, sizeof(config), "--config_file=%s",
+	own = server.overrides = private_server_settings(run->pg.major);
+	/* The test has to show if this host lacks the huge pages. */
+	json_object_del(own, "huge_pages");
+	private_server_set(own, "hba_file", rules);
+	private_server_set(own, "unix_socket_directories",
+	    PATH_FORMAT("\"%s\"", run->dir));
+	private_server_set(own, "port", RESTORED_PORT);
+	private_server_set(own, "archive_mode", "off");
+	private_server_set(own, "wal_level", "replica");
+	private_server_set(own, "wal_log_hints", "on");
+	result = private_server_start(server, run->errmsg);
+	json_decref(own);
+	fail(hint,
+	    "Provide what is missing, or change the setting in \"%s\" or in "
+	    "the .conf files of the data directory. Then run the same command "
+	    "again; the restored data will be reused.",
 	    run->pg.config_file);
-	snprintf(hba, sizeof(hba), "--hba_file=%s", rules);
-	snprintf(sockets, sizeof(sockets), "--unix_socket_directories=\"%s\"",
-	    run->dir);
-	pid = program_launch(run, argv, log, NULL, NULL);
-	if (pid == -1)
-		return NULL;
-	while (!copy_server_is_ready(&run->pg, pid)) {
-		if (waitpid(pid, NULL, WNOHANG) != 0) {
-			(void)explain_failed_start(run, log);
-			return NULL;
-		}
-		(void)usleep(POLL_US);
-	}
-	return postgres_stop_alone(&run->pg, STOP_MS, run->errmsg) == 0 ?
+	if (result > 0)
+		run_fail_hint(run, hint,
+		    "the database is restored, but PostgreSQL cannot start "
+		    "with its configuration on this host: %s",
+		    run->errmsg);
+	return result == 0 &&
+		postgres_stop_alone(&run->pg, STOP_MS, run->errmsg) == 0 ?
 	    json_object() :
 	    NULL;
 }

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "channel.h"
@@ -101,7 +100,9 @@ start_remote(struct backup_run *run, char *command, int fd)
 	    strcmp(name, ":remote") != 0)
 		return fail(run->errmsg,
 		    "the requested command is not a pgBackRest remote command");
-	return program_attach(run, argv, fd);
+	return child_spawn(&(struct child_process){ .argv = argv,
+			       .fds = { fd, fd, STDERR_FILENO } },
+	    run->errmsg);
 }
 
 static int
@@ -130,7 +131,7 @@ serve_remote(struct backup_run *run)
 	 * alarm ends this process, and with it the process group.
 	 */
 	(void)alarm(2);
-	(void)waitpid(pid, NULL, 0);
+	(void)child_wait(pid);
 	run_end(run);
 	return 0;
 }

@@ -46,34 +46,14 @@ static const struct {
 	    UPGRADING_SWITCHED },
 };
 
-/*
- * PostgreSQL's programs must print English, and must not take a host or an
- * option from the agent's environment.  They must not inherit the agent's
- * protection from the OOM killer or its socket to systemd either.
- */
+/* PostgreSQL's programs must print English. */
 static void
 isolate(void)
 {
-	FILE *score = fopen("/proc/self/oom_score_adj", "we");
-	char name[128];
-
-	for (size_t i = 0; environ[i] != NULL;) {
-		const char *entry = environ[i];
-
-		snprintf(name, sizeof(name), "%.*s", (int)strcspn(entry, "="),
-		    entry);
-		if (strncmp(name, "PG", 2) != 0 || unsetenv(name) != 0 ||
-		    environ[i] == entry)
-			i++;
-	}
-	(void)unsetenv("NOTIFY_SOCKET");
+	child_leave_agent();
 	(void)unsetenv("LC_ALL");
 	(void)unsetenv("LANGUAGE");
 	(void)setenv("LC_MESSAGES", "C", 1);
-	if (score != NULL) {
-		fputs("0\n", score);
-		(void)fclose(score);
-	}
 }
 
 /* New files get the group access that the data directory has, or none. */

@@ -229,7 +229,7 @@ identify_remains(struct upgrade_run *run, struct upgrade_side *from)
 	from->major = run->request.previous_major;
 	if (!upgrade_renumber_path(run->pg.data_dir, from->major,
 		run->request.major, path) &&
-	    strtoul(programs_version(run->pg.bin_dir, version), NULL, 10) ==
+	    postgres_program_version(run->pg.bin_dir, version, run->errmsg) ==
 		run->request.major)
 		from->major = run->request.major;
 	return 0;

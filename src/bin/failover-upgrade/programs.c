@@ -5,21 +5,16 @@
  * children.  A later run can therefore tell when all of them have exited.
  */
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "host/layout.h"
 #include "lib/file.h"
 #include "upgrade_run.h"
 
-#define VERSION_MS   30000
 #define LOG_TAIL_MAX (4L * 1024 * 1024)
 
 const char *
@@ -49,20 +44,6 @@ path_make(struct upgrade_run *run, const char *path)
 
 /* ---- finding the programs ---- */
 
-const char *
-programs_version(const char *bin_dir, char version[32])
-{
-	char output[256], errmsg[ERRMSG_MAX];
-	const char *const argv[] = { PATH_JOIN(bin_dir, "postgres"), "-V",
-		NULL };
-
-	version[0] = '\0';
-	if (child_run(argv, (const char *const *)environ, NULL, VERSION_MS,
-		output, sizeof(output), errmsg) == 0)
-		(void)sscanf(output, "postgres (PostgreSQL) %31s", version);
-	return version;
-}
-
 static int
 check_programs(struct upgrade_run *run, const struct upgrade_side *to)
 {
@@ -75,7 +56,7 @@ check_programs(struct upgrade_run *run, const struct upgrade_side *to)
 		if (access(path_format(path, "%s/%s", to->bin_dir, names[i]),
 			X_OK) != 0)
 			return file_fail(run->errmsg, "find program", path);
-	if (strtoul(programs_version(to->bin_dir, version), NULL, 10) ==
+	if (postgres_program_version(to->bin_dir, version, run->errmsg) ==
 	    to->major)
 		return 0;
 	if (version[0] == '\0')
@@ -108,96 +89,33 @@ programs_find(struct upgrade_run *run)
 
 /* ---- running them ---- */
 
-static void __attribute__((noreturn))
-execute_child(const struct upgrade_run *run, const char *program,
-    const char *const *argv, const char *log, bool is_server)
-{
-	const int in = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	const int out = open(log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
-	    0600);
-	const char *words[64] = { program };
-
-	if (is_server)
-		(void)setsid();
-	else {
-		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-		(void)fcntl(run->lock_fd, F_SETFD, 0);
-	}
-	(void)signal(SIGPIPE, SIG_DFL);
-	for (size_t i = 1; argv[i] != NULL && i < 63; i++)
-		words[i] = argv[i];
-	if (dup2(in, STDIN_FILENO) >= 0 && dup2(out, STDOUT_FILENO) >= 0 &&
-	    dup2(out, STDERR_FILENO) >= 0 && chdir(PATH_PARENT(log)) == 0)
-		execv(program, (char *const *)(void *)words);
-	perror(program);
-	_exit(EXIT_FAILURE);
-}
-
-pid_t
-programs_launch(struct upgrade_run *run, const char *bin_dir,
-    const char *const *argv, const char *log, bool is_server)
-{
-	const pid_t pid = fork();
-
-	if (pid == 0)
-		execute_child(run, PATH_JOIN(bin_dir, argv[0]), argv, log,
-		    is_server);
-	if (pid < 0)
-		return file_fail(run->errmsg, "start program", argv[0]);
-	return pid;
-}
-
 char *
 programs_read_log(const char *log)
 {
-	const int fd = open(log, O_RDONLY | O_CLOEXEC);
-	const off_t size = fd >= 0 ? lseek(fd, 0, SEEK_END) : -1;
-	const off_t len = size > LOG_TAIL_MAX ? LOG_TAIL_MAX : size;
-	char *text = len >= 0 ? calloc(1, (size_t)len + 1) : NULL;
-
-	if (text != NULL && pread(fd, text, (size_t)len, size - len) < 0)
-		text[0] = '\0';
-	if (fd >= 0)
-		(void)close(fd);
-	return text;
-}
-
-/* Returns the first line that names an error, or else the last line. */
-static const char *
-find_reason(char *text)
-{
-	const char *last = "", *line;
-
-	while ((line = strsep(&text, "\n")) != NULL) {
-		if (strstr(line, "error:") != NULL ||
-		    strstr(line, "FATAL:") != NULL)
-			return line;
-		if (line[0] != '\0')
-			last = line;
-	}
-	return last;
+	return child_read_log(log, 0, LOG_TAIL_MAX);
 }
 
 int
 programs_run(struct upgrade_run *run, const char *bin_dir,
     const char *const *argv, const char *log)
 {
-	const pid_t pid = programs_launch(run, bin_dir, argv, log, false);
-	int status = -1;
-	char *text;
+	const char *words[64] = { PATH_JOIN(bin_dir, argv[0]) };
+	char directory[CONF_PATH_MAX], reason[ERRMSG_MAX];
+	const struct child_process process = { .argv = words,
+		.directory = directory,
+		.kept_fd = run->lock_fd,
+		.dies_with_caller = true };
+	int status;
 
-	if (pid < 0)
-		return -1;
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		continue;
-	if (status == 0)
-		return 0;
-	text = programs_read_log(log);
-	if (WIFSIGNALED(status))
-		fail(run->errmsg, "%s was terminated by signal %d", argv[0],
-		    WTERMSIG(status));
-	else
-		fail(run->errmsg, "%s failed: %s", argv[0], find_reason(text));
-	free(text);
-	return -1;
+	for (size_t i = 1; argv[i] != NULL && i < 63; i++)
+		words[i] = argv[i];
+	file_directory_of(log, directory, sizeof(directory));
+	status = child_wait(child_spawn_logged(process, log, run->errmsg));
+	if (status <= 0)
+		return status;
+	if (status > CHILD_SIGNAL_STATUS)
+		return fail(run->errmsg, "%s was terminated by signal %d",
+		    argv[0], status - CHILD_SIGNAL_STATUS);
+	return fail(run->errmsg, "%s failed: %s", argv[0],
+	    child_log_reason(log, 0, reason));
 }

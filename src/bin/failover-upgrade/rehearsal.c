@@ -288,14 +288,14 @@ static void
 print_result(const struct upgrade_run *run, const struct cluster_pair *pair,
     int64_t upgrade_ms)
 {
-	char from[32], to[32];
+	char from[32], to[32], ignored[ERRMSG_MAX];
 
-	finding_print(json_pack("{s:s,s:s,s:I,s:o,s:o,s:o}", "from",
-	    programs_version(run->marker.from.bin_dir, from), "to",
-	    programs_version(run->marker.to.bin_dir, to), "upgrade_ms",
-	    (json_int_t)upgrade_ms, "directory", control_text(pair->dir),
-	    "socket", control_text(pair->socket_dir), "superuser",
-	    control_text(pair->superuser)));
+	(void)postgres_program_version(run->marker.from.bin_dir, from, ignored);
+	(void)postgres_program_version(run->marker.to.bin_dir, to, ignored);
+	finding_print(json_pack("{s:s,s:s,s:I,s:o,s:o,s:o}", "from", from, "to",
+	    to, "upgrade_ms", (json_int_t)upgrade_ms, "directory",
+	    control_text(pair->dir), "socket", control_text(pair->socket_dir),
+	    "superuser", control_text(pair->superuser)));
 }
 
 /* Every failure is reported as an obstacle, so the result is always 0. */

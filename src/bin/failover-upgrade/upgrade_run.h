@@ -13,6 +13,7 @@
 #include "lib/fail.h"
 #include "postgres/postgres.h"
 #include "postgres/postgres_way_in.h"
+#include "postgres/private_server.h"
 #include "upgrade/upgrade_marker.h"
 #include "upgrade/upgrade_programs.h"
 #include "upgrade/upgrade_request.h"
@@ -54,15 +55,7 @@ struct cluster_pair {
 /* ---- programs.c ---- */
 /* Sets marker.to.bin_dir, and the value for failoverd.conf. */
 int programs_find(struct upgrade_run *run);
-/* Returns the version that "postgres -V" prints, such as "18.6", or "". */
-const char *programs_version(const char *bin_dir, char version[32]);
-/*
- * Starts a program of bin_dir, which argv[0] names, in the directory of its log.
- * A server is detached, so that it outlives this process.  Returns the pid.
- */
-pid_t programs_launch(struct upgrade_run *run, const char *bin_dir,
-    const char *const *argv, const char *log, bool is_server);
-/* Runs such a program to its end.  The error includes the end of the log. */
+/* Runs a program of bin_dir, which argv[0] names, in the directory of its log. */
 int programs_run(struct upgrade_run *run, const char *bin_dir,
     const char *const *argv, const char *log);
 /* Returns the end of a log as text that the caller frees, or NULL. */
@@ -111,7 +104,7 @@ void settings_check_files(struct upgrade_run *run);
 /* Edits the node's configuration files for the other version. */
 int settings_convert(struct upgrade_run *run);
 
-/* ---- private_server.c ---- */
+/* ---- servers.c ---- */
 enum server_use {
 	SERVER_ISOLATED,    /* only this program connects, through a socket */
 	SERVER_USERS_FILES, /* the same, but it loads the user's rules and TLS */

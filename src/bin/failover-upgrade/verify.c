@@ -102,7 +102,7 @@ check_data(struct upgrade_run *run, struct postgres_control *control)
 		    "the data directory belongs to another database system");
 	if (postgres_set_standby(pg, true, run->errmsg) != 0)
 		return -1;
-	if (strtoul(programs_version(pg->bin_dir, version), NULL, 10) !=
+	if (postgres_program_version(pg->bin_dir, version, run->errmsg) !=
 	    pg->major)
 		return fail(run->errmsg,
 		    "program \"%s/postgres\" does not run, or is of another "

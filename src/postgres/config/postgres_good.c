@@ -179,13 +179,11 @@ int
 postgres_test_conf(const struct postgres *pg, const char *config_file,
     unsigned timeout_ms, char *errmsg)
 {
-	static const char *const env[] = { "LC_ALL=C",
-		"PATH=/usr/local/bin:/usr/bin:/bin", NULL };
 	const char *const argv[] = { PATH_JOIN(pg->bin_dir, "postgres"), "-D",
 		pg->data_dir, "-c", PATH_FORMAT("config_file=%s", config_file),
 		"-C", "data_directory", NULL };
 	char errors[OUTPUT_MAX];
-	const int result = child_run_with_stderr(argv, env, NULL, timeout_ms,
+	const int result = child_run_with_stderr(argv, NULL, NULL, timeout_ms,
 	    NULL, 0, errors, sizeof(errors), errmsg);
 
 	if (result > 0 && errors[0] != '\0')

@@ -9,10 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/child.h"
 #include "lib/directory.h"
 #include "lib/log.h"
 #include "postgres/postgres_way_in.h"
+#include "postgres/private_server.h"
 #include "postgres_startable.h"
 #include "takeover/manager.h"
 
@@ -20,36 +20,27 @@
 
 /*
  * Drops the role that standbys connect as.  The role may have privileges in
- * postgres and in template1, and can be dropped only when both are revoked.
+ * every database that an agent has used, so each round names the next one.
  */
 static void
 drop_replication_role(const struct postgres *pg)
 {
-	static const char *const databases[] = { "postgres", "template1" };
-	static const char *const env[] = { "PATH=/usr/local/bin:/usr/bin:/bin",
-		"LC_ALL=C", NULL };
-	char program[CONF_PATH_MAX + 16], config[CONF_PATH_MAX + 16];
-	const char *argv[] = { program, "--single", "-D", pg->data_dir, "-c",
-		config, "-c", "synchronous_standby_names=", "-c",
-		"default_transaction_read_only=off", "-c", "exit_on_error=off",
-		NULL, NULL };
-	char errmsg[ERRMSG_MAX];
-	size_t i;
+	static const char sql[] =
+	    "DROP OWNED BY " REPLICATION_ROLE
+	    "\n"
+	    "SELECT datname AS found FROM pg_shdepend JOIN pg_database d ON "
+	    "d.oid = dbid WHERE refobjid = to_regrole('" REPLICATION_ROLE
+	    "') ORDER BY d.oid\n"
+	    "DROP ROLE IF EXISTS " REPLICATION_ROLE "\n";
+	char database[64], next[64] = "", errmsg[ERRMSG_MAX];
 
-	snprintf(program, sizeof(program), "%s/postgres", pg->bin_dir);
-	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
-	for (i = 0; i < sizeof(databases) / sizeof(databases[0]); i++) {
-		argv[sizeof(argv) / sizeof(argv[0]) - 2] = databases[i];
-		/*
-		 * A failure is only logged: a missing database has no
-		 * privileges to revoke.
-		 */
-		if (child_run(argv, env,
-			"DROP OWNED BY " REPLICATION_ROLE
-			"\nDROP ROLE IF EXISTS " REPLICATION_ROLE "\n",
-			SINGLE_MS, NULL, 0, errmsg) != 0)
+	do {
+		memcpy(database, next, sizeof(database));
+		if (postgres_single_user(pg,
+			database[0] != '\0' ? database : NULL, sql, SINGLE_MS,
+			next, errmsg) != 0)
 			log_info("stop", "%s", errmsg);
-	}
+	} while (next[0] != '\0' && strcmp(next, database) != 0);
 }
 
 /*

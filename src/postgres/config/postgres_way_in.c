@@ -22,17 +22,13 @@
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-#include "lib/tunables.h"
+#include "postgres/private_server.h"
 
 #define SINGLE_USER_MS	60000
 #define DESCRIBE_MS	5000
 #define DIRECTORIES_MAX 4096 /* longest value of unix_socket_directories */
 #define WAY_IN_FILE	"way_in.conf"
 #define SOCKET_NAME_LEN sizeof("/.s.PGSQL.65535.lock")
-
-static const char *const plain_env[] = { "LC_ALL=C",
-	"PATH=/usr/local/bin:/usr/bin:/bin", TUNABLES "=" TUNABLES_NO_REP_MOVSB,
-	NULL };
 
 /* --- The socket ----------------------------------------------------------- */
 
@@ -87,7 +83,7 @@ built_in_directories(const struct postgres *pg, char *value, size_t size)
 	value[0] = '\0';
 	if (output != NULL &&
 	    postgres_path(program, pg->bin_dir, "postgres", errmsg) == 0 &&
-	    child_run(argv, plain_env, NULL, DESCRIBE_MS, output, output_size,
+	    child_run(argv, NULL, NULL, DESCRIBE_MS, output, output_size,
 		errmsg) == 0 &&
 	    (at = strstr(output, name)) != NULL) {
 		/* The columns are name, context, group, type and value. */
@@ -172,33 +168,18 @@ postgres_make_agent_role(const struct postgres *pg, bool wanted, char *errmsg)
 	 */
 	static const char make[] = AGENT_ROLE_CREATE
 	    "\n" AGENT_ROLE_ALTER
-	    "\nSELECT 'role ' || count(*) AS found FROM pg_roles"
+	    "\nSELECT count(*) AS found FROM pg_roles"
 	    " WHERE rolname = '" AGENT_ROLE "' AND rolsuper\n";
-	static const char drop[] =
-	    "DROP ROLE IF EXISTS " AGENT_ROLE
-	    "\nSELECT 'role ' || count(*) AS found FROM pg_roles"
-	    " WHERE rolname = '" AGENT_ROLE "'\n";
-	char program[CONF_PATH_MAX], config[CONF_PATH_MAX + 16];
-	char output[8192], errors[8192];
-	const char *const argv[] = { program, "--single", "-D", pg->data_dir,
-		"-c", config, "-c", "synchronous_standby_names=", "-c",
-		"default_transaction_read_only=off", "-c",
-		"default_transaction_isolation=read committed", "-c",
-		"search_path=pg_catalog", "-c",
-		"session_preload_libraries=", "-c",
-		"local_preload_libraries=", "-c", "log_statement=none", "-c",
-		"exit_on_error=off", "-c", "statement_timeout=0", "template1",
-		NULL };
+	static const char drop[] = "DROP ROLE IF EXISTS " AGENT_ROLE
+				   "\nSELECT count(*) AS found FROM pg_roles"
+				   " WHERE rolname = '" AGENT_ROLE "'\n";
+	char found[64], errors[ERRMSG_MAX];
 
-	if (postgres_check_stopped(pg, errmsg) != 0 ||
-	    postgres_path(program, pg->bin_dir, "postgres", errmsg) != 0)
+	if (postgres_check_stopped(pg, errmsg) != 0)
 		return -1;
-	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
-	if (child_run_with_stderr(argv, plain_env, wanted ? make : drop,
-		SINGLE_USER_MS, output, sizeof(output), errors, sizeof(errors),
-		errmsg) != 0)
-		return -1;
-	if (strstr(output, wanted ? "\"role 1\"" : "\"role 0\"") == NULL)
+	if (postgres_single_user(pg, NULL, wanted ? make : drop, SINGLE_USER_MS,
+		found, errors) != 0 ||
+	    strcmp(found, wanted ? "1" : "0") != 0)
 		return fail(errmsg,
 		    "could not %s role \"%s\" in a single-user session: %s",
 		    wanted ? "create" : "drop", AGENT_ROLE, errors);
