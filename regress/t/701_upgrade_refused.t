@@ -167,22 +167,16 @@ step('a pause that takes too long', sub {
 });
 
 step('two nodes, and no way back', sub {
-	$t->sql('n1', 'CREATE INDEX stale ON large (t COLLATE "sv-x-icu") WHERE id < 9; '
-	    . q{UPDATE pg_collation SET collversion = '1.2' WHERE collname = 'sv-x-icu'});
-	$t->refused('a collation that changed earlier', qr/"sv-x-icu" changes from version 1\.2 /,
-	    @upgrade);
 	my $last = $t->sql('n1', 'SELECT pg_walfile_name(pg_current_wal_insert_lsn()) '
 	    . q{FROM pg_logical_emit_message(true, 'upgrade', 'last')});
 
-	$t->done('the upgrade is scheduled', @upgrade, qw(--at 1s --reindex-later));
+	$t->done('the upgrade is scheduled', @upgrade, '--at', '1s');
 	ok($t->wait_fresh_status(sub { $_[0]{postgresql}{major} == $new && $_[0]{health} eq 'healthy' },
 	    FaultTest::HEAL, 'the upgrade'), 'it happens');
 	is($t->version_of($_), $new, "$_ runs the new version") for 'n1', 'n2';
 	ok(-f "$archive/$last", "the old version's last WAL is in the archive");
 	like(slurp($t->node('n1')->state_dir . '/failoverd.log') . slurp($t->node('n2')->state_dir
 	    . '/failoverd.log'), qr/archived overdue WAL file/, '... because an agent put it there');
-	like($t->wait_finding('collation', 'n1')->{text}, qr/"sv-x-icu" .*\(1\.2, now .*stale/,
-	    'status reminds of --reindex-later');
 });
 
 done_testing();

@@ -134,15 +134,23 @@ obstacles_revoke_grants(struct upgrade_run *run, PGconn *conn)
 /* This file in the state directory has the versions until they are restored. */
 #define VERSIONS_NAME "collations"
 /* Identifies a collation in both clusters, whatever the encoding of its name. */
-#define SQL_KEY(name)                                                          \
-	"hashtextextended(current_database() || " name ", 0)::text"
+#define SQL_KEY "hashtextextended(current_database() || id, 0)::text"
+#define SQL_RESTORE                                                            \
+	"WITH noted AS (SELECT id, %s::jsonb ->> " SQL_KEY                     \
+	" AS version"                                                          \
+	"  FROM (SELECT oid::regcollation FROM pg_collation) c (id)),"         \
+	" d AS (UPDATE pg_database SET datcollversion = version FROM noted"    \
+	"  WHERE id::oid = 100 AND datname = current_database()"               \
+	"   AND datcollversion <> version)"                                    \
+	" UPDATE pg_collation SET collversion = version FROM noted"            \
+	"  WHERE id::oid = oid AND collversion <> version"
 
 static const char *
 sql_collations(PGconn *conn)
 {
 	return COLLATIONS_QUERY(PQserverVersion(conn) / 10000,
 	    "SELECT id, actual, indexes, example, coalesce(recorded, "
-	    "actual), " SQL_KEY("id") " FROM collations WHERE indexes > 0");
+	    "actual), " SQL_KEY " FROM collations WHERE indexes > 0");
 }
 
 /* Remembers the version that the indexes were built with. */
@@ -182,10 +190,6 @@ collations_note(struct upgrade_run *run, PGconn *conn)
 int
 collations_restore(struct upgrade_run *run, PGconn *conn)
 {
-	static const char of_database[] =
-	    ", d AS (UPDATE pg_database SET datcollversion = value FROM noted"
-	    " WHERE datname = current_database() AND datcollversion <> value"
-	    " AND key = " SQL_KEY("100::regcollation") ")";
 	char path[LONG_PATH_MAX], *text = NULL, *literal, *sql;
 	int result = postgres_file_read(path_join(path, run->conf.state_dir,
 					    VERSIONS_NAME),
@@ -194,14 +198,7 @@ collations_restore(struct upgrade_run *run, PGconn *conn)
 	if (result != 0)
 		return result > 0 ? 0 : -1;
 	literal = PQescapeLiteral(conn, text, strlen(text));
-	if (literal == NULL ||
-	    asprintf(&sql,
-		"WITH noted AS (SELECT * FROM json_each_text(%s))%s"
-		" UPDATE pg_collation SET collversion = value FROM noted"
-		" WHERE collversion <> value AND key = " SQL_KEY(
-		    "oid::regcollation"),
-		literal,
-		PQserverVersion(conn) >= 150000 ? of_database : "") < 0)
+	if (literal == NULL || asprintf(&sql, SQL_RESTORE, literal) < 0)
 		sql = NULL;
 	result = sql != NULL ?
 	    session_each_database(run, conn, sql, NULL, NULL) :
