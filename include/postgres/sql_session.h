@@ -21,7 +21,8 @@ struct sql_target {
 	const char *host, *port, *user, *password, *passfile;
 	/* NULL chooses a database, because "postgres" may be dropped or closed. */
 	const char *database;
-	bool is_named;		 /* conninfo names the database to try first */
+	/* conninfo names the database to try first, and PGOPTIONS counts. */
+	bool is_from_agent;
 	const char *replication; /* "true" or "database" */
 	/* NULL converts nothing: names of files and databases have no encoding. */
 	const char *encoding;

@@ -9,14 +9,6 @@
 #define FAILOVERD_UNTOUCHED_H
 
 #include <stdbool.h>
-#include <stddef.h>
-
-/*
- * Runs a PostgreSQL program without a shell.  Returns its exit status, or -1
- * with errmsg.  out receives the program's output, NUL-terminated.
- */
-typedef int untouched_run_fn(const char *const argv[], char *out, size_t size,
-    char *errmsg);
 
 /*
  * Returns true if data_dir has only the three default databases and the
@@ -26,6 +18,6 @@ typedef int untouched_run_fn(const char *const argv[], char *out, size_t size,
  * queried as superuser over its socket.  Nothing is changed.  [worker]
  */
 bool untouched_look(const char *data_dir, const char *bin_dir,
-    const char *superuser, untouched_run_fn *run, char *why);
+    const char *superuser, char *why);
 
 #endif

@@ -185,7 +185,18 @@ none('no header declares what a later folder defines',
 my @reserved = (
 	[ 'opendir|fdopendir|scandir|n?ftw|fts_open|glob', 'lib/directory.c' ],
 	[ 'statvfs', 'lib/file_read.c' ],
-	[ 'popen|system' ],
+	[ 'popen|system|uv_spawn' ],
+	# The guard uses no other folder, and process 1 forks without an exec.
+	[ 'v?fork', qw(lib/child_process.c guard/failover-guard.c
+	    guard/guard_start.c bin/failoverd/process_one.c) ],
+	[ 'posix_spawnp?', 'execute/fence/guard_link.c' ],
+	# All but the first poll several connections at once.
+	[ 'PQ(?:connect(?:db|Start|Poll)|ping|setdb|reset)\w*',
+	    qw(postgres/sql_session.c postgres/sql/probe_session.c
+	    postgres/config/postgres_tls_handshake.c clients/pooler_console.c) ],
+	# These fetch files as binary results.
+	[ 'PQexec\w*', qw(bin/failover-copy/failover-copy.c
+	    bin/failover-upgrade/fetch_catalogs.c) ],
 );
 for (@reserved) {
 	my ($functions, @allowed) = @$_;

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "core/limits.h"
+#include "postgres/sql_session.h"
 #include "tap.h"
 
 static char dir[] = "/tmp/untouchedXXXXXX";
@@ -57,16 +58,23 @@ drop(const char *name)
 	(void)remove(path);
 }
 
-static int
-play(const char *const argv[], char *out, size_t size, char *errmsg)
+PGconn *
+sql_connect(struct sql_target *target, char *errmsg)
 {
-	const char *text = "";
+	snprintf(errmsg, ERRMSG_MAX, "no answer from %s", target->database);
+	return NULL;
+}
 
-	errmsg[0] = '\0';
-	if (strstr(argv[0], "/psql") != NULL && asked < 2)
-		text = objects[asked++];
-	snprintf(out, size, "%s\n", text);
-	return text[0] == '\0' ? 2 : 0;
+int
+sql_value(PGconn *conn, const char *sql, const char *parameter, char *value,
+    size_t size, char *errmsg)
+{
+	(void)conn;
+	(void)sql;
+	(void)parameter;
+	(void)errmsg;
+	snprintf(value, size, "%s", asked < 2 ? objects[asked++] : "");
+	return value[0] != '\0' ? 0 : -1;
 }
 
 static bool
@@ -85,7 +93,7 @@ look(void)
 	chmod(text, 0700);
 	asked = 0;
 	why[0] = '\0';
-	return untouched_look(dir, dir, "postgres", play, why);
+	return untouched_look(dir, dir, "postgres", why);
 }
 
 static void

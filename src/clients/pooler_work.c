@@ -23,6 +23,7 @@
 #include "lib/file.h"
 #include "pooler_console.h"
 #include "pooler_inspect.h"
+#include "postgres/sql_session.h"
 
 /* Each database that is paused takes a file descriptor, here and there. */
 #define CONSOLES_MAX 512
@@ -459,11 +460,7 @@ out:
 static bool
 takes_connections(const struct pooler_work *work)
 {
-	const char *const keywords[] = { "host", "port", "connect_timeout",
-		NULL };
-	const char *const values[] = { work->host, work->port, "2", NULL };
-
-	return PQpingParams(keywords, values, 0) == PQPING_OK;
+	return sql_ping(work->host, work->port, NULL, "2");
 }
 
 /*

@@ -30,6 +30,7 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_log_file.h"
+#include "postgres/private_server.h"
 
 #define TRIAL_MS 20000
 /* Enough for one error message for each of 10,000 rules. */
@@ -52,6 +53,18 @@ add_arg(struct trial_start *trial, const char *format, ...)
 
 	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	json_array_append_new(trial->args, json_string_nocheck(text));
+}
+
+/* Puts settings on the command line, and releases them. */
+static void
+add_settings(struct trial_start *trial, json_t *settings)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(settings, name, value)
+		add_arg(trial, "--%s=%s", name, json_string_value(value));
+	json_decref(settings);
 }
 
 static int
@@ -85,14 +98,10 @@ copy_from_data(struct trial_start *trial, const char *name)
 static int
 trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 {
-	static const char *const options[] = { "listen_addresses=",
-		"shared_buffers=1MB", "lc_messages=C",
-		"log_line_prefix=", "log_destination=stderr",
-		"logging_collector=off", "log_min_messages=warning",
-		"log_error_verbosity=default" };
 	static const char *const directories[] = { "base", "global",
 		"pg_notify", "pg_tblspc" };
 	char path[CONF_PATH_MAX];
+	json_t *own;
 	size_t i;
 
 	*trial = (struct trial_start){ .pg = pg,
@@ -111,8 +120,12 @@ trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 	add_arg(trial, "-D%s", path);
 	add_arg(trial, "--data_directory=%s", path);
 	add_arg(trial, "--external_pid_file=%s/external.pid", path);
-	for (i = 0; i < sizeof(options) / sizeof(options[0]); i++)
-		add_arg(trial, "--%s", options[i]);
+	add_arg(trial, "--shared_buffers=1MB");
+	add_arg(trial, "--log_line_prefix=");
+	own = private_server_settings(pg->major);
+	/* The user's workers count towards the limit on all processes. */
+	json_object_del(own, "max_worker_processes");
+	add_settings(trial, own);
 	for (i = 0; i < sizeof(directories) / sizeof(directories[0]); i++)
 		if (postgres_path(path, trial->directory, directories[i],
 			errmsg) == 0)
@@ -253,25 +266,13 @@ names_a_value(const char *text, json_t *values)
 static void
 add_certificates(struct trial_start *trial, json_t *values)
 {
-	static const char *const files[][2] = { { "ssl_cert_file",
-						    "server.crt" },
-		{ "ssl_key_file", "server.key" }, { "ssl_ca_file", "" },
-		{ "ssl_crl_file", "" }, { "ssl_crl_dir", "" },
-		{ "ssl_dh_params_file", "" } };
-	char value[VALUE_SIZE];
-	size_t i;
+	json_t *files = json_object();
 
-	if (!has_name_with(values, "ssl")) {
-		add_arg(trial, "--ssl=off");
-		return;
-	}
-	for (i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-		postgres_next_value(trial->pg, values, files[i][0], files[i][1],
-		    value, sizeof(value));
-		if (value[0] != '\0' && value[0] != '/')
-			add_arg(trial, "--%s=%s/%s", files[i][0],
-			    trial->pg->data_dir, value);
-	}
+	if (has_name_with(values, "ssl"))
+		private_server_locate_tls(files, trial->pg, values);
+	else
+		private_server_set(files, "ssl", "off");
+	add_settings(trial, files);
 }
 
 /*

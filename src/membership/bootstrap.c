@@ -193,12 +193,6 @@ take_commands(struct found *f)
 
 /* ---- the look before anything is touched ---- */
 
-static int
-run_program(const char *const argv[], char *out, size_t size, char *errmsg)
-{
-	return child_run(argv, NULL, NULL, 20000, out, size, errmsg);
-}
-
 /*
  * A new one needs an empty directory, or one in which nobody has made
  * anything, as the packages of PostgreSQL leave it: that is used.
@@ -213,8 +207,7 @@ look_at_data(struct found *f)
 		return;
 	if (!f->adopt && !postgres_is_empty(f->conf.data_dir)) {
 		f->packaged = f->until[0] == '\0' && untouched_look(
-		    f->conf.data_dir, f->pg.bin_dir, f->pg.superuser,
-		    run_program, why);
+		    f->conf.data_dir, f->pg.bin_dir, f->pg.superuser, why);
 		f->replaced = f->packaged && f->source.order != NULL;
 		if (f->replaced) {
 			f->packaged = false;
@@ -317,7 +310,8 @@ enable_checksums(struct found *f)
 	char output[1024], errmsg[ERRMSG_MAX];
 
 	if (!f->packaged || f->control.checksums ||
-	    run_program(argv, output, sizeof(output), errmsg) == 0)
+	    child_run(argv, NULL, NULL, 20000, output, sizeof(output),
+	    errmsg) == 0)
 		return 0;
 	return fail(f->errmsg, "could not enable checksums: %s", errmsg);
 }

@@ -85,8 +85,8 @@ sql_start(const struct sql_target *target)
 		if_local, NULL };
 	PGconn *conn;
 
-	/* The agent knows the version, and passes failover-copy the settings. */
-	if (target->major != 0 || getenv("PGOPTIONS") == NULL)
+	/* The agent knows the version, so its settings are the more complete. */
+	if (!target->is_from_agent || getenv("PGOPTIONS") == NULL)
 		postgres_session_options(target->major, target->kind, options);
 	conn = PQconnectStartParams(keys, values, target->conninfo != NULL);
 	(void)PQsetNoticeProcessor(conn, ignore_notice, NULL);
@@ -156,7 +156,8 @@ sql_connect(struct sql_target *target, char *errmsg)
 	    (target->replication != NULL &&
 		strcmp(target->replication, "true") == 0))
 		return connect_to(target, target->database, errmsg);
-	conn = connect_to(target, target->is_named ? "" : "postgres", errmsg);
+	conn = connect_to(target, target->is_from_agent ? "" : "postgres",
+	    errmsg);
 	if (conn != NULL || target->refusal[0] == '\0')
 		return conn;
 	conn = connect_to(target, "template1", ignored);

@@ -112,8 +112,8 @@ copy_ask(struct copy *copy, const char *sql, int param_count,
 static int
 copy_connect(struct copy *copy, const char *conninfo, char *errmsg)
 {
-	struct sql_target target = { .conninfo = conninfo, .is_named = true,
-		.kind = SESSION_REPLICATION };
+	struct sql_target target = { .conninfo = conninfo,
+		.is_from_agent = true, .kind = SESSION_REPLICATION };
 
 	copy->conn = sql_connect_when_full(&target, errmsg);
 	if (copy->conn == NULL)

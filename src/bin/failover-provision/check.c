@@ -23,14 +23,13 @@
 #include "core/typed.h"
 #include "host/launch.h"
 #include "lib/agent_call.h"
-#include "lib/child.h"
 #include "lib/directory.h"
 #include "net/tls.h"
 #include "postgres/control_file.h"
+#include "postgres/private_server.h"
 #include "takeover/manager_account.h"
 #include "unused.h"
 
-#define PROGRAM_MS	10000
 
 int
 agent_find(const char *run_dir)
@@ -222,39 +221,13 @@ check_old_state(const struct job *job, struct findings *findings)
 		    "this host", job->conf.state_dir);
 }
 
-static int
-program_major(const char *program, struct problem *problem)
-{
-	const char *argv[] = { program, "--version", NULL };
-	char text[512], errmsg[ERRMSG_MAX];
-	const char *number;
-	int status = child_run(argv, NULL, NULL, PROGRAM_MS, text, sizeof(text),
-	    errmsg);
-
-	text[strcspn(text, "\r\n")] = '\0';
-	message_clean(text);
-	if (status != 0) {
-		problem_set(problem, "\"%s --version\" failed: %s",
-		    program, errmsg);
-		return -1;
-	}
-	number = strstr(text, "(PostgreSQL) ");
-	if (number == NULL || !isdigit((unsigned char)number[13])) {
-		problem_set(problem, "unexpected output from \"%s --version\": "
-		    "\"%s\"", program,
-		    text);
-		return -1;
-	}
-	return atoi(number + 13);
-}
-
 static void
 check_postgres(const struct job *job, struct findings *findings)
 {
 	static const char *const names[] = { "pg_basebackup",
 	    "pg_controldata" };
 	char dir[CONF_PATH_MAX], path[CONF_PATH_MAX + 32], hint[200];
-	struct problem problem;
+	char version[32], errmsg[ERRMSG_MAX];
 	int major;
 
 	snprintf(hint, sizeof(hint), "As root install PostgreSQL %d, on "
@@ -272,9 +245,9 @@ check_postgres(const struct job *job, struct findings *findings)
 		return;
 	}
 	snprintf(path, sizeof(path), "%s/postgres", dir);
-	major = program_major(path, &problem);
-	if (major < 0) {
-		finding_fail(findings, hint, "%s", problem.text);
+	major = (int)postgres_program_version(dir, version, errmsg);
+	if (major == 0) {
+		finding_fail(findings, hint, "%s", errmsg);
 		return;
 	}
 	if (major != job->pg_major) {

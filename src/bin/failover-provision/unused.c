@@ -29,12 +29,6 @@
 #define CREATION_S    5
 #define ASIDE_MAX     (CONF_PATH_MAX + 64)
 
-static int
-run(const char *const argv[], char *out, size_t size, char *errmsg)
-{
-	return child_run(argv, NULL, NULL, CHECK_MS, out, size, errmsg);
-}
-
 bool
 unused_check(const struct job *job, const char *data_dir, char why[ERRMSG_MAX])
 {
@@ -43,7 +37,7 @@ unused_check(const struct job *job, const char *data_dir, char why[ERRMSG_MAX])
 	snprintf(why, ERRMSG_MAX, "PostgreSQL %d is not installed on this host",
 	    job->pg_major);
 	return job_find_bin_dir(job, bin_dir) == 0 &&
-	    untouched_look(data_dir, bin_dir, job->conf.pg_user, run, why);
+	    untouched_look(data_dir, bin_dir, job->conf.pg_user, why);
 }
 
 /*

@@ -19,7 +19,6 @@
 #include "upgrade_run.h"
 
 #define UNUSED_SUFFIX ".unused"
-#define LOOK_MS	      60000
 
 static bool
 moves(const char *from, const char *to)
@@ -60,13 +59,6 @@ find_occupant(const struct upgrade_run *run, struct postgres *occupant)
 	    !postgres_is_empty(occupant->data_dir);
 }
 
-static int
-run_for_look(const char *const argv[], char *out, size_t size, char *errmsg)
-{
-	return child_run(argv, (const char *const *)environ, NULL, LOOK_MS, out,
-	    size, errmsg);
-}
-
 static void
 check_writable(struct upgrade_run *run, const char *path)
 {
@@ -101,8 +93,7 @@ paths_check_vacant(struct upgrade_run *run)
 	}
 	if (!find_occupant(run, &occupant))
 		return;
-	if (untouched_look(occupant.data_dir, to->bin_dir, "postgres",
-		run_for_look, why))
+	if (untouched_look(occupant.data_dir, to->bin_dir, "postgres", why))
 		finding_remark(
 		    "the unused cluster in %s is stopped and renamed "
 		    "to %s" UNUSED_SUFFIX,

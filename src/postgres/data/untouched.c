@@ -16,6 +16,7 @@
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "postgres/control_file.h"
+#include "postgres/sql_session.h"
 
 #define FIRST_OF_USERS PG_CONSTANT(FirstNormalObjectId, 16384)
 
@@ -155,23 +156,23 @@ find_server(const char *data_dir, char *socket_dir, char *port)
 
 /* Counts the user objects in one database.  Returns -1 with why on failure. */
 static long
-count_objects(const char *psql, const char *socket_dir, const char *port,
-    const char *superuser, const char *database, untouched_run_fn *run,
-    char *why)
+count_objects(const char *socket_dir, const char *port, const char *superuser,
+    const char *database, char *why)
 {
-	const char *const argv[] = { psql, "-XAtqw", "-h", socket_dir, "-p",
-		port, "-U", superuser, "-d", database, "-c", objects_sql,
-		NULL };
-	char out[1024], errmsg[ERRMSG_MAX] = "", *end;
-	long count;
-	int status;
+	struct sql_target target = { .host = socket_dir,
+		.port = port,
+		.user = superuser,
+		.database = database };
+	char count[24], errmsg[ERRMSG_MAX];
+	PGconn *conn = sql_connect(&target, errmsg);
+	const int result = sql_value(conn, objects_sql, NULL, count,
+	    sizeof(count), errmsg);
 
-	status = run(argv, out, sizeof(out), errmsg);
-	count = strtol(out, &end, 10);
-	if (status == 0 && end != out && *end == '\n')
-		return count;
+	PQfinish(conn);
+	if (result == 0)
+		return strtol(count, NULL, 10);
 	return fail(why, "could not query the server for user objects: %s",
-	    errmsg[0] != '\0' ? errmsg : out);
+	    errmsg);
 }
 
 /*
@@ -201,10 +202,10 @@ look_at_control(const char *data_dir, const char *bin_dir, char *why)
 
 bool
 untouched_look(const char *data_dir, const char *bin_dir, const char *superuser,
-    untouched_run_fn *run, char *why)
+    char *why)
 {
 	static const char *const databases[] = { "postgres", "template1" };
-	char psql[PATH_SIZE], socket_dir[CONF_PATH_MAX], port[16];
+	char socket_dir[CONF_PATH_MAX], port[16];
 	struct timespec made;
 	long count = 0;
 	size_t i;
@@ -215,10 +216,9 @@ untouched_look(const char *data_dir, const char *bin_dir, const char *superuser,
 		return false;
 	if (!find_server(data_dir, socket_dir, port))
 		return look_at_control(data_dir, bin_dir, why);
-	snprintf(psql, sizeof(psql), "%s/psql", bin_dir);
 	for (i = 0; i < 2 && count == 0; i++)
-		count = count_objects(psql, socket_dir, port, superuser,
-		    databases[i], run, why);
+		count = count_objects(socket_dir, port, superuser, databases[i],
+		    why);
 	if (count > 0)
 		fail(why, "the data directory contains %ld user object%s",
 		    count, count == 1 ? "" : "s");
