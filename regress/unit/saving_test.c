@@ -21,6 +21,7 @@
 #include "../../src/execute/tasks/work_internal.h"
 #include "../../src/membership/authorized.h"
 #include "host/postgres_file.h"
+#include "host/postgres_setting.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "postgres/postgres.h"

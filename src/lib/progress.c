@@ -43,6 +43,7 @@ progress_format(uint64_t done_bytes, uint64_t total_bytes,
 	    (double)elapsed_ms : 0;
 	char share[2 * PART_MAX] = "", speed[2 * PART_MAX] = "";
 	char remains[2 * PART_MAX] = "";
+	int64_t s;
 
 	if (total_bytes != 0)
 		snprintf(share, sizeof(share), " of %s, %d %%",
@@ -52,10 +53,10 @@ progress_format(uint64_t done_bytes, uint64_t total_bytes,
 	if (elapsed_ms >= 1000 && done_bytes != 0) {
 		snprintf(speed, sizeof(speed), ", %s/s",
 		    text_bytes(rate, (int64_t)(per_ms * 1000)));
+		s = progress_seconds_left(done_bytes, total_bytes, elapsed_ms);
 		if (total_bytes > done_bytes)
 			snprintf(remains, sizeof(remains), ", %s left",
-			    text_span(left, progress_seconds_left(
-			    done_bytes, total_bytes, elapsed_ms)));
+			    text_span(left, s < 120 ? s : s - s % 60));
 	}
 	snprintf(text, PROGRESS_TEXT_MAX, "%s%s%s%s",
 	    text_bytes(done, (int64_t)done_bytes), share, speed, remains);
