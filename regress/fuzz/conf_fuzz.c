@@ -15,8 +15,10 @@
 #include <unistd.h>
 
 #include "configuration/configuration_file.h"
-#include "fuzz.h"
 #include "configuration/rule_list.h"
+#include "fuzz.h"
+#include "host/postgres_setting.h"
+#include "host/postgres_value.h"
 #include "postgres/tls_in_use.h"
 
 const char *__lsan_default_suppressions(void);
@@ -77,6 +79,23 @@ check_file(const char *path)
 	assert(memcmp(&conf, &again, sizeof(conf)) == 0);
 }
 
+/* Any text can be a value, and is read back as it was written. */
+static void
+check_value(const char *text)
+{
+	struct text_buffer out = { 0 };
+	char item[16];
+
+	postgres_put_setting(&out, "a", text);
+	CONFIG_EACH_LINE(line, out.text)
+		assert(line.number == 1 &&
+		    strncmp(line.value, text, POSTGRES_VALUE_MAX - 1) == 0);
+	free(out.text);
+	(void)postgres_same_value(text, "1", "8kB");
+	while (postgres_next_item(&text, item, sizeof(item)))
+		assert(strlen(item) < sizeof(item));
+}
+
 /* A list that is put into a node's file is found there again. */
 static void
 check_configuration(const char *text)
@@ -88,6 +107,7 @@ check_configuration(const char *text)
 	struct hba_rules rules;
 	size_t i;
 
+	check_value(text);
 	tls_in_use_read_hba(&use, text);
 	tls_in_use_read_conninfo(&use, &pg, text);
 	json_decref(use.not_kept);

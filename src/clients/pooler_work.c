@@ -21,6 +21,7 @@
 #include "host/postgres_file.h"
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "lib/text_buffer.h"
 #include "pooler_console.h"
 #include "pooler_inspect.h"
 #include "postgres/sql_session.h"
@@ -107,26 +108,18 @@ static char *
 pooler_ini(const char *databases, const char *host, const char *port)
 {
 	struct database one;
-	char *text = NULL;
-	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	struct text_buffer out = { 0 };
 
-	if (out == NULL)
-		return NULL;
-	fputs(
+	text_add(&out,
 	    ";; Written by failoverd whenever another node is primary.\n"
-	    "[databases]\n",
-	    out);
+	    "[databases]\n");
 	for (const char *list = databases; next_database(&list, &one);)
-		fprintf(out, "%s%s%s = host=%s port=%s%s\n", one.quote,
+		text_add(&out, "%s%s%s = host=%s port=%s%s\n", one.quote,
 		    one.name, one.quote, host, port, one.rest);
 	if (is_listed(databases, "*"))
-		fprintf(out, WILDCARD_TWIN " = host=%s port=%s\n", host, port);
-	if (fclose(out) != 0) {
-		free(text);
-		return NULL;
-	}
-	return text;
+		text_add(&out, WILDCARD_TWIN " = host=%s port=%s\n", host,
+		    port);
+	return text_finish(&out, NULL);
 }
 
 /* ---- the marker file of paused databases ---- */
@@ -219,14 +212,10 @@ static int
 write_marker(struct pooler_work *work, const struct console *consoles,
     unsigned count, bool without_done)
 {
-	struct file_writing how = { .mode = 0600, .sync = FILE_SYNC_NONE };
-	char *text = NULL;
-	FILE *out = open_memstream(&text, &how.len);
+	enum file_sync sync = FILE_SYNC_NONE;
+	struct text_buffer out = { 0 };
 	unsigned i, left = 0;
-	int rc = -1;
 
-	if (out == NULL)
-		return -1;
 	for (i = 0; i < count; i++) {
 		const char *name = strchr(consoles[i].statement, '"');
 
@@ -237,23 +226,18 @@ write_marker(struct pooler_work *work, const struct console *consoles,
 		 * unchanged.
 		 */
 		if (name == NULL) {
-			fclose(out);
-			free(text);
+			free(out.text);
 			return 0;
 		}
-		fprintf(out, "%s\t%.*s\n", consoles[i].conninfo,
+		text_add(&out, "%s\t%.*s\n", consoles[i].conninfo,
 		    (int)strcspn(name + 1, "\""), name + 1);
 		if (!is_on_this_host(consoles[i].conninfo))
-			how.sync = FILE_SYNC_ALL;
+			sync = FILE_SYNC_ALL;
 		left++;
 	}
-	if (fclose(out) == 0) {
-		how.bytes = text;
-		rc = left > 0 ? file_write(work->marker, &how, work->errmsg) :
-				unlink(work->marker);
-	}
-	free(text);
-	return rc;
+	return left > 0 ?
+	    text_finish_file(&out, work->marker, sync, work->errmsg) :
+	    unlink(work->marker);
 }
 
 /* ---- the worker ---- */

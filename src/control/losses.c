@@ -12,6 +12,7 @@
 
 #include "core/mutant.h"
 #include "lib/json_text.h"
+#include "lib/text_buffer.h"
 
 /*
  * A message lists names up to this length, and only counts the remaining ones.
@@ -181,7 +182,7 @@ add_message(json_t *report, json_t *text)
  * detail, those two are printed only once.
  */
 static void
-print_items(FILE *out, const json_t *items, json_int_t omitted)
+print_items(struct text_buffer *out, const json_t *items, json_int_t omitted)
 {
 	size_t i, count = json_array_size(items);
 
@@ -191,29 +192,29 @@ print_items(FILE *out, const json_t *items, json_int_t omitted)
 		const char *database = json_text(item, "database");
 		const char *detail = json_text(item, "detail");
 
-		fputs(json_text(item, "name"), out);
+		text_add(out, "%s", json_text(item, "name"));
 		if (json_number_of(item, "more") > 0)
-			fprintf(out, " and %lld more",
+			text_add(out, " and %lld more",
 			    (long long)json_number_of(item, "more"));
-		if (ftell(out) > MESSAGE_BYTES)
+		if (out->len > MESSAGE_BYTES)
 			count = i + 1;
 		if (i + 1 < count &&
 		    strcmp(database, json_text(next, "database")) == 0 &&
 		    strcmp(detail, json_text(next, "detail")) == 0) {
-			fputs(", ", out);
+			text_add(out, ", ");
 			continue;
 		}
 		if (database[0] != '\0')
-			fprintf(out, " in database \"%s\"", database);
+			text_add(out, " in database \"%s\"", database);
 		if (detail[0] != '\0')
-			fprintf(out, " (%s)", detail);
+			text_add(out, " (%s)", detail);
 		if (i + 1 < count)
-			fputs("; ", out);
+			text_add(out, "; ");
 	}
 	for (; i < json_array_size(items); i++)
 		omitted += 1 + json_number_of(json_array_get(items, i), "more");
 	if (omitted > 0)
-		fprintf(out,
+		text_add(out,
 		    count > 0 ? "; and %lld more" :
 				"up to %lld, too many to check",
 		    (long long)omitted);
@@ -224,25 +225,22 @@ report_kind(json_t *report, const struct item_kind *kind, bool kept,
     json_t *items, json_int_t omitted)
 {
 	char *text = NULL, *at;
-	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	struct text_buffer out = { 0 };
 
 	json_array_extend(json_object_get(report, kept ? "kept" : "lost"),
 	    items);
 	if (omitted > 0)
 		json_object_set_new(json_object_get(report, "omitted"),
 		    kind->name, json_integer(omitted));
-	if (out == NULL)
-		return;
 	if (kept)
-		fprintf(out,
+		text_add(&out,
 		    "NOTICE: %s is restarted in place, because a switchover "
 		    "would lose %s: ",
 		    json_text(report, "primary"), kind->kept);
 	else
-		fprintf(out, "WARNING: %s: ", kind->lost);
-	print_items(out, items, omitted);
-	if (fclose(out) == 0) {
+		text_add(&out, "WARNING: %s: ", kind->lost);
+	print_items(&out, items, omitted);
+	if ((text = text_finish(&out, NULL)) != NULL) {
 		/*
 		 * A name may contain a line break, but a message is one line.
 		 */

@@ -11,6 +11,7 @@
 #include "core/shorten.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
+#include "lib/text_buffer.h"
 
 #define TIME_TEXT_MAX 32
 
@@ -164,19 +165,19 @@ public_warnings(json_t *warnings, bool only_local)
 }
 
 static void
-print_advice(FILE *out, const json_t *warning)
+print_advice(struct text_buffer *out, const json_t *warning)
 {
 	const char *command = json_text(warning, "command");
 	const char *run_on = json_text(warning, "run_on");
 
 	if (command[0] != '\0')
-		fprintf(out, "  Run%s%s: %s\n", run_on[0] != '\0' ? " on " : "",
-		    run_on, command);
+		text_add(out, "  Run%s%s: %s\n",
+		    run_on[0] != '\0' ? " on " : "", run_on, command);
 	if (json_object_get(warning, "code") != NULL)
-		fprintf(out, "  Code and subject: %s %s\n",
+		text_add(out, "  Code and subject: %s %s\n",
 		    json_text(warning, "code"), json_text(warning, "subject"));
 	if (json_flag(warning, "flapping"))
-		fprintf(out,
+		text_add(out,
 		    "  This warning comes and goes.  Its end is reported after "
 		    "%d minutes without it.\n",
 		    ALARM_FLAP_MS / 60000);
@@ -184,8 +185,8 @@ print_advice(FILE *out, const json_t *warning)
 
 /* Prints the warnings that are not in except, if there are any. */
 static void
-print_warnings(FILE *out, const char *heading, const json_t *warnings,
-    const json_t *except, bool with_advice)
+print_warnings(struct text_buffer *out, const char *heading,
+    const json_t *warnings, const json_t *except, bool with_advice)
 {
 	const json_t *warning;
 	size_t i;
@@ -194,37 +195,37 @@ print_warnings(FILE *out, const char *heading, const json_t *warnings,
 		if (json_contains(except, warning))
 			continue;
 		if (heading != NULL)
-			fprintf(out, "\n%s\n", heading);
+			text_add(out, "\n%s\n", heading);
 		heading = NULL;
-		fprintf(out, "- %s\n", json_text(warning, "text"));
+		text_add(out, "- %s\n", json_text(warning, "text"));
 		if (with_advice)
 			print_advice(out, warning);
 	}
 }
 
 static void
-print_state(FILE *out, const char *cluster, const json_t *last,
+print_state(struct text_buffer *out, const char *cluster, const json_t *last,
     const json_t *previous)
 {
 	const char *writes = json_text(json_object_get(last, "writes"), "text");
 	char text[ALARM_SUBJECT_MAX];
 
 	describe_health(cluster, last, previous, text);
-	fprintf(out, "%s.\n", text);
+	text_add(out, "%s.\n", text);
 	if (has_health(last, "unknown"))
-		fprintf(out,
+		text_add(out,
 		    "%s cannot tell how the other nodes are.  If a majority of "
 		    "them has a coordinator, they carry on without %s.\n",
 		    json_text(last, "reporter"), json_text(last, "reporter"));
 	else if (describe_takeover(last, previous, text))
-		fprintf(out, "%s.\n", text);
+		text_add(out, "%s.\n", text);
 	else if (!has_health(last, "no-primary"))
-		fprintf(out, "The primary is %s.\n",
+		text_add(out, "The primary is %s.\n",
 		    json_text(last, "primary"));
 	if (writes[0] != '\0')
-		fprintf(out, "%s\n", writes);
+		text_add(out, "%s\n", writes);
 	if (describe_outage(last, previous, text))
-		fprintf(out, "There was an outage: %s.\n", text);
+		text_add(out, "There was an outage: %s.\n", text);
 }
 
 static json_t *
@@ -234,33 +235,31 @@ make_body(const char *cluster, const json_t *record, const json_t *input)
 	const json_t *unsent = json_object_get(record, "unsent");
 	const json_t *begun = json_object_get(input, "new");
 	char *text = NULL, when[TIME_TEXT_MAX];
-	size_t len;
-	FILE *out = open_memstream(&text, &len);
+	struct text_buffer out = { 0 };
 	json_t *body;
 
-	if (out == NULL)
-		return NULL;
-	print_state(out, cluster, last, json_object_get(record, "previous"));
-	print_warnings(out, "New warnings:", begun, NULL, true);
-	print_warnings(out,
+	print_state(&out, cluster, last, json_object_get(record, "previous"));
+	print_warnings(&out, "New warnings:", begun, NULL, true);
+	print_warnings(&out,
 	    "Earlier warnings:", json_object_get(input, "warnings"), begun,
 	    true);
-	print_warnings(out,
+	print_warnings(&out,
 	    "No longer reported:", json_object_get(input, "ended"), NULL,
 	    false);
 	for (size_t i = 0; i + 1 < json_array_size(unsent); i++) {
 		const json_t *entry = json_array_get(unsent, i);
 
 		if (i == 0)
-			fputs("\nEarlier alarms that could not be sent:\n",
-			    out);
-		fprintf(out, "- %s: %s\n",
+			text_add(&out,
+			    "\nEarlier alarms that could not be sent:\n");
+		text_add(&out, "- %s: %s\n",
 		    format_time(json_number_of(entry, "time_us"), when),
 		    json_text(entry, "subject"));
 	}
-	fprintf(out, "\nReported by %s at %s.\n", json_text(last, "reporter"),
+	text_add(&out, "\nReported by %s at %s.\n", json_text(last, "reporter"),
 	    format_time(json_number_of(last, "time_us"), when));
-	body = fclose(out) == 0 ? control_text(text) : NULL;
+	body = (text = text_finish(&out, NULL)) != NULL ? control_text(text) :
+							  NULL;
 	free(text);
 	return body;
 }

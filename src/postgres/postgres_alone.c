@@ -24,6 +24,7 @@
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/text_buffer.h"
 
 #define NOTE		"ran.before-failoverd"
 
@@ -125,7 +126,7 @@ note_path(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
 
 /* Each string of a file of /proc as a line "key string". */
 static void
-put_strings(FILE *out, pid_t pid, const char *name, const char *key)
+put_strings(struct text_buffer *out, pid_t pid, const char *name, const char *key)
 {
 	char *text;
 	size_t len;
@@ -136,13 +137,13 @@ put_strings(FILE *out, pid_t pid, const char *name, const char *key)
 	for (size_t at = 0; at < len; at += strlen(text + at) + 1)
 		/* A function of a shell has many lines. */
 		if (strchr(text + at, '\n') == NULL)
-			fprintf(out, "%s %s\n", key, text + at);
+			text_add(out, "%s %s\n", key, text + at);
 	free(text);
 }
 
 /* Where its stderr goes, if that is a file. */
 static void
-put_log(FILE *out, pid_t pid)
+put_log(struct text_buffer *out, pid_t pid)
 {
 	char target[CONF_PATH_MAX];
 	struct stat st;
@@ -150,37 +151,29 @@ put_log(FILE *out, pid_t pid)
 	if (file_read_link(PATH_FORMAT("/proc/%d/fd/2", (int)pid), target,
 		sizeof(target)) &&
 	    stat(target, &st) == 0 && S_ISREG(st.st_mode))
-		fprintf(out, "log %s\n", target);
+		text_add(out, "log %s\n", target);
 }
 
 int
 postgres_note_alone(const struct postgres *pg, char *errmsg)
 {
 	char path[CONF_PATH_MAX], unit[ALONE_UNIT_MAX];
-	char program[CONF_PATH_MAX], *text = NULL;
-	size_t size = 0;
-	FILE *out;
+	char program[CONF_PATH_MAX];
+	struct text_buffer out = { 0 };
 	pid_t pid;
-	int result;
 
 	if (note_path(pg, path, errmsg) != 0)
 		return -1;
 	if (!postgres_is_running(pg, &pid))
 		return postgres_forget_alone(pg, errmsg);
-	out = open_memstream(&text, &size);
-	if (out == NULL)
-		return fail(errmsg, "out of memory");
 	file_read_link(PATH_FORMAT("/proc/%d/exe", (int)pid), program,
 	    sizeof(program));
 	postgres_unit_of(pid, unit);
-	fprintf(out, "program %s\nunit %s\n", program, unit);
-	put_log(out, pid);
-	put_strings(out, pid, "cmdline", "arg");
-	put_strings(out, pid, "environ", "env");
-	result = fclose(out) != 0 ? fail(errmsg, "out of memory") :
-				    file_replace(path, text, 0600, errmsg);
-	free(text);
-	return result;
+	text_add(&out, "program %s\nunit %s\n", program, unit);
+	put_log(&out, pid);
+	put_strings(&out, pid, "cmdline", "arg");
+	put_strings(&out, pid, "environ", "env");
+	return text_finish_file(&out, path, FILE_SYNC_ALL, errmsg);
 }
 
 int

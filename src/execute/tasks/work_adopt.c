@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "core/rejoin.h"
+#include "host/postgres_setting.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -19,9 +20,8 @@
 #include "takeover/manager.h"
 #include "work_internal.h"
 
-#define RAN	  "it was running\n"
-#define RAN_NOT	  "it was stopped\n"
-#define AUTO_CONF "postgresql.auto.conf"
+#define RAN	"it was running\n"
+#define RAN_NOT "it was stopped\n"
 
 /* ---- checks before an adoption ---- */
 
@@ -99,7 +99,7 @@ check(const struct postgres *pg, const struct state *state, char *errmsg)
 static int
 auto_conf(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
 {
-	return path_store(path, pg->data_dir, AUTO_CONF, errmsg);
+	return path_store(path, pg->data_dir, POSTGRES_AUTO_CONF, errmsg);
 }
 
 /* Records the server's current state, so that give_back() can restore it. */

@@ -15,6 +15,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "host/postgres_setting.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
@@ -59,25 +60,20 @@ superuser_method(const struct postgres *pg)
  * The superuser's line keeps others from logging in as it by another method
  * than ours, so it is there only until our own role is let in.
  */
-static char *
-agent_lines(const struct postgres *pg, bool own)
+static void
+put_agent_lines(struct text_buffer *out, const struct postgres *pg)
 {
-	char *text;
-	int n;
-
-	if (own)
-		n = asprintf(&text, HBA_AGENT "local   all  \"%s\"  peer map=%s"
-		    "\n\n", AGENT_ROLE, AGENT_ROLE);
-	else
-		n = asprintf(&text, HBA_AGENT "local   all  \"%s\"  peer map=%s"
-		    "\nlocal   all  \"%s\"  %s\n\n", AGENT_ROLE, AGENT_ROLE,
-		    pg->superuser, superuser_method(pg));
-	return n < 0 ? NULL : text;
+	text_add(out, HBA_AGENT "local   all  \"%s\"  peer map=%s\n", AGENT_ROLE,
+	    AGENT_ROLE);
+	if (!postgres_has_agent_login(pg))
+		text_add(out, "local   all  \"%s\"  %s\n", pg->superuser,
+		    superuser_method(pg));
+	text_add(out, "\n");
 }
 
 static int
-put_user_hba(struct text_buffer *out, const struct postgres *pg, const char *user,
-    char *errmsg)
+put_user_hba(struct text_buffer *out, const struct postgres *pg,
+    const char *user, char *errmsg)
 {
 	char *text = postgres_access_text(pg->user_hba_file, pg->major, user);
 
@@ -94,17 +90,15 @@ postgres_hba_text(const struct postgres *pg, const char *const *addresses,
 {
 	static const char *const roles[] = { REPLICATION_ROLE, AGENT_ROLE };
 	struct text_buffer out = { 0 };
-	char *agent;
 	int result = 0;
 	unsigned i;
 
-	agent = agent_lines(pg, postgres_has_agent_login(pg));
 	text_add(&out, "# Written by failoverd; edits are lost.  Your own file "
 	    "is\n"
-	    "# \"%s\".\n\n"
-	    "%s# Only members of the cluster may connect as this role.\n",
-	    pg->user_hba_file, agent != NULL ? agent : "");
-	free(agent);
+	    "# \"%s\".\n\n", pg->user_hba_file);
+	put_agent_lines(&out, pg);
+	text_add(&out, "# Only members of the cluster may connect as this "
+	    "role.\n");
 	for (i = 0; i < address_count && result == 0; i++)
 		result = put_hba_address(&out, pg->tls.mode != SSLMODE_PREFER,
 		    addresses[i], errmsg);
@@ -231,32 +225,27 @@ postgres_trust_hba(const struct postgres *pg, char *errmsg)
 	return file_remove(beside(pg, "kept", path), errmsg);
 }
 
+static int
+renew_agent_lines(void *arg, const char *text, struct text_buffer *out)
+{
+	const struct postgres **pg = arg;
+	const char *at = text != NULL ? strstr(text, HBA_AGENT) : NULL;
+	const char *end = at != NULL ? strstr(at, "\n\n") : NULL;
+
+	if (end != NULL) {
+		text_add(out, "%.*s", (int)(at - text), text);
+		put_agent_lines(out, *pg);
+		text = end + 2;
+	}
+	text_add(out, "%s", text != NULL ? text : "");
+	return 0;
+}
+
 int
 postgres_update_agent_hba(const struct postgres *pg, char *errmsg)
 {
-	bool own = postgres_has_agent_login(pg);
-	char *text, *lines, *mended = NULL, *at, *end;
-	int result = file_load(pg->hba_file, &text, errmsg);
-
-	if (result != 0)
-		return result > 0 ? 0 : -1;
-	lines = agent_lines(pg, own);
-	at = strstr(text, HBA_AGENT);
-	end = at != NULL ? strstr(at, "\n\n") : NULL;
-	if (lines == NULL)
-		result = fail(errmsg, "out of memory");
-	else if (end != NULL && strncmp(at, lines, strlen(lines)) != 0) {
-		*at = '\0';
-		if (asprintf(&mended, "%s%s%s", text, lines, end + 2) < 0)
-			mended = NULL;
-		result = mended == NULL ? fail(errmsg, "out of memory") :
-		    file_replace(pg->hba_file, mended, 0600, errmsg) != 0 ? -1 :
-									    1;
-	}
-	free(mended);
-	free(lines);
-	free(text);
-	return result;
+	return postgres_edit(pg->hba_file, (struct config_edit){
+	    renew_agent_lines, &pg, .at_once = true }, errmsg);
 }
 
 /* --- pg_ident.conf -------------------------------------------------------- */

@@ -15,6 +15,7 @@
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
+#include "lib/path.h"
 #include "postgres/postgres.h"
 
 /* ---- comparing values ---- */
@@ -78,17 +79,6 @@ add(struct postgres_overrides *overrides, const char *name, const char *users,
 		snprintf(override->ours, sizeof(override->ours),
 		    "PostgreSQL's default");
 	return override;
-}
-
-/* Returns the contents of a file, which the caller frees, or NULL. */
-static char *
-read_file(const char *directory, const char *name)
-{
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text = NULL;
-
-	if (postgres_path(path, directory, name, errmsg) == 0)
-		(void)postgres_file_read(path, &text, errmsg);
-	return text;
 }
 
 /* ---- the comparison ---- */
@@ -192,9 +182,11 @@ postgres_find_overrides(const struct postgres *pg, const char *restore_command,
 	char errmsg[ERRMSG_MAX];
 
 	(void)postgres_file_read(pg->owned_file, &texts.owned, errmsg);
-	texts.system = read_file(pg->data_dir, "postgresql.auto.conf");
-	texts.before = read_file(pg->state_dir,
-	    "postgresql.auto.conf.before-failoverd");
+	(void)file_load(PATH_JOIN(pg->data_dir, "postgresql.auto.conf"),
+	    &texts.system, errmsg);
+	(void)file_load(PATH_JOIN(pg->state_dir,
+			    "postgresql.auto.conf.before-failoverd"),
+	    &texts.before, errmsg);
 	compare(pg, &texts, restore_command, overrides);
 }
 
@@ -256,7 +248,8 @@ postgres_predict_overrides(const struct postgres *pg, bool standby,
 		postgres_user_value(pg, "restore_command", "", restore_command,
 		    sizeof(restore_command));
 	texts.owned = postgres_owned_text(pg, &owned, errmsg);
-	texts.system = read_file(pg->data_dir, "postgresql.auto.conf");
+	(void)file_load(PATH_JOIN(pg->data_dir, "postgresql.auto.conf"),
+	    &texts.system, errmsg);
 	compare(pg, &texts, restore_command, overrides);
 	for (i = 0; i < overrides->count; i++)
 		describe_unknown(&overrides->each[i], standby);
