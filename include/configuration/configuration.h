@@ -44,11 +44,6 @@
  */
 #define RULES_FILE(ident) ((ident) ? "pg_ident.conf" : "pg_hba.conf")
 
-/*
- * Returns a borrowed reference to the JSON object stored under key, creating
- * the object if it is missing.
- */
-json_t *configuration_child(json_t *object, const char *key);
 /* Returns a borrowed reference to document[part][scope], or NULL if missing. */
 json_t *configuration_scope(const json_t *document, const char *part,
     const char *scope);
@@ -96,7 +91,6 @@ bool configuration_id_parse(const json_t *json, struct configuration_id *id);
  * result.  Both functions return NULL if given NULL.
  */
 json_t *configuration_from_bytes(const char *bytes);
-char *configuration_to_bytes(const json_t *string);
 
 /*
  * Checks that a name and value can safely be written to postgresql.conf.

@@ -9,9 +9,6 @@
 #include "core/last_service.h"
 #include "core/view.h"
 
-/* A node or a majority that is missing for less than this is not recorded. */
-int64_t absence_least_ms(const struct settings *settings);
-
 /* ---- nodes, as the coordinator sees them ---- */
 
 /* What this coordinator has found so far; all zero after an election. */

@@ -15,6 +15,7 @@
 
 #include "core/buf.h"
 #include "core/lsn.h"
+#include "core/wal_file.h"
 
 /* A codec either writes to buf or reads from reader; the other is NULL. */
 struct codec {
@@ -106,6 +107,14 @@ static inline void
 codec_lsn(struct codec *codec, lsn_t *lsn)
 {
 	codec_u64(codec, &lsn->value);
+}
+
+static inline void
+codec_wal(struct codec *codec, struct wal_range *wal)
+{
+	codec_u32(codec, &wal->timeline);
+	codec_lsn(codec, &wal->from);
+	codec_lsn(codec, &wal->to);
 }
 
 static inline void

@@ -298,8 +298,6 @@ uint64_t raft_last_index(const struct raft *raft);
 /* NULL when the index is not in the log. */
 const struct raft_entry *raft_entry_at(const struct raft *raft,
 	    uint64_t index);
-/* Leader only: is that server's log complete up to the commit index? */
-bool	raft_is_caught_up(const struct raft *raft, uint32_t id);
 
 /* The least free room in the log for which PROPOSE and CHANGE are taken:
  * what is left is for the no-ops of new leaders. */

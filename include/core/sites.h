@@ -24,8 +24,6 @@ uint32_t site_member_count(const struct state *state, const char *site);
 /* Writes the names of the site's members, such as "n1, n2"; returns text. */
 const char *site_member_names(const struct state *state, const char *site,
     char text[SITE_TEXT_MAX]);
-/* Appends a name to such a list. */
-void site_text_add(char text[SITE_TEXT_MAX], const char *name);
 
 /* Returns true if every member has a site.  Until then, sites are ignored. */
 bool sites_in_effect(const struct state *state);

@@ -246,6 +246,9 @@ bool	state_waits_for_lease(const struct state *state);
  */
 bool	state_counts_on(const struct state *state, uint32_t id,
 	    uint32_t incarnation);
+/* The same for the covers alone. */
+bool	state_covers(const struct state *state, uint32_t id,
+	    uint32_t incarnation);
 
 /* NULL, or what is so of that member that this enum handover_change is void. */
 const char *state_cannot_hand_over(const struct state *state,

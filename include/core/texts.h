@@ -23,6 +23,8 @@ bool text_join(char *text, size_t size, const char *separator,
 char *text_hex(char *text, const uint8_t *bytes, size_t len);
 
 bool text_starts(const char *text, const char *prefix);
+/* Skips a prefix in any case, and the blanks after it, if *text has it. */
+bool text_skip(char **text, const char *prefix);
 bool text_starts_with_any(const char *text, const char *const *prefixes,
     size_t count);
 bool text_is_among(const char *text, const char *const *words, size_t count);

@@ -55,6 +55,8 @@ struct wal_range wal_segment_at(uint32_t timeline, lsn_t lsn,
 
 /* Returns true if recovery reads the first file of a before that of b. */
 bool wal_is_before(struct wal_range a, struct wal_range b);
+/* The same order for qsort(). */
+int wal_range_compare(const void *a, const void *b);
 bool wal_range_has(struct wal_range range, struct wal_range part);
 /* Extends *range by `more` if the two ranges overlap or are adjacent. */
 bool wal_range_join(struct wal_range *range, struct wal_range more);

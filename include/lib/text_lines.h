@@ -33,7 +33,5 @@ bool text_lines_is_comment(const char *line);
  * a blank.  Returns the length of the line if there is no comment.
  */
 size_t text_lines_comment_offset(const char *line);
-/* Writes the keys of an object as "a, b, c", for a message.  Returns text. */
-char *text_lines_list_keys(json_t *object, char *text, size_t size);
 
 #endif

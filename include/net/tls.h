@@ -122,10 +122,6 @@ bool	tls_certificate_was_refused(void);
 int	tls_peer_identity(struct ssl_st *ssl, char name[NAME_MAX_LEN + 1],
 	    uint8_t key_hash[KEY_HASH_LEN], char *errmsg);
 
-/* "ab12..." */
-void	tls_hash_format(const uint8_t key_hash[KEY_HASH_LEN],
-	    char text[2 * KEY_HASH_LEN + 1]);
-
 /* A 32-byte random secret as 43 characters of base64url and a NUL. */
 int	tls_random_secret(char text[44], char *errmsg);
 

@@ -6,11 +6,15 @@
 #define FAILOVERD_WAL_READER_H
 
 #include "core/timeline_history.h"
+#include "lib/path.h"
 #include "postgres/wal_decode.h"
 
 #define WAL_DECODE_NONE	   ((lsn_t){ UINT64_MAX })
 #define WAL_PAGE_BYTES_MIN 1024U
 #define WAL_PAGE_BYTES_MAX 65536U
+
+#define HISTORY_PATH(data_dir, timeline)                                       \
+	PATH_FORMAT("%s/pg_wal/%08X.history", data_dir, timeline)
 
 /* This is PostgreSQL's XLogLongPageHeaderData. */
 struct wal_page_header {

@@ -17,13 +17,11 @@ my $build = abs_path($ENV{FAILOVERD_BUILD} || '.');
 my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 
 # A subfolder that is not listed here is a part of its parent.
-my @layers = qw(core core/raft core/state core/health core/decide core/node
-    lib host takeover guard net consensus postgres postgres/data postgres/config
-    postgres/sql takeover/server configuration upgrade execute/fence
-    execute/tasks execute pgbackrest membership backup health clients status
-    web control);
-# These folders and the one that each names use each other.
-my %beside = ('postgres/wal' => 'postgres/data');
+my @layers = qw(core core/raft core/state core/health core/decide core/node lib
+    host takeover guard net consensus postgres postgres/wal postgres/data
+    postgres/config postgres/sql takeover/server configuration upgrade
+    execute/fence execute/tasks execute pgbackrest membership backup health
+    clients status web control);
 # Programs may use every layer, and nothing may use them.
 my @programs = map { 'bin/' . basename($_) } glob "$source/src/bin/*";
 
@@ -71,7 +69,6 @@ sub layer_of
 {
 	my ($name) = dirname($_[0]) =~ m{^\w+/(.*)};
 
-	return $beside{$name} if $beside{$name};
 	$name = dirname($name) while !exists $rank{$name} && $name =~ m{/};
 	return $name;
 }
@@ -89,7 +86,7 @@ for my $header (@shared) {
 	my ($own) = grep { $top && m{^src/$top/(?:.*/)?\Q$name\E\.c$} } @sources;
 	my ($first) = grep { $top && m{^$top(?:/|$)} } @layers;
 
-	$folder{$header} = $own ? $folder{$own} : $first // $beside{$top};
+	$folder{$header} = $own ? $folder{$own} : $first;
 	$homeless{"$header has no folder"} = 'move it' if !$folder{$header};
 }
 none('every shared header is in include/FOLDER', %homeless)

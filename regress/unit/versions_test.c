@@ -122,7 +122,7 @@ test_checkpoint(void)
 enum {
 	RECOVERY = 0,
 	STATUS = 10,
-	RESTORES = 15,
+	RESTORES = 14,
 	COLUMNS
 };
 

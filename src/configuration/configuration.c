@@ -21,14 +21,6 @@
 static const char hex_digits[] = "0123456789abcdef";
 
 json_t *
-configuration_child(json_t *object, const char *key)
-{
-	if (!json_is_object(json_object_get(object, key)))
-		json_object_set_new(object, key, json_object());
-	return json_object_get(object, key);
-}
-
-json_t *
 configuration_scope(const json_t *document, const char *part, const char *scope)
 {
 	return json_object_get(json_object_get(document, part), scope);
@@ -227,24 +219,4 @@ configuration_from_bytes(const char *bytes)
 	string = json_string(text);
 	free(text);
 	return string;
-}
-
-char *
-configuration_to_bytes(const json_t *string)
-{
-	const unsigned char *from = (const unsigned char *)
-	    json_string_value(string);
-	char *bytes = from != NULL ? malloc(json_string_length(string) + 1) :
-				     NULL;
-	size_t len = 0;
-
-	if (bytes == NULL)
-		return NULL;
-	for (; *from != '\0'; from++)
-		if (*from < 0x80)
-			bytes[len++] = (char)*from;
-		else if (*from >= 0xc0)
-			bytes[len++] = (char)(*from << 6 | (from[1] & 0x3f));
-	bytes[len] = '\0';
-	return bytes;
 }

@@ -137,13 +137,5 @@ request_not_member(struct request *r)
 json_t *
 control_trace(const struct trace *trace)
 {
-	json_t *array = json_array();
-	const char *line = trace->text, *end;
-
-	while (*line != '\0' && (end = strchr(line, '\n')) != NULL) {
-		json_array_append_new(array,
-		    json_stringn(line, (size_t)(end - line)));
-		line = end + 1;
-	}
-	return json_pack("{s:o}", "trace", array);
+	return json_pack("{s:o}", "trace", control_lines(trace->text));
 }

@@ -46,6 +46,16 @@ text_starts(const char *text, const char *prefix)
 }
 
 bool
+text_skip(char **text, const char *prefix)
+{
+	if (strncasecmp(*text, prefix, strlen(prefix)) != 0)
+		return false;
+	*text += strlen(prefix);
+	*text += strspn(*text, " \t");
+	return true;
+}
+
+bool
 text_starts_with_any(const char *text, const char *const *prefixes,
     size_t count)
 {

@@ -127,6 +127,14 @@ wal_is_before(struct wal_range a, struct wal_range b)
 					  a.from.value < b.from.value;
 }
 
+int
+wal_range_compare(const void *a, const void *b)
+{
+	const struct wal_range *one = a, *other = b;
+
+	return wal_is_before(*other, *one) - wal_is_before(*one, *other);
+}
+
 bool
 wal_range_has(struct wal_range range, struct wal_range part)
 {

@@ -44,23 +44,6 @@ text_lines_comment_offset(const char *line)
 	return i;
 }
 
-char *
-text_lines_list_keys(json_t *object, char *text, size_t size)
-{
-	const char *key;
-	json_t *value;
-	size_t len = 0;
-
-	text[0] = '\0';
-	json_object_foreach(object, key, value)
-		if (len < size)
-			len += (size_t)snprintf(text + len, size - len, "%s%s",
-			    len > 0 ? ", " : "", key);
-	if (len >= size)
-		memcpy(text + size - sizeof("..."), "...", sizeof("..."));
-	return text;
-}
-
 static int
 append_lines(json_t *lines, const char *path, char *text, char *errmsg)
 {

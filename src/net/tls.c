@@ -24,9 +24,9 @@ struct note {
 	char issuer[TEXT_MAX_LEN + 1];
 };
 
-static void
-free_note(void *parent, void *ptr, CRYPTO_EX_DATA *data, int index, long argl,
-    void *argp)
+void
+tls_free_data(void *parent, void *ptr, CRYPTO_EX_DATA *data, int index,
+    long argl, void *argp)
 {
 	(void)parent;
 	(void)data;
@@ -42,7 +42,8 @@ note_index(void)
 	static int index = -1;
 
 	if (index < 0)
-		index = SSL_get_ex_new_index(0, NULL, NULL, NULL, free_note);
+		index = SSL_get_ex_new_index(0, NULL, NULL, NULL,
+		    tls_free_data);
 	return index;
 }
 
@@ -500,19 +501,6 @@ out:
 		ctx = NULL;
 	}
 	return ctx;
-}
-
-void
-tls_hash_format(const uint8_t key_hash[KEY_HASH_LEN],
-    char text[2 * KEY_HASH_LEN + 1])
-{
-	static const char digits[] = "0123456789abcdef";
-
-	for (int i = 0; i < KEY_HASH_LEN; i++) {
-		text[2 * i] = digits[key_hash[i] >> 4];
-		text[2 * i + 1] = digits[key_hash[i] & 15];
-	}
-	text[2 * KEY_HASH_LEN] = '\0';
 }
 
 int

@@ -24,18 +24,6 @@ struct guests {
 	uint8_t keys[GUESTS_MAX][KEY_HASH_LEN];
 };
 
-static void
-free_guests(void *parent, void *ptr, CRYPTO_EX_DATA *data, int index,
-    long argl, void *argp)
-{
-	(void)parent;
-	(void)data;
-	(void)index;
-	(void)argl;
-	(void)argp;
-	free(ptr);
-}
-
 static int
 guests_index(void)
 {
@@ -43,7 +31,7 @@ guests_index(void)
 
 	if (index < 0)
 		index = SSL_CTX_get_ex_new_index(0, NULL, NULL, NULL,
-		    free_guests);
+		    tls_free_data);
 	return index;
 }
 

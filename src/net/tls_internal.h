@@ -38,5 +38,7 @@ X509	*tls_self_signed(const char *node, EVP_PKEY *key, long life);
 
 /* ---- tls_guest.c ---- */
 bool	tls_is_guest(const SSL_CTX *ctx, X509 *cert);
+/* OpenSSL calls this to free the data that an object of its own carries. */
+CRYPTO_EX_free tls_free_data;
 
 #endif

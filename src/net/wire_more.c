@@ -19,17 +19,9 @@ format_peer_reach(struct codec *codec, struct peer_reach *entry)
 }
 
 static void
-format_wal(struct codec *codec, struct wal_range *wal)
-{
-	codec_u32(codec, &wal->timeline);
-	codec_lsn(codec, &wal->from);
-	codec_lsn(codec, &wal->to);
-}
-
-static void
 format_note(struct codec *codec, struct archive_note *note)
 {
-	format_wal(codec, &note->wal);
+	codec_wal(codec, &note->wal);
 	codec_bool(codec, &note->lost);
 }
 
@@ -46,7 +38,7 @@ format_archive(struct codec *codec, struct report_archive *archive)
 	codec_enum(codec, &notes->trial, TRIAL_REFUSED);
 	codec_u64(codec, &archive->command);
 	codec_u64(codec, &archive->looked_for);
-	format_wal(codec, &archive->offer);
+	codec_wal(codec, &archive->offer);
 	codec_string(codec, archive->error, sizeof(archive->error));
 	codec_string(codec, archive->push_error, sizeof(archive->push_error));
 }

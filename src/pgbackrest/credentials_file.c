@@ -47,16 +47,6 @@ static const char *const aliases[][2] = {
 	{ "role-arn", "role" },
 };
 
-static bool
-skip_prefix(char **text, const char *prefix)
-{
-	if (strncasecmp(*text, prefix, strlen(prefix)) != 0)
-		return false;
-	*text += strlen(prefix);
-	*text += strspn(*text, " \t");
-	return true;
-}
-
 /*
  * Returns failoverd's name for a setting, or NULL if the setting is not needed.
  */
@@ -69,9 +59,9 @@ known_name(struct credentials_reader *reader, char *name)
 			'-' :
 			tolower((unsigned char)*c));
 	reader->has_aws_names |= strncmp(name, "aws-", strlen("aws-")) == 0;
-	(void)skip_prefix(&name, "pgbackrest-");
-	if (!skip_prefix(&name, "repo1-"))
-		(void)skip_prefix(&name, "repo-");
+	(void)text_skip(&name, "pgbackrest-");
+	if (!text_skip(&name, "repo1-"))
+		(void)text_skip(&name, "repo-");
 	for (size_t i = 0; i < COUNT_OF(aliases); i++)
 		if (strcmp(name, aliases[i][0]) == 0)
 			return aliases[i][1];
@@ -182,9 +172,9 @@ static void
 read_assignment(struct credentials_reader *reader, char *line,
     bool after_secret)
 {
-	const bool shell = skip_prefix(&line, "export ") ||
-	    skip_prefix(&line, "export\t") || skip_prefix(&line, "set ") ||
-	    skip_prefix(&line, "declare -x ") || skip_prefix(&line, "$env:");
+	const bool shell = text_skip(&line, "export ") ||
+	    text_skip(&line, "export\t") || text_skip(&line, "set ") ||
+	    text_skip(&line, "declare -x ") || text_skip(&line, "$env:");
 	const bool continues = after_secret && is_base64(line);
 	char *value = line;
 	const char *name = known_name(reader, strsep(&value, "=:"));
@@ -219,7 +209,7 @@ read_line(struct credentials_reader *reader, char *line)
 	if (line[0] == '[') {
 		line[strcspn(line, "]")] = '\0';
 		line = text_lines_trim(line + 1);
-		(void)skip_prefix(&line, "profile ");
+		(void)text_skip(&line, "profile ");
 		enter_profile(reader, typed_bare(line));
 	} else if (!text_lines_is_comment(line))
 		read_assignment(reader, line, after_secret);

@@ -153,14 +153,6 @@ read_name(char *path, uint32_t segment_bytes, struct wal_range *file)
 }
 
 static int
-compare_files(const void *a, const void *b)
-{
-	const struct wal_range *one = a, *other = b;
-
-	return wal_is_before(*other, *one) - wal_is_before(*one, *other);
-}
-
-static int
 read_segments(struct catalog *catalog, char *names)
 {
 	struct archived_segments *segments = &catalog->segments;
@@ -176,7 +168,7 @@ read_segments(struct catalog *catalog, char *names)
 		count += read_name(line, segments->segment_bytes,
 		    &segments->ranges[count]);
 	qsort(segments->ranges, count, sizeof(*segments->ranges),
-	    compare_files);
+	    wal_range_compare);
 	for (i = 0; i < count; i++) {
 		catalog->newest = segments->ranges[i].timeline;
 		if (segments->count == 0 ||

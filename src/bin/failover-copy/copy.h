@@ -106,8 +106,6 @@ void	tree_leave_out(struct copy *copy, struct entry *entry);
 int	tree_shape(struct copy *copy, char *errmsg);
 /* Removes what the source does not have; with a stage, once all is in that. */
 int	tree_prune(struct copy *copy, char *errmsg);
-/* Is that path neither taken from the source nor removed here? */
-bool	tree_is_hosts(const struct copy *copy, const char *relative);
 /* Where one of them is here.  path[CONF_PATH_MAX * 2] */
 void	tree_path(const char *directory, const char *relative, char *path);
 

@@ -19,6 +19,7 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/stop_point.h"
+#include "postgres/wal_reader.h"
 
 /* A rewind waits this long for the source's checkpoint after its promotion. */
 #define CHECKPOINT_WAIT_MS 300000
@@ -89,18 +90,16 @@ static int
 find_fork(struct rewind *rewind, char **text)
 {
 	const struct control_file *own = &rewind->own;
-	char relative[WAL_PATH_MAX];
 	char ignored[ERRMSG_MAX];
 
 	rewind->history.timeline = own->values.min_recovery_timeline >
 		own->checkpoint.timeline ?
 	    own->values.min_recovery_timeline :
 	    own->checkpoint.timeline;
-	snprintf(relative, sizeof(relative), "pg_wal/%08X.history",
-	    rewind->history.timeline);
 	if (rewind->history.timeline > 1 &&
-	    file_load(PATH_JOIN(rewind->copy->data_dir, relative), text,
-		ignored) != 0)
+	    file_load(HISTORY_PATH(rewind->copy->data_dir,
+			  rewind->history.timeline),
+		text, ignored) != 0)
 		return must_compare("this node's timeline has no history file");
 	rewind->history.text = *text != NULL ? *text : "";
 	return timeline_history_fork(&rewind->history, &rewind->copy->history,

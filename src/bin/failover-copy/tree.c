@@ -63,7 +63,8 @@ tree_path(const char *directory, const char *relative, char *path)
 	snprintf(path, 2 * CONF_PATH_MAX, "%s/%s", directory, relative);
 }
 
-bool
+/* Is that path neither taken from the source nor removed here? */
+static bool
 tree_is_hosts(const struct copy *copy, const char *relative)
 {
 	return copy->rule != NULL && !data_rule_is_copied(copy->rule,

@@ -91,7 +91,12 @@ apply_set_options(struct replication_tls *tls, const json_t *typed)
 		    json_text(typed, SETTING_SSLROOTCERT), errmsg);
 }
 
-void
+/*
+ * Prints whether one node's TLS settings will be preserved, and updates the
+ * plan.  report is the node's answer to "tls-look"; the printed lines are added
+ * to it as "notes".  typed holds the values of --set and may be NULL.
+ */
+static void
 adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
     json_t *report, const json_t *typed)
 {

@@ -17,13 +17,6 @@ struct tls_plan {
 };
 
 /*
- * Prints whether one node's TLS settings will be preserved, and updates the
- * plan.  report is the node's answer to "tls-look"; the printed lines are added
- * to it as "notes".  typed holds the values of --set and may be NULL.
- */
-void adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
-    json_t *report, const json_t *typed);
-/*
  * Calls adopt_tls_plan() for an observed node or, if all is true, for every
  * node in previews, and stores each node's TLS report in its preview as "tls".
  * Returns false, with the reason in answer, if the node cannot be adopted.

@@ -51,8 +51,6 @@ int backup_off(struct cli *cli);
  * Adds the values of --option, --credentials, --key-file and --stanza to spec.
  */
 int backup_read_access(struct cli *cli, json_t *spec, struct answer *answer);
-/* Returns the object with the given name in spec, creating it if necessary. */
-json_t *backup_part(json_t *spec, const char *name);
 
 /* ---- cmd_restore_find.c ---- */
 /* Runs `restore --find` and returns its exit status. */

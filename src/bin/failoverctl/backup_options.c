@@ -26,14 +26,6 @@ refuse(struct answer *answer, const char *path, const char *why)
 	return -1;
 }
 
-json_t *
-backup_part(json_t *spec, const char *name)
-{
-	if (json_object_get(spec, name) == NULL)
-		json_object_set_new(spec, name, json_object());
-	return json_object_get(spec, name);
-}
-
 /*
  * Splits "repo1-S3_Key = x" into the name "s3-key" and the returned value "x".
  * Returns NULL if the line is not an assignment.

@@ -291,16 +291,6 @@ when_read_words(const char *text, struct parsed_time *w)
 /* ---- durations ---- */
 
 static bool
-cut_prefix(char **text, const char *prefix)
-{
-	if (strncasecmp(*text, prefix, strlen(prefix)) != 0)
-		return false;
-	*text += strlen(prefix);
-	*text += strspn(*text, " ");
-	return true;
-}
-
-static bool
 cut_suffix(char *text, const char *suffix)
 {
 	const size_t len = strlen(text), cut = strlen(suffix);
@@ -324,7 +314,7 @@ spell_numbers(char *text, char *out, size_t size)
 	int known;
 
 	snprintf(out, size, "%s",
-	    cut_prefix(&text, "half an ") || cut_prefix(&text, "half a ") ?
+	    text_skip(&text, "half an ") || text_skip(&text, "half a ") ?
 		"0.5" :
 		"");
 	while ((word = strsep(&text, " ")) != NULL) {
@@ -343,11 +333,11 @@ when_read_duration(const char *text, int *sign, int64_t *ms)
 
 	*ms = 0;
 	snprintf(copy, sizeof(copy), "%s", text);
-	if (cut_prefix(&p, "now") && *p != '+' && *p != '-')
+	if (text_skip(&p, "now") && *p != '+' && *p != '-')
 		return *p == '\0';
-	if (cut_prefix(&p, "-") || cut_suffix(p, " ago"))
+	if (text_skip(&p, "-") || cut_suffix(p, " ago"))
 		*sign = -1;
-	else if (cut_prefix(&p, "+") || cut_prefix(&p, "in ") ||
+	else if (text_skip(&p, "+") || text_skip(&p, "in ") ||
 	    cut_suffix(p, " from now"))
 		*sign = 1;
 	spell_numbers(p, plain, sizeof(plain));

@@ -204,7 +204,7 @@ remove_leaving(const struct facts *f, struct decision *d,
     struct trace *trace)
 {
 	const struct state *state = f->state;
-	uint32_t i, j;
+	uint32_t i;
 
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
@@ -213,11 +213,7 @@ remove_leaving(const struct facts *f, struct decision *d,
 		    raft_is_voter(f->in->config, member->id) ||
 		    member->id == f->reign->primary_id)
 			continue;
-		for (j = 0; j < state->cover_count; j++)
-			if (cover_has(&state->covers[j], member->id,
-			    member->incarnation))
-				break;
-		if (j < state->cover_count)
+		if (state_covers(state, member->id, member->incarnation))
 			continue;
 		trace_add(trace, "%s has no vote and no commit depends on it "
 		    "-> removed", member->name);

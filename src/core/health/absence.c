@@ -12,7 +12,8 @@
 #include "core/liveness.h"
 #include "core/released_text.h"
 
-int64_t
+/* A node or a majority that is missing for less than this is not recorded. */
+static int64_t
 absence_least_ms(const struct settings *settings)
 {
 	const int64_t detect_ms = 2 * settings->detect_ms;

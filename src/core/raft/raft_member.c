@@ -44,7 +44,8 @@ raft_is_voter(const struct raft_config *config, uint32_t id)
 	return server != NULL && server->voter;
 }
 
-bool
+/* Leader only: is that server's log complete up to the commit index? */
+static bool
 raft_is_caught_up(const struct raft *raft, uint32_t id)
 {
 	uint32_t i;

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "core/mutant.h"
-#include "core/shorten.h"
 #include "core/tags.h"
 #include "core/texts.h"
 #include "core/typed.h"
@@ -52,16 +51,6 @@ site_member_count(const struct state *state, const char *site)
 	for (uint32_t i = 0; i < state->member_count; i++)
 		count += site_has(site, &state->members[i]);
 	return count;
-}
-
-void
-site_text_add(char text[SITE_TEXT_MAX], const char *name)
-{
-	char before[SITE_TEXT_MAX];
-
-	memcpy(before, text, SITE_TEXT_MAX);
-	shorten_format(text, SITE_TEXT_MAX, "%s%s%s", before,
-	    before[0] != '\0' ? ", " : "", name);
 }
 
 const char *

@@ -144,14 +144,6 @@ format_invitation(struct codec *codec, struct invitation *invitation)
 	codec_i64(codec, &invitation->until_us);
 }
 
-static void
-format_range(struct codec *codec, struct wal_range *wal)
-{
-	codec_u32(codec, &wal->timeline);
-	codec_lsn(codec, &wal->from);
-	codec_lsn(codec, &wal->to);
-}
-
 void
 format_notes(struct codec *codec, struct archive_notes *notes)
 {
@@ -160,7 +152,7 @@ format_notes(struct codec *codec, struct archive_notes *notes)
 	codec_u32(codec, &notes->segment_bytes);
 	count = codec_count(codec, &notes->count, 1, ARCHIVE_NOTES_MAX);
 	for (i = 0; i < count; i++) {
-		format_range(codec, &notes->list[i].wal);
+		codec_wal(codec, &notes->list[i].wal);
 		codec_bool(codec, &notes->list[i].lost);
 	}
 	codec_enum(codec, &notes->trial, TRIAL_REFUSED);
@@ -337,7 +329,7 @@ format_archived(struct codec *codec, struct archived *archived)
 	codec_lsn(codec, &archived->from);
 	count = codec_count(codec, &archived->count, 1, ARCHIVED_MAX);
 	for (i = 0; i < count; i++) {
-		format_range(codec, &archived->ranges[i].wal);
+		codec_wal(codec, &archived->ranges[i].wal);
 		codec_i64(codec, &archived->ranges[i].lost_us);
 	}
 	codec_i64(codec, &archived->noted_us);

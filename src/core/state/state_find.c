@@ -127,14 +127,11 @@ state_counts_on(const struct state *state, uint32_t id, uint32_t incarnation)
 {
 	uint32_t i;
 
-	for (i = 0; i < state->cover_count; i++)
-		if (cover_has(&state->covers[i], id, incarnation))
-			return true;
 	for (i = 0; i < state->reign_count; i++)
 		if (state->reigns[i].primary_id == id &&
 		    state->reigns[i].primary_incarnation == incarnation)
 			return true;
-	return false;
+	return state_covers(state, id, incarnation);
 }
 
 uint32_t
@@ -171,4 +168,13 @@ state_cover(const struct state *state)
 	    state->covers[state->cover_count - 1].epoch != reign->epoch)
 		return NULL;
 	return &state->covers[state->cover_count - 1];
+}
+
+bool
+state_covers(const struct state *state, uint32_t id, uint32_t incarnation)
+{
+	for (uint32_t i = 0; i < state->cover_count; i++)
+		if (cover_has(&state->covers[i], id, incarnation))
+			return true;
+	return false;
 }

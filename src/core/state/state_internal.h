@@ -101,11 +101,5 @@ void	state_replace_dropped(struct state *state, const struct member *added);
 void	state_keep_members(struct state *state, const struct command *command);
 
 /* ---- state_job.c ---- */
-/*
- * Room for a new one, NULL = every job is running.  The oldest that ended
- * makes room; but the last switchover that ended stays, because the primary's
- * order hangs on it and must never become older.
- */
-struct job *state_free_job(struct state *state);
 
 #endif

@@ -23,7 +23,12 @@ end_job(struct job *job, uint8_t status, uint64_t index, const char *text)
 	shorten_copy(job->text, sizeof(job->text), text);
 }
 
-struct job *
+/*
+ * Room for a new one, NULL = every job is running.  The oldest that ended
+ * makes room; but the last switchover that ended stays, because the primary's
+ * order hangs on it and must never become older.
+ */
+static struct job *
 state_free_job(struct state *state)
 {
 	uint32_t i, keep = JOBS_MAX;

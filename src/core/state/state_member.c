@@ -125,15 +125,10 @@ state_apply_member_address(struct state *state, const struct command *command,
 static bool
 is_needed(const struct state *state, const struct member *member)
 {
-	uint32_t i;
-
 	if (RULE_OFF("leave-first"))
 		return false;
-	for (i = 0; i < state->cover_count; i++)
-		if (cover_has(&state->covers[i], member->id,
-		    member->incarnation))
-			return true;
-	return member->voter;
+	return member->voter ||
+	    state_covers(state, member->id, member->incarnation);
 }
 
 /* Would nobody that stays have the data any more? */

@@ -172,18 +172,6 @@ state_apply_seen(struct state *state, const struct command *command,
 
 /* ---- adopting and handing back ---- */
 
-static bool
-is_in_cover(const struct state *state, const struct member *member)
-{
-	uint32_t i;
-
-	for (i = 0; i < state->cover_count; i++)
-		if (cover_has(&state->covers[i], member->id,
-			member->incarnation))
-			return true;
-	return false;
-}
-
 /*
  * Returns true if failoverd manages a standby.  A standby that is being cloned
  * counts, because it would lose its source.
@@ -214,7 +202,8 @@ cannot_give(const struct state *state, const struct member *member, bool leads)
 		    "still has standbys managed by failoverd" :
 		    NULL;
 	if (member->handover != HANDOVER_LEAVE ||
-	    (is_in_cover(state, member) && !RULE_OFF("given-uncovered")))
+	    (state_covers(state, member->id, member->incarnation) &&
+		!RULE_OFF("given-uncovered")))
 		return "is still needed for acknowledged commits";
 	return NULL;
 }

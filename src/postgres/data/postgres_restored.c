@@ -18,6 +18,7 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/marker.h"
+#include "postgres/wal_reader.h"
 
 int
 restored_init(const struct postgres *pg, const char *dir, uint32_t timeline,
@@ -90,14 +91,12 @@ int
 restored_note_history(const struct restored *copy,
     const struct lineage_restore *turn, char *errmsg)
 {
-	char path[CONF_PATH_MAX], name[32], mark[LINEAGE_MARK_MAX];
+	const char *path = HISTORY_PATH(copy->pg.data_dir, copy->timeline);
+	char mark[LINEAGE_MARK_MAX];
 	char *text, *marked = NULL;
 	int result = 0;
 
-	snprintf(name, sizeof(name), "pg_wal/%08" PRIX32 ".history",
-	    copy->timeline);
-	if (path_store(path, copy->pg.data_dir, name, errmsg) != 0 ||
-	    file_load(path, &text, errmsg) != 0)
+	if (file_load(path, &text, errmsg) != 0)
 		return -1;
 	if (strstr(text, lineage_mark(turn, mark)) == NULL)
 		result = asprintf(&marked, "%s%s", text, mark) < 0 ?

@@ -62,7 +62,6 @@ enum standby {
 	S_TLI,
 	S_HOST,
 	S_PORT,
-	S_SLOT,
 	S_RESTORES,
 	S_COUNT
 };
@@ -85,7 +84,7 @@ enum standby {
 	"  AND pg_is_in_recovery()"                                            \
 	"  THEN (pg_control_recovery()).min_recovery_end_timeline END,"        \
 	" r.status, r.received_tli, r.sender_host, r.sender_port,"             \
-	" r.slot_name, current_setting('restore_command') <> ''"               \
+	" current_setting('restore_command') <> ''"                            \
 	" FROM (SELECT pg_last_wal_replay_lsn() AS replay) one"                \
 	" LEFT JOIN pg_stat_get_wal_receiver() r ON true"
 

@@ -24,16 +24,6 @@
 #define RESERVED	"never used: reserved by failoverd"
 #define WAL_PAGE	8192	/* more than the header of any record */
 
-static int
-history_path(const struct postgres *pg, uint32_t timeline, char *path,
-    char *errmsg)
-{
-	char name[64];
-
-	snprintf(name, sizeof(name), "pg_wal/%08X.history", timeline);
-	return path_store(path, pg->data_dir, name, errmsg);
-}
-
 /* The last line of a history; false if none is one. */
 static bool
 parse_history(const char *text, uint32_t *parent, lsn_t *begin)
@@ -49,15 +39,15 @@ int
 postgres_timeline_begin(const struct postgres *pg, uint32_t timeline,
     uint32_t *parent, lsn_t *begin, char *errmsg)
 {
-	char path[CONF_PATH_MAX], *text;
+	const char *path = HISTORY_PATH(pg->data_dir, timeline);
+	char *text;
 	int result = 0;
 
 	*parent = 0;
 	begin->value = 0;
 	if (timeline <= 1)
 		return 0;
-	if (history_path(pg, timeline, path, errmsg) != 0 ||
-	    file_load(path, &text, errmsg) != 0)
+	if (file_load(path, &text, errmsg) != 0)
 		return -1;
 	if (!parse_history(text, parent, begin))
 		result = fail(errmsg, "timeline history file \"%.300s\" does "
@@ -93,14 +83,13 @@ static int
 planted_fork(const struct postgres *pg, uint32_t current, lsn_t replay_lsn,
     char **ancestors, lsn_t *fork, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
+	const char *path = HISTORY_PATH(pg->data_dir, current);
 	uint32_t parent;
 
 	*ancestors = NULL;
 	fork->value = WAL_START;
 	if (current > 1) {
-		if (history_path(pg, current, path, errmsg) != 0 ||
-		    file_load(path, ancestors, errmsg) != 0)
+		if (file_load(path, ancestors, errmsg) != 0)
 			return -1;
 		if (!parse_history(*ancestors, &parent, fork)) {
 			free(*ancestors);
@@ -120,14 +109,12 @@ plant_one(const struct postgres *pg, uint32_t timeline, uint32_t current,
 {
 	const char *temporary = PATH_JOIN(pg->data_dir,
 	    "pg_wal/xlogtemp.failoverd");
-	char path[CONF_PATH_MAX], *text;
+	char *text;
 	char lsn[LSN_TEXT_MAX];
 	size_t size, len;
 	int result;
 
 	/* PostgreSQL removes xlogtemp.* at its next start. */
-	if (history_path(pg, timeline, path, errmsg) != 0)
-		return -1;
 	len = ancestors == NULL ? 0 : strlen(ancestors);
 	size = len + 256;
 	text = malloc(size);
@@ -137,7 +124,7 @@ plant_one(const struct postgres *pg, uint32_t timeline, uint32_t current,
 	    ancestors == NULL ? "" : ancestors,
 	    len > 0 && ancestors[len - 1] != '\n' ? "\n" : "", current,
 	    lsn_format(fork, lsn));
-	result = postgres_file_write(path, text,
+	result = postgres_file_write(HISTORY_PATH(pg->data_dir, timeline), text,
 	    postgres_file_mode(pg->data_dir), temporary, errmsg);
 	free(text);
 	return result;
@@ -147,7 +134,8 @@ int
 postgres_plant_histories(const struct postgres *pg, uint32_t current,
     uint32_t expected, lsn_t replay_lsn, char *errmsg)
 {
-	char path[CONF_PATH_MAX], *ancestors = NULL;
+	const char *path = HISTORY_PATH(pg->data_dir, expected);
+	char *ancestors = NULL;
 	uint32_t timeline;
 	int result = 0;
 	lsn_t fork;
@@ -155,8 +143,6 @@ postgres_plant_histories(const struct postgres *pg, uint32_t current,
 	if (current == 0 || expected <= current || replay_lsn.value < 2)
 		return fail(errmsg, "could not prepare timeline %u: the "
 		    "current timeline is %u", expected, current);
-	if (history_path(pg, expected, path, errmsg) != 0)
-		return -1;
 	if (access(path, F_OK) == 0)
 		return fail(errmsg, "could not prepare timeline %u: \"%.300s\" "
 		    "already exists", expected, path);
@@ -167,11 +153,10 @@ postgres_plant_histories(const struct postgres *pg, uint32_t current,
 		return -1;
 	for (timeline = current + 1; timeline < expected && result == 0;
 	    timeline++) {
-		result = history_path(pg, timeline, path, errmsg);
-		if (result == 0 && access(path, F_OK) == 0)
+		if (access(HISTORY_PATH(pg->data_dir, timeline), F_OK) == 0)
 			result = check_history(pg, timeline, replay_lsn,
 			    errmsg);
-		else if (result == 0)
+		else
 			result = plant_one(pg, timeline, current, ancestors,
 			    fork, errmsg);
 	}
@@ -213,16 +198,16 @@ postgres_drop_dead_ends(const struct postgres *pg,
 	uint32_t own = control->min_recovery_timeline > control->timeline ?
 	    control->min_recovery_timeline : control->timeline;
 	uint32_t newest = own;
-	char path[CONF_PATH_MAX], *text;
+	char *text;
 	bool dead;
 
-	do {
-		if (history_path(pg, ++newest, path, errmsg) != 0)
-			return -1;
-	} while (access(path, F_OK) == 0);
+	do
+		newest++;
+	while (access(HISTORY_PATH(pg->data_dir, newest), F_OK) == 0);
 	while (--newest > own) {
-		if (history_path(pg, newest, path, errmsg) != 0 ||
-		    file_load(path, &text, errmsg) != 0)
+		const char *path = HISTORY_PATH(pg->data_dir, newest);
+
+		if (file_load(path, &text, errmsg) != 0)
 			return -1;
 		dead = is_dead_end(control, text);
 		free(text);
@@ -303,10 +288,10 @@ postgres_has_wal_beyond(const struct postgres *pg,
 
 	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
 	    control->page_bytes > WAL_PAGE_BYTES_MAX ||
-	    history_path(pg, timeline + 1, path, errmsg) != 0 ||
-	    file_exists(path, errmsg) != 0 ||
+	    file_exists(HISTORY_PATH(pg->data_dir, timeline + 1), errmsg) !=
+		0 ||
 	    wal_path(pg, timeline, fork.value / control->segment_bytes,
-	    control->segment_bytes, path, errmsg) != 0)
+		control->segment_bytes, path, errmsg) != 0)
 		return true;
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd == -1)
@@ -478,16 +463,13 @@ int
 postgres_mend_first_files(const struct postgres *pg,
     const struct postgres_control *control, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
 	uint32_t timeline;
 
 	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
 	    control->page_bytes > WAL_PAGE_BYTES_MAX)
 		return fail(errmsg, "the WAL segment size is unknown");
 	for (timeline = 2;; timeline++) {
-		if (history_path(pg, timeline, path, errmsg) != 0)
-			return -1;
-		if (access(path, F_OK) != 0)
+		if (access(HISTORY_PATH(pg->data_dir, timeline), F_OK) != 0)
 			return 0;
 		if (mend_first_file(pg, timeline, control, errmsg) != 0)
 			return -1;

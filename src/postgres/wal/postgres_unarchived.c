@@ -64,14 +64,6 @@ names_file(const char *name, uint32_t segment_bytes, struct wal_range *file)
 }
 
 static int
-compare_files(const void *a, const void *b)
-{
-	const struct wal_range *one = a, *other = b;
-
-	return wal_is_before(*one, *other) ? -1 : wal_is_before(*other, *one);
-}
-
-static int
 add_file(struct wal_listing *listing, struct wal_range file)
 {
 	struct wal_range *files;
@@ -106,7 +98,7 @@ list_lacking(const char *directory, const struct archive_gaps *lacks,
 			walk.result = fail(errmsg, "out of memory");
 	if (listing->count > 0)
 		qsort(listing->files, listing->count, sizeof(file),
-		    compare_files);
+		    wal_range_compare);
 	return walk.result;
 }
 
