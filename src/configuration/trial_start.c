@@ -175,7 +175,7 @@ struct server_message {
 static bool
 take_field(const char *line, const char *label, const char **field)
 {
-	if (strncmp(line, label, strlen(label)) != 0)
+	if (!text_starts(line, label))
 		return false;
 	*field = line + strlen(label);
 	return true;

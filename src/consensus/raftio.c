@@ -23,6 +23,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "lib/fail.h"
 #include "raftio_internal.h"
 
 static void
@@ -95,18 +96,16 @@ decode_body(struct raftio *raftio, const void *body, size_t body_len,
 	reader_init(&reader, body, body_len);
 	if (raft_decode(&raftio->raft, &reader, errmsg) != 0)
 		return -1;
-	if (!reader_is_done(&reader)) {
-		snprintf(errmsg, ERRMSG_MAX, "the stored Raft state is "
+	if (!reader_is_done(&reader))
+		return fail(errmsg,
+		    "the stored Raft state is "
 		    "followed by %zu unexpected bytes",
 		    reader.size - reader.pos);
-		return -1;
-	}
-	if (raftio->raft.self != raftio->identity.member_id) {
-		snprintf(errmsg, ERRMSG_MAX, "stored consensus state belongs "
+	if (raftio->raft.self != raftio->identity.member_id)
+		return fail(errmsg,
+		    "stored consensus state belongs "
 		    "to member %u, but this node is member %u",
 		    raftio->raft.self, raftio->identity.member_id);
-		return -1;
-	}
 	return 0;
 }
 
@@ -228,19 +227,17 @@ check_newcomer(const struct raftio *raftio,
 {
 	static const uint8_t none[sizeof(identity->cluster_id)];
 
-	if (raftio->closed || raftio->identity.member_id != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "this node is already member %u "
-		    "of cluster \"%s\"", raftio->identity.member_id,
-		    raftio->identity.cluster);
-		return -1;
-	}
+	if (raftio->closed || raftio->identity.member_id != 0)
+		return fail(errmsg,
+		    "this node is already member %u "
+		    "of cluster \"%s\"",
+		    raftio->identity.member_id, raftio->identity.cluster);
 	if (identity->member_id == 0 ||
-	    memcmp(identity->cluster_id, none, sizeof(none)) == 0) {
-		snprintf(errmsg, ERRMSG_MAX, "this node's identity is "
+	    memcmp(identity->cluster_id, none, sizeof(none)) == 0)
+		return fail(errmsg,
+		    "this node's identity is "
 		    "incomplete: both a member number and a cluster id are "
 		    "required");
-		return -1;
-	}
 	return 0;
 }
 
@@ -262,11 +259,10 @@ raftio_bootstrap(struct raftio *raftio,
 		return -1;
 	buf_init(&buf, raftio->founding, sizeof(raftio->founding));
 	command_encode(command, &buf);
-	if (buf.failed) {
-		snprintf(errmsg, ERRMSG_MAX, "the command that creates the "
+	if (buf.failed)
+		return fail(errmsg,
+		    "the command that creates the "
 		    "cluster is too large for the replicated log");
-		return -1;
-	}
 	raft_init(&raftio->raft, mine.member_id);
 	raft_bootstrap(&raftio->raft);
 	if (raftio_store_now(raftio, &mine, errmsg) != 0)

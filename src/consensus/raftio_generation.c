@@ -14,6 +14,7 @@
 
 #include "core/mutant.h"
 #include "core/sites.h"
+#include "lib/fail.h"
 #include "lib/log.h"
 #include "raftio_internal.h"
 
@@ -127,10 +128,8 @@ raftio_store_successor(struct raftio *raftio, uint64_t generation,
 	/* The epochs of another generation mean nothing in this one. */
 	identity->promise = identity->superseded_by = 0;
 	raftio_prepare_write(raftio, identity, NULL);
-	if (raftio->world->perform(raftio->world, &write->task) != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "%s", write->task.errmsg);
-		return -1;
-	}
+	if (raftio->world->perform(raftio->world, &write->task) != 0)
+		return fail(errmsg, "%s", write->task.errmsg);
 	raftio->store_generation++;
 	return 0;
 }
@@ -197,8 +196,7 @@ check_forced(struct raftio *raftio, const struct raft *forced, char *errmsg)
 		    index, raftio->world->level, why, &unknown);
 	if (effect && !unknown)
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX, "%s", why);
-	return -1;
+	return fail(errmsg, "%s", why);
 }
 
 /* Its proposer is told when the loop runs; takes the item. */

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/fail.h"
 #include "lib/log.h"
 #include "raftio_internal.h"
 
@@ -147,10 +148,8 @@ raftio_store(struct raftio *raftio, const struct store_identity *identity,
 		raftio->identity = *identity;
 		return 0;
 	}
-	if (raftio->world->perform(raftio->world, task) != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "%s", task->errmsg);
-		return -1;
-	}
+	if (raftio->world->perform(raftio->world, task) != 0)
+		return fail(errmsg, "%s", task->errmsg);
 	raftio->store_generation++;
 	raftio->identity = *identity;
 	return 0;

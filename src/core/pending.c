@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "core/texts.h"
+
 /* The digits there, and where they end; they fit, or it is no setting. */
 static uint64_t
 read_number(const char **text)
@@ -46,7 +48,7 @@ pending_direction(const char *pending, bool *raises, bool *lowers)
 		if (pending[len] == ' ' && is_floor(pending, len)) {
 			pending += len + 1;
 			now = read_number(&pending);
-			if (strncmp(pending, arrow, strlen(arrow)) == 0) {
+			if (text_starts(pending, arrow)) {
 				pending += strlen(arrow);
 				then = read_number(&pending);
 				*raises = *raises || then > now;

@@ -7,12 +7,7 @@
 
 #include "core/shorten.h"
 #include "core/state_job.h"
-
-static bool
-begins(const char *text, const char *words)
-{
-	return strncmp(text, words, strlen(words)) == 0;
-}
+#include "core/texts.h"
 
 /* Returns the length of the text, less that of the words if it ends in them. */
 static size_t
@@ -27,7 +22,7 @@ length_before(const char *text, const char *words)
 bool
 outcome_is_corrupt(const char *text)
 {
-	return begins(text, OUTCOME_CORRUPT);
+	return text_starts(text, OUTCOME_CORRUPT);
 }
 
 bool
@@ -49,13 +44,14 @@ outcome_is_corrupt_on(const char *text, const char *node)
 bool
 outcome_had_no_room(const char *text)
 {
-	return begins(text, OUTCOME_NO_ROOM);
+	return text_starts(text, OUTCOME_NO_ROOM);
 }
 
 bool
 released_event_is(const char *text, const char *node, const char *words)
 {
-	return begins(text, node) && begins(text + strlen(node), words);
+	return text_starts(text, node) &&
+	    text_starts(text + strlen(node), words);
 }
 
 /* A node name never contains a quote or a space. */
@@ -64,14 +60,14 @@ released_refusal_is(const char *text, const char *before, const char *words)
 {
 	const size_t name = strlen(before);
 
-	return begins(text, before) &&
-	    begins(text + name + strcspn(text + name, "\" "), words);
+	return text_starts(text, before) &&
+	    text_starts(text + name + strcspn(text + name, "\" "), words);
 }
 
 bool
 job_has_named_transaction(const struct job *job)
 {
-	return begins(job->text, WORDS_WAITS);
+	return text_starts(job->text, WORDS_WAITS);
 }
 
 bool
@@ -84,7 +80,7 @@ job_observes(const struct job *job)
 bool
 job_has_token(const struct job *job)
 {
-	return begins(job->args, "{\"token\"");
+	return text_starts(job->args, "{\"token\"");
 }
 
 int
@@ -110,7 +106,7 @@ released_host_key(const char *text, char type[64], char fingerprint[128])
 	const char *key = strstr(text, " --accept-host-key SHA256:");
 	const char *shown = strstr(text, "it shows the ");
 
-	if (!begins(text, "unknown host ") || key == NULL || shown == NULL)
+	if (!text_starts(text, "unknown host ") || key == NULL || shown == NULL)
 		return false;
 	key += strlen(" --accept-host-key ");
 	shown += strlen("it shows the ");

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/typed.h"
+#include "lib/fail.h"
 #include "lib/json_text.h"
 
 #define RATE_MIN_KB	32ul		/* of pg_basebackup itself */
@@ -41,12 +42,11 @@ clone_options_read(const char *args, struct clone_options *options)
 {
 	json_t *object = json_loads(args, 0, NULL);
 	const json_t *copy = json_object_get(object, "copy");
-	json_int_t port = json_integer_value(json_object_get(copy,
-	    "tunnel_port"));
+	json_int_t port = json_number_of(copy, "tunnel_port");
 
 	memset(options, 0, sizeof(*options));
-	options->replace = json_is_true(json_object_get(object, "replace"));
-	options->adopt = json_is_true(json_object_get(object, "adopt"));
+	options->replace = json_flag(object, "replace");
+	options->adopt = json_flag(object, "adopt");
 	snprintf(options->copy.wal_dir, sizeof(options->copy.wal_dir), "%s",
 	    json_text(copy, "wal_dir"));
 	(void)json_dumpb(json_object_get(copy, "tablespaces"),
@@ -59,7 +59,7 @@ clone_options_read(const char *args, struct clone_options *options)
 	    json_text(copy, "source"));
 	options->tunnel_port = port > 0 && port <= UINT16_MAX ?
 	    (uint16_t)port : 0;
-	options->verify = json_is_true(json_object_get(copy, "verify"));
+	options->verify = json_flag(copy, "verify");
 	json_decref(object);
 }
 
@@ -68,9 +68,8 @@ check_path(const char *what, const char *path, char *errmsg)
 {
 	if (path[0] == '/' && strlen(path) < CONF_PATH_MAX)
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX, "%s \"%.200s\" is %s", what, path,
+	return fail(errmsg, "%s \"%.200s\" is %s", what, path,
 	    path[0] == '/' ? "too long" : "not an absolute path");
-	return -1;
 }
 
 int

@@ -12,6 +12,7 @@
 
 #include "core/mutant.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "execute_archive.h"
 #include "lib/log.h"
 #include "lib/reason.h"
@@ -185,7 +186,7 @@ rewind_line(void *arg, const char *line, bool is_error)
 	part->clone.heard = local_clock(ex->local);
 	if (!rejoin_note_line(ex, line))
 		log_info("rejoin", "%s", line);
-	if (strncmp(line, error, strlen(error)) == 0)
+	if (text_starts(line, error))
 		shorten_copy(part->clone.error, sizeof(part->clone.error),
 		    line + strlen(error));
 	part->rewind.copying = part->progress.phase >= REJOINING_COMPARING;

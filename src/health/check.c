@@ -8,7 +8,6 @@
  */
 #include "health/check.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -666,14 +665,11 @@ check_note(struct checker *checker, enum check_id id, enum check_level level,
     const char *fix, const char *format, ...)
 {
 	struct check_finding *note;
-	va_list ap;
 
 	note = &checker->notes[id];
 	note->level = level;
 	snprintf(note->fix, sizeof(note->fix), "%s", fix);
-	va_start(ap, format);
-	shorten_vformat(note->text, sizeof(note->text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(note->text, sizeof(note->text), format);
 }
 
 void

@@ -3,10 +3,10 @@
  */
 #include "health/status_warn.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
 
@@ -62,7 +62,7 @@ add_remedy(json_t *object, const struct warning *warning, const char *name)
 		return;
 	json_object_set_new(object, "command", control_text(command));
 	/* failoverctl works on any node; other commands act on their host. */
-	if (strncmp(command, PROGRAM, strlen(PROGRAM)) != 0)
+	if (!text_starts(command, PROGRAM))
 		json_object_set(object, "run_on",
 		    json_object_get(object, "node"));
 }
@@ -78,7 +78,6 @@ status_add(struct status *s, struct warning warning, const char *format, ...)
 	char text[TEXT_MAX_LEN + CHECK_FIX_MAX + NAME_MAX_LEN + 8];
 	char subject[FINDING_SUBJECT_MAX + 1];
 	json_t *object;
-	va_list ap;
 	size_t len;
 
 	if (node != NULL && warning.topic != NULL)
@@ -88,9 +87,7 @@ status_add(struct status *s, struct warning warning, const char *format, ...)
 		    node != NULL ? node : topic);
 	if (status_find(s->warnings, code, subject) != NULL)
 		return;
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text) - 1, format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text) - 1, format);
 	/* The text is a sentence, because a command may stand behind it. */
 	len = strlen(text);
 	if (len > 0 && strchr(".;", text[len - 1]) == NULL)
@@ -121,7 +118,7 @@ status_add_check(struct status *s, enum check_id id, const char *topic,
 	if (finding->level < CHECK_WARN)
 		return;
 	/* A fix that is no command of failoverctl is appended to the text. */
-	if (strncmp(fix, PROGRAM, strlen(PROGRAM)) == 0) {
+	if (text_starts(fix, PROGRAM)) {
 		shorten_format(command, sizeof(command), "%.*s",
 		    (int)strcspn(fix, ";"), fix);
 		warning.command = command;

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 
@@ -105,7 +106,7 @@ static const char *
 value_of(const char *line, const char *key)
 {
 	line += strspn(line, BLANKS);
-	if (strncmp(line, key, strlen(key)) != 0)
+	if (!text_starts(line, key))
 		return NULL;
 	line += strlen(key);
 	line += strspn(line, BLANKS);

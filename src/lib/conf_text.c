@@ -17,6 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 
@@ -135,8 +136,7 @@ character_at(const char *text)
 	size_t i;
 
 	for (i = 0; i < CHARACTER_COUNT; i++)
-		if (strncmp(text, characters[i].bytes,
-			strlen(characters[i].bytes)) == 0)
+		if (text_starts(text, characters[i].bytes))
 			break;
 	return i;
 }

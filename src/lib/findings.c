@@ -3,7 +3,6 @@
  */
 #include "lib/findings.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -19,12 +18,9 @@ finding_add(struct findings *findings, const char *level, const char *hint,
 {
 	char text[ERRMSG_MAX], line[ERRMSG_MAX + FINDING_HINT_MAX + 16] = "";
 	const struct finding finding = { level, text, hint, line };
-	va_list ap;
 	size_t len;
 
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	findings->warned += strcmp(level, "warn") == 0;
 	if (strcmp(level, "pass") != 0)
 		snprintf(line, sizeof(line), "%.4s: %s%s%.*s\n", level, text,

@@ -272,19 +272,18 @@ take_signed(const struct certificate *own, const char *name, const char *text,
 	char ca[CONF_PATH_MAX + 64];
 
 	cert[0] = '\0';
-	if (strncmp(text, "-----BEGIN CERTIFICATE-----", 27) != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "this cluster uses an external "
+	if (strncmp(text, "-----BEGIN CERTIFICATE-----", 27) != 0)
+		return fail(errmsg,
+		    "this cluster uses an external "
 		    "CA: first run \"failover-provision --make-request %s\" on "
-		    "the host of %s and have the CA sign the request", name,
-		    name);
-		return -1;
-	}
+		    "the host of %s and have the CA sign the request",
+		    name, name);
 	path_of(own, ca, CA_OWN);
-	if (strlen(text) >= PEM_MAX) {
-		snprintf(errmsg, ERRMSG_MAX, "the TLS certificates of %s are "
-		    "too long", name);
-		return -1;
-	}
+	if (strlen(text) >= PEM_MAX)
+		return fail(errmsg,
+		    "the TLS certificates of %s are "
+		    "too long",
+		    name);
 	strcpy(cert, text);
 	return tls_judge_certificate(ca, name, text, key_hash, errmsg);
 }

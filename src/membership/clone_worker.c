@@ -17,6 +17,7 @@
 #include "clone_includes.h"
 #include "core/released_text.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "execute/clone_options.h"
 #include "host/provision.h"
 #include "lib/child.h"
@@ -146,12 +147,9 @@ admitted(void *arg, enum admission_result result, const char *text)
 static void
 remember_finding(struct clone_worker *worker, json_t *line)
 {
-	size_t len = strlen(worker->findings);
-
 	if (strcmp(json_text(line, "level"), "fail") == 0)
-		snprintf(worker->findings + len,
-		    sizeof(worker->findings) - len, "%s %s. %s",
-		    len > 0 ? ";" : "", json_text(line, "text"),
+		text_join(worker->findings, sizeof(worker->findings), ";",
+		    " %s. %s", json_text(line, "text"),
 		    json_text(line, "hint"));
 }
 
@@ -161,7 +159,7 @@ remember_error(struct clone_worker *worker, json_t *line)
 	const char *hint = json_text(line, "hint");
 
 	worker->ended = worker->failed = true;
-	worker->changed = json_is_true(json_object_get(line, "changed"));
+	worker->changed = json_flag(line, "changed");
 	if (worker->findings[0] != '\0') {
 		snprintf(worker->text, sizeof(worker->text), "%.150s:%.600s",
 		    json_text(line, "text"), worker->findings);
@@ -428,10 +426,10 @@ make_facts(const struct clones *clones, const struct job *job,
 	    json_string(identifier));
 	json_object_set_new(facts, "external_ca", json_boolean(
 	    certificate_is_external(clones->local->conf.state_dir)));
-	json_object_set_new(facts, "replace", json_boolean(json_is_true(
-	    json_object_get(args, "replace"))));
-	json_object_set_new(facts, "adopt", json_boolean(json_is_true(
-	    json_object_get(args, "adopt"))));
+	json_object_set_new(facts, "replace",
+	    json_boolean(json_flag(args, "replace")));
+	json_object_set_new(facts, "adopt",
+	    json_boolean(json_flag(args, "adopt")));
 	json_object_set_new(facts, "observe", json_boolean(job_observes(job)));
 	return facts;
 }

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/fail.h"
 #include "lib/file.h"
 
 int
@@ -22,10 +23,8 @@ password_read(const struct conf *conf, char *password, size_t size,
 		return -1;
 	len = strcspn(password, "\r\n");
 	password[len] = '\0';
-	if (len == 0) {
-		snprintf(errmsg, ERRMSG_MAX, "file \"%s\" is empty", path);
-		return -1;
-	}
+	if (len == 0)
+		return fail(errmsg, "file \"%s\" is empty", path);
 	return 0;
 }
 

@@ -22,6 +22,7 @@
 
 #include "core/texts.h"
 #include "lib/conf.h"
+#include "lib/fail.h"
 #include "lib/log.h"
 #include "net/wire.h"
 
@@ -280,23 +281,20 @@ judge(const struct link *link, const struct peer_hello *hello, char *errmsg)
 	const struct peer_hello *own = &link->peers->hello;
 	char host[ADDRESS_MAX_LEN + 1], port[8];
 
-	if (!conf_is_name(hello->node) || !conf_is_name(hello->cluster)) {
-		snprintf(errmsg, ERRMSG_MAX, "the hello message has an invalid "
+	if (!conf_is_name(hello->node) || !conf_is_name(hello->cluster))
+		return fail(errmsg,
+		    "the hello message has an invalid "
 		    "node or cluster name");
-		return -1;
-	}
-	if (strcmp(hello->node, link->node) != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "the node identifies itself as "
+	if (strcmp(hello->node, link->node) != 0)
+		return fail(errmsg,
+		    "the node identifies itself as "
 		    "\"%s\", but its certificate belongs to \"%s\"",
 		    hello->node, link->node);
-		return -1;
-	}
-	if (strcmp(hello->node, own->node) == 0) {
-		snprintf(errmsg, ERRMSG_MAX, "another agent already runs as "
-		    "node \"%s\" (%s); was this host copied?", own->node,
-		    own->advertise);
-		return -1;
-	}
+	if (strcmp(hello->node, own->node) == 0)
+		return fail(errmsg,
+		    "another agent already runs as "
+		    "node \"%s\" (%s); was this host copied?",
+		    own->node, own->advertise);
 	if (hello->advertise[0] != '\0' && conf_split_address(hello->advertise,
 	    "7432", host, sizeof(host), port, sizeof(port), errmsg) != 0)
 		return -1;
@@ -656,20 +654,18 @@ start_listening(struct peers *peers, const char *where, char *errmsg)
 	    sizeof(port), errmsg) != 0)
 		return -1;
 	rc = getaddrinfo(host, port, &hints, &list);
-	if (rc != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "could not resolve listen address "
-		    "\"%s\": %s", host, gai_strerror(rc));
-		return -1;
-	}
+	if (rc != 0)
+		return fail(errmsg,
+		    "could not resolve listen address "
+		    "\"%s\": %s",
+		    host, gai_strerror(rc));
 	for (address = list; address != NULL && rc == 0 &&
 	    peers->listener_count < LISTENERS_MAX; address = address->ai_next)
 		rc = listen_on(peers, address);
 	freeaddrinfo(list);
-	if (rc != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "could not listen on \"%s\": %s",
-		    where, uv_strerror(rc));
-		return -1;
-	}
+	if (rc != 0)
+		return fail(errmsg, "could not listen on \"%s\": %s", where,
+		    uv_strerror(rc));
 	return 0;
 }
 

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "lib/fail.h"
 
 static bool
 is_zero(const uint8_t id[16])
@@ -32,40 +33,32 @@ int
 peer_judge_cluster(const struct peer_hello *own, const struct peer_hello *hello,
     char *errmsg)
 {
-	if (strcmp(hello->cluster, own->cluster) != 0) {
-		snprintf(errmsg, ERRMSG_MAX,
+	if (strcmp(hello->cluster, own->cluster) != 0)
+		return fail(errmsg,
 		    "node \"%s\" belongs to cluster \"%s\", but node \"%s\" "
 		    "belongs to cluster \"%s\"",
 		    hello->node, hello->cluster, own->node, own->cluster);
-		return -1;
-	}
 	if (is_zero(hello->cluster_id) || is_zero(own->cluster_id))
 		return 0;
-	if (memcmp(hello->cluster_id, own->cluster_id, 16) != 0) {
-		snprintf(errmsg, ERRMSG_MAX,
+	if (memcmp(hello->cluster_id, own->cluster_id, 16) != 0)
+		return fail(errmsg,
 		    "node \"%s\" belongs to another cluster that is also named "
 		    "\"%s\"",
 		    hello->node, hello->cluster);
-		return -1;
-	}
 	if (hello->generation != own->generation &&
-	    !RULE_OFF("generation-refused")) {
-		snprintf(errmsg, ERRMSG_MAX,
+	    !RULE_OFF("generation-refused"))
+		return fail(errmsg,
 		    "node \"%s\" is in generation %llu of this cluster, but "
 		    "node \"%s\" is in generation %llu; after \"failoverctl "
 		    "force-quorum\", the members of the older generation "
 		    "must join the cluster again",
 		    hello->node, (unsigned long long)hello->generation,
 		    own->node, (unsigned long long)own->generation);
-		return -1;
-	}
-	if (is_rival(own, hello)) {
-		snprintf(errmsg, ERRMSG_MAX,
+	if (is_rival(own, hello))
+		return fail(errmsg,
 		    "\"failoverctl force-quorum\" was run both on the side of "
 		    "node \"%s\" and on the side of node \"%s\"",
 		    hello->node, own->node);
-		return -1;
-	}
 	return 0;
 }
 

@@ -58,7 +58,7 @@ known_name(struct credentials_reader *reader, char *name)
 		*c = (char)(*c == '_' || *c == ' ' ?
 			'-' :
 			tolower((unsigned char)*c));
-	reader->has_aws_names |= strncmp(name, "aws-", strlen("aws-")) == 0;
+	reader->has_aws_names |= text_starts(name, "aws-");
 	(void)text_skip(&name, "pgbackrest-");
 	if (!text_skip(&name, "repo1-"))
 		(void)text_skip(&name, "repo-");
@@ -108,7 +108,7 @@ set_secret(struct credentials_reader *reader, const char *name,
 		set_error(reader,
 		    "sets the same key a second time, with a "
 		    "different value");
-	else if (len == 0 && strncmp(name, "s3-key", strlen("s3-key")) == 0)
+	else if (len == 0 && text_starts(name, "s3-key"))
 		set_error(reader, "has an empty key");
 	else if (len > 0 && !is_passphrase(name) &&
 	    (!isascii(value[0]) || !isascii(value[len - 1]) ||

@@ -107,7 +107,7 @@ resolve_name(struct pgbackrest_option *option)
 			option->name = unprefixed[i][1];
 			option->repo = 1;
 		}
-	if (strncmp(rest, "repo", strlen("repo")) != 0)
+	if (!text_starts(rest, "repo"))
 		return;
 	rest += strlen("repo");
 	if (isdigit((unsigned char)*rest))

@@ -9,6 +9,8 @@
 
 #include <string.h>
 
+#include "core/texts.h"
+
 #define LEVEL "WARN: "
 
 static const char *
@@ -44,8 +46,7 @@ static const char *
 warning_at(const char *line)
 {
 	line += strspn(line, "0123456789-:. P");
-	return strncmp(line, LEVEL, strlen(LEVEL)) == 0 ? line + strlen(LEVEL) :
-							  NULL;
+	return text_starts(line, LEVEL) ? line + strlen(LEVEL) : NULL;
 }
 
 bool

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/reason.h"
 
 void
@@ -40,8 +41,7 @@ is_elsewhere(const struct postgres_last_error *words, const char *data_dir)
 {
 	size_t len = strlen(data_dir);
 
-	return strncmp(words->text, "could not access file ",
-		   strlen("could not access file ")) == 0 ||
+	return text_starts(words->text, "could not access file ") ||
 	    (words->path[0] == '/' &&
 		(strncmp(words->path, data_dir, len) != 0 ||
 		    words->path[len] != '/'));
@@ -61,7 +61,7 @@ postgres_is_host_error(const struct postgres_last_error *words,
 	size_t i;
 
 	for (i = 0; i < sizeof(classes) / sizeof(classes[0]); i++)
-		if (strncmp(words->code, classes[i], strlen(classes[i])) == 0)
+		if (text_starts(words->code, classes[i]))
 			return true;
 	if (strncmp(words->code, "58P0", 4) == 0)
 		return is_elsewhere(words, data_dir);
@@ -70,8 +70,6 @@ postgres_is_host_error(const struct postgres_last_error *words,
 	 * is needed to replay the WAL.
 	 */
 	return words->code[0] != '\0' &&
-	    (strncmp(words->text, "could not load ",
-		 strlen("could not load ")) == 0 ||
-		strncmp(words->text, "resource manager with ID ",
-		    strlen("resource manager with ID ")) == 0);
+	    (text_starts(words->text, "could not load ") ||
+		text_starts(words->text, "resource manager with ID "));
 }

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <yaml.h>
 
+#include "core/texts.h"
 #include "lib/fail.h"
 
 #define STANDARD_TAG "tag:yaml.org,2002:"
@@ -113,7 +114,7 @@ read_scalar(struct yaml_reader *reader)
 	json_t *number;
 
 	if (tag != NULL && strcmp(tag, "!") != 0 &&
-	    strncmp(tag, STANDARD_TAG, strlen(STANDARD_TAG)) != 0)
+	    !text_starts(tag, STANDARD_TAG))
 		return refuse(reader,
 		    "a YAML value that begins with \"!\" needs quotes");
 	if (tag != NULL ? strcmp(tag, YAML_STR_TAG) == 0 :

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "postgres/data_rule.h"
 
 #define TABLESPACES "pg_tblspc/"
@@ -50,8 +51,7 @@ upgrade_files_old_path(const struct upgrade_marker *marker, const char *path,
 {
 	const char *version = strstr(path, "/PG_");
 
-	if (strncmp(path, TABLESPACES, strlen(TABLESPACES)) != 0 ||
-	    version == NULL)
+	if (!text_starts(path, TABLESPACES) || version == NULL)
 		snprintf(old_path, size, "%s", path);
 	else
 		snprintf(old_path, size, "%.*s/PG_%" PRIu32 "_%" PRIu32 "%s",

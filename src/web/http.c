@@ -18,6 +18,7 @@
 #include <uv.h>
 
 #include "consensus/coordinator.h"
+#include "core/texts.h"
 #include "execute/execute.h"
 #include "execute/lease_client.h"
 #include "http_haproxy.h"
@@ -69,13 +70,9 @@ is_synchronous(const struct local *local)
 {
 	const struct state *state = &local->state;
 	const struct member *self = state_member(state, local_self(local));
-	uint8_t i;
 
-	for (i = 0; self != NULL && i < state->sync.count; i++)
-		if (state->sync.names[i].member_id == self->id &&
-		    state->sync.names[i].incarnation == self->incarnation)
-			return state->sync_settled;
-	return false;
+	return self != NULL && state->sync_settled &&
+	    sync_list_has(&state->sync, self->id, self->incarnation);
 }
 
 /* How far replay is behind what the primary last said of itself. */
@@ -113,25 +110,22 @@ static void
 gather_tags(const struct local *local, const struct member *self,
     char tags[HTTP_TAGS_MAX])
 {
-	int len = snprintf(tags, HTTP_TAGS_MAX, "%s", local->conf.tags);
-
+	snprintf(tags, HTTP_TAGS_MAX, "%s", local->conf.tags);
 	if (self == NULL)
 		return;
 	if (self->no_failover)
-		len += snprintf(tags + len, HTTP_TAGS_MAX - (size_t)len,
-		    ", no_failover, nofailover");
+		text_append(tags, HTTP_TAGS_MAX, ", no_failover, nofailover");
 	if (self->no_sync)
-		len += snprintf(tags + len, HTTP_TAGS_MAX - (size_t)len,
-		    ", no_sync, nosync");
+		text_append(tags, HTTP_TAGS_MAX, ", no_sync, nosync");
 	if (self->priority != 0)
-		len += snprintf(tags + len, HTTP_TAGS_MAX - (size_t)len,
+		text_append(tags, HTTP_TAGS_MAX,
 		    ", priority=%d, failover_priority=%d", self->priority,
 		    self->priority);
 	if (self->upstream_id != 0)
-		(void)snprintf(tags + len, HTTP_TAGS_MAX - (size_t)len,
-		    ", upstream=%s, replicatefrom=%s", state_name(
-		    self->upstream_id, &local->state), state_name(
-		    self->upstream_id, &local->state));
+		text_append(tags, HTTP_TAGS_MAX,
+		    ", upstream=%s, replicatefrom=%s",
+		    state_name(self->upstream_id, &local->state),
+		    state_name(self->upstream_id, &local->state));
 }
 
 /*

@@ -7,7 +7,6 @@
  */
 #include "web/http.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -70,11 +69,7 @@ __attribute__((format(printf, 3, 4)))
 static int
 answer(char why[TEXT_MAX_LEN + 1], int code, const char *format, ...)
 {
-	va_list ap;
-
-	va_start(ap, format);
-	shorten_vformat(why, TEXT_MAX_LEN + 1, format, ap);
-	va_end(ap);
+	SHORTEN_ARGUMENTS(why, TEXT_MAX_LEN + 1, format);
 	return code;
 }
 

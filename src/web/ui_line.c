@@ -73,7 +73,7 @@ ui_line_of_status(const char *address, const json_t *status)
 	size_t i;
 
 	json_array_foreach(nodes, i, node) {
-		reachable += json_is_true(json_object_get(node, "reachable"));
+		reachable += json_flag(node, "reachable");
 		json_array_append_new(hosts,
 		    json_sprintf("%s:%lld", json_text(node, "host"),
 			(long long)json_number_of(node, "port")));

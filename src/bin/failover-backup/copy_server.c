@@ -16,6 +16,7 @@
 #include "copy.h"
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "postgres/wal_reader.h"
 
 #define STOP_MS		3600000
 #define AUTO_CONF_ASIDE COPY_AUTO_CONF ".restored"
@@ -71,13 +72,12 @@ copy_stop(struct restored_copy *copy)
 static int
 set_dummy_histories(struct restored_copy *copy, uint32_t from, bool planted)
 {
-	char path[PATH_BUFFER_SIZE], name[32];
 	uint32_t timeline;
 
 	for (timeline = from + 1; timeline < copy->place.timeline; timeline++) {
-		snprintf(name, sizeof(name), "pg_wal/%08" PRIX32 ".history",
+		const char *path = HISTORY_PATH(copy->place.pg.data_dir,
 		    timeline);
-		path_format(path, "%s/%s", copy->place.pg.data_dir, name);
+
 		if (!planted)
 			(void)unlink(path);
 		else if (file_replace_unsynced(path, "", 0600,

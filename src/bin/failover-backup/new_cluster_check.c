@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "copy.h"
+#include "core/texts.h"
 #include "core/typed.h"
 #include "host/layout.h"
 #include "lib/file.h"
@@ -50,7 +51,7 @@ new_cluster_check_version(struct backup_run *run, unsigned major)
 		    "the backups need PostgreSQL %u, which is not installed on "
 		    "this host",
 		    major);
-	if (strncmp(dir, DEBIAN_DATA, strlen(DEBIAN_DATA)) == 0)
+	if (text_starts(dir, DEBIAN_DATA))
 		named = strtoul(dir + strlen(DEBIAN_DATA), &end, 10);
 	if (named == 0 || named == major || *end != '/')
 		return 0;
@@ -73,8 +74,7 @@ note_unwritable(const char *line, char paths[ERRMSG_MAX / 2])
 	const char *value = strchr(line, '='), *path;
 	json_t *target;
 
-	if (strncmp(line, "pg_tblspc/", strlen("pg_tblspc/")) != 0 ||
-	    value == NULL)
+	if (!text_starts(line, "pg_tblspc/") || value == NULL)
 		return;
 	target = json_loads(value + 1, 0, NULL);
 	path = json_text(target, "path");

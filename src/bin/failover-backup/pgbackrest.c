@@ -55,8 +55,7 @@ begin(struct command_line *words, const struct pgbackrest *repo,
 	words->count = 0;
 	add(words, PGBACKREST);
 	add(words, "%s", repo->config);
-	if (repo->spec.stanza[0] != '\0' &&
-	    strncmp(command, "repo-", strlen("repo-")) != 0)
+	if (repo->spec.stanza[0] != '\0' && !text_starts(command, "repo-"))
 		add(words, "--stanza=%s", repo->spec.stanza);
 	add(words, "%s", command);
 }
@@ -572,7 +571,7 @@ refuse_unknown(struct backup_run *run, const char *version, const char *name)
 	char hint[ERRMSG_MAX];
 	int len;
 
-	if (strncmp(name, "repo1-", strlen("repo1-")) == 0)
+	if (text_starts(name, "repo1-"))
 		name += strlen("repo1-");
 	len = (int)strcspn(name, "'");
 	snprintf(hint, sizeof(hint),

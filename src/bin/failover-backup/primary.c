@@ -12,6 +12,7 @@
 #include "copy.h"
 #include "host/postgres_file.h"
 #include "postgres/lineage.h"
+#include "postgres/wal_reader.h"
 
 #define MARK_POLLS   1000
 #define MARK_POLL_US 10000
@@ -43,16 +44,6 @@ ask_timeline(struct backup_run *run, const char *sql, uint32_t *timeline)
 	return result;
 }
 
-static const char *
-history_path(const struct backup_run *run, uint32_t timeline,
-    char path[PATH_SIZE])
-{
-	char name[WAL_NAME_MAX];
-
-	snprintf(name, sizeof(name), "%08" PRIX32 ".history", timeline);
-	return wal_path(run, name, path);
-}
-
 /*
  * Archives the timeline's history file, which the repository does not have if
  * the timeline started before backups were set up.
@@ -60,11 +51,9 @@ history_path(const struct backup_run *run, uint32_t timeline,
 static int
 push_history(struct pgbackrest *repo, uint32_t timeline)
 {
-	char path[PATH_SIZE];
+	const char *path = HISTORY_PATH(repo->run->pg.data_dir, timeline);
 
-	return access(history_path(repo->run, timeline, path), F_OK) != 0 ?
-	    0 :
-	    pgbackrest_push(repo, path);
+	return access(path, F_OK) != 0 ? 0 : pgbackrest_push(repo, path);
 }
 
 /*
@@ -148,14 +137,14 @@ feed(struct backup_run *run, lsn_t *at, lsn_t to)
 	    "segment_bytes");
 	static struct pgbackrest repos[REPOSITORIES_MAX];
 	static struct lineage lineage;
-	char path[PATH_SIZE], name[WAL_NAME_MAX], *history = NULL;
+	char name[WAL_NAME_MAX], *history = NULL;
 	uint32_t timeline, files;
 
 	if (pgbackrest_open(run, 0, &repos[0]) != 0 ||
 	    pgbackrest_open(run, 1, &repos[1]) != 0 ||
 	    ask_timeline(run, "SELECT 1", &timeline) != 0 ||
-	    postgres_file_read(history_path(run, timeline, path), &history,
-		run->errmsg) < 0)
+	    postgres_file_read(HISTORY_PATH(run->pg.data_dir, timeline),
+		&history, run->errmsg) < 0)
 		return -1;
 	lineage_read(history != NULL ? history : "", timeline, &lineage);
 	free(history);

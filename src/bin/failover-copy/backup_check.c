@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "postgres/replay_check.h"
 
 #define TWOPHASE "pg_twophase/"
@@ -47,8 +48,7 @@ backup_check_begin(struct copy *copy)
 static bool
 is_prepare(const struct copy *copy, size_t i)
 {
-	return i < copy->count &&
-	    strncmp(copy->entries[i].path, TWOPHASE, strlen(TWOPHASE)) == 0;
+	return i < copy->count && text_starts(copy->entries[i].path, TWOPHASE);
 }
 
 void

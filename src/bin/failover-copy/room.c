@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "core/texts.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 
@@ -70,7 +71,7 @@ add_files(struct disk_needs *needs)
 			tablespace = entry->path;
 			disk = disk_of(needs, tablespace);
 		} else if (tablespace != NULL &&
-		    strncmp(entry->path, tablespace, strlen(tablespace)) != 0)
+		    !text_starts(entry->path, tablespace))
 			disk = stage;
 		if (bytes == 0)
 			continue;

@@ -374,8 +374,8 @@ is_others(const char *directory, const char *name)
 		return true;
 	if (directory[0] == '\0')
 		return name[0] == '.' || strcmp(name, STAGE_NAME) == 0;
-	return strncmp(directory, TABLESPACES "/", strlen(TABLESPACES "/")) ==
-	    0 && strchr(number, '/') == NULL;
+	return text_starts(directory, TABLESPACES "/") &&
+	    strchr(number, '/') == NULL;
 }
 
 /* Another user's directory, or a file system that is mounted there. */

@@ -14,6 +14,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "postgres/sql_session.h"
@@ -287,8 +288,7 @@ wal_fetch(struct copy *copy, lsn_t from, lsn_t to, char *errmsg)
 bool
 wal_is_kept(const struct copy *copy, const char *relative)
 {
-	const bool is_status = strncmp(relative, STATUS_DIRECTORY,
-				   strlen(STATUS_DIRECTORY)) == 0;
+	const bool is_status = text_starts(relative, STATUS_DIRECTORY);
 	char path[WAL_PATH_MAX], *dot;
 	struct wal_range file;
 

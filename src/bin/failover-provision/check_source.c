@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "lib/directory.h"
+#include "lib/json_text.h"
 
 #define SPARE_BYTES	(UINT64_C(64) << 20)
 #define MB		1048576.0
@@ -123,7 +124,7 @@ static void
 check_space(const struct job *job, struct findings *findings)
 {
 	const json_t *tablespaces = json_object_get(job->facts, "tablespaces");
-	const char *wal_dir = message_text(job->copy, "wal_dir", "");
+	const char *wal_dir = json_text(job->copy, "wal_dir");
 	uint64_t data = bytes_of(job->facts, "data_bytes"), there;
 	uint64_t wal = bytes_of(job->facts, "wal_bytes");
 	struct places places = { 0 };
@@ -166,8 +167,7 @@ check_mappings(const struct job *job, struct findings *findings)
 	json_object_foreach(json_object_get(job->copy, "tablespaces"), old,
 	    new) {
 		json_array_foreach(tablespaces, i, entry)
-			if (strcmp(message_text(entry, "location", ""),
-			    old) == 0)
+			if (strcmp(json_text(entry, "location"), old) == 0)
 				break;
 		if (i == json_array_size(tablespaces))
 			finding_fail(findings, "Run \\db in psql on the source "
@@ -300,8 +300,8 @@ check_files(const struct job *job, struct findings *findings)
 	size_t i;
 
 	json_array_foreach(json_object_get(job->facts, "files"), i, entry) {
-		const char *name = message_text(entry, "setting", "");
-		const char *path = message_text(entry, "path", "");
+		const char *name = json_text(entry, "setting");
+		const char *path = json_text(entry, "path");
 
 		log = strcmp(name, "log_directory") == 0;
 		snprintf(above, sizeof(above), "%s", path);

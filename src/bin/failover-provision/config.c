@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "check.h"
+#include "core/texts.h"
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/directory.h"
@@ -326,7 +327,7 @@ config_install(struct job *job, struct problem *problem)
 	free(own);
 	if (result != 0)
 		return -1;
-	if (strncmp(dir, DEBIAN "/", strlen(DEBIAN "/")) == 0) {
+	if (text_starts(dir, DEBIAN "/")) {
 		/*
 		 * Write Debian's default start.conf, which "failoverctl detach"
 		 * later restores.

@@ -19,6 +19,7 @@
 #include <openssl/sha.h>
 
 #include "core/texts.h"
+#include "lib/fail.h"
 
 /* What libssh2 1.10 can verify, best first; never RSA (SHA-1 only). */
 static const char *const usable_types[] = {
@@ -274,9 +275,8 @@ hostkey_list_read(struct hostkey_list *list, const char *path, char *errmsg)
 	if (file == NULL) {
 		if (errno == ENOENT || errno == ENOTDIR)
 			return 0;
-		snprintf(errmsg, ERRMSG_MAX, "could not open file \"%s\": %s",
-		    path, strerror(errno));
-		return -1;
+		return fail(errmsg, "could not open file \"%s\": %s", path,
+		    strerror(errno));
 	}
 	while (fgets(line, sizeof(line), file) != NULL) {
 		bool whole = strchr(line, '\n') != NULL || feof(file);

@@ -27,6 +27,7 @@
 
 #include "check.h"
 #include "config.h"
+#include "core/texts.h"
 #include "host/launch.h"
 #include "host/package_unit.h"
 #include "job.h"
@@ -355,9 +356,9 @@ static int
 make_places(struct job *job, struct problem *problem)
 {
 	const char *wal_dir = json_text(job->copy, "wal_dir");
-	char path[CONF_PATH_MAX], places[PLACES_SIZE];
+	char path[CONF_PATH_MAX], places[PLACES_SIZE] = "";
 	const json_t *entry;
-	size_t i, len = 0;
+	size_t i;
 
 	/* What is adopted has its places. */
 	if (!job->conf.has_postgresql || job->adopt)
@@ -367,8 +368,8 @@ make_places(struct job *job, struct problem *problem)
 	    &job->marker, wal_dir, 0700, problem) != 0))
 		return -1;
 	if (wal_dir[0] == '/')
-		len = (size_t)snprintf(places, sizeof(places), PLACES_WAL
-		    " %.*s\n", CONF_PATH_MAX, wal_dir);
+		snprintf(places, sizeof(places), PLACES_WAL " %.*s\n",
+		    CONF_PATH_MAX, wal_dir);
 	json_array_foreach(json_object_get(job->facts, "tablespaces"), i,
 	    entry) {
 		if (job_tablespace(job, entry, path) != 0)
@@ -376,13 +377,12 @@ make_places(struct job *job, struct problem *problem)
 		if (marker_make_directory(&job->marker, path, 0700,
 		    problem) != 0)
 			return -1;
-		len += (size_t)snprintf(places + len, sizeof(places) - len,
-		    "%s %s\n", json_text_or(entry, "oid", "0"), path);
-		if (len >= sizeof(places))
+		if (!text_append(places, sizeof(places), "%s %s\n",
+			json_text_or(entry, "oid", "0"), path))
 			return problem_set(problem, "the source has too many "
 			    "tablespaces");
 	}
-	if (len == 0)
+	if (places[0] == '\0')
 		return 0;
 	return marker_write_file(&job->marker,
 	    MARKER_PATH(job->conf.state_dir, MARKER_TABLESPACES), places,

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/directory.h"
@@ -184,7 +185,7 @@ add_bin_dir(const char *text, const char *bin_dir)
 
 	for (;; line = strchr(line, '\n') + 1) {
 		indent = strspn(line, " \t");
-		if (strncmp(line + indent, "data_dir", strlen("data_dir")) == 0)
+		if (text_starts(line + indent, "data_dir"))
 			break;
 		if (strchr(line, '\n') == NULL)
 			return NULL;

@@ -83,10 +83,10 @@ argument_address(const char *text, const char *default_port,
 		return -1;
 	len = snprintf(out, ADDRESS_MAX_LEN + 1, strchr(host, ':') != NULL ?
 	    "[%s]:%s" : "%s:%s", host, port);
-	if (len > ADDRESS_MAX_LEN) {
-		snprintf(errmsg, ERRMSG_MAX, "address \"%.200s...\" is too "
-		    "long", text);
-		return -1;
-	}
+	if (len > ADDRESS_MAX_LEN)
+		return fail(errmsg,
+		    "address \"%.200s...\" is too "
+		    "long",
+		    text);
 	return 0;
 }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "backup_cli.h"
+#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/text_lines.h"
 #include "pgbackrest/credentials_file.h"
@@ -40,7 +41,7 @@ split(const char *line, char name[NAME_SIZE])
 	if (value == NULL || strchr("#;", line[0]) != NULL)
 		return NULL;
 	for (i = 0; i < sizeof(before) / sizeof(before[0]); i++)
-		if (strncmp(line, before[i], strlen(before[i])) == 0)
+		if (text_starts(line, before[i]))
 			line += strlen(before[i]);
 	for (; line < value && len + 1 < NAME_SIZE; line++)
 		if (!isspace((unsigned char)*line))

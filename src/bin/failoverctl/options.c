@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
@@ -79,8 +80,9 @@ explain_unknown(const struct cli_command *command, const char *name,
 	for (i = 0; i < 2 && strlen(name) > 2; i++)
 		for (rule = tables[i]; rule != NULL && rule->name != NULL;
 		    rule++) {
-			distance = strncmp(rule->name, name, strlen(name)) ==
-			    0 ? 1 : text_distance(name, rule->name);
+			distance = text_starts(rule->name, name) ?
+			    1 :
+			    text_distance(name, rule->name);
 			if (distance < least && rule->name[1] == '-') {
 				least = distance;
 				best = rule->name;

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "core/quantity.h"
+#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
@@ -313,8 +314,7 @@ make_plain(const char *text, char plain[WHEN_INPUT_MAX])
 		plain[len] = *text;
 		step = 1;
 		for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++)
-			if (strncmp(text, forms[i][0], strlen(forms[i][0])) ==
-			    0) {
+			if (text_starts(text, forms[i][0])) {
 				plain[len] = forms[i][1][0];
 				step = strlen(forms[i][0]);
 			}

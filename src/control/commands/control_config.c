@@ -64,9 +64,10 @@ check_archive(const struct settings *wanted, char *errmsg)
 	if (!archive_program(wanted->archive_command, program,
 	    sizeof(program)) || strchr(program, '%') == NULL)
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX, "archive_command would run a program "
-	    "named \"%.300s\": remove the inner quotes", program);
-	return -1;
+	return fail(errmsg,
+	    "archive_command would run a program "
+	    "named \"%.300s\": remove the inner quotes",
+	    program);
 }
 
 /* What the settings are to be; -1 with the reason. */

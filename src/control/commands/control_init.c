@@ -12,6 +12,7 @@
 #include "execute/execute.h"
 #include "health/check_backups.h"
 #include "host/provision.h"
+#include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "membership/bootstrap_backup.h"
@@ -224,21 +225,17 @@ read_settings(struct request *r, struct settings *settings, char *errmsg)
 
 	settings_init(settings);
 	json_object_foreach(json_object_get(r->args, "settings"), name, value) {
-		if (!json_is_string(value)) {
-			snprintf(errmsg, ERRMSG_MAX,
-			    "setting \"%s\" must be a string", name);
-			return -1;
-		}
+		if (!json_is_string(value))
+			return fail(errmsg, "setting \"%s\" must be a string",
+			    name);
 		if (settings_set_text(settings, name, json_string_value(value),
 			errmsg) != 0)
 			return -1;
 	}
-	if (settings->sync_site == SYNC_SITE_REMOTE) {
-		snprintf(errmsg, ERRMSG_MAX,
+	if (settings->sync_site == SYNC_SITE_REMOTE)
+		return fail(errmsg,
 		    "sync_site cannot be remote until another site has a "
 		    "standby; set it later with failoverctl config set");
-		return -1;
-	}
 	return settings_check(settings, errmsg);
 }
 

@@ -14,6 +14,7 @@
 #include "core/shorten.h"
 #include "core/sites.h"
 #include "core/texts.h"
+#include "lib/fail.h"
 #include "membership/link_ping.h"
 #include "membership/links.h"
 #include "membership/site_force.h"
@@ -85,9 +86,8 @@ run_order(struct local *local, const json_t *order, char *errmsg)
 	    command.u.generation.generation >
 		raftio_superseded_by(local->raftio))
 		return site_force_run(local, &command, errmsg);
-	snprintf(errmsg, ERRMSG_MAX,
+	return fail(errmsg,
 	    "another force-quorum has been run in the meantime");
-	return -1;
 }
 
 static void

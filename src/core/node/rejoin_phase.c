@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "core/texts.h"
+
 static const struct {
 	const char *name, *text;
 } phases[] = {
@@ -30,7 +32,7 @@ rejoin_phase_of_line(const char *line)
 {
 	static const char prefix[] = "failover-copy: ";
 
-	if (strncmp(line, prefix, strlen(prefix)) != 0)
+	if (!text_starts(line, prefix))
 		return REJOINING_NONE;
 	for (unsigned phase = 1; phase < REJOIN_PHASE_COUNT; phase++)
 		if (strcmp(line + strlen(prefix), phases[phase].text) == 0)

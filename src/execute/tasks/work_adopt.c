@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "core/rejoin.h"
+#include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -138,7 +139,7 @@ give_back(const struct postgres *pg, char *errmsg)
 	if (file_load(MARKER_PATH(pg->state_dir, MARKER_ADOPT), &text,
 		errmsg) != 0)
 		return -1;
-	ran = strncmp(text, RAN, strlen(RAN)) == 0;
+	ran = text_starts(text, RAN);
 	before = strchr(text, '\n');
 	if (before != NULL && auto_conf(pg, path, errmsg) == 0 &&
 	    file_replace(path, before + 1, 0600, errmsg) == 0 &&

@@ -201,9 +201,7 @@ clear_for_job(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 		clone->suffix[0] = '\0';
 	if (postgres_is_empty(pg->data_dir))
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX, "data directory \"%s\" is not empty",
-	    pg->data_dir);
-	return -1;
+	return fail(errmsg, "data directory \"%s\" is not empty", pg->data_dir);
 }
 
 /* Removes a copy that failoverd made, including its files in tablespaces. */

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "postgres/stage.h"
 #include "work_host_files.h"
 #include "work_internal.h"
@@ -66,7 +67,7 @@ is_as_before(const struct postgres *pg, const char *marker, char *errmsg)
 	const char *before = strchr(marker, '\n');
 
 	return postgres_look_of(pg, look, others, errmsg) == 0 &&
-	    before != NULL && strncmp(before + 1, look, strlen(look)) == 0 &&
+	    before != NULL && text_starts(before + 1, look) &&
 	    strcmp(before + 1 + strlen(look), "\n") == 0;
 }
 

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "host/postgres_file.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -30,8 +31,7 @@ skip_mark(struct config_line *line)
 	const char *colon = memchr(line->text, ':', (size_t)line->len);
 
 	return colon != NULL &&
-	    strncmp(line->text, POSTGRES_UNKNOWN_MARK,
-		strlen(POSTGRES_UNKNOWN_MARK)) == 0 &&
+	    text_starts(line->text, POSTGRES_UNKNOWN_MARK) &&
 	    config_line_read(line, colon + 1);
 }
 

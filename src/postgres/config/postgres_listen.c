@@ -293,7 +293,7 @@ recall_altered(const struct postgres *pg, char *list, size_t size)
 		ours, sizeof(ours)) ||
 	    !postgres_find_setting(pg->owned_file, POSTGRES_LISTEN_MARK, NULL,
 		mark, sizeof(mark)) ||
-	    strncmp(mark, ALTERED, strlen(ALTERED)) != 0)
+	    !text_starts(mark, ALTERED))
 		return false;
 	at = strchr(mark + strlen(ALTERED), ' ');
 	snprintf(list, size, "%s", at != NULL ? at + 1 : "");

@@ -32,7 +32,7 @@ is_same(const char *name, const char *users, const char *ours)
 	if (strcmp(name, "hba_file") == 0 || strcmp(name, "ident_file") == 0)
 		return true;
 	if (strcmp(name, "unix_socket_directories") == 0 &&
-	    strncmp(ours, users, strlen(users)) == 0 &&
+	    text_starts(ours, users) &&
 	    (users[0] == '\0' || ours[strlen(users)] == ','))
 		return true;
 	return postgres_same_value(users, ours, in_seconds ? "s" : "ms");

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/log.h"
 #include "postgres/postgres_way_in.h"
@@ -62,14 +63,13 @@ look_at_slots(const struct postgres *pg, char *others, size_t size,
 {
 	struct walk walk = directory_walk(pg->data_dir,
 	    "pg_replslot/!(.*|*.tmp*)", errmsg);
-	size_t len = 0;
 
+	others[0] = '\0';
 	while (walk_next(&walk))
 		if (strncmp(walk.name, "failoverd_", 10) == 0)
 			walk.result = drop_slot(walk.path, errmsg);
-		else if (len < size)
-			len += (size_t)snprintf(others + len, size - len,
-			    "%s%s", len > 0 ? ", " : "", walk.name);
+		else
+			text_join(others, size, ", ", "%s", walk.name);
 	return walk.result;
 }
 

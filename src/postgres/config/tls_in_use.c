@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/json_text.h"
 #include "postgres/hba_rules.h"
 #include "postgres/postgres_access.h"
@@ -230,7 +231,7 @@ parse_conninfo(const char *conninfo)
 	char *text, *at, *value;
 	json_t *options;
 
-	if (strncmp(conninfo, "postgres", strlen("postgres")) == 0)
+	if (text_starts(conninfo, "postgres"))
 		return parse_uri(conninfo);
 	options = json_object();
 	at = text = strdup(conninfo);

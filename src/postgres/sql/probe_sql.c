@@ -11,6 +11,8 @@
 #include <strings.h>
 
 #include "core/limits.h"
+#include "core/texts.h"
+#include "lib/fail.h"
 
 #define SCRAM		"SCRAM-SHA-256$"
 #define SCRAM_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVW" \
@@ -26,20 +28,21 @@ probe_sql_replication_role(const char *verifier, char *sql, size_t size,
 	int n;
 
 	sql[0] = '\0';
-	if (strncmp(verifier, SCRAM, strlen(SCRAM)) != 0 ||
-	    verifier[strspn(verifier, SCRAM_CHARACTERS)] != '\0') {
-		snprintf(errmsg, ERRMSG_MAX, "the password for role \"%s\" is "
-		    "not a SCRAM-SHA-256 verifier", REPLICATION_ROLE);
-		return -1;
-	}
+	if (!text_starts(verifier, SCRAM) ||
+	    verifier[strspn(verifier, SCRAM_CHARACTERS)] != '\0')
+		return fail(errmsg,
+		    "the password for role \"%s\" is "
+		    "not a SCRAM-SHA-256 verifier",
+		    REPLICATION_ROLE);
 	n = snprintf(sql, size, "ALTER ROLE %s %s PASSWORD '%s'",
 	    REPLICATION_ROLE, attributes, verifier);
 	if (n > 0 && (size_t)n < size)
 		return 0;
 	sql[0] = '\0';
-	snprintf(errmsg, ERRMSG_MAX, "the SCRAM password verifier for role "
-	    "\"%s\" is too long", REPLICATION_ROLE);
-	return -1;
+	return fail(errmsg,
+	    "the SCRAM password verifier for role "
+	    "\"%s\" is too long",
+	    REPLICATION_ROLE);
 }
 
 int
@@ -48,11 +51,11 @@ probe_sql_reset_setting(const char *name, char *sql, size_t size,
 {
 	sql[0] = '\0';
 	if (!postgres_is_owned_setting(name) ||
-	    snprintf(sql, size, "ALTER SYSTEM RESET %s", name) >= (int)size) {
-		snprintf(errmsg, ERRMSG_MAX, "cannot reset setting \"%.100s\": "
-		    "it is not managed by failoverd", name);
-		return -1;
-	}
+	    snprintf(sql, size, "ALTER SYSTEM RESET %s", name) >= (int)size)
+		return fail(errmsg,
+		    "cannot reset setting \"%.100s\": "
+		    "it is not managed by failoverd",
+		    name);
 	return 0;
 }
 

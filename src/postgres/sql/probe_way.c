@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "core/login_check.h"
+#include "core/texts.h"
 #include "postgres/postgres_way_in.h"
 
 #define HOME	    "postgres"
@@ -137,7 +138,7 @@ way_learn(struct session_way *way, const char *names)
 	     names = *end != '\0' ? end + 1 : end) {
 		end = strchrnul(names, WAY_NAME_END);
 		if ((size_t)(end - names) == strlen(HOME) &&
-		    strncmp(names, HOME, strlen(HOME)) == 0)
+		    text_starts(names, HOME))
 			has_home = true;
 		else
 			snprintf(way->names[way->name_count++], WAY_NAME_MAX,

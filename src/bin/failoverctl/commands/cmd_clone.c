@@ -13,6 +13,7 @@
 #include "../argument.h"
 #include "../cli.h"
 #include "core/released_text.h"
+#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/conf.h"
 #include "lib/fail.h"
@@ -79,10 +80,9 @@ choose_name(const struct cli *cli, const struct target *target,
 	snprintf(label, sizeof(label), "%.*s", (int)len, target->host);
 	if (typed_name(label, name) == 0)
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX,
+	return fail(errmsg,
 	    "could not derive a name for the new node from \"%.200s\"",
 	    target->host);
-	return -1;
 }
 
 /* An option that is a key of the new node's failoverd.conf. */
@@ -234,7 +234,7 @@ typed_command(void)
 	if (file == NULL)
 		return NULL;
 	while (getdelim(&word, &room, '\0', file) > 0) {
-		if (!skip && strncmp(word, ACCEPT, strlen(ACCEPT)) != 0)
+		if (!skip && !text_starts(word, ACCEPT))
 			text_add_word(&out, word);
 		skip = !skip && strcmp(word, ACCEPT) == 0;
 	}

@@ -7,6 +7,7 @@
 
 #include "../cli.h"
 #include "../text.h"
+#include "core/texts.h"
 #include "core/typed.h"
 #include "net/control.h"
 
@@ -131,7 +132,7 @@ help_unknown(struct cli *cli, const char *name)
 
 	for (i = 0; cli_command(i) != NULL; i++) {
 		distance = name[0] != '\0' &&
-			strncmp(cli_command(i)->name, name, strlen(name)) == 0 ?
+			text_starts(cli_command(i)->name, name) ?
 		    1 :
 		    text_distance(name, cli_command(i)->name);
 		if (distance < least && distance < strlen(name)) {

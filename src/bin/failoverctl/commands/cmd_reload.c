@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "../cli.h"
+#include "core/texts.h"
 #include "net/control.h"
 
 /* One more line for people, one more object for programs. */
@@ -25,9 +26,9 @@ take_answer(struct cli *cli, const char *node, const struct answer *answer,
 	if (cli->json)
 		return;
 	if (json_array_size(errors) == 0)
-		cli_note("%s%s%s", strncmp(answer_text(answer), node,
-		    strlen(node)) == 0 ? "" : node, strncmp(answer_text(
-		    answer), node, strlen(node)) == 0 ? "" : ": ",
+		cli_note("%s%s%s",
+		    text_starts(answer_text(answer), node) ? "" : node,
+		    text_starts(answer_text(answer), node) ? "" : ": ",
 		    answer_text(answer));
 	json_array_foreach(errors, i, error)
 		cli_note("%s: %s, line %d: %s", node,

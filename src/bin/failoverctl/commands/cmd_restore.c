@@ -10,6 +10,7 @@
 #include "../primary_change.h"
 #include "../text.h"
 #include "core/quote.h"
+#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/clock.h"
 #include "postgres/postgres_restored.h"
@@ -93,7 +94,7 @@ print_copy_notes(const json_t *restore)
 {
 	const char *at = json_text(restore, "text"), *end;
 
-	if (strncmp(at, RESTORED_READY, strlen(RESTORED_READY)) != 0)
+	if (!text_starts(at, RESTORED_READY))
 		return;
 	for (at = strstr(at, "; "); at != NULL; at = end) {
 		at += strlen("; ");

@@ -10,6 +10,7 @@
 #include "config_change.h"
 #include "configuration/configuration_node.h"
 #include "configuration/rule_list.h"
+#include "core/texts.h"
 #include "lib/conf_text.h"
 #include "lib/json_text.h"
 
@@ -170,7 +171,7 @@ config_tidy_rules(struct config_change *change, bool ident, char *text)
 	 * If the text starts with the existing rules, leave those unchanged and
 	 * check only the lines after them.
 	 */
-	if (present != NULL && strncmp(text, present, strlen(present)) == 0)
+	if (present != NULL && text_starts(text, present))
 		for (line = present; *line != '\0'; line++)
 			number += *text++ == '\n';
 	for (line = text; result == 0 && *line != '\0'; number++) {
