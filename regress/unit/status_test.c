@@ -125,6 +125,7 @@ answers_with(void (*command)(struct request *r), const char *words)
 	answer[0] = '\0';
 	command(&r);
 	json_decref(r.args);
+	json_decref(r.data);
 	return strstr(answer, words) != NULL;
 }
 

@@ -160,6 +160,7 @@ request_free(struct request *r)
 {
 	request_unlink(r);
 	json_decref(r->args);
+	json_decref(r->data);
 	json_decref(r->answers);
 	json_decref(r->kept_answer);
 	json_decref(r->begun);

@@ -36,8 +36,8 @@ enum request_flag {
 	X("silence", control_silence, AT_COORDINATOR)                          \
 	X("jobs", control_jobs, HERE_ONLY)                                     \
 	X("init", control_init, HERE_ONLY)                                     \
-	X("clone-standby", control_clone, AT_COORDINATOR)                      \
-	X("add-witness", control_clone, AT_COORDINATOR)                        \
+	X("clone-standby", control_clone, AT_COORDINATOR | NEEDS_STATE)        \
+	X("add-witness", control_clone, AT_COORDINATOR | NEEDS_STATE)          \
 	X("cancel", control_cancel, AT_COORDINATOR)                            \
 	X("clone-facts", control_clone_facts, HERE_ONLY)                       \
 	X("detach", control_detach, HERE_ONLY)                                 \
@@ -54,7 +54,7 @@ enum request_flag {
 	X("rejoin", control_rejoin, AT_COORDINATOR | ACTS)                     \
 	X("reclone", control_reclone, AT_COORDINATOR | ACTS)                   \
 	X("invite", control_invite, AT_COORDINATOR)                            \
-	X("join", control_join, AT_COORDINATOR)                                \
+	X("join", control_join, AT_COORDINATOR | NEEDS_STATE)                  \
 	X("rotate", control_rotate, AT_COORDINATOR)                            \
 	X("sign", control_sign, HERE_ONLY)                                     \
 	X("secrets", control_secrets, HERE_ONLY)                               \

@@ -34,7 +34,7 @@ struct request {
 	bool dispatched, answered, closed, orphaned;
 	int pending;			/* callbacks that still point here */
 	char cmd[32];
-	json_t *args;
+	json_t *args, *data;
 	char last_progress[TEXT_MAX_LEN + 1];
 
 	/* asked by another node for one of its clients */
@@ -129,8 +129,11 @@ bool	request_answer(struct request *r, int exit_status, const char *hint,
 #define request_done(r, ...)	request_answer(r, EXIT_DONE, __VA_ARGS__)
 #define request_refuse(r, ...)	request_answer(r, EXIT_REFUSED, __VA_ARGS__)
 #define request_fail(r, ...)	request_answer(r, EXIT_BEGUN_FAILED, __VA_ARGS__)
+/* Sets the data of those four, and takes it over. */
+void	request_set_data(struct request *r, json_t *data);
 void	request_data(struct request *r, json_t *data);
 void	request_relay(struct request *r, const json_t *line);
+void	request_progress_of(void *request, const char *text);
 /* Sends a line of progress that is not repeated as a keepalive. */
 void	request_notice(struct request *r, const char *text);
 void	request_new_command(struct command *command, uint8_t type);

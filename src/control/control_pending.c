@@ -44,14 +44,6 @@ static const char pending_sql[] =
     "    SELECT FROM pg_settings s WHERE lower(s.name) = lower(f.name)"
     "     AND s.pending_restart)) ORDER BY seqno LIMIT 1)";
 
-static json_t *
-answer_json(const char *const *rows)
-{
-	return json_pack("{s:o,s:o}", "pending",
-	    rows[0] != NULL ? control_text(rows[0]) : json_null(), "error",
-	    rows[1] != NULL ? control_text(rows[1]) : json_null());
-}
-
 static void
 files_read(void *arg, const char *error, int row_count, int column_count,
     const char *const *rows)
@@ -89,8 +81,10 @@ send_answer(void *arg, const char *error, int row_count, int column_count,
 		    "PostgreSQL is not responding on this node");
 	else
 		request_data(r,
-		    json_pack("{s:s,s:o}", "node", r->local->conf.node, "told",
-			answer_json(rows)));
+		    json_pack("{s:s,s:{s:o?,s:o?}}", "node",
+			r->local->conf.node, "told", "pending",
+			rows[0] != NULL ? control_text(rows[0]) : NULL, "error",
+			rows[1] != NULL ? control_text(rows[1]) : NULL));
 }
 
 void

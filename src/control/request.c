@@ -83,8 +83,15 @@ request_answer(struct request *r, int exit_status, const char *hint,
 	char text[4 * ERRMSG_MAX];
 
 	SHORTEN_ARGUMENTS(text, sizeof(text), format);
-	request_result(r, exit_status, text, hint, NULL);
+	request_result(r, exit_status, text, hint, json_incref(r->data));
 	return false;
+}
+
+void
+request_set_data(struct request *r, json_t *data)
+{
+	json_decref(r->data);
+	r->data = data;
 }
 
 void
@@ -99,6 +106,12 @@ request_relay(struct request *r, const json_t *line)
 	request_result(r, (int)json_number_of(line, "exit"),
 	    json_text(line, "text"), json_text(line, "hint"),
 	    json_incref(json_object_get(line, "data")));
+}
+
+void
+request_progress_of(void *request, const char *text)
+{
+	request_progress(request, text);
 }
 
 void

@@ -137,12 +137,6 @@ request_repository(struct request *r, json_t *given)
 /* ---- requests for failover-backup ---- */
 
 static void
-work_progress(void *arg, const char *text)
-{
-	request_progress(arg, text);
-}
-
-static void
 work_done(void *arg, const struct backup_reply *reply)
 {
 	const struct backup_reply nearest = { .nearest_us = reply->nearest_us };
@@ -193,7 +187,7 @@ void
 control_backup_work(struct request *r)
 {
 	static const struct backup_process_callbacks callbacks = {
-		work_progress, work_done
+		request_progress_of, work_done
 	};
 	struct backup_request work = backup_request_read(r->args);
 	char errmsg[ERRMSG_MAX];

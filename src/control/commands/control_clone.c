@@ -100,35 +100,28 @@ check_newcomer(struct request *r, const char *name, bool witness)
  * Unless site is "", the standby must be in that site.
  */
 static const struct member *
-close_standby(const struct coordinator *coordinator, const char *site)
+close_standby(const struct request *r, const char *site)
 {
-	const struct reign *reign = state_reign(&coordinator->local->state);
-	const struct hearing *primary = reign != NULL ?
-	    view_of(&coordinator->view, reign->primary_id) :
-	    NULL,
-			     *h;
+	const struct state *state = &r->local->state;
+	const struct hearing *primary = view_of(&r->coordinator->view,
+	    state_reign(state)->primary_id);
 	const struct member *best = NULL;
 	lsn_t best_lsn = { 0 };
-	uint32_t i;
 
-	for (i = 0; i < coordinator->local->state.member_count &&
-	    primary != NULL;
-	     i++) {
-		const struct member *m = &coordinator->local->state.members[i];
+	for (uint32_t i = 0; i < state->member_count && primary != NULL; i++) {
+		const struct member *m = &state->members[i];
+		const struct report *report = request_report(r, m->id);
 
-		h = view_of(&coordinator->view, m->id);
 		if (!m->has_data || m->phase != MEMBER_READY || m->leaving ||
-		    m->id == reign->primary_id || h == NULL ||
+		    request_is_primary(r, m) || report == NULL ||
 		    (site[0] != '\0' && !site_has(site, m)) ||
-		    !h->report.receiver_streaming || h->report.leaving ||
-		    liveness_of(&coordinator->local->state, &coordinator->view,
-			m->id, coordinator->local->now) > LIVENESS_LATE ||
-		    h->report.replay_lsn.value + CLOSE_BYTES <
+		    !report->receiver_streaming || report->leaving ||
+		    report->replay_lsn.value + CLOSE_BYTES <
 			primary->report.flush_lsn.value ||
-		    h->report.replay_lsn.value <= best_lsn.value)
+		    report->replay_lsn.value <= best_lsn.value)
 			continue;
 		best = m;
-		best_lsn = h->report.replay_lsn;
+		best_lsn = report->replay_lsn;
 	}
 	return best;
 }
@@ -139,12 +132,12 @@ nearest_source(const struct request *r)
 {
 	const struct state *state = &r->local->state;
 	const char *site = request_text_arg(r, "site");
-	const struct member *source = close_standby(r->coordinator, site);
+	const struct member *source = close_standby(r, site);
 
 	if (source != NULL || site_has(site, state_member(state,
 	    state_reign(state)->primary_id)))
 		return source;
-	return close_standby(r->coordinator, "");
+	return close_standby(r, "");
 }
 
 /* "" for the primary; -1: the request has been refused. */
@@ -298,12 +291,6 @@ make_args(struct request *r, bool witness)
 }
 
 static void
-say_finding(void *arg, const char *text)
-{
-	request_progress(arg, text);
-}
-
-static void
 check_done(void *arg, bool good, const char *text, const char *hint,
     json_t *data)
 {
@@ -324,7 +311,8 @@ check_only(struct request *r, const struct job *job, clone_done_fn *done)
 {
 	r->pending++;
 	if (clone_worker_check(&r->membership->clones, job,
-	    request_flag_arg(r, "quiet") ? NULL : say_finding, done, r) == 0)
+		request_flag_arg(r, "quiet") ? NULL : request_progress_of, done,
+		r) == 0)
 		return;
 	(void)request_release(r);
 	request_result(r, EXIT_REFUSED, "another new node is being checked or "

@@ -36,13 +36,6 @@ send_facts(struct request *r, const char *rule)
 }
 
 static void
-send_failure(struct request *r, const char *why)
-{
-	request_answer(r, EXIT_CANNOT_TELL, NULL,
-	    "could not read pg_hba.conf: %s", why);
-}
-
-static void
 rules_answered(void *arg, const char *error, int row_count, int column_count,
     const char *const *rows)
 {
@@ -51,7 +44,8 @@ rules_answered(void *arg, const char *error, int row_count, int column_count,
 	if (request_release(r))
 		return;
 	if (error != NULL)
-		send_failure(r, error);
+		request_answer(r, EXIT_CANNOT_TELL, NULL,
+		    "could not read pg_hba.conf: %s", error);
 	else
 		send_facts(r, row_count > 0 && column_count > 0 ? rows[0] : "");
 }
@@ -62,7 +56,9 @@ control_haproxy(struct request *r)
 	if (!request_flag_arg(r, "hba"))
 		send_facts(r, "");
 	else if (!request_has_postgres(r))
-		send_failure(r, "PostgreSQL is not running");
+		request_answer(r, EXIT_CANNOT_TELL, NULL,
+		    "could not read pg_hba.conf: %s",
+		    "PostgreSQL is not running");
 	else {
 		r->pending++;
 		probe_command_on(r->server->probe, PROBE_SLOW,

@@ -79,8 +79,7 @@ control_explain(struct request *r)
 		return;
 	data = explain_json(r->coordinator, member != NULL ? member->id : 0);
 	if (data == NULL)
-		request_answer(r, EXIT_CANNOT_TELL, NULL,
-		    "this node is not a member of a cluster yet");
+		request_not_member(r);
 	else {
 		/* State the conclusion before the reasons. */
 		if (member == NULL && state_phase(state) >= REIGN_OPEN) {

@@ -143,115 +143,87 @@ time_arg(struct request *r)
 	return -1;
 }
 
-/*
- * Writes into text why a switchover to target is not possible now, or "" if the
- * target can take over.
- */
-static void
-check_target(const struct coordinator *coordinator, uint32_t target,
-    bool at_once, char *text, char *hint, size_t hint_size)
+/* Returns false after refusing a target that cannot take over. */
+static bool
+check_target(struct request *r, const struct decide_input *input,
+    uint32_t target, bool at_once)
 {
-	const struct local *local = coordinator->local;
-	const struct hearing *there = view_of(&coordinator->view, target);
-	const char *name = state_name(target, &local->state);
-	struct decide_input input;
+	const struct report *there = request_report(r, target);
+	const char *name = state_name(target, input->state);
+	char hint[ERRMSG_MAX] = "Run failoverctl status to see why.";
 
-	coordinator_input(coordinator, &input);
-	snprintf(hint, hint_size, "Run failoverctl status to see why.");
-	text[0] = '\0';
-	if (decide_majority_is_leaving(&input))
-		snprintf(text, ERRMSG_MAX, MAJORITY_IS_LEAVING);
-	else if (target == 0)
-		snprintf(text, ERRMSG_MAX,
+	if (decide_majority_is_leaving(input))
+		return request_refuse(r, hint, MAJORITY_IS_LEAVING);
+	if (target == 0)
+		return request_refuse(r, hint,
 		    "cannot switch over because no standby is streaming");
-	else if (there == NULL ||
-	    liveness_of(&local->state, &coordinator->view, target, local->now) >
-		LIVENESS_LATE)
-		snprintf(text, ERRMSG_MAX, "the agent of %s is not reporting",
-		    name);
-	else if (there->report.leaving && at_once)
-		snprintf(text, ERRMSG_MAX, "the agent of %s is shutting down",
-		    name);
-	else if (damage_is_reported(&there->report))
-		snprintf(text, ERRMSG_MAX, "%s cannot take over: %.200s", name,
-		    there->report.more.health.damage_text);
-	else if (!there->report.receiver_streaming)
-		snprintf(text, ERRMSG_MAX,
+	if (there == NULL)
+		return request_refuse(r, hint,
+		    "the agent of %s is not reporting", name);
+	if (there->leaving && at_once)
+		return request_refuse(r, hint,
+		    "the agent of %s is shutting down", name);
+	if (damage_is_reported(there))
+		return request_refuse(r, hint, "%s cannot take over: %s", name,
+		    there->more.health.damage_text);
+	if (!there->receiver_streaming)
+		return request_refuse(r, hint,
 		    "%s is not streaming from the primary", name);
-	else if (!space_takes_wal(&there->report.space[SPACE_WAL],
-		     there->report.wal_needed))
-		snprintf(text, ERRMSG_MAX,
+	if (!space_takes_wal(&there->space[SPACE_WAL], there->wal_needed))
+		return request_refuse(r, hint,
 		    "the disk of %s has no free space for WAL", name);
-	else if (there->report.replay_paused == REPLAY_NEEDS_RESTART &&
-	    at_once) {
-		shorten_format(text, ERRMSG_MAX, "%s cannot take over yet: %s",
-		    name, there->report.message);
-		snprintf(hint, hint_size,
-		    "Wait for the automatic restart, or run failoverctl "
-		    "restart %s now.",
-		    name);
-	}
+	if (there->replay_paused != REPLAY_NEEDS_RESTART || !at_once)
+		return true;
+	snprintf(hint, sizeof(hint),
+	    "Wait for the automatic restart, or run failoverctl restart %s "
+	    "now.",
+	    name);
+	return request_refuse(r, hint, "%s cannot take over yet: %s", name,
+	    there->message);
 }
 
 /*
- * Writes a refusal into text if clients cannot reach the target but can reach
- * another standby, or if only the target refuses them.  Such a switchover would
- * needlessly leave them without a primary.
+ * Refuses if clients cannot reach the target but can reach another standby, or
+ * if only the target refuses them.  Such a switchover would needlessly leave
+ * them without a primary.
  */
-static void
-check_reachable(struct coordinator *coordinator, uint32_t target, char *text,
-    char *hint, size_t hint_size)
+static bool
+check_reachable(struct request *r, const struct decide_input *in,
+    uint32_t target)
 {
-	const struct local *local = coordinator->local;
-	const char *name = state_name(target, &local->state);
-	char problem[TEXT_MAX_LEN + 1];
-	struct decide_input input;
-	uint32_t other;
+	const char *name = state_name(target, in->state);
+	char problem[TEXT_MAX_LEN + 1], hint[ERRMSG_MAX];
+	const uint32_t other = decide_successor(in);
 
-	coordinator_input(coordinator, &input);
-	other = decide_successor(&input);
-	if (other != 0 &&
-	    !reach_is_settled(&local->state, &coordinator->view, other,
-		local->now))
-		other = 0;
-	if (reach_is_settled(&local->state, &coordinator->view, target,
-		local->now) ||
-	    (other == 0 &&
-		!reach_refuses_unlike_primary(&local->state, &coordinator->view,
-		    target)))
-		return;
-	snprintf(text, ERRMSG_MAX, "clients cannot reach %s: %s", name,
-	    reach_problem(&local->state, &coordinator->view, target, local->now,
-		problem));
-	if (other == 0)
-		snprintf(hint, hint_size,
+	if (reach_is_settled(in->state, in->view, target, in->now))
+		return true;
+	if (other != 0 && reach_is_settled(in->state, in->view, other, in->now))
+		snprintf(hint, sizeof(hint),
+		    "Run failoverctl switchover %s, or add --force.",
+		    state_name(other, in->state));
+	else if (reach_refuses_unlike_primary(in->state, in->view, target))
+		snprintf(hint, sizeof(hint),
 		    "Correct that, run failoverctl reclone %s if files are "
 		    "damaged, or add --force.",
 		    name);
 	else
-		snprintf(hint, hint_size,
-		    "Run failoverctl switchover %s, or add --force.",
-		    state_name(other, &local->state));
+		return true;
+	return request_refuse(r, hint, "clients cannot reach %s: %s", name,
+	    reach_problem(in->state, in->view, target, in->now, problem));
 }
 
-/*
- * Writes a refusal into text if the target cannot serve the required TLS,
- * because no standby could then follow it.
- */
-static void
-check_target_tls(const struct request *r, uint32_t target, char *text,
-    char *hint, size_t hint_size)
+/* No standby could follow a target that cannot serve the required TLS. */
+static bool
+check_target_tls(struct request *r, uint32_t target)
 {
 	const char *name = state_name(target, &r->local->state);
 	const char *failure = check_tls_failure(r->parts->checker, name);
 
-	if (failure == NULL)
-		return;
-	shorten_format(text, ERRMSG_MAX, "%s cannot take over: %s", name,
-	    failure);
-	snprintf(hint, hint_size,
-	    "Fix the problem and wait until the warning in failoverctl status "
-	    "clears, or choose another node.");
+	return failure == NULL ||
+	    request_refuse(r,
+		"Fix the problem and wait until the warning in failoverctl "
+		"status clears, or choose another node.",
+		"%s cannot take over: %s", name, failure);
 }
 
 static void
@@ -302,34 +274,28 @@ do_switchover(struct request *r, uint32_t target)
 	struct decide_input input;
 	struct command command;
 	struct trace trace;
-	char text[ERRMSG_MAX], hint[NAME_MAX_LEN + 96];
 	char named[NAME_MAX_LEN + 1] = "";
 	int64_t at_us = time_arg(r);
 
 	if (at_us < 0 || (target != 0 && awaits_reconnection(r, target)))
 		return;
 	trace_reset(&trace);
+	coordinator_input(r->coordinator, &input);
 	if (target != 0)
 		snprintf(named, sizeof(named), "%s",
 		    state_name(target, &r->local->state));
 	else {
-		coordinator_input(r->coordinator, &input);
 		target = decide_successor(&input);
 		trace_add(&trace, "best standby: %s",
 		    state_name(target, &r->local->state));
 	}
-	check_target(r->coordinator, target, at_us == 0, text, hint,
-	    sizeof(hint));
-	if (text[0] == '\0' && at_us == 0 && !request_flag_arg(r, "force"))
-		check_reachable(r->coordinator, target, text, hint,
-		    sizeof(hint));
-	if (text[0] == '\0' && at_us == 0 && !request_flag_arg(r, "force"))
-		check_target_tls(r, target, text, hint, sizeof(hint));
-	if (text[0] != '\0') {
-		request_result(r, EXIT_REFUSED, text, hint,
-		    control_trace(&trace));
+	request_set_data(r, control_trace(&trace));
+	if (!check_target(r, &input, target, at_us == 0) ||
+	    (at_us == 0 && !request_flag_arg(r, "force") &&
+		(!check_reachable(r, &input, target) ||
+		    !check_target_tls(r, target))))
 		return;
-	}
+	request_set_data(r, NULL);
 	if (request_awaits_losses(r,
 		at_us != 0 ? LOSSES_SCHEDULED : LOSSES_SWITCHOVER,
 		named[0] != '\0' ? target : 0))
@@ -369,7 +335,7 @@ static void
 refuse_failover(struct request *r, const struct decide_input *input,
     uint32_t target, struct trace *trace)
 {
-	char text[ERRMSG_MAX], hint[ERRMSG_MAX], loss[TEXT_MAX_LEN + 1];
+	char loss[TEXT_MAX_LEN + 1];
 	uint32_t best = explain_loss(input, target, loss);
 
 	if (best == 0) {
@@ -381,14 +347,13 @@ refuse_failover(struct request *r, const struct decide_input *input,
 		return;
 	}
 	site_loss_of_failover(r->coordinator, best, trace);
-	snprintf(text, sizeof(text),
+	request_set_data(r, control_trace(trace));
+	request_refuse(r,
+	    "Start the missing nodes. If they are permanently lost, add "
+	    "--accept-data-loss.",
 	    "no reachable node can be promoted without risking acknowledged "
 	    "commits; %s could be promoted with data loss: %s",
 	    state_name(best, &r->local->state), loss);
-	snprintf(hint, sizeof(hint),
-	    "Start the missing nodes. If they are permanently lost, add "
-	    "--accept-data-loss.");
-	request_result(r, EXIT_REFUSED, text, hint, control_trace(trace));
 }
 
 static void

@@ -36,9 +36,7 @@ cmd_check(struct cli *cli)
 		    "--nagios cannot be used with --format json");
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
-	args = json_object();
-	if (node != NULL)
-		json_object_set_new(args, "node", json_string(node));
+	args = json_pack("{s:s*}", "node", node);
 	status = cli_call(cli, "check", args, NULL, &answer);
 	data = answer_data(&answer);
 	if (!json_is_array(json_object_get(data, "nodes")))

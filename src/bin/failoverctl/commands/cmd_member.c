@@ -131,12 +131,9 @@ cmd_maintenance(struct cli *cli)
 static json_t *
 restart_args(const struct cli *cli, const char *node, bool dry_run)
 {
-	json_t *args = json_pack("{s:b,s:b,s:b}", "pending",
-	    cli_has(cli, "--pending"), "dry_run", dry_run, "wait",
-	    cli->wait);
+	json_t *args = json_pack("{s:s*,s:b,s:b,s:b}", "node", node, "pending",
+	    cli_has(cli, "--pending"), "dry_run", dry_run, "wait", cli->wait);
 
-	if (node != NULL)
-		json_object_set_new(args, "node", json_string(node));
 	if (cli_has(cli, "--switchover"))
 		json_object_set_new(args, "switchover", json_true());
 	return primary_change_args(cli, args);

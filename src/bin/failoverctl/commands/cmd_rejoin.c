@@ -49,7 +49,6 @@ static int
 cmd_rejoin(struct cli *cli)
 {
 	bool dry_run = cli_has(cli, "--dry-run");
-	struct table_style style = cli_style(cli, stdout);
 	struct answer answer;
 	const char *node;
 
@@ -61,13 +60,7 @@ cmd_rejoin(struct cli *cli)
 	if (cli_call(cli, "rejoin", json_pack("{s:s,s:b}", "node", node,
 	    "dry_run", dry_run), "status", &answer) == EXIT_DONE)
 		await_streaming(cli, node, &answer);
-	if (answer.exit != EXIT_DONE || cli->json)
-		return cli_finish(cli, &answer);
-	printf("%s\n", answer_text(&answer));
-	table_trace(stdout, json_object_get(answer_data(&answer), "trace"),
-	    2, &style);
-	answer_clear(&answer);
-	return EXIT_DONE;
+	return cli_finish(cli, &answer);
 }
 
 static int
