@@ -86,13 +86,6 @@ json_t *configuration_id_json(const struct configuration_id *id);
 bool configuration_id_parse(const json_t *json, struct configuration_id *id);
 
 /*
- * Convert the contents of a user's file to and from a JSON string.  The file
- * need not be UTF-8, so each byte becomes one character.  The caller owns the
- * result.  Both functions return NULL if given NULL.
- */
-json_t *configuration_from_bytes(const char *bytes);
-
-/*
  * Checks that a name and value can safely be written to postgresql.conf.
  * Returns 0, or -1 with errmsg set.
  */

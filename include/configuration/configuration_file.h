@@ -18,7 +18,7 @@ char *configuration_file_read(const char *path, char *errmsg);
  * Parses the file and returns an object with a key for each of its sections:
  *   "loose", "failoverd"	{name: value}; loose lines precede all sections
  *   "settings"			{scope: {name: value}}
- *   "pg_hba.conf", "pg_ident.conf"	configuration_from_bytes() of the lines
+ *   "pg_hba.conf", "pg_ident.conf"	json_from_bytes() of the lines
  *   "errors"			an array with a message for each bad line
  *   "notes"			an array of sentences for the user
  * Include directives are relative to path, and are errors if path is "-".

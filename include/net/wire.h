@@ -138,7 +138,6 @@ void	wire_put_parts(struct buf *buf, const struct report_more *more);
 int	wire_get_parts(struct reader *reader, struct report_more *more);
 /* Copies those members, and leaves the others as they are. */
 void	wire_copy_parts(struct report_more *to, const struct report_more *from);
-bool	wire_knows_part(unsigned tag);
 void	wire_put_wal_check(struct buf *buf, const struct wal_message *message);
 int	wire_get_wal_check(struct reader *reader, struct wal_message *message);
 void	wire_put_lease(struct buf *buf, const struct lease_message *message);

@@ -7,6 +7,7 @@
  */
 #include "../fixtures/table.h"
 
+#include "../../src/net/wire_parts.c"
 #include "fuzz.h"
 
 static uint8_t memory[FRAME_MAX], known[1 + FRAME_MAX];
@@ -20,7 +21,7 @@ keep_known_parts(const uint8_t *data, size_t size)
 	memcpy(known, data, kept);
 	for (at = kept; at < size; at += len) {
 		len = 3 + ((size_t)data[at + 1] << 8U) + data[at + 2];
-		if (!wire_knows_part(data[at]))
+		if (part_of(data[at]) == NULL)
 			continue;
 		memcpy(known + kept, data + at, len);
 		kept += len;

@@ -199,24 +199,3 @@ configuration_id_parse(const json_t *json, struct configuration_id *id)
 }
 
 /* ---- files in any encoding ---- */
-
-json_t *
-configuration_from_bytes(const char *bytes)
-{
-	const unsigned char *from = (const unsigned char *)bytes;
-	char *text = bytes != NULL ? malloc(2 * strlen(bytes) + 1) : NULL;
-	json_t *string;
-	size_t len = 0;
-
-	if (text == NULL)
-		return NULL;
-	for (; *from != '\0'; from++) {
-		if (*from >= 0x80)
-			text[len++] = (char)(0xc0 | *from >> 6);
-		text[len++] = (char)(*from >= 0x80 ? *from & 0xbf : *from);
-	}
-	text[len] = '\0';
-	string = json_string(text);
-	free(text);
-	return string;
-}

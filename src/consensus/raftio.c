@@ -98,13 +98,12 @@ decode_body(struct raftio *raftio, const void *body, size_t body_len,
 		return -1;
 	if (!reader_is_done(&reader))
 		return fail(errmsg,
-		    "the stored Raft state is "
-		    "followed by %zu unexpected bytes",
+		    "the stored Raft state is followed by %zu unexpected bytes",
 		    reader.size - reader.pos);
 	if (raftio->raft.self != raftio->identity.member_id)
 		return fail(errmsg,
-		    "stored consensus state belongs "
-		    "to member %u, but this node is member %u",
+		    "stored consensus state belongs to member %u, but this "
+		    "node is member %u",
 		    raftio->raft.self, raftio->identity.member_id);
 	return 0;
 }
@@ -229,15 +228,13 @@ check_newcomer(const struct raftio *raftio,
 
 	if (raftio->closed || raftio->identity.member_id != 0)
 		return fail(errmsg,
-		    "this node is already member %u "
-		    "of cluster \"%s\"",
+		    "this node is already member %u of cluster \"%s\"",
 		    raftio->identity.member_id, raftio->identity.cluster);
 	if (identity->member_id == 0 ||
 	    memcmp(identity->cluster_id, none, sizeof(none)) == 0)
 		return fail(errmsg,
-		    "this node's identity is "
-		    "incomplete: both a member number and a cluster id are "
-		    "required");
+		    "this node's identity is incomplete: both a member number "
+		    "and a cluster id are required");
 	return 0;
 }
 
@@ -261,8 +258,8 @@ raftio_bootstrap(struct raftio *raftio,
 	command_encode(command, &buf);
 	if (buf.failed)
 		return fail(errmsg,
-		    "the command that creates the "
-		    "cluster is too large for the replicated log");
+		    "the command that creates the cluster is too large for the "
+		    "replicated log");
 	raft_init(&raftio->raft, mine.member_id);
 	raft_bootstrap(&raftio->raft);
 	if (raftio_store_now(raftio, &mine, errmsg) != 0)

@@ -66,7 +66,7 @@ lower_to_rest(const struct timeline_history *history,
     struct history_cursor cursor, lsn_t *fork)
 {
 	for (; cursor.end != UINT64_MAX; advance(history, &cursor))
-		if (cursor.end < fork->value)
+		if (cursor.end < fork->value && !RULE_OFF("restored-fork"))
 			fork->value = cursor.end;
 }
 

@@ -274,15 +274,13 @@ take_signed(const struct certificate *own, const char *name, const char *text,
 	cert[0] = '\0';
 	if (strncmp(text, "-----BEGIN CERTIFICATE-----", 27) != 0)
 		return fail(errmsg,
-		    "this cluster uses an external "
-		    "CA: first run \"failover-provision --make-request %s\" on "
-		    "the host of %s and have the CA sign the request",
+		    "this cluster uses an external CA: first run "
+		    "\"failover-provision --make-request %s\" on the host of "
+		    "%s and have the CA sign the request",
 		    name, name);
 	path_of(own, ca, CA_OWN);
 	if (strlen(text) >= PEM_MAX)
-		return fail(errmsg,
-		    "the TLS certificates of %s are "
-		    "too long",
+		return fail(errmsg, "the TLS certificates of %s are too long",
 		    name);
 	strcpy(cert, text);
 	return tls_judge_certificate(ca, name, text, key_hash, errmsg);

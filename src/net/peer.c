@@ -283,17 +283,16 @@ judge(const struct link *link, const struct peer_hello *hello, char *errmsg)
 
 	if (!conf_is_name(hello->node) || !conf_is_name(hello->cluster))
 		return fail(errmsg,
-		    "the hello message has an invalid "
-		    "node or cluster name");
+		    "the hello message has an invalid node or cluster name");
 	if (strcmp(hello->node, link->node) != 0)
 		return fail(errmsg,
-		    "the node identifies itself as "
-		    "\"%s\", but its certificate belongs to \"%s\"",
+		    "the node identifies itself as \"%s\", but its certificate "
+		    "belongs to \"%s\"",
 		    hello->node, link->node);
 	if (strcmp(hello->node, own->node) == 0)
 		return fail(errmsg,
-		    "another agent already runs as "
-		    "node \"%s\" (%s); was this host copied?",
+		    "another agent already runs as node \"%s\" (%s); was this "
+		    "host copied?",
 		    own->node, own->advertise);
 	if (hello->advertise[0] != '\0' && conf_split_address(hello->advertise,
 	    "7432", host, sizeof(host), port, sizeof(port), errmsg) != 0)
@@ -656,9 +655,8 @@ start_listening(struct peers *peers, const char *where, char *errmsg)
 	rc = getaddrinfo(host, port, &hints, &list);
 	if (rc != 0)
 		return fail(errmsg,
-		    "could not resolve listen address "
-		    "\"%s\": %s",
-		    host, gai_strerror(rc));
+		    "could not resolve listen address \"%s\": %s", host,
+		    gai_strerror(rc));
 	for (address = list; address != NULL && rc == 0 &&
 	    peers->listener_count < LISTENERS_MAX; address = address->ai_next)
 		rc = listen_on(peers, address);

@@ -50,8 +50,8 @@ peer_judge_cluster(const struct peer_hello *own, const struct peer_hello *hello,
 		return fail(errmsg,
 		    "node \"%s\" is in generation %llu of this cluster, but "
 		    "node \"%s\" is in generation %llu; after \"failoverctl "
-		    "force-quorum\", the members of the older generation "
-		    "must join the cluster again",
+		    "force-quorum\", the members of the older generation must "
+		    "join the cluster again",
 		    hello->node, (unsigned long long)hello->generation,
 		    own->node, (unsigned long long)own->generation);
 	if (is_rival(own, hello))

@@ -38,6 +38,8 @@ X509	*tls_self_signed(const char *node, EVP_PKEY *key, long life);
 
 /* ---- tls_guest.c ---- */
 bool	tls_is_guest(const SSL_CTX *ctx, X509 *cert);
+
+/* ---- tls.c ---- */
 /* OpenSSL calls this to free the data that an object of its own carries. */
 CRYPTO_EX_free tls_free_data;
 

@@ -366,9 +366,3 @@ wire_copy_parts(struct report_more *to, const struct report_more *from)
 		memcpy((uint8_t *)to + parts[i].offset,
 		    (const uint8_t *)from + parts[i].offset, parts[i].size);
 }
-
-bool
-wire_knows_part(unsigned tag)
-{
-	return part_of(tag) != NULL;
-}

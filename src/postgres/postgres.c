@@ -31,7 +31,6 @@
 #include "lib/file.h"
 
 #define MAJOR_MIN	13	/* primary_conninfo by reload */
-#define ROOT_PATH_MAX	(2 * CONF_PATH_MAX)
 
 /* --- Where everything is -------------------------------------------------- */
 

@@ -155,14 +155,6 @@ message_write(int fd, json_t *message)
 	return done == len ? 0 : -1;
 }
 
-const char *
-message_text(const json_t *message, const char *key, const char *fallback)
-{
-	const char *text = json_string_value(json_object_get(message, key));
-
-	return text == NULL ? fallback : text;
-}
-
 void
 message_clean(char *text)
 {

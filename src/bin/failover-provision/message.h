@@ -50,10 +50,6 @@ json_t	*message_parse(const char *line, struct problem *problem);
 /* Writes one message and takes the reference.  -1: nobody reads any more. */
 int	message_write(int fd, json_t *message);
 
-/* A member's text, or fallback when it is missing or of another type. */
-const char *message_text(const json_t *message, const char *key,
-	    const char *fallback);
-
 /* Control characters become "?": text of another host, for a terminal. */
 void	message_clean(char *text);
 

@@ -17,7 +17,7 @@ struct tls_plan {
 };
 
 /*
- * Calls adopt_tls_plan() for an observed node or, if all is true, for every
+ * Plans the TLS settings for an observed node or, if all is true, for every
  * node in previews, and stores each node's TLS report in its preview as "tls".
  * Returns false, with the reason in answer, if the node cannot be adopted.
  */

@@ -84,9 +84,6 @@ argument_address(const char *text, const char *default_port,
 	len = snprintf(out, ADDRESS_MAX_LEN + 1, strchr(host, ':') != NULL ?
 	    "[%s]:%s" : "%s:%s", host, port);
 	if (len > ADDRESS_MAX_LEN)
-		return fail(errmsg,
-		    "address \"%.200s...\" is too "
-		    "long",
-		    text);
+		return fail(errmsg, "address \"%.200s...\" is too long", text);
 	return 0;
 }

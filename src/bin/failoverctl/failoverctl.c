@@ -33,17 +33,15 @@ take_globals(struct cli *cli, char *errmsg)
 	else if (format != NULL && strcmp(format, "table") != 0 &&
 	    strcmp(format, "text") != 0)
 		return fail(errmsg,
-		    "--format must be \"table\" or "
-		    "\"json\", not \"%.100s\"",
+		    "--format must be \"table\" or \"json\", not \"%.100s\"",
 		    format);
 	if (timeout == NULL)
 		return 0;
 	if (typed_time(timeout, 1000, &ms) != 0 || ms < 1000 ||
 	    ms > TIMEOUT_MAX_S * 1000)
 		return fail(errmsg,
-		    "--timeout needs a number of "
-		    "seconds from 1 to %d, or a time such as 2min, not "
-		    "\"%.100s\"",
+		    "--timeout needs a number of seconds from 1 to %d, or a "
+		    "time such as 2min, not \"%.100s\"",
 		    TIMEOUT_MAX_S, timeout);
 	cli->timeout_ms = (int)ms;
 	cli->until_ms = clock_now_ms() + cli->timeout_ms;

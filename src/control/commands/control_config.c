@@ -65,8 +65,8 @@ check_archive(const struct settings *wanted, char *errmsg)
 	    sizeof(program)) || strchr(program, '%') == NULL)
 		return 0;
 	return fail(errmsg,
-	    "archive_command would run a program "
-	    "named \"%.300s\": remove the inner quotes",
+	    "archive_command would run a program named \"%.300s\": remove the "
+	    "inner quotes",
 	    program);
 }
 

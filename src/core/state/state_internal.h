@@ -100,6 +100,4 @@ void	state_replace_dropped(struct state *state, const struct member *added);
 /* Carries out what CMD_SITE_GENERATION does with the other members. */
 void	state_keep_members(struct state *state, const struct command *command);
 
-/* ---- state_job.c ---- */
-
 #endif

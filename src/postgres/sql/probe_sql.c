@@ -31,8 +31,8 @@ probe_sql_replication_role(const char *verifier, char *sql, size_t size,
 	if (!text_starts(verifier, SCRAM) ||
 	    verifier[strspn(verifier, SCRAM_CHARACTERS)] != '\0')
 		return fail(errmsg,
-		    "the password for role \"%s\" is "
-		    "not a SCRAM-SHA-256 verifier",
+		    "the password for role \"%s\" is not a SCRAM-SHA-256 "
+		    "verifier",
 		    REPLICATION_ROLE);
 	n = snprintf(sql, size, "ALTER ROLE %s %s PASSWORD '%s'",
 	    REPLICATION_ROLE, attributes, verifier);
@@ -40,8 +40,7 @@ probe_sql_replication_role(const char *verifier, char *sql, size_t size,
 		return 0;
 	sql[0] = '\0';
 	return fail(errmsg,
-	    "the SCRAM password verifier for role "
-	    "\"%s\" is too long",
+	    "the SCRAM password verifier for role \"%s\" is too long",
 	    REPLICATION_ROLE);
 }
 
@@ -53,8 +52,8 @@ probe_sql_reset_setting(const char *name, char *sql, size_t size,
 	if (!postgres_is_owned_setting(name) ||
 	    snprintf(sql, size, "ALTER SYSTEM RESET %s", name) >= (int)size)
 		return fail(errmsg,
-		    "cannot reset setting \"%.100s\": "
-		    "it is not managed by failoverd",
+		    "cannot reset setting \"%.100s\": it is not managed by "
+		    "failoverd",
 		    name);
 	return 0;
 }

@@ -107,6 +107,7 @@ static int
 plant_one(const struct postgres *pg, uint32_t timeline, uint32_t current,
     const char *ancestors, lsn_t fork, char *errmsg)
 {
+	/* PostgreSQL removes xlogtemp.* at its next start. */
 	const char *temporary = PATH_JOIN(pg->data_dir,
 	    "pg_wal/xlogtemp.failoverd");
 	char *text;
@@ -114,7 +115,6 @@ plant_one(const struct postgres *pg, uint32_t timeline, uint32_t current,
 	size_t size, len;
 	int result;
 
-	/* PostgreSQL removes xlogtemp.* at its next start. */
 	len = ancestors == NULL ? 0 : strlen(ancestors);
 	size = len + 256;
 	text = malloc(size);
