@@ -68,6 +68,13 @@ test_primary(void)
 	answers("no", "no primary", "a sealed epoch");
 	promote(2, 2, 1, 3, 0);
 	answers("no", "n2 is being promoted", "a promotion");
+	w.state.reigns[w.state.reign_count - 1].record.from_id = 1;
+	pass_ms(60000);
+	say_all();
+	coordinator.phase_since = local.now = w.now;
+	ok(status_progress_of_standby(&status, state_member(&w.state, 1))
+		.on_time,
+	    "... in which a primary of long standing is not late as a standby");
 
 	start();
 	primary_vanishes(w.state.settings.detect_ms, PORT_ANSWERS);

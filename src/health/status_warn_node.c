@@ -309,9 +309,6 @@ status_warn_of_node(struct status *s, const struct member *member,
 	if (warn_of_damage(s, member, &hearing->report))
 		return;
 	warn_of_checks(s, member, &hearing->report);
-	if (hearing->report.pending_restart)
-		status_warn(s, CHECK_PENDING_RESTART,
-		    "%s: changed settings need a restart", member->name);
 	if (hearing->report.leaving)
 		status_warn(s, FINDING_stopping,
 		    "%s is shutting down: its agent was asked to stop",

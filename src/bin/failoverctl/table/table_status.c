@@ -307,7 +307,6 @@ static void
 print_pause(FILE *out, const json_t *data, const struct table_style *style)
 {
 	char until[40] = "";
-	struct tm tm;
 	int64_t value;
 
 	if (table_number(data, "paused_until", &value))
@@ -654,10 +653,8 @@ print_warnings(FILE *out, const json_t *data,
 
 	if (json_array_size(warnings) > 0)
 		fputc('\n', out);
-	/* print_pending() has said more about a pending restart. */
 	json_array_foreach(warnings, i, warning)
-		if (table_text(warning, "text") != NULL &&
-		    strcmp(json_text(warning, "code"), "pending_restart") != 0)
+		if (table_text(warning, "text") != NULL)
 			print_warning(out, warning, style);
 }
 
