@@ -26,8 +26,7 @@ struct backup_order {
 
 struct backup_child {
 	struct words words;
-	char env_storage[4][CONF_PATH_MAX + 16];
-	const char *env[6];
+	struct arguments env;
 	char *request;			/* to be freed */
 };
 

@@ -22,6 +22,8 @@
 #define CHILD_LAST_MAX		1024
 #define CHILD_GRACE_MS		500	/* from SIGTERM to SIGKILL */
 
+#define CHILD_PLAIN_ENV		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C"
+
 /* How a child ended. */
 struct child_result {
 	bool ok;		/* exit status 0, within the deadline */
@@ -44,7 +46,7 @@ typedef void child_done_fn(void *arg, const struct child_result *result);
 struct child_spec {
 	const char *const *argv;	/* copied by the start */
 	const char *const *env;		/* the whole environment; NULL =
-					 * the usual PATH, and LC_ALL=C */
+					 * CHILD_PLAIN_ENV */
 	const char *stdin_text;		/* NULL = /dev/null; copied */
 	bool interactive;		/* stdin is child_write()'s instead */
 	int stdin_fd;			/* or, above 2, a duplicate of this */

@@ -19,6 +19,7 @@
 #include "core/order.h"
 #include "core/settings.h"
 #include "guard/procfs.h"
+#include "lib/arguments.h"
 #include "lib/conf.h"
 
 /* Where everything of the local cluster is; filled once by postgres_locate. */
@@ -309,13 +310,8 @@ bool	postgres_is_standby_configured(const struct postgres *pg);
  * The argv to hand to the guard: postgres -D ... -c config_file=..., and what a
  * standby needs more of than postgresql.auto.conf has.
  */
-#define POSTGRES_ARGV_MAX 48
-struct postgres_argv {
-	char storage[POSTGRES_ARGV_MAX][2 * CONF_PATH_MAX];
-	const char *argv[POSTGRES_ARGV_MAX + 1];
-};
 int	postgres_start_argv(const struct postgres *pg,
-	    struct postgres_argv *argv, char *errmsg);
+	    struct arguments *argv, char *errmsg);
 
 /*
  * Around a start, for the case that it ends by itself.  log_from: where its log
@@ -477,11 +473,10 @@ struct postgres_copy {
 	unsigned max_rate_kb;		/* a second; 0 = no limit */
 	char compress[8];		/* on the way, "" or "none", "gzip",
 					 * "zstd"; before 15 never */
+	const char *data_rule;	/* set for a copy that is staged; data_rule.h */
 };
 struct postgres_child {
-	struct postgres_argv args;
-	char env_storage[8][2 * CONF_PATH_MAX];
-	const char *env[9];
+	struct arguments args, env;
 };
 /* program is the path of failover-copy, which finds out about places. */
 int	postgres_basebackup_child(const struct postgres *pg,
@@ -497,8 +492,8 @@ int	postgres_delta_child(const struct postgres *pg, const char *program,
 	    struct postgres_child *child, char *errmsg);
 /* every_byte: checksums of all files and the WAL of the backup as well, else
  * that every file is there and as long as it was. */
-int	postgres_verify_child(const struct postgres *pg, bool every_byte,
-	    struct postgres_child *child, char *errmsg);
+void	postgres_verify_child(const struct postgres *pg, bool every_byte,
+	    struct postgres_child *child);
 /*
  * The timeline on which another server writes; 0 if it is in recovery.  Needs
  * the passfile.  [worker]
@@ -516,8 +511,6 @@ int	postgres_write_rewind_conf(const struct postgres *pg,
 int	postgres_rewind_child(const struct postgres *pg, const char *program,
 	    const struct postgres_copy *copy, struct postgres_child *child,
 	    char *errmsg);
-/* Changes a command from postgres_delta_child() to use the staging area. */
-int	postgres_stage_copy(struct postgres_child *child, char *errmsg);
 bool	postgres_parse_progress(const char *line, uint64_t *done_bytes,
 	    uint64_t *total_bytes);
 

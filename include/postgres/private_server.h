@@ -24,6 +24,9 @@ void private_server_locate_tls(json_t *settings, const struct postgres *node,
     json_t *values);
 void private_server_set(json_t *settings, const char *name, const char *value);
 
+/* Puts settings on a command line, where they override postgresql.auto.conf. */
+void private_server_add_options(struct arguments *args, json_t *settings);
+
 struct private_server {
 	const struct postgres *pg;
 	const char *config_file, *log;

@@ -22,8 +22,8 @@ has_variable(const struct backup_child *child, const char *wanted)
 {
 	unsigned i;
 
-	for (i = 0; child->env[i] != NULL; i++)
-		if (strcmp(child->env[i], wanted) == 0)
+	for (i = 0; child->env.argv[i] != NULL; i++)
+		if (strcmp(child->env.argv[i], wanted) == 0)
 			return true;
 	return false;
 }

@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/arguments.h"
 #include "lib/child_process.h"
 #include "tap.h"
 
@@ -262,6 +263,21 @@ test_run(void)
 }
 
 static void
+test_arguments(void)
+{
+	static struct arguments args;
+	char errmsg[ERRMSG_MAX];
+
+	ARGUMENTS_ADD(&args, "/bin/sh", "-c");
+	arguments_format(&args, "exit %d", 7);
+	is_int(child_run(args.argv, NULL, NULL, 0, NULL, 0, errmsg), 7,
+	    "a command is built");
+	arguments_format(&args, "%*s", (int)sizeof(args.text), "");
+	is_int(child_run(args.argv, NULL, NULL, 0, NULL, 0, errmsg), -1,
+	    "one that was cut does not run");
+}
+
+static void
 test_process(void)
 {
 	const char *argv[] = { "sh", "-c",
@@ -495,6 +511,7 @@ main(int argc, char **argv)
 	test_run();
 	test_run_stderr();
 	test_process();
+	test_arguments();
 	test_start();
 	test_certificate_line();
 	test_start_errors();

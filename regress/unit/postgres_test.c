@@ -341,7 +341,7 @@ test_locate(void)
 static void
 test_start_argv(void)
 {
-	struct postgres_argv argv;
+	struct arguments argv;
 	struct postgres pg;
 
 	fake(&pg, 15);
@@ -1564,15 +1564,17 @@ test_copy_options(void)
 	    has_argument(&child, "-P", "/state/places") &&
 	    has_argument(&child, "-r", "2048"), "with the same places");
 	ok(!has_argument(&child, "-a", NULL), "it needs all WAL from its slot");
+	ok(!has_argument(&child, "-g", NULL), "it writes in place");
 	how.archived = true;
+	how.data_rule = "/rule";
 	ok(postgres_delta_child(&pg, "/lib/failover-copy", &how, "/like",
 	    &child, errmsg) == 0 && has_argument(&child, "-a", NULL),
 	    "unless there is an archive");
-	is_int(postgres_verify_child(&pg, false, &child, errmsg), 0,
-	    "pg_verifybackup");
+	ok(has_argument(&child, "-k", "/rule") && has_argument(&child, "-g", NULL),
+	    "with a rule for its data, the copy is staged");
+	postgres_verify_child(&pg, false, &child);
 	ok(has_argument(&child, "--skip-checksums", NULL), "names and sizes");
-	is_int(postgres_verify_child(&pg, true, &child, errmsg), 0,
-	    "the same, thorough");
+	postgres_verify_child(&pg, true, &child);
 	ok(!has_argument(&child, "--skip-checksums", NULL), "every byte");
 }
 
@@ -1596,10 +1598,10 @@ test_children(void)
 		    strcmp(child.args.argv[i], "--slot") == 0 ||
 		    strcmp(child.args.argv[i], "failoverd_n2") == 0;
 	is_int(found, 3, "arguments");
-	for (found = i = 0; child.env[i] != NULL; i++)
-		found += strncmp(child.env[i], "PGPASSFILE=", 11) == 0 ||
-		    strcmp(child.env[i], "LC_ALL=C") == 0 ||
-		    strncmp(child.env[i], "GLIBC_TUNABLES=", 15) == 0;
+	for (found = i = 0; child.env.argv[i] != NULL; i++)
+		found += strncmp(child.env.argv[i], "PGPASSFILE=", 11) == 0 ||
+		    strcmp(child.env.argv[i], "LC_ALL=C") == 0 ||
+		    strncmp(child.env.argv[i], "GLIBC_TUNABLES=", 15) == 0;
 	is_int(found, 3, "environment");
 	is_int(postgres_rewind_child(&pg, "/lib/failover-copy", &how, &child,
 	    errmsg), 0, "a rewind");

@@ -286,7 +286,7 @@ prepare(struct server *server)
 static void
 start(struct server *server)
 {
-	struct postgres_argv argv;
+	struct arguments argv;
 	char *const *args;
 	int fd;
 
@@ -963,7 +963,7 @@ copy_run(struct copy *copy, const struct postgres_child *what)
 {
 	struct child_spec spec = {
 		.argv = what->args.argv,
-		.env = what->env,
+		.env = what->env.argv,
 		.timeout_ms = PATIENCE_MS,
 		.line = on_copy_line,
 		.done = on_copied,

@@ -28,7 +28,7 @@ static const char *
 floors(const struct postgres *pg)
 {
 	static char text[1024];
-	struct postgres_argv argv;
+	struct arguments argv;
 	char errmsg[ERRMSG_MAX];
 	size_t len = 0;
 	unsigned i;

@@ -35,37 +35,15 @@
 #define TRIAL_MS 20000
 /* Enough for one error message for each of 10,000 rules. */
 #define OUTPUT_SIZE 8000000
-#define ARGS_MAX    40
 #define VALUE_SIZE  (CONFIGURATION_VALUE_MAX + 1)
 
 struct trial_start {
 	const struct postgres *pg;
 	char directory[CONF_PATH_MAX];
 	char *output;
-	json_t *args;
+	struct arguments args;
 	char *errmsg;
 };
-
-__attribute__((format(printf, 2, 3))) static void
-add_arg(struct trial_start *trial, const char *format, ...)
-{
-	char text[3 * VALUE_SIZE];
-
-	SHORTEN_ARGUMENTS(text, sizeof(text), format);
-	json_array_append_new(trial->args, json_string_nocheck(text));
-}
-
-/* Puts settings on the command line, and releases them. */
-static void
-add_settings(struct trial_start *trial, json_t *settings)
-{
-	const char *name;
-	json_t *value;
-
-	json_object_foreach(settings, name, value)
-		add_arg(trial, "--%s=%s", name, json_string_value(value));
-	json_decref(settings);
-}
 
 static int
 add_file(struct trial_start *trial, const char *name, const char *text)
@@ -106,7 +84,7 @@ trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 
 	*trial = (struct trial_start){ .pg = pg,
 		.errmsg = errmsg,
-		.args = json_array(),
+
 		.output = calloc(1, OUTPUT_SIZE) };
 	if (postgres_path(path, pg->run_dir, "trial.XXXXXX", errmsg) != 0)
 		return -1;
@@ -116,16 +94,18 @@ trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 		return -1;
 	}
 	memcpy(trial->directory, path, sizeof(path));
-	add_arg(trial, "%s/postgres", pg->bin_dir);
-	add_arg(trial, "-D%s", path);
-	add_arg(trial, "--data_directory=%s", path);
-	add_arg(trial, "--external_pid_file=%s/external.pid", path);
-	add_arg(trial, "--shared_buffers=1MB");
-	add_arg(trial, "--log_line_prefix=");
+	arguments_format(&trial->args, "%s/postgres", pg->bin_dir);
+	arguments_format(&trial->args, "-D%s", path);
+	arguments_format(&trial->args, "--data_directory=%s", path);
+	arguments_format(&trial->args, "--external_pid_file=%s/external.pid",
+	    path);
+	arguments_format(&trial->args, "--shared_buffers=1MB");
+	arguments_format(&trial->args, "--log_line_prefix=");
 	own = private_server_settings(pg->major);
 	/* The user's workers count towards the limit on all processes. */
 	json_object_del(own, "max_worker_processes");
-	add_settings(trial, own);
+	private_server_add_options(&trial->args, own);
+	json_decref(own);
 	for (i = 0; i < sizeof(directories) / sizeof(directories[0]); i++)
 		if (postgres_path(path, trial->directory, directories[i],
 			errmsg) == 0)
@@ -143,7 +123,6 @@ trial_close(struct trial_start *trial)
 	if (trial->directory[0] != '\0' &&
 	    directory_clear(trial->directory, "*", ignored) == 0)
 		(void)rmdir(trial->directory);
-	json_decref(trial->args);
 	free(trial->output);
 }
 
@@ -154,14 +133,9 @@ trial_close(struct trial_start *trial)
 static int
 trial_run(struct trial_start *trial)
 {
-	const char *argv[ARGS_MAX + 1] = { NULL };
-	size_t i;
-
-	for (i = 0; i < ARGS_MAX; i++)
-		argv[i] = json_string_value(json_array_get(trial->args, i));
-	return child_run_with_stderr(argv, (const char *const *)environ, NULL,
-		   TRIAL_MS, NULL, 0, trial->output, OUTPUT_SIZE,
-		   trial->errmsg) < 0 ?
+	return child_run_with_stderr(trial->args.argv,
+		   (const char *const *)environ, NULL, TRIAL_MS, NULL, 0,
+		   trial->output, OUTPUT_SIZE, trial->errmsg) < 0 ?
 	    -1 :
 	    0;
 }
@@ -272,7 +246,8 @@ add_certificates(struct trial_start *trial, json_t *values)
 		private_server_locate_tls(files, trial->pg, values);
 	else
 		private_server_set(files, "ssl", "off");
-	add_settings(trial, files);
+	private_server_add_options(&trial->args, files);
+	json_decref(files);
 }
 
 /*
@@ -304,7 +279,7 @@ add_libraries(struct trial_start *trial, json_t *values)
 			    strchr(name, '/') == NULL ? lists[i][1] : "", name);
 		}
 	}
-	add_arg(trial, "--shared_preload_libraries=%s", all);
+	arguments_format(&trial->args, "--shared_preload_libraries=%s", all);
 }
 
 static int
@@ -366,14 +341,14 @@ try_settings(const struct postgres *pg, json_t *values, bool with_libraries,
 	 * These two settings conflict, which stops the postmaster before it
 	 * allocates shared memory.
 	 */
-	add_arg(&trial, "--huge_pages=on");
-	add_arg(&trial, "--shared_memory_type=sysv");
-	add_arg(&trial, "--unix_socket_directories=");
+	arguments_format(&trial.args, "--huge_pages=on");
+	arguments_format(&trial.args, "--shared_memory_type=sysv");
+	arguments_format(&trial.args, "--unix_socket_directories=");
 	add_certificates(&trial, values);
 	if (with_libraries)
 		add_libraries(&trial, values);
 	else
-		add_arg(&trial, "--shared_preload_libraries=");
+		arguments_format(&trial.args, "--shared_preload_libraries=");
 	if (result == 0)
 		result = write_settings(&trial, values) != 0 ||
 			trial_run(&trial) != 0 ?
@@ -498,7 +473,7 @@ trial_start_rules(const struct postgres *pg, const json_t *values, bool ident,
 	     name++)
 		if (*postgres_next_value(pg, values, *name, "", value,
 			sizeof(value)) != '\0')
-			add_arg(&trial, "--%s=%s", *name, value);
+			arguments_format(&trial.args, "--%s=%s", *name, value);
 	if (opened == 0 && add_file(&trial, "postgresql.conf", settings) == 0 &&
 	    add_file(&trial, RULES_FILE(ident), text) == 0 &&
 	    add_file(&trial, RULES_FILE(!ident),

@@ -31,9 +31,7 @@
 #define DRAIN_MS		200	/* output after the program's end */
 #define PAUSE_MAX_MS		50	/* between checks for its end */
 
-static const char *const plain_env[] = {
-	"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
-};
+static const char *const plain_env[] = { CHILD_PLAIN_ENV, NULL };
 
 struct stream {
 	uv_pipe_t pipe;

@@ -19,10 +19,9 @@
 int
 entry_copy(const char *from, const char *to, char *errmsg)
 {
-	static const char *const env[] = { "LC_ALL=C", NULL };
 	const char *const argv[] = { "/bin/cp", "-a", "--", from, to, NULL };
 
-	return child_run(argv, env, NULL, 0, NULL, 0, errmsg) == 0 ? 0 : -1;
+	return child_run(argv, NULL, NULL, 0, NULL, 0, errmsg) == 0 ? 0 : -1;
 }
 
 /* The copy gets its name only when it is complete and flushed to disk. */

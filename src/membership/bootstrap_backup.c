@@ -62,7 +62,7 @@ fetch(const struct postgres *pg, const struct conf *conf,
 		return -1;
 	log_info("init", "fetching the backup with %s",
 	    child.words.argv[0]);
-	result = child_run(child.words.argv, child.env, child.request,
+	result = child_run(child.words.argv, child.env.argv, child.request,
 	    (uint32_t)settings->clone_command_timeout_ms, NULL, 0, error);
 	free(child.request);
 	return result == 0 ? 0 : fail(errmsg, "clone_command: %s", error);

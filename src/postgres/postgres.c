@@ -427,9 +427,9 @@ postgres_reload(const struct postgres *pg, char *errmsg)
  * postgresql.auto.conf is read after that.  What the user has there stays, for
  * the day when the primary has less as well.
  */
-static unsigned
-add_floors(const struct postgres *pg, struct postgres_argv *argv,
-    unsigned count, const char *auto_conf)
+static void
+add_floors(const struct postgres *pg, struct arguments *argv,
+    const char *auto_conf)
 {
 	static const char *const names[] = { "max_connections",
 		"max_worker_processes", "max_wal_senders",
@@ -445,65 +445,42 @@ add_floors(const struct postgres *pg, struct postgres_argv *argv,
 		    sizeof(value)) ||
 		    postgres_integer(value, "") >= postgres_integer(floor, ""))
 			continue;
-		snprintf(argv->storage[count++], sizeof(argv->storage[0]),
-		    "-c");
-		snprintf(argv->storage[count++], sizeof(argv->storage[0]),
-		    "%s=%s", names[i], floor);
+		ARGUMENTS_ADD(argv, "-c");
+		arguments_format(argv, "%s=%s", names[i], floor);
 	}
-	return count;
 }
 
 /* Until the next start: the user's log as well, and more in it. */
-static unsigned
-add_examination(const struct postgres *pg, struct postgres_argv *argv,
-    unsigned count)
+static void
+add_examination(const struct postgres *pg, struct arguments *argv)
 {
 	char destination[128];
 
 	postgres_user_value(pg, "log_destination", "stderr", destination,
 	    sizeof(destination));
-	snprintf(argv->storage[count++], sizeof(argv->storage[0]), "-c");
-	snprintf(argv->storage[count++], sizeof(argv->storage[0]),
-	    "log_destination=%s%s", destination, strstr(destination,
-	    "stderr") != NULL ? "" : ",stderr");
-	snprintf(argv->storage[count++], sizeof(argv->storage[0]), "-c");
-	snprintf(argv->storage[count++], sizeof(argv->storage[0]),
-	    "log_error_verbosity=verbose");
-	snprintf(argv->storage[count++], sizeof(argv->storage[0]), "-c");
-	snprintf(argv->storage[count++], sizeof(argv->storage[0]),
+	ARGUMENTS_ADD(argv, "-c");
+	arguments_format(argv, "log_destination=%s%s", destination,
+	    strstr(destination, "stderr") != NULL ? "" : ",stderr");
+	ARGUMENTS_ADD(argv, "-c", "log_error_verbosity=verbose", "-c",
 	    "lc_messages=C");
-	return count;
 }
 
 int
-postgres_start_argv(const struct postgres *pg, struct postgres_argv *argv,
+postgres_start_argv(const struct postgres *pg, struct arguments *argv,
     char *errmsg)
 {
-	const size_t size = sizeof(argv->storage[0]);
-	unsigned count = 0;
-
 	memset(argv, 0, sizeof(*argv));
 	if (pg->major == 0)
 		return fail(errmsg, "there is no data directory in "
 		    "\"%.300s\"", pg->data_dir);
-	snprintf(argv->storage[count++], size, "%s/postgres", pg->bin_dir);
-	snprintf(argv->storage[count++], size, "-D");
-	snprintf(argv->storage[count++], size, "%s", pg->data_dir);
-	snprintf(argv->storage[count++], size, "-c");
-	snprintf(argv->storage[count++], size, "config_file=%s",
-	    pg->config_file);
-	snprintf(argv->storage[count++], size, "-c");
-	snprintf(argv->storage[count++], size, "hba_file=%s", pg->hba_file);
-	count = add_floors(pg, argv, count,
-	    PATH_JOIN(pg->data_dir, "postgresql.auto.conf"));
-	if (pg->portless) {
-		snprintf(argv->storage[count++], size, "-c");
-		snprintf(argv->storage[count++], size, "listen_addresses=");
-	}
+	ARGUMENTS_ADD(argv, PATH_JOIN(pg->bin_dir, "postgres"), "-D",
+	    pg->data_dir, "-c", PATH_FORMAT("config_file=%s", pg->config_file),
+	    "-c", PATH_FORMAT("hba_file=%s", pg->hba_file));
+	add_floors(pg, argv, PATH_JOIN(pg->data_dir, "postgresql.auto.conf"));
+	if (pg->portless)
+		ARGUMENTS_ADD(argv, "-c", "listen_addresses=");
 	if (pg->examined)
-		count = add_examination(pg, argv, count);
-	while (count-- > 0)
-		argv->argv[count] = argv->storage[count];
+		add_examination(pg, argv);
 	return 0;
 }
 

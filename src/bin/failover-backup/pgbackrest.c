@@ -4,7 +4,6 @@
  */
 #include "pgbackrest.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,53 +20,30 @@
 #include "lib/stop_point.h"
 #include "pgbackrest/repository_conf.h"
 
-#define WORDS_MAX    32
 #define IO_TIMEOUT_S 10
 #define DAY_S	     86400
 /* status code in the output of `info` */
 #define STATUS_UNREADABLE 99
 
-struct command_line {
-	size_t count;
-	const char *argv[WORDS_MAX + 1];
-	char text[WORDS_MAX][PATH_SIZE];
-};
-
-static void add(struct command_line *words, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
 static void
-add(struct command_line *words, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(words->text[words->count], PATH_SIZE, format, args);
-	va_end(args);
-	words->argv[words->count] = words->text[words->count];
-	words->argv[++words->count] = NULL;
-}
-
-static void
-begin(struct command_line *words, const struct pgbackrest *repo,
+begin(struct arguments *words, const struct pgbackrest *repo,
     const char *command)
 {
-	words->count = 0;
-	add(words, PGBACKREST);
-	add(words, "%s", repo->config);
+	memset(words, 0, sizeof(*words));
+	ARGUMENTS_ADD(words, PGBACKREST, repo->config);
 	if (repo->spec.stanza[0] != '\0' && !text_starts(command, "repo-"))
-		add(words, "--stanza=%s", repo->spec.stanza);
-	add(words, "%s", command);
+		arguments_format(words, "--stanza=%s", repo->spec.stanza);
+	ARGUMENTS_ADD(words, command);
 }
 
 static int
-finish(struct pgbackrest *repo, const struct command_line *words)
+finish(struct pgbackrest *repo, const struct arguments *words)
 {
 	return program_run(repo->run, words->argv, NULL) == 0 ? 0 : -1;
 }
 
 static char *
-output_of(struct pgbackrest *repo, const struct command_line *words)
+output_of(struct pgbackrest *repo, const struct arguments *words)
 {
 	char *output = NULL;
 
@@ -174,15 +150,15 @@ json_t *
 pgbackrest_info(struct pgbackrest *repo)
 {
 	const json_t *status;
-	struct command_line words;
+	struct arguments words;
 	char *output, *byte;
 	json_t *info;
 
 	begin(&words, repo, "info");
-	add(&words, "--output=json");
+	ARGUMENTS_ADD(&words, "--output=json");
 	/* By default pgBackRest retries for a minute, whatever the error is. */
 	if (strstr(repo->spec.options, "io-timeout=") == NULL)
-		add(&words, "--io-timeout=%d", IO_TIMEOUT_S);
+		arguments_format(&words, "--io-timeout=%d", IO_TIMEOUT_S);
 	output = output_of(repo, &words);
 	if (output == NULL)
 		return NULL;
@@ -217,11 +193,11 @@ pgbackrest_info(struct pgbackrest *repo)
 char *
 pgbackrest_list(struct pgbackrest *repo, const char *directory)
 {
-	struct command_line words;
+	struct arguments words;
 
 	begin(&words, repo, "repo-ls");
-	add(&words, "--recurse");
-	add(&words, "archive/%s/%s", repo->spec.stanza, directory);
+	ARGUMENTS_ADD(&words, "--recurse");
+	arguments_format(&words, "archive/%s/%s", repo->spec.stanza, directory);
 	return output_of(repo, &words);
 }
 
@@ -229,10 +205,11 @@ char *
 pgbackrest_read(struct pgbackrest *repo, const char *directory,
     const char *name)
 {
-	struct command_line words;
+	struct arguments words;
 
 	begin(&words, repo, "repo-get");
-	add(&words, "archive/%s/%s/%s", repo->spec.stanza, directory, name);
+	arguments_format(&words, "archive/%s/%s/%s", repo->spec.stanza,
+	    directory, name);
 	return output_of(repo, &words);
 }
 
@@ -245,11 +222,11 @@ pgbackrest_corrupt_files(struct pgbackrest *repo, const char *label)
 {
 	static const char mark[] = "  error list: ";
 	char *output, *list, *name;
-	struct command_line words;
+	struct arguments words;
 	json_t *files;
 
 	begin(&words, repo, "info");
-	add(&words, "--set=%s", label);
+	arguments_format(&words, "--set=%s", label);
 	output = output_of(repo, &words);
 	if (output == NULL)
 		return NULL;
@@ -271,44 +248,43 @@ pgbackrest_corrupt_files(struct pgbackrest *repo, const char *label)
 int
 pgbackrest_create(struct pgbackrest *repo)
 {
-	struct command_line words;
+	struct arguments words;
 
 	begin(&words, repo, "stanza-create");
-	add(&words, "--no-online");
+	ARGUMENTS_ADD(&words, "--no-online");
 	return finish(repo, &words);
 }
 
 int
 pgbackrest_upgrade(struct pgbackrest *repo)
 {
-	struct command_line words;
+	struct arguments words;
 
 	begin(&words, repo, "stanza-upgrade");
-	add(&words, "--no-online");
+	ARGUMENTS_ADD(&words, "--no-online");
 	return finish(repo, &words);
 }
 
 int
 pgbackrest_push(struct pgbackrest *repo, const char *path)
 {
-	struct command_line words;
+	struct arguments words;
 
 	begin(&words, repo, "archive-push");
-	add(&words, "%s", path);
+	ARGUMENTS_ADD(&words, path);
 	return finish(repo, &words);
 }
 
 int
 pgbackrest_get(struct pgbackrest *repo, const char *name, const char *path)
 {
-	struct command_line words;
+	struct arguments words;
 	int status;
 
 	begin(&words, repo, "archive-get");
 	if (repo->data_dir != NULL)
-		add(&words, "--pg1-path=%s", repo->data_dir);
-	add(&words, "%s", name);
-	add(&words, "%s", path);
+		arguments_format(&words, "--pg1-path=%s", repo->data_dir);
+	ARGUMENTS_ADD(&words, name, path);
 	status = program_run(repo->run, words.argv, NULL);
 	return status == 0 || status == 1 ? status : -1;
 }
@@ -341,19 +317,20 @@ pgbackrest_restore_command(struct pgbackrest *repo, const char *data_dir,
 /* ---- backups ---- */
 
 static void
-add_server(struct command_line *words, const struct backup_run *run, int number,
+add_server(struct arguments *words, const struct backup_run *run, int number,
     const json_t *answer)
 {
 	const struct backup_facts facts = backup_facts_read(answer);
 	const struct backup_server server = backup_server_read(facts.server);
 
-	add(words, "--pg%d-path=%s", number, server.path);
-	add(words, "--pg%d-socket-path=%s", number, server.socket_path);
-	add(words, "--pg%d-port=%s", number, server.port);
-	add(words, "--pg%d-user=%s", number, server.user);
-	add(words, "--pg%d-database=%s", number, server.database);
+	arguments_format(words, "--pg%d-path=%s", number, server.path);
+	arguments_format(words, "--pg%d-socket-path=%s", number,
+	    server.socket_path);
+	arguments_format(words, "--pg%d-port=%s", number, server.port);
+	arguments_format(words, "--pg%d-user=%s", number, server.user);
+	arguments_format(words, "--pg%d-database=%s", number, server.database);
 	if (strcmp(facts.node, run->conf.node) != 0)
-		add(words, "--pg%d-host=%s", number, facts.node);
+		arguments_format(words, "--pg%d-host=%s", number, facts.node);
 }
 
 /*
@@ -388,7 +365,7 @@ label_lead_s(const char *error)
  * label, because expired and unfinished backups count too.
  */
 static int
-run_backup(struct pgbackrest *repo, const struct command_line *words)
+run_backup(struct pgbackrest *repo, const struct arguments *words)
 {
 	char zone[32];
 	int lead_s;
@@ -409,21 +386,20 @@ int
 pgbackrest_backup(struct pgbackrest *repo,
     const struct pgbackrest_backup_options *how)
 {
-	struct command_line words;
+	struct arguments words;
 
 	begin(&words, repo, "backup");
-	add(&words, "--type=%s", how->full ? "full" : "incr");
-	add(&words, "--start-fast");
-	add(&words, "--no-expire-auto");
-	add(&words, "--annotation=node=%s",
+	arguments_format(&words, "--type=%s", how->full ? "full" : "incr");
+	ARGUMENTS_ADD(&words, "--start-fast", "--no-expire-auto");
+	arguments_format(&words, "--annotation=node=%s",
 	    backup_facts_read(how->standby != NULL ? how->standby :
 						     how->primary)
 		.node);
 	if (how->delta)
-		add(&words, "--delta");
+		ARGUMENTS_ADD(&words, "--delta");
 	add_server(&words, repo->run, 1, how->primary);
 	if (how->standby != NULL) {
-		add(&words, "--backup-standby");
+		ARGUMENTS_ADD(&words, "--backup-standby");
 		add_server(&words, repo->run, 2, how->standby);
 	}
 	STOP_POINT(repo->run->conf.state_dir, "backup-prepared");
@@ -433,7 +409,7 @@ pgbackrest_backup(struct pgbackrest *repo,
 int
 pgbackrest_expire(struct pgbackrest *repo)
 {
-	struct command_line words;
+	struct arguments words;
 
 	if (strstr(repo->spec.options, "expire-auto=n") != NULL)
 		return 0;
@@ -503,20 +479,21 @@ pgbackrest_restore(struct pgbackrest *repo, const char *label,
     const char *data_dir, const char *tablespaces)
 {
 	char locks[CONF_PATH_MAX], spool[CONF_PATH_MAX];
-	struct command_line words;
+	struct arguments words;
 	int status;
 
 	if (run_scratch(repo->run, "lock", locks) != 0 ||
 	    run_scratch(repo->run, "spool", spool) != 0)
 		return -1;
 	begin(&words, repo, "restore");
-	add(&words, "--set=%s", label);
-	add(&words, "--type=immediate");
-	add(&words, "--lock-path=%s", locks);
-	add(&words, "--spool-path=%s", spool);
-	add(&words, "--pg1-path=%s", data_dir);
+	arguments_format(&words, "--set=%s", label);
+	ARGUMENTS_ADD(&words, "--type=immediate");
+	arguments_format(&words, "--lock-path=%s", locks);
+	arguments_format(&words, "--spool-path=%s", spool);
+	arguments_format(&words, "--pg1-path=%s", data_dir);
 	if (tablespaces != NULL)
-		add(&words, "--tablespace-map-all=%s", tablespaces);
+		arguments_format(&words, "--tablespace-map-all=%s",
+		    tablespaces);
 	status = program_run(repo->run, words.argv, NULL);
 	if (status != 0)
 		return means_damage(status) ? 1 : -1;

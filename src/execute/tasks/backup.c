@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/child.h"
 #include "lib/fail.h"
 
 static json_t *
@@ -49,22 +50,16 @@ backup_child(const char *command, const struct backup_order *order,
     struct backup_child *child, char *errmsg)
 {
 	const struct passwd *user = getpwuid(geteuid());
-	const size_t size = sizeof(child->env_storage[0]);
 	char why[ERRMSG_MAX];
-	unsigned i;
 
 	memset(child, 0, sizeof(*child));
 	if (words_split(command, &child->words, why) != 0)
 		return fail(errmsg, "clone_command: %s", why);
-	snprintf(child->env_storage[0], size,
-	    "PATH=/usr/local/bin:/usr/bin:/bin");
-	snprintf(child->env_storage[1], size, "LC_ALL=C");
-	snprintf(child->env_storage[2], size, "PGDATA=%s", order->data_dir);
+	ARGUMENTS_ADD(&child->env, CHILD_PLAIN_ENV);
+	arguments_format(&child->env, "PGDATA=%s", order->data_dir);
 	/* Where the tools look for credentials of their own. */
-	snprintf(child->env_storage[3], size, "HOME=%s", user != NULL &&
+	arguments_format(&child->env, "HOME=%s", user != NULL &&
 	    user->pw_dir != NULL ? user->pw_dir : "/");
-	for (i = 0; i < 4; i++)
-		child->env[i] = child->env_storage[i];
 	child->request = make_request(order);
 	return child->request != NULL ? 0 : fail(errmsg, "out of memory, or a "
 	    "path is not UTF-8");

@@ -23,18 +23,18 @@ fill_copy(const struct spawn *spawn, struct postgres_child *child, char *errmsg)
 	struct postgres_copy copy = *spawn->copy;
 	const char *places = MARKER_PATH(spawn->pg->state_dir,
 	    MARKER_TABLESPACES);
+	const char *rule = MARKER_PATH(spawn->pg->state_dir, MARKER_DATA_RULE);
 
 	copy.places = access(places, F_OK) == 0 ? places : "";
+	copy.data_rule = spawn->staged ? rule : NULL;
 	if (spawn->kind == SPAWN_REWIND)
 		return postgres_rewind_child(spawn->pg, spawn->copy_program,
 		    &copy, child, errmsg);
-	if ((spawn->kind == SPAWN_DELTA ?
-		    postgres_delta_child(spawn->pg, spawn->copy_program, &copy,
-			spawn->like, child, errmsg) :
-		    postgres_basebackup_child(spawn->pg, spawn->copy_program,
-			&copy, child, errmsg)) != 0)
-		return -1;
-	return spawn->staged ? postgres_stage_copy(child, errmsg) : 0;
+	if (spawn->kind == SPAWN_DELTA)
+		return postgres_delta_child(spawn->pg, spawn->copy_program,
+		    &copy, spawn->like, child, errmsg);
+	return postgres_basebackup_child(spawn->pg, spawn->copy_program, &copy,
+	    child, errmsg);
 }
 
 /*
@@ -52,29 +52,9 @@ fill_child(struct spawn spawn, struct postgres *pg,
 	spawn.pg = pg;
 	if (spawn.major != 0 && layout_find_programs("", spawn.major, bin_dir))
 		memcpy(pg->bin_dir, bin_dir, sizeof(pg->bin_dir));
-	if (spawn.kind == SPAWN_VERIFY)
-		return postgres_verify_child(pg, spawn.every_byte, child,
-		    errmsg);
-	return fill_copy(&spawn, child, errmsg);
-}
-
-/* Inserts "-k FILE" after "failover-copy -D DIRECTORY". */
-static int
-add_data_rule(const struct postgres *pg, struct postgres_argv *args,
-    char *errmsg)
-{
-	size_t count = 3;
-
-	while (args->argv[count] != NULL)
-		count++;
-	if (count + 2 > POSTGRES_ARGV_MAX)
-		return fail(errmsg, "too many arguments for failover-copy");
-	memmove(&args->argv[5], &args->argv[3],
-	    (count - 2) * sizeof(args->argv[0]));
-	snprintf(args->storage[count], sizeof(args->storage[0]), "%s",
-	    MARKER_PATH(pg->state_dir, MARKER_DATA_RULE));
-	args->argv[3] = "-k";
-	args->argv[4] = args->storage[count];
+	if (spawn.kind != SPAWN_VERIFY)
+		return fill_copy(&spawn, child, errmsg);
+	postgres_verify_child(pg, spawn.every_byte, child);
 	return 0;
 }
 
@@ -88,7 +68,7 @@ start_backup(uv_loop_t *loop, const struct spawn *spawn, struct child_spec spec,
 	if (backup_child(spawn->command, spawn->order, &backup, errmsg) != 0)
 		return NULL;
 	spec.argv = backup.words.argv;
-	spec.env = backup.env;
+	spec.env = backup.env.argv;
 	spec.stdin_text = backup.request;
 	child = child_start(loop, &spec, errmsg);
 	free(backup.request);
@@ -133,12 +113,10 @@ work_spawn(uv_loop_t *loop, const struct spawn *spawn, char *errmsg)
 		    spawn->upgrade, spawn->conf, spec, errmsg);
 	if (spawn->kind == SPAWN_PUSH)
 		return start_push(loop, spawn, spec, errmsg);
-	if (fill_child(*spawn, &pg, &program, errmsg) != 0 ||
-	    (spawn->staged &&
-		add_data_rule(spawn->pg, &program.args, errmsg) != 0))
+	if (fill_child(*spawn, &pg, &program, errmsg) != 0)
 		return NULL;
 	spec.argv = program.args.argv;
-	spec.env = program.env;
+	spec.env = program.env.argv;
 	/* A copy may print a progress line every second for days. */
 	spec.output_max = SIZE_MAX;
 	return child_start(loop, &spec, errmsg);

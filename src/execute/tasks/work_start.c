@@ -304,7 +304,7 @@ install_configuration(const struct postgres *pg, struct start_work *start)
  */
 static int
 fill_argv(const struct postgres *pg, struct start_work *start,
-    struct postgres_argv *argv, char *errmsg)
+    struct arguments *argv, char *errmsg)
 {
 	char words[TEXT_MAX_LEN + 1] = "";
 	struct postgres started;
@@ -326,7 +326,7 @@ fill_argv(const struct postgres *pg, struct start_work *start,
 int
 work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 {
-	struct postgres_argv argv;
+	struct arguments argv;
 	struct guard_options options = { 0 };
 	char socket_path[CONF_PATH_MAX + 32];
 	bool standby = start->files.standby;

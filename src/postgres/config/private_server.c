@@ -26,7 +26,6 @@
 
 #define POLL_US	   5000
 #define ASK_MS	   20000
-#define ARGS_MAX   128
 #define OUTPUT_MAX 16384
 #define FOUND	   ": found = \""
 
@@ -111,6 +110,17 @@ private_server_locate_tls(json_t *settings, const struct postgres *node,
 	}
 }
 
+void
+private_server_add_options(struct arguments *args, json_t *settings)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(settings, name, value)
+		arguments_format(args, "--%s=%s", name,
+		    json_string_value(value));
+}
+
 /* ---- a server ---- */
 
 bool
@@ -136,28 +146,18 @@ prepare(const void *arg)
 static pid_t
 launch(struct private_server *server, char *errmsg)
 {
-	const char *argv[ARGS_MAX] = { PATH_JOIN(server->pg->bin_dir,
-					   "postgres"),
-		"-D", server->pg->data_dir,
-		PATH_FORMAT("--config_file=%s", server->config_file) };
-	json_t *options = json_object(), *value;
 	struct child_process process = server->process;
-	const char *name;
-	size_t count = 4;
-	pid_t pid;
+	struct arguments args = { 0 };
 
-	json_object_foreach(server->overrides, name, value) {
-		private_server_set(options, name,
-		    PATH_FORMAT("--%s=%s", name, json_string_value(value)));
-		argv[count++] = json_text(options, name);
-	}
-	process.argv = argv;
+	ARGUMENTS_ADD(&args, PATH_JOIN(server->pg->bin_dir, "postgres"), "-D",
+	    server->pg->data_dir);
+	arguments_format(&args, "--config_file=%s", server->config_file);
+	private_server_add_options(&args, server->overrides);
+	process.argv = args.argv;
 	process.prepare = prepare;
 	process.arg = &server->process;
 	process.has_own_session = !process.dies_with_caller;
-	pid = child_spawn_logged(process, server->log, errmsg);
-	json_decref(options);
-	return pid;
+	return child_spawn_logged(process, server->log, errmsg);
 }
 
 int
@@ -211,7 +211,7 @@ postgres_single_user(const struct postgres *pg, const char *database,
 {
 	char options[POSTGRES_SESSION_OPTIONS_MAX];
 	char output[OUTPUT_MAX], errors[OUTPUT_MAX];
-	const char *argv[ARGS_MAX] = { PATH_JOIN(pg->bin_dir, "postgres"),
+	const char *argv[ARGUMENTS_MAX] = { PATH_JOIN(pg->bin_dir, "postgres"),
 		"--single", "-D", pg->data_dir,
 		PATH_FORMAT("--config_file=%s", pg->config_file),
 		"--synchronous_standby_names=", "--log_destination=stderr" };

@@ -35,12 +35,6 @@
 #define SOURCE_TIMEOUT_MS	10000
 #define RESTORE_TIMEOUT_S	300		/* one WAL file from an archive */
 
-/* What programs of PostgreSQL get: messages in English, no PG* variables. */
-static const char *const plain_env[] = {
-	"LC_ALL=C", "PATH=/usr/local/bin:/usr/bin:/bin",
-	TUNABLES "=" TUNABLES_NO_REP_MOVSB, NULL
-};
-
 /* --- Making one ----------------------------------------------------------- */
 
 static int
@@ -55,7 +49,7 @@ run_initdb(const struct postgres *pg, const char *locale, char *errmsg)
 	if (postgres_path(program, pg->bin_dir, "initdb", errmsg) != 0)
 		return -1;
 	snprintf(locale_option, sizeof(locale_option), "--locale=%s", locale);
-	return child_run(argv, plain_env, NULL, INITDB_TIMEOUT_MS, NULL, 0,
+	return child_run(argv, NULL, NULL, INITDB_TIMEOUT_MS, NULL, 0,
 	    errmsg) == 0 ? 0 : -1;
 }
 
@@ -82,63 +76,20 @@ postgres_is_empty(const char *data_dir)
 
 /* --- Copying and rewinding ------------------------------------------------ */
 
-/* Adds one argument; false when there is no room. */
-static bool
-add_argument(struct postgres_argv *args, unsigned *count, const char *text)
+/* Sets the environment, and returns the arguments, which are still empty. */
+static struct arguments *
+begin_child(const struct postgres *pg, struct postgres_child *child)
 {
-	int n;
+	char options[POSTGRES_SESSION_OPTIONS_MAX];
 
-	if (*count >= POSTGRES_ARGV_MAX)
-		return false;
-	n = snprintf(args->storage[*count], sizeof(args->storage[0]), "%s",
-	    text);
-	if (n < 0 || (size_t)n >= sizeof(args->storage[0]))
-		return false;
-	args->argv[*count] = args->storage[*count];
-	(*count)++;
-	args->argv[*count] = NULL;
-	return true;
-}
-
-/* A path or our own words: shorter than there is room for. */
-static void
-add_environment(struct postgres_child *child, unsigned i, const char *name,
-    const char *value)
-{
-	int n = snprintf(child->env_storage[i], sizeof(child->env_storage[i]),
-	    "%s%s", name, value);
-
-	assert(n > 0 && (size_t)n < sizeof(child->env_storage[i]));
-	child->env[i] = child->env_storage[i];
-}
-
-static int
-fill_child(const struct postgres *pg, const char *program,
-    const char *const *arguments, struct postgres_child *child, char *errmsg)
-{
-	char path[CONF_PATH_MAX], options[POSTGRES_SESSION_OPTIONS_MAX];
-	unsigned count = 0, i;
-
-	/* One of PostgreSQL's own has no path. */
-	if (program[0] == '/')
-		snprintf(path, sizeof(path), "%s", program);
-	else if (postgres_path(path, pg->bin_dir, program, errmsg) != 0)
-		return -1;
 	memset(child, 0, sizeof(*child));
-	if (!add_argument(&child->args, &count, path))
-		return fail(errmsg, "path \"%.300s\" is too long",
-		    path);
-	for (i = 0; arguments[i] != NULL; i++)
-		if (!add_argument(&child->args, &count, arguments[i]))
-			return fail(errmsg, "argument \"%.300s\" of "
-			    "%s is too long", arguments[i], program);
-	for (i = 0; plain_env[i] != NULL; i++)
-		add_environment(child, i, "", plain_env[i]);
+	ARGUMENTS_ADD(&child->env, CHILD_PLAIN_ENV,
+	    TUNABLES "=" TUNABLES_NO_REP_MOVSB);
 	/* For the second connection, which streams WAL, as well. */
-	add_environment(child, i++, "PGPASSFILE=", pg->passfile);
+	arguments_format(&child->env, "PGPASSFILE=%s", pg->passfile);
 	postgres_session_options(pg->major, SESSION_REPLICATION, options);
-	add_environment(child, i, "PGOPTIONS=", options);
-	return 0;
+	arguments_format(&child->env, "PGOPTIONS=%s", options);
+	return &child->args;
 }
 
 int
@@ -146,43 +97,29 @@ postgres_basebackup_child(const struct postgres *pg, const char *program,
     const struct postgres_copy *copy, struct postgres_child *child,
     char *errmsg)
 {
-	char conninfo[POSTGRES_CONNINFO_MAX], rate[32], compress[32];
-	char asking[POSTGRES_CONNINFO_MAX], basebackup[CONF_PATH_MAX];
-	/* Of which the first ones are for a copy that has places.  Only the
-	 * verbose one says when it no longer waits for the source. */
-	const char *arguments[POSTGRES_ARGV_MAX] = { "-b", "-P", copy->places,
-	    asking, basebackup, "-D", pg->data_dir,
-	    "--wal-method=stream", "--checkpoint=fast", "--progress",
-	    "--no-password", "--status-interval=1", "--no-clean", "--verbose",
-	    "-d", conninfo };
-	unsigned count = 16;
+	char conninfo[POSTGRES_CONNINFO_MAX], asking[POSTGRES_CONNINFO_MAX];
+	struct arguments *args = begin_child(pg, child);
 
 	if (postgres_conninfo(pg, copy->host, copy->address, copy->port,
 	    CLONE_NAME, NULL, conninfo, errmsg) != 0 ||
 	    postgres_conninfo(pg, copy->host, copy->address, copy->port,
-	    CLONE_NAME, "postgres", asking, errmsg) != 0 ||
-	    postgres_path(basebackup, pg->bin_dir, "pg_basebackup",
-	    errmsg) != 0)
+	    CLONE_NAME, "postgres", asking, errmsg) != 0)
 		return -1;
-	if (copy->slot[0] != '\0') {
-		arguments[count++] = "--slot";
-		arguments[count++] = copy->slot;
-	}
-	if (copy->max_rate_kb != 0) {
-		snprintf(rate, sizeof(rate), "--max-rate=%u",
-		    copy->max_rate_kb);
-		arguments[count++] = rate;
-	}
+	if (copy->places[0] != '\0')
+		ARGUMENTS_ADD(args, program, "-b", "-P", copy->places, asking);
+	/* Only the verbose one says when it no longer waits for the source. */
+	ARGUMENTS_ADD(args, PATH_JOIN(pg->bin_dir, "pg_basebackup"), "-D",
+	    pg->data_dir, "--wal-method=stream", "--checkpoint=fast",
+	    "--progress", "--no-password", "--status-interval=1", "--no-clean",
+	    "--verbose", "-d", conninfo);
+	if (copy->slot[0] != '\0')
+		ARGUMENTS_ADD(args, "--slot", copy->slot);
+	if (copy->max_rate_kb != 0)
+		arguments_format(args, "--max-rate=%u", copy->max_rate_kb);
 	if (pg->major >= 15 && copy->compress[0] != '\0' &&
-	    strcmp(copy->compress, "none") != 0) {
-		snprintf(compress, sizeof(compress), "--compress=server-%s",
-		    copy->compress);
-		arguments[count++] = compress;
-	}
-	arguments[count] = NULL;
-	return copy->places[0] != '\0' ? fill_child(pg, program, arguments,
-	    child, errmsg) : fill_child(pg, "pg_basebackup", arguments + 5,
-	    child, errmsg);
+	    strcmp(copy->compress, "none") != 0)
+		arguments_format(args, "--compress=server-%s", copy->compress);
+	return 0;
 }
 
 int
@@ -190,44 +127,40 @@ postgres_delta_child(const struct postgres *pg, const char *program,
     const struct postgres_copy *copy, const char *like,
     struct postgres_child *child, char *errmsg)
 {
-	const char *arguments[POSTGRES_ARGV_MAX] = { "-D", pg->data_dir, "-S",
-	    copy->slot };
-	char conninfo[POSTGRES_CONNINFO_MAX], rate[32];
-	unsigned count = 4;
+	struct arguments *args = begin_child(pg, child);
+	char conninfo[POSTGRES_CONNINFO_MAX];
 
 	if (postgres_conninfo(pg, copy->host, copy->address, copy->port,
 	    CLONE_NAME, "postgres", conninfo, errmsg) != 0)
 		return -1;
-	if (like != NULL) {
-		arguments[count++] = "-l";
-		arguments[count++] = like;
-	}
-	if (copy->places[0] != '\0') {
-		arguments[count++] = "-P";
-		arguments[count++] = copy->places;
-	}
+	ARGUMENTS_ADD(args, program, "-D", pg->data_dir);
+	if (copy->data_rule != NULL)
+		ARGUMENTS_ADD(args, "-k", copy->data_rule, "-g");
+	ARGUMENTS_ADD(args, "-S", copy->slot);
+	if (like != NULL)
+		ARGUMENTS_ADD(args, "-l", like);
+	if (copy->places[0] != '\0')
+		ARGUMENTS_ADD(args, "-P", copy->places);
 	if (copy->max_rate_kb != 0) {
-		snprintf(rate, sizeof(rate), "%u", copy->max_rate_kb);
-		arguments[count++] = "-r";
-		arguments[count++] = rate;
+		ARGUMENTS_ADD(args, "-r");
+		arguments_format(args, "%u", copy->max_rate_kb);
 	}
 	if (copy->archived)
-		arguments[count++] = "-a";
-	arguments[count++] = conninfo;
-	arguments[count] = NULL;
-	return fill_child(pg, program, arguments, child, errmsg);
+		ARGUMENTS_ADD(args, "-a");
+	ARGUMENTS_ADD(args, conninfo);
+	return 0;
 }
 
-int
+void
 postgres_verify_child(const struct postgres *pg, bool every_byte,
-    struct postgres_child *child, char *errmsg)
+    struct postgres_child *child)
 {
-	const char *const quick[] = { "--quiet", "--skip-checksums",
-	    "--no-parse-wal", pg->data_dir, NULL };
-	const char *const whole[] = { "--quiet", pg->data_dir, NULL };
+	struct arguments *args = begin_child(pg, child);
 
-	return fill_child(pg, "pg_verifybackup", every_byte ? whole : quick,
-	    child, errmsg);
+	ARGUMENTS_ADD(args, PATH_JOIN(pg->bin_dir, "pg_verifybackup"), "--quiet");
+	if (!every_byte)
+		ARGUMENTS_ADD(args, "--skip-checksums", "--no-parse-wal");
+	ARGUMENTS_ADD(args, pg->data_dir);
 }
 
 int
@@ -286,34 +219,19 @@ postgres_rewind_child(const struct postgres *pg, const char *program,
     const struct postgres_copy *copy, struct postgres_child *child,
     char *errmsg)
 {
-	char conninfo[POSTGRES_CONNINFO_MAX], config[CONF_PATH_MAX];
-	const char *arguments[8] = { "-D", pg->data_dir, "-w", config };
-	unsigned count = 4;
+	struct arguments *args = begin_child(pg, child);
+	char conninfo[POSTGRES_CONNINFO_MAX];
 
-	if (postgres_path(config, pg->state_dir, "rewind.conf", errmsg) != 0 ||
-	    postgres_conninfo(pg, copy->host, NULL, copy->port,
+	if (postgres_conninfo(pg, copy->host, NULL, copy->port,
 	    "failoverd_rewind", "postgres", conninfo, errmsg) != 0)
 		return -1;
-	if (copy->places[0] != '\0') {
-		arguments[count++] = "-P";
-		arguments[count++] = copy->places;
-	}
-	arguments[count] = conninfo;
-	return fill_child(pg, program, arguments, child, errmsg);
-}
-
-int
-postgres_stage_copy(struct postgres_child *child, char *errmsg)
-{
-	struct postgres_argv *args = &child->args;
-	unsigned count = 0;
-
-	while (args->argv[count] != NULL)
-		count++;
-	/* The last one is no option. */
-	if (!add_argument(args, &count, args->argv[count - 1]))
-		return fail(errmsg, "too many arguments for failover-copy");
-	snprintf(args->storage[count - 2], sizeof(args->storage[0]), "-g");
+	ARGUMENTS_ADD(args, program, "-D", pg->data_dir);
+	if (copy->data_rule != NULL)
+		ARGUMENTS_ADD(args, "-k", copy->data_rule);
+	ARGUMENTS_ADD(args, "-w", PATH_JOIN(pg->state_dir, "rewind.conf"));
+	if (copy->places[0] != '\0')
+		ARGUMENTS_ADD(args, "-P", copy->places);
+	ARGUMENTS_ADD(args, conninfo);
 	return 0;
 }
 

@@ -121,15 +121,13 @@ int
 control_file_ask(const char *data_dir, const char *bin_dir,
     struct postgres_control *control, char *errmsg)
 {
-	static const char *const env[] = { "LC_ALL=C",
-		"PATH=/usr/local/bin:/usr/bin:/bin", NULL };
 	const char *program = PATH_JOIN(bin_dir, "pg_controldata");
 	char output[8192], errors[2048];
 	const char *argv[] = { program, "-D", data_dir, NULL };
 	bool damaged;
 
 	memset(control, 0, sizeof(*control));
-	if (child_run_with_stderr(argv, env, NULL, CONTROL_TIMEOUT_MS, output,
+	if (child_run_with_stderr(argv, NULL, NULL, CONTROL_TIMEOUT_MS, output,
 		sizeof(output), errors, sizeof(errors), errmsg) != 0)
 		return -1;
 	/*
