@@ -267,7 +267,7 @@ my %released = (
 	'jobs' => [qw(--cancel=)],
 	'check' => [qw(--nagios -v --verbose)],
 	'alarm' => [],
-	'silence' => [qw(--for --until --reason --end)],
+	'silence' => [qw(--for= --until= --reason= --end)],
 	'config' => [qw(--force --dry-run)],
 	'backup' => [qw(--adopt= --dry-run --dbname= --keep= --full=
 	    --incremental= --test= --test-query= --encrypt --key-file=
