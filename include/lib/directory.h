@@ -93,7 +93,7 @@ int directory_clear(const char *directory, const char *pattern, char *errmsg);
 /* The temporary name of an entry while it is being copied or removed. */
 #define ENTRY_MOVING "failoverd.moving"
 
-/* Copies an entry with its modes and times, and syncs nothing. */
+/* Copies with modes and times, and syncs nothing.  The paths are absolute. */
 int entry_copy(const char *from, const char *to, char *errmsg);
 /*
  * Moves an entry, replacing any entry of the same name in "to".  Between file

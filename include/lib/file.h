@@ -62,6 +62,12 @@ int	file_load(const char *path, char **text, char *errmsg);
 int	file_load_bytes(const char *path, char **bytes, size_t *len,
 	    char *errmsg);
 
+/* Compares up to the first zero byte.  A missing file matches a NULL text. */
+bool	file_has_text(const char *path, const char *text);
+
+/* Returns the mode that PostgreSQL gives to the files of a data directory. */
+mode_t	file_mode_in(const char *data_dir);
+
 /* Returns false with errno and an empty target, also if that does not fit. */
 bool	file_read_link(const char *path, char *target, size_t size);
 

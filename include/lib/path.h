@@ -34,4 +34,7 @@ int path_store(char *path, const char *directory, const char *name,
 /* Returns true if the text of path begins with the directory and a slash. */
 bool path_is_below(const char *path, const char *directory);
 
+/* Finds a program in the absolute directories of the variable PATH. */
+bool path_find_program(const char *name, char path[PATH_BUFFER_SIZE]);
+
 #endif

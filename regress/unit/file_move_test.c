@@ -27,13 +27,13 @@ make(const char *path)
 
 /* Moves Debian's configuration from /etc to a data directory's disk. */
 static void
-test_other_file_system(void)
+test_other_file_system(const char *from)
 {
 	char other[] = "/dev/shm/file_move_test.XXXXXX";
 
 	if (mkdtemp(other) == NULL)
 		abort();
-	is_int(file_move_entries("data", other, errmsg), 0,
+	is_int(file_move_entries(from, other, errmsg), 0,
 	    "entries move to another file system");
 	ok(entry_exists(other, "base/1") && rmdir("data") == 0,
 	    "... all of them");
@@ -67,7 +67,7 @@ main(void)
 	is_int(file_move_directory("nowhere", "aside", errmsg), -1,
 	    "what is not there cannot be moved");
 	ok(strstr(errmsg, "nowhere") != NULL, "and is named");
-	test_other_file_system();
+	test_other_file_system(PATH_JOIN(scratch, "data"));
 
 	if (directory_clear(scratch, "*", errmsg) != 0 || rmdir(scratch) != 0)
 		abort();

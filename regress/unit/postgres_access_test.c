@@ -12,7 +12,7 @@
 
 #include "../../src/membership/clone_includes.h"
 #include "../../src/postgres/sql/probe_way.h"
-#include "host/postgres_file.h"
+#include "lib/file.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_session.h"
 #include "postgres/postgres_way_in.h"
@@ -35,7 +35,7 @@ at(const char *name)
 static void
 put(const char *name, const char *text)
 {
-	if (postgres_file_show(at(name), text, 0600, errmsg) != 0) {
+	if (file_replace_unsynced(at(name), text, 0600, errmsg) != 0) {
 		printf("Bail out! %s\n", errmsg);
 		exit(1);
 	}
@@ -47,7 +47,7 @@ get(const char *name)
 	static char *text;
 
 	free(text);
-	if (postgres_file_read(at(name), &text, errmsg) != 0)
+	if (file_load(at(name), &text, errmsg) != 0)
 		text = strdup("(no file)");
 	return text;
 }

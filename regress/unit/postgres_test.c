@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #include "execute/guard_link.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "postgres/probe_sql.h"

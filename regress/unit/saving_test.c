@@ -20,7 +20,6 @@
 
 #include "../../src/execute/tasks/work_internal.h"
 #include "../../src/membership/authorized.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/directory.h"
 #include "lib/file.h"

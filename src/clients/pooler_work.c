@@ -18,7 +18,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/text_buffer.h"
@@ -454,20 +453,24 @@ takes_connections(const struct pooler_work *work)
 static int
 write_ini(struct pooler_work *work)
 {
-	char temporary[sizeof(work->ini) + NAME_MAX_LEN + 8], *before = NULL;
+	char temporary[sizeof(work->ini) + NAME_MAX_LEN + 8];
 	char *text = pooler_ini(work->databases, work->host, work->port);
-	char errmsg[ERRMSG_MAX];
 	int result = -1;
 
 	snprintf(temporary, sizeof(temporary), "%s.%s.tmp", work->ini,
 	    work->node);
-	if (text != NULL && file_load(work->ini, &before, errmsg) == 0 &&
-	    strcmp(text, before) == 0)
+	if (text != NULL && file_has_text(work->ini, text))
 		result = 0;
-	else if (text != NULL)
-		result = postgres_file_share(work->ini, text, 0640, temporary,
-		    work->errmsg);
-	free(before);
+	else if (text != NULL) {
+		const struct file_writing how = { .bytes = text,
+			.len = strlen(text),
+			.mode = 0640,
+			.inherit = true,
+			.temporary = temporary,
+			.sync = FILE_SYNC_NONE };
+
+		result = file_write(work->ini, &how, work->errmsg);
+	}
 	free(text);
 	return result;
 }

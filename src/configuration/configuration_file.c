@@ -17,6 +17,7 @@
 #include "host/postgres_setting.h"
 #include "lib/conf_text.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/json_text.h"
 
 #define BLANKS " \t"
@@ -32,8 +33,7 @@ configuration_file_read(const char *path, char *errmsg)
 	int result = -1;
 
 	if (text == NULL || ferror(in))
-		fail(errmsg, "could not read file \"%s\": %s", path,
-		    strerror(errno));
+		file_fail(errmsg, "read file", path);
 	else if (len > CONFIGURATION_FILE_MAX)
 		fail(errmsg, "file \"%s\" is longer than %d bytes", path,
 		    CONFIGURATION_FILE_MAX);

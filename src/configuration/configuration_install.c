@@ -16,7 +16,6 @@
 
 #include "configuration/configuration_store.h"
 #include "configuration/rule_list.h"
-#include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"

@@ -5,7 +5,6 @@
  */
 #include "configuration/configuration_node.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +12,6 @@
 
 #include "configuration/rule_list.h"
 #include "core/typed.h"
-#include "host/postgres_file.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -192,13 +190,11 @@ static json_t *
 changed_rule_settings(const struct postgres *pg, const char *node,
     const json_t *document)
 {
-	char shared[PATH_MAX], altered[PATH_MAX], value[POSTGRES_VALUE_MAX];
+	const char *shared = PATH_JOIN(pg->data_dir, POSTGRES_CLUSTER_CONF);
+	const char *altered = PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF);
+	char value[POSTGRES_VALUE_MAX];
 	json_t *values = json_object();
 
-	snprintf(shared, sizeof(shared), "%s/" POSTGRES_CLUSTER_CONF,
-	    pg->data_dir);
-	snprintf(altered, sizeof(altered), "%s/" POSTGRES_AUTO_CONF,
-	    pg->data_dir);
 	for (const char *const *name = trial_rule_settings; *name != NULL;
 	     name++) {
 		const char *next = configuration_value_for(document, node,
@@ -227,8 +223,7 @@ check_writable(const char *path, char *errmsg)
 	    sizeof(directory));
 	return access(directory, W_OK) == 0 ?
 	    0 :
-	    fail(errmsg, "could not write to directory \"%s\": %s", directory,
-		strerror(errno));
+	    file_fail(errmsg, "write to directory", directory);
 }
 
 /* Rules that stay as they are may still depend on one of the changed values. */

@@ -15,8 +15,8 @@
 
 #include "configuration/configuration.h"
 #include "configuration/drift.h"
-#include "host/postgres_file.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/json_text.h"
 #include "postgres/collations.h"
@@ -105,8 +105,7 @@ drift_add_files(const struct postgres *pg, bool hba_is_wrong, json_t *summary)
 	if (!hba_is_wrong)
 		add_rules(pg, pg->user_hba_file, false, summary);
 	add_rules(pg, pg->ident_file, true, summary);
-	(void)postgres_path(altered, pg->data_dir, "postgresql.auto.conf",
-	    errmsg);
+	(void)path_store(altered, pg->data_dir, "postgresql.auto.conf", errmsg);
 	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
 		if (stat(paths[i], &st) != 0)
 			continue;
@@ -195,9 +194,9 @@ drift_add_scanned(json_t *scanned, json_t *summary)
 bool
 drift_program_is_replaced(pid_t pid)
 {
-	char path[64], target[PATH_MAX] = "";
+	char target[PATH_MAX] = "";
 
-	snprintf(path, sizeof(path), "/proc/%ld/exe", (long)pid);
-	return readlink(path, target, sizeof(target) - 1) > 0 &&
+	return readlink(PATH_FORMAT("/proc/%ld/exe", (long)pid), target,
+		   sizeof(target) - 1) > 0 &&
 	    strstr(target, " (deleted)") != NULL;
 }

@@ -12,8 +12,8 @@
 
 #include "configuration/configuration_node.h"
 #include "configuration/rule_list.h"
-#include "host/postgres_file.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_access.h"
@@ -49,7 +49,7 @@ rule_file_read(struct rule_file *file, const struct postgres *pg, bool ident,
 	 * long, rule_file_replace() will notice that the file has changed.
 	 */
 	(void)file_await_saved(file->path, FILE_PATIENTLY_MS, errmsg);
-	if (postgres_file_read(file->path, &file->text, errmsg) < 0)
+	if (file_load(file->path, &file->text, errmsg) < 0)
 		return -1;
 	return examine(file, file->text != NULL ? file->text : "", false,
 	    file->digest, errmsg);
@@ -88,7 +88,7 @@ rule_file_replace(const struct rule_file *file, char *errmsg)
 		snprintf(path, sizeof(path), "%s", file->path);
 	snprintf(copy, sizeof(copy), "%s" CONFIGURATION_PREVIOUS, path);
 	if (file->text != NULL &&
-	    postgres_file_write(copy, file->text, 0600, NULL, errmsg) != 0)
+	    file_replace(copy, file->text, 0600, errmsg) != 0)
 		return -1;
 	return file_replace_saved(path, file->text, file->next, 0600, errmsg) ==
 		0 ?

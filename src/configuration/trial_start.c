@@ -11,7 +11,6 @@
  */
 #include "trial_start.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +20,6 @@
 #include "configuration/configuration.h"
 #include "core/shorten.h"
 #include "core/texts.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/child.h"
@@ -48,25 +46,19 @@ struct trial_start {
 static int
 add_file(struct trial_start *trial, const char *name, const char *text)
 {
-	char path[CONF_PATH_MAX];
-
 	if (text == NULL)
 		return fail(trial->errmsg, "out of memory");
-	return postgres_path(path, trial->directory, name, trial->errmsg) != 0 ?
-	    -1 :
-	    postgres_file_show(path, text, 0600, trial->errmsg);
+	return file_replace_unsynced(PATH_JOIN(trial->directory, name), text,
+	    0600, trial->errmsg);
 }
 
 static int
 copy_from_data(struct trial_start *trial, const char *name)
 {
-	char from[CONF_PATH_MAX], to[CONF_PATH_MAX];
+	const char *from = PATH_JOIN(trial->pg->data_dir, name);
 
-	if (postgres_path(from, trial->pg->data_dir, name, trial->errmsg) !=
-		0 ||
-	    postgres_path(to, trial->directory, name, trial->errmsg) != 0)
-		return -1;
-	return postgres_file_copy(from, to, trial->errmsg);
+	return file_copy(from, PATH_JOIN(trial->directory, name),
+	    trial->errmsg);
 }
 
 /*
@@ -86,11 +78,10 @@ trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 		.errmsg = errmsg,
 
 		.output = calloc(1, OUTPUT_SIZE) };
-	if (postgres_path(path, pg->run_dir, "trial.XXXXXX", errmsg) != 0)
+	if (path_store(path, pg->run_dir, "trial.XXXXXX", errmsg) != 0)
 		return -1;
 	if (trial->output == NULL || mkdtemp(path) == NULL) {
-		fail(errmsg, "could not create directory \"%s\": %s", path,
-		    strerror(errno));
+		file_fail(errmsg, "create directory", path);
 		return -1;
 	}
 	memcpy(trial->directory, path, sizeof(path));
@@ -107,7 +98,7 @@ trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 	private_server_add_options(&trial->args, own);
 	json_decref(own);
 	for (i = 0; i < sizeof(directories) / sizeof(directories[0]); i++)
-		if (postgres_path(path, trial->directory, directories[i],
+		if (path_store(path, trial->directory, directories[i],
 			errmsg) == 0)
 			(void)mkdir(path, 0700);
 	return copy_from_data(trial, "PG_VERSION") != 0 ?

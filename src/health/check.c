@@ -19,7 +19,6 @@
 #include "execute/execute.h"
 #include "health/check_round.h"
 #include "health/check_tls.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "lib/log.h"

@@ -16,7 +16,6 @@
 #include "core/monotime.h"
 #include "core/shorten.h"
 #include "execute/server.h"
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "membership/certificate.h"
 #include "net/tls.h"
@@ -32,15 +31,15 @@
 static void
 look_at_certificates(const char *state_dir, struct check_facts *facts)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX];
 	int64_t begins;
 
 	facts->ca_elsewhere = certificate_is_external(state_dir);
-	if (postgres_path(path, state_dir, "tls/node.crt", errmsg) == 0 &&
-	    tls_validity(path, &facts->certificate_begins_s,
-	    &facts->certificate_ends_s, errmsg) == 0 &&
-	    postgres_path(path, state_dir, "tls/ca.crt", errmsg) == 0 &&
-	    tls_validity(path, &begins, &facts->ca_ends_s, errmsg) == 0) {
+	if (tls_validity(PATH_JOIN(state_dir, "tls/node.crt"),
+		&facts->certificate_begins_s, &facts->certificate_ends_s,
+		errmsg) == 0 &&
+	    tls_validity(PATH_JOIN(state_dir, "tls/ca.crt"), &begins,
+		&facts->ca_ends_s, errmsg) == 0) {
 		facts->certificate_known = true;
 		return;
 	}
@@ -53,10 +52,12 @@ look_at_conf(const struct postgres *pg, struct check_facts *facts)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
-	facts->conf_kept = postgres_path(path, pg->state_dir,
-	    POSTGRES_KEPT_CONF, errmsg) == 0 && access(path, F_OK) == 0;
-	if (postgres_path(path, pg->data_dir, "postgresql.auto.conf"
-	    POSTGRES_REFUSED, errmsg) == 0 && access(path, F_OK) == 0)
+	facts->conf_kept = path_store(path, pg->state_dir, POSTGRES_KEPT_CONF,
+			       errmsg) == 0 &&
+	    access(path, F_OK) == 0;
+	if (path_store(path, pg->data_dir,
+		"postgresql.auto.conf" POSTGRES_REFUSED, errmsg) == 0 &&
+	    access(path, F_OK) == 0)
 		memcpy(facts->system_refused, path,
 		    sizeof(facts->system_refused));
 }
@@ -64,20 +65,11 @@ look_at_conf(const struct postgres *pg, struct check_facts *facts)
 static bool
 is_there(const char *program)
 {
-	char list[4096], path[sizeof(list) + 128], *one, *rest = NULL;
-	const char *dirs = getenv("PATH");
+	char path[PATH_BUFFER_SIZE];
 
 	if (strchr(program, '/') != NULL)
 		return access(program, X_OK) == 0;
-	snprintf(list, sizeof(list), "%s", dirs != NULL ? dirs :
-	    "/usr/local/bin:/usr/bin:/bin");
-	for (one = strtok_r(list, ":", &rest); one != NULL;
-	    one = strtok_r(NULL, ":", &rest)) {
-		snprintf(path, sizeof(path), "%s/%s", one, program);
-		if (access(path, X_OK) == 0)
-			return true;
-	}
-	return false;
+	return path_find_program(program, path);
 }
 
 /* PostgreSQL archives those first whose names come first. */
@@ -102,10 +94,10 @@ look_at_archive(const struct postgres *pg, struct check_facts *facts)
 static void
 look_at_slots(const struct postgres *pg, struct check_facts *facts)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text;
+	char errmsg[ERRMSG_MAX], *text;
 
-	if (postgres_path(path, pg->state_dir, SLOT_COPIES_FILE,
-	    errmsg) != 0 || postgres_file_read(path, &text, errmsg) != 0)
+	if (file_load(PATH_JOIN(pg->state_dir, SLOT_COPIES_FILE), &text,
+		errmsg) != 0)
 		return;
 	snprintf(facts->slot_record, sizeof(facts->slot_record), "%s", text);
 	free(text);

@@ -6,7 +6,6 @@
  */
 #include "host/launch.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdint.h>
@@ -24,6 +23,7 @@
 #include "lib/child_process.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 
 #ifndef FAILOVERD_CONF_PATH
 #define FAILOVERD_CONF_PATH	"/etc/failoverd/failoverd.conf"
@@ -196,8 +196,7 @@ launch_agent(const struct conf *conf, int timeout_ms, char *errmsg)
 	log_fd = open(log_path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC,
 	    0600);
 	if (log_fd < 0)
-		return fail(errmsg, "could not open file \"%s\": %s",
-		    log_path, strerror(errno));
+		return file_fail(errmsg, "open file", log_path);
 	log_start = lseek(log_fd, 0, SEEK_END);
 	pid = child_spawn(&(struct child_process){ .argv = argv,
 	    .directory = "/", .fds = { -1, log_fd, log_fd },

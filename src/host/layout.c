@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "lib/file.h"
+
 #define MAJOR_MAX 99
 
 /*
@@ -25,10 +27,7 @@ static const struct layout {
 bool
 layout_has_server(const char *bin_dir)
 {
-	char file[CONF_PATH_MAX + 16];
-
-	snprintf(file, sizeof(file), "%.*s/postgres", CONF_PATH_MAX, bin_dir);
-	return access(file, X_OK) == 0;
+	return access(PATH_JOIN(bin_dir, "postgres"), X_OK) == 0;
 }
 
 /*

@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "core/typed.h"
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"

@@ -7,6 +7,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -128,6 +130,28 @@ file_load(const char *path, char **text, char *errmsg)
 	size_t len;
 
 	return file_load_bytes(path, text, &len, errmsg);
+}
+
+bool
+file_has_text(const char *path, const char *text)
+{
+	char *found;
+	const int result = file_load(path, &found, NULL);
+	const bool same = result == 0 && text != NULL &&
+	    strcmp(found, text) == 0;
+
+	free(found);
+	return same || (result == FILE_MISSING && text == NULL);
+}
+
+mode_t
+file_mode_in(const char *data_dir)
+{
+	struct stat st;
+
+	if (stat(data_dir, &st) == 0 && (st.st_mode & 0750) == 0750)
+		return 0640;
+	return 0600;
 }
 
 bool

@@ -92,27 +92,6 @@ is_being_saved(const char *path)
 	    is_within(&st.st_mtim, FILE_GAP_MS);
 }
 
-/*
- * Returns whether the contents of the file, up to the first zero byte, equal
- * text.  A missing file matches a NULL text.
- */
-static bool
-has_contents(const char *path, const char *text)
-{
-	FILE *file = fopen(path, "re");
-	bool same;
-	int c;
-
-	if (file == NULL)
-		return text == NULL && errno == ENOENT;
-	while ((c = getc(file)) > 0 && text != NULL &&
-	    c == (unsigned char)*text)
-		text++;
-	same = text != NULL && c <= 0 && *text == '\0' && !ferror(file);
-	(void)fclose(file);
-	return same;
-}
-
 bool
 file_try_again(int result, unsigned *patience_ms)
 {
@@ -138,7 +117,7 @@ file_check_saved(const char *path, const char *text, char *errmsg)
 	/*
 	 * A missing file has no data to lose, and will be created exclusively.
 	 */
-	return has_contents(path, text) &&
+	return file_has_text(path, text) &&
 		(text == NULL || !is_being_saved(path)) ?
 	    0 :
 	    being_saved(path, errmsg);
@@ -151,16 +130,7 @@ file_check_saved(const char *path, const char *text, char *errmsg)
 static bool
 is_untouched(const char *path, const char *text)
 {
-	return !file_has_writer(path) && has_contents(path, text);
-}
-
-static int
-rename_failed(const char *from, const char *to, char *errmsg)
-{
-	fail(errmsg, "could not rename file \"%.400s\" to \"%.400s\": %s", from,
-	    to, strerror(errno));
-	(void)unlink(from);
-	return -1;
+	return !file_has_writer(path) && file_has_text(path, text);
 }
 
 /*
@@ -205,9 +175,10 @@ exchange(const char *path, const char *new, const char *was, const char *text,
 			return being_saved(path, errmsg);
 		}
 		/* Not every file system supports RENAME_EXCHANGE. */
-		return rename(new, path) == 0 ?
-		    file_sync_parent(path, errmsg) :
-		    rename_failed(new, path, errmsg);
+		if (file_rename(new, path, errmsg) == 0)
+			return 0;
+		(void)unlink(new);
+		return -1;
 	}
 	/*
 	 * Sync before checking, so that a concurrent open() that has already

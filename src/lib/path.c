@@ -5,11 +5,13 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "lib/conf.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 
 char *
 path_format(char path[PATH_BUFFER_SIZE], const char *format, ...)
@@ -61,4 +63,22 @@ path_is_below(const char *path, const char *directory)
 	const size_t len = strlen(directory);
 
 	return strncmp(path, directory, len) == 0 && path[len] == '/';
+}
+
+bool
+path_find_program(const char *name, char path[PATH_BUFFER_SIZE])
+{
+	const char *at = getenv("PATH");
+
+	if (at == NULL)
+		at = "/usr/local/bin:/usr/bin:/bin";
+	while (*at != '\0') {
+		const size_t len = strcspn(at, ":");
+
+		path_format(path, "%.*s/%s", (int)len, at, name);
+		if (*at == '/' && access(path, X_OK) == 0)
+			return true;
+		at += len + (at[len] == ':');
+	}
+	return false;
 }

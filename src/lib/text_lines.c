@@ -7,7 +7,6 @@
 #include "lib/text_lines.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -91,21 +90,18 @@ text_lines_split(const char *path, const char *bytes, size_t len, char *errmsg)
 json_t *
 text_lines_read(const char *path, char *errmsg)
 {
-	char *bytes = malloc(TEXT_LINES_MAX_BYTES + 1);
-	FILE *file = bytes != NULL ? fopen(path, "re") : NULL;
+	char *bytes = malloc(TEXT_LINES_MAX_BYTES + 2);
 	json_t *lines = NULL;
-	size_t len = 0;
+	const ssize_t len = bytes != NULL ?
+	    file_read_head(path, bytes, TEXT_LINES_MAX_BYTES + 2) :
+	    -1;
 
-	if (file != NULL)
-		len = fread(bytes, 1, TEXT_LINES_MAX_BYTES + 1, file);
-	if (file == NULL || ferror(file))
+	if (len < 0)
 		file_fail(errmsg, "read file", path);
-	else if (len > TEXT_LINES_MAX_BYTES)
+	else if ((size_t)len > TEXT_LINES_MAX_BYTES)
 		fail(errmsg, "\"%s\" is larger than 1 MB", path);
 	else
-		lines = text_lines_split(path, bytes, len, errmsg);
-	if (file != NULL)
-		(void)fclose(file);
+		lines = text_lines_split(path, bytes, (size_t)len, errmsg);
 	free(bytes);
 	return lines;
 }

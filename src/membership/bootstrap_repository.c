@@ -16,6 +16,7 @@
 
 #include "core/mutant.h"
 #include "lib/child.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -100,12 +101,6 @@ run(const struct found_source *source, enum backup_verb verb, bool dry_run,
 
 /* ---- the record: {"data_dir", "plan", "result"} ---- */
 
-static bool
-has_file(const char *dir, const char *name)
-{
-	return access(PATH_JOIN(dir, name), F_OK) == 0;
-}
-
 static json_t *
 read_record(const struct postgres *pg)
 {
@@ -141,7 +136,7 @@ remove_record(const char *state_dir, char *errmsg)
 bool
 found_repository_was_begun(const struct conf *conf)
 {
-	return has_file(conf->state_dir, RECORD);
+	return entry_exists(conf->state_dir, RECORD);
 }
 
 int
@@ -161,7 +156,7 @@ was_started_by_others(const struct postgres *pg)
 	char errmsg[ERRMSG_MAX], *text = NULL;
 	bool others;
 
-	if (!has_file(pg->data_dir, "postmaster.opts"))
+	if (!entry_exists(pg->data_dir, "postmaster.opts"))
 		return false;
 	others = file_load(PATH_JOIN(pg->data_dir, "postmaster.opts"), &text,
 		     errmsg) != 0 ||
@@ -184,7 +179,7 @@ found_repository_owns_data(const struct postgres *pg)
 	json_decref(record);
 	return begun &&
 	    (!was_started_by_others(pg) || RULE_OFF("restore-own-leftovers") ||
-		(has_file(pg->data_dir, "recovery.signal") &&
+		(entry_exists(pg->data_dir, "recovery.signal") &&
 		    !postgres_is_running(pg, NULL)));
 }
 

@@ -32,13 +32,6 @@
 
 #define CA_OWN		"secrets/ca.crt" /* the one in force */
 
-static void
-path_of(const struct certificate *own, char path[CONF_PATH_MAX + 64],
-    const char *name)
-{
-	conf_state_path(&own->local->conf, path, CONF_PATH_MAX + 64, name);
-}
-
 /* ---- the files ---- */
 
 static void
@@ -241,12 +234,13 @@ install(struct certificate *own, const char *cert)
 static void
 add_cross(const struct certificate *own, char cert[PEM_MAX])
 {
-	char path[CONF_PATH_MAX + 64], cross[PEM_MAX], errmsg[ERRMSG_MAX];
+	char cross[PEM_MAX], errmsg[ERRMSG_MAX];
 	size_t len = strlen(cert);
 
-	path_of(own, path, "secrets/ca.cross");
-	if (own->local->state.secrets[SECRET_CA].fading && file_read_text(path,
-	    cross, sizeof(cross), errmsg) == 0 &&
+	if (own->local->state.secrets[SECRET_CA].fading &&
+	    file_read_text(PATH_JOIN(own->local->conf.state_dir,
+			       "secrets/ca.cross"),
+		cross, sizeof(cross), errmsg) == 0 &&
 	    strlen(cross) < PEM_MAX - len)
 		strcpy(cert + len, cross);
 }
@@ -269,8 +263,6 @@ static int
 take_signed(const struct certificate *own, const char *name, const char *text,
     char cert[PEM_MAX], uint8_t key_hash[KEY_HASH_LEN], char *errmsg)
 {
-	char ca[CONF_PATH_MAX + 64];
-
 	cert[0] = '\0';
 	if (strncmp(text, "-----BEGIN CERTIFICATE-----", 27) != 0)
 		return fail(errmsg,
@@ -278,12 +270,13 @@ take_signed(const struct certificate *own, const char *name, const char *text,
 		    "\"failover-provision --make-request %s\" on the host of "
 		    "%s and have the CA sign the request",
 		    name, name);
-	path_of(own, ca, CA_OWN);
 	if (strlen(text) >= PEM_MAX)
 		return fail(errmsg, "the TLS certificates of %s are too long",
 		    name);
 	strcpy(cert, text);
-	return tls_judge_certificate(ca, name, text, key_hash, errmsg);
+	return tls_judge_certificate(PATH_JOIN(own->local->conf.state_dir,
+					 CA_OWN),
+	    name, text, key_hash, errmsg);
 }
 
 int
@@ -291,14 +284,12 @@ certificate_sign(const struct certificate *own, const char *name,
     const char *csr, char cert[PEM_MAX], uint8_t key_hash[KEY_HASH_LEN],
     char *errmsg)
 {
-	char ca_key[CONF_PATH_MAX + 64], ca[CONF_PATH_MAX + 64];
-
 	if (certificate_is_external(own->local->conf.state_dir))
 		return take_signed(own, name, csr, cert, key_hash, errmsg);
-	path_of(own, ca_key, "secrets/ca.key");
-	path_of(own, ca, CA_OWN);
-	if (tls_sign_request(ca_key, ca, name, csr, cert, key_hash,
-	    errmsg) != 0)
+	if (tls_sign_request(PATH_JOIN(own->local->conf.state_dir,
+				 "secrets/ca.key"),
+		PATH_JOIN(own->local->conf.state_dir, CA_OWN), name, csr, cert,
+		key_hash, errmsg) != 0)
 		return -1;
 	add_cross(own, cert);
 	return 0;

@@ -24,44 +24,29 @@
 #define KEY    "tls/node.key"
 #define NEXT   ".next"
 
-static void
-path_of(const struct conf *conf, char path[CONF_PATH_MAX + 64],
-    const char *name)
-{
-	conf_state_path(conf, path, CONF_PATH_MAX + 64, name);
-}
-
 static bool
 exists(const struct conf *conf, const char *name)
 {
-	char path[CONF_PATH_MAX + 64];
-
-	path_of(conf, path, name);
-	return access(path, F_OK) == 0;
+	return access(PATH_JOIN(conf->state_dir, name), F_OK) == 0;
 }
 
 static SSL_CTX *
 try_pair(const struct conf *conf, const char *cert_name, const char *key_name,
     char *errmsg)
 {
-	char ca[CONF_PATH_MAX + 64], cert[CONF_PATH_MAX + 64];
-	char key[CONF_PATH_MAX + 64];
-
-	path_of(conf, ca, CA);
-	path_of(conf, cert, cert_name);
-	path_of(conf, key, key_name);
-	return tls_context(ca, cert, key, conf->node, errmsg);
+	return tls_context(PATH_JOIN(conf->state_dir, CA),
+	    PATH_JOIN(conf->state_dir, cert_name),
+	    PATH_JOIN(conf->state_dir, key_name), conf->node, errmsg);
 }
 
 static int
 put_in_place(const struct conf *conf, const char *next, const char *name,
     char *errmsg)
 {
-	char from[CONF_PATH_MAX + 64], to[CONF_PATH_MAX + 64];
+	const char *to = PATH_JOIN(conf->state_dir, name);
 
-	path_of(conf, from, next);
-	path_of(conf, to, name);
-	if (file_rename_unsynced(from, to, errmsg) < 0)
+	if (file_rename_unsynced(PATH_JOIN(conf->state_dir, next), to, errmsg) <
+	    0)
 		return -1;
 	return file_sync_parent(to, errmsg);
 }
@@ -95,10 +80,7 @@ exchange(const struct conf *conf, char *errmsg)
 static void
 remove_next(const struct conf *conf)
 {
-	char path[CONF_PATH_MAX + 64];
-
-	path_of(conf, path, CERT NEXT);
-	unlink(path);
+	unlink(PATH_JOIN(conf->state_dir, CERT NEXT));
 }
 
 /*
@@ -108,19 +90,18 @@ remove_next(const struct conf *conf)
 static int
 describe(const struct conf *conf, SSL_CTX *ctx, struct certificate_files *files)
 {
-	char path[CONF_PATH_MAX + 64], ca[CONF_PATH_MAX + 64];
+	const char *path = PATH_JOIN(conf->state_dir, CERT);
 	char errmsg[ERRMSG_MAX];
 
 	memset(files, 0, sizeof(*files));
 	if (ctx == NULL)
 		return -1;
 	files->ssl = ctx;
-	path_of(conf, path, CERT);
 	if (tls_validity(path, &files->begins_s, &files->ends_s, errmsg) != 0 ||
 	    tls_key_hash(path, files->key_hash, errmsg) != 0)
 		log_error("join", "%s", errmsg);
-	path_of(conf, ca, CA_OWN);
-	files->old_issuer = exists(conf, CA_OWN) && !tls_is_issued_by(path, ca);
+	files->old_issuer = exists(conf, CA_OWN) &&
+	    !tls_is_issued_by(path, PATH_JOIN(conf->state_dir, CA_OWN));
 	return 0;
 }
 
@@ -149,10 +130,8 @@ int
 certificate_files_install(const struct conf *conf, const char *cert,
     struct certificate_files *files, char *errmsg)
 {
-	char path[CONF_PATH_MAX + 64];
-
-	path_of(conf, path, CERT NEXT);
-	if (file_write_text(path, cert, errmsg) == 0 &&
+	if (file_write_text(PATH_JOIN(conf->state_dir, CERT NEXT), cert,
+		errmsg) == 0 &&
 	    describe(conf, exchange(conf, errmsg), files) == 0)
 		return 0;
 	remove_next(conf);
@@ -192,18 +171,16 @@ certificate_files_import(const struct conf *conf, const char *cert,
     const uint8_t own_key_hash[KEY_HASH_LEN], struct certificate_files *files,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX + 64];
 	uint8_t key_hash[KEY_HASH_LEN];
 
-	path_of(conf, path, CA);
-	if (tls_judge_certificate(path, conf->node, cert, key_hash, errmsg) !=
-	    0)
+	if (tls_judge_certificate(PATH_JOIN(conf->state_dir, CA), conf->node,
+		cert, key_hash, errmsg) != 0)
 		return -1;
 	if (memcmp(key_hash, own_key_hash, KEY_HASH_LEN) != 0)
 		return fail(errmsg,
 		    "the certificate does not match the key of %s", conf->node);
-	path_of(conf, path, CERT NEXT);
-	if (file_write_text(path, cert, errmsg) != 0)
+	if (file_write_text(PATH_JOIN(conf->state_dir, CERT NEXT), cert,
+		errmsg) != 0)
 		return -1;
 	if (take_next(conf, files, errmsg) == 0)
 		return 0;
@@ -218,9 +195,8 @@ int
 certificate_files_request(const struct conf *conf, bool new_key,
     char csr[PEM_MAX], char *errmsg)
 {
-	char path[CONF_PATH_MAX + 64];
+	const char *path = PATH_JOIN(conf->state_dir, new_key ? KEY NEXT : KEY);
 
-	path_of(conf, path, new_key ? KEY NEXT : KEY);
 	return !new_key || exists(conf, KEY NEXT) ?
 	    tls_repeat_request(conf->node, path, csr, errmsg) :
 	    tls_make_request(conf->node, path, csr, errmsg);

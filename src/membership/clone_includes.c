@@ -15,7 +15,6 @@
 #include <string.h>
 
 #include "configuration/rule_list.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/provision.h"
 #include "lib/file.h"

@@ -23,7 +23,6 @@
 
 #include "guard/procfs.h"
 #include "host/layout.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/directory.h"
@@ -103,19 +102,12 @@ find_debian(const char *root, const char *data_dir, char *config_dir,
 static bool
 find_in_path(char *bin_dir)
 {
-	const char *path = getenv("PATH"), *end;
+	char program[PATH_BUFFER_SIZE];
 
-	for (; path != NULL && *path != '\0'; path = *end ? end + 1 : end) {
-		end = strchrnul(path, ':');
-		if (*path == '/' && end - path < CONF_PATH_MAX) {
-			snprintf(bin_dir, CONF_PATH_MAX, "%.*s",
-			    (int)(end - path), path);
-			if (layout_has_server(bin_dir))
-				return true;
-		}
-	}
 	bin_dir[0] = '\0';
-	return false;
+	if (path_find_program("postgres", program))
+		file_directory_of(program, bin_dir, CONF_PATH_MAX);
+	return bin_dir[0] != '\0';
 }
 
 static int

@@ -118,12 +118,6 @@ await_unit_rest(const char *unit, char *errmsg)
 
 /* ---- the note ---- */
 
-static int
-note_path(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
-{
-	return path_store(path, pg->state_dir, NOTE, errmsg);
-}
-
 /* Each string of a file of /proc as a line "key string". */
 static void
 put_strings(struct text_buffer *out, pid_t pid, const char *name, const char *key)
@@ -157,13 +151,12 @@ put_log(struct text_buffer *out, pid_t pid)
 int
 postgres_note_alone(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX], unit[ALONE_UNIT_MAX];
+	const char *path = PATH_JOIN(pg->state_dir, NOTE);
+	char unit[ALONE_UNIT_MAX];
 	char program[CONF_PATH_MAX];
 	struct text_buffer out = { 0 };
 	pid_t pid;
 
-	if (note_path(pg, path, errmsg) != 0)
-		return -1;
 	if (!postgres_is_running(pg, &pid))
 		return postgres_forget_alone(pg, errmsg);
 	file_read_link(PATH_FORMAT("/proc/%d/exe", (int)pid), program,
@@ -179,18 +172,13 @@ postgres_note_alone(const struct postgres *pg, char *errmsg)
 int
 postgres_forget_alone(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-
-	return note_path(pg, path, errmsg) != 0 ? -1 :
-						  file_remove(path, errmsg);
+	return file_remove(PATH_JOIN(pg->state_dir, NOTE), errmsg);
 }
 
 bool
 postgres_ran_alone(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
-	return note_path(pg, path, errmsg) == 0 && access(path, F_OK) == 0;
+	return access(PATH_JOIN(pg->state_dir, NOTE), F_OK) == 0;
 }
 
 /* The note taken apart; every string is in text. */
@@ -215,12 +203,12 @@ is_of_its_parent(const char *variable)
 static bool
 read_before(const struct postgres *pg, struct before *before)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *line, *value, *next;
+	char errmsg[ERRMSG_MAX], *line, *value, *next;
 
 	memset(before, 0, sizeof(*before));
 	before->program = before->unit = before->log = "";
-	if (note_path(pg, path, errmsg) != 0 ||
-	    file_load(path, &before->text, errmsg) != 0)
+	if (file_load(PATH_JOIN(pg->state_dir, NOTE), &before->text, errmsg) !=
+	    0)
 		return false;
 	for (line = before->text; *line != '\0'; line = next) {
 		next = line + strcspn(line, "\n");
@@ -300,11 +288,11 @@ postgres_option_before(const struct postgres *pg, const char *name, char *value,
 int
 postgres_add_option(const struct postgres *pg, const char *option, char *errmsg)
 {
-	char path[CONF_PATH_MAX], *before, *after;
+	const char *path = PATH_JOIN(pg->state_dir, NOTE);
+	char *before, *after;
 	int result;
 
-	if (note_path(pg, path, errmsg) != 0 ||
-	    file_load(path, &before, errmsg) != 0)
+	if (file_load(path, &before, errmsg) != 0)
 		return -1;
 	if (asprintf(&after, "%sarg -c\narg %s\n", before, option) < 0)
 		result = fail(errmsg, "out of memory");

@@ -32,22 +32,14 @@
  */
 #define OPTIONS_FILE	"postmaster.opts"
 
-static int
-options_path(const struct postgres *pg, char *path, char *errmsg)
-{
-	return path_store(path, pg->data_dir, OPTIONS_FILE, errmsg);
-}
-
 int
 postgres_note_start(const struct postgres *pg, int64_t *log_from,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX];
+	const char *path = PATH_JOIN(pg->data_dir, OPTIONS_FILE);
 	struct stat st;
 
 	*log_from = stat(pg->log_file, &st) == 0 ? (int64_t)st.st_size : 0;
-	if (options_path(pg, path, errmsg) != 0)
-		return -1;
 	if (unlink(path) != 0 && errno != ENOENT)
 		return file_fail(errmsg, "remove", path);
 	return 0;
@@ -159,16 +151,14 @@ postgres_judge_end(const struct postgres *pg, int64_t log_from, bool *data,
     char *words, size_t size, char *errmsg)
 {
 	struct postgres_last_error last;
-	char path[CONF_PATH_MAX];
 
 	*data = false;
 	read_words(pg, log_from, &last);
 	shorten_copy(words, size, last.text);
-	if (options_path(pg, path, errmsg) != 0 ||
-	    check_places(pg, errmsg) != 0 || check_port(pg, errmsg) != 0 ||
+	if (check_places(pg, errmsg) != 0 || check_port(pg, errmsg) != 0 ||
 	    check_missing(pg, &last, errmsg) != 0)
 		return -1;
-	*data = access(path, F_OK) == 0 &&
+	*data = access(PATH_JOIN(pg->data_dir, OPTIONS_FILE), F_OK) == 0 &&
 	    !postgres_is_host_error(&last, pg->data_dir);
 	return 0;
 }

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_fields.h"
@@ -60,7 +59,7 @@ upgrade_marker_read(const char *state_dir, struct upgrade_marker *marker,
 	int result;
 
 	memset(marker, 0, sizeof(*marker));
-	result = postgres_file_read(path, &text, errmsg);
+	result = file_load(path, &text, errmsg);
 	if (result != 0)
 		return result < 0 ? -1 : 0;
 	object = json_loads(text, 0, NULL);

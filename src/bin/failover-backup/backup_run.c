@@ -4,7 +4,6 @@
  */
 #include "backup_run.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,18 +13,15 @@
 
 #include "channel.h"
 #include "core/shorten.h"
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 
 static int
 read_cluster(struct backup_run *run)
 {
-	char path[CONF_PATH_MAX];
+	const char *path = PATH_JOIN(run->dir, "cluster.json");
 	json_t *cluster;
 
-	if (postgres_path(path, run->dir, "cluster.json", run->errmsg) != 0)
-		return -1;
 	cluster = json_load_file(path, 0, NULL);
 	if (cluster == NULL)
 		return fail(run->errmsg, "could not read \"%s\"", path);
@@ -36,13 +32,11 @@ read_cluster(struct backup_run *run)
 int
 run_init(struct backup_run *run, const char *dir)
 {
-	char path[CONF_PATH_MAX];
-
 	snprintf(run->dir, sizeof(run->dir), "%s", dir);
 	/* PGBACKREST_* variables would override the files that this program writes. */
 	child_leave_agent();
-	if (postgres_path(path, dir, "node.conf", run->errmsg) != 0 ||
-	    conf_read(&run->conf, path, run->errmsg) != 0 ||
+	if (conf_read(&run->conf, PATH_JOIN(dir, "node.conf"), run->errmsg) !=
+		0 ||
 	    read_cluster(run) != 0)
 		return -1;
 	postgres_session_export((unsigned)json_number_of(run->cluster, "major"),
@@ -113,20 +107,18 @@ run_scratch(struct backup_run *run, const char *name, char path[CONF_PATH_MAX])
 	char parent[CONF_PATH_MAX], pid[24];
 
 	if (run->scratch[0] != '\0')
-		return postgres_path(path, run->scratch, name, run->errmsg);
+		return path_store(path, run->scratch, name, run->errmsg);
 	snprintf(pid, sizeof(pid), "%ld", (long)getpid());
-	if (postgres_path(parent, run->conf.state_dir, "scratch",
-		run->errmsg) != 0 ||
-	    postgres_path(path, parent, pid, run->errmsg) != 0)
+	if (path_store(parent, run->conf.state_dir, "scratch", run->errmsg) !=
+		0 ||
+	    path_store(path, parent, pid, run->errmsg) != 0)
 		return -1;
 	(void)mkdir(parent, 0700);
 	sweep(parent);
 	if (mkdir(path, 0700) != 0)
-		return fail(run->errmsg,
-		    "could not create directory \"%s\": %s", path,
-		    strerror(errno));
+		return file_fail(run->errmsg, "create directory", path);
 	memcpy(run->scratch, path, sizeof(run->scratch));
-	return postgres_path(path, run->scratch, name, run->errmsg);
+	return path_store(path, run->scratch, name, run->errmsg);
 }
 
 void
@@ -135,19 +127,6 @@ run_end(struct backup_run *run)
 	if (run->scratch[0] != '\0')
 		(void)entry_remove(run->scratch, NULL);
 	run->scratch[0] = '\0';
-}
-
-void
-nearest_directory(const char *path, char found[CONF_PATH_MAX])
-{
-	char above[CONF_PATH_MAX];
-
-	snprintf(found, CONF_PATH_MAX, "%s", path);
-	while (found[0] == '/' && found[1] != '\0' &&
-	    access(found, F_OK) != 0) {
-		file_directory_of(found, above, sizeof(above));
-		memcpy(found, above, sizeof(above));
-	}
 }
 
 int64_t

@@ -69,8 +69,6 @@ json_t *run_member(const struct backup_run *run, const char *node);
 bool run_has_data(const struct backup_run *run, const char *node);
 /* Returns the name of the primary, or NULL if there is currently none. */
 const char *run_primary(struct backup_run *run);
-/* Finds the path itself if it exists, or else its nearest existing ancestor. */
-void nearest_directory(const char *path, char found[CONF_PATH_MAX]);
 /*
  * Returns the free space on the file system that holds or would hold path, or
  * -1 if unknown.

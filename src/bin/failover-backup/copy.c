@@ -7,7 +7,6 @@
 #include "copy.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -15,16 +14,8 @@
 #include "catalog.h"
 #include "core/shorten.h"
 #include "core/texts.h"
-#include "host/postgres_file.h"
 #include "lib/marker.h"
 #include "upgrade/upgrade_programs.h"
-
-const char *
-copy_path(char path[PATH_SIZE], const char *directory, const char *name)
-{
-	snprintf(path, PATH_SIZE, "%.511s/%.400s", directory, name);
-	return path;
-}
 
 void
 copy_note(struct restored_copy *copy, const char *format, ...)

@@ -52,12 +52,6 @@ int copy_check_directory(struct backup_run *run, const char *dir,
 int copy_check_space(struct backup_run *run, const char *dir, int64_t bytes);
 
 /* ---- copy.c ---- */
-/*
- * Joins a directory and a name, and returns path.  copy_choose_directory()
- * ensures that the result fits.
- */
-const char *copy_path(char path[PATH_SIZE], const char *directory,
-    const char *name);
 /* Adds a remark to copy->notes, and sends it as a line of progress. */
 void copy_note(struct restored_copy *copy, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

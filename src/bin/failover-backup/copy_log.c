@@ -21,19 +21,8 @@
 static char *
 read_tail(const struct restored_copy *copy, char tail[TAIL_SIZE])
 {
-	FILE *log = fopen(PATH_JOIN(copy->place.dir, COPY_LOG), "re");
-	size_t len = 0;
-
-	if (log != NULL) {
-		/*
-		 * The seek fails for a short log, which is then read from the
-		 * start.
-		 */
-		(void)fseek(log, 1 - TAIL_SIZE, SEEK_END);
-		len = fread(tail, 1, TAIL_SIZE - 1, log);
-		(void)fclose(log);
-	}
-	tail[len] = '\0';
+	file_read_tail(PATH_JOIN(copy->place.dir, COPY_LOG), 0, tail,
+	    TAIL_SIZE);
 	return tail;
 }
 

@@ -15,7 +15,6 @@
 #include "copy.h"
 #include "core/mutant.h"
 #include "core/texts.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/file.h"

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "copy.h"
+#include "lib/file.h"
 #include "postgres/postgres_way_in.h"
 
 /* Each of the following queries returns SQL statements to be executed. */
@@ -86,7 +87,7 @@ copy_check_data(struct restored_copy *copy, const char **how)
 {
 	struct backup_run *run = copy->run;
 	PGconn *conn = copy_open_session(copy, "", SESSION_MAINTENANCE);
-	char program[PATH_SIZE], found[8] = "";
+	char program[PATH_BUFFER_SIZE], found[8] = "";
 	PGresult *databases = NULL;
 	bool has_amcheck;
 	int result = 0;
@@ -103,8 +104,8 @@ copy_check_data(struct restored_copy *copy, const char **how)
 	if (databases == NULL)
 		return -1;
 	has_amcheck = found[0] != '\0' &&
-	    access(copy_path(program, run->pg.bin_dir, "pg_amcheck"), X_OK) ==
-		0;
+	    access(path_format(program, "%s/%s", run->pg.bin_dir, "pg_amcheck"),
+		X_OK) == 0;
 	*how = has_amcheck ? "pg_amcheck" : "COPY";
 	run_progress(run, "checking the restored copy with %s", *how);
 	for (int i = 0; result == 0 && i < PQntuples(databases); i++)

@@ -70,7 +70,7 @@ new_cluster_check_version(struct backup_run *run, unsigned major)
 static void
 note_unwritable(const char *line, char paths[ERRMSG_MAX / 2])
 {
-	char there[CONF_PATH_MAX], quoted[ERRMSG_MAX / 2];
+	char quoted[ERRMSG_MAX / 2];
 	const char *value = strchr(line, '='), *path;
 	json_t *target;
 
@@ -78,13 +78,12 @@ note_unwritable(const char *line, char paths[ERRMSG_MAX / 2])
 		return;
 	target = json_loads(value + 1, 0, NULL);
 	path = json_text(target, "path");
-	nearest_directory(path, there);
 	typed_quote(path, quoted, sizeof(quoted) - 2);
 	/*
 	 * Paths that do not fit in the message are reported on the next
 	 * attempt.
 	 */
-	if (path[0] == '/' && access(there, W_OK | X_OK) != 0 &&
+	if (path[0] == '/' && access(PATH_EXISTING(path), W_OK | X_OK) != 0 &&
 	    strlen(paths) + strlen(quoted) + 2 <= ERRMSG_MAX / 2)
 		(void)stpcpy(stpcpy(paths + strlen(paths), " "), quoted);
 	json_decref(target);

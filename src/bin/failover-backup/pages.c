@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "backup_run.h"
-#include "host/postgres_file.h"
+#include "lib/file.h"
 
 #define PAGE_BYTES_MAX	32768
 #define CHECKSUM_OFFSET 8 /* pd_checksum */
@@ -109,14 +109,13 @@ verify_file(struct backup_run *run, const char *name, struct geometry geometry)
 		    "\"%s\" is not a file of the "
 		    "database, so its page checksums cannot be verified",
 		    name);
-	if (postgres_path(path, run->pg.data_dir, name, run->errmsg) != 0)
+	if (path_store(path, run->pg.data_dir, name, run->errmsg) != 0)
 		return -1;
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd == -1)
 		return errno == ENOENT ?
 		    0 :
-		    fail(run->errmsg, "could not open file \"%s\": %s", path,
-			strerror(errno));
+		    file_fail(run->errmsg, "open file", path);
 	corrupt = has_corrupt_page(fd, geometry.page_bytes,
 	    segment * geometry.segment_pages);
 	(void)close(fd);

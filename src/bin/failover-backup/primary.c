@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "copy.h"
-#include "host/postgres_file.h"
+#include "lib/file.h"
 #include "postgres/lineage.h"
 #include "postgres/wal_reader.h"
 
@@ -120,8 +120,7 @@ feed_file(struct pgbackrest repos[REPOSITORIES_MAX], const char *name)
 	int result = run_scratch(run, name, path);
 
 	if (result == 0 &&
-	    (postgres_file_copy(wal_path(run, name, own), path, run->errmsg) !=
-		    0 ||
+	    (file_copy(wal_path(run, name, own), path, run->errmsg) != 0 ||
 		access(own, F_OK) != 0))
 		result = pgbackrest_get(&repos[0], name, path);
 	if (result == 0)
@@ -143,8 +142,8 @@ feed(struct backup_run *run, lsn_t *at, lsn_t to)
 	if (pgbackrest_open(run, 0, &repos[0]) != 0 ||
 	    pgbackrest_open(run, 1, &repos[1]) != 0 ||
 	    ask_timeline(run, "SELECT 1", &timeline) != 0 ||
-	    postgres_file_read(HISTORY_PATH(run->pg.data_dir, timeline),
-		&history, run->errmsg) < 0)
+	    file_load(HISTORY_PATH(run->pg.data_dir, timeline), &history,
+		run->errmsg) < 0)
 		return -1;
 	lineage_read(history != NULL ? history : "", timeline, &lineage);
 	free(history);

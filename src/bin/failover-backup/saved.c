@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "backup_run.h"
-#include "host/postgres_file.h"
 #include "host/postgres_value.h"
 #include "lib/directory.h"
 #include "lib/file.h"

@@ -19,7 +19,6 @@
 #include "core/mutant.h"
 #include "core/texts.h"
 #include "core/typed.h"
-#include "host/postgres_file.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "pgbackrest/pgbackrest_version.h"
@@ -107,7 +106,7 @@ schedules_json(struct backup_run *run)
 		    json_string("the crontab of PostgreSQL's user"));
 	free(text);
 	while (walk_next(&walk)) {
-		if (postgres_file_read(walk.path, &text, errmsg) == 0 &&
+		if (file_load(walk.path, &text, errmsg) == 0 &&
 		    runs_pgbackrest(text))
 			json_array_append_new(list, control_text(walk.path));
 		free(text);
@@ -149,9 +148,9 @@ check_directory(struct backup_run *run, const char *path, json_t *data)
 	char quoted[CONF_PATH_MAX];
 	const char *shared_file = run->request.shared_file;
 	const struct passwd *user = getpwuid(geteuid());
-	char there[CONF_PATH_MAX], hint[ERRMSG_MAX];
+	const char *there = PATH_EXISTING(path);
+	char hint[ERRMSG_MAX];
 
-	nearest_directory(path, there);
 	snprintf(hint, sizeof(hint),
 	    "Run as root on %s: install -d -o %s -m 750 %s", run->conf.node,
 	    user != NULL ? user->pw_name : "postgres",
@@ -276,7 +275,7 @@ static int
 check_nodes(struct pgbackrest *repo, json_t *nodes)
 {
 	struct backup_run *run = repo->run;
-	char shared_file[PATH_SIZE] = "", there[CONF_PATH_MAX];
+	char shared_file[PATH_SIZE] = "";
 	int fd, result;
 
 	if (repo->place.kind == LOCATION_HOST &&
@@ -292,16 +291,15 @@ check_nodes(struct pgbackrest *repo, json_t *nodes)
 	    pgbackrest_check_options(repo) != 0)
 		return -1;
 	if (repo->place.kind == LOCATION_MOUNTED) {
-		nearest_directory(repo->place.path, there);
 		snprintf(shared_file, sizeof(shared_file),
-		    "%s/.failoverd-%" PRId64, there, clock_wall_us());
+		    "%s/.failoverd-%" PRId64, PATH_EXISTING(repo->place.path),
+		    clock_wall_us());
 		/* An SMB mount may refuse chmod, and fsync of a directory. */
 		fd = open(shared_file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
 		    0600);
 		if (fd == -1)
-			return fail(run->errmsg,
-			    "could not create file \"%s\": %s", shared_file,
-			    strerror(errno));
+			return file_fail(run->errmsg, "create file",
+			    shared_file);
 		(void)close(fd);
 	}
 	result = probe_all(repo, shared_file, true, nodes);

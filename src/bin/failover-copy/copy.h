@@ -106,8 +106,6 @@ void	tree_leave_out(struct copy *copy, struct entry *entry);
 int	tree_shape(struct copy *copy, char *errmsg);
 /* Removes what the source does not have; with a stage, once all is in that. */
 int	tree_prune(struct copy *copy, char *errmsg);
-/* Where one of them is here.  path[CONF_PATH_MAX * 2] */
-void	tree_path(const char *directory, const char *relative, char *path);
 
 /* ---- content.c: which parts of the files differ ---- */
 /* Finds out which of the entries this node has, and their sizes here. */
@@ -211,8 +209,6 @@ char	*statement_fill(PGconn *conn, const char *sql, int param_count,
 int	statement_make_binary(PGresult *res, char *errmsg);
 
 /* ---- failover-copy.c ---- */
-/* Writes "could not WHAT PATH" and errno's text into errmsg; returns -1. */
-int	copy_file_error(const char *what, const char *path, char *errmsg);
 unsigned copy_major(const struct copy *copy);
 /* Computes where a file is written: in the stage, or in the data directory. */
 void	copy_output_path(const struct copy *copy, const char *relative,

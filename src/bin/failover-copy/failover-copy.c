@@ -8,7 +8,6 @@
  */
 #include "copy.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
 #include <signal.h>
@@ -19,7 +18,6 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
-#include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/stop_point.h"
@@ -42,13 +40,6 @@ usage(void)
 	exit(EXIT_USAGE_ERROR);
 }
 
-int
-copy_file_error(const char *what, const char *path, char *errmsg)
-{
-	return fail(errmsg, "could not %s \"%.300s\": %s", what, path,
-	    strerror(errno));
-}
-
 unsigned
 copy_major(const struct copy *copy)
 {
@@ -61,7 +52,8 @@ copy_output_path(const struct copy *copy, const char *relative, char *path)
 	if (copy->stage != NULL)
 		stage_path(copy->data_dir, relative, path);
 	else
-		tree_path(copy->data_dir, relative, path);
+		snprintf(path, 2 * CONF_PATH_MAX, "%s/%s", copy->data_dir,
+		    relative);
 }
 
 int
@@ -77,7 +69,7 @@ copy_write_file(const struct copy *copy, const char *relative,
 	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
 	    COPY_FILE_MODE);
 	if (fd < 0 || file_write_all(fd, bytes, len) != 0)
-		rc = copy_file_error("write file", path, errmsg);
+		rc = file_fail(errmsg, "write file", path);
 	if (fd >= 0)
 		close(fd);
 	return rc;
@@ -307,8 +299,8 @@ set_umask(struct copy *copy)
 	    "WHERE current_setting('data_directory_mode') = '0750'", 0, NULL,
 	    false, ignored);
 
-	if (PQntuples(res) == 1 || (postgres_file_mode(copy->data_dir) &
-	    S_IRGRP) != 0)
+	if (PQntuples(res) == 1 ||
+	    (file_mode_in(copy->data_dir) & S_IRGRP) != 0)
 		umask(027);
 	PQclear(res);
 }
@@ -380,8 +372,7 @@ execute_basebackup(struct copy *copy, char **words, int count, char *errmsg)
 	PQfinish(copy->conn);
 	copy->conn = NULL;
 	execv(argv[0], argv);
-	return fail(errmsg, "could not execute \"%.300s\": %s", argv[0],
-	    strerror(errno));
+	return file_fail(errmsg, "execute", argv[0]);
 }
 
 int

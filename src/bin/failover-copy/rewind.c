@@ -13,7 +13,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/clock.h"
 #include "lib/fail.h"

@@ -57,12 +57,6 @@ static const char *const unlisted[] = { "postmaster.pid", "postmaster.opts",
 	"backup_label", "tablespace_map", "backup_manifest", "current_logfiles",
 	"standby.signal", "recovery.signal", "global/pg_control" };
 
-void
-tree_path(const char *directory, const char *relative, char *path)
-{
-	snprintf(path, 2 * CONF_PATH_MAX, "%s/%s", directory, relative);
-}
-
 /* Is that path neither taken from the source nor removed here? */
 static bool
 tree_is_hosts(const struct copy *copy, const char *relative)

@@ -160,7 +160,7 @@ fetch_part(struct copy *copy, int fd, const struct file_part *part,
 		    strchr(path, '/') + 1);
 	else if (lseek(fd, (off_t)part->at, SEEK_SET) < 0 ||
 	    file_write_all(fd, PQgetvalue(res, 0, 0), part->len) != 0)
-		rc = copy_file_error("write file", path, errmsg);
+		rc = file_fail(errmsg, "write file", path);
 	PQclear(res);
 	copy->wal_sent += part->len;
 	copy_advance(copy, part->len);
@@ -178,7 +178,7 @@ fill_segment(struct copy *copy, int fd, uint64_t from, uint64_t to,
 
 	source_path(copy, (lsn_t){ from }, relative);
 	if (ftruncate(fd, (off_t)copy->segment_bytes) != 0)
-		return copy_file_error("extend file", relative, errmsg);
+		return file_fail(errmsg, "extend file", relative);
 	for (; rc == 0 && from < to; from += WAL_PART)
 		rc = fetch_part(copy, fd,
 		    &(struct file_part){ &entry, from % copy->segment_bytes,
@@ -225,7 +225,7 @@ fetch_segment(struct copy *copy, uint64_t from, uint64_t to, char *errmsg)
 	stage_path(copy->data_dir, relative, path);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, COPY_FILE_MODE);
 	if (fd < 0)
-		return copy_file_error("create file", path, errmsg);
+		return file_fail(errmsg, "create file", path);
 	rc = fill_segment(copy, fd, from, to, errmsg);
 	(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 	close(fd);
@@ -248,15 +248,14 @@ wal_begin_segment(struct copy *copy, int own_fd, lsn_t common_end, char *errmsg)
 	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
 	    COPY_FILE_MODE);
 	if (fd < 0)
-		return copy_file_error("create file", path, errmsg);
+		return file_fail(errmsg, "create file", path);
 	for (uint64_t at = 0; at < len && rc == 0; at += COPY_CHUNK) {
 		const size_t size = len - at < COPY_CHUNK ? len - at :
 							    COPY_CHUNK;
 
 		if (pread(own_fd, bytes, size, (off_t)at) != (ssize_t)size ||
 		    file_write_all(fd, bytes, size) != 0)
-			rc = copy_file_error("copy this node's WAL to", path,
-			    errmsg);
+			rc = file_fail(errmsg, "copy this node's WAL to", path);
 	}
 	close(fd);
 	return rc;

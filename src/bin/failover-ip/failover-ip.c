@@ -340,7 +340,7 @@ require_unused_address(struct ip_service *service)
 static void
 read_operand(struct ip_service *service, char *operand, const char *file)
 {
-	char directory[CONF_PATH_MAX], *at = strchr(operand, '@');
+	char *at = strchr(operand, '@');
 	const char *address = at != NULL ? at + 1 : operand;
 
 	if (!ip_address_parse(address, &service->address))
@@ -354,9 +354,8 @@ read_operand(struct ip_service *service, char *operand, const char *file)
 		return;
 	}
 	*at = '\0';
-	file_directory_of(file, directory, sizeof(directory));
 	if (snprintf(service->file, sizeof(service->file), "%s/%s.conf",
-		directory, operand) >= (int)sizeof(service->file) ||
+		PATH_PARENT(file), operand) >= (int)sizeof(service->file) ||
 	    access(service->file, F_OK) != 0)
 		QUIT(EXIT_BAD_CONFIG,
 		    "there is no cluster \"%s\" on this host: \"%s\" does not "

@@ -30,7 +30,6 @@
 #include "takeover/manager_account.h"
 #include "unused.h"
 
-
 int
 agent_find(const char *run_dir)
 {
@@ -380,11 +379,9 @@ static void
 check_replaced(const struct job *job, struct findings *findings)
 {
 	const char *data_dir = job->conf.data_dir;
-	char path[CONF_PATH_MAX + 32];
 	int pid;
 
-	snprintf(path, sizeof(path), "%s/PG_VERSION", data_dir);
-	if (access(path, F_OK) != 0) {
+	if (access(PATH_JOIN(data_dir, "PG_VERSION"), F_OK) != 0) {
 		finding_fail(findings, "Move the files away, or specify "
 		    "another directory with --conf postgresql.data_dir=DIR.",
 		    "\"%s\" is not empty and is not a PostgreSQL data "

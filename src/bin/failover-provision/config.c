@@ -15,7 +15,6 @@
 
 #include "check.h"
 #include "core/texts.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/directory.h"
 #include "lib/file.h"

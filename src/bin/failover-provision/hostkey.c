@@ -19,7 +19,7 @@
 #include <openssl/sha.h>
 
 #include "core/texts.h"
-#include "lib/fail.h"
+#include "lib/file.h"
 
 /* What libssh2 1.10 can verify, best first; never RSA (SHA-1 only). */
 static const char *const usable_types[] = {
@@ -275,8 +275,7 @@ hostkey_list_read(struct hostkey_list *list, const char *path, char *errmsg)
 	if (file == NULL) {
 		if (errno == ENOENT || errno == ENOTDIR)
 			return 0;
-		return fail(errmsg, "could not open file \"%s\": %s", path,
-		    strerror(errno));
+		return file_fail(errmsg, "open file", path);
 	}
 	while (fgets(line, sizeof(line), file) != NULL) {
 		bool whole = strchr(line, '\n') != NULL || feof(file);

@@ -326,35 +326,20 @@ job_tls_path(const struct job *job, const char *name,
 bool
 job_has_ca(const struct job *job, const char *path)
 {
-	char text[PROVISION_LINE_MAX];
-
-	return file_read_head(path, text, sizeof(text)) >= 0 &&
-	    strcmp(text, job->ca) == 0;
+	return file_has_text(path, job->ca);
 }
 
 static int
 find_in_path(char dir[CONF_PATH_MAX])
 {
-	const char *path = getenv("PATH");
-	char copy[4096], program[CONF_PATH_MAX + 16], whole[PATH_MAX];
-	char *save = NULL, *entry;
+	char program[PATH_BUFFER_SIZE], whole[PATH_MAX];
 
-	snprintf(copy, sizeof(copy), "%s", path == NULL ? "" : path);
-	for (entry = strtok_r(copy, ":", &save); entry != NULL;
-	    entry = strtok_r(NULL, ":", &save)) {
-		if (strlen(entry) >= CONF_PATH_MAX)
-			continue;
-		snprintf(program, sizeof(program), "%s/postgres", entry);
-		/* A link in /usr/local/bin: the others stand where it ends. */
-		if (access(program, X_OK) != 0 ||
-		    realpath(program, whole) == NULL ||
-		    strlen(whole) >= CONF_PATH_MAX)
-			continue;
-		*strrchr(whole, '/') = '\0';
-		snprintf(dir, CONF_PATH_MAX, "%.*s", CONF_PATH_MAX - 1, whole);
-		return 0;
-	}
-	return -1;
+	/* A link in /usr/local/bin: the others stand where it ends. */
+	if (!path_find_program("postgres", program) ||
+	    realpath(program, whole) == NULL)
+		return -1;
+	file_directory_of(whole, dir, CONF_PATH_MAX);
+	return 0;
 }
 
 int

@@ -9,7 +9,6 @@
 #include "target.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -214,18 +213,6 @@ do_check(struct job *job, const json_t *request, struct findings *findings,
 	    "observes", job->observe);
 }
 
-static int
-read_small(const char *path, char *text, size_t size)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	ssize_t n = fd < 0 ? -1 : read(fd, text, size - 1);
-
-	if (fd >= 0)
-		close(fd);
-	text[n < 0 ? 0 : n] = '\0';
-	return n > 0 ? 0 : -1;
-}
-
 /*
  * The key is made once; a job that continues sends the same request again,
  * so that the key the cluster has pinned stays the right one.
@@ -241,13 +228,13 @@ make_request(struct job *job, char csr[PEM_MAX], struct problem *problem)
 	/* Signed already, which stands in the place of a request. */
 	if (job->external_ca) {
 		job_tls_path(job, "node.crt", csr_path);
-		return read_small(csr_path, csr, PEM_MAX) == 0 ? 0 :
+		return file_read_head(csr_path, csr, PEM_MAX) > 0 ?
+		    0 :
 		    problem_set(problem, "could not read file \"%s\"",
-		    csr_path);
+			csr_path);
 	}
-	if (marker_has(&job->marker, key_path) &&
-	    access(key_path, R_OK) == 0 &&
-	    read_small(csr_path, csr, PEM_MAX) == 0)
+	if (marker_has(&job->marker, key_path) && access(key_path, R_OK) == 0 &&
+	    file_read_head(csr_path, csr, PEM_MAX) > 0)
 		return 0;
 	if (marker_make_directory(&job->marker,
 		PATH_JOIN(job->conf.state_dir, "tls"), 0700, problem) != 0)

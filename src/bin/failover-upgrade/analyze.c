@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 
+#include "lib/file.h"
 #include "lib/stop_point.h"
 #include "postgres/postgres_session.h"
 #include "upgrade_run.h"
@@ -14,7 +15,6 @@
 int
 work_analyze(struct upgrade_run *run)
 {
-	char log[LONG_PATH_MAX];
 	const char *const argv[] = { "vacuumdb", "--all", "--analyze-in-stages",
 		"--no-password", "--jobs=2",
 		run->pg.major >= CARRIES_STATISTICS ? "--missing-stats-only" :
@@ -36,5 +36,5 @@ work_analyze(struct upgrade_run *run)
 	PQfinish(conn);
 	STOP_POINT(run->conf.state_dir, "upgrade-analyzing");
 	return programs_run(run, run->pg.bin_dir, argv,
-	    path_join(log, run->pg.run_dir, "analyze.log"));
+	    PATH_JOIN(run->pg.run_dir, "analyze.log"));
 }

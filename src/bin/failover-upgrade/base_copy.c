@@ -61,24 +61,25 @@ static int
 copy_file(struct base_copy *copy, const char *relative, off_t size)
 {
 	const bool sparse = stays_sparse(copy, relative, size);
-	char from[LONG_PATH_MAX], to[LONG_PATH_MAX];
+	char from[PATH_BUFFER_SIZE];
 	int in, out, result;
 
 	copy->bytes += sparse ? 0 : (uint64_t)size;
 	if (copy->measuring)
 		return 0;
-	in = open(path_join(from, copy->run->pg.data_dir, relative),
+	in = open(path_format(from, "%s/%s", copy->run->pg.data_dir, relative),
 	    O_RDONLY | O_CLOEXEC);
 	if (in < 0)
-		return errno == ENOENT ? 0 :
-					 path_error(copy->run, "open", from);
-	out = open(path_join(to, copy->pair->old.data_dir, relative),
+		return errno == ENOENT ?
+		    0 :
+		    file_fail(copy->run->errmsg, "open", from);
+	out = open(PATH_JOIN(copy->pair->old.data_dir, relative),
 	    O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
 	result = out < 0 ? -1 :
 	    sparse	 ? ftruncate(out, size) :
 			   file_copy_all(in, out);
 	if (result != 0)
-		path_error(copy->run, "copy file", from);
+		file_fail(copy->run->errmsg, "copy file", from);
 	(void)close(in);
 	if (out >= 0)
 		(void)close(out);
@@ -119,9 +120,9 @@ is_of_other_version(const struct base_copy *copy, const char *relative,
 static int
 make_directory(struct base_copy *copy, const char *relative, bool is_link)
 {
-	char path[LONG_PATH_MAX], location[LONG_PATH_MAX];
+	const char *path = PATH_JOIN(copy->pair->old.data_dir, relative);
+	char location[LONG_PATH_MAX];
 
-	path_join(path, copy->pair->old.data_dir, relative);
 	if (!is_link || strncmp(relative, "pg_tblspc/", 10) != 0)
 		return path_make(copy->run, path);
 	snprintf(location, sizeof(location), "%s/tablespace-%s",
@@ -130,7 +131,7 @@ make_directory(struct base_copy *copy, const char *relative, bool is_link)
 		return -1;
 	return symlink(location, path) == 0 ?
 	    0 :
-	    path_error(copy->run, "create symbolic link", path);
+	    file_fail(copy->run->errmsg, "create symbolic link", path);
 }
 
 static int
@@ -148,8 +149,8 @@ copy_directory(struct base_copy *copy, const char *directory)
 			continue;
 		if (lstat(walk.path, &link) != 0 || stat(walk.path, &st) != 0) {
 			if (errno != ENOENT)
-				walk.result = path_error(copy->run, "stat",
-				    walk.path);
+				walk.result = file_fail(copy->run->errmsg,
+				    "stat", walk.path);
 		} else if (S_ISREG(st.st_mode))
 			walk.result = copy_file(copy, relative, st.st_size);
 		else if (S_ISDIR(st.st_mode)) {
@@ -222,7 +223,6 @@ finish(struct base_copy *copy, PGconn *conn, uint32_t segment_bytes)
 		"SELECT labelfile, lsn FROM pg_backup_stop(false)" :
 		"SELECT labelfile, lsn FROM pg_stop_backup(false, false)",
 	    NULL, run->errmsg);
-	char path[LONG_PATH_MAX];
 	int result;
 
 	if (end == NULL)
@@ -231,16 +231,15 @@ finish(struct base_copy *copy, PGconn *conn, uint32_t segment_bytes)
 	    lsn_parse(PQgetvalue(end, 0, 1), &copy->wal_to) != 0)
 		result = fail(run->errmsg, "could not read the backup's label");
 	else
-		result = file_write_text(path_join(path,
-					     copy->pair->old.data_dir,
+		result = file_write_text(PATH_JOIN(copy->pair->old.data_dir,
 					     "backup_label"),
 		    PQgetvalue(end, 0, 0), run->errmsg);
 	PQclear(end);
 	copy->segment_bytes = segment_bytes;
 	if (result != 0 ||
 	    path_make(run,
-		path_join(path, copy->pair->old.data_dir,
-		    "pg_wal/archive_status")) != 0)
+		PATH_JOIN(copy->pair->old.data_dir, "pg_wal/archive_status")) !=
+		0)
 		return -1;
 	return copy_wal(copy);
 }

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/file.h"
@@ -25,10 +24,8 @@
 int
 cluster_pair_of_node(struct upgrade_run *run, struct cluster_pair *pair)
 {
-	char dir[LONG_PATH_MAX];
-
 	return cluster_pair_init(run, pair,
-	    path_join(dir, run->pg.data_dir, WORK_NAME), run->pg.data_dir,
+	    PATH_JOIN(run->pg.data_dir, WORK_NAME), run->pg.data_dir,
 	    SOCKET_NAME);
 }
 
@@ -74,12 +71,10 @@ static int
 prepare_primary(struct upgrade_run *run, struct cluster_pair *pair,
     PGconn *conn)
 {
-	char path[LONG_PATH_MAX];
-
 	if (obstacles_on_node(run, conn) != 0 || run->obstacles > 0 ||
 	    cluster_pair_describe(run, pair, conn) != 0 ||
 	    collations_note(run, conn) != 0 ||
-	    file_write_text(path_join(path, pair->dir, SUPERUSER_NAME),
+	    file_write_text(PATH_JOIN(pair->dir, SUPERUSER_NAME),
 		pair->superuser, run->errmsg) != 0 ||
 	    new_cluster_create(run, pair) != 0)
 		return -1;
@@ -171,23 +166,24 @@ run_timed(struct upgrade_run *run, const struct cluster_pair *pair)
 int
 work_convert(struct upgrade_run *run)
 {
-	char stamp[LONG_PATH_MAX], path[LONG_PATH_MAX];
+	char stamp[PATH_BUFFER_SIZE];
 	struct cluster_pair pair;
 
 	if (cluster_pair_of_node(run, &pair) != 0 ||
 	    postgres_check_stopped(&run->pg, run->errmsg) != 0 ||
 	    leftovers_stop(run, &pair) != 0 ||
-	    file_read_text(path_join(path, pair.dir, SUPERUSER_NAME),
-		pair.superuser, sizeof(pair.superuser), run->errmsg) != 0 ||
-	    postgres_file_show(path_join(stamp, pair.dir, "stopped"), "", 0600,
-		run->errmsg) != 0 ||
+	    file_read_text(PATH_JOIN(pair.dir, SUPERUSER_NAME), pair.superuser,
+		sizeof(pair.superuser), run->errmsg) != 0 ||
+	    file_replace_unsynced(path_format(stamp, "%s/%s", pair.dir,
+				      "stopped"),
+		"", 0600, run->errmsg) != 0 ||
 	    marker_advance(run, UPGRADING_CONVERTING) != 0 ||
 	    settings_read(run, pair.dir) != 0 || run->obstacles > 0 ||
 	    run_timed(run, &pair) != 0 ||
 	    file_list_write(run, &pair, stamp) != 0 ||
 	    postgres_set_standby(&pair.new, true, run->errmsg) != 0 ||
-	    postgres_file_show(path_join(path, pair.new.data_dir,
-				   "postgresql.auto.conf"),
+	    file_replace_unsynced(PATH_JOIN(pair.new.data_dir,
+				      "postgresql.auto.conf"),
 		"", 0600, run->errmsg) != 0 ||
 	    cluster_sync(run, pair.new.data_dir) != 0 ||
 	    server_start(run, &pair, &pair.new, SERVER_FOR_STANDBYS) != 0)

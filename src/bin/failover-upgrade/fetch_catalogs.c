@@ -75,10 +75,10 @@ link_tablespace(struct fetch_catalogs *fetch, const char *relative,
 	char location[PATH_MAX];
 
 	if (!file_read_link(own, location, sizeof(location)))
-		return path_error(fetch->run, "read symbolic link", own);
+		return file_fail(fetch->run->errmsg, "read symbolic link", own);
 	return symlink(location, path) == 0 ?
 	    0 :
-	    path_error(fetch->run, "create symbolic link", path);
+	    file_fail(fetch->run->errmsg, "create symbolic link", path);
 }
 
 /* The room is allocated, because PostgreSQL expects that of a WAL segment. */
@@ -89,22 +89,22 @@ create_file(struct upgrade_run *run, const char *path, uint64_t size)
 	    0666);
 
 	if (fd < 0)
-		return path_error(run, "create file", path);
+		return file_fail(run->errmsg, "create file", path);
 	errno = size > 0 ? posix_fallocate(fd, 0, (off_t)size) : 0;
 	if (errno != 0) {
-		path_error(run, "create file", path);
+		file_fail(run->errmsg, "create file", path);
 		(void)close(fd);
 		return -1;
 	}
-	return close(fd) == 0 ? 0 : path_error(run, "close file", path);
+	return close(fd) == 0 ? 0 : file_fail(run->errmsg, "close file", path);
 }
 
 static int
 take_entry(struct fetch_catalogs *fetch, struct upgrade_file *file)
 {
-	char path[LONG_PATH_MAX], *slash = strrchr(file->path, '/');
+	const char *path = PATH_JOIN(fetch->pair.new.data_dir, file->path);
+	char *slash = strrchr(file->path, '/');
 
-	path_join(path, fetch->pair.new.data_dir, file->path);
 	switch (file->kind) {
 	case UPGRADE_FILE_DIRECTORY:
 		return path_make(fetch->run, path);
@@ -137,7 +137,7 @@ link_files(struct fetch_catalogs *fetch, const char *old_directory)
 
 		if (json_object_get(fetch->linked, relation) != NULL &&
 		    link(walk.path, PATH_JOIN(to, walk.name)) != 0)
-			walk.result = path_error(fetch->run, "link file",
+			walk.result = file_fail(fetch->run->errmsg, "link file",
 			    walk.path);
 	}
 	return walk.result;
@@ -193,7 +193,7 @@ write_part(struct fetch_catalogs *fetch, const PGresult *row)
 {
 	const char *relative = PQgetvalue(row, 0, 0);
 	const size_t len = (size_t)PQgetlength(row, 0, 2);
-	char path[LONG_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 	uint64_t at;
 	int fd, result;
 
@@ -202,14 +202,15 @@ write_part(struct fetch_catalogs *fetch, const PGresult *row)
 		return fail(fetch->run->errmsg,
 		    "the primary has sent a file that it had not listed");
 	memcpy(&at, PQgetvalue(row, 0, 1), sizeof(at));
-	fd = open(path_join(path, fetch->pair.new.data_dir, relative),
+	fd = open(path_format(path, "%s/%s", fetch->pair.new.data_dir,
+		      relative),
 	    O_WRONLY | O_CLOEXEC);
 	errno = fd >= 0 ? ENOSPC : errno;
 	result = fd >= 0 &&
 		pwrite(fd, PQgetvalue(row, 0, 2), len, (off_t)be64toh(at)) ==
 		    (ssize_t)len ?
 	    0 :
-	    path_error(fetch->run, "write file", path);
+	    file_fail(fetch->run->errmsg, "write file", path);
 	if (fd >= 0)
 		(void)close(fd);
 	return result;

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
-#include "host/postgres_file.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "pgbackrest/pgbackrest_version.h"
@@ -171,7 +170,7 @@ int
 collations_note(struct upgrade_run *run, PGconn *conn)
 {
 	struct visitor visitor = { run, json_object() };
-	char path[LONG_PATH_MAX], *text;
+	char *text;
 	int result = session_each_database(run, conn, sql_collations(conn),
 	    remember_collation, &visitor);
 
@@ -179,7 +178,7 @@ collations_note(struct upgrade_run *run, PGconn *conn)
 	if (result == 0)
 		result = text == NULL ?
 		    fail(run->errmsg, "out of memory") :
-		    file_write_text(path_join(path, run->conf.state_dir,
+		    file_write_text(PATH_JOIN(run->conf.state_dir,
 					VERSIONS_NAME),
 			text, run->errmsg);
 	free(text);
@@ -190,9 +189,9 @@ collations_note(struct upgrade_run *run, PGconn *conn)
 int
 collations_restore(struct upgrade_run *run, PGconn *conn)
 {
-	char path[LONG_PATH_MAX], *text = NULL, *literal, *sql;
-	int result = postgres_file_read(path_join(path, run->conf.state_dir,
-					    VERSIONS_NAME),
+	char path[PATH_BUFFER_SIZE], *text = NULL, *literal, *sql;
+	int result = file_load(path_format(path, "%s/%s", run->conf.state_dir,
+				   VERSIONS_NAME),
 	    &text, run->errmsg);
 
 	if (result != 0)
@@ -206,7 +205,7 @@ collations_restore(struct upgrade_run *run, PGconn *conn)
 	free(sql);
 	PQfreemem(literal);
 	free(text);
-	return result != 0 ? -1 : postgres_file_remove(path, run->errmsg);
+	return result != 0 ? -1 : file_remove(path, run->errmsg);
 }
 
 static void

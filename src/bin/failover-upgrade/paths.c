@@ -15,7 +15,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "postgres/control_file.h"

@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "core/texts.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/directory.h"
 #include "lib/file.h"

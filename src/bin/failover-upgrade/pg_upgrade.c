@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/file.h"
 #include "upgrade_run.h"
 
 #define JOBS_MAX_COUNT 8
@@ -45,7 +46,7 @@ cluster_pair_describe(struct upgrade_run *run, struct cluster_pair *pair,
 int
 new_cluster_create(struct upgrade_run *run, struct cluster_pair *pair)
 {
-	char segment[16], log[LONG_PATH_MAX];
+	char segment[16];
 	const char *argv[INITDB_ARGUMENTS + 3] = { "initdb", "--pgdata",
 		pair->new.data_dir, "--no-sync", "--auth=trust", "--username",
 		pair->superuser, "--encoding", pair->encoding, "--locale=C",
@@ -66,7 +67,7 @@ new_cluster_create(struct upgrade_run *run, struct cluster_pair *pair)
 	if (stat(run->pg.data_dir, &st) == 0 && (st.st_mode & S_IRGRP))
 		argv[count] = "--allow-group-access";
 	if (programs_run(run, pair->new.bin_dir, argv,
-		path_join(log, pair->dir, "initdb.log")) != 0 ||
+		PATH_JOIN(pair->dir, "initdb.log")) != 0 ||
 	    postgres_read_control(&pair->new, &control, run->errmsg) != 0)
 		return -1;
 	run->marker.to.catalog_version = control.catalog_version;
@@ -77,7 +78,7 @@ int
 pg_upgrade_run(struct upgrade_run *run, const struct cluster_pair *pair)
 {
 	char old_options[SERVER_OPTIONS_MAX], new_options[SERVER_OPTIONS_MAX];
-	char jobs[24], log[LONG_PATH_MAX];
+	char jobs[24];
 	const char *const argv[] = { "pg_upgrade", "--link", "--no-sync",
 		"--jobs", jobs, "--username", pair->superuser, "--socketdir",
 		pair->socket_dir, "--old-bindir", pair->old.bin_dir,
@@ -98,7 +99,7 @@ pg_upgrade_run(struct upgrade_run *run, const struct cluster_pair *pair)
 		return -1;
 	postgres_session_export(pair->old.major, SESSION_USERS_SQL);
 	if (programs_run(run, pair->new.bin_dir, argv,
-		path_join(log, pair->dir, "pg_upgrade.log")) != 0)
+		PATH_JOIN(pair->dir, "pg_upgrade.log")) != 0)
 		return failure_describe(run, pair);
 	return 0;
 }

@@ -21,9 +21,8 @@ static PGresult *
 ask_slots(struct upgrade_run *run, PGconn *conn, const char *sql)
 {
 	static char copies[NAMES_MAX];
-	char path[LONG_PATH_MAX];
+	const char *path = PATH_JOIN(run->conf.state_dir, SLOT_COPIES_FILE);
 
-	path_join(path, run->conf.state_dir, SLOT_COPIES_FILE);
 	copies[0] = '\0';
 	if (access(path, F_OK) == 0 &&
 	    file_read_text(path, copies, sizeof(copies), run->errmsg) != 0)
@@ -63,10 +62,9 @@ physical_slots_note(struct upgrade_run *run, PGconn *conn)
 	PGresult *names = ask_slots(run, conn,
 	    "SELECT string_agg(slot_name, chr(10))" SQL_FROM_SLOTS
 	    " WHERE of_primary");
-	char path[LONG_PATH_MAX];
 	const int result = names == NULL ?
 	    -1 :
-	    file_write_text(path_join(path, run->pg.data_dir, SLOTS_NAME),
+	    file_write_text(PATH_JOIN(run->pg.data_dir, SLOTS_NAME),
 		PQgetvalue(names, 0, 0), run->errmsg);
 
 	PQclear(names);
@@ -78,11 +76,11 @@ int
 physical_slots_create(struct upgrade_run *run)
 {
 	static char names[NAMES_MAX];
-	char path[LONG_PATH_MAX];
+	const char *path = PATH_JOIN(run->pg.data_dir, SLOTS_NAME);
 	PGconn *conn;
 	int result;
 
-	if (access(path_join(path, run->pg.data_dir, SLOTS_NAME), F_OK) != 0)
+	if (access(path, F_OK) != 0)
 		return 0;
 	if (file_read_text(path, names, sizeof(names), run->errmsg) != 0)
 		return -1;

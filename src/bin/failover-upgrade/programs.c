@@ -4,42 +4,21 @@
  * Every program but a server inherits run->lock_fd, and passes it on to its own
  * children.  A later run can therefore tell when all of them have exited.
  */
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "host/layout.h"
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "upgrade_run.h"
 
 #define LOG_TAIL_MAX (4L * 1024 * 1024)
 
-const char *
-path_join(char *path, const char *directory, const char *name)
-{
-	/* A path that does not fit must not name another file. */
-	if (snprintf(path, LONG_PATH_MAX, "%s/%s", directory, name) >=
-	    (int)LONG_PATH_MAX)
-		path[0] = '\0';
-	return path;
-}
-
-int
-path_error(struct upgrade_run *run, const char *what, const char *path)
-{
-	return fail(run->errmsg, "could not %s \"%s\": %s", what, path,
-	    strerror(errno));
-}
-
 int
 path_make(struct upgrade_run *run, const char *path)
 {
-	return mkdir(path, 0777) == 0 || errno == EEXIST ?
-	    0 :
-	    file_fail(run->errmsg, "create directory", path);
+	return directory_make_unsynced(path, 0777, run->errmsg);
 }
 
 /* ---- finding the programs ---- */
@@ -100,7 +79,8 @@ programs_run(struct upgrade_run *run, const char *bin_dir,
     const char *const *argv, const char *log)
 {
 	const char *words[64] = { PATH_JOIN(bin_dir, argv[0]) };
-	char directory[CONF_PATH_MAX], reason[ERRMSG_MAX];
+	const char *directory = PATH_PARENT(log);
+	char reason[ERRMSG_MAX];
 	const struct child_process process = { .argv = words,
 		.directory = directory,
 		.kept_fd = run->lock_fd,
@@ -109,7 +89,6 @@ programs_run(struct upgrade_run *run, const char *bin_dir,
 
 	for (size_t i = 1; argv[i] != NULL && i < 63; i++)
 		words[i] = argv[i];
-	file_directory_of(log, directory, sizeof(directory));
 	status = child_wait(child_spawn_logged(process, log, run->errmsg));
 	if (status <= 0)
 		return status;

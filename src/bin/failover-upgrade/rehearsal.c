@@ -26,9 +26,7 @@
 static int
 pair_in(struct upgrade_run *run, const char *dir, struct cluster_pair *pair)
 {
-	char old[LONG_PATH_MAX];
-
-	return cluster_pair_init(run, pair, dir, path_join(old, dir, "old"),
+	return cluster_pair_init(run, pair, dir, PATH_JOIN(dir, "old"),
 	    SOCKET_NAME);
 }
 
@@ -79,11 +77,11 @@ static int
 claim_directory(struct upgrade_run *run, struct cluster_pair *pair)
 {
 	const char *data_dir = run->marker.from.data_dir;
-	char dir[LONG_PATH_MAX];
+	char dir[PATH_BUFFER_SIZE];
 	struct restored copy;
 
 	if (run->request.work == UPGRADE_WORK_TRY)
-		path_join(dir, data_dir, DRY_RUN_NAME);
+		path_format(dir, "%s/%s", data_dir, DRY_RUN_NAME);
 	else if (run->request.directory[0] != '\0')
 		snprintf(dir, sizeof(dir), "%s", run->request.directory);
 	else
@@ -111,11 +109,12 @@ claim_directory(struct upgrade_run *run, struct cluster_pair *pair)
 static void
 check_links(struct upgrade_run *run)
 {
-	char path[LONG_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 	struct stat data, base;
 
 	if (stat(run->pg.data_dir, &data) == 0 &&
-	    stat(path_join(path, run->pg.data_dir, "base"), &base) == 0 &&
+	    stat(path_format(path, "%s/%s", run->pg.data_dir, "base"), &base) ==
+		0 &&
 	    data.st_dev != base.st_dev)
 		finding_obstacle(run,
 		    "Move it into the data directory, or use a tablespace.",
@@ -167,12 +166,13 @@ static int
 recover(struct upgrade_run *run, const struct cluster_pair *pair,
     json_t *collations)
 {
-	char path[LONG_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 	PGconn *conn = NULL;
 	int result;
 
-	if (chmod(path_join(path, pair->old.data_dir, "pg_tblspc"), 0500) != 0)
-		return path_error(run, "protect directory", path);
+	if (chmod(path_format(path, "%s/%s", pair->old.data_dir, "pg_tblspc"),
+		0500) != 0)
+		return file_fail(run->errmsg, "protect directory", path);
 	if (server_start(run, pair, &pair->old, SERVER_ISOLATED) == 0)
 		conn = session_to_copy(run, pair, &pair->old);
 	(void)chmod(path, 0700);
@@ -182,7 +182,7 @@ recover(struct upgrade_run *run, const struct cluster_pair *pair,
 	PQfinish(conn);
 	if (result != 0 || server_stop(run, &pair->old, false) != 0)
 		return -1;
-	return directory_clear(path_join(path, pair->old.data_dir,
+	return directory_clear(path_format(path, "%s/%s", pair->old.data_dir,
 				   "pg_twophase"),
 	    "*", run->errmsg);
 }
@@ -227,12 +227,12 @@ upgrade_copy(struct upgrade_run *run, struct cluster_pair *pair,
     int64_t *upgrade_ms)
 {
 	json_t *collations = json_object();
-	char stamp[LONG_PATH_MAX];
+	char stamp[PATH_BUFFER_SIZE];
 	int result = -1;
 
 	if (recover(run, pair, collations) != 0 ||
-	    file_write_text(path_join(stamp, pair->dir, "stopped"), "",
-		run->errmsg) != 0 ||
+	    file_write_text(path_format(stamp, "%s/%s", pair->dir, "stopped"),
+		"", run->errmsg) != 0 ||
 	    new_cluster_create(run, pair) != 0 ||
 	    try_configuration(run, pair) != 0)
 		goto out;

@@ -11,7 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/stop_point.h"

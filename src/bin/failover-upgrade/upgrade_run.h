@@ -60,10 +60,6 @@ int programs_run(struct upgrade_run *run, const char *bin_dir,
     const char *const *argv, const char *log);
 /* Returns the end of a log as text that the caller frees, or NULL. */
 char *programs_read_log(const char *log);
-/* Stores directory/name in path, which has LONG_PATH_MAX bytes, and returns it. */
-const char *path_join(char *path, const char *directory, const char *name);
-/* Sets run->errmsg to "could not WHAT PATH" with errno's text.  Returns -1. */
-int path_error(struct upgrade_run *run, const char *what, const char *path);
 /* Creates a directory.  An existing one is no error. */
 int path_make(struct upgrade_run *run, const char *path);
 

@@ -66,16 +66,16 @@ check_files(struct upgrade_run *run, const struct postgres_control *control)
 	const struct wal_range last = { control->timeline,
 		control->checkpoint_lsn,
 		{ control->checkpoint_lsn.value + 1 } };
-	char path[LONG_PATH_MAX], name[WAL_NAME_MAX], version[32];
+	char name[WAL_NAME_MAX], version[32];
 	struct damage_finding finding;
 
 	data_files_check(pg, &no_catalog, &finding);
 	if (finding.kind != DAMAGE_NONE)
 		return fail(run->errmsg, "%s", finding.text);
 	if (access(pg->config_file, R_OK) != 0)
-		return path_error(run, "read", pg->config_file);
+		return file_fail(run->errmsg, "read", pg->config_file);
 	if (!control->backup_label &&
-	    !entry_exists(path_join(path, pg->data_dir, "pg_wal"),
+	    !entry_exists(PATH_JOIN(pg->data_dir, "pg_wal"),
 		wal_name(last, (uint32_t)control->segment_bytes, name)))
 		return fail(run->errmsg,
 		    "WAL file %s, which has its last checkpoint, is missing",
@@ -184,12 +184,12 @@ work_verify(struct upgrade_run *run)
 {
 	const bool restores = run->request.restored_timeline != 0;
 	struct cluster_pair pair;
-	char dir[LONG_PATH_MAX];
+	char dir[PATH_BUFFER_SIZE];
 
 	if ((restores && replacement_check(run) != 0) ||
 	    cluster_pair_init(run, &pair,
-		path_join(dir, run->pg.run_dir, SOCKET_NAME), run->pg.data_dir,
-		SOCKET_NAME) != 0)
+		path_format(dir, "%s/%s", run->pg.run_dir, SOCKET_NAME),
+		run->pg.data_dir, SOCKET_NAME) != 0)
 		return -1;
 	if (run->request.is_way_back)
 		return try_start(run, &pair);

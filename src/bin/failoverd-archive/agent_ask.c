@@ -42,11 +42,10 @@ complain(const char *format, ...)
 static void
 print_refusal(const char *socket_path, const char *why)
 {
-	char directory[CONF_PATH_MAX], note[CONF_PATH_MAX + 32];
+	const char *note = PATH_JOIN(PATH_PARENT(socket_path),
+	    "archive.refused");
 	int fd;
 
-	file_directory_of(socket_path, directory, sizeof(directory));
-	snprintf(note, sizeof(note), "%s/archive.refused", directory);
 	if (why == NULL) {
 		unlink(note);
 		return;

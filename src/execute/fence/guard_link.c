@@ -27,6 +27,7 @@
 #include "guard/cgroup.h"
 #include "guard/procfs.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 
 #ifndef SYS_pidfd_open
 #define SYS_pidfd_open 434
@@ -530,13 +531,13 @@ static bool
 is_orphan(const struct guard_page *page, const struct procfs_entry *entry,
     uint64_t postmaster_start)
 {
-	char target[GUARD_PATH_MAX], path[32];
+	char target[GUARD_PATH_MAX];
 	struct stat st;
 
 	if (page->program[0] == '\0' || entry->start < postmaster_start)
 		return false;
-	snprintf(path, sizeof(path), "/proc/%d", (int)entry->pid);
-	if (stat(path, &st) == -1 || st.st_uid != geteuid())
+	if (stat(PATH_FORMAT("/proc/%d", (int)entry->pid), &st) == -1 ||
+	    st.st_uid != geteuid())
 		return false;
 	return procfs_link(entry->pid, "exe", target, sizeof(target)) == 0 &&
 	    strcmp(target, page->program) == 0 &&

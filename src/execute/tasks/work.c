@@ -8,11 +8,11 @@
 #include "execute/work.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "execute/guard_link.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "postgres/postgres_good.h"
 #include "postgres/postgres_late_commits.h"
 #include "postgres/sql_session.h"
@@ -74,7 +74,7 @@ static int
 find_stray(const struct postgres *pg, struct stray_work *stray)
 {
 	struct stray_facts *facts = &stray->facts;
-	char path[CONF_PATH_MAX + 32], errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX];
 	struct guard_link link;
 	pid_t pid;
 
@@ -83,8 +83,9 @@ find_stray(const struct postgres *pg, struct stray_work *stray)
 	    postgres_find_orphan(pg, &stray->process);
 	if (!facts->at_work)
 		return 0;
-	snprintf(path, sizeof(path), "%s/guard.sock", pg->run_dir);
-	facts->guard_answers = guard_attach(path, &link, errmsg) == 0;
+	facts->guard_answers = guard_attach(PATH_JOIN(pg->run_dir,
+						"guard.sock"),
+				   &link, errmsg) == 0;
 	if (facts->guard_answers)
 		guard_detach(&link);
 	else

@@ -97,23 +97,17 @@ check(const struct postgres *pg, const struct state *state, char *errmsg)
 
 /* ---- making and undoing the changes ---- */
 
-static int
-auto_conf(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
-{
-	return path_store(path, pg->data_dir, POSTGRES_AUTO_CONF, errmsg);
-}
-
 /* Records the server's current state, so that give_back() can restore it. */
 static int
 note(const struct postgres *pg, bool running, char *errmsg)
 {
-	char path[CONF_PATH_MAX], *text = NULL, *marker = NULL;
+	char *text = NULL, *marker = NULL;
 	int result;
 
 	if (postgres_note_alone(pg, errmsg) != 0 ||
 	    former_slots_note(pg, errmsg) != 0 ||
-	    auto_conf(pg, path, errmsg) != 0 ||
-	    file_load(path, &text, errmsg) < 0)
+	    file_load(PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF), &text,
+		errmsg) < 0)
 		return -1;
 	if (asprintf(&marker, "%s%s", running ? RAN : RAN_NOT,
 		text != NULL ? text : "") < 0)
@@ -130,7 +124,6 @@ note(const struct postgres *pg, bool running, char *errmsg)
 static int
 give_back(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
 	char changes[2048], *text = NULL;
 	const char *before;
 	int result = -1;
@@ -141,8 +134,9 @@ give_back(const struct postgres *pg, char *errmsg)
 		return -1;
 	ran = text_starts(text, RAN);
 	before = strchr(text, '\n');
-	if (before != NULL && auto_conf(pg, path, errmsg) == 0 &&
-	    file_replace(path, before + 1, 0600, errmsg) == 0 &&
+	if (before != NULL &&
+	    file_replace(PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF),
+		before + 1, 0600, errmsg) == 0 &&
 	    postgres_give_back(pg, changes, sizeof(changes), errmsg) == 0 &&
 	    manager_lock_out(pg->data_dir, pg->state_dir, false, errmsg) == 0 &&
 	    (!ran || postgres_start_alone(pg, errmsg) == 0))

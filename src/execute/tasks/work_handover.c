@@ -12,9 +12,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/log.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_plain.h"
@@ -26,16 +26,13 @@ int
 work_find_postmaster(const struct postgres *pg, struct postmaster_work *found,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-
 	if (postgres_is_running(pg, &found->pid))
 		return found->pid != 0 ?
 		    0 :
 		    fail(errmsg, "could not read \"%.300s/postmaster.pid\"",
 			pg->data_dir);
-	found->crashed = postgres_path(path, pg->data_dir, "postmaster.pid",
-			     errmsg) == 0 &&
-	    access(path, F_OK) == 0;
+	found->crashed = access(PATH_JOIN(pg->data_dir, "postmaster.pid"),
+			     F_OK) == 0;
 	return 0;
 }
 
@@ -158,12 +155,11 @@ forget_files(const struct postgres *pg, char *errmsg)
 		"pg_hba.conf.own", "kept.conf", MARKERS "/" MARKER_GATE,
 		MARKERS "/" MARKER_PORTLESS, MARKERS "/" MARKER_CLONE,
 		"owned.conf" };
-	char path[CONF_PATH_MAX];
 	size_t i;
 
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (postgres_path(path, pg->state_dir, names[i], errmsg) != 0 ||
-		    postgres_file_remove(path, errmsg) != 0)
+		if (file_remove(PATH_JOIN(pg->state_dir, names[i]), errmsg) !=
+		    0)
 			return -1;
 	return 0;
 }

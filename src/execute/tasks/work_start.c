@@ -13,7 +13,6 @@
 
 #include "configuration/configuration_node.h"
 #include "execute/guard_link.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "core/texts.h"
-#include "host/postgres_file.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 

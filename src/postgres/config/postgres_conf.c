@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #include "host/package_unit.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -443,8 +442,7 @@ postgres_set_standby(const struct postgres *pg, bool standby, char *errmsg)
 	if (path_store(path, pg->data_dir, "standby.signal", errmsg) != 0)
 		return -1;
 	if (standby && access(path, F_OK) != 0 &&
-	    file_replace(path, "", postgres_file_mode(pg->data_dir), errmsg) !=
-		0)
+	    file_replace(path, "", file_mode_in(pg->data_dir), errmsg) != 0)
 		return -1;
 	if (!standby && file_remove(path, errmsg) != 0)
 		return -1;

@@ -97,13 +97,9 @@ sum_up(const struct postgres *pg, bool check_writers, struct conf_digest *sum)
 static int
 write_changed(const char *path, const char *text, char *errmsg)
 {
-	char *before = NULL;
-	int result = 0;
-
-	if (file_load(path, &before, errmsg) != 0 || strcmp(before, text) != 0)
-		result = file_replace(path, text, 0600, errmsg);
-	free(before);
-	return result;
+	if (file_has_text(path, text))
+		return 0;
+	return file_replace(path, text, 0600, errmsg);
 }
 
 static int
@@ -320,12 +316,11 @@ put_system_aside(const char *path, const char *kept, char *errmsg)
 static bool
 is_same(const char *path, const char *other)
 {
-	char errmsg[ERRMSG_MAX], *a = NULL, *b = NULL;
-	bool same = file_load(path, &a, errmsg) == 0 &&
-	    file_load(other, &b, errmsg) == 0 && strcmp(a, b) == 0;
+	char *text;
+	const bool same = file_load(path, &text, NULL) == 0 &&
+	    file_has_text(other, text);
 
-	free(a);
-	free(b);
+	free(text);
 	return same;
 }
 

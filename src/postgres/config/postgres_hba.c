@@ -179,15 +179,14 @@ int
 postgres_try_hba(const struct postgres *pg, const char *const *addresses,
     unsigned address_count, unsigned *first_line, char *errmsg)
 {
-	char path[BESIDE_MAX], *user, *kept = NULL;
+	char path[BESIDE_MAX], *user;
 	int result;
 
 	(void)file_await_saved(pg->user_hba_file, FILE_BRIEFLY_MS, errmsg);
 	if (postgres_access_read(pg->user_hba_file, pg->major, &user,
 	    errmsg) != 0)
 		return -1;
-	if (file_load(beside(pg, "kept", path), &kept, errmsg) == 0 &&
-	    strcmp(kept, user) == 0)
+	if (file_has_text(beside(pg, "kept", path), user))
 		result = 1;
 	/* Half of it has no error, and would lock clients out. */
 	else if (file_await_saved(pg->user_hba_file, 0, errmsg) != 0)
@@ -198,7 +197,6 @@ postgres_try_hba(const struct postgres *pg, const char *const *addresses,
 	else
 		result = write_with(pg, addresses, address_count, user,
 		    first_line, errmsg);
-	free(kept);
 	free(user);
 	return result;
 }
@@ -273,7 +271,7 @@ postgres_write_ident(const struct postgres *pg, char *errmsg)
 {
 	const struct passwd *self = getpwuid(geteuid());
 	const char *path = PATH_JOIN(pg->state_dir, "pg_ident.conf");
-	char *user = NULL, *text = NULL, *before = NULL;
+	char *user = NULL, *text = NULL;
 	struct text_buffer out = { 0 };
 	int result;
 
@@ -291,14 +289,12 @@ postgres_write_ident(const struct postgres *pg, char *errmsg)
 	free(user);
 	if ((text = text_finish(&out, NULL)) == NULL || result != 0)
 		result = fail(errmsg, "out of memory");
-	else if (file_load(path, &before, errmsg) == 0 &&
-	    strcmp(before, text) == 0)
+	else if (file_has_text(path, text))
 		result = 0;
 	else
 		result = file_replace_unsynced(path, text, 0600, errmsg) == 0 ?
 		    1 :
 		    -1;
-	free(before);
 	free(text);
 	return result;
 }

@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 #include "core/texts.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/file.h"

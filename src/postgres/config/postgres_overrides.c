@@ -12,9 +12,9 @@
 #include <string.h>
 
 #include "core/texts.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
+#include "lib/file.h"
 #include "lib/path.h"
 #include "postgres/postgres.h"
 
@@ -181,7 +181,7 @@ postgres_find_overrides(const struct postgres *pg, const char *restore_command,
 	struct texts texts = { 0 };
 	char errmsg[ERRMSG_MAX];
 
-	(void)postgres_file_read(pg->owned_file, &texts.owned, errmsg);
+	(void)file_load(pg->owned_file, &texts.owned, errmsg);
 	(void)file_load(PATH_JOIN(pg->data_dir, "postgresql.auto.conf"),
 	    &texts.system, errmsg);
 	(void)file_load(PATH_JOIN(pg->state_dir,

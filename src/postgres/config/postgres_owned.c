@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #include "core/archive_command.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/directory.h"

@@ -14,7 +14,6 @@
 #include <strings.h>
 
 #include "core/texts.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/directory.h"

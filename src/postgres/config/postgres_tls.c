@@ -51,14 +51,13 @@ postgres_tls_save_root(const struct postgres *pg)
 	char paths[2][TLS_PATH_MAX], errmsg[ERRMSG_MAX];
 	const char *from = postgres_tls_root(pg, false, paths[0]);
 	const char *to = postgres_tls_root(pg, true, paths[1]);
-	char *text = NULL, *saved = NULL;
+	char *text = NULL;
 
 	if (strcmp(from, to) == 0 || file_load(from, &text, errmsg) != 0)
 		return;
-	if ((file_load(to, &saved, errmsg) != 0 || strcmp(saved, text) != 0) &&
+	if (!file_has_text(to, text) &&
 	    file_replace(to, text, 0600, errmsg) != 0)
 		log_warning("act", "%s", errmsg);
-	free(saved);
 	free(text);
 }
 

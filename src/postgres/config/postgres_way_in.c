@@ -16,13 +16,15 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/child.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "postgres/private_server.h"
+
+/* This file exists once the agent's role has logged in. */
+#define LET_IN_FILE "pg_hba.conf.own"
 
 #define SINGLE_USER_MS	60000
 #define DESCRIBE_MS	5000
@@ -55,7 +57,7 @@ make_directory(const struct postgres *pg, char path[CONF_PATH_MAX])
 	struct stat st;
 
 	if (pg->run_dir[0] != '/' ||
-	    postgres_path(path, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ||
+	    path_store(path, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ||
 	    strlen(path) + SOCKET_NAME_LEN >
 		sizeof(((struct sockaddr_un *)NULL)->sun_path) ||
 	    strpbrk(path, "\",") != NULL)
@@ -73,7 +75,8 @@ static void
 built_in_directories(const struct postgres *pg, char *value, size_t size)
 {
 	static const char name[] = "\nunix_socket_directories\t";
-	char program[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	const char *program = PATH_JOIN(pg->bin_dir, "postgres");
+	char errmsg[ERRMSG_MAX];
 	const char *const argv[] = { program, "--describe-config", NULL };
 	const size_t output_size = (size_t)1024 * 1024;
 	char *output = malloc(output_size);
@@ -82,7 +85,6 @@ built_in_directories(const struct postgres *pg, char *value, size_t size)
 
 	value[0] = '\0';
 	if (output != NULL &&
-	    postgres_path(program, pg->bin_dir, "postgres", errmsg) == 0 &&
 	    child_run(argv, NULL, NULL, DESCRIBE_MS, output, output_size,
 		errmsg) == 0 &&
 	    (at = strstr(output, name)) != NULL) {
@@ -123,16 +125,15 @@ socket_directories(const struct postgres *pg, const char *ours, char *value,
 int
 postgres_open_way_in(const struct postgres *pg, char *errmsg)
 {
-	char ours[CONF_PATH_MAX], path[CONF_PATH_MAX], unwritten[ERRMSG_MAX];
+	const char *path = PATH_JOIN(pg->state_dir, WAY_IN_FILE);
+	char ours[CONF_PATH_MAX], unwritten[ERRMSG_MAX];
 	char value[DIRECTORIES_MAX + 2 * CONF_PATH_MAX];
 	struct text_buffer out = { 0 };
 
-	if (postgres_path(path, pg->state_dir, WAY_IN_FILE, errmsg) != 0)
-		return -1;
 	text_add(&out, "\n# Access for the agent and for other clients.\n");
 	postgres_put_setting(&out, "hba_file", pg->hba_file);
 	if (postgres_write_ident(pg, unwritten) >= 0 &&
-	    postgres_path(ours, pg->state_dir, "pg_ident.conf", unwritten) == 0)
+	    path_store(ours, pg->state_dir, "pg_ident.conf", unwritten) == 0)
 		postgres_put_setting(&out, "ident_file", ours);
 	if (make_directory(pg, ours)) {
 		socket_directories(pg, ours, value, sizeof(value));
@@ -145,12 +146,11 @@ int
 postgres_put_way_in(const struct postgres *pg, struct text_buffer *out,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX], *text;
+	char *text;
 	int result;
 
-	if (postgres_path(path, pg->state_dir, WAY_IN_FILE, errmsg) != 0)
-		return -1;
-	result = postgres_file_read(path, &text, errmsg);
+	result = file_load(PATH_JOIN(pg->state_dir, WAY_IN_FILE), &text,
+	    errmsg);
 	if (result == 0)
 		text_add(out, "%s", text);
 	free(text);
@@ -186,33 +186,24 @@ postgres_make_agent_role(const struct postgres *pg, bool wanted, char *errmsg)
 	return postgres_set_agent_login(pg, wanted, errmsg);
 }
 
-static int
-marker_path(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
-{
-	return postgres_path(path, pg->state_dir, "pg_hba.conf.own", errmsg);
-}
-
 bool
 postgres_has_agent_login(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX];
 
-	return marker_path(pg, path, errmsg) == 0 &&
-	    file_exists(path, errmsg) > 0;
+	return file_exists(PATH_JOIN(pg->state_dir, LET_IN_FILE), errmsg) > 0;
 }
 
 int
 postgres_set_agent_login(const struct postgres *pg, bool own, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
+	const char *path = PATH_JOIN(pg->state_dir, LET_IN_FILE);
 	int result;
 
-	if (marker_path(pg, path, errmsg) != 0)
-		return -1;
 	result = own ?
-	    postgres_file_write(path, "role " AGENT_ROLE " has been let in\n",
-		0600, NULL, errmsg) :
-	    postgres_file_remove(path, errmsg);
+	    file_replace(path, "role " AGENT_ROLE " has been let in\n", 0600,
+		errmsg) :
+	    file_remove(path, errmsg);
 	if (result == 0)
 		result = postgres_update_agent_hba(pg, errmsg);
 	if (result <= 0 || !postgres_is_running(pg, NULL))
@@ -253,13 +244,13 @@ postgres_connect_to(const struct postgres *pg, struct sql_target target,
 	PGconn *conn;
 	pid_t pid;
 
-	if (postgres_path(ours, pg->data_dir, "postmaster.pid", errmsg) == 0 &&
+	if (path_store(ours, pg->data_dir, "postmaster.pid", errmsg) == 0 &&
 	    access(ours, F_OK) != 0 && errno == ENOENT) {
 		fail(errmsg, "PostgreSQL is not running in \"%.300s\"",
 		    pg->data_dir);
 		return NULL;
 	}
-	if (postgres_path(ours, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ||
+	if (path_store(ours, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ||
 	    postgres_read_pidfile(pg, &pid, socket_dir, sizeof(socket_dir),
 		port, sizeof(port), errmsg) != 0)
 		return NULL;

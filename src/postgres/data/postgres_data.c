@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #include "core/archive_command.h"
-#include "host/postgres_file.h"
 #include "host/postgres_setting.h"
 #include "lib/child.h"
 #include "lib/directory.h"
@@ -46,7 +45,7 @@ run_initdb(const struct postgres *pg, const char *locale, char *errmsg)
 	    locale_option, "--auth-local=peer", "--auth-host=scram-sha-256",
 	    NULL };
 
-	if (postgres_path(program, pg->bin_dir, "initdb", errmsg) != 0)
+	if (path_store(program, pg->bin_dir, "initdb", errmsg) != 0)
 		return -1;
 	snprintf(locale_option, sizeof(locale_option), "--locale=%s", locale);
 	return child_run(argv, NULL, NULL, INITDB_TIMEOUT_MS, NULL, 0,
@@ -194,14 +193,13 @@ int
 postgres_write_rewind_conf(const struct postgres *pg,
     const char *restore_command, char *errmsg)
 {
-	char path[CONF_PATH_MAX], *command;
+	const char *path = PATH_JOIN(pg->state_dir, "rewind.conf");
+	char *command;
 	char here[2048];
 	struct text_buffer shell = { 0 }, out = { 0 };
 
-	if (postgres_path(path, pg->state_dir, "rewind.conf", errmsg) != 0)
-		return -1;
 	if (restore_command[0] == '\0')
-		return postgres_file_remove(path, errmsg);
+		return file_remove(path, errmsg);
 	if (archive_with_run_dir(restore_command, pg->run_dir, here,
 	    sizeof(here)))
 		restore_command = here;
@@ -260,8 +258,7 @@ aside_paths(const struct postgres *pg, const char *suffix,
     char path[PATH_MAX], char aside[CONF_PATH_MAX], char *errmsg)
 {
 	if (realpath(pg->data_dir, path) == NULL)
-		return fail(errmsg, "could not find directory \"%.300s\": %s",
-		    pg->data_dir, strerror(errno));
+		return file_fail(errmsg, "find directory", pg->data_dir);
 	if (strchr(suffix, '/') != NULL || suffix[0] == '\0' ||
 	    snprintf(aside, CONF_PATH_MAX, "%s.%s", path, suffix) >=
 	    CONF_PATH_MAX)
@@ -298,8 +295,7 @@ postgres_set_aside(const struct postgres *pg, const char *suffix,
 	if (file_move_directory(path, aside, errmsg) != 0)
 		return -1;
 	if (mkdir(path, 0700) == -1)
-		return fail(errmsg, "could not create directory "
-		    "\"%.300s\": %s", path, strerror(errno));
+		return file_fail(errmsg, "create directory", path);
 	/* The group that could read the old directory may read the new one. */
 	if (stat(aside, &st) == 0 && (st.st_mode & 0777) == 0750 &&
 	    chown(path, (uid_t)-1, st.st_gid) == 0)

@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "core/wal_end.h"
-#include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "postgres/wal_reader.h"
@@ -110,6 +109,8 @@ plant_one(const struct postgres *pg, uint32_t timeline, uint32_t current,
 	/* PostgreSQL removes xlogtemp.* at its next start. */
 	const char *temporary = PATH_JOIN(pg->data_dir,
 	    "pg_wal/xlogtemp.failoverd");
+	struct file_writing how = { .mode = file_mode_in(pg->data_dir),
+	    .inherit = true, .temporary = temporary };
 	char *text;
 	char lsn[LSN_TEXT_MAX];
 	size_t size, len;
@@ -124,8 +125,9 @@ plant_one(const struct postgres *pg, uint32_t timeline, uint32_t current,
 	    ancestors == NULL ? "" : ancestors,
 	    len > 0 && ancestors[len - 1] != '\n' ? "\n" : "", current,
 	    lsn_format(fork, lsn));
-	result = postgres_file_write(HISTORY_PATH(pg->data_dir, timeline), text,
-	    postgres_file_mode(pg->data_dir), temporary, errmsg);
+	how.bytes = text;
+	how.len = strlen(text);
+	result = file_write(HISTORY_PATH(pg->data_dir, timeline), &how, errmsg);
 	free(text);
 	return result;
 }

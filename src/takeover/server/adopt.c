@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
-#include "host/postgres_file.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/log.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_way_in.h"
@@ -58,13 +58,12 @@ out:
 int
 adopt_stop(const struct postgres *pg, monotime_t *stopped, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
 	struct adopt_cost cost;
 	pid_t pid;
 
-	if (postgres_path(path, pg->state_dir, UNDER_WAY, errmsg) != 0 ||
-	    postgres_note_alone(pg, errmsg) != 0 ||
-	    postgres_file_write(path, "", 0600, NULL, errmsg) != 0 ||
+	if (postgres_note_alone(pg, errmsg) != 0 ||
+	    file_replace(PATH_JOIN(pg->state_dir, UNDER_WAY), "", 0600,
+		errmsg) != 0 ||
 	    manager_lock_out(pg->data_dir, pg->state_dir, true, errmsg) != 0)
 		return -1;
 	if (!postgres_is_running(pg, &pid))
@@ -84,19 +83,13 @@ adopt_stop(const struct postgres *pg, monotime_t *stopped, char *errmsg)
 bool
 adopt_is_under_way(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
-	return postgres_path(path, pg->state_dir, UNDER_WAY, errmsg) == 0 &&
-	    access(path, F_OK) == 0;
+	return access(PATH_JOIN(pg->state_dir, UNDER_WAY), F_OK) == 0;
 }
 
 int
 adopt_keep(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-
-	return postgres_path(path, pg->state_dir, UNDER_WAY, errmsg) != 0 ?
-	    -1 : postgres_file_remove(path, errmsg);
+	return file_remove(PATH_JOIN(pg->state_dir, UNDER_WAY), errmsg);
 }
 
 int

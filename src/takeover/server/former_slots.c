@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "host/postgres_file.h"
+#include "lib/file.h"
 #include "lib/log.h"
 #include "postgres/postgres_conninfo.h"
 #include "postgres/postgres_way_in.h"
@@ -52,12 +52,10 @@ former_slot_is_managers(const json_t *dynamic, const char *name)
 int
 former_slots_note(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX], slot[SLOT_MAX];
+	char slot[SLOT_MAX];
 
 	postgres_user_value(pg, "primary_slot_name", "", slot, sizeof(slot));
-	return postgres_path(path, pg->state_dir, NOTE, errmsg) != 0 ?
-	    -1 :
-	    postgres_file_write(path, slot, 0600, NULL, errmsg);
+	return file_replace(PATH_JOIN(pg->state_dir, NOTE), slot, 0600, errmsg);
 }
 
 /*
@@ -88,12 +86,11 @@ run_remote(const struct postgres *pg, const char *address, const char *command,
 static void
 drop_own(const struct postgres *pg, const struct former_servers *servers)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], command[128],
-	    *slot = NULL;
+	const char *path = PATH_JOIN(pg->state_dir, NOTE);
+	char errmsg[ERRMSG_MAX], command[128], *slot = NULL;
 	uint32_t i;
 
-	if (postgres_path(path, pg->state_dir, NOTE, errmsg) != 0 ||
-	    postgres_file_read(path, &slot, errmsg) != 0)
+	if (file_load(path, &slot, errmsg) != 0)
 		return;
 	snprintf(command, sizeof(command), "DROP_REPLICATION_SLOT \"%.63s\"",
 	    slot);
@@ -112,7 +109,7 @@ drop_own(const struct postgres *pg, const struct former_servers *servers)
 			    slot, servers->addresses[i], errmsg);
 	}
 	free(slot);
-	(void)postgres_file_remove(path, errmsg);
+	(void)file_remove(path, errmsg);
 }
 
 static void

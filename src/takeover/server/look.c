@@ -20,7 +20,6 @@
 
 #include "core/typed.h"
 #include "host/package_unit.h"
-#include "host/postgres_file.h"
 #include "lib/file.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_overrides.h"
@@ -95,8 +94,6 @@ look_at_room(const char *path, unsigned long least_mb, struct findings *look)
 static void
 look_at_files(const struct postgres *pg, struct findings *look)
 {
-	char wal[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
 	look_at_writable(pg->config_file, look);
 	look_at_writable(pg->start_conf, look);
 	look_at_writable(pg->log_file, look);
@@ -106,8 +103,7 @@ look_at_files(const struct postgres *pg, struct findings *look)
 		    strerror(errno));
 	look_at_room(pg->state_dir, STATE_MIN_MB, look);
 	look_at_room(pg->data_dir, ROOM_MIN_MB, look);
-	if (postgres_path(wal, pg->data_dir, "pg_wal", errmsg) == 0)
-		look_at_room(wal, ROOM_MIN_MB, look);
+	look_at_room(PATH_JOIN(pg->data_dir, "pg_wal"), ROOM_MIN_MB, look);
 }
 
 /* ---- the port ---- */
@@ -188,7 +184,7 @@ static void
 look_at_state(const struct postgres *pg, bool standby, struct findings *look)
 {
 	char command[2 * CONF_PATH_MAX], hint[2 * CONF_PATH_MAX + 128];
-	char errmsg[ERRMSG_MAX], recovery[CONF_PATH_MAX];
+	char errmsg[ERRMSG_MAX];
 	struct postgres_control control;
 	bool running = postgres_is_running(pg, NULL);
 
@@ -204,9 +200,7 @@ look_at_state(const struct postgres *pg, bool standby, struct findings *look)
 		return;
 	if (postgres_is_standby_configured(pg) ||
 	    strstr(control.state, "recovery") != NULL ||
-	    (postgres_path(recovery, pg->data_dir, "recovery.signal", errmsg) ==
-		    0 &&
-		access(recovery, F_OK) == 0)) {
+	    access(PATH_JOIN(pg->data_dir, "recovery.signal"), F_OK) == 0) {
 		finding_fail(look,
 		    "Run this command on the primary instead. Then add this "
 		    "standby with \"failoverctl clone-standby HOST --adopt "
@@ -362,16 +356,9 @@ void
 look_at_new(const struct postgres *pg, struct findings *look)
 {
 	char quoted[CONF_PATH_MAX];
-	char dir[CONF_PATH_MAX], hint[2 * CONF_PATH_MAX];
-	struct stat st;
+	const char *dir = PATH_EXISTING(pg->data_dir);
+	char hint[2 * CONF_PATH_MAX];
 
-	snprintf(dir, sizeof(dir), "%s", pg->data_dir);
-	while (stat(dir, &st) != 0 && strcmp(dir, "/") != 0) {
-		char above[CONF_PATH_MAX];
-
-		file_directory_of(dir, above, sizeof(above));
-		memcpy(dir, above, sizeof(dir));
-	}
 	if (access(dir, W_OK | X_OK) != 0) {
 		snprintf(hint, sizeof(hint),
 		    "As root, run \"install -d -o postgres -g postgres -m 700 "

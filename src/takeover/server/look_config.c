@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #include "core/typed.h"
-#include "host/postgres_file.h"
 #include "host/postgres_value.h"
 #include "lib/file.h"
 #include "postgres/postgres_good.h"

@@ -27,10 +27,10 @@
 #include "core/typed.h"
 #include "host/launch.h"
 #include "host/layout.h"
-#include "host/postgres_file.h"
 #include "host/postgres_value.h"
 #include "lib/clock.h"
 #include "lib/conf.h"
+#include "lib/file.h"
 #include "net/control.h"
 #include "postgres/postgres.h"
 #include "takeover/manager_account.h"
@@ -679,10 +679,7 @@ check_options(struct init *init)
 static bool
 has_cluster(const char *data_dir)
 {
-	char path[CONF_PATH_MAX + 16];
-
-	snprintf(path, sizeof(path), "%s/PG_VERSION", data_dir);
-	return access(path, F_OK) == 0;
+	return access(PATH_JOIN(data_dir, "PG_VERSION"), F_OK) == 0;
 }
 
 static int
