@@ -13,6 +13,7 @@
 #include "consensus/coordinator.h"
 #include "core/reach.h"
 #include "core/shorten.h"
+#include "health/status_warn.h"
 #include "membership/link_ping.h"
 
 static void
@@ -50,22 +51,6 @@ coordinator_heard_ms(const struct outage_keeper *keeper)
 	return link != NULL ? link->last_frame.ns / 1000000 : 0;
 }
 
-static bool
-reaches_majority(const struct local *local)
-{
-	uint32_t voters = 0, reached = 0;
-
-	for (uint32_t i = 0; i < local->state.member_count; i++) {
-		const struct member *member = &local->state.members[i];
-
-		voters += member->voter;
-		reached += member->voter &&
-		    (member->id == local_self(local) ||
-			link_ping_reaches(local, member->name));
-	}
-	return reached >= quorum_majority(voters);
-}
-
 static void
 follow_majority(struct outage_keeper *keeper)
 {
@@ -73,7 +58,7 @@ follow_majority(struct outage_keeper *keeper)
 	const int64_t heard_ms = coordinator_heard_ms(keeper);
 
 	if (heard_ms == 0) {
-		if (!reaches_majority(local))
+		if (!status_has_majority(local))
 			keeper->majority.lacked = true;
 		return;
 	}

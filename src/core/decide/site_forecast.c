@@ -80,17 +80,6 @@ site_survivors_have_commits(const struct state *state,
 	return state->settings.durability != DURABILITY_ASYNC;
 }
 
-static bool
-survivors_meet_covers(const struct decide_input *input, const char *site)
-{
-	bool is_lost[MEMBERS_MAX];
-
-	for (uint32_t i = 0; i < input->state->member_count; i++)
-		is_lost[i] = !survives_with_data(input, site,
-		    &input->state->members[i]);
-	return site_survivors_have_commits(input->state, is_lost);
-}
-
 static void
 take_failover(const struct forecast *run, struct site_forecast *forecast)
 {
@@ -107,13 +96,18 @@ lose_primary(const struct decide_input *input, const char *site,
     const struct forecast_fault *fault, struct site_forecast *forecast,
     struct trace *trace)
 {
+	bool is_lost[MEMBERS_MAX] = { false };
 	struct forecast run;
 
 	forecast_run(input, fault, &run, trace);
 	if (run.incomplete && run.outcome != FORECAST_FAILOVER)
 		return;
 	find_least_lag(input, site, forecast);
-	forecast->loses_nothing = survivors_meet_covers(input, site);
+	for (uint32_t i = 0; i < input->state->member_count; i++)
+		is_lost[i] = !survives_with_data(input, site,
+		    &input->state->members[i]);
+	forecast->loses_nothing = site_survivors_have_commits(input->state,
+	    is_lost);
 	memcpy(forecast->reason, run.reason, sizeof(forecast->reason));
 	if (run.outcome == FORECAST_FAILOVER) {
 		take_failover(&run, forecast);

@@ -6,8 +6,6 @@
  */
 #include "core/forecast.h"
 
-#include <string.h>
-
 static bool
 is_failover(const struct reign *reign)
 {
@@ -43,55 +41,43 @@ act_ms(const struct state *state, const struct record *record)
 	    record_add_ms(record->promote_ms, record->commit_ms));
 }
 
-static void
-insert(uint32_t *sorted, uint32_t count, uint32_t value)
+static bool
+is_crash(const struct reign *reign)
 {
-	uint32_t i;
-
-	for (i = count; i > 0 && sorted[i - 1] > value; i--)
-		sorted[i] = sorted[i - 1];
-	sorted[i] = value;
+	return reign->opened && reign->record.cause == CAUSE_CRASH;
 }
 
 /* The lower one of an even number: it was measured, a mean was not. */
 static uint32_t
-median(const uint32_t *sorted, uint32_t count)
+median(const struct state *state, bool (*wanted)(const struct reign *),
+    bool of_detection, uint32_t *count)
 {
-	return count == 0 ? MS_UNKNOWN : sorted[(count - 1) / 2];
-}
+	uint32_t sorted[LEDGER_MAX], at;
 
-static uint32_t
-collect(const struct state *state, bool (*wanted)(const struct reign *),
-    uint32_t *sorted)
-{
-	uint32_t i, ms, count = 0;
+	*count = 0;
+	for (uint32_t i = 0; i < state->reign_count; i++) {
+		const struct record *record = &state->reigns[i].record;
+		const uint32_t ms = of_detection ? record->detect_ms :
+		    act_ms(state, record);
 
-	for (i = 0; i < state->reign_count; i++) {
-		if (!wanted(&state->reigns[i]))
+		if (!wanted(&state->reigns[i]) || ms == MS_UNKNOWN)
 			continue;
-		ms = act_ms(state, &state->reigns[i].record);
-		if (ms != MS_UNKNOWN)
-			insert(sorted, count++, ms);
+		for (at = (*count)++; at > 0 && sorted[at - 1] > ms; at--)
+			sorted[at] = sorted[at - 1];
+		sorted[at] = ms;
 	}
-	return count;
+	return *count == 0 ? MS_UNKNOWN : sorted[(*count - 1) / 2];
 }
 
 void
 forecast_measure(const struct state *state, struct forecast_times *times)
 {
-	uint32_t sorted[LEDGER_MAX], i, count = 0;
+	uint32_t crashes;
 
-	memset(times, 0, sizeof(*times));
-	times->failovers = collect(state, is_failover, sorted);
-	times->count = times->failovers;
+	times->notice_ms = median(state, is_crash, true, &crashes);
+	times->act_ms = median(state, is_failover, false, &times->count);
+	times->failovers = times->count;
 	if (times->count == 0)
-		times->count = collect(state, is_switchover, sorted);
-	times->act_ms = median(sorted, times->count);
-	for (i = 0; i < state->reign_count; i++)
-		if (is_failover(&state->reigns[i]) &&
-		    state->reigns[i].record.cause == CAUSE_CRASH &&
-		    state->reigns[i].record.detect_ms != MS_UNKNOWN)
-			insert(sorted, count++,
-			    state->reigns[i].record.detect_ms);
-	times->notice_ms = median(sorted, count);
+		times->act_ms = median(state, is_switchover, false,
+		    &times->count);
 }

@@ -286,7 +286,7 @@ static const char wraparound_sql[] =
     "  UNION ALL SELECT 'replication slot ' || slot_name,"
     "   greatest(age(xmin), age(catalog_xmin)) FROM pg_replication_slots"
     "  UNION ALL SELECT backend_type || ' with pid ' || pid,"
-    "   greatest(age(backend_xid), age(backend_xmin)) - 1"
+    "   greatest(age(backend_xid), age(backend_xmin))"
     "   FROM pg_stat_activity WHERE pid <> pg_backend_pid()"
     "    AND backend_type <> 'autovacuum worker') h (name, held)"
     "  WHERE held > 0 ORDER BY held DESC, name LIMIT 1)"

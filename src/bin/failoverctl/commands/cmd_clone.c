@@ -313,6 +313,19 @@ finish_witness(struct cli *cli, struct answer *answer)
 	return exit_status;
 }
 
+/* Only the running standby knows which indexes it sorts in another order. */
+static void
+name_differences(struct cli *cli)
+{
+	json_t *status = cli_settled_status(cli, NULL);
+	struct answer answer = { 0 };
+
+	if (json_is_null(json_object_get(status, "observed")))
+		(void)cli_call(cli, "config-differences", NULL, NULL, &answer);
+	answer_clear(&answer);
+	json_decref(status);
+}
+
 /* Takes args over. */
 static int
 call(struct cli *cli, const struct target *target, json_t *args,
@@ -333,16 +346,9 @@ call(struct cli *cli, const struct target *target, json_t *args,
 	if (answer->exit == EXIT_DONE &&
 	    strcmp(cli->command->name, "add-witness") == 0)
 		return finish_witness(cli, answer);
-	/* Only the running standby knows which indexes it sorts otherwise. */
-	if (answer->exit == EXIT_DONE && cli->wait && !cli_has(cli, "--dry-run") &&
-	    !cli_has(cli, "--observe")) {
-		struct answer differences = { 0 };
-
-		(void)cli_call(cli, "config-differences", NULL, NULL,
-		    &differences);
-		answer_clear(&differences);
-	}
-	return cli_finish_settled(cli, NULL, answer);
+	if (answer->exit == EXIT_DONE)
+		name_differences(cli);
+	return cli_finish(cli, answer);
 }
 
 /* A coordinator of before would pass over the option. */
