@@ -26,6 +26,8 @@ struct sql_target {
 	const char *replication; /* "true" or "database" */
 	/* NULL converts nothing: names of files and databases have no encoding. */
 	const char *encoding;
+	const char *name,
+	    *options; /* replace "failoverd" and those of the kind */
 	enum postgres_session kind;
 	unsigned major;	    /* the server's, or 0 if it is unknown */
 	int64_t connect_ms; /* 0 = the default */

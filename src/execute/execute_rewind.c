@@ -156,15 +156,13 @@ rewound(void *arg, const struct child_result *result)
 {
 	struct execute *ex = arg;
 	struct rejoin_part *part = ex->rejoin;
-	const char *said = strstr(result->error, "error: ");
 
 	clone_child_ended(ex);
 	part->rewind.running = false;
 	ex->busy = NULL;
-	said = said != NULL ? said + strlen("error: ") : result->error;
 	shorten_copy(part->rewind.error, sizeof(part->rewind.error),
 	    result->ok ? "" : part->clone.error[0] != '\0' ? part->clone.error :
-	    said);
+	    result->error);
 	if (result->exit_status > 0 && !reason_may_pass(part->rewind.error))
 		part->rewind.errors++;
 	part->rewind.short_of_room = strstr(part->rewind.error,

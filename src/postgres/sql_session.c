@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/shorten.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/reason.h"
@@ -34,8 +35,15 @@
 int
 sql_fail(const PGconn *conn, char *errmsg)
 {
-	if (conn != NULL)
-		reason_find(PQerrorMessage(conn), errmsg, ERRMSG_MAX);
+	struct reason reason = { 0 };
+	const char *message = PQerrorMessage(conn);
+
+	if (conn == NULL)
+		return -1;
+	reason_add(&reason, message);
+	/* Of libpq's own messages, the later ones follow from the first. */
+	shorten_line(errmsg, ERRMSG_MAX,
+	    reason.rank > REASON_PLAIN ? reason.text : message);
 	return -1;
 }
 
@@ -81,8 +89,10 @@ sql_start(const struct sql_target *target)
 		target->host, target->port, target->user, target->password,
 		target->passfile, target->replication,
 		target->encoding != NULL ? target->encoding : "SQL_ASCII",
-		options, if_local != NULL ? "failoverd" : NULL, if_local,
-		if_local, NULL };
+		target->options != NULL ? target->options : options,
+		target->name == NULL && if_local != NULL ? "failoverd" :
+							   target->name,
+		if_local, if_local, NULL };
 	PGconn *conn;
 
 	/* The agent knows the version, so its settings are the more complete. */

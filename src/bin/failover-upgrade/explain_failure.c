@@ -11,6 +11,7 @@
 
 #include "core/shorten.h"
 #include "lib/directory.h"
+#include "lib/reason.h"
 #include "upgrade_run.h"
 
 #define INSTALL_REMEDY                                                         \
@@ -35,7 +36,10 @@ append_words(char *message, const char *text, size_t most)
 	message[len] = '\0';
 }
 
-/* Appends the first of pg_upgrade's files that contains the word, from there. */
+/*
+ * Appends the first of pg_upgrade's files that contains the word, from there.
+ * With NULL, appends the reason in the first file that has an error.
+ */
 static bool
 append_file(const struct cluster_pair *pair, const char *pattern,
     const char *word, char *message)
@@ -46,7 +50,14 @@ append_file(const struct cluster_pair *pair, const char *pattern,
 
 	while (walk_next(&walk)) {
 		char *text = programs_read_log(walk.path);
-		const char *at = text != NULL ? strstr(text, word) : NULL;
+		const char *at = text != NULL && word != NULL ?
+		    strstr(text, word) :
+		    NULL;
+		struct reason reason = { 0 };
+
+		reason_add(&reason, word == NULL ? text : NULL);
+		if (reason.rank >= REASON_SESSION)
+			at = reason.text;
 
 		walk.result = at != NULL && at[0] != '\0';
 		if (walk.result)
@@ -88,8 +99,8 @@ failure_describe(struct upgrade_run *run, const struct cluster_pair *pair)
 	if (!append_file(pair, "log/pg_upgrade_dump_*.log", RESTORE_ERROR,
 		message) &&
 	    (strstr(log, "postmaster") == NULL ||
-		!append_file(pair, "log/pg_upgrade_server*.log",
-		    "FATAL:", message))) {
+		!append_file(pair, "log/pg_upgrade_server*.log", NULL,
+		    message))) {
 		append_words(message, after_last_step(log), 600);
 		if (!append_file(pair, "*.txt", "", message))
 			(void)append_file(pair, "log/*.log", "error:", message);

@@ -352,7 +352,8 @@ static int
 put_upstream(struct text_buffer *out, const struct postgres *pg,
     const struct postgres_owned *owned, char *errmsg)
 {
-	char conninfo[POSTGRES_CONNINFO_MAX + 64] = "", name[64], restore[2048];
+	char conninfo[POSTGRES_CONNINFO_MAX + 256] = "", name[64],
+					      restore[2048];
 
 	if (!archive_with_run_dir(owned->restore_command == NULL ?
 		    "" :
@@ -369,12 +370,17 @@ put_upstream(struct text_buffer *out, const struct postgres *pg,
 		return -1;
 	/*
 	 * Set wal_sender_timeout for this connection only, so that other
-	 * walsenders keep the user's value.
+	 * walsenders keep the user's value.  The session that copies logical
+	 * slots is an ordinary one, which gets the defaults of its role.
 	 */
 	if (conninfo[0] != '\0')
-		snprintf(conninfo + strlen(conninfo), 64,
-		    " options='-c wal_sender_timeout=%ds'",
-		    POSTGRES_SENDER_TIMEOUT_S);
+		snprintf(conninfo + strlen(conninfo), 256,
+		    " options='-c wal_sender_timeout=%ds%s'",
+		    POSTGRES_SENDER_TIMEOUT_S,
+		    syncs_logical_slots(pg) ?
+			" -c statement_timeout=0 -c transaction_timeout=0 -c "
+			"idle_session_timeout=0" :
+			"");
 	text_add(out, "\nrecovery_min_apply_delay = %" PRIu32 "\n",
 	    owned->apply_delay_ms);
 	if (owned->new_timeline)

@@ -333,20 +333,13 @@ on_poll(uv_poll_t *poll, int status, int events)
 		session_close(session);
 }
 
-/* libpq would write notices to stderr, past the log. */
-static void
-on_notice(void *arg, const char *message)
-{
-	(void)arg;
-	(void)message;
-}
-
-/* A client's own has no settings but those of the server. */
+/* A client's own has the settings of the server, except for timeouts. */
 static void
 put_options(const struct session *session, unsigned major,
     char options[SESSION_OPTIONS_MAX])
 {
-	options[0] = '\0';
+	snprintf(options, SESSION_OPTIONS_MAX, "-c statement_timeout=0%s",
+	    major >= 14 ? " -c idle_session_timeout=0" : "");
 	if (session->kind->synchronous_commit == NULL)
 		return;
 	postgres_session_options(major, SESSION_SUPERUSER, options);
@@ -361,25 +354,21 @@ open_now(struct session *session)
 	const struct session_way *way = session->way;
 	bool has_passfile = !way_is_own(way) && pg->agent_passfile[0] != '\0';
 	char options[SESSION_OPTIONS_MAX];
-	const char *keywords[] = { "host", "port", "user", "dbname",
-	    "application_name", "options", "client_encoding", "sslmode",
-	    "gssencmode", has_passfile ? "passfile" : "password", NULL };
-	const char *values[] = { way_socket(way), way->port,
-	    way_is_own(way) ? AGENT_ROLE : pg->superuser, way_database(way),
-	    session->kind->application_name, options, "SQL_ASCII", "disable",
-	    "disable", has_passfile ? pg->agent_passfile : NO_PASSWORD, NULL };
+	const struct sql_target target = { .host = way_socket(way),
+		.port = way->port, .database = way_database(way),
+		.user = way_is_own(way) ? AGENT_ROLE : pg->superuser,
+		.passfile = has_passfile ? pg->agent_passfile : NULL,
+		.password = has_passfile ? NULL : NO_PASSWORD,
+		.name = session->kind->application_name, .options = options };
 
 	session_close(session);
 	put_options(session, pg->major, options);
-	session->conn = PQconnectStartParams(keywords, values, 0);
+	session->conn = sql_start(&target);
 	session->state = SESSION_OPENING;
 	if (session->conn == NULL) {
 		fail(session, PROBE_SOCKET, "out of memory");
 		return;
 	}
-	PQsetNoticeProcessor(session->conn, on_notice, NULL);
-	/* The SQLSTATE in messages: what a server says has one. */
-	PQsetErrorVerbosity(session->conn, PQERRORS_VERBOSE);
 	if (PQstatus(session->conn) == CONNECTION_BAD)
 		opening_failed(session);
 	else if (poll_for(session, UV_WRITABLE) != 0)
