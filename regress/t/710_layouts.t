@@ -49,9 +49,9 @@ sub headers
 
 	return $found if $found;
 	system("cd $scratch && apt-get -qq download "
-	    . "postgresql-server-dev-$major >&2 && dpkg-deb -x ./*.deb .") == 0
+	    . "postgresql-server-dev-$major >&2 && dpkg-deb -x ./*.deb deb") == 0
 	    or die "could not get the headers of PostgreSQL $major\n";
-	return "$scratch$debian";
+	return "$scratch/deb$debian";
 }
 
 # Returns a use of a macro in the names of this version, or nothing.

@@ -13,7 +13,6 @@ end_of_life_json(uint32_t major)
 {
 	const time_t end = (time_t)end_of_life_s(major);
 	char date[16];
-	struct tm tm;
 
 	if (!end_of_life_is_near(major, clock_wall_us() / 1000000))
 		return json_null();

@@ -99,7 +99,6 @@ http_history(const struct state *state)
 		const struct reign *reign = &state->reigns[i];
 		time_t at = (time_t)(reign->record.begun_us / 1000000);
 		char time[40] = "";
-		struct tm tm;
 
 		if (!reign->opened || reign->begin_moved ||
 		    reign->timeline == reign[-1].timeline)

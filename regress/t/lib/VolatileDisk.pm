@@ -19,11 +19,13 @@ use constant {
 	MOUNT_OPTIONS => 'loop,commit=600,noauto_da_alloc',
 };
 
+sub new_image { return File::Temp->new(DIR => $ENV{FAILOVERD_TEST_DIR} // '/tmp') }
+
 # new(CLUSTER, DIRECTORY, MIB) mounts an empty file system for the cluster's user.
 sub new
 {
 	my ($class, $cluster, $path, $mib) = @_;
-	my $image = File::Temp->new(DIR => $ENV{FAILOVERD_TEST_DIR} // '/tmp');
+	my $image = new_image();
 	my $self = bless { cluster => $cluster, path => $path, image => $image }, $class;
 
 	$cluster->run_ok(60, qw(mkfs.ext4 -q -b 4096), "$image", "${mib}m");
@@ -53,6 +55,11 @@ sub lose_unsynced_writes
 	close $directory;
 	$cluster->wait_until(sub { ($cluster->run({}, 'umount', $path))[0] == 0 },
 	    60, "the last user of $path to exit") or die "$path is busy\n";
+	# The mount namespace of another test may still hold the stopped file system,
+	# and mounting the same image would only bring that one back.
+	my $image = new_image();
+	$cluster->run_ok(60, 'cp', '--sparse=always', "$self->{image}", "$image");
+	$self->{image} = $image;
 	$self->mount;
 }
 

@@ -170,7 +170,6 @@ static int
 plan_without_wal(struct plan_search *s)
 {
 	char text[64] = "";
-	struct tm tm;
 
 	clock_utc_text(text, sizeof(text), "%Y-%m-%d %H:%M:%S",
 	    s->time_us / SECOND_US);

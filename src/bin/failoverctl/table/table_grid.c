@@ -71,7 +71,6 @@ void
 table_stamp(const json_t *object, char *out, size_t size)
 {
 	const json_t *when = json_object_get(object, "time");
-	struct tm tm;
 	int64_t value;
 
 	if (!json_is_number(when)) {
