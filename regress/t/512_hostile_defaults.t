@@ -13,7 +13,10 @@ use Test::More;
 
 use BackupTest;
 
-my $t = BackupTest->new(nodes => 2)->up;
+my $t = BackupTest->new(nodes => 2);
+# A witness would have to be removed before the detach.
+$t->FailoverdTest::up;
+chown +(getpwnam $t->{user})[2, 3], $t->{scratch};
 my ($psql) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin/psql';
 my $primary = $t->node('n1');
 $t->{despite} = ['read_only'];
@@ -59,7 +62,7 @@ ok($t->wait_healthy, '... and streams');
 unlike(FailoverdTest::slurp($primary->state_dir . '/postgresql.log'),
     qr/\A\z|due to .* timeout/, 'no session has timed out');
 
-$t->done("$_ is removed", 'remove', $_, '--yes', '--force') for $standby, 'w1';
+is(($primary->ctl('remove', $standby, '--yes'))[0], 0, 'it is removed');
 my ($start) = join('', ($primary->ctl('detach', '--yes'))[1, 2]) =~
     /^HINT: To start PostgreSQL, run: (.*)$/m;
 $t->wait_until(sub { !$primary->pids('guard') }, 20, 'the guard to end');
