@@ -39,25 +39,89 @@ groups:
       - alert: Degraded
         expr: >
           max by (cluster, code, subject) (failoverd_finding{state="active",
-          severity="degraded", code!="paused"})
+          severity="degraded", code!~"paused|not_synchronous|disk|lagging"})
         for: 5m
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.cluster }}: degraded, {{ $labels.code }} of {{ $labels.subject }}"
-      - alert: DataAtRisk
+      - alert: NotSynchronous
         expr: >
           max by (cluster, code, subject) (failoverd_finding{state="active",
-          severity="warning",
-          code=~"disk|archive|archive_gap|archive_overdue|backup_failed|backup_late|backup_damaged|repository_.*|page_checksums"})
+          severity!="notice", code=~"not_synchronous"})
+        for: 5m
+        labels: { severity: page }
+        annotations: &finding
+          summary: "{{ $labels.cluster }}: {{ $labels.code }} of {{ $labels.subject }}"
+      - alert: DiskFills
+        expr: >
+          max by (cluster, code, subject) (failoverd_finding{state="active",
+          severity!="notice", code=~"disk"})
         for: 1m
         labels: { severity: page }
-        annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.code }} of {{ $labels.subject }}"
+        annotations: *finding
+      - alert: ArchiveStandsStill
+        expr: >
+          max by (cluster, code, subject) (failoverd_finding{state="active",
+          severity!="notice", code=~"archive|archive_overdue"})
+        for: 1m
+        labels: { severity: page }
+        annotations: *finding
+      - alert: ArchiveHasHole
+        expr: >
+          max by (cluster, code, subject) (failoverd_finding{state="active",
+          severity!="notice", code=~"archive_gap"})
+        for: 1m
+        labels: { severity: page }
+        annotations: *finding
+      - alert: BackupFails
+        expr: >
+          max by (cluster, code, subject) (failoverd_finding{state="active",
+          severity!="notice", code=~"backup_failed|backup_late|backup_damaged|repository_.*"})
+        for: 30m
+        labels: { severity: page }
+        annotations: *finding
+      - alert: CorruptPages
+        expr: >
+          max by (cluster, code, subject) (failoverd_finding{state="active",
+          severity!="notice", code=~"page_checksums"})
+        for: 1m
+        labels: { severity: page }
+        annotations: *finding
+      - alert: RestoreTestFails
+        expr: >
+          max by (cluster, code, subject) (failoverd_finding{state="active",
+          severity!="notice", code=~"backup_test_failed"})
+        for: 1m
+        labels: { severity: ticket }
+        annotations: *finding
+      - alert: StandbyLags
+        expr: >
+          max by (cluster, code, subject) (failoverd_finding{state="active",
+          severity!="notice", code=~"lagging"})
+        for: 5m
+        labels: { severity: ticket }
+        annotations: *finding
+      - alert: SlotHoldsWal
+        expr: >
+          max by (cluster, code, subject) (failoverd_finding{state="active",
+          severity!="notice", code=~"other_slots"})
+        for: 10m
+        labels: { severity: ticket }
+        annotations: *finding
+      - alert: CertificateEnds
+        expr: >
+          max by (cluster, code, subject) (failoverd_finding{state="active",
+          severity!="notice", code=~"certificate"})
+        for: 10m
+        labels: { severity: ticket }
+        annotations: *finding
       - alert: Warning
         expr: >
           max by (cluster, code, subject) (failoverd_finding{state="active",
           severity="warning",
-          code!~"disk|archive|archive_gap|archive_overdue|backup_failed|backup_late|backup_damaged|repository_.*|page_checksums"})
+          code!~"disk|archive|archive_gap|archive_overdue|page_checksums",
+          code!~"backup_failed|backup_late|backup_damaged|repository_.*",
+          code!~"backup_test_failed|lagging|other_slots|certificate"})
         for: 15m
         labels: { severity: ticket }
         annotations:

@@ -71,8 +71,18 @@ fires('... for a moment', 2, [], finding(qw(fsync degraded)));
 fires('... and silenced', 70, [], finding(qw(fsync degraded silenced)));
 fires('... with an older agent', 70, ['StaysDegraded'], failoverd_health => '1x300');
 fires('a rewind', 20, [], finding(qw(not_streaming degraded in_progress)));
-fires('a gap', 20, ['DataAtRisk'], finding(qw(archive_gap warning)));
-fires('a certificate', 20, ['Warning'], finding(qw(certificate warning)));
+fires($_->[1], 40, [ $_->[0] ], finding(@$_[ 1, 2 ])) for map { [split] }
+    'NotSynchronous not_synchronous degraded',
+    'DiskFills disk warning',
+    'ArchiveStandsStill archive warning',
+    'ArchiveHasHole archive_gap warning',
+    'BackupFails backup_failed warning',
+    'CorruptPages page_checksums warning',
+    'RestoreTestFails backup_test_failed warning',
+    'StandbyLags lagging degraded',
+    'SlotHoldsWal other_slots warning',
+    'CertificateEnds certificate warning',
+    'Warning last_copy warning';
 fires('a notice', 20, [], finding(qw(pending_restart notice)));
 fires('a short pause', 70, [], finding(qw(paused degraded)));
 fires('a long one', 250, ['Paused'], finding(qw(paused degraded)));
