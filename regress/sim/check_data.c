@@ -156,6 +156,22 @@ check_version_changes(const struct state *now)
 	}
 }
 
+/* A generation that has lost its state leaves a timeline that no agent knows. */
+static bool
+is_timeline_forgotten(void)
+{
+	for (uint32_t i = 0; sim.generation > 1 && i < sim.node_count; i++) {
+		const struct node *node = sim.nodes[i];
+
+		if (node->agent != NULL && node->pgdisk.exists &&
+		    wal_check_has_conflict(&node->agent->server) &&
+		    state_epoch_of_timeline(node->state,
+		    wal_get(node->pgdisk.flushed)->timeline) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* Only a node that was reverted may be said to have gone back. */
 static void
 check_no_false_alarm(const char *event)
@@ -165,7 +181,8 @@ check_no_false_alarm(const char *event)
 
 	/* A job also fails with these words on a node with late commits. */
 	if (strstr(event, "WAL conflicts") != NULL &&
-	    strncmp(event, "job ", 4) != 0 && !sim.conflict_expected)
+	    strncmp(event, "job ", 4) != 0 && !sim.conflict_expected &&
+	    !is_timeline_forgotten())
 		sim_fail("false alarm", "%s", event);
 	for (i = 0; i < sim.node_count; i++)
 		if (strstr(event, "older than it was") != NULL &&

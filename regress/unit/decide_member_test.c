@@ -266,6 +266,22 @@ test_nine(void)
 }
 
 static void
+test_two_leave(void)
+{
+	cluster_start(3);
+	set_setting("durability", DURABILITY_ASYNC);
+	sync_begin(0, 0, 0);
+	sync_done();
+	report_of(1)->sync_version = w.state.sync_version;
+	w.input.self = 1;
+	member_of(2)->leaving = member_of(3)->leaving = true;
+	pass_ms(6000);
+	say(1);
+	say(2);
+	ok(acts(DECIDE_DEMOTE_VOTER, 3), "of two that leave, the lost one is first");
+}
+
+static void
 test_removing(void)
 {
 	struct raft_config before;
@@ -728,6 +744,7 @@ main(void)
 	test_vote_follows();
 	test_nine();
 	test_removing();
+	test_two_leave();
 	test_last_voter_leaves();
 	test_transfer();
 	test_unheard();

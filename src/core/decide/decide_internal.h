@@ -98,6 +98,9 @@ struct voter_changes {
 	const struct member *add, *remove;
 };
 void	decide_place_voters(const struct facts *f, struct voter_changes *changes);
+/* Ranks who loses a vote first: silent voters, and the coordinator last. */
+unsigned decide_dispensability(const struct facts *f,
+    const struct member *member);
 
 /* ---- decide_watch.c ---- */
 /* Changes a copy of an observed cluster's state as adopting all nodes would. */

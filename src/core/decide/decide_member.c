@@ -109,7 +109,7 @@ spare_voter(const struct facts *f)
 	return best;
 }
 
-/* Who is to leave and votes; the coordinator itself only at last. */
+/* Who is to leave and votes.  One that answers may be needed for the others. */
 static const struct member *
 leaving_voter(const struct facts *f)
 {
@@ -119,7 +119,8 @@ leaving_voter(const struct facts *f)
 
 	for (i = 0; i < state->member_count; i++)
 		if (state->members[i].leaving && state->members[i].voter &&
-		    (found == NULL || found->id == f->in->self))
+		    (found == NULL || decide_dispensability(f, found) <
+		    decide_dispensability(f, &state->members[i])))
 			found = &state->members[i];
 	return found;
 }

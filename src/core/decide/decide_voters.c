@@ -164,9 +164,8 @@ is_chosen(const struct placement *p, const struct member *member)
 	return false;
 }
 
-/* Silent voters go first, and the coordinator goes last. */
-static unsigned
-dispensability(const struct facts *f, const struct member *member)
+unsigned
+decide_dispensability(const struct facts *f, const struct member *member)
 {
 	return member->id == f->in->self ? 0 : is_fresh(f, member) ? 1 : 2;
 }
@@ -187,8 +186,8 @@ decide_place_voters(const struct facts *f, struct voter_changes *changes)
 			changes->add = member;
 		if (!chosen && votes(f, member) &&
 		    (changes->remove == NULL ||
-			dispensability(f, member) >
-			    dispensability(f, changes->remove)))
+			decide_dispensability(f, member) >
+			    decide_dispensability(f, changes->remove)))
 			changes->remove = member;
 	}
 }
