@@ -165,7 +165,7 @@ struct state {
 	uint32_t event_count, event_first;
 	struct event events[EVENTS_MAX];
 	char last_decision[1024];	/* trace of the last seal or promotion */
-	struct state_sections sections;
+	struct state_sections sections;		/* stays last; see forecast_run.c */
 };
 
 /* Returns an event of the ring; number 0 is the oldest. */

@@ -290,7 +290,7 @@ consensus_propose(struct node *node, const struct command *command,
 	struct buf buf;
 
 	buf_init(&buf, data, sizeof(data));
-	command_encode_at(command, node->state->level, &buf);
+	command_encode(command, &buf);
 	if (buf.failed)
 		sim_fail("state", "a %s does not fit in an entry",
 		    command_name(command->type));

@@ -1,4 +1,4 @@
-# 466: input that is large but ordinary: many pooled databases and tablespaces,
+# 467: input that is large but ordinary: many pooled databases and tablespaces,
 # a long archive_command, and more events than the replicated state holds.
 #
 # Group: operations
@@ -17,7 +17,7 @@ use FailoverdTest qw(slurp);
 
 my $t = CloneTest->new(nodes => 1, settings => { pause_wait => '60s' });
 my $dir = own_directory($t->scratch('pgbouncer'));
-my @pools = ('"with-quotes"', map { "tenant$_" } 2 .. 300);
+my @pools = ("'with blank'", map { "tenant$_" } 2 .. 300);
 
 sub own_directory
 {
@@ -71,6 +71,10 @@ $t->{conf} = {
 };
 $t->up;
 my ($n1, $n2) = ($t->node('n1'), $t->bare_host('n2'));
+$n1->psql('ALTER SYSTEM SET archive_mode = on') // die;
+$n1->stop;
+$n1->start;
+$t->wait_healthy or die "n1 is not back\n";
 
 my @mappings;
 for my $name (map { "space$_" } 1 .. 20) {

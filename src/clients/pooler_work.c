@@ -36,7 +36,7 @@
 /* An entry of pgbouncer_databases. */
 struct database {
 	char name[CONF_POOL_NAME_MAX + 1];
-	const char *quote; /* what stands around the name */
+	char quote[2]; /* what stands around the name */
 	/* options after the name, such as " pool_size=20" */
 	char rest[CONF_LIST_MAX];
 };
@@ -69,13 +69,14 @@ static bool
 next_database(const char **list, struct database *database)
 {
 	const char *at = *list + strspn(*list, ", \t");
-	const bool quoted = *at == '"';
-	const size_t len = strcspn(at + quoted, quoted ? ",\"" : ", \t");
+	const bool quoted = *at == '"' || *at == '\'';
+	const size_t len = strcspn(at + quoted, quoted ? ",\"'" : ", \t");
 	const char *rest = at + quoted + len;
 
-	rest += *rest == '"';
+	rest += quoted && *rest == *at;
 	*list = rest + strcspn(rest, ",");
-	database->quote = quoted ? "\"" : "";
+	snprintf(database->quote, sizeof(database->quote), "%.*s", (int)quoted,
+	    at);
 	snprintf(database->name, sizeof(database->name), "%.*s", (int)len,
 	    at + quoted);
 	snprintf(database->rest, sizeof(database->rest), "%.*s",

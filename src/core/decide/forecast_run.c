@@ -36,7 +36,10 @@ forecast_copy_cluster(const struct decide_input *input,
 	struct forecast_scratch *scratch = input->scratch;
 
 	assert(scratch != NULL);
-	scratch->state = *input->state;
+	/* The sections come last, and are nearly empty. */
+	memmove(&scratch->state, input->state,
+	    offsetof(struct state, sections.bytes) +
+		input->state->sections.len);
 	scratch->view = *input->view;
 	*cluster = (struct imagined){ .in = *input,
 		.state = &scratch->state,

@@ -176,8 +176,8 @@ read_certificate(const char *path, char *errmsg)
 	begin = strstr(text, "-----BEGIN CERTIFICATE-----");
 	if (begin != NULL && strlen(begin) < PEM_MAX - 1)
 		return memmove(text, begin, strlen(begin) + 1);
-	fail(errmsg, "file \"%.300s\" is not a certificate in PEM format",
-	    path);
+	fail(errmsg, "file \"%.300s\" %s", path, begin != NULL ?
+	    "is longer than 8 kB" : "is not a certificate in PEM format");
 	free(text);
 	return NULL;
 }
