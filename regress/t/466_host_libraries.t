@@ -30,7 +30,8 @@ subtest 'collations' => sub {
 
 	my $n2 = $t->bare_host('n2');
 
-	like(said('clone-standby', $n2->ssh_target, '--name', 'n2', $n2->place),
+	like(said('clone-standby', $n2->ssh_target, '--name', 'n2', $n2->place,
+	    '--data-dir', $n2->data_dir),
 	    qr/^0 .*WARNING: n2: [^.]*$index/, '... and a clone');
 	$t->wait_healthy or die "not healthy\n";
 	$t->wait_finding('collation', 'n2');
