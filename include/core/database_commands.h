@@ -64,6 +64,7 @@ enum database_remedy {
 
 struct database_advice {
 	enum database_remedy remedy;
+	bool no_rollback; /* the member that stayed behind is of no use */
 	const struct member *member;
 	char text[DATABASE_TEXT_MAX];
 	/* A refusal of this command names the one that has to come first. */

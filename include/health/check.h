@@ -32,6 +32,7 @@ struct check_finding {
 	enum check_level level;
 	char text[TEXT_MAX_LEN + 1];	/* the fact */
 	char fix[CHECK_FIX_MAX + 1];	/* what to do; "" when it passed */
+	char topic[16];			/* part of its subject, or "" */
 };
 
 /* Settings of PostgreSQL that are looked at, as pg_settings shows them. */
@@ -140,6 +141,7 @@ struct check_facts {
 	unsigned other_count;
 	struct check_other others[CHECK_SLOTS_MAX];
 	struct xmin_holders xmin_holders;
+	char xmin_error[TEXT_MAX_LEN + 1];	/* of clearing a slot's */
 	bool sends_feedback;		/* a standby with hot_standby_feedback */
 	struct check_remark slot_lost;	/* slot, wal_status */
 	char slot_member[NAME_MAX_LEN + 1];	/* whose that slot is */
@@ -166,6 +168,7 @@ struct check_facts {
 	uint32_t unarchived;		/* files that are to be archived ... */
 	char unarchived_first[64];	/* ... and the next of them ... */
 	int64_t unarchived_ms;		/* ... for so long, as it was seen */
+	char logged_error[ARCHIVE_ERROR_MAX + 1];	/* of the archiver */
 	char start_conf[CONF_PATH_MAX];	/* "" = not a Debian cluster */
 	char start_word[32];
 	char restore_command[SETTING_LINE_MAX + 1];	/* the cluster's */
@@ -197,7 +200,7 @@ struct check_member {
 					 * PostgreSQL does not answer ... */
 	char port_answer[32];		/* ... but does this */
 	/* to compare with */
-	char our_version[32];
+	char our_name[NAME_MAX_LEN + 1], our_version[32];
 	uint32_t primary_version;	/* 0 = unknown */
 	uint32_t primary_limits[CHECK_LIMIT_COUNT];
 	bool primary_known;

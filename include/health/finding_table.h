@@ -115,8 +115,9 @@ enum finding_judge {
 	    "a backup has found corrupt pages") \
 	X(BACKUP_SITE, "backup_site", NODE, WARNING, "", \
 	    "all backups are in one site") \
-	X(ARCHIVE_TIMEOUT, "archive_timeout", NODE, WARNING, "", \
-	    "archive_timeout delays commits that wait for another site") \
+	X(ARCHIVE_TIMEOUT, "archive_timeout", NODE, NOTICE, "", \
+	    "archive_timeout delays commits that wait for another site; " \
+	    "only check shows this") \
 	X(WRAPAROUND, "wraparound", REPORT, CRITICAL, "", \
 	    "half of the transaction IDs or multixacts are used; the check " \
 	    "fails when none are left") \
@@ -210,6 +211,8 @@ enum finding_judge {
 	X(config_unapplied, WARNING, "config diff", \
 	    "the node cannot apply the cluster's configuration") \
 	X(stayed_behind, WARNING, "", "a node stays on another major version") \
+	X(no_rollback, WARNING, "", \
+	    "the node that stayed behind is lost, or cannot start") \
 	X(alarm_unsent, WARNING, "alarm test", "the alarm hook has failed") \
 	X(haproxy, WARNING, "haproxy", "an HAProxy does not know the node") \
 	X(virtual_ip_service, DEGRADED, "", "failover-ip is missing or fails") \

@@ -44,6 +44,12 @@ void reason_add(struct reason *reason, const char *output);
 const char *reason_find(const char *output, char *text, size_t size);
 
 /*
+ * Like reason_find(), for the last failure of archive_command in a server's log.
+ * The reason is "" if the log has none, or is not in English.
+ */
+const char *reason_of_archiver(const char *log, char *text, size_t size);
+
+/*
  * Returns true for a server that is away or busy, or a full disk.  libpq has no
  * codes for failed connections, so the words must tell.
  */

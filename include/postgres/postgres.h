@@ -326,6 +326,9 @@ int	postgres_note_start(const struct postgres *pg, int64_t *log_from,
  */
 int	postgres_judge_end(const struct postgres *pg, int64_t log_from,
 	    bool *data, char *words, size_t size, char *errmsg);
+/* Stores why archive_command last failed according to the log, or "".  [worker] */
+void	postgres_archiver_reason(const struct postgres *pg, char *text,
+	    size_t size);
 
 /*
  * postmaster.pid: host and port of the running server, for libpq; both "" while

@@ -99,6 +99,8 @@ my $primary = $t->node($status->{primary});
 defined $t->psql('primary', 'UPDATE kept SET n = 1') or
     die "$t->{psql_error}\n";
 my @sessions = fill($primary);
+ok($t->wait_finding('connections_full'), 'status says that clients are refused');
+$t->{despite} = ['connections_full'];
 
 sub is_back
 {

@@ -76,6 +76,7 @@ $t->survives('the data disk of a standby is full' => sub {
 	my ($standby) = $t->standbys($before);
 	my $writes = 0;
 
+	local $t->{despite} = ['disk'];
 	$standby->fill_disk('data');
 	# More would fill the other disks before the standby is missed.
 	ok($t->wait_until(sub {
@@ -217,6 +218,7 @@ $t->survives('the state disk of the primary is full' => sub {
 	my $node = $t->node($before->{primary});
 	my ($standby) = $t->standbys($before);
 
+	local $t->{despite} = ['disk'];
 	$node->fill_disk('state');
 	$standby->kill9('host');
 	ok($t->wait_until(sub { my $s = $t->status;

@@ -123,4 +123,16 @@ sql($n2, q{SELECT pg_drop_replication_slot('tool')});
 has_slots($primary, '', 'dropped on the primary, it goes everywhere');
 has_slots($n3, 'own', '... and what somebody made on a standby stays');
 
+# --- A command that failoverd does not run --------------------------------------
+
+is(($t->ctl('config', 'unset', 'archive_command'))[0], 0,
+    'the cluster has no command');
+sql($n2, $_) for q{ALTER SYSTEM SET archive_command = 'cp %p /absent/%f'},
+    'SELECT pg_reload_conf()';
+$t->wait_until(sub { (sql($n2, 'SHOW archive_command') // '') =~ /absent/ }, 60,
+    'the reload') or die "no reload\n";
+sql($n2, $_) for 'SELECT txid_current()', 'SELECT pg_switch_wal()';
+warned(qr{^$n2: archive_command fails.*cp: cannot create .*/absent/},
+    "status has the reason from PostgreSQL's log");
+
 done_testing;

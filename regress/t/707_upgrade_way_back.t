@@ -54,6 +54,7 @@ step('refusals', sub {
 	edit_kept('$d');
 	rename "$kept/pg_xact", "$kept/away" or die "rename: $!\n";
 	ok(warns(text => qr/no rollback is possible.*pg_xact/), 'status notices missing files');
+	ok(warns(code => qr/^no_rollback$/), '... as another finding, which raises an alarm');
 	$t->refused('without them', qr/n3 cannot start/, @rollback);
 	rename "$kept/away", "$kept/pg_xact" or die "rename: $!\n";
 	ok(warns(text => qr/as the way back/), '... and their return');

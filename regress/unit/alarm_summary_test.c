@@ -42,6 +42,24 @@ news(json_t *announced, json_t *current)
 	return (int)count;
 }
 
+static void
+test_similar_texts(void)
+{
+	json_t *old = finding(NULL, NULL,
+	    "no automatic failover if site west: 1");
+	json_t *last = json_pack("{s:[o]}", "warnings", old);
+	json_t *status = json_pack("{s:[oo]}", "warnings",
+	    finding("site_needed", "east",
+		"no automatic failover if site east"),
+	    finding("site_needed", "west",
+		"no automatic failover if site west"));
+
+	alarm_summary_add_codes(last, status);
+	is_text(json_string_value(json_object_get(old, "subject")), "west",
+	    "old warnings that begin alike are told apart");
+	json_decref(json_pack("[oo]", last, status));
+}
+
 int
 main(void)
 {
@@ -84,5 +102,6 @@ main(void)
 	    with("degrades", finding("agent", "n3", "a")));
 	ok(!alarm_summary_is_silenced(status), "... unless it has another");
 	json_decref(status);
+	test_similar_texts();
 	return done_testing();
 }

@@ -635,6 +635,13 @@ test_archive(void)
 	facts.archive_command[0] = '\0';
 	set(SETTING_archive_command, "push %p");
 	archived(CHECK_WARN, "not cluster-wide", "config set");
+	is_text(findings[CHECK_ARCHIVE].topic, "setup", "... as its own subject");
+	strcpy(facts.logged_error, "push: not found");
+	archived(CHECK_WARN, "not cluster-wide", "config set");
+	facts.unarchived_ms = 45000;
+	archived(CHECK_WARN, "last error: push: not found", "");
+	is_text(findings[CHECK_ARCHIVE].topic, "", "... so a failure is news");
+	facts.unarchived_ms = 0;
 	set(SETTING_archive_command, "/bin/true");
 	archived(CHECK_PASS, "", "");
 }
@@ -730,8 +737,8 @@ test_members(void)
 	    "primary, which runs version 15", "clone");
 	good_member();
 	strcpy(member.agent_version, "0.9");
-	judged(CHECK_VERSION, CHECK_WARN, "failoverd 0.9, but the node that "
-	    "ran this check has 1.0",
+	strcpy(member.our_name, "n1");
+	judged(CHECK_VERSION, CHECK_WARN, "failoverd 0.9, but n1 has 1.0",
 	    "same version");
 	good_member();
 	member.limits[0] = 50;
@@ -782,7 +789,8 @@ test_vacuum(void)
 	vacuum_says("the logical replication slot orders has held back VACUUM "
 	    "of the system catalogs", "slot's consumer");
 	node_with_holder("failoverd_n2", "p f 700 0 750")->kept = true;
-	vacuum_says("slot failoverd_n2", "could not clear");
+	strcpy(facts.xmin_error, "no walsender");
+	vacuum_says("slot failoverd_n2", "xmin: no walsender");
 	node_with_holder("report", "p f 700 0 750");
 	vacuum_says("the inactive physical replication slot report",
 	    "pg_drop_replication_slot('report')");

@@ -41,7 +41,8 @@ main(void)
 {
 	cluster_start(3);
 	for (enum check_id id = 0; id < CHECK_COUNT; id++)
-		if (finding_rows[id].judge != JUDGE_REPORT)
+		if (finding_rows[id].judge != JUDGE_REPORT &&
+		    id != CHECK_ARCHIVE_TIMEOUT)
 			is_int(after(2, id, "fail"), CHECK_FAIL,
 			    check_name(id));
 	is_int(after(1, CHECK_WAL_KEPT, "warn"), CHECK_WARN,
@@ -56,5 +57,10 @@ main(void)
 	    "... or has just come back");
 	is_int(after(2, CHECK_PORTS, "fail"), CHECK_FAIL,
 	    "... unless they stay closed");
+	fall_silent(3, 60000);
+	is_int(after(1, CHECK_PORTS, "fail"), CHECK_FAIL,
+	    "the loss of a node gives no all-clear");
+	is_int(after(1, CHECK_ARCHIVE_TIMEOUT, "warn"), CHECK_NONE,
+	    "the archive_timeout that backups need is no warning");
 	return done_testing();
 }

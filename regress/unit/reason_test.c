@@ -75,6 +75,18 @@ static const struct {
 	    "startup process (PID 2) was terminated by signal 11" },
 };
 
+#define FAILED                                                                 \
+	"[7] LOG:  archive command failed with exit code 1\n"                  \
+	"[7] DETAIL:  The failed archive command was: KEY=secret push\n"
+
+static void
+archiver_says(const char *log, const char *reason, const char *name)
+{
+	char text[ERRMSG_MAX];
+
+	is_text(reason_of_archiver(log, text, sizeof(text)), reason, name);
+}
+
 int
 main(void)
 {
@@ -83,5 +95,22 @@ main(void)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		is_text(reason_find(cases[i].output, text, sizeof(text)),
 		    cases[i].reason, cases[i].name);
+	archiver_says("cp: old\n" FAILED
+		      "cp: new\n[8] ERROR:  no table\n"
+		      "[8] STATEMENT:  SELECT\n\tprivate\n" FAILED "later\n",
+	    "cp: new",
+	    "the last failure of archive_command, among other sessions");
+	archiver_says("cp: of a restore\n[1] LOG:  ready\n" FAILED,
+	    "archive command failed with exit code 1", "a silent command");
+	archiver_says(
+	    "P00  ERROR: [103]: no repository:\n       repo1: gone\n"
+	    "P00   INFO: aborted\n" FAILED,
+	    "no repository: repo1: gone", "pgBackRest as the command");
+	archiver_says(
+	    "sh: 1: push: not found\n"
+	    "FATAL:  XX000: archive command failed with exit code 127\n",
+	    "sh: 1: push: not found", "a command that ends the archiver");
+	archiver_says("x\nLOG:  statement: archive command failed\n", "",
+	    "no failure");
 	return done_testing();
 }

@@ -112,12 +112,15 @@ pooler_job_done(uv_work_t *req, int status)
 static void
 note_findings(const struct pooler *pooler, const struct pooler_work *work)
 {
+	const bool has_reason = pooler->error[0] != '\0' &&
+	    strcmp(pooler->error, work->misdirected) != 0;
 	char fix[CHECK_FIX_MAX + 1];
 
 	shorten_format(fix, sizeof(fix), "Make sure that PgBouncer's "
-	    "configuration has no errors and contains \"%%include %s\". See "
-	    "the PgBouncer log and the agent's log. The agent keeps retrying.",
-	    work->ini);
+	    "configuration has no errors and contains \"%%include %s\". The "
+	    "agent keeps retrying; %s%s.", work->ini, has_reason ?
+	    "last error: " : "see the PgBouncer log", has_reason ?
+	    pooler->error : "");
 	if (pooler->misdirected > 1 && pooler->pointed_epoch == 0)
 		check_note(pooler->checker, CHECK_PGBOUNCER, CHECK_FAIL, fix,
 		    "%s", work->misdirected);

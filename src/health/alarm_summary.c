@@ -33,21 +33,39 @@ key_of(const json_t *warning)
 	    crc32c_of(subject, strlen(subject));
 }
 
+/* Returns the warning whose text has the longest beginning in common with old. */
+static json_t *
+find_most_alike(const json_t *warnings, const json_t *old)
+{
+	const char *text = json_text(old, "text");
+	json_t *warning, *best = NULL;
+	size_t i, least = SAME_TEXT_LEN;
+
+	json_array_foreach(warnings, i, warning) {
+		const char *other = json_text(warning, "text");
+
+		if (strcmp(json_text(old, "node"),
+			json_text(warning, "node")) != 0)
+			continue;
+		if (strcmp(text, other) == 0)
+			return warning;
+		for (; strncmp(text, other, least) == 0; least++)
+			best = warning;
+	}
+	return best;
+}
+
 void
 alarm_summary_add_codes(json_t *summary, const json_t *status)
 {
-	json_t *old, *warning;
-	size_t i, j;
+	json_t *old;
+	size_t i;
 
 	json_array_foreach(json_object_get(summary, "warnings"), i, old)
-		json_array_foreach(json_object_get(status, "warnings"), j,
-		    warning)
-			if (json_object_get(old, "code") == NULL &&
-			    strcmp(json_text(old, "node"),
-				json_text(warning, "node")) == 0 &&
-			    strncmp(json_text(old, "text"),
-				json_text(warning, "text"), SAME_TEXT_LEN) == 0)
-				json_object_update_missing(old, warning);
+		if (json_object_get(old, "code") == NULL)
+			json_object_update_missing(old,
+			    find_most_alike(json_object_get(status, "warnings"),
+				old));
 }
 
 bool

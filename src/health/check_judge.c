@@ -417,8 +417,8 @@ judge_other_slots(const struct check_facts *f, struct check_finding *finding)
 
 /* Names a holder of xmin, and says how to release it. */
 static void
-describe_holder(const struct xmin_holder *holder, char name[128],
-    char fix[CHECK_FIX_MAX + 1])
+describe_holder(const struct xmin_holder *holder, const char *error,
+    char name[128], char fix[CHECK_FIX_MAX + 1])
 {
 	const size_t size = CHECK_FIX_MAX + 1;
 
@@ -448,7 +448,7 @@ describe_holder(const struct xmin_holder *holder, char name[128],
 		    "slot, or turn hot_standby_feedback off there.");
 	else if (holder->kept)
 		snprintf(fix, size, "failoverd could not clear the slot's "
-		    "xmin; see the log of this node's agent for the reason.");
+		    "xmin%s%s", error[0] != '\0' ? ": " : " yet.", error);
 	else
 		snprintf(fix, size, "Start its consumer; if that is gone for "
 		    "good, on this node: SELECT "
@@ -465,11 +465,20 @@ judge_vacuum(const struct check_facts *f, struct check_finding *finding)
 	pass(finding, "replication does not hold back VACUUM");
 	if (holder == NULL || (!f->is_primary && !f->sends_feedback))
 		return;
-	describe_holder(holder, name, fix);
+	describe_holder(holder, f->xmin_error, name, fix);
 	say(finding, CHECK_WARN, fix, "%s has held back VACUUM%s for %lld min "
 	    "(xmin age: %u transactions)", name,
 	    holder->xmin == 0 ? " of the system catalogs" : "",
 	    (long long)(holder->held_ms / 60000), xmin_holder_age(holder));
+}
+
+/* This may stand for months, and must not hide a failure from the alarms. */
+static void
+say_of_setup(struct check_finding *finding, const char *fix, const char *text)
+{
+	if (finding->level < CHECK_WARN)
+		memcpy(finding->topic, "setup", sizeof("setup"));
+	say(finding, CHECK_WARN, fix, "%s", text);
 }
 
 /* The archiver ends with some errors without a word in pg_stat_archiver. */
@@ -478,12 +487,14 @@ judge_archiver(const struct check_facts *f, struct check_finding *finding)
 {
 	static const char fix[] = "See the PostgreSQL log for the output of "
 	    "archive_command.";
+	const char *error = f->archive_error[0] == '\0' &&
+	    f->archiver.name[0] != '\0' ? f->logged_error : f->archive_error;
 
 	if (!f->is_primary && !is_set_to(f, SETTING_archive_mode, "always"))
 		return;
-	if (f->archive_error[0] != '\0')
+	if (error[0] != '\0')
 		say(finding, CHECK_WARN, fix, "archive_command fails, and "
-		    "WAL will pile up until it works: %s", f->archive_error);
+		    "WAL will pile up until it works: %s", error);
 	else if (f->archiver.name[0] != '\0')
 		say(finding, CHECK_WARN, fix, "segment %s could not be "
 		    "archived: WAL will pile up until archiving works",
@@ -491,11 +502,12 @@ judge_archiver(const struct check_facts *f, struct check_finding *finding)
 	else if (f->unarchived_ms >= ARCHIVE_STILL_MS)
 		say(finding, CHECK_WARN, fix, "archiving is stalled: %s has "
 		    "been waiting for %lld s, and %u files are not archived "
-		    "yet",
+		    "yet%s%s",
 		    f->unarchived_first, (long long)f->unarchived_ms / 1000,
-		    f->unarchived);
+		    f->unarchived, f->logged_error[0] != '\0' ?
+		    "; last error: " : "", f->logged_error);
 	else if (f->archive_refuses)
-		say(finding, CHECK_WARN, "Make archive_command succeed if an "
+		say_of_setup(finding, "Make archive_command succeed if an "
 		    "identical file is already archived, as "
 		    "\"failoverd-archive -d\" does.",
 		    "archive_command fails for a file that is "
@@ -536,7 +548,7 @@ judge_archive(const struct check_facts *f, struct check_finding *finding)
 	if (f->is_primary && f->other_data_members > 0 &&
 	    f->archive_command[0] == '\0' &&
 	    strchr(f->setting[SETTING_archive_command], '%') != NULL)
-		say(finding, CHECK_WARN, "failoverctl config set "
+		say_of_setup(finding, "failoverctl config set "
 		    "archive_command='...'", "archive_command is set on this "
 		    "node only, not cluster-wide: a failover may leave a gap "
 		    "in the WAL archive");
@@ -969,10 +981,10 @@ judge_clock(const struct check_member *m, struct check_finding *finding)
 		    "Synchronize the clocks: run \"timedatectl set-ntp true\" "
 		    "on both hosts, or use chrony.",
 		    "this node's clock is %lld.%lld s %s "
-		    "the clock of the node that ran this check",
+		    "the clock of %s",
 		    (long long)(off / 1000000),
 		    (long long)(off / 100000 % 10), m->offset_us < 0 ?
-		    "behind" : "ahead of");
+		    "behind" : "ahead of", m->our_name);
 }
 
 static void
@@ -1003,9 +1015,8 @@ judge_version(const struct check_member *m, struct check_finding *finding)
 		say(finding, CHECK_WARN, "Install the same version of "
 		    "failoverd on every host, then run \"failoverctl "
 		    "agent-restart --rolling\".",
-		    "this node runs failoverd %s, but the node "
-		    "that ran this check has %s", m->agent_version,
-		    m->our_version);
+		    "this node runs failoverd %s, but %s has %s",
+		    m->agent_version, m->our_name, m->our_version);
 }
 
 static void

@@ -15,6 +15,7 @@
 #include "checker.h"
 #include "configuration/drift.h"
 #include "core/backup_outcome.h"
+#include "core/shorten.h"
 #include "core/texts.h"
 #include "health/check_backups.h"
 #include "health/other_slots.h"
@@ -31,6 +32,9 @@ finding_json(unsigned id, const struct check_finding *finding)
 
 	if (finding->fix[0] != '\0')
 		json_object_set_new(object, "fix", control_text(finding->fix));
+	if (finding->topic[0] != '\0')
+		json_object_set_new(object, "topic",
+		    json_string(finding->topic));
 	return object;
 }
 
@@ -141,6 +145,7 @@ check_answer(struct checker *checker, const struct check_facts *facts,
     int64_t received_us)
 {
 	struct check_finding findings[CHECK_COUNT];
+	struct check_finding *server = &findings[CHECK_SERVER];
 	const struct state *state = &checker->local->state;
 	const struct member *self = state_member(state,
 	    local_self(checker->local));
@@ -150,6 +155,10 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 	checker->calls->report(checker->calls->arg, &report);
 	memset(findings, 0, sizeof(findings));
 	check_judge(facts, findings);
+	if (server->level == CHECK_FAIL && report.message[0] != '\0')
+		shorten_format(server->text, sizeof(server->text),
+		    "PostgreSQL does not answer (%.80s): %s",
+		    facts->server_error, report.message);
 	if (self != NULL)
 		check_judge_report(state, self, &report, findings);
 	note_differences(checker, facts, &report.more);
@@ -448,6 +457,7 @@ fill_member(struct member_check *asked, const struct local *local,
 	m->has_data = member->has_data;
 	asked->kept = member->kept;
 	m->is_primary = reign != NULL && reign->primary_id == member->id;
+	snprintf(m->our_name, sizeof(m->our_name), "%s", local->conf.node);
 	snprintf(m->our_version, sizeof(m->our_version), "%s",
 	    FAILOVERD_VERSION);
 }

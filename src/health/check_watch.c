@@ -55,16 +55,19 @@ checks_of(const json_t *nodes, const char *node)
 
 /*
  * Three checks fail whenever a node is down, which status knows sooner from the
- * reports.  They count if they fail twice in a row while all nodes are up.
+ * reports.  They count if they fail twice in a row while all nodes are up, and
+ * then for as long as they fail.  A notice is advice that only `check` gives.
  */
 static bool
 is_shown(const struct check_watch *watch, enum check_id id,
     const json_t *before)
 {
 	if (id == CHECK_AGENT || id == CHECK_SERVER || id == CHECK_PORTS)
-		return watch->calm_rounds >= CALM_ROUNDS &&
-		    check_level_of(before) == CHECK_FAIL;
-	return finding_rows[id].judge != JUDGE_REPORT;
+		return json_flag(before, "shown") ||
+		    (watch->calm_rounds >= CALM_ROUNDS &&
+			check_level_of(before) == CHECK_FAIL);
+	return finding_rows[id].judge != JUDGE_REPORT &&
+	    finding_rows[id].severity != SEVERITY_NOTICE;
 }
 
 /* Marks the findings that status shows, and logs each when it first appears. */
@@ -235,7 +238,7 @@ check_watch_recall(const struct checker *checker, const char *node,
 	size_t i;
 
 	for (i = 0; i < CHECK_COUNT; i++)
-		findings[i].level = CHECK_NONE;
+		findings[i] = (struct check_finding){ .level = CHECK_NONE };
 	json_array_foreach(check_watch_of(checker, node), i, check) {
 		const unsigned id = finding_find(json_text(check, "check"));
 
@@ -249,6 +252,8 @@ check_watch_recall(const struct checker *checker, const char *node,
 		    json_text(check, "text"));
 		shorten_copy(findings[id].fix, sizeof(findings[id].fix),
 		    json_text(check, "fix"));
+		shorten_copy(findings[id].topic, sizeof(findings[id].topic),
+		    json_text(check, "topic"));
 	}
 }
 

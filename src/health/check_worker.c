@@ -89,6 +89,10 @@ look_at_archive(const struct postgres *pg, struct check_facts *facts)
 			    sizeof(facts->unarchived_first), "%.*s",
 			    (int)(strlen(walk.name) - strlen(".ready")),
 			    walk.name);
+	/* The cluster's own command tells the agent why it fails. */
+	if (facts->unarchived > 0 && facts->archive_command[0] == '\0')
+		postgres_archiver_reason(pg, facts->logged_error,
+		    sizeof(facts->logged_error));
 }
 
 static void

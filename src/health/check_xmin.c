@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "checker.h"
+#include "core/shorten.h"
 #include "core/tags.h"
 #include "health/other_slots.h"
 #include "lib/log.h"
@@ -25,12 +26,13 @@ struct clearing {
 	struct checker *checker;
 	struct postgres pg;
 	struct xmin_holders slots;
+	char error[TEXT_MAX_LEN + 1];
 };
 
 static void
 clear_run(uv_work_t *work)
 {
-	const struct clearing *clearing = work->data;
+	struct clearing *clearing = work->data;
 	char errmsg[ERRMSG_MAX];
 	unsigned i;
 
@@ -42,11 +44,14 @@ clear_run(uv_work_t *work)
 			    "cleared the xmin of the inactive replication slot "
 			    "%s, so that it holds back only WAL",
 			    slot);
-		else
+		else {
 			log_warning("check",
 			    "could not clear the xmin of replication slot %s: "
 			    "%s",
 			    slot, errmsg);
+			shorten_copy(clearing->error, sizeof(clearing->error),
+			    errmsg);
+		}
 	}
 }
 
@@ -57,6 +62,8 @@ clear_done(uv_work_t *work, int status)
 
 	(void)status;
 	clearing->checker->clearing_xmin = false;
+	memcpy(clearing->checker->xmin_error, clearing->error,
+	    sizeof(clearing->error));
 	free(clearing);
 }
 
@@ -126,6 +133,8 @@ check_xmin_take(struct checker *checker, struct check_facts *facts)
 	}
 	checker->xmin_holders = *holders;
 	checker->xmin_seen = now;
+	memcpy(facts->xmin_error, checker->xmin_error,
+	    sizeof(facts->xmin_error));
 	if (stale.count > 0 && facts->has_data && !checker->clearing_xmin)
 		clear_slots(checker, &stale);
 }

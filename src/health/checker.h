@@ -71,7 +71,8 @@ struct checker {
 	struct xmin_holders xmin_holders;
 	/* when xmin_holders was sampled */
 	monotime_t xmin_seen;
-	bool clearing_xmin; /* a worker is clearing slots */
+	bool clearing_xmin;		   /* a worker is clearing slots */
+	char xmin_error[TEXT_MAX_LEN + 1]; /* why the last one has failed */
 
 	/* State of check_senders.c. */
 	/* pid and last reply time of each standby's walsender */

@@ -27,7 +27,9 @@ warn_of_checks(struct status *s, const struct member *member,
 	check_judge_dangers(report->dangers, findings);
 	check_judge_report(s->state, member, report, findings);
 	for (enum check_id id = 0; id < CHECK_COUNT; id++)
-		status_add_check(s, id, NULL, &findings[id]);
+		status_add_check(s, id,
+		    findings[id].topic[0] != '\0' ? findings[id].topic : NULL,
+		    &findings[id]);
 }
 
 /*

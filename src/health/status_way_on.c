@@ -140,6 +140,7 @@ advise_promotion(struct status *s)
 	if (database_advise(&input, &advice))
 		status_warn_run(s,
 		    advice.remedy >= REMEDY_ROLL_BACK ? FINDING_takeover_lossy :
+			advice.no_rollback	      ? FINDING_no_rollback :
 							FINDING_stayed_behind,
 		    advice.command, "%s", advice.text);
 	if (!is_stuck(s, &input) || advise_any_lifting(s, &input, false))

@@ -227,18 +227,26 @@ add_line(struct reason *reason, const char *text)
 		add_message(reason, &line);
 }
 
+static bool
+take_line(const char **rest, char *line, size_t size)
+{
+	size_t len;
+
+	if (*rest == NULL || **rest == '\0')
+		return false;
+	len = strcspn(*rest, "\r\n");
+	snprintf(line, size, "%.*s", (int)len, *rest);
+	*rest += len + ((*rest)[len] != '\0');
+	return true;
+}
+
 void
 reason_add(struct reason *reason, const char *output)
 {
 	char line[4 * ERRMSG_MAX];
 
-	while (output != NULL && *output != '\0') {
-		const size_t len = strcspn(output, "\r\n");
-
-		snprintf(line, sizeof(line), "%.*s", (int)len, output);
+	while (take_line(&output, line, sizeof(line)))
 		add_line(reason, line);
-		output += len + (output[len] != '\0');
-	}
 }
 
 const char *
@@ -248,6 +256,40 @@ reason_find(const char *output, char *text, size_t size)
 
 	reason_add(&reason, output);
 	shorten_copy(text, size, reason.text);
+	return text;
+}
+
+/*
+ * What the command prints has no label of the server, and precedes the message
+ * about its failure.  Other processes may log in between, but unlabelled lines
+ * long before the first failure come from other programs.  The server's DETAIL
+ * is left out, because the command line may contain a password.
+ */
+const char *
+reason_of_archiver(const char *log, char *text, size_t size)
+{
+	struct reason printed = { 0 };
+	char line[4 * ERRMSG_MAX];
+
+	text[0] = '\0';
+	while (take_line(&log, line, sizeof(line))) {
+		const char *label_end = strstr(line, ":  ");
+		const char *message = parse_line(line).text;
+
+		if (line[0] == '\t')
+			continue;
+		if (label_end == NULL || label_end == line ||
+		    !isupper((unsigned char)label_end[-1])) {
+			add_line(&printed, line);
+			continue;
+		}
+		if (text_starts(message, "archive command "))
+			shorten_copy(text, size,
+			    printed.text[0] != '\0' ? printed.text : message);
+		else if (text[0] != '\0')
+			continue;
+		memset(&printed, 0, sizeof(printed));
+	}
 	return text;
 }
 

@@ -21,10 +21,13 @@
 #include "lib/child_process.h"
 #include "lib/fail.h"
 #include "lib/marker.h"
+#include "lib/reason.h"
 #include "postgres/tablespaces.h"
 #include "postgres_last_error.h"
 
 #define LOG_TAIL	16384
+/* The archiver tries once a minute, and sessions may log much in between. */
+#define ARCHIVER_TAIL	262144
 
 /*
  * The server writes it when its configuration, libraries and memory are as they
@@ -87,6 +90,19 @@ read_words(const struct postgres *pg, int64_t from,
 	/* Of that file nobody has noted where the start began. */
 	if (words->text[0] == '\0' && find_collected(pg, path))
 		read_log(path, 0, words);
+}
+
+void
+postgres_archiver_reason(const struct postgres *pg, char *text, size_t size)
+{
+	char path[CONF_PATH_MAX];
+	char *log = child_read_log(find_collected(pg, path) ? path :
+	    pg->log_file, 0, ARCHIVER_TAIL);
+
+	/* The rest of a line that was cut would look like a program's output. */
+	reason_of_archiver(log != NULL && strlen(log) >= ARCHIVER_TAIL - 1 ?
+	    strchr(log, '\n') : log, text, size);
+	free(log);
 }
 
 /* ---- what else may be the matter ---- */

@@ -93,7 +93,8 @@ holes_json(struct status *s)
 			"time", (double)range->lost_us / 1e6));
 		if (clock_wall_us() - range->lost_us >= HOLE_WARN_US)
 			continue;
-		status_warn_about(s, FINDING_archive_gap, last,
+		/* A gap that grows stays the same finding. */
+		status_warn_about(s, FINDING_archive_gap, first,
 		    "the WAL archive has a gap that ends with %s: older "
 		    "backups cannot be recovered past it, so take a new backup",
 		    last);

@@ -88,6 +88,7 @@ advise_on_kept(const struct decide_input *in, const struct member *kept,
 							  REMEDY_NONE;
 	const uint32_t major = way_back_major(in, kept);
 
+	advice->no_rollback = true;
 	if (!liveness_is_reporting(in->state, in->view, kept->id, in->now))
 		return advise(advice,
 		    has_primary && kept->maintenance_us == 0 ? REMEDY_REMOVE :
@@ -102,6 +103,7 @@ advise_on_kept(const struct decide_input *in, const struct member *kept,
 		    "no rollback is possible, because %s cannot start "
 		    "PostgreSQL %u: %s",
 		    kept->name, major, report->error);
+	advice->no_rollback = false;
 	return advise(advice, finish, kept,
 	    "%s is stopped on PostgreSQL %u%s; it is no standby until the "
 	    "upgrade is finished",
@@ -119,6 +121,7 @@ database_advise(const struct decide_input *in, struct database_advice *advice)
 	    in->now);
 
 	advice->remedy = REMEDY_NONE;
+	advice->no_rollback = false;
 	if (!has_primary &&
 	    (advise_promotion(in, advice) || advise_rollback(in, advice)))
 		return true;
