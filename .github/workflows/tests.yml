@@ -58,7 +58,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
-      - if: matrix.group == 'upgrade'
+      - if: matrix.group == 'upgrade' || matrix.group == 'releases'
         uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
