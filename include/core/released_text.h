@@ -25,6 +25,13 @@ struct job;
 bool outcome_is_corrupt(const char *text);
 bool outcome_is_corrupt_on(const char *text, const char *node);
 bool outcome_had_no_room(const char *text);
+/* Returns the text from OUTCOME_WARNING on, or NULL. */
+const char *outcome_warning(const char *text);
+
+/* The status text of a finished restore.  Notes may follow, each after "; ". */
+#define RESTORED_READY "the copy is ready"
+/* Returns those notes with their first separator, or NULL. */
+const char *released_copy_notes(const char *text);
 
 /* These follow the name of a node at the start of an event. */
 #define WORDS_UNREACHABLE " is unreachable: "
@@ -49,5 +56,7 @@ int released_cause_length(const char *message);
 size_t released_plan_length(const char *text);
 /* Returns true, and the key, if a clone has failed for an unknown host key. */
 bool released_host_key(const char *text, char type[64], char fingerprint[128]);
+/* Returns the command to which such a text adds --accept-host-key, or NULL. */
+const char *released_host_command(const char *text, size_t *len);
 
 #endif

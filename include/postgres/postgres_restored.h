@@ -15,8 +15,6 @@
 
 /* port number in the name of the restored copy's socket in RUN_DIR/backup */
 #define RESTORED_PORT "15432"
-/* The status text of a finished restore.  Notes may follow, each after "; ". */
-#define RESTORED_READY "the copy is ready"
 
 struct restored {
 	uint32_t timeline;

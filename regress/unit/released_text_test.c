@@ -14,6 +14,8 @@ main(void)
 		.args = "{\"host\":\"token\",\"observe\":true}"
 	};
 	char type[64] = "", key[128] = "";
+	const char *hint = "Run failoverctl add-witness a --accept-host-key x";
+	size_t len;
 
 	ok(released_host_key("unknown host \"a\": it shows the ED25519 key "
 			     "SHA256:x; if this key is correct, run "
@@ -24,6 +26,13 @@ main(void)
 	is_text(type, "ED25519", "the type of its key");
 	is_text(key, "SHA256:x", "and the fingerprint");
 	ok(!released_host_key("unknown host \"a\"", type, key), "no key");
+	ok(released_host_command(hint, &len) == hint + 4 && len == 25,
+	    "the command that accepts it");
+	ok(released_host_command("Run failoverctl status", &len) == NULL,
+	    "and no other");
+	is_text(released_copy_notes("the copy is ready; a; b"), "; a; b",
+	    "the notes on a copy");
+	ok(released_copy_notes("failed; a") == NULL, "but not on a failure");
 	ok(released_plan_length("plan; nothing was changed") == 4 &&
 		released_plan_length("plan\nnothing was changed") == 4 &&
 		released_plan_length("plan") == 4,

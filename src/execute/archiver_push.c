@@ -173,7 +173,7 @@ pushed(void *arg, const struct child_result *result)
 	char name[WAL_NAME_MAX];
 
 	if (result->ok) {
-		if (strstr(result->last_line, OUTCOME_WARNING) != NULL)
+		if (outcome_warning(result->last_line) != NULL)
 			log_warning("archive", "%s", result->last_line);
 		log_info("archive",
 		    "archived overdue WAL file %s, which no "

@@ -203,7 +203,7 @@ static void
 warn_of_repository(struct status *s, unsigned number)
 {
 	const struct repository *repository = &s->state->repositories[number];
-	const char *warning = strstr(repository->backup.text, OUTCOME_WARNING);
+	const char *warning = outcome_warning(repository->backup.text);
 	const char *place = repository->spec.place;
 
 	if (repository->backup.failures > 0)

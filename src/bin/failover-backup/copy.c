@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 
 #include "catalog.h"
+#include "core/released_text.h"
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "lib/marker.h"

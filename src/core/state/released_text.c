@@ -47,6 +47,18 @@ outcome_had_no_room(const char *text)
 	return text_starts(text, OUTCOME_NO_ROOM);
 }
 
+const char *
+outcome_warning(const char *text)
+{
+	return strstr(text, OUTCOME_WARNING);
+}
+
+const char *
+released_copy_notes(const char *text)
+{
+	return text_starts(text, RESTORED_READY) ? strstr(text, "; ") : NULL;
+}
+
 bool
 released_event_is(const char *text, const char *node, const char *words)
 {
@@ -113,4 +125,15 @@ released_host_key(const char *text, char type[64], char fingerprint[128])
 	shorten_format(fingerprint, 128, "%.*s", (int)strcspn(key, "\" "), key);
 	shorten_format(type, 64, "%.*s", (int)strcspn(shown, " "), shown);
 	return true;
+}
+
+const char *
+released_host_command(const char *text, size_t *len)
+{
+	const char *end = strstr(text, " --accept-host-key ");
+
+	for (*len = 0; end != NULL && end - *len > text; ++*len)
+		if (text_starts(end - *len, "failoverctl "))
+			return end - *len;
+	return NULL;
 }

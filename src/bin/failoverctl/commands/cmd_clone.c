@@ -247,21 +247,13 @@ typed_command(void)
 static void
 say_as_typed(struct answer *answer, const char *key, const char *command)
 {
-	const char *text = json_string_value(json_object_get(answer->object,
-	    key));
-	const char *end = text != NULL ? strstr(text, " " ACCEPT " ") : NULL;
-	const char *begin = end;
-	char *whole;
+	const char *text = json_text(answer->object, key);
+	size_t len;
+	const char *begin = released_host_command(text, &len);
 
-	if (end == NULL)
-		return;
-	while (begin > text && strncmp(begin, "failoverctl ", 12) != 0)
-		begin--;
-	if (begin == text || asprintf(&whole, "%.*s%s%s", (int)(begin - text),
-	    text, command, end) < 0)
-		return;
-	json_object_set_new(answer->object, key, json_string(whole));
-	free(whole);
+	if (begin != NULL)
+		json_object_set_new(answer->object, key, json_sprintf("%.*s%s%s",
+		    (int)(begin - text), text, command, begin + len));
 }
 
 /*

@@ -10,6 +10,7 @@
 #include "../primary_change.h"
 #include "../text.h"
 #include "core/quote.h"
+#include "core/released_text.h"
 #include "core/texts.h"
 #include "core/typed.h"
 #include "lib/clock.h"
@@ -92,11 +93,9 @@ conninfo_of(const json_t *plan, char text[ERRMSG_MAX])
 static void
 print_copy_notes(const json_t *restore)
 {
-	const char *at = json_text(restore, "text"), *end;
+	const char *at = released_copy_notes(json_text(restore, "text")), *end;
 
-	if (!text_starts(at, RESTORED_READY))
-		return;
-	for (at = strstr(at, "; "); at != NULL; at = end) {
+	for (; at != NULL; at = end) {
 		at += strlen("; ");
 		end = strstr(at, "; ");
 		cli_note("in the copy: %.*s",

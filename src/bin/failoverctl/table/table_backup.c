@@ -112,9 +112,9 @@ static void
 print_warnings(FILE *out, const json_t *repository,
     const struct table_style *style)
 {
-	const char *last =
-	    strstr(json_text(json_object_get(repository, "backup"), "text"),
-		OUTCOME_WARNING);
+	const char *last = outcome_warning(json_text(json_object_get(repository,
+							 "backup"),
+	    "text"));
 	const json_t *one;
 	size_t i;
 
