@@ -126,16 +126,20 @@ uint64_t raftio_superseded_by(const struct raftio *raftio);
 void	raftio_receive(struct raftio *raftio, uint32_t from, const void *data,
 	    size_t len);
 
+enum proposal_result {
+	PROPOSAL_REFUSED,	/* ignored, full, or not the leader */
+	PROPOSAL_APPLIED,
+	PROPOSAL_UNKNOWN	/* the command may still be applied */
+};
+
 /*
- * Proposes a command.  done is called once, after this has returned: effect
- * true when it was applied with effect, false with why otherwise
- * (ignored, full, not the leader).  A why that begins with "outcome unknown"
- * is no failure: the command may still be applied.  done may be NULL.
+ * Proposes a command.  done is called once, after this has returned, and with
+ * why unless the command was applied.  done may be NULL.
  */
-typedef void raftio_done_fn(void *arg, bool effect, const char *why);
+typedef void raftio_done_fn(void *arg, enum proposal_result result,
+	    const char *why);
 void	raftio_propose(struct raftio *raftio, const struct command *command,
 	    raftio_done_fn *done, void *arg);
-bool	raftio_outcome_is_unknown(const char *why);
 void	raftio_change(struct raftio *raftio, enum raft_change change,
 	    uint32_t member_id);
 void	raftio_transfer(struct raftio *raftio, uint32_t member_id);

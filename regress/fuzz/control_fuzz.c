@@ -198,7 +198,7 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 	effect = state_apply(&state, &entry, state.applied + 1, why,
 	    &unknown);
 	assert(!unknown);
-	done(arg, effect, why);
+	done(arg, effect ? PROPOSAL_APPLIED : PROPOSAL_REFUSED, why);
 }
 
 void

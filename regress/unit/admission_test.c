@@ -94,7 +94,8 @@ conclude(bool effect)
 		local.state.members[local.state.member_count++] =
 		    proposed.u.member;
 	if (done != NULL)
-		done(proposal_arg, effect, "outcome unknown");
+		done(proposal_arg, effect ? PROPOSAL_APPLIED : PROPOSAL_UNKNOWN,
+		    "outcome unknown");
 }
 
 static bool

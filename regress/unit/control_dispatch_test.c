@@ -106,7 +106,8 @@ test_not_agreed(void)
 	not_agreed(false, raft_strerror(RAFT_E_BUSY));
 	ok(answered == -1 && forwards == 1,
 	    "what meets a transfer goes to the next coordinator");
-	not_agreed(false, "outcome unknown: this node lost the leadership");
+	request.proposal.result = PROPOSAL_UNKNOWN;
+	not_agreed(false, "this node lost the leadership");
 	ok(answered == EXIT_BEGUN_FAILED && forwards == 0,
 	    "what may be in the log is neither refused nor done twice");
 }

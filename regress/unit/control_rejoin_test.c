@@ -1,6 +1,7 @@
 /*
  * control_rejoin_test.c - tests that an order to clone a node again is not
- * refused merely because the coordinator was committing another log entry.
+ * refused merely because the coordinator was committing another log entry,
+ * whereas a command that could then lose other commits is.
  */
 #define raftio_propose		test_propose
 #define request_propose_checked test_propose_checked
@@ -86,7 +87,20 @@ commit_proposal(void)
 	bool effect = apply(&proposal);
 
 	agent_looks();
-	proposal_ended(&request, effect, "overtaken");
+	proposal_ended(&request, effect ? PROPOSAL_APPLIED : PROPOSAL_REFUSED,
+	    "overtaken");
+}
+
+static void
+is_not_repeated(uint8_t type)
+{
+	ask();
+	request.proposal.command.type = type;
+	sync_begin(1, 2, 0);
+	sync_done();
+	commit_proposal();
+	ok(answered == EXIT_REFUSED, "an overtaken \"%s\" is refused",
+	    command_name(type));
 }
 
 int
@@ -113,8 +127,13 @@ main(void)
 	ask();
 	sync_begin(1, 2, 0);
 	agent_looks();
-	proposal_ended(&request, false, "outcome unknown");
+	proposal_ended(&request, PROPOSAL_UNKNOWN, "outcome unknown");
 	is_text(answer, "outcome unknown",
 	    "an entry that may be in the log is not proposed twice");
+
+	is_not_repeated(CMD_JOB_START);
+	is_not_repeated(CMD_RESTORE);
+	is_not_repeated(CMD_UPGRADE);
+	is_not_repeated(CMD_DISCARD_COMMITS);
 	return done_testing();
 }

@@ -469,16 +469,18 @@ event_command(unsigned int number)
 
 struct outcome {
 	unsigned int called, effects;
+	bool is_unknown;
 	char why[TEXT_MAX_LEN + 1];
 };
 
 static void
-on_done(void *arg, bool effect, const char *why)
+on_done(void *arg, enum proposal_result result, const char *why)
 {
 	struct outcome *outcome = arg;
 
 	outcome->called++;
-	outcome->effects += effect;
+	outcome->effects += result == PROPOSAL_APPLIED;
+	outcome->is_unknown = result == PROPOSAL_UNKNOWN;
 	snprintf(outcome->why, sizeof(outcome->why), "%s", why);
 }
 
@@ -770,7 +772,7 @@ test_leader_closed(void)
 	raftio_propose(nodes[old].raftio, &command, on_done, &outcome);
 	close_node(old);
 	ok(outcome.called == 1 && outcome.effects == 0 &&
-	    (strncmp(outcome.why, "outcome unknown", 15) == 0 ||
+	    (outcome.is_unknown ||
 	    strstr(outcome.why, "was not submitted") != NULL),
 	    "a proposal of a node that stops: %s", outcome.why);
 	ok(until(leader() != 0) && leader() != old, "another leads");
@@ -832,7 +834,7 @@ test_cut(void)
 	nodes[old].cut = false;
 	/* If the first it hears is what stands there instead, it can tell. */
 	ok(until(outcome.called == 1) && outcome.effects == 0 &&
-	    (strncmp(outcome.why, "outcome unknown", 15) == 0 ||
+	    (outcome.is_unknown ||
 	    strstr(outcome.why, "was not carried out") != NULL),
 	    "the old one does not say that it failed: %s", outcome.why);
 	ok(until(are_equal()), "and comes to the same state");
@@ -1050,8 +1052,7 @@ test_leader_hangs(void)
 		    (outcomes[i].effects == 0) !=
 		    (outcomes[i].why[0] != '\0') ||
 		    (has_event(&nodes[old].state, command.why) !=
-		    (outcomes[i].effects == 1) && strncmp(outcomes[i].why,
-		    "outcome unknown", 15) != 0);
+		    (outcomes[i].effects == 1) && !outcomes[i].is_unknown);
 	}
 	ok(wrong == 0, "once, with words, and truly");
 }
@@ -1136,13 +1137,13 @@ static struct chain {
 } chain;
 
 static void
-propose_next(void *arg, bool effect, const char *why)
+propose_next(void *arg, enum proposal_result result, const char *why)
 {
 	struct command command = event_command(chain.left);
 
 	(void)arg;
 	(void)why;
-	if (!effect)
+	if (result != PROPOSAL_APPLIED)
 		chain.broken = true;
 	else if (--chain.left > 0)
 		raftio_propose(chain.raftio, &command, propose_next, NULL);
@@ -1172,12 +1173,12 @@ static struct stubborn {
 } stubborn;
 
 static void
-propose_anyway(void *arg, bool effect, const char *why)
+propose_anyway(void *arg, enum proposal_result result, const char *why)
 {
 	struct command command = event_command(1);
 
 	(void)arg;
-	(void)effect;
+	(void)result;
 	(void)why;
 	stubborn.refused++;
 	if (!stubborn.enough)

@@ -189,7 +189,7 @@ raftio_free(struct raftio *raftio)
 	raftio_give_up(raftio, "outcome unknown: this agent is stopping");
 	while ((item = raftio_dequeue(raftio)) != NULL)
 		if (item != raftio->tick)
-			raftio_item_finish(item, false,
+			raftio_item_finish(item, PROPOSAL_REFUSED,
 			    "the change was not submitted: this agent is "
 			    "stopping");
 	raftio_tell_refused(raftio);

@@ -211,6 +211,7 @@ refuse_later(struct raftio *raftio, struct item *item, const char *why)
 	}
 	answer->done = item->done;
 	answer->arg = item->arg;
+	answer->index = item->index;
 	answer->next = raftio->refused;
 	raftio->refused = answer;
 	free(item);

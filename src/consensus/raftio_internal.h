@@ -121,7 +121,8 @@ struct item *raftio_dequeue(struct raftio *raftio);
 /* ---- raftio_propose.c ---- */
 
 /* Ends a request: the only place where done is called; frees the item. */
-void	raftio_item_finish(struct item *item, bool effect, const char *why);
+void	raftio_item_finish(struct item *item, enum proposal_result result,
+	    const char *why);
 /*
  * How the core took a request, from the effects of that step.  Takes the
  * item: a proposal in the log waits until it is applied or given up.
@@ -132,7 +133,7 @@ void	raftio_resolve_pending(struct raftio *raftio, uint64_t index,
 	    uint64_t term, bool effect, const char *why);
 /*
  * Ends all proposals in the log.  Whoever leads now may still commit them,
- * or overwrite them: why begins with "outcome unknown".
+ * or overwrite them, so their result is PROPOSAL_UNKNOWN.
  */
 void	raftio_give_up(struct raftio *raftio, const char *why);
 /* Answers those that were refused at once. */

@@ -18,10 +18,11 @@
 #define REQUESTS_QUEUED_MAX	128
 
 void
-raftio_item_finish(struct item *item, bool effect, const char *why)
+raftio_item_finish(struct item *item, enum proposal_result result,
+    const char *why)
 {
 	if (item->done != NULL)
-		item->done(item->arg, effect, why);
+		item->done(item->arg, result, why);
 	free(item);
 }
 
@@ -36,11 +37,12 @@ raftio_resolve_pending(struct raftio *raftio, uint64_t index, uint64_t term,
 			continue;
 		*at = item->next;
 		if (item->term == term)
-			raftio_item_finish(item, effect, why);
+			raftio_item_finish(item,
+			    effect ? PROPOSAL_APPLIED : PROPOSAL_REFUSED, why);
 		else
-			raftio_item_finish(item, false, "the change was not "
-			    "carried out: another coordinator overwrote it in "
-			    "the replicated log");
+			raftio_item_finish(item, PROPOSAL_REFUSED,
+			    "the change was not carried out: another "
+			    "coordinator overwrote it in the replicated log");
 		return;
 	}
 }
@@ -52,7 +54,7 @@ raftio_give_up(struct raftio *raftio, const char *why)
 
 	while ((item = raftio->pending) != NULL) {
 		raftio->pending = item->next;
-		raftio_item_finish(item, false, why);
+		raftio_item_finish(item, PROPOSAL_UNKNOWN, why);
 	}
 }
 
@@ -77,7 +79,7 @@ raftio_settle_request(struct raftio *raftio, struct item *item)
 		log_debug("raft", "could not change membership of %s: %s",
 		    state_name(item->member_id, raftio->state),
 		    raft_strerror(result));
-	raftio_item_finish(item, false, raft_strerror(result));
+	raftio_item_finish(item, PROPOSAL_REFUSED, raft_strerror(result));
 }
 
 void
@@ -107,7 +109,8 @@ raftio_tell_refused(struct raftio *raftio)
 
 		list = item->next;
 		snprintf(why, sizeof(why), "%s", (const char *)item->data);
-		raftio_item_finish(item, false, why);
+		raftio_item_finish(item,
+		    item->index != 0 ? PROPOSAL_UNKNOWN : PROPOSAL_REFUSED, why);
 	}
 }
 
@@ -157,14 +160,6 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 		raftio_enqueue(raftio, item);
 	}
 	raftio_wake(raftio);
-}
-
-bool
-raftio_outcome_is_unknown(const char *why)
-{
-	static const char words[] = "outcome unknown";
-
-	return strncmp(why, words, sizeof(words) - 1) == 0;
 }
 
 static void

@@ -28,6 +28,7 @@ struct control {
 	char path[CONF_PATH_MAX + 32];
 	uint32_t next_id;
 	struct request *requests;
+	struct request *next_in_turn;	/* a step may end other requests */
 };
 
 /* ---- answering ---- */
@@ -128,6 +129,8 @@ request_unlink(struct request *r)
 {
 	struct request **p;
 
+	if (r->control->next_in_turn == r)
+		r->control->next_in_turn = r->next;
 	for (p = &r->control->requests; *p != NULL; p = &(*p)->next)
 		if (*p == r) {
 			*p = r->next;
@@ -524,12 +527,12 @@ has_lost_coordinator(const struct request *r)
 void
 control_turn(struct control *control)
 {
-	struct request *r, *next;
+	struct request *r;
 
 	while ((r = find_forwarded(control, NULL)) != NULL)
 		forward_failed(r);
-	for (r = control->requests; r != NULL; r = next) {
-		next = r->next;
+	for (r = control->requests; r != NULL; r = control->next_in_turn) {
+		control->next_in_turn = r->next;
 		if (!r->answered && r->remote_node[0] != '\0' &&
 		    monotime_diff_ms(r->local->now, r->said_at) > STILL_MS)
 			write_line(r, json_pack("{s:s,s:o}", "type",

@@ -240,16 +240,15 @@ control_await_coordinator(struct request *r)
 void
 request_not_agreed(struct request *r, const char *why)
 {
-	if (raftio_outcome_is_unknown(why))
+	if (r->proposal.result == PROPOSAL_UNKNOWN)
 		request_fail(r,
 		    "The command may still take effect. Check failoverctl "
 		    "events before you run it again.",
 		    "%s", why);
 	else if (raftio_may_decide(r->local->raftio))
 		request_refuse(r, NULL, "%s", why);
-	else {
+	else
 		control_await_coordinator(r);
-	}
 }
 
 void

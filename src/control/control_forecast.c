@@ -75,6 +75,9 @@ request_may_change(struct request *r, const struct change *change)
 		refuse(r, &consequence);
 		return false;
 	}
+	/* A command that is run again has already warned. */
+	if (strcmp(r->forecast.warning, consequence.text) == 0)
+		return true;
 	shorten_copy(r->forecast.warning, sizeof(r->forecast.warning),
 	    consequence.text);
 	if (consequence.text[0] == '\0')

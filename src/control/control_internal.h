@@ -62,6 +62,7 @@ struct request {
 		struct command command;
 		uint64_t applied, version;	/* of the state that was judged */
 		unsigned tries;
+		enum proposal_result result;
 		request_failure_fn *otherwise;
 	} proposal;
 	json_t *answers;	/* {command: {node: result line}} */
@@ -158,9 +159,9 @@ void	request_still_waits(struct request *r, int64_t limit_ms,
 bool	request_retries(struct request *r, int64_t limit_ms);
 
 /*
- * Proposes the entry, and calls "then" when it has had its effect.  If another
- * entry or another coordinator came first, the command is run again; else the
- * request is refused.  "otherwise" replaces both.  The first form also raises the
+ * Proposes the entry, and calls "then" when it has had its effect.  If it has had
+ * none, request_not_agreed() follows, but a few commands are run again when another
+ * entry came first.  "otherwise" replaces both.  The first form also raises the
  * format level if the entry needs that.
  */
 void	request_propose(struct request *r, const struct command *command,

@@ -49,25 +49,35 @@ request_retries(struct request *r, int64_t limit_ms)
 
 /* ---- a log entry ---- */
 
+/*
+ * Returns true if another entry came first, and the command may be judged again.
+ * Most commands may not, because they could come to mean something other than
+ * what was confirmed: a second switchover, or the loss of other commits.
+ */
 static bool
-was_overtaken(const struct request *r)
+may_try_again(const struct request *r)
 {
-	return r->local->state.version != r->proposal.version ||
-	    r->local->state.applied > r->proposal.applied + 1;
+	const uint8_t type = r->proposal.command.type;
+
+	return (type == CMD_LEVEL || type == CMD_MEMBER_RECLONE ||
+		   type == CMD_HANDOVER || type == CMD_CONFIGURATION) &&
+	    (r->local->state.version != r->proposal.version ||
+		r->local->state.applied > r->proposal.applied + 1);
 }
 
 static void
-proposal_ended(void *arg, bool effect, const char *why)
+proposal_ended(void *arg, enum proposal_result result, const char *why)
 {
 	struct request *r = arg;
 
 	if (request_release(r))
 		return;
-	if (effect)
+	r->proposal.result = result;
+	if (result == PROPOSAL_APPLIED)
 		r->then(r);
 	else if (r->proposal.otherwise != NULL)
 		r->proposal.otherwise(r, why);
-	else if (!raftio_outcome_is_unknown(why) && was_overtaken(r) &&
+	else if (result == PROPOSAL_REFUSED && may_try_again(r) &&
 	    ++r->proposal.tries < PROPOSAL_TRIES)
 		request_run(r);
 	else

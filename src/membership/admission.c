@@ -33,13 +33,13 @@ end(struct admission *a, enum admission_result result, const char *text)
  * proposed the new member.
  */
 static void
-member_added(void *arg, bool effect, const char *why)
+member_added(void *arg, enum proposal_result result, const char *why)
 {
 	struct admission *a = arg;
 	const struct state *state = &a->signer->local->state;
 	const struct member *known = state_member_named(state, a->member.name);
 
-	(void)effect;
+	(void)result;
 	if (known == NULL)
 		end(a,
 		    state->member_count == MEMBERS_MAX ? ADMISSION_REFUSED :
@@ -76,11 +76,11 @@ add_member(struct admission *a)
  * clone_worker.c ends such a job.
  */
 static void
-job_begun(void *arg, bool effect, const char *why)
+job_begun(void *arg, enum proposal_result result, const char *why)
 {
 	struct admission *a = arg;
 
-	if (!effect)
+	if (result != PROPOSAL_APPLIED)
 		end(a, ADMISSION_REFUSED, why);
 	else if (guests_invitation(a->signer->guests, a->member.name) == NULL)
 		end(a, ADMISSION_REFUSED, "the join token has expired");

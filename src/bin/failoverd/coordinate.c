@@ -23,13 +23,13 @@ coordinate_reset(struct agent *agent)
 #define VAIN_MOST	3
 
 static void
-proposed(void *arg, bool effect, const char *why)
+proposed(void *arg, enum proposal_result result, const char *why)
 {
 	struct agent *agent = arg;
 
 	agent->proposal_pending = false;
 	agent->proposed = local_clock(&agent->local);
-	if (effect)
+	if (result == PROPOSAL_APPLIED)
 		agent->vain = 0;
 	else {
 		log_info("decide", "the coordinator's decision had no effect: "
@@ -41,13 +41,13 @@ proposed(void *arg, bool effect, const char *why)
 }
 
 static void
-handover_proposed(void *arg, bool effect, const char *why)
+handover_proposed(void *arg, enum proposal_result result, const char *why)
 {
 	const struct agent *agent = arg;
 
-	if (effect)
+	if (result == PROPOSAL_APPLIED)
 		STOP_POINT(agent->local.conf.state_dir, "handover-recorded");
-	proposed(arg, effect, why);
+	proposed(arg, result, why);
 }
 
 static bool

@@ -27,8 +27,17 @@ follow_removal(struct request *r)
 	    (uint32_t)json_number_of(r->begun, "leaving"));
 	const char *stage;
 
-	if (member == NULL || r->local->removed) {
+	if (member == NULL ||
+	    (r->local->removed && member->id == local_self(r->local))) {
 		request_done(r, NULL, "node removed; its data is kept");
+		return;
+	}
+	if (r->local->removed) {
+		request_fail(r, "Run failoverctl status on a member.",
+		    "%s is leaving the cluster, but this node was removed "
+		    "first "
+		    "and cannot see the result",
+		    member->name);
 		return;
 	}
 	stage = member->voter ?

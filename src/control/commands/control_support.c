@@ -94,8 +94,9 @@ control_support(struct request *r)
 		return;
 	if (strcmp(file, "recent.log") == 0) {
 		part->next = (uint64_t)json_number_of(r->args, "from");
-		(void)log_kept(&part->next, part->log, PART_MAX);
-		part->len = strlen(part->log);
+		part->len = log_kept(&part->next, part->log, PART_MAX);
+		/* Half a line may follow, and half a secret is not recognized. */
+		part->log[part->len] = '\0';
 	}
 	snprintf(part->file, sizeof(part->file), "%s", file);
 	part->conf = r->local->conf;
