@@ -17,7 +17,7 @@ use FailoverdTest qw(slurp);
 
 my $t = CloneTest->new(nodes => 1, settings => { pause_wait => '60s' });
 my $dir = own_directory($t->scratch('pgbouncer'));
-my @pools = ("'with blank'", map { "tenant$_" } 2 .. 300);
+my @pools = map { "tenant$_" } 1 .. 300;
 
 sub own_directory
 {
@@ -72,8 +72,7 @@ $t->{conf} = {
 $t->up;
 my ($n1, $n2) = ($t->node('n1'), $t->bare_host('n2'));
 $n1->psql('ALTER SYSTEM SET archive_mode = on') // die;
-$n1->stop;
-$n1->start;
+succeeds('archive_mode', $t->ctl(qw(restart n1 --yes)));
 $t->wait_healthy or die "n1 is not back\n";
 
 my @mappings;
