@@ -10,27 +10,29 @@
 
 #include "lib/file.h"
 
-#define MARKER_ADOPT "adopted" /* the server's state before an adoption */
-#define MARKER_ARGS "copy" /* the clone job's arguments, for a reclone */
-#define MARKER_CLONE "clone" /* the data is a copy that failoverd made */
-#define MARKER_GATE "gate" /* the restart gate is closed */
-#define MARKER_MOVING "moving" /* an adoption or hand-back is in progress */
-#define MARKER_REWIND "rewind" /* a stage is being filled or installed */
-#define MARKER_UNUSED "unused" /* the job that set an unused cluster aside */
+#define MARKER_ADOPT  "adopted" /* the server's state before an adoption */
+#define MARKER_ARGS   "copy"	/* the clone job's arguments, for a reclone */
+#define MARKER_CLONE  "clone"	/* the data is a copy that failoverd made */
+#define MARKER_GATE   "gate"	/* the restart gate is closed */
+#define MARKER_MOVING "moving"	/* an adoption or hand-back is in progress */
+#define MARKER_REWIND "rewind"	/* a stage is being filled or installed */
+#define MARKER_UNUSED "unused"	/* the job that set an unused cluster aside */
 
+#define MARKER_ADOPTING "adopting" /* init has begun to adopt a server */
+#define MARKER_ATTEMPT	"conf"	   /* the configuration of the last start */
 #define MARKER_PORTLESS "portless" /* the last start was without TCP */
 #define MARKER_RESTORED "restored" /* the timeline of an installed restore */
-#define MARKER_WATCHED "observed" /* the server is another manager's */
+#define MARKER_WATCHED	"observed" /* the server is another manager's */
 
-#define MARKER_DATA_RULE "data-rule" /* see data_rule.h */
-#define MARKER_HOST_FILES "host-files" /* see work_host_files.c */
-#define MARKER_POOLERS "poolers-paused" /* see pooler_work.c */
-#define MARKER_PROVISION "provision" /* the files that a job created */
-#define MARKER_TABLESPACES "tablespaces" /* see tablespaces.h */
-#define MARKER_UPGRADE "upgrade" /* see upgrade_marker.h */
+#define MARKER_DATA_RULE   "data-rule"	    /* see data_rule.h */
+#define MARKER_HOST_FILES  "host-files"	    /* see work_host_files.c */
+#define MARKER_POOLERS	   "poolers-paused" /* see pooler_work.c */
+#define MARKER_PROVISION   "provision"	    /* the files that a job created */
+#define MARKER_TABLESPACES "tablespaces"    /* see tablespaces.h */
+#define MARKER_UPGRADE	   "upgrade"	    /* see upgrade_marker.h */
 
 /* Each of these names a temporary copy; see postgres_restored.h. */
-#define MARKER_REHEARSAL "rehearsal"
+#define MARKER_REHEARSAL    "rehearsal"
 #define MARKER_RESTORE_COPY "restore"
 #define MARKER_RESTORE_TEST "restore-test"
 
@@ -41,14 +43,17 @@
 #define CLONE_WHOLE "the copy is whole\nincarnation "
 
 #define MARKERS "markers"
-#define MARKER_PATH(state_dir, name) PATH_FORMAT("%s/" MARKERS "/%s", state_dir, name)
+#define MARKER_PATH(state_dir, name)                                           \
+	PATH_FORMAT("%s/" MARKERS "/%s", state_dir, name)
 
 /* Returns 1 if the marker exists, or 0. */
 int marker_exists(const char *state_dir, const char *name, char *errmsg);
 /* Returns 0, or FILE_MISSING with errmsg and an empty text. */
-int marker_read(const char *state_dir, const char *name, char *text, size_t size, char *errmsg);
+int marker_read(const char *state_dir, const char *name, char *text,
+    size_t size, char *errmsg);
 /* Writes the marker durably, and creates its directory if necessary. */
-int marker_write(const char *state_dir, const char *name, const char *text, char *errmsg);
+int marker_write(const char *state_dir, const char *name, const char *text,
+    char *errmsg);
 /* Removes the marker durably, if it exists, and any unfinished version of it. */
 int marker_remove(const char *state_dir, const char *name, char *errmsg);
 

@@ -25,6 +25,7 @@
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "lib/path.h"
 #include "lib/reason.h"
 #include "postgres/postgres.h"
@@ -33,7 +34,6 @@
 
 #define KEPT_AUTO  "kept.auto.conf"
 #define STARTED	   "started.conf" /* config_file of a fallback start */
-#define TRIED	   "markers/conf"
 #define TEST_MS	   5000
 #define STAMP_US   20000 /* file timestamps may lag by this much */
 #define OUTPUT_MAX 4096
@@ -454,7 +454,7 @@ find_way(const struct postgres *pg, const char *kept, unsigned first,
 int
 postgres_forget_attempt(const struct postgres *pg, char *errmsg)
 {
-	const char *tried = PATH_JOIN(pg->state_dir, TRIED);
+	const char *tried = MARKER_PATH(pg->state_dir, MARKER_ATTEMPT);
 
 	if (unlink(tried) != 0 && errno != ENOENT)
 		return file_fail(errmsg, "remove", tried);
@@ -466,7 +466,7 @@ postgres_pick_conf(const struct postgres *pg, int64_t log_from,
     struct postgres *started, char *words, size_t size, char *errmsg)
 {
 	const char *kept = PATH_JOIN(pg->state_dir, POSTGRES_KEPT_CONF);
-	const char *tried = PATH_JOIN(pg->state_dir, TRIED);
+	const char *tried = MARKER_PATH(pg->state_dir, MARKER_ATTEMPT);
 	struct start_attempt attempt;
 	struct conf_digest sum;
 	unsigned way;
@@ -531,7 +531,7 @@ int
 postgres_return_conf(const struct postgres *pg, char *words, size_t size,
     char *errmsg)
 {
-	const char *tried = PATH_JOIN(pg->state_dir, TRIED);
+	const char *tried = MARKER_PATH(pg->state_dir, MARKER_ATTEMPT);
 	char path[CONF_PATH_MAX];
 	struct start_attempt attempt;
 	struct conf_digest sum;

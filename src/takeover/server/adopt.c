@@ -18,12 +18,12 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_way_in.h"
 #include "takeover/manager.h"
 
 #define START_MS	1000	/* the start of a server that was stopped */
-#define UNDER_WAY	"markers/adopting"
 
 int
 adopt_measure(const struct postgres *pg, struct adopt_cost *cost,
@@ -62,8 +62,7 @@ adopt_stop(const struct postgres *pg, monotime_t *stopped, char *errmsg)
 	pid_t pid;
 
 	if (postgres_note_alone(pg, errmsg) != 0 ||
-	    file_replace(PATH_JOIN(pg->state_dir, UNDER_WAY), "", 0600,
-		errmsg) != 0 ||
+	    marker_write(pg->state_dir, MARKER_ADOPTING, "", errmsg) != 0 ||
 	    manager_lock_out(pg->data_dir, pg->state_dir, true, errmsg) != 0)
 		return -1;
 	if (!postgres_is_running(pg, &pid))
@@ -83,13 +82,13 @@ adopt_stop(const struct postgres *pg, monotime_t *stopped, char *errmsg)
 bool
 adopt_is_under_way(const struct postgres *pg)
 {
-	return access(PATH_JOIN(pg->state_dir, UNDER_WAY), F_OK) == 0;
+	return access(MARKER_PATH(pg->state_dir, MARKER_ADOPTING), F_OK) == 0;
 }
 
 int
 adopt_keep(const struct postgres *pg, char *errmsg)
 {
-	return file_remove(PATH_JOIN(pg->state_dir, UNDER_WAY), errmsg);
+	return marker_remove(pg->state_dir, MARKER_ADOPTING, errmsg);
 }
 
 int
