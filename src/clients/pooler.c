@@ -22,6 +22,7 @@
 #include "core/report.h"
 #include "core/shorten.h"
 #include "lib/directory.h"
+#include "lib/fail.h"
 #include "lib/log.h"
 #include "lib/marker.h"
 #include "lib/workers.h"
@@ -109,19 +110,43 @@ pooler_job_done(uv_work_t *req, int status)
 
 /* ---- inspections ---- */
 
+/* Earlier releases started with such a file, so it is a finding and no error. */
+static int
+check_limits(const struct conf *conf, char *errmsg)
+{
+	unsigned count = 0;
+	const char *at;
+
+	for (at = conf->pgbouncer_admin; *(at += strspn(at, "; \t")) != '\0';
+	    at += strcspn(at, ";"))
+		if (++count > CONF_POOLERS_MAX)
+			return fail(errmsg, "key \"pgbouncer_admin\" has more "
+			    "than %d connection strings", CONF_POOLERS_MAX);
+	for (at = conf->pgbouncer_databases;
+	    *(at += strspn(at, ", \t\"")) != '\0'; at += strcspn(at, ","))
+		if (strcspn(at, ", \t\"") > CONF_POOL_NAME_MAX)
+			return fail(errmsg, "key \"pgbouncer_databases\": the name "
+			    "\"%.40s...\" is longer than %d bytes", at,
+			    CONF_POOL_NAME_MAX);
+	return 0;
+}
+
 static void
 note_findings(const struct pooler *pooler, const struct pooler_work *work)
 {
 	const bool has_reason = pooler->error[0] != '\0' &&
 	    strcmp(pooler->error, work->misdirected) != 0;
-	char fix[CHECK_FIX_MAX + 1];
+	char fix[CHECK_FIX_MAX + 1], errmsg[ERRMSG_MAX];
 
 	shorten_format(fix, sizeof(fix), "Make sure that PgBouncer's "
 	    "configuration has no errors and contains \"%%include %s\". The "
 	    "agent keeps retrying; %s%s.", work->ini, has_reason ?
 	    "last error: " : "see the PgBouncer log", has_reason ?
 	    pooler->error : "");
-	if (pooler->misdirected > 1 && pooler->pointed_epoch == 0)
+	if (check_limits(&pooler->local->conf, errmsg) != 0)
+		check_note(pooler->checker, CHECK_PGBOUNCER, CHECK_FAIL,
+		    "Correct failoverd.conf.", "%s", errmsg);
+	else if (pooler->misdirected > 1 && pooler->pointed_epoch == 0)
 		check_note(pooler->checker, CHECK_PGBOUNCER, CHECK_FAIL, fix,
 		    "%s", work->misdirected);
 	else if (work->errmsg[0] != '\0')

@@ -81,6 +81,9 @@ next_database(const char **list, struct database *database)
 	    at + quoted);
 	snprintf(database->rest, sizeof(database->rest), "%.*s",
 	    (int)(*list - rest), rest);
+	/* A name that was cut could be that of another database. */
+	if (len > CONF_POOL_NAME_MAX)
+		return next_database(list, database);
 	return *at != '\0';
 }
 

@@ -812,26 +812,6 @@ check_directories(const struct conf *conf, char *errmsg)
 	return 0;
 }
 
-static int
-check_poolers(const struct conf *conf, char *errmsg)
-{
-	unsigned count = 0;
-	const char *at;
-
-	for (at = conf->pgbouncer_admin; *(at += strspn(at, "; \t")) != '\0';
-	    at += strcspn(at, ";"))
-		if (++count > CONF_POOLERS_MAX)
-			return fail(errmsg, "key \"pgbouncer_admin\" has more "
-			    "than %d connection strings", CONF_POOLERS_MAX);
-	for (at = conf->pgbouncer_databases;
-	    *(at += strspn(at, ", \t\"")) != '\0'; at += strcspn(at, ","))
-		if (strcspn(at, ", \t\"") > CONF_POOL_NAME_MAX)
-			return fail(errmsg, "key \"pgbouncer_databases\": the name "
-			    "\"%.40s...\" is longer than %d bytes", at,
-			    CONF_POOL_NAME_MAX);
-	return 0;
-}
-
 int
 conf_check(const struct conf *conf, char *errmsg)
 {
@@ -846,7 +826,7 @@ conf_check(const struct conf *conf, char *errmsg)
 			    keys[i].path, keys[i].help);
 	}
 	if (check_reachable("advertise", conf->advertise, PORT_AGENT,
-	    errmsg) != 0 || check_poolers(conf, errmsg) != 0)
+	    errmsg) != 0)
 		return -1;
 	for (unsigned i = 0; i < conf->peer_count; i++) {
 		if (check_reachable("peers", conf->peers[i], PORT_AGENT,
