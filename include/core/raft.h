@@ -210,6 +210,7 @@ struct raft {
 	uint32_t leader;		/* RAFT_NOBODY = not known */
 	uint64_t applied;
 	uint64_t current_index;		/* raft_current_index() */
+	uint64_t leader_commit;		/* as in the last append received */
 	/* May be changed between steps, also on one server alone. */
 	uint32_t election_ms, heartbeat_ms;
 	uint64_t random;

@@ -57,6 +57,7 @@ gather_unknown(struct execute *ex, struct step_facts *f)
 	struct late_run *run = &ex->rejoin->late;
 	const struct rejoin_wal *wal = &ex->rejoin->end;
 	const struct state *state = &ex->local->state;
+	const struct raft *raft = raftio_raft(ex->local->raftio);
 
 	if (f->order.kind != ORDER_FOLLOW || f->plan != REJOIN_RECLONE ||
 	    is_unusable(f) ||
@@ -66,13 +67,14 @@ gather_unknown(struct execute *ex, struct step_facts *f)
 		return;
 	}
 	/* The entry that names the timeline may still be on its way here. */
-	if (f->plan_age_ms < 2 * state->settings.detect_ms ||
-	    raftio_raft(ex->local->raftio)->leader == 0 ||
+	if (raft->leader == 0 || state->applied < raft->leader_commit ||
 	    local_is_behind(ex->local) ||
 	    (f->guarded && ex->server->looked.receiver_streaming)) {
+		ex->rejoin->plan_since = ex->local->now;
 		f->plan_age_ms = 0;
-		return;
 	}
+	if (f->plan_age_ms < 2 * state->settings.detect_ms)
+		return;
 	if (run->unknown_end.value != wal->end.value)
 		run->unknown.late = LATE_COMMITS_UNKNOWN;
 	run->unknown_end = wal->end;

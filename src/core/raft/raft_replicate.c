@@ -179,6 +179,7 @@ raft_on_append(struct raft *raft, struct raft_effects *effects,
 	}
 	if (!accept_leader(raft, effects, m))
 		return;
+	raft->leader_commit = m->commit;
 
 	/* What the snapshot holds is committed, and so the leader's too. */
 	if (m->prev_index >= raft->snapshot_index &&
