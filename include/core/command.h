@@ -27,60 +27,65 @@
 #include "core/state_upgrade.h"
 #include "core/state_watch.h"
 
-/* The types of replicated commands, with their names for the log. */
+/*
+ * The columns are the type of a command, its function state_apply_NAME(), whether
+ * it is a decision that rests on a version of the state, and its name in the log.
+ */
 /* clang-format off */
 #define COMMAND_LIST(X)							\
-	X(CMD_BOOTSTRAP, "bootstrap")					\
-	X(CMD_MEMBER_ADD, "add member")					\
-	X(CMD_MEMBER_PHASE, "member phase")				\
-	X(CMD_MEMBER_ADDRESS, "member address")				\
-	X(CMD_MEMBER_REMOVE, "remove member")				\
-	X(CMD_SETTING, "setting")					\
-	X(CMD_SEAL, "seal")						\
-	X(CMD_PROMOTE, "promote")					\
-	X(CMD_OPENED, "opened")						\
-	X(CMD_SYNC_BEGIN, "synchronous list")				\
-	X(CMD_SYNC_DONE, "synchronous list confirmed")			\
-	X(CMD_COVER_DROP, "drop cover")					\
-	X(CMD_JOB_START, "job")						\
-	X(CMD_JOB_STEP, "job step")					\
-	X(CMD_JOB_END, "job end")					\
-	X(CMD_PAUSE, "pause")						\
-	X(CMD_EVENT, "event")						\
-	X(CMD_MEMBER_RENEW, "new identity of a member")			\
-	X(CMD_GENERATION, "new generation")				\
-	X(CMD_LEVEL, "level")						\
-	X(CMD_MEMBER_STORE, "store of a member")			\
-	X(CMD_FOLLOWED, "followed")					\
-	X(CMD_FETCH, "fetch the rest of the WAL")			\
-	X(CMD_MEMBER_TAG, "member tag")					\
-	X(CMD_MEMBER_RECLONE, "clone a member again")			\
-	X(CMD_SECRET, "secret")						\
-	X(CMD_MEMBER_KEY, "key of a member")				\
-	X(CMD_MEMBER_AWAY, "absence of a member")			\
-	X(CMD_MEMBER_MAINTENANCE, "maintenance of a member")		\
-	X(CMD_INVITE, "invitation")					\
-	X(CMD_MEMBER_MARK, "mark of a member")				\
-	X(CMD_ARCHIVED, "archived")					\
-	X(CMD_PUSHER, "pusher")						\
-	X(CMD_REPOSITORY, "repository")					\
-	X(CMD_BACKUP_JOB, "work on a repository")			\
-	X(CMD_RESTORE, "restore")					\
-	X(CMD_SEEN, "seen while watching")				\
-	X(CMD_HANDOVER, "handover")					\
-	X(CMD_CONFIGURATION, "PostgreSQL configuration")		\
-	X(CMD_MEMBER_SITE, "site of a member")				\
-	X(CMD_SITE_UPSTREAM, "upstream within a site")			\
-	X(CMD_SITE_GENERATION, "new generation with all members")	\
-	X(CMD_MEMBER_RETURNED, "return of a member")			\
-	X(CMD_DISCARD_COMMITS, "discard late commits")			\
-	X(CMD_UPGRADE, "major upgrade")					\
-	X(CMD_SECTION, "row of a section")
+	X(CMD_BOOTSTRAP, bootstrap, false, "bootstrap")                        \
+	X(CMD_MEMBER_ADD, member_add, false, "add member")                     \
+	X(CMD_MEMBER_PHASE, member_phase, false, "member phase")               \
+	X(CMD_MEMBER_ADDRESS, member_address, false, "member address")         \
+	X(CMD_MEMBER_REMOVE, member_remove, false, "remove member")            \
+	X(CMD_SETTING, setting, false, "setting")                              \
+	X(CMD_SEAL, seal, true, "seal")                                        \
+	X(CMD_PROMOTE, promote, true, "promote")                               \
+	X(CMD_OPENED, opened, true, "opened")                                  \
+	X(CMD_SYNC_BEGIN, sync_begin, true, "synchronous list")                \
+	X(CMD_SYNC_DONE, sync_done, true, "synchronous list confirmed")        \
+	X(CMD_COVER_DROP, cover_drop, true, "drop cover")                      \
+	X(CMD_JOB_START, job_start, false, "job")                              \
+	X(CMD_JOB_STEP, job_step, false, "job step")                           \
+	X(CMD_JOB_END, job_end, false, "job end")                              \
+	X(CMD_PAUSE, pause, false, "pause")                                    \
+	X(CMD_EVENT, event, false, "event")                                    \
+	X(CMD_MEMBER_RENEW, member_renew, false, "new identity of a member")   \
+	X(CMD_GENERATION, generation, false, "new generation")                 \
+	X(CMD_LEVEL, level, false, "level")                                    \
+	X(CMD_MEMBER_STORE, member_store, false, "store of a member")          \
+	X(CMD_FOLLOWED, followed, false, "followed")                           \
+	X(CMD_FETCH, fetch, true, "fetch the rest of the WAL")                 \
+	X(CMD_MEMBER_TAG, member_tag, false, "member tag")                     \
+	X(CMD_MEMBER_RECLONE, member_reclone, true, "clone a member again")    \
+	X(CMD_SECRET, secret, false, "secret")                                 \
+	X(CMD_MEMBER_KEY, member_key, false, "key of a member")                \
+	X(CMD_MEMBER_AWAY, member_away, false, "absence of a member")          \
+	X(CMD_MEMBER_MAINTENANCE, maintenance, false,                          \
+	    "maintenance of a member")                                         \
+	X(CMD_INVITE, invite, false, "invitation")                             \
+	X(CMD_MEMBER_MARK, member_mark, false, "mark of a member")             \
+	X(CMD_ARCHIVED, archived, false, "archived")                           \
+	X(CMD_PUSHER, pusher, false, "pusher")                                 \
+	X(CMD_REPOSITORY, repository, false, "repository")                     \
+	X(CMD_BACKUP_JOB, backup_job, false, "work on a repository")           \
+	X(CMD_RESTORE, restore, false, "restore")                              \
+	X(CMD_SEEN, seen, true, "seen while watching")                         \
+	X(CMD_HANDOVER, handover, true, "handover")                            \
+	X(CMD_CONFIGURATION, configuration, false, "PostgreSQL configuration") \
+	X(CMD_MEMBER_SITE, member_site, false, "site of a member")             \
+	X(CMD_SITE_UPSTREAM, site_upstream, true, "upstream within a site")    \
+	X(CMD_SITE_GENERATION, generation, false,                              \
+	    "new generation with all members")                                 \
+	X(CMD_MEMBER_RETURNED, member_returned, true, "return of a member")    \
+	X(CMD_DISCARD_COMMITS, discard_commits, false, "discard late commits") \
+	X(CMD_UPGRADE, upgrade, false, "major upgrade")                        \
+	X(CMD_SECTION, section, false, "row of a section")
 /* clang-format on */
 
 enum command_type {
 	CMD_NONE,
-#define X(name, text) name,
+#define X(name, ...) name,
 	COMMAND_LIST(X)
 #undef X
 	CMD_COUNT

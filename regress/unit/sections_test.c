@@ -173,6 +173,9 @@ test_long_texts(void)
 int
 main(void)
 {
+#ifdef MUTANTS
+	mutant = getenv("MUTANT");
+#endif
 	test_rows();
 	test_required();
 	test_keyed_setting();

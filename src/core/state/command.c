@@ -17,7 +17,7 @@ command_name(unsigned type)
 {
 	static const char *const names[] = {
 		"none",
-#define X(name, text) text,
+#define X(name, apply, is_decision, text) text,
 		COMMAND_LIST(X)
 #undef X
 	};

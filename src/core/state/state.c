@@ -66,8 +66,8 @@ state_add_event(struct state *state, int64_t time_us, const char *text)
 	shorten_copy(event->text, sizeof(event->text), text);
 }
 
-static bool
-apply_bootstrap(struct state *state, const struct command *command,
+bool
+state_apply_bootstrap(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
 	char errmsg[ERRMSG_MAX];
@@ -127,8 +127,8 @@ apply_bootstrap(struct state *state, const struct command *command,
 	return true;
 }
 
-static bool
-apply_level(struct state *state, const struct command *command,
+bool
+state_apply_level(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
 	(void)index;
@@ -166,8 +166,8 @@ change_setting(struct settings *settings, const struct command *command,
 	return settings_set(settings, name, command->u.setting.value, errmsg);
 }
 
-static bool
-apply_setting(struct state *state, const struct command *command,
+bool
+state_apply_setting(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
 	struct settings settings = state->settings;
@@ -204,8 +204,8 @@ apply_setting(struct state *state, const struct command *command,
 	return true;
 }
 
-static bool
-apply_pause(struct state *state, const struct command *command,
+bool
+state_apply_pause(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
 	(void)index;
@@ -214,8 +214,8 @@ apply_pause(struct state *state, const struct command *command,
 	return true;
 }
 
-static bool
-apply_event(struct state *state, const struct command *command,
+bool
+state_apply_event(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
 	(void)state;
@@ -231,52 +231,10 @@ static const struct {
 	apply_fn *apply;
 	bool is_decision;	/* rests on a version */
 } commands[CMD_COUNT] = {
-	[CMD_BOOTSTRAP] = { apply_bootstrap, false },
-	[CMD_MEMBER_ADD] = { state_apply_member_add, false },
-	[CMD_MEMBER_PHASE] = { state_apply_member_phase, false },
-	[CMD_MEMBER_ADDRESS] = { state_apply_member_address, false },
-	[CMD_MEMBER_REMOVE] = { state_apply_member_remove, false },
-	[CMD_SETTING] = { apply_setting, false },
-	[CMD_SEAL] = { state_apply_seal, true },
-	[CMD_PROMOTE] = { state_apply_promote, true },
-	[CMD_OPENED] = { state_apply_opened, true },
-	[CMD_SYNC_BEGIN] = { state_apply_sync_begin, true },
-	[CMD_SYNC_DONE] = { state_apply_sync_done, true },
-	[CMD_COVER_DROP] = { state_apply_cover_drop, true },
-	[CMD_JOB_START] = { state_apply_job_start, false },
-	[CMD_JOB_STEP] = { state_apply_job_step, false },
-	[CMD_JOB_END] = { state_apply_job_end, false },
-	[CMD_PAUSE] = { apply_pause, false },
-	[CMD_EVENT] = { apply_event, false },
-	[CMD_MEMBER_RENEW] = { state_apply_member_renew, false },
-	[CMD_GENERATION] = { state_apply_generation, false },
-	[CMD_LEVEL] = { apply_level, false },
-	[CMD_MEMBER_STORE] = { state_apply_member_store, false },
-	[CMD_FOLLOWED] = { state_apply_followed, false },
-	[CMD_FETCH] = { state_apply_fetch, true },
-	[CMD_SECRET] = { state_apply_secret, false },
-	[CMD_MEMBER_KEY] = { state_apply_member_key, false },
-	[CMD_INVITE] = { state_apply_invite, false },
-	[CMD_MEMBER_TAG] = { state_apply_member_tag, false },
-	[CMD_MEMBER_RECLONE] = { state_apply_member_reclone, true },
-	[CMD_MEMBER_AWAY] = { state_apply_member_away, false },
-	[CMD_MEMBER_MAINTENANCE] = { state_apply_maintenance, false },
-	[CMD_MEMBER_MARK] = { state_apply_member_mark, false },
-	[CMD_ARCHIVED] = { state_apply_archived, false },
-	[CMD_PUSHER] = { state_apply_pusher, false },
-	[CMD_REPOSITORY] = { state_apply_repository, false },
-	[CMD_BACKUP_JOB] = { state_apply_backup_job, false },
-	[CMD_RESTORE] = { state_apply_restore, false },
-	[CMD_SEEN] = { state_apply_seen, true },
-	[CMD_HANDOVER] = { state_apply_handover, true },
-	[CMD_CONFIGURATION] = { state_apply_configuration, false },
-	[CMD_MEMBER_SITE] = { state_apply_member_site, false },
-	[CMD_SITE_UPSTREAM] = { state_apply_site_upstream, true },
-	[CMD_SITE_GENERATION] = { state_apply_generation, false },
-	[CMD_MEMBER_RETURNED] = { state_apply_member_returned, true },
-	[CMD_DISCARD_COMMITS] = { state_apply_discard_commits, false },
-	[CMD_UPGRADE] = { state_apply_upgrade, false },
-	[CMD_SECTION] = { state_apply_section, false },
+#define X(name, apply, is_decision, text)				\
+	[name] = { state_apply_##apply, is_decision },
+	COMMAND_LIST(X)
+#undef X
 };
 
 static bool

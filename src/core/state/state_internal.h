@@ -13,50 +13,24 @@
  */
 typedef bool apply_fn(struct state *state, const struct command *command,
     uint64_t index, char *why);
+#define X(name, apply, ...) apply_fn state_apply_##apply;
+COMMAND_LIST(X)
+#undef X
 
-/* state_member.c */
-apply_fn state_apply_member_add, state_apply_member_phase,
-    state_apply_member_address, state_apply_member_remove,
-    state_apply_member_renew, state_apply_member_store,
-    state_apply_member_reclone, state_apply_member_away,
-    state_apply_maintenance;
 /* state_secret.c */
-apply_fn state_apply_secret, state_apply_member_key, state_apply_invite;
 /* Whoever has joined is invited no more. */
 void	state_end_invitation(struct state *state, const char *name);
 void	state_revoke_keys(struct state *state, const struct member *member);
 void	state_pardon_key(struct state *state, const uint8_t key_hash[32]);
 /* state_archived.c */
-apply_fn state_apply_archived, state_apply_pusher;
 void	state_archive_command_changed(struct state *state);
 bool	state_archived_is_sound(const struct archived *archived);
-/* state_repository.c, state_restore.c */
-apply_fn state_apply_repository, state_apply_backup_job, state_apply_restore;
-/* state_upgrade.c */
-apply_fn state_apply_upgrade;
-/* state_watch.c */
-apply_fn state_apply_seen, state_apply_handover;
-/* state_configuration.c */
-apply_fn state_apply_configuration;
 /* state_sections.c */
-apply_fn state_apply_section;
 /* Sets the keyed settings from their rows, or to their defaults. */
 void	state_read_keyed_settings(struct state *state);
 /* These return false, with why, for a required row that is not understood. */
 bool	section_row_is_usable(const struct section_row *row, char *why);
 bool	section_rows_are_usable(const uint8_t *bytes, size_t len, char *why);
-/* state_site.c */
-apply_fn state_apply_member_site, state_apply_site_upstream,
-    state_apply_member_returned, state_apply_discard_commits;
-/* state_tag.c */
-apply_fn state_apply_member_tag, state_apply_member_mark;
-/* state_reign.c */
-apply_fn state_apply_seal, state_apply_promote, state_apply_opened,
-    state_apply_sync_begin, state_apply_sync_done, state_apply_cover_drop,
-    state_apply_followed, state_apply_fetch;
-/* state_job.c */
-apply_fn state_apply_job_start, state_apply_job_step, state_apply_job_end,
-    state_apply_generation;
 
 /* ---- state.c ---- */
 /* Says why, and is false. */
