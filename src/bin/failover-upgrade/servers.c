@@ -156,6 +156,16 @@ inherited_settings(struct upgrade_run *run, const struct postgres *pg)
 	return settings;
 }
 
+static void
+set_socket(json_t *settings, const struct cluster_pair *pair,
+    enum server_use use)
+{
+	private_server_set(settings, "unix_socket_directories",
+	    PATH_FORMAT("\"%s\"", pair->socket_dir));
+	if (use != SERVER_FOR_STANDBYS)
+		private_server_set(settings, "port", REHEARSAL_PORT);
+}
+
 int
 server_configure(struct upgrade_run *run, const struct cluster_pair *pair,
     const struct postgres *pg, enum server_use use, char *options)
@@ -166,10 +176,7 @@ server_configure(struct upgrade_run *run, const struct cluster_pair *pair,
 	int result;
 
 	json_object_update(settings, own);
-	snprintf(path, sizeof(path), "\"%s\"", pair->socket_dir);
-	private_server_set(settings, "unix_socket_directories", path);
-	if (use != SERVER_FOR_STANDBYS)
-		private_server_set(settings, "port", REHEARSAL_PORT);
+	set_socket(settings, pair, use);
 	/*
 	 * The node's own cluster keeps its archive_mode, so that no WAL is
 	 * removed before the agent has archived it.
@@ -206,7 +213,10 @@ server_start(struct upgrade_run *run, const struct cluster_pair *pair,
 	}
 	if (server_configure(run, pair, pg, use, NULL) != 0)
 		return -1;
+	server.overrides = forced_settings(pair, pg, use);
+	set_socket(server.overrides, pair, use);
 	result = private_server_start(server, reason);
+	json_decref(server.overrides);
 	if (result > 0)
 		return fail(run->errmsg, "PostgreSQL %u did not start: %s",
 		    pg->major, reason);
