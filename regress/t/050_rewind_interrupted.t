@@ -16,26 +16,23 @@ use RewindTest;
 use StopPoint;
 
 my $t = RewindTest->new;
-my $bin = $t->{conf}{'postgresql.bin_dir'} = $t->scratch('bin');
-my ($real) = sort { $b cmp $a }
-    grep { -x "$_/postgres" } glob '/usr/lib/postgresql/*/bin';
 
-# An agent asks its source for the timeline with psql.  From now on, these shell
-# commands run before the real program.
+# An agent asks its source for the timeline with pg_walfile_name().  From now on,
+# these PL/pgSQL statements run before the real function, for that session only.
 sub
-before_psql
+before_answer
 {
-	my ($commands) = @_;
+	my ($primary, $statements, $first) = @_;
 
-	open my $file, '>', "$bin/new" or die "$bin/new: $!\n";
-	print $file qq{#!/bin/sh\n$commands\nexec "$real/psql" "\$\@"\n};
-	close $file and chmod 0755, "$bin/new" and rename "$bin/new", "$bin/psql"
-	    or die "$bin/psql: $!\n";
+	$t->psql($primary, ($first // '') . qq{
+	    CREATE OR REPLACE FUNCTION pg_catalog.pg_walfile_name(lsn pg_lsn)
+	    RETURNS text LANGUAGE plpgsql AS \$\$ BEGIN
+		IF current_setting('application_name') = 'failoverd_rewind'
+		THEN $statements; END IF;
+		RETURN real_walfile_name(lsn);
+	    END \$\$}) // die "could not replace the function: $t->{psql_error}\n";
 }
 
-mkdir $bin and chmod 0755, $bin or die "$bin: $!\n";
-symlink $_, "$bin/" . s{.*/}{}r for glob "$real/*";
-before_psql('');
 $t->up;
 
 # Brings a former primary back.  Returns that node, the stop point at which its
@@ -108,16 +105,20 @@ subtest 'the source hangs' => sub {
 
 # The rewind would take the node to whichever timeline the source is on.
 subtest 'the source is on another timeline, or does not say on which' => sub {
-	before_psql('echo 00000001; exit');
-	my ($old, $point) = return_diverged();
+	my $before = $t->wait_healthy or die "not healthy\n";
+
+	before_answer($before->{primary}, "RETURN '00000001'",
+	    'ALTER FUNCTION pg_walfile_name RENAME TO real_walfile_name;');
+	my ($old, $point, $status) = return_diverged();
 
 	says($old, qr/until \w+ is on the cluster's timeline/,
 	    'status says that it waits for the timeline');
-	before_psql('echo "connection to server failed" >&2; exit 2');
-	says($old, qr/the timeline of \w+ is known/,
+	before_answer($status->{primary},
+	    'PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60)');
+	says($old, qr/the timeline of \w+ is known: connection to server was lost/,
 	    'status says that it waits for an answer');
 	is($point->pid, undef, 'the rewind is not run');
-	before_psql('');
+	before_answer($status->{primary}, 'NULL');
 	$point->wait_reached;
 	is_rewound($old, $point);
 };

@@ -21,6 +21,7 @@
 #include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "postgres/probe_sql.h"
+#include "postgres/sql_session.h"
 #include "postgres/tablespaces.h"
 #include "tap.h"
 
@@ -1726,6 +1727,21 @@ test_keep_wal(void)
 	    "timelines");
 }
 
+static void
+test_local_session(void)
+{
+	struct sql_target target = { .host = scratch, .database = "host=/x" };
+	PGconn *conn;
+
+	setenv("PGHOSTADDR", "no address", 1);
+	conn = sql_start(&target);
+	unsetenv("PGHOSTADDR");
+	ok(strstr(PQerrorMessage(conn), scratch) != NULL,
+	    "PGHOSTADDR does not lead a local session away from its socket");
+	is_text(PQdb(conn), "host=/x", "the name of a database stays a name");
+	PQfinish(conn);
+}
+
 int
 main(void)
 {
@@ -1763,6 +1779,7 @@ main(void)
 	test_places();
 	test_copy_options();
 	test_sql();
+	test_local_session();
 	nftw(scratch, remove_one, 16, FTW_DEPTH | FTW_PHYS);
 	return done_testing();
 }

@@ -85,9 +85,12 @@ sql_start(const struct sql_target *target)
 	const char *const keys[] = { "dbname", "dbname", "host", "port", "user",
 		"password", "passfile", "replication", "client_encoding",
 		"options", "application_name", "sslmode", "gssencmode", NULL };
-	const char *const values[] = { target->conninfo, target->database,
-		target->host, target->port, target->user, target->password,
-		target->passfile, target->replication,
+	/* PGHOSTADDR would replace the socket, and libpq skips empty values. */
+	const char *conninfo = if_local != NULL ? "hostaddr=''" :
+						  target->conninfo;
+	const char *const values[] = { conninfo, target->database, target->host,
+		target->port, target->user, target->password, target->passfile,
+		target->replication,
 		target->encoding != NULL ? target->encoding : "SQL_ASCII",
 		target->options != NULL ? target->options : options,
 		target->name == NULL && if_local != NULL ? "failoverd" :
@@ -98,7 +101,7 @@ sql_start(const struct sql_target *target)
 	/* The agent knows the version, so its settings are the more complete. */
 	if (!target->is_from_agent || getenv("PGOPTIONS") == NULL)
 		postgres_session_options(target->major, target->kind, options);
-	conn = PQconnectStartParams(keys, values, target->conninfo != NULL);
+	conn = PQconnectStartParams(keys, values, 1);
 	(void)PQsetNoticeProcessor(conn, ignore_notice, NULL);
 	(void)PQsetErrorVerbosity(conn, PQERRORS_VERBOSE);
 	return conn;

@@ -180,6 +180,14 @@ postgres_source_timeline(const struct postgres *pg, const char *host,
 	row = sql_query_within(conn, "SELECT CASE WHEN pg_is_in_recovery() THEN"
 	    " '0' ELSE left(pg_walfile_name(pg_current_wal_flush_lsn()), 8) END",
 	    NULL, SOURCE_TIMEOUT_MS, errmsg);
+	/* A source that hangs or goes away is no reason to clone again. */
+	if (row == NULL && conn != NULL &&
+	    PQtransactionStatus(conn) != PQTRANS_IDLE) {
+		char cause[ERRMSG_MAX];
+
+		fail(cause, "%s", errmsg);
+		fail(errmsg, "connection to server was lost: %s", cause);
+	}
 	PQfinish(conn);
 	if (row == NULL)
 		return -1;
