@@ -8,8 +8,10 @@
  */
 #include "postgres/postgres_cluster_files.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "core/texts.h"
 #include "lib/file.h"
@@ -90,8 +92,12 @@ write_one(const struct postgres *pg, const char *name, json_t *values,
 	struct cluster_file file = { values, tail };
 	const struct config_edit edit = { compose, &file, .mode = 0640,
 		.at_once = true };
+	const char *path = PATH_JOIN(pg->data_dir, name);
 
-	return postgres_edit(PATH_JOIN(pg->data_dir, name), edit, errmsg);
+	/* PostgreSQL cannot read it either, and the cluster has its values. */
+	if (access(path, R_OK) != 0 && errno == EACCES)
+		(void)unlink(path);
+	return postgres_edit(path, edit, errmsg);
 }
 
 int
