@@ -33,13 +33,15 @@ struct config_line {
 	const char *text, *next; /* this line and the next */
 	int len;		 /* without the newline */
 	unsigned number;
-	const char *word; /* the first character that is no blank */
-	const char *rest; /* follows the value; NULL if a quote is open */
-	bool is_comment;  /* also set for a blank line */
+	const char *word;    /* the first character that is no blank */
+	const char *rest;    /* follows the value; NULL if a quote is open */
+	const char *literal; /* the value as it is written */
+	bool is_comment;     /* also set for a blank line */
 	bool is_quoted;
 	enum include_kind include;
 	char name[128]; /* in lower case; "" if the line sets nothing */
-	char value[POSTGRES_VALUE_MAX]; /* unquoted, and cut if longer */
+	/* This is unquoted, and cut if longer than any path or shared value. */
+	char value[POSTGRES_VALUE_MAX];
 };
 
 /* Reads the first line of text.  Returns false if text is empty or NULL. */
@@ -47,6 +49,8 @@ bool config_line_read(struct config_line *line, const char *text);
 #define CONFIG_EACH_LINE(line, all)                                            \
 	for (struct config_line line = { .next = (all) };                      \
 	     config_line_read(&(line), (line).next);)
+/* Returns the whole value of a line that has a name, to be freed, or NULL. */
+char *config_line_value(const struct config_line *line);
 bool config_line_has(const struct config_line *line, const char *mark);
 /* Finds the last line of text that sets name.  found may be NULL. */
 bool config_line_find(const char *text, const char *name,

@@ -33,8 +33,8 @@ my $page = slurp("$source/doc/failover-limits.7");
 my %listed;
 while ($page =~ /^(.*)\n\.It (?!Sy )(.*?) Ta (\d+)/mg) {
 	my ($comment, $subject, $said) = ($1, $2, $3);
-	my ($name, $less, $divisor) =
-	    $comment =~ m{^\.\\" (\w+)(?: - (\d+)| / (\d+))?$} or
+	my ($name, $divisor, $less) =
+	    $comment =~ m{^\.\\" (\w+)(?: / (\d+))?(?: - (\d+))?$} or
 	    die "the row \"$subject\" names no macro\n";
 
 	is($said, value_of($name) / ($divisor // 1) - ($less // 0), $subject);

@@ -92,6 +92,20 @@ test_syntax(void)
 	unlink(at(POSTGRES_AUTO_CONF));
 }
 
+static void
+test_long_value(void)
+{
+	static char value[3 * POSTGRES_VALUE_MAX], found[sizeof(value)];
+	char errmsg[ERRMSG_MAX];
+
+	memset(value, '\'', sizeof(value) - 1);
+	postgres_alter_system(scratch, "a.b", value, errmsg);
+	postgres_find_setting(at(POSTGRES_AUTO_CONF), "a.b", NULL, found,
+	    sizeof(found));
+	ok(strcmp(found, value) == 0, "a long value is read whole");
+	unlink(at(POSTGRES_AUTO_CONF));
+}
+
 int
 main(void)
 {
@@ -101,6 +115,7 @@ main(void)
 		return 1;
 	test_values();
 	test_syntax();
+	test_long_value();
 	put("users.conf", "hba_file = '/users'\n");
 	put("n2.conf", "hba_file = '/of/n2'\n");
 	put("postgresql.conf",

@@ -42,12 +42,12 @@ unescape(const char **at)
 
 /* Returns the end of the value, or NULL if the closing quote is missing. */
 static const char *
-read_value(const char *at, const char *end, char value[POSTGRES_VALUE_MAX])
+read_value(const char *at, const char *end, char *value, size_t size)
 {
 	size_t len = strcspn(at, BLANKS "\n#");
 
 	if (*at != '\'') {
-		(void)snprintf(value, POSTGRES_VALUE_MAX, "%.*s", (int)len, at);
+		(void)snprintf(value, size, "%.*s", (int)len, at);
 		return at + len;
 	}
 	for (at++, len = 0; at < end && (at[0] != '\'' || at[1] == '\'');) {
@@ -56,7 +56,7 @@ read_value(const char *at, const char *end, char value[POSTGRES_VALUE_MAX])
 			at++;
 		else if (value[len] == '\\' && at < end)
 			value[len] = unescape(&at);
-		len += len + 1 < POSTGRES_VALUE_MAX;
+		len += len + 1 < size;
 	}
 	value[len] = '\0';
 	return at < end ? at + 1 : NULL;
@@ -90,13 +90,25 @@ config_line_read(struct config_line *line, const char *text)
 	at += *at == '=';
 	at += strspn(at, BLANKS);
 	line->is_quoted = *at == '\'';
-	line->rest = read_value(at, end, line->value);
+	line->literal = at;
+	line->rest = read_value(at, end, line->value, sizeof(line->value));
 	if (line->rest == NULL || line->rest == at)
 		return true;
 	*(char *)mempcpy(line->name, line->word, len) = '\0';
 	typed_word(line->name, line->name, sizeof(line->name));
 	line->include = postgres_include_kind(line->name);
 	return true;
+}
+
+char *
+config_line_value(const struct config_line *line)
+{
+	const size_t size = (size_t)line->len + 1;
+	char *value = malloc(size);
+
+	if (value != NULL)
+		(void)read_value(line->literal, line->rest, value, size);
+	return value;
 }
 
 bool
@@ -210,10 +222,15 @@ postgres_walk(struct config_walk *walk, const char *path)
 static void
 collect(void *settings, const char *file, const struct config_line *line)
 {
+	char *value;
+
 	(void)file;
-	if (line->name[0] != '\0' && line->include == INCLUDE_NONE)
-		json_object_set_new_nocheck(settings, line->name,
-		    json_string_nocheck(line->value));
+	if (line->name[0] == '\0' || line->include != INCLUDE_NONE)
+		return;
+	value = config_line_value(line);
+	json_object_set_new_nocheck(settings, line->name,
+	    json_string_nocheck(value));
+	free(value);
 }
 
 json_t *

@@ -337,7 +337,7 @@ static void
 take_debian_file(const struct postgres *pg)
 {
 	char *text;
-	char errmsg[ERRMSG_MAX], variable[POSTGRES_VALUE_MAX + 130];
+	char errmsg[ERRMSG_MAX];
 
 	if (pg->start_conf[0] == '\0')
 		return;
@@ -346,9 +346,14 @@ take_debian_file(const struct postgres *pg)
 		return;
 	CONFIG_EACH_LINE(line, text)
 		if (line.name[0] != '\0') {
-			snprintf(variable, sizeof(variable), "%.*s=%s",
-			    (int)strlen(line.name), line.word, line.value);
-			take_variable(variable);
+			char *value = config_line_value(&line), *variable;
+
+			if (value != NULL && asprintf(&variable, "%.*s=%s",
+			    (int)strlen(line.name), line.word, value) >= 0) {
+				take_variable(variable);
+				free(variable);
+			}
+			free(value);
 		}
 	free(text);
 }

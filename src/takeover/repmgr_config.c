@@ -5,6 +5,7 @@
  * include directives.  Unlike in postgresql.conf, setting names are
  * case-sensitive.
  */
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -17,12 +18,15 @@
 static void
 add_setting(void *config, const char *file, const struct config_line *line)
 {
-	char name[sizeof(line->name)] = "";
+	char name[sizeof(line->name)] = "", *value = NULL;
 
 	(void)file;
 	memcpy(name, line->word, strlen(line->name));
 	if (name[0] != '\0' && line->include == INCLUDE_NONE)
-		json_object_set_new(config, name, control_text(line->value));
+		value = config_line_value(line);
+	if (value != NULL)
+		json_object_set_new(config, name, control_text(value));
+	free(value);
 }
 
 /*

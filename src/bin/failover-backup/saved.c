@@ -60,9 +60,12 @@ read_include(const struct config_line *line, const char *file,
 static void
 put_included(void *out, const char *file, const struct config_line *line)
 {
+	const char *quote = line->is_quoted ? "" : "'";
+
 	(void)file;
 	if (line->name[0] != '\0' && line->include == INCLUDE_NONE)
-		postgres_put_setting(out, line->name, line->value);
+		text_add(out, "%s = %s%.*s%s\n", line->name, quote,
+		    (int)(line->rest - line->literal), line->literal, quote);
 }
 
 /* Saves a configuration file, and the settings of the files that it includes. */

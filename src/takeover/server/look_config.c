@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "core/typed.h"
+#include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/file.h"
 #include "postgres/postgres_good.h"
@@ -233,6 +234,19 @@ look_at_log_directory(const struct postgres *pg, struct findings *look)
 	    errmsg);
 }
 
+/* failoverd extends these lists, and would lose the end of a longer one. */
+static void
+look_at_length(const struct postgres *pg, const char *name, size_t size,
+    struct findings *look)
+{
+	char value[POSTGRES_VALUE_MAX];
+
+	postgres_user_value(pg, name, "", value, sizeof(value));
+	if (strlen(value) >= size)
+		finding_fail(look, "Shorten the list.",
+		    "the value of %s is longer than %zu bytes", name, size - 1);
+}
+
 void
 look_at_config(const struct postgres *pg, struct findings *look)
 {
@@ -245,6 +259,9 @@ look_at_config(const struct postgres *pg, struct findings *look)
 		    "PostgreSQL would not start again: %s", errmsg);
 		return;
 	}
+	look_at_length(pg, "listen_addresses", POSTGRES_LISTEN_MAX / 2, look);
+	look_at_length(pg, "unix_socket_directories", VALUE_MAX, look);
+	look_at_length(pg, "shared_preload_libraries", VALUE_MAX, look);
 	look_at_tls(pg, look);
 	look_at_libraries(pg, look);
 	look_at_memory(pg, look);
