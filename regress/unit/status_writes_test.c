@@ -210,8 +210,8 @@ adds(const char *expected, const char *what)
 static void
 test_warnings(void)
 {
-	struct check_finding failed = { CHECK_FAIL, "a",
-		"failoverctl b; or c" };
+	struct check_finding failed = { CHECK_FAIL, "a", "failoverctl b; or c",
+		"" };
 	unsigned id = 0;
 
 	start();
