@@ -3,6 +3,7 @@
 # pg_control with what pg_controldata prints.
 #
 # Group: upgrade
+# Needs: postgresql-server-dev-all
 # With: installed every-version
 
 use strict;
@@ -22,6 +23,9 @@ chmod 0777, $scratch;
 my ($major) = sort { $b <=> $a } map { m{/(\d+)/bin} }
     glob '/usr/lib/postgresql/*/bin/postgres';
 my $prefix = "/usr/lib/postgresql/$major";
+my ($headers) = grep { -d } "$prefix/include/server",
+    "/usr/include/postgresql/$major/server"
+    or die "there are no headers: apt-get install postgresql-server-dev-$major\n";
 
 # The version that introduced a name, and the name that it had before, if any.
 my %since = (
@@ -39,20 +43,6 @@ my %since = (
 	rlocator => [ 16, 'rnode' ],
 	XLOG_PAGE_MAGIC => [18],
 );
-
-# Installing Debian's package of the headers would bring LLVM, and could upgrade
-# the server under other tests.  It is therefore only unpacked.
-sub headers
-{
-	my $debian = "/usr/include/postgresql/$major/server";
-	my ($found) = grep { -d } "$prefix/include/server", $debian;
-
-	return $found if $found;
-	system("cd $scratch && apt-get -qq download "
-	    . "postgresql-server-dev-$major >&2 && dpkg-deb -x ./*.deb deb") == 0
-	    or die "could not get the headers of PostgreSQL $major\n";
-	return "$scratch/deb$debian";
-}
 
 # Returns a use of a macro in the names of this version, or nothing.
 sub for_version
@@ -96,7 +86,7 @@ my $includes = join '', map { "#include \"$_.h\"\n" } qw(postgres
 my $checks = join '', map { "if (!($_)) puts(\"$_\");\n" } @uses;
 # conda-forge builds for a C library that still had this header.
 symlink '/dev/null', "$scratch/xlocale.h";
-open my $cc, '|-', 'cc', '-w', '-D_GNU_SOURCE', '-I', headers(), '-I', $scratch,
+open my $cc, '|-', 'cc', '-w', '-D_GNU_SOURCE', '-I', $headers, '-I', $scratch,
     '-xc', '-', '-o', "$scratch/compare" or die "could not run cc: $!\n";
 print {$cc} <<"END";
 $includes$page_header
