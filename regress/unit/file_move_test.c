@@ -33,10 +33,13 @@ test_other_file_system(const char *from)
 
 	if (mkdtemp(other) == NULL)
 		abort();
+	make("data/" ENTRY_MOVING);
 	is_int(file_move_entries(from, other, errmsg), 0,
 	    "entries move to another file system");
 	ok(entry_exists(other, "base/1") && rmdir("data") == 0,
 	    "... all of them");
+	ok(!entry_exists(other, ENTRY_MOVING),
+	    "... but not the remains of an interrupted move");
 	(void)entry_remove(other, NULL);
 }
 

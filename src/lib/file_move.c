@@ -90,6 +90,10 @@ move_entries(const char *from, const char *to, bool may_copy, char *errmsg)
 		return file_fail(errmsg, "move", from);
 	if (directory_make_unsynced(to, st.st_mode & 07777, errmsg) != 0)
 		return -1;
+	/* An interrupted entry_move() may have left a part of an entry. */
+	if (may_copy &&
+	    entry_remove(PATH_JOIN(from, ENTRY_MOVING), errmsg) != 0)
+		return -1;
 	walk = directory_walk(from, "*", errmsg);
 	while (walk_next(&walk)) {
 		const char *target = PATH_JOIN(to, walk.name);

@@ -65,6 +65,7 @@ path_is_below(const char *path, const char *directory)
 	return strncmp(path, directory, len) == 0 && path[len] == '/';
 }
 
+/* Callers store the directory, and a name that was cut could be another one. */
 bool
 path_find_program(const char *name, char path[PATH_BUFFER_SIZE])
 {
@@ -76,7 +77,8 @@ path_find_program(const char *name, char path[PATH_BUFFER_SIZE])
 		const size_t len = strcspn(at, ":");
 
 		path_format(path, "%.*s/%s", (int)len, at, name);
-		if (*at == '/' && access(path, X_OK) == 0)
+		if (*at == '/' && len < CONF_PATH_MAX &&
+		    access(path, X_OK) == 0)
 			return true;
 		at += len + (at[len] == ':');
 	}

@@ -336,7 +336,7 @@ find_in_path(char dir[CONF_PATH_MAX])
 
 	/* A link in /usr/local/bin: the others stand where it ends. */
 	if (!path_find_program("postgres", program) ||
-	    realpath(program, whole) == NULL)
+	    realpath(program, whole) == NULL || strlen(whole) >= CONF_PATH_MAX)
 		return -1;
 	file_directory_of(whole, dir, CONF_PATH_MAX);
 	return 0;

@@ -222,6 +222,7 @@ make_request(struct job *job, char csr[PEM_MAX], struct problem *problem)
 {
 	char key_path[CONF_PATH_MAX], csr_path[CONF_PATH_MAX];
 	char errmsg[ERRMSG_MAX];
+	struct stat st;
 
 	job_tls_path(job, "node.key", key_path);
 	job_tls_path(job, "node.csr", csr_path);
@@ -233,7 +234,9 @@ make_request(struct job *job, char csr[PEM_MAX], struct problem *problem)
 		    problem_set(problem, "could not read file \"%s\"",
 			csr_path);
 	}
+	/* A symbolic link is not the request that this job wrote. */
 	if (marker_has(&job->marker, key_path) && access(key_path, R_OK) == 0 &&
+	    lstat(csr_path, &st) == 0 && S_ISREG(st.st_mode) &&
 	    file_read_head(csr_path, csr, PEM_MAX) > 0)
 		return 0;
 	if (marker_make_directory(&job->marker,
