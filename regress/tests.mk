@@ -64,7 +64,7 @@ MUTANTS		= $(addprefix obj/mutants/,sim raft_test gate_test \
 		  handover_test handover_steps_test wal_memory_test losses_test \
 		  decide_backup_test archive_push_test replication_tls_test \
 		  site_wait_test decide_site_test sections_test \
-		  $(BACKUP_TESTS))
+		  directory_walk_test $(BACKUP_TESTS))
 FUZZ_FLAGS	= -O1 -g1 -fno-omit-frame-pointer -fsanitize=address,undefined \
 		  -fno-sanitize-recover=all
 FUZZERS		= $(if $(FUZZ_CC),$(patsubst $(srcdir)/%.c,obj/fuzz/%, \
@@ -192,6 +192,11 @@ obj/mutants/sim: $(MUTANT_OBJS) obj/libsim.a $(ARCHIVES)
 	$(link) $(ALL_LIBS)
 obj/mutants/former_config_test: obj/mutants/regress/unit/former_config_test.o \
 		obj/mutants/src/takeover/manager.o $(BASE)
+	$(call say,LD)
+	$(link) $(ALL_LIBS)
+obj/mutants/directory_walk_test: \
+		obj/mutants/regress/unit/directory_walk_test.o \
+		obj/mutants/src/lib/directory.o $(ARCHIVES)
 	$(call say,LD)
 	$(link) $(ALL_LIBS)
 obj/mutants/losses_test: obj/mutants/regress/unit/losses_test.o \

@@ -40,13 +40,11 @@ int	file_before_read(const char *path, char *errmsg);
 int	file_read_text(const char *path, char *text, size_t size, char *errmsg);
 
 /*
- * These three also read at most size - 1 bytes as a string, but do not call the
+ * These two also read at most size - 1 bytes as a string, but do not call the
  * watcher.  They return the length, or -1 with errno and an empty text.
  */
 ssize_t	file_read_head(const char *path, char *text, size_t size);
 ssize_t	file_read_proc(pid_t pid, const char *name, char *text, size_t size);
-/* Reads the end of a log, but nothing before the offset from. */
-ssize_t	file_read_tail(const char *path, int64_t from, char *text, size_t size);
 
 /* Reads size bytes, or fewer at the end of the file.  -1 with errno. */
 ssize_t	file_read_all(int fd, void *bytes, size_t size);

@@ -393,14 +393,14 @@ BACKUP_REPLIES(MESSAGE_STRUCT)
 #define MESSAGE_FUNCTIONS(name, fields)                                        \
 	struct name name##_read(const json_t *object);                         \
 	json_t *name##_json(const struct name *message);                       \
-	void name##_set(json_t *object, const struct name *message,            \
-	    size_t offset);
+	const struct json_field *name##_fields(void);
 MESSAGE_FUNCTIONS(backup_request, BACKUP_REQUEST_FIELDS)
 BACKUP_REPLIES(MESSAGE_FUNCTIONS)
 
 #define MESSAGE_SET(name, object, member, ...)                                 \
-	name##_set(object, &(struct name){ .member = __VA_ARGS__ },            \
-	    offsetof(struct name, member))
+	json_fields_set(name##_fields(),                                       \
+	    &(struct name){ .member = __VA_ARGS__ },                           \
+	    offsetof(struct name, member), object)
 
 /*
  * failover-backup marks each line of progress on its stdout with this prefix.

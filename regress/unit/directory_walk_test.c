@@ -2,7 +2,7 @@
  * directory_walk_test.c - tests walking, measuring and removing directories.
  *
  * The test replaces readdir, to make it fail or to remove a file under it, and
- * unlinkat, to imitate a mount point.
+ * unlinkat and fstatat, to imitate a mount point and a subvolume.
  */
 #include "lib/directory.h"
 
@@ -18,6 +18,8 @@
 #include "postgres/postgres_restored.h"
 #include "postgres/tablespaces.h"
 #include "tap.h"
+
+const char *mutant;
 
 static char errmsg[ERRMSG_MAX], scratch[] = "/tmp/directory_test.XXXXXX";
 
@@ -44,6 +46,20 @@ unlinkat(int at, const char *name, int flags)
 		return (int)syscall(SYS_unlinkat, at, name, flags);
 	errno = EBUSY;
 	return -1;
+}
+
+int
+fstatat(int at, const char *name, struct stat *st, int flags)
+{
+	const int fd = openat(at, name,
+	    O_PATH | O_CLOEXEC |
+		(flags & AT_SYMLINK_NOFOLLOW ? O_NOFOLLOW : 0));
+	const int result = fd >= 0 ? fstat(fd, st) : -1;
+
+	file_close(fd);
+	if (result == 0 && faccessat(at, "on-subvolume", F_OK, 0) == 0)
+		st->st_dev++;
+	return result;
 }
 
 static void
@@ -141,6 +157,11 @@ test_removal(void)
 	is_int(directory_clear("r/mounted", "*", errmsg), 0,
 	    "it can be cleared by name");
 	need(rmdir("r/mounted"));
+
+	put("r/sub/on-subvolume");
+	ok(entry_remove("r", errmsg) == -1 && errno == EXDEV,
+	    "another device stops a removal");
+	is_int(unlink("r/sub/on-subvolume"), 0, "... and keeps its files");
 }
 
 static void
@@ -198,6 +219,7 @@ test_markers(void)
 int
 main(void)
 {
+	mutant = getenv("MUTANT");
 	need(mkdtemp(scratch) == NULL || chdir(scratch) != 0);
 	test_walks();
 	test_read_errors();

@@ -17,6 +17,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "lib/child_process.h"
 #include "lib/directory.h"
 #include "tap.h"
 
@@ -236,6 +237,15 @@ test_paths(void)
 }
 
 static void
+is_tail(off_t from, const char *want, const char *name)
+{
+	char *text = child_read_log("log", from, 4);
+
+	ok(text != NULL && strcmp(text, want) == 0, "%s", name);
+	free(text);
+}
+
+static void
 test_reading(void)
 {
 	char text[5], *whole;
@@ -244,12 +254,9 @@ test_reading(void)
 	if (file_write_text("log", "0123456789", errmsg) != 0 ||
 	    symlink("12345", "long") != 0)
 		abort();
-	file_read_tail("log", 0, text, sizeof(text));
-	is_text(text, "6789", "the end of a log");
-	file_read_tail("log", 8, text, sizeof(text));
-	is_text(text, "89", "... from an offset");
-	file_read_tail("log", 99, text, sizeof(text));
-	is_text(text, "6789", "... after a rotation");
+	is_tail(0, "6789", "the end of a log");
+	is_tail(8, "89", "... from an offset");
+	is_tail(99, "6789", "... after a rotation");
 	ok(!file_read_link("long", text, sizeof(text)),
 	    "a link's target is never cut");
 	ok(file_copy("none", "log", errmsg) == -1 && holds("log", "0123456789"),
@@ -257,6 +264,9 @@ test_reading(void)
 	ok(file_load_bytes("/proc/self/smaps", &whole, &len, errmsg) == 0 &&
 		len > 8192 && len == strlen(whole),
 	    "a file without a size is read to its end");
+	free(whole);
+	whole = child_read_log("/proc/self/smaps", 0, 8192);
+	ok(whole != NULL && strlen(whole) == 8192, "... or up to a limit");
 	free(whole);
 	is_int(file_load("/dev/zero", &whole, errmsg), -1,
 	    "an endless one is refused");

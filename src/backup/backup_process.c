@@ -17,6 +17,7 @@
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
+#include "lib/text_buffer.h"
 
 #define STREAMS_MAX 64U /* concurrent connections */
 
@@ -25,9 +26,7 @@ struct backup_process {
 	struct child *child;
 	const struct backup_process_callbacks *callbacks;
 	void *arg;
-	FILE *out;
-	char *text;
-	size_t size;
+	struct text_buffer out;
 };
 
 void
@@ -36,9 +35,7 @@ backup_process_kill(struct backup_process *process)
 	if (process == NULL)
 		return;
 	child_free(process->child);
-	if (process->out != NULL)
-		fclose(process->out);
-	free(process->text);
+	free(process->out.text);
 	free(process);
 }
 
@@ -47,21 +44,21 @@ on_line(void *arg, const char *line, bool is_error)
 {
 	struct backup_process *process = arg;
 
-	if (is_error || process->out == NULL)
+	if (is_error)
 		log_warning("backup", "%s", line);
 	else if (line[0] == BACKUP_PROGRESS_MARK)
 		process->callbacks->progress(process->arg, line + 1);
 	else
-		fputs(line, process->out);
+		text_add(&process->out, "%s", line);
 }
 
 static void
 on_done(void *arg, const struct child_result *ended)
 {
 	struct backup_process *process = arg;
-	json_t *result = fflush(process->out) == 0 ?
-	    json_loadb(process->text, process->size, 0, NULL) :
-	    NULL;
+	json_t *result = process->out.failed ?
+	    NULL :
+	    json_loads(process->out.text, 0, NULL);
 	struct backup_reply reply = backup_reply_read(result);
 
 	if (result == NULL)
@@ -93,9 +90,7 @@ backup_process_start(struct backups *backups,
 		*process = (struct backup_process){
 			.backups = backups, .callbacks = callbacks, .arg = arg
 		};
-		process->out = open_memstream(&process->text, &process->size);
-		if (process->out != NULL &&
-		    backups_prepare(backups, argv, errmsg) == 0)
+		if (backups_prepare(backups, argv, errmsg) == 0)
 			process->child = child_start(backups->local->loop,
 			    &spec, errmsg);
 	}

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "core/time_of_day.h"
 #include "core/typed.h"
 
@@ -89,20 +90,18 @@ schedule_parse(const char *text, struct schedule *schedule)
 char *
 schedule_format(struct schedule schedule, char text[SCHEDULE_TEXT_MAX])
 {
-	size_t len = 0;
-	unsigned i;
-
 	if (schedule.days == 0) {
 		snprintf(text, SCHEDULE_TEXT_MAX, "off");
 		return text;
 	}
-	for (i = 0; i < WEEK_DAYS && schedule.days != SCHEDULE_DAILY; i++)
+	text[0] = '\0';
+	for (unsigned i = 0; i < WEEK_DAYS && schedule.days != SCHEDULE_DAILY;
+	     i++)
 		if ((schedule.days & 1U << i) != 0)
-			len += (size_t)snprintf(text + len,
-			    SCHEDULE_TEXT_MAX - len, "%s%.3s",
-			    len > 0 ? "," : "", day_names[i]);
-	snprintf(text + len, SCHEDULE_TEXT_MAX - len, "%s %02u:%02u",
-	    len > 0 ? "" : "daily", schedule.minute / 60U % 24U,
+			text_join(text, SCHEDULE_TEXT_MAX, ",", "%.3s",
+			    day_names[i]);
+	text_append(text, SCHEDULE_TEXT_MAX, "%s %02u:%02u",
+	    text[0] != '\0' ? "" : "daily", schedule.minute / 60U % 24U,
 	    schedule.minute % 60U);
 	return text;
 }

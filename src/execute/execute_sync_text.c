@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "core/texts.h"
 #include "execute_start.h"
 
 struct ssn
@@ -14,33 +15,29 @@ sync_of_order(const struct execute *ex)
 	return ssn;
 }
 
-/* Appends "n2.2","n3.3" at text + len.  Removed members get a dummy name. */
-static size_t
+/* Appends "n2.2","n3.3" to text.  Removed members get a dummy name. */
+static void
 add_names(const struct execute *ex, const struct ssn *ssn, char *text,
-    size_t size, size_t len)
+    size_t size)
 {
 	const struct member *member;
 	char name[80];
 	uint8_t i;
 
-	for (i = 0; i < ssn->list.count && len < size; i++) {
+	for (i = 0; i < ssn->list.count; i++) {
 		member = state_member(&ex->local->state,
 		    ssn->list.names[i].member_id);
 		postgres_application_name(member != NULL ? member->name :
 							   SSN_DUMMY_NAME,
 		    ssn->list.names[i].incarnation, name, sizeof(name));
-		len += (size_t)snprintf(text + len, size - len, "%s\"%s\"",
-		    i > 0 ? "," : "", name);
+		text_append(text, size, "%s\"%s\"", i > 0 ? "," : "", name);
 	}
-	return len;
 }
 
 void
 sync_text(const struct execute *ex, const struct ssn *ssn, char *text,
     size_t size)
 {
-	size_t len;
-
 	text[0] = '\0';
 	if (ssn->kind == SSN_EMPTY || ssn->kind == SSN_OTHER)
 		return;
@@ -48,22 +45,20 @@ sync_text(const struct execute *ex, const struct ssn *ssn, char *text,
 		snprintf(text, size, "ANY 1 (\"%s\")", SSN_DUMMY_NAME);
 		return;
 	}
-	len = ssn->kind == SSN_ANY ?
-	    (size_t)snprintf(text, size, "ANY %u (", ssn->list.k) :
-	    (size_t)snprintf(text, size, "FIRST %u (\"%s\",", ssn->list.k,
-		SSN_DUMMY_NAME);
-	len = add_names(ex, ssn, text, size, len);
-	if (len < size)
-		snprintf(text + len, size - len, ")");
+	if (ssn->kind == SSN_ANY)
+		snprintf(text, size, "ANY %u (", ssn->list.k);
+	else
+		snprintf(text, size, "FIRST %u (\"%s\",", ssn->list.k,
+		    SSN_DUMMY_NAME);
+	add_names(ex, ssn, text, size);
+	text_append(text, size, ")");
 }
 
 void
 sync_names(const struct execute *ex, const struct ssn *ssn, char *text,
     size_t size)
 {
-	size_t len = add_names(ex, ssn, text, size, 1);
-
-	text[0] = '{';
-	if (len < size)
-		snprintf(text + len, size - len, "}");
+	snprintf(text, size, "{");
+	add_names(ex, ssn, text, size);
+	text_append(text, size, "}");
 }

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/child_process.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 
@@ -31,16 +32,10 @@ struct secrets {
 static char *
 read_end(const char *path, size_t max, size_t *len)
 {
-	char *text = malloc(max + 1);
-	const ssize_t n = text != NULL ?
-	    file_read_tail(path, 0, text, max + 1) :
-	    -1;
+	char *text = child_read_log(path, 0, max);
 
-	*len = n > 0 ? (size_t)n : 0;
-	if (n >= 0)
-		return text;
-	free(text);
-	return NULL;
+	*len = text != NULL ? strlen(text) : 0;
+	return text;
 }
 
 static int

@@ -200,7 +200,7 @@ child_read_output(int fd, off_t from, size_t max_bytes)
 {
 	struct stat st;
 	ssize_t got;
-	size_t len;
+	size_t len, filled = 0;
 	char *text;
 
 	if (fd < 0 || fstat(fd, &st) != 0)
@@ -208,10 +208,18 @@ child_read_output(int fd, off_t from, size_t max_bytes)
 	len = (size_t)(from <= st.st_size ? st.st_size - from : st.st_size);
 	if (len > max_bytes)
 		len = max_bytes;
+	from = st.st_size - (off_t)len;
+	/* The files in /proc have no size, and come a page at a time. */
+	if (st.st_size == 0 && max_bytes != SIZE_MAX)
+		len = max_bytes;
 	text = calloc(1, len + 1);
-	got = text != NULL ? pread(fd, text, len, st.st_size - (off_t)len) : -1;
+	if (text == NULL)
+		return NULL;
+	while ((got = pread(fd, text + filled, len - filled,
+		    from + (off_t)filled)) > 0)
+		filled += (size_t)got;
 	/* A crash can leave zeros in a log, which must not hide what follows. */
-	for (ssize_t i = 0; i < got; i++)
+	for (size_t i = 0; i < filled; i++)
 		if (text[i] == '\0')
 			text[i] = '\n';
 	if (got >= 0)

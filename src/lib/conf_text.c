@@ -226,11 +226,10 @@ suggest_correction(const char *line, char *out, size_t size)
 		item = item < len ? item + 1 : len;
 		value += item;
 		part = unwrap(&text, item);
-		snprintf(out + strlen(out), size - strlen(out), "%.*s%s",
-		    (int)part, text, len > item ? "\", \"" : "");
+		text_append(out, size, "%.*s%s", (int)part, text,
+		    len > item ? "\", \"" : "");
 	}
-	snprintf(out + strlen(out), size - strlen(out), "\"%s;",
-	    list ? " ]" : "");
+	text_append(out, size, "\"%s;", list ? " ]" : "");
 }
 
 struct conf_scanner {

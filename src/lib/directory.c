@@ -17,6 +17,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/mutant.h"
+
 #define TREE_DEPTH_MAX 64
 #define NAMES_AT_ONCE  256
 
@@ -68,7 +70,7 @@ add_matches(struct walk *walk, const char *directory, const char *pattern,
 	while (dir != NULL && error == 0 && walk->result == 0) {
 		name = read_name(dir);
 		if (name == NULL) {
-			error = errno;
+			error = RULE_OFF("walk-read-error") ? 0 : errno;
 			break;
 		}
 		if (fnmatch(first, name, FNM_EXTMATCH) != 0)
@@ -264,7 +266,9 @@ remove_directory(int parent, const char *name, int depth)
 
 	if (unlinkat(parent, name, AT_REMOVEDIR) == 0 || errno == ENOENT)
 		return 0;
-	if ((errno != ENOTEMPTY && errno != EEXIST) || depth == 0)
+	if ((errno != ENOTEMPTY && errno != EEXIST &&
+		!RULE_OFF("removal-bind-mount")) ||
+	    depth == 0)
 		return errno;
 	fd = openat(parent, name,
 	    O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -277,14 +281,14 @@ remove_directory(int parent, const char *name, int depth)
 	}
 	if (fstat(fd, &st) != 0 || fstatat(fd, "..", &above, 0) != 0)
 		error = errno;
-	else if (st.st_dev != above.st_dev)
+	else if (st.st_dev != above.st_dev && !RULE_OFF("removal-other-device"))
 		error = EXDEV;
 	while (error == 0 && (inner = read_name(dir)) != NULL)
 		if (unlinkat(fd, inner, 0) != 0 && errno != ENOENT)
 			error = errno == EISDIR ?
 			    remove_directory(fd, inner, depth - 1) :
 			    errno;
-	if (error == 0)
+	if (error == 0 && !RULE_OFF("removal-read-error"))
 		error = errno;
 	closedir(dir);
 	return error != 0 ? error : remove_directory(parent, name, 0);

@@ -35,9 +35,10 @@ file_read_all(int fd, void *bytes, size_t size)
 	return (ssize_t)len;
 }
 
-static ssize_t
-read_and_close(int fd, char *text, size_t size)
+ssize_t
+file_read_head(const char *path, char *text, size_t size)
 {
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 	const ssize_t len = fd >= 0 ? file_read_all(fd, text, size - 1) : -1;
 
 	text[len > 0 ? len : 0] = '\0';
@@ -46,32 +47,10 @@ read_and_close(int fd, char *text, size_t size)
 }
 
 ssize_t
-file_read_head(const char *path, char *text, size_t size)
-{
-	return read_and_close(open(path, O_RDONLY | O_CLOEXEC), text, size);
-}
-
-ssize_t
 file_read_proc(pid_t pid, const char *name, char *text, size_t size)
 {
 	return file_read_head(PATH_FORMAT("/proc/%d/%s", (int)pid, name), text,
 	    size);
-}
-
-ssize_t
-file_read_tail(const char *path, int64_t from, char *text, size_t size)
-{
-	const int fd = open(path, O_RDONLY | O_CLOEXEC);
-	const off_t end = fd >= 0 ? lseek(fd, 0, SEEK_END) : 0;
-
-	/* A log that has become shorter was rotated. */
-	if (from > end)
-		from = 0;
-	if (end - from >= (off_t)size)
-		from = end - (off_t)size + 1;
-	if (end > 0)
-		(void)lseek(fd, from, SEEK_SET);
-	return read_and_close(fd, text, size);
 }
 
 int

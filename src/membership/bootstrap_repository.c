@@ -21,6 +21,7 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
+#include "lib/text_buffer.h"
 #include "membership/bootstrap_restore.h"
 #include "net/password.h"
 #include "pgbackrest/messages.h"
@@ -36,7 +37,7 @@
 
 struct restore_output {
 	const struct found_source *source;
-	FILE *answer;
+	struct text_buffer answer;
 };
 
 static void
@@ -60,7 +61,7 @@ on_line(void *arg, const char *line, bool is_error)
 	else if (line[0] == BACKUP_PROGRESS_MARK)
 		report(output->source, line + 1);
 	else
-		fputs(line, output->answer);
+		text_add(&output->answer, "%s", line);
 }
 
 /*
@@ -71,9 +72,8 @@ static json_t *
 run(const struct found_source *source, enum backup_verb verb, bool dry_run,
     char *errmsg, char *hint)
 {
-	char *line, *text = NULL;
-	size_t size = 0;
-	struct restore_output output = { source, open_memstream(&text, &size) };
+	char *line;
+	struct restore_output output = { .source = source };
 	struct backup_request request = backup_request_read(source->order);
 	struct backup_reply reply;
 	json_t *result = NULL, *data;
@@ -82,14 +82,14 @@ run(const struct found_source *source, enum backup_verb verb, bool dry_run,
 	request.dry_run = dry_run;
 	line = json_line(backup_request_json(&request));
 	fail(errmsg, "out of memory");
-	if (line != NULL && output.answer != NULL)
+	if (line != NULL)
 		(void)child_run_lines(source->argv,
 		    (const char *const *)environ, line, on_line, &output,
 		    errmsg);
-	if (output.answer != NULL && fclose(output.answer) == 0)
-		result = json_loads(text, 0, NULL);
+	if (!output.answer.failed)
+		result = json_loads(output.answer.text, 0, NULL);
 	free(line);
-	free(text);
+	free(output.answer.text);
 	reply = backup_reply_read(result);
 	if (reply.error != NULL)
 		fail(errmsg, "%s", reply.error);

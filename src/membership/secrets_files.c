@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "authorized.h"
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -195,10 +196,8 @@ remove_next(const struct conf *conf, unsigned kind)
 static void
 add_anchor(char anchors[ANCHORS_MAX], const char *text)
 {
-	size_t len = strlen(anchors);
-
 	if (text[0] != '\0' && strstr(anchors, text) == NULL)
-		snprintf(anchors + len, ANCHORS_MAX - len, "%s", text);
+		text_append(anchors, ANCHORS_MAX, "%s", text);
 }
 
 /* Appends each certificate in text to anchors, skipping duplicates. */

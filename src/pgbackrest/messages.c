@@ -25,18 +25,13 @@ _Static_assert(VERB_COUNT <= 32,
 	{ key, offsetof(message_type, member), 0, FIELD_##type, when },
 
 #define DEFINE_TABLE(name, fields)                                             \
-	static const struct json_field *name##_fields(void)                    \
+	const struct json_field *name##_fields(void)                           \
 	{                                                                      \
 		typedef struct name message_type;                              \
 		static const struct json_field table[] = { fields(FIELD){      \
 		    0 } };                                                     \
                                                                                \
 		return table;                                                  \
-	}                                                                      \
-	void name##_set(json_t *object, const struct name *message,            \
-	    size_t offset)                                                     \
-	{                                                                      \
-		json_fields_set(name##_fields(), message, offset, object);     \
 	}
 
 #define DEFINE_CONVERSIONS(name, fields)                                       \

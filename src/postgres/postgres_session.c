@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
+
 enum {
 	ANYBODY = 0,
 	SUPERUSER = 1, /* Only a superuser may change the setting. */
@@ -105,22 +107,20 @@ postgres_session_options(unsigned major, enum postgres_session kind,
     char options[POSTGRES_SESSION_OPTIONS_MAX])
 {
 	const struct session_setting *option = session_settings;
-	const struct session_setting *end = option +
-	    sizeof(session_settings) / sizeof(session_settings[0]);
-	size_t len = 0;
+	const struct session_setting *end = option + COUNT_OF(session_settings);
 
+	options[0] = '\0';
 	for (; option < end; option++) {
 		if ((major < option->since && option->since > 13) ||
 		    ((option->flags & SUPERUSER) &&
 			kind == SESSION_REPLICATION) ||
 		    (!(option->flags & ALWAYS) && kind == SESSION_USERS_SQL))
 			continue;
-		len += (size_t)snprintf(options + len,
-		    POSTGRES_SESSION_OPTIONS_MAX - len, "%s-c %s",
-		    len == 0 ? "" : " ", option->setting);
+		text_join(options, POSTGRES_SESSION_OPTIONS_MAX, " ", "-c %s",
+		    option->setting);
 	}
-	(void)snprintf(options + len, POSTGRES_SESSION_OPTIONS_MAX - len,
-	    " -c %s", kind_settings[kind]);
+	text_append(options, POSTGRES_SESSION_OPTIONS_MAX, " -c %s",
+	    kind_settings[kind]);
 }
 
 void

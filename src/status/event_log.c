@@ -11,9 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
+#include "lib/text_buffer.h"
 #include "lib/workers.h"
 
 /* The file may lag so far, because the state keeps the newest events. */
@@ -63,16 +65,13 @@ static void
 save(struct event_log *log, const struct local *local)
 {
 	struct event_saving *saving = calloc(1, sizeof(*saving));
-	size_t len;
-	FILE *out = saving != NULL ? open_memstream(&saving->text, &len) : NULL;
+	struct text_buffer out = { 0 };
 
-	if (out == NULL) {
-		free(saving);
+	if (saving == NULL)
 		return;
-	}
-	fprintf(out, "%s\n", log->cluster);
+	text_add(&out, "%s\n", log->cluster);
 	for (size_t i = 0; i < log->count; i++)
-		fprintf(out, "%" PRIu64 " %" PRId64 " %.*s\n",
+		text_add(&out, "%" PRIu64 " %" PRId64 " %.*s\n",
 		    log->events[i].id, log->events[i].time_us,
 		    (int)strcspn(log->events[i].text, "\n"),
 		    log->events[i].text);
@@ -82,7 +81,8 @@ save(struct event_log *log, const struct local *local)
 	saving->log = log;
 	log->saving = true;
 	log->saved_id = local->state.last_event_id;
-	if (fclose(out) != 0 ||
+	saving->text = text_finish(&out, NULL);
+	if (saving->text == NULL ||
 	    workers_queue(local->loop, WORKERS_STATE, &saving->work, write_file,
 		saved) != 0)
 		saved(&saving->work, UV_ENOMEM);
@@ -95,8 +95,7 @@ take_events(struct event_log *log, const struct state *state)
 	const size_t kept = (size_t)state->settings.events_kept;
 	char cluster[sizeof(log->cluster)];
 
-	for (size_t i = 0; i < sizeof(state->cluster_id); i++)
-		snprintf(cluster + 2 * i, 3, "%02x", state->cluster_id[i]);
+	text_hex(cluster, state->cluster_id, sizeof(state->cluster_id));
 	if (strcmp(cluster, log->cluster) != 0)
 		log->count = 0;
 	memcpy(log->cluster, cluster, sizeof(cluster));

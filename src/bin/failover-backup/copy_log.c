@@ -12,6 +12,7 @@
 
 #include "copy.h"
 #include "core/wal_file.h"
+#include "lib/child_process.h"
 #include "lib/file.h"
 
 #define TAIL_SIZE  16384
@@ -21,8 +22,11 @@
 static char *
 read_tail(const struct restored_copy *copy, char tail[TAIL_SIZE])
 {
-	file_read_tail(PATH_JOIN(copy->place.dir, COPY_LOG), 0, tail,
-	    TAIL_SIZE);
+	char *text = child_read_log(PATH_JOIN(copy->place.dir, COPY_LOG), 0,
+	    TAIL_SIZE - 1);
+
+	snprintf(tail, TAIL_SIZE, "%s", text != NULL ? text : "");
+	free(text);
 	return tail;
 }
 

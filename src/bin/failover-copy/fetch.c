@@ -16,6 +16,7 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/stop_point.h"
+#include "lib/text_buffer.h"
 
 #define BATCH_PARTS 1024
 #define BATCH_BYTES ((uint64_t)16 * COPY_CHUNK)
@@ -35,30 +36,29 @@ PGresult *
 fetch_ask(struct copy *copy, const char *function,
     const struct file_part *parts, size_t count, char *errmsg)
 {
-	char *sql = NULL;
-	size_t size = 0;
-	FILE *out = open_memstream(&sql, &size);
+	struct text_buffer out = { 0 };
 	PGresult *res = NULL;
-	bool good = out != NULL;
+	char *sql;
 
-	if (good)
-		fprintf(out,
-		    "SELECT %s(pg_read_binary_file(p, o, l, true)) FROM "
-		    "(VALUES ",
-		    function);
-	for (size_t i = 0; good && i < count; i++) {
+	text_add(&out,
+	    "SELECT %s(pg_read_binary_file(p, o, l, true)) FROM "
+	    "(VALUES ",
+	    function);
+	for (size_t i = 0; i < count; i++) {
 		const char *path = parts[i].entry->path;
 		char *name = PQescapeLiteral(copy->conn, path, strlen(path));
 
-		good = name != NULL &&
-		    fprintf(out, "%s(%s, %llu::bigint, %llu::bigint)%s",
-			i > 0 ? ", " : "", name,
-			(unsigned long long)parts[i].at,
-			(unsigned long long)parts[i].len,
-			i + 1 == count ? ") AS v(p, o, l)" : "") > 0;
+		out.failed |= name == NULL;
+		if (name != NULL)
+			text_add(&out, "%s(%s, %llu::bigint, %llu::bigint)%s",
+			    i > 0 ? ", " : "", name,
+			    (unsigned long long)parts[i].at,
+			    (unsigned long long)parts[i].len,
+			    i + 1 == count ? ") AS v(p, o, l)" : "");
 		PQfreemem(name);
 	}
-	if (out == NULL || fclose(out) != 0 || !good)
+	sql = text_finish(&out, NULL);
+	if (sql == NULL)
 		fail(errmsg, "could not build the query that reads files");
 	else
 		res = copy_ask(copy, sql, 0, NULL, true, errmsg);

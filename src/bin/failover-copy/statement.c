@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "lib/fail.h"
+#include "lib/text_buffer.h"
 
 /* Type OIDs, from PostgreSQL's pg_type.dat. */
 #define BYTEAOID 17
@@ -22,13 +23,13 @@
 #define TEXTOID	 25
 
 static bool
-put_value(PGconn *conn, FILE *out, const char *value)
+put_value(PGconn *conn, struct text_buffer *out, const char *value)
 {
 	char *literal = value != NULL ?
 	    PQescapeLiteral(conn, value, strlen(value)) :
 	    NULL;
 
-	fputs(literal != NULL ? literal : "NULL", out);
+	text_add(out, "%s", literal != NULL ? literal : "NULL");
 	PQfreemem(literal);
 	return value == NULL || literal != NULL;
 }
@@ -38,24 +39,24 @@ statement_fill(PGconn *conn, const char *sql, int param_count,
     const char *const *params, char *errmsg)
 {
 	bool quoted = false, good = true;
-	char *text = NULL, *end;
-	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
+	struct text_buffer out = { 0 };
+	char *text, *end;
 	long number;
 
-	while (out != NULL && good && *sql != '\0') {
+	while (good && *sql != '\0') {
 		if (*sql == '\'')
 			quoted = !quoted;
 		if (quoted || *sql != '$' || !isdigit((unsigned char)sql[1])) {
-			fputc(*sql++, out);
+			text_add(&out, "%c", *sql++);
 			continue;
 		}
 		number = strtol(sql + 1, &end, 10);
 		sql = end;
 		good = number >= 1 && number <= param_count &&
-		    put_value(conn, out, params[number - 1]);
+		    put_value(conn, &out, params[number - 1]);
 	}
-	if (out != NULL && fclose(out) == 0 && good)
+	text = text_finish(&out, NULL);
+	if (text != NULL && good)
 		return text;
 	free(text);
 	fail(errmsg,

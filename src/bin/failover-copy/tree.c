@@ -19,6 +19,7 @@
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/text_buffer.h"
 #include "postgres/tablespaces.h"
 
 #define DIGITS		"0123456789"
@@ -71,27 +72,21 @@ list_files(struct copy *copy, char *errmsg)
 {
 	PGresult *res = copy_ask(copy, "SELECT pg_ls_dir('.', true, false)", 0,
 	    NULL, false, errmsg);
-	const char *separator = "";
-	char *names = NULL;
-	size_t size = 0;
-	FILE *out;
-	int i;
+	struct text_buffer out = { 0 };
+	char *names;
 
 	if (res == NULL)
 		return NULL;
-	out = open_memstream(&names, &size);
-	for (i = 0; out != NULL && i < PQntuples(res); i++)
-		if (!tree_is_hosts(copy, PQgetvalue(res, i, 0))) {
-			fprintf(out, "%s%s", separator, PQgetvalue(res, i, 0));
-			separator = "/";
-		}
+	for (int i = 0; i < PQntuples(res); i++)
+		if (!tree_is_hosts(copy, PQgetvalue(res, i, 0)))
+			text_add(&out, "%s%s", out.len > 0 ? "/" : "",
+			    PQgetvalue(res, i, 0));
 	PQclear(res);
-	res = NULL;
-	if (out == NULL || fclose(out) != 0)
-		fail(errmsg, "out of memory");
-	else
-		res = copy_ask(copy, list_sql, 1,
-		    (const char *const[]){ names }, false, errmsg);
+	names = text_finish(&out, errmsg);
+	if (names == NULL)
+		return NULL;
+	res = copy_ask(copy, list_sql, 1, (const char *const[]){ names }, false,
+	    errmsg);
 	free(names);
 	return res;
 }

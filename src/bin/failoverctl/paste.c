@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "cli.h"
+#include "core/texts.h"
 #include "core/typed.h"
 
 #define PROGRAM	  "failoverctl "
@@ -79,18 +80,15 @@ const char *
 paste_line(int argc, char *const *argv, char *out, size_t size)
 {
 	char word[TEXT_SIZE];
-	size_t len;
 	int i;
 
 	snprintf(out, size, "failoverctl");
 	for (i = 1; i < argc; i++) {
 		typed_quote(argv[i], word, sizeof(word));
-		len = strlen(out);
-		if (len + strlen(word) + 2 > size) {
+		if (!text_append(out, size, " %s", word)) {
 			snprintf(out, size, "failoverctl ...");
 			break;
 		}
-		snprintf(out + len, size - len, " %s", word);
 	}
 	return out;
 }

@@ -433,12 +433,12 @@ when_text(int64_t at_us, char out[WHEN_TEXT_MAX])
 {
 	time_t at = (time_t)(at_us / SECOND_US);
 	const long offset_s = offset_at(at);
-	const size_t len = strlen(wall_text(at + offset_s, out));
 	char errmsg[ERRMSG_MAX], offset[16];
 
+	wall_text(at + offset_s, out);
 	if (from_local(&(struct parsed_time){ 0 }, at + offset_s, &at,
 		errmsg) != 0)
-		snprintf(out + len, WHEN_TEXT_MAX - len, "%s",
+		text_append(out, WHEN_TEXT_MAX, "%s",
 		    when_offset_text(offset_s, offset));
 	return out;
 }

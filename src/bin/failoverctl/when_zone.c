@@ -9,6 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "when_internal.h"
@@ -139,11 +140,10 @@ find_name(char *name)
 	snprintf(path, sizeof(path), "%s",
 	    root != NULL && root[0] != '\0' ? root : ZONE_DIRECTORY);
 	while (*name != '\0') {
-		const size_t len = strcspn(name, "/"), used = strlen(path);
+		const size_t len = strcspn(name, "/");
 
 		correct_case(path, name, len);
-		snprintf(path + used, sizeof(path) - used, "/%.*s", (int)len,
-		    name);
+		text_append(path, sizeof(path), "/%.*s", (int)len, name);
 		name += len + (name[len] == '/');
 		if (*name == '\0' && name[-1] == '/')
 			return false;

@@ -12,6 +12,7 @@
 #include "core/argv_split.h"
 #include "core/mutant.h"
 #include "core/state.h"
+#include "core/texts.h"
 #include "core/typed.h"
 
 /* ---- the table ---- */
@@ -246,14 +247,12 @@ settings_parse(const char *name, const char *text, int64_t *value,
 	if (row == NULL)
 		return -1;
 	for (int64_t i = 0; row->words[0] != NULL && i <= row->max; i++) {
-		const size_t len = strlen(words);
-
 		if (typed_is(text, row->words[i])) {
 			*value = i;
 			return 0;
 		}
-		snprintf(words + len, sizeof(words) - len, "%s%s",
-		    i == 0 ? "" : i < row->max ? ", " : " or ", row->words[i]);
+		text_join(words, sizeof(words), i < row->max ? ", " : " or ",
+		    "%s", row->words[i]);
 	}
 	if (strcmp(row->unit, "ms") == 0) {
 		rc = typed_time(text, 0, value);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "lib/conf.h"
 #include "lib/ip_address.h"
 
@@ -92,13 +93,11 @@ origin_replaces(const struct origin_table *table, const char *node,
 void
 origin_format(const struct origin_table *table, char *text, size_t size)
 {
-	size_t len = 0;
-	unsigned i;
-
 	text[0] = '\0';
-	for (i = 0; i < table->count && len + ORIGIN_LINE_MAX < size; i++)
-		len += (size_t)snprintf(text + len, size - len, "%s %s %s\n",
-		    table->origins[i].node, table->origins[i].number,
+	for (unsigned i = 0;
+	     i < table->count && strlen(text) + ORIGIN_LINE_MAX < size; i++)
+		text_append(text, size, "%s %s %s\n", table->origins[i].node,
+		    table->origins[i].number,
 		    kind_words[table->origins[i].kind]);
 }
 

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "core/archive_command.h"
+#include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/directory.h"
@@ -374,7 +375,7 @@ put_upstream(struct text_buffer *out, const struct postgres *pg,
 	 * slots is an ordinary one, which gets the defaults of its role.
 	 */
 	if (conninfo[0] != '\0')
-		snprintf(conninfo + strlen(conninfo), 256,
+		text_append(conninfo, sizeof(conninfo),
 		    " options='-c wal_sender_timeout=%ds%s'",
 		    POSTGRES_SENDER_TIMEOUT_S,
 		    syncs_logical_slots(pg) ?

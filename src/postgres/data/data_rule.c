@@ -43,12 +43,10 @@ static const char *const postgres_names[] = { "PG_VERSION", "base", "global",
 static int
 add_line(struct data_rule *rule, const char *kind, const char *name, size_t len)
 {
-	const size_t used = strlen(rule->text);
-
-	if (used + strlen(kind) + len + 2 > sizeof(rule->text))
+	if (strlen(rule->text) + strlen(kind) + len + 2 > sizeof(rule->text))
 		return -1;
-	snprintf(rule->text + used, sizeof(rule->text) - used, "%s%.*s\n", kind,
-	    (int)len, name);
+	text_append(rule->text, sizeof(rule->text), "%s%.*s\n", kind, (int)len,
+	    name);
 	return 0;
 }
 

@@ -20,8 +20,6 @@
 
 #define FIRST_OF_USERS PG_CONSTANT(FirstNormalObjectId, 16384)
 
-#define PATH_SIZE (CONF_PATH_MAX + 300)
-
 /*
  * Counts the user objects in the current database and in the shared catalogs.
  */

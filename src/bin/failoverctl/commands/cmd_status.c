@@ -13,6 +13,7 @@
 #include "../cli.h"
 #include "../interrupt.h"
 #include "lib/clock.h"
+#include "lib/text_buffer.h"
 #include "net/control.h"
 
 #define WATCH_MS	1000
@@ -110,6 +111,7 @@ watch_once(struct cli *cli, bool terminal, char **last, time_t *last_at)
 	struct table_style style = cli_style(cli, stdout);
 	time_t now = time(NULL);
 	struct answer answer;
+	struct text_buffer picture = { 0 };
 	char stamp[32] = "", *text = NULL;
 	size_t size;
 	FILE *out;
@@ -127,23 +129,18 @@ watch_once(struct cli *cli, bool terminal, char **last, time_t *last_at)
 		*last = text;
 		*last_at = now;
 	}
-	text = NULL;
 	clock_local_text(stamp, sizeof(stamp), "%F %T", now);
-	if ((out = open_memstream(&text, &size)) != NULL) {
-		fprintf(out, "%s\n", stamp);
-		if (answer_data(&answer) == NULL) {
-			fprintf(out, "failoverctl: %s\n",
-			    answer_text(&answer));
-			if (*last != NULL)
-				fprintf(out, "The status below is %lld s "
-				    "old:\n",
-				    (long long)(now - *last_at));
-		}
-		fputs(*last != NULL ? *last : "", out);
-		fclose(out);
-		draw(text, terminal);
+	text_add(&picture, "%s\n", stamp);
+	if (answer_data(&answer) == NULL) {
+		text_add(&picture, "failoverctl: %s\n", answer_text(&answer));
+		if (*last != NULL)
+			text_add(&picture, "The status below is %lld s old:\n",
+			    (long long)(now - *last_at));
 	}
-	free(text);
+	text_add(&picture, "%s", *last != NULL ? *last : "");
+	if (!picture.failed)
+		draw(picture.text, terminal);
+	free(picture.text);
 	answer_clear(&answer);
 }
 

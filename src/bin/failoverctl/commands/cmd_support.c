@@ -17,6 +17,7 @@
 #include "host/support.h"
 #include "lib/child_process.h"
 #include "lib/clock.h"
+#include "lib/text_buffer.h"
 #include "net/control.h"
 
 #define FILE_MAX	(4 * 1024 * 1024)	/* of a log file: its end */
@@ -25,7 +26,7 @@ struct support {
 	struct cli *cli;
 	struct bundle *bundle;
 	struct conf conf;
-	FILE *contents;			/* the entry that lists the others */
+	struct text_buffer contents;	/* the entry that lists the others */
 	unsigned hidden;
 	json_t *missing;		/* names of nodes */
 };
@@ -38,10 +39,10 @@ add(struct support *s, const char *name, const char *text, size_t len,
 
 	if (found > 0)
 		hidden += (unsigned)found;
-	fprintf(s->contents, "%s: %zu bytes", name, len);
+	text_add(&s->contents, "%s: %zu bytes", name, len);
 	if (hidden > 0)
-		fprintf(s->contents, ", %u secrets removed", hidden);
-	fputc('\n', s->contents);
+		text_add(&s->contents, ", %u secrets removed", hidden);
+	text_end_line(&s->contents);
 	s->hidden += hidden;
 }
 
@@ -82,7 +83,7 @@ add_node_file(struct support *s, const char *node, const char *file)
 			    (unsigned)json_number_of(answer_data(&answer),
 				"hidden"));
 	} else
-		fprintf(s->contents, "%s: not included: %s\n", name,
+		text_add(&s->contents, "%s: not included: %s\n", name,
 		    answer_text(&answer));
 	answer_clear(&answer);
 }
@@ -94,13 +95,12 @@ add_node_log(struct support *s, const char *node)
 	json_int_t from = 0, next;
 	struct answer answer;
 	unsigned hidden = 0;
-	char name[128], *all = NULL;
+	char name[128], *all;
 	const char *text;
 	bool more = true;
-	size_t len;
-	FILE *memory = open_memstream(&all, &len);
+	struct text_buffer lines = { 0 };
 
-	while (memory != NULL && more && ask_node(s, node, "recent.log", from,
+	while (more && ask_node(s, node, "recent.log", from,
 	    &answer) == EXIT_DONE) {
 		const json_t *data = answer_data(&answer);
 
@@ -109,20 +109,20 @@ add_node_log(struct support *s, const char *node)
 		hidden += (unsigned)json_number_of(data, "hidden");
 		more = text != NULL && text[0] != '\0' && next > from;
 		if (more)
-			fputs(text, memory);
+			text_add(&lines, "%s", text);
 		from = next;
 		answer_clear(&answer);
 	}
-	if (memory == NULL || fclose(memory) != 0)
+	if ((all = text_finish(&lines, NULL)) == NULL)
 		return false;
 	if (more) {
-		fprintf(s->contents, "%s: %s, %s\n", node, from == 0 ?
+		text_add(&s->contents, "%s: %s, %s\n", node, from == 0 ?
 		    "MISSING" : "log is incomplete", answer_text(&answer));
 		answer_clear(&answer);
 	}
 	snprintf(name, sizeof(name), "%s/recent.log", node);
 	if (from != 0)
-		add(s, name, all, len, hidden);
+		add(s, name, all, lines.len, hidden);
 	free(all);
 	return from != 0;
 }
@@ -138,7 +138,7 @@ add_own_file(struct support *s, const char *file)
 	if (text != NULL)
 		add(s, name, text, len, 0);
 	else
-		fprintf(s->contents, "%s: not included: %s\n", name,
+		text_add(&s->contents, "%s: not included: %s\n", name,
 		    strerror(errno));
 	free(text);
 }
@@ -265,9 +265,8 @@ cmd_support_bundle(struct cli *cli)
 	const char *file = cli_value(cli, "--output");
 	struct support s = { .cli = cli };
 	struct secrets *secrets;
-	char name[256], errmsg[ERRMSG_MAX] = "", *list = NULL;
+	char name[256], errmsg[ERRMSG_MAX] = "";
 	int result = EXIT_REFUSED;
-	size_t len;
 
 	if (conf_read(&s.conf, conf_default_path(
 	    cli_value(cli, "-c")), errmsg) != 0)
@@ -286,11 +285,10 @@ cmd_support_bundle(struct cli *cli)
 	s.bundle = bundle_open(file, "failoverd-support", secrets, errmsg);
 	if (s.bundle != NULL) {
 		s.missing = json_array();
-		s.contents = open_memstream(&list, &len);
 		collect(&s);
-		fclose(s.contents);
-		bundle_add(s.bundle, "CONTENTS", list, len);
-		free(list);
+		bundle_add(s.bundle, "CONTENTS", s.contents.text,
+		    s.contents.len);
+		free(s.contents.text);
 		if (bundle_close(s.bundle, errmsg) == 0)
 			result = report(&s, file);
 		json_decref(s.missing);

@@ -11,6 +11,7 @@
 
 #include "../text.h"
 #include "lib/json_text.h"
+#include "lib/text_buffer.h"
 
 #define INDENT		2
 #define LEVEL_WIDTH	6	/* "FAIL  " */
@@ -41,20 +42,16 @@ static void
 put_wrapped(FILE *out, const struct table_style *style, const char *word,
     const char *name, const char *text)
 {
-	char *line = NULL;
-	size_t size;
-	FILE *memory = open_memstream(&line, &size);
+	struct text_buffer line = { 0 };
 
-	if (memory == NULL)
-		return;
-	fprintf(memory, "%s%s%s", name, name[0] != '\0' ? ": " : "", text);
-	if (fclose(memory) == 0) {
-		text_clean(line);
+	text_add(&line, "%s%s%s", name, name[0] != '\0' ? ": " : "", text);
+	if (!line.failed) {
+		text_clean(line.text);
 		fprintf(out, "%*s%-*s", INDENT, "", LEVEL_WIDTH, word);
 		text_wrap(out, style->width - INDENT - LEVEL_WIDTH,
-		    INDENT + LEVEL_WIDTH, line);
+		    INDENT + LEVEL_WIDTH, line.text);
 	}
-	free(line);
+	free(line.text);
 }
 
 static void
