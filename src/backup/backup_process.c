@@ -8,7 +8,6 @@
  */
 #include "backups_internal.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

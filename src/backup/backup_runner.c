@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/json_text.h"
 #include "lib/log.h"
 
 #define RESEND_MS 1000

@@ -14,11 +14,8 @@
 #include <string.h>
 
 #include "execute/lease_client.h"
-#include "lib/file.h"
-#include "lib/json_text.h"
 #include "lib/log.h"
 #include "lib/marker.h"
-#include "postgres/postgres_restored.h"
 
 #define CLEANUP_RETRY_MS 30000
 #define FEED_EVERY_MS	 1000

@@ -12,7 +12,6 @@
 
 #include "core/backup_outcome.h"
 #include "core/shorten.h"
-#include "lib/json_text.h"
 
 void
 backups_send_report(struct backups *backups, json_t *update)

@@ -6,7 +6,6 @@
  */
 #include "pooler_inspect.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

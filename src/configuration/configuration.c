@@ -9,8 +9,6 @@
 
 #include <ctype.h>
 #include <openssl/sha.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "core/texts.h"

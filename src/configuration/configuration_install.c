@@ -10,13 +10,11 @@
 #include "configuration/configuration_node.h"
 
 #include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "configuration/configuration_store.h"
 #include "configuration/rule_list.h"
-#include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/json_text.h"

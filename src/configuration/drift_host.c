@@ -7,7 +7,6 @@
  * used for one query.
  */
 #include <gnu/libc-version.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -16,9 +15,7 @@
 #include "configuration/configuration.h"
 #include "configuration/drift.h"
 #include "lib/clock.h"
-#include "lib/file.h"
 #include "lib/file_shared.h"
-#include "lib/json_text.h"
 #include "postgres/collations.h"
 #include "postgres/postgres_access.h"
 #include "postgres/postgres_way_in.h"

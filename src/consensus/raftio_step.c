@@ -5,7 +5,6 @@
  * write is under way.  A snapshot that is due goes first, then a promise that
  * is not kept yet, then what waits in the queue.
  */
-#include "consensus/raftio.h"
 
 #include <assert.h>
 #include <stdlib.h>

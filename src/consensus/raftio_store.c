@@ -9,7 +9,6 @@
 #include "consensus/raftio.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "lib/fail.h"

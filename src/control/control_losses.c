@@ -8,12 +8,9 @@
  */
 #include "control_losses.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "control_internal.h"
-#include "core/liveness.h"
-#include "core/primary_health.h"
 #include "lib/log.h"
 #include "postgres/postgres_inventory.h"
 #include "postgres/probe.h"

@@ -5,7 +5,6 @@
  * is given as it came.  Nothing here concerns PostgreSQL or the cluster.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

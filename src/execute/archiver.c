@@ -7,7 +7,6 @@
  */
 #include "execute/archiver.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "archive_internal.h"

@@ -6,7 +6,6 @@
  * needs no lease, because an overdue file is identical on every node and never
  * changes.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
  * the agent.  The slot must never stop the database, so the oldest files are
  * abandoned before the disk is full.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "archive_internal.h"

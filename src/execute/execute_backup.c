@@ -4,7 +4,6 @@
  * Only starts the program; what became of the copy is execute_copy.c's to
  * judge, as with any other.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "core/shorten.h"

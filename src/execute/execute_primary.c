@@ -4,7 +4,6 @@
  * The roles, and the wait for logical slots ahead of a switchover.  When each
  * is due is core/node/duty.c's to say.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

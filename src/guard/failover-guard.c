@@ -6,7 +6,6 @@
  */
 #include "guardrun.h"
 
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 

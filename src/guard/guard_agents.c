@@ -8,7 +8,6 @@
 #include "guardrun.h"
 
 #include <sys/socket.h>
-#include <sys/un.h>
 
 #include <errno.h>
 #include <stddef.h>

@@ -8,7 +8,6 @@
 #include "guard/watchdog.h"
 
 #include <sys/ioctl.h>
-#include <sys/stat.h>
 
 #include <linux/watchdog.h>
 

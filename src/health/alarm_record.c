@@ -8,7 +8,6 @@
  */
 #include "alarm_internal.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
  */
 #include "health/check.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

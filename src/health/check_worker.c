@@ -11,9 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "consensus/raftio.h"
 #include "core/archive_command.h"
-#include "core/monotime.h"
 #include "core/shorten.h"
 #include "execute/server.h"
 #include "lib/directory.h"

@@ -16,7 +16,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "consensus/store.h"
 #include "core/shorten.h"
 #include "execute/server.h"
 #include "guard/procfs.h"

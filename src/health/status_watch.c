@@ -4,8 +4,6 @@
  */
 #include "health/status_warn.h"
 
-#include <stdio.h>
-
 #include "core/liveness.h"
 #include "takeover/manager.h"
 

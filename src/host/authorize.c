@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/limits.h"
 #include "host/launch.h"
 #include "lib/conf.h"
 #include "lib/fail.h"

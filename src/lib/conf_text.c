@@ -7,7 +7,6 @@
  */
 #include "lib/conf_text.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>

@@ -4,7 +4,6 @@
 #include "lib/fail.h"
 
 #include <errno.h>
-#include <stdio.h>
 
 #include "core/shorten.h"
 

@@ -7,7 +7,6 @@
  */
 #include "lib/http_get.h"
 
-#include <errno.h>
 #include <netdb.h>
 #include <poll.h>
 #include <stdbool.h>

@@ -4,7 +4,6 @@
 #include "lib/progress.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "core/quantity.h"
 

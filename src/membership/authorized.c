@@ -8,12 +8,10 @@
 #include "authorized.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/text_buffer.h"

@@ -6,7 +6,6 @@
  */
 #include "membership/bootstrap_backup.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

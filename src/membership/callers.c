@@ -7,7 +7,6 @@
  */
 #include "membership/callers.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "core/caller_rule.h"

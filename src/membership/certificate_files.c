@@ -9,7 +9,6 @@
 #include "certificate_files.h"
 
 #include <openssl/ssl.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -6,9 +6,7 @@
  */
 #include "membership/clone_facts.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "clone_includes.h"
 #include "configuration/rule_list.h"

@@ -19,7 +19,6 @@
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "execute/clone_options.h"
-#include "host/provision.h"
 #include "lib/child.h"
 #include "lib/file.h"
 #include "lib/json_text.h"

@@ -15,7 +15,6 @@
 
 #include "adopt_preview.h"
 #include "core/tags.h"
-#include "execute/work_handover.h"
 #include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "lib/json_text.h"

@@ -5,7 +5,6 @@
 #include "net/password.h"
 
 #include <openssl/evp.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/fail.h"

@@ -6,7 +6,6 @@
  */
 #include "net/peer.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "core/mutant.h"

@@ -15,7 +15,6 @@
 
 #include "core/texts.h"
 #include "lib/fail.h"
-#include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/text_buffer.h"
 

@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/limits.h"
 #include "guard/procfs.h"
 #include "lib/clock.h"
 #include "lib/file.h"

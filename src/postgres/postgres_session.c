@@ -9,9 +9,7 @@
  */
 #include "postgres/postgres_session.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/texts.h"
 

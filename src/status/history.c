@@ -5,8 +5,6 @@
  */
 #include "status/history.h"
 
-#include <time.h>
-
 #include "consensus/local.h"
 #include "core/shorten.h"
 #include "health/history_outages.h"

@@ -3,7 +3,6 @@
  * last backups and restore tests, and any restored copy.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "core/backup_outcome.h"
 #include "health/check_backups.h"

@@ -14,7 +14,6 @@
 
 #include "backup/backups.h"
 #include "lib/agent_parts.h"
-#include "lib/json_text.h"
 #include "status/curves_keep.h"
 #include "status/explain.h"
 #include "status/history.h"

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "lib/http_get.h"
-#include "lib/json_text.h"
 #include "ui_line.h"
 
 #define AGAIN_MS   7000

@@ -6,7 +6,6 @@
  */
 #include "channel.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>

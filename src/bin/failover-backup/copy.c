@@ -6,10 +6,7 @@
  */
 #include "copy.h"
 
-#include <errno.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "catalog.h"
 #include "core/released_text.h"

@@ -7,7 +7,6 @@
 #include "catalog.h"
 #include "copy.h"
 #include "core/shorten.h"
-#include "lib/file.h"
 
 static bool
 open_branch(struct backup_run *run, size_t number, const json_t *plan,

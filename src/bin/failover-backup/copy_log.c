@@ -13,7 +13,6 @@
 #include "copy.h"
 #include "core/wal_file.h"
 #include "lib/child_process.h"
-#include "lib/file.h"
 
 #define TAIL_SIZE  16384
 #define FULL_BYTES (INT64_C(1024) * 1024)

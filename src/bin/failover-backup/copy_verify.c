@@ -5,11 +5,9 @@
  * accepted.
  */
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "copy.h"
-#include "lib/file.h"
 #include "postgres/postgres_way_in.h"
 
 /* Each of the following queries returns SQL statements to be executed. */

@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "backup_run.h"
-#include "lib/file.h"
 
 static void *
 watch_agent(void *unused)

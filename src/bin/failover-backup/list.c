@@ -2,7 +2,6 @@
  * list.c - finds the backups and the restorable periods of each repository, for
  * `backup list`.
  */
-#include <stdlib.h>
 
 #include "new_cluster.h"
 

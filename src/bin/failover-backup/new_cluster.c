@@ -5,7 +5,6 @@
  */
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -15,7 +14,6 @@
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/clock.h"
-#include "lib/file.h"
 #include "new_cluster.h"
 
 /*

@@ -3,7 +3,6 @@
  * backup, archiving the current WAL file, and copying WAL to the second
  * repository.
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -11,7 +11,6 @@
 #include "backup_run.h"
 #include "core/backup_outcome.h"
 #include "core/shorten.h"
-#include "lib/file.h"
 #include "pgbackrest/pgbackrest_log.h"
 
 /*

@@ -5,7 +5,6 @@
  * The only program that a caller may start is this host's pgBackRest in its
  * remote role, and never through a shell.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>

@@ -2,11 +2,7 @@
  * restore_plan.c - chooses the repository, the node and the directory for a
  * restore, and lists the logical slots that accepting it would remove.
  */
-#include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "catalog.h"
 #include "copy.h"

@@ -3,7 +3,6 @@
  * the end of the archive, reads all its data and removes it.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>

@@ -9,8 +9,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "copy.h"
-#include "lib/file.h"
 #include "new_cluster.h"
 
 bool

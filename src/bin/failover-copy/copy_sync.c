@@ -7,7 +7,6 @@
 #include "copy.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "lib/file.h"
 

@@ -17,7 +17,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/shorten.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/stop_point.h"

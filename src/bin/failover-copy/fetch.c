@@ -6,7 +6,6 @@
  */
 #include "copy.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

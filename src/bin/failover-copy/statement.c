@@ -9,7 +9,6 @@
 #include "copy.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
  */
 #include "job.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <netdb.h>

@@ -7,8 +7,6 @@
  */
 #include "job.h"
 
-#include <string.h>
-
 #include "config.h"
 #include "core/typed.h"
 #include "lib/fail.h"

@@ -13,7 +13,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "check.h"
 #include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "lib/directory.h"

@@ -6,7 +6,6 @@
  */
 #include "join_client.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <openssl/ssl.h>
@@ -18,7 +17,6 @@
 #include <unistd.h>
 
 #include "core/state.h"
-#include "lib/conf.h"
 #include "lib/ip_address.h"
 #include "lib/json_text.h"
 #include "net/control.h"

@@ -16,7 +16,6 @@
 #include "core/limits.h"
 #include "join.h"
 #include "lib/child_process.h"
-#include "lib/conf.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "net/tls.h"

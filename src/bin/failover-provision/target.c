@@ -24,7 +24,6 @@
 
 #include <openssl/ssl.h>
 
-#include "check.h"
 #include "config.h"
 #include "core/texts.h"
 #include "host/launch.h"

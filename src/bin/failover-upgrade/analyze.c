@@ -4,7 +4,6 @@
  */
 #include <stdlib.h>
 
-#include "lib/file.h"
 #include "lib/stop_point.h"
 #include "postgres/postgres_session.h"
 #include "upgrade_run.h"

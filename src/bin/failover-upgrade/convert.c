@@ -5,13 +5,11 @@
  * until the upgrade has been committed.
  */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/file.h"
-#include "lib/json_text.h"
 #include "lib/stop_point.h"
 #include "postgres/tablespaces.h"
 #include "upgrade_run.h"

@@ -5,12 +5,9 @@
  * depends on the size of the data, or destroy the old cluster.
  */
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/file.h"
 #include "upgrade_run.h"
 
 #define JOBS_MAX_COUNT 8

@@ -4,8 +4,6 @@
  *
  * Every node notes the slots, since any upgraded node may become the primary.
  */
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "execute/server.h"

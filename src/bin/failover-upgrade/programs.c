@@ -4,7 +4,6 @@
  * Every program but a server inherits run->lock_fd, and passes it on to its own
  * children.  A later run can therefore tell when all of them have exited.
  */
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

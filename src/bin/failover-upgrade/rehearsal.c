@@ -5,10 +5,7 @@
  * Nothing of the node's own server is changed.  A marker names the copy's
  * directory for as long as it exists, and no other directory is ever removed.
  */
-#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -5,9 +5,7 @@
  * The two clusters share the files of tables as hard links, so removing either
  * leaves the other whole.  The node's own server must never be stopped here.
  */
-#include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>

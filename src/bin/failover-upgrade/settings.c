@@ -9,7 +9,6 @@
 
 #include "host/postgres_setting.h"
 #include "lib/file.h"
-#include "lib/json_text.h"
 #include "upgrade_run.h"
 
 #define UNKNOWN "unrecognized configuration parameter \""

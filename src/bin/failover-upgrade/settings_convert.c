@@ -10,7 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/file.h"
 #include "postgres/postgres_cluster_files.h"
 #include "upgrade_run.h"
 

@@ -3,7 +3,6 @@
  *
  * No row and no setting is changed here.
  */
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "configuration/configuration_node.h"

@@ -9,11 +9,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "archive_program.h"
-#include "lib/conf.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "net/control.h"

@@ -5,7 +5,6 @@
 #include "health/check_round.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "../control_internal.h"

@@ -6,7 +6,6 @@
  * the adoption: the order is in the replicated state and is carried out even if
  * the client goes away.
  */
-#include <stdio.h>
 
 #include "../control_forecast.h"
 #include "../control_internal.h"

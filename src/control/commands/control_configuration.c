@@ -7,14 +7,12 @@
  * commits its digest.  Only the commit changes anything, and it is a single log
  * entry.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "../control_internal.h"
 #include "configuration/configuration_node.h"
 #include "configuration/configuration_store.h"
-#include "core/liveness.h"
 #include "core/shorten.h"
 #include "execute/configuration_keeper.h"
 #include "execute/text_fetch.h"

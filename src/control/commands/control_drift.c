@@ -6,7 +6,6 @@
  * used instead.
  */
 #include "../control_internal.h"
-#include "core/primary_health.h"
 #include "core/shorten.h"
 #include "execute/drift_watch.h"
 #include "execute/text_fetch.h"

@@ -3,7 +3,6 @@
  * haproxy` needs.
  */
 #include "../control_internal.h"
-#include "core/shorten.h"
 #include "postgres/probe.h"
 #include "web/http.h"
 

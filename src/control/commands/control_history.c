@@ -3,7 +3,6 @@
  *
  * Shows what is in the replicated state, so any agent can answer.
  */
-#include <stdio.h>
 
 #include "../control_internal.h"
 #include "status/event_log.h"

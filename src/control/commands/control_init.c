@@ -3,7 +3,6 @@
  * its primary accepts writes.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "../control_internal.h"
 #include "backup/backups.h"

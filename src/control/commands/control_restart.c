@@ -6,13 +6,11 @@
  * interrupts; the job is the coordinator's to carry through.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "../control_forecast.h"
 #include "../control_internal.h"
 #include "../control_losses.h"
 #include "../control_pending.h"
-#include "core/liveness.h"
 #include "core/pending.h"
 #include "core/shorten.h"
 #include "core/texts.h"

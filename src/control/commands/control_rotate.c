@@ -7,14 +7,12 @@
  * secret into an answer.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "../control_internal.h"
 #include "core/texts.h"
 #include "health/check.h"
-#include "core/liveness.h"
 #include "lib/file.h"
 #include "membership/certificate.h"
 #include "membership/secrets.h"

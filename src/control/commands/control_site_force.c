@@ -8,7 +8,6 @@
 #include "control_sites.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "core/shorten.h"

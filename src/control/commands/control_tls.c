@@ -6,8 +6,6 @@
  * Weaker settings are never delayed, because they are the way to recover when a
  * certificate has expired and a node is down.
  */
-#include <stdlib.h>
-#include <string.h>
 
 #include "../control_internal.h"
 #include "core/texts.h"

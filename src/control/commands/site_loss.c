@@ -7,7 +7,6 @@
 #include "control_sites.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 #include "core/liveness.h"

@@ -4,8 +4,6 @@
  */
 #include "control_sites.h"
 
-#include <string.h>
-
 #include "core/sites.h"
 #include "core/tags.h"
 

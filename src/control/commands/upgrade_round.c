@@ -5,12 +5,9 @@
  * A node that does not answer is an obstacle, so a dry run never passes for a
  * node that has not run it.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "control_upgrade.h"
-#include "core/liveness.h"
-#include "core/primary_health.h"
 #include "core/shorten.h"
 
 /* Besides pg_upgrade, a pause includes a stop, a fetch and a promotion. */

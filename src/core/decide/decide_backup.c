@@ -10,7 +10,6 @@
 #include "core/mutant.h"
 #include "decide_internal.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* first retry delay; quadrupled after each failure */

@@ -13,7 +13,6 @@
 #include "core/mutant.h"
 #include "core/reach.h"
 #include "core/rejoin.h"
-#include "core/sites.h"
 
 /* It is copied anew, into a stage beside its old data; or that has broken off. */
 static bool

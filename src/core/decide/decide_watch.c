@@ -6,7 +6,6 @@
  * These decisions only record.  They must never order an action, nor declare a
  * primary gone if only its agent is gone.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "core/forecast_run.h"

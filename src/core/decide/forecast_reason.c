@@ -6,9 +6,6 @@
  */
 #include "forecast_internal.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "decide_internal.h"

@@ -7,7 +7,6 @@
 #include "core/absence.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "core/liveness.h"
 #include "core/released_text.h"

@@ -8,7 +8,6 @@
 #include "core/quorum.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/mutant.h"

@@ -7,7 +7,6 @@
 #include "state_internal.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "core/tags.h"
 

@@ -11,7 +11,6 @@
  */
 #include "state_internal.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "core/mutant.h"

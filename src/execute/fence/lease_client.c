@@ -4,7 +4,6 @@
  *
  * Judgement is core/lease.c's, killing is the guard's; this only carries.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "core/mutant.h"

@@ -8,7 +8,6 @@
  */
 #include "execute/wal_check.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

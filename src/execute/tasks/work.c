@@ -12,7 +12,6 @@
 
 #include "execute/guard_link.h"
 #include "lib/fail.h"
-#include "lib/file.h"
 #include "postgres/postgres_good.h"
 #include "postgres/postgres_late_commits.h"
 #include "postgres/sql_session.h"

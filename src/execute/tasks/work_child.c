@@ -11,10 +11,7 @@
 
 #include "core/archive_command.h"
 #include "host/layout.h"
-#include "lib/fail.h"
-#include "postgres/tablespaces.h"
 #include "upgrade/upgrade_request.h"
-#include "work_host_files.h"
 #include "work_internal.h"
 
 static int

@@ -8,8 +8,6 @@
  */
 #include "execute/work_handover.h"
 
-#include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "lib/clock.h"

@@ -4,7 +4,6 @@
  * A marker outside PGDATA exists from before any data is fetched until all of
  * it is in place.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "core/texts.h"

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "lib/fail.h"
 #include "postgres/hba_rules.h"

@@ -19,7 +19,6 @@
 #include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
-#include "lib/file.h"
 
 #define NUMBERS_MAX 8
 #define EVERYWHERE  "*"

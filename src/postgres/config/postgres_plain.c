@@ -6,7 +6,6 @@
  */
 #include "postgres/postgres_plain.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "core/texts.h"

@@ -9,7 +9,6 @@
 #include "postgres_startable.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 

@@ -18,7 +18,6 @@
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-#include "lib/json_text.h"
 #include "lib/path.h"
 #include "lib/reason.h"
 #include "postgres/postgres_log_file.h"

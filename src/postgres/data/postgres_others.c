@@ -8,7 +8,6 @@
 #include "postgres/postgres_others.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -5,7 +5,6 @@
  */
 #include "postgres/postgres_restored.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>

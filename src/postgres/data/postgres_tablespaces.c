@@ -6,7 +6,6 @@
  */
 #include "postgres/postgres.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -9,14 +9,12 @@
  */
 #include "postgres/probe.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/shorten.h"
 #include "lib/clock.h"
 #include "lib/workers.h"
-#include "postgres/postgres_way_in.h"
 #include "probe_internal.h"
 
 static void	go_on(struct probe *probe);

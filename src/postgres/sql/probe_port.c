@@ -8,7 +8,6 @@
 #include "lib/workers.h"
 #include "postgres/probe.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,9 +8,7 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
-#include "core/limits.h"
 #include "core/texts.h"
 #include "lib/fail.h"
 

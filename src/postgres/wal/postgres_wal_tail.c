@@ -8,7 +8,6 @@
 #include "postgres/postgres_wal_tail.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

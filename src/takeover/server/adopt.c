@@ -16,7 +16,6 @@
 
 #include "core/shorten.h"
 #include "lib/clock.h"
-#include "lib/file.h"
 #include "lib/log.h"
 #include "lib/marker.h"
 #include "postgres/postgres_alone.h"

@@ -5,7 +5,6 @@
  * that these checks were skipped.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 

@@ -11,7 +11,6 @@
 #include "../point.h"
 #include "core/backup_outcome.h"
 #include "core/typed.h"
-#include "lib/clock.h"
 
 #define TRIES 3 /* backup attempts, each on another node */
 /*

@@ -4,8 +4,6 @@
  * Owns the exit status that a monitor gets.  Judges nothing; must never call
  * a cluster well of which no answer came.
  */
-#include <stdlib.h>
-#include <string.h>
 
 #include "../cli.h"
 #include "net/control.h"

@@ -4,11 +4,9 @@
  * Shows first what would be given up, and goes on only for somebody who can
  * write the name of the cluster.
  */
-#include <stdio.h>
 
 #include "../cli.h"
 #include "core/typed.h"
-#include "lib/conf.h"
 #include "net/control.h"
 
 static int

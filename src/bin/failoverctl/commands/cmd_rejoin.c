@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "../cli.h"
-#include "../table/table.h"
 #include "lib/json_text.h"
 #include "net/control.h"
 

@@ -11,7 +11,6 @@
 #include "../text.h"
 #include "core/quote.h"
 #include "core/released_text.h"
-#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/clock.h"
 #include "postgres/postgres_restored.h"

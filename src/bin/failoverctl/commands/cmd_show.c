@@ -4,11 +4,9 @@
  * Read only.  Prints what the agent says, as text that can be read at three
  * in the morning; never judges it.
  */
-#include <string.h>
 
 #include "../cli.h"
 #include "../interrupt.h"
-#include "../text.h"
 #include "core/typed.h"
 #include "net/control.h"
 

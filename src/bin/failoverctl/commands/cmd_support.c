@@ -6,11 +6,9 @@
  * its node, this program those of this one; a node that is silent is named.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "../bundle.h"
 #include "../cli.h"

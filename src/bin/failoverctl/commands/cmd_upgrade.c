@@ -10,11 +10,9 @@
 #include "../primary_change.h"
 #include "../text.h"
 #include "../upgrade_text.h"
-#include "../when.h"
 #include "../when_internal.h"
 #include "core/texts.h"
 #include "core/typed.h"
-#include "lib/clock.h"
 #include "upgrade/upgrade_request.h"
 
 #define PAUSE_MAX_MS 86400000

@@ -13,7 +13,6 @@
 #include "../cli.h"
 #include "../driver.h"
 #include "core/typed.h"
-#include "lib/fail.h"
 #include "net/control.h"
 
 static bool

@@ -3,13 +3,11 @@
  * configuration document, and rejects changes that would break failoverd's
  * guarantees.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "config_change.h"
 #include "configuration/drift.h"
 #include "core/settings.h"
-#include "core/typed.h"
 #include "host/postgres_value.h"
 #include "lib/json_text.h"
 

@@ -6,11 +6,9 @@
  */
 #include "table_internal.h"
 
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "../text.h"
 #include "lib/clock.h"

@@ -6,7 +6,6 @@
 #include "table_internal.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "../text.h"

@@ -10,8 +10,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "../text.h"
-
 static const struct column columns[] = {
 	{ .title = "Began" },
 	{ .title = "From -> to", .shrink_to = 10, .cut = 1 },
