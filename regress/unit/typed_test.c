@@ -148,7 +148,7 @@ test_quote(void)
 	is_text(typed_quote("it's $x", out, sizeof(out)), "'it'\\''s $x'",
 	    "a quote, and what a shell would replace");
 	is_text(typed_quote("", out, sizeof(out)), "''", "nothing");
-	is_text(typed_quote("a b", out, 8), "...", "too long");
+	is_text(typed_quote("a b", out, 5), "...", "too long");
 }
 
 int
