@@ -682,7 +682,8 @@ sub test_requests
 	is_deeply(sent('invite', '--witness')->{args}, { name => '',
 	    witness => $yes }, 'invite');
 	is_deeply(sent('explain', 'n2')->{args}, { node => 'n2' }, 'explain');
-	is_deeply(sent('events', '--after', 7)->{args}, { after => 7 },
+	is_deeply(sent('events', '--after', 7)->{args},
+	    { after => 7, older => JSON::PP::true },
 	    'events');
 	for my $cmd (qw(jobs pause resume)) {
 		is_deeply(sent($cmd), { v => 1, cmd => $cmd, args => {} },
