@@ -21,7 +21,7 @@ my %of_frame = map { $_ => tr/-/_/r } qw(hello refused raft
 
 my $code = '';
 for my $file (glob("$source/src/net/wire*.c"),
-    "$source/src/core/raft/raft_codec.c") {
+    "$source/src/core/raft/raft_codec.c", "$source/") {
 	open my $in, '<', $file or die "could not open \"$file\": $!\n";
 	$code .= do { local $/; <$in> };
 	close $in;
@@ -63,8 +63,8 @@ fields
 		my ($family, $name) = ($1, $2);
 		my (undef, $field, $width) = split /,\s*/, $3;
 
-		if ($family eq 'format') {
-			push @lines, fields("format_$name",
+		if ($family eq 'format' || $name eq 'wal') {
+			push @lines, fields("${family}_$name",
 			    $field =~ /\[/ ? "$indent  " : $indent);
 		} elsif ($family ne 'codec') {
 			push @lines, "one direction alone: ${family}_$name";
