@@ -21,7 +21,7 @@ my %of_frame = map { $_ => tr/-/_/r } qw(hello refused raft
 
 my $code = '';
 for my $file (glob("$source/src/net/wire*.c"),
-    "$source/src/core/raft/raft_codec.c", "$source/") {
+    "$source/src/core/raft/raft_codec.c", "$source/include/core/codec.h") {
 	open my $in, '<', $file or die "could not open \"$file\": $!\n";
 	$code .= do { local $/; <$in> };
 	close $in;
