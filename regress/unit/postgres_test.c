@@ -1548,6 +1548,10 @@ test_copy_options(void)
 	    "of an older one");
 	ok(!has_argument(&child, "--compress=server-zstd", NULL),
 	    "not compressed");
+	pg.major = 0;
+	ok(postgres_basebackup_child(&pg, "/lib/failover-copy", &how, &child,
+	    errmsg) == 0 && has_argument(&child, "--compress=server-zstd", NULL),
+	    "the copy to an empty node is compressed");
 	pg.major = 15;
 	strcpy(how.compress, "none");
 	is_int(postgres_basebackup_child(&pg, "/lib/failover-copy", &how,

@@ -115,7 +115,8 @@ postgres_basebackup_child(const struct postgres *pg, const char *program,
 		ARGUMENTS_ADD(args, "--slot", copy->slot);
 	if (copy->max_rate_kb != 0)
 		arguments_format(args, "--max-rate=%u", copy->max_rate_kb);
-	if (pg->major >= 15 && copy->compress[0] != '\0' &&
+	/* An empty node has no version; clone-standby checks the cluster's. */
+	if ((pg->major == 0 || pg->major >= 15) && copy->compress[0] != '\0' &&
 	    strcmp(copy->compress, "none") != 0)
 		arguments_format(args, "--compress=server-%s", copy->compress);
 	return 0;
