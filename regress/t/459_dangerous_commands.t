@@ -58,6 +58,20 @@ subtest 'settings that a reload accepts and a start does not' => sub {
 	is($t->answer('n3', 'SHOW ssl'), 'off', 'n3 starts as it did before');
 };
 
+subtest 'what holds up writes says so' => sub {
+	like(done(qw(config set default_transaction_read_only=yes --dry-run)),
+	    qr/stops all writes/, 'a read-only default');
+	done(qw(config set durability=required));
+	done(qw(set n3 no_sync=on));
+	ok($t->wait_sync('n2'), 'only n2 acknowledges');
+	unlike(done(qw(restart n3 --dry-run)), qr/commits\s+wait/, 'not n3');
+	like(done(qw(restart n2 --dry-run)), qr/commits\s+wait/, 'but n2');
+	done(qw(restart n2));
+	done(qw(set n3 no_sync=off));
+	done(qw(config unset durability));
+	ok($t->wait_sync('n2', 'n3'), 'both acknowledge again');
+};
+
 subtest 'a node is in maintenance' => sub {
 	done(qw(remove n3 --dry-run));
 	done(qw(reclone n3 --dry-run));

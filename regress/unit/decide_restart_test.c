@@ -165,6 +165,11 @@ test_keeps_k(void)
 	steps(JOB_STEP_LEAVE, 2, "of two nodes: it was said so before");
 	steps(JOB_STEP_DOWN, 2, "it stays in the list, and commits wait");
 	is_int(w.state.sync.k, 1, "so none is on one node only");
+
+	cluster_start(3);
+	ok(!decide_is_alone(&w.state), "a second standby can stand in");
+	w.state.members[2].no_sync = true;
+	ok(decide_is_alone(&w.state), "... but not with no_sync");
 }
 
 static void

@@ -13,6 +13,7 @@
 #include "../control_pending.h"
 #include "core/pending.h"
 #include "core/shorten.h"
+#include "core/tags.h"
 #include "core/texts.h"
 
 /* What is to be restarted. */
@@ -21,6 +22,7 @@ struct restart {
 	const struct member *only;	/* NULL: --rolling */
 	bool pending;			/* only where settings wait for it */
 	bool with_primary;
+	bool with_sync;			/* a standby that may acknowledge */
 	char error[ERRMSG_MAX];
 	struct job job;
 };
@@ -93,6 +95,7 @@ take_node(const struct coordinator *coordinator, struct restart *restart,
 		    "nodes are restarted";
 	restart->job.left[restart->job.left_count++] = member->id;
 	restart->with_primary = restart->with_primary || primary;
+	restart->with_sync |= !primary && tag_may_acknowledge(member);
 	return NULL;
 }
 
@@ -181,7 +184,7 @@ say_what(const struct state *state, const struct restart *restart, char *text,
 			"; a standby takes over from %s first, which briefly "
 			"interrupts writes",
 		    state_name(primary, state));
-	if (restart->job.alone)
+	if (restart->job.alone && restart->with_sync)
 		text_append(text, size,
 		    "; commits wait while a "
 		    "standby restarts, because no other standby can "
@@ -276,7 +279,8 @@ begin_restart(struct request *r, const struct restart *restart)
 	if (request_flag_arg(r, "dry_run")) {
 		say_what(&r->local->state, restart, text, sizeof(text));
 		request_answer_dry_run(r, text, json_pack("{s:b}", "asks",
-		    restart->with_primary || restart->job.alone));
+		    restart->with_primary ||
+		    (restart->job.alone && restart->with_sync)));
 		return;
 	}
 	request_announce_losses(r);

@@ -11,7 +11,6 @@
 #include "core/mutant.h"
 #include "core/primary_health.h"
 #include "core/shorten.h"
-#include "core/tags.h"
 #include "core/sites.h"
 #include "core/tags.h"
 #include "core/texts.h"
@@ -398,6 +397,7 @@ decide_is_alone(const struct state *state)
 		standbys += state->members[i].has_data &&
 		    state->members[i].phase == MEMBER_READY &&
 		    state->members[i].maintenance_us == 0 &&
+		    tag_may_acknowledge(&state->members[i]) &&
 		    (state->settings.durability != DURABILITY_REQUIRED ||
 		    sites_prefer_to_list(state, &state->members[i])) &&
 		    state->members[i].id != state_reign(state)->primary_id;

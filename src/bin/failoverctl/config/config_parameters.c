@@ -8,6 +8,7 @@
 #include "config_change.h"
 #include "configuration/drift.h"
 #include "core/settings.h"
+#include "core/texts.h"
 #include "host/postgres_value.h"
 #include "lib/json_text.h"
 
@@ -178,6 +179,11 @@ note_exceptions(struct config_change *change, const struct parameter_edit *edit)
 		    "No loaded extension defines %s, so its name and value may "
 		    "not have been checked.",
 		    edit->name);
+	if (edit->value != NULL && postgres_boolean(edit->value) == 1 &&
+	    strcmp(edit->name, "default_transaction_read_only") == 0)
+		config_note(change,
+		    "WARNING: On a primary, this stops all writes, except in "
+		    "sessions that override it.");
 	json_object_foreach(json_object_get(change->next, "settings"), scope,
 	    values)
 		if (strcmp(edit->scope, CONFIGURATION_ALL) == 0 &&
@@ -237,18 +243,15 @@ check_in_session(struct config_change *change,
 	static const char *const names[] = { "default_table_access_method",
 		"default_tablespace", "default_text_search_config",
 		"temp_tablespaces" };
-	size_t i;
 
 	if (edit->value == NULL ||
 	    strcmp(edit->value, json_text(edit->known, "value")) == 0)
 		return 0;
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strcmp(edit->name, names[i]) == 0 &&
-		    config_ask(change, change->reference, "config-parameters",
-			json_pack("{s:{s:s}}", "try", edit->name,
-			    edit->value)) != 0)
-			return config_refuse(change, NULL, "%s: %s",
-			    change->reference, answer_text(&change->answer));
+	if (text_is_among(edit->name, names, COUNT_OF(names)) &&
+	    config_ask(change, change->reference, "config-parameters",
+		json_pack("{s:{s:s}}", "try", edit->name, edit->value)) != 0)
+		return config_refuse(change, NULL, "%s: %s", change->reference,
+		    answer_text(&change->answer));
 	return 0;
 }
 
