@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
@@ -25,15 +26,6 @@ parse_rate(const char *text)
 	    bytes / 1024 > (int64_t)RATE_MAX_KB)
 		return 0;
 	return (unsigned long)(bytes / 1024);
-}
-
-static bool
-is_one_of(const char *text, const char *const *words)
-{
-	for (; *words != NULL; words++)
-		if (strcmp(text, *words) == 0)
-			return true;
-	return false;
 }
 
 void
@@ -74,9 +66,8 @@ check_path(const char *what, const char *path, char *errmsg)
 int
 clone_options_check(const json_t *copy, char *errmsg)
 {
-	static const char *const compress[] = { "", "none", "gzip", "zstd",
-	    NULL };
-	static const char *const via[] = { "", "direct", "ssh", NULL };
+	static const char *const compress[] = { "", "none", "gzip", "zstd" };
+	static const char *const via[] = { "", "direct", "ssh" };
 	const json_t *tablespaces = json_object_get(copy, "tablespaces");
 	const char *text, *old;
 	json_t *new;
@@ -93,10 +84,12 @@ clone_options_check(const json_t *copy, char *errmsg)
 	if (text[0] != '\0' && parse_rate(text) == 0)
 		snprintf(errmsg, ERRMSG_MAX, "--max-rate must be between 32k "
 		    "and 1024M per second, not \"%.64s\"", text);
-	else if (!is_one_of(text = json_text(copy, "compress"), compress))
+	else if (!text_is_among(text = json_text(copy, "compress"), compress,
+	    COUNT_OF(compress)))
 		snprintf(errmsg, ERRMSG_MAX, "--compress must be zstd, gzip or "
 		    "none, not \"%.64s\"", text);
-	else if (!is_one_of(text = json_text(copy, "via"), via))
+	else if (!text_is_among(text = json_text(copy, "via"), via,
+	    COUNT_OF(via)))
 		snprintf(errmsg, ERRMSG_MAX, "--via must be direct or ssh, not "
 		    "\"%.64s\"", text);
 	else

@@ -99,16 +99,12 @@ await_unit_rest(const char *unit, char *errmsg)
 		"activating", "deactivating" };
 	monotime_t begun = monotime_now();
 	char state[32];
-	size_t i;
 
 	if (unit[0] == '\0')
 		return 0;
 	do {
 		unit_property(unit, "ActiveState", state, sizeof(state));
-		for (i = 0; i < sizeof(busy) / sizeof(busy[0]); i++)
-			if (strcmp(state, busy[i]) == 0)
-				break;
-		if (i == sizeof(busy) / sizeof(busy[0]))
+		if (!text_is_among(state, busy, COUNT_OF(busy)))
 			return 0;
 		clock_pause_ms(50);
 	} while (monotime_diff_ms(monotime_now(), begun) < UNIT_REST_MS);

@@ -363,13 +363,9 @@ hostkey_algorithms(const struct hostkey_list *list,
 	text[0] = '\0';
 	for (int held = 1; held >= 0; held--) {
 		for (size_t i = 0; i < USABLE_COUNT; i++) {
-			bool skip = holds_type(list, usable_types[i]) !=
-			    (held == 1);
-
-			for (size_t k = 0; k < without_count && !skip; k++)
-				skip = strcmp(usable_types[i],
-				    without[k]) == 0;
-			if (skip)
+			if (holds_type(list, usable_types[i]) != (held == 1) ||
+			    text_is_among(usable_types[i], without,
+			    without_count))
 				continue;
 			text_join(text, HOSTKEY_ALGORITHMS_MAX, ",", "%s",
 			    usable_types[i]);
@@ -387,11 +383,9 @@ hostkey_only_rsa(const struct hostkey_list *list)
 		if (list->entries[i].revoked)
 			continue;
 		any = true;
-		for (size_t k = 0; k < USABLE_COUNT; k++) {
-			if (strcmp(list->entries[i].type,
-			    usable_types[k]) == 0)
-				return false;
-		}
+		if (text_is_among(list->entries[i].type, usable_types,
+		    USABLE_COUNT))
+			return false;
 	}
 	return any;
 }

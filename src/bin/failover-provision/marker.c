@@ -198,14 +198,7 @@ made_list(const struct marker *marker)
 bool
 marker_has(const struct marker *marker, const char *path)
 {
-	const json_t *entry;
-	size_t i;
-
-	json_array_foreach(made_list(marker), i, entry) {
-		if (strcmp(json_text(entry, "path"), path) == 0)
-			return true;
-	}
-	return false;
+	return json_find(made_list(marker), "path", path) != NULL;
 }
 
 static int

@@ -177,28 +177,22 @@ next_change(const struct settings *now, const struct settings *wanted,
 static void
 archive_checked(void *arg, json_t *nodes)
 {
-	const json_t *node, *checks, *check;
+	const json_t *node, *check;
 	struct request *r = arg;
 	char hint[ERRMSG_MAX] = "";
-	size_t i, j;
+	size_t i;
 
 	if (request_release(r)) {
 		json_decref(nodes);
 		return;
 	}
-	for (i = 0; i < json_array_size(nodes); i++) {
-		node = json_array_get(nodes, i);
-		checks = json_object_get(node, "checks");
-		for (j = 0; j < json_array_size(checks); j++) {
-			check = json_array_get(checks, j);
-			if (strcmp(json_text(check, "check"), check_name(
-			    CHECK_ARCHIVE)) == 0 && strcmp(json_text(check,
-			    "level"), "pass") != 0)
-				text_join(hint, sizeof(hint), " ", "%s: %s. %s",
-				    json_text(node, "name"),
-				    json_text(check, "text"),
-				    json_text(check, "fix"));
-		}
+	json_array_foreach(nodes, i, node) {
+		check = check_find(json_object_get(node, "checks"),
+		    CHECK_ARCHIVE);
+		if (check_level_of(check) >= CHECK_WARN)
+			text_join(hint, sizeof(hint), " ", "%s: %s. %s",
+			    json_text(node, "name"), json_text(check, "text"),
+			    json_text(check, "fix"));
 	}
 	json_decref(nodes);
 	if (strstr(r->local->state.settings.archive_command, "archive-push") !=

@@ -24,18 +24,15 @@ static void
 add_finding(json_t *list, const char *node, const char *text,
     const char *remedy)
 {
-	json_t *entry;
-	size_t i;
+	json_t *entry = json_find(list, "text", text);
 
-	json_array_foreach(list, i, entry)
-		if (strcmp(json_text(entry, "text"), text) == 0) {
-			json_array_append_new(json_object_get(entry, "nodes"),
-			    json_string(node));
-			return;
-		}
-	json_array_append_new(list,
-	    json_pack("{s:s,s:s*,s:[s]}", "text", text, "remedy", remedy,
-		"nodes", node));
+	if (entry != NULL)
+		json_array_append_new(json_object_get(entry, "nodes"),
+		    json_string(node));
+	else
+		json_array_append_new(list,
+		    json_pack("{s:s,s:s*,s:[s]}", "text", text, "remedy",
+			remedy, "nodes", node));
 }
 
 static void

@@ -108,16 +108,14 @@ check_keys(const struct cli *cli, json_t *conf, bool witness, char *errmsg)
 	struct conf scratch;
 	const char *key;
 	json_t *value;
-	size_t i;
 
 	conf_init(&scratch);
 	json_object_foreach(conf, key, value) {
-		for (i = 0; i < sizeof(ours) / sizeof(*ours); i++)
-			if (strcmp(key, ours[i]) == 0)
-				return fail(errmsg,
-				    "key \"%s\" cannot be specified, because "
-				    "\"failoverctl %s\" sets it automatically",
-				    key, cli->command->name);
+		if (text_is_among(key, ours, COUNT_OF(ours)))
+			return fail(errmsg,
+			    "key \"%s\" cannot be specified, because "
+			    "\"failoverctl %s\" sets it automatically",
+			    key, cli->command->name);
 		if (witness && strncmp(key, "postgresql.", 11) == 0)
 			return fail(errmsg,
 			    "key \"%.100s\" does not apply to a witness, which "
