@@ -58,4 +58,12 @@ void check_watch_recall(const struct checker *checker, const char *node,
  */
 const json_t *check_watch_of(const struct checker *checker, const char *node);
 
+/*
+ * Sets "silenced_until" in the findings that the silence covers, and returns
+ * true if there are any.  They are the checks of the node, or, if node is NULL,
+ * the warnings of a status.
+ */
+bool silence_mark(const struct state *state, const json_t *silence,
+    const json_t *findings, const char *node);
+
 #endif

@@ -21,6 +21,7 @@ my ($cluster, $primary, $coordinator) =
     @{$t->up->wait_coordinator_moved}{qw(cluster primary coordinator)};
 
 sub exits { return ($t->ctl(@_))[0] }
+sub says { return join ' ', split ' ', join ' ', ($t->ctl(@_))[1, 2] }
 sub silences { return $t->ctl_json('silence')->{data}{silences} }
 sub has { my ($list, $code) = @_; return grep { $_->{code} eq $code } @$list }
 
@@ -37,7 +38,27 @@ subtest 'bad input' => sub {
 	    [qw(disk n1 --for 1h --end)], [qw(disk n1 --until soon)];
 	is(exits('silence', @$_), 3, "@$_") for [qw(dusk n1 --for 1h)],
 	    [qw(disk n9 --for 1h)], [qw(disk n1 --for 400d)], [qw(disk n1 --end)];
+	like(says(qw(silence disk n1 --for), $_), qr/with a unit/, "--for $_")
+	    for qw(30 08:00);
+	like(says(qw(silence disk n1 --for 367d)), qr/366 days$/, 'too long');
+	like(says(qw(silence dsik n1 --for 1h)), qr/mean "disk"/, 'a typo');
 	is_deeply(silences(), [], 'nothing is silenced');
+};
+
+subtest 'a read-only database' => sub {
+	$t->psql($primary, $_) for 'CREATE DATABASE app', 'CREATE ROLE reader',
+	    map { "ALTER $_ SET default_transaction_read_only = 'True'" }
+	    'DATABASE app', 'ROLE reader', 'ROLE reader IN DATABASE postgres';
+	is($t->wait_finding('read_only', 'database/app')->{severity}, 'warning',
+	    'is a warning');
+	is_deeply([ says('check') =~ /read_only: database (\w+)/g ], ['app'],
+	    '... also in check, and a role is none');
+	like(says(qw(silence read_only database/app --for 1h)), qr/is silenced/,
+	    'it can be silenced');
+	like(says('check'), qr/app is read-only Silenced until/, '... as check says');
+	is(exits(qw(silence read_only database/app --end)), 0, 'the silence ends');
+	$t->psql($primary, 'ALTER DATABASE app RESET ALL');
+	unlike(says('check'), qr/read_only/, '... and so does the warning');
 };
 
 subtest 'a silence' => sub {
@@ -70,6 +91,14 @@ subtest 'alarms' => sub {
 	is(exits(qw(silence paused), $cluster, qw(--for 3s)), 0, 'a shorter silence');
 	ok($receiver->take('the pause', sub { has($_[0]{new}, 'paused') }),
 	    '... runs out, and the alarm follows');
+	like(says(qw(silence fsync), $coordinator, qw(--for 1h)),
+	    qr/matches no present/, 'a silence of the wrong node says so');
+	unlike(says('check', $primary), qr/Silenced/, '... and covers no other');
+	like(says(qw(silence fsync), $cluster, qw(--for 1h)), qr/is silenced/,
+	    "the cluster's name covers every node");
+	ok($t->wait_finding('fsync', $primary)->{silenced_until}, '... in status');
+	like(says('check', $primary), qr/Silenced until/, '... and in check');
+	is(exits(qw(silence fsync), $cluster, '--end'), 0, '... until its end');
 	is(exits(qw(silence fsync), $coordinator, '--end'), 0, 'the other is ended');
 	is_deeply(silences(), [], '... and none is left');
 };
@@ -90,6 +119,15 @@ subtest 'no writes' => sub {
 	    '... and in check');
 	kill CONT => @receivers;
 	ok($t->wait_no_finding('commits_wait'), 'it ends with its cause');
+};
+
+subtest 'archive_mode only lacks a restart' => sub {
+	is(exits(qw(config set archive_mode=on archive_command=true)), 0, 'it is set');
+	like(says('check'), qr/nothing is archived failoverctl restart --rolling/,
+	    'the advice for the primary');
+	is(exits('restart', $t->primary, '--yes'), 0, 'which is restarted');
+	like(says('check'), qr/would be archived failoverctl restart n/,
+	    'the advice for a standby');
 };
 
 done_testing;

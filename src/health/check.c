@@ -191,14 +191,18 @@ static void
 take_rows(struct look *look, int row_count, const char *const *rows)
 {
 	struct text_buffer kept = { 0 };
-	int i;
+	unsigned *count = &look->checker->read_only_count;
 
-	for (i = 0; i < row_count; i++, rows += 3) {
+	*count = 0;
+	for (int i = 0; i < row_count; i++, rows += 3) {
 		const char *kind = rows[0] != NULL ? rows[0] : "";
 		const char *name = rows[1] != NULL ? rows[1] : "";
 		const char *text = rows[2] != NULL ? rows[2] : "";
 
-		if (strcmp(kind, "kept") != 0)
+		if (strcmp(kind, "read_only") == 0 && *count < READ_ONLY_MAX)
+			shorten_copy(look->checker->read_only[(*count)++],
+			    sizeof(look->checker->read_only[0]), name);
+		else if (strcmp(kind, "kept") != 0)
 			check_rows_take(&look->facts, kind, name, text);
 		else
 			postgres_put_setting(&kept, name, text);

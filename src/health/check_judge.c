@@ -522,7 +522,10 @@ judge_archive(const struct check_facts *f, struct check_finding *finding)
 		pass(finding, "archive_mode is off");
 		/* The others are compared with the primary. */
 		if (f->archive_command[0] != '\0' && f->is_primary)
-			say(finding, CHECK_WARN, "Run \"ALTER SYSTEM SET "
+			say(finding, CHECK_WARN,
+			    strcmp(f->pending.name, "archive_mode") == 0 ?
+			    "failoverctl restart --rolling --pending" :
+			    "Run \"ALTER SYSTEM SET "
 			    "archive_mode = on\" on every node, then run "
 			    "\"failoverctl restart --rolling\".",
 			    "archive_command is set, but "
@@ -694,9 +697,15 @@ judge_disk(const struct check_facts *f, struct check_finding *finding)
 		return;
 	}
 	pass(finding, "there is enough free disk space");
-	for (i = 0; i < SPACE_COUNT; i++)
+	for (i = 0; i < SPACE_COUNT; i++) {
+		const enum check_level before = finding->level;
+
 		if (f->disk[i].path[0] != '\0')
 			judge_space(f, i, finding);
+		if (finding->level > before)
+			shorten_copy(finding->topic, sizeof(finding->topic),
+			    space_name(i));
+	}
 }
 
 /* Who makes the next one. */

@@ -19,6 +19,7 @@
 #include "core/texts.h"
 #include "health/check_backups.h"
 #include "health/other_slots.h"
+#include "health/status_warn.h"
 #include "lib/json_text.h"
 
 /* ---- this node's answer ---- */
@@ -26,9 +27,9 @@
 static json_t *
 finding_json(unsigned id, const struct check_finding *finding)
 {
-	json_t *object = json_pack("{s:s,s:s,s:o}", "check", check_name(id),
-	    "level", check_level_name(finding->level), "text",
-	    control_text(finding->text));
+	json_t *object = json_pack("{s:s,s:s,s:o}", "check",
+	    finding_rows[id].code, "level", check_level_name(finding->level),
+	    "text", control_text(finding->text));
 
 	if (finding->fix[0] != '\0')
 		json_object_set_new(object, "fix", control_text(finding->fix));
@@ -140,6 +141,26 @@ note_corrupt_pages(struct checker *checker, const char *node)
 	    "See \"Corrupt pages\" in failover-backup(7).", "%s", found);
 }
 
+/* The subject names no node, so that a silence outlasts a failover. */
+static json_t *
+read_only_json(const char *database)
+{
+	struct check_finding finding = { .level = CHECK_WARN };
+	char subject[FINDING_SUBJECT_MAX + 1];
+	json_t *object;
+
+	shorten_format(finding.text, sizeof(finding.text),
+	    "database %s is read-only", database);
+	shorten_format(finding.fix, sizeof(finding.fix),
+	    "If this is not intended, run in another database: ALTER DATABASE "
+	    "%s RESET default_transaction_read_only;",
+	    database);
+	shorten_format(subject, sizeof(subject), "database/%s", database);
+	object = finding_json(FINDING_read_only, &finding);
+	json_object_set_new(object, "subject", control_text(subject));
+	return object;
+}
+
 json_t *
 check_answer(struct checker *checker, const struct check_facts *facts,
     int64_t received_us)
@@ -174,6 +195,12 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 	    facts->server_answered ? other_slots_answer(facts) : json_null());
 	json_object_set_new(data, "overrides",
 	    overrides_json(&facts->overrides));
+	for (unsigned i = 0; facts->is_primary && i < checker->read_only_count;
+	     i++)
+		json_array_append_new(json_object_get(data, "checks"),
+		    read_only_json(checker->read_only[i]));
+	if (strcmp(facts->pending.name, "archive_mode") == 0)
+		json_object_set_new(data, "archive_pending", json_true());
 	if (checker->lacks_backups)
 		json_object_set_new(data, "lacks_backups", json_true());
 	if (checker->backups_declined)
@@ -193,6 +220,7 @@ struct member_check {
 	struct round *round;
 	struct check_member member;
 	bool kept; /* The member has stayed behind in a major upgrade. */
+	bool archive_pending; /* archive_mode changes at its next restart */
 	/* the member's findings, or NULL if it did not answer */
 	json_t *checks;
 	json_t *unreached, *slots, *overrides;
@@ -261,10 +289,9 @@ take_answer(struct member_check *asked, json_t *line)
 {
 	const json_t *data = json_object_get(line, "data");
 	json_t *checks = json_object_get(data, "checks");
-	const char *version = json_string_value(json_object_get(data,
-	    "agent_version"));
+	const char *version = json_text(data, "agent_version");
 
-	if (!json_is_array(checks) || version == NULL)
+	if (!json_is_array(checks) || version[0] == '\0')
 		return;
 	asked->member.heard = true;
 	if (json_flag(data, "lacks_backups"))
@@ -284,6 +311,7 @@ take_answer(struct member_check *asked, json_t *line)
 	    "server_version");
 	asked->member.archives = !json_is_false(json_object_get(data,
 	    "archives"));
+	asked->archive_pending = json_flag(data, "archive_pending");
 	take_limits(&asked->member, json_object_get(data, "limits"));
 	take_clock(asked, data, clock_wall_us());
 }
@@ -296,26 +324,20 @@ static void
 spread_unreached(struct round *round, const struct member_check *from)
 {
 	char asker[NAME_MAX_LEN + 1];
-	const char *name, *answer;
 	struct check_member *m;
 	const json_t *one;
 	size_t i;
-	unsigned j;
 
 	memcpy(asker, from->member.name, sizeof(asker));
-	for (i = 0; i < json_array_size(from->unreached); i++) {
-		one = json_array_get(from->unreached, i);
-		name = json_string_value(json_object_get(one, "node"));
-		answer = json_string_value(json_object_get(one, "answer"));
-		for (j = 0; j < round->count; j++) {
+	json_array_foreach(from->unreached, i, one) {
+		for (unsigned j = 0; j < round->count; j++) {
 			m = &round->asked[j].member;
-			if (name == NULL || answer == NULL ||
-			    strcmp(m->name, name) != 0)
+			if (strcmp(m->name, json_text(one, "node")) != 0)
 				continue;
 			text_join(m->unreached_from, sizeof(m->unreached_from),
 			    ", ", "%s", asker);
 			snprintf(m->port_answer, sizeof(m->port_answer), "%s",
-			    answer);
+			    json_text(one, "answer"));
 		}
 	}
 }
@@ -360,6 +382,10 @@ node_json(struct member_check *asked)
 
 	memset(findings, 0, sizeof(findings));
 	check_judge_member(&asked->member, findings);
+	if (asked->archive_pending &&
+	    findings[CHECK_ARCHIVES].level == CHECK_WARN)
+		shorten_format(findings[CHECK_ARCHIVES].fix, CHECK_FIX_MAX,
+		    "failoverctl restart %s", asked->member.name);
 	checks = findings_json(findings);
 	if (asked->checks != NULL)
 		json_array_extend(checks, asked->checks);

@@ -21,7 +21,8 @@
  * orders is never busy for long.  synchronous_commit is read from the files
  * because failoverd's sessions override it.  pg_file_settings shows the same
  * error for an invalid value and for a value that needs a restart; reading that
- * view sets pending_restart for the latter, which tells them apart.
+ * view sets pending_restart for the latter, which tells them apart.  Only the
+ * first pending setting is kept, and the advice on archiving depends on it.
  */
 #define SQL_SETTINGS                                                           \
 	"SELECT 'setting', name, setting FROM pg_settings"                     \
@@ -37,8 +38,9 @@
 	"  (SELECT setting FROM files WHERE name = 'synchronous_commit'"       \
 	"    ORDER BY seqno DESC LIMIT 1), boot_val)"                          \
 	"  FROM pg_settings WHERE name = 'synchronous_commit'"                 \
-	" UNION ALL SELECT 'pending', name, '' FROM pg_settings"               \
+	" UNION ALL (SELECT 'pending', name, '' FROM pg_settings"              \
 	"  WHERE pending_restart AND source <> 'command line'"                 \
+	"  ORDER BY name <> 'archive_mode', name)"                             \
 	" UNION ALL SELECT 'hba_file', current_setting('hba_file'), ''"        \
 	" UNION ALL SELECT 'ours', '', '' FROM files"                          \
 	"  WHERE sourcefile = $1"                                              \
@@ -162,6 +164,10 @@
 	"    '-infinity')"                                                     \
 	" UNION ALL SELECT 'feedback', '', '' WHERE pg_is_in_recovery()"       \
 	"  AND current_setting('hot_standby_feedback')::bool"                  \
+	" UNION ALL (SELECT 'read_only', quote_ident(datname), ''"             \
+	"  FROM pg_db_role_setting, pg_database d, unnest(setconfig) c"        \
+	"  WHERE d.oid = setdatabase AND setrole = 0 AND NOT datistemplate"    \
+	"   AND c ~* '^default_transaction_read_only=(on|t|y|1)' ORDER BY 2)"  \
 	" UNION ALL " SQL_XMIN
 
 const char check_rows_all[] =
@@ -293,7 +299,7 @@ static bool
 is_often(const char *kind)
 {
 	static const char *const kinds[] = { "slot", "other_slot", "slot_lost",
-		"archiver", "feedback", "xmin" };
+		"archiver", "feedback", "read_only", "xmin" };
 
 	return text_is_among(kind, kinds, COUNT_OF(kinds));
 }

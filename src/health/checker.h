@@ -10,6 +10,8 @@
 #include "health/check.h"
 #include "lib/agent_parts.h"
 
+#define READ_ONLY_MAX 16
+
 struct checker {
 	struct local *local;
 	struct server *server;
@@ -49,6 +51,8 @@ struct checker {
 	monotime_t pgbackrest_due; /* when that version is asked for again */
 	unsigned slot_count;
 	struct check_slot slots[CHECK_SLOTS_MAX];
+	char read_only[READ_ONLY_MAX][132]; /* databases, quoted for SQL */
+	unsigned read_only_count;
 	struct check_finding notes[CHECK_COUNT];
 	/* archive_command at the last check */
 	char archive_command[SETTING_LINE_MAX + 1];

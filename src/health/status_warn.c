@@ -7,6 +7,7 @@
 
 #include "core/shorten.h"
 #include "core/texts.h"
+#include "health/check_round.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
 
@@ -128,12 +129,48 @@ status_add_check(struct status *s, enum check_id id, const char *topic,
 	    fix[0] != '\0' ? ". " : "", fix);
 }
 
+bool
+silence_mark(const struct state *state, const json_t *silence,
+    const json_t *findings, const char *node)
+{
+	const char *subject = json_text(silence, "subject");
+	const json_int_t until = json_number_of(silence, "until");
+	const bool covers_all = strcmp(subject, state->cluster) == 0 &&
+	    state_member_named(state, subject) == NULL;
+	char part[FINDING_SUBJECT_MAX + 1] = "";
+	bool found = false;
+	json_t *one;
+	size_t i;
+
+	json_array_foreach(findings, i, one) {
+		const char *own = json_text(one, "subject");
+		const char *names[] = { own, part,
+			node != NULL && own[0] == '\0' ?
+			    node :
+			    json_text(one, "node") };
+
+		if (node != NULL)
+			shorten_format(part, sizeof(part), "%s/%s", node,
+			    json_text(one, "topic"));
+		if (strcmp(json_text(one, "code"),
+			json_text(silence, "code")) != 0 ||
+		    !(covers_all ||
+			text_is_among(subject, names, COUNT_OF(names))))
+			continue;
+		found = true;
+		if (until > json_number_of(one, "silenced_until"))
+			json_object_set_new(one, "silenced_until",
+			    json_integer(until));
+	}
+	return found;
+}
+
 json_t *
 status_silences_json(struct status *s)
 {
-	json_t *list = json_array(), *warning;
+	json_t *list = json_array(), *silence;
 	struct section_row row;
-	size_t at = 0, i;
+	size_t at = 0;
 
 	while (section_next(&s->state->sections, SECTION_SILENCES, &at, &row)) {
 		const json_int_t until = row.until_us / 1000000;
@@ -142,17 +179,10 @@ status_silences_json(struct status *s)
 		if (subject == NULL || row.until_us <= clock_wall_us())
 			continue;
 		*subject++ = '\0';
-		json_array_append_new(list,
-		    json_pack("{s:s,s:s,s:I,s:s}", "code", row.key, "subject",
-			subject, "until", until, "reason", row.value));
-		json_array_foreach(s->warnings, i, warning)
-			if (strcmp(json_text(warning, "code"), row.key) == 0 &&
-			    (strcmp(json_text(warning, "subject"), subject) ==
-				    0 ||
-				strcmp(json_text(warning, "node"), subject) ==
-				    0))
-				json_object_set_new(warning, "silenced_until",
-				    json_integer(until));
+		silence = json_pack("{s:s,s:s,s:I,s:s}", "code", row.key,
+		    "subject", subject, "until", until, "reason", row.value);
+		silence_mark(s->state, silence, s->warnings, NULL);
+		json_array_append_new(list, silence);
 	}
 	return list;
 }

@@ -14,7 +14,9 @@
 #include "core/reach.h"
 #include "core/sites.h"
 #include "core/tags.h"
+#include "health/check_round.h"
 #include "health/outage_keeper.h"
+#include "lib/json_text.h"
 
 /* A shorter wait of commits would be over before anybody has read of it. */
 #define STALLED_MS 1000
@@ -120,6 +122,24 @@ judge_access(struct status *s, const struct report *primary)
 		    activity->reserved_connections);
 }
 
+/* A single database may be read-only on purpose. */
+static void
+warn_of_databases(struct status *s)
+{
+	const json_t *checks = check_watch_of(s->parts->checker,
+	    s->reign->name);
+	struct warning warning = { .id = FINDING_read_only, .is_mild = true };
+	const json_t *check;
+	size_t i;
+
+	json_array_foreach(checks, i, check) {
+		warning.topic = json_text(check, "subject");
+		if (finding_find(json_text(check, "code")) == FINDING_read_only)
+			status_add(s, warning, "%s. %s",
+			    json_text(check, "text"), json_text(check, "fix"));
+	}
+}
+
 /* Unless durability is required, the cluster soon stops waiting by itself. */
 static void
 warn_of_wait(struct status *s, int64_t wait_ms, uint32_t answering,
@@ -219,6 +239,7 @@ status_writes_json(struct status *s)
 		judge_access(s, &primary->report);
 		doubt = s->state->watch.on ? NULL : judge_commits(s, primary);
 		s->subject = NULL;
+		warn_of_databases(s);
 	}
 	if (s->obstacle != NULL)
 		return json_pack("{s:b,s:O}", "possible", false, "text",

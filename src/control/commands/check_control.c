@@ -79,9 +79,10 @@ round_done(void *arg, json_t *nodes)
 	struct request *r = arg;
 	const char *wanted = request_text_arg(r, "node"), *name;
 	int total[CHECK_FAIL + 1] = { 0 };
-	json_t *shown;
+	const json_t *status = json_object_get(r->args, "status"), *one;
+	json_t *shown, *node;
 	char text[128];
-	size_t i;
+	size_t i, j;
 
 	if (request_release(r)) {
 		json_decref(nodes);
@@ -91,15 +92,15 @@ round_done(void *arg, json_t *nodes)
 		request_answer(r, EXIT_CANNOT_TELL, NULL, "out of memory");
 		return;
 	}
-	add_critical(json_find(nodes, "role", "primary"),
-	    json_object_get(r->args, "status"));
+	add_critical(json_find(nodes, "role", "primary"), status);
 	shown = json_array();
-	for (i = 0; i < json_array_size(nodes); i++) {
-		json_t *node = json_array_get(nodes, i);
-
-		name = json_string_value(json_object_get(node, "name"));
+	json_array_foreach(nodes, i, node) {
+		name = json_text(node, "name");
 		if (wanted[0] != '\0' && strcmp(wanted, name) != 0)
 			continue;
+		json_array_foreach(json_object_get(status, "silences"), j, one)
+			silence_mark(&r->local->state, one,
+			    json_object_get(node, "checks"), name);
 		check_count(json_object_get(node, "checks"), total);
 		json_array_append(shown, node);
 	}

@@ -7,7 +7,9 @@
 #include "../control_internal.h"
 #include "core/shorten.h"
 #include "core/sites.h"
+#include "health/check_round.h"
 #include "lib/json_text.h"
+#include "lib/spelling.h"
 #include "net/control.h"
 #include "status/status.h"
 
@@ -25,42 +27,63 @@ is_known_subject(const struct state *state, const char *subject)
 	    (subject[0] != '\0' && site_member_count(state, subject) > 0);
 }
 
-/* Returns why the request cannot be granted, or NULL. */
-static const char *
-find_objection(struct request *r, const char *code, const char *subject,
+static bool
+refuse_code(struct request *r, const char *code)
+{
+	char hint[ERRMSG_MAX] = "See failover-findings(7) for the codes.";
+
+	for (unsigned id = 0, least = 3; id < FINDING_COUNT; id++)
+		if (text_distance(code, finding_rows[id].code) < least) {
+			least = text_distance(code, finding_rows[id].code);
+			shorten_format(hint, sizeof(hint),
+			    "Did you mean \"%s\"?", finding_rows[id].code);
+		}
+	return request_refuse(r, hint, "no finding has the code \"%s\"", code);
+}
+
+/* Returns false if it has refused the request. */
+static bool
+may_silence(struct request *r, const char *code, const char *subject,
     int64_t until_us)
 {
 	int exit_status;
 	json_t *status = status_json(r->parts, &exit_status);
 	const bool exists = status_find(json_object_get(status, "silences"),
 				code, subject) != NULL;
-	const bool is_found = status_find(json_object_get(status, "warnings"),
-				  code, subject) != NULL;
+	const bool is_found = silence_mark(&r->local->state, r->args,
+	    json_object_get(status, "warnings"), NULL);
 
 	json_decref(status);
+	json_object_set_new(r->args, "found", json_boolean(is_found));
+	if (!exists && finding_find(code) == FINDING_COUNT)
+		return refuse_code(r, code);
 	if (until_us == 0)
-		return exists ? NULL : "there is no such silence";
-	if (finding_find(code) == FINDING_COUNT)
-		return "failover-findings(7) has no such code";
-	if (strlen(subject) > FINDING_SUBJECT_MAX ||
+		return exists ||
+		    request_refuse(r, "Run failoverctl silence for a list.",
+			"\"%s\" of \"%s\" is not silenced", code, subject);
+	if (subject[0] == '\0' || strlen(subject) > FINDING_SUBJECT_MAX ||
 	    (!exists && !is_found &&
 		!is_known_subject(&r->local->state, subject)))
-		return "there is no such subject";
+		return request_refuse(r,
+		    "Run failoverctl status --verbose for the subjects.",
+		    "there is no subject \"%s\"", subject);
 	if (until_us <= clock_wall_us() ||
 	    until_us > clock_wall_us() + SILENCE_MAX_US)
-		return "a silence must end within the next 366 days";
-	if (strlen(request_text_arg(r, "reason")) > 255)
-		return "the reason must not be longer than 255 bytes";
-	return NULL;
+		return request_refuse(r, NULL,
+		    "a silence must end within the next 366 days");
+	return strlen(request_text_arg(r, "reason")) <= 255 ||
+	    request_refuse(r, NULL, "the reason must not exceed 255 bytes");
 }
 
 static void
 silence_changed(struct request *r)
 {
 	request_done(r, NULL, "%s",
-	    json_number_of(r->args, "until_us") != 0 ?
+	    json_number_of(r->args, "until_us") == 0 ?
+		"the silence has ended" :
+		request_flag_arg(r, "found") ?
 		"the finding is silenced; status still counts it" :
-		"the silence has ended");
+		"the silence has begun, but matches no present finding");
 }
 
 void
@@ -69,18 +92,11 @@ control_silence(struct request *r)
 	const char *code = request_text_arg(r, "code");
 	const char *subject = request_text_arg(r, "subject");
 	const int64_t until_us = json_number_of(r->args, "until_us");
-	const char *objection = find_objection(r, code, subject, until_us);
 	struct command command;
 	struct section_row *row = &command.u.row;
 
-	if (objection != NULL) {
-		request_refuse(r,
-		    "Run failoverctl status --verbose for the codes and "
-		    "subjects, or failoverctl silence for the silences.",
-		    "\"%s\" of \"%s\": %s", code, subject, objection);
-		return;
-	}
-	if (request_awaits_level(r, LEVEL_RECOVERY))
+	if (!may_silence(r, code, subject, until_us) ||
+	    request_awaits_level(r, LEVEL_RECOVERY))
 		return;
 	request_new_command(&command, CMD_SECTION);
 	row->tag = SECTION_SILENCES;

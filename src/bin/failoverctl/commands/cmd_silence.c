@@ -53,7 +53,7 @@ cmd_silence(struct cli *cli)
 	    cli_has(cli, "--end");
 	char code[NAME_MAX_LEN + 1], errmsg[ERRMSG_MAX];
 	struct answer answer;
-	int64_t until_us = 0;
+	int64_t until_us = 0, ms;
 
 	if (cli_argument(cli, 1) == NULL && actions == 0 && reason == NULL)
 		return list_silences(cli);
@@ -63,6 +63,10 @@ cmd_silence(struct cli *cli)
 		    "subjects.",
 		    "command \"silence\" needs a code, a subject, and one of "
 		    "--for, --until and --end");
+	if (cli_has(cli, "--for") && typed_time(until, 0, &ms) != 0)
+		return cli_fail(cli, EXIT_USAGE_ERROR,
+		    "For a time of day, use --until.",
+		    "--for needs a time with a unit, such as 30min, 2h or 7d");
 	if (until != NULL &&
 	    when_read(until, WHEN_FUTURE, clock_wall_us(), &until_us, errmsg) !=
 		0)

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "../text.h"
+#include "../when.h"
 #include "lib/json_text.h"
 #include "lib/text_buffer.h"
 
@@ -27,13 +28,9 @@ count_of(const json_t *node, const char *level)
 {
 	const json_t *checks = json_object_get(node, "checks");
 	unsigned count = 0;
-	const json_t *check;
-	size_t i;
 
-	for (i = 0; i < json_array_size(checks); i++) {
-		check = json_array_get(checks, i);
-		count += is_level(check, level);
-	}
+	for (size_t i = 0; i < json_array_size(checks); i++)
+		count += is_level(json_array_get(checks, i), level);
 	return count;
 }
 
@@ -59,10 +56,10 @@ put_checks(FILE *out, const json_t *node, const char *level, const char *word,
     const char *color, const struct table_style *style)
 {
 	const json_t *checks = json_object_get(node, "checks"), *check;
+	char when[WHEN_TEXT_MAX];
 	size_t i;
 
-	for (i = 0; i < json_array_size(checks); i++) {
-		check = json_array_get(checks, i);
+	json_array_foreach(checks, i, check) {
 		if (!is_level(check, level))
 			continue;
 		if (style->color)
@@ -71,6 +68,10 @@ put_checks(FILE *out, const json_t *node, const char *level, const char *word,
 		    json_text(check, "text"));
 		if (style->color)
 			fputs("\033[0m", out);
+		if (json_number_of(check, "silenced_until") != 0)
+			fprintf(out, "%*sSilenced until %s.\n",
+			    INDENT + LEVEL_WIDTH, "", when_text(1000000 *
+			    json_number_of(check, "silenced_until"), when));
 		if (json_text(check, "fix")[0] != '\0')
 			put_wrapped(out, style, "", "", json_text(check,
 			    "fix"));
@@ -95,8 +96,7 @@ table_check(FILE *out, const json_t *data, const struct table_style *style)
 	unsigned failed, warned, passed;
 	size_t i;
 
-	for (i = 0; i < json_array_size(nodes); i++) {
-		node = json_array_get(nodes, i);
+	json_array_foreach(nodes, i, node) {
 		failed = count_of(node, "fail");
 		warned = count_of(node, "warn");
 		passed = count_of(node, "pass");
@@ -130,11 +130,9 @@ put_short(FILE *out, const json_t *nodes, const char *level, bool *first)
 	const json_t *node, *checks, *check;
 	size_t i, j;
 
-	for (i = 0; i < json_array_size(nodes); i++) {
-		node = json_array_get(nodes, i);
+	json_array_foreach(nodes, i, node) {
 		checks = json_object_get(node, "checks");
-		for (j = 0; j < json_array_size(checks); j++) {
-			check = json_array_get(checks, j);
+		json_array_foreach(checks, j, check) {
 			if (!is_level(check, level))
 				continue;
 			fputs(*first ? "" : "; ", out);
