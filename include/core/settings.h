@@ -169,7 +169,7 @@ struct setting_row {
 /* The table ends with a row that has no name. */
 extern const struct setting_row setting_rows[];
 #define SETTING_EACH(row)                                                      \
-	for (const struct setting_row *row = setting_rows;                     \
+	for (const struct setting_row *(row) = setting_rows;                   \
 	     (row)->name != NULL; (row)++)
 
 /* Returns NULL if there is no such setting. */

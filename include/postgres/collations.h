@@ -14,9 +14,11 @@
  *   recorded, actual  the versions in the catalog and on this host, or null
  *   indexes, example  the number of those indexes and one of them, or null
  */
+/* NOLINTBEGIN(bugprone-macro-parentheses): string literals are joined. */
 #define COLLATIONS_QUERY(major, query)                                         \
 	((major) >= 15 ? COLLATIONS_WITH(COLLATIONS_DEFAULT) query :           \
 			 COLLATIONS_WITH(COLLATIONS_OLD_DEFAULT) query)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 #define COLLATIONS_WITH(default_row)                                           \
 	"WITH used AS (SELECT id, count(DISTINCT indexrelid) AS indexes,"      \

@@ -15,15 +15,18 @@ marker_exists(const char *state_dir, const char *name, char *errmsg)
 }
 
 int
-marker_read(const char *state_dir, const char *name, char *text, size_t size, char *errmsg)
+marker_read(const char *state_dir, const char *name, char *text, size_t size,
+    char *errmsg)
 {
-	if (file_read_text(MARKER_PATH(state_dir, name), text, size, errmsg) == 0)
+	if (file_read_text(MARKER_PATH(state_dir, name), text, size, errmsg) ==
+	    0)
 		return 0;
 	return errno == ENOENT || errno == ENOTDIR ? FILE_MISSING : -1;
 }
 
 int
-marker_write(const char *state_dir, const char *name, const char *text, char *errmsg)
+marker_write(const char *state_dir, const char *name, const char *text,
+    char *errmsg)
 {
 	if (directory_make(PATH_JOIN(state_dir, MARKERS), 0700, errmsg) != 0)
 		return -1;

@@ -30,6 +30,7 @@ read_row(const uint8_t *bytes, size_t len, size_t *at, struct section_row *row)
 {
 	struct reader reader = { .data = bytes, .size = len, .pos = *at };
 
+	*row = (struct section_row){ 0 };
 	format_section_row(&(struct codec){ .reader = &reader }, row);
 	if (!reader.failed)
 		*at = reader.pos;

@@ -69,11 +69,12 @@ add_file(struct wal_listing *listing, struct wal_range file)
 	struct wal_range *files;
 
 	if (listing->count == listing->room) {
-		listing->room = 2 * listing->room + 64;
-		files = reallocarray(listing->files, listing->room,
-		    sizeof(*files));
+		const size_t room = 2 * listing->room + 64;
+
+		files = reallocarray(listing->files, room, sizeof(*files));
 		if (files == NULL)
 			return -1;
+		listing->room = room;
 		listing->files = files;
 	}
 	listing->files[listing->count++] = file;
