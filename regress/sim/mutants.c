@@ -1,8 +1,8 @@
 /*
  * mutants.c - every rule switched off, one by one: something must notice.
  *
- * The test that is named beside the rule is asked first.  If that does not
- * notice, all scripted schedules are, then random seeds.  A rule that can be
+ * The test that is named beside the rule must notice.  For a single rule, all
+ * scripted schedules are tried next, then random seeds.  A rule that can be
  * switched off without notice is not proven, and that is a failure.
  */
 #include "sim.h"
@@ -70,7 +70,7 @@ static const struct {
 	    "majority_reverted" },
 	{ "history-epoch-reused",
 	    "... also if the logs are too far apart to compare",
-	    "majority_reverted" },
+	    "wal_memory_test" },
 	{ "history-gone-on", "a majority that has gone on keeps its state",
 	    "majority_reverted" },
 	{ "history-needs-primary", "only a majority with a primary prevails",
@@ -917,6 +917,9 @@ seeds_fail(char *by, size_t size)
 	return false;
 }
 
+/* The search for another test takes minutes, so it is made for one rule only. */
+static bool searches;
+
 static bool
 try_rule(uint32_t number, char *by, size_t size)
 {
@@ -925,7 +928,8 @@ try_rule(uint32_t number, char *by, size_t size)
 	if (is_program(first) ? scripts_fail(first, rules[number].name, by,
 	    size) : scenarios_fail(first, by, size))
 		return true;
-	return scenarios_fail(NULL, by, size) || seeds_fail(by, size);
+	return searches &&
+	    (scenarios_fail(NULL, by, size) || seeds_fail(by, size));
 }
 
 /*
@@ -1017,6 +1021,7 @@ mutants_run(const char *only)
 
 	if (pipe(fds) != 0)
 		return 1;
+	searches = only != NULL;
 	fflush(stdout);
 	for (i = 0; i < workers; i++)
 		if (fork() == 0) {

@@ -475,6 +475,8 @@ scenario_levels(void)
 	/* Nor when that one is away, and the coordinator is new. */
 	node_kill_agent(old);
 	until(has_coordinator, 5000, "a coordinator");
+	if (sim.failed)
+		return;
 	node_crash_host(coordinator());
 	run_ms(200);
 	boot_but(old);

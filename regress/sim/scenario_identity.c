@@ -285,6 +285,9 @@ majority_reverted(uint32_t point)
 			subject->pg.run == PG_RECOVERY &&
 			wal_check_has_conflict(&subject->agent->server),
 		    "the commits that only n3 has are kept, and can be read");
+		expect(subject->agent->local.wal_memory.in_doubt ||
+			ways[point].is_long_ago,
+		    "n3 remembers that its WAL is from a lost history");
 		clone.based_on = sim.truth->version;
 		clone.u.reclone.id = subject->id;
 		propose(&clone);

@@ -162,6 +162,11 @@ test_rewind(void)
 	fork_early(2, false);
 	ok(is_kept(LATE, LATE), "acknowledged commits are not rewound");
 	ok(!is_kept(EARLY, LATE), "commits that were never acknowledged are");
+	memory.own.position = AT(2, LATE);
+	ok(wal_memory_forbids_rewind(&memory, &w.state,
+	       &(struct rejoin_wal){ 2, LSN(EARLY + 8), LSN(LATE), false },
+	       LSN(LATE)),
+	    "those of an epoch whose number was used again are not");
 	start(3);
 	fork_early(1, false);
 	ok(is_kept(EARLY, LATE),
