@@ -4,6 +4,7 @@
  */
 #include "health/status_warn.h"
 
+#include "../../src/health/checker.h"
 #include "cluster.h"
 #include "consensus/coordinator.h"
 #include "lib/json_text.h"
@@ -11,8 +12,10 @@
 static struct local local = { .conf.node = "n3" };
 static struct status status;
 static struct coordinator coordinator = { .local = &local };
-static struct control_parts parts = { .local = &local,
-	.coordinator = &coordinator };
+static struct checker checker;
+static struct control_parts parts = {
+	.local = &local, .checker = &checker, .coordinator = &coordinator
+};
 
 static void
 start(void)
