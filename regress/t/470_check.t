@@ -44,7 +44,11 @@ sub check_says
 	like($found->{text} // '', $text, "$node $check: $level");
 	like($found->{fix} // '', $fix, '... with its fix');
 	# Status names the node that is down, not the ports that it has closed.
-	if ($check ne 'ports' && $check ne 'agent') {
+	# A pending restart is a field of the node, and no warning.
+	if ($check eq 'pending_restart') {
+		ok($t->wait_until(sub { $t->node($node)->status->{pending_restart} },
+		    30, 'the pending restart'), '... and status agrees');
+	} elsif ($check ne 'ports' && $check ne 'agent') {
 		$t->node($t->coordinator)->ctl('check');
 		is(!!$t->wait_finding($check, $node)->{degrades}, $level eq 'fail',
 		    '... and status agrees');
