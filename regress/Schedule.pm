@@ -80,7 +80,10 @@ sub has_room
 	return 0 if $running->{alone};
 	return sum0(values %$running) == 0 if $kind eq 'alone';
 	return 0 if $kind eq 'waiting' && $running->{waiting} + $load > LOAD_MAX;
-	return $running->{$kind} + $load <= 100 * $processors;
+	# When nothing is left to compute, more clusters fit on a processor.
+	my $each = $kind eq 'waiting' && !$running->{computing} && $self->{has_computed} ?
+	    140 : 100;
+	return $running->{$kind} + $load <= $each * $processors;
 }
 
 # Returns the next test to start, or nothing if no test can start before a
@@ -98,6 +101,8 @@ sub get_job
 		next if !$self->has_room($kind, $load);
 		my $job = splice @$pending, $at, 1;
 		$self->{running}{$kind} += $load;
+		$self->{has_computed} = 1 if $kind eq 'computing' &&
+		    !grep { $self->{kind}{$_->filename} eq $kind } @$pending;
 		$job->on_finish(sub { $self->{running}{$kind} -= $load });
 		return $job;
 	}
