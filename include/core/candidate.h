@@ -21,7 +21,8 @@
 	    "space for WAL, whose last order has not failed; not tagged " \
 	    "no_failover, nor apply_delay unless requested")		\
 	X(2, "clients can reach it, as far as is known")		\
-	X(3, "in the last primary's site, or requested: only with sites, " \
+	X(3, "in the last primary's site and with most of its logical "	\
+	    "slots, or requested: only where standbys differ in that, "	\
 	    "and at most 16 MB behind")					\
 	X(4, "greatest position: epoch, then LSN")			\
 	X(5, "requested by the operator")				\

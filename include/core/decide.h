@@ -24,6 +24,8 @@ enum decision_action {
 	DECIDE_TRANSFER		/* member_id: coordinator moves there */
 };
 
+#define UNAWAITED_COMMITS "commits that do not wait for a standby (synchronous_commit)"
+
 /* What keeps a standby from taking over from a failed primary. */
 enum obstacle {
 	OBSTACLE_NONE,

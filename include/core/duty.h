@@ -130,7 +130,7 @@ struct duty_facts {
 	/* the configuration files are set up for a change of primary */
 	bool new_timeline;
 	int64_t written_age_ms; /* time since the files were written */
-	/* this PostgreSQL can synchronize logical slots */
+	/* PostgreSQL or the agent may still be copying logical slots */
 	bool copies_slots;
 
 	/* facts about a primary */

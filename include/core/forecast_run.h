@@ -51,7 +51,8 @@ struct forecast {
 	/* for timeouts and that replay; MS_UNKNOWN = its speed is not known */
 	uint32_t waited_ms;
 	uint32_t in_ms; /* to the first commit; MS_UNKNOWN = not measured */
-	uint64_t lost_bytes; /* as of the last reports, or BYTES_UNKNOWN */
+	uint64_t lost_bytes;  /* as of the last reports, or BYTES_UNKNOWN */
+	bool risks_unawaited; /* What is at risk are UNAWAITED_COMMITS. */
 };
 
 /*

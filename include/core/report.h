@@ -375,6 +375,28 @@ struct report_libraries {
 	char pgbackrest[32];	/* its version, or "none"; "" = not known */
 };
 
+/* The logical slots that suffered when a node was promoted. */
+struct slot_harm {
+	uint64_t epoch;		/* of that promotion; 0 = none did */
+	char names[SLOTS_TEXT_MAX + 1];
+};
+
+/* A node's logical replication slots; see postgres/logical_slots.h. */
+struct report_slots {
+	uint32_t lacking;	/* standby: so many are lost if it is promoted */
+	bool wants_restart;	/* standby: to load copies of slots */
+	char reason[SLOTS_TEXT_MAX + 1];	/* standby: why it lacks a copy */
+	bool took_over;		/* primary: it serves slots that failoverd copied */
+	char invalid[SLOTS_TEXT_MAX + 1];	/* primary: invalidated slots */
+	struct slot_harm lost;
+	struct slot_harm ahead;	/* Their consumers had more WAL than the node. */
+};
+
+struct report_commits {
+	/* A subscription, role or database has a low synchronous_commit. */
+	bool some_do_not_wait;
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -404,7 +426,9 @@ struct report_libraries {
 	X(19, links)							\
 	X(20, wraparound)						\
 	X(21, libraries)						\
-	X(22, addresses)
+	X(22, addresses)						\
+	X(30, slots)							\
+	X(31, commits)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

@@ -14,7 +14,7 @@
 #include "core/view.h"
 
 /* Maximum number of events from one report: one for each row of the table. */
-#define REPORT_EVENTS_MAX 12
+#define REPORT_EVENTS_MAX 16
 
 /* An event older than this is assumed to be about an earlier incident. */
 #define EVENT_REPEAT_US 60000000

@@ -19,6 +19,11 @@
 #define SETTING_SYNC_SITE   "sync_site"
 #define SERVER_NAMES_MAX    64
 
+#define SETTING_COPY_SLOTS "copy_logical_slots"
+#define COPY_SLOTS_EFFECTS                                                     \
+	"Standbys run with hot_standby_feedback = on, and are restarted one "  \
+	"at a time when a logical slot is new to them."
+
 /* These say how a setting is stored that has no place in a format level. */
 enum {
 	/* An agent that does not know the setting only passes it on. */
@@ -111,7 +116,10 @@ enum {
 	    SETTING_OPTIONAL, WORDS(0, "off", "on"),                           \
 	    "off or on: the cluster issues PostgreSQL's certificates")         \
 	X(TEXT, server_names, "server_names", SETTING_OPTIONAL, HOSTS,         \
-	    "host names and addresses that applications connect to")
+	    "host names and addresses that applications connect to")           \
+	X(NUMBER, copy_logical_slots, SETTING_COPY_SLOTS, SETTING_OPTIONAL,    \
+	    WORDS(0, "off", "on"),                                             \
+	    "off or on: standbys keep copies of all logical slots")
 /* clang-format on */
 
 enum sslmode {

@@ -28,6 +28,7 @@
 struct execute;
 struct hooks;
 struct lease_client;
+struct logical_watch;
 
 /* The state of hang detection for the local PostgreSQL; see hang_probe.c. */
 struct pulse {
@@ -170,6 +171,7 @@ struct server {
 	monotime_t standby_due;
 
 	struct server_certificate certificate;
+	struct logical_watch *logical; /* NULL until PostgreSQL has run */
 	struct wal_check wal;
 	struct { /* see configuration_keeper.h */
 		/* the node may not have the cluster-wide configuration yet */

@@ -11,6 +11,7 @@
 #include "execute/origin_table.h"
 #include "execute/work.h"
 #include "guard/guard.h"
+#include "postgres/logical_slots.h"
 
 #define SYNC_TEXT_MAX	  1024
 #define HBA_ADDRESSES_MAX (MEMBERS_MAX + ORIGINS_MAX)
@@ -28,6 +29,7 @@ struct hba_addresses {
 struct files {
 	uint32_t self_id, self_incarnation, member_count, apply_delay_ms;
 	bool some_observed; /* some members are not adopted yet */
+	bool copies_slots;  /* copy_logical_slots is on */
 	char self_name[NAME_MAX_LEN + 1];
 	/* the server is being started as a standby */
 	bool standby;
@@ -83,6 +85,8 @@ struct promotion_work {
 	/* the new timeline; 0 to create no history files */
 	uint32_t expected;
 	lsn_t replayed;
+	uint64_t epoch;
+	struct slot_wal_end wal_end;
 };
 
 /* TASK_START writes all files, then starts PostgreSQL under a guard. */
@@ -100,6 +104,9 @@ struct start_work {
 	struct configuration_id configuration; /* installed before the start */
 	/* the previous server ended because it was asked to */
 	bool was_stopped;
+	/* for logical_fetch(); the epoch is 0 unless it follows a primary */
+	uint64_t slots_epoch;
+	char slots_source[POSTGRES_CONNINFO_MAX];
 	/* Arguments that the task also updates. */
 	bool portless;
 	/* log file offset at the server's start */

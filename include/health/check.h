@@ -137,6 +137,7 @@ struct check_facts {
 	struct check_remark hba_weak;	/* line, method */
 	struct check_remark hba_error;	/* line, error */
 	struct check_remark commit_low;	/* role or database, its setting */
+	struct check_remark subscription;	/* the same: its name, its database */
 	unsigned slot_count;
 	struct check_slot slots[CHECK_SLOTS_MAX];
 	unsigned other_count;
@@ -227,6 +228,9 @@ void	check_judge_report(const struct state *state,
 /* path may be NULL. */
 void	check_judge_space(unsigned kind, const struct space *space,
 	    const char *path, struct check_finding *finding);
+/* Returns true if some commits do not wait for a standby's disk by default. */
+bool	check_finds_unawaited(const struct check_facts *f);
+
 /* Makes the failures of the watched ones agree with a newer check_dangers(). */
 void	check_judge_dangers(uint32_t dangers,
 	    struct check_finding findings[CHECK_COUNT]);

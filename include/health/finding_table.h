@@ -137,7 +137,9 @@ enum finding_judge {
 	    "PostgreSQL's certificate expires soon, or is not the cluster's " \
 	    "although server_certificates is on") \
 	X(SERVER_NAME, "server_name", NODE, WARNING, "", \
-	    "PostgreSQL's certificate lacks a name that applications use")
+	    "PostgreSQL's certificate lacks a name that applications use") \
+	X(SUBSCRIPTIONS, "subscriptions", NODE, WARNING, "", \
+	    "a failover can lose rows of a subscription for good")
 
 /* The findings that status judges: code, severity, remedy, text. */
 #define FINDING_LIST(X) \
@@ -193,6 +195,12 @@ enum finding_judge {
 	X(paused, DEGRADED, "resume", "automatic failover is paused") \
 	X(no_failover, WARNING, "", \
 	    "no failover if the primary's host is lost") \
+	X(logical_slot_lost, WARNING, "events", \
+	    "a logical slot is invalidated, or was lost in a change of the " \
+	    "primary within a day") \
+	X(logical_slot_unsafe, WARNING, "events", \
+	    "a slot's consumer was ahead of the new primary within a day, " \
+	    "and may have skipped commits") \
 	X(no_failover_on_crash, WARNING, "", \
 	    "no failover if the primary crashes") \
 	X(few_voters, DEGRADED, "", "some nodes are not voters yet") \

@@ -32,6 +32,11 @@
 #define MARKER_TABLESPACES "tablespaces"    /* see tablespaces.h */
 #define MARKER_UPGRADE	   "upgrade"	    /* see upgrade_marker.h */
 
+/* These hold names of logical slots; see logical_slots.h. */
+#define MARKER_SLOT_NAMES  "logical-slots" /* those of the primary */
+#define MARKER_SLOTS_LOST  "logical-slots-lost"
+#define MARKER_SLOTS_AHEAD "logical-slots-ahead"
+
 /* Each of these names a temporary copy; see postgres_restored.h. */
 #define MARKER_REHEARSAL    "rehearsal"
 #define MARKER_RESTORE_COPY "restore"

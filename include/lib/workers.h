@@ -44,6 +44,8 @@
 	X(WORKERS_INSPECT,	8,	"a disk")			\
 	/* Name resolution. */						\
 	X(WORKERS_NAMES,	16,	"name resolution")		\
+	/* A round of logical_slots.h, and an advance. */		\
+	X(WORKERS_SLOTS,	2,	"logical replication slots")	\
 	/* The rounds of forming.h. */					\
 	X(WORKERS_PEERS,	16,	"the cluster to form")		\
 	/* This pool of threads calls PostgreSQL and PgBouncer. */	\

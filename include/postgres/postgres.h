@@ -241,6 +241,7 @@ struct postgres_owned {
 	/* 17, with wal_level logical: slots of the synchronous standbys, which
 	 * logical decoding waits for; NULL or "" = none */
 	const char *synchronized_slots;
+	bool copies_slots;		/* copy_logical_slots is on */
 	const char *archive_command;	/* NULL = leave the user's */
 	bool archive_mode;		/* on, unless the user's is */
 	const char *archive_gate;	/* the program that runs it; NULL or

@@ -15,6 +15,7 @@ struct inventory_options {
 	char database[64]; /* any database that accepts connections */
 	bool unlogged;	   /* search for unlogged relations */
 	bool empty_tables; /* also list unlogged tables without rows */
+	bool copies_slots; /* copy_logical_slots is on */
 };
 
 /*

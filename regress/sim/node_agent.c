@@ -144,6 +144,9 @@ fill_report(struct agent_services *services, struct report *report)
 	if (model_host(node_served(services))->manager_runs)
 		report->more.manager = (struct report_manager){ .kind = MANAGER_PATRONI,
 		    .runs = true };
+	report->more.slots.lacking = node_served(services)->lacks_logical_slot;
+	report->more.commits.some_do_not_wait =
+	    node_served(services)->has_subscription;
 	if (node_served(services)->configured_differently)
 		report->more.differences.epoch = 1;
 	if (!node_served(services)->rewinds_in_place)

@@ -149,6 +149,10 @@
 	/* scenario_configuration.c */					\
 	X(configuration_on_minority) X(configuration_changed_twice)	\
 	X(configuration_differs)					\
+	/* scenario_logical.c */					\
+	X(crash_keeps_slot)						\
+	X(standby_with_slot)						\
+	X(subscription_at_risk)						\
 	/* scenario_silence.c */					\
 	X(vanished_together) X(target_seals_slowly)			\
 	X(target_lost_under_seal) X(silent_links)			\

@@ -242,7 +242,7 @@ if ($version < 170000) {
 	    . "pg_create_logical_replication_slot('orders', 'test_decoding')",
 	    20), 'a logical slot');
 	ok($t->wait_until(sub { warnings_of() =~
-	    /do not survive a failover before PostgreSQL 17: orders/ }, 30,
+	    /do not survive a failover unless copy_logical_slots is on: orders/ }, 30,
 	    'a warning'), 'status says that a failover loses it');
 	my $old = $t->primary;
 	is(items_of($t->ctl_json('switchover', '--yes'), 'lost')->[0],
@@ -250,9 +250,9 @@ if ($version < 170000) {
 	$t->wait_healthy or fail('healthy');
 	isnt($t->primary, $old, 'another primary');
 	is(slot_on('primary'), 0, 'which does not have it');
-	ok($t->wait_until(sub { slot_on($old) eq ($version < 160000 ? 0 : 1) },
+	ok($t->wait_until(sub { slot_on($old) eq '0' },
 	    60, 'the slot of the old one'),
-	    'the old one drops it, but for 16, where it may be a standby\'s');
+	    'the old one drops it');
 	done_testing;
 	exit;
 }
@@ -304,7 +304,7 @@ ok(defined $t->psql('primary', 'SELECT pg_create_logical_replication_slot('
     . "'orders', 'test_decoding', false, false, true)", 20),
     'a slot that is made for a failover') or diag($t->{psql_error});
 wait_copied();
-ok($t->wait_until(sub { warnings_of() !~ /logical/ }, 30, 'no warning'),
+ok($t->wait_until(sub { warnings_of() !~ /logical.*orders/ }, 30, 'no warning'),
     'status has nothing to say of it');
 unlike(($t->ctl('switchover', '--dry-run'))[1], qr/orders/,
     'nor has a switchover');

@@ -61,6 +61,8 @@ control_inventory(struct request *r)
 	}
 	call->pg = r->server->pg;
 	call->options.unlogged = request_flag_arg(r, "unlogged");
+	call->options.copies_slots =
+	    r->local->state.settings.copy_logical_slots;
 	call->options.empty_tables = request_flag_arg(r, "empty_tables");
 	snprintf(call->options.database, sizeof(call->options.database), "%s",
 	    probe_database(r->server->probe));

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "execute/logical_watch.h"
 #include "execute_archive.h"
 #include "execute_duty.h"
 #include "execute_primary.h"
@@ -57,7 +58,8 @@ gather_standby(const struct execute *ex, const struct report *report,
 	    strcmp(shown, in_force->sync_text) != 0;
 	f->new_timeline = in_force->new_timeline;
 	f->written_age_ms = monotime_diff_ms(ex->local->now, in_force->written);
-	f->copies_slots = ex->server->pg.major >= COPIES_SLOTS;
+	f->copies_slots = ex->server->pg.major >= COPIES_SLOTS ||
+	    logical_watch_is_pending(ex->server, ex->order_since);
 }
 
 static void

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "execute/logical_watch.h"
 #include "lib/log.h"
 #include "net/password.h"
 #include "postgres/postgres_way_in.h"
@@ -232,6 +233,10 @@ copies_read(struct execute *ex, const char *error, int row_count,
 void
 primary_await_copies(struct execute *ex)
 {
+	if (logical_watch_is_pending(ex->server, ex->order_since)) {
+		execute_again(ex, COPIES_AGAIN_MS);
+		return;
+	}
 	execute_sql(ex, "synchronize logical slots", SQL_SLOTS_COPIED, "SELECT "
 	    "current_setting('sync_replication_slots') <> 'on' OR ("
 	    "EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = "

@@ -41,6 +41,8 @@ write_files(struct execute *ex)
 	struct promotion_work *promotion = execute_work_new(ex,
 	    TASK_PREPARE_PROMOTION, sizeof(*promotion));
 	struct ssn ssn = ssn_of_promotion(&ex->order.sync);
+	const struct reign *last = state_reign_of(&ex->local->state,
+	    ex->server->seal.position.epoch);
 	struct report report;
 
 	if (promotion == NULL)
@@ -53,6 +55,10 @@ write_files(struct execute *ex)
 	promotion->timeline = report.timeline;
 	promotion->expected = run_promote_histories_below(&ex->server->promote);
 	promotion->replayed = report.replay_lsn;
+	promotion->epoch = ex->order.epoch;
+	if (last != NULL)
+		promotion->wal_end = (struct slot_wal_end){ .epoch = last->epoch,
+		    .is_own = strcmp(last->name, ex->local->conf.node) == 0 };
 	execute_work(&promotion->work, "write the configuration for promotion",
 	    files_done);
 }

@@ -15,6 +15,7 @@
 #include "core/tags.h"
 #include "core/texts.h"
 #include "lib/log.h"
+#include "postgres/logical_slots.h"
 
 #define AGAIN_MS	1000
 #define FAILED_AGAIN_MS	10000	/* no slot may be left: all else goes on */
@@ -124,8 +125,8 @@ slot_names(const struct execute *ex, bool recloned, char *names, size_t size)
  *
  * Nobody can go on with the logical slot of a former primary: the rows of the
  * catalogs that it needs are not kept for it here.  It holds back WAL for ever,
- * and from 17 on it is in the way of the copy of the present primary's.  16 does
- * not tell it from one that was made on the standby.
+ * and from 17 on it is in the way of the copy of the present primary's.  The
+ * slots that have a mark are left to logical_round.c.
  */
 void
 slots_make(struct execute *ex, bool standby)
@@ -159,7 +160,9 @@ slots_make(struct execute *ex, bool standby)
 	    "pg_drop_replication_slot(slot_name) FROM pg_replication_slots s "
 	    "WHERE $2::bool AND slot_type = 'logical' AND active_pid IS NULL "
 	    "AND NOT temporary AND "
-	    "(current_setting('server_version_num')::int < 160000 OR "
+	    "((current_setting('server_version_num')::int < 160000 AND "
+	    "(pg_stat_file('pg_replslot/' || slot_name || '/" SLOT_MARK_FILE
+	    "', true)).size IS NULL) OR "
 	    "(to_jsonb(s) ->> 'failover' = 'true' AND "
 	    "to_jsonb(s) ->> 'synced' = 'false'))) "
 	    "SELECT (SELECT count(*) FROM ended) + 0 * (SELECT count(*) FROM "

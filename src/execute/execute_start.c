@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/texts.h"
+#include "execute/logical_watch.h"
 #include "execute/member_address.h"
 #include "execute/server_certificate.h"
 #include "execute_archive.h"
@@ -37,6 +38,7 @@ start_hba_hash(const struct execute *ex)
 	hash = (hash ^ state->settings.tls.mode) * FNV_PRIME;
 	hash = (hash ^ member_address_is_taken(ex->server, state_member(state,
 	    ex->order.upstream_id))) * FNV_PRIME;
+	hash = (hash ^ (uint64_t)state->settings.copy_logical_slots) * FNV_PRIME;
 	hash += ex->server->origins.version;
 	return must_send_no_wal(ex) ? ~hash : hash;
 }
@@ -101,6 +103,7 @@ start_fill(struct work *work, struct files *files, uint32_t upstream_id,
 	    sizeof(files->self_name));
 	files->member_count = state_data_members(&ex->local->state);
 	files->some_observed = state_watched_members(&ex->local->state) > 0;
+	files->copies_slots = ex->local->state.settings.copy_logical_slots;
 	files->ssn = *ssn;
 	/* Whoever waits for a standby of a new primary waits for this. */
 	files->need_not_last = upstream_id != 0;
@@ -340,6 +343,10 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 	start->suspected = standby && relapse_is_suspected(ex);
 	start->log_from = ex->start->relapse.log_from;
 	start->was_stopped = ex->server->was_stopped;
+	if (ex->order.kind == ORDER_FOLLOW && upstream_id != 0) {
+		start->slots_epoch = ex->order.epoch;
+		logical_watch_source(ex->server, start->slots_source);
+	}
 	if (cut != NULL) {
 		start->cut_timeline = cut->timeline;
 		start->cut = cut->lsn;

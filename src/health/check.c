@@ -136,6 +136,7 @@ watch_done(struct checker *checker, const struct check_facts *facts)
 	checker->watched = checker->local->now;
 	check_judge(facts, findings);
 	checker->dangers = check_dangers(findings);
+	checker->commits.some_do_not_wait = check_finds_unawaited(facts);
 	checker->slot_count = facts->slot_count;
 	memcpy(checker->slots, facts->slots, sizeof(checker->slots));
 	for (id = 0; id < CHECK_COUNT && id < 32; id++)
@@ -730,6 +731,7 @@ check_fill_report(const struct checker *checker, struct report *report)
 {
 	if (report->pg_state == PG_RUNNING)
 		report->dangers = checker->dangers;
+	report->more.commits = checker->commits;
 	memcpy(report->more.libraries.pgbackrest, checker->pgbackrest,
 	    sizeof(checker->pgbackrest));
 }

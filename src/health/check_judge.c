@@ -11,10 +11,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "core/report.h"
 #include "core/shorten.h"
 #include "core/state.h"
+#include "host/postgres_value.h"
 #include "host/service.h"
 #include "lib/clock.h"
 
@@ -128,14 +130,45 @@ judge_on(const struct check_facts *f, enum check_setting setting,
 	    without);
 }
 
+static bool
+is_low_commit(const char *value)
+{
+	return postgres_boolean(value) == 0 || strcasecmp(value, "local") == 0 ||
+	    strcasecmp(value, "remote_write") == 0;
+}
+
+bool
+check_finds_unawaited(const struct check_facts *f)
+{
+	return f->commit_low.count > 0 || f->subscription.count > 0 ||
+	    (f->is_primary &&
+	    is_low_commit(f->setting[SETTING_synchronous_commit]));
+}
+
+/* The publisher never sends again what the subscription has confirmed. */
+static void
+judge_subscriptions(const struct check_facts *f, struct check_finding *finding)
+{
+	char fix[CHECK_FIX_MAX + 1];
+
+	if (f->subscription.count == 0 || !f->is_primary)
+		return;
+	snprintf(fix, sizeof(fix), "In database %.130s: ALTER SUBSCRIPTION "
+	    "%.130s SET (synchronous_commit = on);%s", f->subscription.value,
+	    f->subscription.name, f->durability == DURABILITY_ASYNC ?
+	    " That helps only if durability is not async." : "");
+	say(finding, CHECK_WARN, fix, "subscription %s%s confirms rows to its "
+	    "publisher before a standby has them, so a failover can lose them "
+	    "for good", f->subscription.name, f->subscription.count > 1 ?
+	    ", like others," : "");
+}
+
 static void
 judge_commit(const struct check_facts *f, struct check_finding *finding)
 {
 	bool async = f->durability == DURABILITY_ASYNC;
 	const char *value = f->setting[SETTING_synchronous_commit];
-	bool off = strcmp(value, "off") == 0;
-	bool low = off || strcmp(value, "local") == 0 ||
-	    strcmp(value, "remote_write") == 0;
+	bool off = postgres_boolean(value) == 0, low = is_low_commit(value);
 	char fix[CHECK_FIX_MAX + 1];
 
 	pass(finding, "synchronous_commit is %s", value);
@@ -819,6 +852,7 @@ judge_server(const struct check_facts *f,
 	judge_on(f, SETTING_hot_standby, "hot_standby", "a standby cannot be "
 	    "queried for its WAL position", &findings[CHECK_HOT_STANDBY]);
 	judge_commit(f, &findings[CHECK_COMMIT]);
+	judge_subscriptions(f, &findings[CHECK_SUBSCRIPTIONS]);
 	judge_wal_level(f, &findings[CHECK_WAL_LEVEL]);
 	judge_rewind(f, &findings[CHECK_REWIND]);
 	judge_status_interval(f, &findings[CHECK_STATUS_INTERVAL]);
@@ -879,27 +913,31 @@ judge_logical(const struct report *report, bool is_primary,
     struct check_finding *finding)
 {
 	const bool can_copy = report->server_version >= 170000;
+	const char *reason = report->more.slots.reason;
 
 	pass(finding, "no logical replication slot would be lost in a "
 	    "failover");
 	if (report->logical[0] == '\0')
 		return;
 	if (!is_primary)
-		say(finding, CHECK_WARN, "Let their consumers catch up.",
+		say(finding, CHECK_WARN, reason[0] != '\0' ?
+		    "See Logical slots in failover-replication(7)." :
+		    "Let their consumers catch up.",
 		    "these logical replication slots have not been copied to "
-		    "this standby yet and would be lost in a failover to it: %s",
-		    report->logical);
+		    "this standby yet and would be lost in a failover to it: "
+		    "%s%s%s", report->logical, reason[0] != '\0' ? "; " : "",
+		    reason);
 	else
 		say(finding, CHECK_WARN, report->server_version >= 190000 ?
 		    "Set wal_level = logical on every node, and create the "
 		    "slot with failover => true." : can_copy ?
 		    "Recreate the slot with failover => true (for a "
-		    "subscription: ALTER SUBSCRIPTION ... SET (failover = true))." :
-		    "After a failover, recreate the slot on the new primary and "
-		    "resynchronize the slot's consumer.",
+		    "subscription: ALTER SUBSCRIPTION ... SET (failover = true)), "
+		    "or run failoverctl config set " SETTING_COPY_SLOTS "=on" :
+		    "failoverctl config set " SETTING_COPY_SLOTS "=on",
 		    "logical replication slots do not survive a failover %s: %s",
 		    can_copy ? "unless they are created with failover = true" :
-		    "before PostgreSQL 17", report->logical);
+		    "unless " SETTING_COPY_SLOTS " is on", report->logical);
 }
 
 static void

@@ -110,16 +110,27 @@
 	"   rolvaliduntil)::bigint::text, '' FROM pg_authid"                   \
 	"  WHERE rolname = '" REPLICATION_ROLE                                 \
 	"'"                                                                    \
-	"   AND isfinite(rolvaliduntil)"                                       \
-	" UNION ALL SELECT 'commit_low', CASE WHEN r.rolname IS NULL THEN"     \
-	"   format('DATABASE %I', d.datname) WHEN d.datname IS NULL THEN"      \
-	"   format('ROLE %I', r.rolname) ELSE"                                 \
-	"   format('ROLE %I IN DATABASE %I', r.rolname, d.datname) END, c"     \
+	"   AND isfinite(rolvaliduntil)"
+
+/*
+ * Finds the commits that do not wait for a standby's disk.  PostgreSQL stores the
+ * value as it was typed.  A subscription has "off" unless it was given another.
+ */
+#define LOW_COMMIT "(off|false|no|0|local|remote_write)$'"
+#define SQL_COMMITS                                                            \
+	" UNION ALL SELECT 'commit_low', concat_ws(' IN ', CASE"               \
+	"   WHEN setrole <> 0 THEN 'ROLE ' || quote_ident(rolname)"            \
+	"   WHEN setdatabase = 0 THEN 'ROLE ALL' END,"                         \
+	"   'DATABASE ' || quote_ident(datname)), c"                           \
 	"  FROM pg_db_role_setting s"                                          \
 	"   LEFT JOIN pg_database d ON d.oid = s.setdatabase"                  \
 	"   LEFT JOIN pg_roles r ON r.oid = s.setrole,"                        \
 	"   unnest(s.setconfig) c"                                             \
-	"  WHERE c ~ '^synchronous_commit=(off|local|remote_write)$'"
+	"  WHERE c ~* '^synchronous_commit=" LOW_COMMIT                        \
+	" UNION ALL SELECT 'subscription', quote_ident(subname),"              \
+	"   quote_ident(datname) FROM pg_subscription, pg_database d"          \
+	"  WHERE d.oid = subdbid AND subenabled"                               \
+	"   AND subsynccommit ~* '^" LOW_COMMIT
 
 /*
  * Produces the rows for xmin_holders_add().  Invalidated slots are left out
@@ -179,7 +190,7 @@
 	" UNION ALL SELECT 'count', 'slots of other programs', count(*)::text" \
 	"  FROM pg_replication_slots WHERE slot_name !~ '^failoverd_'"         \
 	"   AND slot_type = 'physical' AND NOT temporary"                      \
-	" UNION ALL " SQL_XMIN
+	" UNION ALL " SQL_XMIN SQL_COMMITS
 
 const char check_rows_all[] =
     "WITH files AS (SELECT * FROM pg_file_settings),"
@@ -303,6 +314,7 @@ check_rows_take(struct check_facts *facts, const char *kind, const char *name,
 		{ "hba_weak", &facts->hba_weak },
 		{ "hba_error", &facts->hba_error },
 		{ "commit_low", &facts->commit_low },
+		{ "subscription", &facts->subscription },
 		{ "slot_lost", &facts->slot_lost },
 		{ "archiver", &facts->archiver },
 		{ "role", &facts->role },
@@ -344,7 +356,8 @@ static bool
 is_often(const char *kind)
 {
 	static const char *const kinds[] = { "slot", "other_slot", "slot_lost",
-		"archiver", "feedback", "read_only", "xmin", "count" };
+		"archiver", "feedback", "read_only", "xmin", "count",
+		"commit_low", "subscription" };
 
 	return text_is_among(kind, kinds, COUNT_OF(kinds));
 }

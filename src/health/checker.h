@@ -47,6 +47,7 @@ struct checker {
 	/* the server's configuration load time when the results were cached */
 	int64_t kept_loaded_us;
 	uint32_t dangers;
+	struct report_commits commits;
 	char pgbackrest[32];
 	monotime_t pgbackrest_due; /* when that version is asked for again */
 	unsigned slot_count;

@@ -17,6 +17,35 @@
 #include "host/service.h"
 #include "membership/peer_list.h"
 
+static void
+warn_of_slots(struct status *s, const struct member *member,
+    const struct report_slots *slots)
+{
+	if (slots->lost.epoch != 0)
+		status_warn(s, FINDING_logical_slot_lost,
+		    "%s was promoted in epoch %llu without a usable copy of "
+		    "these logical "
+		    "replication slots: %s; create them again, and synchronize "
+		    "their consumers from the start",
+		    member->name, (unsigned long long)slots->lost.epoch,
+		    slots->lost.names);
+	if (slots->invalid[0] != '\0')
+		status_warn_about(s, FINDING_logical_slot_lost, "invalidated",
+		    "PostgreSQL on %s has invalidated these logical "
+		    "replication slots (see max_slot_wal_keep_size): %s; drop "
+		    "them, and synchronize their consumers from the start",
+		    member->name, slots->invalid);
+	if (slots->ahead.epoch != 0)
+		status_warn(s, FINDING_logical_slot_unsafe,
+		    "the consumers of these logical replication slots were "
+		    "ahead of %s "
+		    "when it was promoted in epoch %llu: %s; they may have "
+		    "rows that the cluster lacks and miss others, so compare "
+		    "their data",
+		    member->name, (unsigned long long)slots->ahead.epoch,
+		    slots->ahead.names);
+}
+
 /*
  * Adds what `check` finds on a member.  The report is newer than the last round
  * of checks, so it decides wherever it has the facts.
@@ -34,6 +63,7 @@ warn_of_checks(struct status *s, const struct member *member,
 		status_add_check(s, id,
 		    findings[id].topic[0] != '\0' ? findings[id].topic : NULL,
 		    &findings[id]);
+	warn_of_slots(s, member, &report->more.slots);
 }
 
 /*

@@ -38,6 +38,7 @@
 #include "takeover/adopt.h"
 #include "takeover/look.h"
 #include "takeover/manager_account.h"
+#include "takeover/patroni.h"
 
 struct found {
 	uv_work_t req;
@@ -246,6 +247,20 @@ look_at_data(struct found *f)
 }
 
 static void
+keep_patronis_slots(struct found *f)
+{
+	json_t *dynamic = patroni_dynamic(f->conf.data_dir);
+
+	if (!f->source.copy_slots_given &&
+	    patroni_keeps_logical_slot(dynamic, NULL)) {
+		f->settings.copy_logical_slots = true;
+		finding_note(&f->look, SETTING_COPY_SLOTS " will be on, because "
+		    "Patroni keeps a logical slot. " COPY_SLOTS_EFFECTS);
+	}
+	json_decref(dynamic);
+}
+
+static void
 look_at_settings(struct found *f)
 {
 	char errmsg[ERRMSG_MAX];
@@ -258,6 +273,7 @@ look_at_settings(struct found *f)
 	if (f->adopt && !f->source.observe)
 		tls_in_use_adopt_primary(&f->pg, f->source.sslmode_given,
 		    &f->settings.tls, &f->look);
+	keep_patronis_slots(f);
 	f->pg.tls = f->settings.tls;
 	if (postgres_tls_check_files(&f->pg, errmsg) != 0)
 		finding_fail(&f->look, "Omit the setting now, and set it after "

@@ -247,6 +247,26 @@ format_addresses(struct codec *codec, struct report_addresses *part)
 	codec_u32(codec, &part->unresolved_id);
 }
 
+static void
+format_slots(struct codec *codec, struct report_slots *part)
+{
+	codec_u32(codec, &part->lacking);
+	codec_bool(codec, &part->wants_restart);
+	codec_string(codec, part->reason, sizeof(part->reason));
+	codec_bool(codec, &part->took_over);
+	codec_string(codec, part->invalid, sizeof(part->invalid));
+	codec_u64(codec, &part->lost.epoch);
+	codec_string(codec, part->lost.names, sizeof(part->lost.names));
+	codec_u64(codec, &part->ahead.epoch);
+	codec_string(codec, part->ahead.names, sizeof(part->ahead.names));
+}
+
+static void
+format_commits(struct codec *codec, struct report_commits *part)
+{
+	codec_bool(codec, &part->some_do_not_wait);
+}
+
 /* ---- the table of parts, generated from REPORT_PART_LIST ---- */
 
 #define X(tag, name)                                                           \

@@ -35,6 +35,8 @@ static const char *
 risk_text(const struct state *state, const struct forecast *forecast,
     char text[PHRASE_MAX])
 {
+	if (forecast->risks_unawaited)
+		return UNAWAITED_COMMITS " at risk";
 	if (forecast->lost_bytes == BYTES_UNKNOWN)
 		return "an unknown number of bytes at risk";
 	snprintf(text, PHRASE_MAX, "%llu bytes at risk%s",

@@ -155,3 +155,16 @@ patroni_listen_address(const char *listen, char address[ADDRESS_MAX_LEN + 1])
 	else
 		snprintf(address, size, "%s", listen);
 }
+
+bool
+patroni_keeps_logical_slot(const json_t *dynamic, const char *name)
+{
+	const char *key;
+	json_t *slot;
+
+	json_object_foreach(patroni_permanent_slots(dynamic), key, slot)
+		if (json_object_get(slot, "plugin") != NULL &&
+		    (name == NULL || strcmp(key, name) == 0))
+			return true;
+	return false;
+}

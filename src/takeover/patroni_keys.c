@@ -102,6 +102,19 @@ judge_reclone(struct manager_key *key)
 }
 
 static void
+judge_slot(struct manager_key *key)
+{
+	if (json_object_get(key->value, "plugin") == NULL)
+		return;
+	if (key->input->settings == NULL)
+		manager_key_decide(key, FATE_NOT_NEEDED, NOTE_CLUSTER);
+	else
+		compare_setting(key, SETTING_COPY_SLOTS,
+		    key->input->settings->copy_logical_slots ? "on" : "off",
+		    "on");
+}
+
+static void
 judge_always_on(struct manager_key *key)
 {
 	if (!patroni_is_true(key->value))
@@ -235,7 +248,7 @@ const struct key_rule patroni_key_rules[] = {
 	    FATE_NOT_KEPT,
 	    "the slots remain, but failoverd does not create or advance them "
 	    "on other nodes, where existing copies will retain WAL",
-	    NULL },
+	    judge_slot },
 	{ "ignore_slots", IN_DYNAMIC, FATE_NOT_NEEDED,
 	    "failoverd leaves your own replication slots alone", NULL },
 	{ "member_slots_ttl", IN_DYNAMIC, FATE_NOT_KEPT,

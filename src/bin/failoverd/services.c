@@ -16,6 +16,7 @@
 #include "clients/pooler.h"
 #include "control/control_server.h"
 #include "execute/hooks.h"
+#include "execute/logical_watch.h"
 #include "execute/server_certificate.h"
 #include "health/alarm.h"
 #include "health/check.h"
@@ -62,6 +63,7 @@ look(struct agent_services *table, bool beat)
 	secrets_turn(&services->membership.secrets);
 	configuration_keeper_turn(&services->configuration);
 	drift_watch_turn(&services->drift);
+	logical_watch_turn(&services->agent.server);
 	outage_keeper_turn(&services->outages, beat);
 	event_log_follow(&services->events, &services->agent.local);
 }
@@ -126,6 +128,7 @@ fill_report(struct agent_services *table, struct report *report)
 	secrets_fill_report(&services->membership.secrets, report);
 	configuration_keeper_fill_report(&services->configuration, report);
 	drift_watch_fill_report(&services->drift, report);
+	logical_watch_fill_report(&services->agent.server, report);
 	virtual_ip_fill_report(&services->virtual_ip, services->agent.local.now,
 	    report);
 	certificate_fill_report(&services->membership.certificate, report);

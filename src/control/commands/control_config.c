@@ -297,6 +297,9 @@ control_config_set(struct request *r)
 	    !request_may_change(r, &(struct change){ .settings = &wanted }) ||
 	    request_awaits_level(r, settings_level(&wanted)))
 		return;
+	if (wanted.copy_logical_slots &&
+	    !r->local->state.settings.copy_logical_slots)
+		request_notice(r, "NOTICE: " COPY_SLOTS_EFFECTS);
 	if (request_flag_arg(r, "dry_run")) {
 		request_result(r, EXIT_DONE, sync_site_cost(r),
 		    sync_site_warning(r), json_pack("{s:o}", "changes",

@@ -278,6 +278,9 @@ control_init(struct request *r)
 		.sslmode_given = json_object_get(json_object_get(r->args,
 						     "settings"),
 				     SETTING_SSLMODE) != NULL,
+		.copy_slots_given = json_object_get(json_object_get(r->args,
+							"settings"),
+					SETTING_COPY_SLOTS) != NULL,
 		.observe = request_flag_arg(r, "observe") };
 	struct settings settings;
 	char errmsg[ERRMSG_MAX];

@@ -19,6 +19,7 @@
 #include "core/shorten.h"
 #include "core/sites.h"
 #include "core/tags.h"
+#include "core/texts.h"
 #include "decide_internal.h"
 
 /* ---- facts ---- */
@@ -133,7 +134,7 @@ decide_gather_facts(const struct decide_input *in, struct facts *f)
 	f->crashed = f->named_id == 0 && (f->phase == REIGN_SEALING ?
 	    state->sealing.cause == CAUSE_CRASH : f->phase == REIGN_OPEN &&
 	    f->died && decide_death_cause(f) == CAUSE_CRASH);
-	if (f->crashed && state->settings.on_crash == ON_CRASH_RESTART)
+	if (f->crashed && decide_restarts_after_crash(f))
 		f->named_id = f->reign->primary_id;
 	/* Of what there was when it was ordered, not of what came since. */
 	f->accept_loss = f->job != NULL && f->job->kind == JOB_FAILOVER &&
@@ -231,7 +232,7 @@ seal_while_dying(const struct facts *f, struct decision *d,
 	if (!primary_dying(f) || decide_death_cause(f) != CAUSE_CRASH ||
 	    f->primary->report.more.wal_state.fault != WAL_FAULT_NONE ||
 	    f->paused || f->job != NULL || state_waits_for_lease(f->state) ||
-	    f->state->settings.on_crash == ON_CRASH_RESTART ||
+	    decide_restarts_after_crash(f) ||
 	    decide_majority_may_be_leaving(f->in))
 		return false;
 	trace_reset(&unsaid);
@@ -557,6 +558,11 @@ fill_promote(const struct facts *f, struct decision *d,
 	d->command.u.promote.position = best->position;
 	d->command.u.promote.seal_ms = decide_phase_ms(f);
 	d->command.u.promote.lost_bytes = lost;
+	if (lost == 0 && decide_risks_unawaited(f)) {
+		d->command.u.promote.lost_bytes = BYTES_UNKNOWN;
+		text_append(d->command.why, sizeof(d->command.why),
+		    "; at risk: " UNAWAITED_COMMITS);
+	}
 	next_sync(f, best, &d->command.u.promote.sync);
 	decide_copy_trace(d->command.u.promote.trace,
 	    sizeof(d->command.u.promote.trace), trace);
@@ -795,8 +801,8 @@ static const struct {
 	{ IN(REIGN_OPEN), decide_restart, "a restart is in progress -> take "
 	    "its next step" },
 	{ IN(REIGN_OPEN), decide_stuck,
-	    "a setting is lower on a standby than on the primary -> restart "
-	    "the standby" },
+	    "a setting is lower on a standby than on the primary, or it needs a "
+	    "copy of a logical slot -> restart the standby" },
 	{ IN(REIGN_OPEN) | IN(REIGN_PROMOTING) | IN(REIGN_SEALING),
 	    decide_maintenance,
 	    "maintenance begins or expires -> switch over, or end the "

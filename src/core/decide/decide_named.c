@@ -44,7 +44,9 @@ decide_awaits_named(const struct facts *f)
 	int64_t waited_ms = monotime_diff_ms(f->in->now, f->in->phase_since);
 
 	if (f->crashed)
-		return waited_ms < settings->promote_timeout_ms;
+		return waited_ms < settings->promote_timeout_ms &&
+		    (settings->on_crash == ON_CRASH_RESTART ||
+			is_being_sealed(f));
 	if (waited_ms < settings->detect_ms)
 		return true;
 	/*

@@ -18,14 +18,18 @@
 
 #define RECONNECT_MS	10000
 
-/* PostgreSQL has paused its replay, and would end if it were to go on. */
+/*
+ * PostgreSQL has paused its replay, and would end if it were to go on.  Or it
+ * lacks the copy of a logical slot, which it can load only when it starts.
+ */
 static bool
 is_stuck(const struct facts *f, uint32_t member_id)
 {
 	const struct hearing *hearing = view_of(f->in->view, member_id);
 
 	return hearing != NULL && hearing->report.pg_state == PG_RUNNING &&
-	    hearing->report.replay_paused == REPLAY_NEEDS_RESTART;
+	    (hearing->report.replay_paused == REPLAY_NEEDS_RESTART ||
+	    hearing->report.more.slots.wants_restart);
 }
 
 /* ---- who is next ---- */
@@ -192,7 +196,7 @@ restart_leave(const struct facts *f, struct decision *d,
 		return decide_job_end(f, d, job, JOB_DONE, is_stuck(f,
 		    job->member_id) ? "%s will be restarted later: too few "
 		    "other standbys acknowledge commits"
-		    : "%s is replaying again", job->name);
+		    : "%s no longer needs a restart", job->name);
 	if (!liveness_is_reporting(f->state, f->in->view, job->member_id,
 	    f->in->now))
 		return decide_step_is_late(f, job, s->clone_timeout_ms) &&
@@ -454,15 +458,16 @@ decide_stuck(const struct facts *f, struct decision *d, struct trace *trace)
 		return false;
 	if (!decide_sync_stands(f) || (s->durability != DURABILITY_ASYNC &&
 	    !alone && others_there(f, member->id) < s->sync_standbys)) {
-		trace_add(trace, "%s needs a restart to continue replay -> "
+		trace_add(trace, "%s needs a restart -> "
 		    "waiting for other standbys to acknowledge commits",
 		    member->name);
 		return false;
 	}
-	decide_command(f, d, CMD_JOB_START, "restarting %s: a setting is "
-	    "higher on the primary, and replay cannot continue without a "
-	    "restart",
-	    member->name);
+	decide_command(f, d, CMD_JOB_START, "restarting %s: %s", member->name,
+	    view_of(f->in->view, member->id)->report.more.slots.wants_restart ?
+	    "it loads a copy of a logical slot (" SETTING_COPY_SLOTS ")" :
+	    "a setting is higher on the primary, and replay cannot continue "
+	    "without a restart");
 	d->command.based_on = 0;
 	d->command.u.job.kind = JOB_RESTART;
 	d->command.u.job.step = JOB_STEP_NEXT;

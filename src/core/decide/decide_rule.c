@@ -783,7 +783,10 @@ find_winner(const struct facts *f, const struct sealed_set *q,
 		    state_name(greatest->member_id, state),
 		    !greatest->eligible ? "cannot be promoted" :
 		    !greatest->reached ? "clients cannot reach it" :
-		    fetcher->named ? "was not requested" : "is in another site",
+		    fetcher->named ? "was not requested" :
+		    decide_lacks_more_slots(f, state_member(state,
+		    greatest->member_id)) ? "lacks a logical slot" :
+		    "is in another site",
 		    state_name(fetcher->member_id, state));
 		return RULING_FETCH;
 	}

@@ -14,21 +14,38 @@
 #include "core/tags.h"
 
 /* A standby that lacks more WAL than this is not preferred for its site. */
-#define LOCAL_BEHIND_MAX (UINT64_C(16) << 20U)
+#define LOCAL_BEHIND_MAX  (UINT64_C(16) << 20U)
+#define SLOTS_PATIENCE_MS 5000
 
 /* ---- a failover stays in the site ---- */
+
+/* Writes do not wait for ever for the standby that has the logical slots. */
+static bool
+do_slots_differ(const struct facts *f)
+{
+	if (f->phase == REIGN_SEALING &&
+	    monotime_diff_ms(f->in->now, f->in->phase_since) >
+		SLOTS_PATIENCE_MS)
+		return false;
+	for (uint32_t i = 0; i < f->state->member_count; i++)
+		if (decide_lacks_more_slots(f, &f->state->members[i]))
+			return true;
+	return false;
+}
 
 static bool
 is_preferred(const struct facts *f, const struct member *member)
 {
 	const struct member *named = state_member(f->state, f->named_id);
 	const char *site = sites_of_primary(f->state);
+	const bool slots_differ = do_slots_differ(f);
 
-	if (site[0] == '\0')
+	if (site[0] == '\0' && !slots_differ)
 		return false;
 	if (named != NULL && decide_why_not_promoted(f, named) == NULL)
 		return member == named;
-	return site_has(site, member);
+	return (site[0] == '\0' || site_has(site, member)) &&
+	    !(slots_differ && decide_lacks_more_slots(f, member));
 }
 
 bool

@@ -153,6 +153,10 @@ forecast_give_reason(const struct imagined *cluster, uint8_t obstacle,
 		shorten_format(forecast->reason, size,
 		    "no standby can be promoted (%s)",
 		    list_unfit(cluster, list));
+	else if (obstacle == OBSTACLE_ON_CRASH &&
+	    cluster->state->settings.on_crash == ON_CRASH_AUTO)
+		shorten_copy(forecast->reason, size,
+		    "a failover could lose a logical replication slot");
 	else
 		shorten_copy(forecast->reason, size, fixed_reasons[obstacle]);
 }

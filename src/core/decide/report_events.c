@@ -30,6 +30,7 @@
 
 struct report_context {
 	const struct state *state;
+	const struct view *view;
 	const struct report *report;
 	/* the member's previous report; NULL if there is none */
 	const struct report *before;
@@ -152,6 +153,65 @@ diverged(const struct report_context *h, char *what)
 }
 
 static bool
+consumers_may_be_ahead(const struct report_context *h, char *what)
+{
+	const struct reign *reign = state_reign(h->state);
+	const struct hearing *primary = reign != NULL ?
+	    view_of(h->view, reign->primary_id) :
+	    NULL;
+
+	return primary != NULL && primary->report.more.slots.took_over &&
+	    h->report->divergent_commits != 0 && diverged(h, what) &&
+	    set_text(what,
+		"consumers of logical slots may have received the transactions "
+		"that are rewound; compare their data with the primary's");
+}
+
+/* The text has the epoch, so an equal text is the same event. */
+static bool
+slots_harmed(const struct report_context *h, const struct slot_harm *harm,
+    const struct slot_harm *before, const char *words, char *what)
+{
+	if (harm->epoch == 0 ||
+	    (before != NULL && before->epoch == harm->epoch &&
+		strcmp(before->names, harm->names) == 0))
+		return false;
+	snprintf(what, WHAT_MAX + 1, "%.40s in epoch %llu: %s", words,
+	    (unsigned long long)harm->epoch, harm->names);
+	return !is_recorded(h, what, INT64_MIN);
+}
+
+static bool
+slots_lost(const struct report_context *h, char *what)
+{
+	return slots_harmed(h, &h->report->more.slots.lost,
+	    h->before != NULL ? &h->before->more.slots.lost : NULL,
+	    "logical replication slots were lost", what);
+}
+
+static bool
+consumers_ahead(const struct report_context *h, char *what)
+{
+	return slots_harmed(h, &h->report->more.slots.ahead,
+	    h->before != NULL ? &h->before->more.slots.ahead : NULL,
+	    "consumers of logical slots were ahead", what);
+}
+
+static bool
+slots_invalidated(const struct report_context *h, char *what)
+{
+	const char *names = h->report->more.slots.invalid;
+
+	if (strlen(names) <=
+	    (h->before != NULL ? strlen(h->before->more.slots.invalid) : 0))
+		return false;
+	snprintf(what, WHAT_MAX + 1,
+	    "PostgreSQL has invalidated logical replication slots: %s", names);
+	return !is_recorded(h, what,
+	    h->before != NULL ? h->wall_us - EVENT_REPEAT_US : INT64_MIN);
+}
+
+static bool
 wal_fault_found(const struct report_context *h, char *what)
 {
 	const uint8_t fault = h->report->more.wal_state.fault;
@@ -218,6 +278,13 @@ static const struct {
 	{ diverged,
 	    "the member is discarding WAL that the new primary never "
 	    "received" },
+	{ consumers_may_be_ahead,
+	    "that WAL has commits, and the primary has taken over logical "
+	    "slots" },
+	{ slots_lost, "the member was promoted without a logical slot" },
+	{ consumers_ahead,
+	    "a slot's consumer had more WAL than the promoted member" },
+	{ slots_invalidated, "a logical slot of the member was invalidated" },
 	{ wal_fault_found,
 	    "the member's data directory was reverted, or its WAL conflicts" },
 	{ hba_changed,
@@ -240,6 +307,7 @@ report_events_find(const struct state *state, const struct view *view,
 {
 	const struct hearing *hearing = view_of(view, report->member_id);
 	const struct report_context context = { .state = state,
+		.view = view,
 		.report = report,
 		.before = hearing != NULL ? &hearing->report : NULL,
 		.wall_us = wall_us };

@@ -11,6 +11,7 @@
 #include "core/primary_health.h"
 #include "core/sites.h"
 #include "core/texts.h"
+#include "decide_internal.h"
 
 const char *
 site_outcome_name(unsigned outcome)
@@ -107,12 +108,14 @@ lose_primary(const struct decide_input *input, const char *site,
 		is_lost[i] = !survives_with_data(input, site,
 		    &input->state->members[i]);
 	forecast->loses_nothing = site_survivors_have_commits(input->state,
-	    is_lost);
+				      is_lost) &&
+	    !decide_some_commits_do_not_wait(input);
 	memcpy(forecast->reason, run.reason, sizeof(forecast->reason));
 	if (run.outcome == FORECAST_FAILOVER) {
 		take_failover(&run, forecast);
 		forecast->loses_nothing = input->state->settings.durability !=
-		    DURABILITY_ASYNC;
+			DURABILITY_ASYNC &&
+		    !run.risks_unawaited;
 	} else if (forecast->member_id == 0)
 		forecast->outcome = SITE_NO_DATA_LEFT;
 	else if (run.obstacle == OBSTACLE_NO_MAJORITY)

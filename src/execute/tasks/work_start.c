@@ -67,6 +67,7 @@ work_write_files(const struct postgres *pg, const struct files *files,
 	owned.archive_gate = files->archive_gate;
 	owned.restore_command = files->restore_command;
 	owned.synchronized_slots = files->sync_slots;
+	owned.copies_slots = files->copies_slots;
 	owned.max_members = files->member_count;
 	owned.some_observed = files->some_observed;
 	owned.slot_keep_mb = postgres_slot_keep_mb(pg);
@@ -167,7 +168,9 @@ int
 work_prepare_promotion(const struct postgres *pg,
     const struct promotion_work *promotion, char *errmsg)
 {
-	if (write_for_reload(pg, &promotion->files, false, errmsg) != 0)
+	if (logical_prepare_promotion(pg, promotion->epoch, promotion->wal_end,
+		errmsg) != 0 ||
+	    write_for_reload(pg, &promotion->files, false, errmsg) != 0)
 		return -1;
 	if (promotion->expected != 0 &&
 	    postgres_plant_histories(pg, promotion->timeline,
@@ -350,6 +353,8 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 		return -1;
 	if (start->blamed)
 		return 0;
+	if (standby && !postgres_is_standby_configured(pg))
+		logical_mark_originals(pg);
 	/*
 	 * standby.signal comes first, so that a standby remains one after a
 	 * crash.
@@ -369,6 +374,8 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	if (issued_certificate_update(pg, &start->files.certificate) &&
 	    work_write_files(pg, &start->files, errmsg) != 0)
 		return -1;
+	if (start->slots_epoch != 0)
+		logical_fetch(pg, start->slots_source, start->slots_epoch);
 	/* The list of tablespaces is needed only for a later reclone. */
 	if (postgres_note_places(pg, errmsg) != 0)
 		log_warning("act", "%s", errmsg);

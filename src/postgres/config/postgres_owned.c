@@ -338,8 +338,13 @@ static void
 put_logical(struct text_buffer *out, const struct postgres *pg,
     const struct postgres_owned *owned)
 {
-	if (!syncs_logical_slots(pg))
+	if (!syncs_logical_slots(pg)) {
+		if (owned->copies_slots && owned->apply_delay_ms == 0)
+			text_add(out,
+			    "\n# The copies of logical slots need this.\n"
+			    "hot_standby_feedback = on\n");
 		return;
+	}
 	text_add(out,
 	    "\n"
 	    "# Standbys keep a copy of logical slots with failover = true.\n"

@@ -13,6 +13,7 @@
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "postgres/logical_slots.h"
 #include "postgres/postgres_tls.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres/private_server.h"
@@ -59,6 +60,16 @@ drop_slot(const char *path, char *errmsg)
 									     -1;
 }
 
+/* Nobody would keep such a copy from being used after a promotion. */
+static bool
+is_unproven_copy(const struct postgres *pg, const char *slot)
+{
+	const enum slot_mark_kind kind = logical_read_mark(pg, slot).kind;
+
+	return (kind == SLOT_MARK_NEW || kind == SLOT_MARK_UNPROVEN) &&
+	    postgres_is_standby_configured(pg);
+}
+
 /* Drops failoverd's slots of a stopped server, and lists all other slots. */
 static int
 look_at_slots(const struct postgres *pg, char *others, size_t size,
@@ -69,7 +80,8 @@ look_at_slots(const struct postgres *pg, char *others, size_t size,
 
 	others[0] = '\0';
 	while (walk_next(&walk))
-		if (strncmp(walk.name, "failoverd_", 10) == 0)
+		if (strncmp(walk.name, "failoverd_", 10) == 0 ||
+		    is_unproven_copy(pg, walk.name))
 			walk.result = drop_slot(walk.path, errmsg);
 		else
 			text_join(others, size, ", ", "%s", walk.name);

@@ -13,6 +13,7 @@
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
+#include "postgres/logical_slots.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres/probe_sql.h"
 
@@ -25,20 +26,29 @@
 #define KIND_BYTES 10000
 #define RELATIONS  60 /* most relations listed per kind, over all databases */
 
-/* Lists replication slots.  The columns are kind, name, database and detail. */
+/*
+ * Lists replication slots, but of the agent's copies only SLOT_MARK_PROVEN ones.
+ * The columns are kind, name, database and detail.
+ */
 static const char slots_sql[] =
     "SELECT CASE WHEN slot_type = 'logical' AND pg_is_in_recovery()"
+    "   AND mark IS NULL"
     "   AND to_jsonb(s) ->> 'synced' IS DISTINCT FROM 'true' THEN 'standby'"
     "  ELSE slot_type END || '_slot', slot_name, database,"
     " CASE WHEN slot_type = 'physical' OR " PROBE_SQL_SLOT_IS_COPIED
-    " THEN ''"
+    "  OR $1::bool THEN ''"
     "  WHEN current_setting('server_version_num')::int < 170000"
-    "   THEN 'not copied to standbys before PostgreSQL 17'"
+    "   THEN 'not copied to standbys unless " SETTING_COPY_SLOTS
+    " is on'"
     "  WHEN current_setting('wal_level') <> 'logical'"
     "   THEN 'not copied to standbys unless wal_level is logical'"
     "  ELSE 'created without failover = true' END"
-    " FROM pg_replication_slots s"
+    " FROM pg_replication_slots s, pg_read_file('pg_replslot/' || slot_name"
+    "  || '/" SLOT_MARK_FILE
+    "', 0, 1, true) mark"
     " WHERE NOT temporary AND wal_status IS DISTINCT FROM 'lost'"
+    "  AND (coalesce(mark, 'p') = 'p' OR NOT pg_is_in_recovery()"
+    "   OR to_jsonb(s) ->> 'synced' = 'true')"
     "  AND to_jsonb(s) ->> 'invalidation_reason' IS NULL"
     "  AND (slot_type = 'logical' OR slot_name NOT LIKE 'failoverd\\_%')"
     " ORDER BY 4 DESC, 2";
@@ -254,7 +264,9 @@ postgres_inventory(const struct postgres *pg,
 		.connect_ms = INVENTORY_MS };
 	PGconn *conn = postgres_connect_to(pg, target, inventory.errmsg);
 	bool answered = add_items(&inventory,
-			    query(&inventory, conn, slots_sql)) &&
+			    sql_query_within(conn, slots_sql,
+				options->copies_slots ? "t" : "f",
+				left_ms(&inventory), inventory.errmsg)) &&
 	    add_items(&inventory, query(&inventory, conn, clients_sql)) &&
 	    count_sessions(&inventory, conn);
 	PGresult *databases = NULL;

@@ -2,8 +2,8 @@
  * former_slots.c - drops and recreates the slots from before a standby's
  * adoption.
  *
- * An active slot must never be dropped.  Neither must a permanent slot of
- * Patroni or a slot that a user created, unless this node itself streamed from
+ * An active slot must never be dropped.  Neither must a permanent physical slot
+ * of Patroni or a slot that a user created, unless this node itself streamed from
  * it.
  */
 #include "takeover/former_slots.h"
@@ -14,7 +14,7 @@
 
 #include "lib/file.h"
 #include "lib/log.h"
-#include "postgres/postgres_conninfo.h"
+#include "postgres/logical_slots.h"
 #include "postgres/postgres_way_in.h"
 #include "takeover/patroni.h"
 
@@ -119,8 +119,9 @@ drop_here(const struct postgres *pg)
 	char errmsg[ERRMSG_MAX];
 	PGconn *conn = postgres_connect(pg, SESSION_SUPERUSER, errmsg);
 	PGresult *idle = sql_query(conn,
-	    "SELECT slot_name FROM pg_replication_slots WHERE slot_type = "
-	    "'physical' AND NOT active AND pg_is_in_recovery()",
+	    "SELECT slot_name, plugin FROM pg_replication_slots s WHERE "
+	    "to_jsonb(s) ->> 'synced' IS DISTINCT FROM 'true' AND NOT active "
+	    "AND pg_is_in_recovery()",
 	    NULL, errmsg);
 	PGresult *result;
 	const char *name;
@@ -128,7 +129,11 @@ drop_here(const struct postgres *pg)
 
 	for (i = 0; i < PQntuples(idle); i++) {
 		name = PQgetvalue(idle, i, 0);
-		if (!former_slot_is_managers(dynamic, name))
+		/* Nobody advances Patroni's copy of a logical slot any more. */
+		if (PQgetisnull(idle, i, 1) ?
+			!former_slot_is_managers(dynamic, name) :
+			!patroni_keeps_logical_slot(dynamic, name) ||
+			    logical_read_mark(pg, name).kind != SLOT_UNMARKED)
 			continue;
 		result = sql_query(conn, "SELECT pg_drop_replication_slot($1)",
 		    name, errmsg);

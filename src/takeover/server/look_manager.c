@@ -106,26 +106,6 @@ look_at_libraries(const struct postgres *pg, const struct manager *manager,
 			    names[i]);
 }
 
-static void
-look_at_permanent_slots(const struct postgres *pg, const json_t *dynamic,
-    struct findings *look)
-{
-	const char *name;
-	json_t *slot;
-
-	json_object_foreach(patroni_permanent_slots(dynamic), name, slot)
-		if (json_object_get(slot, "plugin") != NULL)
-			finding_warn(look,
-			    pg->major >= 17 ?
-				"Recreate the slot with failover = true." :
-				"Logical slots can survive a failover in "
-				"PostgreSQL 17 and later.",
-			    "Patroni keeps the permanent logical slot "
-			    "\"%.64s\" across failovers, but failoverd does "
-			    "not",
-			    name);
-}
-
 /*
  * Warns about the previous manager's inactive slots.  The slot of a standby is
  * dropped automatically when that standby is adopted.
@@ -170,7 +150,6 @@ look_at_managers(const struct postgres *pg, PGconn *conn,
 	look_for_manager(pg, &manager);
 	manager_judge_kind(pg->data_dir, &manager, look);
 	look_at_libraries(pg, &manager, look);
-	look_at_permanent_slots(pg, dynamic, look);
 	if (conn != NULL)
 		look_at_idle_slots(dynamic, conn, look);
 	if (!what->managers_end) {

@@ -161,11 +161,9 @@ old_transaction(struct findings *look, const char *const column[4])
 static void
 logical_slot(struct findings *look, const char *const column[4])
 {
-	finding_warn(look,
-	    "In PostgreSQL 17 and later, slots created with failover = true "
-	    "are kept if wal_level is logical.",
-	    "the logical slot \"%.64s\" will be lost in a failover, and its "
-	    "consumer will have to start over",
+	finding_warn(look, "See Logical slots in failover-replication(7).",
+	    "the logical slot \"%.64s\" will be lost in a failover "
+	    "unless " SETTING_COPY_SLOTS " is on",
 	    column[0]);
 }
 

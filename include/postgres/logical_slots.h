@@ -1,0 +1,110 @@
+/*
+ * logical_slots.h - follows the primary's logical replication slots on a standby,
+ * keeps copies of them, and finds out what a promotion has done to them.
+ *
+ * core/slot_copy_rule.h has the rules.  All functions block.  [worker]
+ */
+#ifndef FAILOVERD_LOGICAL_SLOTS_H
+#define FAILOVERD_LOGICAL_SLOTS_H
+
+#include "core/report.h"
+#include "core/slot_copy_rule.h"
+#include "postgres/postgres_conninfo.h"
+#include "postgres/sql_session.h"
+
+/*
+ * This file in a slot's directory holds its struct slot_mark.  PostgreSQL removes
+ * it with the slot, and neither a backup nor a rewind copies it.
+ */
+#define SLOT_MARK_FILE "failoverd"
+
+/* ---- logical_marks.c ---- */
+
+struct slot_mark logical_read_mark(const struct postgres *pg, const char *slot);
+/* Marks the logical slots of a stopped server that has been the primary. */
+void logical_mark_originals(const struct postgres *pg);
+/*
+ * Drops the copies that must not be offered, and records which of the previous
+ * primary's slots the node lacks.  After -1, the node must not be promoted.
+ */
+int logical_prepare_promotion(const struct postgres *pg, uint64_t epoch,
+    struct slot_wal_end end, char *errmsg);
+
+/* ---- logical_fetch.c ---- */
+
+/*
+ * Gives a stopped standby a copy of each slot that it lacks, unless the conninfo
+ * of the primary is empty.  A failure is only logged.
+ */
+void logical_fetch(const struct postgres *pg, const char *primary,
+    uint64_t epoch);
+
+/* ---- logical_round.c ---- */
+
+struct logical_slot {
+	char name[64], database[64];
+	struct slot_position position;
+	bool is_failover; /* PostgreSQL itself copies it. */
+	bool is_synced;
+	bool is_active;
+
+	/* The rest is kept from round to round, for a slot of the primary. */
+	struct logical_progress {
+		struct slot_proof proof;
+		int64_t restart_due_ms;
+		unsigned restarts, failures;
+		bool awaits_restart;
+		bool consumer_seen; /* on the new primary */
+	} progress;
+	lsn_t target; /* The copy should be advanced, unless this is 0. */
+	enum {
+		ADVANCE_PUT_OFF,
+		ADVANCE_DONE,
+		ADVANCE_FAILED
+	} advanced;
+};
+
+struct logical_list {
+	struct logical_slot *each;
+	size_t count;
+};
+
+/* A server on the route from the standby to the primary, which comes last. */
+struct logical_upstream {
+	char conninfo[POSTGRES_CONNINFO_MAX];
+	char slot[80]; /* the physical slot of the node that streams from it */
+	PGconn *conn;
+};
+
+struct logical_round {
+	/* The caller sets these before each round. */
+	struct postgres pg;
+	uint64_t epoch, route;
+	bool is_primary, copies, has_restarted;
+	lsn_t fork; /* where this primary took over from another node, or 0 */
+	uint32_t upstream_count; /* 0 unless the standby streams */
+	struct logical_upstream upstreams[MEMBERS_MAX];
+	struct logical_list
+	    advanced; /* the last logical_advance(); it is freed */
+
+	/* These are kept from round to round. */
+	PGconn *local;
+	uint64_t connected_route;
+	int64_t route_since_ms;
+	struct logical_list originals;
+
+	/* These are the results. */
+	bool is_idle; /* Nothing can change until PostgreSQL is restarted. */
+	bool has_compared; /* The primary has answered. */
+	bool awaits_consumers;
+	uint32_t own_copies;
+	char uncopied[SLOTS_TEXT_MAX + 1];
+	int64_t lost_ms, ahead_ms; /* Unix times of these parts of the report */
+	struct report_slots report;
+};
+
+void logical_run_round(struct logical_round *round);
+/* Advances each slot that has a target, which can take long. */
+void logical_advance(const struct postgres *pg, struct logical_list *list);
+
+#endif

@@ -1,0 +1,78 @@
+/*
+ * scenario_logical.c - what logical slots and subscriptions mean for a failover.
+ *
+ * slot_copy_rule_test.c simulates the copies themselves.
+ */
+#include "scenario.h"
+
+static bool
+serves_again(void)
+{
+	return epoch_now() > 1 && is_serving();
+}
+
+static void
+crash_with_slot(uint32_t insists)
+{
+	struct node *first;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	if (insists)
+		set("on_crash", ON_CRASH_FAILOVER);
+	first = primary();
+	standby(0)->lacks_logical_slot = standby(1)->lacks_logical_slot = true;
+	run_ms(1000);
+	kill_postgres(first);
+	until(serves_again, 20000, "writes go on");
+	expect((primary() != first) == insists, "the node with the slot stays primary, unless on_crash forbids it");
+	end_well();
+}
+
+void
+scenario_crash_keeps_slot(void)
+{
+	sweep(2, crash_with_slot);
+}
+
+static void
+lose_host_with_slot(uint32_t point)
+{
+	struct node *expected;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	expected = standby(point % 2);
+	standby(1 - point % 2)->lacks_logical_slot = true;
+	run_ms(1000 + point);
+	isolate(primary(), true);
+	until(serves_again, 20000, "writes go on");
+	expect(primary() == expected, "the standby with the slot is promoted");
+	end_well();
+}
+
+void
+scenario_standby_with_slot(void)
+{
+	sweep(8, lose_host_with_slot);
+}
+
+static void
+change_primary_with_subscription(uint32_t is_planned)
+{
+	world(3, DURABILITY_REQUIRED, FAILOVER_WAIT_SEAL);
+	standby(0)->has_subscription = true;
+	run_ms(1000);
+	if (is_planned)
+		order_switchover(standby(0)->id);
+	else
+		isolate(primary(), true);
+	until(serves_again, 20000, "writes go on");
+	expect(state_reign(sim.truth)->record.lost_bytes == (is_planned ? 0 : BYTES_UNKNOWN),
+	    "only a switchover is recorded as free of loss");
+	end_well();
+}
+
+void
+scenario_subscription_at_risk(void)
+{
+	sweep(2, change_primary_with_subscription);
+}
