@@ -94,7 +94,8 @@ subtest 'a subscription, and a consumer that is ahead' => sub {
 	$t->sql('CREATE PUBLICATION p FOR TABLE orders');
 	$t->outside('CREATE TABLE orders (n int)', 'CREATE PUBLICATION empty',
 	    "CREATE SUBSCRIPTION reader CONNECTION '" . $t->conninfo . "' PUBLICATION p");
-	$t->sql(qq{CREATE SUBSCRIPTION "Feed" CONNECTION '$outside' PUBLICATION empty},
+	$t->sql(qq{CREATE SUBSCRIPTION "Feed" CONNECTION '$outside' PUBLICATION empty }
+	    . 'WITH (slot_name = feed)',
 	    "ALTER ROLE ALL SET synchronous_commit = 'False'");
 	like($t->wait_finding('subscriptions')->{text}, qr/"Feed"/,
 	    'a subscription with the default synchronous_commit is a finding');

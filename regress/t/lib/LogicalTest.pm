@@ -121,7 +121,7 @@ sub outside
 	return $out;
 }
 
-sub forecast { return $_[0]->ctl_json(qw(status --verbose))->{data}{next} // {} }
+sub forecast { return $_[0]->ctl_json(qw(status --verbose))->{next} // {} }
 
 # Waits until both standbys have usable copies of all slots.
 sub wait_copied
@@ -136,7 +136,9 @@ sub wait_copied
 
 		$said = join "\n", $answer->{text},
 		    map { $_->{text} } @{$status->{warnings}};
-		return $answer->{exit} == 0 && !@{$answer->{data}{losses}{lost}} &&
+		return $answer->{exit} == 0 &&
+		    !grep({ $_->{kind} eq 'logical_slot' }
+		    @{$answer->{data}{losses}{lost}}) &&
 		    $status->{health} eq 'healthy' &&
 		    $self->forecast->{crash}{fails_over} &&
 		    !FailoverdTest::findings_of($status, 'logical_slots');
