@@ -512,6 +512,8 @@ static const struct {
 	    "admit_awaited_site" },
 	{ "unverified-kept", "data without state is not rewound unasked",
 	    "admit_diverged" },
+	{ "renewed-unverified", "... also if it still has its certificate",
+	    "admit_diverged" },
 	{ "unverified-uncounted", "... nor promoted", "admit_without_primary" },
 	{ "copy-when-met", "who is to copy has met the others first",
 	    "newcomer_goes_back" },

@@ -207,19 +207,30 @@ scenario_admit_with_data(void)
 	end_well();
 }
 
-void
-scenario_admit_diverged(void)
+static void
+return_diverged(uint32_t has_certificate)
 {
 	uint32_t last;
 
 	begin(3, 0);
+	propose(&(struct command){ .type = CMD_SECTION,
+	    .u.row = { .tag = SECTION_JOIN_SECRETS,
+		.key = "hash",
+		.value = JOIN_SECRET_VALID } });
+	run_ms(500);
 	machine = primary();
 	isolate(machine, true);
 	run_ms(500);
 	node_crash_host(machine);
 	isolate(machine, false);
 	last = machine->pgdisk.flushed;
-	rebuild(machine, true);
+	if (has_certificate) {
+		run_ms(10000);
+		member_wipe(machine, false, true);
+		machine->installed = true;
+		node_boot_host(machine);
+	} else
+		rebuild(machine, true);
 	run_ms(LONG_MS);
 	expect(!wal_contains(primary()->pgdisk.flushed, last) &&
 		wal_contains(machine->pgdisk.flushed, last),
@@ -228,6 +239,12 @@ scenario_admit_diverged(void)
 	    .type = CMD_DISCARD_COMMITS, .u.member_id = machine->id });
 	until(is_full_member, 30000, "a rewind by command");
 	end_well();
+}
+
+void
+scenario_admit_diverged(void)
+{
+	sweep(2, return_diverged);
 }
 
 /* With asynchronous replication, no cover stands in the way. */

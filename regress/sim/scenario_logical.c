@@ -24,7 +24,8 @@ crash_with_slot(uint32_t insists)
 	run_ms(1000);
 	kill_postgres(first);
 	until(serves_again, 20000, "writes go on");
-	expect((primary() != first) == insists, "the node with the slot stays primary, unless on_crash forbids it");
+	expect((primary() != first) == insists,
+	    "the node with the slot stays primary, unless on_crash forbids it");
 	end_well();
 }
 
@@ -66,7 +67,8 @@ change_primary_with_subscription(uint32_t is_planned)
 	else
 		isolate(primary(), true);
 	until(serves_again, 20000, "writes go on");
-	expect(state_reign(sim.truth)->record.lost_bytes == (is_planned ? 0 : BYTES_UNKNOWN),
+	expect(state_reign(sim.truth)->record.lost_bytes ==
+		(is_planned ? 0 : BYTES_UNKNOWN),
 	    "only a switchover is recorded as free of loss");
 	end_well();
 }

@@ -236,6 +236,23 @@ state_renew_member(struct state *state, struct member *member, uint64_t index)
 }
 
 /*
+ * Where machines join by the secret, one that has kept only its certificate is
+ * like any other without state: its data may be a restored copy.
+ */
+static bool
+comes_with_unknown_data(const struct state *state, const struct member *member)
+{
+	struct section_row row;
+	size_t at = 0;
+
+	return member->has_data && member->phase == MEMBER_READY &&
+	    member->reclone == 0 && !member->given_up && !member->kept &&
+	    !sites_awaits_identity(state, member) &&
+	    section_next(&state->sections, SECTION_JOIN_SECRETS, &at, &row) &&
+	    !RULE_OFF("renewed-unverified");
+}
+
+/*
  * A member that has lost its state comes back as somebody else: what the old
  * one promised, voted and acknowledged is not the new one's.
  */
@@ -256,6 +273,10 @@ state_apply_member_renew(struct state *state, const struct command *command,
 		    "after losing its state files",
 		    member->name);
 	member->renewed_for = command->u.renew.agent_start;
+	if (comes_with_unknown_data(state, member)) {
+		member->unverified = true;
+		member->discards_commits = false;
+	}
 	state_renew_member(state, member, index);
 	return true;
 }
