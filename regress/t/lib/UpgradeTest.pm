@@ -59,6 +59,7 @@ CREATE UNLOGGED TABLE cache AS SELECT generate_series(1, 100) AS id;
 CREATE TABLE numbered (id serial PRIMARY KEY);
 INSERT INTO numbered SELECT FROM generate_series(1, 50);
 CREATE MATERIALIZED VIEW sums AS SELECT count(*) FROM large;
+VACUUM FULL pg_largeobject_metadata;
 SELECT lo_from_bytea(0, repeat(md5(g::text), 1000)::bytea) FROM generate_series(1, 5) g;
 VACUUM FULL toasted, pg_class, pg_largeobject;
 END

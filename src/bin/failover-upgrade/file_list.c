@@ -8,23 +8,73 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "core/texts.h"
 #include "core/wal_file.h"
 #include "lib/directory.h"
+#include "lib/text_buffer.h"
 #include "postgres/data_rule.h"
 #include "upgrade/upgrade_files.h"
 #include "upgrade_run.h"
+
+/* This file of a pair has the old paths of relations, each between newlines. */
+#define CATALOGS_NAME "linked-catalogs"
 
 struct file_list {
 	struct upgrade_run *run;
 	const struct cluster_pair *pair;
 	struct timespec stopped;
 	char wal[WAL_NAME_MAX]; /* the segment with the last checkpoint */
+	char *catalogs;		/* the text of CATALOGS_NAME, or NULL */
 	FILE *out;
 };
+
+static void
+add_catalog(void *out, const char *database, const PGresult *rows, int row)
+{
+	(void)database;
+	text_add(out, "\n%s\n", PQgetvalue(rows, row, 0));
+}
+
+/*
+ * From 19 on, pg_upgrade may link pg_largeobject_metadata (OID 2995) and its index.
+ * pg_dump reads them before that, which sets hint bits and prunes pages.
+ */
+int
+file_list_note_catalogs(struct upgrade_run *run,
+    const struct cluster_pair *pair, PGconn *conn)
+{
+	struct text_buffer out = { 0 };
+
+	if (pair->new.major < 19)
+		return 0;
+	if (session_each_database(run, conn,
+		"VALUES (pg_relation_filepath(2995)), "
+		"(pg_relation_filepath(2996))",
+		add_catalog, &out) == 0)
+		return text_finish_file(&out,
+		    PATH_JOIN(pair->dir, CATALOGS_NAME), FILE_SYNC_NONE,
+		    run->errmsg);
+	free(text_finish(&out, NULL));
+	return -1;
+}
+
+static bool
+is_linked_catalog(const struct file_list *list, const char *relative,
+    const char *name)
+{
+	const size_t suffix = strlen(name) - strcspn(name, "._");
+	char old[LONG_PATH_MAX];
+
+	upgrade_files_old_path(&list->run->marker, relative, old, sizeof(old));
+	return list->catalogs != NULL &&
+	    strstr(list->catalogs,
+		PATH_FORMAT("\n%.*s\n", (int)(strlen(old) - suffix), old)) !=
+	    NULL;
+}
 
 const char *
 file_list_version_name(const struct upgrade_side *side, char name[32])
@@ -119,7 +169,8 @@ list_directory(struct file_list *list, const char *directory)
 			walk.result = list_directory(list, walk.path);
 		} else if (is_unlogged_data(directory, walk.name))
 			continue;
-		else if (st.st_nlink > 1)
+		else if (st.st_nlink > 1 &&
+		    !is_linked_catalog(list, relative, walk.name))
 			walk.result = list_linked(list, relative, walk.name,
 			    &st);
 		else
@@ -156,7 +207,11 @@ file_list_write(struct upgrade_run *run, const struct cluster_pair *pair,
 	list.out = fopen(path_format(path, "%s/%s", dir, FILE_LIST_NAME), "we");
 	if (list.out == NULL)
 		return file_fail(run->errmsg, "create", path);
-	result = list_directory(&list, dir);
+	result = file_load(PATH_JOIN(pair->dir, CATALOGS_NAME), &list.catalogs,
+	    run->errmsg);
+	if (result >= 0)
+		result = list_directory(&list, dir);
+	free(list.catalogs);
 	if (fclose(list.out) != 0 && result == 0)
 		result = file_fail(run->errmsg, "write", path);
 	/*

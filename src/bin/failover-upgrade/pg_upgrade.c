@@ -37,7 +37,7 @@ cluster_pair_describe(struct upgrade_run *run, struct cluster_pair *pair,
 	    PQgetvalue(row, 0, 2));
 	snprintf(pair->ctype, sizeof(pair->ctype), "%s", PQgetvalue(row, 0, 3));
 	PQclear(row);
-	return 0;
+	return file_list_note_catalogs(run, pair, conn);
 }
 
 int

@@ -177,6 +177,9 @@ int failure_describe(struct upgrade_run *run, const struct cluster_pair *pair);
 void failure_report(struct upgrade_run *run, struct cluster_pair *pair);
 
 /* ---- file_list.c ---- */
+/* Notes the catalogs that the standbys must fetch even if they get linked. */
+int file_list_note_catalogs(struct upgrade_run *run,
+    const struct cluster_pair *pair, PGconn *conn);
 /*
  * Writes FILE_LIST_NAME and CONTROL_COPY_NAME into the new cluster.  Fails if a
  * linked file is newer than the file stamp.
