@@ -13,7 +13,7 @@ use Cwd qw(abs_path);
 
 our @GROUPS = qw(quick main faults timers rejoin backup operations packages
     deploy gateway takeover releases upgrade analysis);
-our @VERSIONS = (13 .. 18);
+our @VERSIONS = (13 .. 19);
 
 my $regress = abs_path(__FILE__) =~ s{/[^/]+\z}{}r;
 

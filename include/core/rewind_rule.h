@@ -6,7 +6,7 @@
  * own last checkpoint before the fork, and is consistent at a point after the
  * last file was read.  The result equals the source if the three parts below
  * hold.  When one is in doubt, the rewind compares all files instead, which is
- * a new backup and needs only part 3.  They cover PostgreSQL 13 to 18.
+ * a new backup and needs only part 3.  They cover PostgreSQL 13 to 19.
  *
  * 1. All of the diverged WAL is read.  A page reaches the disk only after its
  * record has, so that WAL names every logged change on the disk.  It must go as
@@ -63,6 +63,12 @@
  *
  * replay_check.h finds the last three, also in a comparison or a clone, which
  * is then repeated.
+ *
+ * PostgreSQL 19 has the same resource managers.  Its queries set bits of the
+ * visibility map too, with a Heap2 record that names the page.  Its two new XLOG
+ * records take an LSN and switch logical decoding, and change no relation.  Its
+ * wider multixact offsets are in files that are always compared.  It cannot
+ * change checksums while it runs.  Any other version of pg_control is a doubt.
  */
 #ifndef FAILOVERD_REWIND_RULE_H
 #define FAILOVERD_REWIND_RULE_H

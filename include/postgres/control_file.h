@@ -3,7 +3,7 @@
  *
  * pg_controldata reads the file of any version and architecture, so it is used
  * where possible; see also postgres_read_control().  The bytes are understood
- * only for PostgreSQL 13 to 18 on a 64-bit host.
+ * only for PostgreSQL 13 to 19 on a 64-bit host.
  */
 #ifndef FAILOVERD_CONTROL_FILE_H
 #define FAILOVERD_CONTROL_FILE_H

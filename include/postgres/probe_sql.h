@@ -1,7 +1,7 @@
 /*
  * probe_sql.h - the SQL that orders need, for probe_command().
  *
- * Every text is one statement for PostgreSQL 13 to 18, with parameters as
+ * Every text is one statement for PostgreSQL 13 to 19, with parameters as
  * text ($1, ...) and the columns named above it.  All of it runs as superuser
  * with search_path=pg_catalog.  None of it waits for synchronous standbys,
  * except PROBE_SQL_COMMIT on lane PROBE_COMMIT, which is made to.

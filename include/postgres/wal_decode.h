@@ -1,5 +1,5 @@
 /*
- * wal_decode.h - decodes WAL records of PostgreSQL 13 to 18.
+ * wal_decode.h - decodes WAL records of PostgreSQL 13 to 19.
  *
  * The layouts are those of xlogrecord.h, xact.h, bufpage.h and htup_details.h,
  * in this host's byte order.  pg_waldump cannot be used instead: it prints no
@@ -141,7 +141,8 @@ bool wal_decode(struct slice header, struct slice body,
 bool wal_decode_end(const struct decoded_record *record,
     struct transaction_end *end);
 /* Decodes the data of a checkpoint record, which pg_control also contains. */
-struct checkpoint_record wal_decode_checkpoint(lsn_t lsn, struct slice data);
+struct checkpoint_record wal_decode_checkpoint(lsn_t lsn, struct slice data,
+    unsigned major);
 /* Returns the TimestampTz at an offset as Unix time, in microseconds. */
 int64_t wal_decode_time(struct slice slice, size_t offset);
 

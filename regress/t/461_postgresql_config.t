@@ -196,8 +196,9 @@ subtest 'passwords' => sub {
 	my $said = $t->succeeds(qw(config set shop.password=hunter2),
 	    'shop.link=host=a password=hunter2');
 
-	$said .= $t->succeeds(qw(hba add host l l 10.2.0.0/16 radius
-	    radiusservers=127.0.0.1), 'radiussecrets="hunter2"');
+	$said .= $t->succeeds(qw(hba add host l l 10.2.0.0/16), $major < 19 ?
+	    (qw(radius radiusservers=127.0.0.1), 'radiussecrets="hunter2"') :
+	    qw(ldap ldapserver=127.0.0.1 ldapbasedn=l ldapbindpasswd="hunter2"));
 	$said .= join '', $t->ctl(@$_, qw(--format json)) for [ 'events' ],
 	    [ 'status' ], [ qw(hba list) ], [ qw(config diff) ];
 	$t->barrier;

@@ -64,6 +64,11 @@ for my $segment (1 .. 64_000) {
 	open my $file, '>', sprintf('%s/%04X', $members, $segment) or die "$!\n";
 	close $file or die "$!\n";
 }
-finds('warning', qr/ 944273024 multixact members are left/, 'their members can run out first');
+if ($t->node('n1')->answer('SHOW server_version_num') < 190_000) {
+	finds('warning', qr/ 944273024 multixact members are left/,
+	    'their members can run out first');
+} else {
+	unlike(join('', $t->ctl('check')), qr/multixact members/, 'members have 64 bits');
+}
 
 done_testing;

@@ -4,7 +4,7 @@
 # Group: upgrade
 # Needs: root
 # With: 14,18
-# With --all: 14,16 16,17
+# With --all: 14,16 16,17 18,19
 
 use strict;
 use warnings;
@@ -40,7 +40,7 @@ $t->wait_settled;
 step('the dry run', sub {
 	my $said = $t->done('it passes', 'upgrade', '--to', $new, '--dry-run');
 
-	like($said, qr/can go from $old\.\d+ to $new\.\d+\. pg_upgrade was tried on n1, n2 and n3/,
+	like($said, qr/can go from $old\.\d+ to $new(?:\.|rc)\d+\. pg_upgrade was tried on n1, n2 and n3/,
 	    '... on every node');
 	like($said, qr/n1 and n2 are upgraded; n3 stays on $old/, '... and names the way back');
 	like($said, qr/unlogged tables will be lost: public.cache in database "postgres"/,

@@ -41,7 +41,6 @@ my %since = (
 	XACT_XINFO_HAS_RELFILELOCATORS => [ 16, 'XACT_XINFO_HAS_RELFILENODES' ],
 	RelFileLocator => [ 16, 'RelFileNode' ],
 	rlocator => [ 16, 'rnode' ],
-	XLOG_PAGE_MAGIC => [18],
 );
 
 # Returns a use of a macro in the names of this version, or nothing.
@@ -77,6 +76,8 @@ my ($page_header) = slurp("$source/include/postgres/wal_reader.h") =~
     /^(struct wal_page_header \{.*?\};)/ms;
 push @uses, map { "PG_OFFSET(XLogLongPageHeaderData, $page{$_}, "
     . "offsetof(struct wal_page_header, $_))" } sort keys %page;
+my ($magic) = slurp("$source/src/postgres/wal/wal_reader.c") =~ /MAGIC_OF_18 (\w+)/;
+push @uses, "PG_CONSTANT(XLOG_PAGE_MAGIC > $magic, $major > 18)";
 
 my $includes = join '', map { "#include \"$_.h\"\n" } qw(postgres
     access/heapam_xlog access/htup_details access/xact access/xlog_internal

@@ -27,7 +27,7 @@ my ($table) = slurp("$top/doc/failover.7") =~
     /^\.Sh VERSIONS\n.*?^\.Bd -literal\n(.*?)^\.Ed/ms;
 
 ok($table, 'failover(7) has a table of versions');
-is($table =~ s/^(\d\d)\.\d+ +passed  /$1          untried /mgr,
+is($table =~ s/^(\d\d)(?:\.|rc)\d+ +passed  /$1          untried /mgr,
     scalar `'$top/regress/matrix' --table`, 'it is that of regress/matrix');
 unlike($table, qr/untried/, 'and every version in it has passed');
 

@@ -123,7 +123,8 @@ note_record(void *events, const struct decoded_record *record)
 		return add_snapshot(events, record);
 	case RECORD_CHECKPOINT:
 		return add(events, record, WAL_CHECKPOINT,
-		    wal_decode_checkpoint(record->lsn, record->main)
+		    wal_decode_checkpoint(record->lsn, record->main,
+			record->major)
 			.redo.value);
 	case RECORD_SHUTDOWN:
 	case RECORD_END_OF_RECOVERY:

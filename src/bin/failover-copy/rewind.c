@@ -125,7 +125,7 @@ note_checkpoint(struct wal_reader *reader,
 	    (decoded->type == RECORD_CHECKPOINT ||
 		decoded->type == RECORD_SHUTDOWN))
 		rewind->checkpoint = wal_decode_checkpoint(record->start,
-		    decoded->main);
+		    decoded->main, decoded->major);
 	return 0;
 }
 

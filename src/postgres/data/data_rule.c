@@ -2,7 +2,7 @@
  * data_rule.c - decides which entries of a data directory belong to the
  * database.
  *
- * This is the only list of PostgreSQL's own file names, for versions 13 to 18.
+ * This is the only list of PostgreSQL's own file names, for versions 13 to 19.
  */
 #include "postgres/data_rule.h"
 

@@ -18,11 +18,15 @@
 
 #define CONTROL_TIMEOUT_MS 10000
 
-#define AT_STATE	PG_OFFSET(ControlFileData, state, 16)
-#define AT_CHECKPOINT	PG_OFFSET(ControlFileData, checkPointCopy, 40)
-#define AT_MIN_RECOVERY PG_OFFSET(ControlFileData, minRecoveryPoint, 136)
-#define AT_MIN_TIMELINE PG_OFFSET(ControlFileData, minRecoveryPointTLI, 144)
-#define AT_FLOAT_FORMAT PG_OFFSET(ControlFileData, floatFormat, 208)
+#define AT_STATE      PG_OFFSET(ControlFileData, state, 16)
+#define AT_CHECKPOINT PG_OFFSET(ControlFileData, checkPointCopy, 40)
+#define AT_MIN_RECOVERY(major)                                                 \
+	PG_OFFSET(ControlFileData, minRecoveryPoint, (major) < 19 ? 136 : 144)
+#define AT_MIN_TIMELINE(major)                                                 \
+	PG_OFFSET(ControlFileData, minRecoveryPointTLI,                        \
+	    (major) < 19 ? 144 : 152)
+#define AT_FLOAT_FORMAT(major)                                                 \
+	PG_OFFSET(ControlFileData, floatFormat, (major) < 19 ? 208 : 216)
 
 #define SHUT_DOWN_IN_RECOVERY PG_CONSTANT(DB_SHUTDOWNED_IN_RECOVERY, 2)
 #define IN_ARCHIVE_RECOVERY   PG_CONSTANT(DB_IN_ARCHIVE_RECOVERY, 5)
@@ -32,55 +36,80 @@
 	    sizeof(((struct postgres_control *)0)->member)
 
 /* Each value has a label in pg_controldata's output, and a place in the file. */
-static const struct control_value {
+struct control_value {
 	size_t member, size;
 	const char *label;
 	size_t offset, width;
-} values[] = {
-	{ INTO(system_identifier), "Database system identifier",
-	    PG_MEMBER(ControlFileData, system_identifier, 0, 8) },
-	{ INTO(catalog_version), "Catalog version number",
-	    PG_MEMBER(ControlFileData, catalog_version_no, 12, 4) },
-	{ INTO(checkpoint_lsn), "Latest checkpoint location",
-	    PG_MEMBER(ControlFileData, checkPoint, 32, 8) },
-	{ INTO(redo_lsn), "Latest checkpoint's REDO location",
-	    PG_MEMBER(ControlFileData, checkPointCopy.redo, 40, 8) },
-	{ INTO(timeline), "Latest checkpoint's TimeLineID",
-	    PG_MEMBER(ControlFileData, checkPointCopy.ThisTimeLineID, 48, 4) },
-	{ INTO(next_oid), "Latest checkpoint's NextOID",
-	    PG_MEMBER(ControlFileData, checkPointCopy.nextOid, 72, 4) },
-	{ INTO(min_recovery_lsn), "Minimum recovery ending location",
-	    AT_MIN_RECOVERY, 8 },
-	{ INTO(min_recovery_timeline), "Min recovery ending loc's timeline",
-	    AT_MIN_TIMELINE, 4 },
-	{ INTO(backup_start_lsn), "Backup start location",
-	    PG_MEMBER(ControlFileData, backupStartPoint, 152, 8) },
-	{ INTO(wal_log_hints), "wal_log_hints setting",
-	    PG_MEMBER(ControlFileData, wal_log_hints, 176, 1) },
-	{ INTO(max_connections), "max_connections setting",
-	    PG_MEMBER(ControlFileData, MaxConnections, 180, 4) },
-	{ INTO(max_worker_processes), "max_worker_processes setting",
-	    PG_MEMBER(ControlFileData, max_worker_processes, 184, 4) },
-	{ INTO(max_wal_senders), "max_wal_senders setting",
-	    PG_MEMBER(ControlFileData, max_wal_senders, 188, 4) },
-	{ INTO(max_prepared_transactions), "max_prepared_xacts setting",
-	    PG_MEMBER(ControlFileData, max_prepared_xacts, 192, 4) },
-	{ INTO(max_locks_per_transaction), "max_locks_per_xact setting",
-	    PG_MEMBER(ControlFileData, max_locks_per_xact, 196, 4) },
-	{ INTO(commit_timestamps), "track_commit_timestamp setting",
-	    PG_MEMBER(ControlFileData, track_commit_timestamp, 200, 1) },
-	{ INTO(block_bytes), "Database block size",
-	    PG_MEMBER(ControlFileData, blcksz, 216, 4) },
-	{ INTO(blocks_per_file), "Blocks per segment of large relation",
-	    PG_MEMBER(ControlFileData, relseg_size, 220, 4) },
-	{ INTO(page_bytes), "WAL block size",
-	    PG_MEMBER(ControlFileData, xlog_blcksz, 224, 4) },
-	{ INTO(segment_bytes), "Bytes per WAL segment",
-	    PG_MEMBER(ControlFileData, xlog_seg_size, 228, 4) },
-	{ INTO(checksums), "Data page checksum version",
-	    PG_MEMBER(ControlFileData, data_checksum_version, 252, 4) },
-	{ 0 },
 };
+
+/* The value after the last has no label. */
+static struct control_value
+value_at(size_t number, unsigned major)
+{
+	const struct control_value values[] = {
+		{ INTO(system_identifier), "Database system identifier",
+		    PG_MEMBER(ControlFileData, system_identifier, 0, 8) },
+		{ INTO(catalog_version), "Catalog version number",
+		    PG_MEMBER(ControlFileData, catalog_version_no, 12, 4) },
+		{ INTO(checkpoint_lsn), "Latest checkpoint location",
+		    PG_MEMBER(ControlFileData, checkPoint, 32, 8) },
+		{ INTO(redo_lsn), "Latest checkpoint's REDO location",
+		    PG_MEMBER(ControlFileData, checkPointCopy.redo, 40, 8) },
+		{ INTO(timeline), "Latest checkpoint's TimeLineID",
+		    PG_MEMBER(ControlFileData, checkPointCopy.ThisTimeLineID,
+			48, 4) },
+		{ INTO(next_oid), "Latest checkpoint's NextOID",
+		    PG_MEMBER(ControlFileData, checkPointCopy.nextOid,
+			major < 19 ? 72 : 80, 4) },
+		{ INTO(min_recovery_lsn), "Minimum recovery ending location",
+		    AT_MIN_RECOVERY(major), 8 },
+		{ INTO(min_recovery_timeline),
+		    "Min recovery ending loc's timeline",
+		    AT_MIN_TIMELINE(major), 4 },
+		{ INTO(backup_start_lsn), "Backup start location",
+		    PG_MEMBER(ControlFileData, backupStartPoint,
+			major < 19 ? 152 : 160, 8) },
+		{ INTO(wal_log_hints), "wal_log_hints setting",
+		    PG_MEMBER(ControlFileData, wal_log_hints,
+			major < 19 ? 176 : 184, 1) },
+		{ INTO(max_connections), "max_connections setting",
+		    PG_MEMBER(ControlFileData, MaxConnections,
+			major < 19 ? 180 : 188, 4) },
+		{ INTO(max_worker_processes), "max_worker_processes setting",
+		    PG_MEMBER(ControlFileData, max_worker_processes,
+			major < 19 ? 184 : 192, 4) },
+		{ INTO(max_wal_senders), "max_wal_senders setting",
+		    PG_MEMBER(ControlFileData, max_wal_senders,
+			major < 19 ? 188 : 196, 4) },
+		{ INTO(max_prepared_transactions), "max_prepared_xacts setting",
+		    PG_MEMBER(ControlFileData, max_prepared_xacts,
+			major < 19 ? 192 : 200, 4) },
+		{ INTO(max_locks_per_transaction), "max_locks_per_xact setting",
+		    PG_MEMBER(ControlFileData, max_locks_per_xact,
+			major < 19 ? 196 : 204, 4) },
+		{ INTO(commit_timestamps), "track_commit_timestamp setting",
+		    PG_MEMBER(ControlFileData, track_commit_timestamp,
+			major < 19 ? 200 : 208, 1) },
+		{ INTO(block_bytes), "Database block size",
+		    PG_MEMBER(ControlFileData, blcksz, major < 19 ? 216 : 224,
+			4) },
+		{ INTO(blocks_per_file), "Blocks per segment of large relation",
+		    PG_MEMBER(ControlFileData, relseg_size,
+			major < 19 ? 220 : 228, 4) },
+		{ INTO(page_bytes), "WAL block size",
+		    PG_MEMBER(ControlFileData, xlog_blcksz,
+			major < 19 ? 224 : 236, 4) },
+		{ INTO(segment_bytes), "Bytes per WAL segment",
+		    PG_MEMBER(ControlFileData, xlog_seg_size,
+			major < 19 ? 228 : 240, 4) },
+		{ INTO(checksums), "Data page checksum version",
+		    PG_MEMBER(ControlFileData, data_checksum_version,
+			major < 19 ? 252 : 268, 4) },
+		{ 0 },
+	};
+
+	return values[number];
+}
 
 static void
 store(struct postgres_control *control, const struct control_value *value,
@@ -104,6 +133,7 @@ parse_line(char *line, struct postgres_control *control)
 {
 	const char *label = strsep(&line, ":");
 	const char *text = line != NULL ? line + strspn(line, " ") : "";
+	struct control_value v;
 	lsn_t number;
 
 	if (strcmp(label, "Database cluster state") == 0)
@@ -112,9 +142,9 @@ parse_line(char *line, struct postgres_control *control)
 		number.value = strcmp(text, "on") == 0 ?
 		    1 :
 		    strtoull(text, NULL, 10);
-	for (const struct control_value *v = values; v->label != NULL; v++)
-		if (strcmp(label, v->label) == 0)
-			store(control, v, number.value);
+	for (size_t i = 0; (v = value_at(i, 0)).label != NULL; i++)
+		if (strcmp(label, v.label) == 0)
+			store(control, &v, number.value);
 }
 
 int
@@ -181,21 +211,25 @@ postgres_read_control(const struct postgres *pg,
 
 /* ---- from the bytes ---- */
 
-/* Returns 0 for an unknown version.  PostgreSQL 13 to 16 have version 1300. */
-static size_t
-crc_offset(const struct control_file *control)
+/* Returns 0 for an unknown layout, and 13 for that of PostgreSQL 13 to 16. */
+static unsigned
+major_of(const struct control_file *control)
 {
 	const struct slice file = { control->bytes, sizeof(control->bytes) };
 	const uint32_t version = slice_number(file,
 	    PG_MEMBER(ControlFileData, pg_control_version, 8, 4));
 	const uint32_t major = version / 100;
+	const uint32_t known = PG_CONSTANT(PG_CONTROL_VERSION,
+	    major < 17 ? 1300 : (major < 19 ? major * 100 : 1905));
 
-	if (major > 18 ||
-	    version !=
-		PG_CONSTANT(PG_CONTROL_VERSION,
-		    major < 17 ? 1300 : major * 100))
-		return 0;
-	return PG_OFFSET(ControlFileData, crc, major < 18 ? 288 : 292);
+	return version == known ? major : 0;
+}
+
+static size_t
+crc_offset(unsigned major)
+{
+	return PG_OFFSET(ControlFileData, crc,
+	    major < 18 ? 288 : (major < 19 ? 292 : 308));
 }
 
 bool
@@ -205,20 +239,22 @@ control_file_parse(struct control_file *control)
 	const struct slice copy = { file.data + AT_CHECKPOINT,
 		file.len - AT_CHECKPOINT };
 	const uint32_t state = slice_number(file, AT_STATE, 4);
-	const size_t crc = crc_offset(control);
+	const unsigned major = major_of(control);
+	const size_t crc = crc_offset(major);
+	struct control_value v;
 	double float_format;
 
-	for (const struct control_value *v = values; v->label != NULL; v++)
-		store(&control->values, v,
-		    v->width == 8 ? slice_number64(file, v->offset) :
-				    slice_number(file, v->offset, v->width));
+	for (size_t i = 0; (v = value_at(i, major)).label != NULL; i++)
+		store(&control->values, &v,
+		    v.width == 8 ? slice_number64(file, v.offset) :
+				   slice_number(file, v.offset, v.width));
 	control->checkpoint =
-	    wal_decode_checkpoint(control->values.checkpoint_lsn, copy);
+	    wal_decode_checkpoint(control->values.checkpoint_lsn, copy, major);
 	control->is_standby = state == SHUT_DOWN_IN_RECOVERY ||
 	    state == IN_ARCHIVE_RECOVERY;
-	memcpy(&float_format, file.data + AT_FLOAT_FORMAT,
+	memcpy(&float_format, file.data + AT_FLOAT_FORMAT(major),
 	    sizeof(float_format));
-	return crc != 0 && control->values.blocks_per_file != 0 &&
+	return major != 0 && control->values.blocks_per_file != 0 &&
 	    float_format == PG_CONSTANT(FLOATFORMAT_VALUE, 1234567.0) &&
 	    crc32c_of(file.data, crc) == slice_number(file, crc, 4);
 }
@@ -247,14 +283,16 @@ control_file_set_standby(struct control_file *control, lsn_t min_recovery,
     uint32_t timeline)
 {
 	const uint32_t state = SHUT_DOWN_IN_RECOVERY;
+	const unsigned major = major_of(control);
 	uint32_t crc;
 
 	memcpy(control->bytes + AT_STATE, &state, sizeof(state));
-	memcpy(control->bytes + AT_MIN_RECOVERY, &min_recovery.value,
+	memcpy(control->bytes + AT_MIN_RECOVERY(major), &min_recovery.value,
 	    sizeof(min_recovery.value));
-	memcpy(control->bytes + AT_MIN_TIMELINE, &timeline, sizeof(timeline));
-	crc = crc32c_of(control->bytes, crc_offset(control));
-	memcpy(control->bytes + crc_offset(control), &crc, sizeof(crc));
+	memcpy(control->bytes + AT_MIN_TIMELINE(major), &timeline,
+	    sizeof(timeline));
+	crc = crc32c_of(control->bytes, crc_offset(major));
+	memcpy(control->bytes + crc_offset(major), &crc, sizeof(crc));
 }
 
 int

@@ -314,9 +314,9 @@ postgres_has_wal_beyond(const struct postgres *pg,
 
 /* ---- the shutdown checkpoint ---- */
 
-/* Header 24, data header 2, struct CheckPoint 88; that has 96 in 19. */
-#define CHECKPOINT_BYTES	(26u + PG_CONSTANT(sizeof(CheckPoint), 88u))
-#define CHECKPOINT_BYTES_19	122u
+/* Header 24, data header 2, and struct CheckPoint. */
+#define CHECKPOINT_BYTES(major) \
+	(26u + PG_CONSTANT(sizeof(CheckPoint), (major) < 19 ? 88u : 96u))
 #define CHECKPOINT_BYTES_MAX	512u
 
 /* A record begins with its length, which is always in its first page. */
@@ -342,9 +342,9 @@ checkpoint_bytes(const struct postgres *pg,
 	    control->segment_bytes)) == (ssize_t)sizeof(len);
 	if (fd != -1)
 		close(fd);
-	if (known && len >= CHECKPOINT_BYTES && len <= CHECKPOINT_BYTES_MAX)
+	if (known && len >= CHECKPOINT_BYTES(13) && len <= CHECKPOINT_BYTES_MAX)
 		return len;
-	return pg->major >= 19 ? CHECKPOINT_BYTES_19 : CHECKPOINT_BYTES;
+	return CHECKPOINT_BYTES(pg->major);
 }
 
 lsn_t

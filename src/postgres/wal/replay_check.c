@@ -133,7 +133,8 @@ note_record(struct wal_reader *reader, const struct wal_reader_record *record,
 	if (decoded->type == RECORD_CHECKPOINT ||
 	    decoded->type == RECORD_SHUTDOWN) {
 		const struct checkpoint_record checkpoint =
-		    wal_decode_checkpoint(record->start, decoded->main);
+		    wal_decode_checkpoint(record->start, decoded->main,
+			decoded->major);
 
 		if (checkpoint.redo.value == backup->redo.value)
 			backup->next_xid = checkpoint.next_xid;

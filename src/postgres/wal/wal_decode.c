@@ -253,7 +253,7 @@ wal_decode(struct slice header, struct slice body,
 }
 
 struct checkpoint_record
-wal_decode_checkpoint(lsn_t lsn, struct slice data)
+wal_decode_checkpoint(lsn_t lsn, struct slice data, unsigned major)
 {
 	struct checkpoint_record record = { .lsn = lsn };
 
@@ -264,7 +264,7 @@ wal_decode_checkpoint(lsn_t lsn, struct slice data)
 	record.full_page_writes = slice_number(data,
 	    PG_MEMBER(CheckPoint, fullPageWrites, 16, 1));
 	record.next_xid = (uint32_t)slice_number64(data,
-	    PG_OFFSET(CheckPoint, nextXid, 24));
+	    PG_OFFSET(CheckPoint, nextXid, major < 19 ? 24 : 32));
 	return record;
 }
 

@@ -20,8 +20,7 @@
 #include "lib/file.h"
 
 #define GOES_ON	    PG_CONSTANT(XLP_FIRST_IS_CONTRECORD, 0x0001U)
-#define OVERWRITES  PG_CONSTANT(XLP_FIRST_IS_OVERWRITE_CONTRECORD, 0x0008U)
-#define MAGIC_OF_18 PG_CONSTANT(XLOG_PAGE_MAGIC, 0xD118U)
+#define MAGIC_OF_18 0xD118U
 #define AT_LINK	    PG_OFFSET(XLogRecord, xl_prev, 8)
 #define AT_CRC	    PG_OFFSET(XLogRecord, xl_crc, 20)
 
@@ -159,8 +158,11 @@ wal_page_header_bytes(uint64_t address, uint64_t segment_bytes)
 static bool
 overwrites_record(const struct wal_page_header *header)
 {
-	return (header->info & OVERWRITES) != 0 ||
-	    (header->magic > MAGIC_OF_18 && (header->info & 0x0004U) != 0);
+	const unsigned major = header->magic > MAGIC_OF_18 ? 19 : 18;
+
+	return (header->info &
+		   PG_CONSTANT(XLP_FIRST_IS_OVERWRITE_CONTRECORD,
+		       major < 19 ? 0x0008U : 0x0004U)) != 0;
 }
 
 /*
