@@ -99,8 +99,9 @@ int	child_run(const char *const *argv, const char *const *env,
 int	child_run_with_stderr(const char *const *argv, const char *const *env,
 	    const char *stdin_text, uint32_t timeout_ms, char *output,
 	    size_t output_size, char *errors, size_t errors_size, char *errmsg);
-/* child_run() without a deadline; line gets each line of output as it comes. */
+/* child_run() whose timeout may be 0; line gets each line of output as it comes. */
 int	child_run_lines(const char *const *argv, const char *const *env,
-	    const char *stdin_text, child_line_fn *line, void *arg, char *errmsg);
+	    const char *stdin_text, uint32_t timeout_ms, child_line_fn *line,
+	    void *arg, char *errmsg);
 
 #endif

@@ -311,6 +311,7 @@ sub test_usage
 		is($r->{exit}, 0, "$command --help");
 		like($r->{out}, qr/^Usage: failoverctl \Q$command\E\b/m,
 		    'shows how to use it');
+		like($r->{out}, qr/^Example:\n  failoverctl \Q$command\E\b/m, 'with an example');
 		cmp_ok(widest($r->{out}), '<=', 80, 'fits 80 columns');
 	}
 	for my $case (['statsu', qr/Did you mean "failoverctl status"/],

@@ -52,6 +52,10 @@ like(ctl('join', substr($token, 0, 60)), qr/^64 .*damaged/, 'half a token');
 like(ctl('join', $token, @place, qw(--conf postgresql.bin_dir=/nonexistent)),
     qr/^4 .*is not installed/, 'a host that is not ready');
 ok(!-e $n2->conf, 'nothing was created');
+$n1->freeze('agent');
+like(ctl('join', $token, @place, qw(--timeout 1)), qr/^4 .*stopped waiting/,
+    '--timeout ends the wait for a silent cluster');
+$n1->thaw;
 like(ctl('join', $token, @place, '--verify', '--max-rate', '900 MB'),
     qr/^0 n2 is a member/, 'join') or die "there is no standby\n";
 like(ctl('wait', $_), qr/^0 /, "a standby: $_") for qw(streaming ready primary);

@@ -459,11 +459,12 @@ child_run_with_stderr(const char *const *argv, const char *const *env,
 
 int
 child_run_lines(const char *const *argv, const char *const *env,
-    const char *stdin_text, child_line_fn *line, void *arg, char *errmsg)
+    const char *stdin_text, uint32_t timeout_ms, child_line_fn *line, void *arg,
+    char *errmsg)
 {
 	const struct child_spec spec = { .argv = argv, .env = env,
 		.stdin_text = stdin_text, .output_max = SIZE_MAX, .line = line,
-		.arg = arg };
+		.arg = arg, .timeout_ms = timeout_ms };
 
 	return run_to_end(&spec, NULL, 0, NULL, 0, errmsg);
 }

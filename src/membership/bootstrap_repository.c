@@ -87,7 +87,7 @@ run(const struct found_source *source, enum backup_verb verb, bool dry_run,
 	fail(errmsg, "out of memory");
 	if (line != NULL)
 		(void)child_run_lines(source->argv,
-		    (const char *const *)environ, line, on_line, &output,
+		    (const char *const *)environ, line, 0, on_line, &output,
 		    errmsg);
 	if (!output.answer.failed)
 		result = json_loads(output.answer.text, 0, NULL);

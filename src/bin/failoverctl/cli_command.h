@@ -71,6 +71,8 @@ struct cli_command {
 	const char *usage; /* synopsis of the command's arguments */
 	const char *help;  /* one-line summary of the command */
 	const char *about; /* longer description for --help; may be NULL */
+	/* a typical use, as typed in a shell after "failoverctl" */
+	const char *example;
 	const struct option_rule *options;
 	const struct synonym *synonyms;
 	unsigned args_min, args_max;
@@ -92,6 +94,8 @@ struct cli_command {
  * number is past the last command.
  */
 const struct cli_command *cli_command(unsigned number);
+/* Returns the heading of the group that begins at this position, or NULL. */
+const char *cli_command_heading(unsigned number);
 
 /*
  * Returns the command with this name, ignoring case, or NULL if there is none.

@@ -98,6 +98,7 @@ explain_unknown(const struct cli_command *command, const char *name,
 /*
  * An option of another command is read too, and options_check() refuses it.
  * In this way its value is not taken for the command, and --help still works.
+ * If commands differ, as for --cancel, the option is taken to have a value.
  */
 static const struct option_rule *
 look_up(struct parser *p, const char *name)
@@ -106,8 +107,14 @@ look_up(struct parser *p, const char *name)
 	const struct option_rule *rule = options_find(options->command, name);
 	unsigned i;
 
-	for (i = 0; rule == NULL && cli_command(i) != NULL; i++) {
-		rule = find_in(cli_command(i)->options, name);
+	if (rule != NULL)
+		return rule;
+	for (i = 0; cli_command(i) != NULL; i++) {
+		const struct option_rule *other =
+		    find_in(cli_command(i)->options, name);
+
+		if (other != NULL && (rule == NULL || rule->argument == NULL))
+			rule = other;
 		if (rule != NULL && options->foreign == NULL)
 			options->foreign = rule->name;
 	}

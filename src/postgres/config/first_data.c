@@ -238,7 +238,7 @@ run_script(const char *path, const char *exports, char *errmsg)
 	ARGUMENTS_ADD(&args, "/bin/bash", "--norc", "-c");
 	arguments_format(&args, SHELL_PROLOGUE "%s", kinds[i].command);
 	ARGUMENTS_ADD(&args, path);
-	if (child_run_lines(args.argv, (const char *const *)environ, exports,
+	if (child_run_lines(args.argv, (const char *const *)environ, exports, 0,
 		take_line, &reason, cause) == 0)
 		return 0;
 	return fail(errmsg, "script \"%s\" failed: %s", path,

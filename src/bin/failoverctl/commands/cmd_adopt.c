@@ -397,6 +397,7 @@ const struct cli_command command_adopt = {
 	.run = cmd_adopt,
 	.usage = "NODE [--dry-run] [--undo]",
 	.help = "take over an observed node, or hand it back",
+	.example = "adopt n1 --dry-run",
 	.about =
 	    "Adopt the primary first, then each standby; use the reverse order "
 	    "with --undo. The command shows which settings are kept, asks for "

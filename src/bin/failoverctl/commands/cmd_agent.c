@@ -293,6 +293,7 @@ const struct cli_command command_agent_restart = {
 	.run = cmd_agent_restart,
 	.usage = "[NODE | --rolling]",
 	.help = "restart an agent without restarting PostgreSQL",
+	.example = "agent-restart --rolling",
 	.about = "Restarts the agent on this node, on NODE, or on all nodes. "
 	    "PostgreSQL, its clients and the lease are not affected; use this "
 	    "after upgrading the package. With --rolling, each agent is "
@@ -314,7 +315,9 @@ const struct cli_command command_set = {
 	.run = cmd_set,
 	.usage = "[NODE] KEY=VALUE",
 	.help = "set a node's tags or its agent's log level",
-	.about = "Tags are stored in the cluster. priority=NUMBER decides "
+	.example = "set n3 no_failover=on",
+	.about = "For settings, use \"failoverctl config set\" instead. "
+	    "Tags are stored in the cluster. priority=NUMBER decides "
 	    "between equally good candidates; the higher number wins. "
 	    "no_failover=on|off prevents the node from becoming primary. "
 	    "no_sync=on|off keeps commits from waiting for the node. "

@@ -156,6 +156,7 @@ const struct cli_command command_alarm = {
 	.run = cmd_alarm,
 	.usage = "test [NODE]",
 	.help = "send a test alarm through the alarm hook",
+	.example = "alarm test",
 	.about =
 	    "Runs the alarm hook on every node, or on NODE, and shows what its "
 	    "programs print. The exit status is 4 if no alarm could be sent, "

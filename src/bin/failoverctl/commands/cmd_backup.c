@@ -363,6 +363,7 @@ const struct cli_command command_backup = {
 	.run = cmd_backup,
 	.usage = "[full|test|list|off] | setup REPOSITORY [options]",
 	.help = "take or list backups, or set up their location",
+	.example = "backup setup n3:/srv/backups --keep 14",
 	.about =
 	    "REPOSITORY is NODE:/directory, a /directory that every data node "
 	    "has mounted, or s3://bucket/path (also azure, gcs, sftp). setup "

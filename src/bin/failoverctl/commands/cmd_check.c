@@ -67,6 +67,7 @@ const struct cli_command command_check = {
 	.run = cmd_check,
 	.usage = "[--nagios] [--verbose] [NODE]",
 	.help = "check that every node is ready for replication and failover",
+	.example = "check --verbose",
 	.about = "Every agent checks its settings, pg_hba.conf, passwords, "
 	    "disks, certificates and clock, and tries to connect to the other "
 	    "nodes' ports. Problems are listed first, each with its fix; "

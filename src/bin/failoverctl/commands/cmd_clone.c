@@ -18,6 +18,7 @@
 #include "core/typed.h"
 #include "lib/arguments.h"
 #include "lib/child.h"
+#include "lib/clock.h"
 #include "lib/conf.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -286,7 +287,7 @@ ask_for_key(struct cli *cli, const struct target *target, json_t *args,
 }
 
 static int
-call_once(struct cli *cli, json_t *args, struct answer *answer)
+request_clone(struct cli *cli, json_t *args, struct answer *answer)
 {
 	if (cli_has(cli, "--adopt"))
 		return adopt_tls_clone(cli, args, answer);
@@ -328,9 +329,9 @@ call(struct cli *cli, const struct target *target, json_t *args,
 {
 	char *command;
 
-	if (call_once(cli, args, answer) != EXIT_DONE &&
+	if (request_clone(cli, args, answer) != EXIT_DONE &&
 	    ask_for_key(cli, target, args, answer))
-		call_once(cli, args, answer);
+		request_clone(cli, args, answer);
 	json_decref(args);
 	command = answer->exit != EXIT_DONE ? typed_command() : NULL;
 	if (command != NULL) {
@@ -467,9 +468,9 @@ add_join_words(const struct cli *cli, bool witness, struct arguments *args,
 	const char *text;
 	char rate[32];
 
-	if (cli_has_any(cli, "-S", "--timeout", "--no-wait", NULL))
-		return fail(errmsg, "\"failoverctl join\" does not accept -S, "
-		    "--timeout or --no-wait");
+	if (cli_has_any(cli, "-S", "--no-wait", NULL))
+		return fail(errmsg, "\"failoverctl join\" does not accept -S "
+		    "or --no-wait");
 	if (cli_has_any(cli, "--adopt", "--observe", NULL) &&
 	    cli_has_any(cli, NO_COPY, NULL))
 		return fail(errmsg, "--adopt and --observe copy nothing, so they "
@@ -509,6 +510,7 @@ cmd_join(struct cli *cli)
 	struct arguments args = { 0 };
 	struct answer answer = { 0 };
 	struct token token;
+	int status;
 
 	if (read_token(cli_argument(cli, 1), text, &token, errmsg) != 0)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Give the whole line that "
@@ -526,8 +528,14 @@ cmd_join(struct cli *cli)
 		    "must be run as the PostgreSQL user, not as root");
 	setenv("FAILOVERD_CONFIG", file[0] != '/' && getcwd(here, sizeof(here)) !=
 	    NULL ? PATH_JOIN(here, file) : file, 1);
-	if (child_run_lines(args.argv, (const char *const *)environ, text,
-	    relay_line, NULL, errmsg) != 0)
+	status = child_run_lines(args.argv, (const char *const *)environ, text,
+	    (uint32_t)cli->timeout_ms, relay_line, NULL, errmsg);
+	if (status < 0 && cli->until_ms != 0 && clock_now_ms() >= cli->until_ms)
+		return cli_fail(cli, EXIT_BEGUN_FAILED, "Nothing was undone. If "
+		    "\"failoverctl jobs\" on a member lists the job, it goes on; "
+		    "otherwise join again.", "stopped waiting for %s to join "
+		    "cluster %s", token.node, token.cluster);
+	if (status != 0)
 		return cli_fail(cli, EXIT_BEGUN_FAILED, NULL, "%s could not join "
 		    "cluster %s%s%s", token.node, token.cluster,
 		    cli->json ? ": " : "", cli->json ? errmsg : "");
@@ -579,6 +587,7 @@ const struct cli_command command_join = {
 	.run = cmd_join,
 	.usage = "TOKEN|FILE|- [options]",
 	.help = "make this host a member, with a token from \"invite\"",
+	.example = "join token.txt --timeout 30min",
 	.about = "Run it as the PostgreSQL user. Other users of the host can see "
 	    "a command line, so the token may also be in a file, or with \"-\" "
 	    "on standard input. If the command fails, its changes are undone.",
@@ -617,6 +626,7 @@ const struct cli_command command_clone_standby = {
 	.run = cmd_clone_standby,
 	.usage = "[USER@]HOST[:PORT] [--name NAME] [options]",
 	.help = "set up a standby on a new host, over SSH",
+	.example = "clone-standby n2.example.org --name n2",
 	.about = "The host needs PostgreSQL, failoverd and the authorized_keys "
 	    "line that \"init\" printed. ^C only stops waiting; \"failoverctl "
 	    "jobs\" shows the progress. If the job fails before the new "
@@ -650,6 +660,7 @@ const struct cli_command command_add_witness = {
 	.run = cmd_add_witness,
 	.usage = "[USER@]HOST[:PORT] [--name NAME] [options]",
 	.help = "set up a witness, an agent without PostgreSQL, over SSH",
+	.example = "add-witness w1.example.org --name w1",
 	.about = "With two data nodes and a witness, the cluster survives the "
 	    "failure of any one node. The host needs failoverd and the "
 	    "authorized_keys line that \"init\" printed, but not PostgreSQL. "

@@ -179,6 +179,7 @@ const struct cli_command command_completion = {
 	.run = cmd_completion,
 	.usage = "bash|zsh",
 	.help = "print a shell completion script",
+	.example = "completion bash",
 	.about = "For bash: failoverctl completion bash > "
 	    "/etc/bash_completion.d/failoverctl. For zsh: failoverctl "
 	    "completion zsh > _failoverctl in a directory of $fpath.",

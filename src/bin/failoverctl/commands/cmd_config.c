@@ -223,6 +223,7 @@ const struct cli_command command_config = {
 	.run = cmd_config,
 	.usage = "show|diff|set|unset|export|apply|share|tune [ARG...]",
 	.help = "show or change failoverd and PostgreSQL settings",
+	.example = "config set work_mem=32MB",
 	.about = "\"set NAME=VALUE\" and \"unset NAME\" change one or more "
 	    "failoverd settings or PostgreSQL parameters. \"show\" lists all "
 	    "settings, or the named ones; \"diff\" lists those that have been "

@@ -161,6 +161,7 @@ const struct cli_command command_detach = {
 	.run = cmd_detach,
 	.usage = "[--cluster-lost] [--dry-run]",
 	.help = "stop using failoverd on this node, and keep its data",
+	.example = "detach --dry-run",
 	.about =
 	    "Use this on a node that was removed, on the last node of a "
 	    "cluster, or, with --cluster-lost, on a surviving node that is to "

@@ -55,6 +55,7 @@ const struct cli_command command_force_quorum = {
 	.run = cmd_force_quorum,
 	.usage = "[--cluster NAME] [--dry-run]",
 	.help = "continue without a majority, after a disaster",
+	.example = "force-quorum --dry-run",
 	.about = "Run this on a surviving node after a majority of the agents "
 	    "has been lost. It shows which members will be abandoned and asks "
 	    "for the name of the cluster; without a terminal, --yes and "

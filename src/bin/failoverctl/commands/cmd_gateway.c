@@ -101,6 +101,7 @@ const struct cli_command command_gateway = {
 	.run = cmd_gateway,
 	.usage = "[list|config|rotate|revoke] [options]",
 	.help = "give applications one plain address",
+	.example = "gateway config --pool",
 	.about =
 	    "\"config\" prints the file for failover-gateway(8), and \"list\" "
 	    "shows the gateways "

@@ -27,6 +27,7 @@ const struct cli_command command_graph = {
 	.run = cmd_graph,
 	.usage = "",
 	.help = "show graphs of lag and outages over the last 24 hours",
+	.example = "graph",
 	.about =
 	    "Each column shows the maximum for the minutes that it covers; a "
 	    "blank column means no data. The web UI, at /ui on the agent's "

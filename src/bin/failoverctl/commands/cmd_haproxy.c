@@ -323,6 +323,7 @@ const struct cli_command command_haproxy = {
 	.run = cmd_haproxy,
 	.usage = "[--listen ADDRESS] [--allow NETWORK]",
 	.help = "print an HAProxy configuration that follows the primary",
+	.example = "haproxy --listen 127.0.0.1:6432",
 	.about =
 	    "Save the output as /etc/haproxy/haproxy.cfg on each application "
 	    "host. HAProxy then forwards port 5432 to the primary, and the "

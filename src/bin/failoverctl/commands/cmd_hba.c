@@ -376,9 +376,9 @@ const struct cli_command command_hba = {
 	.run = cmd_hba,
 	.usage = "list | add RULE | remove RULE|NUMBER | edit",
 	.help = "list or change the pg_hba.conf rules on all nodes",
+	.example = "hba add 'hostssl shop shop 10.0.0.0/24 scram-sha-256'",
 	.about =
-	    "For example: failoverctl hba add 'hostssl shop shop 10.0.0.0/24 "
-	    "scram-sha-256'. PostgreSQL first checks the rules on each node, "
+	    "PostgreSQL first checks the rules on each node, "
 	    "and the command returns once they are in effect. edit opens the "
 	    "rules in $EDITOR. See failover-configuration(7).",
 	.options = hba_options,

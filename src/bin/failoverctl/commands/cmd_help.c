@@ -67,10 +67,21 @@ help_overview(FILE *out)
 	fprintf(out,
 	    "failoverctl: manage replication and failover of a PostgreSQL "
 	    "cluster\n\n"
-	    "Usage: failoverctl [options] COMMAND [arguments]\n\n");
-	for (i = 0; cli_command(i) != NULL; i++)
+	    "Usage: failoverctl [options] COMMAND [arguments]\n\n"
+	    "To get started, read \"man failover-tutorial\".\n"
+	    "\"failoverctl help COMMAND\" shows an example and the options.\n");
+	for (i = 0; cli_command(i) != NULL; i++) {
+		if (cli_command_heading(i) != NULL)
+			fprintf(out, "\n%s:\n", cli_command_heading(i));
 		fprintf(out, "  %-14s  %s\n", cli_command(i)->name,
 		    cli_command(i)->help);
+	}
+	fprintf(out,
+	    "\n"
+	    "\"switchover\" needs a healthy primary, \"failover\" a failed "
+	    "one, \"promote\" either.\n"
+	    "\"set\" changes a node's tags; \"config set\" changes settings "
+	    "such as work_mem.\n");
 	fprintf(out, "\nOptions, before or after the command:\n");
 	print_options(out, options_global);
 	fprintf(out,
@@ -93,6 +104,7 @@ help_command(const struct cli_command *command)
 		putchar('\n');
 		text_wrap(stdout, HELP_WIDTH, 0, command->about);
 	}
+	printf("\nExample:\n  failoverctl %s\n", command->example);
 	if (command->options != NULL) {
 		printf("\nOptions:\n");
 		print_options(stdout, command->options);
@@ -172,6 +184,7 @@ const struct cli_command command_help = {
 	.run = cmd_help,
 	.usage = "[COMMAND]",
 	.help = "list the commands, or show the help for one command",
+	.example = "help switchover",
 	.args_max = 1,
 	.first = "COMMAND",
 };

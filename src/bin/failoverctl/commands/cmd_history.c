@@ -52,6 +52,7 @@ const struct cli_command command_history = {
 	.run = cmd_history,
 	.usage = "[EPOCH]",
 	.help = "list failovers and outages, and the availability",
+	.example = "history",
 	.about = "Lists the failovers and switchovers with their phases in "
 	    "milliseconds, where \"?\" means not measured. Then lists every "
 	    "time in which clients could not commit, and the availability over "

@@ -799,6 +799,7 @@ const struct cli_command command_init = {
 	.run = cmd_init,
 	.usage = "--cluster NAME --advertise HOST [options]",
 	.help = "create a cluster with this host as its first node",
+	.example = "init --cluster sales --advertise n1.example.org",
 	.about = "Writes failoverd.conf if it does not exist, starts the agent "
 	    "unless a service manager does, and creates a new PostgreSQL "
 	    "instance. With --adopt, it takes over a running primary instead, "

@@ -303,6 +303,7 @@ const struct cli_command command_invite = {
 	.run = cmd_invite,
 	.usage = "[NAME] [--witness] [--site NAME]",
 	.help = "print a token that lets a new host join without SSH",
+	.example = "invite n3",
 	.about = "The token can be used once, within an hour. On the new host, "
 	    "as the PostgreSQL user, run \"failoverctl join TOKEN\". Ports 7432 "
 	    "and 5432 must be open in both directions.",
@@ -321,6 +322,7 @@ const struct cli_command command_pause = {
 	.run = cmd_pause,
 	.usage = "[--for TIME]",
 	.help = "suspend automatic failover",
+	.example = "pause --for 30min",
 	.about = "Only automatic failover is suspended; all safeguards against "
 	    "data loss stay active. The pause ends with \"failoverctl "
 	    "resume\", or automatically after two hours or the given time (at "
@@ -333,6 +335,7 @@ const struct cli_command command_resume = {
 	.run = cmd_pause,
 	.usage = "",
 	.help = "resume automatic failover",
+	.example = "resume",
 	.about = "Ends a pause that was started with \"failoverctl pause\".",
 };
 
@@ -351,6 +354,7 @@ const struct cli_command command_maintenance = {
 	.run = cmd_maintenance,
 	.usage = "NODE on|off [--for TIME]",
 	.help = "let a node be stopped or rebooted without an alarm",
+	.example = "maintenance n2 on --for 30min",
 	.about = "A node in maintenance is not a candidate for promotion, and "
 	    "commits do not wait for it. If the node is the primary, a "
 	    "switchover is done first, after confirmation. The command returns "
@@ -379,6 +383,7 @@ const struct cli_command command_restart = {
 	.run = cmd_restart,
 	.usage = "NODE | --rolling [--pending]",
 	.help = "restart PostgreSQL on one node, or on all nodes in turn",
+	.example = "restart --rolling --pending",
 	.about = "With --rolling, the standbys are restarted first, each once "
 	    "the previous one is streaming and acknowledging commits again. A "
 	    "switchover then restarts the old primary. The primary is "
@@ -402,6 +407,7 @@ const struct cli_command command_remove = {
 	.run = cmd_remove,
 	.usage = "NODE",
 	.help = "remove a node from the cluster",
+	.example = "remove n3",
 	.about = "Asks for confirmation; without a terminal, --yes is "
 	    "required. Returns once the node is no longer a member: it has no "
 	    "vote, and the cluster no longer relies on its acknowledgements. "
@@ -425,6 +431,7 @@ const struct cli_command command_rotate = {
 	.run = cmd_rotate,
 	.usage = "WHAT [NODE]",
 	.help = "replace certificates, keys or passwords without downtime",
+	.example = "rotate certificate n2",
 	.about = "WHAT is certificate, ca, replication-password, ssh-key, "
 	    "join-secret or server-ca. "
 	    "Every reachable node receives the new secret before it takes "

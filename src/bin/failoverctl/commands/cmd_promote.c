@@ -80,7 +80,10 @@ const struct cli_command command_promote = {
 	.run = cmd_promote,
 	.usage = "[NODE] [options]",
 	.help = "change the primary, by switchover or failover as needed",
-	.about = "Asks for confirmation; without a terminal, --yes is "
+	.example = "promote n2",
+	.about = "Acts as \"switchover\" if the primary is healthy, and "
+	    "otherwise as \"failover\". "
+	    "Asks for confirmation; without a terminal, --yes is "
 	    "required. Without NODE, the best candidate becomes the primary. "
 	    "--at schedules a switchover for later; see \"failoverctl jobs\".",
 	.options = promote_options,
@@ -103,6 +106,7 @@ const struct cli_command command_switchover = {
 	.run = cmd_promote,
 	.usage = "[NODE] [options]",
 	.help = "switch over from a healthy primary to a standby",
+	.example = "switchover n2",
 	.about = "Refused unless the primary is healthy. Asks for "
 	    "confirmation; without a terminal, --yes is required. --at "
 	    "schedules the switchover for later; see \"failoverctl jobs\".",
@@ -123,6 +127,7 @@ const struct cli_command command_failover = {
 	.run = cmd_promote,
 	.usage = "[NODE] [options]",
 	.help = "replace a primary that is not healthy",
+	.example = "failover n2 --dry-run",
 	.about = "Refused while the primary is healthy. Asks for confirmation; "
 	    "without a terminal, --yes is required.",
 	.options = failover_options,

@@ -91,6 +91,7 @@ const struct cli_command command_rejoin = {
 	.run = cmd_rejoin,
 	.usage = "NODE [--dry-run]",
 	.help = "show how a node will rejoin the primary, and why",
+	.example = "rejoin n1 --dry-run",
 	.about = "Prints the plan (attach, rewind, re-clone, wait or refuse), "
 	    "the end of the node's WAL, and the cluster's epoch history. Plans "
 	    "are carried out automatically, except for a re-clone when the "
@@ -115,6 +116,7 @@ const struct cli_command command_reclone = {
 	.run = cmd_reclone,
 	.usage = "NODE",
 	.help = "replace a standby's data directory with a new copy",
+	.example = "reclone n3",
 	.about = "Asks for confirmation; without a terminal, --yes is "
 	    "required. Waits briefly for the node to stream again; a longer "
 	    "copy continues after the command has returned. One copy of the "

@@ -128,6 +128,7 @@ const struct cli_command command_reload = {
 	.run = cmd_reload,
 	.usage = "[NODE]",
 	.help = "make PostgreSQL reload its configuration",
+	.example = "reload n2",
 	.about = "Reloads the configuration on all nodes, or on NODE. Errors "
 	    "in postgresql.conf or pg_hba.conf are shown with their file and "
 	    "line, and the exit status is then 4. Changes to pg_hba.conf also "

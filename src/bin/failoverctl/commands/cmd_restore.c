@@ -443,6 +443,7 @@ const struct cli_command command_restore = {
 	.run = cmd_restore,
 	.usage = "--find [NAME] | --to POINT | --accept | --cancel",
 	.help = "restore a copy of the database as it was earlier",
+	.example = "restore --to '10 min ago'",
 	.about =
 	    "--to accepts \"2026-03-01 02:30:07\", 02:30, \"10 min ago\", "
 	    "latest, an LSN or xid:735 (the copy ends just before those), a "

@@ -24,6 +24,7 @@ const struct cli_command command_server_ca = {
 	.run = cmd_server_ca,
 	.usage = "",
 	.help = "print the CA file for applications",
+	.example = "server-ca",
 	.about =
 	    "Use the file as sslrootcert, with sslmode=verify-full. It holds "
 	    "no secret. The setting server_certificates must be on.",

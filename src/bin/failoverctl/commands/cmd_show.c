@@ -203,6 +203,7 @@ const struct cli_command command_explain = {
 	.run = cmd_explain,
 	.usage = "[NODE | --site NAME]",
 	.help = "explain what the coordinator is doing or waiting for",
+	.example = "explain n2",
 	.about = "With NODE, explains why that node is or is not a candidate "
 	    "for promotion.",
 	.options = explain_options,
@@ -221,6 +222,7 @@ const struct cli_command command_events = {
 	.run = cmd_events,
 	.usage = "[--after ID] [--follow]",
 	.help = "list recent cluster events",
+	.example = "events --follow",
 	.about = "Lists the events that this node has kept, oldest first.",
 	.options = events_options,
 };
@@ -236,6 +238,7 @@ const struct cli_command command_jobs = {
 	.run = cmd_jobs,
 	.usage = "[--cancel JOB]",
 	.help = "list running and finished clones, restarts and switchovers",
+	.example = "jobs --cancel 7",
 	.about = "A job continues even if the failoverctl that started it "
 	    "exits. For a clone, --cancel undoes all work so far and returns "
 	    "once the host is cleaned up. It also cancels a scheduled "

@@ -100,6 +100,7 @@ const struct cli_command command_silence = {
 	.run = cmd_silence,
 	.usage = "[CODE SUBJECT] [options]",
 	.help = "keep a finding from raising alarms for a while",
+	.example = "silence disk n2 --for 2h --reason 'a new disk is ordered'",
 	.about =
 	    "Without arguments, lists the silences. A silenced finding still "
 	    "counts in status and check. \"failoverctl status --verbose\" "

@@ -193,6 +193,7 @@ const struct cli_command command_status = {
 	.run = cmd_status,
 	.usage = "[--watch] [--verbose]",
 	.help = "show the state of the cluster and of each node",
+	.example = "status --watch",
 	.about = "Prints a summary line, a table of the nodes, and any "
 	    "warnings, each with a suggested command. \"?\" means unknown. See "
 	    "failover(7) for how to read the output. Exit status: 0 healthy, 1 "

@@ -311,6 +311,7 @@ const struct cli_command command_support_bundle = {
 	.run = cmd_support_bundle,
 	.usage = "[--output FILE]",
 	.help = "collect logs and configuration, without secrets",
+	.example = "support-bundle --output sales.tar",
 	.about = "Writes a tar archive with the state of the cluster as the "
 	    "agents report it, and the configuration and recent log lines of "
 	    "every reachable node. Each node's secrets are searched for and "

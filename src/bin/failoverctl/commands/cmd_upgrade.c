@@ -492,6 +492,7 @@ const struct cli_command command_upgrade = {
 	.run = cmd_upgrade,
 	.usage = "--to VERSION [options] | --finish | --rollback",
 	.help = "move the cluster to a newer major version of PostgreSQL",
+	.example = "upgrade --to 18 --dry-run",
 	.about =
 	    "Tries pg_upgrade on every node first, and asks for "
 	    "confirmation; without a terminal, --yes is required. See "

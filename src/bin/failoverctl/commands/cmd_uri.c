@@ -265,6 +265,7 @@ const struct cli_command command_uri = {
 	.run = cmd_uri,
 	.usage = "[--for DRIVER] [--dbname NAME] [OPTION]...",
 	.help = "print a connection string that follows the primary",
+	.example = "uri --for django --dbname shop --user shop",
 	.about =
 	    "Without --gateway or --host, the string contains the virtual IP "
 	    "if "

@@ -55,4 +55,5 @@ const struct cli_command command_version = {
 	.run = cmd_version,
 	.usage = "",
 	.help = "show the versions of failoverctl and the local agent",
+	.example = "version",
 };

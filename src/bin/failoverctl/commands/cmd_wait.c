@@ -212,6 +212,7 @@ const struct cli_command command_wait = {
 	.run = cmd_wait,
 	.usage = "[healthy|primary|streaming|ready]",
 	.help = "wait until the cluster or this node is ready",
+	.example = "wait healthy --timeout 2min",
 	.about =
 	    "Waits until the cluster is healthy (the default), a primary "
 	    "accepts writes, this node streams, or this node is ready in "
