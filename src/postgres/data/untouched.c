@@ -181,7 +181,8 @@ find_server(const char *data_dir, char *socket_dir, char *port)
 			snprintf(socket_dir, CONF_PATH_MAX,
 			    "/proc/%ld/cwd/%.200s", pid, line);
 		else if (n == 5)
-			snprintf(socket_dir, CONF_PATH_MAX, "%s", line);
+			snprintf(socket_dir, CONF_PATH_MAX, "%.*s",
+			    CONF_PATH_MAX - 1, line);
 	}
 	fclose(file);
 	return pid > 1 && (kill((pid_t)pid, 0) == 0 || errno == EPERM);
