@@ -70,6 +70,14 @@ enum space_level space_judge(const struct space *space,
 /* May that one be promoted?  needed 0, or a disk nobody has measured: yes. */
 bool	space_takes_wal(const struct space *wal, uint64_t needed);
 
+/*
+ * Returns the kind of a disk on which no table can grow, or -1.  A full disk for
+ * WAL alone does not count: PostgreSQL reuses its files there, or else exits.
+ */
+int	space_find_full(const struct space *spaces);
+/* A query that fills the disk with temporary files frees it within this time. */
+#define SPACE_FULL_MS	1000
+
 /* How fast a file system fills, over the last ten minutes. */
 #define SPACE_POINTS	21u
 #define SPACE_POINT_MS	30000

@@ -170,16 +170,16 @@ $t->survives('every WAL disk is full' => sub {
 
 	$_->fill_disk('wal') for $first, $second;
 	ok($t->wait_status(sub { 2 == grep { $_->{text} =~
-	    /disk for its WAL is nearly full/ && $_->{command} =~
+	    /disk for its WAL is full/ && $_->{command} =~
 	    /failoverctl check/ } @{ $_[0]{warnings} } }, 60,
 	    'two warnings'), 'status says whose');
 	$t->barrier;
-	like(($t->ctl('events'))[1], qr/disk for its\s+WAL\s+is\s+nearly\s+full/,
+	like(($t->ctl('events'))[1], qr/disk for its\s+WAL\s+is\s+(?:nearly\s+)?full/,
 	    'so do the events');
 	$old->fill_disk('wal');
 	# Disks are measured every few seconds; until then it seems to have room.
 	ok($t->wait_status(sub { 3 == grep { $_->{text} =~
-	    /disk for its WAL is nearly full/ } @{ $_[0]{warnings} } }, 60,
+	    /disk for its WAL is full/ } @{ $_[0]{warnings} } }, 60,
 	    'the third warning'), 'and the disk of the primary');
 	ok($t->wait_until(sub {
 		write_much($old);

@@ -33,6 +33,7 @@
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/reserve.h"
 
 #define STORE_MAGIC	"FOVDSTAT"
 #define MAGIC_LEN	8
@@ -194,7 +195,7 @@ store_save(const char *state_dir, const struct store_identity *identity,
 	if (rc == 0 && store_generation > 1) {
 		/* Left behind it does no harm: the newest counts. */
 		file_name(name, store_generation - 1);
-		unlinkat(dir, name, 0);
+		(void)reserve_unlink(PATH_JOIN(state_dir, name));
 	}
 	close(dir);
 	return rc;

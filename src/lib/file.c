@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "lib/fail.h"
+#include "lib/reserve.h"
 
 #define COPY_BYTES	((size_t)256 * 1024)
 
@@ -232,13 +233,12 @@ name_temporary(const char *temporary, const char *path, bool exclusive,
 	    rename_failed(temporary, path, errmsg);
 }
 
-int
-file_write(const char *path, const struct file_writing *how, char *errmsg)
+static int
+write_new(const char *path, const struct file_writing *how, char *errmsg)
 {
 	char temporary[PATH_MAX];
 	int fd, result, error;
 
-	before_write(path);
 	fd = create_temporary(path, how, temporary, errmsg);
 	if (fd < 0)
 		return -1;
@@ -253,7 +253,46 @@ file_write(const char *path, const struct file_writing *how, char *errmsg)
 		unlink(temporary);
 		errno = error;
 	}
-	if (result != 0 || how->sync == FILE_SYNC_NONE)
+	return result;
+}
+
+/* Always syncs, lest a crash show what the spare file held.  Keeps errno. */
+static int
+write_spare(const char *path, struct file_writing how)
+{
+	char spare[PATH_MAX];
+	const int error = errno;
+	const int fd = reserve_begin(how.head_len + how.len, spare);
+	int result = -1;
+
+	how.sync = FILE_SYNC_ALL;
+	if (fd >= 0) {
+		result = fill_temporary(fd, spare, path, &how, NULL);
+		result = reserve_end(spare, result == 0 ? path : NULL);
+	}
+	errno = error;
+	return result;
+}
+
+int
+file_write(const char *path, const struct file_writing *how, char *errmsg)
+{
+	const bool has_reserve = !how->prepare && !how->exclusive &&
+	    reserve_serves(path, how->head_len + how->len);
+	int result = -1;
+
+	before_write(path);
+	/* A new file would give the room of the former one to other writers. */
+	if (has_reserve && reserve_is_drawn())
+		result = write_spare(path, *how);
+	if (result != 0)
+		result = write_new(path, how, errmsg);
+	if (result != 0 && has_reserve && (errno == ENOSPC || errno == EDQUOT)) {
+		result = write_spare(path, *how);
+		if (result == 0 && errmsg != NULL)
+			errmsg[0] = '\0';
+	}
+	if (result != 0 || how->prepare || how->sync == FILE_SYNC_NONE)
 		return result;
 	return file_sync_parent(path, errmsg);
 }
@@ -295,7 +334,7 @@ file_remove_unfinished(const char *path)
 int
 file_remove(const char *path, char *errmsg)
 {
-	if (unlink(path) != 0 && errno != ENOENT)
+	if (reserve_unlink(path) != 0 && errno != ENOENT)
 		return file_fail(errmsg, "remove file", path);
 	return file_sync_parent(path, errmsg);
 }

@@ -11,6 +11,7 @@
 #include "lib/directory.h"
 #include "lib/log.h"
 #include "lib/marker.h"
+#include "lib/reserve.h"
 
 #define ENDINGS "*(.tmp|.next|.made|.pub|.kept|.own|.tried|.origins|.error)"
 
@@ -32,6 +33,7 @@ static const struct {
 	    "@(defaults|kept|kept.auto|owned|pg_hba|pg_ident|rewind|shielded|"
 	    "way_in).conf" },
 	{ OWN_STATE, MARKERS, "*" },
+	{ OWN_STATE, RESERVE_NAME, "+([0-9])|next" },
 };
 
 static bool

@@ -40,7 +40,8 @@ static const char *const agent_files[] = {
 };
 
 /* Directories of the agent whose files go, and then they. */
-static const char *const agent_dirs[] = { "secrets", "tls", "markers" };
+static const char *const agent_dirs[] = { "secrets", "tls", "markers",
+	"reserve" };
 
 static int
 write_file(const char *path, const char *text, struct problem *problem)

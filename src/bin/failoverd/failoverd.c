@@ -24,6 +24,7 @@
 #include "lib/conf.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/reserve.h"
 #include "lib/secret.h"
 #include "lib/version.h"
 #include "lib/workers.h"
@@ -425,6 +426,7 @@ main(int argc, char **argv)
 	}
 	if (take_lock(&conf) != 0)
 		return EXIT_BAD_CONFIG;
+	reserve_open(conf.state_dir);
 	if (node_has_certificate(&conf) && conf_store_defaults(&conf, errmsg) != 0)
 		log_warning("conf", "%s", errmsg);
 	find_program(FAILOVERD_BINDIR, "failoverd-archive",

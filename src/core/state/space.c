@@ -120,6 +120,21 @@ space_takes_wal(const struct space *wal, uint64_t needed)
 	    RULE_OFF("space-for-wal");
 }
 
+/* A file system refuses writes before its very last blocks are used. */
+static bool
+is_full(const struct space *space)
+{
+	return space->level == SPACE_OUT && space->free_bytes < MB;
+}
+
+int
+space_find_full(const struct space *spaces)
+{
+	if (is_full(&spaces[SPACE_DATA]))
+		return SPACE_DATA;
+	return is_full(&spaces[SPACE_TABLESPACE]) ? SPACE_TABLESPACE : -1;
+}
+
 void
 space_meter_add(struct space_meter *meter, monotime_t now,
     uint64_t free_bytes)
@@ -192,6 +207,11 @@ space_sentence(enum space_kind kind, const struct space *space, char *text,
 	if (space->level == SPACE_STUCK) {
 		snprintf(text, size, "the disk for its %s does not respond",
 		    space_words(kind));
+		return;
+	}
+	if (is_full(space)) {
+		snprintf(text, size, "the disk for its %s is full: no space or "
+		    "no inodes are left", space_words(kind));
 		return;
 	}
 	text_bytes(left, (int64_t)space->free_bytes);

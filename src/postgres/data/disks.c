@@ -15,11 +15,14 @@
 #include "core/wal_file.h"
 #include "lib/directory.h"
 #include "lib/log.h"
+#include "lib/reserve.h"
 #include "lib/workers.h"
 #include "postgres/postgres.h"
 #include "postgres/tablespaces.h"
 
 #define LOOK_MS		2000
+/* A full disk is measured several times within SPACE_FULL_MS. */
+#define FULL_LOOK_MS	250
 #define STUCK_MS	10000
 #define STORE_STUCK_MS	5000
 
@@ -27,7 +30,7 @@ struct disks_run {
 	uv_work_t work;
 	struct disks *disks;
 	struct postgres pg;
-	bool has_data;
+	bool has_data, is_member;
 	char state_dir[CONF_PATH_MAX];
 	struct disks_look look;
 	struct data_files_look files;
@@ -131,6 +134,9 @@ run(uv_work_t *work)
 
 	disks_measure(&r->pg, r->has_data, r->state_dir, &r->look);
 	data_files_look(&r->pg, &r->files);
+	r->look.at = SPACE_STATE;
+	if (r->is_member)
+		reserve_refill();
 }
 
 /* ---- in the loop ---- */
@@ -210,6 +216,7 @@ begin(struct disks *disks)
 	r->disks = disks;
 	r->pg = *disks->pg;
 	data_files_begin(&disks->files, &r->files);
+	r->is_member = local_self(disks->local) != 0;
 	r->has_data = disks->local->conf.has_postgresql;
 	memcpy(
 	    r->state_dir, disks->local->conf.state_dir, sizeof(r->state_dir));
@@ -239,7 +246,8 @@ disks_turn(struct disks *disks)
 	since_ms = monotime_diff_ms(disks->local->now, disks->asked);
 	if (disks->run != NULL && since_ms >= STUCK_MS)
 		set_level(disks, disks->run->look.at, SPACE_STUCK);
-	else if (disks->run == NULL && since_ms >= LOOK_MS)
+	else if (disks->run == NULL && since_ms >=
+	    (space_find_full(disks->space) >= 0 ? FULL_LOOK_MS : LOOK_MS))
 		begin(disks);
 }
 
