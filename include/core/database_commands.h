@@ -21,6 +21,8 @@ struct database_verdict {
 };
 
 /* ---- judge_upgrade.c ---- */
+/* Returns true if a member may only seem unfit because an agent has restarted. */
+bool upgrade_is_early(const struct decide_input *in);
 /* Checks only the version, which is all that a rehearsal needs. */
 bool upgrade_judge_target(const struct state *state, int64_t major,
     struct database_verdict *verdict);

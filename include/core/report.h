@@ -317,7 +317,10 @@ struct report_site {
 
 /* How far a node has come in a major upgrade; see upgrade_phase.h. */
 struct report_upgrade {
-	/* Every field except analyzed_epoch describes the job with this ID. */
+	/*
+	 * Every field except analyzed_epoch describes the job with this ID.
+	 * Without a job, error names the tables that could not be analyzed.
+	 */
 	uint32_t job_id;
 	uint8_t phase;		/* enum upgrade_phase */
 	char error[TEXT_MAX_LEN + 1];	/* why the node cannot go on, or "" */

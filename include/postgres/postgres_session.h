@@ -15,7 +15,7 @@
 enum postgres_session {
 	SESSION_SUPERUSER,   /* the agent's short statements, which time out */
 	SESSION_MAINTENANCE, /* may take long, like a checkpoint */
-	SESSION_PROGRAM, /* the same for pgBackRest, pg_amcheck and vacuumdb */
+	SESSION_PROGRAM,     /* the same for pgBackRest and pg_amcheck */
 	SESSION_USERS_SQL, /* the user's query or schema, which needs its defaults */
 	SESSION_REPLICATION /* REPLICATION_ROLE, for clones and rewinds */
 };

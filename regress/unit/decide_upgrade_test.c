@@ -119,6 +119,39 @@ test_conditions(void)
 }
 
 static void
+test_ready_first(void)
+{
+	start();
+	report_of(3)->wal_needed = 2;
+	report_of(3)->space[SPACE_WAL] = (struct space){ 1, 100, 0, SPACE_OUT };
+	for (uint32_t id = 1; id <= 3; id++)
+		reaches(id, UPGRADING_PREPARED);
+	ok(carry_out(CMD_JOB_STEP) && job()->step == JOB_STEP_PREPARE &&
+		strstr(job()->text, "n3") != NULL,
+	    "a node without room is named before the stop");
+	is_int(wanted(), CMD_NONE, "... once");
+	pass_ms(31000);
+	say_all();
+	is_int(wanted(), CMD_JOB_END, "... and is not waited for long");
+}
+
+static void
+test_early(void)
+{
+	archive_start();
+	(void)wanted();
+	ok(!upgrade_is_early(&w.input),
+	    "a command need not wait in a quiet cluster");
+	report_of(1)->lease_epoch = 0;
+	say_all();
+	ok(upgrade_is_early(&w.input),
+	    "it waits for a restarted agent's lease");
+	fall_silent(1, 6000);
+	(void)wanted();
+	ok(!upgrade_is_early(&w.input), "... but not for a lost primary");
+}
+
+static void
 test_last_wal(void)
 {
 	struct report_archive *archive = &report_of(1)->more.archive;
@@ -291,6 +324,8 @@ main(void)
 	mutant = getenv("MUTANT");
 #endif
 	test_conditions();
+	test_ready_first();
+	test_early();
 	test_last_wal();
 	test_never_heard();
 	test_entry();

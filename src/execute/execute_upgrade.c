@@ -46,6 +46,7 @@ struct upgrade_part {
 	/* why this node cannot go on with that job, or "" */
 	char error[TEXT_MAX_LEN + 1];
 	uint64_t analyzed_epoch;
+	char unanalyzed[TEXT_MAX_LEN + 1];
 };
 
 struct upgrade_part *
@@ -202,8 +203,8 @@ static void
 read_line(void *arg, const char *line, bool from_stderr)
 {
 	json_t *finding = from_stderr ? NULL : json_loads(line, 0, NULL);
-	struct report_way_back *check =
-	    &((struct execute *)arg)->upgrade->checking;
+	struct upgrade_part *part = ((struct execute *)arg)->upgrade;
+	struct report_way_back *check = &part->checking;
 
 	if (json_object_get(finding, "timeline") != NULL) {
 		check->system_identifier = (uint64_t)json_number_of(finding,
@@ -211,6 +212,9 @@ read_line(void *arg, const char *line, bool from_stderr)
 		check->timeline = (uint32_t)json_number_of(finding, "timeline");
 		check->lsn.value = (uint64_t)json_number_of(finding, "lsn");
 	}
+	if (json_object_get(finding, "unanalyzed") != NULL)
+		shorten_copy(part->unanalyzed, sizeof(part->unanalyzed),
+		    json_text(finding, "unanalyzed"));
 	if (json_text(finding, "note")[0] != '\0')
 		log_info("upgrade", "%s", json_text(finding, "note"));
 	json_decref(finding);
@@ -491,8 +495,9 @@ upgrade_fill_report(const struct execute *ex, struct report *report)
 		report->end_timeline = 0;
 	}
 	if (job == NULL)
-		return;
-	if (part->job_id == job->id && part->error[0] != '\0') {
+		memcpy(upgrade->error, part->unanalyzed,
+		    sizeof(upgrade->error));
+	else if (part->job_id == job->id && part->error[0] != '\0') {
 		upgrade->job_id = job->id;
 		memcpy(upgrade->error, part->error, sizeof(upgrade->error));
 	} else if (marker->job_id == job->id) {

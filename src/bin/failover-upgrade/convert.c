@@ -5,6 +5,8 @@
  * until the upgrade has been committed.
  */
 #include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "lib/clock.h"
@@ -16,8 +18,33 @@
 
 #define SOCKET_NAME "upgrade"
 /* This file in WORK_NAME holds the name of the role that pg_upgrade runs as. */
-#define SUPERUSER_NAME "superuser"
-#define POLL_US	       5000
+#define SUPERUSER_NAME	"superuser"
+#define POLL_US		5000
+#define ARCHIVE_POLL_US 100000
+/* The archiver's backlog has to shrink within this time. */
+#define ARCHIVE_MS 30000
+/* Queries may hold up a standby's replay this long while writes pause. */
+#define QUERIES_MS 500
+
+/* Counts the files to archive.  One file that is newer than $1 is no backlog. */
+#define SQL_BACKLOG                                                            \
+	"SELECT CASE WHEN count(*) > 1 OR min(name) = $1 || '.ready' "         \
+	"THEN count(*) ELSE 0 END FROM pg_ls_archive_statusdir() "             \
+	"WHERE name LIKE '%.ready'"
+/*
+ * The sessions that replay waits for are known only if it needs a lock, and
+ * pg_blocking_pids() does not work for the startup process.
+ */
+#define SQL_END_QUERIES                                                        \
+	"SELECT count(pg_terminate_backend(a.pid)) "                           \
+	"FROM pg_stat_activity a, pg_stat_activity s "                         \
+	"WHERE s.backend_type = 'startup' AND a.state <> 'idle' "              \
+	"AND a.backend_type = 'client backend' "                               \
+	"AND a.application_name !~ '^failoverd' "                              \
+	"AND (s.wait_event ~ '^(Buffer(Pin|Cleanup)|RecoveryConflict)' "       \
+	"OR a.pid IN (SELECT held.pid FROM pg_locks held "                     \
+	"JOIN pg_locks wanted USING (database, relation) "                     \
+	"WHERE wanted.pid = s.pid AND NOT wanted.granted AND held.granted))"
 
 int
 cluster_pair_of_node(struct upgrade_run *run, struct cluster_pair *pair)
@@ -65,6 +92,40 @@ find_other_cluster(struct upgrade_run *run)
 	return walk.result;
 }
 
+/* The pause lasts until the last WAL is archived, so the archive is tried first. */
+static int
+drain_archive(struct upgrade_run *run, PGconn *conn)
+{
+	char file[32], count[24];
+	long least = LONG_MAX;
+	int64_t shrunk_ms = 0;
+
+	/* The first of the commands is archive_command. */
+	if (run->request.commands[0] == '\n')
+		return 0;
+	if (sql_value(conn, "SELECT pg_walfile_name(pg_switch_wal())", NULL,
+		file, sizeof(file), run->errmsg) != 0)
+		return -1;
+	while (sql_value(conn, SQL_BACKLOG, file, count, sizeof(count),
+		   run->errmsg) == 0) {
+		const long backlog = strtol(count, NULL, 10);
+
+		if (backlog == 0)
+			return 0;
+		if (backlog < least) {
+			least = backlog;
+			shrunk_ms = clock_now_ms();
+		} else if (clock_now_ms() - shrunk_ms > ARCHIVE_MS)
+			return fail(run->errmsg,
+			    "archive_command fails, hangs or does not keep up; "
+			    "WAL files that wait for it: %ld",
+			    backlog);
+		(void)usleep(ARCHIVE_POLL_US);
+	}
+	return -1;
+}
+
+/* The dry run may have been hours ago, so its obstacles are looked for again. */
 static int
 prepare_primary(struct upgrade_run *run, struct cluster_pair *pair,
     PGconn *conn)
@@ -74,9 +135,11 @@ prepare_primary(struct upgrade_run *run, struct cluster_pair *pair,
 	    collations_note(run, conn) != 0 ||
 	    file_write_text(PATH_JOIN(pair->dir, SUPERUSER_NAME),
 		pair->superuser, run->errmsg) != 0 ||
-	    new_cluster_create(run, pair) != 0)
+	    new_cluster_create(run, pair) != 0 ||
+	    drain_archive(run, conn) != 0 ||
+	    obstacles_in_old(run, conn, NULL) != 0)
 		return -1;
-	return obstacles_revoke_grants(run, conn);
+	return run->obstacles > 0 ? -1 : 0;
 }
 
 /* The checkpoint and the flush leave little to write while clients wait. */
@@ -101,8 +164,8 @@ work_prepare(struct upgrade_run *run)
 		return -1;
 	conn = postgres_connect(&run->pg, SESSION_MAINTENANCE, run->errmsg);
 	if (conn != NULL && physical_slots_note(run, conn) == 0 &&
-	    (!run->request.is_primary ||
-		prepare_primary(run, &pair, conn) == 0))
+	    (run->request.is_primary ? prepare_primary(run, &pair, conn) :
+				       fetch_try_address(run)) == 0)
 		result = sql_execute(conn, "CHECKPOINT", run->errmsg);
 	PQfinish(conn);
 	if (result != 0 || cluster_sync(run, run->pg.data_dir) != 0)
@@ -112,6 +175,35 @@ work_prepare(struct upgrade_run *run)
 }
 
 /* ---- while the primary is stopped ---- */
+
+/* The queries that are ended here would end with the standby in a moment. */
+static int
+await_replay(struct upgrade_run *run, PGconn *conn, const char *checkpoint)
+{
+	const int64_t begun_ms = clock_now_ms();
+	char state[8], ended[24] = "0";
+
+	while (sql_value(conn,
+		   "SELECT CASE WHEN pg_last_wal_replay_lsn() > $1::pg_lsn "
+		   "THEN 'done' "
+		   "WHEN pg_is_wal_replay_paused() THEN 'paused' END",
+		   checkpoint, state, sizeof(state), run->errmsg) == 0) {
+		if (state[0] == 'd')
+			return 0;
+		if (state[0] == 'p')
+			return fail(run->errmsg, "its replay is paused");
+		if (clock_now_ms() - begun_ms > QUERIES_MS &&
+		    sql_value(conn, SQL_END_QUERIES, NULL, ended, sizeof(ended),
+			run->errmsg) != 0)
+			break;
+		if (ended[0] != '0')
+			finding_remark(
+			    "terminated the sessions that held up replay: %s",
+			    ended);
+		(void)usleep(POLL_US);
+	}
+	return -1;
+}
 
 /*
  * The standby's files equal the primary's only if its last restartpoint is the
@@ -124,16 +216,10 @@ work_settle(struct upgrade_run *run)
 	    run->errmsg);
 	char checkpoint[LSN_TEXT_MAX], own[LSN_TEXT_MAX];
 	struct postgres_control control;
-	char replayed[2];
 	bool settled;
 
 	lsn_format(run->request.checkpoint, checkpoint);
-	while (sql_value(conn,
-		   "SELECT (pg_last_wal_replay_lsn() > $1::pg_lsn) IS TRUE",
-		   checkpoint, replayed, sizeof(replayed), run->errmsg) == 0 &&
-	    replayed[0] != 't')
-		(void)usleep(POLL_US);
-	settled = replayed[0] == 't' &&
+	settled = await_replay(run, conn, checkpoint) == 0 &&
 	    sql_execute(conn, "CHECKPOINT", run->errmsg) == 0;
 	PQfinish(conn);
 	if (!settled ||

@@ -65,6 +65,25 @@ connect_to_primary(struct upgrade_run *run)
 	return conn;
 }
 
+/* A refusal says nothing, because another server will answer then. */
+int
+fetch_try_address(struct upgrade_run *run)
+{
+	char text[POSTGRES_CONNINFO_MAX], reason[ERRMSG_MAX];
+	struct sql_target target = { .conninfo = text,
+		.kind = SESSION_REPLICATION };
+	PGconn *conn = NULL;
+
+	if (postgres_conninfo_of(&run->pg, run->request.source,
+		"failoverd_upgrade", text, reason) == 0)
+		conn = sql_connect(&target, reason);
+	if (conn == NULL && target.refusal[0] == '\0')
+		return fail(run->errmsg, "could not reach the primary: %s",
+		    reason);
+	PQfinish(conn);
+	return 0;
+}
+
 /* ---- the directories, and the standby's own files ---- */
 
 static int

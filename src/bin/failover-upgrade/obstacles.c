@@ -116,8 +116,9 @@ obstacles_on_node(struct upgrade_run *run, PGconn *conn)
 	return physical_slots_report(run, conn);
 }
 
-int
-obstacles_revoke_grants(struct upgrade_run *run, PGconn *conn)
+/* Revokes failoverd's privileges on functions that version 15 has removed. */
+static int
+revoke_grants(struct upgrade_run *run, PGconn *conn)
 {
 	if (run->pg.major >= 15)
 		return 0;
@@ -236,7 +237,7 @@ compare_collation(void *arg, const char *database, const PGresult *rows,
 		    "%s", text);
 }
 
-/* ---- the copy of the old cluster ---- */
+/* ---- the old cluster, or its copy ---- */
 
 static void
 judge_subscription(void *arg, const char *database, const PGresult *rows,
@@ -279,10 +280,11 @@ obstacles_in_old(struct upgrade_run *run, PGconn *conn, json_t *collations)
 		"SELECT subname FROM pg_subscription s JOIN pg_database d "
 		"ON d.oid = s.subdbid WHERE datname = current_database()",
 		judge_subscription, &visitor) != 0 ||
-	    session_each_database(run, conn, sql_collations(conn),
-		remember_collation, &visitor) != 0)
+	    (collations != NULL &&
+		session_each_database(run, conn, sql_collations(conn),
+		    remember_collation, &visitor) != 0))
 		return -1;
-	return obstacles_revoke_grants(run, conn);
+	return revoke_grants(run, conn);
 }
 
 /* ---- the upgraded copy ---- */

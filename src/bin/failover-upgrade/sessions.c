@@ -19,16 +19,22 @@ session_to_copy(struct upgrade_run *run, const struct cluster_pair *pair,
 	return sql_connect(&target, run->errmsg);
 }
 
+/* A connection limit of -2 marks a database that is being dropped. */
+PGresult *
+session_list_databases(struct upgrade_run *run, PGconn *conn)
+{
+	return sql_query(conn,
+	    "SELECT datname FROM pg_database WHERE datallowconn "
+	    "AND datconnlimit <> -2 ORDER BY 1",
+	    NULL, run->errmsg);
+}
+
 int
 session_each_database(struct upgrade_run *run, PGconn *conn, const char *sql,
     session_row_fn *visit, void *arg)
 {
 	struct sql_target target = sql_target_of(conn, SESSION_MAINTENANCE);
-	/* A connection limit of -2 marks a database that is being dropped. */
-	PGresult *names = sql_query(conn,
-	    "SELECT datname FROM pg_database WHERE datallowconn "
-	    "AND datconnlimit <> -2 ORDER BY 1",
-	    NULL, run->errmsg);
+	PGresult *names = session_list_databases(run, conn);
 	int result = names != NULL ? 0 : -1;
 
 	for (int i = 0; result == 0 && i < PQntuples(names); i++) {

@@ -129,6 +129,7 @@ const char *server_log(const struct cluster_pair *pair,
 /* Returns NULL with run->errmsg set on failure. */
 PGconn *session_to_copy(struct upgrade_run *run,
     const struct cluster_pair *pair, const struct postgres *pg);
+PGresult *session_list_databases(struct upgrade_run *run, PGconn *conn);
 /* Runs a query in every database of conn's server, and visits each row. */
 typedef void session_row_fn(void *arg, const char *database,
     const PGresult *result, int row);
@@ -145,11 +146,9 @@ int obstacles_on_node(struct upgrade_run *run, PGconn *conn);
  */
 int collations_note(struct upgrade_run *run, PGconn *conn);
 int collations_restore(struct upgrade_run *run, PGconn *conn);
-/* collations receives what obstacles_in_new() compares with. */
+/* collations, unless NULL, receives what obstacles_in_new() compares with. */
 int obstacles_in_old(struct upgrade_run *run, PGconn *conn, json_t *collations);
 int obstacles_in_new(struct upgrade_run *run, PGconn *conn, json_t *collations);
-/* Revokes failoverd's privileges on functions that version 15 has removed. */
-int obstacles_revoke_grants(struct upgrade_run *run, PGconn *conn);
 
 /* ---- physical_slots.c ---- */
 /* Reports what becomes of the user's physical replication slots. */
@@ -204,6 +203,10 @@ int work_keep(struct upgrade_run *run);	   /* verify.c */
 int work_verify(struct upgrade_run *run);  /* verify.c */
 int work_adapt(struct upgrade_run *run);   /* switch.c */
 int work_analyze(struct upgrade_run *run); /* analyze.c */
+
+/* ---- fetch_catalogs.c ---- */
+/* Fails unless a server answers at the address that work_fetch() will call. */
+int fetch_try_address(struct upgrade_run *run);
 
 /* ---- verify.c ---- */
 /* Fails unless the data that is to replace the node's own is there. */

@@ -10,6 +10,9 @@
 #include "../control_losses.h"
 #include "core/liveness.h"
 
+/* A restarted agent knows its PostgreSQL and has its lease within this time. */
+#define AGENTS_MS 5000
+
 /* Only LEVEL_RECOVERY can undo a rollback, but older agents do without it. */
 static bool
 awaits_level(struct request *r)
@@ -156,6 +159,15 @@ roll_back(struct request *r)
 		request_agree(r, &verdict.command);
 }
 
+static bool
+awaits_agents(struct request *r)
+{
+	struct decide_input in;
+
+	coordinator_input(r->coordinator, &in);
+	return upgrade_is_early(&in) && request_retries(r, AGENTS_MS);
+}
+
 void
 control_upgrade(struct request *r)
 {
@@ -168,7 +180,8 @@ control_upgrade(struct request *r)
 
 	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
 		if (strcmp(request_text_arg(r, "what"), actions[i].what) == 0) {
-			actions[i].run(r);
+			if (actions[i].run == cancel || !awaits_agents(r))
+				actions[i].run(r);
 			return;
 		}
 	request_answer(r, EXIT_USAGE_ERROR, NULL,

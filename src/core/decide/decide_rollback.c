@@ -164,8 +164,14 @@ decide_rollback(const struct facts *f, struct decision *d, struct trace *trace)
 		    give_up(f, d,
 			"the kept node did not finish checking its data "
 			"directory");
-	if (awaits_primary(f) && !late)
+	if (awaits_primary(f) && !late) {
+		trace_add(trace,
+		    "the rollback waits for %s, for promote_timeout at most",
+		    f->job->step == JOB_STEP_STOP ?
+			"the primary to stop and archive its last WAL" :
+			"the primary");
 		return false;
+	}
 	if (f->job->step != JOB_STEP_STOP)
 		return decide_toward_stop(f, d, f->job);
 	trace_add(trace, "%s can start the previous version -> rollback",

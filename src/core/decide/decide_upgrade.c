@@ -11,13 +11,18 @@
 #include <string.h>
 
 #include "core/damage.h"
+#include "core/lag.h"
 #include "core/mutant.h"
+#include "core/shorten.h"
 #include "core/upgrade_phase.h"
 
 /* Preparing includes a checkpoint, which may take this long on a busy server. */
 #define PREPARE_MS 1800000
 /* The promotion waits this long at most for a node to switch its version. */
 #define SWITCH_MS 5000
+/* At the stop, a standby may lag by this part of --max-pause, or by a second. */
+#define LAG_PARTS    30
+#define LAG_LEAST_MS 1000
 
 static bool
 give_up(const struct facts *f, struct decision *d, const char *who,
@@ -84,6 +89,66 @@ propose(const struct facts *f, struct decision *d, enum upgrade_change change)
 
 /* ---- while clients write ---- */
 
+/* Returns why the stopped primary would have to wait for a member, or NULL. */
+static const char *
+why_not_ready(const struct facts *f, const struct hearing *hearing)
+{
+	const struct report *report = &hearing->report;
+	struct lag lag;
+
+	if (space_find_full(report->space) >= 0 ||
+	    !space_takes_wal(&report->space[SPACE_WAL], report->wal_needed))
+		return "its disk is full";
+	if (hearing == f->primary)
+		return NULL;
+	if (!report->receiver_streaming)
+		return "it is not streaming";
+	if (report->replay_paused != REPLAY_GOES_ON)
+		return "its replay is paused";
+	lag_of(f->state, f->in->view, hearing->member_id, &lag);
+	if (lag.replay.ms != MS_UNKNOWN && lag.replay.ms > LAG_LEAST_MS &&
+	    lag.replay.ms > f->state->upgrade.plan.max_pause_ms / LAG_PARTS)
+		return "its replay is behind, perhaps because of a long query";
+	return NULL;
+}
+
+/* Only a standby whose replay advances is given more than promote_timeout. */
+static bool
+await_member(const struct facts *f, struct decision *d,
+    const struct hearing *hearing, const char *why)
+{
+	const int64_t limit_ms = f->state->settings.promote_timeout_ms;
+	const char *name = state_name(hearing->member_id, f->state);
+	const bool advances = !monotime_is_never(hearing->advanced) &&
+	    monotime_diff_ms(f->in->now, hearing->advanced) < limit_ms;
+	char text[TEXT_MAX_LEN + 1];
+
+	if (decide_step_is_late(f, f->job, advances ? PREPARE_MS : limit_ms))
+		return give_up(f, d, name, why);
+	shorten_format(text, sizeof(text),
+	    "clients go on writing while the upgrade waits for %s: %s", name,
+	    why);
+	return strcmp(text, f->job->text) != 0 &&
+	    decide_job_step(f, d, f->job, 0, "", "%s", text);
+}
+
+static bool
+stop_when_ready(const struct facts *f, struct decision *d)
+{
+	for (uint32_t i = 0; i < f->state->member_count; i++) {
+		const struct member *member = &f->state->members[i];
+		const struct hearing *hearing = view_of(f->in->view,
+		    member->id);
+		const char *why = upgrade_takes_part(member) ?
+		    why_not_ready(f, hearing) :
+		    NULL;
+
+		if (why != NULL && !RULE_OFF("upgrade-ready-first"))
+			return await_member(f, d, hearing, why);
+	}
+	return decide_toward_stop(f, d, f->job);
+}
+
 static bool
 prepare(const struct facts *f, struct decision *d)
 {
@@ -111,7 +176,7 @@ prepare(const struct facts *f, struct decision *d)
 	if (!prepared)
 		return decide_step_is_late(f, f->job, PREPARE_MS) &&
 		    give_up(f, d, "", "the nodes took too long to prepare");
-	return decide_toward_stop(f, d, f->job);
+	return stop_when_ready(f, d);
 }
 
 /* ---- while the primary is stopped ---- */
@@ -274,6 +339,10 @@ while_stopped(const struct facts *f, struct decision *d, struct trace *trace)
 	missing = find_missing(f, &standbys);
 	if (missing == NULL)
 		return take(f, d, &standbys, trace);
+	trace_add(trace,
+	    "writes pause for the upgrade, for %u ms at most; at the last "
+	    "report, %s",
+	    upgrade->plan.max_pause_ms, missing);
 	if (decide_step_is_late(f, f->job, upgrade->plan.max_pause_ms)) {
 		snprintf(why, sizeof(why), "after --max-pause of %u ms, %s",
 		    upgrade->plan.max_pause_ms, missing);
@@ -335,13 +404,15 @@ static bool
 note_statistics(const struct facts *f, struct decision *d)
 {
 	const struct upgrade *upgrade = &f->state->upgrade;
+	const char *error;
 
 	if (upgrade->epoch == 0 || upgrade->analyzed || f->primary == NULL ||
 	    f->primary->report.more.upgrade.analyzed_epoch != upgrade->epoch)
 		return false;
+	error = f->primary->report.more.upgrade.error;
 	decide_command(f, d, CMD_UPGRADE,
-	    "the statistics for PostgreSQL %u are complete",
-	    f->state->pg_major);
+	    "the statistics for PostgreSQL %u are complete%s%s",
+	    f->state->pg_major, error[0] != '\0' ? ", except for " : "", error);
 	(void)propose(f, d, UPGRADE_ANALYZED);
 	return true;
 }

@@ -100,6 +100,40 @@ check_health(const struct decide_input *in, struct database_verdict *verdict)
 	return true;
 }
 
+static bool
+may_be_starting(const struct decide_input *in, const struct member *member)
+{
+	const struct state *state = in->state;
+	const enum liveness liveness = liveness_of(state, in->view, member->id,
+	    in->now);
+
+	if (liveness != LIVENESS_FRESH)
+		return liveness != LIVENESS_SILENT;
+	if (member->id == state_reign(state)->primary_id)
+		return !primary_is_healthy(state, in->view, in->now);
+	if (member->kept)
+		return state->level >= LEVEL_RECOVERY &&
+		    way_back_report(in, member) == NULL;
+	return member->has_data &&
+	    !view_of(in->view, member->id)->report.receiver_streaming;
+}
+
+bool
+upgrade_is_early(const struct decide_input *in)
+{
+	const struct state *state = in->state;
+
+	if (state_phase(state) != REIGN_OPEN ||
+	    liveness_of(state, in->view, state_reign(state)->primary_id,
+		in->now) == LIVENESS_SILENT)
+		return false;
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (state->members[i].maintenance_us == 0 &&
+		    may_be_starting(in, &state->members[i]))
+			return true;
+	return false;
+}
+
 /* ---- the standby that stays behind ---- */
 
 static bool
