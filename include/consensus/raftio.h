@@ -164,6 +164,8 @@ uint64_t raftio_store_generation(const struct raftio *raftio);
  * that needs a newer failoverd, or the cluster has a later generation.
  */
 const char *raftio_halted(const struct raftio *raftio);
+/* Returns why the last write of the state has failed, or NULL. */
+const char *raftio_disk_error(const struct raftio *raftio);
 bool	raftio_is_leader(const struct raftio *raftio);
 /* How long the last write of the state took; the one under way if longer. */
 int64_t	raftio_write_ms(const struct raftio *raftio);

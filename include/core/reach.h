@@ -130,4 +130,12 @@ bool reach_is_seen_instead(const struct state *state, const struct view *view,
 const char *reach_problem(const struct state *state, const struct view *view,
     uint32_t member_id, monotime_t now, char text[TEXT_MAX_LEN + 1]);
 
+/*
+ * Returns the kind of the disk that would fail the member's writes, or -1.  While
+ * the primary's disk is full, a nearly full one counts too, because the same
+ * writes would fill it.  Such a member is treated as unreachable for clients.
+ */
+int reach_full_disk(const struct state *state, const struct view *view,
+    uint32_t member_id);
+
 #endif

@@ -150,6 +150,7 @@ enum finding_judge {
 	    "the primary's PostgreSQL is not running read-write") \
 	X(primary_unreachable, CRITICAL, "explain", \
 	    "clients cannot reach the primary") \
+	X(primary_full, CRITICAL, "check", "a disk of the primary is full") \
 	X(forming, CRITICAL, "", \
 	    "clients are refused until the peers have formed the cluster") \
 	X(restart_gate, CRITICAL, "explain", \
@@ -164,6 +165,8 @@ enum finding_judge {
 	X(election, DEGRADED, "", "no coordinator is elected yet") \
 	X(state_disk_slow, DEGRADED, "", \
 	    "a slow disk may prevent an election") \
+	X(state_unwritable, DEGRADED, "", \
+	    "an agent cannot write its state, and so cannot vote") \
 	X(state_lost, DEGRADED, "", \
 	    "an agent has lost its state and its vote") \
 	X(state_reverted, DEGRADED, "", \

@@ -69,7 +69,10 @@ mode_t	file_mode_in(const char *data_dir);
 /* Returns false with errno and an empty target, also if that does not fit. */
 bool	file_read_link(const char *path, char *target, size_t size);
 
-/* Leaves out the space that is reserved for root.  total_bytes may be NULL. */
+/*
+ * Leaves out the space that is reserved for root.  Nothing is free on a disk that
+ * has run out of inodes.  total_bytes may be NULL.
+ */
 int	file_free_space(const char *path, uint64_t *free_bytes,
 	    uint64_t *total_bytes, char *errmsg);
 

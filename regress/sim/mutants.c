@@ -314,6 +314,10 @@ static const struct {
 	{ "burnt-once", "a promotion that failed is burnt",
 	    "loss_accepted_once" },
 	{ "replay-awaited", "... but not while it replays", "long_replay" },
+	{ "full-hands-over", "a primary with a full disk is replaced",
+	    "no_room_for_data" },
+	{ "successor-has-room", "... but not by a nearly full standby",
+	    "no_room_for_data" },
 	{ "space-for-wal", "nobody without room for WAL is promoted",
 	    "no_room_for_wal" },
 	{ "dead-ends", "what burnt promotions left stops no standby",
@@ -589,6 +593,8 @@ static const struct {
 	    "a standby links its tables only at the "
 	    "shutdown checkpoint",
 	    "upgrade_standby_lags" },
+	{ "upgrade-ready-first", "a standby is waited for before the stop",
+	    "upgrade_awaits_replay" },
 	{ "upgrade-no-undo-alone",
 	    "the primary returns to its old files only "
 	    "after the job's end",

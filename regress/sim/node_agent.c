@@ -119,6 +119,11 @@ look_at_disks(struct agent_services *services, bool beat)
 	disks->space[SPACE_WAL].total_bytes = 1000;
 	disks->space[SPACE_WAL].free_bytes = node->pgdisk.full ? 9 : 500;
 	disks->wal_needed = 10;
+	disks->space[SPACE_DATA] = (struct space){
+		.free_bytes = (1000 - node->pgdisk.data_used_mb) << 20,
+		.total_bytes = 1000 << 20,
+		.level = node->pgdisk.data_used_mb > 970 ? SPACE_OUT :
+		    SPACE_ENOUGH };
 }
 
 /* A node uses a key as soon as it learns that the key was agreed upon. */

@@ -136,6 +136,7 @@
 	/* scenario_upgrade.c */					\
 	X(upgrade_succeeds) X(upgrade_interrupted) X(upgrade_work_fails) \
 	X(upgrade_standby_lags) X(upgrade_kept_lags)			\
+	X(upgrade_awaits_replay)					\
 	X(upgrade_entry_too_late) X(upgrade_ready_nodes_die)		\
 	X(upgrade_only_kept_is_left)					\
 	X(upgrade_node_away) X(upgrade_archive_away)			\
@@ -216,6 +217,7 @@
 	X(forced_and_removed)						\
 	X(site_return_interrupted) X(site_last_node_required)		\
 	/* scenario_promote.c */					\
+	X(no_room_for_data)						\
 	X(burnt_twice) X(no_room_for_wal) X(burnt_for_nobody)		\
 	/* scenario_admit.c */						\
 	X(admit_each_in_turn) X(admit_name_in_use) X(admit_last_copy)	\

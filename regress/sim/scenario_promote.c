@@ -356,3 +356,25 @@ scenario_no_room_for_wal(void)
 	old->pgdisk.full = other->pgdisk.full = false;
 	end_well();
 }
+
+/* A primary whose tables cannot grow is left only for a standby with room. */
+void
+scenario_no_room_for_data(void)
+{
+	struct node *old, *tight, *roomy;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	tight = standby(0);
+	roomy = standby(1);
+	old->pgdisk.data_used_mb = 1000;
+	tight->pgdisk.data_used_mb = roomy->pgdisk.data_used_mb = 990;
+	run_ms(20000);
+	expect(epoch_now() == 1 && is_serving(), "the primary stays");
+	roomy->pgdisk.data_used_mb = 0;
+	run_ms(3000);
+	expect(is_serving() && primary() == roomy && epoch_now() == 2,
+	    "the standby that has got room takes over");
+	old->pgdisk.data_used_mb = tight->pgdisk.data_used_mb = 0;
+	end_well();
+}

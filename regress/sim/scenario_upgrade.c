@@ -14,6 +14,7 @@
 #define MOMENTS	     18 /* at intervals of 100 ms */
 
 static struct node *old, *follower, *kept;
+static uint32_t max_pause_ms = MAX_PAUSE_MS;
 
 static bool
 has_job(void)
@@ -66,7 +67,7 @@ order(enum upgrade_change change)
 	c.u.upgrade = (struct upgrade_update){ .change = (uint8_t)change,
 		.plan = { .major = MODEL_NEW_MAJOR,
 		    .keep_id = kept != NULL ? kept->id : 0,
-		    .max_pause_ms = MAX_PAUSE_MS },
+		    .max_pause_ms = max_pause_ms },
 		.progress = sim.truth->upgrade.progress };
 	if (change == UPGRADE_CANCEL)
 		c.u.upgrade.progress.job_id =
@@ -261,7 +262,25 @@ scenario_upgrade_standby_lags(void)
 	begin();
 	pg_set_replay(follower, false, 3 * SECOND);
 	run_ms(500);
+	max_pause_ms = 200000;
 	upgrade_well();
+	max_pause_ms = MAX_PAUSE_MS;
+	ends_alike();
+}
+
+void
+scenario_upgrade_awaits_replay(void)
+{
+	begin();
+	pg_set_replay(kept, true, 0);
+	run_ms(3000);
+	order_upgrade();
+	run_ms(3000);
+	expect(has_job() && is_serving(),
+	    "clients write while replay is awaited");
+	pg_set_replay(kept, false, 0);
+	until(is_decided, 30000, "the end of the job");
+	expect(is_upgraded(), "on the new version");
 	ends_alike();
 }
 

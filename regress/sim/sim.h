@@ -264,6 +264,7 @@ struct pg_disk {		/* survives everything but a clone */
 	bool was_altered;	/* its list, once */
 	bool slip;		/* in its configuration: no change is taken */
 	bool full;		/* no room for another file of WAL */
+	uint32_t data_used_mb;	/* of 1000 */
 	bool damaged;		/* PostgreSQL ends at every start */
 	uint32_t upgraded_in;	/* the job whose pg_upgrade made it; 0 = none */
 };

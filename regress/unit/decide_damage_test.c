@@ -80,6 +80,31 @@ test_refusals(void)
 	is_int(wanted(), CMD_SEAL, "a failover follows if that fails");
 }
 
+static void
+leave_free(uint32_t id, uint64_t mb, int64_t ms)
+{
+	report_of(id)->space[SPACE_DATA] = (struct space){ mb << 20, 1 << 30, 0,
+		mb < 30 ? SPACE_OUT : SPACE_ENOUGH };
+	say_all();
+	pass_ms(ms);
+	say_all();
+}
+
+static void
+test_full_disk(void)
+{
+	begin();
+	leave_free(1, 0, 600);
+	leave_free(1, 500, 100);
+	leave_free(1, 0, 600);
+	is_int(wanted(), CMD_NONE, "a disk that is full for moments is borne");
+	leave_free(1, 0, 600);
+	is_int(wanted(), CMD_SEAL, "one that stays full causes a failover");
+	leave_free(2, 20, 0);
+	leave_free(3, 20, 0);
+	is_int(wanted(), CMD_NONE, "... but not to a nearly full standby");
+}
+
 int
 main(void)
 {
@@ -88,5 +113,6 @@ main(void)
 #endif
 	test_files();
 	test_refusals();
+	test_full_disk();
 	return done_testing();
 }

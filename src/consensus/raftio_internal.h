@@ -84,6 +84,7 @@ struct raftio {
 	monotime_t write_began;
 	int64_t write_ms;		/* what the last one took */
 	bool disk_failing;
+	char disk_error[ERRMSG_MAX];
 	monotime_t retry_due;
 
 	uint64_t compacted_at;	/* applied index of the last attempt */

@@ -86,6 +86,7 @@ on_write_failed(struct raftio *raftio)
 	bool first = !raftio->disk_failing;
 
 	raftio->disk_failing = true;
+	(void)fail(raftio->disk_error, "%s", raftio->write.task.errmsg);
 	raftio->retry_due = monotime_add_ms(raftio_now(raftio), DISK_RETRY_MS);
 	raft_step(&raftio->raft, &event, raftio_now(raftio), &raftio->effects);
 	if (first)
@@ -126,6 +127,12 @@ raftio_start_write(struct raftio *raftio)
 		log_error("store", "out of memory");
 		abort();	/* the core is ahead of the disk */
 	}
+}
+
+const char *
+raftio_disk_error(const struct raftio *raftio)
+{
+	return raftio->disk_failing ? raftio->disk_error : NULL;
 }
 
 int64_t

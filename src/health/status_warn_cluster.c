@@ -180,6 +180,7 @@ warn_of_missing(struct status *s)
 	const struct hearing *own = view_of(s->view, local_self(s->local));
 	uint32_t voters = raft_voters(&raftio_raft(s->local->raftio)->config);
 	int linked = status_linked_voters(s->local);
+	const char *disk_error = raftio_disk_error(s->local->raftio);
 	char missing[256];
 
 	if (raftio_halted(s->local->raftio) != NULL) {
@@ -188,13 +189,19 @@ warn_of_missing(struct status *s)
 		    raftio_halted(s->local->raftio));
 		return;
 	}
+	if (disk_error != NULL)
+		status_warn_about(s, FINDING_state_unwritable,
+		    s->local->conf.node,
+		    "%s cannot vote until its disk takes writes again: %s",
+		    s->local->conf.node, disk_error);
 	if (status_has_majority(s->local)) {
 		/*
-		 * With a hung state disk this node cannot follow a coordinator,
+		 * With a bad state disk this node cannot follow a coordinator,
 		 * so it cannot tell whether there is one.
 		 */
-		if (s->parts->server->disks.space[SPACE_STATE].level ==
-		    SPACE_STUCK)
+		if (disk_error != NULL ||
+		    s->parts->server->disks.space[SPACE_STATE].level ==
+			SPACE_STUCK)
 			return;
 		status_warn_if_late(s, FINDING_election,
 		    progress_of_election(s),

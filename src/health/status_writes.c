@@ -100,6 +100,11 @@ judge_access(struct status *s, const struct report *primary)
 		    "PostgreSQL port. If the port stays unreachable, a standby "
 		    "will take over if possible",
 		    name, problem);
+	else if (reach_full_disk(s->state, s->view, id) >= 0)
+		status_warn(s, FINDING_primary_full,
+		    "writes on %s fail: %s. Free some space; a standby takes "
+		    "over only if it has room",
+		    name, problem);
 	else if (s->obstacle == NULL &&
 	    !reach_is_settled(s->state, s->view, id, s->local->now))
 		status_warn(s, FINDING_primary_unreachable,

@@ -152,6 +152,9 @@ file_free_space(const char *path, uint64_t *free_bytes, uint64_t *total_bytes,
 	const int result = statvfs(path, &fs);
 
 	*free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	/* A few inodes come and go with temporary files.  Btrfs counts none. */
+	if (fs.f_files != 0 && fs.f_favail < 8)
+		*free_bytes = 0;
 	if (total_bytes != NULL)
 		*total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
 	return result == 0 ?

@@ -127,6 +127,9 @@ say_report(struct agent *agent, struct report *report)
 	    report->probe == PROBE_REFUSED && report->message[0] == '\0')
 		shorten_copy(report->message, sizeof(report->message),
 		    probe_error(agent->server.probe));
+	if (raftio_disk_error(local->raftio) != NULL && report->message[0] == '\0')
+		shorten_copy(report->message, sizeof(report->message),
+		    raftio_disk_error(local->raftio));
 	if (raftio_halted(local->raftio) != NULL)
 		shorten_copy(report->message, sizeof(report->message),
 		    raftio_halted(local->raftio));

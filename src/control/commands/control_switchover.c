@@ -207,8 +207,10 @@ check_reachable(struct request *r, const struct decide_input *in,
 		    name);
 	else
 		return true;
-	return request_refuse(r, hint, "clients cannot reach %s: %s", name,
-	    reach_problem(in->state, in->view, target, in->now, problem));
+	return request_refuse(r, hint, "clients cannot %s %s: %s",
+	    reach_full_disk(in->state, in->view, target) >= 0 ? "write to" :
+								"reach",
+	    name, reach_problem(in->state, in->view, target, in->now, problem));
 }
 
 /* No standby could follow a target that cannot serve the required TLS. */

@@ -1,6 +1,6 @@
 /*
- * decide_damage.c - replaces a running primary that is missing files, or that
- * refuses new sessions because of a local fault.
+ * decide_damage.c - replaces a running primary that is missing files, has a
+ * full disk, or refuses new sessions because of a local fault.
  *
  * The primary must never be stopped unless a standby without that fault can
  * take over, and never for a cause that is replicated to the standbys.
@@ -67,6 +67,15 @@ standby_is_suspected(const struct facts *f)
 	return false;
 }
 
+static bool
+has_bad_storage(const struct facts *f)
+{
+	return damage_is_reported(&f->primary->report) ||
+	    (reach_full_disk(f->state, f->in->view, f->reign->primary_id) >=
+		    0 &&
+		!RULE_OFF("full-hands-over"));
+}
+
 /* Returns the reason to wait, or NULL if the primary may be replaced now. */
 static const char *
 why_wait(const struct facts *f, bool damaged)
@@ -95,8 +104,8 @@ can_serve(const struct facts *f, uint32_t member_id)
 
 /*
  * Replaces the primary.  The checkpoints of a switchover are likely to fail if
- * files are missing, so in that case a switchover is tried only if a failover
- * could lose commits.  A failed switchover is followed by a failover.
+ * files are missing or a disk is full, so a switchover is then tried only if a
+ * failover could lose commits.  A failed switchover is followed by a failover.
  */
 static bool
 hand_over(const struct facts *f, struct decision *d, const char *problem,
@@ -110,7 +119,7 @@ hand_over(const struct facts *f, struct decision *d, const char *problem,
 	trace_reset(&unsaid);
 	may_seal = decide_rule(f, true, &ruling, &unsaid) != RULING_REFUSED &&
 	    can_serve(f, ruling.best.member_id);
-	seals_first = may_seal && damage_is_reported(&f->primary->report) &&
+	seals_first = may_seal && has_bad_storage(f) &&
 	    f->state->settings.durability != DURABILITY_ASYNC;
 	if (!seals_first && f->job == NULL && can_serve(f, target) &&
 	    decide_primary_serves(f) && decide_may_switch_over(f, target)) {
@@ -140,7 +149,7 @@ decide_damaged(const struct facts *f, struct decision *d, struct trace *trace)
 	    !f->primary->report.guard_present || RULE_OFF("damaged-hands-over"))
 		return false;
 	report = &f->primary->report;
-	damaged = damage_is_reported(report);
+	damaged = has_bad_storage(f);
 	if (!damaged && !lsn_is_known(report->more.health.refused_lsn))
 		return false;
 	reach_problem(f->state, f->in->view, id, f->in->now, problem);

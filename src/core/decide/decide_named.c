@@ -37,12 +37,23 @@ is_being_sealed(const struct facts *f)
 		report->pg_state == PG_STARTING);
 }
 
+static bool
+lacks_room(const struct hearing *hearing)
+{
+	return hearing != NULL &&
+	    (space_find_full(hearing->report.space) == SPACE_DATA ||
+		!space_takes_wal(&hearing->report.space[SPACE_WAL],
+		    hearing->report.wal_needed));
+}
+
 bool
 decide_awaits_named(const struct facts *f)
 {
 	const struct settings *settings = &f->state->settings;
 	int64_t waited_ms = monotime_diff_ms(f->in->now, f->in->phase_since);
 
+	if (lacks_room(view_of(f->in->view, f->named_id)))
+		return false;
 	if (f->crashed)
 		return waited_ms < settings->promote_timeout_ms &&
 		    (settings->on_crash == ON_CRASH_RESTART ||

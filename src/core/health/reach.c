@@ -253,19 +253,56 @@ refuses_clients(const struct view *view, uint32_t member_id)
 		hearing->report.more.clients == CLIENTS_REFUSED);
 }
 
+static int
+lasting_full(const struct hearing *hearing)
+{
+	return hearing != NULL && hearing->full_ms >= SPACE_FULL_MS ?
+	    space_find_full(hearing->report.space) :
+	    -1;
+}
+
+int
+reach_full_disk(const struct state *state, const struct view *view,
+    uint32_t member_id)
+{
+	const struct hearing *hearing = view_of(view, member_id);
+	const struct reign *reign = state_reign(state);
+	const int kind = reign == NULL ?
+	    -1 :
+	    lasting_full(view_of(view, reign->primary_id));
+
+	if (kind >= 0 && hearing != NULL &&
+	    hearing->report.space[kind].level == SPACE_OUT &&
+	    !RULE_OFF("successor-has-room"))
+		return kind;
+	return lasting_full(hearing);
+}
+
+static bool
+fails_clients(const struct state *state, const struct view *view,
+    uint32_t member_id)
+{
+	return refuses_clients(view, member_id) ||
+	    reach_full_disk(state, view, member_id) >= 0;
+}
+
 bool
 reach_refuses_unlike_primary(const struct state *state, const struct view *view,
     uint32_t member_id)
 {
-	return refuses_clients(view, member_id) &&
-	    !refuses_clients(view, state_reign(state)->primary_id);
+	const uint32_t primary_id = state_reign(state)->primary_id;
+
+	return (refuses_clients(view, member_id) &&
+		   !refuses_clients(view, primary_id)) ||
+	    (fails_clients(state, view, member_id) &&
+		!fails_clients(state, view, primary_id));
 }
 
 bool
 reach_is_given(const struct state *state, const struct view *view,
     uint32_t member_id, monotime_t now)
 {
-	return !refuses_clients(view, member_id) &&
+	return !fails_clients(state, view, member_id) &&
 	    reach_port_answers(state, view, member_id, now);
 }
 
@@ -280,7 +317,7 @@ reach_is_settled(const struct state *state, const struct view *view,
 {
 	const struct hearing *hearing = view_of(view, member_id);
 
-	if (refuses_clients(view, member_id))
+	if (fails_clients(state, view, member_id))
 		return false;
 	return hearing == NULL || monotime_is_never(hearing->running_since) ||
 	    monotime_diff_ms(now, hearing->running_since) < SETTLED_MS ||
@@ -299,7 +336,7 @@ stopped_since(const struct hearing *standby)
 /*
  * Returns true if the member is a running standby whose agent is in contact
  * with the primary's agent.  Without that contact, the fault may be the link or
- * the host rather than the port.
+ * the host rather than the port.  A standby without room for WAL proves nothing.
  */
 static bool
 hears_primary(const struct state *state, const struct view *view,
@@ -311,6 +348,8 @@ hears_primary(const struct state *state, const struct view *view,
 	    liveness_of(state, view, member_id, now) <= LIVENESS_LATE &&
 	    hearing->report.pg_role == PG_ROLE_STANDBY &&
 	    hearing->report.pg_state == PG_RUNNING &&
+	    space_takes_wal(&hearing->report.space[SPACE_WAL],
+		hearing->report.wal_needed) &&
 	    hearing->report.primary_silence_ms <=
 	    (uint64_t)(3 * state->settings.heartbeat_ms);
 }
@@ -505,12 +544,16 @@ reach_problem(const struct state *state, const struct view *view,
 {
 	const struct member *member = state_member(state, member_id);
 	const struct hearing *hearing = view_of(view, member_id);
+	const int full = reach_full_disk(state, view, member_id);
 	char names[96];
 
 	text[0] = '\0';
 	if (hearing != NULL && damage_is_reported(&hearing->report))
 		snprintf(text, TEXT_MAX_LEN + 1, "%s",
 		    hearing->report.more.health.damage_text);
+	else if (hearing != NULL && full >= 0)
+		space_sentence((enum space_kind)full,
+		    &hearing->report.space[full], text, TEXT_MAX_LEN + 1);
 	else if (refuses_clients(view, member_id))
 		shorten_format(text, TEXT_MAX_LEN + 1,
 		    "its PostgreSQL refuses clients: %s",

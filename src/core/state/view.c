@@ -320,6 +320,9 @@ state_hear(struct view *view, const struct report *report, monotime_t now)
 	note_diverged(slot, report, now);
 	note_replay(slot, report, now);
 	note_links(slot, report, now);
+	slot->full_ms = space_find_full(report->space) < 0 ||
+	    space_find_full(slot->report.space) < 0 ? 0 :
+	    slot->full_ms + monotime_diff_ms(now, slot->at);
 	/* It begins to follow: that it stood still as a primary is no lag. */
 	if (report->pg_role == PG_ROLE_STANDBY &&
 	    slot->report.pg_role != PG_ROLE_STANDBY)
