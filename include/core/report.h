@@ -387,6 +387,7 @@ struct slot_harm {
 /* A node's logical replication slots; see postgres/logical_slots.h. */
 struct report_slots {
 	uint32_t lacking;	/* standby: so many are lost if it is promoted */
+	uint32_t kept;		/* ... and so many are not */
 	bool wants_restart;	/* standby: to load copies of slots */
 	char reason[SLOTS_TEXT_MAX + 1];	/* standby: why it lacks a copy */
 	bool took_over;		/* primary: it serves slots that failoverd copied */

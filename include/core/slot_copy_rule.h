@@ -86,9 +86,11 @@ struct slot_mark {
 
 /* The end of a node's WAL. */
 struct slot_wal_end {
-	uint64_t epoch; /* 0 if it is not in the cluster's history */
-	bool is_own;	/* This node wrote it as the primary. */
-	int64_t time_ms;
+	uint64_t epoch;	 /* 0 if it is not in the cluster's history */
+	bool is_own;	 /* This node wrote it as the primary. */
+	int64_t time_ms; /* when it arrived */
+	/* The primary removed no catalog row after this time; 0 = not known. */
+	int64_t stopped_ms;
 };
 
 /* Returns false if the slot must be dropped before the node is promoted. */

@@ -16,6 +16,8 @@ void logical_watch_fill_report(const struct server *server,
  * have not been compared since that time, or a copy is not usable yet.
  */
 bool logical_watch_is_pending(const struct server *server, monotime_t since);
+/* Describes the WAL of a sealed node that has been chosen for promotion. */
+struct slot_wal_end logical_watch_wal_end(const struct server *server);
 /* Writes the primary's conninfo if this standby keeps copies, or else "". */
 void logical_watch_source(const struct server *server,
     char conninfo[POSTGRES_CONNINFO_MAX]);

@@ -81,6 +81,7 @@ struct logical_round {
 	struct postgres pg;
 	uint64_t epoch, route;
 	bool is_primary, copies, has_restarted;
+	bool was_primary; /* in this epoch, even if it runs as a standby now */
 	lsn_t fork; /* where this primary took over from another node, or 0 */
 	uint32_t upstream_count; /* 0 unless the standby streams */
 	struct logical_upstream upstreams[MEMBERS_MAX];

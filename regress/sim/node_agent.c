@@ -149,6 +149,7 @@ fill_report(struct agent_services *services, struct report *report)
 	if (model_host(node_served(services))->manager_runs)
 		report->more.manager = (struct report_manager){ .kind = MANAGER_PATRONI,
 		    .runs = true };
+	report->more.slots.kept = node_served(services)->has_logical_slot;
 	report->more.slots.lacking = node_served(services)->lacks_logical_slot;
 	report->more.commits.some_do_not_wait =
 	    node_served(services)->has_subscription;

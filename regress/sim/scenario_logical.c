@@ -42,7 +42,9 @@ lose_host_with_slot(uint32_t point)
 
 	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
 	expected = standby(point % 2);
-	standby(1 - point % 2)->lacks_logical_slot = true;
+	expected->has_logical_slot = true;
+	/* The other standby may not even have heard of the slot. */
+	standby(1 - point % 2)->lacks_logical_slot = point < 4;
 	run_ms(1000 + point);
 	isolate(primary(), true);
 	until(serves_again, 20000, "writes go on");

@@ -482,7 +482,7 @@ struct node {
 	struct disk_image backup;	/* of it, from some time ago */
 	int64_t set_back_at;		/* it was put in place then ... */
 	uint64_t forgotten;		/* ... of one with this promise */
-	bool lacks_logical_slot, has_subscription;
+	bool has_logical_slot, lacks_logical_slot, has_subscription;
 	bool configured_differently;	/* from the first primary */
 	bool rewinds_in_place;		/* as a program of before: half a rewind
 					 * is nothing, and it says nothing */

@@ -16,7 +16,7 @@ use LogicalTest;
 
 my $t = LogicalTest->new->up;
 my $create = "SELECT pg_create_logical_replication_slot('cdc', 'test_decoding')";
-my $count = "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'cdc'";
+my $count = "SELECT count(*) FROM pg_replication_slots WHERE plugin <> ''";
 
 sub unread
 {
@@ -53,11 +53,12 @@ subtest 'without copies' => sub {
 	is($t->primary, $old, 'it does');
 	is_deeply(unread(), [1], 'and the slot is kept');
 	$t->wait_healthy or die "not healthy\n";
+	$t->sql($create =~ s/cdc/pg_1_sync_2_3/r);
 	$t->command(qw(switchover --yes));
 	like($t->wait_finding('logical_slot_lost')->{text}, qr/: cdc;/,
 	    'a lost slot is a finding');
 	ok(wait_event(qr/slots were lost in epoch \d+: cdc/), 'and an event');
-	ok(wait_dropped($old), 'the former primary drops it');
+	ok(wait_dropped($old), 'the former primary drops it, and that of a table copy');
 	$t->wait_healthy or die "not healthy\n";
 };
 

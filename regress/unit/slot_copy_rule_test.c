@@ -40,13 +40,21 @@ test_cases(void)
 	original.identity++;
 	is_int(slot_copy_judge(&proof, &feedback, &original, &copy),
 	    SLOT_COPY_USELESS, "another plugin makes another slot");
-	ok(slot_may_be_offered(&mark, &(struct slot_wal_end){ 1, true, 0 }),
+	ok(slot_may_be_offered(&mark, &(struct slot_wal_end){ 1, true, 0, 0 }),
 	    "a restarted primary keeps its slots");
-	ok(!slot_may_be_offered(&mark, &(struct slot_wal_end){ 2, false, 0 }),
+	ok(!slot_may_be_offered(&mark,
+	       &(struct slot_wal_end){ 2, false, 0, 0 }),
 	    "but not once it has followed another primary");
 	mark.kind = SLOT_MARK_NEW;
-	ok(!slot_may_be_offered(&mark, &(struct slot_wal_end){ 1, true, 0 }),
+	ok(!slot_may_be_offered(&mark, &(struct slot_wal_end){ 1, true, 0, 0 }),
 	    "nor a copy that it got after a rewind");
+	mark = (struct slot_mark){ SLOT_MARK_PROVEN, 1, 1000 };
+	ok(slot_may_be_offered(&mark,
+	       &(struct slot_wal_end){ 1, false, 90000, 2000 }),
+	    "late WAL does no harm if the primary stopped in time");
+	ok(!slot_may_be_offered(&mark,
+	       &(struct slot_wal_end){ 1, false, 90000, 80000 }),
+	    "but it does if the primary went on");
 	ok(!slot_version_can_copy(150012) && slot_version_can_copy(150013) &&
 		slot_version_can_copy(180000),
 	    "old minor versions keep no copy");
@@ -105,7 +113,7 @@ run_servers(struct model *m, int64_t now)
 		return;
 	m->replayed.value = (uint64_t)now;
 	m->replayed_horizon = m->horizon;
-	m->end = (struct slot_wal_end){ m->epoch, false, now * 1000 };
+	m->end = (struct slot_wal_end){ m->epoch, false, now * 1000, 0 };
 	if (draw(m, 3) == 0)
 		m->held = m->copy.catalog_xmin;
 }

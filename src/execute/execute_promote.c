@@ -9,6 +9,7 @@
 
 #include "execute_start.h"
 #include "execute/hooks.h"
+#include "execute/logical_watch.h"
 #include "lib/log.h"
 #include "postgres/probe_sql.h"
 #include "standby_internal.h"
@@ -41,8 +42,6 @@ write_files(struct execute *ex)
 	struct promotion_work *promotion = execute_work_new(ex,
 	    TASK_PREPARE_PROMOTION, sizeof(*promotion));
 	struct ssn ssn = ssn_of_promotion(&ex->order.sync);
-	const struct reign *last = state_reign_of(&ex->local->state,
-	    ex->server->seal.position.epoch);
 	struct report report;
 
 	if (promotion == NULL)
@@ -56,9 +55,7 @@ write_files(struct execute *ex)
 	promotion->expected = run_promote_histories_below(&ex->server->promote);
 	promotion->replayed = report.replay_lsn;
 	promotion->epoch = ex->order.epoch;
-	if (last != NULL)
-		promotion->wal_end = (struct slot_wal_end){ .epoch = last->epoch,
-		    .is_own = strcmp(last->name, ex->local->conf.node) == 0 };
+	promotion->wal_end = logical_watch_wal_end(ex->server);
 	execute_work(&promotion->work, "write the configuration for promotion",
 	    files_done);
 }

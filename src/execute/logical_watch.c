@@ -22,6 +22,8 @@
 /* An advance reads WAL again and again, and gets a tenth of one processor. */
 #define ADVANCE_SHARE 10
 #define HARM_SHOWN_MS INT64_C(86400000)
+/* Feedback outlasts SLOT_FEEDBACK_MS by this much and by a margin for clocks. */
+#define HARMLESS_LEASE_MS 10000
 
 struct logical_watch {
 	struct server *server;
@@ -81,6 +83,24 @@ logical_watch_source(const struct server *server,
 		state_member(state, state_reign(state)->primary_id) :
 		NULL,
 	    conninfo);
+}
+
+struct slot_wal_end
+logical_watch_wal_end(const struct server *server)
+{
+	const struct state *state = &server->local->state;
+	const struct reign *last = state_reign_of(state,
+	    server->seal.position.epoch);
+	/* A primary that was cut off has run until the end of its lease. */
+	const int64_t longer_ms = (int64_t)state->lease_longest_ms -
+	    HARMLESS_LEASE_MS;
+
+	if (last == NULL)
+		return (struct slot_wal_end){ 0 };
+	return (struct slot_wal_end){ .epoch = last->epoch,
+		.is_own = strcmp(last->name, server->local->conf.node) == 0,
+		.stopped_ms = state_reign(state)->record.begun_us / 1000 +
+		    (longer_ms > 0 ? longer_ms : 0) };
 }
 
 /* ---- advancing the copies ---- */
@@ -209,10 +229,12 @@ begin_round(struct logical_watch *watch, bool is_primary, bool streams)
 	round->pg = server->pg;
 	round->epoch = reign->epoch;
 	round->is_primary = is_primary;
+	round->was_primary = reign->primary_id == local_self(local);
 	round->copies = keeps_copies(local);
 	round->has_restarted = watch->postmaster != server_postmaster(server);
 	round->fork = server->promote.opened_epoch == reign->epoch &&
-		reign->record.from_id != reign->primary_id ?
+		reign->record.from_id != reign->primary_id &&
+		reign->record.cause != CAUSE_SWITCHOVER ?
 	    server->promote.opened_lsn :
 	    (lsn_t){ 0 };
 	round->upstream_count = 0;
@@ -285,14 +307,18 @@ logical_watch_is_pending(const struct server *server, monotime_t since)
 		watch->uncopied[0] != '\0');
 }
 
-/* A promotion that failed has harmed no slot. */
+/* A failed promotion has harmed no slot, unless the node was promoted again. */
 static void
 forget_old_harm(const struct local *local, struct slot_harm *harm,
     int64_t time_ms)
 {
 	const struct reign *reign = state_reign_of(&local->state, harm->epoch);
 
+	while (reign != NULL && !reign->opened &&
+	    reign != state_reign(&local->state))
+		reign++;
 	if (reign == NULL || !reign->opened ||
+	    strcmp(reign->name, local->conf.node) != 0 ||
 	    local_wall_us(local) / 1000 - time_ms > HARM_SHOWN_MS)
 		memset(harm, 0, sizeof(*harm));
 }
@@ -313,8 +339,10 @@ logical_watch_fill_report(const struct server *server, struct report *report)
 	    server_postmaster(server);
 	/* Each copy must be proven anew for a new primary. */
 	if (watch->epoch != state_reign(state)->epoch &&
-	    slots->lacking < watch->own_copies)
+	    slots->lacking < watch->own_copies) {
+		slots->kept -= watch->own_copies - slots->lacking;
 		slots->lacking = watch->own_copies;
+	}
 	if (report->pg_role != PG_ROLE_PRIMARY)
 		memcpy(report->logical, watch->uncopied,
 		    sizeof(report->logical));

@@ -251,6 +251,7 @@ static void
 format_slots(struct codec *codec, struct report_slots *part)
 {
 	codec_u32(codec, &part->lacking);
+	codec_u32(codec, &part->kept);
 	codec_bool(codec, &part->wants_restart);
 	codec_string(codec, part->reason, sizeof(part->reason));
 	codec_bool(codec, &part->took_over);

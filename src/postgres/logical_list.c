@@ -16,8 +16,8 @@
 #define DROP_TRIES 100
 
 /*
- * A slot that is being created is left out, and so is one that a subscription
- * uses for the first copy of a table.
+ * A slot that is being created is left out.  So is, on a primary, one that a
+ * subscription uses for the first copy of a table.
  */
 /* clang-format off */
 static const char list_sql[] =
@@ -30,7 +30,8 @@ static const char list_sql[] =
     " FROM pg_replication_slots s, to_jsonb(s) j"
     " WHERE slot_type = 'logical' AND NOT temporary"
     "  AND confirmed_flush_lsn IS NOT NULL"
-    "  AND slot_name !~ '^pg_[0-9]+_sync_[0-9_]+$' ORDER BY 1";
+    "  AND (slot_name !~ '^pg_[0-9]+_sync_[0-9_]+$' OR pg_is_in_recovery())"
+    " ORDER BY 1";
 /* clang-format on */
 
 PGconn *

@@ -316,7 +316,8 @@ static int
 run_on_standby(struct logical_round *round, struct local_facts *facts,
     char *errmsg)
 {
-	const struct slot_wal_end end = { .epoch = round->epoch };
+	const struct slot_wal_end end = { .epoch = round->epoch,
+		.is_own = round->was_primary };
 	struct slot_feedback feedback = { 0 };
 
 	if (round->originals.count == 0)
@@ -340,9 +341,12 @@ run_on_standby(struct logical_round *round, struct local_facts *facts,
 		    slot->name);
 
 		round->own_copies += is_wanted(round, slot);
-		if (slot->position.identity == 0 ||
-		    logical_is_kept(&round->pg, copy, end))
+		if (slot->position.identity == 0)
 			continue;
+		if (logical_is_kept(&round->pg, copy, end)) {
+			round->report.kept++;
+			continue;
+		}
 		round->report.lacking++;
 		if (round->copies || slot->is_failover)
 			text_join(round->uncopied, sizeof(round->uncopied),
@@ -390,23 +394,28 @@ static void
 run_on_primary(struct logical_round *round, const struct local_facts *facts)
 {
 	struct slot_harm *ahead = &round->report.ahead;
+	char errmsg[ERRMSG_MAX];
 
 	disconnect_upstreams(round);
-	logical_save_names(&round->pg, &(struct logical_list){ 0 });
+	logical_save_names(&round->pg, &facts->slots);
 	round->own_copies = 0;
 	round->uncopied[0] = '\0';
 	EACH_SLOT(slot, &facts->slots) {
 		struct logical_slot *original = logical_find(&round->originals,
 		    slot->name);
+		const enum slot_mark_kind kind =
+		    logical_read_mark(&round->pg, slot->name).kind;
 
+		if (kind != SLOT_UNMARKED && kind != SLOT_MARK_ORIGINAL)
+			(void)logical_write_mark(SLOT_PATH(&round->pg,
+						     slot->name),
+			    SLOT_MARK_ORIGINAL, 0, errmsg);
 		if (slot->position.identity == 0)
 			text_join(round->report.invalid,
 			    sizeof(round->report.invalid), ", ", "%s",
 			    slot->name);
 		if (original == NULL || !lsn_is_known(round->fork) ||
-		    (!slot->is_synced &&
-			logical_read_mark(&round->pg, slot->name).kind ==
-			    SLOT_UNMARKED))
+		    (!slot->is_synced && kind == SLOT_UNMARKED))
 			continue;
 		round->report.took_over |= !slot->is_failover;
 		if (original->progress.consumer_seen ||

@@ -89,6 +89,12 @@ why_wait(const struct facts *f, bool damaged)
 		       "taken over";
 	if (standby_is_suspected(f))
 		return "waiting: files may be missing on a standby too";
+	if (reach_full_disk(f->state, f->in->view, f->reign->primary_id) ==
+		SPACE_TABLESPACE &&
+	    !damage_is_reported(&f->primary->report) &&
+	    decide_slot_is_at_risk(f))
+		return "no action: only a tablespace is full, and a failover "
+		       "could lose a logical slot";
 	if (!damaged && !refusal_is_local(f))
 		return "waiting for a standby that has replayed the same WAL "
 		       "and still accepts clients";

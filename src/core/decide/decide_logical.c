@@ -9,9 +9,9 @@
 #include "core/mutant.h"
 #include "decide_internal.h"
 
-/* Returns how many slots a standby lacks, or -1 if it would not be promoted. */
-static int64_t
-lacking_on(const struct facts *f, const struct member *member)
+/* Returns what a standby reports, or NULL if it would not be promoted. */
+static const struct report_slots *
+slots_of(const struct facts *f, const struct member *member)
 {
 	const struct hearing *hearing = view_of(f->in->view, member->id);
 
@@ -21,30 +21,46 @@ lacking_on(const struct facts *f, const struct member *member)
 	    member->apply_delay_ms != 0 || member->maintenance_us != 0 ||
 	    !liveness_is_reporting(f->state, f->in->view, member->id,
 		f->in->now))
-		return -1;
-	return hearing->report.more.slots.lacking;
+		return NULL;
+	if (member->id == f->reign->primary_id &&
+	    decide_why_not_promoted(f, member) != NULL)
+		return NULL;
+	return &hearing->report.more.slots;
 }
 
 bool
 decide_slot_is_at_risk(const struct facts *f)
 {
-	for (uint32_t i = 0; i < f->state->member_count; i++)
-		if (f->state->members[i].id != f->reign->primary_id &&
-		    lacking_on(f, &f->state->members[i]) > 0)
+	for (uint32_t i = 0; i < f->state->member_count; i++) {
+		const struct member *member = &f->state->members[i];
+		const struct report_slots *slots = member->id !=
+			f->reign->primary_id ?
+		    slots_of(f, member) :
+		    NULL;
+
+		if (slots != NULL && slots->lacking > 0)
 			return true;
+	}
 	return false;
+}
+
+/* A standby that has not heard of a slot could not even report its loss. */
+static bool
+is_better(const struct report_slots *a, const struct report_slots *b)
+{
+	return a->kept != b->kept ? a->kept > b->kept : a->lacking > b->lacking;
 }
 
 bool
 decide_lacks_more_slots(const struct facts *f, const struct member *member)
 {
-	const int64_t own = lacking_on(f, member);
+	const struct report_slots *own = slots_of(f, member);
 
-	for (uint32_t i = 0; i < f->state->member_count && own > 0; i++) {
+	for (uint32_t i = 0; i < f->state->member_count && own != NULL; i++) {
 		const struct member *other = &f->state->members[i];
-		const int64_t lacking = lacking_on(f, other);
+		const struct report_slots *slots = slots_of(f, other);
 
-		if (lacking >= 0 && lacking < own &&
+		if (slots != NULL && is_better(slots, own) &&
 		    strcmp(other->site, member->site) == 0)
 			return !RULE_OFF("slots-first");
 	}

@@ -74,6 +74,8 @@ slot_may_be_offered(const struct slot_mark *mark,
 	return mark->kind == SLOT_MARK_PROVEN &&
 	    (mark->epoch >= end->epoch || RULE_OFF("slot-epoch")) &&
 	    (end->time_ms - mark->time_ms <= SLOT_FEEDBACK_MS ||
+		(end->stopped_ms != 0 &&
+		    end->stopped_ms - mark->time_ms <= SLOT_FEEDBACK_MS) ||
 		RULE_OFF("slot-late-wal"));
 }
 

@@ -60,13 +60,13 @@ drop_slot(const char *path, char *errmsg)
 									     -1;
 }
 
-/* Nobody would keep such a copy from being used after a promotion. */
+/* A copy that nobody looks after could skip changes after a promotion. */
 static bool
-is_unproven_copy(const struct postgres *pg, const char *slot)
+is_logical_copy(const struct postgres *pg, const char *slot)
 {
 	const enum slot_mark_kind kind = logical_read_mark(pg, slot).kind;
 
-	return (kind == SLOT_MARK_NEW || kind == SLOT_MARK_UNPROVEN) &&
+	return kind != SLOT_UNMARKED && kind != SLOT_MARK_ORIGINAL &&
 	    postgres_is_standby_configured(pg);
 }
 
@@ -81,7 +81,7 @@ look_at_slots(const struct postgres *pg, char *others, size_t size,
 	others[0] = '\0';
 	while (walk_next(&walk))
 		if (strncmp(walk.name, "failoverd_", 10) == 0 ||
-		    is_unproven_copy(pg, walk.name))
+		    is_logical_copy(pg, walk.name))
 			walk.result = drop_slot(walk.path, errmsg);
 		else
 			text_join(others, size, ", ", "%s", walk.name);
