@@ -62,7 +62,7 @@ succeeds('PgBouncer starts',
     $t->run({}, $t->as_user('pgbouncer', '-d', "$dir/pgbouncer.ini")));
 my $pooler = $t->wait_until(sub { slurp("$dir/pid") }, 30, 'its pid');
 my $test = $$;
-END { kill QUIT => $pooler + 0 if $pooler && $$ == $test }
+END { kill KILL => $pooler + 0 if $pooler && $$ == $test }
 
 $t->{conf} = {
 	pgbouncer_admin => "host=$dir port=6432 dbname=pgbouncer user=pgbouncer",
