@@ -644,3 +644,28 @@ cli_has_any(const struct cli *cli, ...)
 	va_end(names);
 	return name != NULL;
 }
+
+int
+cli_list_status(struct cli *cli, const char *noun,
+    void (*print)(const json_t *row))
+{
+	char plural[NAME_MAX_LEN + 1];
+	struct answer answer;
+	json_t *list, *row;
+	size_t i;
+
+	cli_call(cli, "status", NULL, NULL, &answer);
+	if (answer_data(&answer) == NULL)
+		return cli_finish(cli, &answer);
+	snprintf(plural, sizeof(plural), "%ss", noun);
+	list = json_array();
+	json_array_extend(list, json_object_get(answer_data(&answer), plural));
+	json_array_foreach(list, i, row)
+		if (!cli->json)
+			print(row);
+	answer_clear(&answer);
+	answer_set(&answer, EXIT_DONE, NULL, "%zu %s", i, i == 1 ? noun : plural);
+	json_object_set_new(answer.object, "data",
+	    json_pack("{s:o}", plural, list));
+	return cli_finish(cli, &answer);
+}

@@ -114,6 +114,9 @@ void	cli_print_json(const json_t *value);
  * Clears the answer and returns the exit status.
  */
 int	cli_finish(struct cli *cli, struct answer *answer);
+/* Reports the array of the status that is named by the plural of noun. */
+int	cli_list_status(struct cli *cli, const char *noun,
+	    void (*print)(const json_t *row));
 
 /*
  * Reports a failure of our own; hint may be NULL, a usage error then points to

@@ -10,34 +10,14 @@
 #include "lib/json_text.h"
 #include "net/control.h"
 
-static int
-list_gateways(struct cli *cli)
+static void
+print_gateway(const json_t *one)
 {
-	struct answer answer;
-	json_t *list, *one;
-	size_t i;
-
-	cli_call(cli, "status", NULL, NULL, &answer);
-	if (answer_data(&answer) == NULL)
-		return cli_finish(cli, &answer);
-	list = json_array();
-	json_array_extend(list,
-	    json_object_get(answer_data(&answer), "gateways"));
-	json_array_foreach(list, i, one)
-		if (!cli->json)
-			printf("%s at %s, port %lld%s%s: %s\n",
-			    json_text(one, "name"), json_text(one, "address"),
-			    json_number_of(one, "port"),
-			    json_number_of(one, "pool_size") > 0 ? ", pooling" :
-								   "",
-			    json_flag(one, "old_secret") ? ", old secret" : "",
-			    json_text_or(one, "problem", "ok"));
-	answer_clear(&answer);
-	answer_set(&answer, EXIT_DONE, NULL, "%zu gateway%s", i,
-	    i == 1 ? "" : "s");
-	json_object_set_new(answer.object, "data",
-	    json_pack("{s:o}", "gateways", list));
-	return cli_finish(cli, &answer);
+	printf("%s at %s, port %lld%s%s: %s\n", json_text(one, "name"),
+	    json_text(one, "address"), json_number_of(one, "port"),
+	    json_number_of(one, "pool_size") > 0 ? ", pooling" : "",
+	    json_flag(one, "old_secret") ? ", old secret" : "",
+	    json_text_or(one, "problem", "ok"));
 }
 
 static void
@@ -48,8 +28,11 @@ print_file(const json_t *data)
 	printf(
 	    "# This file holds a secret.  failover-gateway(8) lists the other "
 	    "keys.\n"
-	    "cluster = \"%s\";\npeers = [ \"%s\" ];\nsecret = "
-	    "\"%s\";\ncluster_key = \"%s\";\n%s",
+	    "cluster = \"%s\";\n"
+	    "peers = [ \"%s\" ];\n"
+	    "secret = \"%s\";\n"
+	    "cluster_key = \"%s\";\n"
+	    "%s",
 	    json_text(data, "cluster"),
 	    json_join(json_object_get(data, "peers"), "\", \"", peers,
 		sizeof(peers)),
@@ -71,7 +54,7 @@ cmd_gateway(struct cli *cli)
 	struct answer answer;
 
 	if (typed == NULL || typed_is(typed, "list"))
-		return list_gateways(cli);
+		return cli_list_status(cli, "gateway", print_gateway);
 	if (!text_is_among(typed_word(typed, action, sizeof(action)), actions,
 		COUNT_OF(actions)))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,

@@ -10,37 +10,18 @@
 #include "lib/json_text.h"
 #include "net/control.h"
 
-static int
-list_silences(struct cli *cli)
+static void
+print_silence(const json_t *one)
 {
 	char line[ERRMSG_MAX], until[WHEN_TEXT_MAX];
-	struct answer answer;
-	json_t *list, *one;
-	size_t i;
+	const char *reason = json_text(one, "reason");
 
-	cli_call(cli, "status", NULL, NULL, &answer);
-	if (answer_data(&answer) == NULL)
-		return cli_finish(cli, &answer);
-	list = json_array();
-	json_array_extend(list,
-	    json_object_get(answer_data(&answer), "silences"));
-	json_array_foreach(list, i, one) {
-		const char *reason = json_text(one, "reason");
-
-		shorten_format(line, sizeof(line), "%s %s until %s%s%s",
-		    json_text(one, "code"), json_text(one, "subject"),
-		    when_text(json_number_of(one, "until") * 1000000, until),
-		    reason[0] != '\0' ? ": " : "", reason);
-		text_clean(line);
-		if (!cli->json)
-			puts(line);
-	}
-	answer_clear(&answer);
-	answer_set(&answer, EXIT_DONE, NULL, "%zu silence%s", i,
-	    i == 1 ? "" : "s");
-	json_object_set_new(answer.object, "data",
-	    json_pack("{s:o}", "silences", list));
-	return cli_finish(cli, &answer);
+	shorten_format(line, sizeof(line), "%s %s until %s%s%s",
+	    json_text(one, "code"), json_text(one, "subject"),
+	    when_text(json_number_of(one, "until") * 1000000, until),
+	    reason[0] != '\0' ? ": " : "", reason);
+	text_clean(line);
+	puts(line);
 }
 
 static int
@@ -56,7 +37,7 @@ cmd_silence(struct cli *cli)
 	int64_t until_us = 0, ms;
 
 	if (cli_argument(cli, 1) == NULL && actions == 0 && reason == NULL)
-		return list_silences(cli);
+		return cli_list_status(cli, "silence", print_silence);
 	if (cli_argument(cli, 2) == NULL || actions != 1)
 		return cli_fail(cli, EXIT_USAGE_ERROR,
 		    "Run failoverctl status --verbose for the codes and "
