@@ -30,6 +30,7 @@ struct client_target {
 	const char *dbname;
 	const char *user; /* role to connect as; may be NULL */
 	bool read_only;
+	int libpq;	       /* the client's major version, or 0 */
 	int connect_s;	       /* timeout for connecting to one server */
 	int probe_s;	       /* interval between TCP keepalives */
 	int unacknowledged_ms; /* TCP_USER_TIMEOUT, or 0 for no timeout */

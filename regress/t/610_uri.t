@@ -57,6 +57,7 @@ sub refuses
 }
 
 my $search = 'target_session_attrs=read-write&connect_timeout=2';
+my $primary = $search =~ s/read-write/primary/r;
 my $alive = 'keepalives_idle=1&keepalives_interval=1&keepalives_count=5';
 my $libpq = "$search&$alive&tcp_user_timeout=2500";
 my $jdbc = 'targetServerType=primary&connectTimeout=1&tcpKeepAlive=true';
@@ -70,7 +71,13 @@ is_deeply([ uri() ], [ 0, "postgresql://a:5432,b:5433/postgres?$libpq\n", '' ],
 like((uri(qw(--for psql)))[2], qr/COPY FROM.*2\.5 s.*--bulk/s,
     'the side effect of tcp_user_timeout is named');
 prints(['--bulk'], "postgresql://a:5432,b:5433/postgres?$search&$alive");
-prints([qw(--for Go)], "postgresql://a:5432,b:5433/postgres?$search");
+prints([qw(--for Go)], "postgresql://a:5432,b:5433/postgres?$primary");
+prints([qw(--bulk --libpq 13)], "postgresql://a:5432,b:5433/postgres?$search&$alive");
+prints([qw(--bulk --libpq 16.4)], "postgresql://a:5432,b:5433/postgres?$primary&$alive");
+is(scalar(grep { /&load_balance_hosts=random&/ } uri(qw(--read-only --libpq), $_)),
+    $_ - 15, "the readers of libpq $_") for 15, 16;
+refuses([ '--read-only', '--libpq', $_ ], 64, qr/from 14 on/) for qw(13 16x 160004);
+refuses([qw(--for pgx --libpq 16)], 64, qr/does not use libpq/);
 prints([qw(--for SQLAlchemy)],
     "postgresql+psycopg2:///postgres?host=a,b&port=5432,5433&$libpq");
 like((uri(qw(--read-only --all-nodes --for), $_))[1],
@@ -113,7 +120,7 @@ prints([ @names, qw(--for JDBC --all-nodes) ], 'jdbc:postgresql://a:5432,'
 prints([ @names, qw(--for .NET) ], 'Host=a:5432,[fd00::2]:5433;'
     . 'Database="a b/+;""%ü";Username="me@x";Target Session Attributes=primary;'
     . $npgsql);
-prints([ @names, qw(--for pgx) ], "postgresql://me%40x\@/$db?$query&$search");
+prints([ @names, qw(--for pgx) ], "postgresql://me%40x\@/$db?$query&$primary");
 prints([ @names, qw(--for sqlalchemy) ],
     "postgresql+psycopg2://me%40x\@/?$query&dbname=$db&$libpq");
 prints([ @names, qw(--for asyncpg --host [::1]) ],

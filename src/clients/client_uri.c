@@ -158,9 +158,14 @@ uri_put_base(FILE *out, const struct client_target *target)
 void
 uri_put_search(FILE *out, const struct client_target *target, char separator)
 {
+	/* "read-write" refuses a role that is read-only by default. */
+	const char *writer = target->libpq >= 14 ? "primary" : "read-write";
+
 	fprintf(out, "%ctarget_session_attrs=%s&connect_timeout=%d", separator,
-	    target->read_only ? "prefer-standby" : "read-write",
-	    target->connect_s);
+	    target->read_only ? "prefer-standby" : writer, target->connect_s);
+	if (target->read_only && target->route == ROUTE_NODES &&
+	    target->libpq >= 16)
+		fputs("&load_balance_hosts=random", out);
 }
 
 void

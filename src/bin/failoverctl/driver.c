@@ -129,22 +129,21 @@ advise_keepalives(const struct client_target *target)
 
 /* ---- The drivers ---- */
 
-/* The string leaves out these options, because an older libpq rejects them. */
 static void
 advise_libpq(const struct client_target *target)
 {
 	advise_bulk(target);
-	if (!target->read_only)
+	if (!target->read_only && target->libpq < 14)
 		cli_say(stderr,
 		    "A role that is read-only by default needs "
-		    "target_session_attrs=primary instead, and libpq 14 or "
-		    "later.");
-	else if (target->route == ROUTE_NODES)
+		    "target_session_attrs=primary; add --libpq 14 if the "
+		    "client has that version or a later one.");
+	if (target->read_only && target->route == ROUTE_NODES &&
+	    target->libpq < 16)
 		cli_say(stderr,
 		    "All readers go to the first standby. To spread them, use "
-		    "failover-gateway(8), or add load_balance_hosts=random "
-		    "with "
-		    "libpq 16 or later.");
+		    "failover-gateway(8), or add --libpq 16 for "
+		    "load_balance_hosts=random.");
 }
 
 static char
@@ -254,6 +253,16 @@ print_pgx(const struct client_target *target)
 	if (has_ipv6(target))
 		return print_uri_with_query(target);
 	return print_uri(target);
+}
+
+/* pgx chooses its server as libpq 14 does. */
+static void
+put_pgx_options(FILE *out, const struct client_target *target, char separator)
+{
+	struct client_target like_libpq = *target;
+
+	like_libpq.libpq = 14;
+	uri_put_search(out, &like_libpq, separator);
 }
 
 static void
@@ -435,7 +444,7 @@ static const struct driver drivers[] = {
 	    .advise = advise_npgsql },
 	{ "pgx", " pgx pgxv5 pgxpool go golang ",
 	    .pool_option = "default_query_exec_mode=exec", .address = print_pgx,
-	    .options = uri_put_search, .advise = advise_pgx },
+	    .options = put_pgx_options, .advise = advise_pgx },
 	{ "asyncpg", " asyncpg ",
 	    .one_host =
 		"can use up its whole connection timeout on one failed host in "

@@ -194,6 +194,28 @@ print_string(struct cli *cli, const struct driver *driver,
 }
 
 static int
+read_libpq(struct cli *cli, const struct driver *driver,
+    struct client_target *target)
+{
+	const char *text = cli_value(cli, "--libpq");
+	const int least = target->read_only ? 14 : 12;
+	long major;
+
+	if (text == NULL)
+		return EXIT_DONE;
+	if (driver->options != uri_put_options)
+		return cli_fail(cli, EXIT_USAGE_ERROR, "Leave out --libpq.",
+		    "driver %s does not use libpq", driver->name);
+	major = strtol(text, NULL, 10);
+	if (text[strspn(text, "0123456789.")] != '\0' || major < least ||
+	    major > 99)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "--libpq needs a version from %d on, such as 16", least);
+	target->libpq = (int)major;
+	return EXIT_DONE;
+}
+
+static int
 cmd_uri(struct cli *cli)
 {
 	const char *name = cli_has(cli, "--for") ? cli_value(cli, "--for") :
@@ -224,6 +246,8 @@ cmd_uri(struct cli *cli)
 		    "separate options.",
 		    "%s cannot read the database name \"%.100s\" from a URL",
 		    driver->name, target.dbname);
+	if (read_libpq(cli, driver, &target) != EXIT_DONE)
+		return EXIT_USAGE_ERROR;
 	target.servers = json_array();
 	status = print_string(cli, driver, &target);
 	json_decref(target.servers);
@@ -246,6 +270,8 @@ static const struct option_rule uri_options[] = {
 	{ "--user", "NAME", .help = "the role to connect as" },
 	{ "--read-only",
 	    .help = "make the connection string prefer a standby" },
+	{ "--libpq", "VERSION",
+	    .help = "use the options that this version of libpq has" },
 	{ "--gateway", .help = "print the plain address of failover-gateway" },
 	{ "--pool",
 	    .help = "turn prepared statements off, for a PgBouncer older than "
