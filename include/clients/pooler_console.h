@@ -19,6 +19,8 @@
 struct console {
 	const char *conninfo;
 	char statement[STATEMENT_MAX];
+	/* After a success, the connection serves the next call of console_ask(). */
+	bool stays_open;
 	/* host:port for messages, because conninfo may contain a password */
 	char address[128];
 	bool done; /* the command succeeded or was not needed */

@@ -40,6 +40,15 @@ end(struct console *console, const char *what, char *errmsg)
 }
 
 static void
+send_statement(struct console *console, char *errmsg)
+{
+	console->connected = true;
+	console->events = POLLIN;
+	if (PQsendQuery(console->conn, console->statement) == 0)
+		end(console, "could not send the command", errmsg);
+}
+
+static void
 connect_on(struct console *console, char *errmsg)
 {
 	switch (PQconnectPoll(console->conn)) {
@@ -50,10 +59,7 @@ connect_on(struct console *console, char *errmsg)
 		console->events = POLLOUT;
 		return;
 	case PGRES_POLLING_OK:
-		console->connected = true;
-		console->events = POLLIN;
-		if (PQsendQuery(console->conn, console->statement) == 0)
-			end(console, "could not send the command", errmsg);
+		send_statement(console, errmsg);
 		return;
 	default:
 		end(console, "could not connect", errmsg);
@@ -173,12 +179,20 @@ console_ask(struct console *consoles, unsigned count, int64_t timeout_ms,
 	int64_t deadline = clock_now_ms() + timeout_ms;
 	unsigned i;
 
+	for (struct console *c = consoles; c < consoles + count; c++) {
+		if (c->stays_open)
+			c->done = c->over = c->connected = false;
+		if (c->conn != NULL)
+			send_statement(c, errmsg);
+	}
 	if (fds != NULL)
 		wait_for(consoles, count, deadline, fds, errmsg);
 	for (i = 0; i < count; i++) {
 		consoles[i].late = !consoles[i].over;
 		if (consoles[i].late)
 			end(&consoles[i], "timed out", errmsg);
+		if (consoles[i].stays_open && consoles[i].done)
+			continue;
 		PQfinish(consoles[i].conn);
 		consoles[i].conn = NULL;
 	}

@@ -3,6 +3,9 @@
  *
  * PgBouncer connects to HAProxy, which knows the primary.  So it is never pointed
  * anywhere, and a pause only has to end the transactions before a stop.
+ * That hop costs processor time.  Without it, every refused connection would make
+ * PgBouncer turn requests away, and only KILL, which also drops the waiting clients,
+ * could close the sessions to a lost host.
  */
 #include "gateway.h"
 
@@ -25,33 +28,60 @@
 #define ANSWER_MS      1000
 /* PAUSE answers only when all transactions have ended, and holds without that. */
 #define PAUSE_ANSWER_MS 30
+/* A planned pause waits this long for logins to the server. */
+#define LOGIN_MS 600
+#define STALL_S	 5
 
 static struct {
 	bool has_prepared_statements, is_configured, needs_reload;
 	bool answers, may_be_paused, is_paused;
 	int64_t wanted_ms; /* since when a pause is wanted */
 	int64_t looked_ms;
+	int64_t unserved_ms; /* when clients last had to wait for the cluster */
+	json_int_t wait_s;   /* query_wait_timeout in the file */
+	bool has_short_wait;
 	char file_error[ERRMSG_MAX];
 } pool;
 
-/* Returns the number of rows, or -1. */
+/* PgBouncer logs each login to its console, so one session is kept. */
+static struct console console = { .stays_open = true };
+
+/* Returns the number of rows, or -1.  The rows are kept until the next call. */
 static int
 ask(const struct gateway *g, const char *statement, int64_t timeout_ms,
     char *errmsg)
 {
-	struct console console = {
-		.conninfo = PATH_FORMAT("host=%s port=%u dbname=pgbouncer "
-					"user=pgbouncer",
-		    g->conf.state_dir, g->conf.port)
-	};
-	int rows;
+	static char conninfo[PATH_BUFFER_SIZE];
 
 	errmsg[0] = '\0';
+	PQclear(console.rows);
+	console.rows = NULL;
+	console.conninfo = path_format(conninfo,
+	    "host=%s port=%u dbname=pgbouncer user=pgbouncer",
+	    g->conf.state_dir, g->conf.port);
 	shorten_copy(console.statement, sizeof(console.statement), statement);
 	console_ask(&console, 1, timeout_ms, errmsg);
-	rows = PQntuples(console.rows);
-	PQclear(console.rows);
-	return console.done ? rows : -1;
+	return console.done ? PQntuples(console.rows) : -1;
+}
+
+static const char *
+cell(int row, const char *column)
+{
+	const int number = PQfnumber(console.rows, column);
+
+	return number >= 0 ? PQgetvalue(console.rows, row, number) : "";
+}
+
+/* Adds up a column of SHOW POOLS for one role, or for all if role is NULL. */
+static long
+total(const char *column, const char *role)
+{
+	long sum = 0;
+
+	for (int row = 0; row < PQntuples(console.rows); row++)
+		if (role == NULL || strcmp(cell(row, "user"), role) == 0)
+			sum += strtol(cell(row, column), NULL, 10);
+	return sum;
 }
 
 int
@@ -133,33 +163,41 @@ static char *
 ini_text(const struct gateway *g, const json_t *given)
 {
 	const struct gateway_conf *conf = &g->conf;
-	const json_int_t wait_s = json_number_of(given, "pause_max_ms") / 1000 +
-	    90;
 	struct text_buffer out = { 0 };
 
 	text_add(&out,
-	    ";; failover-gateway wrote this.\n[databases]\n* = "
-	    "host=" SERVER_ONLY_ADDRESS
-	    " port=%u\n\n"
-	    "[pgbouncer]\nlisten_addr = %s\nlisten_port = %u\nlisten_backlog = "
-	    "4096\nunix_socket_dir = %s\n"
-	    "auth_type = hba\nauth_hba_file = %s\nauth_file = %s\n"
-	    "pool_mode = transaction\ndefault_pool_size = "
-	    "%u\nmax_user_connections = %u\nmax_client_conn = %u\n"
-	    "ignore_startup_parameters = "
-	    "extra_float_digits\nserver_login_retry = "
-	    "0.1\nserver_connect_timeout = %d\n"
-	    "log_connections = 0\nlog_disconnections = 0\nlog_stats = "
-	    "0\nserver_tls_sslmode = %s\n",
-	    conf->direct_port,
+	    ";; failover-gateway wrote this.\n"
+	    "[databases]\n"
+	    "* = host=%s port=%u\n\n"
+	    "[pgbouncer]\n"
+	    "listen_addr = %s\n"
+	    "listen_port = %u\n"
+	    "listen_backlog = 4096\n"
+	    "unix_socket_dir = %s\n"
+	    "auth_type = hba\n"
+	    "auth_hba_file = %s\n"
+	    "auth_file = %s\n"
+	    "pool_mode = transaction\n"
+	    "default_pool_size = %u\n"
+	    "max_user_connections = %u\n"
+	    "max_client_conn = %u\n"
+	    "ignore_startup_parameters = extra_float_digits\n"
+	    "server_login_retry = 0.1\n"
+	    "server_connect_timeout = %d\n"
+	    "log_connections = 0\n"
+	    "log_disconnections = 0\n"
+	    "log_stats = 0\n"
+	    "server_tls_sslmode = %s\n",
+	    SERVER_ONLY_ADDRESS, conf->direct_port,
 	    strcmp(conf->host.text, "::") == 0 ? "*" : conf->host.text,
 	    conf->port, conf->state_dir, STATE_PATH(g, "hba.conf"),
 	    STATE_PATH(g, "users.txt"), conf->pool_size, conf->pool_size,
 	    conf->max_clients, GATEWAY_HOLD_MS / 1000 + 15,
 	    json_flag(given, "verifies") ? "verify-full" : "prefer");
 	text_add(&out,
-	    "query_wait_timeout = %lld\nclient_login_timeout = %lld\n", wait_s,
-	    wait_s);
+	    "query_wait_timeout = %lld\n"
+	    "client_login_timeout = %lld\n",
+	    pool.wait_s, pool.wait_s);
 	if (pool.has_prepared_statements)
 		text_add(&out, "max_prepared_statements = 200\n");
 	if (json_text(given, "ca")[0] != '\0')
@@ -167,8 +205,9 @@ ini_text(const struct gateway *g, const json_t *given)
 		    STATE_PATH(g, "ca.crt"));
 	if (json_text(given, "certificate")[0] != '\0')
 		text_add(&out,
-		    "client_tls_sslmode = prefer\nclient_tls_cert_file = "
-		    "%s\nclient_tls_key_file = %s\n",
+		    "client_tls_sslmode = prefer\n"
+		    "client_tls_cert_file = %s\n"
+		    "client_tls_key_file = %s\n",
 		    STATE_PATH(g, "gateway.pem"), STATE_PATH(g, "gateway.pem"));
 	return text_finish(&out, NULL);
 }
@@ -178,9 +217,10 @@ pgbouncer_take(struct gateway *g, const json_t *given)
 {
 	char *users = users_text(json_object_get(given, "users"));
 	char *whole = json_dumps(given, 0);
-	char *hba = hba_text(&g->conf), *ini = ini_text(g, given),
-	     *errmsg = pool.file_error;
+	char *hba = hba_text(&g->conf), *ini, *errmsg = pool.file_error;
 
+	pool.wait_s = json_number_of(given, "pause_max_ms") / 1000 + 90;
+	ini = ini_text(g, given);
 	errmsg[0] = '\0';
 	if (proxy_write(g, POOL_FILE, whole, errmsg) >= 0 &&
 	    proxy_write(g, "users.txt", users, errmsg) >= 0 &&
@@ -201,24 +241,62 @@ pgbouncer_take(struct gateway *g, const json_t *given)
 
 /* ---- the process ---- */
 
-/* PgBouncer logs each login to its console, so this check only asks it for TLS. */
+/* Returns true if some clients wait long, and none of their roles has a server. */
+static bool
+is_stalled(void)
+{
+	bool found = false;
+
+	for (int row = 0; row < PQntuples(console.rows); row++) {
+		const char *role = cell(row, "user");
+
+		if (strtol(cell(row, "maxwait"), NULL, 10) < STALL_S - 2)
+			continue;
+		if (total("sv_active", role) > 0)
+			return false;
+		found = true;
+	}
+	return found;
+}
+
+/*
+ * PgBouncer logs in with keys from a client's login, which a new password voids.
+ * Older versions then leave the clients waiting, although only another login can
+ * help.  A short timeout sends them away, and is used only while the primary is up.
+ */
+static void
+end_stall(const struct gateway *g)
+{
+	const bool stalls = g->now_ms - pool.unserved_ms > STALL_S * 1000L &&
+	    is_stalled();
+	char errmsg[ERRMSG_MAX];
+
+	if (stalls && !pool.has_short_wait)
+		log_warning("gateway",
+		    "a pool cannot log in to the primary, as after a change of "
+		    "password; its waiting clients must connect again");
+	if ((stalls || pool.has_short_wait) &&
+	    ask(g,
+		PATH_FORMAT("SET query_wait_timeout = '%lld'",
+		    stalls ? STALL_S : pool.wait_s),
+		ANSWER_MS, errmsg) >= 0)
+		pool.has_short_wait = stalls;
+	pool.has_short_wait |= stalls;
+}
+
 static bool
 is_serving(const struct gateway *g, char *errmsg)
 {
-	static const uint8_t ssl_request[] = { 0, 0, 0, 8, 4, 210, 22, 47 };
-	const int fd = proxy_connect(g,
-	    PATH_FORMAT(".s.PGSQL.%u", g->conf.port));
-	char answer;
+	char reason[ERRMSG_MAX];
 
 	errmsg[0] = '\0';
-	pool.answers = fd >= 0 &&
-	    file_write_all(fd, ssl_request, sizeof(ssl_request)) == 0 &&
-	    read(fd, &answer, 1) == 1;
-	file_close(fd);
-	if (!pool.answers)
-		fail(errmsg, "PgBouncer does not answer: %m");
-	return pool.answers &&
-	    (!pool.needs_reload || ask(g, "RELOAD", ANSWER_MS, errmsg) >= 0);
+	pool.answers = ask(g, "SHOW POOLS", ANSWER_MS, reason) >= 0;
+	if (!pool.answers) {
+		fail(errmsg, "PgBouncer does not answer: %s", reason);
+		return false;
+	}
+	end_stall(g);
+	return !pool.needs_reload || ask(g, "RELOAD", ANSWER_MS, errmsg) >= 0;
 }
 
 static void
@@ -236,7 +314,7 @@ keep_running(struct gateway *g)
 	if (is_serving(g, proxy->error)) {
 		pool.needs_reload = false;
 		proxy->checked_ms = g->now_ms;
-	} else if (errno == EAGAIN) {
+	} else if (console.late) {
 		/* Waiting for a frozen PgBouncer must leave time for HAProxy. */
 		proxy->checked_ms = g->now_ms + 3L * ANSWER_MS;
 	} else if (g->now_ms - proxy->started_ms >= CHECK_EVERY_MS &&
@@ -253,6 +331,22 @@ keep_running(struct gateway *g)
 	}
 }
 
+/*
+ * PAUSE aborts a login to the server.  PgBouncer counts that as a failure, and after
+ * RESUME it turns requests away until a login has succeeded.  In a failover, HAProxy
+ * holds that login, and the clients wait behind it without a pause.
+ */
+static bool
+spares_login(const struct gateway *g)
+{
+	char errmsg[ERRMSG_MAX];
+
+	return (g->belief.news.pause_step == 0 ||
+		   g->now_ms - pool.wanted_ms < LOGIN_MS) &&
+	    ask(g, "SHOW POOLS", ANSWER_MS, errmsg) > 0 &&
+	    total("sv_login", NULL) > 0;
+}
+
 static void
 pause_pool(struct gateway *g)
 {
@@ -264,20 +358,25 @@ pause_pool(struct gateway *g)
 
 	pool.may_be_paused = true;
 	pool.looked_ms = is_due ? g->now_ms : pool.looked_ms;
-	if (is_due && !pool.is_paused)
+	if (is_due && !pool.is_paused && !spares_login(g))
 		pool.is_paused = ask(g, "PAUSE", PAUSE_ANSWER_MS, errmsg) >= 0;
 	g->report.pausing_step = step;
 	if (is_due && pool.is_paused && g->report.paused_step < step &&
 	    ask(g, "SHOW SERVERS", ANSWER_MS, errmsg) == 0)
 		g->report.paused_step = step;
-	g->is_hurried |= !pool.is_paused || g->report.paused_step < step;
+	g->is_hurried |= g->report.paused_step < step;
 }
 
 void
 pgbouncer_turn(struct gateway *g)
 {
+	const struct followed *primary = follow_heard(g,
+	    g->belief.news.primary);
 	char errmsg[ERRMSG_MAX];
 
+	if (g->wants_pause || g->served_ms != g->now_ms || primary == NULL ||
+	    g->now_ms - primary->heard_ms > ANSWER_MS)
+		pool.unserved_ms = g->now_ms;
 	if (pool.is_configured &&
 	    g->now_ms - g->pgbouncer.checked_ms >= CHECK_EVERY_MS)
 		keep_running(g);
