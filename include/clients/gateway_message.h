@@ -24,11 +24,12 @@ struct gateway_report {
 	char name[GATEWAY_NAME_MAX + 1];
 	uint32_t port, pool_size;
 	char problem[TEXT_MAX_LEN + 1];
-	char warner[NAME_MAX_LEN +
-	    1]; /* the one node that warns of the problem */
+	bool is_blocked; /* the problem keeps its clients from the primary */
+	bool is_leaving; /* it was asked to stop */
+	/* Only this node warns of the problem. */
+	char warner[NAME_MAX_LEN + 1];
 	uint64_t pausing_step, paused_step;
-	uint64_t
-	    pool_mark; /* identifies the roles and certificates that it has */
+	uint64_t pool_mark; /* identifies its roles and certificates */
 };
 
 extern const struct json_field gateway_news_fields[], gateway_report_fields[];

@@ -17,6 +17,7 @@
 
 struct peers;
 struct state;
+struct status;
 
 struct gateway_seeds {
 	char current[GATEWAY_SEED_SIZE], previous[GATEWAY_SEED_SIZE];
@@ -37,6 +38,11 @@ void gateways_fill_report(const struct gateways *gateways,
 /* Returns true while gateways are calling again after a change of the secrets. */
 #define GATEWAYS_RETURN_MS 4000
 bool gateways_may_return(const struct gateways *gateways);
+/*
+ * Warns of gateways that cannot serve or have vanished.  Call it before the nodes'
+ * checks are added, whose older finding it replaces.  gateways may be NULL.
+ */
+void gateways_warn(const struct gateways *gateways, struct status *s);
 /* Returns the list of those that are connected.  gateways may be NULL. */
 json_t *gateways_json(const struct gateways *gateways);
 

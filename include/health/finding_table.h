@@ -99,10 +99,12 @@ enum finding_judge {
 	    "PgBouncer does not answer, or does not point at the primary") \
 	X(PGBOUNCER_TIMEOUTS, "pgbouncer_timeouts", NODE, WARNING, "", \
 	    "PgBouncer would notice a lost host late") \
-	X(GATEWAYS, "gateways", NODE, WARNING, "", \
-	    "a gateway cannot use a node, or its proxy does not work") \
-	X(POOL_ROLES, "pool_roles", NODE, WARNING, "", \
-	    "pooling gateways cannot serve a role, or have none to serve") \
+	X(GATEWAYS, "gateways", NODE, DEGRADED, "", \
+	    "a gateway cannot use a node, or its proxy does not work; the " \
+	    "check fails if its clients cannot reach the primary") \
+	X(POOL_ROLES, "pool_roles", NODE, DEGRADED, "", \
+	    "pooling gateways cannot serve a role; the check fails if they " \
+	    "can serve none") \
 	X(POOL_SIZE, "pool_size", NODE, WARNING, "", \
 	    "the pools of all gateways together exceed max_connections") \
 	X(VACUUM, "vacuum", NODE, WARNING, "", \
@@ -248,6 +250,8 @@ enum finding_judge {
 	X(no_rollback, WARNING, "", \
 	    "the node that stayed behind is lost, or cannot start") \
 	X(alarm_unsent, WARNING, "alarm test", "the alarm hook has failed") \
+	X(gateway_lost, WARNING, "", \
+	    "a gateway has vanished within the last hour without being stopped") \
 	X(haproxy, WARNING, "haproxy", "an HAProxy does not know the node") \
 	X(virtual_ip_service, DEGRADED, "", "failover-ip is missing or fails") \
 	X(virtual_ip_differs, DEGRADED, "", "the node has another virtual IP") \

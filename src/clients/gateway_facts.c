@@ -154,7 +154,8 @@ gateway_facts_judge(const struct gateway_facts *facts, json_int_t pool_size)
 		"users"));
 
 	if (good == CHECK_PASS && (unserved[0] != '\0' || wanted == 0))
-		check_note(checker, CHECK_POOL_ROLES, CHECK_WARN,
+		check_note(checker, CHECK_POOL_ROLES,
+		    wanted == 0 ? CHECK_FAIL : CHECK_WARN,
 		    "Correct the role, or list the applications' roles with "
 		    "\"failoverctl config set pool_roles=ROLE,...\".",
 		    "pooling gateways refuse logins, because %s",

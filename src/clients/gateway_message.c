@@ -28,6 +28,7 @@ const struct json_field gateway_news_fields[] = { NEWS(DIGITS, generation),
 #define REPORT(type, member) JSON_FIELD(type, struct gateway_report, member)
 const struct json_field gateway_report_fields[] = { REPORT(BYTES, name),
 	REPORT(DIGITS, port), REPORT(DIGITS, pool_size), REPORT(BYTES, problem),
+	REPORT(FLAG, is_blocked), REPORT(FLAG, is_leaving),
 	REPORT(BYTES, warner), REPORT(DIGITS, pausing_step),
 	REPORT(DIGITS, paused_step), REPORT(DIGITS, pool_mark), { 0 } };
 

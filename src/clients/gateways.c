@@ -18,14 +18,23 @@
 #include "core/texts.h"
 #include "gateway_facts.h"
 #include "health/check.h"
+#include "health/status_warn.h"
+#include "lib/clock.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
+#include "lib/path.h"
 #include "lib/secret.h"
 #include "membership/forming.h"
 
 #define TELL_EVERY_MS 400
 /* A planned stop does not wait for a gateway that has not begun to pause by then. */
 #define RESPONSE_MS 1000
+/* Status names a gateway that has been gone for a time between these two. */
+#define LOST_FROM_MS  10000
+#define LOST_UNTIL_MS 3600000
+
+/* The address is left out, because a container may return with another one. */
+#define LOST_KEY(report) PATH_FORMAT("%s:%u", (report).name, (report).port)
 
 enum secret_choice {
 	CHOICE_CURRENT,
@@ -54,6 +63,7 @@ struct gateways {
 	struct gateway_news told;
 	monotime_t told_at, pause_began, seeds_changed;
 	uint64_t paused_step;
+	json_t *lost; /* for each LOST_KEY, when its last call ended */
 	unsigned count;
 	struct gateway_caller callers[GATEWAYS_MAX];
 };
@@ -177,7 +187,8 @@ news_line(const struct gateway_news *news, const struct local *local)
 			"agent", member->address, "postgres",
 			member->pg_address, "is_needed",
 			member->has_data && member->phase == MEMBER_READY &&
-			    !member->no_failover &&
+			    (!member->no_failover ||
+				member->id == state_reign(state)->primary_id) &&
 			    (member->id == local_self(local) ||
 				local_advertised(local, member) != NULL)));
 	}
@@ -298,6 +309,7 @@ take_report(void *arg, uint64_t id, unsigned purpose, const char *host,
 	if (report.paused_step != caller->report.paused_step)
 		local_ask_turn(g->local, TURN_STEP);
 	caller->report = report;
+	json_object_del(g->lost, LOST_KEY(report));
 	if (report.pool_size > 0 && g->told.serves_writes &&
 	    report.pool_mark != g->facts.pool_mark &&
 	    (monotime_is_never(caller->supplied) ||
@@ -315,11 +327,20 @@ call_ended(void *arg, uint64_t id)
 	struct gateways *g = arg;
 	struct gateway_caller *caller = find_caller(g, id);
 
-	if (caller != NULL)
-		*caller = g->callers[--g->count];
+	if (caller == NULL)
+		return;
+	if (!caller->report.is_leaving)
+		json_object_set_new(g->lost, LOST_KEY(caller->report),
+		    json_integer(clock_now_ms()));
+	if (json_object_size(g->lost) > GATEWAYS_MAX)
+		json_object_del(g->lost,
+		    json_object_iter_key(json_object_iter(g->lost)));
+	*caller = g->callers[--g->count];
 }
 
 /* ---- pauses and findings ---- */
+
+#define BLOCKED_TEXT "clients cannot write through gateway %s at %s: %s"
 
 static void
 follow_pause(struct gateways *g, uint64_t step)
@@ -368,13 +389,18 @@ note_findings(const struct gateways *g)
 	const struct gateway_caller *troubled = NULL;
 	unsigned count = 0;
 
-	for (unsigned i = 0; i < g->count; i++)
-		if (g->callers[i].report.problem[0] != '\0' &&
-		    strcmp(g->callers[i].report.warner, g->local->conf.node) ==
-			0 &&
-		    count++ == 0)
-			troubled = &g->callers[i];
-	if (g->secret_error[0] != '\0')
+	for (const struct gateway_caller *c = g->callers;
+	     c < g->callers + g->count; c++)
+		if (c->report.problem[0] != '\0' &&
+		    strcmp(c->report.warner, g->local->conf.node) == 0 &&
+		    (count++ == 0 || c->report.is_blocked))
+			troubled = c;
+	if (troubled != NULL && troubled->report.is_blocked)
+		check_note(checker, CHECK_GATEWAYS, CHECK_FAIL,
+		    "failoverctl gateway list", BLOCKED_TEXT,
+		    troubled->report.name, troubled->host,
+		    troubled->report.problem);
+	else if (g->secret_error[0] != '\0')
 		check_note(checker, CHECK_GATEWAYS, CHECK_WARN,
 		    "Correct the secret, and run \"failoverctl "
 		    "agent-restart\".",
@@ -395,6 +421,46 @@ note_findings(const struct gateways *g)
 		    "", "the connected gateways report no problem");
 	gateway_facts_judge(&g->facts,
 	    g->told.serves_writes ? sum_of_pools(g) : 0);
+}
+
+static void
+warn_of_lost(const struct gateways *g, struct status *s)
+{
+	char names[TEXT_MAX_LEN + 1] = "";
+	const char *name;
+	json_t *ended;
+
+	json_object_foreach(g->lost, name, ended) {
+		const int64_t gone_ms = clock_now_ms() -
+		    json_integer_value(ended);
+
+		if (gone_ms > LOST_FROM_MS && gone_ms < LOST_UNTIL_MS)
+			text_join(names, sizeof(names), ", ", "%s", name);
+	}
+	if (names[0] != '\0')
+		status_warn(s, FINDING_gateway_lost,
+		    "gateways have vanished without being stopped, so their "
+		    "clients may be unable to connect: %s",
+		    names);
+}
+
+void
+gateways_warn(const struct gateways *g, struct status *s)
+{
+	if (g == NULL || s->stale)
+		return;
+	warn_of_lost(g, s);
+	/* The verdict must not wait for the next round of checks. */
+	for (const struct gateway_caller *c = g->callers;
+	     c < g->callers + g->count; c++)
+		if (c->report.is_blocked) {
+			s->subject = state_member_named(s->state,
+			    c->report.warner);
+			status_warn_run(s, CHECK_GATEWAYS,
+			    "failoverctl gateway list", BLOCKED_TEXT,
+			    c->report.name, c->host, c->report.problem);
+		}
+	s->subject = NULL;
 }
 
 void
@@ -476,6 +542,7 @@ gateways_new(const struct control_parts *parts, gateway_offer_fn *offers_writes,
 		return NULL;
 	g->parts = g->facts.parts = parts;
 	g->local = parts->local;
+	g->lost = json_object();
 	g->offers_writes = offers_writes;
 	g->offers_reads = offers_reads;
 	read_given_secret(g, false, GATEWAY_SECRET_VARIABLE,

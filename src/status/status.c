@@ -135,6 +135,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 	s.warnings = json_array();
 	data = json_object();
 	nodes = json_array();
+	gateways_warn(parts->gateways, &s);
 	for (i = 0; i < state->member_count; i++)
 		json_array_append_new(nodes, status_node_json(&s,
 		    &state->members[i]));

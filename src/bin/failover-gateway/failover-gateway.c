@@ -129,6 +129,7 @@ on_signal(uv_signal_t *handle, int number)
 	(void)handle;
 	if (number != SIGHUP) {
 		log_info("gateway", "stopping");
+		follow_leave(&gateway);
 		stop_proxies(&gateway);
 		exit(EXIT_DONE);
 	}

@@ -255,6 +255,17 @@ follow_report(struct gateway *g)
 			send_report(&f->dial);
 }
 
+void
+follow_leave(struct gateway *g)
+{
+	g->report.is_leaving = true;
+	for (struct followed *f = g->agents; f < g->agents + AGENTS_MAX; f++)
+		if (f->is_verified) {
+			send_report(&f->dial);
+			secret_link_close(f->dial.link, "the gateway stops");
+		}
+}
+
 /* ---- calls ---- */
 
 static void

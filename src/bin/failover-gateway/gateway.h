@@ -89,6 +89,7 @@ struct gateway {
 	struct proxy haproxy;
 	unsigned connect_ms;
 	bool has_former_sessions, has_former_haproxy, needs_start;
+	bool is_haproxy_down;
 
 	/* pgbouncer.c */
 	struct proxy pgbouncer;
@@ -115,6 +116,8 @@ void follow_set_members(struct gateway *g, json_t *members);
 void follow_turn(struct gateway *g);
 /* Sends g->report if it has changed or is due. */
 void follow_report(struct gateway *g);
+/* Tells the agents that the gateway stops on purpose. */
+void follow_leave(struct gateway *g);
 /* Returns the entry with that node's news, if they are recent. */
 const struct followed *follow_heard(const struct gateway *g, const char *node);
 bool follow_is_backed(const struct gateway *g);

@@ -71,15 +71,20 @@ add_listener(struct text_buffer *out, const struct gateway_conf *conf,
 	int len;
 
 	text_add(out,
-	    "\nlisten %s\n\tbind %s:%u%s\n\tserver-template s %u 127.0.0.1:1 "
-	    "disabled track gateway/gateway\n",
+	    "\nlisten %s\n"
+	    "\tbind %s:%u%s\n"
+	    "\tserver-template s %u 127.0.0.1:1 disabled "
+	    "track gateway/gateway\n",
 	    backend_names[backend], conf->host.text, port,
 	    strcmp(conf->host.text, "::") == 0 ? " v4v6" : "", servers);
 	if (backend == BACKEND_HEALTH) {
 		text_add(out,
-		    "\tmode http\n\tmaxconn 50\n\ttimeout client 5s\n"
-		    "\thttp-request return status 200 if { nbsrv(health) gt 0 "
-		    "}\n\thttp-request return status 503\n");
+		    "\tmode http\n"
+		    "\tmaxconn 50\n"
+		    "\ttimeout client 5s\n"
+		    "\thttp-request return status 200 "
+		    "if { nbsrv(health) gt 0 }\n"
+		    "\thttp-request return status 503\n");
 		return;
 	}
 	LIST_EACH(conf->allow, network, len) {
@@ -102,15 +107,27 @@ write_file(const struct gateway *g, char *errmsg)
 
 	/* HAProxy pauses for at most a second between two attempts. */
 	text_add(&out,
-	    "%sglobal\n\tmaxconn %u\n\tno strict-limits\n\tnoreuseport\n"
+	    "%sglobal\n"
+	    "\tmaxconn %u\n"
+	    "\tno strict-limits\n"
+	    "\tnoreuseport\n"
 	    "\tstats socket %s mode 600 level admin expose-fd listeners\n\n"
-	    "defaults\n\tmode tcp\n\tbalance roundrobin\n\ttimeout client "
-	    "24d\n\ttimeout server 24d\n"
-	    "\toption tcpka\n\tclitcpka-idle 60s\n\tsrvtcpka-idle "
-	    "10s\n\tsrvtcpka-intvl 10s\n\tsrvtcpka-cnt 12\n"
-	    "\ttimeout connect %ums\n\tretries %u\n\toption redispatch 1\n\n"
-	    "backend gateway\n\toption tcp-check\n\ttcp-check expect string "
-	    "alive\n"
+	    "defaults\n"
+	    "\tmode tcp\n"
+	    "\tbalance roundrobin\n"
+	    "\ttimeout client 24d\n"
+	    "\ttimeout server 24d\n"
+	    "\toption tcpka\n"
+	    "\tclitcpka-idle 60s\n"
+	    "\tsrvtcpka-idle 10s\n"
+	    "\tsrvtcpka-intvl 10s\n"
+	    "\tsrvtcpka-cnt 12\n"
+	    "\ttimeout connect %ums\n"
+	    "\tretries %u\n"
+	    "\toption redispatch 1\n\n"
+	    "backend gateway\n"
+	    "\toption tcp-check\n"
+	    "\ttcp-check expect string alive\n"
 	    "\tserver gateway unix@%s check inter 500ms fastinter 100ms "
 	    "downinter 100ms fall 3 rise 1\n",
 	    first_line(conf, line), conf->max_clients,
@@ -127,7 +144,9 @@ write_file(const struct gateway *g, char *errmsg)
 	    "\ttcp-request inspect-delay 5s\n"
 	    "\ttcp-request content accept if { req.len ge 8 }\n"
 	    "\tuse_backend cancel if { req.payload(4,4) -m bin 04d2162e }\n\n"
-	    "backend cancel\n\ttimeout server 30s\n\tserver gateway unix@%s\n",
+	    "backend cancel\n"
+	    "\ttimeout server 30s\n"
+	    "\tserver gateway unix@%s\n",
 	    STATE_PATH(g, CANCEL_SOCKET));
 	if (conf->health_port != 0)
 		add_listener(&out, conf, BACKEND_HEALTH, conf->health_port, 1);
@@ -304,6 +323,7 @@ haproxy_turn(struct gateway *g)
 	memcpy(done, g->plans, sizeof(done));
 	proxy->checked_ms = g->now_ms;
 	result = haproxy_steer(g);
+	g->is_haproxy_down = result < 0;
 	g->is_hurried |= result > 0;
 	if (result >= 0 && !g->needs_start)
 		proxy->error[0] = '\0';

@@ -77,7 +77,8 @@ plan_member(struct gateway *g, const struct followed *f)
 		return;
 	if (gateway_may_write(&g->belief, &heard->news)) {
 		add_server(writers->open, &f->postgres);
-		if (answers && g->pgbouncer.error[0] == '\0')
+		if (answers && !g->is_haproxy_down &&
+		    g->pgbouncer.error[0] == '\0')
 			g->served_ms = g->now_ms;
 	} else if (heard->news.serves_reads && answers)
 		add_server(readers->open, &f->postgres);
@@ -175,17 +176,22 @@ void
 route_describe(struct gateway *g)
 {
 	struct gateway_report *report = &g->report;
-	char text[sizeof(report->problem)] = "";
+	char text[sizeof(report->problem)] = "", lesser[sizeof(text)] = "";
 	const char *warner = "";
 
 	for (struct followed *f = g->agents; f < g->agents + AGENTS_MAX; f++) {
 		if (f->member[0] != '\0' && follow_is_backed(g))
-			describe_member(g, f, text, sizeof(text));
+			describe_member(g, f,
+			    strcmp(f->member, g->belief.news.primary) == 0 ?
+				text :
+				lesser,
+			    sizeof(text));
 		if (f->is_verified &&
 		    gateway_is_recent(&g->belief, f->backed_ms, g->now_ms) &&
 		    (warner[0] == '\0' || f->news.serves_writes))
 			warner = f->news.node;
 	}
+	report->is_blocked = text[0] != '\0' && g->served_ms != g->now_ms;
 	if (g->now_ms - g->started_ms > PATIENCE_MS && !follow_is_backed(g))
 		shorten_format(text, sizeof(text),
 		    "it hears no agent that has a majority; %s: %s",
@@ -198,6 +204,11 @@ route_describe(struct gateway *g)
 	else if (g->now_ms - g->started_ms > PATIENCE_MS &&
 	    g->pgbouncer.error[0] != '\0' && text[0] == '\0')
 		shorten_copy(text, sizeof(text), g->pgbouncer.error);
+	/* A proxy that has died gets time to start again. */
+	report->is_blocked |= text[0] != '\0' &&
+	    g->now_ms - g->served_ms > PATIENCE_MS;
+	if (text[0] == '\0')
+		memcpy(text, lesser, sizeof(text));
 	if (text[0] != '\0' && strcmp(text, report->problem) != 0)
 		log_warning("gateway", "this gateway has a problem: %s", text);
 	memcpy(report->problem, text, sizeof(text));
