@@ -184,6 +184,8 @@
 	/* scenario_late.c */						\
 	X(late_coordinator) X(always_late) X(new_name)			\
 	X(uneven_host) X(even_host)					\
+	/* scenario_gateway.c */					\
+	X(gateway_leaves_given_up) X(gateway_between_rivals)		\
 	/* scenario_generation.c */					\
 	X(dead_return) X(dead_return_to_primary)			\
 	X(dead_return_to_fenced) X(dead_remember)			\

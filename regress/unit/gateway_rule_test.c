@@ -4,13 +4,8 @@
 #include "core/gateway_rule.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "tap.h"
-
-#ifdef MUTANTS
-const char *mutant;
-#endif
 
 #define LEASE_MS 5000
 
@@ -81,9 +76,6 @@ test_force_quorum(void)
 int
 main(void)
 {
-#ifdef MUTANTS
-	mutant = getenv("MUTANT");
-#endif
 	test_failover();
 	test_force_quorum();
 	return done_testing();
