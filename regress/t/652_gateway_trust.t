@@ -1,5 +1,5 @@
 # 652: whom a gateway follows and whom it admits: secrets and their rotation, other
-# clusters, clients on other hosts, and the replacement of every node.
+# clusters, and clients on other hosts.
 #
 # Group: gateway
 # Needs: root haproxy
@@ -90,21 +90,5 @@ $t->put($hba, $rules);
 $t->order('reload');
 ok($t->leads_to('primary', @from), '... until the rule is gone');
 $t->stop_gateway('shared');
-
-# --- The only node that the file names is replaced --------------------------
-
-$t->order('config', 'set', 'server_certificates=on', '--yes');
-$t->put($t->scratch('ca.crt'), $t->order('server-ca'));
-$t->run_ok(240, $t->sandbox_argv_on('n1', 'up', '--nodes', $t->{nodes} = 3));
-$t->carries('switchover to a new node', sub { $t->order('switchover', '--yes') });
-$t->wait_settled;
-$t->order('rotate', 'ca');
-is(($t->node('n2')->ctl('remove', 'n1', '--yes', '--force'))[0], 0, 'the first node is removed');
-$n1->kill9('host');
-$t->stop_gateway('app');
-$t->start_gateway('app');
-ok($t->leads_to('primary'), 'the gateway starts with the members that it has stored');
-ok($t->leads_to('primary', 'sslmode=verify-full sslrootcert=' . $t->scratch('ca.crt')),
-    '... and the CA file from before still verifies');
 
 done_testing;

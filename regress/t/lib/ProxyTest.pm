@@ -98,11 +98,11 @@ sub query
 
 sub start_busy_client
 {
-	my ($self) = @_;
+	my ($self, $more, $per_second) = @_;
 
 	$self->spawn('busy', ($ENV{FAILOVERD_BUILD} // '.')
-	    . '/obj/regress/t/waiting_client', $self->scratch('visits'), 1, 20,
-	    $self->conninfo);
+	    . '/obj/regress/t/waiting_client', $self->scratch('visits'), 1,
+	    $per_second // 20, $self->conninfo($more));
 }
 
 sub visits { return split /\n/, slurp($_[0]->scratch('visits')) }
