@@ -23,7 +23,7 @@ class Client {
 					System.out.println(rows.getString(1));
 				}
 			} catch (SQLException error) {
-				System.out.println(error.getMessage());
+				System.out.println(error.getMessage().replace('\n', ' '));
 			}
 		}
 	}

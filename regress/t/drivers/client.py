@@ -25,10 +25,40 @@ def with_psycopg2():
     return query
 
 
+def with_psycopg():
+    import psycopg
+    connection = None
+
+    def query():
+        nonlocal connection
+        if connection is None or connection.closed:
+            connection = psycopg.connect(url)
+        answer = connection.execute(sql).fetchone()[0]
+        connection.commit()
+        return answer
+    return query
+
+
+def with_django():
+    import dj_database_url
+    from django import conf, db
+    conf.settings.configure(DATABASES={'default': dj_database_url.parse(url)})
+
+    def query():
+        try:
+            with db.connection.cursor() as cursor:
+                cursor.execute(sql)
+                return cursor.fetchone()[0]
+        finally:
+            # Django does this after each request, and so connects every time.
+            db.close_old_connections()
+    return query
+
+
 def with_sqlalchemy():
     import sqlalchemy
     names = {'sqlalchemy': sqlalchemy, 'url': url}
-    exec(code, names)
+    exec(code or 'engine = sqlalchemy.create_engine(url)', names)
 
     def query():
         with names['engine'].begin() as connection:
@@ -48,8 +78,7 @@ def with_asyncpg():
     return lambda: run(pool.fetchval(sql))
 
 
-attempt = {'psycopg2': with_psycopg2, 'sqlalchemy': with_sqlalchemy,
-           'asyncpg': with_asyncpg}[driver]()
+attempt = globals()['with_' + driver]()
 while True:
     try:
         print(attempt())

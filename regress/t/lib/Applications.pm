@@ -145,6 +145,17 @@ sub add
 	}
 }
 
+# Adds clients that have nothing but the plain address of a gateway.
+sub add_plain
+{
+	my ($self, $way, $port, @drivers) = @_;
+
+	push @{$self->{writers}}, map { +{ name => "$way.$_", way => $way, driver => $_,
+	    url => /^jdbc/ ? "jdbc:postgresql://127.0.0.1:$port/shop?user=shop" :
+	    "postgresql://shop\@127.0.0.1:$port/shop",
+	    sql => 'SELECT visit()', on => $self->host('app') } } @drivers;
+}
+
 # --- One client: { name, on, driver, url, code, sql, [pause] } --------------
 
 sub start
@@ -269,6 +280,11 @@ sub event
 	return \%event;
 }
 
+sub crash
+{
+	$_[0]->root_ok('kill -KILL $(head -n 1 /var/lib/postgresql/*/main/postmaster.pid)');
+}
+
 sub switch_to
 {
 	my ($self, $node) = @_;
@@ -286,8 +302,7 @@ sub round
 	my $n1 = $self->host('n1');
 
 	$self->start($_) for grep { !$_->{pid} } $self->writers;
-	$report->($self->event('crash', sub { $_[0]->root_ok('kill -KILL '
-	    . '$(head -n 1 /var/lib/postgresql/*/main/postmaster.pid)') }));
+	$report->($self->event('crash', \&crash));
 	$report->($self->event('switchover',
 	    sub { $self->switch_to($_[0] == $n1 ? 'n2' : 'n1') }));
 	$self->switch_to('n1');

@@ -44,6 +44,7 @@
 #	user_data => TEXT	cloud-init runs write_files and runcmd of TEXT
 #	builder => 1		a host that builds packages, and nothing else
 #	drivers => 1		an application's host: psql, drivers and HAProxy
+#	frameworks => 1		with drivers: also Psycopg 3, Django, Rails and pgx
 #	reverse => 0		reverse lookups give another name, as in clouds
 #	own => '127.0.1.1'	the address that the host's own name resolves
 #				to, as Debian's installer sets it up
@@ -121,6 +122,9 @@ my %layer = (
 	    libssh2-1-dev libssl-dev libuv1-dev libyaml-dev liblz4-dev
 	    libzstd-dev) ],
 );
+$layer{frameworks} = [ @{$layer{drivers}}, qw(python3-psycopg python3-django
+    python3-dj-database-url ruby-activerecord ruby-pg golang-go
+    golang-github-jackc-pgx-v4-dev golang-github-jackc-puddle-dev) ];
 
 # Returns the overlayfs lowerdir list of the named layers and the base tree,
 # uppermost first.  Missing layers are created.
@@ -376,7 +380,7 @@ sub new
 	$self->{address} = $address{$name} // die "no host is called $name\n";
 	$self->{layers} = layers($self->{builder} ? 'builder' :
 	    ($self->{apt} ? 'downloads' : (), $self->{managers} ? 'managers' :
-	    $self->{drivers} ? 'drivers' :
+	    $self->{frameworks} ? 'frameworks' : $self->{drivers} ? 'drivers' :
 	    $self->{postgresql} ? 'postgresql' : $self->{apt} ? () : 'libraries'),
 	    $self->{user_data} ? 'cloud' : (), $self->{python} ? 'python' : ());
 	command('mkdir', '-p', map { "$dir/$_" } qw(up/etc/default work root));
