@@ -104,6 +104,8 @@ struct view {
 	int64_t detect_ms;
 	struct hearing hearings[MEMBERS_MAX];
 	struct step_seen steps[JOBS_MAX];
+	int64_t paused_until_us; /* as last seen in the state */
+	monotime_t pause_changed;
 };
 
 void view_reset(struct view *view, monotime_t now);

@@ -183,6 +183,12 @@ test_suspect(void)
 	be_well_all();
 	is_int(reach_suspect(&reach, &w.state, &w.view, w.now), 3,
 	    "  it is probed as soon as it runs");
+
+	w.state.reigns[0].primary_id = 3;
+	looks(4, PORT_ANSWERS, PORT_SILENT, true);
+	is_int(reach_pause_ms(&reach), REACH_DOUBT_MS, "an unreachable primary is probed all the time");
+	looks(2, PORT_ANSWERS, PORT_ANSWERS, true);
+	is_int(reach_pause_ms(&reach), REACH_CALM_MS, "  until it answers");
 }
 
 /* ---- the resulting decisions ---- */
@@ -413,6 +419,12 @@ test_primary(void)
 	primary_is_seen(REACH_NOT, REACH_NOT);
 	pause_until(w.input.time_us + 1000000);
 	is_int(wanted(), CMD_NONE, "failover is paused");
+	view_see_steps(&w.view, &w.state, w.now);
+	pause_until(0);
+	view_see_steps(&w.view, &w.state, w.now);
+	is_int(wanted(), CMD_NONE, "after the pause a fresh probe comes first");
+	w.view.pause_changed = monotime_add_ms(w.now, -5000);
+	is_int(wanted(), CMD_JOB_START, "  and decides");
 
 	/* The primary has just taken over from another node. */
 	primary_is_seen(REACH_NOT, REACH_NOT);

@@ -69,6 +69,16 @@ decide_has_just_begun(const struct facts *f)
 		!RULE_OFF("handover-rests"));
 }
 
+/* The operator may have repaired the network just before ending the pause. */
+static bool
+is_just_resumed(const struct facts *f)
+{
+	const monotime_t since = f->in->view->pause_changed;
+
+	return !monotime_is_never(since) &&
+	    monotime_diff_ms(f->in->now, since) < 2 * (int64_t)REACH_PROBE_MS;
+}
+
 static bool
 is_better_off(const struct facts *f, uint32_t member_id)
 {
@@ -123,6 +133,10 @@ decide_unreached(const struct facts *f, struct decision *d, struct trace *trace)
 	}
 	if (f->job != NULL || f->restart != NULL) {
 		trace_add(trace, "-> waiting for the running job");
+		return false;
+	}
+	if (is_just_resumed(f)) {
+		trace_add(trace, "-> waiting for a probe after the pause");
 		return false;
 	}
 	if (decide_has_just_begun(f)) {

@@ -412,5 +412,8 @@ view_see_steps(struct view *view, const struct state *state, monotime_t now)
 		steps[i].since = monotime_is_never(since) ? now : since;
 	}
 	memcpy(view->steps, steps, sizeof(steps));
+	if (view->paused_until_us != state->paused_until_us)
+		view->pause_changed = now;
+	view->paused_until_us = state->paused_until_us;
 	restart_idle_time(view, state, now);
 }
