@@ -101,9 +101,9 @@ static void
 read_settings(struct execute *ex)
 {
 	execute_sql(ex, "check the recovery settings", SQL_COUNT_SOURCES,
-	    "SELECT count(*) FROM pg_settings "
-	    "WHERE name IN ('primary_conninfo', 'restore_command') "
-	    "AND setting <> ''", 0, NULL, SEAL_DEADLINE_MS, settings_read);
+	    "SELECT (current_setting('primary_conninfo') <> '')::int + "
+	    "(current_setting('restore_command') <> '')::int",
+	    0, NULL, SEAL_DEADLINE_MS, settings_read);
 }
 
 #define SETTLE_MS	150	/* a host that is not starved needs a few */

@@ -553,7 +553,8 @@ postgres_write_passfile(const struct postgres *pg, const char *password,
 int
 postgres_remove_passfile(const struct postgres *pg, char *errmsg)
 {
-	if (access(PATH_PARENT(pg->passfile), F_OK) == -1 && errno == ENOENT)
-		return 0;
-	return file_remove(pg->passfile, errmsg);
+	/* Every start writes or removes the file anew, so it needs no fsync. */
+	if (unlink(pg->passfile) != 0 && errno != ENOENT)
+		return file_fail(errmsg, "remove file", pg->passfile);
+	return 0;
 }
