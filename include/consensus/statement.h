@@ -32,6 +32,7 @@ enum statement_kind {
 	SQL_POSITION_PARKED,
 	/* terminates the queries that block replay; returns a row for each */
 	SQL_END_BLOCKERS,
+	SQL_RESUME_REPLAY, /* returns a row if replay was paused */
 
 	/* Statements for promotion and switchover. */
 	SQL_PROMOTE,
@@ -42,6 +43,8 @@ enum statement_kind {
 	SQL_IS_OPEN,
 	SQL_CHECKPOINT,
 	SQL_SWITCH_WAL,
+	/* returns a row with the WAL file that the user's archiver is yet to take */
+	SQL_AWAIT_ARCHIVER,
 	/*
 	 * Commits a transaction.  Returns the insert LSN before the commit and
 	 * the transaction id.

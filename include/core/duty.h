@@ -52,6 +52,7 @@
 	X(DUTY_KEEP_WAL, true, "release archived WAL")			\
 	X(DUTY_TRY_ARCHIVE, true, "switch WAL for a new archive_command") \
 	X(DUTY_EMPTY_ARCHIVE, true, "clear archive_command")		\
+	X(DUTY_AWAIT_ARCHIVER, true, "wait for the archiver")		\
 	X(DUTY_REPAIR, true, "revert overrides made with ALTER SYSTEM")	\
 	X(DUTY_TAKE_HBA, true, "apply changes to pg_hba.conf")
 /* clang-format on */
@@ -100,6 +101,7 @@ struct duty_facts {
 	bool checkpoint_ordered;
 	bool checkpoint_made;  /* the checkpoint for this order is complete */
 	bool checkpoint_broke; /* the checkpoint for this order failed */
+	bool checkpoint_aged;  /* clients have dirtied many buffers since */
 
 	/* facts about the configuration files and replication slots */
 	/*
@@ -116,6 +118,7 @@ struct duty_facts {
 	/* facts about a standby */
 	bool streaming;
 	bool paused; /* WAL replay is paused */
+	bool behind; /* a promotion would have to wait for replay */
 	/* replay cannot continue without a restart; set by DUTY_WATCH_PAUSE */
 	bool halted;
 	/* the standby gets WAL from the archive; set by DUTY_WATCH_ARCHIVE */

@@ -47,7 +47,7 @@ struct reach_probe {
 };
 
 struct reach_log {
-	monotime_t answered; /* last time that any node answered */
+	monotime_t answered;	      /* last time that any node answered */
 	uint32_t primary_id, last_id; /* as of the last reach_next() */
 	struct reach_probe looks[MEMBERS_MAX];
 };

@@ -362,6 +362,12 @@ wraparound_stops_writes(const struct report_wraparound *wraparound)
 	return wraparound->counter[0] != '\0' && wraparound->left == 0;
 }
 
+/* The last thing of the user's that a node has ended, so that clients can write. */
+struct report_cut_short {
+	int64_t at_us;		/* Unix time on the node; 0 = nothing */
+	char text[160];
+};
+
 #define COLLATIONS_TEXT_MAX	200
 
 /* What an upgrade of a host's operating system can change. */
@@ -431,8 +437,9 @@ struct report_commits {
 	X(20, wraparound)						\
 	X(21, libraries)						\
 	X(22, addresses)						\
-	X(30, slots)							\
-	X(31, commits)
+	X(23, slots)							\
+	X(24, commits)							\
+	X(25, cut_short)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

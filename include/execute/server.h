@@ -154,7 +154,9 @@ struct server {
 	/* when the shutdown checkpoint was seen */
 	monotime_t checkpointed;
 	bool reading_stop;
-	bool stops_for_job; /* A job has ordered the current fast shutdown. */
+	bool stops_for_job;  /* A job has ordered the current fast shutdown. */
+	bool archiver_ended; /* during the current fast shutdown */
+	struct report_cut_short cut_short;
 	/* A fast shutdown has ended PostgreSQL, and no start has followed. */
 	bool was_stopped;
 	/* epoch whose lease was last released */
@@ -196,6 +198,8 @@ pid_t server_postmaster(const struct server *server);
 void server_look(struct server *server);
 /* The probe_done_fn that handles a new probe result.  arg is the server. */
 void server_looked(void *arg);
+/* Logs what was ended so that clients can write, and has it recorded as an event. */
+void server_note_cut_short(struct server *server, const char *text);
 
 /* ---- guard_watch.c ---- */
 /* Attaches to a guard that is already running, if there is one. */

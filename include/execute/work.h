@@ -160,6 +160,8 @@ struct postmaster_look {
 	/* Argument and result of TASK_HAS_ACTED. */
 	monotime_t since;
 	bool acted;
+	/* TASK_FIND_COMMANDS tells which processes wait for a shell command. */
+	bool startup_waits, archiver_waits;
 	/* Argument and result of TASK_READ_REPLAYED. */
 	uint64_t segment_bytes;
 	lsn_t replayed;

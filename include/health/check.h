@@ -50,6 +50,7 @@ struct check_finding {
 	X(archive_mode)							\
 	X(archive_command)						\
 	X(archive_library)						\
+	X(recovery_end_command)						\
 	X(archive_timeout)		/* seconds */			\
 	X(max_replication_slots)					\
 	/* a standby needs as much as its primary has of: */		\

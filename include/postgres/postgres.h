@@ -370,6 +370,16 @@ bool	postgres_is_replaying(pid_t postmaster);
  * replayed whatever the settings say by then.  -1 on error.
  */
 int	postgres_is_restoring(pid_t postmaster);
+/* Interrupts the startup process, which sleeps up to 1 s in a recovery conflict. */
+void	postgres_wake_replay(pid_t postmaster);
+bool	postgres_is_archiving(pid_t postmaster);
+/*
+ * Has the archiver of a stopping server begin no further file, and kills its
+ * command.  An archive_library can only be ended with "quit", which the
+ * postmaster takes for a crash, so the shutdown checkpoint must have been sent.
+ * Returns true if anything was interrupted.  [worker]
+ */
+bool	postgres_end_archiver(pid_t postmaster, bool quit);
 /*
  * Where the WAL file begins that is being replayed, by the title of the
  * startup process, as long as nobody can be asked; 0 = not known.

@@ -116,18 +116,28 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
 /* --- Replay --------------------------------------------------------------- */
 
 /*
- * Ends the sessions that replay waits for: every open transaction of a client
- * while the startup process waits for a conflict, a lock or a buffer.  pid of
- * each; no rows when nothing is in the way.
+ * Ends the sessions that replay may be waiting for: those that hold its lock,
+ * those with a snapshot, or for a buffer or a tablespace every transaction.  Young
+ * transactions may yet end by themselves.  pid of each; no rows when nothing is in
+ * the way.
  */
 #define PROBE_SQL_END_BLOCKERS						\
-	"SELECT b.pid, pg_terminate_backend(b.pid)"			\
-	" FROM pg_stat_activity b, pg_stat_activity s"			\
-	" WHERE s.backend_type = 'startup'"				\
-	"  AND (s.wait_event ~ '^RecoveryConflict'"			\
-	"   OR s.wait_event_type IN ('Lock', 'BufferPin', 'Buffer'))"	\
-	"  AND b.backend_type = 'client backend'"			\
-	"  AND b.xact_start IS NOT NULL AND b.pid <> pg_backend_pid()"
+	"SELECT b.pid, pg_terminate_backend(b.pid)" \
+	" FROM pg_stat_get_activity(NULL) b, pg_stat_get_activity(NULL) s" \
+	" WHERE s.backend_type = 'startup' AND b.datid IS NOT NULL" \
+	"  AND (s.wait_event ~ '^RecoveryConflict'" \
+	"   OR s.wait_event_type IN ('Lock', 'BufferPin', 'Buffer'))" \
+	"  AND (b.application_name, pg_get_userbyid(b.usesysid)) <>" \
+	"   (current_setting('application_name'), session_user)" \
+	"  AND coalesce(b.xact_start < now() - interval '0.2 s', true)" \
+	"  AND CASE s.wait_event WHEN 'RecoveryConflictSnapshot'" \
+	"   THEN b.backend_xmin IS NOT NULL" \
+	"  WHEN 'relation' THEN b.pid IN (SELECT h.pid FROM pg_locks h" \
+	"   JOIN pg_locks w USING (database, relation)" \
+	"   WHERE h.granted AND NOT w.granted" \
+	"    AND w.mode = 'AccessExclusiveLock')" \
+	"  ELSE b.pid IN (SELECT pid FROM pg_locks" \
+	"   WHERE locktype = 'virtualxid') END"
 
 /* --- Synchronous standbys ------------------------------------------------- */
 

@@ -327,6 +327,11 @@ carry_out(struct node *node, const struct model_statement *statement,
 	case SQL_REFUSAL:
 		read_refusal(node, statement->argument, answer);
 		break;
+	case SQL_RESUME_REPLAY:
+		if (node->pg.paused)
+			add(answer, NULL);
+		pg_set_replay(node, false, node->pg.lag);
+		break;
 	case SQL_RESET_SETTING:
 		reset_setting(node, statement->argument);
 		break;

@@ -400,6 +400,8 @@ carry_out(struct node *node, struct task *task)
 	case TASK_END_RECEIVERS:
 	case TASK_IS_UNSETTLED:
 	case TASK_HAS_ACTED:
+	case TASK_FIND_COMMANDS:
+	case TASK_WAKE_REPLAY:
 	case TASK_READ_REPLAYED:
 		return ask_postmaster(node, work);
 	case TASK_READ_HANDOVER:

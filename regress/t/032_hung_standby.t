@@ -107,7 +107,7 @@ $t->survives('the agent is told to end while a standby hangs' => sub {
 	$leaving->start;
 });
 
-# The switchover is given up; the primary that stops no further, too.
+# The primary that stops no further is killed, and the target takes over.
 $t->survives('a switchover while a backend hangs' => sub {
 	my ($before) = @_;
 	my $old = $t->node($before->{primary});
@@ -119,7 +119,8 @@ $t->survives('a switchover while a backend hangs' => sub {
 	my ($client, $backend) = $old->sleeper;
 	ok(kill(STOP => $backend), 'a backend hears nothing');
 	($exit) = $t->ctl('switchover', $target->name, '--yes');
-	isnt($exit, 0, 'it does not succeed');
+	is($exit, 0, 'it is not called abandoned');
+	is($t->primary, $target->name, '... because the primary has changed');
 	ok($t->wait_until(sub { log_of($old) =~
 	    /killing PostgreSQL: the fast shutdown did not finish/ }, 60,
 	    'the end of the stop'), 'its PostgreSQL is ended');

@@ -114,7 +114,7 @@ $t->survives('the primary, while replay is paused' => sub {
 });
 
 # A standby may have been told to let its readers end, however long they take;
-# whoever is to lead does not wait for them.
+# neither the promotion nor the first commit waits for them.
 $t->survives('the primary, while readers hold replay up' => sub {
 	my ($before) = @_;
 	my $old = $t->node($before->{primary});
@@ -148,8 +148,6 @@ $t->survives('the primary, while readers hold replay up' => sub {
 	is($status && $status->{epoch}, $before->{epoch} + 1,
 	    'at the first attempt');
 	$old->boot;
-	# Elsewhere it is the owner of the setting who says how long.
-	$_->[0]->answer("SELECT pg_terminate_backend($_->[2])") for @readers;
 	waitpid $_->[1], 0 for @readers;
 });
 

@@ -198,20 +198,28 @@ static void
 test_switchover(void)
 {
 	const uint32_t asked = WATCHES | BIT(DUTY_ASK_HOOKS);
+	const uint32_t archiver = BIT(DUTY_AWAIT_ARCHIVER);
 
 	f = (struct duty_facts){ .checkpoint_ordered = true };
-	expect(DUTY_OF_PRIMARY, DUTY_CHECKPOINT, 0, "ahead of a switchover");
+	expect(DUTY_OF_PRIMARY, DUTY_CHECKPOINT, archiver,
+	    "ahead of a switchover");
 	f.commands_changed = true;
-	expect(DUTY_OF_PRIMARY, DUTY_CHECKPOINT, BIT(DUTY_EMPTY_ARCHIVE),
+	expect(DUTY_OF_PRIMARY, DUTY_CHECKPOINT,
+	    archiver | BIT(DUTY_EMPTY_ARCHIVE),
 	    "its archiver is left without work, if that can be done");
 	f.commands_changed = false;
 	expect(DUTY_OF_STANDBY, DUTY_CHECKPOINT, asked, "after its hooks");
 	f.checkpoint_broke = true;
-	expect(DUTY_OF_PRIMARY, DUTY_FAIL, 0, "an error fails the order");
+	expect(DUTY_OF_PRIMARY, DUTY_FAIL, archiver,
+	    "an error fails the order");
 	expect_why("the checkpoint did not finish");
 	f.checkpoint_made = true;
-	expect(DUTY_OF_PRIMARY, DUTY_DONE, BIT(DUTY_ASK_SUCCESSOR),
+	expect(DUTY_OF_PRIMARY, DUTY_DONE, archiver | BIT(DUTY_ASK_SUCCESSOR),
 	    "done only after the next primary was asked");
+	f.behind = true;
+	expect(DUTY_OF_STANDBY, DUTY_WAIT, asked,
+	    "replay comes before the stop");
+	f.behind = false;
 	expect(DUTY_OF_STANDBY, DUTY_DONE, asked, "done with the checkpoint");
 	f.copies_slots = true;
 	f.order_age_ms = DUTY_COPIES_MS;
@@ -282,12 +290,12 @@ int
 main(void)
 {
 	bool *const standby[] = { SHARED, &f.done, &f.streaming, &f.paused,
-		&f.halted, &f.fed, &f.stuck, &f.password_changed,
+		&f.behind, &f.halted, &f.fed, &f.stuck, &f.password_changed,
 		&f.list_differs, &f.new_timeline, &f.copies_slots };
 	bool *const primary[] = { SHARED, &f.list_known, &f.list_confirmed,
 		&f.addresses_changed, &f.roles_stale, &f.roles_resting,
 		&f.password_agreed, &f.promoted, &f.committed, &f.checkpointed,
-		&f.checkpoint_resting };
+		&f.checkpoint_resting, &f.checkpoint_aged };
 
 	test_standby_ladder();
 	test_primary_ladder();

@@ -333,6 +333,21 @@ test_backlog(void)
 	say_all();
 	forecast_both();
 	ok(host.in_ms == MS_UNKNOWN, "paused replay has no speed");
+
+	cluster_make(3, true);
+	measure_failover();
+	w.state.settings.durability = DURABILITY_REQUIRED;
+	report_of(2)->receive_lsn = report_of(2)->replay_lsn =
+	    report_of(3)->receive_lsn = LSN(HERE + 126 * mb);
+	write_on_primary(126 * mb);
+	for (int i = 0; i < 2; i++) {
+		pass_ms(1000);
+		report_of(3)->replay_lsn.value += 8 * mb;
+		say_all();
+	}
+	forecast_both();
+	is_int(host.in_ms, 13750 + 300,
+	    "commits wait for the backlog of the other standby");
 }
 
 int

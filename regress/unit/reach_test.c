@@ -186,7 +186,8 @@ test_suspect(void)
 
 	w.state.reigns[0].primary_id = 3;
 	looks(4, PORT_ANSWERS, PORT_SILENT, true);
-	is_int(reach_pause_ms(&reach), REACH_DOUBT_MS, "an unreachable primary is probed all the time");
+	is_int(reach_pause_ms(&reach), REACH_DOUBT_MS,
+	    "an unreachable primary is probed all the time");
 	looks(2, PORT_ANSWERS, PORT_ANSWERS, true);
 	is_int(reach_pause_ms(&reach), REACH_CALM_MS, "  until it answers");
 }

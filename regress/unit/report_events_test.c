@@ -207,6 +207,7 @@ test_all_at_once(void)
 	begin();
 	hear();
 	report.strays = report.taken_back = report.divergences = 1;
+	report.more.cut_short.at_us = 1;
 	report.more.wal_state.fault = WAL_FAULT_WENT_BACK;
 	snprintf(report.hba_error, sizeof(report.hba_error), "line 3");
 	for (i = 0; i < SPACE_COUNT; i++)

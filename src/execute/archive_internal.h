@@ -72,6 +72,11 @@ struct slots_run {
 };
 
 struct archive_part {
+	struct { /* the wait ahead of a stop; see archiver_stop.c */
+		uint64_t index; /* of the order */
+		bool is_over;
+		char file[WAL_NAME_MAX];
+	} stop;
 	struct archiver archiver;
 	struct archive_run run;
 	struct slots_run slots;

@@ -445,6 +445,7 @@ execute_turn(struct execute *ex)
 	}
 	stray_turn(ex);
 	rewind_watch(ex);
+	replay_turn(ex);
 	archiver_turn(ex);
 	gather(ex, &facts);
 	step = step_next(&facts, &why);
@@ -556,6 +557,7 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	report->order_result = ex->result;
 	report->sync_version = ex->in_force.sync.confirmed;
 	report->sync_lost = ex->in_force.sync.lost;
+	report->more.cut_short = ex->server->cut_short;
 	archive_fill_report(ex, report);
 	start_fill_report(ex, report);
 	handover_fill_report(ex, report);

@@ -41,6 +41,13 @@ archive_is_feeding(const struct execute *ex)
 	return ex->archive->run.feeds;
 }
 
+void
+archive_stop_feeding(struct execute *ex)
+{
+	ex->archive->run.feeds = false;
+	ex->archive->run.moved = ex->local->now;
+}
+
 static bool
 is_counted(const struct execute *ex)
 {

@@ -20,6 +20,8 @@ void archive_forget(struct execute *ex);
 bool archive_turn(struct execute *ex, const struct report *report);
 /* Returns true if this standby should have a restore_command. */
 bool archive_is_feeding(const struct execute *ex);
+/* Leaves restore_command out at the next start. */
+void archive_stop_feeding(struct execute *ex);
 /* Returns true if archive_command or restore_command has to be rewritten. */
 bool archive_is_due(const struct execute *ex);
 void archive_fill(struct execute *ex, struct files *files,
@@ -38,6 +40,13 @@ void archive_fill_report(const struct execute *ex, struct report *report);
 void archiver_turn(struct execute *ex);
 /* Stops the process that is pushing a WAL file, if there is one. */
 void archiver_end(struct execute *ex);
+
+/* ---- archiver_stop.c ---- */
+/*
+ * Returns true while a primary that is to be stopped waits for its archiver, or
+ * if the order has failed because of the archiver.
+ */
+bool archiver_delays_stop(struct execute *ex);
 
 /* ---- archiver_push.c ---- */
 /* Lists the unarchived WAL that must be set aside before a rewind or clone. */

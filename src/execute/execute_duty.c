@@ -17,7 +17,8 @@
 #include "lib/log.h"
 
 #define LOOK_OFTEN_MS 20
-#define COPIES_SLOTS  17 /* first version that can synchronize slots */
+#define AGED_MS	      3000 /* since the end of a checkpoint */
+#define COPIES_SLOTS  17   /* first version that can synchronize slots */
 
 struct turn {
 	struct execute *ex;
@@ -83,6 +84,10 @@ gather_primary(const struct execute *ex, struct duty_facts *f)
 	    local->state.upgrade.plan.major != 0;
 	f->promoted = ex->server->promote.opened_epoch == ex->order.epoch;
 	f->committed = reign != NULL && reign->record.commit_ms != MS_UNKNOWN;
+	f->checkpoint_aged = ex->order.checkpoint && ex->result == ORDER_DONE &&
+	    state_running_job(&local->state, JOB_SWITCHOVER) != NULL &&
+	    monotime_diff_ms(local->now, ex->checkpoint.begun) >
+		ex->checkpoint.previous_ms + AGED_MS;
 	f->checkpointed = execute_is_checkpointed(ex);
 	f->checkpoint_resting = monotime_before(local->now,
 	    ex->checkpoint.retry_at);
@@ -159,6 +164,8 @@ try_duty(struct turn *turn, enum duty duty)
 		 */
 		start_rewrite(ex, 0, NULL);
 		return ex->busy != NULL;
+	case DUTY_AWAIT_ARCHIVER:
+		return archiver_delays_stop(ex);
 	case DUTY_REPAIR:
 		return repair_turn(ex);
 	case DUTY_TAKE_HBA:
@@ -276,6 +283,7 @@ standby_turn(struct execute *ex)
 		execute_look_often(ex);
 	gather(ex, &turn.facts);
 	gather_standby(ex, &report, &turn.facts);
+	turn.facts.behind = replay_is_behind(ex, &report);
 	take_turn(&turn);
 }
 

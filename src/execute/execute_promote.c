@@ -179,7 +179,6 @@ take_step(struct execute *ex, enum promote_step step)
 		call_promote(ex);
 		break;
 	case PROMOTE_POLL:
-		seal_end_blockers(ex, run->begun);
 		execute_sql(ex, "wait for the promotion to finish", SQL_IS_OPEN,
 		    PROBE_SQL_IS_OPEN, 0, NULL, 1000, timeline_read);
 		break;

@@ -12,7 +12,6 @@
 #include "execute_start.h"
 #include "execute/hooks.h"
 #include "lib/log.h"
-#include "postgres/probe_sql.h"
 #include "standby_internal.h"
 
 /*
@@ -235,38 +234,6 @@ position_read(struct execute *ex, const char *error, int row_count,
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 
-#define BLOCKED_MS	300	/* replay takes no longer if nobody is in its way */
-#define BLOCKERS_MS	500	/* so often */
-
-static void
-blockers_ended(void *arg, const char *error, int row_count, int column_count,
-    const char *const *rows)
-{
-	(void)arg;
-	(void)column_count;
-	(void)rows;
-	if (error != NULL)
-		log_warning("seal", "could not terminate the sessions that "
-		    "block replay: %s", error);
-	else if (row_count > 0)
-		log_warning("seal", "terminated %d read-only sessions that "
-		    "were blocking replay", row_count);
-}
-
-/* max_standby_streaming_delay may have replay wait for them for ever. */
-void
-seal_end_blockers(struct execute *ex, monotime_t since)
-{
-	monotime_t now = ex->local->now;
-
-	if (monotime_diff_ms(now, since) < BLOCKED_MS ||
-	    monotime_diff_ms(now, ex->standby->blockers_ended) < BLOCKERS_MS)
-		return;
-	ex->standby->blockers_ended = now;
-	execute_sql_beside(ex, SQL_END_BLOCKERS, PROBE_SQL_END_BLOCKERS,
-	    BLOCKERS_MS, blockers_ended);
-}
-
 /*
  * Names of one length: the greatest begins with the greatest timeline.  A
  * pause ends first where this server has not been at the end of its WAL yet;
@@ -291,8 +258,6 @@ read_position(struct execute *ex)
 {
 	bool parked = ex->server->seal.has_parked;
 
-	if (!parked)
-		seal_end_blockers(ex, ex->server->seal.begun);
 	execute_sql(ex, "read the WAL position",
 	    parked ? SQL_POSITION : SQL_POSITION_PARKED,
 	    parked ? PLACE_SQL "true" : PLACE_SQL PARKED_SQL, 0, NULL,

@@ -4,6 +4,7 @@
 #ifndef FAILOVERD_STANDBY_INTERNAL_H
 #define FAILOVERD_STANDBY_INTERNAL_H
 
+#include "core/replay_need.h"
 #include "execute_standby.h"
 
 /* The reason why replay is paused on this standby. */
@@ -13,17 +14,23 @@ struct pause_run {
 	char why[TEXT_MAX_LEN + 1]; /* why a restart is needed, or "" */
 };
 
-struct standby_part {
-	struct pause_run pause;
-	/* When sessions that block replay were last terminated. */
-	monotime_t blockers_ended;
+/* One period in which writes depend on the replay of this standby. */
+struct replay_run {
+	enum replay_need need;
+	monotime_t changed; /* when the need last changed */
+	monotime_t due;	    /* the next search for what blocks replay */
+	lsn_t replayed;
+	monotime_t moved;
+	bool has_terminated, has_restarted;
+	lsn_t goal; /* what had been received at goal_set */
+	monotime_t goal_set;
+	bool keeps_up; /* The previous goal was reached quickly. */
 };
 
-/* ---- execute_seal.c ---- */
-/*
- * Terminates the sessions that may be blocking replay, once the wait that
- * started at "since" has lasted too long.  Call it repeatedly during the wait.
- */
-void seal_end_blockers(struct execute *ex, monotime_t since);
+struct standby_part {
+	struct pause_run pause;
+	struct replay_run replay;
+	bool is_unblocking; /* A statement of execute_replay.c is running. */
+};
 
 #endif

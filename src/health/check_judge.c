@@ -550,7 +550,7 @@ judge_archiver(const struct check_facts *f, struct check_finding *finding)
 }
 
 static void
-judge_archive(const struct check_facts *f, struct check_finding *finding)
+judge_archiving(const struct check_facts *f, struct check_finding *finding)
 {
 	if (is_set_to(f, SETTING_archive_mode, "off")) {
 		pass(finding, "archive_mode is off");
@@ -589,6 +589,17 @@ judge_archive(const struct check_facts *f, struct check_finding *finding)
 		    "archive_command='...'", "archive_command is set on this "
 		    "node only, not cluster-wide: a failover may leave a gap "
 		    "in the WAL archive");
+}
+
+/* The command cannot be cut short: PostgreSQL exits if it is killed. */
+static void
+judge_archive(const struct check_facts *f, struct check_finding *finding)
+{
+	judge_archiving(f, finding);
+	if (f->setting[SETTING_recovery_end_command][0] != '\0')
+		say_of_setup(finding, "Remove the setting, and use a hook "
+		    "instead; see failoverd(8).", "recovery_end_command is "
+		    "set: clients wait for it when this node is promoted");
 }
 
 static void

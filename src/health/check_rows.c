@@ -34,7 +34,7 @@
 	"  'archive_library', 'archive_timeout', 'max_replication_slots',"     \
 	"  'max_connections', 'max_prepared_transactions',"                    \
 	"  'max_locks_per_transaction', 'max_wal_senders',"                    \
-	"  'max_worker_processes')"                                            \
+	"  'max_worker_processes', 'recovery_end_command')"                    \
 	" UNION ALL SELECT 'setting', 'synchronous_commit', coalesce("         \
 	"  (SELECT setting FROM files WHERE name = 'synchronous_commit'"       \
 	"    ORDER BY seqno DESC LIMIT 1), boot_val)"                          \

@@ -231,6 +231,13 @@ format_wraparound(struct codec *codec, struct report_wraparound *part)
 }
 
 static void
+format_cut_short(struct codec *codec, struct report_cut_short *part)
+{
+	codec_i64(codec, &part->at_us);
+	codec_string(codec, part->text, sizeof(part->text));
+}
+
+static void
 format_libraries(struct codec *codec, struct report_libraries *part)
 {
 	codec_string(codec, part->collations, sizeof(part->collations));

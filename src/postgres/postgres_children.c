@@ -3,7 +3,7 @@
  *
  * Children are identified by their process titles, which works even when no
  * session can be opened.  No PostgreSQL process must ever be sent SIGKILL; only
- * programs that copy into the data directory may be killed.
+ * programs that copy into the data directory or the archive may be killed.
  */
 #include "postgres/postgres.h"
 
@@ -560,6 +560,60 @@ postgres_is_restoring(pid_t postmaster)
 	int startup = walk_children(postmaster, visit_startup);
 
 	return startup <= 0 ? startup : walk_children(startup, visit_any);
+}
+
+void
+postgres_wake_replay(pid_t postmaster)
+{
+	const int startup = walk_children(postmaster, visit_startup);
+
+	if (startup > 0)
+		(void)procfs_signal_child(startup, postmaster, SIGUSR1);
+}
+
+/* The title of a role named "archiver" goes on with its database instead. */
+static int
+visit_archiver(const struct procfs_entry *entry, const char *title)
+{
+	const char *rest = title_rest(title, "archiver");
+
+	if (rest == NULL ||
+	    (*rest != '\0' && strncmp(rest, "archiving 0", 11) != 0 &&
+		strncmp(rest, "last was ", 9) != 0 &&
+		strncmp(rest, "failed on ", 10) != 0))
+		return 0;
+	return (int)entry->pid;
+}
+
+bool
+postgres_is_archiving(pid_t postmaster)
+{
+	const int archiver = walk_children(postmaster, visit_archiver);
+
+	return archiver > 0 && walk_children(archiver, visit_any) > 0;
+}
+
+static int
+visit_kill(const struct procfs_entry *entry, const char *title)
+{
+	(void)title;
+	return procfs_signal_child(entry->pid, entry->ppid, SIGKILL) == 0;
+}
+
+/*
+ * Only the outermost process of the command is killed, so that no script can
+ * report success for an interrupted copy.  The guard kills the others.
+ */
+bool
+postgres_end_archiver(pid_t postmaster, bool quit)
+{
+	const int archiver = walk_children(postmaster, visit_archiver);
+
+	if (archiver <= 0 ||
+	    procfs_signal_child(archiver, postmaster, SIGTERM) != 0)
+		return false;
+	return walk_children(archiver, visit_kill) > 0 ||
+	    (quit && procfs_signal_child(archiver, postmaster, SIGQUIT) == 0);
 }
 
 /* length of a WAL file name: timeline, log and segment number in hexadecimal */

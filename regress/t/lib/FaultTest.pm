@@ -26,14 +26,16 @@ use constant HEAL => 120;	# seconds until a cluster must be whole
 
 # The agents log at level debug.  connections: that
 # max_connections, on every node.  same_port: the nodes that get the PostgreSQL
-# port of n1.
+# port of n1.  parameters: further settings of PostgreSQL, on every node.
 sub new
 {
 	my ($class, %option) = @_;
 
 	$option{conf}{log_level} //= 'debug';
 	my $self = $class->SUPER::new(%option);
-	$self->{$_} = $option{$_} for qw(disks volatile connections same_port);
+	$self->{$_} = $option{$_} for qw(disks volatile parameters same_port);
+	$self->{parameters}{max_connections} = $option{connections}
+	    if $option{connections};
 	$self->{names} = [ map { "n$_" } 1 .. $self->{nodes} ];
 	return $self;
 }
@@ -79,7 +81,7 @@ sub up
 	    (map { ('--conf', "$_=$conf->{$_}") } sort keys %$conf)));
 	# Before the others are cloned, who get it with the data.
 	$self->admit_clients;
-	$self->make_room if $self->{connections};
+	$self->set_parameters if $self->{parameters};
 	$self->run_ok(240, $self->sandbox_argv_on('n1', 'up', '--nodes',
 	    $self->{nodes}));
 	return $self;
@@ -97,13 +99,14 @@ sub share_port
 	close $file or die "$path: $!\n";
 }
 
-sub make_room
+sub set_parameters
 {
 	my ($self) = @_;
 	my $path = $self->node('n1')->data_dir . '/postgresql.conf';
 
 	open my $file, '>>', $path or die "$path: $!\n";
-	print $file "max_connections = $self->{connections}\n";
+	print $file "$_ = '$self->{parameters}{$_}'\n"
+	    for sort keys %{$self->{parameters}};
 	close $file or die "$path: $!\n";
 	$self->run_ok(60, $self->failoverctl, '-c', $self->node('n1')->conf,
 	    'restart', 'n1', '--yes');
@@ -256,6 +259,15 @@ sub explained
 	my ($exit, $out, $err) = $self->node($name)->ctl('explain');
 
 	return $out . $err;
+}
+
+sub wait_event
+{
+	my ($self, $pattern) = @_;
+
+	return $self->wait_until(sub {
+		return (($self->ctl('events'))[1] =~ s/\s+/ /gr) =~ $pattern;
+	}, 30, "the event $pattern");
 }
 
 # Every node is what it should be and counts, and commits wait for standbys if

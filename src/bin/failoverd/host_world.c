@@ -336,7 +336,7 @@ host_is_stuck(struct world *world, pid_t pid)
 static enum probe_lane
 session_queue_for(enum statement_kind kind)
 {
-	if (kind == SQL_CHECKPOINT || kind == SQL_END_BLOCKERS)
+	if (kind == SQL_CHECKPOINT)
 		return PROBE_SLOW;
 	return kind == SQL_COMMIT ? PROBE_COMMIT : PROBE_QUICK;
 }

@@ -411,6 +411,19 @@ stop_failed(const struct facts *f, struct decision *d)
 	    state_name(f->reign->primary_id, f->state));
 }
 
+/*
+ * The agent kills a primary that is still stopping after promote_timeout, and a
+ * failover follows.  The job stays, to name the target and report the outcome.
+ */
+static int64_t
+stop_limit_ms(const struct facts *f)
+{
+	const struct settings *settings = &f->state->settings;
+
+	return settings->promote_timeout_ms + (f->primary != NULL &&
+	    f->primary->report.pg_state == PG_STOPPING ? settings->hang_ms : 0);
+}
+
 static bool
 switchover_stop(const struct facts *f, struct decision *d,
     struct trace *trace)
@@ -441,7 +454,7 @@ switchover_stop(const struct facts *f, struct decision *d,
 		if (last_word_is_over(f))
 			return go_on_without_it(f, d, trace);
 	}
-	if (decide_step_is_late(f, job, f->state->settings.promote_timeout_ms))
+	if (decide_step_is_late(f, job, stop_limit_ms(f)))
 		return decide_job_end(f, d, job, JOB_FAILED, "switchover to %s "
 		    "abandoned: %s did not stop in time; restarting it",
 		    target, old);

@@ -99,6 +99,9 @@ decide_successor(const struct decide_input *input)
 		if (!reach_is_settled(state, input->view, member->id,
 		    input->now) && !RULE_OFF("successor-reached"))
 			flaws += 8;
+		/* Among equals, one without a lasting backlog is ready sooner. */
+		flaws = 2 * flaws +
+		    (hearing->replay_ms >= state->settings.detect_ms);
 		if (best == 0 || flaws < best_flaws || (flaws == best_flaws &&
 		    hearing->report.receive_lsn.value > most.value)) {
 			best = member->id;

@@ -8,6 +8,7 @@
 #include "forecast_internal.h"
 
 #include <assert.h>
+#include <float.h>
 #include <string.h>
 
 #include "core/forecast.h"
@@ -234,32 +235,80 @@ forecast_next_primary(struct imagined *cluster)
 
 /* A crashed primary comes back as a standby, and can acknowledge then. */
 static bool
-lacks_standbys(const struct imagined *cluster, const struct command *promotion)
+would_acknowledge(const struct imagined *cluster, uint32_t primary_id,
+    uint32_t id)
 {
 	const struct state *state = cluster->state;
+	const struct member *member = state_member(state, id);
 	const char *unlisted = state->settings.durability ==
 		DURABILITY_REQUIRED ?
-	    decide_unlisted_site(state, promotion->u.promote.primary_id) :
+	    decide_unlisted_site(state, primary_id) :
 	    "";
+
+	/* A member that was leaving may have left in the forecast. */
+	return member != NULL && id != primary_id &&
+	    decide_may_acknowledge(member) && !member->leaving &&
+	    !reach_is_cut(cluster->real->view, id, primary_id) &&
+	    !site_has(unlisted, member) &&
+	    (view_of(cluster->view, id)->report.has_position ||
+		(id == cluster->primary_id && cluster->crashed));
+}
+
+/* Returns the time to replay a lasting backlog, or 0 if the speed is unknown. */
+static double
+backlog_ms(const struct hearing *real)
+{
+	if (real == NULL || real->replay_ms < BURST_MS ||
+	    real->replay_bytes == 0)
+		return 0;
+	return ((double)real->report.receive_lsn.value -
+		   (double)real->report.replay_lsn.value) *
+	    (double)real->replay_ms / (double)real->replay_bytes;
+}
+
+/* Counts only the standbys that replay their backlog within the given time. */
+static bool
+lacks_standbys(const struct imagined *cluster, const struct command *promotion,
+    double within_ms)
+{
 	uint32_t standbys = 0;
 
 	for (uint32_t i = 0; i < cluster->survivor_count; i++) {
-		uint32_t id = cluster->survivors[i].member_id;
+		const uint32_t id = cluster->survivors[i].member_id;
 
-		/* A member that was leaving may have left in the forecast. */
-		if (state_member(state, id) == NULL)
-			continue;
-		standbys += id != promotion->u.promote.primary_id &&
-		    decide_may_acknowledge(state_member(state, id)) &&
-		    !state_member(state, id)->leaving &&
-		    !reach_is_cut(cluster->real->view, id,
-			promotion->u.promote.primary_id) &&
-		    !site_has(unlisted, state_member(state, id)) &&
-		    (view_of(cluster->view, id)->report.has_position ||
-			(id == cluster->primary_id && cluster->crashed));
+		standbys += would_acknowledge(cluster,
+				promotion->u.promote.primary_id, id) &&
+		    backlog_ms(view_of(cluster->real->view, id)) <= within_ms;
 	}
 	return standbys < promotion->u.promote.sync.k &&
-	    decide_has_second(state);
+	    decide_has_second(cluster->state);
+}
+
+/* A standby follows the new primary only when it has replayed its own backlog. */
+static void
+await_standbys(const struct imagined *cluster, const struct command *promotion,
+    struct forecast *forecast)
+{
+	const struct settings *settings = &cluster->state->settings;
+	uint32_t until_ms = settings->durability == DURABILITY_REQUIRED ?
+	    MS_UNKNOWN :
+	    record_add_ms(forecast->waited_ms,
+		(uint32_t)settings->sync_leave_ms);
+
+	if (!lacks_standbys(cluster, promotion, forecast->waited_ms))
+		return;
+	for (uint32_t i = 0; i < cluster->survivor_count; i++) {
+		const double ms = backlog_ms(view_of(cluster->real->view,
+		    cluster->survivors[i].member_id));
+
+		if (ms < until_ms && !lacks_standbys(cluster, promotion, ms))
+			until_ms = (uint32_t)ms;
+	}
+	if (settings->durability == DURABILITY_REQUIRED &&
+	    lacks_standbys(cluster, promotion, DBL_MAX))
+		forecast->commits_wait = true;
+	else
+		forecast->waited_ms = until_ms;
 }
 
 /* A promotion first replays all WAL.  Replay goes on during the timeouts. */
@@ -307,7 +356,6 @@ static void
 take_promotion(const struct imagined *cluster, const struct command *promotion,
     struct forecast *forecast)
 {
-	const struct settings *settings = &cluster->state->settings;
 	struct facts facts;
 
 	decide_gather_facts(&cluster->in, &facts);
@@ -319,11 +367,7 @@ take_promotion(const struct imagined *cluster, const struct command *promotion,
 	forecast->waited_ms = record_elapsed_ms(cluster->in.now,
 	    cluster->began);
 	take_backlog(cluster, promotion->u.promote.position.lsn, forecast);
-	if (settings->durability == DURABILITY_REQUIRED)
-		forecast->commits_wait = lacks_standbys(cluster, promotion);
-	else if (lacks_standbys(cluster, promotion))
-		forecast->waited_ms = record_add_ms(forecast->waited_ms,
-		    (uint32_t)settings->sync_leave_ms);
+	await_standbys(cluster, promotion, forecast);
 	forecast->in_ms = time_to_commit_ms(cluster, forecast);
 	forecast->lost_bytes = promotion->u.promote.lost_bytes == 0 ?
 	    0 :

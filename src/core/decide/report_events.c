@@ -227,6 +227,19 @@ wal_fault_found(const struct report_context *h, char *what)
 }
 
 static bool
+cut_short(const struct report_context *h, char *what)
+{
+	const struct report_cut_short *part = &h->report->more.cut_short;
+
+	if (part->at_us == 0)
+		return false;
+	set_text(what, part->text);
+	return h->before != NULL ?
+	    h->before->more.cut_short.at_us != part->at_us :
+	    is_missing(h, what, part->at_us);
+}
+
+static bool
 hba_changed(const struct report_context *h, char *what)
 {
 	const char *error = h->report->hba_error;
@@ -287,6 +300,7 @@ static const struct {
 	{ slots_invalidated, "a logical slot of the member was invalidated" },
 	{ wal_fault_found,
 	    "the member's data directory was reverted, or its WAL conflicts" },
+	{ cut_short, "the member ended something that clients waited for" },
 	{ hba_changed,
 	    "the member's pg_hba.conf has a new error, or is valid "
 	    "again" },

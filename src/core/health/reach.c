@@ -51,7 +51,8 @@ is_doubtful(const struct reach_probe *look)
 static bool
 is_failing_primary(const struct reach_log *log, const struct reach_probe *look)
 {
-	return look->member_id == log->primary_id && look->vain >= REACH_FAILURES;
+	return look->member_id == log->primary_id &&
+	    look->vain >= REACH_FAILURES;
 }
 
 int64_t
@@ -63,7 +64,8 @@ reach_pause_ms(const struct reach_log *log)
 	for (i = 0; i < MEMBERS_MAX; i++) {
 		const struct reach_probe *look = &log->looks[i];
 
-		if (is_doubtful(look) || look->suspect || is_failing_primary(log, look))
+		if (is_doubtful(look) || look->suspect ||
+		    is_failing_primary(log, look))
 			return REACH_DOUBT_MS;
 		if (look->member_id != 0 && look->reach == REACH_UNKNOWN)
 			pause_ms = REACH_PROBE_MS;
@@ -114,7 +116,8 @@ reach_next(struct reach_log *log, const struct state *state, uint32_t self)
 	if (state_reign(state) != NULL)
 		log->primary_id = state_reign(state)->primary_id;
 	look = probe_of(log, log->primary_id);
-	if (look != NULL && is_failing_primary(log, look) && log->last_id != log->primary_id)
+	if (look != NULL && is_failing_primary(log, look) &&
+	    log->last_id != log->primary_id)
 		best = look;
 	log->last_id = best != NULL ? best->member_id : 0;
 	return log->last_id;

@@ -55,6 +55,12 @@ switch_broke(F *f)
 /* ---- conditions for a standby ---- */
 
 static bool
+switch_behind(F *f)
+{
+	return switch_flushed(f) && f->behind && !f->done;
+}
+
+static bool
 switch_ready(F *f)
 {
 	return switch_flushed(f) && f->done;
@@ -169,6 +175,12 @@ slots_behind(F *f)
 }
 
 static bool
+switch_drags(F *f)
+{
+	return switch_flushed(f) && f->checkpoint_aged;
+}
+
+static bool
 switch_archives(F *f)
 {
 	return switching(f) && f->commands_changed;
@@ -218,6 +230,8 @@ static const struct duty_row standby_rows[] = {
 	ROW(always, DUTY_WATCH_PROGRESS, ""),
 	ROW(switching, DUTY_ASK_HOOKS, ""),
 	ROW(switch_failed, DUTY_NONE, ""),
+	ROW(switch_behind, DUTY_WAIT,
+	    "replaying its backlog of WAL before the primary is stopped"),
 	ROW(switch_ready, DUTY_NONE, ""),
 	ROW(switch_copying, DUTY_AWAIT_COPIES,
 	    "a promotion would drop logical slots that are not yet "
@@ -259,6 +273,9 @@ static const struct duty_row primary_rows[] = {
 	ROW(switch_failed, DUTY_NONE, ""),
 	ROW(switch_archives, DUTY_EMPTY_ARCHIVE,
 	    "the shutdown would wait for the archiver"),
+	ROW(switching, DUTY_AWAIT_ARCHIVER, ""),
+	ROW(switch_drags, DUTY_CHECKPOINT_ASIDE,
+	    "the next primary is not ready yet"),
 	ROW(switch_flushed, DUTY_ASK_SUCCESSOR, ""),
 	ROW(switch_flushed, DUTY_DONE, ""),
 	ROW(switch_broke, DUTY_FAIL, "the checkpoint did not finish"),

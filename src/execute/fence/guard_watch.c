@@ -311,6 +311,8 @@ on_guard_status(void *arg, const struct guard_page_guard *status)
 	server->status = *status;
 	if (before != status->state)
 		note_end(server, before);
+	if (before != status->state && status->state == GUARD_STOPPING)
+		server->stopping = server->local->now;
 	if (before != status->state)
 		log_info("guard", "PostgreSQL %s (%s)",
 		    guard_state_name(status->state),
@@ -480,6 +482,9 @@ stop_run(struct task *task)
 		work->ended = postgres_end_walsenders(work->postmaster);
 	else if (!work->checkpointed && work->end_holders)
 		work->holders = postgres_end_blocking_senders(work->postmaster);
+	if (work->checkpointed && work->end_archiver)
+		work->archiver_ended = postgres_end_archiver(work->postmaster,
+		    work->end && work->ended == 0);
 	return 0;
 }
 
@@ -502,7 +507,29 @@ stop_looked(struct task *task)
 		log_warning("guard", "terminated the walsenders of %d "
 		    "unresponsive standbys to complete the shutdown",
 		    work->ended);
+	if (work->archiver_ended && !server->archiver_ended)
+		server_note_cut_short(server,
+		    archived_is_kept(&server->local->state) ?
+		    "ended the archive command that delayed the shutdown; its "
+		    "file will be archived again" :
+		    "ended the archiver that delayed the shutdown; check the "
+		    "archive for missing or incomplete files");
+	server->archiver_ended |= work->archiver_ended;
 	free(work);
+}
+
+/*
+ * Only the cluster's own archive is completed later, so any other archiver gets
+ * as long as the job can spare.  A restore or an upgrade needs the last WAL.
+ */
+static bool
+may_end_archiver(const struct server *server)
+{
+	const struct state *state = &server->local->state;
+
+	return server->stops_for_job && state_replacing_job(state) == NULL &&
+	    (archived_is_kept(state) || monotime_diff_ms(server->local->now,
+	    server->stopping) > state->settings.promote_timeout_ms / 2);
 }
 
 /*
@@ -526,6 +553,7 @@ guarded_beat(struct server *server)
 
 	if (!server->guarded || server->status.state != GUARD_STOPPING) {
 		server->stopping = server->checkpointed = monotime_never();
+		server->archiver_ended = false;
 		return;
 	}
 	if (monotime_is_never(server->stopping))
@@ -546,6 +574,7 @@ guarded_beat(struct server *server)
 	work->end = !monotime_is_never(server->checkpointed) &&
 	    monotime_diff_ms(server->local->now, server->checkpointed) >=
 		patience_ms;
+	work->end_archiver = may_end_archiver(server);
 	server->reading_stop = local_begin(
 	    server->local, &work->task, TASK_WATCH_STOP, stop_run, stop_looked);
 	if (!server->reading_stop)

@@ -8,6 +8,7 @@
 
 #include "execute/member_address.h"
 #include "lib/fail.h"
+#include "lib/log.h"
 
 pid_t
 server_postmaster(const struct server *server)
@@ -110,4 +111,14 @@ server_open_probe(struct server *server, char *errmsg)
 		return fail(errmsg, "out of memory");
 	probe_set_upstream(server->probe, member_of_address);
 	return 0;
+}
+
+void
+server_note_cut_short(struct server *server, const char *text)
+{
+	log_warning("act", "%s", text);
+	server->cut_short.at_us = local_wall_us(server->local);
+	snprintf(server->cut_short.text, sizeof(server->cut_short.text), "%s",
+	    text);
+	local_ask_turn(server->local, TURN_REPORT);
 }

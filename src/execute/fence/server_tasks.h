@@ -78,6 +78,7 @@ struct stop_work {
 	bool end_holders;
 	/* after the checkpoint, terminate all walsenders */
 	bool end;
+	bool end_archiver, archiver_ended;
 	bool checkpointed; /* the shutdown checkpoint is written */
 	int holders, ended;
 };

@@ -90,6 +90,13 @@ ask_postmaster(struct postmaster_look *ask, char *errmsg)
 	case TASK_HAS_ACTED:
 		ask->acted = postgres_has_acted(pid, ask->since);
 		return 0;
+	case TASK_FIND_COMMANDS:
+		ask->startup_waits = postgres_is_restoring(pid) > 0;
+		ask->archiver_waits = postgres_is_archiving(pid);
+		return 0;
+	case TASK_WAKE_REPLAY:
+		postgres_wake_replay(pid);
+		return 0;
 	case TASK_READ_REPLAYED:
 		ask->replayed = postgres_replayed_file(pid, ask->segment_bytes);
 		return 0;

@@ -48,11 +48,13 @@ set_marker(const struct postgres *pg, const char *name, bool wanted,
 
 /* Commits wait for a standby's new upstream, so no program is run if possible. */
 static int
-read_floors(const struct postgres *pg, struct postgres_control *control, char *errmsg)
+read_floors(const struct postgres *pg, struct postgres_control *control,
+    char *errmsg)
 {
 	struct control_file file;
 
-	if (control_file_read(pg->data_dir, &file, errmsg) != 0 || !control_file_parse(&file))
+	if (control_file_read(pg->data_dir, &file, errmsg) != 0 ||
+	    !control_file_parse(&file))
 		return postgres_read_control(pg, control, errmsg);
 	*control = file.values;
 	control->exists = true;
@@ -87,8 +89,7 @@ work_write_files(const struct postgres *pg, const struct files *files,
 	owned.slot_keep_mb = postgres_slot_keep_mb(pg);
 	/* A standby's settings must never be lower than its WAL requires. */
 	if (files->standby || files->host[0] != '\0') {
-		if (read_floors(pg, &control, errmsg) != 0 &&
-		    files->standby)
+		if (read_floors(pg, &control, errmsg) != 0 && files->standby)
 			return -1;
 		if (control.exists)
 			owned.control = &control;
