@@ -373,7 +373,7 @@ take_promotion(const struct imagined *cluster, const struct command *promotion,
 	    0 :
 	    decide_bytes_behind(&facts, promotion->u.promote.position);
 	if (promotion->u.promote.lost_bytes != 0 &&
-	    settings->durability != DURABILITY_ASYNC &&
+	    cluster->state->settings.durability != DURABILITY_ASYNC &&
 	    decide_some_commits_do_not_wait(&cluster->in)) {
 		forecast->lost_bytes = BYTES_UNKNOWN;
 		forecast->risks_unawaited = true;
