@@ -157,6 +157,12 @@ replay_is_behind(struct execute *ex, const struct report *report)
 	    monotime_diff_ms(now, ex->order_since) >
 		settings->promote_timeout_ms / 2)
 		return false;
+	/* An idle server is probed rarely. */
+	if (report->sample_age_ms > monotime_diff_ms(now, ex->order_since)) {
+		server_look(ex->server);
+		execute_again(ex, AGAIN_MS);
+		return true;
+	}
 	if (report->replay_lsn.value >= run->goal.value) {
 		run->keeps_up = report->replay_lsn.value >=
 			report->receive_lsn.value ||
