@@ -50,8 +50,9 @@ sub missing
 
 sub new
 {
-	my ($class, $tool) = @_;
-	my $self = $class{$tool}->SUPER::new(nodes => NODES, timers => 'product');
+	my ($class, $tool, %option) = @_;
+	my $self = $class{$tool}->SUPER::new(nodes => NODES, timers => 'product',
+	    %option);
 
 	($self->{bin}) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin';
 	return $self;
@@ -82,6 +83,7 @@ sub up
 		mkdir $dir, 0755 or die "$dir: $!\n";
 		chown +(getpwnam $self->{user})[2, 3], $dir;
 	}
+	$self->mount_disks if $self->{disks};
 	$self->set_up;
 	$self->wait_whole(START) or die "the cluster does not come up\n";
 	return $self;
@@ -214,6 +216,9 @@ sub is_whole
 # Has the tool itself nothing left to do?
 sub is_content { return 1 }
 
+# This status comes from the servers themselves, so it needs no barrier.
+sub wait_fresh_status { my ($self, @args) = @_; return $self->wait_status(@args) }
+
 sub wait_settled
 {
 	my ($self) = @_;
@@ -258,11 +263,13 @@ sub configuration
 	my %dcs = (ttl => 30, loop_wait => 10, retry_timeout => 10,
 	    maximum_lag_on_failover => 1048576, check_timeline => $true,
 	    postgresql => { use_pg_rewind => $true, use_slots => $true,
+	    parameters => $self->{parameters} // {},
 	    remove_data_directory_on_rewind_failure => $true,
 	    remove_data_directory_on_diverged_timelines => $true });
 	my %postgresql = (
 		listen => "*:@{[Against::PORT]}",
-		connect_address => "$address:@{[Against::PORT]}",
+		connect_address => ($self->{domain} ? $node->name . $self->{domain} :
+		    $address) . ":@{[Against::PORT]}",
 		use_unix_socket => $true,
 		data_dir => $node->data_dir,
 		bin_dir => $self->{bin},
@@ -273,7 +280,7 @@ sub configuration
 			superuser => { username => $self->{user} },
 		},
 		parameters => { unix_socket_directories => $dir },
-		pg_hba => [ 'local all all trust', map {
+		pg_hba => [ 'local all all trust', 'local replication all trust', map {
 		    ("host all all $_ trust", "host replication all $_ trust")
 		    } '127.0.0.1/32', Network::NET . '.0/24' ],
 	);
@@ -405,6 +412,7 @@ use Time::HiRes qw(sleep);
 our @ISA = ('Node');
 
 sub dir { return "$_[0]{cluster}{scratch}/$_[0]{name}" }
+sub run_dir { return $_[0]->dir }
 
 # host: all of them; agent: the tool's own; postmaster.
 sub pids
