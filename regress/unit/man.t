@@ -13,6 +13,13 @@ my $top = $ENV{FAILOVERD_SRC} // abs_path(dirname(__FILE__) . '/../..');
 my @pages = sort glob "$top/doc/*.[1-9]";
 my %ours = map { basename($_) =~ /^(.*)\.(\d)$/; ("$1 $2" => $1) } @pages;
 
+# The former name of a merged page leads to a page that has a text.
+my %merged = map { `head -n 1 '$_'` =~ m{^\.so man(\d)/(.*\.\1)$} ?
+    ($_ => "$top/doc/$2") : () } @pages;
+@pages = grep { !$merged{$_} } @pages;
+ok(-f $merged{$_} && !$merged{ $merged{$_} }, basename($_) . ' leads to a page')
+    for sort keys %merged;
+
 cmp_ok(scalar @pages, '>=', 6, 'the pages are found');
 for my $page (@pages) {
 	my $name = basename($page);
@@ -47,9 +54,13 @@ for my $path (glob "$build/html/*.html") {
 }
 is_deeply([ sort @{ $linked{'index.html'} } ],
     [ sort map { basename($_) . '.html' } @pages ], '... with an index of all pages');
-cmp_ok(scalar @{ $linked{'failover.7.html'} }, '>', 5, '... that have links');
+my %listed = map { $_ => 1 } @{ $linked{'failover.7.html'} };
+is_deeply([ grep { !$listed{$_} } @{ $linked{'index.html'} } ],
+    ['failover.7.html'], '... and failover(7) has links to all others');
 is_deeply([ grep { !$linked{$_} } map { @$_ } values %linked ], [],
     '... of which none is broken');
+is_deeply($linked{ basename("$_.html") }, $linked{ basename("$merged{$_}.html") },
+    '... and ' . basename($_) . ' shows its page') for sort keys %merged;
 
 sub help
 {

@@ -142,10 +142,11 @@ is_deeply([ sort grep { /^Step by step: / } keys %$manual ],
     [ sort map { "Step by step: $_" } keys %machines ],
     'every machine has its table');
 
-$manual = items("$source/doc/failover-settings.7");
-is_deeply(tags_of('SETTINGS'), [ map { "Ic $_->[0]" } @{ $table{setting} } ],
+$manual = items("$source/doc/failover-configuration.7");
+is_deeply(tags_of('CLUSTER SETTINGS'),
+    [ map { "Ic $_->[0]" } @{ $table{setting} } ],
     'every setting, in order');
-my %said = map { $_->[0] => $_->[1] } @{ $manual->{SETTINGS} };
+my %said = map { $_->[0] => $_->[1] } @{ $manual->{'CLUSTER SETTINGS'} };
 for (@{ $table{setting} }) {
 	my ($name, $default, $least, $most, $unit, $help) = @$_;
 	my @values = $most eq '9223372036854775807' ?
@@ -180,9 +181,9 @@ for my $i (0 .. $#{ $table{hook} }) {
 	is(substr($daemon->{HOOKS}[$i][1], 0, length("$when ($seconds s).")),
 	    ucfirst("$when ($seconds s)."), "hook $name");
 }
-is_deeply($daemon->{'Message tags'},
+is_deeply(items("$source/doc/failover-internals.8")->{'Message tags'},
     [ map { [ "Ql $_->[0]", ucfirst("$_->[1].") ] } @{ $table{tag} } ],
-    'failoverd(8) has every tag, in order');
+    'failover-internals(8) has every tag, in order');
 
 # Tags that stand in the sources, as text or handed to execute_row().
 my %logged;

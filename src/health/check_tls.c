@@ -24,7 +24,7 @@
 #define WARN_DAYS  14
 #define RENEW_DAYS 30
 #define RENEW_HINT "Renew it, and run \"failoverctl reload\"."
-#define SEE_PAGE   "See SERVER CERTIFICATES in failover-settings(7)."
+#define SEE_PAGE   "See SERVER CERTIFICATES in failover-configuration(7)."
 
 struct tls_trial {
 	uv_work_t work;

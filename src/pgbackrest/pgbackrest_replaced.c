@@ -33,7 +33,7 @@ static const struct {
 	    "WAL files are transferred one at a time, which can be slower" },
 	{ { "archive-push-queue-max", "archive-queue-max" },
 	    "pgBackRest no longer drops WAL when its queue reaches this size; "
-	    "see failover-archive(7)" },
+	    "see failover-backup(7)" },
 	{ { "archive-check", "archive-header-check", "page-header-check" },
 	    "this check is always on when failoverd runs pgBackRest" },
 	{ { "archive-mode-check" }, "failoverd manages archive_mode" },

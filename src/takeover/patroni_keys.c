@@ -189,7 +189,7 @@ const struct key_rule patroni_key_rules[] = {
 	{ "maximum_lag_on_failover", IN_DYNAMIC, FATE_NOT_NEEDED, NOTE_CLUSTER,
 	    judge_lag },
 	{ "maximum_lag_on_syncnode", IN_DYNAMIC, FATE_NOT_KEPT,
-	    "see sync_leave in failover-settings(7)", NULL },
+	    "see sync_leave in failover-configuration(7)", NULL },
 	{ "@(ttl|loop_wait|retry_timeout|@(master|primary)_st@(art|op)_"
 	  "timeout)",
 	    IN_DYNAMIC, FATE_NOT_KEPT, NOTE_TIMING, NULL },
@@ -252,7 +252,7 @@ const struct key_rule patroni_key_rules[] = {
 	{ "ignore_slots", IN_DYNAMIC, FATE_NOT_NEEDED,
 	    "failoverd leaves your own replication slots alone", NULL },
 	{ "member_slots_ttl", IN_DYNAMIC, FATE_NOT_KEPT,
-	    "see slot_ttl in failover-settings(7)", NULL },
+	    "see slot_ttl in failover-configuration(7)", NULL },
 	{ "postgresql.use_slots", IN_DYNAMIC, FATE_TRANSLATED, NOTE_SLOTS,
 	    judge_always_on },
 	{ "postgresql.use_pg_rewind", IN_BOTH, FATE_TRANSLATED,

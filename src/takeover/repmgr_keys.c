@@ -58,7 +58,7 @@ const struct key_rule repmgr_key_rules[] = {
 	    IN_FILE, FATE_NOT_KEPT, NOTE_CLONING, NULL },
 	{ "log_*", IN_FILE, FATE_NOT_KEPT, NOTE_LOG, NULL },
 	{ "@(monitoring_history|*_warning|*_critical)", IN_FILE, FATE_NOT_KEPT,
-	    "use the setting lag_warn (see failover-settings(7)) and the "
+	    "use the setting lag_warn (see failover-configuration(7)) and the "
 	    "metrics instead",
 	    NULL },
 	{ "@(*_timeout|*_interval?(_secs)|reconnect_*|connection_check_*)",

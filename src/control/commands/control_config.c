@@ -199,7 +199,7 @@ archive_checked(void *arg, json_t *nodes)
 	    NULL)
 		text_join(hint, sizeof(hint), " ",
 		    "pgBackRest is run with "
-		    "archive-async off; see failover-archive(7).");
+		    "archive-async off; see failover-backup(7).");
 	request_done(r, hint, "changed");
 }
 

@@ -307,7 +307,7 @@ control_init(struct request *r)
 	    found_backup_check(until, &settings, errmsg) != 0) {
 		request_refuse(r,
 		    "Add --set clone_command=... and --set "
-		    "restore_command=...; see failover-archive(7).",
+		    "restore_command=...; see failover-backup(7).",
 		    "%s", errmsg);
 		return;
 	}

@@ -231,7 +231,7 @@ const struct cli_command command_config = {
 	    "\"apply FILE\" applies such a file. \"share NODE\" copies the "
 	    "values and rules that were changed by hand on that node to all "
 	    "nodes. \"tune\" proposes memory and checkpoint settings. "
-	    "See failover-configuration(7) and failover-settings(7).",
+	    "See failover-configuration(7).",
 	.options = config_options,
 	.synonyms = (const struct synonym[]){
 		{ "edit-config", "config set NAME=VALUE" },
