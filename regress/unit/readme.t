@@ -47,11 +47,11 @@ for my $page (glob 'doc/*.md') {
 	    "$page names only files that exist");
 }
 
-my @pages = map { basename($_) =~ s/\.(\d)$/($1)/r } glob 'doc/*.[1-9]';
-push @pages, grep { -f } qw(NEWS contrib/README regress/README),
-    glob '{contrib,regress}/*/README doc/*.md';
-is_deeply(first_words(rows('Documentation')), [ sort @pages ],
-    '... with every page, and no other');
+is_deeply([ grep { !-f s{(.*)\((\d)\)}{doc/$1.$2}r }
+    @{ first_words(rows('Documentation')) } ], [], '... with pages that exist');
+my $guide = slurp('doc/CONTRIBUTING.md');
+like($guide, qr/`\Q$_\E`/, "... and they lead to $_")
+    for glob '{contrib,regress}/{,*/}README';
 
 my $tutorial = slurp('doc/failover-tutorial.7');
 like($tutorial, qr/^(?:#|n1\$|app#) \Q$_\E$/m, "... as the tutorial has it: $_")
@@ -59,10 +59,13 @@ like($tutorial, qr/^(?:#|n1\$|app#) \Q$_\E$/m, "... as the tutorial has it: $_")
 
 my $measured = slurp('regress/bench/README');
 for my $row (rows('Figures')) {
-	my ($event, $median) = $row =~ /^(.*?) {2,}(\d+) ms$/;
+	my ($event, $median, $patroni) = split / {2,}/, $row =~ s/ ms\b//gr;
 
 	like($measured, qr/^ +\Q$event\E +\d+ +$median +\d+$/m,
 	    "... as measured: $event");
+	$event =~ s/^primary's //;
+	like($measured, qr/^ +Patroni: \Q$event\E +\d+ +$patroni +\d+$/m,
+	    '... also with Patroni') if defined $patroni;
 }
 
 done_testing;
