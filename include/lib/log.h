@@ -20,7 +20,7 @@
 
 /*
  * What a line is about.  Stable: people filter by these; listed in
- * failoverd(8).
+ * failover-internals(8).
  */
 #define LOG_TAG_LIST(X)							\
 	X("act", "orders for this node and their steps")		\
@@ -54,6 +54,7 @@
 	X("repair", "reverting outside changes to settings")		\
 	X("say", "reports to the coordinator")				\
 	X("seal", "promises about older epochs")			\
+	X("slots", "logical slots and their copies")			\
 	X("start", "agent start and upgrade")				\
 	X("stop", "agent shutdown")					\
 	X("store", "the state file")					\
