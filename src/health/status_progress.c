@@ -132,8 +132,13 @@ status_progress_of_standby(const struct status *s, const struct member *member)
 		hearing->healthy_since);
 	/* Every standby reconnects when a primary starts. */
 	ms = age_ms(s, serving_since(s));
-	/* The former primary had no reason to stream before the promotion. */
-	if (ms == INT64_MAX && member->id == s->reign->record.from_id)
+	/*
+	 * The former primary had no reason to stream before the promotion, and a
+	 * standby can be streaming before the new primary has reported.
+	 */
+	if (ms == INT64_MAX &&
+	    (member->id == s->reign->record.from_id ||
+		report->receiver_streaming))
 		ms = age_ms(s, s->parts->coordinator->phase_since);
 	if (own_ms < ms)
 		ms = own_ms;
