@@ -68,6 +68,12 @@ enum slot_verdict slot_copy_judge(struct slot_proof *proof,
 lsn_t slot_copy_target(const struct slot_position *original,
     const struct slot_position *copy, lsn_t replayed);
 
+/*
+ * This file in a slot's directory holds its struct slot_mark.  PostgreSQL removes
+ * it with the slot, and neither a backup nor a rewind copies it.
+ */
+#define SLOT_MARK_FILE "failoverd"
+
 /* The verdict as it is stored beside the slot.  The letters are a format. */
 enum slot_mark_kind {
 	SLOT_UNMARKED =

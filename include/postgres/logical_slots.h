@@ -12,12 +12,6 @@
 #include "postgres/postgres_conninfo.h"
 #include "postgres/sql_session.h"
 
-/*
- * This file in a slot's directory holds its struct slot_mark.  PostgreSQL removes
- * it with the slot, and neither a backup nor a rewind copies it.
- */
-#define SLOT_MARK_FILE "failoverd"
-
 /* ---- logical_marks.c ---- */
 
 struct slot_mark logical_read_mark(const struct postgres *pg, const char *slot);

@@ -310,7 +310,7 @@ test_stuck(void)
 	    "later: too few other standbys acknowledge commits", "in words");
 	be_well_all();
 	is_int(wanted(), CMD_JOB_END, "or it has been restarted by a seal");
-	is_text(w.decision.command.u.job_step.text, "n2 is replaying again",
+	is_text(w.decision.command.u.job_step.text, "n2 no longer needs a restart",
 	    "which is as good");
 
 	cluster_start(3);
@@ -319,7 +319,7 @@ test_stuck(void)
 	fall_silent(3, 1600);
 	is_int(wanted(), CMD_NONE, "the other is away: no job stands in the "
 	    "way of others");
-	is_trace("n2 needs a restart to continue replay -> waiting for other "
+	is_trace("n2 needs a restart -> waiting for other "
 	    "standbys to acknowledge commits\n", "and why");
 
 	cluster_start(3);

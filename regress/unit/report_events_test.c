@@ -205,8 +205,14 @@ test_all_at_once(void)
 	uint32_t i;
 
 	begin();
+	state.reign_count = 1;
+	state.reigns[0].primary_id = report.member_id;
+	report.more.slots.took_over = true;
 	hear();
 	report.strays = report.taken_back = report.divergences = 1;
+	report.divergent_commits = 1;
+	report.more.slots.lost.epoch = report.more.slots.ahead.epoch = 1;
+	report.more.slots.invalid[0] = 'a';
 	report.more.cut_short.at_us = 1;
 	report.more.wal_state.fault = WAL_FAULT_WENT_BACK;
 	snprintf(report.hba_error, sizeof(report.hba_error), "line 3");

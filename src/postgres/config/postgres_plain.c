@@ -8,12 +8,12 @@
 
 #include <string.h>
 
+#include "core/slot_copy_rule.h"
 #include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/log.h"
-#include "postgres/logical_slots.h"
 #include "postgres/postgres_tls.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres/private_server.h"
@@ -62,12 +62,13 @@ drop_slot(const char *path, char *errmsg)
 
 /* A copy that nobody looks after could skip changes after a promotion. */
 static bool
-is_logical_copy(const struct postgres *pg, const char *slot)
+is_logical_copy(const struct postgres *pg, const char *directory)
 {
-	const enum slot_mark_kind kind = logical_read_mark(pg, slot).kind;
+	char mark[2];
 
-	return kind != SLOT_UNMARKED && kind != SLOT_MARK_ORIGINAL &&
-	    postgres_is_standby_configured(pg);
+	return file_read_head(PATH_JOIN(directory, SLOT_MARK_FILE), mark,
+		   sizeof(mark)) > 0 &&
+	    mark[0] != SLOT_MARK_ORIGINAL && postgres_is_standby_configured(pg);
 }
 
 /* Drops failoverd's slots of a stopped server, and lists all other slots. */
@@ -81,7 +82,7 @@ look_at_slots(const struct postgres *pg, char *others, size_t size,
 	others[0] = '\0';
 	while (walk_next(&walk))
 		if (strncmp(walk.name, "failoverd_", 10) == 0 ||
-		    is_logical_copy(pg, walk.name))
+		    is_logical_copy(pg, walk.path))
 			walk.result = drop_slot(walk.path, errmsg);
 		else
 			text_join(others, size, ", ", "%s", walk.name);
