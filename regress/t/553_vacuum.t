@@ -100,6 +100,9 @@ is(($t->ctl('set', $third, "upstream=$old"))[0], 0, 'a standby cascades');
 becomes($old, $holding, ours($third), 'its feedback goes to its upstream');
 becomes($new, $holding, ours($old) . ' forgotten',
     '... and leaves its slot on the primary');
+my $written = sql($new, 'SELECT pg_switch_wal()');
+becomes($new, "SELECT restart_lsn >= '$written' FROM pg_replication_slots WHERE "
+    . "slot_name = 'failoverd_$third'", 't', '... which releases its WAL');
 
 # The first receiver is named like a member and, like an older agent, sets no
 # timeout.

@@ -311,7 +311,8 @@ advance(struct execute *ex)
 	    "pg_is_in_recovery() AND EXISTS (SELECT FROM pg_replication_slots "
 	    "WHERE wal_status = 'lost' AND slot_name = ANY ($1::text[])) "
 	    "FROM (SELECT s.slot_name, s.restart_lsn, least(t.lsn::pg_lsn, "
-	    "pg_last_wal_replay_lsn()) AS upto "
+	    "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() "
+	    "ELSE pg_current_wal_flush_lsn() END) AS upto "
 	    "FROM unnest($1::text[], $2::text[]) AS t (name, lsn) "
 	    "JOIN pg_replication_slots s ON s.slot_name = t.name "
 	    "WHERE s.active_pid IS NULL) AS behind WHERE restart_lsn < upto", 2,
