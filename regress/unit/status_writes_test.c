@@ -78,6 +78,9 @@ test_primary(void)
 	ok(status_progress_of_standby(&status, state_member(&w.state, 1))
 		.on_time,
 	    "... in which a primary of long standing is not late as a standby");
+	ok(status_progress_of_standby(&status, state_member(&w.state, 3))
+		.on_time,
+	    "... nor is a standby that has never stopped streaming");
 
 	start();
 	primary_vanishes(w.state.settings.detect_ms, PORT_ANSWERS);

@@ -294,12 +294,13 @@ ask_for_copy(struct logical_round *round, const struct local_facts *facts,
 		return "max_replication_slots is too low on the standby";
 	if (!logical_has_wal(&round->pg, original->position.restart,
 		facts->replayed))
-		return "the slot still needs older WAL than the standby has; "
-		       "let its consumer catch up";
+		return "the standby lacks the WAL at the slot's restart_lsn, "
+		       "which moves on only while its consumer keeps reading";
 	progress->awaits_restart = clock_now_ms() >= progress->restart_due_ms;
 	round->report.wants_restart |= progress->awaits_restart;
 	return progress->restarts == 0 ?
-	    "the standby will be restarted to load a copy" :
+	    "it is restarted to load a copy when commits can do without it, or "
+	    "by failoverctl restart" :
 	    "a restart has brought no usable copy; see the agent's log";
 }
 
