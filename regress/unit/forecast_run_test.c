@@ -334,7 +334,7 @@ test_backlog(void)
 	forecast_both();
 	ok(host.in_ms == MS_UNKNOWN, "paused replay has no speed");
 
-	cluster_make(3, true);
+	cluster_start(3);
 	measure_failover();
 	w.state.settings.durability = DURABILITY_REQUIRED;
 	report_of(2)->receive_lsn = report_of(2)->replay_lsn =
