@@ -103,6 +103,11 @@ test_full_disk(void)
 	leave_free(2, 20, 0);
 	leave_free(3, 20, 0);
 	is_int(wanted(), CMD_NONE, "... but not to a nearly full standby");
+
+	begin();
+	start_job(JOB_SWITCHOVER, JOB_STEP_PREPARE, 2, false);
+	leave_free(1, 0, 1200);
+	is_int(wanted(), CMD_SEAL, "a switchover's checkpoint is not awaited");
 }
 
 int

@@ -50,11 +50,12 @@ awaits_users_archiver(struct execute *ex, bool is_late)
 	const char *file = ex->archive->stop.file;
 	const bool has_file = file[0] != '\0';
 
-	if (job == NULL || job->alone)
+	if (job == NULL || job->alone || ex->local->leaving)
 		return false;
 	if (is_late && has_file)
 		execute_result(ex, ORDER_FAILED, "%s",
-		    "the primary's archiver hangs or is behind, and --force "
+		    "the primary's archiver hangs or is behind, and "
+		    "\"failoverctl switchover --force\" "
 		    "may leave a gap in the archive");
 	else
 		execute_sql(ex, "wait for the archiver", SQL_AWAIT_ARCHIVER,

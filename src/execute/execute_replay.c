@@ -49,7 +49,7 @@ resumed(void *arg, const char *error, int row_count, int column_count,
 
 /*
  * A pause may be keeping data that were dropped on the primary, so the other
- * standbys get their chance first, and the hooks their veto.
+ * standbys get their chance first.
  */
 static bool
 may_resume(const struct execute *ex)
@@ -62,8 +62,7 @@ may_resume(const struct execute *ex)
 		return monotime_diff_ms(ex->local->now, run->changed) >=
 		    ex->local->state.settings.sync_leave_ms;
 	/* A promotion ends the pause by itself. */
-	return run->need == REPLAY_TO_LEAD && ex->order.kind != ORDER_PROMOTE &&
-	    (!ex->order.checkpoint || execute_checkpoint_is_made(ex));
+	return run->need == REPLAY_TO_LEAD && ex->order.kind != ORDER_PROMOTE;
 }
 
 /*
@@ -76,10 +75,11 @@ watch_command(struct execute *ex)
 	struct replay_run *run = &ex->standby->replay;
 	struct postmaster_look ask = { 0 };
 
-	if (monotime_diff_ms(ex->local->now, run->moved) <
-		2 * ex->local->state.settings.detect_ms ||
-	    execute_ask_postmaster(ex, TASK_FIND_COMMANDS, &ask) != 0 ||
+	if (execute_ask_postmaster(ex, TASK_FIND_COMMANDS, &ask) != 0 ||
 	    !ask.startup_waits)
+		run->moved = ex->local->now;
+	if (monotime_diff_ms(ex->local->now, run->moved) <
+	    2 * ex->local->state.settings.detect_ms)
 		return;
 	if (ex->order.kind == ORDER_PROMOTE && ex->result == ORDER_RUNNING)
 		execute_result(ex, ORDER_RUNNING, "%s",
@@ -99,6 +99,9 @@ unblock(struct execute *ex)
 {
 	struct postmaster_look ask = { 0 };
 
+	/* Until its checkpoint, a hook can still refuse a switchover. */
+	if (ex->order.checkpoint && !execute_checkpoint_is_made(ex))
+		return;
 	if (ex->standby->replay.has_terminated)
 		(void)execute_ask_postmaster(ex, TASK_WAKE_REPLAY, &ask);
 	ex->standby->is_unblocking = true;

@@ -258,6 +258,11 @@ read_position(struct execute *ex)
 {
 	bool parked = ex->server->seal.has_parked;
 
+	if (!parked && ex->server->looked.replay_paused) {
+		ex->server->looked.replay_paused = REPLAY_GOES_ON;
+		server_note_cut_short(ex->server, "resumed the paused replay "
+		    "to find the end of the WAL");
+	}
 	execute_sql(ex, "read the WAL position",
 	    parked ? SQL_POSITION : SQL_POSITION_PARKED,
 	    parked ? PLACE_SQL "true" : PLACE_SQL PARKED_SQL, 0, NULL,

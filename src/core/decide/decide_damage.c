@@ -76,13 +76,26 @@ has_bad_storage(const struct facts *f)
 		!RULE_OFF("full-hands-over"));
 }
 
+/* Writes fail already, and the checkpoint of a switchover may never end. */
+static bool
+prepares_in_vain(const struct facts *f)
+{
+	return f->job->kind == JOB_SWITCHOVER &&
+	    f->job->step == JOB_STEP_PREPARE &&
+	    f->state->settings.durability != DURABILITY_ASYNC &&
+	    reach_full_disk(f->state, f->in->view, f->reign->primary_id) ==
+	    SPACE_DATA;
+}
+
 /* Returns the reason to wait, or NULL if the primary may be replaced now. */
 static const char *
 why_wait(const struct facts *f, bool damaged)
 {
 	if (f->paused)
 		return "no action: automatic failover is paused";
-	if ((f->job != NULL && f->job->kind != JOB_CLONE) || f->restart != NULL)
+	if ((f->job != NULL && f->job->kind != JOB_CLONE &&
+		!prepares_in_vain(f)) ||
+	    f->restart != NULL)
 		return "waiting for the running job";
 	if (decide_has_just_begun(f))
 		return "waiting: the primary or the coordinator has only just "

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 
 #include "core/mutant.h"
 #include "execute/lease_client.h"
@@ -460,6 +462,17 @@ guarded_stop(struct server *server)
 
 /* ---- a stop that waits for others ---- */
 
+/* A command that is killed can leave half a file, so a slow one is left alone. */
+static bool
+archiver_advances(const struct stop_work *work)
+{
+	struct stat st;
+
+	return work->archiver_patience_ms > 0 &&
+	    stat(PATH_JOIN(work->pg.data_dir, "pg_wal/archive_status"), &st) == 0 &&
+	    (time(NULL) - st.st_mtime) * 1000 < work->archiver_patience_ms;
+}
+
 /*
  * Before it writes the shutdown checkpoint, a fast stop waits for consumers of
  * logical replication, and after it until every standby that is connected has
@@ -482,7 +495,7 @@ stop_run(struct task *task)
 		work->ended = postgres_end_walsenders(work->postmaster);
 	else if (!work->checkpointed && work->end_holders)
 		work->holders = postgres_end_blocking_senders(work->postmaster);
-	if (work->checkpointed && work->end_archiver)
+	if (work->checkpointed && work->end_archiver && !archiver_advances(work))
 		work->archiver_ended = postgres_end_archiver(work->postmaster,
 		    work->end && work->ended == 0);
 	return 0;
@@ -575,6 +588,8 @@ guarded_beat(struct server *server)
 	    monotime_diff_ms(server->local->now, server->checkpointed) >=
 		patience_ms;
 	work->end_archiver = may_end_archiver(server);
+	work->archiver_patience_ms = archived_is_kept(&server->local->state) ? 0 :
+	    server->local->state.settings.promote_timeout_ms / 3;
 	server->reading_stop = local_begin(
 	    server->local, &work->task, TASK_WATCH_STOP, stop_run, stop_looked);
 	if (!server->reading_stop)

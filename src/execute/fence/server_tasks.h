@@ -79,7 +79,8 @@ struct stop_work {
 	/* after the checkpoint, terminate all walsenders */
 	bool end;
 	bool end_archiver, archiver_ended;
-	bool checkpointed; /* the shutdown checkpoint is written */
+	int64_t archiver_patience_ms; /* for one file */
+	bool checkpointed;	      /* the shutdown checkpoint is written */
 	int holders, ended;
 };
 
