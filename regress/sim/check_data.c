@@ -525,6 +525,12 @@ check_read(const struct node *node)
 	    epoch_of_standby(node, c) : node->pg.epoch;
 	c->generation = node_generation(node);
 	c->lost_allowed = c->generation < sim.generation;
+	/* Its loss may have been accepted before anybody saw it. */
+	for (uint32_t p = 0; p < seen.promotion_count; p++)
+		c->lost_allowed |= seen.promotions[p].lossy &&
+		    seen.promotions[p].epoch > c->read_epoch &&
+		    seen.promotions[p].epoch > c->epoch &&
+		    !wal_contains(seen.promotions[p].base, c->wal);
 	sim.counts.shown++;
 	sim_say(node, "shows commit %u, which was waiting when it crashed",
 	    i);
