@@ -64,7 +64,9 @@ step('a report holds up replay', sub {
 	job_says(running => qr/waits for $standby: its replay is behind/);
 	$t->done('the agents restart', qw(agent-restart --rolling));
 	$t->done('an upgrade that allows for this lag succeeds', @upgrade, qw(--max-pause 10h));
-	like(slurp($t->node($standby)->state_dir . '/failoverd.log'), qr/sessions that held up replay: 1/,
+	# On a synchronous standby, the agent may be quicker than the upgrade.
+	like(slurp($t->node($standby)->state_dir . '/failoverd.log'),
+	    qr/terminated .*sessions that (?:held up|were blocking) replay/,
 	    '... by ending the report');
 	waitpid $client, 0;
 });
