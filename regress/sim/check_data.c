@@ -722,8 +722,9 @@ check_copied_over(const struct node *node)
 	const struct member *member = member_of_node(node);
 	const struct cover *cover = state_cover(sim.truth);
 
+	/* A node cannot know what another forced side counts on. */
 	if (member != NULL && cover != NULL && cover_has(cover, member->id,
-	    member->incarnation))
+	    member->incarnation) && node_generation(node) == sim.generation)
 		sim_fail("copied over", "n%u sets aside what is counted on in "
 		    "epoch %llu", node->id, (unsigned long long)cover->epoch);
 }
