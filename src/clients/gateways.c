@@ -202,8 +202,11 @@ is_urgent(const struct gateways *g, const struct gateway_news *news)
 {
 	const struct gateway_news *told = &g->told;
 
+	/* Writers are held already, and each round of messages delays the promotion. */
+	if (state_phase(&g->local->state) != REIGN_OPEN && !told->is_open)
+		return false;
 	if (news->serves_writes != told->serves_writes ||
-	    news->serves_reads != told->serves_reads ||
+	    (news->is_open && news->serves_reads != told->serves_reads) ||
 	    news->has_read_hba != told->has_read_hba)
 		return true;
 	return (news->serves_writes ||
