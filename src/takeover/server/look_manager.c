@@ -106,6 +106,23 @@ look_at_libraries(const struct postgres *pg, const struct manager *manager,
 			    names[i]);
 }
 
+static void
+look_at_permanent_slots(const json_t *dynamic, struct findings *look)
+{
+	const char *name;
+	json_t *slot;
+
+	json_object_foreach(patroni_permanent_slots(dynamic), name, slot)
+		if (patroni_keeps_logical_slot(dynamic, name))
+			finding_warn(look,
+			    "With " SETTING_COPY_SLOTS
+			    "=on, it gets a new copy once the primary is "
+			    "adopted.",
+			    "an adopted standby drops its copy of Patroni's "
+			    "permanent logical slot \"%.64s\"",
+			    name);
+}
+
 /*
  * Warns about the previous manager's inactive slots.  The slot of a standby is
  * dropped automatically when that standby is adopted.
@@ -150,6 +167,7 @@ look_at_managers(const struct postgres *pg, PGconn *conn,
 	look_for_manager(pg, &manager);
 	manager_judge_kind(pg->data_dir, &manager, look);
 	look_at_libraries(pg, &manager, look);
+	look_at_permanent_slots(dynamic, look);
 	if (conn != NULL)
 		look_at_idle_slots(dynamic, conn, look);
 	if (!what->managers_end) {
