@@ -141,6 +141,7 @@ struct duty_facts {
 	bool list_known;
 	/* the ordered synchronous_standby_names is confirmed to be in effect */
 	bool list_confirmed;
+	bool list_is_newer; /* It has changed since the order was given. */
 	/* the addresses that pg_hba.conf must admit have changed */
 	bool addresses_changed;
 	/* failoverd's roles are missing or have an outdated password */

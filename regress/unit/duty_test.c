@@ -203,6 +203,10 @@ test_switchover(void)
 	f = (struct duty_facts){ .checkpoint_ordered = true };
 	expect(DUTY_OF_PRIMARY, DUTY_CHECKPOINT, archiver,
 	    "ahead of a switchover");
+	f.list_is_newer = f.list_known = true;
+	expect(DUTY_OF_PRIMARY, DUTY_CHANGE_LIST, 0,
+	    "a standby that is lost meanwhile leaves the list");
+	f.list_confirmed = true;
 	f.commands_changed = true;
 	expect(DUTY_OF_PRIMARY, DUTY_CHECKPOINT,
 	    archiver | BIT(DUTY_EMPTY_ARCHIVE),
@@ -295,7 +299,7 @@ main(void)
 	bool *const primary[] = { SHARED, &f.list_known, &f.list_confirmed,
 		&f.addresses_changed, &f.roles_stale, &f.roles_resting,
 		&f.password_agreed, &f.promoted, &f.committed, &f.checkpointed,
-		&f.checkpoint_resting, &f.checkpoint_aged };
+		&f.checkpoint_resting, &f.checkpoint_aged, &f.list_is_newer };
 
 	test_standby_ladder();
 	test_primary_ladder();

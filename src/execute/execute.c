@@ -355,6 +355,7 @@ take_up(struct execute *ex, const struct order *order)
 		ex->local->world->cancel_sql(ex->local->world,
 		    ex->server->probe);
 	ex->order_since = ex->local->now;
+	ex->first_sync_version = order->sync_version;
 	ex->result = ORDER_RUNNING;
 	ex->message[0] = '\0';
 	ex->cannot_start = false;

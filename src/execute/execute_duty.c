@@ -73,6 +73,7 @@ gather_primary(const struct execute *ex, struct duty_facts *f)
 	f->commands_changed = archive_is_due(ex);
 	f->list_known = in_force->sync.known;
 	f->list_confirmed = in_force->sync.confirmed == ex->order.sync_version;
+	f->list_is_newer = ex->order.sync_version != ex->first_sync_version;
 	f->addresses_changed = in_force->hba_hash != start_hba_hash(ex);
 	primary_gather_roles(ex, f);
 	/*

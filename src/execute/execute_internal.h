@@ -76,6 +76,7 @@ struct execute {
 
 	struct order order;
 	monotime_t order_since;
+	uint64_t first_sync_version;	/* what the order had at that time */
 	uint64_t run;			/* rises when the order changes */
 	uint8_t result;			/* enum order_result */
 	char message[TEXT_MAX_LEN + 1];

@@ -174,6 +174,22 @@ slots_behind(F *f)
 	return f->slots_behind;
 }
 
+/*
+ * Commits must not wait for a lost standby while a job prepares.  An older change
+ * may be failing with the disk, and must not prevent the switchover.
+ */
+static bool
+switch_list_changed(F *f)
+{
+	return switching(f) && f->list_is_newer && list_changed(f);
+}
+
+static bool
+switch_list_unknown(F *f)
+{
+	return switch_list_changed(f) && list_unknown(f);
+}
+
 static bool
 switch_drags(F *f)
 {
@@ -271,6 +287,8 @@ static const struct duty_row standby_rows[] = {
 
 static const struct duty_row primary_rows[] = {
 	ROW(switch_failed, DUTY_NONE, ""),
+	ROW(switch_list_unknown, DUTY_LEARN_LIST, ""),
+	ROW(switch_list_changed, DUTY_CHANGE_LIST, ""),
 	ROW(switch_archives, DUTY_EMPTY_ARCHIVE,
 	    "the shutdown would wait for the archiver"),
 	ROW(switching, DUTY_AWAIT_ARCHIVER, ""),
