@@ -139,6 +139,12 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
 	"  ELSE b.pid IN (SELECT pid FROM pg_locks" \
 	"   WHERE locktype = 'virtualxid') END"
 
+/* True if this server's archiver does something with a WAL file. */
+#define PROBE_SQL_ARCHIVES						\
+	"current_setting('archive_mode') <> 'off'"			\
+	" AND (current_setting('archive_command') ~ '%'"		\
+	"  OR current_setting('archive_library', true) <> '')"
+
 /* --- Synchronous standbys ------------------------------------------------- */
 
 /* A commit that has to wait for the list: on lane PROBE_COMMIT alone. */

@@ -13,14 +13,15 @@ use lib "$FindBin::Bin/lib";
 use Test::More;
 
 use FailoverdTest qw(slurp);
+use StopPoint;
 use UpgradeTest qw(step);
 
 my $t = UpgradeTest->new(nodes => 2)->up;
 my @upgrade = ('upgrade', '--to', $UpgradeTest::new, qw(--keep none --yes));
 my $hang = $t->scratch('hang');
+my $command = "while test -e $hang; do sleep 1; done; test -f %p";
 
 $t->done('the settings', qw(config set max_standby_streaming_delay=-1 max_prepared_transactions=2 --yes));
-$t->done('an archive', qw(config set), "archive_command=while test -e $hang; do sleep 1; done; test -f %p");
 $t->sql($_, 'ALTER SYSTEM SET archive_mode = on') for 'n1', 'n2';
 $t->done('a restart', qw(restart --rolling --yes));
 $t->done('a change that raises the format level', qw(config set events_kept=6000));
@@ -30,12 +31,17 @@ my $started_sql = 'SELECT pg_postmaster_start_time()';
 my $started = $t->sql($primary, $started_sql);
 
 # Starts the job without a dry run, as --at does when its time has come.
+sub start_job
+{
+	return $t->ask_agent($t->node($primary), 'upgrade', 60, { what => 'start', to => 0 + $UpgradeTest::new,
+	    keep => 'none', max_pause_ms => 30000 });
+}
+
 sub job_says
 {
 	my ($state, $pattern) = @_;
 
-	$t->ask_agent($t->node($primary), 'upgrade', 60, { what => 'start', to => 0 + $UpgradeTest::new,
-	    keep => 'none', max_pause_ms => 30000 });
+	start_job();
 	ok($t->wait_until(sub { grep { $_->{state} eq $state && $_->{text} =~ $pattern }
 	    @{$t->ctl_json('jobs')->{data}{jobs}} }, 120, $pattern), "the job is $state, and says why");
 	is($t->sql($primary, $started_sql), $started, 'the primary has not stopped');
@@ -49,7 +55,33 @@ step('a transaction was prepared after the dry run', sub {
 	$t->sql($primary, "COMMIT PREPARED 'late'");
 });
 
-step('the archive hangs', sub {
+step('the standby hangs during the preparation', sub {
+	my $point = StopPoint->on_node($t->node($primary), 'upgrade-preparing');
+	my $receiver = $t->sql($standby, 'SELECT pid FROM pg_stat_wal_receiver');
+
+	start_job();
+	$point->wait_reached;
+	kill STOP => $receiver;
+	ok(defined $t->psql($primary, 'INSERT INTO report DEFAULT VALUES', 120),
+	    'commits go on without it');
+	$t->done('the job was still running', qw(upgrade --cancel --no-wait));
+	kill CONT => $receiver;
+	$point->release;
+	$t->is_tidy;
+	$t->wait_sync($standby) or die "the standby does not return\n";
+});
+
+step("the user's own archive_command hangs", sub {
+	mkdir $hang or die "$hang: $!\n";
+	$t->sql($primary, $_) for "ALTER SYSTEM SET archive_command = '$command'",
+	    'SELECT pg_reload_conf()';
+	job_says(failed => qr/archive_command/);
+	rmdir $hang;
+	$t->sql($primary, $_) for 'ALTER SYSTEM RESET archive_command', 'SELECT pg_reload_conf()';
+});
+
+step("the cluster's archive hangs", sub {
+	$t->done('an archive', qw(config set), "archive_command=$command");
 	mkdir $hang or die "$hang: $!\n";
 	job_says(failed => qr/archive_command/);
 	rmdir $hang;

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "archive_internal.h"
+#include "postgres/probe_sql.h"
 
 #define POLL_MS 50
 #define SQL_MS	2000
@@ -16,15 +17,13 @@
 #define SWITCH_SQL                                                             \
 	"SELECT pg_walfile_name(pg_switch_wal())"                              \
 	" FROM pg_logical_emit_message(false, 'failoverd', '')"                \
-	" WHERE current_setting('archive_mode') <> 'off'"                      \
-	" AND (current_setting('archive_command') ~ '%'"                       \
-	"  OR current_setting('archive_library', true) <> '')"
+	" WHERE " PROBE_SQL_ARCHIVES
 
 /* A shutdown gives up on an archiver that fails. */
 #define READY_SQL                                                              \
 	"SELECT name FROM (SELECT $1::text AS name) f, pg_stat_archiver"       \
-	" WHERE name || '.ready' IN"                                           \
-	"  (SELECT s.name FROM pg_ls_archive_statusdir() s)"                   \
+	" WHERE (pg_stat_file('pg_wal/archive_status/' || name || '.ready',"   \
+	"  true)).size IS NOT NULL"                                            \
 	" AND (last_failed_time > greatest(last_archived_time,"                \
 	"  now() - interval '2 s')) IS NOT TRUE"
 
@@ -34,6 +33,11 @@ file_read(struct execute *ex, const char *error, int row_count,
 {
 	struct archive_part *part = ex->archive;
 
+	/* A failed query does not show that the file was archived. */
+	if (error != NULL && part->stop.file[0] != '\0') {
+		execute_again(ex, POLL_MS);
+		return;
+	}
 	part->stop.is_over = error != NULL || row_count != 1 ||
 	    column_count != 1 || rows[0] == NULL;
 	if (part->stop.is_over)

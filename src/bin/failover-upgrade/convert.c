@@ -13,6 +13,7 @@
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/stop_point.h"
+#include "postgres/probe_sql.h"
 #include "postgres/tablespaces.h"
 #include "upgrade_run.h"
 
@@ -31,20 +32,8 @@
 	"SELECT CASE WHEN count(*) > 1 OR min(name) = $1 || '.ready' "         \
 	"THEN count(*) ELSE 0 END FROM pg_ls_archive_statusdir() "             \
 	"WHERE name LIKE '%.ready'"
-/*
- * The sessions that replay waits for are known only if it needs a lock, and
- * pg_blocking_pids() does not work for the startup process.
- */
 #define SQL_END_QUERIES                                                        \
-	"SELECT count(pg_terminate_backend(a.pid)) "                           \
-	"FROM pg_stat_activity a, pg_stat_activity s "                         \
-	"WHERE s.backend_type = 'startup' AND a.state <> 'idle' "              \
-	"AND a.backend_type = 'client backend' "                               \
-	"AND a.application_name !~ '^failoverd' "                              \
-	"AND (s.wait_event ~ '^(Buffer(Pin|Cleanup)|RecoveryConflict)' "       \
-	"OR a.pid IN (SELECT held.pid FROM pg_locks held "                     \
-	"JOIN pg_locks wanted USING (database, relation) "                     \
-	"WHERE wanted.pid = s.pid AND NOT wanted.granted AND held.granted))"
+	"SELECT count(*) FROM (" PROBE_SQL_END_BLOCKERS ") ended"
 
 int
 cluster_pair_of_node(struct upgrade_run *run, struct cluster_pair *pair)
@@ -100,12 +89,15 @@ drain_archive(struct upgrade_run *run, PGconn *conn)
 	long least = LONG_MAX;
 	int64_t shrunk_ms = 0;
 
-	/* The first of the commands is archive_command. */
-	if (run->request.commands[0] == '\n')
-		return 0;
-	if (sql_value(conn, "SELECT pg_walfile_name(pg_switch_wal())", NULL,
-		file, sizeof(file), run->errmsg) != 0)
+	/* The first of the commands is the cluster's archive_command. */
+	if (sql_value(conn,
+		"SELECT CASE WHEN $1::bool OR " PROBE_SQL_ARCHIVES
+		" THEN pg_walfile_name(pg_switch_wal()) ELSE '' END",
+		run->request.commands[0] != '\n' ? "t" : "f", file,
+		sizeof(file), run->errmsg) != 0)
 		return -1;
+	if (file[0] == '\0')
+		return 0;
 	while (sql_value(conn, SQL_BACKLOG, file, count, sizeof(count),
 		   run->errmsg) == 0) {
 		const long backlog = strtol(count, NULL, 10);

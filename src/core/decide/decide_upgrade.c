@@ -154,9 +154,13 @@ prepare(const struct facts *f, struct decision *d)
 {
 	const struct state *state = f->state;
 	struct archive_gaps overdue;
-	bool prepared = decide_step_result(f, f->job, f->reign->primary_id) ==
-	    ORDER_DONE;
+	const uint8_t result = decide_step_result(f, f->job,
+	    f->reign->primary_id);
+	bool prepared = result == ORDER_DONE;
 
+	if (result == ORDER_FAILED)
+		return give_up(f, d, f->reign->name,
+		    f->primary->report.message);
 	for (uint32_t i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
