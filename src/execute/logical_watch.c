@@ -85,22 +85,39 @@ logical_watch_source(const struct server *server,
 	    conninfo);
 }
 
+/*
+ * Returns when the old primary failed at the latest, or 0.  The time is compared
+ * with that of local files, so it must not come from the coordinator's clock.
+ */
+static int64_t
+stopped_ms(const struct server *server)
+{
+	const struct state *state = &server->local->state;
+	const uint32_t detect_ms = state_reign(state)->record.detect_ms;
+	/* A primary that was cut off has run until the end of its lease. */
+	const int64_t longer_ms = (int64_t)state->lease_longest_ms -
+	    HARMLESS_LEASE_MS;
+
+	if (server->seal.step == SEAL_NONE || server->seal.epoch != state->seal)
+		return 0;
+	return local_wall_us(server->local) / 1000 -
+	    monotime_diff_ms(server->local->now, server->seal.begun) -
+	    (detect_ms != MS_UNKNOWN ? detect_ms : 0) +
+	    (longer_ms > 0 ? longer_ms : 0);
+}
+
 struct slot_wal_end
 logical_watch_wal_end(const struct server *server)
 {
 	const struct state *state = &server->local->state;
 	const struct reign *last = state_reign_of(state,
 	    server->seal.position.epoch);
-	/* A primary that was cut off has run until the end of its lease. */
-	const int64_t longer_ms = (int64_t)state->lease_longest_ms -
-	    HARMLESS_LEASE_MS;
 
 	if (last == NULL)
 		return (struct slot_wal_end){ 0 };
 	return (struct slot_wal_end){ .epoch = last->epoch,
 		.is_own = strcmp(last->name, server->local->conf.node) == 0,
-		.stopped_ms = state_reign(state)->record.begun_us / 1000 +
-		    (longer_ms > 0 ? longer_ms : 0) };
+		.stopped_ms = stopped_ms(server) };
 }
 
 /* ---- advancing the copies ---- */
