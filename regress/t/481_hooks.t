@@ -99,7 +99,7 @@ hook('before-promote', '50-no', "grep -q '\"cause\":\"switchover\"' || "
     . "exit 0\necho 'not at noon' >&2\nexit 1");
 my ($exit, $stdout, $stderr) = $t->ctl('switchover', $next, '--yes');
 is($exit, 4, "a switchover to $next is refused");
-like($stderr, qr/50-no.*not at noon; nothing was changed/, '... and says why');
+like($stderr, qr/50-no.*not at noon; the primary was not changed/, '... and says why');
 $status = $t->barrier;
 is($status->{epoch}, $before->{epoch}, 'the primary has gone on all the time');
 hook('before-promote', '50-no', "echo asked >>$out/ahead");

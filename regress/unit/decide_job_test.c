@@ -340,8 +340,8 @@ test_switchover_fails(void)
 	result_of(3, ORDER_FAILED);
 	ok(ends(JOB_FAILED), "prepare: a checkpoint failed: given up");
 	is_text(w.decision.command.u.job_step.text, "switchover to n3 "
-	    "abandoned: the preparatory checkpoints did not finish; nothing "
-	    "was changed",
+	    "abandoned: the preparatory checkpoints did not finish; the "
+	    "primary was not changed",
 	    "in words");
 	snprintf(report_of(3)->message, sizeof(report_of(3)->message),
 	    "before-promote: \"10-no\" refused the promotion: at noon");
@@ -349,7 +349,7 @@ test_switchover_fails(void)
 	ok(ends(JOB_FAILED), "prepare: the target refuses: given up");
 	is_text(w.decision.command.u.job_step.text, "switchover to n3 "
 	    "abandoned: before-promote: \"10-no\" refused the promotion: at "
-	    "noon; nothing was changed", "in its words");
+	    "noon; the primary was not changed", "in its words");
 	begin_switchover();
 	pass_ms(30000);
 	say_all();
@@ -418,7 +418,7 @@ test_shutdowns(void)
 	begin_switchover();
 	report_of(3)->leaving = true;
 	say(3);
-	ok(gives_up_for("its agent is shutting down; nothing was changed"),
+	ok(gives_up_for("its agent is shutting down; the primary was not changed"),
 	    "a target that begins to shut down ends the switchover at once");
 
 	begin_switchover();
@@ -466,7 +466,7 @@ test_target_must_answer(void)
 	ok(!ends(JOB_FAILED), "clients write on");
 	pass_ms(1);
 	say_all();
-	ok(gives_up_for("it is not streaming; nothing was changed"),
+	ok(gives_up_for("it is not streaming; the primary was not changed"),
 	    "no longer than `hang`");
 
 	begin_switchover();
@@ -475,21 +475,21 @@ test_target_must_answer(void)
 	say(3);
 	pass_ms(5000);
 	say_all();
-	ok(gives_up_for("its PostgreSQL does not answer; nothing was changed"),
+	ok(gives_up_for("its PostgreSQL does not answer; the primary was not changed"),
 	    "its PostgreSQL has stopped: given up");
 
 	begin_switchover();
 	snprintf(report_of(1)->message, sizeof(report_of(1)->message),
 	    "n3 has not confirmed");
 	result_of(1, ORDER_FAILED);
-	ok(gives_up_for("n3 has not confirmed; nothing was changed"),
+	ok(gives_up_for("n3 has not confirmed; the primary was not changed"),
 	    "the primary gets no answer from it: in its words");
 
 	begin_stop();
 	snprintf(report_of(1)->message, sizeof(report_of(1)->message),
 	    "n3 has not confirmed");
 	result_of(1, ORDER_FAILED);
-	ok(gives_up_for("n3 has not confirmed; nothing was changed"),
+	ok(gives_up_for("n3 has not confirmed; the primary was not changed"),
 	    "nor when it is to stop: it runs on");
 }
 
@@ -511,7 +511,7 @@ test_target_gone_in_pause(void)
 	is_int(wanted(), CMD_NONE, "they are, but the target does not stream");
 	pass_ms(1500);
 	say_all();
-	ok(gives_up_for("it is not streaming; nothing was changed"),
+	ok(gives_up_for("it is not streaming; the primary was not changed"),
 	    "given up, and clients go on");
 }
 

@@ -16,6 +16,9 @@
 #include "core/shorten.h"
 #include "decide_internal.h"
 
+/* The target may have ended queries or resumed its replay, each with an event. */
+#define PRIMARY_STAYS	"; the primary was not changed"
+
 #define TARGET_IS_LEAVING	"its agent is shutting down"
 
 bool
@@ -189,7 +192,7 @@ switchover_pause(const struct facts *f, struct decision *d,
 		return (target_is_down(f, f->job, settings->detect_ms) ||
 		    target_is_lost(f, f->job, settings->detect_ms)) &&
 		    decide_job_end(f, d, f->job, JOB_FAILED, "switchover to %s "
-		    "abandoned: %s; nothing was changed",
+		    "abandoned: %s" PRIMARY_STAYS,
 		    state_name(f->job->member_id, f->state), flaw);
 	if (decide_toward_stop(f, d, f->job))
 		return true;
@@ -320,8 +323,8 @@ switchover_prepare(const struct facts *f, struct decision *d,
 	if (there != NULL && !space_takes_wal(&there->report.space[SPACE_WAL],
 	    there->report.wal_needed))
 		return decide_job_end(f, d, job, JOB_FAILED, "switchover to %s "
-		    "abandoned: its disk has no free space for WAL; nothing "
-		    "was changed", target);
+		    "abandoned: its disk has no free space for WAL"
+		    PRIMARY_STAYS, target);
 	if (ready)
 		return decide_toward_stop(f, d, job);
 	if (at_primary == ORDER_FAILED || at_target == ORDER_FAILED ||
@@ -330,7 +333,7 @@ switchover_prepare(const struct facts *f, struct decision *d,
 	    target_is_down(f, job, hang_ms) ||
 	    decide_step_is_late(f, job, f->state->settings.promote_timeout_ms))
 		return decide_job_end(f, d, job, JOB_FAILED, "switchover to %s "
-		    "abandoned: %s; nothing was changed", target,
+		    "abandoned: %s" PRIMARY_STAYS, target,
 		    why_not_prepared(f, job));
 	return false;
 }
@@ -404,7 +407,7 @@ stop_failed(const struct facts *f, struct decision *d)
 
 	if (old->pg_state == PG_RUNNING)
 		return decide_job_end(f, d, f->job, JOB_FAILED, "switchover to "
-		    "%s abandoned: %s; nothing was changed", target,
+		    "%s abandoned: %s" PRIMARY_STAYS, target,
 		    old->message);
 	return decide_job_end(f, d, f->job, JOB_FAILED, "switchover to %s "
 	    "abandoned: %s did not stop cleanly; restarting it", target,
@@ -514,7 +517,7 @@ decide_switchover(const struct facts *f, struct decision *d,
 		    "tagged no_failover" : "in maintenance");
 	if (job->step < JOB_STEP_STOP && shutdown_in_the_way(f, job) != NULL)
 		return decide_job_end(f, d, job, JOB_FAILED, "switchover to %s "
-		    "abandoned: %s; nothing was changed", target->name,
+		    "abandoned: %s" PRIMARY_STAYS, target->name,
 		    shutdown_in_the_way(f, job));
 	if (job->step == JOB_STEP_PREPARE)
 		return switchover_prepare(f, d, trace);
