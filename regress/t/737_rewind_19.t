@@ -1,6 +1,6 @@
 # 737: a rewind by the WAL undoes and replays what is new in PostgreSQL 19.
 #
-# Group: rejoin
+# Group: upgrade
 # Needs: root
 # With: 19
 
