@@ -73,7 +73,7 @@ void manager_key_judge_programs(struct manager_key *key);
 	"see HOOKS in failoverd(8)"
 #define NOTE_TIMING                                                            \
 	"failoverd has its own timeouts; see detect, lease "                   \
-	"and on_crash in failover-settings(7)"
+	"and on_crash in failover-configuration(7)"
 #define NOTE_CLONING                                                           \
 	"failoverd clones new standbys itself, or uses the "                   \
 	"setting clone_command"

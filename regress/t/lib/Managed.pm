@@ -56,6 +56,7 @@ sub patroni
 		    . "retry_timeout: 5/; s/^# *rewind:/    rewind:/; s/^# *\\(.*\"rewind\\)/"
 		    . "      \\1/' -e '/^      pg_hba:/a\\      - host all app all trust' "
 		    . "-e '/^      parameters:/a\\        work_mem: 7MB' "
+		    . "-e '/^      parameters:/a\\        wal_level: logical' "
 		    . "-e '/^      pg_hba:/a\\      - host all rewind samenet md5'"
 		    . " $file && cat >>$file && systemctl enable -q --now "
 		    . "patroni\@$version-main", stdin => $more->{$node->name} // '');

@@ -288,7 +288,8 @@ watch_silence(struct request *r)
 		    "this node still has data, which may be newer than the "
 		    "backups: run failoverctl force-quorum to continue with "
 		    "that data\n"
-		    "this command would stop PostgreSQL, leave it as a "
+		    "this command would stop PostgreSQL, drop any copies of "
+		    "logical slots, leave it as a "
 		    "standby, and stop the agent; nothing was changed" :
 		    "no data node is responding, so this node would leave the "
 		    "cluster and stop its agent; nothing was changed",
@@ -332,7 +333,8 @@ control_detach(struct request *r)
 	if (request_flag_arg(r, "dry_run")) {
 		request_result(r, EXIT_DONE, is_managed(r) ?
 		    "detaching would stop PostgreSQL, remove failoverd's line "
-		    "from the configuration, write any settings required for "
+		    "from the configuration, drop its slots and its copies of "
+		    "logical slots, write any settings required for "
 		    "startup to postgresql.auto.conf, and stop the agent; "
 		    "nothing was changed" :
 		    r->server->watched.on ? "detaching would stop the agent "

@@ -73,19 +73,24 @@ is_logical_copy(const struct postgres *pg, const char *directory)
 
 /* Drops failoverd's slots of a stopped server, and lists all other slots. */
 static int
-look_at_slots(const struct postgres *pg, char *others, size_t size,
+look_at_slots(const struct postgres *pg, struct postgres_plain *plain,
     char *errmsg)
 {
 	struct walk walk = directory_walk(pg->data_dir,
 	    "pg_replslot/!(.*|*.tmp*)", errmsg);
 
-	others[0] = '\0';
+	plain->slots[0] = '\0';
 	while (walk_next(&walk))
-		if (strncmp(walk.name, "failoverd_", 10) == 0 ||
-		    is_logical_copy(pg, walk.path))
+		if (strncmp(walk.name, "failoverd_", 10) == 0)
 			walk.result = drop_slot(walk.path, errmsg);
-		else
-			text_join(others, size, ", ", "%s", walk.name);
+		else if (!is_logical_copy(pg, walk.path))
+			text_join(plain->slots, sizeof(plain->slots), ", ",
+			    "%s", walk.name);
+		else if ((walk.result = drop_slot(walk.path, errmsg)) == 0)
+			text_append(plain->changes, sizeof(plain->changes),
+			    "dropped the copy of logical replication slot "
+			    "\"%s\"\n",
+			    walk.name);
 	return walk.result;
 }
 
@@ -128,7 +133,7 @@ postgres_make_plain(const struct postgres *pg, struct postgres_plain *plain,
 		errmsg) != 0 ||
 	    manager_lock_out(pg->data_dir, pg->state_dir, false, errmsg) != 0)
 		return -1;
-	if (look_at_slots(pg, plain->slots, sizeof(plain->slots), errmsg) != 0)
+	if (look_at_slots(pg, plain, errmsg) != 0)
 		return -1;
 	/*
 	 * A damaged data directory is handed back too; no setting would make it
