@@ -38,6 +38,7 @@
 #	apt => 1		failoverd is not installed, but apt has cached
 #				its dependencies; with postgresql => 0, not even
 #				the libraries are installed
+#	trixie => 1		with apt: it has also cached the upgrade to Debian 13
 #	managers => 1		with Patroni, etcd, pg_auto_failover and repmgr
 #				installed but not configured
 #	python => 1		with what Ansible needs on a host
@@ -147,6 +148,18 @@ sub layers
 		command($make, $layers[-1], $how, $tree, @packages);
 	}
 	return join ':', @layers, $tree;
+}
+
+# Adds a layer in which apt has cached the upgrade of the given layers.
+sub with_trixie
+{
+	my ($layers) = @_;
+	my @packages = (qw(libconfig11 pgbackrest), grep { /t64/ } @libraries);
+	my $layer = CACHE . '/to-trixie-' . substr(md5_hex("$layers @packages"), 0, 6);
+
+	command("$source/regress/debian-tree", $layer, '--next', $layers, 'trixie',
+	    map { tr/()?//dr } @packages);
+	return "$layer:$layers";
 }
 
 sub first_release { return release('1f9e58d') }
@@ -383,6 +396,7 @@ sub new
 	    $self->{frameworks} ? 'frameworks' : $self->{drivers} ? 'drivers' :
 	    $self->{postgresql} ? 'postgresql' : $self->{apt} ? () : 'libraries'),
 	    $self->{user_data} ? 'cloud' : (), $self->{python} ? 'python' : ());
+	$self->{layers} = with_trixie($self->{layers}) if $self->{trixie};
 	command('mkdir', '-p', map { "$dir/$_" } qw(up/etc/default work root));
 	my $id = slurp('/proc/sys/kernel/random/uuid');
 	$self->on_disk('etc/machine-id', $id =~ tr/-//dr);

@@ -20,6 +20,7 @@ use warnings;
 use Host;
 
 my $dir = "$ENV{FAILOVERD_BUILD}/package";
+my $quickly = q{DEB_BUILD_OPTIONS='noopt noautodbgsym' DEB_CFLAGS_APPEND=-g0};
 
 sub build
 {
@@ -32,8 +33,7 @@ sub build
 	mkdir -p "$1/next"
 	cd "$1"
 	exec >"$1.log" 2>&1
-	DEB_BUILD_OPTIONS='noopt noautodbgsym' DEB_CFLAGS_APPEND=-g0 \
-	    "$2/contrib/debian/build"
+	eval "$3" '"$2/contrib/debian/build"'
 	for name in failoverd failoverd-gateway; do
 		dpkg-deb -R "$name"_*.deb $name
 		sed -i 's/^Version: .*/&.1/' $name/DEBIAN/control
@@ -41,7 +41,7 @@ sub build
 	done
 	echo "$sum" >sum
 END
-	    'sh', $dir, $ENV{FAILOVERD_SRC}) == 0 or
+	    'sh', $dir, $ENV{FAILOVERD_SRC}, $quickly) == 0 or
 	    die "could not build the package, see $dir.log\n";
 	return $dir;
 }
@@ -50,6 +50,25 @@ sub only { return (glob "$_[0]/failoverd_*.deb")[0] }
 
 sub current { return $ENV{FAILOVERD_TEST_DEB} // only(build()) }
 sub following { return $ENV{FAILOVERD_TEST_NEXT_DEB} // only(build() . '/next') }
+
+# Returns the package for a release of Debian.  A host of LAN builds it, unless
+# this machine has that release or FAILOVERD_TEST_OTHER_DEB supplies it.
+sub for_suite
+{
+	my ($lan, $suite) = @_;
+
+	return current() if Host::slurp('/etc/os-release') =~ /^VERSION_CODENAME=$suite$/m;
+	return $ENV{FAILOVERD_TEST_OTHER_DEB} if $ENV{FAILOVERD_TEST_OTHER_DEB};
+	local $ENV{FAILOVERD_TEST_SUITE} = $suite;
+	my $host = $lan->host('n9', builder => 1);
+	my $kept = "$dir-$suite";
+
+	$host->root_ok("$quickly $ENV{FAILOVERD_SRC}/contrib/debian/build", timeout => 3600);
+	Host::command('sh', '-ec', 'rm -rf "$1"; mkdir "$1"; cp "$0"/up/root/*.deb "$1"',
+	    $host->{dir}, $kept);
+	$host->remove;
+	return only($kept);
+}
 
 # Returns the package failoverd-gateway that was built with the given package.
 sub gateway { return $_[0] =~ s{.*/failoverd\K_}{-gateway_}r }
