@@ -133,7 +133,8 @@ subtest 'the database "postgres"' => sub {
 	    'CREATE DATABASE postgres TEMPLATE template0'), '',
 	    'it is made anew');
 	ok($t->wait_until(sub { agent_databases() eq 'postgres' }, 30,
-	    'the agent to come back'), 'the agent is back there');
+	    'the agent to come back'), 'the agent is back there') or
+	    diag(sql('primary', 'template1', 'TABLE pg_stat_activity'));
 	ok($t->wait_until(sub { (sql('primary', 'postgres', 'SELECT '
 	    . "has_function_privilege('failoverd_replication', "
 	    . "'pg_read_binary_file(text)', 'EXECUTE')") // '') eq 't' }, 30,

@@ -45,6 +45,15 @@ disconnect_upstreams(struct logical_round *round)
 {
 	for (uint32_t i = 0; i < MEMBERS_MAX; i++)
 		disconnect(&round->upstreams[i].conn);
+	round->connected_route = 0;
+}
+
+/* A session that stayed would keep users from dropping or copying a database. */
+static void
+leave_users_database(PGconn **conn)
+{
+	if (*conn != NULL && strcmp(PQdb(*conn), "postgres") != 0)
+		disconnect(conn);
 }
 
 static int
@@ -84,11 +93,11 @@ read_feedback(struct logical_round *round, struct slot_feedback *feedback,
 
 	*feedback = (struct slot_feedback){ .route = round->route,
 		.seen_ms = clock_now_ms() };
-	if (round->connected_route != round->route)
+	if (round->connected_route != round->route) {
 		disconnect_upstreams(round);
-	round->connected_route = round->route;
-	if (round->upstreams[0].conn == NULL)
+		round->connected_route = round->route;
 		round->route_since_ms = feedback->seen_ms;
+	}
 	is_complete = feedback->seen_ms - round->route_since_ms >=
 	    RELAY_MS * (round->upstream_count - 1);
 	for (uint32_t i = 0; i < round->upstream_count; i++) {
@@ -469,6 +478,9 @@ logical_run_round(struct logical_round *round)
 	}
 	if (result != 0 || round->is_idle)
 		disconnect(&round->local);
+	leave_users_database(&round->local);
+	for (uint32_t i = 0; i < round->upstream_count; i++)
+		leave_users_database(&round->upstreams[i].conn);
 	free(facts.slots.each);
 	free(round->advanced.each);
 	round->advanced = (struct logical_list){ 0 };
