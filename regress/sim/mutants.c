@@ -382,6 +382,8 @@ static const struct {
 	    "crash_keeps_slot" },
 	{ "slots-first", "the standby with the slots is promoted",
 	    "standby_with_slot" },
+	{ "fetcher-awaited", "... also if it must fetch WAL first",
+	    "standby_with_slot_behind" },
 	{ "commits-do-not-wait", "a subscription's rows count as at risk",
 	    "subscription_at_risk" },
 	{ "slot-feedback", "the copy of a slot needs feedback",

@@ -152,7 +152,7 @@
 	X(configuration_differs)					\
 	/* scenario_logical.c */					\
 	X(crash_keeps_slot)						\
-	X(standby_with_slot)						\
+	X(standby_with_slot) X(standby_with_slot_behind)		\
 	X(subscription_at_risk)						\
 	/* scenario_silence.c */					\
 	X(vanished_together) X(target_seals_slowly)			\

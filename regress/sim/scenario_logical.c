@@ -58,6 +58,25 @@ scenario_standby_with_slot(void)
 	sweep(8, lose_host_with_slot);
 }
 
+void
+scenario_standby_with_slot_behind(void)
+{
+	struct node *expected;
+
+	world(5, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	expected = standby(3);
+	expected->has_logical_slot = true;
+	for (uint32_t i = 0; i < 3; i++)
+		standby(i)->lacks_logical_slot = true;
+	run_ms(1000);
+	cut_link(expected, primary());
+	run_ms(300);
+	node_crash_host(primary());
+	until(serves_again, 20000, "writes go on");
+	expect(primary() == expected, "the standby with the slot is promoted");
+	end_well();
+}
+
 static void
 change_primary_with_subscription(uint32_t is_planned)
 {

@@ -42,6 +42,24 @@ sub wait_event
 	    60, 'the event');
 }
 
+# The WAL writer flushes only the full pages of a record, unless a commit follows.
+# Returns the pid of the client once a standby has such an incomplete record.
+sub send_half_record
+{
+	my ($standby) = $t->standbys;
+	my ($client) = $t->node($t->primary)->sleeper('BEGIN',
+	    q{SELECT pg_logical_emit_message(false, 'half', repeat('x', 30000))});
+	my $end = $t->sql('SELECT pg_current_wal_insert_lsn()');
+	my $is_half = $t->wait_until(sub { $t->answer($standby, "SELECT lsn < '$end' FROM "
+	    . "pg_last_wal_receive_lsn() lsn WHERE lsn - '$end' >= -8192") }, 60, 'the pages');
+
+	return $client if $is_half eq 't';
+	$t->sql(q{SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+	    WHERE wait_event = 'PgSleep'});
+	waitpid $client, 0;
+	return;
+}
+
 $t->sql('CREATE TABLE orders (n int)');
 
 subtest 'without copies' => sub {
@@ -49,8 +67,11 @@ subtest 'without copies' => sub {
 	ok($t->wait_until(sub { ($t->forecast->{crash}{text} // '') =~
 	    /in place.*logical replication slot/ }, 60, 'the forecast'),
 	    'the forecast says that a crash leads to a restart');
+	my $client = $t->wait_until(\&send_half_record, 60, 'half a record') or die "stopped\n";
 	my $old = $t->fail_primary('postmaster');
-	is($t->primary, $old, 'it does');
+	waitpid $client, 0;
+	note($t->command('events'));
+	is($t->primary, $old, 'it does, even in the middle of a WAL record');
 	is_deeply(unread(), [1], 'and the slot is kept');
 	$t->wait_healthy or die "not healthy\n";
 	$t->sql($create =~ s/cdc/pg_1_sync_2_3/r);

@@ -963,6 +963,32 @@ test_role_stays_for_seal(void)
 	    "the coordinator transfers its role if no answer comes");
 }
 
+/* The standbys count the first part of a record that was never completed. */
+static void
+test_crash_within_record(void)
+{
+	cluster_start(3);
+	report_of(2)->more.slots.lacking = report_of(3)->more.slots.lacking = 1;
+	say(2);
+	say(3);
+	primary_dies();
+	ok(carry_out(CMD_SEAL), "a primary with a logical slot crashes");
+	new_phase();
+	pass_ms(10000);
+	keep_seal(2, 1, HERE + 32);
+	keep_seal(3, 1, HERE + 32);
+	report_of(1)->postmaster_died = false;
+	keep_seal(1, 1, HERE);
+	ok(carry_out(CMD_FETCH), "after a long recovery it fetches the rest");
+	is_int(wanted(), CMD_NONE, "... and is waited for");
+	keep_seal(1, 1, HERE);
+	ok(wanted() == CMD_PROMOTE && w.decision.command.u.promote.primary_id == 2,
+	    "if that fails, a standby is promoted");
+	keep_seal(1, 1, HERE + 32);
+	ok(wanted() == CMD_PROMOTE && w.decision.command.u.promote.primary_id == 1,
+	    "otherwise it stays primary");
+}
+
 static void
 test_on_crash(void)
 {
@@ -1435,6 +1461,7 @@ main(void)
 	test_dying();
 	test_role_stays_for_seal();
 	test_on_crash();
+	test_crash_within_record();
 	test_answer_without_lease();
 	test_unknown();
 	test_ordered();

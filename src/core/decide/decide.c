@@ -568,6 +568,21 @@ fill_promote(const struct facts *f, struct decision *d,
 	    sizeof(d->command.u.promote.trace), trace);
 }
 
+/* A node that is preferred for its site or its slots gets time to fetch WAL. */
+static bool
+awaits_fetcher(const struct facts *f, const struct candidate *best)
+{
+	const struct fetch *fetch = &f->state->fetch;
+	const struct candidate fetcher = { .member_id = fetch->target_id,
+	    .position = fetch->position };
+
+	return !best->local && state_member(f->state, fetch->target_id) != NULL &&
+	    decide_is_local(f, &fetcher, fetch->position) &&
+	    monotime_diff_ms(f->in->now, f->in->phase_since) <
+	    f->state->settings.promote_timeout_ms &&
+	    !RULE_OFF("fetcher-awaited");
+}
+
 static bool
 row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 {
@@ -580,8 +595,8 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 		return false;
 	kind = decide_rule(f, false, &ruling, trace);
 	d->obstacle = ruling.obstacle;
-	if ((kind != RULING_MET || !ruling.best.reached) &&
-	    decide_is_fetching(f)) {
+	if (decide_is_fetching(f) && (kind != RULING_MET ||
+	    !ruling.best.reached || awaits_fetcher(f, &ruling.best))) {
 		trace_add(trace, "-> waiting: %s is fetching WAL from %s",
 		    state_name(f->state->fetch.target_id, f->state),
 		    state_name(f->state->fetch.source_id, f->state));

@@ -722,6 +722,9 @@ is_durable_without_unreached(const struct facts *f,
 static bool
 is_better_than_none(const struct facts *f, const struct candidate *greatest)
 {
+	/* After a long crash recovery, the first attempt is still to come. */
+	if (f->crashed && greatest->reached && f->state->fetch.target_id == 0)
+		return false;
 	return greatest->eligible && ((!reach_port_answers(f->state,
 	    f->in->view, greatest->member_id, f->in->now) &&
 	    !decide_is_fetching(f)) || (f->phase == REIGN_SEALING &&

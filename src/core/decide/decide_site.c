@@ -39,10 +39,14 @@ is_preferred(const struct facts *f, const struct member *member)
 	const struct member *named = state_member(f->state, f->named_id);
 	const char *site = sites_of_primary(f->state);
 	const bool slots_differ = do_slots_differ(f);
+	const bool is_named_ready = named != NULL &&
+	    decide_why_not_promoted(f, named) == NULL;
+	/* Standbys count a half-written last record, and so seem to be ahead. */
+	const bool restarts = f->crashed && is_named_ready;
 
-	if (site[0] == '\0' && !slots_differ)
+	if (site[0] == '\0' && !slots_differ && !restarts)
 		return false;
-	if (named != NULL && decide_why_not_promoted(f, named) == NULL)
+	if (is_named_ready)
 		return member == named;
 	return (site[0] == '\0' || site_has(site, member)) &&
 	    !(slots_differ && decide_lacks_more_slots(f, member));
