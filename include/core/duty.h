@@ -90,6 +90,12 @@ enum duty_role {
 #define DUTY_FIRST_COMMIT_MS 1000
 
 /*
+ * A change of the synchronous standbys from before a job may be failing with the
+ * disk.  It delays the job's checkpoint for no longer than this.
+ */
+#define DUTY_OLDER_LIST_MS 2000
+
+/*
  * The facts that the conditions of the duty tables test.  Where a member's
  * comment names a duty, that duty sets the member.
  */

@@ -201,9 +201,15 @@ test_switchover(void)
 	const uint32_t archiver = BIT(DUTY_AWAIT_ARCHIVER);
 
 	f = (struct duty_facts){ .checkpoint_ordered = true };
+	expect(DUTY_OF_PRIMARY, DUTY_LEARN_LIST, 0,
+	    "an agent that starts during a job reads the list");
+	f.list_known = true;
+	expect(DUTY_OF_PRIMARY, DUTY_CHANGE_LIST, 0,
+	    "a standby that was lost just before the job leaves the list");
+	f.order_age_ms = DUTY_OLDER_LIST_MS;
 	expect(DUTY_OF_PRIMARY, DUTY_CHECKPOINT, archiver,
-	    "ahead of a switchover");
-	f.list_is_newer = f.list_known = true;
+	    "a switchover goes ahead if that change does not succeed");
+	f.list_is_newer = true;
 	expect(DUTY_OF_PRIMARY, DUTY_CHANGE_LIST, 0,
 	    "a standby that is lost meanwhile leaves the list");
 	f.list_confirmed = true;

@@ -174,14 +174,12 @@ slots_behind(F *f)
 	return f->slots_behind;
 }
 
-/*
- * Commits must not wait for a lost standby while a job prepares.  An older change
- * may be failing with the disk, and must not prevent the switchover.
- */
+/* Commits must not wait for a lost standby while a job prepares. */
 static bool
 switch_list_changed(F *f)
 {
-	return switching(f) && f->list_is_newer && list_changed(f);
+	return switching(f) && list_changed(f) &&
+	    (f->list_is_newer || f->order_age_ms < DUTY_OLDER_LIST_MS);
 }
 
 static bool
