@@ -124,6 +124,13 @@ int	tls_validity(const char *cert_file, int64_t *not_before,
 	    int64_t *not_after, char *errmsg);
 
 /*
+ * Runs SSL_connect or SSL_accept on a blocking socket that has a timeout.  Such
+ * a call can fail with EINTR even without a signal, and is then repeated: libuv
+ * 1.45 and later cause that shortly after each child_run(), through io_uring.
+ */
+bool	tls_shake_hands(struct ssl_st *ssl, int (*side)(struct ssl_st *));
+
+/*
  * Why the last call on ssl failed, in words for a DBA; empties OpenSSL's
  * error queue.
  */

@@ -3,12 +3,15 @@
  */
 #include "net/tls.h"
 
+#include <errno.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <signal.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -678,6 +681,33 @@ test_text(void)
 	    "f3fc050e17", "hash in hex");
 }
 
+static void
+on_alarm(int number)
+{
+	(void)number;
+}
+
+static void
+test_interrupted(void)
+{
+	const struct timeval limit = { .tv_usec = 300000 };
+	SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
+	SSL *ssl = SSL_new(ctx);
+	int pair[2];
+
+	must(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) == 0 &&
+	    setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &limit,
+	    sizeof(limit)) == 0 && SSL_set_fd(ssl, pair[0]) == 1, "socket", "");
+	signal(SIGALRM, on_alarm);
+	ualarm(100000, 0);
+	ok(!tls_shake_hands(ssl, SSL_connect) && errno == EAGAIN,
+	    "an interrupted handshake goes on until its timeout");
+	SSL_free(ssl);
+	SSL_CTX_free(ctx);
+	close(pair[0]);
+	close(pair[1]);
+}
+
 int
 main(void)
 {
@@ -698,6 +728,7 @@ main(void)
 	test_bad_requests();
 	test_context();
 	test_handshake();
+	test_interrupted();
 	test_new_ca();
 	test_judge();
 	test_refused();

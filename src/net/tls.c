@@ -6,6 +6,7 @@
  */
 #include "tls_internal.h"
 
+#include <errno.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
@@ -197,6 +198,17 @@ static const struct {
 	    "the peer does not accept our certificate, which was not issued by "
 	    "the CA of its cluster" },
 };
+
+bool
+tls_shake_hands(SSL *ssl, int (*side)(SSL *))
+{
+	do {
+		errno = 0;
+		if (side(ssl) == 1)
+			return true;
+	} while (errno == EINTR);
+	return false;
+}
 
 bool
 tls_certificate_was_refused(void)

@@ -49,7 +49,7 @@ tls_stranger_find(const char *address, struct tls_stranger *found)
 	const bool is_agent = ssl != NULL && fcntl(fd, F_SETFL, 0) == 0 &&
 	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout,
 		sizeof(timeout)) == 0 &&
-	    SSL_set_fd(ssl, fd) == 1 && SSL_connect(ssl) == 1 &&
+	    SSL_set_fd(ssl, fd) == 1 && tls_shake_hands(ssl, SSL_connect) &&
 	    tls_describe_stranger(SSL_get0_peer_certificate(ssl), found);
 
 	SSL_free(ssl);

@@ -132,7 +132,8 @@ secure(struct backup_run *run, int fd, const char *node)
 		channel_close(channel);
 		return NULL;
 	}
-	if ((node != NULL ? SSL_connect : SSL_accept)(channel->ssl) != 1) {
+	if (!tls_shake_hands(channel->ssl,
+		node != NULL ? SSL_connect : SSL_accept)) {
 		tls_explain(channel->ssl, run->errmsg);
 		if (node == NULL)
 			run->errmsg[0] = '\0';
@@ -159,7 +160,8 @@ channel_dial(struct backup_run *run, const char *node)
 
 	if (fd != -1)
 		tune(fd);
-	if (fd != -1 && write(fd, &byte, 1) == 1 && read(fd, &byte, 1) == 1)
+	if (fd != -1 && write(fd, &byte, 1) == 1 &&
+	    file_read_all(fd, &byte, 1) == 1)
 		channel = secure(run, fd, node);
 	else if (fd != -1) {
 		fail(run->errmsg,

@@ -100,7 +100,7 @@ read_bytes(struct visit *visit, uint8_t *bytes, size_t len,
 			done += (size_t)n;
 			continue;
 		}
-		/* With a deadline, even a stop and continue interrupts a read. */
+		/* See tls_shake_hands() for the cause. */
 		if (errno == EINTR)
 			continue;
 		if (errno != 0 && ERR_peek_error() == 0)
@@ -184,7 +184,7 @@ begin(struct visit *visit, struct problem *problem)
 	visit->ssl = SSL_new(visit->ctx);
 	if (visit->ssl == NULL || SSL_set_fd(visit->ssl, visit->fd) != 1)
 		return problem_set(problem, "could not set up TLS");
-	if (SSL_connect(visit->ssl) != 1) {
+	if (!tls_shake_hands(visit->ssl, SSL_connect)) {
 		tls_explain(visit->ssl, errmsg);
 		return problem_set(problem, "could not establish a TLS "
 		    "connection to %s: %s",
