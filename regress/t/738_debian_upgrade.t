@@ -21,14 +21,7 @@ my $site = "$lan->{dir}/apt";
 my $check_indexes = '/usr/lib/postgresql/15/bin/pg_amcheck --heapallindexed -s public shop';
 my (%host, $writer);
 
-Host::command('sh', '-ec', <<'END', $site, map { Package::for_suite($lan, $_) } qw(bookworm trixie));
-	exec >"$0.log" 2>&1
-	export GNUPGHOME="$0.keys"
-	mkdir -m 700 "$GNUPGHOME"
-	trap 'gpgconf --kill all' EXIT
-	gpg --batch --passphrase '' --quick-gen-key sales ed25519
-	"$FAILOVERD_SRC/contrib/debian/repository" sales "$0" "$@"
-END
+Package::repository($site, map { Package::for_suite($lan, $_) } qw(bookworm trixie));
 my $app = $lan->host('app', postgresql => 0, installed => 0);
 local $ENV{FAILOVERD_TEST_SUITE} = 'bookworm';
 my @hosts = my ($n1, $n2, $n3) = @host{qw(n1 n2 n3)} =

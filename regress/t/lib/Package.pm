@@ -70,8 +70,33 @@ sub for_suite
 	return only($kept);
 }
 
+# Returns the package of an earlier release, given its directory from Host.pm.
+sub released
+{
+	my ($old) = @_;
+
+	Host::command('flock', "$old.lock", 'sh', '-ec', 'cd "$0"
+	    [ -e failoverd_*.deb ] || eval "$1" source/contrib/debian/build >deb.log 2>&1',
+	    $old, $quickly);
+	return only($old);
+}
+
 # Returns the package failoverd-gateway that was built with the given package.
 sub gateway { return $_[0] =~ s{.*/failoverd\K_}{-gateway_}r }
+
+# repository(DIRECTORY, PACKAGE...) makes an apt repository, signed with a new key.
+sub repository
+{
+	my @arguments = @_;
+
+	Host::command('sh', '-ec', <<'END', @arguments);
+	exec >"$0.log" 2>&1
+	export GNUPGHOME="$(mktemp -d)"
+	trap 'gpgconf --kill all; rm -rf "$GNUPGHOME"' EXIT
+	gpg --batch --passphrase '' --quick-gen-key sales ed25519
+	"$FAILOVERD_SRC/contrib/debian/repository" sales "$0" "$@"
+END
+}
 
 # Returns the option for a host that has PostgreSQL preinstalled.  Installing
 # PostgreSQL takes time, so most hosts have it, unless regress/packages asks
