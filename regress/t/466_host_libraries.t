@@ -35,7 +35,8 @@ subtest 'collations' => sub {
 	    qr/^0 .*WARNING: n2: [^.]*$index/, '... and a clone');
 	$t->wait_healthy or die "not healthy\n";
 	$t->wait_finding('collation', 'n2');
-	like(said(qw(switchover n2 --dry-run)), qr/n2: [^.]*$index/, '... and a switchover');
+	like(said(qw(switchover n2 --dry-run)), qr/n2: [^.]*$index.* on all nodes.*failover-configuration/,
+	    '... and a switchover, with the whole risk');
 	$t->sql('n1', 'REINDEX TABLE words; ALTER COLLATION "de-x-icu" REFRESH VERSION');
 	$t->ctl('check');
 	ok($t->wait_no_finding('collation'), 'until the index is rebuilt');

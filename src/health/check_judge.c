@@ -976,8 +976,9 @@ check_judge_collations(const struct report *report,
 {
 	if (report->more.libraries.collations[0] != '\0')
 		say(finding, CHECK_WARN, "Indexes on text may miss rows on this "
-		    "node. When the primary has the library that all hosts are "
-		    "to have, REINDEX them; see COLLATIONS in "
+		    "node. As the primary it can damage them on all nodes, even "
+		    "if you switch back. Upgrade the older hosts, and REINDEX "
+		    "on an upgraded primary; see COLLATIONS in "
 		    "failover-configuration(7).", "collation versions differ: %s",
 		    report->more.libraries.collations);
 }
