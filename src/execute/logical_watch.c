@@ -297,8 +297,8 @@ logical_watch_turn(struct server *server)
 	    server->looked.receiver_streaming &&
 	    server->looked.timeline == reign->timeline;
 	situation = reign->epoch << 34 |
-	    (uint64_t)server_postmaster(server) << 2 | is_primary << 1 |
-	    streams;
+	    (uint64_t)server_postmaster(server) << 2 |
+	    (uint64_t)is_primary << 1 | streams;
 	if (situation != watch->situation) {
 		watch->situation = situation;
 		watch->changed = local->now;
