@@ -31,6 +31,8 @@ struct private_server {
 	const struct postgres *pg;
 	const char *config_file, *log;
 	json_t *overrides; /* NULL, or settings for the command line */
+	/* In pg_upgrade's mode, not even a wraparound starts autovacuum. */
+	bool binary_upgrade;
 	struct child_process process; /* needs no argv and no fds */
 	int64_t timeout_ms;	      /* 0 = none */
 	void (*waiting)(void

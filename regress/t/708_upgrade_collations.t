@@ -14,7 +14,7 @@ use Test::More;
 
 use UpgradeTest;
 
-my $t = UpgradeTest->new(nodes => 1)->up;
+my $t = UpgradeTest->new(nodes => 2)->up;
 my @upgrade = ('upgrade', '--yes', '--to', $UpgradeTest::new, '--keep', 'none');
 
 $t->sql('n1', 'CREATE TABLE words (w text COLLATE "sv-x-icu" PRIMARY KEY); '
@@ -22,10 +22,8 @@ $t->sql('n1', 'CREATE TABLE words (w text COLLATE "sv-x-icu" PRIMARY KEY); '
 $t->refused('a collation that changed earlier', qr/"sv-x-icu" changes from version 1\.2 /,
     @upgrade);
 $t->done('--reindex-later', @upgrade, '--reindex-later');
-ok($t->wait_until(sub {
-	return $t->answer('n1', q{SELECT collversion FROM pg_collation WHERE collname = 'sv-x-icu'})
-	    eq '1.2';
-}, 60, 'the old version'), 'the new catalog has the old version');
+is($t->sql($_, q{SELECT collversion FROM pg_collation WHERE collname = 'sv-x-icu'}), '1.2',
+    "$_ has the old version at once") for 'n1', 'n2';
 is($t->version_of('n1'), $UpgradeTest::new, '... after the upgrade');
 $t->ctl('check');
 like($t->wait_finding('collation', 'n1')->{text}, qr/"sv-x-icu" .*\(1\.2, now .*words_pkey/,

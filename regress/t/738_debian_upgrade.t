@@ -141,8 +141,6 @@ my $last_on_15 = archive_row($n2, 'pgBackRest');
 
 my ($upgrade, @rest) = steps('Upgrade PostgreSQL');
 type($upgrade);
-$lan->await(sub { ($n2->postgres('failoverctl check'))[1] =~ /de-x-icu/ }, 60,
-    'the old version of the collation');
 like(($n2->postgres($check_indexes))[1], qr/invariant violated .*words_icu_key/,
     'the new ICU does make an index unsound');
 type(@rest);

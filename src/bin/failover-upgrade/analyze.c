@@ -153,7 +153,7 @@ work_analyze(struct upgrade_run *run)
 	char text[ERRMSG_MAX] = "";
 	int result = -1;
 
-	if (conn != NULL && collations_restore(run, conn) == 0) {
+	if (conn != NULL) {
 		STOP_POINT(run->conf.state_dir, "upgrade-analyzing");
 		result = analyze_in_stages(&a, conn);
 	}

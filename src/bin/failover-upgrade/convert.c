@@ -124,7 +124,7 @@ prepare_primary(struct upgrade_run *run, struct cluster_pair *pair,
 {
 	if (obstacles_on_node(run, conn) != 0 || run->obstacles > 0 ||
 	    cluster_pair_describe(run, pair, conn) != 0 ||
-	    collations_note(run, conn) != 0 ||
+	    collations_note(run, pair, conn) != 0 ||
 	    file_write_text(PATH_JOIN(pair->dir, SUPERUSER_NAME),
 		pair->superuser, run->errmsg) != 0 ||
 	    new_cluster_create(run, pair) != 0 ||
@@ -255,7 +255,7 @@ work_convert(struct upgrade_run *run)
 		"", 0600, run->errmsg) != 0 ||
 	    marker_advance(run, UPGRADING_CONVERTING) != 0 ||
 	    settings_read(run, pair.dir) != 0 || run->obstacles > 0 ||
-	    run_timed(run, &pair) != 0 ||
+	    run_timed(run, &pair) != 0 || collations_restore(run, &pair) != 0 ||
 	    file_list_write(run, &pair, stamp) != 0 ||
 	    postgres_set_standby(&pair.new, true, run->errmsg) != 0 ||
 	    file_replace_unsynced(PATH_JOIN(pair.new.data_dir,

@@ -130,7 +130,7 @@ revoke_grants(struct upgrade_run *run, PGconn *conn)
 
 /* ---- collations ---- */
 
-/* This file in the state directory has the versions until they are restored. */
+/* This file of a pair has the versions until they are restored. */
 #define VERSIONS_NAME "collations"
 /* Identifies a collation in both clusters, whatever the encoding of its name. */
 #define SQL_KEY "hashtextextended(current_database() || id, 0)::text"
@@ -167,7 +167,8 @@ remember_collation(void *arg, const char *database, const PGresult *rows,
 }
 
 int
-collations_note(struct upgrade_run *run, PGconn *conn)
+collations_note(struct upgrade_run *run, const struct cluster_pair *pair,
+    PGconn *conn)
 {
 	struct visitor visitor = { run, json_object() };
 	char *text;
@@ -178,25 +179,19 @@ collations_note(struct upgrade_run *run, PGconn *conn)
 	if (result == 0)
 		result = text == NULL ?
 		    fail(run->errmsg, "out of memory") :
-		    file_write_text(PATH_JOIN(run->conf.state_dir,
-					VERSIONS_NAME),
-			text, run->errmsg);
+		    file_write_text(PATH_JOIN(pair->dir, VERSIONS_NAME), text,
+			run->errmsg);
 	free(text);
 	json_decref(visitor.collations);
 	return result;
 }
 
-int
-collations_restore(struct upgrade_run *run, PGconn *conn)
+static int
+record_versions(struct upgrade_run *run, PGconn *conn, const char *versions)
 {
-	char path[PATH_BUFFER_SIZE], *text = NULL, *literal, *sql;
-	int result = file_load(path_format(path, "%s/%s", run->conf.state_dir,
-				   VERSIONS_NAME),
-	    &text, run->errmsg);
+	char *literal = PQescapeLiteral(conn, versions, strlen(versions)), *sql;
+	int result;
 
-	if (result != 0)
-		return result > 0 ? 0 : -1;
-	literal = PQescapeLiteral(conn, text, strlen(text));
 	if (literal == NULL || asprintf(&sql, SQL_RESTORE, literal) < 0)
 		sql = NULL;
 	result = sql != NULL ?
@@ -204,8 +199,24 @@ collations_restore(struct upgrade_run *run, PGconn *conn)
 	    fail(run->errmsg, "out of memory");
 	free(sql);
 	PQfreemem(literal);
-	free(text);
-	return result != 0 ? -1 : file_remove(path, run->errmsg);
+	return result;
+}
+
+int
+collations_restore(struct upgrade_run *run, const struct cluster_pair *pair)
+{
+	char *versions = NULL;
+	PGconn *conn = NULL;
+	int result;
+
+	if (file_load(PATH_JOIN(pair->dir, VERSIONS_NAME), &versions,
+		run->errmsg) == 0 &&
+	    server_start(run, pair, &pair->new, SERVER_LINKED) == 0)
+		conn = session_to_copy(run, pair, &pair->new);
+	result = conn != NULL ? record_versions(run, conn, versions) : -1;
+	PQfinish(conn);
+	free(versions);
+	return result == 0 ? server_stop(run, &pair->new, false) : -1;
 }
 
 static void

@@ -239,6 +239,8 @@ upgrade_copy(struct upgrade_run *run, struct cluster_pair *pair,
 		result = 0;
 		goto out;
 	}
+	if (collations_restore(run, pair) != 0)
+		goto out;
 	*upgrade_ms = clock_now_ms() - *upgrade_ms;
 	if (file_list_write(run, pair, stamp) == 0)
 		result = inspect_result(run, pair, collations);
@@ -257,6 +259,7 @@ rehearse(struct upgrade_run *run, struct cluster_pair *pair,
 	    settings_read(run, pair->dir) == 0 &&
 	    obstacles_on_node(run, conn) == 0 &&
 	    cluster_pair_describe(run, pair, conn) == 0 &&
+	    collations_note(run, pair, conn) == 0 &&
 	    base_copy_take(run, conn, pair,
 		run->request.work == UPGRADE_WORK_TRY) == 0;
 

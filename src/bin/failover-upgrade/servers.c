@@ -74,6 +74,12 @@ server_log(const struct cluster_pair *pair, const struct postgres *pg,
 	return path;
 }
 
+static bool
+is_isolated(enum server_use use)
+{
+	return use == SERVER_ISOLATED || use == SERVER_LINKED;
+}
+
 /* The standbys' server gets only the rules for the replication role. */
 static int
 write_rules(struct upgrade_run *run, enum server_use use, const char *path)
@@ -81,7 +87,7 @@ write_rules(struct upgrade_run *run, enum server_use use, const char *path)
 	struct hba_rules rules = { 0 };
 	struct text_buffer out = { 0 };
 	char *text = NULL;
-	const bool failed = use != SERVER_ISOLATED &&
+	const bool failed = !is_isolated(use) &&
 	    (file_load(run->pg.hba_file, &text, run->errmsg) != 0 ||
 		hba_rules_parse(&rules, text, false, run->errmsg) != 0);
 
@@ -115,7 +121,7 @@ forced_settings(const struct cluster_pair *pair, const struct postgres *pg,
 	/* A standby needs as many as its primary had, and none of them can write. */
 	if (use == SERVER_KEPT)
 		json_object_del(settings, "max_worker_processes");
-	if (use == SERVER_ISOLATED)
+	if (is_isolated(use))
 		private_server_set(settings, "ssl", "off");
 	return settings;
 }
@@ -203,6 +209,7 @@ server_start(struct upgrade_run *run, const struct cluster_pair *pair,
 	char file[LONG_PATH_MAX], log[LONG_PATH_MAX], reason[ERRMSG_MAX];
 	struct private_server server = { .pg = pg,
 		.config_file = file_of(pair, pg, "conf", file),
+		.binary_upgrade = use == SERVER_LINKED,
 		.log = server_log(pair, pg, log) };
 	int result;
 

@@ -104,7 +104,8 @@ int settings_convert(struct upgrade_run *run);
 enum server_use {
 	SERVER_ISOLATED,    /* only this program connects, through a socket */
 	SERVER_USERS_FILES, /* the same, but it loads the user's rules and TLS */
-	SERVER_KEPT, /* the same, briefly, on the data of a kept standby */
+	SERVER_KEPT,   /* the same, briefly, on the data of a kept standby */
+	SERVER_LINKED, /* isolated, and its tables are the old cluster's files */
 	SERVER_FOR_STANDBYS /* the standbys connect to its TCP port */
 };
 int cluster_pair_init(struct upgrade_run *run, struct cluster_pair *pair,
@@ -143,9 +144,12 @@ int obstacles_on_node(struct upgrade_run *run, PGconn *conn);
  * pg_upgrade records the new versions of predefined collations, as if their
  * indexes had been rebuilt.  These two carry the old versions over, so that
  * PostgreSQL and status warn until the operator has refreshed them.
+ * The second one starts and stops the new cluster, before any client sees it.
  */
-int collations_note(struct upgrade_run *run, PGconn *conn);
-int collations_restore(struct upgrade_run *run, PGconn *conn);
+int collations_note(struct upgrade_run *run, const struct cluster_pair *pair,
+    PGconn *conn);
+int collations_restore(struct upgrade_run *run,
+    const struct cluster_pair *pair);
 /* collations, unless NULL, receives what obstacles_in_new() compares with. */
 int obstacles_in_old(struct upgrade_run *run, PGconn *conn, json_t *collations);
 int obstacles_in_new(struct upgrade_run *run, PGconn *conn, json_t *collations);

@@ -157,6 +157,8 @@ launch(struct private_server *server, char *errmsg)
 
 	ARGUMENTS_ADD(&args, PATH_JOIN(server->pg->bin_dir, "postgres"), "-D",
 	    server->pg->data_dir);
+	if (server->binary_upgrade)
+		ARGUMENTS_ADD(&args, "-b");
 	arguments_format(&args, "--config_file=%s", server->config_file);
 	private_server_add_options(&args, server->overrides);
 	process.argv = args.argv;
