@@ -40,11 +40,12 @@ members_json(const struct server *server)
 		text_hex(keys[0], member->key_hash, KEY_HASH_LEN);
 		text_hex(keys[1], member->next_key, KEY_HASH_LEN);
 		json_object_set_new(members, member->name,
-		    json_pack("{s:o,s:o,s:s,s:s,s:b}", "known_address",
+		    json_pack("{s:o,s:o,s:s,s:s,s:b,s:b}", "known_address",
 			control_text(member_address_numeric(server, member,
 			    member->address, text)),
 			"address", control_text(member->address), "key",
-			keys[0], "next_key", keys[1], "data",
+			keys[0], "next_key", keys[1], "kept", member->kept,
+			"data",
 			member->has_data && member->phase == MEMBER_READY));
 	}
 	return members;

@@ -39,6 +39,12 @@ run_init(struct backup_run *run, const char *dir)
 		0 ||
 	    read_cluster(run) != 0)
 		return -1;
+	/*
+	 * A standby that is kept on another version acts as a witness, because
+	 * pgBackRest would take its pg_control file to mean that version's archive.
+	 */
+	if (json_flag(run_member(run, run->conf.node), "kept"))
+		run->conf.has_postgresql = false;
 	postgres_session_export((unsigned)json_number_of(run->cluster, "major"),
 	    SESSION_PROGRAM);
 	return 0;

@@ -158,7 +158,8 @@ check_directory(struct backup_run *run, const char *path, json_t *data)
 	if (access(there, R_OK | W_OK | X_OK) != 0)
 		return run_fail_hint(run, hint, "could not write to \"%s\": %s",
 		    there, strerror(errno));
-	if (run->conf.has_postgresql && text_starts(path, run->conf.data_dir) &&
+	if (run->conf.data_dir[0] != '\0' &&
+	    text_starts(path, run->conf.data_dir) &&
 	    strchr("/", path[strlen(run->conf.data_dir)]) != NULL)
 		return fail(run->errmsg, "\"%s\" is inside the data directory",
 		    path);

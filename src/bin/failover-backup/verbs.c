@@ -93,7 +93,8 @@ forward_request(struct backup_run *run, const struct verb *verb)
 		return verb->run(run);
 	run_fail_hint(run,
 	    "If all data nodes are lost, see failover-backup(7).",
-	    "%s is a witness, and no data node is reachable", run->conf.node);
+	    "%s does not run PostgreSQL, and no data node is reachable",
+	    run->conf.node);
 	return NULL;
 }
 
