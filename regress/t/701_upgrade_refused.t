@@ -107,7 +107,10 @@ step('a library that only the old version has', sub {
 	    . "AS '/usr/lib/postgresql/$old/lib/autoinc', 'autoinc'");
 	$t->sql('n1', 'CREATE TRIGGER numbering BEFORE INSERT ON cache FOR EACH ROW EXECUTE FUNCTION next_id()');
 	unlike($t->refused('its function', qr/autoinc.*Install that extension or library/, @upgrade),
-	    qr/Drop or change/, '... and nothing is to be dropped');
+	    qr/drop or change/, '... and nothing is to be dropped');
+	my $data = $t->ctl_json(@upgrade, '--dry-run')->{data};
+	is_deeply([ $data->{nodes}{n1}{upgrade_ms}, $data->{pause_ms} ], [ 0, undef ],
+	    '... and a failed pg_upgrade gives no estimate');
 	$t->sql('n1', 'DROP FUNCTION next_id CASCADE');
 });
 

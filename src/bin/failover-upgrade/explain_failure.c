@@ -154,8 +154,9 @@ report_error(struct upgrade_run *run, const char *error, const char *statement)
 	finding_obstacle(run,
 	    lacks_extension(error, statement) ?
 		INSTALL_REMEDY :
-		"Drop or change that object or setting before the "
-		"upgrade, and create it again afterwards.",
+		"Make sure that the new version has its latest minor "
+		"release. If it has, drop or change that object or setting "
+		"before the upgrade, and create it again afterwards.",
 	    "PostgreSQL %u rejects \"%.160s\" in database %.*s: %s",
 	    run->marker.to.major, statement, (int)(message - error - 6),
 	    error + 6, message + strlen(":ERROR:  "));

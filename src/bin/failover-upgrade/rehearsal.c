@@ -225,6 +225,7 @@ upgrade_copy(struct upgrade_run *run, struct cluster_pair *pair,
 {
 	json_t *collations = json_object();
 	char stamp[PATH_BUFFER_SIZE];
+	int64_t begun_ms;
 	int result = -1;
 
 	if (recover(run, pair, collations) != 0 ||
@@ -233,7 +234,7 @@ upgrade_copy(struct upgrade_run *run, struct cluster_pair *pair,
 	    new_cluster_create(run, pair) != 0 ||
 	    try_configuration(run, pair) != 0)
 		goto out;
-	*upgrade_ms = clock_now_ms();
+	begun_ms = clock_now_ms();
 	if (pg_upgrade_run(run, pair) != 0) {
 		failure_report(run, pair);
 		result = 0;
@@ -241,7 +242,7 @@ upgrade_copy(struct upgrade_run *run, struct cluster_pair *pair,
 	}
 	if (collations_restore(run, pair) != 0)
 		goto out;
-	*upgrade_ms = clock_now_ms() - *upgrade_ms;
+	*upgrade_ms = clock_now_ms() - begun_ms;
 	if (file_list_write(run, pair, stamp) == 0)
 		result = inspect_result(run, pair, collations);
 out:
