@@ -83,7 +83,10 @@ bool	decide_upgrade_delays_promotion(const struct facts *f,
 /* ---- decide_site.c ---- */
 /* Returns true if a standby that may be promoted lacks a logical slot. */
 bool decide_slot_is_at_risk(const struct facts *f);
-/* Returns true if another standby of the member's site has more of them. */
+/*
+ * Returns true if another standby of the member's site has more of them.  NULL
+ * stands for any member.
+ */
 bool decide_lacks_more_slots(const struct facts *f, const struct member *member);
 bool decide_restarts_after_crash(const struct facts *f);
 bool decide_some_commits_do_not_wait(const struct decide_input *in);

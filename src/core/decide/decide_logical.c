@@ -51,18 +51,24 @@ is_better(const struct report_slots *a, const struct report_slots *b)
 	return a->kept != b->kept ? a->kept > b->kept : a->lacking > b->lacking;
 }
 
+/* This runs for every candidate, so each report is looked up only once. */
 bool
 decide_lacks_more_slots(const struct facts *f, const struct member *member)
 {
-	const struct report_slots *own = slots_of(f, member);
+	const struct member *members = f->state->members;
+	const uint32_t count = f->state->member_count;
+	const struct report_slots *slots[MEMBERS_MAX];
 
-	for (uint32_t i = 0; i < f->state->member_count && own != NULL; i++) {
-		const struct member *other = &f->state->members[i];
-		const struct report_slots *slots = slots_of(f, other);
-
-		if (slots != NULL && is_better(slots, own) &&
-		    strcmp(other->site, member->site) == 0)
-			return !RULE_OFF("slots-first");
+	for (uint32_t i = 0; i < count; i++)
+		slots[i] = slots_of(f, &members[i]);
+	for (uint32_t i = 0; i < count; i++) {
+		if (slots[i] == NULL ||
+		    (member != NULL && member->id != members[i].id))
+			continue;
+		for (uint32_t j = 0; j < count; j++)
+			if (slots[j] != NULL && is_better(slots[j], slots[i]) &&
+			    strcmp(members[j].site, members[i].site) == 0)
+				return !RULE_OFF("slots-first");
 	}
 	return false;
 }

@@ -27,10 +27,7 @@ do_slots_differ(const struct facts *f)
 	    monotime_diff_ms(f->in->now, f->in->phase_since) >
 		SLOTS_PATIENCE_MS)
 		return false;
-	for (uint32_t i = 0; i < f->state->member_count; i++)
-		if (decide_lacks_more_slots(f, &f->state->members[i]))
-			return true;
-	return false;
+	return decide_lacks_more_slots(f, NULL);
 }
 
 static bool
