@@ -9,6 +9,7 @@
 #include "core/shorten.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
+#include "lib/stop_point.h"
 #include "pgbackrest/pgbackrest_version.h"
 #include "postgres/collations.h"
 #include "upgrade_run.h"
@@ -216,6 +217,7 @@ collations_restore(struct upgrade_run *run, const struct cluster_pair *pair)
 	result = conn != NULL ? record_versions(run, conn, versions) : -1;
 	PQfinish(conn);
 	free(versions);
+	STOP_POINT(run->conf.state_dir, "upgrade-collations");
 	return result == 0 ? server_stop(run, &pair->new, false) : -1;
 }
 
