@@ -641,6 +641,12 @@ static const struct {
 	    "backup_plan_test" },
 	{ "backup-no-gap", "a time whose WAL is missing is refused",
 	    "backup_plan_test" },
+	{ "backup-other-attempt",
+	    "an upgrade that was rolled back is not taken for the next one",
+	    "backup_catalog_test" },
+	{ "backup-foreign-stanza",
+	    "the stanza of another cluster of this version is not upgraded",
+	    "backup_catalog_test" },
 	{ "restore-before-drop",
 	    "the LSN at which the restored copy's "
 	    "timeline starts is not known",

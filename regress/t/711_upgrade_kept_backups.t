@@ -1,5 +1,6 @@
-# 711: a standby that is kept on the old version goes on storing backups, and the
-# commands for backups and restores work on it.
+# 711: a node that is kept on another version goes on storing backups, and the
+# commands for backups and restores work on it.  Two attempts at the same upgrade
+# are told apart in the repositories.
 #
 # Group: upgrade
 # Needs: root pgbackrest
@@ -16,6 +17,7 @@ use BackupTest;
 use UpgradeTest;
 
 my $t = BackupTest->new(nodes => 3)->up;
+my $second = $t->node('n1')->dir . '/second';
 
 sub backs_up
 {
@@ -26,19 +28,67 @@ sub backs_up
 	is($t->listed->[0]{error}, undef, '... and the repository can be listed');
 }
 
+sub upgrade
+{
+	my ($primary, $kept) = @_;
+
+	$t->done("$primary becomes the primary", 'switchover', $primary, '--yes')
+	    if $t->agreed->{primary} ne $primary;
+	my $before = $t->last_backup;
+
+	$t->done("$kept is kept", qw(upgrade --yes --keep), $kept, '--to', $UpgradeTest::new);
+	$t->wait_backup($before, 'a backup follows the upgrade');
+}
+
+sub second_has_backup
+{
+	my ($which) = @_;
+
+	$t->done("the second repository gets a backup $which", qw(backup --also));
+	ok($t->listed->[1]{backups}[-1]{restorable}, '... which can be restored');
+}
+
+sub restores
+{
+	my ($major) = @_;
+
+	$t->sql('primary', "INSERT INTO t VALUES ($major)");
+	$t->done('a restore succeeds', qw(restore --to latest --node n3));
+	is($t->in_copy(q{SELECT current_setting('server_version_num')::int / 10000, max(n) FROM t}),
+	    "$major|$major", "... with the newest row, on version $major");
+	$t->cancel;
+}
+
 # All commands are run on n1.
 $t->sql('n1', 'CREATE TABLE t (n int)');
 $t->done('n1 stores the backups', qw(backup setup --yes), 'n1:' . $t->node('n1')->dir . '/backups');
-$t->done('n2 becomes the primary', qw(switchover n2 --yes)) if $t->agreed->{primary} ne 'n2';
-my $before = $t->last_backup;
-$t->done('n1 is kept', qw(upgrade --yes --keep n1 --to), $UpgradeTest::new);
-$t->wait_backup($before, 'a backup follows the upgrade');
-backs_up('on the new version');
+$t->done('... and a second repository', qw(backup setup --also --yes), "n1:$second");
 
-$t->sql('n2', 'INSERT INTO t VALUES (1)');
-$t->done('a restore succeeds', qw(restore --to latest --node n3));
-is($t->in_copy(q{SELECT current_setting('server_version_num')::int / 10000, n FROM t}),
-    "$UpgradeTest::new|1", '... with the newest row, on the new version');
+upgrade('n1', 'n3');
+$t->sql('primary', 'INSERT INTO t VALUES (99)');
+$t->done('the first attempt has a row of its own', 'backup');
+my $label = $t->listed->[0]{backups}[-1]{label};
+second_has_backup('of the first attempt');
+rename $second, "$second.away" or die "rename: $!\n";
+my $last = $t->last_backup;
+$t->done('the upgrade is rolled back', qw(upgrade --rollback --accept-data-loss --yes));
+$t->wait_backup($last, 'a backup follows the rollback');
+is($t->agreed->{postgresql}{kept}{node}, 'n1', 'the former primary is kept');
+backs_up('on the old version again');
+restores($UpgradeTest::old);
+$t->done('the rollback is finished', qw(upgrade --finish --yes));
+ok($t->wait_until(sub { $t->answer('primary', q{SELECT count(*) FROM pg_stat_replication
+    WHERE state = 'streaming'}) eq '2' }, 120, 'two standbys'), 'n1 is a standby again');
+
+upgrade('n2', 'n1');
+backs_up('on the new version');
+restores($UpgradeTest::new);
+
+rename "$second.away", $second or die "rename: $!\n";
+second_has_backup('although it has missed the rollback');
+$t->done('the first attempt is restored', qw(restore --node n3 --to), $label);
+is($t->in_copy('SELECT max(n) FROM t'), 99, '... with the row that the rollback has lost');
+$t->refused('accepting that copy', qr/changed more than once/, qw(restore --accept --yes));
 $t->cancel;
 
 $t->done('the upgrade is finished', qw(upgrade --finish --yes));

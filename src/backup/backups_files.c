@@ -94,12 +94,15 @@ cluster_json(const struct server *server)
 {
 	const struct state *state = &server->local->state;
 	const struct reign *reign = state_reign(state);
-	char identifier[24];
+	char identifier[24], previous[24];
 
 	snprintf(identifier, sizeof(identifier), "%" PRIu64,
 	    state->system_identifier);
-	return json_pack("{s:s,s:s,s:I,s:I,s:s,s:o,s:o,s:o,s:o}", "cluster",
-	    state->cluster, "system_identifier", identifier, "major",
+	snprintf(previous, sizeof(previous), "%" PRIu64,
+	    state->upgrade.previous.system_identifier);
+	return json_pack("{s:s,s:s,s:s,s:I,s:I,s:s,s:o,s:o,s:o,s:o}", "cluster",
+	    state->cluster, "system_identifier", identifier,
+	    "previous_identifier", previous, "major",
 	    (json_int_t)state->pg_major, "segment_bytes",
 	    (json_int_t)state->archived.segment_bytes, "primary",
 	    state_phase(state) == REIGN_OPEN ? reign->name : "", "members",

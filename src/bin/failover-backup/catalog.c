@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/mutant.h"
+
 #define SEGMENT_NAME_LEN    24
 #define USUAL_SEGMENT_BYTES (UINT32_C(16) * 1024 * 1024)
 
@@ -100,6 +102,26 @@ choose_database(struct catalog *catalog, const json_t *list)
 	return catalog->repo.database == 0 ? db : NULL;
 }
 
+static uint64_t
+cluster_identifier(const struct catalog *catalog, const char *key)
+{
+	return strtoull(json_text(catalog->repo.run->cluster, key), NULL, 10);
+}
+
+/* Returns true if the list has the database that the cluster ran before. */
+static bool
+has_previous_version(const struct catalog *catalog, const json_t *list)
+{
+	const json_t *db;
+	size_t i;
+
+	json_array_foreach(list, i, db)
+		if ((uint64_t)json_number_of(db, "system-id") ==
+		    cluster_identifier(catalog, "previous_identifier"))
+			return true;
+	return false;
+}
+
 static int
 read_stanza(struct catalog *catalog, const json_t *stanza)
 {
@@ -110,6 +132,8 @@ read_stanza(struct catalog *catalog, const json_t *stanza)
 
 	catalog->exists = db != NULL;
 	catalog->count = 0;
+	catalog->has_previous_version = has_previous_version(catalog,
+	    below(stanza, "db"));
 	catalog->system_identifier = (uint64_t)json_number_of(db, "system-id");
 	catalog->major = (unsigned)strtoul(json_text(db, "version"), NULL, 10);
 	snprintf(catalog->directory, sizeof(catalog->directory), "%.8s-%d",
@@ -232,5 +256,16 @@ catalog_is_of_other_version(const struct catalog *catalog)
 	const json_int_t major = json_number_of(catalog->repo.run->cluster,
 	    "major");
 
-	return catalog->exists && major != 0 && major != catalog->major;
+	if (!catalog->exists || major == 0)
+		return false;
+	if (major != catalog->major)
+		return true;
+	/* The stanza of another cluster must not be upgraded. */
+	if (catalog->repo.database == 0 && !catalog->has_previous_version &&
+	    !RULE_OFF("backup-foreign-stanza"))
+		return false;
+	/* Each attempt at an upgrade has a system identifier of its own. */
+	return !RULE_OFF("backup-other-attempt") &&
+	    catalog->system_identifier !=
+	    cluster_identifier(catalog, "system_identifier");
 }

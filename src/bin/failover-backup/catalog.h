@@ -36,6 +36,8 @@ struct catalog {
 	unsigned major;
 	/* the IDs of this database and of the one before it, which may be 0 */
 	json_int_t database, previous_database;
+	/* The stanza has the database from before the last change of version. */
+	bool has_previous_version;
 	size_t count;
 	struct backup *backups; /* oldest first */
 	/* archived WAL and history files */
@@ -85,8 +87,9 @@ int catalog_open(struct backup_run *run, size_t number,
  */
 int catalog_read_previous(struct catalog *catalog);
 /*
- * Returns true if the catalog is of another version than the cluster runs.
- * pgBackRest fetches such WAL only for a data directory of that version.
+ * Returns true if the catalog is of another version than the cluster runs, or of
+ * an upgrade that was rolled back.  pgBackRest fetches such WAL only for a data
+ * directory with that version and system identifier.
  */
 bool catalog_is_of_other_version(const struct catalog *catalog);
 

@@ -83,8 +83,8 @@ awaits_other_version(struct request *r, const struct member *holder)
 		request_refuse(r,
 		    "Extract what you need with pg_dump, and run failoverctl "
 		    "restore --cancel.",
-		    "the copy is not of the version that the cluster ran last "
-		    "before this one, so it cannot be accepted");
+		    "the copy cannot be accepted, because the major version "
+		    "has changed more than once since its time");
 		return true;
 	}
 	if (upgrade_awaits_trial(r, state->upgrade.previous.major, holder))
