@@ -100,7 +100,7 @@ struct step_facts {
 	bool end_known;		/* of its WAL, so plan means something */
 	enum rejoin plan;
 	bool counted_on;	/* a cover or the ledger names this incarnation */
-	int64_t plan_age_ms;	/* since it has been this one */
+	int64_t plan_age_ms;	/* how long it has been seen to hold */
 	bool rewind_marked;	/* a rewind broke off, nobody has looked yet
 				 * what it has changed */
 	bool rewind_unfinished;	/* it has begun to write, or is hopeless */

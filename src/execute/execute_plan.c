@@ -10,7 +10,7 @@
 
 /* Where the WAL of this node ends, if that can be known now. */
 static bool
-known_end(const struct execute *ex, uint32_t *timeline, lsn_t *end)
+known_end(const struct execute *ex, struct rejoin_wal *wal, uint32_t *age_ms)
 {
 	const struct server *server = ex->server;
 	const struct postgres_control *control = &server->control;
@@ -31,7 +31,8 @@ known_end(const struct execute *ex, uint32_t *timeline, lsn_t *end)
 	facts.timeline = report.timeline;
 	facts.receive = report.receive_lsn;
 	facts.replay = report.replay_lsn;
-	return walend_find(&facts, timeline, end);
+	*age_ms = report.sample_age_ms;
+	return walend_find(&facts, &wal->timeline, &wal->end);
 }
 
 /*
@@ -64,11 +65,12 @@ plan_make(struct execute *ex, struct step_facts *f)
 	struct rejoin_part *part = ex->rejoin;
 	const struct server *server = ex->server;
 	const struct postgres_control *control = &server->control;
+	uint32_t sample_age_ms;
 
 	memset(&part->end, 0, sizeof(part->end));
 	part->end.no_rewind = !server->guarded && server->control_known &&
 	    !control->checksums && !control->wal_log_hints;
-	f->end_known = known_end(ex, &part->end.timeline, &part->end.end) ?
+	f->end_known = known_end(ex, &part->end, &sample_age_ms) ?
 	    execute_timeline_begin(ex, part->end.timeline, &part->end.begin) :
 	    diverged_at_crash(ex, &part->end);
 	part->end_known = f->end_known;
@@ -82,6 +84,9 @@ plan_make(struct execute *ex, struct step_facts *f)
 		part->plan_since = ex->local->now;
 	}
 	f->plan_age_ms = monotime_diff_ms(ex->local->now, part->plan_since);
+	/* Only a later answer of PostgreSQL confirms a plan; waiting does not. */
+	if (f->end_known)
+		f->plan_age_ms -= sample_age_ms;
 	if (f->end_known && f->plan != REJOIN_ATTACH &&
 	    (!server->guarded || f->plan_age_ms >= STEP_SETTLED_MS))
 		wal_check_rewind(ex->server, &ex->order, &part->end,
