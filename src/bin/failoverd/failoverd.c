@@ -293,6 +293,7 @@ end_without_workers(void)
 	hooks_free(agent->server.hooks);
 	leave_execute(services.leave);
 	log_info("stop", "stopped");
+	server_log_finish();
 	/*
 	 * A thread that the kernel cannot interrupt would keep the lock and the
 	 * ports of this process from the next agent.

@@ -33,6 +33,7 @@ static struct {
 	off_t copied, freed;
 	pthread_mutex_t lock; /* is held while ending is used */
 	bool ending;
+	bool is_started;
 	pthread_t thread;
 } follower = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
@@ -98,12 +99,14 @@ follow(void *arg)
 	return arg;
 }
 
-static void
-await_last_lines(void)
+void
+server_log_finish(void)
 {
 	const struct timespec deadline = { .tv_sec = time(NULL) +
 		    LAST_LINES_S };
 
+	if (!follower.is_started)
+		return;
 	pthread_mutex_lock(&follower.lock);
 	follower.ending = true;
 	pthread_mutex_unlock(&follower.lock);
@@ -128,8 +131,9 @@ server_log_follow(const struct conf *conf)
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	error = pthread_create(&follower.thread, NULL, follow, NULL);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	follower.is_started = error == 0;
 	if (error == 0)
-		(void)atexit(await_last_lines);
+		(void)atexit(server_log_finish);
 	else
 		log_warning("start", "could not follow \"%s\": %s",
 		    follower.path, strerror(error));

@@ -11,5 +11,7 @@
  * if postgresql.log_file is set, or if standard error is itself a file.
  */
 void server_log_follow(const struct conf *conf);
+/* Waits briefly for the last lines.  exit() does so by itself, but not _exit(). */
+void server_log_finish(void);
 
 #endif
