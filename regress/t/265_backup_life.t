@@ -46,10 +46,7 @@ foreign_repository
 	my $conf = $t->file('other.conf', "\xEF\xBB\xBF[global]\r\n"
 	    . "repo1-path=$path\r\n\r\n[theirs]\r\npg1-path=$data\r\n");
 
-	$t->run({}, $t->as_user("$bin/initdb", '-N', $data));
-	$t->run({}, $t->as_user('pgbackrest', '--no-config', "--repo1-path=$path",
-	    "--pg1-path=$data", "--lock-path=$path.lock", '--log-level-file=off',
-	    '--stanza=theirs', '--no-online', 'stanza-create'));
+	$t->foreign_stanza($bin, $data, $path, 'theirs');
 	return $conf;
 }
 

@@ -1,6 +1,6 @@
 # 711: a node that is kept on another version goes on storing backups, and the
 # commands for backups and restores work on it.  Two attempts at the same upgrade
-# are told apart in the repositories.
+# are told apart in the repositories, and so is another cluster.
 #
 # Group: upgrade
 # Needs: root pgbackrest
@@ -14,6 +14,7 @@ use lib "$FindBin::Bin/lib";
 use Test::More;
 
 use BackupTest;
+use FailoverdTest qw(slurp);
 use UpgradeTest;
 
 my $t = BackupTest->new(nodes => 3)->up;
@@ -95,5 +96,21 @@ $t->done('the upgrade is finished', qw(upgrade --finish --yes));
 ok($t->wait_healthy, 'the cluster is healthy');
 backs_up('afterwards');
 $t->done('n1 can hold a restored copy again', qw(restore --to latest --node n1));
+
+# The disk of another cluster, with the same name and the old version, is mounted.
+$t->foreign_stanza("/usr/lib/postgresql/$UpgradeTest::old/bin", $t->scratch('other'),
+    "$second.foreign", 'sandbox');
+rename $second, "$second.away" or die "rename: $!\n";
+rename "$second.foreign", $second or die "rename: $!\n";
+my $info = slurp("$second/backup/sandbox/backup.info");
+for my $job (qw(full test)) {
+	my ($exit, undef, $error) = $t->ctl('backup', $job, '--also');
+
+	is($exit, 4, "backup $job fails in the stanza of another cluster");
+	like($error =~ s/\s+/ /gr, qr/of another database.*new --stanza/, '... and says what to do');
+}
+$t->done('a new stanza is set up', qw(backup setup --also --yes --stanza anew), "n1:$second");
+second_has_backup('in the new stanza');
+is(slurp("$second/backup/sandbox/backup.info"), $info, 'the other stanza is unchanged');
 
 done_testing();

@@ -3,7 +3,7 @@
  * version of the cluster.
  *
  * The copy of such a database is checked before it is accepted, and a stanza that
- * ends with one is upgraded.
+ * ends with one is upgraded, unless it belongs to another cluster.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/bin/failover-backup/catalog.c"
@@ -27,21 +27,31 @@ static const struct example {
 	const char *name;
 	int systems[5];
 	int database;
-	bool is_other;
+	enum {
+		SAME_VERSION,
+		OTHER_VERSION,
+		REFUSED
+	} expected;
 } examples[] = {
 	{ "the cluster's database is no other version",
-	    { BEFORE, ROLLED_BACK, BEFORE, CURRENT }, 0, false },
+	    { BEFORE, ROLLED_BACK, BEFORE, CURRENT }, 0, SAME_VERSION },
 	{ "... also before a rollback that was undone",
-	    { BEFORE, CURRENT, BEFORE, CURRENT }, 2, false },
-	{ "the version before the upgrade is another", { BEFORE }, 0, true },
+	    { BEFORE, CURRENT, BEFORE, CURRENT }, 2, SAME_VERSION },
+	{ "the version before the upgrade is another", { BEFORE }, 0,
+	    OTHER_VERSION },
 	{ "... and so is an upgrade that was rolled back",
-	    { BEFORE, ROLLED_BACK, BEFORE, CURRENT }, 2, true },
+	    { BEFORE, ROLLED_BACK, BEFORE, CURRENT }, 2, OTHER_VERSION },
 	{ "... also if the repository began with it", { ROLLED_BACK, CURRENT },
-	    1, true },
-	{ "... or has missed the rollback", { BEFORE, ROLLED_BACK }, 0, true },
-	{ "another cluster's stanza is not upgraded", { FOREIGN }, 0, false },
-	{ "... also if it has several versions", { FOREIGN_BEFORE, FOREIGN }, 0,
-	    false },
+	    1, OTHER_VERSION },
+	{ "... or has missed the rollback", { BEFORE, ROLLED_BACK }, 0,
+	    OTHER_VERSION },
+	{ "a repository that began after the upgrade is the cluster's",
+	    { CURRENT }, 0, SAME_VERSION },
+	{ "another cluster's stanza is refused", { FOREIGN }, 0, REFUSED },
+	{ "... also if it is of another version", { FOREIGN_BEFORE }, 0,
+	    REFUSED },
+	{ "... or has several versions", { FOREIGN_BEFORE, FOREIGN }, 0,
+	    REFUSED },
 };
 
 static void
@@ -57,7 +67,9 @@ check(struct backup_run *run, const struct example *example)
 			example->systems[i], "version",
 			json_sprintf("%d", example->systems[i] % 100)));
 	ok(read_stanza(&catalog, stanza) == 0 && catalog.exists &&
-		catalog_is_of_other_version(&catalog) == example->is_other,
+		catalog.is_own == (example->expected != REFUSED) &&
+		catalog_is_of_other_version(&catalog) ==
+		    (example->expected != SAME_VERSION),
 	    "%s", example->name);
 	free(catalog.backups);
 	json_decref(stanza);

@@ -84,6 +84,19 @@ refused
 	return $err =~ s/\s+/ /gr;
 }
 
+# Creates another database in $data, and a stanza for it in the repository at $path.
+sub
+foreign_stanza
+{
+	my ($self, $bin, $data, $path, $stanza) = @_;
+
+	$self->run({}, $self->as_user("$bin/initdb", '-N', $data));
+	$self->run({}, $self->as_user('pgbackrest', '--no-config', "--repo1-path=$path",
+	    "--pg1-path=$data", "--lock-path=$path.lock", '--log-level-file=off',
+	    "--stanza=$stanza", '--no-online', 'stanza-create'));
+	return;
+}
+
 sub
 moment
 {

@@ -114,8 +114,7 @@ verb_backup(struct backup_run *run)
 	bool is_full = false;
 	int result;
 
-	if (primary == NULL ||
-	    catalog_open(run, (size_t)run->request.number, &catalog) != 0)
+	if (primary == NULL || catalog_open_own(run, &catalog) != 0)
 		return NULL;
 	/*
 	 * File timestamps cannot be compared between nodes, so a backup from a
@@ -157,7 +156,7 @@ verb_walk(struct backup_run *run)
 	char name[WAL_NAME_MAX], text[ERRMSG_MAX];
 	int found;
 
-	if (catalog_open(run, (size_t)run->request.number, &catalog) != 0 ||
+	if (catalog_open_own(run, &catalog) != 0 ||
 	    (found = branch_current(&catalog, &branch)) < 0)
 		return NULL;
 	if (found == 0 || !branch_next_window(&branch, &window))

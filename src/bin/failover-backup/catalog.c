@@ -108,18 +108,20 @@ cluster_identifier(const struct catalog *catalog, const char *key)
 	return strtoull(json_text(catalog->repo.run->cluster, key), NULL, 10);
 }
 
-/* Returns true if the list has the database that the cluster ran before. */
 static bool
-has_previous_version(const struct catalog *catalog, const json_t *list)
+has_own_database(const struct catalog *catalog, const json_t *list)
 {
 	const json_t *db;
 	size_t i;
 
-	json_array_foreach(list, i, db)
-		if ((uint64_t)json_number_of(db, "system-id") ==
-		    cluster_identifier(catalog, "previous_identifier"))
+	json_array_foreach(list, i, db) {
+		const uint64_t id = (uint64_t)json_number_of(db, "system-id");
+
+		if (id == cluster_identifier(catalog, "system_identifier") ||
+		    id == cluster_identifier(catalog, "previous_identifier"))
 			return true;
-	return false;
+	}
+	return RULE_OFF("backup-foreign-stanza");
 }
 
 static int
@@ -132,8 +134,7 @@ read_stanza(struct catalog *catalog, const json_t *stanza)
 
 	catalog->exists = db != NULL;
 	catalog->count = 0;
-	catalog->has_previous_version = has_previous_version(catalog,
-	    below(stanza, "db"));
+	catalog->is_own = has_own_database(catalog, below(stanza, "db"));
 	catalog->system_identifier = (uint64_t)json_number_of(db, "system-id");
 	catalog->major = (unsigned)strtoul(json_text(db, "version"), NULL, 10);
 	snprintf(catalog->directory, sizeof(catalog->directory), "%.8s-%d",
@@ -242,6 +243,21 @@ catalog_open(struct backup_run *run, size_t number, struct catalog *catalog)
 }
 
 int
+catalog_open_own(struct backup_run *run, struct catalog *catalog)
+{
+	if (catalog_open(run, (size_t)run->request.number, catalog) != 0)
+		return -1;
+	if (catalog->is_own)
+		return 0;
+	return fail(run->errmsg,
+	    "stanza \"%s\" contains backups of another database; mount the "
+	    "right disk, or run \"failoverctl backup setup%s\" with a new "
+	    "--stanza",
+	    catalog->repo.spec.stanza,
+	    run->request.number != 0 ? " --also" : "");
+}
+
+int
 catalog_read_previous(struct catalog *catalog)
 {
 	if (catalog->previous_database == 0)
@@ -260,10 +276,6 @@ catalog_is_of_other_version(const struct catalog *catalog)
 		return false;
 	if (major != catalog->major)
 		return true;
-	/* The stanza of another cluster must not be upgraded. */
-	if (catalog->repo.database == 0 && !catalog->has_previous_version &&
-	    !RULE_OFF("backup-foreign-stanza"))
-		return false;
 	/* Each attempt at an upgrade has a system identifier of its own. */
 	return !RULE_OFF("backup-other-attempt") &&
 	    catalog->system_identifier !=

@@ -36,8 +36,8 @@ struct catalog {
 	unsigned major;
 	/* the IDs of this database and of the one before it, which may be 0 */
 	json_int_t database, previous_database;
-	/* The stanza has the database from before the last change of version. */
-	bool has_previous_version;
+	/* The stanza has the cluster's database, in this or the previous version. */
+	bool is_own;
 	size_t count;
 	struct backup *backups; /* oldest first */
 	/* archived WAL and history files */
@@ -81,6 +81,12 @@ int catalog_read(struct catalog *catalog);
  */
 int catalog_open(struct backup_run *run, size_t number,
     struct catalog *catalog);
+/*
+ * Opens the repository that the request names, and refuses the stanza of another
+ * cluster: a backup would upgrade it and expire its backups, and a check of it
+ * would say nothing about this cluster.
+ */
+int catalog_open_own(struct backup_run *run, struct catalog *catalog);
 /*
  * Reads the catalog of the database from before the last change of version.
  * Returns 1, 0 if there is none, or -1.

@@ -108,7 +108,7 @@ verb_test(struct backup_run *run)
 	 * A missing WAL file can be detected only if a later file is archived.
 	 */
 	archive_current_wal(run);
-	if (catalog_open(run, (size_t)run->request.number, &catalog) != 0 ||
+	if (catalog_open_own(run, &catalog) != 0 ||
 	    (plan = plan_restore(&catalog, NULL, false)) == NULL)
 		return NULL;
 	if (copy_choose_directory(run, "", ".restore-test", dir) == 0 &&
