@@ -157,6 +157,12 @@ void	request_still_waits(struct request *r, int64_t limit_ms,
 	    __attribute__((format(printf, 4, 5)));
 /* Runs the command again on the next turn.  False: it has done so for that long. */
 bool	request_retries(struct request *r, int64_t limit_ms);
+/*
+ * Returns true if the command will run again, because that standby, or any if id
+ * is 0, has only just stopped streaming.  Every change of primary_conninfo makes a
+ * standby reconnect, which is no reason to refuse planned work.
+ */
+bool	request_awaits_reconnection(struct request *r, uint32_t id);
 
 /*
  * Proposes the entry, and calls "then" when it has had its effect.  If it has had

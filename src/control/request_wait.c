@@ -8,6 +8,7 @@
 #include "core/shorten.h"
 
 #define PROPOSAL_TRIES 5
+#define RECONNECT_MS   3000
 
 /* ---- a condition ---- */
 
@@ -45,6 +46,33 @@ request_retries(struct request *r, int64_t limit_ms)
 		return false;
 	request_wait(r, request_run);
 	return true;
+}
+
+static bool
+is_reconnecting(const struct request *r, uint32_t id)
+{
+	const struct report *report = request_report(r, id);
+
+	return report != NULL && report->pg_state == PG_RUNNING &&
+	    report->pg_role == PG_ROLE_STANDBY && !report->receiver_streaming &&
+	    monotime_diff_ms(r->local->now,
+		view_of(&r->coordinator->view, id)->unhealthy_since) <
+	    RECONNECT_MS;
+}
+
+bool
+request_awaits_reconnection(struct request *r, uint32_t id)
+{
+	const struct state *state = &r->local->state;
+
+	/* A command that outwaited a switchover would start a second one. */
+	if (state_running_job(state, 0) != NULL)
+		return false;
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if ((id == 0 || id == state->members[i].id) &&
+		    is_reconnecting(r, state->members[i].id))
+			return request_retries(r, RECONNECT_MS);
+	return false;
 }
 
 /* ---- a log entry ---- */

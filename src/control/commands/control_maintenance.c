@@ -168,7 +168,7 @@ begin_maintenance(struct request *r, const struct member *member)
 		return;
 	}
 	if (request_is_primary(r, member) &&
-	    (!may_hand_over(r, member) ||
+	    (request_awaits_reconnection(r, 0) || !may_hand_over(r, member) ||
 		request_awaits_losses(r, LOSSES_SWITCHOVER, 0)))
 		return;
 	text_span(time, seconds);

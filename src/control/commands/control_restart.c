@@ -331,6 +331,7 @@ control_restart(struct request *r)
 	else if (state_phase(&r->local->state) != REIGN_OPEN)
 		request_refuse(r, "Run failoverctl status to see why.",
 		    "there is no primary at the moment");
-	else if (!pending_ask(r) && find_nodes(r, &restart))
+	else if (!request_awaits_reconnection(r, 0) && !pending_ask(r) &&
+	    find_nodes(r, &restart))
 		begin_restart(r, &restart);
 }

@@ -23,8 +23,6 @@
 #include "status/explain.h"
 
 #define AHEAD_MAX_S (30 * 24 * 3600)
-/* A standby takes at most this long to change to the upstream of its site. */
-#define RECONNECT_MS 3000
 
 /*
  * Sets *target to the member that the request names, or to 0 if it names none.
@@ -250,24 +248,6 @@ preview_switchover(struct request *r, uint32_t target,
 	request_answer_dry_run(r, text, control_trace(trace));
 }
 
-/*
- * Returns true if the request waits for a target that is reconnecting.  After a
- * move to another site, the coordinator gives the old primary a new upstream.
- */
-static bool
-awaits_reconnection(struct request *r, uint32_t target)
-{
-	const struct hearing *there = view_of(&r->coordinator->view, target);
-
-	if (there == NULL || there->report.receiver_streaming ||
-	    state_member(&r->local->state, target)->site_upstream_id == 0 ||
-	    monotime_diff_ms(r->local->now, there->unhealthy_since) >=
-		RECONNECT_MS)
-		return false;
-	request_wait(r, request_run);
-	return true;
-}
-
 static void
 do_switchover(struct request *r, uint32_t target)
 {
@@ -278,7 +258,7 @@ do_switchover(struct request *r, uint32_t target)
 	char named[NAME_MAX_LEN + 1] = "";
 	int64_t at_us = time_arg(r);
 
-	if (at_us < 0 || (target != 0 && awaits_reconnection(r, target)))
+	if (at_us < 0 || request_awaits_reconnection(r, target))
 		return;
 	trace_reset(&trace);
 	coordinator_input(r->coordinator, &input);
