@@ -13,6 +13,7 @@ use lib "$FindBin::Bin/lib";
 use Test::More;
 
 use FailoverdTest qw(slurp);
+use StopPoint;
 
 my $t = FailoverdTest->new(nodes => 2)->up;
 $t->wait_sync('n2') or die "n2 does not count\n";
@@ -117,6 +118,33 @@ put("work_mem = 64MB MB\n$good");
 warned(qr/no setting can be changed/, 'a slip, and nothing is lost');
 put("maintenance_work_mem = 78MB\n$good");
 shows('maintenance_work_mem', '78MB', 'corrected, it is in force');
+
+# --- The error is corrected just after the postmaster has rejected it -------
+
+# The agent's session is idle meanwhile, so it alone reads the corrected file.
+sub corrected_during_reload
+{
+	my ($change) = @_;
+	my $server_log = $n1->state_dir . '/postgresql.log';
+	my $ordered = StopPoint->on_node($n1, 'sync-list-ordered');
+	my $written = StopPoint->on_node($n1, 'sync-list-written');
+
+	$change->();
+	$ordered->wait_reached;
+	my $offset = -s $server_log;
+	put("work_mem = 64MB MB\n$good");
+	$ordered->release;
+	$written->wait_reached;
+	$t->wait_until(sub { substr(slurp($server_log), $offset) =~ /no changes were applied/ },
+	    60, 'a rejected reload') or die "the reload was not rejected\n";
+	put($good);
+	$written->release;
+}
+
+corrected_during_reload(sub { $n2->kill9('host') });
+ok($ledger->wait_more(20, 60), 'commits go on after a correction during the reload');
+corrected_during_reload(sub { $n2->start });
+ok($t->wait_sync('n2'), '... and wait for the standby again after another');
 
 # --- No saved configuration exists ------------------------------------------
 

@@ -36,6 +36,8 @@ void sync_turn(struct execute *ex);
 void sync_learn(struct execute *ex);
 /* Checks the synchronous_standby_names that the last probe has read. */
 void sync_look(struct execute *ex);
+/* Returns true if text, which a session shows, is the value that was written. */
+bool sync_take_shown(struct execute *ex, const char *text);
 
 /* ---- execute_successor.c ---- */
 /*

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/texts.h"
+#include "execute_primary.h"
 #include "lib/log.h"
 #include "start_internal.h"
 
@@ -89,7 +90,7 @@ answered(struct execute *ex, const char *error, int row_count, int column_count,
 	    rows[4] == NULL)
 		return;
 	answer.refused = rows[0][0] == 't';
-	answer.shown = strcmp(rows[4], ex->in_force.sync_text) == 0;
+	answer.shown = sync_take_shown(ex, rows[4]);
 	answer.waiter = mark_of(rows[1]);
 	answer.enough = strtoul(rows[2], NULL, 10) >= ex->order.sync.k;
 	switch (refusal_judge(&ex->start->refusal, &answer, ex->local->now)) {

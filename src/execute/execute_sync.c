@@ -115,12 +115,32 @@ sync_learn(struct execute *ex)
 
 /* ---- the steps ---- */
 
+/*
+ * Each process reads the files for itself, and an idle session does so last.  If an
+ * error was corrected in between, only the session has the new value.  The others
+ * therefore get a second reload once a session has shown that the files are valid.
+ */
+bool
+sync_take_shown(struct execute *ex, const char *text)
+{
+	struct postmaster_look reload = { 0 };
+
+	if (text == NULL || strcmp(text, ex->in_force.sync_text) != 0)
+		return false;
+	if (ex->primary->needs_second_reload &&
+	    execute_ask_postmaster(ex, TASK_RELOAD, &reload) != 0)
+		log_error("sync", "%s", reload.look.task.errmsg);
+	ex->primary->needs_second_reload = false;
+	return true;
+}
+
 static void
 written(struct work *work)
 {
 	struct execute *ex = work->ex;
 
 	STOP_POINT(ex->local->conf.state_dir, "sync-list-written");
+	ex->primary->needs_second_reload = true;
 	if (work->task.result == 0)
 		start_wrote(ex, &((struct files_work *)work)->files);
 	else
@@ -231,8 +251,7 @@ senders_read(struct execute *ex, const char *error, int row_count,
 	if (senders != NULL) {
 		fill_senders(senders, row_count, rows);
 		facts.answered = true;
-		facts.shown = rows[0] != NULL &&
-		    strcmp(rows[0], in_force->sync_text) == 0;
+		facts.shown = sync_take_shown(ex, rows[0]);
 		if (rows[1] != NULL)
 			(void)lsn_parse(rows[1], &facts.flush);
 		facts.senders = senders;

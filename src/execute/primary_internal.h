@@ -32,6 +32,7 @@ struct primary_part {
 	 * confirmed.  The next probe resets it to 0.
 	 */
 	int64_t unseen_us;
+	bool needs_second_reload; /* see sync_take_shown() */
 };
 
 #endif
