@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "../../src/execute/fence/server_tasks.h"
+#include "model_upgrade.h"
 
 static struct wal_tail
 tail_of(const struct pg_disk *disk, uint32_t record)
@@ -24,6 +25,9 @@ read_tail(const struct node *node, struct wal_tail_work *work)
 	const struct pg_disk *disk = &node->pgdisk;
 
 	if (!disk->exists || disk->broken)
+		return;
+	/* postgres_find_wal_tail() skips the files of another database system. */
+	if (work->system_identifier != model_upgrade_identifier(disk))
 		return;
 	work->tail = tail_of(disk, disk->flushed);
 	if (work->wanted.timeline != 0)
