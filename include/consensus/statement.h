@@ -80,7 +80,6 @@ enum statement_kind {
 
 	/* Statements for settings. */
 	SQL_RESET_SETTING, /* runs ALTER SYSTEM RESET */
-	SQL_RELOAD,
 	/*
 	 * returns line number, error and file of each invalid pg_hba.conf line
 	 */

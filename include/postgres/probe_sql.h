@@ -81,9 +81,6 @@ int	probe_sql_grant_connect(const char *database, char *sql, size_t size);
 
 /* --- Settings ------------------------------------------------------------- */
 
-/* From then on, not at once: read pg_settings until it shows. */
-#define PROBE_SQL_RELOAD	"SELECT pg_reload_conf()"
-
 /* ALTER SYSTEM RESET of one of owned.conf's; -1 for any other name. */
 int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
 	    char *errmsg);

@@ -335,9 +335,6 @@ carry_out(struct node *node, const struct model_statement *statement,
 	case SQL_RESET_SETTING:
 		reset_setting(node, statement->argument);
 		break;
-	case SQL_RELOAD:
-		pg_reload(node);
-		break;
 	case SQL_HBA_ERRORS:
 		answer->column_count = 3;
 		break;

@@ -84,6 +84,26 @@ is(slurp($conf), $saved, 'the file is what was saved');
 $n2->start;
 ok($t->wait_sync('n2'), 'commits wait for the standby again');
 
+# --- The agent's idle session reads half a file after an earlier reload -----
+
+my ($agent) = $n1->pids('agent');
+my $loaded = $t->answer('n1', 'SELECT pg_conf_load_time()');
+my $log_size = -s $log;
+kill STOP => $agent;
+$t->answer('n1', 'SELECT pg_reload_conf()');
+$t->wait_until(sub { $t->answer('n1', 'SELECT pg_conf_load_time()') ne $loaded },
+    60, 'the reload') or die "PostgreSQL does not reload\n";
+open $editor, '>', $conf or die "could not write $conf: $!\n";
+syswrite $editor, $saved, 19;
+kill CONT => $agent;
+ok($t->wait_until(sub { substr(slurp($log), $log_size) =~ /is being written by another/ },
+    60, 'the agent at the file'), 'the agent wants to restore the list');
+is(setting('synchronous_standby_names'), $list, '... but does not load half a file');
+syswrite $editor, $saved, length $saved, 19;
+close $editor or die "could not write $conf: $!\n";
+ok($t->wait_until(sub { substr(slurp($log), $log_size) =~ /is in effect: ANY/ },
+    60, 'the list'), 'the list is confirmed after the save');
+
 # --- PostgreSQL was started with its own configuration files ----------------
 
 my $first = started();

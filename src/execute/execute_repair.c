@@ -17,6 +17,7 @@ reset_done(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
 	struct start_part *part = ex->start;
+	struct postmaster_look reload = { 0 };
 
 	if (error != NULL) {
 		part->after_reload(ex, error, row_count, column_count, rows);
@@ -24,9 +25,11 @@ reset_done(struct execute *ex, const char *error, int row_count,
 	}
 	part->taken_back++;
 	part->taken_back_us = local_wall_us(ex->local);
-	execute_sql(ex, "reload the configuration",
-	    SQL_RELOAD, PROBE_SQL_RELOAD,
-	    0, NULL, 2000, part->after_reload);
+	if (execute_ask_postmaster(ex, TASK_RELOAD, &reload) != 0) {
+		error = reload.look.task.errmsg;
+		start_reload(ex);
+	}
+	part->after_reload(ex, error, 0, 0, NULL);
 }
 
 void

@@ -82,7 +82,7 @@ bool hba_turn(struct execute *ex);
 /* ---- execute_repair.c ---- */
 /*
  * Runs ALTER SYSTEM RESET for the setting and then reloads.  done receives the
- * error of whichever statement failed.
+ * error of whichever step failed.
  */
 void repair_setting(struct execute *ex, const char *name, execute_sql_fn *done);
 /*

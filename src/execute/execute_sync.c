@@ -129,7 +129,7 @@ sync_take_shown(struct execute *ex, const char *text)
 		return false;
 	if (ex->primary->needs_second_reload &&
 	    execute_ask_postmaster(ex, TASK_RELOAD, &reload) != 0)
-		log_error("sync", "%s", reload.look.task.errmsg);
+		return false;
 	ex->primary->needs_second_reload = false;
 	return true;
 }
@@ -140,7 +140,7 @@ written(struct work *work)
 	struct execute *ex = work->ex;
 
 	STOP_POINT(ex->local->conf.state_dir, "sync-list-written");
-	ex->primary->needs_second_reload = true;
+	ex->primary->needs_second_reload |= work->task.result == 0;
 	if (work->task.result == 0)
 		start_wrote(ex, &((struct files_work *)work)->files);
 	else

@@ -10,6 +10,7 @@
 #include "execute/work_handover.h"
 #include "execute/work_upgrade.h"
 #include "lib/fail.h"
+#include "lib/file_shared.h"
 #include "lib/marker.h"
 #include "net/password.h"
 
@@ -71,12 +72,19 @@ read_handover(const struct postgres *pg, struct handover_look *found,
 }
 
 static int
-ask_postmaster(struct postmaster_look *ask, char *errmsg)
+ask_postmaster(const struct postgres *pg, struct postmaster_look *ask,
+    char *errmsg)
 {
 	pid_t pid = ask->pid;
 
 	switch (ask->look.task.kind) {
 	case TASK_RELOAD:
+		/* Half a file would clear synchronous_standby_names. */
+		if (file_has_writer(pg->config_file))
+			return fail(errmsg,
+			    "file \"%.300s\" is being written by another "
+			    "program",
+			    pg->config_file);
 		return postgres_reload_pid(pid, errmsg);
 	case TASK_END_RECEIVERS:
 		ask->receivers = postgres_terminate_walreceivers(pid, errmsg);
@@ -139,6 +147,6 @@ work_look(struct task *task)
 	case TASK_READ_CLONE_ARGS:
 		return read_text(found, task->errmsg);
 	default:
-		return ask_postmaster(found, task->errmsg);
+		return ask_postmaster(look->pg, found, task->errmsg);
 	}
 }
