@@ -64,7 +64,7 @@ MUTANTS		= $(addprefix obj/mutants/,sim raft_test gate_test \
 		  handover_test handover_steps_test wal_memory_test losses_test \
 		  decide_backup_test archive_push_test replication_tls_test \
 		  site_wait_test decide_site_test sections_test \
-		  directory_walk_test own_files_test $(BACKUP_TESTS))
+		  directory_walk_test own_files_test saving_test $(BACKUP_TESTS))
 FUZZ_FLAGS	= -O1 -g1 -fno-omit-frame-pointer -fsanitize=address,undefined \
 		  -fno-sanitize-recover=all
 FUZZERS		= $(if $(FUZZ_CC),$(patsubst $(srcdir)/%.c,obj/fuzz/%, \
@@ -200,6 +200,10 @@ obj/mutants/directory_walk_test: \
 	$(call say,LD)
 	$(link) $(ALL_LIBS)
 obj/mutants/own_files_test: obj/mutants/regress/unit/own_files_test.o $(BASE)
+	$(call say,LD)
+	$(link) $(ALL_LIBS)
+obj/mutants/saving_test: obj/mutants/regress/unit/saving_test.o \
+		obj/mutants/src/postgres/config/postgres_conf.o $(ARCHIVES)
 	$(call say,LD)
 	$(link) $(ALL_LIBS)
 obj/mutants/losses_test: obj/mutants/regress/unit/losses_test.o \

@@ -344,8 +344,18 @@ int	postgres_read_pidfile(const struct postgres *pg, pid_t *pid,
 	    char *host, size_t size, char *port, size_t port_size,
 	    char *errmsg);
 
-/* SIGHUP to the postmaster of postmaster.pid.  [worker] */
+/*
+ * Fails if postgresql.conf does not include owned.conf, because it is half saved
+ * or was replaced.  A reload would then clear synchronous_standby_names.
+ */
+int	postgres_check_include(const struct postgres *pg, char *errmsg);
+/* That check, then SIGHUP to the postmaster of postmaster.pid.  [worker] */
 int	postgres_reload(const struct postgres *pg, char *errmsg);
+/*
+ * The same without the check: for a seal, and for a server whose substitute for
+ * postgresql.conf includes owned.conf itself.
+ */
+int	postgres_reload_unchecked(const struct postgres *pg, char *errmsg);
 /* The same by pid, for the loop; checks that it is a postgres. */
 int	postgres_reload_pid(pid_t postmaster, char *errmsg);
 /*

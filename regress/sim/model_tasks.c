@@ -162,6 +162,8 @@ reload(struct node *node, char *errmsg)
 {
 	if (node->pg.run == PG_OFF)
 		return fail(errmsg, "PostgreSQL is not running");
+	if (node->pgdisk.lacks_include)
+		return fail(errmsg, "postgresql.conf lacks the include");
 	node->pg.gated = node->gate_marker;
 	node->pg.refuses_members = node->hba_without_members;
 	pg_reload(node);
@@ -180,6 +182,7 @@ rewrite(struct node *node, struct files_work *work, char *errmsg)
 	if (files->new_timeline && files->upstream_id != 0 &&
 	    files->slot[0] != '\0')
 		check_joins(node, node_seen_by(node, files->upstream_id));
+	node->pgdisk.lacks_include = false;
 	model_write_files(node, files);
 	return reload(node, errmsg);
 }
@@ -375,6 +378,9 @@ carry_out(struct node *node, struct task *task)
 	case TASK_TRY_HBA:
 		/* The simulator never edits the user's pg_hba.conf. */
 		return 1;
+	case TASK_RELOAD_AGAIN:
+		node->pgdisk.lacks_include = false;
+		return reload(node, errmsg);
 	case TASK_KEEP_HBA:
 	case TASK_RELOAD:
 		return reload(node, errmsg);

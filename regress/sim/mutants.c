@@ -809,6 +809,8 @@ static const struct {
 	{ "gate-port", "clients go on to the next host", "shown_by_a_return" },
 	{ "port-comes-back", "... until its port is needed",
 	    "portless_is_needed" },
+	{ "reload-needs-include", "no reload drops failoverd's settings",
+	    "saving_test" },
 	{ "refusal-round", "commits do not wait for a list that is refused",
 	    "refused_list" },
 	{ "reader-believed", "a session that has read another list is believed",

@@ -43,6 +43,7 @@
 	X(shown_by_a_return) X(portless_is_needed)			\
 	/* scenario_refusal.c */					\
 	X(refused_list) X(refused_list_awaited) X(refused_list_stale)	\
+	X(include_lost_between_reloads)					\
 	X(refused_list_misread)						\
 	/* scenario_promote.c */					\
 	X(candidate_dies) X(burnt_timeline) X(unknown_history)		\

@@ -139,3 +139,28 @@ scenario_refused_list_misread(void)
 	slipped->pg.stale.is = false;
 	end_well();
 }
+
+static bool
+is_list_written_empty(void)
+{
+	return slipped->pg.postmaster_ssn.kind == SSN_EMPTY;
+}
+
+/*
+ * A tool replaces postgresql.conf after the first reload of a new list.  The
+ * second reload is refused, so the agent must restore the include to go on.
+ */
+void
+scenario_include_lost_between_reloads(void)
+{
+	world_with(3, 1, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	coordinate_from_witness();
+	slipped = primary();
+	node_crash_host(standby(0));
+	until(is_list_written_empty, 15000, "the list is written");
+	slipped->pgdisk.lacks_include = true;
+	until(is_alone, 15000, "the list is confirmed");
+	expect(!slipped->pgdisk.lacks_include,
+	    "the include was restored first");
+	end_well();
+}

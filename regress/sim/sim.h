@@ -262,6 +262,7 @@ struct pg_disk {		/* survives everything but a clone */
 		struct ssn list;
 	} altered;
 	bool was_altered;	/* its list, once */
+	bool lacks_include;	/* postgresql.conf was replaced */
 	bool slip;		/* in its configuration: no change is taken */
 	bool full;		/* no room for another file of WAL */
 	uint32_t data_used_mb;	/* of 1000 */

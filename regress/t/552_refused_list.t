@@ -104,6 +104,21 @@ close $editor or die "could not write $conf: $!\n";
 ok($t->wait_until(sub { substr(slurp($log), $log_size) =~ /is in effect: ANY/ },
     60, 'the list'), 'the list is confirmed after the save');
 
+# --- A tool replaces postgresql.conf and changes pg_hba.conf in one run ------
+
+$log_size = -s $log;
+my $cleared = sub { scalar(() = slurp($n1->state_dir . '/postgresql.log') =~
+    /"synchronous_standby_names" removed from configuration file/g) };
+my $cleared_before = $cleared->();
+put($saved =~ s/^include .*owned\.conf.*\n//mr);
+open $editor, '>>', $n1->data_dir . '/pg_hba.conf' or die "pg_hba.conf: $!\n";
+print $editor "host all nobody 127.0.0.1/32 reject\n";
+close $editor or die "pg_hba.conf: $!\n";
+ok($t->wait_until(sub { substr(slurp($log), $log_size) =~ /are now in effect/ },
+    60, 'the rule'), 'the new rule is loaded');
+is(setting('synchronous_standby_names'), $list, '... and commits still wait');
+is($cleared->(), $cleared_before, '... without a gap');
+
 # --- PostgreSQL was started with its own configuration files ----------------
 
 my $first = started();

@@ -1180,7 +1180,7 @@ test_running(void)
 	is_int(postgres_set_aside(&pg, "before-1", errmsg), -1,
 	    "nothing is set aside while it runs");
 	is_int(postgres_remove_data(&pg, errmsg), -1, "or removed");
-	is_int(postgres_reload(&pg, errmsg), -1,
+	is_int(postgres_reload_unchecked(&pg, errmsg), -1,
 	    "and no SIGHUP goes to what is no postgres");
 	ok(strstr(errmsg, "is \"") != NULL, "%s", errmsg);
 	kill(pid, SIGKILL);

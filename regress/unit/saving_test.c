@@ -32,6 +32,8 @@
 #define OLD_KEY "ssh-ed25519 0123456789012345678901234567890123456789old"
 #define NEW_KEY "ssh-ed25519 0123456789012345678901234567890123456789new"
 
+const char *mutant;
+
 static char dir[] = "/tmp/saving_test.XXXXXX";
 static char errmsg[ERRMSG_MAX], changes[4096];
 static struct postgres pg;
@@ -311,6 +313,33 @@ test_rewrite(void)
 	is_text(get(CONF), "a = 1\nb = 2\n", "the save is whole");
 }
 
+static void
+test_reload(void)
+{
+	static struct hba_work hba = { .work.task.kind = TASK_TRY_HBA };
+
+	begin(CONF, "a = 1\n", INCLUDE);
+	ok(postgres_reload(&pg, errmsg) == -1 &&
+		strstr(errmsg, "is being written") != NULL,
+	    "half a postgresql.conf is not reloaded");
+	is_int(work_hba(&pg, &hba, errmsg), FILE_BEING_SAVED,
+	    "... and a change of pg_hba.conf waits for it");
+	finish();
+	begin(CONF, "a = 1\n" INCLUDE, "");
+	is_int(postgres_check_include(&pg, errmsg), 0,
+	    "a whole file that stays open delays nothing");
+	finish();
+	begin(CONF, "a = 1\n", "#" INCLUDE);
+	finish();
+	must(file_await_saved(CONF, FILE_PATIENTLY_MS, errmsg) == 0);
+	ok(postgres_reload(&pg, errmsg) == -1 &&
+		strstr(errmsg, "lacks the line include 'owned.conf'") != NULL,
+	    "a saved file without the include is not reloaded");
+	(void)work_hba(&pg, &hba, errmsg);
+	is_text(get(CONF), "a = 1\n#" INCLUDE INCLUDE,
+	    "... and a change of pg_hba.conf restores the include first");
+}
+
 static int
 keep(const char *lines)
 {
@@ -363,6 +392,7 @@ test_authorized_keys(void)
 int
 main(void)
 {
+	mutant = getenv("MUTANT");
 	edited = dir;
 	must(mkdtemp(dir) != NULL && chdir(dir) == 0);
 	pg.major = 15;
@@ -377,6 +407,7 @@ main(void)
 	test_take_over();
 	test_rewrite();
 	test_last_good();
+	test_reload();
 	test_authorized_keys();
 	must(directory_clear(dir, "*", errmsg) == 0 && rmdir(dir) == 0);
 	return done_testing();

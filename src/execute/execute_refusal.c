@@ -78,12 +78,19 @@ go_back(struct execute *ex, const char *config_file)
 }
 
 static void
+reloaded(struct work *work)
+{
+	if (work->task.result != 0)
+		log_error("sync", "%s", work->task.errmsg);
+}
+
+static void
 answered(struct execute *ex, const char *error, int row_count, int column_count,
     const char *const *rows)
 {
 	struct refusal_answer answer = { 0 };
 	bool before = ex->start->refusal.refused;
-	struct postmaster_look reload = { 0 };
+	struct work *reload;
 
 	if (error != NULL || row_count != 1 || column_count != COLUMNS ||
 	    rows[0] == NULL || rows[2] == NULL || rows[3] == NULL ||
@@ -99,8 +106,11 @@ answered(struct execute *ex, const char *error, int row_count, int column_count,
 		    "PostgreSQL has not loaded the new "
 		    "synchronous_standby_names although its configuration is "
 		    "valid; reloading again");
-		if (execute_ask_postmaster(ex, TASK_RELOAD, &reload) != 0)
-			log_error("sync", "%s", reload.look.task.errmsg);
+		reload = execute_work_new(ex, TASK_RELOAD_AGAIN,
+		    sizeof(*reload));
+		if (reload != NULL)
+			execute_work(reload, "reload the configuration",
+			    reloaded);
 		break;
 	case REFUSAL_WORK_AROUND:
 		go_back(ex, rows[3]);

@@ -23,11 +23,12 @@ reset_done(struct execute *ex, const char *error, int row_count,
 		part->after_reload(ex, error, row_count, column_count, rows);
 		return;
 	}
-	part->taken_back++;
-	part->taken_back_us = local_wall_us(ex->local);
 	if (execute_ask_postmaster(ex, TASK_RELOAD, &reload) != 0) {
 		error = reload.look.task.errmsg;
 		start_reload(ex);
+	} else {
+		part->taken_back++;
+		part->taken_back_us = local_wall_us(ex->local);
 	}
 	part->after_reload(ex, error, 0, 0, NULL);
 }

@@ -407,7 +407,7 @@ postgres_reload_pid(pid_t postmaster, char *errmsg)
 }
 
 int
-postgres_reload(const struct postgres *pg, char *errmsg)
+postgres_reload_unchecked(const struct postgres *pg, char *errmsg)
 {
 	pid_t pid;
 

@@ -37,7 +37,7 @@ go_back(const struct postgres *pg, struct go_back_work *back, char *errmsg)
 	if (result < 0)
 		return -1;
 	back->needs_restart = result > 0;
-	return back->needs_restart ? 0 : postgres_reload(pg, errmsg);
+	return back->needs_restart ? 0 : postgres_reload_unchecked(pg, errmsg);
 }
 
 /*
@@ -150,6 +150,8 @@ work_run(struct task *task)
 		    &((struct needs_work *)work)->control, errmsg);
 	case TASK_GO_BACK:
 		return go_back(pg, work, errmsg);
+	case TASK_RELOAD_AGAIN:
+		return work_reload_again(pg, errmsg);
 	case TASK_MAKE_VERIFIER:
 		return make_verifier(work, errmsg);
 	case TASK_FIND_STRAY:

@@ -22,6 +22,7 @@ int work_prepare_promotion(const struct postgres *pg,
     const struct promotion_work *promotion, char *errmsg);
 int work_start(const struct postgres *pg, struct start_work *start,
     char *errmsg);
+int work_reload_again(const struct postgres *pg, char *errmsg);
 int work_hba(const struct postgres *pg, const struct hba_work *hba,
     char *errmsg);
 

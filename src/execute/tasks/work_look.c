@@ -10,7 +10,6 @@
 #include "execute/work_handover.h"
 #include "execute/work_upgrade.h"
 #include "lib/fail.h"
-#include "lib/file_shared.h"
 #include "lib/marker.h"
 #include "net/password.h"
 
@@ -79,12 +78,8 @@ ask_postmaster(const struct postgres *pg, struct postmaster_look *ask,
 
 	switch (ask->look.task.kind) {
 	case TASK_RELOAD:
-		/* Half a file would clear synchronous_standby_names. */
-		if (file_has_writer(pg->config_file))
-			return fail(errmsg,
-			    "file \"%.300s\" is being written by another "
-			    "program",
-			    pg->config_file);
+		if (postgres_check_include(pg, errmsg) != 0)
+			return -1;
 		return postgres_reload_pid(pid, errmsg);
 	case TASK_END_RECEIVERS:
 		ask->receivers = postgres_terminate_walreceivers(pid, errmsg);

@@ -172,11 +172,13 @@ write_for_reload(const struct postgres *pg, const struct files *files,
 int
 work_rewrite(const struct postgres *pg, const struct files *files, char *errmsg)
 {
-	if (write_for_reload(pg, files,
-		files->host[0] == '\0' && postgres_is_standby_configured(pg),
-		errmsg) != 0)
+	const bool sealing = files->host[0] == '\0' &&
+	    postgres_is_standby_configured(pg);
+
+	if (write_for_reload(pg, files, sealing, errmsg) != 0)
 		return -1;
-	return postgres_reload(pg, errmsg);
+	return sealing ? postgres_reload_unchecked(pg, errmsg) :
+			 postgres_reload(pg, errmsg);
 }
 
 int
@@ -193,6 +195,23 @@ work_prepare_promotion(const struct postgres *pg,
 		return -1;
 	STOP_POINT(pg->data_dir, "promotion-prepared");
 	return postgres_reload(pg, errmsg);
+}
+
+static int
+restore_include(const struct postgres *pg, char *errmsg)
+{
+	bool taken_back;
+
+	if (postgres_check_include(pg, errmsg) == 0)
+		return 0;
+	return take_back_files(pg, false, &taken_back, errmsg);
+}
+
+int
+work_reload_again(const struct postgres *pg, char *errmsg)
+{
+	return restore_include(pg, errmsg) != 0 ? -1 :
+						  postgres_reload(pg, errmsg);
 }
 
 /*
@@ -219,14 +238,18 @@ work_hba(const struct postgres *pg, const struct hba_work *hba, char *errmsg)
 
 	switch (hba->work.task.kind) {
 	case TASK_TRY_HBA:
-		result = take_ident(pg, errmsg);
+		/* A tool often replaces postgresql.conf in the same run. */
+		result = restore_include(pg, errmsg);
+		if (result == 0)
+			result = take_ident(pg, errmsg);
 		return result != 0 ?
 		    result :
 		    postgres_try_hba(pg, addresses, count, &first_line, errmsg);
 	case TASK_KEEP_HBA:
-		return postgres_keep_hba(pg, errmsg) != 0 ?
+		/* Rules that have been kept are not tried again. */
+		return postgres_reload(pg, errmsg) != 0 ?
 		    -1 :
-		    postgres_reload(pg, errmsg);
+		    postgres_keep_hba(pg, errmsg);
 	default:
 		return postgres_write_hba(pg, addresses, count, false, errmsg);
 	}

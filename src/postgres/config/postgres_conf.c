@@ -17,6 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/mutant.h"
 #include "host/package_unit.h"
 #include "host/postgres_setting.h"
 #include "lib/fail.h"
@@ -332,6 +333,33 @@ postgres_renew_includes(const struct postgres *pg, char *errmsg)
 
 	return change_file(&none, files.config, take_config,
 	    files.config_before);
+}
+
+int
+postgres_check_include(const struct postgres *pg, char *errmsg)
+{
+	bool found = RULE_OFF("reload-needs-include");
+	char *text;
+
+	/* PostgreSQL keeps all its settings if it cannot read the file. */
+	if (file_load(pg->config_file, &text, errmsg) != 0)
+		return 0;
+	CONFIG_EACH_LINE(line, text)
+		found |= line.include == INCLUDE_FILE &&
+		    strcmp(line.value, pg->owned_file) == 0;
+	free(text);
+	if (found)
+		return 0;
+	return file_await_saved(pg->config_file, 0, errmsg) != 0 ? -1 :
+	    fail(errmsg, "PostgreSQL was not reloaded, because \"%.200s\" lacks "
+	    "the line include '%.200s'", pg->config_file, pg->owned_file);
+}
+
+int
+postgres_reload(const struct postgres *pg, char *errmsg)
+{
+	return postgres_check_include(pg, errmsg) != 0 ? -1 :
+	    postgres_reload_unchecked(pg, errmsg);
 }
 
 static int

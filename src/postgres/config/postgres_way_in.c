@@ -205,6 +205,9 @@ postgres_set_agent_login(const struct postgres *pg, bool own, char *errmsg)
 	    file_replace(path, "role " AGENT_ROLE " has been let in\n", 0600,
 		errmsg) :
 	    file_remove(path, errmsg);
+	/* The next attempt would find nothing to change, and not reload. */
+	if (result == 0 && postgres_is_running(pg, NULL))
+		result = postgres_check_include(pg, errmsg);
 	if (result == 0)
 		result = postgres_update_agent_hba(pg, errmsg);
 	if (result <= 0 || !postgres_is_running(pg, NULL))
