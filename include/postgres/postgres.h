@@ -351,10 +351,7 @@ int	postgres_read_pidfile(const struct postgres *pg, pid_t *pid,
 int	postgres_check_include(const struct postgres *pg, char *errmsg);
 /* That check, then SIGHUP to the postmaster of postmaster.pid.  [worker] */
 int	postgres_reload(const struct postgres *pg, char *errmsg);
-/*
- * The same without the check: for a seal, and for a server whose substitute for
- * postgresql.conf includes owned.conf itself.
- */
+/* The same without the check, for a seal. */
 int	postgres_reload_unchecked(const struct postgres *pg, char *errmsg);
 /* The same by pid, for the loop; checks that it is a postgres. */
 int	postgres_reload_pid(pid_t postmaster, char *errmsg);

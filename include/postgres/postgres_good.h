@@ -100,4 +100,10 @@ int postgres_return_conf(const struct postgres *pg, char *words, size_t size,
 int postgres_test_conf(const struct postgres *pg, const char *config_file,
     unsigned timeout_ms, char *errmsg);
 
+/*
+ * Returns whether the server was started with a substitute for postgresql.conf,
+ * which includes owned.conf whatever the user's file says.
+ */
+bool postgres_uses_substitute_conf(const struct postgres *pg);
+
 #endif

@@ -335,6 +335,11 @@ test_reload(void)
 	ok(postgres_reload(&pg, errmsg) == -1 &&
 		strstr(errmsg, "lacks the line include 'owned.conf'") != NULL,
 	    "a saved file without the include is not reloaded");
+	put("postmaster.opts",
+	    PATH_FORMAT("\"config_file=%s/shielded.conf\"", dir), "");
+	is_int(postgres_check_include(&pg, errmsg), 0,
+	    "... unless the server was started with a substitute");
+	must(unlink("postmaster.opts") == 0);
 	(void)work_hba(&pg, &hba, errmsg);
 	is_text(get(CONF), "a = 1\n#" INCLUDE INCLUDE,
 	    "... and a change of pg_hba.conf restores the include first");

@@ -48,7 +48,7 @@ run(uv_work_t *work)
 	r->result = postgres_return_conf(&r->pg, r->words, sizeof(r->words),
 	    r->errmsg);
 	if (r->result == 0)
-		r->result = postgres_reload_unchecked(&r->pg, r->errmsg);
+		r->result = postgres_reload(&r->pg, r->errmsg);
 }
 
 static void

@@ -37,7 +37,7 @@ go_back(const struct postgres *pg, struct go_back_work *back, char *errmsg)
 	if (result < 0)
 		return -1;
 	back->needs_restart = result > 0;
-	return back->needs_restart ? 0 : postgres_reload_unchecked(pg, errmsg);
+	return back->needs_restart ? 0 : postgres_reload(pg, errmsg);
 }
 
 /*

@@ -25,6 +25,7 @@
 #include "lib/file_shared.h"
 #include "lib/log.h"
 #include "postgres/postgres_cluster_files.h"
+#include "postgres/postgres_good.h"
 
 #define BEFORE		".before-failoverd"
 #define START_TEXT	"# Written by failoverd, which alone starts this " \
@@ -348,7 +349,7 @@ postgres_check_include(const struct postgres *pg, char *errmsg)
 		found |= line.include == INCLUDE_FILE &&
 		    strcmp(line.value, pg->owned_file) == 0;
 	free(text);
-	if (found)
+	if (found || postgres_uses_substitute_conf(pg))
 		return 0;
 	return file_await_saved(pg->config_file, 0, errmsg) != 0 ? -1 :
 	    fail(errmsg, "PostgreSQL was not reloaded, because \"%.200s\" lacks "

@@ -34,6 +34,7 @@
 
 #define KEPT_AUTO  "kept.auto.conf"
 #define STARTED	   "started.conf" /* config_file of a fallback start */
+#define SHIELDED   "shielded.conf"
 #define TEST_MS	   5000
 #define STAMP_US   20000 /* file timestamps may lag by this much */
 #define OUTPUT_MAX 4096
@@ -389,10 +390,25 @@ postgres_shield_conf(const struct postgres *pg, struct postgres *started,
 	if (strcmp(started->config_file, pg->config_file) != 0 ||
 	    manager_by_traces(pg->data_dir) != MANAGER_PATRONI)
 		return 0;
-	return write_instead(pg, "shielded.conf",
+	return write_instead(pg, SHIELDED,
 	    "Patroni would rewrite your file if it came back.  Edit your file, "
 	    "not this one",
 	    pg->config_file, started->config_file, errmsg);
+}
+
+bool
+postgres_uses_substitute_conf(const struct postgres *pg)
+{
+	char *command;
+	bool uses;
+
+	if (file_load(PATH_JOIN(pg->data_dir, "postmaster.opts"), &command,
+		NULL) != 0)
+		return false;
+	uses = strstr(command, PATH_JOIN(pg->state_dir, STARTED)) != NULL ||
+	    strstr(command, PATH_JOIN(pg->state_dir, SHIELDED)) != NULL;
+	free(command);
+	return uses;
 }
 
 /*
