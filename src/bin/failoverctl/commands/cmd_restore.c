@@ -164,7 +164,8 @@ await(struct cli *cli, const char *step, struct answer *answer)
 			(step != NULL ? !is_at(restore, step) :
 					is_at(restore, "none"))))
 			return restore;
-		if (known && is_at(restore, "making"))
+		if (known && is_at(restore, "making") &&
+		    json_text(restore, "text")[0] != '\0')
 			cli_poll_note(&polling, "%s: %s",
 			    json_text(restore, "node"),
 			    json_text(restore, "text"));
