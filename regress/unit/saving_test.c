@@ -343,6 +343,12 @@ test_reload(void)
 	(void)work_hba(&pg, &hba, errmsg);
 	is_text(get(CONF), "a = 1\n#" INCLUDE INCLUDE,
 	    "... and a change of pg_hba.conf restores the include first");
+	begin(CONF, INCLUDE, "synchronous_standby_names = ''\n");
+	finish();
+	must(file_await_saved(CONF, FILE_PATIENTLY_MS, errmsg) == 0);
+	(void)work_hba(&pg, &hba, errmsg);
+	is_text(get(CONF), "synchronous_standby_names = ''\n" INCLUDE,
+	    "... and moves it behind an appended setting");
 }
 
 static int

@@ -197,14 +197,16 @@ work_prepare_promotion(const struct postgres *pg,
 	return postgres_reload(pg, errmsg);
 }
 
+/* Makes the include the last line again, so that no setting overrides it. */
 static int
 restore_include(const struct postgres *pg, char *errmsg)
 {
 	bool taken_back;
 
-	if (postgres_check_include(pg, errmsg) == 0)
-		return 0;
-	return take_back_files(pg, false, &taken_back, errmsg);
+	if (!postgres_uses_substitute_conf(pg) &&
+	    take_back_files(pg, false, &taken_back, errmsg) == FILE_BEING_SAVED)
+		return FILE_BEING_SAVED;
+	return postgres_check_include(pg, errmsg);
 }
 
 int
