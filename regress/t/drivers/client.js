@@ -12,7 +12,8 @@ function withNodePg() {
 }
 
 function withPostgresJs() {
-	const pool = import('postgres').then(module => module.default(url));
+	// By default it prints the server's notices, whose lines would count as failed requests.
+	const pool = import('postgres').then(module => module.default(url, { onnotice() {} }));
 
 	// This is how a tagged template calls the pool, which then prepares the query.
 	return async () => (await pool)(Object.assign([sql], { raw: [sql] })).values();
