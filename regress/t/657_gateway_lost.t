@@ -23,6 +23,7 @@ my $file = $t->gateway_file('--pool');
 # The host n4 has no node, only the gateway that fails.
 sub start_far { return $t->spawn('far', $network->enter('n4'), $t->gateway_argv('far')) }
 sub far_serves { return $t->leads_to('primary', '', 'n4') && $t->lists('app far') }
+sub has_problem { return grep { $_->{problem} } @{$_[0]{gateways}} }
 
 # An open transaction keeps the far gateway from finishing its pause.
 sub fails_in_pause
@@ -61,11 +62,12 @@ ok($t->wait_no_finding('gateway_lost'), '... and the warning');
 fails_in_pause('cut off', sub { $network->cut('n4') });
 $network->heal('n4');
 ok(far_serves(), 'it serves again when the network is back');
+ok($t->wait_status(sub { !has_problem(@_) }, 60, 'no problem'), '... and reports no problem');
 
 my $primary = $t->wait_settled->{primary};
 $t->order('set', $primary, 'no_failover=on', '--yes');
 $network->cut('n4', $primary);
-my $status = $t->wait_status(sub { grep { $_->{problem} } @{$_[0]{gateways}} }, 60, 'a problem');
+my $status = $t->wait_status(\&has_problem, 60, 'a problem');
 ok($t->warns('gateways', qr/cannot write through gateway far .*agent of $primary/),
     'status names a gateway that cannot reach a primary with no_failover');
 is($status->{health}, 'degraded', '... and is degraded from the first');
