@@ -346,7 +346,8 @@ int	postgres_read_pidfile(const struct postgres *pg, pid_t *pid,
 
 /*
  * Fails if postgresql.conf does not include owned.conf, because it is half saved
- * or was replaced.  A reload would then clear synchronous_standby_names.
+ * or was replaced.  A reload would then clear synchronous_standby_names.  It
+ * also fails if a line after the include sets that parameter.
  */
 int	postgres_check_include(const struct postgres *pg, char *errmsg);
 /* That check, then SIGHUP to the postmaster of postmaster.pid.  [worker] */

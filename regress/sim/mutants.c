@@ -811,6 +811,8 @@ static const struct {
 	    "portless_is_needed" },
 	{ "reload-needs-include", "no reload drops failoverd's settings",
 	    "saving_test" },
+	{ "reload-not-overridden", "... or loads an appended list of standbys",
+	    "saving_test" },
 	{ "refusal-round", "commits do not wait for a list that is refused",
 	    "refused_list" },
 	{ "reader-believed", "a session that has read another list is believed",

@@ -119,6 +119,15 @@ ok($t->wait_until(sub { substr(slurp($log), $log_size) =~ /are now in effect/ },
 is(setting('synchronous_standby_names'), $list, '... and commits still wait');
 is($cleared->(), $cleared_before, '... without a gap');
 
+# --- A user appends an empty list and reloads -------------------------------
+
+put("${good}synchronous_standby_names = ''\n");
+$log_size = -s $log;
+$t->answer('n1', 'SELECT pg_reload_conf()');
+ok($t->wait_until(sub { substr(slurp($log), $log_size) =~ /the last line includes/ },
+    60, 'the include'), 'the include is moved behind an appended list');
+shows('synchronous_standby_names', $list, '... and commits wait again');
+
 # --- PostgreSQL was started with its own configuration files ----------------
 
 my $first = started();

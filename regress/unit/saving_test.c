@@ -346,9 +346,13 @@ test_reload(void)
 	begin(CONF, INCLUDE, "synchronous_standby_names = ''\n");
 	finish();
 	must(file_await_saved(CONF, FILE_PATIENTLY_MS, errmsg) == 0);
+	ok(postgres_reload(&pg, errmsg) == -1 &&
+		strstr(errmsg, "because line 2 of") != NULL,
+	    "an appended synchronous_standby_names is not loaded");
 	(void)work_hba(&pg, &hba, errmsg);
 	is_text(get(CONF), "synchronous_standby_names = ''\n" INCLUDE,
-	    "... and moves it behind an appended setting");
+	    "... until the include has been moved behind it");
+	is_int(postgres_check_include(&pg, errmsg), 0, "... where it wins");
 }
 
 static int

@@ -202,10 +202,15 @@ static int
 restore_include(const struct postgres *pg, char *errmsg)
 {
 	bool taken_back;
+	int result;
 
-	if (!postgres_uses_substitute_conf(pg) &&
-	    take_back_files(pg, false, &taken_back, errmsg) == FILE_BEING_SAVED)
-		return FILE_BEING_SAVED;
+	if (postgres_uses_substitute_conf(pg))
+		return 0;
+	result = take_back_files(pg, false, &taken_back, errmsg);
+	if (result == FILE_BEING_SAVED)
+		return result;
+	if (result != 0)
+		log_error("act", "%s", errmsg);
 	return postgres_check_include(pg, errmsg);
 }
 

@@ -340,17 +340,27 @@ int
 postgres_check_include(const struct postgres *pg, char *errmsg)
 {
 	bool found = RULE_OFF("reload-needs-include");
+	unsigned overriding = 0;
 	char *text;
 
 	/* PostgreSQL keeps all its settings if it cannot read the file. */
 	if (file_load(pg->config_file, &text, errmsg) != 0)
 		return 0;
 	CONFIG_EACH_LINE(line, text)
-		found |= line.include == INCLUDE_FILE &&
-		    strcmp(line.value, pg->owned_file) == 0;
+		if (line.include == INCLUDE_FILE &&
+		    strcmp(line.value, pg->owned_file) == 0) {
+			found = true;
+			overriding = 0;
+		} else if (strcmp(line.name, "synchronous_standby_names") == 0 &&
+		    !RULE_OFF("reload-not-overridden"))
+			overriding = line.number;
 	free(text);
-	if (found || postgres_uses_substitute_conf(pg))
+	if ((found && overriding == 0) || postgres_uses_substitute_conf(pg))
 		return 0;
+	if (found)
+		return fail(errmsg, "PostgreSQL was not reloaded, because line "
+		    "%u of \"%.200s\" overrides failoverd's "
+		    "synchronous_standby_names", overriding, pg->config_file);
 	return file_await_saved(pg->config_file, 0, errmsg) != 0 ? -1 :
 	    fail(errmsg, "PostgreSQL was not reloaded, because \"%.200s\" lacks "
 	    "the line include '%.200s'", pg->config_file, pg->owned_file);
