@@ -121,8 +121,8 @@ is($cleared->(), $cleared_before, '... without a gap');
 
 # --- A user appends an empty list and reloads -------------------------------
 
-put("${good}synchronous_standby_names = ''\n");
 $log_size = -s $log;
+put("${good}synchronous_standby_names = ''\n");
 $t->answer('n1', 'SELECT pg_reload_conf()');
 ok($t->wait_until(sub { substr(slurp($log), $log_size) =~ /the last line includes/ },
     60, 'the include'), 'the include is moved behind an appended list');
