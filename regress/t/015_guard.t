@@ -6,7 +6,7 @@
 # The test needs the machine because the guard gives a logger only 100 ms.
 #
 # Group: timers
-# Needs: root machine
+# Needs: root machine strace
 use strict;
 use warnings;
 
@@ -721,6 +721,54 @@ attach($agent);
 ok(answers(), 'it answers');
 ask($agent, 'stop', qr/^sent/);
 ok(hear($agent, qr/state=gone reason=stopped/), 'and stopped');
+
+# --- agent and guard die in the middle of a kill -------------------------
+
+# Orders a kill, and lets the agent or the guard die at its $count-th use of the
+# system call.  The other one dies too.  Returns whether the kill got that far,
+# and the processes of PostgreSQL that are neither dead nor suspended.
+sub interrupt_kill {
+	my ($who, $call, $count) = @_;
+	my $client = client();
+	my $trace = "$dir/trace.$who.$call.$count";
+
+	wait_until(sub { begin($client) eq 'started' }) or
+	    die "the guard did not start\n";
+	my $guard = field(attach($client), 'guard');
+	my $session = wait_until(\&session) or die "PostgreSQL does not answer\n";
+	my $all = members($data);
+	my $tracer = spawn_as('root', $trace, 'strace', '-e', "trace=$call",
+	    '-e', "inject=$call:signal=KILL:when=$count",
+	    '-p', $who eq 'guard' ? $guard : $client->{pid});
+	wait_until(sub { slurp($trace) =~ /attached/ }) or die slurp($trace);
+
+	# The guard dies last, as if the postmaster were slow to act on its death.
+	kill STOP => $guard if $who eq 'agent';
+	say_to($client, $who eq 'guard' ? 'kill' : "kill_all 0\nquit");
+	no_more($tracer);
+	kill KILL => $guard if $who eq 'agent';
+	leave($client);
+
+	my @running;
+	wait_until(sub { !(@running = map { command_of($_) }
+	    grep { slurp("/proc/$_/stat") =~ /\) [RSD] / } survivors($all)) });
+	wait_until(sub { !kill KILL => keys %{members($data)} }) or
+	    die "PostgreSQL does not end\n";
+	# These would hold up the next start until process 1 reaps the postmaster.
+	unlink "$data/postmaster.pid", "$dir/.s.PGSQL.5432.lock";
+	return (scalar(slurp($trace) =~ /killed by SIGKILL/), @running);
+}
+
+for ([agent => 'pidfd_send_signal'], [guard => 'kill'],
+    [guard => 'pidfd_send_signal']) {
+	my ($who, $call) = @$_;
+	my ($count, $died, @running) = (0, 1);
+
+	($died, @running) = interrupt_kill($who, $call, ++$count)
+	    while $died && !@running;
+	cmp_ok($count, '>', 1, "the $who died at each call of $call in turn");
+	is("@running", '', "... and left no process running in $count rounds");
+}
 
 # --- standby.signal ------------------------------------------------------
 

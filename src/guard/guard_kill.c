@@ -62,12 +62,10 @@ list_pid(pid_t pid, const void *arg)
 }
 
 static void
-kill_children_of_postmaster(const struct guard *guard)
+signal_children_of_postmaster(const struct guard *guard, int sig, bool pinned)
 {
 	int fd, i;
-	bool pinned;
 
-	pinned = has_stopped(guard->postmaster);
 	listed.n = 0;
 	fd = procfs_children_open(guard->postmaster);
 	procfs_children(fd, guard->postmaster, list_pid, NULL);
@@ -75,10 +73,10 @@ kill_children_of_postmaster(const struct guard *guard)
 		close(fd);
 	for (i = 0; i < listed.n; i++) {
 		if (pinned)
-			kill(listed.pids[i], SIGKILL);
+			kill(listed.pids[i], sig);
 		else
 			procfs_signal_child(listed.pids[i], guard->postmaster,
-			    SIGKILL);
+			    sig);
 	}
 }
 
@@ -98,9 +96,16 @@ guard_kill_round(const struct guard *guard)
 {
 	cgroup_kill(&guard->cgroup);
 	if (guard->postmaster > 0) {
+		/*
+		 * The children are suspended first.  If the guard dies here, a
+		 * suspended postmaster cannot end those that still commit.
+		 */
+		if (guard->rounds == 0)
+			signal_children_of_postmaster(guard, SIGSTOP, false);
 		/* So that it starts nobody and reaps nobody meanwhile. */
 		kill(guard->postmaster, SIGSTOP);
-		kill_children_of_postmaster(guard);
+		signal_children_of_postmaster(guard, SIGKILL,
+		    has_stopped(guard->postmaster));
 		kill(guard->postmaster, SIGKILL);
 	}
 	kill_own_children(guard);

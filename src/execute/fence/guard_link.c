@@ -44,6 +44,7 @@ extern char **environ;
 struct guard_process {
 	struct procfs_entry entry;
 	bool member;			/* to be killed */
+	bool postmaster;
 };
 
 /* Waits for fd to be readable; false when the time is up. */
@@ -590,9 +591,10 @@ find_members(struct guard_link *link)
 	n = read_processes(link);
 	for (i = 0; i < n; i++) {
 		process = &link->processes[i];
-		process->member = (half.postmaster_pid > 1 &&
+		process->postmaster = half.postmaster_pid > 1 &&
 		    process->entry.pid == half.postmaster_pid &&
-		    process->entry.start == half.postmaster_start) ||
+		    process->entry.start == half.postmaster_start;
+		process->member = process->postmaster ||
 		    is_orphan(link->page, &process->entry,
 		    half.postmaster_start);
 	}
@@ -601,11 +603,15 @@ find_members(struct guard_link *link)
 	return n;
 }
 
-/* Signals every member that is not dead already; how many members. */
+/*
+ * Signals every member that is not dead already, and the postmaster last, with
+ * its own signal.  Returns the number of members.
+ */
 static int
-signal_members(struct guard_link *link, ssize_t n, int sig, int *alive)
+signal_members(struct guard_link *link, ssize_t n, int sig, int postmaster_sig,
+    int *alive)
 {
-	struct guard_process *process;
+	struct guard_process *process, *postmaster = NULL;
 	int members = 0;
 	ssize_t i;
 
@@ -618,8 +624,13 @@ signal_members(struct guard_link *link, ssize_t n, int sig, int *alive)
 		if (process->entry.state == 'Z')
 			continue;
 		(*alive)++;
-		procfs_signal(&process->entry, sig);
+		if (process->postmaster)
+			postmaster = process;
+		else
+			procfs_signal(&process->entry, sig);
 	}
+	if (postmaster != NULL)
+		procfs_signal(&postmaster->entry, postmaster_sig);
 	return members;
 }
 
@@ -627,6 +638,9 @@ signal_members(struct guard_link *link, ssize_t n, int sig, int *alive)
  * Everybody is stopped before anybody is killed: a child that was forked
  * after the look, say by an archive command, could not be recognised any more
  * once its parent is dead.
+ *
+ * The postmaster gets SIGQUIT instead, which also keeps it from starting
+ * sessions.  If the agent dies here, only the postmaster can end the backends.
  */
 int
 guard_kill_step(struct guard_link *link, int *alive, char *errmsg)
@@ -644,11 +658,11 @@ guard_kill_step(struct guard_link *link, int *alive, char *errmsg)
 			    "of processes: %s", strerror(errno));
 			return -1;
 		}
-		members = signal_members(link, n, SIGSTOP, &living);
+		members = signal_members(link, n, SIGSTOP, SIGQUIT, &living);
 		if (members == before || members == 0)
 			break;
 	}
-	members = signal_members(link, n, SIGKILL, &living);
+	members = signal_members(link, n, SIGKILL, SIGKILL, &living);
 	if (alive != NULL)
 		*alive = living;
 	if (members == 0 && link->page->cgroup[0] != '\0')
