@@ -447,6 +447,15 @@ int	postgres_drop_dead_ends(const struct postgres *pg,
 	    const struct postgres_control *control, char *errmsg);
 
 /*
+ * Call this before standby.signal is put back.  A promotion removes that file,
+ * writes the new history file, and only then writes WAL.  A server that was
+ * killed before the last step would wait on that empty timeline for ever, so
+ * the timeline is removed.  [worker]
+ */
+int	postgres_undo_promotion(const struct postgres *pg,
+	    const struct postgres_control *control, char *errmsg);
+
+/*
  * Before a standby is started: the file in which a timeline begins starts with
  * WAL of the one before it.  Where not even that has been received whole,
  * PostgreSQL reads it and does not start ("belongs to timeline").  So it becomes

@@ -424,6 +424,29 @@ subtest 'pg_ctl promote by hand: the guard kills' => sub {
 	is($standby->in_recovery, 't', 'never a second primary');
 };
 
+subtest 'a promotion is killed after it has written the history file' => sub {
+	my $status = $t->wait_healthy or die "not healthy\n";
+	my $primary = $t->node($status->{primary});
+	my ($standby) = map { $t->node($_->{name}) }
+	    grep { $_->{name} ne $primary->name } @{$status->{nodes}};
+	my ($before, $data) = (agent_log($standby), $standby->data_dir);
+	my $history = sub { sprintf '%s/pg_wal/%08X.history', $data, @_ };
+
+	$standby->freeze_postgres;
+	my $fork = $primary->answer('SELECT pg_current_wal_insert_lsn()');
+	my $timeline = hex substr $primary->answer("SELECT pg_walfile_name('$fork')"),
+	    0, 8;
+	open my $file, '>', $history->($timeline + 1) or die "$data: $!\n";
+	print $file $timeline > 1 ? slurp($history->($timeline)) : '',
+	    "$timeline\t$fork\tno recovery target specified\n";
+	close $file or die "$data: $!\n";
+	unlink "$data/standby.signal" or die "$data: $!\n";
+	logs_ok($standby, $before, qr/\(standby-signal\).*started as standby/s,
+	    'the standby is killed and started again');
+	ok(!-e $history->($timeline + 1), 'the empty timeline is gone');
+	ok($t->wait_healthy, 'the standby streams again');
+};
+
 $ledger->stop;
 unlink $dog;
 done_testing;

@@ -1061,6 +1061,44 @@ cut_short(const char *name)
 }
 
 static void
+test_undo_promotion(void)
+{
+	/* The files begin at 0/18000, and a page has 0x2000 bytes. */
+	static const struct {
+		const char *history;
+		unsigned own, old_pages, new_pages;
+		bool stays;
+		const char *name;
+	} cases[] = {
+		{ "1\t0/1C000\tx\n", 1, 2, 2, false, "an empty timeline goes" },
+		{ "1\t0/1C000\tx\n", 1, 2, 3, true, "one with WAL stays" },
+		{ "1\t0/1C000\tx\n", 1, 4, 3, true, "also if the old has more" },
+		{ "1\t0/1C000\tx\n", 1, 1, 2, true, "the only copy stays" },
+		{ "1\t0/1C000\tx\n", 2, 2, 2, true, "that of pg_control stays" },
+		{ "1\t0/18000\tx\n", 1, 0, 0, false, "an empty segment goes" },
+		{ "1\t0/18000\tx\n", 1, 1, 1, true, "a written segment stays" },
+	};
+	const char *old = "data/pg_wal/000000010000000000000003";
+	const char *new = "data/pg_wal/000000020000000000000003";
+	const char *history = "data/pg_wal/00000002.history";
+	struct postgres_control control = { .segment_bytes = 4 * 8192,
+	    .page_bytes = 8192, .timeline = 1 };
+	struct postgres pg;
+
+	reset_scratch();
+	fake(&pg, 15);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		control.min_recovery_timeline = cases[i].own;
+		put(history, cases[i].history);
+		put_pages(old, 0x18000, cases[i].old_pages);
+		put_pages(new, 0x18000, cases[i].new_pages);
+		ok(postgres_undo_promotion(&pg, &control, errmsg) == 0 &&
+		    is_there(old) && is_there(new) == cases[i].stays &&
+		    is_there(history) == cases[i].stays, "%s", cases[i].name);
+	}
+}
+
+static void
 test_first_files(void)
 {
 	const uint64_t size = 4 * 8192, begin = 3 * size;
@@ -1244,8 +1282,10 @@ test_stray(void)
 	alarm(300);
 	for (int i = 0; i < 2; i++)
 		ok(waitpid(pids[i], &status, 0) == pids[i] &&
-		    WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL,
-		    i == 0 ? "the process" :
+		    WIFSIGNALED(status) &&
+		    (WTERMSIG(status) == SIGKILL ||
+			(i == 0 && WTERMSIG(status) == SIGQUIT)),
+		    i == 0 ? "the process, which gets SIGQUIT first" :
 		    "and another of its program in its directory");
 	alarm(0);
 	is_int(guard_kill_stray(&first, 1000, errmsg), 0, "none is left");
@@ -1774,6 +1814,7 @@ main(void)
 	test_keep_wal();
 	test_dead_ends();
 	test_first_files();
+	test_undo_promotion();
 	test_cut_wal();
 	test_wal_beyond();
 	test_running();

@@ -330,6 +330,19 @@ drop_dead_ends(const struct postgres *pg, const struct start_work *start,
 	return 0;
 }
 
+/* A failure must not keep standby.signal from being written. */
+static void
+undo_promotion(const struct postgres *pg)
+{
+	struct postgres_control control;
+	char errmsg[ERRMSG_MAX];
+
+	if (postgres_read_control(pg, &control, errmsg) != 0 ||
+	    (control.exists &&
+		postgres_undo_promotion(pg, &control, errmsg) != 0))
+		log_warning("act", "%s", errmsg);
+}
+
 /*
  * Installs the cluster-wide configuration.  A failure does not prevent the
  * start; the agent warns and tries again later.
@@ -398,8 +411,10 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 		return -1;
 	if (start->blamed)
 		return 0;
-	if (standby && !postgres_is_standby_configured(pg))
+	if (standby && !postgres_is_standby_configured(pg)) {
 		logical_mark_originals(pg);
+		undo_promotion(pg);
+	}
 	/*
 	 * standby.signal comes first, so that a standby remains one after a
 	 * crash.

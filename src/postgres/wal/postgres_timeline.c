@@ -193,20 +193,31 @@ is_dead_end(const struct postgres_control *control, const char *text)
 	    control->min_recovery_timeline), control->min_recovery_lsn));
 }
 
+static uint32_t
+own_timeline(const struct postgres_control *control)
+{
+	return control->min_recovery_timeline > control->timeline ?
+	    control->min_recovery_timeline : control->timeline;
+}
+
+/* Finds the timeline that PostgreSQL would follow, in the same way. */
+static uint32_t
+newest_timeline(const struct postgres *pg, uint32_t timeline)
+{
+	while (access(HISTORY_PATH(pg->data_dir, timeline + 1), F_OK) == 0)
+		timeline++;
+	return timeline;
+}
+
 int
 postgres_drop_dead_ends(const struct postgres *pg,
     const struct postgres_control *control, char *errmsg)
 {
-	uint32_t own = control->min_recovery_timeline > control->timeline ?
-	    control->min_recovery_timeline : control->timeline;
-	uint32_t newest = own;
+	uint32_t own = own_timeline(control), newest;
 	char *text;
 	bool dead;
 
-	do
-		newest++;
-	while (access(HISTORY_PATH(pg->data_dir, newest), F_OK) == 0);
-	while (--newest > own) {
+	for (newest = newest_timeline(pg, own); newest > own; newest--) {
 		const char *path = HISTORY_PATH(pg->data_dir, newest);
 
 		if (file_load(path, &text, errmsg) != 0)
@@ -420,8 +431,9 @@ move_durably(const char *from, const char *to, char *errmsg)
 	return file_rename(from, to, errmsg) == 0 ? 0 : -1;
 }
 
+/* With `undo`, a timeline without WAL of its own is removed, and no other. */
 static int
-mend_first_file(const struct postgres *pg, uint32_t timeline,
+mend_first_file(const struct postgres *pg, uint32_t timeline, bool undo,
     const struct postgres_control *control, char *errmsg)
 {
 	uint64_t segment_bytes = control->segment_bytes;
@@ -436,19 +448,26 @@ mend_first_file(const struct postgres *pg, uint32_t timeline,
 		return -1;
 	number = fork.value / segment_bytes;
 	begin = number * segment_bytes;
-	if (fork.value == begin)
+	if (fork.value == begin && !undo)
 		return 0;
 	if (wal_path(pg, timeline, number, segment_bytes, path,
 	    errmsg) != 0 || wal_path(pg, parent, number, segment_bytes,
 	    before, errmsg) != 0)
 		return -1;
 	found = file_exists(path, errmsg);
-	if (found <= 0)
+	if (found < 0 || (found == 0 && !undo))
 		return found;
 	if (received_bytes(path, begin, control, &received, errmsg) != 0 ||
 	    received_bytes(before, begin, control, &received_before,
 	    errmsg) != 0)
 		return -1;
+	if (undo) {
+		if (received > fork.value - begin || received > received_before)
+			return 0;
+		if (found && file_remove(path, errmsg) != 0)
+			return -1;
+		return file_remove(HISTORY_PATH(pg->data_dir, timeline), errmsg);
+	}
 	switch (walend_first_file(received, received_before,
 	    fork.value - begin)) {
 	case WALEND_DROP:
@@ -461,19 +480,40 @@ mend_first_file(const struct postgres *pg, uint32_t timeline,
 	return 0;
 }
 
+static int
+check_sizes(const struct postgres_control *control, char *errmsg)
+{
+	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
+	    control->page_bytes > WAL_PAGE_BYTES_MAX)
+		return fail(errmsg, "the WAL segment size is unknown");
+	return 0;
+}
+
+int
+postgres_undo_promotion(const struct postgres *pg,
+    const struct postgres_control *control, char *errmsg)
+{
+	uint32_t newest = newest_timeline(pg, own_timeline(control));
+
+	if (newest == own_timeline(control))
+		return 0;
+	if (check_sizes(control, errmsg) != 0)
+		return -1;
+	return mend_first_file(pg, newest, true, control, errmsg);
+}
+
 int
 postgres_mend_first_files(const struct postgres *pg,
     const struct postgres_control *control, char *errmsg)
 {
 	uint32_t timeline;
 
-	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
-	    control->page_bytes > WAL_PAGE_BYTES_MAX)
-		return fail(errmsg, "the WAL segment size is unknown");
+	if (check_sizes(control, errmsg) != 0)
+		return -1;
 	for (timeline = 2;; timeline++) {
 		if (access(HISTORY_PATH(pg->data_dir, timeline), F_OK) != 0)
 			return 0;
-		if (mend_first_file(pg, timeline, control, errmsg) != 0)
+		if (mend_first_file(pg, timeline, false, control, errmsg) != 0)
 			return -1;
 	}
 }
