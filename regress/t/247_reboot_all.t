@@ -10,6 +10,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::Bin/lib";
+use POSIX ();
 use Test::More;
 use Time::HiRes qw(sleep);
 
@@ -63,5 +64,36 @@ subtest 'all at once' => sub { reboot(0, 0) };
 subtest "$_ s apart" => sub { reboot($_, 1) } for 0.3, 0.6;
 # The second primary has time for a handover before the third node is told.
 subtest "$_ s apart" => sub { reboot($_, 2) } for 0.8, 1.1;
+
+subtest 'the target of a switchover is told to end while it is sealed' => sub {
+	my $primary = $t->primary;
+	my ($target, $other) = grep { $_->name ne $primary } @nodes;
+
+	$t->wait_sync($target->name, $other->name) or
+	    die "the standbys do not count\n";
+	$t->wait_coordinator_moved;
+	my $path = $target->state_dir . '/failoverd.log';
+	my ($agent, $offset) = (($target->pids('agent'))[0], -s $path);
+	my $log = sub { substr slurp($path), $offset };
+	my $watcher = fork // die "fork: $!\n";
+
+	if ($watcher == 0) {
+		my $end = time + 60;
+		sleep 0.001 until $log->() =~ /order: seal/ || time > $end;
+		kill TERM => $agent;
+		POSIX::_exit(0);
+	}
+	$t->ctl('switchover', $target->name, '--yes', '--no-wait');
+	waitpid $watcher, 0;
+	ok($t->wait_until(sub { !$target->pids('agent') }, 60, 'its end'),
+	    'its agent ends');
+	like($log->(), qr/order: seal/, 'it was sealed');
+	ok($log->() !~ /order: become primary/ ||
+	    $log->() =~ /handed over the primary role/,
+	    'it does not stop as the primary') or diag($log->());
+	$target->start;
+	ok($t->wait_healthy(90), 'the cluster is healthy again');
+	is_deeply([ $ledger->lost($t->primary) ], [], 'no commit is lost');
+};
 
 done_testing;

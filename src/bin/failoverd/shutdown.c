@@ -51,6 +51,7 @@ struct leave {
 	uv_timer_t timer;
 	enum phase phase;
 	monotime_t since;		/* of the phase */
+	bool was_primary;		/* at some time during the shutdown */
 	bool answered;			/* the switchover has ended or not begun */
 	bool given_up;			/* it was begun, and has failed */
 	monotime_t answered_at;
@@ -175,6 +176,7 @@ look_at_announcement(struct leave *leave)
 	if (is_serving(leave->agent) && state_data_members(&local->state) > 1 &&
 	    !is_late(leave, OTHERS_MS))
 		return;
+	leave->was_primary |= is_serving(leave->agent);
 	leave->answered = true;
 	ask_for_switchover(leave);
 	enter(leave, PHASE_HAND_OVER);
@@ -247,6 +249,12 @@ look_at_set(struct leave *leave)
 {
 	struct agent *agent = leave->agent;
 
+	/* A node that was promoted meanwhile hands over like any primary. */
+	if (!leave->was_primary && is_serving(agent)) {
+		leave->was_primary = true;
+		enter(leave, PHASE_ANNOUNCE);
+		return;
+	}
 	if (awaits_own_promotion(leave) ||
 	    (is_in_set(agent) && !is_late(leave, SET_DEADLINE_MS)))
 		return;
