@@ -444,6 +444,8 @@ subtest 'a promotion is killed after it has written the history file' => sub {
 	logs_ok($standby, $before, qr/\(standby-signal\).*started as standby/s,
 	    'the standby is killed and started again');
 	ok(!-e $history->($timeline + 1), 'the empty timeline is gone');
+	logs_ok($standby, $before, qr/removing timeline ${\($timeline + 1)} from/,
+	    'the log says so');
 	ok($t->wait_healthy, 'the standby streams again');
 };
 

@@ -17,6 +17,7 @@
 #include "core/wal_end.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/log.h"
 #include "postgres/wal_reader.h"
 
 #define WAL_START	0x1000000u	/* where initdb begins */
@@ -464,6 +465,9 @@ mend_first_file(const struct postgres *pg, uint32_t timeline, bool undo,
 	if (undo) {
 		if (received > fork.value - begin || received > received_before)
 			return 0;
+		log_warning("act", "removing timeline %u from pg_wal, because "
+		    "its promotion was killed before it wrote any WAL",
+		    (unsigned)timeline);
 		if (found && file_remove(path, errmsg) != 0)
 			return -1;
 		return file_remove(HISTORY_PATH(pg->data_dir, timeline), errmsg);
