@@ -10,6 +10,7 @@
 
 #include "../../src/execute/fence/server_tasks.h"
 #include "../../src/postgres/sql/probe_internal.h"
+#include "lib/fail.h"
 #include "model_handover.h"
 #include "model_upgrade.h"
 
@@ -333,6 +334,8 @@ model_server_task(struct node *node, struct task *task)
 {
 	switch (task->kind) {
 	case TASK_READ_CONTROL:
+		if (node->control_unreadable)
+			return fail(task->errmsg, "pg_control is unreadable");
 		read_control(&node->pgdisk,
 		    &((struct control_work *)task)->control);
 		/* Only an upgrade asks where the last checkpoint begins. */

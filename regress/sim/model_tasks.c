@@ -335,6 +335,8 @@ model_task_ns(struct node *node, const struct task *task)
 	switch (task->kind) {
 	case TASK_START:
 		return sim_delay(20 * MS, 300 * MS);
+	case TASK_READ_CONTROL:
+		return sim_delay(2 * MS, 50 * MS) + node->control_slow;
 	case TASK_PREPARE_PROMOTION:
 		return sim_delay(3 * MS, 60 * MS);
 	case TASK_TAKE:

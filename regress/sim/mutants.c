@@ -381,6 +381,8 @@ static const struct {
 	    "restart_keeps_k" },
 	{ "crash-keeps-slots", "no failover after a crash if it loses a slot",
 	    "crash_keeps_slot" },
+	{ "named-reads-control", "... also while pg_control is being read",
+	    "crash_reads_slowly" },
 	{ "slots-first", "the standby with the slots is promoted",
 	    "standby_with_slot" },
 	{ "fetcher-awaited", "... also if it must fetch WAL first",

@@ -11,17 +11,23 @@ serves_again(void)
 	return epoch_now() > 1 && is_serving();
 }
 
+/* Returns the primary of a new cluster, which alone has a logical slot. */
+static struct node *
+start_with_slot(void)
+{
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	standby(0)->lacks_logical_slot = standby(1)->lacks_logical_slot = true;
+	run_ms(1000);
+	return primary();
+}
+
 static void
 crash_with_slot(uint32_t insists)
 {
-	struct node *first;
+	struct node *first = start_with_slot();
 
-	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
 	if (insists)
 		set("on_crash", ON_CRASH_FAILOVER);
-	first = primary();
-	standby(0)->lacks_logical_slot = standby(1)->lacks_logical_slot = true;
-	run_ms(1000);
 	kill_postgres(first);
 	until(serves_again, 20000, "writes go on");
 	expect((primary() != first) == insists,
@@ -33,6 +39,40 @@ void
 scenario_crash_keeps_slot(void)
 {
 	sweep(2, crash_with_slot);
+}
+
+static void
+crash_and_read_slowly(uint32_t point)
+{
+	struct node *first = start_with_slot();
+
+	set("promote_timeout", 5000);
+	first->control_slow = (20 * MS) << (point % 9);
+	kill_postgres(first);
+	until(serves_again, 20000, "writes go on");
+	expect((primary() == first) == (first->control_slow < 5 * SECOND),
+	    "the node with the slot is waited for until promote_timeout");
+	first->control_slow = 0;
+	end_well();
+}
+
+void
+scenario_crash_reads_slowly(void)
+{
+	sweep(36, crash_and_read_slowly);
+}
+
+void
+scenario_crash_cannot_read(void)
+{
+	struct node *first = start_with_slot();
+
+	first->control_unreadable = true;
+	kill_postgres(first);
+	until(serves_again, 2000, "writes go on without a long wait");
+	expect(primary() != first, "a standby is promoted");
+	first->control_unreadable = false;
+	end_well();
 }
 
 static void

@@ -494,6 +494,8 @@ struct node {
 	bool loss_forced;		/* reclone or remove with --force */
 	bool to_mend;			/* removed, to be cloned again */
 	int64_t stop_slow;		/* added to every fast shutdown */
+	int64_t control_slow;		/* added to every read of pg_control */
+	bool control_unreadable;	/* every such read fails */
 	int64_t disk_slow;		/* every write of its store takes */
 	bool port_shut;			/* nobody new gets to its PostgreSQL */
 	bool port_cut;			/* ... and who is there is cut off */

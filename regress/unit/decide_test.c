@@ -977,6 +977,9 @@ test_crash_within_record(void)
 	pass_ms(10000);
 	keep_seal(2, 1, HERE + 32);
 	keep_seal(3, 1, HERE + 32);
+	report_of(1)->pg_state = PG_UNKNOWN;
+	say(1);
+	is_int(wanted(), CMD_NONE, "it is waited for while it reads pg_control");
 	report_of(1)->postmaster_died = false;
 	keep_seal(1, 1, HERE);
 	ok(carry_out(CMD_FETCH), "after a long recovery it fetches the rest");

@@ -182,14 +182,17 @@ do_read_control(struct execute *ex, const char *why)
 {
 	const char *error = ex->server->control_error;
 	const char *markers_error = rejoin_markers_error(ex);
+	/* The read is tried again, but a promotion must not wait for that. */
+	const uint8_t result = ex->order.kind == ORDER_SEAL ? ORDER_FAILED :
+	    ORDER_RUNNING;
 
 	(void)why;
 	if (markers_error[0] != '\0') {
-		execute_result(ex, ORDER_RUNNING, "%s", markers_error);
+		execute_result(ex, result, "%s", markers_error);
 		return;
 	}
 	if (error[0] != '\0')
-		execute_result(ex, ORDER_RUNNING, "%s%s", error,
+		execute_result(ex, result, "%s%s", error,
 		    ex->order.kind == ORDER_FOLLOW ? "; if this persists, move "
 		    "the data directory away to have the node cloned again"
 		    : "");

@@ -30,6 +30,9 @@ is_being_sealed(const struct facts *f)
 	if (report->order_index >= state->seal_index &&
 	    report->order_result == ORDER_FAILED)
 		return false;
+	/* Once PostgreSQL has exited, the agent first reads pg_control. */
+	if (report->pg_state == PG_UNKNOWN)
+		return !RULE_OFF("named-reads-control");
 	return report->more.copy != COPY_BROKEN &&
 	    (report->pg_state == PG_RUNNING ||
 		report->pg_state == PG_STOPPING ||
