@@ -153,7 +153,7 @@
 	X(configuration_differs)					\
 	/* scenario_logical.c */					\
 	X(crash_keeps_slot)						\
-	X(crash_reads_slowly) X(crash_cannot_read)			\
+	X(crash_reads_slowly) X(crash_cannot_read) X(crash_reads_again)	\
 	X(standby_with_slot) X(standby_with_slot_behind)		\
 	X(subscription_at_risk)						\
 	/* scenario_silence.c */					\

@@ -75,6 +75,22 @@ scenario_crash_cannot_read(void)
 	end_well();
 }
 
+void
+scenario_crash_reads_again(void)
+{
+	struct node *first = start_with_slot();
+
+	set("on_crash", ON_CRASH_RESTART);
+	first->control_unreadable = true;
+	kill_postgres(first);
+	run_ms(500);
+	expect(!serves_again(), "the cluster waits for the primary");
+	first->control_unreadable = false;
+	until(serves_again, 20000, "writes go on");
+	expect(primary() == first, "a read that failed once does not bar it");
+	end_well();
+}
+
 static void
 lose_host_with_slot(uint32_t point)
 {
