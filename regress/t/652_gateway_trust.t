@@ -91,4 +91,14 @@ $t->order('reload');
 ok($t->leads_to('primary', @from), '... until the rule is gone');
 $t->stop_gateway('shared');
 
+# --- A busy host ------------------------------------------------------------
+
+# This HAProxy takes longer to start than the gateway waits for the agents.
+$t->run({ user => 1 }, 'mkdir', $t->path('bin'));
+$t->put($t->path('bin/haproxy'), qq{#!/bin/sh\n/bin/sleep 4\nexec /usr/sbin/haproxy "\$@"\n});
+chmod 0755, $t->path('bin/haproxy');
+local $ENV{PATH} = $t->path('bin') . ":$ENV{PATH}";
+like($t->refusal('slow', $file =~ s/secret = "/secret = "0/r, "listen = 7000;\n"),
+    qr/^3 .*the secret is wrong/s, 'a slow start of HAProxy does not hide a wrong secret');
+
 done_testing;

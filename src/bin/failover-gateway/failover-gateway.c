@@ -188,7 +188,7 @@ serve(struct gateway *g, char *errmsg)
 		(void)setrlimit(RLIMIT_NOFILE, &files);
 	}
 	g->loop = uv_default_loop();
-	g->now_ms = g->started_ms = clock_now_ms();
+	g->now_ms = clock_now_ms();
 	g->report.port = g->conf.port;
 	g->report.pool_size = g->conf.pool ? g->conf.pool_size : 0;
 	memcpy(g->report.name, g->conf.name, sizeof(g->report.name));
@@ -204,6 +204,8 @@ serve(struct gateway *g, char *errmsg)
 	if ((g->conf.pool && pgbouncer_open(g, errmsg) != 0) ||
 	    haproxy_open(g, errmsg) != 0)
 		return -1;
+	/* A slow start of HAProxy must not use up the time for the agents. */
+	g->started_ms = clock_now_ms();
 	notify_alive(g->loop);
 	uv_timer_init(g->loop, &timer);
 	gateway_ask_turn();
