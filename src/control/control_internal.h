@@ -158,9 +158,15 @@ void	request_still_waits(struct request *r, int64_t limit_ms,
 /* Runs the command again on the next turn.  False: it has done so for that long. */
 bool	request_retries(struct request *r, int64_t limit_ms);
 /*
+ * Returns true if the command will run again, because the coordinator is restarting
+ * a standby by itself.  The operator cannot foresee that job, and it is short.
+ */
+bool	request_awaits_restart(struct request *r);
+/*
  * Returns true if the command will run again, because that standby, or any if id
  * is 0, has only just stopped streaming.  Every change of primary_conninfo makes a
- * standby reconnect, which is no reason to refuse planned work.
+ * standby reconnect, which is no reason to refuse planned work.  This includes
+ * request_awaits_restart().
  */
 bool	request_awaits_reconnection(struct request *r, uint32_t id);
 

@@ -9,6 +9,7 @@
 
 #define PROPOSAL_TRIES 5
 #define RECONNECT_MS   3000
+#define RESTART_MS     30000
 
 /* ---- a condition ---- */
 
@@ -48,6 +49,24 @@ request_retries(struct request *r, int64_t limit_ms)
 	return true;
 }
 
+bool
+request_awaits_restart(struct request *r)
+{
+	const struct job *job = state_running_job(&r->local->state,
+	    JOB_RESTART);
+	char text[ERRMSG_MAX];
+
+	/* A command that outwaited a failover would act on another primary. */
+	if (job == NULL || job->primary != RESTART_STUCK ||
+	    !request_primary_is_healthy(r) || !request_retries(r, RESTART_MS))
+		return false;
+	snprintf(text, sizeof(text),
+	    "waiting for the automatic restart of %s (job %u)", job->name,
+	    job->id);
+	request_progress(r, text);
+	return true;
+}
+
 static bool
 is_reconnecting(const struct request *r, uint32_t id)
 {
@@ -67,7 +86,7 @@ request_awaits_reconnection(struct request *r, uint32_t id)
 
 	/* A command that outwaited a switchover would start a second one. */
 	if (state_running_job(state, 0) != NULL)
-		return false;
+		return request_awaits_restart(r);
 	for (uint32_t i = 0; i < state->member_count; i++)
 		if ((id == 0 || id == state->members[i].id) &&
 		    is_reconnecting(r, state->members[i].id))
@@ -109,7 +128,9 @@ proposal_ended(void *arg, enum proposal_result result, const char *why)
 	else if (result == PROPOSAL_REFUSED && may_try_again(r) &&
 	    ++r->proposal.tries < PROPOSAL_TRIES)
 		request_run(r);
-	else
+	else if (result != PROPOSAL_REFUSED ||
+	    r->proposal.command.type != CMD_JOB_START ||
+	    !request_awaits_restart(r))
 		request_not_agreed(r, why);
 }
 

@@ -165,7 +165,8 @@ awaits_agents(struct request *r)
 	struct decide_input in;
 
 	coordinator_input(r->coordinator, &in);
-	return upgrade_is_early(&in) && request_retries(r, AGENTS_MS);
+	return request_awaits_restart(r) ||
+	    (upgrade_is_early(&in) && request_retries(r, AGENTS_MS));
 }
 
 void
