@@ -243,7 +243,7 @@ subtest 'init --external-ca' => sub {
 
 	# For NODE as NAME; what a CA does that copies nothing of a request.
 	my $sign = sub {
-		my ($node, $name, $usage) = @_;
+		my ($node, $name, $usage, $file) = @_;
 		my $tls = $node->state_dir . '/tls';
 		my $more = $t->scratch('extensions');
 
@@ -255,9 +255,9 @@ subtest 'init --external-ca' => sub {
 		my ($exit, undef, $err) = $as_user->(qw(openssl x509 -req
 		    -days 700 -CAcreateserial -in), "$tls/node.csr", '-CA',
 		    "$ca.crt", '-CAkey', "$ca.key", '-extfile', $more, '-out',
-		    "$tls/node.crt");
+		    $file // "$tls/node.crt");
 		is($exit, 0, "a certificate for $name, $usage") or diag($err);
-		($exit) = $as_user->('cp', "$ca.crt", "$tls/ca.crt");
+		($exit) = $as_user->('cp', "$ca.crt", "$tls/ca.crt") if !$file;
 	};
 	my ($exit, $out, $err) = $as_user->(qw(openssl req -x509 -newkey
 	    ed25519 -nodes -subj /CN=ours -days 3000 -keyout), "$ca.key",
@@ -323,14 +323,11 @@ subtest 'init --external-ca' => sub {
 	    '... alone on stdout');
 	like($err, qr/rotate certificate n2 --certificate FILE/,
 	    'and what to do with it');
-	my $present = slurp($crt);
 	open my $request, '>', $n2->state_dir . '/tls/node.csr' or die $!;
 	print $request $out;
 	close $request or die;
-	$sign->($n2, 'n2', 'clientAuth,serverAuth');
 	my $signed = $n3->dir . '/signed';
-	$as_user->('mv', $crt, $signed);
-	$as_user->('sh', '-c', "printf %s '$present' > $crt");
+	$sign->($n2, 'n2', 'clientAuth,serverAuth', $signed);
 	($exit, $out, $err) = $by_n3->('n3', '--certificate', $signed);
 	is($exit, 3, 'it is not for n3');
 	like($err, qr/is for "n2", but this node is "n3"/, '... and that is said')
@@ -344,11 +341,10 @@ subtest 'init --external-ca' => sub {
 	is(slurp($crt), slurp($signed), '... and does');
 
 	# Put beside the present one by hand.
-	my $before = slurp($crt);
-	$sign->($n2, 'n2', 'clientAuth,serverAuth');
-	my $new = slurp($crt);
-	rename $crt, "$crt.next" or die $!;
-	$as_user->('sh', '-c', "printf %s '$before' > $crt");
+	$sign->($n2, 'n2', 'clientAuth,serverAuth', $signed);
+	my $new = slurp($signed);
+	isnt($new, slurp($crt), '... which is another one');
+	rename $signed, "$crt.next" or die $!;
 	ok($t->wait_until(sub { !-e "$crt.next" && slurp($crt) eq $new }, 30,
 	    'the new certificate'), 'it is taken without a restart');
 	($exit, $out, $err) = $ctl->('rotate', 'ca');
