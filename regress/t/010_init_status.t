@@ -347,6 +347,15 @@ subtest 'init --external-ca' => sub {
 	rename $signed, "$crt.next" or die $!;
 	ok($t->wait_until(sub { !-e "$crt.next" && slurp($crt) eq $new }, 30,
 	    'the new certificate'), 'it is taken without a restart');
+
+	my $wrong = $n3->state_dir . '/tls/node.crt.next';
+	$n3->kill9('agent');
+	$as_user->('cp', $crt, $wrong);
+	$n3->start;
+	ok($t->wait_until(sub { ($by_n3->('n3'))[0] == 0 }, 60, 'the agent of n3'),
+	    'an agent starts although it was given the wrong certificate');
+	is(slurp($wrong), $new, '... and leaves that file alone');
+
 	($exit, $out, $err) = $ctl->('rotate', 'ca');
 	is($exit, 3, 'nobody here can sign');
 	like($err, qr/external CA/, '... and it says so') or diag($err);

@@ -120,7 +120,9 @@ certificate_files_recover(const struct conf *conf,
 			return 0;
 		log_warning("join", "could not install the new certificate: %s",
 		    errmsg);
-		remove_next(conf);
+		/* With an external CA, the file belongs to the operator. */
+		if (!certificate_is_external(conf->state_dir))
+			remove_next(conf);
 	}
 	return certificate_files_load(conf, files, errmsg);
 }
