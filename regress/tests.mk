@@ -53,6 +53,7 @@ F		=
 S		= 5
 FUZZ_SRC	:= $(wildcard $(srcdir)/regress/fuzz/$(or $F,*)_fuzz.c)
 MUTANTS		= $(addprefix obj/mutants/,sim raft_test gate_test \
+		  children_test \
 		  former_config_test forming_rule_test slot_copy_rule_test \
 		  damage_test decide_damage_test login_check_test \
 		  archive_test decide_test decide_member_test rejoin_test \
@@ -197,6 +198,10 @@ obj/mutants/former_config_test: obj/mutants/regress/unit/former_config_test.o \
 obj/mutants/directory_walk_test: \
 		obj/mutants/regress/unit/directory_walk_test.o \
 		obj/mutants/src/lib/directory.o $(ARCHIVES)
+	$(call say,LD)
+	$(link) $(ALL_LIBS)
+obj/mutants/children_test: obj/mutants/regress/unit/children_test.o \
+		obj/mutants/src/postgres/postgres_children.o $(ARCHIVES)
 	$(call say,LD)
 	$(link) $(ALL_LIBS)
 obj/mutants/own_files_test: obj/mutants/regress/unit/own_files_test.o $(BASE)

@@ -37,6 +37,12 @@ int	procfs_read(pid_t pid, struct procfs_entry *entry);
 bool	procfs_is_gone(int error);
 
 /*
+ * Returns true if the process runs as the caller's user.  Other users choose the
+ * names and arguments of theirs, so check this before believing those.
+ */
+bool	procfs_is_own(pid_t pid);
+
+/*
  * For whoever asks for the state of one process again and again: a descriptor,
  * or -1, and a look through it.  0 if it has ended, whoever has its pid now.
  */

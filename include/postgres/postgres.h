@@ -403,7 +403,8 @@ int	postgres_read_activity(pid_t postmaster, uint64_t *cpu_ticks,
 
 /*
  * SIGTERM to every walreceiver child of the postmaster, found in /proc by
- * parent and title, never SIGKILL.  Returns how many were found, -1 on error.
+ * parent, title and signal masks, never SIGKILL.  Returns how many were found,
+ * -1 on error.
  * A child forked this very moment has no title yet: 0 counts when it is seen
  * twice, 20 ms apart, and then goes on being watched.
  */

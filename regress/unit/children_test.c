@@ -1,7 +1,7 @@
 /*
  * children_test.c - tests the inspection of a postmaster's children through
  * /proc.  This program acts as the postmaster, and its children set process
- * titles as PostgreSQL's do.
+ * titles and signal handlers as PostgreSQL's do.
  */
 #include "postgres/postgres.h"
 
@@ -14,9 +14,35 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/path.h"
 #include "tap.h"
 
 #define SEGMENT (16ull << 20)
+
+const char *mutant;
+
+/* These stages of a process differ in what it does with SIGINT. */
+#define FORKED	  "blocks"
+#define BACKEND	  "catches"
+#define AUXILIARY "ignores"
+
+static void
+on_interrupt(int number)
+{
+	(void)number;
+}
+
+static void
+set_up_signals(const char *stage)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGINT);
+	signal(SIGINT, strcmp(stage, AUXILIARY) == 0 ? SIG_IGN : on_interrupt);
+	sigprocmask(strcmp(stage, FORKED) == 0 ? SIG_BLOCK : SIG_UNBLOCK, &set,
+	    NULL);
+}
 
 /* Sets the process title by overwriting argv, as set_ps_display() does. */
 static void
@@ -30,8 +56,8 @@ show_title(char **argv, const char *title)
 }
 
 /*
- * Runs as a child with the arguments "TITLE FILE": sets the title, opens the
- * file, and waits to be killed.
+ * Runs as a child with the variables STAGE, TITLE and FILE: sets the signals and
+ * the title, opens the file, and waits to be killed.
  */
 static int
 be_a_child(char **argv)
@@ -42,7 +68,9 @@ be_a_child(char **argv)
 	snprintf(file, sizeof(file), "%s", getenv("FILE"));
 	if (file[0] != '\0' && open(file, O_RDONLY | O_CREAT, 0600) == -1)
 		return 1;
-	show_title(argv, title);
+	set_up_signals(getenv("STAGE"));
+	if (title[0] != '\0')
+		show_title(argv, title);
 	if (write(1, "!", 1) != 1)
 		return 1;
 	for (;;)
@@ -50,19 +78,18 @@ be_a_child(char **argv)
 }
 
 static pid_t
-start(const char *title, const char *file)
+start_with(char *const argv[], const char *stage, const char *title,
+    const char *file)
 {
-	static char room[200];
-	char *const argv[] = { room, room, room, NULL };
 	int ready[2];
 	char there;
 	pid_t pid;
 
-	memset(room, 'x', sizeof(room) - 1);
 	if (pipe(ready) == -1 || (pid = fork()) == -1)
 		return -1;
 	if (pid == 0) {
 		dup2(ready[1], 1);
+		setenv("STAGE", stage, 1);
 		setenv("TITLE", title, 1);
 		setenv("FILE", file, 1);
 		execv("/proc/self/exe", argv);
@@ -72,6 +99,16 @@ start(const char *title, const char *file)
 	ok(read(ready[0], &there, 1) == 1, "a child \"%s\"", title);
 	close(ready[0]);
 	return pid;
+}
+
+static pid_t
+start(const char *stage, const char *title, const char *file)
+{
+	static char room[200];
+	char *const argv[] = { room, room, room, NULL };
+
+	memset(room, 'x', sizeof(room) - 1);
+	return start_with(argv, stage, title, file);
 }
 
 static void
@@ -88,7 +125,7 @@ end(pid_t pid)
 static uint64_t
 place(const char *title, const char *file, uint64_t segment_bytes)
 {
-	pid_t pid = start(title, file);
+	pid_t pid = start(AUXILIARY, title, file);
 	lsn_t lsn = postgres_replayed_file(getpid(), segment_bytes);
 
 	end(pid);
@@ -127,22 +164,92 @@ test_replay(void)
 	rmdir(directory);
 }
 
+static int
+walreceivers(const char *stage, const char *title)
+{
+	const pid_t pid = start(stage, title, "");
+	const int count = postgres_count_walreceivers(getpid());
+
+	end(pid);
+	return count;
+}
+
 static void
 test_walreceiver(void)
 {
-	pid_t pid = start("postgres: walreceiver", "");
+	is_int(walreceivers(FORKED, "postgres: 15/main: walreceiver "), 1,
+	    "one that has not set up its signals");
+	is_int(walreceivers(AUXILIARY, "postgres: walreceiver"), 1,
+	    "one that connects");
+	is_int(walreceivers(AUXILIARY, "postgres: walreceiver connecting"), 1,
+	    "in the word of 19");
+	is_int(walreceivers(AUXILIARY, "postgres: walreceiver napping"), 1,
+	    "in a word of a later version");
+	is_int(walreceivers(AUXILIARY,
+		   "postgres: walreceiver streaming 0/3000148"),
+	    1, "one that streams");
+	is_int(walreceivers(BACKEND,
+		   "postgres: walreceiver streaming 0/3000148"),
+	    0, "a backend is none, even with the very same title");
+	is_int(walreceivers(FORKED, "postgres: walreceiver streaming [local] "),
+	    0, "nor is one that has just read its client's names");
+	is_int(walreceivers(BACKEND,
+		   "postgres: autovacuum worker x: walreceiver"),
+	    0, "nor a worker in a database with such a name");
+}
 
-	is_int(postgres_count_walreceivers(getpid()), 1, "one that connects");
-	end(pid);
-	pid = start("postgres: walreceiver connecting", "");
-	is_int(postgres_count_walreceivers(getpid()), 1, "in the word of 19");
-	end(pid);
-	pid = start("postgres: walreceiver streaming 0/3000148", "");
-	is_int(postgres_count_walreceivers(getpid()), 1, "one that streams");
-	end(pid);
-	pid = start("postgres: walreceiver postgres [local] idle", "");
-	is_int(postgres_count_walreceivers(getpid()), 0, "a role of that name");
-	end(pid);
+static void
+test_impostors(void)
+{
+	const pid_t children[] = {
+		start(BACKEND,
+		    "postgres: startup recovering 000000010000000000000009",
+		    ""),
+		start(BACKEND, "postgres: archiver last was 1 [local] idle",
+		    ""),
+		start(BACKEND, "postgres: walreceiver idle [local] idle", ""),
+		start(AUXILIARY,
+		    "postgres: startup recovering 000000010000000000000003",
+		    "")
+	};
+	char errmsg[ERRMSG_MAX];
+
+	is_int(postgres_replayed_file(getpid(), SEGMENT).value, 3 * SEGMENT,
+	    "the startup process is found beside a client of that name");
+	is_int(postgres_terminate_walreceivers(getpid(), errmsg), 0,
+	    "no client is terminated as a walreceiver");
+	(void)postgres_end_archiver(getpid(), true);
+	for (size_t i = 0; i < 4; i++) {
+		int status = 0;
+
+		/* The first fatal signal decides the status. */
+		kill(children[i], SIGKILL);
+		waitpid(children[i], &status, 0);
+		is_int(WTERMSIG(status), SIGKILL, "no signal has reached it");
+	}
+}
+
+static void
+test_copiers(void)
+{
+	char program[] = "/bin/pg_rewind", option[] = "-D";
+	char errmsg[ERRMSG_MAX];
+	struct postgres pg = { 0 };
+	char *const argv[] = { program, option, pg.data_dir, NULL };
+	pid_t copier, backend;
+	int status = 0;
+
+	snprintf(pg.data_dir, sizeof(pg.data_dir), "/none/%d", (int)getpid());
+	copier = start_with(argv, BACKEND, "", "");
+	backend = start(BACKEND,
+	    PATH_FORMAT("postgres: /pg_rewind -D %s x [local]", pg.data_dir),
+	    "");
+	is_int(postgres_end_copiers(&pg, errmsg), 0, "copiers are ended");
+	ok(waitpid(copier, &status, 0) == copier && WTERMSIG(status) == SIGKILL,
+	    "a program with these arguments is killed");
+	is_int(waitpid(backend, NULL, WNOHANG), 0,
+	    "a backend with them in its title is not");
+	end(backend);
 }
 
 /*
@@ -223,7 +330,7 @@ test_silent(void)
 	const struct timespec moment = { 0, 1000000 };
 	const pid_t busy = fork_busy(true);
 	const monotime_t begun = boot_time();
-	const pid_t silent = start("postgres -D data", "");
+	const pid_t silent = start(BACKEND, "postgres -D data", "");
 	int ended = 0, status = 0;
 
 	for (int i = 0; i < 20000 && ended == 0; i++) {
@@ -246,8 +353,11 @@ main(int argc, char **argv)
 {
 	if (argc == 3 && getenv("TITLE") != NULL)
 		return be_a_child(argv);
+	mutant = getenv("MUTANT");
 	test_replay();
 	test_walreceiver();
+	test_impostors();
+	test_copiers();
 	test_crowd();
 	test_silent();
 	return done_testing();

@@ -40,6 +40,10 @@ main(void)
 	    true, 0, "a consumer of logical replication");
 	is_holder("postgres: 15/main: walsender debezium shop [local] idle",
 	    true, 0, "... of a server with a name");
+	is_holder(
+	    "postgres: walsender x streaming FF/0 10.0.0.9(5123) "
+	    "authentication",
+	    true, 0, "a client's name is not taken for a position");
 	is_holder("postgres: bob shop [local] idle", false, 0, "a session");
 	is_holder("postgres: checkpointer", false, 0, "another process");
 	is_holder("vi walsender", false, 0, "another program");

@@ -9,6 +9,7 @@
  */
 #include "guard/procfs.h"
 
+#include <sys/stat.h>
 #include <sys/syscall.h>
 
 #include <ctype.h>
@@ -91,6 +92,16 @@ procfs_is_gone(int error)
 {
 	return error == ENOENT || error == ESRCH || error == EACCES ||
 	    error == EPERM;
+}
+
+bool
+procfs_is_own(pid_t pid)
+{
+	char path[64];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
+	return stat(path, &st) == 0 && st.st_uid == geteuid();
 }
 
 int

@@ -1,9 +1,10 @@
 /*
  * postgres_children.c - inspects the postmaster and its children through /proc.
  *
- * Children are identified by their process titles, which works even when no
- * session can be opened.  No PostgreSQL process must ever be sent SIGKILL; only
- * programs that copy into the data directory or the archive may be killed.
+ * This works even when no session can be opened.  Clients choose much of their
+ * backends' titles, even without a password, so a title alone must never identify
+ * a process.  No PostgreSQL process must ever be sent SIGKILL; only the archiver's
+ * command may be killed.
  */
 #include "postgres/postgres.h"
 
@@ -14,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "core/texts.h"
+#include "core/mutant.h"
 #include "core/wal_file.h"
 #include "guard/procfs.h"
 #include "lib/clock.h"
@@ -85,7 +86,15 @@ postgres_read_activity(pid_t postmaster, uint64_t *cpu_ticks,
 	return 0;
 }
 
-/* ---- identifying children by their titles ---- */
+/* ---- identifying children ---- */
+
+/* bits of the signal masks in /proc */
+#define HANGUP	  (UINT64_C(1) << (SIGHUP - 1))
+#define INTERRUPT (UINT64_C(1) << (SIGINT - 1))
+#define REQUEST	  (UINT64_C(1) << (SIGUSR1 - 1))
+
+/* The mask of ignored signals follows this field of /proc/PID/stat. */
+#define STAT_BLOCKED 32
 
 /*
  * Returns the text after ": WORD " in a process title, or NULL if the title
@@ -110,24 +119,35 @@ title_rest(const char *title, const char *word)
 }
 
 /*
- * Recognizes a walreceiver's title.  The state is checked too, because the
- * backend of a role named "walreceiver" has a similar title.
+ * Returns 1 if a child is the walreceiver, startup process or archiver, whichever
+ * has that name; else 0, or -1 with errno.
+ *
+ * These three ignore SIGINT.  Every process that serves a client or a database
+ * catches it, from the fork on, because it cancels a query.  A new auxiliary
+ * process sets its title just before it sets up its signals.  Until then they are
+ * blocked, and the title is the bare name, while a client's goes on to its address.
  */
-static bool
-is_walreceiver(const char *title)
+static int
+is_auxiliary(pid_t pid, const char *title, const char *name)
 {
-	static const char *const states[] = { "streaming ", "idle ",
-		"restarting ", "waiting ", "starting ", "stopping ",
-		"connecting " };
-	const char *rest = title_rest(title, "walreceiver");
-	char word[32];
+	const char *rest = title_rest(title, name);
+	char text[1024], *at;
+	uint64_t blocked, ignored;
 
-	if (rest == NULL)
-		return false;
-	if (*rest == '\0')
-		return true;
-	snprintf(word, sizeof(word), "%.*s ", (int)strcspn(rest, " "), rest);
-	return text_is_among(word, states, COUNT_OF(states));
+	if (rest == NULL || RULE_OFF("title-not-trusted"))
+		return rest != NULL;
+	if (read_proc(pid, "stat", text, sizeof(text)) < 0)
+		return procfs_is_gone(errno) ? 0 : -1;
+	at = strrchr(text, ')');
+	for (int field = 3; at != NULL && field <= STAT_BLOCKED; field++)
+		at = strchr(at + 1, ' ');
+	if (at == NULL)
+		return 1;
+	blocked = strtoull(at, &at, 10);
+	ignored = strtoull(at, NULL, 10);
+	return (ignored & INTERRUPT) != 0 ||
+	    (rest[0] == '\0' && (blocked & INTERRUPT) != 0 &&
+		!RULE_OFF("new-walreceiver-counted"));
 }
 
 typedef int walk_fn(const struct procfs_entry *entry, const char *title);
@@ -193,24 +213,21 @@ walk_children(pid_t postmaster, walk_fn *visit)
 static int
 visit_count(const struct procfs_entry *entry, const char *title)
 {
-	(void)entry;
-	return is_walreceiver(title);
+	return is_auxiliary(entry->pid, title, "walreceiver");
 }
 
 static int
 visit_terminate(const struct procfs_entry *entry, const char *title)
 {
-	if (!is_walreceiver(title))
-		return 0;
+	const int found = visit_count(entry, title);
+
 	/* A walreceiver that has exited in the meantime is still counted. */
-	(void)procfs_signal_child(entry->pid, entry->ppid, SIGTERM);
-	return 1;
+	if (found > 0)
+		(void)procfs_signal_child(entry->pid, entry->ppid, SIGTERM);
+	return found;
 }
 
-/*
- * Terminates a walsender.  The backend of a role named "walsender" matches too,
- * although the rest of its title differs.
- */
+/* After the shutdown checkpoint no session is left that could have this title. */
 static int
 visit_end_walsender(const struct procfs_entry *entry, const char *title)
 {
@@ -232,74 +249,6 @@ postgres_count_walreceivers(pid_t postmaster)
 	return walk_children(postmaster, visit_count);
 }
 
-/*
- * Returns 1 if the process is a copy or rewind program that writes to the data
- * directory, 0 if it is not, or -1 with errno.
- */
-static int
-is_copier(const struct postgres *pg, pid_t pid, struct procfs_entry *entry)
-{
-	static const char *const names[] = { "pg_rewind", "pg_basebackup",
-		"failover-copy" };
-	char begin[CONF_PATH_MAX + 32], title[CONF_PATH_MAX * 2];
-	size_t i;
-
-	if (procfs_read(pid, entry) != 0 ||
-	    read_proc(pid, "cmdline", title, sizeof(title)) < 0)
-		return procfs_is_gone(errno) ? 0 : -1;
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		snprintf(begin, sizeof(begin), "/%s -D %s ", names[i],
-		    pg->data_dir);
-		if (entry->state != 'Z' && strstr(title, begin) != NULL)
-			return 1;
-	}
-	return 0;
-}
-
-/*
- * Sends SIGKILL to all copy and rewind programs.  Returns their number, or -1.
- */
-static int
-kill_copiers(const struct postgres *pg, char *errmsg)
-{
-	struct procfs_entry entry;
-	struct procfs_walk walk;
-	int count = 0, found = 0;
-	pid_t pid;
-
-	if (procfs_walk_open(&walk) != 0)
-		return fail(errmsg, "could not read /proc: %s",
-		    strerror(errno));
-	while (found >= 0 && (pid = procfs_walk_next(&walk)) != 0) {
-		found = pid < 0 ? -1 : is_copier(pg, pid, &entry);
-		if (found < 0)
-			fail(errmsg, "could not read /proc: %s",
-			    strerror(errno));
-		else if (found > 0)
-			(void)procfs_signal(&entry, SIGKILL);
-		count += found;
-	}
-	procfs_walk_close(&walk);
-	return found < 0 ? -1 : count;
-}
-
-int
-postgres_end_copiers(const struct postgres *pg, char *errmsg)
-{
-	int count, looks;
-
-	for (looks = 0; looks < 500; looks++) {
-		count = kill_copiers(pg, errmsg);
-		if (count <= 0)
-			return count;
-		clock_pause_ms(10);
-	}
-	return fail(errmsg,
-	    "could not terminate a program that is writing to data directory "
-	    "\"%.300s\"",
-	    pg->data_dir);
-}
-
 int
 postgres_terminate_walreceivers(pid_t postmaster, char *errmsg)
 {
@@ -309,10 +258,6 @@ postgres_terminate_walreceivers(pid_t postmaster, char *errmsg)
 		fail(errmsg, "could not read /proc: %s", strerror(errno));
 	return count;
 }
-
-/* bits of the signal masks in /proc/PID/status */
-#define HANGUP	(UINT64_C(1) << (SIGHUP - 1))
-#define REQUEST (UINT64_C(1) << (SIGUSR1 - 1))
 
 static int
 has_pending(pid_t pid, uint64_t signals)
@@ -483,7 +428,8 @@ visit_unsettled(const struct procfs_entry *entry, const char *title)
 {
 	if (is_untitled(title))
 		return is_at_it(entry->pid) && !has_client(entry);
-	if (!is_walreceiver(title) && title_rest(title, "startup") == NULL)
+	if (is_auxiliary(entry->pid, title, "walreceiver") == 0 &&
+	    is_auxiliary(entry->pid, title, "startup") == 0)
 		return 0;
 	return has_pending(entry->pid, HANGUP);
 }
@@ -504,7 +450,7 @@ postgres_is_unsettled(pid_t postmaster)
 static int
 visit_startup(const struct procfs_entry *entry, const char *title)
 {
-	return title_rest(title, "startup") != NULL ? (int)entry->pid : 0;
+	return is_auxiliary(entry->pid, title, "startup") * (int)entry->pid;
 }
 
 static int
@@ -571,18 +517,10 @@ postgres_wake_replay(pid_t postmaster)
 		(void)procfs_signal_child(startup, postmaster, SIGUSR1);
 }
 
-/* The title of a role named "archiver" goes on with its database instead. */
 static int
 visit_archiver(const struct procfs_entry *entry, const char *title)
 {
-	const char *rest = title_rest(title, "archiver");
-
-	if (rest == NULL ||
-	    (*rest != '\0' && strncmp(rest, "archiving 0", 11) != 0 &&
-		strncmp(rest, "last was ", 9) != 0 &&
-		strncmp(rest, "failed on ", 10) != 0))
-		return 0;
-	return (int)entry->pid;
+	return is_auxiliary(entry->pid, title, "archiver") * (int)entry->pid;
 }
 
 bool

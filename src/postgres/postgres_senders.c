@@ -10,9 +10,9 @@
 #include "postgres/postgres_senders.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "core/texts.h"
 #include "guard/procfs.h"
 #include "lib/clock.h"
 #include "lib/file.h"
@@ -34,25 +34,24 @@ struct children {
 bool
 postgres_sender_blocks_stop(const char *title, lsn_t sent, lsn_t *own)
 {
-	static const char word[] = ": walsender ", does[] = " streaming ";
+	static const char word[] = ": walsender ", does[] = " streaming";
 	const char *rest = strstr(title, word), *at;
-	char text[LSN_TEXT_MAX];
 
 	*own = (lsn_t){ 0 };
 	if (strncmp(title, "postgres: ", 10) != 0 || rest == NULL)
 		return false;
 	rest += sizeof(word) - 1;
-	at = strstr(rest, does);
+	/* Only the last two words are beyond the choice of the client. */
+	at = strrchr(rest, ' ');
 	/*
 	 * With update_process_title off, the title of a member's walsender
 	 * shows no LSN, so members are recognized by their role.
 	 */
-	if (at == NULL)
+	if (at == NULL || (size_t)(at - rest) < strlen(does) ||
+	    !text_starts(at - strlen(does), does))
 		return strncmp(rest, REPLICATION_ROLE " ",
 			   sizeof(REPLICATION_ROLE)) != 0;
-	at += sizeof(does) - 1;
-	snprintf(text, sizeof(text), "%.*s", (int)strcspn(at, " "), at);
-	return lsn_parse(text, own) == 0 && own->value < sent.value;
+	return lsn_parse(at + 1, own) == 0 && own->value < sent.value;
 }
 
 static void

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
+#include "guard/procfs.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
@@ -44,7 +45,7 @@ proxy_signal(const struct gateway *g, const struct proxy *proxy, int signal,
 
 	while (walk_next(&walk)) {
 		const pid_t pid = (pid_t)strtol(walk.name, NULL, 10);
-		const ssize_t len = pid != spared && kill(pid, 0) == 0 ?
+		const ssize_t len = pid != spared && procfs_is_own(pid) ?
 		    file_read_proc(pid, "cmdline", line, sizeof(line)) :
 		    0;
 

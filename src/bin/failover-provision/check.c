@@ -20,6 +20,7 @@
 
 #include "config.h"
 #include "core/typed.h"
+#include "guard/procfs.h"
 #include "host/launch.h"
 #include "host/service.h"
 #include "lib/agent_call.h"
@@ -45,12 +46,10 @@ agent_is_ours(int pid, const char *conf_file)
 	char text[8192];
 	const char *words[64];
 	size_t count = 0, named = 0;
-	struct stat st;
 	ssize_t n;
 
 	n = file_read_proc(pid, "cmdline", text, sizeof(text));
-	if (n <= 0 || stat(PATH_FORMAT("/proc/%d/cmdline", pid), &st) != 0 ||
-	    st.st_uid != geteuid())
+	if (n <= 0 || !procfs_is_own(pid))
 		return false;
 	for (char *p = text; p < text + n && count < 64; p += strlen(p) + 1)
 		words[count++] = p;

@@ -533,12 +533,9 @@ is_orphan(const struct guard_page *page, const struct procfs_entry *entry,
     uint64_t postmaster_start)
 {
 	char target[GUARD_PATH_MAX];
-	struct stat st;
 
-	if (page->program[0] == '\0' || entry->start < postmaster_start)
-		return false;
-	if (stat(PATH_FORMAT("/proc/%d", (int)entry->pid), &st) == -1 ||
-	    st.st_uid != geteuid())
+	if (page->program[0] == '\0' || entry->start < postmaster_start ||
+	    !procfs_is_own(entry->pid))
 		return false;
 	return procfs_link(entry->pid, "exe", target, sizeof(target)) == 0 &&
 	    strcmp(target, page->program) == 0 &&
