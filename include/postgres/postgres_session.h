@@ -11,12 +11,13 @@
 
 #include <stddef.h>
 
-/* All kinds but the last need a superuser. */
+/* All kinds but the last two need a superuser. */
 enum postgres_session {
 	SESSION_SUPERUSER,   /* the agent's short statements, which time out */
 	SESSION_MAINTENANCE, /* may take long, like a checkpoint */
 	SESSION_PROGRAM,     /* the same for pgBackRest and pg_amcheck */
-	SESSION_USERS_SQL, /* the user's query or schema, which needs its defaults */
+	SESSION_USERS_SQL,   /* the user's schema, which needs its defaults */
+	SESSION_READER, /* the same for the user's query, without privileges */
 	SESSION_REPLICATION /* REPLICATION_ROLE, for clones and rewinds */
 };
 #define POSTGRES_SESSION_TIMEOUT "statement_timeout=5000"

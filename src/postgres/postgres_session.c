@@ -16,7 +16,7 @@
 enum {
 	ANYBODY = 0,
 	SUPERUSER = 1, /* Only a superuser may change the setting. */
-	ALWAYS = 2     /* SESSION_USERS_SQL gets the setting too. */
+	ALWAYS = 2 /* Sessions with the user's defaults get the setting too. */
 };
 
 static const struct session_setting {
@@ -96,6 +96,7 @@ static const char *const kind_settings[] = {
 	[SESSION_MAINTENANCE] = PATIENT " -c lock_timeout=60s",
 	[SESSION_PROGRAM] = PATIENT " -c lock_timeout=0",
 	[SESSION_USERS_SQL] = PATIENT " -c lock_timeout=0",
+	[SESSION_READER] = "statement_timeout=0 -c lock_timeout=0",
 	[SESSION_REPLICATION] =
 	    "statement_timeout=0 -c lock_timeout=0 -c wal_sender_timeout=20s",
 };
@@ -106,13 +107,16 @@ postgres_session_options(unsigned major, enum postgres_session kind,
 {
 	const struct session_setting *option = session_settings;
 	const struct session_setting *end = option + COUNT_OF(session_settings);
+	const bool is_superuser = kind != SESSION_REPLICATION &&
+	    kind != SESSION_READER;
+	const bool keeps_defaults = kind == SESSION_USERS_SQL ||
+	    kind == SESSION_READER;
 
 	options[0] = '\0';
 	for (; option < end; option++) {
 		if ((major < option->since && option->since > 13) ||
-		    ((option->flags & SUPERUSER) &&
-			kind == SESSION_REPLICATION) ||
-		    (!(option->flags & ALWAYS) && kind == SESSION_USERS_SQL))
+		    ((option->flags & SUPERUSER) && !is_superuser) ||
+		    (!(option->flags & ALWAYS) && keeps_defaults))
 			continue;
 		text_join(options, POSTGRES_SESSION_OPTIONS_MAX, " ", "-c %s",
 		    option->setting);

@@ -169,5 +169,10 @@ int copy_inspect(struct restored_copy *copy);
  * tool used.
  */
 int copy_check_data(struct restored_copy *copy, const char **how);
+/*
+ * Logs in as a new role that can only read that database's tables.  SET ROLE would
+ * not do, because any function can undo it.  Call copy_check_data() first.
+ */
+PGconn *copy_open_reader(struct restored_copy *copy, const char *database);
 
 #endif

@@ -11,6 +11,7 @@
 #include "catalog.h"
 #include "copy.h"
 #include "core/backup_outcome.h"
+#include "core/texts.h"
 #include "lib/marker.h"
 
 #define TEST_PORT "15433"
@@ -20,13 +21,16 @@
 static int
 ask_query(struct restored_copy *copy, const struct repository_spec *spec)
 {
-	PGconn *conn = copy_open_session(copy, spec->database,
-	    SESSION_USERS_SQL);
+	PGconn *conn = copy_open_reader(copy, spec->database);
 	char value[8] = "";
 	const int result = sql_value(conn, spec->query, NULL, value,
 	    sizeof(value), copy->run->errmsg);
+	const bool is_denied = result != 0 && sql_error_is(conn, "42501");
 
 	PQfinish(conn);
+	if (is_denied)
+		text_append(copy->run->errmsg, ERRMSG_MAX,
+		    "; the query may only read tables");
 	if (result != 0)
 		return run_prefix_error(copy->run, "the test query failed");
 	if (value[0] == '\0' || strcmp(value, "f") == 0 ||
