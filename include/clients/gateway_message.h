@@ -15,7 +15,9 @@
 #define GATEWAYS_MAX	 500
 #define GATEWAY_NAME_MAX 63
 #define GATEWAY_POOL_MAX 10000
-#define GATEWAY_KEY_SIZE 65 /* a secret or a public key, in hex */
+/* PostgreSQL's own verifiers have 133 bytes, but a role may store any length. */
+#define GATEWAY_VERIFIER_MAX 256
+#define GATEWAY_KEY_SIZE     65 /* a secret or a public key, in hex */
 #define GATEWAY_NAME_CHARACTERS                                                \
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
@@ -37,6 +39,9 @@ extern const struct json_field gateway_news_fields[], gateway_report_fields[];
 /* Returns -1 with errmsg for a report that no gateway would send. */
 int gateway_report_read(const json_t *message, struct gateway_report *report,
     char *errmsg);
+
+/* Returns true if PgBouncer's files can hold this role and verifier. */
+bool gateway_role_is_usable(const char *name, const char *verifier);
 
 /* These derive the secrets and the signing key from the cluster's random seed. */
 void gateway_secret(const char *seed, enum secret_purpose purpose,

@@ -48,7 +48,7 @@ is($t->query('SELECT current_user, current_database()', q{user='O\'dd, "one' dbn
     q{O'dd, "one|my shop}, 'names stay text');
 is(join(' ', slurp($t->path('app/users.txt')) =~ /^"(\w+)" /mg), 'app web',
     'the gateway has no verifier of a privileged or unlisted role');
-like($t->query('SELECT 1', 'user=unlisted'), qr/FATAL/, 'such a role is refused');
+like($t->query('SELECT 1', 'user=unlisted'), GatewayTest::NOT_SERVED, 'such a role is refused');
 is($t->query('SELECT 1', 'user=unlisted port=5434'), 1, '... but has the port without pooling');
 ok($t->warns('pool_roles', qr/"boss" has the rights of a superuser/), '... and status names it');
 sql(q{ALTER ROLE web PASSWORD 'new'});
@@ -56,7 +56,7 @@ ok($t->gets(qr/^1$/, 'SELECT 1', 'user=web password=new'), 'a new password works
 like($t->query('SELECT 1', 'user=web'), qr/FATAL/, '... and the old one does not');
 for ([ 'NOLOGIN', 'LOGIN' ], [ "VALID UNTIL '2001-01-01'", "VALID UNTIL 'infinity'" ]) {
 	sql("ALTER ROLE web $_->[0]");
-	ok($t->gets(qr/authentication failed/, 'SELECT 1', 'user=web password=new'), "$_->[0] takes effect");
+	ok($t->gets(GatewayTest::NOT_SERVED, 'SELECT 1', 'user=web password=new'), "$_->[0] takes effect");
 	sql("ALTER ROLE web $_->[1]");
 	ok($t->gets(qr/^1$/, 'SELECT 1', 'user=web password=new'), "$_->[1] takes effect");
 }

@@ -2,12 +2,15 @@
  * gateway_facts.c - what gateways must know about this node's PostgreSQL.
  *
  * The verifier of a role that has, or can take on, the rights of a superuser or of
- * replication must never leave the server.
+ * replication must never leave the server.  Before PostgreSQL 16, a role with
+ * CREATEROLE can give itself those.
  */
 #include "gateway_facts.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
+#include "clients/gateway_message.h"
 #include "clients/haproxy_file.h"
 #include "core/texts.h"
 #include "execute/server.h"
@@ -32,10 +35,17 @@ static const char facts_sql[] =
     "  OR s.rolreplication OR s.rolname ~ '^pg_.*_server_(files|program)$')"
     "  AND pg_has_role(r.oid, s.oid, 'MEMBER'))"
     "  THEN 'has the rights of a superuser or of replication'"
+    " WHEN current_setting('server_version_num')::int < 160000"
+    "  AND EXISTS (SELECT FROM pg_authid s WHERE s.rolcreaterole"
+    "  AND pg_has_role(r.oid, s.oid, 'MEMBER'))"
+    "  THEN 'has CREATEROLE, with which it can become a superuser'"
     " WHEN NOT rolcanlogin THEN 'may not log in'"
     " WHEN rolvaliduntil < now() THEN 'has an expired password'"
     " WHEN (rolpassword LIKE 'SCRAM-SHA-256$%') IS NOT TRUE"
-    "  THEN 'has no SCRAM password' END AS flaw"
+    "  THEN 'has no SCRAM password'"
+    " WHEN octet_length(rolpassword) > $2::int"
+    "  OR rolpassword !~ '^[-A-Za-z0-9+/=$:]*$'"
+    "  THEN 'has an unusual SCRAM verifier; set its password again' END AS flaw"
     " FROM (SELECT DISTINCT coalesce(replace(m[1], '\"\"', '\"'), m[2]) AS name"
     "  FROM regexp_matches($1, '\"((?:[^\"]|\"\")+)\"|([^, \"]+)', 'g') m) "
     "listed"
@@ -101,7 +111,8 @@ gateway_facts_turn(struct gateway_facts *facts)
 {
 	const struct local *local = facts->parts->local;
 	struct server *server = facts->parts->server;
-	const char *roles = local->state.settings.pool_roles;
+	char most[16];
+	const char *const params[] = { local->state.settings.pool_roles, most };
 
 	if (facts->is_asking || server->probe == NULL ||
 	    guarded_state(server) != PG_RUNNING ||
@@ -115,7 +126,8 @@ gateway_facts_turn(struct gateway_facts *facts)
 	}
 	facts->is_asking = true;
 	facts->ask_at = monotime_add_ms(local->now, ASK_EVERY_MS);
-	probe_command_on(server->probe, PROBE_SLOW, facts_sql, 1, &roles,
+	snprintf(most, sizeof(most), "%d", GATEWAY_VERIFIER_MAX);
+	probe_command_on(server->probe, PROBE_SLOW, facts_sql, 2, params,
 	    QUERY_MS, answered, facts);
 }
 

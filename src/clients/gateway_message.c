@@ -12,6 +12,7 @@
 #include "lib/fail.h"
 #include "lib/json_text.h"
 
+#define ROLE_NAME_MAX 63
 #define KEY_LEN	      32
 #define SIGNATURE_LEN 64
 #define FOR_SIGNING   0 /* No secret has this purpose. */
@@ -49,6 +50,16 @@ gateway_report_read(const json_t *message, struct gateway_report *report,
 		if (*at < ' ' || *at > '~')
 			*at = '?';
 	return 0;
+}
+
+bool
+gateway_role_is_usable(const char *name, const char *verifier)
+{
+	return name[0] != '\0' && strlen(name) <= ROLE_NAME_MAX &&
+	    strchr(name, '\n') == NULL && strcmp(name, "pgbouncer") != 0 &&
+	    text_starts(verifier, "SCRAM-SHA-256$") &&
+	    strlen(verifier) <= GATEWAY_VERIFIER_MAX &&
+	    verifier[strspn(verifier, GATEWAY_NAME_CHARACTERS "+/=$:")] == '\0';
 }
 
 static bool

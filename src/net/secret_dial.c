@@ -11,7 +11,9 @@
 void
 secret_link_send(struct link *link, const char *text)
 {
-	if (text != NULL)
+	if (text != NULL && strlen(text) > SHORT_FRAME_MAX)
+		link_close(link, "a message is too long to be sent");
+	else if (text != NULL)
 		(void)link_send(link, SECRET_FRAME_JSON, text, strlen(text));
 }
 

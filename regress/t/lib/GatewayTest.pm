@@ -11,6 +11,9 @@ use List::Util qw(sum0);
 use FailoverdTest qw(slurp);
 use parent 'ProxyTest';
 
+# PgBouncer's words for a role that its hba.conf lacks depend on its version.
+use constant NOT_SERVED => qr/login rejected|no authentication method is found/;
+
 sub path { return $_[0]->dir . "/gateway-$_[1]" }
 
 # Returns what "failoverctl gateway config" prints with these options.

@@ -163,6 +163,8 @@ int haproxy_open(struct gateway *g, char *errmsg);
 void haproxy_turn(struct gateway *g);
 /* Ends the processes that a reload has left with their sessions. */
 void haproxy_end_former(struct gateway *g);
+/* Closes PgBouncer's connections from these ports, the keys of an object. */
+void haproxy_end_pooled(struct gateway *g, const json_t *ports);
 /* Returns the answer, which is valid until the next call, or NULL with errno. */
 char *haproxy_ask(const struct gateway *g, const char *command);
 
@@ -180,5 +182,20 @@ void cancel_take(int fd);
 int pgbouncer_open(struct gateway *g, char *errmsg);
 void pgbouncer_take(struct gateway *g, const json_t *pool);
 void pgbouncer_turn(struct gateway *g);
+#define POOL_ANSWER_MS 1000
+/* Returns the number of rows, or -1.  The rows are kept until the next call. */
+int pgbouncer_ask(const struct gateway *g, const char *statement,
+    int64_t timeout_ms, char *errmsg);
+/* Returns a value of those rows, or "" if there is no such column. */
+const char *pgbouncer_cell(int row, const char *column);
+
+/* ---- pool_roles.c ---- */
+#define POOL_USERS_FILE "users.txt"
+#define POOL_HBA_FILE	"hba.conf"
+/* Takes the roles to serve, an object with the verifier of each. */
+void pool_roles_take(json_t *users);
+/* Writes the two files.  Call it whenever PgBouncer is about to read them. */
+int pool_roles_write(const struct gateway *g, bool is_running, char *errmsg);
+void pool_roles_end_sessions(struct gateway *g, bool can_kill_clients);
 
 #endif

@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -194,6 +195,50 @@ haproxy_end_former(struct gateway *g)
 		return;
 	(void)proxy_signal(g, &g->haproxy, SIGTERM, pid);
 	g->has_former_haproxy = false;
+}
+
+/*
+ * Takes a line of "show sess", such as "0x55d0: proto=tcpv4 src=127.0.0.1:40112".
+ * Another client may have the same port, but it connects to another address.
+ */
+static bool
+end_if_pooled(const struct gateway *g, const char *line, const json_t *ports)
+{
+	char id[32], source[SERVER_TEXT_SIZE];
+	const char *port, *details;
+
+	if (sscanf(line, "%31[0-9a-fx]: proto=%*s src=%63s", id, source) != 2)
+		return false;
+	port = strrchr(source, ':');
+	if (port == NULL || json_object_get(ports, port + 1) == NULL)
+		return false;
+	details = haproxy_ask(g, PATH_FORMAT("show sess %s\n", id));
+	return details != NULL && strstr(details, source) != NULL &&
+	    strstr(details, SERVER_ONLY_ADDRESS ":") != NULL &&
+	    haproxy_ask(g, PATH_FORMAT("shutdown session %s\n", id)) != NULL;
+}
+
+/* The list of sessions can be too long for haproxy_ask(). */
+void
+haproxy_end_pooled(struct gateway *g, const json_t *ports)
+{
+	static const char command[] = "show sess\n";
+	const int fd = proxy_connect(g, ADMIN_SOCKET);
+	FILE *list = fd >= 0 ? fdopen(fd, "r") : NULL;
+	char line[1024];
+	size_t count = 0;
+
+	if (list == NULL) {
+		file_close(fd);
+		return;
+	}
+	(void)file_write_all(fd, command, strlen(command));
+	while (fgets(line, sizeof(line), list) != NULL)
+		count += end_if_pooled(g, line, ports);
+	(void)fclose(list);
+	/* The rest are in a former process, which takes no commands. */
+	if (count < json_object_size(ports))
+		haproxy_end_former(g);
 }
 
 static int

@@ -25,7 +25,6 @@
 
 #define POOL_FILE      "pool.json"
 #define CHECK_EVERY_MS 1000
-#define ANSWER_MS      1000
 /* PAUSE answers only when all transactions have ended, and holds without that. */
 #define PAUSE_ANSWER_MS 30
 /* A planned pause waits this long for logins to the server. */
@@ -33,7 +32,8 @@
 #define STALL_S	 5
 
 static struct {
-	bool has_prepared_statements, is_configured, needs_reload;
+	bool has_prepared_statements, can_kill_clients;
+	bool is_configured, needs_reload;
 	bool answers, may_be_paused, is_paused;
 	int64_t wanted_ms; /* since when a pause is wanted */
 	int64_t looked_ms;
@@ -46,10 +46,9 @@ static struct {
 /* PgBouncer logs each login to its console, so one session is kept. */
 static struct console console = { .stays_open = true };
 
-/* Returns the number of rows, or -1.  The rows are kept until the next call. */
-static int
-ask(const struct gateway *g, const char *statement, int64_t timeout_ms,
-    char *errmsg)
+int
+pgbouncer_ask(const struct gateway *g, const char *statement,
+    int64_t timeout_ms, char *errmsg)
 {
 	static char conninfo[PATH_BUFFER_SIZE];
 
@@ -64,8 +63,8 @@ ask(const struct gateway *g, const char *statement, int64_t timeout_ms,
 	return console.done ? PQntuples(console.rows) : -1;
 }
 
-static const char *
-cell(int row, const char *column)
+const char *
+pgbouncer_cell(int row, const char *column)
 {
 	const int number = PQfnumber(console.rows, column);
 
@@ -79,8 +78,9 @@ total(const char *column, const char *role)
 	long sum = 0;
 
 	for (int row = 0; row < PQntuples(console.rows); row++)
-		if (role == NULL || strcmp(cell(row, "user"), role) == 0)
-			sum += strtol(cell(row, column), NULL, 10);
+		if (role == NULL ||
+		    strcmp(pgbouncer_cell(row, "user"), role) == 0)
+			sum += strtol(pgbouncer_cell(row, column), NULL, 10);
 	return sum;
 }
 
@@ -98,6 +98,7 @@ pgbouncer_open(struct gateway *g, char *errmsg)
 	major = strtol(output + strcspn(output, "0123456789"), &rest, 10);
 	minor = strtol(rest + (*rest == '.'), NULL, 10);
 	pool.has_prepared_statements = major > 1 || minor >= 21;
+	pool.can_kill_clients = major > 1 || minor >= 24;
 	if (!pool.has_prepared_statements)
 		log_warning("gateway",
 		    "PgBouncer %ld.%ld cannot pool prepared statements; "
@@ -120,44 +121,6 @@ pgbouncer_open(struct gateway *g, char *errmsg)
 }
 
 /* ---- the files ---- */
-
-static void
-add_quoted(struct text_buffer *out, const char *text, char end)
-{
-	text_add(out, "\"");
-	for (; *text != '\0'; text++)
-		text_add(out, *text == '"' ? "\"%c" : "%c", *text);
-	text_add(out, "\"%c", end);
-}
-
-static char *
-users_text(json_t *users)
-{
-	struct text_buffer out = { 0 };
-	const char *name;
-	json_t *verifier;
-
-	text_add(&out,
-	    ";; The primary has sent these for the setting pool_roles.\n");
-	json_object_foreach(users, name, verifier) {
-		add_quoted(&out, name, ' ');
-		add_quoted(&out, json_text(users, name), '\n');
-	}
-	return text_finish(&out, NULL);
-}
-
-static char *
-hba_text(const struct gateway_conf *conf)
-{
-	struct text_buffer out = { 0 };
-	int len;
-
-	LIST_EACH(conf->allow, network, len) {
-		text_add(&out, "host all all %.*s scram-sha-256\n", len,
-		    network);
-	}
-	return text_finish(&out, NULL);
-}
 
 static char *
 ini_text(const struct gateway *g, const json_t *given)
@@ -190,8 +153,8 @@ ini_text(const struct gateway *g, const json_t *given)
 	    "server_tls_sslmode = %s\n",
 	    SERVER_ONLY_ADDRESS, conf->direct_port,
 	    strcmp(conf->host.text, "::") == 0 ? "*" : conf->host.text,
-	    conf->port, conf->state_dir, STATE_PATH(g, "hba.conf"),
-	    STATE_PATH(g, "users.txt"), conf->pool_size, conf->pool_size,
+	    conf->port, conf->state_dir, STATE_PATH(g, POOL_HBA_FILE),
+	    STATE_PATH(g, POOL_USERS_FILE), conf->pool_size, conf->pool_size,
 	    conf->max_clients, GATEWAY_HOLD_MS / 1000 + 15,
 	    json_flag(given, "verifies") ? "verify-full" : "prefer");
 	text_add(&out,
@@ -215,16 +178,14 @@ ini_text(const struct gateway *g, const json_t *given)
 void
 pgbouncer_take(struct gateway *g, const json_t *given)
 {
-	char *users = users_text(json_object_get(given, "users"));
 	char *whole = json_dumps(given, 0);
-	char *hba = hba_text(&g->conf), *ini, *errmsg = pool.file_error;
+	char *ini, *errmsg = pool.file_error;
 
+	pool_roles_take(json_object_get(given, "users"));
 	pool.wait_s = json_number_of(given, "pause_max_ms") / 1000 + 90;
 	ini = ini_text(g, given);
 	errmsg[0] = '\0';
 	if (proxy_write(g, POOL_FILE, whole, errmsg) >= 0 &&
-	    proxy_write(g, "users.txt", users, errmsg) >= 0 &&
-	    proxy_write(g, "hba.conf", hba, errmsg) >= 0 &&
 	    proxy_write(g, "ca.crt", json_text(given, "ca"), errmsg) >= 0 &&
 	    proxy_write(g, "gateway.pem", json_text(given, "certificate"),
 		errmsg) >= 0 &&
@@ -233,8 +194,6 @@ pgbouncer_take(struct gateway *g, const json_t *given)
 		pool.is_configured = pool.needs_reload = true;
 		g->pgbouncer.checked_ms = 0;
 	}
-	free(users);
-	free(hba);
 	free(ini);
 	free(whole);
 }
@@ -248,9 +207,10 @@ is_stalled(void)
 	bool found = false;
 
 	for (int row = 0; row < PQntuples(console.rows); row++) {
-		const char *role = cell(row, "user");
+		const char *role = pgbouncer_cell(row, "user");
 
-		if (strtol(cell(row, "maxwait"), NULL, 10) < STALL_S - 2)
+		if (strtol(pgbouncer_cell(row, "maxwait"), NULL, 10) <
+		    STALL_S - 2)
 			continue;
 		if (total("sv_active", role) > 0)
 			return false;
@@ -276,27 +236,33 @@ end_stall(const struct gateway *g)
 		    "a pool cannot log in to the primary, as after a change of "
 		    "password; its waiting clients must connect again");
 	if ((stalls || pool.has_short_wait) &&
-	    ask(g,
+	    pgbouncer_ask(g,
 		PATH_FORMAT("SET query_wait_timeout = '%lld'",
 		    stalls ? STALL_S : pool.wait_s),
-		ANSWER_MS, errmsg) >= 0)
+		POOL_ANSWER_MS, errmsg) >= 0)
 		pool.has_short_wait = stalls;
 	pool.has_short_wait |= stalls;
 }
 
 static bool
-is_serving(const struct gateway *g, char *errmsg)
+is_serving(struct gateway *g, char *errmsg)
 {
 	char reason[ERRMSG_MAX];
+	bool is_loaded;
 
 	errmsg[0] = '\0';
-	pool.answers = ask(g, "SHOW POOLS", ANSWER_MS, reason) >= 0;
+	pool.answers = pgbouncer_ask(g, "SHOW POOLS", POOL_ANSWER_MS, reason) >=
+	    0;
 	if (!pool.answers) {
 		fail(errmsg, "PgBouncer does not answer: %s", reason);
 		return false;
 	}
 	end_stall(g);
-	return !pool.needs_reload || ask(g, "RELOAD", ANSWER_MS, errmsg) >= 0;
+	is_loaded = !pool.needs_reload ||
+	    (pool_roles_write(g, true, errmsg) == 0 &&
+		pgbouncer_ask(g, "RELOAD", POOL_ANSWER_MS, errmsg) >= 0);
+	pool_roles_end_sessions(g, pool.can_kill_clients);
+	return is_loaded;
 }
 
 static void
@@ -316,7 +282,7 @@ keep_running(struct gateway *g)
 		proxy->checked_ms = g->now_ms;
 	} else if (console.late) {
 		/* Waiting for a frozen PgBouncer must leave time for HAProxy. */
-		proxy->checked_ms = g->now_ms + 3L * ANSWER_MS;
+		proxy->checked_ms = g->now_ms + 3L * POOL_ANSWER_MS;
 	} else if (g->now_ms - proxy->started_ms >= CHECK_EVERY_MS &&
 	    proxy_signal(g, proxy, 0, 0) == 0) {
 		log_info("gateway", "starting PgBouncer on %s",
@@ -326,7 +292,8 @@ keep_running(struct gateway *g)
 		(void)unlink(PATH_FORMAT("%s/.s.PGSQL.%u", g->conf.state_dir,
 		    g->conf.port));
 		if (proxy_check_port(g->conf.host.text, g->conf.port, "listen",
-			proxy->error) == 0)
+			proxy->error) == 0 &&
+		    pool_roles_write(g, false, proxy->error) == 0)
 			(void)child_spawn(&process, proxy->error);
 	}
 }
@@ -343,7 +310,7 @@ spares_login(const struct gateway *g)
 
 	return (g->belief.news.pause_step == 0 ||
 		   g->now_ms - pool.wanted_ms < LOGIN_MS) &&
-	    ask(g, "SHOW POOLS", ANSWER_MS, errmsg) > 0 &&
+	    pgbouncer_ask(g, "SHOW POOLS", POOL_ANSWER_MS, errmsg) > 0 &&
 	    total("sv_login", NULL) > 0;
 }
 
@@ -359,10 +326,11 @@ pause_pool(struct gateway *g)
 	pool.may_be_paused = true;
 	pool.looked_ms = is_due ? g->now_ms : pool.looked_ms;
 	if (is_due && !pool.is_paused && !spares_login(g))
-		pool.is_paused = ask(g, "PAUSE", PAUSE_ANSWER_MS, errmsg) >= 0;
+		pool.is_paused = pgbouncer_ask(g, "PAUSE", PAUSE_ANSWER_MS,
+				     errmsg) >= 0;
 	g->report.pausing_step = step;
 	if (is_due && pool.is_paused && g->report.paused_step < step &&
-	    ask(g, "SHOW SERVERS", ANSWER_MS, errmsg) == 0)
+	    pgbouncer_ask(g, "SHOW SERVERS", POOL_ANSWER_MS, errmsg) == 0)
 		g->report.paused_step = step;
 	g->is_hurried |= g->report.paused_step < step;
 }
@@ -375,7 +343,7 @@ pgbouncer_turn(struct gateway *g)
 	char errmsg[ERRMSG_MAX];
 
 	if (g->wants_pause || g->served_ms != g->now_ms || primary == NULL ||
-	    g->now_ms - primary->heard_ms > ANSWER_MS)
+	    g->now_ms - primary->heard_ms > POOL_ANSWER_MS)
 		pool.unserved_ms = g->now_ms;
 	if (pool.is_configured &&
 	    g->now_ms - g->pgbouncer.checked_ms >= CHECK_EVERY_MS)
@@ -392,5 +360,6 @@ pgbouncer_turn(struct gateway *g)
 	g->report.pausing_step = g->report.paused_step = 0;
 	pool.is_paused = false;
 	if (pool.answers && pool.may_be_paused)
-		pool.may_be_paused = ask(g, "RESUME", ANSWER_MS, errmsg) < 0;
+		pool.may_be_paused = pgbouncer_ask(g, "RESUME", POOL_ANSWER_MS,
+					 errmsg) < 0;
 }
