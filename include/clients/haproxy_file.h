@@ -20,7 +20,7 @@
 #define SQL_TRUSTING_RULE                                                      \
 	"SELECT concat_ws(' ', type, array_to_string(database, ','),"          \
 	"  array_to_string(user_name, ','), address, netmask, auth_method)"    \
-	" FROM pg_hba_file_rules"                                              \
+	" FROM pg_hba_file_rules()"                                            \
 	" WHERE type <> 'local' AND auth_method IN ('trust', 'ident')"         \
 	"  AND (lower(address) = 'localhost'"                                  \
 	"   OR (address LIKE '127.%' AND netmask LIKE '255.%')"                \

@@ -311,7 +311,8 @@ const struct check_slot *check_slots(const struct checker *checker,
  * restart?  It has no place and no name, but the name in its text.
  */
 #define CHECK_SQL_TAKEN_OUT(row)					\
-	"(" row ".sourcefile IS NULL AND EXISTS (SELECT FROM pg_settings s" \
+	"(" row ".sourcefile IS NULL AND EXISTS (SELECT"		\
+	"  FROM pg_show_all_settings() s"				\
 	"  WHERE s.pending_restart AND strpos(" row ".error, s.name) > 0))"
 
 /* ---- check_conf.c ---- */

@@ -152,7 +152,9 @@ void	probe_take_altered(struct probe *probe,
  * the server's statement_timeout is a tenth shorter.  A command that is given
  * up on its deadline drops the session; whether it took effect is unknown.
  * The callback comes from the loop, never from within probe_command().  The
- * queue of one lane is in order; nothing orders lanes among each other.
+ * queue of one lane is in order; nothing orders lanes among each other.  But a
+ * command that meets a lock goes to the end of the queue, again and again for
+ * two thirds of timeout_ms, and then fails with 55P03.
  */
 enum probe_lane {
 	PROBE_QUICK,		/* probe_command()'s */

@@ -5,6 +5,10 @@
  * text ($1, ...) and the columns named above it.  All of it runs as superuser
  * with search_path=pg_catalog.  None of it waits for synchronous standbys,
  * except PROBE_SQL_COMMIT on lane PROBE_COMMIT, which is made to.
+ *
+ * Any role can lock a view or a catalog, and the standbys replay that lock.  So
+ * the agent calls the function behind a view, which takes no lock, and nothing
+ * that a failover needs selects from a catalog.
  */
 #ifndef FAILOVERD_PROBE_SQL_H
 #define FAILOVERD_PROBE_SQL_H
@@ -13,6 +17,13 @@
 #include <stdint.h>
 
 #include "postgres/postgres.h"
+
+/* The columns of pg_stat_replication that the agent uses. */
+#define PROBE_SQL_SENDERS						\
+	"(SELECT w.*, application_name, backend_xmin,"			\
+	"  pg_get_userbyid(usesysid) AS usename"			\
+	" FROM pg_stat_get_wal_senders() w"				\
+	"  JOIN pg_stat_get_activity(NULL) USING (pid)) walsenders"
 
 /* --- Role ----------------------------------------------------------------- */
 
@@ -103,7 +114,7 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
 	" SELECT coalesce(r.line_number - b.number - 1 + b.first,"	\
 	"  r.line_number), r.error, coalesce(b.file,"			\
 	"  to_jsonb(r) ->> 'file_name', current_setting('hba_file'))"	\
-	" FROM pg_hba_file_rules r LEFT JOIN LATERAL (SELECT * FROM begins" \
+	" FROM pg_hba_file_rules() r LEFT JOIN LATERAL (SELECT * FROM begins" \
 	"  WHERE number < r.line_number AND coalesce("			\
 	"   to_jsonb(r) ->> 'file_name', current_setting('hba_file')) ="\
 	"   current_setting('hba_file')"				\
@@ -129,11 +140,11 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
 	"  AND coalesce(b.xact_start < now() - interval '0.2 s', true)" \
 	"  AND CASE s.wait_event WHEN 'RecoveryConflictSnapshot'" \
 	"   THEN b.backend_xmin IS NOT NULL" \
-	"  WHEN 'relation' THEN b.pid IN (SELECT h.pid FROM pg_locks h" \
-	"   JOIN pg_locks w USING (database, relation)" \
+	"  WHEN 'relation' THEN b.pid IN (SELECT h.pid FROM pg_lock_status() h" \
+	"   JOIN pg_lock_status() w USING (database, relation)" \
 	"   WHERE h.granted AND NOT w.granted" \
 	"    AND w.mode = 'AccessExclusiveLock')" \
-	"  ELSE b.pid IN (SELECT pid FROM pg_locks" \
+	"  ELSE b.pid IN (SELECT pid FROM pg_lock_status()" \
 	"   WHERE locktype = 'virtualxid') END"
 
 /* True if this server's archiver does something with a WAL file. */
@@ -148,13 +159,15 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
 #define PROBE_SQL_COMMIT						\
 	"SELECT pg_logical_emit_message(true, 'failoverd', '')"
 
-/* No user's: our sessions may have come in as another superuser than this. */
-#define PROBE_SQL_IS_OURS						\
-	"usesysid IN (SELECT oid FROM pg_roles WHERE rolsuper)"
+/*
+ * No user's: our sessions may have come in as another superuser than this.  Role
+ * 10 is the first superuser, whose rights every other one has.
+ */
+#define PROBE_SQL_IS_OURS	"pg_has_role(usesysid, 10::oid, 'USAGE')"
 
 /* On another lane meanwhile: pid of it, when it waits. */
 #define PROBE_SQL_COMMIT_WAITS						\
-	"SELECT pid FROM pg_stat_activity"				\
+	"SELECT pid FROM pg_stat_get_activity(NULL)"				\
 	" WHERE application_name = 'failoverd_commit'"			\
 	"  AND wait_event = 'SyncRep' AND " PROBE_SQL_IS_OURS
 

@@ -204,6 +204,22 @@ for (@reserved) {
 	    "the files that call $functions");
 }
 
+# --- views --------------------------------------------------------------------
+
+# Any role can lock a view; see include/postgres/probe_sql.h.  The files that are
+# left out work on private servers or before a takeover, or only print hints.
+my $view = qr/pg_(?:file_settings|hba_file_rules|locks|prepared_xacts
+    |replication_slots|stat_(?!get_|file|tmp)\w+)/x;
+my $left_out = qr{^src/(?:takeover/|bin/failover-(?:upgrade|backup)/
+    |postgres/data/untouched|health/check_judge)}x;
+none('no statement reads a view in place of its function', map {
+	my $path = $_;
+	my $banned = $path =~ $left_out ? qr/pg_settings/ : qr/pg_settings|$view/;
+
+	map { ("$path reads $_" => 'call the function') }
+	    $text{$path} =~ /\b($banned)\b(?!\()/g;
+} sort keys %folder);
+
 # --- names --------------------------------------------------------------------
 
 my %structs;

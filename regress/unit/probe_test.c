@@ -29,7 +29,9 @@
 #include "lib/clock.h"
 #include "lib/child.h"
 #include "lib/file.h"
+#include "postgres/postgres_way_in.h"
 #include "postgres/probe_sql.h"
+#include "postgres/sql_session.h"
 #include "postgres/stage.h"
 #include "probe_statements.h"
 #include "tap.h"
@@ -637,6 +639,39 @@ test_role(void)
 	    strstr(PQerrorMessage(conn), "pg_hba.conf rejects") != NULL,
 	    "and not by the Unix socket");
 	PQfinish(conn);
+}
+
+/* A new session is the harder case: it has no plans and no earlier results. */
+static void
+test_locks(void)
+{
+	struct reply blocked = { 0 }, reply;
+	PGconn *holder = postgres_connect(&n1.pg, SESSION_MAINTENANCE, errmsg);
+
+	ok(sql_execute(holder, "BEGIN; LOCK pg_settings, pg_tablespace",
+	    errmsg) == 0, "a view and a catalog are locked");
+	probe_free(n1.probe);
+	n1.report.sample_age_ms = UINT32_MAX;
+	new_probe(&n1);
+	ok(until(is_answered(&n1)), "a new probe is answered all the same");
+	ok(n1.report.system_identifier != 0 && n1.report.flush_lsn.value > 0 &&
+	    n1.report.more.activity.max_connections > 0,
+	    "with all that needs no catalog");
+	is_int(probe_catalog(n1.probe)->count, 0, "but without the databases");
+	probe_command(n1.probe, "SELECT count(*) FROM pg_tablespace", 0, NULL,
+	    10 * PATIENCE_MS, on_reply, &blocked);
+	ok(run(&n1, &reply, "SELECT 1", 0, NULL) && blocked.count == 0,
+	    "a command that meets a lock lets the next one pass");
+	memset(&reply, 0, sizeof(reply));
+	probe_command(n1.probe, "TABLE pg_tablespace", 0, NULL, 1500, on_reply,
+	    &reply);
+	ok(until(reply.count > 0) && reply.failed, "one gives up: %s",
+	    reply.error);
+	PQfinish(holder);
+	ok(until(blocked.count > 0) && strcmp(blocked.cells[0], "2") == 0,
+	    "the patient one runs when the lock is gone");
+	ok(until(probe_catalog(n1.probe)->count > 0),
+	    "and the probe learns the databases");
 }
 
 /* Every statement that has no side effect, on whatever server this is. */
@@ -1539,6 +1574,7 @@ main(void)
 	test_primary();
 	test_commands();
 	test_role();
+	test_locks();
 	test_statements(&n1);
 	test_slots();
 	test_ports();

@@ -34,14 +34,15 @@ enum {
  * an invalid value, so errors on postmaster settings are ignored.
  */
 const char drift_settings_sql[] =
-    "WITH files AS MATERIALIZED (SELECT * FROM pg_file_settings"
+    "WITH files AS MATERIALIZED (SELECT * FROM pg_show_all_file_settings()"
     "  WHERE sourcefile <> $1)"
     " SELECT DISTINCT ON (1) lower(f.name), f.setting, s.vartype, s.unit,"
     "  s.boot_val, lower(f.name) IN (SELECT name FROM files"
     "   WHERE sourcefile LIKE '%/" POSTGRES_NODE_CONF
     "'),"
     "  f.error IS NOT NULL AND s.context IS DISTINCT FROM 'postmaster'"
-    " FROM files f LEFT JOIN pg_settings s ON lower(s.name) = lower(f.name)"
+    " FROM files f LEFT JOIN pg_show_all_settings() s ON lower(s.name) = "
+    "lower(f.name)"
     " ORDER BY 1, f.seqno DESC";
 
 static bool

@@ -21,7 +21,8 @@
  * This query is run for its side effect: it updates pending_restart in the
  * session.
  */
-static const char read_sql[] = "SELECT count(error) FROM pg_file_settings";
+static const char read_sql[] =
+    "SELECT count(error) FROM pg_show_all_file_settings()";
 
 /*
  * The first column lists the settings that a restart would change, except those
@@ -32,16 +33,17 @@ static const char read_sql[] = "SELECT count(error) FROM pg_file_settings";
 static const char pending_sql[] =
     "SELECT (SELECT string_agg(concat(s.name, ' ', s.setting, ' -> ',"
     "   coalesce(f.setting, s.boot_val)), ', ')"
-    "  FROM pg_settings s LEFT JOIN LATERAL (SELECT setting"
-    "   FROM pg_file_settings WHERE lower(name) = lower(s.name)"
+    "  FROM pg_show_all_settings() s LEFT JOIN LATERAL (SELECT setting"
+    "   FROM pg_show_all_file_settings() WHERE lower(name) = lower(s.name)"
     "   ORDER BY seqno DESC LIMIT 1) f ON true"
     "  WHERE s.pending_restart AND s.source <> 'command line'),"
     " (SELECT concat(sourcefile, ', line ', sourceline, ': ',"
     "   concat_ws(': ', name, error))"
-    "  FROM pg_file_settings f WHERE error IS NOT NULL"
+    "  FROM pg_show_all_file_settings() f WHERE error IS NOT NULL"
     "   AND sourcefile IS NOT NULL"
     "   AND (error <> 'setting could not be applied' OR NOT EXISTS ("
-    "    SELECT FROM pg_settings s WHERE lower(s.name) = lower(f.name)"
+    "    SELECT FROM pg_show_all_settings() s WHERE lower(s.name) = "
+    "lower(f.name)"
     "     AND s.pending_restart)) ORDER BY seqno LIMIT 1)";
 
 static void

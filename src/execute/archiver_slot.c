@@ -86,10 +86,11 @@ move(struct execute *ex, lsn_t to)
 	    "$1::pg_lsn, CASE WHEN kept > 0 AND here - restart_lsn > kept THEN "
 	    "(to_hex((here - '0/0' - kept)::bigint >> 32) || '/' || "
 	    "to_hex((here - '0/0' - kept)::bigint & 4294967295))::pg_lsn END)) "
-	    "AS upto FROM pg_replication_slots, (SELECT CASE WHEN "
+	    "AS upto FROM pg_get_replication_slots(), (SELECT CASE WHEN "
 	    "pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE "
 	    "pg_current_wal_flush_lsn() END AS here, setting::bigint * 786432 "
-	    "AS kept FROM pg_settings WHERE name = 'max_slot_wal_keep_size') s "
+	    "AS kept FROM pg_show_all_settings() WHERE name = "
+	    "'max_slot_wal_keep_size') s "
 	    "WHERE slot_name = '" ARCHIVE_SLOT
 	    "' AND restart_lsn IS NOT NULL "
 	    "AND wal_status IS DISTINCT FROM 'lost') AS ours",

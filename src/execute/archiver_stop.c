@@ -21,7 +21,7 @@
 
 /* A shutdown gives up on an archiver that fails. */
 #define READY_SQL                                                              \
-	"SELECT name FROM (SELECT $1::text AS name) f, pg_stat_archiver"       \
+	"SELECT name FROM (SELECT $1::text AS name) f, pg_stat_get_archiver()" \
 	" WHERE (pg_stat_file('pg_wal/archive_status/' || name || '.ready',"   \
 	"  true)).size IS NOT NULL"                                            \
 	" AND (last_failed_time > greatest(last_archived_time,"                \

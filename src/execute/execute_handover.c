@@ -243,7 +243,7 @@ drop_slot_copies(struct execute *ex)
 	execute_sql(ex, "drop this standby's copies of the primary's slots",
 	    SQL_DROP_SLOT_COPIES,
 	    "SELECT slot_name, pg_drop_replication_slot(slot_name) "
-	    "FROM pg_replication_slots WHERE slot_type = 'physical' "
+	    "FROM pg_get_replication_slots() WHERE slot_type = 'physical' "
 	    "AND NOT active AND pg_is_in_recovery() AND slot_name::text = ANY "
 	    "(string_to_array(pg_read_file($1, 0, 65536, true), chr(10)))",
 	    1, params, DROP_MS, copies_dropped);

@@ -239,9 +239,9 @@ primary_await_copies(struct execute *ex)
 	}
 	execute_sql(ex, "synchronize logical slots", SQL_SLOTS_COPIED, "SELECT "
 	    "current_setting('sync_replication_slots') <> 'on' OR ("
-	    "EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = "
-	    "'slotsync worker' AND wait_event = "
+	    "EXISTS (SELECT FROM pg_stat_get_activity(NULL) "
+	    "WHERE backend_type = 'slotsync worker' AND wait_event = "
 	    "'ReplicationSlotsyncMain') AND NOT EXISTS (SELECT FROM "
-	    "pg_replication_slots WHERE synced AND temporary))", 0, NULL, 1000,
-	    copies_read);
+	    "pg_get_replication_slots() WHERE synced AND temporary))", 0, NULL,
+	    1000, copies_read);
 }

@@ -13,6 +13,7 @@
 #include "core/texts.h"
 #include "execute_primary.h"
 #include "lib/log.h"
+#include "postgres/probe_sql.h"
 #include "start_internal.h"
 
 #define COLUMNS 5
@@ -21,17 +22,21 @@
  * A transaction waits for standbys only once, at commit.  The query therefore
  * identifies the oldest waiting transaction, to see whether it is stuck.
  */
-#define REFUSAL_SQL                                                            \
-	"SELECT NOT EXISTS (SELECT FROM pg_file_settings WHERE applied),"      \
-	" (SELECT concat(pid, ' ', xact_start) FROM pg_stat_activity"          \
-	"  WHERE wait_event = 'SyncRep'"                                       \
-	"   AND application_name <> 'failoverd_commit'"                        \
-	"  ORDER BY xact_start LIMIT 1),"                                      \
-	" (SELECT count(DISTINCT application_name) FROM"                       \
-	"  pg_stat_replication WHERE state = 'streaming'"                      \
-	"   AND application_name = ANY ($1::text[])),"                         \
-	" current_setting('config_file'),"                                     \
+/* clang-format off */
+#define REFUSAL_SQL							\
+	"SELECT NOT EXISTS (SELECT FROM pg_show_all_file_settings()"	\
+	"  WHERE applied),"						\
+	" (SELECT concat(pid, ' ', xact_start)"				\
+	"  FROM pg_stat_get_activity(NULL) WHERE wait_event = 'SyncRep'" \
+	"   AND NOT (application_name = 'failoverd_commit'"		\
+	"    AND " PROBE_SQL_IS_OURS ")"				\
+	"  ORDER BY xact_start LIMIT 1),"				\
+	" (SELECT count(DISTINCT application_name)"			\
+	"  FROM " PROBE_SQL_SENDERS " WHERE state = 'streaming'"	\
+	"   AND application_name = ANY ($1::text[])),"			\
+	" current_setting('config_file'),"				\
 	" current_setting('synchronous_standby_names')"
+/* clang-format on */
 
 static uint64_t
 mark_of(const char *text)

@@ -248,7 +248,7 @@ position_read(struct execute *ex, const char *error, int row_count,
 
 #define PARKED_SQL							\
 	"coalesce((SELECT wait_event IN ('RecoveryWalStream', "		\
-	"'RecoveryRetrieveRetryInterval') FROM pg_stat_activity "	\
+	"'RecoveryRetrieveRetryInterval') FROM pg_stat_get_activity(NULL) "	\
 	"WHERE backend_type = 'startup'), false) "			\
 	"FROM (SELECT CASE WHEN pg_is_wal_replay_paused() "		\
 	"THEN pg_wal_replay_resume() END OFFSET 0) AS resumed"

@@ -143,7 +143,7 @@ slots_make(struct execute *ex, bool standby)
 	    "CASE WHEN wal_status IS NOT DISTINCT FROM 'lost' THEN $2::bool "
 	    "OR slot_name::text = ANY ($3::text[]) "
 	    "ELSE restart_lsn IS NULL END AS useless "
-	    "FROM pg_replication_slots WHERE slot_type = 'physical' "
+	    "FROM pg_get_replication_slots() WHERE slot_type = 'physical' "
 	    "AND slot_name LIKE 'failoverd\\_%'), "
 	    "stale AS MATERIALIZED (SELECT slot_name, "
 	    "pg_drop_replication_slot(slot_name) FROM ours WHERE active_pid "
@@ -153,11 +153,12 @@ slots_make(struct execute *ex, bool standby)
 	    "pg_create_physical_replication_slot(name, true) "
 	    "FROM gone, unnest($1::text[]) AS name WHERE gone.n >= 0 AND "
 	    "(name IN (SELECT slot_name FROM stale) OR NOT EXISTS (SELECT "
-	    "FROM pg_replication_slots WHERE slot_name = name))), "
+	    "FROM pg_get_replication_slots() WHERE slot_name = name))), "
 	    "ended AS MATERIALIZED (SELECT pg_terminate_backend(active_pid) "
 	    "FROM ours WHERE strange AND active_pid IS NOT NULL), "
 	    "left_over AS MATERIALIZED (SELECT slot_name, "
-	    "pg_drop_replication_slot(slot_name) FROM pg_replication_slots s "
+	    "pg_drop_replication_slot(slot_name) "
+	    "FROM pg_get_replication_slots() s "
 	    "WHERE $2::bool AND slot_type = 'logical' AND active_pid IS NULL "
 	    "AND NOT temporary AND "
 	    "((current_setting('server_version_num')::int < 160000 AND "
@@ -308,13 +309,14 @@ advance(struct execute *ex)
 	/* Its own WAL may end before that of the others. */
 	execute_sql(ex, "advance the replication slots", SQL_ADVANCE_SLOTS,
 	    "SELECT count(pg_replication_slot_advance(slot_name, upto)), "
-	    "pg_is_in_recovery() AND EXISTS (SELECT FROM pg_replication_slots "
+	    "pg_is_in_recovery() AND EXISTS (SELECT "
+	    "FROM pg_get_replication_slots() "
 	    "WHERE wal_status = 'lost' AND slot_name = ANY ($1::text[])) "
 	    "FROM (SELECT s.slot_name, s.restart_lsn, least(t.lsn::pg_lsn, "
 	    "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() "
 	    "ELSE pg_current_wal_flush_lsn() END) AS upto "
 	    "FROM unnest($1::text[], $2::text[]) AS t (name, lsn) "
-	    "JOIN pg_replication_slots s ON s.slot_name = t.name "
+	    "JOIN pg_get_replication_slots() s ON s.slot_name = t.name "
 	    "WHERE s.active_pid IS NULL) AS behind WHERE restart_lsn < upto", 2,
 	    params, 5000, advanced);
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/tags.h"
+#include "postgres/probe_sql.h"
 #include "primary_internal.h"
 
 #define POLL_MS	  10
@@ -82,8 +83,8 @@ ask(struct execute *ex, const struct member *member)
 	    sizeof(name));
 	execute_sql(ex, "wait for the next primary to flush WAL",
 	    SQL_FLUSHED_BY,
-	    "SELECT max(flush_lsn) FROM "
-	    "pg_stat_replication WHERE application_name = $1 AND "
+	    "SELECT max(flush_lsn) FROM " PROBE_SQL_SENDERS
+	    " WHERE application_name = $1 AND "
 	    "state = 'streaming'",
 	    1, params, 1000, flushed_read);
 }

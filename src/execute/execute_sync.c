@@ -285,8 +285,8 @@ read_senders(struct execute *ex)
 	    "array_position($1::text[], application_name), sync_priority, "
 	    "flush_lsn, usename = '" REPLICATION_ROLE "' AND "
 	    "application_name <> '" CLONE_NAME "' "
-	    "FROM (SELECT) AS one LEFT JOIN pg_stat_replication ON true", 1,
-	    params, 1000, senders_read);
+	    "FROM (SELECT) AS one LEFT JOIN " PROBE_SQL_SENDERS " ON true",
+	    1, params, 1000, senders_read);
 }
 
 void

@@ -26,7 +26,7 @@
  * first pending setting is kept, and the advice on archiving depends on it.
  */
 #define SQL_SETTINGS                                                           \
-	"SELECT 'setting', name, setting FROM pg_settings"                     \
+	"SELECT 'setting', name, setting FROM pg_show_all_settings()"          \
 	" WHERE name IN ('fsync', 'full_page_writes', 'wal_level',"            \
 	"  'hot_standby', 'wal_log_hints', 'data_checksums',"                  \
 	"  'wal_receiver_status_interval', 'restart_after_crash',"             \
@@ -38,8 +38,8 @@
 	" UNION ALL SELECT 'setting', 'synchronous_commit', coalesce("         \
 	"  (SELECT setting FROM files WHERE name = 'synchronous_commit'"       \
 	"    ORDER BY seqno DESC LIMIT 1), boot_val)"                          \
-	"  FROM pg_settings WHERE name = 'synchronous_commit'"                 \
-	" UNION ALL (SELECT 'pending', name, '' FROM pg_settings"              \
+	"  FROM pg_show_all_settings() WHERE name = 'synchronous_commit'"      \
+	" UNION ALL (SELECT 'pending', name, '' FROM pg_show_all_settings()"   \
 	"  WHERE pending_restart AND source <> 'command line'"                 \
 	"  ORDER BY name <> 'archive_mode', name)"                             \
 	" UNION ALL SELECT 'hba_file', current_setting('hba_file'), ''"        \
@@ -55,14 +55,14 @@
 	"   ORDER BY name, seqno DESC) l WHERE sourcefile <> $1"               \
 	"   AND (name, setting) NOT IN (('hot_standby_feedback', 'on'),"       \
 	"    ('archive_mode', 'on'))"                                          \
-	"   AND name NOT IN (SELECT name FROM pg_settings"                     \
+	"   AND name NOT IN (SELECT name FROM pg_show_all_settings()"          \
 	"    WHERE source = 'command line')"                                   \
 	" UNION ALL SELECT 'conf_error', CASE WHEN sourceline IS NULL THEN"    \
 	"   'the configuration' ELSE format('line %s of \"%s\"',"              \
 	"   sourceline, sourcefile) END, concat_ws(': ', name, error)"         \
 	"  FROM files f WHERE error IS NOT NULL"                               \
 	"   AND (error <> 'setting could not be applied'"                      \
-	"    OR NOT EXISTS (SELECT FROM pg_settings s"                         \
+	"    OR NOT EXISTS (SELECT FROM pg_show_all_settings() s"              \
 	"     WHERE s.name = f.name AND s.pending_restart))"                   \
 	"   AND NOT " CHECK_SQL_TAKEN_OUT("f")
 
@@ -82,7 +82,7 @@
 	"    FROM files WHERE sourcefile <> $1"                                \
 	"     AND sourcefile !~ '/postgresql[.]auto[.]conf$'"                  \
 	"    ORDER BY lower(name), seqno DESC) l"                              \
-	"   LEFT JOIN pg_settings s ON s.name = lower(l.name)"                 \
+	"   LEFT JOIN pg_show_all_settings() s ON s.name = lower(l.name)"      \
 	"    AND s.pending_restart AND s.source <> 'command line'"
 
 #define SQL_HBA                                                                \
@@ -142,16 +142,17 @@
 	"  coalesce(rows_xmin, '0'), coalesce(catalog_xmin, '0'),"             \
 	"  pg_snapshot_xmin(pg_current_snapshot()))"                           \
 	" FROM (SELECT slot_name::text, left(slot_type, 1), active, xmin,"     \
-	"   catalog_xmin FROM pg_replication_slots s"                          \
+	"   catalog_xmin FROM pg_get_replication_slots() s"                    \
 	"  WHERE coalesce(xmin, catalog_xmin) IS NOT NULL"                     \
 	"   AND wal_status IS DISTINCT FROM 'lost'"                            \
 	"   AND to_jsonb(s) ->> 'conflicting' IS DISTINCT FROM 'true'"         \
 	"   AND NOT (pg_is_in_recovery()"                                      \
 	"    AND to_jsonb(s) ->> 'synced' IS NOT DISTINCT FROM 'true')"        \
 	"  UNION ALL SELECT pid::text, 'w', true, backend_xmin, NULL"          \
-	"  FROM pg_stat_replication r WHERE backend_xmin IS NOT NULL"          \
-	"   AND NOT EXISTS (SELECT FROM pg_replication_slots"                  \
-	"    WHERE active_pid = r.pid))"                                       \
+	"  FROM " PROBE_SQL_SENDERS                                            \
+	" WHERE backend_xmin IS NOT NULL"                                      \
+	"   AND NOT EXISTS (SELECT FROM pg_get_replication_slots()"            \
+	"    WHERE active_pid = walsenders.pid))"                              \
 	"  AS holders (name, kind, active, rows_xmin, catalog_xmin)"
 
 /* Selects the facts that can change without any change of configuration. */
@@ -160,22 +161,22 @@
 	"  ELSE '-' END || greatest(pg_wal_lsn_diff(CASE WHEN"                 \
 	"   pg_is_in_recovery() THEN pg_last_wal_replay_lsn()"                 \
 	"   ELSE pg_current_wal_lsn() END, restart_lsn), 0)::bigint"           \
-	"  FROM pg_replication_slots WHERE restart_lsn IS NOT NULL"            \
+	"  FROM pg_get_replication_slots() WHERE restart_lsn IS NOT NULL"      \
 	" UNION ALL SELECT 'other_slot', slot_name, CASE WHEN active"          \
 	"  THEN '+' ELSE '-' END || restart_lsn || ' '"                        \
 	"  || greatest(pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery()"          \
 	"   THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END,"      \
-	"   restart_lsn), 0)::bigint FROM pg_replication_slots"                \
+	"   restart_lsn), 0)::bigint FROM pg_get_replication_slots()"          \
 	"  WHERE slot_type = 'physical' AND NOT temporary"                     \
 	"   AND restart_lsn IS NOT NULL AND slot_name !~ '^failoverd_'"        \
 	" UNION ALL SELECT 'slot_lost', slot_name, wal_status"                 \
-	"  FROM pg_replication_slots WHERE slot_name ~ '^failoverd_'"          \
+	"  FROM pg_get_replication_slots() WHERE slot_name ~ '^failoverd_'"    \
 	"   AND (wal_status = 'unreserved' OR"                                 \
 	"    (wal_status = 'lost' AND NOT pg_is_in_recovery()))"               \
 	"   AND slot_name <> '" ARCHIVE_SLOT                                   \
 	"'"                                                                    \
 	" UNION ALL SELECT 'archiver', last_failed_wal, ''"                    \
-	"  FROM pg_stat_archiver WHERE last_failed_wal IS NOT NULL"            \
+	"  FROM pg_stat_get_archiver() WHERE last_failed_wal IS NOT NULL"      \
 	"   AND last_failed_time > coalesce(last_archived_time,"               \
 	"    '-infinity')"                                                     \
 	" UNION ALL SELECT 'feedback', '', '' WHERE pg_is_in_recovery()"       \
@@ -188,14 +189,14 @@
 	"  (SELECT count(*) FROM pg_tablespace WHERE oid >= 16384))::text"     \
 	"  FROM pg_database WHERE datallowconn"                                \
 	" UNION ALL SELECT 'count', 'slots of other programs', count(*)::text" \
-	"  FROM pg_replication_slots WHERE slot_name !~ '^failoverd_'"         \
+	"  FROM pg_get_replication_slots() WHERE slot_name !~ '^failoverd_'"   \
 	"   AND slot_type = 'physical' AND NOT temporary"                      \
 	" UNION ALL " SQL_XMIN SQL_COMMITS
 
 const char check_rows_all[] =
-    "WITH files AS (SELECT * FROM pg_file_settings),"
+    "WITH files AS (SELECT * FROM pg_show_all_file_settings()),"
     " rules AS (SELECT row_number() OVER () AS n, *"
-    "  FROM pg_hba_file_rules),"
+    "  FROM pg_hba_file_rules()),"
     " reject AS (SELECT min(n) AS n FROM rules"
     "  WHERE auth_method = 'reject' AND address = 'all'"
     "   AND user_name = ARRAY['" REPLICATION_ROLE

@@ -15,6 +15,7 @@
 #include "checker.h"
 #include "lib/log.h"
 #include "postgres/probe.h"
+#include "postgres/probe_sql.h"
 
 #define SQL_MS 1000
 
@@ -27,8 +28,7 @@
 #define SQL_END_SILENT                                                         \
 	"WITH senders AS MATERIALIZED (SELECT pid, application_name,"          \
 	"  pid || '@' || extract(epoch FROM reply_time) AS reply"              \
-	"  FROM pg_stat_replication"                                           \
-	"  WHERE usename = '" REPLICATION_ROLE                                 \
+	"  FROM " PROBE_SQL_SENDERS "  WHERE usename = '" REPLICATION_ROLE     \
 	"'"                                                                    \
 	"   AND application_name ~ '[.][0-9]+$')"                              \
 	" SELECT (SELECT string_agg(reply, ' ') FROM senders),"                \

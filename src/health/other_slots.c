@@ -122,13 +122,13 @@ other_slots_answer(const struct check_facts *facts)
 	"  restart_lsn, slot_type = 'physical' AND NOT temporary"              \
 	"   AND restart_lsn IS NOT NULL"                                       \
 	"   AND wal_status IS DISTINCT FROM 'lost' AS plain"                   \
-	"  FROM pg_replication_slots),"                                        \
+	"  FROM pg_get_replication_slots()),"                                  \
 	" lacking AS MATERIALIZED (SELECT g.name, g.lsn, (SELECT h.name"       \
 	"   FROM here h WHERE plain AND h.restart_lsn <= g.lsn"                \
 	"   ORDER BY h.restart_lsn DESC LIMIT 1) AS base"                      \
 	"  FROM given g WHERE g.name NOT IN (SELECT name FROM here)"           \
 	"  LIMIT (SELECT greatest(setting::int - 1"                            \
-	"   - (SELECT count(*) FROM here), 0) FROM pg_settings"                \
+	"   - (SELECT count(*) FROM here), 0) FROM pg_show_all_settings()"     \
 	"   WHERE name = 'max_replication_slots')),"                           \
 	" made AS MATERIALIZED (SELECT CASE WHEN base IS NULL"                 \
 	"  THEN (pg_create_physical_replication_slot(name, true)).slot_name"   \

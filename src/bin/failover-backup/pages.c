@@ -130,7 +130,7 @@ read_geometry(struct backup_run *run, struct geometry *geometry)
 	char text[64] = "", *rest;
 	const int result = sql_value(conn,
 	    "SELECT current_setting('block_size') || ' ' || setting"
-	    " FROM pg_settings WHERE name = 'segment_size'"
+	    " FROM pg_show_all_settings() WHERE name = 'segment_size'"
 	    " AND current_setting('data_checksums') = 'on'",
 	    NULL, text, sizeof(text), run->errmsg);
 

@@ -175,7 +175,7 @@ check_slot(struct copy *copy, const char *slot, lsn_t from, const char *error,
 	/* A rewind fetches its WAL, and fails by itself if the WAL is gone. */
 	if (slot == NULL)
 		return 0;
-	res = copy_ask(copy, "SELECT 1 FROM pg_replication_slots "
+	res = copy_ask(copy, "SELECT 1 FROM pg_get_replication_slots() "
 	    "WHERE slot_name = $1::name AND restart_lsn <= $2::pg_lsn AND "
 	    "wal_status IS DISTINCT FROM 'lost' AND NOT pg_is_in_recovery()", 2,
 	    params, false, errmsg);

@@ -24,9 +24,9 @@ static const char parameters_sql[] =
     "  'unit', s.unit, 'pending', s.pending_restart AND"
     "   (f.name IS NOT NULL OR s.sourcefile IS NOT NULL)))), '{}')"
     " FROM json_array_elements_text($1::json) AS n"
-    "  LEFT JOIN pg_settings s ON lower(s.name) = n"
+    "  LEFT JOIN pg_show_all_settings() s ON lower(s.name) = n"
     "  LEFT JOIN (SELECT DISTINCT ON (lower(name)) name, setting, sourcefile"
-    "   FROM pg_file_settings ORDER BY lower(name), seqno DESC) f"
+    "   FROM pg_show_all_file_settings() ORDER BY lower(name), seqno DESC) f"
     "   ON lower(f.name) = n"
     " WHERE s.name IS NOT NULL OR f.name IS NOT NULL";
 

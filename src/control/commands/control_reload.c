@@ -20,7 +20,7 @@
 /* Values of `config set` that hide a line of a file that was edited since. */
 #define SQL_HIDDEN							\
 	"WITH f AS (SELECT *, sourcefile ~ '/failoverd[.]\\w+[.]conf$'"	\
-	"  AS ours FROM pg_file_settings)"				\
+	"  AS ours FROM pg_show_all_file_settings())"				\
 	" SELECT string_agg(DISTINCT format('%s (%s, line %s)', c.name," \
 	"  u.sourcefile, u.sourceline), ', ')"				\
 	" FROM f c JOIN f u ON lower(u.name) = c.name"			\
@@ -39,9 +39,9 @@
 	" to_timestamp($1::bigint / 1000000.0)"				\
 	" UNION ALL SELECT coalesce(sourcefile, ''),"			\
 	"  coalesce(sourceline::text, ''), concat_ws(': ', name, error)" \
-	"  FROM pg_file_settings f WHERE error IS NOT NULL"		\
+	"  FROM pg_show_all_file_settings() f WHERE error IS NOT NULL"		\
 	"   AND (error <> 'setting could not be applied'"		\
-	"    OR NOT EXISTS (SELECT FROM pg_settings s"			\
+	"    OR NOT EXISTS (SELECT FROM pg_show_all_settings() s"	\
 	"     WHERE s.name = f.name AND s.pending_restart))"		\
 	"   AND NOT " CHECK_SQL_TAKEN_OUT("f")				\
 	" UNION ALL SELECT file, line::text, error"			\

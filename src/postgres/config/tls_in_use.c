@@ -340,7 +340,7 @@ put_receiver_options(const struct postgres *pg, struct text_buffer *out)
 	PGconn *conn = postgres_connect(pg, SESSION_SUPERUSER, errmsg);
 	PGresult *result = sql_query(conn,
 	    "SELECT m[1], m[2] FROM "
-	    "pg_stat_wal_receiver, regexp_split_to_table(conninfo, "
+	    "pg_stat_get_wal_receiver(), regexp_split_to_table(conninfo, "
 	    "' (?=[a-z_]+=)') AS o, regexp_match(o, "
 	    "'^(ssl[a-z_]*|channel_binding|"
 	    "gssencmode|require_auth)=(.*)') AS m WHERE m IS NOT NULL AND "

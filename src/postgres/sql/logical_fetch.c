@@ -26,7 +26,7 @@
 static const char files_sql[] =
     "SELECT path, pg_read_binary_file(path, 0,"
     "  (pg_stat_file(path, false)).size, false)"
-    " FROM (SELECT path FROM pg_replication_slots, LATERAL ("
+    " FROM (SELECT path FROM pg_get_replication_slots(), LATERAL ("
     "  (SELECT 'pg_logical/snapshots/' || n"
     "   FROM pg_ls_dir('pg_logical/snapshots', false, false) n,"
     "    CAST(replace(substring(n, '^([0-9A-F-]+)[.]snap$'), '-', '/')"

@@ -21,13 +21,14 @@
  */
 /* clang-format off */
 static const char list_sql[] =
-    "SELECT slot_name, database, restart_lsn, confirmed_flush_lsn,"
+    "SELECT slot_name, (SELECT datname FROM pg_database WHERE oid = datoid),"
+    " restart_lsn, confirmed_flush_lsn,"
     " catalog_xmin, CASE WHEN wal_status <> 'lost'"
     "  AND j ->> 'conflicting' IS DISTINCT FROM 'true'"
     "  AND j ->> 'invalidation_reason' IS NULL"
     "  THEN concat_ws(' ', datoid, plugin, j ->> 'two_phase') END, "
     PROBE_SQL_SLOT_IS_COPIED ", j ->> 'synced', active"
-    " FROM pg_replication_slots s, to_jsonb(s) j"
+    " FROM pg_get_replication_slots() s, to_jsonb(s) j"
     " WHERE slot_type = 'logical' AND NOT temporary"
     "  AND confirmed_flush_lsn IS NOT NULL"
     "  AND (slot_name !~ '^pg_[0-9]+_sync_[0-9_]+$' OR pg_is_in_recovery())"
@@ -115,7 +116,7 @@ logical_drop(PGconn *conn, const char *slot, char *errmsg)
 			"SELECT CASE WHEN active THEN "
 			"pg_terminate_backend(active_pid)::text"
 			" ELSE pg_drop_replication_slot(slot_name)::text END"
-			" FROM pg_replication_slots"
+			" FROM pg_get_replication_slots()"
 			" WHERE slot_name = $1 AND pg_is_in_recovery()",
 			slot, ended, sizeof(ended), errmsg) != 0) {
 			/* Another session may just have taken or dropped it. */

@@ -70,7 +70,7 @@ read_local(struct logical_round *round, struct local_facts *facts, char *errmsg)
 	row = sql_query_within(round->local,
 	    "SELECT current_setting('wal_level'), pg_last_wal_replay_lsn(),"
 	    " current_setting('max_replication_slots')::int - count(*)"
-	    " FROM pg_replication_slots",
+	    " FROM pg_get_replication_slots()",
 	    NULL, LOGICAL_QUERY_MS, errmsg);
 	if (row == NULL)
 		return -1;
@@ -111,7 +111,7 @@ read_feedback(struct logical_round *round, struct slot_feedback *feedback,
 		row = sql_query_within(upstream->conn,
 		    "SELECT catalog_xmin, pg_is_in_recovery(), "
 		    "pg_postmaster_start_time()"
-		    " FROM pg_replication_slots WHERE slot_name = $1 AND "
+		    " FROM pg_get_replication_slots() WHERE slot_name = $1 AND "
 		    "active",
 		    upstream->slot, LOGICAL_QUERY_MS, errmsg);
 		if (row == NULL)
@@ -389,7 +389,8 @@ is_consumer_ahead(struct logical_round *round, struct logical_slot *original,
 		(void)sql_value(round->local,
 		    "SELECT substring(query, '(?i)^ *START_REPLICATION .*"
 		    "LOGICAL +([0-9A-F]+/[0-9A-F]+)')"
-		    " FROM pg_replication_slots JOIN pg_stat_activity"
+		    " FROM pg_get_replication_slots() JOIN "
+		    "pg_stat_get_activity(NULL)"
 		    " ON pid = active_pid WHERE slot_name = $1",
 		    slot->name, text, sizeof(text), errmsg);
 	(void)lsn_parse(text, &start);

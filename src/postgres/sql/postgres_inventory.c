@@ -34,7 +34,8 @@ static const char slots_sql[] =
     "SELECT CASE WHEN slot_type = 'logical' AND pg_is_in_recovery()"
     "   AND mark IS NULL"
     "   AND to_jsonb(s) ->> 'synced' IS DISTINCT FROM 'true' THEN 'standby'"
-    "  ELSE slot_type END || '_slot', slot_name, database,"
+    "  ELSE slot_type END || '_slot', slot_name,"
+    " (SELECT datname FROM pg_database WHERE oid = datoid),"
     " CASE WHEN slot_type = 'physical' OR " PROBE_SQL_SLOT_IS_COPIED
     "  OR $1::bool THEN ''"
     "  WHEN current_setting('server_version_num')::int < 170000"
@@ -43,7 +44,8 @@ static const char slots_sql[] =
     "  WHEN current_setting('wal_level') <> 'logical'"
     "   THEN 'not copied to standbys unless wal_level is logical'"
     "  ELSE 'created without failover = true' END"
-    " FROM pg_replication_slots s, pg_read_file('pg_replslot/' || slot_name"
+    " FROM pg_get_replication_slots() s,"
+    "  pg_read_file('pg_replslot/' || slot_name"
     "  || '/" SLOT_MARK_FILE
     "', 0, 1, true) mark"
     " WHERE NOT temporary AND wal_status IS DISTINCT FROM 'lost'"
@@ -59,12 +61,14 @@ static const char slots_sql[] =
  */
 static const char clients_sql[] =
     "SELECT CASE WHEN is_backup THEN 'backup' ELSE 'replication_client' END,"
-    " coalesce(nullif(application_name, ''), usename), datname,"
+    " coalesce(nullif(application_name, ''), usename),"
+    " (SELECT datname FROM pg_database WHERE oid = datid),"
     " concat('pid ', pid, ' from ' || host(client_addr))"
-    " FROM (SELECT *, pid IN (SELECT pid FROM pg_stat_progress_basebackup)"
+    " FROM (SELECT *, pg_get_userbyid(usesysid) AS usename,"
+    "   pid IN (SELECT pid FROM pg_stat_get_progress_info('BASEBACKUP'))"
     "   OR application_name IN ('pg_dump', 'pgBackRest [backup]')"
     "   OR query ~* '^\\s*select[^'']*pg_(backup_start|start_backup)\\s*\\('"
-    "   AS is_backup FROM pg_stat_activity) a"
+    "   AS is_backup FROM pg_stat_get_activity(NULL)) a"
     " WHERE is_backup OR (backend_type = 'walsender'"
     "  AND usename <> '" REPLICATION_ROLE
     "'"
@@ -74,8 +78,9 @@ static const char sessions_sql[] =
     "SELECT count(*) AS sessions, count(xact_start) AS transactions,"
     " greatest(extract(epoch FROM now() - min(xact_start)), 0)::bigint"
     "  AS oldest_transaction_s"
-    " FROM pg_stat_activity WHERE backend_type = 'client backend'"
-    "  AND usename NOT IN ('" AGENT_ROLE "', '" REPLICATION_ROLE
+    " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend'"
+    "  AND pg_get_userbyid(usesysid)"
+    "   NOT IN ('" AGENT_ROLE "', '" REPLICATION_ROLE
     "')"
     "  AND application_name NOT LIKE 'failoverd%'";
 

@@ -14,6 +14,7 @@
 
 #include "core/shorten.h"
 #include "lib/clock.h"
+#include "lib/log.h"
 #include "lib/workers.h"
 #include "probe_internal.h"
 
@@ -262,6 +263,20 @@ check_logins(struct probe *probe)
 
 /* True: the look is not over yet. */
 static bool
+choose_question(struct probe *probe)
+{
+	probe->question = ask_next(&probe->ask);
+	if (probe->question != QUESTIONS)
+		return true;
+	if (!probe->guest)
+		check_logins(probe);
+	follow_way(probe);
+	finish_look(probe, PROBE_OK, NULL);
+	return false;
+}
+
+/* True: the look is not over yet. */
+static bool
 take_answer(struct probe *probe, const PGresult *result)
 {
 	struct ask *ask = &probe->ask;
@@ -272,18 +287,32 @@ take_answer(struct probe *probe, const PGresult *result)
 		    "result");
 		return false;
 	}
-	if (probe->question == ASK_RARE)
+	if (probe->question == ASK_CATALOGS)
 		clients_learn(&probe->clients, ask_standby_databases(result));
 	ask->next.server_version =
 	    (uint32_t)session_server_version(&probe->session);
-	probe->question = ask_next(ask);
-	if (probe->question != QUESTIONS)
-		return true;
-	if (!probe->guest)
-		check_logins(probe);
-	follow_way(probe);
-	finish_look(probe, PROBE_OK, NULL);
-	return false;
+	return choose_question(probe);
+}
+
+/* The role or the files of this session may be gone. */
+static bool
+needs_new_session(const char *error)
+{
+	return strncmp(error, "42", 2) == 0 ||
+	    login_classify(error, false) == LOGIN_BROKEN;
+}
+
+static void
+skip_question(struct probe *probe, const char *error)
+{
+	if (ask_skip(&probe->ask, probe->question))
+		log_warning("look", "the probe goes on without the results of "
+		    "its query \"%s\": %s", ask_texts[probe->question].name,
+		    error);
+	probe->renews |= needs_new_session(error);
+	probe_note_answer(probe);
+	if (choose_question(probe) && probe->look == LOOK_UNDER_WAY)
+		go_on(probe);
 }
 
 static void
@@ -292,11 +321,15 @@ on_session(void *arg, struct session *session, int layer,
 {
 	struct probe *probe = arg;
 
+	if (layer == PROBE_QUERY && session->state == SESSION_IDLE &&
+	    probe->question >= ASK_FIRST_OPTIONAL &&
+	    probe->question != QUESTIONS) {
+		skip_question(probe, error);
+		return;
+	}
 	if (layer != PROBE_OK) {
 		probe->question = QUESTIONS;
-		/* The role or the files of this session may be gone. */
-		if (layer == PROBE_QUERY && (strncmp(error, "42", 2) == 0 ||
-		    login_classify(error, false) == LOGIN_BROKEN))
+		if (layer == PROBE_QUERY && needs_new_session(error))
 			session_close(session);
 		if (!probe->guest && (probe->way.refused || login_classify(error,
 		    session->connected) != LOGIN_OTHER))

@@ -2,8 +2,9 @@
  * probe_ask.c - defines the queries of a probe and parses their results.
  *
  * This file decides which queries a probe runs.  Values that change constantly
- * are read with function calls.  Views cost ten times as much, so they are read
- * only periodically, or when a result leaves a question open.
+ * are read at every probe.  Lists cost ten times as much, so they are read only
+ * periodically, or when a result leaves a question open.  Only a query that may
+ * fail reads a catalog; probe_sql.h has the reason.
  */
 #include "probe_ask.h"
 
@@ -105,19 +106,19 @@ enum primary {
 
 #define SQL_NAMES                                                              \
 	"SELECT string_agg(concat(pid, E'\\x1f', application_name),"           \
-	"  E'\\x1e') FROM pg_stat_replication"
+	"  E'\\x1e') FROM " PROBE_SQL_SENDERS
 
 /*
  * The process that holds WALWriteLock waits for a write or sync, and all others
  * wait for the lock.
  */
 #define SQL_WAITS                                                              \
-	"SELECT EXISTS (SELECT FROM pg_stat_activity"                          \
+	"SELECT EXISTS (SELECT FROM pg_stat_get_activity(NULL)"                \
 	"  WHERE lower(wait_event) IN ('walsync', 'walwrite',"                 \
 	"   'walwritelock', 'walinitsync', 'walinitwrite'))"
 
 #define SQL_REPLAY                                                             \
-	"SELECT (SELECT wait_event FROM pg_stat_activity"                      \
+	"SELECT (SELECT wait_event FROM pg_stat_get_activity(NULL)"            \
 	"  WHERE backend_type = 'startup')"
 
 /*
@@ -133,7 +134,7 @@ enum primary {
  * s.
  */
 #define SQL_WANTED                                                             \
-	"SELECT EXISTS (SELECT FROM pg_locks l, pg_database d"                 \
+	"SELECT EXISTS (SELECT FROM pg_lock_status() l, pg_database d"         \
 	"  WHERE l.locktype = 'object' AND l.classid = "                       \
 	"'pg_database'::regclass"                                              \
 	"   AND l.objid = d.oid AND d.datname = current_database()"            \
@@ -165,7 +166,7 @@ enum primary {
  * 15 reading it can wait ten seconds for the statistics collector.
  */
 #define SQL_ACTIVITY                                                           \
-	" (SELECT count(*) FROM pg_stat_activity"                              \
+	" (SELECT count(*) FROM pg_stat_get_activity(NULL)"                    \
 	"  WHERE backend_type = 'client backend'),"                            \
 	" current_setting('max_connections'),"                                 \
 	" current_setting('superuser_reserved_connections')::int"              \
@@ -174,39 +175,46 @@ enum primary {
 	"  THEN pg_snapshot_xmax(pg_current_snapshot()) END"
 
 enum rare {
-	R_CATALOG,
 	R_CONNECTIONS,
 	R_MAX_CONNECTIONS,
 	R_RESERVED,
 	R_XID_COUNT,
-	R_IS_OLD,
 	R_LOST_SLOTS,
 	R_LOGICAL,
-	R_DATABASES,
-	R_ALL_DATABASES,
-	R_IDENT,
-	R_ROLE,
 	R_COUNT
+};
+
+enum catalogs {
+	K_FILES,
+	K_IS_OLD,
+	K_DATABASES,
+	K_ALL_DATABASES,
+	K_IDENT,
+	K_ROLE,
+	K_COUNT
 };
 
 /* clang-format off */
 #define SQL_RARE							\
-	"SELECT " SQL_CATALOG "," SQL_ACTIVITY ","			\
-	" NOT pg_is_in_recovery() AND EXISTS (SELECT FROM pg_database"	\
-	"  WHERE age(datfrozenxid) > 1e9 OR mxid_age(datminmxid) > 1e6)," \
+	"SELECT " SQL_ACTIVITY ","					\
 	" CASE WHEN NOT pg_is_in_recovery() THEN"			\
 	"  (SELECT string_agg(substr(slot_name, 11), ' ')"		\
-	"   FROM pg_replication_slots"					\
+	"   FROM pg_get_replication_slots()"					\
 	"   WHERE wal_status = 'lost' AND slot_name LIKE 'failoverd\\_%') END," \
 	/* From 17 on, standbys keep a copy of slots with failover = true. */ \
 	/* Such a copy is a temporary slot until it has caught up. */ \
 	" (SELECT string_agg(slot_name, ', ' ORDER BY slot_name)"	\
-	"   FROM pg_replication_slots s WHERE slot_type = 'logical'"	\
+	"   FROM pg_get_replication_slots() s WHERE slot_type = 'logical'"	\
 	"    AND CASE WHEN pg_is_in_recovery() THEN to_jsonb(s) ->> 'synced'" \
 	"      = 'true' AND (temporary"					\
 	"       OR to_jsonb(s) ->> 'invalidation_reason' IS NOT NULL)"	\
 	"     ELSE NOT temporary"					\
-	"      AND NOT " PROBE_SQL_SLOT_IS_COPIED " END),"		\
+	"      AND NOT " PROBE_SQL_SLOT_IS_COPIED " END)"
+
+#define SQL_CATALOGS							\
+	"SELECT " SQL_CATALOG ","					\
+	" NOT pg_is_in_recovery() AND EXISTS (SELECT FROM pg_database"	\
+	"  WHERE age(datfrozenxid) > 1e9 OR mxid_age(datminmxid) > 1e6)," \
 	" (SELECT string_agg(datname, E'\\x1e') FROM (SELECT datname"	\
 	"   FROM pg_database WHERE datallowconn AND NOT datistemplate"	\
 	"   ORDER BY datname <> 'postgres', oid LIMIT 4) d),"		\
@@ -230,10 +238,19 @@ enum rare {
 	"    'pg_stat_file(text,boolean)', 'EXECUTE')) END"
 /* clang-format on */
 
+enum instance {
+	I_SYSTEM,
+	I_SEGMENT,
+	I_STARTED,
+	I_COUNT
+};
+
+#define SQL_INSTANCE                                                           \
+	"SELECT (pg_control_system()).system_identifier,"                      \
+	" pg_size_bytes(current_setting('wal_segment_size')),"                 \
+	" (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint"
+
 enum setting {
-	T_SYSTEM,
-	T_SEGMENT,
-	T_STARTED,
 	T_ALTERED,
 	T_PENDING,
 	T_COUNT
@@ -241,12 +258,9 @@ enum setting {
 
 /* clang-format off */
 #define SQL_SETTINGS							\
-	"SELECT (pg_control_system()).system_identifier,"		\
-	" pg_size_bytes(current_setting('wal_segment_size')),"		\
-	" (extract(epoch FROM pg_postmaster_start_time())"		\
-	"  * 1000000)::bigint,"						\
 	/* PROBE_ALTERED_MAX holds eight names; later probes get the rest. */ \
-	" (SELECT string_agg(name, ' ') FROM (SELECT name FROM pg_settings" \
+	"SELECT (SELECT string_agg(name, ' ')"				\
+	" FROM (SELECT name FROM pg_show_all_settings()"		\
 	"  WHERE sourcefile ~ '/postgresql[.]auto[.]conf$'"		\
 	"  AND name IN ('primary_conninfo', 'primary_slot_name',"	\
 	"   'restore_command', 'archive_command', 'archive_library',"	\
@@ -262,8 +276,8 @@ enum setting {
 	"    'max_worker_processes', 'max_wal_senders',"		\
 	"    'max_prepared_transactions', 'max_locks_per_transaction')," \
 	"   s.name)"							\
-	"  FROM pg_settings s LEFT JOIN LATERAL (SELECT setting"	\
-	"   FROM pg_file_settings WHERE pg_file_settings.name = s.name"	\
+	"  FROM pg_show_all_settings() s LEFT JOIN LATERAL (SELECT setting"	\
+	"   FROM pg_show_all_file_settings() WHERE name = s.name"	\
 	"   ORDER BY seqno DESC LIMIT 1) f ON true"			\
 	"  WHERE s.pending_restart"					\
 	/* Skip command-line settings and unchanged defaults, because a */ \
@@ -282,12 +296,12 @@ enum setting {
 static const char wraparound_sql[] =
     "SELECT counter, greatest(most - used, 0), datname, (SELECT name FROM ("
     "  SELECT format('prepared transaction %L', gid), age(transaction)"
-    "   FROM pg_prepared_xacts"
+    "   FROM pg_prepared_xact()"
     "  UNION ALL SELECT 'replication slot ' || slot_name,"
-    "   greatest(age(xmin), age(catalog_xmin)) FROM pg_replication_slots"
+    "   greatest(age(xmin), age(catalog_xmin)) FROM pg_get_replication_slots()"
     "  UNION ALL SELECT backend_type || ' with pid ' || pid,"
     "   greatest(age(backend_xid), age(backend_xmin))"
-    "   FROM pg_stat_activity WHERE pid <> pg_backend_pid()"
+    "   FROM pg_stat_get_activity(NULL) WHERE pid <> pg_backend_pid()"
     "    AND backend_type <> 'autovacuum worker') h (name, held)"
     "  WHERE held > 0 ORDER BY held DESC, name LIMIT 1)"
     " FROM int4(current_setting('server_version_num')::numeric) AS v"
@@ -314,8 +328,10 @@ const struct ask_text ask_texts[QUESTIONS] = {
 	[ASK_WAITS] = { "failoverd_waits", SQL_WAITS, 1 },
 	[ASK_REPLAY] = { "failoverd_replay", SQL_REPLAY, 1 },
 	[ASK_FILES] = { "failoverd_files", SQL_FILES, 1 },
+	[ASK_INSTANCE] = { "failoverd_instance", SQL_INSTANCE, I_COUNT },
 	[ASK_WANTED] = { "failoverd_wanted", SQL_WANTED, 1 },
 	[ASK_RARE] = { "failoverd_rare", SQL_RARE, R_COUNT },
+	[ASK_CATALOGS] = { "failoverd_catalogs", SQL_CATALOGS, K_COUNT },
 	[ASK_SETTINGS] = { "failoverd_settings", SQL_SETTINGS, T_COUNT },
 	[ASK_WRAPAROUND] = { "failoverd_wraparound", wraparound_sql, 4 },
 };
@@ -672,26 +688,45 @@ take_rare(struct ask *ask, const PGresult *result)
 	parse_lost_slots(ask, column_text(result, R_LOST_SLOTS));
 	snprintf(sample->logical, sizeof(sample->logical), "%s",
 	    column_text(result, R_LOGICAL));
-	sample->roles_lack = sample->role == PG_ROLE_PRIMARY &&
-	    (PQgetisnull(result, 0, R_IDENT) || !column_bool(result, R_ROLE));
 	take_activity(ask, result);
-	memset(&sample->wraparound, 0, sizeof(sample->wraparound));
-	if (column_bool(result, R_IS_OLD))
-		ask->due |= BIT(ASK_WRAPAROUND);
 	ask->rare_asked = sample->sent;
-	data_catalog_parse(&ask->catalog, column_text(result, R_CATALOG),
+}
+
+static void
+take_catalogs(struct ask *ask, const PGresult *result)
+{
+	struct sample *sample = &ask->next;
+
+	sample->roles_lack = sample->role == PG_ROLE_PRIMARY &&
+	    (PQgetisnull(result, 0, K_IDENT) || !column_bool(result, K_ROLE));
+	memset(&sample->wraparound, 0, sizeof(sample->wraparound));
+	if (column_bool(result, K_IS_OLD))
+		ask->due |= BIT(ASK_WRAPAROUND);
+	data_catalog_parse(&ask->catalog, column_text(result, K_FILES),
 	    sample->sent);
 	ask->has_databases = true;
 	snprintf(ask->databases, sizeof(ask->databases), "%s",
-	    column_text(result, R_DATABASES));
+	    column_text(result, K_DATABASES));
 	snprintf(ask->ident_file, sizeof(ask->ident_file), "%s",
-	    column_text(result, R_IDENT));
+	    column_text(result, K_IDENT));
 }
 
 const char *
 ask_standby_databases(const PGresult *result)
 {
-	return column_text(result, R_ALL_DATABASES);
+	return column_text(result, K_ALL_DATABASES);
+}
+
+static void
+take_instance(struct ask *ask, const PGresult *result)
+{
+	struct sample *sample = &ask->next;
+
+	sample->system_identifier = strtoull(column_text(result, I_SYSTEM),
+	    NULL, 10);
+	sample->segment_bytes = column_u32(result, I_SEGMENT, 10);
+	sample->postmaster_start_us = strtoll(column_text(result, I_STARTED),
+	    NULL, 10);
 }
 
 static void
@@ -699,11 +734,6 @@ take_settings(struct ask *ask, const PGresult *result)
 {
 	struct sample *sample = &ask->next;
 
-	sample->system_identifier = strtoull(column_text(result, T_SYSTEM),
-	    NULL, 10);
-	sample->segment_bytes = column_u32(result, T_SEGMENT, 10);
-	sample->postmaster_start_us = strtoll(column_text(result, T_STARTED),
-	    NULL, 10);
 	snprintf(sample->altered, sizeof(sample->altered), "%s",
 	    column_text(result, T_ALTERED));
 	snprintf(sample->pending, sizeof(sample->pending), "%s",
@@ -732,6 +762,7 @@ ask_take(struct ask *ask, enum question question, const PGresult *result)
 	    PQnfields(result) != ask_texts[question].columns)
 		return -1;
 	ask->due &= ~BIT(question);
+	ask->failing &= ~BIT(question);
 	switch (question) {
 	case ASK_STANDBY:
 		take_standby(ask, result);
@@ -751,11 +782,17 @@ ask_take(struct ask *ask, enum question question, const PGresult *result)
 	case ASK_FILES:
 		take_files(ask, column_text(result, 0));
 		break;
+	case ASK_INSTANCE:
+		take_instance(ask, result);
+		break;
 	case ASK_WANTED:
 		ask->is_wanted = column_bool(result, 0);
 		break;
 	case ASK_RARE:
 		take_rare(ask, result);
+		break;
+	case ASK_CATALOGS:
+		take_catalogs(ask, result);
 		break;
 	case ASK_SETTINGS:
 		take_settings(ask, result);
@@ -767,6 +804,20 @@ ask_take(struct ask *ask, enum question question, const PGresult *result)
 		break;
 	}
 	return 0;
+}
+
+bool
+ask_skip(struct ask *ask, enum question question)
+{
+	const bool is_news = (ask->failing & BIT(question)) == 0;
+
+	ask->due &= ~BIT(question);
+	ask->failing |= BIT(question);
+	if (question == ASK_RARE) {
+		ask->rare_asked = ask->next.sent;
+		ask->xid_count = 0;
+	}
+	return is_news;
 }
 
 /* ---- running a probe ---- */
@@ -793,12 +844,14 @@ ask_begin(struct ask *ask, bool is_home, monotime_t now)
 	ask->has_names = ask->has_databases = ask->is_wanted = false;
 	ask->due = BIT(ask->sample.role == PG_ROLE_PRIMARY ? ASK_PRIMARY :
 							     ASK_STANDBY);
+	if (ask->sample.system_identifier == 0)
+		ask->due |= BIT(ASK_INSTANCE);
 	if (!is_home)
 		ask->due |= BIT(ASK_WANTED);
 	if (!rare)
 		return;
-	ask->due |= BIT(ASK_RARE);
-	if (ask->is_unsettled)
+	ask->due |= BIT(ASK_RARE) | BIT(ASK_CATALOGS);
+	if (ask->is_unsettled || (ask->failing & BIT(ASK_SETTINGS)) != 0)
 		ask->due |= BIT(ASK_SETTINGS);
 }
 

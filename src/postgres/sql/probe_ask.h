@@ -25,13 +25,17 @@ enum question {
 	 */
 	ASK_STANDBY,
 	ASK_PRIMARY,
-	ASK_NAMES,  /* application names of the walsenders */
-	ASK_WAITS,  /* does any process wait for a WAL write? */
-	ASK_REPLAY, /* what does replay wait for? */
-	ASK_FILES,  /* the WAL file with the highest timeline */
+	ASK_NAMES,    /* application names of the walsenders */
+	ASK_WAITS,    /* does any process wait for a WAL write? */
+	ASK_REPLAY,   /* what does replay wait for? */
+	ASK_FILES,    /* the WAL file with the highest timeline */
+	ASK_INSTANCE, /* what stays the same while the postmaster runs */
+	/* A sample is complete even if the queries from here on fail. */
+	ASK_FIRST_OPTIONAL,
 	/* is the agent's database being dropped or copied? */
-	ASK_WANTED,
-	ASK_RARE, /* slots, databases, roles, activity */
+	ASK_WANTED = ASK_FIRST_OPTIONAL,
+	ASK_RARE,     /* slots and activity */
+	ASK_CATALOGS, /* databases and roles */
 	ASK_SETTINGS,
 	ASK_WRAPAROUND,
 	QUESTIONS
@@ -86,6 +90,8 @@ struct ask {
 	struct sample next;   /* the sample being collected */
 	/* bit mask of the queries still to run */
 	unsigned due;
+	/* bit mask of the optional queries whose last run failed */
+	unsigned failing;
 	monotime_t rare_asked;
 	/* a primary's count of transaction IDs at rare_asked */
 	uint64_t xid_count;
@@ -133,7 +139,12 @@ enum question ask_next(struct ask *ask);
 /* Processes a query result.  Returns -1 if it does not fit the query. */
 int ask_take(struct ask *ask, enum question question, const PGresult *result);
 /*
- * Returns a standby's databases from the result of ASK_RARE, and "" for a
+ * Goes on without an optional query that has failed, and keeps its last results.
+ * Returns true unless it failed the last time too.
+ */
+bool ask_skip(struct ask *ask, enum question question);
+/*
+ * Returns a standby's databases from the result of ASK_CATALOGS, and "" for a
  * primary: each OID, in ascending order, and then the name in hexadecimal.
  */
 const char *ask_standby_databases(const PGresult *result);

@@ -12,9 +12,14 @@
 #include <string.h>
 
 #include "core/report.h"
+#include "lib/clock.h"
 
 #define TIMEOUT_MIN_MS	10u
 #define AFTER_ERROR_MS	10
+/* A command that waits this long for a lock lets the others go first. */
+#define LOCK_MS		10
+
+#define LOCK_NOT_AVAILABLE	"55P03"
 
 struct command {
 	struct command *next;
@@ -22,6 +27,7 @@ struct command {
 	int param_count;
 	char **params;
 	uint32_t timeout_ms;
+	monotime_t began;	/* when its first turn came */
 	probe_result_fn *done;
 	void *arg;
 };
@@ -91,6 +97,34 @@ take_turn(struct lane *lane)
 }
 
 static void
+enqueue(struct lane *lane, struct command *command)
+{
+	command->next = NULL;
+	if (lane->tail != NULL)
+		lane->tail->next = command;
+	else
+		lane->head = command;
+	lane->tail = command;
+	take_turn(lane);
+}
+
+/* Returns false if the command has no time left for another turn. */
+static bool
+requeue(struct lane *lane)
+{
+	struct command *command = lane->running;
+
+	if (monotime_diff_ms(monotime_now(), command->began) >=
+	    command->timeout_ms / 3 * 2)
+		return false;
+	lane->running = NULL;
+	lane->failed = true;
+	uv_timer_stop(&lane->timer);
+	enqueue(lane, command);
+	return true;
+}
+
+static void
 finish(struct lane *lane, const char *error, int rows, int columns,
     const char *const *values)
 {
@@ -147,7 +181,7 @@ send_command(struct lane *lane)
 		lane->timeout_is_set = false;
 		lane->server_timeout_ms = limit_ms;
 		snprintf(statement, sizeof(statement), "%u", limit_ms);
-		snprintf(lock, sizeof(lock), "%u", limit_ms / 4 * 3 + 1);
+		snprintf(lock, sizeof(lock), "%d", LOCK_MS);
 		session_query(&lane->session, NULL, false,
 		    "SELECT set_config('statement_timeout', $1, false),"
 		    " set_config('lock_timeout', $2, false)", 2, settings);
@@ -193,6 +227,8 @@ on_session(void *arg, struct session *session, int layer,
 		return;
 	if (layer != PROBE_OK && !lane->timeout_is_set)
 		lane->server_timeout_ms = 0;
+	if (probe_error_is(error, LOCK_NOT_AVAILABLE) && requeue(lane))
+		return;
 	if (layer != PROBE_OK)
 		finish(lane, error, 0, 0, NULL);
 	else if (result != NULL && lane->timeout_is_set)
@@ -225,6 +261,8 @@ on_timer(uv_timer_t *timer)
 		finish(lane, "08001: PostgreSQL is not running", 0, 0, NULL);
 		return;
 	}
+	if (monotime_is_never(command->began))
+		command->began = monotime_now();
 	uv_timer_start(&lane->timer, on_timer, command->timeout_ms, 0);
 	go_on(lane);
 }
@@ -313,12 +351,8 @@ probe_command_on(struct probe *probe, enum probe_lane which, const char *sql,
 	    timeout_ms;
 	command->done = done;
 	command->arg = arg;
-	if (lane->tail != NULL)
-		lane->tail->next = command;
-	else
-		lane->head = command;
-	lane->tail = command;
-	take_turn(lane);
+	command->began = monotime_never();
+	enqueue(lane, command);
 }
 
 void

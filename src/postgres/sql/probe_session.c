@@ -24,6 +24,9 @@
  */
 #define NO_PASSWORD	"none"
 
+/* A wait for a lock must end long before the server counts as hung. */
+#define LOCK_MS		100
+
 #define SESSION_OPTIONS_MAX	(POSTGRES_SESSION_OPTIONS_MAX + 64)
 
 void
@@ -343,8 +346,8 @@ put_options(const struct session *session, unsigned major,
 	if (session->kind->synchronous_commit == NULL)
 		return;
 	postgres_session_options(major, SESSION_SUPERUSER, options);
-	text_append(options, SESSION_OPTIONS_MAX, " -c synchronous_commit=%s",
-	    session->kind->synchronous_commit);
+	text_append(options, SESSION_OPTIONS_MAX, " -c synchronous_commit=%s"
+	    " -c lock_timeout=%d", session->kind->synchronous_commit, LOCK_MS);
 }
 
 static void

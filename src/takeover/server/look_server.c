@@ -249,7 +249,7 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	look_at_rule_file(pg, conn, "ident_file", pg->ident_file, look);
 	if (pg->socket_dir[0] == '\0')
 		each_row(conn,
-		    "SELECT setting FROM pg_catalog.pg_settings s "
+		    "SELECT setting FROM pg_show_all_settings() s "
 		    "WHERE name = 'unix_socket_directories' AND source = "
 		    "'command line' AND setting <> coalesce((SELECT setting "
 		    "FROM "
@@ -267,7 +267,7 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	 */
 	each_row(conn,
 	    "SELECT s.name, pg_catalog.current_setting(s.name), "
-	    "f.setting FROM pg_catalog.pg_settings s LEFT JOIN "
+	    "f.setting FROM pg_show_all_settings() s LEFT JOIN "
 	    "(SELECT DISTINCT ON (name) name, setting FROM "
 	    "pg_catalog.pg_file_settings ORDER BY name, seqno DESC) f "
 	    "ON f.name = s.name WHERE s.source = 'command line' AND s.name "
@@ -304,7 +304,7 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	    "NOT " PROBE_SQL_SLOT_IS_COPIED,
 	    logical_slot, look);
 	each_row(conn,
-	    "SELECT setting FROM pg_catalog.pg_settings WHERE name = "
+	    "SELECT setting FROM pg_show_all_settings() WHERE name = "
 	    "'max_slot_wal_keep_size' AND source = 'default' AND EXISTS "
 	    "(SELECT "
 	    "FROM pg_catalog.pg_replication_slots)",
