@@ -128,6 +128,10 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
  * those with a snapshot, or for a buffer or a tablespace every transaction.  Young
  * transactions may yet end by themselves.  pid of each; no rows when nothing is in
  * the way.
+ *
+ * Replay of DROP DATABASE, and from version 19 on every promotion, waits until all
+ * processes have accepted a barrier.  One that waits for a password does not.  It
+ * has a transaction but no database, and before version 18 no activity at all.
  */
 #define PROBE_SQL_END_BLOCKERS						\
 	"SELECT b.pid, pg_terminate_backend(b.pid)" \
@@ -145,7 +149,15 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
 	"   WHERE h.granted AND NOT w.granted" \
 	"    AND w.mode = 'AccessExclusiveLock')" \
 	"  ELSE b.pid IN (SELECT pid FROM pg_lock_status()" \
-	"   WHERE locktype = 'virtualxid') END"
+	"   WHERE locktype = 'virtualxid') END" \
+	" UNION ALL SELECT l.pid, pg_terminate_backend(l.pid)" \
+	" FROM pg_lock_status() l" \
+	" WHERE l.locktype = 'virtualxid' AND l.granted" \
+	"  AND EXISTS (SELECT FROM pg_stat_get_activity(NULL)" \
+	"   WHERE backend_type = 'startup'" \
+	"    AND wait_event = 'ProcSignalBarrier')" \
+	"  AND l.pid NOT IN (SELECT pid FROM pg_stat_get_activity(NULL)" \
+	"   WHERE state IS DISTINCT FROM 'starting')"
 
 /* True if this server's archiver does something with a WAL file. */
 #define PROBE_SQL_ARCHIVES						\

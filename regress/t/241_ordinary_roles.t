@@ -44,7 +44,8 @@ while (getppid == $parent) {
 }
 END
 
-my $t = FaultTest->new(nodes => 3, connections => 60)->up;
+my $t = FaultTest->new(nodes => 3, connections => 60,
+    parameters => { authentication_timeout => '600s' })->up;
 $t->ledger;
 $t->wait_settled;
 is(($t->ctl(qw(hba add --yes), 'host all all 10.77.0.254/32 scram-sha-256'))[0], 0,
@@ -52,16 +53,19 @@ is(($t->ctl(qw(hba add --yes), 'host all all 10.77.0.254/32 scram-sha-256'))[0],
 $t->psql('primary', q{CREATE DATABASE bytes TEMPLATE template0 ENCODING 'SQL_ASCII'
     LC_COLLATE 'C' LC_CTYPE 'C'}, 120) // die "no database\n";
 
-my @strangers = map {
-	Crowd::start($t, '/dev/null', $t->{network}->enter('sw'), $^X, '-e', STRANGER,
-	    $_->address . ':' . $_->pg_port,
+sub start_strangers
+{
+	my ($node) = @_;
+
+	return Crowd::start($t, '/dev/null', $t->{network}->enter('sw'), $^X, '-e', STRANGER,
+	    $node->address . ':' . $node->pg_port,
 	    walreceiver => 'streaming', 'x: walreceiver' => 'idle',
 	    startup => 'recovering', archiver => 'last was 1',
 	    walsender => 'x streaming FF/0'),
-	Crowd::start($t, '/dev/null', qw(setpriv --reuid=nobody --clear-groups), $^X,
+	    Crowd::start($t, '/dev/null', qw(setpriv --reuid=nobody --clear-groups), $^X,
 	    '-e', 'my $parent = getppid; sleep 1 while getppid == $parent',
-	    '/pg_rewind', '-D', $_->data_dir)
-} $t->nodes;
+	    '/pg_rewind', '-D', $node->data_dir);
+}
 
 sub impostors
 {
@@ -109,6 +113,33 @@ sub lock_views
 }
 
 sub log_of { return slurp($_[0]->state_dir . '/failoverd.log') }
+
+my @strangers;
+
+# The primary has no strangers yet, because its own DROP would wait for them.
+$t->survives('replay waits for half-finished logins' => sub {
+	my ($before) = @_;
+	my $primary = $t->node($before->{primary});
+	my @standbys = $t->standbys($before);
+	my @pids = map { $_->pids('postmaster') } @standbys;
+	my $event = $primary->answer('SHOW server_version_num') >= 150000 ?
+	    'ProcSignalBarrier' : 'RecoveryWalStream';
+
+	$primary->psql('CREATE DATABASE doomed', 120) // die "no database\n";
+	push @strangers, start_strangers($_) for @standbys;
+	$t->wait_until(sub { impostors($_) }, 30, 'an impostor') for @standbys;
+	$primary->psql('DROP DATABASE doomed', 120) // die "no DROP\n";
+	ok($t->wait_until(sub { $_->psql("SELECT pid FROM pg_stat_activity
+	    WHERE backend_type = 'startup' AND wait_event = '$event'") }, 30, $event),
+	    "replay on $_->{name} waits for $event") for @standbys;
+	$primary->lose_power;
+	ok($t->wait_moved($before), 'a standby takes over') or die "stopped\n";
+	ok($t->{ledger}->wait_more(3, 60, 'beside'), '... and commits');
+	is_deeply([ map { $_->pids('postmaster') } @standbys ], \@pids,
+	    'no standby was restarted');
+	$primary->boot;
+	push @strangers, start_strangers($primary);
+});
 
 $t->survives('agents restart, and the host is lost' => sub {
 	my ($before) = @_;
