@@ -979,6 +979,8 @@ scripts_fail(const char *script, const char *name, char *by, size_t size)
 		dup2(fds[1], 1);
 		dup2(fds[1], 2);
 		close(fds[0]);
+		/* A child that outlived the test would keep our pipes open. */
+		(void)setpgid(0, 0);
 		setenv("MUTANT", name, 1);
 		snprintf(path, sizeof(path), "obj/mutants/%s", script);
 		execl(path, script, (char *)NULL);
@@ -995,7 +997,7 @@ scripts_fail(const char *script, const char *name, char *by, size_t size)
 		failed = true;
 		line[strcspn(line, "\n")] = '\0';
 		snprintf(by, size, "%s: %.400s", script, line);
-		(void)kill(pid, SIGKILL); /* the rest is not wanted */
+		(void)kill(-pid, SIGKILL); /* the rest is not wanted */
 	}
 	if (out != NULL)
 		fclose(out);
