@@ -62,13 +62,14 @@ show_title(char **argv, const char *title)
 static int
 be_a_child(char **argv)
 {
-	char title[128], file[CONF_PATH_MAX];
+	char stage[16], title[128], file[CONF_PATH_MAX];
 
+	snprintf(stage, sizeof(stage), "%s", getenv("STAGE"));
 	snprintf(title, sizeof(title), "%s", getenv("TITLE"));
 	snprintf(file, sizeof(file), "%s", getenv("FILE"));
 	if (file[0] != '\0' && open(file, O_RDONLY | O_CREAT, 0600) == -1)
 		return 1;
-	set_up_signals(getenv("STAGE"));
+	set_up_signals(stage);
 	if (title[0] != '\0')
 		show_title(argv, title);
 	if (write(1, "!", 1) != 1)
