@@ -147,6 +147,18 @@ watch_done(struct checker *checker, const struct check_facts *facts)
 		local_ask_turn(checker->local, TURN_REPORT);
 }
 
+/* "config set" asks as soon as these are known, and may join an older look. */
+static void
+take_archive_results(struct look *look)
+{
+	struct check_facts *facts = &look->facts;
+
+	shorten_copy(facts->archive_error, sizeof(facts->archive_error),
+	    archiver_error(look->server->execute));
+	facts->archive_refuses = look->local->state.archived.trial ==
+	    TRIAL_REFUSED;
+}
+
 static void
 look_tell(struct look *look)
 {
@@ -163,6 +175,7 @@ look_tell(struct look *look)
 	uv_close((uv_handle_t *)&look->timer, on_timer_closed);
 	check_xmin_take(checker, &look->facts);
 	check_senders_take(checker, &look->facts);
+	take_archive_results(look);
 	if (look->watch || look->facts.server_answered)
 		watch_done(look->checker, &look->facts);
 	while ((asker = look->askers) != NULL) {
@@ -601,9 +614,6 @@ fill_node(struct look *look)
 	facts->durability = (uint8_t)state->settings.durability;
 	memcpy(facts->archive_command, state->settings.archive_command,
 	    sizeof(facts->archive_command));
-	shorten_copy(facts->archive_error, sizeof(facts->archive_error),
-	    archiver_error(look->server->execute));
-	facts->archive_refuses = state->archived.trial == TRIAL_REFUSED;
 	facts->now_s = clock_wall_us() / 1000000;
 	facts->server_expected = self == NULL || self->phase == MEMBER_READY;
 	facts->guarded = look->server->guarded;
