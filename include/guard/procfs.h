@@ -37,10 +37,10 @@ int	procfs_read(pid_t pid, struct procfs_entry *entry);
 bool	procfs_is_gone(int error);
 
 /*
- * Returns true if the process runs as the caller's user.  Other users choose the
+ * Returns true if the process runs as that user.  Other users choose the
  * names and arguments of theirs, so check this before believing those.
  */
-bool	procfs_is_own(pid_t pid);
+bool	procfs_runs_as(pid_t pid, uid_t user);
 
 /*
  * For whoever asks for the state of one process again and again: a descriptor,

@@ -95,13 +95,13 @@ procfs_is_gone(int error)
 }
 
 bool
-procfs_is_own(pid_t pid)
+procfs_runs_as(pid_t pid, uid_t user)
 {
 	char path[64];
 	struct stat st;
 
 	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
-	return stat(path, &st) == 0 && st.st_uid == geteuid();
+	return stat(path, &st) == 0 && st.st_uid == user;
 }
 
 int

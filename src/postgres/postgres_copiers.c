@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "core/texts.h"
 #include "guard/procfs.h"
@@ -33,7 +34,7 @@ is_copier(const struct postgres *pg, pid_t pid, struct procfs_entry *entry)
 
 	if (procfs_read(pid, entry) != 0)
 		return procfs_is_gone(errno) ? 0 : -1;
-	if (entry->state == 'Z' || !procfs_is_own(pid))
+	if (entry->state == 'Z' || !procfs_runs_as(pid, geteuid()))
 		return 0;
 	len = file_read_proc(pid, "cmdline", arguments, sizeof(arguments));
 	if (len < 0)

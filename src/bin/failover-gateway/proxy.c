@@ -1,8 +1,8 @@
 /*
  * proxy.c - finds, signals and configures the processes of HAProxy and PgBouncer.
  *
- * A process is this gateway's if it runs the proxy's program with the file in
- * state_dir.  A process ID on disk could be another's after a reboot.
+ * A process is this gateway's if its user runs the proxy's program with the file
+ * in state_dir.  A process ID on disk could be another's after a reboot.
  */
 #include "gateway.h"
 
@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -34,18 +35,30 @@ proxy_find(struct proxy *proxy, char *errmsg)
 	    proxy->name, proxy->name);
 }
 
+/* Root never runs a gateway, but the unit checks a new file as root. */
+static uid_t
+gateway_user(const char *written_file)
+{
+	struct stat st;
+
+	if (geteuid() == 0 && stat(written_file, &st) == 0)
+		return st.st_uid;
+	return geteuid();
+}
+
 unsigned
 proxy_signal(const struct gateway *g, const struct proxy *proxy, int signal,
     pid_t spared)
 {
 	struct walk walk = directory_walk("/proc", MATCH_NUMBER, NULL);
 	const char *file = STATE_PATH(g, proxy->file);
+	const uid_t user = gateway_user(file);
 	char line[PATH_BUFFER_SIZE];
 	unsigned count = 0;
 
 	while (walk_next(&walk)) {
 		const pid_t pid = (pid_t)strtol(walk.name, NULL, 10);
-		const ssize_t len = pid != spared && procfs_is_own(pid) ?
+		const ssize_t len = pid != spared && procfs_runs_as(pid, user) ?
 		    file_read_proc(pid, "cmdline", line, sizeof(line)) :
 		    0;
 

@@ -49,7 +49,7 @@ agent_is_ours(int pid, const char *conf_file)
 	ssize_t n;
 
 	n = file_read_proc(pid, "cmdline", text, sizeof(text));
-	if (n <= 0 || !procfs_is_own(pid))
+	if (n <= 0 || !procfs_runs_as(pid, geteuid()))
 		return false;
 	for (char *p = text; p < text + n && count < 64; p += strlen(p) + 1)
 		words[count++] = p;

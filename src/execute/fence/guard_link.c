@@ -535,7 +535,7 @@ is_orphan(const struct guard_page *page, const struct procfs_entry *entry,
 	char target[GUARD_PATH_MAX];
 
 	if (page->program[0] == '\0' || entry->start < postmaster_start ||
-	    !procfs_is_own(entry->pid))
+	    !procfs_runs_as(entry->pid, geteuid()))
 		return false;
 	return procfs_link(entry->pid, "exe", target, sizeof(target)) == 0 &&
 	    strcmp(target, page->program) == 0 &&
