@@ -181,6 +181,8 @@ struct check_facts {
 	char certificate_error[TEXT_MAX_LEN + 1];
 	int64_t certificate_begins_s, certificate_ends_s, ca_ends_s;
 	bool ca_elsewhere;		/* certificates are brought */
+	char secret_error[ERRMSG_MAX];	/* of secret_files_check(), or "" */
+	char secret_fix[ERRMSG_MAX];
 
 	unsigned port_count;
 	struct check_port ports[CHECK_PORTS_MAX];

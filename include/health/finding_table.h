@@ -141,7 +141,9 @@ enum finding_judge {
 	X(SERVER_NAME, "server_name", NODE, WARNING, "", \
 	    "PostgreSQL's certificate lacks a name that applications use") \
 	X(SUBSCRIPTIONS, "subscriptions", NODE, WARNING, "", \
-	    "a failover can lose rows of a subscription for good")
+	    "a failover can lose rows of a subscription for good") \
+	X(SECRET_FILES, "secret_files", NODE, WARNING, "", \
+	    "other users of the host can read or change a secret's file")
 
 /* The findings that status judges: code, severity, remedy, text. */
 #define FINDING_LIST(X) \

@@ -562,9 +562,9 @@ refused($host, work(job($host, ssh_key => "$dir/locked_key")),
 refused($host, work(job($host, ssh_key => "$dir/nothing")),
     qr/could not open the SSH key/, qr/init/, 'no key');
 refused($host, work(job($host, ssh_key => "$dir/key.pub")),
-    qr/not a private key|accessible to other/, qr/./, 'a public key is no key');
+    qr/not a private key|other users can read/, qr/./, 'a public key is no key');
 chmod 0640, "$dir/key";
-refused($host, work(job($host)), qr/accessible to other users/, qr/chmod 600/,
+refused($host, work(job($host)), qr/other users can read it/, qr/chmod go=/,
     'a key that others can read');
 chmod 0600, "$dir/key";
 refused($host, work(job($host, ssh_key => "$dir/other")),

@@ -331,7 +331,7 @@ test_context(void)
 	    "is not a regular file");
 	chmod(at("n1.key"), 0640);
 	context_fails("key that others read", "ca.crt", "n1.crt", "n1.key",
-	    "n1", "chmod 0600");
+	    "n1", "chmod go=");
 	chmod(at("n1.key"), 0600);
 	make_odd("old.crt", "n1", "DNS:n1", BOTH, -9 * DAY, -DAY);
 	ctx = tls_context(at("ca.crt"), at("old.crt"), at("n1.key"), "n1",

@@ -7,12 +7,12 @@
  */
 #include "configuration/issued_certificate.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/texts.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/secret_file.h"
 #include "net/server_ca.h"
 #include "postgres/postgres_tls.h"
 #include "trial_start.h"
@@ -29,8 +29,7 @@ make_plan(const struct postgres *pg, const struct certificate_order *order,
     struct issue_plan *plan)
 {
 	char old[sizeof(plan->text)] = "", ip[46] = "", errmsg[ERRMSG_MAX];
-	struct stat st;
-	const bool exists = stat(TLS_ISSUED_PATH(pg), &st) == 0;
+	const bool exists = access(TLS_ISSUED_PATH(pg), F_OK) == 0;
 	enum tls_source source;
 
 	*plan = (struct issue_plan){ 0 };
@@ -40,7 +39,9 @@ make_plan(const struct postgres *pg, const struct certificate_order *order,
 	plan->is_wanted = order->ca[0] != '\0' && source != TLS_SOURCE_USER;
 	plan->is_usable = exists &&
 	    !file_read_text(TLS_ISSUED_PATH(pg), old, sizeof(old), errmsg) &&
-	    (st.st_mode & 077) == 0 && server_ca_accepts(NULL, old);
+	    secret_file_check(TLS_ISSUED_PATH(pg), geteuid(),
+		SECRET_FILE_STRICT, errmsg, NULL) == 0 &&
+	    server_ca_accepts(NULL, old);
 	/* An agent that has just started has not heard from failover-ip yet. */
 	if (sscanf(order->virtual_ip, "%45s", ip) != 1)
 		(void)sscanf(old, "virtual_ip=%45[0-9a-f.:]", ip);

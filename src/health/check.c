@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "check_rows.h"
 #include "checker.h"
@@ -21,6 +22,7 @@
 #include "health/check_tls.h"
 #include "host/postgres_setting.h"
 #include "lib/log.h"
+#include "lib/secret_file.h"
 #include "lib/workers.h"
 #include "net/password.h"
 #include "pgbackrest/pgbackrest_version.h"
@@ -60,7 +62,7 @@ struct look {
 	/* of the workers, until they have returned */
 	uv_work_t files_work, login_work;
 	struct postgres pg;
-	char state_dir[CONF_PATH_MAX];
+	struct conf conf;
 	char password[128];
 	bool asks_pgbackrest;
 	char pgbackrest[32];
@@ -310,8 +312,10 @@ files_run(uv_work_t *work)
 	if (look->asks_pgbackrest)
 		(void)pgbackrest_installed_version(look->pgbackrest, PROGRAM_MS,
 		    errmsg);
-	check_look_at_files(&look->pg, look->facts.has_data, look->state_dir,
-	    look->files);
+	check_look_at_files(&look->pg, look->facts.has_data,
+	    look->conf.state_dir, look->files);
+	(void)secret_files_check(&look->conf, geteuid(),
+	    look->files->secret_error, look->files->secret_fix);
 	look->lacks_backups = look->facts.has_data &&
 	    check_backups_look(look->pg.data_dir, look->backups_settled);
 }
@@ -424,8 +428,7 @@ start_workers(struct look *look, bool server, bool often)
 	    !(often && monotime_before(monotime_now(), checker->pgbackrest_due));
 	look->pg = look->server->pg;
 	look->pg.tls = look->local->state.settings.tls;
-	memcpy(look->state_dir, look->local->conf.state_dir,
-	    sizeof(look->state_dir));
+	look->conf = look->local->conf;
 	look->files_work.data = look->login_work.data = look;
 	look->files = calloc(1, sizeof(*look->files));
 	look->logins = calloc(1, sizeof(*look->logins));

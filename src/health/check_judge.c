@@ -915,6 +915,13 @@ check_judge(const struct check_facts *f,
 	judge_disk(f, &findings[CHECK_DISK]);
 	judge_certificate(f, &findings[CHECK_CERTIFICATE]);
 	judge_ports(f, &findings[CHECK_PORTS]);
+	if (f->secret_error[0] != '\0') {
+		shorten_format(fix, sizeof(fix), "As root on %s, run: %s; then "
+		    "replace the secret, as in failover-security(7).", f->node,
+		    f->secret_fix);
+		say(&findings[CHECK_SECRET_FILES], CHECK_FAIL, fix,
+		    "the secret's file %s", f->secret_error);
+	}
 }
 
 /* ---- what a report shows ---- */

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "lib/fail.h"
+#include "lib/secret_file.h"
 
 #define UNKNOWN_USER ((uid_t)-1)
 #define USER_MAX     40
@@ -112,13 +113,10 @@ check_secrets(const struct conf *conf, uid_t user, char *errmsg)
 		if (stat(path, &st) != 0)
 			continue;
 		if (check_owner("secret", path, conf->state_dir, st.st_uid,
-			user, errmsg) != 0)
+			user, errmsg) != 0 ||
+		    secret_file_check(path, st.st_uid, SECRET_FILE_STRICT,
+			errmsg, NULL) != 0)
 			return -1;
-		if ((st.st_mode & 0077) != 0)
-			return fail(errmsg,
-			    "\"%s\" has mode %04o, so other users can read it: "
-			    "run chmod go= \"%s\"",
-			    path, st.st_mode & 07777, path);
 	}
 	return 0;
 }

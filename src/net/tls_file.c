@@ -18,6 +18,7 @@
 #include "lib/conf.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/secret_file.h"
 
 #define FILE_MAX	(CHAIN_MAX * PEM_MAX)
 
@@ -67,11 +68,9 @@ read_whole(const char *path, size_t *size, bool secret, char *errmsg)
 		    FILE_MAX);
 		goto failed;
 	}
-	if (secret && (st.st_mode & 077) != 0) {
-		fail(errmsg, "private key file \"%s\" has group or world "
-		    "access; run \"chmod 0600 %s\"", path, path);
+	if (secret && secret_file_check(path, geteuid(), SECRET_FILE_STRICT,
+	    errmsg, NULL) != 0)
 		goto failed;
-	}
 	*size = (size_t)st.st_size;
 	text = OPENSSL_zalloc(*size + 1);
 	if (text != NULL)

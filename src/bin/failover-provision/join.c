@@ -21,6 +21,7 @@
 #include "lib/conf.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
+#include "lib/secret_file.h"
 #include "message.h"
 #include "net/control.h"
 #include "net/settle.h"
@@ -75,6 +76,9 @@ read_token(const char *path, struct token *token, struct problem *problem)
 		(void)file_read_all(STDIN_FILENO, text, sizeof(text) - 1);
 	else if (file_read_text(path, text, sizeof(text), errmsg) != 0)
 		return problem_set(problem, "%s", errmsg);
+	else if (secret_file_check(path, geteuid(), SECRET_FILE_GIVEN, errmsg,
+	    NULL) != 0)
+		fprintf(stderr, "warning: %s\n", errmsg);
 	rc = token_parse(text, token, errmsg);
 	explicit_bzero(text, sizeof(text));
 	if (rc != 0) {

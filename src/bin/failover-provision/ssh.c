@@ -17,13 +17,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <libssh2.h>
 
 #include "lib/clock.h"
 #include "lib/ip_address.h"
+#include "lib/secret_file.h"
 
 #define RESOLVE_MS	15000
 #define CONNECT_MS	10000	/* for each address */
@@ -594,7 +594,7 @@ check_user_key(const struct ssh_destination *to, struct problem *problem)
 {
 	char text[16384], type[HOSTKEY_TYPE_MAX];
 	int fd = open(to->key_file, O_RDONLY | O_CLOEXEC);
-	struct stat st;
+	char errmsg[ERRMSG_MAX], fix[ERRMSG_MAX];
 	bool encrypted;
 	ssize_t n;
 
@@ -605,16 +605,15 @@ check_user_key(const struct ssh_destination *to, struct problem *problem)
 		    "\"failoverctl init\". The job must run on a voter of the "
 		    "cluster.");
 	}
-	n = fstat(fd, &st) == 0 ? read(fd, text, sizeof(text) - 1) : -1;
+	n = read(fd, text, sizeof(text) - 1);
 	close(fd);
 	text[n < 0 ? 0 : n] = '\0';
 	private_key_type(text, type, &encrypted);
 	explicit_bzero(text, sizeof(text));
-	if (n >= 0 && (st.st_mode & 077) != 0) {
-		problem_set(problem, "the SSH key \"%s\" is accessible to "
-		    "other users (mode %03o)", to->key_file, st.st_mode & 0777);
-		return problem_hint(problem, "Run \"chmod 600 %s\".",
-		    to->key_file);
+	if (secret_file_check(to->key_file, geteuid(), SECRET_FILE_STRICT,
+	    errmsg, fix) != 0) {
+		problem_set(problem, "the SSH key %s", errmsg);
+		return problem_hint(problem, "Run: %s", fix);
 	}
 	if (strcmp(type, "ssh-rsa") == 0)
 		return refuse_key(to, "is an RSA key, and libssh2 1.10 cannot "

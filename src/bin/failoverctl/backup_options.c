@@ -13,6 +13,7 @@
 #include "backup_cli.h"
 #include "core/texts.h"
 #include "core/typed.h"
+#include "lib/secret_file.h"
 #include "lib/text_lines.h"
 #include "pgbackrest/credentials_file.h"
 #include "pgbackrest/pgbackrest_conf.h"
@@ -153,6 +154,9 @@ read_lines(const char *path, struct answer *answer)
 
 	if (lines == NULL)
 		answer_set(answer, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
+	else if (secret_file_check(path, geteuid(), SECRET_FILE_GIVEN, errmsg,
+		     NULL) != 0)
+		cli_note("warning: %s", errmsg);
 	return lines;
 }
 

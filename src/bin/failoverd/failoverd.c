@@ -26,6 +26,7 @@
 #include "lib/log.h"
 #include "lib/reserve.h"
 #include "lib/secret.h"
+#include "lib/secret_file.h"
 #include "lib/version.h"
 #include "lib/workers.h"
 #include "loop_disk.h"
@@ -119,7 +120,12 @@ static int
 check_input(const struct conf *conf, char *errmsg)
 {
 	char secret[SECRET_TEXT_MAX];
+	const uid_t user = directories_user(conf);
 
+	/* Released set-ups have readable secrets, and must keep running. */
+	if (secret_files_check(conf, user == (uid_t)-1 ? 0 : user, errmsg,
+	    NULL) != 0)
+		warn_at_start(errmsg);
 	if (conf_check_variables(errmsg) != 0 || (conf->has_join_secret &&
 	    conf_join_secret(conf, secret, errmsg) != 0)) {
 		if ((conf->has_join_secret || conf->chosen != 0) &&

@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/typed.h"
@@ -20,6 +19,7 @@
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/file.h"
+#include "lib/secret_file.h"
 #include "postgres/postgres_good.h"
 #include "postgres/postgres_log_file.h"
 #include "takeover/look.h"
@@ -64,8 +64,8 @@ static void
 look_at_key_pair(const char *cert, const char *key, struct findings *look)
 {
 	SSL_CTX *ctx = SSL_CTX_new(TLS_method());
+	char errmsg[ERRMSG_MAX], fix[ERRMSG_MAX];
 	bool encrypted = false;
-	struct stat st;
 
 	if (ctx == NULL)
 		return;
@@ -77,16 +77,15 @@ look_at_key_pair(const char *cert, const char *key, struct findings *look)
 		    "ssl is on, but \"%.300s\" is not a readable certificate; "
 		    "PostgreSQL would not start again",
 		    cert);
-	else if (stat(key, &st) != 0 || access(key, R_OK) != 0)
+	else if (access(key, R_OK) != 0)
 		finding_fail(look, "Install the private key, or set ssl = off.",
 		    "ssl is on, but the key \"%.300s\" cannot be read: %s; "
 		    "PostgreSQL would not start again",
 		    key, strerror(errno));
-	else if ((st.st_mode & (st.st_uid == 0 ? 027 : 077)) != 0)
-		finding_fail(look, "Run \"chmod 600\" on the key file.",
-		    "the key \"%.300s\" has group or world access; PostgreSQL "
-		    "would not start again",
-		    key);
+	else if (secret_file_check(key, geteuid(), SECRET_FILE_STRICT, errmsg,
+		     fix) != 0)
+		finding_fail(look, PATH_FORMAT("Run: %s", fix),
+		    "the key %s; PostgreSQL would not start again", errmsg);
 	else if (SSL_CTX_use_PrivateKey_file(ctx, key, SSL_FILETYPE_PEM) != 1 &&
 	    !encrypted)
 		finding_fail(look,
