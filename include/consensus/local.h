@@ -273,6 +273,8 @@ bool local_has_met_peers(const struct local *local);
  * this node has already given.
  */
 bool local_is_behind(const struct local *local);
+/* Returns true if the node was removed or replaced, and has learned of it. */
+bool local_was_removed(const struct local *local);
 /* Returns true while the peers keep this agent out as a possible copy. */
 bool local_is_shut_out(const struct local *local);
 /* Returns true while this node must not start a primary; see site_wait.h. */

@@ -22,13 +22,15 @@ struct gateway_news {
 	uint64_t generation, index, epoch;
 	uint32_t forced_by, lease_ms;
 	char primary[NAME_MAX_LEN + 1]; /* the last one that was chosen */
+	long long primary_id;		/* 0 from an agent of version 0.3.0 */
 	bool is_open;	     /* it is promoted, and nobody is stopping it */
 	uint64_t pause_step; /* the step of a job that needs a pause, or 0 */
 	uint32_t pause_max_ms;
 
 	/* These are about the agent's own node. */
 	char node[NAME_MAX_LEN + 1];
-	bool is_backed; /* by a majority */
+	long long node_id; /* likewise 0 */
+	bool is_backed;	   /* by a majority */
 	bool serves_writes, serves_reads;
 	bool has_read_hba;
 	char trusting_rule[TEXT_MAX_LEN + 1]; /* see haproxy_file.h */
@@ -39,6 +41,9 @@ struct gateway_belief {
 	int64_t backed_ms; /* when a majority last stood behind it; 0 = never */
 };
 
+/* A name can pass to another machine, so it counts alone only if an ID is 0. */
+bool gateway_is_same_member(const char *name, long long id,
+    const char *other_name, long long other_id);
 /* Returns true if the news is from the believed side of any force-quorum. */
 bool gateway_is_same_side(const struct gateway_belief *belief,
     const struct gateway_news *news);

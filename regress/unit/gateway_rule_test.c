@@ -73,10 +73,29 @@ test_force_quorum(void)
 	    "the other forced side does, once the first is gone");
 }
 
+static void
+test_replaced_machine(void)
+{
+	struct gateway_news news = primary("n2", 2, 4, 910);
+
+	news.forced_by = 2;
+	news.primary_id = 7;
+	news.node_id = 2;
+	ok(!gets_writers(news, 901000),
+	    "a machine that has only the primary's name gets no writers");
+	news.node_id = 7;
+	ok(gets_writers(news, 901000), "the one that has its ID does");
+	news.node_id = 0;
+	ok(gets_writers(news, 901000), "so does an agent that sends no ID");
+	ok(!gateway_is_same_member("n1", 0, "n2", 0),
+	    "... which still needs the name");
+}
+
 int
 main(void)
 {
 	test_failover();
 	test_force_quorum();
+	test_replaced_machine();
 	return done_testing();
 }

@@ -24,7 +24,8 @@ const struct json_field gateway_news_fields[] = { NEWS(DIGITS, generation),
 	NEWS(DIGITS, pause_step), NEWS(DIGITS, pause_max_ms), NEWS(BYTES, node),
 	NEWS(FLAG, is_backed), NEWS(FLAG, serves_writes),
 	NEWS(FLAG, serves_reads), NEWS(FLAG, has_read_hba),
-	NEWS(BYTES, trusting_rule), { 0 } };
+	NEWS(BYTES, trusting_rule), NEWS(NUMBER, primary_id),
+	NEWS(NUMBER, node_id), { 0 } };
 
 #define REPORT(type, member) JSON_FIELD(type, struct gateway_report, member)
 const struct json_field gateway_report_fields[] = { REPORT(BYTES, name),

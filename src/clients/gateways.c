@@ -32,6 +32,7 @@
 /* Status names a gateway that has been gone for a time between these two. */
 #define LOST_FROM_MS  10000
 #define LOST_UNTIL_MS 3600000
+#define CAST_OUT_TEXT "that machine was removed from the cluster, or is a copy"
 
 /* The address is left out, because a container may return with another one. */
 #define LOST_KEY(report) PATH_FORMAT("%s:%u", (report).name, (report).port)
@@ -83,6 +84,13 @@ gateway_seeds(const struct state *state)
 	return seeds;
 }
 
+static void
+close_calls(const struct gateways *g, const char *reason)
+{
+	for (unsigned i = 0; i < g->count; i++)
+		secret_link_close(g->callers[i].link, reason);
+}
+
 /* After a change, every gateway must prove its secret again. */
 static void
 follow_seeds(struct gateways *g)
@@ -99,9 +107,7 @@ follow_seeds(struct gateways *g)
 		gateway_secret(seeds.previous, SECRET_FOR_GATEWAY + i,
 		    g->secrets[i][CHOICE_PREVIOUS]);
 	}
-	for (unsigned i = 0; i < g->count; i++)
-		secret_link_close(g->callers[i].link,
-		    "the secrets have changed");
+	close_calls(g, "the secrets have changed");
 }
 
 bool
@@ -152,6 +158,8 @@ gather_news(const struct gateways *g, struct gateway_news *news)
 		.forced_by = raftio_identity(local->raftio)->forced_by,
 		.index = state->applied,
 		.epoch = reign->epoch,
+		.primary_id = reign->primary_id,
+		.node_id = local_self(local),
 		.lease_ms = (uint32_t)state->settings.lease_ms,
 		.is_open = state_phase(state) == REIGN_OPEN &&
 		    (job == NULL || job->step != JOB_STEP_STOP),
@@ -183,9 +191,9 @@ news_line(const struct gateway_news *news, const struct local *local)
 		const struct member *member = &state->members[i];
 
 		json_array_append_new(members,
-		    json_pack("{s:s,s:s,s:s,s:b}", "name", member->name,
-			"agent", member->address, "postgres",
-			member->pg_address, "is_needed",
+		    json_pack("{s:s,s:I,s:s,s:s,s:b}", "name", member->name,
+			"id", (json_int_t)member->id, "agent", member->address,
+			"postgres", member->pg_address, "is_needed",
 			member->has_data && member->phase == MEMBER_READY &&
 			    (!member->no_failover ||
 				member->id == state_reign(state)->primary_id) &&
@@ -240,6 +248,13 @@ seed_was_made(void *arg, json_t *line)
 	log_info("gateway", "%s", json_text(line, "text"));
 }
 
+/* A gateway that is refused looks the node's name up again. */
+static bool
+is_cast_out(const struct local *local)
+{
+	return local_was_removed(local) || local->shut_out.is_copy;
+}
+
 static const char *
 refusal(const struct gateways *g)
 {
@@ -247,6 +262,8 @@ refusal(const struct gateways *g)
 
 	if (local_self(g->local) == 0 || state_reign(&g->local->state) == NULL)
 		return "the node is not a member of a cluster yet";
+	if (is_cast_out(g->local))
+		return CAST_OUT_TEXT;
 	/* Forming may begin again, with another key. */
 	if (forming_obstacle(g->parts->forming) != NULL)
 		return "the cluster is still forming";
@@ -481,6 +498,10 @@ gateways_turn(struct gateways *g)
 	if (g->count == 0)
 		return;
 	follow_seeds(g);
+	if (is_cast_out(g->local)) {
+		close_calls(g, CAST_OUT_TEXT);
+		return;
+	}
 	if (state_reign(&g->local->state) == NULL)
 		return;
 	gateway_facts_turn(&g->facts);

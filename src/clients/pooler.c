@@ -392,6 +392,14 @@ pooler_turn(struct pooler *pooler)
 		(!monotime_is_never(pooler->leaving) &&
 		    monotime_diff_ms(pooler->local->now, pooler->leaving) >=
 			LEAVING_MS));
+	/* A removed node no longer learns of new primaries. */
+	if (local_was_removed(pooler->local)) {
+		if (pooler->holding &&
+		    !monotime_before(pooler->local->now, pooler->retry_at))
+			begin(pooler, POOLER_RESUME, 0, POOLER_CONNECT_MS,
+			    false);
+		return;
+	}
 	/* The own log may end at a time when another one was primary. */
 	if (local_is_behind(pooler->local) ||
 	    state_phase(&pooler->local->state) != REIGN_OPEN) {

@@ -114,6 +114,15 @@ local_advertised(const struct local *local, const struct member *member)
 	return NULL;
 }
 
+/* A new member is missing from its own state until the log has reached it. */
+bool
+local_was_removed(const struct local *local)
+{
+	return local->removed ||
+	    (local_self(local) < local->state.next_member_id &&
+		state_member(&local->state, local_self(local)) == NULL);
+}
+
 bool
 local_is_shut_out(const struct local *local)
 {

@@ -48,15 +48,6 @@ may_be_half_done(const struct request *r)
 	    (r->committed > 0 || r->forwarded_to[0] != '\0');
 }
 
-/* A new member is missing from its own state until the log has reached it. */
-static bool
-was_removed(const struct local *local)
-{
-	return local->removed ||
-	    (local_self(local) < local->state.next_member_id &&
-		state_member(&local->state, local_self(local)) == NULL);
-}
-
 void
 control_without_coordinator(struct request *r)
 {
@@ -65,7 +56,7 @@ control_without_coordinator(struct request *r)
 		control_status(r);
 	else if (local_self(r->local) == 0)
 		request_not_member(r);
-	else if (was_removed(r->local))
+	else if (local_was_removed(r->local))
 		request_result(r, EXIT_CANNOT_TELL,
 		    "this node was removed from the cluster; its data is kept",
 		    "Run the command on a member's host, or select a member "

@@ -447,10 +447,7 @@ status_warn_of_cluster(struct status *s)
 {
 	const struct state *state = s->state;
 
-	if (s->stale &&
-	    (s->local->removed ||
-		(local_self(s->local) < state->next_member_id &&
-		    state_member(state, local_self(s->local)) == NULL))) {
+	if (s->stale && local_was_removed(s->local)) {
 		status_warn_about(s, FINDING_removed, s->local->conf.node,
 		    "%s was removed from the cluster, and its data was kept; "
 		    "run this command on a node that is still a member%s",

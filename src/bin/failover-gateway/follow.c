@@ -80,6 +80,7 @@ follow_set_members(struct gateway *g, json_t *members)
 			break;
 		shorten_copy(f->member, sizeof(f->member),
 		    json_text(member, "name"));
+		f->member_id = json_number_of(member, "id");
 		endpoint_set(&f->postgres, json_text(member, "postgres"),
 		    "5432");
 		f->is_needed = json_flag(member, "is_needed");
@@ -162,12 +163,25 @@ take_hello(struct gateway *g, struct followed *f, json_t *hello)
 	json_object_foreach(json_object_get(hello, "signatures"), key, value)
 		json_object_set_new(f->keys, key, json_true());
 	/* If the agent has moved, another server may have PostgreSQL's former address. */
-	if (f->met_at[0] != '\0' && strcmp(f->met_at, f->agent.ip) != 0) {
+	if (f->met_at[0] != '\0' && strcmp(f->met_at, f->called_at) != 0) {
 		f->postgres.ip[0] = '\0';
 		f->postgres.tried_ms = 0;
 	}
-	memcpy(f->met_at, f->agent.ip, sizeof(f->met_at));
+	memcpy(f->met_at, f->called_at, sizeof(f->met_at));
 	f->is_verified = true;
+}
+
+/* A machine that was removed or replaced may not know it, and keeps its name. */
+static bool
+is_from_member(const struct gateway *g, const struct gateway_news *news)
+{
+	for (const struct followed *f = g->agents; f < g->agents + AGENTS_MAX;
+	     f++)
+		if (f->member[0] != '\0' &&
+		    gateway_is_same_member(f->member, f->member_id, news->node,
+			news->node_id))
+			return true;
+	return false;
 }
 
 static void
@@ -199,6 +213,12 @@ take_news(struct gateway *g, struct followed *f, json_t *message)
 	if (f->member[0] != '\0' && strcmp(f->member, news.node) != 0) {
 		secret_link_close(f->dial.link,
 		    "another node answers at that address");
+		return;
+	}
+	if (!is_from_member(g, &news)) {
+		f->heard_ms = f->backed_ms = 0;
+		secret_link_close(f->dial.link,
+		    "the machine at that address is no longer a member");
 		return;
 	}
 	if (f->agent.failing_ms != 0 || f->heard_ms == 0)
@@ -308,6 +328,7 @@ call(struct gateway *g, struct followed *f)
 
 	f->gateway = g;
 	f->agent.tried_ms = g->now_ms;
+	memcpy(f->called_at, f->agent.ip, sizeof(f->called_at));
 	f->dial = (struct secret_dial){
 		.purpose = g->conf.pool ? SECRET_FOR_POOL : SECRET_FOR_GATEWAY,
 		.secret = g->conf.secret,
@@ -317,6 +338,23 @@ call(struct gateway *g, struct followed *f)
 	};
 	secret_dial(&f->dial, g->loop,
 	    socket_address(f->agent.ip, f->agent.port, &storage));
+}
+
+/*
+ * PostgreSQL's name is looked up after each probe, and the agent's must keep up.
+ * Otherwise the news of one machine would send clients to another.
+ */
+static void
+follow_name(const struct gateway *g, struct followed *f)
+{
+	if (f->postgres.resolved_ms > f->agent.resolved_ms &&
+	    f->agent.failing_ms == 0)
+		endpoint_resolve(&f->agent, g->loop);
+	if (strcmp(f->agent.ip, f->met_at) != 0) {
+		f->heard_ms = f->backed_ms = 0;
+		secret_link_close(f->dial.link,
+		    "its name now has another address");
+	}
 }
 
 void
@@ -332,6 +370,8 @@ follow_turn(struct gateway *g)
 				    RESEND_MS + g->belief.news.lease_ms / 2))
 				secret_link_close(f->dial.link,
 				    "the agent is silent");
+			else if (f->is_verified)
+				follow_name(g, f);
 		} else if (f->member[0] == '\0' && !f->is_peer) {
 			f->agent.address[0] = f->met_at[0] = '\0';
 			f->heard_ms = f->backed_ms = 0;

@@ -34,8 +34,9 @@ struct followed {
 	struct gateway *gateway;
 	struct endpoint agent, postgres;
 	char member[NAME_MAX_LEN + 1]; /* "" if no member has this address */
+	long long member_id;
 	bool is_peer, is_needed, is_verified;
-	char met_at[INET6_ADDRSTRLEN];
+	char called_at[INET6_ADDRSTRLEN], met_at[INET6_ADDRSTRLEN];
 	struct gateway_news news;
 	json_t *keys; /* with which it has signed */
 	int64_t heard_ms, backed_ms, dial_at_ms;

@@ -43,11 +43,11 @@ has_changed_sides(const struct gateway *g)
 }
 
 static bool
-has_new_primary(const struct gateway *g)
+has_primary_moved(const struct gateway *g)
 {
-	return g->settled.epoch != g->belief.news.epoch ||
-	    has_changed_sides(g) ||
-	    strcmp(g->settled.primary, g->belief.news.primary) != 0;
+	return has_changed_sides(g) ||
+	    !gateway_is_same_member(g->settled.primary, g->settled.primary_id,
+		g->belief.news.primary, g->belief.news.primary_id);
 }
 
 static void
@@ -66,7 +66,8 @@ plan_member(struct gateway *g, const struct followed *f)
 	}
 	if (strcmp(f->member, g->belief.news.primary) == 0) {
 		add_server(writers->kept, &f->postgres);
-		writers->keeps_all = !has_new_primary(g);
+		writers->keeps_all = !has_primary_moved(g) &&
+		    g->settled.epoch == g->belief.news.epoch;
 	}
 	/* After this host was cut off, the nodes do not all come back at once. */
 	if (heard != NULL || answers ||
@@ -123,8 +124,7 @@ route_settle(struct gateway *g)
 {
 	if (g->plans[BACKEND_PRIMARY].keeps_all || g->has_former_sessions)
 		return;
-	if (has_changed_sides(g) ||
-	    strcmp(g->settled.primary, g->belief.news.primary) != 0)
+	if (has_primary_moved(g))
 		haproxy_end_former(g);
 	g->settled = g->belief.news;
 }

@@ -8,6 +8,14 @@
 #include "core/mutant.h"
 
 bool
+gateway_is_same_member(const char *name, long long id, const char *other_name,
+    long long other_id)
+{
+	return strcmp(name, other_name) == 0 &&
+	    (id == other_id || id == 0 || other_id == 0);
+}
+
+bool
 gateway_is_same_side(const struct gateway_belief *belief,
     const struct gateway_news *news)
 {
@@ -58,5 +66,6 @@ gateway_may_write(const struct gateway_belief *belief,
 	return belief->news.is_open && news->serves_writes &&
 	    gateway_is_same_side(belief, news) &&
 	    news->epoch == belief->news.epoch &&
-	    strcmp(news->node, belief->news.primary) == 0;
+	    gateway_is_same_member(news->node, news->node_id,
+		belief->news.primary, belief->news.primary_id);
 }
