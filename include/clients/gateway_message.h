@@ -12,7 +12,6 @@
 #include "lib/json_fields.h"
 #include "net/secret_call.h"
 
-#define GATEWAYS_MAX	 500
 #define GATEWAY_NAME_MAX 63
 #define GATEWAY_POOL_MAX 10000
 /* PostgreSQL's own verifiers have 133 bytes, but a role may store any length. */
@@ -32,6 +31,9 @@ struct gateway_report {
 	char warner[NAME_MAX_LEN + 1];
 	uint64_t pausing_step, paused_step;
 	uint64_t pool_mark; /* identifies its roles and certificates */
+	bool checks_ports;  /* Version 0.3.0 does not. */
+	/* All its ports have passed their checks with this primary; or 0. */
+	json_int_t reached_epoch, reached_id;
 };
 
 extern const struct json_field gateway_news_fields[], gateway_report_fields[];

@@ -45,5 +45,7 @@ bool gateways_may_return(const struct gateways *gateways);
 void gateways_warn(const struct gateways *gateways, struct status *s);
 /* Returns the list of those that are connected.  gateways may be NULL. */
 json_t *gateways_json(const struct gateways *gateways);
+/* Adds as much of that list to a status as an answer has room for. */
+void gateways_add_status(const struct gateways *gateways, json_t *data);
 
 #endif

@@ -15,6 +15,9 @@
 
 /* New connections wait this long for a primary. */
 #define GATEWAY_HOLD_MS 30000
+/* An agent takes this many gateways from one address, with one kind of secret. */
+#define GATEWAYS_MAX   500
+#define GATEWAY_PLACES (2 * GATEWAYS_MAX) /* for each kind */
 
 /* What one agent tells its gateways. */
 struct gateway_news {
@@ -56,5 +59,19 @@ bool gateway_believe(struct gateway_belief *belief,
 /* Returns true if writers may go to the node whose recent news this is. */
 bool gateway_may_write(const struct gateway_belief *belief,
     const struct gateway_news *news);
+
+/* The gateways that an agent has, as seen from one more that calls. */
+struct gateway_places {
+	unsigned of_all, of_kind;
+	unsigned of_source; /* of its kind, and from its address */
+	uint64_t files_max; /* that the agent may open */
+};
+
+/*
+ * Returns true if the caller gets a place.  An address may take as many places of a
+ * kind as it leaves free, and a kind as many of the agent's files.  So none can keep
+ * the others out, and nobody has to give up a place.
+ */
+bool gateway_has_place(const struct gateway_places *places);
 
 #endif

@@ -91,11 +91,46 @@ test_replaced_machine(void)
 	    "... which still needs the name");
 }
 
+/* Returns how many of so many gateways from one more address get a place. */
+static unsigned
+admit(struct gateway_places *places, unsigned count)
+{
+	for (places->of_source = 0;
+	     places->of_source < count && gateway_has_place(places);
+	     places->of_source++) {
+		places->of_kind++;
+		places->of_all++;
+	}
+	return places->of_source;
+}
+
+static void
+test_places(void)
+{
+	struct gateway_places places = { .files_max = 65536 };
+
+	is_int(admit(&places, 9999), 500, "one address gets 500 places");
+	is_int(admit(&places, 201), 201, "... and leaves room for another");
+	for (int i = 0; i < 9999; i++)
+		(void)admit(&places, 1);
+	is_int(places.of_kind, GATEWAY_PLACES, "many addresses fill one kind");
+	places.of_kind = 0;
+	is_int(admit(&places, 500), 500, "... but not the other");
+
+	places = (struct gateway_places){ .files_max = 1024 };
+	is_int(admit(&places, 9999), 500, "1024 files are enough for 500");
+	(void)admit(&places, 9999);
+	places.of_kind = 0;
+	is_int(admit(&places, 9999), 256, "... and for some of the other kind");
+	is_int(places.of_all, 768, "... and the agent keeps files for itself");
+}
+
 int
 main(void)
 {
 	test_failover();
 	test_force_quorum();
 	test_replaced_machine();
+	test_places();
 	return done_testing();
 }

@@ -32,7 +32,9 @@ const struct json_field gateway_report_fields[] = { REPORT(BYTES, name),
 	REPORT(DIGITS, port), REPORT(DIGITS, pool_size), REPORT(BYTES, problem),
 	REPORT(FLAG, is_blocked), REPORT(FLAG, is_leaving),
 	REPORT(BYTES, warner), REPORT(DIGITS, pausing_step),
-	REPORT(DIGITS, paused_step), REPORT(DIGITS, pool_mark), { 0 } };
+	REPORT(DIGITS, paused_step), REPORT(DIGITS, pool_mark),
+	REPORT(FLAG, checks_ports), REPORT(NUMBER, reached_epoch),
+	REPORT(NUMBER, reached_id), { 0 } };
 
 int
 gateway_report_read(const json_t *message, struct gateway_report *report,

@@ -9,10 +9,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include "clients/gateway_message.h"
 #include "clients/pooler.h"
+#include "consensus/coordinator.h"
 #include "consensus/local.h"
+#include "core/primary_health.h"
 #include "core/report.h"
 #include "core/shorten.h"
 #include "core/texts.h"
@@ -20,6 +23,7 @@
 #include "health/check.h"
 #include "health/status_warn.h"
 #include "lib/clock.h"
+#include "lib/ip_address.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
 #include "lib/path.h"
@@ -32,7 +36,11 @@
 /* Status names a gateway that has been gone for a time between these two. */
 #define LOST_FROM_MS  10000
 #define LOST_UNTIL_MS 3600000
-#define CAST_OUT_TEXT "that machine was removed from the cluster, or is a copy"
+/* A gateway gets this long to reach a working primary, or to say why it cannot. */
+#define PATH_WITHIN_MS 20000
+/* The rest of a status must fit into CONTROL_LINE_MAX as well. */
+#define LIST_BYTES_MAX 150000
+#define CAST_OUT_TEXT  "that machine was removed from the cluster, or is a copy"
 
 /* The address is left out, because a container may return with another one. */
 #define LOST_KEY(report) PATH_FORMAT("%s:%u", (report).name, (report).port)
@@ -47,7 +55,10 @@ struct gateway_caller {
 	uint64_t id;
 	struct link *link;
 	char host[PEER_HOST_SIZE];
-	monotime_t supplied; /* with the facts for its pool */
+	struct ip_address source;
+	unsigned purpose;
+	monotime_t astray_since; /* away from a working primary */
+	monotime_t supplied;	 /* with the facts for its pool */
 	struct gateway_report report;
 };
 
@@ -66,7 +77,7 @@ struct gateways {
 	uint64_t paused_step;
 	json_t *lost; /* for each LOST_KEY, when its last call ended */
 	unsigned count;
-	struct gateway_caller callers[GATEWAYS_MAX];
+	struct gateway_caller callers[2 * GATEWAY_PLACES];
 };
 
 /* ---- secrets ---- */
@@ -255,8 +266,30 @@ is_cast_out(const struct local *local)
 	return local_was_removed(local) || local->shut_out.is_copy;
 }
 
+/* A host with IPv6 has a whole /64, but ::/8 holds the mapped addresses of IPv4. */
+static bool
+has_place(const struct gateways *g, unsigned purpose, const char *host)
+{
+	struct rlimit files = { .rlim_cur = RLIM_INFINITY };
+	struct gateway_places places = { .of_all = g->count };
+	struct ip_address source = { 0 };
+
+	(void)getrlimit(RLIMIT_NOFILE, &files);
+	places.files_max = files.rlim_cur;
+	(void)ip_address_parse(host, &source);
+	for (const struct gateway_caller *c = g->callers;
+	     c < g->callers + g->count; c++) {
+		places.of_kind += c->purpose == purpose;
+		places.of_source += c->purpose == purpose &&
+		    c->source.family == source.family &&
+		    memcmp(c->source.bytes, source.bytes,
+			source.bytes[0] == 0 ? 16 : 8) == 0;
+	}
+	return gateway_has_place(&places);
+}
+
 static const char *
-refusal(const struct gateways *g)
+refusal(const struct gateways *g, unsigned purpose, const char *host)
 {
 	const struct control_calls *calls = g->parts->calls;
 
@@ -267,9 +300,9 @@ refusal(const struct gateways *g)
 	/* Forming may begin again, with another key. */
 	if (forming_obstacle(g->parts->forming) != NULL)
 		return "the cluster is still forming";
-	if (g->count == GATEWAYS_MAX)
-		return "the agent serves as many gateways as it can; see "
-		       "failover-limits(7)";
+	if (!has_place(g, purpose, host))
+		return "the agent serves as many gateways with this secret and "
+		       "address as it can; see failover-limits(7)";
 	if (g->seeds.current[0] != '\0')
 		return NULL;
 	calls->ask(calls->arg, "gateway", json_object(), seed_was_made, NULL);
@@ -278,7 +311,7 @@ refusal(const struct gateways *g)
 }
 
 static struct gateway_caller *
-admit(struct gateways *g, uint64_t id, const char *host)
+admit(struct gateways *g, uint64_t id, unsigned purpose, const char *host)
 {
 	const struct state *state = &g->local->state;
 	char cluster_id[2 * sizeof(state->cluster_id) + 1];
@@ -287,7 +320,9 @@ admit(struct gateways *g, uint64_t id, const char *host)
 	struct gateway_news news;
 
 	*caller = (struct gateway_caller){ .id = id,
+		.purpose = purpose,
 		.link = peers_find_call(g->port, id) };
+	(void)ip_address_parse(host, &caller->source);
 	shorten_copy(caller->host, sizeof(caller->host), host);
 	gateway_sign(g->seeds.current, secret_link_proof(caller->link),
 	    signatures);
@@ -305,6 +340,46 @@ admit(struct gateways *g, uint64_t id, const char *host)
 	return caller;
 }
 
+static bool
+leads_to_primary(const struct gateways *g, const struct gateway_report *report)
+{
+	const struct reign *reign = state_reign(&g->local->state);
+
+	return reign != NULL &&
+	    (uint64_t)report->reached_epoch == reign->epoch &&
+	    (report->reached_id == reign->primary_id ||
+		report->reached_id == 0);
+}
+
+/* A gateway that follows another machine sees no problem, so the agent states it. */
+static void
+judge_path(const struct gateways *g, struct gateway_caller *caller)
+{
+	const struct local *local = g->local;
+	struct gateway_report *report = &caller->report;
+	const bool primary_works = g->told.is_open && g->told.pause_step == 0 &&
+	    (g->told.serves_writes ||
+		(raftio_may_decide(local->raftio) &&
+		    primary_is_healthy(&local->state,
+			&g->parts->coordinator->view, local->now)));
+
+	if (!report->checks_ports || !primary_works ||
+	    leads_to_primary(g, report))
+		caller->astray_since = monotime_never();
+	else if (monotime_is_never(caller->astray_since))
+		caller->astray_since = local->now;
+	else if (report->problem[0] == '\0' &&
+	    monotime_diff_ms(local->now, caller->astray_since) >
+		PATH_WITHIN_MS) {
+		shorten_format(report->problem, sizeof(report->problem),
+		    "its ports do not lead to primary %s; see its log",
+		    g->told.primary);
+		shorten_copy(report->warner, sizeof(report->warner),
+		    local->conf.node);
+		report->is_blocked = true;
+	}
+}
+
 static void
 take_report(void *arg, uint64_t id, unsigned purpose, const char *host,
     json_t *message)
@@ -313,7 +388,7 @@ take_report(void *arg, uint64_t id, unsigned purpose, const char *host,
 	struct gateway_caller *caller = find_caller(g, id);
 	struct gateway_report report;
 	char errmsg[ERRMSG_MAX];
-	const char *reason = caller == NULL ? refusal(g) : NULL;
+	const char *reason = caller == NULL ? refusal(g, purpose, host) : NULL;
 
 	if (gateway_report_read(message, &report, errmsg) != 0)
 		reason = errmsg;
@@ -323,12 +398,13 @@ take_report(void *arg, uint64_t id, unsigned purpose, const char *host,
 		return;
 	}
 	if (caller == NULL)
-		caller = admit(g, id, host);
+		caller = admit(g, id, purpose, host);
 	if (purpose != SECRET_FOR_POOL)
 		report.pool_size = 0;
 	if (report.paused_step != caller->report.paused_step)
 		local_ask_turn(g->local, TURN_STEP);
 	caller->report = report;
+	judge_path(g, caller);
 	json_object_del(g->lost, LOST_KEY(report));
 	if (report.pool_size > 0 && g->told.serves_writes &&
 	    report.pool_mark != g->facts.pool_mark &&
@@ -517,6 +593,16 @@ gateways_turn(struct gateways *g)
 	free(line);
 }
 
+static const char *
+path_name(const struct gateways *g, const struct gateway_report *report)
+{
+	if (report->checks_ports && leads_to_primary(g, report))
+		return "ok";
+	if (report->problem[0] != '\0')
+		return "failing";
+	return report->checks_ports ? "waiting" : "unchecked";
+}
+
 json_t *
 gateways_json(const struct gateways *g)
 {
@@ -534,16 +620,31 @@ gateways_json(const struct gateways *g)
 			continue;
 		json_object_set_new(seen, key, json_true());
 		json_array_append_new(list,
-		    json_pack("{s:s,s:s,s:i,s:i,s:b,s:s?}", "name",
+		    json_pack("{s:s,s:s,s:i,s:i,s:b,s:s,s:s?}", "name",
 			report->name, "address", caller->host, "port",
 			(int)report->port, "pool_size", (int)report->pool_size,
 			"old_secret",
 			secret_link_choice(caller->link) == CHOICE_PREVIOUS,
-			"problem",
+			"path", path_name(g, report), "problem",
 			report->problem[0] != '\0' ? report->problem : NULL));
 	}
 	json_decref(seen);
 	return list;
+}
+
+void
+gateways_add_status(const struct gateways *g, json_t *data)
+{
+	json_t *all = gateways_json(g), *list = json_array(), *one;
+	size_t i, bytes = 0;
+
+	json_array_foreach(all, i, one)
+		if ((bytes += json_dumpb(one, NULL, 0, 0)) <= LIST_BYTES_MAX)
+			json_array_append(list, one);
+	json_object_set_new(data, "gateways_left_out",
+	    json_integer((json_int_t)(i - json_array_size(list))));
+	json_object_set_new(data, "gateways", list);
+	json_decref(all);
 }
 
 void

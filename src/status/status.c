@@ -157,7 +157,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 	json_object_set_new(data, "backups", status_backups_json(state));
 	json_object_del(json_object_get(data, "backups"), "applied");
 	status_add_virtual_ip(&s, data);
-	json_object_set_new(data, "gateways", gateways_json(parts->gateways));
+	gateways_add_status(parts->gateways, data);
 	json_object_set_new(data, "cluster", json_string(state->cluster));
 	json_object_set_new(data, "generation",
 	    json_integer((json_int_t)state->generation));

@@ -94,6 +94,8 @@ sub share_port
 
 	$box->{nodes}{$_}{pg_port} = $box->{nodes}{n1}{pg_port}
 	    for @{$self->{same_port}};
+	$box->{nodes}{$_}{agent_port} = $box->{nodes}{n1}{agent_port}
+	    for $self->{same_agent_port} ? @{$self->{same_port}} : ();
 	open my $file, '>', $path or die "$path: $!\n";
 	print $file JSON::PP::encode_json($box);
 	close $file or die "$path: $!\n";

@@ -64,7 +64,8 @@ static void
 finish_start(struct gateway *g)
 {
 	if (is_ready ||
-	    (g->served_ms == 0 && g->now_ms - g->started_ms < START_MS))
+	    (g->report.reached_epoch == 0 &&
+		g->now_ms - g->started_ms < START_MS))
 		return;
 	if (!has_taken_over && g->refusal[0] != '\0' &&
 	    g->belief.backed_ms == 0) {
@@ -92,6 +93,7 @@ run_turn(uv_timer_t *handle)
 	if (g->conf.pool)
 		pgbouncer_turn(g);
 	route_settle(g);
+	ports_turn(g);
 	route_describe(g);
 	follow_report(g);
 	memory_save(g);

@@ -19,9 +19,6 @@
 /* After a silence, a new call gets through sooner than TCP would send again. */
 #define RESEND_MS	1000
 #define REPORT_EVERY_MS 1000
-/* Each probe makes PostgreSQL start a process. */
-#define PROBE_EVERY_MS 30000
-#define PROBE_AGAIN_MS 1000
 
 bool
 follow_is_backed(const struct gateway *g)
@@ -265,6 +262,7 @@ void
 follow_report(struct gateway *g)
 {
 	if (g->now_ms - g->reported_ms < REPORT_EVERY_MS &&
+	    g->report.reached_epoch == g->reported.reached_epoch &&
 	    g->report.pausing_step == g->reported.pausing_step &&
 	    g->report.paused_step == g->reported.paused_step)
 		return;

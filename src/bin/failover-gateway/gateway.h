@@ -15,6 +15,9 @@
 #define AGENTS_MAX	    (MEMBERS_MAX + CONF_PEERS_MAX)
 #define SERVER_TEXT_SIZE    64 /* "IP:PORT" or "[IP]:PORT", as HAProxy prints it */
 #define STATE_PATH(g, name) PATH_JOIN((g)->conf.state_dir, name)
+/* Each probe makes PostgreSQL start a process. */
+#define PROBE_EVERY_MS 30000
+#define PROBE_AGAIN_MS 1000
 
 /* A port of a node.  Its last IP address serves for as long as DNS is down. */
 struct endpoint {
@@ -38,7 +41,8 @@ struct followed {
 	bool is_peer, is_needed, is_verified;
 	char called_at[INET6_ADDRSTRLEN], met_at[INET6_ADDRSTRLEN];
 	struct gateway_news news;
-	json_t *keys; /* with which it has signed */
+	unsigned backends; /* a bit for each that may send it new connections */
+	json_t *keys;	   /* with which it has signed */
 	int64_t heard_ms, backed_ms, dial_at_ms;
 };
 
@@ -55,6 +59,23 @@ enum gateway_backend {
 	BACKEND_STANDBYS,
 	BACKEND_HEALTH,
 	BACKEND_COUNT
+};
+
+/* Writers need all but the last. */
+enum port_kind {
+	PORT_PRIMARY,
+	PORT_POOLED,
+	PORT_BEHIND_POOL, /* where PgBouncer connects to */
+	PORT_STANDBYS,
+	PORT_KINDS
+};
+
+/* The check of one of the gateway's ports. */
+struct own_port {
+	struct endpoint result;
+	bool has_passed, is_open, has_asked;
+	int fd;
+	char source[SERVER_TEXT_SIZE]; /* this end of the connection */
 };
 
 struct proxy {
@@ -85,6 +106,10 @@ struct gateway {
 	    settled; /* names the last primary that got sessions */
 	bool wants_pause;
 	int64_t served_ms, unbacked_ms;
+	long long writer_id; /* of the member that gets the writers */
+
+	/* ports.c */
+	struct own_port ports[PORT_KINDS];
 
 	/* haproxy.c */
 	struct proxy haproxy;
@@ -132,6 +157,10 @@ void memory_save(struct gateway *g);
 void route_plan(struct gateway *g);
 void route_settle(struct gateway *g);
 void route_describe(struct gateway *g);
+
+/* ---- ports.c ---- */
+/* Goes on with the checks without waiting, and enters the result in g->report. */
+void ports_turn(struct gateway *g);
 
 /* ---- proxy.c ---- */
 int proxy_find(struct proxy *proxy, char *errmsg);

@@ -15,6 +15,22 @@
 /* The health check and the warnings overlook a failure for this long. */
 #define PATIENCE_MS 10000
 
+static bool
+has_failed(const struct gateway *g, const struct endpoint *endpoint)
+{
+	return endpoint->failing_ms != 0 &&
+	    g->now_ms - endpoint->failing_ms > PATIENCE_MS;
+}
+
+static bool
+has_lost_port(const struct gateway *g)
+{
+	for (int kind = 0; kind < PORT_STANDBYS; kind++)
+		if (has_failed(g, &g->ports[kind].result))
+			return true;
+	return false;
+}
+
 /* pg_hba.conf sees the gateway's address, which must not be enough to log in. */
 static bool
 is_unsafe(const struct gateway *g, const struct followed *f,
@@ -51,13 +67,14 @@ has_primary_moved(const struct gateway *g)
 }
 
 static void
-plan_member(struct gateway *g, const struct followed *f)
+plan_member(struct gateway *g, struct followed *f)
 {
 	struct backend_plan *writers = &g->plans[BACKEND_PRIMARY],
 			    *readers = &g->plans[BACKEND_STANDBYS];
 	const struct followed *heard = follow_heard(g, f->member);
 	const bool answers = f->postgres.failing_ms == 0;
 
+	f->backends = 0;
 	if (heard == NULL && has_changed_sides(g))
 		return;
 	if (f->postgres.ip[0] == '\0') {
@@ -78,11 +95,15 @@ plan_member(struct gateway *g, const struct followed *f)
 		return;
 	if (gateway_may_write(&g->belief, &heard->news)) {
 		add_server(writers->open, &f->postgres);
+		f->backends = 1U << BACKEND_PRIMARY | 1U << BACKEND_STANDBYS;
+		g->writer_id = heard->news.node_id;
 		if (answers && !g->is_haproxy_down &&
-		    g->pgbouncer.error[0] == '\0')
+		    g->pgbouncer.error[0] == '\0' && !has_lost_port(g))
 			g->served_ms = g->now_ms;
-	} else if (heard->news.serves_reads && answers)
+	} else if (heard->news.serves_reads && answers) {
 		add_server(readers->open, &f->postgres);
+		f->backends = 1U << BACKEND_STANDBYS;
+	}
 }
 
 void
@@ -100,8 +121,7 @@ route_plan(struct gateway *g)
 		g->unbacked_ms = g->now_ms;
 	writers->keeps_all = !has_changed_sides(g);
 	readers->keeps_all = !follow_is_backed(g);
-	for (const struct followed *f = g->agents; f < g->agents + AGENTS_MAX;
-	     f++)
+	for (struct followed *f = g->agents; f < g->agents + AGENTS_MAX; f++)
 		if (f->member[0] != '\0' && f->postgres.address[0] != '\0')
 			plan_member(g, f);
 	if (readers->open[0] == '\0')
@@ -130,13 +150,6 @@ route_settle(struct gateway *g)
 }
 
 /* ---- problems ---- */
-
-static bool
-has_failed(const struct gateway *g, const struct endpoint *endpoint)
-{
-	return endpoint->failing_ms != 0 &&
-	    g->now_ms - endpoint->failing_ms > PATIENCE_MS;
-}
 
 static void
 describe_member(const struct gateway *g, struct followed *f, char *text,
@@ -172,6 +185,20 @@ describe_member(const struct gateway *g, struct followed *f, char *text,
 		    f->member, heard->news.trusting_rule);
 }
 
+static void
+describe_port(const struct gateway *g, enum port_kind kind, char *text,
+    size_t size)
+{
+	const struct endpoint *result = &g->ports[kind].result;
+
+	if (text[0] == '\0' && has_failed(g, result))
+		shorten_format(text, size,
+		    "its port %u does not lead to %s: %s",
+		    kind == PORT_BEHIND_POOL ? g->conf.port : result->port,
+		    kind == PORT_STANDBYS ? "a standby" : "the primary",
+		    result->error);
+}
+
 void
 route_describe(struct gateway *g)
 {
@@ -204,9 +231,12 @@ route_describe(struct gateway *g)
 	else if (g->now_ms - g->started_ms > PATIENCE_MS &&
 	    g->pgbouncer.error[0] != '\0' && text[0] == '\0')
 		shorten_copy(text, sizeof(text), g->pgbouncer.error);
+	for (int kind = 0; kind < PORT_KINDS; kind++)
+		describe_port(g, kind, kind == PORT_STANDBYS ? lesser : text,
+		    sizeof(text));
 	/* A proxy that has died gets time to start again. */
-	report->is_blocked |= text[0] != '\0' &&
-	    g->now_ms - g->served_ms > PATIENCE_MS;
+	report->is_blocked |= has_lost_port(g) ||
+	    (text[0] != '\0' && g->now_ms - g->served_ms > PATIENCE_MS);
 	if (text[0] == '\0')
 		memcpy(text, lesser, sizeof(text));
 	if (text[0] != '\0' && strcmp(text, report->problem) != 0)

@@ -69,3 +69,10 @@ gateway_may_write(const struct gateway_belief *belief,
 	    gateway_is_same_member(news->node, news->node_id,
 		belief->news.primary, belief->news.primary_id);
 }
+
+bool
+gateway_has_place(const struct gateway_places *places)
+{
+	return places->of_source + places->of_kind < GATEWAY_PLACES &&
+	    places->of_kind + places->of_all < places->files_max;
+}

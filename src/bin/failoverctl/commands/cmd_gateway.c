@@ -17,7 +17,8 @@ print_gateway(const json_t *one)
 	    json_text(one, "address"), json_number_of(one, "port"),
 	    json_number_of(one, "pool_size") > 0 ? ", pooling" : "",
 	    json_flag(one, "old_secret") ? ", old secret" : "",
-	    json_text_or(one, "problem", "ok"));
+	    json_text_or(one, "problem",
+		json_text_or(one, "path", "unchecked")));
 }
 
 static void

@@ -626,12 +626,18 @@ static void
 print_gateways(FILE *out, const json_t *data, const struct table_style *style)
 {
 	const json_t *list = json_object_get(data, "gateways");
-	const size_t count = json_array_size(list), most = 4;
+	const size_t most = 4, count = json_array_size(list) +
+	    (size_t)json_number_of(data, "gateways_left_out");
 	char names[TABLE_LINE_MAX] = "";
 
-	for (size_t i = 0; i < count && i < most; i++)
-		text_join(names, sizeof(names), ", ", "%s",
-		    json_text(json_array_get(list, i), "name"));
+	for (size_t i = 0; i < count && i < most; i++) {
+		const json_t *one = json_array_get(list, i);
+		const char *path = json_text_or(one, "path", "unchecked");
+
+		text_join(names, sizeof(names), ", ", "%s", json_text(one, "name"));
+		if (strcmp(path, "ok") != 0)
+			text_append(names, sizeof(names), " (%s)", path);
+	}
 	if (count > most)
 		text_append(names, sizeof(names), " and %zu more", count - most);
 	if (count > 0)
