@@ -14,6 +14,7 @@ struct origin_lookup {
 	struct origins *origins;
 	uv_getaddrinfo_t request;
 	char node[NAME_MAX_LEN + 1], host[ADDRESS_MAX_LEN + 1];
+	int64_t admitted_us; /* of the machine that had the name */
 	monotime_t looked;
 	bool looking;
 	unsigned failures; /* in a row, while the member was connected */

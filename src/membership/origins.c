@@ -146,6 +146,21 @@ is_due(struct local *local, const struct origin_lookup *name)
 	    (is_missing ? LOOK_SOON_MS : LOOK_AGAIN_MS);
 }
 
+/* A machine that was replaced may still run, and would take the member's slot. */
+static void
+forget_machine(struct origin_lookup *name)
+{
+	const monotime_t later = monotime_add_ms(monotime_now(),
+	    2L * ORIGIN_KEPT_MS);
+
+	(void)origin_expire(name->origins->table, name->node, ORIGIN_NAME,
+	    later);
+	(void)origin_expire(name->origins->table, name->node, ORIGIN_AGENT,
+	    later);
+	name->host[0] = '\0';
+	changed(name->origins);
+}
+
 static void
 look_up(struct origins *origins, const struct member *member,
     struct origin_lookup *name)
@@ -156,10 +171,13 @@ look_up(struct origins *origins, const struct member *member,
 
 	if (name->looking || !member_address_host(member, host, port))
 		return;
+	if (is_same_node && name->admitted_us != member->admitted_us)
+		forget_machine(name);
 	if (!is_same_node || strcmp(name->host, host) != 0) {
 		if (is_same_node)
 			use(origins, member->name, "");
 		*name = (struct origin_lookup){ .origins = origins,
+			.admitted_us = member->admitted_us,
 			.request.data = name };
 		memcpy(name->node, member->name, sizeof(name->node));
 		memcpy(name->host, host, sizeof(name->host));
@@ -192,6 +210,8 @@ look_at_links(struct origins *origins)
 	     origins->local->peers != NULL;
 	     i++)
 		if (origins->local->state.members[i].has_data &&
+		    peers_is_up(origins->local->peers,
+			origins->local->state.members[i].name) &&
 		    peers_comes_from(origins->local->peers,
 			origins->local->state.members[i].name, number,
 			sizeof(number)))
