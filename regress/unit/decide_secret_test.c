@@ -239,6 +239,31 @@ test_invitations(void)
 	ok(!invite("m9", 7, later), "else there is none: %s", w.why);
 }
 
+static void
+test_new_ca_ends_invitations(void)
+{
+	const uint8_t key[32] = { 7 };
+	const int64_t never = INT64_MAX;
+
+	start();
+	invite("n4", 7, never);
+	change(SECRET_PASSWORD, SECRET_OFFER, FIRST);
+	say_all();
+	ok(takes(SECRET_PASSWORD, FIRST) && apply(&w.decision.command) &&
+	    state_invitation(&w.state, "n4", key, 0) != NULL,
+	    "a new password leaves a token alone");
+	change(SECRET_CA, SECRET_OFFER, FIRST);
+	say_all();
+	ok(wanted() == CMD_INVITE && apply(&w.decision.command) &&
+	    state_invitation(&w.state, "n4", key, 0) == NULL,
+	    "a token ends before a new CA takes effect");
+	say_all();
+	ok(takes(SECRET_CA, FIRST) && apply(&w.decision.command) &&
+	    invite("n4", 7, never), "then the CA does, and a token is made");
+	say_all();
+	ok(wanted() != CMD_INVITE, "and stays");
+}
+
 int
 main(void)
 {
@@ -248,5 +273,6 @@ main(void)
 	test_key();
 	test_revoked();
 	test_invitations();
+	test_new_ca_ends_invitations();
 	return done_testing();
 }

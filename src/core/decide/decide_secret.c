@@ -84,6 +84,30 @@ all_have_new_certificates(const struct facts *f)
 	return true;
 }
 
+/*
+ * A token names the old CA, but only an honest holder checks that.  An invitation
+ * is ended by an expired one for the same name, which every release understands.
+ */
+static bool
+end_invitation(const struct facts *f, struct decision *d, struct trace *trace)
+{
+	for (unsigned i = 0; i < INVITATIONS_MAX; i++) {
+		const struct invitation *one = &f->state->invitations[i];
+
+		if (one->until_us <= f->in->time_us ||
+		    state_member_named(f->state, one->name) != NULL)
+			continue;
+		trace_add(trace, "%s was invited under the old CA -> end the "
+		    "invitation", one->name);
+		decide_command(f, d, CMD_INVITE, "the join token for %s is "
+		    "revoked, because the CA is replaced", one->name);
+		memcpy(d->command.u.invitation.name, one->name,
+		    sizeof(one->name));
+		return true;
+	}
+	return false;
+}
+
 bool
 decide_secret(const struct facts *f, struct decision *d, struct trace *trace)
 {
@@ -104,6 +128,9 @@ decide_secret(const struct facts *f, struct decision *d, struct trace *trace)
 			return change_secret(d, kind, SECRET_SETTLE,
 			    secret->mark);
 		}
+		if (kind == SECRET_CA && secret->next != 0 &&
+		    end_invitation(f, d, trace))
+			return true;
 		if (secret->next == 0 || (away = count_away(f, kind)) < 0)
 			continue;
 		trace_add(trace, "all but %d members have the new %s -> "
