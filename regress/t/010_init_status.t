@@ -52,7 +52,7 @@ subtest 'init' => sub {
 	is_deeply([ grep { (stat)[2] & 077 } @secrets ], [],
 	    'no secret is readable to others');
 	like(slurp($t->dir . '/authorized_keys'), qr/^restrict,port-forwarding,
-	    permitopen="127\.0\.0\.1:1",
+	    permitopen="127\.0\.0\.1:1",permitlisten="127\.0\.0\.1:\*",
 	    command="\S+\/failover-provision\ --target"
 	    \ ssh-ed25519\ AAAA\S+\ failoverd:sandbox\n\z/x,
 	    'the line for new hosts');

@@ -570,7 +570,8 @@ chmod 0600, "$dir/key";
 refused($host, work(job($host, ssh_key => "$dir/other")),
     qr/refused the cluster's SSH key for user "\Q$user\E"/,
     in_order('Append this line to', 'authorized_keys', 'restrict,' .
-    'port-forwarding,permitopen="127.0.0.1:1",command="' . $bin .
+    'port-forwarding,permitopen="127.0.0.1:1",permitlisten="127.0.0.1:*",' .
+    'command="' . $bin .
     '/failover-provision --target" ' . public("$dir/other") .
     ' failoverd:sales'), 'the host does not know the key');
 {
@@ -647,6 +648,26 @@ refused(undef, work({ op => 'provision' }), qr/invalid host|missing/, qr//,
 	    port => free_port(), host => '127.0.0.1', host_port => free_port() . '' })),
 	    qr/could not open an SSH tunnel .*forwarding failed/,
 	    qr/"port-forwarding"/, 'tunnel: not permitted');
+	stop_host($other);
+}
+
+# What else the holder of the key can listen on; see failover-internals(8).
+for my $forwards (1, 0) {
+	my $other = new_host(authorized => $forwards ? default_line() :
+	    default_line() =~ s/port-forwarding,//r);
+	my $listens = sub {
+		return (run('', qw(ssh -F none -q -T -o BatchMode=yes
+		    -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null
+		    -o ExitOnForwardFailure=yes -o IdentitiesOnly=yes -i),
+		    "$dir/key", '-p', $other->{port}, '-R', "$_[0]:127.0.0.1:1",
+		    '127.0.0.1'))[0] == 255 ? 0 : 1;
+	};
+
+	is($listens->('127.0.0.1:' . free_port()), $forwards,
+	    "port-forwarding $forwards: a port of the loopback address");
+	is($listens->('127.0.0.2:' . free_port()), 0, '... another address');
+	is($listens->("$other->{root}/socket"), 0, '... a Unix socket')
+	    if !$forwards;
 	stop_host($other);
 }
 refused(undef, work(job($host, host => '-oProxyCommand=x')), qr/invalid host/,

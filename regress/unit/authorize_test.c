@@ -68,7 +68,8 @@ main(void)
 	is_int(line_for(KEY " a comment of theirs\n", "sales", line,
 	    sizeof(line)), 0, "a line");
 	ok(strncmp(line, "restrict,port-forwarding,"
-	    "permitopen=\"127.0.0.1:1\",command=\"/", 60) == 0,
+	    "permitopen=\"127.0.0.1:1\",permitlisten=\"127.0.0.1:*\","
+	    "command=\"/", 87) == 0,
 	    "begins with what the key may do");
 	ok(strstr(line, "/failover-provision --target\" " KEY
 	    " failoverd:sales") != NULL, "the program, the key, the cluster");

@@ -71,8 +71,8 @@ provision_authorized_keys_line(const char *public_key_file,
 		    "authorized_keys file; install failoverd in a directory "
 		    "without special characters", program);
 	n = snprintf(line, size, "restrict,port-forwarding,"
-	    "permitopen=\"127.0.0.1:1\",command=\"%s --target\" %s "
-	    "failoverd:%s", program, key, cluster);
+	    "permitopen=\"127.0.0.1:1\",permitlisten=\"127.0.0.1:*\","
+	    "command=\"%s --target\" %s failoverd:%s", program, key, cluster);
 	if (n < 0 || (size_t)n >= size) {
 		line[0] = '\0';
 		return fail(errmsg, "the authorized_keys line for \"%s\" is "
