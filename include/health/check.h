@@ -128,6 +128,7 @@ struct check_facts {
 	char owned_file[CONF_PATH_MAX], config_file[CONF_PATH_MAX];
 	char hba_file[CONF_PATH_MAX];	/* ours */
 	bool hba_file_is_ours;		/* the one in force */
+	int64_t hba_written_us, loaded_us;	/* the last reload; 0 = unknown */
 	bool hba_has_reject;		/* the end of our part */
 	struct check_remark overridden;	/* setting, file */
 	struct check_remark conf_error;	/* "line 7 of FILE", error */

@@ -55,7 +55,7 @@ struct look {
 	struct check_facts facts;
 	bool recalls;			/* the server is asked for the rest */
 	char *kept;			/* see check_conf_take() */
-	int64_t asked_us, loaded_us;
+	int64_t asked_us;
 	struct asker *askers;
 	uv_timer_t timer;
 
@@ -250,7 +250,7 @@ keep_rows(struct look *look, int row_count, const char *const *rows)
 			row_count = 0;
 	check_rows_keep(&checker->kept, row_count, rows);
 	checker->kept_since = monotime_now();
-	checker->kept_loaded_us = look->loaded_us;
+	checker->kept_loaded_us = look->facts.loaded_us;
 }
 
 static void	ask_server(struct look *look, bool often);
@@ -294,9 +294,9 @@ ask_server(struct look *look, bool often)
 	const char *params[2] = { look->facts.owned_file, kept };
 
 	look->asked_us = clock_wall_us();
-	look->loaded_us = probe_loaded_us(probe);
+	look->facts.loaded_us = probe_loaded_us(probe);
 	look->recalls = often && can_recall(look->checker,
-	    look->loaded_us);
+	    look->facts.loaded_us);
 	look->pending++;
 	probe_command(probe, look->recalls ? check_rows_often :
 	    check_rows_all, look->recalls ? 0 : 2, params, SQL_MS,
@@ -395,6 +395,7 @@ login_done(uv_work_t *work, int status)
 
 	checker->login_busy = false;
 	checker->logged_in = monotime_now();
+	checker->login_loaded_us = look->facts.loaded_us;
 	checker->login_without = look->logins->login_without;
 	checker->login_with = look->logins->login_with;
 	if (status == 0 && !look->told) {
@@ -409,6 +410,7 @@ static bool
 knows_logins(const struct checker *checker, struct check_facts *facts)
 {
 	if (checker->login_without != LOGIN_REFUSED ||
+	    checker->login_loaded_us != facts->loaded_us ||
 	    checker->login_with != LOGIN_ACCEPTED || monotime_diff_ms(
 	    monotime_now(), checker->logged_in) >= LOGIN_MS)
 		return false;

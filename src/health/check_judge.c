@@ -299,6 +299,10 @@ judge_hba(const struct check_facts *f, struct check_finding *finding)
 		say(finding, CHECK_FAIL, fix, "line %.20s of \"%.100s\" is "
 		    "invalid, so the file cannot be reloaded: %.100s",
 		    f->hba_error.name, f->hba_file, f->hba_error.value);
+	if (f->loaded_us != 0 && f->hba_written_us > f->loaded_us)
+		say(finding, CHECK_WARN, fix, "PostgreSQL has not loaded "
+		    "\"%.100s\" since it was written, so other rules may be in "
+		    "force", f->hba_file);
 	if (f->login_without == LOGIN_ACCEPTED)
 		say(finding, CHECK_FAIL, fix, "the replication role can log in "
 		    "without a password");

@@ -85,7 +85,16 @@
 	"   LEFT JOIN pg_show_all_settings() s ON s.name = lower(l.name)"      \
 	"    AND s.pending_restart AND s.source <> 'command line'"
 
+/*
+ * pg_hba_file_rules shows the file.  These are the rules in force only if the file
+ * is older than the last reload, which the agent asks for within moments.  An
+ * idle session reloads late, so the time of the reload comes from the samples.
+ */
 #define SQL_HBA                                                                \
+	" UNION ALL SELECT 'hba_written', '',"                                 \
+	"  extract(epoch FROM modification)::text"                             \
+	"  FROM pg_stat_file(current_setting('hba_file'), true)"               \
+	"  WHERE modification < now() - interval '5 s'"                        \
 	" UNION ALL SELECT 'hba_error', line_number::text, error"              \
 	"  FROM rules WHERE " PROBE_SQL_HBA_WRONG                              \
 	" UNION ALL SELECT 'hba_reject', '', '' FROM rules"                    \
@@ -345,6 +354,8 @@ check_rows_take(struct check_facts *facts, const char *kind, const char *name,
 		facts->runs_with_kept = true;
 	else if (strcmp(kind, "hba_reject") == 0)
 		facts->hba_has_reject = true;
+	else if (strcmp(kind, "hba_written") == 0)
+		facts->hba_written_us = strtoll(value, NULL, 10) * 1000000;
 	else if (strcmp(kind, "hba_file") == 0)
 		facts->hba_file_is_ours = strcmp(name, facts->hba_file) == 0;
 	else if (strcmp(kind, "role_until") == 0)

@@ -35,6 +35,7 @@ struct checker {
 	 * login_with
 	 */
 	monotime_t logged_in;
+	int64_t login_loaded_us; /* the reload that preceded that test */
 	uint8_t login_without, login_with;
 	monotime_t watched;
 	/* start time of the postmaster at the last periodic check */

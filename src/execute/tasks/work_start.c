@@ -258,7 +258,10 @@ work_hba(const struct postgres *pg, const struct hba_work *hba, char *errmsg)
 		    -1 :
 		    postgres_keep_hba(pg, errmsg);
 	default:
-		return postgres_write_hba(pg, addresses, count, false, errmsg);
+		/* A file that is newer than the last reload is a finding. */
+		result = postgres_write_hba(pg, addresses, count, false,
+		    errmsg);
+		return result != 0 ? result : postgres_reload(pg, errmsg);
 	}
 }
 
