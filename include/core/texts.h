@@ -19,6 +19,12 @@
 bool text_join(char *text, size_t size, const char *separator,
     const char *format, ...) __attribute__((format(printf, 4, 5)));
 #define text_append(text, size, ...) text_join(text, size, "", __VA_ARGS__)
+/*
+ * Makes text from outside safe to show, and returns it.  Control characters, line
+ * breaks and changes of the writing direction become blanks, and bytes that are not
+ * UTF-8 become question marks.  The length stays.
+ */
+char *text_clean(char *text);
 /* Writes 2 * len lower-case digits and a NUL, and returns text. */
 char *text_hex(char *text, const uint8_t *bytes, size_t len);
 

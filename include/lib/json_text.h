@@ -14,7 +14,12 @@
  * UTF-8, its non-ASCII bytes become question marks.
  */
 json_t *control_text(const char *text);
-/* Returns the lines of text as an array, which the caller owns. */
+/*
+ * Does that for a message or a name that is only shown, with text_clean().  Whatever
+ * may quote text from outside becomes JSON in this way.
+ */
+json_t *json_message(const char *text);
+/* Returns the lines of text, cleaned, as an array, which the caller owns. */
 json_t *control_lines(const char *text);
 
 /*

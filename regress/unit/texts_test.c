@@ -80,10 +80,37 @@ test_fields(void)
 	    "and a character that is no byte");
 }
 
+static void
+test_clean(void)
+{
+	static const char *const rows[][3] = {
+		{ "a\xc3\xa4\xe2\x82\xac\xf0\x9f\x90\x98",
+		    "a\xc3\xa4\xe2\x82\xac\xf0\x9f\x90\x98", "letters stay" },
+		{ "a\n\r\t\033[\177", "a    [ ", "control characters" },
+		{ "\xc2\x9b\xc2\x85\xc2\xa0", "    \xc2\xa0",
+		    "those of 8 bits" },
+		{ "\xe2\x80\xa8", "   ", "a line separator" },
+		{ "\xe2\x80\xae\xe2\x80\xac", "      ", "writing directions" },
+		{ "\xc3\xa4\xff\x9b", "\xc3\xa4??", "stray bytes" },
+		{ "a\xe2\x82", "a??", "a character that was cut" },
+		{ "\xc0\x8a\xe0\x80\x8a", "?????",
+		    "line breaks in long forms" },
+		{ "\xed\xa0\x80", "???", "a surrogate" },
+		{ "\xf4\x90\x80\x80", "????", "a code beyond Unicode" },
+	};
+	char text[32];
+
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
+		snprintf(text, sizeof(text), "%s", rows[i][0]);
+		is_text(text_clean(text), rows[i][1], rows[i][2]);
+	}
+}
+
 int
 main(void)
 {
 	test_add();
+	test_clean();
 	test_fnv();
 	test_fields();
 	return done_testing();

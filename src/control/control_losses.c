@@ -28,7 +28,7 @@ struct inventory_call {
 static json_t *
 failed_inventory(const char *why)
 {
-	return json_pack("{s:s}", "error", why);
+	return json_pack("{s:o}", "error", json_message(why));
 }
 
 static void
@@ -178,7 +178,7 @@ request_awaits_losses(struct request *r, enum losses_method method,
 	if (hearing != NULL &&
 	    json_array_size(json_object_get(inventory, "items")) == 0)
 		json_object_set_new(inventory, "reported_slots",
-		    control_text(hearing->report.logical));
+		    json_message(hearing->report.logical));
 	json_decref(r->losses.report);
 	r->losses.report = losses_report(method, reign->name, inventories);
 	json_decref(inventories);

@@ -224,7 +224,7 @@ static void
 report_kind(json_t *report, const struct item_kind *kind, bool kept,
     json_t *items, json_int_t omitted)
 {
-	char *text = NULL, *at;
+	char *text = NULL;
 	struct text_buffer out = { 0 };
 
 	json_array_extend(json_object_get(report, kept ? "kept" : "lost"),
@@ -240,15 +240,8 @@ report_kind(json_t *report, const struct item_kind *kind, bool kept,
 	else
 		text_add(&out, "WARNING: %s: ", kind->lost);
 	print_items(&out, items, omitted);
-	if ((text = text_finish(&out, NULL)) != NULL) {
-		/*
-		 * A name may contain a line break, but a message is one line.
-		 */
-		for (at = text; *at != '\0'; at++)
-			if ((unsigned char)*at < ' ')
-				*at = ' ';
-		add_message(report, control_text(text));
-	}
+	if ((text = text_finish(&out, NULL)) != NULL)
+		add_message(report, json_message(text));
 	free(text);
 }
 

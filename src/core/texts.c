@@ -30,6 +30,47 @@ text_join(char *text, size_t size, const char *separator, const char *format,
 	return fits;
 }
 
+/* Returns the length of the UTF-8 character at text, or 0 if there is none. */
+static size_t
+decode(const unsigned char *text, uint32_t *code)
+{
+	static const uint32_t least[] = { 0, 0, 0x80, 0x800, 0x10000 };
+	size_t len = 0;
+
+	while ((text[0] & 0x80U >> len) != 0)
+		len++;
+	*code = text[0] & 0x7fU >> len;
+	if (len < 2 || len > 4)
+		return len == 0;
+	for (size_t i = 1; i < len; i++) {
+		if ((text[i] & 0xc0) != 0x80)
+			return 0;
+		*code = *code << 6 | (text[i] & 0x3fU);
+	}
+	if (*code < least[len] || *code > 0x10ffff ||
+	    (*code >= 0xd800 && *code <= 0xdfff))
+		return 0;
+	return len;
+}
+
+char *
+text_clean(char *text)
+{
+	uint32_t code;
+	size_t len;
+
+	for (char *at = text; *at != '\0'; at += len > 0 ? len : 1) {
+		len = decode((const unsigned char *)at, &code);
+		if (len == 0)
+			*at = '?';
+		else if (code < ' ' || (code >= 0x7f && code < 0xa0) ||
+		    (code >= 0x2028 && code <= 0x202e) ||
+		    (code >= 0x2066 && code <= 0x2069))
+			memset(at, ' ', len);
+	}
+	return text;
+}
+
 char *
 text_hex(char *text, const uint8_t *bytes, size_t len)
 {

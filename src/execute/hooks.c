@@ -587,7 +587,7 @@ hooks_say(struct hooks *hooks, const struct event *event)
 	if (hooks == NULL || hooks->local->conf.hooks[0] == '\0')
 		return;
 	enqueue(hooks, HOOK_EVENT, json_pack("{s:I,s:o}", "id",
-	    (json_int_t)event->id, "text", control_text(event->text)));
+	    (json_int_t)event->id, "text", json_message(event->text)));
 }
 
 static bool

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
 #include "lib/text_buffer.h"
@@ -141,9 +142,7 @@ alarm_subject(const char *cluster, const json_t *last, const json_t *previous,
 		memcpy(blank, " ...", sizeof(" ..."));
 	shorten_copy(subject, ALARM_SUBJECT_MAX, whole);
 	/* A line break would let a warning add headers to a mail. */
-	for (char *c = subject; *c != '\0'; c++)
-		if ((unsigned char)*c < ' ' || *c == '\177')
-			*c = ' ';
+	text_clean(subject);
 	json_decref(begun);
 	json_decref(ended);
 }

@@ -30,10 +30,10 @@ finding_json(unsigned id, const struct check_finding *finding)
 {
 	json_t *object = json_pack("{s:s,s:s,s:o}", "check",
 	    finding_rows[id].code, "level", check_level_name(finding->level),
-	    "text", control_text(finding->text));
+	    "text", json_message(finding->text));
 
 	if (finding->fix[0] != '\0')
-		json_object_set_new(object, "fix", control_text(finding->fix));
+		json_object_set_new(object, "fix", json_message(finding->fix));
 	if (finding->topic[0] != '\0')
 		json_object_set_new(object, "topic",
 		    json_string(finding->topic));
@@ -102,8 +102,8 @@ overrides_json(const struct postgres_overrides *overrides)
 		postgres_describe_override(&overrides->each[i], text);
 		json_array_append_new(array,
 		    json_pack("{s:o,s:o}", "setting",
-			control_text(overrides->each[i].name), "text",
-			control_text(text)));
+			json_message(overrides->each[i].name), "text",
+			json_message(text)));
 	}
 	return array;
 }
@@ -158,7 +158,7 @@ read_only_json(const char *database)
 	    database);
 	shorten_format(subject, sizeof(subject), "database/%s", database);
 	object = finding_json(FINDING_read_only, &finding);
-	json_object_set_new(object, "subject", control_text(subject));
+	json_object_set_new(object, "subject", json_message(subject));
 	return object;
 }
 

@@ -61,7 +61,7 @@ add_remedy(json_t *object, const struct warning *warning, const char *name)
 		    remedy, remedy[len] != '\0' ? name : "");
 	if (command[0] == '\0')
 		return;
-	json_object_set_new(object, "command", control_text(command));
+	json_object_set_new(object, "command", json_message(command));
 	/* failoverctl works on any node; other commands act on their host. */
 	if (!text_starts(command, PROGRAM))
 		json_object_set(object, "run_on",
@@ -94,8 +94,8 @@ status_add(struct status *s, struct warning warning, const char *format, ...)
 	if (len > 0 && strchr(".;", text[len - 1]) == NULL)
 		memcpy(text + len, ".", 2);
 	object = json_pack("{s:s,s:o,s:s,s:o,s:n,s:s?,s:n,s:b}", "code", code,
-	    "subject", control_text(subject), "severity",
-	    severity_name(severity), "text", control_text(text), "command",
+	    "subject", json_message(subject), "severity",
+	    severity_name(severity), "text", json_message(text), "command",
 	    "node", node, "run_on", "degrades", severity >= SEVERITY_DEGRADED);
 	add_remedy(object, &warning, node != NULL ? node : topic);
 	/* The reason why nothing can be written comes first. */

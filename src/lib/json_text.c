@@ -30,6 +30,16 @@ control_text(const char *text)
 	return string;
 }
 
+json_t *
+json_message(const char *text)
+{
+	char *copy = strdup(text);
+	json_t *string = json_string(copy != NULL ? text_clean(copy) : "");
+
+	free(copy);
+	return string;
+}
+
 char *
 json_line(json_t *value)
 {
@@ -66,16 +76,11 @@ json_t *
 control_lines(const char *text)
 {
 	json_t *array = json_array();
-	const char *end;
+	char *copy = strdup(text), *rest = copy;
 
-	while (*text != '\0') {
-		end = strchr(text, '\n');
-		if (end == NULL)
-			end = text + strlen(text);
-		json_array_append_new(array,
-		    json_stringn(text, (size_t)(end - text)));
-		text = *end == '\n' ? end + 1 : end;
-	}
+	while (rest != NULL && *rest != '\0')
+		json_array_append_new(array, json_message(strsep(&rest, "\n")));
+	free(copy);
 	return array;
 }
 

@@ -24,6 +24,7 @@
 #include <unistd.h>
 
 #include "core/limits.h"
+#include "core/texts.h"
 #include "core/typed.h"
 #include "log_file.h"
 
@@ -214,12 +215,8 @@ one_line(char *text, size_t len)
 {
 	while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == ' '))
 		len--;
-	for (size_t i = 0; i < len; i++) {
-		unsigned char c = (unsigned char)text[i];
-
-		if (c < 0x20 || c == 0x7f)
-			text[i] = ' ';
-	}
+	text[len] = '\0';
+	text_clean(text);
 	return len;
 }
 

@@ -256,7 +256,7 @@ reason_find(const char *output, char *text, size_t size)
 
 	reason_add(&reason, output);
 	shorten_copy(text, size, reason.text);
-	return text;
+	return text_clean(text);
 }
 
 /*

@@ -30,9 +30,7 @@ tls_describe_stranger(X509 *cert, struct tls_stranger *found)
 		return false;
 	(void)X509_NAME_get_text_by_NID(X509_get_issuer_name(cert),
 	    NID_commonName, issuer, sizeof(issuer));
-	for (char *at = issuer; *at != '\0'; at++)
-		if (*at < ' ' || *at > '~')
-			*at = '?';
+	text_clean(issuer);
 	shorten_copy(found->cluster, sizeof(found->cluster),
 	    issuer + (text_starts(issuer, CA_PREFIX) ? strlen(CA_PREFIX) : 0));
 	return true;

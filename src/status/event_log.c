@@ -168,7 +168,7 @@ event_log_json(const struct event_log *log, uint64_t first, uint64_t end,
 			    json_pack("{s:I,s:f,s:o}", "id",
 				(json_int_t)event->id, "time",
 				(double)event->time_us / 1e6, "text",
-				control_text(event->text)));
+				json_message(event->text)));
 	}
 	return list;
 }

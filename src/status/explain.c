@@ -238,7 +238,7 @@ explain_json(struct coordinator *coordinator, uint32_t member_id)
 		json_decref(latest);
 	}
 	return json_pack("{s:o,s:o}", "trace", lines,
-	    "last", state->last_decision[0] != '\0' ? json_pack("{s:s,s:o,s:o}",
-	    "what", state->seal_why, "time", decision_time(state), "trace",
-	    control_lines(state->last_decision)) : json_null());
+	    "last", state->last_decision[0] != '\0' ? json_pack("{s:o,s:o,s:o}",
+	    "what", json_message(state->seal_why), "time", decision_time(state),
+	    "trace", control_lines(state->last_decision)) : json_null());
 }

@@ -34,7 +34,7 @@ outcome_json(const struct backup_job_outcome *outcome)
 	    (json_int_t)outcome->good_id, "time", time_json(outcome->good_us),
 	    "seconds", (json_int_t)outcome->took_s, "tried",
 	    time_json(outcome->ended_us), "failures",
-	    (json_int_t)outcome->failures, "text", control_text(outcome->text));
+	    (json_int_t)outcome->failures, "text", json_message(outcome->text));
 }
 
 /*
@@ -84,7 +84,7 @@ restore_json(const struct state *state)
 	    (json_int_t)restore->timeline, "accepted",
 	    time_json(restore->taken_us), "plan",
 	    json_loads(restore->plan, 0, NULL), "text",
-	    control_text(restore->text));
+	    json_message(restore->text));
 }
 
 json_t *

@@ -342,7 +342,7 @@ add_heard(struct status *s, json_t *node, const struct member *member,
 	json_object_set_new(node, "pending_restart",
 	    json_boolean(r->pending_restart));
 	json_object_set_new(node, "pending",
-	    r->pending[0] != '\0' ? control_text(r->pending) : json_null());
+	    r->pending[0] != '\0' ? json_message(r->pending) : json_null());
 	json_object_set_new(node, "guard", guard_json(r));
 	json_object_set_new(node, "disks", disks_json(r));
 	json_object_set_new(node, "copy", copy_json(r));
@@ -351,7 +351,7 @@ add_heard(struct status *s, json_t *node, const struct member *member,
 	add_activity(node, &r->more.activity,
 	    reachable && r->pg_state == PG_RUNNING);
 	json_object_set_new(node, "message",
-	    r->message[0] != '\0' ? control_text(r->message) : json_null());
+	    r->message[0] != '\0' ? json_message(r->message) : json_null());
 }
 
 static void

@@ -7,7 +7,6 @@
  */
 #include "takeover/manager_account.h"
 
-#include <ctype.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
@@ -346,7 +345,7 @@ json_t *
 manager_account_lines(const json_t *entry)
 {
 	const json_t *keys = json_object_get(entry, "keys");
-	char joined[ERRMSG_MAX], line[4 * ERRMSG_MAX], *at;
+	char joined[ERRMSG_MAX], line[4 * ERRMSG_MAX];
 	json_t *lines = json_array();
 	size_t i = 0;
 
@@ -356,10 +355,7 @@ manager_account_lines(const json_t *entry)
 		    json_text(entry, "fate"), joined,
 		    json_array_size(lines) > 0 ? "likewise" :
 						 json_text(entry, "note"));
-		for (at = line; *at != '\0'; at++)
-			if (iscntrl((unsigned char)*at))
-				*at = '?';
-		json_array_append_new(lines, control_text(line));
+		json_array_append_new(lines, json_message(line));
 	}
 	return lines;
 }

@@ -64,7 +64,7 @@ ask_names(struct drop_finder *f, PGconn *conn, json_int_t database)
 		json_object_set_new(f->names,
 		    name_key(database,
 			strtoll(PQgetvalue(rows, i, 0), NULL, 10), key),
-		    control_text(PQgetvalue(rows, i, 1)));
+		    json_message(PQgetvalue(rows, i, 1)));
 	PQclear(rows);
 	PQfinish(conn);
 }

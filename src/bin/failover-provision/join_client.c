@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "core/state.h"
+#include "core/texts.h"
 #include "lib/ip_address.h"
 #include "lib/json_text.h"
 #include "net/control.h"
@@ -138,7 +139,7 @@ read_frame(struct visit *visit, size_t *len, struct problem *problem)
 	reader_init(&reader, visit->frame, *len);
 	if (wire_get_refused(&reader, &refusal) != 0)
 		snprintf(refusal.text, sizeof(refusal.text), "no reason given");
-	message_clean(refusal.text);
+	text_clean(refusal.text);
 	return problem_set(problem, "the cluster refused the connection: %s",
 	    refusal.text);
 }
@@ -273,10 +274,10 @@ take_result(json_t *line, bool *moved, struct problem *problem)
 		return data != NULL ? json_incref(data) : json_object();
 	snprintf(text, sizeof(text), "%s",
 	    json_text_or(line, "text", "no reason given"));
-	message_clean(text);
+	text_clean(text);
 	problem_set(problem, "the cluster refused the request: %s", text);
 	snprintf(text, sizeof(text), "%s", json_text(line, "hint"));
-	message_clean(text);
+	text_clean(text);
 	problem_hint(problem, "%s", text);
 	return NULL;
 }

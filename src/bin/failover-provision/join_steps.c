@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
 #include "lib/stop_point.h"
@@ -28,7 +29,7 @@ progress(const struct join_steps *steps, const char *format, ...)
 	    "%.255s: ", json_text(steps->job, "host"));
 
 	SHORTEN_ARGUMENTS(text + len, sizeof(text) - (size_t)len, format);
-	message_clean(text);
+	text_clean(text);
 	steps->progress(text);
 }
 

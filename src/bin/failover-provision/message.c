@@ -153,12 +153,3 @@ message_write(int fd, json_t *message)
 	free(line);
 	return done == len ? 0 : -1;
 }
-
-void
-message_clean(char *text)
-{
-	for (; *text != '\0'; text++) {
-		if ((unsigned char)*text < 0x20 || *text == 0x7f)
-			*text = '?';
-	}
-}

@@ -50,7 +50,4 @@ json_t	*message_parse(const char *line, struct problem *problem);
 /* Writes one message and takes the reference.  -1: nobody reads any more. */
 int	message_write(int fd, json_t *message);
 
-/* Control characters become "?": text of another host, for a terminal. */
-void	message_clean(char *text);
-
 #endif

@@ -21,6 +21,7 @@
 
 #include <libssh2.h>
 
+#include "core/texts.h"
 #include "lib/clock.h"
 #include "lib/ip_address.h"
 #include "lib/secret_file.h"
@@ -252,7 +253,7 @@ offered_algorithms(const struct ssh_destination *to, char *list, size_t size)
 		goto out;
 	memcpy(list, p + 4, n);
 	list[n] = '\0';
-	message_clean(list);
+	text_clean(list);
 	rc = 0;
 out:
 	close(fd);
@@ -822,7 +823,7 @@ ssh_exit_status(struct ssh *ssh, char *said, size_t size)
 		    libssh2_channel_wait_closed(ssh->channel));
 	ssh->said[ssh->said_len] = '\0';
 	ssh->said[strcspn(ssh->said, "\r\n")] = '\0';
-	message_clean(ssh->said);
+	text_clean(ssh->said);
 	snprintf(said, size, "%s", ssh->said);
 	return rc == 0 ? libssh2_channel_get_exit_status(ssh->channel) : -1;
 }

@@ -181,8 +181,8 @@ undo_marker(struct job *job, json_t *left, struct problem *problem)
 static json_t *
 error_message(const struct problem *problem)
 {
-	json_t *message = json_pack("{s:s, s:s}", "type", "error", "text",
-	    problem->text);
+	json_t *message = json_pack("{s:s, s:o}", "type", "error", "text",
+	    control_text(problem->text));
 
 	if (message != NULL && problem->hint[0] != '\0')
 		json_object_set_new(message, "hint",

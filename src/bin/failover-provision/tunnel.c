@@ -16,6 +16,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/child_process.h"
 #include "lib/json_text.h"
 #include "lib/reason.h"
@@ -131,7 +132,7 @@ explain_end(const struct tunnel *tunnel, struct problem *problem)
 
 	reason_find(text, errors, sizeof(errors));
 	free(text);
-	message_clean(errors);
+	text_clean(errors);
 	return problem_set(problem, "%s", errors[0] != '\0' ? errors :
 	    "ssh exited unexpectedly");
 }
@@ -154,7 +155,7 @@ expect(struct tunnel *tunnel, const char *type, struct problem *problem)
 	json_decref(message);
 	if (rc == 0)
 		return 0;
-	message_clean(line);
+	text_clean(line);
 	return problem_set(problem, "%s", line);
 }
 

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "join_steps.h"
 #include "lib/json_text.h"
 #include "message.h"
@@ -164,7 +165,7 @@ no_hello(struct worker *worker, const char *line, struct problem *problem)
 		char copy[101];
 
 		snprintf(copy, sizeof(copy), "%.100s", line);
-		message_clean(copy);
+		text_clean(copy);
 		problem_set(problem, "host \"%s\" did not start "
 		    "failover-provision for the cluster's SSH key; it answered "
 		    "\"%s\"", to->host, copy);
@@ -278,7 +279,7 @@ clean_texts(json_t *answer)
 
 		if (copy == NULL)
 			continue;
-		message_clean(copy);
+		text_clean(copy);
 		json_object_set_new(answer, keys[i], json_string(copy));
 		free(copy);
 	}
@@ -347,8 +348,8 @@ give_up(struct worker *worker, struct problem *problem)
 	json_t *message;
 
 	close_target(worker);
-	message = json_pack("{s:s, s:s, s:b}", "type", "error", "text",
-	    problem->text, "changed", worker->undoing ||
+	message = json_pack("{s:s, s:o, s:b}", "type", "error", "text",
+	    control_text(problem->text), "changed", worker->undoing ||
 	    worker->steps.resumed || worker->steps.touched);
 	if (problem->hint[0] != '\0')
 		json_object_set_new(message, "hint",

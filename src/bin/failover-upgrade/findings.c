@@ -29,8 +29,8 @@ finding_obstacle(struct upgrade_run *run, const char *remedy,
 	SHORTEN_ARGUMENTS(text, sizeof(text), format);
 	if (run->obstacles++ == 0)
 		shorten_copy(run->errmsg, sizeof(run->errmsg), text);
-	finding_print(json_pack("{s:o,s:o}", "obstacle", control_text(text),
-	    "remedy", control_text(remedy)));
+	finding_print(json_pack("{s:o,s:o}", "obstacle", json_message(text),
+	    "remedy", json_message(remedy)));
 }
 
 void
@@ -39,5 +39,5 @@ finding_remark(const char *format, ...)
 	char text[ERRMSG_MAX];
 
 	SHORTEN_ARGUMENTS(text, sizeof(text), format);
-	finding_print(json_pack("{s:o}", "note", control_text(text)));
+	finding_print(json_pack("{s:o}", "note", json_message(text)));
 }

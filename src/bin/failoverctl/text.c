@@ -1,67 +1,11 @@
 /*
  * text.c - text as a terminal shows it.
  *
- * Owns how a long name looks, and that nothing an agent or a server says can
- * send control sequences to the terminal.
+ * Owns how a long name looks.
  */
 #include "text.h"
 
 #include <string.h>
-
-/*
- * The length of the UTF-8 sequence at text, 0 if there is none; *control
- * says whether it is a control character.
- */
-static size_t
-sequence_length(const char *text, bool *control)
-{
-	const unsigned char *s = (const unsigned char *)text;
-	uint32_t code;
-	size_t len, i;
-
-	*control = false;
-	if (s[0] < 0x80) {
-		*control = s[0] < 0x20 || s[0] == 0x7f;
-		return 1;
-	}
-	if (s[0] >= 0xc2 && s[0] <= 0xdf)
-		len = 2;
-	else if ((s[0] & 0xf0) == 0xe0)
-		len = 3;
-	else if (s[0] >= 0xf0 && s[0] <= 0xf4)
-		len = 4;
-	else
-		return 0;
-	code = s[0] & (0xffu >> (len + 1));
-	for (i = 1; i < len; i++) {
-		if ((s[i] & 0xc0) != 0x80)
-			return 0;
-		code = code << 6 | (s[i] & 0x3fu);
-	}
-	if ((len == 3 && code < 0x800) || (len == 4 && code < 0x10000) ||
-	    (code >= 0xd800 && code <= 0xdfff) || code > 0x10ffff)
-		return 0;
-	*control = code < 0xa0;
-	return len;
-}
-
-void
-text_clean(char *text)
-{
-	bool control;
-	size_t len;
-
-	while (*text != '\0') {
-		len = sequence_length(text, &control);
-		if (len == 0) {
-			*text++ = '?';
-			continue;
-		}
-		if (control)
-			memset(text, ' ', len);
-		text += len;
-	}
-}
 
 size_t
 text_columns(const char *text)

@@ -12,13 +12,8 @@
 #include <stdio.h>
 
 #include "core/quantity.h"
+#include "core/texts.h"
 #include "lib/spelling.h"
-
-/*
- * Makes text safe to print: control characters become blanks, bytes that are
- * not UTF-8 become '?'.  In place, the length stays.
- */
-void	text_clean(char *text);
 
 /* Columns that UTF-8 text takes (one for each code point). */
 size_t	text_columns(const char *text);

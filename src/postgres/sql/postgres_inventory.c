@@ -143,12 +143,12 @@ add_item(struct inventory *inventory, const char *kind, const char *name,
     const char *database, const char *detail, long more)
 {
 	json_t *item = json_pack("{s:s,s:o}", "kind", kind, "name",
-	    control_text(name));
+	    json_message(name));
 
 	if (database[0] != '\0')
-		json_object_set_new(item, "database", control_text(database));
+		json_object_set_new(item, "database", json_message(database));
 	if (detail[0] != '\0')
-		json_object_set_new(item, "detail", control_text(detail));
+		json_object_set_new(item, "detail", json_message(detail));
 	if (more > 0)
 		json_object_set_new(item, "more", json_integer(more));
 	if (add_to_count(inventory->bytes, kind,
@@ -284,7 +284,7 @@ postgres_inventory(const struct postgres *pg,
 	PQfinish(conn);
 	if (!answered)
 		json_object_set_new(inventory.result, "error",
-		    control_text(inventory.errmsg));
+		    json_message(inventory.errmsg));
 	if (PQntuples(databases) > 0)
 		inventory.per_database = 1 +
 		    (RELATIONS - 1) / PQntuples(databases);

@@ -103,7 +103,7 @@ note_change(json_t *changes, const struct catalog_row *row, const char *counter)
 		json_object_set_new(object, "shown",
 		    json_pack("{s:s,s:I,s:o,s:o*,s:o*}", "type", type_name(row),
 			"oid", (json_int_t)row->oid, "name",
-			row->name[0] != '\0' ? control_text(row->name) :
+			row->name[0] != '\0' ? json_message(row->name) :
 					       json_null(),
 			"schema_oid",
 			row->schema != 0 ? json_integer(row->schema) : NULL,
