@@ -96,8 +96,8 @@ for my $node ($n1, $t->node('n2')) {
 	    split /\n/, $metrics ], [], '... and has only metrics');
 	is_harmless(join("\n", strings_in(decode_json(
 	    $http->get("$url/cluster")->{content}))), '/cluster');
-	like($http->get("$url/replica?tag_a=%FF%0AFORGED")->{content},
-	    qr/"why":"[^\\]*(?:\\"\? FORGED|primary)/, 'an odd health check gets its answer');
+	like($http->get("$url/read-only?tag_a=%FF%0AFORGED")->{content},
+	    qr/"\? FORGED/, 'an odd health check gets its answer');
 	is_harmless(slurp($node->state_dir . '/failoverd.log'), "the agent's log");
 }
 like(slurp($n1->state_dir . '/failoverd.log'), qr/FORGED/, 'the log has such a name');

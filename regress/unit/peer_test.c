@@ -1343,6 +1343,49 @@ test_flood(void)
 	agent_end(&b);
 }
 
+/* Callers that come faster than they are accepted must not hold the loop. */
+static void
+test_accepts_in_turns(void)
+{
+	static struct raw many[100];
+	struct agent a;
+
+	agent_start(&a, "n1", "n1", "127.0.0.1");
+	for (int i = 0; i < 100; i++)
+		raw_connect(&many[i], NULL, a.port);
+	uv_run(&loop, UV_RUN_NOWAIT);
+	raw_steps();
+	ok(!many[0].ended, "one turn of the loop does not accept 100 callers");
+	until(many[30].ended);
+	ok(many[30].ended, "the next turns do");
+	for (int i = 0; i < 100; i++)
+		raw_close(&many[i]);
+	agent_end(&a);
+}
+
+static void
+test_flood_from_same_host(void)
+{
+	static struct raw many[100];
+	SSL_CTX *ctx = context("ca", "n2", "n2");
+	struct agent a;
+	struct raw member;
+
+	agent_start(&a, "n1", "n1", "127.0.0.1");
+	raw_connect(&member, ctx, a.port);
+	until(member.shaken);
+	for (int i = 0; i < 100; i++)
+		raw_connect(&many[i], NULL, a.port);
+	until(many[30].ended);
+	ok(many[30].ended && !member.ended,
+	    "a caller with a certificate outlasts strangers on its own host");
+	for (int i = 0; i < 100; i++)
+		raw_close(&many[i]);
+	raw_close(&member);
+	SSL_CTX_free(ctx);
+	agent_end(&a);
+}
+
 static unsigned
 count_lines(const char *path, const char *text)
 {
@@ -1453,6 +1496,8 @@ main(void)
 	test_expired();
 	test_older_peer();
 	test_flood();
+	test_accepts_in_turns();
+	test_flood_from_same_host();
 
 	is_int(count_lines(log_file, "could not establish link with "
 	    "127.0.0.1:"), 5, "five kinds of strangers, a line each");

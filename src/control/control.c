@@ -5,13 +5,17 @@
  */
 #include "control/control_server.h"
 
+#include <endian.h>
 #include <grp.h>
 #include <jansson.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "control_internal.h"
@@ -21,6 +25,7 @@
 #include "net/wire.h"
 
 #define FORWARD_DEADLINE_MS	5000
+#define CONTROL_REQUEST_MS	30000	/* for a client to send its line */
 #define STILL_MS	1500	/* of silence to the node that asked */
 
 struct control {
@@ -223,7 +228,7 @@ request_progress(struct request *r, const char *text)
 		return;
 	snprintf(r->last_progress, sizeof(r->last_progress), "%s", text);
 	write_line(r, json_pack("{s:s,s:o}", "type", "progress", "text",
-	    control_text(text)), false);
+	    json_message(text)), false);
 }
 
 void
@@ -251,7 +256,7 @@ request_result(struct request *r, int exit_status, const char *text,
 	if (r->forecast.warning[0] != '\0') {
 		data = data != NULL ? data : json_object();
 		json_object_set_new(data, "warning",
-		    control_text(r->forecast.warning));
+		    json_message(r->forecast.warning));
 	}
 	if (data != NULL)
 		json_object_set_new(line, "data", data);
@@ -543,6 +548,13 @@ control_turn(struct control *control)
 			write_line(r, json_pack("{s:s,s:o}", "type",
 			    "progress", "text", control_text(
 			    r->last_progress)), false);
+		if (!r->closed && !r->dispatched && !r->answered &&
+		    monotime_diff_ms(r->local->now, r->said_at) >
+		    CONTROL_REQUEST_MS) {
+			r->dispatched = true;
+			request_result(r, EXIT_USAGE_ERROR, "the request did "
+			    "not arrive in time", NULL, NULL);
+		}
 		if (has_lost_coordinator(r)) {
 			ask_next(r);
 			continue;
@@ -667,6 +679,7 @@ on_connection(uv_stream_t *server, int status)
 	request_link(r, control);
 	uv_pipe_init(r->local->loop, &r->pipe, 0);
 	r->pipe.data = r;
+	r->said_at = monotime_now();
 	if (uv_accept(server, (uv_stream_t *)&r->pipe) != 0) {
 		uv_close((uv_handle_t *)&r->pipe, pipe_closed);
 		return;
@@ -681,10 +694,34 @@ on_connection(uv_stream_t *server, int status)
 	uv_read_start((uv_stream_t *)&r->pipe, on_alloc, on_read);
 }
 
+/*
+ * Other users could fill the socket's queue, although they are refused.  The agent
+ * need not be in the group, so an ACL admits it.  Without ACLs, all may connect.
+ */
+static int
+admit_group(const char *path, const char *name)
+{
+	const struct group *group = getgrnam(name);
+	const uint16_t rw = htole16(ACL_READ | ACL_WRITE);
+	const struct {
+		uint32_t version;
+		struct posix_acl_xattr_entry entries[5];
+	} acl = { htole32(POSIX_ACL_XATTR_VERSION), {
+		{ htole16(ACL_USER_OBJ), rw, 0 },
+		{ htole16(ACL_GROUP_OBJ), 0, 0 },
+		{ htole16(ACL_GROUP), rw, group ? htole32(group->gr_gid) : 0 },
+		{ htole16(ACL_MASK), rw, 0 },
+		{ htole16(ACL_OTHER), 0, 0 } } };
+
+	return group != NULL && setxattr(path, "system.posix_acl_access", &acl,
+	    sizeof(acl), 0) == 0 ? 0 : chmod(path, 0666);
+}
+
 struct control *
 control_start(const struct control_parts *parts, char *errmsg)
 {
 	struct control *control = calloc(1, sizeof(*control));
+	const char *group = parts->local->conf.control_group;
 	int rc;
 
 	if (control == NULL)
@@ -700,8 +737,8 @@ control_start(const struct control_parts *parts, char *errmsg)
 	if (rc == 0)
 		rc = uv_listen((uv_stream_t *)&control->server, 16,
 		    on_connection);
-	if (rc == 0 && chmod(control->path,
-	    parts->local->conf.control_group[0] != '\0' ? 0666 : 0600) != 0)
+	if (rc == 0 && (group[0] != '\0' ? admit_group(control->path, group) :
+	    chmod(control->path, 0600)) != 0)
 		rc = -1;
 	if (rc != 0) {
 		snprintf(errmsg, ERRMSG_MAX, "could not listen on \"%s\": %s",

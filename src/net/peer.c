@@ -568,7 +568,8 @@ is_same_host(const struct link *a, const struct link *b)
 
 /*
  * How soon a pending connection is closed to make room: by how many its host has
- * pending, and last if a member has a link from that host.
+ * pending, later if a member has a link from that host, and last if it has shown a
+ * certificate or a secret.
  */
 static unsigned
 crowding_of(const struct peers *peers, const struct link *link)
@@ -576,6 +577,8 @@ crowding_of(const struct peers *peers, const struct link *link)
 	unsigned pending = 0;
 	bool has_member = false;
 
+	if (link->node[0] != '\0' || link->proved != 0)
+		return 0;
 	for (const struct link *other = peers->links; other != NULL;
 	    other = other->next) {
 		if (!is_same_host(link, other))
@@ -611,11 +614,36 @@ bound_pending(struct peers *peers)
 	    "handshake");
 }
 
+/*
+ * libuv before 1.45 accepts for as long as callers keep coming, and so lets them
+ * hold the loop.  It stops if a caller is left waiting, so each listener's caller
+ * is accepted only at the end of the turn.
+ */
+static void
+accept_callers(uv_check_t *check)
+{
+	struct peers *peers = check->data;
+	struct link *link;
+
+	uv_check_stop(check);
+	for (unsigned i = 0; i < peers->listener_count; i++) {
+		if (!peers->has_caller[i])
+			continue;
+		if ((link = peers_link_new(peers)) == NULL) {
+			/* Out of memory: a later turn tries again. */
+			uv_check_start(check, accept_callers);
+			return;
+		}
+		peers->has_caller[i] = false;
+		if (link_accept(link, (uv_stream_t *)&peers->listeners[i]) == 0)
+			bound_pending(peers);
+	}
+}
+
 static void
 on_connection(uv_stream_t *listener, int status)
 {
 	struct peers *peers = listener->data;
-	struct link *link;
 
 	if (peers->stopped)
 		return;
@@ -626,14 +654,8 @@ on_connection(uv_stream_t *listener, int status)
 			    uv_strerror(status));
 		return;
 	}
-	link = peers_link_new(peers);
-	if (link == NULL) {
-		log_error("peer", "could not accept a connection: out of "
-		    "memory");
-		return;
-	}
-	if (link_accept(link, listener) == 0)
-		bound_pending(peers);
+	peers->has_caller[(uv_tcp_t *)listener - peers->listeners] = true;
+	uv_check_start(&peers->accepting, accept_callers);
 }
 
 /*
@@ -711,6 +733,9 @@ peers_start(uv_loop_t *loop, SSL_CTX *ctx, const char *listen,
 	peers->hello = *hello;
 	peers->callbacks = *callbacks;
 	peers->arg = arg;
+	uv_check_init(loop, &peers->accepting);
+	peers->accepting.data = peers;
+	peers->open_listeners = 1;
 	if (start_listening(peers, listen, errmsg) == 0)
 		return peers;
 	/* The loop is not running yet: let it close what was opened. */
@@ -798,6 +823,7 @@ peers_stop(struct peers *peers)
 	if (peers->stopped)
 		return;
 	peers->stopped = true;
+	uv_close((uv_handle_t *)&peers->accepting, on_listener_closed);
 	for (unsigned i = 0; i < peers->listener_count; i++)
 		uv_close((uv_handle_t *)&peers->listeners[i],
 		    on_listener_closed);

@@ -55,7 +55,9 @@ struct peers {
 	uint64_t last_call_id;
 	uv_tcp_t listeners[LISTENERS_MAX];
 	unsigned listener_count;
-	unsigned open_listeners;
+	unsigned open_listeners;	/* including accepting */
+	uv_check_t accepting;
+	bool has_caller[LISTENERS_MAX];
 	struct link *links;	/* newest first */
 	struct target *targets;
 	struct caller callers[MEMBERS_MAX];

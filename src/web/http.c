@@ -34,6 +34,8 @@
 #define BUSY_COUNT	8	/* more, and no browser keeps its own open */
 #define IDLE_S		10
 #define MEMORY_MAX	(16 * 1024)	/* of one connection */
+#define HTTP_BODY_MAX	4096
+#define VIEWERS_MAX	16	/* that wait for the coordinator */
 #define RETRY_MS	5000
 #define NEWCOMER_MS	5000	/* this agent has just begun */
 
@@ -52,6 +54,7 @@ struct http {
 	struct local *local;
 	struct ui *ui;
 	struct viewer *viewers;		/* suspended */
+	unsigned viewer_count;
 	struct MHD_Daemon *daemon;
 	uv_poll_t poll;
 	uv_timer_t timer;		/* the library's timeouts, or a retry */
@@ -347,7 +350,8 @@ health(struct http *http, struct MHD_Connection *connection,
 	    http->local->conf.cluster, "node", http->local->conf.node, "role",
 	    facts.primary ? "primary" : facts.standby ? "replica" :
 	    http->local->conf.has_postgresql ? "unknown" : "witness",
-	    "why", why, "lag_bytes", facts.lag_known && !facts.primary ?
+	    "why", text_clean(why), "lag_bytes",
+	    facts.lag_known && !facts.primary ?
 	    json_integer((json_int_t)facts.lag_bytes) : json_null());
 	http_add_node(said, &own, &facts);
 	return respond_json(connection, (unsigned)code, said);
@@ -390,6 +394,7 @@ viewer_resume(struct viewer *viewer)
 	while (*at != viewer)
 		at = &(*at)->next;
 	*at = viewer->next;
+	viewer->http->viewer_count--;
 	viewer->suspended = false;
 	http_resume(viewer->connection);
 }
@@ -437,13 +442,18 @@ cluster(struct http *http, struct MHD_Connection *connection, void **context)
 	*context = viewer;
 	viewer->http = http;
 	viewer->connection = connection;
-	calls->ask(calls->arg, "status", json_object(), coordinator_answered,
-	    viewer);
+	/* A suspended connection cannot give way to a health check. */
+	if (http->viewer_count == VIEWERS_MAX)
+		viewer->answered = true;
+	else
+		calls->ask(calls->arg, "status", json_object(),
+		    coordinator_answered, viewer);
 	if (viewer->answered)
 		return show_cluster(viewer);
 	viewer->suspended = true;
 	viewer->next = http->viewers;
 	http->viewers = viewer;
+	http->viewer_count++;
 	MHD_suspend_connection(connection);
 	return MHD_YES;
 }
@@ -479,10 +489,12 @@ on_completed(void *arg, struct MHD_Connection *connection, void **context,
     enum MHD_RequestTerminationCode how)
 {
 	struct viewer *viewer = *context;
+	struct http *http = arg;
 
-	(void)arg;
-	(void)connection;
 	(void)how;
+	http_limiter_expire(&http->limiter, MHD_get_connection_info(connection,
+	    MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+	    uv_now(http->local->loop));
 	if (viewer == NULL || *context == &seen || *context == &waited)
 		return;
 	viewer->served = true;
@@ -500,9 +512,31 @@ on_connection(void *arg, struct MHD_Connection *connection, void **context,
 	*context = http;		/* for http_resume() */
 	if (what == MHD_CONNECTION_NOTIFY_STARTED)
 		http_limiter_add(&http->limiter, fd, MHD_get_connection_info(
-		    connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr);
+		    connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
+		    uv_now(http->local->loop));
 	else
 		http_limiter_remove(&http->limiter, fd);
+}
+
+/* No request needs a body, but some clients send a short one. */
+static enum MHD_Result
+on_headers(struct MHD_Connection *connection, const char *method)
+{
+	const char *length = MHD_lookup_connection_value(connection,
+	    MHD_HEADER_KIND, MHD_HTTP_HEADER_CONTENT_LENGTH);
+	const bool is_chunked = MHD_lookup_connection_value(connection,
+	    MHD_HEADER_KIND, MHD_HTTP_HEADER_TRANSFER_ENCODING) != NULL;
+
+	if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0 &&
+	    strcmp(method, "OPTIONS") != 0)
+		return respond_json(connection, MHD_HTTP_METHOD_NOT_ALLOWED,
+		    json_pack("{s:s}", "why", "only GET, HEAD and OPTIONS are "
+		    "allowed; use failoverctl to make changes"));
+	if (is_chunked || (length != NULL &&
+	    strtoull(length, NULL, 10) > HTTP_BODY_MAX))
+		return respond_json(connection, is_chunked ? 411 : 413,
+		    json_pack("{s:s}", "why", "a request needs no body"));
+	return MHD_YES;
 }
 
 static enum MHD_Result
@@ -518,10 +552,10 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
 
 	(void)version;
 	(void)upload;
-	/* First come the headers alone; a body is read and thrown away. */
+	/* First come the headers alone; a short body is read and thrown away. */
 	if (*context == NULL) {
 		*context = &seen;
-		return MHD_YES;
+		return on_headers(connection, method);
 	}
 	if (*upload_size != 0) {
 		*upload_size = 0;
@@ -529,11 +563,6 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
 	}
 	if (*context != &seen && *context != &waited)
 		return show_cluster(*context);
-	if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0 &&
-	    strcmp(method, "OPTIONS") != 0)
-		return respond_json(connection, MHD_HTTP_METHOD_NOT_ALLOWED,
-		    json_pack("{s:s}", "why", "only GET, HEAD and OPTIONS are "
-		    "allowed; use failoverctl to make changes"));
 	path = http_path_of(url);
 	if (path != HTTP_PATH_COUNT)
 		return health(http, connection, path);
@@ -563,6 +592,7 @@ run_daemon(struct http *http)
 
 	http->resumed = false;
 	(void)MHD_run(http->daemon);
+	http_limiter_expire(&http->limiter, -1, uv_now(http->local->loop));
 	if (MHD_get_timeout(http->daemon, &wait_ms) != MHD_YES || wait_ms > 1000)
 		wait_ms = 1000;
 	uv_timer_start(&http->timer, on_timer, http->resumed || wait_ms < 1 ?
@@ -646,7 +676,7 @@ listen_on(struct http *http, const struct sockaddr *address)
 	http->daemon = MHD_start_daemon(MHD_USE_EPOLL |
 	    MHD_ALLOW_SUSPEND_RESUME | (address->sa_family == AF_INET6 ?
 	    (unsigned)MHD_USE_DUAL_STACK : 0u), 0, NULL, NULL, on_request, http,
-	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL,
+	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, http,
 	    MHD_OPTION_NOTIFY_CONNECTION, on_connection, http,
 	    MHD_OPTION_SOCK_ADDR, address,
 	    /* Connections that have given way count until they are closed. */

@@ -62,9 +62,9 @@ choose(const struct http_limiter *limiter, const struct in6_addr *host)
 
 void
 http_limiter_add(struct http_limiter *limiter, int fd,
-    const struct sockaddr *from)
+    const struct sockaddr *from, uint64_t now_ms)
 {
-	const struct http_client client = { fd, host_of(from) };
+	const struct http_client client = { fd, host_of(from), now_ms };
 	const int old = choose(limiter, &client.host);
 
 	if (old != -1) {
@@ -73,6 +73,18 @@ http_limiter_add(struct http_limiter *limiter, int fd,
 	}
 	if (limiter->count < HTTP_CONNECTIONS_MAX)
 		limiter->clients[limiter->count++] = client;
+}
+
+void
+http_limiter_expire(struct http_limiter *limiter, int answered_fd,
+    uint64_t now_ms)
+{
+	for (unsigned i = 0; i < limiter->count; i++)
+		if (limiter->clients[i].fd == answered_fd)
+			limiter->clients[i].since_ms = now_ms;
+		else if (now_ms - limiter->clients[i].since_ms >
+		    HTTP_REQUEST_MS)
+			(void)shutdown(limiter->clients[i].fd, SHUT_RDWR);
 }
 
 void
