@@ -51,7 +51,7 @@ sub describe
 
 	grep { $_ eq $group } @GROUPS or
 	    die "$path needs a line \"# Group: NAME\" with one of: @GROUPS\n";
-	/^(?:installed|new-pgbackrest|every-version|\d\d(?:,\d\d)?)\z/ or
+	/^(?:installed|new-pgbackrest|(?:trixie|sid)-proxies|every-version|\d\d(?:,\d\d)?)\z/ or
 	    die "$path cannot run with \"$_\"\n"
 	    for @{$head->{With}}, @{$head->{'With --all'}};
 	die "$path must be in the group \"releases\" to use the history\n"

@@ -3,6 +3,7 @@
 #
 # Group: gateway
 # Needs: root haproxy pgbouncer
+# With: installed trixie-proxies sid-proxies
 
 use strict;
 use warnings;

@@ -27,7 +27,7 @@ my @tests = Suite::tests();
 my %has_tests = map { $_->{group} => 1 } @tests;
 is_deeply([ grep { !$has_tests{$_} } @Suite::GROUPS ], [], 'no group is empty');
 is_deeply([ map { $_->{name} } grep { $_->{group} =~ /^(?:quick|main)\z/ &&
-    "@{$_->{Needs}} @{$_->{With}}" =~ /hosts|machine|new-pgbackrest|\d\d/ } @tests ],
+    "@{$_->{Needs}} @{$_->{With}}" =~ /hosts|machine|new-pgbackrest|proxies|\d\d/ } @tests ],
     [], 'the default run needs no hosts, no idle machine and no other versions');
 
 my ($table) = slurp("$regress/README") =~ /^(    quick .*?)\n\n/ms;
