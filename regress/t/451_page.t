@@ -77,6 +77,9 @@ subtest 'a healthy cluster' => sub {
 	    '... its disk and its versions');
 	is($browser->text('#uri p:first-child') . "\n", ($t->ctl('uri'))[1],
 	    'the connection string');
+	is($browser->js(q{showUri({ uri: "nodes", gateways: [{ port: 5432 }, { port: 5432 }] }),
+	    document.querySelector("#uri code").textContent}) . "\n",
+	    ($t->ctl(qw(uri --gateway)))[1], '... which is that of the gateways, if there are any');
 	is(streams_from('n1'), 'n2 n3', 'who streams from whom');
 	$t->shows('#nodes', qr/Commits wait for 1 of: n2, n3\..*synchronous, lag 0 B/,
 	    'what commits wait for, and the lag');

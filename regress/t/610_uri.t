@@ -175,6 +175,8 @@ for my $driver (sort keys %pool) {
 like(join('|', uri(qw(--gateway --pool --for asyncpg))),
     qr/^0\|\Q$plain\E\n\|.*statement_cache_size=0.*5434/s,
     'an option that the string cannot hold is named');
+like((uri(qw(--gateway --pool --for django)))[2], qr/^Behind any PgBouncer.*SERVER_SIDE_CURSORS/m,
+    "no version of PgBouncer pools Django's cursors");
 refuses(['--pool'], 64, qr/needs --gateway or --host/);
 refuses([qw(--gateway --all-nodes)], 64, qr/cannot be used together/);
 refuses([qw(--gateway --pool --bulk --read-only)], 64, qr/leads to the primary/);

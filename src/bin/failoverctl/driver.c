@@ -458,8 +458,7 @@ static const struct driver drivers[] = {
 	    .pool_advice = "do not give queries a name",
 	    .address = print_node_pg, .advise = advise_node_pg },
 	{ "Django", " django djdatabaseurl ",
-	    .pool_advice = "set DISABLE_SERVER_SIDE_CURSORS, as with any "
-			   "transaction pooling",
+	    .any_pool_advice = "set DISABLE_SERVER_SIDE_CURSORS",
 	    .address = print_django, .options = uri_put_options,
 	    .advise = advise_libpq },
 	{ "Rails", " rails activerecord rubyonrails ", .one_host = GIVES_UP,

@@ -24,6 +24,7 @@ struct driver {
 	 * string, and a sentence about the application.  Either may be NULL.
 	 */
 	const char *pool_option, *pool_advice;
+	const char *any_pool_advice; /* for every version; may be NULL */
 	/*
 	 * Prints the servers, the database and the role on stdout.  Returns the
 	 * character that must precede an option.

@@ -164,7 +164,17 @@ function showNodes(status) {
 		forest(status, status.nodes));
 }
 
-function showUri({ uri }) {
+function showUri({ uri, gateways }) {
+	const ports = [...new Set((gateways ?? []).map(gateway => gateway.port))];
+
+	if (ports.length > 0) {
+		show("uri", [...ports.map(port =>
+		    el("p", el("code", `postgresql://127.0.0.1:${port}/postgres`))),
+		    el("p.hint.faint", "This string is for the host of a gateway. For another ",
+			"address, database, role or driver, run ",
+			el("code", "failoverctl uri --gateway"), " with more options.")]);
+		return;
+	}
 	show("uri", uri && [el("p", el("code", uri)), el("p.hint.faint",
 	    "This string follows the primary. For another database, role or driver, ",
 	    "run ", el("code", "failoverctl uri --help"), ".")]);

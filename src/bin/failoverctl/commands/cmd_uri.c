@@ -115,6 +115,9 @@ wants_advice(struct cli *cli)
 static void
 advise_pool(struct cli *cli, const struct driver *driver)
 {
+	if (driver->any_pool_advice != NULL)
+		cli_note("Behind any PgBouncer that pools transactions, %s.",
+		    driver->any_pool_advice);
 	if (driver->pool_advice != NULL)
 		cli_note("Behind a PgBouncer older than 1.21, %s.",
 		    driver->pool_advice);
