@@ -27,6 +27,17 @@
 	"   OR (address = '::1' AND netmask = repeat('ffff:', 7) || 'ffff'))"  \
 	"  IS NOT TRUE LIMIT 1"
 
+/*
+ * Clients wait while HAProxy retries a port that refuses them.  Nobody can listen on
+ * port 0, which only a rule can name; it must be the first content rule of a section.
+ * HAProxy would not pause after an error that connect() reports at once, as for a
+ * Unix socket.  HOLD cannot clash with the name of a node, which is in lower case.
+ */
+#define HAPROXY_HOLD_LINES                                                     \
+	"\t# Without a server, clients wait while port 0 is retried.\n"        \
+	"\ttcp-request content set-dst-port int(0)\n"                          \
+	"\tserver HOLD 127.0.0.1:+0 backup\n"
+
 /* A host and port.  An IPv6 address is stored without brackets. */
 struct haproxy_endpoint {
 	char host[ADDRESS_MAX_LEN + 1];

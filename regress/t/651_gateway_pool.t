@@ -3,6 +3,7 @@
 #
 # Group: gateway
 # Needs: root haproxy pgbouncer
+# With: installed trixie-proxies sid-proxies
 
 use strict;
 use warnings;
@@ -87,6 +88,25 @@ is($t->failures_in(\&switch_over), 0, 'a switchover fails no request');
 is($t->failures_in(sub { $t->order('restart', $t->wait_settled->{primary}, '--yes') }), 0,
     'nor does a restart of the primary');
 is($t->failures_in(sub { $t->reload('app') }), 0, 'nor a reload of the gateway');
+my $node = $t->wait_settled->{primary};
+is($t->failures_in(sub { $t->order('maintenance', $node, 'on', '--yes') }), 0, 'nor maintenance');
+$t->order('maintenance', $node, 'off');
+is($t->failures_in(sub {
+	my $status = $t->wait_settled;
+
+	$node = $t->node($status->{primary});
+	$node->stop('agent');
+	$t->wait_moved($status);
+}), 0, "nor a stop of the primary's agent");
+$t->wait_until(sub { !$node->pids('agent') }, 30, 'the end of the agent');
+$node->start;
+$t->wait_settled;
+is($t->failures_in(sub {
+	$t->end('app');
+	$t->gets(qr/timeout expired/, 'SELECT 1', 'port=5434 connect_timeout=2');
+	$t->commits_go_on or die "the pool stands still\n";
+	$t->logs('app', qr/go to primary/, sub { $t->start_gateway('app') });
+}), 0, 'nor a crash of the gateway');
 
 # A lock from outside holds a transaction open until the pause has begun.
 $t->wait_settled;

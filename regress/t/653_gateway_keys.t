@@ -43,6 +43,8 @@ like(verdict($_->[0]), qr/^78 (?!.*$secret).*$_->[1]/s, $_->[1]) for
     [ $good =~ s/"$secret"/$secret/r, ':3: syntax error' ],
     [ "${good}pool_sise = 5;", ':4: .*nearest is "pool_size"' ],
     [ "${good}pool_size = 0;", 'not a number from 1' ],
+    [ "${good}max_host_clients = 4001;", 'not be above max_clients' ],
+    [ "${good}pool_require_tls = true;", 'needs the key "pool"' ],
     [ "${good}read_port = 5432;", 'used twice' ],
     [ "${good}listen = 65535;", 'too high' ],
     [ qq{${good}listen = "0.0.0.0";}, 'needs the key "allow"' ],

@@ -3,6 +3,7 @@
 #
 # Group: gateway
 # Needs: root haproxy pgbouncer
+# With: installed trixie-proxies sid-proxies
 
 use strict;
 use warnings;
@@ -29,6 +30,13 @@ cmp_ok($t->failures_in(sub {
 }), '<=', 2, 'the only client goes on after its password was set again');
 $t->end('busy');
 
+$t->start_waiting_client;
+$t->wait_settled;
+$t->order(qw(switchover --yes));
+ok($t->wait_until(sub { $t->has_ended('waiting') }, 30, 'the end of the query'),
+    'a switchover aborts a transaction that outlasts pause_wait');
+$t->leads_to('primary');
+
 # The pool begins a login before the gateway hears of the crash.
 my $before = $t->wait_settled;
 my $old = $t->node($before->{primary});
@@ -36,7 +44,7 @@ my $console = 'dbname=pgbouncer user=pgbouncer port=5432 host=' . $t->path('app'
 sub show { return ($t->run({ user => 1 }, 'psql', '-XAtxd', $console, '-c', "SHOW $_[0]"))[1] }
 sub soon { my ($what, $like) = @_; return $t->wait_until(sub { show($what) =~ $like }, 30, $like) }
 
-ok(soon('CONFIG', qr/query_wait_timeout\nvalue\|\d{3}/), '... and requests may wait long again');
+ok(soon('CONFIG', qr/query_wait_timeout\nvalue\|\d{3}/), 'requests may wait long again');
 $t->{network}->cut_ports('sw', $old->pg_port);
 $t->run({ user => 1 }, 'psql', '-Xd', $console, '-c', 'PAUSE', '-c', 'RESUME');
 $t->spawn('held', 'psql', '-XAtd', $t->conninfo, '-c', 'SELECT 1');

@@ -7,10 +7,10 @@
  */
 #include "gateway_facts.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "clients/gateway_message.h"
+#include "clients/gateway_roles.h"
 #include "clients/haproxy_file.h"
 #include "core/texts.h"
 #include "execute/server.h"
@@ -19,6 +19,7 @@
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
+#include "lib/path.h"
 #include "net/server_ca.h"
 #include "postgres/probe.h"
 
@@ -28,7 +29,7 @@
 #define DAY_US	     INT64_C(86400000000)
 
 static const char facts_sql[] =
-    "WITH roles AS (SELECT name, rolpassword, CASE"
+    "WITH roles AS (SELECT r.oid, name, rolpassword, CASE"
     " WHEN r.oid IS NULL THEN 'does not exist'"
     " WHEN name = 'pgbouncer' THEN 'has a name that PgBouncer reserves'"
     " WHEN EXISTS (SELECT FROM pg_authid s WHERE (s.rolsuper"
@@ -54,22 +55,47 @@ static const char facts_sql[] =
     "),"
     " 'connections', current_setting('max_connections')::int -"
     "  current_setting('superuser_reserved_connections')::int,"
+    " 'defaults_mark', hashtext(concat(version(), current_setting('TimeZone'),"
+    "  (SELECT sum(hash_array(setconfig) + setrole::int8 + setdatabase::int8)"
+    "  FROM pg_db_role_setting WHERE pg_column_size(setconfig) < 10000"
+    "  AND (setrole = 0 OR setrole IN (SELECT oid FROM roles))))),"
     " 'users', json_object_agg(name, rolpassword ORDER BY name) FILTER (WHERE "
     "flaw IS NULL),"
-    " 'unserved', min('role \"' || name || '\" ' || flaw)) FROM roles";
+    " 'unserved', string_agg('role \"' || name || '\" ' || flaw, ', '"
+    "  ORDER BY name)) FROM roles";
 
+void
+gateway_roles_ask(struct probe *probe, const char *roles, probe_result_fn *done,
+    void *arg)
+{
+	const char *const params[] = { roles,
+		PATH_FORMAT("%d", GATEWAY_VERIFIER_MAX) };
+
+	probe_command_on(probe, PROBE_SLOW, facts_sql, 2, params, QUERY_MS,
+	    done, arg);
+}
+
+/* The day is part of a mark, so that each gateway's certificate is renewed. */
 static json_t *
 pool_json(const struct gateway_facts *facts)
 {
 	const struct state *state = &facts->parts->local->state;
 	char ca[PEM_MAX];
 	const bool has_ca = server_ca_certificate(state, ca);
+	const bool verifies = has_ca &&
+	    server_certificate_is_served(facts->parts->server);
+	const int64_t numbers[] = { has_ca ? clock_wall_us() / DAY_US : 0,
+		verifies };
+	const uint64_t mark = fnv_add_text(fnv_add(FNV_BEGIN, numbers,
+					       sizeof(numbers)),
+	    state->settings.server_names);
 
-	return json_pack("{s:I,s:O?,s:s,s:b}", "pause_max_ms",
+	return json_pack("{s:I,s:O?,s:O?,s:s,s:b,s:I}", "pause_max_ms",
 	    (json_int_t)facts->pause_max_ms, "users",
-	    json_object_get(facts->found, "users"), "ca", has_ca ? ca : "",
-	    "verifies",
-	    has_ca && server_certificate_is_served(facts->parts->server));
+	    json_object_get(facts->found, "users"), "defaults_mark",
+	    json_object_get(facts->found, "defaults_mark"), "ca",
+	    has_ca ? ca : "", "verifies", verifies, "tls_mark",
+	    (json_int_t)(fnv_add_text(mark, has_ca ? ca : "") >> 1));
 }
 
 static void
@@ -78,7 +104,6 @@ answered(void *arg, const char *error, int row_count, int column_count,
 {
 	struct gateway_facts *facts = arg;
 	struct local *local = facts->parts->local;
-	const int64_t day = clock_wall_us() / DAY_US;
 	json_t *text;
 	char *line;
 
@@ -95,12 +120,8 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	json_decref(facts->found);
 	facts->found = json_loads(json_string_value(text), 0, NULL);
 	json_decref(text);
-	/* The day is part of the mark, so that each gateway's certificate is renewed. */
 	line = json_line(pool_json(facts));
-	facts->pool_mark = fnv_add_text(fnv_add_text(fnv_add(FNV_BEGIN, &day,
-							 sizeof(day)),
-					    local->state.settings.server_names),
-			       line != NULL ? line : "") >>
+	facts->pool_mark = fnv_add_text(FNV_BEGIN, line != NULL ? line : "") >>
 	    1;
 	free(line);
 	local_ask_turn(local, TURN_STEP);
@@ -111,8 +132,6 @@ gateway_facts_turn(struct gateway_facts *facts)
 {
 	const struct local *local = facts->parts->local;
 	struct server *server = facts->parts->server;
-	char most[16];
-	const char *const params[] = { local->state.settings.pool_roles, most };
 
 	if (facts->is_asking || server->probe == NULL ||
 	    guarded_state(server) != PG_RUNNING ||
@@ -126,9 +145,8 @@ gateway_facts_turn(struct gateway_facts *facts)
 	}
 	facts->is_asking = true;
 	facts->ask_at = monotime_add_ms(local->now, ASK_EVERY_MS);
-	snprintf(most, sizeof(most), "%d", GATEWAY_VERIFIER_MAX);
-	probe_command_on(server->probe, PROBE_SLOW, facts_sql, 2, params,
-	    QUERY_MS, answered, facts);
+	gateway_roles_ask(server->probe, local->state.settings.pool_roles,
+	    answered, facts);
 }
 
 json_t *

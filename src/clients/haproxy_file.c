@@ -94,6 +94,8 @@ print_listener(FILE *out, const struct haproxy_file *file, const char *section,
 	if (file->network_count > 0)
 		(void)fputs("\ttcp-request connection reject unless allowed\n",
 		    out);
+	if (port == file->listen.port)
+		(void)fputs(HAPROXY_HOLD_LINES, out);
 	(void)fprintf(out,
 	    "\t# At HAProxy's start every server counts as up until it is "
 	    "checked.\n"
@@ -146,15 +148,6 @@ haproxy_file_print(FILE *out, const struct haproxy_file *file)
 	print_defaults(out, file);
 	print_listener(out, file, "primary", file->listen.port, 1);
 	print_servers(out, file, "/primary?");
-	/*
-	 * The server name HOLD cannot clash with a node name, because node
-	 * names are in lower case.
-	 */
-	(void)fputs(
-	    "\t# Without a primary, clients wait while this closed port is "
-	    "retried.\n"
-	    "\tserver HOLD 127.0.0.1:1 backup\n",
-	    out);
 	print_listener(out, file, "standbys", file->listen.port + 1,
 	    file->server_count - 1);
 	(void)fputs(

@@ -147,7 +147,10 @@ static const struct gateway_key keys[] = {
 	KEY(direct_port, read_number, .max = UINT16_MAX),
 	KEY(health_port, read_number, .max = UINT16_MAX),
 	KEY(max_clients, read_number, .max = 100000),
+	KEY(max_host_clients, read_number, .max = 100000),
 	KEY(pool, read_flag),
+	KEY(pool_require_tls, read_flag),
+	KEY(pool_reset, read_flag),
 	KEY(pool_size, read_number, .max = GATEWAY_POOL_MAX),
 	KEY(state_dir, read_text, .characters = GATEWAY_NAME_CHARACTERS "/+"),
 };
@@ -301,7 +304,38 @@ complete_addresses(struct gateway_conf *conf, char *errmsg)
 		conf->read_port = conf->port + 1;
 	if (conf->direct_port == 0 || !conf->pool)
 		conf->direct_port = conf->port + (conf->pool ? 2 : 0);
+	conf->is_wildcard = strcmp(conf->host.text, "0.0.0.0") == 0 ||
+	    strcmp(conf->host.text, "::") == 0;
+	/* No two gateways on a host can have the same direct_port. */
+	shorten_copy(conf->pool_host, sizeof(conf->pool_host),
+	    conf->is_shared ?
+		PATH_FORMAT("127.86.%u.%u", conf->direct_port / 256,
+		    conf->direct_port % 256) :
+		conf->host.text);
 	return check_ports(conf, errmsg);
+}
+
+/* A load balancer may bring all clients from one address, so the others get more. */
+static int
+complete_limits(struct gateway_conf *conf, char *errmsg)
+{
+	conf->all_clients = conf->max_clients;
+	if (conf->max_host_clients == 0) {
+		conf->max_host_clients = conf->max_clients;
+		conf->all_clients += conf->is_shared ?
+		    (conf->max_clients + 9) / 10 :
+		    0;
+	}
+	if (conf->max_host_clients > conf->max_clients)
+		return fail(errmsg,
+		    "key \"max_host_clients\" must not be above max_clients, "
+		    "which is %u",
+		    conf->max_clients);
+	if (conf->pool_require_tls && !conf->pool)
+		return fail(errmsg,
+		    "the key \"pool_require_tls\" needs the key \"pool\"; on "
+		    "other ports, pg_hba.conf demands TLS");
+	return 0;
 }
 
 int
@@ -334,5 +368,7 @@ gateway_conf_load(struct gateway_conf *conf, const char *path, char *errmsg)
 		    conf->state_dir);
 	if (strlen(conf->cluster_key) % (GATEWAY_KEY_SIZE - 1) != 0)
 		return fail(errmsg, "key \"cluster_key\" was cut short");
-	return complete_addresses(conf, errmsg);
+	return complete_addresses(conf, errmsg) != 0 ?
+	    -1 :
+	    complete_limits(conf, errmsg);
 }

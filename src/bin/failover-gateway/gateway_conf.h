@@ -16,12 +16,16 @@ struct gateway_conf {
 	char listen[ADDRESS_MAX_LEN + 1], allow[4096];
 	char state_dir[80]; /* The paths of sockets in it must fit sun_path. */
 	unsigned read_port, direct_port, health_port, pool_size, max_clients;
-	bool pool;
+	unsigned max_host_clients;
+	bool pool, pool_require_tls, pool_reset;
 
 	/* These follow from listen. */
 	struct ip_address host;
 	unsigned port;
 	bool is_shared; /* with clients on other hosts */
+	bool is_wildcard;
+	char pool_host[INET6_ADDRSTRLEN]; /* where PgBouncer listens */
+	unsigned all_clients; /* max_clients, and the room for further hosts */
 };
 
 /* Goes through a list; the entry has len bytes. */

@@ -1,9 +1,9 @@
 /*
- * haproxy.c - writes HAProxy's configuration, and keeps HAProxy running with it.
+ * haproxy.c - keeps the gateway's HAProxy running with its configuration.
  *
- * The file names no node: its servers are disabled until haproxy_steer.c gives them
- * an address.  They all depend on a check of this program, so that new connections
- * wait if it is dead or frozen.
+ * A second HAProxy stands in front of a pool that other hosts can reach, because
+ * PgBouncer cannot limit them.  It needs no steering, so the processes that a
+ * reload has left are never ended, and pooled clients outlive every switchover.
  */
 #include "gateway.h"
 
@@ -16,33 +16,23 @@
 
 #include "core/shorten.h"
 #include "core/texts.h"
+#include "haproxy_front.h"
+#include "haproxy_text.h"
 #include "lib/arguments.h"
 #include "lib/child.h"
 #include "lib/child_process.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/log.h"
-#include "lib/text_buffer.h"
 #include "net/server_ca.h"
 
-#define ADMIN_SOCKET   "haproxy.sock"
-#define CHECK_SOCKET   "gateway.sock"
-#define CANCEL_SOCKET  "cancel.sock"
 #define CHECK_EVERY_MS 1000
 #define RETRY_MS       10000
 /* This is also how often a waiting connection looks for a primary. */
 #define CONNECT_MIN_MS 100
 #define CONNECT_MAX_MS 1600
 
-/* ---- the file ---- */
-
-static const char *
-first_line(const struct gateway_conf *conf, char line[PATH_BUFFER_SIZE])
-{
-	return path_format(line,
-	    "# failover-gateway wrote this for %s, ports %u %u %u %u.\n",
-	    conf->host.text, conf->port, conf->read_port, conf->direct_port,
-	    conf->health_port);
-}
+struct proxy haproxy_front = { .name = "haproxy", .file = "front.cfg" };
 
 bool
 haproxy_has_other_ports(const struct gateway *g,
@@ -52,118 +42,17 @@ haproxy_has_other_ports(const struct gateway *g,
 
 	(void)file_read_head(STATE_PATH(g, g->haproxy.file), head,
 	    sizeof(head));
-	return !text_starts(head, first_line(conf, wanted)) &&
+	return !text_starts(head, haproxy_first_line(conf, wanted)) &&
 	    proxy_signal(g, &g->haproxy, 0, 0) +
 		proxy_signal(g, &g->pgbouncer, 0, 0) >
 	    0;
 }
 
-static bool
-needs_pool_address(const struct gateway_conf *conf)
-{
-	return conf->pool && strcmp(conf->host.text, "0.0.0.0") != 0 &&
-	    strcmp(conf->host.text, "::") != 0;
-}
-
-static void
-add_listener(struct text_buffer *out, const struct gateway_conf *conf,
-    enum gateway_backend backend, unsigned port, unsigned servers)
-{
-	int len;
-
-	text_add(out,
-	    "\nlisten %s\n"
-	    "\tbind %s:%u%s\n"
-	    "\tserver-template s %u 127.0.0.1:1 disabled "
-	    "track gateway/gateway\n",
-	    backend_names[backend], conf->host.text, port,
-	    strcmp(conf->host.text, "::") == 0 ? " v4v6" : "", servers);
-	if (backend == BACKEND_HEALTH) {
-		text_add(out,
-		    "\tmode http\n"
-		    "\tmaxconn 50\n"
-		    "\ttimeout client 5s\n"
-		    "\thttp-request return status 200 "
-		    "if { nbsrv(health) gt 0 }\n"
-		    "\thttp-request return status 503\n");
-		return;
-	}
-	LIST_EACH(conf->allow, network, len) {
-		text_add(out, "\tacl allowed src %.*s\n", len, network);
-	}
-	text_add(out,
-	    "\ttcp-request connection reject unless allowed\n"
-	    "\t# Without a server, clients wait while this closed port is "
-	    "retried.\n"
-	    "\tserver HOLD 127.0.0.1:1 backup\n");
-}
-
-static int
-write_file(const struct gateway *g, char *errmsg)
-{
-	const struct gateway_conf *conf = &g->conf;
-	struct text_buffer out = { 0 };
-	char line[PATH_BUFFER_SIZE], *text;
-	int result;
-
-	/* HAProxy pauses for at most a second between two attempts. */
-	text_add(&out,
-	    "%sglobal\n"
-	    "\tmaxconn %u\n"
-	    "\tno strict-limits\n"
-	    "\tnoreuseport\n"
-	    "\tstats socket %s mode 600 level admin expose-fd listeners\n\n"
-	    "defaults\n"
-	    "\tmode tcp\n"
-	    "\tbalance roundrobin\n"
-	    "\ttimeout client 24d\n"
-	    "\ttimeout server 24d\n"
-	    "\toption tcpka\n"
-	    "\tclitcpka-idle 60s\n"
-	    "\tsrvtcpka-idle 10s\n"
-	    "\tsrvtcpka-intvl 10s\n"
-	    "\tsrvtcpka-cnt 12\n"
-	    "\ttimeout connect %ums\n"
-	    "\tretries %u\n"
-	    "\toption redispatch 1\n\n"
-	    "backend gateway\n"
-	    "\toption tcp-check\n"
-	    "\ttcp-check expect string alive\n"
-	    "\tserver gateway unix@%s check inter 500ms fastinter 100ms "
-	    "downinter 100ms fall 3 rise 1\n",
-	    first_line(conf, line), conf->max_clients,
-	    STATE_PATH(g, ADMIN_SOCKET), g->connect_ms,
-	    GATEWAY_HOLD_MS / (g->connect_ms < 1000 ? g->connect_ms : 1000),
-	    STATE_PATH(g, CHECK_SOCKET));
-	add_listener(&out, conf, BACKEND_PRIMARY, conf->direct_port, 8);
-	if (needs_pool_address(conf))
-		text_add(&out, "\tbind " SERVER_ONLY_ADDRESS ":%u\n",
-		    conf->direct_port);
-	add_listener(&out, conf, BACKEND_STANDBYS, conf->read_port,
-	    MEMBERS_MAX);
-	text_add(&out,
-	    "\ttcp-request inspect-delay 5s\n"
-	    "\ttcp-request content accept if { req.len ge 8 }\n"
-	    "\tuse_backend cancel if { req.payload(4,4) -m bin 04d2162e }\n\n"
-	    "backend cancel\n"
-	    "\ttimeout server 30s\n"
-	    "\tserver gateway unix@%s\n",
-	    STATE_PATH(g, CANCEL_SOCKET));
-	if (conf->health_port != 0)
-		add_listener(&out, conf, BACKEND_HEALTH, conf->health_port, 1);
-	text = text_finish(&out, NULL);
-	result = proxy_write(g, g->haproxy.file, text, errmsg);
-	free(text);
-	return result;
-}
-
-/* ---- the process ---- */
-
-char *
-haproxy_ask(const struct gateway *g, const char *command)
+static char *
+ask_at(const struct gateway *g, const char *socket_name, const char *command)
 {
 	static char answer[131072];
-	const int fd = proxy_connect(g, ADMIN_SOCKET);
+	const int fd = proxy_connect(g, socket_name);
 	ssize_t len = -1;
 
 	if (fd >= 0 && file_write_all(fd, command, strlen(command)) == 0)
@@ -175,10 +64,16 @@ haproxy_ask(const struct gateway *g, const char *command)
 	return answer;
 }
 
-static pid_t
-current_pid(const struct gateway *g)
+char *
+haproxy_ask(const struct gateway *g, const char *command)
 {
-	const char *info = haproxy_ask(g, "show info\n");
+	return ask_at(g, ADMIN_SOCKET, command);
+}
+
+static pid_t
+current_pid(const struct gateway *g, const char *socket_name)
+{
+	const char *info = ask_at(g, socket_name, "show info\n");
 	const char *line = info != NULL ? strstr(info, "\nPid: ") : NULL;
 
 	return line != NULL ?
@@ -189,7 +84,8 @@ current_pid(const struct gateway *g)
 void
 haproxy_end_former(struct gateway *g)
 {
-	const pid_t pid = g->has_former_haproxy ? current_pid(g) : 0;
+	const pid_t pid = g->has_former_haproxy ? current_pid(g, ADMIN_SOCKET) :
+						  0;
 
 	if (pid <= 0)
 		return;
@@ -248,7 +144,7 @@ check_ports(const struct gateway_conf *conf, char *errmsg)
 
 	if (proxy_check_port(ip, conf->direct_port,
 		conf->pool ? "direct_port" : "listen", errmsg) != 0 ||
-	    (needs_pool_address(conf) &&
+	    (conf->pool && !conf->is_wildcard &&
 		proxy_check_port(SERVER_ONLY_ADDRESS, conf->direct_port,
 		    "direct_port", errmsg) != 0) ||
 	    proxy_check_port(ip, conf->read_port, "read_port", errmsg) != 0)
@@ -256,32 +152,24 @@ check_ports(const struct gateway_conf *conf, char *errmsg)
 	return proxy_check_port(ip, conf->health_port, "health_port", errmsg);
 }
 
-/* A process with another configuration hands over its ports, and keeps its sessions. */
+/* A running process hands over its ports, and keeps its sessions. */
 static int
-start(struct gateway *g, char *errmsg)
+launch(const struct gateway *g, const char *file, const char *socket_name,
+    pid_t running, char *errmsg)
 {
 	const char *log = STATE_PATH(g, "haproxy.log");
-	const pid_t running = current_pid(g);
-	const int changed = write_file(g, errmsg);
 	const char *const env[] = { CHILD_PLAIN_ENV, NULL };
 	struct arguments args = { 0 };
 	char reason[ERRMSG_MAX];
 	pid_t pid;
 
-	g->haproxy.started_ms = g->now_ms;
-	g->haproxy.checked_ms = 0;
-	if (changed < 0 || (changed == 0 && running > 0 && !g->needs_start))
-		return changed;
 	ARGUMENTS_ADD(&args, g->haproxy.program, "-D", "-f",
-	    STATE_PATH(g, g->haproxy.file));
+	    STATE_PATH(g, file));
 	if (running > 0)
-		ARGUMENTS_ADD(&args, "-x", STATE_PATH(g, ADMIN_SOCKET), "-sf",
+		ARGUMENTS_ADD(&args, "-x", STATE_PATH(g, socket_name), "-sf",
 		    PATH_FORMAT("%d", running));
-	else if (check_ports(&g->conf, errmsg) != 0)
-		return -1;
-	log_info("gateway", "%s HAProxy on %s",
-	    running > 0 ? "reloading" : "starting", g->conf.host.text);
-	g->has_former_haproxy |= running > 0;
+	log_info("gateway", "%s HAProxy on %s with %s",
+	    running > 0 ? "reloading" : "starting", g->conf.host.text, file);
 	pid = child_spawn_logged((struct child_process){ .argv = args.argv,
 				     .env = env },
 	    log, errmsg);
@@ -291,6 +179,52 @@ start(struct gateway *g, char *errmsg)
 	    0 :
 	    fail(errmsg, "could not start HAProxy: %s; see \"%s\"",
 		child_log_reason(log, 0, reason), log);
+}
+
+static int
+start(struct gateway *g, char *errmsg)
+{
+	const pid_t running = current_pid(g, ADMIN_SOCKET);
+	char *text = haproxy_text(g);
+	const int changed = proxy_write(g, g->haproxy.file, text, errmsg);
+
+	free(text);
+	g->haproxy.started_ms = g->now_ms;
+	g->haproxy.checked_ms = 0;
+	if (changed < 0 || (changed == 0 && running > 0 && !g->needs_start))
+		return changed;
+	if (running <= 0 && check_ports(&g->conf, errmsg) != 0)
+		return -1;
+	g->has_former_haproxy |= running > 0;
+	return launch(g, g->haproxy.file, ADMIN_SOCKET, running, errmsg);
+}
+
+void
+haproxy_keep_front(const struct gateway *g)
+{
+	static bool is_outdated;
+	struct proxy *front = &haproxy_front;
+	char *text;
+	pid_t running;
+	int changed;
+
+	/* Waiting for a frozen process must leave time for the other proxies. */
+	if (front->error[0] != '\0' &&
+	    g->now_ms - front->checked_ms < 3L * CHECK_EVERY_MS)
+		return;
+	front->checked_ms = g->now_ms;
+	front->error[0] = '\0';
+	text = haproxy_front_text(g);
+	changed = proxy_write(g, front->file, text, front->error);
+	free(text);
+	is_outdated |= changed > 0;
+	running = current_pid(g, FRONT_SOCKET);
+	if (running <= 0 && errno != ECONNREFUSED && errno != ENOENT)
+		fail(front->error,
+		    "the HAProxy in front of the pool does not answer: %m");
+	else if (changed >= 0 && (is_outdated || running <= 0))
+		is_outdated = launch(g, front->file, FRONT_SOCKET, running,
+				  front->error) != 0;
 }
 
 static void

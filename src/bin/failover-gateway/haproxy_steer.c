@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/shorten.h"
 #include "core/texts.h"
 #include "lib/clock.h"
 #include "lib/log.h"
@@ -22,16 +23,33 @@ enum {
 	COLUMN_ADDRESS = 73
 };
 
+#define UNREACHABLE_MS 120000
+/* The pool has a backend of its own, which follows the plan for the primary. */
+#define BACKEND_POOL  BACKEND_COUNT
+#define STEERED_COUNT (BACKEND_COUNT + 1)
+
 const char *const backend_names[BACKEND_COUNT] = { "primary", "standbys",
 	"health" };
 
 struct backend_slot {
 	char address[SERVER_TEXT_SIZE];
-	bool is_enabled, has_sessions;
-	int64_t disabled_ms;
+	bool is_enabled, has_sessions, is_given_up;
+	int64_t disabled_ms, reached_ms;
 };
 
-static struct backend_slot slots[BACKEND_COUNT][MEMBERS_MAX];
+static struct backend_slot slots[STEERED_COUNT][MEMBERS_MAX];
+
+static const char *
+name_of(int backend)
+{
+	return backend == BACKEND_POOL ? "pool" : backend_names[backend];
+}
+
+static const struct backend_plan *
+plan_of(const struct gateway *g, int backend)
+{
+	return &g->plans[backend == BACKEND_POOL ? BACKEND_PRIMARY : backend];
+}
 
 static void
 read_slot(char *line)
@@ -46,8 +64,8 @@ read_slot(char *line)
 	    strtol(columns[COLUMN_SERVER] + 1, NULL, 10) :
 	    0;
 	for (int i = 0;
-	     i < BACKEND_COUNT && number >= 1 && number <= MEMBERS_MAX; i++)
-		if (strcmp(columns[COLUMN_BACKEND], backend_names[i]) == 0) {
+	     i < STEERED_COUNT && number >= 1 && number <= MEMBERS_MAX; i++)
+		if (strcmp(columns[COLUMN_BACKEND], name_of(i)) == 0) {
 			struct backend_slot *slot = &slots[i][number - 1];
 
 			(void)snprintf(slot->address, sizeof(slot->address),
@@ -93,7 +111,7 @@ open_server(const struct gateway *g, int backend, const char *address, int len)
 	all[chosen].is_enabled = true;
 	(void)snprintf(all[chosen].address, SERVER_TEXT_SIZE, "%.*s ", len,
 	    address);
-	name = PATH_FORMAT("%s/s%d", backend_names[backend], chosen + 1);
+	name = PATH_FORMAT("%s/s%d", name_of(backend), chosen + 1);
 	return haproxy_ask(g,
 		   PATH_FORMAT("set server %s addr %.*s port %ld; set server "
 			       "%s state ready\n",
@@ -104,18 +122,73 @@ open_server(const struct gateway *g, int backend, const char *address, int len)
 	    -1;
 }
 
+static int
+close_sessions(const struct gateway *g, int backend, int number)
+{
+	log_info("gateway",
+	    "closing the sessions to %sthat were meant for the %s",
+	    slots[backend][number].address, name_of(backend));
+	return haproxy_ask(g,
+		   PATH_FORMAT("shutdown sessions server %s/s%d\n",
+		       name_of(backend), number + 1)) != NULL ?
+	    0 :
+	    -1;
+}
+
+/* A host that refuses connections also resets the sessions that it has lost. */
+static bool
+is_unreachable(const struct gateway *g, const struct backend_slot *slot)
+{
+	for (const struct followed *f = g->agents; f < g->agents + AGENTS_MAX;
+	     f++) {
+		const struct endpoint *server = &f->postgres;
+		char address[SERVER_TEXT_SIZE];
+
+		shorten_format(address, sizeof(address),
+		    strchr(server->ip, ':') != NULL ? "[%s]:%u " : "%s:%u ",
+		    server->ip, server->port);
+		if (f->member[0] != '\0' && strcmp(address, slot->address) == 0)
+			return server->error[0] != '\0' &&
+			    strcmp(server->error,
+				uv_strerror(UV_ECONNREFUSED)) != 0;
+	}
+	return false;
+}
+
+/*
+ * Linux sends no keepalives while data are unacknowledged.  TCP_USER_TIMEOUT would
+ * cover that, but also ends a COPY whose server waits for a lock and reads nothing.
+ */
+static void
+give_up_server(struct gateway *g, int backend, int number)
+{
+	struct backend_slot *slot = &slots[backend][number];
+
+	if (slot->reached_ms == 0 || !is_unreachable(g, slot)) {
+		slot->reached_ms = g->now_ms;
+		slot->is_given_up = false;
+	}
+	if (slot->is_given_up || g->now_ms - slot->reached_ms < UNREACHABLE_MS)
+		return;
+	slot->is_given_up = !slot->has_sessions ||
+	    close_sessions(g, backend, number) == 0;
+	if (backend == BACKEND_PRIMARY &&
+	    is_listed(plan_of(g, backend)->kept, slot))
+		haproxy_end_former(g);
+}
+
 /* Returns 1 if the server still has sessions to be closed; or -1. */
 static int
 retire_server(const struct gateway *g, int backend, int number)
 {
-	const struct backend_plan *plan = &g->plans[backend];
+	const struct backend_plan *plan = plan_of(g, backend);
 	struct backend_slot *slot = &slots[backend][number];
 	const bool was_enabled = slot->is_enabled;
 
 	if (was_enabled) {
 		if (haproxy_ask(g,
 			PATH_FORMAT("set server %s/s%d state maint\n",
-			    backend_names[backend], number + 1)) == NULL)
+			    name_of(backend), number + 1)) == NULL)
 			return -1;
 		slot->disabled_ms = clock_now_ms();
 	}
@@ -126,14 +199,7 @@ retire_server(const struct gateway *g, int backend, int number)
 	if (clock_now_ms() - slot->disabled_ms <
 	    g->connect_ms + g->connect_ms / 5)
 		return 1;
-	log_info("gateway",
-	    "closing the sessions to %sthat were meant for the %s",
-	    slot->address, backend_names[backend]);
-	return haproxy_ask(g,
-		   PATH_FORMAT("shutdown sessions server %s/s%d\n",
-		       backend_names[backend], number + 1)) != NULL ?
-	    0 :
-	    -1;
+	return close_sessions(g, backend, number);
 }
 
 int
@@ -147,12 +213,13 @@ haproxy_steer(struct gateway *g)
 		return -1;
 	while (table != NULL)
 		read_slot(strsep(&table, "\n"));
-	for (int backend = 0; backend < BACKEND_COUNT; backend++) {
-		const char *open = g->plans[backend].open;
+	for (int backend = 0; backend < STEERED_COUNT; backend++) {
+		const char *open = plan_of(g, backend)->open;
 
 		for (int i = 0;
 		     i < MEMBERS_MAX && slots[backend][i].address[0] != '\0';
 		     i++) {
+			give_up_server(g, backend, i);
 			result = is_listed(open, &slots[backend][i]) ?
 			    0 :
 			    retire_server(g, backend, i);

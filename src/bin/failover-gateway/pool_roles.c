@@ -100,7 +100,8 @@ hba_text(const struct gateway_conf *conf)
 
 		if (left == 0)
 			break;
-		text_add(&out, "host all ");
+		text_add(&out, "%s all ",
+		    conf->pool_require_tls ? "hostssl" : "host");
 		json_object_foreach(served, name, verifier)
 			add_quoted(&out, name, --left > 0 ? ',' : ' ');
 		text_add(&out, "%.*s scram-sha-256\n", len, network);

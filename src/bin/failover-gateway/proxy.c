@@ -16,6 +16,7 @@
 
 #include "core/shorten.h"
 #include "guard/procfs.h"
+#include "haproxy_front.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
@@ -77,8 +78,13 @@ void
 proxy_stop(const struct gateway *g, const struct proxy *proxy)
 {
 	const int64_t until_ms = clock_now_ms() + STOP_MS;
+	/* The pool's port stays open for as long as its front is running. */
+	const struct proxy *front = proxy == &g->pgbouncer ? &haproxy_front :
+							     proxy;
 
-	while (proxy_signal(g, proxy, SIGKILL, 0) > 0 &&
+	while (proxy_signal(g, proxy, SIGKILL, 0) +
+		    proxy_signal(g, front, SIGKILL, 0) >
+		0 &&
 	    clock_now_ms() < until_ms)
 		clock_pause_ms(50);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "../control_forecast.h"
+#include "clients/gateway_roles.h"
 #include "configuration/configuration.h"
 #include "control_sites.h"
 #include "core/archive_command.h"
@@ -237,6 +238,40 @@ sets_archive(const struct request *r)
 	    "archive_command") != NULL;
 }
 
+static void
+roles_checked(void *arg, const char *error, int row_count, int column_count,
+    const char *const *rows)
+{
+	struct request *r = arg;
+	char hint[ERRMSG_MAX] = "";
+	json_t *found;
+
+	if (request_release(r))
+		return;
+	found = error == NULL && row_count == 1 && column_count == 1 ?
+	    json_loads(rows[0], 0, NULL) : NULL;
+	if (found == NULL)
+		fail(hint, "The roles were not checked. Gateways serve no "
+		    "superuser or replication role; see failover-gateway(8).");
+	else if (json_text(found, "unserved")[0] != '\0')
+		fail(hint, "Pooling gateways will refuse logins, because %s.",
+		    json_text(found, "unserved"));
+	json_decref(found);
+	request_done(r, hint, "changed");
+}
+
+/* A role may be listed before it exists, so its flaws are no reason to refuse. */
+static void
+check_roles(struct request *r)
+{
+	r->pending++;
+	if (request_has_postgres(r))
+		gateway_roles_ask(r->server->probe,
+		    r->local->state.settings.pool_roles, roles_checked, r);
+	else
+		roles_checked(r, "", 0, 0, NULL);
+}
+
 /* One more; the request ends when nothing is left to change. */
 static void
 change_next(struct request *r)
@@ -255,6 +290,11 @@ change_next(struct request *r)
 	step = next_change(&r->local->state.settings, &wanted, &command);
 	if (step == 0 && r->committed > 0 && sets_archive(r)) {
 		request_wait(r, await_archive);
+		return;
+	}
+	if (step == 0 && r->committed > 0 && sync_site_cost(r)[0] == '\0' &&
+	    json_text(json_object_get(r->args, "set"), "pool_roles")[0] != '\0') {
+		check_roles(r);
 		return;
 	}
 	if (step <= 0) {
