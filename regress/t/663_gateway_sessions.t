@@ -123,8 +123,12 @@ my @bench = ($t->{network}->enter('sw'), qw(pgbench -n -c 6 -t 20 -f), $t->scrat
 $t->put($t->scratch('one.sql'), "SELECT pg_sleep(0.01)\n");
 is(($t->run({}, @bench, $t->conninfo))[0], 0, 'six clients are served');
 like(servers(), qr/^\d+ \d+$/, '... by pool_size connections');
-is(($t->run({}, @bench, qw(-M prepared), $t->conninfo))[0] == 0, $minor >= 21,
-    'prepared statements work from PgBouncer 1.21 on');
+if ($minor >= 21) {
+	like(join('|', ($t->run({}, @bench, qw(-M prepared), $t->conninfo))[0, 2]), qr/^0\|(?!.*ERROR)/s,
+	    'prepared statements work');
+} else {
+	like($t->log_of('app'), qr/cannot pool prepared statements/, 'the log warns of prepared statements');
+}
 $t->primary_node->psql('CREATE DATABASE shop', 120);
 $t->query('SELECT 1', 'dbname=shop');
 sub drop { return $t->primary_node->psql("DROP DATABASE shop @_", 120) }
