@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "haproxy_text.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "net/server_ca.h"
@@ -67,7 +68,7 @@ find_in_pool(const struct gateway *g, const struct own_port *port, char *errmsg)
 	char source[SERVER_TEXT_SIZE];
 	int count;
 
-	if (!find_end(g, "front.sock", port, " backend=", source))
+	if (!find_end(g, FRONT_SOCKET, port, " backend=", source))
 		memcpy(source, port->source, sizeof(source));
 	count = pgbouncer_ask(g, "SHOW SOCKETS", POOL_ANSWER_MS, errmsg);
 	for (int row = 0; row < count; row++)
@@ -86,7 +87,7 @@ find_server(const struct gateway *g, const struct own_port *port,
 	char server[SERVER_TEXT_SIZE];
 	bool is_planned = false;
 
-	if (!find_end(g, "haproxy.sock", port, " server=", server))
+	if (!find_end(g, ADMIN_SOCKET, port, " server=", server))
 		return fail(errmsg,
 		    "another program than the gateway's HAProxy answers there");
 	for (const struct followed *f = g->agents; f < g->agents + AGENTS_MAX;
