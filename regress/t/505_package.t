@@ -226,7 +226,13 @@ my $wal = '/var/lib/failoverd/divergent/1/000000010000000000000003';
 $n2->postgres_ok("mkdir -p \$(dirname $wal); echo commit >$wal");
 like(apt_ok($n2, 'apt purge failoverd'), qr{kept: /var/lib/failoverd/divergent},
     'purge says what it keeps');
+# Root has linked a state directory to a place that postgres has redirected.
+$w1->root_ok('mkdir /srv/root; touch /srv/root/lock
+    ln -s /var/lib/postgresql/it /var/lib/failoverd-it');
+$w1->postgres_ok('ln -s /srv/root it');
 apt_ok($_, 'apt purge failoverd') for $n1, $n3, $w1;
+is(($w1->root('rm /srv/root/lock /var/lib/failoverd-it'))[0], 0,
+    'a purge deletes no file of root through a link');
 is(($n3->root("rm $hr /run/failoverd-hr/in-use && rmdir /etc/failoverd \\
     /run/failoverd-hr /var/lib/failoverd-hr"))[0], 0,
     'a cluster that came after the removal is not purged');

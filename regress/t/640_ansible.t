@@ -176,6 +176,22 @@ is(plays('--check on a member', qw(--check --limit n2*)), 1, 'it finds a new val
 is($host{n2}->sql('SHOW work_mem'), '4MB', 'it does not apply the value');
 $host{n2}->root_ok(q{echo 'tags = "a";' >>/etc/failoverd/failoverd.conf});
 refused('a file that was edited', qr/failoverd_overwrite/, qw(--limit n2*));
+like((play(qw(--check --limit n2* -e failoverd_overwrite=true)))[1], qr/"-tags = /,
+    '--check --diff shows the edit');
+
+# --- Links that postgres has made --------------------------------------------
+
+$host{n2}->root_ok('mkdir /srv/root; touch /srv/root/private');
+$host{n2}->postgres_ok('cd /etc/failoverd; ln -s /srv/root gateway
+    ln -sf /srv/root join.secret');
+plays('a link in place of the secret', qw(--limit n2* -e failoverd_overwrite=true));
+like($host{n2}->root_ok('cat /etc/failoverd/failoverd.conf.*~'), qr/^tags/m,
+    'the edited file is kept');
+%gateways = ('n2.example.org' => { failoverd_gateway_package => Package::gateway($deb) });
+refused("a link in place of the gateways' directory", qr/not a link/, qw(--limit n2*));
+%gateways = ();
+is($host{n2}->root_ok('ls -A /srv/root; stat -c "%F %U %a" /etc/failoverd/join.secret'),
+    "private\nregular file postgres 600\n", 'root has followed neither link');
 
 # --- One machine after another ----------------------------------------------
 

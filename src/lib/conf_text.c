@@ -20,6 +20,7 @@
 #include "core/texts.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/owner.h"
 
 #define KEY_CHARACTERS                                                         \
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-*"
@@ -59,8 +60,15 @@ read_file(const char *path, char *text, size_t size, size_t *len, char *errmsg)
 {
 	struct stat st;
 	ssize_t n = -1;
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	const int flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK;
+	int fd = open(path, flags | O_NOFOLLOW);
 
+	if (fd < 0 && errno == ELOOP) {
+		const bool has_changed = owner_assume(PATH_PARENT(path));
+
+		fd = open(path, flags);
+		owner_return(has_changed);
+	}
 	*len = 0;
 	if (fd < 0 && errno == ENOENT)
 		return fail(errmsg,

@@ -22,6 +22,7 @@
 #include "lib/fail.h"
 #include "lib/log.h"
 #include "lib/notify.h"
+#include "lib/owner.h"
 #include "net/control.h"
 
 #define USAGE "usage: failover-gateway [-t] [-c FILE]"
@@ -114,6 +115,7 @@ static int
 check_reload(const struct gateway *g, const struct gateway_conf *conf,
     char *errmsg)
 {
+	(void)owner_assume(conf->state_dir);
 	if (strcmp(conf->state_dir, g->conf.state_dir) == 0 &&
 	    !haproxy_has_other_ports(g, conf))
 		return 0;

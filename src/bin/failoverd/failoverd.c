@@ -24,6 +24,7 @@
 #include "lib/conf.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/owner.h"
 #include "lib/reserve.h"
 #include "lib/secret.h"
 #include "lib/secret_file.h"
@@ -117,11 +118,13 @@ load_conf(struct conf *conf, const char *path, void (*note)(const char *),
  * only warns of it, because its database has to start.
  */
 static int
-check_input(const struct conf *conf, char *errmsg)
+check_input(const struct conf *conf, bool only_checks, char *errmsg)
 {
 	char secret[SECRET_TEXT_MAX];
 	const uid_t user = directories_user(conf);
 
+	if (only_checks)
+		(void)owner_assume_agent(conf->state_dir);
 	/* Released set-ups have readable secrets, and must keep running. */
 	if (secret_files_check(conf, user == (uid_t)-1 ? 0 : user, errmsg,
 	    NULL) != 0)
@@ -394,7 +397,7 @@ main(int argc, char **argv)
 	secret_hide(POOL_SECRET_VARIABLE);
 	secret_hide("POSTGRES_PASSWORD");
 	if (load_conf(&conf, conf_default_path(file), warn_at_start, errmsg) != 0 ||
-	    (!print && check_input(&conf, errmsg) != 0)) {
+	    (!print && check_input(&conf, check, errmsg) != 0)) {
 		fprintf(stderr, "failoverd: %s\n", errmsg);
 		return EXIT_BAD_CONFIG;
 	}

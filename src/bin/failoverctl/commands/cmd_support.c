@@ -15,6 +15,7 @@
 #include "host/support.h"
 #include "lib/child_process.h"
 #include "lib/clock.h"
+#include "lib/owner.h"
 #include "lib/text_buffer.h"
 #include "membership/node_defaults.h"
 #include "net/control.h"
@@ -130,10 +131,12 @@ static void
 add_own_file(struct support *s, const char *file)
 {
 	char name[128], *text;
+	const bool has_changed = owner_assume_agent(s->conf.state_dir);
 	size_t len;
 
 	snprintf(name, sizeof(name), "%s/%s", s->conf.node, file);
 	text = support_read(&s->conf, file, FILE_MAX, &len);
+	owner_return(has_changed);
 	if (text != NULL)
 		add(s, name, text, len, 0);
 	else
@@ -266,6 +269,7 @@ cmd_support_bundle(struct cli *cli)
 	struct secrets *secrets;
 	char name[256], errmsg[ERRMSG_MAX] = "";
 	int result = EXIT_REFUSED;
+	bool has_changed;
 
 	if (conf_load(&s.conf, conf_default_path(
 	    cli_value(cli, "-c")), NULL, errmsg) != 0)
@@ -279,7 +283,9 @@ cmd_support_bundle(struct cli *cli)
 		default_name(&s, name, sizeof(name));
 		file = name;
 	}
+	has_changed = owner_assume_agent(s.conf.state_dir);
 	secrets = secrets_learn(&s.conf, errmsg);
+	owner_return(has_changed);
 	if (secrets == NULL)
 		return cli_fail(cli, EXIT_REFUSED, "Run this command as root "
 		    "or as the agent's user.", "%s", errmsg);

@@ -2,26 +2,25 @@
 # The secret comes first, because systemd starts the agent as soon as
 # failoverd.conf appears.
 - name: Write the secret
-  ansible.builtin.copy:
-    content: "{{ failoverd_join_secret | trim }}\n"
-    dest: /etc/failoverd/join.secret
-    owner: postgres
-    group: postgres
-    mode: "0600"
-  diff: false
-  no_log: true
+  ansible.builtin.import_tasks: put.yml
+  vars:
+    failoverd_put_arguments: [join.secret, "600", postgres]
+    failoverd_put_text: "{{ failoverd_join_secret | trim }}\n"
+  when: failoverd_was_installed or not ansible_check_mode
 
 - name: Write failoverd.conf
-  ansible.builtin.copy:
-    content: |
+  ansible.builtin.import_tasks: put.yml
+  vars:
+    failoverd_put_arguments:
+      - failoverd.conf
+      - "644"
+      - postgres
+      - "{{ '--diff' if ansible_diff_mode else '' }}"
+      - "{{ '--backup' if failoverd_overwrite | bool else '' }}"
+    failoverd_put_text: |
       # Ansible wrote this file, with the checksum {{ failoverd_conf_sum }}.
       {{ failoverd_conf_text | trim }}
-    dest: /etc/failoverd/failoverd.conf
-    owner: postgres
-    group: postgres
-    mode: "0644"
-    backup: "{{ failoverd_overwrite | bool }}"
-    validate: failoverd -T -c %s
+  when: failoverd_was_installed or not ansible_check_mode
 
 # systemd would only say that the start has failed.
 - name: Check that the agent can start

@@ -45,16 +45,10 @@
       when: failoverd_printed.rc != 0
 
     - name: Write the gateway's file
-      ansible.builtin.template:
-        src: gateway.conf.j2
-        dest: /etc/failoverd/gateway/{{ failoverd_gateway_cluster }}.conf
-        owner: root
-        group: root
-        mode: "0600"
-        backup: true
-        validate: failover-gateway -t -c %s
-      register: failoverd_written
-      diff: false
+      ansible.builtin.import_tasks: put.yml
+      vars:
+        failoverd_put_arguments: ["gateway/{{ failoverd_gateway_cluster }}.conf", "600", root, --backup]
+        failoverd_put_text: "{{ lookup('ansible.builtin.template', 'gateway.conf.j2') }}"
 
     - name: Start or reload the gateway
       ansible.builtin.systemd:
