@@ -284,18 +284,24 @@ require_subnet(struct ip_service *service)
 /*
  * Exits if another failover-ip on this host serves the same address, because
  * two clusters would keep taking it from each other.  An abstract socket name
- * serves as a lock that is released when the process exits.
+ * serves as a lock that is released when the process exits.  Any user can take
+ * such a name, so only this user and root count as its holder.
  */
 static void
 require_only_service(const struct ip_address *address)
 {
 	struct sockaddr_un name = { .sun_family = AF_UNIX };
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	struct ucred holder;
 
 	(void)snprintf(name.sun_path + 1, sizeof(name.sun_path) - 1,
 	    "failover-ip %s", address->text);
-	if (fd >= 0 && bind(fd, (struct sockaddr *)&name, sizeof(name)) != 0 &&
-	    errno == EADDRINUSE)
+	if (bind(fd, (struct sockaddr *)&name, sizeof(name)) == 0)
+		(void)listen(fd, SOMAXCONN);
+	else if (connect(fd, (struct sockaddr *)&name, sizeof(name)) == 0 &&
+	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &holder,
+		&(socklen_t){ sizeof(holder) }) == 0 &&
+	    (holder.uid == 0 || holder.uid == geteuid()))
 		QUIT(EXIT_BAD_CONFIG,
 		    "another failover-ip on this host serves %s; each cluster "
 		    "needs its own address",
