@@ -4,8 +4,8 @@
  * In each round the agent opens one session to each of a few databases, as a
  * client would.  Only errors that a fault of the host can cause count as
  * refusals.  A replicated setting can cause some of them too, so the
- * coordinator replaces the primary only if a standby that has replayed as far
- * accepts clients.
+ * coordinator replaces the primary only if a standby has accepted clients at an
+ * LSN before and after which the primary refused them.
  */
 #ifndef FAILOVERD_LOGIN_CHECK_H
 #define FAILOVERD_LOGIN_CHECK_H
@@ -32,6 +32,8 @@ enum login_result {
 	 * the host
 	 */
 	LOGIN_OTHER,
+	/* accepted only with the settings overridden that any role may choose */
+	LOGIN_BAD_SETTING,
 	LOGIN_RESULTS
 };
 
@@ -65,11 +67,11 @@ struct login_check {	/* all zero: nothing is known */
 	monotime_t settled_at;
 	/* the current refusals are blamed on the client load */
 	bool excused;
-	bool lasting, barred;
+	bool lasting, barred, admits_some;
 	/*
 	 * LSN at which the login result was obtained; see struct report_health
 	 */
-	lsn_t refused_lsn, admitted_lsn;
+	lsn_t refused_lsn, refused_until_lsn, admitted_lsn;
 };
 
 void login_note(struct login_check *check, const struct login_round *round,
@@ -82,6 +84,6 @@ int64_t login_pause_ms(const struct login_check *check);
  */
 void login_forget(struct login_check *check);
 void login_fill_report(const struct login_check *check,
-    struct report_health *health);
+    struct report_more *more);
 
 #endif

@@ -407,6 +407,16 @@ struct report_commits {
 	bool some_do_not_wait;
 };
 
+/* What keeps new sessions out of some databases; see login_check.h. */
+struct report_logins {
+	lsn_t refused_until_lsn; /* primary: it still refused clients here */
+	bool admits_some;	/* Only some of its databases refuse clients. */
+	/* Why a database refuses clients because of its own settings, or "". */
+	char bad_setting[TEXT_MAX_LEN + 1];
+	/* Who has a lock on a system catalog, and how to end it, or "". */
+	char lock_holder[TEXT_MAX_LEN + 1];
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -439,7 +449,8 @@ struct report_commits {
 	X(22, addresses)						\
 	X(23, slots)							\
 	X(24, commits)							\
-	X(25, cut_short)
+	X(25, cut_short)						\
+	X(26, logins)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

@@ -162,6 +162,10 @@ enum finding_judge {
 	X(data_damaged, CRITICAL, "", "data files are missing or unreadable") \
 	X(read_only, CRITICAL, "", "default_transaction_read_only is on") \
 	X(connections_full, CRITICAL, "", "all connections are in use") \
+	X(database_setting, DEGRADED, "", \
+	    "a setting of one database keeps its clients out") \
+	X(catalog_locked, DEGRADED, "", \
+	    "a system catalog stays locked, or is locked again and again") \
 	X(commits_wait, CRITICAL, "", "commits wait for a standby or a disk") \
 	X(virtual_ip_missing, CRITICAL, "", \
 	    "the primary lacks the virtual IP") \

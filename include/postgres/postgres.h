@@ -54,6 +54,7 @@ struct postgres {
 #define POSTGRES_ARCHIVE_MARK "failoverd.archive_command"
 
 #define REPLICATION_ROLE "failoverd_replication"
+#define AGENT_ROLE	 "failoverd_agent"	/* also names the ident map */
 #define POSTGRES_SENDER_TIMEOUT_S 20	/* wal_sender_timeout of members */
 #define CLONE_NAME	"failoverd_clone"	/* application_name of a copy */
 
@@ -425,6 +426,22 @@ int	postgres_end_walsenders(pid_t postmaster);
  * [worker]
  */
 int	postgres_end_silent_connections(pid_t postmaster);
+
+/*
+ * These two count, or terminate, the backends whose login as the agent's role
+ * waits for a lock.  They need update_process_title.  -1 on error.
+ */
+int	postgres_count_waiting_logins(pid_t postmaster);
+int	postgres_end_waiting_logins(pid_t postmaster);
+/*
+ * Terminates the clients' sessions that are not idle, and returns their number.
+ * If a database is given, only those in it are meant, and none is terminated while
+ * one of them belongs to a role in `spared`, which has a name on each line.
+ */
+int	postgres_end_transactions(pid_t postmaster, const char *database,
+	    const char *spared);
+/* Gets a backend's role, database and client from its title, for a message. */
+void	postgres_describe_backend(pid_t pid, char *text, size_t size);
 
 /*
  * For every timeline between the replayed one and `expected` that has no

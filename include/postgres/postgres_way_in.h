@@ -15,8 +15,6 @@
 #include "postgres/postgres.h"
 #include "postgres/sql_session.h"
 
-/* also the name of the ident map */
-#define AGENT_ROLE	 "failoverd_agent"
 #define WAY_IN_DIRECTORY "pg" /* private socket directory in RUN_DIR */
 #define DIRECTORIES_MAX	 4096 /* longest value of unix_socket_directories */
 

@@ -41,6 +41,15 @@ void	probe_set_upstream(struct probe *probe, probe_upstream_fn *upstream);
  * user's socket and role, and nothing is tried that would be refused.
  */
 void	probe_be_guest(struct probe *probe, bool guest);
+/*
+ * Tells the probe what the agent has started or promoted, which it cannot ask while
+ * a lock keeps it out.  Only on a read-write server does it end transactions then.
+ */
+void	probe_note_read_write(struct probe *probe, bool is_read_write);
+/* Returns true if a lock on a catalog has kept the probe out for seconds. */
+bool	probe_is_locked_out(const struct probe *probe);
+/* Returns true, and the text of an event, once after the probe has ended sessions. */
+bool	probe_take_ended(struct probe *probe, char text[TEXT_MAX_LEN + 1]);
 /* Closes; no callback comes any more; the loop must run on.  NULL is legal. */
 void	probe_free(struct probe *probe);
 

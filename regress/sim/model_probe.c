@@ -94,7 +94,8 @@ try_login(const struct node *node, struct probe *probe)
 						    s->replay_lsn };
 
 	round.count[node->refuses_logins ? LOGIN_BROKEN : LOGIN_ADMITTED] = 1;
-	login_note(&probe->clients.check, &round, s->sent);
+	if (!node->tries_no_login)
+		login_note(&probe->clients.check, &round, s->sent);
 	if (node->bars_clients)
 		probe->clients.check.answer = CLIENTS_REFUSED;
 }

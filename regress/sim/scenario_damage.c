@@ -122,3 +122,25 @@ scenario_logins_refused(void)
 	old->refuses_logins = false;
 	end_well();
 }
+
+/*
+ * A replicated setting keeps clients out of all nodes.  After its RESET, the
+ * standbys try a login before the primary does.
+ */
+void
+scenario_setting_reset(void)
+{
+	begin(DURABILITY_PREFERRED);
+	old->refuses_logins = true;
+	standby(0)->refuses_logins = standby(1)->refuses_logins = true;
+	run_ms(2 * (int64_t)LOGIN_LASTING_MS);
+	old->tries_no_login = true;
+	run_ms(1000);
+	old->refuses_logins = false;
+	standby(0)->refuses_logins = standby(1)->refuses_logins = false;
+	run_ms(4000);
+	old->tries_no_login = false;
+	run_ms(20000);
+	expect(epoch_now() == 1, "the primary stays");
+	end_well();
+}

@@ -501,6 +501,7 @@ struct node {
 	bool port_cut;			/* ... and who is there is cut off */
 	bool bars_clients;		/* ... or is let in there */
 	bool refuses_logins;		/* the same, judged by login_check.c */
+	bool tries_no_login;		/* between two rounds of test logins */
 	uint8_t damage;			/* enum damage_kind: of its files */
 	bool ports_cut;			/* it gets to nobody's itself */
 	bool port_proxied;		/* ... or somebody answers in its place */

@@ -1,6 +1,7 @@
 # 241: clients without a password choose the names of PostgreSQL's own processes,
 # every view of the server's state is locked, and another Unix user poses as a
-# rewind.  Synchronous replication, failovers and rejoins go as usual.
+# rewind.  Then the owner of a database does all that it may, on every node and again
+# and again.  Synchronous replication, failovers and rejoins go as usual.
 #
 # Group: faults
 # Needs: root
@@ -16,6 +17,7 @@ use Test::More;
 use Crowd;
 use FailoverdTest qw(slurp);
 use FaultTest;
+use Tenant;
 
 # Each pair of arguments is a role and a database.  One login of each stays half
 # finished, and another is repeated without end.
@@ -187,6 +189,62 @@ $t->survives('a standby is copied again' => sub {
 
 $t->survives('a switchover' => sub {
 	is(($t->ctl(qw(switchover --yes)))[0], 0, 'it succeeds under the same lock');
+});
+
+# The locks on catalogs are ended and taken again, which status reports.  The catalogs
+# of the agents' own database are left out; failover-security(7) has that limit.
+sub start_tenant
+{
+	my ($primary) = @_;
+	my @names = ('failoverd', 'failoverd_commit', map { $_->name } $t->nodes);
+
+	Tenant::create($t);
+	$t->psql('primary', 'GRANT TEMP ON DATABASE template1 TO tenant');
+	ok(Tenant::run($t, $primary, 'postgres',
+	    (map { "ALTER DATABASE app SET $_" } "local_preload_libraries = 'missing'",
+	    'default_transaction_read_only = on', 'statement_timeout = 1', 'lock_timeout = 1',
+	    'synchronous_commit = off', 'search_path = "\e[2J\n"', 'role = tenant'),
+	    q{SELECT pg_logical_emit_message(true, 'failoverd', '')}),
+	    'the owner of a database chooses its settings');
+	$t->{despite} = [qw(catalog_locked database_setting)];
+	return map {
+		my $node = $_;
+
+		(Tenant::keep_starting($t, $node, 'template1', Tenant::LOCK_ALL),
+		    Tenant::keep_starting($t, $node, 'postgres',
+		    Tenant::lock_catalogs("(relisshared OR relkind = 'v')")),
+		    Tenant::keep_starting($t, $node, 'postgres', 'BEGIN', 'LOCK pg_settings',
+		    'SELECT pg_sleep(600)'),
+		    map { Tenant::keep_starting($t, $node, 'postgres', "SET application_name = '$_'",
+		    'BEGIN ISOLATION LEVEL REPEATABLE READ', 'SELECT count(*) FROM pg_database, pg_roles',
+		    Tenant::BACKUP_LOCK =~ s/_lock/_lock_shared/r, 'SELECT pg_sleep(600)') } @names);
+	} $t->nodes;
+}
+
+push @strangers, start_tenant($t->primary_node);
+$t->wait_finding('catalog_locked');
+
+$t->survives('tenant: the postmaster is killed' => sub {
+	$t->node($_[0]{primary})->kill9('postmaster');
+	ok($t->wait_moved($_[0]), 'a standby takes over');
+});
+
+$t->survives('tenant: each agent restarts' => sub {
+	my ($before) = @_;
+
+	for my $node ($t->standbys($before), $t->node($before->{primary})) {
+		is(($t->ctl('agent-restart', $node->name))[0], 0, "$node->{name} restarts");
+		ok($t->wait_whole, '... and the cluster is whole');
+	}
+	$t->is_same_reign($before);
+});
+
+$t->survives('tenant: the host is lost' => sub {
+	my $primary = $t->node($_[0]{primary});
+
+	$primary->lose_power;
+	ok($t->wait_moved($_[0]), 'a standby takes over') or die "stopped\n";
+	$primary->boot;
 });
 
 unlike(log_of($_), qr/walreceiver reappeared/, "$_->{name} took no client for its walreceiver")

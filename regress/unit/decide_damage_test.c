@@ -69,6 +69,11 @@ test_refusals(void)
 	refuse();
 	is_int(wanted(), CMD_NONE,
 	    "the cause may be in WAL that the standbys have not tried");
+	report_of(1)->more.logins.refused_until_lsn.value = HERE;
+	health_of(3)->admitted_lsn.value = HERE + 1;
+	say_all();
+	is_int(wanted(), CMD_NONE,
+	    "... or may have ended in WAL that the primary has not tried");
 	health_of(3)->admitted_lsn.value = HERE;
 	say_all();
 	ok(carry_out(CMD_JOB_START), "it is not: a switchover begins");

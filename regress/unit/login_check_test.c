@@ -121,6 +121,25 @@ test_rejoined(void)
 	    "once");
 }
 
+static void
+test_bad_setting(void)
+{
+	check = (struct login_check){ 0 };
+	rounds(30, PG_ROLE_PRIMARY, LOGIN_ADMITTED, LOGIN_BAD_SETTING);
+	ok(check.answer == CLIENTS_LET_IN && !lsn_is_known(check.refused_lsn),
+	    "the owner of a database closes it, and the primary stays");
+	rounds(1, PG_ROLE_STANDBY, LOGIN_ADMITTED, LOGIN_BAD_SETTING);
+	is_int(check.admitted_lsn.value, position,
+	    "... and a standby is still fit to take over");
+	rounds(30, PG_ROLE_PRIMARY, LOGIN_BAD_SETTING, LOGIN_BAD_SETTING);
+	ok(check.barred && lsn_is_known(check.refused_lsn),
+	    "a setting that closes all databases may be the host's");
+	is_int(check.refused_until_lsn.value, position,
+	    "the report has the LSN of the latest refusal");
+	rounds(1, PG_ROLE_PRIMARY, LOGIN_ADMITTED, LOGIN_BROKEN);
+	ok(check.admits_some, "one broken database does not stop all writes");
+}
+
 int
 main(void)
 {
@@ -131,5 +150,6 @@ main(void)
 	test_primary();
 	test_promoted();
 	test_rejoined();
+	test_bad_setting();
 	return done_testing();
 }

@@ -559,6 +559,11 @@ look_at_standby(struct step_facts *f)
 	int wanted, marked;
 
 	look_at(f);
+	if (f->guarded && !f->answering && !f->hung) {
+		f->locked_out = true;
+		look_at(f);
+		f->locked_out = false;
+	}
 	if (f->answering && !f->armed) {
 		f->portless = f->gated = true;
 		look_at(f);

@@ -68,6 +68,8 @@ gather(struct execute *ex, struct step_facts *f)
 	f->detect_ms = ex->local->state.settings.detect_ms;
 	f->guarded = server->guarded;
 	f->answering = pg == PG_RUNNING;
+	f->locked_out = pg == PG_STARTING && server->probe != NULL &&
+	    probe_is_locked_out(server->probe);
 	f->hung = pg == PG_HUNG;
 	f->armed = server->armed;
 	f->armed_epoch = server->armed_epoch;

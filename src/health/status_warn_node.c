@@ -46,6 +46,27 @@ warn_of_slots(struct status *s, const struct member *member,
 		    slots->ahead.names);
 }
 
+/* The standbys replay both the setting and the lock. */
+static void
+warn_of_logins(struct status *s, const struct member *member,
+    const struct report *report)
+{
+	const struct report_logins *logins = &report->more.logins;
+
+	if (member->id != s->reign->primary_id)
+		return;
+	if (logins->bad_setting[0] != '\0' &&
+	    report->more.clients != CLIENTS_REFUSED)
+		status_warn(s, FINDING_database_setting,
+		    "%s: PostgreSQL rejects the clients of %s. The cause is a "
+		    "setting; list those with \\drds in psql, and use ALTER "
+		    "DATABASE ... RESET",
+		    member->name, logins->bad_setting);
+	if (logins->lock_holder[0] != '\0')
+		status_warn(s, FINDING_catalog_locked, "%s: %s", member->name,
+		    logins->lock_holder);
+}
+
 /*
  * Adds what `check` finds on a member.  The report is newer than the last round
  * of checks, so it decides wherever it has the facts.
@@ -64,6 +85,7 @@ warn_of_checks(struct status *s, const struct member *member,
 		    findings[id].topic[0] != '\0' ? findings[id].topic : NULL,
 		    &findings[id]);
 	warn_of_slots(s, member, &report->more.slots);
+	warn_of_logins(s, member, report);
 }
 
 /*

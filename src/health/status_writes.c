@@ -105,7 +105,7 @@ judge_access(struct status *s, const struct report *primary)
 		    "writes on %s fail: %s. Free some space; a standby takes "
 		    "over only if it has room",
 		    name, problem);
-	else if (s->obstacle == NULL &&
+	else if (s->obstacle == NULL && !primary->more.logins.admits_some &&
 	    !reach_is_settled(s->state, s->view, id, s->local->now))
 		status_warn(s, FINDING_primary_unreachable,
 		    "clients cannot use %s: %s", name, problem);

@@ -238,6 +238,15 @@ format_cut_short(struct codec *codec, struct report_cut_short *part)
 }
 
 static void
+format_logins(struct codec *codec, struct report_logins *part)
+{
+	codec_lsn(codec, &part->refused_until_lsn);
+	codec_bool(codec, &part->admits_some);
+	codec_string(codec, part->bad_setting, sizeof(part->bad_setting));
+	codec_string(codec, part->lock_holder, sizeof(part->lock_holder));
+}
+
+static void
 format_libraries(struct codec *codec, struct report_libraries *part)
 {
 	codec_string(codec, part->collations, sizeof(part->collations));

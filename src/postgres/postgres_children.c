@@ -16,6 +16,8 @@
 #include <unistd.h>
 
 #include "core/mutant.h"
+#include "core/shorten.h"
+#include "core/texts.h"
 #include "core/wal_file.h"
 #include "guard/procfs.h"
 #include "lib/clock.h"
@@ -421,6 +423,133 @@ int
 postgres_end_silent_connections(pid_t postmaster)
 {
 	return walk_children(postmaster, visit_end_silent);
+}
+
+/* ---- sessions and locks ---- */
+
+/* A backend's title ends with its activity, which is PostgreSQL's own wording. */
+static bool
+has_activity(const char *title, const char *activity)
+{
+	const size_t len = strlen(activity);
+	size_t end = strlen(title);
+
+	while (end > 0 && title[end - 1] == ' ')
+		end--;
+	return end > len && strncmp(title + end - len, activity, len) == 0;
+}
+
+static bool
+is_waiting_login(const char *title)
+{
+	return has_activity(title, " initializing waiting") ||
+	    has_activity(title, " authentication waiting") ||
+	    has_activity(title, " startup waiting");
+}
+
+static int
+visit_waiting_login(const struct procfs_entry *entry, const char *title)
+{
+	(void)entry;
+	return is_waiting_login(title) && title_rest(title, AGENT_ROLE) != NULL;
+}
+
+static int
+visit_end_waiting_login(const struct procfs_entry *entry, const char *title)
+{
+	return visit_waiting_login(entry, title) &&
+	    procfs_signal_child(entry->pid, entry->ppid, SIGTERM) == 0;
+}
+
+int
+postgres_count_waiting_logins(pid_t postmaster)
+{
+	return walk_children(postmaster, visit_waiting_login);
+}
+
+int
+postgres_end_waiting_logins(pid_t postmaster)
+{
+	return walk_children(postmaster, visit_end_waiting_login);
+}
+
+/* What postgres_end_transactions() was given.  Only the main loop uses this. */
+static struct {
+	const char *database, *spared;
+} ending;
+
+static bool
+is_in_transaction(const struct procfs_entry *entry, const char *title)
+{
+	return !is_untitled(title) && !has_activity(title, " idle") &&
+	    !is_waiting_login(title) &&
+	    title_rest(title, "walsender " REPLICATION_ROLE) == NULL &&
+	    title_rest(title, AGENT_ROLE) == NULL && has_client(entry);
+}
+
+/* A title has the role, the database, the client and the activity. */
+static const char *
+after_spared_role(const char *title)
+{
+	const char *rest = NULL;
+
+	for (const char *at = ending.spared; rest == NULL && *at != '\0';) {
+		const int len = (int)strcspn(at, "\n");
+
+		rest = title_rest(title, PATH_FORMAT("%.*s", len, at));
+		at += len + (at[len] != '\0');
+	}
+	return rest;
+}
+
+static int
+visit_spared(const struct procfs_entry *entry, const char *title)
+{
+	const char *rest = after_spared_role(title);
+
+	return rest != NULL &&
+	    text_starts(rest, PATH_FORMAT("%s ", ending.database)) &&
+	    is_in_transaction(entry, title);
+}
+
+/*
+ * Unlike a cancel, a termination cannot be caught, and it acknowledges no commit
+ * that waits for a standby.
+ */
+static int
+visit_end_transaction(const struct procfs_entry *entry, const char *title)
+{
+	return (ending.database == NULL ||
+		   (after_spared_role(title) == NULL &&
+		       strstr(title, PATH_FORMAT(" %s ", ending.database)) !=
+			   NULL)) &&
+	    is_in_transaction(entry, title) &&
+	    procfs_signal_child(entry->pid, entry->ppid, SIGTERM) == 0;
+}
+
+int
+postgres_end_transactions(pid_t postmaster, const char *database,
+    const char *spared)
+{
+	ending.database = database;
+	ending.spared = spared;
+	update_listeners(postmaster);
+	if (database != NULL && walk_children(postmaster, visit_spared) != 0)
+		return 0;
+	return walk_children(postmaster, visit_end_transaction);
+}
+
+void
+postgres_describe_backend(pid_t pid, char *text, size_t size)
+{
+	char title[512];
+	ssize_t len = read_proc(pid, "cmdline", title, sizeof(title));
+
+	while (len > 0 && title[len - 1] == ' ')
+		len--;
+	title[len > 0 ? len : 0] = '\0';
+	shorten_line(text, size,
+	    is_untitled(title) || len <= 0 ? "" : title + strlen("postgres: "));
 }
 
 static int

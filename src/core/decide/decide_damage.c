@@ -29,21 +29,25 @@ standby_report(const struct facts *f, uint32_t member_id)
 
 /*
  * Returns true if the primary refuses sessions for a reason that is not
- * replicated, which is proven by a standby that has replayed as far and accepts
- * clients.  A replicated reason would be ALTER DATABASE ... SET naming a
- * missing library.
+ * replicated, which is proven by a standby that accepted clients at an LSN in the
+ * midst of those refusals.  A replicated reason would be ALTER DATABASE ... SET
+ * naming a missing library, and a later LSN may be past its RESET.  Older agents
+ * report only where the refusals began.
  */
 static bool
 refusal_is_local(const struct facts *f)
 {
-	const lsn_t refused = f->primary->report.more.health.refused_lsn;
+	const lsn_t from = f->primary->report.more.health.refused_lsn;
+	const lsn_t until = f->primary->report.more.logins.refused_until_lsn;
 
 	for (uint32_t i = 0; i < f->state->member_count; i++) {
 		const struct report *report = standby_report(f,
 		    f->state->members[i].id);
 
 		if (report != NULL &&
-		    report->more.health.admitted_lsn.value >= refused.value)
+		    report->more.health.admitted_lsn.value >= from.value &&
+		    (report->more.health.admitted_lsn.value <= until.value ||
+			!lsn_is_known(until) || RULE_OFF("refusal-is-recent")))
 			return true;
 	}
 	return RULE_OFF("refusal-is-local");

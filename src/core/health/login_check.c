@@ -40,7 +40,9 @@ login_forget(struct login_check *check)
 {
 	check->refused_since = monotime_never();
 	check->excused = check->lasting = check->barred = false;
+	check->admits_some = false;
 	check->refused_lsn = check->admitted_lsn = (lsn_t){ 0 };
+	check->refused_until_lsn = (lsn_t){ 0 };
 }
 
 /*
@@ -62,6 +64,8 @@ note_refusal(struct login_check *check, const struct login_round *round,
     monotime_t now)
 {
 	check->admitted_lsn = (lsn_t){ 0 };
+	check->admits_some = round->count[LOGIN_ADMITTED] > 0 &&
+	    round->count[LOGIN_SHORTAGE] == 0;
 	if (round->count[LOGIN_SHORTAGE] > 0)
 		note_shortage(check, now);
 	if (monotime_is_never(check->refused_since)) {
@@ -81,6 +85,23 @@ note_refusal(struct login_check *check, const struct login_round *round,
 	else if (!lsn_is_known(check->refused_lsn))
 		/* The LSN is unknown if the server refuses the agent too. */
 		check->refused_lsn = lsn_max(round->lsn, (lsn_t){ 1 });
+	check->refused_until_lsn = lsn_is_known(check->refused_lsn) ?
+	    round->lsn :
+	    (lsn_t){ 0 };
+}
+
+/*
+ * The owner of a database can close it with a setting, and must have no say in a
+ * failover.  If all databases are closed that way, the cause may be in the host's
+ * postgresql.conf.
+ */
+static bool
+has_refusal(const struct login_round *round)
+{
+	return round->count[LOGIN_BROKEN] + round->count[LOGIN_SHORTAGE] > 0 ||
+	    (round->count[LOGIN_BAD_SETTING] > 0 &&
+		(round->count[LOGIN_ADMITTED] == 0 ||
+		    RULE_OFF("owner-has-no-say")));
 }
 
 void
@@ -91,7 +112,7 @@ login_note(struct login_check *check, const struct login_round *round,
 		check->settled_at = monotime_add_ms(now, LOGIN_SETTLED_MS);
 	if (round->role != PG_ROLE_UNKNOWN)
 		check->role = round->role;
-	if (round->count[LOGIN_BROKEN] + round->count[LOGIN_SHORTAGE] > 0) {
+	if (has_refusal(round)) {
 		note_refusal(check, round, now);
 		return;
 	}
@@ -114,9 +135,11 @@ login_pause_ms(const struct login_check *check)
 }
 
 void
-login_fill_report(const struct login_check *check, struct report_health *health)
+login_fill_report(const struct login_check *check, struct report_more *more)
 {
-	health->barred = check->barred;
-	health->refused_lsn = check->refused_lsn;
-	health->admitted_lsn = check->admitted_lsn;
+	more->health.barred = check->barred;
+	more->health.refused_lsn = check->refused_lsn;
+	more->health.admitted_lsn = check->admitted_lsn;
+	more->logins.refused_until_lsn = check->refused_until_lsn;
+	more->logins.admits_some = check->admits_some;
 }

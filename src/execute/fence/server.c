@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/shorten.h"
 #include "execute/member_address.h"
 #include "lib/fail.h"
 #include "lib/log.h"
@@ -25,6 +26,7 @@ server_look(struct server *server)
 {
 	struct world *world = server->local->world;
 
+	probe_note_read_write(server->probe, server->armed);
 	world->look(world, server->probe, server_postmaster(server),
 	    (uint32_t)server->local->state.settings.detect_ms);
 }
@@ -33,9 +35,12 @@ void
 server_looked(void *arg)
 {
 	struct server *server = arg;
+	char ended[TEXT_MAX_LEN + 1];
 	struct report seen;
 	bool news;
 
+	if (probe_take_ended(server->probe, ended))
+		server_note_cut_short(server, ended);
 	run_seal_look(&server->seal, false, probe_has_parked(server->probe));
 	server->callbacks->probed(server->execute);
 	data_files_learn(&server->disks.files, guarded_is_running(server),
@@ -118,7 +123,7 @@ server_note_cut_short(struct server *server, const char *text)
 {
 	log_warning("act", "%s", text);
 	server->cut_short.at_us = local_wall_us(server->local);
-	snprintf(server->cut_short.text, sizeof(server->cut_short.text), "%s",
+	shorten_copy(server->cut_short.text, sizeof(server->cut_short.text),
 	    text);
 	local_ask_turn(server->local, TURN_REPORT);
 }

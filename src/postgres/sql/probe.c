@@ -48,6 +48,24 @@ tell_later(struct probe *probe)
 	uv_timer_start(&probe->timer, on_timer, 0, 0);
 }
 
+#define LOCK_NOT_AVAILABLE	"55P03"
+
+static void
+note_locks(struct probe *probe, enum probe_layer layer)
+{
+	enum lock_wait wait = LOCK_WAIT_NONE;
+
+	if (layer == PROBE_CONNECT_TIMEOUT &&
+	    postgres_count_waiting_logins(probe->postmaster) > 0)
+		wait = LOCK_WAIT_LOGIN;
+	else if (probe->locks.is_blind && (layer == PROBE_OK ||
+	    layer == PROBE_QUERY))
+		wait = LOCK_WAIT_QUERY;
+	locks_note_probe(&probe->locks, probe->postmaster, wait,
+	    probe->is_read_write && !probe->guest ? way_database(&probe->way) :
+	    NULL, monotime_now());
+}
+
 /* The look is over, answered or not. */
 static void
 finish_look(struct probe *probe, enum probe_layer layer, const char *error)
@@ -63,6 +81,7 @@ finish_look(struct probe *probe, enum probe_layer layer, const char *error)
 	}
 	probe->look = LOOK_NONE;
 	uv_timer_stop(&probe->timer);
+	note_locks(probe, layer);
 	if (layer == PROBE_OK || layer == PROBE_REFUSED ||
 	    layer == PROBE_QUERY)
 		probe_note_answer(probe);
@@ -111,6 +130,7 @@ forget(struct probe *probe)
 	role_check_forget(&probe->role_check);
 	clients_forget(&probe->clients);
 	ask_forget(&probe->ask);
+	locks_forget(&probe->locks);
 	probe->located = false;
 	probe->silent_since = monotime_never();
 }
@@ -220,6 +240,7 @@ send_question(struct probe *probe)
 
 	if (question == QUESTIONS) {
 		ask_begin(&probe->ask, way_is_home(&probe->way),
+		    locks_are_alert(&probe->locks, monotime_now()),
 		    monotime_now());
 		question = probe->question = ask_next(&probe->ask);
 	}
@@ -234,7 +255,7 @@ send_question(struct probe *probe)
 static void
 go_on(struct probe *probe)
 {
-	static const struct session_kind kind = { PROBE_NAME, "local" };
+	static const struct session_kind kind = { PROBE_NAME, "local", false };
 
 	switch (probe->session.state) {
 	case SESSION_CLOSED:
@@ -258,7 +279,7 @@ check_logins(struct probe *probe)
 	role_check_update(&probe->role_check, &probe->way, monotime_now());
 	if (!probe->way.refused)
 		clients_poll(&probe->clients, &probe->way, &probe->ask.sample,
-		    monotime_now());
+		    probe->postmaster, monotime_now());
 }
 
 /* True: the look is not over yet. */
@@ -287,8 +308,13 @@ take_answer(struct probe *probe, const PGresult *result)
 		    "result");
 		return false;
 	}
-	if (probe->question == ASK_CATALOGS)
+	if (probe->question == ASK_LOCKS && !probe->guest)
+		locks_take(&probe->locks, probe->postmaster, result,
+		    monotime_now());
+	if (probe->question == ASK_CATALOGS) {
 		clients_learn(&probe->clients, ask_standby_databases(result));
+		locks_learn_roles(&probe->locks, ask_lock_roles(result));
+	}
 	ask->next.server_version =
 	    (uint32_t)session_server_version(&probe->session);
 	return choose_question(probe);
@@ -321,8 +347,15 @@ on_session(void *arg, struct session *session, int layer,
 {
 	struct probe *probe = arg;
 
+	if (probe_error_is(error, LOCK_NOT_AVAILABLE))
+		locks_alert(&probe->locks, monotime_now());
+	/* Before the first sample, the probe does not ask for the locks. */
+	if (probe->question == ASK_LOCKS || !probe->ask.sample.known)
+		probe->locks.is_blind = probe_error_is(error,
+		    LOCK_NOT_AVAILABLE);
 	if (layer == PROBE_QUERY && session->state == SESSION_IDLE &&
-	    probe->question >= ASK_FIRST_OPTIONAL &&
+	    (probe->question >= ASK_FIRST_OPTIONAL ||
+	    probe->question == ASK_LOCKS) &&
 	    probe->question != QUESTIONS) {
 		skip_question(probe, error);
 		return;
@@ -476,6 +509,7 @@ probe_free(struct probe *probe)
 	probe->look = LOOK_NONE;
 	session_close(&probe->session);
 	clients_forget(&probe->clients);
+	locks_forget(&probe->locks);
 	for (i = 0; i < PROBE_LANES; i++)
 		lane_close(&probe->lanes[i], on_closed);
 	uv_timer_stop(&probe->timer);

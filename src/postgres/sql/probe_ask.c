@@ -17,6 +17,7 @@
 #include "core/wal_file.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres/probe_sql.h"
+#include "probe_locks.h"
 
 #define RARE_MS	    5000
 #define PAGE_HEADER 40 /* bytes in the longest WAL page header */
@@ -191,6 +192,7 @@ enum catalogs {
 	K_ALL_DATABASES,
 	K_IDENT,
 	K_ROLE,
+	K_KEPT_ROLES,
 	K_COUNT
 };
 
@@ -235,7 +237,8 @@ enum catalogs {
 	"   AND has_function_privilege(r.oid,"				\
 	"    'pg_ls_dir(text,boolean,boolean)', 'EXECUTE')"		\
 	"   AND has_function_privilege(r.oid,"				\
-	"    'pg_stat_file(text,boolean)', 'EXECUTE')) END"
+	"    'pg_stat_file(text,boolean)', 'EXECUTE')) END,"		\
+	LOCKS_SQL_KEEP_ROLES
 /* clang-format on */
 
 enum instance {
@@ -320,6 +323,7 @@ static const char wraparound_sql[] =
     "  ORDER BY most - used, age DESC, oid DESC LIMIT 1) worst ON true";
 
 const struct ask_text ask_texts[QUESTIONS] = {
+	[ASK_LOCKS] = { "failoverd_locks", LOCKS_SQL, LOCKS_COLUMNS },
 	[ASK_STANDBY] = { "failoverd_standby", SQL_COMMON SQL_STANDBY,
 	    S_COUNT },
 	[ASK_PRIMARY] = { "failoverd_primary", SQL_COMMON SQL_PRIMARY,
@@ -717,6 +721,12 @@ ask_standby_databases(const PGresult *result)
 	return column_text(result, K_ALL_DATABASES);
 }
 
+const char *
+ask_lock_roles(const PGresult *result)
+{
+	return column_text(result, K_KEPT_ROLES);
+}
+
 static void
 take_instance(struct ask *ask, const PGresult *result)
 {
@@ -800,6 +810,7 @@ ask_take(struct ask *ask, enum question question, const PGresult *result)
 	case ASK_WRAPAROUND:
 		take_wraparound(&ask->next.wraparound, result);
 		break;
+	case ASK_LOCKS:
 	case QUESTIONS:
 		break;
 	}
@@ -834,7 +845,7 @@ ask_forget(struct ask *ask)
 }
 
 void
-ask_begin(struct ask *ask, bool is_home, monotime_t now)
+ask_begin(struct ask *ask, bool is_home, bool is_alert, monotime_t now)
 {
 	bool rare = monotime_is_never(ask->rare_asked) ||
 	    monotime_diff_ms(now, ask->rare_asked) >= RARE_MS;
@@ -848,6 +859,9 @@ ask_begin(struct ask *ask, bool is_home, monotime_t now)
 		ask->due |= BIT(ASK_INSTANCE);
 	if (!is_home)
 		ask->due |= BIT(ASK_WANTED);
+	/* Only replay takes such locks on a standby. */
+	if ((rare || is_alert) && ask->sample.role == PG_ROLE_PRIMARY)
+		ask->due |= BIT(ASK_LOCKS);
 	if (!rare)
 		return;
 	ask->due |= BIT(ASK_RARE) | BIT(ASK_CATALOGS);

@@ -19,6 +19,8 @@
 #include "probe_way.h"
 
 enum question {
+	/* This one may fail too.  It comes first, because it frees the others. */
+	ASK_LOCKS,
 	/*
 	 * the standby's query; also works on a primary, and shows whether the
 	 * server is in recovery
@@ -128,9 +130,9 @@ extern const struct ask_text ask_texts[QUESTIONS];
 void ask_forget(struct ask *ask);
 /*
  * Starts a probe.  is_home means that the session is in the database
- * "postgres", which it never has to leave.
+ * "postgres", which it never has to leave.  is_alert asks for the locks at once.
  */
-void ask_begin(struct ask *ask, bool is_home, monotime_t now);
+void ask_begin(struct ask *ask, bool is_home, bool is_alert, monotime_t now);
 /*
  * Returns the next query to run.  When the sample is complete, stores it in
  * ask->sample and returns QUESTIONS.
@@ -148,5 +150,7 @@ bool ask_skip(struct ask *ask, enum question question);
  * primary: each OID, in ascending order, and then the name in hexadecimal.
  */
 const char *ask_standby_databases(const PGresult *result);
+/* Returns the value of LOCKS_SQL_KEEP_ROLES from the same result. */
+const char *ask_lock_roles(const PGresult *result);
 
 #endif

@@ -12,13 +12,18 @@
 #include "lib/clock.h"
 
 #define PASS_LOGINS_PER_ROUND 16
+/* A login that waits for a lock for so long is given up. */
+#define LOCKED_MS 3000
+
+static const struct session_kind plain = { "failoverd_client", NULL, false };
+static const struct session_kind overriding = { "failoverd_client", NULL,
+	true };
 
 static void
-open_session(struct clients *clients)
+open_session(struct clients *clients, const struct session_kind *kind)
 {
-	static const struct session_kind kind = { "failoverd_client", NULL };
-
-	session_open(&clients->session, clients->pg, &clients->way, &kind);
+	clients->login_began = monotime_now();
+	session_open(&clients->session, clients->pg, &clients->way, kind);
 }
 
 /*
@@ -115,6 +120,31 @@ count_login(struct clients *clients, enum login_result login, const char *error)
 	else if (login == LOGIN_SHORTAGE)
 		snprintf(clients->error, sizeof(clients->error), "%.*s",
 		    TEXT_MAX_LEN, reason_in(error));
+	else if (login == LOGIN_BAD_SETTING)
+		shorten_format(clients->bad_setting,
+		    sizeof(clients->bad_setting), "database \"%s\": %s",
+		    way_database(&clients->way), clients->first_error);
+}
+
+/* Opens the round's next session, or concludes the round. */
+static void
+go_on(struct clients *clients)
+{
+	session_close(&clients->session);
+	/* Without a server, each further login would fail within this call. */
+	if ((clients->session.connected || clients->pass.count == 0) &&
+	    choose_next(clients)) {
+		open_session(clients, &plain);
+		return;
+	}
+	clients->read_only = clients->read_only_count > 0 &&
+	    clients->read_only_count == clients->round.count[LOGIN_ADMITTED];
+	if (clients->round.count[LOGIN_BAD_SETTING] == 0)
+		clients->bad_setting[0] = '\0';
+	else if (clients->round.count[LOGIN_ADMITTED] == 0)
+		memcpy(clients->error, clients->bad_setting,
+		    sizeof(clients->error));
+	login_note(&clients->check, &clients->round, monotime_now());
 }
 
 static void
@@ -126,7 +156,15 @@ on_session(void *arg, struct session *session, int layer,
 	    LOGIN_ADMITTED :
 	    login_classify(error, session->connected);
 
-	if (layer == PROBE_OK && clients->pass.count == 0) {
+	if (login == LOGIN_BROKEN && session->kind == &plain) {
+		shorten_copy(clients->first_error, sizeof(clients->first_error),
+		    error);
+		open_session(clients, &overriding);
+		return;
+	}
+	if (layer == PROBE_OK && session->kind == &overriding)
+		login = LOGIN_BAD_SETTING;
+	if (login == LOGIN_ADMITTED && clients->pass.count == 0) {
 		const char *value = read_only_of(session, result);
 
 		if (value == NULL) {
@@ -140,16 +178,7 @@ on_session(void *arg, struct session *session, int layer,
 		clients->pass.failed = login == LOGIN_BROKEN;
 	if (clients->pass.count == 0 || clients->pass.failed)
 		count_login(clients, login, error);
-	session_close(session);
-	/* Without a server, each further login would fail within this call. */
-	if ((session->connected || clients->pass.count == 0) &&
-	    choose_next(clients)) {
-		open_session(clients);
-		return;
-	}
-	clients->read_only = clients->read_only_count > 0 &&
-	    clients->read_only_count == clients->round.count[LOGIN_ADMITTED];
-	login_note(&clients->check, &clients->round, monotime_now());
+	go_on(clients);
 }
 
 static bool
@@ -169,8 +198,20 @@ is_due(const struct clients *clients, const struct sample *sample,
 
 void
 clients_poll(struct clients *clients, const struct session_way *way,
-    const struct sample *sample, monotime_t now)
+    const struct sample *sample, pid_t postmaster, monotime_t now)
 {
+	/*
+	 * A backend that waits for a lock does not notice that its client has gone,
+	 * so a lock in one database would use up all connections in time.
+	 */
+	if (clients->session.state == SESSION_OPENING &&
+	    monotime_diff_ms(now, clients->login_began) >= LOCKED_MS &&
+	    postgres_end_waiting_logins(postmaster) > 0) {
+		clients->pass.failed = false;
+		clients->session.connected = true;
+		go_on(clients);
+		return;
+	}
 	if (!is_due(clients, sample, now))
 		return;
 	clients->loaded_us = sample->loaded_us;
@@ -181,7 +222,7 @@ clients_poll(struct clients *clients, const struct session_way *way,
 	clients->round.after_start = !clients->pass.completed;
 	clients->database = clients->read_only_count = clients->pass.count = 0;
 	way_as_client(&clients->way, way);
-	open_session(clients);
+	open_session(clients, &plain);
 }
 
 void
@@ -190,6 +231,7 @@ clients_forget(struct clients *clients)
 	session_close(&clients->session);
 	clients->round_began = monotime_never();
 	clients->read_only = false;
+	clients->bad_setting[0] = '\0';
 	free(clients->pass.list);
 	clients->pass = (struct database_pass){ 0 };
 	login_forget(&clients->check);

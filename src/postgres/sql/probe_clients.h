@@ -33,7 +33,7 @@ struct clients { /* read-only outside probe_clients.c */
 	unsigned database; /* index of the database being tested */
 	struct database_pass pass;
 	struct login_round round;
-	monotime_t round_began;
+	monotime_t round_began, login_began;
 	int64_t loaded_us; /* when the server loaded its configuration */
 	struct login_check check;
 	/* read-only sessions in the current round */
@@ -45,6 +45,10 @@ struct clients { /* read-only outside probe_clients.c */
 	char socket_dir[TEXT_MAX_LEN + 1];
 	/* error of the last refused login */
 	char error[TEXT_MAX_LEN + 1];
+	/* the same for LOGIN_BAD_SETTING, or "" if the last round had none */
+	char bad_setting[TEXT_MAX_LEN + 1];
+	/* why the login failed that is now tried again with other settings */
+	char first_error[TEXT_MAX_LEN + 1];
 };
 
 void clients_init(struct clients *clients, uv_loop_t *loop,
@@ -56,7 +60,7 @@ void clients_learn(struct clients *clients, const char *databases);
  * and the server's state (sample) come from the agent's own session.
  */
 void clients_poll(struct clients *clients, const struct session_way *way,
-    const struct sample *sample, monotime_t now);
+    const struct sample *sample, pid_t postmaster, monotime_t now);
 /*
  * Resets the check after the server has exited, but remembers whether the
  * server accepted clients.

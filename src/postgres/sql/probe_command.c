@@ -33,9 +33,9 @@ struct command {
 };
 
 static const struct session_kind kinds[PROBE_LANES] = {
-	[PROBE_QUICK] = { PROBE_NAME, "local" },
-	[PROBE_SLOW] = { PROBE_NAME, "local" },
-	[PROBE_COMMIT] = { PROBE_COMMIT_NAME, "on" },
+	[PROBE_QUICK] = { PROBE_NAME, "local", false },
+	[PROBE_SLOW] = { PROBE_NAME, "local", false },
+	[PROBE_COMMIT] = { PROBE_COMMIT_NAME, "on", false },
 };
 
 static void	on_timer(uv_timer_t *timer);

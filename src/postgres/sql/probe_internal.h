@@ -11,6 +11,7 @@
 #include "probe_ask.h"
 #include "probe_clients.h"
 #include "probe_lane.h"
+#include "probe_locks.h"
 #include "probe_role_check.h"
 #include "probe_session.h"
 
@@ -30,7 +31,7 @@ struct probe {
 
 	/* 0 if PostgreSQL is known to be stopped */
 	pid_t postmaster;
-	bool guest;
+	bool guest, is_read_write;
 	bool located, locating;
 	struct session_way way;
 
@@ -55,6 +56,7 @@ struct probe {
 	struct lane lanes[PROBE_LANES];
 	struct role_check role_check;
 	struct clients clients;
+	struct locks locks;
 };
 
 #endif

@@ -14,7 +14,7 @@ probe_rests(const struct probe *probe, pid_t postmaster_pid, monotime_t now,
 {
 	return postmaster_pid == probe->postmaster &&
 	    probe->layer == PROBE_OK && probe->ask.at_rest &&
-	    probe->look == LOOK_NONE &&
+	    probe->look == LOOK_NONE && !locks_are_alert(&probe->locks, now) &&
 	    monotime_diff_ms(now, probe->look_began) < ms;
 }
 
@@ -67,7 +67,11 @@ probe_fill_report(const struct probe *probe, monotime_t now,
 	report->more.wraparound = sample->wraparound;
 	wal_switch_fill_report(&probe->ask.switches, now,
 	    &report->more.padding);
-	login_fill_report(&probe->clients.check, &report->more.health);
+	login_fill_report(&probe->clients.check, &report->more);
+	memcpy(report->more.logins.bad_setting, probe->clients.bad_setting,
+	    sizeof(report->more.logins.bad_setting));
+	memcpy(report->more.logins.lock_holder, probe->locks.holder,
+	    sizeof(report->more.logins.lock_holder));
 	report->more.clients = (uint8_t)probe_clients(probe, &error);
 	*stpncpy(report->more.clients_error, error,
 	    sizeof(report->more.clients_error) - 1) = '\0';
@@ -183,6 +187,26 @@ void
 probe_be_guest(struct probe *probe, bool guest)
 {
 	probe->guest = guest;
+}
+
+void
+probe_note_read_write(struct probe *probe, bool is_read_write)
+{
+	probe->is_read_write = is_read_write;
+}
+
+bool
+probe_is_locked_out(const struct probe *probe)
+{
+	return probe->locks.is_locked_out;
+}
+
+bool
+probe_take_ended(struct probe *probe, char text[TEXT_MAX_LEN + 1])
+{
+	memcpy(text, probe->locks.event, TEXT_MAX_LEN + 1);
+	probe->locks.event[0] = '\0';
+	return text[0] != '\0';
 }
 
 void

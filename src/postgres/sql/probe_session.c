@@ -341,8 +341,11 @@ static void
 put_options(const struct session *session, unsigned major,
     char options[SESSION_OPTIONS_MAX])
 {
-	snprintf(options, SESSION_OPTIONS_MAX, "-c statement_timeout=0%s",
-	    major >= 14 ? " -c idle_session_timeout=0" : "");
+	snprintf(options, SESSION_OPTIONS_MAX, "-c statement_timeout=0%s%s",
+	    major >= 14 ? " -c idle_session_timeout=0" : "",
+	    major >= 17 ? " -c transaction_timeout=0" : "");
+	if (session->kind->overrides)
+		postgres_session_options(major, SESSION_REPLICATION, options);
 	if (session->kind->synchronous_commit == NULL)
 		return;
 	postgres_session_options(major, SESSION_SUPERUSER, options);

@@ -60,6 +60,8 @@ struct session_kind {
 	const char *application_name;
 	const char *synchronous_commit;	/* "local", "on"; NULL: with no
 					 * settings of ours, as a client */
+	bool overrides;		/* as a client, but with our values for the
+				 * settings that any role may choose */
 };
 
 /*
