@@ -181,6 +181,7 @@ enum backup_verb {
 	X(TEXT, node, "node", IF_SET)                                          \
 	X(TEXT, version, "version", IF_SET)                                    \
 	X(JSON, server, "server", IF_SET)                                      \
+	X(TEXT, ended, "ended", IF_SET) /* a session that was in the way */    \
 	X(JSON, schedules, "schedules", IF_SET)                                \
 	X(OPTIONAL_NUMBER, free_bytes, "free_bytes", IF_SET)                   \
 	X(OPTIONAL_NUMBER, database_bytes, "bytes", IF_SET)                    \

@@ -105,7 +105,7 @@ verb_backup(struct backup_run *run)
 {
 	static struct catalog catalog;
 	const char *source = run->request.source;
-	const char *primary = run_primary(run);
+	const char *primary = run_primary(run), *ended;
 	struct pgbackrest_backup_options how = { run->request.full, false, NULL,
 		NULL };
 	struct pgbackrest *repo = &catalog.repo;
@@ -130,7 +130,13 @@ verb_backup(struct backup_run *run)
 	    (how.standby = servers[1] = ask_server(&catalog, source,
 		 VERB_FACTS)) == NULL)
 		return NULL;
+	ended = backup_facts_read(how.primary).ended;
+	if (ended[0] != '\0')
+		warnings_add(run, ended);
 	result = take_backup(&catalog, &how, &is_full);
+	/* That role may have taken the lock again. */
+	if (result < 0 && ended[0] != '\0')
+		run_prefix_error(run, ended);
 	if (result < 0)
 		return NULL;
 	/*

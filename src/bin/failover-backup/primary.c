@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "advisory_lock.h"
 #include "copy.h"
 #include "lib/file.h"
 #include "postgres/lineage.h"
@@ -63,15 +64,21 @@ json_t *
 verb_prepare(struct backup_run *run)
 {
 	struct pgbackrest repo;
+	char ended[ERRMSG_MAX];
 	uint32_t timeline;
+	json_t *facts;
 
 	if (ask_timeline(run, "CHECKPOINT", &timeline) != 0 ||
 	    saved_write(run) != 0 || copy_settings_save(run) != 0 ||
 	    pgbackrest_open(run, 0, &repo) != 0 ||
 	    (run->request.new_version && pgbackrest_upgrade(&repo) != 0) ||
-	    push_history(&repo, timeline) != 0)
+	    push_history(&repo, timeline) != 0 ||
+	    advisory_lock_free(run, ended) != 0)
 		return NULL;
-	return verb_facts(run);
+	facts = verb_facts(run);
+	if (facts != NULL && ended[0] != '\0')
+		json_object_set_new(facts, "ended", control_text(ended));
+	return facts;
 }
 
 /*
