@@ -124,6 +124,7 @@ set_error(struct session *session, const char *message)
 	else
 		shorten_format(session->error, sizeof(session->error), "%.*s",
 		    (int)strcspn(state, "\n"), state);
+	text_clean(session->error);
 }
 
 /* The connection is of no more use: close it, then tell. */
@@ -262,7 +263,7 @@ answer(struct session *session)
 		else
 			shorten_format(session->error, sizeof(session->error),
 			    "%s: %s", state, text == NULL ? "" : text);
-		error = session->error;
+		error = text_clean(session->error);
 	}
 	/* A FATAL is an answer, and the end of the connection. */
 	if (PQstatus(session->conn) == CONNECTION_BAD)
