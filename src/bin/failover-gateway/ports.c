@@ -204,6 +204,18 @@ check(struct gateway *g, enum port_kind kind)
 	end(port, result != 0 ? errmsg : NULL);
 }
 
+/* That is a problem already, and a check would only wait in HAProxy's queue. */
+static bool
+is_primary_unreachable(const struct gateway *g)
+{
+	for (const struct followed *f = g->agents; f < g->agents + AGENTS_MAX;
+	     f++)
+		if (f->member[0] != '\0' &&
+		    (f->backends & 1U << BACKEND_PRIMARY) != 0)
+			return f->postgres.failing_ms != 0;
+	return false;
+}
+
 void
 ports_turn(struct gateway *g)
 {
@@ -215,7 +227,8 @@ ports_turn(struct gateway *g)
 	const char *server = g->plans[BACKEND_PRIMARY].open;
 	const char *goal = PATH_FORMAT("%s%llu", server,
 	    (unsigned long long)news->epoch);
-	const bool waits = server[0] == '\0' || g->wants_pause;
+	const bool waits = server[0] == '\0' || g->wants_pause ||
+	    is_primary_unreachable(g);
 	bool all_pass = true;
 
 	for (int kind = 0; kind < PORT_KINDS; kind++) {

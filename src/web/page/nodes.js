@@ -185,5 +185,6 @@ function showGateways(status) {
 	    el("li", el("b", gateway.name),
 		` at ${gateway.address}, port ${gateway.port}`,
 		gateway.pool_size > 0 && ", with pooling",
+		!gateway.problem && gateway.path !== "ok" && `, ${gateway.path ?? "unchecked"}`,
 		gateway.problem && el("span.mark.alarm", ` ✕ ${gateway.problem}`))));
 }
