@@ -34,6 +34,7 @@ struct gateway_report {
 	bool checks_ports;  /* Version 0.3.0 does not. */
 	/* All its ports have passed their checks with this primary; or 0. */
 	json_int_t reached_epoch, reached_id;
+	bool has_open_secret; /* Other users can read or replace its file. */
 };
 
 extern const struct json_field gateway_news_fields[], gateway_report_fields[];

@@ -8,6 +8,7 @@
 use strict;
 use warnings;
 
+use File::Temp;
 use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
@@ -91,6 +92,21 @@ $t->put($hba, $rules);
 $t->order('reload');
 ok($t->leads_to('primary', @from), '... until the rule is gone');
 $t->stop_gateway('shared');
+
+# --- A file that others can read ---------------------------------------------
+
+my $open = File::Temp->new(DIR => '/tmp');
+$t->configure('open', $file, "listen = 6100;\n");
+$t->put("$open", slurp($t->path('open.conf')));
+chown +(getpwnam $t->{user})[2, 3], "$open";
+chmod 0644, "$open";
+$t->spawn('open', map { s/.*open[.]conf\z/$open/r } $t->gateway_argv('open'));
+ok($t->warns('gateways', qr/can read the secret of gateway open/), 'status names a readable secret');
+isnt(($t->ctl('check'))[0], 0, '... check fails');
+like($t->log_of('open'), qr/\Q$open\E" has mode 0644/, "... and the gateway's log has the file");
+chmod 0600, "$open";
+ok($t->wait_until(sub { ($t->ctl('check'))[0] == 0 }, 60, 'a check'), 'chmod ends that');
+$t->stop_gateway('open');
 
 # --- A busy host ------------------------------------------------------------
 

@@ -34,7 +34,7 @@ const struct json_field gateway_report_fields[] = { REPORT(BYTES, name),
 	REPORT(BYTES, warner), REPORT(DIGITS, pausing_step),
 	REPORT(DIGITS, paused_step), REPORT(DIGITS, pool_mark),
 	REPORT(FLAG, checks_ports), REPORT(NUMBER, reached_epoch),
-	REPORT(NUMBER, reached_id), { 0 } };
+	REPORT(NUMBER, reached_id), REPORT(FLAG, has_open_secret), { 0 } };
 
 int
 gateway_report_read(const json_t *message, struct gateway_report *report,
@@ -49,9 +49,7 @@ gateway_report_read(const json_t *message, struct gateway_report *report,
 	    report->port > UINT16_MAX || report->pool_size > GATEWAY_POOL_MAX)
 		return fail(errmsg,
 		    "the gateway's name, port or pool size is invalid");
-	for (char *at = report->problem; *at != '\0'; at++)
-		if (*at < ' ' || *at > '~')
-			*at = '?';
+	text_clean(report->problem);
 	return 0;
 }
 

@@ -482,20 +482,30 @@ static void
 note_findings(const struct gateways *g)
 {
 	struct checker *checker = g->parts->checker;
-	const struct gateway_caller *troubled = NULL;
+	const struct gateway_caller *troubled = NULL, *open = NULL;
 	unsigned count = 0;
 
 	for (const struct gateway_caller *c = g->callers;
-	     c < g->callers + g->count; c++)
+	     c < g->callers + g->count; c++) {
+		if (strcmp(c->report.warner, g->local->conf.node) != 0)
+			continue;
 		if (c->report.problem[0] != '\0' &&
-		    strcmp(c->report.warner, g->local->conf.node) == 0 &&
 		    (count++ == 0 || c->report.is_blocked))
 			troubled = c;
+		if (c->report.has_open_secret)
+			open = c;
+	}
 	if (troubled != NULL && troubled->report.is_blocked)
 		check_note(checker, CHECK_GATEWAYS, CHECK_FAIL,
 		    "failoverctl gateway list", BLOCKED_TEXT,
 		    troubled->report.name, troubled->host,
 		    troubled->report.problem);
+	else if (open != NULL)
+		check_note(checker, CHECK_GATEWAYS, CHECK_FAIL,
+		    "Close the file that its log names, and replace the secret "
+		    "as in failover-gateway(8).",
+		    "other users can read the secret of gateway %s at %s",
+		    open->report.name, open->host);
 	else if (g->secret_error[0] != '\0')
 		check_note(checker, CHECK_GATEWAYS, CHECK_WARN,
 		    "Correct the secret, and run \"failoverctl "

@@ -32,7 +32,8 @@ sub configure
 	my $path = $self->path($name);
 
 	$self->put("$path.conf", @text, qq{name = "$name";\nstate_dir = "$path";\n});
-	chmod 0644, "$path.conf";
+	chown +(getpwnam $self->{user})[2, 3], "$path.conf";
+	chmod 0600, "$path.conf";
 	return;
 }
 

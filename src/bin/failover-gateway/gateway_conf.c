@@ -338,6 +338,17 @@ complete_limits(struct gateway_conf *conf, char *errmsg)
 	return 0;
 }
 
+/* The package gives the gateway a copy of the user's file. */
+static const char *
+find_secret_file(const struct gateway_conf *conf, const char *path)
+{
+	const char *original = secret_variable("FAILOVERD_ORIGINAL_FILE");
+
+	if (conf->secret[0] == '\0')
+		return secret_variable(PREFIX "SECRET_FILE");
+	return original[0] != '\0' ? original : path;
+}
+
 int
 gateway_conf_load(struct gateway_conf *conf, const char *path, char *errmsg)
 {
@@ -348,8 +359,11 @@ gateway_conf_load(struct gateway_conf *conf, const char *path, char *errmsg)
 	conf->name[strspn(conf->name, GATEWAY_NAME_CHARACTERS)] = '\0';
 	if (set_key(conf, "STATE_DIRECTORY", "state_dir",
 		secret_variable("STATE_DIRECTORY"), errmsg) != 0 ||
-	    (path != NULL && read_file(conf, path, errmsg) != 0) ||
-	    read_environment(conf, errmsg) != 0)
+	    (path != NULL && read_file(conf, path, errmsg) != 0))
+		return -1;
+	shorten_copy(conf->secret_file, sizeof(conf->secret_file),
+	    find_secret_file(conf, path));
+	if (read_environment(conf, errmsg) != 0)
 		return -1;
 	for (size_t i = 0; i < 3; i++)
 		if (*((char *)conf + keys[i].offset) == '\0')

@@ -6,6 +6,7 @@
 
 #include "clients/gateway_message.h"
 #include "lib/ip_address.h"
+#include "lib/path.h"
 #include "lib/secret.h"
 
 /* Lists have one blank after each entry.  No text needs quoting for a proxy. */
@@ -18,6 +19,9 @@ struct gateway_conf {
 	unsigned read_port, direct_port, health_port, pool_size, max_clients;
 	unsigned max_host_clients;
 	bool pool, pool_require_tls, pool_reset;
+
+	char secret_file
+	    [PATH_BUFFER_SIZE]; /* or "" if a variable has the secret */
 
 	/* These follow from listen. */
 	struct ip_address host;

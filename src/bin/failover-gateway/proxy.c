@@ -10,7 +10,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -36,24 +35,13 @@ proxy_find(struct proxy *proxy, char *errmsg)
 	    proxy->name, proxy->name);
 }
 
-/* Root never runs a gateway, but the unit checks a new file as root. */
-static uid_t
-gateway_user(const char *written_file)
-{
-	struct stat st;
-
-	if (geteuid() == 0 && stat(written_file, &st) == 0)
-		return st.st_uid;
-	return geteuid();
-}
-
 unsigned
 proxy_signal(const struct gateway *g, const struct proxy *proxy, int signal,
     pid_t spared)
 {
 	struct walk walk = directory_walk("/proc", MATCH_NUMBER, NULL);
 	const char *file = STATE_PATH(g, proxy->file);
-	const uid_t user = gateway_user(file);
+	const uid_t user = geteuid();
 	char line[PATH_BUFFER_SIZE];
 	unsigned count = 0;
 

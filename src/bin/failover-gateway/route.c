@@ -7,10 +7,12 @@
 #include "gateway.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "lib/log.h"
+#include "lib/secret_file.h"
 
 /* The health check and the warnings overlook a failure for this long. */
 #define PATIENCE_MS 10000
@@ -199,6 +201,25 @@ describe_port(const struct gateway *g, enum port_kind kind, char *text,
 		    result->error);
 }
 
+/* The file is looked at again, so that chmod alone ends the finding. */
+static void
+check_secret_file(struct gateway *g)
+{
+	static int64_t checked_ms;
+	const bool was_open = g->report.has_open_secret;
+	char errmsg[ERRMSG_MAX], fix[ERRMSG_MAX];
+
+	if (checked_ms != 0 && g->now_ms - checked_ms < PATIENCE_MS)
+		return;
+	checked_ms = g->now_ms;
+	g->report.has_open_secret = secret_file_check(g->conf.secret_file,
+					geteuid(), SECRET_FILE_GIVEN, errmsg,
+					fix) != 0;
+	if (g->report.has_open_secret && !was_open)
+		log_warning("gateway", "%s, but it has the gateway's secret",
+		    errmsg);
+}
+
 void
 route_describe(struct gateway *g)
 {
@@ -206,6 +227,7 @@ route_describe(struct gateway *g)
 	char text[sizeof(report->problem)] = "", lesser[sizeof(text)] = "";
 	const char *warner = "";
 
+	check_secret_file(g);
 	for (struct followed *f = g->agents; f < g->agents + AGENTS_MAX; f++) {
 		if (f->member[0] != '\0' && follow_is_backed(g))
 			describe_member(g, f,
