@@ -64,10 +64,17 @@ Stranger cannot stop a failover with logins
 	241: where a stranger has the title of a walreceiver
 Ordinary role can lock views and catalogs; see below
 	241: the views are locked
+	242: an ordinary role locks every catalog
 Ordinary role can read its database's restored copy, if --test-query runs its code
 	513: CREATE VIEW orders
-Ordinary role cannot stop a failover by locking views
+Ordinary role cannot stop a failover by locking views or shared catalogs
 	241: replication is still synchronous
+	241: tenant: the host is lost
+Ordinary role cannot move the primary with a setting of its database
+	242: the owner closes a database with a setting
+Ordinary role cannot stop backups unnoticed with a lock
+	514: a backup succeeds although a role has pgBackRest's lock
+	514: status gives the statement
 Ordinary role cannot have a restore test run its code as a superuser
 	513: no code of the owner has written a file
 Other Unix user cannot command the agent, read its state, or log in as failoverd_agent
@@ -131,8 +138,9 @@ Gateways' seed cannot call an agent once it is revoked
 	340: a revoked secret is refused
 SSH key can set up a node on any host that has its line, and so act as the agent's user there
 	018: a data directory with replace
-SSH key can listen there on the loopback address
+SSH key can listen there on the loopback address or a Unix socket
 	018: a port of the loopback address
+	018: ... a Unix socket
 SSH key cannot log in to a member after its rotation
 	330: both let the new one in, and that alone
 Replication password can read all data from a member's address
