@@ -666,8 +666,7 @@ for my $forwards (1, 0) {
 	is($listens->('127.0.0.1:' . free_port()), $forwards,
 	    "port-forwarding $forwards: a port of the loopback address");
 	is($listens->('127.0.0.2:' . free_port()), 0, '... another address');
-	is($listens->("$other->{root}/socket"), 0, '... a Unix socket')
-	    if !$forwards;
+	is($listens->("$other->{root}/socket"), $forwards, '... a Unix socket');
 	stop_host($other);
 }
 refused(undef, work(job($host, host => '-oProxyCommand=x')), qr/invalid host/,
