@@ -121,7 +121,8 @@ static int
 check_input(const struct conf *conf, bool only_checks, char *errmsg)
 {
 	char secret[SECRET_TEXT_MAX];
-	const uid_t user = directories_user(conf);
+	/* The agent must be able to start while the disk of its data hangs. */
+	const uid_t user = geteuid() != 0 ? geteuid() : directories_user(conf);
 
 	if (only_checks)
 		(void)owner_assume_agent(conf->state_dir);
