@@ -59,6 +59,8 @@ static const struct {
 	    "gateway_leaves_given_up" },
 	{ "gateway-stays", "a gateway stays with a side that has a majority",
 	    "gateway_between_rivals" },
+	{ "gateway-knows-id", "a gateway leaves a machine that was replaced",
+	    "gateway_rule_test" },
 	{ "form-silence", "a silent peer is not taken for an empty one",
 	    "forming_rule_test" },
 	{ "form-distinct", "one agent does not count twice",

@@ -4,8 +4,13 @@
 #include "core/gateway_rule.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "tap.h"
+
+#ifdef MUTANTS
+const char *mutant;
+#endif
 
 #define LEASE_MS 5000
 
@@ -128,6 +133,9 @@ test_places(void)
 int
 main(void)
 {
+#ifdef MUTANTS
+	mutant = getenv("MUTANT");
+#endif
 	test_failover();
 	test_force_quorum();
 	test_replaced_machine();

@@ -12,7 +12,8 @@ gateway_is_same_member(const char *name, long long id, const char *other_name,
     long long other_id)
 {
 	return strcmp(name, other_name) == 0 &&
-	    (id == other_id || id == 0 || other_id == 0);
+	    (id == other_id || id == 0 || other_id == 0 ||
+		RULE_OFF("gateway-knows-id"));
 }
 
 bool
