@@ -137,12 +137,15 @@ subtest 'the owner closes a database with a setting' => sub {
 	is($t->wait_healthy->{epoch}, 1, 'the primary stays');
 };
 
+# The agent of n3 is new, and has had no reason to send a command yet.
 subtest 'the primary crashes under the lock' => sub {
+	is(($t->ctl(qw(agent-restart n3)))[0], 0, 'the agent of a standby restarts');
+	$t->wait_healthy;
 	lock_as_superuser($n1, 'pg_authid');
 	$t->barrier;
 	$n1->kill9('postmaster');
 	ok($t->wait_status(sub { ($_[0]{primary} // 'n1') ne 'n1' }, 60, 'a failover'),
-	    'a standby takes over');
+	    'a standby takes over') or die "stopped\n";
 	ok($t->wait_healthy(120), 'the former primary streams again');
 	like(log_of($n1), qr/its WAL ends with a lock on a system catalog/,
 	    '... after one more restart');

@@ -292,6 +292,10 @@ choose_question(struct probe *probe)
 	if (!probe->guest)
 		check_logins(probe);
 	follow_way(probe);
+	/* A replayed lock may keep out a session that is opened only for a seal. */
+	if (!probe->guest && probe->ask.has_databases &&
+	    probe->ask.sample.role == PG_ROLE_STANDBY && way_is_home(&probe->way))
+		lane_open_ahead(&probe->lanes[PROBE_QUICK]);
 	finish_look(probe, PROBE_OK, NULL);
 	return false;
 }

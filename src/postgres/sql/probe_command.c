@@ -289,6 +289,13 @@ lane_kick(struct lane *lane)
 }
 
 void
+lane_open_ahead(struct lane *lane)
+{
+	if (lane->running == NULL)
+		go_on(lane);
+}
+
+void
 lane_leave(struct lane *lane)
 {
 	if (lane->running == NULL && lane->session.state == SESSION_IDLE)

@@ -26,6 +26,8 @@ void	lane_init(struct lane *lane, struct probe *probe, uv_loop_t *loop,
 	    enum probe_lane which);
 /* Runs what can be run now; the server's socket may have become known. */
 void	lane_kick(struct lane *lane);
+/* Opens its session, if there is none, before any command needs it. */
+void	lane_open_ahead(struct lane *lane);
 /* Closes a session that nothing runs on: somebody wants its database. */
 void	lane_leave(struct lane *lane);
 /* Every command's callback gets error; the session is closed. */
