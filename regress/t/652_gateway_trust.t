@@ -21,6 +21,8 @@ my $t = GatewayTest->new(nodes => 3);
 $t->{nodes} = 1;
 $t->{conf}{gateway_secret_file} = $t->scratch('secret');
 $t->put($t->scratch('secret'), "$given\r\n");
+chown +(getpwnam $t->{user})[2, 3], $t->scratch('secret');
+chmod 0600, $t->scratch('secret');
 $t->up;
 my $n1 = $t->node('n1');
 my $own = sprintf qq{cluster = "%s";\npeers = "%s:%d";\nsecret = "$given";\n},
