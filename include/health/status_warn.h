@@ -127,7 +127,7 @@ void status_warn_of_watched(struct assessment *s, const struct member *member,
 void status_warn_of_manager(struct assessment *s, const struct member *member,
     const struct report_manager *manager);
 
-/* ---- status_way_on.c ---- */
+/* ---- status_advice.c ---- */
 void status_advise_way_on(struct assessment *s);
 /* Writes the command with which "fit" synchronous standbys are enough. */
 void status_ask_less(uint32_t fit, bool any_site_helps,

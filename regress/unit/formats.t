@@ -26,7 +26,7 @@ my %fixtures = (
 	'src/net/wire.c RAFT_VERSION' => [ map { "frame-raft-$_" } qw(vote
 	    vote-reply append append-reply snapshot timeout-now) ],
 	'src/net/wire.c REPORT_VERSION' => [ 'frame-report' ],
-	'src/net/wire_more.c MORE_VERSION' => [ 'frame-more' ],
+	'src/net/wire_report_added.c MORE_VERSION' => [ 'frame-more' ],
 	'src/net/wire_parts.c PARTS_VERSION' => [ 'frame-parts' ],
 	'src/net/wire_outage.c OUTAGE_VERSION' => [ 'frame-service',
 	    'frame-outages', 'last-service' ],

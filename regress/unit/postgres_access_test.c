@@ -11,11 +11,11 @@
 #include <unistd.h>
 
 #include "../../src/membership/clone_includes.h"
-#include "../../src/postgres/sql/probe_way.h"
+#include "../../src/postgres/sql/probe_login.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/postgres_session.h"
-#include "postgres/postgres_way_in.h"
 #include "tap.h"
 
 static char scratch[64];

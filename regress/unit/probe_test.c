@@ -29,7 +29,7 @@
 #include "lib/clock.h"
 #include "lib/child.h"
 #include "lib/file.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/probe_sql.h"
 #include "postgres/sql_session.h"
 #include "postgres/stage.h"

@@ -24,7 +24,7 @@
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "postgres/postgres.h"
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 #include "tap.h"
 
 #define CONF	"postgresql.conf"

@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "../../src/postgres/sql/probe_way.h"
+#include "../../src/postgres/sql/probe_login.h"
 #include "lib/file.h"
 #include "postgres/postgres.h"
 #include "tap.h"

@@ -20,7 +20,7 @@
 #include "lib/json_text.h"
 #include "lib/log.h"
 #include "postgres/postgres_cluster_files.h"
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 #include "rule_file.h"
 
 struct installer {

@@ -17,7 +17,7 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_cluster_files.h"
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 #include "postgres/postgres_log_file.h"
 #include "postgres/postgres_tls.h"
 #include "rule_file.h"

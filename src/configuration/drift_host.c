@@ -18,7 +18,7 @@
 #include "lib/file_shared.h"
 #include "postgres/collations.h"
 #include "postgres/postgres_access.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 
 #define SCAN_MS 1000
 

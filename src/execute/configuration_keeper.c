@@ -20,7 +20,7 @@
 #include "execute/text_fetch.h"
 #include "lib/background.h"
 #include "lib/log.h"
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 
 #define RETRY_MS 1000
 /*

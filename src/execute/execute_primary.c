@@ -11,7 +11,7 @@
 #include "execute/logical_watch.h"
 #include "lib/log.h"
 #include "net/password.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/probe_sql.h"
 #include "primary_internal.h"
 

@@ -3,7 +3,7 @@
  *
  * If a new synchronous_standby_names does not take effect, the primary is asked
  * why.  If commits are blocked as a result, it falls back to its previous
- * configuration.  core/refusal.c decides when, and postgres_good.c supplies
+ * configuration.  core/refusal.c decides when, and postgres_fallback.c supplies
  * that configuration.
  */
 #include <stdio.h>

@@ -28,7 +28,7 @@
 #include "pgbackrest/messages.h"
 #include "net/password.h"
 #include "pgbackrest/pgbackrest_version.h"
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 #include "postgres/postgres_tls.h"
 
 #define SQL_MS		1000

@@ -3,7 +3,7 @@
  * a server that was started with the saved copy back to its own files once they
  * are valid.
  *
- * postgres_good.c describes what is saved and when the copy is used.  Only one
+ * postgres_fallback.c describes what is saved and when the copy is used.  Only one
  * worker runs at a time, and it must never delay a check.
  */
 #include "health/check.h"
@@ -17,7 +17,7 @@
 #include "execute/execute.h"
 #include "lib/background.h"
 #include "lib/log.h"
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 
 struct conf_run {
 	struct checker *checker;

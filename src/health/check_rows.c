@@ -14,7 +14,7 @@
 #include "execute/archiver.h"
 #include "lib/text_buffer.h"
 #include "postgres/data_files.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/probe_sql.h"
 
 /*

@@ -20,7 +20,7 @@
 #include "net/tls.h"
 #include "postgres/postgres.h"
 #include "postgres/postgres_conninfo.h"
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 #include "postgres/postgres_tls.h"
 #include "postgres/sql_session.h"
 #include "takeover/look.h"

@@ -32,9 +32,9 @@
 #include "postgres/first_data.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_tls.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/tls_in_use.h"
-#include "postgres/untouched.h"
+#include "postgres/since_initdb.h"
 #include "takeover/adopt.h"
 #include "takeover/look.h"
 #include "takeover/manager_account.h"
@@ -208,7 +208,7 @@ look_at_data(struct found *f)
 	if (f->replaced)
 		return;
 	if (!f->adopt && !postgres_is_empty(f->conf.data_dir)) {
-		f->packaged = f->until[0] == '\0' && untouched_look(
+		f->packaged = f->until[0] == '\0' && is_unused_since_initdb(
 		    f->conf.data_dir, f->pg.bin_dir, f->pg.superuser, why);
 		f->replaced = f->packaged && f->source.order != NULL;
 		if (f->replaced) {

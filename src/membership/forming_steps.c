@@ -24,7 +24,7 @@
 #include "membership/node_defaults.h"
 #include "postgres/first_data.h"
 #include "postgres/private_server.h"
-#include "postgres/untouched.h"
+#include "postgres/since_initdb.h"
 #include "takeover/adopt.h"
 
 #define STOP_MS	      10000
@@ -59,8 +59,8 @@ forming_look(struct forming_work *w)
 		return 0;
 	w->data[0] = '\0';
 	if (!postgres_is_empty(w->conf.data_dir) &&
-	    !untouched_look(w->conf.data_dir, w->pg.bin_dir, w->pg.superuser,
-		why))
+	    !is_unused_since_initdb(w->conf.data_dir, w->pg.bin_dir,
+		w->pg.superuser, why))
 		shorten_format(w->data, sizeof(w->data),
 		    "\"%s\" is not empty: %s", w->conf.data_dir, why);
 	w->major = postgres_program_version(w->pg.bin_dir, version, w->errmsg);
@@ -258,7 +258,7 @@ remove_own_data(struct forming_work *w)
 		    "which can be removed",
 		    pg->data_dir, suffix);
 	else if (!forming_may_delete(has_run,
-		     untouched_has_tables(pg->data_dir)))
+		     has_tables_since_initdb(pg->data_dir)))
 		log_warning("init",
 		    "the incomplete cluster in \"%s\" has tables, and could "
 		    "not be set aside: %s; adopt it, or empty that directory",

@@ -15,7 +15,7 @@
 #include "lib/json_text.h"
 #include "pgbackrest/messages.h"
 #include "postgres/postgres.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/private_server.h"
 
 #define PATH_SIZE     ((size_t)2 * CONF_PATH_MAX)
@@ -139,7 +139,7 @@ json_t *verb_weigh(struct backup_run *run);
  */
 void archive_current_wal(struct backup_run *run);
 
-/* ---- saved.c ---- */
+/* ---- saved_configuration.c ---- */
 /* Fills SAVED_DIRECTORY of this node. */
 int saved_write(struct backup_run *run);
 /*

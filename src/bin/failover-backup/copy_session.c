@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "copy.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 
 PGconn *
 copy_open_session(struct restored_copy *copy, const char *database,

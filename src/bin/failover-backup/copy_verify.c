@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "copy.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 
 /* Each of the following queries returns SQL statements to be executed. */
 

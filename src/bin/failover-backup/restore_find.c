@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/wal_drops.h"
 #include "wal_scan.h"
 

@@ -29,7 +29,7 @@
 #include "net/tls.h"
 #include "postgres/control_file.h"
 #include "takeover/manager_account.h"
-#include "unused.h"
+#include "default_cluster.h"
 
 int
 agent_find(const char *run_dir)

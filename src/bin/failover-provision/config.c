@@ -14,11 +14,11 @@
 #include <unistd.h>
 
 #include "core/texts.h"
+#include "default_cluster.h"
 #include "host/postgres_setting.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
-#include "unused.h"
 
 #define NAME   "postgresql.conf"
 #define DEBIAN "/etc/postgresql"

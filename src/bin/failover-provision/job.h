@@ -30,7 +30,7 @@ struct job {
 	bool by_agent;		/* the node's agent runs, and has asked */
 	bool with_data;		/* ... and its data directory stays */
 	bool unused;		/* the data directory is a cluster that nobody
-				 * has used, see unused.h */
+				 * has used, see default_cluster.h */
 	bool adopt;		/* the data directory is a standby's, and stays */
 	bool observe;		/* ... and is only watched */
 	bool external_ca;		/* the operator has put a certificate

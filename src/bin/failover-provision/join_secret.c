@@ -20,7 +20,7 @@
 #include "net/control.h"
 #include "net/secret_call.h"
 #include "postgres/control_file.h"
-#include "postgres/untouched.h"
+#include "postgres/since_initdb.h"
 #include "target.h"
 
 #define REQUEST_MS 10000
@@ -80,8 +80,8 @@ describe_machine(const struct conf *conf, json_t *agent_start)
 
 	if (!is_empty && control_file_read(conf->data_dir, &control, why) == 0)
 		is_empty = postgres_locate(&pg, conf, why) == 0 &&
-		    untouched_look(conf->data_dir, pg.bin_dir, pg.superuser,
-			why);
+		    is_unused_since_initdb(conf->data_dir, pg.bin_dir,
+			pg.superuser, why);
 	return json_pack("{s:s,s:s,s:s,s:s,s:b,s:b,s:o,s:O?}", "ask", "join",
 	    "cluster", conf->cluster, "node", conf->node, "site", conf->site,
 	    "witness", !conf->has_postgresql, "empty", is_empty,

@@ -37,7 +37,7 @@
 #include "message.h"
 #include "net/tls.h"
 #include "postgres/tablespaces.h"
-#include "unused.h"
+#include "default_cluster.h"
 
 #define IDLE_MS		600000	/* without a request */
 #define COPY_GONE_MS	15000

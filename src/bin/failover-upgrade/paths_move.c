@@ -15,7 +15,7 @@
 #include "host/postgres_setting.h"
 #include "lib/directory.h"
 #include "lib/file.h"
-#include "postgres/untouched.h"
+#include "postgres/since_initdb.h"
 #include "upgrade_run.h"
 
 #define UNUSED_SUFFIX ".unused"
@@ -132,7 +132,8 @@ paths_check_vacant(struct upgrade_run *run)
 	}
 	if (!find_occupant(run, &occupant))
 		return;
-	if (untouched_look(occupant.data_dir, to->bin_dir, "postgres", why))
+	if (is_unused_since_initdb(occupant.data_dir, to->bin_dir, "postgres",
+		why))
 		finding_remark(
 		    "the unused cluster in %s is stopped and renamed "
 		    "to %s" UNUSED_SUFFIX,

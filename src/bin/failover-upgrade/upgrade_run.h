@@ -12,7 +12,7 @@
 
 #include "lib/fail.h"
 #include "postgres/postgres.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/private_server.h"
 #include "upgrade/upgrade_marker.h"
 #include "upgrade/upgrade_programs.h"

@@ -12,7 +12,7 @@
 
 #include "execute/guard_link.h"
 #include "lib/fail.h"
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 #include "postgres/postgres_late_commits.h"
 #include "postgres/sql_session.h"
 #include "work_internal.h"

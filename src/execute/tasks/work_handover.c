@@ -14,9 +14,9 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_plain.h"
-#include "postgres/postgres_way_in.h"
 #include "takeover/look.h"
 #include "work_internal.h"
 

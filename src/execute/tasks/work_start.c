@@ -19,11 +19,11 @@
 #include "lib/log.h"
 #include "lib/stop_point.h"
 #include "postgres/control_file.h"
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_agent_access.h"
+#include "postgres/postgres_fallback.h"
 #include "postgres/postgres_obstacles.h"
 #include "postgres/postgres_others.h"
 #include "postgres/postgres_tls.h"
-#include "postgres/postgres_way_in.h"
 #include "work_internal.h"
 
 static unsigned
@@ -425,7 +425,7 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 		return -1;
 	install_configuration(pg, start);
 	if (find_gate(pg, start, errmsg) != 0 ||
-	    postgres_open_way_in(pg, errmsg) != 0 ||
+	    postgres_prepare_agent_access(pg, errmsg) != 0 ||
 	    postgres_restore_conf(pg, errmsg) != 0 ||
 	    work_write_files(pg, &start->files, errmsg) != 0 ||
 	    take_back_files(pg, true, &start->taken_back, errmsg) != 0)

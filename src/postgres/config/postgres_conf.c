@@ -25,7 +25,7 @@
 #include "lib/file_shared.h"
 #include "lib/log.h"
 #include "postgres/postgres_cluster_files.h"
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 
 #define BEFORE		".before-failoverd"
 #define START_TEXT	"# Written by failoverd, which alone starts this " \

@@ -22,7 +22,7 @@
 #include "lib/marker.h"
 #include "postgres/hba_rules.h"
 #include "postgres/postgres_access.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 
 #define HBA_AGENT	"# The agent of this node.\n"
 #define HBA_USER	"\n# From here on: "

@@ -25,10 +25,10 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "postgres/control_file.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/postgres_conninfo.h"
 #include "postgres/postgres_restored.h"
 #include "postgres/postgres_tls.h"
-#include "postgres/postgres_way_in.h"
 
 /* lowest wal_keep_size, however small the disk is */
 #define SLOT_KEEP_MIN_MB 64ul
@@ -497,7 +497,7 @@ postgres_owned_text(const struct postgres *pg,
 	if (put_upstream(&out, pg, owned, errmsg) == 0 &&
 	    put_archive(&out, pg, owned, errmsg) == 0) {
 		put_logical(&out, pg, owned);
-		if (postgres_put_way_in(pg, &out, errmsg) == 0)
+		if (postgres_put_agent_access(pg, &out, errmsg) == 0)
 			return text_finish(&out, errmsg);
 	}
 	free(out.text);

@@ -17,8 +17,8 @@
 #include "lib/json_text.h"
 #include "postgres/hba_rules.h"
 #include "postgres/postgres_access.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/postgres_tls.h"
-#include "postgres/postgres_way_in.h"
 
 #define CONNINFO_SIZE 8192
 #define BLANKS	      " \t\n\r\f\v"

@@ -17,7 +17,7 @@
 #include "lib/directory.h"
 #include "lib/log.h"
 #include "logical_internal.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 
 #define WAL_SEGMENTS	 "pg_wal/+([0-9A-F])"
 #define SEGMENT_NAME_LEN 24

@@ -15,7 +15,7 @@
 #include "lib/fail.h"
 #include "lib/log.h"
 #include "logical_internal.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 
 /* A slot must be this old before a standby is restarted for it. */
 #define SETTLED_MS 2000

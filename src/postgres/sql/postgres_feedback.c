@@ -11,7 +11,7 @@
 
 #include <stdio.h>
 
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 
 /*
  * Opens a walsender connection with the same options as the agent's other

@@ -14,7 +14,7 @@
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "postgres/logical_slots.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/probe_sql.h"
 
 /* timeout for connecting to a database, which may be locked */

@@ -15,7 +15,7 @@
 #include "core/shorten.h"
 #include "core/wal_end.h"
 #include "core/wal_file.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/probe_sql.h"
 #include "probe_locks.h"
 

@@ -16,7 +16,7 @@
 #include "core/report.h"
 #include "core/wal_switch.h"
 #include "postgres/probe.h"
-#include "probe_way.h"
+#include "probe_login.h"
 
 enum question {
 	/* This one may fail too.  It comes first, because it frees the others. */

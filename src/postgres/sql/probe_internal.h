@@ -2,7 +2,7 @@
  * probe_internal.h - the internal state of the probe.
  *
  * probe.c fills this state by querying a server, and the simulator fills it
- * from its model.  probe_seen.c provides the accessors.
+ * from its model.  probe_results.c provides the accessors.
  */
 #ifndef FAILOVERD_PROBE_INTERNAL_H
 #define FAILOVERD_PROBE_INTERNAL_H

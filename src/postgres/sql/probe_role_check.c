@@ -9,7 +9,7 @@
 #include "core/report.h"
 #include "lib/background.h"
 #include "lib/log.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 
 /* interval between updates of pg_hba.conf while logins fail */
 #define RETRY_HBA_MS 1000

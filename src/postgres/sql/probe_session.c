@@ -16,7 +16,7 @@
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "postgres/postgres_session.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 
 /*
  * libpq looks for ~/.pgpass when it has no password, by way of NSS, which may

@@ -14,7 +14,7 @@
 
 #include "core/limits.h"
 #include "postgres/postgres.h"
-#include "probe_way.h"
+#include "probe_login.h"
 
 enum session_state {
 	SESSION_CLOSED,

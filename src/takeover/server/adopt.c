@@ -19,7 +19,7 @@
 #include "lib/log.h"
 #include "lib/marker.h"
 #include "postgres/postgres_alone.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "takeover/manager.h"
 
 #define START_MS	1000	/* the start of a server that was stopped */

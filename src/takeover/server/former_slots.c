@@ -15,7 +15,7 @@
 #include "lib/file.h"
 #include "lib/log.h"
 #include "postgres/logical_slots.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "takeover/patroni.h"
 
 #define NOTE	 "slot.before-failoverd"

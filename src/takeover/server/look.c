@@ -20,9 +20,9 @@
 
 #include "host/package_unit.h"
 #include "lib/file.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_overrides.h"
-#include "postgres/postgres_way_in.h"
 
 #define ROOM_MIN_MB  64ul /* free space required for some WAL */
 #define STATE_MIN_MB 8ul  /* free space required for failoverd's own files */

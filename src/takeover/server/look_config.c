@@ -20,7 +20,7 @@
 #include "host/postgres_value.h"
 #include "lib/file.h"
 #include "lib/secret_file.h"
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 #include "postgres/postgres_log_file.h"
 #include "takeover/look.h"
 

@@ -10,7 +10,7 @@
 
 #include "core/texts.h"
 #include "lib/file.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/probe_sql.h"
 #include "takeover/look.h"
 

@@ -13,8 +13,8 @@
 #include "core/released_text.h"
 #include "core/typed.h"
 #include "lib/clock.h"
+#include "postgres/postgres_agent_access.h"
 #include "postgres/postgres_restored.h"
-#include "postgres/postgres_way_in.h"
 
 #define DECIDE                                                                 \
 	"Run \"failoverctl restore --accept\" or \"failoverctl "               \

@@ -1,9 +1,9 @@
 /*
- * untouched.c - checks whether a data directory is unused since initdb.
+ * since_initdb.c - checks whether a data directory is unused since initdb.
  *
  * A directory that could not be inspected must never be reported as unused.
  */
-#include "postgres/untouched.h"
+#include "postgres/since_initdb.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -55,7 +55,7 @@ is_later(const struct timespec *a, const struct timespec *b)
 }
 
 bool
-untouched_has_tables(const char *data_dir)
+has_tables_since_initdb(const char *data_dir)
 {
 	struct walk walk = directory_search(data_dir,
 	    "/{base/*,base/*/*,pg_tblspc/*}");
@@ -233,8 +233,8 @@ look_at_control(const char *data_dir, const char *bin_dir, char *why)
 }
 
 bool
-untouched_look(const char *data_dir, const char *bin_dir, const char *superuser,
-    char *why)
+is_unused_since_initdb(const char *data_dir, const char *bin_dir,
+    const char *superuser, char *why)
 {
 	static const char *const databases[] = { "postgres", "template1" };
 	char socket_dir[PATH_BUFFER_SIZE], port[16];
@@ -247,7 +247,7 @@ untouched_look(const char *data_dir, const char *bin_dir, const char *superuser,
 		return false;
 	if (!look_at_files(data_dir, &made, why)) {
 		/* Tables matter more to the reader than an edited file. */
-		if (untouched_has_tables(data_dir))
+		if (has_tables_since_initdb(data_dir))
 			fail(why, "the data directory contains user tables");
 		return false;
 	}

@@ -1,11 +1,11 @@
 /*
- * unused.c - sets aside the unused default cluster that the PostgreSQL packages
- * created on this host.
+ * default_cluster.c - sets aside the unused default cluster that the PostgreSQL
+ * packages created on this host.
  *
  * Must never stop a cluster that contains user data, and must never delete a
  * cluster.
  */
-#include "unused.h"
+#include "default_cluster.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,7 +21,7 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/marker.h"
-#include "postgres/untouched.h"
+#include "postgres/since_initdb.h"
 
 #define CHECK_MS      10000
 #define STOP_MS	      60000
@@ -37,7 +37,7 @@ unused_check(const struct job *job, const char *data_dir, char why[ERRMSG_MAX])
 	snprintf(why, ERRMSG_MAX, "PostgreSQL %d is not installed on this host",
 	    job->pg_major);
 	return job_find_bin_dir(job, bin_dir) == 0 &&
-	    untouched_look(data_dir, bin_dir, job->conf.pg_user, why);
+	    is_unused_since_initdb(data_dir, bin_dir, job->conf.pg_user, why);
 }
 
 /*

@@ -1,13 +1,13 @@
 /*
- * postgres_way_in.h - sets up the agent's access to the local PostgreSQL.
+ * postgres_agent_access.h - sets up the agent's access to the local PostgreSQL.
  *
  * The agent has its own role, socket and pg_hba.conf line, so it neither
  * depends on the user's setup nor restricts it: no role "postgres" and no
  * socket in /tmp is required.  The role uses peer authentication, through a map
  * in an ident_file that also contains the user's maps.
  */
-#ifndef FAILOVERD_POSTGRES_WAY_IN_H
-#define FAILOVERD_POSTGRES_WAY_IN_H
+#ifndef FAILOVERD_POSTGRES_AGENT_ACCESS_H
+#define FAILOVERD_POSTGRES_AGENT_ACCESS_H
 
 #include <stdio.h>
 
@@ -24,13 +24,13 @@
  * restart, so call this only just before a start.  Any part that cannot be set
  * up is left out.  [worker]
  */
-int postgres_open_way_in(const struct postgres *pg, char *errmsg);
+int postgres_prepare_agent_access(const struct postgres *pg, char *errmsg);
 /*
- * Prints the settings saved by postgres_open_way_in(), for each rewrite of
+ * Prints the settings saved by postgres_prepare_agent_access(), for each rewrite of
  * owned.conf.  There are none if an older agent started the server.  [worker]
  */
-int postgres_put_way_in(const struct postgres *pg, struct text_buffer *out,
-    char *errmsg);
+int postgres_put_agent_access(const struct postgres *pg,
+    struct text_buffer *out, char *errmsg);
 
 /*
  * Creates or drops AGENT_ROLE on a stopped server.  This uses single-user mode,

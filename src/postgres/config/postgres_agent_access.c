@@ -1,11 +1,11 @@
 /*
- * postgres_way_in.c - sets up the agent's access to the local PostgreSQL.
+ * postgres_agent_access.c - sets up the agent's access to the local PostgreSQL.
  *
  * This file owns the agent's socket directory and the marker that records that
  * the agent's role can log in.  The server must never become accessible to more
  * users than before, so the socket directory is private.
  */
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 
 #include <errno.h>
 #include <pwd.h>
@@ -123,7 +123,7 @@ socket_directories(const struct postgres *pg, const char *ours, char *value,
 /* --- Before a start ------------------------------------------------------- */
 
 int
-postgres_open_way_in(const struct postgres *pg, char *errmsg)
+postgres_prepare_agent_access(const struct postgres *pg, char *errmsg)
 {
 	const char *path = PATH_JOIN(pg->state_dir, WAY_IN_FILE);
 	char ours[CONF_PATH_MAX], unwritten[ERRMSG_MAX];
@@ -144,7 +144,7 @@ postgres_open_way_in(const struct postgres *pg, char *errmsg)
 }
 
 int
-postgres_put_way_in(const struct postgres *pg, struct text_buffer *out,
+postgres_put_agent_access(const struct postgres *pg, struct text_buffer *out,
     char *errmsg)
 {
 	char *text;

@@ -1,5 +1,5 @@
 /*
- * probe_seen.c - accessors for the results of probing the local PostgreSQL.
+ * probe_results.c - accessors for the results of probing the local PostgreSQL.
  *
  * This file runs no queries; probe.c does.
  */

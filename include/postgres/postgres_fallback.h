@@ -1,5 +1,5 @@
 /*
- * postgres_good.h - saves the last working PostgreSQL configuration and falls
+ * postgres_fallback.h - saves the last working PostgreSQL configuration and falls
  * back to it.
  *
  * An error in postgresql.conf, in an included file or in ALTER SYSTEM does not
@@ -7,8 +7,8 @@
  * the settings of a running server are saved, and the server is started with
  * them while it rejects its own files.  All functions may block.  [worker]
  */
-#ifndef FAILOVERD_POSTGRES_GOOD_H
-#define FAILOVERD_POSTGRES_GOOD_H
+#ifndef FAILOVERD_POSTGRES_FALLBACK_H
+#define FAILOVERD_POSTGRES_FALLBACK_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,8 @@
 /*
- * saved.c - saves in the data directory what a restore on a new host needs: the
- * configuration of PostgreSQL and of the agent, the cluster settings and the
- * epoch history.  Also installs the saved files after such a restore.
+ * saved_configuration.c - saves in the data directory what a restore on a new
+ * host needs: the configuration of PostgreSQL and of the agent, the cluster
+ * settings and the epoch history.  Also installs the saved files after such a
+ * restore.
  *
  * The agent's secrets must never be saved.  The server CA comes encrypted.
  */

@@ -1,5 +1,5 @@
 /*
- * postgres_good.c - saves the last working PostgreSQL configuration and falls
+ * postgres_fallback.c - saves the last working PostgreSQL configuration and falls
  * back to it.
  *
  * This file owns kept.conf, kept.auto.conf and started.conf in the state
@@ -7,7 +7,7 @@
  * postgresql.auto.conf, which PostgreSQL always reads.  That file is replaced
  * only if it prevents a start, and the original is kept next to it.
  */
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 
 #include <errno.h>
 #include <inttypes.h>

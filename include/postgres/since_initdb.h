@@ -1,12 +1,12 @@
 /*
- * untouched.h - checks whether a data directory is unused since initdb.
+ * since_initdb.h - checks whether a data directory is unused since initdb.
  *
  * Debian's packages create a cluster as soon as they are installed.  If no user
  * has ever created anything in that cluster, failoverd may use or replace it.
  * Otherwise the cluster must be left alone.
  */
-#ifndef FAILOVERD_UNTOUCHED_H
-#define FAILOVERD_UNTOUCHED_H
+#ifndef FAILOVERD_SINCE_INITDB_H
+#define FAILOVERD_SINCE_INITDB_H
 
 #include <stdbool.h>
 
@@ -17,9 +17,9 @@
  * why says what was found or what could not be checked.  A running server is
  * queried as superuser over its socket.  Nothing is changed.  [worker]
  */
-bool untouched_look(const char *data_dir, const char *bin_dir,
+bool is_unused_since_initdb(const char *data_dir, const char *bin_dir,
     const char *superuser, char *why);
 /* Returns true if files show a user's table, database or tablespace.  [worker] */
-bool untouched_has_tables(const char *data_dir);
+bool has_tables_since_initdb(const char *data_dir);
 
 #endif

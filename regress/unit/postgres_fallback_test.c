@@ -1,9 +1,9 @@
 /*
- * postgres_good_test.c - tests which configuration PostgreSQL is started with
+ * postgres_fallback_test.c - tests which configuration PostgreSQL is started with
  * when it rejects its own files.  A script stands in for PostgreSQL, and
  * rejects any file that contains the word WRONG.
  */
-#include "postgres/postgres_good.h"
+#include "postgres/postgres_fallback.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>

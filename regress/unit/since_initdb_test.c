@@ -1,11 +1,11 @@
 /*
- * untouched_test.c - tests the detection of data directories that are unused
+ * since_initdb_test.c - tests the detection of data directories that are unused
  * since initdb.
  *
  * The test builds a directory like a fresh one, and mocks PostgreSQL's
  * programs.
  */
-#include "postgres/untouched.h"
+#include "postgres/since_initdb.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -93,7 +93,7 @@ look(void)
 	chmod(text, 0700);
 	asked = 0;
 	why[0] = '\0';
-	return untouched_look(dir, dir, "postgres", why);
+	return is_unused_since_initdb(dir, dir, "postgres", why);
 }
 
 static void
@@ -113,9 +113,9 @@ test_stopped(void)
 	next_oid = "16385";
 	ok(!look(), "something was made in it: %s", why);
 	next_oid = "13573";
-	ok(!untouched_has_tables(dir), "initdb's files are no tables");
+	ok(!has_tables_since_initdb(dir), "initdb's files are no tables");
 	put("base/5/16390", "", 900);
-	ok(untouched_has_tables(dir), "a table shows before a checkpoint");
+	ok(has_tables_since_initdb(dir), "a table shows before a checkpoint");
 	drop("base/5/16390");
 	make("base/16401");
 	ok(!look() && strstr(why, "database") != NULL, "a database: %s", why);

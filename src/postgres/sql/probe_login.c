@@ -1,19 +1,19 @@
 /*
- * probe_way.c - chooses the socket, role and database with which the agent
+ * probe_login.c - chooses the socket, role and database with which the agent
  * connects to the local PostgreSQL.
  *
  * A connection error shows which of the three to change.  While another
  * database is available, the agent must never stay in one that a user wants to
  * drop or copy, least of all template1.
  */
-#include "probe_way.h"
+#include "probe_login.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "core/login_check.h"
 #include "core/texts.h"
-#include "postgres/postgres_way_in.h"
+#include "postgres/postgres_agent_access.h"
 
 #define HOME	    "postgres"
 #define LAST_RESORT "template1"

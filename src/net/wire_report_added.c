@@ -1,6 +1,6 @@
 /*
- * wire_more.c - the frame for the report fields that were added after version 1
- * of the report.
+ * wire_report_added.c - the frame for the report fields that were added after
+ * version 1 of the report.
  *
  * Released agents refuse this frame if it is longer than they expect, so no
  * field can be added to it.  New fields go into wire_parts.c.

@@ -1,13 +1,13 @@
 /*
- * probe_way.h - chooses the socket, role and database with which the agent
+ * probe_login.h - chooses the socket, role and database with which the agent
  * connects to the local PostgreSQL.
  *
  * This header is private to the probe.  All sessions of a probe share one
  * "way", so that a working combination has to be found only once.  The
  * functions use no clock and do no I/O.
  */
-#ifndef FAILOVERD_PROBE_WAY_H
-#define FAILOVERD_PROBE_WAY_H
+#ifndef FAILOVERD_PROBE_LOGIN_H
+#define FAILOVERD_PROBE_LOGIN_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /*
- * status_way_on.c - names the command that leads on when the cluster cannot help
+ * status_advice.c - names the command that leads on when the cluster cannot help
  * itself: no node can be promoted, or too few may acknowledge commits.
  *
  * A command is tried on the real promotion rule before it is named, and one that

@@ -1,13 +1,13 @@
 /*
- * unused.h - sets aside the unused default cluster that the PostgreSQL packages
- * created on this host.
+ * default_cluster.h - sets aside the unused default cluster that the PostgreSQL
+ * packages created on this host.
  *
  * Debian's packages create and start a cluster when they are installed.  If
  * that cluster has never been used, it is stopped and moved aside to make way
  * for the clone.  It is restored if the clone job fails or is cancelled.
  */
-#ifndef FAILOVERD_PROVISION_UNUSED_H
-#define FAILOVERD_PROVISION_UNUSED_H
+#ifndef FAILOVERD_PROVISION_DEFAULT_CLUSTER_H
+#define FAILOVERD_PROVISION_DEFAULT_CLUSTER_H
 
 #include "job.h"
 
