@@ -56,14 +56,13 @@ ok(-e $mark && -s $gone->data_dir . '/global/pg_control',
 note($gone->kill9('host'));
 $old = length slurp($log);
 note($gone->start);
-my %role;
-ok($t->wait_until(sub {
-	my $answer = $gone->psql('SELECT pg_is_in_recovery()', 3);
-
-	$role{$answer}++ if defined $answer;
-	return $said->() && !$gone->is_running;
-}, 60, 'n3 to be stopped again'), 'started once more it is stopped again');
-ok(!$role{f}, 'no client found it read-write');
+ok($t->wait_until(sub { $said->() && !$gone->is_running }, 60,
+    'n3 to be stopped again'), 'started once more it is stopped again');
+my ($controldata) = sort { $b cmp $a }
+    glob '/usr/lib/postgresql/*/bin/pg_controldata';
+like(($t->run({}, $controldata, $gone->data_dir))[1],
+    qr/^Database cluster state: +(?:shut down in|in archive) recovery$/m,
+    'it has never been read-write');
 ok(-e $gone->data_dir . '/standby.signal', 'it was never promoted');
 ok(-e $mark, 'and its data are kept');
 

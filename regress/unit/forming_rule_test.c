@@ -341,8 +341,12 @@ test_seeds(unsigned count, unsigned first)
 		formed += is_formed();
 		again += world.created > 1;
 	}
-	ok(failed == 0, "%u seeds: %u failed, %u formed, %u began again", count,
-	    failed, formed, again);
+	ok(failed == 0, "%u seeds: %u failed", count, failed);
+	/* A seed also passes if it needs an operator, so most must not. */
+	if (count >= 1000) {
+		ok(formed > count / 4 * 3, "%u formed by themselves", formed);
+		ok(again > count / 200, "%u had to begin again", again);
+	}
 }
 
 int

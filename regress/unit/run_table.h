@@ -32,11 +32,37 @@ obeys(const struct run_table *table, const struct run_row *row, unsigned step,
 		reached[row - table->rows] = true;
 }
 
-/* For what happens within next(): the pair is known, the row is not seen. */
+/* The linker sends the machine's calls of run_find() here; see tests.mk. */
+static const struct run_row *looked_up[ROWS_MAX];
+const struct run_row *__real_run_find(const struct run_table *, unsigned,
+	    unsigned);
+const struct run_row *__wrap_run_find(const struct run_table *, unsigned,
+	    unsigned);
+
+const struct run_row *
+__wrap_run_find(const struct run_table *table, unsigned step, unsigned event)
+{
+	const struct run_row *row = __real_run_find(table, step, event);
+
+	looked_up[row - table->rows] = row;
+	return row;
+}
+
+/*
+ * For what happens within next(), which does not return its row: the machine
+ * must have looked the row up since this was last asked about it.
+ */
 static inline void
 passed(const struct run_table *table, unsigned step, unsigned event)
 {
-	reached[run_find(table, step, event) - table->rows] = true;
+	const size_t row = (size_t)(__real_run_find(table, step, event) -
+	    table->rows);
+
+	if (ok(looked_up[row] == &table->rows[row],
+	    "%s: \"%s\", %s happened", table->name,
+	    table->step_name(step), table->event_name(event)))
+		reached[row] = true;
+	looked_up[row] = NULL;
 }
 
 static inline void
