@@ -131,6 +131,8 @@ obj/regress/unit/probe_test: | failover-copy
 obj/regress/unit/background_test obj/regress/unit/raftio_test: \
     LDFLAGS += -Wl,--wrap=workers_queue
 obj/regress/unit/starting_server_test: LDFLAGS += -Wl,--wrap=file_load
+$(patsubst %,obj/regress/unit/%_steps_test,promote seal sync) \
+    obj/mutants/sync_steps_test: LDFLAGS += -Wl,--wrap=run_find
 # See unit/wrap.h.
 $(patsubst %,obj/regress/unit/%_test,assessment corrupt_nodes status): LDFLAGS += $(shell \
     sed -n 's/^WRAP.[^,]*, \([a-z_]*\),.*/-Wl,--wrap=\1/p' \
@@ -315,7 +317,7 @@ replay: $(REPLAYS)
 # A second build below this one.  What links nothing has no need of it, and
 # warnings there are the other build's or the sanitizers' own.
 sanitize: sanitize-build
-	$(PROVE) -v --timer $(srcdir)/regress/sanitize.t
+	$(PROVE) -v --timer $(srcdir)/regress/tools/sanitize.t
 sanitize-build:
 	@mkdir -p sanitize
 	cd sanitize && $(abspath $(srcdir))/configure CC='$(CC)' \
@@ -330,9 +332,9 @@ bench: all $(HELPER_PROGRAMS) $(BENCH_PROGRAMS)
 purity: $(PURE)
 	$(call prove,$(srcdir)/regress/unit/purity.t)
 lint: config.h
-	$(PROVE) --timer $(srcdir)/regress/lint.t :: $(FILES)
+	$(PROVE) --timer $(srcdir)/regress/tools/lint.t :: $(FILES)
 format:
-	$(srcdir)/regress/format $(FILES)
+	$(srcdir)/regress/tools/format $(FILES)
 # Without _FORTIFY_SOURCE, whose macros hide the calls from the analyzer.
 lint-flags:
 	@echo $(LANGUAGE) $(LIBRARY_CFLAGS)
@@ -342,7 +344,7 @@ check:
 	FAILOVERD_BUILD=$(CURDIR)/check CC='$(CC)' CFLAGS='$(CFLAGS)' \
 	    $(srcdir)/regress/run --no-install $G
 coverage:
-	$(srcdir)/regress/coverage $(CURDIR)/coverage $G
+	$(srcdir)/regress/tools/coverage $(CURDIR)/coverage $G
 # The sanitized programs and the fuzzers are built by their tests, which lets
 # the compiler work while other tests wait.
 tests: all $(UNIT) $(SIMS) $(REPLAYS) $(HELPER_PROGRAMS) $(PURE) $(MUTANTS)

@@ -29,7 +29,7 @@ my @names = map { m{([a-z0-9]+)_fuzz\.c$} ? $1 : () }
 @names = grep { $_ eq $only } @names if $only ne '';
 BAIL_OUT("there is no fuzz target \"$only\" in $source/regress/fuzz")
     if !@names;
-system("$source/regress/build-part", "F=$only", 'fuzzers') == 0 or
+system("$source/regress/harness/build-part", "F=$only", 'fuzzers') == 0 or
     die "could not build the fuzzers\n";
 plan tests => scalar @names;
 

@@ -17,8 +17,7 @@ my $t = CloneTest->new(nodes => 1)->up;
 my $n1 = $t->node('n1');
 my $n2 = $t->bare_host('n2');
 
-sub sql { return $n1->psql($_[0], 60) // die $t->{psql_error} }
-sub said { return join(' ', $t->ctl(@_)) =~ s/\s+/ /gr }
+sub sql { return $t->sql('n1', @_) }
 
 subtest 'a template changes during a clone' => sub {
 	my $strategy = sql('SHOW server_version_num') >= 150000 ?
@@ -52,13 +51,13 @@ subtest 'the last of six databases lacks pg_class' => sub {
 	unlink $n2->data_dir . "/base/$oid/1259" or die "pg_class: $!\n";
 	$n2->start;
 	ok($t->wait_status(sub { ($n2->status($_[0])->{state} // '') eq 'streaming' &&
-	    said('status') =~ /n2: .*"la\\st one".*failoverctl reclone n2/ }, 60,
+	    $t->ctl_text('status') =~ /n2: .*"la\\st one".*failoverctl reclone n2/ }, 60,
 	    'the warning'), 'status names the database and the remedy');
 	isnt($t->status->{health}, 'healthy', '... and is not healthy');
-	like(said('check'), qr/^[1-9].*la\\st one/, 'check fails');
-	like(said(@$_, '--yes'), qr/^[1-9].*la\\st one/, "@$_ is refused")
+	like($t->ctl_text('check'), qr/^[1-9].*la\\st one/, 'check fails');
+	like($t->ctl_text(@$_, '--yes'), qr/^[1-9].*la\\st one/, "@$_ is refused")
 	    for [qw(switchover n2)], ['switchover'];
-	like(said(qw(maintenance n1 on --yes)), qr/^[1-9].*no standby can take over/,
+	like($t->ctl_text(qw(maintenance n1 on --yes)), qr/^[1-9].*no standby can take over/,
 	    'so is maintenance of the primary');
 	is(($t->ctl(qw(reclone n2 --yes)))[0], 0, 'n2 is cloned again');
 	ok($t->wait_healthy, '... and is healthy');

@@ -61,13 +61,6 @@ sub append
 	chown +(getpwnam $t->{user})[2, 3], $path;
 }
 
-sub sql
-{
-	my ($node, @commands) = @_;
-
-	defined $node->psql($_) or die "$_: $t->{psql_error}\n" for @commands;
-}
-
 sub lets_in
 {
 	my ($node, $role) = @_;
@@ -92,7 +85,7 @@ must("/usr/lib/postgresql/$major/bin/pg_ctl", '-D', $data, '-w', '-l',
     $n1->dir . '/plain.log', '-o', '-c port=' . $n1->pg_port
     . ' -c listen_addresses= -c unix_socket_directories=' . $n1->run_dir,
     'start');
-sql($n1, 'CREATE ROLE guest LOGIN', 'CREATE TABLE old AS SELECT 1 AS n');
+$t->sql($n1->name, 'CREATE ROLE guest LOGIN', 'CREATE TABLE old AS SELECT 1 AS n');
 
 subtest 'adopted and cloned' => sub {
 	my $answer = decode_json(must($t->failoverctl, '-c', $n1->conf, 'init',
@@ -120,7 +113,7 @@ subtest 'pg_hba.conf includes a file' => sub {
 	ok(!lets_in($n1, 'guest'), 'a guest is not let in');
 	append("$data/guests.conf", "local all guest trust\n");
 	append("$data/pg_hba.conf", "include guests.conf\n");
-	sql($n1, 'SELECT pg_reload_conf()');
+	$t->sql($n1->name, 'SELECT pg_reload_conf()');
 	if ($major >= 16) {
 		ok($t->wait_until(sub { lets_in($n1, 'guest') }, 30,
 		    'the guest'), 'from 16 on it is, by that file');
@@ -130,7 +123,7 @@ subtest 'pg_hba.conf includes a file' => sub {
 		    'before 16 status names the line as an error');
 	}
 	truncate "$data/pg_hba.conf", length $before or die "truncate: $!\n";
-	sql($n1, 'SELECT pg_reload_conf()');
+	$t->sql($n1->name, 'SELECT pg_reload_conf()');
 	ok($t->wait_until(sub { !lets_in($n1, 'guest') &&
 	    warnings_of() !~ /pg_hba/ }, 30, 'the old rules'),
 	    'without the line all is as before');
@@ -143,7 +136,7 @@ subtest 'ALTER SYSTEM, of what is ours in this version' => sub {
 
 	$ours{recovery_min_apply_delay} = '1h';
 	for my $node ($n1, $n2) {
-		sql($node, (map { "ALTER SYSTEM SET $_ = '$ours{$_}'" }
+		$t->sql($node->name, (map { "ALTER SYSTEM SET $_ = '$ours{$_}'" }
 		    sort keys %ours), 'SELECT pg_reload_conf()');
 		ok($t->wait_until(sub { $node->answer($files) eq '' }, 30,
 		    'the settings to be taken back'),
@@ -161,7 +154,7 @@ subtest 'the slot of a node that is away' => sub {
 	ok($t->wait_until(sub { $n1->answer("SELECT NOT active" . ($major < 17 ?
 	    '' : " AND inactive_since < now() - interval '2s'") . " $slot") eq
 	    't' }, 30, 'an idle slot'), 'is idle');
-	sql($n1, 'CHECKPOINT');
+	$t->sql($n1->name, 'CHECKPOINT');
 	is($n1->answer("SELECT wal_status $slot"), 'reserved',
 	    'and keeps its WAL');
 	# Until the node is reported missing, the cluster still looks healthy

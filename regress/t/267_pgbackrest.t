@@ -23,7 +23,6 @@ my $t = BackupTest->new(nodes => 2)->up;
 delete $ENV{PGBACKREST_REPO1_PATH};
 my $place = $t->scratch('backups');
 
-sub said { return join(' ', $t->ctl(@_)) =~ s/\s+/ /gr }
 sub repository { return $t->agreed->{backups}{repositories}[0] }
 
 sub
@@ -31,8 +30,8 @@ comes_to
 {
 	my ($command, $pattern, $name) = @_;
 
-	return ok($t->wait_until(sub { said($command) =~ $pattern }, 120, $name),
-	    $name) || diag(said($command));
+	return ok($t->wait_until(sub { $t->ctl_text($command) =~ $pattern }, 120, $name),
+	    $name) || diag($t->ctl_text($command));
 }
 
 $t->sql('primary', 'CREATE TABLE t WITH (autovacuum_enabled = off) AS '
@@ -69,7 +68,7 @@ subtest 'a warning of a backup' => sub {
 
 	$t->done('another compression', qw(backup setup --yes --option
 	    compress-type=zst));
-	like(said('backup'), qr/^0 .*$warning/, 'the command says it');
+	like($t->ctl_text('backup'), qr/^0 .*$warning/, 'the command says it');
 	comes_to($_, $warning, "... and so does $_") for qw(status events);
 };
 
@@ -84,13 +83,13 @@ subtest 'corrupt pages on every node, after a backup east of UTC' => sub {
 	is($exit, 0, 'a backup by hand, in Tokyo') or diag(@said);
 	$t->sql($bad, 'CHECKPOINT');
 	flip_byte($_) for $primary, $standby;
-	like(said(qw(backup full)), qr/^1 .*damaged: corrupt pages on $bad: $file/,
+	like($t->ctl_text(qw(backup full)), qr/^1 .*damaged: corrupt pages on $bad: $file/,
 	    'the next one is taken, and names the node and the file');
 	comes_to('status', qr/corrupt pages on n\d, n\d: $file; no node/,
 	    'status names both nodes');
-	like(said(qw(backup list)), qr/from $bad has corrupt pages in $file/,
+	like($t->ctl_text(qw(backup list)), qr/from $bad has corrupt pages in $file/,
 	    'the list names the backup');
-	like(said('check'), qr/page_checksums.*$file/, 'check warns');
+	like($t->ctl_text('check'), qr/page_checksums.*$file/, 'check warns');
 	my ($http) = slurp($primary->conf) =~ /^http = "(.*)"/m;
 	like(HTTP::Tiny->new(no_proxy => '127.0.0.1')->get("http://$http/metrics")
 	    ->{content}, qr/^failoverd_backup_corrupt_pages\S* 1$/m, 'a metric is set');
@@ -105,12 +104,12 @@ subtest 'corrupt pages on the standby alone' => sub {
 	$t->done('both are repaired, and a backup replaces the file', 'backup');
 	comes_to('status', qr/^[01] (?!.*corrupt)/, 'the warnings end');
 	flip_byte($standby);
-	like(said(qw(backup full)), qr/^1 .*damaged/, 'a backup is damaged again');
+	like($t->ctl_text(qw(backup full)), qr/^1 .*damaged/, 'a backup is damaged again');
 	ok($t->wait_until(sub { repository()->{backup}{text} =~ /I from $good,/ },
 	    120, 'a backup'), 'a sound one follows from the other node');
 	comes_to('status', qr/corrupt pages on $bad: $file\..*reclone $bad/,
 	    'status still names the standby');
-	like(said(qw(backup test)), qr/^0 .*I restored on/, 'it passes the test');
+	like($t->ctl_text(qw(backup test)), qr/^0 .*I restored on/, 'it passes the test');
 };
 
 subtest "a user's own archive_command" => sub {

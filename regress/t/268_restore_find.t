@@ -19,7 +19,7 @@ $t->FailoverdTest::up;
 chown +(getpwnam $t->{user})[2, 3], $t->{scratch};
 my $place = $t->scratch('repository');
 
-sub sql { return (map { $t->sql('n1', $_) } @_)[-1] }
+sub sql { return $t->sql('n1', @_) }
 
 sub
 find

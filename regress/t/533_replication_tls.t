@@ -31,9 +31,6 @@ sub as_postgres
 	return "$out$err";
 }
 
-# Runs failoverctl, and returns its exit status and all its output on one line.
-sub said { return join(' ', $t->ctl(@_)) =~ s/\s+/ /gr }
-
 sub certify
 {
 	my ($name, $host, $days) = @_;
@@ -57,7 +54,7 @@ sub eventually_says
 	my ($pattern, $what, @args) = @_;
 	my $said;
 
-	$t->wait_until(sub { ($said = said(@args)) =~ $pattern }, 60, $what);
+	$t->wait_until(sub { ($said = $t->ctl_text(@args)) =~ $pattern }, 60, $what);
 	like($said, $pattern, $what);
 }
 
@@ -94,11 +91,11 @@ subtest 'an adopted standby keeps its sslmode' => sub {
 	as_postgres('sed', '-i', '/failoverd/d; s/n1\.crt/n2.crt/',
 	    "$data/postgresql.conf", "$data/postgresql.auto.conf");
 	certify('n2', 'DNS:other');
-	like(said(@new_node, '--adopt', $data, '--dry-run'),
+	like($t->ctl_text(@new_node, '--adopt', $data, '--dry-run'),
 	    qr/^0 .*verify-full, which will not be kept.*verify-ca.*lacks the host name/,
 	    'the dry run says when that is not possible');
 	certify('n2', $loopback);
-	like(said(@new_node, '--adopt', $data),
+	like($t->ctl_text(@new_node, '--adopt', $data),
 	    qr/^0 .*verify-full, which is preserved.*channel_binding=require .*no longer be used/,
 	    'the adoption says what is kept');
 	streams_with($n2, 'verify-full', 'n2 verifies the primary');
@@ -132,7 +129,7 @@ subtest 'a new clone' => sub {
 	my @clone = ('clone-standby', $n3->ssh_target, qw(--name n3 --via ssh),
 	    '--data-dir', $n3->data_dir, $n3->place);
 
-	like(said(map { s/^127\.0\.0\.1(?=:${\ $n3->pg_port}$)/127.0.0.3/r } @clone),
+	like($t->ctl_text(map { s/^127\.0\.0\.1(?=:${\ $n3->pg_port}$)/127.0.0.3/r } @clone),
 	    qr/^3 .*lacks the host name "127.0.0.3"/, 'is refused with the cause');
 	$t->succeeds(@clone);
 	streams_with($n3, 'verify-full', 'or works');

@@ -20,7 +20,7 @@ $t->wait_healthy or BAIL_OUT('not healthy');
 my $ledger = $t->ledger;
 my ($n1, $n2, $n3) = map { $t->node($_) } qw(n1 n2 n3);
 
-sub sql { return $t->psql('primary', $_[0]) // die $t->{psql_error} }
+sub sql { return $t->sql('primary', @_) }
 
 sub
 http_code

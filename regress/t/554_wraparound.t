@@ -15,7 +15,7 @@ use FailoverdTest;
 
 my $t = FailoverdTest->new(nodes => 1)->up;
 
-sub sql { return $t->psql('n1', $_[0]) // die "$t->{psql_error}\n" }
+sub sql { return $t->sql('n1', @_) }
 
 sub set_age
 {

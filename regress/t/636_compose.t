@@ -23,6 +23,7 @@ my @psql = (qw(psql -XAtqw), 'host=127.0.0.1 port=5440 user=postgres '
     . 'connect_timeout=35 tcp_user_timeout=30000');
 
 sub box { return "demo_$_[0]_1" }
+sub sql { return Podman::answer(@psql, '-c', $_[0]) }
 sub inside { my $node = shift; return podman_ok('exec', box($node), @_) }
 sub inspect { return podman_ok('inspect', '--format', $_[1], box($_[0])) }
 sub address { return inspect(@_, '{{.NetworkSettings.Networks.demo_default.IPAddress}}') }
@@ -39,16 +40,6 @@ sub compose
 	my ($exit, $output) = run(qw(podman-compose -p demo), @files, @_);
 
 	die "podman-compose @_:\n$output\n" if $exit != 0;
-}
-
-sub sql
-{
-	my ($sql) = @_;
-
-	return await(sub {
-		my ($exit, $output) = run(@psql, '-c', $sql);
-		return $exit == 0 && [$output];
-	}, $sql)->[0];
 }
 
 sub wait_healthy

@@ -25,13 +25,14 @@ Host::command('flock', "$client.lock", qw(sh -ec), <<'END',
 	mv "$0.part/usr" "$0"
 	rm -rf "$0.part"
 END
-    $client, Podman::SOURCE . '/regress/debian-unpack');
+    $client, Podman::SOURCE . '/regress/hosts/debian-unpack');
 
 my $dir = Podman::begin();
 my @nodes = qw(db1 db2 db3);
 my @psql = qw(psql -XAtqw postgresql://postgres@127.0.0.1:5440);
 
 sub box { return "failoverd-$_[0]-1" }
+sub sql { return Podman::answer(@psql, '-c', $_[0]) }
 
 sub type
 {
@@ -45,16 +46,6 @@ sub primary
 {
 	return decode_json(type('docker compose exec db1 failoverctl status '
 	    . '--format json || :'))->{primary};
-}
-
-sub sql
-{
-	my ($sql) = @_;
-
-	return await(sub {
-		my ($exit, $output) = run(@psql, '-c', $sql);
-		return $exit == 0 && [$output];
-	}, $sql)->[0];
 }
 
 $ENV{PATH} = "$client/bin:$ENV{PATH}";

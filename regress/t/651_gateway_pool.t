@@ -18,12 +18,6 @@ use GatewayTest;
 my $t = GatewayTest->new(nodes => 3, settings => { pause_wait => '5min' })->up;
 $t->wait_settled;
 
-sub sql
-{
-	return $t->primary_node->psql("SET password_encryption = 'scram-sha-256'; $_[0]", 120)
-	    // die "could not run $_[0]\n";
-}
-
 my $file = $t->gateway_file('--pool');
 like($t->refusal('plain', $t->gateway_file, "pool = true;\n"), qr/^3 .*gateway config --pool/s,
     'pooling needs the second secret');
@@ -38,7 +32,7 @@ for my $node ($t->nodes) {
 	$t->put($hba, slurp($hba), "host all all 10.77.0.254/32 scram-sha-256\n");
 	$t->order('reload', $node->name);
 }
-sql(q{CREATE ROLE "O'dd, ""one" LOGIN PASSWORD 'app'; CREATE ROLE unlisted LOGIN PASSWORD 'app';
+$t->scram_sql(q{CREATE ROLE "O'dd, ""one" LOGIN PASSWORD 'app'; CREATE ROLE unlisted LOGIN PASSWORD 'app';
     CREATE ROLE boss SUPERUSER LOGIN PASSWORD 'app'; CREATE ROLE web LOGIN PASSWORD 'app';
     CREATE ROLE deputy NOINHERIT LOGIN PASSWORD 'app' IN ROLE boss;
     CREATE ROLE copier REPLICATION LOGIN PASSWORD 'app'});
@@ -52,13 +46,13 @@ is(join(' ', slurp($t->path('app/users.txt')) =~ /^"(\w+)" /mg), 'app web',
 like($t->query('SELECT 1', 'user=unlisted'), GatewayTest::NOT_SERVED, 'such a role is refused');
 is($t->query('SELECT 1', 'user=unlisted port=5434'), 1, '... but has the port without pooling');
 ok($t->warns('pool_roles', qr/"boss" has the rights of a superuser/), '... and status names it');
-sql(q{ALTER ROLE web PASSWORD 'new'});
+$t->scram_sql(q{ALTER ROLE web PASSWORD 'new'});
 ok($t->gets(qr/^1$/, 'SELECT 1', 'user=web password=new'), 'a new password works');
 like($t->query('SELECT 1', 'user=web'), qr/FATAL/, '... and the old one does not');
 for ([ 'NOLOGIN', 'LOGIN' ], [ "VALID UNTIL '2001-01-01'", "VALID UNTIL 'infinity'" ]) {
-	sql("ALTER ROLE web $_->[0]");
+	$t->scram_sql("ALTER ROLE web $_->[0]");
 	ok($t->gets(GatewayTest::NOT_SERVED, 'SELECT 1', 'user=web password=new'), "$_->[0] takes effect");
-	sql("ALTER ROLE web $_->[1]");
+	$t->scram_sql("ALTER ROLE web $_->[1]");
 	ok($t->gets(qr/^1$/, 'SELECT 1', 'user=web password=new'), "$_->[1] takes effect");
 }
 $t->order('config', 'set', 'pool_roles=app', '--yes');
@@ -118,7 +112,7 @@ $t->gets(qr/^2$/, q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'});
 my $before = $t->wait_settled;
 $t->logs('app', qr/PAUSE/, sub { $t->order('switchover', '--yes', '--no-wait') });
 $t->outlast('detect');
-sql(q{SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'holder'});
+$t->scram_sql(q{SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'holder'});
 ok($t->wait_moved($before), 'a switchover waits for an open transaction');
 is($t->log_of('slow'), "done\n", '... which ends well');
 

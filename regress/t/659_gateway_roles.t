@@ -18,12 +18,6 @@ use GatewayTest;
 my $t = GatewayTest->new(nodes => 1)->up;
 my $clients = 0;
 
-sub sql
-{
-	return $t->primary_node->psql("SET password_encryption = 'scram-sha-256'; $_[0]", 120)
-	    // die "could not run $_[0]\n";
-}
-
 # Returns the next line of a ScramClient, which $action causes.
 sub next_line
 {
@@ -97,8 +91,8 @@ my %leaves_by = (
 my @roles = (sort(keys %leaves_by), qw(a_long a_maker all app));
 
 $t->order(qw(hba add --yes), 'host all all 10.77.0.254/32 scram-sha-256');
-sql(qq{CREATE ROLE "$_" LOGIN PASSWORD 'app'}) for grep { $_ ne 'app' } @roles;
-sql(q{CREATE ROLE other LOGIN PASSWORD 'app'});
+$t->scram_sql(qq{CREATE ROLE "$_" LOGIN PASSWORD 'app'}) for grep { $_ ne 'app' } @roles;
+$t->scram_sql(q{CREATE ROLE other LOGIN PASSWORD 'app'});
 $t->order('config', 'set', 'pool_roles=' . join(',', @roles), '--yes');
 $t->start_gateway('app', $t->gateway_file('--pool'));
 ok($t->leads_to('primary'), 'the pool works');
@@ -122,7 +116,7 @@ for my $role (sort keys %leaves_by) {
 	$t->gets(qr/^1$/, q{SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'},
 	    "user=$role");
 	@roles = grep { $_ ne $role } @roles;
-	$leaves_by{$role} ? sql($leaves_by{$role}) :
+	$leaves_by{$role} ? $t->scram_sql($leaves_by{$role}) :
 	    $t->order('config', 'set', 'pool_roles=' . join(',', @roles), '--yes');
 	ok($t->wait_until(sub { $t->has_ended('open') }, 30, 'the end of the transaction'),
 	    '... it leaves, and its open transaction ends');
@@ -142,8 +136,8 @@ is(login('a_super', ''), 'refused', 'a reloaded gateway still refuses a former r
 
 # --- Roles that cannot be served --------------------------------------------------
 
-sql('ALTER ROLE a_maker CREATEROLE');
-if (sql('SHOW server_version_num') < 160000) {
+$t->scram_sql('ALTER ROLE a_maker CREATEROLE');
+if ($t->scram_sql('SHOW server_version_num') < 160000) {
 	ok($t->warns('pool_roles', qr/"a_maker" has CREATEROLE/), 'status names CREATEROLE');
 	ok(wait_refused('a_maker'), '... and the role is refused');
 } else {
@@ -151,13 +145,13 @@ if (sql('SHOW server_version_num') < 160000) {
 }
 
 # PostgreSQL 18 refuses more than 512 bytes, so a superuser stores the verifier.
-sql("UPDATE pg_authid SET rolpassword = '$long' WHERE rolname = 'a_long'");
+$t->scram_sql("UPDATE pg_authid SET rolpassword = '$long' WHERE rolname = 'a_long'");
 ok($t->warns('pool_roles', qr/"a_long" has an unusual SCRAM/), 'status names a long verifier');
 ok(wait_refused('a_long'), '... and the role is refused');
 is(login('app', ''), 'refused', '... the roles after it keep their passwords');
 is(login('app', 'app'), 'admitted', '... and are served');
 
-sql(q{ALTER ROLE a_long PASSWORD 'app'});
+$t->scram_sql(q{ALTER ROLE a_long PASSWORD 'app'});
 ok($t->gets(qr/^1$/, 'SELECT 1', 'user=a_long'), 'a role can come back');
 
 # --- What a gateway of 0.3.0 has stored ---------------------------------------------

@@ -21,7 +21,6 @@ my $ip = '127.0.0.77';
 my ($ca, $key);
 
 sub pem { return $_[0]->state_dir . '/server.pem' }
-sub said { return join(' ', $t->ctl(@_)) =~ s/\s+/ /gr }
 
 sub shell
 {
@@ -62,7 +61,7 @@ sub warns
 		$t->ctl('check');
 		grep { $_->{text} =~ $pattern }
 		    FailoverdTest::findings_of($t->agreed, $code, $node);
-	}, 60, $pattern), "status has $code for $node: $pattern") or diag(said('check'));
+	}, 60, $pattern), "status has $code for $node: $pattern") or diag($t->ctl_text('check'));
 }
 
 $t->succeeds(qw(config set durability=async));
@@ -103,7 +102,7 @@ subtest 'replication verifies with the same CA' => sub {
 	ok(connects($n2, $ca, 'n2'), 'a clone has a certificate at once');
 	$t->refuses(qr/ssl is off/, qw(config set server_certificates=off));
 	$t->refuses(qr/standbys would reject/, qw(rotate server-ca --yes));
-	unlike(said('check'), qr/has no certificate|could not give|overridden/,
+	unlike($t->ctl_text('check'), qr/has no certificate|could not give|overridden/,
 	    'check finds nothing');
 	$t->succeeds(qw(config unset replication_sslmode replication_sslrootcert));
 };
@@ -159,7 +158,7 @@ subtest 'the key of the CA stays in the store' => sub {
 	$t->succeeds('set', $_, 'log_level=debug') for qw(n1 n2);
 	$t->succeeds(qw(support-bundle --output), $bundle);
 	my %texts = (bundle => ($t->run({}, qw(tar -xOf), $bundle))[1],
-	    map { $_ => said(split, qw(--format json)) } qw(status events explain
+	    map { $_ => $t->ctl_text(split, qw(--format json)) } qw(status events explain
 	    history check server-ca), 'config show');
 	like($texts{$_}, qr/CA for server certificates was created/, "$_ has the event")
 	    for qw(bundle events);
@@ -177,7 +176,7 @@ subtest 'the CA changes only on request' => sub {
 	$t->succeeds(qw(config set server_certificates=on));
 	$t->succeeds(qw(rotate ca));
 	verifies($n1, $ca, 'n1', 'with the first CA');
-	like(said(qw(rotate server-ca)), qr/needs confirmation/, 'rotate asks');
+	like($t->ctl_text(qw(rotate server-ca)), qr/needs confirmation/, 'rotate asks');
 	$t->succeeds(qw(rotate server-ca --yes));
 	my $new = ca_file($n1, 'new.crt');
 	verifies($_, $new, 'localhost', 'with the new CA') for $n1, $n2;

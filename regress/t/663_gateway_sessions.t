@@ -18,23 +18,17 @@ use GatewayTest;
 my $t = GatewayTest->new(nodes => 1)->up;
 my ($minor) = ($t->run({}, qw(pgbouncer --version)))[1] =~ /^PgBouncer 1\.(\d+)/;
 
-sub sql
-{
-	return $t->primary_node->psql("SET password_encryption = 'scram-sha-256'; $_[0]", 120)
-	    // die "could not run $_[0]\n";
-}
-
 sub set_password
 {
 	my ($password) = @_;
 
-	return $t->logs('app', qr/RELOAD/, sub { sql("ALTER ROLE app PASSWORD '$password'") });
+	return $t->logs('app', qr/RELOAD/, sub { $t->scram_sql("ALTER ROLE app PASSWORD '$password'") });
 }
 
-sub servers { return sql(q{SELECT string_agg(pid::text, ' ') FROM pg_stat_activity WHERE usename = 'app'}) }
+sub servers { return $t->scram_sql(q{SELECT string_agg(pid::text, ' ') FROM pg_stat_activity WHERE usename = 'app'}) }
 
 $t->order(qw(hba add --yes), 'host all all 10.77.0.254/32 scram-sha-256');
-sql('CREATE ROLE boss SUPERUSER');
+$t->scram_sql('CREATE ROLE boss SUPERUSER');
 like($t->order(qw(config set --yes), 'pool_roles=absent,app,boss'),
     qr/"absent" does not exist, role "boss" has the rights of a superuser/,
     '"config set" names the roles that will not be served');
@@ -88,7 +82,7 @@ is(servers(), $servers, "... and so do the pool's connections");
 $t->end('busy');
 set_password('new');
 like($t->query('SELECT 1'), qr/authentication failed/, 'the former password is refused');
-sql(q{SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE usename = 'app'});
+$t->scram_sql(q{SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE usename = 'app'});
 ok($t->gets(qr/^1$/, 'SELECT 1', 'password=new'), '... and does not keep the new one from working');
 set_password('app');
 
@@ -97,9 +91,9 @@ set_password('app');
 $t->leads_to('primary');
 $t->order(qw(config set timezone=Europe/Oslo --yes));
 ok($t->gets(qr/Oslo/, 'SHOW timezone'), "a new client gets the server's new time zone");
-sql(q{ALTER DATABASE postgres SET timezone = 'Africa/Lome'});
+$t->scram_sql(q{ALTER DATABASE postgres SET timezone = 'Africa/Lome'});
 ok($t->gets(qr/Lome/, 'SHOW timezone'), "... or the database's");
-sql(q{ALTER ROLE app SET timezone = 'Asia/Tokyo'});
+$t->scram_sql(q{ALTER ROLE app SET timezone = 'Asia/Tokyo'});
 ok($t->gets(qr/Tokyo/, 'SHOW timezone'), "... or the role's");
 $t->order(qw(config set intervalstyle=iso_8601 datestyle=German --yes));
 $t->order(qw(restart n1 --yes));

@@ -24,14 +24,6 @@ my $rows = "SELECT string_agg(who, ',') FROM t";
 my @setup = (qw(backup setup --stanza sandbox --test off --yes), $place);
 my $other = qr/another cluster writes to stanza "sandbox"/;
 
-sub said
-{
-	my ($node, @command) = @_;
-	my ($exit, $out, $err) = $node->ctl(@command);
-
-	return "exit $exit: $out$err" =~ s/\s+/ /gr;
-}
-
 sub files
 {
 	my @all;
@@ -55,7 +47,7 @@ sub archive
 	my ($node, $who) = @_;
 
 	$node->psql("INSERT INTO t VALUES ('$who')") // die "could not write\n";
-	like(said($node, qw(restore --to latest --dry-run)), qr/^exit 0/,
+	like($node->said(qw(restore --to latest --dry-run)), qr/^exit 0/,
 	    "a row of the $who is archived");
 }
 
@@ -78,19 +70,19 @@ is($copy->psql('SHOW archive_mode'), 'off',
 is($copy->psql('SHOW recovery_end_command'), '', '... nor its recovery_end_command');
 is($copy->psql('SELECT subenabled FROM pg_subscription'), 'f',
     '... nor its subscription, while the original runs');
-said($twin, qw(config set archive_mode=on));
+$twin->said(qw(config set archive_mode=on));
 is($twin->psql("SELECT setting FROM pg_file_settings WHERE name = 'archive_mode' "
     . 'ORDER BY seqno DESC LIMIT 1'), 'on', 'archive_mode can be set again');
-like(said($copy, @setup), qr/^exit 3: .* n1 is still running.*--take-over/,
+like($copy->said(@setup), qr/^exit 3: .* n1 is still running.*--take-over/,
     'a copy is refused the stanza of an idle cluster');
 archive($original, 'original');
 $t->kill9('n1', 'host');
-like(said($copy, @setup), qr/^exit 3: .* has archived WAL since.*--take-over/,
+like($copy->said(@setup), qr/^exit 3: .* has archived WAL since.*--take-over/,
     '... and of an unreachable one that has archived since');
 
-like(said($copy, @setup, '--take-over'), qr/^exit 0/, 'the stanza is taken over');
+like($copy->said(@setup, '--take-over'), qr/^exit 0/, 'the stanza is taken over');
 archive($copy, 'copy');
-like(said($twin, @setup, '--take-over'), qr/^exit 3: .*$other/,
+like($twin->said(@setup, '--take-over'), qr/^exit 3: .*$other/,
     'a second copy with the same timeline number cannot have it');
 $_->kill9('host') for $copy, $twin;
 
@@ -99,10 +91,10 @@ $original->start;
 $t->wait_until(sub { defined $original->psql("INSERT INTO t VALUES ('late')") },
     60, 'the return of the original') or die "the original does not return\n";
 $t->sql('n1', 'SELECT pg_switch_wal()');
-ok($t->wait_until(sub { said($original, 'status') =~ $other }, 90, 'a warning'),
+ok($t->wait_until(sub { $original->said('status') =~ $other }, 90, 'a warning'),
     'the original returns, and its status names the other cluster');
-like(said($original, 'backup'), qr/^exit [1-9].*$other/, 'it takes no backup');
-like(said($original, @setup, '--take-over'), qr/^exit 3: .*$other/,
+like($original->said('backup'), qr/^exit [1-9].*$other/, 'it takes no backup');
+like($original->said(@setup, '--take-over'), qr/^exit 3: .*$other/,
     '... and cannot take the stanza back');
 is_deeply(files(), $before, 'it has written nothing to the repository');
 $t->done('it restores a copy', qw(restore --to latest));
@@ -110,7 +102,7 @@ is($t->in_copy($rows), 'original,original', '... with its own rows');
 $t->cancel;
 $t->done('it goes on in another stanza',
     qw(backup setup --stanza second --test off --yes), $place);
-ok($t->wait_until(sub { said($original, 'status') !~ $other }, 90, 'no warning'),
+ok($t->wait_until(sub { $original->said('status') !~ $other }, 90, 'no warning'),
     '... which ends the warning');
 
 # A cloned machine finishes the current WAL file in its own way, and archives it.
@@ -120,7 +112,7 @@ $t->run({}, $t->as_user('cp', $original->data_dir . "/pg_wal/$name", $t->scratch
 is(($t->run({}, $t->as_user('pgbackrest', '--stanza=second', '--config='
     . $original->run_dir . '/backup/repository1.conf', 'archive-push',
     $t->scratch($name))))[0], 0, 'a clone archives on the same timeline');
-like(said($original, 'backup'), qr/^exit [1-9].*WAL file $name there is not/,
+like($original->said('backup'), qr/^exit [1-9].*WAL file $name there is not/,
     '... and no backup is built on its WAL');
 
 # From here on the original stands for the clone, which has come second.
@@ -140,7 +132,7 @@ $t->kill9('n1', 'host');
 
 my $last = restore_on('n9');
 is($last->psql($rows), 'original,copy', "the stanza restores its owner's rows");
-like(said($last, @setup), qr/^exit 0/,
+like($last->said(@setup), qr/^exit 0/,
     'the successor of a lost cluster needs no option');
 
 # A snapshot of this host is started after the host itself has archived more.

@@ -25,14 +25,6 @@ my $rows = "SELECT string_agg(who, ',') FROM t";
 my @source = ($place, '--stanza', 'sandbox', '--key-file', $key);
 my $marker = $copy->data_dir . '/failoverd.staging';
 
-sub said
-{
-	my ($node, @command) = @_;
-	my ($exit, $out, $err) = $node->ctl(@command);
-
-	return "exit $exit: $out$err" =~ s/\s+/ /gr;
-}
-
 sub stage { return 'exit ' . join ': ', $t->found($copy, @_, '--staging') }
 
 sub archive
@@ -69,12 +61,12 @@ subtest 'a staging copy is made' => sub {
 	like(stage(@source), qr/^exit 0: .*Subscriptions were disabled \(1\)/,
 	    'by one command');
 	is($copy->psql($rows), 'one', '... with the rows of the original');
-	ok($t->wait_until(sub { said($copy, 'status') =~ /this is a staging copy/ }, 60,
+	ok($t->wait_until(sub { $copy->said('status') =~ /this is a staging copy/ }, 60,
 	    'the notice'), 'status says what it is');
-	unlike(said($copy, 'status'), qr/^exit [^0]|backup setup/,
+	unlike($copy->said('status'), qr/^exit [^0]|backup setup/,
 	    'it is healthy, and asks for no backups');
 	is($copy->psql('SHOW archive_mode'), 'off', 'it archives nothing');
-	like(said($copy, qw(backup setup --yes --take-over), @source),
+	like($copy->said(qw(backup setup --yes --take-over), @source),
 	    qr/^exit 3: .*is a staging copy/, 'it cannot take the repository');
 	is_deeply([ glob $copy->state_dir . '/secrets/repository-*' ], [],
 	    '... and has not kept its key');
@@ -183,7 +175,7 @@ subtest 'nothing else is replaced' => sub {
 
 	like("exit $exit: $err", qr/^exit 3: .*no\s+staging\s+copy/s, 'not the original');
 	is($t->sql('n1', $rows), 'one,two', '... which still runs');
-	like(said($copy, qw(detach --yes)), qr/^exit 0/, 'the copy is detached');
+	like($copy->said(qw(detach --yes)), qr/^exit 0/, 'the copy is detached');
 	ok(!-e $marker, '... and is no staging copy any more');
 	$t->wait_until(sub { !$copy->pids('agent') }, 30, 'the exit of its agent');
 	like(stage(@source, '--yes'), qr/^exit 3: .*is not empty/,

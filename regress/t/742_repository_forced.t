@@ -19,14 +19,6 @@ my $t = BackupTest->new(nodes => 3)->up;
 my $place = $t->scratch('backups');
 my $other = qr/another cluster writes to stanza/;
 
-sub said
-{
-	my ($node, @command) = @_;
-	my ($exit, $out, $err) = $node->ctl(@command);
-
-	return "exit $exit: $out$err" =~ s/\s+/ /gr;
-}
-
 sub files
 {
 	my @all;
@@ -43,16 +35,16 @@ my @side = ($primary, $lost->name, 'w1');
 
 $survivor->kill9('host');
 ok($t->wait_until(sub {
-	return said($lost, 'switchover', $lost->name, '--yes') =~ /^exit 0/;
+	return $lost->said('switchover', $lost->name, '--yes') =~ /^exit 0/;
 }, 90, 'a switchover'), 'a switchover, while a standby is off');
-like(said($lost, 'backup'), qr/^exit 0/, '... and a backup');
+like($lost->said('backup'), qr/^exit 0/, '... and a backup');
 $t->kill9($_, 'host') for @side;
 
 $survivor->start;
 ok($t->wait_until(sub {
-	return said($survivor, qw(force-quorum --yes --cluster sandbox)) =~ /^exit 0/;
+	return $survivor->said(qw(force-quorum --yes --cluster sandbox)) =~ /^exit 0/;
 }, 90, 'force-quorum'), 'that standby is forced');
-like(said($survivor, 'backup'), qr/^exit 0/, '... and takes a backup');
+like($survivor->said('backup'), qr/^exit 0/, '... and takes a backup');
 $survivor->kill9('host');
 
 my $before = files();
@@ -61,7 +53,7 @@ $t->wait_until(sub {
 	return grep { defined $t->node($_)->psql('CREATE TEMPORARY TABLE t (); '
 	    . 'SELECT pg_switch_wal()', 5) } $primary, $lost->name;
 }, 90, 'a commit on the lost side') or die "no commit\n";
-ok($t->wait_until(sub { said($lost, 'status') =~ $other }, 90, 'a warning'),
+ok($t->wait_until(sub { $lost->said('status') =~ $other }, 90, 'a warning'),
     'the lost side returns, and says that it has lost the stanza');
 is_deeply(files(), $before, '... to which it writes nothing');
 
@@ -83,12 +75,12 @@ subtest 'the survivor was the primary' => sub {
 	$t->kill9($_, 'host') for grep { $_ ne $survivor->name } $t->data_nodes, 'w1';
 	$survivor->start;
 	ok($t->wait_until(sub {
-		return said($survivor, qw(force-quorum --yes --cluster sandbox))
+		return $survivor->said(qw(force-quorum --yes --cluster sandbox))
 		    =~ /^exit 0.*restarts on a new timeline/;
 	}, 90, 'force-quorum'), 'the former primary is forced, and says that it restarts');
 	cmp_ok(hex($survivor->psql("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8) "
 	    . "FROM pg_class WHERE relname = 'kept'")), '>', 16, '... on a newer timeline');
-	like(said($survivor, 'backup'), qr/^exit 0/, '... and takes a backup');
+	like($survivor->said('backup'), qr/^exit 0/, '... and takes a backup');
 };
 
 done_testing;

@@ -15,13 +15,11 @@ use FindBin;
 use lib "$FindBin::Bin/../t/lib";
 use Test::More;
 
-use Manual;
+use Manual qw(slurp);
 
 my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 my $rules = "$source/contrib/prometheus/alerts.yml";
 my %proved;
-
-sub slurp { local (@ARGV, $/) = @_; return scalar <> }
 
 # Returns the series of an agent.  Each is a metric, with labels after a comma,
 # and its value for each minute.

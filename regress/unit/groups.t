@@ -6,20 +6,14 @@ use strict;
 use warnings;
 use File::Temp qw(tempdir);
 use FindBin;
-use lib "$FindBin::Bin/..";
+use lib "$FindBin::Bin/../harness", "$FindBin::Bin/../t/lib";
 use Test::More;
 
+use Manual qw(slurp);
 use Suite;
 
 my $regress = "$FindBin::Bin/..";
 my $tree = tempdir(CLEANUP => 1);
-
-sub slurp
-{
-	open my $file, '<', $_[0] or die "could not open \"$_[0]\": $!\n";
-	local $/;
-	return <$file>;
-}
 
 # --- The real tests ---------------------------------------------------------
 
@@ -56,7 +50,7 @@ sub add_test
 
 sub selection
 {
-	my $said = `'$tree/regress/select' @_ 2>&1`;
+	my $said = `'$tree/regress/harness/select' @_ 2>&1`;
 
 	return ($? == 0 ? '' : 'failed: ') . $said =~ s{\S*/regress/t/}{}gr;
 }
@@ -64,7 +58,7 @@ sub selection
 sub chosen { return join ' ', selection(@_) =~ /^(?:test|package) (.*)/mg }
 
 mkdir $_ for "$tree/regress", "$tree/regress/t";
-system('cp', (map { "$regress/$_" } qw(select Suite.pm Lint.pm)), "$tree/regress");
+system('cp', '-R', "$regress/harness", "$tree/regress");
 add_test("in_$_", "Group: $_") for grep { !/main|backup/ } @Suite::GROUPS;
 add_test('1_a', 'Group: main', 'With --all: every-version');
 add_test('2_b', 'Group: main', 'Needs: root zsh');

@@ -9,11 +9,9 @@ use FindBin;
 use lib "$FindBin::Bin/../t/lib";
 use Test::More;
 
-use Manual;
+use Manual qw(slurp);
 
 my $source = $ENV{FAILOVERD_SRC} || '.';
-
-sub slurp { local (@ARGV, $/) = @_; return scalar <> }
 
 # A public header counts before a private macro of the same name.
 my %macros;

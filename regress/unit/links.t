@@ -11,12 +11,10 @@ use FindBin;
 use lib "$FindBin::Bin/../t/lib";
 use Test::More;
 
-use Manual;
+use Manual qw(slurp);
 
 chdir($ENV{FAILOVERD_SRC} // abs_path("$FindBin::Bin/../.."))
     or BAIL_OUT("could not enter the source tree: $!");
-
-sub slurp { local (@ARGV, $/) = @_; return scalar <> }
 
 # Returns the anchors that a code host gives the headings of a file.
 sub anchors

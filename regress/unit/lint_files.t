@@ -6,7 +6,7 @@ use strict;
 use warnings;
 use File::Temp qw(tempdir);
 use FindBin;
-use lib "$FindBin::Bin/..";
+use lib "$FindBin::Bin/../harness";
 use Test::More;
 
 use Lint;

@@ -11,7 +11,7 @@ use FindBin;
 use lib "$FindBin::Bin/../t/lib";
 use Test::More;
 
-use Manual;
+use Manual qw(slurp);
 
 my $top = $ENV{FAILOVERD_SRC} // abs_path(dirname(__FILE__) . '/../..');
 my $build = $ENV{FAILOVERD_BUILD} // '.';
@@ -21,14 +21,6 @@ my %merged = map {
 
 	map { $_ => $page } Manual::source($page) =~ /^<!-- alias: (\S+) -->$/mg;
 } @pages;
-
-sub slurp
-{
-	my ($path) = @_;
-
-	open my $file, '<', $path or BAIL_OUT("could not open $path: $!");
-	return join '', <$file>;
-}
 
 sub words { return map { lc } $_[0] =~ /[[:alnum:]]+/g }
 

@@ -13,17 +13,10 @@ use FindBin;
 use lib "$FindBin::Bin/../t/lib";
 use Test::More;
 
-use Manual;
+use Manual qw(slurp);
 
 my $top = $ENV{FAILOVERD_SRC} // abs_path(dirname(__FILE__) . '/../..');
 my $dir = tempdir(CLEANUP => 1);
-
-sub slurp
-{
-	open my $file, '<', $_[0] or die "$_[0]: $!\n";
-	local $/;
-	return scalar <$file>;
-}
 
 # --- The manual -------------------------------------------------------------
 

@@ -10,19 +10,9 @@ use FindBin;
 use lib "$FindBin::Bin/../t/lib";
 use Test::More;
 
-use Manual;
+use Manual qw(slurp);
 
 my $top = $ENV{FAILOVERD_SRC} // abs_path(dirname(__FILE__) . '/../..');
-
-sub slurp
-{
-	my ($path) = @_;
-
-	open my $file, '<', $path or BAIL_OUT("could not open $path: $!");
-	my $text = do { local $/ = undef; <$file> };
-	close $file;
-	return $text;
-}
 
 my ($party, @rows);
 for (Manual::rows(Manual::section('failover-security.7', 'Who can do what'))) {

@@ -1,13 +1,13 @@
 #!/usr/bin/perl
 #
-# steady.t - regress/steady runs each test once, lets no failure pass, and gives a
+# steady.t - regress/harness/steady runs each test once, lets no failure pass, and gives a
 # test of timers the machine.
 
 use strict;
 use warnings;
 use File::Temp ();
 use FindBin;
-use lib "$FindBin::Bin/..";
+use lib "$FindBin::Bin/../harness";
 use Test::More;
 
 use Schedule;
@@ -46,7 +46,7 @@ sub runs { return -s "$dir/$_[0].runs" // 0 }
 
 sub steady
 {
-	my $said = `'$source/regress/steady' '$dir/logs' @_ 2>&1`;
+	my $said = `'$source/regress/harness/steady' '$dir/logs' @_ 2>&1`;
 
 	return ($? >> 8, $said);
 }

@@ -29,7 +29,7 @@ sub said
 {
 	my ($standstills, @tests) = @_;
 
-	local $ENV{PERL5LIB} = "$FindBin::Bin/..";
+	local $ENV{PERL5LIB} = "$FindBin::Bin/../harness";
 	local $ENV{FAILOVERD_STANDSTILLS} = put('standstills', $standstills);
 	my $out = `prove --formatter Summary @tests 2>&1`;
 	return join ' ', $? >> 8, $out =~ m{/(\w+)\.t failed, and this machine}g;
@@ -45,7 +45,7 @@ is(said(sprintf("%f %f\n", $now - 60, $now - 50), $bad), '1',
 is(said($long, $good), '0', 'nothing has failed');
 
 $ENV{FAILOVERD_NOTES} = 'Groups that did not run: backup';
-$ENV{PERL5LIB} = "$FindBin::Bin/..";
+$ENV{PERL5LIB} = "$FindBin::Bin/../harness";
 like(`prove --formatter Summary $good`,
     qr/^Groups that did not run: backup\nAll tests successful/m,
     'what did not run is named, also when all is well');

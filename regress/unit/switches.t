@@ -8,18 +8,13 @@
 use strict;
 use warnings;
 use File::Find qw(find);
+use FindBin;
+use lib "$FindBin::Bin/../t/lib";
 use Test::More;
 
+use Manual qw(slurp);
+
 my $source = $ENV{FAILOVERD_SRC} || '.';
-
-sub slurp
-{
-	my ($path) = @_;
-
-	open my $in, '<', $path or die "could not open \"$path\": $!\n";
-	local $/;
-	return <$in>;
-}
 
 # Returns the names that the C files below the given folders pass to
 # RULE_OFF().

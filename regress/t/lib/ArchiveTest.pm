@@ -55,15 +55,6 @@ set_command
 	return "$out$err" =~ s/\s+/ /gr;
 }
 
-sub
-sql
-{
-	my ($self, $node, $text) = @_;
-
-	return $self->psql($node, $text, 60) //
-	    die "$node: $text: $self->{psql_error}\n";
-}
-
 sub away { rename $_[0]->archive, $_[0]->archive . '.away' or die "away: $!\n" }
 sub back { rename $_[0]->archive . '.away', $_[0]->archive or die "back: $!\n" }
 

@@ -36,15 +36,6 @@ up
 sub data_nodes { return map { "n$_" } 1 .. $_[0]{nodes} }
 
 sub
-sql
-{
-	my ($self, $node, $text) = @_;
-
-	return $self->psql($node, $text, 60) //
-	    die "$node: $text: $self->{psql_error}\n";
-}
-
-sub
 file
 {
 	my ($self, $name, $text, $mode) = @_;

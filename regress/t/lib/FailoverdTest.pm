@@ -386,7 +386,22 @@ sub psql
 	return $exit == 0 ? $out : undef;
 }
 
-# The same of a server that is there: asked again until it answers, because a
+# sql(NODE, STATEMENT...) runs each statement in a session of its own, and returns
+# the result of the last.  It dies if one fails.
+sub sql
+{
+	my ($self, $node, @statements) = @_;
+	my $rows;
+
+	$rows = $self->psql($node, $_, 120) // die "$node: $_: $self->{psql_error}\n"
+	    for @statements;
+	return $rows;
+}
+
+# Runs failoverctl, and returns its exit status and all its output on one line.
+sub ctl_text { my $self = shift; return join(' ', $self->ctl(@_)) =~ s/\s+/ /gr }
+
+# Like psql(), for a server that is there: asked again until it answers, because a
 # machine with much to do may take its time.
 sub answer
 {

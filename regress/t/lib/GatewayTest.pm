@@ -94,6 +94,15 @@ sub down
 	return $self->SUPER::down(@args);
 }
 
+# Runs SQL on the primary, in a session that stores passwords for SCRAM.
+sub scram_sql
+{
+	my ($self, $sql) = @_;
+
+	return $self->sql($self->primary_node->name,
+	    "SET password_encryption = 'scram-sha-256'; $sql");
+}
+
 sub log_of { return slurp($_[0]->scratch("$_[1].log")) }
 
 # logs(NAME, PATTERN, ACTION) waits for a line that the action causes.

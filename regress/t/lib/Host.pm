@@ -82,7 +82,7 @@ use Test::More ();
 use Time::HiRes qw(clock_gettime sleep CLOCK_MONOTONIC);
 
 use Barrier;
-use FailoverdTest ();
+use FailoverdTest qw(slurp);
 
 use constant {
 	CACHE => '/var/cache/failoverd-regress',
@@ -134,7 +134,7 @@ sub layers
 	my (@names) = @_;
 	my ($suite) = $ENV{FAILOVERD_TEST_SUITE} //
 	    slurp('/etc/os-release') =~ /^VERSION_CODENAME=(\w+)/m;
-	my $make = "$source/regress/debian-tree";
+	my $make = "$source/regress/hosts/debian-tree";
 	my $tree = CACHE . "/$suite-base";
 	my @layers;
 
@@ -157,7 +157,7 @@ sub with_trixie
 	my @packages = (qw(libconfig11 pgbackrest), grep { /t64/ } @libraries);
 	my $layer = CACHE . '/to-trixie-' . substr(md5_hex("$layers @packages"), 0, 6);
 
-	command("$source/regress/debian-tree", $layer, '--next', $layers, 'trixie',
+	command("$source/regress/hosts/debian-tree", $layer, '--next', $layers, 'trixie',
 	    map { tr/()?//dr } @packages);
 	return "$layer:$layers";
 }
@@ -706,15 +706,6 @@ sub stop
 
 	kill KILL => $pid;
 	waitpid $pid, 0;
-}
-
-sub slurp
-{
-	my ($path) = @_;
-
-	open my $file, '<', $path or return '';
-	local $/;
-	return <$file> // '';
 }
 
 sub write_file

@@ -7,11 +7,24 @@ use strict;
 use warnings;
 
 use Cwd qw(abs_path);
+use Exporter qw(import);
 use File::Basename qw(dirname);
+
+our @EXPORT_OK = qw(slurp);
 
 my $top = $ENV{FAILOVERD_SRC} // abs_path(dirname(__FILE__) . '/../../..');
 
 our $fence = qr/^ *```.*\n(?s:.*?)^ *```\n/m;
+
+# Returns the content of a file, which must exist.
+sub slurp
+{
+	my ($path) = @_;
+
+	open my $file, '<', $path or die "could not open \"$path\": $!\n";
+	local $/;
+	return scalar <$file>;
+}
 
 # Returns the man pages of version 0.3.0.  Each name must go on working.
 sub released

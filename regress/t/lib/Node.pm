@@ -99,6 +99,15 @@ sub ctl
 	    '-c', $self->conf, @args);
 }
 
+# Runs failoverctl, and returns "exit STATUS: OUTPUT" on one line.
+sub said
+{
+	my ($self, @args) = @_;
+	my ($exit, $out, $err) = $self->ctl(@args);
+
+	return "exit $exit: $out$err" =~ s/\s+/ /gr;
+}
+
 # One value, or rows of "a|b"; undef when there is no answer in time.
 sub psql
 {

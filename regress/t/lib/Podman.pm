@@ -67,7 +67,7 @@ sub build
 {
 	my ($tree, $store) = map { Host::CACHE . "/$_" } qw(trixie-container podman);
 
-	Host::command(SOURCE . '/regress/debian-tree', $tree, qw(trixie apt));
+	Host::command(SOURCE . '/regress/hosts/debian-tree', $tree, qw(trixie apt));
 	use_store($store);
 	system('flock', "$store.lock", qw(unshare --mount sh -ec), <<'END',
 	exec >"$1.log" 2>&1
@@ -123,6 +123,17 @@ sub podman_ok
 
 	die "podman @_: exit $exit\n$output\n" if $exit != 0;
 	return $output;
+}
+
+# Repeats a command until it succeeds, and returns its output.
+sub answer
+{
+	my @command = @_;
+
+	return await(sub {
+		my ($exit, $output) = run(@command);
+		return $exit == 0 && [$output];
+	}, $command[-1])->[0];
 }
 
 # Returns the first true result of a function, or dies.

@@ -23,7 +23,6 @@ die "this test needs two versions of PostgreSQL; see regress/matrix-server\n"
     if $old eq $new;
 $Initdb::version = $old;
 
-*sql = \&BackupTest::sql;
 *refused = \&BackupTest::refused;
 
 # Runs a subtest.  Each one builds on the last, so a failure ends the test.

@@ -18,10 +18,10 @@ use File::Temp qw(tempdir);
 use POSIX ();
 use Test::More;
 
-use lib dirname(__FILE__);
+use lib dirname(__FILE__) . '/../harness';
 use Lint;
 
-my $source = abs_path($ENV{FAILOVERD_SRC} // dirname($0) . '/..');
+my $source = abs_path($ENV{FAILOVERD_SRC} // dirname($0) . '/../..');
 my $build = abs_path($ENV{FAILOVERD_BUILD} // "$source/build");
 
 delete @ENV{qw(MAKEFLAGS MFLAGS MAKELEVEL SHELLCHECK_OPTS)};

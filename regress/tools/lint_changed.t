@@ -8,9 +8,10 @@
 use strict;
 use warnings;
 use FindBin;
-use lib $FindBin::Bin;
+use lib "$FindBin::Bin/../harness";
 
 use Lint;
 
-my @files = Lint::changed_files("$FindBin::Bin/..") or die "no file has changed\n";
+my @files = Lint::changed_files("$FindBin::Bin/../..") or
+    die "no file has changed\n";
 exec $^X, "$FindBin::Bin/lint.t", @files or die "could not run lint.t: $!\n";

@@ -1,4 +1,4 @@
-# Harness.pm - prove's harness for regress/steady.
+# Harness.pm - prove's harness for regress/harness/steady.
 #
 # The harness starts the tests in the order of Schedule.pm, and repeats the
 # failures at the end.  It must never run a test a second time.

@@ -1,4 +1,4 @@
-# 503: the RPM spec file packages exactly what "make install" installs, and
+# 508: the RPM spec file packages exactly what "make install" installs, and
 # refuses RHEL 8. rpmbuild is given the programs of this build, so nothing is
 # compiled; regress/rpm-life builds and tests the real package.
 #

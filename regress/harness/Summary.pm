@@ -2,7 +2,7 @@
 # which stay the last: the ten slowest tests, those that failed while this
 # machine stood still, and what did not run.
 #
-#   PERL5LIB=regress prove --formatter Summary ...
+#   PERL5LIB=regress/harness prove --formatter Summary ...
 #
 # A cluster whose host gives no CPU for seconds has to fail over: where to look
 # first.  It is no excuse, since nothing may be lost then either.

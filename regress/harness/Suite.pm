@@ -15,7 +15,7 @@ our @GROUPS = qw(quick main faults timers rejoin backup operations packages
     deploy gateway takeover releases upgrade analysis);
 our @VERSIONS = (13 .. 19);
 
-my $regress = abs_path(__FILE__) =~ s{/[^/]+\z}{}r;
+my $regress = abs_path(__FILE__) =~ s{/harness/[^/]+\z}{}r;
 
 # Returns the lines of a test's head, as a hash of lists of words.
 sub head
@@ -66,7 +66,7 @@ sub tests
 	    glob "'$regress/{unit/*_test,fuzz/*_fuzz,sim/sim,sim/pairs}.c'";
 
 	return map { describe($_) } @compiled,
-	    glob "'$regress/{,unit/,sim/,fuzz/,t/}*.t'";
+	    glob "'$regress/{tools,unit,sim,fuzz,t}/*.t'";
 }
 
 # Returns the version of PostgreSQL that tests use unless they name another.
@@ -78,7 +78,7 @@ sub installed_version
 	return $versions[0] // 0;
 }
 
-# Returns the suffixes, for regress/logged, with which a test runs.
+# Returns the suffixes, for regress/harness/logged, with which a test runs.
 sub variants
 {
 	my ($test, $all) = @_;

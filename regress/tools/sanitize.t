@@ -29,7 +29,7 @@ $ENV{UBSAN_OPTIONS} = 'print_stacktrace=1';
 # The other build tries every point of a sweep; here that takes minutes.
 $ENV{SIM_SPARSE} = 1;
 
-system("$FindBin::Bin/build-part", 'sanitize-build') == 0 or
+system("$FindBin::Bin/../harness/build-part", 'sanitize-build') == 0 or
     die "could not build with sanitizers\n";
 plan tests => scalar @stages;
 

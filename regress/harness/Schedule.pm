@@ -38,7 +38,7 @@ sub weigh
 
 sub read_durations
 {
-	my $path = dirname(__FILE__) . '/durations';
+	my $path = dirname(__FILE__) . '/../durations';
 
 	open my $file, '<', $path or die "could not open \"$path\": $!\n";
 	return map { /^ *(\d+) (\S+)$/ ? ($2 => $1) : () } <$file>;
