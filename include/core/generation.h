@@ -25,6 +25,12 @@ bool generation_is_believed(const struct state *state,
  * a side of the same generation.  That is so for exactly one of the two.
  */
 bool generation_yields(uint32_t own_id, uint32_t other_id);
+/*
+ * Returns true if this side stops writing when the named node answers that its
+ * side has removed this one.  Only a side that force-quorum has made does so.
+ */
+bool generation_yields_to_removal(const struct state *state, const char *node,
+    int64_t now_us);
 
 /*
  * Returns true if force-quorum on the primary must end its epoch.  A restore follows

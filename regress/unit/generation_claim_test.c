@@ -109,9 +109,37 @@ test_lost_addresses(void)
 	    "... and gives up its oldest address");
 }
 
+static void
+test_removal(void)
+{
+	struct command c = command_of(CMD_SECTION);
+
+	sites_start("eew");
+	ok(!generation_yields_to_removal(&w.state, "n1", c.time_us),
+	    "a cluster that was never forced yields to nobody");
+	w.state.members[0].given_up = true;
+	ok(generation_yields_to_removal(&w.state, "n1", c.time_us) &&
+		!generation_yields_to_removal(&w.state, "n2", c.time_us),
+	    "a forced side yields to the member that it gave up");
+	w.state.members[0].given_up = false;
+
+	strcpy(w.state.members[0].address, "a:1");
+	generation_add_lost(&w.state, 3, c.time_us, &c.u.row);
+	w.state.level = LEVEL_RECOVERY;
+	ok(apply(&c) && generation_yields_to_removal(&w.state, "n9", c.time_us),
+	    "... and to a removed one, while it knows the lost addresses");
+	ok(!generation_yields_to_removal(&w.state, "n9", c.u.row.until_us),
+	    "... but no longer");
+
+	drop_all_but_n3(LEVEL_RECOVERY);
+	ok(generation_yields_to_removal(&w.state, "n1", c.time_us),
+	    "... and to a member that it dropped");
+}
+
 int
 main(void)
 {
+	test_removal();
 	test_lost_addresses();
 	test_unknown_key();
 	test_dropped();

@@ -126,13 +126,8 @@ generations_has_removed(void *arg, const struct peer_hello *hello,
 void
 generations_yield_to(struct local *local, const char *node)
 {
-	const struct member *member = state_member_named(&local->state, node);
-	struct section_row lost;
-
-	generation_lost_addresses(&local->state, local_wall_us(local), &lost);
-	if (local->state.dropped_count == 0 &&
-	    (member == NULL || !member->given_up) &&
-	    (lost.value[0] == '\0' || RULE_OFF("forced-side-yields")))
+	if (!generation_yields_to_removal(&local->state, node,
+		local_wall_us(local)))
 		return;
 	local->generations.yields = local->generations.is_removed = true;
 	generations_note(local, &local->generations.rival, node);

@@ -67,6 +67,19 @@ generation_yields(uint32_t own_id, uint32_t other_id)
 }
 
 bool
+generation_yields_to_removal(const struct state *state, const char *node,
+    int64_t now_us)
+{
+	const struct member *member = state_member_named(state, node);
+	struct section_row lost;
+
+	generation_lost_addresses(state, now_us, &lost);
+	return state->dropped_count > 0 ||
+	    (member != NULL && member->given_up) ||
+	    (lost.value[0] != '\0' && !RULE_OFF("forced-side-yields"));
+}
+
+bool
 generation_needs_timeline(const struct state *state, uint32_t survivor_id)
 {
 	return repository_is_set(state, 0) &&
