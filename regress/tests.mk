@@ -321,7 +321,8 @@ sanitize: sanitize-build
 sanitize-build:
 	@mkdir -p sanitize
 	cd sanitize && $(abspath $(srcdir))/configure CC='$(CC)' \
-	    CFLAGS='-O1 -g1 -w' --enable-sanitize=address,undefined >configure.out
+	    CFLAGS='-O1 -g1 -w' --enable-sanitize=address,undefined \
+	    --enable-stop-points >configure.out
 	+$(MAKE) -C sanitize T= F= sanitize-programs
 # step_test would take minutes over one table, which the simulator reads as well.
 SANITIZED	= $(filter-out %.t %/step_test,$(UNIT))

@@ -14,6 +14,7 @@
 #include "core/mutant.h"
 #include "core/shorten.h"
 #include "core/sites.h"
+#include "state_invariants.h"
 
 void
 state_init(struct state *state)
@@ -319,8 +320,11 @@ state_apply_at(struct state *state, const struct raft_entry *entry,
     uint64_t index, uint32_t known, char why[TEXT_MAX_LEN + 1],
     bool *unknown)
 {
+	struct state_counters before = { 0 };
 	bool effect = false;
 
+	if (CHECKS_INVARIANTS)
+		before = state_counters_of(state);
 	why[0] = '\0';
 	*unknown = false;
 	assert(index == state->applied + 1);
@@ -331,5 +335,7 @@ state_apply_at(struct state *state, const struct raft_entry *entry,
 		effect = apply_config(state, entry, index, why);
 	if (!*unknown)
 		state->applied = index;
+	if (CHECKS_INVARIANTS)
+		state_assert_invariants(state, &before);
 	return effect;
 }

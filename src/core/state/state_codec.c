@@ -12,6 +12,7 @@
 
 #include "core/shorten.h"
 #include "state_internal.h"
+#include "state_invariants.h"
 
 /* ---- parts ---- */
 
@@ -373,8 +374,8 @@ state_encode(const struct state *state, struct buf *buf)
 }
 
 /* What every state that entries have made keeps, and others rely upon. */
-static bool
-is_sound(const struct state *state)
+bool
+state_is_sound(const struct state *state)
 {
 	struct settings longest = state->settings;
 	char errmsg[ERRMSG_MAX];
@@ -418,7 +419,7 @@ state_decode_at(struct state *state, uint32_t known, struct reader *reader,
 	state->level = level;
 	format_state(&(struct codec){ .reader = reader }, state);
 	state_read_keyed_settings(state);
-	if (!reader_is_done(reader) || !is_sound(state))
+	if (!reader_is_done(reader) || !state_is_sound(state))
 		snprintf(errmsg, ERRMSG_MAX,
 		    "the stored cluster state is damaged near byte %zu",
 		    reader->pos);
