@@ -423,6 +423,54 @@ struct report_machine {
 };
 
 /*
+ * The proofs: symbol, name, and the other members of struct proof_row in proof.h,
+ * with times in seconds.
+ */
+#define PROOF_LIST(X)							\
+	X(LOGIN, "login", NOBODY, 40, 75, true,				\
+	    "a new client can log in")					\
+	X(COMMIT, "commit", NOBODY, 40, 75, true,			\
+	    "commits are acknowledged")					\
+	X(REPLICATION, "replication", NOBODY, 40, 75, true,		\
+	    "it can log in for replication")				\
+	X(SEAL, "seal", NOBODY, 40, 75, true,				\
+	    "it can tell where its WAL ends, as a failover requires")	\
+	X(START, "start", NOBODY, 40, 75, false,			\
+	    "PostgreSQL would start again")				\
+	X(BACKUP, "backup", NOBODY, 3000, 3900, false,			\
+	    "the last backup is in its repository")
+
+enum proof_id {
+#define X(symbol, ...) PROOF_##symbol,
+	PROOF_LIST(X)
+#undef X
+	PROOF_COUNT
+};
+
+enum proof_state {
+	PROOF_NOT_OWED,
+	PROOF_AWAITED,		/* It has only just become due. */
+	PROOF_HOLDS,
+	PROOF_FAILED,
+	PROOF_MISSING		/* There has been no result for too long. */
+};
+
+#define PROOF_REASON_MAX	TEXT_MAX_LEN
+
+struct proof {
+	uint8_t state;		/* enum proof_state */
+	/* since it last held, began to fail, or became due */
+	uint32_t age_ms;
+	char reason[PROOF_REASON_MAX + 1];	/* why it failed or is missing */
+};
+
+struct report_proofs {
+	/* With PG_RUNNING: somebody else has told PostgreSQL to shut down. */
+	bool shuts_down;
+	struct proof each[PROOF_COUNT];
+};
+
+/*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
  * used again.  wire_parts.c says how to add a part.
@@ -456,7 +504,8 @@ struct report_machine {
 	X(24, commits)							\
 	X(25, cut_short)						\
 	X(26, logins)							\
-	X(27, machine)
+	X(27, machine)							\
+	X(28, proofs)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

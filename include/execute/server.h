@@ -9,6 +9,7 @@
 #include "consensus/local.h"
 #include "core/hang_detect.h"
 #include "core/promote_steps.h"
+#include "core/proof.h"
 #include "core/reach.h"
 #include "core/seal_steps.h"
 #include "core/sync_steps.h"
@@ -113,6 +114,7 @@ struct server {
 		uint64_t applied; /* log index of the cached lookup */
 	} upstream;
 	struct reach_log reach; /* reachability of the other nodes */
+	struct proof_log proofs;
 	/* error from creating the roles, or "" */
 	char role_error[ERRMSG_MAX];
 

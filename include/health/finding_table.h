@@ -167,6 +167,10 @@ enum finding_judge {
 	    "a setting of one database keeps its clients out") \
 	X(catalog_locked, DEGRADED, "", \
 	    "a system catalog stays locked, or is locked again and again") \
+	X(proof_failed, DEGRADED, "check %s", \
+	    "the node has failed a test of what it will be needed for") \
+	X(proof_missing, DEGRADED, "check %s", \
+	    "such a test has had no result for too long") \
 	X(commits_wait, CRITICAL, "", "commits wait for a standby or a disk") \
 	X(virtual_ip_missing, CRITICAL, "", \
 	    "the primary lacks the virtual IP") \

@@ -113,6 +113,10 @@ void status_judge_nodes(struct assessment *s);
 /* Warns of the disks of s->subject. */
 void status_warn_of_disks(struct assessment *s, const struct space *spaces);
 
+/* ---- status_warn_proofs.c ---- */
+/* Warns of the proofs that s->subject owes and does not have. */
+void status_warn_of_proofs(struct assessment *s, const struct report *report);
+
 /* ---- status_watch.c ---- */
 /* Prefers a manager that is running to one that is stopped. */
 void status_find_manager(struct assessment *s);

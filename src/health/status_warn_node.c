@@ -402,6 +402,7 @@ warn_of_node(struct assessment *s, const struct node_assessment *node)
 	if (warn_of_damage(s, member, &hearing->report))
 		return;
 	warn_of_checks(s, member, &hearing->report);
+	status_warn_of_proofs(s, &hearing->report);
 	if (hearing->report.leaving)
 		status_warn(s, FINDING_stopping,
 		    "%s is shutting down: its agent was asked to stop",

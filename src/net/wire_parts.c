@@ -290,6 +290,22 @@ format_machine(struct codec *codec, struct report_machine *part)
 	codec_string(codec, part->site, sizeof(part->site));
 }
 
+static void
+format_proof(struct codec *codec, struct proof *proof)
+{
+	codec_enum(codec, &proof->state, PROOF_MISSING);
+	codec_u32(codec, &proof->age_ms);
+	codec_string(codec, proof->reason, sizeof(proof->reason));
+}
+
+static void
+format_proofs(struct codec *codec, struct report_proofs *part)
+{
+	codec_bool(codec, &part->shuts_down);
+	for (unsigned i = 0; i < PROOF_COUNT; i++)
+		format_proof(codec, &part->each[i]);
+}
+
 /* ---- the table of parts, generated from REPORT_PART_LIST ---- */
 
 #define X(tag, name)                                                           \

@@ -11,6 +11,7 @@
 
 #include "core/lag.h"
 #include "core/late_commits.h"
+#include "core/proof.h"
 #include "core/rejoin_phase.h"
 #include "core/tags.h"
 #include "guard/guard.h"
@@ -115,7 +116,7 @@ add_unheard(json_t *node, bool reachable)
 		"server_version", "agent_version", "age_ms", "applied_index",
 		"message", "pending_restart", "pending", "guard", "disks",
 		"copy", "connections", "write_transactions_per_s",
-		"agent_commit", "rejoin" };
+		"agent_commit", "rejoin", "proofs" };
 	size_t i;
 
 	for (i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
@@ -237,6 +238,24 @@ add_activity(json_t *node, const struct report_activity *activity, bool current)
 	json_object_set_new(node, "write_transactions_per_s", rate);
 }
 
+static json_t *
+proofs_json(const struct report_proofs *proofs)
+{
+	json_t *all = json_object();
+
+	for (enum proof_id id = 0; id < PROOF_COUNT; id++) {
+		const struct proof *proof = &proofs->each[id];
+
+		if (proof->state != PROOF_NOT_OWED)
+			json_object_set_new(all, proof_rows[id].name,
+			    json_pack("{s:s,s:I,s:o}", "state",
+				proof_state_name(proof->state), "age_ms",
+				(json_int_t)proof->age_ms, "reason",
+				json_message_or_null(proof->reason)));
+	}
+	return all;
+}
+
 static void
 add_heard(const struct assessment *s, json_t *node,
     const struct node_assessment *judged)
@@ -282,6 +301,8 @@ add_heard(const struct assessment *s, json_t *node,
 	json_object_set_new(node, "copy", copy_json(r));
 	json_object_set_new(node, "rejoin",
 	    reachable ? rejoin_json(&r->more.rejoin) : json_null());
+	json_object_set_new(node, "proofs",
+	    reachable ? proofs_json(&r->more.proofs) : json_null());
 	add_activity(node, &r->more.activity,
 	    reachable && r->pg_state == PG_RUNNING);
 	json_object_set_new(node, "message", json_message_or_null(r->message));

@@ -475,6 +475,24 @@ put_findings(FILE *out, const struct assessment *s)
 	}
 }
 
+static void
+put_proofs(FILE *out, const struct control_parts *parts)
+{
+	struct report own;
+
+	parts->calls->report(parts->calls->arg, &own);
+	family(out, "proof_age_seconds", "gauge", "Time since a proof that this "
+	    "node owes last held, began to fail, or became due");
+	for (enum proof_id id = 0; id < PROOF_COUNT; id++) {
+		const struct proof *proof = &own.more.proofs.each[id];
+
+		if (proof->state != PROOF_NOT_OWED)
+			fprintf(out, "failoverd_proof_age_seconds{proof=\"%s\","
+			    "state=\"%s\"} %.3f\n", proof_rows[id].name,
+			    proof_state_name(proof->state), proof->age_ms / 1e3);
+	}
+}
+
 /* The verdict of status, and what the curves of the page have. */
 static void
 put_verdict(FILE *out, const struct control_parts *parts)
@@ -617,6 +635,7 @@ http_put_metrics(FILE *out, const struct control_parts *parts)
 	put_cluster(out, parts->coordinator);
 	put_own_site(out, parts->local);
 	put_gateways(out, parts->gateways);
+	put_proofs(out, parts);
 	put_verdict(out, parts);
 	put_failover(out, parts->local);
 }

@@ -8,6 +8,7 @@
 
 #include <openssl/ssl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -133,6 +134,8 @@ fill_report(struct agent_services *table, struct report *report)
 	certificate_fill_report(&services->membership.certificate, report);
 	check_fill_report(services->checker, report);
 	former_fill_report(&services->membership.former, report);
+	proofs_report(&services->agent.server.proofs,
+	    &services->agent.local.state, report, services->agent.local.now);
 }
 
 static void
@@ -458,6 +461,10 @@ services_start(struct services *services, const struct conf *conf,
 	host_world_init(&services->host, loop);
 	agent_init(agent, conf, &services->host.world, &services->table);
 	agent->local.loop = loop;
+#if FAILOVERD_STOP_POINTS
+	if (getenv("TEST_PROOF_MS") != NULL)
+		agent->server.proofs.every_ms = atol(getenv("TEST_PROOF_MS"));
+#endif
 	wire_membership(services);
 	services->pooler.local = &agent->local;
 	if (wire_control(services, &services->parts) != 0)

@@ -540,6 +540,22 @@ put_agent(const json_t *node, const json_t *nodes, char *line, size_t size)
 	    newest != own ? ")" : "");
 }
 
+static void
+print_proofs(FILE *out, const json_t *node, const struct table_style *style)
+{
+	char line[TABLE_LINE_MAX] = "";
+	const char *name;
+	json_t *proof;
+
+	json_object_foreach(json_object_get(node, "proofs"), name, proof)
+		text_join(line, sizeof(line), ", ", "%s %s (%lld s)", name,
+		    json_text(proof, "state"),
+		    (long long)json_number_of(proof, "age_ms") / 1000);
+	if (line[0] != '\0')
+		table_say(out, style, TONE_NONE, 4, "Proofs of %s: %s",
+		    json_text(node, "name"), line);
+}
+
 /* status --verbose: what the table has no column for. */
 static void
 print_details(FILE *out, const json_t *nodes,
@@ -589,6 +605,7 @@ print_details(FILE *out, const json_t *nodes,
 				value :
 				"none of the requested protections");
 		table_say(out, style, TONE_NONE, 4, "%s", line);
+		print_proofs(out, node, style);
 	}
 }
 

@@ -1,0 +1,167 @@
+/*
+ * proof.c - decides which proofs a node owes, and whether each is fresh, failed
+ * or missing.
+ *
+ * Evidence must never outlast its limit, nor the server that it was gathered of.
+ */
+#include "core/proof.h"
+
+#include "core/shorten.h"
+
+#define CONFIRM_MS 500	/* after the first failure */
+#define AGAIN_MS   5000 /* after further ones, and after no result */
+
+const struct proof_row proof_rows[PROOF_COUNT] = {
+#define X(symbol, name, debtor, every_s, limit_s, is_of_server, claim)         \
+	{ name, OWED_BY_##debtor, (every_s)*INT64_C(1000),                     \
+		(limit_s)*INT64_C(1000), is_of_server, claim },
+	PROOF_LIST(X)
+#undef X
+};
+
+const char *
+proof_state_name(unsigned state)
+{
+	static const char *const names[] = { [PROOF_NOT_OWED] = "not-owed",
+		[PROOF_AWAITED] = "awaited",
+		[PROOF_HOLDS] = "holds",
+		[PROOF_FAILED] = "failed",
+		[PROOF_MISSING] = "missing" };
+
+	return names[state];
+}
+
+/* A server that does not run, serve or stream has a finding of its own. */
+bool
+proof_is_owed(enum proof_id id, const struct state *state,
+    const struct report *report)
+{
+	const struct member *member = state_member(state, report->member_id);
+	const struct reign *reign = state_reign(state);
+	const enum proof_debtor debtor = proof_rows[id].debtor;
+
+	if (member == NULL || reign == NULL || !member->has_data ||
+	    member->phase != MEMBER_READY || debtor == OWED_BY_NOBODY)
+		return false;
+	if (debtor == OWED_BY_DATA_NODE)
+		return true;
+	if (report->pg_state != PG_RUNNING || report->gated ||
+	    state_phase(state) != REIGN_OPEN)
+		return false;
+	if (member->id == reign->primary_id)
+		return report->pg_role == PG_ROLE_PRIMARY &&
+		    debtor != OWED_BY_STREAMING;
+	return report->pg_role == PG_ROLE_STANDBY &&
+	    debtor != OWED_BY_PRIMARY &&
+	    (debtor == OWED_BY_SERVER || report->receiver_streaming);
+}
+
+static void
+fill_proof(const struct proof_record *record, int64_t limit_ms, monotime_t now,
+    struct proof *proof)
+{
+	const int64_t age_ms = monotime_diff_ms(now, record->since);
+
+	*proof = (struct proof){ .state = record->state };
+	if (record->state == PROOF_NOT_OWED)
+		return;
+	if (age_ms > limit_ms && record->state != PROOF_FAILED)
+		proof->state = PROOF_MISSING;
+	if (age_ms > 0)
+		proof->age_ms = age_ms < UINT32_MAX ? (uint32_t)age_ms :
+						      UINT32_MAX;
+	if (proof->state >= PROOF_FAILED)
+		shorten_copy(proof->reason, sizeof(proof->reason),
+		    record->reason);
+}
+
+void
+proofs_report(struct proof_log *log, const struct state *state,
+    struct report *report, monotime_t now)
+{
+	const struct reign *reign = state_reign(state);
+	const uint64_t epoch = reign != NULL ? reign->epoch : 0;
+	const bool is_other_server = log->epoch != epoch ||
+	    log->postmaster_start_us != report->postmaster_start_us ||
+	    log->upstream_id != report->upstream_id;
+
+	log->epoch = epoch;
+	log->postmaster_start_us = report->postmaster_start_us;
+	log->upstream_id = report->upstream_id;
+	for (enum proof_id id = 0; id < PROOF_COUNT; id++) {
+		struct proof_record *record = &log->each[id];
+
+		if (!proof_is_owed(id, state, report))
+			*record = (struct proof_record){ 0 };
+		else if (record->state == PROOF_NOT_OWED ||
+		    (is_other_server && proof_rows[id].is_of_server))
+			*record = (struct proof_record){ .state = PROOF_AWAITED,
+				.since = now,
+				.wanted = now,
+				.due = now };
+		fill_proof(record, proof_rows[id].limit_ms, now,
+		    &report->more.proofs.each[id]);
+	}
+}
+
+bool
+proof_begin(struct proof_log *log, enum proof_id id, monotime_t now)
+{
+	struct proof_record *record = &log->each[id];
+
+	if (record->state == PROOF_NOT_OWED || monotime_before(now, record->due))
+		return false;
+	record->due = monotime_add_ms(now,
+	    record->state == PROOF_AWAITED ? CONFIRM_MS : AGAIN_MS);
+	return true;
+}
+
+void
+proof_note(struct proof_log *log, enum proof_id id, enum proof_state result,
+    const char *reason, monotime_t begun)
+{
+	struct proof_record *record = &log->each[id];
+	int64_t pause_ms = proof_rows[id].every_ms;
+
+	if (record->state == PROOF_NOT_OWED ||
+	    monotime_before(begun, record->wanted))
+		return;
+	shorten_line(record->reason, sizeof(record->reason), reason);
+	if (result == PROOF_FAILED && !record->has_failed_once) {
+		record->has_failed_once = true;
+		record->due = monotime_add_ms(begun, CONFIRM_MS);
+		return;
+	}
+	record->is_hurried = false;
+	if (result == PROOF_MISSING)
+		return;
+	if (result == PROOF_HOLDS || record->state != PROOF_FAILED)
+		record->since = begun;
+	record->state = (uint8_t)result;
+	record->has_failed_once = result == PROOF_FAILED;
+	if (result == PROOF_FAILED)
+		pause_ms /= 4;
+	if (log->every_ms != 0 && log->every_ms < pause_ms)
+		pause_ms = log->every_ms;
+	record->due = monotime_add_ms(begun, pause_ms);
+}
+
+void
+proof_hurry(struct proof_log *log, enum proof_id id, monotime_t now)
+{
+	struct proof_record *record = &log->each[id];
+
+	if (record->state == PROOF_NOT_OWED || record->is_hurried)
+		return;
+	record->is_hurried = true;
+	record->wanted = record->due = now;
+}
+
+bool
+proofs_are_hurried(const struct proof_log *log)
+{
+	for (enum proof_id id = 0; id < PROOF_COUNT; id++)
+		if (log->each[id].is_hurried)
+			return true;
+	return false;
+}

@@ -1,0 +1,47 @@
+/*
+ * status_warn_proofs.c - turns the proofs that a member lacks into findings.
+ *
+ * Each node judges its own evidence; see proof.h.  An agent of an earlier release
+ * reports none, and therefore owes none.
+ */
+#include "health/status_warn.h"
+
+#include "core/proof.h"
+
+static void
+warn_of_failure(struct assessment *s, enum proof_id id, const char *reason)
+{
+	const char *name = s->subject->name;
+
+	switch (id) {
+	default:
+		status_warn_about(s, FINDING_proof_failed, proof_rows[id].name,
+		    "%s: it is not true that %s: %s", name,
+		    proof_rows[id].claim, reason);
+	}
+}
+
+void
+status_warn_of_proofs(struct assessment *s, const struct report *report)
+{
+	for (enum proof_id id = 0; id < PROOF_COUNT; id++) {
+		const struct proof *proof = &report->more.proofs.each[id];
+		const struct proof_row *row = &proof_rows[id];
+		struct warning warning = { .id = FINDING_proof_missing,
+			.topic = row->name };
+
+		if (proof->state == PROOF_FAILED)
+			warn_of_failure(s, id, proof->reason);
+		else if (proof->state == PROOF_MISSING)
+			status_add(s, warning,
+			    "%s: for %u s there has been no proof that %s%s%s",
+			    s->subject->name, proof->age_ms / 1000, row->claim,
+			    proof->reason[0] != '\0' ? ": " : "", proof->reason);
+		else if (proof->state == PROOF_AWAITED && row->is_of_server) {
+			warning.progress = (struct status_progress){ true,
+				proof->age_ms, s->subject->name };
+			status_add(s, warning, "%s is testing whether %s",
+			    s->subject->name, row->claim);
+		}
+	}
+}
