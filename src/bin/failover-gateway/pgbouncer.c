@@ -15,6 +15,7 @@
 
 #include "clients/pooler_console.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "haproxy_front.h"
 #include "haproxy_text.h"
 #include "lib/child.h"
@@ -35,19 +36,66 @@
 #define HELD_LOGIN_S	(POOL_HOLD_MS / 1000 + 15)
 #define STALLED_LOGIN_S 45
 
+/* What the last SHOW POOLS has found. */
+enum pool_condition {
+	POOL_SILENT,
+	POOL_WITHOUT_SERVERS,
+	POOL_WITH_SERVERS
+};
+
+/* What PgBouncer has yet to take over, as bits. */
+enum pool_change {
+	CHANGED_FILES = 1,   /* needs RELOAD */
+	CHANGED_TLS = 2,     /* needs a RELOAD with the TLS settings */
+	CHANGED_DEFAULTS = 4 /* needs RECONNECT */
+};
+
+enum pause_state {
+	SERVING,
+	MAYBE_PAUSED,
+	PAUSED
+};
+enum pause_event {
+	HOLD_CLIENTS,
+	SERVE_CLIENTS,
+	NO_ANSWER
+};
+
+/*
+ * A PAUSE without an answer may hold clients all the same.  After a whole pause the
+ * server may be another, and RECONNECT has no login to abort.
+ */
+static const struct pause_row {
+	enum pause_state state;
+	enum pause_event event;
+	const char *command;
+	int64_t timeout_ms;
+	enum pause_state if_answered; /* otherwise MAYBE_PAUSED */
+} pause_table[] = {
+	{ MAYBE_PAUSED, HOLD_CLIENTS, "PAUSE", PAUSE_ANSWER_MS, PAUSED },
+	{ SERVING, HOLD_CLIENTS, "PAUSE", PAUSE_ANSWER_MS, PAUSED },
+	{ PAUSED, NO_ANSWER, NULL, 0, MAYBE_PAUSED },
+	{ PAUSED, SERVE_CLIENTS, "RECONNECT", POOL_ANSWER_MS, MAYBE_PAUSED },
+	{ MAYBE_PAUSED, SERVE_CLIENTS, "RESUME", POOL_ANSWER_MS, SERVING },
+};
+
 static struct {
-	long version;  /* 12401 for 1.24.1 */
-	json_t *given; /* the primary's last message that was stored */
-	bool needs_reload, needs_tls, needs_reconnect;
-	bool answers, has_servers, may_be_paused, is_paused;
-	int64_t wanted_ms; /* since when a pause is wanted */
-	int64_t looked_ms;
+	long version;	   /* 12401 for 1.24.1 */
+	json_t *given;	   /* the primary's last message that was stored */
+	json_int_t wait_s; /* query_wait_timeout in the file */
+	char file_error[ERRMSG_MAX];
+	int changes; /* enum pool_change */
+	enum pool_condition condition;
+	bool has_short_wait; /* see end_stall() */
 	int64_t unserved_ms; /* when clients last had to wait for the cluster */
 	int64_t primary_ms;  /* when HAProxy last had a primary */
-	json_int_t wait_s;   /* query_wait_timeout in the file */
-	bool has_short_wait;
-	char file_error[ERRMSG_MAX];
 } pool;
+
+static struct {
+	enum pause_state state;
+	int64_t wanted_ms;  /* since when a planned pause is wanted */
+	int64_t checked_ms; /* when its progress was last checked */
+} pausing;
 
 /* PgBouncer logs each login to its console, so one session is kept. */
 static struct console console = { .stays_open = true };
@@ -67,6 +115,14 @@ pgbouncer_ask(const struct gateway *g, const char *statement,
 	shorten_copy(console.statement, sizeof(console.statement), statement);
 	console_ask(&console, 1, timeout_ms, errmsg);
 	return console.done ? PQntuples(console.rows) : -1;
+}
+
+static bool
+obeys(const struct gateway *g, const char *command, int64_t timeout_ms)
+{
+	char ignored[ERRMSG_MAX];
+
+	return pgbouncer_ask(g, command, timeout_ms, ignored) >= 0;
 }
 
 const char *
@@ -112,15 +168,13 @@ read_version(const struct gateway *g, char *errmsg)
 	if (pool.version == 12501 || pool.version == 12502)
 		return fail(errmsg,
 		    "%s cannot log in to the server again once a client has "
-		    "tried "
-		    "a former password; install 1.26 or later, or 1.24",
+		    "tried a former password; install 1.26 or later, or 1.24",
 		    output);
 	if (pool.version < 12100)
 		log_warning("gateway",
 		    "%s cannot pool prepared statements; install 1.21 or "
-		    "later, or "
-		    "turn them off in the driver as \"failoverctl uri "
-		    "--gateway --pool\" shows",
+		    "later, or turn them off in the driver as \"failoverctl "
+		    "uri --gateway --pool\" shows",
 		    output);
 	return 0;
 }
@@ -129,9 +183,10 @@ read_version(const struct gateway *g, char *errmsg)
 static int
 check_port(const struct gateway *g, char *errmsg)
 {
-	return proxy_signal(g, &haproxy_front, 0, 0) > 0 ?
-	    0 :
-	    proxy_check_port(g->conf.host.text, g->conf.port, "listen", errmsg);
+	if (proxy_signal(g, &haproxy_front, 0, 0) > 0)
+		return 0;
+	return proxy_check_port(g->conf.host.text, g->conf.port, "listen",
+	    errmsg);
 }
 
 int
@@ -149,7 +204,7 @@ pgbouncer_open(struct gateway *g, char *errmsg)
 	fail(g->pgbouncer.error,
 	    "PgBouncer waits for the primary to send the roles");
 	/* An earlier process may have ended during a pause. */
-	pool.may_be_paused = is_running;
+	pausing.state = is_running ? MAYBE_PAUSED : SERVING;
 	/* With the last roles, clients can wait for a primary instead of being refused. */
 	stored = json_load_file(STATE_PATH(g, POOL_FILE), 0, NULL);
 	if (stored != NULL)
@@ -250,9 +305,11 @@ pgbouncer_take(struct gateway *g, const json_t *given)
 	pool_roles_take(json_object_get(given, "users"));
 	pool.wait_s = json_number_of(given, "pause_max_ms") / 1000 + 90;
 	/* An agent of version 0.3.0 sends neither of these marks. */
-	pool.needs_tls |= has_changed(given, "tls_mark") ||
-	    json_number_of(given, "tls_mark") == 0;
-	pool.needs_reconnect |= has_changed(given, "defaults_mark");
+	if (has_changed(given, "tls_mark") ||
+	    json_number_of(given, "tls_mark") == 0)
+		pool.changes |= CHANGED_TLS;
+	if (has_changed(given, "defaults_mark"))
+		pool.changes |= CHANGED_DEFAULTS;
 	errmsg[0] = '\0';
 	if (proxy_write(g, POOL_FILE, whole, errmsg) >= 0 &&
 	    proxy_write(g, "ca.crt", json_text(given, "ca"), errmsg) >= 0 &&
@@ -262,7 +319,7 @@ pgbouncer_take(struct gateway *g, const json_t *given)
 		g->report.pool_mark = (uint64_t)json_number_of(given, "mark");
 		json_decref(pool.given);
 		pool.given = json_deep_copy(given);
-		pool.needs_reload = true;
+		pool.changes |= CHANGED_FILES;
 		g->pgbouncer.checked_ms = 0;
 	}
 	free(whole);
@@ -300,23 +357,19 @@ end_stall(const struct gateway *g)
 {
 	const bool stalls = g->now_ms - pool.unserved_ms > STALL_S * 1000L &&
 	    is_stalled();
-	char errmsg[ERRMSG_MAX];
+	const char *login = PATH_FORMAT("SET server_connect_timeout = '%d'",
+	    stalls ? STALLED_LOGIN_S : HELD_LOGIN_S);
+	const char *wait = PATH_FORMAT("SET query_wait_timeout = '%lld'",
+	    stalls ? STALL_S : pool.wait_s);
 
 	if (stalls && !pool.has_short_wait)
 		log_warning("gateway",
 		    "a pool cannot log in to the primary, as after a change of "
 		    "password; its waiting clients must connect again");
-	if ((stalls || pool.has_short_wait) &&
-	    pgbouncer_ask(g,
-		PATH_FORMAT("SET server_connect_timeout = '%d'",
-		    stalls ? STALLED_LOGIN_S : HELD_LOGIN_S),
-		POOL_ANSWER_MS, errmsg) >= 0 &&
-	    pgbouncer_ask(g,
-		PATH_FORMAT("SET query_wait_timeout = '%lld'",
-		    stalls ? STALL_S : pool.wait_s),
-		POOL_ANSWER_MS, errmsg) >= 0)
-		pool.has_short_wait = stalls;
 	pool.has_short_wait |= stalls;
+	if (pool.has_short_wait && obeys(g, login, POOL_ANSWER_MS) &&
+	    obeys(g, wait, POOL_ANSWER_MS))
+		pool.has_short_wait = stalls;
 }
 
 /*
@@ -327,24 +380,21 @@ end_stall(const struct gateway *g)
 static void
 reload(const struct gateway *g, char *errmsg)
 {
-	const bool keeps_tls = pool.version < 12400 && !pool.needs_tls;
+	const bool keeps_tls = pool.version < 12400 &&
+	    (pool.changes & CHANGED_TLS) == 0;
+	const char *no_tls =
+	    "client_tls_sslmode = prefer\nclient_tls_key_file =\n";
 	char ignored[ERRMSG_MAX];
-	bool is_loaded;
 
 	if (keeps_tls)
 		log_info("gateway",
 		    "PgBouncer gets the roles but no TLS settings, so that it "
 		    "keeps its connections; it will log that as an error");
-	is_loaded = pool_roles_write(g, true, errmsg) == 0 &&
-	    write_ini(g, pool.given,
-		keeps_tls ?
-		    "client_tls_sslmode = prefer\nclient_tls_key_file =\n" :
-		    "",
-		errmsg) >= 0 &&
-	    pgbouncer_ask(g, "RELOAD", POOL_ANSWER_MS, errmsg) >= 0;
+	if (pool_roles_write(g, true, errmsg) == 0 &&
+	    write_ini(g, pool.given, keeps_tls ? no_tls : "", errmsg) >= 0 &&
+	    pgbouncer_ask(g, "RELOAD", POOL_ANSWER_MS, errmsg) >= 0)
+		pool.changes &= ~(CHANGED_FILES | CHANGED_TLS);
 	(void)write_ini(g, pool.given, "", ignored);
-	pool.needs_reload = !is_loaded;
-	pool.needs_tls &= !is_loaded;
 }
 
 /* A PgBouncer that version 0.3.0 has started has the pooled port itself. */
@@ -377,26 +427,26 @@ is_serving(struct gateway *g, char *errmsg)
 {
 	char reason[ERRMSG_MAX];
 	bool logs_in;
+	long servers;
 
 	errmsg[0] = '\0';
-	pool.answers = pgbouncer_ask(g, "SHOW POOLS", POOL_ANSWER_MS, reason) >=
-	    0;
-	if (!pool.answers) {
+	if (pgbouncer_ask(g, "SHOW POOLS", POOL_ANSWER_MS, reason) < 0) {
+		pool.condition = POOL_SILENT;
 		fail(errmsg, "PgBouncer does not answer: %s", reason);
 		return false;
 	}
 	logs_in = total("sv_login", NULL) > 0;
-	pool.has_servers = total("sv_active", NULL) + total("sv_idle", NULL) +
-		total("sv_used", NULL) >
-	    0;
+	servers = total("sv_active", NULL) + total("sv_idle", NULL) +
+	    total("sv_used", NULL);
+	pool.condition = servers > 0 ? POOL_WITH_SERVERS : POOL_WITHOUT_SERVERS;
 	end_stall(g);
-	/* A RELOAD in the same round would abort the logins that this one causes. */
-	if (pool.needs_reconnect && !pool.needs_reload && !logs_in)
-		pool.needs_reconnect = pgbouncer_ask(g, "RECONNECT",
-					   POOL_ANSWER_MS, reason) < 0;
-	if (pool.needs_reload &&
-	    (!logs_in || g->plans[BACKEND_PRIMARY].open[0] != '\0'))
-		reload(g, errmsg);
+	/* A RELOAD in the same round would abort the logins that RECONNECT causes. */
+	if (pool.changes & CHANGED_FILES) {
+		if (!logs_in || g->plans[BACKEND_PRIMARY].open[0] != '\0')
+			reload(g, errmsg);
+	} else if ((pool.changes & CHANGED_DEFAULTS) && !logs_in &&
+	    obeys(g, "RECONNECT", POOL_ANSWER_MS))
+		pool.changes &= ~CHANGED_DEFAULTS;
 	pool_roles_end_sessions(g, pool.version >= 12400);
 	if (errmsg[0] != '\0')
 		return false;
@@ -434,15 +484,32 @@ keep_running(struct gateway *g)
 		log_info("gateway", "starting PgBouncer on %s",
 		    g->conf.pool_host);
 		proxy->started_ms = g->now_ms;
-		pool.is_paused = pool.may_be_paused = false;
+		pausing.state = SERVING;
+		pool.changes = 0;
 		(void)unlink(PATH_FORMAT("%s/.s.PGSQL.%u", g->conf.state_dir,
 		    g->conf.port));
-		pool.needs_reload = pool.needs_tls = pool.needs_reconnect =
-		    false;
 		if (check_port(g, proxy->error) == 0 &&
 		    write_ini(g, pool.given, "", proxy->error) >= 0 &&
 		    pool_roles_write(g, false, proxy->error) == 0)
 			(void)child_spawn(&process, proxy->error);
+	}
+}
+
+/* ---- pauses ---- */
+
+/* Follows each row that fits, from the top.  Other events change nothing. */
+static void
+pause_on(const struct gateway *g, enum pause_event event)
+{
+	for (size_t i = 0; i < COUNT_OF(pause_table); i++) {
+		const struct pause_row *row = &pause_table[i];
+
+		if (row->state != pausing.state || row->event != event)
+			continue;
+		pausing.state = MAYBE_PAUSED;
+		if (row->command != NULL &&
+		    obeys(g, row->command, row->timeout_ms))
+			pausing.state = row->if_answered;
 	}
 }
 
@@ -454,32 +521,32 @@ keep_running(struct gateway *g)
 static bool
 spares_login(const struct gateway *g)
 {
-	char errmsg[ERRMSG_MAX];
-
-	return (g->belief.news.pause_step == 0 ||
-		   g->now_ms - pool.wanted_ms < LOGIN_MS) &&
-	    pgbouncer_ask(g, "SHOW POOLS", POOL_ANSWER_MS, errmsg) > 0 &&
+	if (g->belief.news.pause_step != 0 &&
+	    g->now_ms - pausing.wanted_ms >= LOGIN_MS)
+		return false;
+	return obeys(g, "SHOW POOLS", POOL_ANSWER_MS) &&
 	    total("sv_login", NULL) > 0;
 }
 
+/* Pauses for planned work, and reports when the last transaction has ended. */
 static void
-pause_pool(struct gateway *g)
+pause_as_planned(struct gateway *g)
 {
 	const uint64_t step = g->belief.news.pause_step;
-	char errmsg[ERRMSG_MAX];
 	/* The longer a transaction has taken, the less often its end is looked for. */
-	const bool is_due = g->now_ms - pool.looked_ms >=
-	    (g->now_ms - pool.wanted_ms) / 10;
+	const int64_t every_ms = (g->now_ms - pausing.wanted_ms) / 10;
+	char errmsg[ERRMSG_MAX];
 
-	pool.may_be_paused = true;
-	pool.looked_ms = is_due ? g->now_ms : pool.looked_ms;
-	if (is_due && !pool.is_paused && !spares_login(g))
-		pool.is_paused = pgbouncer_ask(g, "PAUSE", PAUSE_ANSWER_MS,
-				     errmsg) >= 0;
+	if (g->now_ms - pausing.checked_ms >= every_ms) {
+		pausing.checked_ms = g->now_ms;
+		if (pausing.state != PAUSED && !spares_login(g))
+			pause_on(g, HOLD_CLIENTS);
+		if (pausing.state == PAUSED && g->report.paused_step < step &&
+		    pgbouncer_ask(g, "SHOW SERVERS", POOL_ANSWER_MS, errmsg) ==
+			0)
+			g->report.paused_step = step;
+	}
 	g->report.pausing_step = step;
-	if (is_due && pool.is_paused && g->report.paused_step < step &&
-	    pgbouncer_ask(g, "SHOW SERVERS", POOL_ANSWER_MS, errmsg) == 0)
-		g->report.paused_step = step;
 	g->is_hurried |= g->report.paused_step < step;
 }
 
@@ -487,8 +554,27 @@ pause_pool(struct gateway *g)
 static bool
 is_long_outage(const struct gateway *g)
 {
-	return !pool.has_servers &&
+	return pool.condition == POOL_WITHOUT_SERVERS &&
 	    g->now_ms - pool.primary_ms > POOL_HOLD_MS - 10000;
+}
+
+static void
+pause_or_resume(struct gateway *g)
+{
+	if (!g->wants_pause)
+		pausing.wanted_ms = 0;
+	else if (pausing.wanted_ms == 0)
+		pausing.wanted_ms = g->now_ms;
+	if (pool.condition != POOL_SILENT && g->wants_pause &&
+	    g->now_ms - pausing.wanted_ms < g->belief.news.pause_max_ms) {
+		pause_as_planned(g);
+		return;
+	}
+	g->report.pausing_step = g->report.paused_step = 0;
+	if (pool.condition == POOL_SILENT)
+		pause_on(g, NO_ANSWER);
+	else
+		pause_on(g, is_long_outage(g) ? HOLD_CLIENTS : SERVE_CLIENTS);
 }
 
 void
@@ -496,7 +582,6 @@ pgbouncer_turn(struct gateway *g)
 {
 	const struct followed *primary = follow_heard(g,
 	    g->belief.news.primary);
-	char errmsg[ERRMSG_MAX];
 
 	if (g->wants_pause || g->served_ms != g->now_ms || primary == NULL ||
 	    g->now_ms - primary->heard_ms > POOL_ANSWER_MS)
@@ -508,25 +593,5 @@ pgbouncer_turn(struct gateway *g)
 		keep_running(g);
 	if (pool.file_error[0] != '\0')
 		fail(g->pgbouncer.error, "%s", pool.file_error);
-	if (!g->wants_pause || pool.wanted_ms == 0)
-		pool.wanted_ms = g->wants_pause ? g->now_ms : 0;
-	if (pool.answers && g->wants_pause &&
-	    g->now_ms - pool.wanted_ms < g->belief.news.pause_max_ms) {
-		pause_pool(g);
-		return;
-	}
-	g->report.pausing_step = g->report.paused_step = 0;
-	if (pool.answers && is_long_outage(g)) {
-		pool.may_be_paused = true;
-		pool.is_paused = pool.is_paused ||
-		    pgbouncer_ask(g, "PAUSE", PAUSE_ANSWER_MS, errmsg) >= 0;
-		return;
-	}
-	/* The server may now be another, and a paused pool has no login to abort. */
-	if (pool.answers && pool.is_paused)
-		(void)pgbouncer_ask(g, "RECONNECT", POOL_ANSWER_MS, errmsg);
-	pool.is_paused = false;
-	if (pool.answers && pool.may_be_paused)
-		pool.may_be_paused = pgbouncer_ask(g, "RESUME", POOL_ANSWER_MS,
-					 errmsg) < 0;
+	pause_or_resume(g);
 }
