@@ -1,6 +1,6 @@
 /*
- * manager.c - detects another manager of this data directory: its process, its
- * systemd unit, and the files that it leaves behind.
+ * manager.c - detects another manager of this data directory by its process,
+ * or by the files that it leaves behind.
  *
  * This code must never mistake the manager of another database, or a manager in
  * a container, for the manager of this database.  A manager whose configuration
@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "core/mutant.h"
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -25,29 +26,17 @@
 
 #define WORDS_MAX 64
 
+/* A process, and what its command line tells. */
 struct process {
 	pid_t pid;
+	enum manager_kind kind;
 	char text[8192];
 	const char *words[WORDS_MAX];
-	/*
-	 * number of words on the command line, and index of the first argument
-	 * after the program
-	 */
-	size_t count, first;
+	size_t count;
+	size_t first; /* the first word after the program */
 };
 
 /* ---- /proc ---- */
-
-/*
- * Reads a /proc file of NUL-terminated strings.  Returns the number of bytes.
- */
-static size_t
-read_strings(pid_t pid, const char *name, char *text, size_t size)
-{
-	const ssize_t len = file_read_proc(pid, name, text, size);
-
-	return len > 0 ? (size_t)len : 0;
-}
 
 /*
  * Returns the environment of a process as {name: value}.  The object is empty
@@ -125,38 +114,47 @@ python_program(struct process *process)
 }
 
 static enum manager_kind
-kind_of(struct process *process)
+kind_of(const char *program, const char *argument)
 {
-	static const char *const programs[] = { [MANAGER_PATRONI] = "patroni",
-		[MANAGER_AUTO_FAILOVER] = "pg_autoctl",
-		[MANAGER_REPMGR] = "repmgrd",
-		[MANAGER_STOLON] = "stolon-keeper" };
-	size_t at,
-	    len = read_strings(process->pid, "cmdline", process->text,
-		sizeof(process->text));
-	const char *name = basename(process->text), *next;
-	unsigned kind;
+	static const struct {
+		const char *program, *argument; /* NULL is any argument */
+		enum manager_kind kind;
+	} managers[] = {
+		{ "patroni", NULL, MANAGER_PATRONI },
+		{ "patroni.py", NULL, MANAGER_PATRONI },
+		{ "pg_autoctl", "run", MANAGER_AUTO_FAILOVER },
+		{ "pg_autoctl", "create", MANAGER_AUTO_FAILOVER },
+		{ "repmgrd", NULL, MANAGER_REPMGR },
+		{ "stolon-keeper", NULL, MANAGER_STOLON },
+	};
 
-	for (at = 0, process->count = 0; at < len && process->count < WORDS_MAX;
-	     at += strlen(process->text + at) + 1)
-		process->words[process->count++] = process->text + at;
+	for (size_t i = 0; i < COUNT_OF(managers); i++)
+		if (strcmp(program, managers[i].program) == 0 &&
+		    (managers[i].argument == NULL ||
+			strcmp(argument, managers[i].argument) == 0))
+			return managers[i].kind;
+	return MANAGER_NONE;
+}
+
+static void
+read_process(pid_t pid, struct process *process)
+{
+	const ssize_t len = file_read_proc(pid, "cmdline", process->text,
+	    sizeof(process->text));
+	const char *program = basename(process->text), *argument = "";
+
+	process->pid = pid;
+	process->count = 0;
 	process->first = 1;
-	if (strncmp(name, "python", 6) == 0 || strstr(name, "-python") != NULL)
-		name = python_program(process);
-	next = process->first < process->count ?
-	    process->words[process->first] :
-	    "";
-	for (kind = MANAGER_NONE + 1; kind < MANAGER_COUNT; kind++)
-		if (strcmp(name, programs[kind]) == 0)
-			break;
-	/* The other pg_autoctl commands do not manage a server. */
-	if (kind == MANAGER_AUTO_FAILOVER && strcmp(next, "run") != 0 &&
-	    strcmp(next, "create") != 0)
-		return MANAGER_NONE;
-	if (kind == MANAGER_COUNT)
-		return strcmp(name, "patroni.py") == 0 ? MANAGER_PATRONI :
-							 MANAGER_NONE;
-	return (enum manager_kind)kind;
+	for (ssize_t at = 0; at < len && process->count < WORDS_MAX;
+	     at += (ssize_t)strlen(process->text + at) + 1)
+		process->words[process->count++] = process->text + at;
+	if (text_starts(program, "python") ||
+	    strstr(program, "-python") != NULL)
+		program = python_program(process);
+	if (process->first < process->count)
+		argument = process->words[process->first];
+	process->kind = kind_of(program, argument);
 }
 
 /* ---- the manager's configuration ---- */
@@ -223,31 +221,40 @@ resolve_argument(const struct process *process, const char *name,
  * file or directory that was read, or "".
  */
 static json_t *
-load_config(const struct process *process, enum manager_kind kind,
-    const char *data_dir, char path[PATH_BUFFER_SIZE], char *errmsg)
+load_config(const struct process *process, const char *data_dir,
+    char path[PATH_BUFFER_SIZE], char *errmsg)
 {
 	json_t *environment = read_environment(process->pid), *config;
-	const char *name = kind == MANAGER_PATRONI ? patroni_argument(process) :
-						     repmgr_argument(process);
 
-	path[0] = '\0';
-	if (name[0] != '\0')
-		resolve_argument(process, name, environment, path);
-	else if (kind == MANAGER_REPMGR &&
-	    !manager_search_config("", kind, data_dir, path))
-		resolve_argument(process, "repmgr.conf", environment, path);
-	if (kind == MANAGER_PATRONI && access(path, F_OK) != 0 &&
-	    json_object_get(environment, "PATRONI_CONFIGURATION") != NULL)
+	if (process->kind == MANAGER_REPMGR) {
+		const char *name = repmgr_argument(process);
+
+		if (name[0] != '\0')
+			resolve_argument(process, name, environment, path);
+		else if (!manager_search_config("", MANAGER_REPMGR, data_dir,
+			     path))
+			resolve_argument(process, "repmgr.conf", environment,
+			    path);
+		config = repmgr_config_load(path, errmsg);
+	} else {
+		const char *name = patroni_argument(process);
+
 		path[0] = '\0';
-	config = kind == MANAGER_REPMGR ?
-	    repmgr_config_load(path, errmsg) :
-	    patroni_config_load(path, environment, errmsg);
+		if (name[0] != '\0')
+			resolve_argument(process, name, environment, path);
+		if (access(path, F_OK) != 0 &&
+		    json_object_get(environment, "PATRONI_CONFIGURATION") !=
+			NULL)
+			path[0] = '\0';
+		config = patroni_config_load(path, environment, errmsg);
+	}
 	json_decref(environment);
 	return config;
 }
 
 /* ---- which data directory a process manages ---- */
 
+/* Which data directory a process names.  Of several, the highest counts. */
 enum naming {
 	NAMES_NOTHING,
 	NAMES_ANOTHER,
@@ -264,9 +271,7 @@ judge_directory(const struct process *process, const char *name,
 		return NAMES_NOTHING;
 	if (file_is_same(as_seen_by(process, name, path), data_dir))
 		return NAMES_OURS;
-	return access(PATH_JOIN(path, "PG_VERSION"), F_OK) == 0 ?
-	    NAMES_ANOTHER :
-	    NAMES_NOTHING;
+	return entry_exists(path, "PG_VERSION") ? NAMES_ANOTHER : NAMES_NOTHING;
 }
 
 /*
@@ -276,7 +281,7 @@ static enum naming
 judge_arguments(const struct process *process, const char *data_dir)
 {
 	enum naming most = NAMES_NOTHING, one;
-	char dir[CONF_PATH_MAX];
+	char dir[PATH_BUFFER_SIZE];
 	const char *word;
 	size_t i;
 
@@ -293,36 +298,22 @@ judge_arguments(const struct process *process, const char *data_dir)
 	return most;
 }
 
-/*
- * Determines whether the process manages data_dir.  path is set to the path of
- * its configuration, or "".
- */
+/* Patroni and repmgrd get the data directory from their configuration. */
 static enum naming
-judge_process(const struct process *process, enum manager_kind kind,
-    const char *data_dir, char path[PATH_BUFFER_SIZE])
+judge_config(const struct process *process, const char *data_dir,
+    char path[PATH_BUFFER_SIZE])
 {
 	char errmsg[ERRMSG_MAX];
-	enum naming naming;
-	json_t *config;
+	json_t *config = load_config(process, data_dir, path, errmsg);
+	const char *named = manager_config_data_dir(process->kind, config);
+	enum naming naming = judge_directory(process, named, data_dir);
 
-	path[0] = '\0';
-	/* In a container, the same path refers to a different directory. */
-	if (judge_directory(process, data_dir, data_dir) != NAMES_OURS)
-		return NAMES_ANOTHER;
-	if (kind == MANAGER_AUTO_FAILOVER)
-		(void)manager_autoctl_file_of(process->pid, data_dir, path);
-	if (kind != MANAGER_PATRONI && kind != MANAGER_REPMGR)
-		return judge_arguments(process, data_dir);
-	config = load_config(process, kind, data_dir, path, errmsg);
-	naming = judge_directory(process, manager_config_data_dir(kind, config),
-	    data_dir);
 	/*
 	 * Patroni may have yet to fill the directory that it names.  If its file
 	 * was edited since it began to manage this one, it has left traces here.
 	 */
-	if (naming == NAMES_NOTHING && kind == MANAGER_PATRONI &&
-	    manager_config_data_dir(kind, config)[0] == '/' &&
-	    manager_by_traces(data_dir) != MANAGER_PATRONI)
+	if (naming == NAMES_NOTHING && process->kind == MANAGER_PATRONI &&
+	    named[0] == '/' && manager_by_traces(data_dir) != MANAGER_PATRONI)
 		naming = NAMES_ANOTHER;
 	json_decref(config);
 	if (naming == NAMES_NOTHING && RULE_OFF("manager-in-doubt"))
@@ -330,12 +321,32 @@ judge_process(const struct process *process, enum manager_kind kind,
 	return naming;
 }
 
+/*
+ * Determines whether the process manages data_dir.  path is set to the path of
+ * its configuration, or "".
+ */
+static enum naming
+judge_process(const struct process *process, const char *data_dir,
+    char path[PATH_BUFFER_SIZE])
+{
+	path[0] = '\0';
+	/* In a container, the same path refers to a different directory. */
+	if (process->kind == MANAGER_NONE ||
+	    judge_directory(process, data_dir, data_dir) != NAMES_OURS)
+		return NAMES_ANOTHER;
+	if (process->kind == MANAGER_PATRONI || process->kind == MANAGER_REPMGR)
+		return judge_config(process, data_dir, path);
+	if (process->kind == MANAGER_AUTO_FAILOVER)
+		(void)manager_autoctl_file_of(process->pid, data_dir, path);
+	return judge_arguments(process, data_dir);
+}
+
 json_t *
 manager_read_config(const char *data_dir, const struct manager *manager,
     char *errmsg)
 {
 	const enum manager_kind kind = manager->is.kind;
-	struct process process = { .pid = manager->pid };
+	struct process process;
 	char path[PATH_BUFFER_SIZE];
 	json_t *config;
 
@@ -343,14 +354,15 @@ manager_read_config(const char *data_dir, const struct manager *manager,
 		return kind == MANAGER_REPMGR ?
 		    repmgr_config_load(manager->config, errmsg) :
 		    patroni_config_load(manager->config, NULL, errmsg);
-	if (manager->pid == 0 || kind_of(&process) != kind) {
+	read_process(manager->pid, &process);
+	if (manager->pid == 0 || process.kind != kind) {
 		fail(errmsg,
 		    "%s is not running, and no readable configuration in /etc "
 		    "or in its systemd unit refers to this data directory",
 		    manager_name(kind));
 		return NULL;
 	}
-	config = load_config(&process, kind, data_dir, path, errmsg);
+	config = load_config(&process, data_dir, path, errmsg);
 	if (config == NULL ||
 	    judge_directory(&process, manager_config_data_dir(kind, config),
 		data_dir) == NAMES_OURS)
@@ -362,92 +374,6 @@ manager_read_config(const char *data_dir, const struct manager *manager,
 	return NULL;
 }
 
-/* ---- the manager's systemd unit ---- */
-
-/*
- * Finds the systemd unit of a process.  Only names that suggest a manager are
- * accepted, because a manually started process is in the unit of a login
- * session or of sshd.
- */
-static void
-find_unit(pid_t pid, char unit[MANAGER_UNIT_MAX + 1])
-{
-	static const char *const names[] = { "patroni", "auto", "repmgr",
-		"stolon", "keeper" };
-	char text[4096], *line, *rest = text;
-	const char *name;
-	size_t i, len;
-
-	(void)read_strings(pid, "cgroup", text, sizeof(text));
-	while ((line = strsep(&rest, "\n")) != NULL) {
-		name = basename(line);
-		len = strlen(name);
-		if (len <= 8 || len - 8 > MANAGER_UNIT_MAX ||
-		    strcmp(name + len - 8, ".service") != 0)
-			continue;
-		for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-			if (strstr(name, names[i]) != NULL)
-				snprintf(unit, MANAGER_UNIT_MAX + 1, "%.*s",
-				    (int)(len - 8), name);
-	}
-}
-
-static bool
-matches(const char *before, const char *unit, const char *after)
-{
-	struct walk walk = directory_search("",
-	    PATH_FORMAT("%s%s%s", before, unit, after));
-
-	while (walk_next(&walk))
-		walk.result = 1;
-	return walk.result > 0;
-}
-
-static bool
-is_enabled(const char *unit)
-{
-	char target[16] = "";
-
-	if (unit[0] == '\0' ||
-	    (file_read_link(PATH_FORMAT("/etc/systemd/system/%s.service", unit),
-		 target, sizeof(target)) &&
-		strcmp(target, "/dev/null") == 0))
-		return false;
-	return matches("/etc/systemd/system/*.wants/", unit, ".service") ||
-	    matches("/etc/rc[2-5].d/S[0-9][0-9]", unit, "");
-}
-
-/*
- * Guesses the unit of a manager that was never seen running, from the naming
- * conventions of its packages.
- */
-static void
-guess_unit(const char *data_dir, struct manager *manager)
-{
-	char *unit = manager->is.unit;
-	const char *name, *suffix;
-
-	if (manager->is.kind == MANAGER_AUTO_FAILOVER && unit[0] == '\0' &&
-	    is_enabled("pgautofailover"))
-		snprintf(unit, sizeof(manager->is.unit), "pgautofailover");
-	if (manager->is.runs || manager->config[0] != '\0' ||
-	    !manager_search_config("", manager->is.kind, data_dir,
-		manager->config) ||
-	    manager->is.kind != MANAGER_PATRONI || unit[0] != '\0')
-		return;
-	name = basename(manager->config);
-	suffix = strstr(name, ".y");
-	/* A name that was cut could be that of another unit. */
-	if (suffix != NULL &&
-	    snprintf(unit, sizeof(manager->is.unit), "patroni@%.*s",
-		(int)(suffix - name), name) > MANAGER_UNIT_MAX)
-		unit[0] = '\0';
-	if (!is_enabled(unit) &&
-	    (suffix == NULL || strncmp(name, "config.", 7) == 0 ||
-		strncmp(name, "patroni.", 8) == 0))
-		snprintf(unit, sizeof(manager->is.unit), "patroni");
-}
-
 /* ---- finding the manager ---- */
 
 /*
@@ -457,9 +383,8 @@ guess_unit(const char *data_dir, struct manager *manager)
 static enum naming
 take_process(pid_t pid, const char *data_dir, struct manager *manager)
 {
-	struct process process = { .pid = pid };
+	struct process process;
 	char path[PATH_BUFFER_SIZE];
-	enum manager_kind kind;
 	enum naming naming;
 	struct stat st;
 
@@ -470,18 +395,16 @@ take_process(pid_t pid, const char *data_dir, struct manager *manager)
 	if (pid <= 0 || stat(PATH_FORMAT("/proc/%d", (int)pid), &st) != 0 ||
 	    st.st_uid != geteuid())
 		return NAMES_ANOTHER;
-	kind = kind_of(&process);
-	naming = kind == MANAGER_NONE ?
-	    NAMES_ANOTHER :
-	    judge_process(&process, kind, data_dir, path);
+	read_process(pid, &process);
+	naming = judge_process(&process, data_dir, path);
 	if (naming == NAMES_ANOTHER)
 		return naming;
 	if (naming == NAMES_OURS && strlen(path) < sizeof(manager->config) &&
-	    (path[0] != '\0' || kind == MANAGER_PATRONI))
+	    (path[0] != '\0' || process.kind == MANAGER_PATRONI))
 		memcpy(manager->config, path, strlen(path) + 1);
 	manager->pid = pid;
-	manager->is.kind = (uint8_t)kind;
-	find_unit(pid, manager->is.unit);
+	manager->is.kind = (uint8_t)process.kind;
+	manager_unit_of(pid, manager->is.unit);
 	return naming;
 }
 
@@ -517,12 +440,11 @@ find_process(const char *data_dir, struct manager *manager)
 enum manager_kind
 manager_by_traces(const char *data_dir)
 {
-	if (access(PATH_JOIN(data_dir, PATRONI_DYNAMIC), F_OK) == 0)
+	if (entry_exists(data_dir, PATRONI_DYNAMIC))
 		return MANAGER_PATRONI;
-	return access(PATH_JOIN(data_dir, "postgresql-auto-failover.conf"),
-		   F_OK) == 0 ?
-	    MANAGER_AUTO_FAILOVER :
-	    MANAGER_NONE;
+	if (entry_exists(data_dir, "postgresql-auto-failover.conf"))
+		return MANAGER_AUTO_FAILOVER;
+	return MANAGER_NONE;
 }
 
 void
@@ -540,8 +462,7 @@ manager_find(const char *data_dir, struct manager *manager)
 	    manager_search_config("", MANAGER_REPMGR, data_dir,
 		manager->config))
 		manager->is.kind = MANAGER_REPMGR;
-	guess_unit(data_dir, manager);
-	manager->is.enabled = is_enabled(manager->is.unit);
+	manager_complete_unit(data_dir, manager);
 	manager->is.paused = patroni_is_true(json_object_get(dynamic, "pause"));
 	json_decref(dynamic);
 }

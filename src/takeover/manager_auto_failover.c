@@ -16,16 +16,13 @@
 #include "lib/json_text.h"
 #include "manager_config.h"
 
-#define ASIDE	       ".before-failoverd"
-#define ASIDE_PATH_MAX (CONF_PATH_MAX + sizeof(ASIDE))
+#define ASIDE ".before-failoverd"
 
 static bool
 exists_or_is_aside(const char *path)
 {
-	char aside[ASIDE_PATH_MAX];
-
-	snprintf(aside, sizeof(aside), "%s" ASIDE, path);
-	return access(path, F_OK) == 0 || access(aside, F_OK) == 0;
+	return access(path, F_OK) == 0 ||
+	    access(PATH_FORMAT("%s" ASIDE, path), F_OK) == 0;
 }
 
 static bool
@@ -53,7 +50,7 @@ bool
 manager_autoctl_file_of(pid_t pid, const char *data_dir,
     char path[CONF_PATH_MAX])
 {
-	char base[CONF_PATH_MAX];
+	char base[PATH_BUFFER_SIZE];
 
 	if (manager_environment(pid, "XDG_CONFIG_HOME", base, sizeof(base)))
 		return find_below(base, "", data_dir, path);
@@ -86,12 +83,12 @@ int
 manager_lock_out(const char *data_dir, const char *state_dir, bool out,
     char *errmsg)
 {
-	char own[CONF_PATH_MAX], aside[ASIDE_PATH_MAX];
+	char own[CONF_PATH_MAX], aside[PATH_BUFFER_SIZE];
 
 	if (manager_by_traces(data_dir) != MANAGER_AUTO_FAILOVER ||
 	    !manager_autoctl_file(data_dir, state_dir, own))
 		return 0;
-	snprintf(aside, sizeof(aside), "%s" ASIDE, own);
+	path_format(aside, "%s" ASIDE, own);
 	if (rename(out ? own : aside, out ? aside : own) == 0 ||
 	    errno == ENOENT)
 		return 0;

@@ -20,6 +20,15 @@
 json_t *manager_read_config(const char *data_dir, const struct manager *manager,
     char *errmsg);
 
+/* ---- manager_unit.c ---- */
+/* Stores the unit in which a process runs, if it is that of a manager. */
+void manager_unit_of(pid_t pid, char unit[MANAGER_UNIT_MAX + 1]);
+/*
+ * Guesses the configuration and the unit of a manager that was never seen running,
+ * by the conventions of its packages, and finds out whether the unit is enabled.
+ */
+void manager_complete_unit(const char *data_dir, struct manager *manager);
+
 /* ---- manager_places.c ---- */
 /*
  * Searches the systemd units and the usual locations for a configuration that
