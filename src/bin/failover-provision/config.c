@@ -6,7 +6,7 @@
  */
 #include "config.h"
 
-#include <ctype.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +23,72 @@
 #define NAME   "postgresql.conf"
 #define DEBIAN "/etc/postgresql"
 
+/* The source's list of files starts with these three.  Included files follow. */
+enum {
+	MAIN_FILE,
+	HBA_FILE,
+	IDENT_FILE
+};
+
+/* A file or directory of that list. */
+struct source_file {
+	char path[PATH_BUFFER_SIZE]; /* on this host */
+	const char *escaped;	     /* by SQL's encode(..., 'escape') */
+	bool is_directory, has_rules;
+	bool is_kept; /* a file of that name on this host stays as it is */
+};
+
+static size_t
+count_files(const struct job *job)
+{
+	return json_array_size(json_object_get(job->facts, "config"));
+}
+
+/*
+ * A file below the directory of the source's postgresql.conf keeps its relative
+ * path; any other file goes directly into dir.
+ */
+static struct source_file
+source_file(const struct job *job, size_t number, const char *dir)
+{
+	const json_t *files = json_object_get(job->facts, "config");
+	const json_t *entry = json_array_get(files, number);
+	const char *main_path = json_text(json_array_get(files, MAIN_FILE),
+	    "path");
+	const size_t dir_len = (size_t)(basename(main_path) - main_path);
+	const char *path = json_text(entry, "path");
+	const bool is_below = dir_len > 0 &&
+	    strncmp(path, main_path, dir_len) == 0;
+	struct source_file file = { .escaped = json_text(entry, "text"),
+		.is_directory = json_flag(entry, "directory"),
+		.is_kept = json_object_get(entry, "rules") != NULL };
+
+	path_format(file.path, "%s/%s", dir,
+	    is_below ? path + dir_len : basename(path));
+	file.has_rules = json_flag(entry, "rules") ||
+	    fnmatch("*@(hba|ident).conf", file.path, FNM_EXTMATCH) == 0;
+	return file;
+}
+
+static void
+add_unescaped(struct text_buffer *out, const char *escaped)
+{
+	while (*escaped != '\0') {
+		char byte = *escaped++;
+
+		if (byte == '\\' && *escaped == '\\')
+			escaped++;
+		else if (byte == '\\' && strspn(escaped, "01234567") >= 3) {
+			byte = (char)((escaped[0] - '0') * 64 +
+			    (escaped[1] - '0') * 8 + escaped[2] - '0');
+			escaped += 3;
+		}
+		text_add(out, "%c", byte);
+	}
+}
+
+/* ---- where the files go ---- */
+
 /* Returns true if a cluster configured under /etc/postgresql uses data_dir. */
 static bool
 is_configured(const char *data_dir)
@@ -31,30 +97,41 @@ is_configured(const char *data_dir)
 	char value[CONF_PATH_MAX];
 
 	while (walk_next(&walk))
-		walk.result = postgres_find_setting(walk.path, "data_directory",
-				  NULL, value, sizeof(value)) &&
-		    file_is_same(value, data_dir);
+		if (postgres_find_setting(walk.path, "data_directory", NULL,
+			value, sizeof(value)))
+			walk.result = file_is_same(value, data_dir);
 	return walk.result > 0;
+}
+
+/* Returns true if the whole configuration of an unused cluster will be set aside. */
+static bool
+is_set_aside(const struct job *job)
+{
+	return job->unused && unused_has_plain_config(job);
 }
 
 bool
 config_is_of_source(const struct job *job)
 {
 	return job->conf.config_file[0] == '\0' &&
-	    (!is_configured(job->conf.data_dir) ||
-		(job->unused && unused_has_plain_config(job)));
+	    (!is_configured(job->conf.data_dir) || is_set_aside(job));
 }
 
-void
-config_find_directory(const struct job *job, char dir[PATH_BUFFER_SIZE])
+static bool
+needs_files(const struct job *job)
+{
+	return job->conf.has_postgresql && !job->adopt &&
+	    config_is_of_source(job);
+}
+
+/* Returns false if this host gets no files. */
+static bool
+find_directory(const struct job *job, char dir[PATH_BUFFER_SIZE])
 {
 	char version[16], name[64];
 
-	dir[0] = '\0';
-	if (!job->conf.has_postgresql || job->adopt ||
-	    json_array_size(json_object_get(job->facts, "config")) == 0 ||
-	    !config_is_of_source(job))
-		return;
+	if (count_files(job) == 0 || !needs_files(job))
+		return false;
 	/*
 	 * Prefer the directory in which Debian's tools look, if it is writable
 	 * and no cluster in use has its configuration there.
@@ -64,95 +141,44 @@ config_find_directory(const struct job *job, char dir[PATH_BUFFER_SIZE])
 		path_format(dir, DEBIAN "/%s/%s", version, name);
 		if ((access(PATH_JOIN(dir, NAME), F_OK) != 0 || job->unused) &&
 		    access(PATH_EXISTING(dir), W_OK | X_OK) == 0)
-			return;
+			return true;
 	}
 	path_format(dir, "%s/postgresql", job->conf.state_dir);
+	return true;
 }
 
-/* Decodes, in place, text produced by SQL's encode(..., 'escape'). */
-static void
-decode(char *text)
-{
-	char *to = text;
+/* ---- checking ---- */
 
-	for (; *text != '\0'; text++) {
-		if (text[0] == '\\' && text[1] == '\\')
-			text++;
-		else if (text[0] == '\\' && isdigit((unsigned char)text[1]) &&
-		    isdigit((unsigned char)text[2]) &&
-		    isdigit((unsigned char)text[3])) {
-			*to++ = (char)((text[1] - '0') * 64 +
-			    (text[2] - '0') * 8 + text[3] - '0');
-			text += 3;
-			continue;
-		}
-		*to++ = *text;
-	}
-	*to = '\0';
-}
-
-/*
- * Maps the path of the source's file number i to a path in "dir" on this host.
- * A file below the directory of the source's postgresql.conf keeps its relative
- * path; any other file goes directly into "dir".
- */
-static const char *
-local_path_of(const json_t *files, size_t i, const char *dir,
-    char local_path[PATH_BUFFER_SIZE])
-{
-	const char *first = json_text(json_array_get(files, 0), "path");
-	const char *path = json_text(json_array_get(files, i), "path");
-	const size_t len = (size_t)(basename(first) - first);
-
-	return path_format(local_path, "%s/%s", dir,
-	    len > 0 && strncmp(path, first, len) == 0 ? path + len :
-							basename(path));
-}
-
+/* Returns true if this host has the file with another text, or cannot tell. */
 static bool
-has_other_text(const char *local_path, const char *encoded)
+has_other_text(const struct source_file *file)
 {
-	char errmsg[ERRMSG_MAX], *own = NULL, *text = strdup(encoded);
-	const int found = file_load(local_path, &own, errmsg);
-	bool other = found != 1;
+	struct text_buffer out = { 0 };
+	char *text;
+	bool differs;
 
-	if (found == 0 && text != NULL) {
-		decode(text);
-		other = strcmp(own, text) != 0;
-	}
-	free(own);
+	add_unescaped(&out, file->escaped);
+	text = text_finish(&out, NULL);
+	differs = !file_has_text(file->path, NULL) &&
+	    !file_has_text(file->path, text);
 	free(text);
-	return other;
+	return differs;
 }
 
-/*
- * Reports included files that already exist on this host and differ from the
- * source's.  install_one() would not overwrite them.
- */
 static void
 check_kept_files(const struct job *job, const char *dir,
     struct findings *findings)
 {
-	const json_t *files = json_object_get(job->facts, "config"), *file;
-	char local_path[PATH_BUFFER_SIZE];
-	size_t i;
+	for (size_t i = 0; i < count_files(job); i++) {
+		const struct source_file file = source_file(job, i, dir);
 
-	/*
-	 * No file can conflict if the whole configuration of an unused cluster
-	 * is going to be set aside.
-	 */
-	if (job->unused && unused_has_plain_config(job))
-		return;
-	json_array_foreach(files, i, file) {
-		local_path_of(files, i, dir, local_path);
-		if (json_is_false(json_object_get(file, "directory")) &&
-		    has_other_text(local_path, json_text(file, "text")))
+		if (file.is_kept && !file.is_directory && has_other_text(&file))
 			finding_fail(findings,
 			    "Move the file away so that the source's file can "
 			    "be installed.",
 			    "\"%s\" already exists on this host and differs "
 			    "from the source's file",
-			    local_path);
+			    file.path);
 	}
 }
 
@@ -160,10 +186,11 @@ void
 config_check(const struct job *job, struct findings *findings)
 {
 	const char *large = json_text(job->facts, "config_too_large");
+	const bool is_shortened = json_flag(job->facts,
+	    "config_without_comments");
 	char dir[PATH_BUFFER_SIZE];
 
-	if (large[0] != '\0' && job->conf.has_postgresql && !job->adopt &&
-	    config_is_of_source(job))
+	if (large[0] != '\0' && needs_files(job))
 		finding_fail(findings,
 		    "Copy the source's configuration directory to this host. "
 		    "If pg_hba.conf is the large file, you can instead run "
@@ -171,66 +198,54 @@ config_check(const struct job *job, struct findings *findings)
 		    "the source's configuration in \"%s\" is larger than the "
 		    "%d kB that can be sent to a new host",
 		    PATH_PARENT(large), PROVISION_CONFIG_MAX / 1024);
-	config_find_directory(job, dir);
-	if (dir[0] == '\0')
+	if (!find_directory(job, dir))
 		return;
 	finding_pass(findings,
 	    "the source's configuration files, which are outside its data "
 	    "directory, will be copied to \"%s\"%s",
-	    dir,
-	    json_object_get(job->facts, "config_without_comments") != NULL ?
-		", without the comment lines of " NAME :
-		"");
-	check_kept_files(job, dir, findings);
+	    dir, is_shortened ? ", without the comment lines of " NAME : "");
+	if (!is_set_aside(job))
+		check_kept_files(job, dir, findings);
 }
 
-/*
- * Writes one configuration file with the permissions that Debian's tools use:
- * 0640 for authentication rules, and world-readable otherwise.
- */
+/* ---- installing ---- */
+
+/* Ends the buffer.  The file gets the permissions that Debian's tools give it. */
 static int
-write_one(struct job *job, const char *local_path, const char *text,
-    const char *end, bool has_rules, struct problem *problem)
+write_config(struct job *job, const struct source_file *file,
+    struct text_buffer *out, struct problem *problem)
 {
-	const size_t len = strlen(local_path);
-	const bool rules = has_rules ||
-	    (len > 8 && strcmp(local_path + len - 8, "hba.conf") == 0) ||
-	    (len > 10 && strcmp(local_path + len - 10, "ident.conf") == 0);
-	char *whole, *decoded = strdup(text);
-	int rc;
+	char *text = text_finish(out, NULL);
+	int result;
 
-	if (decoded != NULL)
-		decode(decoded);
-	if (decoded == NULL || asprintf(&whole, "%s%s", decoded, end) < 0) {
-		free(decoded);
+	if (text == NULL)
 		return problem_set(problem, "out of memory");
-	}
-	rc = marker_make_directory(&job->marker, PATH_PARENT(local_path), 0755,
-		 problem) != 0 ?
-	    -1 :
-	    marker_write_file(&job->marker, local_path, whole, problem);
-	if (rc == 0 && chmod(local_path, rules ? 0640 : 0644) != 0)
-		rc = problem_set(problem, "could not set permissions of \"%s\"",
-		    local_path);
-	free(decoded);
-	free(whole);
-	return rc;
+	result = marker_make_directory(&job->marker, PATH_PARENT(file->path),
+	    0755, problem);
+	if (result == 0)
+		result = marker_write_file(&job->marker, file->path, text,
+		    problem);
+	free(text);
+	if (result == 0 &&
+	    chmod(file->path, file->has_rules ? 0640 : 0644) != 0)
+		return problem_set(problem,
+		    "could not set permissions of \"%s\"", file->path);
+	return result;
 }
 
 static int
-install_one(struct job *job, const json_t *file, const char *local_path,
+install_file(struct job *job, const struct source_file *file,
     struct problem *problem)
 {
-	const json_t *rules = json_object_get(file, "rules");
+	struct text_buffer out = { 0 };
 
-	/* Do not overwrite an included file that this host already has. */
-	if (rules != NULL && access(local_path, F_OK) == 0)
+	if (file->is_kept && access(file->path, F_OK) == 0)
 		return 0;
-	if (json_flag(file, "directory"))
-		return marker_make_directory(&job->marker, local_path, 0755,
+	if (file->is_directory)
+		return marker_make_directory(&job->marker, file->path, 0755,
 		    problem);
-	return write_one(job, local_path, json_text(file, "text"), "",
-	    json_is_true(rules), problem);
+	add_unescaped(&out, file->escaped);
+	return write_config(job, file, &out, problem);
 }
 
 /*
@@ -253,70 +268,54 @@ make_include_dirs(struct job *job, const char *text, const char *dir,
 	return 0;
 }
 
-/*
- * Formats the data_directory, hba_file and ident_file settings for this node,
- * which are appended to postgresql.conf.  The caller frees the text.
- */
-static char *
-format_path_settings(const struct job *job, const json_t *files,
-    const char *dir)
+/* Writes postgresql.conf, with this node's paths at its end. */
+static int
+install_main_file(struct job *job, const struct source_file *file,
+    const char *dir, struct problem *problem)
 {
-	static const char *const settings[] = { NULL, "hba_file",
-		"ident_file" };
+	static const char *const settings[] = {
+		[HBA_FILE] = "hba_file", [IDENT_FILE] = "ident_file"
+	};
 	struct text_buffer out = { 0 };
-	char local_path[PATH_BUFFER_SIZE];
-	size_t i;
 
+	add_unescaped(&out, file->escaped);
 	text_add(&out, "\n# File locations on this node.\n");
 	postgres_put_setting(&out, "data_directory", job->conf.data_dir);
-	for (i = 1; i < 3 && i < json_array_size(files); i++)
-		postgres_put_setting(&out, settings[i],
-		    local_path_of(files, i, dir, local_path));
-	return text_finish(&out, NULL);
+	for (size_t i = HBA_FILE; i <= IDENT_FILE && i < count_files(job);
+	     i++) {
+		const struct source_file rules = source_file(job, i, dir);
+
+		postgres_put_setting(&out, settings[i], rules.path);
+	}
+	return write_config(job, file, &out, problem);
 }
 
-/*
- * The source's list of files starts with postgresql.conf, pg_hba.conf and
- * pg_ident.conf, in that order.
- */
 int
 config_install(struct job *job, struct problem *problem)
 {
-	const json_t *files = json_object_get(job->facts, "config"), *file;
-	char dir[PATH_BUFFER_SIZE], local_path[PATH_BUFFER_SIZE];
-	char errmsg[ERRMSG_MAX], *own;
-	int result;
-	const char *text;
-	size_t i;
+	char dir[PATH_BUFFER_SIZE], errmsg[ERRMSG_MAX];
+	struct source_file main_file, file;
 
-	config_find_directory(job, dir);
-	if (dir[0] == '\0')
+	if (!find_directory(job, dir))
 		return 0;
-	json_array_foreach(files, i, file) {
-		text = json_text(file, "text");
-		local_path_of(files, i, dir, local_path);
-		if (i == 0 && make_include_dirs(job, text, dir, problem) != 0)
-			return -1;
-		/*
-		 * postgresql.conf (entry 0) is written last, because its
-		 * presence shows that the configuration is complete.
-		 */
-		if (i != 0 && install_one(job, file, local_path, problem) != 0)
+	main_file = source_file(job, MAIN_FILE, dir);
+	if (make_include_dirs(job, main_file.escaped, dir, problem) != 0)
+		return -1;
+	for (size_t i = MAIN_FILE + 1; i < count_files(job); i++) {
+		file = source_file(job, i, dir);
+		if (install_file(job, &file, problem) != 0)
 			return -1;
 	}
-	local_path_of(files, 0, dir, local_path);
-	if ((own = format_path_settings(job, files, dir)) == NULL)
-		return problem_set(problem, "out of memory");
-	result = write_one(job, local_path,
-	    json_text(json_array_get(files, 0), "text"), own, false, problem);
-	free(own);
-	if (result != 0)
+	/* postgresql.conf comes last, and shows that the configuration is complete. */
+	if (install_main_file(job, &main_file, dir, problem) != 0)
 		return -1;
 	/* "failoverctl detach" later restores Debian's default start.conf. */
-	if (text_starts(dir, DEBIAN "/"))
-		return write_one(job, PATH_JOIN(dir, "start.conf"), "auto\n",
-		    "", false, problem);
-	if (conf_set(&job->conf, "postgresql.config_file", local_path,
+	if (text_starts(dir, DEBIAN "/")) {
+		file = (struct source_file){ .escaped = "auto\n" };
+		path_format(file.path, "%s/start.conf", dir);
+		return install_file(job, &file, problem);
+	}
+	if (conf_set(&job->conf, "postgresql.config_file", main_file.path,
 		errmsg) != 0)
 		return problem_set(problem, "%s", errmsg);
 	return 0;

@@ -10,13 +10,6 @@
 #define FAILOVERD_PROVISION_CONFIG_H
 
 #include "job.h"
-#include "lib/path.h"
-
-/*
- * Sets dir to the directory in which the source's configuration files will be
- * installed, or to "" if this host does not need them.
- */
-void config_find_directory(const struct job *job, char dir[PATH_BUFFER_SIZE]);
 
 /*
  * Returns true if PostgreSQL on this host will use the source's configuration
