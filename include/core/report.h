@@ -470,6 +470,29 @@ struct report_proofs {
 	struct proof each[PROOF_COUNT];
 };
 
+enum page_state {
+	PAGES_UNKNOWN,
+	PAGES_SOUND,		/* as far as is known */
+	PAGES_SUSPECTED,	/* There was a failure, and the node looks for it. */
+	PAGES_CORRUPT
+};
+
+/* Whether a node's data can be trusted; see corruption.h.  Times are Unix times. */
+struct report_integrity {
+	uint8_t pages;		/* enum page_state */
+	bool is_reading, lacks_checksums;
+	bool only_indexes;	/* have the corrupt pages */
+	int64_t asked_us;	/* Reads that were due until then have begun. */
+	int64_t verified_us;	/* when the last complete read ended */
+	int64_t found_us;	/* when a corrupt page was last added */
+	char text[TEXT_MAX_LEN + 1];	/* which pages are corrupt */
+	bool sorts_otherwise;	/* than an index was built with */
+	/* The lowest and highest file numbers of indexes on text; 0 = none. */
+	uint32_t first_index_file, last_index_file;
+	uint64_t index_epoch;	/* in which they were seen; 0 = not known */
+	char index_database[64];	/* of the lowest */
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -505,7 +528,8 @@ struct report_proofs {
 	X(25, cut_short)						\
 	X(26, logins)							\
 	X(27, machine)							\
-	X(28, proofs)
+	X(28, proofs)							\
+	X(30, integrity)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

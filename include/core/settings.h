@@ -119,7 +119,16 @@ enum {
 	    "host names and addresses that applications connect to")           \
 	X(NUMBER, copy_logical_slots, SETTING_COPY_SLOTS, SETTING_OPTIONAL,    \
 	    WORDS(0, "off", "on"),                                             \
-	    "off or on: standbys keep copies of all logical slots")
+	    "off or on: standbys keep copies of all logical slots")           \
+	X(TEXT, verify_schedule, "verify_schedule", SETTING_OPTIONAL,          \
+	    SCHEDULE("Sat 02:00"),                                             \
+	    "when the nodes begin to verify their pages, in turn; or off")     \
+	X(NUMBER, verify_rate_bytes, "verify_rate", SETTING_OPTIONAL,          \
+	    BYTES(33554432, 1048576, INT64_C(17179869184)),                    \
+	    "how much a node reads per second to verify its pages")            \
+	X(NUMBER, copy_corrupt_pages, "copy_corrupt_pages", SETTING_OPTIONAL,  \
+	    WORDS(0, "off", "on"),                                             \
+	    "off or on: clones and rewinds accept corrupt pages")
 /* clang-format on */
 
 enum sslmode {
@@ -179,6 +188,7 @@ struct setting_row {
 	int64_t def, min, max;
 	const char *words[8]; /* the names of the values from 0 on, if any */
 	const char *escapes;  /* what may follow "%" in a shell command */
+	const char *unset;    /* what an empty text stands for, or NULL */
 	int (*check)(const struct setting_row *row, const char *text,
 	    char *errmsg);
 };

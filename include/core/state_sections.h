@@ -28,6 +28,7 @@ enum section_tag {
 	SECTION_LOST_ADDRESSES, /* see generation.h */
 	SECTION_FORCED_NAMES,	/* see admit_rule.h */
 	SECTION_CORRUPT_NODES,	/* see backup_outcome.h */
+	SECTION_COLLATIONS,	/* see corruption.h */
 	SECTION_COUNT
 };
 

@@ -118,6 +118,9 @@ struct server {
 	/* error from creating the roles, or "" */
 	char role_error[ERRMSG_MAX];
 
+	/* A copy from this member has met a corrupt page; see page_watch.h. */
+	uint32_t corrupt_source_id;
+
 	bool trying_upgrade; /* a dry run or a rehearsal is running */
 
 	struct watched watched;

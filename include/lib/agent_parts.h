@@ -67,6 +67,7 @@ struct control_parts {
 	struct event_log *events;
 	struct configuration_keeper *configuration;
 	struct drift_watch *drift;
+	struct page_watch *pages;
 	const struct control_calls *calls;
 };
 

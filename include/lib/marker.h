@@ -27,6 +27,7 @@
 
 #define MARKER_DATA_RULE   "data-rule"	    /* see data_rule.h */
 #define MARKER_HOST_FILES  "host-files"	    /* see work_host_files.c */
+#define MARKER_PAGES	   "pages"	    /* see page_record.h */
 #define MARKER_POOLERS	   "poolers-paused" /* see pooler_work.c */
 #define MARKER_PROVISION   "provision"	    /* the files that a job created */
 #define MARKER_TABLESPACES "tablespaces"    /* see tablespaces.h */

@@ -528,6 +528,7 @@ struct postgres_copy {
 					 * to be where the source has it */
 	const char *slot;		/* "" = a temporary one */
 	bool archived;			/* what that loses comes from an archive */
+	bool accepts_corrupt;		/* pages are not verified */
 	/* for a clone_command; the others go by the places */
 	char wal_dir[CONF_PATH_MAX];	/* "" = in the data directory */
 	char tablespaces[JOB_ARGS_MAX + 1];	/* { OLD: NEW } as JSON, or "" */
@@ -536,6 +537,7 @@ struct postgres_copy {
 					 * "zstd"; before 15 never */
 	const char *data_rule;	/* set for a copy that is staged; data_rule.h */
 };
+#define COPY_EXIT_CORRUPT 3	/* failover-copy has met a corrupt page */
 struct postgres_child {
 	struct arguments args, env;
 };

@@ -157,7 +157,7 @@ print_value(FILE *out, const struct setting_row *row, int64_t value)
 	else if (row->unit != NULL)
 		fprintf(out, "\t%" PRId64, value);
 	else
-		fputs("\tunset", out);
+		fprintf(out, "\t%s", row->unset != NULL ? row->unset : "unset");
 }
 
 static void

@@ -306,6 +306,24 @@ format_proofs(struct codec *codec, struct report_proofs *part)
 		format_proof(codec, &part->each[i]);
 }
 
+static void
+format_integrity(struct codec *codec, struct report_integrity *part)
+{
+	codec_enum(codec, &part->pages, PAGES_CORRUPT);
+	codec_bool(codec, &part->is_reading);
+	codec_bool(codec, &part->lacks_checksums);
+	codec_bool(codec, &part->only_indexes);
+	codec_i64(codec, &part->asked_us);
+	codec_i64(codec, &part->verified_us);
+	codec_i64(codec, &part->found_us);
+	codec_string(codec, part->text, sizeof(part->text));
+	codec_bool(codec, &part->sorts_otherwise);
+	codec_u32(codec, &part->first_index_file);
+	codec_u32(codec, &part->last_index_file);
+	codec_u64(codec, &part->index_epoch);
+	codec_string(codec, part->index_database, sizeof(part->index_database));
+}
+
 /* ---- the table of parts, generated from REPORT_PART_LIST ---- */
 
 #define X(tag, name)                                                           \

@@ -12,6 +12,7 @@
 
 #include "core/argv_split.h"
 #include "core/mutant.h"
+#include "core/schedule.h"
 #include "core/state.h"
 #include "core/texts.h"
 #include "core/typed.h"
@@ -105,6 +106,19 @@ check_hosts(const struct setting_row *row, const char *value, char *errmsg)
 	return 0;
 }
 
+static int
+check_schedule(const struct setting_row *row, const char *value, char *errmsg)
+{
+	struct schedule schedule;
+
+	if (value[0] == '\0' || schedule_parse(value, &schedule) == 0)
+		return 0;
+	snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" cannot be \"%.64s\"; "
+	    "expected a time such as 02:00 or \"Sat 02:00\", or off", row->name,
+	    value);
+	return -1;
+}
+
 /* The values of a row.  Numbers have a default, a minimum and a maximum. */
 #define MS(d, a, b)	.unit = "ms", .def = (d), .min = (a), .max = (b)
 #define BYTES(d, a, b)	.unit = "bytes", .def = (d), .min = (a), .max = (b)
@@ -116,6 +130,7 @@ check_hosts(const struct setting_row *row, const char *value, char *errmsg)
 #define PROGRAM		.is_command = true, .check = check_words
 #define PATH		.check = check_path
 #define HOSTS		.check = check_hosts
+#define SCHEDULE(d)	.unset = (d), .check = check_schedule
 
 const struct setting_row setting_rows[] = {
 #define X(type, field, name, storage, values, help)			\
@@ -227,7 +242,7 @@ settings_format(const char *name, int64_t value,
 	const struct setting_row *row = setting_named(name);
 
 	if (row == NULL || row->unit == NULL)
-		return "";
+		return row != NULL && row->unset != NULL ? row->unset : "";
 	return row->words[0] != NULL ? word_of(row, value) :
 	    settings_format_unit(row->unit, value, text);
 }
@@ -236,6 +251,8 @@ const char *
 setting_text(const struct setting_row *row, const struct settings *settings,
     char text[SETTING_TEXT_MAX])
 {
+	if (row->unset != NULL && setting_is_default(row, settings))
+		return row->unset;
 	return row->unit == NULL ? value_of(row, settings) :
 	    settings_format(row->name, setting_number(row, settings), text);
 }
