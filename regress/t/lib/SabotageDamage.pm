@@ -1,0 +1,197 @@
+# SabotageDamage.pm - does to a cluster what a case of SabotageCases.pm says.
+#
+# Whatever has no effect dies, so that such a case cannot pass.  Each means returns
+# a pattern for the words that name the damage, and a function that undoes it if a
+# person could.
+
+package SabotageDamage;
+
+use strict;
+use warnings;
+
+use Digest::MD5 qw(md5);
+use File::Basename qw(basename);
+use File::Find ();
+
+use FailoverdTest qw(slurp);
+use SabotageTest;
+
+use constant {
+	SECTOR => 512,
+	SECTOR_EVERY => 65536,
+};
+
+sub any_of
+{
+	my $words = join '|', map { quotemeta } grep { defined } @_;
+
+	return $words eq '' ? qr/(?!)/ : qr/(?<![\w-])(?:$words)(?![\w-]|\.\w)/i;
+}
+
+# --- Files ----------------------------------------------------------------
+
+sub path_of
+{
+	my ($t, $case, $node) = @_;
+	my $what = $case->{what};
+
+	if ($what eq '@') {
+		return $node->data_dir . '/pg_wal/' . $t->as_admin($t->primary_node,
+		    'SELECT pg_walfile_name(pg_current_wal_lsn())');
+	}
+	if (my ($relation, $fork) = $what =~ /^@(\w+) ?(\w*)/) {
+		return $node->data_dir . '/' .
+		    $t->as_admin($node, "SELECT pg_relation_filepath('$relation')") . $fork;
+	}
+	return (grep { -e } glob(($node // $t)->dir . "/$what"))[-1] //
+	    die "there is no $what\n";
+}
+
+sub files_below
+{
+	my ($path) = @_;
+	my @files;
+
+	File::Find::find({ no_chdir => 1, wanted => sub { push @files, $_ if !-l && -f } },
+	    $path);
+	return @files;
+}
+
+sub garble
+{
+	my ($path) = @_;
+	my $size = -s $path or return 0;
+	my $noise = join '', map { md5($_) } 1 .. SECTOR / 16;
+
+	open my $file, '+<:raw', $path or return 0;
+	for (my $at = 0; $at < $size; $at += SECTOR_EVERY) {
+		sysseek $file, $at, 0;
+		syswrite $file, substr $noise, 0, $size - $at;
+	}
+	return close $file;
+}
+
+sub empty
+{
+	my ($path) = @_;
+
+	return -s $path && truncate $path, 0 if !-d $path;
+	my @entries = glob "$path/* $path/.[!.]*" or return 0;
+	return remove(@entries);
+}
+
+# A running server may create a file in a directory that is being removed.
+sub remove { return system('rm', '-rf', @_) == 0 || system('rm', '-rf', @_) == 0 }
+
+my %ACTIONS = (
+	removed => \&remove,
+	emptied => \&empty,
+	garbled => sub { scalar grep { garble($_) } files_below($_[0]) },
+	unreadable => sub { chmod 0, $_[0] },
+	'world-writable' => sub { chmod -d $_[0] ? 0777 : 0666, $_[0] },
+	owner => sub { system('chown', '-R', 'root:root', $_[0]) == 0 },
+);
+
+sub damage_file
+{
+	my ($t, $case, $node) = @_;
+	my ($path, $action) = (path_of($t, $case, $node), $case->{action});
+	my ($mode, $uid, $gid) = (stat $path)[ 2, 4, 5 ] or die "$path: $!\n";
+	my $text = -d _ ? undef : $case->{by_hand} && slurp($path);
+	my $undo = sub {
+		if ($action =~ /removed|emptied|garbled/) {
+			defined $text ? $t->put($path, $text) : mkdir $path;
+		}
+		system('chown', '-R', "$uid:$gid", $path) if -e $path;
+		chmod $mode & oct 7777, $path;
+	};
+
+	$ACTIONS{$action}->($path) or die "$path could not be $action\n";
+	return (any_of($path, $case->{called}, $path =~ m{/data/(.*)},
+	    grep { /[._]/ } basename($path)),
+	    $case->{by_hand} || $action !~ /removed|emptied|garbled/ ? $undo : undef);
+}
+
+# --- Processes ------------------------------------------------------------
+
+sub send_signal
+{
+	my ($t, $case, $node) = @_;
+	my @pids = $t->pids_on($node ? $node->name : 'sw', $case->{what});
+
+	kill $case->{action} => @pids or die "there is no $case->{subject}\n";
+	my @words = ($case->{subject} =~ tr/-/ /r, $case->{called}, map { "process $_" } @pids);
+	return (any_of(@words, map { "PID $_" } @pids),
+	    $case->{action} eq 'STOP' ? sub { kill CONT => @pids } : undef);
+}
+
+# A server that pg_ctl starts belongs to the node's host.
+sub run_command
+{
+	my ($t, $case, $node) = @_;
+	my ($exit, $out, $err) = $t->run({ timeout => 60,
+	    env => { PGDATA => $node->data_dir, PATH => "$SabotageTest::BIN:$ENV{PATH}" } },
+	    $t->on_host($node->name), 'sh', '-c',
+	    "cd /; pg_ctl() { command pg_ctl \"\$@\" >$node->{cluster}{dir}/pg_ctl.log 2>&1; " .
+	    "set -- \$?; cat $node->{cluster}{dir}/pg_ctl.log; return \$1; }; $case->{what}");
+
+	die "$case->{what}: exit $exit\n$out$err" if $exit != 0;
+	return any_of();
+}
+
+# --- SQL ------------------------------------------------------------------
+
+sub leave_session
+{
+	my ($t, $case, $node) = @_;
+	my $name = 'session-' . $node->name;
+
+	$t->spawn($name, $t->on_host($node->name), $t->psql_argv($node, 'shop',
+	    'SELECT pg_backend_pid()', $case->{what}, '\echo done', '\! sleep 3600'));
+	$t->wait_until(sub { $t->log_of($name) =~ /^done/m || $t->has_ended($name) }, 30,
+	    'the session');
+	my ($pid) = $t->log_of($name) =~ /\A(\d+)\n.*^done/ms or die $t->log_of($name);
+	return (qr/\b(?:process|pid|session) $pid\b/i, sub { kill TERM => $pid });
+}
+
+sub run_sql
+{
+	my ($t, $case, $node) = @_;
+
+	return leave_session(@_) if $case->{stays};
+	my $out = $t->as_admin($node, $case->{what}, $case->{database});
+	die "$case->{name} had no effect\n"
+	    if !ref $case->{what} && $case->{what} =~ /^SELECT/ && $out =~ /^f?\z/;
+	return (any_of($case->{called}), $case->{undo} && sub {
+		my $where = ($case->{only} // '') eq 'primary' ? $t->primary_node : $node;
+
+		return if eval { $t->as_admin($where, $case->{undo}, $case->{database}); 1 };
+		# Without a session, a person edits the file and reloads.
+		my $file = $node->data_dir . '/postgresql.auto.conf';
+		$t->put($file, slurp($file) =~ s/^\Q$case->{called}\E =.*\n//mr);
+		kill HUP => $t->pids_on($node->name, qr{^\S+/postgres -D});
+	});
+}
+
+# --- A case ---------------------------------------------------------------
+
+my %MEANS = (file => \&damage_file, signal => \&send_signal, command => \&run_command,
+    sql => \&run_sql);
+
+# Returns { names => PATTERN, undo => FUNCTION or undef }.
+sub apply
+{
+	my ($t, $case) = @_;
+	my $primary = $t->primary_node;
+	my @standbys = grep { $_ != $primary } $t->nodes;
+	my %nodes = (primary => [$primary], standby => [ $standbys[0] ],
+	    standbys => \@standbys, all => [ @standbys, $primary ]);
+	my @done = map { [ $MEANS{$case->{means}}->($t, $case, $_) ] }
+	    @{$nodes{$case->{place}} // [undef]};
+	my $names = join '|', map { $_->[0] } @done;
+
+	return { names => qr/$names/,
+	    undo => $done[0][1] && sub { $_->[1]->() for @done } };
+}
+
+1;
