@@ -214,7 +214,7 @@ for (@reserved) {
 my $view = qr/pg_(?:file_settings|hba_file_rules|locks|prepared_xacts
     |replication_slots|stat_(?!get_|file|tmp)\w+)/x;
 my $left_out = qr{^src/(?:takeover/|bin/failover-(?:upgrade|backup)/
-    |postgres/data/untouched|health/check_judge)}x;
+    |postgres/data/since_initdb|health/check_judge)}x;
 none('no statement reads a view in place of its function', map {
 	my $path = $_;
 	my $banned = $path =~ $left_out ? qr/pg_settings/ : qr/pg_settings|$view/;
