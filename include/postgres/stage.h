@@ -16,6 +16,7 @@
 
 #include "core/limits.h"
 #include "lib/conf.h"
+#include "lib/path.h"
 
 #define STAGE_NAME "pg_failoverd_stage"
 /* subdirectory laid out like the data directory */
@@ -26,11 +27,9 @@
  */
 #define STAGE_MARK "what is to change is fetched into a stage"
 
-/*
- * Computes the path of a data file in the staged tree.  path must have room for
- * 2 * CONF_PATH_MAX bytes.
- */
-void stage_path(const char *data_dir, const char *relative, char *path);
+/* Computes the path of a data file in the staged tree. */
+void stage_path(const char *data_dir, const char *relative,
+    char path[PATH_BUFFER_SIZE]);
 
 struct stage_journal {
 	FILE *out;

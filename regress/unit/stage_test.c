@@ -27,16 +27,16 @@ bail_out(const char *why)
 static const char *
 at(const char *name)
 {
-	static char path[2 * CONF_PATH_MAX];
+	static char path[PATH_BUFFER_SIZE];
 
-	snprintf(path, sizeof(path), "%s/%s", dir, name);
+	path_format(path, "%s/%s", dir, name);
 	return path;
 }
 
 static const char *
 staged(const char *name)
 {
-	static char path[2 * CONF_PATH_MAX];
+	static char path[PATH_BUFFER_SIZE];
 
 	stage_path(dir, name, path);
 	return path;

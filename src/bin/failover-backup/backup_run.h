@@ -18,7 +18,6 @@
 #include "postgres/postgres_agent_access.h"
 #include "postgres/private_server.h"
 
-#define PATH_SIZE     ((size_t)2 * CONF_PATH_MAX)
 #define WARNINGS_SIZE 16384
 #define SECOND_US     INT64_C(1000000)
 

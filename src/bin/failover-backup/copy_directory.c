@@ -50,7 +50,7 @@ copy_choose_directory(struct backup_run *run, const char *given,
 static bool
 is_inside(const char *path, const char *directory)
 {
-	char real[2][PATH_MAX];
+	char real[2][PATH_BUFFER_SIZE];
 
 	return realpath(path, real[0]) != NULL &&
 	    realpath(directory, real[1]) != NULL &&

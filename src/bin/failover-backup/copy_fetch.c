@@ -90,14 +90,12 @@ static int
 fetch_readable(struct restored_copy *copy, struct pgbackrest *repo,
     json_t *plan)
 {
-	char tablespaces[CONF_PATH_MAX], planned[LABEL_SIZE];
+	const char *tablespaces = PATH_JOIN(copy->place.dir, "tablespaces");
+	char planned[LABEL_SIZE];
 	const json_int_t number = restore_plan_read(plan).number;
 	struct backup_run *run = copy->run;
 	int result, attempts = 0;
 
-	if (path_store(tablespaces, copy->place.dir, "tablespaces",
-		run->errmsg) != 0)
-		return -1;
 	shorten_copy(planned, sizeof(planned), restore_plan_read(plan).label);
 	do {
 		attempts++;

@@ -42,9 +42,9 @@ after_last(const char *log, const char *words)
 
 /* Copies text up to the next quotation mark. */
 static char *
-copy_quoted(const char *text, char name[CONF_PATH_MAX])
+copy_quoted(const char *text, char name[PATH_BUFFER_SIZE])
 {
-	snprintf(name, CONF_PATH_MAX, "%.*s", (int)strcspn(text, "\"\n"), text);
+	path_format(name, "%.*s", (int)strcspn(text, "\"\n"), text);
 	return name;
 }
 
@@ -53,7 +53,7 @@ copy_quoted(const char *text, char name[CONF_PATH_MAX])
 lsn_t
 copy_log_position(const struct restored_copy *copy, uint64_t segment_bytes)
 {
-	char tail[TAIL_SIZE], name[CONF_PATH_MAX];
+	char tail[TAIL_SIZE], name[PATH_BUFFER_SIZE];
 	const char *at = after_last(read_tail(copy, tail),
 	    "restored log file \"");
 	struct wal_range file;
@@ -125,7 +125,7 @@ static bool
 drop_refused_parameters(struct restored_copy *copy, const char *log)
 {
 	static const char words[] = "parameter \"";
-	char name[CONF_PATH_MAX];
+	char name[PATH_BUFFER_SIZE];
 	bool dropped = false;
 
 	while ((log = strstr(log, words)) != NULL) {
@@ -151,7 +151,7 @@ static bool
 drop_missing_library(struct restored_copy *copy, const char *log)
 {
 	const char *at = after_last(log, "FATAL:  could not access file \"");
-	char name[CONF_PATH_MAX];
+	char name[PATH_BUFFER_SIZE];
 
 	if (at == NULL)
 		at = after_last(log, "FATAL:  could not load library \"");
@@ -170,7 +170,7 @@ static bool
 make_tablespace_directory(struct restored_copy *copy, const char *log)
 {
 	const char *at = after_last(log, "FATAL:  directory \"");
-	char path[CONF_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 	const char *const argv[] = { "mkdir", "-p", "--", path, NULL };
 
 	return at != NULL && access(copy_quoted(at, path), F_OK) != 0 &&

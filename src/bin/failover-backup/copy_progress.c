@@ -41,7 +41,7 @@ restored_bytes(const char *data_dir)
 {
 	struct walk walk = directory_walk(data_dir, MATCH_TABLESPACES, NULL);
 	uint64_t bytes = entry_measure(PATH_JOIN(data_dir, ".")).bytes;
-	char target[PATH_MAX];
+	char target[PATH_BUFFER_SIZE];
 
 	while (walk_next(&walk))
 		if (file_read_link(walk.path, target, sizeof(target)))

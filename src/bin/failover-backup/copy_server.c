@@ -92,7 +92,7 @@ static int
 start_recovery(struct restored_copy *copy, struct pgbackrest *repo,
     const json_t *plan)
 {
-	char command[4 * PATH_SIZE];
+	char command[4 * PATH_BUFFER_SIZE];
 
 	if (pgbackrest_restore_command(repo, copy->place.pg.data_dir, command,
 		sizeof(command)) != 0)

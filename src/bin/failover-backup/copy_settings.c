@@ -106,7 +106,7 @@ copy_settings_save(struct backup_run *run)
 static void
 split_libraries(const char *list, json_t *names)
 {
-	char name[PATH_SIZE];
+	char name[PATH_BUFFER_SIZE];
 
 	while (postgres_next_item(&list, name, sizeof(name)))
 		if (name[0] != '\0')
@@ -116,7 +116,7 @@ split_libraries(const char *list, json_t *names)
 static void
 set_libraries(json_t *settings, json_t *names)
 {
-	char list[8 * PATH_SIZE] = "";
+	char list[8 * PATH_BUFFER_SIZE] = "";
 	const char *name;
 	json_t *unused;
 
@@ -311,7 +311,7 @@ put_own(json_t *own, const struct restored_copy *copy)
 	private_server_set(own, "ident_file", "/dev/null");
 	private_server_set(own, "hba_file",
 	    path_format(path, "%s/%s", copy->place.dir, "pg_hba.conf"));
-	snprintf(path, sizeof(path), "\"%s\"", copy->run->dir);
+	path_format(path, "\"%s\"", copy->run->dir);
 	private_server_set(own, "unix_socket_directories", path);
 	private_server_set(own, "port", copy->port);
 	private_server_set(own, "archive_mode", copy->keeps_wal ? "on" : "off");

@@ -24,10 +24,10 @@
 #include "postgres/tablespaces.h"
 
 static const char *
-cover_of(const struct restored_copy *copy, size_t number, char path[PATH_SIZE])
+cover_of(const struct restored_copy *copy, size_t number,
+    char path[PATH_BUFFER_SIZE])
 {
-	snprintf(path, PATH_SIZE, "%s/tablespace-%zu", copy->place.dir, number);
-	return path;
+	return path_format(path, "%s/tablespace-%zu", copy->place.dir, number);
 }
 
 /*
@@ -134,7 +134,7 @@ int
 copy_cover_tablespaces(const void *arg)
 {
 	const struct restored_copy *copy = arg;
-	char user[48], group[48], cover[PATH_SIZE];
+	char user[48], group[48], cover[PATH_BUFFER_SIZE];
 	const char *location;
 	size_t number = 0;
 	json_t *unused;
@@ -158,7 +158,7 @@ copy_cover_tablespaces(const void *arg)
 static int
 redirect_link(struct restored_copy *copy, const char *path)
 {
-	char target[PATH_SIZE] = "", cover[PATH_SIZE];
+	char target[PATH_BUFFER_SIZE] = "", cover[PATH_BUFFER_SIZE];
 	const char *location;
 	size_t number = 0;
 	json_t *unused;

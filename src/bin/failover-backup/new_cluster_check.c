@@ -99,15 +99,16 @@ int
 new_cluster_check_tablespaces(const struct catalog *catalog, const char *label)
 {
 	const struct pgbackrest *repo = &catalog->repo;
-	char file[PATH_SIZE], paths[ERRMSG_MAX / 2] = "", hint[ERRMSG_MAX];
+	char file[PATH_BUFFER_SIZE], paths[ERRMSG_MAX / 2] = "",
+							hint[ERRMSG_MAX];
 	const char *const argv[] = { PGBACKREST, repo->config, "repo-get", file,
 		NULL };
 	const struct passwd *user = getpwuid(geteuid());
 	char *manifest = NULL, *rest;
 	int result = 0;
 
-	snprintf(file, sizeof(file), "backup/%s/%s/backup.manifest",
-	    repo->spec.stanza, label);
+	path_format(file, "backup/%s/%s/backup.manifest", repo->spec.stanza,
+	    label);
 	/*
 	 * A damaged manifest is not an error, because the restore can use its
 	 * second copy.

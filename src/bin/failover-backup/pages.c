@@ -100,7 +100,7 @@ verify_file(struct backup_run *run, const char *name, struct geometry geometry)
 	const uint32_t segment = dot != NULL ?
 	    (uint32_t)strtoul(dot + 1, NULL, 10) :
 	    0;
-	char path[CONF_PATH_MAX];
+	const char *path = PATH_JOIN(run->pg.data_dir, name);
 	bool corrupt;
 	int fd;
 
@@ -109,8 +109,6 @@ verify_file(struct backup_run *run, const char *name, struct geometry geometry)
 		    "\"%s\" is not a file of the "
 		    "database, so its page checksums cannot be verified",
 		    name);
-	if (path_store(path, run->pg.data_dir, name, run->errmsg) != 0)
-		return -1;
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd == -1)
 		return errno == ENOENT ?

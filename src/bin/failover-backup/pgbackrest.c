@@ -313,7 +313,7 @@ int
 pgbackrest_restore_command(struct pgbackrest *repo, const char *data_dir,
     char *command, size_t size)
 {
-	char quoted[2][2 * PATH_SIZE];
+	char quoted[2][2 * PATH_BUFFER_SIZE];
 
 	if (strchr(repo->config, '%') != NULL ||
 	    strchr(data_dir, '%') != NULL ||
@@ -542,19 +542,19 @@ static int
 run_stopped_backup(struct pgbackrest *repo)
 {
 	struct backup_run *run = repo->run;
-	char directory[CONF_PATH_MAX], stop_file[CONF_PATH_MAX];
-	char lock_path[PATH_SIZE], pg_path[PATH_SIZE];
+	char directory[CONF_PATH_MAX];
+	char lock_path[PATH_BUFFER_SIZE], pg_path[PATH_BUFFER_SIZE];
 	const char *const argv[] = { PGBACKREST, repo->config,
 		"--stanza=option-check", lock_path, pg_path, "backup", NULL };
 
-	if (run_scratch(run, "option-check", directory) != 0 ||
-	    path_store(stop_file, directory, "all.stop", run->errmsg) != 0)
+	if (run_scratch(run, "option-check", directory) != 0)
 		return -1;
 	(void)mkdir(directory, 0700);
-	if (file_replace_unsynced(stop_file, "\n", 0600, run->errmsg) != 0)
+	if (file_replace_unsynced(PATH_JOIN(directory, "all.stop"), "\n", 0600,
+		run->errmsg) != 0)
 		return -1;
-	snprintf(lock_path, sizeof(lock_path), "--lock-path=%s", directory);
-	snprintf(pg_path, sizeof(pg_path), "--pg1-path=%s", directory);
+	path_format(lock_path, "--lock-path=%s", directory);
+	path_format(pg_path, "--pg1-path=%s", directory);
 	return program_run(run, argv, NULL);
 }
 

@@ -17,7 +17,7 @@ struct pgbackrest {
 	struct repository_location place;
 	/* the repository's entry in the request */
 	const json_t *given;
-	char config[PATH_SIZE]; /* "--config=FILE" */
+	char config[PATH_BUFFER_SIZE]; /* "--config=FILE" */
 	/*
 	 * The ID of the stanza's database that is read; 0 = the newest.  Each
 	 * change of the major version adds a database.

@@ -19,13 +19,6 @@
 #define MARK_POLL_US 10000
 #define FEED_FILES   64 /* files copied before progress is reported */
 
-static const char *
-wal_path(const struct backup_run *run, const char *name, char path[PATH_SIZE])
-{
-	snprintf(path, PATH_SIZE, "%s/pg_wal/%s", run->pg.data_dir, name);
-	return path;
-}
-
 /* Runs a statement and then gets the current timeline.  Fails on a standby. */
 static int
 ask_timeline(struct backup_run *run, const char *sql, uint32_t *timeline)
@@ -92,7 +85,7 @@ verb_mark(struct backup_run *run)
 {
 	PGconn *conn = postgres_connect(&run->pg, SESSION_MAINTENANCE,
 	    run->errmsg);
-	char name[WAL_NAME_MAX] = "", path[PATH_SIZE];
+	char name[WAL_NAME_MAX] = "", path[PATH_BUFFER_SIZE];
 	const bool switched = sql_execute(conn, "SELECT txid_current()",
 				  run->errmsg) == 0 &&
 	    sql_value(conn, "SELECT pg_walfile_name(pg_switch_wal())", NULL,
@@ -102,8 +95,8 @@ verb_mark(struct backup_run *run)
 	PQfinish(conn);
 	if (!switched)
 		return NULL;
-	snprintf(path, sizeof(path), "%s/pg_wal/archive_status/%s.ready",
-	    run->pg.data_dir, name);
+	path_format(path, "%s/pg_wal/archive_status/%s.ready", run->pg.data_dir,
+	    name);
 	for (polls = 0; polls < MARK_POLLS && access(path, F_OK) == 0; polls++)
 		(void)usleep(MARK_POLL_US);
 	if (polls < MARK_POLLS)
@@ -124,12 +117,12 @@ static int
 feed_file(struct pgbackrest repos[REPOSITORIES_MAX], const char *name)
 {
 	struct backup_run *run = repos[0].run;
-	char own[PATH_SIZE], path[CONF_PATH_MAX];
+	const char *own = PATH_FORMAT("%s/pg_wal/%s", run->pg.data_dir, name);
+	char path[CONF_PATH_MAX];
 	int result = run_scratch(run, name, path);
 
 	if (result == 0 &&
-	    (file_copy(wal_path(run, name, own), path, run->errmsg) != 0 ||
-		access(own, F_OK) != 0))
+	    (file_copy(own, path, run->errmsg) != 0 || access(own, F_OK) != 0))
 		result = pgbackrest_get(&repos[0], name, path);
 	if (result == 0)
 		result = pgbackrest_push(&repos[1], path);

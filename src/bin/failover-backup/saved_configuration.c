@@ -48,12 +48,12 @@ copy_file(struct backup_run *run, const char *from, const char *directory,
  */
 static bool
 read_include(const struct config_line *line, const char *file,
-    char target[PATH_MAX], char name[NAME_SIZE])
+    char target[PATH_BUFFER_SIZE], char name[NAME_SIZE])
 {
 	if (line->include == INCLUDE_NONE ||
 	    config_line_has(line, POSTGRES_OWN_MARK))
 		return false;
-	snprintf(target, PATH_MAX, "%.*s", line->len, line->text);
+	path_format(target, "%.*s", line->len, line->text);
 	snprintf(name, NAME_SIZE, "included-%016" PRIx64, secrets_mark(target));
 	postgres_include_path(file, line->value, target);
 	return true;
@@ -76,7 +76,8 @@ static int
 save_config(struct backup_run *run, const char *from, const char *directory,
     const char *name, json_t *unused)
 {
-	char path[PATH_MAX], included[NAME_SIZE], errmsg[ERRMSG_MAX], *text;
+	char path[PATH_BUFFER_SIZE], included[NAME_SIZE], errmsg[ERRMSG_MAX],
+	    *text;
 	int result = copy_file(run, from, directory, name);
 
 	(void)unused;
@@ -90,8 +91,8 @@ save_config(struct backup_run *run, const char *from, const char *directory,
 		    access(path, F_OK) != 0)
 			continue;
 		postgres_walk_include(&walk, from, &line);
-		snprintf(path, sizeof(path), "%s/" SAVED_DIRECTORY "/%s",
-		    run->pg.data_dir, included);
+		path_format(path, "%s/" SAVED_DIRECTORY "/%s", run->pg.data_dir,
+		    included);
 		result = text_finish_file(&out, path, FILE_SYNC_NONE,
 		    run->errmsg);
 	}
@@ -174,8 +175,8 @@ static int
 save_cluster(struct backup_run *run, const char *saved)
 {
 	json_t *cluster = json_deep_copy(run->cluster);
-	char path[CONF_PATH_MAX], *text;
-	int result = -1;
+	char *text;
+	int result;
 
 	json_object_del(json_object_get(cluster, "settings"),
 	    "archive_command");
@@ -183,10 +184,11 @@ save_cluster(struct backup_run *run, const char *saved)
 	    "restore_command");
 	json_object_del(json_object_get(cluster, "settings"), "clone_command");
 	text = json_dumps(cluster, JSON_INDENT(1));
-	fail(run->errmsg, "out of memory");
-	if (text != NULL &&
-	    path_store(path, saved, "cluster.json", run->errmsg) == 0)
-		result = file_replace_unsynced(path, text, 0600, run->errmsg);
+	if (text == NULL)
+		result = fail(run->errmsg, "out of memory");
+	else
+		result = file_replace_unsynced(PATH_JOIN(saved, "cluster.json"),
+		    text, 0600, run->errmsg);
 	free(text);
 	json_decref(cluster);
 	return result;
@@ -195,16 +197,12 @@ save_cluster(struct backup_run *run, const char *saved)
 int
 saved_write(struct backup_run *run)
 {
-	char saved[CONF_PATH_MAX], path[CONF_PATH_MAX];
 	const struct postgres *pg = &run->pg;
+	const char *saved = PATH_JOIN(pg->data_dir, SAVED_DIRECTORY);
 	struct conf conf = run->conf;
 
-	if (path_store(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) !=
-		0 ||
-	    path_store(path, saved, "failoverd.conf", run->errmsg) != 0 ||
-	    directory_clear(saved, "*", run->errmsg) != 0)
-		return -1;
-	if (directory_make(saved, 0700, run->errmsg) != 0)
+	if (directory_clear(saved, "*", run->errmsg) != 0 ||
+	    directory_make(saved, 0700, run->errmsg) != 0)
 		return -1;
 	conf.pgbouncer_admin[0] = conf.pgbouncer_databases[0] = '\0';
 	if (save_config(run, pg->config_file, saved, "postgresql.conf", NULL) !=
@@ -213,7 +211,8 @@ saved_write(struct backup_run *run)
 	    save_rules(run, pg->ident_file, saved, "pg_ident.conf") != 0 ||
 	    copy_parts(run, PATH_PARENT(pg->config_file), saved, NULL,
 		save_config) != 0 ||
-	    conf_write(&conf, path, run->errmsg) != 0)
+	    conf_write(&conf, PATH_JOIN(saved, "failoverd.conf"),
+		run->errmsg) != 0)
 		return -1;
 	for (unsigned i = 1; i <= REPOSITORIES_MAX; i++) {
 		const char *name = PATH_FORMAT(SERVER_CA_SAVED, i);
@@ -285,7 +284,8 @@ static void
 put_config(const struct postgres *pg, struct text_buffer *out, const char *text,
     const char *file, json_t *notes)
 {
-	char target[PATH_MAX], name[NAME_SIZE], note[2 * PATH_MAX];
+	char target[PATH_BUFFER_SIZE], name[NAME_SIZE],
+	    note[2 * PATH_BUFFER_SIZE];
 
 	CONFIG_EACH_LINE(line, text) {
 		const bool missing = read_include(&line, file, target, name) &&

@@ -153,7 +153,7 @@ add_database(struct backup_run *run, json_t *data)
 static int
 check_directory(struct backup_run *run, const char *path, json_t *data)
 {
-	char quoted[CONF_PATH_MAX];
+	char quoted[PATH_BUFFER_SIZE];
 	const char *shared_file = run->request.shared_file;
 	const struct passwd *user = getpwuid(geteuid());
 	const char *there = PATH_EXISTING(path);
@@ -284,7 +284,7 @@ static int
 check_nodes(struct pgbackrest *repo, json_t *nodes)
 {
 	struct backup_run *run = repo->run;
-	char shared_file[PATH_SIZE] = "";
+	char shared_file[PATH_BUFFER_SIZE] = "";
 	int fd, result;
 
 	if (repo->place.kind == LOCATION_HOST &&

@@ -282,14 +282,13 @@ wal_find_checkpoint(const struct wal_span *span, struct wal_event *found)
 /* Copies the string at an offset in the record's main data. */
 static const char *
 string_of(const struct decoded_record *record, size_t offset,
-    char text[PATH_SIZE])
+    char text[PATH_BUFFER_SIZE])
 {
 	struct slice rest = record->main;
 
 	(void)slice_take(&rest, offset);
-	snprintf(text, PATH_SIZE, "%.*s", (int)rest.len,
+	return path_format(text, "%.*s", (int)rest.len,
 	    rest.len > 0 ? (const char *)rest.data : "");
-	return text;
 }
 
 struct named_point {
@@ -301,7 +300,7 @@ static bool
 note_restore_point(void *arg, const struct decoded_record *record)
 {
 	struct named_point *point = arg;
-	char name[PATH_SIZE];
+	char name[PATH_BUFFER_SIZE];
 
 	if (record->type == RECORD_RESTORE_POINT &&
 	    strcmp(string_of(record, sizeof(int64_t), name), point->name) == 0)
@@ -333,7 +332,7 @@ wal_find_name(const struct wal_span *span, const char *name,
 static bool
 note_tablespace(void *locations, const struct decoded_record *record)
 {
-	char path[PATH_SIZE];
+	char path[PATH_BUFFER_SIZE];
 
 	return record->type != RECORD_CREATE_TABLESPACE ||
 	    string_of(record, sizeof(uint32_t), path)[0] == '\0' ||

@@ -32,15 +32,14 @@ is_main_fork(const char *after_number)
 /* Builds the path of a relation's first file, as relpath.c does. */
 static void
 relation_path(const struct rewind *rewind, struct relation_name name,
-    char path[WAL_PATH_MAX])
+    char path[PATH_BUFFER_SIZE])
 {
 	if (name.tablespace == GLOBAL_TABLESPACE)
-		snprintf(path, WAL_PATH_MAX, "global/%u", name.file);
+		path_format(path, "global/%u", name.file);
 	else if (name.tablespace == DEFAULT_TABLESPACE)
-		snprintf(path, WAL_PATH_MAX, "base/%u/%u", name.database,
-		    name.file);
+		path_format(path, "base/%u/%u", name.database, name.file);
 	else
-		snprintf(path, WAL_PATH_MAX, "pg_tblspc/%u/PG_%u_%u/%u/%u",
+		path_format(path, "pg_tblspc/%u/PG_%u_%u/%u/%u",
 		    name.tablespace, copy_major(rewind->copy),
 		    rewind->own.values.catalog_version, name.database,
 		    name.file);
@@ -50,9 +49,9 @@ relation_path(const struct rewind *rewind, struct relation_name name,
 static void
 distrust_files(const struct copy *copy, const char *relation, char separator)
 {
-	char prefix[WAL_PATH_MAX + 1];
-	const size_t len = (size_t)snprintf(prefix, sizeof(prefix), "%s%c",
-	    relation, separator);
+	char prefix[PATH_BUFFER_SIZE];
+	const size_t len = strlen(path_format(prefix, "%s%c", relation,
+	    separator));
 
 	for (size_t i = tree_position(copy, prefix); i < copy->count &&
 	     strncmp(copy->entries[i].path, prefix, len) == 0;
@@ -82,7 +81,7 @@ mark_if_longer_here(const struct rewind *rewind, const struct entry *entry,
     const char *suffix, char *errmsg)
 {
 	const int len = (int)(suffix - entry->path);
-	char path[WAL_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 
 	if (entry->size_here <= entry->size) {
 		/* A full file may be followed by one that only this node has. */
@@ -90,12 +89,12 @@ mark_if_longer_here(const struct rewind *rewind, const struct entry *entry,
 		    (uint64_t)rewind->own.values.block_bytes *
 			rewind->own.values.blocks_per_file)
 			return 0;
-		snprintf(path, sizeof(path), "%.*s.%lu", len, entry->path,
+		path_format(path, "%.*s.%lu", len, entry->path,
 		    strtoul(suffix + (*suffix == '.'), NULL, 10) + 1);
 		if (tree_find(rewind->copy, path) != NULL)
 			return 0;
 	}
-	snprintf(path, sizeof(path), "%.*s", len, entry->path);
+	path_format(path, "%.*s", len, entry->path);
 	return mark_unlogged(rewind->copy, path, errmsg);
 }
 
@@ -132,7 +131,7 @@ mark_blocks(const struct rewind *rewind, struct relation_name name,
 	const uint64_t size = rewind->own.values.block_bytes;
 	uint64_t at = block % rewind->own.values.blocks_per_file * size;
 	uint32_t number = block / rewind->own.values.blocks_per_file;
-	char relation[WAL_PATH_MAX], path[WAL_PATH_MAX + 16];
+	char relation[PATH_BUFFER_SIZE], path[PATH_BUFFER_SIZE];
 
 	relation_path(rewind, name, relation);
 	if (mark_unlogged(rewind->copy, relation, errmsg) != 0)
@@ -140,8 +139,8 @@ mark_blocks(const struct rewind *rewind, struct relation_name name,
 	do {
 		struct entry *entry;
 
-		snprintf(path, sizeof(path), "%s%s%.0u", relation,
-		    number > 0 ? "." : "", number);
+		path_format(path, "%s%s%.0u", relation, number > 0 ? "." : "",
+		    number);
 		entry = tree_find(rewind->copy, path);
 		if (entry == NULL)
 			break;
@@ -181,11 +180,10 @@ distrust_database(const struct copy *copy, uint32_t database)
 static void
 note_new_tablespace(struct copy *copy, struct slice data)
 {
-	char path[WAL_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 	struct entry *entry;
 
-	snprintf(path, sizeof(path), "pg_tblspc/%u",
-	    slice_take_number(&data, 4));
+	path_format(path, "pg_tblspc/%u", slice_take_number(&data, 4));
 	entry = tree_find(copy, path);
 	if (entry == NULL || entry->location == NULL || data.len == 0 ||
 	    strncmp(entry->location, (const char *)data.data, data.len) == 0)
@@ -253,7 +251,7 @@ int
 changed_pages_by_record(struct rewind *rewind,
     const struct decoded_record *record, char *errmsg)
 {
-	char relation[WAL_PATH_MAX];
+	char relation[PATH_BUFFER_SIZE];
 	int rc = mark_by_type(rewind, record, errmsg);
 
 	for (size_t i = 0; i < record->block_count && rc == 0; i++) {
@@ -276,7 +274,7 @@ void
 changed_pages_check_source(struct rewind *rewind,
     const struct decoded_record *record)
 {
-	char relation[WAL_PATH_MAX];
+	char relation[PATH_BUFFER_SIZE];
 	const struct entry *entry;
 
 	if (record->type == RECORD_FULL_PAGE_WRITES)

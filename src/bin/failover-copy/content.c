@@ -189,7 +189,7 @@ compare_batch(struct copy *copy, struct comparison *file, char *errmsg)
 			len = len << 8U | (uint8_t)PQgetvalue(res, i, 0)[k];
 		if (len > COPY_CHUNK || len > hashed)
 			rc = fail(errmsg,
-			    "the source sent too few hashes for \"%.300s\"",
+			    "the source sent too few hashes for \"%s\"",
 			    entry->path);
 		else
 			rc = compare_chunk(file, len, PQgetvalue(res, i, 1),

@@ -27,7 +27,6 @@
 
 #define COPY_CHUNK	((size_t)1024 * 1024)	/* is read as a whole */
 #define COPY_PAGE	8192		/* is compared and fetched as a whole */
-#define WAL_PATH_MAX	96		/* of a WAL file or a relation's file */
 #define CATALOG_DIGEST_SIZE	65
 /* The umask removes the group's permissions unless it is to have access. */
 #define COPY_DIRECTORY_MODE	0750

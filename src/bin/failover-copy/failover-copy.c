@@ -51,15 +51,14 @@ copy_output_path(const struct copy *copy, const char *relative, char *path)
 	if (copy->stage != NULL)
 		stage_path(copy->data_dir, relative, path);
 	else
-		snprintf(path, 2 * CONF_PATH_MAX, "%s/%s", copy->data_dir,
-		    relative);
+		path_format(path, "%s/%s", copy->data_dir, relative);
 }
 
 int
 copy_write_file(const struct copy *copy, const char *relative,
     const void *bytes, size_t len, char *errmsg)
 {
-	char path[2 * CONF_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 	int fd, rc = 0;
 
 	copy_output_path(copy, relative, path);

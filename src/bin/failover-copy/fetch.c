@@ -28,7 +28,7 @@ struct fetcher {
 	/* The file that was written last stays open. */
 	const struct entry *open_entry;
 	int fd;
-	char path[2 * CONF_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 };
 
 PGresult *
@@ -302,9 +302,9 @@ fetch_differences(struct copy *copy, char *errmsg)
 int
 fetch_small_file(struct copy *copy, const char *path, char *errmsg)
 {
-	char name[CONF_PATH_MAX];
+	char name[PATH_BUFFER_SIZE];
 	struct entry entry = { .path = name, .is_whole = true };
 
-	snprintf(name, sizeof(name), "%s", path);
+	path_format(name, "%s", path);
 	return fetch_entries(copy, &entry, 1, errmsg);
 }

@@ -25,7 +25,7 @@
 static void
 run_restore_command(const struct rewind *rewind, const char *name)
 {
-	char relative[WAL_PATH_MAX],
+	char relative[PATH_BUFFER_SIZE],
 	    command[2 * sizeof(rewind->restore_command)];
 	char ignored[ERRMSG_MAX];
 	const char *const argv[] = { "/bin/sh", "-c", command, NULL };
@@ -34,7 +34,7 @@ run_restore_command(const struct rewind *rewind, const char *name)
 		.fds = { -1, STDOUT_FILENO, STDERR_FILENO },
 		.dies_with_caller = true };
 
-	snprintf(relative, sizeof(relative), RESTORED "/%s", name);
+	path_format(relative, RESTORED "/%s", name);
 	if ((mkdir(PATH_JOIN(rewind->copy->data_dir, RESTORED), 0700) != 0 &&
 		errno != EEXIST) ||
 	    room_check(rewind->copy, false, rewind->copy->segment_bytes,
@@ -94,8 +94,8 @@ int
 own_wal_keep_restored(const struct rewind *rewind, char *errmsg)
 {
 	const struct copy *copy = rewind->copy;
-	char from[PATH_BUFFER_SIZE], to[2 * CONF_PATH_MAX];
-	char relative[WAL_PATH_MAX], name[WAL_NAME_MAX];
+	char from[PATH_BUFFER_SIZE], to[PATH_BUFFER_SIZE];
+	char relative[PATH_BUFFER_SIZE], name[WAL_NAME_MAX];
 
 	for (lsn_t lsn = rewind->checkpoint.redo;;
 	     lsn.value += copy->segment_bytes) {
@@ -107,9 +107,9 @@ own_wal_keep_restored(const struct rewind *rewind, char *errmsg)
 			copy->common_end))
 			return 0;
 		wal_name(file, copy->segment_bytes, name);
-		snprintf(relative, sizeof(relative), RESTORED "/%s", name);
+		path_format(relative, RESTORED "/%s", name);
 		path_format(from, "%s/%s", copy->data_dir, relative);
-		snprintf(relative, sizeof(relative), "pg_wal/%s", name);
+		path_format(relative, "pg_wal/%s", name);
 		stage_path(copy->data_dir, relative, to);
 		if (rename(from, to) == 0)
 			stage_file(copy->stage, relative);

@@ -179,7 +179,7 @@ static bool
 is_left_out(const struct copy *copy, const char *path)
 {
 	const char *name = name_among_relations(path), *suffix;
-	char init[CONF_PATH_MAX + 8];
+	char init[PATH_BUFFER_SIZE];
 
 	if (name == NULL || !isdigit((unsigned char)name[name[0] == 't'])) {
 		if (text_is_among(path, unlisted, COUNT_OF(unlisted)))
@@ -382,7 +382,7 @@ is_foreign(const struct copy *copy, const char *directory, const char *path)
 static bool
 is_staged(const struct copy *copy, const char *relative)
 {
-	char path[2 * CONF_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 
 	stage_path(copy->data_dir, relative, path);
 	return copy->stage != NULL && access(path, F_OK) == 0;
@@ -398,7 +398,7 @@ prune_one(struct copy *copy, const char *relative, const char *name,
 
 	if (snprintf(inside, sizeof(inside), "%s%s%s", relative,
 	    relative[0] != '\0' ? "/" : "", name) >= (int)sizeof(inside))
-		return fail(errmsg, "path \"%.300s\" is too long", inside);
+		return fail(errmsg, "path \"%s\" is too long", inside);
 	entry = tree_find(copy, inside);
 	if (entry != NULL && entry->is_here)
 		return 0;
@@ -419,7 +419,7 @@ prune_one(struct copy *copy, const char *relative, const char *name,
 		return copy->stage == NULL ?
 		    entry_remove(path, errmsg) :
 		    fail(errmsg,
-			"\"%.300s\" has a different file type on the "
+			"\"%s\" has a different file type on the "
 			"source server than on this node",
 			inside);
 	return entry->is_directory ? prune(copy, inside, errmsg) : 0;
@@ -453,7 +453,7 @@ check_free(const struct copy *copy, const char *path, char *errmsg)
 	if (count == 0)
 		return 0;
 	return fail(errmsg,
-	    "tablespace directory \"%.300s\" is in use by another server; if "
+	    "tablespace directory \"%s\" is in use by another server; if "
 	    "that server no longer exists, empty the directory",
 	    path);
 }
@@ -462,7 +462,7 @@ static int
 make_link(const struct copy *copy, const char *path, const char *target,
     bool is_ours, char *errmsg)
 {
-	char now[CONF_PATH_MAX];
+	char now[PATH_BUFFER_SIZE];
 
 	if (directory_make_unsynced(target, COPY_DIRECTORY_MODE, errmsg) != 0)
 		return -1;
@@ -501,8 +501,8 @@ static bool
 is_inherited(const struct copy *copy, char *location)
 {
 	const struct entry *user = tablespace_in(copy, location);
-	char name[PLACE_NAME_MAX], path[2 * CONF_PATH_MAX];
-	char link[WAL_PATH_MAX];
+	char name[PLACE_NAME_MAX], path[PATH_BUFFER_SIZE];
+	char link[PATH_BUFFER_SIZE];
 	const char *rest = copy->places;
 	struct walk walk;
 
@@ -543,12 +543,12 @@ static int
 make_staged(const struct copy *copy, const struct entry *entry,
     const char *path, char *errmsg)
 {
-	char staged[2 * CONF_PATH_MAX];
+	char staged[PATH_BUFFER_SIZE];
 	struct stat st;
 
 	if (lstat(path, &st) == 0 && !S_ISDIR(st.st_mode) &&
 	    (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)))
-		return fail(errmsg, "\"%.300s\" has a different file type on "
+		return fail(errmsg, "\"%s\" has a different file type on "
 		    "the source server than on this node", entry->path);
 	stage_path(copy->data_dir, entry->path, staged);
 	return mkdir(staged, COPY_DIRECTORY_MODE) == 0 ?

@@ -102,11 +102,11 @@ wal_room(const struct copy *copy, lsn_t from, lsn_t to)
 }
 
 static void
-source_path(const struct copy *copy, lsn_t lsn, char path[WAL_PATH_MAX])
+source_path(const struct copy *copy, lsn_t lsn, char path[PATH_BUFFER_SIZE])
 {
 	char name[WAL_NAME_MAX];
 
-	snprintf(path, WAL_PATH_MAX, "pg_wal/%s",
+	path_format(path, "pg_wal/%s",
 	    wal_name(timeline_history_file(&copy->history, lsn,
 			 copy->segment_bytes),
 		copy->segment_bytes, name));
@@ -115,7 +115,7 @@ source_path(const struct copy *copy, lsn_t lsn, char path[WAL_PATH_MAX])
 int
 wal_source_has(struct copy *copy, lsn_t lsn, char *errmsg)
 {
-	char path[WAL_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 	struct entry entry = { .path = path };
 	const struct file_part part = { &entry, 0, 1 };
 	PGresult *res;
@@ -135,12 +135,11 @@ wal_source_has(struct copy *copy, lsn_t lsn, char *errmsg)
 static int
 mark_archived(struct copy *copy, const char *path, char *errmsg)
 {
-	char status[CONF_PATH_MAX];
+	char status[PATH_BUFFER_SIZE];
 
 	if (copy->standbys_archive)
 		return 0;
-	snprintf(status, sizeof(status), STATUS_DIRECTORY "%s.done",
-	    strchr(path, '/') + 1);
+	path_format(status, STATUS_DIRECTORY "%s.done", strchr(path, '/') + 1);
 	return copy_write_file(copy, status, "", 0, errmsg);
 }
 
@@ -172,7 +171,7 @@ static int
 fill_segment(struct copy *copy, int fd, uint64_t from, uint64_t to,
     char *errmsg)
 {
-	char relative[WAL_PATH_MAX];
+	char relative[PATH_BUFFER_SIZE];
 	struct entry entry = { .path = relative };
 	int rc = 0;
 
@@ -208,7 +207,7 @@ wal_open_at_source(struct copy *copy, lsn_t lsn, lsn_t to, int *fd,
 int
 wal_open_staged(const struct copy *copy, lsn_t lsn)
 {
-	char relative[WAL_PATH_MAX], path[2 * CONF_PATH_MAX];
+	char relative[PATH_BUFFER_SIZE], path[PATH_BUFFER_SIZE];
 
 	source_path(copy, lsn, relative);
 	stage_path(copy->data_dir, relative, path);
@@ -218,7 +217,7 @@ wal_open_staged(const struct copy *copy, lsn_t lsn)
 static int
 fetch_segment(struct copy *copy, uint64_t from, uint64_t to, char *errmsg)
 {
-	char relative[WAL_PATH_MAX], path[2 * CONF_PATH_MAX];
+	char relative[PATH_BUFFER_SIZE], path[PATH_BUFFER_SIZE];
 	int fd, rc;
 
 	source_path(copy, (lsn_t){ from }, relative);
@@ -240,7 +239,7 @@ wal_begin_segment(struct copy *copy, int own_fd, lsn_t common_end, char *errmsg)
 {
 	static char bytes[COPY_CHUNK];
 	const uint64_t len = common_end.value % copy->segment_bytes;
-	char relative[WAL_PATH_MAX], path[2 * CONF_PATH_MAX];
+	char relative[PATH_BUFFER_SIZE], path[PATH_BUFFER_SIZE];
 	int fd, rc = 0;
 
 	source_path(copy, common_end, relative);
@@ -288,12 +287,12 @@ bool
 wal_is_kept(const struct copy *copy, const char *relative)
 {
 	const bool is_status = text_starts(relative, STATUS_DIRECTORY);
-	char path[WAL_PATH_MAX], *dot;
+	char path[PATH_BUFFER_SIZE], *dot;
 	struct wal_range file;
 
 	if (copy->stage == NULL || strncmp(relative, "pg_wal/", 7) != 0)
 		return false;
-	snprintf(path, sizeof(path), "pg_wal/%.40s",
+	path_format(path, "pg_wal/%s",
 	    relative + (is_status ? strlen(STATUS_DIRECTORY) : 7));
 	dot = strrchr(path, '.');
 	if (is_status && dot != NULL)

@@ -45,11 +45,11 @@ static bool
 stays_sparse(const struct base_copy *copy, const char *relative, off_t size)
 {
 	const char *name = strrchr(relative, '/');
-	char relation[LONG_PATH_MAX];
+	char relation[PATH_BUFFER_SIZE];
 
 	if (name == NULL || size < SPARSE_FROM_BYTES)
 		return false;
-	snprintf(relation, sizeof(relation), "%.*s",
+	path_format(relation, "%.*s",
 	    (int)((size_t)(name - relative) + strcspn(name, "._")), relative);
 	return json_object_get(copy->sparse, relation) != NULL;
 }
@@ -119,12 +119,12 @@ static int
 make_directory(struct base_copy *copy, const char *relative, bool is_link)
 {
 	const char *path = PATH_JOIN(copy->pair->old.data_dir, relative);
-	char location[LONG_PATH_MAX];
+	char location[PATH_BUFFER_SIZE];
 
 	if (!is_link || strncmp(relative, "pg_tblspc/", 10) != 0)
 		return path_make(copy->run, path);
-	snprintf(location, sizeof(location), "%s/tablespace-%s",
-	    copy->pair->dir, relative + 10);
+	path_format(location, "%s/tablespace-%s", copy->pair->dir,
+	    relative + 10);
 	if (path_make(copy->run, location) != 0)
 		return -1;
 	return symlink(location, path) == 0 ?

@@ -142,7 +142,7 @@ link_tablespace(struct fetch_catalogs *fetch, const char *relative,
     const char *path)
 {
 	const char *own = PATH_JOIN(fetch->run->pg.data_dir, relative);
-	char location[PATH_MAX];
+	char location[PATH_BUFFER_SIZE];
 
 	if (!file_read_link(own, location, sizeof(location)))
 		return file_fail(fetch->run->errmsg, "read symbolic link", own);
@@ -217,7 +217,7 @@ static int
 link_own_files(struct fetch_catalogs *fetch)
 {
 	struct upgrade_run *run = fetch->run;
-	char old[LONG_PATH_MAX];
+	char old[PATH_BUFFER_SIZE];
 	const char *relation;
 	json_t *unused;
 

@@ -67,7 +67,7 @@ is_linked_catalog(const struct file_list *list, const char *relative,
     const char *name)
 {
 	const size_t suffix = strlen(name) - strcspn(name, "._");
-	char old[LONG_PATH_MAX];
+	char old[PATH_BUFFER_SIZE];
 
 	upgrade_files_old_path(&list->run->marker, relative, old, sizeof(old));
 	return list->catalogs != NULL &&
@@ -126,7 +126,7 @@ list_linked(struct file_list *list, const char *relative, const char *name,
     const struct stat *st)
 {
 	struct upgrade_run *run = list->run;
-	char before[LONG_PATH_MAX];
+	char before[PATH_BUFFER_SIZE];
 	struct stat old;
 
 	upgrade_files_old_path(&run->marker, relative, before, sizeof(before));

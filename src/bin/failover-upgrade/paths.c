@@ -67,14 +67,14 @@ replace_debian_names(char *text, const struct upgrade_marker *marker)
 		{ "", "-", ".pid" }, { "postgresql@", "-", ".service" },
 		{ "postgresql-", "-", ".log" } };
 	const char *name = strrchr(marker->from.debian_dir, '/');
-	char from[CONF_PATH_MAX + 32], to[CONF_PATH_MAX + 32];
+	char from[PATH_BUFFER_SIZE], to[PATH_BUFFER_SIZE];
 
 	for (size_t i = 0; name != NULL && i < sizeof(forms) / sizeof(forms[0]);
 	     i++) {
-		snprintf(from, sizeof(from), "%s%u%s%s%s", forms[i][0],
-		    marker->from.major, forms[i][1], name + 1, forms[i][2]);
-		snprintf(to, sizeof(to), "%s%u%s%s%s", forms[i][0],
-		    marker->to.major, forms[i][1], name + 1, forms[i][2]);
+		path_format(from, "%s%u%s%s%s", forms[i][0], marker->from.major,
+		    forms[i][1], name + 1, forms[i][2]);
+		path_format(to, "%s%u%s%s%s", forms[i][0], marker->to.major,
+		    forms[i][1], name + 1, forms[i][2]);
 		text = replace(text, from, to);
 	}
 	return text;
@@ -117,7 +117,7 @@ static bool
 has_link_inside(const char *data_dir, const char *pattern)
 {
 	struct walk walk = directory_walk(data_dir, pattern, NULL);
-	char target[PATH_MAX];
+	char target[PATH_BUFFER_SIZE];
 
 	while (walk_next(&walk))
 		walk.result = file_read_link(walk.path, target,
@@ -200,21 +200,27 @@ plan_directories(struct upgrade_run *run)
 		    to->debian_dir);
 }
 
-static void
-rewrite_path(const struct upgrade_marker *marker, const char *from,
-    char to[CONF_PATH_MAX])
+static int
+rewrite_path(struct upgrade_run *run, const char *from, char to[CONF_PATH_MAX])
 {
-	char *text = paths_rewrite(marker, from);
+	char *text = paths_rewrite(&run->marker, from);
+	const int len = snprintf(to, CONF_PATH_MAX, "%s",
+	    text != NULL ? text : from);
 
-	snprintf(to, CONF_PATH_MAX, "%s", text != NULL ? text : from);
 	free(text);
+	if (len >= CONF_PATH_MAX)
+		return fail(run->errmsg,
+		    "path \"%s\" would be longer than %d bytes in the new "
+		    "version",
+		    from, CONF_PATH_MAX - 1);
+	return 0;
 }
 
 /* A node that gets a copy may have lost its data or its programs. */
 static int
 identify_remains(struct upgrade_run *run, struct upgrade_side *from)
 {
-	char path[LONG_PATH_MAX], version[32];
+	char path[PATH_BUFFER_SIZE], version[32];
 	struct control_file control;
 
 	if (control_file_read(run->pg.data_dir, &control, run->errmsg) < 0)
@@ -293,10 +299,11 @@ paths_plan(struct upgrade_run *run)
 		return -1;
 	}
 	plan_directories(run);
-	rewrite_path(marker, marker->from.conf_config_file,
-	    marker->to.conf_config_file);
-	rewrite_path(marker, marker->from.conf_log_file,
-	    marker->to.conf_log_file);
+	if (rewrite_path(run, marker->from.conf_config_file,
+		marker->to.conf_config_file) != 0 ||
+	    rewrite_path(run, marker->from.conf_log_file,
+		marker->to.conf_log_file) != 0)
+		return -1;
 	paths_check_vacant(run);
 	return 0;
 }

@@ -120,13 +120,14 @@ paths_check_vacant(struct upgrade_run *run)
 {
 	const struct upgrade_side *from = &run->marker.from;
 	const struct upgrade_side *to = &run->marker.to;
-	char why[ERRMSG_MAX], parent[CONF_PATH_MAX];
+	char why[ERRMSG_MAX];
 	struct postgres occupant;
 
 	check_conf(run);
 	if (moves(from->debian_dir, to->debian_dir)) {
+		const char *parent = PATH_PARENT(to->debian_dir);
+
 		check_writable(run, from->debian_dir);
-		file_directory_of(to->debian_dir, parent, sizeof(parent));
 		check_writable(run,
 		    access(parent, F_OK) == 0 ? to->debian_dir : parent);
 	}
@@ -150,12 +151,11 @@ paths_check_vacant(struct upgrade_run *run)
 static int
 set_aside(struct upgrade_run *run, const char *path, const char *beside)
 {
-	char aside[LONG_PATH_MAX];
+	char aside[PATH_BUFFER_SIZE];
 
-	snprintf(aside, sizeof(aside), "%s" UNUSED_SUFFIX, beside);
+	path_format(aside, "%s" UNUSED_SUFFIX, beside);
 	for (unsigned i = 2; access(aside, F_OK) == 0; i++)
-		snprintf(aside, sizeof(aside), "%s" UNUSED_SUFFIX "%u", beside,
-		    i);
+		path_format(aside, "%s" UNUSED_SUFFIX "%u", beside, i);
 	return file_move_directory(path, aside, run->errmsg);
 }
 
@@ -167,7 +167,7 @@ int
 paths_clear(struct upgrade_run *run)
 {
 	const struct upgrade_side *to = &run->marker.to;
-	char beside[LONG_PATH_MAX];
+	char beside[PATH_BUFFER_SIZE];
 	struct postgres occupant;
 
 	if (find_occupant(run, &occupant) &&
@@ -177,7 +177,7 @@ paths_clear(struct upgrade_run *run)
 		return -1;
 	if (!configuration_is_occupied(&run->marker))
 		return 0;
-	snprintf(beside, sizeof(beside), "%s-%s", PATH_PARENT(to->debian_dir),
+	path_format(beside, "%s-%s", PATH_PARENT(to->debian_dir),
 	    strrchr(to->debian_dir, '/') + 1);
 	return set_aside(run, to->debian_dir, beside);
 }
@@ -268,7 +268,7 @@ update_conf(struct upgrade_run *run)
 {
 	static struct conf conf, edited;
 	const char *file = run->conf.file;
-	char trial[LONG_PATH_MAX], original[LONG_PATH_MAX], *text = NULL;
+	char trial[PATH_BUFFER_SIZE], original[PATH_BUFFER_SIZE], *text = NULL;
 	int result = -1;
 
 	if (conf_store_data_dir(run->conf.state_dir, run->marker.to.data_dir,
@@ -277,8 +277,8 @@ update_conf(struct upgrade_run *run)
 		return -1;
 	if (has_paths(&conf, &run->marker.to))
 		return 0;
-	snprintf(trial, sizeof(trial), "%s.upgrade", file);
-	snprintf(original, sizeof(original), "%s.before-upgrade", file);
+	path_format(trial, "%s.upgrade", file);
+	path_format(original, "%s.before-upgrade", file);
 	if (edit_conf(run, &conf, trial) != 0 ||
 	    conf_load(&edited, trial, NULL, run->errmsg) != 0 ||
 	    !has_paths(&edited, &run->marker.to)) {

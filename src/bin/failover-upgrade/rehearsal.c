@@ -80,9 +80,9 @@ claim_directory(struct upgrade_run *run, struct cluster_pair *pair)
 	if (run->request.work == UPGRADE_WORK_TRY)
 		path_format(dir, "%s/%s", data_dir, DRY_RUN_NAME);
 	else if (run->request.directory[0] != '\0')
-		snprintf(dir, sizeof(dir), "%s", run->request.directory);
+		path_format(dir, "%s", run->request.directory);
 	else
-		snprintf(dir, sizeof(dir), "%s.rehearsal", data_dir);
+		path_format(dir, "%s.rehearsal", data_dir);
 	/* Dot files count, because discarding the copy would remove them. */
 	if (path_make(run, dir) != 0 || access(dir, W_OK) != 0 ||
 	    directory_count(dir, MATCH_CONTENTS) != 0) {

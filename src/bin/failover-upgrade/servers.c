@@ -60,18 +60,15 @@ static const char *
 file_of(const struct cluster_pair *pair, const struct postgres *pg,
     const char *suffix, char *path)
 {
-	snprintf(path, LONG_PATH_MAX, "%s/%u.%s", pair->socket_dir, pg->major,
+	return path_format(path, "%s/%u.%s", pair->socket_dir, pg->major,
 	    suffix);
-	return path;
 }
 
 const char *
 server_log(const struct cluster_pair *pair, const struct postgres *pg,
     char *path)
 {
-	snprintf(path, LONG_PATH_MAX, "%s/postgresql-%u.log", pair->dir,
-	    pg->major);
-	return path;
+	return path_format(path, "%s/postgresql-%u.log", pair->dir, pg->major);
 }
 
 static bool
@@ -108,7 +105,7 @@ forced_settings(const struct cluster_pair *pair, const struct postgres *pg,
     enum server_use use)
 {
 	json_t *settings = private_server_settings(pg->major);
-	char path[LONG_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 
 	for (size_t i = 0; i < sizeof(forced) / sizeof(forced[0]); i++)
 		private_server_set(settings, forced[i][0], forced[i][1]);
@@ -178,7 +175,7 @@ server_configure(struct upgrade_run *run, const struct cluster_pair *pair,
 {
 	json_t *settings = inherited_settings(run, pg);
 	json_t *own = forced_settings(pair, pg, use);
-	char path[LONG_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 	int result;
 
 	json_object_update(settings, own);
@@ -206,7 +203,7 @@ int
 server_start(struct upgrade_run *run, const struct cluster_pair *pair,
     const struct postgres *pg, enum server_use use)
 {
-	char file[LONG_PATH_MAX], log[LONG_PATH_MAX], reason[ERRMSG_MAX];
+	char file[PATH_BUFFER_SIZE], log[PATH_BUFFER_SIZE], reason[ERRMSG_MAX];
 	struct private_server server = { .pg = pg,
 		.config_file = file_of(pair, pg, "conf", file),
 		.binary_upgrade = use == SERVER_LINKED,

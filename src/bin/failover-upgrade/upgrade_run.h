@@ -18,7 +18,6 @@
 #include "upgrade/upgrade_programs.h"
 #include "upgrade/upgrade_request.h"
 
-#define LONG_PATH_MAX ((size_t)2 * CONF_PATH_MAX)
 /*
  * This directory in the data directory holds the new cluster, so that hard links
  * work even if the data directory is a mount point.  Base backups and pgBackRest

@@ -22,14 +22,14 @@
 #define JOURNAL	   STAGE_NAME "/journal"
 #define UNFINISHED JOURNAL ".new"
 #define LAST_LINE  "end\n"
-#define PATH_SIZE  ((size_t)2 * CONF_PATH_MAX)
 #define BLOCK	   ((size_t)1024 * 1024)
 
 void
-stage_path(const char *data_dir, const char *relative, char *path)
+stage_path(const char *data_dir, const char *relative,
+    char path[PATH_BUFFER_SIZE])
 {
-	snprintf(path, PATH_SIZE, "%s/" STAGE_NAME "/" STAGE_TREE "%s%s",
-	    data_dir, relative[0] != '\0' ? "/" : "", relative);
+	path_format(path, "%s/" STAGE_NAME "/" STAGE_TREE "%s%s", data_dir,
+	    relative[0] != '\0' ? "/" : "", relative);
 }
 
 /* ---- writing ---- */
@@ -38,7 +38,7 @@ int
 stage_begin(struct stage_journal *journal, const char *data_dir, char *errmsg)
 {
 	const char *path = PATH_JOIN(data_dir, STAGE_NAME);
-	char tree[2 * CONF_PATH_MAX];
+	char tree[PATH_BUFFER_SIZE];
 	struct stat st;
 
 	memset(journal, 0, sizeof(*journal));
@@ -154,7 +154,7 @@ struct stage_apply {
 	/*
 	 * The open file that byte ranges are copied to, and its staged version.
 	 */
-	char path[CONF_PATH_MAX];
+	char path[PATH_BUFFER_SIZE];
 	int from, to;
 	char *block;
 };
@@ -177,7 +177,7 @@ static int
 open_files(struct stage_apply *apply, const char *relative, int flags,
     char *errmsg)
 {
-	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
+	char from[PATH_BUFFER_SIZE], to[PATH_BUFFER_SIZE];
 	struct stat st;
 
 	if (apply->to >= 0 && strcmp(apply->path, relative) == 0)
@@ -185,7 +185,7 @@ open_files(struct stage_apply *apply, const char *relative, int flags,
 	if (close_files(apply, errmsg) != 0)
 		return -1;
 	stage_path(apply->data_dir, relative, from);
-	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
+	path_format(to, "%s/%s", apply->data_dir, relative);
 	apply->from = open(from, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	if (apply->from < 0 || fstat(apply->from, &st) != 0)
 		return file_fail(errmsg, "open file", from);
@@ -232,7 +232,7 @@ static int
 put_file(struct stage_apply *apply, const char *relative, char *errmsg)
 {
 	const char *to = PATH_JOIN(apply->data_dir, relative);
-	char from[2 * CONF_PATH_MAX];
+	char from[PATH_BUFFER_SIZE];
 
 	stage_path(apply->data_dir, relative, from);
 	if (rename(from, to) == 0)
@@ -251,8 +251,8 @@ static int
 put_link(struct stage_apply *apply, const char *relative, char *errmsg)
 {
 	const char *to = PATH_JOIN(apply->data_dir, relative);
-	char from[2 * CONF_PATH_MAX];
-	char target[CONF_PATH_MAX];
+	char from[PATH_BUFFER_SIZE];
+	char target[PATH_BUFFER_SIZE];
 
 	stage_path(apply->data_dir, relative, from);
 	if (!file_read_link(from, target, sizeof(target)))
@@ -265,7 +265,7 @@ put_link(struct stage_apply *apply, const char *relative, char *errmsg)
 static int
 put_directory(struct stage_apply *apply, const char *relative, char *errmsg)
 {
-	char from[2 * CONF_PATH_MAX];
+	char from[PATH_BUFFER_SIZE];
 	struct stat st;
 
 	stage_path(apply->data_dir, relative, from);
@@ -313,7 +313,7 @@ static int
 do_steps(struct stage_apply *apply, FILE *in, const char *letters, bool others,
     char *errmsg)
 {
-	char line[CONF_PATH_MAX + 64];
+	char line[PATH_BUFFER_SIZE];
 	unsigned long long a, b;
 	int path, rc = 0;
 	char step;

@@ -23,10 +23,9 @@
  */
 #define SINGLY_MAX  2000
 #define DEVICES_MAX 64
-#define PATH_SIZE   ((size_t)3 * CONF_PATH_MAX)
 
 struct stage_syncer {
-	char previous[PATH_SIZE]; /* the path that was flushed last */
+	char previous[PATH_BUFFER_SIZE]; /* the path that was flushed last */
 	size_t count;
 	dev_t devices[DEVICES_MAX]; /* the file systems that were flushed */
 	size_t device_count;
@@ -80,7 +79,7 @@ stage_sync(const char *data_dir, const char *tree, const char *journal,
     char *errmsg)
 {
 	struct stage_syncer syncer = { 0 };
-	char line[CONF_PATH_MAX + 64], path[PATH_SIZE];
+	char line[PATH_BUFFER_SIZE], path[PATH_BUFFER_SIZE];
 	FILE *in = fopen(journal, "re");
 	int rc = 0;
 
@@ -93,7 +92,7 @@ stage_sync(const char *data_dir, const char *tree, const char *journal,
 		(void)sscanf(line, "%*c %*[0-9] %*[0-9] %n", &at);
 		if (at == 0)
 			continue;
-		snprintf(path, sizeof(path), "%s/%s%s%s", data_dir, tree,
+		path_format(path, "%s/%s%s%s", data_dir, tree,
 		    tree[0] != '\0' ? "/" : "", line + at);
 		rc = sync_with_parents(&syncer, path, strlen(data_dir), errmsg);
 	}
