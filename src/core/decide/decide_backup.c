@@ -77,16 +77,16 @@ list_sources(const struct facts *f, uint32_t ids[MEMBERS_MAX + 1])
 }
 
 enum pages {
-	PAGES_SOUND,
-	PAGES_WERE_CORRUPT,
-	PAGES_ARE_CORRUPT
+	SOURCE_SOUND,
+	SOURCE_WAS_CORRUPT,
+	SOURCE_IS_CORRUPT
 };
 
 static enum pages
 pages_of(const struct state *state, uint32_t member_id)
 {
 	const char *name = state_name(member_id, state);
-	enum pages pages = PAGES_SOUND;
+	enum pages pages = SOURCE_SOUND;
 	unsigned i;
 
 	if (RULE_OFF("backup-avoids-corrupt"))
@@ -94,10 +94,10 @@ pages_of(const struct state *state, uint32_t member_id)
 	for (i = 0; repository_is_set(state, i); i++) {
 		if (outcome_finds_corrupt(state,
 			state->repositories[i].walk.text, name))
-			return PAGES_ARE_CORRUPT;
+			return SOURCE_IS_CORRUPT;
 		if (outcome_finds_corrupt(state,
 			state->repositories[i].backup.text, name))
-			pages = PAGES_WERE_CORRUPT;
+			pages = SOURCE_WAS_CORRUPT;
 	}
 	return pages;
 }
@@ -119,7 +119,7 @@ choose_source(const struct facts *f, const struct repository *repository,
 	if (backup_job == BACKUP_JOB_TEST)
 		return ids[repository->test.failures % count];
 	turn = repository->backup.failures % count;
-	for (pages = PAGES_SOUND; pages <= PAGES_ARE_CORRUPT; pages++)
+	for (pages = SOURCE_SOUND; pages <= SOURCE_IS_CORRUPT; pages++)
 		for (i = 0; i < count; i++)
 			if (pages_of(f->state, ids[i]) == pages && turn-- == 0)
 				return ids[i];
