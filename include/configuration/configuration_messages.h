@@ -33,6 +33,20 @@
 	X(FLAG, name_refused, "name_refused", IF_SET) \
 	X(FLAG, dry_run, "dry_run", ALWAYS)
 #define CONFIG_PREVIEW_FIELDS(X) X(JSON, changes, "changes", ALWAYS)
+/*
+ * One of those changes has only name, from and to.  failoverctl adds rows of the kinds
+ * "parameter", whose from or to is null if it is unset, and "rule".
+ */
+#define CONFIG_DIFFERENCE_FIELDS(X) \
+	X(TEXT, kind, "kind", IF_SET) \
+	X(TEXT, name, "name", ALWAYS) \
+	X(TEXT, node, "node", IF_SET) \
+	X(OPTIONAL_TEXT, from, "from", IF_SET) \
+	X(OPTIONAL_TEXT, to, "to", IF_SET) \
+	X(TEXT, text, "text", IF_SET) \
+	X(FLAG, is_postmaster, "postmaster", IF_SET) \
+	X(JSON, in_force, "in_force", IF_SET) \
+	X(FLAG, needs_restart, "needs_restart", IF_SET)
 #define CONFIG_REFUSAL_FIELDS(X) X(TEXT, setting, "setting", ALWAYS)
 
 /* The answer to config-state.  Each of the nodes is a config_member. */
@@ -64,7 +78,7 @@
 	X(NUMBER, size, "size", ALWAYS) \
 	X(TEXT, digest, "digest", ALWAYS)
 
-/* config-store answers with the result of configuration_node_check(). */
+/* config-store answers with {file: digest}, or refuses with config_objections. */
 #define CONFIG_STORE_FIELDS(X) \
 	X(JSON, id, "id", ALWAYS) \
 	X(NUMBER, offset, "offset", ALWAYS) \
@@ -72,6 +86,7 @@
 	X(TEXT, piece, "piece", ALWAYS) \
 	X(FLAG, check, "check", ALWAYS) \
 	X(FLAG, dry_run, "dry_run", ALWAYS)
+#define CONFIG_OBJECTIONS_FIELDS(X) X(JSON, texts, "objections", ALWAYS)
 #define CONFIG_COMMIT_FIELDS(X) \
 	X(JSON, events, "events", ALWAYS) \
 	X(JSON, holders, "holders", ALWAYS) \
@@ -95,12 +110,14 @@
 	X(config_row, CONFIG_ROW_FIELDS) \
 	X(config_set, CONFIG_SET_FIELDS) \
 	X(config_preview, CONFIG_PREVIEW_FIELDS) \
+	X(config_difference, CONFIG_DIFFERENCE_FIELDS) \
 	X(config_refusal, CONFIG_REFUSAL_FIELDS) \
 	X(config_state, CONFIG_STATE_FIELDS) \
 	X(config_member, CONFIG_MEMBER_FIELDS) \
 	X(config_fetch, CONFIG_FETCH_FIELDS) \
 	X(config_piece, CONFIG_PIECE_FIELDS) \
 	X(config_store, CONFIG_STORE_FIELDS) \
+	X(config_objections, CONFIG_OBJECTIONS_FIELDS) \
 	X(config_commit, CONFIG_COMMIT_FIELDS) \
 	X(config_install, CONFIG_INSTALL_FIELDS) \
 	X(config_query, CONFIG_QUERY_FIELDS) \

@@ -109,10 +109,10 @@ changes_json(const struct settings *from, const struct settings *to)
 
 	SETTING_EACH(row)
 		if (setting_differs(row, from, to))
-			json_array_append_new(list, json_pack("{s:s,s:s,s:s}",
-			    "name", row->name,
-			    "from", or_unset(setting_text(row, from, old)),
-			    "to", or_unset(setting_text(row, to, new))));
+			json_array_append_new(list, MESSAGE_JSON_OF(
+			    config_difference, .name = row->name,
+			    .from = or_unset(setting_text(row, from, old)),
+			    .to = or_unset(setting_text(row, to, new))));
 	return list;
 }
 

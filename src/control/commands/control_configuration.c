@@ -87,9 +87,8 @@ static void
 worker_done(struct request *r)
 {
 	struct file_request *f = r->memory;
-	const json_t *first = json_array_get(json_object_get(f->data,
-						 "objections"),
-	    0);
+	const json_t *first =
+	    json_array_get(config_objections_read(f->data).texts, 0);
 
 	if (first != NULL)
 		request_result(r, EXIT_REFUSED, json_string_value(first), NULL,
@@ -190,7 +189,7 @@ store_piece(struct file_request *f)
 		return result == 0 ? json_object() : NULL;
 	STOP_POINT(f->state_dir, "configuration-stored");
 	data = f->pg.major != 0 && args.check ? check_stored(f) : json_object();
-	if (data == NULL || json_object_get(data, "objections") != NULL ||
+	if (data == NULL || config_objections_read(data).texts != NULL ||
 	    args.dry_run)
 		configuration_store_discard(f->state_dir, &f->id);
 	return data;

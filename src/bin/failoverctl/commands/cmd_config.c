@@ -24,11 +24,13 @@ say_changes(struct cli *cli, struct answer *answer)
 	changes = config_preview_read(answer_data(answer)).changes;
 	if (json_array_size(changes) == 0)
 		printf("Nothing would change.\n");
-	json_array_foreach(changes, i, change)
-		printf("%s would change from %s to %s.\n",
-		    json_string_value(json_object_get(change, "name")),
-		    json_string_value(json_object_get(change, "from")),
-		    json_string_value(json_object_get(change, "to")));
+	json_array_foreach(changes, i, change) {
+		const struct config_difference row =
+		    config_difference_read(change);
+
+		printf("%s would change from %s to %s.\n", row.name, row.from,
+		    row.to);
+	}
 	return cli_finish(cli, answer);
 }
 

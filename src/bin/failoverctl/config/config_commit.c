@@ -64,9 +64,8 @@ store_on(struct config_change *change, const char *node, json_t *id,
 static void
 take_objections(struct config_change *change, const char *node)
 {
-	json_t *list = json_incref(json_object_get(answer_data(&change->answer),
-		   "objections")),
-	       *one;
+	const json_t *data = answer_data(&change->answer);
+	json_t *list = json_incref(config_objections_read(data).texts), *one;
 	size_t i;
 
 	if (json_array_size(list) == 0)
@@ -252,24 +251,22 @@ static void
 note_outcome(struct config_change *change, json_t *one, const char *node,
     struct config_parameter parameter)
 {
-	const char *name = json_text(one, "name"),
-		   *scope = json_text(one, "node");
-	const bool is_set = json_is_string(json_object_get(one, "to"));
+	const struct config_difference row = config_difference_read(one);
 
-	if (scope[0] != '\0' ?
-		strcmp(scope, node) != 0 :
-		configuration_value(change->next, node, name) != NULL)
+	if (row.node[0] != '\0' && strcmp(row.node, node) != 0)
+		return;
+	if (row.node[0] == '\0' &&
+	    configuration_value(change->next, node, row.name) != NULL)
 		return;
 	if (parameter.pending.value)
-		json_object_set_new(one, "needs_restart", json_true());
-	else if (!is_set || is_managed_file(parameter.file))
-		json_array_append_new(json_object_get(one, "in_force"),
-		    json_string(node));
-	else if (!json_flag(one, "needs_restart"))
+		MESSAGE_SET(config_difference, one, needs_restart, true);
+	else if (row.to == NULL || is_managed_file(parameter.file))
+		json_array_append_new(row.in_force, json_string(node));
+	else if (!row.needs_restart)
 		config_note(change,
 		    "WARNING: on %s, %s is overridden in \"%s\"; run "
 		    "failoverctl check for details.",
-		    node, name, parameter.file);
+		    node, row.name, parameter.file);
 }
 
 static int
@@ -279,18 +276,18 @@ verify_parameters(struct config_change *change, const char *node)
 	size_t i;
 
 	json_array_foreach(change->changes, i, one)
-		if (strcmp(json_text(one, "kind"), "parameter") == 0)
-			json_object_set_new(names, json_text(one, "name"),
-			    json_true());
+		if (strcmp(config_difference_read(one).kind, "parameter") == 0)
+			json_object_set_new(names,
+			    config_difference_read(one).name, json_true());
 	found = config_ask_parameters(change, node, names);
 	json_decref(names);
 	if (found == NULL)
 		return -1;
 	json_array_foreach(change->changes, i, one)
-		if (strcmp(json_text(one, "kind"), "parameter") == 0)
+		if (strcmp(config_difference_read(one).kind, "parameter") == 0)
 			note_outcome(change, one, node,
 			    config_parameter_read(json_object_get(found,
-				json_text(one, "name"))));
+				config_difference_read(one).name)));
 	json_decref(found);
 	return 0;
 }
@@ -392,8 +389,8 @@ set_own(struct config_change *change)
 		return 0;
 	}
 	while (i-- > 0)
-		if (json_text(json_array_get(change->changes, i), "kind")[0] ==
-		    '\0')
+		if (config_difference_read(json_array_get(change->changes, i))
+			.kind[0] == '\0')
 			json_array_remove(change->changes, i);
 	config_note(change,
 	    "WARNING: not all of failoverd's own settings were changed: %s",

@@ -11,6 +11,7 @@
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "lib/json_text.h"
+#include "lib/path.h"
 
 #define LINE_SIZE  4096
 #define NAMES_SIZE (MEMBERS_MAX * (NAME_MAX_LEN + 2) + 1)
@@ -18,10 +19,8 @@
 #define LOGGED_MAX 1000
 
 static const char *
-value_text(const json_t *one, const char *key)
+value_text(const char *text)
 {
-	const char *text = json_string_value(json_object_get(one, key));
-
 	return text == NULL ? "unset" : text[0] == '\0' ? "''" : text;
 }
 
@@ -30,22 +29,20 @@ value_text(const json_t *one, const char *key)
  * host ...".
  */
 static void
-describe(const json_t *one, char *text, size_t size)
+describe(const struct config_difference *row, char *text, size_t size)
 {
-	const char *name = json_text(one, "name"),
-		   *node = json_text(one, "node");
-	const char *from = json_text(one, "from"), *to = json_text(one, "to");
-	const char *on = node[0] != '\0' ? " on " : "";
+	const char *on = row->node[0] != '\0' ? " on " : "";
+	const char *subject = PATH_FORMAT("%s%s%s", row->name, on, row->node);
 
-	if (strcmp(json_text(one, "kind"), "rule") != 0)
-		shorten_format(text, size, "%s%s%s: %s -> %s", name, on, node,
-		    value_text(one, "from"), value_text(one, "to"));
-	else if (from[0] != '\0' || to[0] != '\0')
-		shorten_format(text, size, "%s%s%s: %c %s%s", name, on, node,
-		    to[0] != '\0' ? '+' : '-', from, to);
+	if (strcmp(row->kind, "rule") != 0)
+		shorten_format(text, size, "%s: %s -> %s", subject,
+		    value_text(row->from), value_text(row->to));
+	else if (row->to != NULL)
+		shorten_format(text, size, "%s: + %s", subject, row->to);
+	else if (row->from != NULL)
+		shorten_format(text, size, "%s: - %s", subject, row->from);
 	else
-		shorten_format(text, size, "%s%s%s: %s", name, on, node,
-		    json_text(one, "text"));
+		shorten_format(text, size, "%s: %s", subject, row->text);
 }
 
 static const char *
@@ -69,9 +66,12 @@ config_record_changes(struct config_change *change)
 
 	user_name(user, sizeof(user));
 	json_array_foreach(change->changes, i, one) {
-		if (json_text(one, "kind")[0] == '\0' || ++count > LOGGED_MAX)
+		const struct config_difference row =
+		    config_difference_read(one);
+
+		if (row.kind[0] == '\0' || ++count > LOGGED_MAX)
 			continue;
-		describe(one, what, sizeof(what));
+		describe(&row, what, sizeof(what));
 		shorten_format(text, sizeof(text), "%s changed %s", user, what);
 		json_array_append_new(lines, control_text(text));
 		if (count <= CONFIGURATION_EVENTS_MAX)
@@ -113,13 +113,14 @@ static void
 print_change(const struct config_change *change, const json_t *one, bool done,
     FILE *out)
 {
+	const struct config_difference row = config_difference_read(one);
 	char what[ERRMSG_MAX], names[NAMES_SIZE], line[LINE_SIZE];
 
-	describe(one, what, sizeof(what));
-	join_nodes(change, json_object_get(one, "in_force"), names);
-	if (!done && json_flag(one, "postmaster"))
+	describe(&row, what, sizeof(what));
+	join_nodes(change, row.in_force, names);
+	if (!done && row.is_postmaster)
 		shorten_format(line, sizeof(line), "%s, needs a restart", what);
-	else if (json_flag(one, "needs_restart"))
+	else if (row.needs_restart)
 		shorten_format(line, sizeof(line),
 		    "%s, needs a restart. Run: failoverctl%s restart --rolling "
 		    "--pending",
@@ -141,7 +142,8 @@ config_print_changes(const struct config_change *change, const json_t *in_force,
 
 	json_array_foreach(change->changes, i, one) {
 		print_change(change, one, in_force != NULL, out);
-		has_rules |= strcmp(json_text(one, "kind"), "rule") == 0;
+		has_rules |= strcmp(config_difference_read(one).kind, "rule") ==
+		    0;
 	}
 	if (has_rules && json_array_size(in_force) > 0)
 		fprintf(out, "In effect on %s.\n",
