@@ -33,7 +33,8 @@
  * Worker to agent:
  *   {"type":"progress","text":...}
  *   {"type":"host_key","line":"known_hosts line","fingerprint":"SHA256:.."}
- *   {"type":"finding","level":"pass|warn|fail","text":...,"hint":...}
+ *   {"type":"finding","level":"pass|warn|fail","text":...,"hint":...,
+ *    "not_kept":true for a lost setting of another manager}
  *   {"type":"sign","node":"n2","csr":"PEM","advertise":"host:port",
  *    "pg_advertise":"host:port","data_dir":...,"known_host_line":...}
  *	see admission.h; the agent answers on stdin

@@ -8,6 +8,7 @@
 #ifndef FAILOVERD_FINDINGS_H
 #define FAILOVERD_FINDINGS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "core/limits.h"
@@ -25,6 +26,8 @@ struct finding {
 	 * "" for a passed check, which users need not read.
 	 */
 	const char *line;
+	bool
+	    is_not_kept; /* it names a setting of another manager that is lost */
 };
 
 /* A list of findings.  A zeroed struct is an empty list. */
@@ -39,6 +42,8 @@ struct findings {
 	size_t len;
 };
 
+/* Adds a finding, whose line is left out. */
+void finding_put(struct findings *findings, struct finding finding);
 void finding_add(struct findings *findings, const char *level, const char *hint,
     const char *format, ...) __attribute__((format(printf, 4, 5)));
 /*

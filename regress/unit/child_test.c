@@ -442,8 +442,12 @@ test_start(void)
 	memset(&watch, 0, sizeof(watch));
 	memset(&spec, 0, sizeof(spec));
 	spec.timeout_ms = SHORT_MS;
+	spec.interactive = true;
 	begin = now_ms();
 	watch_run(&watch, "deaf", &spec, NULL);
+	ok(strcmp(watch.text, "ready|") == 0 &&
+	    strstr(watch.result.error, "ready") == NULL,
+	    "a line of a dialogue is not the reason for a failure");
 	ok(watch.result.timed_out && watch.result.signal == SIGKILL,
 	    "deadline, SIGTERM ignored, SIGKILL: %s", watch.result.error);
 	ok(now_ms() - begin >= SHORT_MS + CHILD_GRACE_MS, "after the grace");

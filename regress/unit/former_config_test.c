@@ -29,6 +29,15 @@ static struct conf conf;
 static struct settings settings;
 static struct manager manager;
 static struct findings found;
+static unsigned marked_lost, marked_wrongly;
+
+static void
+count_lost(const struct finding *finding)
+{
+	marked_lost += finding->is_not_kept;
+	marked_wrongly += finding->is_not_kept !=
+	    (strncmp(finding->text, "not kept: ", 10) == 0);
+}
 
 static void
 must(bool done)
@@ -100,7 +109,7 @@ look_beside(const char *command, const char *variables)
 	(void)close(ends[1]);
 	must(read(ends[0], &byte, 1) == 1);
 	manager = (struct manager){ .pid = pid };
-	memset(&found, 0, sizeof(found));
+	found = (struct findings){ .tell = count_lost };
 	manager_find(conf.data_dir, &manager);
 	manager_judge_now(conf.data_dir, &manager, &found);
 	manager_keep_health_checks(&conf, true);
@@ -214,6 +223,8 @@ test_account(void)
 	says("translated: maximum_lag_on_failover (max_lag_bytes=1048576)");
 	says("translated: tags.noloadbalance, tags.dc (");
 	says("not kept: tags.x (");
+	ok(marked_lost > 0 && marked_wrongly == 0,
+	    "a field marks what is not kept");
 	is_text(conf.tags, "noloadbalance=true, dc=eu",
 	    "tags for health checks");
 	manager.pid = 0;

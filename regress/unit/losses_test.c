@@ -141,20 +141,28 @@ test_messages(void)
 static void
 test_shown(void)
 {
-	json_t *shown, *now;
+	json_t *args, *now;
 
 	judge(LOSSES_SWITCHOVER,
 	    "'n1':{'sessions':1,'items':[" TABLE("a") "]}");
-	shown = json_incref(json_object_get(report, "messages"));
+	args = json_pack("{s:O}", "shown", json_object_get(report, "messages"));
 	judge(LOSSES_SWITCHOVER,
 	    "'n1':{'sessions':20,'items':[" PLAIN_SLOT "," TABLE("a") "]}");
 	now = json_object_get(report, "messages");
-	ok(!losses_was_shown(json_array_get(now, 0), shown),
+	ok(!losses_was_shown(report, json_array_get(now, 0), args),
 	    "a slot that was created after the question is announced");
-	ok(losses_was_shown(json_array_get(now, 1), shown) &&
-		losses_was_shown(json_array_get(now, 2), shown),
+	ok(losses_was_shown(report, json_array_get(now, 1), args) &&
+		losses_was_shown(report, json_array_get(now, 2), args),
 	    "the table and the sessions are not announced twice");
-	json_decref(shown);
+	json_object_set_new(args, "sessions_shown", json_false());
+	ok(!losses_was_shown(report, json_array_get(now, 2), args),
+	    "the field counts before the wording");
+	json_object_set_new(args, "sessions_shown", json_true());
+	json_object_del(args, "shown");
+	ok(losses_was_shown(report, json_array_get(now, 2), args) &&
+		!losses_was_shown(report, json_array_get(now, 1), args),
+	    "and is only about the sessions");
+	json_decref(args);
 }
 
 static void

@@ -226,8 +226,7 @@ request_announce_losses(struct request *r)
 		 * levels.
 		 */
 		log_info("control", "%s:%s", r->cmd, text + strcspn(text, " "));
-		if (!losses_was_shown(message,
-			json_object_get(r->args, "shown")))
+		if (!losses_was_shown(r->losses.report, message, r->args))
 			request_notice(r, text);
 	}
 }

@@ -12,6 +12,7 @@
 
 #include "core/mutant.h"
 #include "core/released_text.h"
+#include "core/texts.h"
 #include "lib/json_text.h"
 #include "lib/text_buffer.h"
 
@@ -293,35 +294,38 @@ report_error(json_t *report, enum losses_method method, const json_t *inventory)
 			kinds[0].lost, slots));
 }
 
-static void
-report_sessions(json_t *report, const json_t *inventory)
+static json_t *
+sessions_message(const json_t *report)
 {
-	static const char *const keys[] = { "sessions", "transactions",
-		"oldest_transaction_s" };
-	const long long sessions = json_number_of(inventory, "sessions");
-	const long long open = json_number_of(inventory, "transactions");
+	const long long sessions = json_number_of(report, "sessions");
+	const long long open = json_number_of(report, "transactions");
 	char transactions[128] = "; no transaction is open";
-	size_t i;
 
-	for (i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
-		json_t *value = json_object_get(inventory, keys[i]);
-
-		json_object_set(report, keys[i],
-		    value != NULL ? value : json_null());
-	}
 	if (open > 0)
 		snprintf(transactions, sizeof(transactions),
 		    ", and %lld open transaction%s rolled back; the oldest "
 		    "began %lld s ago",
 		    open, open == 1 ? "" : "s",
-		    (long long)json_number_of(inventory,
-			"oldest_transaction_s"));
-	if (sessions > 0)
-		add_message(report,
-		    json_sprintf("NOTICE: %lld session%s on %s will be "
-				 "closed%s",
-			sessions, sessions == 1 ? "" : "s",
-			json_text(report, "primary"), transactions));
+		    (long long)json_number_of(report, "oldest_transaction_s"));
+	return json_sprintf("NOTICE: %lld session%s on %s will be closed%s",
+	    sessions, sessions == 1 ? "" : "s", json_text(report, "primary"),
+	    transactions);
+}
+
+static void
+report_sessions(json_t *report, const json_t *inventory)
+{
+	static const char *const keys[] = { "sessions", "transactions",
+		"oldest_transaction_s" };
+
+	for (size_t i = 0; i < COUNT_OF(keys); i++) {
+		json_t *value = json_object_get(inventory, keys[i]);
+
+		json_object_set(report, keys[i],
+		    value != NULL ? value : json_null());
+	}
+	if (json_number_of(report, "sessions") > 0)
+		add_message(report, sessions_message(report));
 }
 
 /* ---- the report ---- */
@@ -378,16 +382,22 @@ losses_report(enum losses_method method, const char *primary,
 }
 
 bool
-losses_was_shown(const json_t *message, const json_t *shown)
+losses_was_shown(const json_t *report, const json_t *message,
+    const json_t *args)
 {
-	const char *text = json_string_value(message);
-	const json_t *earlier;
+	const json_t *shown = json_object_get(args, "shown"), *earlier;
+	const json_t *sessions_shown = json_object_get(args, "sessions_shown");
+	json_t *about_sessions = sessions_message(report);
+	const bool is_about_sessions = json_equal(message, about_sessions);
 	size_t i;
 
+	json_decref(about_sessions);
+	if (!is_about_sessions)
+		return json_contains(shown, message);
+	if (sessions_shown != NULL)
+		return json_is_true(sessions_shown);
 	json_array_foreach(shown, i, earlier)
-		if (json_equal(message, earlier) ||
-		    (released_counts_sessions(text) &&
-			released_counts_sessions(json_string_value(earlier))))
+		if (released_counts_sessions(json_string_value(earlier)))
 			return true;
 	return false;
 }

@@ -44,10 +44,10 @@ json_t *losses_report(enum losses_method method, const char *primary,
 bool losses_in_place(const json_t *report);
 
 /*
- * Returns true if a dry run has already shown this message about possible
- * losses.  Messages that differ only in their session counts are treated as
- * equal.
+ * Returns true if the arguments of a request say that a dry run has already shown
+ * this message of the report.  The number of sessions may have changed since.
  */
-bool losses_was_shown(const json_t *message, const json_t *shown);
+bool losses_was_shown(const json_t *report, const json_t *message,
+    const json_t *args);
 
 #endif

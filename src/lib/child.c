@@ -76,8 +76,12 @@ describe(struct child *child)
 	const char *reason = child->out.reason.rank >= REASON_ERROR &&
 	    child->err.reason.rank < REASON_ERROR ? child->out.reason.text :
 	    from->reason.text;
-	const char *colon = reason[0] == '\0' ? "" : ": ";
+	const char *colon;
 
+	/* An interactive child writes only messages for its parent to stdout. */
+	if (child->spec.interactive)
+		reason = child->err.reason.text;
+	colon = reason[0] == '\0' ? "" : ": ";
 	memcpy(result->last_line, from->last, sizeof(result->last_line));
 	result->ok = !result->timed_out && result->exit_status == 0;
 	if (result->timed_out)

@@ -13,14 +13,15 @@
 	"output is too long\n"
 
 void
-finding_add(struct findings *findings, const char *level, const char *hint,
-    const char *format, ...)
+finding_put(struct findings *findings, struct finding finding)
 {
 	char text[ERRMSG_MAX], line[ERRMSG_MAX + FINDING_HINT_MAX + 16] = "";
-	const struct finding finding = { level, text, hint, line };
+	const char *level = finding.level, *hint = finding.hint;
 	size_t len;
 
-	SHORTEN_ARGUMENTS(text, sizeof(text), format);
+	shorten_copy(text, sizeof(text), finding.text);
+	finding.text = text;
+	finding.line = line;
 	findings->warned += strcmp(level, "warn") == 0;
 	if (strcmp(level, "pass") != 0)
 		snprintf(line, sizeof(line), "%.4s: %s%s%.*s\n", level, text,
@@ -45,4 +46,15 @@ finding_add(struct findings *findings, const char *level, const char *hint,
 	}
 	if (findings->tell != NULL)
 		findings->tell(&finding);
+}
+
+void
+finding_add(struct findings *findings, const char *level, const char *hint,
+    const char *format, ...)
+{
+	char text[ERRMSG_MAX];
+
+	SHORTEN_ARGUMENTS(text, sizeof(text), format);
+	finding_put(findings,
+	    (struct finding){ .level = level, .text = text, .hint = hint });
 }

@@ -174,7 +174,9 @@ say_line(struct clone_worker *worker, json_t *line, const char *type)
 {
 	char text[ERRMSG_MAX * 3];
 	const char *hint = json_text(line, "hint");
-	const bool lost = released_is_not_kept(json_text(line, "text"));
+	const json_t *not_kept = json_object_get(line, "not_kept");
+	const bool lost = not_kept != NULL ? json_is_true(not_kept) :
+	    released_is_not_kept(json_text(line, "text"));
 
 	if (worker->data == NULL && (lost || strcmp(type, "tls") == 0))
 		worker->data = json_pack("{s:[]}", "not_kept");
@@ -348,15 +350,13 @@ worker_done(void *arg, const struct child_result *result)
 {
 	struct clone_worker *worker = arg;
 	struct clones *clones = worker->clones;
-	const char *said = strstr(result->error, ": {");	/* last, to us */
 
 	if (!worker->ended) {
 		worker->failed = true;
 		/* Nobody knows how far it came. */
 		worker->changed = worker->child != NULL;
 		snprintf(worker->text, sizeof(worker->text),
-		    "the provision worker exited: %.*s", said != NULL ?
-		    (int)(said - result->error) : 200, result->error);
+		    "the provision worker exited: %.200s", result->error);
 	}
 	clones->local->now = monotime_now();
 	if (worker->done != NULL)

@@ -376,15 +376,16 @@ manager_account_report(const struct manager *manager, const struct conf *conf,
 		    manager_name(manager->is.kind),
 		    json_text(description, "source"));
 	json_array_foreach(entries, i, entry) {
+		const bool is_lost = strcmp(json_text(entry, "fate"),
+					 fate_names[FATE_NOT_KEPT]) == 0;
+		struct finding finding = { .level = is_lost ? "warn" : "note",
+			.is_not_kept = is_lost };
+
 		lines = manager_account_lines(entry);
-		json_array_foreach(lines, j, line)
-			if (strcmp(json_text(entry, "fate"),
-				fate_names[FATE_NOT_KEPT]) == 0)
-				finding_warn(findings, NULL, "%s",
-				    json_string_value(line));
-			else
-				finding_note(findings, "%s",
-				    json_string_value(line));
+		json_array_foreach(lines, j, line) {
+			finding.text = json_string_value(line);
+			finding_put(findings, finding);
+		}
 		json_decref(lines);
 	}
 	json_decref(entries);

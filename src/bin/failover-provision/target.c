@@ -547,8 +547,9 @@ tell_person(const struct finding *finding)
 static void
 tell_worker(const struct finding *finding)
 {
-	json_t *message = json_pack("{s:s, s:s, s:s}", "type", "finding",
-	    "level", finding->level, "text", finding->text);
+	json_t *message = json_pack("{s:s, s:s, s:s, s:b}", "type", "finding",
+	    "level", finding->level, "text", finding->text,
+	    "not_kept", finding->is_not_kept);
 
 	if (message == NULL)
 		return;

@@ -27,6 +27,8 @@ primary_change_args(const struct cli *cli, json_t *args)
 		return args;
 	json_object_set(args, "shown",
 	    json_object_get(cli->losses, "messages"));
+	json_object_set_new(args, "sessions_shown",
+	    json_boolean(json_number_of(cli->losses, "sessions") > 0));
 	if (strcmp(json_text(cli->losses, "method"), "in-place") == 0)
 		json_object_set_new(args, "in_place", json_true());
 	return args;
