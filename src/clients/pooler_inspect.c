@@ -58,6 +58,9 @@ pooler_inspect_timeouts(struct pooler_work *work, const struct console *shown)
 	const double limit_ms = (double)(2 * work->detect_ms > HANG_MAX_MS ?
 		2 * work->detect_ms :
 		HANG_MAX_MS);
+	const int64_t advised_ms = work->detect_ms > 1500 ?
+	    work->detect_ms + 1000 :
+	    2500;
 	/*
 	 * tcp_user_timeout closes a connection whose query was never received,
 	 * and keepalives close a connection that is waiting for an answer.  A
@@ -67,9 +70,7 @@ pooler_inspect_timeouts(struct pooler_work *work, const struct console *shown)
 		const char *name;
 		double min, max, advised;
 	} rules[] = {
-		{ "tcp_user_timeout", 1, limit_ms,
-		    (double)(work->detect_ms > 1500 ? work->detect_ms + 1000 :
-						      2500) },
+		{ "tcp_user_timeout", 1, limit_ms, (double)advised_ms },
 		{ "tcp_keepalive", 1, 1, 1 },
 		{ "tcp_keepidle", 1, limit_ms / 2000, 1 },
 		{ "tcp_keepintvl", 1, limit_ms / 2000, 1 },

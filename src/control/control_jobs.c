@@ -118,6 +118,16 @@ request_start_job(struct request *r, const struct command *command)
 	request_propose(r, command, job_started);
 }
 
+static const char *
+progress_name(const struct job *job)
+{
+	if (job->step == JOB_STEP_AT)
+		return "waiting";
+	if (job->status == JOB_RUNNING)
+		return "running";
+	return job->status == JOB_DONE ? "done" : "failed";
+}
+
 void
 control_jobs(struct request *r)
 {
@@ -127,18 +137,14 @@ control_jobs(struct request *r)
 
 	for (i = 0; i < state->job_count; i++) {
 		const struct job *job = &state->jobs[i];
+		const char *node = job->kind == JOB_CLONE ?
+		    job->name :
+		    state_name(job->member_id, state);
 
 		json_array_append_new(jobs,
 		    json_pack("{s:i,s:s,s:s,s:s,s:s,s:o,s:I}", "id",
-			(int)job->id, "kind", job_kind_name(job), "node",
-			job->kind == JOB_CLONE ?
-			    job->name :
-			    state_name(job->member_id, state),
-			"step", job_step_name(job), "state",
-			job->step == JOB_STEP_AT       ? "waiting" :
-			    job->status == JOB_RUNNING ? "running" :
-			    job->status == JOB_DONE    ? "done" :
-							 "failed",
+			(int)job->id, "kind", job_kind_name(job), "node", node,
+			"step", job_step_name(job), "state", progress_name(job),
 			"text", control_text(job->text), "at_us",
 			(json_int_t)job->at_us));
 	}

@@ -109,24 +109,22 @@ json_t *
 history_outage_json(const struct outage_entry *entry, bool ongoing)
 {
 	const bool lacked_majority = entry->prolonged_by >= OUTAGE_ADDRESS;
+	json_t *most = entry->most_ms != OUTAGE_NO_BOUND ?
+	    json_integer(entry->most_ms) :
+	    json_null();
+	const char *cause = outage_cause_name(lacked_majority ?
+		entry->prolonged_by :
+		entry->cause);
 	char why[TEXT_MAX_LEN + 1];
 
 	describe(entry, why);
 	return json_pack("{s:f,s:I,s:I,s:o,s:s,s:o,s:o,s:o,s:o,s:b}", "time",
 	    (double)entry->begun_us / 1e6, "outage_ms",
 	    (json_int_t)entry->length_ms, "least_ms",
-	    (json_int_t)entry->least_ms, "most_ms",
-	    entry->most_ms != OUTAGE_NO_BOUND ? json_integer(entry->most_ms) :
-						json_null(),
-	    "cause",
-	    outage_cause_name(lacked_majority ? entry->prolonged_by :
-						entry->cause),
-	    "why", control_text(why), "from", json_message_or_null(entry->from),
-	    "to", json_message_or_null(entry->to), "epoch",
-	    entry->from_epoch != entry->to_epoch ?
-		json_integer((json_int_t)entry->to_epoch) :
-		json_null(),
-	    "ongoing", ongoing);
+	    (json_int_t)entry->least_ms, "most_ms", most, "cause", cause, "why",
+	    control_text(why), "from", json_message_or_null(entry->from), "to",
+	    json_message_or_null(entry->to), "epoch",
+	    json_known(entry->to_epoch, entry->from_epoch), "ongoing", ongoing);
 }
 
 static json_t *

@@ -137,10 +137,11 @@ config_line_find(const char *text, const char *name, struct config_line *found)
 enum include_kind
 postgres_include_kind(const char *word)
 {
-	return strcmp(word, "include") == 0	   ? INCLUDE_FILE :
-	    strcmp(word, "include_if_exists") == 0 ? INCLUDE_IF_EXISTS :
-	    strcmp(word, "include_dir") == 0	   ? INCLUDE_DIR :
-						     INCLUDE_NONE;
+	if (strcmp(word, "include") == 0)
+		return INCLUDE_FILE;
+	if (strcmp(word, "include_if_exists") == 0)
+		return INCLUDE_IF_EXISTS;
+	return strcmp(word, "include_dir") == 0 ? INCLUDE_DIR : INCLUDE_NONE;
 }
 
 char *

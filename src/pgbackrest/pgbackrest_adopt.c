@@ -505,10 +505,9 @@ pgbackrest_adopt(const struct pgbackrest_conf *conf,
 static const json_t *
 kept_value(const json_t *spec, const char *name)
 {
-	return json_object_get(json_object_get(spec,
-				   repository_is_secret(name) ? "secrets" :
-								"options"),
-	    name);
+	const char *group = repository_is_secret(name) ? "secrets" : "options";
+
+	return json_object_get(json_object_get(spec, group), name);
 }
 
 void

@@ -243,19 +243,21 @@ trace_time(const struct state *state, const struct forecast *forecast,
     struct trace *trace)
 {
 	struct forecast_times times;
-	char waited[PHRASE_MAX];
+	char waited[PHRASE_MAX] = "";
+	const char *after = "";
 
 	if (!fails_over(forecast) || forecast->in_ms == MS_UNKNOWN)
 		return;
 	forecast_measure(state, &times);
+	if (forecast->waited_ms > 0) {
+		after = ", after timeouts of ";
+		time_text(forecast->waited_ms, waited);
+	}
+	if (forecast->backlog_bytes > 0)
+		after = ", after replay and timeouts of ";
 	trace_add(trace, "   (median of %u %s%s%s%s)", times.count,
 	    times.failovers != 0 ? "failover" : "switchover",
-	    times.count > 1 ? "s" : "",
-	    forecast->backlog_bytes > 0 ? ", after replay and timeouts of " :
-		forecast->waited_ms > 0 ? ", after timeouts of " :
-					  "",
-	    forecast->waited_ms > 0 ? time_text(forecast->waited_ms, waited) :
-				      "");
+	    times.count > 1 ? "s" : "", after, waited);
 }
 
 static void

@@ -316,17 +316,15 @@ add_site(json_t *node, const struct member *member,
 	    late_commits_are_held(member, &hearing->report);
 	const uint64_t count = holds ? hearing->report.more.site.late_commits :
 				       0;
+	const bool has_looked = hearing != NULL &&
+	    hearing->report.more.site.late != LATE_COMMITS_UNKNOWN;
 
 	json_object_set_new(node, "site", json_message_or_null(member->site));
 	json_object_set_new(node, "given_up", json_boolean(member->given_up));
 	json_object_set_new(node, "late_commits",
-	    count == COMMITS_UNCOUNTED ||
-		    (member->given_up &&
-			(hearing == NULL ||
-			    hearing->report.more.site.late ==
-				LATE_COMMITS_UNKNOWN)) ?
+	    member->given_up && !has_looked ?
 		json_null() :
-		json_integer((json_int_t)count));
+		json_known(count, COMMITS_UNCOUNTED));
 }
 
 json_t *

@@ -94,10 +94,11 @@ judge_lag(struct manager_key *key)
 static void
 judge_reclone(struct manager_key *key)
 {
-	if (key->input->settings != NULL)
+	const struct settings *settings = key->input->settings;
+
+	if (settings != NULL)
 		compare_setting(key, "reclone",
-		    key->input->settings->reclone == RECLONE_ASK ? "ask" :
-								   "automatic",
+		    settings->reclone == RECLONE_ASK ? "ask" : "automatic",
 		    patroni_is_set(key->value) ? "automatic" : "ask");
 }
 

@@ -358,6 +358,7 @@ static json_t *
 answer_of(const struct drop_finder *f)
 {
 	size_t spare = f->losses < COMMITS_MAX ? COMMITS_MAX - f->losses : 0;
+	const bool ends_early = f->until_us != 0 && f->until_us < f->to_us;
 	json_t *list = json_array(), *commit, *data;
 	size_t bytes = 0, i;
 
@@ -375,8 +376,7 @@ answer_of(const struct drop_finder *f)
 	    .more_commits = (json_int_t)(json_array_size(f->commits) -
 		json_array_size(list)),
 	    .from_us = f->from_us,
-	    .to_us = f->until_us != 0 && f->until_us < f->to_us ? f->until_us :
-								  f->to_us,
+	    .to_us = ends_early ? f->until_us : f->to_us,
 	    .has_older = f->has_older,
 	    .gaps = f->gaps });
 	json_decref(list);

@@ -92,14 +92,16 @@ note_record(void *events, const struct decoded_record *record)
 	const bool shared = record->blocks[0].tablespace == GLOBAL_TABLESPACE;
 	struct transaction_end end;
 
-	if (wal_decode_end(record, &end))
-		return append(events,
-		    (struct wal_event){ record->type == RECORD_COMMIT ?
-			    WAL_COMMIT :
-			    record->type == RECORD_ABORT ? WAL_ABORT :
-							   WAL_TWO_PHASE,
-			end.xid, record->lsn, end.at_us,
-			end.changes_directories });
+	if (wal_decode_end(record, &end)) {
+		struct wal_event event = { WAL_TWO_PHASE, end.xid, record->lsn,
+			end.at_us, end.changes_directories };
+
+		if (record->type == RECORD_COMMIT)
+			event.kind = WAL_COMMIT;
+		if (record->type == RECORD_ABORT)
+			event.kind = WAL_ABORT;
+		return append(events, event);
+	}
 	switch (record->type) {
 	case RECORD_DROP_DATABASE:
 	case RECORD_DROP_TABLESPACE:

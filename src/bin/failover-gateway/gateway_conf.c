@@ -185,17 +185,17 @@ static void
 append_scalar(char text[CONF_LIST_MAX], const config_setting_t *setting)
 {
 	const int type = config_setting_type(setting);
+	const char *word = "?";
 
+	if (type == CONFIG_TYPE_STRING)
+		word = config_setting_get_string(setting);
+	else if (type == CONFIG_TYPE_BOOL)
+		word = config_setting_get_bool(setting) ? "true" : "false";
 	if (type == CONFIG_TYPE_INT)
 		text_join(text, CONF_LIST_MAX, " ", "%d",
 		    config_setting_get_int(setting));
 	else
-		text_join(text, CONF_LIST_MAX, " ", "%s",
-		    type == CONFIG_TYPE_STRING ?
-			config_setting_get_string(setting) :
-			type != CONFIG_TYPE_BOOL	 ? "?" :
-			config_setting_get_bool(setting) ? "true" :
-							   "false");
+		text_join(text, CONF_LIST_MAX, " ", "%s", word);
 }
 
 static int

@@ -93,7 +93,7 @@ is_listed(const char *list, const struct backend_slot *slot)
 static int
 open_server(const struct gateway *g, int backend, const char *address, int len)
 {
-	const char *port = memrchr(address, ':', (size_t)len), *name;
+	const char *port = memrchr(address, ':', (size_t)len), *name, *command;
 	const int bracket = address[0] == '[';
 	struct backend_slot *all = slots[backend];
 	int chosen = -1;
@@ -112,14 +112,11 @@ open_server(const struct gateway *g, int backend, const char *address, int len)
 	(void)snprintf(all[chosen].address, SERVER_TEXT_SIZE, "%.*s ", len,
 	    address);
 	name = PATH_FORMAT("%s/s%d", name_of(backend), chosen + 1);
-	return haproxy_ask(g,
-		   PATH_FORMAT("set server %s addr %.*s port %ld; set server "
-			       "%s state ready\n",
-		       name, (int)(port - address) - 2 * bracket,
-		       address + bracket, strtol(port + 1, NULL, 10), name)) !=
-		NULL ?
-	    0 :
-	    -1;
+	command = PATH_FORMAT(
+	    "set server %s addr %.*s port %ld; set server %s state ready\n",
+	    name, (int)(port - address) - 2 * bracket, address + bracket,
+	    strtol(port + 1, NULL, 10), name);
+	return haproxy_ask(g, command) != NULL ? 0 : -1;
 }
 
 static int

@@ -270,12 +270,11 @@ void
 control_init(struct request *r)
 {
 	const char *until = request_text_arg(r, "from_backup");
+	const json_t *given = json_object_get(r->args, "settings");
 	struct found_source source = { .until = until,
-		.sslmode_given = json_object_get(json_object_get(r->args,
-						     "settings"),
-				     SETTING_SSLMODE) != NULL,
-		.copy_slots_given = json_object_get(json_object_get(r->args,
-							"settings"),
+		.sslmode_given = json_object_get(given, SETTING_SSLMODE) !=
+		    NULL,
+		.copy_slots_given = json_object_get(given,
 					SETTING_COPY_SLOTS) != NULL,
 		.observe = request_flag_arg(r, "observe") };
 	struct settings settings;

@@ -346,15 +346,15 @@ static unsigned
 fitness(const struct facts *f, const struct member *member)
 {
 	const bool chosen = has_followers(f->state, member);
+	const bool is_direct = tag_upstream_of(f->state, member) ==
+	    f->reign->primary_id;
 
 	if (!may_be_upstream(f, member) ||
 	    (chosen ? decide_upstream_is_away(f, member) :
 		      !decide_has_streamed_long(f, member)))
 		return 0;
 	return 1U + (tag_may_acknowledge(member) ? 8U : 0) + (chosen ? 4U : 0) +
-	    (tag_upstream_of(f->state, member) == f->reign->primary_id ? 2U :
-									 0) +
-	    (member->no_failover ? 0 : 1U);
+	    (is_direct ? 2U : 0) + (member->no_failover ? 0 : 1U);
 }
 
 /* Returns the standby that the others of the site stream from, or NULL. */

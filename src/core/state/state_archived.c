@@ -105,6 +105,7 @@ take_note(struct archived *archived, uint32_t segment_bytes,
     const struct archive_note *note, int64_t time_us)
 {
 	const struct wal_range wal = note->wal;
+	const int64_t lost_us = time_us != 0 ? time_us : 1;
 
 	if (!wal_is_history(wal) && !lsn_is_known(archived->from)) {
 		archived->from = wal.from;
@@ -113,10 +114,7 @@ take_note(struct archived *archived, uint32_t segment_bytes,
 	if (wal.from.value == wal.to.value)
 		return;
 	add_range(archived,
-	    (struct archived_range){ wal,
-		!note->lost	 ? 0 :
-		    time_us != 0 ? time_us :
-				   1 });
+	    (struct archived_range){ wal, note->lost ? lost_us : 0 });
 	if (note->lost)
 		archived->lost_files += wal_file_count(wal, segment_bytes);
 }

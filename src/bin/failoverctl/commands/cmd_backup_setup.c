@@ -14,6 +14,7 @@
 #include "../backup_cli.h"
 #include "../primary_change.h"
 #include "../text.h"
+#include "core/texts.h"
 #include "core/typed.h"
 #include "lib/file.h"
 #include "net/tls.h"
@@ -445,20 +446,23 @@ print_preview(struct backup_setup *s, FILE *out, char question[ERRMSG_MAX])
 	if (replaces)
 		fprintf(out, "the current archive_command is: %s\n",
 		    s->preview.archive_command);
-	snprintf(question, ERRMSG_MAX, "%s%s%s%s%s",
-	    cli_has(s->cli, "--take-over") ?
-		"Any other cluster that uses this stanza can no longer archive "
-		"or back up to it. " :
-		"",
-	    s->restart ? "Enabling archive_mode needs a rolling restart, with "
-			 "the primary last. " :
-			 "",
-	    replaces ? "The current archive_command will no longer run. " : "",
-	    deletion,
-	    s->before != NULL && !s->same ?
-		"The previous repository is kept, but receives no more backups "
-		"or WAL. " :
-		"");
+	question[0] = '\0';
+	if (cli_has(s->cli, "--take-over"))
+		text_append(question, ERRMSG_MAX,
+		    "Any other cluster that uses this stanza can no longer "
+		    "archive or back up to it. ");
+	if (s->restart)
+		text_append(question, ERRMSG_MAX,
+		    "Enabling archive_mode needs a rolling restart, with the "
+		    "primary last. ");
+	if (replaces)
+		text_append(question, ERRMSG_MAX,
+		    "The current archive_command will no longer run. ");
+	text_append(question, ERRMSG_MAX, "%s", deletion);
+	if (s->before != NULL && !s->same)
+		text_append(question, ERRMSG_MAX,
+		    "The previous repository is kept, but receives no more "
+		    "backups or WAL. ");
 	return question;
 }
 

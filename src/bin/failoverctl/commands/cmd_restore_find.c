@@ -35,6 +35,7 @@ static void
 print_object(const json_t *object)
 {
 	const char *action = json_text(object, "action");
+	const char *verb = "rewrote";
 
 	if (strcmp(action, "unknown") == 0) {
 		printf(
@@ -43,11 +44,11 @@ print_object(const json_t *object)
 		    json_number_of(object, "files"));
 		return;
 	}
-	printf("  %s %s ",
-	    strcmp(action, "drop") == 0		? "dropped" :
-		strcmp(action, "truncate") == 0 ? "truncated" :
-						  "rewrote",
-	    json_text(object, "type"));
+	if (strcmp(action, "drop") == 0)
+		verb = "dropped";
+	if (strcmp(action, "truncate") == 0)
+		verb = "truncated";
+	printf("  %s %s ", verb, json_text(object, "type"));
 	if (json_text(object, "schema")[0] != '\0') {
 		print_name(json_text(object, "schema"), 0);
 		putchar('.');

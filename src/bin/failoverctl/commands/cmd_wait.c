@@ -125,14 +125,11 @@ static void
 judge_slot_copies(struct cli *cli, struct answer *answer)
 {
 	struct answer copies = { 0 };
-	const json_t *slot;
+	const json_t *losses, *slot;
 
 	cli_call(cli, "slot-copies", NULL, NULL, &copies);
-	slot =
-	    json_array_get(json_object_get(json_object_get(answer_data(&copies),
-					       "losses"),
-			       "lost"),
-		0);
+	losses = json_object_get(answer_data(&copies), "losses");
+	slot = json_array_get(json_object_get(losses, "lost"), 0);
 	if (slot != NULL)
 		answer_set(answer, EXIT_DEGRADED, "Run \"failoverctl status\".",
 		    "logical replication slot \"%s\": %s",

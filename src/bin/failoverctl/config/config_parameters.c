@@ -204,6 +204,7 @@ edit_parameter(struct config_change *change, struct parameter_edit *edit)
 	const char *from = configuration_value(change->next, edit->scope,
 	    edit->name);
 	const bool postmaster = strcmp(edit->known.context, "postmaster") == 0;
+	const bool is_for_all = strcmp(edit->scope, CONFIGURATION_ALL) == 0;
 
 	if (edit->value != NULL)
 		reset_hiding_values(change, edit);
@@ -216,9 +217,7 @@ edit_parameter(struct config_change *change, struct parameter_edit *edit)
 		from = edit->known.value;
 	json_array_append_new(change->changes,
 	    json_pack("{s:s,s:s,s:s*,s:o,s:o,s:b,s:[]}", "kind", "parameter",
-		"name", edit->name, "node",
-		strcmp(edit->scope, CONFIGURATION_ALL) != 0 ? edit->scope :
-							      NULL,
+		"name", edit->name, "node", is_for_all ? NULL : edit->scope,
 		"from", config_shown_value(edit->name, from), "to",
 		config_shown_value(edit->name, edit->value), "postmaster",
 		postmaster, "in_force"));

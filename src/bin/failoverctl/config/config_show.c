@@ -43,15 +43,20 @@ list_committed(const json_t *document, json_t *rows)
 	json_t *values, *value;
 
 	json_object_foreach(json_object_get(document, "settings"), scope,
-	    values)
-		json_object_foreach(values, name, value)
+	    values) {
+		const char *node = strcmp(scope, CONFIGURATION_ALL) != 0 ?
+		    scope :
+		    NULL;
+
+		json_object_foreach(values, name, value) {
+			json_t *shown = config_shown_value(name,
+			    json_string_value(value));
+
 			json_array_append_new(rows,
 			    json_pack("{s:s,s:s*,s:o}", "name", name, "node",
-				strcmp(scope, CONFIGURATION_ALL) != 0 ? scope :
-									NULL,
-				"value",
-				config_shown_value(name,
-				    json_string_value(value))));
+				node, "value", shown));
+		}
+	}
 }
 
 static json_t *

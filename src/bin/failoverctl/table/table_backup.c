@@ -35,6 +35,7 @@ print_windows(FILE *out, const json_t *repository,
 	    repository_contents_read(repository);
 	const json_t *windows = contents.windows, *window;
 	const char *doubt = doubt_about(repository);
+	const char *first = doubt == NULL ? "restorable" : "archived";
 	char text[2][WHEN_TEXT_MAX];
 	size_t i;
 
@@ -45,10 +46,7 @@ print_windows(FILE *out, const json_t *repository,
 	json_array_foreach(windows, i, window)
 		table_say(out, style,
 		    i == 0 && doubt == NULL ? TONE_GOOD : TONE_CARE, 2,
-		    "%s from %s to %s%s",
-		    i > 0	      ? "after a gap," :
-			doubt == NULL ? "restorable" :
-					"archived",
+		    "%s from %s to %s%s", i > 0 ? "after a gap," : first,
 		    when_text(json_number_of(window, "from_us") + 999999,
 			text[0]),
 		    when_text(json_number_of(window, "to_us"), text[1]),

@@ -58,14 +58,13 @@ draw(FILE *out, const json_t *values, size_t step, int64_t top, bool utf8)
 
 	fputs("  |", out);
 	for (i = 0; i < json_array_size(values); i += step) {
+		int level = 0;
+
 		value = highest(values, i, step, &at);
-		fputs(value < 0 ?
-			" " :
-			signs[utf8][value == 0 ? 0 :
-						 1 +
-				    (int)((LEVELS - 2) *
-					((double)value / (double)top))],
-		    out);
+		if (value > 0)
+			level = 1 +
+			    (int)((LEVELS - 2) * ((double)value / (double)top));
+		fputs(value < 0 ? " " : signs[utf8][level], out);
 	}
 	fputs("|\n", out);
 }
