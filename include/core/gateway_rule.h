@@ -39,7 +39,7 @@ struct gateway_news {
 	char trusting_rule[TEXT_MAX_LEN + 1]; /* see haproxy_file.h */
 };
 
-struct gateway_belief {
+struct gateway_knowledge {
 	struct gateway_news news;
 	int64_t backed_ms; /* when a majority last stood behind it; 0 = never */
 };
@@ -48,16 +48,16 @@ struct gateway_belief {
 bool gateway_is_same_member(const char *name, long long id,
     const char *other_name, long long other_id);
 /* Returns true if the news is from the believed side of any force-quorum. */
-bool gateway_is_same_side(const struct gateway_belief *belief,
+bool gateway_is_same_side(const struct gateway_knowledge *known,
     const struct gateway_news *news);
 /* Returns true if then_ms is less than a lease ago. */
-bool gateway_is_recent(const struct gateway_belief *belief, int64_t then_ms,
+bool gateway_is_recent(const struct gateway_knowledge *known, int64_t then_ms,
     int64_t now_ms);
 /* Returns true if the news has replaced the believed one. */
-bool gateway_believe(struct gateway_belief *belief,
+bool gateway_learn(struct gateway_knowledge *known,
     const struct gateway_news *news, int64_t now_ms);
 /* Returns true if writers may go to the node whose recent news this is. */
-bool gateway_may_write(const struct gateway_belief *belief,
+bool gateway_may_write(const struct gateway_knowledge *known,
     const struct gateway_news *news);
 
 /* The gateways that an agent has, as seen from one more that calls. */

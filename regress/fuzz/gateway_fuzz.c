@@ -14,7 +14,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	json_t *message = json_loadb((const char *)data, size, 0, NULL), *value;
 	const uint8_t proof[PROOF_LEN] = { 0 };
-	struct gateway_belief belief = { 0 };
+	struct gateway_knowledge known = { 0 };
 	struct gateway_report report;
 	struct gateway_news news;
 	char errmsg[ERRMSG_MAX];
@@ -28,8 +28,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	if (json_fields_read(gateway_news_fields, message, &news, errmsg) ==
 		0 &&
-	    gateway_believe(&belief, &news, 1) &&
-	    gateway_may_write(&belief, &news))
+	    gateway_learn(&known, &news, 1) && gateway_may_write(&known, &news))
 		assert(strcmp(news.node, news.primary) == 0);
 	json_object_foreach(message, key, value)
 		(void)gateway_verify(key, proof, message);

@@ -9,7 +9,7 @@
 #include "core/gateway_rule.h"
 #include "core/shorten.h"
 
-static struct gateway_belief belief;
+static struct gateway_knowledge known;
 
 static bool
 gets_writers(const struct node *node)
@@ -31,15 +31,15 @@ gets_writers(const struct node *node)
 		run_ms(10);
 	expect(acknowledged_by(node, since) > 0, "each side to commit");
 	news.serves_writes = news.is_backed = true;
-	(void)gateway_believe(&belief, &news, sim.now / MS);
-	return gateway_may_write(&belief, &news);
+	(void)gateway_learn(&known, &news, sim.now / MS);
+	return gateway_may_write(&known, &news);
 }
 
 /* The majority runs on, and the gateway then loses the node that was forced. */
 void
 scenario_gateway_leaves_given_up(void)
 {
-	belief = (struct gateway_belief){ 0 };
+	known = (struct gateway_knowledge){ 0 };
 	site_world("eew", DURABILITY_PREFERRED, true);
 	expect(gets_writers(N(1)), "writers to go to the primary");
 	isolate(N(3), true);
@@ -59,7 +59,7 @@ scenario_gateway_between_rivals(void)
 {
 	struct node *rival;
 
-	belief = (struct gateway_belief){ 0 };
+	known = (struct gateway_knowledge){ 0 };
 	site_world("eeww", DURABILITY_PREFERRED, true);
 	site_power_off('e');
 	site_cut('e', true);

@@ -14,7 +14,7 @@ const char *mutant;
 
 #define LEASE_MS 5000
 
-static struct gateway_belief belief;
+static struct gateway_knowledge known;
 
 static struct gateway_news
 primary(const char *node, uint64_t generation, uint64_t epoch, uint64_t index)
@@ -35,8 +35,8 @@ primary(const char *node, uint64_t generation, uint64_t epoch, uint64_t index)
 static bool
 gets_writers(struct gateway_news news, int64_t now_ms)
 {
-	(void)gateway_believe(&belief, &news, now_ms);
-	return gateway_may_write(&belief, &news);
+	(void)gateway_learn(&known, &news, now_ms);
+	return gateway_may_write(&known, &news);
 }
 
 static void
@@ -47,13 +47,13 @@ test_failover(void)
 
 	ok(gets_writers(old, 1000), "the first primary gets the writers");
 	seal.is_open = seal.serves_writes = false;
-	ok(gateway_believe(&belief, &seal, 2000) && !gets_writers(old, 2100),
+	ok(gateway_learn(&known, &seal, 2000) && !gets_writers(old, 2100),
 	    "... until any agent tells of a seal");
 	ok(gets_writers(primary("n2", 1, 2, 13), 2200),
 	    "the next primary gets them");
 	ok(!gets_writers(old, 2300),
 	    "... although the former one still has its lease");
-	ok(!gateway_believe(&belief, &seal, 60000),
+	ok(!gateway_learn(&known, &seal, 60000),
 	    "an agent that is behind is not believed, however long the others "
 	    "are silent");
 	ok(gets_writers(old, 60000),

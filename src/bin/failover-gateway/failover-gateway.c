@@ -69,7 +69,7 @@ finish_start(struct gateway *g)
 		g->now_ms - g->started_ms < START_MS))
 		return;
 	if (!has_taken_over && g->refusal[0] != '\0' &&
-	    g->belief.backed_ms == 0) {
+	    g->known.backed_ms == 0) {
 		log_error("gateway", "%s", g->refusal);
 		stop_proxies(g);
 		/* A rebuilt node may refuse while the others are still booting. */

@@ -23,7 +23,7 @@
 bool
 follow_is_backed(const struct gateway *g)
 {
-	return gateway_is_recent(&g->belief, g->belief.backed_ms, g->now_ms);
+	return gateway_is_recent(&g->known, g->known.backed_ms, g->now_ms);
 }
 
 const struct followed *
@@ -33,9 +33,9 @@ follow_heard(const struct gateway *g, const char *node)
 
 	for (const struct followed *f = g->agents; f < g->agents + AGENTS_MAX;
 	     f++)
-		if (gateway_is_recent(&g->belief, f->heard_ms, g->now_ms) &&
+		if (gateway_is_recent(&g->known, f->heard_ms, g->now_ms) &&
 		    strcmp(f->news.node, node) == 0 &&
-		    gateway_is_same_side(&g->belief, &f->news) &&
+		    gateway_is_same_side(&g->known, &f->news) &&
 		    (best == NULL || f->heard_ms > best->heard_ms))
 			best = f;
 	return best;
@@ -153,7 +153,7 @@ take_hello(struct gateway *g, struct followed *f, json_t *hello)
 		return;
 	}
 	if (strcmp(id, g->cluster_id) != 0)
-		g->belief = (struct gateway_belief){ 0 };
+		g->known = (struct gateway_knowledge){ 0 };
 	shorten_copy(g->cluster_id, sizeof(g->cluster_id), id);
 	json_decref(f->keys);
 	f->keys = json_object();
@@ -193,13 +193,13 @@ take_news(struct gateway *g, struct followed *f, json_t *message)
 		secret_link_close(f->dial.link, errmsg);
 		return;
 	}
-	if (gateway_believe(&g->belief, &news, g->now_ms)) {
+	if (gateway_learn(&g->known, &news, g->now_ms)) {
 		json_decref(g->keys);
 		g->keys = json_incref(f->keys);
 		if (!json_equal(members, g->members))
 			follow_set_members(g, members);
 	}
-	if (news.generation < g->belief.news.generation) {
+	if (news.generation < g->known.news.generation) {
 		secret_link_close(f->dial.link,
 		    PATH_FORMAT("force-quorum has given that node up; to "
 				"follow it "
@@ -242,7 +242,7 @@ take_message(struct secret_dial *dial, json_t *message)
 	else if (json_object_get(message, "members") != NULL)
 		take_news(g, f, message);
 	else if (json_object_get(message, "pool") != NULL &&
-	    gateway_may_write(&g->belief, &f->news))
+	    gateway_may_write(&g->known, &f->news))
 		pgbouncer_take(g, json_object_get(message, "pool"));
 	gateway_ask_turn();
 }
@@ -365,7 +365,7 @@ follow_turn(struct gateway *g)
 			if (!is_wanted(g, f) || idle_ms > SECRET_SILENCE_MS ||
 			    (f->is_verified &&
 				idle_ms >
-				    RESEND_MS + g->belief.news.lease_ms / 2))
+				    RESEND_MS + g->known.news.lease_ms / 2))
 				secret_link_close(f->dial.link,
 				    "the agent is silent");
 			else if (f->is_verified)

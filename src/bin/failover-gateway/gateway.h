@@ -93,7 +93,7 @@ struct gateway {
 
 	/* follow.c */
 	struct followed agents[AGENTS_MAX];
-	struct gateway_belief belief;
+	struct gateway_knowledge known;
 	json_t *members, *keys;
 	char cluster_id[33];
 	char refusal[ERRMSG_MAX]; /* a mistake that only the user can correct */

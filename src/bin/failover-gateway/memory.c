@@ -40,7 +40,7 @@ memory_load(struct gateway *g)
 	struct gateway_news news = { 0 };
 
 	if (json_fields_read(gateway_news_fields, memory, &news, errmsg) == 0)
-		g->belief.news = g->settled = news;
+		g->known.news = g->settled = news;
 	else if (result != FILE_MISSING)
 		log_warning("gateway",
 		    "file \"%s\" is damaged or unreadable; starting from the "

@@ -521,7 +521,7 @@ pause_on(const struct gateway *g, enum pause_event event)
 static bool
 spares_login(const struct gateway *g)
 {
-	if (g->belief.news.pause_step != 0 &&
+	if (g->known.news.pause_step != 0 &&
 	    g->now_ms - pausing.wanted_ms >= LOGIN_MS)
 		return false;
 	return obeys(g, "SHOW POOLS", POOL_ANSWER_MS) &&
@@ -532,7 +532,7 @@ spares_login(const struct gateway *g)
 static void
 pause_as_planned(struct gateway *g)
 {
-	const uint64_t step = g->belief.news.pause_step;
+	const uint64_t step = g->known.news.pause_step;
 	/* The longer a transaction has taken, the less often its end is looked for. */
 	const int64_t every_ms = (g->now_ms - pausing.wanted_ms) / 10;
 	char errmsg[ERRMSG_MAX];
@@ -566,7 +566,7 @@ pause_or_resume(struct gateway *g)
 	else if (pausing.wanted_ms == 0)
 		pausing.wanted_ms = g->now_ms;
 	if (pool.condition != POOL_SILENT && g->wants_pause &&
-	    g->now_ms - pausing.wanted_ms < g->belief.news.pause_max_ms) {
+	    g->now_ms - pausing.wanted_ms < g->known.news.pause_max_ms) {
 		pause_as_planned(g);
 		return;
 	}
@@ -580,8 +580,7 @@ pause_or_resume(struct gateway *g)
 void
 pgbouncer_turn(struct gateway *g)
 {
-	const struct followed *primary = follow_heard(g,
-	    g->belief.news.primary);
+	const struct followed *primary = follow_heard(g, g->known.news.primary);
 
 	if (g->wants_pause || g->served_ms != g->now_ms || primary == NULL ||
 	    g->now_ms - primary->heard_ms > POOL_ANSWER_MS)

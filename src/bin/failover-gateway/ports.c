@@ -98,7 +98,7 @@ find_server(const struct gateway *g, const struct own_port *port,
 			server) != 0)
 			continue;
 		if (backend == BACKEND_PRIMARY &&
-		    strcmp(f->member, g->belief.news.primary) != 0)
+		    strcmp(f->member, g->known.news.primary) != 0)
 			return fail(errmsg, "it leads to %s at %s", f->member,
 			    server);
 		is_planned |= (f->backends & 1U << backend) != 0;
@@ -223,7 +223,7 @@ ports_turn(struct gateway *g)
 	const unsigned numbers[PORT_KINDS] = { g->conf.direct_port,
 		g->conf.pool ? g->conf.port : 0,
 		g->conf.pool ? g->conf.direct_port : 0, g->conf.read_port };
-	const struct gateway_news *news = &g->belief.news;
+	const struct gateway_news *news = &g->known.news;
 	const char *server = g->plans[BACKEND_PRIMARY].open;
 	const char *goal = PATH_FORMAT("%s%llu", server,
 	    (unsigned long long)news->epoch);

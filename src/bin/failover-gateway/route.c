@@ -57,7 +57,7 @@ static bool
 has_changed_sides(const struct gateway *g)
 {
 	return g->settled.epoch != 0 &&
-	    !gateway_is_same_side(&g->belief, &g->settled);
+	    !gateway_is_same_side(&g->known, &g->settled);
 }
 
 static bool
@@ -65,7 +65,7 @@ has_primary_moved(const struct gateway *g)
 {
 	return has_changed_sides(g) ||
 	    !gateway_is_same_member(g->settled.primary, g->settled.primary_id,
-		g->belief.news.primary, g->belief.news.primary_id);
+		g->known.news.primary, g->known.news.primary_id);
 }
 
 static void
@@ -83,19 +83,19 @@ plan_member(struct gateway *g, struct followed *f)
 		readers->keeps_all |= answers;
 		return;
 	}
-	if (strcmp(f->member, g->belief.news.primary) == 0) {
+	if (strcmp(f->member, g->known.news.primary) == 0) {
 		add_server(writers->kept, &f->postgres);
 		writers->keeps_all = !has_primary_moved(g) &&
-		    g->settled.epoch == g->belief.news.epoch;
+		    g->settled.epoch == g->known.news.epoch;
 	}
 	/* After this host was cut off, the nodes do not all come back at once. */
 	if (heard != NULL || answers ||
 	    g->now_ms - g->unbacked_ms < PATIENCE_MS)
 		add_server(readers->kept, &f->postgres);
 	if (heard == NULL || is_unsafe(g, f, &heard->news) ||
-	    !gateway_is_recent(&g->belief, heard->backed_ms, g->now_ms))
+	    !gateway_is_recent(&g->known, heard->backed_ms, g->now_ms))
 		return;
-	if (gateway_may_write(&g->belief, &heard->news)) {
+	if (gateway_may_write(&g->known, &heard->news)) {
 		add_server(writers->open, &f->postgres);
 		f->backends = 1U << BACKEND_PRIMARY | 1U << BACKEND_STANDBYS;
 		g->writer_id = heard->news.node_id;
@@ -113,7 +113,7 @@ route_plan(struct gateway *g)
 {
 	struct backend_plan *writers = &g->plans[BACKEND_PRIMARY],
 			    *readers = &g->plans[BACKEND_STANDBYS];
-	const struct gateway_news *news = &g->belief.news;
+	const struct gateway_news *news = &g->known.news;
 	const struct followed *primary = follow_heard(g, news->primary);
 	char before[SERVER_TEXT_SIZE];
 
@@ -148,7 +148,7 @@ route_settle(struct gateway *g)
 		return;
 	if (has_primary_moved(g))
 		haproxy_end_former(g);
-	g->settled = g->belief.news;
+	g->settled = g->known.news;
 }
 
 /* ---- problems ---- */
@@ -231,12 +231,12 @@ route_describe(struct gateway *g)
 	for (struct followed *f = g->agents; f < g->agents + AGENTS_MAX; f++) {
 		if (f->member[0] != '\0' && follow_is_backed(g))
 			describe_member(g, f,
-			    strcmp(f->member, g->belief.news.primary) == 0 ?
+			    strcmp(f->member, g->known.news.primary) == 0 ?
 				text :
 				lesser,
 			    sizeof(text));
 		if (f->is_verified &&
-		    gateway_is_recent(&g->belief, f->backed_ms, g->now_ms) &&
+		    gateway_is_recent(&g->known, f->backed_ms, g->now_ms) &&
 		    (warner[0] == '\0' || f->news.serves_writes))
 			warner = f->news.node;
 	}

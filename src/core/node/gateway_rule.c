@@ -17,58 +17,58 @@ gateway_is_same_member(const char *name, long long id, const char *other_name,
 }
 
 bool
-gateway_is_same_side(const struct gateway_belief *belief,
+gateway_is_same_side(const struct gateway_knowledge *known,
     const struct gateway_news *news)
 {
-	return news->generation == belief->news.generation &&
-	    (news->forced_by == belief->news.forced_by ||
-		news->forced_by == 0 || belief->news.forced_by == 0);
+	return news->generation == known->news.generation &&
+	    (news->forced_by == known->news.forced_by || news->forced_by == 0 ||
+		known->news.forced_by == 0);
 }
 
 bool
-gateway_is_recent(const struct gateway_belief *belief, int64_t then_ms,
+gateway_is_recent(const struct gateway_knowledge *known, int64_t then_ms,
     int64_t now_ms)
 {
-	return then_ms != 0 && now_ms - then_ms < belief->news.lease_ms;
+	return then_ms != 0 && now_ms - then_ms < known->news.lease_ms;
 }
 
 static bool
-replaces(const struct gateway_belief *belief, const struct gateway_news *news,
+replaces(const struct gateway_knowledge *known, const struct gateway_news *news,
     int64_t now_ms)
 {
-	if (news->generation != belief->news.generation &&
+	if (news->generation != known->news.generation &&
 	    !RULE_OFF("gateway-generation"))
-		return news->generation > belief->news.generation;
-	if (gateway_is_same_side(belief, news) &&
-	    news->index >= belief->news.index)
+		return news->generation > known->news.generation;
+	if (gateway_is_same_side(known, news) &&
+	    news->index >= known->news.index)
 		return true;
 	/* The believed side has yielded, or the majority was reverted to snapshots. */
 	return news->serves_writes &&
 	    (RULE_OFF("gateway-stays") ||
-		!gateway_is_recent(belief, belief->backed_ms, now_ms));
+		!gateway_is_recent(known, known->backed_ms, now_ms));
 }
 
 bool
-gateway_believe(struct gateway_belief *belief, const struct gateway_news *news,
+gateway_learn(struct gateway_knowledge *known, const struct gateway_news *news,
     int64_t now_ms)
 {
-	if (!replaces(belief, news, now_ms))
+	if (!replaces(known, news, now_ms))
 		return false;
-	belief->news = *news;
+	known->news = *news;
 	if (news->is_backed)
-		belief->backed_ms = now_ms;
+		known->backed_ms = now_ms;
 	return true;
 }
 
 bool
-gateway_may_write(const struct gateway_belief *belief,
+gateway_may_write(const struct gateway_knowledge *known,
     const struct gateway_news *news)
 {
-	return belief->news.is_open && news->serves_writes &&
-	    gateway_is_same_side(belief, news) &&
-	    news->epoch == belief->news.epoch &&
+	return known->news.is_open && news->serves_writes &&
+	    gateway_is_same_side(known, news) &&
+	    news->epoch == known->news.epoch &&
 	    gateway_is_same_member(news->node, news->node_id,
-		belief->news.primary, belief->news.primary_id);
+		known->news.primary, known->news.primary_id);
 }
 
 bool
