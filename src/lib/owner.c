@@ -1,5 +1,5 @@
 /*
- * owner.c - lets root read with the rights of a directory's owner.
+ * owner.c - the operating system user as whom a program runs.
  */
 #include "lib/owner.h"
 
@@ -11,6 +11,33 @@
 
 #include "lib/conf.h"
 #include "lib/path.h"
+
+static const struct passwd *
+own_entry(void)
+{
+	static _Thread_local struct passwd entry;
+	static _Thread_local char texts[16384];
+	struct passwd *found = NULL;
+
+	(void)getpwuid_r(geteuid(), &entry, texts, sizeof(texts), &found);
+	return found;
+}
+
+const char *
+owner_name(const char *fallback)
+{
+	const struct passwd *user = own_entry();
+
+	return user != NULL ? user->pw_name : fallback;
+}
+
+const char *
+owner_home(const char *fallback)
+{
+	const struct passwd *user = own_entry();
+
+	return user != NULL && user->pw_dir != NULL ? user->pw_dir : fallback;
+}
 
 bool
 owner_assume(const char *directory)

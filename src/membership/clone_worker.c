@@ -8,7 +8,6 @@
 #include "membership/clone_worker.h"
 
 #include <jansson.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +22,7 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
+#include "lib/owner.h"
 #include "lib/progress.h"
 #include "membership/admission.h"
 #include "membership/certificate.h"
@@ -504,14 +504,13 @@ worker_request(struct clone_worker *worker, const json_t *known)
 	const struct conf *conf = &worker->clones->local->conf;
 	char own_hosts[CONF_PATH_MAX];
 	char errmsg[ERRMSG_MAX], id[16];
-	const struct passwd *home = getpwuid(geteuid());
 	json_t *args = json_loads(worker->job.args, 0, NULL);
 	json_t *line = args == NULL ? NULL : clone_worker_describe(
 	    worker->clones, &worker->job, args, known, errmsg);
 
 	snprintf(id, sizeof(id), "%u", worker->job.id);
 	snprintf(own_hosts, sizeof(own_hosts), "%s/.ssh/known_hosts",
-	    home != NULL && home->pw_dir != NULL ? home->pw_dir : "");
+	    owner_home(""));
 	if (line != NULL)
 		json_object_update_new(line,
 		    json_pack("{s:s,s:s,s:O?,s:O?,s:O?,s:s,s:[ss],s:O?,s:O?,s:"

@@ -12,7 +12,6 @@
  */
 #include "secrets_files.h"
 
-#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -22,12 +21,12 @@
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/owner.h"
 #include "membership/secrets.h"
 #include "net/password.h"
 
 #define NEXT	    ".next"
 #define ROTATED	    ".rotated"
-#define PASSWD_MAX  4096 /* buffer size for one passwd entry */
 #define ANCHORS_MAX ((size_t)4 * PEM_MAX)
 
 /*
@@ -126,19 +125,16 @@ static void
 authorize(const struct conf *conf, const char *new_key)
 {
 	char path[PATH_BUFFER_SIZE], old_key[PEM_MAX], errmsg[ERRMSG_MAX];
-	char buffer[PASSWD_MAX];
-	struct passwd entry, *home = NULL;
+	const char *home = conf->authorized_keys[0] == '\0' ? owner_home(NULL) :
+							      NULL;
 	int result;
 
 	if (file_read_text(PATH_OF(conf, SECRET_SSH_KEY, 0, ""), old_key,
 		sizeof(old_key), errmsg) != 0)
 		return; /* a node that has just joined has no old key */
 	path_format(path, "%s", conf->authorized_keys);
-	if (path[0] == '\0')
-		(void)getpwuid_r(geteuid(), &entry, buffer, sizeof(buffer),
-		    &home);
 	if (home != NULL)
-		path_format(path, "%s/.ssh/authorized_keys", home->pw_dir);
+		path_format(path, "%s/.ssh/authorized_keys", home);
 	result = authorized_replace(path, old_key, new_key, errmsg);
 	if (result > 0)
 		log_info("join",

@@ -6,7 +6,6 @@
  * in a directory that is named after the data directory.
  */
 #include <errno.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 
 #include "lib/file.h"
 #include "lib/json_text.h"
+#include "lib/owner.h"
 #include "manager_config.h"
 
 #define ASIDE ".before-failoverd"
@@ -62,8 +62,7 @@ bool
 manager_autoctl_file(const char *data_dir, const char *state_dir,
     char path[CONF_PATH_MAX])
 {
-	char memory[4096];
-	struct passwd entry, *user = NULL;
+	const char *home = owner_home(NULL);
 	json_t *observed;
 
 	observed = json_load_file(PATH_JOIN(state_dir, MANAGER_STATE_FILE), 0,
@@ -72,10 +71,7 @@ manager_autoctl_file(const char *data_dir, const char *state_dir,
 	json_decref(observed);
 	if (strstr(path, "/pg_autoctl.cfg") != NULL && exists_or_is_aside(path))
 		return true;
-	return (getpwuid_r(geteuid(), &entry, memory, sizeof(memory), &user) ==
-		       0 &&
-		   user != NULL &&
-		   find_below(user->pw_dir, "/.config", data_dir, path)) ||
+	return (home != NULL && find_below(home, "/.config", data_dir, path)) ||
 	    manager_autoctl_file_of(getpid(), data_dir, path);
 }
 

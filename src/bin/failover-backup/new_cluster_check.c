@@ -6,7 +6,6 @@
  * Afterwards PostgreSQL is started once to test the configuration.  That server
  * must never accept a client, archive WAL or run a background job.
  */
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +16,7 @@
 #include "core/typed.h"
 #include "host/layout.h"
 #include "lib/file.h"
+#include "lib/owner.h"
 #include "new_cluster.h"
 
 #define STOP_MS	    3600000
@@ -103,7 +103,6 @@ new_cluster_check_tablespaces(const struct catalog *catalog, const char *label)
 							hint[ERRMSG_MAX];
 	const char *const argv[] = { PGBACKREST, repo->config, "repo-get", file,
 		NULL };
-	const struct passwd *user = getpwuid(geteuid());
 	char *manifest = NULL, *rest;
 	int result = 0;
 
@@ -121,7 +120,7 @@ new_cluster_check_tablespaces(const struct catalog *catalog, const char *label)
 	if (result != 0 || paths[0] == '\0')
 		return result;
 	snprintf(hint, sizeof(hint), "Run as root: install -d -o %s -m 700%s",
-	    user != NULL ? user->pw_name : "postgres", paths);
+	    owner_name("postgres"), paths);
 	return run_fail_hint(repo->run, hint,
 	    "the database has tablespaces in directories that this user cannot "
 	    "create or write to:%s",

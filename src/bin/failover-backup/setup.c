@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +19,7 @@
 #include "core/typed.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
+#include "lib/owner.h"
 #include "owner.h"
 #include "pgbackrest/pgbackrest_version.h"
 #include "retention.h"
@@ -155,14 +155,12 @@ check_directory(struct backup_run *run, const char *path, json_t *data)
 {
 	char quoted[PATH_BUFFER_SIZE];
 	const char *shared_file = run->request.shared_file;
-	const struct passwd *user = getpwuid(geteuid());
 	const char *there = PATH_EXISTING(path);
 	char hint[ERRMSG_MAX];
 
 	snprintf(hint, sizeof(hint),
 	    "Run as root on %s: install -d -o %s -m 750 %s", run->conf.node,
-	    user != NULL ? user->pw_name : "postgres",
-	    typed_quote(path, quoted, sizeof(quoted)));
+	    owner_name("postgres"), typed_quote(path, quoted, sizeof(quoted)));
 	if (access(there, R_OK | W_OK | X_OK) != 0)
 		return run_fail_hint(run, hint, "could not write to \"%s\": %s",
 		    there, strerror(errno));

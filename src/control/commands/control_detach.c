@@ -7,7 +7,6 @@
  * data or the backups.
  */
 #include <errno.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -19,6 +18,7 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/owner.h"
 #include "membership/bootstrap.h"
 #include "pgbackrest/messages.h"
 #include "postgres/postgres_alone.h"
@@ -63,16 +63,14 @@ give_postgres_back(struct giving *g)
 static void
 find_login(struct giving *g)
 {
-	char host[ADDRESS_MAX_LEN + 1], port[16], memory[4096];
-	struct passwd entry, *user = NULL;
+	char host[ADDRESS_MAX_LEN + 1], port[16];
 
 	/* The name of a repository cannot hold an IPv6 address. */
 	if (conf_split_address(g->conf.advertise, "7432", host, sizeof(host), port,
 	    sizeof(port), g->errmsg) != 0 || strchr(host, ':') != NULL)
 		snprintf(host, sizeof(host), "%s", g->conf.node);
-	(void)getpwuid_r(geteuid(), &entry, memory, sizeof(memory), &user);
-	snprintf(g->login, sizeof(g->login), "%.64s@%s", user != NULL ?
-	    user->pw_name : "postgres", host);
+	snprintf(g->login, sizeof(g->login), "%.64s@%s",
+	    owner_name("postgres"), host);
 }
 
 static json_t *

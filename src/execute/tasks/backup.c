@@ -4,13 +4,13 @@
 #include "execute/backup.h"
 
 #include <jansson.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "lib/child.h"
 #include "lib/fail.h"
+#include "lib/owner.h"
 
 static json_t *
 make_tablespaces(const struct postgres_copy *copy)
@@ -49,7 +49,6 @@ int
 backup_child(const char *command, const struct backup_order *order,
     struct backup_child *child, char *errmsg)
 {
-	const struct passwd *user = getpwuid(geteuid());
 	char why[ERRMSG_MAX];
 
 	memset(child, 0, sizeof(*child));
@@ -58,8 +57,7 @@ backup_child(const char *command, const struct backup_order *order,
 	ARGUMENTS_ADD(&child->env, CHILD_PLAIN_ENV);
 	arguments_format(&child->env, "PGDATA=%s", order->data_dir);
 	/* Where the tools look for credentials of their own. */
-	arguments_format(&child->env, "HOME=%s", user != NULL &&
-	    user->pw_dir != NULL ? user->pw_dir : "/");
+	arguments_format(&child->env, "HOME=%s", owner_home("/"));
 	child->request = make_request(order);
 	return child->request != NULL ? 0 : fail(errmsg, "out of memory, or a "
 	    "path is not UTF-8");

@@ -8,7 +8,6 @@
 #include "postgres/postgres_agent_access.h"
 
 #include <errno.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +20,7 @@
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/owner.h"
 #include "postgres/postgres_obstacles.h"
 #include "postgres/private_server.h"
 
@@ -221,9 +221,8 @@ postgres_set_agent_login(const struct postgres *pg, bool own, char *errmsg)
 static PGconn *
 try_roles(const struct postgres *pg, struct sql_target *target, char *errmsg)
 {
-	const struct passwd *self = getpwuid(geteuid());
 	const char *const users[] = { AGENT_ROLE, pg->superuser,
-		self != NULL ? self->pw_name : "" };
+		owner_name("") };
 	char ignored[ERRMSG_MAX];
 	PGconn *conn = NULL;
 

@@ -8,7 +8,6 @@
 #include "postgres/postgres.h"
 
 #include <arpa/inet.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +19,7 @@
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/marker.h"
+#include "lib/owner.h"
 #include "postgres/hba_rules.h"
 #include "postgres/postgres_access.h"
 #include "postgres/postgres_agent_access.h"
@@ -283,7 +283,7 @@ put_maps(struct text_buffer *out, const char *text, char *errmsg)
 int
 postgres_write_ident(const struct postgres *pg, char *errmsg)
 {
-	const struct passwd *self = getpwuid(geteuid());
+	const char *self = owner_name(NULL);
 	const char *path = PATH_JOIN(pg->state_dir, "pg_ident.conf");
 	char *user = NULL, *text = NULL;
 	struct text_buffer out = { 0 };
@@ -298,7 +298,7 @@ postgres_write_ident(const struct postgres *pg, char *errmsg)
 	    "is\n"
 	    "# \"%s\".\n\n"
 	    "%s  \"%s\"  \"%s\"\n\n", pg->ident_file,
-	    AGENT_ROLE, self->pw_name, AGENT_ROLE);
+	    AGENT_ROLE, self, AGENT_ROLE);
 	result = put_maps(&out, user != NULL ? user : "", errmsg);
 	free(user);
 	if ((text = text_finish(&out, NULL)) == NULL || result != 0)

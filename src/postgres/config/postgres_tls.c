@@ -12,7 +12,6 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
-#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -23,6 +22,7 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
+#include "lib/owner.h"
 
 json_t *
 replication_tls_json(const struct replication_tls *tls)
@@ -65,12 +65,7 @@ postgres_tls_save_root(const struct postgres *pg)
 static const char *
 default_root(char path[TLS_PATH_MAX])
 {
-	struct passwd entry, *user = NULL;
-	char buffer[4096];
-
-	(void)getpwuid_r(geteuid(), &entry, buffer, sizeof(buffer), &user);
-	snprintf(path, TLS_PATH_MAX, "%s/.postgresql/root.crt",
-	    user != NULL ? user->pw_dir : "");
+	snprintf(path, TLS_PATH_MAX, "%s/.postgresql/root.crt", owner_home(""));
 	return path;
 }
 
