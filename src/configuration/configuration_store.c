@@ -16,7 +16,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/conf.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"

@@ -6,7 +6,6 @@
  */
 #include "rule_file.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -11,7 +11,6 @@
 
 #include "lib/conf.h"
 #include "lib/fail.h"
-#include "lib/file.h"
 
 char *
 path_format(char path[PATH_BUFFER_SIZE], const char *format, ...)

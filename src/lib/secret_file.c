@@ -17,7 +17,6 @@
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "lib/fail.h"
-#include "lib/file.h"
 #include "lib/secret.h"
 
 static bool

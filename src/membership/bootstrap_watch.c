@@ -15,10 +15,8 @@
 
 #include "bootstrap_repository.h"
 #include "core/shorten.h"
-#include "core/texts.h"
 #include "execute/execute.h"
 #include "lib/background.h"
-#include "lib/directory.h"
 #include "lib/log.h"
 #include "lib/marker.h"
 #include "membership/certificate.h"

@@ -6,8 +6,6 @@
  */
 #include "membership/site_contact.h"
 
-#include <string.h>
-
 #include "core/mutant.h"
 #include "core/sites.h"
 #include "lib/log.h"

@@ -10,7 +10,6 @@
 #include <openssl/err.h>
 #include <openssl/hmac.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

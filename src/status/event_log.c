@@ -13,9 +13,7 @@
 
 #include "core/texts.h"
 #include "lib/background.h"
-#include "lib/file.h"
 #include "lib/json_text.h"
-#include "lib/log.h"
 #include "lib/text_buffer.h"
 
 /* The file may lag so far, because the state keeps the newest events. */

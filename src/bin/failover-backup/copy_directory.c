@@ -16,7 +16,6 @@
 #include "copy.h"
 #include "core/mutant.h"
 #include "lib/directory.h"
-#include "lib/file.h"
 #include "lib/marker.h"
 #include "postgres/tablespaces.h"
 

@@ -7,7 +7,6 @@
  * subscriptions, or touch the files of the node's own server.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>

@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "copy.h"
-#include "postgres/postgres_agent_access.h"
 
 /* Each of the following queries returns SQL statements to be executed. */
 

@@ -10,8 +10,6 @@
  * With recovery_target_time or _xid, PostgreSQL would replay everything up to
  * the next commit, and DROP DATABASE destroys its database before it commits.
  */
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

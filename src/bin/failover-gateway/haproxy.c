@@ -12,9 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "core/shorten.h"
 #include "core/texts.h"
 #include "haproxy_front.h"
 #include "haproxy_text.h"

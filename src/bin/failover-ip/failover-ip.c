@@ -6,7 +6,6 @@
  * left to expire by itself, so restarting either one does not interrupt
  * clients.
  */
-#include <errno.h>
 #include <getopt.h>
 #include <linux/capability.h>
 #include <stdio.h>

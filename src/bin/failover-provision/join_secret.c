@@ -8,7 +8,6 @@
 #include "join.h"
 
 #include <signal.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>

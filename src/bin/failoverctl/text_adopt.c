@@ -10,7 +10,6 @@
 #include "core/texts.h"
 #include "lib/json_text.h"
 #include "takeover/manager_account.h"
-#include "text.h"
 
 #define LINE_SIZE 2048
 

@@ -13,7 +13,6 @@
 #include "host/provision.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
-#include "lib/file.h"
 #include "lib/log.h"
 #include "lib/settings_json.h"
 #include "membership/bootstrap_backup.h"

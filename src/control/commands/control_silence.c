@@ -11,7 +11,6 @@
 #include "health/status_warn.h"
 #include "lib/json_text.h"
 #include "lib/spelling.h"
-#include "net/control.h"
 
 #define SILENCE_MAX_US (INT64_C(366) * 86400 * 1000000)
 

@@ -8,7 +8,6 @@
 #include "state_replace.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "core/mutant.h"
 

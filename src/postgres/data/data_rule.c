@@ -14,7 +14,6 @@
 
 #include "core/texts.h"
 #include "host/postgres_value.h"
-#include "lib/file.h"
 #include "postgres/stage.h"
 
 #define CONFIGURED "configured"

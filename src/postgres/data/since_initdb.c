@@ -12,7 +12,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "lib/conf.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "postgres/control_file.h"

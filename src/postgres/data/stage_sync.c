@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/conf.h"
 #include "lib/file.h"
 
 /*

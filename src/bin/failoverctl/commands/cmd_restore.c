@@ -13,7 +13,6 @@
 #include "core/released_text.h"
 #include "core/typed.h"
 #include "lib/clock.h"
-#include "postgres/postgres_agent_access.h"
 #include "postgres/postgres_restored.h"
 
 #define DECIDE                                                                 \
