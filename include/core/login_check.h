@@ -2,8 +2,8 @@
  * login_check.h - draws conclusions from test logins to PostgreSQL.
  *
  * In each round the agent opens one session to each of a few databases, as a
- * client would.  Only errors that a fault of the host can cause count as
- * refusals.  A replicated setting can cause some of them too, so the
+ * client would.  Every error counts as a refusal unless it is listed as
+ * harmless.  A replicated setting can cause some of them too, so the
  * coordinator replaces the primary only if a standby has accepted clients at an
  * LSN before and after which the primary refused them.
  */
@@ -27,11 +27,9 @@ enum login_result {
 	LOGIN_BROKEN, /* a file, library or locale is missing */
 	/* out of processes, memory or file descriptors */
 	LOGIN_SHORTAGE,
-	/*
-	 * a connection limit, a pg_hba.conf rule or a shutdown; not a fault of
-	 * the host
-	 */
-	LOGIN_OTHER,
+	/* a connection limit, a pg_hba.conf rule, a lock or a start */
+	LOGIN_HARMLESS,
+	LOGIN_UNKNOWN, /* any other error */
 	/* accepted only with the settings overridden that any role may choose */
 	LOGIN_BAD_SETTING,
 	LOGIN_RESULTS
@@ -43,6 +41,8 @@ enum login_result {
  * server had accepted the connection.
  */
 enum login_result login_classify(const char *error, bool connected);
+/* Returns true if the error says only that the attempt came at a bad moment. */
+bool login_is_passing(const char *error);
 
 struct login_round {
 	uint8_t role; /* enum pg_role when the round began */

@@ -19,8 +19,7 @@ enum proof_debtor {
 	OWED_BY_DATA_NODE, /* whether or not its PostgreSQL runs */
 	OWED_BY_SERVER,	   /* the running primary and each running standby */
 	OWED_BY_PRIMARY,
-	OWED_BY_STREAMING, /* a standby that streams */
-	OWED_BY_REPLICATING /* the primary, and a standby that streams */
+	OWED_BY_STREAMING /* a standby that streams */
 };
 
 struct proof_row {
@@ -68,7 +67,7 @@ void proofs_report(struct proof_log *log, const struct state *state,
 
 /*
  * Returns true if an attempt is to begin now.  Unless it has a result, the next
- * one is due after a few seconds, so a gatherer that is busy must not call this.
+ * one is due within seconds, so a gatherer that is busy must not call this.
  */
 bool proof_begin(struct proof_log *log, enum proof_id id, monotime_t now);
 /*

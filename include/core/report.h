@@ -427,14 +427,14 @@ struct report_machine {
  * with times in seconds.
  */
 #define PROOF_LIST(X)							\
-	X(LOGIN, "login", NOBODY, 40, 75, true,				\
+	X(LOGIN, "login", SERVER, 40, 75, true,				\
 	    "a new client can log in")					\
-	X(COMMIT, "commit", NOBODY, 40, 75, true,			\
+	X(COMMIT, "commit", PRIMARY, 40, 75, true,			\
 	    "commits are acknowledged")					\
-	X(REPLICATION, "replication", NOBODY, 40, 75, true,		\
+	X(REPLICATION, "replication", SERVER, 40, 75, true,		\
 	    "it can log in for replication")				\
-	X(SEAL, "seal", NOBODY, 40, 75, true,				\
-	    "it can tell where its WAL ends, as a failover requires")	\
+	X(SEAL, "seal", STREAMING, 40, 75, true,				\
+	    "it could be sealed for a failover")			\
 	X(START, "start", NOBODY, 40, 75, false,			\
 	    "PostgreSQL would start again")				\
 	X(BACKUP, "backup", NOBODY, 3000, 3900, false,			\

@@ -45,6 +45,13 @@ bool	execute_is_reloaded(const struct execute *execute);
  */
 void	execute_conf_seen(struct execute *execute, bool refused);
 
+/* Sets the replication role's password again, or writes a standby's passfile. */
+void	execute_restore_password(struct execute *execute);
+/* Reads the result of PROBE_SQL_PLACE. */
+struct run_seal_place;
+void	execute_parse_place(struct run_seal_place *place, int row_count,
+	    int column_count, const char *const *rows);
+
 const struct order *execute_order(const struct execute *execute);
 
 /* The postmaster is another one, or none: forget what was in force. */

@@ -171,6 +171,7 @@ enum finding_judge {
 	    "the node has failed a test of what it will be needed for") \
 	X(proof_missing, DEGRADED, "check %s", \
 	    "such a test has had no result for too long") \
+	X(commits_fail, CRITICAL, "", "a test commit on the primary fails") \
 	X(commits_wait, CRITICAL, "", "commits wait for a standby or a disk") \
 	X(virtual_ip_missing, CRITICAL, "", \
 	    "the primary lacks the virtual IP") \

@@ -117,6 +117,12 @@ const char *probe_database(const struct probe *probe);
  * or where the socket is gone; borrowed. */
 enum client_answer probe_clients(const struct probe *probe,
 	    const char **error);
+/* Gives the proof the result of a round of such logins, and asks for the next. */
+struct proof_log;
+void	probe_prove_login(struct probe *probe, struct proof_log *log,
+	    monotime_t now);
+/* Leaves one transaction out of those that are reported. */
+void	probe_note_own_commit(struct probe *probe);
 /* The tablespaces and databases that this postmaster listed last; borrowed. */
 const struct data_catalog *probe_catalog(const struct probe *probe);
 /* A role of ours is missing, or a right that it needs; of a primary. */

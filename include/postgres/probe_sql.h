@@ -159,6 +159,23 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
 	"  AND l.pid NOT IN (SELECT pid FROM pg_stat_get_activity(NULL)" \
 	"   WHERE state IS DISTINCT FROM 'starting')"
 
+/*
+ * The name of a WAL file of the highest timeline.  A timeline without a history file
+ * is what a killed promotion leaves behind, and PostgreSQL never reads it.
+ */
+#define PROBE_SQL_LAST_FILE						\
+	"WITH w AS MATERIALIZED (SELECT name FROM pg_ls_waldir())"	\
+	" SELECT max(name) FROM w WHERE name ~ '^[0-9A-F]{24}$'"	\
+	"  AND (name LIKE '00000001%'"					\
+	"   OR left(name, 8) || '.history' IN (SELECT name FROM w))"
+
+/* For execute_parse_place(); the caller appends whether replay waits for WAL. */
+#define PROBE_SQL_PLACE							\
+	"SELECT pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn(), "	\
+	"(SELECT timeline_id FROM pg_control_checkpoint()), "		\
+	"(SELECT min_recovery_end_timeline FROM pg_control_recovery()), " \
+	"(" PROBE_SQL_LAST_FILE "), "
+
 /* True if this server's archiver does something with a WAL file. */
 #define PROBE_SQL_ARCHIVES						\
 	"current_setting('archive_mode') <> 'off'"			\
@@ -170,6 +187,15 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
 /* A commit that has to wait for the list: on lane PROBE_COMMIT alone. */
 #define PROBE_SQL_COMMIT						\
 	"SELECT pg_logical_emit_message(true, 'failoverd', '')"
+
+/*
+ * A commit waits for standbys only if its transaction has written WAL.  A row lock
+ * does, and neither changes data nor reaches logical decoding.  wal_reader.c knows
+ * the commit by this catalog.
+ */
+#define PROBE_SQL_OWN_COMMIT						\
+	"SET synchronous_commit = on;"					\
+	" SELECT FROM pg_am WHERE amname = 'heap' FOR KEY SHARE"
 
 /*
  * No user's: our sessions may have come in as another superuser than this.  Role

@@ -46,7 +46,7 @@ test_errors(void)
 	};
 
 	for (size_t i = 0; i < sizeof(same_on_standby) / sizeof(char *); i++)
-		is_int(login_classify(same_on_standby[i], true), LOGIN_OTHER,
+		is_int(login_classify(same_on_standby[i], true), LOGIN_HARMLESS,
 		    same_on_standby[i]);
 	is_int(login_classify("58P01: konnte nicht auf Datei zugreifen", true),
 	    LOGIN_BROKEN, "a missing library, in any language");
@@ -56,7 +56,7 @@ test_errors(void)
 	is_int(login_classify("53000: Too many open files", true),
 	    LOGIN_SHORTAGE, "no file descriptors");
 	is_int(login_classify("08006: No such file or directory", false),
-	    LOGIN_OTHER, "a removed socket leaves the TCP port");
+	    LOGIN_HARMLESS, "a removed socket leaves the TCP port");
 }
 
 static void
@@ -65,7 +65,7 @@ test_primary(void)
 	uint64_t refused;
 
 	rounds(1, PG_ROLE_PRIMARY, LOGIN_ADMITTED, LOGIN_ADMITTED);
-	rounds(30, PG_ROLE_PRIMARY, LOGIN_OTHER, LOGIN_OTHER);
+	rounds(30, PG_ROLE_PRIMARY, LOGIN_HARMLESS, LOGIN_HARMLESS);
 	ok(check.answer == CLIENTS_LET_IN && !check.barred &&
 		!lsn_is_known(check.refused_lsn),
 	    "a full house is no fault");
@@ -89,7 +89,7 @@ test_primary(void)
 static void
 test_promoted(void)
 {
-	rounds(1, PG_ROLE_STANDBY, LOGIN_ADMITTED, LOGIN_OTHER);
+	rounds(1, PG_ROLE_STANDBY, LOGIN_ADMITTED, LOGIN_HARMLESS);
 	ok(!lsn_is_known(check.admitted_lsn), "half a round proves nothing");
 	rounds(1, PG_ROLE_STANDBY, LOGIN_ADMITTED, LOGIN_ADMITTED);
 	is_int(check.admitted_lsn.value, position, "a whole one does");
@@ -122,6 +122,18 @@ test_rejoined(void)
 }
 
 static void
+test_unknown(void)
+{
+	is_int(login_classify("0A000: not supported", true), LOGIN_UNKNOWN,
+	    "an answer that is not listed is not harmless");
+	check = (struct login_check){ 0 };
+	rounds(30, PG_ROLE_PRIMARY, LOGIN_ADMITTED, LOGIN_UNKNOWN);
+	ok(!lsn_is_known(check.refused_lsn), "one database moves no primary");
+	rounds(11, PG_ROLE_PRIMARY, LOGIN_UNKNOWN, LOGIN_UNKNOWN);
+	ok(check.barred, "in all databases it bars clients");
+}
+
+static void
 test_bad_setting(void)
 {
 	check = (struct login_check){ 0 };
@@ -150,6 +162,7 @@ main(void)
 	test_primary();
 	test_promoted();
 	test_rejoined();
+	test_unknown();
 	test_bad_setting();
 	return done_testing();
 }

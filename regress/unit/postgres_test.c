@@ -1101,6 +1101,15 @@ test_undo_promotion(void)
 		    is_there(old) && is_there(new) == cases[i].stays &&
 		    is_there(history) == cases[i].stays, "%s", cases[i].name);
 	}
+	put(history, "1\t0/0\tx\n");
+	put_pages(old, 0x18000, 2);
+	put_pages(new, 0x18000, 3);
+	ok(postgres_drop_dead_ends(&pg, &control, errmsg) == 0 &&
+	    !is_there(history) && is_there(new),
+	    "without a history, a segment with WAL of its own stays");
+	put_pages(new, 0x18000, 1);
+	ok(postgres_drop_dead_ends(&pg, &control, errmsg) == 0 &&
+	    is_there(old) && !is_there(new), "... and a mere copy goes");
 }
 
 static void

@@ -76,6 +76,33 @@ count(uint64_t from, uint64_t to, int64_t after_us)
 	    -1;
 }
 
+/* Appends a transaction that locks a row in a relation file and commits. */
+static void
+add_locker(uint8_t xid, uint32_t file)
+{
+	uint8_t lock[48] = { [4] = xid, [16] = 0x60, [17] = 10, [44] = 255,
+		[45] = 2 };
+	uint8_t commit[40] = { [4] = xid, [17] = 1, [24] = 255, [25] = 14,
+		[26] = 1 };
+
+	memcpy(lock + 36, &file, sizeof(file));
+	add_bytes(lock, sizeof(lock));
+	add_bytes(commit, sizeof(commit));
+}
+
+static void
+test_own_commits(void)
+{
+	begin_wal();
+	add_locker(7, 2601);
+	put_all();
+	is_int(count(SEGMENT, 0, 0), 0, "the agent's commit does not count");
+	add_locker(8, 16384);
+	add_end(0x00, 10, 14);
+	put_all();
+	is_int(count(SEGMENT, 0, 0), 2, "those after it do");
+}
+
 static void
 test_commits(void)
 {
@@ -149,6 +176,7 @@ main(void)
 {
 	if (mkdtemp(top) == NULL)
 		return 1;
+	test_own_commits();
 	test_commits();
 	test_recycled();
 	test_label();

@@ -86,7 +86,7 @@ gather_primary(const struct execute *ex, struct duty_facts *f)
 	 * upgrade revokes privileges, even if it is abandoned later.  After
 	 * force-quorum the WAL may have a password that the state has not.
 	 */
-	f->password_agreed = local->state.secrets[SECRET_PASSWORD].mark != 0 ||
+	f->password_agreed |= local->state.secrets[SECRET_PASSWORD].mark != 0 ||
 	    local->state.restore.epoch != 0 || local->state.generation > 1 ||
 	    local->state.upgrade.plan.major != 0;
 	f->promoted = ex->server->promote.opened_epoch == ex->order.epoch;

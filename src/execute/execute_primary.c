@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "execute/execute.h"
 #include "execute/logical_watch.h"
 #include "lib/log.h"
 #include "net/password.h"
@@ -37,6 +38,20 @@ void
 primary_renew_roles(struct execute *ex)
 {
 	ex->primary->roles.made = false;
+	ex->primary->roles.is_ordered = true;
+}
+
+void
+execute_restore_password(struct execute *ex)
+{
+	if (ex->order.kind != ORDER_PRIMARY) {
+		ex->in_force.password = 0;
+		return;
+	}
+	primary_renew_roles(ex);
+	server_note_cut_short(ex->server, "puts back the password of role "
+	    REPLICATION_ROLE ", which was changed outside failoverd; use "
+	    "\"failoverctl rotate replication-password\"");
 }
 
 void
@@ -46,6 +61,7 @@ primary_gather_roles(const struct execute *ex, struct duty_facts *f)
 
 	f->roles_stale = !roles->made || probe_roles_lack(ex->server->probe) ||
 	    roles->password != ex->local->password_mark;
+	f->password_agreed = roles->is_ordered;
 	f->roles_resting = monotime_before(ex->local->now, roles->retry_at);
 }
 

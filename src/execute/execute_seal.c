@@ -10,8 +10,10 @@
 
 #include "core/wal_file.h"
 #include "execute_start.h"
+#include "execute/execute.h"
 #include "execute/hooks.h"
 #include "lib/log.h"
+#include "postgres/probe_sql.h"
 #include "standby_internal.h"
 
 /*
@@ -180,19 +182,14 @@ number(const char *text)
 	return text != NULL ? (uint32_t)strtoul(text, NULL, 10) : 0;
 }
 
-/* A row of PLACE_SQL. */
-static void
-fill_place(struct run_seal_place *place, const char *error, int row_count,
+void
+execute_parse_place(struct run_seal_place *place, int row_count,
     int column_count, const char *const *rows)
 {
 	memset(place, 0, sizeof(*place));
-	place->answered = error == NULL && row_count == 1 &&
-	    column_count == 6;
-	if (!place->answered) {
-		log_warning("seal", "could not read the WAL position: %s",
-		    error != NULL ? error : "the query returned no row");
+	place->answered = row_count == 1 && column_count == 6;
+	if (!place->answered)
 		return;
-	}
 	lsn_parse(rows[0] != NULL ? rows[0] : "0/0", &place->receive);
 	lsn_parse(rows[1] != NULL ? rows[1] : "0/0", &place->replay);
 	place->timelines.checkpoint = number(rows[2]);
@@ -268,7 +265,10 @@ position_read(struct execute *ex, const char *error, int row_count,
 
 	if (locked_note_error(ex, error))
 		return;
-	fill_place(&place, error, row_count, column_count, rows);
+	execute_parse_place(&place, row_count, column_count, rows);
+	if (!place.answered)
+		log_warning("seal", "could not read the WAL position: %s",
+		    error != NULL ? error : "the query returned no row");
 	take_place(ex, &place);
 }
 
@@ -283,17 +283,9 @@ files_read(struct execute *ex, const struct replay_end *found)
 }
 
 /*
- * Names of one length: the greatest begins with the greatest timeline.  A
- * pause ends first where this server has not been at the end of its WAL yet;
+ * A pause ends first where this server has not been at the end of its WAL yet;
  * otherwise it does not matter for the position.
  */
-#define PLACE_SQL							\
-	"SELECT pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn(), "	\
-	"(SELECT timeline_id FROM pg_control_checkpoint()), "		\
-	"(SELECT min_recovery_end_timeline FROM pg_control_recovery()), " \
-	"(SELECT max(name) FROM pg_ls_waldir() "			\
-	"WHERE name ~ '^[0-9A-F]{24}$'), "
-
 #define PARKED_SQL							\
 	"coalesce((SELECT wait_event IN ('RecoveryWalStream', "		\
 	"'RecoveryRetrieveRetryInterval') FROM pg_stat_get_activity(NULL) "	\
@@ -319,8 +311,8 @@ read_position(struct execute *ex)
 	execute_sql(ex, run->step == SEAL_RECEIVE ? "fetch missing WAL" :
 	    "read the WAL position",
 	    parked ? SQL_POSITION : SQL_POSITION_PARKED,
-	    parked ? PLACE_SQL "true" : PLACE_SQL PARKED_SQL, 0, NULL,
-	    SEAL_DEADLINE_MS, position_read);
+	    parked ? PROBE_SQL_PLACE "true" : PROBE_SQL_PLACE PARKED_SQL, 0,
+	    NULL, SEAL_DEADLINE_MS, position_read);
 }
 
 /* ---- what another sealed member has more ---- */

@@ -17,6 +17,7 @@ struct successor_run {
 
 /* Whether the running server has failoverd's roles. */
 struct roles_run {
+	bool is_ordered; /* They are made even after a promotion. */
 	bool made;
 	uint64_t password;   /* hash of the replication role's password */
 	monotime_t retry_at; /* earliest retry after a failure */

@@ -53,7 +53,7 @@ struct look {
 	struct local *local;
 	struct server *server;
 	bool watch;			/* SQL alone */
-	bool told;
+	bool told, has_proofs;
 	unsigned pending;		/* callbacks that still point here */
 	struct check_facts facts;
 	bool recalls;			/* the server is asked for the rest */
@@ -647,6 +647,36 @@ look_new(struct checker *checker, bool watch)
 	return look;
 }
 
+/* The report with the new results is sent before the check answers. */
+static void
+follow_proofs(struct checker *checker)
+{
+	struct look *look = checker->awaits_proofs;
+
+	if (look == NULL ||
+	    (!look->told && proofs_are_hurried(&checker->server->proofs)))
+		return;
+	if (!look->told && !look->has_proofs) {
+		look->has_proofs = true;
+		local_ask_turn(checker->local, TURN_REPORT);
+		return;
+	}
+	checker->awaits_proofs = NULL;
+	part_done(look);
+}
+
+static void
+renew_proofs(struct checker *checker, struct look *look)
+{
+	for (enum proof_id id = 0; id < PROOF_COUNT; id++)
+		proof_hurry(&checker->server->proofs, id, checker->local->now);
+	if (checker->awaits_proofs == NULL) {
+		checker->awaits_proofs = look;
+		look->pending++;
+	}
+	local_ask_turn(checker->local, TURN_STEP);
+}
+
 void
 check_node(struct checker *checker, bool often, check_done_fn *done, void *arg)
 {
@@ -667,6 +697,8 @@ check_node(struct checker *checker, bool often, check_done_fn *done, void *arg)
 	asker->arg = arg;
 	asker->next = look->askers;
 	look->askers = asker;
+	if (!often)
+		renew_proofs(checker, look);
 	if (checker->look == look)
 		return;
 	checker->look = look;
@@ -716,6 +748,8 @@ check_turn(struct checker *checker, const struct view *view)
 	int64_t wait_ms;
 
 	check_watch_turn(checker, view);
+	proofs_gather(checker);
+	follow_proofs(checker);
 	if (checker->server->probe == NULL || local_self(checker->local) == 0 ||
 	    !checker->server->was_answering)
 		return;

@@ -12,6 +12,16 @@
 
 #define READ_ONLY_MAX 16
 
+/* State of proof_gather.c. */
+struct gathering {
+	struct background workers[PROOF_COUNT];
+	monotime_t place_asked; /* never, unless the query is running */
+	monotime_t committed;
+	char commit_mark[64];
+	uint64_t good_password; /* mark of the last one that worked */
+	uint32_t peer;		/* counts through the members */
+};
+
 struct checker {
 	struct local *local;
 	struct server *server;
@@ -24,7 +34,10 @@ struct checker {
 	struct check_watch *rounds;
 	struct background conf; /* the worker of check_conf.c */
 
+	struct gathering proofs;
+
 	/* State of check.c. */
+	struct look *awaits_proofs;
 	/* running check, which further callers can share */
 	struct look *look;
 	struct look *watch;
@@ -92,6 +105,10 @@ bool check_backups_are_settled(const struct checker *checker);
  * instead if "settled" is true.  Runs in a worker.
  */
 bool check_backups_look(const char *data_dir, bool settled);
+
+/* ---- proof_gather.c ---- */
+/* Must be called in every iteration of the main loop. */
+void proofs_gather(struct checker *checker);
 
 /* ---- check_watch.c ---- */
 /* Begins the next periodic round at once. */

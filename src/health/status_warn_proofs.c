@@ -14,11 +14,26 @@ warn_of_failure(struct assessment *s, enum proof_id id, const char *reason)
 	const char *name = s->subject->name;
 
 	switch (id) {
+	case PROOF_COMMIT:
+		status_warn(s, FINDING_commits_fail, "commits on %s fail: %s",
+		    name, reason);
+		break;
 	default:
 		status_warn_about(s, FINDING_proof_failed, proof_rows[id].name,
 		    "%s: it is not true that %s: %s", name,
 		    proof_rows[id].claim, reason);
 	}
+}
+
+/* Returns true if the finding "clients" or "not_streaming" says as much. */
+static bool
+is_explained(enum proof_id id, const struct report *report)
+{
+	if (id == PROOF_LOGIN)
+		return report->more.clients == CLIENTS_REFUSED;
+	return id == PROOF_REPLICATION && report->pg_role == PG_ROLE_STANDBY &&
+	    !report->receiver_streaming &&
+	    report->more.proofs.each[id].state != PROOF_FAILED;
 }
 
 void
@@ -30,13 +45,16 @@ status_warn_of_proofs(struct assessment *s, const struct report *report)
 		struct warning warning = { .id = FINDING_proof_missing,
 			.topic = row->name };
 
+		if (is_explained(id, report))
+			continue;
 		if (proof->state == PROOF_FAILED)
 			warn_of_failure(s, id, proof->reason);
 		else if (proof->state == PROOF_MISSING)
 			status_add(s, warning,
 			    "%s: for %u s there has been no proof that %s%s%s",
 			    s->subject->name, proof->age_ms / 1000, row->claim,
-			    proof->reason[0] != '\0' ? ": " : "", proof->reason);
+			    proof->reason[0] != '\0' ? ": " : "",
+			    proof->reason);
 		else if (proof->state == PROOF_AWAITED && row->is_of_server) {
 			warning.progress = (struct status_progress){ true,
 				proof->age_ms, s->subject->name };

@@ -218,6 +218,9 @@ judge_commits(struct assessment *s, const struct hearing *hearing)
 	if (reporting < state->sync.k &&
 	    primary->more.activity.transactions == 0)
 		return "needs a standby whose agent is not reporting.";
+	if (primary->more.proofs.each[PROOF_LOGIN].state == PROOF_MISSING ||
+	    primary->more.proofs.each[PROOF_COMMIT].state == PROOF_MISSING)
+		return "has not shown lately that a new client can commit.";
 	return NULL;
 }
 

@@ -43,16 +43,6 @@ check_local(struct request *r)
 
 /* ---- of every member ---- */
 
-/* The coordinator sends its status before its own part of the round. */
-static void
-status_answered(void *arg, json_t *line)
-{
-	struct request *r = arg;
-
-	if (!request_release(r))
-		json_object_set(r->args, "status", json_object_get(line, "data"));
-}
-
 /*
  * Adds the findings that only status judges.  Whatever keeps applications from
  * writing is a failure of the primary.
@@ -67,12 +57,15 @@ add_from_status(const json_t *nodes, const json_t *status)
 		const char *code = json_text(one, "code");
 		const bool fails = strcmp(json_text(one, "severity"),
 		    "critical") == 0;
-		const char *level = fails ? "fail" : "warn";
+		const unsigned id = finding_find(code);
+		const char *level = fails || id == FINDING_proof_failed ? "fail" :
+		    "warn";
 		json_t *node = fails ? json_find(nodes, "role", "primary") :
 		    json_find(nodes, "name", json_text(one, "node"));
 		json_t *checks = json_object_get(node, "checks");
 
-		if ((!fails && finding_find(code) != FINDING_pgbackrest_version) ||
+		if ((!fails && id != FINDING_pgbackrest_version &&
+		    id != FINDING_proof_failed && id != FINDING_proof_missing) ||
 		    json_object_get(one, "in_progress") != NULL ||
 		    check_level_of(json_find(checks, "code", code)) == CHECK_FAIL)
 			continue;
@@ -107,20 +100,19 @@ mark_silenced(const struct state *state, const json_t *silence,
 }
 
 static void
-round_done(void *arg, json_t *nodes)
+status_answered(void *arg, json_t *line)
 {
 	struct request *r = arg;
 	const char *wanted = request_text_arg(r, "node"), *name;
 	int total[CHECK_FAIL + 1] = { 0 };
-	const json_t *status = json_object_get(r->args, "status"), *one;
-	json_t *shown, *node;
+	const json_t *status = json_object_get(line, "data"), *one;
+	json_t *nodes, *shown, *node;
 	char text[128];
 	size_t i, j;
 
-	if (request_release(r)) {
-		json_decref(nodes);
+	if (request_release(r))
 		return;
-	}
+	nodes = json_object_get(r->args, "round");
 	if (nodes == NULL) {
 		request_answer(r, EXIT_CANNOT_TELL, NULL, "out of memory");
 		return;
@@ -137,7 +129,6 @@ round_done(void *arg, json_t *nodes)
 		check_count(json_object_get(node, "checks"), total);
 		json_array_append(shown, node);
 	}
-	json_decref(nodes);
 	snprintf(text, sizeof(text), "%d failed, %d with a warning, %d passed",
 	    total[CHECK_FAIL], total[CHECK_WARN],
 	    total[CHECK_PASS]);
@@ -150,11 +141,25 @@ round_done(void *arg, json_t *nodes)
 	    "failures", total[CHECK_FAIL]));
 }
 
+/* The status comes last, because the round has renewed the proofs. */
+static void
+round_done(void *arg, json_t *nodes)
+{
+	struct request *r = arg;
+
+	if (request_release(r)) {
+		json_decref(nodes);
+		return;
+	}
+	json_object_set_new(r->args, "round", nodes);
+	r->pending++;
+	control_ask(r->control, "status", json_object(), status_answered, r);
+}
+
 static void
 check_all(struct request *r)
 {
-	r->pending += 2;
-	control_ask(r->control, "status", json_object(), status_answered, r);
+	r->pending++;
 	check_round(r->parts->checker, false, round_done, r);
 }
 

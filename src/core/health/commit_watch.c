@@ -17,6 +17,8 @@
  * this long to notice that the port has become unreachable, or reachable again.
  */
 #define PORT_DELAY_MS (REACH_CALM_MS + 2 * REACH_PROBE_MS)
+/* The probe looks this often whether a smart shutdown has begun. */
+#define SHUTDOWN_DELAY_MS 2500
 
 /* A reason why clients cannot commit, and the time since when. */
 struct obstacle {
@@ -232,6 +234,12 @@ find_barrier(const struct commit_watch *watch, const struct commit_facts *facts)
 
 	if (own->gated)
 		return obstacle_within(OUTAGE_STANDBY, facts, 0);
+	/* The probe takes its last sample when it notices the shutdown. */
+	if (own->more.proofs.shuts_down)
+		return (struct obstacle){ OUTAGE_STOPPED,
+			time_bounds_between(watch->sample_ms - SHUTDOWN_DELAY_MS,
+			    watch->sample_ms +
+				facts->state->settings.heartbeat_ms) };
 	if (own->more.health.barred)
 		return obstacle_within(OUTAGE_REFUSED, facts, LOGIN_ROUND_MS);
 	if (wraparound_stops_writes(&own->more.wraparound))

@@ -19,7 +19,26 @@
 
 /*
  * The SQLSTATEs are listed under "PostgreSQL Error Codes" in its documentation.
+ * These are a lost connection, a conflict with recovery, a connection limit, a
+ * lock, and a cancel, termination, start or shutdown.
  */
+bool
+login_is_passing(const char *error)
+{
+	return text_starts(error, "08") || text_starts(error, "40") ||
+	    text_starts(error, "53300") || text_starts(error, "55P03") ||
+	    text_starts(error, "57");
+}
+
+/* Somebody has chosen to keep the agent's role out, or to close a database. */
+static bool
+is_intended(const char *error)
+{
+	return text_starts(error, "28") || text_starts(error, "3D000") ||
+	    text_starts(error, "42501") || text_starts(error, "55000") ||
+	    text_starts(error, "P0001");
+}
+
 enum login_result
 login_classify(const char *error, bool connected)
 {
@@ -31,8 +50,10 @@ login_classify(const char *error, bool connected)
 	    text_starts(error, "53200"))
 		return LOGIN_SHORTAGE;
 	/* A postmaster that cannot fork sends a message without a SQLSTATE. */
-	return connected && text_starts(error, "08006") ? LOGIN_SHORTAGE :
-							  LOGIN_OTHER;
+	if (connected && text_starts(error, "08006"))
+		return LOGIN_SHORTAGE;
+	return login_is_passing(error) || is_intended(error) ? LOGIN_HARMLESS :
+							       LOGIN_UNKNOWN;
 }
 
 void
@@ -99,7 +120,7 @@ static bool
 has_refusal(const struct login_round *round)
 {
 	return round->count[LOGIN_BROKEN] + round->count[LOGIN_SHORTAGE] > 0 ||
-	    (round->count[LOGIN_BAD_SETTING] > 0 &&
+	    (round->count[LOGIN_BAD_SETTING] + round->count[LOGIN_UNKNOWN] > 0 &&
 		(round->count[LOGIN_ADMITTED] == 0 ||
 		    RULE_OFF("owner-has-no-say")));
 }
@@ -120,7 +141,8 @@ login_note(struct login_check *check, const struct login_round *round,
 	if (round->count[LOGIN_ADMITTED] == 0)
 		return;
 	check->answer = CLIENTS_LET_IN;
-	if (round->role == PG_ROLE_STANDBY && round->count[LOGIN_OTHER] == 0)
+	if (round->role == PG_ROLE_STANDBY &&
+	    round->count[LOGIN_HARMLESS] + round->count[LOGIN_UNKNOWN] == 0)
 		check->admitted_lsn = round->lsn;
 }
 

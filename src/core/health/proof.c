@@ -6,10 +6,10 @@
  */
 #include "core/proof.h"
 
+#include "core/commit_watch.h"
 #include "core/shorten.h"
 
-#define CONFIRM_MS 500	/* after the first failure */
-#define AGAIN_MS   5000 /* after further ones, and after no result */
+#define AGAIN_MS 500 /* the shortest pause after a failure */
 
 const struct proof_row proof_rows[PROOF_COUNT] = {
 #define X(symbol, name, debtor, every_s, limit_s, is_of_server, claim)         \
@@ -31,6 +31,27 @@ proof_state_name(unsigned state)
 	return names[state];
 }
 
+/*
+ * The agent's commit must not wait for a standby that is known to be missing, nor
+ * be all that the standbys lack, nor get in the way of a planned change.
+ */
+static bool
+may_commit(const struct state *state, const struct report *report)
+{
+	uint32_t streaming = 0, acknowledging = 0;
+
+	for (uint32_t i = 0; i < report->walsender_count; i++) {
+		const struct walsender *sender = &report->walsenders[i];
+
+		streaming += sender->member_id != 0 && sender->streaming;
+		acknowledging += commit_may_acknowledge(state, sender);
+	}
+	return acknowledging >= state->sync.k &&
+	    (streaming > 0 || state_data_members(state) == 1) &&
+	    report->lease_epoch != 0 && state_switching_job(state) == NULL &&
+	    state_replacing_job(state) == NULL;
+}
+
 /* A server that does not run, serve or stream has a finding of its own. */
 bool
 proof_is_owed(enum proof_id id, const struct state *state,
@@ -46,11 +67,12 @@ proof_is_owed(enum proof_id id, const struct state *state,
 	if (debtor == OWED_BY_DATA_NODE)
 		return true;
 	if (report->pg_state != PG_RUNNING || report->gated ||
-	    state_phase(state) != REIGN_OPEN)
+	    report->more.proofs.shuts_down || state_phase(state) != REIGN_OPEN)
 		return false;
 	if (member->id == reign->primary_id)
 		return report->pg_role == PG_ROLE_PRIMARY &&
-		    debtor != OWED_BY_STREAMING;
+		    debtor != OWED_BY_STREAMING &&
+		    (id != PROOF_COMMIT || may_commit(state, report));
 	return report->pg_role == PG_ROLE_STANDBY &&
 	    debtor != OWED_BY_PRIMARY &&
 	    (debtor == OWED_BY_SERVER || report->receiver_streaming);
@@ -104,15 +126,28 @@ proofs_report(struct proof_log *log, const struct state *state,
 	}
 }
 
+/* A fault that passes soon is seen to, and one that lasts fills no log. */
+static monotime_t
+retry_time(const struct proof_log *log, enum proof_id id, monotime_t now)
+{
+	int64_t ms = monotime_diff_ms(now, log->each[id].since) / 2;
+
+	if (ms > proof_rows[id].every_ms / 4)
+		ms = proof_rows[id].every_ms / 4;
+	if (log->every_ms != 0 && ms > log->every_ms)
+		ms = log->every_ms;
+	return monotime_add_ms(now, ms > AGAIN_MS ? ms : AGAIN_MS);
+}
+
 bool
 proof_begin(struct proof_log *log, enum proof_id id, monotime_t now)
 {
 	struct proof_record *record = &log->each[id];
 
-	if (record->state == PROOF_NOT_OWED || monotime_before(now, record->due))
+	if (record->state == PROOF_NOT_OWED ||
+	    monotime_before(now, record->due))
 		return false;
-	record->due = monotime_add_ms(now,
-	    record->state == PROOF_AWAITED ? CONFIRM_MS : AGAIN_MS);
+	record->due = retry_time(log, id, now);
 	return true;
 }
 
@@ -121,7 +156,8 @@ proof_note(struct proof_log *log, enum proof_id id, enum proof_state result,
     const char *reason, monotime_t begun)
 {
 	struct proof_record *record = &log->each[id];
-	int64_t pause_ms = proof_rows[id].every_ms;
+	const int64_t every_ms = log->every_ms != 0 ? log->every_ms :
+						      proof_rows[id].every_ms;
 
 	if (record->state == PROOF_NOT_OWED ||
 	    monotime_before(begun, record->wanted))
@@ -129,7 +165,7 @@ proof_note(struct proof_log *log, enum proof_id id, enum proof_state result,
 	shorten_line(record->reason, sizeof(record->reason), reason);
 	if (result == PROOF_FAILED && !record->has_failed_once) {
 		record->has_failed_once = true;
-		record->due = monotime_add_ms(begun, CONFIRM_MS);
+		record->due = monotime_add_ms(begun, AGAIN_MS);
 		return;
 	}
 	record->is_hurried = false;
@@ -139,11 +175,8 @@ proof_note(struct proof_log *log, enum proof_id id, enum proof_state result,
 		record->since = begun;
 	record->state = (uint8_t)result;
 	record->has_failed_once = result == PROOF_FAILED;
-	if (result == PROOF_FAILED)
-		pause_ms /= 4;
-	if (log->every_ms != 0 && log->every_ms < pause_ms)
-		pause_ms = log->every_ms;
-	record->due = monotime_add_ms(begun, pause_ms);
+	record->due = result == PROOF_FAILED ? retry_time(log, id, begun) :
+					       monotime_add_ms(begun, every_ms);
 }
 
 void

@@ -90,6 +90,13 @@ finish_look(struct probe *probe, enum probe_layer layer, const char *error)
 		probe->done(probe->arg);
 }
 
+static void
+note_shutdown(struct probe *probe)
+{
+	if (monotime_is_never(probe->shutdown_seen))
+		probe->shutdown_seen = monotime_now();
+}
+
 /* By what it was told of databases and roles. */
 static void
 follow_way(struct probe *probe)
@@ -101,10 +108,11 @@ follow_way(struct probe *probe)
 
 	if (ask->has_databases)
 		leaves = way_learn(&probe->way, ask->databases);
-	if (ask->is_wanted) {
+	if (ask->is_wanted)
 		way_leave(&probe->way);
-		leaves = true;
-	}
+	leaves |= ask->is_wanted || ask->is_stopping;
+	if (ask->is_stopping)
+		note_shutdown(probe);
 	/* There is our role, and the map that lets us in as it. */
 	if (!way_is_own(&probe->way) && len > 0 && ask->has_databases &&
 	    strncmp(ask->ident_file, probe->pg->state_dir, len) == 0) {
@@ -130,7 +138,7 @@ forget(struct probe *probe)
 	ask_forget(&probe->ask);
 	locks_forget(&probe->locks);
 	probe->located = false;
-	probe->silent_since = monotime_never();
+	probe->silent_since = probe->shutdown_seen = monotime_never();
 }
 
 struct locate {
@@ -346,10 +354,14 @@ on_session(void *arg, struct session *session, int layer,
 	}
 	if (layer != PROBE_OK) {
 		probe->question = QUESTIONS;
+		/* A server that has answered is not starting any more. */
+		if (probe_error_is(error, "57P03") && probe->ask.sample.known &&
+		    !probe->guest)
+			note_shutdown(probe);
 		if (layer == PROBE_QUERY && needs_new_session(error))
 			session_close(session);
 		if (!probe->guest && (probe->way.refused || login_classify(error,
-		    session->connected) != LOGIN_OTHER))
+		    session->connected) != LOGIN_HARMLESS))
 			check_logins(probe);
 		finish_look(probe, (enum probe_layer)layer, error);
 		/* A late refusal, after its look was given up, is life. */

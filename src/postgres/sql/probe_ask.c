@@ -20,6 +20,7 @@
 #include "probe_locks.h"
 
 #define RARE_MS	    5000
+#define WANTED_MS   2000
 #define PAGE_HEADER 40 /* bytes in the longest WAL page header */
 
 #define FIELD_END '\x1f'
@@ -122,24 +123,31 @@ enum primary {
 	"SELECT (SELECT wait_event FROM pg_stat_get_activity(NULL)"            \
 	"  WHERE backend_type = 'startup')"
 
-/*
- * WAL file names have a fixed length, so the last name has the highest
- * timeline.
- */
-#define SQL_FILES                                                              \
-	"SELECT max(name) FROM pg_ls_waldir()"                                 \
-	"  WHERE name ~ '^[0-9A-F]{24}$'"
+/* clang-format off */
+/* The databases that are being dropped, renamed, moved or copied. */
+#define SQL_TAKEN							\
+	"(SELECT objid FROM pg_lock_status() WHERE locktype = 'object'"	\
+	"  AND classid = 1262 AND granted"				\
+	"  AND mode IN ('ShareLock', 'AccessExclusiveLock'))"
 
 /*
- * Dropping or copying a database fails unless other sessions leave it within 5
- * s.
+ * Such a statement fails unless other sessions leave the database within 5 s, and a
+ * smart shutdown waits for all sessions.  The query ends the other sessions of
+ * failoverd's roles then, including those of other nodes.
  */
-#define SQL_WANTED                                                             \
-	"SELECT EXISTS (SELECT FROM pg_lock_status() l, pg_database d"         \
-	"  WHERE l.locktype = 'object' AND l.classid = "                       \
-	"'pg_database'::regclass"                                              \
-	"   AND l.objid = d.oid AND d.datname = current_database()"            \
-	"   AND l.pid <> pg_backend_pid() AND l.mode <> 'RowExclusiveLock')"
+#define SQL_WANTED							\
+	"WITH me AS MATERIALIZED (SELECT datid, datid IN " SQL_TAKEN " AS wanted," \
+	"  coalesce(pg_read_binary_file('postmaster.pid', 0, 8192, true), '')" \
+	"   LIKE E'%\\nstopping%' AS stopping"				\
+	"  FROM pg_stat_get_activity(pg_backend_pid()))"		\
+	" SELECT wanted, stopping, CASE WHEN wanted OR stopping THEN"	\
+	"  (SELECT count(pg_terminate_backend(pid))"			\
+	"   FROM pg_stat_get_activity(NULL) a WHERE pid <> pg_backend_pid()" \
+	"    AND backend_type = 'client backend'"			\
+	"    AND (stopping OR a.datid = me.datid)"			\
+	"    AND pg_get_userbyid(usesysid) IN ('" AGENT_ROLE "',"	\
+	"     '" REPLICATION_ROLE "')) END FROM me"
+/* clang-format on */
 
 /*
  * Lists the databases and tablespaces whose files must exist.  DROP removes the
@@ -219,6 +227,8 @@ enum catalogs {
 	"  WHERE age(datfrozenxid) > 1e9 OR mxid_age(datminmxid) > 1e6)," \
 	" (SELECT string_agg(datname, E'\\x1e') FROM (SELECT datname"	\
 	"   FROM pg_database WHERE datallowconn AND NOT datistemplate"	\
+	/* A login to a database that is being copied would wait. */	\
+	"    AND (current_database() = 'postgres' OR oid NOT IN " SQL_TAKEN ")" \
 	"   ORDER BY datname <> 'postgres', oid LIMIT 4) d),"		\
 	/* A name has no fixed encoding, and must not be converted. */	\
 	" CASE WHEN pg_is_in_recovery() THEN (SELECT string_agg(concat(oid," \
@@ -331,9 +341,9 @@ const struct ask_text ask_texts[QUESTIONS] = {
 	[ASK_NAMES] = { "failoverd_names", SQL_NAMES, 1 },
 	[ASK_WAITS] = { "failoverd_waits", SQL_WAITS, 1 },
 	[ASK_REPLAY] = { "failoverd_replay", SQL_REPLAY, 1 },
-	[ASK_FILES] = { "failoverd_files", SQL_FILES, 1 },
+	[ASK_FILES] = { "failoverd_files", PROBE_SQL_LAST_FILE, 1 },
 	[ASK_INSTANCE] = { "failoverd_instance", SQL_INSTANCE, I_COUNT },
-	[ASK_WANTED] = { "failoverd_wanted", SQL_WANTED, 1 },
+	[ASK_WANTED] = { "failoverd_wanted", SQL_WANTED, 3 },
 	[ASK_RARE] = { "failoverd_rare", SQL_RARE, R_COUNT },
 	[ASK_CATALOGS] = { "failoverd_catalogs", SQL_CATALOGS, K_COUNT },
 	[ASK_SETTINGS] = { "failoverd_settings", SQL_SETTINGS, T_COUNT },
@@ -670,7 +680,9 @@ take_activity(struct ask *ask, const PGresult *result)
 {
 	struct report_activity *activity = &ask->next.activity;
 	const uint64_t before = ask->xid_count;
+	const uint32_t own = ask->own_commits;
 
+	ask->own_commits = 0;
 	*activity = (struct report_activity){
 		.connections = column_u32(result, R_CONNECTIONS, 10),
 		.max_connections = column_u32(result, R_MAX_CONNECTIONS, 10),
@@ -680,6 +692,8 @@ take_activity(struct ask *ask, const PGresult *result)
 	if (before == 0 || ask->xid_count < before)
 		return;
 	activity->transactions = (uint32_t)(ask->xid_count - before);
+	if (activity->transactions >= own)
+		activity->transactions -= own;
 	activity->during_ms = (uint32_t)monotime_diff_ms(ask->next.sent,
 	    ask->rare_asked);
 }
@@ -797,6 +811,7 @@ ask_take(struct ask *ask, enum question question, const PGresult *result)
 		break;
 	case ASK_WANTED:
 		ask->is_wanted = column_bool(result, 0);
+		ask->is_stopping = column_bool(result, 1);
 		break;
 	case ASK_RARE:
 		take_rare(ask, result);
@@ -852,13 +867,16 @@ ask_begin(struct ask *ask, bool is_home, bool is_alert, monotime_t now)
 
 	ask->next = ask->sample;
 	ask->next.sent = now;
-	ask->has_names = ask->has_databases = ask->is_wanted = false;
+	ask->has_names = ask->has_databases = false;
+	ask->is_wanted = ask->is_stopping = false;
 	ask->due = BIT(ask->sample.role == PG_ROLE_PRIMARY ? ASK_PRIMARY :
 							     ASK_STANDBY);
 	if (ask->sample.system_identifier == 0)
 		ask->due |= BIT(ASK_INSTANCE);
-	if (!is_home)
+	if (!is_home || monotime_diff_ms(now, ask->wanted_asked) >= WANTED_MS) {
 		ask->due |= BIT(ASK_WANTED);
+		ask->wanted_asked = now;
+	}
 	/* Only replay takes such locks on a standby. */
 	if ((rare || is_alert) && ask->sample.role == PG_ROLE_PRIMARY)
 		ask->due |= BIT(ASK_LOCKS);

@@ -34,7 +34,7 @@ enum question {
 	ASK_INSTANCE, /* what stays the same while the postmaster runs */
 	/* A sample is complete even if the queries from here on fail. */
 	ASK_FIRST_OPTIONAL,
-	/* is the agent's database being dropped or copied? */
+	/* does a statement or a shutdown wait for the agent's sessions? */
 	ASK_WANTED = ASK_FIRST_OPTIONAL,
 	ASK_RARE,     /* slots and activity */
 	ASK_CATALOGS, /* databases and roles */
@@ -94,9 +94,10 @@ struct ask {
 	unsigned due;
 	/* bit mask of the optional queries whose last run failed */
 	unsigned failing;
-	monotime_t rare_asked;
+	monotime_t rare_asked, wanted_asked;
 	/* a primary's count of transaction IDs at rare_asked */
 	uint64_t xid_count;
+	uint32_t own_commits; /* since then */
 	struct wal_switches switches;
 	/* highest timeline seen during recovery */
 	uint32_t timeline;
@@ -113,7 +114,7 @@ struct ask {
 	struct data_catalog catalog;
 
 	/* The last probe's results for choosing a database and role. */
-	bool is_wanted, has_databases;
+	bool is_wanted, is_stopping, has_databases;
 	char databases[WAY_NAMES_MAX * WAY_NAME_MAX];
 	/* "" if AGENT_ROLE is missing or unusable */
 	char ident_file[CONF_PATH_MAX];
@@ -130,7 +131,7 @@ extern const struct ask_text ask_texts[QUESTIONS];
 void ask_forget(struct ask *ask);
 /*
  * Starts a probe.  is_home means that the session is in the database
- * "postgres", which it never has to leave.  is_alert asks for the locks at once.
+ * "postgres", which it seldom has to leave.  is_alert asks for the locks at once.
  */
 void ask_begin(struct ask *ask, bool is_home, bool is_alert, monotime_t now);
 /*

@@ -114,7 +114,12 @@ count_login(struct clients *clients, enum login_result login, const char *error)
 		clients->socket_missing = way_is_own_socket(&clients->way);
 		snprintf(clients->socket_dir, sizeof(clients->socket_dir),
 		    "%.*s", TEXT_MAX_LEN, clients->way.sockets[1]);
-	} else if (login == LOGIN_BROKEN)
+	} else if (login == LOGIN_BROKEN || login == LOGIN_UNKNOWN ||
+	    (login == LOGIN_HARMLESS && clients->check.answer != CLIENTS_REFUSED &&
+		clients->round.count[LOGIN_BROKEN] +
+			clients->round.count[LOGIN_SHORTAGE] +
+			clients->round.count[LOGIN_UNKNOWN] ==
+		    0))
 		shorten_format(clients->error, sizeof(clients->error),
 		    "database \"%s\": %s", way_database(&clients->way), error);
 	else if (login == LOGIN_SHORTAGE)
@@ -145,6 +150,12 @@ go_on(struct clients *clients)
 		memcpy(clients->error, clients->bad_setting,
 		    sizeof(clients->error));
 	login_note(&clients->check, &clients->round, monotime_now());
+	clients->concluded = clients->round_began;
+	clients->result = !monotime_is_never(clients->check.refused_since) ||
+		clients->round.count[LOGIN_UNKNOWN] > 0 ?
+	    PROOF_FAILED :
+	    clients->round.count[LOGIN_ADMITTED] > 0 ? PROOF_HOLDS :
+						       PROOF_MISSING;
 }
 
 static void
@@ -156,7 +167,8 @@ on_session(void *arg, struct session *session, int layer,
 	    LOGIN_ADMITTED :
 	    login_classify(error, session->connected);
 
-	if (login == LOGIN_BROKEN && session->kind == &plain) {
+	if ((login == LOGIN_BROKEN || login == LOGIN_UNKNOWN) &&
+	    session->kind == &plain) {
 		shorten_copy(clients->first_error, sizeof(clients->first_error),
 		    error);
 		open_session(clients, &overriding);
@@ -193,7 +205,7 @@ is_due(const struct clients *clients, const struct sample *sample,
 	/* Give a slow server time to finish the current round of logins. */
 	if (clients->session.state != SESSION_CLOSED)
 		return since_ms >= LOGIN_ROUND_MS;
-	return since_ms >= login_pause_ms(&clients->check);
+	return clients->is_hurried || since_ms >= login_pause_ms(&clients->check);
 }
 
 void
@@ -216,6 +228,7 @@ clients_poll(struct clients *clients, const struct session_way *way,
 		return;
 	clients->loaded_us = sample->loaded_us;
 	clients->round_began = now;
+	clients->is_hurried = false;
 	clients->round = (struct login_round){ .role = (uint8_t)sample->role,
 		.lsn = sample->role == PG_ROLE_PRIMARY ? sample->flush_lsn :
 							 sample->replay_lsn };

@@ -36,6 +36,10 @@ struct clients { /* read-only outside probe_clients.c */
 	monotime_t round_began, login_began;
 	int64_t loaded_us; /* when the server loaded its configuration */
 	struct login_check check;
+	bool is_hurried;
+	/* the start and result of a round that the proof has not taken yet */
+	monotime_t concluded;
+	enum proof_state result;
 	/* read-only sessions in the current round */
 	unsigned read_only_count;
 	/* all sessions of the last round were read-only */

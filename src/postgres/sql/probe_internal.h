@@ -54,6 +54,7 @@ struct probe {
 	enum probe_layer layer; /* result of the last probe */
 	char error[ERRMSG_MAX];
 	monotime_t silent_since;
+	monotime_t shutdown_seen; /* when this postmaster was seen to stop */
 
 	struct lane lanes[PROBE_LANES];
 	struct role_check role_check;

@@ -8,7 +8,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/proof.h"
+#include "core/shorten.h"
 #include "postgres/postgres_replay_end.h"
+
+/* Within this time the agent learns of a shutdown that it has ordered itself. */
+#define OWN_SHUTDOWN_MS 500
 
 bool
 probe_rests(const struct probe *probe, pid_t postmaster_pid, monotime_t now,
@@ -16,6 +21,7 @@ probe_rests(const struct probe *probe, pid_t postmaster_pid, monotime_t now,
 {
 	return postmaster_pid == probe->postmaster &&
 	    probe->layer == PROBE_OK && probe->ask.at_rest &&
+	    !probe->clients.is_hurried &&
 	    probe->look == LOOK_NONE && !locks_are_alert(&probe->locks, now) &&
 	    monotime_diff_ms(now, probe->look_began) < ms;
 }
@@ -78,6 +84,33 @@ probe_fill_report(const struct probe *probe, monotime_t now,
 	report->more.clients = (uint8_t)probe_clients(probe, &error);
 	*stpncpy(report->more.clients_error, error,
 	    sizeof(report->more.clients_error) - 1) = '\0';
+	if (monotime_is_never(probe->shutdown_seen) ||
+	    monotime_diff_ms(now, probe->shutdown_seen) < OWN_SHUTDOWN_MS)
+		return;
+	report->more.proofs.shuts_down = report->more.health.barred = true;
+	report->more.clients = CLIENTS_REFUSED;
+	shorten_copy(report->more.clients_error,
+	    sizeof(report->more.clients_error),
+	    "it is shutting down, and waits for its sessions to end");
+}
+
+void
+probe_prove_login(struct probe *probe, struct proof_log *log, monotime_t now)
+{
+	struct clients *clients = &probe->clients;
+
+	if (!monotime_is_never(clients->concluded))
+		proof_note(log, PROOF_LOGIN, clients->result,
+		    clients->result == PROOF_HOLDS ? "" : clients->error,
+		    clients->concluded);
+	clients->concluded = monotime_never();
+	clients->is_hurried |= proof_begin(log, PROOF_LOGIN, now);
+}
+
+void
+probe_note_own_commit(struct probe *probe)
+{
+	probe->ask.own_commits++;
 }
 
 monotime_t

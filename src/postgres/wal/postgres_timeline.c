@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "core/wal_end.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -210,6 +211,47 @@ newest_timeline(const struct postgres *pg, uint32_t timeline)
 	return timeline;
 }
 
+/* Returns true if the file has no byte but zeros that the original lacks. */
+static bool
+is_mere_copy(const char *path, const char *original)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const int other = open(original, O_RDONLY | O_CLOEXEC);
+	char page[WAL_PAGE], same[WAL_PAGE];
+	bool differs = false;
+	ssize_t len = -1;
+
+	while (!differs && (len = read(fd, page, sizeof(page))) > 0) {
+		if (read(other, same, sizeof(same)) != len)
+			memset(same, 0, sizeof(same));
+		for (ssize_t i = 0; i < len; i++)
+			differs |= page[i] != '\0' && page[i] != same[i];
+	}
+	close(fd);
+	close(other);
+	return len == 0;
+}
+
+/*
+ * A promotion copies the last segment to its new timeline before it writes the
+ * history file.  If it is killed in between, the copy would later pass for WAL of
+ * whichever primary gets that timeline.
+ */
+static int
+drop_stray_copies(const struct postgres *pg, uint32_t newest, char *errmsg)
+{
+	struct walk walk = directory_walk(PATH_JOIN(pg->data_dir, "pg_wal"),
+	    "????????????????????????", NULL);
+	int result = 0;
+
+	while (walk_next(&walk))
+		if (result == 0 && wal_name_timeline(walk.name) > newest &&
+		    is_mere_copy(walk.path, PATH_FORMAT("%s/pg_wal/%08X%s",
+		    pg->data_dir, newest, walk.name + 8)))
+			result = file_remove(walk.path, errmsg);
+	return result;
+}
+
 int
 postgres_drop_dead_ends(const struct postgres *pg,
     const struct postgres_control *control, char *errmsg)
@@ -230,7 +272,7 @@ postgres_drop_dead_ends(const struct postgres *pg,
 		if (file_remove(path, errmsg) != 0)
 			return -1;
 	}
-	return 0;
+	return drop_stray_copies(pg, newest, errmsg);
 }
 
 static int
