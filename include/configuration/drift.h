@@ -89,6 +89,11 @@ void drift_scan_databases(const struct postgres *pg, const char *first,
 /* Adds the results of drift_scan_databases() to a summary. */
 void drift_add_scanned(json_t *scanned, json_t *summary);
 /*
+ * Puts what that scan says of indexes into a part that is all zero.  Returns false
+ * unless every database has been scanned.
+ */
+bool drift_find_indexes(json_t *scanned, struct report_integrity *part);
+/*
  * Returns true if the executable of process pid has been replaced since the
  * process started.
  */

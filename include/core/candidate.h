@@ -14,30 +14,32 @@
 
 /*
  * Once enough synchronous standbys have stopped receiving WAL, the node with the
- * greatest position (rule 4) has every acknowledged commit.
+ * greatest position (rule 5) has every acknowledged commit.
  */
 #define CANDIDATE_RULE_LIST(X)						\
 	X(1, "eligible: a running standby with a known WAL position and free " \
 	    "space for WAL, whose last order has not failed; not tagged " \
 	    "no_failover, nor apply_delay unless requested")		\
 	X(2, "clients can reach it, as far as is known")		\
-	X(3, "in the last primary's site and with most of its logical "	\
+	X(3, "no corrupt pages, as far as is known, or requested")	\
+	X(4, "in the last primary's site and with most of its logical "	\
 	    "slots, or requested: only where standbys differ in that, "	\
 	    "and at most 16 MB behind")					\
-	X(4, "greatest position: epoch, then LSN")			\
-	X(5, "requested by the operator")				\
-	X(6, "least WAL still to replay")				\
-	X(7, "higher priority")						\
-	X(8, "configured like the last primary, as far as is known")	\
-	X(9, "not streaming from the upstream of its site")		\
-	X(10, "lower member id: the node that joined first")
+	X(5, "greatest position: epoch, then LSN")			\
+	X(6, "requested by the operator")				\
+	X(7, "least WAL still to replay")				\
+	X(8, "higher priority")						\
+	X(9, "configured like the last primary, as far as is known")	\
+	X(10, "not streaming from the upstream of its site")		\
+	X(11, "lower member id: the node that joined first")
 
 struct candidate {
 	uint32_t member_id;
 	bool eligible;
 	const char *why_not;	/* when not eligible */
 	bool reached;		/* by clients, see reach.h; or it is named */
-	bool local;		/* rule 3 holds */
+	bool corrupt;		/* see corruption.h; and it is not named */
+	bool local;		/* rule 4 holds */
 	struct position position;
 	bool named;
 	uint64_t backlog_bytes;

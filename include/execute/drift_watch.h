@@ -34,6 +34,8 @@ struct drift_watch {
 	struct report_differences found;
 	char collations[COLLATIONS_TEXT_MAX];
 	pid_t scanned_postmaster;
+	uint64_t scanned_epoch;
+	struct report_integrity indexes; /* only its fields about indexes */
 	/* epoch and configuration version for which "found" is valid */
 	uint64_t epoch, version;
 };

@@ -223,6 +223,8 @@ void	check_judge(const struct check_facts *facts,
 	    struct check_finding findings[CHECK_COUNT]);
 void	check_judge_collations(const struct report *report,
 	    struct check_finding *finding);
+void	check_judge_pages(const struct state *state, const char *node,
+	    const struct report *report, struct check_finding *finding);
 void	check_judge_member(const struct check_member *member,
 	    struct check_finding findings[CHECK_COUNT]);
 /* What a report shows.  A finding that is worse already stays. */

@@ -121,7 +121,8 @@ enum finding_judge {
 	    "TLS for replication fails, or its certificate expires within 14" \
 	    " days") \
 	X(PAGES, "page_checksums", REPORT, WARNING, "", \
-	    "a backup has found corrupt pages") \
+	    "a node has corrupt pages, or looks for them after a checksum " \
+	    "failure") \
 	X(BACKUP_SITE, "backup_site", NODE, WARNING, "", \
 	    "all backups are in one site") \
 	X(ARCHIVE_TIMEOUT, "archive_timeout", NODE, NOTICE, "", \
@@ -288,6 +289,9 @@ enum finding_judge {
 	X(backup_warning, WARNING, "", "the last backup ended with a warning") \
 	X(backup_damaged, WARNING, "backup list", \
 	    "the last backup has corrupt pages") \
+	X(indexes_suspect, WARNING, "", \
+	    "a former primary sorted text by another collation version, and " \
+	    "the indexes were not rebuilt since") \
 	X(backup_untested, WARNING, "backup test", \
 	    "the backups were not tested") \
 	X(backup_test_failed, WARNING, "backup test", \

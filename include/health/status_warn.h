@@ -91,6 +91,9 @@ const char *status_linked_data_node(const struct local *local);
 bool status_has_majority(const struct local *local);
 void status_warn_of_cluster(struct assessment *s);
 
+/* ---- status_warn_corruption.c ---- */
+void status_warn_of_corruption(struct assessment *s);
+
 /* ---- status_drift.c ---- */
 void status_warn_of_differences(struct assessment *s);
 

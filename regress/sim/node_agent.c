@@ -153,6 +153,10 @@ fill_report(struct agent_services *services, struct report *report)
 	report->more.slots.lacking = node_served(services)->lacks_logical_slot;
 	report->more.commits.some_do_not_wait =
 	    node_served(services)->has_subscription;
+	if (node_served(services)->has_corrupt_pages)
+		report->more.integrity.pages = PAGES_CORRUPT;
+	report->more.integrity.sorts_otherwise =
+	    node_served(services)->sorts_otherwise;
 	if (node_served(services)->configured_differently)
 		report->more.differences.epoch = 1;
 	if (!node_served(services)->rewinds_in_place)

@@ -102,6 +102,8 @@
 	X(files_removed) X(files_removed_everywhere)			\
 	X(files_removed_on_standbys) X(disk_unmounted) X(logins_refused) \
 	X(setting_reset)						\
+	/* scenario_corruption.c */					\
+	X(corrupt_standby) X(corrupt_primary) X(other_collation)	\
 	/* scenario_sweep.c */						\
 	X(seal_host_dies) X(seal_agent_dies) X(seal_coordinator_dies)	\
 	X(promotion_host_dies) X(promotion_agent_dies)			\

@@ -488,6 +488,7 @@ struct node {
 	int64_t set_back_at;		/* it was put in place then ... */
 	uint64_t forgotten;		/* ... of one with this promise */
 	bool has_logical_slot, lacks_logical_slot, has_subscription;
+	bool has_corrupt_pages, sorts_otherwise;
 	bool configured_differently;	/* from the first primary */
 	bool rewinds_in_place;		/* as a program of before: half a rewind
 					 * is nothing, and it says nothing */

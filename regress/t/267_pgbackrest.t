@@ -85,8 +85,8 @@ subtest 'corrupt pages on every node, after a backup east of UTC' => sub {
 	flip_byte($_) for $primary, $standby;
 	like($t->ctl_text(qw(backup full)), qr/^1 .*damaged: corrupt pages on $bad: $file/,
 	    'the next one is taken, and names the node and the file');
-	comes_to('status', qr/corrupt pages on n\d, n\d: $file; no node/,
-	    'status names both nodes');
+	comes_to('status', qr/$_: corrupt pages in table public.t .*$file/,
+	    "status names $_") for $good, $bad;
 	like($t->ctl_text(qw(backup list)), qr/from $bad has corrupt pages in $file/,
 	    'the list names the backup');
 	like($t->ctl_text('check'), qr/page_checksums.*$file/, 'check warns');
@@ -107,7 +107,7 @@ subtest 'corrupt pages on the standby alone' => sub {
 	like($t->ctl_text(qw(backup full)), qr/^1 .*damaged/, 'a backup is damaged again');
 	ok($t->wait_until(sub { repository()->{backup}{text} =~ /I from $good,/ },
 	    120, 'a backup'), 'a sound one follows from the other node');
-	comes_to('status', qr/corrupt pages on $bad: $file\..*reclone $bad/,
+	comes_to('status', qr/$bad: corrupt pages in .*$file.*reclone $bad/,
 	    'status still names the standby');
 	like($t->ctl_text(qw(backup test)), qr/^0 .*I restored on/, 'it passes the test');
 };

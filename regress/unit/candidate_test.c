@@ -56,14 +56,20 @@ test_rules(void)
 
 	a = candidate(2);
 	b = candidate(1);
+	b.corrupt = b.local = true;
+	b.position.lsn.value = 9999;
+	is_before(a, b, 3, "no corrupt pages");
+
+	a = candidate(2);
+	b = candidate(1);
 	a.local = true;
 	b.position.lsn.value = 9999;
-	is_before(a, b, 3, "in the primary's site");
+	is_before(a, b, 4, "in the primary's site");
 
 	a = candidate(2);
 	b = candidate(1);
 	b.cascaded = true;
-	is_before(a, b, 9, "not behind its site's upstream");
+	is_before(a, b, 10, "not behind its site's upstream");
 
 	a = candidate(2);
 	b = candidate(1);
@@ -71,41 +77,41 @@ test_rules(void)
 	b.backlog_bytes = 0;
 	b.priority = 9;
 	b.position.lsn.value = 999;
-	is_before(a, b, 4, "greater LSN");
+	is_before(a, b, 5, "greater LSN");
 
 	b.position.epoch = 4;
 	b.position.lsn.value = 5000;
-	is_before(a, b, 4, "newer epoch, whatever the LSN");
+	is_before(a, b, 5, "newer epoch, whatever the LSN");
 
 	a = candidate(2);
 	b = candidate(1);
 	a.named = true;
 	b.backlog_bytes = 0;
 	b.priority = 9;
-	is_before(a, b, 5, "named by the operator, among equals");
+	is_before(a, b, 6, "named by the operator, among equals");
 
 	a.named = false;
 	a.backlog_bytes = 10;
 	b.backlog_bytes = 11;
-	is_before(a, b, 6, "shortest replay backlog");
+	is_before(a, b, 7, "shortest replay backlog");
 
 	b.backlog_bytes = 10;
 	a.priority = 10;
-	is_before(a, b, 7, "higher priority");
+	is_before(a, b, 8, "higher priority");
 
 	a.priority = 0;
 	b.priority = -1;
-	is_before(a, b, 7, "higher priority, below zero");
+	is_before(a, b, 8, "higher priority, below zero");
 
 	b.priority = 0;
 	a.member_id = 1;
 	b.member_id = 2;
-	is_before(a, b, 10, "smaller member id");
+	is_before(a, b, 11, "smaller member id");
 
 	a.differs = true;
-	is_before(b, a, 8, "configured like the primary");
+	is_before(b, a, 9, "configured like the primary");
 	a.priority = 1;
-	is_before(a, b, 7, "but only among equals");
+	is_before(a, b, 8, "but only among equals");
 }
 
 /* Few values each, so that equals are common. */
@@ -116,6 +122,7 @@ random_candidate(uint32_t id)
 
 	c.eligible = rand() % 4 != 0;
 	c.reached = rand() % 4 != 0;
+	c.corrupt = rand() % 4 == 0;
 	c.position.epoch = 1 + (uint64_t)(rand() % 2);
 	c.position.lsn.value = (uint64_t)(rand() % 3);
 	c.named = rand() % 3 == 0;

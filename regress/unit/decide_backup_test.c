@@ -251,6 +251,19 @@ test_two_repositories(void)
 }
 
 static void
+test_reported_pages(void)
+{
+	set_repository("/mnt/backups");
+	report_of(2)->more.integrity.pages = PAGES_CORRUPT;
+	report_of(3)->more.integrity.pages = PAGES_CORRUPT;
+	w.state.repositories[0].spec.test.days = 0;
+	end(BACKUP_JOB_FAILED);
+	ok(begun_at(w.input.time_us + MINUTE_US) == BACKUP_JOB_FULL &&
+		run()->source_id == 1,
+	    "even after a failure, the only sound node is backed up");
+}
+
+static void
 test_corrupt_pages(void)
 {
 	static const char standbys[] = OUTCOME_CORRUPT "n2, n3: base/5/1";
@@ -288,5 +301,6 @@ main(void)
 	test_giving_way();
 	test_two_repositories();
 	test_corrupt_pages();
+	test_reported_pages();
 	return done_testing();
 }

@@ -309,7 +309,7 @@ test_switchover(void)
 	    "voters sealed 3 of 3 -> majority\n"
 	    "candidate 1: n3 at epoch 1, 0/3000080, 128 bytes to replay, "
 	    "requested\n"
-	    "  ranks above the next by rule 5: requested by the operator\n"
+	    "  ranks above the next by rule 6: requested by the operator\n"
 	    "candidate 2: n2 at epoch 1, 0/3000080, 0 bytes to replay\n"
 	    "  ranks above the next by rule 1: eligible\n"
 	    "candidate 3: n1 at epoch 1, 0/3000080, 0 bytes to replay, not "

@@ -14,6 +14,8 @@
 
 #include "configuration/configuration.h"
 #include "configuration/drift.h"
+#include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/clock.h"
 #include "lib/file_shared.h"
 #include "postgres/collations.h"
@@ -63,6 +65,14 @@ static const char databases_sql[] =
 	" FROM collations WHERE (recorded <> actual AND object IS NULL)"       \
 	"  OR (indexes > 0 AND coalesce(recorded <> actual,"                   \
 	"   recorded IS NULL AND object IS NULL))"
+
+/* Gives the lowest and highest file of the indexes that depend on a library. */
+#define SQL_INDEXES                                                            \
+	" UNION ALL SELECT min(file) || ' ' || max(file), 'indexes'"           \
+	" FROM pg_index, pg_relation_filenode(indexrelid) file"                \
+	" WHERE indexrelid >= 16384 AND indcollation::oid[] &&"                \
+	"  ARRAY(SELECT id::oid FROM collations WHERE actual IS NOT NULL)"     \
+	" HAVING count(file) > 0"
 
 /*
  * CREATE DATABASE fails if the collation of its template has changed.  It would
@@ -150,8 +160,9 @@ drift_scan_databases(const struct postgres *pg, const char *first,
 	       *queue;
 	const char *sql = pg->major >= 15 ?
 	    COLLATIONS_WITH(COLLATIONS_DEFAULT)
-		SQL_MISSING SQL_CHANGED SQL_TEMPLATES :
-	    COLLATIONS_WITH(COLLATIONS_OLD_DEFAULT) SQL_MISSING SQL_CHANGED;
+		SQL_MISSING SQL_CHANGED SQL_INDEXES SQL_TEMPLATES :
+	    COLLATIONS_WITH(COLLATIONS_OLD_DEFAULT)
+		SQL_MISSING SQL_CHANGED SQL_INDEXES;
 	const monotime_t begun = monotime_now();
 	const char *name;
 
@@ -186,6 +197,38 @@ drift_add_scanned(json_t *scanned, json_t *summary)
 			json_object_set_new(json_object_get(summary,
 						json_string_value(kind)),
 			    text, json_true());
+}
+
+bool
+drift_find_indexes(json_t *scanned, struct report_integrity *part)
+{
+	const char *name, *text;
+	json_t *found, *kind;
+	bool is_complete = json_object_size(scanned) > 0;
+
+	json_object_foreach(scanned, name, found) {
+		is_complete &= json_is_object(found);
+		json_object_foreach(found, text, kind) {
+			char *rest;
+			const uint32_t first = (uint32_t)strtoul(text, &rest, 10);
+			const uint32_t last = (uint32_t)strtoul(rest, NULL, 10);
+
+			part->sorts_otherwise |=
+			    strcmp(json_string_value(kind), "changed") == 0;
+			if (strcmp(json_string_value(kind), "indexes") != 0)
+				continue;
+			if (last > part->last_index_file)
+				part->last_index_file = last;
+			if (part->first_index_file != 0 &&
+			    part->first_index_file < first)
+				continue;
+			part->first_index_file = first;
+			shorten_copy(part->index_database,
+			    sizeof(part->index_database), name);
+			text_clean(part->index_database);
+		}
+	}
+	return is_complete;
 }
 
 bool

@@ -74,6 +74,10 @@ enum request_flag {
 	X("slot-copies", control_slot_copies, AT_COORDINATOR | NEEDS_STATE)    \
 	X("reload", control_reload, AT_NODE | ACTS)                            \
 	X("check", control_check, HERE_ONLY)                                   \
+	X("verify", control_verify, AT_NODE | ACTS | NEEDS_STATE)              \
+	X("verify-start", control_verify_start, HERE_ONLY)                     \
+	X("accept-indexes", control_accept_indexes,                            \
+	    AT_COORDINATOR | NEEDS_STATE)                                      \
 	X("tls-check", control_tls_check, AT_NODE)                             \
 	X("tls-look", control_tls_look, AT_NODE)                               \
 	X("server-ca", control_server_ca, AT_COORDINATOR | NEEDS_STATE)        \

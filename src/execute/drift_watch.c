@@ -13,6 +13,7 @@
 #include "configuration/configuration.h"
 #include "configuration/configuration_messages.h"
 #include "configuration/drift.h"
+#include "core/corruption.h"
 #include "execute/execute.h"
 #include "execute/text_fetch.h"
 #include "lib/background.h"
@@ -166,6 +167,9 @@ summarize_done(void *job, const char *error)
 				"missing")) > 0;
 
 	(void)error;
+	watch->indexes = (struct report_integrity){ 0 };
+	if (drift_find_indexes(watch->scanned, &watch->indexes))
+		watch->indexes.index_epoch = watch->scanned_epoch;
 	watch->summary = round->text;
 	round->text = NULL;
 	watch->summarized = watch->begun;
@@ -214,8 +218,15 @@ begin_round(struct drift_watch *watch, struct drift_round *round)
 	    probe_database(server->probe));
 	round->scan = watch->scan_wanted ||
 	    round->postmaster != watch->scanned_postmaster ||
+	    round->epoch != watch->scanned_epoch ||
 	    monotime_diff_ms(local->now, watch->scanned_at) >= SCAN_MS;
+	/* Another postmaster may have other libraries. */
+	if (round->postmaster != watch->scanned_postmaster) {
+		json_object_clear(watch->scanned);
+		watch->indexes = (struct report_integrity){ 0 };
+	}
 	watch->scanned_postmaster = round->postmaster;
+	watch->scanned_epoch = round->epoch;
 	if (round->scan)
 		watch->scanned_at = local->now;
 	watch->scan_wanted = false;
@@ -234,6 +245,7 @@ static void
 forget_if_outdated(struct drift_watch *watch, const struct local *local)
 {
 	const uint64_t epoch = state_reign(&local->state)->epoch;
+	struct collation_damage damage;
 
 	if (watch->version == local->state.configuration.version &&
 	    watch->epoch == epoch)
@@ -242,6 +254,10 @@ forget_if_outdated(struct drift_watch *watch, const struct local *local)
 	watch->epoch = epoch;
 	memset(&watch->found, 0, sizeof(watch->found));
 	watch->due = monotime_add_ms(local->now, SOON_MS);
+	/* An index counts as rebuilt only if that happens after the scan. */
+	if (state_reign(&local->state)->primary_id == local_self(local) &&
+	    collation_damage_find(&local->state, &damage))
+		watch->due = local->now;
 }
 
 void
@@ -284,6 +300,9 @@ drift_watch_ask(struct drift_watch *watch, bool scan)
 void
 drift_watch_fill_report(const struct drift_watch *watch, struct report *report)
 {
+	if (watch->scanned_postmaster ==
+	    server_postmaster(watch->keeper->server))
+		report->more.integrity = watch->indexes;
 	report->more.differences = watch->found;
 	memcpy(report->more.libraries.collations, watch->collations,
 	    sizeof(watch->collations));

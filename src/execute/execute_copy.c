@@ -185,6 +185,12 @@ copy_failed(struct execute *ex, const struct child_result *result)
 	    5000 :
 	    500;
 
+	/* Neither another attempt nor a whole copy may replace the old data. */
+	if (!clone->from_backup && result->exit_status == COPY_EXIT_CORRUPT) {
+		ex->server->corrupt_source_id = clone->source_id;
+		clone_fail(ex, "clone", error);
+		return;
+	}
 	if (!clone->from_backup && is_early(clone, ex->local->now)) {
 		clone->refused++;
 		log_info("clone",
@@ -367,6 +373,7 @@ clone_start_copy(struct execute *ex)
 	how->host = host;
 	how->port = port;
 	how->slot = slot;
+	how->accepts_corrupt = ex->local->state.settings.copy_corrupt_pages;
 	how->archived = ex->local->state.settings.restore_command[0] != '\0';
 	spawn.kind = clone->delta ? SPAWN_DELTA : SPAWN_BASEBACKUP;
 	spawn.source_id = source->id;

@@ -164,6 +164,8 @@ rewound(void *arg, const struct child_result *result)
 	shorten_copy(part->rewind.error, sizeof(part->rewind.error),
 	    result->ok ? "" : part->clone.error[0] != '\0' ? part->clone.error :
 	    result->error);
+	if (result->exit_status == COPY_EXIT_CORRUPT)
+		ex->server->corrupt_source_id = part->clone.source_id;
 	if (result->exit_status > 0 && !reason_may_pass(part->rewind.error))
 		part->rewind.errors++;
 	part->rewind.short_of_room = strstr(part->rewind.error,
@@ -216,7 +218,8 @@ start_child(struct execute *ex, const struct rewind_work *rewind)
 	char errmsg[ERRMSG_MAX];
 	/* The server at this very address has proved to be the primary. */
 	const struct postgres_copy from = { .host = rewind->host,
-	    .address = rewind->number, .port = rewind->port };
+	    .address = rewind->number, .port = rewind->port,
+	    .accepts_corrupt = ex->local->state.settings.copy_corrupt_pages };
 	struct spawn spawn = { .kind = SPAWN_REWIND, .copy = &from,
 	    .source_id = rewind->source_id,
 	    .staged = !RULE_OFF("rewind-fetched-first"),

@@ -8,6 +8,9 @@
  */
 #include "check_judge.h"
 
+#include "core/corruption.h"
+#include "lib/clock.h"
+
 const char *
 check_name(unsigned id)
 {
@@ -138,6 +141,34 @@ check_judge_collations(const struct report *report,
 		    report->more.libraries.collations);
 }
 
+/* An older agent keeps no record, so the word of a backup has to do. */
+void
+check_judge_pages(const struct state *state, const char *node,
+    const struct report *report, struct check_finding *finding)
+{
+	static const char fix[] = "See \"Corrupt pages\" in failover-backup(7).";
+	const struct report_integrity *part = &report->more.integrity;
+	const char *text;
+	char when[64] = "never";
+
+	if (part->verified_us != 0)
+		clock_local_text(when, sizeof(when), "%Y-%m-%d %H:%M:%S",
+		    part->verified_us / 1000000);
+	if (part->pages == PAGES_CORRUPT)
+		say(finding, CHECK_WARN, fix, "corrupt pages in %s%s", part->text,
+		    part->only_indexes ? "; REINDEX on the primary repairs that" :
+		    "");
+	else if (part->pages == PAGES_SUSPECTED)
+		say(finding, CHECK_WARN, fix, "a page has failed its checksum; "
+		    "all pages are being read to find the corrupt ones");
+	else if (part->pages == PAGES_SOUND)
+		say(finding, CHECK_PASS, "", "no corrupt page is known%s; last "
+		    "complete read: %s", part->lacks_checksums ? ", but data "
+		    "checksums are off, so most damage is not noticed" : "", when);
+	else if (corruption_in_backup(state, node, &text) != 0)
+		say(finding, CHECK_WARN, fix, "%s", text);
+}
+
 void
 check_judge_report(const struct state *state, const struct member *member,
     const struct report *report, struct check_finding findings[CHECK_COUNT])
@@ -158,6 +189,7 @@ check_judge_report(const struct state *state, const struct member *member,
 		    &findings[CHECK_LOGICAL]);
 	judge_wraparound(&report->more.wraparound, &findings[CHECK_WRAPAROUND]);
 	check_judge_collations(report, &findings[CHECK_COLLATION]);
+	check_judge_pages(state, member->name, report, &findings[CHECK_PAGES]);
 	if (report->hba_error[0] != '\0')
 		say(&findings[CHECK_HBA], CHECK_WARN, "Correct that line; the "
 		    "file is then reloaded automatically.", "%s",

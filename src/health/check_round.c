@@ -14,7 +14,6 @@
 
 #include "checker.h"
 #include "configuration/drift.h"
-#include "core/backup_outcome.h"
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "health/check_backups.h"
@@ -124,23 +123,6 @@ note_differences(struct checker *checker, const struct check_facts *facts,
 	    "", "%s", text);
 }
 
-static void
-note_corrupt_pages(struct checker *checker, const char *node)
-{
-	const struct state *state = &checker->local->state;
-	const char *found = "", *text;
-	unsigned i;
-
-	for (i = 0; repository_is_set(state, i); i++) {
-		text = outcome_corruption(&state->repositories[i]);
-		if (text != NULL && outcome_finds_corrupt(state, text, node))
-			found = text;
-	}
-	check_note(checker, CHECK_PAGES,
-	    found[0] != '\0' ? CHECK_WARN : CHECK_NONE,
-	    "See \"Corrupt pages\" in failover-backup(7).", "%s", found);
-}
-
 /* The subject names no node, so that a silence outlasts a failover. */
 static json_t *
 read_only_json(const char *database)
@@ -183,7 +165,6 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 	if (self != NULL)
 		check_judge_report(state, self, &report, findings);
 	note_differences(checker, facts, &report.more);
-	note_corrupt_pages(checker, facts->node);
 	check_sites_note(checker, facts);
 	virtual_ip = check_tls_note_presented(checker,
 	    report.more.virtual_ip.address);

@@ -176,49 +176,6 @@ warn_of_test(struct assessment *s, const struct repository *repository)
 		    running ? "; the first test is running" : "");
 }
 
-/*
- * Returns the name of a standby that has corrupt pages and can be cloned again
- * from an undamaged primary, or NULL.
- */
-static const char *
-standby_to_reclone(const struct state *state, const char *text)
-{
-	const struct reign *reign = state_reign(state);
-	uint32_t i;
-
-	if (reign == NULL ||
-	    outcome_finds_corrupt(state, text,
-		state_name(reign->primary_id, state)))
-		return NULL;
-	for (i = 0; i < state->member_count; i++)
-		if (outcome_finds_corrupt(state, text, state->members[i].name))
-			return state->members[i].name;
-	return NULL;
-}
-
-static void
-warn_of_corruption(struct assessment *s, const struct repository *repository)
-{
-	const char *nodes = repository->walk.text;
-	const char *standby = standby_to_reclone(s->state, nodes);
-	const char *command = standby != NULL ?
-	    FAILOVERCTL("reclone %s", standby) :
-	    "man failover-backup";
-
-	if (outcome_is_corrupt(repository->backup.text))
-		status_warn_about(s, FINDING_backup_damaged,
-		    repository->spec.place,
-		    "the last backup to %s is damaged, and older good backups "
-		    "will not expire until it is replaced: %s",
-		    repository->spec.place, repository->backup.text);
-	if (outcome_is_corrupt(nodes))
-		status_add(s,
-		    (struct warning){ .id = CHECK_PAGES,
-			.command = command,
-			.topic = repository->spec.place },
-		    "there are %s", nodes);
-}
-
 static void
 warn_of_repository(struct assessment *s, unsigned number)
 {
@@ -237,7 +194,11 @@ warn_of_repository(struct assessment *s, unsigned number)
 	else if (warning != NULL)
 		status_warn_about(s, FINDING_backup_warning, place,
 		    "the last backup to %s completed, but %s", place, warning);
-	warn_of_corruption(s, repository);
+	if (outcome_is_corrupt(repository->backup.text))
+		status_warn_about(s, FINDING_backup_damaged, place,
+		    "the last backup to %s is damaged, and older good backups "
+		    "will not expire until it is replaced: %s",
+		    place, repository->backup.text);
 	warn_of_test(s, repository);
 	if (repository->walk.failures > 0 &&
 	    !outcome_is_corrupt(repository->walk.text))

@@ -22,6 +22,7 @@
 #include "core/timeline_history.h"
 #include "lib/conf.h"
 #include "postgres/data_rule.h"
+#include "postgres/page_scan.h"
 #include "postgres/stage.h"
 #include "postgres/tablespaces.h"
 
@@ -67,6 +68,10 @@ struct copy {
 				 * data directory itself */
 	const struct data_rule *rule;	/* tells the host's files, which stay as
 				 * they are; NULL = it has none */
+
+	/* These three belong to verify_pages.c. */
+	bool accepts_corrupt, met_corrupt;
+	struct page_format format;
 
 	/* wal_read_history() fills in these facts about the source. */
 	struct timeline_history history;
@@ -129,6 +134,11 @@ int	fetch_small_file(struct copy *copy, const char *path, char *errmsg);
  */
 PGresult *fetch_ask(struct copy *copy, const char *function,
 	    const struct file_part *parts, size_t count, char *errmsg);
+
+/* ---- verify_pages.c ---- */
+/* Verifies the bytes of a fetched part, and replaces pages that were torn. */
+int	verify_fetched(struct copy *copy, const struct file_part *part,
+	    char *bytes, size_t len, char *errmsg);
 
 /* ---- room.c ---- */
 #define ROOM_SHORT	(-2)

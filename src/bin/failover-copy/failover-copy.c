@@ -31,10 +31,10 @@ usage(void)
 {
 	fprintf(stderr, "usage: failover-copy -D DIRECTORY -S SLOT "
 	    "[-l DIRECTORY] [-P FILE]\n"
-	    "                      [-k FILE] [-r KB] [-ag] CONNINFO\n"
+	    "                      [-k FILE] [-r KB] [-acg] CONNINFO\n"
 	    "       failover-copy -b -P FILE CONNINFO PROGRAM "
 	    "[ARGUMENT ...]\n"
-	    "       failover-copy -D DIRECTORY [-k FILE] [-P FILE] -w FILE "
+	    "       failover-copy -D DIRECTORY [-k FILE] [-P FILE] [-c] -w FILE "
 	    "CONNINFO\n");
 	exit(EXIT_USAGE_ERROR);
 }
@@ -384,7 +384,7 @@ main(int argc, char **argv)
 	bool whole = false;
 	int option, rc;
 
-	while ((option = getopt(argc, argv, "+D:S:abgk:l:r:P:w:")) != -1) {
+	while ((option = getopt(argc, argv, "+D:S:abcgk:l:r:P:w:")) != -1) {
 		if (option == 'D')
 			copy.data_dir = optarg;
 		else if (option == 'S')
@@ -393,6 +393,8 @@ main(int argc, char **argv)
 			copy.archived = true;
 		else if (option == 'b')
 			whole = true;
+		else if (option == 'c')
+			copy.accepts_corrupt = true;
 		else if (option == 'k')
 			keep = optarg;
 		else if (option == 'l')
@@ -438,5 +440,5 @@ main(int argc, char **argv)
 	PQfinish(copy.conn);
 	tree_free(&copy);
 	free(copy.history_text);
-	return rc == 0 ? 0 : 1;
+	return rc == 0 ? 0 : copy.met_corrupt ? COPY_EXIT_CORRUPT : 1;
 }

@@ -181,7 +181,9 @@ take_part(struct fetcher *f, const struct file_part *part, const PGresult *res,
 		return 0;
 	if (entry->is_whole || got < part->len)
 		entry->size = part->at + got;
-	if (write_part(f, entry, PQgetvalue(res, row, 0), got, part->at,
+	if (verify_fetched(f->copy, part, PQgetvalue(res, row, 0), got,
+		errmsg) != 0 ||
+	    write_part(f, entry, PQgetvalue(res, row, 0), got, part->at,
 		errmsg) != 0)
 		return -1;
 	return entry->is_whole ? finish_file(f, entry, errmsg) : 0;

@@ -99,6 +99,9 @@ json_t *cli_add_site(const struct cli *cli, json_t *args);
 int	cli_call(struct cli *cli, const char *cmd, json_t *args,
 	    const char *look, struct answer *answer);
 
+/* Adds node, or else all that run PostgreSQL, to names; -1 with the answer set. */
+int	cli_find_data_nodes(struct cli *cli, const char *node, json_t *names,
+	    struct answer *answer);
 /* For a request that changes nothing: cli_call() and answer_take_data(). */
 json_t *cli_fetch(struct cli *cli, const char *cmd, json_t *args,
 	    struct answer *answer);

@@ -45,6 +45,7 @@
 	X(wait) \
 	X(alarm) \
 	X(silence) \
+	X(verify) \
 	FIRST(pause, "Planned work") \
 	X(resume) \
 	X(restart) \

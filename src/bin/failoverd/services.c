@@ -107,6 +107,7 @@ act(struct agent_services *table)
 	check_turn(services->checker, &agent->coordinator.view);
 	alarms_turn(services->parts.alarms);
 	disks_turn(&agent->server.disks);
+	page_watch_turn(&services->pages, &agent->coordinator.view);
 	if (!monotime_is_never(services->stop_at) &&
 	    !monotime_before(agent->local.now, services->stop_at))
 		services_end(services, 0);
@@ -128,6 +129,7 @@ fill_report(struct agent_services *table, struct report *report)
 	secrets_fill_report(&services->membership.secrets, report);
 	configuration_keeper_fill_report(&services->configuration, report);
 	drift_watch_fill_report(&services->drift, report);
+	page_watch_fill_report(&services->pages, report);
 	logical_watch_fill_report(&services->agent.server, report);
 	virtual_ip_fill_report(&services->virtual_ip, services->agent.local.now,
 	    report);
@@ -404,6 +406,8 @@ wire_control(struct services *services, struct control_parts *parts)
 	services->configuration.server = &agent->server;
 	services->configuration.asker = &services->membership.asker;
 	services->drift.keeper = &services->configuration;
+	services->pages.server = &agent->server;
+	services->pages.asker = &services->membership.asker;
 	services->checker = checker_new(&agent->server,
 	    &services->membership.asker, &services->calls);
 	services->pooler.checker = services->checker;
@@ -414,6 +418,7 @@ wire_control(struct services *services, struct control_parts *parts)
 		.server = &agent->server,
 		.configuration = &services->configuration,
 		.drift = &services->drift,
+		.pages = &services->pages,
 		.coordinator = &agent->coordinator,
 		.membership = &services->membership,
 		.checker = services->checker,

@@ -11,6 +11,7 @@
 #include "control/virtual_ip.h"
 #include "execute/configuration_keeper.h"
 #include "execute/drift_watch.h"
+#include "execute/page_watch.h"
 #include "health/outage_keeper.h"
 #include "host_world.h"
 #include "membership/membership.h"
@@ -25,6 +26,7 @@ struct services {
 	struct membership membership;
 	struct configuration_keeper configuration;
 	struct drift_watch drift;
+	struct page_watch pages;
 	struct outage_keeper outages;
 	struct event_log events;
 	struct control *control;

@@ -10,6 +10,7 @@
 
 #include "../control_forecast.h"
 #include "control_sites.h"
+#include "core/corruption.h"
 #include "core/liveness.h"
 #include "core/sites.h"
 #include "execute/clone_options.h"
@@ -116,6 +117,7 @@ close_standby(const struct request *r, const char *site)
 		    request_is_primary(r, m) || report == NULL ||
 		    (site[0] != '\0' && !site_has(site, m)) ||
 		    !report->receiver_streaming || report->leaving ||
+		    corruption_is_reported(report) ||
 		    report->replay_lsn.value + CLOSE_BYTES <
 			primary->report.flush_lsn.value ||
 		    report->replay_lsn.value <= best_lsn.value)
@@ -140,6 +142,20 @@ nearest_source(const struct request *r)
 	return close_standby(r, "");
 }
 
+bool
+request_checks_source(struct request *r, uint32_t source_id)
+{
+	const struct state *state = &r->local->state;
+	const struct member *sound;
+
+	return !corruption_refuses_copy(state, &r->coordinator->view,
+	    r->local->now, source_id, &sound) ||
+	    request_refuse(r, "Run failoverctl status for the repair. To copy "
+	    "the damage too, run failoverctl config set copy_corrupt_pages=on.",
+	    "%s has corrupt pages and is not copied, because %s is not known to "
+	    "have any", state_name(source_id, state), sound->name);
+}
+
 /* "" for the primary; -1: the request has been refused. */
 static int
 choose_source(struct request *r, json_t *copy)
@@ -161,7 +177,8 @@ choose_source(struct request *r, json_t *copy)
 		source = via_ssh ? NULL : nearest_source(r);
 		json_object_set_new(copy, "source", json_string(source !=
 		    NULL ? source->name : ""));
-		return 0;
+		return source != NULL || request_checks_source(r,
+		    state_reign(state)->primary_id) ? 0 : -1;
 	}
 	if (strcmp(wanted, "command") == 0) {
 		if (state->settings.clone_command[0] != '\0')
@@ -176,7 +193,7 @@ choose_source(struct request *r, json_t *copy)
 	source = state_member_named(state, wanted);
 	if (source != NULL && source->has_data &&
 	    source->phase == MEMBER_READY)
-		return 0;
+		return request_checks_source(r, source->id) ? 0 : -1;
 	request_refuse(r,
 	    "Run failoverctl status to list the nodes, or omit --source.",
 	    "\"%.64s\" is %s", wanted,

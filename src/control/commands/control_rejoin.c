@@ -185,6 +185,8 @@ may_copy(struct request *r, const struct member *member,
 		return request_refuse(r,
 		    "Run failoverctl status to see the progress.",
 		    "%s is already being cloned again", member->name);
+	if (!request_checks_source(r, state_reign(&r->local->state)->primary_id))
+		return false;
 	if (copies_hold_copy(&r->local->state, &r->coordinator->view, member,
 		r->local->now, hold)[0] != '\0')
 		return request_refuse(r,

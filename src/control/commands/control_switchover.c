@@ -12,6 +12,7 @@
 #include "../control_forecast.h"
 #include "../control_losses.h"
 #include "control_sites.h"
+#include "core/corruption.h"
 #include "core/damage.h"
 #include "core/decide_maintenance.h"
 #include "core/liveness.h"
@@ -211,6 +212,24 @@ check_reachable(struct request *r, const struct decide_input *in,
 	    name, reach_problem(in->state, in->view, target, in->now, problem));
 }
 
+/* A node with corrupt pages may take over only if no better one could serve. */
+static bool
+check_target_pages(struct request *r, const struct decide_input *in,
+    uint32_t target)
+{
+	const struct report *primary = request_report(r,
+	    state_reign(in->state)->primary_id);
+	const struct report *other = request_report(r, decide_successor(in));
+
+	return !corruption_is_reported(request_report(r, target)) ||
+	    ((primary == NULL || corruption_is_reported(primary)) &&
+		(other == NULL || corruption_is_reported(other))) ||
+	    request_refuse(r,
+		"Run failoverctl status for the repair, or add --force.",
+		"%s has corrupt pages, on which queries would fail",
+		state_name(target, in->state));
+}
+
 /* No standby could follow a target that cannot serve the required TLS. */
 static bool
 check_target_tls(struct request *r, uint32_t target)
@@ -272,6 +291,8 @@ do_switchover(struct request *r, uint32_t target)
 	}
 	request_set_data(r, control_trace(&trace));
 	if (!check_target(r, &input, target, at_us == 0) ||
+	    (!request_flag_arg(r, "force") &&
+		!check_target_pages(r, &input, target)) ||
 	    (at_us == 0 && !request_flag_arg(r, "force") &&
 		(!check_reachable(r, &input, target) ||
 		    !check_target_tls(r, target))))

@@ -40,51 +40,56 @@ candidate_compare(const struct candidate *a, const struct candidate *b,
 	if (!a->reached && b->reached && !RULE_OFF("reached-first"))
 		return 1;
 
-	/* 3. in the last primary's site */
+	/* 3. no corrupt pages */
 	*rule = 3;
+	if (a->corrupt != b->corrupt && !RULE_OFF("corrupt-last"))
+		return a->corrupt ? 1 : -1;
+
+	/* 4. in the last primary's site */
+	*rule = 4;
 	if (a->local != b->local && !RULE_OFF("site-first"))
 		return a->local ? -1 : 1;
 
-	/* 4. greatest position */
-	*rule = 4;
+	/* 5. greatest position */
+	*rule = 5;
 	order = RULE_OFF("greatest-position") ? 0 :
 	    position_compare(b->position, a->position);
 	if (order != 0)
 		return order;
 
-	/* 5. named by the operator */
-	*rule = 5;
+	/* 6. named by the operator */
+	*rule = 6;
 	if (a->named && !b->named)
 		return -1;
 	if (!a->named && b->named)
 		return 1;
 
-	/* 6. shortest replay backlog */
-	*rule = 6;
+	/* 7. shortest replay backlog */
+	*rule = 7;
 	if (a->backlog_bytes < b->backlog_bytes)
 		return -1;
 	if (a->backlog_bytes > b->backlog_bytes)
 		return 1;
 
-	/* 7. higher priority */
-	*rule = 7;
+	/* 8. higher priority */
+	*rule = 8;
 	if (a->priority > b->priority)
 		return -1;
 	if (a->priority < b->priority)
 		return 1;
 
-	/* 8. configured like the last primary */
-	*rule = 8;
+	/* 9. configured like the last primary */
+	*rule = 9;
 	if (a->differs != b->differs && !RULE_OFF("configured-alike"))
 		return a->differs ? 1 : -1;
 
-	/* 9. not streaming from the upstream of its site */
-	*rule = 9;
+	/* 10. not streaming from the upstream of its site */
+	*rule = 10;
 	if (a->cascaded != b->cascaded)
 		return a->cascaded ? 1 : -1;
 
-	/* 10. smaller member id */
-	*rule = 10;
+	/* 11. smaller member id */
+	*rule = 11;
 	assert(a->member_id != b->member_id);
 	return a->member_id < b->member_id ? -1 : 1;
 }

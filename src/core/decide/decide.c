@@ -876,6 +876,9 @@ static const struct {
 	    "activate it" },
 	{ CALM, decide_key,
 	    "a member uses only its new key -> revoke its old key" },
+	{ IN(REIGN_OPEN), decide_collations,
+	    "the primary sorts text otherwise, or indexes were rebuilt -> "
+	    "record that" },
 	{ IN(REIGN_OPEN), decide_lag,
 	    "a standby is lagging or has caught up -> record an event" },
 	{ IN(REIGN_SEALING), decide_learner,

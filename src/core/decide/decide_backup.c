@@ -6,6 +6,7 @@
  * successor are spared whenever another node can do the work.
  */
 #include "core/backup_outcome.h"
+#include "core/corruption.h"
 #include "core/damage.h"
 #include "core/mutant.h"
 #include "decide_internal.h"
@@ -76,52 +77,57 @@ list_sources(const struct facts *f, uint32_t ids[MEMBERS_MAX + 1])
 	return count;
 }
 
-enum pages {
+enum source_rank {
 	SOURCE_SOUND,
 	SOURCE_WAS_CORRUPT,
 	SOURCE_IS_CORRUPT
 };
 
-static enum pages
-pages_of(const struct state *state, uint32_t member_id)
+static enum source_rank
+rank_of(const struct facts *f, uint32_t member_id)
 {
+	const struct state *state = f->state;
 	const char *name = state_name(member_id, state);
-	enum pages pages = SOURCE_SOUND;
+	enum source_rank rank = SOURCE_SOUND;
 	unsigned i;
 
 	if (RULE_OFF("backup-avoids-corrupt"))
-		return pages;
+		return rank;
+	if (corruption_is_reported(&view_of(f->in->view, member_id)->report))
+		return SOURCE_IS_CORRUPT;
 	for (i = 0; repository_is_set(state, i); i++) {
 		if (outcome_finds_corrupt(state,
 			state->repositories[i].walk.text, name))
 			return SOURCE_IS_CORRUPT;
 		if (outcome_finds_corrupt(state,
 			state->repositories[i].backup.text, name))
-			pages = SOURCE_WAS_CORRUPT;
+			rank = SOURCE_WAS_CORRUPT;
 	}
-	return pages;
+	return rank;
 }
 
 /*
  * Chooses the node to back up, moving on to the next node after each failure.
- * Nodes with corrupt pages come last, except for a restore test, which does not
- * read their data.
+ * A node with corrupt pages is chosen only if all have some, or for a restore
+ * test, which does not read its data.
  */
 static uint32_t
 choose_source(const struct facts *f, const struct repository *repository,
     enum backup_job backup_job)
 {
-	uint32_t ids[MEMBERS_MAX + 1], turn, pages, i;
+	uint32_t ids[MEMBERS_MAX + 1], sound = 0, turn, rank, i;
 	const uint32_t count = list_sources(f, ids);
 
 	if (count == 0)
 		return 0;
 	if (backup_job == BACKUP_JOB_TEST)
 		return ids[repository->test.failures % count];
-	turn = repository->backup.failures % count;
-	for (pages = SOURCE_SOUND; pages <= SOURCE_IS_CORRUPT; pages++)
+	for (i = 0; i < count; i++)
+		sound += rank_of(f, ids[i]) != SOURCE_IS_CORRUPT;
+	turn = repository->backup.failures % (sound > 0 ? sound : count);
+	for (rank = SOURCE_SOUND; rank <= SOURCE_IS_CORRUPT; rank++)
 		for (i = 0; i < count; i++)
-			if (pages_of(f->state, ids[i]) == pages && turn-- == 0)
+			if (rank_of(f, ids[i]) == rank && turn-- == 0)
 				return ids[i];
 	return 0;
 }

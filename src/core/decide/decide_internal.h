@@ -53,6 +53,7 @@ decide_row_fn decide_level, decide_store;		/* decide_level.c */
 decide_row_fn decide_secret, decide_key;		/* decide_secret.c */
 decide_row_fn decide_upstream, decide_lag;		/* decide_upstream.c */
 decide_row_fn decide_followed;				/* decide_record.c */
+decide_row_fn decide_collations;			/* corruption.c */
 decide_row_fn decide_slots;				/* decide_slot.c */
 decide_row_fn decide_archive;				/* decide_archive.c */
 decide_row_fn decide_backup;				/* decide_backup.c */
@@ -93,7 +94,7 @@ bool decide_some_commits_do_not_wait(const struct decide_input *in);
 /* Returns true if a promotion from the sealed nodes could lose such commits. */
 bool decide_risks_unawaited(const struct facts *f);
 
-/* Candidate rule 3, for a candidate that would have to reach "greatest". */
+/* Candidate rule 4, for a candidate that would have to reach "greatest". */
 bool	decide_is_local(const struct facts *f, const struct candidate *candidate,
 	    struct position greatest);
 /* Sets "local" of every candidate. */

@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "core/corruption.h"
 #include "core/damage.h"
 #include "core/decide_maintenance.h"
 #include "core/mutant.h"
@@ -96,9 +97,11 @@ decide_successor(const struct decide_input *input)
 		/* One that is paused may have much to replay first. */
 		if (hearing->report.replay_paused != REPLAY_GOES_ON)
 			flaws += 4;
+		if (corruption_is_reported(&hearing->report))
+			flaws += 8;
 		if (!reach_is_settled(state, input->view, member->id,
 		    input->now) && !RULE_OFF("successor-reached"))
-			flaws += 8;
+			flaws += 16;
 		/* One that has just started may be as unreachable as before. */
 		flaws = 2 * flaws + (!reach_port_answers(state, input->view,
 		    member->id, input->now) && !RULE_OFF("successor-reached"));

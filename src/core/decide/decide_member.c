@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/copies.h"
+#include "core/corruption.h"
 #include "core/damage.h"
 #include "core/liveness.h"
 #include "core/late_commits.h"
@@ -561,7 +562,18 @@ reclone_member(const struct facts *f, struct decision *d,
 	const char *lacks = rejoin_lacks_wal(f->state, f->in->view, member,
 	    f->in->now, f->in->time_us);
 	char event[TEXT_MAX_LEN + 1], hold[COPIES_TEXT_MAX];
+	const struct member *sound;
+	const bool is_refused = corruption_refuses_copy(f->state, f->in->view,
+	    f->in->now, f->reign->primary_id, &sound);
 
+	/* With its old data it may stream again, and then take over. */
+	if (is_refused && member->reclone != 0 &&
+	    report->cloned != member->reclone &&
+	    report->order_result == ORDER_FAILED &&
+	    (report->more.copy == COPY_WHOLE || report->more.copy == COPY_KEPT) &&
+	    !state_has_left_behind(f->state, member))
+		return want_reclone(f, d, member, member->reclone,
+		    "keeps its data, because the primary has corrupt pages");
 	if (member->reclone != 0 &&
 	    !is_in_vain(member, report, lacks != NULL)) {
 		if (report->cloned != member->reclone ||
@@ -576,6 +588,11 @@ reclone_member(const struct facts *f, struct decision *d,
 	if ((report->plan != REJOIN_RECLONE && lacks == NULL) ||
 	    f->state->settings.reclone != RECLONE_AUTOMATIC || f->paused)
 		return false;
+	if (is_refused) {
+		trace_add(trace, "the primary has corrupt pages, and %s has none "
+		    "-> %s is not cloned again", sound->name, member->name);
+		return false;
+	}
 	if (!late_commits_allow_clone(member, report)) {
 		trace_add(trace, "%s may have commits that the primary lacks "
 		    "-> it is not cloned again", member->name);

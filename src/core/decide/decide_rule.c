@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "core/corruption.h"
 #include "core/damage.h"
 #include "core/mutant.h"
 #include "core/reach.h"
@@ -452,6 +453,7 @@ fill_candidate(const struct facts *f, bool likely,
 	c->named = member->id == f->named_id;
 	c->reached = c->named || reach_is_given(f->state, f->in->view,
 	    member->id, f->in->now);
+	c->corrupt = !c->named && corruption_is_reported(report);
 	c->backlog_bytes = c->position.lsn.value > report->replay_lsn.value ?
 	    c->position.lsn.value - report->replay_lsn.value : 0;
 	c->priority = member->priority;
@@ -770,8 +772,10 @@ find_winner(const struct facts *f, const struct sealed_set *q,
 	fetcher = can_send(f, greatest) && !RULE_OFF("rest-fetched") ?
 	    find_fetcher(f, q->ranked, q->count, greatest) : NULL;
 	/* If the preferred standby cannot fetch the missing WAL, promote its holder. */
-	if (best->local && greatest->eligible && greatest->reached &&
-	    (fetcher == NULL || !fetcher->local)) {
+	if (greatest->eligible && greatest->reached &&
+	    (greatest->corrupt && !best->corrupt ?
+	    fetcher == NULL || fetcher->corrupt :
+	    best->local && (fetcher == NULL || !fetcher->local))) {
 		ruling->best = *greatest;
 		trace_add(trace, "%s cannot fetch the WAL that it lacks from %s",
 		    state_name(best->member_id, state),
@@ -786,6 +790,7 @@ find_winner(const struct facts *f, const struct sealed_set *q,
 		    state_name(greatest->member_id, state),
 		    !greatest->eligible ? "cannot be promoted" :
 		    !greatest->reached ? "clients cannot reach it" :
+		    greatest->corrupt ? "has corrupt pages" :
 		    fetcher->named ? "was not requested" :
 		    decide_lacks_more_slots(f, state_member(state,
 		    greatest->member_id)) ? "lacks a logical slot" :

@@ -35,6 +35,7 @@ judge(struct assessment *s)
 	const char *unsent = alarms_failure(s->parts->alarms);
 
 	gateways_warn(s->parts->gateways, s);
+	status_warn_of_corruption(s);
 	status_judge_nodes(s);
 	if (!status_warn_if_shut_out(s))
 		status_warn_of_cluster(s);

@@ -112,6 +112,8 @@ postgres_basebackup_child(const struct postgres *pg, const char *program,
 	    pg->data_dir, "--wal-method=stream", "--checkpoint=fast",
 	    "--progress", "--no-password", "--status-interval=1", "--no-clean",
 	    "--verbose", "-d", conninfo);
+	if (copy->accepts_corrupt)
+		ARGUMENTS_ADD(args, "--no-verify-checksums");
 	if (copy->slot[0] != '\0')
 		ARGUMENTS_ADD(args, "--slot", copy->slot);
 	if (copy->max_rate_kb != 0)
@@ -135,6 +137,8 @@ postgres_delta_child(const struct postgres *pg, const char *program,
 	    CLONE_NAME, "postgres", conninfo, errmsg) != 0)
 		return -1;
 	ARGUMENTS_ADD(args, program, "-D", pg->data_dir);
+	if (copy->accepts_corrupt)
+		ARGUMENTS_ADD(args, "-c");
 	if (copy->data_rule != NULL)
 		ARGUMENTS_ADD(args, "-k", copy->data_rule, "-g");
 	ARGUMENTS_ADD(args, "-S", copy->slot);
@@ -234,6 +238,8 @@ postgres_rewind_child(const struct postgres *pg, const char *program,
 	    "failoverd_rewind", "postgres", conninfo, errmsg) != 0)
 		return -1;
 	ARGUMENTS_ADD(args, program, "-D", pg->data_dir);
+	if (copy->accepts_corrupt)
+		ARGUMENTS_ADD(args, "-c");
 	if (copy->data_rule != NULL)
 		ARGUMENTS_ADD(args, "-k", copy->data_rule);
 	ARGUMENTS_ADD(args, "-w", PATH_JOIN(pg->state_dir, "rewind.conf"));

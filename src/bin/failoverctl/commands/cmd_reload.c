@@ -53,9 +53,8 @@ is_observed_standby(const json_t *node)
 	    strcmp(json_text(node, "role"), "standby") == 0;
 }
 
-/* The nodes that run PostgreSQL, or that one; -1 with the answer set. */
-static int
-find_nodes(struct cli *cli, const char *node, json_t *names,
+int
+cli_find_data_nodes(struct cli *cli, const char *node, json_t *names,
     struct answer *answer)
 {
 	json_t *row;
@@ -89,7 +88,7 @@ cmd_reload(struct cli *cli)
 		return EXIT_USAGE_ERROR;
 	names = json_array();
 	nodes = json_array();
-	if (find_nodes(cli, node, names, &answer) == -1)
+	if (cli_find_data_nodes(cli, node, names, &answer) == -1)
 		return cli_finish(cli, &answer);
 	json_array_foreach(names, i, name) {
 		failed += cli_call(cli, "reload", json_pack("{s:O}", "node",

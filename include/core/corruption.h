@@ -1,0 +1,53 @@
+/*
+ * corruption.h - what follows from corrupt pages, and from a primary that has
+ * sorted text by another collation version.  Pure.
+ *
+ * Each node keeps the record of its own pages (page_record.h), and reports it.
+ * Damaged indexes are on all nodes, so SECTION_COLLATIONS remembers those.
+ */
+#ifndef FAILOVERD_CORRUPTION_H
+#define FAILOVERD_CORRUPTION_H
+
+#include "core/state.h"
+#include "core/view.h"
+
+#define COLLATIONS_KEY "indexes"
+
+/* Returns true if the node has corrupt pages, or is still looking for them. */
+bool corruption_is_reported(const struct report *report);
+/*
+ * Returns when a backup or its verification last found corrupt pages on the node,
+ * or 0.  text may be NULL.
+ */
+int64_t corruption_in_backup(const struct state *state, const char *node,
+    const char **text);
+/*
+ * Returns true if no node may be cloned from the source, because it has corrupt
+ * pages and another node has none.  *sound is then that node.
+ */
+bool corruption_refuses_copy(const struct state *state, const struct view *view,
+    monotime_t now, uint32_t source_id, const struct member **sound);
+
+/* Returns true while other work has a better claim to the disks. */
+bool corruption_read_must_wait(const struct state *state);
+/*
+ * Returns the node whose turn it is to read its pages, or 0.  A read is due by
+ * the schedule, and after corrupt pages were found on another node.
+ */
+uint32_t corruption_next_reader(const struct state *state,
+    const struct view *view, monotime_t now, int64_t now_us, int32_t zone_s,
+    int64_t *due_us);
+
+struct collation_damage {
+	/* This postmaster was the last primary that sorted otherwise. */
+	char node[NAME_MAX_LEN + 1];
+	int64_t postmaster_us;
+	/* Indexes in files up to this number are affected; 0 = not known yet. */
+	uint32_t last_file;
+};
+
+/* Returns false if no damage is remembered. */
+bool collation_damage_find(const struct state *state,
+    struct collation_damage *damage);
+
+#endif

@@ -1,0 +1,70 @@
+/*
+ * page_record.h - a node's record of its corrupt pages, and the read of all its
+ * relations that finds them.  MARKER_PAGES keeps both across restarts.
+ *
+ * A page counts as corrupt once it has failed in PAGE_STRIKES rounds in a row.
+ * It leaves the record only when the rest of its file verifies or is gone.
+ */
+#ifndef FAILOVERD_PAGE_RECORD_H
+#define FAILOVERD_PAGE_RECORD_H
+
+#include <jansson.h>
+
+#include "core/report.h"
+#include "postgres/page_scan.h"
+#include "postgres/postgres.h"
+
+#define PAGE_STRIKES   3
+#define PAGE_FILES_MAX 16
+
+/* The first bad page of a file. */
+struct bad_page {
+	struct page_place place;
+	int strikes;
+	bool is_index;
+	char relation[200]; /* "table public.t in database shop", or "" */
+};
+
+/* The reasons for a read, weakest first. */
+enum page_read {
+	READ_NONE,
+	READ_ROUTINE, /* gives way to other work */
+	READ_REQUESTED,
+	READ_SUSPECTED
+};
+
+struct page_record { /* all zero at first */
+	bool is_loaded;
+	int reading,
+	    wanted;	 /* enum page_read: the present read, and the next */
+	bool overflowed; /* More files are bad than are listed. */
+	json_int_t asked_us, verified_us, found_us; /* see report_integrity */
+	json_int_t failure_us, backup_us; /* the last ones that were seen */
+	struct page_place next;
+	size_t count;
+	struct bad_page pages[PAGE_FILES_MAX];
+	struct walk walk;
+	uint64_t saved_hash;
+};
+
+/* What one round is told.  Without a format, it only loads the record. */
+struct page_round {
+	struct page_format format;
+	/* Recovery may have replaced pages between these in memory only. */
+	lsn_t redo, end;
+	int64_t failure_us; /* PostgreSQL's last checksum failure */
+	int64_t backup_us;  /* when a backup last found corrupt pages here */
+	int wanted;	    /* enum page_read */
+	int64_t asked_us;
+	bool rechecks;	/* The listed pages are to be read again. */
+	int64_t budget; /* bytes for the present read */
+};
+
+/* Returns 0, or -1 with errmsg.  [worker] */
+int page_record_advance(struct page_record *record, const struct postgres *pg,
+    const struct page_round *round, char *errmsg);
+/* Fills in the fields about pages. */
+void page_record_report(const struct page_record *record,
+    struct report_integrity *part);
+
+#endif

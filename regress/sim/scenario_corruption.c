@@ -1,0 +1,106 @@
+/*
+ * scenario_corruption.c - a node with corrupt pages is the last to be promoted or
+ * copied, and a primary with another collation is remembered.
+ */
+#include "scenario.h"
+
+#include "core/corruption.h"
+
+static struct node *wanted;
+
+static bool
+is_serving_second(void)
+{
+	return epoch_now() >= 2 && is_serving();
+}
+
+static bool
+is_led_by_wanted(void)
+{
+	return is_serving() && primary() == wanted;
+}
+
+static void
+switch_to(struct node *node)
+{
+	wanted = node;
+	order_switchover(node->id);
+	until(is_led_by_wanted, 20000, "the switchover");
+	run_ms(8000);
+}
+
+/* At point 1 only the corrupt standby has all commits; at 2 both are corrupt. */
+static void
+fail_over_at(uint32_t point)
+{
+	struct node *old, *corrupt, *other;
+
+	world(3, DURABILITY_REQUIRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	corrupt = standby(0);
+	other = standby(1);
+	corrupt->has_corrupt_pages = true;
+	other->has_corrupt_pages = point == 2;
+	sim.clients_rest = point == 0;
+	run_ms(2000);
+	if (point == 1) {
+		cut_link(old, other);
+		run_ms(500);
+		expect(acknowledged_without(other) > 0,
+		    "the sound one is behind");
+	}
+	node_crash_host(old);
+	sim.clients_rest = false;
+	until(is_serving_second, 20000, "a second epoch");
+	expect(point == 2 || primary() == other, "the sound standby leads");
+	expect(acknowledged_without(primary()) == 0, "and has every commit");
+	end_well();
+}
+
+void
+scenario_corrupt_standby(void)
+{
+	sweep(3, fail_over_at);
+}
+
+void
+scenario_corrupt_primary(void)
+{
+	struct node *broken, *sound;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	broken = standby(0);
+	sound = standby(1);
+	primary()->has_corrupt_pages = true;
+	run_ms(1000);
+	broken->damage = DAMAGE_REMOVED;
+	run_ms(30000);
+	expect(broken->damage == DAMAGE_REMOVED, "the primary is not copied");
+	switch_to(sound);
+	run_ms(20000);
+	expect(broken->damage == DAMAGE_NONE, "but its successor is");
+	end_well();
+}
+
+void
+scenario_other_collation(void)
+{
+	struct collation_damage damage;
+	struct node *old, *other;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	other = standby(0);
+	other->sorts_otherwise = true;
+	run_ms(2000);
+	expect(!collation_damage_find(sim.truth, &damage),
+	    "a standby is harmless");
+	switch_to(other);
+	switch_to(old);
+	other->sorts_otherwise = false;
+	node_crash_host(other);
+	run_ms(5000);
+	end_well();
+	expect(collation_damage_find(sim.truth, &damage),
+	    "the damage outlasts the switch back and the repair of the host");
+}

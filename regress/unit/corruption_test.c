@@ -1,0 +1,138 @@
+/*
+ * corruption_test.c - whose turn it is to verify its pages, which node may be
+ * copied, and for how long damage by another collation is remembered.
+ */
+#include "core/corruption.h"
+
+#include "cluster.h"
+
+#define DAY_US	    INT64_C(86400000000)
+#define SATURDAY_US INT64_C(1798250400000000) /* 2026-12-26 02:00 UTC */
+
+static struct report_integrity *
+part_of(uint32_t id)
+{
+	return &report_of(id)->more.integrity;
+}
+
+static void
+begin(void)
+{
+	struct command rise = command_of(CMD_LEVEL);
+
+	cluster_start(3);
+	rise.u.level = LEVEL_RECOVERY;
+	apply(&rise);
+	for (uint32_t id = 1; id <= 3; id++)
+		*part_of(id) = (struct report_integrity){ .pages = PAGES_SOUND,
+			.asked_us = SATURDAY_US - DAY_US };
+}
+
+static uint32_t
+reader_at(int64_t now_us)
+{
+	int64_t due_us;
+
+	say_all();
+	return corruption_next_reader(&w.state, &w.view, w.input.now, now_us, 0,
+	    &due_us);
+}
+
+static void
+test_turns(void)
+{
+	begin();
+	is_int(reader_at(SATURDAY_US - 1), 0, "nobody reads before the time");
+	is_int(reader_at(SATURDAY_US), 1, "then the first node does");
+	part_of(1)->asked_us = SATURDAY_US;
+	part_of(1)->is_reading = true;
+	is_int(reader_at(SATURDAY_US + 1), 0, "and the others wait for it");
+	part_of(1)->is_reading = false;
+	part_of(2)->pages = PAGES_UNKNOWN;
+	is_int(reader_at(SATURDAY_US + 1), 3, "an older agent is left out");
+	strcpy(w.state.settings.verify_schedule, "off");
+	is_int(reader_at(SATURDAY_US + 1), 0, "off means never");
+	part_of(1)->pages = PAGES_CORRUPT;
+	part_of(1)->found_us = SATURDAY_US + 1;
+	is_int(reader_at(SATURDAY_US + 2), 3,
+	    "unless another node has found corrupt pages");
+	ok(!corruption_read_must_wait(&w.state), "a read goes on");
+	w.state.members[1].reclone = 7;
+	ok(corruption_read_must_wait(&w.state), "but not during a clone");
+}
+
+static bool
+is_refused(uint32_t source_id)
+{
+	const struct member *sound;
+
+	say_all();
+	return corruption_refuses_copy(&w.state, &w.view, w.input.now,
+	    source_id, &sound);
+}
+
+static void
+test_sources(void)
+{
+	begin();
+	part_of(1)->pages = PAGES_SUSPECTED;
+	ok(is_refused(1) && !is_refused(2), "a suspected node is not copied");
+	w.state.settings.copy_corrupt_pages = 1;
+	ok(!is_refused(1), "unless the operator says so");
+	w.state.settings.copy_corrupt_pages = 0;
+	part_of(2)->pages = PAGES_CORRUPT;
+	say_all();
+	is_int(decide_successor(&w.input), 3,
+	    "the sound standby is the successor");
+	report_of(3)->more.copy = COPY_BROKEN;
+	ok(!is_refused(1), "half a copy is no sound node");
+}
+
+static bool
+is_remembered(void)
+{
+	struct collation_damage damage;
+
+	say_all();
+	while (wanted() == CMD_SECTION)
+		carry_out(CMD_SECTION);
+	return collation_damage_find(&w.state, &damage);
+}
+
+static void
+test_collations(void)
+{
+	struct report_integrity *part = part_of(1);
+
+	begin();
+	report_of(1)->postmaster_start_us = 1;
+	part_of(2)->sorts_otherwise = true;
+	ok(!is_remembered(), "a standby damages nothing");
+	part->sorts_otherwise = true;
+	ok(is_remembered(), "a primary does");
+	*part = (struct report_integrity){ .first_index_file = 20000,
+		.last_index_file = 20005 };
+	ok(is_remembered(), "an incomplete scan proves nothing");
+	part->index_epoch = 1;
+	ok(!is_remembered(), "REFRESH VERSION is the operator's word");
+
+	part->sorts_otherwise = true;
+	(void)is_remembered();
+	part->sorts_otherwise = false;
+	report_of(1)->postmaster_start_us = 2;
+	ok(is_remembered(), "another library is not");
+	part->first_index_file = 20005;
+	part->last_index_file = 20010;
+	ok(is_remembered(), "one old index is enough");
+	part->first_index_file = 20006;
+	ok(!is_remembered(), "until all are rebuilt");
+}
+
+int
+main(void)
+{
+	test_turns();
+	test_sources();
+	test_collations();
+	return done_testing();
+}

@@ -1,0 +1,216 @@
+/*
+ * corruption.c - keeps corrupt pages from spreading, and remembers indexes that
+ * another collation version may have damaged.
+ */
+#include "core/corruption.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/backup_outcome.h"
+#include "core/damage.h"
+#include "core/mutant.h"
+#include "core/schedule.h"
+#include "core/shorten.h"
+#include "decide_internal.h"
+
+bool
+corruption_is_reported(const struct report *report)
+{
+	return report->more.integrity.pages > PAGES_SOUND;
+}
+
+int64_t
+corruption_in_backup(const struct state *state, const char *node,
+    const char **text)
+{
+	for (unsigned i = 0; repository_is_set(state, i); i++) {
+		const struct repository *repository = &state->repositories[i];
+		const char *found = outcome_corruption(repository);
+
+		if (found == NULL || !outcome_finds_corrupt(state, found, node))
+			continue;
+		if (text != NULL)
+			*text = found;
+		return found == repository->walk.text ?
+		    repository->walk.ended_us :
+		    repository->backup.ended_us;
+	}
+	return 0;
+}
+
+static const struct report *
+present_report(const struct state *state, const struct view *view,
+    monotime_t now, const struct member *member)
+{
+	return member->has_data && member->phase == MEMBER_READY &&
+		liveness_is_reporting(state, view, member->id, now) ?
+	    &view_of(view, member->id)->report :
+	    NULL;
+}
+
+bool
+corruption_refuses_copy(const struct state *state, const struct view *view,
+    monotime_t now, uint32_t source_id, const struct member **sound)
+{
+	const struct hearing *source = view_of(view, source_id);
+
+	*sound = NULL;
+	if (source == NULL || !corruption_is_reported(&source->report) ||
+	    state->settings.copy_corrupt_pages ||
+	    RULE_OFF("corrupt-not-copied"))
+		return false;
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const struct member *member = &state->members[i];
+		const struct report *report = present_report(state, view, now,
+		    member);
+
+		if (report != NULL && !corruption_is_reported(report) &&
+		    !damage_is_reported(report) &&
+		    report->pg_state != PG_ABSENT &&
+		    report->more.copy != COPY_BROKEN &&
+		    (*sound == NULL || report->receiver_streaming))
+			*sound = member;
+	}
+	return *sound != NULL;
+}
+
+bool
+corruption_read_must_wait(const struct state *state)
+{
+	bool is_busy = state_phase(state) != REIGN_OPEN ||
+	    state->restore.step == RESTORE_MAKING;
+
+	for (uint32_t i = 0; i < JOBS_MAX; i++)
+		is_busy |= state->jobs[i].status == JOB_RUNNING &&
+		    state->jobs[i].step != JOB_STEP_AT;
+	for (uint32_t i = 0; i < state->member_count; i++)
+		is_busy |= state->members[i].reclone != 0;
+	for (unsigned i = 0; repository_is_set(state, i); i++)
+		is_busy |= state->repositories[i].run.backup_job !=
+		    BACKUP_JOB_NONE;
+	return is_busy;
+}
+
+uint32_t
+corruption_next_reader(const struct state *state, const struct view *view,
+    monotime_t now, int64_t now_us, int32_t zone_s, int64_t *due_us)
+{
+	const struct report *reports[MEMBERS_MAX];
+	struct schedule schedule = { 0 };
+	char text[SETTING_TEXT_MAX];
+	uint32_t count = 0;
+
+	(void)schedule_parse(setting_text(setting_named("verify_schedule"),
+				 &state->settings, text),
+	    &schedule);
+	*due_us = schedule_last_us(schedule, now_us, zone_s);
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const struct report *report = present_report(state, view, now,
+		    &state->members[i]);
+
+		if (report == NULL || report->pg_state != PG_RUNNING ||
+		    report->more.integrity.pages == PAGES_UNKNOWN)
+			continue;
+		reports[count++] = report;
+	}
+	for (uint32_t i = 0; i < count; i++) {
+		const struct report_integrity *part =
+		    &reports[i]->more.integrity;
+
+		if (part->is_reading)
+			return 0;
+		if (part->pages == PAGES_CORRUPT && part->found_us > *due_us)
+			*due_us = part->found_us;
+	}
+	for (uint32_t i = 0; i < count; i++)
+		if (reports[i]->more.integrity.asked_us < *due_us &&
+		    reports[i]->more.integrity.found_us < *due_us)
+			return reports[i]->member_id;
+	return 0;
+}
+
+/* ---- collations ---- */
+
+bool
+collation_damage_find(const struct state *state,
+    struct collation_damage *damage)
+{
+	struct section_row row;
+	char *rest;
+	const bool found = section_find(&state->sections, SECTION_COLLATIONS,
+	    COLLATIONS_KEY, &row);
+
+	damage->postmaster_us = strtoll(row.value, &rest, 10);
+	damage->last_file = (uint32_t)strtoul(rest, &rest, 10);
+	shorten_copy(damage->node, sizeof(damage->node), rest + (*rest == ' '));
+	return found;
+}
+
+/* Proposes the row, or its removal if damage is NULL. */
+static bool
+store_damage(const struct facts *f, struct decision *d,
+    const struct collation_damage *damage, const char *event)
+{
+	if (f->state->level < LEVEL_RECOVERY) {
+		if (!decide_level_is_understood(f->state, f->in->view,
+			LEVEL_RECOVERY))
+			return false;
+		decide_command(f, d, CMD_LEVEL, "%s", "");
+		decide_level_command(LEVEL_RECOVERY, &d->command);
+		return true;
+	}
+	decide_command(f, d, CMD_SECTION, "%s", event);
+	d->command.u.row = (struct section_row){ .tag = SECTION_COLLATIONS,
+		.key = COLLATIONS_KEY };
+	if (damage != NULL)
+		snprintf(d->command.u.row.value, sizeof(d->command.u.row.value),
+		    "%lld %u %s", (long long)damage->postmaster_us,
+		    damage->last_file, damage->node);
+	return true;
+}
+
+/*
+ * A postmaster keeps its libraries, so if it stops sorting otherwise, an operator
+ * has refreshed the recorded versions.  A rebuilt index gets a higher file number.
+ */
+bool
+decide_collations(const struct facts *f, struct decision *d,
+    struct trace *trace)
+{
+	const struct report_integrity *part;
+	struct collation_damage damage;
+	const bool is_known = collation_damage_find(f->state, &damage);
+	bool is_same;
+
+	(void)trace;
+	if (f->primary == NULL || f->primary->report.postmaster_start_us == 0 ||
+	    RULE_OFF("collation-remembered"))
+		return false;
+	part = &f->primary->report.more.integrity;
+	is_same = damage.postmaster_us ==
+	    f->primary->report.postmaster_start_us;
+	if (part->sorts_otherwise) {
+		damage = (struct collation_damage){
+			.postmaster_us = f->primary->report.postmaster_start_us
+		};
+		shorten_copy(damage.node, sizeof(damage.node), f->reign->name);
+		return !is_same &&
+		    store_damage(f, d, &damage,
+			"the primary sorts text by another collation version, "
+			"which can damage indexes");
+	}
+	if (!is_known || part->index_epoch != f->reign->epoch)
+		return false;
+	if (is_same || part->last_index_file == 0 ||
+	    (damage.last_file != 0 &&
+		part->first_index_file > damage.last_file))
+		return store_damage(f, d, NULL,
+		    "the indexes on text were rebuilt, or their collation "
+		    "versions refreshed");
+	if (damage.last_file != 0)
+		return false;
+	damage.last_file = part->last_index_file;
+	return store_damage(f, d, &damage, "");
+}

@@ -1,0 +1,202 @@
+/*
+ * page_watch.c - gives the record of corrupt pages its facts and its time.
+ */
+#include "execute/page_watch.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/corruption.h"
+#include "core/texts.h"
+#include "lib/clock.h"
+#include "lib/log.h"
+
+#define POLL_MS	   10000
+#define RECHECK_MS 1000 /* during a read; otherwise after each poll */
+#define SLICE_MS   200
+#define QUERY_MS   1000
+
+/* Unlike the number of failures, their time is of use after a reset too. */
+static const char poll_sql[] =
+    "SELECT (SELECT coalesce(extract(epoch FROM"
+    "   max(pg_stat_get_db_checksum_last_failure(id))) * 1e6, 0)::bigint"
+    "  FROM unnest(string_to_array($1, ' ')::oid[]) id),"
+    " current_setting('data_checksums') = 'on', database_block_size,"
+    " blocks_per_segment, redo_lsn, CASE WHEN pg_is_in_recovery()"
+    "  THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END"
+    " FROM pg_control_init(), pg_control_checkpoint()";
+
+static void
+polled(void *arg, const char *error, int row_count, int column_count,
+    const char *const *row)
+{
+	struct page_watch *watch = arg;
+	struct page_round *next = &watch->next;
+
+	watch->is_polling = false;
+	if (error != NULL || row_count != 1 || column_count != 6 ||
+	    row[5] == NULL || lsn_parse(row[4], &next->redo) != 0 ||
+	    lsn_parse(row[5], &next->end) != 0)
+		return;
+	next->failure_us = strtoll(row[0], NULL, 10);
+	next->format = (struct page_format){ .has_checksums = row[1][0] == 't',
+		.bytes = (uint32_t)strtoul(row[2], NULL, 10),
+		.per_file = (uint32_t)strtoul(row[3], NULL, 10) };
+	next->rechecks = true;
+}
+
+static void
+poll_failures(struct page_watch *watch)
+{
+	const struct data_catalog *catalog =
+	    probe_catalog(watch->server->probe);
+	char list[11 * DATA_CATALOG_MAX + 2] = "0"; /* the shared relations */
+	const char *const params[] = { list };
+
+	for (uint32_t i = 0; i < catalog->count; i++)
+		text_append(list, sizeof(list), " %u",
+		    catalog->entries[i].database);
+	watch->polled = watch->server->local->now;
+	watch->is_polling = true;
+	probe_command(watch->server->probe, poll_sql, 1, params, QUERY_MS,
+	    polled, watch);
+}
+
+struct page_job {
+	struct page_watch *watch;
+	struct postgres pg;
+	struct page_round round;
+};
+
+static int
+round_run(void *arg, char *errmsg)
+{
+	struct page_job *job = arg;
+
+	return page_record_advance(&job->watch->record, &job->pg, &job->round,
+	    errmsg);
+}
+
+static void
+round_done(void *arg, const char *error)
+{
+	const struct page_job *job = arg;
+	struct page_watch *watch = job->watch;
+	const struct report_integrity before = watch->found;
+
+	if (error != NULL && watch->rounds.error_is_new)
+		log_warning("pages", "could not verify pages: %s", error);
+	page_record_report(&watch->record, &watch->found);
+	watch->found.lacks_checksums = job->round.format.bytes != 0 &&
+	    !job->round.format.has_checksums;
+	watch->is_routine = watch->record.reading <= READ_ROUTINE &&
+	    watch->record.wanted <= READ_ROUTINE;
+	if (strcmp(before.text, watch->found.text) != 0)
+		log_warning("pages", "corrupt pages: %s",
+		    watch->found.text[0] != '\0' ? watch->found.text :
+						   "none are left");
+	else if (before.is_reading != watch->found.is_reading)
+		log_info("pages", "%s verifying all pages",
+		    before.is_reading ? "finished" : "started");
+}
+
+static void
+start_round(struct page_watch *watch)
+{
+	const struct local *local = watch->server->local;
+	const int64_t rate = local->state.settings.verify_rate_bytes;
+	const int64_t ms = monotime_diff_ms(local->now, watch->rounds.begun);
+	struct page_job job = { watch, watch->server->pg, watch->next };
+
+	job.round.rechecks |= monotime_diff_ms(local->now, watch->rechecked) >=
+	    RECHECK_MS;
+	job.round.backup_us = corruption_in_backup(&local->state,
+	    local->conf.node, NULL);
+	if (!watch->is_routine || !corruption_read_must_wait(&local->state))
+		job.round.budget = rate / 1000 * (ms < 1000 ? ms : 1000);
+	if (!background_try(local->loop, &watch->rounds, WORKERS_INSPECT,
+		round_run, round_done, &job, sizeof(job)) ||
+	    job.round.format.bytes == 0)
+		return;
+	if (job.round.rechecks)
+		watch->rechecked = local->now;
+	watch->found.is_reading |= job.round.wanted != READ_NONE;
+	watch->next.wanted = READ_NONE;
+	watch->next.rechecks = false;
+}
+
+/* A copy that has met a corrupt page has its source read at once. */
+static void
+ask_others(struct page_watch *watch, const struct view *view)
+{
+	struct server *server = watch->server;
+	const struct local *local = server->local;
+	const int64_t now_us = clock_wall_us();
+	const bool suspects = server->corrupt_source_id != 0;
+	uint32_t id = server->corrupt_source_id;
+	int64_t due_us = 0;
+
+	watch->asked = local->now;
+	server->corrupt_source_id = 0;
+	if (!suspects && local->raftio != NULL &&
+	    raftio_may_decide(local->raftio))
+		id = corruption_next_reader(&local->state, view, local->now,
+		    now_us, clock_zone_s(now_us), &due_us);
+	if (id != 0)
+		node_ask(watch->asker,
+		    id == local_self(local) ? NULL :
+					      state_name(id, &local->state),
+		    "verify-start",
+		    json_pack("{s:b,s:I}", "suspected", suspects, "due_us",
+			(json_int_t)due_us),
+		    NULL, NULL);
+}
+
+void
+page_watch_turn(struct page_watch *watch, const struct view *view)
+{
+	const struct server *server = watch->server;
+	const monotime_t now = server->local->now;
+	const pid_t postmaster = guarded_is_running(server) &&
+		server->was_answering ?
+	    server_postmaster(server) :
+	    0;
+
+	if (monotime_diff_ms(now, watch->asked) >= 2 * RECHECK_MS)
+		ask_others(watch, view);
+	if (server->probe == NULL || watch->is_polling ||
+	    local_self(server->local) == 0)
+		return;
+	if (postmaster != watch->postmaster) {
+		watch->postmaster = postmaster;
+		watch->next.format.bytes = 0;
+		watch->polled = (monotime_t){ 0 };
+	}
+	/* The query must not delay a promotion. */
+	if (postmaster != 0 &&
+	    state_phase(&server->local->state) == REIGN_OPEN &&
+	    monotime_diff_ms(now, watch->polled) >= POLL_MS)
+		poll_failures(watch);
+	else if (background_is_due(&watch->rounds, now, SLICE_MS) &&
+	    (watch->found.pages == PAGES_UNKNOWN ||
+		(watch->next.format.bytes != 0 &&
+		    (watch->next.rechecks || watch->found.is_reading))))
+		start_round(watch);
+}
+
+void
+page_watch_ask(struct page_watch *watch, enum page_read reason, int64_t at_us)
+{
+	if ((int)reason > watch->next.wanted)
+		watch->next.wanted = reason;
+	watch->next.asked_us = at_us;
+	watch->polled = (monotime_t){ 0 };
+}
+
+void
+page_watch_fill_report(const struct page_watch *watch, struct report *report)
+{
+	memcpy(&report->more.integrity, &watch->found,
+	    offsetof(struct report_integrity, sorts_otherwise));
+	report->more.integrity.is_reading |= watch->next.wanted != READ_NONE;
+}

@@ -1,0 +1,100 @@
+/*
+ * status_warn_corruption.c - warns of corrupt pages and of damaged indexes, and
+ * names the repair.
+ */
+#include "consensus/coordinator.h"
+#include "core/corruption.h"
+#include "core/primary_health.h"
+#include "health/check.h"
+#include "health/status_warn.h"
+#include "lib/agent_parts.h"
+
+static const struct report unheard;
+
+/* A node is trusted only once it has had its turn to look for the same damage. */
+static const char *
+sound_successor(const struct assessment *s, const struct report *primary)
+{
+	const struct hearing *hearing;
+	struct decide_input input;
+	uint32_t id;
+
+	coordinator_input(s->parts->coordinator, &input);
+	id = decide_successor(&input);
+	hearing = view_of(s->view, id);
+	return id != 0 && !corruption_is_reported(&hearing->report) &&
+		(hearing->report.more.integrity.pages == PAGES_UNKNOWN ||
+		    hearing->report.more.integrity.asked_us >=
+			primary->more.integrity.found_us) &&
+		!hearing->report.more.integrity.is_reading ?
+	    state_name(id, s->state) :
+	    NULL;
+}
+
+static void
+warn_of_pages(struct assessment *s, const struct member *member,
+    const struct report *report)
+{
+	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
+	const bool can_act = !s->stale &&
+	    primary_is_healthy(s->state, s->view, s->local->now) &&
+	    report->more.integrity.pages != PAGES_SUSPECTED;
+	struct check_finding finding = { 0 };
+	const char *target;
+
+	check_judge_pages(s->state, member->name, report, &finding);
+	if (finding.level < CHECK_WARN)
+		return;
+	if (can_act && member->id == s->reign->primary_id &&
+	    (target = sound_successor(s, report)) != NULL)
+		status_warn_run(s, CHECK_PAGES,
+		    FAILOVERCTL("switchover %s", target),
+		    "%s: %s. Switch over to %s, then clone %s again",
+		    member->name, finding.text, target, member->name);
+	else if (can_act && member->id != s->reign->primary_id &&
+	    member->reclone == 0 && !corruption_is_reported(&primary->report) &&
+	    (primary->report.more.integrity.pages != PAGES_UNKNOWN ||
+		corruption_in_backup(s->state, s->reign->name, NULL) == 0))
+		status_warn_run(s, CHECK_PAGES,
+		    FAILOVERCTL("reclone %s", member->name), "%s: %s",
+		    member->name, finding.text);
+	else
+		status_warn(s, CHECK_PAGES, "%s: %s. %s", member->name,
+		    finding.text, finding.fix);
+}
+
+/* While the primary sorts otherwise, the finding "collation" says so. */
+static void
+warn_of_indexes(struct assessment *s)
+{
+	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
+	const struct report_integrity *part = primary != NULL ?
+	    &primary->report.more.integrity :
+	    &unheard.more.integrity;
+	struct collation_damage damage;
+
+	if (collation_damage_find(s->state, &damage) && !part->sorts_otherwise)
+		status_warn(s, FINDING_indexes_suspect,
+		    "indexes on text may be damaged on all nodes, because %s "
+		    "was the primary with another collation version. Run "
+		    "REINDEX DATABASE in each database%s%s, or failoverctl "
+		    "verify --accept-indexes if pg_amcheck finds them sound",
+		    damage.node,
+		    part->index_database[0] != '\0' ? ", next in " : "",
+		    part->index_database);
+}
+
+void
+status_warn_of_corruption(struct assessment *s)
+{
+	warn_of_indexes(s);
+	for (uint32_t i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+		const struct hearing *hearing = view_of(s->view, member->id);
+
+		s->subject = member;
+		warn_of_pages(s, member,
+		    hearing != NULL ? &hearing->report : &unheard);
+	}
+	s->subject = NULL;
+}

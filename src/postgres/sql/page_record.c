@@ -1,0 +1,353 @@
+/*
+ * page_record.c - finds, confirms, names and remembers corrupt pages.
+ */
+#include "postgres/page_record.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/mutant.h"
+#include "core/shorten.h"
+#include "core/texts.h"
+#include "lib/clock.h"
+#include "lib/fail.h"
+#include "lib/json_text.h"
+#include "lib/marker.h"
+#include "postgres/postgres_agent_access.h"
+#include "postgres/tablespaces.h"
+
+#define RELATION MATCH_NUMBER "?(_fsm|_vm|_init)?(." MATCH_NUMBER ")"
+
+/* ---- the marker ---- */
+
+#define LAYOUT "{s:i,s:i,s:b,s:I,s:I,s:I,s:I,s:I,s:s,s:i,s:o}"
+#define MEMBERS(at, r, overflowed, file, block, pages)                         \
+	"reading", at(r)->reading, "wanted", at(r)->wanted, "overflowed",      \
+	    overflowed, "asked_us", at(r)->asked_us, "verified_us",            \
+	    at(r)->verified_us, "found_us", at(r)->found_us, "failure_us",     \
+	    at(r)->failure_us, "backup_us", at(r)->backup_us, "file", file,    \
+	    "block", block, "pages", pages
+
+/* A marker that cannot be understood may have listed corrupt pages. */
+static void
+load(struct page_record *record, const char *state_dir)
+{
+	char text[8192], errmsg[ERRMSG_MAX];
+	const int found = marker_read(state_dir, MARKER_PAGES, text,
+	    sizeof(text), errmsg);
+	json_t *all = json_loads(found == 0 ? text : "", 0, NULL),
+	       *pages = NULL, *entry;
+	const char *file = "";
+	int overflowed = 0;
+
+	record->asked_us = clock_wall_us();
+	if (found != FILE_MISSING &&
+	    json_unpack(all, LAYOUT,
+		MEMBERS(&, record, &overflowed, &file, &record->next.block,
+		    &pages)) != 0)
+		record->wanted = READ_SUSPECTED;
+	record->overflowed = overflowed;
+	shorten_copy(record->next.file, sizeof(record->next.file), file);
+	json_object_foreach(pages, file, entry) {
+		struct bad_page *page = &record->pages[record->count];
+
+		if (record->count == PAGE_FILES_MAX)
+			break;
+		shorten_copy(page->place.file, sizeof(page->place.file), file);
+		page->place.block = (uint32_t)json_number_of(entry, "block");
+		page->strikes = json_flag(entry, "corrupt") ? PAGE_STRIKES : 0;
+		record->count++;
+	}
+	json_decref(all);
+	record->is_loaded = true;
+}
+
+static int
+save(struct page_record *record, const char *state_dir, char *errmsg)
+{
+	json_t *pages = json_object(), *all;
+	char *text;
+	int result = 0;
+
+	for (size_t i = 0; i < record->count; i++)
+		json_object_set_new(pages, record->pages[i].place.file,
+		    json_pack("{s:i,s:b}", "block",
+			record->pages[i].place.block, "corrupt",
+			record->pages[i].strikes >= PAGE_STRIKES));
+	all = json_pack(LAYOUT,
+	    MEMBERS(, record, record->overflowed, record->next.file,
+		record->next.block, pages));
+	text = json_dumps(all, 0);
+	if (text == NULL)
+		result = fail(errmsg, "out of memory");
+	else if (fnv_add_text(FNV_BEGIN, text) != record->saved_hash &&
+	    (result = marker_write(state_dir, MARKER_PAGES, text, errmsg)) == 0)
+		record->saved_hash = fnv_add_text(FNV_BEGIN, text);
+	free(text);
+	json_decref(all);
+	return result;
+}
+
+/* ---- the listed pages ---- */
+
+/* The file's name has to do if the catalog cannot be read. */
+static void
+name_relation(const struct postgres *pg, struct bad_page *page)
+{
+	char errmsg[ERRMSG_MAX], database[64] = "";
+	PGconn *conn = postgres_connect(pg, SESSION_SUPERUSER, errmsg);
+	PGresult *row;
+
+	if (sql_value(conn,
+		"SELECT datname FROM pg_database"
+		" WHERE $1 ~ ('/' || oid || '/[^/]*$')",
+		page->place.file, database, sizeof(database), errmsg) == 0 &&
+	    database[0] != '\0') {
+		PQfinish(conn);
+		conn = postgres_connect_to(pg,
+		    (struct sql_target){ .database = database }, errmsg);
+	}
+	row = sql_query(conn,
+	    "SELECT format('%s in database %I', pg_describe_object(c.tableoid,"
+	    "  coalesce(t.oid, c.oid), 0), current_database()), c.relkind"
+	    " FROM pg_class c LEFT JOIN pg_class t ON t.reltoastrelid = c.oid"
+	    " WHERE pg_relation_filepath(c.oid) = substring($1, '.*/\\d+')",
+	    page->place.file, errmsg);
+	if (PQntuples(row) > 0) {
+		shorten_copy(page->relation, sizeof(page->relation),
+		    PQgetvalue(row, 0, 0));
+		text_clean(page->relation);
+		page->is_index = PQgetvalue(row, 0, 1)[0] == 'i';
+	}
+	PQclear(row);
+	PQfinish(conn);
+}
+
+static void
+want(struct page_record *record, int reason)
+{
+	if (reason > record->wanted)
+		record->wanted = reason;
+}
+
+/* Returns false if the file is no longer bad. */
+static bool
+recheck(struct page_record *record, const struct postgres *pg,
+    const struct page_round *round, struct bad_page *page)
+{
+	const uint32_t block = page->place.block;
+	const bool is_corrupt = page->strikes >= PAGE_STRIKES;
+	char errmsg[ERRMSG_MAX];
+	int64_t budget = INT64_MAX;
+	lsn_t lsn;
+	const enum page_result result = page_scan_file(pg->data_dir,
+	    &round->format, &page->place, &budget, &lsn, errmsg);
+
+	/* The damage may have moved with its file, as in a major upgrade. */
+	if (result == PAGE_FILE_ENDED && (is_corrupt || record->overflowed))
+		want(record,
+		    record->overflowed ? READ_SUSPECTED : READ_ROUTINE);
+	if (result != PAGE_BAD)
+		return result != PAGE_FILE_ENDED;
+	if (!is_corrupt && record->reading != READ_SUSPECTED &&
+	    lsn.value >= round->redo.value && lsn.value <= round->end.value &&
+	    !RULE_OFF("replayed-page-spared"))
+		page->strikes = 0;
+	else if (!is_corrupt && page->place.block != block)
+		page->strikes = 1;
+	else if (page->strikes < 2 * PAGE_STRIKES &&
+	    ++page->strikes >= PAGE_STRIKES && page->relation[0] == '\0')
+		name_relation(pg, page);
+	if (!is_corrupt && page->strikes >= PAGE_STRIKES)
+		record->found_us = clock_wall_us();
+	return true;
+}
+
+static void
+note_bad_page(struct page_record *record)
+{
+	for (size_t i = 0; i < record->count; i++)
+		if (strcmp(record->pages[i].place.file, record->next.file) ==
+		    0) {
+			if (record->next.block < record->pages[i].place.block)
+				record->pages[i].place = record->next;
+			return;
+		}
+	if (record->count == PAGE_FILES_MAX)
+		record->overflowed = true;
+	else
+		record->pages[record->count++] = (struct bad_page){
+			.place = record->next,
+			.strikes = RULE_OFF("page-read-again") ? PAGE_STRIKES :
+								 1
+		};
+}
+
+/* ---- the read ---- */
+
+/*
+ * Moves to the next file.  Names ascend, so a read can go on from its place after
+ * a restart.  Returns 1 after the last file.
+ */
+static int
+find_next_file(struct page_record *record, const struct postgres *pg,
+    char *errmsg)
+{
+	const char *const patterns[] = { "base/" MATCH_NUMBER "/" RELATION,
+		"global/" RELATION,
+		PATH_FORMAT("%s/" MATCH_NUMBER "/" RELATION,
+		    MATCH_TABLESPACE_DATA(pg->major)) };
+	struct walk *walk = &record->walk;
+
+	for (size_t i = 0;; i++) {
+		while (walk_next(walk)) {
+			const char *file = walk->path + walk->directory_len + 1;
+
+			if (strcmp(file, record->next.file) <= 0)
+				continue;
+			shorten_copy(record->next.file,
+			    sizeof(record->next.file), file);
+			record->next.block = 0;
+			return 0;
+		}
+		if (i == COUNT_OF(patterns))
+			return 1;
+		*walk = directory_walk(pg->data_dir, patterns[i], errmsg);
+		if (walk->result != 0)
+			return -1;
+	}
+}
+
+/* Returns 1 once all files have been read, else 0 or -1. */
+static int
+read_on(struct page_record *record, const struct postgres *pg,
+    const struct page_round *round, char *errmsg)
+{
+	int64_t budget = round->budget;
+	int ended = 0;
+	lsn_t lsn;
+
+	while (ended == 0 && budget > 0) {
+		const enum page_result result = record->next.file[0] == '\0' ?
+		    PAGE_FILE_ENDED :
+		    page_scan_file(pg->data_dir, &round->format, &record->next,
+			&budget, &lsn, errmsg);
+
+		if (result == PAGE_FAILED)
+			return -1;
+		if (result == PAGE_BAD)
+			note_bad_page(record);
+		if (result != PAGE_BUDGET_SPENT)
+			ended = find_next_file(record, pg, errmsg);
+	}
+	return ended;
+}
+
+static bool
+has_strikes(const struct page_record *record, int least, int most)
+{
+	for (size_t i = 0; i < record->count; i++)
+		if (record->pages[i].strikes >= least &&
+		    record->pages[i].strikes <= most)
+			return true;
+	return false;
+}
+
+/* Queries go on failing on a known page, and that is no reason to read again. */
+static void
+note_sign(struct page_record *record, json_int_t *seen_us, int64_t at_us)
+{
+	if (at_us == 0 || at_us == *seen_us)
+		return;
+	*seen_us = at_us;
+	if (!has_strikes(record, PAGE_STRIKES, INT_MAX))
+		want(record, READ_SUSPECTED);
+}
+
+/* A stronger reason starts the read anew.  Any other waits for its end. */
+static void
+begin_read(struct page_record *record, const struct page_round *round)
+{
+	note_sign(record, &record->failure_us, round->failure_us);
+	note_sign(record, &record->backup_us, round->backup_us);
+	if (round->wanted != READ_SUSPECTED ||
+	    !has_strikes(record, PAGE_STRIKES, INT_MAX))
+		want(record, round->wanted);
+	if (round->asked_us > record->asked_us)
+		record->asked_us = round->asked_us;
+	if (record->wanted <= record->reading)
+		return;
+	record->reading = record->wanted;
+	record->wanted = READ_NONE;
+	record->overflowed = false;
+	record->next = (struct page_place){ 0 };
+	record->walk.result = 1;
+	(void)walk_next(&record->walk);
+}
+
+int
+page_record_advance(struct page_record *record, const struct postgres *pg,
+    const struct page_round *round, char *errmsg)
+{
+	size_t kept = 0;
+	int ended = 0;
+
+	if (!record->is_loaded)
+		load(record, pg->state_dir);
+	if (round->format.bytes == 0)
+		return 0;
+	for (size_t i = 0; i < record->count; i++)
+		if (!round->rechecks ||
+		    recheck(record, pg, round, &record->pages[i]))
+			record->pages[kept++] = record->pages[i];
+	record->count = kept;
+	begin_read(record, round);
+	if (record->reading != READ_NONE)
+		ended = read_on(record, pg, round, errmsg);
+	if (ended == 1 && !has_strikes(record, 1, PAGE_STRIKES - 1)) {
+		record->reading = READ_NONE;
+		record->verified_us = clock_wall_us();
+	}
+	if (ended < 0)
+		return -1;
+	return round->rechecks || ended == 1 ?
+	    save(record, pg->state_dir, errmsg) :
+	    0;
+}
+
+void
+page_record_report(const struct page_record *record,
+    struct report_integrity *part)
+{
+	unsigned count = 0;
+
+	part->is_reading = record->reading + record->wanted != READ_NONE;
+	part->asked_us = record->asked_us;
+	part->verified_us = record->verified_us;
+	part->found_us = record->found_us;
+	part->only_indexes = !record->overflowed;
+	part->text[0] = '\0';
+	for (size_t i = 0; i < record->count; i++) {
+		const struct bad_page *page = &record->pages[i];
+
+		if (page->strikes < PAGE_STRIKES)
+			continue;
+		part->only_indexes &= page->is_index;
+		if (count++ < 2)
+			text_join(part->text, sizeof(part->text), ", ",
+			    "%s (file %s, block %u)",
+			    page->relation[0] != '\0' ? page->relation :
+							"a relation",
+			    page->place.file, page->place.block);
+	}
+	if (count > 2)
+		text_append(part->text, sizeof(part->text), " and %s%u more",
+		    record->overflowed ? "over " : "", count - 2);
+	if (count > 0)
+		part->pages = PAGES_CORRUPT;
+	else if (record->reading == READ_SUSPECTED ||
+	    record->wanted == READ_SUSPECTED)
+		part->pages = PAGES_SUSPECTED;
+	else
+		part->pages = PAGES_SOUND;
+}
