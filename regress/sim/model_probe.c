@@ -211,7 +211,8 @@ model_probe_new(void)
 		abort();
 	probe->layer = PROBE_NOT_TRIED;
 	probe->located = true;
-	way_found(&probe->way, "/run/failoverd", "/run/postgresql", "5432");
+	probe_login_reset(&probe->way, "/run/failoverd", "/run/postgresql",
+	    "5432");
 	return probe;
 }
 

@@ -412,63 +412,72 @@ test_options(void)
 static void
 test_way(void)
 {
-	uint8_t tried[WAY_PARTS] = { 0 };
-	struct session_way way, client;
+	uint8_t tried[PROBE_LOGIN_PARTS] = { 0 };
+	struct probe_login way, client;
 
-	way_found(&way, "/run/f", "/tmp", "5432");
-	is_text(way_socket(&way), "/run/f/pg", "our socket first");
-	ok(way_is_own(&way) && way_is_home(&way), "our role, \"postgres\"");
-	ok(way_next(&way, NULL, tried), "nobody there");
-	is_text(way_socket(&way), "/tmp", "then the user's");
-	ok(!way_next(&way, NULL, tried), "there is no third");
-	ok(!way_next(&way, "57P03: starting up", tried),
+	probe_login_reset(&way, "/run/f", "/tmp", "5432");
+	is_text(probe_login_socket(&way), "/run/f/pg", "our socket first");
+	ok(probe_login_has_own_role(&way) && probe_login_is_in_postgres(&way),
+	    "our role, \"postgres\"");
+	ok(probe_login_try_next(&way, NULL, tried), "nobody there");
+	is_text(probe_login_socket(&way), "/tmp", "then the user's");
+	ok(!probe_login_try_next(&way, NULL, tried), "there is no third");
+	ok(!probe_login_try_next(&way, "57P03: starting up", tried),
 	    "a server that starts is asked again later");
 
-	ok(way_next(&way, "28000: no such role", tried) && !way_is_own(&way),
+	ok(probe_login_try_next(&way, "28000: no such role", tried) &&
+		!probe_login_has_own_role(&way),
 	    "the superuser");
-	ok(!way_next(&way, "28000: peer", tried) && way.refused,
+	ok(!probe_login_try_next(&way, "28000: peer", tried) && way.refused,
 	    "neither is let in");
-	way_worked(&way);
+	probe_login_succeeded(&way);
 	ok(!way.refused, "until one is");
 
-	ok(way_next(&way, "3D000: no such database", tried), "elsewhere");
-	is_text(way_database(&way), "template1", "which is all that is known");
-	ok(way_learn(&way,
+	ok(probe_login_try_next(&way, "3D000: no such database", tried),
+	    "elsewhere");
+	is_text(probe_login_database(&way), "template1",
+	    "which is all that is known");
+	ok(probe_login_set_databases(&way,
 	       "sales\x1e"
 	       "app"),
 	    "it is left");
-	is_text(way_database(&way), "sales", "for one of the user's");
-	ok(!way_learn(&way,
+	is_text(probe_login_database(&way), "sales", "for one of the user's");
+	ok(!probe_login_set_databases(&way,
 	       "sales\x1e"
 	       "app"),
 	    "which will do");
-	way_leave(&way);
-	is_text(way_database(&way), "app", "unless somebody wants it");
-	ok(!way_learn(&way,
+	probe_login_leave_database(&way);
+	is_text(probe_login_database(&way), "app", "unless somebody wants it");
+	ok(!probe_login_set_databases(&way,
 	       "sales\x1e"
 	       "app"),
 	    "then the next one will");
-	ok(way_learn(&way,
+	ok(probe_login_set_databases(&way,
 	       "postgres\x1e"
 	       "sales") &&
-		way_is_home(&way),
+		probe_login_is_in_postgres(&way),
 	    "until \"postgres\" is back");
-	ok(!way_learn(&way,
+	ok(!probe_login_set_databases(&way,
 	       "postgres\x1e"
 	       "sales"),
 	    "where we stay");
 
 	memset(tried, 0, sizeof(tried));
 	memset(&client, 0, sizeof(client));
-	way_as_client(&client, &way);
-	is_text(way_socket(&client), "/tmp", "a client has the user's socket");
-	ok(!way_next(&client, "58P01: no such library", tried),
+	probe_login_as_client(&client, &way);
+	is_text(probe_login_socket(&client), "/tmp",
+	    "a client has the user's socket");
+	ok(!probe_login_try_next(&client, "58P01: no such library", tried),
 	    "and no other way when a library is missing");
-	ok(way_next(&way, "58P01: no such library", tried), "as we have");
-	ok(way_choose_database(&client, 1) && !way_choose_database(&client, 2),
+	ok(probe_login_try_next(&way, "58P01: no such library", tried),
+	    "as we have");
+	ok(probe_login_choose_database(&client, 1) &&
+		!probe_login_choose_database(&client, 2),
 	    "there is one more database to try");
-	is_text(way_database(&client), "sales", "the next one asks there");
-	ok(way_next(&client, NULL, tried) && way_is_own_socket(&client),
+	is_text(probe_login_database(&client), "sales",
+	    "the next one asks there");
+	ok(probe_login_try_next(&client, NULL, tried) &&
+		probe_login_has_own_socket(&client),
 	    "one whose socket is gone has ours");
 }
 

@@ -65,29 +65,31 @@ test_rewritten_during_read(size_t from, size_t to)
 
 /* Returns after a connection attempt in which the server refused every role. */
 static void
-refuse_all_roles(struct session_way *way)
+refuse_all_roles(struct probe_login *way)
 {
-	uint8_t tried[WAY_PARTS] = { 0 };
+	uint8_t tried[PROBE_LOGIN_PARTS] = { 0 };
 
-	while (way_next(way, "28000", tried))
+	while (probe_login_try_next(way, "28000", tried))
 		continue;
 }
 
 static void
 test_own_socket_comes_later(void)
 {
-	uint8_t tried[WAY_PARTS] = { 0 };
-	struct session_way way, client;
+	uint8_t tried[PROBE_LOGIN_PARTS] = { 0 };
+	struct probe_login way, client;
 
-	way_found(&way, "/run/failoverd", SOCKET_DIR, "5433");
-	ok(way_next(&way, NULL, tried), "the agent's socket is not open yet");
-	is_text(way_socket(&way), SOCKET_DIR, "... so the user's is tried");
-	way_as_client(&client, &way);
+	probe_login_reset(&way, "/run/failoverd", SOCKET_DIR, "5433");
+	ok(probe_login_try_next(&way, NULL, tried),
+	    "the agent's socket is not open yet");
+	is_text(probe_login_socket(&way), SOCKET_DIR,
+	    "... so the user's is tried");
+	probe_login_as_client(&client, &way);
 	refuse_all_roles(&way);
-	is_text(way_socket(&way), "/run/failoverd/pg",
+	is_text(probe_login_socket(&way), "/run/failoverd/pg",
 	    "after a refusal there, the agent's socket is tried again");
 	refuse_all_roles(&client);
-	is_text(way_socket(&client), SOCKET_DIR,
+	is_text(probe_login_socket(&client), SOCKET_DIR,
 	    "the check of the clients' login stays on the user's socket");
 }
 

@@ -60,7 +60,8 @@ note_locks(struct probe *probe, enum probe_layer layer)
 	    layer == PROBE_QUERY))
 		wait = LOCK_WAIT_QUERY;
 	locks_note_probe(&probe->locks, probe->postmaster, wait,
-	    probe->is_read_write && !probe->guest ? way_database(&probe->way) :
+	    probe->is_read_write && !probe->guest ?
+	    probe_login_database(&probe->way) :
 	    NULL, monotime_now());
 }
 
@@ -107,16 +108,17 @@ follow_way(struct probe *probe)
 	int i;
 
 	if (ask->has_databases)
-		leaves = way_learn(&probe->way, ask->databases);
+		leaves = probe_login_set_databases(&probe->way, ask->databases);
 	if (ask->is_wanted)
-		way_leave(&probe->way);
+		probe_login_leave_database(&probe->way);
 	leaves |= ask->is_wanted || ask->is_stopping;
 	if (ask->is_stopping)
 		note_shutdown(probe);
 	/* There is our role, and the map that lets us in as it. */
-	if (!way_is_own(&probe->way) && len > 0 && ask->has_databases &&
+	if (!probe_login_has_own_role(&probe->way) && len > 0 &&
+	    ask->has_databases &&
 	    strncmp(ask->ident_file, probe->pg->state_dir, len) == 0) {
-		way_try_own(&probe->way);
+		probe_login_try_own_role(&probe->way);
 		leaves = true;
 	}
 	if (!leaves)
@@ -176,10 +178,10 @@ locate_done(void *job, const char *error)
 	    locate->socket_dir[0] != '\0' &&
 	    locate->postmaster == probe->postmaster) {
 		probe->located = true;
-		way_found(&probe->way, probe->pg->run_dir, locate->socket_dir,
-		    locate->port);
+		probe_login_reset(&probe->way, probe->pg->run_dir,
+		    locate->socket_dir, locate->port);
 		if (probe->guest)
-			way_as_observer(&probe->way);
+			probe_login_as_observer(&probe->way);
 	}
 	if (probe->look == LOOK_UNDER_WAY && probe->postmaster != 0) {
 		if (probe->located)
@@ -227,7 +229,7 @@ send_question(struct probe *probe)
 	bool prepared;
 
 	if (question == QUESTIONS) {
-		ask_begin(&probe->ask, way_is_home(&probe->way),
+		ask_begin(&probe->ask, probe_login_is_in_postgres(&probe->way),
 		    locks_are_alert(&probe->locks, monotime_now()),
 		    monotime_now());
 		question = probe->question = ask_next(&probe->ask);
@@ -282,7 +284,8 @@ choose_question(struct probe *probe)
 	follow_way(probe);
 	/* A replayed lock may keep out a session that is opened only for a seal. */
 	if (!probe->guest && probe->ask.has_databases &&
-	    probe->ask.sample.role == PG_ROLE_STANDBY && way_is_home(&probe->way))
+	    probe->ask.sample.role == PG_ROLE_STANDBY &&
+	    probe_login_is_in_postgres(&probe->way))
 		lane_open_ahead(&probe->lanes[PROBE_QUICK]);
 	finish_look(probe, PROBE_OK, NULL);
 	return false;

@@ -115,7 +115,7 @@ struct ask {
 
 	/* The last probe's results for choosing a database and role. */
 	bool is_wanted, is_stopping, has_databases;
-	char databases[WAY_NAMES_MAX * WAY_NAME_MAX];
+	char databases[PROBE_LOGIN_NAMES_MAX * PROBE_LOGIN_NAME_MAX];
 	/* "" if AGENT_ROLE is missing or unusable */
 	char ident_file[CONF_PATH_MAX];
 };

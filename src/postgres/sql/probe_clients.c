@@ -75,7 +75,8 @@ advance_pass(struct database_pass *pass)
 			continue;
 		pass->oid = oid;
 		memset(pass->name, 0, sizeof(pass->name));
-		for (size_t i = 0; hex < at && i + 1 < WAY_NAME_MAX; hex += 2) {
+		for (size_t i = 0; hex < at && i + 1 < PROBE_LOGIN_NAME_MAX;
+		     hex += 2) {
 			const char digits[] = { hex[0], hex[1], '\0' };
 
 			pass->name[i++] = (char)strtoul(digits, NULL, 16);
@@ -94,7 +95,7 @@ choose_next(struct clients *clients)
 	struct database_pass *pass = &clients->pass;
 
 	if (pass->count == 0 &&
-	    way_choose_database(&clients->way, ++clients->database))
+	    probe_login_choose_database(&clients->way, ++clients->database))
 		return true;
 	if (pass->list == NULL || clients->round.count[LOGIN_BROKEN] > 0 ||
 	    clients->round.count[LOGIN_ADMITTED] == 0 ||
@@ -102,7 +103,7 @@ choose_next(struct clients *clients)
 	    (!pass->failed && !advance_pass(pass)))
 		return false;
 	pass->count++;
-	way_name_database(&clients->way, pass->name);
+	probe_login_name_database(&clients->way, pass->name);
 	return true;
 }
 
@@ -111,24 +112,27 @@ count_login(struct clients *clients, enum login_result login, const char *error)
 {
 	clients->round.count[login]++;
 	if (login == LOGIN_ADMITTED) {
-		clients->socket_missing = way_is_own_socket(&clients->way);
+		clients->socket_missing =
+		    probe_login_has_own_socket(&clients->way);
 		snprintf(clients->socket_dir, sizeof(clients->socket_dir),
 		    "%.*s", TEXT_MAX_LEN, clients->way.sockets[1]);
 	} else if (login == LOGIN_BROKEN || login == LOGIN_UNKNOWN ||
-	    (login == LOGIN_HARMLESS && clients->check.answer != CLIENTS_REFUSED &&
+	    (login == LOGIN_HARMLESS &&
+		clients->check.answer != CLIENTS_REFUSED &&
 		clients->round.count[LOGIN_BROKEN] +
 			clients->round.count[LOGIN_SHORTAGE] +
 			clients->round.count[LOGIN_UNKNOWN] ==
 		    0))
 		shorten_format(clients->error, sizeof(clients->error),
-		    "database \"%s\": %s", way_database(&clients->way), error);
+		    "database \"%s\": %s", probe_login_database(&clients->way),
+		    error);
 	else if (login == LOGIN_SHORTAGE)
 		snprintf(clients->error, sizeof(clients->error), "%.*s",
 		    TEXT_MAX_LEN, reason_in(error));
 	else if (login == LOGIN_BAD_SETTING)
 		shorten_format(clients->bad_setting,
 		    sizeof(clients->bad_setting), "database \"%s\": %s",
-		    way_database(&clients->way), clients->first_error);
+		    probe_login_database(&clients->way), clients->first_error);
 }
 
 /* Opens the round's next session, or concludes the round. */
@@ -205,11 +209,12 @@ is_due(const struct clients *clients, const struct sample *sample,
 	/* Give a slow server time to finish the current round of logins. */
 	if (clients->session.state != SESSION_CLOSED)
 		return since_ms >= LOGIN_ROUND_MS;
-	return clients->is_hurried || since_ms >= login_pause_ms(&clients->check);
+	return clients->is_hurried ||
+	    since_ms >= login_pause_ms(&clients->check);
 }
 
 void
-clients_poll(struct clients *clients, const struct session_way *way,
+clients_poll(struct clients *clients, const struct probe_login *way,
     const struct sample *sample, pid_t postmaster, monotime_t now)
 {
 	/*
@@ -234,7 +239,7 @@ clients_poll(struct clients *clients, const struct session_way *way,
 							 sample->replay_lsn };
 	clients->round.after_start = !clients->pass.completed;
 	clients->database = clients->read_only_count = clients->pass.count = 0;
-	way_as_client(&clients->way, way);
+	probe_login_as_client(&clients->way, way);
 	open_session(clients, &plain);
 }
 

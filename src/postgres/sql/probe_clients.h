@@ -18,18 +18,18 @@
  * is tried in every round, even after a promotion.
  */
 struct database_pass {
-	char *list;		 /* from ask_standby_databases(), or NULL */
-	unsigned long oid;	 /* of the database that was tried last */
-	char name[WAY_NAME_MAX]; /* of that database */
-	bool failed;		 /* that database could not be opened */
-	bool completed;		 /* all were tried since the server's start */
-	unsigned count;		 /* logins in the current round */
+	char *list;	   /* from ask_standby_databases(), or NULL */
+	unsigned long oid; /* of the database that was tried last */
+	char name[PROBE_LOGIN_NAME_MAX]; /* of that database */
+	bool failed;			 /* that database could not be opened */
+	bool completed; /* all were tried since the server's start */
+	unsigned count; /* logins in the current round */
 };
 
 struct clients { /* read-only outside probe_clients.c */
 	const struct postgres *pg;
 	struct session session;
-	struct session_way way;
+	struct probe_login way;
 	unsigned database; /* index of the database being tested */
 	struct database_pass pass;
 	struct login_round round;
@@ -63,7 +63,7 @@ void clients_learn(struct clients *clients, const char *databases);
  * Starts a round of test logins if one is due.  The connection parameters (way)
  * and the server's state (sample) come from the agent's own session.
  */
-void clients_poll(struct clients *clients, const struct session_way *way,
+void clients_poll(struct clients *clients, const struct probe_login *way,
     const struct sample *sample, pid_t postmaster, monotime_t now);
 /*
  * Resets the check after the server has exited, but remembers whether the

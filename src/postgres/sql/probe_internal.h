@@ -35,7 +35,7 @@ struct probe {
 	bool guest, is_read_write;
 	bool located;
 	struct background locating;
-	struct session_way way;
+	struct probe_login way;
 
 	struct session session;
 	uv_timer_t timer;

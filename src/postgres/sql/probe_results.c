@@ -21,8 +21,8 @@ probe_rests(const struct probe *probe, pid_t postmaster_pid, monotime_t now,
 {
 	return postmaster_pid == probe->postmaster &&
 	    probe->layer == PROBE_OK && probe->ask.at_rest &&
-	    !probe->clients.is_hurried &&
-	    probe->look == LOOK_NONE && !locks_are_alert(&probe->locks, now) &&
+	    !probe->clients.is_hurried && probe->look == LOOK_NONE &&
+	    !locks_are_alert(&probe->locks, now) &&
 	    monotime_diff_ms(now, probe->look_began) < ms;
 }
 
@@ -146,7 +146,7 @@ probe_socket_path(const struct probe *probe, bool own, char *path, size_t size)
 const char *
 probe_database(const struct probe *probe)
 {
-	return way_database(&probe->way);
+	return probe_login_database(&probe->way);
 }
 
 bool

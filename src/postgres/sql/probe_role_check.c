@@ -45,7 +45,7 @@ update_hba(struct role_check *check, bool own)
 }
 
 void
-role_check_update(struct role_check *check, const struct session_way *way,
+role_check_update(struct role_check *check, const struct probe_login *way,
     monotime_t now)
 {
 	if (way->refused) {
@@ -56,7 +56,7 @@ role_check_update(struct role_check *check, const struct session_way *way,
 		}
 		return;
 	}
-	if (way_is_own(way) && check->own != OWN_WORKS)
+	if (probe_login_has_own_role(way) && check->own != OWN_WORKS)
 		update_hba(check, true);
 }
 

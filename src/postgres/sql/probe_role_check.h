@@ -29,7 +29,7 @@ void role_check_init(struct role_check *check, uv_loop_t *loop,
  * Records the result of a login.  "way" holds the connection parameters of the
  * session that the server has just accepted or refused.
  */
-void role_check_update(struct role_check *check, const struct session_way *way,
+void role_check_update(struct role_check *check, const struct probe_login *way,
     monotime_t now);
 /* Resets the retry timer after the server has exited. */
 void role_check_forget(struct role_check *check);

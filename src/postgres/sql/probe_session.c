@@ -75,8 +75,10 @@ bool
 session_is_home(const struct session *session)
 {
 	/* The way may have changed since it was opened. */
-	return session->conn == NULL || (way_is_home(session->way) &&
-	    strcmp(PQdb(session->conn), way_database(session->way)) == 0);
+	return session->conn == NULL ||
+	    (probe_login_is_in_postgres(session->way) &&
+	    strcmp(PQdb(session->conn),
+	    probe_login_database(session->way)) == 0);
 }
 
 int
@@ -208,7 +210,7 @@ opening_failed(struct session *session)
 	if (session->way->client && lacks_directory(state))
 		fail(session, layer, "FATAL:  58P01: its directory is missing");
 	else if ((state != NULL || layer == PROBE_SOCKET) &&
-	    way_next(session->way, state, session->tried))
+	    probe_login_try_next(session->way, state, session->tried))
 		open_now(session);
 	else
 		fail(session, layer, message);
@@ -236,7 +238,7 @@ go_on_opening(struct session *session)
 		return;
 	PQsetnonblocking(session->conn, 1);
 	session->state = SESSION_IDLE;
-	way_worked(session->way);
+	probe_login_succeeded(session->way);
 	session->done(session->arg, session, PROBE_OK, NULL, NULL);
 }
 
@@ -358,12 +360,14 @@ static void
 open_now(struct session *session)
 {
 	const struct postgres *pg = session->pg;
-	const struct session_way *way = session->way;
-	bool has_passfile = !way_is_own(way) && pg->agent_passfile[0] != '\0';
+	const struct probe_login *way = session->way;
+	bool has_passfile = !probe_login_has_own_role(way) &&
+	    pg->agent_passfile[0] != '\0';
 	char options[SESSION_OPTIONS_MAX];
-	const struct sql_target target = { .host = way_socket(way),
-		.port = way->port, .database = way_database(way),
-		.user = way_is_own(way) ? AGENT_ROLE : pg->superuser,
+	const struct sql_target target = { .host = probe_login_socket(way),
+		.port = way->port, .database = probe_login_database(way),
+		.user = probe_login_has_own_role(way) ? AGENT_ROLE :
+		    pg->superuser,
 		.passfile = has_passfile ? pg->agent_passfile : NULL,
 		.password = has_passfile ? NULL : NO_PASSWORD,
 		.name = session->kind->application_name, .options = options };
@@ -384,7 +388,7 @@ open_now(struct session *session)
 
 void
 session_open(struct session *session, const struct postgres *pg,
-    struct session_way *way, const struct session_kind *kind)
+    struct probe_login *way, const struct session_kind *kind)
 {
 	session->pg = pg;
 	session->way = way;

@@ -43,9 +43,9 @@ struct session {		/* read only; owned by the embedding struct */
 	enum session_state state;
 	PGresult *result;	/* of the query under way */
 	const struct postgres *pg;	/* of the last opening, as are */
-	struct session_way *way;
+	struct probe_login *way;
 	const struct session_kind *kind;
-	uint8_t tried[WAY_PARTS];
+	uint8_t tried[PROBE_LOGIN_PARTS];
 	bool connected;		/* a socket was connected in that opening */
 	session_done_fn *done;
 	void *arg;
@@ -70,7 +70,7 @@ struct session_kind {
  * as well.  pg, way and kind must outlive the session.
  */
 void	session_open(struct session *session, const struct postgres *pg,
-	    struct session_way *way, const struct session_kind *kind);
+	    struct probe_login *way, const struct session_kind *kind);
 
 /*
  * On an idle session: sends a query with text parameters; the name of a
