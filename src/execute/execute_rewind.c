@@ -166,7 +166,8 @@ rewound(void *arg, const struct child_result *result)
 	    result->error);
 	if (result->exit_status == COPY_EXIT_CORRUPT)
 		ex->server->corrupt_source_id = part->clone.source_id;
-	if (result->exit_status > 0 && !reason_may_pass(part->rewind.error))
+	if (result->exit_status > 0 && !result->timed_out &&
+	    !reason_may_pass(part->rewind.error))
 		part->rewind.errors++;
 	part->rewind.short_of_room = strstr(part->rewind.error,
 	    strerror(ENOSPC)) != NULL ? part->rewind.short_of_room + 1 : 0;

@@ -300,8 +300,7 @@ reason_may_pass(const char *text)
 		"could not connect", "connection slots are reserved",
 		"too many c", "max_wal_senders", "Is the server running",
 		"server closed the connection", "terminating connection",
-		"did not end within", strerror(ENOSPC),
-		"the database system is" };
+		strerror(ENOSPC), "the database system is" };
 
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
 		if (strstr(text, words[i]) != NULL)
