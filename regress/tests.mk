@@ -56,7 +56,7 @@ F		=
 S		= 5
 FUZZ_SRC	:= $(wildcard $(srcdir)/regress/fuzz/$(or $F,*)_fuzz.c)
 MUTANTS		= $(addprefix obj/mutants/,sim raft_test gate_test \
-		  children_test gateway_rule_test \
+		  children_test gateway_rule_test remedy_test \
 		  former_config_test forming_rule_test slot_copy_rule_test \
 		  damage_test decide_damage_test login_check_test \
 		  archive_test decide_test decide_member_test rejoin_test \

@@ -56,12 +56,12 @@ bool restore_judge_accept(const struct decide_input *in, bool accept_data_loss,
 
 /* ---- database_advice.c ---- */
 enum database_remedy {
-	REMEDY_NONE,
-	REMEDY_FINISH,
-	REMEDY_REMOVE,
+	ADVICE_NONE,
+	ADVICE_FINISH,
+	ADVICE_REMOVE,
 	/* With the next two, there is no primary until somebody acts. */
-	REMEDY_ROLL_BACK,
-	REMEDY_PROMOTE
+	ADVICE_ROLL_BACK,
+	ADVICE_PROMOTE
 };
 
 struct database_advice {

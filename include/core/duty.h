@@ -46,7 +46,6 @@
 	    "wait until the next primary confirms new WAL")		\
 	X(DUTY_WATCH_ARCHIVE, true, "check whether the archive is needed") \
 	X(DUTY_WATCH_PAUSE, true, "find out why replay is paused")	\
-	X(DUTY_WATCH_PROGRESS, true, "restart if no WAL arrives")	\
 	X(DUTY_WATCH_GATE, true, "check whether the restart gate may open") \
 	X(DUTY_RENEW_SLOTS, true, "recreate lost slots")		\
 	X(DUTY_KEEP_WAL, true, "release archived WAL")			\
@@ -129,10 +128,6 @@ struct duty_facts {
 	bool halted;
 	/* the standby gets WAL from the archive; set by DUTY_WATCH_ARCHIVE */
 	bool fed;
-	/*
-	 * the standby connects but receives no WAL; set by DUTY_WATCH_PROGRESS
-	 */
-	bool stuck;
 	bool password_changed; /* the passfile has an outdated password */
 	/* synchronous_standby_names in a session differs from the files */
 	bool list_differs;

@@ -68,6 +68,7 @@ struct login_check {	/* all zero: nothing is known */
 	/* the current refusals are blamed on the client load */
 	bool excused;
 	bool lasting, barred, admits_some;
+	bool is_strange; /* No refusal of the last round had a known cause. */
 	/*
 	 * LSN at which the login result was obtained; see struct report_health
 	 */

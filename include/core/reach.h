@@ -84,6 +84,9 @@ bool reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
 void reach_fill_report(const struct reach_log *log, monotime_t now,
     struct report_more *more);
 
+/* Returns how the member looks to the reporting node, as an enum reach. */
+uint8_t reach_from(const struct report *report, uint32_t member_id);
+
 /* ---- on the coordinator ---- */
 
 /*

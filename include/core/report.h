@@ -470,6 +470,15 @@ struct report_proofs {
 	struct proof each[PROOF_COUNT];
 };
 
+/* What keeps a node's PostgreSQL from doing its job; see remedy.h. */
+struct report_remedy {
+	uint8_t trouble, excuse;	/* enum trouble, enum excuse */
+	uint32_t lasted_ms;	/* since its beginning, or the last remedy */
+	uint32_t well_ms;	/* for how long there has been no trouble */
+	int64_t taken_us;	/* the last order for a remedy that it has seen */
+	char reason[TEXT_MAX_LEN + 1];	/* in PostgreSQL's words, or "" */
+};
+
 enum page_state {
 	PAGES_UNKNOWN,
 	PAGES_SOUND,		/* as far as is known */
@@ -529,6 +538,7 @@ struct report_integrity {
 	X(26, logins)							\
 	X(27, machine)							\
 	X(28, proofs)							\
+	X(29, remedy)							\
 	X(30, integrity)
 
 /*

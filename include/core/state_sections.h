@@ -29,6 +29,7 @@ enum section_tag {
 	SECTION_FORCED_NAMES,	/* see admit_rule.h */
 	SECTION_CORRUPT_NODES,	/* see backup_outcome.h */
 	SECTION_COLLATIONS,	/* see corruption.h */
+	SECTION_REMEDIES,	/* see remedy.h */
 	SECTION_COUNT
 };
 

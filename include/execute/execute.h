@@ -32,6 +32,8 @@ bool	execute_cannot_start(const struct execute *execute);
 /* The order taken up and how it goes, for the report. */
 void	execute_fill_report(const struct execute *execute,
 	    struct report *report);
+/* Adds to an otherwise complete report whether PostgreSQL does its job. */
+void	execute_watch_trouble(struct execute *execute, struct report *own);
 /*
  * The files of PostgreSQL are to be written anew, with what the user's say
  * now, and read again.

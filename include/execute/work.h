@@ -66,6 +66,13 @@ struct needs_work {
 	struct postgres_control control;
 };
 
+/* TASK_EXAMINE_STALL finds out why a standby makes no progress. */
+struct stall_work {
+	struct work work;
+	pid_t postmaster;
+	struct postgres_stall stall;
+};
+
 /* TASK_FIND_REPLAY_END reads from the files how far a standby can replay. */
 typedef void replay_end_fn(struct execute *ex, const struct replay_end *found);
 struct replay_end_work {

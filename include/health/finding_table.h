@@ -243,6 +243,9 @@ enum finding_judge {
 	    "the primary or a witness reports a problem") \
 	X(not_streaming, DEGRADED, "", \
 	    "the standby does not follow the primary") \
+	X(no_progress, DEGRADED, "", \
+	    "the server does not do its job, and remedies are being tried or " \
+	    "have not helped") \
 	X(wal_missing, DEGRADED, "", "the WAL that the standby needs is gone") \
 	X(wal_conflict, DEGRADED, "", \
 	    "the node has WAL that the cluster lacks") \

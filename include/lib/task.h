@@ -64,6 +64,7 @@ enum task_kind {
 	/* Other tasks that carry out orders; see work.h. */
 	TASK_READ_HISTORY,
 	TASK_READ_NEEDS,
+	TASK_EXAMINE_STALL,
 	TASK_FIND_REPLAY_END,
 	TASK_SIGNAL_PROMOTION,
 	TASK_GO_BACK,
@@ -85,6 +86,7 @@ enum task_kind {
 	TASK_HAS_ACTED,
 	TASK_FIND_COMMANDS,
 	TASK_WAKE_REPLAY,
+	TASK_WAKE_ALL,
 	TASK_END_READERS,
 	TASK_READ_REPLAYED,
 };

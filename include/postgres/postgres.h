@@ -331,6 +331,19 @@ int	postgres_note_start(const struct postgres *pg, int64_t *log_from,
  */
 int	postgres_judge_end(const struct postgres *pg, int64_t log_from,
 	    bool *data, char *words, size_t size, char *errmsg);
+struct postgres_stall {
+	int64_t log_from;	/* The log was read this far; -1 = not yet. */
+	char error[TEXT_MAX_LEN + 1];	/* the last one since then, or "" */
+	bool is_refused;	/* That error is a failed connection. */
+	bool is_blocked;	/* Replay waits for a query. */
+	bool is_working;	/* Replay is using a processor or a disk. */
+};
+/* Finds out why a running standby makes no progress.  [worker] */
+void	postgres_examine_stall(const struct postgres *pg, pid_t postmaster,
+	    struct postgres_stall *stall);
+bool	postgres_is_replay_blocked(pid_t postmaster);
+/* Continues those of the server's processes that a signal has stopped. */
+void	postgres_wake_all(pid_t postmaster);
 /* Stores why archive_command last failed according to the log, or "".  [worker] */
 void	postgres_archiver_reason(const struct postgres *pg, char *text,
 	    size_t size);

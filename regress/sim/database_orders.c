@@ -153,5 +153,5 @@ order_advised(struct database_advice *advice)
 {
 	return ask_coordinator() && database_advise(&in, advice) ?
 	    advice->remedy :
-	    REMEDY_NONE;
+	    ADVICE_NONE;
 }

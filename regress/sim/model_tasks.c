@@ -418,6 +418,7 @@ carry_out(struct node *node, struct task *task)
 	case TASK_HAS_ACTED:
 	case TASK_FIND_COMMANDS:
 	case TASK_WAKE_REPLAY:
+	case TASK_WAKE_ALL:
 	case TASK_END_READERS:
 	case TASK_READ_REPLAYED:
 		return ask_postmaster(node, work);
@@ -436,6 +437,7 @@ carry_out(struct node *node, struct task *task)
 		return 0;
 	case TASK_RESTORE_HBA:
 	case TASK_READ_NEEDS:
+	case TASK_EXAMINE_STALL:
 	case TASK_MAKE_VERIFIER:
 		/* The results of these tasks are used only as text. */
 		return 0;

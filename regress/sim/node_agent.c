@@ -149,6 +149,11 @@ fill_report(struct agent_services *services, struct report *report)
 	if (model_host(node_served(services))->manager_runs)
 		report->more.manager = (struct report_manager){ .kind = MANAGER_PATRONI,
 		    .runs = true };
+	report->more.proofs.shuts_down = node_served(services)->pg.shuts_down;
+	node_served(services)->agent->server.cannot_store =
+	    node_served(services)->commits_fail;
+	if (node_served(services)->commits_fail)
+		report->more.proofs.each[PROOF_COMMIT].state = PROOF_FAILED;
 	report->more.slots.kept = node_served(services)->has_logical_slot;
 	report->more.slots.lacking = node_served(services)->lacks_logical_slot;
 	report->more.commits.some_do_not_wait =

@@ -211,6 +211,9 @@ replay(struct sim_event *event)
 	pg->replay_planned = false;
 	if (pg->run != PG_RECOVERY || (pg->paused && pg->consistent))
 		return;
+	if (pg->consistent && !pg->promote_asked && (pg->replay_stands ||
+	    node->pgdisk.replay_stands || node->replay_stands))
+		return;
 	/* After a start, readers come before the end of what lies there. */
 	if (!pg->consistent && wal_lsn(pg->replayed) <
 	    wal_lsn(node->pgdisk.min_recovery))
@@ -643,6 +646,8 @@ pg_commit(struct node *node, bool probe)
 	struct sim_event *event;
 	uint32_t number = 0;
 
+	if (node->commits_fail)
+		return false;
 	/* Clients never take the connections that are kept for our own. */
 	if (pg->run != PG_OPEN || pg->waiter_count + (probe ? 1 : 16) >
 	    WAITERS_MAX)

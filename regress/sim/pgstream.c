@@ -34,6 +34,7 @@ pgstream_drop_receiver(struct node *node)
 			pg_take_flushed(node, pg->written);
 	}
 	pg->receiver = RECEIVER_NONE;
+	pg->receiver_stands = false;
 	pg->session = 0;
 	pg->retry_at = sim.now + RETRY;
 	pgstream_look(node, RETRY + MS);
@@ -380,7 +381,7 @@ take_wal(struct node *node, const struct net_message *m)
 	    pg->run != PG_RECOVERY)
 		return;
 	pg->receiver_heard = sim.now;
-	if (wal_lsn(to) <= wal_lsn(pg->written)) {
+	if (wal_lsn(to) <= wal_lsn(pg->written) || pg->receiver_stands) {
 		send_reply(node);
 		return;
 	}

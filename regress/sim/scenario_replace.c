@@ -205,19 +205,19 @@ follow_advice(void)
 			return;
 		}
 		switch (order_advised(&advice)) {
-		case REMEDY_FINISH:
+		case ADVICE_FINISH:
 			(void)order_upgrade_finish();
 			break;
-		case REMEDY_REMOVE:
+		case ADVICE_REMOVE:
 			remove_member(advice.member->id);
 			break;
-		case REMEDY_ROLL_BACK:
+		case ADVICE_ROLL_BACK:
 			(void)order_upgrade_rollback();
 			break;
-		case REMEDY_PROMOTE:
+		case ADVICE_PROMOTE:
 			promote_with_loss();
 			break;
-		case REMEDY_NONE:
+		case ADVICE_NONE:
 			if (!has_data_left())
 				return;
 			if (is_unproven())
@@ -338,7 +338,7 @@ restored_node_dies(uint32_t durability)
 	run_ms(40000);
 	expect(primary() == chosen,
 	    "the previous database does not return unasked");
-	expect(order_advised(&advice) == REMEDY_PROMOTE,
+	expect(order_advised(&advice) == ADVICE_PROMOTE,
 	    "a promotion is advised");
 	follow_advice();
 	expect(is_serving(), "the cluster serves again");

@@ -270,6 +270,7 @@ struct pg_disk {		/* survives everything but a clone */
 	bool full;		/* no room for another file of WAL */
 	uint32_t data_used_mb;	/* of 1000 */
 	bool damaged;		/* PostgreSQL ends at every start */
+	bool replay_stands;	/* until the data are cloned again */
 	uint32_t upgraded_in;	/* the job whose pg_upgrade made it; 0 = none */
 };
 
@@ -304,6 +305,9 @@ struct pg {
 	bool consistent;
 	bool paused;
 	bool stuck;		/* ... for want of a setting */
+	bool replay_stands;	/* until the next start */
+	bool receiver_stands;	/* until the next connection */
+	bool shuts_down;	/* a smart shutdown that sessions hold up */
 	int64_t lag;		/* of every replay step */
 	uint64_t replay_step;	/* of a scenario: so many bytes each */
 	bool replay_planned, flush_planned, local_flush_planned;
@@ -506,6 +510,7 @@ struct node {
 	bool port_cut;			/* ... and who is there is cut off */
 	bool bars_clients;		/* ... or is let in there */
 	bool refuses_logins;		/* the same, judged by login_check.c */
+	bool replay_stands, commits_fail;	/* whatever is done */
 	bool tries_no_login;		/* between two rounds of test logins */
 	uint8_t damage;			/* enum damage_kind: of its files */
 	bool ports_cut;			/* it gets to nobody's itself */

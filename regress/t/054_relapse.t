@@ -134,8 +134,8 @@ $t->survives('a walreceiver that hangs' => sub {
 	kill STOP => $pid or die "no walreceiver\n";
 	is(($t->ctl(qw(config set clone_timeout=8s)))[0], 0, 'patience of 8 s');
 	ok($t->wait_until(sub { log_of($standby) =~
-	    /received no WAL for \d+ s; restarting PostgreSQL/ }, 90,
-	    'a start'), 'PostgreSQL is started again');
+	    /makes no progress in replication, and is reconnected/ }, 90,
+	    'a remedy'), 'it is reconnected');
 	is(($t->ctl(qw(config unset clone_timeout)))[0], 0, 'the usual patience');
 	ok($t->wait_whole, 'it streams');
 	is(incarnation($standby), $was, 'with the data it had');

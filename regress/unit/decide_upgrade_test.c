@@ -315,7 +315,7 @@ test_way_back(void)
 	fall_silent(3, 6000);
 	(void)wanted();
 	ok(database_advise(&w.input, &advice) &&
-		advice.remedy == REMEDY_ROLL_BACK && advice.member->id == 2,
+		advice.remedy == ADVICE_ROLL_BACK && advice.member->id == 2,
 	    "once it is lost, the last node with data is advised");
 	ok(upgrade_judge_rollback(&w.input, &verdict) &&
 		apply(&verdict.command) && w.state.system_identifier == 43 &&

@@ -58,8 +58,7 @@ expect_why(const char *want)
 }
 
 #define WATCHES                                                                \
-	(BIT(DUTY_WATCH_ARCHIVE) | BIT(DUTY_WATCH_PAUSE) |                     \
-	    BIT(DUTY_WATCH_PROGRESS))
+	(BIT(DUTY_WATCH_ARCHIVE) | BIT(DUTY_WATCH_PAUSE))
 #define OF_STREAMING (BIT(DUTY_TAKE_HBA) | BIT(DUTY_KEEP_WAL))
 #define AT_REST	     (BIT(DUTY_KEEP_WAL) | BIT(DUTY_TRY_ARCHIVE))
 
@@ -80,7 +79,6 @@ test_standby_ladder(void)
 		.gate_written = true,
 		.slots_changed = true,
 		.slots_behind = true,
-		.stuck = true,
 		.halted = true,
 		.paused = true,
 		.fed = true };
@@ -104,13 +102,8 @@ test_standby_ladder(void)
 	f.slots_changed = false;
 	expect(role, DUTY_ADVANCE_SLOTS, tried, "then slots that are behind");
 	f.slots_behind = false;
-	expect(role, DUTY_WAIT, tried | OF_STREAMING,
-	    "one that is stuck is not done");
-	expect_why(
-	    "connected to n1 but receiving no WAL; restarting did not help");
-	f.stuck = false;
 	expect(role, DUTY_DONE_HALTED, tried | OF_STREAMING,
-	    "one that streams is, whatever its replay does");
+	    "one that streams is done, whatever its replay does");
 	f.streaming = false;
 	tried |= BIT(DUTY_TAKE_HBA);
 	expect(role, DUTY_WAIT_HALTED, tried, "else it waits for a restart");
@@ -300,7 +293,7 @@ int
 main(void)
 {
 	bool *const standby[] = { SHARED, &f.done, &f.streaming, &f.paused,
-		&f.behind, &f.halted, &f.fed, &f.stuck, &f.password_changed,
+		&f.behind, &f.halted, &f.fed, &f.password_changed,
 		&f.list_differs, &f.new_timeline, &f.copies_slots };
 	bool *const primary[] = { SHARED, &f.list_known, &f.list_confirmed,
 		&f.addresses_changed, &f.roles_stale, &f.roles_resting,

@@ -467,6 +467,7 @@ execute_turn(struct execute *ex)
 	rewind_watch(ex);
 	locked_turn(ex);
 	replay_turn(ex);
+	remedy_turn(ex);
 	archiver_turn(ex);
 	gather(ex, &facts);
 	step = step_next(&facts, &why);

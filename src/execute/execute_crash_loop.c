@@ -1,10 +1,8 @@
 /*
- * execute_crash_loop.c - a standby whose PostgreSQL ends again and again, or does
- * not get on.
+ * execute_crash_loop.c - a standby whose PostgreSQL ends again and again.
  *
  * What an accident is and what is not crash_loop.c says; whether the data are to
- * blame, postgres_ended.c.  Never stops one that serves readers for what a
- * start has not helped against before.
+ * blame, postgres_ended.c.
  */
 #include <stdio.h>
 #include <string.h>
@@ -42,6 +40,7 @@ void
 relapse_forget(struct execute *ex)
 {
 	memset(&ex->start->relapse, 0, sizeof(ex->start->relapse));
+	memset(&ex->start->remedy, 0, sizeof(ex->start->remedy));
 	ex->server->pg.examined = false;
 	data_files_forget(&ex->server->disks.files);
 }
@@ -82,6 +81,7 @@ relapse_judged(struct execute *ex, const struct start_work *start)
 		    "staying healthy; the data directory is %sthe cause%s%s",
 		    run->count.ends, start->blamed ? "" : "not ",
 		    start->words[0] != '\0' ? ": " : "", start->words);
+	run->is_data = start->blamed;
 	run->blamed = start->blamed && hopeless;
 	snprintf(run->words, sizeof(run->words), "%s", start->words);
 	/* What was not for its data says nothing of them. */
@@ -100,39 +100,9 @@ relapse_is_resting(const struct execute *ex)
 }
 
 bool
-relapse_turn(struct execute *ex, const struct report *report)
+relapse_keeps_exiting(const struct execute *ex)
 {
-	struct relapse_run *run = &ex->start->relapse;
-	const struct relapse_look look = {
-		.streams = report->receiver_streaming,
-		.end = lsn_max(report->receive_lsn, report->replay_lsn),
-		.there = local_reported_wal(ex->local, ex->order.upstream_id),
-		.limit_ms = ex->local->state.settings.clone_timeout_ms
-	};
-
-	run->stuck = relapse_is_stuck(&run->count, &look, ex->local->now);
-	if (!run->stuck || relapse_is_hopeless(&run->count))
-		return false;
-	log_warning("rejoin", "connected to %s but received no WAL for %lld s; "
-	    "restarting PostgreSQL",
-	    state_name(ex->order.upstream_id, &ex->local->state),
-	    (long long)look.limit_ms / 1000);
-	relapse_ended(&run->count, ex->local->now);
-	guarded_stop(ex->server);
-	return true;
-}
-
-bool
-relapse_is_stalled(const struct execute *ex)
-{
-	return ex->start->relapse.stuck;
-}
-
-bool
-relapse_needs_clone(const struct execute *ex)
-{
-	return ex->start->relapse.stuck &&
-	    relapse_is_hopeless(&ex->start->relapse.count);
+	return ex->start->relapse.count.ends >= EXAMINED_ENDS;
 }
 
 const char *

@@ -147,10 +147,6 @@ try_duty(struct turn *turn, enum duty duty)
 		begun = pause_turn(ex, turn->report);
 		f->halted = pause_needs_restart(ex);
 		break;
-	case DUTY_WATCH_PROGRESS:
-		begun = relapse_turn(ex, turn->report);
-		f->stuck = relapse_is_stalled(ex);
-		break;
 	case DUTY_WATCH_GATE:
 		gate_look(ex);
 		f->gate_closed = gate_is_closed(ex);

@@ -156,7 +156,7 @@ may_ask_clone(struct execute *ex, struct step_facts *f)
 {
 	const bool follows = f->order.kind == ORDER_FOLLOW;
 	const bool has_cause = f->plan == REJOIN_RECLONE || f->relapsed ||
-	    relapse_needs_clone(ex) || damaged_needs_clone(ex);
+	    remedy_needs_clone(ex) || damaged_needs_clone(ex);
 	/* A member that was given up has a search of its own. */
 	const bool is_exempt = is_unusable(f) || f->clone_half ||
 	    f->order.reclone != 0 || late_commits_matter(own_member(ex)) ||

@@ -135,7 +135,7 @@ reported_plan(const struct execute *ex, enum step step)
 	if (ex->late.late == LATE_COMMITS_HELD)
 		return REJOIN_REFUSE;
 	if (step == STEP_RECLONE || (part->may_ask_clone &&
-	    (step == STEP_ASK_CLONE || relapse_needs_clone(ex) ||
+	    (step == STEP_ASK_CLONE || remedy_needs_clone(ex) ||
 	    (damaged_needs_clone(ex) && !part->foreign))))
 		return REJOIN_RECLONE;
 	if (wal_check_has_conflict(ex->server) || part->foreign)

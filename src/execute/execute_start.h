@@ -114,15 +114,6 @@ bool refusal_restarts(const struct execute *ex);
  */
 void relapse_note_exit(struct execute *ex, bool answered);
 /*
- * Restarts a following standby that receives no WAL.  Returns true if
- * PostgreSQL is being stopped.
- */
-bool relapse_turn(struct execute *ex, const struct report *report);
-/* Returns true if relapse_turn() found that the standby receives no WAL. */
-bool relapse_is_stalled(const struct execute *ex);
-/* Returns true if the standby is stalled and restarts have not helped. */
-bool relapse_needs_clone(const struct execute *ex);
-/*
  * Returns true if starts are suspended because the data directory is the cause
  * of repeated crashes.
  */
@@ -131,6 +122,11 @@ bool relapse_is_resting(const struct execute *ex);
 const char *relapse_words(const struct execute *ex);
 /* Discards the crash history after the data directory has been replaced. */
 void relapse_forget(struct execute *ex);
+
+/* ---- execute_remedy.c ---- */
+void remedy_turn(struct execute *ex);
+/* Returns true if the standby makes no progress, and nothing else has helped. */
+bool remedy_needs_clone(const struct execute *ex);
 
 /* ---- execute_damage.c ---- */
 /*

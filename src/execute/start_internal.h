@@ -6,6 +6,7 @@
 
 #include "core/crash_loop.h"
 #include "core/refusal.h"
+#include "core/remedy.h"
 #include "execute_start.h"
 
 /*
@@ -29,17 +30,28 @@ struct hba_run {
 	char error[TEXT_MAX_LEN + 1]; /* last validation error, or "" */
 };
 
-/* A standby that keeps crashing or makes no progress. */
+/* A standby that keeps crashing. */
 struct relapse_run {
 	struct relapse count;
 	uint32_t judged;  /* number of exits at the last diagnosis */
-	bool blamed;	  /* the diagnosis blamed the data directory */
-	bool stuck;	  /* the standby runs but receives no WAL */
+	bool is_data;	  /* the diagnosis blamed the data directory */
+	bool blamed;	  /* ... after too many exits for an accident */
 	int64_t log_from; /* log file offset at the last start */
 	char words[TEXT_MAX_LEN + 1]; /* last log message, or "" */
 };
 
+/* A server that does not do its job; see core/remedy.h. */
+struct remedy_run {
+	struct remedy_watch watch;
+	struct postgres_stall stall;
+	char reason[TEXT_MAX_LEN + 1]; /* the last error during the stall */
+	monotime_t examine_at;
+	uint64_t applied;     /* The orders were read at this log index. */
+	int64_t woken_for_us; /* the last order to reconnect to this node */
+};
+
 struct start_part {
+	struct remedy_run remedy;
 	struct gate_run gate;
 	struct hba_run hba;
 	struct relapse_run relapse;
@@ -83,6 +95,7 @@ void gate_started(struct execute *ex, const struct start_work *start);
  * is the cause of the crashes.
  */
 bool relapse_is_suspected(const struct execute *ex);
+bool relapse_keeps_exiting(const struct execute *ex);
 void relapse_judged(struct execute *ex, const struct start_work *start);
 
 /* ---- execute_damage.c ---- */

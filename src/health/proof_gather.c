@@ -129,6 +129,7 @@ commit_run(void *job, char *errmsg)
 	reason_add(&reason, conn != NULL ? PQerrorMessage(conn) : "");
 	if (reason.code[0] != '\0' && !login_is_passing(reason.code))
 		attempt->result = PROOF_FAILED;
+	memcpy(attempt->sqlstate, reason.code, sizeof(attempt->sqlstate));
 	PQfinish(conn);
 	return result;
 }
@@ -141,6 +142,10 @@ commit_done(void *job, const char *error)
 
 	shorten_copy(proofs->commit_mark, sizeof(proofs->commit_mark),
 	    error == NULL ? attempt->mark : "");
+	/* These are the classes of system errors and internal errors. */
+	attempt->checker->server->cannot_store = text_starts(attempt->sqlstate,
+						     "58") ||
+	    text_starts(attempt->sqlstate, "XX");
 	if (attempt->has_committed) {
 		proofs->committed = attempt->begun;
 		probe_note_own_commit(attempt->checker->server->probe);

@@ -11,6 +11,7 @@
 
 #include "consensus/coordinator.h"
 #include "core/database_commands.h"
+#include "core/decide_remedy.h"
 #include "core/forecast_run.h"
 #include "core/liveness.h"
 #include "core/primary_health.h"
@@ -175,7 +176,7 @@ advise_promotion(struct assessment *s)
 	/* This advice knows more, so it replaces the general one below. */
 	if (database_advise(&input, &advice))
 		status_warn_run(s,
-		    advice.remedy >= REMEDY_ROLL_BACK ? FINDING_takeover_lossy :
+		    advice.remedy >= ADVICE_ROLL_BACK ? FINDING_takeover_lossy :
 			advice.no_rollback	      ? FINDING_no_rollback :
 							FINDING_stayed_behind,
 		    advice.command, "%s", advice.text);
@@ -268,6 +269,69 @@ advise_standbys(struct assessment *s, bool remote)
 	advise_asking_less(s, fit, remote);
 }
 
+/* ---- a server that does not do its job ---- */
+
+static void
+advise_remedy(struct assessment *s, const struct report_remedy *found)
+{
+	static const char *const holds[] = {
+		[HOLD_WRITES] = "commits would wait",
+		[HOLD_LEVEL] =
+		    "another member is absent or runs an old failoverd",
+		[HOLD_ASK] = "reclone is \"ask\""
+	};
+	const char *name = s->subject->name, *verb = NULL;
+	char what[TEXT_MAX_LEN + 1] = "";
+	struct decide_input input;
+	enum remedy_hold hold;
+	enum remedy next;
+
+	coordinator_input(s->parts->coordinator, &input);
+	hold = remedy_next(&input, s->subject, &next);
+	if (hold == HOLD_EARLY && found->taken_us == 0)
+		return;
+	if (hold == HOLD_TOP)
+		snprintf(what, sizeof(what), ", and no remedy is left");
+	else if (hold >= HOLD_EXCUSE)
+		snprintf(what, sizeof(what), ", but is not %s, because %s",
+		    remedy_rows[next].words,
+		    hold == HOLD_EXCUSE ? excuse_rows[found->excuse].words :
+					  holds[hold]);
+	else if (next != REMEDY_NONE)
+		snprintf(what, sizeof(what), ", and will be %s",
+		    remedy_rows[next].words);
+	if (hold == HOLD_EXCUSE && found->trouble != TROUBLE_DOWN)
+		verb = "check";
+	else if (hold >= HOLD_EXCUSE)
+		verb = hold != HOLD_TOP && next <= REMEDY_RESTART ? "restart" :
+								    "reclone";
+	status_warn_run(s, FINDING_no_progress,
+	    verb != NULL && s->subject->id == s->reign->primary_id ?
+		"failoverctl switchover" :
+		verb != NULL ? FAILOVERCTL("%s %s", verb, name) :
+			       NULL,
+	    "%s %s%s%s%s", name, trouble_rows[found->trouble].words, what,
+	    found->reason[0] != '\0' ? ": " : "", found->reason);
+}
+
+static void
+advise_remedies(struct assessment *s)
+{
+	for (uint32_t i = 0; i < s->state->member_count; i++) {
+		const struct node_assessment *node = &s->nodes[i];
+		const struct report_remedy *found;
+
+		if (!node->reachable || node->hearing == NULL)
+			continue;
+		found = &node->hearing->report.more.remedy;
+		s->subject = node->member;
+		if (found->trouble != TROUBLE_NONE &&
+		    excuse_rows[found->excuse].last != REMEDY_NONE)
+			advise_remedy(s, found);
+	}
+	s->subject = NULL;
+}
+
 void
 status_advise_way_on(struct assessment *s)
 {
@@ -283,6 +347,7 @@ status_advise_way_on(struct assessment *s)
 	if (s->stale || state->watch.on || local_is_shut_out(s->local))
 		return;
 	advise_slow_starts(s);
+	advise_remedies(s);
 	advise_promotion(s);
 	if (state_phase(state) == REIGN_OPEN &&
 	    state->settings.durability != DURABILITY_ASYNC &&

@@ -25,6 +25,7 @@
 #include <string.h>
 
 #include "core/codec.h"
+#include "core/remedy.h"
 #include "core/upgrade_phase.h"
 
 #define PARTS_VERSION 1U
@@ -304,6 +305,17 @@ format_proofs(struct codec *codec, struct report_proofs *part)
 	codec_bool(codec, &part->shuts_down);
 	for (unsigned i = 0; i < PROOF_COUNT; i++)
 		format_proof(codec, &part->each[i]);
+}
+
+static void
+format_remedy(struct codec *codec, struct report_remedy *part)
+{
+	codec_enum(codec, &part->trouble, TROUBLE_KINDS - 1);
+	codec_enum(codec, &part->excuse, EXCUSE_KINDS - 1);
+	codec_u32(codec, &part->lasted_ms);
+	codec_u32(codec, &part->well_ms);
+	codec_i64(codec, &part->taken_us);
+	codec_string(codec, part->reason, sizeof(part->reason));
 }
 
 static void

@@ -665,10 +665,16 @@ visit_end_reader(const struct procfs_entry *entry, const char *title)
 	    procfs_signal_child(entry->pid, entry->ppid, SIGTERM) == 0;
 }
 
+bool
+postgres_is_replay_blocked(pid_t postmaster)
+{
+	return walk_children(postmaster, visit_waiting_startup) > 0;
+}
+
 int
 postgres_end_readers(pid_t postmaster)
 {
-	if (walk_children(postmaster, visit_waiting_startup) <= 0)
+	if (!postgres_is_replay_blocked(postmaster))
 		return 0;
 	update_listeners(postmaster);
 	return walk_children(postmaster, visit_end_reader);
@@ -681,6 +687,20 @@ postgres_wake_replay(pid_t postmaster)
 
 	if (startup > 0)
 		(void)procfs_signal_child(startup, postmaster, SIGUSR1);
+}
+
+static int
+visit_wake(const struct procfs_entry *entry, const char *title)
+{
+	(void)title;
+	return procfs_signal_child(entry->pid, entry->ppid, SIGCONT) == 0;
+}
+
+void
+postgres_wake_all(pid_t postmaster)
+{
+	if (postmaster > 1 && kill(postmaster, SIGCONT) == 0)
+		(void)walk_children(postmaster, visit_wake);
 }
 
 static int

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/child_process.h"
@@ -104,6 +105,46 @@ postgres_archiver_reason(const struct postgres *pg, char *text, size_t size)
 	reason_of_archiver(log != NULL && strlen(log) >= ARCHIVER_TAIL - 1 ?
 	    strchr(log, '\n') : log, text, size);
 	free(log);
+}
+
+/* WAL that cannot be read is no error to a standby, which tries again for ever. */
+static void
+find_unreadable_wal(const char *log, char *text, size_t size)
+{
+	static const char *const starts[] = { "invalid ", "incorrect ",
+		"unexpected ", "record with ", "out-of-sequence ", "WAL file " };
+
+	while (log != NULL && (log = strstr(log, "LOG:  ")) != NULL) {
+		log += strlen("LOG:  ");
+		for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++)
+			if (text_starts(log, starts[i]))
+				shorten_format(text, size, "%.*s",
+				    (int)strcspn(log, "\n"), log);
+	}
+}
+
+void
+postgres_examine_stall(const struct postgres *pg, pid_t postmaster,
+    struct postgres_stall *stall)
+{
+	struct postgres_last_error last;
+	char collected[CONF_PATH_MAX], *log = NULL;
+	const char *path = find_collected(pg, collected) ? collected :
+	    pg->log_file;
+	struct stat st;
+
+	/* An error from before the stall says nothing about it. */
+	if (stall->log_from >= 0)
+		log = child_read_log(path, (off_t)stall->log_from, LOG_TAIL);
+	postgres_find_last_error(log, &last);
+	stall->log_from = stat(path, &st) == 0 ? (int64_t)st.st_size : 0;
+	stall->is_refused = reason_may_pass(last.text);
+	memcpy(stall->error, last.text, sizeof(stall->error));
+	if (last.text[0] == '\0')
+		find_unreadable_wal(log, stall->error, sizeof(stall->error));
+	free(log);
+	stall->is_blocked = postgres_is_replay_blocked(postmaster);
+	stall->is_working = postgres_is_replaying(postmaster);
 }
 
 /* ---- what else may be the matter ---- */

@@ -143,6 +143,7 @@ say_report(struct agent *agent, struct report *report)
 	report->more.stall.lease_ran_out = report->postmaster_died &&
 	    agent->server.status.reason == GUARD_REASON_DEADLINE;
 	agent->services->fill_report(agent->services, report);
+	execute_watch_trouble(agent->server.execute, report);
 }
 
 void

@@ -14,17 +14,17 @@ __attribute__((format(printf, 4, 5))) static bool
 advise(struct database_advice *advice, enum database_remedy remedy,
     const struct member *member, const char *format, ...)
 {
-	static const char *const commands[] = { [REMEDY_NONE] = "",
-		[REMEDY_FINISH] = "failoverctl upgrade --finish",
-		[REMEDY_REMOVE] = "failoverctl remove ",
-		[REMEDY_ROLL_BACK] =
+	static const char *const commands[] = { [ADVICE_NONE] = "",
+		[ADVICE_FINISH] = "failoverctl upgrade --finish",
+		[ADVICE_REMOVE] = "failoverctl remove ",
+		[ADVICE_ROLL_BACK] =
 		    "failoverctl upgrade --rollback --accept-data-loss",
-		[REMEDY_PROMOTE] = "failoverctl promote --accept-data-loss" };
+		[ADVICE_PROMOTE] = "failoverctl promote --accept-data-loss" };
 
 	advice->remedy = remedy;
 	advice->member = member;
 	shorten_format(advice->command, sizeof(advice->command), "%s%s",
-	    commands[remedy], remedy == REMEDY_REMOVE ? member->name : "");
+	    commands[remedy], remedy == ADVICE_REMOVE ? member->name : "");
 	SHORTEN_ARGUMENTS(advice->text, sizeof(advice->text), format);
 	return true;
 }
@@ -38,7 +38,7 @@ advise_rollback(const struct decide_input *in, struct database_advice *advice)
 	return holder != NULL && way_back_is_needed(in) &&
 	    (state->level >= LEVEL_RECOVERY ||
 		state_can_roll_back_to(state, holder)) &&
-	    advise(advice, REMEDY_ROLL_BACK, holder,
+	    advise(advice, ADVICE_ROLL_BACK, holder,
 		"no reachable node runs PostgreSQL %u; if none comes back, the "
 		"cluster can go on from %s on PostgreSQL %u, without the "
 		"commits since the last change of version",
@@ -69,7 +69,7 @@ advise_promotion(const struct decide_input *in, struct database_advice *advice)
 		view_of(in->view, last->id)->report.sealed_epoch !=
 		    state->seal))
 		return false;
-	return advise(advice, REMEDY_PROMOTE, best,
+	return advise(advice, ADVICE_PROMOTE, best,
 	    "the database that %s was to serve after the %s is not available; "
 	    "if it does not come back, %s can go on with its own data, which "
 	    "may be from before",
@@ -84,15 +84,15 @@ advise_on_kept(const struct decide_input *in, const struct member *kept,
     bool has_primary, struct database_advice *advice)
 {
 	const struct report_way_back *report = way_back_report(in, kept);
-	const enum database_remedy finish = has_primary ? REMEDY_FINISH :
-							  REMEDY_NONE;
+	const enum database_remedy finish = has_primary ? ADVICE_FINISH :
+							  ADVICE_NONE;
 	const uint32_t major = way_back_major(in, kept);
 
 	advice->no_rollback = true;
 	if (!liveness_is_reporting(in->state, in->view, kept->id, in->now))
 		return advise(advice,
-		    has_primary && kept->maintenance_us == 0 ? REMEDY_REMOVE :
-							       REMEDY_NONE,
+		    has_primary && kept->maintenance_us == 0 ? ADVICE_REMOVE :
+							       ADVICE_NONE,
 		    kept,
 		    "%s has stayed behind on PostgreSQL %u, but is not "
 		    "reporting, so no rollback is possible; remove it only if "
@@ -120,7 +120,7 @@ database_advise(const struct decide_input *in, struct database_advice *advice)
 	const bool has_primary = primary_is_healthy(in->state, in->view,
 	    in->now);
 
-	advice->remedy = REMEDY_NONE;
+	advice->remedy = ADVICE_NONE;
 	advice->no_rollback = false;
 	if (!has_primary &&
 	    (advise_promotion(in, advice) || advise_rollback(in, advice)))

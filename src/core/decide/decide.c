@@ -890,6 +890,8 @@ static const struct {
 	{ IN(REIGN_OPEN), decide_stuck,
 	    "a setting is lower on a standby than on the primary, or it needs a "
 	    "copy of a logical slot -> restart the standby" },
+	{ IN(REIGN_OPEN), decide_remedy,
+	    "a server does not do its job -> order the next remedy" },
 	{ IN(REIGN_OPEN) | IN(REIGN_PROMOTING) | IN(REIGN_SEALING),
 	    decide_maintenance,
 	    "maintenance begins or expires -> switch over, or end the "

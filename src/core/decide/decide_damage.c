@@ -8,6 +8,8 @@
 #include "core/damage.h"
 #include "core/mutant.h"
 #include "core/reach.h"
+#include "core/remedy.h"
+#include "core/shorten.h"
 #include "decide_internal.h"
 
 /*
@@ -179,10 +181,13 @@ decide_damaged(const struct facts *f, struct decision *d, struct trace *trace)
 	    !f->primary->report.guard_present || RULE_OFF("damaged-hands-over"))
 		return false;
 	report = &f->primary->report;
-	damaged = has_bad_storage(f);
+	damaged = has_bad_storage(f) || decide_primary_is_given_up(f);
 	if (!damaged && !lsn_is_known(report->more.health.refused_lsn))
 		return false;
-	reach_problem(f->state, f->in->view, id, f->in->now, problem);
+	if (reach_problem(f->state, f->in->view, id, f->in->now, problem)[0] ==
+	    '\0')
+		shorten_format(problem, sizeof(problem), "it %s",
+		    trouble_rows[report->more.remedy.trouble].words);
 	trace_add(trace, "primary %s cannot serve its clients: %s",
 	    state_name(id, f->state), problem);
 	wait = why_wait(f, damaged);

@@ -72,6 +72,17 @@ decide_row_fn decide_site_waits, decide_site_upstream, decide_returned;
 bool	decide_primary_can_be_copied(const struct facts *f);
 bool	decide_reclone_is_due(const struct facts *f, const struct member *member);
 
+/* ---- decide_restart.c ---- */
+/* Synchronous standbys without that one that are there to acknowledge. */
+uint32_t decide_others_there(const struct facts *f, uint32_t member_id);
+
+/* ---- decide_remedy.c ---- */
+decide_row_fn decide_remedy;
+/* Returns true if commits that now succeed would wait while the standby is down. */
+bool	decide_commits_need(const struct facts *f, const struct member *member);
+/* Returns true if the primary is to be replaced because it cannot commit. */
+bool	decide_primary_is_given_up(const struct facts *f);
+
 /* ---- decide_restore.c ---- */
 /* Returns true if the archive has all commits of a primary that stopped at end. */
 bool	decide_all_is_archived(const struct state *state, lsn_t end);

@@ -18,6 +18,7 @@
 #include "core/quorum.h"
 #include "core/rejoin.h"
 #include "core/released_text.h"
+#include "core/remedy.h"
 #include "core/shorten.h"
 #include "core/sites.h"
 #include "decide_internal.h"
@@ -598,6 +599,11 @@ reclone_member(const struct facts *f, struct decision *d,
 		    "-> it is not cloned again", member->name);
 		return false;
 	}
+	if (report->more.remedy.taken_us != 0 && decide_commits_need(f, member)) {
+		trace_add(trace, "commits depend on %s -> it is not cloned "
+		    "again", member->name);
+		return false;
+	}
 	if (!decide_reclone_is_due(f, member)) {
 		trace_add(trace, "%s cannot rejoin by itself, but its last "
 		    "clone was ordered only %lld s ago -> the next clone is "
@@ -616,7 +622,10 @@ reclone_member(const struct facts *f, struct decision *d,
 	    member->name);
 	word_reclone(event, damage_is_reported(report) ?
 	    report->more.health.damage_text :
-	    lacks != NULL ? lacks : report->message);
+	    lacks != NULL ? lacks : report->order_result != ORDER_FAILED &&
+	    report->more.remedy.trouble != TROUBLE_NONE ?
+	    "it makes no progress, and nothing else has helped" :
+	    report->message);
 	return want_reclone(f, d, member, 0, event);
 }
 

@@ -132,9 +132,8 @@ give_up(const struct facts *f, struct decision *d, const struct job *job,
 	return decide_job_end(f, d, job, JOB_FAILED, "%s%s", text, others);
 }
 
-/* Synchronous standbys without that one that are there to acknowledge. */
-static uint32_t
-others_there(const struct facts *f, uint32_t member_id)
+uint32_t
+decide_others_there(const struct facts *f, uint32_t member_id)
 {
 	const struct sync_list *list = &f->state->sync;
 	const struct hearing *hearing;
@@ -188,7 +187,7 @@ restart_leave(const struct facts *f, struct decision *d,
     const struct job *job, struct trace *trace)
 {
 	const struct settings *s = &f->state->settings;
-	uint32_t others = others_there(f, job->member_id);
+	uint32_t others = decide_others_there(f, job->member_id);
 
 	if (job->member_id == f->reign->primary_id)
 		return next_node(f, d, job, 0);
@@ -456,7 +455,8 @@ decide_stuck(const struct facts *f, struct decision *d, struct trace *trace)
 	if (member == NULL || f->paused || f->restart != NULL || f->job != NULL)
 		return false;
 	if (!decide_sync_stands(f) || (s->durability != DURABILITY_ASYNC &&
-	    !alone && others_there(f, member->id) < s->sync_standbys)) {
+	    !alone &&
+	    decide_others_there(f, member->id) < s->sync_standbys)) {
 		trace_add(trace, "%s needs a restart -> "
 		    "waiting for other standbys to acknowledge commits",
 		    member->name);

@@ -87,6 +87,8 @@ note_refusal(struct login_check *check, const struct login_round *round,
 	check->admitted_lsn = (lsn_t){ 0 };
 	check->admits_some = round->count[LOGIN_ADMITTED] > 0 &&
 	    round->count[LOGIN_SHORTAGE] == 0;
+	check->is_strange = round->count[LOGIN_BROKEN] == 0 &&
+	    round->count[LOGIN_SHORTAGE] + round->count[LOGIN_BAD_SETTING] == 0;
 	if (round->count[LOGIN_SHORTAGE] > 0)
 		note_shortage(check, now);
 	if (monotime_is_never(check->refused_since)) {

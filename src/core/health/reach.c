@@ -204,7 +204,7 @@ reach_fill_report(const struct reach_log *log, monotime_t now,
 
 /* ---- on the coordinator ---- */
 
-static uint8_t
+uint8_t
 reach_from(const struct report *report, uint32_t member_id)
 {
 	uint32_t i;

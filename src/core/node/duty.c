@@ -126,11 +126,6 @@ streams_halted(F *f)
 	return streams(f) && f->halted;
 }
 static bool
-stuck(F *f)
-{
-	return f->stuck;
-}
-static bool
 halted(F *f)
 {
 	return f->halted;
@@ -241,7 +236,6 @@ checkpoint_due(F *f)
 static const struct duty_row standby_rows[] = {
 	ROW(always, DUTY_WATCH_ARCHIVE, ""),
 	ROW(always, DUTY_WATCH_PAUSE, ""),
-	ROW(always, DUTY_WATCH_PROGRESS, ""),
 	ROW(switching, DUTY_ASK_HOOKS, ""),
 	ROW(switch_failed, DUTY_NONE, ""),
 	ROW(switch_behind, DUTY_WAIT,
@@ -268,9 +262,6 @@ static const struct duty_row standby_rows[] = {
 	ROW(streams_slots_behind, DUTY_ADVANCE_SLOTS, ""),
 	ROW(always, DUTY_TAKE_HBA, ""),
 	ROW(streams, DUTY_KEEP_WAL, ""),
-	ROW(stuck, DUTY_WAIT,
-	    "connected to " UPSTREAM
-	    " but receiving no WAL; restarting did not help"),
 	ROW(streams_halted, DUTY_DONE_HALTED, ""),
 	ROW(streams, DUTY_DONE, ""),
 	ROW(halted, DUTY_WAIT_HALTED, ""),

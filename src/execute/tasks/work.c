@@ -168,6 +168,11 @@ work_run(struct task *task)
 	case TASK_READ_NEEDS:
 		return postgres_read_control(pg,
 		    &((struct needs_work *)work)->control, errmsg);
+	case TASK_EXAMINE_STALL:
+		postgres_examine_stall(pg,
+		    ((struct stall_work *)work)->postmaster,
+		    &((struct stall_work *)work)->stall);
+		return 0;
 	case TASK_FIND_REPLAY_END:
 		return find_replay_end(pg, work, errmsg);
 	case TASK_SIGNAL_PROMOTION:

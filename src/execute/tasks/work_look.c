@@ -100,6 +100,9 @@ ask_postmaster(const struct postgres *pg, struct postmaster_look *ask,
 	case TASK_WAKE_REPLAY:
 		postgres_wake_replay(pid);
 		return 0;
+	case TASK_WAKE_ALL:
+		postgres_wake_all(pid);
+		return 0;
 	case TASK_END_READERS:
 		ask->readers = postgres_end_readers(pid);
 		return 0;

@@ -194,6 +194,12 @@ probe_error_is(const char *error, const char *sqlstate)
 }
 
 bool
+probe_is_refused_strangely(const struct probe *probe)
+{
+	return probe->clients.check.barred && probe->clients.check.is_strange;
+}
+
+bool
 probe_has_parked(const struct probe *probe)
 {
 	return probe->ask.parked >= 2;
