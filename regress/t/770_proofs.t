@@ -116,6 +116,17 @@ subtest 'a timeline that is not the cluster\'s' => sub {
 	ok(!-e $stray, '... and removes the copy');
 };
 
+subtest 'a promotion by hand' => sub {
+	my ($postmaster) = $n2->pids('postmaster');
+
+	$t->wait_healthy;
+	$n2->psql('SELECT pg_promote()');
+	$t->wait_until(sub { !-e "/proc/$postmaster" }, 30, 'the kill');
+	ok($t->wait_healthy(120), 'the standby returns');
+	is(proof($n2, 'seal')->{state}, 'holds', '... and could be sealed');
+	is_deeply([ glob $n2->data_dir . '/pg_wal/00000002*' ], [], '... with no new timeline');
+};
+
 subtest 'the agents leave the database "postgres"' => sub {
 	$t->wait_healthy;
 	for my $sql ('CREATE DATABASE copy TEMPLATE postgres',

@@ -211,21 +211,42 @@ newest_timeline(const struct postgres *pg, uint32_t timeline)
 	return timeline;
 }
 
-/* Returns true if the file has no byte but zeros that the original lacks. */
+static int
+check_sizes(const struct postgres_control *control, char *errmsg)
+{
+	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
+	    control->page_bytes > WAL_PAGE_BYTES_MAX)
+		return fail(errmsg, "the WAL segment size is unknown");
+	return 0;
+}
+
+/*
+ * Returns true if the file has no WAL that the original lacks.  PostgreSQL fills
+ * the rest of such a copy with its last page, whose address is then wrong.
+ */
 static bool
-is_mere_copy(const char *path, const char *original)
+is_mere_copy(const char *path, const char *original,
+    const struct postgres_control *control)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 	const int other = open(original, O_RDONLY | O_CLOEXEC);
-	char page[WAL_PAGE], same[WAL_PAGE];
-	bool differs = false;
-	ssize_t len = -1;
+	char page[WAL_PAGE_BYTES_MAX], same[WAL_PAGE_BYTES_MAX];
+	const size_t size = control->page_bytes;
+	uint64_t address, at = 0;
+	ssize_t len;
 
-	while (!differs && (len = read(fd, page, sizeof(page))) > 0) {
-		if (read(other, same, sizeof(same)) != len)
-			memset(same, 0, sizeof(same));
-		for (ssize_t i = 0; i < len; i++)
-			differs |= page[i] != '\0' && page[i] != same[i];
+	for (; (len = read(fd, page, size)) == (ssize_t)size; at += size) {
+		size_t used = size;
+
+		memcpy(&address, page + offsetof(struct wal_page_header,
+		    address), sizeof(address));
+		if (address == 0 || address % control->segment_bytes != at)
+			continue;
+		while (page[used - 1] == '\0')
+			used--;
+		if (pread(other, same, size, (off_t)at) != len ||
+		    memcmp(page, same, used) != 0)
+			break;
 	}
 	close(fd);
 	close(other);
@@ -238,7 +259,8 @@ is_mere_copy(const char *path, const char *original)
  * whichever primary gets that timeline.
  */
 static int
-drop_stray_copies(const struct postgres *pg, uint32_t newest, char *errmsg)
+drop_stray_copies(const struct postgres *pg,
+    const struct postgres_control *control, uint32_t newest, char *errmsg)
 {
 	struct walk walk = directory_walk(PATH_JOIN(pg->data_dir, "pg_wal"),
 	    "????????????????????????", NULL);
@@ -247,7 +269,7 @@ drop_stray_copies(const struct postgres *pg, uint32_t newest, char *errmsg)
 	while (walk_next(&walk))
 		if (result == 0 && wal_name_timeline(walk.name) > newest &&
 		    is_mere_copy(walk.path, PATH_FORMAT("%s/pg_wal/%08X%s",
-		    pg->data_dir, newest, walk.name + 8)))
+		    pg->data_dir, newest, walk.name + 8), control))
 			result = file_remove(walk.path, errmsg);
 	return result;
 }
@@ -272,7 +294,8 @@ postgres_drop_dead_ends(const struct postgres *pg,
 		if (file_remove(path, errmsg) != 0)
 			return -1;
 	}
-	return drop_stray_copies(pg, newest, errmsg);
+	return check_sizes(control, errmsg) != 0 ? 0 :
+	    drop_stray_copies(pg, control, newest, errmsg);
 }
 
 static int
@@ -523,15 +546,6 @@ mend_first_file(const struct postgres *pg, uint32_t timeline, bool undo,
 	case WALEND_KEEP:
 		break;
 	}
-	return 0;
-}
-
-static int
-check_sizes(const struct postgres_control *control, char *errmsg)
-{
-	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
-	    control->page_bytes > WAL_PAGE_BYTES_MAX)
-		return fail(errmsg, "the WAL segment size is unknown");
 	return 0;
 }
 
