@@ -99,6 +99,14 @@ subtest 'the replication password' => sub {
 	ok($t->wait_until(sub { -s $passfile }, 60, 'the passfile'), 'a lost passfile is written');
 };
 
+subtest 'the role of the agents' => sub {
+	$t->sql('n1', 'ALTER ROLE failoverd_agent NOSUPERUSER');
+	ok($t->wait_until(sub { $n1->psql(q{SELECT 1 FROM pg_roles
+	    WHERE rolname = 'failoverd_agent' AND rolsuper}) }, 60, 'the repair'),
+	    'becomes a superuser again');
+	ok($t->wait_healthy, '... and the cluster is healthy');
+};
+
 subtest 'a timeline that is not the cluster\'s' => sub {
 	my $name = $n1->answer('SELECT pg_walfile_name(pg_current_wal_lsn())');
 	my $timeline = sprintf '%08X', 1 + hex substr $name, 0, 8;

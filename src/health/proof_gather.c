@@ -40,6 +40,7 @@ struct proof_attempt {
 	char sqlstate[6];
 	/* PROOF_COMMIT */
 	char mark[sizeof(((struct gathering *)NULL)->commit_mark)];
+	char database[64]; /* the probe's, which nobody is copying */
 	bool has_committed;
 	/* PROOF_REPLICATION: the upstream or the primary itself, and one other */
 	struct {
@@ -104,7 +105,9 @@ commit_run(void *job, char *errmsg)
 {
 	struct proof_attempt *attempt = job;
 	PGconn *conn = postgres_connect_to(&attempt->pg,
-	    (struct sql_target){ .name = "failoverd_proof" }, errmsg);
+	    (struct sql_target){ .name = "failoverd_proof",
+		.database = attempt->database },
+	    errmsg);
 	char mark[sizeof(attempt->mark)];
 	struct reason reason = { 0 };
 	int result = sql_value(conn, SQL_COMMIT_MARK, NULL, mark, sizeof(mark),
@@ -165,6 +168,8 @@ try_commit(struct checker *checker)
 		IDLE_COMMIT_MS)
 		memcpy(attempt.mark, checker->proofs.commit_mark,
 		    sizeof(attempt.mark));
+	shorten_copy(attempt.database, sizeof(attempt.database),
+	    probe_database(checker->server->probe));
 	launch(&attempt, commit_run, commit_done);
 }
 

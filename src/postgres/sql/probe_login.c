@@ -79,8 +79,12 @@ part_of(const struct probe_login *login, const char *state)
 {
 	if (state == NULL)
 		return PROBE_LOGIN_SOCKET;
-	/* The role does not exist, or pg_hba.conf rejects it. */
-	if (strncmp(state, "28", 2) == 0)
+	/*
+	 * The role does not exist, pg_hba.conf rejects it, or it is the agent's and
+	 * no superuser any more.
+	 */
+	if (strncmp(state, "28", 2) == 0 ||
+	    (strncmp(state, "42501", 5) == 0 && login->at[PROBE_LOGIN_USER] == 0))
 		return PROBE_LOGIN_USER;
 	/*
 	 * The database does not exist, allows no connections, or denies this
