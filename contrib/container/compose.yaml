@@ -5,6 +5,9 @@
 #   docker compose exec db1 failoverctl wait
 #   docker compose exec db1 failoverctl status
 #   docker compose exec db1 cat /secrets/password
+#
+# With POOLING=true, as in a file .env beside this one, the gateway pools the roles
+# in the setting pool_roles.
 
 name: failoverd
 
@@ -24,6 +27,8 @@ x-node: &node
     FAILOVERD_PEERS: db1, db2, db3
     FAILOVERD_JOIN_SECRET_FILE: /secrets/join
     FAILOVERD_GATEWAY_SECRET_FILE: /gateway/secret
+    FAILOVERD_POOL_SECRET_FILE: /gateway/pool
+    FAILOVERD_BACKUP_REPOSITORY: /backups
     POSTGRES_PASSWORD_FILE: /secrets/password
   restart: unless-stopped
   shm_size: 256m
@@ -43,19 +48,28 @@ services:
       - |
         cd /secrets
         umask 077
-        for name in /gateway/secret join password; do
+        for name in /gateway/secret /gateway/pool join password; do
             test -s $$name || openssl rand -hex -out $$name 32
         done
-        sync /gateway/secret /gateway join password .
+        sync /gateway/* /gateway join password .
     # The tmpfs keeps the image from creating a volume that nobody uses.
     tmpfs: [/var/lib/postgresql]
     volumes: ["secrets:/secrets", "gateway:/gateway"]
 
-  # Port 5432 leads to the primary, and 5433 to the standbys.
+  # Port 5432 leads to the primary, and 5433 to the standbys.  With pooling, 5434
+  # leads past the pool.
   db:
     <<: *image
     hostname: db
-    command: [failover-gateway]
+    command:
+      - sh
+      - -c
+      - |
+        case $$FAILOVERD_GATEWAY_POOL in
+        false | off | no | 0) ;;
+        *) FAILOVERD_GATEWAY_SECRET_FILE=/gateway/pool ;;
+        esac
+        exec failover-gateway
     depends_on:
       secrets:
         condition: service_completed_successfully
@@ -63,6 +77,7 @@ services:
       FAILOVERD_GATEWAY_CLUSTER: demo
       FAILOVERD_GATEWAY_PEERS: db1, db2, db3
       FAILOVERD_GATEWAY_SECRET_FILE: /gateway/secret
+      FAILOVERD_GATEWAY_POOL: "${POOLING:-false}"
       FAILOVERD_GATEWAY_LISTEN: "0.0.0.0:5432"
       FAILOVERD_GATEWAY_ALLOW: 10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16
     healthcheck:
@@ -73,7 +88,7 @@ services:
     restart: unless-stopped
     # This is Docker's default.  Without it, the socket of Podman 4.3 kills at once.
     stop_grace_period: 10s
-    ports: ["127.0.0.1:5440:5432"]
+    ports: ["127.0.0.1:5440:5432", "127.0.0.1:5444:5434"]
     tmpfs: [/var/lib/postgresql]
     volumes: ["db:/var/lib/failover-gateway", "gateway:/gateway:ro"]
 

@@ -149,8 +149,18 @@ void	conf_take_live(struct conf *conf, const struct conf *after);
 /* Prints every key with its value and help, for `failoverd -T`. */
 void	conf_print(const struct conf *conf, void *stdio_file);
 
-/* The path to use: option, $FAILOVERD_CONFIG, compiled-in default. */
+/*
+ * The path to use: option, $FAILOVERD_CONFIG, compiled-in default.  In place of a
+ * default that does not exist, it is the file of a single server, if there is one.
+ */
 const char *conf_default_path(const char *option);
+/*
+ * A cluster that is restored here sets up backup_repository by itself.  That is not
+ * done to an object store, which any copy of the configuration can reach.
+ */
+bool	conf_resumes_backups(const struct conf *conf);
+/* The image's entry script has written this configuration, for a single server. */
+bool	conf_is_single(const struct conf *conf);
 
 /* [a-z][a-z0-9-]{0,30} */
 bool	conf_is_name(const char *name);

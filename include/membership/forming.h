@@ -9,6 +9,12 @@
 
 #include "lib/agent_parts.h"
 
+/* This tells a container why its agent does nothing. */
+#define NO_JOIN_SECRET_HINT                                                    \
+	"To form or join a cluster, set FAILOVERD_PEERS and "                  \
+	"FAILOVERD_JOIN_SECRET, or run failoverctl init. For a single "        \
+	"server, unset FAILOVERD_CLUSTER."
+
 struct forming;
 struct peers;
 

@@ -16,7 +16,8 @@
 
 /*
  * Fails in a new container whose volume is not writable.  Also fails if one of the
- * official image's places is in use, because the user expects the data there.
+ * official image's places is in use, because the user expects the data there,
+ * and if a single server cannot follow its variables.
  */
 int first_data_check_volume(const struct conf *conf, char *errmsg);
 /* Checks the variables, and changes nothing. */

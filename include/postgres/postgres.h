@@ -220,6 +220,8 @@ bool	postgres_can_listen(const char *list);
 
 /* Is this a setting that owned.conf may set? */
 bool	postgres_is_owned_setting(const char *name);
+/* Would this value in postgresql.conf be replaced, other than by a higher one? */
+bool	postgres_overrules(const char *name, const char *value);
 /*
  * Would this value in postgresql.auto.conf, which is read last, defeat
  * owned.conf?

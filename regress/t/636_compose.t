@@ -1,6 +1,6 @@
 # 636: the cluster of contrib/container/compose.yaml forms and repairs itself
-# under podman-compose, and a client of its gateway loses no commit.  Until the
-# backup at the end, failoverctl is used only to look.
+# under podman-compose, and a client of its gateway loses no commit.  failoverctl
+# is used only to look.
 #
 # Group: deploy
 # Needs: root hosts machine podman podman-compose runc netavark aardvark-dns iptables
@@ -143,7 +143,6 @@ isnt((podman(qw(healthcheck run), box('db')))[0], 0, 'db is unhealthy without th
 up(@nodes);
 keeps_commits('all are stopped at once');
 
-inside('db1', qw(failoverctl backup setup /backups --yes));
 ok(await(sub { inside('db2', qw(failoverctl backup list)) =~ /\bfull\b/ },
     'a backup'), 'a backup goes to the shared volume');
 

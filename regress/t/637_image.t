@@ -68,7 +68,7 @@ script('4.sh', <<"END");
 #!/bin/sh -e
 echo "shared_preload_libraries = pg_stat_statements" >>"\$PGDATA/postgresql.conf"
 pg_ctl restart
-psql --username "\$POSTGRES_USER" -c "@{[ step('executed') ]}"
+PGDATABASE=\$POSTGRES_DB psql --username "\$POSTGRES_USER" -c "@{[ step('executed') ]}"
 END
 chmod 0755, "$scripts/4.sh";
 script('5.sql', "SELECT 1;\nTABLE misspelt;\nSELECT 2;\n");

@@ -86,6 +86,38 @@ type('docker compose down; docker compose up -d');
 type('docker compose exec db1 failoverctl wait');
 is(sql('SELECT max(id), min(id) FROM orders'), '2|1', 'down and up keep the rows');
 
+sql(q{CREATE ROLE shop LOGIN PASSWORD 'shop'});
+my @started = (qw(inspect --format {{.State.StartedAt}}), map { box($_) } @nodes);
+my $started = podman_ok(@started);
+{
+	local $ENV{PGPASSWORD} = 'shop';
+	# The file .env would stay in the source tree.
+	local $ENV{POOLING} = 'true';
+
+	type((Manual::displays('failover-deploy.7', 'Pooling in containers'))[0] =~
+	    s/^echo POOLING=true >>\.env\n//mr);
+	my @backend = (qw(psql -XAtqw postgresql://shop@127.0.0.1:5440/postgres -c),
+	    'SELECT pg_backend_pid()');
+	is(Podman::answer(@backend), Podman::answer(@backend),
+	    'with one variable, two clients share a connection');
+	is(podman_ok(@started), $started, '... and no node was restarted');
+}
+type('docker compose up -d --no-deps db');
+
+my $file = sql('SELECT pg_walfile_name(pg_switch_wal())');
+await(sub { sql('SELECT last_archived_wal FROM pg_stat_archiver') ge $file },
+    'the archive');
+my ($loss, $restore) = Manual::displays('failover-deploy.7', 'All data volumes are lost');
+type('docker compose down; docker volume rm ' . join ' ', map { "failoverd_$_" } @nodes);
+type($loss);
+ok(await(sub { logs(box('db1')) =~ /already holds backups/ }, 'the reason'),
+    'without their volumes, the nodes form no empty cluster');
+unlike(type($restore), qr/ssh|clone-standby/, 'a restore prints no steps for SSH');
+is(sql('SELECT max(id), min(id) FROM orders'), '2|1', '... and brings the rows back');
+ok(await(sub { sql('SELECT archived_count > 0 FROM pg_stat_archiver') eq 't' },
+    'the archive'), '... and backups resume by themselves');
+type('docker compose exec db1 failoverctl wait');
+
 type('docker compose down -v');
 is(podman_ok(qw(ps --all --quiet)) . podman_ok(qw(volume ls --quiet)), '',
     'down -v deletes everything');

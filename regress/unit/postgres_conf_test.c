@@ -14,6 +14,7 @@
 
 #include "../../src/postgres/config/postgres_startable.h"
 #include "lib/file.h"
+#include "postgres/command_line.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_overrides.h"
 #include "tap.h"
@@ -99,6 +100,50 @@ test_changed(void)
 	    "wal_sender_timeout = '0'\n"
 	    "enable_seqscan = 'off'\n",
 	    "ours are back, the changed, reset and new ones are the user's");
+}
+
+static void
+test_command_line(void)
+{
+	static const char *const refused[] = { "port = 5433",
+		"hot_standby = off", "wal_level = minimal",
+		"archive_command = 'x'", "include 'x'",
+		"data_directory = '/x'" };
+	const char *variable = "FAILOVERD_SERVER_SETTINGS";
+
+	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
+		setenv(variable, refused[i], 1);
+		is_int(command_line_check(errmsg), -1, refused[i]);
+	}
+	setenv(variable, "hot_standby = on\nshared_buffers = '2MB'", 1);
+	is_int(command_line_check(errmsg), 0, "other options are accepted");
+	(void)postgres_take_over(&pg, false, changes, sizeof(changes), errmsg);
+	unsetenv(variable);
+	(void)postgres_take_over(&pg, false, changes, sizeof(changes), errmsg);
+	ok(strstr(get("data/postgresql.conf"), "2MB") != NULL,
+	    "they are in postgresql.conf, and stay outside a container");
+	setenv(variable, "", 1);
+	(void)postgres_take_over(&pg, false, changes, sizeof(changes), errmsg);
+	unsetenv(variable);
+	(void)postgres_give_back(&pg, changes, sizeof(changes), errmsg);
+	is_text(get("data/postgresql.conf"), "shared_buffers = 1MB\n",
+	    "a container without options removes them");
+}
+
+static void
+test_archive_advice(void)
+{
+	put("state/owned.conf", "archive_command = 'cp %p ''/a b'''\n");
+	(void)postgres_give_back(&pg, changes, sizeof(changes), errmsg);
+	ok(strstr(changes, "archive_command = 'cp %p ''/a b''' ") != NULL,
+	    "detach advises an archive_command that can be pasted");
+	put("state/owned.conf",
+	    "archive_command = 'pgbackrest --config=$FAILOVERD_BACKUP/x'\n");
+	(void)postgres_give_back(&pg, changes, sizeof(changes), errmsg);
+	ok(strstr(changes, "no longer archived") != NULL &&
+		strstr(changes, "FAILOVERD_BACKUP") == NULL,
+	    "... but none that needs the agent");
+	(void)unlink(path_of("state/owned.conf"));
 }
 
 static void
@@ -290,6 +335,8 @@ main(void)
 	put("data/postgresql.conf", "shared_buffers = 1MB\n");
 	test_same();
 	test_changed();
+	test_command_line();
+	test_archive_advice();
 	test_start_conf();
 	test_overrides();
 	test_startable();

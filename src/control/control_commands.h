@@ -11,7 +11,8 @@ enum request_flag {
 	AT_NODE = 1,	    /* runs on the member that "node" names, if any */
 	AT_COORDINATOR = 2, /* needs the reports, or changes the state */
 	ACTS = 4,	    /* changes PostgreSQL; refused for observed nodes */
-	NEEDS_STATE = 8	    /* refused until the node belongs to a cluster */
+	NEEDS_STATE = 8,    /* refused until the node belongs to a cluster */
+	ADDS_MEMBER = 16    /* refused by a single server in a container */
 };
 
 #define REQUEST_LIST(X)                                                        \
@@ -37,8 +38,10 @@ enum request_flag {
 	X("silence", control_silence, AT_COORDINATOR)                          \
 	X("jobs", control_jobs, HERE_ONLY)                                     \
 	X("init", control_init, HERE_ONLY)                                     \
-	X("clone-standby", control_clone, AT_COORDINATOR | NEEDS_STATE)        \
-	X("add-witness", control_clone, AT_COORDINATOR | NEEDS_STATE)          \
+	X("clone-standby", control_clone,                                      \
+	    AT_COORDINATOR | NEEDS_STATE | ADDS_MEMBER)                        \
+	X("add-witness", control_clone,                                        \
+	    AT_COORDINATOR | NEEDS_STATE | ADDS_MEMBER)                        \
 	X("cancel", control_cancel, AT_COORDINATOR)                            \
 	X("clone-facts", control_clone_facts, HERE_ONLY)                       \
 	X("detach", control_detach, HERE_ONLY)                                 \
@@ -54,7 +57,7 @@ enum request_flag {
 	X("remove", control_remove, AT_COORDINATOR)                            \
 	X("rejoin", control_rejoin, AT_COORDINATOR | ACTS)                     \
 	X("reclone", control_reclone, AT_COORDINATOR | ACTS)                   \
-	X("invite", control_invite, AT_COORDINATOR)                            \
+	X("invite", control_invite, AT_COORDINATOR | ADDS_MEMBER)              \
 	X("join", control_join, AT_COORDINATOR | NEEDS_STATE)                  \
 	X("admit", control_admit, AT_COORDINATOR | NEEDS_STATE)                \
 	X("rotate", control_rotate, AT_COORDINATOR)                            \

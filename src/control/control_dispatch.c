@@ -141,6 +141,13 @@ run(struct request *r)
 		return;
 	else if ((flags & NEEDS_STATE) && state_reign(state) == NULL)
 		request_not_member(r);
+	else if ((flags & ADDS_MEMBER) && conf_is_single(&r->local->conf))
+		request_refuse(r,
+		    "Create this container again with the same volume, "
+		    "FAILOVERD_CLUSTER=postgres, FAILOVERD_PEERS and "
+		    "FAILOVERD_JOIN_SECRET; see A SINGLE SERVER in "
+		    "failover-deploy(7).",
+		    "no other node can reach a single server");
 	else
 		commands[i].run(r);
 }

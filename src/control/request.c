@@ -8,6 +8,7 @@
 #include "core/liveness.h"
 #include "core/primary_health.h"
 #include "core/shorten.h"
+#include "host/service.h"
 #include "lib/path.h"
 #include "membership/forming.h"
 
@@ -154,8 +155,10 @@ request_not_member(struct request *r)
 		return;
 	}
 	request_answer(r, EXIT_CANNOT_TELL,
-	    "Run failoverctl init on the first node, or failoverctl "
-	    "clone-standby on a member.",
+	    service_is_container() ?
+		NO_JOIN_SECRET_HINT :
+		"Run failoverctl init on the first node, or failoverctl "
+		"clone-standby on a member.",
 	    "this node is not a member of a cluster yet");
 }
 

@@ -860,6 +860,14 @@ check_directories(const struct conf *conf, char *errmsg)
 }
 
 bool
+conf_resumes_backups(const struct conf *conf)
+{
+	return (conf->has_join_secret || conf_is_single(conf)) &&
+	    conf->backup_repository[0] != '\0' &&
+	    strstr(conf->backup_repository, "://") == NULL;
+}
+
+bool
 conf_takes_defaults(const struct conf *conf)
 {
 	return conf->has_join_secret || conf->uses_environment;
@@ -1059,6 +1067,20 @@ conf_write(const struct conf *conf, const char *path, char *errmsg)
 	return result;
 }
 
+/* Returns "" if FAILOVERD_STATE_DIR is not set, as outside the image. */
+static const char *
+single_path(void)
+{
+	static _Thread_local char path[CONF_PATH_MAX];
+	const char *state_dir = getenv("FAILOVERD_STATE_DIR");
+	char errmsg[ERRMSG_MAX];
+
+	if (path[0] == '\0' && state_dir != NULL && state_dir[0] == '/' &&
+	    path_store(path, state_dir, "single.conf", errmsg) != 0)
+		path[0] = '\0';
+	return path;
+}
+
 const char *
 conf_default_path(const char *option)
 {
@@ -1066,7 +1088,17 @@ conf_default_path(const char *option)
 
 	if (path == NULL || path[0] == '\0')
 		path = getenv("FAILOVERD_CONFIG");
-	if (path == NULL || path[0] == '\0')
-		path = FAILOVERD_CONF_PATH;
-	return path;
+	if (path != NULL && path[0] != '\0')
+		return path;
+	if (getenv("FAILOVERD_CLUSTER") == NULL &&
+	    access(FAILOVERD_CONF_PATH, F_OK) != 0 &&
+	    access(single_path(), F_OK) == 0)
+		return single_path();
+	return FAILOVERD_CONF_PATH;
+}
+
+bool
+conf_is_single(const struct conf *conf)
+{
+	return single_path()[0] != '\0' && strcmp(conf->file, single_path()) == 0;
 }

@@ -35,6 +35,8 @@ static const char *const other_names[] = { "config", "join_secret",
 static const char *const foreign[] = {
 	/* The agent sets these for its children. */
 	"ARCHIVE_*", "BACKUP=*", "BODY=*", "HEALTH=*", "SUBJECT=*",
+	/* The image's entry script sets this for the agent. */
+	"SERVER_SETTINGS=*",
 	/* Builds, the sandbox and the tests use these. */
 	"BINDIR=*", "BUILD=*", "CACHE=*", "IMAGE=*", "LOGS=*", "NOTES=*",
 	"PATIENCE=*", "PGBACKREST=*", "PROCESSORS=*", "SRC=*", "STANDSTILLS=*",

@@ -17,11 +17,13 @@
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "execute/execute.h"
+#include "host/service.h"
 #include "lib/background.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
 #include "lib/path.h"
+#include "membership/node_defaults.h"
 
 #define BUSY_MS		250 /* between two rounds while forming proceeds */
 #define WAITING_MS	1000
@@ -30,6 +32,7 @@
 #define RETRY_MS	5000
 #define OPENING_MS	30000
 #define CREATE_RETRY_MS 60000
+#define BACKUP_ATTEMPTS 6
 
 static void begin_round(uv_timer_t *timer);
 
@@ -140,6 +143,7 @@ step_done(void *job, const char *error)
 	if (w->step != FORMING_DISCARD)
 		set_problem(f, "", "", 0);
 	if (w->step == FORMING_JOIN) {
+		f->backup_attempts = 0;
 		take_defaults(f);
 		bootstrap->founded(bootstrap->arg);
 	} else if (w->stored.stage == FORMING_NONE && f->local->peers != NULL) {
@@ -165,6 +169,28 @@ begin_step(struct forming *f, enum forming_step step,
 	f->work.wanted = *record;
 	f->parts->membership->bootstrap.is_forming |= step >= FORMING_CREATE;
 	queue_work(f, step_run, step_done);
+}
+
+/* ---- after `init --from-repository` ---- */
+
+static int
+backups_run(void *job, char *errmsg)
+{
+	struct forming_work *w = &((struct forming *)job)->work;
+
+	return forming_resume_backups(w) == 0 ? 0 :
+						fail(errmsg, "%s", w->errmsg);
+}
+
+static void
+backups_done(void *job, const char *error)
+{
+	struct forming *f = job;
+
+	f->backup_attempts = error != NULL ? f->backup_attempts - 1 : 0;
+	if (error != NULL)
+		log_warning("join", "%s", error);
+	pause_for(f, RETRY_MS);
 }
 
 /* ---- deciding ---- */
@@ -326,7 +352,11 @@ look_done(void *job, const char *error)
 		memcpy(f->own.data, w->data, sizeof(f->own.data));
 		take_defaults(f);
 	}
-	if (!f->is_active)
+	if (f->local->state.settings.archive_command[0] != '\0')
+		f->backup_attempts = 0;
+	if (!f->is_active && f->backup_attempts > 0 && forming_has_all_peers(f))
+		queue_work(f, backups_run, backups_done);
+	else if (!f->is_active)
 		pause_for(f, MEMBER_MS);
 	else if (error == NULL)
 		ask_peers(f);
@@ -435,6 +465,11 @@ forming_new(const struct control_parts *parts, const char *failoverctl,
 		return NULL;
 	}
 	f->own.facts.record = f->work.stored;
+	if (service_is_container() && !f->work.conf.has_join_secret &&
+	    !node_has_certificate(&f->work.conf))
+		log_warning("join",
+		    "waiting: this node is no member of a cluster, and has no "
+		    "join secret. " NO_JOIN_SECRET_HINT);
 	return f;
 }
 
@@ -456,6 +491,8 @@ forming_start(struct forming *f, struct peers *peers)
 	f->is_active = !facts->has_state || facts->record.stage != FORMING_NONE;
 	if (f->is_active)
 		forming_explain(f, &(struct forming_verdict){ 0 }, NULL);
+	if (!facts->has_state && conf_resumes_backups(&f->local->conf))
+		f->backup_attempts = BACKUP_ATTEMPTS;
 	uv_timer_init(f->local->loop, &f->timer);
 	f->timer.data = f;
 	pause_for(f, 0);

@@ -132,23 +132,31 @@ describe_list(const struct conf *conf, struct forming_answer *own)
 	}
 }
 
+bool
+forming_has_all_peers(const struct forming *f)
+{
+	const struct state *state = &f->local->state;
+	uint32_t ready = 0;
+
+	for (uint32_t i = 0; i < state->member_count; i++)
+		ready += state->members[i].phase == MEMBER_READY;
+	return state_phase(state) == REIGN_OPEN &&
+	    ready >= f->local->conf.peer_count && state->sync_settled &&
+	    (state->sync.k > 0 || state_data_members(state) == 1 ||
+		state->settings.durability == DURABILITY_ASYNC);
+}
+
 static bool
 is_settled(const struct forming *f)
 {
 	const struct state *state = &f->local->state;
-	uint32_t ready = 0, voters = 0;
+	uint32_t voters = 0;
 
-	for (uint32_t i = 0; i < state->member_count; i++) {
-		ready += state->members[i].phase == MEMBER_READY;
+	for (uint32_t i = 0; i < state->member_count; i++)
 		voters += state->members[i].voter;
-	}
 	return raftio_may_decide(f->local->raftio) &&
-	    state_phase(state) == REIGN_OPEN &&
-	    ready >= f->local->conf.peer_count &&
-	    voters >= coordinator_voters_wanted(f->parts->coordinator) &&
-	    state->sync_settled &&
-	    (state->sync.k > 0 || state_data_members(state) == 1 ||
-		state->settings.durability == DURABILITY_ASYNC);
+	    forming_has_all_peers(f) &&
+	    voters >= coordinator_voters_wanted(f->parts->coordinator);
 }
 
 void

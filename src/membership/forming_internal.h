@@ -57,6 +57,9 @@ struct forming {
 	bool is_opening; /* PostgreSQL has yet to reload pg_hba.conf */
 	monotime_t inspected, retry_at, opening_until;
 
+	/* Only the agent that may have restored the cluster resumes its backups. */
+	unsigned backup_attempts;
+
 	unsigned round, pending;
 	struct forming_call calls[CONF_PEERS_MAX];
 
@@ -76,6 +79,8 @@ int forming_answer_read(const json_t *json, struct forming_answer *answer,
 int forming_record_load(struct forming_work *w);
 int forming_record_store(struct forming_work *w,
     const struct forming_record *record);
+/* Every peer is a ready member, and a standby is synchronous. */
+bool forming_has_all_peers(const struct forming *f);
 /* Brings f->own up to date. */
 void forming_describe_self(struct forming *f);
 
@@ -83,6 +88,8 @@ void forming_describe_self(struct forming *f);
 int forming_look(struct forming_work *w);
 int forming_take_step(struct forming_work *w);
 int forming_discard(struct forming_work *w);
+/* Sets up backup_repository, if the data were restored and have no backups. */
+int forming_resume_backups(struct forming_work *w);
 /* This is the callback of struct found_source.  arg is the work. */
 int forming_note_data(void *arg, uint64_t system_identifier, char *errmsg);
 

@@ -21,7 +21,9 @@
 #include "lib/marker.h"
 #include "lib/path.h"
 #include "lib/stop_point.h"
+#include "membership/bootstrap_restore.h"
 #include "membership/node_defaults.h"
+#include "pgbackrest/messages.h"
 #include "postgres/first_data.h"
 #include "postgres/private_server.h"
 #include "postgres/since_initdb.h"
@@ -116,6 +118,15 @@ set_up_backups(struct forming_work *w, const char *place, bool dry_run)
 	if (dry_run)
 		ARGUMENTS_ADD(&args, "--dry-run");
 	return run_command(w, "backup_repository", args.argv);
+}
+
+int
+forming_resume_backups(struct forming_work *w)
+{
+	return entry_exists(w->conf.data_dir, NO_BACKUPS_FILE) &&
+		!entry_exists(w->conf.data_dir, STAGING_FILE) ?
+	    set_up_backups(w, w->conf.backup_repository, false) :
+	    0;
 }
 
 static int

@@ -58,8 +58,10 @@ joining_beat(struct joining *joining)
 {
 	struct local *local = joining->local;
 
-	if (!local->conf.has_join_secret || joining->is_comparing ||
-	    local_coordinator(local) == RAFT_NOBODY || local_is_behind(local) ||
+	/* Nobody knows the secret of a single server, so the user's comes first. */
+	if (!local->conf.has_join_secret || conf_is_single(&local->conf) ||
+	    joining->is_comparing || local_coordinator(local) == RAFT_NOBODY ||
+	    local_is_behind(local) ||
 	    monotime_before(local->now, joining->compare_at))
 		return;
 	joining->is_comparing = true;

@@ -35,6 +35,7 @@
 #include "membership/node_defaults.h"
 #include "net/control.h"
 #include "net/peer.h"
+#include "postgres/command_line.h"
 #include "postgres/first_data.h"
 #include "process_one.h"
 #include "server_log.h"
@@ -386,7 +387,8 @@ main(int argc, char **argv)
 	secret_hide(POOL_SECRET_VARIABLE);
 	secret_hide("POSTGRES_PASSWORD");
 	if (load_conf(&conf, conf_default_path(file), warn_at_start, errmsg) != 0 ||
-	    (!print && check_input(&conf, check, errmsg) != 0)) {
+	    (!print && (command_line_check(errmsg) != 0 ||
+	    check_input(&conf, check, errmsg) != 0))) {
 		fprintf(stderr, "failoverd: %s\n", errmsg);
 		return EXIT_BAD_CONFIG;
 	}

@@ -7,7 +7,6 @@
 #include "postgres/first_data.h"
 
 #include <errno.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -21,39 +20,74 @@
 #include "lib/log.h"
 #include "lib/reason.h"
 #include "lib/text_buffer.h"
+#include "postgres/command_line.h"
 #include "postgres/private_server.h"
 #include "postgres/sql_session.h"
 
-#define VOLUME	    "/var/lib/postgresql"
 #define REMOTE_RULE "host all all all scram-sha-256\n"
 /* The last checkpoint writes all that the scripts have loaded. */
 #define STOP_MS 3600000
+/* This line on standard error says that what came before was no failure. */
+#define NEXT_SCRIPT "failoverd-next-script"
 
 /*
- * Each script has a shell of its own, in which $0 is the file.  The values come
- * on standard input, which other users cannot see.  Scripts that were written for
- * the official image may use its two names for psql.
+ * The scripts share one shell, so that a variable which one sets reaches the next.
+ * The values come on standard input, which other users cannot see.  The functions
+ * have the names that scripts for the official image use.  The file $1 names the
+ * script that runs; if that has ended the shell, the next shell goes on after it.
  */
-#define SHELL_PROLOGUE                                                         \
-	"set -eo pipefail; eval \"$(cat)\"; unset PGHOSTADDR PGSERVICE; "      \
-	"docker_process_sql() { psql -Xw -v ON_ERROR_STOP=1 \"$@\"; }; "       \
-	"psql=(docker_process_sql); "
-
-static const struct {
-	const char *pattern, *command;
-} kinds[] = {
-	{ "*.sh", "if [ -x \"$0\" ]; then \"$0\"; else . \"$0\"; fi" },
-	{ "*.sql", "docker_process_sql -f \"$0\"" },
-	{ "*.sql.gz", "gzip -dc <\"$0\" | docker_process_sql -f -" },
-	{ "*.sql.xz", "xz -dc <\"$0\" | docker_process_sql -f -" },
-	{ "*.sql.zst", "zstd -dc <\"$0\" | docker_process_sql -f -" },
-};
+static const char shell_program[] =
+    "set -eo pipefail; eval \"$(cat)\"; unset PGHOSTADDR PGSERVICE\n"
+    "export PGUSER=${PGUSER:-$POSTGRES_USER}\n"
+    "docker_process_sql() {\n"
+    "  PGDATABASE=${POSTGRES_DB:-$PGDATABASE} \\\n"
+    "      psql -Xw -v ON_ERROR_STOP=1 -U \"$POSTGRES_USER\" \"$@\"\n"
+    "}\n"
+    "psql=(docker_process_sql)\n"
+    "docker_temp_server_stop() { pg_ctl -w stop; }\n"
+    "docker_temp_server_start() { pg_ctl -w restart; }\n"
+    "docker_process_init_files() {\n"
+    "  local f\n"
+    "  for f; do\n"
+    "    echo \"running \\\"$f\\\"\"; BASH_ARGV0=$f\n"
+    "    case $f in\n"
+    "    *.sh) if [ -x \"$f\" ]; then \"$f\"; else . \"$f\"; fi ;;\n"
+    "    *.sql) docker_process_sql -f \"$f\" ;;\n"
+    "    *.sql.gz) gzip -dc <\"$f\" | docker_process_sql -f - ;;\n"
+    "    *.sql.xz) xz -dc <\"$f\" | docker_process_sql -f - ;;\n"
+    "    *.sql.zst) zstd -dc <\"$f\" | docker_process_sql -f - ;;\n"
+    "    *) echo \"ignoring \\\"$f\\\", whose name does not end in\" \\\n"
+    "        .sh, .sql, .sql.gz, .sql.xz or .sql.zst ;;\n"
+    "    esac\n"
+    "  done\n"
+    "}\n"
+    "readonly first_current=$1; first_done=$(cat \"$1\"); shopt -s nullglob\n"
+    "for first_file in " FIRST_SCRIPTS
+    "/*; do\n"
+    "  shopt -u nullglob\n"
+    "  if [ -n \"$first_done\" ]; then\n"
+    "    [ \"$first_file\" != \"$first_done\" ] || first_done=\n"
+    "    continue\n"
+    "  fi\n"
+    "  printf %s \"$first_file\" >|\"$first_current\"\n"
+    "  echo " NEXT_SCRIPT
+    " >&2\n"
+    "  docker_process_init_files \"$first_file\"\n"
+    "done\n"
+    "[ -z \"$first_done\" ]; : >|\"$first_current\"\n";
 
 int
 first_data_check_volume(const struct conf *conf, char *errmsg)
 {
+	struct first_variables first;
+	struct postgres pg;
 	struct walk walk;
 
+	/* A single server has no peer to wait for, so a mistake ends it. */
+	if (conf_is_single(conf) &&
+	    (postgres_locate(&pg, conf, errmsg) != 0 ||
+		first_variables_read(&first, &pg, errmsg) != 0))
+		return -1;
 	if (!service_is_container() ||
 	    !path_is_below(conf->state_dir, VOLUME) ||
 	    !postgres_is_empty(conf->data_dir))
@@ -94,6 +128,27 @@ first_data_check(const struct postgres *pg, char *errmsg)
 	return 0;
 }
 
+/* In a container, the variables of the locale are meant for the database. */
+static void
+add_locale(struct arguments *options)
+{
+	static const char *const variables[][2] = { { "LANG", "--locale" },
+		{ "LC_COLLATE", "--lc-collate" }, { "LC_CTYPE", "--lc-ctype" },
+		{ "LC_MONETARY", "--lc-monetary" },
+		{ "LC_NUMERIC", "--lc-numeric" }, { "LC_TIME", "--lc-time" } };
+	const char *all = secret_variable("LC_ALL");
+
+	for (size_t i = 0; service_is_container() && i < COUNT_OF(variables);
+	     i++) {
+		const char *value = all[0] != '\0' ?
+		    all :
+		    secret_variable(variables[i][0]);
+
+		if (value[0] != '\0' && (i == 0 || all[0] == '\0'))
+			ARGUMENTS_ADD(options, variables[i][1], value);
+	}
+}
+
 int
 first_data_initdb(const struct postgres *pg, char *errmsg)
 {
@@ -113,6 +168,7 @@ first_data_initdb(const struct postgres *pg, char *errmsg)
 			return -1;
 		ARGUMENTS_ADD(&options, "--pwfile", password_file);
 	}
+	add_locale(&options);
 	arguments_add(&options, first.initdb.argv);
 	result = postgres_initdb(pg, options.argv, errmsg);
 	(void)file_remove(password_file, NULL);
@@ -191,8 +247,6 @@ export_variables(const struct postgres *pg, const struct first_variables *first,
 		{ "POSTGRES_USER", first->user },
 		{ "POSTGRES_PASSWORD", first->password },
 		{ "POSTGRES_DB", first->database },
-		{ "PGUSER", first->user },
-		{ "PGDATABASE", first->database },
 		{ "PGHOST", pg->run_dir },
 		{ "PGPORT", pg->port },
 		{ "PGDATA", pg->data_dir },
@@ -212,53 +266,44 @@ export_variables(const struct postgres *pg, const struct first_variables *first,
 static void
 take_line(void *reason, const char *line, bool is_error)
 {
+	if (is_error && strcmp(line, NEXT_SCRIPT) == 0) {
+		memset(reason, 0, sizeof(struct reason));
+		return;
+	}
 	log_info("init", "%s", line);
 	if (is_error)
 		reason_add(reason, line);
 }
 
 static int
-run_script(const char *path, const char *exports, char *errmsg)
-{
-	struct arguments args = { 0 };
-	struct reason reason = { 0 };
-	char cause[ERRMSG_MAX];
-	size_t i = 0;
-
-	while (i < COUNT_OF(kinds) && fnmatch(kinds[i].pattern, path, 0) != 0)
-		i++;
-	if (i == COUNT_OF(kinds)) {
-		log_warning("init",
-		    "ignoring \"%s\", whose name does not end "
-		    "in .sh, .sql, .sql.gz, .sql.xz or .sql.zst",
-		    path);
-		return 0;
-	}
-	log_info("init", "running \"%s\"", path);
-	ARGUMENTS_ADD(&args, "/bin/bash", "--norc", "-c");
-	arguments_format(&args, SHELL_PROLOGUE "%s", kinds[i].command);
-	ARGUMENTS_ADD(&args, path);
-	if (child_run_lines(args.argv, (const char *const *)environ, exports, 0,
-		take_line, &reason, cause) == 0)
-		return 0;
-	return fail(errmsg, "script \"%s\" failed: %s", path,
-	    reason.text[0] != '\0' ? reason.text : cause);
-}
-
-static int
 run_scripts(const struct postgres *pg, const struct first_variables *first,
     char *errmsg)
 {
-	char *exports = export_variables(pg, first, errmsg);
-	struct walk walk;
+	const char *current = PATH_JOIN(pg->run_dir, "first.script");
+	const char *const argv[] = { "/bin/bash", "--norc", "-c", shell_program,
+		"bash", current, NULL };
+	char *exports = export_variables(pg, first, errmsg), *script = NULL;
+	int result = exports != NULL ? file_write_text(current, "", errmsg) :
+				       -1;
 
-	if (exports == NULL)
-		return -1;
-	walk = directory_walk(FIRST_SCRIPTS, MATCH_VISIBLE, errmsg);
-	while (walk_next(&walk))
-		walk.result = run_script(walk.path, exports, errmsg);
+	while (result == 0 && (script == NULL || script[0] != '\0')) {
+		struct reason reason = { 0 };
+		char cause[ERRMSG_MAX];
+		const int status = child_run_lines(argv,
+		    (const char *const *)environ, exports, 0, take_line,
+		    &reason, cause);
+
+		free(script);
+		if (file_load(current, &script, errmsg) != 0)
+			result = file_fail(errmsg, "read file", current);
+		else if (status != 0)
+			result = fail(errmsg, "script \"%s\" failed: %s",
+			    script,
+			    reason.text[0] != '\0' ? reason.text : cause);
+	}
+	free(script);
 	free(exports);
-	return walk.result;
+	return result;
 }
 
 /* Only the agent's user can open the socket, so the server trusts everybody. */
@@ -271,6 +316,7 @@ start_server(const struct postgres *pg, char *errmsg)
 
 	/* An extension that a script creates may need its workers. */
 	json_object_del(settings, "max_worker_processes");
+	command_line_add(settings);
 	private_server_set(settings, "hba_file", hba_file);
 	private_server_set(settings, "port", pg->port);
 	private_server_set(settings, "unix_socket_directories", pg->run_dir);

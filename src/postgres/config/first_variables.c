@@ -83,7 +83,9 @@ refuse_others(const struct postgres *pg, char *errmsg)
 		return fail(errmsg,
 		    "POSTGRES_INITDB_WALDIR is not supported, "
 		    "because it would apply to one node only; remove it");
-	if (data_dir[0] != '\0' && !file_is_same(data_dir, pg->data_dir))
+	/* The image itself sets PGDATA, for the user's shell. */
+	if (data_dir[0] != '\0' && strcmp(data_dir, VOLUME "/pgdata") != 0 &&
+	    !file_is_same(data_dir, pg->data_dir))
 		return fail(errmsg,
 		    "PGDATA is not supported, and the data "
 		    "directory is \"%s\"; set FAILOVERD_POSTGRESQL_DATA_DIR "

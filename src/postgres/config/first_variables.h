@@ -7,6 +7,8 @@
 #include "lib/secret.h"
 #include "postgres/postgres.h"
 
+#define VOLUME "/var/lib/postgresql"
+
 struct first_variables {
 	char user[64], database[64];
 	char password[SECRET_TEXT_MAX]; /* "" if nothing is to be created */

@@ -17,6 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/archive_command.h"
 #include "core/mutant.h"
 #include "host/package_unit.h"
 #include "host/postgres_setting.h"
@@ -24,6 +25,7 @@
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"
+#include "postgres/command_line.h"
 #include "postgres/postgres_cluster_files.h"
 #include "postgres/postgres_fallback.h"
 
@@ -115,12 +117,15 @@ set_include(struct changes *changes, bool add, const char *text,
 			if (!add && cluster_files_put_values(pg, out,
 			    changes->errmsg) != 0)
 				return -1;
-		} else if (line.include != INCLUDE_FILE ||
+		} else if (add && command_line_replaces(&line))
+			continue;
+		else if (line.include != INCLUDE_FILE ||
 		    (strcmp(line.value, pg->owned_file) != 0 &&
 		    !config_line_has(&line, POSTGRES_INCLUDE_MARK)))
 			postgres_put_line(out, &line);
 	}
 	if (add) {
+		command_line_put(out);
 		cluster_files_put_include(pg, out);
 		postgres_put_include(out, "include", pg->owned_file,
 		    POSTGRES_INCLUDE_MARK);
@@ -432,6 +437,7 @@ give_back_auto_conf(void *arg, const char *now, struct text_buffer *out)
 static void
 say_archive_command(const struct postgres *pg, struct changes *changes)
 {
+	struct text_buffer quoted = { 0 };
 	char ours[1024], users[1024];
 
 	if (!postgres_find_setting(pg->owned_file, POSTGRES_ARCHIVE_MARK, NULL,
@@ -439,11 +445,20 @@ say_archive_command(const struct postgres *pg, struct changes *changes)
 	    "archive_command", NULL, ours, sizeof(ours)))
 		return;
 	postgres_user_value(pg, "archive_command", "", users, sizeof(users));
-	if (strcmp(ours, users) != 0)
-		changes_add(changes, "archive_command = '%s' was set by "
-		    "failoverd; to continue archiving, add this setting to %s",
-		    ours,
-		    pg->config_file);
+	if (strcmp(ours, users) == 0)
+		return;
+	if (strstr(ours, "$" REPOSITORY_VARIABLE) != NULL) {
+		changes_add(changes, "WAL is no longer archived and no backups "
+		    "are taken, because both need the agent; set up pgBackRest "
+		    "or another backup tool yourself");
+		return;
+	}
+	text_add_quoted(&quoted, QUOTE_SETTING, ours);
+	if (quoted.text != NULL)
+		changes_add(changes, "archive_command = %s was set by "
+		    "failoverd; to continue archiving, add this setting and "
+		    "archive_mode = on to %s", quoted.text, pg->config_file);
+	free(quoted.text);
 }
 
 int

@@ -119,6 +119,24 @@ is_enough(const char *name, const char *value, unsigned long needed)
 }
 
 bool
+postgres_overrules(const char *name, const char *value)
+{
+	const struct owned_setting *setting = find_owned(name);
+
+	if (setting == NULL || strcmp(name, "listen_addresses") == 0 ||
+	    strcmp(name, "unix_socket_directories") == 0)
+		return false;
+	if (strcmp(name, "hot_standby") == 0 ||
+	    strcmp(name, "wal_log_hints") == 0)
+		return strcasecmp(value, "on") != 0;
+	if (strcmp(name, "port") == 0)
+		return strcmp(value, "5432") != 0;
+	if (strcmp(name, "wal_level") == 0)
+		return !is_enough(name, value, 0);
+	return setting->ownership == OWNED;
+}
+
+bool
 postgres_defeats_owned(const struct postgres *pg, const char *name,
     const char *value)
 {

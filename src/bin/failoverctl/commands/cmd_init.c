@@ -634,6 +634,13 @@ print_next_steps(const struct init *init)
 	char name[NAME_MAX_LEN + 8];
 	size_t len;
 
+	if (conf_is_single(&init->conf))
+		return;
+	if (init->conf.has_join_secret) {
+		puts("\nThe other peers join by themselves. To wait for them, "
+		    "run \"failoverctl wait\".");
+		return;
+	}
 	if (key == NULL)
 		return;
 	len = strcspn(key, "\r\n");
@@ -670,8 +677,9 @@ print_restored(const json_t *restored)
 }
 
 static void
-print_steps_to_backups(struct cli *cli, const json_t *restored)
+print_steps_to_backups(const struct init *init, const json_t *restored)
 {
+	struct cli *cli = init->cli;
 	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
 	char quoted[4 * CONF_PATH_MAX];
 	const char *name;
@@ -684,7 +692,11 @@ print_steps_to_backups(struct cli *cli, const json_t *restored)
 		shorten_format(cli->paste, sizeof(cli->paste), " -c %s",
 		    typed_quote(cli_value(cli, "-c"), quoted, sizeof(quoted)));
 	json_object_foreach(json_object_get(restored, "witnesses"), name, one)
-		if (json_is_string(one) && argument_host_port(json_string_value(one),
+		if (init->conf.has_join_secret)
+			printf("\nIf the host of witness %s has survived, run "
+			    "\"failoverctl detach --cluster-lost\"\nthere, and "
+			    "set it up like a new machine.\n", name);
+		else if (json_is_string(one) && argument_host_port(json_string_value(one),
 		    PORT_AGENT, host, sizeof(host), port, sizeof(port), errmsg) == 0)
 			printf("\n"
 			    "If the host of witness %s has survived, log in to "
@@ -696,6 +708,14 @@ print_steps_to_backups(struct cli *cli, const json_t *restored)
 			    "Then, on this host:\n"
 			    "  failoverctl%s add-witness %s --name %s\n", name,
 			    cli->paste, typed_quote(host, quoted, sizeof(quoted)), name);
+	if (conf_resumes_backups(&init->conf))
+		printf("\nBackups to %s resume when all peers have joined, which "
+		    "restarts PostgreSQL\nonce. \"failoverctl status\" warns "
+		    "until then.\n",
+		    init->conf.backup_repository);
+	if (conf_resumes_backups(&init->conf) &&
+	    json_array_size(json_object_get(restored, "repositories")) < 2)
+		return;
 	puts("\n"
 	    "This cluster is not being backed up yet. Once the old cluster is "
 	    "permanently\n"
@@ -844,7 +864,7 @@ cmd_init(struct cli *cli)
 		printf("%s\n", answer_text(&init.answer));
 		print_next_steps(&init);
 		if (!cli_has(cli, "--staging"))
-			print_steps_to_backups(cli, restored);
+			print_steps_to_backups(&init, restored);
 		answer_clear(&init.answer);
 		return EXIT_DONE;
 	}
