@@ -84,7 +84,8 @@ part_of(const struct probe_login *login, const char *state)
 	 * no superuser any more.
 	 */
 	if (strncmp(state, "28", 2) == 0 ||
-	    (strncmp(state, "42501", 5) == 0 && login->at[PROBE_LOGIN_USER] == 0))
+	    (strncmp(state, "42501", 5) == 0 &&
+		login->at[PROBE_LOGIN_USER] == 0))
 		return PROBE_LOGIN_USER;
 	/*
 	 * The database does not exist, allows no connections, or denies this
