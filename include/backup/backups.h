@@ -99,9 +99,10 @@ json_t *backups_repositories(const struct local *local, char *errmsg);
 void backups_propose_report(struct local *local, const struct view *view,
     const json_t *report);
 /*
- * Records a pgBackRest warning as an event.  Returns false if the event is
- * suppressed because of recent warnings.
+ * Has the coordinator record an event.  Returns false if it is suppressed because
+ * of recent ones.  The second function takes a warning of pgBackRest.
  */
+bool backups_record_event(struct backups *backups, const char *text);
 bool backups_announce(struct backups *backups, const char *warning);
 /* Returns true if this node has a restored copy, even an incomplete one. */
 bool backups_has_copy(const struct backups *backups);

@@ -152,6 +152,11 @@ void	raftio_defer_election(struct raftio *raftio);
  * promise of a node that is no member yet is stored when it joins.
  */
 void	raftio_promise(struct raftio *raftio, uint64_t epoch);
+/*
+ * Has the store written from memory, because that generation is damaged.  Returns
+ * false if it is no longer the newest.
+ */
+bool	raftio_store_again(struct raftio *raftio, uint64_t store_generation);
 uint64_t raftio_kept_promise(const struct raftio *raftio);
 
 /* For looking at only; while a write is under way it is ahead of the disk. */

@@ -55,6 +55,10 @@ int	store_load(const char *state_dir, struct store_identity *identity,
 	    uint64_t *store_generation, enum store_found *found,
 	    void *body, size_t *body_len, char *errmsg);
 
+/* Reads one generation as a start would, and changes nothing.  [blocking] */
+int	store_check(const char *state_dir, uint64_t store_generation,
+	    char *errmsg);
+
 /*
  * Writes generation `store_generation`; blocking, for a libuv worker; touches
  * nothing but its arguments.  Only when it returns 0 is anything durable.

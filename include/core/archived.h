@@ -130,6 +130,8 @@ void archived_overdue(const struct state *state, struct archive_gaps *lacks);
  * Lists all unarchived files, including those not yet due or not yet written.
  */
 void archived_missing(const struct state *state, struct archive_gaps *lacks);
+/* Returns the start of the first of those segments, or 0. */
+lsn_t archived_complete(const struct state *state);
 /* Returns a nonzero hash that identifies a list of unarchived WAL files. */
 uint64_t archived_mark(const struct archive_gaps *lacks);
 uint64_t archived_file_count(const struct archive_gaps *lacks);

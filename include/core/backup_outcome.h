@@ -10,6 +10,8 @@
 
 /* Returns true if the last restore test ran and failed. */
 bool outcome_test_failed(const struct backup_job_outcome *test);
+/* Returns true if the last verification did not find the last backup whole. */
+bool outcome_doubts_backup(const struct repository *repository);
 /* Returns the newest outcome that reports corrupt pages on a node, or NULL. */
 const char *outcome_corruption(const struct repository *repository);
 /*

@@ -16,9 +16,11 @@
 
 enum proof_debtor {
 	OWED_BY_NOBODY,
-	OWED_BY_DATA_NODE, /* whether or not its PostgreSQL runs */
-	OWED_BY_SERVER,	   /* the running primary and each running standby */
+	OWED_BY_MEMBER, /* also a witness */
+	OWED_BY_SERVER, /* the running primary and each running standby */
 	OWED_BY_PRIMARY,
+	/* the primary, while the repositories can be verified */
+	OWED_BY_BACKED_UP,
 	OWED_BY_STREAMING /* a standby that streams */
 };
 

@@ -21,7 +21,12 @@ struct job;
 #define OUTCOME_NO_ROOM "there is no room for a test: "
 /* May appear anywhere in an outcome; pgBackRest's warning follows. */
 #define OUTCOME_WARNING "pgBackRest warns: "
+/* Stands between a repository and the stanza that it lacks. */
+#define OUTCOME_NO_STANZA " has no stanza "
 
+bool outcome_lacks_stanza(const char *text);
+/* Returns the label that starts the outcome of an intact backup, or "". */
+const char *outcome_backup_label(const char *text, char label[64]);
 bool outcome_is_corrupt(const char *text);
 bool outcome_is_corrupt_on(const char *text, const char *node);
 bool outcome_had_no_room(const char *text);

@@ -435,10 +435,14 @@ struct report_machine {
 	    "it can log in for replication")				\
 	X(SEAL, "seal", STREAMING, 40, 75, true,				\
 	    "it could be sealed for a failover")			\
-	X(START, "start", NOBODY, 40, 75, false,			\
+	X(START, "start", SERVER, 40, 75, false,			\
 	    "PostgreSQL would start again")				\
-	X(BACKUP, "backup", NOBODY, 3000, 3900, false,			\
-	    "the last backup is in its repository")
+	X(BACKUP, "backup", BACKED_UP, 3000, 3900, false,		\
+	    "the last backup is in its repository")			\
+	X(RECOVERY, "recovery", SERVER, 40, 75, false,			\
+	    "PostgreSQL would recover from a crash")			\
+	X(AGENT, "agent", MEMBER, 40, 75, false,			\
+	    "the agent would start again")
 
 enum proof_id {
 #define X(symbol, ...) PROOF_##symbol,

@@ -170,6 +170,8 @@ enum finding_judge {
 	    "a system catalog stays locked, or is locked again and again") \
 	X(proof_failed, DEGRADED, "check %s", \
 	    "the node has failed a test of what it will be needed for") \
+	X(start_fails, DEGRADED, "", \
+	    "PostgreSQL or the agent would not start again with its files") \
 	X(proof_missing, DEGRADED, "check %s", \
 	    "such a test has had no result for too long") \
 	X(commits_fail, CRITICAL, "", "a test commit on the primary fails") \
@@ -299,8 +301,8 @@ enum finding_judge {
 	    "the backups were not tested") \
 	X(backup_test_failed, WARNING, "backup test", \
 	    "the last restore test failed") \
-	X(repository_damaged, WARNING, "backup list", \
-	    "the check of a repository failed") \
+	X(repository_damaged, DEGRADED, "backup", \
+	    "the last backup or its WAL was not found in the repository") \
 	X(repository_behind, WARNING, "", "WAL does not reach a repository") \
 	X(restored_copy, WARNING, "restore", "a restored copy takes up space") \
 	X(site_missing, WARNING, "set NODE site=NAME", \

@@ -22,6 +22,7 @@ struct certificate {
 	bool old_issuer;		/* not of the CA in force */
 	bool asking;
 	unsigned jobs;			/* under way in the worker */
+	unsigned uses;			/* counts the changes of its files */
 	bool ca_is_changing;		/* its files are being replaced */
 	monotime_t ask_at;		/* not before */
 	monotime_t look_at;		/* for one that was brought */

@@ -22,6 +22,7 @@ struct held_secrets {
 	bool undecided;			/* the log may still offer a secret */
 	bool receiving[SECRET_COUNT][2];	/* being stored: in force, new */
 	unsigned updates, sendings;	/* under way in the worker */
+	unsigned writes;		/* counts the updates ever begun */
 	monotime_t asked;
 	unsigned turns;			/* whom to ask next */
 };

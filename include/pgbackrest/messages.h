@@ -85,6 +85,7 @@ enum backup_verb {
 	X(NUMBER, number, "number", JOB_VERBS)                                 \
 	X(FLAG, full, "full", JOB_VERBS)                                       \
 	X(TEXT, source, "source", IF_SET)                                      \
+	X(TEXT, label, "label", IF_SET)                                        \
 	X(TEXT, known_damage, "known", IF_SET)                                 \
 	X(JSON, known_nodes, "known_nodes", IF_SET)                            \
 	X(NUMBER, timeline, "timeline", COPY_VERBS)                            \

@@ -20,6 +20,7 @@ struct postgres;
 
 /* The saved configuration in STATE_DIR, which replaces the user's files. */
 #define POSTGRES_KEPT_CONF "kept.conf"
+#define POSTGRES_KEPT_AUTO "kept.auto.conf"
 /*
  * The suffix of a postgresql.auto.conf that prevented a start and was set
  * aside.

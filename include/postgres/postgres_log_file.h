@@ -19,5 +19,7 @@ char *postgres_next_value(const struct postgres *pg, const json_t *values,
  */
 int postgres_check_log_file(const struct postgres *pg, const json_t *values,
     char *errmsg);
+/* Also checks the server's log and the directories of its sockets.  [worker] */
+int postgres_check_outputs(const struct postgres *pg, char *errmsg);
 
 #endif

@@ -8,8 +8,13 @@
 #include "postgres/postgres.h"
 
 /*
- * Gives the data directory a mode that PostgreSQL accepts, and removes an empty
- * postmaster.pid unless a server works there.  [worker]
+ * Creates the missing subdirectories whose contents are temporary.  Returns the
+ * name of one of them, or NULL.  [worker]
+ */
+const char *postgres_make_directories(const struct postgres *pg);
+/*
+ * Does that, gives the data directory a mode that PostgreSQL accepts, and removes
+ * an empty postmaster.pid unless a server works there.  [worker]
  */
 void postgres_clear_obstacles(const struct postgres *pg);
 /* Removes empty locks of unused sockets in a list of directories.  [worker] */

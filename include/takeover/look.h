@@ -41,6 +41,7 @@ void look_at_new(const struct postgres *pg, struct findings *look);
 
 /* ---- look_config.c: would the server restart with its configuration?  ---- */
 void look_at_config(const struct postgres *pg, struct findings *look);
+void look_at_memory(const struct postgres *pg, struct findings *look);
 
 /* ---- look_server.c: checks that query the running server ---- */
 void look_at_server(const struct postgres *pg, const struct look_for *what,

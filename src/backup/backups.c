@@ -101,6 +101,17 @@ corrupt_nodes_json(const struct state *state, const char *outcome)
 	return nodes;
 }
 
+/* Returns the LSN before which a repository should have all WAL, or 0. */
+static lsn_t
+expected_wal(const struct state *state, unsigned number)
+{
+	const struct position fed = state->repositories[number].fed;
+
+	if (number == 0)
+		return archived_complete(state);
+	return fed.epoch == state_reign(state)->epoch ? fed.lsn : (lsn_t){ 0 };
+}
+
 /*
  * Starts or stops this node's job on one repository.  A backup is stopped as
  * soon as the primary changes, because it would otherwise hang for a minute.
@@ -114,7 +125,7 @@ advance_job(struct backup_runner *runner)
 	const struct state *state = &local->state;
 	const struct backup_job_run *run =
 	    &state->repositories[runner->number].run;
-	char key[RUNNER_KEY_MAX] = "";
+	char key[RUNNER_KEY_MAX] = "", lsn[LSN_TEXT_MAX], label[64];
 	const char *known = state->repositories[runner->number].walk.text;
 	json_t *known_nodes;
 
@@ -138,6 +149,11 @@ advance_job(struct backup_runner *runner)
 		.number = runner->number,
 		.full = run->backup_job == BACKUP_JOB_FULL,
 		.source = state_name(run->source_id, state),
+		.label = outcome_backup_label(state
+						  ->repositories[runner->number]
+						  .backup.text,
+		    label),
+		.to_lsn = lsn_format(expected_wal(state, runner->number), lsn),
 		.known_damage = known,
 		.known_nodes = known_nodes },
 	    job_ended);
@@ -369,6 +385,7 @@ backups_turn(struct backups *backups)
 	if (backups_files_are_complete(backups))
 		for (i = 0; i < REPOSITORIES_MAX; i++)
 			advance_job(&backups->jobs[i]);
+	backups_proof_turn(backups);
 	if (!local->conf.has_postgresql)
 		return;
 	/*

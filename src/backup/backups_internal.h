@@ -48,6 +48,16 @@ struct announcement {
 	monotime_t until; /* repeats are suppressed until then */
 };
 
+/* One look at a repository's directory, which passes over newer files. */
+struct repository_look {
+	struct backups *backups;
+	unsigned number, entries;
+	char path[PLACE_MAX_LEN + 1], stanza[STANZA_MAX_LEN + 1];
+	/* Unix times of this look and the one before, and the fingerprints then */
+	int64_t at_s, before_s;
+	uint64_t sum, old_sum;
+};
+
 struct backups {
 	struct local *local;
 	struct server *server;
@@ -81,6 +91,15 @@ struct backups {
 	/* end of the WAL copied to the second repository */
 	struct position fed;
 	struct announcement announced[ANNOUNCEMENTS_MAX];
+
+	/* State of backups_proof.c. */
+	struct background looking[REPOSITORIES_MAX];
+	struct repository_look looks[REPOSITORIES_MAX];
+	bool is_asking;
+	monotime_t asked;
+	uint32_t asked_id; /* the coordinator at that time */
+	/* end of the last verification before that time */
+	int64_t verified_us[REPOSITORIES_MAX];
 };
 
 /* ---- backups_files.c ---- */
@@ -93,6 +112,9 @@ bool backups_files_are_complete(const struct backups *backups);
 /* Asks one member for a secret; each call asks the next member. */
 void backups_fetch_secret(struct backups *backups, uint64_t mark);
 void backups_forget_secret(struct backups *backups, uint64_t mark);
+
+/* ---- backups_proof.c ---- */
+void backups_proof_turn(struct backups *backups);
 
 /* ---- backups_report.c ---- */
 void backups_send_report(struct backups *backups, json_t *report);

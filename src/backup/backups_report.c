@@ -44,8 +44,9 @@ describe_job(const struct state *state, struct command *command)
 	else if (outcome_had_no_room(update->text))
 		result = "skipped";
 	else if (update->change == BACKUP_JOB_FED ||
-	    (update->change == BACKUP_JOB_DONE &&
-		update->run.backup_job == BACKUP_JOB_VERIFY))
+	    (update->run.backup_job == BACKUP_JOB_VERIFY &&
+		(update->change <= BACKUP_JOB_DONE ||
+		    strcmp(update->text, repository->walk.text) == 0)))
 		return;
 	shorten_format(command->why, sizeof(command->why), "%.40s: %s %s: %s",
 	    repository->spec.place, backup_job_text(update->run.backup_job),
@@ -73,8 +74,12 @@ read_job(const struct state *state, const struct backup_report *report,
 	const json_int_t backup_job = report->job_kind.value;
 	struct backup_job_update *update = &command->u.backup_job;
 
-	if (change < BACKUP_JOB_DONE || change > BACKUP_JOB_FED ||
-	    backup_job < 0 || backup_job >= BACKUP_JOB_COUNT)
+	/* A node may ask for a verification, but for no other job. */
+	if ((change < BACKUP_JOB_DONE &&
+		(change != BACKUP_JOB_WANT ||
+		    backup_job != BACKUP_JOB_VERIFY)) ||
+	    change > BACKUP_JOB_FED || backup_job < 0 ||
+	    backup_job >= BACKUP_JOB_COUNT)
 		return false;
 	command->type = CMD_BACKUP_JOB;
 	update->change = (uint8_t)change;
@@ -163,6 +168,26 @@ propose_corrupt_nodes(struct local *local, const struct view *view,
 	return command.type == CMD_SECTION;
 }
 
+/* The last restore test says nothing about a backup that replaces a lost one. */
+static void
+test_replacement(struct local *local, struct command *command)
+{
+	struct backup_job_update *update = &command->u.backup_job;
+	const struct repository *repository =
+	    &local->state.repositories[update->number];
+
+	if (update->change != BACKUP_JOB_DONE ||
+	    update->run.backup_job != BACKUP_JOB_VERIFY ||
+	    !outcome_doubts_backup(repository) ||
+	    repository->backup.ended_us < repository->walk.ended_us ||
+	    repository->spec.test.days == 0)
+		return;
+	update->change = BACKUP_JOB_WANT;
+	update->run.backup_job = BACKUP_JOB_TEST;
+	command->why[0] = '\0';
+	raftio_propose(local->raftio, command, NULL, NULL);
+}
+
 void
 backups_propose_report(struct local *local, const struct view *view,
     const json_t *update)
@@ -187,6 +212,8 @@ backups_propose_report(struct local *local, const struct view *view,
 	    propose_corrupt_nodes(local, view, &command.u.backup_job,
 		report.corrupt_nodes))
 		raftio_propose(local->raftio, &command, NULL, NULL);
+	if (command.type == CMD_BACKUP_JOB)
+		test_replacement(local, &command);
 }
 
 /* ---- warnings of pgBackRest ---- */
@@ -213,27 +240,34 @@ kind_of(const char *text)
 }
 
 bool
-backups_announce(struct backups *backups, const char *warning)
+backups_record_event(struct backups *backups, const char *text)
 {
 	const struct local *local = backups->local;
 	struct announcement *unused = NULL;
-	char text[TEXT_MAX_LEN + 1];
 	json_t *update;
 	unsigned i;
 
 	for (i = 0; i < ANNOUNCEMENTS_MAX; i++)
 		if (!monotime_before(local->now, backups->announced[i].until))
 			unused = &backups->announced[i];
-		else if (backups->announced[i].kind == kind_of(warning))
+		else if (backups->announced[i].kind == kind_of(text))
 			return false;
 	if (unused == NULL)
 		return false;
-	*unused = (struct announcement){ kind_of(warning),
+	*unused = (struct announcement){ kind_of(text),
 		monotime_add_ms(local->now, QUIET_MS) };
-	shorten_format(text, sizeof(text), "pgBackRest warning on %s: %s",
-	    local->conf.node, warning);
 	update = backup_report_json(&(struct backup_report){ .event = text });
 	backups_send_report(backups, update);
 	json_decref(update);
 	return true;
+}
+
+bool
+backups_announce(struct backups *backups, const char *warning)
+{
+	char text[ERRMSG_MAX];
+
+	shorten_format(text, sizeof(text), "pgBackRest warning on %s: %s",
+	    backups->local->conf.node, warning);
+	return backups_record_event(backups, text);
 }

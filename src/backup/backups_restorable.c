@@ -6,6 +6,7 @@
  */
 #include "backups_internal.h"
 
+#include "core/backup_outcome.h"
 #include "lib/json_text.h"
 
 #define CACHE_MS	600000
@@ -86,7 +87,8 @@ backups_restorable(struct backups *backups)
 
 	for (i = 0; repository_is_set(state, i); i++) {
 		set_us += state->repositories[i].set_us;
-		runs += state->repositories[i].backup.good_id;
+		runs += state->repositories[i].backup.good_id * UINT64_C(2) +
+		    outcome_doubts_backup(&state->repositories[i]);
 	}
 	if (set_us != listing->set_us) {
 		backup_process_kill(listing->process);

@@ -289,26 +289,10 @@ int
 configuration_node_check_start(const struct postgres *pg, const char *lines,
     char *errmsg)
 {
-	char value[CONFIGURATION_VALUE_MAX + 1];
-	json_t *values;
-	int result;
-
 	if (postgres_check_log_file(pg, NULL, errmsg) != 0)
 		return -1;
 	if (!postgres_conf_is_untried(pg, lines))
 		return 0;
-	/* Naming ssl has the key loaded, which must not prompt anybody. */
-	values = json_object();
-	postgres_user_value(pg, "ssl_passphrase_command", "", value,
-	    sizeof(value));
-	if (postgres_tls_is_issued(pg))
-		json_object_set_new(values, "ssl_passphrase_command",
-		    json_string(""));
-	else if (value[0] == '\0') {
-		postgres_user_value(pg, "ssl", "off", value, sizeof(value));
-		json_object_set_new(values, "ssl", control_text(value));
-	}
-	result = trial_start_settings(pg, values, errmsg);
-	json_decref(values);
-	return result;
+	return trial_start_files(pg,
+	    PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF), true, errmsg);
 }

@@ -274,15 +274,13 @@ add_libraries(struct trial_start *trial, json_t *values)
 }
 
 static int
-write_settings(struct trial_start *trial, json_t *values)
+write_settings(struct trial_start *trial, const char *auto_conf, json_t *values)
 {
 	struct text_buffer out = { 0 };
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/" POSTGRES_AUTO_CONF,
-	    trial->pg->data_dir);
 	postgres_put_include(&out, "include", trial->pg->config_file, "");
-	postgres_put_include(&out, "include_if_exists", path, "");
+	postgres_put_include(&out, "include_if_exists", auto_conf, "");
 	postgres_put_settings(&out, values);
 	snprintf(path, sizeof(path), "%s/postgresql.conf", trial->directory);
 	return text_finish_file(&out, path, FILE_SYNC_NONE, trial->errmsg);
@@ -321,10 +319,24 @@ judge_settings(struct trial_start *trial, json_t *values)
 	    fail(trial->errmsg, "PostgreSQL exited without a message");
 }
 
-static int
-try_settings(const struct postgres *pg, json_t *values, bool with_libraries,
-    char *errmsg)
+/* A library that was loaded well may still fail for lack of the real data. */
+static bool
+may_blame_trial(const char *output)
 {
+	return strstr(output, "FATAL:  ") != NULL &&
+	    strstr(output, "FATAL:  could not access file") == NULL &&
+	    strstr(output, "FATAL:  could not load library") == NULL &&
+	    strstr(output, "FATAL:  incompatible library") == NULL;
+}
+
+/* With auto_conf, a result of 1 means that the libraries may not be at fault. */
+static int
+try_files(const struct postgres *pg, const char *auto_conf, json_t *values,
+    bool with_libraries, char *errmsg)
+{
+	/* The values of a test of files only repeat what is in those. */
+	json_t *changes = auto_conf == NULL ? values : NULL;
+	const char *users_auto = PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF);
 	struct trial_start trial;
 	int result = trial_open(&trial, pg, errmsg);
 
@@ -340,13 +352,46 @@ try_settings(const struct postgres *pg, json_t *values, bool with_libraries,
 		add_libraries(&trial, values);
 	else
 		arguments_format(&trial.args, "--shared_preload_libraries=");
-	if (result == 0)
-		result = write_settings(&trial, values) != 0 ||
-			trial_run(&trial) != 0 ?
-		    -1 :
-		    judge_settings(&trial, values);
+	if (auto_conf != NULL)
+		ARGUMENTS_ADD(&trial.args, "--ssl_passphrase_command=false");
+	if (result == 0 &&
+	    (write_settings(&trial, auto_conf != NULL ? auto_conf : users_auto,
+		 changes) != 0 ||
+		trial_run(&trial) != 0))
+		result = -1;
+	else if (result == 0 && judge_settings(&trial, changes) != 0)
+		result = auto_conf != NULL && may_blame_trial(trial.output) ?
+		    1 :
+		    -1;
 	trial_close(&trial);
 	return result;
+}
+
+static int
+try_settings(const struct postgres *pg, json_t *values, bool with_libraries,
+    char *errmsg)
+{
+	return try_files(pg, NULL, values, with_libraries, errmsg);
+}
+
+int
+trial_start_files(const struct postgres *pg, const char *auto_conf,
+    bool with_libraries, char *errmsg)
+{
+	json_t *values = json_pack("{s:s,s:s}", "ssl", "off",
+	    "shared_preload_libraries", "");
+	int result;
+
+	postgres_read_settings(values, pg->config_file, pg->owned_file);
+	postgres_read_settings(values, auto_conf, NULL);
+	result = try_files(pg, auto_conf, values, with_libraries, errmsg);
+	if (result > 0 && with_libraries)
+		result = try_files(pg, auto_conf, values, false, errmsg);
+	json_decref(values);
+	/* The key is encrypted, and its passphrase may need a person. */
+	if (result == 0 || text_starts(errmsg, "command \"false\" failed"))
+		return 0;
+	return -1;
 }
 
 int

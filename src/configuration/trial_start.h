@@ -2,7 +2,7 @@
  * trial_start.h - has PostgreSQL itself validate settings and rules before they
  * are committed.
  *
- * The real server is not involved and need not be running.  Both functions
+ * The real server is not involved and need not be running.  The functions
  * return 0, or -1 with PostgreSQL's error in errmsg.  [worker]
  */
 #ifndef FAILOVERD_TRIAL_START_H
@@ -18,6 +18,13 @@
  */
 int trial_start_settings(const struct postgres *pg, json_t *values,
     char *errmsg);
+
+/*
+ * Validates pg->config_file and the given postgresql.auto.conf as they are, and
+ * the keys that they name.  ssl_passphrase_command is not run.
+ */
+int trial_start_files(const struct postgres *pg, const char *auto_conf,
+    bool with_libraries, char *errmsg);
 
 /* The settings that PostgreSQL's parse_hba_line() reads; the last is NULL. */
 extern const char *const trial_rule_settings[];

@@ -75,6 +75,7 @@ struct raftio {
 	struct store_identity identity;
 	uint64_t store_generation;
 	uint64_t promise_wanted;
+	bool rewrite_wanted;		/* see raftio_store_again() */
 	uint64_t superseded_by;		/* to be stored, when above it */
 	uint64_t former_store;		/* see raftio_keep_former_store() */
 

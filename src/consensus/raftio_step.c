@@ -226,7 +226,8 @@ raftio_pump(struct raftio *raftio)
 		}
 		if (is_compaction_due(raftio)) {
 			step_compact(raftio);
-		} else if (raftio->promise_wanted > raftio->identity.promise) {
+		} else if (raftio->promise_wanted > raftio->identity.promise ||
+		    raftio->rewrite_wanted) {
 			/*
 			 * With a step of its own, so that a write that fails
 			 * is undone like any other.

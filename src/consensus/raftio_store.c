@@ -123,6 +123,7 @@ raftio_start_write(struct raftio *raftio)
 	task->done = after_write;
 	raftio->write_began = raftio_now(raftio);
 	raftio->writing = true;
+	raftio->rewrite_wanted = false;
 	if (raftio->world->begin(raftio->world, task) != 0) {
 		log_error("store", "out of memory");
 		abort();	/* the core is ahead of the disk */
@@ -187,4 +188,15 @@ raftio_promise(struct raftio *raftio, uint64_t epoch)
 	else if (epoch > raftio->promise_wanted)
 		raftio->promise_wanted = epoch;
 	raftio_wake(raftio);
+}
+
+bool
+raftio_store_again(struct raftio *raftio, uint64_t store_generation)
+{
+	if (raftio->writing || raftio->store_generation != store_generation ||
+	    raftio->closed || raftio_defers_store(raftio))
+		return false;
+	raftio->rewrite_wanted = true;
+	raftio_wake(raftio);
+	return true;
 }

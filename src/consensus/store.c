@@ -24,6 +24,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -502,4 +503,24 @@ store_load(const char *state_dir, struct store_identity *identity,
 		    found, body, body_len, errmsg);
 	close(dir);
 	return rc;
+}
+
+int
+store_check(const char *state_dir, uint64_t store_generation, char *errmsg)
+{
+	const char *path = PATH_FORMAT("%s/state.%llu", state_dir,
+	    (unsigned long long)store_generation);
+	struct store_identity identity;
+	void *body = malloc(STORE_MAX);
+	size_t len;
+	int rc;
+
+	if (body == NULL)
+		return fail(errmsg, "out of memory");
+	rc = read_file(AT_FDCWD, path, path, body, &len, errmsg);
+	if (rc == 0)
+		rc = parse_file(path, store_generation, body, len, &identity,
+		    &len, errmsg);
+	free(body);
+	return rc == 0 ? 0 : -1;
 }

@@ -13,7 +13,6 @@
 
 #include "checker.h"
 #include "configuration/configuration_node.h"
-#include "core/shorten.h"
 #include "execute/execute.h"
 #include "lib/background.h"
 #include "lib/log.h"
@@ -37,12 +36,12 @@ run(void *job, char *errmsg)
 	int result;
 
 	if (r->lines != NULL) {
-		if (configuration_node_check_start(&r->pg, r->lines, errmsg) ==
+		/* The proof of a start reports why the files are not saved. */
+		if (configuration_node_check_start(&r->pg, r->lines, errmsg) !=
 		    0)
-			return postgres_keep_conf(&r->pg, r->lines, r->proven,
-			    r->asked_us, errmsg);
-		shorten_copy(r->words, sizeof(r->words), errmsg);
-		return 0;
+			return 0;
+		return postgres_keep_conf(&r->pg, r->lines, r->proven,
+		    r->asked_us, errmsg);
 	}
 	result = postgres_return_conf(&r->pg, r->words, sizeof(r->words),
 	    errmsg);
@@ -72,12 +71,6 @@ done(void *job, const char *error)
 		    "Correct the error; the change is picked up automatically.",
 		    "PostgreSQL rejected its configuration and was started "
 		    "with the previous one: %.180s",
-		    r->words);
-	else if (r->words[0] != '\0')
-		check_note(r->checker, CHECK_CONF_ERROR, CHECK_WARN,
-		    "Correct the error, and run failoverctl reload.",
-		    "PostgreSQL would not start again with its configuration: "
-		    "%.180s",
 		    r->words);
 	else
 		check_note(r->checker, CHECK_CONF_ERROR, CHECK_NONE, "", "%s",

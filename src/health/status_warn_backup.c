@@ -10,6 +10,7 @@
 
 #include "core/backup_outcome.h"
 #include "core/liveness.h"
+#include "core/typed.h"
 #include "execute/archiver.h"
 #include "health/check_backups.h"
 #include "lib/clock.h"
@@ -177,13 +178,33 @@ warn_of_test(struct assessment *s, const struct repository *repository)
 }
 
 static void
+warn_of_loss(struct assessment *s, unsigned number)
+{
+	const struct repository *repository = &s->state->repositories[number];
+	const char *place = repository->spec.place;
+	struct warning warning = { .id = FINDING_repository_damaged,
+		.topic = place };
+	char quoted[PATH_BUFFER_SIZE];
+
+	if (outcome_lacks_stanza(repository->walk.text))
+		warning.command = FAILOVERCTL("backup setup %s%s",
+		    typed_quote(place, quoted, sizeof(quoted)),
+		    number > 0 ? " --also" : "");
+	status_add(s, warning, "the last backup was not found whole in %s: %s",
+	    place, repository->walk.text);
+}
+
+static void
 warn_of_repository(struct assessment *s, unsigned number)
 {
 	const struct repository *repository = &s->state->repositories[number];
 	const char *warning = outcome_warning(repository->backup.text);
 	const char *place = repository->spec.place;
 
-	if (repository->backup.failures > 0)
+	/* Another backup is no remedy for a repository without a stanza. */
+	if (repository->backup.failures > 0 &&
+	    !(outcome_doubts_backup(repository) &&
+		outcome_lacks_stanza(repository->backup.text)))
 		status_warn_about(s, FINDING_backup_failed, place,
 		    "the last backup to %s failed: %s", place,
 		    repository->backup.text);
@@ -200,10 +221,8 @@ warn_of_repository(struct assessment *s, unsigned number)
 		    "will not expire until it is replaced: %s",
 		    place, repository->backup.text);
 	warn_of_test(s, repository);
-	if (repository->walk.failures > 0 &&
-	    !outcome_is_corrupt(repository->walk.text))
-		status_warn_about(s, FINDING_repository_damaged, place,
-		    "%s: %s", place, repository->walk.text);
+	if (outcome_doubts_backup(repository))
+		warn_of_loss(s, number);
 	if (repository->feed_error[0] != '\0')
 		status_warn_about(s, FINDING_repository_behind, place,
 		    "WAL is not being archived to %s: %s", place,

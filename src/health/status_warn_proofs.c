@@ -8,6 +8,22 @@
 
 #include "core/proof.h"
 
+/* A new copy cures every fault of a data directory, if there is a source. */
+static void
+warn_of_recovery(struct assessment *s, const char *reason)
+{
+	struct warning warning = { .id = FINDING_start_fails,
+		.topic = proof_rows[PROOF_RECOVERY].name };
+
+	if (state_reign(s->state)->primary_id != s->subject->id)
+		warning.command = FAILOVERCTL("reclone %s", s->subject->name);
+	else if (state_data_members(s->state) > 1)
+		warning.command = FAILOVERCTL("switchover");
+	status_add(s, warning,
+	    "%s: PostgreSQL would not start again after a crash: %s",
+	    s->subject->name, reason);
+}
+
 static void
 warn_of_failure(struct assessment *s, enum proof_id id, const char *reason)
 {
@@ -17,6 +33,18 @@ warn_of_failure(struct assessment *s, enum proof_id id, const char *reason)
 	case PROOF_COMMIT:
 		status_warn(s, FINDING_commits_fail, "commits on %s fail: %s",
 		    name, reason);
+		break;
+	case PROOF_START:
+	case PROOF_AGENT:
+		status_warn_about(s, FINDING_start_fails, proof_rows[id].name,
+		    "%s: %s would not start again: %s", name,
+		    id == PROOF_START ? "PostgreSQL" : "the agent", reason);
+		break;
+	case PROOF_RECOVERY:
+		warn_of_recovery(s, reason);
+		break;
+	case PROOF_BACKUP:
+		/* The finding repository_damaged has the same reason. */
 		break;
 	default:
 		status_warn_about(s, FINDING_proof_failed, proof_rows[id].name,

@@ -54,7 +54,7 @@ secret_variable(const char *variable)
 char **
 secret_whole_environment(void)
 {
-	static char **whole;
+	static _Thread_local char **whole;
 	size_t count = 0;
 
 	while (environ[count] != NULL)

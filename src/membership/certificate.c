@@ -58,6 +58,7 @@ void
 certificate_use(struct certificate *own, const struct certificate_files *files)
 {
 	SSL_CTX_free(own->ssl);
+	own->uses++;
 	note(own, files);
 	peers_set_context(own->local->peers, files->ssl);
 	guests_follow(own->guests);

@@ -148,6 +148,7 @@ update_begin(struct held_secrets *held, struct secrets_update *u)
 	for (i = 0; i < SECRET_COUNT; i++)
 		u->keep_next[i] = held->made[i] || held->undecided;
 	held->updates++;
+	held->writes++;
 	held->queued = u->change;
 	held->certificate->ca_is_changing = held->seen != held->queued;
 	background_start(held->local->loop, NULL, WORKERS_STATE, update_run,

@@ -11,6 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "guard/procfs.h"
 #include "host/postgres_value.h"
 #include "lib/file.h"
@@ -71,12 +72,36 @@ is_directory_unused(const struct postgres *pg)
 	    !postgres_find_orphan(pg, &process);
 }
 
+/* PostgreSQL needs these directories, but nothing that is in them. */
+const char *
+postgres_make_directories(const struct postgres *pg)
+{
+	static const char *const names[] = { "pg_dynshmem",
+		"pg_logical/snapshots", "pg_notify", "pg_serial",
+		"pg_snapshots", "pg_stat", "pg_stat_tmp", "pg_subtrans",
+		"pg_wal/archive_status" };
+	const char *made = NULL;
+	struct stat st;
+
+	if (stat(PATH_JOIN(pg->data_dir, "global"), &st) != 0)
+		return NULL;
+	for (size_t i = 0; i < COUNT_OF(names); i++) {
+		const char *path = PATH_JOIN(pg->data_dir, names[i]);
+
+		if (mkdir(path, 0700) == 0 &&
+		    chmod(path, 0700 | (st.st_mode & 0050)) == 0)
+			made = names[i];
+	}
+	return made;
+}
+
 void
 postgres_clear_obstacles(const struct postgres *pg)
 {
 	const char *lock = PATH_JOIN(pg->data_dir, "postmaster.pid");
 
 	restrict_mode(pg->data_dir);
+	(void)postgres_make_directories(pg);
 	if (stays_empty(lock) && is_directory_unused(pg))
 		remove_lock(lock);
 }

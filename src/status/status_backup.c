@@ -38,8 +38,9 @@ repository_json(const struct state *state, const struct repository *repository)
 {
 	const struct backup_job_run *run = &repository->run;
 
-	return json_pack("{s:o,s:o,s:o,s:o,s:o}", "setup",
-	    repository_spec_json(&repository->spec), "backup",
+	return json_pack("{s:o,s:b,s:o,s:o,s:o,s:o}", "setup",
+	    repository_spec_json(&repository->spec), "missing",
+	    outcome_doubts_backup(repository), "backup",
 	    outcome_json(&repository->backup), "test",
 	    test_json(&repository->test), "walk",
 	    outcome_json(&repository->walk), "running",
@@ -102,31 +103,16 @@ holes_json(const struct archived *archived)
 	return holes;
 }
 
-/*
- * Returns the LSN up to which the archive is complete, which is the start of
- * the first missing segment.
- */
-static json_t *
-complete_json(const struct state *state)
-{
-	struct archive_gaps lacking;
-	char lsn[LSN_TEXT_MAX];
-	uint32_t i;
-
-	archived_missing(state, &lacking);
-	for (i = 0; i < lacking.count; i++)
-		if (!wal_is_history(lacking.list[i].wal))
-			return json_string(lsn_format(lacking.list[i].wal.from,
-			    lsn));
-	return json_null();
-}
-
 json_t *
 status_archive_json(const struct assessment *s)
 {
+	const lsn_t complete = archived_complete(s->state);
+	char lsn[LSN_TEXT_MAX];
+
 	if (s->state->watch.on || !archived_is_kept(s->state))
 		return json_null();
-	return json_pack("{s:o,s:I,s:o}", "lsn", complete_json(s->state),
+	return json_pack("{s:s?,s:I,s:o}", "lsn",
+	    lsn_is_known(complete) ? lsn_format(complete, lsn) : NULL,
 	    "overdue", (json_int_t)s->overdue_files, "holes",
 	    holes_json(&s->state->archived));
 }

@@ -254,10 +254,12 @@ put_backups(FILE *out, const struct state *state)
 	const struct repository *repository;
 	int64_t backup_us = 0, test_us = 0;
 	bool failing = false, test_failing = false, corrupt = false;
+	bool doubted = false;
 	unsigned i;
 
 	for (i = 0; repository_is_set(state, i); i++) {
 		repository = &state->repositories[i];
+		doubted = doubted || outcome_doubts_backup(repository);
 		if (i == 0 || repository->backup.good_us < backup_us)
 			backup_us = repository->backup.good_us;
 		if (i == 0 || repository->test.good_us < test_us)
@@ -270,6 +272,8 @@ put_backups(FILE *out, const struct state *state)
 		    outcome_test_failed(&repository->test);
 		corrupt = corrupt || outcome_corruption(repository) != NULL;
 	}
+	if (doubted)
+		backup_us = test_us = 0;
 	gauge(out, "backup_repositories", "Number of backup repositories", i);
 	gauge(out, "backup_last_timestamp_seconds", "Start time of the last "
 	    "backup; 0 if there is none", (double)backup_us / 1e6);

@@ -9,6 +9,7 @@
 #include "core/shorten.h"
 #include "corruption.h"
 #include "lib/stop_point.h"
+#include "manifest.h"
 #include "new_cluster.h"
 #include "owner.h"
 
@@ -124,6 +125,9 @@ verb_backup(struct backup_run *run)
 	last = catalog.count > 0 ? &catalog.backups[catalog.count - 1] : NULL;
 	how.delta = last != NULL &&
 	    (last->damaged || strcmp(last->node, source) != 0);
+	/* An incremental backup would refer to the files that are lost. */
+	if (last != NULL && !how.full && manifest_check(repo, last->label) > 0)
+		how.full = true;
 	how.primary = servers[0] = ask_server(&catalog, primary, VERB_PREPARE);
 	if (how.primary == NULL)
 		return NULL;
@@ -154,26 +158,50 @@ verb_backup(struct backup_run *run)
 
 /* ---- verification ---- */
 
+/* Returns 0 if the last backup can be restored, or with errmsg 1 or -1. */
+static int
+check_last_backup(struct catalog *catalog)
+{
+	static struct timeline_branch branch;
+	struct backup_run *run = catalog->repo.run;
+	const uint32_t bytes = catalog->segments.segment_bytes;
+	const char *label = run->request.label;
+	struct recovery_window window = { 0 };
+	const int found = branch_current(catalog, &branch);
+	char name[WAL_NAME_MAX];
+	lsn_t archived = { 0 };
+
+	if (found < 0)
+		return -1;
+	if (!catalog_is_of_other_version(catalog))
+		(void)lsn_parse(run->request.to_lsn, &archived);
+	if (found == 0 || !branch_next_window(&branch, &window))
+		fail(run->errmsg, "no backup can be restored");
+	else if (label[0] != '\0' && catalog_find(catalog, label) == NULL)
+		fail(run->errmsg, "backup %s is gone", label);
+	else if (branch_ends_in_gap(&branch, &window, name) ||
+	    window.reach.value < archived.value)
+		fail(run->errmsg, "WAL file %s is missing",
+		    wal_name(lineage_file(&branch.lineage, window.reach, bytes),
+			bytes, name));
+	else
+		return manifest_check(&catalog->repo,
+		    catalog->backups[catalog->count - 1].label);
+	return 1;
+}
+
 json_t *
 verb_walk(struct backup_run *run)
 {
 	static struct catalog catalog;
-	static struct timeline_branch branch;
-	struct recovery_window window = { 0 };
-	char name[WAL_NAME_MAX], text[ERRMSG_MAX];
-	int found;
+	int result;
 
 	if (catalog_open_own(run, &catalog) != 0 ||
-	    (found = branch_current(&catalog, &branch)) < 0)
+	    (result = check_last_backup(&catalog)) < 0)
 		return NULL;
-	if (found == 0 || !branch_next_window(&branch, &window))
-		return backup_result_json(&(struct backup_result){
-		    .needs_backup = { true, true },
-		    .text = "no backup can be restored; taking a new backup" });
-	if (!branch_ends_in_gap(&branch, &window, name))
+	if (result == 0)
 		return corruption_survey(&catalog, run->request.known_damage);
-	snprintf(text, sizeof(text),
-	    "WAL file %s is missing; taking a new backup", name);
 	return backup_result_json(&(struct backup_result){
-	    .needs_backup = { true, true }, .text = text });
+	    .needs_backup = { true, true },
+	    .text = PATH_FORMAT("%s; taking a new backup", run->errmsg) });
 }

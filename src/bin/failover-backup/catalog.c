@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/released_text.h"
 #include "owner.h"
 
 #define SEGMENT_NAME_LEN    24
@@ -279,7 +280,7 @@ catalog_open(struct backup_run *run, size_t number, struct catalog *catalog)
 	    run_fail_hint(run,
 		"Check that the repository's disk is mounted. If it was "
 		"emptied, run \"failoverctl backup setup\" again.",
-		"%s has no stanza \"%s\"", catalog->repo.spec.place,
+		"%s" OUTCOME_NO_STANZA "\"%s\"", catalog->repo.spec.place,
 		catalog->repo.spec.stanza);
 }
 

@@ -216,6 +216,34 @@ pgbackrest_read(struct pgbackrest *repo, const char *directory,
 	return output_of(repo, &words);
 }
 
+char *
+pgbackrest_read_backup(struct pgbackrest *repo, const char *path)
+{
+	struct arguments words;
+
+	begin(&words, repo, "repo-get");
+	arguments_format(&words, "backup/%s/%s", repo->spec.stanza, path);
+	return output_of(repo, &words);
+}
+
+json_t *
+pgbackrest_list_backup(struct pgbackrest *repo, const char *label)
+{
+	struct arguments words;
+	json_t *list;
+	char *output;
+
+	begin(&words, repo, "repo-ls");
+	ARGUMENTS_ADD(&words, "--recurse", "--output=json");
+	arguments_format(&words, "backup/%s/%s", repo->spec.stanza, label);
+	output = output_of(repo, &words);
+	list = output != NULL ? json_loads(output, 0, NULL) : NULL;
+	if (output != NULL && list == NULL)
+		fail(repo->run->errmsg, "could not list backup %s", label);
+	free(output);
+	return list;
+}
+
 /*
  * Old versions of pgBackRest list corrupt files only in the text form of
  * `info`.

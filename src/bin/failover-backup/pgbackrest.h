@@ -52,6 +52,10 @@ char *pgbackrest_list(struct pgbackrest *repo, const char *directory,
     bool recurse);
 char *pgbackrest_read(struct pgbackrest *repo, const char *directory,
     const char *name);
+/* Reads a file below the directory of the stanza's backups. */
+char *pgbackrest_read_backup(struct pgbackrest *repo, const char *path);
+/* Returns the stored files of a backup as {path: {"size", "time"}}. */
+json_t *pgbackrest_list_backup(struct pgbackrest *repo, const char *label);
 /* Returns an array of the paths in a backup that have corrupt pages. */
 json_t *pgbackrest_corrupt_files(struct pgbackrest *repo, const char *label);
 

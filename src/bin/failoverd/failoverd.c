@@ -104,16 +104,6 @@ warn_at_start(const char *text)
 	fprintf(stderr, "failoverd: warning: %s\n", text);
 }
 
-static int
-load_conf(struct conf *conf, const char *path, void (*note)(const char *),
-    char *errmsg)
-{
-	if (conf_load(conf, path, note, errmsg) != 0)
-		return -1;
-	return conf_takes_defaults(conf) ?
-	    node_defaults_fill(conf, NULL, 0, errmsg) : 0;
-}
-
 /*
  * A mistake stops a machine that would form or join a cluster by itself.  A member
  * only warns of it, because its database has to start.
@@ -155,7 +145,7 @@ static void read_again(void);
 static int
 read_run(void *conf, char *errmsg)
 {
-	return load_conf(conf, agent->local.conf.file, NULL, errmsg);
+	return services_load_conf(conf, agent->local.conf.file, NULL, errmsg);
 }
 
 /*
@@ -386,7 +376,8 @@ main(int argc, char **argv)
 	secret_hide(GATEWAY_SECRET_VARIABLE);
 	secret_hide(POOL_SECRET_VARIABLE);
 	secret_hide("POSTGRES_PASSWORD");
-	if (load_conf(&conf, conf_default_path(file), warn_at_start, errmsg) != 0 ||
+	if (services_load_conf(&conf, conf_default_path(file), warn_at_start,
+	    errmsg) != 0 ||
 	    (!print && (command_line_check(errmsg) != 0 ||
 	    check_input(&conf, check, errmsg) != 0))) {
 		fprintf(stderr, "failoverd: %s\n", errmsg);

@@ -29,10 +29,12 @@
 #include "membership/bootstrap.h"
 #include "membership/certificate.h"
 #include "membership/forming.h"
+#include "membership/node_defaults.h"
 #include "membership/peer_list.h"
 #include "membership/secrets.h"
 #include "net/wire.h"
 #include "shutdown.h"
+#include "start_proofs.h"
 #include "status/curves_keep.h"
 #include "web/http.h"
 #include "web/ui.h"
@@ -102,6 +104,7 @@ act(struct agent_services *table)
 	pooler_turn(&services->pooler);
 	gateways_turn(services->parts.gateways);
 	backups_turn(services->backups);
+	start_proofs_turn(services);
 	control_turn(services->control);
 	ui_turn(services->ui);
 	check_turn(services->checker, &agent->coordinator.view);
@@ -444,6 +447,17 @@ wire_control(struct services *services, struct control_parts *parts)
 }
 
 /* ---- startup and shutdown ---- */
+
+int
+services_load_conf(struct conf *conf, const char *path,
+    void (*note)(const char *), char *errmsg)
+{
+	if (conf_load(conf, path, note, errmsg) != 0)
+		return -1;
+	return conf_takes_defaults(conf) ?
+	    node_defaults_fill(conf, NULL, 0, errmsg) :
+	    0;
+}
 
 int
 services_start(struct services *services, const struct conf *conf,

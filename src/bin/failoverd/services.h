@@ -49,6 +49,9 @@ struct services {
 	int exit_status;
 };
 
+/* Reads failoverd.conf as a start does.  note may be NULL.  [blocking] */
+int services_load_conf(struct conf *conf, const char *path,
+    void (*note)(const char *), char *errmsg);
 /*
  * Starts the agent and its services on the given loop.  services must be
  * zeroed.  Returns -1 with errmsg set on failure.

@@ -557,3 +557,9 @@ leave_replace(struct leave *leave)
 	}
 	look_again(leave, LOOK_MS);
 }
+
+const char *
+leave_program(const struct leave *leave)
+{
+	return leave->program;
+}

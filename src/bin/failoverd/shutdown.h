@@ -30,6 +30,8 @@ void	leave_begin(struct leave *leave, const char *why);
  * in the way is logged, and this program goes on.
  */
 void	leave_replace(struct leave *leave);
+/* Returns the path of the installed binary. */
+const char *leave_program(const struct leave *leave);
 /* Why the last leave_replace() came to nothing; "" = it did not, or NULL. */
 const char *leave_failure(const struct leave *leave);
 /*

@@ -257,15 +257,15 @@ due_job(const struct facts *f, const struct repository *repository)
 	if (backup != BACKUP_JOB_NONE || repository->backup.good_us == 0)
 		return backup;
 	/* A verification finds out which nodes have the corrupt pages. */
-	if (outcome_corruption(repository) != NULL &&
-	    has_backup_since(f, repository, &repository->walk))
+	if (wants(repository, BACKUP_JOB_VERIFY) ||
+	    (outcome_corruption(repository) != NULL &&
+		has_backup_since(f, repository, &repository->walk)))
 		return BACKUP_JOB_VERIFY;
 	if (test_is_due(f, repository))
 		return BACKUP_JOB_TEST;
-	return wants(repository, BACKUP_JOB_VERIFY) ||
-		is_over(f->in->time_us,
-		    later(repository->walk.ended_us, repository->set_us),
-		    VERIFY_US) ?
+	return is_over(f->in->time_us,
+		   later(repository->walk.ended_us, repository->set_us),
+		   VERIFY_US) ?
 	    BACKUP_JOB_VERIFY :
 	    BACKUP_JOB_NONE;
 }

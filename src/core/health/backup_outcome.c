@@ -17,6 +17,13 @@ outcome_test_failed(const struct backup_job_outcome *test)
 	return test->failures > 0 && !outcome_had_no_room(test->text);
 }
 
+bool
+outcome_doubts_backup(const struct repository *repository)
+{
+	return repository->walk.failures > 0 &&
+	    !outcome_is_corrupt(repository->walk.text);
+}
+
 const char *
 outcome_corruption(const struct repository *repository)
 {

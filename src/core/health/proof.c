@@ -52,6 +52,17 @@ may_commit(const struct state *state, const struct report *report)
 	    state_replacing_job(state) == NULL;
 }
 
+/* A verification waits for a backup or restore test, which may take hours. */
+static bool
+can_verify(const struct state *state)
+{
+	for (unsigned i = 0; repository_is_set(state, i); i++)
+		if (state->repositories[i].run.backup_job != BACKUP_JOB_NONE &&
+		    state->repositories[i].run.backup_job != BACKUP_JOB_VERIFY)
+			return false;
+	return state->repositories[0].backup.good_us != 0;
+}
+
 /* A server that does not run, serve or stream has a finding of its own. */
 bool
 proof_is_owed(enum proof_id id, const struct state *state,
@@ -61,13 +72,17 @@ proof_is_owed(enum proof_id id, const struct state *state,
 	const struct reign *reign = state_reign(state);
 	const enum proof_debtor debtor = proof_rows[id].debtor;
 
-	if (member == NULL || reign == NULL || !member->has_data ||
-	    member->phase != MEMBER_READY || debtor == OWED_BY_NOBODY)
+	if (member == NULL || reign == NULL || member->phase != MEMBER_READY ||
+	    debtor == OWED_BY_NOBODY)
 		return false;
-	if (debtor == OWED_BY_DATA_NODE)
+	if (debtor == OWED_BY_MEMBER)
 		return true;
-	if (report->pg_state != PG_RUNNING || report->gated ||
-	    report->more.proofs.shuts_down || state_phase(state) != REIGN_OPEN)
+	if (debtor == OWED_BY_BACKED_UP &&
+	    (member->id != reign->primary_id || !can_verify(state)))
+		return false;
+	if (!member->has_data || report->pg_state != PG_RUNNING ||
+	    report->gated || report->more.proofs.shuts_down ||
+	    state_phase(state) != REIGN_OPEN)
 		return false;
 	if (member->id == reign->primary_id)
 		return report->pg_role == PG_ROLE_PRIMARY &&

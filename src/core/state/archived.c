@@ -360,3 +360,15 @@ archived_is_tracked(const struct state *state, struct wal_range file)
 	find_line(state, from, &line);
 	return is_on(&line, from, file);
 }
+
+lsn_t
+archived_complete(const struct state *state)
+{
+	struct archive_gaps lacking;
+
+	archived_missing(state, &lacking);
+	for (uint32_t i = 0; i < lacking.count; i++)
+		if (!wal_is_history(lacking.list[i].wal))
+			return lacking.list[i].wal.from;
+	return (lsn_t){ 0 };
+}

@@ -47,6 +47,24 @@ outcome_had_no_room(const char *text)
 	return text_starts(text, OUTCOME_NO_ROOM);
 }
 
+bool
+outcome_lacks_stanza(const char *text)
+{
+	return strstr(text, OUTCOME_NO_STANZA) != NULL;
+}
+
+const char *
+outcome_backup_label(const char *text, char label[64])
+{
+	size_t len = strspn(text, "0123456789DFI_-");
+
+	if (len >= 64 || !text_starts(text + len, " from "))
+		len = 0;
+	memcpy(label, text, len);
+	label[len] = '\0';
+	return label;
+}
+
 const char *
 outcome_warning(const char *text)
 {

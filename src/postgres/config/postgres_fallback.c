@@ -32,7 +32,6 @@
 #include "postgres/postgres_log_file.h"
 #include "takeover/manager.h"
 
-#define KEPT_AUTO  "kept.auto.conf"
 #define STARTED	   "started.conf" /* config_file of a fallback start */
 #define SHIELDED   "shielded.conf"
 #define TEST_MS	   5000
@@ -122,7 +121,7 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 {
 	const char *kept = PATH_JOIN(pg->state_dir, POSTGRES_KEPT_CONF);
 	const char *from = PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF);
-	const char *to = PATH_JOIN(pg->state_dir, KEPT_AUTO);
+	const char *to = PATH_JOIN(pg->state_dir, POSTGRES_KEPT_AUTO);
 	char *text = NULL;
 	struct conf_digest sum;
 	int result = -1;
@@ -341,7 +340,7 @@ postgres_conf_is_untried(const struct postgres *pg, const char *lines)
 		    st.st_mtim.tv_nsec / 1000)
 		return false;
 	if (!is_same(PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF),
-		PATH_JOIN(pg->state_dir, KEPT_AUTO)) ||
+		PATH_JOIN(pg->state_dir, POSTGRES_KEPT_AUTO)) ||
 	    file_load(PATH_JOIN(pg->state_dir, POSTGRES_KEPT_CONF), &text,
 		errmsg) != 0)
 		return true;
@@ -419,7 +418,7 @@ prepare(const struct postgres *pg, unsigned way, const char *kept,
     struct postgres *started, char *errmsg)
 {
 	const char *path = PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF);
-	const char *system = PATH_JOIN(pg->state_dir, KEPT_AUTO);
+	const char *system = PATH_JOIN(pg->state_dir, POSTGRES_KEPT_AUTO);
 
 	memcpy(started->config_file, pg->config_file,
 	    sizeof(started->config_file));

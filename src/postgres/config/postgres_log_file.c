@@ -14,9 +14,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/path.h"
 #include "postgres/postgres.h"
@@ -78,4 +80,22 @@ postgres_check_log_file(const struct postgres *pg, const json_t *values,
 	    fail(errmsg,
 		"could not open log_filename in log_directory \"%s\": %s",
 		value, strerror(error));
+}
+
+int
+postgres_check_outputs(const struct postgres *pg, char *errmsg)
+{
+	char list[POSTGRES_VALUE_MAX], directory[CONF_PATH_MAX];
+	const char *rest = pg->socket_dir;
+
+	if ((errno = try_file(pg->log_file, false)) != 0)
+		return file_fail(errmsg, "open log file", pg->log_file);
+	if (rest[0] == '\0')
+		rest = postgres_next_value(pg, NULL, "unix_socket_directories",
+		    "", list, sizeof(list));
+	while (postgres_next_item(&rest, directory, sizeof(directory)))
+		if (directory[0] == '/' && access(directory, W_OK | X_OK) != 0)
+			return file_fail(errmsg, "create a socket in",
+			    directory);
+	return postgres_check_log_file(pg, NULL, errmsg);
 }

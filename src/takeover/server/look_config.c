@@ -168,7 +168,7 @@ meminfo(const char *label)
 	return (unsigned long long)memory_info("/proc", label);
 }
 
-static void
+void
 look_at_memory(const struct postgres *pg, struct findings *look)
 {
 	char value[VALUE_MAX];

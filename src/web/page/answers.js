@@ -176,6 +176,7 @@ function showLastBackup(status) {
 	const repositories = status.backups?.repositories ?? [];
 	const newest = kind => Math.max(0, ...repositories.map(repository =>
 	    repository[kind].time ?? 0));
+	const lost = repositories.find(({ missing }) => missing);
 	const time = newest("backup"), tested = newest("test");
 	const trouble = repositories.some(({ backup }) => backup.failures > 0) ?
 	    "The last attempt failed. " : data.backup_is_late ?
@@ -187,6 +188,9 @@ function showLastBackup(status) {
 	if (repositories.length === 0)
 		showAnswer("last-backup", "care", "None", cutText(".short",
 		    "failoverd takes no backups. Run: ", el("code", "failoverctl backup setup")));
+	else if (lost)
+		showAnswer("last-backup", "alarm", "Not found", cutText(".short",
+		    el("b", `${lost.setup.place}: `), lost.walk.text));
 	else if (time === 0)
 		showAnswer("last-backup", trouble ? "alarm" : "care", "None yet",
 		    cutText(".short", trouble || "The first backup has not finished."));

@@ -26,6 +26,8 @@ function showBackups(status) {
 	show("backups", rows(status.backups?.repositories ?? [], (repository, i) =>
 	    el("li", el("h3", repository.setup.place),
 		windowLines(data.restorable?.repositories[i]),
+		repository.missing && el("p.mark.alarm",
+		    `✕ The last backup was not found whole: ${repository.walk.text}`),
 		outcomeLine("Last backup", repository.backup),
 		outcomeLine("Last successful restore test", repository.test),
 		repository.running && el("p", `In progress: ${repository.running.what} `,
