@@ -27,7 +27,7 @@
 	X(CAUSE_STOPPED, "stopped", "its PostgreSQL was stopped by its agent") \
 	X(CAUSE_SILENCE, "silence", "its agent, host or network did not " \
 	    "respond")							\
-	X(CAUSE_SWITCHOVER, "switchover", "switchover, by order of the operator") \
+	X(CAUSE_SWITCHOVER, "switchover", "switchover, by a command or an agent") \
 	X(CAUSE_OPERATOR, "operator", "failover, by order of the operator") \
 	X(CAUSE_LOST_STATE, "lost state", "its agent had lost its state") \
 	X(CAUSE_BURNT, "burnt", "the previous promotion failed")	\

@@ -102,6 +102,16 @@ test_stop(void)
 	ok(!sample(200, 200), "the outage lasts while clients are kept out");
 	own.gated = false;
 	ok(sample(200, 200), "and ends when they are let in");
+
+	start();
+	facts.now_ms += 3000;
+	own.sample_age_ms = 3000;
+	own.pg_state = PG_STOPPING;
+	own.ended_ms = 0;
+	ok(commit_watch_turn(&watch, &facts) &&
+		watch.changed.earliest == 100000 &&
+		watch.changed.latest == 103000,
+	    "an exit after overdue probes may have come with the last one");
 }
 
 static void

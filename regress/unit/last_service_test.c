@@ -92,6 +92,20 @@ test_lengths(void)
 }
 
 static void
+test_late_crash(void)
+{
+	start(2);
+	w.state.reigns[1] = (struct reign){ .epoch = 2,
+		.record = { .cause = CAUSE_CRASH, .seal_ms = 1500 } };
+	w.state.reign_count = 2;
+	resumed.epoch = 2;
+	knows(1, SERVICE_STOPPED, 0, 0)->last.until = time_bounds_between(96400,
+	    98500);
+	ok(has_outage() && entry.least_ms == 1500 && entry.most_ms == 3600,
+	    "the record does not replace the bounds of a crash that was seen late");
+}
+
+static void
 test_majority(void)
 {
 	start(2);
@@ -138,6 +152,7 @@ main(void)
 {
 	test_no_outage();
 	test_lengths();
+	test_late_crash();
 	test_majority();
 	test_port();
 	return done_testing();

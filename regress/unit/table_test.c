@@ -371,12 +371,17 @@ test_history(void)
 	    "2: never became read-write\n", "history");
 	ok(widest(screen) <= 80, "it fits 80 columns");
 	out = fmemopen(screen, sizeof(screen), "w");
+	table_epoch(out, json_array_get(list, 1), &style);
+	fclose(out);
+	ok(strstr(screen, "Outage: at least 300097 ms") != NULL,
+	    "a phase that was not measured leaves a lower bound");
+	out = fmemopen(screen, sizeof(screen), "w");
 	table_epoch(out, one, &style);
 	fclose(out);
 	is_screen(screen,
 	    "Epoch 4: from n1 to n2, 2026-09-21 14:13:20\n"
 	    "Cause: its PostgreSQL ended by itself\n"
-	    "Outage: 230 ms\n"
+	    "Outage: 230 ms, the sum of the coordinator's phases\n"
 	    "  detect       12 ms  from the last sign of life to the decision\n"
 	    "  seal         50 ms  until the next primary was chosen\n"
 	    "  promote      70 ms  until the new primary was read-write\n"

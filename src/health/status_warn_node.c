@@ -418,8 +418,8 @@ warn_of_node(struct assessment *s, const struct node_assessment *node)
 	if (hearing->report.gated && member->id != s->reign->primary_id)
 		status_warn_if_late(s, FINDING_restart_gate,
 		    status_progress_of_standby(s, member),
-		    "%s crashed while it was the primary: read-only clients "
-		    "are refused until it is streaming again",
+		    "%s may have commits that the cluster lacks: read-only "
+		    "clients are refused until it is streaming again",
 		    member->name);
 	if (member->has_data && member->id != s->reign->primary_id) {
 		warn_of_standby(s, member, &hearing->report, node->state);

@@ -131,8 +131,8 @@ test_programs(void *arg, char *errmsg)
 		return -1;
 	/* Without arguments, the guard only prints its usage. */
 	if (fingerprint_is_due(&agent_test,
-		fnv_add_text(fingerprint_file(conf->file), conf->data_dir) + fingerprint_file(agent[0]) +
-		    fingerprint_file(guard[0])) &&
+		fnv_add_text(fingerprint_file(conf->file), conf->data_dir) +
+		    fingerprint_file(agent[0]) + fingerprint_file(guard[0])) &&
 	    compare_conf(conf, error) == 0 &&
 	    child_run(agent, env, NULL, PROGRAM_MS, NULL, 0, error) == 0 &&
 	    (!conf->has_postgresql ||

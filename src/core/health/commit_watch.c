@@ -208,6 +208,7 @@ find_stop(const struct commit_watch *watch, const struct commit_facts *facts)
 	const struct report *own = facts->own;
 	const int64_t beat_ms = facts->state->settings.heartbeat_ms;
 	const int64_t ended_ms = facts->now_ms - own->ended_ms;
+	bool is_late;
 
 	if (facts->frozen && facts->now_ms - watch->sample_ms > 4 * beat_ms)
 		return (struct obstacle){ OUTAGE_HANG,
@@ -218,8 +219,11 @@ find_stop(const struct commit_watch *watch, const struct commit_facts *facts)
 		return (struct obstacle){ 0 };
 	if (own->ended_ms == MS_UNKNOWN)
 		return obstacle_within(why_stopped(facts), facts, 0);
+	/* A host that was too busy for a probe has also seen the exit late. */
+	is_late = watch->accepts && ended_ms - watch->sample_ms > 4 * beat_ms;
 	return (struct obstacle){ why_stopped(facts),
-		time_bounds_between(ended_ms, ended_ms) };
+		time_bounds_between(is_late ? watch->sample_ms : ended_ms,
+		    ended_ms) };
 }
 
 /*
@@ -237,7 +241,8 @@ find_barrier(const struct commit_watch *watch, const struct commit_facts *facts)
 	/* The probe takes its last sample when it notices the shutdown. */
 	if (own->more.proofs.shuts_down)
 		return (struct obstacle){ OUTAGE_STOPPED,
-			time_bounds_between(watch->sample_ms - SHUTDOWN_DELAY_MS,
+			time_bounds_between(watch->sample_ms -
+				SHUTDOWN_DELAY_MS,
 			    watch->sample_ms +
 				facts->state->settings.heartbeat_ms) };
 	if (own->more.health.barred)

@@ -230,6 +230,9 @@ prefer_record(struct outage_entry *entry, const struct record *record)
 {
 	const int64_t ms = record_outage_ms(record);
 
+	/* The record of a crash begins only when the crash was noticed. */
+	if (record->cause == CAUSE_CRASH && entry->least_ms != entry->most_ms)
+		return;
 	if (ms == MS_UNKNOWN || ms < entry->least_ms - RECORD_MS / 2 ||
 	    ms > entry->most_ms + RECORD_MS)
 		return;

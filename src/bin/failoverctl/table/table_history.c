@@ -49,11 +49,24 @@ is_founding(const json_t *item)
 	return cause != NULL && strcmp(cause, "founded") == 0;
 }
 
+static const char *const keys[] = { "detect_ms", "seal_ms", "promote_ms",
+	"first_commit_ms" };
+
+/* Returns the sum of the phases of an outage that were measured. */
+static int64_t
+measured_ms(const json_t *item)
+{
+	int64_t sum = 0, ms;
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+		if (table_number(json_object_get(item, "phases"), keys[i], &ms))
+			sum += ms;
+	return sum;
+}
+
 static void
 fill_history(struct cell row[GRID_COLUMNS], const json_t *item)
 {
-	static const char *const keys[] = { "detect_ms", "seal_ms",
-		"promote_ms", "first_commit_ms" };
 	const json_t *phases = json_object_get(item, "phases");
 	char from[NAME_MAX_LEN + 1], to[NAME_MAX_LEN + 1], stamp[64];
 	bool founding = is_founding(item);
@@ -196,9 +209,13 @@ table_epoch(FILE *out, const json_t *item, const struct table_style *style)
 	table_say(out, style, TONE_NONE, 2, "Cause: %s", why);
 	if (!is_founding(item)) {
 		table_value(item, "outage_ms", "?", number, sizeof(number));
-		if (opened)
-			table_say(out, style, TONE_NONE, 2, "Outage: %s ms",
-			    number);
+		if (opened && json_is_number(json_object_get(item, "outage_ms")))
+			table_say(out, style, TONE_NONE, 2, "Outage: %s ms, the "
+			    "sum of the coordinator's phases", number);
+		else if (opened)
+			table_say(out, style, TONE_NONE, 2, "Outage: at least %"
+			    PRId64 " ms; the coordinator did not measure every "
+			    "phase", measured_ms(item));
 		else
 			table_say(out, style, TONE_ALARM, 2, "Outage: the new "
 			    "primary never became read-write");

@@ -138,6 +138,12 @@ table_outages(FILE *out, const json_t *data, const struct table_style *style)
 
 	if (json_array_size(outages) > 0) {
 		(void)fputc('\n', out);
+		if (json_array_size(json_object_get(data, "history")) > 1)
+			table_say(out, style, TONE_NONE, 0,
+			    "Above are the coordinator's phases in ms. Below "
+			    "is "
+			    "how long no primary took commits. Clients need "
+			    "further time to notice and reconnect.");
 		print_row(out, "Outage began", "Length", "Primary and cause",
 		    style);
 	}
