@@ -148,6 +148,7 @@ struct check_facts {
 	char xmin_error[TEXT_MAX_LEN + 1];	/* of clearing a slot's */
 	bool sends_feedback;		/* a standby with hot_standby_feedback */
 	struct check_remark slot_lost;	/* slot, wal_status */
+	struct check_remark slot_behind; /* of another program: slot, state */
 	char slot_member[NAME_MAX_LEN + 1];	/* whose that slot is */
 	struct check_remark archiver;	/* segment that cannot be archived */
 	char archive_command[SETTING_LINE_MAX + 1];	/* the cluster's */

@@ -90,7 +90,9 @@ enum finding_judge {
 	X(ARCHIVES, "archive_mode", MEMBER, WARNING, "", \
 	    "the node would not archive as the primary") \
 	X(OTHER_SLOTS, "other_slots", NODE, WARNING, "", \
-	    "an inactive slot holds back 64 MB of WAL or more") \
+	    "another program's slot has lost WAL, or holds back half of what " \
+	    "it may, four times max_wal_size, or 64 MB while it is physical " \
+	    "and inactive") \
 	X(SOCKET, "socket", REPORT, WARNING, "", "the Unix socket is gone") \
 	X(CLIENTS, "clients", REPORT, CRITICAL, "", \
 	    "PostgreSQL rejects clients") \

@@ -324,8 +324,8 @@ static bool
 may_blame_trial(const char *output)
 {
 	return strstr(output, "FATAL:  ") != NULL &&
-	    strstr(output, "FATAL:  could not access file") == NULL &&
-	    strstr(output, "FATAL:  could not load library") == NULL &&
+	    strstr(output, "could not access file ") == NULL &&
+	    strstr(output, "could not load ") == NULL &&
 	    strstr(output, "FATAL:  incompatible library") == NULL;
 }
 

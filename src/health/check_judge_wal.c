@@ -3,6 +3,9 @@
  */
 #include "check_judge.h"
 
+#include <stdlib.h>
+
+#define MB		 1048576
 #define WAL_KEEP_MIN_MB	 64
 #define OTHER_SLOT_BYTES (UINT64_C(64) << 20)
 #define ARCHIVE_STILL_MS 28000 /* of two looks of `status` */
@@ -44,6 +47,35 @@ judge_wal_kept(const struct check_facts *f, struct check_finding *finding)
 		    keep);
 }
 
+/* A consumer can be connected and still confirm nothing. */
+static void
+judge_slot_behind(const struct check_remark *slot,
+    struct check_finding *finding)
+{
+	char fix[CHECK_FIX_MAX + 1], limit[96] = "", *end;
+	const long long kept = strtoll(slot->value + 1, &end, 10);
+	const long long safe = strtoll(end, NULL, 10);
+
+	snprintf(fix, sizeof(fix),
+	    "%s; if that is gone for good, on this node: SELECT "
+	    "pg_drop_replication_slot('%s');",
+	    slot->value[0] == '+' ?
+		"Find out why its connected consumer confirms too little" :
+		"Start its consumer",
+	    slot->name);
+	if (safe >= 0)
+		snprintf(limit, sizeof(limit),
+		    ", and can be lost after %lld MB more", safe / MB);
+	if (kept < 0)
+		say(finding, CHECK_WARN, fix,
+		    "replication slot %s has lost WAL that its consumer needs",
+		    slot->name);
+	else
+		say(finding, CHECK_WARN, fix,
+		    "replication slot %s holds back %lld MB of WAL%s",
+		    slot->name, kept / MB, limit);
+}
+
 /* Its user is away for a moment, or for ever. */
 static void
 judge_other_slots(const struct check_facts *f, struct check_finding *finding)
@@ -51,7 +83,11 @@ judge_other_slots(const struct check_facts *f, struct check_finding *finding)
 	char fix[CHECK_FIX_MAX + 1];
 	unsigned i;
 
-	pass(finding, "no unused replication slot holds back WAL");
+	pass(finding, "no other replication slot holds back much WAL");
+	if (f->slot_behind.name[0] != '\0') {
+		judge_slot_behind(&f->slot_behind, finding);
+		return;
+	}
 	for (i = 0; i < f->other_count; i++) {
 		const struct check_other *slot = &f->others[i];
 

@@ -164,6 +164,26 @@
 	"    WHERE active_pid = walsenders.pid))"                              \
 	"  AS holders (name, kind, active, rows_xmin, catalog_xmin)"
 
+/*
+ * Finds the slots of other programs that have used half of the WAL that they may
+ * keep, or keep several times what PostgreSQL would, the worst first.  A standby's
+ * inactive slots are mostly copies, and a lost logical slot has its own finding.
+ */
+#define SQL_SLOTS_BEHIND                                                       \
+	" UNION ALL (SELECT 'slot_behind', slot_name, concat(CASE"             \
+	"   WHEN active THEN '+' ELSE '-' END, CASE WHEN wal_status = 'lost'"  \
+	"   THEN -1 ELSE kept END, ' ',"                                       \
+	"   coalesce(greatest(safe_wal_size, 0 * safe_wal_size), -1))"         \
+	"  FROM (SELECT *, (CASE WHEN pg_is_in_recovery()"                     \
+	"    THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END"      \
+	"    - restart_lsn)::bigint AS kept FROM pg_get_replication_slots()"   \
+	"   WHERE slot_name !~ '^failoverd_' AND NOT temporary"                \
+	"    AND (active OR NOT pg_is_in_recovery())) s"                       \
+	"  WHERE CASE WHEN wal_status = 'lost' THEN slot_type = 'physical'"    \
+	"   ELSE kept > least(safe_wal_size,"                                  \
+	"    4 * pg_size_bytes(current_setting('max_wal_size'))) END"          \
+	"  ORDER BY kept DESC NULLS LAST)"
+
 /* Selects the facts that can change without any change of configuration. */
 #define SQL_OFTEN                                                              \
 	"SELECT 'slot', slot_name, CASE WHEN active THEN '+'"                  \
@@ -200,7 +220,7 @@
 	" UNION ALL SELECT 'count', 'slots of other programs', count(*)::text" \
 	"  FROM pg_get_replication_slots() WHERE slot_name !~ '^failoverd_'"   \
 	"   AND slot_type = 'physical' AND NOT temporary"                      \
-	" UNION ALL " SQL_XMIN SQL_COMMITS
+	" UNION ALL " SQL_XMIN SQL_COMMITS SQL_SLOTS_BEHIND
 
 const char check_rows_all[] =
     "WITH files AS (SELECT * FROM pg_show_all_file_settings()),"
@@ -326,6 +346,7 @@ check_rows_take(struct check_facts *facts, const char *kind, const char *name,
 		{ "commit_low", &facts->commit_low },
 		{ "subscription", &facts->subscription },
 		{ "slot_lost", &facts->slot_lost },
+		{ "slot_behind", &facts->slot_behind },
 		{ "archiver", &facts->archiver },
 		{ "role", &facts->role },
 	};
@@ -368,8 +389,8 @@ static bool
 is_often(const char *kind)
 {
 	static const char *const kinds[] = { "slot", "other_slot", "slot_lost",
-		"archiver", "feedback", "read_only", "xmin", "count",
-		"commit_low", "subscription" };
+		"slot_behind", "archiver", "feedback", "read_only", "xmin",
+		"count", "commit_low", "subscription" };
 
 	return text_is_among(kind, kinds, COUNT_OF(kinds));
 }
