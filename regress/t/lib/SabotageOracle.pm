@@ -26,7 +26,7 @@ use constant {
 };
 
 # These commands change nothing, so what they print counts as advice too.
-my $LOOKS = qr/^failoverctl\ (?:status|explain|check|events|history|jobs|config\ diff|
+my $LOOKS = qr/^failoverctl\ (?:explain|check|events|history|jobs|config\ diff|
     (?:backup|hba|gateway)\ list|restore$)|--dry-run|^tail\ /x;
 my $LOSES = qr/--accept|force-quorum/;
 my $SQL = qr/(?:ALTER|CREATE|DROP|GRANT|REINDEX|SELECT) /;
@@ -81,7 +81,7 @@ sub commands_in
 }
 
 # A word in capitals asks for something that status does not know.
-sub is_complete { return $_[0] !~ /^failoverctl .*\b[A-Z]{3,}\b|\.\.\.|^\w+ [A-Z]+\z/ }
+sub is_useful { return $_[0] !~ /^failoverctl status|^failoverctl .*\b[A-Z]{3,}\b|\.\.\.|^\w+ [A-Z]+\z/ }
 
 # Returns the exit status and the output.
 sub run
@@ -97,7 +97,10 @@ sub run
 	return 0, substr slurp($t->scratch("$name.log")), -2000 if $node && $command =~ /^tail /;
 	if ($command =~ /^$SQL/) {
 		$node = $t->primary_node if $command !~ /^(?:ALTER SYSTEM|SELECT)/ || !$node;
-		return (eval { $t->as_admin($node, [ split /; /, $command ]); 1 } ? 0 : 1), $@;
+		for my $database (qw(shop template1)) {
+			return 0, '' if eval { $t->as_admin($node, [ split /; /, $command ], $database); 1 };
+		}
+		return 1, $@ =~ /^(?:ERROR|psql): +(.*)/m ? lc $1 : '';
 	}
 	my (undef, @words) = shellwords($command);
 	return 1, 'the test cannot run this' if $command !~ /^failoverctl /;
@@ -112,7 +115,8 @@ sub run
 sub advice
 {
 	my ($self, $warning, $text, @commands) = @_;
-	my $is_new = sub { is_complete($_) && !$self->{tried}{$_, $warning->{subject}} };
+	my $t = $self->{t};
+	my $is_new = sub { is_useful($_) && !$self->{tried}{$_, $warning->{subject}} };
 	my $own = first { !/$LOOKS/ && $is_new->() } @commands,
 	    grep { /^$SQL/ } $self->commands_in($text);
 
@@ -125,6 +129,8 @@ sub advice
 		my ($exit, $said) = $self->run($command, $warning);
 
 		$self->say("looked at $command:\n$said") if !$self->{looked}{$command}++;
+		# A forecast says what a loss of data would achieve, but advises none.
+		$said =~ s/"failoverctl[^"]*"\s+would//g if ($t->status // {})->{primary};
 		my $advice = $self->advice($warning, $said,
 		    $exit == 0 && $command =~ /(.*) --dry-run(.*)/ ? "$1$2" : ());
 		return $advice if $advice;
@@ -172,34 +178,48 @@ sub step
 	return $first;
 }
 
+sub key_of { return join ':', @{$_[0]}{qw(code subject)}, !$_[0]{in_progress} }
+
+sub line_of
+{
+	my ($warning) = @_;
+
+	return ($warning->{in_progress} ? '(in progress) ' : '') . "[$warning->{code}] " .
+	    $warning->{text} =~ s/\s+/ /gr . ($warning->{command} ? " => $warning->{command}" : '');
+}
+
 # Returns when status has settled without a warning, and the damage is older than
 # any evidence.
 sub follow_status
 {
 	my ($self) = @_;
-	my ($seen, $since, $next_reading, $acted) = ('?', 0, 0, now());
+	my ($seen, $changed, %since) = ('?');
+	my ($acted, $under_way, $next_reading) = (now(), 0, 0);
 
 	for (;; Time::HiRes::sleep(1)) {
 		$self->{t}->supervise;
 		my @warnings = $self->warnings;
 		my @standing = grep { !$_->{in_progress} } @warnings;
-		my $key = join ' ', map { "$_->{code}:$_->{subject}" . !$_->{in_progress} } @warnings;
 
-		if ($key ne $seen) {
-			($seen, $since, $next_reading) = ($key, now(), now() + READING);
-			$self->say(join "\n", 'status:' . (@warnings ? '' : ' no warning'), map {
-			    ($_->{in_progress} ? '(in progress) ' : '') . "[$_->{code}] $_->{text}" .
-			    ($_->{command} ? " => $_->{command}" : '') } @warnings);
+		%since = map { key_of($_) => $since{ key_of($_) } // now() } @warnings;
+		if ($seen ne (my $keys = join ' ', sort keys %since)) {
+			($seen, $changed) = ($keys, now());
+			$self->say(join "\n", 'status:', map { line_of($_) } @warnings);
 		}
-		return if !@warnings && now() > $since + SETTLED && now() > $self->{began} + EVIDENCE;
-		next if !@warnings;
-		if (@standing && (now() > $next_reading || now() > $acted + UNADVISED)) {
-			$acted = now() if $self->step(@standing);
+		if (!@warnings) {
+			return if now() > $changed + SETTLED && now() > $self->{began} + EVIDENCE;
+			next;
+		}
+		$under_way = now() if @standing < @warnings;
+		my @read = grep { now() > $since{ key_of($_) } + READING } @standing;
+		if (@read && now() > $next_reading) {
+			$acted = now() if $self->step(@read);
 			$next_reading = now() + 2 * READING;
 		}
-		die 'no way on from: ' . ($standing[0] // $warnings[0])->{text} =~ s/\s+/ /gr . "\n"
-		    if now() > $acted + (@standing == @warnings ? UNADVISED : UNDER_WAY);
+		die 'no way on from: ' . line_of($standing[0] // $warnings[0]) . "\n"
+		    if now() > $acted + (now() < $under_way + READING ? UNDER_WAY : UNADVISED);
 	}
+	return;
 }
 
 # --- What "no warning" promises -------------------------------------------
@@ -213,7 +233,7 @@ sub within
 		my $error = $@ =~ s/\s+/ /gr;
 
 		if (now() > $deadline) {
-			$self->say("[$_->{code}] $_->{text}") for $self->warnings;
+			$self->say(line_of($_)) for $self->warnings;
 			die "no warning, but $failure: $error\n";
 		}
 		Time::HiRes::sleep(1);
@@ -320,8 +340,8 @@ sub judge
 	my $t = $self->{t};
 
 	$self->follow_status;
-	if (my $evidence = $self->{case}{evidence}) {
-		$self->say($t->run_schedule($evidence));
+	if ($self->{case}{evidence}) {
+		$self->say($t->run_schedule($self->{case}));
 		$self->follow_status;
 	}
 	$self->prove;

@@ -279,11 +279,13 @@ sub wait_until
 
 # --- Backups and pages ----------------------------------------------------
 
-# Asks for what a schedule would do only after an hour or more.
+# Asks for what a schedule would do only after an hour or more.  Only the weekly
+# test reads the contents of a backup.
 sub run_schedule
 {
-	my ($self, $evidence) = @_;
-	my @command = $evidence eq 'backup' ? qw(backup test) : qw(check);
+	my ($self, $case) = @_;
+	my @command = $case->{evidence} eq 'pages' ? 'verify' :
+	    $case->{action} eq 'garbled' ? qw(backup test) : 'check';
 
 	return join ' ', @command, $self->ctl(@command);
 }
