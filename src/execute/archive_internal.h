@@ -67,7 +67,6 @@ struct slots_run {
 	uint64_t hash;		 /* hash of the members that were given slots */
 	monotime_t retry_at;	 /* when to create and drop slots again */
 	monotime_t advanced;	 /* when the slots were last advanced */
-	uint64_t wal_hash;	 /* hash of the LSNs they were advanced to */
 	uint64_t switched_epoch; /* last epoch that had a WAL switch */
 };
 

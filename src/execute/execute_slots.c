@@ -253,21 +253,6 @@ is_moved_on(const struct execute *ex, const struct member *member)
 	    reign->primary_id));
 }
 
-/* Where everybody's WAL ended when they said so last. */
-static uint64_t
-wal_hash(const struct execute *ex)
-{
-	const struct state *state = &ex->local->state;
-	uint64_t hash = 0;
-	uint32_t i;
-
-	for (i = 0; i < state->member_count; i++)
-		if (is_moved_on(ex, &state->members[i]))
-			hash = hash * 1000003 + local_reported_wal(ex->local,
-			    state->members[i].id).value;
-	return hash;
-}
-
 /*
  * Each timeline has a file of its own of the segment that it began in, and all
  * are kept as long as that segment is: failovers of an idle cluster would pile
@@ -306,12 +291,9 @@ is_switch_due(const struct execute *ex)
 bool
 slots_advance_due(const struct execute *ex)
 {
-	uint64_t hash = wal_hash(ex);
-
-	return is_switch_due(ex) || (hash != 0 &&
-	    ex->archive->slots.wal_hash != hash &&
+	return is_switch_due(ex) ||
 	    monotime_diff_ms(ex->local->now, ex->archive->slots.advanced) >=
-	    ADVANCE_MS);
+	    ADVANCE_MS;
 }
 
 static void
@@ -321,7 +303,7 @@ advanced(struct execute *ex, const char *error, int row_count,
 	if (error != NULL)
 		log_warning("act", "could not advance the replication slots: "
 		    "%s", error);
-	/* An invalidated slot retains no WAL, so the standby recreates it. */
+	/* Somebody has dropped a slot, or a standby's retains no WAL. */
 	else if (row_count == 1 && column_count == 2 && rows[1] != NULL &&
 	    strcmp(rows[1], "t") == 0)
 		ex->archive->slots.retry_at = ex->local->now;
@@ -333,12 +315,12 @@ advance(struct execute *ex)
 {
 	const struct state *state = &ex->local->state;
 	char names[4096] = "{", lsns[4096] = "{", slot[80];
-	char lsn[LSN_TEXT_MAX];
-	const char *params[2] = { names, lsns };
+	char lsn[LSN_TEXT_MAX], all[4096];
+	const char *params[3] = { names, lsns, all };
 	uint32_t i;
 
 	ex->archive->slots.advanced = ex->local->now;
-	ex->archive->slots.wal_hash = wal_hash(ex);
+	slot_names(ex, false, all, sizeof(all));
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 		lsn_t wal = local_reported_wal(ex->local, member->id);
@@ -359,12 +341,14 @@ advance(struct execute *ex)
 	    "pg_is_in_recovery() AND EXISTS (SELECT "
 	    "FROM pg_get_replication_slots() "
 	    "WHERE wal_status = 'lost' AND slot_name = ANY ($1::text[])) "
+	    "OR NOT $3::text[] <@ ARRAY(SELECT slot_name::text "
+	    "FROM pg_get_replication_slots()) "
 	    "FROM (SELECT s.slot_name, s.restart_lsn, least(t.lsn::pg_lsn, "
 	    "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() "
 	    "ELSE pg_current_wal_flush_lsn() END) AS upto "
 	    "FROM unnest($1::text[], $2::text[]) AS t (name, lsn) "
 	    "JOIN pg_get_replication_slots() s ON s.slot_name = t.name "
-	    "WHERE s.active_pid IS NULL) AS behind WHERE restart_lsn < upto", 2,
+	    "WHERE s.active_pid IS NULL) AS behind WHERE restart_lsn < upto", 3,
 	    params, 5000, advanced);
 }
 
