@@ -19,19 +19,25 @@
 #include <unistd.h>
 
 #include "control_internal.h"
+#include "lib/background.h"
+#include "lib/directory.h"
 #include "lib/log.h"
+#include "lib/path.h"
 #include "membership/forming.h"
 #include "net/control.h"
 #include "net/wire.h"
 
 #define FORWARD_DEADLINE_MS	5000
 #define CONTROL_REQUEST_MS	30000	/* for a client to send its line */
+#define SOCKET_CHECK_MS		5000
 #define STILL_MS	1500	/* of silence to the node that asked */
 
 struct control {
 	struct control_parts parts;
 	uv_pipe_t server;
 	char path[CONF_PATH_MAX + 32];
+	struct background socket_check;
+	bool has_socket;
 	uint32_t next_id;
 	struct request *requests;
 	struct request *next_in_turn;	/* a step may end other requests */
@@ -534,11 +540,14 @@ has_lost_coordinator(const struct request *r)
 	    is_silent(r->local);
 }
 
+static void watch_socket(struct control *control);
+
 void
 control_turn(struct control *control)
 {
 	struct request *r;
 
+	watch_socket(control);
 	while ((r = find_forwarded(control, NULL)) != NULL)
 		forward_failed(r);
 	for (r = control->requests; r != NULL; r = control->next_in_turn) {
@@ -717,18 +726,13 @@ admit_group(const char *path, const char *name)
 	    sizeof(acl), 0) == 0 ? 0 : chmod(path, 0666);
 }
 
-struct control *
-control_start(const struct control_parts *parts, char *errmsg)
+static int
+open_socket(struct control *control, char *errmsg)
 {
-	struct control *control = calloc(1, sizeof(*control));
+	const struct control_parts *parts = &control->parts;
 	const char *group = parts->local->conf.control_group;
 	int rc;
 
-	if (control == NULL)
-		return NULL;
-	control->parts = *parts;
-	snprintf(control->path, sizeof(control->path), "%s/control.sock",
-	    parts->local->conf.run_dir);
 	/* The lock of the state directory says that no other agent lives. */
 	unlink(control->path);
 	uv_pipe_init(parts->local->loop, &control->server, 0);
@@ -743,14 +747,78 @@ control_start(const struct control_parts *parts, char *errmsg)
 	if (rc != 0) {
 		snprintf(errmsg, ERRMSG_MAX, "could not listen on \"%s\": %s",
 		    control->path, uv_strerror(rc));
-		return NULL;
+		return -1;
 	}
-	return control;
+	return 0;
+}
+
+/* A cleaner of temporary files may have removed the socket, or its directory. */
+static int
+check_socket(void *arg, char *errmsg)
+{
+	const struct control *control = arg;
+
+	if (access(control->path, W_OK) == 0)
+		return 0;
+	file_fail(errmsg, "use socket", control->path);
+	(void)directory_make(PATH_PARENT(control->path), 0700, errmsg);
+	return -1;
+}
+
+static void
+socket_closed(uv_handle_t *handle)
+{
+	struct control *control = handle->data;
+	char errmsg[ERRMSG_MAX];
+
+	if (open_socket(control, errmsg) != 0 &&
+	    control->socket_check.error_is_new)
+		log_error("control", "%s", errmsg);
+}
+
+static void
+socket_checked(void *arg, const char *error)
+{
+	struct control *control = arg;
+
+	if (error == NULL || !control->has_socket ||
+	    uv_is_closing((uv_handle_t *)&control->server))
+		return;
+	if (control->socket_check.error_is_new)
+		log_warning("control", "%s; creating it again", error);
+	uv_close((uv_handle_t *)&control->server, socket_closed);
+}
+
+static void
+watch_socket(struct control *control)
+{
+	struct local *local = control->parts.local;
+
+	if (control->has_socket && background_is_due(&control->socket_check,
+	    local->now, SOCKET_CHECK_MS))
+		(void)background_try(local->loop, &control->socket_check,
+		    WORKERS_RUN, check_socket, socket_checked, control, 0);
+}
+
+struct control *
+control_start(const struct control_parts *parts, char *errmsg)
+{
+	struct control *control = calloc(1, sizeof(*control));
+
+	if (control == NULL)
+		return NULL;
+	control->parts = *parts;
+	snprintf(control->path, sizeof(control->path), "%s/control.sock",
+	    parts->local->conf.run_dir);
+	control->has_socket = open_socket(control, errmsg) == 0;
+	return control->has_socket ? control : NULL;
 }
 
 void
 control_stop(struct control *control)
 {
-	if (control != NULL)
-		unlink(control->path);
+	if (control == NULL)
+		return;
+	control->has_socket = false;
+	unlink(control->path);
 }
