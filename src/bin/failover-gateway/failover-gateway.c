@@ -54,6 +54,17 @@ mask_signals(int how)
 	(void)sigprocmask(how, &set, NULL);
 }
 
+/* Returns only if it fails. */
+static void
+start_again(char *errmsg)
+{
+	log_flush();
+	mask_signals(SIG_BLOCK);
+	execve(program, arguments, secret_whole_environment());
+	file_fail(errmsg, "execute", program);
+	mask_signals(SIG_UNBLOCK);
+}
+
 static void
 stop_proxies(const struct gateway *g)
 {
@@ -88,6 +99,12 @@ run_turn(uv_timer_t *handle)
 	g->is_hurried = false;
 	while (waitpid(-1, NULL, WNOHANG) > 0)
 		continue;
+	if (start_files_need_start(g, file)) {
+		log_warning("gateway",
+		    "starting again, because files in \"%s\" are lost",
+		    g->conf.state_dir);
+		start_again(g->start_error);
+	}
 	follow_turn(g);
 	route_plan(g);
 	haproxy_turn(g);
@@ -140,11 +157,7 @@ on_signal(uv_signal_t *handle, int number)
 	if (gateway_conf_load(&conf, file, errmsg) == 0 &&
 	    check_reload(&gateway, &conf, errmsg) == 0) {
 		log_info("gateway", "reloading");
-		log_flush();
-		mask_signals(SIG_BLOCK);
-		execve(program, arguments, secret_whole_environment());
-		file_fail(errmsg, "execute", program);
-		mask_signals(SIG_UNBLOCK);
+		start_again(errmsg);
 	}
 	log_error("gateway", "nothing was reloaded: %s", errmsg);
 }
@@ -160,14 +173,13 @@ lock_directory(const struct gateway *g, char *errmsg)
 		    "runs it as another user");
 	if (directory_make_all(g->conf.state_dir, 0700, errmsg) != 0)
 		return -1;
-	if (!entry_exists(g->conf.state_dir, "gateway.lock") &&
+	if (!entry_exists(g->conf.state_dir, LOCK_FILE) &&
 	    directory_count(g->conf.state_dir, OWN_FILES) != 0)
 		return fail(errmsg,
 		    "state_dir \"%s\" is unreadable, or has files that the "
 		    "gateway would overwrite; choose an empty directory",
 		    g->conf.state_dir);
-	fd = open(STATE_PATH(g, "gateway.lock"), O_RDWR | O_CREAT | O_CLOEXEC,
-	    0600);
+	fd = open(STATE_PATH(g, LOCK_FILE), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return file_fail(errmsg, "write in state_dir",
 		    g->conf.state_dir);

@@ -111,6 +111,9 @@ struct gateway {
 	/* ports.c */
 	struct own_port ports[PORT_KINDS];
 
+	/* start_files.c */
+	char start_error[ERRMSG_MAX]; /* why the next start may fail, or "" */
+
 	/* haproxy.c */
 	struct proxy haproxy;
 	unsigned connect_ms;
@@ -152,6 +155,11 @@ bool follow_is_backed(const struct gateway *g);
 #define MEMORY_FILE "cluster.json"
 void memory_load(struct gateway *g);
 void memory_save(struct gateway *g);
+
+/* ---- start_files.c ---- */
+#define LOCK_FILE "gateway.lock"
+/* Sets g->start_error.  Returns true if files are lost that a start would create. */
+bool start_files_need_start(struct gateway *g, const char *file);
 
 /* ---- route.c ---- */
 void route_plan(struct gateway *g);

@@ -191,6 +191,10 @@ start(struct gateway *g, char *errmsg)
 	g->haproxy.checked_ms = 0;
 	if (changed < 0 || (changed == 0 && running > 0 && !g->needs_start))
 		return changed;
+	/* Nobody can steer a process without its socket, so it gives up its ports. */
+	if (access(STATE_PATH(g, ADMIN_SOCKET), W_OK) != 0)
+		g->has_former_haproxy |= proxy_signal(g, &g->haproxy, SIGUSR1,
+					     0) > 0;
 	if (running <= 0 && check_ports(&g->conf, errmsg) != 0)
 		return -1;
 	g->has_former_haproxy |= running > 0;
@@ -306,7 +310,7 @@ haproxy_turn(struct gateway *g)
 		proxy->error[0] = '\0';
 	if (result >= 0)
 		return;
-	if (errno != ECONNREFUSED && errno != ENOENT)
+	if (errno != ECONNREFUSED && errno != ENOENT && errno != EACCES)
 		fail(proxy->error, "HAProxy does not answer: %m");
 	else if (g->now_ms - proxy->started_ms >= CHECK_EVERY_MS)
 		g->is_hurried |= start(g, proxy->error) == 0;

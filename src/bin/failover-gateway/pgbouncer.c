@@ -9,6 +9,7 @@
  */
 #include "gateway.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -439,6 +440,10 @@ is_serving(struct gateway *g, char *errmsg)
 	servers = total("sv_active", NULL) + total("sv_idle", NULL) +
 	    total("sv_used", NULL);
 	pool.condition = servers > 0 ? POOL_WITH_SERVERS : POOL_WITHOUT_SERVERS;
+	/* Somebody else has paused a PgBouncer that does nothing for its clients. */
+	if (servers == 0 && !logs_in && total("cl_waiting", NULL) > 0 &&
+	    pausing.state == SERVING)
+		pausing.state = MAYBE_PAUSED;
 	end_stall(g);
 	/* A RELOAD in the same round would abort the logins that RECONNECT causes. */
 	if (pool.changes & CHANGED_FILES) {
@@ -473,6 +478,8 @@ keep_running(struct gateway *g)
 		.env = env,
 		.fds = { -1, -1, STDERR_FILENO },
 		.has_own_session = true };
+	const char *console_socket = PATH_FORMAT("%s/.s.PGSQL.%u",
+	    g->conf.state_dir, g->conf.port);
 
 	if (is_serving(g, proxy->error)) {
 		proxy->checked_ms = g->now_ms;
@@ -486,12 +493,15 @@ keep_running(struct gateway *g)
 		proxy->started_ms = g->now_ms;
 		pausing.state = SERVING;
 		pool.changes = 0;
-		(void)unlink(PATH_FORMAT("%s/.s.PGSQL.%u", g->conf.state_dir,
-		    g->conf.port));
+		(void)unlink(console_socket);
 		if (check_port(g, proxy->error) == 0 &&
 		    write_ini(g, pool.given, "", proxy->error) >= 0 &&
 		    pool_roles_write(g, false, proxy->error) == 0)
 			(void)child_spawn(&process, proxy->error);
+	} else if (g->now_ms - proxy->started_ms > STALL_S * 1000L &&
+	    access(console_socket, W_OK) != 0 && errno == ENOENT) {
+		/* Without a console, it would serve a role that is dropped. */
+		proxy_stop(g, proxy);
 	}
 }
 

@@ -261,6 +261,9 @@ route_describe(struct gateway *g)
 	    (text[0] != '\0' && g->now_ms - g->served_ms > PATIENCE_MS);
 	if (text[0] == '\0')
 		memcpy(text, lesser, sizeof(text));
+	if (text[0] == '\0' && g->start_error[0] != '\0')
+		shorten_format(text, sizeof(text), "it may not start again: %s",
+		    g->start_error);
 	if (text[0] != '\0' && strcmp(text, report->problem) != 0)
 		log_warning("gateway", "this gateway has a problem: %s", text);
 	memcpy(report->problem, text, sizeof(text));
