@@ -233,7 +233,7 @@
 	/* scenario_remedy.c */						\
 	X(remedies_in_order) X(remedy_keeps_writes)			\
 	X(remedy_not_its_fault) X(remedy_for_shutdown)			\
-	X(remedy_for_commits)						\
+	X(remedy_for_commits) X(remedy_takes_turns)			\
 	/* scenario_pair.c */						\
 	X(stop_meets_job) X(repair_beside_job) X(candidate_loses_agent)	\
 	X(hangs_in_transition) X(restore_meets_stop)			\

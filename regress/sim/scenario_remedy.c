@@ -96,6 +96,22 @@ scenario_remedies_in_order(void)
 	sweep(4, in_order_at);
 }
 
+/* No standby replays, and none comes back.  They all acknowledge at first. */
+void
+scenario_remedy_takes_turns(void)
+{
+	world(3, DURABILITY_REQUIRED, FAILOVER_WAIT_SEAL);
+	run_ms(3000);
+	standby(0)->replay_stands = standby(1)->replay_stands = true;
+	for (int ms = 0; ms < ALL_MS; ms += 1000)
+		expect_commits();
+	for (uint32_t i = 0; i < 2; i++) {
+		standby(i)->replay_stands = false;
+		pg_set_replay(standby(i), false, 0);
+	}
+	end_well();
+}
+
 /* The only standby does not replay, but it acknowledges. */
 void
 scenario_remedy_keeps_writes(void)

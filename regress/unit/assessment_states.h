@@ -7,6 +7,7 @@
 #define FAILOVERD_ASSESSMENT_STATES_H
 
 #include "cluster_agent.h"
+#include "core/remedy.h"
 #include "core/rejoin_phase.h"
 #include "core/texts.h"
 #include "execute/archiver.h"
@@ -466,6 +467,41 @@ archive_untracked(void)
 	agent.checker.lacks_backups = true;
 }
 
+/* n3 does not stream, and a restart has not helped. */
+static void
+clone_advised(void)
+{
+	struct command order = command_of(CMD_SECTION);
+
+	w.state.level = LEVEL_NEWEST;
+	order.u.row = (struct section_row){ .tag = SECTION_REMEDIES,
+		.until_us = NOW_US + REMEDY_KEPT_US / 2,
+		.key = "3 1" };
+	snprintf(order.u.row.value, sizeof(order.u.row.value), "%d %u",
+	    REMEDY_RESTART, member_of(3)->incarnation);
+	apply(&order);
+	w.state.settings.reclone = RECLONE_ASK;
+	report_of(3)->receiver_streaming = false;
+	report_of(3)->more.remedy = (struct report_remedy){
+		.trouble = TROUBLE_STALLED,
+		.lasted_ms = 50000,
+		.taken_us = order.u.row.until_us,
+		.reason = "invalid magic number 0000"
+	};
+	pass_ms(50000);
+	say_all();
+}
+
+/* The primary lacks files, so reclone would be refused. */
+static void
+clone_refused(void)
+{
+	clone_advised();
+	report_of(1)->more.health.damage = DAMAGE_REMOVED;
+	SET(report_of(1)->more.health.damage_text, "base/5 is missing");
+	say_all();
+}
+
 /* clang-format off */
 #define STATE(function) { #function, function, 3 }
 static const struct {
@@ -487,7 +523,8 @@ static const struct {
 	STATE(observed), STATE(stayed_behind), STATE(two_sites),
 	STATE(site_lost), STATE(late_commits), STATE(virtual_ip),
 	STATE(virtual_ip_missing), STATE(backed_up), STATE(backups_fail),
-	STATE(corrupt_pages), STATE(archive_gaps), STATE(archive_untracked)
+	STATE(corrupt_pages), STATE(archive_gaps), STATE(archive_untracked),
+	STATE(clone_advised), STATE(clone_refused)
 };
 /* clang-format on */
 

@@ -3,6 +3,7 @@
  * refused merely because the coordinator was committing another log entry,
  * whereas a command that could then lose other commits is.
  */
+#define coordinator_input	test_input
 #define raftio_propose		test_propose
 #define request_propose_checked test_propose_checked
 #define request_run		test_run
@@ -24,6 +25,14 @@ static struct request request = {
 static struct command proposal;
 static int answered;
 static char answer[ERRMSG_MAX];
+
+void
+test_input(const struct coordinator *from, struct decide_input *input)
+{
+	*input = (struct decide_input){
+		.state = &local.state, .view = &from->view, .now = local.now
+	};
+}
 
 void
 test_propose(struct raftio *raftio, const struct command *command,

@@ -129,6 +129,9 @@ bool	request_answer(struct request *r, int exit_status, const char *hint,
 	    const char *format, ...) __attribute__((format(printf, 4, 5)));
 #define request_done(r, ...)	request_answer(r, EXIT_DONE, __VA_ARGS__)
 #define request_refuse(r, ...)	request_answer(r, EXIT_REFUSED, __VA_ARGS__)
+#define request_refuse_verdict(r, verdict)				\
+	request_refuse(r, (verdict)->hint[0] != '\0' ? (verdict)->hint : NULL, \
+	    "%s", (verdict)->text)
 #define request_fail(r, ...)	request_answer(r, EXIT_BEGUN_FAILED, __VA_ARGS__)
 /* Sets the data of those four, and takes it over. */
 void	request_set_data(struct request *r, json_t *data);
@@ -260,8 +263,6 @@ void	request_agree(struct request *r, const struct command *command);
 /* ---- control_clone.c ---- */
 /* Returns false after refusing a name that no node can have. */
 bool	request_checks_name(struct request *r, const char *name);
-/* Returns false after refusing a copy from a node with corrupt pages. */
-bool	request_checks_source(struct request *r, uint32_t source_id);
 /* "copy" of a request, sound and with a source; NULL: it was refused. */
 json_t	*control_copy_options(struct request *r, bool witness);
 /* What a job remembers of them, to be freed; takes args.  NULL: refused. */

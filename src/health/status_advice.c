@@ -62,14 +62,16 @@ advise_slow_starts(struct assessment *s)
 		const int64_t ms = starting_ms(s, member);
 
 		if (ms >= (has_primary ? STANDBY_START_MS : START_MS))
-			status_warn_about(s, FINDING_slow_start, member->name,
+			status_add(s,
+			    (struct warning){ .id = FINDING_slow_start,
+				.topic = member->name,
+				.command = has_primary ?
+				    FAILOVERCTL("reclone %s", member->name) :
+				    "failoverctl failover --dry-run" },
 			    "PostgreSQL on %s has been starting for %lld min. "
 			    "If its log shows that recovery advances, wait: "
-			    "that loses nothing. "
-			    "Otherwise run failoverctl %s%s",
-			    member->name, (long long)(ms / 60000),
-			    has_primary ? "reclone " : "failover --dry-run",
-			    has_primary ? member->name : "");
+			    "that loses nothing",
+			    member->name, (long long)(ms / 60000));
 	}
 }
 

@@ -4,9 +4,12 @@
  */
 #include "health/status_warn.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "consensus/coordinator.h"
+#include "core/node_commands.h"
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "lib/clock.h"
@@ -42,6 +45,53 @@ add_remedy(struct found_warning *found, const char *command, const char *name)
 	if (found->command[0] != '\0' && !text_starts(found->command, PROGRAM))
 		found->run_on = found->node;
 	text_clean(found->command);
+}
+
+static const char *
+find_way_to_replace(const struct decide_input *input)
+{
+	struct database_verdict verdict;
+
+	if (node_judge_hint(input, "switchover", NULL, &verdict))
+		return "switchover";
+	return node_judge_hint(input, "failover", NULL, &verdict) ? "failover" :
+								    NULL;
+}
+
+/*
+ * Keeps a command only if its own rule accepts it now, and otherwise says why not.
+ * A primary has to give way first, by whichever command is possible.
+ * Options change the rule, so a command that has any is the judge's to try.
+ */
+static void
+try_command(const struct assessment *s, struct found_warning *found)
+{
+	char verb[16], name[128] = "", rest;
+	const char *instead = NULL;
+	const struct member *member;
+	struct database_verdict verdict;
+	struct decide_input input;
+	const int words = sscanf(found->command, PROGRAM "%15s %127s %c", verb,
+	    name, &rest);
+
+	if (s->stale || words < 1 || words > 2 || name[0] == '-')
+		return;
+	member = state_member_named(s->state, name);
+	coordinator_input(s->parts->coordinator, &input);
+	if (node_judge_hint(&input, verb, member, &verdict))
+		return;
+	if (strcmp(verb, "restart") != 0 &&
+	    (member == NULL ? words == 1 : member->id == s->reign->primary_id))
+		instead = find_way_to_replace(&input);
+	if (instead == NULL) {
+		text_append(found->text, sizeof(found->text),
+		    " A %s would be refused now: %s.", verb,
+		    text_clean(verdict.text));
+		instead = state_running_job(s->state, 0) != NULL ? "jobs" :
+								   "explain";
+	}
+	shorten_format(found->command, sizeof(found->command), PROGRAM "%s",
+	    instead);
 }
 
 /* The verdict must not depend on the memory for the list. */
@@ -100,6 +150,7 @@ status_add(struct assessment *s, struct warning warning, const char *format,
 	if (!warning.progress.on_time)
 		add_remedy(&found, warning.command,
 		    node != NULL ? node : topic);
+	try_command(s, &found);
 	keep(s, &found);
 }
 

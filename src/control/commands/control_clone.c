@@ -11,6 +11,7 @@
 #include "../control_forecast.h"
 #include "control_sites.h"
 #include "core/corruption.h"
+#include "core/node_commands.h"
 #include "core/liveness.h"
 #include "core/sites.h"
 #include "execute/clone_options.h"
@@ -142,18 +143,15 @@ nearest_source(const struct request *r)
 	return close_standby(r, "");
 }
 
-bool
+static bool
 request_checks_source(struct request *r, uint32_t source_id)
 {
-	const struct state *state = &r->local->state;
-	const struct member *sound;
+	struct database_verdict verdict;
+	struct decide_input input;
 
-	return !corruption_refuses_copy(state, &r->coordinator->view,
-	    r->local->now, source_id, &sound) ||
-	    request_refuse(r, "Run failoverctl status for the repair. To copy "
-	    "the damage too, run failoverctl config set copy_corrupt_pages=on.",
-	    "%s has corrupt pages and is not copied, because %s is not known to "
-	    "have any", state_name(source_id, state), sound->name);
+	coordinator_input(r->coordinator, &input);
+	return node_judge_source(&input, source_id, &verdict) ||
+	    request_refuse_verdict(r, &verdict);
 }
 
 /* "" for the primary; -1: the request has been refused. */

@@ -9,10 +9,7 @@
 
 #include "../control_forecast.h"
 #include "control_sites.h"
-#include "core/copies.h"
-#include "core/damage.h"
-#include "core/late_commits.h"
-#include "core/liveness.h"
+#include "core/node_commands.h"
 #include "core/rejoin.h"
 
 static const struct member *
@@ -160,59 +157,15 @@ static void
 order_copy(struct request *r, const struct member *member)
 {
 	const struct command command = reclone_command(r, member);
+	struct database_verdict verdict;
+	struct decide_input input;
 
-	request_propose_checked(r, &command, ordered);
-}
-
-/*
- * Whoever is asked to be copied over must be there, and be ours; and others
- * must do without its data.
- */
-static bool
-may_copy(struct request *r, const struct member *member,
-    const struct report *report)
-{
-	const struct hearing *primary = view_of(&r->coordinator->view,
-	    state_reign(&r->local->state)->primary_id);
-	char hint[300], hold[COPIES_TEXT_MAX];
-
-	if (primary != NULL && damage_is_reported(&primary->report))
-		return request_refuse(r,
-		    "Run failoverctl status to see what can be done.",
-		    "cannot clone from the primary: %.200s",
-		    primary->report.more.health.damage_text);
-	if (member->reclone != 0)
-		return request_refuse(r,
-		    "Run failoverctl status to see the progress.",
-		    "%s is already being cloned again", member->name);
-	if (!request_checks_source(r, state_reign(&r->local->state)->primary_id))
-		return false;
-	if (copies_hold_copy(&r->local->state, &r->coordinator->view, member,
-		r->local->now, hold)[0] != '\0')
-		return request_refuse(r,
-		    "Check failoverctl status, and run this command again once "
-		    "the node's data is no longer needed.",
-		    "the data of %s may be needed: %s", member->name, hold);
-	if (report->plan != REJOIN_REFUSE || ((report->more.wal_state.fault ==
-	    WAL_FAULT_CONFLICT || late_commits_are_held(member, report)) &&
-	    strcmp(r->cmd, "rejoin") != 0))
-		return true;
-	if (report->more.wal_state.fault == WAL_FAULT_CONFLICT) {
-		snprintf(hold, sizeof(hold), "Copy any rows that you need from "
-		    "that node, then run failoverctl reclone %s.",
-		    member->name);
-		return request_refuse(r, hold,
-		    "%s has WAL that the primary does not have, which may "
-		    "contain acknowledged commits",
-		    member->name);
-	}
-	snprintf(hint, sizeof(hint), "On that node, move the data directory "
-	    "aside, then run this command again. If the node is set up for "
-	    "another major version, run failoverctl remove %s, and add it "
-	    "again.", member->name);
-	return request_refuse(r, hint,
-	    "the data directory of %s belongs to another database system",
-	    member->name);
+	coordinator_input(r->coordinator, &input);
+	if (node_judge_clone(&input, member, strcmp(r->cmd, "rejoin") != 0,
+		&verdict))
+		request_propose_checked(r, &command, ordered);
+	else
+		request_refuse_verdict(r, &verdict);
 }
 
 void
@@ -253,24 +206,15 @@ control_rejoin(struct request *r)
 		    lacks));
 		return;
 	}
-	if (may_copy(r, member, report))
-		order_copy(r, member);
+	order_copy(r, member);
 }
 
 void
 control_reclone(struct request *r)
 {
 	const struct member *member = member_asked(r);
-	const struct report *report;
 
-	if (member == NULL)
-		return;
-	if (request_is_primary(r, member)) {
-		request_refuse(r, "Run failoverctl switchover first.",
-		    "%s is the primary", member->name);
-		return;
-	}
-	report = fresh_report(r, member);
-	if (report != NULL && may_copy(r, member, report))
+	if (member != NULL &&
+	    (request_is_primary(r, member) || fresh_report(r, member) != NULL))
 		order_copy(r, member);
 }

@@ -12,6 +12,7 @@
 #include "../control_losses.h"
 #include "../control_pending.h"
 #include "core/copies.h"
+#include "core/node_commands.h"
 #include "core/pending.h"
 #include "core/shorten.h"
 #include "core/tags.h"
@@ -316,6 +317,8 @@ void
 control_restart(struct request *r)
 {
 	const struct member *only = NULL;
+	struct database_verdict verdict;
+	struct decide_input input;
 	struct restart restart = { .request = r,
 		.pending = request_flag_arg(r, "pending") };
 
@@ -323,14 +326,9 @@ control_restart(struct request *r)
 	    (only = request_named_member(r)) == NULL)
 		return;
 	restart.only = only;
-	if (only != NULL && !only->has_data)
-		request_refuse(r, "Run failoverctl status to list the nodes.",
-		    "%s %s", only->name,
-		    only->kept ? member_why_no_data(only) :
-				 "is a witness and runs no PostgreSQL");
-	else if (state_phase(&r->local->state) != REIGN_OPEN)
-		request_refuse(r, "Run failoverctl status to see why.",
-		    "there is no primary at the moment");
+	coordinator_input(r->coordinator, &input);
+	if (!node_judge_restart(&input, only, &verdict))
+		request_refuse_verdict(r, &verdict);
 	else if (!request_awaits_reconnection(r, 0) && !pending_ask(r) &&
 	    find_nodes(r, &restart))
 		begin_restart(r, &restart);

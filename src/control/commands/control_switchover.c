@@ -12,12 +12,8 @@
 #include "../control_forecast.h"
 #include "../control_losses.h"
 #include "control_sites.h"
-#include "core/corruption.h"
-#include "core/damage.h"
-#include "core/decide_maintenance.h"
 #include "core/liveness.h"
-#include "core/primary_health.h"
-#include "core/reach.h"
+#include "core/node_commands.h"
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "health/check_tls.h"
@@ -33,8 +29,9 @@ static bool
 resolve_target(struct request *r, uint32_t *target)
 {
 	const char *node = request_text_arg(r, "node");
-	const char *hint = "Run failoverctl status to list the nodes.";
+	struct database_verdict verdict;
 	const struct member *member;
+	struct decide_input input;
 
 	*target = 0;
 	if (node[0] == '\0')
@@ -42,26 +39,9 @@ resolve_target(struct request *r, uint32_t *target)
 	member = request_named_member(r);
 	if (member == NULL)
 		return false;
-	if (!member->has_data)
-		return request_refuse(r, hint, "%s %s", node,
-		    member_why_no_data(member));
-	if (request_is_primary(r, member) &&
-	    state_phase(&r->local->state) == REIGN_OPEN)
-		return request_refuse(r, hint, "%s is already the primary",
-		    node);
-	if (member->phase != MEMBER_READY)
-		return request_refuse(r, hint, "%s is still being cloned",
-		    node);
-	if (member->maintenance_us != 0)
-		return request_refuse(r, NULL,
-		    "%s is in maintenance; run \"failoverctl maintenance %s "
-		    "off\" first",
-		    node, node);
-	if (member->no_failover)
-		return request_refuse(r, NULL,
-		    "%s is tagged no_failover; run \"failoverctl set %s "
-		    "no_failover=off\" first",
-		    node, node);
+	coordinator_input(r->coordinator, &input);
+	if (!node_judge_named(&input, member, &verdict))
+		return request_refuse_verdict(r, &verdict);
 	*target = member->id;
 	return true;
 }
@@ -141,95 +121,6 @@ time_arg(struct request *r)
 	return -1;
 }
 
-/* Returns false after refusing a target that cannot take over. */
-static bool
-check_target(struct request *r, const struct decide_input *input,
-    uint32_t target, bool at_once)
-{
-	const struct report *there = request_report(r, target);
-	const char *name = state_name(target, input->state);
-	char hint[ERRMSG_MAX] = "Run failoverctl status to see why.";
-
-	if (decide_majority_is_leaving(input))
-		return request_refuse(r, hint, MAJORITY_IS_LEAVING);
-	if (target == 0)
-		return request_refuse(r, hint,
-		    "cannot switch over because no standby is streaming");
-	if (there == NULL)
-		return request_refuse(r, hint,
-		    "the agent of %s is not reporting", name);
-	if (there->leaving && at_once)
-		return request_refuse(r, hint,
-		    "the agent of %s is shutting down", name);
-	if (damage_is_reported(there))
-		return request_refuse(r, hint, "%s cannot take over: %s", name,
-		    there->more.health.damage_text);
-	if (!there->receiver_streaming)
-		return request_refuse(r, hint,
-		    "%s is not streaming from the primary", name);
-	if (!space_takes_wal(&there->space[SPACE_WAL], there->wal_needed))
-		return request_refuse(r, hint,
-		    "the disk of %s has no free space for WAL", name);
-	if (there->replay_paused != REPLAY_NEEDS_RESTART || !at_once)
-		return true;
-	snprintf(hint, sizeof(hint),
-	    "Wait for the automatic restart, or run failoverctl restart %s "
-	    "now.",
-	    name);
-	return request_refuse(r, hint, "%s cannot take over yet: %s", name,
-	    there->message);
-}
-
-/*
- * Refuses if clients cannot reach the target but can reach another standby, or
- * if only the target refuses them.  Such a switchover would needlessly leave
- * them without a primary.
- */
-static bool
-check_reachable(struct request *r, const struct decide_input *in,
-    uint32_t target)
-{
-	const char *name = state_name(target, in->state);
-	char problem[TEXT_MAX_LEN + 1], hint[ERRMSG_MAX];
-	const uint32_t other = decide_successor(in);
-
-	if (reach_is_settled(in->state, in->view, target, in->now))
-		return true;
-	if (other != 0 && reach_is_settled(in->state, in->view, other, in->now))
-		snprintf(hint, sizeof(hint),
-		    "Run failoverctl switchover %s, or add --force.",
-		    state_name(other, in->state));
-	else if (reach_refuses_unlike_primary(in->state, in->view, target))
-		snprintf(hint, sizeof(hint),
-		    "Correct that, run failoverctl reclone %s if files are "
-		    "damaged, or add --force.",
-		    name);
-	else
-		return true;
-	return request_refuse(r, hint, "clients cannot %s %s: %s",
-	    reach_full_disk(in->state, in->view, target) >= 0 ? "write to" :
-								"reach",
-	    name, reach_problem(in->state, in->view, target, in->now, problem));
-}
-
-/* A node with corrupt pages may take over only if no better one could serve. */
-static bool
-check_target_pages(struct request *r, const struct decide_input *in,
-    uint32_t target)
-{
-	const struct report *primary = request_report(r,
-	    state_reign(in->state)->primary_id);
-	const struct report *other = request_report(r, decide_successor(in));
-
-	return !corruption_is_reported(request_report(r, target)) ||
-	    ((primary == NULL || corruption_is_reported(primary)) &&
-		(other == NULL || corruption_is_reported(other))) ||
-	    request_refuse(r,
-		"Run failoverctl status for the repair, or add --force.",
-		"%s has corrupt pages, on which queries would fail",
-		state_name(target, in->state));
-}
-
 /* No standby could follow a target that cannot serve the required TLS. */
 static bool
 check_target_tls(struct request *r, uint32_t target)
@@ -271,6 +162,7 @@ static void
 do_switchover(struct request *r, uint32_t target)
 {
 	const struct reign *reign = state_reign(&r->local->state);
+	struct database_verdict verdict;
 	struct decide_input input;
 	struct command command;
 	struct trace trace;
@@ -290,12 +182,13 @@ do_switchover(struct request *r, uint32_t target)
 		    state_name(target, &r->local->state));
 	}
 	request_set_data(r, control_trace(&trace));
-	if (!check_target(r, &input, target, at_us == 0) ||
-	    (!request_flag_arg(r, "force") &&
-		!check_target_pages(r, &input, target)) ||
-	    (at_us == 0 && !request_flag_arg(r, "force") &&
-		(!check_reachable(r, &input, target) ||
-		    !check_target_tls(r, target))))
+	if (!node_judge_target(&input, target, at_us == 0,
+		request_flag_arg(r, "force"), &verdict)) {
+		request_refuse_verdict(r, &verdict);
+		return;
+	}
+	if (at_us == 0 && !request_flag_arg(r, "force") &&
+	    !check_target_tls(r, target))
 		return;
 	request_set_data(r, NULL);
 	if (request_awaits_losses(r,
@@ -446,33 +339,16 @@ refuse_while_healthy(struct request *r)
 	    (long long)state->settings.detect_ms);
 }
 
-/*
- * Returns true if the primary runs, but the coordinator would replace it: it has
- * damaged data or a full disk, or clients are refused or cannot reach it.
- */
-static bool
-is_primary_faulty(const struct request *r)
-{
-	const struct state *state = &r->local->state;
-	const struct view *view = &r->coordinator->view;
-	const uint32_t id = state_reign(state)->primary_id;
-	const struct hearing *primary = view_of(view, id);
-
-	return primary != NULL &&
-	    (damage_is_reported(&primary->report) ||
-		primary->report.more.clients == CLIENTS_REFUSED ||
-		reach_full_disk(state, view, id) >= 0 ||
-		reach_is_shut(state, view, id, r->local->now));
-}
-
 void
 control_failover(struct request *r)
 {
+	struct decide_input input;
 	uint32_t target;
 
 	if (!resolve_target(r, &target))
 		return;
-	if (request_primary_is_healthy(r) && !is_primary_faulty(r)) {
+	coordinator_input(r->coordinator, &input);
+	if (!node_primary_has_failed(&input)) {
 		refuse_while_healthy(r);
 		return;
 	}

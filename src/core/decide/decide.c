@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/decide_maintenance.h"
+#include "decide_maintenance.h"
 #include "core/liveness.h"
 #include "core/mutant.h"
 #include "core/rejoin.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "core/damage.h"
-#include "core/decide_maintenance.h"
+#include "decide_maintenance.h"
 #include "core/forecast_change.h"
 #include "core/mutant.h"
 #include "core/reach.h"

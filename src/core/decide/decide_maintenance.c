@@ -8,7 +8,7 @@
 
 #include "core/corruption.h"
 #include "core/damage.h"
-#include "core/decide_maintenance.h"
+#include "decide_maintenance.h"
 #include "core/mutant.h"
 #include "core/reach.h"
 #include "core/sites.h"

@@ -64,10 +64,15 @@ has_run_for(const struct facts *f, uint32_t member_id, int64_t ms)
 	    monotime_diff_ms(f->in->now, hearing->running_since) >= ms;
 }
 
-/* Readers need another standby while one restarts. */
+/*
+ * Readers need another standby while one restarts.  And whether the others go on
+ * acknowledging after their remedies shows only a while later.
+ */
 static bool
-is_another_restarting(const struct facts *f, const struct member *member)
+is_turn_of_another(const struct facts *f, const struct member *member,
+    enum remedy next)
 {
+	const bool is_listed = sync_list_names(&f->state->sync, member->id);
 	const int64_t apart_us = 1000 * remedy_wait_ms(f->state, 0, 1);
 	char key[SECTION_KEY_MAX + 1];
 
@@ -75,7 +80,9 @@ is_another_restarting(const struct facts *f, const struct member *member)
 		const uint32_t id = f->state->members[i].id;
 		const struct remedy_order order = last_order(f, id, key);
 
-		if (id != member->id && order.remedy == REMEDY_RESTART &&
+		if (id != member->id &&
+		    (is_listed ||
+			(next == REMEDY_RESTART && order.remedy == next)) &&
 		    order.until_us - f->in->time_us >
 			REMEDY_KEPT_US - apart_us &&
 		    order.until_us - f->in->time_us < REMEDY_KEPT_US + apart_us)
@@ -99,7 +106,7 @@ hold_standby(const struct facts *f, const struct member *member,
 		return HOLD_EARLY;
 	if (decide_commits_need(f, member))
 		return HOLD_WRITES;
-	if (next == REMEDY_RESTART && is_another_restarting(f, member))
+	if (is_turn_of_another(f, member, next))
 		return HOLD_TURN;
 	return next == REMEDY_CLONE &&
 		f->state->settings.reclone != RECLONE_AUTOMATIC ?

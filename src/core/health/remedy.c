@@ -134,7 +134,9 @@ find_excuse(const struct remedy_watch *watch, const struct state *state,
 	    own->space[SPACE_DATA].level == SPACE_OUT ||
 	    own->space[SPACE_WAL].level == SPACE_OUT)
 		return EXCUSE_NO_HELP;
-	if (f->is_host_at_fault || has_failed(own, PROOF_START))
+	if (f->is_host_at_fault || has_failed(own, PROOF_START) ||
+	    (f->order->kind == ORDER_PRIMARY &&
+		has_failed(own, PROOF_RECOVERY)))
 		return EXCUSE_HOST;
 	if (f->order->kind == ORDER_PRIMARY)
 		return EXCUSE_NONE;
