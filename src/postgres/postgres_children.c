@@ -488,7 +488,7 @@ postgres_end_waiting_logins(pid_t postmaster)
 
 /* What postgres_end_transactions() was given.  Only the main loop uses this. */
 static struct {
-	const char *database, *spared;
+	const char *database, *spared; /* The database "" stands for all. */
 } ending;
 
 static bool
@@ -521,7 +521,8 @@ visit_spared(const struct procfs_entry *entry, const char *title)
 	const char *rest = after_spared_role(title);
 
 	return rest != NULL &&
-	    text_starts(rest, PATH_FORMAT("%s ", ending.database)) &&
+	    (ending.database[0] == '\0' ||
+		text_starts(rest, PATH_FORMAT("%s ", ending.database))) &&
 	    is_in_transaction(entry, title);
 }
 
@@ -534,8 +535,9 @@ visit_end_transaction(const struct procfs_entry *entry, const char *title)
 {
 	return (ending.database == NULL ||
 		   (after_spared_role(title) == NULL &&
-		       strstr(title, PATH_FORMAT(" %s ", ending.database)) !=
-			   NULL)) &&
+		       (ending.database[0] == '\0' ||
+			   strstr(title,
+			       PATH_FORMAT(" %s ", ending.database)) != NULL))) &&
 	    is_in_transaction(entry, title) &&
 	    procfs_signal_child(entry->pid, entry->ppid, SIGTERM) == 0;
 }

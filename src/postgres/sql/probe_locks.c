@@ -115,9 +115,10 @@ locks_take(struct locks *locks, pid_t postmaster, const PGresult *result,
 }
 
 /*
- * An open session waits only for a catalog of its own database, after somebody's DDL
- * has emptied its caches.  If no role with the right to that lock has a transaction
- * there, the agent need not be patient.
+ * An open session mostly waits for a catalog of its own database, after somebody's
+ * DDL has emptied its caches.  If no role with the right to that lock has a
+ * transaction there, the agent need not be patient.  If that does not help, the
+ * catalog is a shared one, which can be locked from any database.
  */
 void
 locks_note_probe(struct locks *locks, pid_t postmaster, enum lock_wait wait,
@@ -130,7 +131,7 @@ locks_note_probe(struct locks *locks, pid_t postmaster, enum lock_wait wait,
 	if (wait == LOCK_WAIT_NONE)
 		locks->failing_since = monotime_never();
 	else if (monotime_is_never(locks->failing_since))
-		locks->failing_since = now;
+		locks->failing_since = locks->locked_out_since = now;
 	locks->is_locked_out = wait != LOCK_WAIT_NONE;
 	if (!locks->is_locked_out || database == NULL ||
 	    monotime_diff_ms(now, locks->failing_since) <
@@ -138,12 +139,15 @@ locks_note_probe(struct locks *locks, pid_t postmaster, enum lock_wait wait,
 		return;
 	locks->failing_since = now;
 	locks_alert(locks, now);
+	if (monotime_diff_ms(now, locks->locked_out_since) >= LASTING_MS)
+		database = "";
 	count = postgres_end_transactions(postmaster,
 	    knows_roles ? database : NULL, locks->roles);
 	if (count > 0)
 		tell(locks,
 		    PATH_FORMAT("all %d sessions with a transaction%s%s", count,
-			knows_roles ? " in database " : "",
+			knows_roles && database[0] != '\0' ? " in database " :
+							     "",
 			knows_roles ? database : ""),
 		    now);
 }
