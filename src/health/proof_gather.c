@@ -105,8 +105,8 @@ commit_run(void *job, char *errmsg)
 {
 	struct proof_attempt *attempt = job;
 	PGconn *conn = postgres_connect_to(&attempt->pg,
-	    (struct sql_target){ .name = "failoverd_proof",
-		.database = attempt->database },
+	    (struct sql_target){
+		.name = "failoverd_proof", .database = attempt->database },
 	    errmsg);
 	char mark[sizeof(attempt->mark)];
 	struct reason reason = { 0 };
@@ -370,6 +370,7 @@ is_due(struct checker *checker, enum proof_id id)
 	const monotime_t now = checker->local->now;
 
 	return !checker->proofs.workers[id].busy &&
+	    server->looked.probe == PROBE_OK &&
 	    (execute_is_at_rest(server->execute) ||
 		monotime_diff_ms(now, server->proofs.each[id].since) >=
 		    ORDER_MS) &&

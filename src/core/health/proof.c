@@ -141,14 +141,19 @@ proofs_report(struct proof_log *log, const struct state *state,
 	}
 }
 
-/* A fault that passes soon is seen to, and one that lasts fills no log. */
+/*
+ * A fault that passes soon is seen to, and one that lasts fills no log.  An attempt
+ * without an answer may leave a process waiting in the server, so those are rarer.
+ */
 static monotime_t
 retry_time(const struct proof_log *log, enum proof_id id, monotime_t now)
 {
+	const int64_t longest_ms = proof_rows[id].every_ms /
+	    (log->each[id].state == PROOF_FAILED ? 4 : 2);
 	int64_t ms = monotime_diff_ms(now, log->each[id].since) / 2;
 
-	if (ms > proof_rows[id].every_ms / 4)
-		ms = proof_rows[id].every_ms / 4;
+	if (ms > longest_ms)
+		ms = longest_ms;
 	if (log->every_ms != 0 && ms > log->every_ms)
 		ms = log->every_ms;
 	return monotime_add_ms(now, ms > AGAIN_MS ? ms : AGAIN_MS);
