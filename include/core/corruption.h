@@ -30,13 +30,19 @@ bool corruption_refuses_copy(const struct state *state, const struct view *view,
 
 /* Returns true while other work has a better claim to the disks. */
 bool corruption_read_must_wait(const struct state *state);
+
+struct page_turn {
+	uint32_t member_id; /* 0 = nobody's */
+	int64_t due_us;
+	bool is_urgent;
+};
+
 /*
- * Returns the node whose turn it is to read its pages, or 0.  A read is due by
- * the schedule, and after corrupt pages were found on another node.
+ * Tells which node is to read its pages next.  Scheduled reads take turns.  After
+ * a finding the others read at once, because the repair needs a sound node.
  */
-uint32_t corruption_next_reader(const struct state *state,
-    const struct view *view, monotime_t now, int64_t now_us, int32_t zone_s,
-    int64_t *due_us);
+struct page_turn corruption_next_reader(const struct state *state,
+    const struct view *view, monotime_t now, int64_t now_us, int32_t zone_s);
 
 struct collation_damage {
 	/* This postmaster was the last primary that sorted otherwise. */

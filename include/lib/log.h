@@ -46,6 +46,7 @@
 	X("link", "links to other agents")				\
 	X("log", "log lines that were lost")				\
 	X("look", "probes of the local PostgreSQL")			\
+	X("pages", "reads of all pages, and the corrupt ones")		\
 	X("peer", "connections: certificates, refusals")		\
 	X("pooler", "pausing and redirecting PgBouncer")		\
 	X("promote", "promotion of this node to primary")		\

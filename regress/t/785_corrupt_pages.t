@@ -72,7 +72,7 @@ subtest 'a copy meets damage that nobody knew of' => sub {
 subtest 'the advice repairs it' => sub {
 	like($t->ctl_text(qw(switchover n2 --yes)), qr/^0 /, 'the switchover');
 	advice('n1', 'failoverctl reclone n1');
-	$t->wait_sync;
+	$t->wait_sync('n1');
 	like($t->ctl_text(qw(switchover n1 --yes)), qr/^3 .*n1 has corrupt pages/, 'there is no way back yet');
 	like($t->ctl_text(qw(reclone n1 --yes)), qr/^0 /, 'the reclone');
 	ok($t->wait_no_finding('page_checksums'), 'ends the finding');
@@ -89,6 +89,12 @@ subtest 'the schedule finds an index that is corrupt everywhere' => sub {
 	ok($t->wait_until(sub { $t->ctl_text('status') =~ /corrupt pages in index/ }, 120, 'a read'), 'a node reads');
 	advice($_, 'index public.t_pkey .*REINDEX') for qw(n1 n2);
 	like($t->ctl_text(qw(reclone n1 --yes)), qr/^0 /, 'a page that both nodes lack stops no clone');
+	my $n3 = $t->bare_host('n3');
+	my @clone = ('clone-standby', $n3->ssh_target, '--name', 'n3', $n3->place, '--data-dir', $n3->data_dir);
+
+	like($t->ctl_text(@clone), qr/^3 .*copy_corrupt_pages=on/, 'a new node is refused, with the way on');
+	$t->ctl(qw(config set copy_corrupt_pages=on));
+	like($t->ctl_text(@clone), qr/^0 /, 'which works');
 	$t->sql('n2', 'REINDEX INDEX t_pkey');
 	ok($t->wait_no_finding('page_checksums'), 'REINDEX ends both findings');
 };

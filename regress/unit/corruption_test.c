@@ -31,11 +31,9 @@ begin(void)
 static uint32_t
 reader_at(int64_t now_us)
 {
-	int64_t due_us;
-
 	say_all();
-	return corruption_next_reader(&w.state, &w.view, w.input.now, now_us, 0,
-	    &due_us);
+	return corruption_next_reader(&w.state, &w.view, w.input.now, now_us, 0)
+	    .member_id;
 }
 
 static void
@@ -53,6 +51,7 @@ test_turns(void)
 	strcpy(w.state.settings.verify_schedule, "off");
 	is_int(reader_at(SATURDAY_US + 1), 0, "off means never");
 	part_of(1)->pages = PAGES_CORRUPT;
+	part_of(1)->is_reading = true;
 	part_of(1)->found_us = SATURDAY_US + 1;
 	is_int(reader_at(SATURDAY_US + 2), 3,
 	    "unless another node has found corrupt pages");

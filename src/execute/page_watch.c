@@ -133,22 +133,22 @@ ask_others(struct page_watch *watch, const struct view *view)
 	const struct local *local = server->local;
 	const int64_t now_us = clock_wall_us();
 	const bool suspects = server->corrupt_source_id != 0;
-	uint32_t id = server->corrupt_source_id;
-	int64_t due_us = 0;
+	struct page_turn turn = { .member_id = server->corrupt_source_id };
 
 	watch->asked = local->now;
 	server->corrupt_source_id = 0;
 	if (!suspects && local->raftio != NULL &&
 	    raftio_may_decide(local->raftio))
-		id = corruption_next_reader(&local->state, view, local->now,
-		    now_us, clock_zone_s(now_us), &due_us);
-	if (id != 0)
+		turn = corruption_next_reader(&local->state, view, local->now,
+		    now_us, clock_zone_s(now_us));
+	if (turn.member_id != 0)
 		node_ask(watch->asker,
-		    id == local_self(local) ? NULL :
-					      state_name(id, &local->state),
+		    turn.member_id == local_self(local) ?
+			NULL :
+			state_name(turn.member_id, &local->state),
 		    "verify-start",
-		    json_pack("{s:b,s:I}", "suspected", suspects, "due_us",
-			(json_int_t)due_us),
+		    json_pack("{s:b,s:b,s:I}", "suspected", suspects, "urgent",
+			turn.is_urgent, "due_us", (json_int_t)turn.due_us),
 		    NULL, NULL);
 }
 
@@ -157,8 +157,11 @@ page_watch_turn(struct page_watch *watch, const struct view *view)
 {
 	const struct server *server = watch->server;
 	const monotime_t now = server->local->now;
+	const struct damage *damage = &server->disks.files.damage;
+	/* The files of a disk that is not mounted must not count as dropped. */
 	const pid_t postmaster = guarded_is_running(server) &&
-		server->was_answering ?
+		server->was_answering && damage->certain.kind == DAMAGE_NONE &&
+		damage->suspected.kind == DAMAGE_NONE ?
 	    server_postmaster(server) :
 	    0;
 

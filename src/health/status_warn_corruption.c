@@ -59,8 +59,14 @@ warn_of_pages(struct assessment *s, const struct member *member,
 		    FAILOVERCTL("reclone %s", member->name), "%s: %s",
 		    member->name, finding.text);
 	else
-		status_warn(s, CHECK_PAGES, "%s: %s. %s", member->name,
-		    finding.text, finding.fix);
+		status_warn(s, CHECK_PAGES, "%s: %s. %s%s", member->name,
+		    finding.text,
+		    member->id == s->reign->primary_id &&
+			    !s->state->settings.copy_corrupt_pages ?
+			"Clones and rewinds do not take them unless "
+			"copy_corrupt_pages is on. " :
+			"",
+		    finding.fix);
 }
 
 /* While the primary sorts otherwise, the finding "collation" says so. */

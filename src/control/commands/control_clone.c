@@ -154,6 +154,22 @@ request_checks_source(struct request *r, uint32_t source_id)
 	    request_refuse_verdict(r, &verdict);
 }
 
+/* pg_basebackup would find a corrupt page too, but only after the whole copy. */
+static int
+check_whole_source(struct request *r, uint32_t id)
+{
+	const struct report *report = request_report(r, id);
+
+	if (!request_checks_source(r, id))
+		return -1;
+	if (report == NULL || report->more.integrity.pages != PAGES_CORRUPT ||
+	    r->local->state.settings.copy_corrupt_pages)
+		return 0;
+	request_refuse(r, "To copy the damage too, run failoverctl config set "
+	    "copy_corrupt_pages=on.", "every node has corrupt pages");
+	return -1;
+}
+
 /* "" for the primary; -1: the request has been refused. */
 static int
 choose_source(struct request *r, json_t *copy)
@@ -175,8 +191,8 @@ choose_source(struct request *r, json_t *copy)
 		source = via_ssh ? NULL : nearest_source(r);
 		json_object_set_new(copy, "source", json_string(source !=
 		    NULL ? source->name : ""));
-		return source != NULL || request_checks_source(r,
-		    state_reign(state)->primary_id) ? 0 : -1;
+		return source != NULL ? 0 :
+		    check_whole_source(r, state_reign(state)->primary_id);
 	}
 	if (strcmp(wanted, "command") == 0) {
 		if (state->settings.clone_command[0] != '\0')
@@ -191,7 +207,7 @@ choose_source(struct request *r, json_t *copy)
 	source = state_member_named(state, wanted);
 	if (source != NULL && source->has_data &&
 	    source->phase == MEMBER_READY)
-		return request_checks_source(r, source->id) ? 0 : -1;
+		return check_whole_source(r, source->id);
 	request_refuse(r,
 	    "Run failoverctl status to list the nodes, or omit --source.",
 	    "\"%.64s\" is %s", wanted,

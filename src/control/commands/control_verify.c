@@ -22,6 +22,9 @@ await_read(struct request *r)
 	if (!request_has_postgres(r))
 		request_fail(r, "The read goes on when PostgreSQL runs again.",
 		    "%s: PostgreSQL has stopped", node);
+	else if (r->server->disks.files.damage.certain.kind != DAMAGE_NONE)
+		request_fail(r, "Run failoverctl status.", "%s: %s", node,
+		    r->server->disks.files.damage.certain.text);
 	else if (!report.more.integrity.is_reading)
 		request_answer(r,
 		    finding.level < CHECK_WARN ? EXIT_DONE : EXIT_DEGRADED,
@@ -49,8 +52,12 @@ control_verify(struct request *r)
 void
 control_verify_start(struct request *r)
 {
+	const enum page_read otherwise = request_flag_arg(r, "urgent") ?
+	    READ_REQUESTED :
+	    READ_ROUTINE;
+
 	page_watch_ask(r->parts->pages,
-	    request_flag_arg(r, "suspected") ? READ_SUSPECTED : READ_ROUTINE,
+	    request_flag_arg(r, "suspected") ? READ_SUSPECTED : otherwise,
 	    json_number_of(r->args, "due_us"));
 	request_done(r, NULL, "the pages will be verified");
 }

@@ -93,19 +93,17 @@ corruption_read_must_wait(const struct state *state)
 	return is_busy;
 }
 
-uint32_t
+struct page_turn
 corruption_next_reader(const struct state *state, const struct view *view,
-    monotime_t now, int64_t now_us, int32_t zone_s, int64_t *due_us)
+    monotime_t now, int64_t now_us, int32_t zone_s)
 {
 	const struct report *reports[MEMBERS_MAX];
 	struct schedule schedule = { 0 };
 	char text[SETTING_TEXT_MAX];
+	int64_t found_us = 0, due_us;
+	bool is_reading = false;
 	uint32_t count = 0;
 
-	(void)schedule_parse(setting_text(setting_named("verify_schedule"),
-				 &state->settings, text),
-	    &schedule);
-	*due_us = schedule_last_us(schedule, now_us, zone_s);
 	for (uint32_t i = 0; i < state->member_count; i++) {
 		const struct report *report = present_report(state, view, now,
 		    &state->members[i]);
@@ -114,21 +112,25 @@ corruption_next_reader(const struct state *state, const struct view *view,
 		    report->more.integrity.pages == PAGES_UNKNOWN)
 			continue;
 		reports[count++] = report;
-	}
-	for (uint32_t i = 0; i < count; i++) {
-		const struct report_integrity *part =
-		    &reports[i]->more.integrity;
-
-		if (part->is_reading)
-			return 0;
-		if (part->pages == PAGES_CORRUPT && part->found_us > *due_us)
-			*due_us = part->found_us;
+		is_reading |= report->more.integrity.is_reading;
+		if (report->more.integrity.pages == PAGES_CORRUPT &&
+		    report->more.integrity.found_us > found_us)
+			found_us = report->more.integrity.found_us;
 	}
 	for (uint32_t i = 0; i < count; i++)
-		if (reports[i]->more.integrity.asked_us < *due_us &&
-		    reports[i]->more.integrity.found_us < *due_us)
-			return reports[i]->member_id;
-	return 0;
+		if (reports[i]->more.integrity.pages == PAGES_SOUND &&
+		    reports[i]->more.integrity.asked_us < found_us)
+			return (struct page_turn){ reports[i]->member_id,
+				found_us, true };
+	(void)schedule_parse(setting_text(setting_named("verify_schedule"),
+				 &state->settings, text),
+	    &schedule);
+	due_us = schedule_last_us(schedule, now_us, zone_s);
+	for (uint32_t i = 0; i < count && !is_reading; i++)
+		if (reports[i]->more.integrity.asked_us < due_us)
+			return (struct page_turn){ reports[i]->member_id,
+				due_us, false };
+	return (struct page_turn){ 0 };
 }
 
 /* ---- collations ---- */

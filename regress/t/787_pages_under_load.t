@@ -1,0 +1,43 @@
+# 787: reads and copies raise no false alarm while tables are written, truncated
+# and dropped.
+#
+# Group: faults
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use FailoverdTest;
+
+my $t = FailoverdTest->new(nodes => 2)->up;
+
+# Tiny buffers make PostgreSQL write its pages all the time.
+like($t->ctl_text(qw(config set shared_buffers=1MB verify_rate=1GB)), qr/^0 /, 'settings');
+like($t->ctl_text(qw(restart --yes), $_), qr/^0 /, "$_ restarts") for qw(n2 n1);
+$t->wait_healthy or die "not healthy\n";
+my $primary = $t->primary;
+my $standby = $primary eq 'n1' ? 'n2' : 'n1';
+
+$t->sql($primary, 'CREATE TABLE hot AS SELECT generate_series(1, 40000) n', 'CREATE TABLE stop ()');
+my $writer = fork // die "$!\n";
+if ($writer == 0) {
+	$t->psql($primary, q{DO $$ BEGIN WHILE NOT EXISTS (SELECT FROM stop) LOOP
+	    UPDATE hot SET n = n + 1 WHERE n % 50 = 0 OR random() < 0.01;
+	    CREATE TABLE brief AS TABLE hot; COMMIT; TRUNCATE brief; COMMIT;
+	    DROP TABLE brief; COMMIT; PERFORM pg_sleep(0.1); END LOOP; END $$}, 300);
+	require POSIX;
+	POSIX::_exit(0);
+}
+$t->wait_until(sub { $t->sql($primary, 'SELECT sum(n) > 800020000 FROM hot') eq 't' }, 60, 'the writer');
+like($t->ctl_text('verify'), qr/^0 /, "read $_ finds nothing") for 1 .. 2;
+like($t->ctl_text('reclone', $standby, '--yes'), qr/^0 /, 'a copy takes every page');
+$t->wait_healthy or die "not healthy\n";
+like($t->ctl_text('verify', $standby), qr/^0 /, 'and its pages verify');
+is(waitpid($writer, 1), 0, 'the writer was at work all the time');
+$t->sql($primary, 'INSERT INTO stop DEFAULT VALUES');
+waitpid $writer, 0;
+
+done_testing;
