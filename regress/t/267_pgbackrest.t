@@ -103,6 +103,7 @@ subtest 'corrupt pages on the standby alone' => sub {
 	flip_byte($_) for $primary, $standby;
 	$t->done('both are repaired, and a backup replaces the file', 'backup');
 	comes_to('status', qr/^[01] (?!.*corrupt)/, 'the warnings end');
+	$t->done('no read is left that would find the next damage first', 'verify');
 	flip_byte($standby);
 	like($t->ctl_text(qw(backup full)), qr/^1 .*damaged/, 'a backup is damaged again');
 	ok($t->wait_until(sub { repository()->{backup}{text} =~ /I from $good,/ },
