@@ -7,10 +7,14 @@
 
 #include "lib/fail.h"
 #include "lib/json_text.h"
+#include "lib/zone_file.h"
 
 int
 settings_take_json(struct settings *settings, json_t *given, char *errmsg)
 {
+	const struct settings before = *settings;
+	struct time_zone zone;
+	struct window window;
 	const char *name;
 	json_t *value;
 
@@ -27,5 +31,8 @@ settings_take_json(struct settings *settings, json_t *given, char *errmsg)
 			errmsg) != 0)
 			return -1;
 	}
-	return 0;
+	if (strcmp(settings->maintenance_window, before.maintenance_window) == 0)
+		return 0;
+	return zone_file_load(settings->maintenance_window, &window, &zone,
+	    errmsg);
 }
