@@ -1,6 +1,5 @@
 /*
- * when_fuzz.c - fuzzes the parsers for points in time, schedules, maintenance
- * windows and the files of time zones.
+ * when_fuzz.c - fuzzes the parsers for points in time and for schedules.
  *
  * When an accepted time is printed and parsed again, the result must be the
  * same time, to the second.
@@ -12,27 +11,9 @@
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "core/schedule.h"
-#include "core/window.h"
 #include "fuzz.h"
 
 #define NOW_US INT64_C(1798326600000000)
-
-static void
-read_window(const char *text, size_t size)
-{
-	static struct time_zone zone;
-	char errmsg[ERRMSG_MAX];
-	struct window window;
-	int32_t offset_s;
-
-	zone.len = size < sizeof(zone.file) ? size : 0;
-	memcpy(zone.file, text, zone.len);
-	(void)time_zone_offset(&zone, NOW_US / 1000000, &offset_s);
-	zone.len = 0;
-	if (window_parse(text, &window, errmsg) == 0 && window_is_on(text))
-		assert(window_find(&window, &zone, NOW_US / 1000000).closes_s >
-		    NOW_US / 1000000);
-}
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -46,7 +27,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	memcpy(text, data, size);
 	(void)schedule_parse(text, &schedule);
-	read_window(text, size);
 	if (when_read(text, (enum when_side)(size % 3), NOW_US, &at_us,
 		errmsg) == 0 &&
 	    at_us > NOW_US / 2 && at_us < 2 * NOW_US) {

@@ -7,7 +7,6 @@
  * that is not a pass names what to do.
  */
 #include "check_judge.h"
-#include "core/window.h"
 
 #include "core/corruption.h"
 #include "lib/clock.h"
@@ -178,9 +177,7 @@ check_judge_report(const struct state *state, const struct member *member,
 	const bool is_primary = reign != NULL && reign->primary_id == member->id;
 	char fix[CHECK_FIX_MAX + 1];
 
-	/* With a window, status shows the restart as one of its steps. */
-	if (report->more.program.replaced &&
-	    !window_is_on(state->settings.maintenance_window))
+	if (report->more.program.replaced)
 		say(&findings[CHECK_PROGRAM], CHECK_WARN, "failoverctl restart "
 		    "--rolling", "%s", finding_rows[CHECK_PROGRAM].text);
 	if (!member->has_data || member->phase != MEMBER_READY)

@@ -7,14 +7,10 @@
 
 #include "lib/fail.h"
 #include "lib/json_text.h"
-#include "lib/zone_file.h"
 
 int
 settings_take_json(struct settings *settings, json_t *given, char *errmsg)
 {
-	const struct settings before = *settings;
-	struct time_zone zone;
-	struct window window;
 	const char *name;
 	json_t *value;
 
@@ -31,8 +27,5 @@ settings_take_json(struct settings *settings, json_t *given, char *errmsg)
 			errmsg) != 0)
 			return -1;
 	}
-	if (strcmp(settings->maintenance_window, before.maintenance_window) == 0)
-		return 0;
-	return zone_file_load(settings->maintenance_window, &window, &zone,
-	    errmsg);
+	return 0;
 }

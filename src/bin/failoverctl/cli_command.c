@@ -51,7 +51,6 @@
 	X(restart) \
 	X(reload) \
 	X(agent_restart) \
-	X(turn) \
 	X(set) \
 	X(rotate) \
 	X(upgrade) \
