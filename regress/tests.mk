@@ -217,6 +217,10 @@ obj/mutants/children_test: obj/mutants/regress/unit/children_test.o \
 obj/mutants/own_files_test: obj/mutants/regress/unit/own_files_test.o $(BASE)
 	$(call say,LD)
 	$(link) $(ALL_LIBS)
+obj/mutants/page_record_test: obj/mutants/regress/unit/page_record_test.o \
+		$(ARCHIVES)
+	$(call say,LD)
+	$(link) $(ALL_LIBS)
 obj/mutants/saving_test: obj/mutants/regress/unit/saving_test.o \
 		obj/mutants/src/postgres/config/postgres_conf.o $(ARCHIVES)
 	$(call say,LD)

@@ -12,11 +12,11 @@
 	"0/3000000, 0 bytes to replay\n"
 #define RULE_1 "eligible"
 #define RULE_2 "clients can reach it, as far as is known"
-#define RULE_4 "greatest position"
-#define RULE_5 "requested by the operator"
-#define RULE_6 "least WAL still to replay"
-#define RULE_7 "higher priority"
-#define RULE_10 "lower member id"
+#define RULE_5 "greatest position"
+#define RULE_6 "requested by the operator"
+#define RULE_7 "least WAL still to replay"
+#define RULE_8 "higher priority"
+#define RULE_11 "lower member id"
 #define BEFORE(rule) "  ranks above the next by rule "			\
 	    #rule ": " RULE_##rule "\n"
 #define ALONE "no standby had to acknowledge"
@@ -34,7 +34,7 @@ test_failover(void)
 	primary_dies();
 	is_int(wanted(), CMD_SEAL, "the primary died: seal");
 	is_trace(DIED
-	    CANDIDATE(1, "n2") BEFORE(10)
+	    CANDIDATE(1, "n2") BEFORE(11)
 	    CANDIDATE(2, "n3") BEFORE(1)
 	    "candidate 3: n1 at epoch 1, 0/0, 0 bytes to replay, not "
 	    "eligible: PostgreSQL is not running\n"
@@ -57,7 +57,7 @@ test_failover(void)
 	is_trace("epoch 2 is sealed: failover started: " DIED "voters sealed 2 "
 	    "of 3 -> majority\n"
 	    "candidate 1: n3 at epoch 1, 0/3000100, 0 bytes to replay\n"
-	    BEFORE(4) CANDIDATE(2, "n2")
+	    BEFORE(5) CANDIDATE(2, "n2")
 	    "cover of epoch 1: any 1 of {n2,n3}; sealed {n2,n3}, 2 of 2 "
 	    "needed -> met: enough\n"
 	    "-> promote n3, epoch 2\n", "failover: why it promotes n3");
@@ -96,7 +96,7 @@ test_refusal(void)
 	    "can reach its PostgreSQL port and 2 cannot\n"
 	    "a majority has lost contact with primary n1, and its PostgreSQL "
 	    "does not answer\n"
-	    CANDIDATE(1, "n2") BEFORE(10) CANDIDATE(2, "n3")
+	    CANDIDATE(1, "n2") BEFORE(11) CANDIDATE(2, "n3")
 	    "cover of epoch 1: " ALONE ", so commits may exist only on n1 -> "
 	    "not met: that node is not sealed with its WAL\n"
 	    "no standby could be promoted if a failover started now "
@@ -133,7 +133,7 @@ test_silent(void)
 	    "can reach its PostgreSQL port and 2 cannot\n"
 	    "a majority has lost contact with primary n1, and its PostgreSQL "
 	    "does not answer\n"
-	    CANDIDATE(1, "n2") BEFORE(10) CANDIDATE(2, "n3")
+	    CANDIDATE(1, "n2") BEFORE(11) CANDIDATE(2, "n3")
 	    "cover of epoch 1: any 1 of {n2,n3}; sealed {n2,n3}, 2 of 2 "
 	    "needed -> met: enough\n"
 	    "-> seal epoch 2\n", "silence: why it seals");
@@ -407,7 +407,7 @@ test_burnt(void)
 	is_int(wanted(), CMD_SEAL, "a promotion that failed is burnt");
 	is_trace("promotion of n3 failed: pg_promote: no space\n"
 	    "candidate 1: n3 at epoch 1, 0/3000008, 0 bytes to replay\n"
-	    BEFORE(4) CANDIDATE(2, "n2")
+	    BEFORE(5) CANDIDATE(2, "n2")
 	    "cover of epoch 1: any 1 of {n2,n3}; sealed {n2,n3}, 2 of 2 needed "
 	    "-> met: a sealed node has WAL of the following epoch\n"
 	    "cover of epoch 2: any 1 of {n2}; sealed {n2}, 1 of 1 needed -> "
@@ -443,7 +443,7 @@ test_burnt_and_gone(void)
 	    "a majority has lost contact with it\n"
 	    "voters sealed 2 of 3 -> majority\n"
 	    "candidate 1: n1 at epoch 1, 0/3000008, 0 bytes to replay\n"
-	    BEFORE(4) CANDIDATE(2, "n2")
+	    BEFORE(5) CANDIDATE(2, "n2")
 	    "cover of epoch 1: any 1 of {n2,n3}; sealed {n2}, 1 of 2 needed "
 	    "-> met: its stopped primary is sealed\n"
 	    "cover of epoch 2: any 1 of {n2}; sealed {n2}, 1 of 1 needed -> "
