@@ -176,9 +176,10 @@ check_says($n2, 'pg_hba', 'fail', qr/replication role.* without its password/,
 is(($t->ctl('reload', $n2))[0], 0, 'the fix');
 is(slurp($hba), $kept, '... makes the file anew');
 
+# The agent renews a password that has expired.
 sql($primary, q{ALTER ROLE failoverd_replication VALID UNTIL '}
-    . (1900 + (localtime)[5] - 1) . q{-01-01'});
-check_says($primary, 'password', 'fail', qr/has expired/, qr/VALID UNTIL/);
+    . gmtime(time + 3 * 86400) . q{'});
+check_says($primary, 'password', 'warn', qr/expires in \d days/, qr/VALID UNTIL/);
 sql($primary, q{ALTER ROLE failoverd_replication VALID UNTIL 'infinity'});
 
 put_conf($conf_kept, "shared_buffers = 'many'\n");
