@@ -134,19 +134,14 @@ $t->survives('the replication password is another one' => sub {
 	my ($before) = @_;
 	my $node = $t->node($before->{primary});
 
-	my $verifier = client_psql($node, q{SELECT rolpassword FROM pg_authid
-	    WHERE rolname = 'failoverd_replication'});
 	ok(defined client_psql($node, 'ALTER ROLE failoverd_replication '
 	    . "PASSWORD 'another'"), 'changed');
 	ok(defined client_psql($node, 'SELECT pg_terminate_backend(pid) FROM '
 	    . 'pg_stat_replication'), 'the walsenders are ended');
-	ok($t->wait_status(sub { !$_[0]{stale} && !$t->is_whole($_[0]) }, 60,
-	    'standbys that do not stream'), 'it is seen');
-	outlast($before);
-	# By a session that waits for nobody: nobody is there.
-	ok($t->wait_until(sub { defined client_psql($node,
-	    'SET synchronous_commit = local; ALTER ROLE failoverd_replication '
-	    . "PASSWORD '$verifier'") }, 20, 'the old password'), 'changed back');
+	ok($t->wait_until(sub { 2 == (client_psql($node, q{SELECT count(*)
+	    FROM pg_stat_replication WHERE state = 'streaming'}) // 0) }, 90,
+	    'two walsenders'), 'the agent puts the password back');
+	$t->is_same_reign($before);
 });
 
 $t->survives('a statement timeout of a millisecond' => sub {

@@ -148,8 +148,24 @@ subtest 'the agents leave the database "postgres"' => sub {
 	ok($t->wait_healthy, 'the cluster is healthy');
 };
 
+subtest 'the primary is lost before it has put the password back' => sub {
+	wait_renewed($_, 'replication') for $n2, $n3;
+	my $log = $n1->state_dir . '/postgresql.log';
+	my $length = length slurp($log);
+	my ($agent) = $n1->pids('agent');
+
+	kill 'STOP', $agent;
+	$t->sql('n1', q{ALTER ROLE failoverd_replication PASSWORD 'rotated'});
+	$t->wait_until(sub { 4 < (() = substr(slurp($log), $length) =~
+	    /password authentication failed/g) }, 30, 'refusals of the standbys');
+	$n1->kill9('host');
+	$t->wait_status(sub { ($_[0]{primary} // 'n1') ne 'n1' }, 90, 'a failover');
+	$n1->start;
+	ok($t->wait_healthy(120), 'its successor does');
+};
+
 subtest 'a smart shutdown' => sub {
-	for my $node ($n3, $n1) {
+	for my $node ($n1, $t->node($t->primary)) {
 		my ($postmaster) = $node->pids('postmaster');
 
 		kill 'TERM', $postmaster;

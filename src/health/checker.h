@@ -19,6 +19,7 @@ struct gathering {
 	monotime_t committed;
 	char commit_mark[64];
 	uint64_t good_password; /* mark of the last one that worked */
+	uint64_t restored_epoch; /* when it was put back, until it works */
 	uint32_t peer;		/* counts through the members */
 };
 

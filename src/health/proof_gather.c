@@ -231,19 +231,26 @@ replication_done(void *job, const char *error)
 	struct proof_attempt *attempt = job;
 	struct checker *checker = attempt->checker;
 	const struct local *local = checker->local;
+	const uint64_t epoch = state_reign(&local->state)->epoch;
 	const bool has_wrong_password = error != NULL &&
 	    strcmp(attempt->sqlstate, "28P01") == 0;
 
-	if (error == NULL)
+	if (error == NULL) {
 		checker->proofs.peer++;
+		checker->proofs.restored_epoch = 0;
+	}
+	/* The check "password" then logs in anew, and has the advice. */
+	if (has_wrong_password)
+		checker->login_with = LOGIN_NOT_TRIED;
 	if (error == NULL && attempt->sqlstate[0] == '\0')
 		checker->proofs.good_password = local->password_mark;
 	if (has_wrong_password &&
 	    local->state.secrets[SECRET_PASSWORD].next != 0)
 		attempt->result = PROOF_MISSING;
 	else if (has_wrong_password &&
-	    checker->proofs.good_password == local->password_mark) {
-		checker->proofs.good_password = 0;
+	    checker->proofs.good_password == local->password_mark &&
+	    checker->proofs.restored_epoch != epoch) {
+		checker->proofs.restored_epoch = epoch;
 		execute_restore_password(checker->server->execute);
 	}
 	conclude(attempt, error);
