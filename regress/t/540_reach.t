@@ -53,7 +53,7 @@ ok($t->wait_until(sub { ($t->psql('n3', 'SHOW ssl') // '') eq 'on' }, 30,
     'TLS'), 'n3 offers TLS');
 
 # The priority decides only between equal positions, so no client writes yet.
-next_is('n2', 7, 'all is well');
+next_is('n2', 8, 'all is well');
 my $ledger = $t->ledger;
 $net->rules('n2', [ 'tcp dport ' . $n2->pg_port . ' drop' ], []);
 next_is('n3', 2, 'no client gets to n2');

@@ -8,9 +8,11 @@
 #define postgres_connect_to(pg, target, errmsg) NULL
 #define clock_pause_ms				skip_pause
 
+/* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/bin/failover-copy/verify_pages.c"
-#include "../../src/postgres/sql/page_record.c"
 #include "../../src/postgres/data/page_scan.c"
+#include "../../src/postgres/sql/page_record.c"
+/* NOLINTEND(bugprone-suspicious-include) */
 
 #include <sys/stat.h>
 
@@ -125,7 +127,7 @@ test_confirmation(void)
 static void
 test_signs(void)
 {
-	facts.budget = 32 * BYTES;
+	facts.budget = 32L * BYTES;
 	facts.failure_us = 7;
 	is_int(after_rounds(2), PAGES_SUSPECTED,
 	    "a checksum failure is reported at once");
@@ -195,7 +197,7 @@ test_copy(void)
 {
 	static struct copy copy;
 	struct entry entry = { .path = TABLE };
-	const struct file_part fetched = { &entry, 3 * BYTES, BYTES };
+	const struct file_part fetched = { &entry, 3UL * BYTES, BYTES };
 	uint8_t page[BYTES];
 
 	copy.data_dir = pg.data_dir;
@@ -224,7 +226,7 @@ main(void)
 	strcpy(pg.data_dir, "/tmp/page_record_test.XXXXXX");
 	if (mkdtemp(pg.data_dir) == NULL)
 		return 1;
-	strcpy(pg.state_dir, pg.data_dir);
+	memcpy(pg.state_dir, pg.data_dir, sizeof(pg.state_dir));
 	directory_make_all(PATH_JOIN(pg.data_dir, "base/5"), 0700, errmsg);
 	facts = (struct page_round){ .format = format,
 		.redo = { 900 },

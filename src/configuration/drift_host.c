@@ -210,11 +210,12 @@ drift_find_indexes(json_t *scanned, struct report_integrity *part)
 		is_complete &= json_is_object(found);
 		json_object_foreach(found, text, kind) {
 			char *rest;
-			const uint32_t first = (uint32_t)strtoul(text, &rest, 10);
+			const uint32_t first = (uint32_t)strtoul(text, &rest,
+			    10);
 			const uint32_t last = (uint32_t)strtoul(rest, NULL, 10);
 
-			part->sorts_otherwise |=
-			    strcmp(json_string_value(kind), "changed") == 0;
+			part->sorts_otherwise |= strcmp(json_string_value(kind),
+						     "changed") == 0;
 			if (strcmp(json_string_value(kind), "indexes") != 0)
 				continue;
 			if (last > part->last_index_file)

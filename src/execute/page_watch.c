@@ -13,6 +13,7 @@
 
 #define POLL_MS	   10000
 #define RECHECK_MS 1000 /* during a read; otherwise after each poll */
+#define ASK_MS	   2000
 #define SLICE_MS   200
 #define QUERY_MS   1000
 
@@ -165,7 +166,7 @@ page_watch_turn(struct page_watch *watch, const struct view *view)
 	    server_postmaster(server) :
 	    0;
 
-	if (monotime_diff_ms(now, watch->asked) >= 2 * RECHECK_MS)
+	if (monotime_diff_ms(now, watch->asked) >= ASK_MS)
 		ask_others(watch, view);
 	if (server->probe == NULL || watch->is_polling ||
 	    local_self(server->local) == 0)
